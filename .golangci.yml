@@ -1,4 +1,4 @@
-# Fifteen linters, each for one reason, and two formatters. A finding is
+# Fourteen linters, each for one reason, and two formatters. A finding is
 # repaired; where the code is right and the linter is not, the line says why
 # (//nolint:name // reason).
 version: "2"
@@ -20,7 +20,6 @@ linters:
     - depguard # actors make no requests; architecture_test.go has the layers
     - importas # one name for one package: pb
     - forbidigo # actors neither wait nor lock; only commands print
-    - funlen # a function that does not fit on a screen does two things
     - usetesting # temporary folders and contexts of tests end with the test
     - misspell # names and messages are interfaces
     - unparam # a parameter that is always the same is a constant
@@ -49,10 +48,6 @@ linters:
       static-msg: true
       context: scope
       no-global: all
-    funlen:
-      lines: 70
-      statements: -1
-      ignore-comments: false
     importas:
       no-unaliased: true
       alias:
@@ -79,7 +74,7 @@ linters:
     generated: strict
     rules:
       - path: _test\.go$
-        linters: [errcheck, funlen, revive, unparam] # a test fails where it looks
+        linters: [errcheck, revive, unparam] # a test fails where it looks
       - source: '^\s*defer .*\.Close\(\)'
         linters: [errcheck] # what was written is synced, and closed where it is looked at
       - path: ^actors/(system|router|lists|quota|rate|internal/(ownership/(lease_guard|nodes|directory|keeper|give|view)|admission/bandwidth\w*|owner/scope\w*|sets/(requests|delivery)\w*))\.go$

@@ -77,12 +77,12 @@ var layers = map[string][]string{
 	"cmd":      {"client", "node/...", "internal/...", "storage/disk", "transfer/...", "protos/..."},
 	"client":   {"protos/..."},
 	"node":     {"actors", "actors/record", "cluster/...", "storage/...", "internal/...", "transfer/...", "protos/..."},
-	"actors":   {"cluster/placement", "storage", "storage/backend", "storage/backend/upload", "storage/mirror", "storage/pages", "internal/caller", "internal/manifest", "internal/protofield", "internal/retry", "internal/webhook", "transfer/...", "protos/..."},
+	"actors":   {"cluster/placement", "storage", "storage/backend", "storage/backend/upload", "storage/syncio", "storage/pages", "internal/caller", "internal/manifest", "internal/protofield", "internal/retry", "internal/webhook", "transfer/...", "protos/..."},
 	"cluster":  {"protos/..."},
 	"storage":  {"internal/network/...", "transfer/*", "protos/godwit/record/v1"},
 	"internal": {"transfer/..."},
 	"docs":     {"transfer/*"},
-	"transfer": {}, "protos": {}, "panics": {},
+	"transfer": {}, "protos": {},
 }
 
 // supports are packages that only tests and other such packages import. They may import anything.
@@ -108,7 +108,7 @@ func mayImport(from, to string) bool {
 		return true
 	case supports.MatchString(to):
 		return false
-	case under(to, folder), to == "panics":
+	case under(to, folder), to == "internal/panics":
 		return true
 	}
 	return slices.ContainsFunc(layers[folder], func(pattern string) bool {

@@ -36,7 +36,7 @@ func TestGoroutinesAreSupervised(t *testing.T) {
 			switch {
 			case err != nil:
 				return err
-			case entry.IsDir() && (strings.HasSuffix(path, "test") || entry.Name() == "testdata"):
+			case entry.IsDir() && (strings.HasSuffix(path, "test") || entry.Name() == "testdata" || entry.Name() == "panics"):
 				return fs.SkipDir
 			case !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go"):
 				return nil

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
 // notPlaces are the functions that compare the scheme of a URL that is no source or destination, with
@@ -42,7 +42,7 @@ var notPlaces = map[string]string{
 	"transfer/apply_mirrors.go concernsSource":       "the first part of an error code",
 }
 
-// TestSchemesAreComparedInOneTable: code asks locator.SchemeOf what a place can do, so that a new
+// TestSchemesAreComparedInOneTable: code asks place.SchemeOf what a place can do, so that a new
 // protocol needs one row in the table.
 func TestSchemesAreComparedInOneTable(t *testing.T) {
 	used := map[string]bool{}
@@ -58,7 +58,7 @@ func TestSchemesAreComparedInOneTable(t *testing.T) {
 		for _, c := range schemeComparisons(t, path, nil) {
 			key := filepath.ToSlash(path) + " " + c.function
 			if used[key] = true; notPlaces[key] == "" {
-				t.Errorf("%s: %s compares a scheme; ask locator.SchemeOf for a capability", c.position, c.function)
+				t.Errorf("%s: %s compares a scheme; ask place.SchemeOf for a capability", c.position, c.function)
 			}
 		}
 		return nil
@@ -78,7 +78,7 @@ func TestSchemeComparisonsAreFound(t *testing.T) {
 		`_ = u.Scheme == "s3"`:                             true,
 		`_ = "https" != name`:                              true,
 		`_ = u.Scheme == s3Name`:                           true,
-		`_ = locator.SchemeOf(a).Name == other`:            true,
+		`_ = place.SchemeOf(a).Name == other`:            true,
 		`switch name { case "x", "ftpes": }`:               true,
 		`_ = strings.HasPrefix(url, "sftp:")`:              true,
 		`_, _ = strings.CutPrefix(url, "file://")`:         true,
@@ -139,7 +139,7 @@ func (s schemeNames) compares(n ast.Node) bool {
 	switch n := n.(type) {
 	case *ast.BinaryExpr:
 		if n.Op == token.ADD {
-			return stringOf(n.X) == "file://" // locator.FileURL escapes the path
+			return stringOf(n.X) == "file://" // place.FileURL escapes the path
 		}
 		return (n.Op == token.EQL || n.Op == token.NEQ) && (s.isScheme(n.X) || s.isScheme(n.Y))
 	case *ast.CaseClause:
@@ -158,7 +158,7 @@ func (s schemeNames) compares(n ast.Node) bool {
 func (s schemeNames) isScheme(e ast.Expr) bool {
 	switch e := e.(type) {
 	case *ast.BasicLit:
-		return locator.SchemeNamed(strings.TrimRight(stringOf(e), ":/")).Known()
+		return place.SchemeNamed(strings.TrimRight(stringOf(e), ":/")).Known()
 	case *ast.Ident:
 		return s[e.Name]
 	case *ast.CompositeLit:

@@ -6,7 +6,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"godwit/actors/record"
-	"godwit/panics"
+	"godwit/internal/panics"
 	"godwit/transfer/errcode"
 )
 

@@ -23,20 +23,20 @@ import (
 	"godwit/storage/backend"
 	"godwit/storage/backend/file"
 	"godwit/storage/dir"
-	"godwit/storage/mirror"
 	"godwit/storage/pages"
 	"godwit/storage/storagetest"
+	"godwit/storage/syncio"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
-	"godwit/transfer/tree"
+	"godwit/transfer/syncs"
 )
 
 // batchFixture acts as the sync that runs batches between two real folders.
 type batchFixture struct {
 	*bubble
 	from, to string
-	settings tree.Spec
+	settings syncs.Spec
 	backends *backend.Resolver
 	store    *pages.Store
 	prefix   string
@@ -59,7 +59,7 @@ func newBatchFixture(b *bubble, rate int64) *batchFixture {
 	}, "file")
 	f.store = pages.Open(b.records, f.prefix)
 	template := request.Spec{Source: "file://" + f.from + "/", Destination: "file://" + f.to + "/", RateLimit: rate, Retries: 10}
-	spec, invalid := tree.Normalize(tree.Spec{Name: "s", Template: template, Delete: tree.DeleteAll})
+	spec, invalid := syncs.Normalize(syncs.Spec{Name: "s", Template: template, Delete: syncs.DeleteAll})
 	if invalid != nil {
 		b.Fatal(invalid)
 	}
@@ -82,13 +82,13 @@ func (f *batchFixture) write(folder, prefix string, files, size int) {
 func (f *batchFixture) plan(id string) *recordpb.Batch {
 	f.Helper()
 	rules := f.settings.Rules(1, time.Now())
-	m, err := mirror.New(f.backends, &f.settings, rules)
+	m, err := syncio.New(f.backends, &f.settings, rules)
 	if err != nil {
 		f.Fatal(err)
 	}
-	var entries []tree.Entry
-	in := tree.Input{Source: m.ListSource(f.Context(), ""), Destination: m.ListDestination(f.Context(), ""), Index: f.store.Index(f.Context(), nil, "", nil)}
-	for page, err := range tree.Plan(rules, in) {
+	var entries []syncs.Entry
+	in := syncs.Input{Source: m.ListSource(f.Context(), ""), Destination: m.ListDestination(f.Context(), ""), Index: f.store.Index(f.Context(), nil, "", nil)}
+	for page, err := range syncs.Plan(rules, in) {
 		if err != nil {
 			f.Fatal(err)
 		}
@@ -145,7 +145,7 @@ func (f *batchFixture) finish(sys *actors.System, id string, files int) {
 	for _, e := range entries {
 		want, _ := os.ReadFile(filepath.Join(f.from, e.Path))
 		got, err := os.ReadFile(filepath.Join(f.to, e.Path))
-		if err != nil || !bytes.Equal(got, want) || e.Action != tree.NoAction || e.Outcome != tree.New || e.Synced == nil || e.Synced.Destination.Size != int64(len(want)) {
+		if err != nil || !bytes.Equal(got, want) || e.Action != syncs.NoAction || e.Outcome != syncs.New || e.Synced == nil || e.Synced.Destination.Size != int64(len(want)) {
 			f.Fatalf("entry %+v: %d bytes of %d, %v", e, len(got), len(want), err)
 		}
 	}
@@ -256,8 +256,8 @@ func TestBatchTakeoverCopiesOnlyFilesInFlight(t *testing.T) {
 
 func TestBatchResumesLargeFileAfterRestart(t *testing.T) {
 	inBubble(t, 1, func(b *bubble) {
-		const size = tree.LargeFile + 1
-		f, id := newBatchFixture(b, 1<<20), tree.TransferID("s", "large000")
+		const size = syncs.LargeFile + 1
+		f, id := newBatchFixture(b, 1<<20), syncs.TransferID("s", "large000")
 		b.config = func(c *actors.Config) { c.Backends, c.OnDemand = f.backends, true }
 		f.write(f.from, "large", 1, size)
 		sys, create := b.node(), f.plan("b1")
@@ -287,7 +287,7 @@ func TestBatchLeavesNothingWhenCanceledOrOrphaned(t *testing.T) {
 	for _, orphan := range []bool{false, true} {
 		inBubble(t, 1, func(b *bubble) {
 			f := newBatchFixture(b, 10<<10)
-			f.write(f.from, "large", 1, tree.LargeFile+1)
+			f.write(f.from, "large", 1, syncs.LargeFile+1)
 			sys := b.node()
 			f.ask(sys, "b1", message.OpCreate, f.plan("b1"))
 			f.poll(sys, "b1", 5*time.Second)
@@ -338,7 +338,7 @@ func TestBatchDeletesOnlyWhenAsked(t *testing.T) {
 			f.ask(sys, "b1", message.OpCreate, create)
 			counts := pages.RefOf(f.poll(sys, "b1", time.Minute).GetResult()).Counts
 			f.ask(sys, "b1", message.OpDelete, nil)
-			if deleted := counts.Done[tree.Deleted].Files; deleted+counts.Deletable.Files != 3 || (deleted == 3) != deletes {
+			if deleted := counts.Done[syncs.Deleted].Files; deleted+counts.Deletable.Files != 3 || (deleted == 3) != deletes {
 				t.Errorf("deletes %v: counts %+v", deletes, counts)
 			}
 			f.wantLeft(int(counts.Deletable.Files))
@@ -360,7 +360,7 @@ func TestBatchesShareTheConnectionsToAHost(t *testing.T) {
 		}
 		settle(6 * time.Second)
 		for _, id := range []string{"a", "b"} {
-			if counts := pages.CountsOf(f.ask(sys, id, message.OpGet, nil).GetCounts()); counts.Done[tree.New].Files < 3 || counts.Pending.Files == 0 {
+			if counts := pages.CountsOf(f.ask(sys, id, message.OpGet, nil).GetCounts()); counts.Done[syncs.New].Files < 3 || counts.Pending.Files == 0 {
 				t.Errorf("batch %s has counts %+v, want both to be in progress", id, counts)
 			}
 		}

@@ -19,7 +19,7 @@ import (
 	"godwit/transfer/content"
 	"godwit/transfer/current"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/remote"
 	"godwit/transfer/request"
 )
@@ -152,7 +152,7 @@ func (cp *comparer) askSource(ctx context.Context, spec *request.Spec, url strin
 	head := req
 	head.Method = http.MethodHead
 	c, err := cp.describeSource(ctx, spec, head)
-	if !locator.SchemeOf(url).OverHTTP() || err == nil && tellsSize(c.Source) && suffices(c.Source) {
+	if !place.SchemeOf(url).OverHTTP() || err == nil && tellsSize(c.Source) && suffices(c.Source) {
 		return c, err
 	}
 	firstByte := req
@@ -181,7 +181,7 @@ func (cp *comparer) describeSource(ctx context.Context, spec *request.Spec, req 
 	source := &current.Source{Version: current.Version{
 		Validator: resp.Validator, Requested: backend.Identify(spec.Source), URL: resp.Shown.ActualURL, Size: resp.Size,
 	}}
-	if locator.SchemeOf(req.URL).IsStore() {
+	if place.SchemeOf(req.URL).IsStore() {
 		info, err := cp.stores.For(ctx).SourceStore(spec).Stat(ctx, places.Name(req.URL))
 		if err != nil {
 			return Comparison{}, record.StoreError(err)

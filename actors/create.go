@@ -10,7 +10,7 @@ import (
 	"godwit/actors/record"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -128,7 +128,7 @@ func (cr *creator) checkFree(ctx context.Context, t *transfer.State) error {
 	if cr.findResult(ctx, t, there) {
 		return nil
 	}
-	path, _ := locator.FilePath(spec.Destination)
+	path, _ := place.FilePath(spec.Destination)
 	return &errcode.Error{
 		Code: errcode.DestExists, Op: "create transfer", Subject: spec.Destination, Field: "destination.url",
 		Message: cmp.Or(path, spec.Destination) + " already exists",

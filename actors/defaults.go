@@ -5,7 +5,7 @@ import (
 
 	"godwit/actors/internal/job"
 	"godwit/transfer/request"
-	"godwit/transfer/tree"
+	"godwit/transfer/syncs"
 )
 
 // Defaults for missing parts of a Config.
@@ -27,5 +27,5 @@ func (nopMeter) StateWrite(string, string, time.Duration)       {}
 func (nopMeter) Waited(string, request.Priority, time.Duration) {}
 func (nopMeter) Ended(job.End)                                  {}
 func (nopMeter) Transfers(string, string, int)                  {}
-func (nopMeter) SyncEnded(tree.Status)                          {}
+func (nopMeter) SyncEnded(syncs.Status)                         {}
 func (nopMeter) SyncDeadline(string, time.Time)                 {}

@@ -9,9 +9,9 @@ import (
 	"godwit/actors/internal/message"
 	"godwit/actors/internal/places"
 	"godwit/actors/internal/shard"
-	"godwit/panics"
+	"godwit/internal/panics"
 	"godwit/transfer"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -55,7 +55,7 @@ func (s *System) isCompared(ctx context.Context, id string) bool {
 		return false
 	}
 	t := &snap.State
-	toFile := t.Spec.Direction == request.Download && locator.SchemeOf(t.Spec.Destination).IsLocal()
+	toFile := t.Spec.Direction == request.Download && place.SchemeOf(t.Spec.Destination).IsLocal()
 	if !toFile || t.Phase != transfer.PhaseCompleted || t.Spec.IfExists != request.IfExistsOverwrite {
 		return false
 	}

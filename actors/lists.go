@@ -14,7 +14,7 @@ import (
 	"godwit/actors/internal/places"
 	"godwit/actors/record"
 	"godwit/cluster/placement"
-	"godwit/panics"
+	"godwit/internal/panics"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"

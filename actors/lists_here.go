@@ -11,7 +11,7 @@ import (
 	"godwit/actors/internal/places"
 	"godwit/actors/internal/shard"
 	"godwit/actors/record"
-	"godwit/panics"
+	"godwit/internal/panics"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"

@@ -9,7 +9,7 @@ import (
 
 	"godwit/actors/internal/index"
 	"godwit/actors/record"
-	"godwit/panics"
+	"godwit/internal/panics"
 	"godwit/storage"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"

@@ -13,7 +13,7 @@ import (
 	"godwit/actors/internal/watch"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -94,7 +94,7 @@ func NormalizeTraceparent(header string) string { return tracing.Normalize(heade
 
 // Uses reports whether has returns true for the scheme of a URL that the transfer reads from or
 // writes to.
-func Uses(spec *request.Spec, has func(locator.Scheme) bool) bool { return places.Uses(spec, has) }
+func Uses(spec *request.Spec, has func(place.Scheme) bool) bool { return places.Uses(spec, has) }
 
 // IsOtherServer reports whether the settings name a different S3 server than the one where a
 // transfer began.

@@ -9,8 +9,8 @@ import (
 
 	"godwit/actors/internal/ownership"
 	"godwit/actors/record"
+	"godwit/internal/panics"
 	"godwit/internal/retry"
-	"godwit/panics"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	"godwit/transfer"
 	"godwit/transfer/errcode"

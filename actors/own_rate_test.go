@@ -12,7 +12,7 @@ import (
 	"godwit/transfer/errcode"
 	"godwit/transfer/remote"
 	"godwit/transfer/request"
-	"godwit/transfer/tree"
+	"godwit/transfer/syncs"
 )
 
 // byMinute returns a schedule that switches to the next rate every minute, starting now.
@@ -49,7 +49,7 @@ func TestBatchFollowsItsSchedule(t *testing.T) {
 		sys := b.node()
 		f.ask(sys, "b1", message.OpCreate, f.plan("b1"))
 		counts := pages.CountsOf(f.poll(sys, "b1", 110*time.Second).GetCounts())
-		if got := counts.Done[tree.New].Files; got < 25 || got > 35 {
+		if got := counts.Done[syncs.New].Files; got < 25 || got > 35 {
 			b.Errorf("%d files of 4 KiB were copied in a minute at 2 KiB/s and during a stop", got)
 		}
 		if status := f.poll(sys, "b1", 15*time.Second); status.GetResult() == nil {

@@ -13,7 +13,7 @@ import (
 	"godwit/actors/internal/sets"
 	"godwit/actors/internal/shard"
 	"godwit/actors/record"
-	"godwit/panics"
+	"godwit/internal/panics"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	"godwit/transfer/task"
 )

@@ -11,7 +11,7 @@ import (
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	"godwit/storage"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
 // A reader with random access to a download requests pieces of the content from the node that runs
@@ -58,7 +58,7 @@ func (sh *sharer) servePiece(ctx context.Context, c *clusterpb.PieceCall) (*clus
 	if end == 0 {
 		return res, nil
 	}
-	body, err := sh.cfg.stores().At(locator.FileURL(gen.Upload.Name)).ReadBack(ctx, storage.Upload(gen.Upload), end)
+	body, err := sh.cfg.stores().At(place.FileURL(gen.Upload.Name)).ReadBack(ctx, storage.Upload(gen.Upload), end)
 	if storage.KindOf(err) == storage.ErrNoUpload {
 		return &clusterpb.PieceResult{Idle: true}, nil // it was published, or removed, just now
 	}

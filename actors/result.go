@@ -17,8 +17,8 @@ import (
 	"godwit/transfer/content"
 	"godwit/transfer/current"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
 	"godwit/transfer/namespace"
+	"godwit/transfer/place"
 	"godwit/transfer/remote"
 	"godwit/transfer/request"
 )
@@ -51,7 +51,7 @@ func (cr *creator) findResult(ctx context.Context, t *transfer.State, there stor
 	if hash == "" || hash != requestHash(there.Token) || t.Spec.BodySource != "" {
 		return false
 	}
-	if !locator.SchemeOf(t.Spec.Source).IsStore() {
+	if !place.SchemeOf(t.Spec.Source).IsStore() {
 		// No server is queried here; callers that need that check use FindResult.
 		t.FindResult(asDestination(there), remote.Response{}, content.Validator{})
 		return true
@@ -150,7 +150,7 @@ func (cr *creator) lastDownload(ctx context.Context, spec *request.Spec) (*recor
 // spec, or "" if it is unknown.
 func (cr *creator) lastType(ctx context.Context, spec *request.Spec) string {
 	last, err := cr.lastDownload(ctx, spec)
-	if err != nil || last == nil || locator.RedactURL(last.State.Spec.Source) != locator.RedactURL(spec.Source) {
+	if err != nil || last == nil || place.RedactURL(last.State.Spec.Source) != place.RedactURL(spec.Source) {
 		return ""
 	}
 	return last.State.Response.ContentType()

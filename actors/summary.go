@@ -9,7 +9,7 @@ import (
 	"godwit/actors/internal/shard"
 	"godwit/actors/record"
 	"godwit/internal/caller"
-	"godwit/panics"
+	"godwit/internal/panics"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 )
 

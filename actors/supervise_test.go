@@ -11,7 +11,7 @@ import (
 	"godwit/actors"
 	"godwit/actors/actorstest"
 	"godwit/actors/internal/owner"
-	"godwit/panics"
+	"godwit/internal/panics"
 	"godwit/storage/backend"
 	"godwit/storage/storagetest"
 	"godwit/transfer"

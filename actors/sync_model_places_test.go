@@ -29,7 +29,7 @@ import (
 	"godwit/storage/s3/s3test"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
 // files maps paths to contents.
@@ -52,7 +52,7 @@ type localPlace struct {
 	top string
 }
 
-func (p localPlace) url() string                   { return locator.FileURL(p.top + "/") }
+func (p localPlace) url() string                   { return place.FileURL(p.top + "/") }
 func (p localPlace) backend(*life) backend.Backend { return nil }
 
 func (p localPlace) files() files {
@@ -313,7 +313,7 @@ func (c serverClient) at(ctx context.Context, rawURL string, do func(name string
 	return c.life.step(ctx, func() error {
 		c.mu.Lock()
 		defer c.mu.Unlock()
-		return do(c.spell(path.Clean(locator.DecodeEscapes(strings.TrimPrefix(rawURL, c.url())))))
+		return do(c.spell(path.Clean(place.DecodeEscapes(strings.TrimPrefix(rawURL, c.url())))))
 	})
 }
 
@@ -340,7 +340,7 @@ func (c serverClient) Open(ctx context.Context, req backend.Request) (r *backend
 
 func (c serverClient) List(ctx context.Context, at backend.Location, opts backend.ListOptions) iter.Seq2[backend.Info, error] {
 	return walk.Tree{ReportsLinks: true, ReadDir: func(ctx context.Context, below string, add func(backend.Info) error) error {
-		return c.at(ctx, locator.BelowURL(at.URL, below), func(folder string) error {
+		return c.at(ctx, place.BelowURL(at.URL, below), func(folder string) error {
 			if f, exists := c.nodes[folder]; folder != "." && (!exists || f != nil) {
 				return errcode.Errorf(errcode.SourceMissing, "no such folder")
 			}

@@ -23,7 +23,7 @@ import (
 	"godwit/storage/storagetest"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
-	"godwit/transfer/tree"
+	"godwit/transfer/syncs"
 )
 
 // authorship says whether a file at the destination is the sync's own.
@@ -38,7 +38,7 @@ const (
 
 // modelOptions are the options of one command.
 type modelOptions struct {
-	delete         tree.DeleteMode
+	delete         syncs.DeleteMode
 	exclude        string
 	skip, checksum bool
 }
@@ -59,9 +59,9 @@ func model(o modelOptions, source, destination files, owners map[string]authorsh
 	for path, content := range destination {
 		_, inSource := source[path]
 		extra := !inSource && !excluded(path)
-		if !extra || o.delete == "" || (o.delete == tree.DeleteOwn && owners[path] != own) {
+		if !extra || o.delete == "" || (o.delete == syncs.DeleteOwn && owners[path] != own) {
 			want[path] = content
-			optional[path] = extra && o.delete == tree.DeleteOwn && owners[path] == either
+			optional[path] = extra && o.delete == syncs.DeleteOwn && owners[path] == either
 		}
 	}
 	for path, content := range source {
@@ -217,7 +217,7 @@ func (c *modelCase) play() {
 
 func (c *modelCase) chooseOptions() {
 	c.options = modelOptions{
-		delete:   pick(c, "", tree.DeleteOwn, tree.DeleteOwn, tree.DeleteAll),
+		delete:   pick(c, "", syncs.DeleteOwn, syncs.DeleteOwn, syncs.DeleteAll),
 		exclude:  pick(c, "", "", "*.gz", "/logs/**.gz", "[[:digit:]]"),
 		skip:     c.chance(10),
 		checksum: c.chance(10),
@@ -340,7 +340,7 @@ func (c *modelCase) command(last bool) {
 		}
 		c.updateOwner(path, content != before[path], content == source[path] && !dry, run.Status)
 	}
-	switch succeeded := run.Status == tree.StatusSucceeded; {
+	switch succeeded := run.Status == syncs.StatusSucceeded; {
 	case dry:
 	case succeeded:
 		maps.DeleteFunc(want, func(path, _ string) bool { return optional[path] && after[path] == "" })
@@ -364,13 +364,13 @@ func (c *modelCase) hides(path string) bool {
 }
 
 // updateOwner notes whose file a path is after a command.
-func (c *modelCase) updateOwner(path string, written, equal bool, status tree.Status) {
+func (c *modelCase) updateOwner(path string, written, equal bool, status syncs.Status) {
 	switch adoptable := equal && !modelPatterns[c.options.exclude](path); {
 	case written && status == "" && (c.hides(path) || c.options.skip || c.unfinished):
 		// Without proof that the dead node has written the file, it is kept. A resumed run may write
 		// another size than it has planned.
 		c.owners[path] = either
-	case written, adoptable && status == tree.StatusSucceeded && !c.options.skip:
+	case written, adoptable && status == syncs.StatusSucceeded && !c.options.skip:
 		c.owners[path] = own
 	case adoptable && c.owners[path] == foreign:
 		c.owners[path] = either
@@ -401,7 +401,7 @@ func (c *modelCase) hasClash(trees ...files) bool {
 
 // execute starts a node as a command does, and returns the run that the command waits for. Its status is
 // empty if the node has died.
-func (c *modelCase) execute(dry bool, steps int64) tree.Run {
+func (c *modelCase) execute(dry bool, steps int64) syncs.Run {
 	l := &life{lands: c.chance(2), died: make(chan struct{})}
 	l.steps.Store(1 << 60)
 	sys := c.start(l)
@@ -424,7 +424,7 @@ func (c *modelCase) execute(dry bool, steps int64) tree.Run {
 	for approved := false; err == nil; state, err = sys.Syncs().Get(ctx, "s") {
 		run := state.Numbered(number)
 		switch {
-		case run.Status == tree.StatusHeld && !approved && !c.faults.unmounts:
+		case run.Status == syncs.StatusHeld && !approved && !c.faults.unmounts:
 			approved = true
 			if state, err = sys.Syncs().Approve(ctx, "s", number); err == nil {
 				number = state.Requested().Number
@@ -437,7 +437,7 @@ func (c *modelCase) execute(dry bool, steps int64) tree.Run {
 	if l.steps.Load() > 0 {
 		c.fail("the command has ended with %v", err)
 	}
-	return tree.Run{}
+	return syncs.Run{}
 }
 
 // start starts a node whose calls to the state store and to servers count as steps of its life.
@@ -465,8 +465,8 @@ func (c *modelCase) start(l *life) *actors.System {
 	return c.node()
 }
 
-func (c *modelCase) settings(dry bool) *tree.Spec {
-	spec := tree.Spec{Name: "s", Delete: c.options.delete, DryRun: dry}
+func (c *modelCase) settings(dry bool) *syncs.Spec {
+	spec := syncs.Spec{Name: "s", Delete: c.options.delete, DryRun: dry}
 	spec.Template = request.Spec{Source: c.from.url(), Destination: c.to.url(), Retries: 2}
 	if c.options.exclude != "" {
 		spec.Filter.Exclude = []string{c.options.exclude}
@@ -475,9 +475,9 @@ func (c *modelCase) settings(dry bool) *tree.Spec {
 		spec.IfExists = request.IfExistsSkip
 	}
 	if c.options.checksum {
-		spec.Compare = tree.CompareChecksum
+		spec.Compare = syncs.CompareChecksum
 	}
-	spec, invalid := tree.Normalize(spec)
+	spec, invalid := syncs.Normalize(spec)
 	if invalid != nil {
 		c.Fatal(invalid)
 	}

@@ -8,30 +8,30 @@ import (
 	"time"
 
 	"godwit/actors"
-	"godwit/transfer/tree"
+	"godwit/transfer/syncs"
 )
 
 // preview makes a dry run with the given settings, and returns it when it has completed.
-func (f *batchFixture) preview(sys *actors.System, spec tree.Spec) *tree.Run {
+func (f *batchFixture) preview(sys *actors.System, spec syncs.Spec) *syncs.Run {
 	f.Helper()
 	spec.DryRun = true
 	return f.awaitPreview(sys, f.mustSync(sys.Syncs().Create(f.Context(), &spec, true, true)))
 }
 
-func (f *batchFixture) awaitPreview(sys *actors.System, started *tree.State) *tree.Run {
+func (f *batchFixture) awaitPreview(sys *actors.System, started *syncs.State) *syncs.Run {
 	f.Helper()
 	settle(10 * time.Second)
 	run := f.mustSync(sys.Syncs().Get(f.Context(), started.Spec.Name)).Numbered(started.Requested().Number)
-	if !run.DryRun || run.Status != tree.StatusSucceeded {
+	if !run.DryRun || run.Status != syncs.StatusSucceeded {
 		f.Fatalf("the dry run is %+v", run)
 	}
 	return run
 }
 
 // reported returns the paths with an outcome in the report of a run.
-func (f *batchFixture) reported(sys *actors.System, run int64, outcome tree.Outcome) (paths []string) {
+func (f *batchFixture) reported(sys *actors.System, run int64, outcome syncs.Outcome) (paths []string) {
 	f.Helper()
-	for page, err := range sys.Syncs().Report(f.Context(), "s", run, []tree.Outcome{outcome}) {
+	for page, err := range sys.Syncs().Report(f.Context(), "s", run, []syncs.Outcome{outcome}) {
 		if err != nil {
 			f.Fatal(err)
 		}
@@ -43,7 +43,7 @@ func (f *batchFixture) reported(sys *actors.System, run int64, outcome tree.Outc
 }
 
 // withoutPreview returns the parts of the state that a dry run must not change.
-func (f *batchFixture) withoutPreview(sys *actors.System) *tree.State {
+func (f *batchFixture) withoutPreview(sys *actors.System) *syncs.State {
 	f.Helper()
 	s := f.state(sys)
 	s.Preview = nil
@@ -58,7 +58,7 @@ func TestSyncPreviewLeavesTheSyncAsItIs(t *testing.T) {
 			f.settings.Every = time.Minute
 			f.write(f.from, "f", 2, 10)
 			sys := b.node()
-			f.runSync(sys, tree.StatusSucceeded)
+			f.runSync(sys, syncs.StatusSucceeded)
 			f.mustSync(sys.Syncs().Pause(b.Context(), "s"))
 			return f, sys
 		},
@@ -83,18 +83,18 @@ func TestSyncPreviewLeavesTheSyncAsItIs(t *testing.T) {
 				other := f.settings
 				other.Filter.Include = []string{"later*"}
 				other.Every = 0
-				if c := f.preview(sys, other).Counts; c.Done[tree.New].Files != 1 {
+				if c := f.preview(sys, other).Counts; c.Done[syncs.New].Files != 1 {
 					b.Errorf("the dry run with other settings has %+v", c)
 				}
 				f.awaitPreview(sys, f.mustSync(sys.Syncs().Run(b.Context(), "s", true)))
-				if len(f.reported(sys, 0, tree.New)) == 0 {
+				if len(f.reported(sys, 0, syncs.New)) == 0 {
 					b.Error("the report of the dry run has no new file")
 				}
 				settle(5 * time.Minute)
 				if after := f.withoutPreview(sys); !reflect.DeepEqual(before, after) || f.published() != files {
 					b.Errorf("%d files and %+v have become\n%d files and %+v", files, before, f.published(), after)
 				}
-				f.runSync(sys, tree.StatusSucceeded)
+				f.runSync(sys, syncs.StatusSucceeded)
 				f.wantEqualFolders()
 				f.wantNoTrace(sys)
 			})
@@ -107,19 +107,19 @@ func TestSyncPreviewKeepsDeletionsThatWaitForApproval(t *testing.T) {
 		f := newBatchFixture(b, 0)
 		f.write(f.to, "extra", 3, 10)
 		sys := b.node()
-		held := f.runSync(sys, tree.StatusHeld).Number
+		held := f.runSync(sys, syncs.StatusHeld).Number
 		other := f.settings
 		other.Filter.Include = []string{"extra000"}
 		f.preview(sys, other)
 		dry := f.preview(sys, other).Number
-		if waiting, predicted := f.reported(sys, 0, tree.Deleted), f.reported(sys, dry, tree.Deleted); len(waiting) != 3 || len(predicted) != 1 {
+		if waiting, predicted := f.reported(sys, 0, syncs.Deleted), f.reported(sys, dry, syncs.Deleted); len(waiting) != 3 || len(predicted) != 1 {
 			b.Errorf("the report has %q, that of the dry run %q", waiting, predicted)
 		}
 		if keys, err := f.records.List(b.Context(), "pages/", "", 10); len(keys) != 2 {
 			b.Errorf("the pages are %v, %v; want one of the run and one of the last dry run", keys, err)
 		}
 		f.mustSync(sys.Syncs().Approve(b.Context(), "s", held))
-		f.awaitRun(sys, tree.StatusSucceeded)
+		f.awaitRun(sys, syncs.StatusSucceeded)
 		f.wantEqualFolders()
 	})
 }
@@ -131,14 +131,14 @@ func TestSyncPreviewUsesTheIndex(t *testing.T) {
 		f.write(f.from, "f", 2, 10)
 		f.write(f.to, "foreign", 1, 10)
 		sys := b.node()
-		f.runSync(sys, tree.StatusSucceeded)
+		f.runSync(sys, syncs.StatusSucceeded)
 		if err := os.Remove(filepath.Join(f.from, "f000")); err != nil {
 			b.Fatal(err)
 		}
 		other := f.settings
-		other.Delete = tree.DeleteOwn
+		other.Delete = syncs.DeleteOwn
 		f.preview(sys, other)
-		if paths := f.reported(sys, 0, tree.Deleted); len(paths) != 1 || paths[0] != "f000" {
+		if paths := f.reported(sys, 0, syncs.Deleted); len(paths) != 1 || paths[0] != "f000" {
 			b.Errorf("the dry run would delete %q", paths)
 		}
 	})
@@ -153,7 +153,7 @@ func TestSyncDraftCannotRunAndExpires(t *testing.T) {
 		if _, err := sys.Syncs().Run(b.Context(), "s", false); err == nil {
 			b.Error("a sync that was never created has a run")
 		}
-		settle(tree.DraftLifetime + time.Minute)
+		settle(syncs.DraftLifetime + time.Minute)
 		for _, prefix := range []string{"shards/", "pages/"} {
 			if keys, err := f.records.List(b.Context(), prefix, "", 10); err != nil || len(keys) > 0 {
 				b.Errorf("left: %v, %v", keys, err)
@@ -162,8 +162,8 @@ func TestSyncDraftCannotRunAndExpires(t *testing.T) {
 
 		f.preview(sys, f.settings)
 		f.mustSync(sys.Syncs().Create(b.Context(), &f.settings, false, true))
-		settle(2 * tree.DraftLifetime)
-		f.awaitRun(sys, tree.StatusSucceeded)
+		settle(2 * syncs.DraftLifetime)
+		f.awaitRun(sys, syncs.StatusSucceeded)
 		f.wantEqualFolders()
 	})
 }
@@ -176,7 +176,7 @@ func TestSyncThatIsStoredAsDryStaysDry(t *testing.T) {
 		sys := b.node()
 		f.mustSync(sys.Syncs().Create(b.Context(), &f.settings, false, false))
 		f.mustSync(sys.Syncs().Run(b.Context(), "s", false))
-		if run := f.awaitRun(sys, tree.StatusSucceeded); !run.DryRun || f.published() != 0 {
+		if run := f.awaitRun(sys, syncs.StatusSucceeded); !run.DryRun || f.published() != 0 {
 			b.Errorf("%d files after the run %+v", f.published(), run)
 		}
 	})

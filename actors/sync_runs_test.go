@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"godwit/actors"
+	"godwit/transfer/syncs"
 	"godwit/transfer/task"
-	"godwit/transfer/tree"
 )
 
 // duringRun returns a node on which the first run has listed the source and is still copying.
@@ -27,12 +27,12 @@ func duringRun(b *bubble, onDemand bool) (*batchFixture, *actors.System) {
 }
 
 func TestSyncFollowsAnEarlierRunWithOneForAllCallers(t *testing.T) {
-	for name, request := range map[string]func(*batchFixture, *actors.System) (*tree.State, error){
+	for name, request := range map[string]func(*batchFixture, *actors.System) (*syncs.State, error){
 		"create": (*batchFixture).startSync,
-		"run": func(f *batchFixture, sys *actors.System) (*tree.State, error) {
+		"run": func(f *batchFixture, sys *actors.System) (*syncs.State, error) {
 			return sys.Syncs().Run(f.Context(), "s", false)
 		},
-		"resume": func(f *batchFixture, sys *actors.System) (*tree.State, error) {
+		"resume": func(f *batchFixture, sys *actors.System) (*syncs.State, error) {
 			f.mustSync(sys.Syncs().Pause(f.Context(), "s"))
 			return sys.Syncs().Resume(f.Context(), "s")
 		},
@@ -42,11 +42,11 @@ func TestSyncFollowsAnEarlierRunWithOneForAllCallers(t *testing.T) {
 				f, sys := duringRun(b, false)
 				f.write(f.from, "later", 1, 10)
 				for range 3 {
-					if own := f.mustSync(request(f, sys)).Requested(); own.Number != 2 || own.Status != tree.StatusRunning {
+					if own := f.mustSync(request(f, sys)).Requested(); own.Number != 2 || own.Status != syncs.StatusRunning {
 						b.Errorf("the caller gets run %d, which is %s", own.Number, own.Status)
 					}
 				}
-				if run := f.awaitRun(sys, tree.StatusSucceeded); run.Number != 2 {
+				if run := f.awaitRun(sys, syncs.StatusSucceeded); run.Number != 2 {
 					b.Errorf("the last run is %d", run.Number)
 				}
 				f.wantEqualFolders()
@@ -63,11 +63,11 @@ func TestSyncKeepsTheQueuedRunOfAnotherCommand(t *testing.T) {
 		own := f.mustSync(f.startSync(sys)).Requested().Number
 		sys.Abandon()
 		sys = b.node()
-		if run := f.state(sys).Numbered(own); run.Status != tree.StatusPaused {
+		if run := f.state(sys).Numbered(own); run.Status != syncs.StatusPaused {
 			b.Errorf("the queued run is %s", run.Status)
 		}
 		f.mustSync(sys.Syncs().Resume(b.Context(), "s"))
-		if run := f.awaitRun(sys, tree.StatusSucceeded); run.Number != own {
+		if run := f.awaitRun(sys, syncs.StatusSucceeded); run.Number != own {
 			b.Errorf("the last run is %d, want %d", run.Number, own)
 		}
 	})
@@ -78,8 +78,8 @@ func TestSyncCancelsTheQueuedRunOfOtherSettings(t *testing.T) {
 		f, sys := duringRun(b, false)
 		own := f.mustSync(f.startSync(sys)).Requested().Number
 		f.settings.Filter.Exclude = []string{"f*"}
-		f.runSync(sys, tree.StatusSucceeded)
-		if run := f.state(sys).Numbered(own); run.Status != tree.StatusCanceled {
+		f.runSync(sys, syncs.StatusSucceeded)
+		if run := f.state(sys).Numbered(own); run.Status != syncs.StatusCanceled {
 			b.Errorf("the run of the first caller is %s, although its files were excluded", run.Status)
 		}
 	})
@@ -90,14 +90,14 @@ func TestSyncReportsAnApprovalWithTheRunThatFollows(t *testing.T) {
 		f := newBatchFixture(b, 0)
 		f.write(f.to, "extra", 3, 10)
 		sys := b.node()
-		f.runSync(sys, tree.StatusHeld)
+		f.runSync(sys, syncs.StatusHeld)
 		f.mustSync(sys.Syncs().Approve(b.Context(), "s", 0))
-		run := f.awaitRun(sys, tree.StatusSucceeded)
-		if paths := f.reported(sys, 0, tree.Deleted); len(paths) != 3 || run.Total().Done[tree.Deleted].Files != 3 {
+		run := f.awaitRun(sys, syncs.StatusSucceeded)
+		if paths := f.reported(sys, 0, syncs.Deleted); len(paths) != 3 || run.Total().Done[syncs.Deleted].Files != 3 {
 			b.Errorf("the report has %q, and the counts are %+v", paths, run.Total())
 		}
-		f.runSync(sys, tree.StatusSucceeded)
-		if paths := f.reported(sys, 0, tree.Deleted); len(paths) != 0 {
+		f.runSync(sys, syncs.StatusSucceeded)
+		if paths := f.reported(sys, 0, syncs.Deleted); len(paths) != 0 {
 			b.Errorf("the report of the next run has %q", paths)
 		}
 		if keys, err := f.records.List(b.Context(), "pages/", "", 10); len(keys) != 0 {
@@ -123,8 +123,8 @@ func TestSyncAnnouncesAResumedRunWithTheRunThatFollows(t *testing.T) {
 				}
 				f.write(f.from, "later", 1, 10)
 				f.settings.Task = &task.Spec{Kind: task.Notification, Channel: "ops"}
-				run := f.runSync(sys, tree.StatusSucceeded)
-				if paths := f.reported(sys, 0, tree.New); len(paths) != 21 {
+				run := f.runSync(sys, syncs.StatusSucceeded)
+				if paths := f.reported(sys, 0, syncs.New); len(paths) != 21 {
 					b.Errorf("the report has %q", paths)
 				}
 				tasks, _, err := sys.Tasks(b.Context(), "", 10)

@@ -10,21 +10,21 @@ import (
 	"godwit/actors"
 	"godwit/storage"
 	"godwit/storage/storagetest"
-	"godwit/transfer/tree"
+	"godwit/transfer/syncs"
 )
 
 // useSource gives the sync a folder as its source. An unnamed sync gets the name that follows from it.
 func (f *batchFixture) useSource(folder string, named bool) {
 	f.from = folder
-	f.settings.Delete = tree.DeleteOwn
+	f.settings.Delete = syncs.DeleteOwn
 	f.settings.Template.Source = "file://" + folder + "/"
 	if !named {
-		f.settings.Name = tree.DeriveName(&f.settings.Template)
+		f.settings.Name = syncs.DeriveName(&f.settings.Template)
 	}
 }
 
 // runAs runs the sync under its present name, and checks the status.
-func (f *batchFixture) runAs(sys *actors.System, want tree.Status) {
+func (f *batchFixture) runAs(sys *actors.System, want syncs.Status) {
 	f.Helper()
 	number := f.mustSync(f.startSync(sys)).Requested().Number
 	settle(time.Minute)
@@ -48,17 +48,17 @@ func TestSyncKeepsItsFilesWhenTheSourceChanges(t *testing.T) {
 			f.write(f.from, "f", 3, 10)
 			f.write(f.from, "monday", 1, 10)
 			sys := b.node()
-			f.runAs(sys, tree.StatusSucceeded)
+			f.runAs(sys, syncs.StatusSucceeded)
 
 			f.useSource(b.TempDir(), named)
 			f.write(f.from, "f", 3, 10)
 			if err := os.WriteFile(filepath.Join(f.from, "f000"), []byte("0123456789"), 0o644); err != nil {
 				b.Fatal(err)
 			}
-			if c := f.preview(sys, f.settings).Counts; c.Done[tree.Deleted].Files != 1 || f.published() != 4 {
+			if c := f.preview(sys, f.settings).Counts; c.Done[syncs.Deleted].Files != 1 || f.published() != 4 {
 				b.Errorf("%d files after a dry run with %+v", f.published(), c)
 			}
-			f.runAs(sys, tree.StatusSucceeded)
+			f.runAs(sys, syncs.StatusSucceeded)
 			f.wantEqualFolders()
 			f.wantOneSync(sys)
 		})
@@ -73,10 +73,10 @@ func TestSyncsThatFillOneFolderDoNotDeleteEachOthersFiles(t *testing.T) {
 		f.write(music, "song", 1, 10)
 		sys := b.node()
 		f.useSource(photos, false)
-		f.runAs(sys, tree.StatusSucceeded)
+		f.runAs(sys, syncs.StatusSucceeded)
 		for _, source := range []string{music, music, photos, music, photos} {
 			f.useSource(source, false)
-			f.runAs(sys, tree.StatusHeld)
+			f.runAs(sys, syncs.StatusHeld)
 		}
 		if f.published() != 10 {
 			b.Errorf("%d of 10 files are left", f.published())
@@ -103,7 +103,7 @@ func TestSyncTakesOverFromAnInterruptedRunButNotFromARunningOne(t *testing.T) {
 		}
 		sys.Abandon()
 		sys = b.node()
-		f.runAs(sys, tree.StatusSucceeded)
+		f.runAs(sys, syncs.StatusSucceeded)
 		f.wantEqualFolders()
 		f.wantOneSync(sys)
 	})
@@ -117,7 +117,7 @@ func TestSyncTakeoverSurvivesCrashAtEveryWrite(t *testing.T) {
 			f.useSource(b.TempDir(), false)
 			f.write(f.from, "f", 2, 10)
 			sys := b.node()
-			f.runAs(sys, tree.StatusSucceeded)
+			f.runAs(sys, syncs.StatusSucceeded)
 			f.useSource(b.TempDir(), false)
 			f.write(f.from, "f", 1, 10)
 			var writes atomic.Int32
@@ -136,7 +136,7 @@ func TestSyncTakeoverSurvivesCrashAtEveryWrite(t *testing.T) {
 			sys.Abandon()
 			b.hook = nil
 			sys = b.node()
-			f.runAs(sys, tree.StatusSucceeded)
+			f.runAs(sys, syncs.StatusSucceeded)
 			f.wantEqualFolders()
 			f.wantOneSync(sys)
 		})

@@ -15,18 +15,18 @@ import (
 	"godwit/storage"
 	"godwit/storage/storagetest"
 	"godwit/transfer/errcode"
-	"godwit/transfer/tree"
+	"godwit/transfer/syncs"
 )
 
 // startSync creates the sync of the fixture, or finds it, and starts or resumes a run.
-func (f *batchFixture) startSync(sys *actors.System) (*tree.State, error) {
+func (f *batchFixture) startSync(sys *actors.System) (*syncs.State, error) {
 	ctx, cancel := context.WithTimeout(f.Context(), 15*time.Second)
 	defer cancel()
 	spec := f.settings
 	return sys.Syncs().Create(ctx, &spec, true, true)
 }
 
-func (f *batchFixture) mustSync(state *tree.State, err error) *tree.State {
+func (f *batchFixture) mustSync(state *syncs.State, err error) *syncs.State {
 	f.Helper()
 	if err != nil {
 		f.Fatal(err)
@@ -34,13 +34,13 @@ func (f *batchFixture) mustSync(state *tree.State, err error) *tree.State {
 	return state
 }
 
-func (f *batchFixture) state(sys *actors.System) *tree.State {
+func (f *batchFixture) state(sys *actors.System) *syncs.State {
 	f.Helper()
 	return f.mustSync(sys.Syncs().Get(f.Context(), "s"))
 }
 
 // awaitRun waits until the last run has ended with a status.
-func (f *batchFixture) awaitRun(sys *actors.System, want tree.Status) *tree.Run {
+func (f *batchFixture) awaitRun(sys *actors.System, want syncs.Status) *syncs.Run {
 	f.Helper()
 	for end := time.Now().Add(10 * time.Minute); ; settle(time.Second) {
 		state := f.mustSync(sys.Syncs().Get(f.Context(), "s"))
@@ -54,7 +54,7 @@ func (f *batchFixture) awaitRun(sys *actors.System, want tree.Status) *tree.Run 
 	}
 }
 
-func (f *batchFixture) runSync(sys *actors.System, want tree.Status) *tree.Run {
+func (f *batchFixture) runSync(sys *actors.System, want syncs.Status) *syncs.Run {
 	f.Helper()
 	f.mustSync(f.startSync(sys))
 	return f.awaitRun(sys, want)
@@ -118,8 +118,8 @@ func TestSyncSurvivesCrashAtEveryWrite(t *testing.T) {
 			if _, err := sys.Syncs().Get(b.Context(), "s"); err != nil {
 				f.mustSync(f.startSync(sys))
 			}
-			run := f.awaitRun(sys, tree.StatusSucceeded)
-			if done := run.Counts.Done; run.Number != 1 || done[tree.New].Files != 2 || done[tree.Deleted].Files != 1 {
+			run := f.awaitRun(sys, syncs.StatusSucceeded)
+			if done := run.Counts.Done; run.Number != 1 || done[syncs.New].Files != 2 || done[syncs.Deleted].Files != 1 {
 				b.Errorf("run %d has the counts %+v", run.Number, run.Counts)
 			}
 			f.wantEqualFolders()
@@ -133,7 +133,7 @@ func TestSyncHoldsDeletionsUntilApproved(t *testing.T) {
 		f := newBatchFixture(b, 0)
 		f.write(f.to, "extra", 3, 10)
 		sys := b.node()
-		f.runSync(sys, tree.StatusHeld)
+		f.runSync(sys, syncs.StatusHeld)
 		if names, _ := os.ReadDir(f.to); len(names) != 3 {
 			b.Fatalf("the destination has %v before the approval", names)
 		}
@@ -142,8 +142,8 @@ func TestSyncHoldsDeletionsUntilApproved(t *testing.T) {
 		sys = b.node()
 		f.write(f.from, "since the run", 1, 10)
 		f.mustSync(sys.Syncs().Approve(b.Context(), "s", 0))
-		f.awaitRun(sys, tree.StatusSucceeded)
-		if run := f.state(sys).Numbered(1); run.Counts.Done[tree.Deleted].Files != 3 {
+		f.awaitRun(sys, syncs.StatusSucceeded)
+		if run := f.state(sys).Numbered(1); run.Counts.Done[syncs.Deleted].Files != 3 {
 			b.Errorf("counts %+v", run.Counts)
 		}
 		f.wantEqualFolders()
@@ -157,16 +157,16 @@ func TestSyncDoesNotApproveDeletionsOfAnotherRun(t *testing.T) {
 		f := newBatchFixture(b, 0)
 		f.write(f.to, "extra", 3, 10)
 		sys := b.node()
-		reviewed := f.runSync(sys, tree.StatusHeld).Number
+		reviewed := f.runSync(sys, syncs.StatusHeld).Number
 		f.write(f.to, "more", 2, 10)
-		last := f.runSync(sys, tree.StatusHeld).Number
+		last := f.runSync(sys, syncs.StatusHeld).Number
 		_, err := sys.Syncs().Approve(b.Context(), "s", reviewed)
 		settle(time.Minute)
 		if names, _ := os.ReadDir(f.to); err == nil || len(names) != 5 {
 			b.Errorf("the destination has %v; approval: %v", names, err)
 		}
 		f.mustSync(sys.Syncs().Approve(b.Context(), "s", last))
-		f.awaitRun(sys, tree.StatusSucceeded)
+		f.awaitRun(sys, syncs.StatusSucceeded)
 		f.wantEqualFolders()
 	})
 }
@@ -177,7 +177,7 @@ func TestSyncDoesNotApproveDeletionsOfOtherSettings(t *testing.T) {
 		f := newBatchFixture(b, 0)
 		f.write(f.to, "extra", 3, 10)
 		sys := b.node()
-		f.runSync(sys, tree.StatusHeld)
+		f.runSync(sys, syncs.StatusHeld)
 		f.settings.Filter.Exclude = []string{"extra*"}
 		f.mustSync(sys.Syncs().Create(b.Context(), &f.settings, true, false))
 		_, err := sys.Syncs().Approve(b.Context(), "s", 0)
@@ -194,11 +194,11 @@ func TestSyncWithMissingSourceDeletesNothing(t *testing.T) {
 		f.settings.MaxDelete.Off = true
 		f.write(f.from, "f", 3, 10)
 		sys := b.node()
-		f.runSync(sys, tree.StatusSucceeded)
+		f.runSync(sys, syncs.StatusSucceeded)
 		if err := os.RemoveAll(f.from); err != nil {
 			b.Fatal(err)
 		}
-		if run := f.runSync(sys, tree.StatusFailed); run.Err == nil || run.Err.Code != errcode.SourceMissing {
+		if run := f.runSync(sys, syncs.StatusFailed); run.Err == nil || run.Err.Code != errcode.SourceMissing {
 			b.Errorf("error %v", run.Err)
 		}
 		names, _ := os.ReadDir(f.to)
@@ -220,7 +220,7 @@ func TestSyncDryRunChangesNothing(t *testing.T) {
 			b.Fatal("cannot write", old)
 		}
 		sys := b.node()
-		if c := f.preview(sys, f.settings).Counts; c.Done[tree.New].Files != 2 || c.Done[tree.Changed].Files != 1 || c.Done[tree.Deleted].Files != 1 {
+		if c := f.preview(sys, f.settings).Counts; c.Done[syncs.New].Files != 2 || c.Done[syncs.Changed].Files != 1 || c.Done[syncs.Deleted].Files != 1 {
 			b.Errorf("counts %+v", c)
 		}
 		names, _ := os.ReadDir(f.to)
@@ -245,8 +245,8 @@ func TestSyncPausesAndKeepsWhatACanceledRunCopied(t *testing.T) {
 			b.Fatalf("%d files at the pause, %d later", before, f.published())
 		}
 		f.mustSync(sys.Syncs().Cancel(b.Context(), "s"))
-		copied := f.awaitRun(sys, tree.StatusCanceled).Counts.Done[tree.New].Files
-		if c := f.runSync(sys, tree.StatusSucceeded).Counts; copied == 0 || c.Done[tree.Unchanged].Files != copied {
+		copied := f.awaitRun(sys, syncs.StatusCanceled).Counts.Done[syncs.New].Files
+		if c := f.runSync(sys, syncs.StatusSucceeded).Counts; copied == 0 || c.Done[syncs.Unchanged].Files != copied {
 			b.Errorf("the canceled run copied %d files; the next has %+v", copied, c)
 		}
 		f.wantEqualFolders()
@@ -280,8 +280,8 @@ func TestSyncOfKilledCommandWaitsForTheCommand(t *testing.T) {
 			b.Fatalf("%d files at the start of an unrelated command, %d later", before, f.published())
 		}
 		f.write(f.from, "since the kill", 1, 10)
-		own := f.runSync(sys, tree.StatusSucceeded)
-		if first := f.state(sys).Numbered(1); first.Counts.Done[tree.New].Files != 20 || own.Number != 2 {
+		own := f.runSync(sys, syncs.StatusSucceeded)
+		if first := f.state(sys).Numbered(1); first.Counts.Done[syncs.New].Files != 20 || own.Number != 2 {
 			b.Errorf("the first run has %+v, and the last run is %d; want the first to resume, and one to follow", first.Counts, own.Number)
 		}
 		f.wantEqualFolders()
@@ -334,7 +334,7 @@ func TestSyncContinuesOnAnotherNode(t *testing.T) {
 		settle(5 * time.Second)
 		c.kill(node, true)
 		settle(15 * time.Second)
-		if run := f.awaitRun(c.any(0), tree.StatusSucceeded); run.Number != 1 || run.Counts.Done[tree.New].Files != 20 {
+		if run := f.awaitRun(c.any(0), syncs.StatusSucceeded); run.Number != 1 || run.Counts.Done[syncs.New].Files != 20 {
 			c.Errorf("run %d has the counts %+v", run.Number, run.Counts)
 		}
 		f.wantEqualFolders()
@@ -356,7 +356,7 @@ func TestSyncDryRunLeavesAnActiveRunAlone(t *testing.T) {
 		if _, err := f.startSync(sys); err == nil {
 			b.Error("the dry run was not refused")
 		}
-		f.awaitRun(sys, tree.StatusSucceeded)
+		f.awaitRun(sys, syncs.StatusSucceeded)
 		f.wantEqualFolders()
 	})
 }
@@ -369,8 +369,8 @@ type syncMeter struct {
 
 func (m *syncMeter) SyncDeadline(_ string, deadline time.Time) { m.deadline.Store(&deadline) }
 
-func (m *syncMeter) SyncEnded(status tree.Status) {
-	if status == tree.StatusSucceeded {
+func (m *syncMeter) SyncEnded(status syncs.Status) {
+	if status == syncs.StatusSucceeded {
 		m.succeeded.Add(1)
 	}
 }
@@ -381,7 +381,7 @@ func TestSyncIsOverdueWhenItsRunsFail(t *testing.T) {
 		b.config = func(c *actors.Config) { c.Backends, c.SyncMeter = f.backends, m }
 		f.settings.Every = time.Minute
 		sys := b.node()
-		f.runSync(sys, tree.StatusSucceeded)
+		f.runSync(sys, syncs.StatusSucceeded)
 		if settle(150 * time.Second); m.succeeded.Load() != 3 || !m.deadline.Load().After(time.Now()) {
 			b.Errorf("%d runs have succeeded, the deadline is %v", m.succeeded.Load(), m.deadline.Load())
 		}
@@ -409,10 +409,10 @@ func TestSyncExplainsThatItCannotReachABatch(t *testing.T) {
 		c.refused.set(func(_, kind string) bool { return kind == "entity" })
 		f.mustSync(f.startSync(sys))
 		settle(time.Minute)
-		if run := f.mustSync(sys.Syncs().Get(c.Context(), "s")).Last(); run.Status != tree.StatusRunning || !strings.Contains(run.Reason, "earlier version") {
+		if run := f.mustSync(sys.Syncs().Get(c.Context(), "s")).Last(); run.Status != syncs.StatusRunning || !strings.Contains(run.Reason, "earlier version") {
 			c.Errorf("the run is %s: %q", run.Status, run.Reason)
 		}
 		c.refused.set(nil)
-		f.awaitRun(sys, tree.StatusSucceeded)
+		f.awaitRun(sys, syncs.StatusSucceeded)
 	})
 }

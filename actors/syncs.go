@@ -9,10 +9,10 @@ import (
 	"godwit/actors/internal/message"
 	"godwit/actors/record"
 	recordpb "godwit/protos/godwit/record/v1"
-	"godwit/storage/mirror"
 	"godwit/storage/pages"
+	"godwit/storage/syncio"
 	"godwit/transfer/errcode"
-	"godwit/transfer/tree"
+	"godwit/transfer/syncs"
 )
 
 // Syncs provides access to the syncs of all nodes. It is safe for concurrent use. The states that
@@ -41,9 +41,9 @@ func (rt *router) place(id string) (node string, nodes int) {
 
 // Create records a sync, whose spec must be normalized. If a sync of that name exists, it must have
 // the same settings, unless replace is set. If run is set, Create also requests a run, as
-// [Syncs.Run] does. With replace and spec.DryRun it starts a [tree.Preview] and stores no settings; see
+// [Syncs.Run] does. With replace and spec.DryRun it starts a [syncs.Preview] and stores no settings; see
 // CreateSyncRequest for the exceptions.
-func (s Syncs) Create(ctx context.Context, spec *tree.Spec, replace, run bool) (*tree.State, error) {
+func (s Syncs) Create(ctx context.Context, spec *syncs.Spec, replace, run bool) (*syncs.State, error) {
 	cfg, own := &s.router.cfg, *spec
 	if err := s.check(spec); err != nil {
 		return nil, err
@@ -62,9 +62,9 @@ func (s Syncs) Create(ctx context.Context, spec *tree.Spec, replace, run bool) (
 }
 
 // check applies the access rules.
-func (s Syncs) check(spec *tree.Spec) error {
+func (s Syncs) check(spec *syncs.Spec) error {
 	access := s.router.cfg.accessOf(spec.Name)
-	file, err := spec.File("x", &tree.Entry{Path: "x"})
+	file, err := spec.File("x", &syncs.Entry{Path: "x"})
 	if err != nil {
 		return err
 	}
@@ -82,45 +82,45 @@ func (s Syncs) check(spec *tree.Spec) error {
 	return nil
 }
 
-func (s Syncs) ask(ctx context.Context, name, op string) (*tree.State, error) {
+func (s Syncs) ask(ctx context.Context, name, op string) (*syncs.State, error) {
 	return s.requests.AskSync(ctx, name, op, &recordpb.SyncCall{})
 }
 
 // Get returns the current state of a sync.
-func (s Syncs) Get(ctx context.Context, name string) (*tree.State, error) {
+func (s Syncs) Get(ctx context.Context, name string) (*syncs.State, error) {
 	return s.ask(ctx, name, message.OpGet)
 }
 
 // List returns the first syncs in the namespace of ctx after a name, and whether there are more.
 // Drafts are included.
-func (s Syncs) List(ctx context.Context, after string, limit int) ([]*tree.State, bool, error) {
+func (s Syncs) List(ctx context.Context, after string, limit int) ([]*syncs.State, bool, error) {
 	return s.requests.ListSyncs(ctx, after, limit, s.Get)
 }
 
-// Run requests a run that lists the source after the call; see [tree.State.Requested]. An unfinished
-// run is resumed and ends first. A dry run is a [tree.Preview], and changes nothing else.
-func (s Syncs) Run(ctx context.Context, name string, dryRun bool) (*tree.State, error) {
+// Run requests a run that lists the source after the call; see [syncs.State.Requested]. An unfinished
+// run is resumed and ends first. A dry run is a [syncs.Preview], and changes nothing else.
+func (s Syncs) Run(ctx context.Context, name string, dryRun bool) (*syncs.State, error) {
 	return s.requests.AskSync(ctx, name, message.OpRun, &recordpb.SyncCall{DryRun: dryRun})
 }
 
 // Pause stops the active run and the schedule until Resume.
-func (s Syncs) Pause(ctx context.Context, name string) (*tree.State, error) {
+func (s Syncs) Pause(ctx context.Context, name string) (*syncs.State, error) {
 	return s.ask(ctx, name, message.OpPause)
 }
 
 // Resume ends a pause. An unfinished run is followed by a new one.
-func (s Syncs) Resume(ctx context.Context, name string) (*tree.State, error) {
+func (s Syncs) Resume(ctx context.Context, name string) (*syncs.State, error) {
 	return s.ask(ctx, name, message.OpResume)
 }
 
 // Cancel ends the active run and drops a queued run.
-func (s Syncs) Cancel(ctx context.Context, name string) (*tree.State, error) {
+func (s Syncs) Cancel(ctx context.Context, name string) (*syncs.State, error) {
 	return s.ask(ctx, name, message.OpCancel)
 }
 
 // Approve executes the deletions that the last run held back. Unless run is 0, it must be the
 // number of the last run. A new run follows.
-func (s Syncs) Approve(ctx context.Context, name string, run int64) (*tree.State, error) {
+func (s Syncs) Approve(ctx context.Context, name string, run int64) (*syncs.State, error) {
 	return s.requests.AskSync(ctx, name, message.OpApprove, &recordpb.SyncCall{ApprovedRun: run})
 }
 
@@ -131,7 +131,7 @@ func (s Syncs) Delete(ctx context.Context, name string) error {
 }
 
 // all returns the syncs and drafts in the namespace of ctx.
-func (s Syncs) all(ctx context.Context) (all []*tree.State, _ error) {
+func (s Syncs) all(ctx context.Context) (all []*syncs.State, _ error) {
 	for after := ""; ; {
 		page, more, err := s.List(ctx, after, 100)
 		all = append(all, page...)
@@ -145,7 +145,7 @@ func (s Syncs) all(ctx context.Context) (all []*tree.State, _ error) {
 // removeDrafts removes the drafts in the namespace of ctx, unless it also has a sync.
 func (s Syncs) removeDrafts(ctx context.Context) error {
 	all, err := s.all(ctx)
-	if err != nil || slices.ContainsFunc(all, func(state *tree.State) bool { return !state.Draft }) {
+	if err != nil || slices.ContainsFunc(all, func(state *syncs.State) bool { return !state.Draft }) {
 		return err
 	}
 	for _, draft := range all {
@@ -156,12 +156,12 @@ func (s Syncs) removeDrafts(ctx context.Context) error {
 	return nil
 }
 
-func (s Syncs) pagesOf(state *tree.State) *pages.Store {
+func (s Syncs) pagesOf(state *syncs.State) *pages.Store {
 	return pages.Open(s.router.cfg.Pages, pages.Prefix(state.Spec.Name, state.Created))
 }
 
 // checkEnded refuses a run that does not exist or has not ended.
-func checkEnded(name string, run *tree.Run) error {
+func checkEnded(name string, run *syncs.Run) error {
 	if run == nil || !run.Status.Ended() {
 		return errcode.Errorf(errcode.State, "sync %s has no run that has ended, or a run is in progress; see 'godwit sync show %[1]s'", name)
 	}
@@ -169,10 +169,10 @@ func checkEnded(name string, run *tree.Run) error {
 }
 
 // entries calls read with the state of a sync, and yields the resulting entries.
-func (s Syncs) entries(ctx context.Context, name string, read func(*tree.State) (iter.Seq2[[]tree.Entry, error], error)) iter.Seq2[[]tree.Entry, error] {
-	return func(yield func([]tree.Entry, error) bool) {
+func (s Syncs) entries(ctx context.Context, name string, read func(*syncs.State) (iter.Seq2[[]syncs.Entry, error], error)) iter.Seq2[[]syncs.Entry, error] {
+	return func(yield func([]syncs.Entry, error) bool) {
 		state, err := s.Get(ctx, name)
-		var all iter.Seq2[[]tree.Entry, error]
+		var all iter.Seq2[[]syncs.Entry, error]
 		if err == nil {
 			all, err = read(state)
 		}
@@ -196,9 +196,9 @@ func (s Syncs) entries(ctx context.Context, name string, read func(*tree.State) 
 }
 
 // Report yields the entries of a run that have one of the outcomes, or all entries. See
-// [tree.State.Reported] for the number.
-func (s Syncs) Report(ctx context.Context, name string, number int64, only []tree.Outcome) iter.Seq2[[]tree.Entry, error] {
-	return s.entries(ctx, name, func(state *tree.State) (iter.Seq2[[]tree.Entry, error], error) {
+// [syncs.State.Reported] for the number.
+func (s Syncs) Report(ctx context.Context, name string, number int64, only []syncs.Outcome) iter.Seq2[[]syncs.Entry, error] {
+	return s.entries(ctx, name, func(state *syncs.State) (iter.Seq2[[]syncs.Entry, error], error) {
 		run := state.Reported(number)
 		if err := checkEnded(name, run); err != nil {
 			return nil, err
@@ -209,14 +209,14 @@ func (s Syncs) Report(ctx context.Context, name string, number int64, only []tre
 
 // Verify compares the destination of a sync with its index. If content is set, Verify also reads
 // the files.
-func (s Syncs) Verify(ctx context.Context, name string, content bool) iter.Seq2[[]tree.Entry, error] {
-	return s.entries(ctx, name, func(state *tree.State) (iter.Seq2[[]tree.Entry, error], error) {
+func (s Syncs) Verify(ctx context.Context, name string, content bool) iter.Seq2[[]syncs.Entry, error] {
+	return s.entries(ctx, name, func(state *syncs.State) (iter.Seq2[[]syncs.Entry, error], error) {
 		spec, run := &state.Spec, state.Last()
 		if err := checkEnded(name, run); err != nil {
 			return nil, err
 		}
 		rules := spec.Rules(run.Number, run.Started)
-		m, err := mirror.New(s.router.cfg.stores().For(ctx).BackendsOf(&spec.Template), spec, rules)
+		m, err := syncio.New(s.router.cfg.stores().For(ctx).BackendsOf(&spec.Template), spec, rules)
 		if err != nil {
 			return nil, err
 		}
@@ -225,7 +225,7 @@ func (s Syncs) Verify(ctx context.Context, name string, content bool) iter.Seq2[
 }
 
 // Failures groups the failures of the last run by code.
-func (s Syncs) Failures(ctx context.Context, state *tree.State) ([]tree.Failure, error) {
+func (s Syncs) Failures(ctx context.Context, state *syncs.State) ([]syncs.Failure, error) {
 	run := state.Last()
 	return s.pagesOf(state).Failures(ctx, run.Number, run.Table, run.Gaps)
 }

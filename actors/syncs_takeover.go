@@ -9,7 +9,7 @@ import (
 	"godwit/internal/retry"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
-	"godwit/transfer/tree"
+	"godwit/transfer/syncs"
 )
 
 // A sync that is about to become idle is checked every takeoverPoll, for at most takeoverTimeout.
@@ -21,7 +21,7 @@ const (
 // takeover makes sure that only one sync deletes in a place. It returns nil if no other sync does, the
 // change if spec can take over from the one that does, and otherwise an error. A dry run is never
 // refused, and leaves the other sync as it is.
-func (s Syncs) takeover(ctx context.Context, spec *tree.Spec, replace bool) (*tree.SourceChange, error) {
+func (s Syncs) takeover(ctx context.Context, spec *syncs.Spec, replace bool) (*syncs.SourceChange, error) {
 	if spec.Delete == "" || (spec.DryRun && !replace) {
 		return nil, nil
 	}
@@ -39,7 +39,7 @@ func (s Syncs) takeover(ctx context.Context, spec *tree.Spec, replace bool) (*tr
 		// new source is the one that comes next.
 		abandoned := s.router.cfg.OnDemand && (other.Interrupted || other.Paused)
 		switch {
-		case slices.ContainsFunc(rivals, func(r *tree.State) bool { return r.SourceChange.Settling() }):
+		case slices.ContainsFunc(rivals, func(r *syncs.State) bool { return r.SourceChange.Settling() }):
 		case spec.DryRun && succeeds:
 			return other.Handover(), nil
 		case spec.DryRun:
@@ -67,13 +67,13 @@ func (s Syncs) takeover(ctx context.Context, spec *tree.Spec, replace bool) (*tr
 }
 
 // errRival returns the refusal because of another sync. The format may refer to its name as %[1]s.
-func errRival(other *tree.State, format string) error {
+func errRival(other *syncs.State, format string) error {
 	return errcode.Errorf(errcode.State, "sync %[1]s "+format, namespace.Plain(other.Spec.Name))
 }
 
 // rivals returns the sync with the name of spec, or nil, and the other syncs that delete at its
 // destination. A sync from which the former is taking over does not count.
-func (s Syncs) rivals(ctx context.Context, spec *tree.Spec) (own *tree.State, rivals []*tree.State, _ error) {
+func (s Syncs) rivals(ctx context.Context, spec *syncs.Spec) (own *syncs.State, rivals []*syncs.State, _ error) {
 	all, err := s.all(ctx)
 	if err != nil {
 		return nil, nil, err
@@ -87,7 +87,7 @@ func (s Syncs) rivals(ctx context.Context, spec *tree.Spec) (own *tree.State, ri
 		}
 	}
 	if own != nil && own.SourceChange != nil {
-		rivals = slices.DeleteFunc(rivals, func(r *tree.State) bool { return r.Spec.Name == own.SourceChange.Predecessor })
+		rivals = slices.DeleteFunc(rivals, func(r *syncs.State) bool { return r.Spec.Name == own.SourceChange.Predecessor })
 	}
 	return own, rivals, nil
 }

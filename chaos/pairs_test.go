@@ -21,7 +21,7 @@ import (
 	"godwit/internal/cloudtest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/placetest"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
 // pair is a copy from one kind of place to another.
@@ -72,7 +72,7 @@ func TestEveryPairSurvivesAKill(t *testing.T) {
 		t.Fatalf("%v\n%s", err, c.Tails())
 	}
 	for _, p := range pairs {
-		if locator.SchemeNamed(p.to.Kind).TakesHTTPOptions() {
+		if place.SchemeNamed(p.to.Kind).TakesHTTPOptions() {
 			continue // ranges are written under the final name
 		}
 		if got := p.to.Get(p.name); got != nil {

@@ -19,7 +19,7 @@ import (
 	"godwit/storage/s3"
 	"godwit/storage/s3/aws"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
 // Cookies are the cookies of a command.
@@ -126,7 +126,7 @@ func (t toEarlierVersion) RoundTrip(r *http.Request) (*http.Response, error) {
 	if err = errors.Join(err, r.Body.Close()); err != nil {
 		return nil, err
 	}
-	if slices.ContainsFunc(locator.Schemes(), func(s locator.Scheme) bool {
+	if slices.ContainsFunc(place.Schemes(), func(s place.Scheme) bool {
 		return s.UsesOwnIdentity() && bytes.Contains(body, []byte(s.Name+"://"))
 	}) {
 		refusal := &recorder{header: http.Header{}}

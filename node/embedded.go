@@ -13,11 +13,11 @@ import (
 	"strings"
 	"time"
 
+	"godwit/internal/panics"
 	"godwit/node/api"
 	"godwit/node/callers"
 	"godwit/node/config"
 	"godwit/node/statestore"
-	"godwit/panics"
 	"godwit/storage"
 	"godwit/storage/recordlog"
 )

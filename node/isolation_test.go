@@ -24,7 +24,7 @@ import (
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/webtest"
 	"godwit/transfer/namespace"
-	"godwit/transfer/tree"
+	"godwit/transfer/syncs"
 )
 
 // team is a client that works in one namespace. Its root is a folder named "of-NAMESPACE". Tests
@@ -250,7 +250,7 @@ func TestNothingLeaksBetweenNamespaces(t *testing.T) {
 		m.local("tree/of-"+m.name, "small")
 		m.local("tree/second", "")
 	}
-	if err := os.Truncate(teams[1].file("tree/second"), tree.LargeFile+1); err != nil { // it becomes a transfer
+	if err := os.Truncate(teams[1].file("tree/second"), syncs.LargeFile+1); err != nil { // it becomes a transfer
 		t.Fatal(err)
 	}
 	methods, untested := scopedMethods(), scopedMethods()

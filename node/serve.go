@@ -9,10 +9,10 @@ import (
 	"net/http"
 	"time"
 
+	"godwit/internal/panics"
 	"godwit/node/api"
 	"godwit/node/config"
 	"godwit/node/ui"
-	"godwit/panics"
 )
 
 // Limits of the API's connections.

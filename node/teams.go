@@ -7,11 +7,11 @@ import (
 
 	"godwit/actors"
 	"godwit/actors/record"
+	"godwit/internal/panics"
 	"godwit/node/audit"
 	"godwit/node/config"
 	"godwit/node/issuers"
 	"godwit/node/teams"
-	"godwit/panics"
 	"godwit/storage"
 	"godwit/transfer/errcode"
 )

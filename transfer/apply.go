@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
 	"godwit/transfer/parts"
+	"godwit/transfer/place"
 	"godwit/transfer/remote"
 )
 
@@ -253,7 +253,7 @@ func (m *machine) request(whole bool) {
 	if whole {
 		offset = 0
 	}
-	m.addAttempt(Attempt{Time: m.c.Now, URL: locator.RedactURL(m.SourceURL()), Node: m.c.Node, Offset: offset, Whole: whole})
+	m.addAttempt(Attempt{Time: m.c.Now, URL: place.RedactURL(m.SourceURL()), Node: m.c.Node, Offset: offset, Whole: whole})
 	m.do(Open{URL: m.SourceURL(), Offset: offset, Whole: whole})
 }
 

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
 // FallbackKind is a kind of fallback.
@@ -72,11 +72,11 @@ func (s *State) fallback(kind FallbackKind) *Fallback {
 
 // SourceScheme returns the scheme of the server that delivers the content: either the source in
 // use, or the FTP server to which that source redirects.
-func (s *State) SourceScheme() locator.Scheme {
+func (s *State) SourceScheme() place.Scheme {
 	if v := s.Gen.Validator; v.FromFileServer() {
-		return locator.SchemeOf(v.Resource)
+		return place.SchemeOf(v.Resource)
 	}
-	return locator.SchemeOf(s.SourceURL())
+	return place.SchemeOf(s.SourceURL())
 }
 
 // MaxConnections returns the limit for connections to the source in use, 0 for automatic.

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/remote"
 	"godwit/transfer/request"
 )
@@ -33,8 +33,8 @@ func (m *machine) uploads() bool { return m.Spec.Direction == request.Upload }
 // beginSending starts an upload that got a slot.
 func (m *machine) beginSending() {
 	m.Attempts++
-	if !m.AwaitsSource() || locator.SchemeOf(m.Spec.Destination).ServesFiles() {
-		m.addAttempt(Attempt{Time: m.c.Now, URL: locator.RedactURL(m.Spec.Destination), Node: m.c.Node, Offset: m.Session.Offset})
+	if !m.AwaitsSource() || place.SchemeOf(m.Spec.Destination).ServesFiles() {
+		m.addAttempt(Attempt{Time: m.c.Now, URL: place.RedactURL(m.Spec.Destination), Node: m.c.Node, Offset: m.Session.Offset})
 	}
 	m.sendNext()
 }
@@ -353,9 +353,9 @@ func (m *machine) releaseSession(abort string) (left []UploadRef) {
 // file also drops its session if the path changes.
 func (m *machine) redirectSending(url string) {
 	s := &m.Session
-	origin := locator.OriginOf(url) != locator.OriginOf(m.Spec.Destination)
-	path := locator.RedactURL(url) != locator.RedactURL(m.Spec.Destination)
-	if origin && s.Protocol != remote.ProtocolS3 || path && (s.Protocol == remote.ProtocolRange || locator.SchemeOf(url).ServesFiles()) {
+	origin := place.OriginOf(url) != place.OriginOf(m.Spec.Destination)
+	path := place.RedactURL(url) != place.RedactURL(m.Spec.Destination)
+	if origin && s.Protocol != remote.ProtocolS3 || path && (s.Protocol == remote.ProtocolRange || place.SchemeOf(url).ServesFiles()) {
 		m.dropSession()
 	}
 	if m.Spec.Outgoing.InPlace && path {
@@ -376,7 +376,7 @@ func (m *machine) checkSending(url *string, headers *[]remote.Header) *errcode.E
 		return nil
 	}
 	if url != nil {
-		if err := locator.CheckTarget(*url, "url"); err != nil {
+		if err := place.CheckTarget(*url, "url"); err != nil {
 			return err
 		}
 		if err := request.CheckPartToken(&m.Spec.Outgoing, m.Spec.TargetURL(*url)); err != nil {

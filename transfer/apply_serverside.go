@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
 // When both ends are on one S3 server, the server copies the content: a small object with one
@@ -33,7 +33,7 @@ func (s *State) WantsServerSide() bool {
 // bytes to pass through the node.
 func (s *State) allowsServerSide() bool {
 	spec := &s.Spec
-	return locator.SchemeOf(spec.Source).HasBuckets() && locator.SchemeOf(spec.Destination).HasBuckets() &&
+	return place.SchemeOf(spec.Source).HasBuckets() && place.SchemeOf(spec.Destination).HasBuckets() &&
 		spec.SourceAccount == spec.DestinationAccount &&
 		!s.wantsSHA256() && !spec.RandomAccess && !spec.HasRateLimit() && spec.ContinueFrom == ""
 }

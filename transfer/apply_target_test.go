@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"godwit/transfer/content"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/remote"
 	"godwit/transfer/request"
 )
@@ -25,8 +25,8 @@ func TestTargetsAreNotCutShort(t *testing.T) {
 			t.Errorf("%s: %v, %s", url, err, spec.Destination)
 		}
 		upload := State{Spec: request.Spec{Direction: request.Upload, Destination: "http://h/"}, Phase: PhasePaused, Pauses: []PauseReason{PauseRecoverableError}, Resolving: true}
-		canonical, _ := locator.NormalizeURL(url, "url")
-		source, _ := locator.NormalizeReplacement(url, "url")
+		canonical, _ := place.NormalizeURL(url, "url")
+		source, _ := place.NormalizeReplacement(url, "url")
 		if _, _, err := Apply(upload, Update{Source: &source}, c); (err == nil) != good {
 			t.Errorf("update to %s: %v", url, err)
 		}
@@ -62,7 +62,7 @@ func TestNewURLsOfEveryScheme(t *testing.T) {
 		{upload, "sftp://h/a", "sftp://h/a"},
 		{upload, "s3://bucket/a", ""},
 	} {
-		url, e := locator.NormalizeReplacement(c.url, "url")
+		url, e := place.NormalizeReplacement(c.url, "url")
 		if e != nil {
 			t.Fatal(e)
 		}

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/remote"
 	"godwit/transfer/request"
 )
@@ -73,7 +73,7 @@ func (m *machine) headersFor(url *string) []remote.Header {
 	if m.uploads() {
 		old = m.Spec.Destination
 	}
-	if url == nil || locator.KeepsCredentials(old, *url) {
+	if url == nil || place.KeepsCredentials(old, *url) {
 		return m.Spec.Headers
 	}
 	return slices.DeleteFunc(slices.Clone(m.Spec.Headers), func(h remote.Header) bool {
@@ -137,7 +137,7 @@ func (m *machine) replaceSource(url string) {
 		return
 	}
 	m.Spec.SourceAccount = m.Spec.SourceAccount.Follow(m.Spec.Source, url)
-	if m.Spec.Source = url; locator.SchemeOf(url).TakesHTTPOptions() {
+	if m.Spec.Source = url; place.SchemeOf(url).TakesHTTPOptions() {
 		m.Spec.Source, _, _ = strings.Cut(url, "#")
 	}
 	m.Spec.Mirrors = nil
@@ -203,7 +203,7 @@ func (m *machine) replaceDownload(spec request.Spec, nonce string) {
 // content. Many servers derive validators from time and length, which can be the same for different
 // files.
 func sameFile(a, b *request.Spec) bool {
-	return SameRequest(a, b) && (b.HasChecksum() || locator.RemoteName(a.Source) == locator.RemoteName(b.Source))
+	return SameRequest(a, b) && (b.HasChecksum() || place.RemoteName(a.Source) == place.RemoteName(b.Source))
 }
 
 // SameRequest reports whether two specs have the same method and body, and the same account at the source.

@@ -5,8 +5,8 @@ import (
 
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
 	"godwit/transfer/parts"
+	"godwit/transfer/place"
 	"godwit/transfer/remote"
 	"godwit/transfer/request"
 )
@@ -302,5 +302,5 @@ func (s *State) SendURL() string {
 	if p := s.Session.Protocol; name == "" || p != remote.ProtocolPut && p != remote.ProtocolRange && !p.WritesFiles() {
 		return to
 	}
-	return locator.BelowURL(to, name)
+	return place.BelowURL(to, name)
 }

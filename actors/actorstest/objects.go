@@ -179,17 +179,17 @@ func (s sparse) ReadAt(p []byte, offset int64) (int, error) {
 	defer s.objects.mu.Unlock()
 	clear(p)
 	for from, data := range s.flushed {
-		place(p, offset, data, from)
+		copyOverlap(p, offset, data, from)
 	}
 	for _, part := range s.parts {
-		place(p, offset, part.data, part.Offset)
+		copyOverlap(p, offset, part.data, part.Offset)
 	}
 	return len(p), nil
 }
 
-// place copies the overlapping bytes from data to p. In the content, data begins at from and p
+// copyOverlap copies the overlapping bytes from data to p. In the content, data begins at from and p
 // begins at offset.
-func place(p []byte, offset int64, data []byte, from int64) {
+func copyOverlap(p []byte, offset int64, data []byte, from int64) {
 	if skip := offset - from; skip >= int64(len(data)) || -skip >= int64(len(p)) {
 		return
 	} else if skip > 0 {

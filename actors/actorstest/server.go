@@ -11,7 +11,7 @@ import (
 
 	"godwit/storage/backend/upload"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/remote"
 )
 
@@ -247,7 +247,7 @@ func (f *UploadServer) Discard(ctx context.Context, u *upload.Upload, url string
 
 func (f *UploadServer) answer(u *upload.Upload) *upload.Answer {
 	return &upload.Answer{
-		Shown: remote.Response{ActualURL: locator.RedactURL(u.URL), StatusCode: 201},
+		Shown: remote.Response{ActualURL: place.RedactURL(u.URL), StatusCode: 201},
 		Body:  []byte(f.Answer), Size: int64(len(f.Answer)),
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"godwit/storage/backend/webtest"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/remote"
 )
 
@@ -137,7 +137,7 @@ func (s *Source) respond(ctx context.Context, req backend.Request, a Answer, c w
 		length = min(length, a.Length)
 	}
 	resp := &backend.Response{
-		Shown:     remote.Response{ActualURL: locator.RedactURL(req.URL), StatusCode: 206},
+		Shown:     remote.Response{ActualURL: place.RedactURL(req.URL), StatusCode: 206},
 		Validator: content.Validator{ETag: tag}, Size: c.Size, Offset: offset, Length: length, Ranges: !a.NoRanges,
 		Body: &body{ctx: ctx, source: s, answer: a, content: c, at: offset, end: offset + length},
 	}

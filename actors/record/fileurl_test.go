@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	recordpb "godwit/protos/godwit/record/v1"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
 // File URLs in records hold literal paths, because earlier versions write and read them in that
@@ -19,7 +19,7 @@ func TestFileURLsOfRecordsAreLiteral(t *testing.T) {
 	for i, url := range []string{
 		spec.Source, spec.Destination, spec.BodySource, spec.ContinueFrom, spec.Previous, spec.Outgoing.Form.Parts[0].Source, version.Destination,
 	} {
-		if got, _ := locator.FilePath(url); got != path {
+		if got, _ := place.FilePath(url); got != path {
 			t.Errorf("URL %d is read as the file %q", i, got)
 		}
 	}

@@ -7,7 +7,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/remote"
 	"godwit/transfer/request"
 )
@@ -35,14 +35,14 @@ func SameSpec(a, b *request.Spec) bool {
 
 // usesFileServer reports whether a transfer names an SFTP or FTP server.
 func usesFileServer(s *request.Spec) bool {
-	hasOwnProxy := locator.Where(func(s locator.Scheme) bool { return s.Proxy == locator.FTPProxy || s.Proxy == locator.SFTPProxy })
+	hasOwnProxy := place.Where(func(s place.Scheme) bool { return s.Proxy == place.FTPProxy || s.Proxy == place.SFTPProxy })
 	return hasOwnProxy(s.RemoteURL()) || slices.ContainsFunc(s.Mirrors, hasOwnProxy)
 }
 
 // needsAnyPair reports whether an upload needs record format 4, because earlier versions do not
 // support its source, destination or checksum for uploads.
 func needsAnyPair(s *request.Spec) bool {
-	to := locator.SchemeOf(s.Destination)
+	to := place.SchemeOf(s.Destination)
 	return s.Direction == request.Upload && (s.BetweenServers() || to.ServesFiles() && !to.SSH || s.Declared.Algorithm != "")
 }
 

@@ -6,8 +6,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"godwit/internal/panics"
 	"godwit/internal/retry"
-	"godwit/panics"
 	"godwit/storage"
 )
 

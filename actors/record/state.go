@@ -14,8 +14,8 @@ import (
 	"godwit/transfer"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
 	"godwit/transfer/parts"
+	"godwit/transfer/place"
 	"godwit/transfer/remote"
 	"godwit/transfer/request"
 )
@@ -71,7 +71,7 @@ func encodeSpec(b *recordpb.Spec, s *request.Spec) *recordpb.Spec {
 	if b == nil {
 		b = &recordpb.Spec{}
 	}
-	b.Direction, b.Destination, b.Method = string(s.Direction), locator.Literal(s.Destination), s.Method
+	b.Direction, b.Destination, b.Method = string(s.Direction), place.Literal(s.Destination), s.Method
 	if b.ShownDestination = ""; s.Direction == request.Upload {
 		b.Destination, b.ShownDestination = "", shownURL(s.Destination)
 	}
@@ -86,10 +86,10 @@ func encodeSpec(b *recordpb.Spec, s *request.Spec) *recordpb.Spec {
 		b.Recoverable = append(b.Recoverable, int32(r))
 	}
 	b.Labels = maps.Clone(s.Labels)
-	b.ShownSource = locator.Literal(shownURL(s.Source))
-	b.BodySource, b.BodyPin = locator.Literal(s.BodySource), encodePin(s.BodyPin)
-	b.ContinueFrom, b.Site = locator.Literal(s.ContinueFrom), s.Site
-	b.Previous = locator.Literal(s.Previous)
+	b.ShownSource = place.Literal(shownURL(s.Source))
+	b.BodySource, b.BodyPin = place.Literal(s.BodySource), encodePin(s.BodyPin)
+	b.ContinueFrom, b.Site = place.Literal(s.ContinueFrom), s.Site
+	b.Previous = place.Literal(s.Previous)
 	b.SourceAccount, b.DestinationAccount = encodeAccount(s.SourceAccount), encodeAccount(s.DestinationAccount)
 	b.LocalSettings, b.IdentitySettings = s.Settings.Local, s.Settings.Identity
 	b.AttentionTtlMs = s.AttentionTTL.Milliseconds()
@@ -114,7 +114,7 @@ func shownURL(url string) string {
 	if url == "" {
 		return ""
 	}
-	return locator.ShownLocation(url)
+	return place.ShownLocation(url)
 }
 
 func sizeOf(n int64) *int64 {
@@ -213,20 +213,20 @@ func decodeState(b *recordpb.Transfer, secret *recordpb.Secret) *transfer.State 
 func decodeSpec(b *recordpb.Spec, secret *recordpb.Secret) request.Spec {
 	s := request.Spec{
 		Direction: request.Direction(b.GetDirection()),
-		Source:    locator.FromLiteral(secret.GetSource()), Mirrors: slices.Clone(secret.GetMirrors()),
+		Source:    place.FromLiteral(secret.GetSource()), Mirrors: slices.Clone(secret.GetMirrors()),
 		Headers: decodeHeaders(secret.GetHeaders()), Network: decodeNetwork(secret.GetNetwork()), Body: secret.GetBody(),
 		SourceHeaders: decodeHeaders(secret.GetSourceHeaders()), SourceNetwork: decodeNetwork(secret.GetSourceNetwork()),
-		Destination: locator.FromLiteral(b.GetDestination()), Method: b.GetMethod(),
+		Destination: place.FromLiteral(b.GetDestination()), Method: b.GetMethod(),
 		SHA256: b.GetSha256(), WantSHA256: b.GetWantSha256(),
 		Size:     content.UnknownSize,
 		IfExists: request.IfExists(b.GetIfExists()), Priority: request.Priority(b.GetPriority()), Cost: request.CostPolicy(b.GetCost()),
 		RateLimit: b.GetRateLimit(), Retries: int(b.GetRetries()),
 		Labels:        maps.Clone(b.GetLabels()),
 		Resolver:      request.Webhook{URL: secret.GetResolverUrl(), Secret: secret.GetResolverSecret()},
-		BodySource:    locator.FromLiteral(b.GetBodySource()),
+		BodySource:    place.FromLiteral(b.GetBodySource()),
 		BodyPin:       decodePin(b.GetBodyPin()),
-		ContinueFrom:  locator.FromLiteral(b.GetContinueFrom()),
-		Previous:      locator.FromLiteral(b.GetPrevious()),
+		ContinueFrom:  place.FromLiteral(b.GetContinueFrom()),
+		Previous:      place.FromLiteral(b.GetPrevious()),
 		Site:          b.GetSite(),
 		Settings:      request.Fingerprint{Local: b.GetLocalSettings(), Identity: b.GetIdentitySettings()},
 		ObjectHeaders: decodeHeaders(secret.GetObjectHeaders()),

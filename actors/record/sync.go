@@ -11,11 +11,11 @@ import (
 	"godwit/transfer/content"
 	"godwit/transfer/namespace"
 	"godwit/transfer/request"
-	"godwit/transfer/tree"
+	"godwit/transfer/syncs"
 )
 
 // SealSync encrypts the settings of a sync, bound to the key of the record that holds them.
-func SealSync(s *tree.Spec, key string, sealer Sealer) ([]byte, error) {
+func SealSync(s *syncs.Spec, key string, sealer Sealer) ([]byte, error) {
 	plain, err := proto.Marshal(encodeSyncSpec(s))
 	if err != nil {
 		return nil, fmt.Errorf("encode the settings of %s: %w", key, err)
@@ -24,7 +24,7 @@ func SealSync(s *tree.Spec, key string, sealer Sealer) ([]byte, error) {
 }
 
 // OpenSync is the inverse of SealSync. The ID of the template is [SyncWorkID].
-func OpenSync(sealed []byte, key string, sealer Sealer) (*tree.Spec, error) {
+func OpenSync(sealed []byte, key string, sealer Sealer) (*syncs.Spec, error) {
 	plain, err := sealer.Open(key, sealed)
 	if err != nil {
 		return nil, fmt.Errorf("open the settings of %s: do all nodes have the same secrets key? %w", key, err)
@@ -45,13 +45,13 @@ func SyncWorkID(name string) string {
 const syncPrefix = "sync:"
 
 // SameSync reports whether two syncs have the same settings, whichever commands have created them.
-func SameSync(a, b *tree.Spec) bool {
+func SameSync(a, b *syncs.Spec) bool {
 	x, y := *a, *b
 	x.Template.Settings = y.Template.Settings
 	return proto.Equal(encodeSyncSpec(&x), encodeSyncSpec(&y))
 }
 
-func encodeSyncSpec(s *tree.Spec) *recordpb.SyncSpec {
+func encodeSyncSpec(s *syncs.Spec) *recordpb.SyncSpec {
 	f := &s.Filter
 	b := &recordpb.SyncSpec{
 		Name: s.Name, Template: encodeSpec(nil, &s.Template), TemplateSecret: secretOfSpec(&s.Template),
@@ -71,16 +71,16 @@ func encodeSyncSpec(s *tree.Spec) *recordpb.SyncSpec {
 	return b
 }
 
-func decodeSyncSpec(b *recordpb.SyncSpec) *tree.Spec {
-	s := &tree.Spec{
+func decodeSyncSpec(b *recordpb.SyncSpec) *syncs.Spec {
+	s := &syncs.Spec{
 		Name: b.GetName(), Template: decodeSpec(b.GetTemplate(), b.GetTemplateSecret()),
-		Filter: tree.Filter{
+		Filter: syncs.Filter{
 			Include: b.GetInclude(), Exclude: b.GetExclude(), Files: b.GetFiles(),
 			MinSize: b.GetMinSize(), MaxSize: b.GetMaxSize(), MinAge: time.Duration(b.GetMinAgeNs()), MaxAge: time.Duration(b.GetMaxAgeNs()),
 		},
-		Compare: tree.Comparison(b.GetCompare()), IfExists: request.IfExists(b.GetIfExists()), Delete: tree.DeleteMode(b.GetDelete()),
-		MaxDelete: tree.MaxDelete{Files: b.MaxDeleteFiles, Percent: b.MaxDeletePercent, Off: b.GetMaxDeleteOff()},
-		BackupDir: b.GetBackupDir(), Links: tree.LinkMode(b.GetLinks()), Perms: b.GetPerms(), DryRun: b.GetDryRun(),
+		Compare: syncs.Comparison(b.GetCompare()), IfExists: request.IfExists(b.GetIfExists()), Delete: syncs.DeleteMode(b.GetDelete()),
+		MaxDelete: syncs.MaxDelete{Files: b.MaxDeleteFiles, Percent: b.MaxDeletePercent, Off: b.GetMaxDeleteOff()},
+		BackupDir: b.GetBackupDir(), Links: syncs.LinkMode(b.GetLinks()), Perms: b.GetPerms(), DryRun: b.GetDryRun(),
 		Every: time.Duration(b.GetEveryNs()), Cron: b.GetCron(),
 		Notifications: decodeNotifications(b.GetNotifications()),
 	}
@@ -101,7 +101,7 @@ func decodeSyncSpec(b *recordpb.SyncSpec) *tree.Spec {
 type SealedSettings struct{ Sync, Preview []byte }
 
 // EncodeSync returns the record body of a state.
-func EncodeSync(s *tree.State, sealed SealedSettings) *recordpb.Sync {
+func EncodeSync(s *syncs.State, sealed SealedSettings) *recordpb.Sync {
 	b := &recordpb.Sync{Sealed: sealed.Sync, Draft: s.Draft}
 	b.Id, b.Created, b.Updated, b.Paused = s.Spec.Name, Timestamp(s.Created), Timestamp(s.Updated), s.Paused
 	b.Index, b.LastSuccess, b.NextRun = pages.TableProto(s.Index), Timestamp(s.LastSuccess), Timestamp(s.NextRun)
@@ -125,13 +125,13 @@ func EncodeSync(s *tree.State, sealed SealedSettings) *recordpb.Sync {
 }
 
 // DecodeSync returns the state in a record body, with its settings.
-func DecodeSync(b *recordpb.Sync, sealer Sealer) (*tree.State, error) {
+func DecodeSync(b *recordpb.Sync, sealer Sealer) (*syncs.State, error) {
 	key := Address{KindSync, b.GetId()}.Key()
 	spec, err := OpenSync(b.GetSealed(), key, sealer)
 	if err != nil {
 		return nil, err
 	}
-	s := &tree.State{
+	s := &syncs.State{
 		Spec: *spec, Created: FromTimestamp(b.GetCreated()), Updated: FromTimestamp(b.GetUpdated()), Paused: b.GetPaused(),
 		Index: pages.TableOf(b.GetIndex()), LastSuccess: FromTimestamp(b.GetLastSuccess()), NextRun: FromTimestamp(b.GetNextRun()),
 		Dropped: b.GetDropped(), Node: b.GetNode(), Interrupted: b.GetInterrupted(),
@@ -149,7 +149,7 @@ func DecodeSync(b *recordpb.Sync, sealer Sealer) (*tree.State, error) {
 		if err != nil {
 			return nil, err
 		}
-		s.Preview = &tree.Preview{Spec: *spec, Run: decodeRun(p.GetRun()), Superseded: p.GetSuperseded()}
+		s.Preview = &syncs.Preview{Spec: *spec, Run: decodeRun(p.GetRun()), Superseded: p.GetSuperseded()}
 		s.Preview.SourceChange = DecodeSourceChange(p.GetSourceChange())
 		s.Draft = b.GetDraft()
 	}
@@ -163,10 +163,10 @@ func DecodeSync(b *recordpb.Sync, sealer Sealer) (*tree.State, error) {
 
 // hidesIndex reports whether the sync's own index has the versions of another source. It is then stored
 // where earlier versions do not look.
-func hidesIndex(c *tree.SourceChange) bool { return c != nil && c.Pending && c.Predecessor == "" }
+func hidesIndex(c *syncs.SourceChange) bool { return c != nil && c.Pending && c.Predecessor == "" }
 
 // EncodeSourceChange returns the message for a change, nil for nil.
-func EncodeSourceChange(c *tree.SourceChange) *recordpb.SyncSourceChange {
+func EncodeSourceChange(c *syncs.SourceChange) *recordpb.SyncSourceChange {
 	if c == nil {
 		return nil
 	}
@@ -182,11 +182,11 @@ func EncodeSourceChange(c *tree.SourceChange) *recordpb.SyncSourceChange {
 }
 
 // DecodeSourceChange is the inverse of EncodeSourceChange.
-func DecodeSourceChange(b *recordpb.SyncSourceChange) *tree.SourceChange {
+func DecodeSourceChange(b *recordpb.SyncSourceChange) *syncs.SourceChange {
 	if b == nil {
 		return nil
 	}
-	return &tree.SourceChange{
+	return &syncs.SourceChange{
 		Pending:     b.GetPending(),
 		Index:       pages.TableOf(b.GetIndex()),
 		Predecessor: b.GetPredecessor(),
@@ -197,7 +197,7 @@ func DecodeSourceChange(b *recordpb.SyncSourceChange) *tree.SourceChange {
 	}
 }
 
-func encodeRun(r *tree.Run) *recordpb.SyncRun {
+func encodeRun(r *syncs.Run) *recordpb.SyncRun {
 	b := &recordpb.SyncRun{
 		Number: r.Number, DryRun: r.DryRun, Status: string(r.Status), Step: string(r.Step),
 		Started: Timestamp(r.Started), Finished: Timestamp(r.Finished),
@@ -214,19 +214,19 @@ func encodeRun(r *tree.Run) *recordpb.SyncRun {
 	return b
 }
 
-func decodeRun(b *recordpb.SyncRun) tree.Run {
-	r := tree.Run{
-		Number: b.GetNumber(), DryRun: b.GetDryRun(), Status: tree.Status(b.GetStatus()), Step: tree.Step(b.GetStep()),
+func decodeRun(b *recordpb.SyncRun) syncs.Run {
+	r := syncs.Run{
+		Number: b.GetNumber(), DryRun: b.GetDryRun(), Status: syncs.Status(b.GetStatus()), Step: syncs.Step(b.GetStep()),
 		Started: FromTimestamp(b.GetStarted()), Finished: FromTimestamp(b.GetFinished()),
 		Cursor: decodeCursor(b.GetCursor()), Mounts: decodePaths(b.GetMounts()),
 		Planned: b.GetPlanned(), Counts: pages.CountsOf(b.GetCounts()), InFlight: b.GetInFlight(), GapCount: b.GetGapCount(), IndexLost: b.GetIndexLost(),
 		Reason: b.GetReason(), Err: DecodeError(b.GetError()), Table: pages.TableOf(b.GetTable()), TaskID: b.GetTask(),
 	}
 	if e := b.GetEarlier(); e != nil {
-		r.Earlier = tree.EarlierRun{Number: e.GetNumber(), Counts: pages.CountsOf(e.GetCounts()), Table: pages.TableOf(e.GetTable())}
+		r.Earlier = syncs.EarlierRun{Number: e.GetNumber(), Counts: pages.CountsOf(e.GetCounts()), Table: pages.TableOf(e.GetTable())}
 	}
 	for _, g := range b.GetGaps() {
-		r.Gaps = append(r.Gaps, tree.Gap{Folder: string(g.GetFolder()), AtDestination: g.GetAtDestination(), Err: DecodeError(g.GetError())})
+		r.Gaps = append(r.Gaps, syncs.Gap{Folder: string(g.GetFolder()), AtDestination: g.GetAtDestination(), Err: DecodeError(g.GetError())})
 	}
 	return r
 }

@@ -2,10 +2,10 @@ package record
 
 import (
 	recordpb "godwit/protos/godwit/record/v1"
-	"godwit/transfer/tree"
+	"godwit/transfer/syncs"
 )
 
-func encodeCursor(at *tree.Cursor) *recordpb.SyncCursor {
+func encodeCursor(at *syncs.Cursor) *recordpb.SyncCursor {
 	return &recordpb.SyncCursor{
 		After:               []byte(at.After),
 		Files:               encodePaths(at.Files),
@@ -20,14 +20,14 @@ func encodeCursor(at *tree.Cursor) *recordpb.SyncCursor {
 	}
 }
 
-func decodeCursor(b *recordpb.SyncCursor) tree.Cursor {
-	return tree.Cursor{
+func decodeCursor(b *recordpb.SyncCursor) syncs.Cursor {
+	return syncs.Cursor{
 		After:  string(b.GetAfter()),
 		Files:  decodePaths(b.GetFiles()),
 		Links:  decodePaths(b.GetLinks()),
-		Listed: tree.Listed{Source: b.GetSourceFiles(), Destination: b.GetDestinationFiles()},
+		Listed: syncs.Listed{Source: b.GetSourceFiles(), Destination: b.GetDestinationFiles()},
 		Paths:  b.GetPaths(),
-		Findings: tree.Findings{
+		Findings: syncs.Findings{
 			Indexed:         b.GetIndexedFiles(),
 			Extra:           b.GetExtraFiles(),
 			UnusedChecksums: b.GetUnusedChecksums(),

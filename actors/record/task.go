@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	recordpb "godwit/protos/godwit/record/v1"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/task"
 )
 
@@ -26,7 +26,7 @@ func EncodeTask(b *recordpb.Task, s *task.State, sealer Sealer) error {
 // be recognized as one.
 func storedTarget(t *task.Spec) string {
 	if t.Kind == task.Webhook {
-		return locator.OriginOf(t.Target())
+		return place.OriginOf(t.Target())
 	}
 	return t.Target()
 }

@@ -16,8 +16,8 @@ import (
 	"godwit/storage"
 	"godwit/transfer"
 	"godwit/transfer/completion"
-	"godwit/transfer/locator"
 	"godwit/transfer/namespace"
+	"godwit/transfer/place"
 )
 
 // A record is written in the oldest format whose readers handle it correctly. A node that does not
@@ -198,7 +198,7 @@ func (r *Transfer) Encode(s *transfer.State, owner *recordpb.Owner, epoch uint64
 	}
 	encodeState(r.Body, s)
 	// Older versions would fail a transfer with a scheme that they do not know.
-	format := max(formatOf(r.Body), locator.SchemeOf(s.Spec.Source).Format, locator.SchemeOf(s.Spec.Destination).Format)
+	format := max(formatOf(r.Body), place.SchemeOf(s.Spec.Source).Format, place.SchemeOf(s.Spec.Destination).Format)
 	if needsFileServerProxy(&s.Spec) { // the proxy is sealed, so the body does not show it
 		format = max(format, formatFileServers)
 	}

@@ -8,7 +8,7 @@ import (
 
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/transfer"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/remote"
 	"godwit/transfer/request"
 )
@@ -33,7 +33,7 @@ func secretOf(s *transfer.State) *recordpb.Secret {
 // secretOfSpec returns the part of a spec that may have credentials.
 func secretOfSpec(s *request.Spec) *recordpb.Secret {
 	out := &recordpb.Secret{
-		Source: locator.Literal(s.Source), Mirrors: s.Mirrors, Headers: encodeHeaders(s.Headers), Body: s.Body,
+		Source: place.Literal(s.Source), Mirrors: s.Mirrors, Headers: encodeHeaders(s.Headers), Body: s.Body,
 		ResolverUrl: s.Resolver.URL, ResolverSecret: s.Resolver.Secret, Network: encodeNetwork(s.Network),
 		ObjectHeaders: encodeHeaders(s.ObjectHeaders),
 		SourceHeaders: encodeHeaders(s.SourceHeaders), SourceNetwork: encodeNetwork(s.SourceNetwork),
@@ -100,7 +100,7 @@ func encodeOutgoing(o *request.Outgoing) *recordpb.Outgoing {
 	for _, p := range o.Form.Parts {
 		out.FormParts = append(out.FormParts, &recordpb.FormPart{
 			Name: p.Name, FileName: p.FileName, Headers: encodeHeaders(p.Headers), Text: p.Text,
-			Source: locator.Literal(p.Source), Pin: encodePin(p.Pin),
+			Source: place.Literal(p.Source), Pin: encodePin(p.Pin),
 		})
 	}
 	return out
@@ -119,7 +119,7 @@ func decodeOutgoing(b *recordpb.Outgoing) request.Outgoing {
 	for _, p := range b.GetFormParts() {
 		out.Form.Parts = append(out.Form.Parts, request.FormPart{
 			Name: p.Name, FileName: p.FileName, Headers: decodeHeaders(p.Headers), Text: p.Text,
-			Source: locator.FromLiteral(p.Source), Pin: decodePin(p.Pin),
+			Source: place.FromLiteral(p.Source), Pin: decodePin(p.Pin),
 		})
 	}
 	return out
@@ -180,7 +180,7 @@ func decodeSending(s *transfer.State, b *recordpb.Transfer, secret *recordpb.Sec
 // ShownDestination returns the destination without secrets.
 func ShownDestination(s *request.Spec) string {
 	if s.Direction == request.Upload {
-		return locator.RedactURL(s.Destination)
+		return place.RedactURL(s.Destination)
 	}
 	return s.Destination
 }

@@ -9,14 +9,14 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"godwit/panics"
+	"godwit/internal/panics"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
 	"godwit/transfer/completion"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
 	"godwit/transfer/namespace"
+	"godwit/transfer/place"
 	"godwit/transfer/warm"
 )
 
@@ -180,7 +180,7 @@ func decodeWarm(m *recordpb.WarmState) warm.State {
 
 func encodeWarmVersion(v *warm.Version) *recordpb.WarmVersion {
 	m := &recordpb.WarmVersion{
-		Destination: locator.Literal(v.Destination), Size: v.Size, Checksum: v.Checksum, Stored: v.Stored, Time: Timestamp(v.Time),
+		Destination: place.Literal(v.Destination), Size: v.Size, Checksum: v.Checksum, Stored: v.Stored, Time: Timestamp(v.Time),
 		Etag: v.Validator.ETag, LastModified: v.Validator.LastModified, Date: Timestamp(v.Validator.Date),
 		Encoding: v.Validator.Encoding, Resource: v.Validator.Resource, Requested: v.Requested, Warning: EncodeError(v.Warning),
 	}
@@ -192,7 +192,7 @@ func encodeWarmVersion(v *warm.Version) *recordpb.WarmVersion {
 
 func decodeWarmVersion(m *recordpb.WarmVersion) warm.Version {
 	return warm.Version{
-		Destination: locator.FromLiteral(m.GetDestination()), Size: m.GetSize(), Checksum: m.GetChecksum(), Stored: m.GetStored(), Time: FromTimestamp(m.GetTime()),
+		Destination: place.FromLiteral(m.GetDestination()), Size: m.GetSize(), Checksum: m.GetChecksum(), Stored: m.GetStored(), Time: FromTimestamp(m.GetTime()),
 		Validator: content.Validator{
 			ETag: m.GetEtag(), LastModified: m.GetLastModified(), Date: FromTimestamp(m.GetDate()), Encoding: m.GetEncoding(), Resource: m.GetResource(),
 		},

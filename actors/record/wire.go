@@ -10,8 +10,8 @@ import (
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/transfer"
-	"godwit/transfer/locator"
 	"godwit/transfer/parts"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -185,11 +185,11 @@ func EncodeSnapshot(s *Snapshot, sealer Sealer, answer bool) *clusterpb.Snapshot
 	ranges := state.Gen.Ledger.Ranges()
 	state.Gen.Ledger, state.Gen.Hashed = parts.Ledger{}, nil
 	out := &clusterpb.Snapshot{
-		Transfer: &recordpb.Transfer{}, Source: locator.Literal(shownURL(state.Spec.Source)),
+		Transfer: &recordpb.Transfer{}, Source: place.Literal(shownURL(state.Spec.Source)),
 		Node: s.Node, Epoch: s.Epoch, Sequence: s.Sequence, Etag: s.ETag, InFlight: s.InFlight, OnWire: s.OnWire,
 	}
 	if url := state.Spec.Resolver.URL; url != "" {
-		out.Resolver = locator.RedactWebhook(url)
+		out.Resolver = place.RedactWebhook(url)
 	}
 	encodeState(out.Transfer, &state)
 	if state.Spec.Direction == request.Upload {
@@ -197,7 +197,7 @@ func EncodeSnapshot(s *Snapshot, sealer Sealer, answer bool) *clusterpb.Snapshot
 		out.Transfer.Sealed, _ = sealSecret(shownSecret(&state, answer), state.Spec.ID, sealer)
 	}
 	for _, m := range state.Spec.Mirrors {
-		out.Mirrors = append(out.Mirrors, locator.RedactURL(m))
+		out.Mirrors = append(out.Mirrors, place.RedactURL(m))
 	}
 	for _, r := range ranges {
 		out.Ranges = append(out.Ranges, &clusterpb.Range{Offset: r.Offset, Length: r.Length})

@@ -10,7 +10,7 @@ import (
 	"runtime/debug"
 	"slices"
 
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
 func main() {
@@ -41,7 +41,7 @@ func addProcessors() {
 // needs them. Loading takes about as long as starting the node, and would otherwise begin only
 // afterwards.
 func preloadCertificates(args []string) {
-	if slices.ContainsFunc(args, func(arg string) bool { return locator.SchemeOf(arg).TLS }) {
+	if slices.ContainsFunc(args, func(arg string) bool { return place.SchemeOf(arg).TLS }) {
 		go func() { _, _ = x509.SystemCertPool() }() // package x509 keeps the result and the error
 	}
 }

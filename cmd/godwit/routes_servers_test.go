@@ -26,8 +26,8 @@ import (
 	"godwit/storage/backend/placetest"
 	"godwit/storage/backend/sftp/sftptest"
 	"godwit/storage/s3/s3test"
-	"godwit/transfer/locator"
-	"godwit/transfer/tree"
+	"godwit/transfer/place"
+	"godwit/transfer/syncs"
 	"godwit/transfer/webpage"
 )
 
@@ -73,7 +73,7 @@ type routeWorld struct {
 func newRouteWorld(t *testing.T) *routeWorld {
 	newCopyWorld(t)
 	w := &routeWorld{s3: s3test.NewServer(), hub: hftest.New(t), home: os.Getenv("HOME")}
-	w.oldVersion, w.newVersion = noise(1, tree.LargeFile+1), noise(2, tree.LargeFile+1)
+	w.oldVersion, w.newVersion = noise(1, syncs.LargeFile+1), noise(2, syncs.LargeFile+1)
 	t.Setenv("AWS_ENDPOINT_URL", "http://"+w.serve(t, w.s3))
 	t.Setenv("HF_ENDPOINT", "http://"+w.serve(t, hubAndCDN(t, w.hub)))
 	t.Setenv("HF_TOKEN", "")
@@ -147,7 +147,7 @@ func (p *trip) startSource() (url, login string, flags []string) {
 		flags = []string{"--host-key", ssh.FingerprintSHA256(server.HostKey)}
 		return "sftp://" + server.Addr + "/~" + folder, sftptest.User + ":" + sftptest.Password, flags
 	}
-	return locator.FileURL(p.top + folder), "", nil
+	return place.FileURL(p.top + folder), "", nil
 }
 
 func (p *trip) path() string { return filepath.Join(p.top, p.name, routeFile) }

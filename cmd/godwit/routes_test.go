@@ -11,7 +11,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"godwit/transfer/errcode"
-	"godwit/transfer/tree"
+	"godwit/transfer/syncs"
 )
 
 // The table of routes sends every fault of a source through every way of copying a file. The size of
@@ -20,7 +20,7 @@ import (
 
 var (
 	routeCommands = []string{"get", "cp", "sync", "warm"}
-	routeSizes    = []int{100 << 10, tree.LargeFile + 1}
+	routeSizes    = []int{100 << 10, syncs.LargeFile + 1}
 
 	// The backend "index" is a web server whose listing has neither sizes nor times.
 	webBackends  = []string{"http", "index", "webdav", "hub"}
@@ -143,7 +143,7 @@ type route struct {
 
 func (r route) String() string {
 	size, naming := "small", "url"
-	if r.size > tree.LargeFile {
+	if r.size > syncs.LargeFile {
 		size = "large"
 	}
 	if r.byRemote {

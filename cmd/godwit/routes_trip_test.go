@@ -21,7 +21,7 @@ import (
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/placetest"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
 // routeFile is the name of the file that every trip copies.
@@ -72,7 +72,7 @@ func (w *routeWorld) trip(t *testing.T, f *fault, r route) *trip {
 	if !r.byRemote {
 		p.source = url
 		if r.backend == "folder" && (r.command == "cp" || r.command == "sync") {
-			p.source, _ = locator.FilePath(url)
+			p.source, _ = place.FilePath(url)
 			p.source = filepath.Clean(p.source) + "/"
 		}
 		if login != "" {
@@ -164,7 +164,7 @@ func (p *trip) createSet() {
 	p.hasSet = true
 	c, err := client.New(client.Config{Servers: []string{p.server}})
 	p.must(err)
-	download := &pb.Transfer{Destination: &pb.Endpoint{Url: locator.FileURL(p.to) + "/"}}
+	download := &pb.Transfer{Destination: &pb.Endpoint{Url: place.FileURL(p.to) + "/"}}
 	if p.fault.retries > 0 {
 		download.Retries = proto.Int32(int32(p.fault.retries))
 	}

@@ -9,7 +9,7 @@ import (
 
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
 // ChecksumFile is the content of a file such as SHA256SUMS.
@@ -125,7 +125,7 @@ func (f ChecksumFile) Find(source, destination string) (content.Checksums, *errc
 	if u, err := url.Parse(source); err == nil {
 		folder = path.Dir(u.Path)
 	}
-	for _, wanted := range []string{path.Join(folder, locator.RemoteName(source)), destination} {
+	for _, wanted := range []string{path.Join(folder, place.RemoteName(source)), destination} {
 		if lines := f.byName[path.Base(wanted)]; len(lines) > 0 {
 			return bestMatch(lines, wanted)
 		}

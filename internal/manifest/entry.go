@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
 // field is a cell of a line, or a value of a JSON entry.
@@ -199,7 +199,7 @@ func (b *builder) resolve(source string) string {
 	if b.base == nil || strings.Contains(source, "://") {
 		return source
 	}
-	if base := b.base.String(); locator.SchemeOf(base).HasBuckets() { // keys are not percent-encoded
+	if base := b.base.String(); place.SchemeOf(base).HasBuckets() { // keys are not percent-encoded
 		return "s3://" + b.base.Host + strings.TrimSuffix(b.base.Path, "/") + "/" + strings.TrimPrefix(source, "/")
 	}
 	reference, err := url.Parse(source)
@@ -218,7 +218,7 @@ func isMirror(f, source field) bool {
 	case f.role == roleMirror, !f.member && f.label == source.label, !f.member && f.label == "":
 		return true
 	}
-	return f.role == roleURL && strings.Trim(f.subject, "0123456789") == "" && locator.RemoteName(f.value) == locator.RemoteName(source.value)
+	return f.role == roleURL && strings.Trim(f.subject, "0123456789") == "" && place.RemoteName(f.value) == place.RemoteName(source.value)
 }
 
 // use applies a field to the file that it describes. It warns about an unused field that the author
@@ -291,8 +291,8 @@ func (b *builder) name(e *Entry, fields []field, f field) error {
 	case !f.member:
 		e.Dest = f.value
 	case isName(f):
-		e.Dest = locator.SafeName(f.value)
-	case !slices.ContainsFunc(fields, isName) && f.value != locator.RemoteName(e.URL):
+		e.Dest = place.SafeName(f.value)
+	case !slices.ContainsFunc(fields, isName) && f.value != place.RemoteName(e.URL):
 		b.warn("%s is not used; the name of a file belongs in \"name\"", f)
 	}
 	return nil

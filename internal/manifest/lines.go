@@ -8,7 +8,7 @@ import (
 	"strings"
 	"unicode"
 
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
 // lineParser reads a list that has one download per line.
@@ -219,7 +219,7 @@ func (p *lineParser) fields(cells []string) []field {
 			p.warn("%s is used as a file name; write a checksum as ALGORITHM:HEX", f)
 		case LooksLikeDigest(cell):
 			f.role = roleDigest
-		case i == 0 && (locator.SchemeOf(cell).IsStore() || p.base != nil || !slices.ContainsFunc(cells, onServer)):
+		case i == 0 && (place.SchemeOf(cell).IsStore() || p.base != nil || !slices.ContainsFunc(cells, onServer)):
 			f.role = roleURL
 		default:
 			f.role = roleDest

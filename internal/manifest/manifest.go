@@ -14,7 +14,7 @@ import (
 	"godwit/internal/textfile"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
 // Entry is one download of a list. Missing texts are "".
@@ -150,10 +150,10 @@ func locate(err error, unit string, n int) error {
 }
 
 // isSource reports whether a text is a URL that any list may name.
-func isSource(s string) bool { return locator.SchemeOf(s).IsRemote() }
+func isSource(s string) bool { return place.SchemeOf(s).IsRemote() }
 
 // onServer reports whether a text is the URL of a file on a server.
-func onServer(s string) bool { return locator.SchemeOf(s).HasHost() }
+func onServer(s string) bool { return place.SchemeOf(s).HasHost() }
 
 // isWeb reports whether a text is the URL of a web server.
-func isWeb(s string) bool { return locator.SchemeOf(s).TakesHTTPOptions() }
+func isWeb(s string) bool { return place.SchemeOf(s).TakesHTTPOptions() }

@@ -7,7 +7,7 @@ import (
 	utf16le "unicode/utf16"
 
 	"godwit/transfer/content"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
 // parse reads a list as it was saved.
@@ -80,7 +80,7 @@ func TestParseDocuments(t *testing.T) {
 		`<?xml version="1.0"?><prefetchUris><uri>http://h/a</uri><uri> http://h/b?x=1&amp;y </uri></prefetchUris>`: plain,
 		`<PrefetchUris><uri>http://h/a</uri><uri>http://h/b?x=1&amp;y</uri></PrefetchUris>`:                        plain,
 		`{"version": 3, "files": [{"url": "http://h/a", "name": "../x", "sha256": "` + sha256Sum.Digits + `", "size": 7, "mirrors": ["http://m/a"]}]}`: {
-			{Line: 1, URL: "http://h/a", Dest: locator.SafeName("../x"), Checksums: content.Checksums{sha256Sum}, Size: 7, Mirrors: []string{"http://m/a"}},
+			{Line: 1, URL: "http://h/a", Dest: place.SafeName("../x"), Checksums: content.Checksums{sha256Sum}, Size: 7, Mirrors: []string{"http://m/a"}},
 		},
 		`[]`: nil,
 	} {

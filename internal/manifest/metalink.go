@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"godwit/internal/textfile"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -68,7 +68,7 @@ func (b *builder) parseMetalink(text []byte) error {
 		if len(urls) == 0 {
 			return fmt.Errorf("the Metalink has no HTTP or FTP URL for %q", f.Name)
 		}
-		e := Entry{Line: i + 1, URL: urls[0], Mirrors: urls[1:], Size: max(0, f.Size), Dest: locator.SafePath(f.Name, urls[0])}
+		e := Entry{Line: i + 1, URL: urls[0], Mirrors: urls[1:], Size: max(0, f.Size), Dest: place.SafePath(f.Name, urls[0])}
 		if err := b.addHashes(&e, &f); err != nil {
 			return locate(err, "file", i+1)
 		}
@@ -91,11 +91,11 @@ func (f *metalinkFile) bestURLs() []string {
 	var web, ftp []string
 	for _, u := range all {
 		url := strings.TrimSpace(u.URL)
-		switch _, invalid := locator.NormalizeRemote(url, "url"); {
+		switch _, invalid := place.NormalizeRemote(url, "url"); {
 		case u.Type == "bittorrent", invalid != nil && len(all) > 1:
 		case isWeb(url):
 			web = append(web, url)
-		case onServer(url) && !locator.SchemeOf(url).SSH:
+		case onServer(url) && !place.SchemeOf(url).SSH:
 			ftp = append(ftp, url)
 		}
 	}

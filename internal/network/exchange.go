@@ -12,7 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"godwit/panics"
+	"godwit/internal/panics"
 	"godwit/transfer/errcode"
 )
 

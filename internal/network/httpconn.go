@@ -76,7 +76,7 @@ func (d *httpDialer) secure(ctx context.Context, network, address string) (*tls.
 	return nil, err
 }
 
-func (d *httpDialer) wrap(conn net.Conn, place *place) *httpConn {
+func (d *httpDialer) wrap(conn net.Conn, place *dialState) *httpConn {
 	c := &httpConn{Conn: conn, place: place, responses: framing.NewReader(conn, d.config.ReadBuffer, int(d.config.MaxHeaderBytes))}
 	place.connected(c)
 	return c
@@ -86,7 +86,7 @@ func (d *httpDialer) wrap(conn net.Conn, place *place) *httpConn {
 type httpConn struct {
 	net.Conn
 	responses *framing.Reader
-	place     *place
+	place     *dialState
 }
 
 // expect announces a request.

@@ -12,7 +12,7 @@ import (
 
 	"godwit/internal/network/egress"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/remote"
 )
 
@@ -44,14 +44,14 @@ func proxySetting(n remote.Network, scheme string) string {
 	if n.Proxy != "" {
 		return n.Proxy
 	}
-	switch locator.SchemeNamed(scheme).Proxy {
-	case locator.HTTPProxy:
+	switch place.SchemeNamed(scheme).Proxy {
+	case place.HTTPProxy:
 		return n.HTTPProxy
-	case locator.HTTPSProxy:
+	case place.HTTPSProxy:
 		return n.HTTPSProxy
-	case locator.FTPProxy:
+	case place.FTPProxy:
 		return n.FTPProxy
-	case locator.SFTPProxy:
+	case place.SFTPProxy:
 		return n.SFTPProxy
 	}
 	return ""
@@ -65,7 +65,7 @@ func proxyOf(n remote.Network, u *url.URL) (*url.URL, *errcode.Error) {
 	}
 	judge := httpproxy.Config{HTTPProxy: "proxy", HTTPSProxy: "proxy", NoProxy: n.NoProxy}
 	// Package httpproxy supports only http and https, so map other schemes to one of these.
-	u = &url.URL{Scheme: cmp.Or(locator.SchemeNamed(u.Scheme).Over, "https"), Host: u.Host}
+	u = &url.URL{Scheme: cmp.Or(place.SchemeNamed(u.Scheme).Over, "https"), Host: u.Host}
 	used, err := judge.ProxyFunc()(u)
 	// An explicit proxy for all URLs also applies to this machine. A proxy from the environment
 	// never does.

@@ -6,7 +6,7 @@ import (
 	"net/netip"
 	"time"
 
-	"godwit/panics"
+	"godwit/internal/panics"
 )
 
 // dialed is the outcome of one attempt.

@@ -10,7 +10,7 @@ import (
 
 	"godwit/internal/network/digest"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/remote"
 )
 
@@ -153,7 +153,7 @@ func (t *Route) SetHost(r *http.Request, headers []remote.Header) {
 		if h.Name != "Host" {
 			continue
 		}
-		if r.Host = h.Value; t.forwards && !locator.SchemeNamed(r.URL.Scheme).TLS {
+		if r.Host = h.Value; t.forwards && !place.SchemeNamed(r.URL.Scheme).TLS {
 			r.URL.Opaque = "//" + r.URL.Host + r.URL.EscapedPath()
 		}
 	}
@@ -231,7 +231,7 @@ func (c Config) transport(d httpDialer, http2 bool) *http.Transport {
 		// know which requests the proxy forwards.
 		forwarder := &url.URL{Scheme: "http", Host: d.proxy.url.Host}
 		t.Proxy = func(r *http.Request) (*url.URL, error) {
-			if locator.SchemeNamed(r.URL.Scheme).TLS {
+			if place.SchemeNamed(r.URL.Scheme).TLS {
 				return nil, nil
 			}
 			return forwarder, nil

@@ -6,7 +6,7 @@ import (
 
 	"godwit/internal/network/digest"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
 // Auth is the state of authentication, at the server and at a proxy, for one request and its
@@ -29,10 +29,10 @@ func (t *Route) Send(x *Exchange, transport *http.Transport, r *http.Request, au
 		login.Server, login.User, login.Password = r.URL.Scheme+"://"+r.URL.Host, user, password
 		r.Header.Set("Authorization", auth.server.Credentials(&t.nonces, login))
 	}
-	if t.forwards && !locator.SchemeNamed(r.URL.Scheme).TLS {
+	if t.forwards && !place.SchemeNamed(r.URL.Scheme).TLS {
 		t.proxy.authorize(r, login, &auth.proxy)
 	}
-	if !locator.SchemeNamed(r.URL.Scheme).OverHTTP() {
+	if !place.SchemeNamed(r.URL.Scheme).OverHTTP() {
 		if !t.forwards {
 			return nil, errcode.Errorf(errcode.Internal, "only an HTTP proxy takes a request for a %s:// URL", r.URL.Scheme)
 		}

@@ -13,9 +13,9 @@ import (
 
 	"godwit/internal/network/egress"
 	"godwit/internal/network/location"
-	"godwit/panics"
+	"godwit/internal/panics"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/remote"
 )
 
@@ -52,7 +52,7 @@ func (t *Transport) Dial(ctx context.Context, n remote.Network, address string) 
 // another server makes the connection. In that case Admit also checks the address against the
 // policy, as for a request through a proxy.
 func (t *Transport) Admit(address string, relayed bool) (string, error) {
-	canonical, e := locator.NormalizeRemote(t.scheme+"://"+address+"/f", "network")
+	canonical, e := place.NormalizeRemote(t.scheme+"://"+address+"/f", "network")
 	if e != nil {
 		return "", e
 	}
@@ -63,7 +63,7 @@ func (t *Transport) Admit(address string, relayed bool) (string, error) {
 	if relayed {
 		err = t.config.Policy.Check(u, true)
 	}
-	return net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), strconv.Itoa(locator.SchemeNamed(t.scheme).Port))), err
+	return net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), strconv.Itoa(place.SchemeNamed(t.scheme).Port))), err
 }
 
 // DialBeside connects to a different port of the server at address (host:port). It uses the same IP

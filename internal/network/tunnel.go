@@ -14,7 +14,7 @@ import (
 
 	"godwit/internal/network/digest"
 	"godwit/internal/network/framing"
-	"godwit/panics"
+	"godwit/internal/panics"
 	"godwit/transfer/errcode"
 )
 

@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"godwit/panics"
+	"godwit/internal/panics"
 )
 
 const (
@@ -30,13 +30,13 @@ type turns struct {
 // queue has the connections to one address.
 type queue struct {
 	address string
-	places  map[*place]struct{}
+	places  map[*dialState]struct{}
 	// check is nil unless a check is scheduled.
 	check *time.Timer
 }
 
-// place is the state of a connection, from the start of its dial.
-type place struct {
+// dialState is the state of a connection, from the start of its dial.
+type dialState struct {
 	turns *turns
 	queue *queue
 	// ctx is the context of the dial. It is used only to report panics.
@@ -50,7 +50,7 @@ type place struct {
 }
 
 // join adds a connection that is being opened.
-func (t *turns) join(ctx context.Context, address string) *place {
+func (t *turns) join(ctx context.Context, address string) *dialState {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	q := t.servers[address]
@@ -58,10 +58,10 @@ func (t *turns) join(ctx context.Context, address string) *place {
 		if t.servers == nil {
 			t.servers = map[string]*queue{}
 		}
-		q = &queue{address: address, places: map[*place]struct{}{}}
+		q = &queue{address: address, places: map[*dialState]struct{}{}}
 		t.servers[address] = q
 	}
-	p := &place{turns: t, queue: q, since: time.Now(), ctx: ctx}
+	p := &dialState{turns: t, queue: q, since: time.Now(), ctx: ctx}
 	q.places[p] = struct{}{}
 	p.scheduleCheck()
 	return p
@@ -92,19 +92,19 @@ func (t *turns) check(q *queue) {
 }
 
 // scheduleCheck must be called with the mutex held.
-func (p *place) scheduleCheck() {
+func (p *dialState) scheduleCheck() {
 	if q := p.queue; q.check == nil && len(q.places) > 1 {
 		q.check = time.AfterFunc(turnInterval, panics.Guard(p.ctx, func() { p.turns.check(q) }))
 	}
 }
 
-func (p *place) connected(conn io.Closer) {
+func (p *dialState) connected(conn io.Closer) {
 	p.turns.mu.Lock()
 	defer p.turns.mu.Unlock()
 	p.conn, p.idle, p.since = conn, true, time.Now()
 }
 
-func (p *place) requested() {
+func (p *dialState) requested() {
 	p.turns.mu.Lock()
 	defer p.turns.mu.Unlock()
 	p.idle, p.since = false, time.Now()
@@ -114,7 +114,7 @@ func (p *place) requested() {
 }
 
 // received records that bytes of a response have arrived. complete is set if they end the response.
-func (p *place) received(complete bool) {
+func (p *dialState) received(complete bool) {
 	p.served.Store(true)
 	if complete {
 		p.turns.mu.Lock()
@@ -124,7 +124,7 @@ func (p *place) received(complete bool) {
 }
 
 // leave removes a connection. It may be called repeatedly.
-func (p *place) leave() {
+func (p *dialState) leave() {
 	p.turns.mu.Lock()
 	defer p.turns.mu.Unlock()
 	q := p.queue

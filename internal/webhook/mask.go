@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/remote"
 )
 
@@ -37,8 +37,8 @@ func maskSecrets(body []byte, d Delivery) []byte {
 
 // secretsOf returns the parts of a delivery's URL and headers that may be secret.
 func secretsOf(d Delivery) []string {
-	path, query, _ := strings.Cut(strings.TrimPrefix(d.URL, locator.OriginOf(d.URL)), "?")
-	secrets := slices.DeleteFunc(strings.Split(path, "/"), func(segment string) bool { return !locator.LooksSecret(segment) })
+	path, query, _ := strings.Cut(strings.TrimPrefix(d.URL, place.OriginOf(d.URL)), "?")
+	secrets := slices.DeleteFunc(strings.Split(path, "/"), func(segment string) bool { return !place.LooksSecret(segment) })
 	for parameter := range strings.SplitSeq(query, "&") {
 		name, value, _ := strings.Cut(parameter, "=")
 		secrets = append(secrets, cmp.Or(value, name))

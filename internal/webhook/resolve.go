@@ -11,7 +11,7 @@ import (
 
 	"godwit/internal/network/location"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/remote"
 )
 
@@ -87,7 +87,7 @@ func parseResolution(body []byte) (Resolution, *errcode.Error) {
 	}
 	var r Resolution
 	if in.URL != nil {
-		canonical, err := locator.NormalizeReplacement(*in.URL, "url")
+		canonical, err := place.NormalizeReplacement(*in.URL, "url")
 		if err != nil {
 			return Resolution{}, err
 		}

@@ -16,7 +16,7 @@ import (
 	"godwit/internal/network/answers"
 	"godwit/internal/network/location"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/remote"
 )
 
@@ -138,7 +138,7 @@ func (w *Client) post(ctx context.Context, d Delivery) (reply, *errcode.Error) {
 	e = refused(r.Answer, u)
 	target := resp.Header.Get("Location")
 	if to, err := location.Resolve(u, target); answers.IsRedirect(r.Status) && target != "" && err == nil {
-		e.Message += " and names another address, " + locator.RedactWebhook(to.String())
+		e.Message += " and names another address, " + place.RedactWebhook(to.String())
 		if sameReceiver(r.Status, u, to) {
 			r.moved = to.String()
 		}

@@ -19,7 +19,7 @@ import (
 	"godwit/internal/network/egress"
 	"godwit/storage/backend/webtest"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/remote"
 )
 
@@ -407,7 +407,7 @@ func FuzzParseResolution(f *testing.F) {
 			t.Fatalf("%+v, %v", r, err)
 		}
 		if r.URL != nil {
-			if again, err := locator.NormalizeURL(*r.URL, "url"); err != nil || again != *r.URL {
+			if again, err := place.NormalizeURL(*r.URL, "url"); err != nil || again != *r.URL {
 				t.Errorf("%q is not normal", *r.URL)
 			}
 		}

@@ -6,7 +6,7 @@ import (
 
 	"godwit/internal/network"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/remote"
 	"godwit/transfer/request"
 )
@@ -18,10 +18,10 @@ func (r Rules) CheckRemote(m *remote.Remote) *errcode.Error {
 	case e != nil:
 	case r.restricted != "" && m.Secret.AccessKeyID == "" && usesNodeIdentity(m.Root, remote.Account{S3: m.S3}):
 		e = remote.NoIdentity("secret")
-	case !locator.SchemeOf(m.Root).IsStore():
+	case !place.SchemeOf(m.Root).IsStore():
 		e = r.checkFar("url", m.Root)
-	case m.Root != locator.ObjectURL(""):
-		if e = r.checkNear(locator.BelowURL(m.Root, "file"), "url"); e != nil {
+	case m.Root != place.ObjectURL(""):
+		if e = r.checkNear(place.BelowURL(m.Root, "file"), "url"); e != nil {
 			e = cmp.Or(r.checkNear(m.Root, "url"), e) // name the folder instead of the example
 		}
 	}

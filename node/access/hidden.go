@@ -5,27 +5,27 @@ import (
 	"slices"
 	"strings"
 
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
 // Hidden returns a function that reports whether a path in the listing of a folder belongs to the
 // node itself or to another namespace, so that [Rules.CheckURL] would refuse it. Hidden returns nil
 // if the folder can have no such path.
 func (r Rules) Hidden(folderURL string) func(path string) bool {
-	folder, e := locator.ParseFolder(folderURL, "url")
+	folder, e := place.ParseFolder(folderURL, "url")
 	switch {
 	case e != nil || !folder.Scheme.IsStore():
 		return nil
 	case folder.Scheme.HasBuckets():
 		return func(path string) bool {
-			url := locator.BelowURL(folder.String(), path)
-			return r.isRecord(url) || r.spooled(url) || locator.KeyUnder(folder.Path+path, locator.ReservedPrefix)
+			url := place.BelowURL(folder.String(), path)
+			return r.isRecord(url) || r.spooled(url) || place.KeyUnder(folder.Path+path, place.ReservedPrefix)
 		}
 	}
 	// A listing does not follow symbolic links, so it can reach a private file only by the file's
 	// real path.
 	top, hidden := existingPart(folder.Path), map[string]bool{}
-	spool, _ := locator.FilePath(r.Spool)
+	spool, _ := place.FilePath(r.Spool)
 	for _, private := range slices.Concat([]string{spool}, r.Private, r.Foreign) {
 		if path, ok := realPathBelow(top, private); ok {
 			hidden[path] = true

@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
 	"godwit/transfer/namespace"
+	"godwit/transfer/place"
 	"godwit/transfer/remote"
 	"godwit/transfer/request"
 )
@@ -76,5 +76,5 @@ func (r Rules) checkIdentity(spec *request.Spec) *errcode.Error {
 // usesNodeIdentity reports whether a service would sign the requests for a URL with its own
 // credentials. Remotes are not checked here, but when they are changed and when they are used.
 func usesNodeIdentity(url string, a remote.Account) bool {
-	return locator.SchemeOf(url).HasBuckets() && a.Remote == "" && a.S3.Endpoint == "" && !a.S3.Unsigned
+	return place.SchemeOf(url).HasBuckets() && a.Remote == "" && a.S3.Endpoint == "" && !a.S3.Unsigned
 }

@@ -15,7 +15,7 @@ import (
 	"godwit/internal/network/egress"
 	"godwit/node/config"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 	"godwit/transfer/task"
 )
@@ -104,7 +104,7 @@ func (r Rules) checkUpload(spec *request.Spec) *errcode.Error {
 
 // checkOrigin checks the source of a download, or of a copy between two servers.
 func (r Rules) checkOrigin(spec *request.Spec) *errcode.Error {
-	if locator.SchemeOf(spec.Source).IsStore() {
+	if place.SchemeOf(spec.Source).IsStore() {
 		return r.checkRead(spec)
 	}
 	return r.checkFar("source.url", spec.Source)
@@ -113,7 +113,7 @@ func (r Rules) checkOrigin(spec *request.Spec) *errcode.Error {
 // CheckURL checks a normalized URL that replaces the URL of an existing transfer.
 func (r Rules) CheckURL(url string) *errcode.Error {
 	var e *errcode.Error
-	if locator.SchemeOf(url).IsStore() {
+	if place.SchemeOf(url).IsStore() {
 		e = r.checkNear(url, "url")
 	} else {
 		e = r.checkFar("url", url)
@@ -146,8 +146,8 @@ func (r Rules) spooled(place string) bool {
 }
 
 // isRecord reports whether a place is an object of the state store.
-func (r Rules) isRecord(place string) bool {
-	name, isObject := locator.ObjectName(place)
+func (r Rules) isRecord(at string) bool {
+	name, isObject := place.ObjectName(at)
 	return isObject && r.HoldsRecords != nil && r.HoldsRecords(name)
 }
 
@@ -164,21 +164,21 @@ func (r Rules) checkFar(field string, urls ...string) *errcode.Error {
 
 // checkNear checks a file or object that a user names. It must not be part of the node's state or
 // spool, and a file must be below a root.
-func (r Rules) checkNear(place, field string) *errcode.Error {
+func (r Rules) checkNear(at, field string) *errcode.Error {
 	denied := &errcode.Error{Code: errcode.PathDenied, Op: "create transfer", Field: field}
-	path, isFile := locator.FilePath(place)
+	path, isFile := place.FilePath(at)
 	shown := path
 	if !isFile {
-		denied.Code, shown = errcode.KeyReserved, place
+		denied.Code, shown = errcode.KeyReserved, at
 	}
 	resolved := path
 	if isFile && !r.namesOnly {
 		resolved = existingPart(path)
 	}
 	switch {
-	case r.spooled(place):
+	case r.spooled(at):
 		denied.Message = shown + " is reserved for the node's temporary upload data; choose another place"
-	case r.isRecord(place):
+	case r.isRecord(at):
 		denied.Message = shown + " is reserved for the node's state; choose another place"
 	case isFile && !r.Personal && !isBelow(r.Roots, path):
 		denied.Message = r.outside(path)
@@ -277,7 +277,7 @@ func (r Rules) checkSource(source string) *errcode.Error {
 	if err != nil {
 		return nil
 	}
-	port := uint16(locator.SchemeNamed(u.Scheme).Port)
+	port := uint16(place.SchemeNamed(u.Scheme).Port)
 	if n, err := strconv.ParseUint(u.Port(), 10, 16); err == nil {
 		port = uint16(n)
 	}

@@ -13,8 +13,8 @@ import (
 
 	"godwit/actors"
 	"godwit/internal/caller"
+	"godwit/internal/panics"
 	"godwit/node/translate"
-	"godwit/panics"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"

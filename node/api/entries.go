@@ -7,8 +7,8 @@ import (
 
 	"connectrpc.com/connect"
 
+	"godwit/internal/panics"
 	"godwit/node/translate"
-	"godwit/panics"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend"
 	"godwit/transfer/errcode"

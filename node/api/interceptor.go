@@ -11,9 +11,9 @@ import (
 	"connectrpc.com/connect"
 
 	"godwit/internal/caller"
+	"godwit/internal/panics"
 	"godwit/node/audit"
 	"godwit/node/gate"
-	"godwit/panics"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
 )

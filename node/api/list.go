@@ -11,7 +11,7 @@ import (
 	"godwit/node/translate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -63,7 +63,7 @@ func (s *service) query(ctx context.Context, req *pb.ListTransfersRequest) (acto
 		q.Direction = request.Direction(d.String())
 	}
 	if req.GetDestination() != "" {
-		place, e := locator.ParseLocation(req.GetDestination(), "destination")
+		place, e := place.ParseLocation(req.GetDestination(), "destination")
 		if e != nil {
 			return q, e
 		}
@@ -84,7 +84,7 @@ func (s *service) query(ctx context.Context, req *pb.ListTransfersRequest) (acto
 
 // searchText removes the query of a web address, which is never searched.
 func searchText(text string) string {
-	if text = strings.TrimSpace(text); locator.SchemeOf(text).TakesHTTPOptions() {
+	if text = strings.TrimSpace(text); place.SchemeOf(text).TakesHTTPOptions() {
 		text, _, _ = strings.Cut(text, "?")
 	}
 	return text

@@ -16,7 +16,7 @@ import (
 	pb "godwit/protos/godwit/v1"
 	"godwit/protos/godwit/v1/godwitv1connect"
 	"godwit/transfer/errcode"
-	"godwit/transfer/tree"
+	"godwit/transfer/syncs"
 )
 
 // A watch polls its sync at growing intervals, from the first of these durations to the last, so
@@ -29,24 +29,24 @@ const (
 // Syncs keeps syncs. Its errors are those of an [Engine]; an unknown name is sync.not_found.
 type Syncs interface {
 	// Create takes a normalized spec, and applies the access rules; see CreateSyncRequest.
-	Create(ctx context.Context, spec *tree.Spec, replace, run bool) (*tree.State, error)
-	Get(ctx context.Context, name string) (*tree.State, error)
-	List(ctx context.Context, after string, limit int) (page []*tree.State, more bool, err error)
-	Run(ctx context.Context, name string, dryRun bool) (*tree.State, error)
-	Pause(ctx context.Context, name string) (*tree.State, error)
-	Resume(ctx context.Context, name string) (*tree.State, error)
-	Cancel(ctx context.Context, name string) (*tree.State, error)
+	Create(ctx context.Context, spec *syncs.Spec, replace, run bool) (*syncs.State, error)
+	Get(ctx context.Context, name string) (*syncs.State, error)
+	List(ctx context.Context, after string, limit int) (page []*syncs.State, more bool, err error)
+	Run(ctx context.Context, name string, dryRun bool) (*syncs.State, error)
+	Pause(ctx context.Context, name string) (*syncs.State, error)
+	Resume(ctx context.Context, name string) (*syncs.State, error)
+	Cancel(ctx context.Context, name string) (*syncs.State, error)
 	// Approve fails unless run is 0 or the number of the last run.
-	Approve(ctx context.Context, name string, run int64) (*tree.State, error)
+	Approve(ctx context.Context, name string, run int64) (*syncs.State, error)
 	Delete(ctx context.Context, name string) error
 	// Report yields the entries of a run page by page, either all entries or only the entries with
-	// the given outcomes. See [tree.State.Reported] for the number.
-	Report(ctx context.Context, name string, number int64, only []tree.Outcome) iter.Seq2[[]tree.Entry, error]
+	// the given outcomes. See [syncs.State.Reported] for the number.
+	Report(ctx context.Context, name string, number int64, only []syncs.Outcome) iter.Seq2[[]syncs.Entry, error]
 	// Verify yields each entry of the index as Unchanged, as Failed with the difference, or as Skipped
 	// if its content cannot be checked.
-	Verify(ctx context.Context, name string, content bool) iter.Seq2[[]tree.Entry, error]
+	Verify(ctx context.Context, name string, content bool) iter.Seq2[[]syncs.Entry, error]
 	// Failures groups the failures of the last run by code.
-	Failures(ctx context.Context, s *tree.State) ([]tree.Failure, error)
+	Failures(ctx context.Context, s *syncs.State) ([]syncs.Failure, error)
 }
 
 // syncService implements SyncService.
@@ -60,10 +60,10 @@ var _ godwitv1connect.SyncServiceHandler = syncService{}
 var (
 	// syncKind responds with the current or last run of a sync. startedSync responds with the run
 	// that the call has requested.
-	syncKind = ownedKind(tree.CheckName, func(s *tree.State) string { return s.Spec.Name }, func(s *tree.State) *pb.Sync {
+	syncKind = ownedKind(syncs.CheckName, func(s *syncs.State) string { return s.Spec.Name }, func(s *syncs.State) *pb.Sync {
 		return translate.ToSync(s, s.Current())
 	})
-	startedSync = ownedKind(tree.CheckName, syncKind.name, func(s *tree.State) *pb.Sync {
+	startedSync = ownedKind(syncs.CheckName, syncKind.name, func(s *syncs.State) *pb.Sync {
 		return translate.ToSync(s, s.Requested())
 	})
 )
@@ -105,21 +105,21 @@ func (s syncService) resolveSync(ctx context.Context, m *pb.Sync) *errcode.Error
 	return e
 }
 
-func (s syncService) get(ctx context.Context, name string) (*tree.State, error) {
-	if e := tree.CheckName(name); e != nil {
+func (s syncService) get(ctx context.Context, name string) (*syncs.State, error) {
+	if e := syncs.CheckName(name); e != nil {
 		return nil, e
 	}
 	return s.syncs.Get(ctx, caller.Qualify(ctx, name))
 }
 
 // detailed returns the message for a run, with the failed files if the run has ended.
-func (s syncService) detailed(ctx context.Context, state *tree.State, run *tree.Run) *pb.Sync {
+func (s syncService) detailed(ctx context.Context, state *syncs.State, run *syncs.Run) *pb.Sync {
 	m := translate.ToSync(state, run)
 	if m.GetCounts().GetFailed()+m.GetUnlistedFolders() == 0 || !run.Status.Ended() {
 		return m
 	}
 	ofRun := *state
-	ofRun.Runs = []tree.Run{*run}
+	ofRun.Runs = []syncs.Run{*run}
 	failures, err := s.syncs.Failures(ctx, &ofRun)
 	if err != nil { // the counts still say that files have failed
 		s.log.WarnContext(ctx, "cannot read the report of a sync", slog.String("sync", m.GetName()), slog.Any("error", err))
@@ -148,7 +148,7 @@ func (s syncService) ExplainSync(ctx context.Context, req *connect.Request[pb.Ex
 }
 
 func (s syncService) ListSyncs(ctx context.Context, req *connect.Request[pb.ListSyncsRequest]) (*connect.Response[pb.ListSyncsResponse], error) {
-	page, next, err := syncKind.page(ctx, s.pages, req.Msg, s.syncs.List, func(state *tree.State) bool { return !state.Draft })
+	page, next, err := syncKind.page(ctx, s.pages, req.Msg, s.syncs.List, func(state *syncs.State) bool { return !state.Draft })
 	if err != nil {
 		return nil, err
 	}
@@ -156,7 +156,7 @@ func (s syncService) ListSyncs(ctx context.Context, req *connect.Request[pb.List
 }
 
 func (s syncService) RunSync(ctx context.Context, req *connect.Request[pb.RunSyncRequest]) (*connect.Response[pb.Sync], error) {
-	return startedSync.call(ctx, req.Msg.GetName(), func(ctx context.Context, name string) (*tree.State, error) {
+	return startedSync.call(ctx, req.Msg.GetName(), func(ctx context.Context, name string) (*syncs.State, error) {
 		return s.syncs.Run(ctx, name, req.Msg.GetDryRun())
 	})
 }
@@ -174,7 +174,7 @@ func (s syncService) CancelSync(ctx context.Context, req *connect.Request[pb.Can
 }
 
 func (s syncService) ApproveSync(ctx context.Context, req *connect.Request[pb.ApproveSyncRequest]) (*connect.Response[pb.Sync], error) {
-	return startedSync.call(ctx, req.Msg.GetName(), func(ctx context.Context, name string) (*tree.State, error) {
+	return startedSync.call(ctx, req.Msg.GetName(), func(ctx context.Context, name string) (*syncs.State, error) {
 		return s.syncs.Approve(ctx, name, int64(req.Msg.GetRun()))
 	})
 }
@@ -211,27 +211,27 @@ func (s syncService) WatchSync(ctx context.Context, req *connect.Request[pb.Watc
 }
 
 func (s syncService) ListSyncEntries(ctx context.Context, req *connect.Request[pb.ListSyncEntriesRequest], stream *connect.ServerStream[pb.ListSyncEntriesResponse]) error {
-	var only []tree.Outcome
+	var only []syncs.Outcome
 	for _, outcome := range req.Msg.GetOutcomes() {
 		if !translate.Named(outcome) {
 			return errcode.Invalid(errcode.Filter, "outcomes", "unknown outcome")
 		}
-		only = append(only, tree.Outcome(outcome)) // the numbers are the same
+		only = append(only, syncs.Outcome(outcome)) // the numbers are the same
 	}
-	if e := tree.CheckName(req.Msg.GetName()); e != nil {
+	if e := syncs.CheckName(req.Msg.GetName()); e != nil {
 		return e
 	}
 	return sendSyncEntries(ctx, s.syncs.Report(ctx, caller.Qualify(ctx, req.Msg.GetName()), int64(req.Msg.GetRun()), only), stream)
 }
 
 func (s syncService) VerifySync(ctx context.Context, req *connect.Request[pb.VerifySyncRequest], stream *connect.ServerStream[pb.ListSyncEntriesResponse]) error {
-	if e := tree.CheckName(req.Msg.GetName()); e != nil {
+	if e := syncs.CheckName(req.Msg.GetName()); e != nil {
 		return e
 	}
 	return sendSyncEntries(ctx, s.syncs.Verify(ctx, caller.Qualify(ctx, req.Msg.GetName()), req.Msg.GetContent()), stream)
 }
 
-func sendSyncEntries(ctx context.Context, pages iter.Seq2[[]tree.Entry, error], stream *connect.ServerStream[pb.ListSyncEntriesResponse]) error {
+func sendSyncEntries(ctx context.Context, pages iter.Seq2[[]syncs.Entry, error], stream *connect.ServerStream[pb.ListSyncEntriesResponse]) error {
 	for page, err := range pages {
 		if err != nil {
 			return err

@@ -8,9 +8,9 @@ import (
 
 	"connectrpc.com/connect"
 
+	"godwit/internal/panics"
 	"godwit/node/auth"
 	"godwit/node/translate"
-	"godwit/panics"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
 )

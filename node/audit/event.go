@@ -15,7 +15,7 @@ import (
 
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
 // Kind says why a request is logged. Requests without a kind are not logged.
@@ -190,7 +190,7 @@ func (l *line) addTargets(ids ...string) {
 
 func (l *line) addPlace(key, url string) {
 	if url != "" {
-		l.addDetail(key, locator.RedactURL(url))
+		l.addDetail(key, place.RedactURL(url))
 	}
 }
 

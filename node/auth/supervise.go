@@ -7,8 +7,8 @@ import (
 	"sync"
 	"time"
 
+	"godwit/internal/panics"
 	"godwit/node/audit"
-	"godwit/panics"
 )
 
 const (

@@ -11,8 +11,8 @@ import (
 	"sync"
 	"time"
 
+	"godwit/internal/panics"
 	"godwit/node/api"
-	"godwit/panics"
 	"godwit/storage/s3/aws"
 )
 

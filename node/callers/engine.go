@@ -8,7 +8,7 @@ import (
 	"godwit/node/api"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -45,7 +45,7 @@ func (e engine) Replace(ctx context.Context, spec request.Spec, start bool) (sna
 func (e engine) create(ctx context.Context, spec *request.Spec, replace bool, do func() error) error {
 	c := callerOf(ctx)
 	if c == nil {
-		if actors.Uses(spec, locator.Scheme.HasBuckets) || usesSSH(spec) {
+		if actors.Uses(spec, place.Scheme.HasBuckets) || usesSSH(spec) {
 			return errcode.Errorf(errcode.State, "%s", OtherVersion)
 		}
 		return do()

@@ -21,7 +21,7 @@ import (
 	"godwit/internal/network/cookies"
 	"godwit/storage/backend/hf"
 	"godwit/storage/s3/aws"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -81,13 +81,13 @@ type Secrets struct {
 // fingerprint returns the hashes of the settings that concern a transfer.
 func (s *Settings) fingerprint(spec *request.Spec) request.Fingerprint {
 	var identities []any
-	if actors.Uses(spec, locator.Scheme.HasBuckets) {
+	if actors.Uses(spec, place.Scheme.HasBuckets) {
 		identities = append(identities, s.AWS.Identity)
 	}
 	if usesSSH(spec) {
 		identities = append(identities, s.SSH)
 	}
-	if uses(spec, func(s locator.Scheme) bool { return s.Hub }) {
+	if uses(spec, func(s place.Scheme) bool { return s.Hub }) {
 		identities = append(identities, s.Hub.Endpoint, s.Hub.Token)
 	}
 	f := request.Fingerprint{Local: hash(s.Netrc, s.Trust, s.Umask)}
@@ -98,12 +98,12 @@ func (s *Settings) fingerprint(spec *request.Spec) request.Fingerprint {
 }
 
 func usesSSH(spec *request.Spec) bool {
-	return uses(spec, func(s locator.Scheme) bool { return s.SSH })
+	return uses(spec, func(s place.Scheme) bool { return s.SSH })
 }
 
 // uses reports whether has is true for the scheme of any of a transfer's URLs or mirrors.
-func uses(spec *request.Spec, has func(locator.Scheme) bool) bool {
-	return actors.Uses(spec, has) || slices.ContainsFunc(spec.Mirrors, locator.Where(has))
+func uses(spec *request.Spec, has func(place.Scheme) bool) bool {
+	return actors.Uses(spec, has) || slices.ContainsFunc(spec.Mirrors, place.Where(has))
 }
 
 func hash(values ...any) string {

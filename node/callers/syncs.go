@@ -6,21 +6,21 @@ import (
 	"godwit/actors/record"
 	"godwit/node/api"
 	"godwit/transfer/errcode"
-	"godwit/transfer/tree"
+	"godwit/transfer/syncs"
 )
 
 // Syncs wraps next so that each sync runs with the settings of the command that starts or changes
 // it.
-func (r *Registry) Syncs(next api.Syncs) api.Syncs { return syncs{next, r} }
+func (r *Registry) Syncs(next api.Syncs) api.Syncs { return callerSyncs{next, r} }
 
-type syncs struct {
+type callerSyncs struct {
 	api.Syncs
 	registry *Registry
 }
 
 // assign assigns a sync to the command that made the request. The command replaces other commands
 // if it sets the sync's settings.
-func (s syncs) assign(ctx context.Context, name string, first bool) error {
+func (s callerSyncs) assign(ctx context.Context, name string, first bool) error {
 	c := callerOf(ctx)
 	if c == nil {
 		return errcode.Errorf(errcode.State, "%s", OtherVersion)
@@ -30,7 +30,7 @@ func (s syncs) assign(ctx context.Context, name string, first bool) error {
 }
 
 // then assigns a sync to the calling command, and then calls request.
-func (s syncs) then(ctx context.Context, name string, request func(context.Context, string) (*tree.State, error)) (*tree.State, error) {
+func (s callerSyncs) then(ctx context.Context, name string, request func(context.Context, string) (*syncs.State, error)) (*syncs.State, error) {
 	if err := s.assign(ctx, name, false); err != nil {
 		return nil, err
 	}
@@ -38,7 +38,7 @@ func (s syncs) then(ctx context.Context, name string, request func(context.Conte
 }
 
 // Create implements [api.Syncs].
-func (s syncs) Create(ctx context.Context, spec *tree.Spec, replace, run bool) (*tree.State, error) {
+func (s callerSyncs) Create(ctx context.Context, spec *syncs.Spec, replace, run bool) (*syncs.State, error) {
 	if err := s.assign(ctx, spec.Name, replace && !spec.DryRun); err != nil {
 		return nil, err
 	}
@@ -46,23 +46,23 @@ func (s syncs) Create(ctx context.Context, spec *tree.Spec, replace, run bool) (
 }
 
 // Run implements [api.Syncs].
-func (s syncs) Run(ctx context.Context, name string, dryRun bool) (*tree.State, error) {
-	return s.then(ctx, name, func(ctx context.Context, name string) (*tree.State, error) { return s.Syncs.Run(ctx, name, dryRun) })
+func (s callerSyncs) Run(ctx context.Context, name string, dryRun bool) (*syncs.State, error) {
+	return s.then(ctx, name, func(ctx context.Context, name string) (*syncs.State, error) { return s.Syncs.Run(ctx, name, dryRun) })
 }
 
 // Resume implements [api.Syncs].
-func (s syncs) Resume(ctx context.Context, name string) (*tree.State, error) {
+func (s callerSyncs) Resume(ctx context.Context, name string) (*syncs.State, error) {
 	return s.then(ctx, name, s.Syncs.Resume)
 }
 
 // Cancel implements [api.Syncs].
-func (s syncs) Cancel(ctx context.Context, name string) (*tree.State, error) {
+func (s callerSyncs) Cancel(ctx context.Context, name string) (*syncs.State, error) {
 	return s.then(ctx, name, s.Syncs.Cancel)
 }
 
 // Approve implements [api.Syncs].
-func (s syncs) Approve(ctx context.Context, name string, run int64) (*tree.State, error) {
-	return s.then(ctx, name, func(ctx context.Context, name string) (*tree.State, error) {
+func (s callerSyncs) Approve(ctx context.Context, name string, run int64) (*syncs.State, error) {
+	return s.then(ctx, name, func(ctx context.Context, name string) (*syncs.State, error) {
 		return s.Syncs.Approve(ctx, name, run)
 	})
 }

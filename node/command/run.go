@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"time"
 
-	"godwit/panics"
+	"godwit/internal/panics"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
 )

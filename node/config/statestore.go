@@ -10,7 +10,7 @@ import (
 	"godwit/storage/pages"
 	"godwit/storage/recordlog"
 	"godwit/storage/s3"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
 // StateStore is a parsed state store URL: a folder, or a place in S3.
@@ -73,7 +73,7 @@ func (s StateStore) ObjectConfig(pool *storage.BufferPool) (s3.Config, error) {
 // HoldsObject reports whether the object "bucket/key" belongs to the state store, or might belong
 // to it on a server that normalizes names.
 func (s StateStore) HoldsObject(name string) bool {
-	return s.Dir == "" && locator.ObjectUnder(name, path.Join(s.S3.Bucket, s.S3.Prefix))
+	return s.Dir == "" && place.ObjectUnder(name, path.Join(s.S3.Bucket, s.S3.Prefix))
 }
 
 // StateFolder is the default state store, relative to the data folder.
@@ -105,7 +105,7 @@ const (
 func (s StateStore) Spool() string {
 	switch {
 	case s.Dir != "":
-		return locator.FileURL(s.SpoolDir() + "/")
+		return place.FileURL(s.SpoolDir() + "/")
 	case s.S3.Prefix == "":
 		return ""
 	}
@@ -122,13 +122,13 @@ func (s StateStore) SpoolDir() string {
 
 // InSpool reports whether a canonical location is in the spool, or might be for a store that
 // normalizes names.
-func InSpool(place, spool string) bool {
-	folder, isS3 := locator.ObjectName(spool)
+func InSpool(at, spool string) bool {
+	folder, isS3 := place.ObjectName(spool)
 	if !isS3 {
-		return strings.HasPrefix(place, spool)
+		return strings.HasPrefix(at, spool)
 	}
-	name, isObject := locator.ObjectName(place)
-	return isObject && locator.ObjectUnder(name, folder)
+	name, isObject := place.ObjectName(at)
+	return isObject && place.ObjectUnder(name, folder)
 }
 
 // Redacted returns the URL of the store without credentials. For a folder, ParseStateStore can

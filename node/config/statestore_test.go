@@ -3,7 +3,7 @@ package config
 import (
 	"testing"
 
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
 func TestSpoolPlace(t *testing.T) {
@@ -22,7 +22,7 @@ func TestSpoolPlace(t *testing.T) {
 		}
 		// The spool must be outside the records, and its name must be a valid location.
 		if want != "" {
-			if _, e := locator.ParseLocation(want+"x", "source"); e != nil {
+			if _, e := place.ParseLocation(want+"x", "source"); e != nil {
 				t.Errorf("%s: %v", raw, e)
 			}
 		}

@@ -10,7 +10,7 @@ import (
 	"godwit/node/command"
 	"godwit/node/secret"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -54,7 +54,7 @@ func (c *Config) checkChannels() error {
 		if request.CheckID(name) != nil || name == request.ChannelLog {
 			return Errorf(key, "a name is letters, digits, dots, hyphens and underscores, and not log, which every node has")
 		}
-		canonical, e := locator.NormalizeURL(channel.Webhook, "webhook")
+		canonical, e := place.NormalizeURL(channel.Webhook, "webhook")
 		if e != nil {
 			return Errorf(key+".webhook", "%s", e.Message)
 		}

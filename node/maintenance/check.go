@@ -15,7 +15,7 @@ import (
 	"godwit/storage/pages"
 	"godwit/transfer"
 	"godwit/transfer/completion"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -150,7 +150,7 @@ func (c *checker) checkRecord(one stored) {
 		c.syncs = append(c.syncs, s)
 	}
 	if t, ok := m.(*recordpb.Transfer); ok {
-		if object, isS3 := locator.ObjectName(t.GetSpec().GetDestination()); isS3 && t.GetSpec().GetDirection() != string(request.Upload) {
+		if object, isS3 := place.ObjectName(t.GetSpec().GetDestination()); isS3 && t.GetSpec().GetDirection() != string(request.Upload) {
 			bucket, _, _ := strings.Cut(object, "/")
 			c.buckets[bucket] = true
 		}

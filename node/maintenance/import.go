@@ -13,7 +13,7 @@ import (
 
 	"godwit/actors"
 	"godwit/actors/record"
-	"godwit/panics"
+	"godwit/internal/panics"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
 )

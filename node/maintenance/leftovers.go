@@ -13,7 +13,7 @@ import (
 	"godwit/storage"
 	"godwit/storage/dir"
 	"godwit/transfer"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -38,10 +38,10 @@ type claims struct {
 // own name is unique whichever links lead to it. For an upload in S3, the id is stripped of the
 // prefix that marks missing checksums.
 func claimKey(scheme, name, id string) string {
-	if locator.SchemeNamed(scheme).IsLocal() {
+	if place.SchemeNamed(scheme).IsLocal() {
 		name = ""
 	}
-	if _, unmarked, marked := strings.Cut(id, ":"); marked && locator.SchemeNamed(scheme).HasBuckets() {
+	if _, unmarked, marked := strings.Cut(id, ":"); marked && place.SchemeNamed(scheme).HasBuckets() {
 		id = unmarked
 	}
 	return scheme + "\x00" + name + "\x00" + id
@@ -82,7 +82,7 @@ func (c *claims) add(t *recordpb.Transfer) {
 		into = c.ended
 	}
 	into[destination] = true
-	if locator.SchemeNamed(scheme).IsLocal() {
+	if place.SchemeNamed(scheme).IsLocal() {
 		into[scheme+"://"+dir.CutName(name)] = true
 		if folder, err := filepath.EvalSymlinks(filepath.Dir(name)); err == nil {
 			into[scheme+"://"+dir.CutName(filepath.Join(folder, filepath.Base(name)))] = true
@@ -128,7 +128,7 @@ func (s *candidate) url() string {
 	if s.published != nil {
 		return s.scheme + "://" + s.published.Name
 	}
-	if locator.SchemeNamed(s.scheme).IsLocal() {
+	if place.SchemeNamed(s.scheme).IsLocal() {
 		return s.scheme + "://" + filepath.Join(filepath.Dir(s.pending.Upload.Name), s.pending.Upload.ID)
 	}
 	return s.scheme + "://" + s.pending.Upload.Name + "?uploadId=" + s.pending.Upload.ID
@@ -175,7 +175,7 @@ func (c *checker) checkLeftovers(ctx context.Context) error {
 // the candidate is in use.
 func (c *checker) explain(s candidate, claims *claims) (why string, deletable bool) {
 	switch {
-	case s.published != nil && claims.sources[locator.RedactURL(s.url())]:
+	case s.published != nil && claims.sources[place.RedactURL(s.url())]:
 		return "", false
 	case s.published != nil:
 		return "temporary upload data that no transfer refers to", true
@@ -228,8 +228,8 @@ func (c *checker) candidates(ctx context.Context) ([]candidate, error) {
 	return out, nil
 }
 
-func (c *checker) candidatesIn(ctx context.Context, place string) ([]candidate, error) {
-	scheme, folder := locator.SchemeOf(place).Name, locator.NameInStore(place)
+func (c *checker) candidatesIn(ctx context.Context, at string) ([]candidate, error) {
+	scheme, folder := place.SchemeOf(at).Name, place.NameInStore(at)
 	store := c.Objects[scheme]
 	if store == nil {
 		return nil, nil
@@ -239,7 +239,7 @@ func (c *checker) candidatesIn(ctx context.Context, place string) ([]candidate, 
 		return nil, err
 	}
 	var out []candidate
-	spooled := place == c.Spool
+	spooled := at == c.Spool
 	if spooled {
 		err = store.ListPublished(ctx, folder, func(p storage.Published) error {
 			if now.Sub(p.Changed) >= minAge {
@@ -252,7 +252,7 @@ func (c *checker) candidatesIn(ctx context.Context, place string) ([]candidate, 
 		return out, err
 	}
 	return out, store.ListPending(ctx, folder, func(p storage.Pending) error {
-		inSpool := c.Spool != "" && strings.HasPrefix(p.Upload.Name, locator.NameInStore(c.Spool))
+		inSpool := c.Spool != "" && strings.HasPrefix(p.Upload.Name, place.NameInStore(c.Spool))
 		if now.Sub(p.Changed) < minAge || inSpool != spooled {
 			return nil
 		}

@@ -8,21 +8,21 @@ import (
 	"godwit/actors/record"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage/pages"
-	"godwit/transfer/tree"
+	"godwit/transfer/syncs"
 )
 
 func TestPagesOfSyncs(t *testing.T) {
 	ctx, w, created := t.Context(), newTestStore(t), time.Unix(100, 0)
-	write := func(name string, created time.Time) (*pages.Store, tree.PageRef) {
+	write := func(name string, created time.Time) (*pages.Store, syncs.PageRef) {
 		s := pages.Open(w.records, pages.Prefix(name, created))
-		ref, err := s.Put(ctx, 1, []tree.Entry{{Path: "a"}})
+		ref, err := s.Put(ctx, 1, []syncs.Entry{{Path: "a"}})
 		if err != nil {
 			t.Fatal(err)
 		}
 		return s, ref
 	}
 	kept, ref := write("kept", created)
-	index := pages.TableProto(tree.Table{ref})
+	index := pages.TableProto(syncs.Table{ref})
 	w.put(kindSync, "kept", &recordpb.Sync{Id: "kept", Created: record.Timestamp(created), Index: index})
 	w.put(kindBatch, "batch", &recordpb.Batch{Sync: "kept"})
 	cfg := CheckConfig{Records: w.records, Pages: w.records, Repair: true}

@@ -6,7 +6,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"godwit/panics"
+	"godwit/internal/panics"
 	"godwit/storage"
 )
 

@@ -9,8 +9,8 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"godwit/internal/panics"
 	"godwit/node/shortage"
-	"godwit/panics"
 )
 
 // diskPatience is how long a file system may take to report its free space, so that a hanging file

@@ -6,7 +6,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"godwit/transfer/tree"
+	"godwit/transfer/syncs"
 )
 
 // syncMetrics counts the runs of a node's syncs, and the syncs that are overdue.
@@ -18,7 +18,7 @@ type syncMetrics struct {
 
 func newSyncMetrics(m *Meter) *syncMetrics {
 	s := &syncMetrics{runs: m.counter("godwit_sync_runs_total", "Runs of syncs that ended, by status. Dry runs do not count.", "status")}
-	for _, status := range []tree.Status{tree.StatusSucceeded, tree.StatusHeld, tree.StatusIncomplete, tree.StatusFailed, tree.StatusCanceled} {
+	for _, status := range []syncs.Status{syncs.StatusSucceeded, syncs.StatusHeld, syncs.StatusIncomplete, syncs.StatusFailed, syncs.StatusCanceled} {
 		s.runs.WithLabelValues(string(status))
 	}
 	m.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
@@ -37,7 +37,7 @@ func (s *syncMetrics) overdue() (n float64) {
 }
 
 // SyncEnded counts a run of a sync.
-func (m *Meter) SyncEnded(status tree.Status) { m.syncs.runs.WithLabelValues(string(status)).Inc() }
+func (m *Meter) SyncEnded(status syncs.Status) { m.syncs.runs.WithLabelValues(string(status)).Inc() }
 
 // SyncDeadline sets the time after which a sync of this node is overdue; zero for never.
 func (m *Meter) SyncDeadline(name string, deadline time.Time) {

@@ -9,8 +9,8 @@ import (
 	"connectrpc.com/connect"
 	"google.golang.org/protobuf/proto"
 
+	"godwit/internal/panics"
 	"godwit/node/strictjson"
-	"godwit/panics"
 	pb "godwit/protos/godwit/v1"
 )
 

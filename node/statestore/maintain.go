@@ -18,7 +18,7 @@ import (
 	"godwit/storage"
 	"godwit/storage/dir"
 	"godwit/storage/s3"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
 // leaseWatch is how long leases are watched before a state store counts as unused. It is longer
@@ -138,16 +138,16 @@ func addPlaces(check *maintenance.CheckConfig, cfg config.Config, at config.Stat
 		return err
 	}
 	check.Objects = map[string]storage.PendingLister{"s3": objects}
-	for _, place := range buckets {
-		if name, isURL := locator.ObjectName(place); isURL {
-			place = name
+	for _, where := range buckets {
+		if name, isURL := place.ObjectName(where); isURL {
+			where = name
 		}
-		place = strings.Trim(place, "/")
-		bucket, _, _ := strings.Cut(place, "/")
+		where = strings.Trim(where, "/")
+		bucket, _, _ := strings.Cut(where, "/")
 		if err := s3.ValidateBucket(bucket); err != nil {
-			return config.Errorf("bucket", "%q: %s", place, err)
+			return config.Errorf("bucket", "%q: %s", where, err)
 		}
-		check.Places = append(check.Places, "s3://"+place+"/")
+		check.Places = append(check.Places, "s3://"+where+"/")
 	}
 	var roots []string
 	for _, root := range cfg.FileRoots {
@@ -156,7 +156,7 @@ func addPlaces(check *maintenance.CheckConfig, cfg config.Config, at config.Stat
 			return &config.Error{Key: "file-root", Message: "cannot be opened", Err: err}
 		}
 		roots = append(roots, real)
-		check.Places = append(check.Places, locator.FileURL(real+"/"))
+		check.Places = append(check.Places, place.FileURL(real+"/"))
 	}
 	if spool := at.SpoolDir(); spool != "" {
 		if _, err := os.Stat(spool); err == nil {

@@ -17,7 +17,7 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"godwit/actors/record"
-	"godwit/panics"
+	"godwit/internal/panics"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
 	"godwit/transfer/errcode"

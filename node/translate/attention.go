@@ -3,8 +3,8 @@ package translate
 import (
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer"
-	"godwit/transfer/locator"
 	"godwit/transfer/namespace"
+	"godwit/transfer/place"
 )
 
 // This file converts the parts of a transfer besides its request, such as its resolver and its
@@ -19,20 +19,20 @@ func fillAfter(m *pb.Transfer, st *transfer.State) {
 	m.AttentionDeadline = moment(st.AttentionDeadline)
 	m.AttemptHistory = attempts(namespace.Of(spec.ID), st.History)
 	if spec.BodySource != "" {
-		m.BodySource = &pb.Endpoint{Url: locator.RedactURL(spec.BodySource)}
+		m.BodySource = &pb.Endpoint{Url: place.RedactURL(spec.BodySource)}
 	}
 	if spec.ContinueFrom != "" {
 		m.ContinueFrom = &pb.Endpoint{Url: spec.ContinueFrom}
 	}
 	if spec.Resolver.URL != "" {
-		m.Resolver = &pb.Webhook{Url: locator.RedactWebhook(spec.Resolver.URL)}
+		m.Resolver = &pb.Webhook{Url: place.RedactWebhook(spec.Resolver.URL)}
 	}
 }
 
 func attempts(ns string, in []transfer.Attempt) []*pb.Attempt {
 	var out []*pb.Attempt
 	for _, a := range in {
-		m := &pb.Attempt{Time: moment(a.Time), Url: locator.RedactURL(a.URL), StatusCode: int32(a.Status), Offset: a.Offset, Node: a.Node}
+		m := &pb.Attempt{Time: moment(a.Time), Url: place.RedactURL(a.URL), StatusCode: int32(a.Status), Offset: a.Offset, Node: a.Node}
 		if a.Err != nil {
 			m.Error = ErrorIn(ns, a.Err)
 		}

@@ -11,8 +11,8 @@ import (
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/completion"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
 	"godwit/transfer/namespace"
+	"godwit/transfer/place"
 	"godwit/transfer/task"
 )
 
@@ -182,7 +182,7 @@ func showTask(m *pb.CompletionGroup, spec *task.Spec) {
 	}
 	switch spec.Kind {
 	case task.Webhook:
-		m.Webhook = &pb.Webhook{Url: locator.RedactWebhook(spec.URL)}
+		m.Webhook = &pb.Webhook{Url: place.RedactWebhook(spec.URL)}
 	case task.Exec:
 		m.Exec = spec.Command
 	case task.Submit:

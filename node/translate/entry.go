@@ -10,13 +10,13 @@ import (
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/remote"
 )
 
 // ToLocation returns the location of a file or folder that a request names in a field.
 func ToLocation(m *pb.Endpoint, field string) (backend.Location, *errcode.Error) {
-	place, e := locator.Parse(m.GetUrl(), field+".url")
+	place, e := place.Parse(m.GetUrl(), field+".url")
 	if e != nil {
 		return backend.Location{}, e
 	}

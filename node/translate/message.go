@@ -10,8 +10,8 @@ import (
 	"godwit/actors/record"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer"
-	"godwit/transfer/locator"
 	"godwit/transfer/namespace"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -54,7 +54,7 @@ func end(url string) *pb.Endpoint {
 	if url == "" {
 		return nil
 	}
-	return &pb.Endpoint{Url: locator.ShownLocation(url)}
+	return &pb.Endpoint{Url: place.ShownLocation(url)}
 }
 
 // fillOptional sets the optional fields that have a value.
@@ -94,7 +94,7 @@ func fillOptional(m *pb.Transfer, snap *record.Snapshot) {
 			enumValue[pb.Transfer_PauseReason](pb.Transfer_PauseReason_value, string(reason)))
 	}
 	for _, url := range spec.Mirrors {
-		m.Mirrors = append(m.Mirrors, &pb.Endpoint{Url: locator.RedactURL(url)})
+		m.Mirrors = append(m.Mirrors, &pb.Endpoint{Url: place.RedactURL(url)})
 	}
 	for _, status := range spec.Recoverable {
 		m.RecoverableStatuses = append(m.RecoverableStatuses, int32(status))
@@ -132,7 +132,7 @@ func response(st *transfer.State) *pb.Response {
 		return nil
 	}
 	out := &pb.Response{
-		ActualUrl:  locator.RedactURL(st.Response.ActualURL),
+		ActualUrl:  place.RedactURL(st.Response.ActualURL),
 		StatusCode: int32(st.Response.StatusCode),
 		Resumable:  st.Gen.Resumable,
 	}

@@ -5,7 +5,7 @@ import (
 
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/remote"
 )
 
@@ -115,7 +115,7 @@ func InRemote(m *pb.Endpoint, r *remote.Remote, write bool) (*pb.Endpoint, *errc
 		return nil, errcode.Invalid(errcode.Field, "", "remote %s has its own S3 settings", r.Name)
 	}
 	checked := url
-	if place, e := locator.Parse(url, ""); e == nil {
+	if place, e := place.Parse(url, ""); e == nil {
 		checked = place.String()
 	}
 	return WithAccount(&pb.Endpoint{Url: url, Headers: m.GetHeaders(), Network: m.GetNetwork()}, r.Account()), r.Allow(r.Account(), checked, write)

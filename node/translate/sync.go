@@ -9,13 +9,13 @@ import (
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
+	"godwit/transfer/syncs"
 	"godwit/transfer/task"
-	"godwit/transfer/tree"
 )
 
 // ToSyncSpec reads and normalizes the settings of a sync. If the webhook has no secret, it gets one
 // from secretOf, which is called with the name of the sync. The result made is that secret, or "".
-func (n Names) ToSyncSpec(m *pb.Sync, secretOf func(name string) string) (spec tree.Spec, made string, e *errcode.Error) {
+func (n Names) ToSyncSpec(m *pb.Sync, secretOf func(name string) string) (spec syncs.Spec, made string, e *errcode.Error) {
 	if m == nil {
 		return spec, "", Missing("sync")
 	}
@@ -27,15 +27,15 @@ func (n Names) ToSyncSpec(m *pb.Sync, secretOf func(name string) string) (spec t
 	); e != nil {
 		return spec, "", e
 	}
-	spec = tree.Spec{
-		Name: m.GetName(), Compare: tree.Comparison(Word(m.GetCompare(), "")), IfExists: request.IfExists(Word(m.GetIfExists(), "")),
-		Delete: tree.DeleteMode(Word(m.GetDelete(), "")), BackupDir: m.GetBackupDir(), Perms: m.GetPerms(), DryRun: m.GetDryRun(),
+	spec = syncs.Spec{
+		Name: m.GetName(), Compare: syncs.Comparison(Word(m.GetCompare(), "")), IfExists: request.IfExists(Word(m.GetIfExists(), "")),
+		Delete: syncs.DeleteMode(Word(m.GetDelete(), "")), BackupDir: m.GetBackupDir(), Perms: m.GetPerms(), DryRun: m.GetDryRun(),
 		Cron: m.GetCron(),
 	}
 	if m.GetLinks() != pb.Sync_SKIP {
-		spec.Links = tree.LinkMode(Word(m.GetLinks(), ""))
+		spec.Links = syncs.LinkMode(Word(m.GetLinks(), ""))
 	}
-	for _, read := range []func(*pb.Sync, *tree.Spec) *errcode.Error{readSyncTemplate, readSyncFilter, readMaxDelete, readSyncChecksums, n.readSyncEnd} {
+	for _, read := range []func(*pb.Sync, *syncs.Spec) *errcode.Error{readSyncTemplate, readSyncFilter, readMaxDelete, readSyncChecksums, n.readSyncEnd} {
 		if e := read(m, &spec); e != nil {
 			return spec, "", e
 		}
@@ -43,7 +43,7 @@ func (n Names) ToSyncSpec(m *pb.Sync, secretOf func(name string) string) (spec t
 	if spec.Every, e = toDuration(m.GetEvery(), "sync.every"); e != nil {
 		return spec, "", e
 	}
-	if spec, e = tree.Normalize(spec); e != nil {
+	if spec, e = syncs.Normalize(spec); e != nil {
 		return spec, "", SyncField(e)
 	}
 	if m.GetWebhook() != nil && m.GetWebhook().GetSecret() == "" {
@@ -53,7 +53,7 @@ func (n Names) ToSyncSpec(m *pb.Sync, secretOf func(name string) string) (spec t
 	return spec, made, nil
 }
 
-func readSyncTemplate(m *pb.Sync, spec *tree.Spec) (e *errcode.Error) {
+func readSyncTemplate(m *pb.Sync, spec *syncs.Spec) (e *errcode.Error) {
 	t := m.GetTemplate()
 	switch {
 	case t == nil:
@@ -70,9 +70,9 @@ func readSyncTemplate(m *pb.Sync, spec *tree.Spec) (e *errcode.Error) {
 	return nil
 }
 
-func readSyncFilter(m *pb.Sync, spec *tree.Spec) (e *errcode.Error) {
+func readSyncFilter(m *pb.Sync, spec *syncs.Spec) (e *errcode.Error) {
 	f := m.GetFilter()
-	spec.Filter = tree.Filter{Include: f.GetInclude(), Exclude: f.GetExclude(), Files: f.GetFiles(), MinSize: f.GetMinSize(), MaxSize: f.GetMaxSize()}
+	spec.Filter = syncs.Filter{Include: f.GetInclude(), Exclude: f.GetExclude(), Files: f.GetFiles(), MinSize: f.GetMinSize(), MaxSize: f.GetMaxSize()}
 	if spec.Filter.MinAge, e = toDuration(f.GetMinAge(), "sync.filter.minAge"); e != nil {
 		return e
 	}
@@ -80,7 +80,7 @@ func readSyncFilter(m *pb.Sync, spec *tree.Spec) (e *errcode.Error) {
 	return e
 }
 
-func readMaxDelete(m *pb.Sync, spec *tree.Spec) *errcode.Error {
+func readMaxDelete(m *pb.Sync, spec *syncs.Spec) *errcode.Error {
 	var err error
 	switch number, percent := strings.CutSuffix(m.GetMaxDelete(), "%"); {
 	case m.GetMaxDelete() == "":
@@ -99,7 +99,7 @@ func readMaxDelete(m *pb.Sync, spec *tree.Spec) *errcode.Error {
 	return nil
 }
 
-func readSyncChecksums(m *pb.Sync, spec *tree.Spec) *errcode.Error {
+func readSyncChecksums(m *pb.Sync, spec *syncs.Spec) *errcode.Error {
 	spec.Checksums = make(map[string]content.Checksum, len(m.GetChecksums()))
 	for path, text := range m.GetChecksums() {
 		sum, e := content.ReadChecksum(text)
@@ -112,7 +112,7 @@ func readSyncChecksums(m *pb.Sync, spec *tree.Spec) *errcode.Error {
 }
 
 // readSyncEnd reads the task and the notifications that follow the end of a run.
-func (n Names) readSyncEnd(m *pb.Sync, spec *tree.Spec) (e *errcode.Error) {
+func (n Names) readSyncEnd(m *pb.Sync, spec *syncs.Spec) (e *errcode.Error) {
 	if spec.Notifications, e = n.ToNotifications(m.GetNotifications(), "sync.notifications"); e != nil {
 		return e
 	}

@@ -10,20 +10,20 @@ import (
 
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
 	"godwit/transfer/namespace"
-	"godwit/transfer/tree"
+	"godwit/transfer/place"
+	"godwit/transfer/syncs"
 )
 
-var syncStatuses = map[tree.Status]pb.Sync_Status{
-	tree.StatusRunning: pb.Sync_RUNNING, tree.StatusPaused: pb.Sync_PAUSED, tree.StatusSucceeded: pb.Sync_COMPLETED,
-	tree.StatusHeld: pb.Sync_NEEDS_APPROVAL, tree.StatusIncomplete: pb.Sync_INCOMPLETE, tree.StatusFailed: pb.Sync_FAILED,
-	tree.StatusCanceled: pb.Sync_CANCELED,
+var syncStatuses = map[syncs.Status]pb.Sync_Status{
+	syncs.StatusRunning: pb.Sync_RUNNING, syncs.StatusPaused: pb.Sync_PAUSED, syncs.StatusSucceeded: pb.Sync_COMPLETED,
+	syncs.StatusHeld: pb.Sync_NEEDS_APPROVAL, syncs.StatusIncomplete: pb.Sync_INCOMPLETE, syncs.StatusFailed: pb.Sync_FAILED,
+	syncs.StatusCanceled: pb.Sync_CANCELED,
 }
 
 // ToSync returns the message for a sync and one of its runs, which is nil before the first run. The
 // message has no secrets.
-func ToSync(s *tree.State, run *tree.Run) *pb.Sync {
+func ToSync(s *syncs.State, run *syncs.Run) *pb.Sync {
 	m, ns := syncSettings(s.SpecOf(run)), namespace.Of(s.Spec.Name)
 	m.OnlyDryRuns = s.Spec.DryRun && !s.Draft
 	if s.SourceChange != nil {
@@ -41,7 +41,7 @@ func ToSync(s *tree.State, run *tree.Run) *pb.Sync {
 	m.RunTime, m.FinishTime, m.Task, m.Reason = moment(run.Started), moment(run.Finished), namespace.Plain(run.TaskID), validText(namespace.PlainText(ns, run.Reason))
 	m.PendingDeletions, m.UnlistedFolders = int32(run.Counts.Deletable.Files), int32(run.GapCount)
 	m.IndexLost = run.IndexLost
-	for _, warning := range tree.Warnings(s.SpecOf(run), run) {
+	for _, warning := range syncs.Warnings(s.SpecOf(run), run) {
 		m.Warnings = append(m.Warnings, validText(warning))
 	}
 	if active := s.Active(); active != nil && s.Queued && run.Number == s.QueuedRun {
@@ -57,7 +57,7 @@ func ToSync(s *tree.State, run *tree.Run) *pb.Sync {
 }
 
 // ToSyncRuns returns the summaries of runs.
-func ToSyncRuns(ns string, runs []tree.Run) []*pb.SyncRun {
+func ToSyncRuns(ns string, runs []syncs.Run) []*pb.SyncRun {
 	all := make([]*pb.SyncRun, len(runs))
 	for i := range runs {
 		run := &runs[i]
@@ -73,17 +73,17 @@ func ToSyncRuns(ns string, runs []tree.Run) []*pb.SyncRun {
 	return all
 }
 
-func syncCounts(run *tree.Run) *pb.SyncCounts {
-	files := func(o tree.Outcome) int32 { return int32(run.Counts.Done[o].Files) }
+func syncCounts(run *syncs.Run) *pb.SyncCounts {
+	files := func(o syncs.Outcome) int32 { return int32(run.Counts.Done[o].Files) }
 	return &pb.SyncCounts{
-		New: files(tree.New), Changed: files(tree.Changed), Repaired: files(tree.Repaired), Adopted: files(tree.Adopted),
-		Unchanged: files(tree.Unchanged), Deleted: files(tree.Deleted), Skipped: files(tree.Skipped), Vanished: files(tree.Vanished),
-		Failed: files(tree.Failed), Extra: int32(run.Cursor.Findings.Extra), Verified: int32(run.Counts.Verified),
+		New: files(syncs.New), Changed: files(syncs.Changed), Repaired: files(syncs.Repaired), Adopted: files(syncs.Adopted),
+		Unchanged: files(syncs.Unchanged), Deleted: files(syncs.Deleted), Skipped: files(syncs.Skipped), Vanished: files(syncs.Vanished),
+		Failed: files(syncs.Failed), Extra: int32(run.Cursor.Findings.Extra), Verified: int32(run.Counts.Verified),
 	}
 }
 
 // ToSyncFailures returns the messages for the failures of a run.
-func ToSyncFailures(ns string, failures []tree.Failure) (all []*pb.SyncFailure) {
+func ToSyncFailures(ns string, failures []syncs.Failure) (all []*pb.SyncFailure) {
 	for _, f := range failures {
 		all = append(all, &pb.SyncFailure{Error: entryError(ns, f.Err), Count: int32(f.Count), Path: entryPath(f.Path)})
 	}
@@ -100,20 +100,20 @@ func entryError(ns string, e *errcode.Error) *pb.Error {
 	return m
 }
 
-func syncProgress(run *tree.Run) *pb.SyncProgress {
+func syncProgress(run *syncs.Run) *pb.SyncProgress {
 	p := &pb.SyncProgress{Listing: !run.Planned && !run.Status.Ended()}
-	for _, outcome := range []tree.Outcome{tree.New, tree.Changed, tree.Repaired} {
+	for _, outcome := range []syncs.Outcome{syncs.New, syncs.Changed, syncs.Repaired} {
 		p.FilesDone += int32(run.Counts.Done[outcome].Files)
 		p.BytesCopied += run.Counts.Done[outcome].Bytes
 	}
-	p.FilesDone += int32(run.Counts.Done[tree.Failed].Files)
+	p.FilesDone += int32(run.Counts.Done[syncs.Failed].Files)
 	p.FilesTotal, p.BytesTotal = p.GetFilesDone()+int32(run.Counts.Pending.Files), p.GetBytesCopied()+run.Counts.Pending.Bytes
 	p.BytesDone = p.GetBytesCopied() + run.InFlight
 	p.BytesTotal = max(p.GetBytesTotal(), p.GetBytesDone()) // some listings have no sizes
 	return p
 }
 
-func syncSettings(spec *tree.Spec) *pb.Sync {
+func syncSettings(spec *syncs.Spec) *pb.Sync {
 	f := &spec.Filter
 	m := &pb.Sync{
 		Name: namespace.Plain(spec.Name), Template: fromTemplate(&spec.Template),
@@ -138,7 +138,7 @@ func syncSettings(spec *tree.Spec) *pb.Sync {
 	}
 	if t := spec.Task; t != nil {
 		if m.Exec = t.Command; t.URL != "" {
-			m.Webhook = &pb.Webhook{Url: locator.RedactWebhook(t.URL)}
+			m.Webhook = &pb.Webhook{Url: place.RedactWebhook(t.URL)}
 		}
 	}
 	return m
@@ -146,9 +146,9 @@ func syncSettings(spec *tree.Spec) *pb.Sync {
 
 // ToSyncEntry returns the message for an entry of a report, with the entry's outcome in the
 // reported run.
-func ToSyncEntry(ns string, e *tree.Entry) *pb.SyncEntry {
+func ToSyncEntry(ns string, e *syncs.Entry) *pb.SyncEntry {
 	m := &pb.SyncEntry{
-		Path: entryPath(e.Path), Size: e.Size(), Pending: e.Action != tree.NoAction,
+		Path: entryPath(e.Path), Size: e.Size(), Pending: e.Action != syncs.NoAction,
 		Outcome: pb.SyncEntry_Outcome(pb.SyncEntry_Outcome_value[strings.ToUpper(e.Outcome.String())]),
 	}
 	source := e.Source
@@ -171,7 +171,7 @@ func ToSyncEntry(ns string, e *tree.Entry) *pb.SyncEntry {
 }
 
 // SyncReasons says what a sync is doing or waiting for, the most important sentence first.
-func SyncReasons(s *tree.State, run *tree.Run) []string {
+func SyncReasons(s *syncs.State, run *syncs.Run) []string {
 	var reasons []string
 	add := func(when bool, format string, args ...any) {
 		if when {
@@ -198,26 +198,26 @@ func SyncReasons(s *tree.State, run *tree.Run) []string {
 	return reasons
 }
 
-func runActivity(run *tree.Run) string {
+func runActivity(run *syncs.Run) string {
 	counts := &run.Counts
 	switch {
-	case run.Status == tree.StatusSucceeded && run.DryRun:
+	case run.Status == syncs.StatusSucceeded && run.DryRun:
 		return "was a dry run, and has changed nothing"
-	case run.Status == tree.StatusSucceeded:
+	case run.Status == syncs.StatusSucceeded:
 		return "has completed: the destination has everything that was selected"
-	case run.Status == tree.StatusHeld:
+	case run.Status == syncs.StatusHeld:
 		return fmt.Sprintf("has copied everything, and waits for approval to delete %d files", counts.Deletable.Files)
-	case run.Status == tree.StatusIncomplete:
-		return fmt.Sprintf("is incomplete: %d files have failed, and %d folders could not be listed", counts.Done[tree.Failed].Files, run.GapCount)
-	case run.Status == tree.StatusFailed:
+	case run.Status == syncs.StatusIncomplete:
+		return fmt.Sprintf("is incomplete: %d files have failed, and %d folders could not be listed", counts.Done[syncs.Failed].Files, run.GapCount)
+	case run.Status == syncs.StatusFailed:
 		return "has failed"
-	case run.Status == tree.StatusCanceled:
+	case run.Status == syncs.StatusCanceled:
 		return "was canceled"
-	case run.Status == tree.StatusPaused:
+	case run.Status == syncs.StatusPaused:
 		return fmt.Sprintf("is paused with %d files left", counts.Pending.Files)
-	case run.Step == tree.StepDelete:
+	case run.Step == syncs.StepDelete:
 		return fmt.Sprintf("is deleting %d files", counts.Deletable.Files)
-	case run.Step == tree.StepRetry, run.Step == tree.StepUnblock:
+	case run.Step == syncs.StepRetry, run.Step == syncs.StepUnblock:
 		return "is retrying the files that have failed"
 	case !run.Planned:
 		return fmt.Sprintf("has listed %d paths so far, and has %d files left", run.Cursor.Paths, counts.Pending.Files)

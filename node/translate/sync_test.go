@@ -10,7 +10,7 @@ import (
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
-	"godwit/transfer/tree"
+	"godwit/transfer/syncs"
 )
 
 func syncWith(t testing.TB, fields string) *pb.Sync {
@@ -51,16 +51,16 @@ func TestSyncIsShownWithoutSecrets(t *testing.T) {
 	if e != nil || made != secret || spec.Task.Secret != secret {
 		t.Fatalf("secret %q, %v", made, e)
 	}
-	shown := protojson.Format(ToSync(&tree.State{Spec: spec}, nil))
+	shown := protojson.Format(ToSync(&syncs.State{Spec: spec}, nil))
 	if strings.Contains(shown, "CANARY") || strings.Contains(shown, secret) || !strings.Contains(shown, "https://example.com/pub/") {
 		t.Error(shown)
 	}
 }
 
 func TestSyncEntriesKeepTheirOutcome(t *testing.T) {
-	for outcome := tree.New; outcome <= tree.Failed; outcome++ {
-		m := ToSyncEntry(namespace.Default, &tree.Entry{Path: "a\xff", Outcome: outcome, Err: errcode.Errorf(errcode.PathInvalid, "a\xff")})
-		if _, err := proto.Marshal(m); err != nil || tree.Outcome(m.GetOutcome()) != outcome {
+	for outcome := syncs.New; outcome <= syncs.Failed; outcome++ {
+		m := ToSyncEntry(namespace.Default, &syncs.Entry{Path: "a\xff", Outcome: outcome, Err: errcode.Errorf(errcode.PathInvalid, "a\xff")})
+		if _, err := proto.Marshal(m); err != nil || syncs.Outcome(m.GetOutcome()) != outcome {
 			t.Errorf("%v: %v, %v", outcome, m.GetOutcome(), err)
 		}
 	}
@@ -78,7 +78,7 @@ func FuzzMaxDelete(f *testing.F) {
 		if e != nil {
 			return
 		}
-		m.MaxDelete = ToSync(&tree.State{Spec: spec}, nil).GetMaxDelete()
+		m.MaxDelete = ToSync(&syncs.State{Spec: spec}, nil).GetMaxDelete()
 		if again, _, e := (Names{}).ToSyncSpec(m, noSecret); e != nil || !again.Equal(&spec) {
 			t.Errorf("%q is shown as %q: %v", limit, m.GetMaxDelete(), e)
 		}

@@ -3,8 +3,8 @@ package translate
 import (
 	"godwit/actors"
 	pb "godwit/protos/godwit/v1"
-	"godwit/transfer/locator"
 	"godwit/transfer/namespace"
+	"godwit/transfer/place"
 	"godwit/transfer/task"
 )
 
@@ -60,7 +60,7 @@ func taskStatus(p task.Phase) pb.Task_Status {
 func taskTarget(spec task.Spec) string {
 	switch spec.Kind {
 	case task.Webhook:
-		return locator.RedactWebhook(spec.URL)
+		return place.RedactWebhook(spec.URL)
 	case task.Exec:
 		return spec.Command
 	case task.Notification:

@@ -7,7 +7,7 @@ import (
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -65,11 +65,11 @@ func fromTemplate(spec *request.Spec) *pb.Transfer {
 	return m
 }
 
-// shownTemplate is locator.RedactURL for a text that may begin with a variable.
+// shownTemplate is place.RedactURL for a text that may begin with a variable.
 func shownTemplate(url string) string {
 	rest, found := strings.CutPrefix(url, memberDestination)
 	if !found {
-		return locator.RedactURL(url)
+		return place.RedactURL(url)
 	}
 	if i := strings.IndexAny(rest, "?#"); i >= 0 {
 		rest = rest[:i]

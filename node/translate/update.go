@@ -9,7 +9,7 @@ import (
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/link"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/remote"
 	"godwit/transfer/request"
 )
@@ -78,7 +78,7 @@ func headerChange(m *pb.UpdateTransferRequest, ev transfer.Update) (transfer.Upd
 func normalUpdate(ev transfer.Update) (transfer.Update, *errcode.Error) {
 	like := request.Spec{ID: "update", Source: "http://localhost/", Destination: "file:///update", Size: content.UnknownSize}
 	if ev.Source != nil {
-		url, e := locator.NormalizeReplacement(*ev.Source, "url")
+		url, e := place.NormalizeReplacement(*ev.Source, "url")
 		if e != nil {
 			return ev, e
 		}

@@ -6,7 +6,7 @@ import (
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/remote"
 	"godwit/transfer/request"
 )
@@ -92,7 +92,7 @@ func fromUpload(st *transfer.State) *pb.Upload {
 }
 
 func sourceETag(st *transfer.State) string {
-	if tag := st.Spec.Outgoing.SourcePin.ETag; tag != "" && locator.SchemeOf(st.Spec.Source).HasBuckets() {
+	if tag := st.Spec.Outgoing.SourcePin.ETag; tag != "" && place.SchemeOf(st.Spec.Source).HasBuckets() {
 		return `"` + tag + `"`
 	}
 	return st.Gen.Validator.ETag

@@ -8,8 +8,8 @@ import (
 
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
 	"godwit/transfer/namespace"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 	"godwit/transfer/warm"
 )
@@ -100,7 +100,7 @@ func ToWarmSet(s warm.State) *pb.WarmSet {
 }
 
 func toWarmItem(ns string, i *warm.Item) *pb.WarmItem {
-	m := &pb.WarmItem{Url: locator.ShownLocation(i.URL), Outcome: enumValue[pb.WarmItem_Outcome](pb.WarmItem_Outcome_value, string(i.Outcome)), Transfer: namespace.Plain(i.Transfer)}
+	m := &pb.WarmItem{Url: place.ShownLocation(i.URL), Outcome: enumValue[pb.WarmItem_Outcome](pb.WarmItem_Outcome_value, string(i.Outcome)), Transfer: namespace.Plain(i.Transfer)}
 	if i.Err != nil {
 		m.Error = ErrorIn(ns, i.Err)
 	}

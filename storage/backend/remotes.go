@@ -8,7 +8,7 @@ import (
 
 	"godwit/storage/backend/upload"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/remote"
 )
 
@@ -217,7 +217,7 @@ func (b atRemote) SetModTime(ctx context.Context, at Location, change TimeChange
 }
 
 func unable(action, url string) error {
-	return errcode.Errorf(errcode.URLScheme, "godwit cannot %s at %s:// URLs", action, locator.SchemeOf(url).Name)
+	return errcode.Errorf(errcode.URLScheme, "godwit cannot %s at %s:// URLs", action, place.SchemeOf(url).Name)
 }
 
 // streamAtRemote is atRemote for a [StreamWriter].

@@ -6,7 +6,7 @@ import (
 
 	"godwit/storage"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
 // storeAtRemote is atRemote for a [PartWriter].
@@ -67,9 +67,9 @@ func (p remoteParts) store(ctx context.Context, name string, write bool) (storag
 // named is like open, but takes the name of a file or object within its store. It returns store
 // errors.
 func (b atRemote) named(ctx context.Context, name string, write bool) (Backend, error) {
-	url := locator.ObjectURL(name)
-	if locator.SchemeOf(b.at.URL).IsLocal() {
-		url = locator.FileURL(name)
+	url := place.ObjectURL(name)
+	if place.SchemeOf(b.at.URL).IsLocal() {
+		url = place.FileURL(name)
 	}
 	found, _, e := b.open(ctx, url, write)
 	if e == nil {

@@ -15,7 +15,7 @@ import (
 
 // Request asks for a range of a source.
 type Request struct {
-	// URL is canonical (see locator.NormalizeURL). It may carry a secret query.
+	// URL is canonical (see place.NormalizeURL). It may carry a secret query.
 	URL string
 	// Method is GET unless the user chose a different method.
 	Method string

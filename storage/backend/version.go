@@ -9,7 +9,7 @@ import (
 
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
 // CheckVersion returns an error unless the validator of a response, got, identifies the same
@@ -52,8 +52,8 @@ var selectors = []string{"id", "file", "fileid", "file_id", "filename", "name", 
 // their signatures. It contains no secret.
 func Identify(rawURL string) string {
 	u, err := url.Parse(rawURL)
-	if err != nil || !locator.SchemeOf(rawURL).TakesHTTPOptions() {
-		return locator.ShownLocation(rawURL)
+	if err != nil || !place.SchemeOf(rawURL).TakesHTTPOptions() {
+		return place.ShownLocation(rawURL)
 	}
 	return IdentifyURL(u)
 }
@@ -66,7 +66,7 @@ func IdentifyURL(u *url.URL) string {
 			delete(query, name)
 		}
 	}
-	resource := locator.RedactURL(u.String())
+	resource := place.RedactURL(u.String())
 	if len(query) == 0 {
 		return resource
 	}

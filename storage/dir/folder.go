@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"godwit/panics"
+	"godwit/internal/panics"
 )
 
 // folderMaxAge is how long an open folder is shared before its path is opened again from its root.

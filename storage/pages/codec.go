@@ -10,7 +10,7 @@ import (
 
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/transfer/errcode"
-	"godwit/transfer/tree"
+	"godwit/transfer/syncs"
 )
 
 const (
@@ -39,7 +39,7 @@ func decode(body []byte) (*recordpb.Page, error) {
 }
 
 // EntriesProto returns the stored form of entries, which must be sorted by path.
-func EntriesProto(entries []tree.Entry) *recordpb.Page {
+func EntriesProto(entries []syncs.Entry) *recordpb.Page {
 	page := &recordpb.Page{Entries: make([]*recordpb.PageEntry, len(entries))}
 	previous := ""
 	for i := range entries {
@@ -66,21 +66,21 @@ func EntriesProto(entries []tree.Entry) *recordpb.Page {
 }
 
 // EntriesOf is the inverse of [EntriesProto].
-func EntriesOf(page *recordpb.Page) ([]tree.Entry, error) {
-	entries := make([]tree.Entry, len(page.GetEntries()))
+func EntriesOf(page *recordpb.Page) ([]syncs.Entry, error) {
+	entries := make([]syncs.Entry, len(page.GetEntries()))
 	previous := ""
 	for i, p := range page.GetEntries() {
-		if int64(p.GetShared()) > int64(len(previous)) || p.GetAction() > uint32(tree.Delete) || p.GetOutcome() > uint32(tree.Failed) ||
+		if int64(p.GetShared()) > int64(len(previous)) || p.GetAction() > uint32(syncs.Delete) || p.GetOutcome() > uint32(syncs.Failed) ||
 			(p.GetSyncedSource() == nil) != (p.GetSyncedDestination() == nil) {
 			return nil, fmt.Errorf("entry %d is malformed", i)
 		}
 		e := &entries[i]
-		*e = tree.Entry{
-			Path: previous[:p.GetShared()] + string(p.GetSuffix()), Action: tree.Action(p.GetAction()), Outcome: tree.Outcome(p.GetOutcome()), Run: p.GetRun(),
+		*e = syncs.Entry{
+			Path: previous[:p.GetShared()] + string(p.GetSuffix()), Action: syncs.Action(p.GetAction()), Outcome: syncs.Outcome(p.GetOutcome()), Run: p.GetRun(),
 			Source: optionalVersionOf(p.GetSource()), Destination: optionalVersionOf(p.GetDestination()), Err: errorOf(p.GetError()),
 		}
 		if p.GetSyncedSource() != nil {
-			e.Synced = &tree.Synced{
+			e.Synced = &syncs.Synced{
 				Source: versionOf(p.GetSyncedSource()), Destination: versionOf(p.GetSyncedDestination()),
 				CRC64: p.GetCrc64(), HasCRC64: p.Crc64 != nil, Recent: p.GetRecent(), Verified: p.GetVerified(),
 				RecentDestination: p.GetRecentDestination(),
@@ -91,7 +91,7 @@ func EntriesOf(page *recordpb.Page) ([]tree.Entry, error) {
 	return entries, checkOrder(entries)
 }
 
-func checkOrder(entries []tree.Entry) error {
+func checkOrder(entries []syncs.Entry) error {
 	for i := 1; i < len(entries); i++ {
 		if entries[i].Path <= entries[i-1].Path {
 			return errors.New("the entries are not sorted by path")
@@ -100,7 +100,7 @@ func checkOrder(entries []tree.Entry) error {
 	return nil
 }
 
-func versionProto(v *tree.Version) *recordpb.FileVersion {
+func versionProto(v *syncs.Version) *recordpb.FileVersion {
 	if v == nil {
 		return nil
 	}
@@ -110,15 +110,15 @@ func versionProto(v *tree.Version) *recordpb.FileVersion {
 	return p
 }
 
-func versionOf(p *recordpb.FileVersion) tree.Version {
-	return tree.Version{
-		Kind: tree.Kind(min(p.GetKind(), uint32(tree.Special))), Size: p.GetSize(), Precision: time.Duration(p.GetPrecisionNanos()), ETag: string(p.GetEtag()),
+func versionOf(p *recordpb.FileVersion) syncs.Version {
+	return syncs.Version{
+		Kind: syncs.Kind(min(p.GetKind(), uint32(syncs.Special))), Size: p.GetSize(), Precision: time.Duration(p.GetPrecisionNanos()), ETag: string(p.GetEtag()),
 		ModTime: timeOf(p.ModifiedSeconds, p.GetModifiedNanos()), Changed: timeOf(p.ChangedSeconds, p.GetChangedNanos()),
 		Mode: p.GetMode(),
 	}
 }
 
-func optionalVersionOf(p *recordpb.FileVersion) *tree.Version {
+func optionalVersionOf(p *recordpb.FileVersion) *syncs.Version {
 	if p == nil {
 		return nil
 	}

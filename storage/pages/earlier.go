@@ -5,34 +5,34 @@ import (
 	"iter"
 	"slices"
 
-	"godwit/transfer/tree"
+	"godwit/transfer/syncs"
 )
 
 // mergeChunk is the number of entries that ReportWithEarlier yields at a time.
 const mergeChunk = 1024
 
-// ReportWithEarlier is [Store.Report] for a run together with its [tree.EarlierRun]. A path that the
+// ReportWithEarlier is [Store.Report] for a run together with its [syncs.EarlierRun]. A path that the
 // run has found unchanged, or does not have, is reported with what the earlier run has done to it.
-func (s *Store) ReportWithEarlier(ctx context.Context, run *tree.Run, only []tree.Outcome) iter.Seq2[[]tree.Entry, error] {
+func (s *Store) ReportWithEarlier(ctx context.Context, run *syncs.Run, only []syncs.Outcome) iter.Seq2[[]syncs.Entry, error] {
 	if len(run.Earlier.Table) == 0 {
 		return s.Report(ctx, run.Number, run.Table, run.Gaps, only)
 	}
-	wanted := func(o tree.Outcome) bool { return len(only) == 0 || slices.Contains(only, o) }
-	var needed []tree.Outcome // an unwanted outcome can still hide that of the earlier run
-	for o := tree.New; o <= tree.Failed; o++ {
-		if o != tree.Unchanged || wanted(o) {
+	wanted := func(o syncs.Outcome) bool { return len(only) == 0 || slices.Contains(only, o) }
+	var needed []syncs.Outcome // an unwanted outcome can still hide that of the earlier run
+	for o := syncs.New; o <= syncs.Failed; o++ {
+		if o != syncs.Unchanged || wanted(o) {
 			needed = append(needed, o)
 		}
 	}
-	earlier := s.Report(ctx, run.Earlier.Number, run.Earlier.Table, nil, tree.Carried)
+	earlier := s.Report(ctx, run.Earlier.Number, run.Earlier.Table, nil, syncs.Carried)
 	later := s.Report(ctx, run.Number, run.Table, nil, needed)
-	return func(yield func([]tree.Entry, error) bool) {
+	return func(yield func([]syncs.Entry, error) bool) {
 		for gap, err := range s.Report(ctx, run.Number, nil, run.Gaps, only) {
 			if !yield(gap, err) {
 				return
 			}
 		}
-		var chunk []tree.Entry
+		var chunk []syncs.Entry
 		for e, err := range merge(earlier, later) {
 			if err != nil {
 				yield(nil, err)
@@ -56,13 +56,13 @@ func (s *Store) ReportWithEarlier(ctx context.Context, run *tree.Run, only []tre
 
 // merge yields one entry for each path of two sorted reports, without the pending entries of the
 // earlier one. An error ends the sequence.
-func merge(earlier, later iter.Seq2[[]tree.Entry, error]) iter.Seq2[tree.Entry, error] {
-	return func(yield func(tree.Entry, error) bool) {
+func merge(earlier, later iter.Seq2[[]syncs.Entry, error]) iter.Seq2[syncs.Entry, error] {
+	return func(yield func(syncs.Entry, error) bool) {
 		nextEarlier, stopEarlier := iter.Pull2(earlier)
 		defer stopEarlier()
 		nextLater, stopLater := iter.Pull2(later)
 		defer stopLater()
-		var a, b []tree.Entry // the rest of the current pages; empty at the end of a report
+		var a, b []syncs.Entry // the rest of the current pages; empty at the end of a report
 		for {
 			var err error
 			if len(a) == 0 {
@@ -71,14 +71,14 @@ func merge(earlier, later iter.Seq2[[]tree.Entry, error]) iter.Seq2[tree.Entry, 
 			if len(b) == 0 && err == nil {
 				b, err, _ = nextLater()
 			}
-			var e tree.Entry
+			var e syncs.Entry
 			switch {
 			case err != nil:
 				yield(e, err)
 				return
 			case len(a) == 0 && len(b) == 0:
 				return
-			case len(a) > 0 && a[0].Action != tree.NoAction:
+			case len(a) > 0 && a[0].Action != syncs.NoAction:
 				a = a[1:]
 				continue
 			case len(b) == 0, len(a) > 0 && a[0].Path < b[0].Path:
@@ -87,7 +87,7 @@ func merge(earlier, later iter.Seq2[[]tree.Entry, error]) iter.Seq2[tree.Entry, 
 				e, b = b[0], b[1:]
 			default:
 				e = b[0]
-				if e.Outcome == tree.Unchanged && e.Action == tree.NoAction {
+				if e.Outcome == syncs.Unchanged && e.Action == syncs.NoAction {
 					e = a[0]
 				}
 				a, b = a[1:], b[1:]

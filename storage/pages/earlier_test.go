@@ -5,29 +5,29 @@ import (
 	"testing"
 
 	"godwit/transfer/errcode"
-	"godwit/transfer/tree"
+	"godwit/transfer/syncs"
 )
 
 func TestReportWithEarlier(t *testing.T) {
 	ctx := t.Context()
 	s, _ := inMemory()
-	deleted := func(path string) tree.Entry { return tree.Entry{Path: path, Outcome: tree.Deleted, Run: 2} }
-	pending := tree.Entry{Path: "f", Action: tree.Copy, Source: &tree.Version{}, Outcome: tree.New, Run: 2}
+	deleted := func(path string) syncs.Entry { return syncs.Entry{Path: path, Outcome: syncs.Deleted, Run: 2} }
+	pending := syncs.Entry{Path: "f", Action: syncs.Copy, Source: &syncs.Version{}, Outcome: syncs.New, Run: 2}
 	earlier := tableOf(ctx, s, 2, deleted("a"), synced("b", 2), synced("c", 1), deleted("d"), failed("e", 2, errcode.State), pending, deleted("z"))
-	run := &tree.Run{
+	run := &syncs.Run{
 		Number:  3,
 		Table:   tableOf(ctx, s, 3, synced("b", 2), synced("c", 1), synced("d", 3), synced("g", 3)),
-		Gaps:    []tree.Gap{{Folder: "y/", Err: errcode.Errorf(errcode.State, "cause")}},
-		Earlier: tree.EarlierRun{Number: 2, Table: earlier},
+		Gaps:    []syncs.Gap{{Folder: "y/", Err: errcode.Errorf(errcode.State, "cause")}},
+		Earlier: syncs.EarlierRun{Number: 2, Table: earlier},
 	}
 	for _, c := range []struct {
-		only []tree.Outcome
+		only []syncs.Outcome
 		want []string
 	}{
 		{nil, []string{"y/ failed", "a deleted", "b new", "c unchanged", "d new", "g new", "z deleted"}},
-		{[]tree.Outcome{tree.Deleted}, []string{"a deleted", "z deleted"}},
-		{[]tree.Outcome{tree.New}, []string{"b new", "d new", "g new"}},
-		{[]tree.Outcome{tree.Unchanged}, []string{"c unchanged"}},
+		{[]syncs.Outcome{syncs.Deleted}, []string{"a deleted", "z deleted"}},
+		{[]syncs.Outcome{syncs.New}, []string{"b new", "d new", "g new"}},
+		{[]syncs.Outcome{syncs.Unchanged}, []string{"c unchanged"}},
 	} {
 		var got []string
 		for _, e := range must(collect(s.ReportWithEarlier(ctx, run, c.only))) {

@@ -16,7 +16,7 @@ import (
 	"godwit/storage"
 	"godwit/storage/storagetest"
 	"godwit/transfer/errcode"
-	"godwit/transfer/tree"
+	"godwit/transfer/syncs"
 )
 
 var epoch = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
@@ -34,34 +34,34 @@ func inMemory() (*Store, *storagetest.Faults) {
 	return Open(faults.Records(storagetest.NewMemory()), Prefix("test", epoch)), faults
 }
 
-func synced(path string, run int64) tree.Entry {
-	v := tree.Version{Size: 3, ModTime: epoch}
-	return tree.Entry{Path: path, Synced: &tree.Synced{Source: v, Destination: v, CRC64: 7, HasCRC64: true}, Outcome: tree.New, Run: run}
+func synced(path string, run int64) syncs.Entry {
+	v := syncs.Version{Size: 3, ModTime: epoch}
+	return syncs.Entry{Path: path, Synced: &syncs.Synced{Source: v, Destination: v, CRC64: 7, HasCRC64: true}, Outcome: syncs.New, Run: run}
 }
 
-func failed(path string, run int64, code errcode.Code) tree.Entry {
-	return tree.Entry{Path: path, Outcome: tree.Failed, Run: run, Err: errcode.Errorf(code, "cause")}
+func failed(path string, run int64, code errcode.Code) syncs.Entry {
+	return syncs.Entry{Path: path, Outcome: syncs.Failed, Run: run, Err: errcode.Errorf(code, "cause")}
 }
 
 func pathOf(i int) string { return fmt.Sprintf("folder/%05d", i) }
 
 // tableOf stores each entry as a page.
-func tableOf(ctx context.Context, s *Store, run int64, entries ...tree.Entry) tree.Table {
-	var refs []tree.PageRef
+func tableOf(ctx context.Context, s *Store, run int64, entries ...syncs.Entry) syncs.Table {
+	var refs []syncs.PageRef
 	for _, e := range entries {
-		refs = append(refs, must(s.Put(ctx, run, []tree.Entry{e})))
+		refs = append(refs, must(s.Put(ctx, run, []syncs.Entry{e})))
 	}
 	return must(s.Append(ctx, run, nil, refs...))
 }
 
-func many(n int, run int64) (entries []tree.Entry) {
+func many(n int, run int64) (entries []syncs.Entry) {
 	for i := range n {
 		entries = append(entries, synced(pathOf(i), run))
 	}
 	return entries
 }
 
-func collect(pages iter.Seq2[[]tree.Entry, error]) (all []tree.Entry, err error) {
+func collect(pages iter.Seq2[[]syncs.Entry, error]) (all []syncs.Entry, err error) {
 	for entries, err := range pages {
 		if err != nil {
 			return all, err
@@ -119,13 +119,13 @@ func fill(t *testing.T, v reflect.Value, n *int64) {
 
 func TestNoFieldIsLost(t *testing.T) {
 	var n int64
-	entries := []tree.Entry{{Path: "a"}, {}, {Path: "z", Source: &tree.Version{ModTime: time.Unix(0, 0).UTC()}}}
+	entries := []syncs.Entry{{Path: "a"}, {}, {Path: "z", Source: &syncs.Version{ModTime: time.Unix(0, 0).UTC()}}}
 	fill(t, reflect.ValueOf(&entries[1]).Elem(), &n)
 	s, _ := inMemory()
 	if got := must(s.Get(t.Context(), must(s.Put(t.Context(), 1, entries)))); !reflect.DeepEqual(got, entries) {
 		t.Errorf("read %+v, want %+v", got, entries)
 	}
-	var ref tree.PageRef
+	var ref syncs.PageRef
 	fill(t, reflect.ValueOf(&ref).Elem(), &n)
 	if got := RefOf(RefProto(ref)); got != ref {
 		t.Errorf("read %+v, want %+v", got, ref)
@@ -144,7 +144,7 @@ func FuzzDecode(f *testing.F) {
 		if err != nil {
 			return
 		}
-		var counts tree.Counts
+		var counts syncs.Counts
 		for i := range entries {
 			counts.Count(&entries[i], 1)
 		}
@@ -161,14 +161,14 @@ func TestLargeTable(t *testing.T) {
 	entries := many(fanOut*fanOut+fanOut+2, 1)
 	entries[100] = failed(pathOf(100), 1, errcode.Status)
 	table := tableOf(ctx, s, 1, entries...)
-	if len(table) != 4 || table.Len() != int64(len(entries)) || table.Counts().Done[tree.New].Files != int64(len(entries)-1) {
+	if len(table) != 4 || table.Len() != int64(len(entries)) || table.Counts().Done[syncs.New].Files != int64(len(entries)-1) {
 		t.Fatalf("table %+v", table)
 	}
 	if got := must(collect(s.Index(ctx, table, pathOf(3999), nil))); !reflect.DeepEqual(got, entries[4000:]) {
 		t.Errorf("%d entries follow the cursor, want %d", len(got), len(entries)-4000)
 	}
 	before := len(faults.Calls())
-	got := must(collect(s.Report(ctx, 1, table, nil, []tree.Outcome{tree.Failed})))
+	got := must(collect(s.Report(ctx, 1, table, nil, []syncs.Outcome{syncs.Failed})))
 	if reads := len(faults.Calls()) - before; !reflect.DeepEqual(got, entries[100:101]) || reads != 3 {
 		t.Errorf("%d reads found the failures %+v", reads, got)
 	}
@@ -182,11 +182,11 @@ func TestUnchangedPagesCostNoWrite(t *testing.T) {
 	s, faults := inMemory()
 	index := tableOf(ctx, s, 1, many(20, 1)...)
 	faults.Hook = storagetest.FailOps(storagetest.Refused(), storagetest.OpCreate)
-	var table tree.Table
+	var table syncs.Table
 	for entries, err := range s.Index(ctx, index, "", nil) {
 		table = must(s.Append(ctx, 2, table, must(s.Put(ctx, 2, must(entries, err)))))
 	}
-	if table[19].Name != index[19].Name || table.Counts().Done[tree.Unchanged].Files != 20 {
+	if table[19].Name != index[19].Name || table.Counts().Done[syncs.Unchanged].Files != 20 {
 		t.Errorf("table %+v", table)
 	}
 	if _, err := s.Put(ctx, 3, many(1, 1)); err == nil {
@@ -256,7 +256,7 @@ func TestSweep(t *testing.T) {
 	}
 }
 
-func summary(entries []tree.Entry) string {
+func summary(entries []syncs.Entry) string {
 	var lines []string
 	for _, e := range entries {
 		line := e.Path + " " + e.Outcome.String()
@@ -271,12 +271,12 @@ func summary(entries []tree.Entry) string {
 func TestReport(t *testing.T) {
 	ctx := t.Context()
 	s, _ := inMemory()
-	table := tableOf(ctx, s, 2, synced("a", 1), synced("b", 2), tree.Entry{Path: "c"}, failed("d", 2, errcode.Status), failed("e", 2, errcode.Status),
-		tree.Entry{Path: "f", Action: tree.Delete, Outcome: tree.Deleted, Run: 2})
-	gaps := []tree.Gap{{Folder: "g/", Err: errcode.Errorf(errcode.ListDenied, "cause")}}
-	for want, only := range map[string][]tree.Outcome{
+	table := tableOf(ctx, s, 2, synced("a", 1), synced("b", 2), syncs.Entry{Path: "c"}, failed("d", 2, errcode.Status), failed("e", 2, errcode.Status),
+		syncs.Entry{Path: "f", Action: syncs.Delete, Outcome: syncs.Deleted, Run: 2})
+	gaps := []syncs.Gap{{Folder: "g/", Err: errcode.Errorf(errcode.ListDenied, "cause")}}
+	for want, only := range map[string][]syncs.Outcome{
 		"g/ failed list.denied, a unchanged, b new, d failed http.status, e failed http.status, f deleted": nil,
-		"b new, f deleted": {tree.New, tree.Deleted},
+		"b new, f deleted": {syncs.New, syncs.Deleted},
 	} {
 		if got := summary(must(collect(s.Report(ctx, 2, table, gaps, only)))); got != want {
 			t.Errorf("report of %v: %s", only, got)
@@ -288,9 +288,9 @@ func TestReport(t *testing.T) {
 }
 
 // destination is a listing in which the content of the file "rotten" differs from the index.
-type destination []tree.File
+type destination []syncs.File
 
-func (d destination) ListDestination(context.Context, string) iter.Seq[tree.File] {
+func (d destination) ListDestination(context.Context, string) iter.Seq[syncs.File] {
 	return slices.Values(d)
 }
 
@@ -316,12 +316,12 @@ func TestVerify(t *testing.T) {
 		{Path: "denied/", Err: errcode.Errorf(errcode.ListDenied, "cause")},
 		{Path: "foreign", Version: same},
 		{Path: "good", Version: same},
-		{Path: "longer", Version: tree.Version{Size: 4, ModTime: epoch}},
+		{Path: "longer", Version: syncs.Version{Size: 4, ModTime: epoch}},
 		{Path: "rotten", Version: same},
-		{Path: "touched", Version: tree.Version{Size: 3, ModTime: epoch.Add(time.Hour)}},
+		{Path: "touched", Version: syncs.Version{Size: 3, ModTime: epoch.Add(time.Hour)}},
 	}
 	const common = "denied/a failed list.denied, gone failed dest.missing, good unchanged, longer failed dest.changed, "
-	filter := new(tree.Filter{Exclude: []string{"excluded"}}.Compile())
+	filter := new(syncs.Filter{Exclude: []string{"excluded"}}.Compile())
 	for content, want := range map[bool]string{
 		false: "adopted unchanged, " + common + "rotten unchanged, touched failed dest.changed",
 		true:  "adopted skipped, " + common + "rotten failed dest.changed, touched unchanged",
@@ -340,10 +340,10 @@ func TestPagesOfLongPathsCanBeStored(t *testing.T) {
 	s, _ := inMemory()
 	var source destination
 	for i := range 1200 {
-		source = append(source, tree.File{Path: pathOf(i) + strings.Repeat("/abc", 1000)})
+		source = append(source, syncs.File{Path: pathOf(i) + strings.Repeat("/abc", 1000)})
 	}
-	in := tree.Input{Source: slices.Values(source), Destination: slices.Values(source[:0]), Index: s.Index(t.Context(), nil, "", nil)}
-	for page, err := range tree.Plan(&tree.Rules{Run: 1}, in) {
+	in := syncs.Input{Source: slices.Values(source), Destination: slices.Values(source[:0]), Index: s.Index(t.Context(), nil, "", nil)}
+	for page, err := range syncs.Plan(&syncs.Rules{Run: 1}, in) {
 		for i := range must(page, err).Entries {
 			e := &page.Entries[i]
 			e.Fail(&errcode.Error{Code: errcode.Status, Subject: e.Path, Message: e.Path})

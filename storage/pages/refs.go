@@ -2,21 +2,21 @@ package pages
 
 import (
 	recordpb "godwit/protos/godwit/record/v1"
-	"godwit/transfer/tree"
+	"godwit/transfer/syncs"
 )
 
 // RefProto returns the stored form of a reference.
-func RefProto(ref tree.PageRef) *recordpb.PageRef {
+func RefProto(ref syncs.PageRef) *recordpb.PageRef {
 	return &recordpb.PageRef{Name: ref.Name, Last: []byte(ref.Last), Pages: ref.Pages, Counts: CountsProto(ref.Counts)}
 }
 
 // RefOf is the inverse of [RefProto]. It returns the zero value for nil.
-func RefOf(p *recordpb.PageRef) tree.PageRef {
-	return tree.PageRef{Name: p.GetName(), Last: string(p.GetLast()), Pages: p.GetPages(), Counts: CountsOf(p.GetCounts())}
+func RefOf(p *recordpb.PageRef) syncs.PageRef {
+	return syncs.PageRef{Name: p.GetName(), Last: string(p.GetLast()), Pages: p.GetPages(), Counts: CountsOf(p.GetCounts())}
 }
 
 // TableProto returns the stored form of a table.
-func TableProto(table tree.Table) (refs []*recordpb.PageRef) {
+func TableProto(table syncs.Table) (refs []*recordpb.PageRef) {
 	for _, ref := range table {
 		refs = append(refs, RefProto(ref))
 	}
@@ -24,7 +24,7 @@ func TableProto(table tree.Table) (refs []*recordpb.PageRef) {
 }
 
 // TableOf is the inverse of [TableProto].
-func TableOf(refs []*recordpb.PageRef) (table tree.Table) {
+func TableOf(refs []*recordpb.PageRef) (table syncs.Table) {
 	for _, p := range refs {
 		table = append(table, RefOf(p))
 	}
@@ -32,7 +32,7 @@ func TableOf(refs []*recordpb.PageRef) (table tree.Table) {
 }
 
 // CountsProto returns the stored form of counts.
-func CountsProto(c tree.Counts) *recordpb.Counts {
+func CountsProto(c syncs.Counts) *recordpb.Counts {
 	p := &recordpb.Counts{
 		PendingFiles: c.Pending.Files, PendingBytes: c.Pending.Bytes, DeletableFiles: c.Deletable.Files, DeletableBytes: c.Deletable.Bytes,
 		VerifiedFiles: c.Verified, BlockedFiles: c.Blocked,
@@ -44,15 +44,15 @@ func CountsProto(c tree.Counts) *recordpb.Counts {
 }
 
 // CountsOf is the inverse of [CountsProto]. It returns the zero value for nil.
-func CountsOf(p *recordpb.Counts) tree.Counts {
-	c := tree.Counts{
-		Pending:   tree.Amount{Files: p.GetPendingFiles(), Bytes: p.GetPendingBytes()},
-		Deletable: tree.Amount{Files: p.GetDeletableFiles(), Bytes: p.GetDeletableBytes()},
+func CountsOf(p *recordpb.Counts) syncs.Counts {
+	c := syncs.Counts{
+		Pending:   syncs.Amount{Files: p.GetPendingFiles(), Bytes: p.GetPendingBytes()},
+		Deletable: syncs.Amount{Files: p.GetDeletableFiles(), Bytes: p.GetDeletableBytes()},
 		Verified:  p.GetVerifiedFiles(),
 		Blocked:   p.GetBlockedFiles(),
 	}
 	for i := range min(len(c.Done), len(p.GetDoneFiles()), len(p.GetDoneBytes())) {
-		c.Done[i] = tree.Amount{Files: p.GetDoneFiles()[i], Bytes: p.GetDoneBytes()[i]}
+		c.Done[i] = syncs.Amount{Files: p.GetDoneFiles()[i], Bytes: p.GetDoneBytes()[i]}
 	}
 	return c
 }

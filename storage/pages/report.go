@@ -9,9 +9,9 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"godwit/panics"
+	"godwit/internal/panics"
 	"godwit/transfer/errcode"
-	"godwit/transfer/tree"
+	"godwit/transfer/syncs"
 )
 
 const (
@@ -24,19 +24,19 @@ const (
 // Report yields the entries of a run whose outcome is listed in only, or all entries if only is
 // empty. Folders that could not be listed come first, as failed entries. An entry with a pending
 // action is reported with its planned outcome. An error ends the sequence.
-func (s *Store) Report(ctx context.Context, run int64, table tree.Table, gaps []tree.Gap, only []tree.Outcome) iter.Seq2[[]tree.Entry, error] {
-	wanted := func(o tree.Outcome) bool { return o != tree.Ignored && (len(only) == 0 || slices.Contains(only, o)) }
-	where := func(c tree.Counts) bool {
+func (s *Store) Report(ctx context.Context, run int64, table syncs.Table, gaps []syncs.Gap, only []syncs.Outcome) iter.Seq2[[]syncs.Entry, error] {
+	wanted := func(o syncs.Outcome) bool { return o != syncs.Ignored && (len(only) == 0 || slices.Contains(only, o)) }
+	where := func(c syncs.Counts) bool {
 		for outcome, done := range c.Done {
-			if done.Files > 0 && wanted(tree.Outcome(outcome)) {
+			if done.Files > 0 && wanted(syncs.Outcome(outcome)) {
 				return true
 			}
 		}
-		return c.Pending.Files > 0 || c.Deletable.Files > 0 && wanted(tree.Deleted)
+		return c.Pending.Files > 0 || c.Deletable.Files > 0 && wanted(syncs.Deleted)
 	}
-	return func(yield func([]tree.Entry, error) bool) {
+	return func(yield func([]syncs.Entry, error) bool) {
 		for _, gap := range gaps {
-			if wanted(tree.Failed) && !yield([]tree.Entry{{Path: gap.Folder, Outcome: tree.Failed, Err: gap.Err}}, nil) {
+			if wanted(syncs.Failed) && !yield([]syncs.Entry{{Path: gap.Folder, Outcome: syncs.Failed, Err: gap.Err}}, nil) {
 				return
 			}
 		}
@@ -61,47 +61,47 @@ func (s *Store) Report(ctx context.Context, run int64, table tree.Table, gaps []
 // Failures groups a run's failed entries and gaps (folders that could not be listed) by error code,
 // the most frequent first. It reads at most 64 pages, so the counts of a run with very many
 // failures are lower bounds.
-func (s *Store) Failures(ctx context.Context, run int64, table tree.Table, gaps []tree.Gap) (failures []tree.Failure, err error) {
+func (s *Store) Failures(ctx context.Context, run int64, table syncs.Table, gaps []syncs.Gap) (failures []syncs.Failure, err error) {
 	read := 0
-	for entries, err := range s.Report(ctx, run, table, gaps, []tree.Outcome{tree.Failed}) {
+	for entries, err := range s.Report(ctx, run, table, gaps, []syncs.Outcome{syncs.Failed}) {
 		if err != nil {
 			return failures, err
 		}
 		for _, e := range entries {
 			if e.Err != nil {
-				failures = tree.AddFailure(failures, e.Path, e.Err)
+				failures = syncs.AddFailure(failures, e.Path, e.Err)
 			}
 		}
 		if read++; read == len(gaps)+maxFailurePages {
 			break
 		}
 	}
-	slices.SortStableFunc(failures, func(a, b tree.Failure) int { return cmp.Compare(b.Count, a.Count) })
+	slices.SortStableFunc(failures, func(a, b syncs.Failure) int { return cmp.Compare(b.Count, a.Count) })
 	return failures, nil
 }
 
 // Destination is the side of a sync that [Store.Verify] examines.
 type Destination interface {
 	// ListDestination yields the files after a path, in byte order.
-	ListDestination(ctx context.Context, after string) iter.Seq[tree.File]
+	ListDestination(ctx context.Context, after string) iter.Seq[syncs.File]
 	// VerifyContent reads a file and returns its CRC-64/NVME.
 	VerifyContent(ctx context.Context, path string) (uint64, error)
 	// Concurrency is the number of files that may be read concurrently.
 	Concurrency() int
 }
 
-// Verify compares a destination with an index as [tree.Audit] does, and reads the files whose
+// Verify compares a destination with an index as [syncs.Audit] does, and reads the files whose
 // content has to be checked. An error, such as a lost page of the index, ends the sequence.
-func (s *Store) Verify(ctx context.Context, index tree.Table, filter *tree.Selection, d Destination, content bool) iter.Seq2[[]tree.Entry, error] {
-	pages := func(yield func([]tree.Entry, error) bool) {
+func (s *Store) Verify(ctx context.Context, index syncs.Table, filter *syncs.Selection, d Destination, content bool) iter.Seq2[[]syncs.Entry, error] {
+	pages := func(yield func([]syncs.Entry, error) bool) {
 		for page, err := range s.Pages(ctx, index, Query{}) {
 			if !yield(page.Entries, err) {
 				return
 			}
 		}
 	}
-	return func(yield func([]tree.Entry, error) bool) {
-		var chunk []tree.Entry
+	return func(yield func([]syncs.Entry, error) bool) {
+		var chunk []syncs.Entry
 		flush := func() bool {
 			entries := chunk
 			if err := readContent(ctx, d, entries); err != nil {
@@ -111,7 +111,7 @@ func (s *Store) Verify(ctx context.Context, index tree.Table, filter *tree.Selec
 			chunk = nil
 			return len(entries) == 0 || yield(entries, nil)
 		}
-		for e, err := range tree.Audit(filter, d.ListDestination(ctx, ""), pages, content) {
+		for e, err := range syncs.Audit(filter, d.ListDestination(ctx, ""), pages, content) {
 			if err != nil {
 				yield(nil, err)
 				return
@@ -125,12 +125,12 @@ func (s *Store) Verify(ctx context.Context, index tree.Table, filter *tree.Selec
 }
 
 // readContent executes the action Verify. A file that cannot be read fails its entry.
-func readContent(ctx context.Context, d Destination, entries []tree.Entry) error {
+func readContent(ctx context.Context, d Destination, entries []syncs.Entry) error {
 	var group errgroup.Group
 	group.SetLimit(d.Concurrency())
 	for i := range entries {
 		e := &entries[i]
-		if e.Action != tree.Verify {
+		if e.Action != syncs.Verify {
 			continue
 		}
 		group.Go(panics.Func(ctx, func() error {

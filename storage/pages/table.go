@@ -7,10 +7,10 @@ import (
 	"iter"
 	"slices"
 
-	"godwit/panics"
+	"godwit/internal/panics"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
-	"godwit/transfer/tree"
+	"godwit/transfer/syncs"
 )
 
 const (
@@ -23,7 +23,7 @@ const (
 
 // Append returns table extended by refs, which are further pages of a run. Their paths must follow
 // those already in the table. Append ignores zero references and does not modify table.
-func (s *Store) Append(ctx context.Context, run int64, table tree.Table, refs ...tree.PageRef) (tree.Table, error) {
+func (s *Store) Append(ctx context.Context, run int64, table syncs.Table, refs ...syncs.PageRef) (syncs.Table, error) {
 	table = slices.Clone(table)
 	for _, ref := range refs {
 		if ref.Name == "" {
@@ -39,7 +39,7 @@ func (s *Store) Append(ctx context.Context, run int64, table tree.Table, refs ..
 			if err != nil {
 				return nil, err
 			}
-			table = append(table[:start], tree.PageRef{Name: name, Last: full.Last(), Pages: full.Len(), Counts: full.Counts()})
+			table = append(table[:start], syncs.PageRef{Name: name, Last: full.Last(), Pages: full.Len(), Counts: full.Counts()})
 		}
 	}
 	return table, nil
@@ -51,26 +51,26 @@ type Query struct {
 	After string
 	// Where omits the pages for whose counts it returns false. It is also called with the summed
 	// counts of several pages, and must return true for a sum if it does for any of those pages.
-	Where func(tree.Counts) bool
+	Where func(syncs.Counts) bool
 }
 
 // Refs yields the references to the selected pages of entries, in order. If a page of the table
 // cannot be read, Refs yields its reference with the error, and the caller may continue.
-func (s *Store) Refs(ctx context.Context, table tree.Table, q Query) iter.Seq2[tree.PageRef, error] {
-	return func(yield func(tree.PageRef, error) bool) {
-		s.walk(ctx, table, q, func(ref tree.PageRef, err error) bool {
+func (s *Store) Refs(ctx context.Context, table syncs.Table, q Query) iter.Seq2[syncs.PageRef, error] {
+	return func(yield func(syncs.PageRef, error) bool) {
+		s.walk(ctx, table, q, func(ref syncs.PageRef, err error) bool {
 			return ref.Pages > 1 && err == nil || yield(ref, err)
 		})
 	}
 }
 
 // walk visits the selected references of all levels until visit returns false.
-func (s *Store) walk(ctx context.Context, table tree.Table, q Query, visit func(tree.PageRef, error) bool) bool {
+func (s *Store) walk(ctx context.Context, table syncs.Table, q Query, visit func(syncs.PageRef, error) bool) bool {
 	for _, ref := range table {
 		if q.After != "" && ref.Last <= q.After || q.Where != nil && !q.Where(ref.Counts) {
 			continue
 		}
-		var below tree.Table
+		var below syncs.Table
 		var err error
 		if ref.Pages > 1 {
 			below, err = s.readTable(ctx, ref)
@@ -82,7 +82,7 @@ func (s *Store) walk(ctx context.Context, table tree.Table, q Query, visit func(
 	return true
 }
 
-func (s *Store) readTable(ctx context.Context, ref tree.PageRef) (tree.Table, error) {
+func (s *Store) readTable(ctx context.Context, ref syncs.PageRef) (syncs.Table, error) {
 	page, err := s.read(ctx, ref.Name)
 	if err != nil {
 		return nil, err
@@ -96,13 +96,13 @@ func (s *Store) readTable(ctx context.Context, ref tree.PageRef) (tree.Table, er
 
 // Page is a page that has been read.
 type Page struct {
-	Ref tree.PageRef
+	Ref syncs.PageRef
 	// Entries are all entries of the page, including those before Query.After.
-	Entries []tree.Entry
+	Entries []syncs.Entry
 }
 
 // Pages is [Store.Refs] with the entries of each page. It reads ahead.
-func (s *Store) Pages(ctx context.Context, table tree.Table, q Query) iter.Seq2[Page, error] {
+func (s *Store) Pages(ctx context.Context, table syncs.Table, q Query) iter.Seq2[Page, error] {
 	type request struct {
 		page Page
 		done <-chan error
@@ -140,11 +140,11 @@ func (s *Store) Pages(ctx context.Context, table tree.Table, q Query) iter.Seq2[
 	}
 }
 
-// Index yields the entries of an index for [tree.Input], starting with the first page that has a
+// Index yields the entries of an index for [syncs.Input], starting with the first page that has a
 // path beyond the argument after. It reports lost pages to onLost and skips them, so that their
 // paths are compared as in a first run. Any other error ends the sequence.
-func (s *Store) Index(ctx context.Context, table tree.Table, after string, onLost func(error)) iter.Seq2[[]tree.Entry, error] {
-	return func(yield func([]tree.Entry, error) bool) {
+func (s *Store) Index(ctx context.Context, table syncs.Table, after string, onLost func(error)) iter.Seq2[[]syncs.Entry, error] {
+	return func(yield func([]syncs.Entry, error) bool) {
 		s.forget()
 		for page, err := range s.Pages(ctx, table, Query{After: after}) {
 			switch {

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
 // Validator identifies one version of content. The bytes of two responses may be combined only if
@@ -65,7 +65,7 @@ func (v Validator) Same(w Validator) bool {
 }
 
 // FromFileServer reports whether redirects have led to an FTP server.
-func (v Validator) FromFileServer() bool { return locator.SchemeOf(v.Resource).ReadsUnchecked() }
+func (v Validator) FromFileServer() bool { return place.SchemeOf(v.Resource).ReadsUnchecked() }
 
 // OtherResource reports whether two responses are known to come from different resources.
 func (v Validator) OtherResource(w Validator) bool {

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"godwit/transfer/content"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
 // Version identifies content at a source.
@@ -170,7 +170,7 @@ func hasTag(fetched content.Validator, now Version) bool {
 	if now.Validator.Modified().After(fetched.Modified()) {
 		return true // the tag has outlasted the date, so it is not derived from it
 	}
-	return Observation{Scheme: locator.SchemeOf(now.Requested), ETag: fetched.ETag, Modified: fetched.Modified(), At: fetched.Date}.Settled()
+	return Observation{Scheme: place.SchemeOf(now.Requested), ETag: fetched.ETag, Modified: fetched.Modified(), At: fetched.Date}.Settled()
 }
 
 // compareContent reports whether the destination still holds the remembered download, and whether

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"godwit/transfer/content"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
 const (
@@ -20,7 +20,7 @@ const (
 // Observation is a version of a file as a server has reported it.
 type Observation struct {
 	// Scheme is the kind of the place; the zero value if it is unknown.
-	Scheme locator.Scheme
+	Scheme place.Scheme
 	// ETag is "" and Modified is zero if the server has reported none.
 	ETag     string
 	Modified time.Time

@@ -6,7 +6,7 @@ import (
 
 	"godwit/transfer/chars"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
 // Account selects the server and the credentials for one end of a transfer. It holds no secret. The
@@ -65,7 +65,7 @@ func (a Account) Identity() string {
 // account's own URL (from). If the new URL is on a different server, Follow returns the zero
 // Account.
 func (a Account) Follow(from, to string) Account {
-	if locator.OriginOf(from) == locator.OriginOf(to) || locator.SchemeOf(from).HasBuckets() && locator.SchemeOf(to).HasBuckets() {
+	if place.OriginOf(from) == place.OriginOf(to) || place.SchemeOf(from).HasBuckets() && place.SchemeOf(to).HasBuckets() {
 		return a
 	}
 	return Account{}
@@ -95,7 +95,7 @@ func (s S3) normalize(url, field string) (S3, *errcode.Error) {
 	switch {
 	case s == S3{}:
 		return s, nil
-	case !locator.SchemeOf(url).HasBuckets():
+	case !place.SchemeOf(url).HasBuckets():
 		return s, errcode.Invalid(errcode.Field, field, "S3 settings apply to s3:// URLs only")
 	case len(s.Region) > maxSetting || !chars.Only(s.Region, "-_"):
 		return s, errcode.Invalid(errcode.Field, field+".region", "a region has at most %d letters, digits, hyphens and underscores", maxSetting)
@@ -108,7 +108,7 @@ func (s S3) normalize(url, field string) (S3, *errcode.Error) {
 	case s.Endpoint == "":
 		return s, nil
 	}
-	endpoint, e := locator.NormalizeURL(s.Endpoint, field+".endpoint")
+	endpoint, e := place.NormalizeURL(s.Endpoint, field+".endpoint")
 	if e == nil && (strings.ContainsAny(endpoint, "?%") || hasDotSegment(endpoint)) {
 		e = errcode.Invalid(errcode.URLInvalid, field+".endpoint", "an endpoint has only a scheme, a host, a port and a plain path")
 	}

@@ -10,7 +10,7 @@ import (
 
 	"godwit/transfer/chars"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
 // Response is the last response of a server, safe to show: no query, no userinfo, no cookies.
@@ -49,19 +49,19 @@ func PageError(status int) *errcode.Error {
 }
 
 // AnswerName returns the file name from a response's Content-Disposition (RFC 6266) or from the URL
-// of a redirect, or "" if there is none. The name is sanitized as by [locator.RemoteName].
+// of a redirect, or "" if there is none. The name is sanitized as by [place.RemoteName].
 func AnswerName(r Response, asked string) string {
 	for _, h := range r.Headers {
 		if strings.EqualFold(h.Name, "Content-Disposition") {
 			if name := dispositionName(h.Value); name != "" {
-				return locator.SafeName(name)
+				return place.SafeName(name)
 			}
 		}
 	}
-	if r.ActualURL == "" || r.ActualURL == locator.RedactURL(asked) || locator.Nameless(r.ActualURL) {
+	if r.ActualURL == "" || r.ActualURL == place.RedactURL(asked) || place.Nameless(r.ActualURL) {
 		return ""
 	}
-	return locator.RemoteName(r.ActualURL)
+	return place.RemoteName(r.ActualURL)
 }
 
 // dispositionName parses filename* (RFC 8187) and filename, and tolerates missing quotes.

@@ -8,7 +8,7 @@ import (
 
 	"godwit/transfer/chars"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
 // Remote is a named folder together with the credentials and settings for accessing it.
@@ -104,10 +104,10 @@ func (r Remote) Normalize() (Remote, *errcode.Error) {
 }
 
 func normalizeRoot(root string) (string, *errcode.Error) {
-	if name, ok := locator.ObjectName(root); ok && name == "" {
-		return locator.ObjectURL(""), nil
+	if name, ok := place.ObjectName(root); ok && name == "" {
+		return place.ObjectURL(""), nil
 	}
-	folder, e := locator.ParseFolder(root, "url")
+	folder, e := place.ParseFolder(root, "url")
 	switch {
 	case e != nil:
 		return "", e
@@ -124,7 +124,7 @@ func normalizeRoot(root string) (string, *errcode.Error) {
 // checkLogin refuses credentials that do not fit the kind of server.
 func (r *Remote) checkLogin() *errcode.Error {
 	s, kinds, needs := r.Secret, []string{KindPassword, KindToken}, "a password or a token"
-	scheme := locator.SchemeOf(r.Root)
+	scheme := place.SchemeOf(r.Root)
 	switch {
 	case scheme.HasBuckets():
 		kinds, needs = []string{KindAccessKey}, "an access key"
@@ -165,10 +165,10 @@ func (r *Remote) Account() Account { return Account{Remote: r.Name, S3: r.S3} }
 
 // Recipient identifies the server that gets the secret, and how that server is verified.
 func (r *Remote) Recipient() string {
-	if locator.SchemeOf(r.Root).HasBuckets() {
+	if place.SchemeOf(r.Root).HasBuckets() {
 		return r.S3.Endpoint + "\n" + r.Authorities
 	}
-	return locator.OriginOf(r.Root) + "\n" + r.HostKey + "\n" + r.Authorities
+	return place.OriginOf(r.Root) + "\n" + r.HostKey + "\n" + r.Authorities
 }
 
 // Join returns the URL of a path below a root. The path is literal, not percent-encoded.
@@ -180,16 +180,16 @@ func Join(root, path string) (string, *errcode.Error) {
 	if path = strings.TrimLeft(path, "/"); hasDotSegment(path) {
 		return "", errcode.Invalid(errcode.RemoteOutside, "", `a path in a remote must not contain ".."`)
 	}
-	return locator.BelowURL(root, path), nil
+	return place.BelowURL(root, path), nil
 }
 
 // IsHome reports whether a root is the folder in which an SFTP or FTP login begins.
 func IsHome(root string) bool {
-	scheme := locator.SchemeOf(root)
+	scheme := place.SchemeOf(root)
 	if scheme.SSH {
-		return root == locator.OriginOf(root)+"/~/"
+		return root == place.OriginOf(root)+"/~/"
 	}
-	return scheme.ServesFiles() && !scheme.OverHTTP() && root == locator.OriginOf(root)+"/"
+	return scheme.ServesFiles() && !scheme.OverHTTP() && root == place.OriginOf(root)+"/"
 }
 
 // hasDotSegment reports whether a path has the segment "..", or could have on a server that decodes
@@ -201,7 +201,7 @@ func hasDotSegment(path string) bool {
 				return true
 			}
 		}
-		decoded := locator.DecodeEscapes(path)
+		decoded := place.DecodeEscapes(path)
 		if decoded == path {
 			return false
 		}
@@ -212,7 +212,7 @@ func hasDotSegment(path string) bool {
 // Contains reports whether a canonical URL names the root or something below it.
 func (r *Remote) Contains(url string) bool {
 	path, below := strings.CutPrefix(url, r.Root)
-	absolute := IsHome(r.Root) && strings.HasPrefix(locator.DecodeEscapes(path), "/")
+	absolute := IsHome(r.Root) && strings.HasPrefix(place.DecodeEscapes(path), "/")
 	return below && !absolute && !hasDotSegment(path)
 }
 
@@ -226,7 +226,7 @@ func (r *Remote) Allow(a Account, url string, write bool) *errcode.Error {
 	case !a.S3.SameServer(r.S3):
 		e.Code, e.Message = errcode.RemoteOutside, "remote "+r.Name+" is at another S3 server than when the transfer was created"
 	case !r.Contains(url):
-		e.Code, e.Message = errcode.RemoteOutside, "the URL is not below "+locator.ShownLocation(r.Root)+", the root of remote "+r.Name
+		e.Code, e.Message = errcode.RemoteOutside, "the URL is not below "+place.ShownLocation(r.Root)+", the root of remote "+r.Name
 	case write && r.ReadOnly:
 		e.Code, e.Message = errcode.RemoteReadOnly, "remote "+r.Name+" is read-only"
 	default:

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
 func TestJoin(t *testing.T) {
@@ -47,14 +47,14 @@ func FuzzJoin(f *testing.F) {
 	for _, seed := range []string{"lake:a/b", "lake:../a", "lake:%2e%2e/a", "lake:/a", `lake:a\b`, "http://h/a", "lake:;type=i"} {
 		f.Add(seed)
 	}
-	f.Fuzz(func(t *testing.T, place string) {
-		_, below, ok := Cut(place)
+	f.Fuzz(func(t *testing.T, at string) {
+		_, below, ok := Cut(at)
 		for _, root := range []string{"s3://data/ml/", "file:///ml/", "https://h/ml/", "ftp://h/ml/", "sftp://h/ml/", "webdav://h/ml/"} {
 			url, e := Join(root, below)
 			if !ok || e != nil {
 				continue
 			}
-			l, e := locator.Parse(url, "url")
+			l, e := place.Parse(url, "url")
 			if e != nil {
 				continue
 			}

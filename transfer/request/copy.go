@@ -2,13 +2,13 @@ package request
 
 import (
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/remote"
 )
 
 // DirectionTo returns the direction of a transfer to a destination.
 func DirectionTo(destination string) Direction {
-	if locator.SchemeOf(destination).HasHost() {
+	if place.SchemeOf(destination).HasHost() {
 		return Upload
 	}
 	return Download
@@ -17,7 +17,7 @@ func DirectionTo(destination string) Direction {
 // BetweenServers reports whether a transfer reads from one server and writes to another, so that
 // each end has its own headers and network settings.
 func (s *Spec) BetweenServers() bool {
-	return s.Direction == Upload && locator.SchemeOf(s.Source).HasHost()
+	return s.Direction == Upload && place.SchemeOf(s.Source).HasHost()
 }
 
 // normalizeSourceEnd checks the headers and network settings for the source of a copy between two
@@ -28,7 +28,7 @@ func normalizeSourceEnd(s *Spec) *errcode.Error {
 		return errcode.Invalid(errcode.Field, "source", "the source has its own headers and network settings only if both ends are on servers")
 	case !s.BetweenServers():
 		return nil
-	case s.Source == s.Destination, s.Outgoing.Name != "" && s.Source == locator.BelowURL(s.Destination, s.Outgoing.Name):
+	case s.Source == s.Destination, s.Outgoing.Name != "" && s.Source == place.BelowURL(s.Destination, s.Outgoing.Name):
 		return errcode.Invalid(errcode.DestInvalid, "destination", "source and destination are the same")
 	case s.Resolver.URL != "":
 		return errcode.Invalid(errcode.Field, "resolver", "a copy between two servers has no resolver: its response would not say which server it is for")

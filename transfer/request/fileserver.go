@@ -6,14 +6,14 @@ import (
 	"strings"
 
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/remote"
 )
 
 // checkFileServer refuses options that would have no effect on a file server. For an HTTP server,
 // it refuses a client key that has no certificate.
 func checkFileServer(s *Spec) *errcode.Error {
-	scheme := locator.SchemeOf(s.RemoteURL())
+	scheme := place.SchemeOf(s.RemoteURL())
 	onlyLogin := scheme.HasHost() && !scheme.OverHTTP()
 	if !onlyLogin && s.Network.Key != "" && s.Network.Certificate == "" {
 		return errcode.Invalid(errcode.Network, "network", "a key without a certificate applies only to sftp:// URLs")

@@ -8,8 +8,8 @@ import (
 
 	"godwit/transfer/chars"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
 	"godwit/transfer/namespace"
+	"godwit/transfer/place"
 	"godwit/transfer/remote"
 )
 
@@ -30,7 +30,7 @@ func CheckID(id string) *errcode.Error {
 // DeriveID returns the id for a transfer without one. The id is derived from the canonical source
 // and destination, so that a repeated command finds its transfer. It reveals neither of them.
 func DeriveID(source, destination string) string {
-	sum := sha256.Sum256([]byte(locator.Literal(source) + "\x00" + locator.Literal(destination)))
+	sum := sha256.Sum256([]byte(place.Literal(source) + "\x00" + place.Literal(destination)))
 	return derivedPrefix + strings.ToLower(idEncoding.EncodeToString(sum[:derivedSize]))
 }
 

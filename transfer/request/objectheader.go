@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/remote"
 )
 
@@ -24,7 +24,7 @@ var objectPrefixes, objectHeaders = []string{"x-amz-grant-", "x-amz-meta-"}, []s
 // checkObjectHeaders brings the headers of a result into canonical form.
 func checkObjectHeaders(s *Spec) *errcode.Error {
 	const field = "objectHeaders"
-	if len(s.ObjectHeaders) > 0 && !locator.SchemeOf(s.Destination).HasBuckets() {
+	if len(s.ObjectHeaders) > 0 && !place.SchemeOf(s.Destination).HasBuckets() {
 		return errcode.Invalid(errcode.Field, field, "object headers apply only to a destination in S3")
 	}
 	headers, err := remote.NormalizeHeaders(s.ObjectHeaders)

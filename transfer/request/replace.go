@@ -2,14 +2,14 @@ package request
 
 import (
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
-// CheckReplacement checks that a URL from [locator.NormalizeReplacement] can replace the source of
+// CheckReplacement checks that a URL from [place.NormalizeReplacement] can replace the source of
 // a download or the destination of an upload. The URL must be valid for a new transfer with the
 // same options.
 func CheckReplacement(s Spec, url string) *errcode.Error {
-	scheme := locator.SchemeOf(url)
+	scheme := place.SchemeOf(url)
 	switch {
 	case s.Direction == Upload && !scheme.HasHost():
 		return errcode.Invalid(errcode.URLScheme, "url", "an upload cannot be redirected to a folder or a bucket; create a new transfer")

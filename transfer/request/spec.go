@@ -4,8 +4,8 @@ import (
 	"time"
 
 	"godwit/transfer/content"
-	"godwit/transfer/locator"
 	"godwit/transfer/namespace"
+	"godwit/transfer/place"
 	"godwit/transfer/remote"
 )
 
@@ -192,7 +192,7 @@ func (s *Spec) Checksums() []content.Checksum {
 // MayGrow reports whether the file at a source URL may grow while it is read. Objects in S3 and files
 // of a repository never do.
 func (s *Spec) MayGrow(source string) bool {
-	scheme := locator.SchemeOf(source)
+	scheme := place.SchemeOf(source)
 	return s.IgnoreSize && !scheme.HasBuckets() && !scheme.Hub
 }
 

@@ -4,13 +4,13 @@ import (
 	"strings"
 
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
 // fetchIntoStore turns an upload into a download if its source is in a store and its destination is
 // an S3 object. The node then fetches the source as it would from a server.
 func fetchIntoStore(s *Spec) *errcode.Error {
-	if s.Direction != Upload || !locator.SchemeOf(s.Source).IsStore() || !locator.SchemeOf(s.Destination).HasBuckets() {
+	if s.Direction != Upload || !place.SchemeOf(s.Source).IsStore() || !place.SchemeOf(s.Destination).HasBuckets() {
 		return nil
 	}
 	if err := checkInPlace(s); err != nil {
@@ -25,7 +25,7 @@ func fetchIntoStore(s *Spec) *errcode.Error {
 
 // checkStoredSource refuses options that would have no effect on a source in a store.
 func checkStoredSource(s *Spec) *errcode.Error {
-	if s.Direction != Download || !locator.SchemeOf(s.Source).IsStore() {
+	if s.Direction != Download || !place.SchemeOf(s.Source).IsStore() {
 		return nil
 	}
 	switch {

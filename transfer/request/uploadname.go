@@ -6,7 +6,7 @@ import (
 
 	"godwit/transfer/chars"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
 // checkName requires the name to be a plain relative path, and the destination to be a folder that
@@ -19,8 +19,8 @@ func checkName(s *Spec) *errcode.Error {
 	case name == "":
 	case !strings.HasSuffix(folder, "/"):
 		return errcode.Invalid(errcode.Field, "upload.name", "a name belongs to a destination whose path ends in a slash")
-	case len(name) > locator.MaxKey || strings.ContainsFunc(name, chars.Unprintable) || slices.ContainsFunc(strings.Split(name, "/"), odd):
-		return errcode.Invalid(errcode.Field, "upload.name", "a name is a relative path of at most %d bytes", locator.MaxKey)
+	case len(name) > place.MaxKey || strings.ContainsFunc(name, chars.Unprintable) || slices.ContainsFunc(strings.Split(name, "/"), odd):
+		return errcode.Invalid(errcode.Field, "upload.name", "a name is a relative path of at most %d bytes", place.MaxKey)
 	}
 	return nil
 }

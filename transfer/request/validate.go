@@ -11,7 +11,7 @@ import (
 	"godwit/transfer/chars"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/remote"
 )
 
@@ -86,11 +86,11 @@ func normalizeEnds(s *Spec) *errcode.Error {
 	if s.Direction == Upload {
 		return normalizeUploadEnds(s)
 	}
-	from, err := locator.NormalizeSource(s.Source, "source")
+	from, err := place.NormalizeSource(s.Source, "source")
 	if err != nil {
 		return err
 	}
-	near, err := locator.ParseLocation(s.Destination, "destination")
+	near, err := place.ParseLocation(s.Destination, "destination")
 	if err != nil {
 		return err
 	}
@@ -100,7 +100,7 @@ func normalizeEnds(s *Spec) *errcode.Error {
 	}
 	s.Mirrors = slices.Clone(s.Mirrors)
 	for i, mirror := range s.Mirrors {
-		if s.Mirrors[i], err = locator.NormalizeRemote(mirror, "mirrors"); err != nil {
+		if s.Mirrors[i], err = place.NormalizeRemote(mirror, "mirrors"); err != nil {
 			return err
 		}
 	}
@@ -177,7 +177,7 @@ func normalizeChecksum(s *Spec) *errcode.Error {
 
 func checkNumbers(s *Spec) *errcode.Error {
 	least := int64(leastPartSize)
-	if locator.SchemeOf(s.Destination).HasBuckets() {
+	if place.SchemeOf(s.Destination).HasBuckets() {
 		least = leastS3Part
 	}
 	switch {

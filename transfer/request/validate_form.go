@@ -7,7 +7,7 @@ import (
 
 	"godwit/transfer/chars"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/remote"
 )
 
@@ -92,7 +92,7 @@ func (p *FormPart) normalize(f *Form, number int) *errcode.Error {
 	if p.Source == "" {
 		return nil
 	}
-	location, err := locator.ParseLocation(p.Source, formField)
+	location, err := place.ParseLocation(p.Source, formField)
 	p.Source = location.String()
 	return err
 }

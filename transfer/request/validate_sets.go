@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
 // Validation of the settings beyond the HTTP request: a transfer's groups, its resolver and its
@@ -53,7 +53,7 @@ func checkBodySource(s *Spec) *errcode.Error {
 	default:
 		return errcode.Invalid(errcode.Body, "bodySource", "a body needs the method POST, PUT or PATCH")
 	}
-	location, err := locator.ParseLocation(s.BodySource, "bodySource")
+	location, err := place.ParseLocation(s.BodySource, "bodySource")
 	s.BodySource = location.String()
 	return err
 }
@@ -66,7 +66,7 @@ func checkContinueFrom(s *Spec) *errcode.Error {
 	if s.Method != "GET" {
 		return errcode.Invalid(errcode.Field, "continueFrom", "only a download with GET can resume a partial file of another program")
 	}
-	location, err := locator.ParseLocation(s.ContinueFrom, "continueFrom")
+	location, err := place.ParseLocation(s.ContinueFrom, "continueFrom")
 	s.ContinueFrom = location.String()
 	return err
 }

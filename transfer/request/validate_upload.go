@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/remote"
 )
 
@@ -34,7 +34,7 @@ const (
 func normalizeOutgoing(s *Spec) *errcode.Error {
 	if s.Direction != Upload {
 		o := s.Outgoing
-		o.Spooled = o.Spooled && !locator.SchemeOf(s.Source).IsStore()
+		o.Spooled = o.Spooled && !place.SchemeOf(s.Source).IsStore()
 		if !reflect.ValueOf(o).IsZero() {
 			return errcode.Invalid(errcode.Field, "upload", "a download cannot have upload options; set the direction to UPLOAD")
 		}
@@ -53,7 +53,7 @@ func normalizeOutgoing(s *Spec) *errcode.Error {
 // normalizeUploadEnds brings both ends of an upload into canonical form. A form
 // has its sources in its parts.
 func normalizeUploadEnds(s *Spec) *errcode.Error {
-	far, err := locator.NormalizeTarget(s.Destination, "destination")
+	far, err := place.NormalizeTarget(s.Destination, "destination")
 	if err != nil {
 		return err
 	}
@@ -66,14 +66,14 @@ func normalizeUploadEnds(s *Spec) *errcode.Error {
 	case s.Source == "":
 		return errcode.Invalid(errcode.DestInvalid, "source", "an upload needs a source or a form")
 	}
-	s.Source, err = locator.NormalizeSource(s.Source, "source")
+	s.Source, err = place.NormalizeSource(s.Source, "source")
 	return err
 }
 
 // refuseDownloadFields refuses fields that would have no effect on an upload.
 func refuseDownloadFields(s *Spec) *errcode.Error {
 	switch {
-	case s.IfExists != IfExistsFail && !locator.SchemeOf(s.Destination).ServesFiles():
+	case s.IfExists != IfExistsFail && !place.SchemeOf(s.Destination).ServesFiles():
 		return errcode.Invalid(errcode.Field, "if_exists", "over HTTP the server decides whether an upload replaces an existing file")
 	case len(s.Mirrors) > 0:
 		return errcode.Invalid(errcode.Field, "mirrors", "an upload has one destination and no mirrors")
@@ -121,9 +121,9 @@ func normalizeProtocol(s *Spec) *errcode.Error {
 }
 
 func checkInPlace(s *Spec) *errcode.Error {
-	if s.Outgoing.InPlace && !locator.SchemeOf(s.Destination).InPlace {
+	if s.Outgoing.InPlace && !place.SchemeOf(s.Destination).InPlace {
 		return errcode.Invalid(errcode.Field, "upload.inplace", "only an upload to %s can be written in place",
-			locator.Prefixes(func(s locator.Scheme) bool { return s.InPlace }))
+			place.Prefixes(func(s place.Scheme) bool { return s.InPlace }))
 	}
 	return nil
 }
@@ -171,11 +171,11 @@ func normalizeAllowedHosts(s *Spec) *errcode.Error {
 			scheme, _, _ := strings.Cut(s.Destination, "://")
 			host = scheme + "://" + host
 		}
-		url, err := locator.NormalizeURL(host, field)
+		url, err := place.NormalizeURL(host, field)
 		if err != nil {
 			return err
 		}
-		if s.Outgoing.AllowedHosts[i] = locator.OriginOf(url); url != locator.OriginOf(url)+"/" {
+		if s.Outgoing.AllowedHosts[i] = place.OriginOf(url); url != place.OriginOf(url)+"/" {
 			return errcode.Invalid(errcode.URLInvalid, field, "a server is written https://HOST or https://HOST:PORT, without a path")
 		}
 	}
@@ -209,7 +209,7 @@ func normalizePresigned(s *Spec) *errcode.Error {
 		if i >= 1 && i <= 2 && *url == "" {
 			continue // these are optional
 		}
-		normal, err := locator.NormalizeWebTarget(*url, field)
+		normal, err := place.NormalizeWebTarget(*url, field)
 		if err != nil {
 			return errcode.Invalid(errcode.Presigned, field, "%s", err.Message)
 		}

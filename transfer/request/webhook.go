@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
 // SecretPrefix begins the secret of a webhook (Standard Webhooks).
@@ -21,7 +21,7 @@ const (
 // NormalizeWebhook checks a receiver of signed requests and brings its URL into canonical form.
 // Errors name the field, and never contain the URL or the secret.
 func NormalizeWebhook(w Webhook, field string) (Webhook, *errcode.Error) {
-	canonical, err := locator.NormalizeURL(w.URL, field+".url")
+	canonical, err := place.NormalizeURL(w.URL, field+".url")
 	if err != nil {
 		return Webhook{}, err
 	}

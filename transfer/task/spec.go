@@ -8,7 +8,7 @@ import (
 	"unicode/utf8"
 
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/remote"
 	"godwit/transfer/request"
 )
@@ -127,7 +127,7 @@ func NewSecret(random []byte) string {
 func (s Spec) Target() string {
 	switch s.Kind {
 	case Webhook:
-		return locator.RedactWebhook(s.URL)
+		return place.RedactWebhook(s.URL)
 	case Exec:
 		return s.Command
 	case Notification:

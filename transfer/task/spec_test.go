@@ -10,7 +10,7 @@ import (
 
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/remote"
 	"godwit/transfer/request"
 )
@@ -205,7 +205,7 @@ func FuzzExpand(f *testing.F) {
 		}
 		before, err1 := url.Parse(strings.NewReplacer("{", "", "}", "").Replace(source))
 		after, err2 := url.Parse(got.Source)
-		if err1 != nil || err2 != nil || !locator.SchemeOf(source).HasHost() {
+		if err1 != nil || err2 != nil || !place.SchemeOf(source).HasHost() {
 			return
 		}
 		if n, m := strings.Count(before.EscapedPath(), "/"), strings.Count(after.EscapedPath(), "/"); before.Path != "" && n != m {

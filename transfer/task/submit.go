@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
 	"godwit/transfer/namespace"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -30,7 +30,7 @@ func VarsOf(member, destination, group, task string) Vars {
 // lastSegment returns the last segment of a destination's path, decoded unless the result would have
 // a slash.
 func lastSegment(destination string) string {
-	path, scheme := locator.Literal(destination), locator.SchemeOf(destination)
+	path, scheme := place.Literal(destination), place.SchemeOf(destination)
 	if scheme.TakesHTTPOptions() {
 		path, _, _ = strings.Cut(path, "?")
 	}
@@ -90,9 +90,9 @@ func (e *expander) expandText(text, field string) string { return e.expand(text,
 
 // expandURL replaces the variables in a source or a destination.
 func (e *expander) expandURL(text, field string) string {
-	if !locator.SchemeOf(text).HasHost() {
-		if locator.SchemeOf(text).IsLocal() {
-			return locator.FromLiteral(e.expand(locator.Literal(text), field, e.values))
+	if !place.SchemeOf(text).HasHost() {
+		if place.SchemeOf(text).IsLocal() {
+			return place.FromLiteral(e.expand(place.Literal(text), field, e.values))
 		}
 		return e.expand(text, field, e.values)
 	}

@@ -9,8 +9,8 @@ import (
 
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
 	"godwit/transfer/namespace"
+	"godwit/transfer/place"
 	"godwit/transfer/remote"
 	"godwit/transfer/request"
 )
@@ -47,7 +47,7 @@ func (s *State) Request(i *Item) (request.Spec, *errcode.Error) {
 			d.Declared = sum
 		}
 	}
-	if locator.SchemeOf(i.URL).IsLocal() && locator.SchemeOf(s.Spec.Download.Source).IsRemote() {
+	if place.SchemeOf(i.URL).IsLocal() && place.SchemeOf(s.Spec.Download.Source).IsRemote() {
 		return d.In(ns), invalid(errcode.URLScheme, "source", "a list on a server must not name local files")
 	}
 	d.SourceAccount = d.SourceAccount.Follow(s.Spec.Download.Source, i.URL)
@@ -64,16 +64,16 @@ func (s *State) Request(i *Item) (request.Spec, *errcode.Error) {
 // each has its own name, so that no file changes while it is read.
 func (s *State) destination(i *Item) string {
 	if s.Spec.Keep == 1 {
-		return locator.BelowURL(s.Spec.Download.Destination, i.Name)
+		return place.BelowURL(s.Spec.Download.Destination, i.Name)
 	}
 	folder, name := path.Split(i.Name)
-	return locator.BelowURL(s.Spec.Download.Destination, folder+s.Started.Format(stampLayout)+"-"+name)
+	return place.BelowURL(s.Spec.Download.Destination, folder+s.Started.Format(stampLayout)+"-"+name)
 }
 
 // headers returns the set's headers for a URL. Credentials are sent only to the server that has the
 // list. Stores get no headers, and non-HTTP servers get only a login.
 func (s *State) headers(source string) []remote.Header {
-	scheme := locator.SchemeOf(source)
+	scheme := place.SchemeOf(source)
 	home, err := url.Parse(s.Spec.Download.Source)
 	there, err2 := url.Parse(source)
 	trusted := s.Spec.Download.Source == "" || err == nil && err2 == nil && home.Scheme == there.Scheme && home.Host == there.Host

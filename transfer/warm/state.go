@@ -8,7 +8,7 @@ import (
 	"godwit/transfer/content"
 	"godwit/transfer/current"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/remote"
 	"godwit/transfer/schedule"
 )
@@ -257,7 +257,7 @@ func (s *State) SetList(list []ListEntry, identify func(url string) string) (unw
 	s.Items = make([]Item, 0, len(list)-s.Omitted)
 	names, kept, targets := map[string]bool{}, map[string]bool{}, map[string]bool{}
 	for _, one := range list[:len(list)-s.Omitted] {
-		one.Name = locator.SafePath(one.Name, one.URL)
+		one.Name = place.SafePath(one.Name, one.URL)
 		item := Item{ListEntry: one}
 		if old := known[itemKey(&one)]; names[one.Name] {
 			item.fail(&errcode.Error{Code: errcode.DestBusy, Message: "another URL of the list has the same name; give this URL another name"})
@@ -276,7 +276,7 @@ func (s *State) SetList(list []ListEntry, identify func(url string) string) (unw
 
 // itemKey identifies an item across runs. It ignores the query, which may be a new signature each
 // time.
-func itemKey(l *ListEntry) string { return locator.ShownLocation(l.URL) + "\x00" + l.Name }
+func itemKey(l *ListEntry) string { return place.ShownLocation(l.URL) + "\x00" + l.Name }
 
 // ApplyMaxBytes skips downloads that would make the set exceed MaxBytes. Both maps are keyed by the
 // index of the item. The map sizes holds the new sizes of the items to be downloaded; unknown sizes

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/remote"
 	"godwit/transfer/request"
 )
@@ -71,7 +71,7 @@ const (
 // page, in which case [Judge] needs its first bytes. It is false if a checksum is declared, because
 // that is a stricter test.
 func Applies(spec *request.Spec, contentType string) bool {
-	if !locator.SchemeOf(spec.Source).OverHTTP() || spec.HasChecksum() {
+	if !place.SchemeOf(spec.Source).OverHTTP() || spec.HasChecksum() {
 		return false
 	}
 	return (isHTMLType(contentType) || isGenericType(contentType)) && declaredKind(spec) != kindHTML &&
@@ -117,7 +117,7 @@ func objection(spec *request.Spec, labeled bool, previous *Previous) string {
 	if declaredKind(spec) == kindBinary {
 		return "the request declares another media type"
 	}
-	sourceName := locator.RemoteName(spec.Source)
+	sourceName := place.RemoteName(spec.Source)
 	sourceIsPage := nameKind(sourceName) == kindHTML
 	for _, name := range []string{path.Base(spec.Destination), sourceName} {
 		if k := nameKind(name); k == kindBinary || k == kindText && labeled && !sourceIsPage {

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"godwit/panics"
+	"godwit/internal/panics"
 	"godwit/transfer/request"
 )
 

@@ -3,7 +3,7 @@ package fetch
 import (
 	"time"
 
-	"godwit/panics"
+	"godwit/internal/panics"
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/transfer/remote"

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"godwit/panics"
+	"godwit/internal/panics"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 )

@@ -13,7 +13,7 @@ import (
 	"pgregory.net/rapid"
 
 	"godwit/actors/actorstest"
-	"godwit/panics"
+	"godwit/internal/panics"
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/storagetest"

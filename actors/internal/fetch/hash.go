@@ -3,7 +3,7 @@ package fetch
 import (
 	"errors"
 
-	"godwit/panics"
+	"godwit/internal/panics"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 )

@@ -5,7 +5,7 @@ import (
 	"context"
 	"sync/atomic"
 
-	"godwit/panics"
+	"godwit/internal/panics"
 	"godwit/storage"
 	"godwit/transfer"
 	"godwit/transfer/parts"

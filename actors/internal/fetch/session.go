@@ -4,7 +4,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"godwit/panics"
+	"godwit/internal/panics"
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/transfer"

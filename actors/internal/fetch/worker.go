@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"godwit/panics"
+	"godwit/internal/panics"
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/transfer/content"

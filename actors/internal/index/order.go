@@ -9,8 +9,8 @@ import (
 	"godwit/actors/record"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
 	"godwit/transfer/namespace"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -105,9 +105,9 @@ func Sort(snapshots []*record.Snapshot, q *Query) {
 // searchable returns the text for searches, without the id and a download's destination.
 func searchable(s *request.Spec) string {
 	if s.Direction == request.Upload {
-		return locator.ShownLocation(s.Destination) + "\n" + locator.ShownLocation(s.Source)
+		return place.ShownLocation(s.Destination) + "\n" + place.ShownLocation(s.Source)
 	}
-	return locator.ShownLocation(s.Source)
+	return place.ShownLocation(s.Source)
 }
 
 // attentionOf returns the code of the error that needs a user's attention, "" for none.

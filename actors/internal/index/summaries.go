@@ -13,8 +13,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"godwit/actors/record"
+	"godwit/internal/panics"
 	"godwit/internal/retry"
-	"godwit/panics"
 	"godwit/storage"
 )
 

@@ -16,7 +16,7 @@ import (
 	"godwit/transfer"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -38,7 +38,7 @@ func (t *job) openSource(ctx actor.Context, e transfer.Open) {
 	run, source, spool := t.run, t.cfg.Stores.Source(&t.state.Spec), t.cfg.Spool.URLFor(&t.state)
 	req, page := t.sourceRequest(), t.pageCheck(e.URL)
 	req.Whole = e.Whole
-	if spec := t.state.Spec; spec.Replaces() && locator.SchemeOf(spec.Destination).ServesFiles() {
+	if spec := t.state.Spec; spec.Replaces() && place.SchemeOf(spec.Destination).ServesFiles() {
 		page.upload = &spec
 	}
 	page.spec.Headers = req.Headers
@@ -121,7 +121,7 @@ func (t *job) copySource(run *fetch.Run) send.Source {
 	s := &t.state
 	if !s.Gen.Resumable {
 		return &send.Pinned{
-			Store: t.cfg.Stores.Of(&s.Spec, s.Spool), Name: locator.NameInStore(s.Spool), Pin: s.Gen.SpoolPin,
+			Store: t.cfg.Stores.Of(&s.Spec, s.Spool), Name: place.NameInStore(s.Spool), Pin: s.Gen.SpoolPin,
 			What: "the spooled source", StoreError: record.StoreError,
 		}
 	}

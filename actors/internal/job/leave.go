@@ -8,7 +8,7 @@ import (
 
 	"godwit/actors/internal/message"
 	"godwit/actors/record"
-	"godwit/panics"
+	"godwit/internal/panics"
 	"godwit/transfer"
 )
 

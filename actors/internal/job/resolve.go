@@ -12,8 +12,8 @@ import (
 	"godwit/internal/caller"
 	"godwit/internal/webhook"
 	"godwit/transfer"
-	"godwit/transfer/locator"
 	"godwit/transfer/namespace"
+	"godwit/transfer/place"
 	"godwit/transfer/remote"
 )
 
@@ -75,7 +75,7 @@ func questionID(s *transfer.State) string {
 }
 
 func questionOf(s *transfer.State, id string) webhook.Event {
-	data := questionData{ID: namespace.Plain(s.Spec.ID), Source: locator.RedactURL(s.SourceURL()), Deadline: s.AttentionDeadline.UTC()}
+	data := questionData{ID: namespace.Plain(s.Spec.ID), Source: place.RedactURL(s.SourceURL()), Deadline: s.AttentionDeadline.UTC()}
 	if s.Err != nil {
 		data.Status, data.Code = s.Err.Status, string(s.Err.Code)
 	}
@@ -93,7 +93,7 @@ func resolved(r webhook.Resolution, err error) (transfer.Resolved, error) {
 	}
 	ev := transfer.Resolved{Found: true}
 	if r.URL != nil {
-		url, err := locator.NormalizeReplacement(*r.URL, "url")
+		url, err := place.NormalizeReplacement(*r.URL, "url")
 		if err != nil {
 			return transfer.Resolved{}, err
 		}

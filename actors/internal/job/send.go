@@ -17,7 +17,7 @@ import (
 	"godwit/storage/backend/upload"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/remote"
 	"godwit/transfer/request"
 )
@@ -104,7 +104,7 @@ func (t *job) content(run *fetch.Run) *send.Content {
 			return t.copySource(run)
 		}
 		return &send.Pinned{
-			Store: t.cfg.Stores.Of(spec, s.Source), Name: locator.NameInStore(s.Source), Pin: s.Pin, What: "the source", StoreError: record.StoreError,
+			Store: t.cfg.Stores.Of(spec, s.Source), Name: place.NameInStore(s.Source), Pin: s.Pin, What: "the source", StoreError: record.StoreError,
 			Growing: spec.MayGrow(s.Source),
 		}
 	}
@@ -129,7 +129,7 @@ func (t *job) upload() upload.Upload {
 	case spec.Outgoing.Name != "":
 		u.Name = path.Base(spec.Outgoing.Name)
 	case spec.BetweenServers():
-		u.Name = locator.RemoteName(spec.Source) // without the query, which may be secret
+		u.Name = place.RemoteName(spec.Source) // without the query, which may be secret
 	case spec.Source != "":
 		u.Name = path.Base(places.Name(spec.Source))
 	}

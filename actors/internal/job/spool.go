@@ -8,7 +8,7 @@ import (
 	"godwit/internal/retry"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
 // spoolRemover returns a function that removes the spooled source, nil if there is none.
@@ -20,7 +20,7 @@ func (t *job) spoolRemover() func(context.Context) error {
 	if !t.cfg.Spool.Owns(spec) {
 		return nil
 	}
-	store, name := t.cfg.Stores.Of(spec, spec.Source), locator.NameInStore(spec.Source)
+	store, name := t.cfg.Stores.Of(spec, spec.Source), place.NameInStore(spec.Source)
 	if store == nil {
 		return nil
 	}

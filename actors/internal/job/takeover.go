@@ -7,7 +7,7 @@ import (
 
 	"godwit/actors/internal/admission"
 	"godwit/actors/internal/places"
-	"godwit/panics"
+	"godwit/internal/panics"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/transfer"
 	"godwit/transfer/errcode"

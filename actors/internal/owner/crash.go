@@ -8,7 +8,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"godwit/panics"
+	"godwit/internal/panics"
 )
 
 // CrashLimit is how many consecutive panics an actor may have before it is abandoned. Memory is the

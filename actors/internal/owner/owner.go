@@ -8,7 +8,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"godwit/actors/internal/message"
-	"godwit/panics"
+	"godwit/internal/panics"
 	"godwit/transfer/errcode"
 )
 

@@ -6,7 +6,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"godwit/panics"
+	"godwit/internal/panics"
 )
 
 // Scope covers the time between an actor's start and its end or restart. It is the context of all

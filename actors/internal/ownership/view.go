@@ -5,8 +5,8 @@ import (
 	"sync"
 
 	"godwit/cluster/placement"
+	"godwit/internal/panics"
 	"godwit/internal/retry"
-	"godwit/panics"
 )
 
 // view returns the current input for Plan. It examines the leases of owners that are not alive

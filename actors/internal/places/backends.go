@@ -8,7 +8,7 @@ import (
 	"godwit/storage/backend"
 	"godwit/storage/backend/upload"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/remote"
 	"godwit/transfer/request"
 )
@@ -45,7 +45,7 @@ func (s Stores) Of(spec *request.Spec, url string) storage.ObjectStore {
 // ForRemoval returns the store from which the unfinished result of a download is removed. A partial file
 // is removed even from a folder that the namespace may no longer use.
 func (s Stores) ForRemoval(spec *request.Spec) storage.ObjectStore {
-	if s.Scoped != nil && locator.SchemeOf(spec.Destination).IsLocal() {
+	if s.Scoped != nil && place.SchemeOf(spec.Destination).IsLocal() {
 		if store := s.At(spec.Destination); store != nil {
 			return store
 		}

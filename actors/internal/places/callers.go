@@ -7,10 +7,10 @@ import (
 
 	"godwit/actors/record"
 	"godwit/storage/backend"
-	"godwit/transfer/locator"
 	"godwit/transfer/namespace"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
-	"godwit/transfer/tree"
+	"godwit/transfer/syncs"
 )
 
 // Callers has the backends of the commands that share a node, each with the settings of its command.
@@ -33,7 +33,7 @@ func OnBehalfOf(ctx context.Context, spec *request.Spec) context.Context {
 // workOf returns the spec that determines which command works on a transfer. A large file of a sync
 // belongs to the command that runs the sync.
 func workOf(spec *request.Spec) *request.Spec {
-	name, ok := tree.SyncOfTransfer(spec.ID)
+	name, ok := syncs.SyncOfTransfer(spec.ID)
 	if !ok {
 		return spec
 	}
@@ -79,7 +79,7 @@ func (s Stores) BackendsOf(spec *request.Spec) *backend.Resolver { return s.forT
 // LacksCredentials reports whether the destination of a transfer needs the credentials of a command
 // that is not running.
 func (s Stores) LacksCredentials(spec *request.Spec) bool {
-	if s.Callers == nil || !locator.SchemeOf(spec.Destination).UsesOwnIdentity() {
+	if s.Callers == nil || !place.SchemeOf(spec.Destination).UsesOwnIdentity() {
 		return false
 	}
 	_, found := s.Callers.OfTransfer(workOf(spec))
@@ -88,8 +88,8 @@ func (s Stores) LacksCredentials(spec *request.Spec) bool {
 
 // Uses reports whether a transfer reads from or writes to a place with a capability. Mirrors do not
 // count.
-func Uses(spec *request.Spec, has func(locator.Scheme) bool) bool {
-	return slices.ContainsFunc(urlsOf(spec), locator.Where(has))
+func Uses(spec *request.Spec, has func(place.Scheme) bool) bool {
+	return slices.ContainsFunc(urlsOf(spec), place.Where(has))
 }
 
 func urlsOf(spec *request.Spec) []string {

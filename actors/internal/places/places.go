@@ -8,8 +8,8 @@ import (
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/transfer"
-	"godwit/transfer/locator"
 	"godwit/transfer/parts"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -47,7 +47,7 @@ func Scheme(destination string) string {
 }
 
 // Name returns the name of an object within its store.
-func Name(destination string) string { return locator.NameInStore(destination) }
+func Name(destination string) string { return place.NameInStore(destination) }
 
 // Host returns the host of a canonical URL, including any port. It returns "" if the URL has no
 // host.

@@ -14,8 +14,8 @@ import (
 	"godwit/storage"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
 	"godwit/transfer/parts"
+	"godwit/transfer/place"
 )
 
 // Spool stores content for uploads, and checks the sources of new transfers. It is safe for
@@ -54,7 +54,7 @@ func (s *Spool) Keep(ctx context.Context, r io.Reader) (url string, size int64, 
 
 // write stores the content of r at a URL. Errors of r are returned as they are.
 func (s *Spool) write(ctx context.Context, store storage.ObjectStore, url, token string, r io.Reader) (info storage.ObjectInfo, err error) {
-	up, err := store.Begin(ctx, locator.NameInStore(url), storage.BeginOptions{Token: token, Size: storage.UnknownSize})
+	up, err := store.Begin(ctx, place.NameInStore(url), storage.BeginOptions{Token: token, Size: storage.UnknownSize})
 	if err != nil {
 		return info, err
 	}

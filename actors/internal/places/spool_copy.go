@@ -9,8 +9,8 @@ import (
 	"godwit/actors/internal/send"
 	"godwit/storage"
 	"godwit/transfer"
-	"godwit/transfer/locator"
 	"godwit/transfer/namespace"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -20,7 +20,7 @@ func (s *Spool) URLFor(t *transfer.State) string {
 	if s.Folder == "" {
 		return ""
 	}
-	return locator.BelowURL(s.Folder, namespace.Qualify(namespace.Of(t.Spec.ID), "copy-"+t.Nonce))
+	return place.BelowURL(s.Folder, namespace.Qualify(namespace.Of(t.Spec.ID), "copy-"+t.Nonce))
 }
 
 // Copy is the spooled source of a copy between two servers. Its name and token are derived from the
@@ -53,13 +53,13 @@ func (c *Copy) Write(ctx context.Context, r io.Reader) (request.Pin, error) {
 	if _, err := c.spool.write(ctx, c.store, c.url, c.token, r); err != nil {
 		return request.Pin{}, err
 	}
-	info, err := c.store.Stat(ctx, locator.NameInStore(c.url))
+	info, err := c.store.Stat(ctx, place.NameInStore(c.url))
 	return send.PinOf(info), err
 }
 
 // Remove removes the content, complete or not.
 func (c *Copy) Remove(ctx context.Context) error {
-	name := locator.NameInStore(c.url)
+	name := place.NameInStore(c.url)
 	// Call Begin again with the same token, to find an upload that was started but not recorded.
 	up, err := c.store.Begin(ctx, name, storage.BeginOptions{Token: c.token, Retry: true, Since: c.since, Replace: true})
 	if err == nil {

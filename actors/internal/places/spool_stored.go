@@ -6,14 +6,14 @@ import (
 	"time"
 
 	"godwit/storage"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
 // CheckStored refuses a new transfer whose source does not exist. It accepts an existing transfer,
 // which might no longer need its source.
 func (s *Spool) CheckStored(ctx context.Context, spec *request.Spec) error {
-	if !locator.SchemeOf(spec.Source).IsStore() {
+	if !place.SchemeOf(spec.Source).IsStore() {
 		return nil
 	}
 	err := s.checkSpooled(spec)

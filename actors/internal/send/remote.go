@@ -8,7 +8,7 @@ import (
 	"godwit/actors/internal/fetch"
 	"godwit/storage/backend"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/remote"
 )
 
@@ -100,7 +100,7 @@ func (s *Remote) open(ctx context.Context, offset, length int64) (*backend.Respo
 // refusal of the request, as for a single-use link, does not invalidate the bytes.
 func (s *Remote) recheck(ctx context.Context, end int64) error {
 	last, length := end == s.Request.Size, int64(1)
-	if locator.SchemeOf(s.Request.URL).ReadsUnchecked() || s.Request.Validator.FromFileServer() {
+	if place.SchemeOf(s.Request.URL).ReadsUnchecked() || s.Request.Validator.FromFileServer() {
 		length = 0
 	}
 	if length == 0 && last || length > 0 && (!last || end < minRechecked) {

@@ -14,13 +14,13 @@ import (
 	"godwit/actors/internal/message"
 	"godwit/actors/internal/owner"
 	"godwit/actors/record"
+	"godwit/internal/panics"
 	"godwit/internal/retry"
-	"godwit/panics"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage/pages"
 	"godwit/transfer/errcode"
-	"godwit/transfer/tree"
+	"godwit/transfer/syncs"
 )
 
 const (
@@ -49,12 +49,12 @@ type batchLogic struct {
 type batchState struct {
 	// body is nil if the batch does not exist.
 	body *recordpb.Batch
-	spec *tree.Spec
+	spec *syncs.Spec
 	// entries is nil until the plan is read. finished has the entries that this batch has executed.
 	// recorded is how many of the finished entries are in the record.
-	entries, finished []tree.Entry
+	entries, finished []syncs.Entry
 	recorded          int
-	counts            tree.Counts
+	counts            syncs.Counts
 	// resumed means that earlier work on the batch may have been interrupted.
 	resumed bool
 	// held means that an earlier process left the batch unfinished, and no command has resumed it.
@@ -150,7 +150,7 @@ func (l *batchLogic) open(b *recordpb.Batch) (err error) {
 func (l *batchLogic) encode() (proto.Message, error) {
 	l.saved, l.recorded, l.body.Finished = time.Now(), len(l.finished), nil
 	if !l.ended() && len(l.finished) > 0 {
-		slices.SortFunc(l.finished, func(a, b tree.Entry) int { return strings.Compare(a.Path, b.Path) })
+		slices.SortFunc(l.finished, func(a, b syncs.Entry) int { return strings.Compare(a.Path, b.Path) })
 		l.body.Finished = pages.EntriesProto(l.finished)
 	}
 	return l.body, nil
@@ -377,13 +377,13 @@ func (l *batchLogic) remaining() int64 {
 }
 
 // settle replaces a pending entry with its outcome.
-func (l *batchLogic) settle(i int, e tree.Entry) {
-	var before, after tree.Counts
+func (l *batchLogic) settle(i int, e syncs.Entry) {
+	var before, after syncs.Counts
 	before.Count(&l.entries[i], l.body.GetRun())
 	after.Count(&e, l.body.GetRun())
 	l.counts.Add(after)
 	l.counts.Subtract(before)
-	if l.entries[i] = e; e.Action == tree.NoAction {
+	if l.entries[i] = e; e.Action == syncs.NoAction {
 		l.finished = append(l.finished, e)
 	}
 }
@@ -455,7 +455,7 @@ func (c *Config) usePages(ctx context.Context, prefix string, use func(*pages.St
 func (l *batchLogic) readPlan(ctx actor.Context) {
 	prefix, plan := l.body.GetPages(), pages.RefOf(l.body.GetPlan())
 	l.begin(ctx, true, func(c context.Context) func() {
-		var entries []tree.Entry
+		var entries []syncs.Entry
 		err := l.cfg.usePages(c, prefix, func(s *pages.Store) (err error) {
 			entries, err = s.Get(c, plan)
 			return err
@@ -465,9 +465,9 @@ func (l *batchLogic) readPlan(ctx actor.Context) {
 				l.end(plan, err)
 				return
 			}
-			l.entries, l.counts = append(make([]tree.Entry, 0, len(entries)), entries...), tree.Counts{}
+			l.entries, l.counts = append(make([]syncs.Entry, 0, len(entries)), entries...), syncs.Counts{}
 			for _, e := range l.finished {
-				if i, found := slices.BinarySearchFunc(l.entries, e.Path, func(e tree.Entry, path string) int { return strings.Compare(e.Path, path) }); found {
+				if i, found := slices.BinarySearchFunc(l.entries, e.Path, func(e syncs.Entry, path string) int { return strings.Compare(e.Path, path) }); found {
 					l.entries[i] = e
 				}
 			}
@@ -491,7 +491,7 @@ func (l *batchLogic) writeResult(ctx actor.Context) {
 		if canceled || problem != nil {
 			l.cfg.Batches.pauseTransfers(c, transfers)
 		}
-		var result tree.PageRef
+		var result syncs.PageRef
 		err := l.cfg.usePages(c, prefix, func(s *pages.Store) (err error) {
 			result, err = s.Put(c, run, entries)
 			return err
@@ -504,7 +504,7 @@ func (l *batchLogic) writeResult(ctx actor.Context) {
 }
 
 // end records the end of the batch.
-func (l *batchLogic) end(result tree.PageRef, problem *errcode.Error) {
+func (l *batchLogic) end(result syncs.PageRef, problem *errcode.Error) {
 	if l.deleting {
 		return
 	}

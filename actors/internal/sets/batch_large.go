@@ -10,13 +10,13 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"godwit/actors/record"
-	"godwit/panics"
-	"godwit/storage/mirror"
+	"godwit/internal/panics"
+	"godwit/storage/syncio"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
-	"godwit/transfer/tree"
+	"godwit/transfer/syncs"
 )
 
 // largeFile is a pending entry that an ordinary transfer copies.
@@ -54,9 +54,9 @@ type (
 
 // addLarge notes that an entry needs a transfer. The record names the transfer before it is created,
 // so that no crash leaves a transfer without a batch.
-func (l *batchLogic) addLarge(i int, e tree.Entry) {
+func (l *batchLogic) addLarge(i int, e syncs.Entry) {
 	l.settle(i, e)
-	f := &largeFile{id: tree.TransferID(l.spec.Name, e.Path)}
+	f := &largeFile{id: syncs.TransferID(l.spec.Name, e.Path)}
 	l.large[i] = f
 	if slices.Contains(l.body.GetTransfers(), f.id) {
 		f.recorded, f.begun = true, true
@@ -109,7 +109,7 @@ func (l *batchLogic) startLarge(ctx actor.Context, i int, f *largeFile) {
 func (l *batchLogic) onLargeEnded(msg *largeEnded) {
 	l.large[msg.index].stop = nil
 	switch {
-	case msg.entry.Action == tree.NoAction:
+	case msg.entry.Action == syncs.NoAction:
 		delete(l.large, msg.index)
 		l.settle(msg.index, msg.entry)
 		l.noteProgress()
@@ -123,10 +123,10 @@ func (l *batchLogic) onLargeEnded(msg *largeEnded) {
 // largeCopy copies one entry with a transfer. It runs outside the actor.
 type largeCopy struct {
 	batches  *Batches
-	spec     *tree.Spec
+	spec     *syncs.Spec
 	id       string
 	begun    bool
-	entry    tree.Entry
+	entry    syncs.Entry
 	guard    func(context.Context) error
 	progress func(done int64, reason string)
 	// exhausted means that the transfer has failed after all its retries.
@@ -135,7 +135,7 @@ type largeCopy struct {
 
 // run copies the file and sets the entry's outcome, or returns an error that affects the whole sync
 // run.
-func (c *largeCopy) run(ctx context.Context, m *mirror.Mirror) error {
+func (c *largeCopy) run(ctx context.Context, m *syncio.Mirror) error {
 	spec, invalid := c.spec.File(c.id, &c.entry)
 	if invalid != nil {
 		c.entry.Fail(invalid)
@@ -147,7 +147,7 @@ func (c *largeCopy) run(ctx context.Context, m *mirror.Mirror) error {
 		end, err = c.transfer(ctx, &spec)
 	}
 	switch {
-	case err != nil && (ctx.Err() != nil || mirror.StopsRun(record.AsError(err))):
+	case err != nil && (ctx.Err() != nil || syncio.StopsRun(record.AsError(err))):
 		return err
 	case err != nil:
 		return c.fail(ctx, m, record.AsError(err))
@@ -173,7 +173,7 @@ func (c *largeCopy) run(ctx context.Context, m *mirror.Mirror) error {
 	if err := m.Finish(ctx, &c.entry); err != nil {
 		return err
 	}
-	if s := c.entry.Synced; s != nil && c.entry.Outcome != tree.Failed && c.entry.Outcome != tree.Vanished {
+	if s := c.entry.Synced; s != nil && c.entry.Outcome != syncs.Failed && c.entry.Outcome != syncs.Vanished {
 		s.CRC64, s.HasCRC64 = end.CRC64, end.HasCRC64
 	}
 	return nil
@@ -181,12 +181,12 @@ func (c *largeCopy) run(ctx context.Context, m *mirror.Mirror) error {
 
 // isDoubtful reports whether a transfer warns that it may not have saved the listed file: its end is
 // unconfirmed, or the server began to send a web page after the mirror had checked the file.
-func isDoubtful(end *transfer.State, listed *tree.Version) bool {
+func isDoubtful(end *transfer.State, listed *syncs.Version) bool {
 	switch warning := end.Gen.Warning; {
 	case warning == nil:
 		return false
 	case warning.Code == errcode.WebPage:
-		return listed.Size > tree.LargeFile && listed.Size != end.Done()
+		return listed.Size > syncs.LargeFile && listed.Size != end.Done()
 	default:
 		return warning.Code == errcode.Protocol
 	}
@@ -195,8 +195,8 @@ func isDoubtful(end *transfer.State, listed *tree.Version) bool {
 // copiedVersion returns the version of the source that a transfer has copied. It returns the listed
 // version unless the transfer proves a change, because some servers format versions differently in
 // listings.
-func copiedVersion(listed tree.Version, end *transfer.State) *tree.Version {
-	copied := tree.Version{Size: end.Done(), ETag: end.Gen.Validator.ETag, Precision: time.Second}
+func copiedVersion(listed syncs.Version, end *transfer.State) *syncs.Version {
+	copied := syncs.Version{Size: end.Done(), ETag: end.Gen.Validator.ETag, Precision: time.Second}
 	copied.ModTime, _ = time.Parse(time.RFC1123, end.Gen.Validator.LastModified) // zero if unknown
 	if pin := end.Spec.Outgoing.SourcePin; end.Spec.Direction == request.Upload {
 		copied.ETag, copied.ModTime = pin.ETag, pin.Modified.Truncate(time.Second)
@@ -208,7 +208,7 @@ func copiedVersion(listed tree.Version, end *transfer.State) *tree.Version {
 		copied.ETag = ""
 		timed := !listed.ModTime.IsZero() && !copied.ModTime.IsZero() && listed.Precision <= time.Second
 		changed = changed || timed && listed.ModTime.Unix() != copied.ModTime.Unix()
-	case copied.ETag != "" && locator.SchemeOf(end.Spec.Source).HasBuckets():
+	case copied.ETag != "" && place.SchemeOf(end.Spec.Source).HasBuckets():
 		changed = changed || strings.Trim(listed.ETag, `"`) != strings.Trim(copied.ETag, `"`)
 	}
 	if changed {
@@ -247,7 +247,7 @@ func waitReason(s *transfer.State) string {
 }
 
 // fail sets the entry's outcome after an error that concerns only this file.
-func (c *largeCopy) fail(ctx context.Context, m *mirror.Mirror, err *errcode.Error) error {
+func (c *largeCopy) fail(ctx context.Context, m *syncio.Mirror, err *errcode.Error) error {
 	switch {
 	case err.Code == errcode.DestExists:
 		return m.FinishExisting(ctx, &c.entry)

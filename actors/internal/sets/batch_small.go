@@ -11,13 +11,13 @@ import (
 	"godwit/actors/internal/admission"
 	"godwit/actors/internal/places"
 	"godwit/actors/record"
-	"godwit/panics"
-	"godwit/storage/mirror"
+	"godwit/internal/panics"
+	"godwit/storage/syncio"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
 	"godwit/transfer/request"
-	"godwit/transfer/tree"
+	"godwit/transfer/syncs"
 )
 
 const (
@@ -62,7 +62,7 @@ type smallFiles struct {
 type (
 	entryDone struct {
 		index int
-		entry tree.Entry
+		entry syncs.Entry
 	}
 	// largeFound reports an entry that needs a transfer.
 	largeFound entryDone
@@ -216,10 +216,10 @@ func (l *batchLogic) reportProgress(ctx actor.Context) {
 }
 
 // mirrorOpener returns a function that goroutines call to reach the source and the destination.
-func (l *batchLogic) mirrorOpener() func() (*mirror.Mirror, error) {
+func (l *batchLogic) mirrorOpener() func() (*syncio.Mirror, error) {
 	spec, cfg := l.spec, l.cfg
 	rules := spec.Rules(l.body.GetRun(), record.FromTimestamp(l.body.GetStarted()))
-	return func() (*mirror.Mirror, error) { return cfg.openMirror(spec, rules) }
+	return func() (*syncio.Mirror, error) { return cfg.openMirror(spec, rules) }
 }
 
 // fileBackoff returns the wait before small files are retried while their servers are available.
@@ -235,10 +235,10 @@ func fileBackoff(failures int, random float64) time.Duration {
 func (l *batchLogic) guard(ctx context.Context) error { return l.cfg.guardSync(ctx) }
 
 // pendingSmall returns copies of the pending entries without a transfer, and their indexes.
-func (l *batchLogic) pendingSmall() (entries []tree.Entry, indexes []int) {
+func (l *batchLogic) pendingSmall() (entries []syncs.Entry, indexes []int) {
 	for i := range l.entries {
 		e := &l.entries[i]
-		if e.Action != tree.NoAction && (e.Action == tree.Delete) == l.body.GetDeletes() && l.large[i] == nil {
+		if e.Action != syncs.NoAction && (e.Action == syncs.Delete) == l.body.GetDeletes() && l.large[i] == nil {
 			entries, indexes = append(entries, e.Clone()), append(indexes, i)
 		}
 	}
@@ -266,10 +266,10 @@ func (l *batchLogic) discarder() func(context.Context) {
 func (l *batchLogic) startSmall(ctx actor.Context) {
 	s, report, open, deletes := l.small, l.Reporter(ctx), l.mirrorOpener(), l.body.GetDeletes()
 	entries, indexes := l.pendingSmall()
-	hooks := mirror.Hooks{
+	hooks := syncio.Hooks{
 		Resumed: l.resumed, Guard: l.guard, Connection: s.connect, Transferred: l.pacer(s),
-		Done:  func(i int, e tree.Entry) { report(&entryDone{indexes[i], e}) },
-		Large: func(i int, e tree.Entry) { report(&largeFound{indexes[i], e}) },
+		Done:  func(i int, e syncs.Entry) { report(&entryDone{indexes[i], e}) },
+		Large: func(i int, e syncs.Entry) { report(&largeFound{indexes[i], e}) },
 		Waiting: func(path string, err *errcode.Error) {
 			report(&filesRetrying{fmt.Sprintf("retrying %q: %v", path, err)})
 		},

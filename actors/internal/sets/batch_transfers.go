@@ -11,12 +11,12 @@ import (
 
 	"godwit/actors/internal/admission"
 	"godwit/actors/record"
+	"godwit/internal/panics"
 	"godwit/internal/retry"
-	"godwit/panics"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
-	"godwit/transfer/tree"
+	"godwit/transfer/syncs"
 )
 
 // commandTimeout bounds the attempts to pause or remove one transfer.
@@ -108,7 +108,7 @@ func (b *Batches) pauseTransfers(ctx context.Context, ids []string) {
 // RemoveTransfers removes the transfers of a sync that batches have kept for resuming. The sync must
 // have no batches.
 func (b *Batches) RemoveTransfers(ctx context.Context, name string) {
-	ids, err := b.Transfers.WithPrefix(ctx, tree.TransferPrefix(name))
+	ids, err := b.Transfers.WithPrefix(ctx, syncs.TransferPrefix(name))
 	if err != nil && ctx.Err() == nil {
 		b.Logger.WarnContext(ctx, "the transfers of a sync were not listed", slog.String("sync", name), slog.Any("error", err))
 	}

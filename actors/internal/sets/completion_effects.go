@@ -11,8 +11,8 @@ import (
 
 	"godwit/actors/internal/message"
 	"godwit/actors/record"
+	"godwit/internal/panics"
 	"godwit/internal/retry"
-	"godwit/panics"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/transfer"

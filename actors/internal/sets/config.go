@@ -16,7 +16,7 @@ import (
 	"godwit/storage"
 	"godwit/storage/pages"
 	"godwit/transfer/errcode"
-	"godwit/transfer/tree"
+	"godwit/transfer/syncs"
 )
 
 // Config is the configuration that the groups and tasks of a node share.
@@ -75,7 +75,7 @@ type Meter interface {
 // not block.
 type SyncMeter interface {
 	// SyncEnded counts a run.
-	SyncEnded(status tree.Status)
+	SyncEnded(status syncs.Status)
 	// SyncDeadline sets the time after which a sync is overdue; zero for never.
 	SyncDeadline(name string, deadline time.Time)
 }

@@ -12,7 +12,7 @@ import (
 	"godwit/actors/internal/message"
 	"godwit/actors/internal/tracing"
 	"godwit/actors/record"
-	"godwit/panics"
+	"godwit/internal/panics"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	"godwit/transfer"
 	"godwit/transfer/completion"

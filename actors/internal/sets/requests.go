@@ -7,7 +7,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"godwit/actors/record"
-	"godwit/panics"
+	"godwit/internal/panics"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 	"godwit/transfer/task"

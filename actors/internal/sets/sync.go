@@ -19,7 +19,7 @@ import (
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
 	"godwit/transfer/schedule"
-	"godwit/transfer/tree"
+	"godwit/transfer/syncs"
 )
 
 // syncLogic owns the record of a sync. Requests and results only change its state; advance then
@@ -28,7 +28,7 @@ import (
 type syncLogic struct {
 	*entity
 	// state is nil if the sync does not exist.
-	state  *tree.State
+	state  *syncs.State
 	sealed record.SealedSettings
 	work   *recordpb.SyncWork
 	// parked means that the run is paused and its batches have been paused too.
@@ -65,7 +65,7 @@ type (
 	// syncProgress is the state of a worker. If saved is not nil, the record is written, and saved
 	// is closed afterwards.
 	syncProgress struct {
-		run   tree.Run
+		run   syncs.Run
 		work  *recordpb.SyncWork
 		saved chan struct{}
 	}
@@ -213,7 +213,7 @@ func (l *syncLogic) show() *recordpb.Sync {
 	if shown.Runs = slices.Clone(shown.Runs); len(shown.Runs) > 0 {
 		switch run := &shown.Runs[0]; {
 		case l.work.GetAnnounce(): // whoever sees the end finds its task
-			run.Status, run.Finished = tree.StatusRunning, time.Time{}
+			run.Status, run.Finished = syncs.StatusRunning, time.Time{}
 		case !run.Status.Ended() && l.work.GetEnding() == "":
 			shown.ShowPause(run)
 		}
@@ -229,11 +229,11 @@ func (l *syncLogic) startQueued() bool {
 	if !s.Queued || l.waits() || s.Active() != nil || l.worker != nil || l.wanted() != noJob {
 		return false
 	}
-	run := tree.Run{Number: s.QueuedRun, DryRun: l.work.GetQueuedDryRun(), Status: tree.StatusRunning, Step: tree.StepCopy, Started: time.Now().UTC()}
+	run := syncs.Run{Number: s.QueuedRun, DryRun: l.work.GetQueuedDryRun(), Status: syncs.StatusRunning, Step: syncs.StepCopy, Started: time.Now().UTC()}
 	l.retirePreview()
 	if last := s.Last(); last != nil {
 		if l.work.GetFollowed() && !last.DryRun && !run.DryRun {
-			run.Earlier = tree.EarlierRun{Number: last.Number, Counts: last.Counts, Table: last.Table}
+			run.Earlier = syncs.EarlierRun{Number: last.Number, Counts: last.Counts, Table: last.Table}
 			if l.work.GetOutdated() { // no task has told of its own earlier run either
 				run.Earlier.Counts = last.Total()
 			}
@@ -244,7 +244,7 @@ func (l *syncLogic) startQueued() bool {
 	} else if s.SourceChange != nil {
 		run.Mounts = s.SourceChange.Mounts
 	}
-	s.Runs = append([]tree.Run{run}, s.Runs[:min(len(s.Runs), tree.MaxRuns-1)]...)
+	s.Runs = append([]syncs.Run{run}, s.Runs[:min(len(s.Runs), syncs.MaxRuns-1)]...)
 	s.Queued, l.work = false, &recordpb.SyncWork{}
 	return true
 }
@@ -386,9 +386,9 @@ func (l *syncLogic) onJobEnded(end *runEnd) {
 			l.cfg.SyncMeter.SyncEnded(run.Status)
 		}
 		l.cfg.Logger.Info("sync ended", slog.String("sync", l.At.ID), slog.Int64("run", run.Number), slog.String("status", string(run.Status)))
-	case job == runJob && end.status == tree.StatusFailed:
+	case job == runJob && end.status == syncs.StatusFailed:
 		if l.work.GetEnding() == "" {
-			l.work.Ending, run.Err = string(tree.StatusFailed), end.err
+			l.work.Ending, run.Err = string(syncs.StatusFailed), end.err
 		}
 	default:
 		l.endRun(run, end)
@@ -397,7 +397,7 @@ func (l *syncLogic) onJobEnded(end *runEnd) {
 }
 
 // endRun records the end of the active run, and leaves the rest to a wrapUpJob.
-func (l *syncLogic) endRun(run *tree.Run, end *runEnd) {
+func (l *syncLogic) endRun(run *syncs.Run, end *runEnd) {
 	run.Status = end.status
 	run.Reason = end.reason
 	run.Finished = time.Now().UTC()
@@ -407,7 +407,7 @@ func (l *syncLogic) endRun(run *tree.Run, end *runEnd) {
 		run.TaskID = syncTaskID(l.state, run, "task")
 	}
 	l.state.Index = end.index
-	if run.Status == tree.StatusSucceeded && !run.DryRun {
+	if run.Status == syncs.StatusSucceeded && !run.DryRun {
 		l.endSourceChange()
 		if !outdated {
 			l.state.LastSuccess = run.Finished

@@ -8,7 +8,7 @@ import (
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/transfer/errcode"
 	"godwit/transfer/schedule"
-	"godwit/transfer/tree"
+	"godwit/transfer/syncs"
 )
 
 // change applies the request of a user to the state.
@@ -56,7 +56,7 @@ func (l *syncLogic) create(call *recordpb.SyncCall) *errcode.Error {
 		return record.Quarantined(l.At.ID, err)
 	}
 	if l.state == nil {
-		l.state = &tree.State{Created: time.Now().UTC(), Draft: true}
+		l.state = &syncs.State{Created: time.Now().UTC(), Draft: true}
 		l.work = &recordpb.SyncWork{}
 	}
 	s := l.state
@@ -100,13 +100,13 @@ func (l *syncLogic) create(call *recordpb.SyncCall) *errcode.Error {
 func (l *syncLogic) dropWork() {
 	l.cancel()
 	l.state.Requeue()
-	if last := l.state.Last(); last != nil && last.Status == tree.StatusHeld {
-		last.Status, last.Reason = tree.StatusCanceled, "the settings changed before the deletions were approved"
+	if last := l.state.Last(); last != nil && last.Status == syncs.StatusHeld {
+		last.Status, last.Reason = syncs.StatusCanceled, "the settings changed before the deletions were approved"
 	}
 }
 
 // sameWork reports whether a plan that was made with one spec is valid for the other.
-func sameWork(a, b *tree.Spec) bool {
+func sameWork(a, b *syncs.Spec) bool {
 	x := *a
 	x.Template, x.Every, x.Cron, x.Task, x.Notifications = b.Template, b.Every, b.Cron, b.Task, b.Notifications
 	return a.SameEnds(b) && a.Template.Site == b.Template.Site && record.SameSync(&x, b)
@@ -147,7 +147,7 @@ func (l *syncLogic) resume() {
 
 func (l *syncLogic) cancel() {
 	if l.state.Active() != nil && l.work.GetEnding() == "" {
-		l.work.Ending = string(tree.StatusCanceled)
+		l.work.Ending = string(syncs.StatusCanceled)
 	}
 }
 
@@ -159,10 +159,10 @@ func (l *syncLogic) approve(number int64) *errcode.Error {
 	case last != nil && number != 0 && number != last.Number:
 		return l.refuse(errcode.State, "the approval is not for the last run; review the deletions of the last run")
 	case last != nil && l.work.GetApproved(): // the request is repeated
-	case last == nil || last.Status != tree.StatusHeld || l.work.GetAnnounce():
+	case last == nil || last.Status != syncs.StatusHeld || l.work.GetAnnounce():
 		return l.refuse(errcode.State, "no deletions wait for approval")
 	default:
-		last.Status, last.Step, last.Finished, last.Reason = tree.StatusRunning, tree.StepDelete, time.Time{}, ""
+		last.Status, last.Step, last.Finished, last.Reason = syncs.StatusRunning, syncs.StepDelete, time.Time{}, ""
 		l.work.Approved = true
 	}
 	l.resume()

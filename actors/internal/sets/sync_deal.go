@@ -10,11 +10,11 @@ import (
 
 	"godwit/actors/internal/message"
 	"godwit/actors/record"
-	"godwit/panics"
+	"godwit/internal/panics"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage/pages"
 	"godwit/transfer/errcode"
-	"godwit/transfer/tree"
+	"godwit/transfer/syncs"
 )
 
 const (
@@ -39,14 +39,14 @@ const (
 // order, to the table of finished pages.
 type dealer struct {
 	*syncWorker
-	done tree.Table
+	done syncs.Table
 	// queue has the next page references from the table, and last is the last path in queue.
 	// position is how many references have been taken from queue, and taken is the sum of their
 	// counts.
-	queue    []tree.PageRef
+	queue    []syncs.PageRef
 	last     string
 	position int64
-	taken    tree.Counts
+	taken    syncs.Counts
 	// window has the pages that were taken and are not yet in the done table.
 	window []*dealtPage
 	// planReason is why the planner waits.
@@ -59,7 +59,7 @@ type dealer struct {
 type dealtPage struct {
 	// ref refers to the page with the batch's plan until the batch ends, and to the page with its
 	// result afterwards.
-	ref tree.PageRef
+	ref syncs.PageRef
 	// batch is nil for a page without work.
 	batch *recordpb.SyncBatch
 	// status is nil until the batch is known to exist.
@@ -109,7 +109,7 @@ func (w *syncWorker) deal(ctx context.Context, planned <-chan planProgress) *err
 }
 
 // adopt copies the planner's progress into the run.
-func (d *dealer) adopt(plan *tree.Run) {
+func (d *dealer) adopt(plan *syncs.Run) {
 	run := &d.run
 	d.dirty = d.dirty || run.Cursor.After != plan.Cursor.After
 	run.Table, run.Cursor, run.Planned, run.Gaps, run.GapCount = plan.Table, plan.Cursor, plan.Planned, plan.Gaps, plan.GapCount
@@ -222,7 +222,7 @@ func (d *dealer) batchOf(p *dealtPage) (*recordpb.Batch, *errcode.Error) {
 	}
 	return &recordpb.Batch{
 		Sync: d.state.Spec.Name, Run: d.run.Number, Started: record.Timestamp(d.run.Started), Sealed: sealed,
-		Pages: d.prefix, Plan: pages.RefProto(p.ref), Deletes: d.run.Step == tree.StepDelete,
+		Pages: d.prefix, Plan: pages.RefProto(p.ref), Deletes: d.run.Step == syncs.StepDelete,
 	}, nil
 }
 
@@ -269,13 +269,13 @@ func (d *dealer) readQueue(ctx context.Context) error {
 	return nil
 }
 
-func (d *dealer) hasWork(ref tree.PageRef) bool {
+func (d *dealer) hasWork(ref syncs.PageRef) bool {
 	switch d.run.Step {
-	case tree.StepRetry:
-		return ref.Counts.Done[tree.Failed].Files > 0
-	case tree.StepDelete:
+	case syncs.StepRetry:
+		return ref.Counts.Done[syncs.Failed].Files > 0
+	case syncs.StepDelete:
 		return ref.Counts.Deletable.Files > 0
-	case tree.StepUnblock:
+	case syncs.StepUnblock:
 		return ref.Counts.Blocked > 0
 	}
 	return ref.Counts.Pending.Files > 0
@@ -321,7 +321,7 @@ func (d *dealer) assign(ctx context.Context, p *dealtPage, known int) (isNew boo
 	if d.job == abortJob || !d.hasWork(p.ref) {
 		return false, nil
 	}
-	if d.run.Step == tree.StepRetry || d.run.Step == tree.StepUnblock {
+	if d.run.Step == syncs.StepRetry || d.run.Step == syncs.StepUnblock {
 		plan := p.ref
 		if err := d.usePages(ctx, func() (err error) { plan, err = d.rearm(ctx, p.ref); return err }); err != nil {
 			return false, err
@@ -341,7 +341,7 @@ func (d *dealer) assign(ctx context.Context, p *dealtPage, known int) (isNew boo
 }
 
 // rearm returns a page whose failed entries are pending again, if the step can change their result.
-func (d *dealer) rearm(ctx context.Context, ref tree.PageRef) (tree.PageRef, error) {
+func (d *dealer) rearm(ctx context.Context, ref syncs.PageRef) (syncs.PageRef, error) {
 	entries, err := d.pages.Get(ctx, ref)
 	if err != nil {
 		return ref, err
@@ -367,7 +367,7 @@ func (d *dealer) newBatchID() (best string) {
 
 // retire moves the finished pages at the front of the window to done.
 func (d *dealer) retire(ctx context.Context) *errcode.Error {
-	var refs []tree.PageRef
+	var refs []syncs.PageRef
 	for len(refs) < len(d.window) && !d.window[len(refs)].open() {
 		refs = append(refs, d.window[len(refs)].ref)
 	}

@@ -6,16 +6,16 @@ import (
 	"time"
 
 	"godwit/actors/record"
-	"godwit/storage/mirror"
 	"godwit/storage/pages"
+	"godwit/storage/syncio"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
-	"godwit/transfer/tree"
+	"godwit/transfer/place"
+	"godwit/transfer/syncs"
 )
 
 // openMirror connects the ends of a run.
-func (c *Config) openMirror(spec *tree.Spec, rules *tree.Rules) (*mirror.Mirror, error) {
-	m, err := mirror.New(c.Stores.BackendsOf(&spec.Template), spec, rules)
+func (c *Config) openMirror(spec *syncs.Spec, rules *syncs.Rules) (*syncio.Mirror, error) {
+	m, err := syncio.New(c.Stores.BackendsOf(&spec.Template), spec, rules)
 	if err != nil {
 		return nil, err
 	}
@@ -24,7 +24,7 @@ func (c *Config) openMirror(spec *tree.Spec, rules *tree.Rules) (*mirror.Mirror,
 }
 
 // mirror connects the ends of the worker's run.
-func (w *syncWorker) mirror(spec *tree.Spec) (*mirror.Mirror, *errcode.Error) {
+func (w *syncWorker) mirror(spec *syncs.Spec) (*syncio.Mirror, *errcode.Error) {
 	m, err := w.cfg.openMirror(spec, spec.Rules(w.run.Number, w.run.Started))
 	if err != nil {
 		return nil, record.AsError(err)
@@ -39,7 +39,7 @@ func (w *syncWorker) checkMounts(ctx context.Context) (stillMounted func() *errc
 	if err != nil { // the planner and the batches report it, or wait
 		return func() *errcode.Error { return nil }, nil
 	}
-	known, gaps, err := m.CheckMounts(w.run.Mounts, func(folder string) []tree.Entry { return w.sampleIndex(ctx, folder) })
+	known, gaps, err := m.CheckMounts(w.run.Mounts, func(folder string) []syncs.Entry { return w.sampleIndex(ctx, folder) })
 	w.run.Mounts = known
 	w.run.AddGaps(gaps)
 	mounted := m.Mounts()
@@ -50,7 +50,7 @@ func (w *syncWorker) checkMounts(ctx context.Context) (stillMounted func() *errc
 const sampleSize = 100
 
 // sampleIndex returns the first files below a folder that the index has, as far as it can be read.
-func (w *syncWorker) sampleIndex(ctx context.Context, folder string) (sample []tree.Entry) {
+func (w *syncWorker) sampleIndex(ctx context.Context, folder string) (sample []syncs.Entry) {
 	for page, err := range w.pages.Pages(ctx, w.state.Index, pages.Query{After: folder}) {
 		if err != nil {
 			break
@@ -69,7 +69,7 @@ func (w *syncWorker) sampleIndex(ctx context.Context, folder string) (sample []t
 }
 
 // checkEnds refuses to begin a run that would verify nothing, or fill the wrong disk.
-func (p *planner) checkEnds(ctx context.Context, m *mirror.Mirror) *errcode.Error {
+func (p *planner) checkEnds(ctx context.Context, m *syncio.Mirror) *errcode.Error {
 	if p.state.Index.Counts().HasFiles() {
 		if err := m.CheckDestination(ctx); err != nil {
 			return err
@@ -84,7 +84,7 @@ const nameCacheTime = 1200 * time.Millisecond
 
 // awaitNameCaches waits until the destination has forgotten the files that the run has deleted.
 func (w *syncWorker) awaitNameCaches(ctx context.Context) {
-	if locator.SchemeOf(w.state.Spec.Template.Destination).HasBuckets() {
+	if place.SchemeOf(w.state.Spec.Template.Destination).HasBuckets() {
 		return
 	}
 	select {
@@ -99,7 +99,7 @@ func (w *syncWorker) finishFolders(ctx context.Context) bool {
 		return true
 	}
 	m, err := w.mirror(&w.state.Spec)
-	gaps := []tree.Gap{{AtDestination: true, Err: err}}
+	gaps := []syncs.Gap{{AtDestination: true, Err: err}}
 	if err == nil {
 		gaps = m.FinishFolders(ctx, w.cfg.guardSync)
 	}

@@ -8,12 +8,12 @@ import (
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
-	"godwit/transfer/tree"
+	"godwit/transfer/syncs"
 )
 
 // asksForPreview reports whether a request with new settings asks for one dry run, and not for a sync
 // whose runs are all dry. A sync that copies never becomes such a sync.
-func (l *syncLogic) asksForPreview(call *recordpb.SyncCall, spec *tree.Spec) bool {
+func (l *syncLogic) asksForPreview(call *recordpb.SyncCall, spec *syncs.Spec) bool {
 	if !spec.DryRun || !call.GetReplace() {
 		return false
 	}
@@ -24,7 +24,7 @@ func (l *syncLogic) asksForPreview(call *recordpb.SyncCall, spec *tree.Spec) boo
 
 // preview starts a dry run, or joins one that has the same settings. A sync has one worker, so runs
 // that are requested meanwhile wait for its end.
-func (l *syncLogic) preview(spec *tree.Spec, sealed []byte, change *tree.SourceChange) *errcode.Error {
+func (l *syncLogic) preview(spec *syncs.Spec, sealed []byte, change *syncs.SourceChange) *errcode.Error {
 	s := l.state
 	switch {
 	case l.wanted() == runJob:

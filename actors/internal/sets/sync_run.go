@@ -8,13 +8,13 @@ import (
 
 	"godwit/actors/internal/places"
 	"godwit/actors/record"
+	"godwit/internal/panics"
 	"godwit/internal/retry"
-	"godwit/panics"
 	"godwit/storage/backend"
-	"godwit/storage/mirror"
 	"godwit/storage/pages"
+	"godwit/storage/syncio"
 	"godwit/transfer/errcode"
-	"godwit/transfer/tree"
+	"godwit/transfer/syncs"
 )
 
 const (
@@ -34,10 +34,10 @@ func (w *syncWorker) carryOut(ctx context.Context) *runEnd {
 	run := &w.run
 	for {
 		if err := w.step(ctx); err != nil {
-			return &runEnd{status: tree.StatusFailed, err: err}
+			return &runEnd{status: syncs.StatusFailed, err: err}
 		}
-		next, status, reason := tree.Next(&w.state.Spec, run)
-		if next == tree.StepUnblock {
+		next, status, reason := syncs.Next(&w.state.Spec, run)
+		if next == syncs.StepUnblock {
 			w.awaitNameCaches(ctx)
 		}
 		if next != "" {
@@ -48,8 +48,8 @@ func (w *syncWorker) carryOut(ctx context.Context) *runEnd {
 		end := &runEnd{status: status, reason: reason, index: run.Table}
 		if run.DryRun {
 			end.index = w.state.Index
-		} else if !w.finishFolders(ctx) && status == tree.StatusSucceeded {
-			end.status = tree.StatusIncomplete
+		} else if !w.finishFolders(ctx) && status == syncs.StatusSucceeded {
+			end.status = syncs.StatusIncomplete
 		}
 		w.publish(nil)
 		return end
@@ -99,7 +99,7 @@ func (w *syncWorker) pin(ctx context.Context) *errcode.Error {
 }
 
 // specOfRun returns the settings with the source at its pinned revision.
-func (w *syncWorker) specOfRun() *tree.Spec {
+func (w *syncWorker) specOfRun() *syncs.Spec {
 	spec := w.state.Spec
 	if pinned := w.work.GetSource(); pinned != "" {
 		spec.Template.Source = pinned
@@ -111,7 +111,7 @@ func (w *syncWorker) specOfRun() *tree.Spec {
 // entries for the paths that the run has finished, and the earlier entries for the paths that it
 // has not reached.
 func (w *syncWorker) abort(ctx context.Context) *runEnd {
-	end := &runEnd{status: tree.Status(w.work.GetEnding()), index: w.state.Index}
+	end := &runEnd{status: syncs.Status(w.work.GetEnding()), index: w.state.Index}
 	err := w.deal(ctx, nil)
 	if err == nil && !w.run.DryRun {
 		err = w.usePages(ctx, func() error {
@@ -127,16 +127,16 @@ func (w *syncWorker) abort(ctx context.Context) *runEnd {
 	return end
 }
 
-func (w *syncWorker) withRestOfIndex(ctx context.Context) (tree.Table, error) {
+func (w *syncWorker) withRestOfIndex(ctx context.Context) (syncs.Table, error) {
 	if w.run.Planned {
 		return w.run.Table, nil
 	}
-	var rest []tree.PageRef
+	var rest []syncs.PageRef
 	for ref, err := range w.pages.Refs(ctx, w.state.Index, pages.Query{After: w.run.Cursor.After}) {
 		if err == nil && len(rest) == 0 && w.run.Cursor.After != "" {
-			var entries []tree.Entry
+			var entries []syncs.Entry
 			if entries, err = w.pages.Get(ctx, ref); err == nil {
-				entries = slices.DeleteFunc(entries, func(e tree.Entry) bool { return e.Path <= w.run.Cursor.After })
+				entries = slices.DeleteFunc(entries, func(e syncs.Entry) bool { return e.Path <= w.run.Cursor.After })
 				ref, err = w.pages.Put(ctx, w.run.Number, entries)
 			}
 		}
@@ -151,9 +151,9 @@ func (w *syncWorker) withRestOfIndex(ctx context.Context) (tree.Table, error) {
 // planner plans a run in its own goroutine. It uses only the immutable fields of the worker.
 type planner struct {
 	*syncWorker
-	spec *tree.Spec
+	spec *syncs.Spec
 	// run has the plan so far: its cursor, table and gaps.
-	run tree.Run
+	run syncs.Run
 	out chan<- planProgress
 	// lastCut is when the previous page ended, and paths counts the paths since the current page
 	// first had work.
@@ -163,7 +163,7 @@ type planner struct {
 
 // planProgress is a plan whose pages are stored, or the error that has ended it.
 type planProgress struct {
-	run tree.Run
+	run syncs.Run
 	err *errcode.Error
 }
 
@@ -212,7 +212,7 @@ func (p *planner) plan(ctx context.Context) *errcode.Error {
 		p.warn(ctx, "a page of the index is lost; its files are compared as in a first run", record.StoreError(err))
 	}
 	p.lastCut = time.Now()
-	for page, err := range tree.Plan(rules, tree.Input{
+	for page, err := range syncs.Plan(rules, syncs.Input{
 		Source: m.ListSource(ctx, after), Destination: m.ListDestination(ctx, after), Hidden: m.HidesSource,
 		Index: p.pages.Index(ctx, p.state.Index, after, lost), From: p.run.Cursor, Due: p.due,
 	}) {
@@ -243,10 +243,10 @@ func (p *planner) due() bool {
 }
 
 // store stores a page and moves the cursor past it.
-func (p *planner) store(ctx context.Context, m *mirror.Mirror, page *tree.Page) *errcode.Error {
+func (p *planner) store(ctx context.Context, m *syncio.Mirror, page *syncs.Page) *errcode.Error {
 	for _, g := range page.Gaps {
 		missing := !g.AtDestination && page.Next.Listed.Source == 0
-		if g.Folder == "" && (missing || mirror.StopsRun(g.Err)) {
+		if g.Folder == "" && (missing || syncio.StopsRun(g.Err)) {
 			return g.Err
 		}
 	}
@@ -275,10 +275,10 @@ func (p *planner) store(ctx context.Context, m *mirror.Mirror, page *tree.Page) 
 
 // predict compares files as a real run does, and counts the entries as if their remaining actions had
 // succeeded.
-func (p *planner) predict(ctx context.Context, m *mirror.Mirror, entries []tree.Entry) (counts tree.Counts, _ *errcode.Error) {
+func (p *planner) predict(ctx context.Context, m *syncio.Mirror, entries []syncs.Entry) (counts syncs.Counts, _ *errcode.Error) {
 	t, links := &p.spec.Template, p.cfg.Batches.Links
 	limit, path := newRunLimit(t, links.Now), links.Path(places.Host(t.RemoteURL()), t)
-	hooks := mirror.Hooks{Concurrency: min(m.Concurrency(), previewConnections)}
+	hooks := syncio.Hooks{Concurrency: min(m.Concurrency(), previewConnections)}
 	hooks.Transferred = func(ctx context.Context, n int) error {
 		return cmp.Or(limit.wait(ctx, n), path.Wait(ctx, n))
 	}
@@ -287,8 +287,8 @@ func (p *planner) predict(ctx context.Context, m *mirror.Mirror, entries []tree.
 		return counts, record.AsError(err)
 	}
 	for _, e := range entries {
-		if e.Action != tree.NoAction {
-			e.Action, e.Synced = tree.NoAction, nil
+		if e.Action != syncs.NoAction {
+			e.Action, e.Synced = syncs.NoAction, nil
 		}
 		counts.Count(&e, p.run.Number)
 	}

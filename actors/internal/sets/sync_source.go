@@ -9,11 +9,11 @@ import (
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage/pages"
 	"godwit/transfer/errcode"
-	"godwit/transfer/tree"
+	"godwit/transfer/syncs"
 )
 
 // sourceChange returns the change that new settings need, nil if the index fits their source.
-func (l *syncLogic) sourceChange(call *recordpb.SyncCall, spec *tree.Spec) (*tree.SourceChange, *errcode.Error) {
+func (l *syncLogic) sourceChange(call *recordpb.SyncCall, spec *syncs.Spec) (*syncs.SourceChange, *errcode.Error) {
 	s, takeover := l.state, record.DecodeSourceChange(call.GetTakeover())
 	switch {
 	case takeover == nil && spec.SameEnds(&s.Spec):
@@ -73,7 +73,7 @@ func (w *syncWorker) changeSource(ctx context.Context) *runEnd {
 
 // forgetSource writes the index of a change without the versions of its source, as pages of a run, and
 // counts its files. Files whose pages cannot be read do not belong to the sync afterwards.
-func (w *syncWorker) forgetSource(ctx context.Context, change *tree.SourceChange, run int64) (index tree.Table, files int64) {
+func (w *syncWorker) forgetSource(ctx context.Context, change *syncs.SourceChange, run int64) (index syncs.Table, files int64) {
 	prefix, old := w.prefix, w.state.Index
 	if change.Predecessor != "" {
 		prefix = pages.Prefix(change.Predecessor, change.Created)
@@ -87,7 +87,7 @@ func (w *syncWorker) forgetSource(ctx context.Context, change *tree.SourceChange
 			if err != nil {
 				return err
 			}
-			own := tree.ForgetSource(entries)
+			own := syncs.ForgetSource(entries)
 			ref, err := w.pages.Put(ctx, run, own)
 			if err != nil {
 				return err

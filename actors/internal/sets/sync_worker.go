@@ -17,15 +17,15 @@ import (
 
 	"godwit/actors/internal/message"
 	"godwit/actors/record"
+	"godwit/internal/panics"
 	"godwit/internal/retry"
-	"godwit/panics"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage/pages"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
 	"godwit/transfer/request"
+	"godwit/transfer/syncs"
 	"godwit/transfer/task"
-	"godwit/transfer/tree"
 )
 
 // syncWorker does one job of a sync in a goroutine, on a copy of the state. The actor uses only job,
@@ -39,8 +39,8 @@ type syncWorker struct {
 
 	cfg    *Config
 	report func(any)
-	state  tree.State
-	run    tree.Run
+	state  syncs.State
+	run    syncs.Run
 	work   *recordpb.SyncWork
 	prefix string
 	pages  *pages.Store
@@ -52,10 +52,10 @@ type syncWorker struct {
 
 // runEnd describes how a run has ended, and holds the resulting index.
 type runEnd struct {
-	status tree.Status
+	status syncs.Status
 	reason string
 	err    *errcode.Error
-	index  tree.Table
+	index  syncs.Table
 	// files is the number of files in an index that a sourceJob has rewritten.
 	files int64
 }
@@ -191,7 +191,7 @@ func (w *syncWorker) tellAll(ctx context.Context, ids []string, op string) {
 // repeated.
 func (w *syncWorker) wrapUp(ctx context.Context) {
 	w.tellAll(ctx, w.work.GetSpent(), message.OpDelete)
-	if status := w.run.Status; !w.run.DryRun && (status == tree.StatusSucceeded || status == tree.StatusCanceled) {
+	if status := w.run.Status; !w.run.DryRun && (status == syncs.StatusSucceeded || status == syncs.StatusCanceled) {
 		w.cfg.Batches.RemoveTransfers(ctx, w.state.Spec.Name)
 	}
 	for _, t := range w.tasks() {
@@ -200,10 +200,10 @@ func (w *syncWorker) wrapUp(ctx context.Context) {
 		}
 	}
 	through := w.run.Number
-	if w.run.Status == tree.StatusHeld {
+	if w.run.Status == syncs.StatusHeld {
 		through-- // the run writes more pages if it is approved
 	}
-	keep := []tree.Table{w.state.Index, w.run.Table, w.run.Earlier.Table}
+	keep := []syncs.Table{w.state.Index, w.run.Table, w.run.Earlier.Table}
 	if p := w.state.Preview; p != nil {
 		keep = append(keep, p.Run.Table)
 	}
@@ -219,7 +219,7 @@ func hashID(sync, prefix string, parts ...any) string {
 
 // syncTaskID returns the id of a task that reports the end of a run. A run that is held for
 // approval ends twice: once when it is held, and again after the approval.
-func syncTaskID(s *tree.State, run *tree.Run, purpose string) string {
+func syncTaskID(s *syncs.State, run *syncs.Run, purpose string) string {
 	return hashID(s.Spec.Name, "sync", s.Spec.Name, s.Created.UnixNano(), run.Number, run.Step, purpose)
 }
 
@@ -231,7 +231,7 @@ func (w *syncWorker) tasks() (tasks []task.State) {
 	}
 	total := run.Total()
 	counts, done := map[string]int64{}, int64(0)
-	for o := tree.New; o <= tree.Failed; o++ {
+	for o := syncs.New; o <= syncs.Failed; o++ {
 		counts[o.String()] = total.Done[o].Files
 		done += total.Done[o].Files
 	}
@@ -251,14 +251,14 @@ func (w *syncWorker) tasks() (tasks []task.State) {
 		data, _ := json.Marshal(map[string]any{ // of strings and numbers
 			"name": name, "run": run.Number, "status": run.Status, "reason": notice.Error, "counts": counts,
 			"unlistedFolders": run.GapCount, "startTime": run.Started, "finishTime": run.Finished, "report": "/godwit.v1.SyncService/ListSyncEntries",
-			"warnings": append([]string{}, tree.Warnings(spec, run)...),
+			"warnings": append([]string{}, syncs.Warnings(spec, run)...),
 		})
 		t.Text, t.Tag = string(data), name
 		tasks = append(tasks, task.State{ID: syncTaskID(&w.state, run, "task"), Spec: t})
 	}
 	for i, n := range spec.Notifications {
 		template := n.Failure
-		if run.Status == tree.StatusSucceeded {
+		if run.Status == syncs.StatusSucceeded {
 			template = n.Success
 		}
 		if text, err := notice.Render(template); err == nil && text != "" {

@@ -10,7 +10,7 @@ import (
 
 	"godwit/actors/internal/message"
 	"godwit/actors/record"
-	"godwit/panics"
+	"godwit/internal/panics"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/transfer/errcode"

@@ -17,14 +17,14 @@ import (
 	"godwit/actors/internal/watch"
 	"godwit/actors/record"
 	"godwit/internal/manifest"
+	"godwit/internal/panics"
 	"godwit/internal/retry"
-	"godwit/panics"
 	"godwit/transfer"
 	"godwit/transfer/completion"
 	"godwit/transfer/current"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
 	"godwit/transfer/namespace"
+	"godwit/transfer/place"
 	"godwit/transfer/remote"
 	"godwit/transfer/request"
 	"godwit/transfer/warm"
@@ -164,7 +164,7 @@ func (w *warmWork) list(ctx context.Context) (_ []warm.ListEntry, warnings []str
 	}
 	list := make([]warm.ListEntry, len(entries))
 	for i, e := range entries {
-		if !locator.SchemeOf(e.URL).Known() {
+		if !place.SchemeOf(e.URL).Known() {
 			return nil, nil, listError("entry " + strconv.Itoa(i+1) + " is not a URL")
 		}
 		list[i] = listEntry(e)
@@ -177,7 +177,7 @@ func listError(why string) *errcode.Error {
 }
 
 func listEntry(e manifest.Entry) warm.ListEntry {
-	url, login := locator.CutLogin(e.URL)
+	url, login := place.CutLogin(e.URL)
 	l := warm.ListEntry{URL: url, Mirrors: e.Mirrors, Name: e.Dest, Checksum: e.Checksums.Strongest().String(), Size: e.Size}
 	if e.Dir != "" {
 		l.Name = e.Dir + "/" + e.Dest

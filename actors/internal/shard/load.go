@@ -14,7 +14,7 @@ import (
 	"godwit/actors/internal/ownership"
 	"godwit/actors/internal/sets"
 	"godwit/actors/record"
-	"godwit/panics"
+	"godwit/internal/panics"
 	"godwit/storage"
 	"godwit/transfer/errcode"
 )

@@ -12,7 +12,7 @@ import (
 	"godwit/actors/internal/owner"
 	"godwit/actors/internal/sets"
 	"godwit/actors/record"
-	"godwit/panics"
+	"godwit/internal/panics"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	"godwit/transfer"
 	"godwit/transfer/errcode"

@@ -11,7 +11,7 @@ import (
 	"godwit/actors/internal/job"
 	"godwit/actors/internal/message"
 	"godwit/actors/record"
-	"godwit/panics"
+	"godwit/internal/panics"
 	"godwit/storage"
 	"godwit/transfer"
 )

@@ -9,7 +9,7 @@ import (
 	"godwit/actors/internal/ownership"
 	"godwit/actors/record"
 	"godwit/cluster/placement"
-	"godwit/panics"
+	"godwit/internal/panics"
 )
 
 type (

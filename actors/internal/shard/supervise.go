@@ -14,7 +14,7 @@ import (
 	"godwit/actors/internal/message"
 	"godwit/actors/internal/owner"
 	"godwit/actors/record"
-	"godwit/panics"
+	"godwit/internal/panics"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 )

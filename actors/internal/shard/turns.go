@@ -12,7 +12,7 @@ import (
 	"godwit/actors/internal/message"
 	"godwit/actors/internal/sets"
 	"godwit/actors/record"
-	"godwit/panics"
+	"godwit/internal/panics"
 	"godwit/transfer"
 )
 

@@ -10,7 +10,7 @@ import (
 	"godwit/actors/record"
 	"godwit/storage"
 	"godwit/transfer"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -38,7 +38,7 @@ func (h *Hub) Describe(ctx context.Context, id string, pausedTimeout time.Durati
 			return Content{}, err
 		}
 		content := Content{
-			Tag: TagOf(&state.Gen), Size: state.Size(), Name: path.Base(locator.NameInStore(state.Spec.Destination)), Type: state.Response.ContentType(),
+			Tag: TagOf(&state.Gen), Size: state.Size(), Name: path.Base(place.NameInStore(state.Spec.Destination)), Type: state.Response.ContentType(),
 		}
 		switch {
 		case state.Spec.Direction == request.Upload:
@@ -71,7 +71,7 @@ func TagOf(g *transfer.Generation) string {
 // content, unless the object was replaced or changed since.
 func publishedTag(s *transfer.State, info storage.ObjectInfo) string {
 	ours := info.Token == s.Gen.Token && s.Gen.Token != "" && info.Size == s.Gen.Plan.Size
-	if locator.SchemeOf(s.Spec.Destination).IsLocal() {
+	if place.SchemeOf(s.Spec.Destination).IsLocal() {
 		// Files can be changed in place, and some file systems keep no token.
 		untouched := !info.ModTime.After(s.Finished) || info.ModTime.Equal(s.ResultMetadata().ModTime)
 		ours = (ours || info.Token == "" && info.Size == s.Gen.Plan.Size) && untouched

@@ -8,8 +8,8 @@ import (
 
 	"godwit/actors/record"
 	"godwit/cluster/placement"
+	"godwit/internal/panics"
 	"godwit/internal/retry"
-	"godwit/panics"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 )
 

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"godwit/actors/record"
-	"godwit/panics"
+	"godwit/internal/panics"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 )
 

@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"godwit/transfer"
-	"godwit/transfer/locator"
 	"godwit/transfer/namespace"
+	"godwit/transfer/place"
 	"godwit/transfer/remote"
 )
 
@@ -24,7 +24,7 @@ func keyOf(s *transfer.State) []byte {
 	switch {
 	case spec.NoShare, spec.IgnoreSize, spec.HasRateLimit(), spec.RandomAccess, spec.ContinueFrom != "", s.SourceIndex > 0, s.Changes > maxChanges:
 		return nil
-	case !locator.SchemeOf(spec.Source).OverHTTP():
+	case !place.SchemeOf(spec.Source).OverHTTP():
 		return nil
 	case spec.Method != "" && spec.Method != http.MethodGet, len(spec.Body) > 0, spec.BodySource != "":
 		return nil

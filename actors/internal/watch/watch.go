@@ -11,8 +11,8 @@ import (
 
 	"godwit/actors/record"
 	"godwit/internal/caller"
+	"godwit/internal/panics"
 	"godwit/internal/retry"
-	"godwit/panics"
 	"godwit/transfer"
 	"godwit/transfer/namespace"
 )

@@ -10,7 +10,7 @@ import (
 	"sync"
 
 	"godwit/cmd/godwit/terminal"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
 // Complete converts an address without a scheme, such as example.com/a, to a URL, because other
@@ -32,13 +32,13 @@ func CompleteExact(arg string) string {
 			}
 		}
 	}
-	if _, err := url.PathUnescape(arg); err != nil && locator.SchemeOf(arg).ServesFiles() {
+	if _, err := url.PathUnescape(arg); err != nil && place.SchemeOf(arg).ServesFiles() {
 		arg = strings.ReplaceAll(arg, "%", "%25") // the name is not percent-encoded
 	}
-	if locator.SchemeOf(arg).TakesHTTPOptions() {
+	if place.SchemeOf(arg).TakesHTTPOptions() {
 		arg = strings.TrimSpace(arg)
 	}
-	if locator.SchemeOf(arg).HasHost() {
+	if place.SchemeOf(arg).HasHost() {
 		arg = strings.ReplaceAll(arg, " ", "%20")
 	}
 	return arg
@@ -61,7 +61,7 @@ func IsFile(path string) bool {
 
 // Printable returns a destination as it is shown to users.
 func Printable(destination string) string {
-	if path, isFile := locator.FilePath(destination); isFile {
+	if path, isFile := place.FilePath(destination); isFile {
 		return terminal.Printable(path)
 	}
 	return terminal.Printable(destination)

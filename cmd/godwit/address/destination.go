@@ -7,7 +7,7 @@ import (
 
 	"godwit/cmd/godwit/failure"
 	"godwit/cmd/godwit/terminal"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
 // Folder resolves destinations relative to the current folder.
@@ -21,21 +21,21 @@ type Folder struct {
 // Resolve converts DEST to a destination URL. If DEST is empty, is an existing folder or ends with
 // a slash, the name of the source is appended. Relative paths start at the current folder.
 func (f Folder) Resolve(dest, source string) (string, error) {
-	return f.ResolveAs(dest, locator.RemoteName(source))
+	return f.ResolveAs(dest, place.RemoteName(source))
 }
 
 // ResolveAs is like [Folder.Resolve], but appends name instead of the name of the source.
 func (f Folder) ResolveAs(dest, name string) (string, error) {
 	prefix, rest, isURL := strings.Cut(dest, "://")
-	switch scheme := locator.SchemeNamed(prefix); {
+	switch scheme := place.SchemeNamed(prefix); {
 	case dest == "-":
 		return "", failure.Usagef("a download goes to a file or an object; for standard output use 'godwit transfer cat ID'")
 	case !isURL:
-		return locator.FileURL(f.file(dest, name)), nil
+		return place.FileURL(f.file(dest, name)), nil
 	case scheme.IsLocal():
-		return locator.FileURL(f.named(locator.NameInStore(dest), name)), nil
+		return place.FileURL(f.named(place.NameInStore(dest), name)), nil
 	case scheme.HasBuckets():
-		return locator.ObjectURL(object(rest, name)), nil
+		return place.ObjectURL(object(rest, name)), nil
 	case scheme.TakesHTTPOptions():
 		return "", failure.Usagef("DEST must not be a web address; to download several files list them with -i, one per line")
 	default:

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"godwit/cmd/godwit/failure"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
 func TestResolve(t *testing.T) {
@@ -59,7 +59,7 @@ func FuzzResolve(f *testing.F) {
 		if !strings.HasPrefix(got, "file://") && !strings.HasPrefix(got, "s3://") {
 			t.Fatalf("resolve(%q, %q) = %q", dest, url, got)
 		}
-		if l, e := locator.ParseLocation(got, "destination"); e == nil && l.Path == "" {
+		if l, e := place.ParseLocation(got, "destination"); e == nil && l.Path == "" {
 			t.Fatalf("resolve(%q, %q) = %q has no name", dest, url, got)
 		}
 	})

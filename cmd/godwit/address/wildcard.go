@@ -4,8 +4,8 @@ import (
 	"path"
 	"strings"
 
-	"godwit/transfer/locator"
-	"godwit/transfer/tree"
+	"godwit/transfer/place"
+	"godwit/transfer/syncs"
 )
 
 // Wildcard is a source whose path contains *, ? or [. The path is split before the first element
@@ -17,7 +17,7 @@ type Wildcard struct {
 	// name of a file.
 	Name string
 
-	// pattern is the rest of the path in the syntax of [tree.Filter].
+	// pattern is the rest of the path in the syntax of [syncs.Filter].
 	pattern string
 }
 
@@ -32,7 +32,7 @@ var (
 
 // CutWildcard returns the wildcard in the URL of a file server or a bucket; nil if there is none.
 func CutWildcard(url string) *Wildcard {
-	scheme := locator.SchemeOf(url)
+	scheme := place.SchemeOf(url)
 	_, rest, _ := strings.Cut(url, "://")
 	_, below, _ := strings.Cut(rest, "/")
 	w := cutWildcard(url, below)
@@ -42,7 +42,7 @@ func CutWildcard(url string) *Wildcard {
 	case !scheme.ServesFiles():
 		return nil
 	}
-	w.Name, w.pattern = locator.DecodeEscapes(w.Name), locator.DecodeEscapes(escapedWildcards.Replace(w.pattern))
+	w.Name, w.pattern = place.DecodeEscapes(w.Name), place.DecodeEscapes(escapedWildcards.Replace(w.pattern))
 	return w
 }
 
@@ -64,8 +64,8 @@ func cutWildcard(arg, path string) *Wildcard {
 
 // Filter returns a filter for the matching files and, if recursive is set, for the files in
 // matching folders. Only ** matches a slash.
-func (w *Wildcard) Filter(recursive bool) *tree.Filter {
-	f := &tree.Filter{Include: []string{"/" + w.pattern}}
+func (w *Wildcard) Filter(recursive bool) *syncs.Filter {
+	f := &syncs.Filter{Include: []string{"/" + w.pattern}}
 	if !recursive && !strings.Contains(w.pattern, "**") {
 		f.Exclude = []string{"/" + strings.Repeat("*/", strings.Count(w.pattern, "/")+1)}
 	}
@@ -75,9 +75,9 @@ func (w *Wildcard) Filter(recursive bool) *tree.Filter {
 // FolderName returns the name for a copy of the folder at a URL, which is the name of the folder,
 // repository, bucket or host.
 func FolderName(url string) string {
-	if p, e := locator.ParseRepoPath(url, ""); locator.SchemeOf(url).Hub && e == nil {
-		return locator.SafeName(path.Base(path.Join(p.ID, p.Path)))
+	if p, e := place.ParseRepoPath(url, ""); place.SchemeOf(url).Hub && e == nil {
+		return place.SafeName(path.Base(path.Join(p.ID, p.Path)))
 	}
-	place, _ := locator.ParseFolder(url, "") // the sync reports an invalid URL
-	return locator.SafeName(path.Base(path.Join(place.Host, place.Path)))
+	at, _ := place.ParseFolder(url, "") // the sync reports an invalid URL
+	return place.SafeName(path.Base(path.Join(at.Host, at.Path)))
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"godwit/cmd/godwit/failure"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
 // maxSuggestions is how many similar commands an error names.
@@ -32,7 +32,7 @@ func UnknownCommand(cmd *cobra.Command, word string) error {
 	}
 	hint := fmt.Sprintf("see '%s --help'", cmd.CommandPath())
 	switch {
-	case locator.SchemeOf(word).HasHost():
+	case place.SchemeOf(word).HasHost():
 		hint = fmt.Sprintf("to download it, use '%s get URL'", cmd.Root().Name())
 	case cmd.Name() == "completion" && slices.Contains([]string{"bash", "zsh", "fish", "powershell"}, word):
 		hint = fmt.Sprintf("for shell completion, use '%s completion-script %s'", cmd.Root().Name(), word)

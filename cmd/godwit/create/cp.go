@@ -19,7 +19,7 @@ import (
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/chars"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
 // copyCommand is one invocation of cp. It runs get for a destination in a folder or in S3, and put
@@ -42,7 +42,7 @@ func NewCopy(a *cli.App) *cobra.Command {
 		Long: `Copy the file SRC to DST. Each is a path, a URL, REMOTE:PATH, or USER@HOST:PATH for SFTP. After an
 interruption or a crash, run the same command again to resume.
 
-A URL starts with ` + locator.Prefixes(locator.Scheme.Known) + `.
+A URL starts with ` + place.Prefixes(place.Scheme.Known) + `.
 A DST that ends in a slash is a folder, in which the file keeps its name. A SRC
 of - is standard input, a DST of - is standard output.
 
@@ -104,12 +104,12 @@ func (c *copyCommand) run(ctx context.Context, source, destination string) error
 	if err := c.checkEnds(from, to); err != nil {
 		return err
 	}
-	if source != fromStdin && !locator.SchemeOf(from.GetUrl()).IsRemote() && from.GetRemote() == "" {
+	if source != fromStdin && !place.SchemeOf(from.GetUrl()).IsRemote() && from.GetRemote() == "" {
 		if source, err = c.fileURL(source); err != nil {
 			return err
 		}
 	}
-	if source == fromStdin || locator.SchemeOf(to.GetUrl()).HasHost() {
+	if source == fromStdin || place.SchemeOf(to.GetUrl()).HasHost() {
 		return c.send(ctx, source, from, to)
 	}
 	if err := c.refuse(c.uploadOnly, "on a server"); err != nil {
@@ -126,11 +126,11 @@ func (c *copyCommand) run(ctx context.Context, source, destination string) error
 // locate returns an argument in the form to pass to get or put, and its endpoint. Unlike these
 // commands, cp never interprets a relative path such as example.com/a as a web address.
 func (c *copyCommand) locate(arg string) (string, *pb.Endpoint, error) {
-	place, err := c.get.spec.places.Locate(arg)
-	if err != nil || place.GetRemote() != "" {
-		return arg, place, err
+	at, err := c.get.spec.places.Locate(arg)
+	if err != nil || at.GetRemote() != "" {
+		return arg, at, err
 	}
-	if url := address.CompleteExact(arg); locator.SchemeOf(arg).Known() || locator.SchemeOf(url).SSH {
+	if url := address.CompleteExact(arg); place.SchemeOf(arg).Known() || place.SchemeOf(url).SSH {
 		arg = url
 	}
 	return arg, &pb.Endpoint{Url: arg}, nil
@@ -139,9 +139,9 @@ func (c *copyCommand) locate(arg string) (string, *pb.Endpoint, error) {
 // checkEnds rejects a source that is a folder. It also rejects server flags for a source or
 // destination that is not on a server.
 func (c *copyCommand) checkEnds(from, to *pb.Endpoint) error {
-	scheme := locator.SchemeOf(from.GetUrl())
-	if scheme.Known() && !scheme.TakesHTTPOptions() && locator.NamesFolder(from.GetUrl()) {
-		return errFolder(locator.RedactURL(from.GetUrl()))
+	scheme := place.SchemeOf(from.GetUrl())
+	if scheme.Known() && !scheme.TakesHTTPOptions() && place.NamesFolder(from.GetUrl()) {
+		return errFolder(place.RedactURL(from.GetUrl()))
 	}
 	if err := c.source.check(c.get.spec.set, from); err != nil {
 		return err
@@ -180,12 +180,12 @@ func (c *copyCommand) send(ctx context.Context, source string, from, to *pb.Endp
 	if err := c.refuse(c.downloadOnly, "in a folder or in S3, and a source other than standard input"); err != nil {
 		return err
 	}
-	if !locator.SchemeOf(to.GetUrl()).IsRemote() && to.GetRemote() == "" {
+	if !place.SchemeOf(to.GetUrl()).IsRemote() && to.GetRemote() == "" {
 		return failure.Usagef("standard input is copied to a server or to S3; for a local file, redirect it with >")
 	}
 	shared := p.spec.network
 	p.spec.network, p.spec.headers = c.destination.over(shared), slices.Concat(p.spec.headers, c.destination.headers)
-	if locator.SchemeOf(from.GetUrl()).HasHost() {
+	if place.SchemeOf(from.GetUrl()).HasHost() {
 		if shared.user != "" || len(c.get.spec.headers) > 0 {
 			return failure.Usagef("with two servers, --user and --header do not say which one they are for; " +
 				"use --source-user, --dest-user, --source-header and --dest-header")
@@ -200,7 +200,7 @@ func (c *copyCommand) send(ctx context.Context, source string, from, to *pb.Endp
 		return err
 	}
 	file := uploadSource{source: source}
-	if source != fromStdin && locator.NamesFolder(to.GetUrl()) {
+	if source != fromStdin && place.NamesFolder(to.GetUrl()) {
 		var err error
 		if file.name, err = nameOf(source, from); err != nil {
 			return err
@@ -219,20 +219,20 @@ func (c *copyCommand) send(ctx context.Context, source string, from, to *pb.Endp
 
 // nameOf returns the name that a source has in a folder.
 func nameOf(source string, from *pb.Endpoint) (string, error) {
-	if locator.SchemeOf(source).IsLocal() {
+	if place.SchemeOf(source).IsLocal() {
 		from = &pb.Endpoint{Url: source}
 	}
-	url, _ := locator.CutLogin(from.GetUrl())
-	place, e := locator.Parse(url, "source")
+	url, _ := place.CutLogin(from.GetUrl())
+	at, e := place.Parse(url, "source")
 	switch {
 	case e != nil:
 		return "", e
-	case place.IsFolder():
+	case at.IsFolder():
 		return "", failure.Usagef("the source has no file name; name the file in DST")
-	case locator.SchemeOf(url).TakesHTTPOptions():
-		return locator.RemoteName(url), nil
+	case place.SchemeOf(url).TakesHTTPOptions():
+		return place.RemoteName(url), nil
 	}
-	name := place.Path[strings.LastIndexByte(place.Path, '/')+1:]
+	name := at.Path[strings.LastIndexByte(at.Path, '/')+1:]
 	if name == "" || name == "." || name == ".." || !utf8.ValidString(name) || strings.ContainsFunc(name, chars.Unprintable) {
 		return "", failure.Usagef("the name of the source is not safe as a file name; name the file in DST")
 	}

@@ -10,7 +10,7 @@ import (
 	"godwit/cmd/godwit/failure"
 	"godwit/cmd/godwit/option"
 	pb "godwit/protos/godwit/v1"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
 // endFlags are the login, the headers and the network options for one end of a copy, that is, its
@@ -44,7 +44,7 @@ func (f *endFlags) add(cmd *cobra.Command, prefix, noun string) {
 
 // check refuses flags that would have no effect on the end.
 func (f *endFlags) check(given *pflag.FlagSet, end *pb.Endpoint) error {
-	scheme := locator.SchemeOf(end.GetUrl())
+	scheme := place.SchemeOf(end.GetUrl())
 	for _, name := range f.names {
 		switch {
 		case !given.Changed(name):
@@ -72,7 +72,7 @@ func (f *endFlags) over(shared networkFlags) networkFlags {
 // withKeyFor returns the options for an end, omitting the key if it is of the wrong kind for that
 // end. A key with an X.509 certificate is for TLS, and any other key is for SSH.
 func (f networkFlags) withKeyFor(end *pb.Endpoint) networkFlags {
-	if locator.SchemeOf(end.GetUrl()).SSH != f.hasSSHKey() {
+	if place.SchemeOf(end.GetUrl()).SSH != f.hasSSHKey() {
 		f.certFile, f.keyFile = "", ""
 	}
 	return f

@@ -15,7 +15,7 @@ import (
 	"godwit/cmd/godwit/remotes"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/content"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -170,7 +170,7 @@ func (f *specFlags) fill(t *pb.Transfer) (err error) {
 
 // loadBody reads the file of --body, once for all downloads.
 func (f *downloadFlags) loadBody(stdin io.Reader) (err error) {
-	if f.body != "" && !locator.SchemeOf(f.body).IsStore() {
+	if f.body != "" && !place.SchemeOf(f.body).IsStore() {
 		f.content, err = readBody(f.body, stdin)
 	}
 	return err
@@ -181,7 +181,7 @@ func (f *downloadFlags) fillBody(t *pb.Transfer) {
 		return
 	}
 	t.Body = f.content
-	if locator.SchemeOf(f.body).IsStore() {
+	if place.SchemeOf(f.body).IsStore() {
 		t.BodySource = &pb.Endpoint{Url: f.body}
 	}
 	if t.Method == "" {
@@ -238,11 +238,11 @@ func declareChecksum(t *pb.Transfer, text string) error {
 // setID derives the id from the normalized source and destination, so that a repeated command finds
 // the same transfer. An id that is already set is kept.
 func setID(t *pb.Transfer) error {
-	source, e := locator.NormalizeSource(t.GetSource().GetUrl(), "source")
+	source, e := place.NormalizeSource(t.GetSource().GetUrl(), "source")
 	if e != nil {
 		return e
 	}
-	destination, e := locator.ParseLocation(t.GetDestination().GetUrl(), "destination")
+	destination, e := place.ParseLocation(t.GetDestination().GetUrl(), "destination")
 	if e != nil {
 		return e
 	}

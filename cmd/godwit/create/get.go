@@ -20,7 +20,7 @@ import (
 	"godwit/internal/manifest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/content"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
 // getCommand is one invocation of get.
@@ -262,24 +262,24 @@ func (g *getCommand) localRequests(args []string) ([]*downloadRequest, error) {
 func endsWithDestination(args []string) bool {
 	last := args[len(args)-1]
 	isMetalinkSource := strings.EqualFold(path.Ext(last), ".meta4") || isMetalink(last) && isLocalMetalink(args[0])
-	return !locator.SchemeOf(last).HasHost() && !isMetalinkSource
+	return !place.SchemeOf(last).HasHost() && !isMetalinkSource
 }
 
 // entries returns an entry for each URL or Metalink of the command line.
 func (g *getCommand) entries(args []string) ([]manifest.Entry, error) {
-	if locator.SchemeOf(g.out).HasHost() { // curl's -O, which has no value
+	if place.SchemeOf(g.out).HasHost() { // curl's -O, which has no value
 		args, g.out = append([]string{g.out}, args...), ""
 	}
 	typed := slices.Clone(args)
 	for i, arg := range args {
-		place, err := g.spec.places.Resolve(arg)
+		at, err := g.spec.places.Resolve(arg)
 		switch {
 		case err != nil:
 			return nil, err
-		case place.GetRemote() != "":
-			args[i] = place.GetUrl() // its entry keeps NAME:PATH
+		case at.GetRemote() != "":
+			args[i] = at.GetUrl() // its entry keeps NAME:PATH
 		case g.literal:
-		case locator.SchemeOf(arg).HasHost() || i == 0 && !slices.ContainsFunc(args, locator.Where(locator.Scheme.HasHost)):
+		case place.SchemeOf(arg).HasHost() || i == 0 && !slices.ContainsFunc(args, place.Where(place.Scheme.HasHost)):
 			args[i] = address.Complete(arg)
 			typed[i] = args[i]
 		}
@@ -310,8 +310,8 @@ func (g *getCommand) entries(args []string) ([]manifest.Entry, error) {
 	for i, arg := range args {
 		switch {
 		case isLocalMetalink(arg):
-		case (locator.SchemeOf(arg).HasBuckets() || locator.SchemeOf(arg).ServesFiles()) && locator.NamesFolder(arg):
-			return nil, failure.Usagef("%s is a folder; name a file in it, or download all its files with get -r", locator.ShownLocation(arg))
+		case (place.SchemeOf(arg).HasBuckets() || place.SchemeOf(arg).ServesFiles()) && place.NamesFolder(arg):
+			return nil, failure.Usagef("%s is a folder; name a file in it, or download all its files with get -r", place.ShownLocation(arg))
 		case i > 0 && !isSource(arg):
 			return nil, failure.Usagef("%q is not a URL; a destination comes last", arg)
 		case i == 0 && address.IsFile(arg):
@@ -329,4 +329,4 @@ func (g *getCommand) entries(args []string) ([]manifest.Entry, error) {
 }
 
 // isSource reports whether a download can come from s.
-func isSource(s string) bool { return locator.SchemeOf(s).Known() }
+func isSource(s string) bool { return place.SchemeOf(s).Known() }

@@ -14,7 +14,7 @@ import (
 	"godwit/internal/manifest"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
 // resolveChecksum reads --checksum, which is a digest or names a file of checksums.
@@ -39,11 +39,11 @@ func (g *getCommand) resolveChecksum() error {
 }
 
 // shownDocument returns the path of a document, or its URL without secrets.
-func shownDocument(place string) string {
-	if isSource(place) {
-		return locator.ShownLocation(place)
+func shownDocument(at string) string {
+	if isSource(at) {
+		return place.ShownLocation(at)
 	}
-	return place
+	return at
 }
 
 // requireChecksumFile adds the checksums of --checksum-file to the required checksums of the
@@ -61,7 +61,7 @@ func (g *getCommand) requireChecksumFile(ctx context.Context, s *session.Session
 		return failure.Unreadable("--checksum-file", err)
 	}
 	for _, o := range all {
-		sums, e := file.Find(o.transfer.GetSource().GetUrl(), locator.Literal(o.transfer.GetDestination().GetUrl()))
+		sums, e := file.Find(o.transfer.GetSource().GetUrl(), place.Literal(o.transfer.GetDestination().GetUrl()))
 		switch {
 		case e != nil:
 			return e
@@ -79,7 +79,7 @@ func (g *getCommand) requireChecksumFile(ctx context.Context, s *session.Session
 
 // name returns the name of the result for messages.
 func (o *downloadRequest) name() string {
-	return terminal.Printable(path.Base(locator.NameInStore(o.transfer.GetDestination().GetUrl())))
+	return terminal.Printable(path.Base(place.NameInStore(o.transfer.GetDestination().GetUrl())))
 }
 
 // declareChecksums sets the expected checksums of a download: all that the user required, and the

@@ -24,7 +24,7 @@ import (
 	"godwit/cmd/godwit/terminal"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/remote"
 )
 
@@ -64,7 +64,7 @@ func (g *getCommand) downloadFolder(ctx context.Context, args []string) error {
 	if name := g.singleFileFlag(); name != "" {
 		return failure.Usagef("--%s applies to single files, not to -r; 'godwit sync' has more options for folders", name)
 	}
-	if len(args) == 0 || len(args) > 2 || len(args) == 2 && locator.SchemeOf(args[1]).HasHost() {
+	if len(args) == 0 || len(args) > 2 || len(args) == 2 && place.SchemeOf(args[1]).HasHost() {
 		return failure.Usagef("-r takes one folder: godwit get -r URL [DIR]")
 	}
 	source := args[0]
@@ -78,9 +78,9 @@ func (g *getCommand) downloadFolder(ctx context.Context, args []string) error {
 		if w := g.wildcardOf(args[0]); w != nil && g.expands(ctx, s, w) {
 			return g.runSync(ctx, s, w.Folder, g.folderArgument(args, "."), w)
 		}
-		bare, _ := locator.CutLogin(source)
+		bare, _ := place.CutLogin(source)
 		if _, below, ok := remote.Cut(source); ok && g.spec.places.Names(source) {
-			bare = locator.FileURL("/" + below)
+			bare = place.FileURL("/" + below)
 		}
 		return g.runSync(ctx, s, source, g.folderArgument(args, address.FolderName(bare)), nil)
 	})
@@ -105,7 +105,7 @@ func (g *getCommand) folderArgument(args []string, otherwise string) string {
 // downloadMatches downloads the files that match a source with a wildcard. It reports false if the
 // command is for a single file.
 func (g *getCommand) downloadMatches(ctx context.Context, args []string) (done bool, err error) {
-	if len(args) == 0 || len(args) > 2 || len(args) == 2 && (locator.SchemeOf(args[1]).HasHost() || args[1] == "-") || g.singleFileFlag() != "" {
+	if len(args) == 0 || len(args) > 2 || len(args) == 2 && (place.SchemeOf(args[1]).HasHost() || args[1] == "-") || g.singleFileFlag() != "" {
 		return false, nil
 	}
 	w := g.wildcardOf(args[0])
@@ -117,7 +117,7 @@ func (g *getCommand) downloadMatches(ctx context.Context, args []string) (done b
 	}
 	return true, g.Target.With(ctx, g.App, func(s *session.Session) error {
 		dir := g.folderArgument(args, ".")
-		if info, err := os.Stat(dir); len(args) == 2 && !locator.NamesFolder(dir) && !strings.HasSuffix(dir, ":") && (err != nil || !info.IsDir()) {
+		if info, err := os.Stat(dir); len(args) == 2 && !place.NamesFolder(dir) && !strings.HasSuffix(dir, ":") && (err != nil || !info.IsDir()) {
 			return failure.Usagef("the URL is a pattern, so DEST must be a folder: end it with a slash")
 		}
 		return g.runSync(ctx, s, w.Folder, dir, w)
@@ -134,7 +134,7 @@ func (g *getCommand) expands(ctx context.Context, s *session.Session, w *address
 		return false
 	}
 	file := &pb.Transfer{Source: withoutLogin(folder), Headers: folder.GetHeaders(), Network: folder.GetNetwork()}
-	file.Source.Url = locator.BelowURL(strings.TrimSuffix(folder.GetUrl(), "/")+"/", strings.TrimSuffix(w.Name, "/"))
+	file.Source.Url = place.BelowURL(strings.TrimSuffix(folder.GetUrl(), "/")+"/", strings.TrimSuffix(w.Name, "/"))
 	found, err := s.InspectSource(ctx, file, &pb.InspectSourceRequest{})
 	if code := errcode.Code(client.CodeOf(err)); err == nil && found.Size != nil || err != nil && code != errcode.SourceMissing && code != errcode.Status {
 		return false
@@ -144,7 +144,7 @@ func (g *getCommand) expands(ctx context.Context, s *session.Session, w *address
 	recursive := g.recursive || strings.Contains(w.Name, "/") || strings.Contains(w.Name, "**")
 	// On a file server, a non-recursive listing is read to its end, so that every matching symbolic
 	// link gets a warning.
-	toEnd := !recursive && locator.SchemeOf(folder.GetUrl()).ReadsUnchecked()
+	toEnd := !recursive && place.SchemeOf(folder.GetUrl()).ReadsUnchecked()
 	for entry, err := range s.Entries(ctx, &pb.ListEntriesRequest{Place: folder, Recursive: recursive}) {
 		name := entry.GetPath()
 		if err != nil || name == w.Name || strings.HasPrefix(name, strings.TrimSuffix(w.Name, "/")+"/") {
@@ -189,7 +189,7 @@ func (g *getCommand) runSync(ctx context.Context, s *session.Session, source, di
 	}
 	// Give this sync its own name, so that it does not affect the settings and runs of other syncs
 	// between these folders.
-	identity := []string{from.GetRemote(), locator.ShownLocation(from.GetUrl()), to.GetRemote(), locator.ShownLocation(to.GetUrl())}
+	identity := []string{from.GetRemote(), place.ShownLocation(from.GetUrl()), to.GetRemote(), place.ShownLocation(to.GetUrl())}
 	sum := sha256.Sum256(fmt.Appendf(nil, "%q", append(identity, want.GetFilter().GetInclude()...)))
 	want.Name = fmt.Sprintf("get-%x", sum[:8])
 	return syncs.Run(ctx, &g.Job, s, want)
@@ -198,7 +198,7 @@ func (g *getCommand) runSync(ctx context.Context, s *session.Session, source, di
 // warnOfIndex warns if a download has saved the index page of a folder under a name that does not
 // suggest a web page.
 func (g *getCommand) warnOfIndex(ctx context.Context, s *session.Session, t *pb.Transfer) {
-	if !locator.SchemeOf(t.GetSource().GetUrl()).TakesHTTPOptions() || path.Ext(t.GetDestination().GetUrl()) == ".html" ||
+	if !place.SchemeOf(t.GetSource().GetUrl()).TakesHTTPOptions() || path.Ext(t.GetDestination().GetUrl()) == ".html" ||
 		cmp.Or(t.GetMethod(), http.MethodGet) != http.MethodGet || g.Detached() {
 		return
 	}
@@ -217,7 +217,7 @@ func (g *getCommand) warnOfIndex(ctx context.Context, s *session.Session, t *pb.
 // adviseOfFolder adds advice to the error of a download whose source is a folder. S3 and FTP servers
 // report a folder as a missing file.
 func adviseOfFolder(ctx context.Context, s *session.Session, t *pb.Transfer, err error) error {
-	scheme := locator.SchemeOf(t.GetSource().GetUrl())
+	scheme := place.SchemeOf(t.GetSource().GetUrl())
 	if (scheme.HasBuckets() || scheme.ReadsUnchecked() && !scheme.SSH) && cli.Describe(err).GetCode() == string(errcode.SourceMissing) && listsFiles(ctx, s, t) {
 		return cli.WithAdvice(err, "The URL names a folder; download its files with get -r.")
 	}
@@ -226,7 +226,7 @@ func adviseOfFolder(ctx context.Context, s *session.Session, t *pb.Transfer, err
 
 // listsFiles reports whether the source of a download is a folder with entries.
 func listsFiles(ctx context.Context, s *session.Session, t *pb.Transfer) bool {
-	place, e := locator.ParseFolder(t.GetSource().GetUrl(), "url")
+	place, e := place.ParseFolder(t.GetSource().GetUrl(), "url")
 	if e != nil {
 		return false
 	}

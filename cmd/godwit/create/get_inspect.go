@@ -13,7 +13,7 @@ import (
 	"godwit/cmd/godwit/session"
 	"godwit/cmd/godwit/terminal"
 	pb "godwit/protos/godwit/v1"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
 const (
@@ -85,8 +85,8 @@ func (g *getCommand) rename(ctx context.Context, s *session.Session, o *download
 }
 
 // document reads a small file, or fetches it with the options of the template.
-func (g *getCommand) document(ctx context.Context, s *session.Session, place string, template *pb.Transfer) ([]byte, error) {
-	from, err := g.spec.places.Locate(place)
+func (g *getCommand) document(ctx context.Context, s *session.Session, at string, template *pb.Transfer) ([]byte, error) {
+	from, err := g.spec.places.Locate(at)
 	if err == nil {
 		err = g.spec.places.ApplyFlags(from, nil)
 	}
@@ -94,21 +94,21 @@ func (g *getCommand) document(ctx context.Context, s *session.Session, place str
 		return nil, err
 	}
 	if !isSource(from.GetUrl()) {
-		content, err := os.ReadFile(place)
+		content, err := os.ReadFile(at)
 		if err != nil {
-			return nil, failure.Unreadable(place, err)
+			return nil, failure.Unreadable(at, err)
 		}
 		return content, nil
 	}
 	template, original := proto.CloneOf(template), template.GetSource().GetUrl()
-	bare, userinfo := locator.CutLogin(from.GetUrl())
+	bare, userinfo := place.CutLogin(from.GetUrl())
 	from.Url, template.Source = bare, from
 	g.spec.network.dropCredentials(template, original)
 	template.Headers = login.Add(template.GetHeaders(), userinfo)
 	template.Method, template.Body, template.BodySource, template.Mirrors, template.ExpectedSize = "", nil, nil, nil, nil
 	found, err := s.InspectSource(ctx, template, &pb.InspectSourceRequest{ReadBytes: maxDocument})
 	if len(found.GetContent()) >= maxDocument {
-		return nil, failure.Usagef("%s has %s or more; download it first, and name the file", terminal.Printable(locator.RemoteName(place)), terminal.Bytes(maxDocument))
+		return nil, failure.Usagef("%s has %s or more; download it first, and name the file", terminal.Printable(place.RemoteName(at)), terminal.Bytes(maxDocument))
 	}
 	return found.GetContent(), err
 }
@@ -119,8 +119,8 @@ func (g *getCommand) dropCredentials(o *downloadRequest, document string) {
 	if place, err := g.spec.places.Resolve(document); err == nil {
 		document = place.GetUrl()
 	}
-	bare, _ := locator.CutLogin(document)
+	bare, _ := place.CutLogin(document)
 	g.spec.network.dropCredentials(o.transfer, bare)
-	_, userinfo := locator.CutLogin(o.entry.URL)
+	_, userinfo := place.CutLogin(o.entry.URL)
 	o.transfer.Headers = login.Add(o.transfer.GetHeaders(), userinfo)
 }

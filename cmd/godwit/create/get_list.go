@@ -20,7 +20,7 @@ import (
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/remote"
 )
 
@@ -48,7 +48,7 @@ type downloadRequest struct {
 // readList returns the downloads of a local input file, and none if the list is on a server.
 func (g *getCommand) readList(args []string) ([]*downloadRequest, error) {
 	switch {
-	case len(args) > 1 || len(args) == 1 && (locator.SchemeOf(args[0]).HasHost() || args[0] == "-"):
+	case len(args) > 1 || len(args) == 1 && (place.SchemeOf(args[0]).HasHost() || args[0] == "-"):
 		return nil, failure.Usagef("with --input-file only a folder may follow: godwit get -i FILE [FOLDER]")
 	case g.spec.id != "" || g.out != "":
 		return nil, failure.Usagef("--id and --out name one download; they cannot be combined with --input-file")
@@ -103,7 +103,7 @@ func (g *getCommand) fetchList(ctx context.Context, s *session.Session) ([]*down
 	if err != nil {
 		return nil, err
 	}
-	template, err := g.spec.build(input, &pb.Endpoint{Url: locator.FileURL("/list")})
+	template, err := g.spec.build(input, &pb.Endpoint{Url: place.FileURL("/list")})
 	if err != nil {
 		return nil, err
 	}
@@ -118,11 +118,11 @@ func (g *getCommand) fetchList(ctx context.Context, s *session.Session) ([]*down
 	for i := range list.Entries {
 		e := &list.Entries[i]
 		// A list that is stored on a remote may name files of the same remote.
-		if name, _, short := remote.Cut(e.URL); !locator.SchemeOf(e.URL).IsRemote() && (!short || name != input.GetRemote()) {
+		if name, _, short := remote.Cut(e.URL); !place.SchemeOf(e.URL).IsRemote() && (!short || name != input.GetRemote()) {
 			return nil, failure.Usagef("line %d of the list has no URL of a server; relative URLs need --base", e.Line)
 		}
 		if e.Dest != "" || e.Dir != "" {
-			e.Dest, e.Dir = g.plainName(locator.SafePath(e.Dir+"/"+e.Dest, e.URL)), ""
+			e.Dest, e.Dir = g.plainName(place.SafePath(e.Dir+"/"+e.Dest, e.URL)), ""
 		}
 	}
 	all, err := g.listRequests(list)
@@ -190,8 +190,8 @@ func destinationOf(e manifest.Entry, folder string) string {
 	if folder == "" || strings.Contains(e.Dest, "://") || strings.HasPrefix(e.Dest, "/") {
 		return e.Dest
 	}
-	if folder = strings.TrimSuffix(folder, "/") + "/"; locator.SchemeOf(folder).Known() {
-		return locator.BelowURL(folder, strings.TrimPrefix(e.Dest, "./"))
+	if folder = strings.TrimSuffix(folder, "/") + "/"; place.SchemeOf(folder).Known() {
+		return place.BelowURL(folder, strings.TrimPrefix(e.Dest, "./"))
 	}
 	return folder + e.Dest
 }
@@ -284,7 +284,7 @@ func (g *getCommand) entryRequest(e manifest.Entry, folder address.Folder) (*dow
 	}
 	source, dest := from.GetUrl(), to.GetUrl()
 	destination, err := folder.Resolve(dest, source)
-	keepsName := g.literal && !locator.SchemeOf(source).TakesHTTPOptions()
+	keepsName := g.literal && !place.SchemeOf(source).TakesHTTPOptions()
 	if err == nil && keepsName {
 		destination, err = resolveKeepingName(folder, dest, from)
 	}

@@ -11,7 +11,7 @@ import (
 	"godwit/cmd/godwit/session"
 	"godwit/cmd/godwit/terminal"
 	"godwit/internal/manifest"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/remote"
 	"godwit/transfer/request"
 )
@@ -70,7 +70,7 @@ func (g *getCommand) followMetalinks(ctx context.Context, s *session.Session, al
 // name, or if the Metalink is in a store (a folder or S3).
 func (g *getCommand) followMetalink(ctx context.Context, s *session.Session, o *downloadRequest) ([]*downloadRequest, error) {
 	url, to := o.transfer.GetSource().GetUrl(), o.transfer.GetDestination().GetUrl()
-	if g.literal || !isMetalink(url) || g.out == "-" || o.named && isMetalink(to) || locator.SchemeOf(url).IsStore() {
+	if g.literal || !isMetalink(url) || g.out == "-" || o.named && isMetalink(to) || place.SchemeOf(url).IsStore() {
 		return []*downloadRequest{o}, nil
 	}
 	saved, err := g.document(ctx, s, g.spec.places.Short(o.transfer.GetSource()), o.transfer)
@@ -88,11 +88,11 @@ func (g *getCommand) followMetalink(ctx context.Context, s *session.Session, o *
 	for i := range files {
 		switch {
 		case !o.named:
-			files[i].Dest = locator.BelowURL(folder, files[i].Dest)
+			files[i].Dest = place.BelowURL(folder, files[i].Dest)
 		case len(files) == 1:
 			files[i].Dest = to
 		default:
-			files[i].Dest = locator.BelowURL(to+"/", files[i].Dest)
+			files[i].Dest = place.BelowURL(to+"/", files[i].Dest)
 		}
 	}
 	all, err := g.metalinkRequests(files, o.entry)

@@ -11,7 +11,7 @@ import (
 	"godwit/cmd/godwit/terminal"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/chars"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/remote"
 )
 
@@ -22,14 +22,14 @@ const maxNumberedStem = 200
 // asksServerForName reports whether a download without an explicit name gets its file name from the
 // server.
 func (g *getCommand) asksServerForName(source string) bool {
-	scheme := locator.SchemeOf(source)
-	return scheme.HasHost() && locator.Nameless(source) || g.contentDisposition && scheme.OverHTTP()
+	scheme := place.SchemeOf(source)
+	return scheme.HasHost() && place.Nameless(source) || g.contentDisposition && scheme.OverHTTP()
 }
 
 // setName changes the last segment of a destination.
 func (g *getCommand) setName(t *pb.Transfer, name string) error {
 	folder, _ := path.Split(t.GetDestination().GetUrl())
-	t.Destination.Url = locator.BelowURL(folder, name)
+	t.Destination.Url = place.BelowURL(folder, name)
 	if !g.CustomID {
 		t.Id = ""
 	}
@@ -59,7 +59,7 @@ func colliding(all []*downloadRequest) []*downloadRequest {
 // extension, such as /1/archive and /2/archive. It returns its argument.
 func askOnCollision(all []*downloadRequest) []*downloadRequest {
 	for _, o := range colliding(all) {
-		if !o.named && path.Ext(o.name()) == "" && locator.SchemeOf(o.transfer.GetSource().GetUrl()).TakesHTTPOptions() {
+		if !o.named && path.Ext(o.name()) == "" && place.SchemeOf(o.transfer.GetSource().GetUrl()).TakesHTTPOptions() {
 			o.nameless, o.askedName = true, true
 		}
 	}

@@ -20,7 +20,7 @@ import (
 	"godwit/cmd/godwit/terminal"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
 // lsCommand is one invocation of ls.
@@ -74,18 +74,18 @@ if some folders could not be read.`,
 
 func (l *lsCommand) run(ctx context.Context, a *cli.App, arg string) error {
 	defer l.places.Connect(ctx, a, &l.target)()
-	place, err := l.locate(l.network.expandHost(a, &l.target, &l.places, arg))
+	at, err := l.locate(l.network.expandHost(a, &l.target, &l.places, arg))
 	if err != nil {
 		return err
 	}
-	url := place.GetUrl()
+	url := at.GetUrl()
 	if !utf8.ValidString(url + l.request.GetAfter()) {
 		return failure.Usagef("PLACE and --after must be valid UTF-8")
 	}
 	if err := l.network.load(a, &l.target); err != nil {
 		return err
 	}
-	t := &pb.Transfer{Source: place}
+	t := &pb.Transfer{Source: at}
 	if t.Headers, err = option.Headers(l.headers); err != nil {
 		return err
 	}
@@ -93,14 +93,14 @@ func (l *lsCommand) run(ctx context.Context, a *cli.App, arg string) error {
 		return err
 	}
 	l.request.Place = t.GetSource()
-	if locator.SchemeOf(url).HasHost() {
+	if place.SchemeOf(url).HasHost() {
 		l.request.Place.Headers, l.request.Place.Network = t.GetHeaders(), t.GetNetwork()
 	}
 	return l.target.With(ctx, a, func(s *session.Session) error {
 		err := a.PrintEntries(s.Entries(ctx, &l.request))
 		aboutPlace := []errcode.Code{errcode.SourceMissing, errcode.NotFolder, errcode.ListDenied, errcode.ListFailed, errcode.Status}
 		if slices.Contains(aboutPlace, errcode.Code(client.CodeOf(err))) {
-			return cli.WithLocation(err, address.Printable(locator.ShownLocation(url)))
+			return cli.WithLocation(err, address.Printable(place.ShownLocation(url)))
 		}
 		return err
 	})
@@ -108,26 +108,26 @@ func (l *lsCommand) run(ctx context.Context, a *cli.App, arg string) error {
 
 // locate returns the endpoint for PLACE.
 func (l *lsCommand) locate(arg string) (*pb.Endpoint, error) {
-	place, err := l.places.Resolve(arg)
+	at, err := l.places.Resolve(arg)
 	switch {
 	case err != nil:
 		return nil, err
-	case place.GetUrl() == locator.ObjectURL(""):
+	case at.GetUrl() == place.ObjectURL(""):
 		return nil, failure.Usagef("buckets cannot be listed; name one: godwit ls %sBUCKET", terminal.Printable(arg))
-	case place.GetRemote() == "":
-		if place.Url, err = placeURL(arg); err != nil {
+	case at.GetRemote() == "":
+		if at.Url, err = placeURL(arg); err != nil {
 			return nil, err
 		}
 	}
-	if locator.SchemeOf(place.GetUrl()).IsLocal() { // HOST:PORT is the address of a web server
+	if place.SchemeOf(at.GetUrl()).IsLocal() { // HOST:PORT is the address of a web server
 		if err := l.places.Check(arg); err != nil {
 			return nil, err
 		}
 	}
-	if !remotes.TakesFlags(place) && l.places.NamesServer() {
+	if !remotes.TakesFlags(at) && l.places.NamesServer() {
 		return nil, failure.Usagef("--source-endpoint-url and --source-profile need an s3:// URL; a remote has its own settings")
 	}
-	return place, l.places.ApplyFlags(place, nil)
+	return at, l.places.ApplyFlags(at, nil)
 }
 
 // placeURL returns the URL for a path, or for an address as get accepts it.
@@ -147,5 +147,5 @@ func placeURL(arg string) (string, error) {
 	if strings.HasSuffix(arg, "/") && path != "/" {
 		path += "/"
 	}
-	return locator.FileURL(path), nil
+	return place.FileURL(path), nil
 }

@@ -19,7 +19,7 @@ import (
 	"godwit/cmd/godwit/option"
 	"godwit/cmd/godwit/session"
 	pb "godwit/protos/godwit/v1"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/remote"
 )
 
@@ -143,7 +143,7 @@ func (f *networkFlags) apply(t *pb.Transfer) error {
 	if t.GetDirection() == pb.Transfer_UPLOAD {
 		remote = t.GetDestination()
 	}
-	bare, userinfo := locator.CutLogin(remote.GetUrl())
+	bare, userinfo := place.CutLogin(remote.GetUrl())
 	remote.Url = bare
 	credentials, err := f.loginFor(bare, userinfo)
 	if err != nil {
@@ -158,7 +158,7 @@ func (f *networkFlags) apply(t *pb.Transfer) error {
 func (f *networkFlags) loginFor(bare, userinfo string) (string, error) {
 	given := cmp.Or(f.user, strings.TrimSuffix(userinfo, ":"))
 	u, err := url.Parse(bare)
-	if scheme := locator.SchemeOf(bare); err != nil || !scheme.HasHost() || scheme.Hub || strings.Contains(given, ":") {
+	if scheme := place.SchemeOf(bare); err != nil || !scheme.HasHost() || scheme.Hub || strings.Contains(given, ":") {
 		return cmp.Or(f.user, userinfo), nil
 	}
 	if given == "" {

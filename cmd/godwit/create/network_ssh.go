@@ -14,7 +14,7 @@ import (
 	"godwit/cmd/godwit/remotes"
 	"godwit/cmd/godwit/session"
 	pb "godwit/protos/godwit/v1"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/remote"
 )
 
@@ -44,8 +44,8 @@ func (f *networkFlags) applySSH(t *pb.Transfer, server *pb.Endpoint) error {
 	user, password, _ := remote.Login(toHeaders(t.GetHeaders()))
 	var hosts []string
 	for i, end := range slices.Concat([]*pb.Endpoint{server}, t.GetMirrors()) {
-		u, err := url.Parse(locator.OriginOf(end.GetUrl()))
-		if err != nil || !locator.SchemeOf(end.GetUrl()).SSH || slices.Contains(hosts, u.Hostname()) {
+		u, err := url.Parse(place.OriginOf(end.GetUrl()))
+		if err != nil || !place.SchemeOf(end.GetUrl()).SSH || slices.Contains(hosts, u.Hostname()) {
 			continue
 		}
 		hosts = append(hosts, u.Hostname())

@@ -22,7 +22,7 @@ import (
 	"godwit/cmd/godwit/submit"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/remote"
 	"godwit/transfer/request"
 )
@@ -211,7 +211,7 @@ func (p *putCommand) request(what uploadSource, to *pb.Endpoint) (t *pb.Transfer
 	if err := p.spec.places.ApplyFlags(t.GetSource(), t.GetDestination()); err != nil {
 		return nil, err
 	}
-	if scheme := locator.SchemeOf(to.GetUrl()); scheme.HasBuckets() || scheme.IsLocal() && to.GetRemote() != "" {
+	if scheme := place.SchemeOf(to.GetUrl()); scheme.HasBuckets() || scheme.IsLocal() && to.GetRemote() != "" {
 		return t, p.downloadToObject(t, what.name)
 	}
 	t.Upload.Name = what.name
@@ -244,7 +244,7 @@ func (p *putCommand) splitArgs(args []string) (sources []string, url string, err
 		return nil, "", failure.Usagef("an argument is missing: godwit put SRC... URL")
 	case p.spec.related && !form:
 		return nil, "", failure.Usagef("--form-related needs --form")
-	case slices.ContainsFunc(args[:last], locator.Where(locator.Scheme.TakesHTTPOptions)):
+	case slices.ContainsFunc(args[:last], place.Where(place.Scheme.TakesHTTPOptions)):
 		return nil, "", failure.Usagef("the sources come first, and one URL: godwit put SRC... URL")
 	}
 	if p.spec.places.Names(args[last]) {
@@ -260,7 +260,7 @@ func (p *putCommand) splitArgs(args []string) (sources []string, url string, err
 // setID derives the id from the source and the destination, unless one is given. An upload from
 // standard input gets none: its content differs each time.
 func (p *putCommand) setID(t *pb.Transfer) error {
-	url, e := locator.NormalizeTarget(t.GetDestination().GetUrl(), "destination")
+	url, e := place.NormalizeTarget(t.GetDestination().GetUrl(), "destination")
 	if e != nil {
 		return e
 	}
@@ -272,7 +272,7 @@ func (p *putCommand) setID(t *pb.Transfer) error {
 		t.Id = request.DeriveID(formIdentity(form), url)
 		return nil
 	}
-	source, e := locator.Parse(t.GetSource().GetUrl(), "source")
+	source, e := place.Parse(t.GetSource().GetUrl(), "source")
 	if e != nil {
 		return e
 	}
@@ -286,10 +286,10 @@ func (p *putCommand) setID(t *pb.Transfer) error {
 // sourceURL converts a source to a URL; relative paths start at the current folder. If local is
 // set, it checks that the file can be read.
 func sourceURL(source string, local bool) (string, error) {
-	path, isFile := locator.FilePath(source)
+	path, isFile := place.FilePath(source)
 	switch {
 	case isFile:
-	case locator.SchemeOf(source).IsStore():
+	case place.SchemeOf(source).IsStore():
 		return source, nil
 	case strings.Contains(source, "://"):
 		return "", failure.Usagef("a source is a path, file:///path or s3://bucket/key; godwit cp copies from a server")
@@ -307,7 +307,7 @@ func sourceURL(source string, local bool) (string, error) {
 			return "", err
 		}
 	}
-	return locator.FileURL(path), nil
+	return place.FileURL(path), nil
 }
 
 func checkSource(path string) error {

@@ -12,7 +12,7 @@ import (
 	"godwit/cmd/godwit/failure"
 	"godwit/cmd/godwit/terminal"
 	pb "godwit/protos/godwit/v1"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
 // maxTextFile bounds a file whose text becomes part of a request, in bytes.
@@ -118,7 +118,7 @@ func storedPart(part *pb.FormPart, source string, local bool) error {
 	if err != nil {
 		return err
 	}
-	part.Source, part.FileName = &pb.Endpoint{Url: url}, path.Base(locator.Literal(url))
+	part.Source, part.FileName = &pb.Endpoint{Url: url}, path.Base(place.Literal(url))
 	return nil
 }
 

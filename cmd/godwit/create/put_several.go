@@ -16,7 +16,7 @@ import (
 	"godwit/cmd/godwit/terminal"
 	"godwit/internal/manifest"
 	pb "godwit/protos/godwit/v1"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/remote"
 )
 
@@ -86,16 +86,16 @@ func (p *putCommand) expand(s uploadSource) ([]uploadSource, error) {
 	if _, below, _ := remote.Cut(s.source); p.spec.places.Names(s.source) {
 		return []uploadSource{{s.source, cmp.Or(s.name, path.Base(below))}}, nil
 	}
-	place, isURL := locator.FilePath(s.source)
+	at, isURL := place.FilePath(s.source)
 	if !isURL {
-		place = s.source
+		at = s.source
 	}
-	info, err := os.Stat(place)
-	if locator.SchemeOf(s.source).HasBuckets() || len(p.Target.Servers) > 0 || err != nil || !info.IsDir() {
-		return []uploadSource{{s.source, cmp.Or(s.name, path.Base(place))}}, nil
+	info, err := os.Stat(at)
+	if place.SchemeOf(s.source).HasBuckets() || len(p.Target.Servers) > 0 || err != nil || !info.IsDir() {
+		return []uploadSource{{s.source, cmp.Or(s.name, path.Base(at))}}, nil
 	}
 	below := s.name
-	if base := filepath.Base(place); below == "" && !strings.HasSuffix(place, "/") && base != "." && base != ".." {
+	if base := filepath.Base(at); below == "" && !strings.HasSuffix(at, "/") && base != "." && base != ".." {
 		below = base
 	}
 	dataFolder, err := p.Target.DataFolder(p.App.Lookup)
@@ -103,7 +103,7 @@ func (p *putCommand) expand(s uploadSource) ([]uploadSource, error) {
 		return nil, err
 	}
 	var found []uploadSource
-	err = filepath.WalkDir(strings.TrimSuffix(place, "/")+"/", func(file string, entry fs.DirEntry, err error) error {
+	err = filepath.WalkDir(strings.TrimSuffix(at, "/")+"/", func(file string, entry fs.DirEntry, err error) error {
 		if err != nil {
 			return err
 		}
@@ -118,7 +118,7 @@ func (p *putCommand) expand(s uploadSource) ([]uploadSource, error) {
 			fmt.Fprintf(p.App.Stderr, "%s is skipped: it is not a regular file\n", terminal.Printable(file))
 			return nil
 		}
-		name, err := filepath.Rel(place, file)
+		name, err := filepath.Rel(at, file)
 		found = append(found, uploadSource{file, path.Join(below, name)})
 		return err
 	})
@@ -142,7 +142,7 @@ func (p *putCommand) requests(args []string) ([]*pb.Transfer, error) {
 		t, err := p.request(uploadSource{source: strings.Join(sources, "")}, to)
 		return []*pb.Transfer{t}, err
 	}
-	folder := locator.NamesFolder(to.GetUrl())
+	folder := place.NamesFolder(to.GetUrl())
 	if !folder && p.input == "" && len(sources) == 1 {
 		t, err := p.request(uploadSource{source: sources[0]}, to)
 		return []*pb.Transfer{t}, err

@@ -7,17 +7,17 @@ import (
 
 	"godwit/cmd/godwit/failure"
 	pb "godwit/protos/godwit/v1"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
 // downloadToObject turns an upload to an object into a download: the node fetches the source into
 // its store. Options that only uploads have stay in the request, so that the node refuses them.
 func (p *putCommand) downloadToObject(t *pb.Transfer, name string) error {
-	if url := t.GetDestination().GetUrl(); locator.NamesFolder(url) {
+	if url := t.GetDestination().GetUrl(); place.NamesFolder(url) {
 		if name == "" {
 			return failure.Usagef("give the object a name: s3://bucket/key")
 		}
-		t.Destination.Url = locator.BelowURL(strings.TrimSuffix(url, "/")+"/", name)
+		t.Destination.Url = place.BelowURL(strings.TrimSuffix(url, "/")+"/", name)
 	}
 	if p.FromStdin {
 		return nil

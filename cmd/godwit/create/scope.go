@@ -10,7 +10,7 @@ import (
 	"godwit/cmd/godwit/remotes"
 	"godwit/cmd/godwit/submit"
 	pb "godwit/protos/godwit/v1"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/remote"
 )
 
@@ -118,16 +118,16 @@ var (
 	notStdout     = condition{holds: func(u use) bool { return !u.stdout }, otherwise: "with standard output as the destination"}
 	withServer    = condition{holds: func(u use) bool { return u.server }, otherwise: "without --server"}
 	withoutServer = condition{holds: func(u use) bool { return !u.server }, otherwise: "with --server"}
-	toFile        = condition{holds: func(u use) bool { return !locator.SchemeOf(u.GetDestination().GetUrl()).HasBuckets() }, otherwise: "on a destination in S3"}
+	toFile        = condition{holds: func(u use) bool { return !place.SchemeOf(u.GetDestination().GetUrl()).HasBuckets() }, otherwise: "on a destination in S3"}
 	notSkipping   = condition{holds: func(u use) bool { return u.GetIfExists() != pb.ExistsPolicy_SKIP }, otherwise: "with --if-exists skip"}
-	overHTTP      = condition{holds: func(u use) bool { return u.uses(locator.Scheme.OverHTTP) }, otherwise: "without an http:// or https:// URL"}
+	overHTTP      = condition{holds: func(u use) bool { return u.uses(place.Scheme.OverHTTP) }, otherwise: "without an http:// or https:// URL"}
 	withSSH       = condition{holds: func(u use) bool { return u.uses(overSSH) }, otherwise: "without an sftp:// URL"}
-	notInStore    = condition{holds: func(u use) bool { return u.uses(locator.Scheme.HasHost) }, otherwise: "on s3:// and file:// URLs; S3 is reached with the AWS settings"}
+	notInStore    = condition{holds: func(u use) bool { return u.uses(place.Scheme.HasHost) }, otherwise: "on s3:// and file:// URLs; S3 is reached with the AWS settings"}
 	// An http:// URL may redirect to https, and a proxy may speak TLS.
 	mayUseTLS = condition{
 		holds: func(u use) bool {
-			return u.uses(func(s locator.Scheme) bool {
-				return s.OverHTTP() || s.TLS || s.HasHost() && locator.SchemeOf(u.GetNetwork().GetProxy()).TLS
+			return u.uses(func(s place.Scheme) bool {
+				return s.OverHTTP() || s.TLS || s.HasHost() && place.SchemeOf(u.GetNetwork().GetProxy()).TLS
 			})
 		},
 		otherwise: "on ftp://, sftp://, s3:// and file:// URLs; FTP with TLS is ftps://, and S3 is reached with the AWS settings",
@@ -168,10 +168,10 @@ func notEmpty(flag string) condition {
 	return condition{func(u use) bool { return u.flags.Lookup(flag).Value.String() != "" }, "with an empty value, so nothing would be checked", true}
 }
 
-func overSSH(s locator.Scheme) bool { return s.SSH }
+func overSSH(s place.Scheme) bool { return s.SSH }
 
 // unverified reports whether neither a certificate nor a host key identifies the server.
-func unverified(s locator.Scheme) bool { return s.HasHost() && !s.TLS && !s.SSH }
+func unverified(s place.Scheme) bool { return s.HasHost() && !s.TLS && !s.SSH }
 
 func (u use) hasSSHCertificate() bool {
 	return u.uses(overSSH) && login.IsSSHCertificate(u.flags.Lookup("cert").Value.String())
@@ -182,32 +182,32 @@ func (u use) isOn(flag string) bool { return u.flags.Lookup(flag).Value.String()
 // namesObject reports whether the value of a flag is an s3:// URL.
 func (u use) namesObject(flag string) bool {
 	f := u.flags.Lookup(flag)
-	return f != nil && locator.SchemeOf(f.Value.String()).HasBuckets()
+	return f != nil && place.SchemeOf(f.Value.String()).HasBuckets()
 }
 
 func (u use) uploads() bool { return u.GetDirection() == pb.Transfer_UPLOAD }
 
 // uses reports whether has is true for the scheme of any of the transfer's URLs that may name a
 // server.
-func (u use) uses(has func(locator.Scheme) bool) bool {
-	matches := locator.Where(has)
+func (u use) uses(has func(place.Scheme) bool) bool {
+	matches := place.Where(has)
 	if u.uploads() {
-		return u.sendsTo(has) || locator.SchemeOf(u.GetSource().GetUrl()).HasHost() && matches(u.GetSource().GetUrl())
+		return u.sendsTo(has) || place.SchemeOf(u.GetSource().GetUrl()).HasHost() && matches(u.GetSource().GetUrl())
 	}
 	return matches(u.GetSource().GetUrl()) || slices.ContainsFunc(u.GetMirrors(), func(m *pb.Endpoint) bool { return matches(m.GetUrl()) })
 }
 
 // sendsTo reports whether the transfer is an upload and has is true for the scheme of its
 // destination.
-func (u use) sendsTo(has func(locator.Scheme) bool) bool {
-	return u.uploads() && has(locator.SchemeOf(u.GetDestination().GetUrl()))
+func (u use) sendsTo(has func(place.Scheme) bool) bool {
+	return u.uploads() && has(place.SchemeOf(u.GetDestination().GetUrl()))
 }
 
 // canFailIfExists reports false only for an HTTP upload with the if-exists policy FAIL. The command
 // must catch this case, because a node cannot distinguish FAIL from the default. Nodes reject the
 // other policies themselves.
 func (u use) canFailIfExists() bool {
-	return !u.sendsTo(locator.Scheme.TakesHTTPOptions) || u.GetIfExists() != pb.ExistsPolicy_FAIL
+	return !u.sendsTo(place.Scheme.TakesHTTPOptions) || u.GetIfExists() != pb.ExistsPolicy_FAIL
 }
 
 // mayAnnounce reports whether the protocol of an upload can have headers that announce its content.
@@ -218,7 +218,7 @@ func (u use) mayAnnounce() bool {
 func (u use) mayHaveParts() bool {
 	protocol := remote.Protocol(u.GetUpload().GetProtocol())
 	whole := protocol == remote.ProtocolPut || protocol == remote.ProtocolPost || u.GetUpload().GetForm() != nil
-	return !whole && !u.sendsTo(locator.Scheme.ServesFiles)
+	return !whole && !u.sendsTo(place.Scheme.ServesFiles)
 }
 
 // checkScopes warns about each flag that has no effect on any transfer of a command. If the flag's

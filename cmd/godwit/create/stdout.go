@@ -9,7 +9,7 @@ import (
 	"godwit/cmd/godwit/failure"
 	"godwit/cmd/godwit/terminal"
 	"godwit/storage/disk"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -24,7 +24,7 @@ func (g *getCommand) stdoutFile(url string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	file, lock, err := lockFreeName(filepath.Join(dir, "stdout", request.DeriveID(locator.RedactURL(url), "-")))
+	file, lock, err := lockFreeName(filepath.Join(dir, "stdout", request.DeriveID(place.RedactURL(url), "-")))
 	if err != nil {
 		return "", failure.Usagef("the data folder cannot be used: %s; name another one with --data-dir", terminal.Printable(err.Error()))
 	}

@@ -19,7 +19,7 @@ import (
 	"godwit/cmd/godwit/syncs"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -167,7 +167,7 @@ func (c *syncCommand) with(ctx context.Context, source, destination string, do f
 		return err
 	}
 	if c.flags.inPlace {
-		if !locator.SchemeOf(want.GetTemplate().GetDestination().GetUrl()).InPlace {
+		if !place.SchemeOf(want.GetTemplate().GetDestination().GetUrl()).InPlace {
 			return failure.Usagef("--inplace needs a DST on an SFTP or FTP server")
 		}
 		want.Template.Direction, want.Template.Upload = pb.Transfer_UPLOAD, &pb.Upload{Inplace: true}
@@ -180,7 +180,7 @@ func (c *syncCommand) with(ctx context.Context, source, destination string, do f
 		if backup.GetRemote() != want.GetTemplate().GetDestination().GetRemote() {
 			return failure.Usagef("--backup-dir and DST must both be in the same remote, or in none")
 		}
-		want.BackupDir, _ = locator.CutLogin(backup.GetUrl())
+		want.BackupDir, _ = place.CutLogin(backup.GetUrl())
 	}
 	return g.Target.With(ctx, g.App, func(s *session.Session) error {
 		if want.Checksums, err = c.checksums(ctx, s, want.GetTemplate().GetSource()); err != nil {
@@ -204,7 +204,7 @@ func (c *syncCommand) template(source, destination string) (t *pb.Transfer, err 
 	if err := f.places.ApplyFlags(t.GetSource(), t.GetDestination()); err != nil {
 		return nil, err
 	}
-	two := locator.SchemeOf(t.GetSource().GetUrl()).HasHost() && locator.SchemeOf(t.GetDestination().GetUrl()).HasHost()
+	two := place.SchemeOf(t.GetSource().GetUrl()).HasHost() && place.SchemeOf(t.GetDestination().GetUrl()).HasHost()
 	if two && (f.network.user != "" || len(f.headers) > 0) {
 		return nil, failure.Usagef("with two servers, --user and --header do not say which one they are for; " +
 			"use --source-user, --dest-user, --source-header and --dest-header")
@@ -216,7 +216,7 @@ func (c *syncCommand) template(source, destination string) (t *pb.Transfer, err 
 		return nil, err
 	}
 	scope := &pb.Transfer{Source: t.GetSource(), Destination: t.GetDestination()}
-	if locator.SchemeOf(t.GetDestination().GetUrl()).HasHost() {
+	if place.SchemeOf(t.GetDestination().GetUrl()).HasHost() {
 		scope.Direction = pb.Transfer_UPLOAD
 	}
 	return t, checkScopesOf(&g.Job, f.set, []use{{Transfer: scope}}, syncScopes)
@@ -226,7 +226,7 @@ func (c *syncCommand) template(source, destination string) (t *pb.Transfer, err 
 // reports that both ends are on servers.
 func (c *syncCommand) connect(end *pb.Endpoint, own *endFlags, two bool) (err error) {
 	f := &c.get.spec
-	if err := own.check(f.set, end); err != nil || !locator.SchemeOf(end.GetUrl()).HasHost() {
+	if err := own.check(f.set, end); err != nil || !place.SchemeOf(end.GetUrl()).HasHost() {
 		return err
 	}
 	network := f.network
@@ -252,11 +252,11 @@ func (c *syncCommand) connect(end *pb.Endpoint, own *endFlags, two bool) (err er
 // web address.
 func (c *syncCommand) locate(arg, what string) (*pb.Endpoint, error) {
 	arg = c.get.expandHost(arg)
-	place, err := c.get.spec.places.Locate(arg)
-	if err != nil || place.GetRemote() != "" {
-		return place, err
+	at, err := c.get.spec.places.Locate(arg)
+	if err != nil || at.GetRemote() != "" {
+		return at, err
 	}
-	if url := address.Complete(arg); strings.Contains(arg, "://") || locator.SchemeOf(url).SSH {
+	if url := address.Complete(arg); strings.Contains(arg, "://") || place.SchemeOf(url).SSH {
 		return &pb.Endpoint{Url: url}, nil
 	}
 	if arg == "" || arg == "-" {
@@ -266,5 +266,5 @@ func (c *syncCommand) locate(arg, what string) (*pb.Endpoint, error) {
 	if err != nil {
 		return nil, failure.Unreadable("the current folder", err)
 	}
-	return &pb.Endpoint{Url: locator.FileURL(path)}, nil
+	return &pb.Endpoint{Url: place.FileURL(path)}, nil
 }

@@ -15,7 +15,7 @@ import (
 	"godwit/internal/manifest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
 // maxProbedFiles bounds the listing that tells what the paths of a checksum file are relative to.
@@ -53,7 +53,7 @@ func (c *syncCommand) checksums(ctx context.Context, s *session.Session, source 
 // relativeToSource removes the source's own path from the paths of checksums, which have it if they
 // were computed outside the source.
 func relativeToSource(ctx context.Context, s *session.Session, source *pb.Endpoint, sums map[string]string) map[string]string {
-	folder, e := locator.ParseFolder(source.GetUrl(), "")
+	folder, e := place.ParseFolder(source.GetUrl(), "")
 	if e != nil {
 		return sums // the sync reports an invalid URL
 	}
@@ -65,7 +65,7 @@ func relativeToSource(ctx context.Context, s *session.Session, source *pb.Endpoi
 		return sums
 	}
 	subfolder := proto.CloneOf(source)
-	subfolder.Url = locator.BelowURL(folder.String(), prefix)
+	subfolder.Url = place.BelowURL(folder.String(), prefix)
 	if meansSubfolder(ctx, s, subfolder, prefix, sums) {
 		return sums
 	}
@@ -74,7 +74,7 @@ func relativeToSource(ctx context.Context, s *session.Session, source *pb.Endpoi
 
 // outsidePrefixes returns the paths of a folder that no path inside it can begin with: absolute
 // ones, and one that begins with "..".
-func outsidePrefixes(folder locator.Location) []string {
+func outsidePrefixes(folder place.Location) []string {
 	prefixes := []string{"/" + strings.TrimPrefix(folder.Path, "/")}
 	if !folder.Scheme.IsLocal() {
 		return prefixes
@@ -92,7 +92,7 @@ func outsidePrefixes(folder locator.Location) []string {
 
 // repeatedFolders returns the end of a folder's path, such as "srv/data/" or "data/", that most
 // paths begin with. It returns "" if none does.
-func repeatedFolders(folder locator.Location, sums map[string]string) (best string) {
+func repeatedFolders(folder place.Location, sums map[string]string) (best string) {
 	most := 0
 	prefix := strings.TrimPrefix(path.Join(folder.Host, folder.Path), "/") + "/"
 	for prefix != "" {

@@ -13,7 +13,7 @@ import (
 	"godwit/cmd/godwit/option"
 	"godwit/internal/textfile"
 	pb "godwit/protos/godwit/v1"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
 // syncFlags are the flags that say which files a sync selects and what it does with them.
@@ -136,7 +136,7 @@ func (f *syncFlags) hook() (hook *pb.Webhook, err error) {
 		}
 		return nil, nil
 	}
-	bare, userinfo := locator.CutLogin(f.webhook)
+	bare, userinfo := place.CutLogin(f.webhook)
 	hook = &pb.Webhook{Url: bare, Headers: login.Add(nil, userinfo)}
 	if f.secretFile != "" {
 		if hook.Secret, err = option.Secret("--webhook-secret-file", f.secretFile); err == nil && hook.GetSecret() == "" {

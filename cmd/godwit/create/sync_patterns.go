@@ -10,7 +10,7 @@ import (
 	"godwit/cmd/godwit/terminal"
 	"godwit/internal/textfile"
 	pb "godwit/protos/godwit/v1"
-	"godwit/transfer/tree"
+	"godwit/transfer/syncs"
 )
 
 // maxPatternWarnings is the number of patterns that get a warning of their own.
@@ -38,7 +38,7 @@ func listedPatterns(content []byte) (patterns []string, err error) {
 // checkPatterns refuses invalid patterns, which a node of an earlier version would accept, and warns
 // of doubtful ones. The argument source is SRC as it was typed.
 func (c *syncCommand) checkPatterns(m *pb.SyncFilter, source string) error {
-	selection := tree.Filter{Include: m.GetInclude(), Exclude: m.GetExclude()}.Compile()
+	selection := syncs.Filter{Include: m.GetInclude(), Exclude: m.GetExclude()}.Compile()
 	if e := selection.Err(); e != nil {
 		return e
 	}

@@ -11,7 +11,7 @@ import (
 	"godwit/cmd/godwit/progress"
 	"godwit/cmd/godwit/terminal"
 	pb "godwit/protos/godwit/v1"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
 // groupID is the id of the completion group that all downloads are in.
@@ -111,7 +111,7 @@ func (p *demoRun) submit(ctx context.Context) (err error) {
 	for n, d := range p.downloads {
 		d.last, err = p.api.Create(ctx, &pb.Transfer{
 			Id: fmt.Sprintf("demo-%d", n+1), Direction: pb.Transfer_DOWNLOAD, CompletionGroup: groupID,
-			Source: &pb.Endpoint{Url: p.server.url + "/" + d.name}, Destination: &pb.Endpoint{Url: locator.FileURL(p.path("files/" + d.name))},
+			Source: &pb.Endpoint{Url: p.server.url + "/" + d.name}, Destination: &pb.Endpoint{Url: place.FileURL(p.path("files/" + d.name))},
 			Digest: "sha256", PartSize: p.partSize(), Connections: connections,
 		}, true)
 		if err != nil {

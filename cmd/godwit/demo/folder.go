@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 
 	pb "godwit/protos/godwit/v1"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
 // The folder that the demo syncs.
@@ -43,7 +43,7 @@ func (p *demoRun) startSync(ctx context.Context) error {
 		}
 	}
 	_, err := p.api.CreateSync(ctx, &pb.CreateSyncRequest{Run: true, Sync: &pb.Sync{Name: syncName, Template: &pb.Transfer{
-		Source: &pb.Endpoint{Url: locator.FileURL(p.path(sourceFolder) + "/")}, Destination: &pb.Endpoint{Url: locator.FileURL(p.path(copyFolder) + "/")},
+		Source: &pb.Endpoint{Url: place.FileURL(p.path(sourceFolder) + "/")}, Destination: &pb.Endpoint{Url: place.FileURL(p.path(copyFolder) + "/")},
 		LimitRate: int64(folderFiles * folderFileSize / (0.7 * p.pace.Seconds())),
 	}}})
 	return err

@@ -16,7 +16,7 @@ import (
 	"godwit/internal/textfile"
 	"godwit/node"
 	pb "godwit/protos/godwit/v1"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
 // Cookies are the cookies of a command. A nil *Cookies has none.
@@ -72,7 +72,7 @@ func (c *Cookies) Load(flag, file string, warn func(string)) error {
 // the cookies are also sent when a service runs the transfer or another command resumes it.
 func (c *Cookies) Add(headers []*pb.Header, to string) []*pb.Header {
 	u, err := url.Parse(to)
-	if c == nil || c.warn == nil || err != nil || !locator.SchemeOf(to).OverHTTP() {
+	if c == nil || c.warn == nil || err != nil || !place.SchemeOf(to).OverHTTP() {
 		return headers
 	}
 	valid, expired := c.loaded.Names(u)
@@ -91,7 +91,7 @@ func (c *Cookies) Add(headers []*pb.Header, to string) []*pb.Header {
 // whether the URL has more cookies than before.
 func (c *Cookies) AddReceived(headers []*pb.Header, to string) (_ []*pb.Header, added bool) {
 	u, err := url.Parse(to)
-	if c == nil || err != nil || !locator.SchemeOf(to).TakesHTTPOptions() {
+	if c == nil || err != nil || !place.SchemeOf(to).TakesHTTPOptions() {
 		return headers, false
 	}
 	before, _ := c.loaded.Names(u)

@@ -8,17 +8,17 @@ import (
 
 	"godwit/cmd/godwit/terminal"
 	pb "godwit/protos/godwit/v1"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
 // Name returns a short name for a transfer: the last segment of its destination. For an upload it
 // uses the source instead, unless there is none or the source was spooled.
 func Name(t *pb.Transfer) string {
-	place := t.GetDestination().GetUrl()
+	at := t.GetDestination().GetUrl()
 	if source := t.GetSource().GetUrl(); source != "" && t.GetDirection() == pb.Transfer_UPLOAD && !t.GetUpload().GetSpooled() {
-		place = source
+		at = source
 	}
-	return terminal.Printable(path.Base(locator.Literal(place)))
+	return terminal.Printable(path.Base(place.Literal(at)))
 }
 
 // Direction returns the direction of a transfer as one word.
@@ -115,7 +115,7 @@ func pauseText(t *pb.Transfer, reason pb.Transfer_PauseReason) string {
 // CodeMisleads reports whether the error of a transfer has an HTTP error code although the transfer
 // uses SFTP or FTP, which share these codes.
 func CodeMisleads(t *pb.Transfer) bool {
-	source, destination := locator.SchemeOf(t.GetSource().GetUrl()), locator.SchemeOf(t.GetDestination().GetUrl())
+	source, destination := place.SchemeOf(t.GetSource().GetUrl()), place.SchemeOf(t.GetDestination().GetUrl())
 	return strings.HasPrefix(t.GetError().GetCode(), "http.") &&
 		(source.HasHost() || destination.HasHost()) && !source.OverHTTP() && !destination.OverHTTP()
 }

@@ -17,7 +17,7 @@ import (
 	"godwit/cmd/godwit/option"
 	"godwit/internal/textfile"
 	pb "godwit/protos/godwit/v1"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/remote"
 )
 
@@ -75,7 +75,7 @@ func (f *settingFlags) remote(a *cli.App, current *pb.Remote) (r *pb.Remote, err
 	if !f.set.Changed("user") {
 		user = cmp.Or(user, current.GetUser())
 	}
-	r.User, r.Secret, err = parseSecret(text, locator.SchemeOf(cmp.Or(r.GetUrl(), current.GetUrl())), user)
+	r.User, r.Secret, err = parseSecret(text, place.SchemeOf(cmp.Or(r.GetUrl(), current.GetUrl())), user)
 	return r, err
 }
 
@@ -96,8 +96,8 @@ func (f *settingFlags) changedFields(r *pb.Remote) (fields []string) {
 }
 
 // setURL sets the root of a remote to a URL or a local path, and takes the login from the URL.
-func setURL(r *pb.Remote, place string) error {
-	url, userinfo := locator.CutLogin(address.Complete(place))
+func setURL(r *pb.Remote, at string) error {
+	url, userinfo := place.CutLogin(address.Complete(at))
 	if _, _, short := remote.Cut(url); short {
 		return failure.Usagef("a remote is created from a URL or a local path, not from another remote; write ./ before a path with a colon")
 	}
@@ -106,7 +106,7 @@ func setURL(r *pb.Remote, place string) error {
 		if err != nil {
 			return failure.Unreadable("URL", err)
 		}
-		url = locator.FileURL(path)
+		url = place.FileURL(path)
 	}
 	user, password, _ := strings.Cut(userinfo, ":")
 	if r.Url, r.User = url, cmp.Or(r.GetUser(), user); password != "" {
@@ -143,7 +143,7 @@ func readText(flag, name string, stdin io.Reader) (string, error) {
 
 // parseSecret parses the text of a secret file for a remote with the given scheme. user is the user
 // name, if it is known. Errors never quote the text.
-func parseSecret(text string, scheme locator.Scheme, user string) (string, *pb.RemoteSecret, error) {
+func parseSecret(text string, scheme place.Scheme, user string) (string, *pb.RemoteSecret, error) {
 	if strings.Contains(text, "-----BEGIN ") {
 		return user, &pb.RemoteSecret{PrivateKey: text}, checkPrivateKey(text)
 	}

@@ -19,7 +19,7 @@ import (
 	"godwit/node/translate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/remote"
 )
 
@@ -158,15 +158,15 @@ func (p *Places) Short(m *pb.Endpoint) string {
 		return m.GetUrl()
 	}
 	path := strings.TrimPrefix(m.GetUrl(), r.GetUrl())
-	if !locator.SchemeOf(m.GetUrl()).HasBuckets() {
-		path = locator.DecodeEscapes(path)
+	if !place.SchemeOf(m.GetUrl()).HasBuckets() {
+		path = place.DecodeEscapes(path)
 	}
 	return r.GetName() + ":" + path
 }
 
 // TakesFlags reports whether the flags for S3 apply to an endpoint.
 func TakesFlags(m *pb.Endpoint) bool {
-	return m.GetRemote() == "" && locator.SchemeOf(m.GetUrl()).HasBuckets()
+	return m.GetRemote() == "" && place.SchemeOf(m.GetUrl()).HasBuckets()
 }
 
 // ApplyFlags adds the flags for S3 to a source and a destination, each of which may be nil.

@@ -19,7 +19,7 @@ import (
 	"godwit/cmd/godwit/failure"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/chars"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/remote"
 )
 
@@ -127,7 +127,7 @@ func (c rcloneConfig) section(name string, aliases int) (*section, error) {
 	case "webdav":
 		s.webdav()
 	case "local":
-		s.remote.Url, s.notes = locator.FileURL("/"), []string{"paths begin at /, not at the current folder"}
+		s.remote.Url, s.notes = place.FileURL("/"), []string{"paths begin at /, not at the current folder"}
 	case "alias":
 		return c.alias(s.take("remote"), aliases+1)
 	case "":
@@ -150,7 +150,7 @@ func (c rcloneConfig) alias(target string, aliases int) (*section, error) {
 	name, path, _ := strings.Cut(target, ":")
 	switch {
 	case strings.HasPrefix(target, "/"):
-		return &section{remote: &pb.Remote{Url: locator.FileURL(strings.TrimSuffix(target, "/") + "/")}}, nil
+		return &section{remote: &pb.Remote{Url: place.FileURL(strings.TrimSuffix(target, "/") + "/")}}, nil
 	case aliases > maxAliases:
 		return nil, errors.New("the alias leads in a circle")
 	case c.sections[name] == nil || name == target:
@@ -162,7 +162,7 @@ func (c rcloneConfig) alias(target string, aliases int) (*section, error) {
 	}
 	root := s.remote.GetUrl()
 	if strings.HasPrefix(path, "/") && remote.IsHome(root) {
-		if root = strings.TrimSuffix(root, "~/"); !locator.SchemeOf(root).SSH {
+		if root = strings.TrimSuffix(root, "~/"); !place.SchemeOf(root).SSH {
 			root += "/" // the path of an FTP URL is absolute after two slashes
 		}
 	}
@@ -207,7 +207,7 @@ func (s *section) refuse(keys ...string) {
 func (s *section) s3() {
 	s.refuse("sse_customer_key", "sse_customer_key_base64", "v2_auth", "role_arn", "version_at", "shared_credentials_file")
 	settings := &pb.S3Settings{Endpoint: s.take("endpoint"), Region: s.take("region"), RequesterPays: s.takeBool("requester_pays")}
-	s.remote.Url, s.remote.S3 = locator.ObjectURL(""), settings
+	s.remote.Url, s.remote.S3 = place.ObjectURL(""), settings
 	secret := &pb.RemoteSecret{AccessKeyId: s.take("access_key_id"), SecretAccessKey: s.take("secret_access_key"), SessionToken: s.take("session_token")}
 	fromEnvironment, provider := s.takeBool("env_auth"), s.take("provider")
 	switch {
@@ -306,8 +306,8 @@ func (s *section) ftp() {
 }
 
 func (s *section) web() {
-	url, userinfo := locator.CutLogin(s.take("url"))
-	if !locator.SchemeOf(url).TakesHTTPOptions() {
+	url, userinfo := place.CutLogin(s.take("url"))
+	if !place.SchemeOf(url).TakesHTTPOptions() {
 		s.skip("the section has no http:// or https:// URL")
 	}
 	user, password, _ := strings.Cut(userinfo, ":")
@@ -323,7 +323,7 @@ func (s *section) webdav() {
 	}
 	s.web()
 	_, rest, _ := strings.Cut(s.remote.GetUrl(), "://")
-	s.remote.Url = map[bool]string{false: "webdav://", true: "webdavs://"}[locator.SchemeOf(s.remote.GetUrl()).TLS] + rest
+	s.remote.Url = map[bool]string{false: "webdav://", true: "webdavs://"}[place.SchemeOf(s.remote.GetUrl()).TLS] + rest
 	s.login()
 	if token := s.take("bearer_token"); token != "" {
 		s.remote.User, s.remote.Secret = "", &pb.RemoteSecret{Token: token}

@@ -11,7 +11,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	pb "godwit/protos/godwit/v1"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/remote"
 )
 
@@ -127,7 +127,7 @@ func TestParseSecret(t *testing.T) {
 		{"ftp", "", "\n", "", nil},
 		{"sftp", "", "-----BEGIN CANARY-----", "", nil},
 	} {
-		user, got, err := parseSecret(tc.text, locator.SchemeNamed(tc.scheme), tc.user)
+		user, got, err := parseSecret(tc.text, place.SchemeNamed(tc.scheme), tc.user)
 		if tc.want == nil && (err == nil || strings.Contains(err.Error(), "CANARY")) || tc.want != nil && (user != tc.wantUser || !proto.Equal(got, tc.want)) {
 			t.Errorf("%q: %q, %v, %v", tc.text, user, got, err)
 		}
@@ -137,7 +137,7 @@ func TestParseSecret(t *testing.T) {
 func FuzzParseSecret(f *testing.F) {
 	f.Add("bob:password\n", "bob")
 	f.Fuzz(func(t *testing.T, text, user string) {
-		for _, scheme := range locator.Schemes() {
+		for _, scheme := range place.Schemes() {
 			if _, secret, err := parseSecret(text, scheme, user); (err == nil) && secret == nil {
 				t.Errorf("%q gives neither a secret nor an error", text)
 			}

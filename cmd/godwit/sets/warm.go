@@ -21,7 +21,7 @@ import (
 	"godwit/internal/manifest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/warm"
 )
 
@@ -201,8 +201,8 @@ func (f *warmFlags) request(name string) (*pb.WarmSet, error) {
 	if download.Headers, err = option.Headers(f.headers); err != nil {
 		return nil, err
 	}
-	if locator.SchemeOf(from.GetUrl()).IsRemote() || from.GetRemote() != "" {
-		bare, userinfo := locator.CutLogin(from.GetUrl())
+	if place.SchemeOf(from.GetUrl()).IsRemote() || from.GetRemote() != "" {
+		bare, userinfo := place.CutLogin(from.GetUrl())
 		from.Url, download.Source, download.Headers = bare, from, login.Add(download.GetHeaders(), userinfo)
 	} else if set.Manifest, err = readList(f.manifest); err != nil {
 		return nil, err

@@ -8,7 +8,7 @@ import (
 	"godwit/cmd/godwit/login"
 	"godwit/cmd/godwit/option"
 	pb "godwit/protos/godwit/v1"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
 // webhookFlags specify which receiver a task calls, and how.
@@ -30,7 +30,7 @@ func (f *webhookFlags) add(cmd *cobra.Command) {
 
 // message returns the webhook of the flags.
 func (f *webhookFlags) message() (*pb.Webhook, error) {
-	bare, userinfo := locator.CutLogin(f.url)
+	bare, userinfo := place.CutLogin(f.url)
 	hook := &pb.Webhook{Url: bare}
 	if f.format != "" {
 		hook.Format = option.Enum[pb.Webhook_Format](pb.Webhook_Format_value, f.format).Enum()

@@ -18,7 +18,7 @@ import (
 	"godwit/cmd/godwit/terminal"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
 // maxSeries limits how many ids of a series (ID, ID-2, ID-3…) a command tries before it gives up. A
@@ -307,7 +307,7 @@ func sourceChanged(t *pb.Transfer) bool {
 // fileChanged reports whether a source file has a different modification time or size. A size of -1
 // means unknown.
 func fileChanged(source string, modified *timestamppb.Timestamp, size int64) bool {
-	path, isFile := locator.FilePath(source)
+	path, isFile := place.FilePath(source)
 	if !isFile || modified == nil {
 		return false
 	}
@@ -323,7 +323,7 @@ func resultInPlace(s *session.Session, ctx context.Context, t *pb.Transfer) (boo
 		return true, nil
 	}
 	size := t.GetProgress().GetBytesDone()
-	if path, isFile := locator.FilePath(t.GetDestination().GetUrl()); isFile && s.Embedded() {
+	if path, isFile := place.FilePath(t.GetDestination().GetUrl()); isFile && s.Embedded() {
 		info, err := os.Stat(path)
 		return err == nil && sameSize(info, t, size), nil
 	}

@@ -15,7 +15,7 @@ import (
 	"godwit/cmd/godwit/terminal"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/remote"
 )
 
@@ -64,7 +64,7 @@ func shownPlace(e *pb.Endpoint) string {
 	if e.GetUrl() == "" {
 		return ""
 	}
-	return address.Printable(locator.ShownLocation(e.GetUrl()))
+	return address.Printable(place.ShownLocation(e.GetUrl()))
 }
 
 // withSubject puts a URL or path before a message that does not contain it yet.
@@ -72,8 +72,8 @@ func withSubject(subject, message string) string {
 	if strings.Contains(message, subject) {
 		return message
 	}
-	if name, isObject := locator.ObjectName(subject); isObject && strings.HasPrefix(message, name+":") {
-		return locator.ObjectURL(message)
+	if name, isObject := place.ObjectName(subject); isObject && strings.HasPrefix(message, name+":") {
+		return place.ObjectURL(message)
 	}
 	return subject + ": " + message
 }
@@ -100,7 +100,7 @@ func (j *Job) adviceFor(t *pb.Transfer, e *client.Error) string {
 // adviceForStatus returns what to do about the HTTP status with which a transfer has failed, or "".
 func adviceForStatus(t *pb.Transfer) string {
 	status := t.GetError().GetWebErrorStatus()
-	sends := locator.SchemeOf(t.GetDestination().GetUrl()).TakesHTTPOptions() && !strings.HasPrefix(t.GetError().GetMessage(), "source: ")
+	sends := place.SchemeOf(t.GetDestination().GetUrl()).TakesHTTPOptions() && !strings.HasPrefix(t.GetError().GetMessage(), "source: ")
 	switch {
 	case status == "UNAUTHORIZED":
 		return "The server requires a valid login: pass --user USER:PASSWORD, or a token with --header."

@@ -9,14 +9,14 @@ import (
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/current"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
 // sentCurrentVersion reports whether the source of a completed upload is still the version that was
 // sent. Only sources in S3 or on a server are checked. It reports true for any other source, and
 // for an object that is gone.
 func (q *acquirer) sentCurrentVersion(ctx context.Context, done, want *pb.Transfer) (bool, error) {
-	scheme, upload := locator.SchemeOf(want.GetSource().GetUrl()), done.GetUpload()
+	scheme, upload := place.SchemeOf(want.GetSource().GetUrl()), done.GetUpload()
 	switch {
 	case done.GetDirection() != pb.Transfer_UPLOAD || !scheme.IsRemote() || upload.GetSpooled():
 		return true, nil
@@ -46,7 +46,7 @@ func (q *acquirer) sentCurrentVersion(ctx context.Context, done, want *pb.Transf
 
 // wasSettled reports whether the version that an upload has sent identifies a single content. The
 // current response of the source shows whether its clock is behind.
-func wasSettled(scheme locator.Scheme, done *pb.Transfer, now *pb.InspectSourceResponse) bool {
+func wasSettled(scheme place.Scheme, done *pb.Transfer, now *pb.InspectSourceResponse) bool {
 	upload := done.GetUpload()
 	sent := current.Observation{Scheme: scheme, ETag: upload.GetSourceEtag(), At: done.GetCreateTime().AsTime()}
 	if upload.GetSourceTime() != nil {

@@ -17,7 +17,7 @@ import (
 	"godwit/node/translate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
 // acquireDownload resumes the last download to the same destination even if its options differ, for
@@ -50,7 +50,7 @@ func (q *acquirer) acquireDownload(ctx context.Context, want *pb.Transfer) (acqu
 // that wrote to it, or nil.
 func (q *acquirer) lastDownloadTo(ctx context.Context, to *pb.Endpoint) (*pb.Transfer, error) {
 	destination := destinationKey(to)
-	if t := q.last[destination]; t.GetStatus() == pb.Transfer_COMPLETED && locator.SchemeOf(destination).IsLocal() {
+	if t := q.last[destination]; t.GetStatus() == pb.Transfer_COMPLETED && place.SchemeOf(destination).IsLocal() {
 		return t, nil // the usual case when a list is fetched again
 	}
 	found := lastDownloads{}
@@ -181,7 +181,7 @@ func numberInSeries(id, base string) int {
 // checkDestinationFree returns an error if the destination exists and must not be overwritten, so
 // that nothing is fetched in vain.
 func checkDestinationFree(s *session.Session, want *pb.Transfer) error {
-	path, isFile := locator.FilePath(want.GetDestination().GetUrl())
+	path, isFile := place.FilePath(want.GetDestination().GetUrl())
 	policy := want.GetIfExists()
 	if !isFile || !s.Embedded() || policy == pb.ExistsPolicy_OVERWRITE || policy == pb.ExistsPolicy_SKIP ||
 		want.GetContinueFrom().GetUrl() == want.GetDestination().GetUrl() {

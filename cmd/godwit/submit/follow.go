@@ -16,7 +16,7 @@ import (
 	"godwit/cmd/godwit/session"
 	"godwit/cmd/godwit/terminal"
 	pb "godwit/protos/godwit/v1"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
 // followOne shows a transfer until it has ended, and returns its last state. The error comes from
@@ -114,5 +114,5 @@ func (j *Job) ToStdout(ctx context.Context, s *session.Session, want *pb.Transfe
 	if err != nil {
 		return err
 	}
-	return os.Remove(locator.NameInStore(want.GetDestination().GetUrl()))
+	return os.Remove(place.NameInStore(want.GetDestination().GetUrl()))
 }

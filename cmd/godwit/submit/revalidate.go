@@ -22,7 +22,7 @@ import (
 	"godwit/transfer"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -40,7 +40,7 @@ func (q *acquirer) revalidate(ctx context.Context, last, want *pb.Transfer) (fou
 	}
 	// Ids are derived from the source and the destination, so a matching id means the same URL.
 	sameURL := strings.HasPrefix(last.GetId(), want.GetId())
-	if sameURL && !locator.SchemeOf(want.GetSource().GetUrl()).IsStore() {
+	if sameURL && !place.SchemeOf(want.GetSource().GetUrl()).IsStore() {
 		return acquired{t: last, done: true}, false, nil
 	}
 	found, over, err = q.findResult(ctx, last, want)
@@ -76,7 +76,7 @@ func (q *acquirer) findResult(ctx context.Context, last, want *pb.Transfer) (fou
 
 // localFile returns the path of the destination if the embedded node writes it, or "".
 func localFile(s *session.Session, t *pb.Transfer) string {
-	path, isFile := locator.FilePath(t.GetDestination().GetUrl())
+	path, isFile := place.FilePath(t.GetDestination().GetUrl())
 	if !isFile || !s.Embedded() {
 		return ""
 	}
@@ -95,7 +95,7 @@ func throughAbsoluteLink(s *session.Session, t *pb.Transfer) *pb.Transfer {
 		return t // the transfer will report the broken link
 	}
 	t = proto.CloneOf(t)
-	t.Destination.Url = locator.FileURL(file)
+	t.Destination.Url = place.FileURL(file)
 	return t
 }
 

@@ -11,7 +11,7 @@ import (
 	"godwit/cmd/godwit/session"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
 // clockTolerance is how far the clock of a file server may be from that of the node.
@@ -22,7 +22,7 @@ const clockTolerance = 2 * time.Second
 // accepted.
 func (q *acquirer) uploadInPlace(ctx context.Context, done, want *pb.Transfer) (bool, error) {
 	to := want.GetDestination()
-	if done.GetDirection() != pb.Transfer_UPLOAD || !locator.SchemeOf(to.GetUrl()).ServesFiles() {
+	if done.GetDirection() != pb.Transfer_UPLOAD || !place.SchemeOf(to.GetUrl()).ServesFiles() {
 		return true, nil
 	}
 	file := &pb.Transfer{
@@ -99,7 +99,7 @@ func mayHaveWritten(t *pb.Transfer) bool {
 // uploadedURL returns the URL of the file that an upload writes.
 func uploadedURL(t *pb.Transfer) string {
 	if name := t.GetUpload().GetName(); name != "" {
-		return locator.BelowURL(t.GetDestination().GetUrl(), name)
+		return place.BelowURL(t.GetDestination().GetUrl(), name)
 	}
 	return t.GetDestination().GetUrl()
 }

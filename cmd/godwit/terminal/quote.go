@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
 // SameCommand returns the command that resumes an interrupted get or put. That is the original
@@ -54,12 +54,12 @@ var secretInURL = regexp.MustCompile(`^[^/]*://([^/@]*:.*@|.*\?)|^[^/@\s]*:[^/]*
 func MaskArguments(message string, args []string) string {
 	for _, arg := range args {
 		value := flagValue(arg)
-		if !secretInURL.MatchString(value) || locator.SchemeOf(value).IsStore() {
+		if !secretInURL.MatchString(value) || place.SchemeOf(value).IsStore() {
 			continue
 		}
-		shown := locator.RedactURL(value)
+		shown := place.RedactURL(value)
 		if !strings.Contains(value, "://") {
-			_, shown, _ = strings.Cut(locator.RedactURL("http://"+value), "://")
+			_, shown, _ = strings.Cut(place.RedactURL("http://"+value), "://")
 		}
 		message = strings.NewReplacer(strconv.Quote(value), strconv.Quote(shown), value, shown).Replace(message)
 	}

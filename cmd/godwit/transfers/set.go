@@ -12,7 +12,7 @@ import (
 	"godwit/cmd/godwit/option"
 	"godwit/cmd/godwit/session"
 	pb "godwit/protos/godwit/v1"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
 // setFlags are the settings that can be changed.
@@ -88,7 +88,7 @@ func (f *setFlags) request(given *pflag.FlagSet) (*pb.UpdateTransferRequest, err
 	}
 	userinfo := ""
 	if given.Changed("url") {
-		f.url, userinfo = locator.CutLogin(address.Complete(f.url))
+		f.url, userinfo = place.CutLogin(address.Complete(f.url))
 		r.Url = &f.url
 	}
 	if given.Changed("limit-rate") {

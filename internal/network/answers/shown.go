@@ -7,7 +7,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/remote"
 )
 
@@ -29,7 +29,7 @@ const ChecksumPrefix = "X-Amz-Checksum-"
 
 // Shown returns the part of a response that is safe to display.
 func Shown(u *url.URL, status int, h http.Header) remote.Response {
-	r := remote.Response{ActualURL: locator.RedactURL(u.String()), StatusCode: status}
+	r := remote.Response{ActualURL: place.RedactURL(u.String()), StatusCode: status}
 	names := shownHeaders()
 	for name := range h {
 		if strings.HasPrefix(name, ChecksumPrefix) {

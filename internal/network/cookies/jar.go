@@ -14,7 +14,7 @@ import (
 	"sync"
 	"time"
 
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
 const (
@@ -198,5 +198,5 @@ func isAddress(host string) bool {
 // isSecure reports whether requests for a URL use TLS or stay on this machine.
 func isSecure(u *url.URL) bool {
 	address, _ := netip.ParseAddr(u.Hostname())
-	return locator.SchemeNamed(u.Scheme).TLS || address.IsLoopback() || hostOf(u) == "localhost"
+	return place.SchemeNamed(u.Scheme).TLS || address.IsLoopback() || hostOf(u) == "localhost"
 }

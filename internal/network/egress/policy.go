@@ -11,7 +11,7 @@ import (
 
 	"godwit/internal/network/location"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
 // Policy decides which addresses may be connected to. It is an immutable value. The zero value is
@@ -30,7 +30,7 @@ type Policy struct {
 
 // For returns the policy for URLs of a scheme, which also allows the scheme's own port.
 func (p Policy) For(scheme string) Policy {
-	s := locator.SchemeNamed(scheme)
+	s := place.SchemeNamed(scheme)
 	p.port = uint16(cmp.Or(s.PlainPort, s.Port))
 	return p
 }
@@ -144,7 +144,7 @@ func local(a netip.Addr) bool {
 // CheckURL rejects an http or https URL early if the URL alone shows a denied target: a literal
 // address in any notation, or a name that always means this machine or its metadata service. A URL
 // that passes is checked again at every dial, after resolution. The errors are *errcode.Error,
-// either from [locator.NormalizeURL] or egress.denied.
+// either from [place.NormalizeURL] or egress.denied.
 func (p Policy) CheckURL(raw string) error {
 	u, e := location.Parse(raw)
 	if e != nil {
@@ -211,7 +211,7 @@ func (p Policy) Check(u *url.URL, proxied bool) error {
 
 // portOf returns the port of a URL, or the default of its scheme.
 func portOf(u *url.URL) string {
-	return cmp.Or(u.Port(), strconv.Itoa(locator.SchemeNamed(u.Scheme).Port))
+	return cmp.Or(u.Port(), strconv.Itoa(place.SchemeNamed(u.Scheme).Port))
 }
 
 func refusal(address, message string) *errcode.Error {

@@ -7,7 +7,7 @@ import (
 	"pgregory.net/rapid"
 
 	_ "godwit/internal/seedtest"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
 func TestEscapePath(t *testing.T) {
@@ -39,7 +39,7 @@ func TestTargetsAreSentAsGiven(t *testing.T) {
 	}
 	rapid.Check(t, func(t *rapid.T) {
 		raw := "http://h.example/" + strings.Join(rapid.SliceOf(rapid.SampledFrom(pieces)).Draw(t, "path"), "")
-		canonical, e := locator.NormalizeURL(raw, "url")
+		canonical, e := place.NormalizeURL(raw, "url")
 		if e != nil {
 			t.Skip(e)
 		}

@@ -6,14 +6,14 @@ import (
 
 	"godwit/transfer/chars"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
 // Parse returns the canonical form of an absolute URL.
-func Parse(raw string) (*url.URL, *errcode.Error) { return parse(raw, locator.NormalizeURL) }
+func Parse(raw string) (*url.URL, *errcode.Error) { return parse(raw, place.NormalizeURL) }
 
 // ParseRemote is [Parse] for the URL of a file on any server.
-func ParseRemote(raw string) (*url.URL, *errcode.Error) { return parse(raw, locator.NormalizeRemote) }
+func ParseRemote(raw string) (*url.URL, *errcode.Error) { return parse(raw, place.NormalizeRemote) }
 
 func parse(raw string, normalize func(raw, field string) (string, *errcode.Error)) (*url.URL, *errcode.Error) {
 	canonical, e := normalize(raw, "url")
@@ -33,7 +33,7 @@ const maxTarget = 8 << 10
 // Resolve converts a Location to an absolute, canonical URL. It accepts invalid characters that are
 // rejected in users' URLs, because many servers send them.
 func Resolve(base *url.URL, location string) (*url.URL, *errcode.Error) {
-	return resolve(base, location, locator.Scheme.TakesHTTPOptions)
+	return resolve(base, location, place.Scheme.TakesHTTPOptions)
 }
 
 // Follow is [Resolve] for the redirect of a download, which may lead to an FTP server and may name a
@@ -42,22 +42,22 @@ func Follow(base *url.URL, location string) (u *url.URL, login string, e *errcod
 	if strings.HasPrefix(location, "//") {
 		location = base.Scheme + ":" + location
 	}
-	if scheme, rest, found := strings.Cut(location, ":///"); found && locator.SchemeNamed(scheme).HasHost() {
+	if scheme, rest, found := strings.Cut(location, ":///"); found && place.SchemeNamed(scheme).HasHost() {
 		location = scheme + "://" + rest // as curl and browsers read it
 	}
 	if !strings.Contains(location[:pathStart(location)], `\`) {
-		if location, login = locator.CutLogin(location); login == ":" {
+		if location, login = place.CutLogin(location); login == ":" {
 			login = ""
 		}
 	}
 	if strings.ContainsFunc(login, chars.Unprintable) {
 		return nil, "", errcode.Errorf(errcode.RedirectBad, "the login in the redirect's target contains a control character")
 	}
-	u, e = resolve(base, location, locator.Scheme.IsRedirectTarget)
+	u, e = resolve(base, location, place.Scheme.IsRedirectTarget)
 	return u, login, e
 }
 
-func resolve(base *url.URL, location string, allowed func(locator.Scheme) bool) (*url.URL, *errcode.Error) {
+func resolve(base *url.URL, location string, allowed func(place.Scheme) bool) (*url.URL, *errcode.Error) {
 	if len(location) > maxTarget {
 		return nil, errcode.Errorf(errcode.RedirectBad, "the redirect's target is too long")
 	}
@@ -67,13 +67,13 @@ func resolve(base *url.URL, location string, allowed func(locator.Scheme) bool) 
 	}
 	raw := escapeTarget(location)
 	ref, err := parseURL(raw)
-	if err != nil || ref.User != nil || ref.Opaque != "" && allowed(locator.SchemeNamed(ref.Scheme)) {
+	if err != nil || ref.User != nil || ref.Opaque != "" && allowed(place.SchemeNamed(ref.Scheme)) {
 		return nil, errcode.Errorf(errcode.RedirectBad, "the redirect's target is not a URL")
 	}
 	if ref.Scheme == "" {
 		raw = base.ResolveReference(ref).String()
-	} else if !allowed(locator.SchemeNamed(ref.Scheme)) {
-		return nil, errcode.Errorf(errcode.RedirectScheme, "the server redirects to a URL that does not start with %s", locator.Prefixes(allowed))
+	} else if !allowed(place.SchemeNamed(ref.Scheme)) {
+		return nil, errcode.Errorf(errcode.RedirectScheme, "the server redirects to a URL that does not start with %s", place.Prefixes(allowed))
 	}
 	u, e := ParseRemote(raw)
 	if e != nil {
@@ -84,7 +84,7 @@ func resolve(base *url.URL, location string, allowed func(locator.Scheme) bool) 
 
 // LosesTLS reports whether a redirect leads from a URL with TLS to one without.
 func LosesTLS(from, to *url.URL) bool {
-	return locator.SchemeNamed(from.Scheme).TLS && !locator.SchemeNamed(to.Scheme).TLS
+	return place.SchemeNamed(from.Scheme).TLS && !place.SchemeNamed(to.Scheme).TLS
 }
 
 // SameOrigin compares scheme, host and port (RFC 6454) of canonical URLs.

@@ -7,7 +7,7 @@ import (
 	"golang.org/x/crypto/ssh"
 	"golang.org/x/crypto/ssh/agent"
 
-	"godwit/panics"
+	"godwit/internal/panics"
 )
 
 // Agent returns the keys of the agent at a socket. They can sign until ctx ends, which also closes the

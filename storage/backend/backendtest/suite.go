@@ -18,7 +18,7 @@ import (
 
 	"godwit/storage/backend"
 	"godwit/transfer/content"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
 // Place is a backend together with an empty folder on its server.
@@ -105,7 +105,7 @@ func noise(seed byte, size int) []byte {
 
 func (p Place) at(name string) backend.Location {
 	at := p.Root
-	at.URL = locator.BelowURL(at.URL, name)
+	at.URL = place.BelowURL(at.URL, name)
 	return at
 }
 

@@ -19,7 +19,7 @@ import (
 	"godwit/storage/backend/objects"
 	"godwit/storage/backend/upload"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/remote"
 )
 
@@ -148,7 +148,7 @@ func (p Place) testStreamWriter(t *testing.T) {
 
 	const name = "stream/exists"
 	p.Files.Put(t, name, []byte("the old content"), longAgo)
-	if locator.SchemeOf(p.Root.URL).ServesFiles() {
+	if place.SchemeOf(p.Root.URL).ServesFiles() {
 		if e := p.sending(name, []byte("new")).attempt(t.Context()); e == nil || e.Code != errcode.DestExists {
 			t.Errorf("writing over a file without Replace: %v", e)
 		}

@@ -12,7 +12,7 @@ import (
 	"godwit/storage/backend/file"
 	"godwit/storage/dir"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
 func newPlace(t *testing.T) backendtest.Place {
@@ -21,7 +21,7 @@ func newPlace(t *testing.T) backendtest.Place {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return backendtest.Place{Backend: file.New(files), Root: backend.Location{URL: locator.FileURL(folder) + "/"}, Files: backendtest.Folder(folder)}
+	return backendtest.Place{Backend: file.New(files), Root: backend.Location{URL: place.FileURL(folder) + "/"}, Files: backendtest.Folder(folder)}
 }
 
 func TestSuite(t *testing.T) { backendtest.Run(t, newPlace(t)) }

@@ -11,7 +11,7 @@ import (
 	"godwit/storage/backend"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/remote"
 )
 
@@ -33,7 +33,7 @@ var UnknownFile = File{Size: content.UnknownSize}
 func (f File) Answer(req backend.Request) (*backend.Response, *errcode.Error) {
 	now := time.Now().UTC().Truncate(time.Second)
 	r := &backend.Response{
-		Shown:     remote.Response{ActualURL: locator.RedactURL(req.URL)},
+		Shown:     remote.Response{ActualURL: place.RedactURL(req.URL)},
 		Validator: content.Validator{Date: now},
 		Size:      f.Size, Offset: req.Offset, Length: f.Size - req.Offset, Ranges: true, ModTime: f.Modified,
 		Attributes: content.Metadata{Mode: uint32(f.Mode), HasMode: f.Mode != 0},

@@ -21,7 +21,7 @@ import (
 	"godwit/internal/network"
 	"godwit/storage/backend"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/remote"
 )
 
@@ -89,7 +89,7 @@ func (c *Client) openBody(ctx context.Context, req backend.Request) (*body, *bac
 	if errors.As(err, new(restartError)) {
 		b, r, err = c.find(soon, req, u, false)
 	}
-	if errors.Is(err, network.ErrNoTunnel) && c.Gateway != nil && !locator.SchemeNamed(u.Scheme).TLS {
+	if errors.Is(err, network.ErrNoTunnel) && c.Gateway != nil && !place.SchemeNamed(u.Scheme).TLS {
 		name, password, ok := c.transports[u.Scheme].Login(cmp.Or(req.Home, req.URL), req.Headers, u)
 		if req.Headers = nil; ok && name != "" {
 			req.Headers = []remote.Header{remote.LoginHeader(name + ":" + password)}

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"godwit/internal/network"
-	"godwit/panics"
+	"godwit/internal/panics"
 	"godwit/storage/backend/fileserver"
 	"godwit/transfer/errcode"
 )

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"time"
 
-	"godwit/panics"
+	"godwit/internal/panics"
 	"godwit/transfer/errcode"
 )
 

@@ -13,7 +13,7 @@ import (
 
 	"godwit/storage/backend"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/remote"
 )
 
@@ -40,7 +40,7 @@ type account struct {
 }
 
 func (c *Client) accountFor(req backend.Request, u *url.URL) account {
-	port := cmp.Or(u.Port(), strconv.Itoa(locator.SchemeNamed(u.Scheme).Port))
+	port := cmp.Or(u.Port(), strconv.Itoa(place.SchemeNamed(u.Scheme).Port))
 	to := account{
 		scheme: u.Scheme, host: u.Hostname(), address: net.JoinHostPort(u.Hostname(), port),
 		user: anonymousUser, password: anonymousPassword, network: req.Network,
@@ -87,7 +87,7 @@ func (c *Client) connectBy(ctx context.Context, to account, explicit bool) (*con
 
 // logIn prepares a new connection for transfers.
 func (c *conn) logIn(explicit bool) error {
-	secure := locator.SchemeNamed(c.account.scheme).TLS
+	secure := place.SchemeNamed(c.account.scheme).TLS
 	if secure && !explicit {
 		if err := c.startTLS(); err != nil {
 			return err

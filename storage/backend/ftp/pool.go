@@ -5,7 +5,7 @@ import (
 	"context"
 	"time"
 
-	"godwit/panics"
+	"godwit/internal/panics"
 )
 
 // maxIdle is how many connections are kept for an account.

@@ -9,7 +9,7 @@ import (
 	"godwit/storage/backend"
 	"godwit/storage/backend/upload"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
 // Remove implements [backend.Remover].
@@ -18,7 +18,7 @@ func (c *Client) Remove(ctx context.Context, at backend.Location) error {
 	if err != nil {
 		return err
 	}
-	if locator.NamesFolder(at.URL) {
+	if place.NamesFolder(at.URL) {
 		return errcode.Errorf(errcode.PathInvalid, "the URL names a folder")
 	}
 	on, err := c.command(ctx, c.accountFor(at.Request(), u), func(on *conn) error {

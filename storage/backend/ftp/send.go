@@ -11,7 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"godwit/panics"
+	"godwit/internal/panics"
 	"godwit/storage/backend/upload"
 	"godwit/transfer/errcode"
 )

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"godwit/internal/network"
-	"godwit/panics"
+	"godwit/internal/panics"
 	"godwit/storage/backend"
 	"godwit/storage/backend/upload"
 	"godwit/transfer/errcode"

@@ -21,7 +21,7 @@ import (
 	"godwit/storage/backend/web"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/remote"
 )
 
@@ -54,11 +54,11 @@ func (c *Client) Stat(ctx context.Context, at backend.Location) (backend.Info, e
 
 // Open implements [backend.Backend]. Every response has the checksum of the whole file.
 func (c *Client) Open(ctx context.Context, req backend.Request) (*backend.Response, error) {
-	file, e := locator.ParseRepoPath(req.URL, "url")
+	file, e := place.ParseRepoPath(req.URL, "url")
 	if e != nil {
 		return nil, e
 	}
-	if locator.NamesFolder(req.URL) {
+	if place.NamesFolder(req.URL) {
 		return nil, backend.IsFolder()
 	}
 	pinned := file
@@ -78,7 +78,7 @@ func (c *Client) Open(ctx context.Context, req backend.Request) (*backend.Respon
 }
 
 // open requests a file at one revision.
-func (c *Client) open(ctx context.Context, req backend.Request, file locator.RepoPath) (*backend.Response, *errcode.Error) {
+func (c *Client) open(ctx context.Context, req backend.Request, file place.RepoPath) (*backend.Response, *errcode.Error) {
 	at := backend.Location{URL: req.URL, Headers: req.Headers, Network: req.Network}
 	prefix := "/" + file.Type + "/"
 	if file.Type == "models" {
@@ -115,7 +115,7 @@ func (c *Client) open(ctx context.Context, req backend.Request, file locator.Rep
 }
 
 // identify replaces the CDN's description of a file with the hub's description.
-func (c *Client) identify(ctx context.Context, at backend.Location, file locator.RepoPath, r *backend.Response, header http.Header) *errcode.Error {
+func (c *Client) identify(ctx context.Context, at backend.Location, file place.RepoPath, r *backend.Response, header http.Header) *errcode.Error {
 	commit := header.Get("X-Repo-Commit")
 	if !isCommit(commit) {
 		return notHub("the response names no commit")
@@ -143,7 +143,7 @@ func (c *Client) identify(ctx context.Context, at backend.Location, file locator
 	}
 	r.Size, r.Checksum, r.ModTime = size, sum, time.Time{}
 	r.Validator = content.Validator{ETag: `"` + sum.Digits + `"`, Date: r.Validator.Date, Resource: content.NotRedirected, Revision: commit}
-	r.Shown.ActualURL = locator.RedactURL(at.URL)
+	r.Shown.ActualURL = place.RedactURL(at.URL)
 	return nil
 }
 
@@ -162,11 +162,11 @@ func isCommit(revision string) bool {
 	return len(revision) == 40 && strings.Trim(revision, "0123456789abcdef") == ""
 }
 
-func revisionOf(p locator.RepoPath) string {
+func revisionOf(p place.RepoPath) string {
 	return url.PathEscape(cmp.Or(p.Revision, defaultRevision))
 }
 
-func escape(path string) string { return locator.BelowURL("", path) }
+func escape(path string) string { return place.BelowURL("", path) }
 
 // request returns a request for a path on the hub. The location's own login takes precedence over
 // the configured token. Package web does not send either credential to a different origin.
@@ -190,7 +190,7 @@ func (c *Client) request(at backend.Location, path string) (backend.Request, *er
 
 // send makes a request about a repository. It also returns the headers of the hub's own responses;
 // later responses take precedence.
-func (c *Client) send(ctx context.Context, req backend.Request, about locator.RepoPath) (*backend.Response, http.Header, *errcode.Error) {
+func (c *Client) send(ctx context.Context, req backend.Request, about place.RepoPath) (*backend.Response, http.Header, *errcode.Error) {
 	all, lastStatus := http.Header{}, 0
 	r, err := c.web.OpenObserved(ctx, req, func(status int, header http.Header) {
 		for name, values := range header {

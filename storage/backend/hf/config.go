@@ -7,7 +7,7 @@ import (
 
 	"godwit/transfer/chars"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
 const defaultEndpoint = "https://huggingface.co"
@@ -35,7 +35,7 @@ func (c Config) endpoint() (string, *errcode.Error) {
 	if c.Endpoint == "" {
 		return "", errcode.Errorf(errcode.StoreUnavailable, "no running command has the settings of this transfer; run its command again")
 	}
-	url, e := locator.NormalizeURL(c.Endpoint, "")
+	url, e := place.NormalizeURL(c.Endpoint, "")
 	switch {
 	case e != nil:
 		return "", errcode.Errorf(errcode.URLInvalid, "HF_ENDPOINT is invalid: %s", e.Message)

@@ -6,13 +6,13 @@ import (
 	"net/http"
 
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
 // explain returns the error for a request that the hub refused. Only a missing entry is
 // source.not_found, because a repository that has become invisible must not be mistaken for deleted
 // files. The hub's own message is not shown, because a server could repeat the token in it.
-func explain(refusal *errcode.Error, header http.Header, p locator.RepoPath, hasToken bool) *errcode.Error {
+func explain(refusal *errcode.Error, header http.Header, p place.RepoPath, hasToken bool) *errcode.Error {
 	e := *refusal
 	set := func(code errcode.Code, format string, args ...any) {
 		e.Code, e.Message = code, fmt.Sprintf(format, args...)

@@ -16,7 +16,7 @@ import (
 	"godwit/storage/backend/web"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
 const (
@@ -32,7 +32,7 @@ const (
 
 // Pin implements [backend.Pinner].
 func (c *Client) Pin(ctx context.Context, at backend.Location) (string, error) {
-	p, e := locator.ParseRepoPath(at.URL, "url")
+	p, e := place.ParseRepoPath(at.URL, "url")
 	if e == nil {
 		p, e = c.pin(ctx, at, p)
 	}
@@ -43,7 +43,7 @@ func (c *Client) Pin(ctx context.Context, at backend.Location) (string, error) {
 }
 
 // pin replaces the revision of a path with its commit.
-func (c *Client) pin(ctx context.Context, at backend.Location, p locator.RepoPath) (locator.RepoPath, *errcode.Error) {
+func (c *Client) pin(ctx context.Context, at backend.Location, p place.RepoPath) (place.RepoPath, *errcode.Error) {
 	if isCommit(p.Revision) {
 		return p, nil
 	}
@@ -66,7 +66,7 @@ func (c *Client) List(ctx context.Context, at backend.Location, opts backend.Lis
 	opts.SortFirst = true
 	return walk.Keys(func(ctx context.Context, _ string) iter.Seq2[backend.Info, error] {
 		return func(yield func(backend.Info, error) bool) {
-			dir, e := locator.ParseRepoPath(at.URL, "url")
+			dir, e := place.ParseRepoPath(at.URL, "url")
 			if e == nil {
 				dir, e = c.pin(ctx, at, dir)
 			}
@@ -124,7 +124,7 @@ func (t *treeEntry) info(prefix string) (backend.Info, *errcode.Error) {
 
 // readTree calls the function each for every entry of a folder, in the hub's order, until the
 // function returns false.
-func (c *Client) readTree(ctx context.Context, at backend.Location, dir locator.RepoPath, recursive bool, each func(backend.Info) bool) *errcode.Error {
+func (c *Client) readTree(ctx context.Context, at backend.Location, dir place.RepoPath, recursive bool, each func(backend.Info) bool) *errcode.Error {
 	route, prefix, query := "/tree/"+revisionOf(dir), "", "recursive=false"
 	if folder := strings.TrimSuffix(dir.Path, "/"); folder != "" {
 		route, prefix = route+"/"+escape(folder), folder+"/"
@@ -169,7 +169,7 @@ func nextQuery(header http.Header) (string, *errcode.Error) {
 }
 
 // isFolder reports whether a path that is not a file is a folder.
-func (c *Client) isFolder(ctx context.Context, at backend.Location, p locator.RepoPath) (found bool) {
+func (c *Client) isFolder(ctx context.Context, at backend.Location, p place.RepoPath) (found bool) {
 	_ = c.readTree(ctx, at, p, false, func(backend.Info) bool { // after an error nothing is found
 		found = true
 		return false
@@ -178,7 +178,7 @@ func (c *Client) isFolder(ctx context.Context, at backend.Location, p locator.Re
 }
 
 // lookUp finds a file in the listing of its folder.
-func (c *Client) lookUp(ctx context.Context, at backend.Location, file locator.RepoPath) (found backend.Info, e *errcode.Error) {
+func (c *Client) lookUp(ctx context.Context, at backend.Location, file place.RepoPath) (found backend.Info, e *errcode.Error) {
 	dir, name := file, ""
 	dir.Path, name = path.Split(file.Path)
 	e = c.readTree(ctx, at, dir, false, func(info backend.Info) bool {
@@ -191,7 +191,7 @@ func (c *Client) lookUp(ctx context.Context, at backend.Location, file locator.R
 }
 
 // call decodes a response of the API of a repository, and repeats the request after transient errors.
-func (c *Client) call(ctx context.Context, at backend.Location, p locator.RepoPath, route string, result any) (http.Header, *errcode.Error) {
+func (c *Client) call(ctx context.Context, at backend.Location, p place.RepoPath, route string, result any) (http.Header, *errcode.Error) {
 	req, e := c.request(at, "/api/"+p.Type+"/"+p.ID+route)
 	if e != nil {
 		return nil, e
@@ -210,7 +210,7 @@ func (c *Client) call(ctx context.Context, at backend.Location, p locator.RepoPa
 	}
 }
 
-func (c *Client) callOnce(ctx context.Context, req backend.Request, p locator.RepoPath, result any) (http.Header, *errcode.Error) {
+func (c *Client) callOnce(ctx context.Context, req backend.Request, p place.RepoPath, result any) (http.Header, *errcode.Error) {
 	r, header, e := c.send(ctx, req, p)
 	if e != nil {
 		return nil, e
@@ -220,9 +220,9 @@ func (c *Client) callOnce(ctx context.Context, req backend.Request, p locator.Re
 	if err != nil {
 		return nil, backend.AsError(err)
 	}
-	if !strings.HasPrefix(r.Shown.ActualURL, locator.OriginOf(req.URL)+"/") {
+	if !strings.HasPrefix(r.Shown.ActualURL, place.OriginOf(req.URL)+"/") {
 		// Reject a redirect to a different origin, because the link to the next page would be lost.
-		return nil, notHub("the API redirects to " + locator.OriginOf(r.Shown.ActualURL))
+		return nil, notHub("the API redirects to " + place.OriginOf(r.Shown.ActualURL))
 	}
 	if json.Unmarshal(body, result) != nil {
 		return nil, notHub("the response is not the expected JSON")

@@ -18,7 +18,7 @@ import (
 	"godwit/storage/backend"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/remote"
 )
 
@@ -30,7 +30,7 @@ type Backend struct {
 }
 
 // Name returns the name within its store of the object at a URL.
-func Name(url string) string { return locator.NameInStore(url) }
+func Name(url string) string { return place.NameInStore(url) }
 
 // Parts implements [backend.PartWriter].
 func (b Backend) Parts() storage.ObjectStore { return b.Store }
@@ -77,7 +77,7 @@ func (b Backend) Open(ctx context.Context, req backend.Request) (*backend.Respon
 // store is a storage.RangeOpener.
 func (b Backend) open(ctx context.Context, req backend.Request) (io.ReadCloser, storage.ObjectInfo, error) {
 	if req.Length == 0 {
-		info, err := b.Store.Stat(ctx, locator.NameInStore(req.URL))
+		info, err := b.Store.Stat(ctx, place.NameInStore(req.URL))
 		return http.NoBody, info, err
 	}
 	if ranges, ok := b.Store.(storage.RangeOpener); ok && req.Length > 0 {

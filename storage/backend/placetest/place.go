@@ -21,7 +21,7 @@ import (
 	"godwit/storage/backend/sftp/sftptest"
 	"godwit/storage/backend/webtest"
 	"godwit/storage/s3/s3test"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
 // Place is a folder that is a source or a destination.
@@ -69,7 +69,7 @@ func Destinations(t *testing.T, folder string, fake *s3test.Fake) []Place {
 func fileServers(t *testing.T, folder, end string) []Place {
 	t.Helper()
 	local, secure, plain, dav := inFolder(t, "file", folder), inFolder(t, "sftp", t.TempDir()), inFolder(t, "ftp", t.TempDir()), inFolder(t, "webdav", t.TempDir())
-	local.URL = locator.FileURL(folder + "/")
+	local.URL = place.FileURL(folder + "/")
 	server := sftptest.New(t, secure.Folder, nil)
 	secure.URL = "sftp://" + sftptest.User + ":" + sftptest.Password + "@" + server.Addr + "/~/"
 	secure.Flags = []string{"--" + end + "-host-key", ssh.FingerprintSHA256(server.HostKey)}

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"godwit/panics"
+	"godwit/internal/panics"
 	"godwit/storage/backend/fileserver"
 	"godwit/transfer/errcode"
 )

@@ -26,7 +26,7 @@ import (
 	"godwit/storage/backend"
 	"godwit/storage/backend/fileserver"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
 // openTimeout is how long connecting to a server and opening a file may take.
@@ -89,7 +89,7 @@ func (c *Client) Stat(ctx context.Context, at backend.Location) (backend.Info, e
 // the body, which the caller closes.
 func (c *Client) Open(ctx context.Context, req backend.Request) (*backend.Response, error) {
 	u, err := url.Parse(req.URL)
-	if err != nil || !locator.SchemeNamed(u.Scheme).SSH {
+	if err != nil || !place.SchemeNamed(u.Scheme).SSH {
 		return nil, errcode.Errorf(errcode.URLInvalid, "this is not an sftp:// URL")
 	}
 	soon, cancel := context.WithTimeout(ctx, cmp.Or(req.Network.FirstByteTimeout, openTimeout))

@@ -12,7 +12,7 @@ import (
 
 	"godwit/internal/network"
 	"godwit/internal/network/sshconfig"
-	"godwit/panics"
+	"godwit/internal/panics"
 	"godwit/storage/backend"
 	"godwit/transfer/errcode"
 	"godwit/transfer/remote"

@@ -7,7 +7,7 @@ import (
 
 	"github.com/pkg/sftp"
 
-	"godwit/panics"
+	"godwit/internal/panics"
 	"godwit/storage/backend"
 	"godwit/storage/backend/fileserver"
 	"godwit/transfer/errcode"

@@ -15,7 +15,7 @@ import (
 	"golang.org/x/crypto/cryptobyte"
 
 	"godwit/internal/network"
-	"godwit/panics"
+	"godwit/internal/panics"
 	"godwit/storage/backend"
 	"godwit/storage/backend/fileserver"
 	"godwit/storage/backend/upload"

@@ -13,7 +13,7 @@ import (
 
 	"github.com/pkg/sftp"
 
-	"godwit/panics"
+	"godwit/internal/panics"
 	"godwit/storage/backend/upload"
 	"godwit/transfer/errcode"
 )

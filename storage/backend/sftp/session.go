@@ -13,7 +13,7 @@ import (
 	"github.com/pkg/sftp"
 	"golang.org/x/crypto/ssh"
 
-	"godwit/panics"
+	"godwit/internal/panics"
 	"godwit/transfer/errcode"
 )
 

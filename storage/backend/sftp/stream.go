@@ -9,7 +9,7 @@ import (
 
 	"github.com/pkg/sftp"
 
-	"godwit/panics"
+	"godwit/internal/panics"
 )
 
 const (

@@ -12,7 +12,7 @@ import (
 	"github.com/pkg/sftp"
 
 	"godwit/internal/network"
-	"godwit/panics"
+	"godwit/internal/panics"
 	"godwit/storage/backend"
 	"godwit/storage/backend/upload"
 	"godwit/transfer/errcode"

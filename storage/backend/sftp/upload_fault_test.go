@@ -14,7 +14,7 @@ import (
 	"testing"
 	"testing/iotest"
 
-	"godwit/panics"
+	"godwit/internal/panics"
 	"godwit/storage/backend/sftp/sftptest"
 	"godwit/storage/backend/upload"
 	"godwit/transfer/errcode"

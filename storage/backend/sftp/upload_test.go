@@ -16,7 +16,7 @@ import (
 	"godwit/storage/backend/sftp/sftptest"
 	"godwit/storage/backend/upload"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/remote"
 	"godwit/transfer/request"
 )
@@ -108,7 +108,7 @@ func TestUpload(t *testing.T) {
 	folder := filepath.Join(filepath.Dir(s.path), "new", "folder")
 	for name, size := range map[string]int{"empty": 0, "small": 10, "big file%": len(s.content), strings.Repeat("ä", 127): 1} {
 		path := filepath.Join(folder, name)
-		up := newSending(s.client, locator.BelowURL("sftp://"+s.Addr+"/~/new/folder/", name), s.content[:size])
+		up := newSending(s.client, place.BelowURL("sftp://"+s.Addr+"/~/new/folder/", name), s.content[:size])
 		up.must(t, path, s.content[:size])
 		info, err := os.Stat(path)
 		if err != nil || !info.ModTime().Equal(made) || info.Mode() != 0o750 {

@@ -11,7 +11,7 @@ import (
 	"unicode/utf8"
 
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/remote"
 )
 
@@ -52,7 +52,7 @@ func BackupName(partial string) string { return strings.TrimSuffix(partial, part
 
 // FileAnswer returns the result of a complete upload to a file server.
 func FileAnswer(d *Upload) *Answer {
-	return &Answer{Shown: remote.Response{ActualURL: locator.RedactURL(d.URL)}}
+	return &Answer{Shown: remote.Response{ActualURL: place.RedactURL(d.URL)}}
 }
 
 // StartOver returns the error that makes an upload start again with a new temporary file.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"sync"
 
-	"godwit/panics"
+	"godwit/internal/panics"
 	"godwit/transfer/remote"
 )
 

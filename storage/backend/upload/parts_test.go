@@ -3,7 +3,7 @@ package upload
 import (
 	"testing"
 
-	"godwit/panics"
+	"godwit/internal/panics"
 	"godwit/transfer/remote"
 )
 

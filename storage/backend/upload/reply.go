@@ -11,9 +11,9 @@ import (
 	"godwit/internal/network"
 	"godwit/internal/network/answers"
 	"godwit/internal/network/location"
-	"godwit/panics"
+	"godwit/internal/panics"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/remote"
 )
 
@@ -64,7 +64,7 @@ func (r *Reply) Located() *Answer {
 	a := r.Answer()
 	if locations := r.Header["Location"]; len(locations) == 1 {
 		if u, e := location.Resolve(r.URL, locations[0]); e == nil {
-			a.Shown.Headers = append(a.Shown.Headers, remote.Header{Name: "Location", Value: locator.RedactURL(u.String())})
+			a.Shown.Headers = append(a.Shown.Headers, remote.Header{Name: "Location", Value: place.RedactURL(u.String())})
 		}
 	}
 	return a

@@ -11,31 +11,31 @@ import (
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
 // Place lists a folder as [backend.Lister] does. If the URL does not end in a slash and names a
 // file, the listing consists of that file.
 func Place(ctx context.Context, backends *backend.Resolver, at backend.Location, opts backend.ListOptions) iter.Seq2[backend.Info, error] {
-	place, e := locator.ParseFolder(at.URL, "url")
+	where, e := place.ParseFolder(at.URL, "url")
 	if e != nil {
 		return Fail(e)
 	}
 	folder := at
-	folder.URL = place.String()
+	folder.URL = where.String()
 	b, err := backends.Resolve(folder)
 	if err != nil {
 		return Fail(err)
 	}
 	lister, ok := b.(backend.Lister)
 	if !ok {
-		return Fail(errcode.Errorf(errcode.URLScheme, "%s:// URLs cannot be listed", place.Scheme.Name))
+		return Fail(errcode.Errorf(errcode.URLScheme, "%s:// URLs cannot be listed", where.Scheme.Name))
 	}
 	return func(yield func(backend.Info, error) bool) {
 		var failure error
 		begun := false
 		for entry, err := range lister.List(ctx, folder, opts) {
-			if !begun && entry.Path == "" && concernsFolder(err) && ctx.Err() == nil && !locator.NamesFolder(at.URL) {
+			if !begun && entry.Path == "" && concernsFolder(err) && ctx.Err() == nil && !place.NamesFolder(at.URL) {
 				failure = err
 				break
 			}
@@ -46,7 +46,7 @@ func Place(ctx context.Context, backends *backend.Resolver, at backend.Location,
 		if failure == nil {
 			return
 		}
-		switch file, err := statFile(ctx, backends, at, place, failure); {
+		switch file, err := statFile(ctx, backends, at, where, failure); {
 		case err != nil:
 			yield(backend.Info{}, err)
 		case file.Path > opts.After:
@@ -57,7 +57,7 @@ func Place(ctx context.Context, backends *backend.Resolver, at backend.Location,
 
 // statFile describes the file at a URL that could not be listed as a folder. The argument failure
 // is the listing's error, which statFile returns if there is no such file.
-func statFile(ctx context.Context, backends *backend.Resolver, at backend.Location, place locator.Location, failure error) (backend.Info, error) {
+func statFile(ctx context.Context, backends *backend.Resolver, at backend.Location, place place.Location, failure error) (backend.Info, error) {
 	name, code := path.Base(place.Path), backend.AsError(failure).Code
 	if !slices.Contains(refusalsOfFiles, code) || !safeName(name) {
 		return backend.Info{}, failure
@@ -100,6 +100,6 @@ func statPage(ctx context.Context, b backend.Backend, at backend.Location, htmlI
 	}
 	_ = r.Body.Close() // only the headers are needed
 	info := r.Info()
-	info.Dir = locator.NamesFolder(r.Shown.ActualURL) || htmlIsFolder && strings.HasPrefix(r.ContentType, "text/html")
+	info.Dir = place.NamesFolder(r.Shown.ActualURL) || htmlIsFolder && strings.HasPrefix(r.ContentType, "text/html")
 	return info, nil
 }

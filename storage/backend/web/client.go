@@ -19,7 +19,7 @@ import (
 	"godwit/storage/backend/upload/protocol"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
 // Client is the backend of HTTP servers. It is safe for concurrent use.
@@ -167,7 +167,7 @@ func (c *Client) follow(ctx context.Context, req *backend.Request, h hop) (*back
 			e.Status = status
 			return nil, network.OpenError(e, h.url)
 		}
-		if h = next; !locator.SchemeNamed(h.url.Scheme).OverHTTP() {
+		if h = next; !place.SchemeNamed(h.url.Scheme).OverHTTP() {
 			r, e := c.openFTP(ctx, *req, h, resourceOf(requested, h.url))
 			return c.orEarlierMirror(ctx, req, h, r, e)
 		}

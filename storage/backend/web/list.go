@@ -11,7 +11,7 @@ import (
 	"godwit/storage/backend/walk"
 	"godwit/storage/backend/web/autoindex"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/remote"
 )
 
@@ -20,7 +20,7 @@ var acceptIndex = remote.Header{Name: "Accept", Value: "application/json, text/h
 
 // List implements [backend.Lister] with the index pages that servers generate for folders.
 func (c *Client) List(ctx context.Context, at backend.Location, opts backend.ListOptions) iter.Seq2[backend.Info, error] {
-	top, e := locator.ParseFolder(at.URL, "url")
+	top, e := place.ParseFolder(at.URL, "url")
 	if e != nil {
 		return walk.Fail(e)
 	}
@@ -29,7 +29,7 @@ func (c *Client) List(ctx context.Context, at backend.Location, opts backend.Lis
 	}
 	return walk.Tree{ReadDir: func(ctx context.Context, dir string, add func(backend.Info) error) error {
 		req := at.Request()
-		req.URL, req.Whole = locator.BelowURL(top.String(), dir), true
+		req.URL, req.Whole = place.BelowURL(top.String(), dir), true
 		return c.readIndex(ctx, req, dir, add)
 	}}.List(ctx, opts)
 }

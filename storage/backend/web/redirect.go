@@ -10,7 +10,7 @@ import (
 	"godwit/internal/network/location"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
 // hop is one request of a chain of redirects.
@@ -55,7 +55,7 @@ func (h hop) next(status int, locations []string) (hop, *errcode.Error) {
 	}
 	if location.LosesTLS(h.url, target) && !h.unprotected {
 		return hop{}, errcode.Errorf(errcode.Downgrade, "the server redirects from https to %s, where anybody on the way can change the content",
-			locator.RedactURL(target.String()))
+			place.RedactURL(target.String()))
 	}
 	n := h
 	n.url, n.trusted = target, h.trusted && location.SameOrigin(h.url, target)

@@ -9,7 +9,7 @@ import (
 	"godwit/storage/backend"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
 // resourceOf returns an identifier for the resource that redirects have led to from the requested
@@ -48,7 +48,7 @@ func (c *Client) openEarlierMirror(ctx context.Context, req *backend.Request, la
 	if e != nil {
 		return nil
 	}
-	if !locator.SchemeNamed(h.url.Scheme).OverHTTP() {
+	if !place.SchemeNamed(h.url.Scheme).OverHTTP() {
 		r, _ := c.openFTP(ctx, *req, h, resource) // the caller reports its own error
 		return r
 	}

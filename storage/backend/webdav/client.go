@@ -16,7 +16,7 @@ import (
 	"godwit/storage/backend/upload"
 	"godwit/storage/backend/web"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
 // Client is the backend of WebDAV servers. It is safe for concurrent use.
@@ -46,13 +46,13 @@ func (c *Client) Close() { c.web.Close() }
 // characters of the path are escaped, because some servers treat ";" as the start of parameters,
 // and the Destination header must be ASCII.
 func httpURL(url string) string {
-	scheme := locator.SchemeOf(url)
+	scheme := place.SchemeOf(url)
 	if !scheme.OverHTTP() || !scheme.ServesFiles() {
 		return url
 	}
 	_, rest, _ := strings.Cut(url, "://")
 	host, path, _ := strings.Cut(rest, "/")
-	return locator.BelowURL(scheme.Over+"://"+host+"/", locator.DecodeEscapes(path))
+	return place.BelowURL(scheme.Over+"://"+host+"/", place.DecodeEscapes(path))
 }
 
 // Stat implements [backend.Backend]. It sends HEAD, which returns the same validator as GET.
@@ -94,8 +94,8 @@ func (c *Client) Open(ctx context.Context, req backend.Request) (*backend.Respon
 			return nil, e
 		}
 	}
-	if r.Shown.ActualURL == locator.RedactURL(req.URL) {
-		r.Shown.ActualURL = locator.RedactURL(at.URL)
+	if r.Shown.ActualURL == place.RedactURL(req.URL) {
+		r.Shown.ActualURL = place.RedactURL(at.URL)
 	}
 	return r, nil
 }

@@ -16,7 +16,7 @@ import (
 	"godwit/storage/backend"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
 // maxElement is the limit for the XML of one resource, in bytes.
@@ -107,11 +107,11 @@ func (r *resource) href() string { return strings.TrimSpace(cmp.Or(r.Hrefs...)) 
 // servers do not escape it.
 func (r *resource) split() (parent, name string) {
 	href := r.href()
-	if locator.SchemeOf(href).HasHost() {
-		href = strings.TrimPrefix(href, locator.OriginOf(href))
+	if place.SchemeOf(href).HasHost() {
+		href = strings.TrimPrefix(href, place.OriginOf(href))
 	}
 	parent, name = path.Split(strings.TrimRight(href, "/"))
-	return path.Clean("/" + locator.DecodeEscapes(parent)), locator.DecodeEscapes(name)
+	return path.Clean("/" + place.DecodeEscapes(parent)), place.DecodeEscapes(name)
 }
 
 // info returns the properties of the resource, leaving Path empty. If the server reports a status

@@ -13,7 +13,7 @@ import (
 	"godwit/storage/backend/walk"
 	"godwit/storage/backend/web"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/remote"
 )
 
@@ -85,13 +85,13 @@ func (c *Client) describeFor(ctx context.Context, at backend.Location, home stri
 // List implements [backend.Lister]. It reads one folder at a time, because most servers refuse
 // "Depth: infinity".
 func (c *Client) List(ctx context.Context, at backend.Location, opts backend.ListOptions) iter.Seq2[backend.Info, error] {
-	top, e := locator.ParseFolder(at.URL, "url")
+	top, e := place.ParseFolder(at.URL, "url")
 	if e != nil {
 		return walk.Fail(e)
 	}
 	return walk.Tree{ReadDir: func(ctx context.Context, dir string, add func(backend.Info) error) error {
 		folder := at
-		folder.URL = locator.BelowURL(top.String(), dir)
+		folder.URL = place.BelowURL(top.String(), dir)
 		err := c.propfind(ctx, folder, folder.URL, "1", func(requested string, r *resource) error {
 			if !strings.HasSuffix(path.Clean(requested)+"/", "/"+dir) && dir != "" {
 				return errcode.Errorf(errcode.ListFailed, "the server redirects to another folder")

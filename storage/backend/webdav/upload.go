@@ -14,7 +14,7 @@ import (
 	"godwit/storage/backend/upload"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/remote"
 )
 
@@ -54,7 +54,7 @@ func (c *Client) lookup(ctx context.Context, u *upload.Upload, url string) (*bac
 	case e != nil:
 		f := failed(e)
 		if e.Status != 0 {
-			f.Answer = &upload.Answer{Shown: remote.Response{ActualURL: locator.RedactURL(url), StatusCode: e.Status}}
+			f.Answer = &upload.Answer{Shown: remote.Response{ActualURL: place.RedactURL(url), StatusCode: e.Status}}
 		}
 		return nil, f
 	}
@@ -206,7 +206,7 @@ func (c *Client) put(ctx context.Context, u *upload.Upload) *upload.Failure {
 // makeParent creates the missing parent folders of a URL.
 func (c *Client) makeParent(ctx context.Context, u *upload.Upload, url string) *upload.Failure {
 	parent := url[:strings.LastIndexByte(strings.TrimSuffix(url, "/"), '/')+1]
-	if parent == locator.OriginOf(url)+"/" {
+	if parent == place.OriginOf(url)+"/" {
 		return nil
 	}
 	there, f := c.lookup(ctx, u, parent)
@@ -229,7 +229,7 @@ func (c *Client) makeFolder(ctx context.Context, u *upload.Upload, url string) *
 	if there, _ := c.lookup(ctx, u, url); there != nil && there.Dir {
 		return nil
 	}
-	return refused(r, "create the folder "+locator.RedactURL(url))
+	return refused(r, "create the folder "+place.RedactURL(url))
 }
 
 // publish gives the temporary file its final name.
@@ -243,7 +243,7 @@ func (c *Client) publish(ctx context.Context, u *upload.Upload) (*upload.Answer,
 	if f == nil && r.Status == http.StatusBadGateway {
 		// A server behind a proxy may not recognize the destination URL as its own. Retry with only
 		// the path.
-		if byPath, f := c.move(ctx, u, strings.TrimPrefix(destination, locator.OriginOf(destination))); f == nil && byPath.Status != http.StatusBadRequest {
+		if byPath, f := c.move(ctx, u, strings.TrimPrefix(destination, place.OriginOf(destination))); f == nil && byPath.Status != http.StatusBadRequest {
 			r = byPath
 		}
 	}
@@ -270,7 +270,7 @@ func (c *Client) move(ctx context.Context, u *upload.Upload, destination string)
 // by now; the credentials for that server are not sent to the earlier one.
 func (c *Client) Discard(ctx context.Context, u *upload.Upload, session string) *errcode.Error {
 	at := locate(u, session)
-	if locator.OriginOf(session) != locator.OriginOf(u.URL) {
+	if place.OriginOf(session) != place.OriginOf(u.URL) {
 		at.Headers = nil
 	}
 	return c.delete(ctx, at)

@@ -6,7 +6,7 @@ import (
 	"godwit/internal/network"
 	"godwit/storage/backend/upload"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/remote"
 )
 
@@ -82,7 +82,7 @@ func (c *Client) Send(ctx context.Context, d *upload.Upload, from int64, p uploa
 // location alone may be enough to write to the upload.
 func conceal(d *upload.Upload, f *upload.Failure) *upload.Failure {
 	if f != nil && f.Answer != nil && d.Session.Protocol.HasSession() {
-		f.Answer.Shown.ActualURL = locator.RedactURL(d.URL)
+		f.Answer.Shown.ActualURL = place.RedactURL(d.URL)
 	}
 	return f
 }

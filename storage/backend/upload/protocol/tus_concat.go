@@ -12,7 +12,7 @@ import (
 	"godwit/internal/network/location"
 	"godwit/storage/backend/upload"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 	"godwit/transfer/remote"
 )
 
@@ -154,7 +154,7 @@ func (j *joining) joined(ctx context.Context, r *upload.Reply) (*upload.Answer, 
 		return nil, &upload.Failure{Err: network.OpenError(e, r.URL), Answer: r.Answer()}
 	}
 	answer := r.Answer()
-	answer.Shown.ActualURL = locator.RedactURL(at)
+	answer.Shown.ActualURL = place.RedactURL(at)
 	until := time.Now().Add(j.c.sender.AnswerTime(j.d, http.MethodPost))
 	for pause, seen := joinPause, false; ; pause = min(2*pause, joinPauseMost) {
 		head, f := j.look(ctx, at)

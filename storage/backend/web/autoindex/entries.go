@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
+	"godwit/transfer/place"
 )
 
 const (
@@ -124,7 +124,7 @@ func (p *htmlPage) isBehindProxy(l *link) bool {
 func elsewhere(l *link) error {
 	target := "a malformed URL"
 	if l.target != nil && l.target.Opaque == "" {
-		target = locator.RedactURL(l.target.String())
+		target = place.RedactURL(l.target.String())
 	}
 	return errcode.Errorf(errcode.ListFailed,
 		"the index links the entry %.200q to %.300s, which is not that name in this folder; "+

@@ -1,0 +1,138 @@
+// Package panics keeps a panic in one goroutine from ending the process.
+//
+// A recovered panic becomes an [*Error] with the stack of the first panic. It takes two paths: to
+// the supervisor of the context (see [WithSupervisor]), and then, as an error, to the code that
+// waits for the goroutine. The supervisor of a transfer's context is the transfer's actor, which
+// cancels the context and counts a crash. Code that works for a transfer therefore passes the
+// transfer's context and returns the error like any other.
+//
+// If other code waits for the result, use [Start] or [Func]:
+//
+//	done := Start(ctx, work)
+//	group.Go(Func(ctx, work)) // errgroup
+//
+// Otherwise use [Go] or [Guard]:
+//
+//	Go(ctx, work)
+//	time.AfterFunc(delay, Guard(ctx, work))
+package panics
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"runtime/debug"
+	"sync/atomic"
+)
+
+// Error is a recovered panic.
+type Error struct {
+	// Value is the argument of the first panic, Stack the stack of its goroutine.
+	Value any
+	Stack []byte
+
+	logged atomic.Bool
+}
+
+func (e *Error) Error() string { return fmt.Sprintf("panic: %v", e.Value) }
+
+// Log logs the panic with its stack. Only the first call logs, however often the panic is passed on.
+func (e *Error) Log(log *slog.Logger, msg string, attrs ...any) {
+	if !e.logged.Swap(true) {
+		log.With(attrs...).Error(msg, slog.String("cause", fmt.Sprint(e.Value)), slog.String("stack", string(e.Stack))) //nolint:sloglint // callers pass constants
+	}
+}
+
+// Recovered converts the result of recover to an [*Error], and returns nil for nil. It must be
+// called by the deferred function, while the stack is still that of the panic. If value wraps an
+// [*Error], Recovered returns that error, so that a panic that is raised again keeps its first
+// stack.
+func Recovered(value any) *Error {
+	if value == nil {
+		return nil
+	}
+	if err, ok := value.(error); ok {
+		if first := From(err); first != nil {
+			return first
+		}
+	}
+	return &Error{Value: value, Stack: debug.Stack()}
+}
+
+// From returns the panic that err wraps, or nil.
+func From(err error) *Error {
+	e, _ := errors.AsType[*Error](err)
+	return e
+}
+
+// Raise continues the panic that err wraps in the calling goroutine. It does nothing for other
+// errors.
+func Raise(err error) {
+	if e := From(err); e != nil {
+		panic(e)
+	}
+}
+
+type supervisorKey struct{}
+
+// WithSupervisor returns a context whose panics are reported to supervisor, in place of the
+// supervisor of ctx. The supervisor is called in the goroutine that panicked and must not block. It
+// may be called more than once for a panic that is raised again.
+func WithSupervisor(ctx context.Context, supervisor func(*Error)) context.Context {
+	return context.WithValue(ctx, supervisorKey{}, supervisor)
+}
+
+// WithLogger returns a context whose supervisor only logs panics.
+func WithLogger(ctx context.Context, log *slog.Logger) context.Context {
+	return WithSupervisor(ctx, func(e *Error) { e.Log(log, "goroutine panicked") })
+}
+
+// report passes e to the supervisor of ctx. Without one, it logs e to the default logger.
+func report(ctx context.Context, e *Error) {
+	if supervisor, ok := ctx.Value(supervisorKey{}).(func(*Error)); ok {
+		supervisor(e)
+		return
+	}
+	e.Log(slog.Default(), "goroutine panicked")
+}
+
+// Call calls work in the current goroutine and returns its error. A panic is reported to the
+// supervisor of ctx, or logged to the default logger if there is none, and returned as an [*Error].
+func Call(ctx context.Context, work func() error) (err error) {
+	defer func() {
+		if e := Recovered(recover()); e != nil {
+			report(ctx, e)
+			err = e
+		}
+	}()
+	return work()
+}
+
+// Func returns a function that passes work to [Call], for an errgroup.
+func Func(ctx context.Context, work func() error) func() error {
+	return func() error { return Call(ctx, work) }
+}
+
+// Start passes work to [Call] in a new goroutine. The channel receives the result once; the
+// goroutine ends whether or not the result is read.
+func Start(ctx context.Context, work func() error) <-chan error {
+	done := make(chan error, 1)
+	go func() { done <- Call(ctx, work) }()
+	return done
+}
+
+// Guard returns a function that calls work and reports a panic as [Call] does, for timers and wait
+// groups. The function returns normally after a panic, so code that would treat a normal return as
+// success must use [Func] or [Start].
+func Guard(ctx context.Context, work func()) func() {
+	return func() {
+		_ = Call(ctx, func() error { // a panic has been reported
+			work()
+			return nil
+		})
+	}
+}
+
+// Go runs work in a new goroutine, under [Guard].
+func Go(ctx context.Context, work func()) { go Guard(ctx, work)() }

@@ -1,0 +1,196 @@
+package syncio
+
+import (
+	"context"
+	"time"
+
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+	"godwit/transfer/syncs"
+)
+
+// statBoth executes the action Stat.
+func (t *task) statBoth(ctx context.Context) error {
+	source, destination := t.Source, t.Destination
+	if !exact(source) || source.ModTime.IsZero() {
+		info, err := t.source.Stat(ctx, t.source.at(t.Path))
+		if err != nil {
+			return t.sourceFailed(ctx, err)
+		}
+		source = new(t.source.version(info))
+	}
+	if destination != nil && !exact(destination) {
+		var err error
+		if destination, err = t.destination.stat(ctx, t.Path); err != nil {
+			return err
+		}
+		if destination != nil && t.rules.MayHide(t.Path) {
+			if err := t.checkSpelling(ctx); err != nil {
+				return err
+			}
+		}
+	}
+	t.Source, t.Destination = source, destination
+	return t.decideExactly(ctx)
+}
+
+// decideExactly chooses the next action after Stat, and corrects the mode of a file that is in sync.
+func (t *task) decideExactly(ctx context.Context) error {
+	decided := t.Entry
+	t.rules.DecideExactly(&decided)
+	inSync := decided.Action == syncs.NoAction && (decided.Outcome == syncs.Unchanged || decided.Outcome == syncs.Adopted)
+	unrecorded := t.Synced == nil && (t.doubt || t.rules.MayHide(t.Path))
+	if inSync && unrecorded && t.Source.Kind == syncs.Regular {
+		// An earlier attempt or a canceled run may have written the file, from content that has changed
+		// within the same second.
+		t.Action, t.Outcome = syncs.Verify, syncs.Adopted
+		return nil
+	}
+	if inSync && t.rules.HasModes() {
+		now, err := t.keepAttributes(ctx, *t.Destination, time.Time{})
+		if err != nil {
+			return err
+		}
+		synced := *decided.Synced
+		synced.Source.Mode = t.Source.Mode
+		if synced.Destination.Same(t.Destination) {
+			synced.Destination = now
+		}
+		decided.Synced = &synced
+	}
+	t.Entry = decided
+	return nil
+}
+
+// verify executes the action Verify. It uses the cheapest available way to prove that source and
+// destination are equal. If that would cost as much as a copy, the files are treated as different.
+func (t *task) verify(ctx context.Context) error {
+	was, thorough := t.Synced, t.rules.Compare == syncs.CompareChecksum
+	// If the destination must not be replaced, the files have to be compared, because an existing
+	// destination is an error only if it differs.
+	mustKnow := thorough || !t.rules.MayReplace() || t.backup != nil
+	knownCRC := !thorough && was != nil && was.HasCRC64 && was.Destination.Same(t.Destination)
+	sourceIsLocal, destinationIsLocal := t.source.files != nil, t.destination.files != nil
+	recent := was != nil && was.Recent // an ETag may look like an MD5 and be derived from the time
+	declared := t.spec.Checksums[t.Path]
+	sameSource := was != nil && was.Source.Same(t.Source)
+	switch {
+	case !thorough && !recent && declared.Algorithm != "" && destinationIsLocal && sameSource:
+		r, err := t.readDestination(ctx, declared)
+		if err != nil {
+			return t.differs(err)
+		}
+		return t.confirm(ctx, *t.Source, r.version, r)
+	case t.rules.Unverified(&t.Entry): // the source must be read, with its checksum
+	case !thorough && !recent && declared.Algorithm == "" && destinationIsLocal && t.Source.MD5() != "":
+		r, err := t.readDestination(ctx, md5Of(t.Source))
+		if err == nil {
+			return t.confirm(ctx, *t.Source, r.version, r)
+		}
+		if !mustKnow {
+			return t.differs(err)
+		}
+	case !thorough && !knownCRC && sourceIsLocal && t.Destination.MD5() != "":
+		r, err := t.readSource(ctx, md5Of(t.Destination))
+		if err == nil {
+			return t.confirm(ctx, r.version, *t.Destination, r)
+		}
+		if !mustKnow {
+			return t.sourceFailed(ctx, t.differs(err))
+		}
+	case !mustKnow && !sourceIsLocal && !sameSource, !mustKnow && !knownCRC && !destinationIsLocal:
+		t.rules.Differs(&t.Entry)
+		return nil
+	}
+	return t.compare(ctx, knownCRC)
+}
+
+// compare compares the contents of source and destination. It reads the source, and also the
+// destination unless the destination's CRC-64 is known.
+func (t *task) compare(ctx context.Context, knownCRC bool) error {
+	source, err := t.readSource(ctx, content.Checksum{})
+	if err != nil {
+		return t.sourceFailed(ctx, err)
+	}
+	there := *t.Destination
+	var crc uint64
+	if knownCRC {
+		crc = t.Synced.CRC64
+	} else {
+		r, err := t.readDestination(ctx, content.Checksum{})
+		if err != nil {
+			return t.differs(err)
+		}
+		there, crc = recorded(t.Destination, r.version), r.crc.Sum64()
+	}
+	if crc != source.crc.Sum64() || there.Size >= 0 && there.Size != source.size {
+		t.rules.Differs(&t.Entry)
+		return nil
+	}
+	return t.confirm(ctx, recorded(t.Source, source.version), there, source)
+}
+
+// differs handles an error from a comparison. If err means that a file is missing or has a
+// different checksum, differs treats the files as different, chooses the entry's next action and
+// returns nil. It returns any other error.
+func (t *task) differs(err error) error {
+	if e, ok := err.(*errcode.Error); isMissing(err) || ok && e.Code == errcode.Mismatch { //nolint:errorlint // a reader returns it
+		t.rules.Differs(&t.Entry)
+		return nil
+	}
+	return err
+}
+
+// confirm ends the entry successfully, once source and destination are both known to have the
+// content that was read.
+func (t *task) confirm(ctx context.Context, source, destination syncs.Version, read *reader) error {
+	destination, err := t.keepAttributes(ctx, destination, t.source.timeOf(&source))
+	if err != nil {
+		return err
+	}
+	synced := t.rules.InSync(source, destination)
+	synced.CRC64, synced.HasCRC64 = read.crc.Sum64(), true
+	t.Succeed(t.Outcome, synced)
+	return nil
+}
+
+func md5Of(v *syncs.Version) content.Checksum {
+	return content.Checksum{Algorithm: "md5", Digits: v.MD5()}
+}
+
+// readSource reads the source to its end, and checks a checksum unless that is the zero value.
+func (t *task) readSource(ctx context.Context, sum content.Checksum) (*reader, error) {
+	r, err := t.openSource(ctx)
+	return digest(r, err, sum)
+}
+
+// readDestination is readSource for the destination.
+func (t *task) readDestination(ctx context.Context, sum content.Checksum) (*reader, error) {
+	r, err := t.destination.open(ctx, t.Path, false)
+	return digest(r, err, sum)
+}
+
+func digest(r *reader, err error, sum content.Checksum) (*reader, error) {
+	if err != nil {
+		return nil, err
+	}
+	defer r.close()
+	r.expect(sum)
+	return r, r.drain()
+}
+
+// existing handles a destination file that was expected to be new but already exists. It returns
+// that file's version if its content equals the source's, and an error otherwise.
+func (t *task) existing(ctx context.Context, source *reader) (syncs.Version, error) {
+	if err := t.checkSpelling(ctx); err != nil {
+		return syncs.Version{}, err
+	}
+	r, err := t.readDestination(ctx, content.Checksum{})
+	switch {
+	case err != nil:
+		return syncs.Version{}, err
+	case r.size != source.size || r.crc.Sum64() != source.crc.Sum64():
+		return syncs.Version{}, errcode.Errorf(errcode.DestExists, "a file with other content has appeared at the destination since the listing; run the sync again")
+	}
+	return t.keepAttributes(ctx, r.version, time.Time{})
+}

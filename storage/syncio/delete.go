@@ -1,0 +1,175 @@
+package syncio
+
+import (
+	"context"
+	"io"
+	"maps"
+	"path"
+	"slices"
+
+	"godwit/storage"
+	"godwit/storage/backend"
+	"godwit/transfer/errcode"
+	"godwit/transfer/syncs"
+)
+
+// Delete executes the action Delete, as [Mirror.Apply] executes the other actions, and removes the
+// folders that become empty. A file is kept if it has changed at the destination since the listing.
+// An entry fails if the source turns out to have the file, because the listing was wrong or is out
+// of date.
+func (m *Mirror) Delete(ctx context.Context, entries []syncs.Entry, hooks Hooks) error {
+	p := m.newPage(entries, hooks)
+	if err := p.run(ctx, entries, func(e *syncs.Entry) bool { return e.Action == syncs.Delete }, (*task).delete); err != nil {
+		return err
+	}
+	folders := map[string]bool{}
+	for _, e := range entries {
+		for folder := path.Dir(e.Path); e.Outcome == syncs.Deleted && folder != "." && folder != "/"; folder = path.Dir(folder) {
+			folders[folder] = true
+		}
+	}
+	// Iterate in reverse order, so that subfolders are removed before their parents.
+	for _, folder := range slices.Backward(slices.Sorted(maps.Keys(folders))) {
+		if err := p.guard(ctx); err != nil {
+			return err
+		}
+		p.removeIfEmpty(ctx, folder)
+	}
+	return nil
+}
+
+// removeIfEmpty removes an empty folder that the source does not have. A folder that stays does no
+// harm, so errors are ignored.
+func (p *page) removeIfEmpty(ctx context.Context, folder string) {
+	if p.source.files != nil {
+		if info, err := p.source.describe(ctx, folder); err == nil && info.Dir {
+			return
+		}
+	}
+	if x := p.destination; x.files != nil {
+		_ = x.files.RemoveFolder(ctx, x.name(folder))
+	} else if remover, ok := x.Backend.(backend.FolderRemover); ok && x.store == nil {
+		// Some servers remove folders together with their content.
+		if empty, _ := x.isEmpty(ctx, x.at(folder+"/")); empty {
+			_ = remover.RemoveFolder(ctx, x.at(folder))
+		}
+	}
+}
+
+func (t *task) delete(ctx context.Context) error {
+	if !t.rules.Filter.SelectsPath(t.Path) { // a version with narrower patterns has planned the deletion
+		t.Succeed(syncs.Skipped, t.Synced)
+		return nil
+	}
+	if err := t.connect(ctx); err != nil {
+		return err
+	}
+	switch present, err := t.sourceHas(ctx); {
+	case err != nil:
+		return err
+	case present:
+		return errcode.Errorf(errcode.ListFailed, "the source has this file although its listing did not; the file was not deleted")
+	}
+	x := t.destination
+	now, err := x.stat(ctx, t.Path)
+	switch {
+	case err != nil:
+		return err
+	case now == nil && t.Destination.Kind == syncs.Regular:
+		t.Succeed(syncs.Deleted, nil)
+		return nil
+	case now == nil, t.Destination.Kind == syncs.Link && x.files == nil: // a server describes the target of a link
+		now = t.Destination
+	case !t.unchanged(now):
+		t.Succeed(syncs.Skipped, nil)
+		return nil
+	}
+	switch wanted, err := t.isWantedAsAlias(ctx); {
+	case err != nil:
+		return err
+	case wanted:
+		t.Succeed(syncs.Skipped, nil)
+		return nil
+	}
+	if err := t.guard(ctx); err != nil {
+		return err
+	}
+	t.openFolders(ctx)
+	if t.backup != nil {
+		if err := t.backUp(ctx, now); err != nil && !isMissing(err) {
+			return err
+		}
+	}
+	if x.files != nil {
+		t.disconnect()
+		err = x.files.Unlink(ctx, x.name(t.Path))
+	} else {
+		err = x.Backend.(backend.Remover).Remove(ctx, x.at(t.Path))
+	}
+	if err == nil {
+		t.Succeed(syncs.Deleted, nil)
+	}
+	return err
+}
+
+// sourceHas asks the source for the file of the entry.
+func (t *task) sourceHas(ctx context.Context) (bool, error) {
+	present, err := t.source.isFile(ctx, t.Path)
+	switch {
+	case err == nil:
+		return present, nil
+	case backend.AsError(err).Code == errcode.PathInvalid: // a folder or a link is in the way
+		return false, nil
+	case !concernsAll(backend.AsError(err)) && t.source.hasFileAbove(ctx, t.Path):
+		return false, nil
+	}
+	return false, err
+}
+
+// unchanged reports whether the destination is still the file that was listed. If the sync deletes
+// only its own files, the destination must also be the file that the sync wrote.
+func (t *task) unchanged(now *syncs.Version) bool {
+	listed := *t.Destination
+	if !exact(&listed) && t.rules.Delete == syncs.DeleteOwn && t.Synced != nil {
+		listed = t.Synced.Destination
+	}
+	if t.doubt && t.backup != nil {
+		listed.Changed = now.Changed // an earlier attempt may have linked the file to its backup
+	}
+	return matches(&listed, now)
+}
+
+// backUp copies the destination, whose version is v, into the backup folder.
+func (t *task) backUp(ctx context.Context, v *syncs.Version) error {
+	x := t.destination
+	if x.files != nil {
+		if err := t.backup.prepareFolders(ctx, x, t.Path, false); err != nil {
+			return err
+		}
+		return x.files.LinkTo(ctx, x.name(t.Path), t.backup.files, t.backup.name(t.Path), t.token(t.Path))
+	}
+	if _, ok := x.Backend.(backend.Copier); ok {
+		_, err := t.copyObject(ctx, x, v.ETag, t.backup, storage.CompleteOptions{Replace: true, Header: placement(t.header)})
+		return err
+	}
+	if v.Size < 0 || t.Destination.Kind != syncs.Regular {
+		return errcode.Errorf(errcode.PathInvalid, "a link or a file of unknown size cannot be copied to the backup folder")
+	}
+	metadata, err := x.metadata(ctx, t.Path, v)
+	if err != nil {
+		return err
+	}
+	return t.backup.send(ctx, t.Path, t.token(t.Path), v.Size, metadata, true, func(ctx context.Context, offset, length int64) (io.ReadCloser, error) {
+		req := x.at(t.Path).Request()
+		req.Offset, req.Size = offset, v.Size
+		r, err := x.Open(ctx, req)
+		switch {
+		case err != nil:
+			return nil, err
+		case r.Offset != offset || r.Length < length:
+			_ = r.Body.Close() // the response is of no use
+			return nil, errChanged()
+		}
+		return r.Body, nil
+	})
+}

@@ -1,0 +1,41 @@
+package syncio
+
+import (
+	"errors"
+	"io/fs"
+	"net/http"
+	"syscall"
+
+	"godwit/storage"
+	"godwit/transfer/errcode"
+)
+
+// StopsRun reports whether the error of a listing or a page should stop the whole run. That is the
+// case for a temporary error and for a refused login or connection, which may be gone when the run
+// is resumed.
+func StopsRun(err *errcode.Error) bool { return err.Code.Retryable() || concernsAll(err) }
+
+// concernsAll reports whether every other file would fail in the same way.
+func concernsAll(e *errcode.Error) bool {
+	switch e.Code {
+	case errcode.StoreFull, errcode.Login, errcode.ProxyAuth, errcode.HostKey, errcode.SSHAlgorithm, errcode.Network, errcode.TLSVerify, errcode.Egress, errcode.DNS,
+		errcode.RemoteNotFound, errcode.RemoteOutside, errcode.RemoteReadOnly, errcode.RemoteSecret, errcode.HubDenied, errcode.HubNotFound:
+		return true
+	case errcode.StoreDenied: // the credentials are refused, not only the access to one file
+		return errors.Is(e, syscall.EROFS) || !errors.Is(e, storage.ErrNotPermitted) && !errors.Is(e, fs.ErrPermission)
+	}
+	return e.Status == http.StatusUnauthorized || e.Status == http.StatusTooManyRequests || e.Status == http.StatusInsufficientStorage
+}
+
+// stopError wraps an error that stops the page whatever its code is.
+type stopError struct{ error }
+
+func (e stopError) Unwrap() error { return e.error }
+
+// stopping marks an error, which may be nil, as one that stops the page.
+func stopping(err error) error {
+	if err == nil {
+		return nil
+	}
+	return stopError{err}
+}

@@ -1,0 +1,144 @@
+package syncio
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"iter"
+	"os"
+
+	"godwit/storage/backend"
+	"godwit/storage/dir"
+	"godwit/transfer/syncs"
+)
+
+const (
+	// ownerListing lets the sync list a folder. A copy always has it, or no later run could enter it.
+	ownerListing = 0o500
+	// ownerAccess also lets the sync change the entries of a folder.
+	ownerAccess = 0o700
+)
+
+// foldersOf yields the folders above a path, each with a final slash, beginning with "" for the root.
+func foldersOf(path string) iter.Seq[string] {
+	return func(yield func(string) bool) {
+		more := yield("")
+		for i := 0; more && i < len(path); i++ {
+			if path[i] == '/' {
+				more = yield(path[:i+1])
+			}
+		}
+	}
+}
+
+// prepareFolders creates the folders above a path with the modes of the same folders in model, limited
+// by the umask, so that no file becomes reachable for more users than its original. With exact it also
+// sets the modes of existing folders, and ignores the umask. The owner always gets full access; see
+// [Mirror.FinishFolders]. Nothing is done unless both ends are local.
+func (x *end) prepareFolders(ctx context.Context, model *end, path string, exact bool) error {
+	if x.files == nil || model.files == nil {
+		return nil
+	}
+	for folder := range foldersOf(path) {
+		if err := x.prepared.do(ctx, folder, func() error { return x.prepareFolder(ctx, model, folder, exact) }); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (x *end) prepareFolder(ctx context.Context, model *end, folder string, exact bool) error {
+	mode, found := model.folderMode(folder)
+	if !found {
+		return nil
+	}
+	store := x.files
+	if folder == "" {
+		store = x.allFiles
+	}
+	if err := store.CreateFolder(ctx, x.name(folder), mode|ownerAccess); err != nil {
+		return err
+	}
+	if exact {
+		_ = x.files.ChmodFolder(ctx, x.name(folder), mode|ownerAccess) // FinishFolders reports the error
+	}
+	return nil
+}
+
+// openFolders gives the owner full access to the existing folders above the entry's path, if they have
+// got the modes of their source.
+func (t *task) openFolders(ctx context.Context) {
+	if !t.rules.Perms {
+		return
+	}
+	x := t.destination
+	for folder := range foldersOf(t.Path) {
+		if mode, found := x.folderMode(folder); found && mode&ownerAccess != ownerAccess {
+			_ = x.files.ChmodFolder(ctx, x.name(folder), mode|ownerAccess) // the deletion reports the error
+		}
+	}
+}
+
+// folderMode returns the mode of a local folder, whose path is "" or ends in a slash.
+func (x *end) folderMode(folder string) (mode fs.FileMode, found bool) {
+	info, err := os.Stat(x.name(folder))
+	if err != nil || !info.IsDir() {
+		return 0, false
+	}
+	return info.Mode() & dir.FolderBits, true
+}
+
+// FinishFolders gives the folders of the destination the modes of their sources, if the sync copies
+// permissions. It is called when no more files are written, and returns the folders that have failed.
+func (m *Mirror) FinishFolders(ctx context.Context, guard func(context.Context) error) (gaps []syncs.Gap) {
+	if !m.rules.Perms {
+		return nil
+	}
+	x, p := m.destination, m.newPage(nil, Hooks{Guard: guard})
+	var finish func(folder string)
+	finish = func(folder string) {
+		want, inSource := m.source.folderMode(folder)
+		have, exists := x.folderMode(folder)
+		if !inSource || !exists || x.hiddenPart(folder) != "" || len(gaps) >= syncs.MaxGaps {
+			return
+		}
+		subfolders, err := m.subfolders(ctx, folder)
+		for _, below := range subfolders {
+			finish(below)
+		}
+		want |= ownerListing
+		if err == nil && want != have {
+			err = p.chmodFolder(ctx, folder, want)
+		}
+		if err != nil {
+			gaps = append(gaps, syncs.Gap{Folder: folder, AtDestination: true, Err: backend.AsError(err)})
+		}
+	}
+	finish("")
+	return gaps
+}
+
+// chmodFolder sets the mode of a folder of the destination. The destination folder itself may belong to
+// another user, as a shared folder does, and then keeps its mode.
+func (p *page) chmodFolder(ctx context.Context, folder string, mode fs.FileMode) error {
+	if err := p.guard(ctx); err != nil {
+		return err
+	}
+	err := p.destination.files.ChmodFolder(ctx, p.destination.name(folder), mode)
+	if folder == "" && errors.Is(err, fs.ErrPermission) {
+		return nil
+	}
+	return err
+}
+
+// subfolders returns the selected folders in a folder of a local destination.
+func (m *Mirror) subfolders(ctx context.Context, folder string) (folders []string, err error) {
+	x := m.destination
+	err = x.files.ReadDir(ctx, x.name(""), folder, func(info fs.FileInfo, _ string) error {
+		if path := folder + info.Name() + "/"; info.IsDir() && !m.rules.Filter.SkipsFolder(path) {
+			folders = append(folders, path)
+		}
+		return nil
+	})
+	return folders, err
+}

@@ -1,0 +1,262 @@
+package syncio_test
+
+import (
+	"fmt"
+	"io/fs"
+	"maps"
+	"net/http"
+	"net/http/httptest"
+	"net/url"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"golang.org/x/crypto/ssh"
+	"golang.org/x/net/webdav"
+
+	"godwit/internal/network"
+	"godwit/internal/network/egress"
+	"godwit/storage"
+	"godwit/storage/backend"
+	"godwit/storage/backend/backendtest"
+	"godwit/storage/backend/file"
+	"godwit/storage/backend/ftp"
+	"godwit/storage/backend/ftp/ftptest"
+	"godwit/storage/backend/placetest"
+	s3backend "godwit/storage/backend/s3"
+	"godwit/storage/backend/sftp"
+	"godwit/storage/backend/sftp/sftptest"
+	"godwit/storage/backend/web"
+	davbackend "godwit/storage/backend/webdav"
+	"godwit/storage/dir"
+	"godwit/storage/s3"
+	"godwit/storage/s3/s3test"
+	"godwit/storage/syncio"
+	"godwit/transfer/place"
+	"godwit/transfer/remote"
+	"godwit/transfer/request"
+	"godwit/transfer/syncs"
+)
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// world has the backends and the S3 server of a test.
+type world struct {
+	*testing.T
+	backends *backend.Resolver
+	fake     *s3test.Fake
+}
+
+func newWorld(t *testing.T) *world {
+	w := &world{T: t, backends: &backend.Resolver{}, fake: s3test.NewFake(t)}
+	config := network.Config{Policy: egress.ForegroundPolicy()}
+	routes, err := network.New(config)
+	must(t, err)
+	files, err := dir.OpenObjects(dir.Config{})
+	must(t, err)
+	objects, err := s3.OpenObjects(s3.Config{Endpoint: w.fake.Endpoint, Keys: s3.Keys{ID: s3test.AccessKey, Secret: s3test.SecretKey}, Pool: storage.NewBufferPool(64 << 20)})
+	must(t, err)
+	w.backends.Register(backend.Fixed(file.New(files)), "file")
+	w.backends.Register(backend.Fixed(s3backend.New(objects)), "s3")
+	w.backends.RegisterClient(web.New(routes), "http")
+	w.backends.RegisterClient(davbackend.New(routes), "webdav")
+	w.backends.RegisterClient(ftp.New(config), "ftp")
+	w.backends.RegisterClient(sftp.New(sftp.Config{Endpoint: config}), "sftp")
+	t.Cleanup(w.backends.Close)
+	return w
+}
+
+// side is a folder or an S3 prefix. For S3, the field folder is "".
+type side struct {
+	*world
+	backend.Location
+	folder string
+	clock  time.Time
+}
+
+func (w *world) serve(handler http.Handler) (addr string) {
+	server := httptest.NewServer(handler)
+	w.Cleanup(server.Close)
+	return server.Listener.Addr().String()
+}
+
+// indexPages serves a folder with index pages that have neither sizes nor times.
+func indexPages(top string) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		entries, err := os.ReadDir(filepath.Join(top, r.URL.Path))
+		if err != nil {
+			http.ServeFile(w, r, filepath.Join(top, r.URL.Path))
+			return
+		}
+		fmt.Fprintf(w, "<html><head><title>Index of %s</title></head><body><ul>", r.URL.Path)
+		for _, e := range entries {
+			slash := map[bool]string{true: "/"}[e.IsDir()]
+			fmt.Fprintf(w, `<li><a href="%s">%s</a></li>`, url.PathEscape(e.Name())+slash, e.Name()+slash)
+		}
+		fmt.Fprint(w, "</ul></body></html>")
+	}
+}
+
+// place starts a server on which the folder with the given name does not exist yet.
+func (w *world) side(scheme, name string) *side {
+	top := w.TempDir()
+	p := &side{world: w, folder: filepath.Join(top, name), clock: time.Now().Add(-time.Hour)}
+	switch scheme {
+	case "file":
+		p.URL = place.FileURL(top + "/")
+	case "s3":
+		p.URL, p.folder = "s3://bucket/", ""
+	case "http":
+		p.URL = "http://" + w.serve(indexPages(top)) + "/"
+	case "webdav":
+		p.URL = "webdav://" + w.serve(&webdav.Handler{FileSystem: webdav.Dir(top), LockSystem: webdav.NewMemLS()}) + "/"
+	case "ftp":
+		p.URL, p.Headers = "ftp://"+ftptest.New(w.T, top).Addr+"/", backendtest.Login(ftptest.User, ftptest.Password)
+	case "sftp":
+		server := sftptest.New(w.T, top, nil)
+		p.URL, p.Headers = "sftp://"+server.Addr+"/~/", backendtest.Login(sftptest.User, sftptest.Password)
+		p.Network = remote.Network{HostKey: ssh.FingerprintSHA256(server.HostKey)}
+	default:
+		p.Location = realServer(w.T, scheme, top)
+	}
+	p.URL += name + "/"
+	return p
+}
+
+// beside returns another folder on the same server.
+func (p *side) beside(name string) *side {
+	other := *p
+	other.URL = p.URL[:strings.LastIndexByte(strings.TrimSuffix(p.URL, "/"), '/')+1] + name + "/"
+	if p.folder != "" {
+		other.folder = filepath.Join(filepath.Dir(p.folder), name)
+	}
+	return &other
+}
+
+// put stores a file with a time that is older than that of the previous one.
+func (p *side) put(name, content string) {
+	if p.folder == "" {
+		placetest.PutObject(p.T, p.fake, place.NameInStore(p.URL)+name, []byte(content))
+		return
+	}
+	path := filepath.Join(p.folder, name)
+	p.clock = p.clock.Add(-time.Minute)
+	must(p.T, os.MkdirAll(filepath.Dir(path), 0o700))
+	must(p.T, os.WriteFile(path, []byte(content), 0o600))
+	must(p.T, os.Chtimes(path, p.clock, p.clock))
+}
+
+func (p *side) remove(name string) {
+	if p.folder != "" {
+		must(p.T, os.Remove(filepath.Join(p.folder, name)))
+		return
+	}
+	p.fake.ServeHTTP(httptest.NewRecorder(), httptest.NewRequest(http.MethodDelete, "/"+place.NameInStore(p.URL)+name, nil))
+}
+
+// files returns the content of all regular files, temporary files included.
+func (p *side) files() map[string]string {
+	files := map[string]string{}
+	if p.folder == "" {
+		for name, content := range p.fake.Objects() {
+			if name, ok := strings.CutPrefix(name, place.NameInStore(p.URL)); ok {
+				files[name] = string(content)
+			}
+		}
+		return files
+	}
+	_ = fs.WalkDir(os.DirFS(p.folder), ".", func(name string, d fs.DirEntry, err error) error { // a missing folder is empty
+		if err == nil && d.Type().IsRegular() {
+			content, err := os.ReadFile(filepath.Join(p.folder, name))
+			must(p.T, err)
+			files[name] = string(content)
+		}
+		return nil
+	})
+	return files
+}
+
+func (p *side) expect(want map[string]string) {
+	p.Helper()
+	if got := p.files(); !maps.Equal(got, want) {
+		p.Fatalf("%s has %.40q, want %.40q", p.URL, got, want)
+	}
+}
+
+// pair is a sync with its index.
+type pair struct {
+	*world
+	*syncio.Mirror
+	from, to *side
+	spec     syncs.Spec
+	number   int64
+	index    []syncs.Entry
+	gaps     []syncs.Gap
+}
+
+func newPair(t *testing.T, source, destination string) *pair {
+	w := newWorld(t)
+	p := &pair{world: w, from: w.side(source, "from"), to: w.side(destination, "to")}
+	template := request.Spec{Source: p.from.URL, Destination: p.to.URL, Direction: request.DirectionTo(p.to.URL), Headers: p.from.Headers, Network: p.from.Network}
+	if template.Direction == request.Upload {
+		template.Headers, template.Network, template.SourceHeaders, template.SourceNetwork = p.to.Headers, p.to.Network, p.from.Headers, p.from.Network
+	}
+	template.Retries = request.DefaultRetries
+	p.spec = syncs.Spec{Name: "test", Template: template, Delete: syncs.DeleteOwn}
+	return p
+}
+
+// plan starts a run and returns its entries.
+func (p *pair) plan() (entries []syncs.Entry) {
+	p.Helper()
+	p.number++
+	rules := p.spec.Rules(p.number, time.Now())
+	var err error
+	p.Mirror, err = syncio.New(p.backends, &p.spec, rules)
+	must(p.T, err)
+	p.gaps = nil
+	for page, err := range syncs.Plan(rules, syncs.Input{
+		Source: p.ListSource(p.Context(), ""), Destination: p.ListDestination(p.Context(), ""),
+		Index: func(yield func([]syncs.Entry, error) bool) { yield(p.index, nil) },
+	}) {
+		must(p.T, err)
+		entries, p.gaps = append(entries, page.Entries...), append(p.gaps, page.Gaps...)
+	}
+	return entries
+}
+
+// finish executes entries and compares the results with want, which lists "path=outcome" for every
+// entry whose outcome is not "unchanged".
+func (p *pair) finish(entries []syncs.Entry, hooks syncio.Hooks, want ...string) {
+	p.Helper()
+	must(p.T, p.Apply(p.Context(), entries, hooks))
+	must(p.T, p.Delete(p.Context(), entries, hooks))
+	var got []string
+	for _, e := range entries {
+		switch outcome := e.OutcomeIn(p.number); {
+		case e.Action != syncs.NoAction:
+			got = append(got, e.Path+"=pending")
+		case outcome == syncs.Failed:
+			p.Log(e.Path, e.Err)
+			got = append(got, e.Path+"="+string(e.Err.Code))
+		case outcome != syncs.Unchanged && outcome != syncs.Ignored:
+			got = append(got, e.Path+"="+outcome.String())
+		}
+	}
+	if p.index = entries; !slices.Equal(got, want) || len(p.gaps) > 0 {
+		p.Fatalf("run %d: got %q with gaps %v, want %q", p.number, got, p.gaps, want)
+	}
+}
+
+func (p *pair) run(want ...string) {
+	p.Helper()
+	p.finish(p.plan(), syncio.Hooks{}, want...)
+}

@@ -1,0 +1,79 @@
+package syncio
+
+import (
+	"context"
+	"time"
+
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+	"godwit/transfer/syncs"
+)
+
+// prepareLarge prepares a large file to be copied by a transfer. It performs the steps that the
+// transfer would not: it gets an exact version of the source, refuses a path through a local link,
+// and creates the backup.
+func (t *task) prepareLarge(ctx context.Context) error {
+	if !exact(t.Source) {
+		if v, err := t.source.stat(ctx, t.Path); err != nil {
+			return err
+		} else if v != nil {
+			t.Source = v
+		}
+	}
+	if err := t.obstacle(ctx); err != nil {
+		return err
+	}
+	if err := t.makeRoom(ctx); err != nil || t.destination.files == nil {
+		return err
+	}
+	return t.destination.files.MakeFolder(ctx, t.destination.name(t.Path))
+}
+
+// Finish ends an entry whose large file the caller has copied. A returned error concerns the whole
+// run, and leaves the entry pending.
+func (m *Mirror) Finish(ctx context.Context, e *syncs.Entry) error {
+	return m.one(ctx, e, func(t *task, ctx context.Context) error {
+		written, err := t.destination.written(ctx, t.Path)
+		if err == nil {
+			written, err = t.keepAttributes(ctx, written, time.Time{})
+		}
+		if err != nil {
+			return err
+		}
+		source := *t.Source
+		if !exact(&source) { // the caller has kept the listed version; the copy has the time of its source
+			if v, _ := t.source.stat(ctx, t.Path); v != nil && v.Size == written.Size && sameTime(v, &written) {
+				source = *v
+				source.Seen = t.Source.Seen
+			}
+		}
+		t.Succeed(t.Outcome, t.rules.InSync(source, written))
+		return nil
+	})
+}
+
+// FinishExisting is like [Mirror.Finish], for a new file whose name already existed. The entry
+// succeeds if both files have the same content.
+func (m *Mirror) FinishExisting(ctx context.Context, e *syncs.Entry) error {
+	return m.one(ctx, e, func(t *task, ctx context.Context) error {
+		r, err := t.readSource(ctx, content.Checksum{})
+		if err != nil {
+			return t.sourceFailed(ctx, err)
+		}
+		there, err := t.existing(ctx, r)
+		if err == nil {
+			t.succeed(r, there)
+		}
+		return err
+	})
+}
+
+// FinishMissing is like [Mirror.Finish], for a file whose transfer has not found its source.
+func (m *Mirror) FinishMissing(ctx context.Context, e *syncs.Entry, cause *errcode.Error) error {
+	return m.one(ctx, e, func(t *task, ctx context.Context) error { return t.sourceFailed(ctx, cause) })
+}
+
+func (m *Mirror) one(ctx context.Context, e *syncs.Entry, action func(*task, context.Context) error) error {
+	t := &task{page: m.newPage([]syncs.Entry{*e}, Hooks{}), Entry: *e, result: e, listed: e.Source, listedDestination: e.Destination}
+	return t.retry(ctx, []*task{t}, action)
+}

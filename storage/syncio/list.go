@@ -1,0 +1,147 @@
+package syncio
+
+import (
+	"context"
+	"iter"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"godwit/internal/panics"
+	"godwit/storage/backend"
+	"godwit/transfer/errcode"
+	"godwit/transfer/syncs"
+)
+
+// readAheadFiles is how far a listing runs ahead of its reader.
+const readAheadFiles = 2048
+
+// ListSource yields the source's files whose paths sort after the argument after. An error that
+// ends the listing, such as a missing source, is yielded as a File with an empty Path.
+func (m *Mirror) ListSource(ctx context.Context, after string) iter.Seq[syncs.File] {
+	return readAhead(ctx, func(ctx context.Context, yield func(syncs.File) bool) {
+		l := &lister{end: m.source, filter: &m.rules.Filter, after: after, yield: m.guardWrites(yield)}
+		if err := l.list(ctx); err != nil {
+			yield(syncs.File{Err: err})
+		}
+	})
+}
+
+// ListDestination is like [Mirror.ListSource], but lists the destination. A missing destination is
+// treated as empty.
+func (m *Mirror) ListDestination(ctx context.Context, after string) iter.Seq[syncs.File] {
+	return readAhead(ctx, func(ctx context.Context, yield func(syncs.File) bool) {
+		l := &lister{end: m.destination, filter: &m.rules.Filter, after: after, yield: yield}
+		if err := l.list(ctx); err != nil && (l.begun || err.Code != errcode.SourceMissing) {
+			yield(syncs.File{Err: err})
+		}
+	})
+}
+
+// readAhead runs a listing in a goroutine. A listing that is interrupted ends with an error.
+func readAhead(ctx context.Context, list func(context.Context, func(syncs.File) bool)) iter.Seq[syncs.File] {
+	return func(yield func(syncs.File) bool) {
+		ctx, cancel := context.WithCancel(ctx)
+		defer cancel()
+		files := make(chan syncs.File, readAheadFiles)
+		done := panics.Start(ctx, func() error {
+			defer close(files)
+			list(ctx, func(f syncs.File) bool {
+				select {
+				case files <- f:
+					return ctx.Err() == nil
+				case <-ctx.Done():
+					return false
+				}
+			})
+			return ctx.Err()
+		})
+		for f := range files {
+			if !yield(f) {
+				return
+			}
+		}
+		if err := <-done; err != nil {
+			yield(syncs.File{Err: &errcode.Error{Code: errcode.ListFailed, Message: "the listing was interrupted", Err: err}})
+		}
+	}
+}
+
+// lister is the state of one listing.
+type lister struct {
+	*end
+	filter *syncs.Selection
+	after  string
+	yield  func(syncs.File) bool
+	begun  bool
+}
+
+// list runs the listing, and returns the error that ended it, if any.
+func (l *lister) list(ctx context.Context) *errcode.Error {
+	opts := backend.ListOptions{Recursive: true, After: l.after, FollowLinks: l.follow}
+	opts.Skip = l.hidden
+	if len(l.filter.Include)+len(l.filter.Exclude)+len(l.filter.Files) > 0 {
+		opts.Skip = func(path string) bool {
+			return strings.HasSuffix(path, "/") && l.filter.SkipsFolder(path) || l.hidden != nil && l.hidden(path)
+		}
+	}
+	for info, err := range l.Backend.(backend.Lister).List(ctx, l.folder, opts) {
+		f := syncs.File{Path: info.Path, Version: l.version(info)}
+		if err != nil {
+			switch e := backend.AsError(err); {
+			case info.Path == "", StopsRun(e):
+				return e
+			case e.Code == errcode.ListName && syncs.CheckPath(info.Path, false) != nil:
+				f.Version = syncs.Version{Size: max(info.Size, 0)} // the rules fail this entry
+			case strings.HasSuffix(f.Path, "/"):
+				f = syncs.File{Path: f.Path, Err: e}
+			default: // a name with a slash, which would pass for a path
+				f = syncs.File{Path: f.Path + "/", Err: e}
+			}
+		}
+		if l.begun = true; !l.yield(f) {
+			break
+		}
+	}
+	return nil
+}
+
+// isEmpty reports whether a listing shows a folder to be empty.
+func (x *end) isEmpty(ctx context.Context, folder backend.Location) (bool, error) {
+	for info, err := range x.Backend.(backend.Lister).List(ctx, folder, backend.ListOptions{}) {
+		if info.Path == "" {
+			return false, err
+		}
+		return false, nil
+	}
+	return true, nil
+}
+
+// listOnly lists the files among the sorted paths, and the entries whose names are folders of those
+// paths. It yields an error with a path for a folder that cannot be read.
+func (x *end) listOnly(ctx context.Context, paths []string) iter.Seq2[backend.Info, error] {
+	first, last := paths[0], paths[len(paths)-1]
+	opts := backend.ListOptions{Recursive: true, FollowLinks: x.follow}
+	if x.scheme.HasBuckets() { // a bucket cannot skip keys, but can begin at one
+		_, size := utf8.DecodeLastRuneInString(first)
+		opts.After = first[:len(first)-size]
+	} else {
+		opts.Skip = func(path string) bool {
+			_, wanted := slices.BinarySearch(paths, path)
+			return !wanted && !hasPrefix(paths, strings.TrimSuffix(path, "/")+"/")
+		}
+	}
+	return func(yield func(backend.Info, error) bool) {
+		for info, err := range x.Backend.(backend.Lister).List(ctx, x.folder, opts) {
+			if info.Path > last || !yield(info, err) {
+				return
+			}
+		}
+	}
+}
+
+// hasPrefix reports whether one of the sorted paths begins with a prefix.
+func hasPrefix(paths []string, prefix string) bool {
+	i, _ := slices.BinarySearch(paths, prefix)
+	return i < len(paths) && strings.HasPrefix(paths[i], prefix)
+}

@@ -1,0 +1,175 @@
+// Package syncio does the input and output of a sync, for every pair of backends. Package tree
+// makes the decisions.
+//
+// [Mirror.ListSource] and [Mirror.ListDestination] feed the plan. [Mirror.Apply] and
+// [Mirror.Delete] execute the entries of one page. A small file is read into memory, checked, and
+// written in one step; a large file is left to the caller.
+//
+// An error that concerns one file fails its entry. An error that would fail every file stops the
+// page and leaves its entries pending; see [StopsRun].
+package syncio
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"net/http"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"godwit/storage"
+	"godwit/storage/backend"
+	"godwit/storage/backend/file"
+	"godwit/storage/dir"
+	"godwit/transfer/errcode"
+	"godwit/transfer/place"
+	"godwit/transfer/syncs"
+)
+
+// defaultConcurrency applies unless a scheme has a limit of its own.
+const defaultConcurrency = 32
+
+// Mirror connects the two ends of a sync for one run. It is safe for concurrent use.
+type Mirror struct {
+	// Backoff returns how long to wait after files have failed this many times in a row. If it is
+	// nil, they are retried at once. It must be set before the Mirror is used.
+	Backoff func(failures int) time.Duration
+
+	spec                *syncs.Spec
+	rules               *syncs.Rules
+	source, destination *end
+	// backup is nil without a backup folder.
+	backup *end
+	header http.Header
+	// systemMounts returns all mount points. Tests replace it.
+	systemMounts func() []string
+	// noServerCopy is set once the server has refused a server-side copy. unconditional is set once
+	// the server has refused a conditional write. loggedIn is set once an entry has ended without
+	// its login being refused.
+	noServerCopy, unconditional, loggedIn atomic.Bool
+}
+
+// end is one end of a sync: a folder together with its backend.
+type end struct {
+	backend.Backend
+	folder backend.Location
+	scheme place.Scheme
+	// store is nil unless the folder is local or in S3. files is nil unless the folder is local.
+	store storage.ObjectStore
+	files *dir.Objects
+	// allFiles is like files, but also reaches the folder itself and the folders above it.
+	allFiles *dir.Objects
+	// realPath is the path of a local folder without links, and without a final slash.
+	realPath string
+	// allow fails if the remote that names a local folder does not permit reading or writing. It is nil
+	// for other places, whose backends check each call.
+	allow func(ctx context.Context, write bool) error
+	// follow lists the targets of symbolic links in place of the links.
+	follow bool
+	// spelled has the folders whose spelling was checked, and prepared those that were created.
+	spelled, prepared perFolder
+	// growing allows files to be appended to while they are read.
+	growing bool
+	// inPlace writes to a file server without a temporary file.
+	inPlace bool
+	// hidden reports whether a path belongs to the node itself. It is nil if no path in the folder
+	// can belong to the node.
+	hidden func(path string) bool
+}
+
+// New returns the Mirror for a run of a normalized spec, whose URLs have passed the access rules. New
+// sends no request, and refuses local folders that overlap.
+func New(backends *backend.Resolver, spec *syncs.Spec, rules *syncs.Rules) (*Mirror, error) {
+	if e := rules.Filter.Err(); e != nil {
+		return nil, e
+	}
+	t := &spec.Template
+	to := backend.Location{URL: t.Destination, Headers: t.Headers, Network: t.Network, Account: t.DestinationAccount, Site: t.Site, Admitted: true}
+	from := to
+	if from.URL, from.Account = t.Source, t.SourceAccount; t.BetweenServers() {
+		from.Headers, from.Network = t.SourceHeaders, t.SourceNetwork
+	}
+	m := &Mirror{spec: spec, rules: rules, header: http.Header{}, systemMounts: systemMounts}
+	for _, h := range t.ObjectHeaders {
+		m.header.Add(h.Name, h.Value)
+	}
+	var err error
+	if m.source, err = newEnd(backends, from, rules.Links == syncs.LinksFollow); err != nil {
+		return nil, err
+	}
+	m.source.growing = t.MayGrow(t.Source)
+	if m.destination, err = newEnd(backends, to, false); err != nil {
+		return nil, err
+	}
+	m.destination.inPlace = t.Outgoing.InPlace
+	if to.URL = spec.BackupDir; to.URL != "" {
+		if m.backup, err = newEnd(backends, to, false); err != nil {
+			return nil, err
+		}
+	}
+	return m, checkApart(m.source, m.destination, m.backup)
+}
+
+func newEnd(backends *backend.Resolver, folder backend.Location, followLinks bool) (*end, error) {
+	b, err := backends.Resolve(folder)
+	if err != nil {
+		return nil, err
+	}
+	x := &end{Backend: b, folder: folder, scheme: place.SchemeOf(folder.URL), follow: followLinks}
+	if _, lists := b.(backend.Lister); !lists {
+		return nil, errcode.Errorf(errcode.URLScheme, "%s:// URLs cannot be listed", x.scheme.Name)
+	}
+	x.hidden = hiddenIn(backends, folder.URL, followLinks)
+	if x.scheme.IsLocal() {
+		if b, x.allow, err = backend.Unwrap(b); err != nil {
+			return nil, err
+		}
+	}
+	switch b := b.(type) {
+	case *file.Backend:
+		x.realPath = strings.TrimSuffix(realPath(x.name("")), "/")
+		x.allFiles = b.Files()
+		x.files = x.allFiles
+		if !followLinks {
+			x.files = x.allFiles.Below(x.name(""))
+		}
+		x.store = x.files
+	case backend.PartWriter:
+		x.store = b.Parts()
+	}
+	return x, nil
+}
+
+// permits returns an error unless the end may be read, or written.
+func (x *end) permits(ctx context.Context, write bool) error {
+	if x.allow == nil {
+		return nil
+	}
+	return x.allow(ctx, write)
+}
+
+// at returns the location of a path.
+func (x *end) at(path string) backend.Location {
+	at := x.folder
+	at.URL = place.BelowURL(at.URL, path)
+	return at
+}
+
+// name returns the name of a path in the store.
+func (x *end) name(path string) string { return place.NameInStore(x.folder.URL) + path }
+
+// token returns the token for a path in this run. The token marks the file that the run writes, and
+// is part of the name of its temporary file. Paths that a destination treats as equal still get
+// different tokens, so that they never share a temporary file.
+func (m *Mirror) token(path string) string {
+	sum := sha256.Sum256(fmt.Appendf(nil, "%s\x00%d\x00%d\x00%s", m.spec.Name, m.rules.Run, m.rules.Started.Unix(), path))
+	return hex.EncodeToString(sum[:8])
+}
+
+// Concurrency returns the default number of files that are copied at a time.
+func (m *Mirror) Concurrency() int {
+	return min(cmp.Or(m.source.scheme.Connections, defaultConcurrency), cmp.Or(m.destination.scheme.Connections, defaultConcurrency))
+}

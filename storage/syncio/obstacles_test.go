@@ -1,0 +1,61 @@
+package syncio_test
+
+import (
+	"net/http"
+	"strings"
+	"testing"
+
+	"godwit/storage"
+	"godwit/storage/backend"
+	"godwit/storage/s3/answers"
+	"godwit/storage/s3/s3test"
+	"godwit/storage/syncio"
+	"godwit/transfer/syncs"
+)
+
+func TestBucketOnAFileSystemReportsWhatIsInTheWay(t *testing.T) {
+	for code, blocked := range map[string]bool{
+		"ExistingObjectIsDirectory": true, "ObjectParentIsFile": true, "XMinioObjectExistsAsDirectory": true, "XMinioParentIsObject": true,
+		"KeyTooLongError": false,
+	} {
+		p := newPair(t, "file", "s3")
+		p.from.put("f", "x")
+		p.fake.SetFaults(func(c s3test.Call) s3test.Fault {
+			if c.Op == "PutObject" && c.Name == "bucket/to/f" {
+				return s3test.Fault{Status: http.StatusConflict, Code: code}
+			}
+			return s3test.Fault{}
+		})
+		entries := p.plan()
+		must(t, p.Apply(t.Context(), entries, syncio.Hooks{}))
+		if e := entries[0]; e.Outcome != syncs.Failed || e.Blocked() != blocked {
+			t.Errorf("%s: a small file ends with %v", code, e.Err)
+		}
+
+		stored := backend.StoreError(&storage.Error{Op: "complete", Kind: storage.ErrInvalid, Err: &answers.ResponseError{Code: code}})
+		stored.Err = nil // the record of a transfer has no cause
+		var large syncs.Entry
+		large.Fail(p.ExplainFailure(stored))
+		if large.Blocked() != blocked {
+			t.Errorf("%s: a large file ends with %v", code, large.Err)
+		}
+	}
+}
+
+func TestDeleteIsAdvisedOnlyWhereItHelps(t *testing.T) {
+	for _, c := range []struct {
+		destination string
+		delete      syncs.DeleteMode
+		advised     bool
+	}{{"file", "", true}, {"file", syncs.DeleteOwn, false}, {"webdav", "", false}, {"webdav", syncs.DeleteAll, false}} {
+		p := newPair(t, "file", c.destination)
+		p.spec.Delete = c.delete
+		p.from.put("d", "x")
+		p.to.put("d/f", "x")
+		entries := p.plan()
+		must(t, p.Apply(t.Context(), entries, syncio.Hooks{}))
+		if e := entries[0]; !e.Blocked() || strings.Contains(e.Err.Message, "--delete") != c.advised {
+			t.Errorf("%+v: got %v", c, e.Err)
+		}
+	}
+}

@@ -1,0 +1,249 @@
+package syncio
+
+import (
+	"context"
+	"sync"
+	"sync/atomic"
+
+	"golang.org/x/sync/errgroup"
+
+	"godwit/internal/panics"
+	"godwit/transfer/errcode"
+	"godwit/transfer/syncs"
+)
+
+// Hooks connect the work on a page to its caller. All fields are optional. An error of a hook stops
+// the page.
+type Hooks struct {
+	// Concurrency is how many entries use connections at a time; 0 means [Mirror.Concurrency]. The
+	// same number of additional entries may wait for the disk.
+	Concurrency int
+	// Resumed reports that an earlier call with these entries may have been interrupted.
+	Resumed bool
+	// Connection is called before an entry uses connections, and may block.
+	Connection func(ctx context.Context) (release func(), err error)
+	// Guard is called before each attempt to change the destination, and may block.
+	Guard func(ctx context.Context) error
+	// Transferred is called concurrently after each read of content. It may block to limit the rate.
+	Transferred func(ctx context.Context, n int) error
+	// Waiting is called before the page waits to retry entries, with one of them.
+	Waiting func(path string, err *errcode.Error)
+	// Done is called when entry number i has ended and its result is durable. Large is called instead
+	// for an entry that the caller must copy; see [Mirror.Finish]. These calls never overlap.
+	Done, Large func(i int, e syncs.Entry)
+}
+
+// page is the state of one call that processes entries.
+type page struct {
+	*Mirror
+	hooks Hooks
+	paths []string
+	slots chan struct{}
+	// streak counts the entries in a row that have failed with a temporary error.
+	streak atomic.Int32
+
+	mu sync.Mutex // orders the calls of Done and Large
+	// relisted is nil until the source has been listed again, which relisting does once.
+	relisted  *relisting
+	relisting perFolder
+	// preview means that nothing may be changed.
+	preview bool
+}
+
+// task is the work on one entry.
+type task struct {
+	*page
+	syncs.Entry
+	// result is the caller's entry, which has the given index.
+	result *syncs.Entry
+	index  int
+	// failure is the temporary error of the last attempt, or nil.
+	failure *errcode.Error
+	// listed is the version of the source in the listing. Source may be replaced by what the server
+	// reports for the file itself.
+	listed *syncs.Version
+	// listedDestination is the same for Destination.
+	listedDestination *syncs.Version
+	// doubt is set if an earlier attempt may have written the destination or a temporary file.
+	doubt bool
+	// whole is set if the server has reported a wrong size for the source, so that the reported
+	// size must be ignored.
+	whole bool
+	// release releases the task's connections. It is nil if the task has none.
+	release func()
+}
+
+// Apply executes the actions Copy, Stat and Verify, and changes the entries in place. A returned
+// error concerns the whole run, and the entries that have not ended are still pending.
+func (m *Mirror) Apply(ctx context.Context, entries []syncs.Entry, hooks Hooks) error {
+	pending := func(e *syncs.Entry) bool { return e.Action != syncs.NoAction && e.Action != syncs.Delete }
+	return m.newPage(entries, hooks).run(ctx, entries, pending, (*task).apply)
+}
+
+// Preview executes the actions Stat and Verify as [Mirror.Apply] does, and changes nothing at the
+// destination. Afterwards the entries that a run would copy have the action Copy.
+func (m *Mirror) Preview(ctx context.Context, entries []syncs.Entry, hooks Hooks) error {
+	p := m.newPage(entries, hooks)
+	p.preview = true
+	undecided := func(e *syncs.Entry) bool { return e.Action == syncs.Stat || e.Action == syncs.Verify }
+	return p.run(ctx, entries, undecided, (*task).apply)
+}
+
+func (m *Mirror) newPage(entries []syncs.Entry, hooks Hooks) *page {
+	if hooks.Concurrency <= 0 {
+		hooks.Concurrency = m.Concurrency()
+	}
+	p := &page{Mirror: m, hooks: hooks, slots: make(chan struct{}, hooks.Concurrency), paths: make([]string, len(entries))}
+	for i := range entries {
+		p.paths[i] = entries[i].Path
+	}
+	return p
+}
+
+func (p *page) run(ctx context.Context, entries []syncs.Entry, selects func(*syncs.Entry) bool, action func(*task, context.Context) error) error {
+	var tasks []*task
+	for i := range entries {
+		if e := &entries[i]; selects(e) {
+			tasks = append(tasks, &task{page: p, Entry: *e, result: e, index: i, listed: e.Source, listedDestination: e.Destination, doubt: p.hooks.Resumed})
+		}
+	}
+	return p.retry(ctx, tasks, action)
+}
+
+// round attempts each task once, and reports those that need no other attempt.
+func (p *page) round(ctx context.Context, tasks []*task, action func(*task, context.Context) error) error {
+	ctx = p.fenced(ctx)
+	var next atomic.Int64
+	// step executes the next task, and reports whether there was one.
+	step := func(ctx context.Context) (bool, error) {
+		i := int(next.Add(1)) - 1
+		if i >= len(tasks) {
+			return false, nil
+		}
+		t := tasks[i]
+		defer t.disconnect()
+		if err := t.try(ctx, action); err != nil {
+			return false, err
+		}
+		if t.failure == nil {
+			t.report()
+		}
+		return true, nil
+	}
+	// The first entry runs alone, because a wrong password that is sent many times may lock the account.
+	if !p.loggedIn.Load() && (p.source.scheme.HasHost() || p.destination.scheme.HasHost()) {
+		if more, err := step(ctx); !more {
+			return err
+		}
+		p.loggedIn.Store(true)
+	}
+	workers := p.hooks.Concurrency
+	if p.destination.files != nil {
+		workers *= 2
+	}
+	// After an error in one entry the other entries still finish, so that they leave nothing
+	// behind.
+	var group errgroup.Group
+	for range min(workers, len(tasks)) {
+		group.Go(panics.Func(ctx, func() (err error) {
+			defer next.Store(int64(len(tasks)))
+			for more := true; more; {
+				more, err = step(ctx)
+			}
+			return err
+		}))
+	}
+	return group.Wait()
+}
+
+func (t *task) report() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.rules.MarkVerified(&t.Entry)
+	if t.Outcome == syncs.Failed && t.Source != nil && t.listed != nil {
+		t.Source = t.listed // the run retries the entry, and must not take a refused response for the listing
+	}
+	*t.result = t.Entry
+	hook := t.hooks.Done
+	if t.Action != syncs.NoAction {
+		hook = t.hooks.Large
+	}
+	if hook != nil {
+		hook(t.index, t.Entry)
+	}
+}
+
+// connect waits until the task may use connections.
+func (t *task) connect(ctx context.Context) error {
+	if err := context.Cause(ctx); err != nil || t.release != nil {
+		return stopping(err)
+	}
+	select {
+	case t.slots <- struct{}{}:
+	case <-ctx.Done():
+		return stopping(context.Cause(ctx))
+	}
+	t.release = func() { <-t.slots }
+	if t.hooks.Connection == nil {
+		return nil
+	}
+	release, err := t.hooks.Connection(ctx)
+	if err == nil {
+		t.release = func() { release(); <-t.slots }
+	}
+	return stopping(err)
+}
+
+func (t *task) disconnect() {
+	if t.release != nil {
+		t.release()
+		t.release = nil
+	}
+}
+
+func (p *page) guard(ctx context.Context) error {
+	if err := p.destination.permits(ctx, true); err != nil || p.hooks.Guard == nil {
+		return stopping(err)
+	}
+	return stopping(p.hooks.Guard(ctx))
+}
+
+// apply executes actions until the entry has ended or is left to the caller.
+func (t *task) apply(ctx context.Context) error {
+	if err := t.connect(ctx); err != nil {
+		return err
+	}
+	if err := t.source.permits(ctx, false); err != nil {
+		return stopping(err)
+	}
+	if t.doubt && !t.preview {
+		if err := t.recover(ctx); err != nil {
+			return err
+		}
+	}
+	if t.Action == syncs.Stat {
+		if err := t.statBoth(ctx); err != nil {
+			return err
+		}
+	}
+	if t.Action == syncs.Verify {
+		verify := t.verify
+		switch {
+		case t.rules.StoredAgain(&t.Entry):
+			verify = t.refresh
+		case t.needsRecheck():
+			verify = t.recheck
+		}
+		if err := verify(ctx); err != nil {
+			return err
+		}
+	}
+	if t.Action != syncs.Copy || t.preview {
+		return nil
+	}
+	err := t.copy(ctx)
+	if t.clearsFolder(ctx, err) {
+		return t.apply(ctx)
+	}
+	return err
+}

@@ -1,0 +1,74 @@
+package syncio_test
+
+import (
+	"crypto/ed25519"
+	"encoding/pem"
+	"fmt"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"golang.org/x/crypto/ssh"
+
+	"godwit/storage/backend"
+	"godwit/storage/backend/backendtest"
+	"godwit/transfer/remote"
+)
+
+func TestRealServers(t *testing.T) {
+	if os.Getenv("GODWIT_TEST_LONG") == "" {
+		t.Skip("set GODWIT_TEST_LONG=1 to test against real servers")
+	}
+	for _, server := range []string{"nginx", "vsftpd", "rclone sftp", "rclone webdav"} {
+		t.Run("from "+server, func(t *testing.T) {
+			t.Parallel()
+			newPair(t, server, "file").copyChangeDelete()
+		})
+		if server != "nginx" {
+			t.Run("to "+server, func(t *testing.T) {
+				t.Parallel()
+				newPair(t, "file", server).copyChangeDelete()
+			})
+		}
+	}
+}
+
+// realServer serves a folder with an installed program.
+func realServer(t *testing.T, server, folder string) backend.Location {
+	own := filepath.Join(t.TempDir(), "settings")
+	switch server {
+	case "nginx":
+		return backend.Location{URL: "http://" + backendtest.Nginx(t, folder) + "/"}
+	case "rclone webdav":
+		return backend.Location{URL: "webdav://" + backendtest.Rclone(t, "webdav", folder) + "/"}
+	case "rclone sftp":
+		key := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
+		block, err := ssh.MarshalPrivateKey(key, "")
+		must(t, err)
+		must(t, os.WriteFile(own, pem.EncodeToMemory(block), 0o600))
+		public, err := ssh.NewPublicKey(key.Public())
+		must(t, err)
+		addr := backendtest.Rclone(t, "sftp", folder, "--user", "bob", "--pass", "sesame", "--key", own, "--authorized-keys", "")
+		return backend.Location{URL: "sftp://" + addr + "/", Headers: backendtest.Login("bob", "sesame"), Network: remote.Network{HostKey: ssh.FingerprintSHA256(public)}}
+	}
+	addr := backendtest.Serve(t, "vsftpd", func(port string) []string {
+		must(t, os.WriteFile(own, fmt.Appendf(nil, `listen=YES
+background=NO
+listen_address=127.0.0.1
+listen_port=%s
+anonymous_enable=YES
+no_anon_password=YES
+anon_root=%s
+run_as_launching_user=YES
+secure_chroot_dir=%s
+seccomp_sandbox=NO
+anon_world_readable_only=NO
+write_enable=YES
+anon_upload_enable=YES
+anon_mkdir_write_enable=YES
+anon_other_write_enable=YES
+`, port, folder, t.TempDir()), 0o600))
+		return []string{own}
+	})
+	return backend.Location{URL: "ftp://" + addr + "/"}
+}

@@ -1,0 +1,152 @@
+package syncio
+
+import (
+	"context"
+	"path"
+	"slices"
+	"strings"
+	"unicode"
+
+	"golang.org/x/text/cases"
+	"golang.org/x/text/unicode/norm"
+
+	"godwit/storage/backend"
+	"godwit/transfer/errcode"
+	"godwit/transfer/syncs"
+)
+
+// checkSpelling fails if the file at the destination has a differently spelled name that the
+// destination treats as equal. File systems that ignore case or Unicode normalization do that.
+func (t *task) checkSpelling(ctx context.Context) error {
+	x := t.destination
+	if x.scheme.HasBuckets() || !x.mayHaveAlias(ctx, t.Path) {
+		return nil
+	}
+	exact, other, err := x.spellings(ctx, t.Path)
+	if err != nil || exact || (!other && t.rules.MayHide(t.Path)) {
+		return err
+	}
+	return errOtherSpelling("name")
+}
+
+// isWantedAsAlias reports whether a file that is about to be deleted may be the copy of a source file
+// with another spelling. [task.checkSpelling] cannot rule that out for a file that listings omit.
+func (t *task) isWantedAsAlias(ctx context.Context) (bool, error) {
+	x := t.destination
+	if !t.rules.MayHide(t.Path) {
+		return false, nil
+	}
+	// A destination that distinguishes case may have the new spelling too, but hardly this one.
+	if v, err := x.stat(ctx, flipLastLetter(t.Path)); err != nil || v == nil {
+		return false, err
+	}
+	if listed, _, err := x.spellings(ctx, t.Path); err != nil || listed {
+		return false, err
+	}
+	_, wanted, err := t.source.spellings(ctx, t.Path)
+	return wanted, err
+}
+
+// spellings reports whether a listing has a file with exactly this path, and with another spelling.
+func (x *end) spellings(ctx context.Context, file string) (exact, other bool, err error) {
+	folded := fold(file)
+	opts := backend.ListOptions{Recursive: true, FollowLinks: x.follow}
+	opts.Skip = func(path string) bool {
+		if strings.HasSuffix(path, "/") {
+			return !strings.HasPrefix(folded, fold(path))
+		}
+		return fold(path) != folded
+	}
+	for info, err := range x.Backend.(backend.Lister).List(ctx, x.folder, opts) {
+		if err != nil {
+			return false, false, err
+		}
+		exact = exact || info.Path == file
+		other = other || info.Path != file
+	}
+	return exact, other, nil
+}
+
+func errOtherSpelling(what string) error {
+	return syncs.InTheWay(errcode.NameCollision, "the destination has a "+what+" that differs only in case or Unicode normalization, and cannot have both")
+}
+
+// checkFolderSpelling fails if the destination would put a new file into a folder with another spelling.
+// The next listing would then show the file under a path that the source does not have.
+func (t *task) checkFolderSpelling(ctx context.Context) error {
+	x := t.destination
+	if x.scheme.HasBuckets() || t.Destination != nil {
+		return nil
+	}
+	for folder := range foldersOf(t.Path) {
+		if err := x.spelled.do(ctx, folder, func() error { return x.checkFolder(ctx, folder) }); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkFolder checks the spelling of the last name in the path of a folder.
+func (x *end) checkFolder(ctx context.Context, folder string) error {
+	parent, name := path.Split(strings.TrimSuffix(folder, "/"))
+	ignored := slices.ContainsFunc(otherSpellings(name), func(other string) bool { return x.hasFolder(ctx, parent+other) })
+	if !ignored || !x.hasFolder(ctx, parent+name) {
+		return nil
+	}
+	folded := fold(name + "/")
+	opts := backend.ListOptions{Skip: func(entry string) bool { return fold(entry) != folded }}
+	var collision error
+	for info, err := range x.Backend.(backend.Lister).List(ctx, x.at(parent), opts) {
+		switch {
+		case err != nil:
+			return err
+		case info.Path == name+"/":
+			return nil
+		}
+		collision = errOtherSpelling("folder")
+	}
+	return collision
+}
+
+// otherSpellings returns a name in another case and in another normalization form, if it has those.
+func otherSpellings(name string) (others []string) {
+	for _, forms := range [][]string{
+		{strings.ToUpper(name), strings.ToLower(name)},
+		{norm.NFC.String(name), norm.NFD.String(name)},
+	} {
+		if i := slices.IndexFunc(forms, func(form string) bool { return form != name }); i >= 0 {
+			others = append(others, forms[i])
+		}
+	}
+	return others
+}
+
+// mayHaveAlias reports whether the destination may know a path under another spelling.
+func (x *end) mayHaveAlias(ctx context.Context, path string) bool {
+	if strings.ContainsFunc(path, func(r rune) bool { return r > unicode.MaxASCII }) {
+		return true
+	}
+	return slices.ContainsFunc(otherSpellings(path), func(other string) bool {
+		v, err := x.stat(ctx, other)
+		return err != nil || v != nil
+	})
+}
+
+// flipLastLetter changes the case of the last letter of a path.
+func flipLastLetter(path string) string {
+	runes := []rune(path)
+	for i, r := range slices.Backward(runes) {
+		if unicode.IsUpper(r) {
+			runes[i] = unicode.ToLower(r)
+		} else {
+			runes[i] = unicode.ToUpper(r)
+		}
+		if runes[i] != r {
+			break
+		}
+	}
+	return string(runes)
+}
+
+// fold returns the same string for paths that differ only in case or Unicode normalization.
+func fold(path string) string { return cases.Fold().String(norm.NFD.String(path)) }

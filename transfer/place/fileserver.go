@@ -1,0 +1,72 @@
+package place
+
+import (
+	"net/url"
+	"regexp"
+	"strconv"
+	"strings"
+
+	"godwit/transfer/chars"
+	"godwit/transfer/errcode"
+)
+
+// nameLetters escapes the characters of a file name that would end the path of a web URL.
+var nameLetters = strings.NewReplacer("?", "%3F", "#", "%23")
+
+// pathOnServer escapes the special characters of file names, and removes the transfer type that RFC
+// 1738 allows in FTP URLs.
+func pathOnServer(scheme Scheme, path string) string {
+	if scheme.typeCode {
+		for strings.HasSuffix(path, ";type=i") {
+			path = strings.TrimSuffix(path, ";type=i")
+		}
+	}
+	return nameLetters.Replace(path)
+}
+
+// explicitPort matches a host with a port.
+var explicitPort = regexp.MustCompile(`:\d+$`)
+
+// NormalizeRemote is [NormalizeURL] for a file on any server. The URL of a file server has no query
+// and no fragment.
+func NormalizeRemote(raw, field string) (string, *errcode.Error) {
+	if !SchemeOf(raw).ServesFiles() {
+		return normalizeURL(raw, field, Scheme.HasHost)
+	}
+	canonical, err := normalizeFile(raw, field)
+	if err == nil && strings.HasSuffix(canonical, "/") {
+		return "", errcode.Invalid(errcode.URLInvalid, field, "the URL names a folder; name a file in it")
+	}
+	return canonical, err
+}
+
+// normalizeFile is like NormalizeRemote, but accepts only file servers, and also accepts folders.
+func normalizeFile(raw, field string) (string, *errcode.Error) {
+	if SchemeOf(raw).Hub {
+		p, err := ParseRepoPath(raw, field)
+		if err != nil {
+			return "", err
+		}
+		return p.String(), nil
+	}
+	name, rest, _ := strings.Cut(raw, "://")
+	host, path, _ := strings.Cut(rest, "/")
+	if strings.ContainsAny(host, "?#") {
+		return "", errcode.Invalid(errcode.URLHost, field, "the URL's host is not a valid name")
+	}
+	scheme := SchemeNamed(name)
+	if path = pathOnServer(scheme, path); path == "~" && scheme.SSH {
+		path = "~/" // the home folder
+	}
+	if isAlias := !strings.EqualFold(name, scheme.Name); isAlias && !explicitPort.MatchString(host) {
+		host += ":" + strconv.Itoa(scheme.PlainPort)
+	}
+	canonical, err := normalizeURL(scheme.Name+"://"+host+"/"+path, field, Scheme.ServesFiles)
+	if err != nil {
+		return "", err
+	}
+	if name, bad := url.PathUnescape(canonical); bad != nil || strings.ContainsFunc(name, chars.Unprintable) {
+		return "", errcode.Invalid(errcode.URLInvalid, field, "the path contains a control character")
+	}
+	return canonical, nil
+}

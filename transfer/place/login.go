@@ -1,0 +1,36 @@
+package place
+
+import (
+	"net/url"
+	"strings"
+)
+
+// CutLogin removes NAME:PASSWORD from a URL and returns both parts.
+func CutLogin(raw string) (bare, login string) {
+	if s := SchemeOf(raw); !s.HasHost() || s.Hub {
+		return raw, ""
+	}
+	scheme, rest, _ := strings.Cut(raw, "://")
+	end := strings.IndexAny(rest, `/?#\`)
+	if SchemeOf(raw).ServesFiles() {
+		end = strings.IndexByte(rest, '/')
+	}
+	if end < 0 {
+		end = len(rest)
+	}
+	at := strings.LastIndex(rest[:end], "@")
+	if at < 0 {
+		return raw, ""
+	}
+	name, password, _ := strings.Cut(rest[:at], ":")
+	return scheme + "://" + rest[at+1:], decodeLogin(name) + ":" + decodeLogin(password)
+}
+
+// decodeLogin decodes percent-encoding. Invalid escapes are kept, because users type passwords without
+// encoding.
+func decodeLogin(s string) string {
+	if plain, err := url.PathUnescape(s); err == nil {
+		return plain
+	}
+	return s
+}

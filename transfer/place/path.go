@@ -1,0 +1,63 @@
+package place
+
+import (
+	"path"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"godwit/transfer/chars"
+	"godwit/transfer/errcode"
+)
+
+// Limits of a file path: Linux's PATH_MAX and NAME_MAX in bytes, and a depth that all tools can
+// handle.
+const (
+	maxPath  = 4096
+	maxName  = 255
+	maxDepth = 255
+)
+
+// cleanPath returns an absolute path without empty and "." components; the path of a folder keeps
+// its final slash. Paths with "..", relative paths and paths of other operating systems fail with
+// path.escape. Names that no file can have fail with path.invalid.
+func cleanPath(raw, field string) (string, *errcode.Error) {
+	if !strings.HasPrefix(raw, "/") {
+		return "", errcode.Invalid(errcode.PathEscape, field, "a path must be absolute: file:///absolute/path")
+	}
+	if slices.Contains(strings.FieldsFunc(raw, separator), "..") {
+		return "", errcode.Invalid(errcode.PathEscape, field, "a path must not contain '..'")
+	}
+	if len(raw) > maxPath {
+		return "", errcode.Invalid(errcode.PathInvalid, field, "a path has at most %d bytes", maxPath)
+	}
+	clean := path.Clean(raw)
+	names := strings.Split(clean[1:], "/")
+	if len(names) > maxDepth {
+		return "", errcode.Invalid(errcode.PathInvalid, field, "a path has at most %d components", maxDepth)
+	}
+	for _, name := range names {
+		if why := nameTrouble(name); why != "" {
+			return "", errcode.Invalid(errcode.PathInvalid, field, "the name %.80q in the path %s", name, why)
+		}
+	}
+	if clean != "/" && (strings.HasSuffix(raw, "/") || strings.HasSuffix(raw, "/.")) {
+		clean += "/"
+	}
+	return clean, nil
+}
+
+func separator(r rune) bool { return r == '/' || r == '\\' }
+
+// nameTrouble returns why a file cannot have a name, or "".
+func nameTrouble(name string) string {
+	switch {
+	case len(name) > maxName:
+		return "is longer than 255 bytes"
+	case !utf8.ValidString(name):
+		return "is not valid UTF-8"
+	case strings.ContainsFunc(name, chars.Unprintable):
+		return "contains a control character"
+	}
+	return ""
+}

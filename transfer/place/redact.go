@@ -1,0 +1,49 @@
+package place
+
+import (
+	"strings"
+
+	"godwit/transfer/chars"
+)
+
+// redacted replaces removed parts.
+const redacted = "REDACTED"
+
+// RedactURL returns a URL that is safe to display, without userinfo, query, fragment and characters
+// that a terminal would interpret. It accepts any string, but removes most of a string that is not
+// clearly a URL.
+func RedactURL(raw string) string {
+	scheme, rest, found := strings.Cut(raw, "://")
+	if !found || !chars.Only(scheme, "+.-") {
+		return redacted
+	}
+	if SchemeNamed(scheme).IsLocal() {
+		return chars.Printable(raw)
+	}
+	authority, target := cutAuthority(rest)
+	if i := strings.LastIndexByte(authority, '@'); i >= 0 {
+		authority = authority[i+1:]
+	}
+	// A password may contain characters that end the authority of a URL, such as "/". The authority
+	// is then cut inside the password, and has no valid port.
+	host, port, ok := splitPort(authority)
+	if _, number := portNumber(port); !ok || host == "" || port != "" && !number {
+		return scheme + "://" + redacted
+	}
+	if i := strings.IndexAny(target, "?#"); i >= 0 {
+		target = target[:i]
+	}
+	if len(authority)+len(target) == len(rest) {
+		return chars.Printable(raw) // no copy in the usual case
+	}
+	return scheme + "://" + chars.Printable(authority+target)
+}
+
+// ShownLocation is [RedactURL] for either end of a transfer. The key of an object is
+// literal: a question mark belongs to its name.
+func ShownLocation(raw string) string {
+	if SchemeOf(raw).HasBuckets() {
+		return chars.Printable(raw)
+	}
+	return RedactURL(raw)
+}

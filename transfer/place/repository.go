@@ -1,0 +1,85 @@
+package place
+
+import (
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+
+	"godwit/transfer/chars"
+	"godwit/transfer/errcode"
+)
+
+// RepoPath is a parsed URL of a file or folder on a hub: hf://[TYPE/]ORG/NAME[@REVISION][/PATH].
+type RepoPath struct {
+	// Type is "models", "datasets" or "spaces". ID is ORG/NAME.
+	Type, ID string
+	// Revision is a branch, a tag, a ref or a commit, without escapes; "" for the default branch.
+	Revision string
+	// Path is relative and has no escapes. The path of a folder is empty or ends in a slash.
+	Path string
+}
+
+const hubPrefix = "hf://"
+
+// repoTypes are the types of repositories, the default first.
+var repoTypes = []string{"models", "datasets", "spaces"}
+
+// repoPattern matches ORG/NAME[@REVISION][/PATH]. A revision may contain unescaped slashes only if
+// it has the form refs/pr/N or refs/convert/NAME.
+var repoPattern = regexp.MustCompile(`^(\w[\w.-]*/\w[\w.-]*)(?:@(refs/pr/\d+|refs/convert/[\w.-]+|[^/]+))?(?:/(.*))?$`)
+
+// ParseRepoPath parses an hf:// URL. Errors name the field and never repeat the URL.
+func ParseRepoPath(raw, field string) (RepoPath, *errcode.Error) {
+	if e := checkURLBytes(raw, field); e != nil {
+		return RepoPath{}, e
+	}
+	_, rest, _ := strings.Cut(raw, "://")
+	p := RepoPath{Type: repoTypes[0]}
+	switch first, after, _ := strings.Cut(rest, "/"); {
+	case slices.Contains(repoTypes, first):
+		p.Type, rest = first, after
+	case slices.Contains(repoTypes, first+"s"):
+		return RepoPath{}, errcode.Invalid(errcode.URLInvalid, field, "the type of a repository is plural: write %s%ss/ORG/NAME", hubPrefix, first)
+	case first == "buckets", first == "kernels":
+		return RepoPath{}, errcode.Invalid(errcode.URLInvalid, field, "%s are not supported, only models, datasets and spaces", first)
+	}
+	m := repoPattern.FindStringSubmatch(rest)
+	if m == nil {
+		return RepoPath{}, errcode.Invalid(errcode.URLInvalid, field, "write %[1]sORG/NAME[@REVISION][/PATH] or %[1]sdatasets/ORG/NAME[@REVISION][/PATH]", hubPrefix)
+	}
+	if !validEscapes(rest) {
+		return RepoPath{}, errcode.Invalid(errcode.URLInvalid, field, "the path has a %% without two hexadecimal digits after it; write %%25 for a percent sign")
+	}
+	p.ID, p.Revision, p.Path = m[1], DecodeEscapes(m[2]), DecodeEscapes(m[3])
+	switch {
+	case strings.ContainsFunc(p.Revision+p.Path, chars.Unprintable):
+		return RepoPath{}, errcode.Invalid(errcode.URLInvalid, field, "the path contains a control character")
+	case !plainElements(p.Revision), !plainElements(p.Path):
+		return RepoPath{}, errcode.Invalid(errcode.URLInvalid, field, `the revision and the path must not have an empty element, "." or ".."`)
+	case len(p.String()) > maxURL:
+		return RepoPath{}, errcode.Invalid(errcode.URLTooLong, field, "a URL has at most %d bytes", maxURL)
+	}
+	return p, nil
+}
+
+// plainElements reports whether a path, which may be empty or end in a slash, stays below the
+// folder that it is relative to.
+func plainElements(path string) bool {
+	return path == "" || !slices.ContainsFunc(strings.Split(strings.TrimSuffix(path, "/"), "/"), func(name string) bool {
+		return name == "" || name == "." || name == ".."
+	})
+}
+
+// String returns the canonical URL.
+func (p RepoPath) String() string {
+	root := hubPrefix
+	org, _, _ := strings.Cut(p.ID, "/")
+	if reserved := slices.Contains(repoTypes, org) || slices.Contains(repoTypes, org+"s") || org == "buckets" || org == "kernels"; reserved || p.Type != repoTypes[0] {
+		root += p.Type + "/"
+	}
+	if root += p.ID; p.Revision != "" {
+		root += "@" + url.PathEscape(p.Revision)
+	}
+	return BelowURL(root+"/", p.Path)
+}

@@ -1,0 +1,197 @@
+package place
+
+import (
+	"slices"
+	"strings"
+)
+
+// schemes is the table of all schemes. Other code never compares schemes; it asks [SchemeOf] for a
+// capability instead.
+var schemes = []Scheme{
+	{Name: "file", Kind: Local, Writes: InParts, Lists: true, Removes: true},
+	{Name: "s3", Kind: Bucket, Writes: InParts, Lists: true, Removes: true},
+	{Name: "http", Kind: Web, Port: 80, Over: "http", Proxy: HTTPProxy, Writes: AsStream, Lists: true},
+	{Name: "https", Kind: Web, Port: 443, Over: "https", TLS: true, Proxy: HTTPSProxy, Writes: AsStream, Lists: true},
+	{Name: "sftp", Kind: FileServer, Port: 22, SSH: true, Proxy: SFTPProxy, Writes: AsStream, InPlace: true, Lists: true, Removes: true, Connections: 8},
+	{Name: "ftp", Kind: FileServer, Port: 21, Proxy: FTPProxy, Writes: AsStream, InPlace: true, Lists: true, Removes: true, Connections: 3, typeCode: true},
+	{Name: "ftps", Kind: FileServer, Port: 990, PlainPort: 21, TLS: true, Proxy: FTPProxy, Writes: AsStream, InPlace: true, Lists: true, Removes: true, Connections: 3, typeCode: true},
+	{Name: "webdav", Kind: FileServer, Port: 80, Over: "http", Proxy: HTTPProxy, Writes: AsStream, Lists: true, Removes: true, Format: 4},
+	{Name: "webdavs", Kind: FileServer, Port: 443, Over: "https", TLS: true, Proxy: HTTPSProxy, Writes: AsStream, Lists: true, Removes: true, Format: 4},
+	{Name: "hf", Kind: FileServer, Port: 443, Over: "https", TLS: true, Proxy: HTTPSProxy, Hub: true, Lists: true, Format: 4},
+}
+
+// aliases maps alternative spellings to scheme names. If a URL with an alias has no port, the
+// scheme's PlainPort is used.
+var aliases = map[string]string{"ftpes": "ftps"}
+
+// Scheme describes how the URLs of a scheme are parsed, and the capabilities of the places (files,
+// objects and folders) that they name. The zero Scheme represents an unknown scheme and has no
+// capabilities.
+type Scheme struct {
+	// Name is in lower case, without "://".
+	Name string
+	Kind Kind
+
+	// Port is the default port. PlainPort is the port on which a connection starts without TLS and
+	// then switches to TLS, or 0 if there is no such port.
+	Port, PlainPort int
+	// Over is "http" or "https" if the server is reached with HTTP requests, so that headers, cookies,
+	// redirects and status codes apply.
+	Over string
+	// TLS means that the server is verified by its certificate.
+	TLS bool
+	// SSH means that host keys and the user's SSH keys apply, and that /~/ is the home folder.
+	SSH bool
+	// Hub means that URLs name a repository (see [RepoPath]) on the server that the settings
+	// specify. The hub has a hash of every file, which is checked even if that slows a transfer
+	// down.
+	Hub bool
+	// Proxy is the proxy setting that applies unless a proxy is set for all schemes.
+	Proxy Proxy
+	// Connections is the default limit on the connections to one file; 0 means no such limit. It is
+	// set for schemes whose connections are expensive. An SSH login is slow. FTP servers allow few
+	// connections per client, and lose the data in flight when a range ends early.
+	Connections int
+
+	Writes WriteMode
+	// InPlace means that a file can be written under its final name, on request.
+	InPlace bool
+	// Lists and Removes mean that folders can be listed, and files removed.
+	Lists, Removes bool
+
+	// Format is the oldest record format version whose readers support the scheme, or 0 if all
+	// versions support it.
+	Format uint32
+
+	// typeCode means that a path may end in ";type=i" (RFC 1738).
+	typeCode bool
+}
+
+// Kind is a kind of place. It decides how a URL is parsed.
+type Kind int
+
+// The kinds of places.
+const (
+	// Local is the file system of a node. A URL has an absolute path and no host.
+	Local Kind = iota + 1
+	// Bucket is an object store. A URL has a bucket and a literal key.
+	Bucket
+	// Web is a web server. A URL has a path and a query, which only the server understands.
+	Web
+	// FileServer is a server with files in folders. A URL has a percent-encoded path and no query.
+	FileServer
+)
+
+// WriteMode is how content is written to a place.
+type WriteMode int
+
+// The ways of writing.
+const (
+	// ReadOnly places cannot be destinations.
+	ReadOnly WriteMode = iota
+	// InParts is for places that accept parts in any order.
+	InParts
+	// AsStream is for places that accept bytes in order, from the offset that the server reports.
+	AsStream
+)
+
+// Proxy names one of the proxy settings of a transfer.
+type Proxy int
+
+// The proxy settings.
+const (
+	NoProxy Proxy = iota
+	HTTPProxy
+	HTTPSProxy
+	FTPProxy
+	SFTPProxy
+)
+
+// Schemes returns all schemes.
+func Schemes() []Scheme { return slices.Clone(schemes) }
+
+// SchemeNamed returns the scheme with a name or an alias, in any case.
+func SchemeNamed(name string) Scheme {
+	name = strings.ToLower(name)
+	if canonical, ok := aliases[name]; ok {
+		name = canonical
+	}
+	for i := range schemes {
+		if schemes[i].Name == name {
+			return schemes[i]
+		}
+	}
+	return Scheme{}
+}
+
+// SchemeOf returns the scheme of a URL, which need not be valid or canonical.
+func SchemeOf(url string) Scheme {
+	if name, _, found := strings.Cut(url, "://"); found {
+		return SchemeNamed(name)
+	}
+	return Scheme{}
+}
+
+// Known reports whether the scheme is in the table.
+func (s Scheme) Known() bool { return s.Kind != 0 }
+
+// IsLocal reports whether places are files of the node, to which file roots apply.
+func (s Scheme) IsLocal() bool { return s.Kind == Local }
+
+// HasBuckets reports whether places are objects, which have headers and no real folders.
+func (s Scheme) HasBuckets() bool { return s.Kind == Bucket }
+
+// IsStore reports whether the scheme's URLs name files or objects that the node accesses through
+// one of its stores. The login and the network options of a transfer do not apply to them.
+func (s Scheme) IsStore() bool { return s.Kind == Local || s.Kind == Bucket }
+
+// HasHost reports whether URLs name a server, to which a login, network options and the egress rules
+// apply.
+func (s Scheme) HasHost() bool { return s.Kind == Web || s.Kind == FileServer }
+
+// IsRemote reports whether places are on other machines: on a server or in an object store.
+func (s Scheme) IsRemote() bool { return s.Known() && !s.IsLocal() }
+
+// TakesHTTPOptions reports whether the user can customize requests with a query, a method, a body,
+// a form or an upload protocol. The server decides what these mean, and may respond with a web
+// page.
+func (s Scheme) TakesHTTPOptions() bool { return s.Kind == Web }
+
+// ServesFiles reports whether the scheme's URLs name files on a file server. Such a URL is only a
+// file name, and godwit, not the server, decides whether an existing file is replaced.
+func (s Scheme) ServesFiles() bool { return s.Kind == FileServer }
+
+// OverHTTP reports whether servers are reached with HTTP requests.
+func (s Scheme) OverHTTP() bool { return s.Over != "" }
+
+// ReadsUnchecked reports whether a server sends content without identifying its version, so that
+// size and time must be compared before and after reading.
+func (s Scheme) ReadsUnchecked() bool { return s.HasHost() && !s.OverHTTP() }
+
+// IsRedirectTarget reports whether a web server may redirect a download to this scheme. Web and FTP
+// servers are allowed; schemes that use the user's keys are not.
+func (s Scheme) IsRedirectTarget() bool { return s.Kind == Web || s.ReadsUnchecked() && !s.SSH }
+
+// UsesOwnIdentity reports whether access depends on the AWS or SSH identity of the process.
+func (s Scheme) UsesOwnIdentity() bool { return s.Kind == Bucket || s.SSH }
+
+// Where converts has, a test for a capability of a scheme, into a function that applies the test to
+// the scheme of a URL.
+func Where(has func(Scheme) bool) func(url string) bool {
+	return func(url string) bool { return has(SchemeOf(url)) }
+}
+
+// Prefixes formats the schemes that have a capability, for use in a message: "http://, https:// or
+// sftp://".
+func Prefixes(has func(Scheme) bool) string {
+	var names []string
+	for _, s := range schemes {
+		if has(s) {
+			names = append(names, s.Name+"://")
+		}
+	}
+	if last := len(names) - 1; last > 0 {
+		return strings.Join(names[:last], ", ") + " or " + names[last]
+	}
+	return strings.Join(names, "")
+}

@@ -1,0 +1,210 @@
+package place
+
+import (
+	"encoding/hex"
+	"net/netip"
+	"path"
+	"strings"
+	"unicode/utf8"
+
+	"godwit/transfer/chars"
+	"godwit/transfer/errcode"
+)
+
+// The prefixes that turn a name within a store into a URL.
+const (
+	fileScheme = "file://"
+	s3Scheme   = "s3://"
+)
+
+// MaxKey is the longest object key in bytes.
+const MaxKey = 1024
+
+// ReservedPrefix is the default prefix of the records in a bucket.
+const ReservedPrefix = "_godwit/"
+
+// FileURL returns the URL of an absolute path.
+func FileURL(path string) string { return fileScheme + escapeLocal(path) }
+
+// FilePath returns the path of a file:// URL, and false for any other URL.
+func FilePath(url string) (string, bool) {
+	if !SchemeOf(url).IsLocal() {
+		return "", false
+	}
+	return NameInStore(url), true
+}
+
+// NameInStore returns the name that a URL has within its store: the path of a local file, or
+// "bucket/key".
+func NameInStore(url string) string {
+	scheme, name, _ := strings.Cut(url, "://")
+	if SchemeNamed(scheme).IsLocal() {
+		return DecodeEscapes(name)
+	}
+	return name
+}
+
+// escapeLocal escapes only the percent signs that would be mistaken for escapes. Nearly every path
+// therefore appears unchanged in its URL, and decoding the URL always returns the path.
+func escapeLocal(path string) string {
+	if !strings.Contains(path, "%") {
+		return path
+	}
+	var out strings.Builder
+	for i := range len(path) {
+		if out.WriteByte(path[i]); isEscape(path[i:]) {
+			out.WriteString("25")
+		}
+	}
+	return out.String()
+}
+
+// isEscape reports whether a text begins with a percent escape.
+func isEscape(s string) bool { return len(s) >= 3 && s[0] == '%' && isHex(s[1]) && isHex(s[2]) }
+
+// Literal returns a file:// URL without escapes, and any other URL unchanged. Records use this form
+// for compatibility with versions that did not decode such URLs. The result must not be parsed
+// again.
+func Literal(url string) string {
+	if path, isFile := FilePath(url); isFile && strings.Contains(url, "%") {
+		return fileScheme + path
+	}
+	return url
+}
+
+// FromLiteral is the inverse of [Literal].
+func FromLiteral(url string) string {
+	if SchemeOf(url).IsLocal() {
+		return escapeLocal(url)
+	}
+	return url
+}
+
+// ObjectURL returns the URL of "bucket/key".
+func ObjectURL(name string) string { return s3Scheme + name }
+
+// ObjectName returns "bucket/key" of an object's URL, and false for any other URL.
+func ObjectName(url string) (string, bool) {
+	if !SchemeOf(url).HasBuckets() {
+		return "", false
+	}
+	return NameInStore(url), true
+}
+
+// ParseLocation is [Parse] for one local file or one object: file:///absolute/path or
+// s3://bucket/key. Errors carry dest.invalid or one of path.escape, path.invalid, bucket.invalid,
+// key.invalid and key.reserved.
+func ParseLocation(raw, field string) (Location, *errcode.Error) {
+	if !SchemeOf(raw).IsStore() {
+		return Location{}, errcode.Invalid(errcode.DestInvalid, field, "the location must be file:///absolute/path or s3://bucket/key")
+	}
+	l, err := Parse(raw, field)
+	switch {
+	case err != nil || !l.IsFolder():
+		return l, err
+	case l.Scheme.IsLocal():
+		return Location{}, errcode.Invalid(errcode.PathInvalid, field, "the path names a folder; add a file name")
+	case l.Path == "":
+		return Location{}, keyLength(field)
+	}
+	return l, nil // a key may end in a slash
+}
+
+func keyLength(field string) *errcode.Error {
+	return errcode.Invalid(errcode.Key, field, "an object key is 1 to %d bytes", MaxKey)
+}
+
+// parseLocal parses the text after file://. The path is percent-decoded. A percent sign that does
+// not start an escape is kept, and "?" and "#" belong to the name.
+func parseLocal(scheme Scheme, rest, field string) (Location, *errcode.Error) {
+	decoded := DecodeEscapes(rest)
+	path, err := cleanPath(decoded, field)
+	if err != nil && err.Code == errcode.PathInvalid && decoded != rest {
+		err.Message += " after percent-decoding; write %25 for a percent sign"
+	}
+	if err != nil {
+		return Location{}, err
+	}
+	return Location{Scheme: scheme, Path: path, url: FileURL(path)}, nil
+}
+
+// parseBucket parses "bucket/key". The key is literal: it has no escapes, wildcards or variables.
+func parseBucket(scheme Scheme, rest, field string) (Location, *errcode.Error) {
+	bucket, key, _ := strings.Cut(rest, "/")
+	if !validBucket(bucket) {
+		return Location{}, errcode.Invalid(errcode.Bucket, field,
+			"a bucket name is 3 to 63 lower-case letters, digits, dots and hyphens, and is not an IP address")
+	}
+	if len(key) > MaxKey {
+		return Location{}, keyLength(field)
+	}
+	if !utf8.ValidString(key) || strings.ContainsFunc(key, chars.Unprintable) {
+		return Location{}, errcode.Invalid(errcode.Key, field, "an object key is UTF-8 without control characters")
+	}
+	if KeyUnder(key, ReservedPrefix) {
+		return Location{}, errcode.Invalid(errcode.KeyReserved, field, "keys under %s are reserved for godwit's records", ReservedPrefix)
+	}
+	return Location{Scheme: scheme, Host: bucket, Path: key, url: scheme.Name + "://" + bucket + "/" + key}, nil
+}
+
+// validBucket follows the general purpose bucket naming rules of Amazon S3.
+func validBucket(b string) bool {
+	if len(b) < 3 || len(b) > 63 || !chars.Only(b, ".-") || b != strings.ToLower(b) {
+		return false
+	}
+	if !chars.Only(b[:1]+b[len(b)-1:], "") || strings.Contains(b, "..") ||
+		strings.Contains(b, ".-") || strings.Contains(b, "-.") {
+		return false
+	}
+	_, err := netip.ParseAddr(b)
+	return err != nil
+}
+
+// KeyUnder reports whether a key is under a prefix. It also returns true if a store or proxy could
+// treat the key as being under the prefix, by decoding escapes, treating backslashes as slashes,
+// cleaning paths or ignoring case.
+func KeyUnder(key, prefix string) bool {
+	prefix = strings.ToLower(strings.Trim(prefix, "/"))
+	if prefix == "" {
+		return false
+	}
+	for {
+		slashed := strings.ReplaceAll(key, `\`, "/")
+		for _, form := range []string{key, path.Clean("/" + key)[1:], path.Clean("/" + slashed)[1:]} {
+			if strings.HasPrefix(strings.ToLower(form)+"/", prefix+"/") {
+				return true
+			}
+		}
+		decoded := DecodeEscapes(key)
+		if decoded == key {
+			return false
+		}
+		key = decoded
+	}
+}
+
+// ObjectUnder is [KeyUnder] for names of the form "bucket/key" and "bucket/prefix"; the prefix may
+// be empty. In a path-style request, ".." can also lead from one bucket into another.
+func ObjectUnder(name, folder string) bool {
+	bucket, key, _ := strings.Cut(name, "/")
+	folderBucket, prefix, _ := strings.Cut(folder, "/")
+	return KeyUnder(name, folder) || strings.EqualFold(bucket, folderBucket) && KeyUnder(key, prefix)
+}
+
+// DecodeEscapes decodes the valid percent escapes of s and leaves other percent signs as they are.
+func DecodeEscapes(s string) string {
+	if !strings.Contains(s, "%") {
+		return s
+	}
+	var out strings.Builder
+	for i := 0; i < len(s); i++ {
+		if isEscape(s[i:]) {
+			b, _ := hex.DecodeString(s[i+1 : i+3])
+			out.Write(b)
+			i += 2
+			continue
+		}
+		out.WriteByte(s[i])
+	}
+	return out.String()
+}

@@ -1,0 +1,64 @@
+package place
+
+import (
+	"regexp"
+	"strings"
+
+	"godwit/transfer/errcode"
+)
+
+// NormalizeTarget returns the canonical URL of a file or folder on a server that receives content.
+// It refuses a URL with a fragment, because the "#" may be part of the file name. Dropping the
+// fragment would then overwrite a different file.
+func NormalizeTarget(raw, field string) (string, *errcode.Error) {
+	streams := func(s Scheme) bool { return s.Writes == AsStream }
+	switch scheme := SchemeOf(raw); {
+	case !streams(scheme):
+		return normalizeURL(raw, field, streams) // names what is wrong
+	case scheme.ServesFiles():
+		return normalizeFile(raw, field)
+	}
+	return NormalizeWebTarget(raw, field)
+}
+
+// NormalizeWebTarget is like [NormalizeTarget], but accepts only http and https URLs.
+func NormalizeWebTarget(raw, field string) (string, *errcode.Error) {
+	canonical, err := NormalizeURL(raw, field)
+	if err == nil {
+		err = CheckTarget(raw, field)
+	}
+	if err != nil {
+		return "", err
+	}
+	return canonical, nil
+}
+
+// restOfName matches an apparent query that is really the end of a file name.
+var restOfName = regexp.MustCompile(`^[^=&/:]*\.[A-Za-z][A-Za-z0-9]{0,4}$`)
+
+// CheckTarget refuses a destination URL in which part of the file name would be taken for a query
+// or a fragment.
+func CheckTarget(url, field string) *errcode.Error {
+	url, _, fragment := strings.Cut(url, "#")
+	_, query, _ := strings.Cut(url, "?")
+	switch {
+	case fragment:
+		return errcode.Invalid(errcode.URLInvalid, field,
+			"the URL has a #, at which the name of the target would end; write %%23 for it, or remove the rest")
+	case restOfName.MatchString(query):
+		return errcode.Invalid(errcode.URLInvalid, field,
+			"the URL has a ?, at which the name of the target would end; write %%3F for it, or end the query with & if it is one")
+	}
+	return nil
+}
+
+// NormalizeReplacement returns the canonical form of a URL that replaces the source or the
+// destination of a transfer. The URL of a web server keeps its fragment, so that [CheckTarget] can
+// refuse a fragment in a destination.
+func NormalizeReplacement(raw, field string) (string, *errcode.Error) {
+	l, err := Parse(raw, field)
+	if _, fragment, found := strings.Cut(raw, "#"); found && l.Scheme.TakesHTTPOptions() {
+		return l.url + "#" + fragment, nil
+	}
+	return l.url, err
+}

@@ -1,0 +1,71 @@
+package syncs
+
+import "fmt"
+
+// The default limit holds back deletions of more than a tenth of the destination, unless they are
+// few.
+const (
+	defaultMaxPercent = 10
+	fewDeletions      = 100
+)
+
+// MaxDelete is the limit above which deletions wait for approval. The zero value is the default.
+type MaxDelete struct {
+	// Files, if not nil, is the limit as a number of files. Percent, if not nil, is the limit as a
+	// percentage of the destination's files.
+	Files   *int64
+	Percent *float64
+	// Off removes the limit, and allows deletions even if the source is empty.
+	Off bool
+	// SourceChange is not a setting: a run sets it while that further limit applies.
+	SourceChange *SourceChange
+}
+
+// Listed counts the selected files in the listings of a run.
+type Listed struct{ Source, Destination int64 }
+
+// Verdict is the decision on the deletions of a run.
+type Verdict uint8
+
+// The verdicts.
+const (
+	// Proceed: the files may be deleted.
+	Proceed Verdict = iota
+	// Refused means that nothing is deleted, because the listing of the source may be wrong.
+	// Approval has no effect.
+	Refused
+	// Held: the deletions wait for approval.
+	Held
+)
+
+// Deletions decides whether the entries with the action Delete may be executed. It is called after
+// all other actions have ended. The argument complete reports whether both listings were complete.
+// Files that wait for a deletion to make room do not hold it back. The reason is "" for Proceed.
+func Deletions(limit MaxDelete, counts Counts, listed Listed, complete bool) (v Verdict, reason string) {
+	n := counts.Deletable.Files
+	switch {
+	case n == 0:
+		return Proceed, ""
+	case !complete:
+		return Refused, "a listing was incomplete"
+	case counts.Done[Failed].Files > counts.Blocked || counts.Pending.Files > 0:
+		return Refused, "not all files were copied"
+	case limit.Off:
+		return Proceed, ""
+	case listed.Source == 0:
+		return Held, "the source is empty"
+	}
+	if reason := limit.SourceChange.holds(n); reason != "" {
+		return Held, reason
+	}
+	percent := 100 * float64(n) / float64(max(listed.Destination, n))
+	switch {
+	case limit.Files != nil && n > *limit.Files:
+		return Held, fmt.Sprintf("%d files would be deleted, more than the limit of %d", n, *limit.Files)
+	case limit.Percent != nil && percent > *limit.Percent:
+		return Held, fmt.Sprintf("%d of %d files would be deleted, more than the limit of %g %%", n, listed.Destination, *limit.Percent)
+	case limit.Files == nil && limit.Percent == nil && n > fewDeletions && percent > defaultMaxPercent:
+		return Held, fmt.Sprintf("%d of %d files would be deleted, more than %d %%", n, listed.Destination, defaultMaxPercent)
+	}
+	return Proceed, ""
+}

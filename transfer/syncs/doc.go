@@ -1,0 +1,11 @@
+// Package syncs makes the decisions of a sync, which copies a folder or a prefix.
+//
+// [Plan] merges three streams that are sorted by path: the listing of the source, the listing of
+// the destination, and the index. The index holds the versions that both sides had when a file was
+// last in sync. [Rules.Decide] chooses the action for each path. The clocks of two machines are
+// never compared, and an unchanged file costs no request.
+//
+// The resulting entries are divided into pages. Each page that has actions is executed by one
+// batch, which replaces the actions with their outcomes. The page then becomes part of the run's
+// report and of the index for the next run.
+package syncs

@@ -1,0 +1,32 @@
+package syncs
+
+// EarlierRun is a run that had to end before the run that a caller requested. To that caller both are
+// one piece of work, so the later run includes in its result what the earlier one has done.
+type EarlierRun struct {
+	Number int64
+	Counts Counts
+	// Table is kept as long as the table of the later run.
+	Table Table
+}
+
+// Carried lists the outcomes of an earlier run that the later run includes. It finds those files
+// unchanged, or does not find them.
+var Carried = []Outcome{New, Changed, Repaired, Adopted, Deleted}
+
+// Total returns the counts of the run. Once it has ended, they include its earlier run.
+func (r *Run) Total() Counts {
+	total := r.Counts
+	if !r.Status.Ended() {
+		return total
+	}
+	unchanged := &total.Done[Unchanged]
+	for _, outcome := range Carried {
+		done := r.Earlier.Counts.Done[outcome]
+		total.Done[outcome].add(done)
+		if outcome != Deleted {
+			unchanged.Files = max(unchanged.Files-done.Files, 0)
+			unchanged.Bytes = max(unchanged.Bytes-done.Bytes, 0)
+		}
+	}
+	return total
+}

@@ -1,0 +1,314 @@
+package syncs
+
+import (
+	"errors"
+	"slices"
+	"time"
+
+	"godwit/transfer/errcode"
+)
+
+// Kind is the type of a listed file.
+type Kind uint8
+
+// The kinds.
+const (
+	Regular Kind = iota
+	Link
+	// Special is a device, a pipe or a socket.
+	Special
+)
+
+// Version identifies the content of a file as far as its server allows.
+type Version struct {
+	Kind Kind
+	// Size is in bytes; negative if unknown.
+	Size int64
+	// ModTime is zero if unknown. Precision is its granularity.
+	ModTime   time.Time
+	Precision time.Duration
+	// Changed is the status change time of a local file; zero elsewhere.
+	Changed time.Time
+	// ETag is "" if the server reports none. For a link, it is the link's target.
+	ETag string
+	// Seen is when the server has reported the version, by its own clock if it tells the time; zero
+	// for a listing. It is not part of the version, and is not stored.
+	Seen time.Time
+	// Mode has the permission bits of a local file; zero elsewhere. It is not part of the content.
+	Mode uint32
+}
+
+// conclusive reports whether every change of the content would change the version.
+func (v *Version) conclusive() bool {
+	return v.Kind != Regular || v.Size >= 0 && (v.ETag != "" || !v.ModTime.IsZero() && v.Precision <= time.Second)
+}
+
+// Same reports whether two observations of one file prove that the file has not changed.
+func (v *Version) Same(o *Version) bool {
+	switch {
+	case v.Kind != o.Kind || !v.conclusive() || !o.conclusive():
+		return false
+	case v.Kind == Link:
+		return v.ETag == o.ETag
+	case v.Size != o.Size:
+		return false
+	case v.ETag != "" && o.ETag != "":
+		return v.ETag == o.ETag
+	}
+	return v.sameTime(o) && (v.Changed.IsZero() || o.Changed.IsZero() || v.Changed.Equal(o.Changed))
+}
+
+// resembles reports whether two observations of one file show no change. One of them may be less exact.
+func (v *Version) resembles(o *Version) bool {
+	otherTag := v.ETag != "" && o.ETag != "" && v.ETag != o.ETag
+	timed := !v.ModTime.IsZero() && !o.ModTime.IsZero()
+	otherTime := timed && v.ModTime.Sub(o.ModTime).Abs() >= max(v.Precision, o.Precision, time.Nanosecond)
+	return v.Size == o.Size && !otherTag && !otherTime
+}
+
+// sameTime compares modification times at the coarser of both precisions.
+func (v *Version) sameTime(o *Version) bool {
+	precision := max(v.Precision, o.Precision)
+	return !v.ModTime.IsZero() && precision <= time.Second && v.ModTime.Truncate(precision).Equal(o.ModTime.Truncate(precision))
+}
+
+// Synced records the versions at which the source and the destination of a path had the same
+// content. Only a file with this record counts as the sync's own, that is, as written or adopted by
+// the sync.
+type Synced struct {
+	Source, Destination Version
+	// CRC64 is the CRC-64/NVME of the content, if HasCRC64.
+	CRC64    uint64
+	HasCRC64 bool
+	// Recent: the source may have changed again without getting a new version. RecentDestination
+	// says the same of the destination.
+	Recent, RecentDestination bool
+	// Verified identifies the declared checksum that the content is known to have; 0 for none.
+	Verified uint64
+}
+
+// Action is what a batch has to do for a path.
+type Action uint8
+
+// The actions.
+const (
+	NoAction Action = iota
+	// Copy writes the destination. If Entry.Destination is nil, Copy must not overwrite an existing
+	// file.
+	Copy
+	// Stat fetches exact versions, because the versions in the listings are too coarse.
+	// [Rules.DecideExactly] then chooses the action again.
+	Stat
+	// Verify compares the content of the source with that of the destination. If the destination is
+	// unchanged, it compares the source with Synced.CRC64 instead. If the contents differ,
+	// [Rules.Differs] chooses the next action.
+	Verify
+	// Delete removes the destination, but only in the last phase of a run; see [Deletions].
+	Delete
+)
+
+// Outcome is what a run did for a path.
+type Outcome uint8
+
+// The outcomes.
+const (
+	// Ignored paths are not part of the run, because a filter excludes them or only the destination
+	// has them.
+	Ignored Outcome = iota
+	New
+	Changed
+	// Repaired: the destination had changed or was missing, and the source had not changed.
+	Repaired
+	// Adopted: the destination had the content already, from another program.
+	Adopted
+	Unchanged
+	Deleted
+	Skipped
+	// Vanished means that the source was listed, by its server or in Filter.Files, but was then not
+	// found.
+	Vanished
+	Failed
+	outcomes
+)
+
+var outcomeNames = [outcomes]string{"ignored", "new", "changed", "repaired", "adopted", "unchanged", "deleted", "skipped", "vanished", "failed"}
+
+func (o Outcome) String() string { return outcomeNames[o] }
+
+// Entry is the state of one path.
+type Entry struct {
+	// Path is relative to the source and to the destination, with slashes.
+	Path string
+	// Synced is nil unless the sync has written or adopted the destination.
+	Synced *Synced
+
+	// Action is the pending action. Source and Destination are the listed versions, or nil for a
+	// missing file.
+	Action              Action
+	Source, Destination *Version
+
+	// Outcome is the result of the run whose number is Run. While Action is pending, Outcome is the
+	// result that the action has if it succeeds. Run is 0 if the outcome applies to every run.
+	Outcome Outcome
+	Run     int64
+	// Err is the cause of the outcome Failed.
+	Err *errcode.Error
+}
+
+// OutcomeIn returns the outcome of the entry in the given run, whose pages must include the entry.
+// This can differ from e.Outcome: the entry of an unchanged file keeps the outcome of an earlier
+// run, so that its page need not be written again.
+func (e *Entry) OutcomeIn(run int64) Outcome {
+	if e.Run != 0 && e.Run != run {
+		return Unchanged
+	}
+	return e.Outcome
+}
+
+// inSync reports whether source and destination were equal when the entry ended.
+func (e *Entry) inSync() bool {
+	return e.Action == NoAction && e.Outcome >= New && e.Outcome <= Unchanged
+}
+
+// Blocked reports whether the entry has failed because another name of the destination is in its
+// way, such as a folder in place of the file or a name that differs only in case.
+func (e *Entry) Blocked() bool {
+	return e.Action == NoAction && e.Outcome == Failed && e.Err != nil && e.Err.Op == opBlocked
+}
+
+// opBlocked is the operation of the errors that [InTheWay] returns.
+const opBlocked = "make room"
+
+// InTheWay returns the error for a file that cannot be written while another name exists at the
+// destination.
+func InTheWay(code errcode.Code, message string) *errcode.Error {
+	return &errcode.Error{Code: code, Op: opBlocked, Message: message}
+}
+
+// IsInTheWay reports whether an error comes from [InTheWay].
+func IsInTheWay(err error) bool {
+	e, ok := errors.AsType[*errcode.Error](err)
+	return ok && e.Op == opBlocked
+}
+
+// Clone returns a copy that shares no versions with the entry.
+func (e *Entry) Clone() Entry {
+	c := *e
+	c.Synced, c.Source, c.Destination = clone(e.Synced), clone(e.Source), clone(e.Destination)
+	return c
+}
+
+func clone[T any](p *T) *T {
+	if p == nil {
+		return nil
+	}
+	c := *p
+	return &c
+}
+
+// Size returns the number of bytes that the entry contributes to the counts.
+func (e *Entry) Size() int64 {
+	switch {
+	case e.Source != nil:
+		return max(e.Source.Size, 0)
+	case e.Destination != nil:
+		return max(e.Destination.Size, 0)
+	case e.Synced != nil && e.Synced.Source.Size < 0: // the server of the source tells no size
+		return max(e.Synced.Destination.Size, 0)
+	case e.Synced != nil:
+		return e.Synced.Source.Size
+	}
+	return 0
+}
+
+// textSize returns the length of the path and of the ETags.
+func (e *Entry) textSize() int {
+	n := len(e.Path)
+	for _, v := range []*Version{e.Source, e.Destination} {
+		if v != nil {
+			n += len(v.ETag)
+		}
+	}
+	if e.Synced != nil {
+		n += len(e.Synced.Source.ETag) + len(e.Synced.Destination.ETag)
+	}
+	return n
+}
+
+// Succeed ends the pending action. Synced is nil for the outcome Deleted.
+func (e *Entry) Succeed(outcome Outcome, synced *Synced) {
+	if synced != nil {
+		e.Source, e.Destination = nil, nil
+	}
+	e.Action, e.Outcome, e.Synced = NoAction, outcome, synced
+}
+
+// Vanish ends the pending action for a source that no longer exists.
+func (e *Entry) Vanish() { e.Action, e.Outcome = NoAction, Vanished }
+
+// Fail ends the pending action. The entry keeps Synced, so that the next run finds the same
+// difference.
+func (e *Entry) Fail(err *errcode.Error) { e.Action, e.Outcome, e.Err = NoAction, Failed, err }
+
+// Amount is a number of files and their size.
+type Amount struct{ Files, Bytes int64 }
+
+func (a *Amount) add(b Amount) { a.Files, a.Bytes = a.Files+b.Files, a.Bytes+b.Bytes }
+
+// Counts sums up entries.
+type Counts struct {
+	// Done has the entries without a pending action, by Outcome.
+	Done [outcomes]Amount
+	// Pending counts the entries that wait for a batch, and Deletable the entries with the action
+	// Delete.
+	Pending, Deletable Amount
+	// Verified counts the files that are in sync and have their declared checksum. Blocked counts
+	// the failed files that a deletion may make room for; see [Entry.Blocked].
+	Verified, Blocked int64
+}
+
+// Count adds an entry of a run.
+func (c *Counts) Count(e *Entry, run int64) {
+	to := &c.Pending
+	switch e.Action {
+	case NoAction:
+		to = &c.Done[e.OutcomeIn(run)]
+	case Delete:
+		to = &c.Deletable
+	}
+	to.add(Amount{1, e.Size()})
+	if e.inSync() && e.Synced != nil && e.Synced.Verified != 0 {
+		c.Verified++
+	}
+	if e.Blocked() {
+		c.Blocked++
+	}
+}
+
+// HasFiles reports whether any entry was in sync.
+func (c Counts) HasFiles() bool {
+	return slices.ContainsFunc(c.Done[New:Unchanged+1], func(a Amount) bool { return a.Files > 0 })
+}
+
+// Add adds other counts.
+func (c *Counts) Add(o Counts) {
+	for i := range c.Done {
+		c.Done[i].add(o.Done[i])
+	}
+	c.Pending.add(o.Pending)
+	c.Deletable.add(o.Deletable)
+	c.Verified += o.Verified
+	c.Blocked += o.Blocked
+}
+
+// Subtract removes counts that were added.
+func (c *Counts) Subtract(o Counts) {
+	negated := func(a Amount) Amount { return Amount{-a.Files, -a.Bytes} }
+	for i := range c.Done {
+		c.Done[i].add(negated(o.Done[i]))
+	}
+	c.Pending.add(negated(o.Pending))
+	c.Deletable.add(negated(o.Deletable))
+	c.Verified -= o.Verified
+	c.Blocked -= o.Blocked
+}

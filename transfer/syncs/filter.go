@@ -1,0 +1,122 @@
+package syncs
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"godwit/transfer/errcode"
+)
+
+// Filter has the settings that select the files of a sync. A path is selected if it matches an
+// include pattern and no exclude pattern. Without include patterns, every path is included. The
+// order of patterns does not matter.
+//
+// Patterns have the wildcards of rsync and rclone: *, **, ?, [] and {}. A pattern matches at any
+// depth unless it begins with a slash, but an include pattern with an inner slash always starts at
+// the root. A pattern that matches a folder matches everything in it, and a trailing slash restricts
+// a pattern to folders.
+type Filter struct {
+	Include, Exclude []string
+	// Files are the only paths to select, sorted; empty for all paths.
+	Files []string
+	// MinSize and MaxSize are in bytes; MaxSize 0 is no limit.
+	MinSize, MaxSize int64
+	// MinAge and MaxAge count from the start of the run; 0 is no limit.
+	MinAge, MaxAge time.Duration
+}
+
+// Selection is a compiled [Filter]. The zero value selects everything. A Selection is safe for
+// concurrent use.
+type Selection struct {
+	Filter
+	include, exclude []pattern
+	err              *errcode.Error
+}
+
+// Compile returns the selection of a filter. Check it with [Selection.Err].
+func (f Filter) Compile() Selection {
+	s := Selection{Filter: f}
+	var includeErr, excludeErr *errcode.Error
+	s.include, includeErr = compilePatterns(f.Include, false)
+	s.exclude, excludeErr = compilePatterns(f.Exclude, true)
+	s.err = cmp.Or(includeErr, excludeErr, f.checkLimits())
+	if s.err == nil {
+		s.err = s.checkSelectsSomething()
+	}
+	return s
+}
+
+func compilePatterns(texts []string, exclude bool) ([]pattern, *errcode.Error) {
+	parser := patternParser{exclude: exclude}
+	var all []pattern
+	for _, text := range texts {
+		alternatives, err := parser.parse(text)
+		if err != nil {
+			return nil, errcode.Invalid(errcode.Filter, "filter", "the pattern %.80q %v", text, err)
+		}
+		all = append(all, alternatives...)
+	}
+	return all, nil
+}
+
+// Selection compiles the filter of a spec, and checks its patterns against the two folders.
+func (s *Spec) Selection() Selection {
+	selection := s.Filter.Compile()
+	selection.err = cmp.Or(
+		s.Filter.checkRelativeTo(s.Template.Source, "source"),
+		s.Filter.checkRelativeTo(s.Template.Destination, "destination"),
+		selection.err,
+	)
+	return selection
+}
+
+// Err returns why the filter is refused, or nil. A refused filter selects nothing, so nothing is
+// copied or deleted with it. A stored filter can be refused although an earlier version accepted it.
+func (s *Selection) Err() *errcode.Error { return s.err }
+
+// SelectsPath reports whether the patterns and Files select the path of a file.
+func (s *Selection) SelectsPath(path string) bool {
+	_, listed := slices.BinarySearch(s.Files, path)
+	if s.err != nil || (len(s.Files) > 0 && !listed) {
+		return false
+	}
+	return (len(s.include) == 0 || matchesAny(s.include, path)) && !matchesAny(s.exclude, path)
+}
+
+// SkipsFolder reports whether nothing in a folder is selected, so that the folder need not be
+// listed. The path ends in a slash.
+func (s *Selection) SkipsFolder(path string) bool {
+	i, _ := slices.BinarySearch(s.Files, path)
+	if len(s.Files) > 0 && (i == len(s.Files) || !strings.HasPrefix(s.Files[i], path)) {
+		return true
+	}
+	if len(s.include) > 0 && !slices.ContainsFunc(s.include, func(p pattern) bool { return p.mayMatchBelow(path) }) {
+		return true
+	}
+	return matchesAny(s.exclude, path)
+}
+
+func matchesAny(patterns []pattern, path string) bool {
+	for i := range patterns {
+		if patterns[i].matches(path) {
+			return true
+		}
+	}
+	return false
+}
+
+// needsVersion reports whether the limits need a size or time that v lacks.
+func (f *Filter) needsVersion(v *Version) bool {
+	return v.Size < 0 && (f.MinSize > 0 || f.MaxSize > 0) || (v.ModTime.IsZero() || v.Precision > time.Second) && (f.MinAge > 0 || f.MaxAge > 0)
+}
+
+// selectsVersion applies the limits. An unknown size or time passes.
+func (f *Filter) selectsVersion(v *Version, now time.Time) bool {
+	if v.Size >= 0 && (v.Size < f.MinSize || f.MaxSize > 0 && v.Size > f.MaxSize) {
+		return false
+	}
+	age := now.Sub(v.ModTime)
+	return v.ModTime.IsZero() || (f.MinAge == 0 || age >= f.MinAge) && (f.MaxAge == 0 || age <= f.MaxAge)
+}

@@ -1,0 +1,125 @@
+package syncs
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"godwit/transfer/errcode"
+	"godwit/transfer/place"
+)
+
+// maxComparisons bounds the search for include patterns and listed paths that are all excluded.
+const maxComparisons = 1 << 20
+
+// checkLimits refuses sizes and ages that no file can have.
+func (f *Filter) checkLimits() *errcode.Error {
+	switch {
+	case f.MinSize < 0 || f.MaxSize < 0 || f.MinAge < 0 || f.MaxAge < 0:
+		return errcode.Invalid(errcode.Filter, "filter", "sizes and ages must not be negative")
+	case f.MaxSize > 0 && f.MinSize > f.MaxSize:
+		return errcode.Invalid(errcode.Filter, "filter.minSize", "the minimum size is greater than the maximum size")
+	case f.MaxAge > 0 && f.MinAge > f.MaxAge:
+		return errcode.Invalid(errcode.Filter, "filter.minAge", "the minimum age is greater than the maximum age")
+	}
+	return nil
+}
+
+// checkSelectsSomething refuses patterns and listed paths that together can select no file.
+func (s *Selection) checkSelectsSomething() *errcode.Error {
+	everything := pattern{tokens: []token{{kind: anyText}}}
+	switch {
+	case s.excludesAll(everything):
+		return errcode.Invalid(errcode.Filter, "filter", "nothing can be selected: an exclude pattern matches every path, and an exclusion always wins; "+
+			"to copy only some files, use --include alone, such as --include '*.csv'")
+	case !s.comparable():
+		return nil
+	case len(s.include) > 0 && !slices.ContainsFunc(s.include, s.canSelect):
+		return errcode.Invalid(errcode.Filter, "filter", "nothing can be selected: whatever matches %.80q is excluded or is no valid path; "+
+			"an exclusion always wins, so --include makes no exception to it", s.Include[0])
+	case len(s.Files) > 0 && !slices.ContainsFunc(s.Files, s.SelectsPath):
+		return errcode.Invalid(errcode.Filter, "filter", "nothing can be selected: the patterns leave none of the listed paths; change the patterns or the list")
+	}
+	return nil
+}
+
+// comparable reports whether the lists are short enough to be compared with each other.
+func (s *Selection) comparable() bool {
+	return len(s.include)*len(s.exclude)+len(s.Files)*(len(s.include)+len(s.exclude)) <= maxComparisons
+}
+
+// canSelect reports whether an include pattern matches a valid path that is not excluded.
+func (s *Selection) canSelect(include pattern) bool {
+	return !hasInvalidName(include.example(0)) && !s.excludesAll(include)
+}
+
+// hasInvalidName reports whether a path has an empty name, . or .. in it.
+func hasInvalidName(path string) bool {
+	return slices.ContainsFunc(strings.Split(path, "/"), func(name string) bool { return name == "" || name == "." || name == ".." })
+}
+
+// excludesAll reports whether one exclude pattern matches all that p matches.
+func (s *Selection) excludesAll(p pattern) bool {
+	examples := []string{p.example(0), p.example(1), p.example(2), p.example(16)}
+	return slices.ContainsFunc(s.exclude, func(exclude pattern) bool {
+		return !slices.ContainsFunc(examples, func(path string) bool { return !exclude.matches(path) })
+	})
+}
+
+// checkRelativeTo refuses a pattern that begins with the URL or the absolute path of a folder. Its
+// author has hardly meant a path below that folder which repeats the folder's own path.
+func (f *Filter) checkRelativeTo(url, what string) *errcode.Error {
+	folder, e := place.ParseFolder(url, "")
+	if e != nil {
+		return nil // the template has its own check
+	}
+	path := "/" + strings.TrimPrefix(folder.Path, "/")
+	for i, text := range slices.Concat(f.Include, f.Exclude) {
+		text = withoutSign(text, i >= len(f.Include))
+		if rest, found := strings.CutPrefix(text, url); found {
+			return errcode.Invalid(errcode.Filter, "filter", "a pattern begins with the URL of the %s, but patterns are relative to it; write %.80q", what, "/"+rest)
+		}
+		rest, found := strings.CutPrefix(text, path)
+		if found && path != "/" && rest != "" {
+			return errcode.Invalid(errcode.Filter, "filter", "the pattern %.200q begins with the path of the %s, but patterns are relative to it; "+
+				"write %.80q, or begin with ./ if that path is repeated below the %s", text, what, "/"+rest, what)
+		}
+	}
+	return nil
+}
+
+// Warnings describes the patterns that are valid, but probably do not match what they are meant to.
+func (s *Selection) Warnings() (warnings []string) {
+	for i, text := range slices.Concat(s.Include, s.Exclude) {
+		if doubt := s.doubt(text, i >= len(s.Include)); doubt != "" {
+			warnings = append(warnings, fmt.Sprintf("the pattern %.80q %s", text, doubt))
+		}
+	}
+	return warnings
+}
+
+// doubt returns the end of the warning about a pattern, or "".
+func (s *Selection) doubt(text string, exclude bool) string {
+	parser := patternParser{exclude: exclude}
+	alternatives, err := parser.parse(text)
+	if err != nil {
+		return ""
+	}
+	text = withoutSign(text, exclude)
+	startsAnywhere := !strings.HasPrefix(rooted(text), "/") && !strings.HasPrefix(text, "**")
+	switch {
+	case hasInvalidName(alternatives[0].example(0)):
+		return "has an empty name, . or .. in it, so it matches no file that can be copied"
+	case !exclude && s.comparable() && !slices.ContainsFunc(alternatives, s.canSelect):
+		return "selects nothing: whatever it matches is excluded, and an exclusion always wins"
+	case strings.HasPrefix(text, "~/"):
+		return "matches only a folder named ~; patterns are relative to SRC"
+	case strings.Contains(text, `\*`) || strings.Contains(text, `\.`):
+		return "has a backslash, which makes the next character literal; separate folders with /, and write [*] for a star in a name"
+	case text != strings.TrimSpace(text) && !strings.HasSuffix(text, `\ `):
+		return "matches only names that begin or end with the same white space; remove it, or put it between [ and ]"
+	case !exclude && startsAnywhere && hasInnerSlash(text):
+		return fmt.Sprintf("selects only at the top of SRC, unlike in rsync and rclone; write %.80q for that, or %.80q for any depth", "/"+text, "**/"+text)
+	}
+	return ""
+}

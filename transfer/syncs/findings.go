@@ -1,0 +1,54 @@
+package syncs
+
+import "fmt"
+
+// Findings counts what a plan has noticed besides the outcomes of its entries. It covers selected
+// paths only.
+type Findings struct {
+	// Indexed counts the files that were in sync before the run.
+	Indexed int64
+	// Extra counts the files that only the destination has, and that the run keeps.
+	Extra int64
+	// UnusedChecksums counts the declared checksums whose file the source lacks, and FirstUnused is
+	// the path of the first.
+	UnusedChecksums int64
+	FirstUnused     string
+}
+
+// Warnings returns a sentence for each thing that an ended run has left undone or found suspicious,
+// although it is not a failure.
+func Warnings(spec *Spec, run *Run) (warnings []string) {
+	if !run.Status.Ended() || !run.Planned {
+		return nil
+	}
+	add := func(format string, args ...any) { warnings = append(warnings, fmt.Sprintf(format, args...)) }
+	found, listed := run.Cursor.Findings, run.Cursor.Listed
+	if run.IndexLost {
+		add("a part of the index was missing or damaged, so those files were compared as in a first run")
+	}
+	if spec.Delete == DeleteOwn && found.Extra > 0 && (found.Indexed == 0 || run.IndexLost) {
+		add("--delete keeps %s that only the destination has, because no index shows that this sync wrote them; "+
+			"keep the data folder between runs, or use --delete=all", files(found.Extra))
+	}
+	if found.Indexed > 0 && run.GapCount == 0 {
+		deletes := run.Counts.Deletable.Files+run.Counts.Done[Deleted].Files > 0
+		switch {
+		case listed.Source == 0 && !deletes:
+			add("the source has no selected files, but earlier runs have copied %s; check that it is mounted", files(found.Indexed))
+		case listed.Destination == 0 && listed.Source > 0 && run.Counts.Done[Unchanged].Files == 0:
+			add("the destination was empty, but earlier runs have left %s there; check that the right disk is mounted", files(found.Indexed))
+		}
+	}
+	if found.UnusedChecksums > 0 {
+		add("the source lacks %s that the checksum file lists, such as %.200q", files(found.UnusedChecksums), found.FirstUnused)
+	}
+	return warnings
+}
+
+// files returns a number of files in words.
+func files(n int64) string {
+	if n == 1 {
+		return "1 file"
+	}
+	return fmt.Sprintf("%d files", n)
+}

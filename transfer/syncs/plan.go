@@ -1,0 +1,311 @@
+package syncs
+
+import (
+	"cmp"
+	"fmt"
+	"iter"
+	"maps"
+	"slices"
+	"strings"
+
+	"godwit/transfer/errcode"
+)
+
+// Limits of a run and of its pages.
+const (
+	// MaxPaths is the largest number of paths in a sync.
+	MaxPaths = 100_000_000
+	// LargeFile is the size in bytes above which a file is copied by a separate transfer.
+	LargeFile = 16 << 20
+	// pageEntries is the usual number of entries in a page. To end where a page of the index ends,
+	// a page may have from half to twice that number. A change therefore does not shift all later
+	// pages.
+	pageEntries = 1000
+	// pageBytes limits the total size of a page's small files, and pageLargeFiles the number of its
+	// large files, so that the batches of a run can be spread evenly.
+	pageBytes      = 64 << 20
+	pageLargeFiles = 32
+	// pageText bounds the paths and ETags of a page in bytes, so that the page can be stored.
+	pageText = 768 << 10
+)
+
+// Cursor is the position of a plan after a page. The zero value is the start.
+type Cursor struct {
+	// After is the last path that was decided.
+	After string
+	// Files lists the source files and destination links whose path is a string prefix of After,
+	// such as "a" if After is "a.txt". They are kept because a later path such as "a/b" would use
+	// one of them as a folder.
+	Files []string
+	// Links lists the source links that could not be followed, in the same way.
+	Links []string
+	// Listed counts the selected files up to After, Paths all paths.
+	Listed Listed
+	Paths  int64
+	// Findings covers the paths up to After.
+	Findings Findings
+}
+
+func (c Cursor) clone() Cursor {
+	c.Files = slices.Clone(c.Files)
+	c.Links = slices.Clone(c.Links)
+	return c
+}
+
+// Page is a contiguous part of a plan.
+type Page struct {
+	// Entries are sorted by path. There may be none.
+	Entries []Entry
+	Counts  Counts
+	// Gaps are the gaps found since the previous page. A plan that resumes may report a gap again.
+	Gaps []Gap
+	// Next is where the plan resumes after this page.
+	Next Cursor
+}
+
+// Input has the streams of a plan. The listings must begin after From.After; the index may begin
+// earlier.
+type Input struct {
+	Source, Destination iter.Seq[File]
+	// Index yields the entries of the last run, page by page.
+	Index iter.Seq2[[]Entry, error]
+	From  Cursor
+	// Due reports that the current page should end now, because the listings are slow. It may be nil.
+	Due func() bool
+	// Hidden reports that the listing of the source omits a path even if the source has it. Such a path
+	// is never deleted. Hidden may be nil.
+	Hidden func(path string) bool
+}
+
+// Plan yields the pages of a run, at least one. An error of the index, or more than MaxPaths paths,
+// ends the plan with an error.
+func Plan(rules *Rules, in Input) iter.Seq2[*Page, error] {
+	return func(yield func(*Page, error) bool) {
+		p := &planner{rules: rules, hidden: in.Hidden, at: in.From, page: &Page{}}
+		p.at = p.at.clone()
+		p.sums = slices.Sorted(maps.Keys(rules.Checksums))
+		p.source = newListing(in.Source, in.From.After, p.gapAt(false))
+		defer p.source.stop()
+		p.destination = newListing(in.Destination, in.From.After, p.gapAt(true))
+		defer p.destination.stop()
+		p.index = newIndex(in.Index, in.From.After)
+		defer p.index.stop()
+		for {
+			if err := p.err(); err != nil {
+				yield(nil, err)
+				return
+			}
+			path, more := p.nextPath()
+			if !more {
+				yield(p.cut(), nil)
+				return
+			}
+			endsOldPage := p.step(path)
+			if (p.full(endsOldPage) || in.Due != nil && p.page.Counts.Pending.Files > 0 && in.Due()) && !yield(p.cut(), nil) {
+				return
+			}
+		}
+	}
+}
+
+type planner struct {
+	rules               *Rules
+	hidden              func(path string) bool
+	source, destination *listing
+	index               *index
+	at                  Cursor
+	page                *Page
+	// sums are the sorted paths that have a declared checksum.
+	sums []string
+	// brokenLink is the last link that was reported as a gap.
+	brokenLink string
+	// smallBytes and largeFiles measure the pending work of the page.
+	smallBytes, largeFiles int64
+	text                   int
+}
+
+func (p *planner) gapAt(destination bool) func(string, *errcode.Error) {
+	return func(folder string, err *errcode.Error) {
+		p.page.Gaps = append(p.page.Gaps, Gap{Folder: folder, AtDestination: destination, Err: err})
+	}
+}
+
+func (p *planner) err() error {
+	if p.at.Paths > MaxPaths {
+		return errcode.Errorf(errcode.TooLarge, "a sync has at most %d paths; use one sync for each subfolder", MaxPaths)
+	}
+	return p.index.err
+}
+
+// nextPath returns the smallest next path among the three streams, the filter's list and the
+// declared checksums.
+func (p *planner) nextPath() (path string, found bool) {
+	if len(p.index.rest) > 0 {
+		path, found = p.index.rest[0].Path, true
+	}
+	for _, f := range []*File{p.source.head, p.destination.head} {
+		if f != nil && (!found || f.Path < path) {
+			path, found = f.Path, true
+		}
+	}
+	for _, list := range [][]string{p.rules.Filter.Files, p.sums} {
+		next, decided := slices.BinarySearch(list, p.at.After)
+		if decided {
+			next++
+		}
+		if next < len(list) && (!found || list[next] < path) {
+			path, found = list[next], true
+		}
+	}
+	return path, found
+}
+
+// step decides the action for one path, and reports whether that path is the last in a page of the
+// index.
+func (p *planner) step(path string) bool {
+	source, sourceKnown := p.source.take(path)
+	destination, destinationKnown := p.destination.take(path)
+	last, endsOldPage := p.index.take(path)
+	p.at.After = path
+	p.at.Paths++
+	if last != nil {
+		last = p.rules.claim(last, destination)
+	}
+	selected := p.rules.Filter.SelectsPath(path)
+	if p.hiddenByLink(path, source, selected && destination != nil) {
+		sourceKnown = false
+	}
+	if selected {
+		p.count(path, source, destination, last, sourceKnown)
+	}
+	if !sourceKnown || !destinationKnown {
+		if last != nil && last.Synced != nil {
+			p.add(Entry{Path: path, Synced: last.Synced})
+		}
+		return endsOldPage
+	}
+	e, keep := p.rules.Decide(path, source, destination, last)
+	if e.Action == Delete && p.hidden != nil && p.hidden(path) {
+		e.ignore()
+		e.Action, keep = NoAction, e.Synced != nil
+	}
+	if selected && source == nil && destination != nil && e.Action != Delete {
+		p.at.Findings.Extra++
+	}
+	if source != nil && p.rules.Folders && e.Outcome != Ignored && e.Outcome != Skipped && e.Outcome != Failed {
+		if file := p.fileAbove(path); file != "" {
+			e.Run = p.rules.Run
+			e.Fail(p.rules.errNotFolder(file))
+		}
+	} else if destination != nil && destination.Kind == Link {
+		p.fileAbove(path) // a server would follow the link
+	}
+	if keep {
+		p.add(e)
+	}
+	return endsOldPage
+}
+
+// errNotFolder returns the error for a path that treats a file or a link as a folder. A local folder is
+// tried again after the deletions, because it never follows a link that has stayed.
+func (r *Rules) errNotFolder(file string) *errcode.Error {
+	message := fmt.Sprintf("%.200q is a file of the source or a link at the destination, so the destination cannot have a folder of that name", file)
+	if r.DestinationScheme.IsLocal() {
+		return InTheWay(errcode.NameCollision, message)
+	}
+	return &errcode.Error{Code: errcode.NameCollision, Message: message}
+}
+
+// count adds a selected path to the counts of the cursor.
+func (p *planner) count(path string, source, destination *Version, last *Entry, sourceKnown bool) {
+	found := &p.at.Findings
+	copied := source != nil && !p.rules.skips(source)
+	if copied {
+		p.at.Listed.Source++
+	}
+	if destination != nil {
+		p.at.Listed.Destination++
+	}
+	if last != nil && last.Synced != nil {
+		found.Indexed++
+	}
+	if _, declared := p.rules.Checksums[path]; declared && sourceKnown && !copied {
+		found.UnusedChecksums++
+		found.FirstUnused = cmp.Or(found.FirstUnused, path)
+	}
+}
+
+// hiddenByLink reports whether a path is below a link of the source that could not be followed, so
+// that nobody knows whether the source has the path. If the destination has a copy, the link is a gap.
+func (p *planner) hiddenByLink(path string, source *Version, hasCopy bool) bool {
+	var link string
+	p.at.Links, link = folderAmong(p.at.Links, path)
+	if link == "" {
+		if source != nil && p.rules.breaks(source) {
+			p.at.Links = append(p.at.Links, path)
+		}
+		return false
+	}
+	if hasCopy && link != p.brokenLink {
+		p.brokenLink = link
+		p.page.Gaps = append(p.page.Gaps, Gap{Folder: link + "/", Err: errBrokenLink()})
+	}
+	return true
+}
+
+// fileAbove returns an earlier source file that path treats as a folder, such as "a" for the path
+// "a/b". If there is none, it remembers path as a file and returns "".
+func (p *planner) fileAbove(path string) (file string) {
+	p.at.Files, file = folderAmong(p.at.Files, path)
+	if file == "" {
+		p.at.Files = append(p.at.Files, path)
+	}
+	return file
+}
+
+// folderAmong returns the one of the earlier paths that path treats as a folder, or "". It also
+// returns those earlier paths that a later path may still treat as a folder.
+func folderAmong(earlier []string, path string) (rest []string, folder string) {
+	for len(earlier) > 0 && !strings.HasPrefix(path, earlier[len(earlier)-1]) {
+		earlier = earlier[:len(earlier)-1]
+	}
+	for _, prefix := range earlier {
+		if path[len(prefix)] == '/' {
+			return earlier, prefix
+		}
+	}
+	return earlier, ""
+}
+
+func (p *planner) add(e Entry) {
+	p.page.Entries = append(p.page.Entries, e)
+	p.page.Counts.Count(&e, p.rules.Run)
+	p.text += e.textSize()
+	switch {
+	case e.Action == NoAction || e.Action == Delete:
+	case e.Size() > LargeFile:
+		p.largeFiles++
+	default:
+		p.smallBytes += e.Size()
+	}
+}
+
+func (p *planner) full(endsOldPage bool) bool {
+	n := len(p.page.Entries)
+	switch {
+	case p.page.Counts.Pending.Files >= pageEntries || p.smallBytes >= pageBytes || p.largeFiles >= pageLargeFiles || p.text >= pageText:
+		return true
+	case endsOldPage:
+		return n >= pageEntries/2
+	case len(p.index.rest) > 0:
+		return n >= 2*pageEntries
+	}
+	return n >= pageEntries
+}
+
+func (p *planner) cut() *Page {
+	page := p.page
+	page.Next = p.at.clone()
+	p.page, p.smallBytes, p.largeFiles, p.text = &Page{}, 0, 0, 0
+	return page
+}

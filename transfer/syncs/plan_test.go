@@ -1,0 +1,338 @@
+package syncs
+
+import (
+	"fmt"
+	"iter"
+	"maps"
+	"math/rand/v2"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"godwit/internal/seedtest"
+	"godwit/transfer/errcode"
+	"godwit/transfer/request"
+)
+
+var epoch = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
+
+type file struct {
+	content string
+	at      time.Time
+}
+
+func (f file) version() Version { return Version{Size: int64(len(f.content)), ModTime: f.at} }
+
+// world executes plans on two maps.
+type world struct {
+	source, destination map[string]file
+	index               [][]Entry
+	rules               Rules
+	limit               MaxDelete
+	// spoil may change the listing of the source.
+	spoil func([]File) []File
+	// restartEvery is the number of pages after which the plan is interrupted; 0 means never.
+	restartEvery int
+}
+
+func newWorld() *world {
+	return &world{source: map[string]file{}, destination: map[string]file{}, rules: Rules{Folders: true, Started: epoch.Add(time.Hour)}}
+}
+
+func list(files map[string]file, after string) (all []File) {
+	for _, path := range slices.Sorted(maps.Keys(files)) {
+		if path > after {
+			all = append(all, File{Path: path, Version: files[path].version()})
+		}
+	}
+	return all
+}
+
+func pagesOf(index [][]Entry) iter.Seq2[[]Entry, error] {
+	return func(yield func([]Entry, error) bool) {
+		_ = slices.ContainsFunc(index, func(page []Entry) bool { return !yield(page, nil) })
+	}
+}
+
+func (w *world) plan(t *testing.T) (pages []*Page) {
+	for from, interrupted := (Cursor{}), true; interrupted; {
+		interrupted = false
+		source := list(w.source, from.After)
+		if w.spoil != nil {
+			source = w.spoil(source)
+		}
+		in := Input{Source: slices.Values(source), Destination: slices.Values(list(w.destination, from.After)), Index: pagesOf(w.index), From: from}
+		in.Due = func() bool { return w.restartEvery > 0 }
+		for page, err := range Plan(&w.rules, in) {
+			if err != nil {
+				t.Fatal(err)
+			}
+			pages, from = append(pages, page), page.Next
+			if interrupted = w.restartEvery > 0 && len(page.Entries) > 0 && len(pages)%w.restartEvery == 0; interrupted {
+				break
+			}
+		}
+	}
+	return pages
+}
+
+func (w *world) execute(e *Entry) {
+	if e.Action == Verify && w.source[e.Path].content != w.destination[e.Path].content {
+		w.rules.Differs(e)
+	}
+	if e.Action == Copy {
+		w.destination[e.Path] = w.source[e.Path]
+	}
+	if e.Action == Copy || e.Action == Verify {
+		e.Succeed(e.Outcome, w.rules.InSync(*e.Source, w.destination[e.Path].version()))
+	}
+}
+
+// run returns the counts of a run, the verdict on its deletions and whether its listings were complete.
+func (w *world) run(t *testing.T) (counts Counts, verdict Verdict, complete bool) {
+	w.rules.Run++
+	pages, complete := w.plan(t), true
+	w.index = nil
+	for _, page := range pages {
+		complete = complete && len(page.Gaps) == 0
+		for i := range page.Entries {
+			w.execute(&page.Entries[i])
+			counts.Count(&page.Entries[i], w.rules.Run)
+		}
+		if len(page.Entries) > 0 {
+			w.index = append(w.index, page.Entries)
+		}
+	}
+	verdict, _ = Deletions(w.limit, counts, pages[len(pages)-1].Next.Listed, complete)
+	for _, page := range w.index {
+		for i := range page {
+			if e := &page[i]; e.Action == Delete && verdict == Proceed {
+				delete(w.destination, e.Path)
+				e.Succeed(Deleted, nil)
+			}
+		}
+	}
+	return counts, verdict, complete
+}
+
+func (w *world) outcomes() string {
+	var words []string
+	for _, e := range slices.Concat(w.index...) {
+		words = append(words, e.Path+":"+e.OutcomeIn(w.rules.Run).String())
+	}
+	return strings.Join(words, " ")
+}
+
+func TestOutcomes(t *testing.T) {
+	w := newWorld()
+	step := func(want string) {
+		t.Helper()
+		if w.run(t); w.outcomes() != want {
+			t.Fatalf("run %d:\n got %s\nwant %s", w.rules.Run, w.outcomes(), want)
+		}
+	}
+	old := file{"one", epoch}
+	w.source = map[string]file{"../up": old, "a": old, "a.txt": old, "a/b": old, "same": old, "touched": old, "wrong": old}
+	w.destination = map[string]file{"foreign": old, "same": old, "touched": {"one", epoch.Add(time.Second)}, "wrong": {"two", epoch.Add(time.Second)}}
+	w.rules.Delete = DeleteOwn
+	step("../up:failed a:new a.txt:new a/b:failed same:adopted touched:adopted wrong:changed")
+
+	delete(w.source, "same")
+	w.source["a"] = file{"two", epoch.Add(-time.Hour)}
+	delete(w.destination, "a.txt")
+	w.destination["wrong"] = file{"six", epoch.Add(time.Minute)}
+	step("../up:failed a:changed a.txt:repaired a/b:failed same:deleted touched:unchanged wrong:repaired")
+	if _, kept := w.destination["same"]; !kept {
+		t.Fatal("a run with failures has deleted a file")
+	}
+
+	delete(w.source, "../up")
+	delete(w.source, "a/b")
+	delete(w.source, "touched")
+	w.destination["touched"] = file{"theirs", epoch}
+	step("a:unchanged a.txt:unchanged same:deleted wrong:unchanged")
+	if got := slices.Sorted(maps.Keys(w.destination)); !slices.Equal(got, []string{"a", "a.txt", "foreign", "touched", "wrong"}) {
+		t.Errorf("the destination has %v", got)
+	}
+
+	w.source["a"] = file{"three", epoch}
+	w.rules.IfExists = request.IfExistsSkip
+	step("a:skipped a.txt:unchanged wrong:unchanged")
+	w.rules.IfExists = request.IfExistsFail
+	step("a:failed a.txt:unchanged wrong:unchanged")
+	w.rules.IfExists, w.rules.Filter.MaxSize = "", 3
+	step("a:ignored a.txt:unchanged wrong:unchanged")
+}
+
+func TestRecentSourceIsComparedAgain(t *testing.T) {
+	w := newWorld()
+	w.source["a"] = file{"one", w.rules.Started}
+	w.run(t)
+	w.source["a"] = file{"two", w.rules.Started}
+	w.rules.Started = w.rules.Started.Add(time.Hour)
+	if w.run(t); w.destination["a"].content != "two" {
+		t.Error("a change with the same size and time was missed")
+	}
+	if page := w.plan(t)[0]; page.Counts.Pending.Files != 0 {
+		t.Error("a settled file is compared again")
+	}
+}
+
+func TestCoarseListingNeedsStat(t *testing.T) {
+	rules := Rules{Run: 2, Started: epoch.Add(time.Hour)}
+	exact, local := Version{Size: 3, ETag: `"v1"`}, file{"one", epoch}.version()
+	last := &Entry{Path: "a", Synced: rules.InSync(exact, local), Outcome: New, Run: 1}
+	for _, tc := range []struct {
+		stat Version
+		want Action
+	}{{exact, NoAction}, {Version{Size: 4, ETag: `"v2"`}, Copy}, {Version{Size: -1}, Verify}} {
+		e, _ := rules.Decide("a", &Version{Size: 3, ModTime: epoch, Precision: time.Minute}, &local, last)
+		if e.Action != Stat {
+			t.Fatalf("action %d", e.Action)
+		}
+		e.Source = &tc.stat
+		if rules.DecideExactly(&e); e.Action != tc.want {
+			t.Errorf("%+v: action %d, want %d", tc.stat, e.Action, tc.want)
+		}
+	}
+}
+
+func TestChangeRewritesOnlyItsPage(t *testing.T) {
+	w := newWorld()
+	for i := range 4500 {
+		w.source[fmt.Sprintf("%05d", i)] = file{"x", epoch}
+	}
+	w.run(t)
+	before := w.index
+	w.source["01500 inserted"] = file{"x", epoch}
+	w.run(t)
+	for i := range before {
+		if same := len(w.index) == len(before) && reflect.DeepEqual(before[i], w.index[i]); same != (i != 1) {
+			t.Errorf("page %d of %d is the same: %v", i, len(w.index), same)
+		}
+	}
+}
+
+func TestDeletionLimits(t *testing.T) {
+	for _, tc := range []struct {
+		limit               MaxDelete
+		deletable, from, of int64
+		want                Verdict
+	}{
+		{MaxDelete{}, 100, 1, 101, Proceed},
+		{MaxDelete{}, 101, 1, 1009, Held},
+		{MaxDelete{}, 101, 1, 1010, Proceed},
+		{MaxDelete{}, 1, 0, 1, Held},
+		{MaxDelete{Off: true}, 500, 0, 500, Proceed},
+		{MaxDelete{Files: new(int64(0))}, 1, 9, 10, Held},
+		{MaxDelete{Files: new(int64(500))}, 500, 1, 501, Proceed},
+		{MaxDelete{Percent: new(5.0)}, 1, 9, 10, Held},
+	} {
+		if got, why := Deletions(tc.limit, Counts{Deletable: Amount{Files: tc.deletable}}, Listed{tc.from, tc.of}, true); got != tc.want {
+			t.Errorf("%+v: verdict %d (%s)", tc, got, why)
+		}
+	}
+}
+
+// spoiler returns a function that makes a listing fail in a folder, fail permanently, repeat itself
+// or lose its order.
+func spoiler(r *rand.Rand) func([]File) []File {
+	failure, kind := errcode.Errorf(errcode.ListFailed, "refused"), r.IntN(4)
+	return func(files []File) []File {
+		if len(files) < 2 {
+			return files
+		}
+		i := r.IntN(len(files) - 1)
+		switch folder := files[i].Path[:2]; kind {
+		case 0:
+			rest := slices.DeleteFunc(slices.Clone(files[i:]), func(f File) bool { return strings.HasPrefix(f.Path, folder) })
+			return slices.Concat(files[:i], []File{{Path: folder, Err: failure}}, rest)
+		case 1:
+			return append(files[:i], File{Err: failure})
+		case 2:
+			return slices.Concat(files[:i+1], files)
+		}
+		files[i], files[i+1] = files[i+1], files[i]
+		return files
+	}
+}
+
+// TestRandomRuns checks that a sync deletes only its own files, and only if the source lacks them.
+// It also checks that source and destination are equal after a run with complete listings.
+func TestRandomRuns(t *testing.T) {
+	for seed := range seedtest.Seeds(200) {
+		r, w := rand.New(rand.NewPCG(seed, 0)), newWorld()
+		w.rules.Delete, w.limit.Off = DeleteOwn, true
+		w.destination["b/foreign"] = file{"theirs", epoch}
+		for run := range 8 {
+			for n := range 12 {
+				path := fmt.Sprintf("%c/%d", 'a'+r.IntN(3), r.IntN(6))
+				if w.source[path] = (file{fmt.Sprint(r.IntN(20)), epoch.Add(-time.Duration(run*100+n) * time.Second)}); r.IntN(3) == 0 {
+					delete(w.source, path)
+				}
+			}
+			if w.spoil, w.restartEvery = nil, 0; r.IntN(2) == 0 && run < 7 {
+				w.spoil = spoiler(r)
+			} else {
+				w.restartEvery = r.IntN(3)
+			}
+			before := maps.Clone(w.destination)
+			_, _, complete := w.run(t)
+			for path := range before {
+				_, wanted := w.source[path]
+				if _, there := w.destination[path]; !there && (wanted || !complete || path == "b/foreign") {
+					t.Fatalf("seed %d, run %d: %s was deleted", seed, run, path)
+				}
+			}
+			want := maps.Clone(w.source)
+			want["b/foreign"] = before["b/foreign"]
+			if complete && !maps.EqualFunc(want, w.destination, func(a, b file) bool { return a.content == b.content }) {
+				t.Fatalf("seed %d, run %d: the destination has %v, want %v", seed, run, w.destination, want)
+			}
+		}
+	}
+}
+
+func TestFilteredFilesAreNotDeleted(t *testing.T) {
+	w := newWorld()
+	w.rules.Delete, w.rules.Filter.MaxSize = DeleteAll, 3
+	w.source["a"] = file{"one", epoch}
+	w.destination = map[string]file{"large": {"three", epoch}, "small": {"two", epoch}}
+	if w.run(t); w.outcomes() != "a:new small:deleted" {
+		t.Error(w.outcomes())
+	}
+}
+
+func TestAgeOfAnExtraFileIsThatOfItsSource(t *testing.T) {
+	filter := Filter{MaxAge: time.Hour}
+	rules := Rules{Filter: filter.Compile(), Delete: DeleteOwn, Run: 2, Started: epoch}
+	uploaded := file{"one", epoch}.version()
+	last := &Entry{Path: "a", Synced: &Synced{Source: file{"one", epoch.Add(-2 * time.Hour)}.version(), Destination: uploaded}}
+	if e, _ := rules.Decide("a", nil, &uploaded, last); e.Action == Delete {
+		t.Error("a file that its age excludes is deleted")
+	}
+}
+
+// A node dies after it has written a file, and the source changes within the same second.
+func TestFileOfAnUnfinishedRunIsNotAdoptedByItsTime(t *testing.T) {
+	w := newWorld()
+	w.source["a"] = file{"one", epoch}
+	w.index = [][]Entry{w.plan(t)[0].Entries}
+	w.destination["a"] = w.source["a"]
+	w.source["a"] = file{"two", epoch}
+	if w.run(t); w.destination["a"].content != "two" {
+		t.Error(w.outcomes())
+	}
+}
+
+func TestSourceWithOnlyALinkIsEmpty(t *testing.T) {
+	w := newWorld()
+	w.rules.Delete = DeleteAll
+	w.destination["a"] = file{"one", epoch}
+	w.spoil = func([]File) []File { return []File{{Path: "link", Version: Version{Kind: Link}}} }
+	if _, verdict, _ := w.run(t); verdict != Held {
+		t.Errorf("verdict %d", verdict)
+	}
+}

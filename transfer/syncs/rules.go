@@ -1,0 +1,367 @@
+package syncs
+
+import (
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"godwit/transfer/chars"
+	"godwit/transfer/content"
+	"godwit/transfer/current"
+	"godwit/transfer/errcode"
+	"godwit/transfer/place"
+	"godwit/transfer/request"
+)
+
+// Comparison is how a sync decides that a file is unchanged.
+type Comparison string
+
+// The comparisons.
+const (
+	// CompareVersion, the default, compares each side with the version in the index.
+	CompareVersion Comparison = "VERSION"
+	// CompareChecksum reads the content of files of equal size in every run.
+	CompareChecksum Comparison = "CHECKSUM"
+	// CompareSize treats files of equal size as equal.
+	CompareSize Comparison = "SIZE"
+)
+
+// DeleteMode selects the files to delete among those that only the destination has.
+type DeleteMode string
+
+// The modes. The zero value deletes nothing.
+const (
+	// DeleteOwn deletes files that the sync has written or adopted and that have not changed since.
+	DeleteOwn DeleteMode = "OWN"
+	DeleteAll DeleteMode = "ALL"
+)
+
+// LinkMode is what a sync does with symbolic links.
+type LinkMode string
+
+// The modes. The zero value skips links.
+const (
+	// LinksKeep creates the same link at the destination.
+	LinksKeep LinkMode = "KEEP"
+	// LinksFollow copies the target. The listing must report targets in place of links.
+	LinksFollow LinkMode = "FOLLOW"
+)
+
+// clockMargin is how far the clock of a server may be behind that of the node, if the server has not
+// told its time.
+const clockMargin = time.Minute
+
+// maxName is the longest name in a folder, in bytes.
+const maxName = 255
+
+// Rules are the settings and circumstances of one run.
+type Rules struct {
+	Filter  Selection
+	Compare Comparison
+	// IfExists applies to a destination that differs from its source. The zero value overwrites.
+	IfExists request.IfExists
+	Delete   DeleteMode
+	Links    LinkMode
+	// Folders means that the destination has real folders, unlike a bucket, so the files "a" and
+	// "a/b" cannot both exist.
+	Folders bool
+	// Hashes means that the ETags of the source are hashes of the content, so a different ETag
+	// proves a change.
+	Hashes bool
+	// SourceScheme and DestinationScheme are the kinds of the two places.
+	SourceScheme, DestinationScheme place.Scheme
+	// Perms makes the permission bits of local files equal; see [Rules.Mode].
+	Perms bool
+	// Checksums are the declared digests by path.
+	Checksums map[string]content.Checksum
+	// Run is the number of the run, from 1, and Started is its start.
+	Run     int64
+	Started time.Time
+}
+
+// Decide returns the entry for a path, with the action to execute. The argument last is the path's
+// entry in the index. Each of source, destination and last is nil if it does not exist. The
+// returned entry is needed only if keep is true.
+func (r *Rules) Decide(path string, source, destination *Version, last *Entry) (e Entry, keep bool) {
+	e = Entry{Path: path, Source: source, Destination: destination, Run: r.Run}
+	if last != nil {
+		e.Synced = last.Synced
+	}
+	if destination == nil && r.MayHide(path) {
+		e.Destination = unlisted(&e)
+	}
+	switch {
+	case !r.Filter.SelectsPath(path):
+		e.ignore()
+	case source == nil:
+		if r.decideExtra(&e); e.Outcome == Ignored && len(r.Filter.Files) > 0 {
+			e.repeat(Vanished) // the user has listed the path
+		}
+	default:
+		r.decide(&e, false)
+	}
+	if e.Action == NoAction && e.Outcome == Unchanged && last != nil && last.Synced == e.Synced && last.inSync() {
+		return *last, true
+	}
+	return e, e.Action != NoAction || e.Outcome != Ignored || e.Synced != nil
+}
+
+// MayHide reports whether the destination may have a path that its listing omits. The WebDAV module of
+// nginx and many FTP servers do not list names that begin with a dot.
+func (r *Rules) MayHide(path string) bool {
+	hidesDots := r.DestinationScheme.HasHost() && !r.DestinationScheme.SSH
+	return hidesDots && (strings.HasPrefix(path, ".") || strings.Contains(path, "/."))
+}
+
+// unlisted returns the version to assume for a destination that its listing may have omitted. Every
+// action asks the server for the real version first.
+func unlisted(e *Entry) *Version {
+	switch {
+	case e.Source != nil:
+		return &Version{Size: content.UnknownSize}
+	case e.Synced != nil:
+		return clone(&e.Synced.Destination)
+	}
+	return nil
+}
+
+// DecideExactly decides again for an entry whose versions the action Stat has replaced.
+func (r *Rules) DecideExactly(e *Entry) {
+	e.Action = NoAction
+	r.decide(e, true)
+}
+
+// Differs decides again for an entry whose action Verify has found different content.
+func (r *Rules) Differs(e *Entry) {
+	outcome := Changed
+	if e.Synced != nil && e.Synced.Source.Same(e.Source) && !e.Synced.Destination.Same(e.Destination) {
+		outcome = Repaired
+	}
+	e.Action = NoAction
+	r.replace(e, outcome)
+}
+
+// InSync returns the Synced record for a source and a destination that have the same content.
+func (r *Rules) InSync(source, destination Version) *Synced {
+	synced := &Synced{Source: source, Destination: destination}
+	synced.Source.Seen, synced.Destination.Seen = time.Time{}, time.Time{}
+	if source.Kind != Regular {
+		return synced
+	}
+	synced.Recent = !source.ModTime.IsZero() && !r.observe(r.SourceScheme, &source).Settled()
+	// Every destination has just been written, and reading it back is costly. So a store is trusted,
+	// and so is a server whose ETags are as precise as the times of a local folder.
+	if there := r.observe(r.DestinationScheme, &destination); there.Scheme.HasHost() && !there.Modified.IsZero() {
+		synced.RecentDestination = !there.Settled() && !there.HasFineTag()
+	}
+	return synced
+}
+
+// observe describes a version for [current.Observation.Settled].
+func (r *Rules) observe(scheme place.Scheme, v *Version) current.Observation {
+	o := current.Observation{Scheme: scheme, ETag: v.ETag, Modified: v.ModTime, At: v.Seen}
+	if o.At.IsZero() {
+		o.At = r.Started
+		if v.ETag != "" { // the rule for a time alone has such a margin already
+			o.At = r.Started.Add(-clockMargin)
+		}
+	}
+	return o
+}
+
+// repeat gives the entry an outcome that is not tied to a run number, so that its page need not be
+// written again while the outcome stays the same.
+func (e *Entry) repeat(outcome Outcome) { e.Outcome, e.Run, e.Destination = outcome, 0, nil }
+
+func (e *Entry) ignore() {
+	e.Source = nil
+	e.repeat(Ignored)
+}
+
+// decideExtra decides for a path that the source does not have.
+func (r *Rules) decideExtra(e *Entry) {
+	d := e.Destination
+	if d == nil || e.Synced != nil && d.conclusive() && !e.Synced.Destination.Same(d) {
+		e.Synced = nil // the file is gone, or somebody else has written it
+	}
+	deletable := r.Delete == DeleteAll || r.Delete == DeleteOwn && e.Synced != nil
+	if d == nil || !deletable || d.Kind == Special || !r.Filter.selectsVersion(e.original(), r.Started) || CheckPath(e.Path, false) != nil {
+		e.ignore()
+		return
+	}
+	e.Action, e.Outcome = Delete, Deleted
+}
+
+// original returns the version of the destination with the modification time that its source had, if
+// that is known. Many servers date a file by its upload.
+func (e *Entry) original() *Version {
+	v := *e.Destination
+	if e.Synced != nil && !e.Synced.Source.ModTime.IsZero() {
+		v.ModTime = e.Synced.Source.ModTime
+	}
+	return &v
+}
+
+// decide decides for a path that the source has. Exact means that no more precise versions are
+// available.
+func (r *Rules) decide(e *Entry, exact bool) {
+	s, d, was := e.Source, e.Destination, e.Synced
+	switch {
+	case r.breaks(s) && d != nil && was != nil && was.Source.Kind == Regular:
+		e.Fail(errBrokenLink())
+		return
+	case r.skips(s):
+		e.repeat(Skipped)
+		return
+	case !exact && r.Filter.needsVersion(s): // decided below
+	case !r.Filter.selectsVersion(s, r.Started):
+		e.ignore()
+		return
+	}
+	if err := CheckPath(e.Path, r.Folders); err != nil {
+		e.Fail(err)
+		return
+	}
+	coarse := r.Filter.needsVersion(s) || (d != nil || e.Synced != nil) && !s.conclusive() || d != nil && !d.conclusive()
+	switch {
+	case coarse && !exact:
+		e.Action, e.Outcome = Stat, Changed
+		if d == nil {
+			e.Outcome = New
+		}
+	case d == nil && e.Synced == nil:
+		e.Action, e.Outcome = Copy, New
+	case d == nil && e.Synced.Source.Same(s):
+		e.Action, e.Outcome = Copy, Repaired
+	case d == nil:
+		e.Action, e.Outcome = Copy, Changed
+	case e.Synced == nil:
+		r.decideUnknown(e)
+	default:
+		r.decideKnown(e)
+	}
+	if !e.inSync() || s.Kind != Regular {
+		return
+	}
+	switch {
+	case r.Unverified(e):
+		e.reopen(Verify, s, d, was)
+	case !exact && r.Mode(s.Mode, d.Mode, was) != d.Mode:
+		e.reopen(Stat, s, d, was)
+	case e.Synced.Verified != r.fingerprint(e.Path): // the checksum is no longer declared
+		e.Synced = clone(e.Synced)
+		e.Synced.Verified = 0
+	}
+}
+
+// reopen gives an entry that counts as in sync one more action.
+func (e *Entry) reopen(action Action, source, destination *Version, was *Synced) {
+	e.Action = action
+	e.Source = source
+	e.Destination = destination
+	e.Synced = was
+}
+
+// skips reports whether a source is of a kind that the sync does not copy.
+func (r *Rules) skips(v *Version) bool {
+	return v.Kind == Special || v.Kind == Link && r.Links != LinksKeep
+}
+
+// breaks reports whether a source is a link that should be followed and cannot be.
+func (r *Rules) breaks(v *Version) bool { return v.Kind == Link && r.Links == LinksFollow }
+
+func errBrokenLink() *errcode.Error {
+	return errcode.Errorf(errcode.ListFailed, "the link is broken, leads out of the source or forms a loop, so its copy is kept; repair, remove or exclude the link")
+}
+
+// mayBeEqual reports whether two files can have the same content.
+func mayBeEqual(s, d *Version) bool {
+	if s.Kind == Link {
+		return d.Kind == Link && s.ETag == d.ETag
+	}
+	return d.Kind == Regular && (s.Size == d.Size || s.Size < 0 || d.Size < 0)
+}
+
+// decideUnknown decides for a destination that the sync has not written.
+func (r *Rules) decideUnknown(e *Entry) {
+	s, d := e.Source, e.Destination
+	switch sized := s.Size >= 0 && d.Size >= 0; {
+	case r.IfExists == request.IfExistsSkip, !mayBeEqual(s, d):
+		r.replace(e, Changed)
+	case s.Kind == Link, sized && r.Compare == CompareSize:
+		e.Succeed(Adopted, r.InSync(*s, *d))
+	case sized && r.Compare != CompareChecksum && provesEqual(s, d):
+		e.Succeed(Adopted, r.InSync(*s, *d))
+	default:
+		e.Action, e.Outcome = Verify, Adopted
+	}
+}
+
+// provesEqual reports whether two files of equal size have the same MD5 or, if neither has an MD5,
+// the same modification time.
+func provesEqual(s, d *Version) bool {
+	if s.MD5() != "" || d.MD5() != "" {
+		return s.MD5() == d.MD5()
+	}
+	return s.sameTime(d)
+}
+
+// MD5 returns the ETag in lower case if it has the form of an MD5, and "" otherwise. Equal content
+// does not always have equal ETags of this form, for example in encrypted buckets.
+func (v *Version) MD5() string {
+	tag := strings.ToLower(strings.Trim(v.ETag, `"`))
+	if v.Kind != Regular || len(tag) != 32 || strings.Trim(tag, "0123456789abcdef") != "" {
+		return ""
+	}
+	return tag
+}
+
+// decideKnown decides for a destination that was in sync.
+func (r *Rules) decideKnown(e *Entry) {
+	s, d, was := e.Source, e.Destination, e.Synced
+	sameSource, sameDestination := was.Source.Same(s), was.Destination.Same(d)
+	trusted := !was.Recent && !was.RecentDestination && r.Compare != CompareChecksum && !r.StoredAgain(e)
+	switch {
+	case sameSource && sameDestination && (s.Kind == Link || trusted):
+		e.Succeed(Unchanged, was)
+	case !mayBeEqual(s, d), r.Hashes && r.Compare != CompareSize && sameDestination && s.ETag != "" && was.Source.ETag != "" && s.ETag != was.Source.ETag:
+		r.Differs(e)
+	case s.Kind == Link:
+		e.Succeed(Unchanged, r.InSync(*s, *d))
+	case r.Compare == CompareSize && s.Size >= 0 && d.Size >= 0 && (sameDestination || r.fingerprint(e.Path) == 0):
+		e.Succeed(Unchanged, was) // Synced stays, so that another comparison finds the change
+	default:
+		e.Action, e.Outcome = Verify, Unchanged
+	}
+}
+
+// replace applies IfExists to a destination that differs from its source.
+func (r *Rules) replace(e *Entry, outcome Outcome) {
+	switch r.IfExists {
+	case request.IfExistsSkip:
+		e.repeat(Skipped)
+	case request.IfExistsFail:
+		e.Fail(errcode.Errorf(errcode.DestExists, "the destination exists and differs from the source"))
+	default:
+		e.Action, e.Outcome = Copy, outcome
+	}
+}
+
+// CheckPath refuses a listed path that could leave the destination or that cannot be shown safely.
+// With folders, it also applies the limit of file systems on the length of a name.
+func CheckPath(path string, folders bool) *errcode.Error {
+	if !utf8.ValidString(path) || strings.ContainsFunc(path, chars.Unprintable) {
+		return errcode.Errorf(errcode.PathInvalid, "the path is not UTF-8 or contains a control character")
+	}
+	for name := range strings.SplitSeq(path, "/") {
+		switch {
+		case name == "..":
+			return errcode.Errorf(errcode.PathEscape, `the path contains ".."`)
+		case name == "" || name == ".":
+			return errcode.Errorf(errcode.PathInvalid, `the path is absolute or contains an empty name or "."`)
+		case folders && len(name) > maxName:
+			return errcode.Errorf(errcode.PathInvalid, "the path contains a name of more than %d bytes", maxName)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,348 @@
+package syncs
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+	"time"
+
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
+	"godwit/transfer/place"
+	"godwit/transfer/request"
+	"godwit/transfer/schedule"
+	"godwit/transfer/task"
+)
+
+// Limits of a Spec.
+const (
+	maxSyncName = 64
+	// maxListed limits the total size of the patterns, paths and checksums in bytes, because they
+	// are stored in a record.
+	maxListed = 1 << 20
+)
+
+// exampleFile is the path with which a template is checked.
+const exampleFile = "x"
+
+// Spec has the settings of a sync. It contains secrets.
+type Spec struct {
+	// Name is derived from source and destination if it is empty; see [DeriveName].
+	Name string
+	// Template has the settings that all files share. Its Source and Destination are folders. The
+	// only other fields that are set are the accounts, headers, network settings, ObjectHeaders,
+	// Site, Settings, Priority, Cost, Connections, PartSize, Retries, Labels, TotalRate and
+	// RateLimit. RateLimit applies to the whole run.
+	Template request.Spec
+
+	Filter  Filter
+	Compare Comparison
+	// IfExists applies to a destination that differs from its source. The default is to overwrite.
+	IfExists  request.IfExists
+	Delete    DeleteMode
+	MaxDelete MaxDelete
+	// BackupDir is the URL of a folder on the destination's server that receives the files which are
+	// replaced or deleted; "" for none.
+	BackupDir string
+	Links     LinkMode
+	// Perms copies the permission bits between local folders.
+	Perms bool
+	// DryRun plans and reports, and changes neither the destination nor the index.
+	DryRun bool
+	// Checksums are the declared digests by path.
+	Checksums map[string]content.Checksum
+
+	// Every and Cron are the schedule. If neither is set, the sync runs only on request.
+	Every time.Duration
+	Cron  string
+	// Task, a webhook or a command, runs at the end of each run; nil for none.
+	Task          *task.Spec
+	Notifications []request.Notification
+}
+
+// CheckName checks the name of a sync.
+func CheckName(name string) *errcode.Error {
+	if len(name) > maxSyncName || request.CheckID(name) != nil || strings.Contains(name, ".") {
+		return errcode.Invalid(errcode.ID, "name", "a name has 1 to %d letters, digits, hyphens and underscores, and begins with a letter or a digit", maxSyncName)
+	}
+	return nil
+}
+
+// DeriveName returns the name of the sync between the canonical ends of a template, so that a
+// repeated command finds its sync. The name reveals neither end.
+func DeriveName(template *request.Spec) string {
+	sum := sha256.Sum256([]byte(ends(template)))
+	return "sync-" + hex.EncodeToString(sum[:8])
+}
+
+// ends identifies the two folders of a template. It ignores logins and the signatures in queries,
+// which may change.
+func ends(t *request.Spec) string {
+	folder := func(url string) string {
+		if place.SchemeOf(url).TakesHTTPOptions() {
+			url, _, _ = strings.Cut(url, "?")
+		}
+		return url
+	}
+	return t.SourceAccount.S3.Qualify(folder(t.Source)) + "\x00" + t.DestinationAccount.S3.Qualify(folder(t.Destination))
+}
+
+// SameEnds reports whether two normalized specs connect the same folders, so that the index of one is
+// valid for the other.
+func (s *Spec) SameEnds(o *Spec) bool { return ends(&s.Template) == ends(&o.Template) }
+
+// Equal reports whether two normalized specs have the same settings.
+func (s *Spec) Equal(o *Spec) bool { return reflect.DeepEqual(s, o) }
+
+// Rules returns the rules for the run with the given number and start time.
+func (s *Spec) Rules(run int64, started time.Time) *Rules {
+	source, destination := place.SchemeOf(s.Template.Source), place.SchemeOf(s.Template.Destination)
+	return &Rules{
+		Filter:            s.Selection(),
+		Compare:           s.Compare,
+		IfExists:          s.IfExists,
+		Delete:            s.Delete,
+		Links:             s.Links,
+		Folders:           !destination.HasBuckets(),
+		Hashes:            source.Hub,
+		Perms:             s.Perms,
+		SourceScheme:      source,
+		DestinationScheme: destination,
+		Checksums:         s.Checksums,
+		Run:               run,
+		Started:           started,
+	}
+}
+
+// File returns the normalized spec of the transfer that copies one entry. The transfer replaces a
+// file only if the entry has a destination. It has no rate limit.
+func (s *Spec) File(id string, e *Entry) (request.Spec, *errcode.Error) {
+	f := below(s.Template, e.Path)
+	f.ID, f.RateLimit, f.RateSchedule, f.IfExists = namespace.Plain(id), 0, "", request.IfExistsFail
+	f.RemoteTime = f.Direction == request.Download
+	if e.Destination != nil {
+		f.IfExists = request.IfExistsOverwrite
+	}
+	if sum := s.Checksums[e.Path]; sum.Algorithm == "sha256" {
+		f.SHA256 = sum.Digits
+	} else {
+		f.Declared = sum
+	}
+	f, err := request.Normalize(f)
+	return f.In(namespace.Of(s.Name)), err
+}
+
+// below returns the template for one path.
+func below(t request.Spec, path string) request.Spec {
+	t.Source = place.BelowURL(t.Source, path)
+	if t.Direction == request.Upload {
+		t.Outgoing.Name = path // so that missing folders are created
+	} else {
+		t.Destination = place.BelowURL(t.Destination, path)
+	}
+	return t
+}
+
+// Normalize checks a Spec and returns its canonical form, with defaults filled in. It does not
+// change its argument. For errors in the template, the field name has the prefix "template.".
+func Normalize(s Spec) (Spec, *errcode.Error) {
+	if e := normalizeTemplate(&s.Template); e != nil {
+		named := *e
+		named.Field = "template." + e.Field
+		return Spec{}, &named
+	}
+	s.Name = cmp.Or(s.Name, DeriveName(&s.Template))
+	if e := CheckName(s.Name); e != nil {
+		return Spec{}, e
+	}
+	for _, step := range [...]func(*Spec) *errcode.Error{
+		normalizeModes, checkMaxDelete, normalizeBackupDir, normalizeLists, checkSchedule, normalizeEnd,
+	} {
+		if e := step(&s); e != nil {
+			return Spec{}, e
+		}
+	}
+	return s, nil
+}
+
+// normalizeTemplate checks the template as the transfer of an example file.
+func normalizeTemplate(t *request.Spec) *errcode.Error {
+	source, e := place.ParseFolder(t.Source, "source")
+	if e != nil {
+		return e
+	}
+	destination, e := place.ParseFolder(t.Destination, "destination")
+	if e != nil {
+		return e
+	}
+	writable := func(s place.Scheme) bool { return s.Lists && s.Removes && s.Writes != place.ReadOnly }
+	switch {
+	case !source.Scheme.Lists:
+		return errcode.Invalid(errcode.URLScheme, "source", "%s:// has no folders that can be listed", source.Scheme.Name)
+	case !writable(destination.Scheme):
+		return errcode.Invalid(errcode.DestInvalid, "destination", "the destination of a sync is a path or begins with %s", place.Prefixes(writable))
+	case t.ID != "" || len(t.Mirrors) > 0 || t.HasChecksum() || t.WantSHA256 || t.Size > 0 || t.ContinueFrom != "" || t.RandomAccess || t.WhileAttached ||
+		t.Group != "" || t.CompletionGroup != "" || !t.Start.IsZero() || len(t.Body) > 0 || t.BodySource != "" || t.Method != "" ||
+		t.IfExists != "" || len(t.Recoverable) > 0 || t.Resolver.URL != "" || len(t.Notifications) > 0 ||
+		!reflect.DeepEqual(t.Outgoing, request.Outgoing{InPlace: t.Outgoing.InPlace}):
+		return errcode.Invalid(errcode.Field, "", "the template of a sync has only source, destination, their headers and network settings, "+
+			"objectHeaders, priority, costPolicy, limitRate, limitRateSchedule, totalRate, connections, partSize, ignoreSize, upload.inplace, retries and labels")
+	}
+	t.Source, t.Destination, t.Size = source.String(), destination.String(), content.UnknownSize
+	t.Direction = request.DirectionTo(t.Destination)
+	if t.SourceAccount, e = t.SourceAccount.Normalize(t.Source, "source"); e != nil {
+		return e
+	}
+	if t.DestinationAccount, e = t.DestinationAccount.Normalize(t.Destination, "destination"); e != nil {
+		return e
+	}
+	if t.SourceAccount.S3.SameServer(t.DestinationAccount.S3) && overlap(source, destination) {
+		return errcode.Invalid(errcode.DestInvalid, "destination", "source and destination overlap; choose a destination that neither contains the source nor is inside it")
+	}
+	example := below(*t, exampleFile)
+	example.ID = exampleFile
+	if example, e = request.Normalize(example); e != nil {
+		return e
+	}
+	t.Headers, t.SourceHeaders, t.ObjectHeaders = example.Headers, example.SourceHeaders, example.ObjectHeaders
+	t.Priority, t.Cost = example.Priority, example.Cost
+	return nil
+}
+
+// SharesDestination reports whether the destination of one normalized spec contains that of the other.
+func (s *Spec) SharesDestination(o *Spec) bool {
+	a, errA := place.ParseFolder(s.Template.Destination, "")
+	b, errB := place.ParseFolder(o.Template.Destination, "")
+	return errA == nil && errB == nil && s.Template.DestinationAccount.S3.Endpoint == o.Template.DestinationAccount.S3.Endpoint && overlap(a, b)
+}
+
+// overlap reports whether one folder contains the other.
+func overlap(a, b place.Location) bool {
+	return sameServer(a, b) && (strings.HasPrefix(a.Path, b.Path) || strings.HasPrefix(b.Path, a.Path))
+}
+
+func sameServer(a, b place.Location) bool {
+	return a.Host == b.Host && (a.Scheme.Name == b.Scheme.Name || a.Scheme.OverHTTP() && a.Scheme.Over == b.Scheme.Over)
+}
+
+// mayDeleteSource reports whether a sync could delete its own source, because it deletes under a
+// prefix that contains the source's prefix. Different S3 endpoints do not rule this out, because
+// they may be names of one server.
+func mayDeleteSource(s *Spec) bool {
+	source, _ := place.ParseFolder(s.Template.Source, "")
+	destination, _ := place.ParseFolder(s.Template.Destination, "")
+	return s.Delete == DeleteAll && sameServer(source, destination) && source.Path != destination.Path && strings.HasPrefix(source.Path, destination.Path)
+}
+
+func normalizeModes(s *Spec) *errcode.Error {
+	if mayDeleteSource(s) {
+		return errcode.Invalid(errcode.DestInvalid, "delete", "if both endpoints are one server, the destination contains the source; use --delete without =all")
+	}
+	s.Compare, s.IfExists = cmp.Or(s.Compare, CompareVersion), cmp.Or(s.IfExists, request.IfExistsOverwrite)
+	local := place.SchemeOf(s.Template.Source).IsLocal()
+	bothLocal := local && place.SchemeOf(s.Template.Destination).IsLocal()
+	switch {
+	case !slices.Contains([]Comparison{CompareVersion, CompareChecksum, CompareSize}, s.Compare):
+		return errcode.Invalid(errcode.Enum, "compare", "the comparison is VERSION, CHECKSUM or SIZE")
+	case !slices.Contains([]request.IfExists{request.IfExistsOverwrite, request.IfExistsSkip, request.IfExistsFail}, s.IfExists):
+		return errcode.Invalid(errcode.Enum, "if_exists", "the policy is OVERWRITE, SKIP or FAIL")
+	case !slices.Contains([]DeleteMode{"", DeleteOwn, DeleteAll}, s.Delete):
+		return errcode.Invalid(errcode.Enum, "delete", "the mode is OWN or ALL")
+	case !slices.Contains([]LinkMode{"", LinksKeep, LinksFollow}, s.Links):
+		return errcode.Invalid(errcode.Enum, "links", "the mode is SKIP, KEEP or FOLLOW")
+	case s.Links == LinksKeep && !bothLocal:
+		return errcode.Invalid(errcode.Field, "links", "links can be kept only between local folders")
+	case s.Links == LinksFollow && !local:
+		return errcode.Invalid(errcode.Field, "links", "links can be followed only in a local source")
+	case s.Perms && !bothLocal:
+		return errcode.Invalid(errcode.Field, "perms", "permissions can be copied only between local folders")
+	}
+	return nil
+}
+
+func checkMaxDelete(s *Spec) *errcode.Error {
+	switch m := s.MaxDelete; {
+	case m != MaxDelete{} && s.Delete == "":
+		return errcode.Invalid(errcode.Field, "max_delete", "the limit applies only to a sync that deletes")
+	case m.Files != nil && *m.Files < 0, m.Percent != nil && !(*m.Percent >= 0 && *m.Percent <= 100):
+		return errcode.Invalid(errcode.Limit, "max_delete", "the limit is a number of files, a percentage from 0 to 100, or off")
+	}
+	return nil
+}
+
+func normalizeBackupDir(s *Spec) *errcode.Error {
+	if s.BackupDir == "" {
+		return nil
+	}
+	backup, e := place.ParseFolder(s.BackupDir, "backup_dir")
+	if e != nil {
+		return e
+	}
+	t := &s.Template
+	source, _ := place.Parse(t.Source, "")
+	destination, _ := place.Parse(t.Destination, "")
+	switch {
+	case backup.Scheme.Name != destination.Scheme.Name || backup.Host != destination.Host:
+		return errcode.Invalid(errcode.DestInvalid, "backup_dir", "the backup folder must be on the server, or in the bucket, of the destination")
+	case overlap(backup, destination), overlap(backup, source):
+		return errcode.Invalid(errcode.DestInvalid, "backup_dir", "the backup folder overlaps the source or the destination; choose a folder beside them")
+	}
+	s.BackupDir = backup.String()
+	return nil
+}
+
+// normalizeLists checks patterns, paths and checksums.
+func normalizeLists(s *Spec) *errcode.Error {
+	f := &s.Filter
+	size := 0
+	for _, list := range []*[]string{&f.Include, &f.Exclude, &f.Files} {
+		*list = slices.Compact(slices.Sorted(slices.Values(*list)))
+		for _, text := range *list {
+			size += len(text)
+		}
+	}
+	for _, path := range f.Files {
+		if e := CheckPath(path, false); e != nil {
+			return errcode.Invalid(e.Code, "filter.files", "%.80q: %s", path, e.Message)
+		}
+	}
+	var sums map[string]content.Checksum
+	if len(s.Checksums) > 0 {
+		sums = make(map[string]content.Checksum, len(s.Checksums))
+	}
+	for _, path := range slices.Sorted(maps.Keys(s.Checksums)) {
+		sum, e := content.ReadChecksum(s.Checksums[path].String())
+		if e = cmp.Or(CheckPath(path, false), e); e != nil {
+			return errcode.Invalid(e.Code, "checksums", "%.80q: %s", path, e.Message)
+		}
+		sums[path], size = sum, size+len(path)+len(sum.Digits)
+	}
+	if s.Checksums = sums; size > maxListed {
+		return errcode.Invalid(errcode.TooLarge, "filter", "patterns, paths and checksums have %d bytes together, more than the limit of 1 MiB; split the sync by subfolder", size)
+	}
+	selection := s.Selection()
+	return selection.Err()
+}
+
+func checkSchedule(s *Spec) *errcode.Error { return schedule.Check(s.Every, s.Cron) }
+
+// normalizeEnd checks the settings for the end of a run.
+func normalizeEnd(s *Spec) (e *errcode.Error) {
+	if s.Task != nil {
+		if s.Task.Kind != task.Webhook && s.Task.Kind != task.Exec {
+			return errcode.Invalid(errcode.Field, "task", "the task of a sync is a webhook or a command")
+		}
+		normal, e := task.Normalize(*s.Task)
+		if e != nil {
+			return e
+		}
+		s.Task = &normal
+	}
+	s.Notifications, e = request.NormalizeNotifications(s.Notifications)
+	return e
+}

@@ -1,0 +1,91 @@
+package syncs_test
+
+import (
+	"testing"
+
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+	"godwit/transfer/remote"
+	"godwit/transfer/request"
+	"godwit/transfer/syncs"
+)
+
+func between(source, destination string) syncs.Spec {
+	return syncs.Spec{Template: request.Spec{Source: source, Destination: destination}}
+}
+
+func normalized(t *testing.T, s syncs.Spec) *syncs.Spec {
+	t.Helper()
+	normal, e := syncs.Normalize(s)
+	if e != nil {
+		t.Fatal(e)
+	}
+	if again, e := syncs.Normalize(normal); e != nil || !again.Equal(&normal) {
+		t.Fatalf("normalized again: %+v, %v; want %+v", again, e, normal)
+	}
+	return &normal
+}
+
+func TestSpecNameFollowsFromTheFolders(t *testing.T) {
+	name := normalized(t, between("https://example.com/pub/?sig=1", "s3://data/a/")).Name
+	same := between("HTTPS://example.com:443/pub?sig=2", "s3://data/a")
+	same.Delete = syncs.DeleteAll
+	if got := normalized(t, same).Name; got != name {
+		t.Errorf("another spelling has the name %s, want %s", got, name)
+	}
+	otherServer := between("https://example.com/pub/", "s3://data/a/")
+	otherServer.Template.DestinationAccount.S3.Endpoint = "https://s3.example.com"
+	for _, other := range []syncs.Spec{otherServer, between("https://example.com/pub/", "s3://data/b/")} {
+		if normalized(t, other).Name == name {
+			t.Errorf("%+v has the same name", other.Template)
+		}
+	}
+}
+
+func TestSpecRefusals(t *testing.T) {
+	for name, tc := range map[string]struct {
+		change func(*syncs.Spec)
+		want   errcode.Code
+	}{
+		"destination in source": {func(s *syncs.Spec) { s.Template.Destination = "file:///a/b" }, errcode.DestInvalid},
+		"source in destination": {func(s *syncs.Spec) { s.Template.Destination = "file:///" }, errcode.DestInvalid},
+		"source at another name of the server": {func(s *syncs.Spec) {
+			s.Template.Source, s.Template.Destination, s.Delete = "s3://data/q/in/", "s3://data/q/", syncs.DeleteAll
+			s.Template.SourceAccount.S3.Endpoint = "http://127.0.0.1:1"
+		}, errcode.DestInvalid},
+		"web destination":       {func(s *syncs.Spec) { s.Template.Destination = "https://example.com/" }, errcode.DestInvalid},
+		"backup in destination": {func(s *syncs.Spec) { s.BackupDir = "file:///ab/old" }, errcode.DestInvalid},
+		"backup elsewhere":      {func(s *syncs.Spec) { s.BackupDir = "s3://data/old" }, errcode.DestInvalid},
+		"mirrors":               {func(s *syncs.Spec) { s.Template.Mirrors = []string{"https://example.com/"} }, errcode.Field},
+		"perms in a bucket":     {func(s *syncs.Spec) { s.Perms, s.Template.Destination = true, "s3://data/" }, errcode.Field},
+		"limit without delete":  {func(s *syncs.Spec) { s.MaxDelete.Off = true }, errcode.Field},
+		"escaping path":         {func(s *syncs.Spec) { s.Filter.Files = []string{"../x"} }, errcode.PathEscape},
+		"name":                  {func(s *syncs.Spec) { s.Name = "a/b" }, errcode.ID},
+	} {
+		s := *normalized(t, between("file:///a", "file:///ab"))
+		tc.change(&s)
+		if _, e := syncs.Normalize(s); e == nil || e.Code != tc.want {
+			t.Errorf("%s: %v, want %s", name, e, tc.want)
+		}
+	}
+}
+
+func TestSpecAllowsOnePrefixOnTwoServers(t *testing.T) {
+	s := between("s3://data/a", "s3://data/a")
+	s.Template.SourceAccount = remote.Account{S3: remote.S3{Endpoint: "https://s3.example.com"}}
+	normalized(t, s)
+}
+
+func TestSpecOfLargeFile(t *testing.T) {
+	sum := content.Checksum{Algorithm: "md5", Digits: "0123456789abcdef0123456789abcdef"}
+	s := between("https://example.com/pub", "sftp://example.com/in")
+	s.Checksums = map[string]content.Checksum{"d/a b": sum}
+	spec := normalized(t, s)
+	f, e := spec.File("id", &syncs.Entry{Path: "d/a b"})
+	if e != nil || f.Source != "https://example.com/pub/d/a%20b" || f.Outgoing.Name != "d/a b" || f.Declared != sum || f.Replaces() {
+		t.Errorf("new file: %+v, %v", f, e)
+	}
+	if f, e = spec.File("id", &syncs.Entry{Path: "b", Destination: &syncs.Version{}}); e != nil || !f.Replaces() || f.HasChecksum() {
+		t.Errorf("changed file: %+v, %v", f, e)
+	}
+}

@@ -1,0 +1,229 @@
+package syncs
+
+import (
+	"time"
+
+	"godwit/transfer/errcode"
+)
+
+// Status is the status of a run.
+type Status string
+
+// The statuses. A run has ended unless it is running or paused. Events, logs and metrics show the
+// values, which equal the names in the API.
+const (
+	StatusRunning Status = "RUNNING"
+	// StatusPaused: the run waits for a user to resume it.
+	StatusPaused Status = "PAUSED"
+	// StatusSucceeded means that the destination has everything that was selected. For a dry run,
+	// it means that the plan is complete and has no failed entry.
+	StatusSucceeded Status = "COMPLETED"
+	// StatusHeld: everything was copied, and the deletions wait for approval.
+	StatusHeld Status = "NEEDS_APPROVAL"
+	// StatusIncomplete: some files have failed, or some folders could not be listed.
+	StatusIncomplete Status = "INCOMPLETE"
+	// StatusFailed: the run has stopped as a whole, with Run.Err.
+	StatusFailed   Status = "FAILED"
+	StatusCanceled Status = "CANCELED"
+)
+
+// Ended reports whether the run has ended.
+func (s Status) Ended() bool { return s != StatusRunning && s != StatusPaused }
+
+// Step is the part of a run that is being executed.
+type Step string
+
+// The steps, in order.
+const (
+	// StepCopy plans and copies at the same time.
+	StepCopy Step = "COPY"
+	// StepRetry tries the failed entries again.
+	StepRetry  Step = "RETRY"
+	StepDelete Step = "DELETE"
+	// StepUnblock copies the files for which the deletions have made room.
+	StepUnblock Step = "UNBLOCK"
+)
+
+// Limits of a State.
+const (
+	// MaxGaps is how many gaps (folders that could not be listed) a run keeps.
+	MaxGaps = 20
+	// MaxRuns is the number of runs that a sync keeps.
+	MaxRuns = 10
+)
+
+// Run is the state of one run.
+type Run struct {
+	// Number counts the runs of a sync, from 1.
+	Number int64
+	// DryRun: the run only plans. Its counts and its report show what a run would do.
+	DryRun bool
+	Status Status
+	Step   Step
+	// Finished is zero until the run has ended.
+	Started, Finished time.Time
+
+	// Cursor is how far planning has progressed. Planned means that planning has ended, so the
+	// totals are known.
+	Cursor  Cursor
+	Planned bool
+	// Counts covers all planned entries. InFlight is the number of bytes of pending entries that
+	// have been copied.
+	Counts   Counts
+	InFlight int64
+	// Gaps are the first folders that could not be listed; GapCount counts all of them.
+	Gaps     []Gap
+	GapCount int64
+	// IndexLost: the plan has skipped pages of the index that were missing or damaged.
+	IndexLost bool
+	// Mounts are the mount points that held the local folders of the sync, or were inside them, when
+	// this run or an earlier one last checked.
+	Mounts []string
+
+	// Reason says why the run waits or is paused, or why its deletions were held or refused.
+	Reason string
+	// Err is the cause of the status StatusFailed, or of a pause that no user has requested.
+	Err *errcode.Error
+	// Table refers to the pages of the run. While the run is in progress, they hold the entries as
+	// they were when the current step began. Once it has ended, they hold its report, until the
+	// retention period has passed.
+	Table Table
+	// TaskID is the task that reports the end of the run; "" for none.
+	TaskID string
+	// Earlier is the zero value unless the run was requested while another was unfinished.
+	Earlier EarlierRun
+}
+
+// State is the state of a sync.
+type State struct {
+	// Spec has secrets.
+	Spec             Spec
+	Created, Updated time.Time
+	// Paused: no run starts or proceeds until the sync is resumed.
+	Paused bool
+	// Runs are the last runs, newest first. Only the first may not have ended.
+	Runs []Run
+	// Index has the files that previous runs have left in sync.
+	Index Table
+	// LastSuccess is the end of the last successful run, not counting dry runs.
+	LastSuccess time.Time
+	// NextRun is when the schedule starts the next run; zero without a schedule.
+	NextRun time.Time
+	// Queued means that a run starts as soon as it can. Dropped counts the scheduled runs that were
+	// omitted because a run was already queued.
+	Queued  bool
+	Dropped int64
+	// QueuedRun is the number of the queued run.
+	QueuedRun int64
+	// Interrupted: the process of a command has ended, and its runs wait for another command.
+	Interrupted bool
+	// SourceChange is nil unless the index was made with another source.
+	SourceChange *SourceChange
+	// Preview is the last dry run that was requested; nil for none.
+	Preview *Preview
+	// Draft means that the sync was never created: the state only holds a preview, for a while.
+	Draft bool
+	// Node is the node that has the sync.
+	Node string
+}
+
+// Last returns the newest run, nil if there is none.
+func (s *State) Last() *Run {
+	if len(s.Runs) == 0 {
+		return nil
+	}
+	return &s.Runs[0]
+}
+
+// Active returns the run that has not ended, nil if there is none.
+func (s *State) Active() *Run {
+	if r := s.Last(); r != nil && !r.Status.Ended() {
+		return r
+	}
+	return nil
+}
+
+// newest returns the highest number of a run that has started, 0 if there is none.
+func (s *State) newest() int64 {
+	if all := s.History(); len(all) > 0 {
+		return all[0].Number
+	}
+	return 0
+}
+
+// Queue requests a run. All requests share one run until it starts.
+func (s *State) Queue() {
+	if !s.Queued {
+		s.Queued = true
+		s.QueuedRun = max(s.QueuedRun, s.newest()+1)
+	}
+}
+
+// Requeue replaces the queued run with one of another number, so that those who wait for the queued
+// run do not get the result of settings that they have not asked for.
+func (s *State) Requeue() {
+	if s.Queued {
+		s.QueuedRun = max(s.QueuedRun, s.newest()) + 1
+	}
+}
+
+// Current returns the run that gives the sync its status: the active run, or else the queued run, or
+// else the last one. It returns nil if there is none.
+func (s *State) Current() *Run {
+	switch {
+	case s.Draft:
+		return s.Previewed()
+	case s.Queued && s.Active() == nil:
+		return s.queued()
+	}
+	return s.Last()
+}
+
+// Requested returns the run that was requested last, nil if there is none.
+func (s *State) Requested() *Run {
+	if run := s.Previewed(); run != nil {
+		return run
+	}
+	if s.Queued {
+		return s.queued()
+	}
+	return s.Last()
+}
+
+// Numbered returns the run with a number. A run that was dropped before its start is canceled. For 0,
+// and for a run that is too old to be kept, Numbered returns [State.Requested].
+func (s *State) Numbered(number int64) *Run {
+	for _, run := range s.History() {
+		if run.Number == number {
+			return &run
+		}
+	}
+	tooOld := len(s.Runs) == MaxRuns && number < s.Runs[MaxRuns-1].Number
+	switch {
+	case number == 0, tooOld:
+		return s.Requested()
+	case s.Queued && number == s.QueuedRun:
+		return s.queued()
+	}
+	return &Run{Number: number, Status: StatusCanceled, Reason: "the run was canceled or replaced"}
+}
+
+// queued describes the queued run.
+func (s *State) queued() *Run {
+	run := &Run{Number: s.QueuedRun, Status: StatusRunning, Reason: "the run has not started yet"}
+	if s.Active() != nil {
+		run.Reason = "the run starts when an earlier run has ended"
+	}
+	s.ShowPause(run)
+	return run
+}
+
+// ShowPause gives an unfinished run the status StatusPaused if it waits for a user.
+func (s *State) ShowPause(run *Run) {
+	switch {
+	case s.Paused:
+		run.Status, run.Reason = StatusPaused, "the sync is paused"
+	case s.Interrupted:
+		run.Status, run.Reason = StatusPaused, "the command was interrupted; run it again to resume"
+	}
+}

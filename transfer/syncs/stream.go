@@ -1,0 +1,125 @@
+package syncs
+
+import (
+	"iter"
+	"strings"
+
+	"godwit/transfer/errcode"
+)
+
+// File is an item of a listing.
+type File struct {
+	Path    string
+	Version Version
+	// Err means that the rest of the folder Path could not be listed. Path then ends in a slash, or
+	// is "" for the root. The listing may continue after that folder.
+	Err *errcode.Error
+}
+
+// Gap is a folder that could not be listed completely.
+type Gap struct {
+	// Folder ends in a slash, or is "" for the root.
+	Folder        string
+	AtDestination bool
+	Err           *errcode.Error
+}
+
+// listing reads a stream of files with one file of lookahead, and turns errors and out-of-order
+// paths into gaps.
+type listing struct {
+	next func() (File, bool)
+	stop func()
+	// head is the next file; nil at the end.
+	head *File
+	// last is the path of the last file that was read, or the cursor.
+	last string
+	// gaps are the folders that could not be listed and that the merge has not yet moved past.
+	gaps  []string
+	onGap func(folder string, err *errcode.Error)
+}
+
+func newListing(files iter.Seq[File], after string, onGap func(string, *errcode.Error)) *listing {
+	l := &listing{last: after, onGap: onGap}
+	l.next, l.stop = iter.Pull(files)
+	l.advance()
+	return l
+}
+
+func (l *listing) advance() {
+	for l.head = nil; ; {
+		f, ok := l.next()
+		if !ok {
+			return
+		}
+		if f.Err == nil && f.Path <= l.last {
+			f = File{Err: errcode.Errorf(errcode.ListUnsorted, "the listing is not sorted or repeats itself: %.200q follows %.200q", f.Path, l.last)}
+		}
+		if f.Err == nil {
+			l.head, l.last = &f, f.Path
+			return
+		}
+		l.gaps = append(l.gaps, f.Path)
+		l.onGap(f.Path, f.Err)
+		if f.Path == "" {
+			l.stop()
+		}
+	}
+}
+
+// take returns the version at a path, or nil if there is none. The result known is false if the
+// path is in a part of the listing that failed. Successive calls must pass ascending paths.
+func (l *listing) take(path string) (v *Version, known bool) {
+	if l.head != nil && l.head.Path == path {
+		v = &l.head.Version
+		l.advance()
+		return v, true
+	}
+	for len(l.gaps) > 0 && l.gaps[0] < path && !strings.HasPrefix(path, l.gaps[0]) {
+		l.gaps = l.gaps[1:]
+	}
+	for _, folder := range l.gaps {
+		if strings.HasPrefix(path, folder) {
+			return nil, false
+		}
+	}
+	return nil, true
+}
+
+// index reads the pages of the last run entry by entry.
+type index struct {
+	next func() ([]Entry, error, bool)
+	stop func()
+	// rest are the unread entries of the current page; empty at the end, and after an error.
+	rest  []Entry
+	after string
+	err   error
+}
+
+func newIndex(pages iter.Seq2[[]Entry, error], after string) *index {
+	x := &index{after: after}
+	x.next, x.stop = iter.Pull2(pages)
+	x.fill()
+	return x
+}
+
+func (x *index) fill() {
+	for ok := true; ok && x.err == nil && len(x.rest) == 0; {
+		if x.rest, x.err, ok = x.next(); x.err != nil {
+			x.rest = nil
+		}
+		for len(x.rest) > 0 && x.rest[0].Path <= x.after {
+			x.rest = x.rest[1:]
+		}
+	}
+}
+
+// take returns the entry at a path, nil if there is none, and whether the entry ends its page.
+func (x *index) take(path string) (e *Entry, endsPage bool) {
+	if len(x.rest) == 0 || x.rest[0].Path != path {
+		return nil, false
+	}
+	e, x.rest = &x.rest[0], x.rest[1:]
+	endsPage = len(x.rest) == 0
+	x.fill()
+	return e, endsPage
+}
