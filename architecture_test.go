@@ -79,7 +79,7 @@ var layers = map[string][]string{
 	"node":     {"actors", "actors/record", "cluster/...", "storage/...", "internal/...", "transfer/...", "protos/..."},
 	"actors":   {"cluster/placement", "storage", "storage/backend", "storage/backend/upload", "storage/syncio", "storage/pages", "internal/caller", "internal/manifest", "internal/protofield", "internal/retry", "internal/webhook", "transfer/...", "protos/..."},
 	"cluster":  {"protos/..."},
-	"storage":  {"internal/network/...", "transfer/*", "protos/godwit/record/v1"},
+	"storage":  {"internal/network/...", "internal/openssh", "transfer/*", "protos/godwit/record/v1"},
 	"internal": {"transfer/..."},
 	"docs":     {"transfer/*"},
 	"transfer": {}, "protos": {},

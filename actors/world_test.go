@@ -17,7 +17,6 @@ import (
 	"godwit/actors/actorstest"
 	"godwit/actors/record"
 	"godwit/internal/network"
-	"godwit/internal/network/egress"
 	"godwit/storage"
 	"godwit/storage/backend/web"
 	"godwit/storage/backend/webtest"
@@ -50,7 +49,7 @@ const testBucket = "results"
 
 func newWorld(t *testing.T, scheme string, size int64) *world {
 	t.Helper()
-	routes, err := network.New(network.Config{Policy: egress.ForegroundPolicy()})
+	routes, err := network.New(network.Config{Policy: network.ForegroundPolicy()})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -21,7 +21,6 @@ import (
 	"godwit/actors/record"
 	"godwit/cluster"
 	"godwit/internal/network"
-	"godwit/internal/network/egress"
 	"godwit/internal/webhook"
 	"godwit/node/access"
 	"godwit/node/audit"
@@ -195,7 +194,7 @@ func (n *Node) openCredentials() (err error) {
 // openAccess sets the access rules. Self are the addresses at which the node listens.
 func (n *Node) openAccess(self []netip.AddrPort) error {
 	n.access = access.Rules{
-		Policy: egress.ForegroundPolicy(), Personal: n.role.foreground, Roots: n.cfg.FileRoots, Spool: n.state.Spool(),
+		Policy: network.ForegroundPolicy(), Personal: n.role.foreground, Roots: n.cfg.FileRoots, Spool: n.state.Spool(),
 		HoldsRecords: n.state.HoldsObject,
 		Private: []string{
 			n.state.Dir, filepath.Join(n.cfg.DataDir, secret.KeyFile),
@@ -211,7 +210,7 @@ func (n *Node) openAccess(self []netip.AddrPort) error {
 		if err != nil {
 			return err
 		}
-		n.access.Policy = egress.ServerPolicy(allow, self)
+		n.access.Policy = network.ServerPolicy(allow, self)
 	}
 	return nil
 }

@@ -21,7 +21,6 @@ import (
 	"godwit/actors"
 	"godwit/actors/actorstest"
 	"godwit/internal/network"
-	"godwit/internal/network/egress"
 	"godwit/internal/seedtest"
 	"godwit/storage"
 	"godwit/storage/backend"
@@ -88,7 +87,7 @@ func TestProperty(t *testing.T) {
 }
 
 func (p subject) run(t *testing.T, cases int) {
-	w := &world{T: t, folder: t.TempDir(), network: network.Config{Policy: egress.ForegroundPolicy()}}
+	w := &world{T: t, folder: t.TempDir(), network: network.Config{Policy: network.ForegroundPolicy()}}
 	buffers := storage.NewBufferPool(256 << 20)
 	files, err := dir.OpenObjects(dir.Config{Buffers: buffers})
 	if err != nil {

@@ -51,7 +51,7 @@ var limits = map[string]string{
 	"name and value of a cookie":                                "internal/network/cookies.maxCookie",
 	"cookies in one request":                                    "internal/network/cookies.maxHeader",
 	"cookies that servers set for one domain":                   "internal/network/cookies.maxPerDomain",
-	"`Retry-After` of a server":                                 "internal/network/answers.maxRetryAfter",
+	"`Retry-After` of a server":                                 "internal/network.maxRetryAfter",
 	"failures in a row without progress (`--retries`)":          "transfer/request.DefaultRetries",
 	"delay between two attempts":                                "transfer.maxBackoff",
 	"delay while the destination is full or does not respond":   "transfer.maxStoreBackoff",

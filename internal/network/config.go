@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"godwit/internal/network/cookies"
-	"godwit/internal/network/egress"
 	"godwit/transfer/remote"
 )
 
@@ -46,7 +45,7 @@ const (
 type Config struct {
 	// Policy decides which addresses may be connected to. The zero value is a server policy without
 	// exceptions.
-	Policy egress.Policy
+	Policy Policy
 	// Network holds the default proxies, for requests that specify none. Its other fields are
 	// ignored, and the environment is never consulted.
 	//

@@ -11,7 +11,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"godwit/internal/network/egress"
 	"godwit/storage/backend/webtest"
 	"godwit/transfer/errcode"
 )
@@ -19,7 +18,7 @@ import (
 // The socket itself is checked as well, not only what a name resolved to.
 func TestTheSocketsAddressIsChecked(t *testing.T) {
 	o := webtest.New(t, webtest.Options{Size: 10})
-	d := &dialer{config: Config{Policy: egress.ServerPolicy(nil, nil)}.withDefaults()}
+	d := &dialer{config: Config{Policy: ServerPolicy(nil, nil)}.withDefaults()}
 	var denied *errcode.Error
 	if _, err := d.connect(t.Context(), "tcp", netip.MustParseAddrPort(o.Addr())); !errors.As(err, &denied) || denied.Code != errcode.Egress {
 		t.Error(err)
@@ -36,7 +35,7 @@ func TestDeadAddressDoesNotDelay(t *testing.T) {
 		_, open := webtest.Pipe(t, func(far net.Conn, _ *http.Request) {
 			_, _ = io.WriteString(far, "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n")
 		})
-		d := &dialer{config: Config{Policy: egress.ForegroundPolicy()}.withDefaults()}
+		d := &dialer{config: Config{Policy: ForegroundPolicy()}.withDefaults()}
 		d.config.Dial = func(ctx context.Context, network, address string) (net.Conn, error) {
 			if netip.MustParseAddrPort(address).Addr() == dead {
 				<-ctx.Done()

@@ -2,7 +2,14 @@
 //
 // [Routes] are for HTTP: each [Route] reaches a server directly or through a proxy, with its own
 // certificates. An [Exchange] is one request on a route. A [Transport] is for other protocols. All
-// connections are opened under the policy of package egress.
+// connections are opened under a [Policy]. The files url*.go parse URLs and redirects, and
+// response*.go interpret the status and the headers of a response.
+//
+// # Egress
+//
+// A service fetches URLs that its users supply. Its [Policy] denies non-public addresses unless the
+// operator has allowed them. The policy is checked twice: for the URL, which permits an early
+// rejection, and for every address that a connection is opened to.
 //
 // # Time
 //

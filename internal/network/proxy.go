@@ -10,7 +10,6 @@ import (
 
 	"golang.org/x/net/http/httpproxy"
 
-	"godwit/internal/network/egress"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 	"godwit/transfer/remote"
@@ -18,7 +17,7 @@ import (
 
 // CheckProxy rejects a proxy early if it has a literal address that the policy denies. A proxy's
 // host name is checked at every dial.
-func CheckProxy(p egress.Policy, raw string) error {
+func CheckProxy(p Policy, raw string) error {
 	u, e := parseProxy(raw)
 	if e != nil {
 		return e

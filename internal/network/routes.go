@@ -8,7 +8,6 @@ import (
 	"net/url"
 	"sync"
 
-	"godwit/internal/network/digest"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 	"godwit/transfer/remote"
@@ -65,7 +64,7 @@ type Route struct {
 	Proxy    string
 	forwards bool
 	proxy    *proxyDialer
-	nonces   digest.Cache
+	nonces   digestCache
 }
 
 // Check rejects unusable proxies and certificates. Its errors have the code network.invalid and do

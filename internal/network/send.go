@@ -4,7 +4,6 @@ import (
 	"net/http"
 	"net/url"
 
-	"godwit/internal/network/digest"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 )
@@ -12,7 +11,7 @@ import (
 // Auth is the state of authentication, at the server and at a proxy, for one request and its
 // repetitions. The zero value is ready.
 type Auth struct {
-	server, proxy digest.Login
+	server, proxy digestLogin
 	// Repeat reports whether the last response is a challenge that resending the request with this
 	// Auth will satisfy.
 	Repeat bool
@@ -21,7 +20,7 @@ type Auth struct {
 // Send makes the request of an exchange with a transport of the route. A Basic login in the request
 // is sent as Digest to a server that asks for that. A proxy's refusal of its login is an error.
 func (t *Route) Send(x *Exchange, transport *http.Transport, r *http.Request, auth *Auth) (*http.Response, error) {
-	login := digest.Request{Method: r.Method, Target: r.URL.EscapedPath(), HasBody: r.ContentLength != 0}
+	login := digestRequest{Method: r.Method, Target: r.URL.EscapedPath(), HasBody: r.ContentLength != 0}
 	if r.URL.RawQuery != "" || r.URL.ForceQuery {
 		login.Target += "?" + r.URL.RawQuery
 	}
@@ -60,7 +59,7 @@ func (t *Route) Send(x *Exchange, transport *http.Transport, r *http.Request, au
 }
 
 func errProxyAuth(h http.Header) error {
-	if what := digest.Unsupported(h.Values("Proxy-Authenticate")); what != "" {
+	if what := unsupportedDigest(h.Values("Proxy-Authenticate")); what != "" {
 		return errcode.Errorf(errcode.ProxyAuth, "the proxy requires authentication with %s, which godwit does not support", what)
 	}
 	return errcode.Errorf(errcode.ProxyAuth, "the proxy requires a valid user name and password")

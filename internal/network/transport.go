@@ -11,8 +11,6 @@ import (
 	"net/url"
 	"strconv"
 
-	"godwit/internal/network/egress"
-	"godwit/internal/network/location"
 	"godwit/internal/panics"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
@@ -83,7 +81,7 @@ func (t *Transport) DialBeside(ctx context.Context, n remote.Network, control ne
 	return t.dialRoute(ctx, r, net.JoinHostPort(host, port), t.config.Policy.AnyPort())
 }
 
-func (t *Transport) dialRoute(ctx context.Context, r routeKey, address string, policy egress.Policy) (net.Conn, error) {
+func (t *Transport) dialRoute(ctx context.Context, r routeKey, address string, policy Policy) (net.Conn, error) {
 	if err := policy.Check(&url.URL{Scheme: t.scheme, Host: address}, r.proxy != ""); err != nil {
 		return nil, err
 	}
@@ -120,7 +118,7 @@ func (t *Transport) TLS(n remote.Network, host string) (*tls.Config, error) {
 // of u.
 func (t *Transport) Login(home string, headers []remote.Header, u *url.URL) (name, password string, ok bool) {
 	own, e := url.Parse(home)
-	if e == nil && location.SameOrigin(own, u) {
+	if e == nil && SameOrigin(own, u) {
 		if name, password, ok = remote.Login(headers); ok {
 			return name, password, ok
 		}

@@ -12,7 +12,6 @@ import (
 
 	"golang.org/x/net/proxy"
 
-	"godwit/internal/network/digest"
 	"godwit/internal/network/framing"
 	"godwit/internal/panics"
 	"godwit/transfer/errcode"
@@ -27,7 +26,7 @@ type proxyDialer struct {
 	url *url.URL
 	// tls is nil unless the proxy is an https:// URL.
 	tls    *tls.Config
-	nonces digest.Cache
+	nonces digestCache
 }
 
 // newProxyDialer returns the dialer for the proxy of a route, nil if the route has none.
@@ -52,7 +51,7 @@ func newProxyDialer(d *dialer, r routeKey) (*proxyDialer, *errcode.Error) {
 func (p *proxyDialer) forwards() bool { return p.url.Scheme != "socks5" }
 
 // authorize adds the login for the proxy, if there is one, to a request.
-func (p *proxyDialer) authorize(r *http.Request, request digest.Request, login *digest.Login) {
+func (p *proxyDialer) authorize(r *http.Request, request digestRequest, login *digestLogin) {
 	if user := p.url.User; user != nil {
 		request.Server, request.User = p.url.Host, user.Username()
 		request.Password, _ = user.Password()
@@ -97,7 +96,7 @@ var errChallenged = errors.New("the proxy has sent a challenge")
 
 // tunnel connects to host:port through the proxy.
 func (p *proxyDialer) tunnel(ctx context.Context, network, address string) (net.Conn, error) {
-	var login digest.Login
+	var login digestLogin
 	for {
 		conn, err := p.open(ctx, network, "")
 		if err != nil {
@@ -139,12 +138,12 @@ func (p *proxyDialer) requestSocks(ctx context.Context, conn net.Conn, address s
 }
 
 // requestTunnel asks an HTTP proxy for a connection to host:port (RFC 9110, section 9.3.6).
-func (p *proxyDialer) requestTunnel(ctx context.Context, conn net.Conn, address string, login *digest.Login) error {
+func (p *proxyDialer) requestTunnel(ctx context.Context, conn net.Conn, address string, login *digestLogin) error {
 	request := &http.Request{
 		Method: http.MethodConnect, URL: &url.URL{Opaque: address}, Host: address,
 		Header: http.Header{"User-Agent": {p.config.UserAgent}},
 	}
-	p.authorize(request, digest.Request{Method: http.MethodConnect, Target: address}, login)
+	p.authorize(request, digestRequest{Method: http.MethodConnect, Target: address}, login)
 	stop := context.AfterFunc(ctx, panics.Guard(ctx, func() { _ = conn.Close() }))
 	status, header, err := 0, http.Header(nil), request.Write(conn)
 	if err == nil {

@@ -15,7 +15,6 @@ import (
 	"strings"
 	"testing"
 
-	"godwit/internal/network/egress"
 	"godwit/storage/backend/webtest"
 	"godwit/transfer/errcode"
 	"godwit/transfer/remote"
@@ -42,7 +41,7 @@ func clientCertificate(t *testing.T) (certificate, key string) {
 // reachAll reaches a server in every way that exists, and returns the errors.
 func reachAll(t *testing.T, configured, n remote.Network, servers ...string) map[string]error {
 	t.Helper()
-	config := Config{Policy: egress.ForegroundPolicy(), Network: configured}
+	config := Config{Policy: ForegroundPolicy(), Network: configured}
 	routes, err := New(config)
 	if err != nil {
 		t.Fatal(err)
@@ -140,7 +139,7 @@ func TestNoTunnelNoConnection(t *testing.T) {
 	_, port, _ := net.SplitHostPort(server.Addr())
 	down := webtest.New(t, webtest.Options{})
 	down.Close()
-	transport := NewTransport(Config{Policy: egress.ForegroundPolicy()}, "ftp")
+	transport := NewTransport(Config{Policy: ForegroundPolicy()}, "ftp")
 	for _, tc := range []struct{ proxy, host, want string }{
 		{webtest.NewProxy(t, false).URL, "forbidden.invalid", "refuses CONNECT to forbidden.invalid:"},
 		{down.URL(""), "127.0.0.1", "the proxy " + down.Addr() + " cannot be reached"},

@@ -9,7 +9,7 @@ import (
 	"net/http"
 	"net/url"
 
-	"godwit/internal/network/location"
+	"godwit/internal/network"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 	"godwit/transfer/remote"
@@ -42,7 +42,7 @@ func (w *Client) Resolve(ctx context.Context, question Delivery) (Resolution, er
 	case err != nil:
 		return Resolution{}, err
 	}
-	u, e := location.Parse(question.URL)
+	u, e := network.ParseURL(question.URL)
 	if e != nil {
 		return Resolution{}, e
 	}

@@ -13,8 +13,6 @@ import (
 	"time"
 
 	"godwit/internal/network"
-	"godwit/internal/network/answers"
-	"godwit/internal/network/location"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 	"godwit/transfer/remote"
@@ -112,7 +110,7 @@ type reply struct {
 }
 
 func (w *Client) post(ctx context.Context, d Delivery) (reply, *errcode.Error) {
-	u, e := location.Parse(d.URL)
+	u, e := network.ParseURL(d.URL)
 	if e != nil {
 		e.Op = "deliver"
 		return reply{}, e
@@ -134,10 +132,10 @@ func (w *Client) post(ctx context.Context, d Delivery) (reply, *errcode.Error) {
 	if r.Status/100 == 2 {
 		return r, nil
 	}
-	r.RetryAfter = answers.RetryAfter(resp.Header, time.Now(), maxWait)
+	r.RetryAfter = network.RetryAfter(resp.Header, time.Now(), maxWait)
 	e = refused(r.Answer, u)
 	target := resp.Header.Get("Location")
-	if to, err := location.Resolve(u, target); answers.IsRedirect(r.Status) && target != "" && err == nil {
+	if to, err := network.ResolveLocation(u, target); network.IsRedirect(r.Status) && target != "" && err == nil {
 		e.Message += " and names another address, " + place.RedactWebhook(to.String())
 		if sameReceiver(r.Status, u, to) {
 			r.moved = to.String()
@@ -150,7 +148,7 @@ func (w *Client) post(ctx context.Context, d Delivery) (reply, *errcode.Error) {
 // https, by adding a trailing slash, or by permanently changing the path. Other temporary redirects
 // often lead to a login page, which accepts any request.
 func sameReceiver(status int, from, to *url.URL) bool {
-	sameHost := location.SameOrigin(from, to) || from.Scheme == "http" && to.Scheme == "https" && from.Hostname() == to.Hostname()
+	sameHost := network.SameOrigin(from, to) || from.Scheme == "http" && to.Scheme == "https" && from.Hostname() == to.Hostname()
 	switch status {
 	case http.StatusMovedPermanently, http.StatusPermanentRedirect:
 		return sameHost

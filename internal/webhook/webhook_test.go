@@ -16,7 +16,6 @@ import (
 	"time"
 
 	"godwit/internal/network"
-	"godwit/internal/network/egress"
 	"godwit/storage/backend/webtest"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
@@ -62,7 +61,7 @@ func TestDeliver(t *testing.T) {
 		}
 		_, _ = io.WriteString(w, "thank you")
 	}))
-	w := newWebhooks(t, network.Config{Policy: egress.ServerPolicy(webtest.Prefixes("127.0.0.0/8"), nil), RootCAs: o.RootCAs(), UserAgent: "godwit/1"})
+	w := newWebhooks(t, network.Config{Policy: network.ServerPolicy(webtest.Prefixes("127.0.0.0/8"), nil), RootCAs: o.RootCAs(), UserAgent: "godwit/1"})
 	a, err := w.Deliver(t.Context(), delivery(o.URL("/hook")))
 	if err != nil || a.Status != 200 || string(a.Body) != "thank you" {
 		t.Fatalf("%+v, %v", a, err)
@@ -86,7 +85,7 @@ func TestDeliverJudgesTheStatus(t *testing.T) {
 		w.Header().Set("Retry-After", "7200")
 		w.WriteHeader(status)
 	})
-	w := newWebhooks(t, network.Config{Policy: egress.ForegroundPolicy()})
+	w := newWebhooks(t, network.Config{Policy: network.ForegroundPolicy()})
 	for _, tt := range []struct {
 		status int
 		code   errcode.Code
@@ -135,7 +134,7 @@ func TestWebhookMoved(t *testing.T) {
 	}
 	o.Handle("/hook/", http.HandlerFunc(taken))
 	o.Handle("/v2", http.HandlerFunc(taken))
-	w := newWebhooks(t, network.Config{Policy: egress.ForegroundPolicy()})
+	w := newWebhooks(t, network.Config{Policy: network.ForegroundPolicy()})
 	for name, tt := range map[string]struct {
 		status   int
 		location string
@@ -177,21 +176,21 @@ func TestWebhooksNeedHTTPS(t *testing.T) {
 		return "://receiver.example:" + port + "/hook"
 	}
 	for name, tt := range map[string]struct {
-		policy egress.Policy
+		policy network.Policy
 		url    string
 		code   errcode.Code
 	}{
-		"foreground":           {egress.ForegroundPolicy(), plain.URL("/hook"), ""},
-		"named address":        {egress.ServerPolicy(webtest.Prefixes("127.0.0.1/32"), nil), plain.URL("/hook"), ""},
-		"name of it":           {egress.ServerPolicy(webtest.Prefixes("127.0.0.1/32"), nil), "http" + named(plain), ""},
-		"another address":      {egress.ServerPolicy(webtest.Prefixes("10.0.0.0/8"), nil), "http" + named(plain), errcode.Egress},
-		"internal":             {egress.ServerPolicy(nil, nil), plain.URL("/hook"), errcode.Egress},
-		"name of internal":     {egress.ServerPolicy(nil, nil), "http" + named(plain), errcode.Egress},
-		"internal https":       {egress.ServerPolicy(nil, nil), secure.URL("/hook"), errcode.Egress},
-		"internal https, name": {egress.ServerPolicy(nil, nil), "https" + named(secure), errcode.Egress},
-		"unknown authority":    {egress.ServerPolicy(webtest.Prefixes("127.0.0.1/32"), nil), secure.URL("/hook"), errcode.TLSVerify},
-		"userinfo":             {egress.ForegroundPolicy(), "http://u:pw@h/", errcode.URLUserinfo},
-		"public over http":     {egress.ServerPolicy(nil, nil), "http://8.8.8.8/", errcode.Egress},
+		"foreground":           {network.ForegroundPolicy(), plain.URL("/hook"), ""},
+		"named address":        {network.ServerPolicy(webtest.Prefixes("127.0.0.1/32"), nil), plain.URL("/hook"), ""},
+		"name of it":           {network.ServerPolicy(webtest.Prefixes("127.0.0.1/32"), nil), "http" + named(plain), ""},
+		"another address":      {network.ServerPolicy(webtest.Prefixes("10.0.0.0/8"), nil), "http" + named(plain), errcode.Egress},
+		"internal":             {network.ServerPolicy(nil, nil), plain.URL("/hook"), errcode.Egress},
+		"name of internal":     {network.ServerPolicy(nil, nil), "http" + named(plain), errcode.Egress},
+		"internal https":       {network.ServerPolicy(nil, nil), secure.URL("/hook"), errcode.Egress},
+		"internal https, name": {network.ServerPolicy(nil, nil), "https" + named(secure), errcode.Egress},
+		"unknown authority":    {network.ServerPolicy(webtest.Prefixes("127.0.0.1/32"), nil), secure.URL("/hook"), errcode.TLSVerify},
+		"userinfo":             {network.ForegroundPolicy(), "http://u:pw@h/", errcode.URLUserinfo},
+		"public over http":     {network.ServerPolicy(nil, nil), "http://8.8.8.8/", errcode.Egress},
 	} {
 		w := newWebhooks(t, network.Config{Policy: tt.policy, Lookup: func(context.Context, string) ([]netip.Addr, error) {
 			return []netip.Addr{netip.MustParseAddr("127.0.0.1")}, nil
@@ -207,7 +206,7 @@ func TestWebhooksNeedHTTPS(t *testing.T) {
 // http, a name is also denied if it changes from an allowed private address to a public one.
 func TestWebhooksAreCheckedAtEveryDial(t *testing.T) {
 	addrs := []string{"8.8.8.8", "127.0.0.1"}
-	policy := egress.ServerPolicy(webtest.Prefixes("127.0.0.1/32"), nil)
+	policy := network.ServerPolicy(webtest.Prefixes("127.0.0.1/32"), nil)
 	dials := 0
 	w := newWebhooks(t, network.Config{
 		Policy: policy,
@@ -239,7 +238,7 @@ func TestDeliverReadsABeginning(t *testing.T) {
 			}
 		}
 	})
-	w := newWebhooks(t, network.Config{Policy: egress.ForegroundPolicy()})
+	w := newWebhooks(t, network.Config{Policy: network.ForegroundPolicy()})
 	a, err := w.Deliver(t.Context(), delivery(o.URL("/hook")))
 	if err != nil || a.Status != 200 || len(a.Body) != maxAnswer {
 		t.Errorf("status %d, %d bytes, %v", a.Status, len(a.Body), err)
@@ -261,7 +260,7 @@ func TestDeliverNeedsAGoodCertificate(t *testing.T) {
 		"none":              {webtest.Options{}, false, errcode.TLSHandshake},
 	} {
 		o := receiver(t, tt.opts, func(http.ResponseWriter, *http.Request) {})
-		config := network.Config{Policy: egress.ForegroundPolicy()}
+		config := network.Config{Policy: network.ForegroundPolicy()}
 		if tt.trust {
 			config.RootCAs = o.RootCAs()
 		}
@@ -278,7 +277,7 @@ func pipeWebhooks(t *testing.T, serve func(net.Conn)) *Client {
 	t.Helper()
 	var servers sync.WaitGroup
 	t.Cleanup(servers.Wait)
-	return newWebhooks(t, network.Config{Policy: egress.ForegroundPolicy(), Dial: func(context.Context, string, string) (net.Conn, error) {
+	return newWebhooks(t, network.Config{Policy: network.ForegroundPolicy(), Dial: func(context.Context, string, string) (net.Conn, error) {
 		near, far := net.Pipe()
 		servers.Go(func() {
 			defer far.Close()
@@ -340,7 +339,7 @@ func TestResolve(t *testing.T) {
 			_, _ = io.WriteString(w, answer)
 		}
 	}))
-	w := newWebhooks(t, network.Config{Policy: egress.ForegroundPolicy()})
+	w := newWebhooks(t, network.Config{Policy: network.ForegroundPolicy()})
 	resolve := func() (Resolution, error) {
 		return w.Resolve(t.Context(), Delivery{URL: o.URL("/hook"), Secret: goodSecret, ID: "a.transfer", Body: []byte("{}")})
 	}

@@ -12,7 +12,7 @@ import (
 	"strconv"
 	"strings"
 
-	"godwit/internal/network/egress"
+	"godwit/internal/network"
 	"godwit/node/config"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
@@ -24,7 +24,7 @@ import (
 // state. Host names are checked when they are dialed. Symbolic links that leave a root are checked
 // when files are opened. The engine applies the rules; see actors.Access.
 type Rules struct {
-	Policy egress.Policy
+	Policy network.Policy
 	// Personal means that the node works for the user who runs it. Files may be anywhere, not only
 	// below the roots, and the AWS profiles may be used.
 	Personal bool

@@ -3,15 +3,15 @@ package access
 import (
 	"testing"
 
-	"godwit/internal/network/egress"
+	"godwit/internal/network"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
 )
 
 func TestAdmissionOfUploads(t *testing.T) {
-	server := Rules{Policy: egress.ServerPolicy(nil, nil), Roots: []string{"/srv"}, Spool: "file:///state/spool/"}
-	person := Rules{Policy: egress.ForegroundPolicy(), Personal: true, Spool: "file:///state/spool/"}
-	inS3 := Rules{Policy: egress.ServerPolicy(nil, nil), Spool: "s3://state/cluster-spool/"}
+	server := Rules{Policy: network.ServerPolicy(nil, nil), Roots: []string{"/srv"}, Spool: "file:///state/spool/"}
+	person := Rules{Policy: network.ForegroundPolicy(), Personal: true, Spool: "file:///state/spool/"}
+	inS3 := Rules{Policy: network.ServerPolicy(nil, nil), Spool: "s3://state/cluster-spool/"}
 	upload := func(change func(*request.Spec)) request.Spec {
 		spec := request.Spec{Direction: request.Upload, Source: "file:///srv/f", Destination: "https://example.com/u"}
 		change(&spec)

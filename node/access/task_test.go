@@ -3,14 +3,14 @@ package access
 import (
 	"testing"
 
-	"godwit/internal/network/egress"
+	"godwit/internal/network"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
 	"godwit/transfer/task"
 )
 
 func TestTasksThatWouldFailAreRefused(t *testing.T) {
-	rules := Rules{Policy: egress.ServerPolicy(nil, nil), Roots: []string{"/srv"}}
+	rules := Rules{Policy: network.ServerPolicy(nil, nil), Roots: []string{"/srv"}}
 	submit := func(source, destination string) *task.Spec {
 		return &task.Spec{Kind: task.Submit, Template: &request.Spec{Source: source, Destination: destination}}
 	}

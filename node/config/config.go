@@ -16,7 +16,6 @@ import (
 
 	"godwit/cluster"
 	"godwit/internal/network"
-	"godwit/internal/network/egress"
 	"godwit/node/command"
 	"godwit/node/secret"
 	"godwit/transfer/errcode"
@@ -303,7 +302,7 @@ func (c *Config) checkEgress() error {
 	if err != nil {
 		return err
 	}
-	if e, ok := errors.AsType[*errcode.Error](network.CheckProxy(egress.ServerPolicy(allow, nil), c.Proxy)); ok {
+	if e, ok := errors.AsType[*errcode.Error](network.CheckProxy(network.ServerPolicy(allow, nil), c.Proxy)); ok {
 		message := e.Message
 		if e.Code == errcode.Egress {
 			message = "its address is not public: name it with egress-allow too"

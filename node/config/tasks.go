@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"godwit/internal/network/egress"
+	"godwit/internal/network"
 	"godwit/internal/textfile"
 	"godwit/node/command"
 	"godwit/node/secret"
@@ -58,7 +58,7 @@ func (c *Config) checkChannels() error {
 		if e != nil {
 			return Errorf(key+".webhook", "%s", e.Message)
 		}
-		if denied, ok := errors.AsType[*errcode.Error](egress.ServerPolicy(allow, nil).CheckWebhook(canonical)); ok {
+		if denied, ok := errors.AsType[*errcode.Error](network.ServerPolicy(allow, nil).CheckWebhook(canonical)); ok {
 			return Errorf(key+".webhook", "%s", denied.Message)
 		}
 		if channel.SecretFile != "" {

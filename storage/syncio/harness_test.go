@@ -18,7 +18,6 @@ import (
 	"golang.org/x/net/webdav"
 
 	"godwit/internal/network"
-	"godwit/internal/network/egress"
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/backend/backendtest"
@@ -57,7 +56,7 @@ type world struct {
 
 func newWorld(t *testing.T) *world {
 	w := &world{T: t, backends: &backend.Resolver{}, fake: s3test.NewFake(t)}
-	config := network.Config{Policy: egress.ForegroundPolicy()}
+	config := network.Config{Policy: network.ForegroundPolicy()}
 	routes, err := network.New(config)
 	must(t, err)
 	files, err := dir.OpenObjects(dir.Config{})

@@ -19,8 +19,7 @@ import (
 	"godwit/cmd/godwit/failure"
 	"godwit/cmd/godwit/option"
 	"godwit/cmd/godwit/terminal"
-	"godwit/internal/network/sshconfig"
-	"godwit/internal/network/sshkey"
+	"godwit/internal/openssh"
 	"godwit/node/config"
 )
 
@@ -52,7 +51,7 @@ type SSHSettings struct {
 	// Personal means that there is no --server. A service gets nothing from ~/.ssh unless a flag names it.
 	Personal bool
 
-	config *sshconfig.Config
+	config *openssh.Config
 	// unlocked caches the decrypted key of each key file that was examined. The value is nil if the
 	// key was not decrypted.
 	unlocked map[string][]byte
@@ -63,7 +62,7 @@ func (s *SSHSettings) load() (err error) {
 	if s.config != nil {
 		return nil
 	}
-	env := sshconfig.Environment{Home: config.HomeFolder(s.App.Lookup), User: SSH(s.App).User, Lookup: s.App.Lookup}
+	env := openssh.Environment{Home: config.HomeFolder(s.App.Lookup), User: SSH(s.App).User, Lookup: s.App.Lookup}
 	env.Resolves = resolves
 	if s.ConfigFile == "" && s.Personal {
 		env.SystemFile = systemConfig
@@ -76,7 +75,7 @@ func (s *SSHSettings) load() (err error) {
 	} else if file == noConfig {
 		file = ""
 	}
-	loaded, err := sshconfig.Load(env, file, s.Options)
+	loaded, err := openssh.LoadConfig(env, file, s.Options)
 	if err != nil {
 		return failure.Usagef("the SSH configuration cannot be used: %s", terminal.Printable(err.Error()))
 	}
@@ -105,7 +104,7 @@ type SSHTarget struct {
 // Resolve returns the configuration for a server, and the keys that were unlocked with a passphrase
 // for the server and its jump hosts.
 func (s *SSHSettings) Resolve(target SSHTarget) (text, keys string, err error) {
-	asked := sshconfig.Host{Name: strings.ToLower(target.URL.Hostname()), Port: target.URL.Port(), User: target.User}
+	asked := openssh.Host{Name: strings.ToLower(target.URL.Hostname()), Port: target.URL.Port(), User: target.User}
 	route, err := s.route(asked, target.URL.Hostname())
 	if err != nil {
 		return "", "", err
@@ -125,12 +124,12 @@ func (s *SSHSettings) Resolve(target SSHTarget) (text, keys string, err error) {
 		// and the agent.
 		server.IdentityFiles = SSH(s.App).Keys
 	}
-	return sshconfig.Format(asked, route), keys, nil
+	return openssh.FormatConfig(asked, route), keys, nil
 }
 
 // route returns the route to a host from the SSH configuration. If the configuration has the host
 // name as the user typed it, that spelling is used.
-func (s *SSHSettings) route(asked sshconfig.Host, typed string) (route sshconfig.Route, err error) {
+func (s *SSHSettings) route(asked openssh.Host, typed string) (route openssh.Route, err error) {
 	if err := s.load(); err != nil {
 		return route, err
 	}
@@ -139,7 +138,7 @@ func (s *SSHSettings) route(asked sshconfig.Host, typed string) (route sshconfig
 	}
 	if route, err = s.config.Route(asked); err != nil {
 		usage := failure.Usagef("the SSH configuration cannot be used: %s", terminal.Printable(err.Error()))
-		if errors.Is(err, sshconfig.ErrProxyCommand) {
+		if errors.Is(err, openssh.ErrProxyCommand) {
 			return route, cli.WithAdvice(usage, "Use --ssh-option ProxyJump=HOST, or --ssh-option ProxyCommand=none with or without --proxy.")
 		}
 		return route, usage
@@ -148,7 +147,7 @@ func (s *SSHSettings) route(asked sshconfig.Host, typed string) (route sshconfig
 		s.warned = true
 		s.App.Warn("the SSH configuration has settings under 'Match " + route.Skipped[0] + "', which godwit does not evaluate; they are not used")
 	}
-	if !s.Personal && slices.ContainsFunc(route.Hosts, func(h sshconfig.Host) bool { return h.NamesFiles() }) {
+	if !s.Personal && slices.ContainsFunc(route.Hosts, func(h openssh.Host) bool { return h.NamesFiles() }) {
 		return route, failure.Usagef("with --server the SSH configuration must not name files; use --key and --host-key")
 	}
 	return route, nil
@@ -158,21 +157,21 @@ func (s *SSHSettings) route(asked sshconfig.Host, typed string) (route sshconfig
 // any. The file may instead hold a public key, which selects a key of the agent. certificateFile
 // may be empty.
 func (s *SSHSettings) Key(file, certificateFile string) (string, error) {
-	text, err := sshkey.Read(file)
+	text, err := openssh.ReadKeyFile(file)
 	if err != nil {
 		return "", failure.Unreadable("--key", err)
 	}
-	public, certificate := sshkey.Beside(file)
+	public, certificate := openssh.KeysBeside(file)
 	if certificateFile != "" {
-		if certificate, err = sshkey.Read(certificateFile); err != nil {
+		if certificate, err = openssh.ReadKeyFile(certificateFile); err != nil {
 			return "", failure.Unreadable("--cert", err)
 		}
 	}
-	switch keys := sshkey.Parse(text); {
-	case len(keys) == 0 && len(sshkey.Parse(public)) > 0:
+	switch keys := openssh.ParseKeys(text); {
+	case len(keys) == 0 && len(openssh.ParseKeys(public)) > 0:
 		text = public // the key is on a security token, which only an agent can use
 	case len(keys) == 0, !keys[0].Locked:
-	case s.inAgent("", slices.Concat(keys, sshkey.Parse(public))) && s.Passphrase+s.PassphraseFile == "":
+	case s.inAgent("", slices.Concat(keys, openssh.ParseKeys(public))) && s.Passphrase+s.PassphraseFile == "":
 		text = ssh.MarshalAuthorizedKey(cmp.Or(keys[0].Public, firstPublic(public)))
 	default:
 		if text, err = s.unlock(file, text); err != nil {
@@ -188,7 +187,7 @@ func (s *SSHSettings) Key(file, certificateFile string) (string, error) {
 }
 
 func firstPublic(text []byte) ssh.PublicKey {
-	if keys := sshkey.Parse(text); len(keys) > 0 {
+	if keys := openssh.ParseKeys(text); len(keys) > 0 {
 		return keys[0].Public
 	}
 	return nil
@@ -199,14 +198,14 @@ func IsSSHCertificate(file string) bool {
 	if info, err := os.Stat(file); err != nil || !info.Mode().IsRegular() {
 		return false // a pipe can be read only once
 	}
-	text, _ := sshkey.Read(file)
-	return sshkey.Certificate(firstPublic(text)) != nil
+	text, _ := openssh.ReadKeyFile(file)
+	return openssh.Certificate(firstPublic(text)) != nil
 }
 
 // unlockKeys returns the hosts' passphrase-protected keys that are not in the agent, decrypted and
 // with their certificates. The default key files are considered only if a flag gives a passphrase
 // or if there is no other key.
-func (s *SSHSettings) unlockKeys(hosts []sshconfig.Host) (string, error) {
+func (s *SSHSettings) unlockKeys(hosts []openssh.Host) (string, error) {
 	var all []string
 	for _, h := range hosts {
 		files := h.IdentityFiles
@@ -226,10 +225,10 @@ func (s *SSHSettings) unlockKeys(hosts []sshconfig.Host) (string, error) {
 	return strings.Join(all, "\n"), nil
 }
 
-func (s *SSHSettings) hasUsableKey(h sshconfig.Host, files []string) bool {
+func (s *SSHSettings) hasUsableKey(h openssh.Host, files []string) bool {
 	return slices.ContainsFunc(files, func(file string) bool {
-		text, _ := sshkey.Read(file)
-		keys := sshkey.Parse(text)
+		text, _ := openssh.ReadKeyFile(file)
+		keys := openssh.ParseKeys(text)
 		return len(keys) > 0 && keys[0].Signer != nil
 	}) || !h.IdentitiesOnly && len(s.agentKeys(h.Agent)) > 0
 }
@@ -239,10 +238,10 @@ func (s *SSHSettings) unlockFile(file, agent string) (key []byte, err error) {
 	if key, done := s.unlocked[file]; done {
 		return key, nil
 	}
-	text, _ := sshkey.Read(file) // a refused login names the files that are missing
-	public, certificate := sshkey.Beside(file)
-	if keys := sshkey.Parse(text); len(keys) > 0 && keys[0].Locked && !s.inAgent(agent, slices.Concat(keys, sshkey.Parse(public))) {
-		if key, err = s.unlock(file, text); errors.Is(err, sshkey.ErrPassphrase) {
+	text, _ := openssh.ReadKeyFile(file) // a refused login names the files that are missing
+	public, certificate := openssh.KeysBeside(file)
+	if keys := openssh.ParseKeys(text); len(keys) > 0 && keys[0].Locked && !s.inAgent(agent, slices.Concat(keys, openssh.ParseKeys(public))) {
+		if key, err = s.unlock(file, text); errors.Is(err, openssh.ErrPassphrase) {
 			s.App.Warn("the passphrase does not unlock " + file) // it may be that of another key
 		} else if err != nil {
 			return nil, err
@@ -266,7 +265,7 @@ func (s *SSHSettings) unlock(file string, text []byte) (key []byte, err error) {
 		}
 	}
 	if s.Passphrase+s.PassphraseFile != "" {
-		key, err = sshkey.Unlock(text, s.Passphrase)
+		key, err = openssh.Unlock(text, s.Passphrase)
 	} else {
 		key, err = s.askPassphrase(file, text)
 	}
@@ -282,7 +281,7 @@ func (s *SSHSettings) askPassphrase(file string, text []byte) (key []byte, err e
 		if passphrase, err = Ask(s.App, "Passphrase for "+file); err != nil || passphrase == "" {
 			return nil, err
 		}
-		if key, err = sshkey.Unlock(text, passphrase); !errors.Is(err, sshkey.ErrPassphrase) {
+		if key, err = openssh.Unlock(text, passphrase); !errors.Is(err, openssh.ErrPassphrase) {
 			break
 		}
 	}
@@ -292,19 +291,19 @@ func (s *SSHSettings) askPassphrase(file string, text []byte) (key []byte, err e
 // agentKeys returns the public keys of the agent at socket. An empty socket means the agent of the
 // environment.
 func (s *SSHSettings) agentKeys(socket string) (keys []ssh.PublicKey) {
-	if !s.Personal || socket == sshconfig.NoAgent {
+	if !s.Personal || socket == openssh.NoAgent {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), agentTimeout)
 	defer cancel()
-	for _, signer := range sshkey.Agent(ctx, cmp.Or(socket, SSH(s.App).Agent)) {
+	for _, signer := range openssh.AgentKeys(ctx, cmp.Or(socket, SSH(s.App).Agent)) {
 		keys = append(keys, signer.PublicKey())
 	}
 	return keys
 }
 
-func (s *SSHSettings) inAgent(socket string, keys []sshkey.Key) bool {
+func (s *SSHSettings) inAgent(socket string, keys []openssh.Key) bool {
 	return slices.ContainsFunc(s.agentKeys(socket), func(held ssh.PublicKey) bool {
-		return slices.ContainsFunc(keys, func(key sshkey.Key) bool { return sshkey.Same(held, key.Public) })
+		return slices.ContainsFunc(keys, func(key openssh.Key) bool { return openssh.SameKey(held, key.Public) })
 	})
 }

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"godwit/internal/network"
-	"godwit/internal/network/egress"
 	"godwit/storage/backend"
 	"godwit/storage/backend/ftp"
 	"godwit/storage/backend/ftp/ftptest"
@@ -34,7 +33,7 @@ func newSite(t *testing.T) *site {
 	s := &site{Server: ftptest.New(t, dir), content: make([]byte, 3<<20+17), path: filepath.Join(dir, "a b%.bin")}
 	_, _ = mrand.NewChaCha8([32]byte{}).Read(s.content)
 	write(t, s.path, s.content)
-	s.client = ftp.New(network.Config{Policy: egress.ForegroundPolicy()})
+	s.client = ftp.New(network.Config{Policy: network.ForegroundPolicy()})
 	t.Cleanup(s.client.Close)
 	return s
 }

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"godwit/internal/network"
-	"godwit/internal/network/egress"
 	"godwit/storage/backend"
 	"godwit/storage/backend/backendtest"
 	"godwit/storage/backend/ftp"
@@ -57,7 +56,7 @@ func TestListingsNeedTheirFinalReply(t *testing.T) {
 }
 
 func clientOf(t *testing.T, server *ftptest.Server, path string) (*ftp.Client, backend.Location) {
-	client := ftp.New(network.Config{Policy: egress.ForegroundPolicy()})
+	client := ftp.New(network.Config{Policy: network.ForegroundPolicy()})
 	t.Cleanup(client.Close)
 	return client, backend.Location{URL: "ftp://" + server.Addr + "/" + path, Headers: login(ftptest.User, ftptest.Password)}
 }

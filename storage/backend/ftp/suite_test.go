@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	"godwit/internal/network"
-	"godwit/internal/network/egress"
 	"godwit/storage/backend"
 	"godwit/storage/backend/backendtest"
 	"godwit/storage/backend/ftp"
@@ -46,7 +45,7 @@ func TestSuite(t *testing.T) {
 			if name != "vsftpd" {
 				root.Headers = login(ftptest.User, ftptest.Password)
 			}
-			client := ftp.New(network.Config{Policy: egress.ForegroundPolicy()})
+			client := ftp.New(network.Config{Policy: network.ForegroundPolicy()})
 			t.Cleanup(client.Close)
 			backendtest.Run(t, backendtest.Place{Backend: client, Root: root, Files: backendtest.Folder(folder), Relay: relay})
 		})

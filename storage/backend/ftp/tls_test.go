@@ -10,7 +10,6 @@ import (
 	"testing"
 
 	"godwit/internal/network"
-	"godwit/internal/network/egress"
 	"godwit/storage/backend"
 	"godwit/storage/backend/ftp"
 )
@@ -44,7 +43,7 @@ func TestNoLoginWithoutTrustedTLS(t *testing.T) {
 				_ = c.Close()
 			}
 		})
-		client := ftp.New(network.Config{Policy: egress.ForegroundPolicy()})
+		client := ftp.New(network.Config{Policy: network.ForegroundPolicy()})
 		_, err = client.Stat(t.Context(), backend.Location{URL: "ftps://" + listener.Addr().String() + "/a"})
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("after %s: got %v, want an error with %q", reply, err, want)

@@ -16,7 +16,6 @@ import (
 	"time"
 
 	"godwit/internal/network"
-	"godwit/internal/network/answers"
 	"godwit/storage/backend"
 	"godwit/storage/backend/web"
 	"godwit/transfer/content"
@@ -120,7 +119,7 @@ func (c *Client) identify(ctx context.Context, at backend.Location, file place.R
 	if !isCommit(commit) {
 		return notHub("the response names no commit")
 	}
-	size, ok := answers.Number(header.Get("X-Linked-Size"))
+	size, ok := network.ParseNumber(header.Get("X-Linked-Size"))
 	if !ok {
 		size = r.Size
 	}

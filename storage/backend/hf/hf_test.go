@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"godwit/internal/network"
-	"godwit/internal/network/egress"
 	"godwit/storage/backend"
 	"godwit/storage/backend/backendtest"
 	"godwit/storage/backend/hf"
@@ -25,7 +24,7 @@ const model = "hf://" + hftest.Model
 var files = map[string][]byte{"config.json": []byte("{}"), "empty": nil, "sub/a": []byte("a"), "weights": bytes.Repeat([]byte("w"), 5000)}
 
 func newClient(t *testing.T, config hf.Config) *hf.Client {
-	routes, err := network.New(network.Config{Policy: egress.ForegroundPolicy()})
+	routes, err := network.New(network.Config{Policy: network.ForegroundPolicy()})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"godwit/internal/network/answers"
+	"godwit/internal/network"
 	"godwit/storage/backend"
 	"godwit/storage/backend/walk"
 	"godwit/storage/backend/web"
@@ -160,7 +160,7 @@ func (c *Client) readTree(ctx context.Context, at backend.Location, dir place.Re
 // nextQuery returns the query of the next page, or "" after the last page. The rest of the link is
 // ignored, because mirrors forward links that point to the original hub.
 func nextQuery(header http.Header) (string, *errcode.Error) {
-	link := answers.NextLink(header)
+	link := network.NextLink(header)
 	_, query, _ := strings.Cut(link, "?")
 	if link != "" && query == "" {
 		return "", errcode.Errorf(errcode.ListFailed, "the link to the next page of the listing has no cursor")

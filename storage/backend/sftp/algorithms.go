@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/crypto/ssh"
 
-	"godwit/internal/network/sshconfig"
+	"godwit/internal/openssh"
 	"godwit/transfer/errcode"
 )
 
@@ -72,7 +72,7 @@ func (k algorithmKind) offer(setting string) []string {
 	var named []string
 	for pattern := range strings.SplitSeq(strings.TrimLeft(setting, "+^-"), ",") {
 		for _, name := range union(k.defaults, k.old) {
-			if sshconfig.MatchesList(pattern, name) {
+			if openssh.MatchesList(pattern, name) {
 				named = append(named, name)
 			}
 		}

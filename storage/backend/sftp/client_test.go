@@ -17,7 +17,6 @@ import (
 	"golang.org/x/crypto/ssh"
 
 	"godwit/internal/network"
-	"godwit/internal/network/egress"
 	"godwit/storage/backend"
 	"godwit/storage/backend/sftp"
 	"godwit/storage/backend/sftp/sftptest"
@@ -45,7 +44,7 @@ func newSite(t *testing.T) *site {
 
 func newClient(t *testing.T, knownHosts string) *sftp.Client {
 	c := sftp.New(sftp.Config{
-		Endpoint: network.Config{Policy: egress.ForegroundPolicy()}, KnownHosts: []string{knownHosts},
+		Endpoint: network.Config{Policy: network.ForegroundPolicy()}, KnownHosts: []string{knownHosts},
 	})
 	t.Cleanup(c.Close)
 	return c

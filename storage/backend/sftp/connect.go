@@ -11,7 +11,7 @@ import (
 	"golang.org/x/crypto/ssh"
 
 	"godwit/internal/network"
-	"godwit/internal/network/sshconfig"
+	"godwit/internal/openssh"
 	"godwit/internal/panics"
 	"godwit/storage/backend"
 	"godwit/transfer/errcode"
@@ -52,7 +52,7 @@ func (c *connection) Close() error {
 
 // hop is one server on the way to an account.
 type hop struct {
-	sshconfig.Host
+	openssh.Host
 	account account
 	// jump marks a jump host, which never gets the password.
 	jump bool
@@ -83,10 +83,10 @@ func (c *Client) connect(ctx context.Context, to account) (conn *connection, err
 
 // route returns the jump hosts of an account and its server.
 func (c *Client) route(to account) (hops []hop, err error) {
-	config, err := sshconfig.Parse(to.network.SSHConfig)
-	var route sshconfig.Route
+	config, err := openssh.ParseConfig(to.network.SSHConfig)
+	var route openssh.Route
 	if err == nil {
-		route, err = config.Route(sshconfig.Host{Name: to.host, Port: to.port, User: to.user})
+		route, err = config.Route(openssh.Host{Name: to.host, Port: to.port, User: to.user})
 	}
 	if err != nil {
 		return nil, errcode.Errorf(errcode.Network, "the SSH configuration cannot be used: %v", err)

@@ -20,7 +20,6 @@ import (
 	"golang.org/x/crypto/ssh/agent"
 
 	"godwit/internal/network"
-	"godwit/internal/network/egress"
 	"godwit/storage/backend"
 	"godwit/storage/backend/sftp"
 	"godwit/storage/backend/sftp/sftptest"
@@ -70,7 +69,7 @@ type connection struct {
 func (c connection) try(t *testing.T, what, host string) {
 	t.Helper()
 	if c.config.Personal {
-		c.config.Endpoint.Policy = egress.ForegroundPolicy()
+		c.config.Endpoint.Policy = network.ForegroundPolicy()
 	}
 	client := sftp.New(c.config)
 	defer client.Close()
@@ -242,7 +241,7 @@ func TestJumpHosts(t *testing.T) {
 	first, second := sftptest.New(t, t.TempDir(), key.PublicKey(), noPassword), sftptest.New(t, t.TempDir(), key.PublicKey(), noPassword)
 	s := sftptest.New(t, t.TempDir(), nil)
 	known := []string{write(t, filepath.Join(t.TempDir(), "known"), []byte(first.KnownHost()+second.KnownHost()))}
-	service := sftp.Config{KnownHosts: known, Endpoint: network.Config{Policy: egress.ServerPolicy([]netip.Prefix{netip.MustParsePrefix("127.0.0.1/32")}, nil)}}
+	service := sftp.Config{KnownHosts: known, Endpoint: network.Config{Policy: network.ServerPolicy([]netip.Prefix{netip.MustParsePrefix("127.0.0.1/32")}, nil)}}
 	route := func(jumps, host string) remote.Network {
 		n := pinOf(s, fmt.Sprintf("Host box\nProxyJump %s\nHostName %s\nPort %d", jumps, host, netip.MustParseAddrPort(s.Addr).Port()))
 		n.Key = key.text

@@ -10,8 +10,7 @@ import (
 
 	"golang.org/x/crypto/ssh"
 
-	"godwit/internal/network/sshconfig"
-	"godwit/internal/network/sshkey"
+	"godwit/internal/openssh"
 	"godwit/transfer/errcode"
 )
 
@@ -25,7 +24,7 @@ type keyring struct {
 
 // namedKey is a key together with its origin.
 type namedKey struct {
-	sshkey.Key
+	openssh.Key
 	name string
 }
 
@@ -34,7 +33,7 @@ func (c *Client) findKeys(ctx context.Context, h hop) (*keyring, error) {
 	r := &keyring{}
 	var named, defaults []namedKey
 	if text := h.account.network.Key; text != "" {
-		for _, key := range sshkey.Parse([]byte(text)) {
+		for _, key := range openssh.ParseKeys([]byte(text)) {
 			named = append(named, namedKey{key, "the key of --key"})
 		}
 		if len(named) == 0 {
@@ -56,15 +55,15 @@ func (c *Client) findKeys(ctx context.Context, h hop) (*keyring, error) {
 	all := slices.Concat(named, defaults)
 	var agent []ssh.Signer
 	needsAgent := !exclusive || !slices.ContainsFunc(named, func(k namedKey) bool { return k.Signer != nil })
-	if socket := cmp.Or(h.Agent, c.config.Agent); needsAgent && socket != sshconfig.NoAgent {
-		agent = sshkey.Agent(ctx, socket)
+	if socket := cmp.Or(h.Agent, c.config.Agent); needsAgent && socket != openssh.NoAgent {
+		agent = openssh.AgentKeys(ctx, socket)
 	}
 	for _, key := range named {
 		r.addKey(key, all, agent)
 	}
 	// As in ssh, the default files come after the agent, unless the agent has their keys.
 	for _, key := range defaults {
-		if slices.ContainsFunc(agent, func(s ssh.Signer) bool { return sshkey.Same(s.PublicKey(), key.Public) }) {
+		if slices.ContainsFunc(agent, func(s ssh.Signer) bool { return openssh.SameKey(s.PublicKey(), key.Public) }) {
 			r.addKey(key, all, agent)
 		}
 	}
@@ -81,9 +80,9 @@ func (c *Client) findKeys(ctx context.Context, h hop) (*keyring, error) {
 // next to those files. A file that is also listed in optional may be missing.
 func (r *keyring) read(files, optional []string) (keys []namedKey) {
 	for _, name := range files {
-		text, err := sshkey.Read(name)
-		public, certificate := sshkey.Beside(name)
-		found := sshkey.Parse(bytes.Join([][]byte{text, public, certificate}, []byte("\n")))
+		text, err := openssh.ReadKeyFile(name)
+		public, certificate := openssh.KeysBeside(name)
+		found := openssh.ParseKeys(bytes.Join([][]byte{text, public, certificate}, []byte("\n")))
 		if len(found) > 1 && found[0].Public == nil {
 			found[0].Public = found[1].Public
 		}
@@ -104,8 +103,8 @@ func (r *keyring) addKey(key namedKey, all []namedKey, agent []ssh.Signer) {
 	var certified []ssh.Signer
 	for _, s := range agent {
 		switch {
-		case !sshkey.Same(s.PublicKey(), key.Public):
-		case sshkey.Certificate(s.PublicKey()) != nil:
+		case !openssh.SameKey(s.PublicKey(), key.Public):
+		case openssh.Certificate(s.PublicKey()) != nil:
 			certified = append(certified, s)
 		default:
 			signer = s
@@ -114,11 +113,11 @@ func (r *keyring) addKey(key namedKey, all []namedKey, agent []ssh.Signer) {
 	var certificates []*ssh.Certificate
 	locked := key.Locked
 	for _, other := range all {
-		if !sshkey.Same(other.Public, key.Public) {
+		if !openssh.SameKey(other.Public, key.Public) {
 			continue
 		}
 		signer, locked = cmp.Or(other.Signer, signer), locked || other.Locked
-		if certificate := sshkey.Certificate(other.Public); certificate != nil {
+		if certificate := openssh.Certificate(other.Public); certificate != nil {
 			certificates = append(certificates, certificate)
 		}
 	}

@@ -8,8 +8,6 @@ import (
 	"time"
 
 	"godwit/internal/network"
-	"godwit/internal/network/answers"
-	"godwit/internal/network/location"
 	"godwit/transfer/errcode"
 )
 
@@ -67,7 +65,7 @@ func (c *Sender) Deliver(ctx context.Context, d *Upload, m Message) (*Reply, *Fa
 	if e != nil {
 		return nil, &Failure{Err: SendError(e, home)}
 	}
-	if !location.SameOrigin(home, first) {
+	if !network.SameOrigin(home, first) {
 		return c.follow(ctx, d, m, home, first)
 	}
 	attempt, e := c.routes.Logins.Request(ctx, m.Method, first, d.Headers, d.Network, c.OneLogin)
@@ -76,7 +74,7 @@ func (c *Sender) Deliver(ctx context.Context, d *Upload, m Message) (*Reply, *Fa
 	}
 	defer attempt.End()
 	r, f := c.follow(ctx, d, m, home, first)
-	if f == nil && location.SameOrigin(home, r.URL) {
+	if f == nil && network.SameOrigin(home, r.URL) {
 		attempt.Responded(r.Status, func() *errcode.Error { return r.Refused().Err })
 	}
 	return r, f
@@ -128,16 +126,16 @@ func (m *Message) final(r *Reply) bool {
 	case http.StatusPermanentRedirect:
 		return m.Partial && len(r.Header["Location"]) == 0
 	}
-	return !answers.IsRedirect(r.Status)
+	return !network.IsRedirect(r.Status)
 }
 
 // endpoints returns the URLs of the upload and of the request. Their origins may differ only if the
 // user has allowed that.
 func (m *Message) endpoints(d *Upload) (home, target *url.URL, e *errcode.Error) {
-	if home, e = location.Parse(d.URL); e != nil {
+	if home, e = network.ParseURL(d.URL); e != nil {
 		return nil, nil, e
 	}
-	if target, e = location.Parse(m.URL); e != nil {
+	if target, e = network.ParseURL(m.URL); e != nil {
 		return home, nil, e
 	}
 	if !m.Named && !d.trusts(home, target) {
@@ -174,7 +172,7 @@ func (c *Sender) once(ctx context.Context, d *Upload, m Message, home, target *u
 		return nil, &Failure{Err: e}
 	}
 	defer s.Close() //nolint:errcheck // what was read of it counts
-	if location.SameOrigin(home, target) {
+	if network.SameOrigin(home, target) {
 		through.SetHost(request, d.Headers)
 	}
 	transport := through.Uploads

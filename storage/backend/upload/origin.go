@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"godwit/internal/network/location"
+	"godwit/internal/network"
 	"godwit/transfer/errcode"
 )
 
@@ -18,7 +18,7 @@ func originOf(u *url.URL) string { return u.Scheme + "://" + u.Host }
 
 // trusts reports whether data meant for home may be sent to target.
 func (d *Upload) trusts(home, target *url.URL) bool {
-	return location.SameOrigin(home, target) || slices.Contains(d.Outgoing.AllowedHosts, originOf(target))
+	return network.SameOrigin(home, target) || slices.Contains(d.Outgoing.AllowedHosts, originOf(target))
 }
 
 func elsewhere(u *url.URL) *errcode.Error {
@@ -37,11 +37,11 @@ func (d *Upload) Resource(from *url.URL, locations []string, offset func(url str
 	if len(locations) != 1 || locations[0] == "" {
 		return "", errcode.Errorf(errcode.UploadProtocol, "the server does not say where the upload is")
 	}
-	home, e := location.Parse(d.URL)
+	home, e := network.ParseURL(d.URL)
 	if e != nil {
 		return "", e
 	}
-	to, e := location.Resolve(from, locations[0])
+	to, e := network.ResolveLocation(from, locations[0])
 	switch {
 	case e != nil && e.Code == errcode.RedirectBad:
 		return "", errcode.Errorf(errcode.UploadProtocol, "the server names no usable URL for the upload")
@@ -81,13 +81,13 @@ func (d *Upload) redirected(first, from *url.URL, header http.Header) (*url.URL,
 	if len(locations) != 1 || locations[0] == "" {
 		return nil, errcode.Errorf(errcode.RedirectBad, "the redirect has no Location header")
 	}
-	to, e := location.Resolve(from, locations[0])
+	to, e := network.ResolveLocation(from, locations[0])
 	switch {
 	case e != nil:
 		return nil, e
 	case d.trusts(first, to):
 		return to, nil
-	case location.LosesTLS(from, to):
+	case network.LosesTLS(from, to):
 		return nil, errcode.Errorf(errcode.Downgrade, "the server redirects from https to http")
 	}
 	return nil, elsewhere(to)

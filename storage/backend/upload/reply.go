@@ -9,8 +9,6 @@ import (
 	"github.com/dunglas/httpsfv"
 
 	"godwit/internal/network"
-	"godwit/internal/network/answers"
-	"godwit/internal/network/location"
 	"godwit/internal/panics"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
@@ -56,14 +54,14 @@ func (r *Reply) whole() (*Reply, *Failure) {
 
 // Answer returns the part of a reply that users see.
 func (r *Reply) Answer() *Answer {
-	return &Answer{Shown: answers.Shown(r.URL, r.Status, r.Header), Body: r.Body, Size: r.size}
+	return &Answer{Shown: network.ShownResponse(r.URL, r.Status, r.Header), Body: r.Body, Size: r.size}
 }
 
 // Located is like Answer, but adds the location of the result, without its query.
 func (r *Reply) Located() *Answer {
 	a := r.Answer()
 	if locations := r.Header["Location"]; len(locations) == 1 {
-		if u, e := location.Resolve(r.URL, locations[0]); e == nil {
+		if u, e := network.ResolveLocation(r.URL, locations[0]); e == nil {
 			a.Shown.Headers = append(a.Shown.Headers, remote.Header{Name: "Location", Value: place.RedactURL(u.String())})
 		}
 	}
@@ -87,12 +85,12 @@ func (r *Reply) Forgotten() *Failure {
 // Refused returns the failure for a reply that rejects the request. If the server broke down, it is
 // unknown whether the request was executed.
 func (r *Reply) Refused() *Failure {
-	e := answers.Refusal(r.Status, r.Header, time.Now())
+	e := network.StatusError(r.Status, r.Header, time.Now())
 	switch r.Status {
 	case http.StatusRequestEntityTooLarge:
 		e.Code = errcode.UploadTooLarge
 	case http.StatusInsufficientStorage, http.StatusRequestedRangeNotSatisfiable:
-		e.Code, e.Message, e.RetryAfter = errcode.Status, answers.StatusText(r.Status), 0
+		e.Code, e.Message, e.RetryAfter = errcode.Status, network.StatusText(r.Status), 0
 	}
 	f := &Failure{Err: SendError(e, r.URL), Sent: r.sent, Answer: r.Answer()}
 	switch r.Status {

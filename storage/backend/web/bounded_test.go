@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"godwit/internal/network"
-	"godwit/internal/network/egress"
 	"godwit/storage/backend"
 )
 
@@ -35,7 +34,7 @@ func TestServerThatRefusesOpenRanges(t *testing.T) {
 		http.ServeContent(w, r, "", time.Time{}, strings.NewReader(text))
 	}))
 	defer server.Close()
-	routes, err := network.New(network.Config{Policy: egress.ForegroundPolicy()})
+	routes, err := network.New(network.Config{Policy: network.ForegroundPolicy()})
 	if err != nil {
 		t.Fatal(err)
 	}

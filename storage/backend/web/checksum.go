@@ -5,7 +5,7 @@ import (
 	"net/http"
 	"strings"
 
-	"godwit/internal/network/answers"
+	"godwit/internal/network"
 	"godwit/storage/backend"
 	"godwit/transfer/content"
 )
@@ -34,7 +34,7 @@ func checksumOf(h http.Header, r *backend.Response) content.Checksum {
 		// A composite digest is rejected even without the type header, because its suffix -N is not
 		// valid base64.
 		for name := range h {
-			if algorithm, found := strings.CutPrefix(name, answers.ChecksumPrefix); found {
+			if algorithm, found := strings.CutPrefix(name, network.ChecksumPrefix); found {
 				sums.add(algorithm, h.Get(name))
 			}
 		}

@@ -12,9 +12,7 @@ import (
 	"time"
 
 	"godwit/internal/network"
-	"godwit/internal/network/answers"
 	"godwit/internal/network/cookies"
-	"godwit/internal/network/location"
 	"godwit/storage/backend"
 	"godwit/storage/backend/upload/protocol"
 	"godwit/transfer/content"
@@ -109,7 +107,7 @@ func (c *Client) followOnce(ctx context.Context, req *backend.Request, first hop
 
 // begin checks a request and returns its first hop. Only GET has ranges (RFC 9110, section 14.2).
 func begin(req *backend.Request) (hop, *errcode.Error) {
-	u, e := location.Parse(req.URL)
+	u, e := network.ParseURL(req.URL)
 	if e != nil {
 		e.Op = "open"
 		return hop{}, e
@@ -127,10 +125,10 @@ func begin(req *backend.Request) (hop, *errcode.Error) {
 	if req.Whole {
 		req.Offset = 0
 	}
-	home, e := location.Parse(cmp.Or(req.Home, req.URL))
+	home, e := network.ParseURL(cmp.Or(req.Home, req.URL))
 	h := hop{
 		url: u, method: req.Method, body: req.OpenBody, size: req.BodySize,
-		trusted: e == nil && location.SameOrigin(home, u), unprotected: req.Unprotected,
+		trusted: e == nil && network.SameOrigin(home, u), unprotected: req.Unprotected,
 	}
 	if len(req.Body) > 0 {
 		body := req.Body
@@ -152,7 +150,7 @@ func (c *Client) follow(ctx context.Context, req *backend.Request, h hop) (*back
 		if h.observe != nil && h.trusted {
 			h.observe(status, x.Response.Header)
 		}
-		if !answers.IsRedirect(status) && !leadsOn(status, x.Response.Header) {
+		if !network.IsRedirect(status) && !leadsOn(status, x.Response.Header) {
 			r, e := c.accept(req, &h, x, resourceOf(requested, h.url))
 			return c.orEarlierMirror(ctx, req, h, r, e)
 		}
@@ -274,8 +272,8 @@ func (c *Client) accept(req *backend.Request, h *hop, x *network.Exchange, resou
 		x.Discard()
 		return nil, network.OpenError(e, h.url)
 	}
-	r.Shown = answers.Shown(h.url, x.Response.StatusCode, header)
-	r.NextLink = answers.NextLink(header)
+	r.Shown = network.ShownResponse(h.url, x.Response.StatusCode, header)
+	r.NextLink = network.NextLink(header)
 	if r.Checksum = checksumOf(header, r); h.linked.Digits != "" && r.Validator.Encoding == "" {
 		r.Checksum = h.linked
 	}

@@ -3,7 +3,7 @@ package web
 import (
 	"strings"
 
-	"godwit/internal/network/answers"
+	"godwit/internal/network"
 	"godwit/transfer/content"
 )
 
@@ -32,7 +32,7 @@ func parseContentRange(s string) (contentRange, bool) {
 	}
 	r := contentRange{First: -1, Last: -1, Total: content.UnknownSize}
 	if size != "*" {
-		if r.Total, ok = answers.Number(size); !ok {
+		if r.Total, ok = network.ParseNumber(size); !ok {
 			return contentRange{}, false
 		}
 	}
@@ -43,10 +43,10 @@ func parseContentRange(s string) (contentRange, bool) {
 	if !ok {
 		return contentRange{}, false
 	}
-	if r.First, ok = answers.Number(first); !ok {
+	if r.First, ok = network.ParseNumber(first); !ok {
 		return contentRange{}, false
 	}
-	if r.Last, ok = answers.Number(last); !ok {
+	if r.Last, ok = network.ParseNumber(last); !ok {
 		return contentRange{}, false
 	}
 	return r, r.First <= r.Last && (r.Total < 0 || r.Last < r.Total)

@@ -4,7 +4,7 @@
 // [Client.Open] turns a request for a range into a response whose bytes are known to belong to the
 // requested content, or into an *errcode.Error. It delivers no bytes of a response that contradicts
 // itself, sends credentials only to the origin that they were given for, and connects to no address
-// that the policy of package egress denies. It does not retry.
+// that the [network.Policy] denies. It does not retry.
 //
 // # Redirects
 //

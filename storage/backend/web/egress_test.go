@@ -10,7 +10,6 @@ import (
 	"testing"
 
 	"godwit/internal/network"
-	"godwit/internal/network/egress"
 	"godwit/storage/backend/webtest"
 	"godwit/transfer/errcode"
 	"godwit/transfer/remote"
@@ -40,7 +39,7 @@ func TestNamesAreJudgedWhenDialled(t *testing.T) {
 		"other error":  {err: &net.DNSError{Err: "odd"}, want: errcode.DNSTemporary}, //
 	} {
 		c := newClient(t, o, func(c *network.Config) {
-			c.Policy = egress.ServerPolicy(tc.allow, nil)
+			c.Policy = network.ServerPolicy(tc.allow, nil)
 			c.Lookup = func(context.Context, string) ([]netip.Addr, error) {
 				for i, a := range tc.addrs {
 					if !a.IsValid() {
@@ -69,7 +68,7 @@ func TestRebindingIsDeniedAtTheDial(t *testing.T) {
 	var lookups atomic.Int32
 	dialled := make(chan string, 2)
 	c := newClient(t, o, func(c *network.Config) {
-		c.Policy = egress.ServerPolicy(nil, nil)
+		c.Policy = network.ServerPolicy(nil, nil)
 		c.Lookup = func(context.Context, string) ([]netip.Addr, error) {
 			return []netip.Addr{netip.MustParseAddr(answers[lookups.Add(1)-1])}, nil
 		}
@@ -122,14 +121,14 @@ func TestProxyIsUsedAndJudged(t *testing.T) {
 		t.Fatal(err)
 	}
 	for name, tc := range map[string]struct {
-		policy egress.Policy
+		policy network.Policy
 		target string
 		want   errcode.Code
 	}{
-		"used":           {egress.ServerPolicy(webtest.Prefixes("127.0.0.1/32"), nil), "http://name.example/f", ""},
-		"denied":         {egress.ServerPolicy(nil, nil), "http://name.example/f", errcode.Egress},
-		"literal target": {egress.ServerPolicy(webtest.Prefixes("127.0.0.1/32"), nil), "http://10.0.0.1/f", errcode.Egress},
-		"tunnel":         {egress.ForegroundPolicy(), "https://name.example/f", errcode.ProxyAuth},
+		"used":           {network.ServerPolicy(webtest.Prefixes("127.0.0.1/32"), nil), "http://name.example/f", ""},
+		"denied":         {network.ServerPolicy(nil, nil), "http://name.example/f", errcode.Egress},
+		"literal target": {network.ServerPolicy(webtest.Prefixes("127.0.0.1/32"), nil), "http://10.0.0.1/f", errcode.Egress},
+		"tunnel":         {network.ForegroundPolicy(), "https://name.example/f", errcode.ProxyAuth},
 	} {
 		proxy.Set(func(b *webtest.Behavior) { b.Status, b.StatusTimes = 407, map[bool]int{true: 1}[name == "tunnel"] })
 		c := newClient(t, nil, func(c *network.Config) { c.Policy, c.Network.Proxy = tc.policy, u.String() })
@@ -140,7 +139,7 @@ func TestProxyIsUsedAndJudged(t *testing.T) {
 	// Behind a proxy, only the code that follows redirects can check where a redirect leads.
 	proxy.Redirect("/r", 302, "http://169.254.169.254/latest")
 	c := newClient(t, nil, func(c *network.Config) {
-		c.Policy, c.Network.Proxy = egress.ServerPolicy(webtest.Prefixes("127.0.0.1/32"), nil), u.String()
+		c.Policy, c.Network.Proxy = network.ServerPolicy(webtest.Prefixes("127.0.0.1/32"), nil), u.String()
 	})
 	if _, _, err := fetch(t, c, first("http://name.example/r")); code(err) != errcode.Egress {
 		t.Errorf("redirect behind a proxy: %v", err)

@@ -7,9 +7,7 @@ import (
 	"strings"
 
 	"godwit/internal/network"
-	"godwit/internal/network/answers"
 	"godwit/internal/network/cookies"
-	"godwit/internal/network/location"
 	"godwit/storage/backend"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
@@ -52,7 +50,7 @@ func (c *Client) openFTP(ctx context.Context, req backend.Request, h hop, resour
 // argument noTunnel is the error with which the proxy refused CONNECT; it is returned if the proxy
 // is not an FTP gateway either.
 func (c *Client) OpenByGateway(ctx context.Context, req backend.Request, noTunnel error) (*backend.Response, error) {
-	u, e := location.ParseRemote(req.URL)
+	u, e := network.ParseRemoteURL(req.URL)
 	if e != nil {
 		return nil, e
 	}
@@ -66,7 +64,7 @@ func (c *Client) OpenByGateway(ctx context.Context, req backend.Request, noTunne
 		return nil, noTunnel
 	}
 	header := x.Response.Header
-	if answers.IsRedirect(x.Response.StatusCode) || strings.HasSuffix(header.Get("Content-Base")+header.Get("Content-Location"), "/") {
+	if network.IsRedirect(x.Response.StatusCode) || strings.HasSuffix(header.Get("Content-Base")+header.Get("Content-Location"), "/") {
 		x.Discard()
 		return nil, backend.IsFolder()
 	}

@@ -9,7 +9,6 @@ import (
 	"testing"
 
 	"godwit/internal/network"
-	"godwit/internal/network/egress"
 	"godwit/storage/backend/webtest"
 	"godwit/transfer/errcode"
 )
@@ -32,7 +31,7 @@ func TestNoNetwork(t *testing.T) {
 	} {
 		o := webtest.New(t, webtest.Options{Size: 10})
 		c := newClient(t, o, func(c *network.Config) {
-			c.Policy = egress.ServerPolicy(nil, nil)
+			c.Policy = network.ServerPolicy(nil, nil)
 			c.Lookup = func(context.Context, string) ([]netip.Addr, error) {
 				var out []netip.Addr
 				for _, a := range []netip.Addr{v6, v4} {

@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"godwit/internal/network"
-	"godwit/internal/network/egress"
 	"godwit/storage/backend"
 	"godwit/storage/backend/webtest"
 	"godwit/transfer/content"
@@ -23,7 +22,7 @@ import (
 // newClient makes a client that may reach loopback and trusts o.
 func newClient(t testing.TB, o *webtest.Origin, change ...func(*network.Config)) *Client {
 	t.Helper()
-	config := network.Config{Policy: egress.ForegroundPolicy()}
+	config := network.Config{Policy: network.ForegroundPolicy()}
 	if o != nil {
 		config.RootCAs = o.RootCAs()
 	}

@@ -5,7 +5,7 @@ import (
 	"context"
 	"net/url"
 
-	"godwit/internal/network/location"
+	"godwit/internal/network"
 	"godwit/storage/backend"
 	"godwit/transfer/errcode"
 )
@@ -40,8 +40,8 @@ func (c *Client) ReadPages(ctx context.Context, req backend.Request, read func(P
 		if err != nil || next == "" {
 			return err
 		}
-		target, e := location.Resolve(page.URL, next)
-		if e != nil || !location.SameOrigin(target, page.Folder) {
+		target, e := network.ResolveLocation(page.URL, next)
+		if e != nil || !network.SameOrigin(target, page.Folder) {
 			return errcode.Errorf(errcode.ListFailed,
 				"the link to the next page of the listing does not lead to the same server; use the server's own name in the URL, or let its proxy rewrite the link")
 		}

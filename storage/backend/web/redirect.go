@@ -6,8 +6,8 @@ import (
 	"net/url"
 	"strings"
 
+	"godwit/internal/network"
 	"godwit/internal/network/cookies"
-	"godwit/internal/network/location"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
@@ -49,17 +49,17 @@ func (h hop) next(status int, locations []string) (hop, *errcode.Error) {
 	if len(locations) == 0 || locations[0] == "" {
 		return hop{}, errcode.Errorf(errcode.RedirectBad, "the redirect has no Location header")
 	}
-	target, login, e := location.Follow(h.url, locations[0])
+	target, login, e := network.FollowLocation(h.url, locations[0])
 	if e != nil {
 		return hop{}, e
 	}
-	if location.LosesTLS(h.url, target) && !h.unprotected {
+	if network.LosesTLS(h.url, target) && !h.unprotected {
 		return hop{}, errcode.Errorf(errcode.Downgrade, "the server redirects from https to %s, where anybody on the way can change the content",
 			place.RedactURL(target.String()))
 	}
 	n := h
-	n.url, n.trusted = target, h.trusted && location.SameOrigin(h.url, target)
-	if login != "" || !location.SameOrigin(h.url, target) {
+	n.url, n.trusted = target, h.trusted && network.SameOrigin(h.url, target)
+	if login != "" || !network.SameOrigin(h.url, target) {
 		n.login = login
 	}
 	if status == http.StatusSeeOther && n.method != http.MethodHead ||

@@ -13,8 +13,6 @@ import (
 	"pgregory.net/rapid"
 
 	"godwit/internal/network"
-	"godwit/internal/network/egress"
-	"godwit/internal/network/location"
 	"godwit/storage/backend/webtest"
 	"godwit/transfer/errcode"
 	"godwit/transfer/remote"
@@ -60,7 +58,7 @@ func TestRedirectTargets(t *testing.T) {
 		"http://h.example/b":                   "redirect.downgrade",
 		"http://other.example/b":               "redirect.downgrade",
 	} {
-		from, e := location.Parse("https://h.example/dir/a?token=secret")
+		from, e := network.ParseURL("https://h.example/dir/a?token=secret")
 		if e != nil {
 			t.Fatal(e)
 		}
@@ -97,7 +95,7 @@ func TestRedirectMethods(t *testing.T) {
 		{"HEAD", 303, "HEAD", true},
 	} {
 		for _, other := range []bool{false, true} {
-			from, _ := location.Parse("https://h.example/a")
+			from, _ := network.ParseURL("https://h.example/a")
 			h := hop{url: from, method: tc.method, body: inline("b"), size: 1, trusted: true}
 			n, e := h.next(tc.status, []string{map[bool]string{false: "/b", true: "https://o.example/"}[other]})
 			if other && tc.body {
@@ -147,7 +145,7 @@ func TestRedirectToPrivateAddressIsDenied(t *testing.T) {
 	o := webtest.New(t, webtest.Options{Size: 10})
 	target := webtest.New(t, webtest.Options{Size: 10, Addr: "127.0.0.2:0"})
 	o.Redirect("/f", 302, target.URL("/secret"))
-	c := newClient(t, o, func(c *network.Config) { c.Policy = egress.ServerPolicy(webtest.Prefixes("127.0.0.1/32"), nil) })
+	c := newClient(t, o, func(c *network.Config) { c.Policy = network.ServerPolicy(webtest.Prefixes("127.0.0.1/32"), nil) })
 	_, _, err := fetch(t, c, first(o.URL("/f")))
 	if code(err) != errcode.Egress || strings.Contains(err.Error(), "/secret") {
 		t.Error(err)
@@ -163,7 +161,7 @@ func TestTrustEndsAtTheOrigin(t *testing.T) {
 		"https://h.example:8080/": false, "http://h.example:8081/": false, "http://h.example/": false,
 		"http://sub.h.example:8080/": false, "http://example:8080/": false, "http://h.example.evil:8080/": false,
 	} {
-		from, _ := location.Parse("http://h.example:8080/a")
+		from, _ := network.ParseURL("http://h.example:8080/a")
 		n, e := hop{url: from, method: http.MethodGet, trusted: true}.next(302, []string{to})
 		if e != nil || n.trusted != want {
 			t.Errorf("%s: trusted %v, %v", to, n.trusted, e)
@@ -394,7 +392,7 @@ func FuzzRedirect(f *testing.F) {
 	for _, s := range []string{"/b", "//h", "https://h", "http://h", `\`, "?", "#", "https://a@b", "b:c", "https://h.example@x"} {
 		f.Add(s)
 	}
-	from, e := location.Parse("https://h.example/a?token=secret")
+	from, e := network.ParseURL("https://h.example/a?token=secret")
 	if e != nil {
 		f.Fatal(e)
 	}

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"godwit/internal/network"
-	"godwit/internal/network/egress"
 	"godwit/storage/backend"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
@@ -46,7 +45,7 @@ func TestVersionHoldsForOneResource(t *testing.T) {
 				}
 			}))
 			defer server.Close()
-			routes, err := network.New(network.Config{Policy: egress.ForegroundPolicy()})
+			routes, err := network.New(network.Config{Policy: network.ForegroundPolicy()})
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -19,7 +19,6 @@ import (
 	"time"
 
 	"godwit/internal/network"
-	"godwit/internal/network/egress"
 	"godwit/storage/backend/webtest"
 	"godwit/transfer/errcode"
 )
@@ -300,22 +299,22 @@ func TestSocksRefusals(t *testing.T) {
 // locally. Only the proxy knows what a name resolves to.
 func TestSocksIsJudged(t *testing.T) {
 	o := webtest.New(t, webtest.Options{Size: 10})
-	loopback := egress.ServerPolicy(webtest.Prefixes("127.0.0.0/8"), nil)
+	loopback := network.ServerPolicy(webtest.Prefixes("127.0.0.0/8"), nil)
 	o.Redirect("/metadata", http.StatusFound, "http://169.254.169.254/latest")
 	o.Redirect("/private", http.StatusFound, "http://10.0.0.1/f")
 	for name, c := range map[string]struct {
-		policy egress.Policy
+		policy network.Policy
 		target string
 		// asked lists the targets that were requested from the proxy before the denial.
 		asked []string
 		code  errcode.Code
 	}{
-		"proxy in a private network": {egress.ServerPolicy(nil, nil), "http://name.example/f", nil, errcode.Egress},
+		"proxy in a private network": {network.ServerPolicy(nil, nil), "http://name.example/f", nil, errcode.Egress},
 		"private address":            {loopback, "http://10.0.0.1/f", nil, errcode.Egress},
 		"hidden address":             {loopback, "http://[::ffff:10.0.0.1]/f", nil, errcode.Egress},
 		"metadata":                   {loopback, "http://169.254.169.254/f", nil, errcode.Egress},
 		"name of metadata":           {loopback, "http://metadata.google.internal/f", nil, errcode.Egress},
-		"localhost":                  {egress.ServerPolicy(webtest.Prefixes("127.0.0.1/32"), []netip.AddrPort{netip.MustParseAddrPort("127.0.0.1:80")}), "http://localhost/f", nil, errcode.Egress},
+		"localhost":                  {network.ServerPolicy(webtest.Prefixes("127.0.0.1/32"), []netip.AddrPort{netip.MustParseAddrPort("127.0.0.1:80")}), "http://localhost/f", nil, errcode.Egress},
 		"port":                       {loopback, "http://name.example:22/f", nil, errcode.Egress},
 		"redirect to metadata":       {loopback, "http://name.example/metadata", []string{"name name.example:80"}, errcode.Egress},
 		"redirect to private":        {loopback, "http://name.example/private", []string{"name name.example:80"}, errcode.Egress},

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"net/http"
 
-	"godwit/internal/network/answers"
+	"godwit/internal/network"
 	"godwit/storage/backend"
 	"godwit/transfer/errcode"
 )
@@ -25,7 +25,7 @@ var errEmpty = errors.New("the content is empty")
 
 // refused returns the error for a response that delivers no content for a request.
 func refused(req *backend.Request, a *answer) *errcode.Error {
-	e := answers.Refusal(a.status, a.header, a.now)
+	e := network.StatusError(a.status, a.header, a.now)
 	if a.status == http.StatusRequestedRangeNotSatisfiable {
 		e.Code = errcode.Range
 		e.Message = fmt.Sprintf("the server has nothing at byte %d", req.Offset)

@@ -9,14 +9,13 @@ import (
 	"testing"
 
 	"godwit/internal/network"
-	"godwit/internal/network/egress"
 	"godwit/storage/backend"
 	"godwit/storage/backend/backendtest"
 	"godwit/storage/backend/web"
 )
 
 func placeAt(t *testing.T, addr, folder string) backendtest.Place {
-	routes, err := network.New(network.Config{Policy: egress.ForegroundPolicy()})
+	routes, err := network.New(network.Config{Policy: network.ForegroundPolicy()})
 	if err != nil {
 		t.Fatal(err)
 	}

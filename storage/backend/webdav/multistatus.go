@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"godwit/internal/network/answers"
+	"godwit/internal/network"
 	"godwit/storage/backend"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
@@ -130,7 +130,7 @@ func (r *resource) info() (backend.Info, *errcode.Error) {
 		if p.Prop.Type != nil {
 			info.Dir = p.Prop.Type.Collection != nil
 		}
-		if size, ok := answers.Number(strings.TrimSpace(p.Prop.Length)); ok {
+		if size, ok := network.ParseNumber(strings.TrimSpace(p.Prop.Length)); ok {
 			info.Size = size
 		}
 		if modified, ok := parseTime(strings.TrimSpace(p.Prop.Modified)); ok {
@@ -144,7 +144,7 @@ func (r *resource) info() (backend.Info, *errcode.Error) {
 		status = statusOf(r.Propstats[0].Status)
 	}
 	if status/100 != 2 {
-		return info, answers.Refusal(status, nil, time.Time{})
+		return info, network.StatusError(status, nil, time.Time{})
 	}
 	return info, nil
 }

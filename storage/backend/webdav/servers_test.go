@@ -13,7 +13,6 @@ import (
 	dav "golang.org/x/net/webdav"
 
 	"godwit/internal/network"
-	"godwit/internal/network/egress"
 	"godwit/storage/backend"
 	"godwit/storage/backend/backendtest"
 	"godwit/storage/backend/webdav"
@@ -27,7 +26,7 @@ func must(t *testing.T, err error) {
 }
 
 func newClient(t *testing.T) *webdav.Client {
-	routes, err := network.New(network.Config{Policy: egress.ForegroundPolicy()})
+	routes, err := network.New(network.Config{Policy: network.ForegroundPolicy()})
 	must(t, err)
 	client := webdav.New(routes)
 	t.Cleanup(client.Close)

@@ -16,7 +16,6 @@ import (
 	"time"
 
 	"godwit/internal/network"
-	"godwit/internal/network/egress"
 	"godwit/storage/backend/upload"
 	"godwit/storage/backend/webtest"
 	"godwit/transfer/errcode"
@@ -135,7 +134,7 @@ func checkFailure(t testing.TB, f *upload.Failure) {
 // newClient makes a client that may reach loopback and trusts o.
 func newClient(t testing.TB, o *webtest.Origin, change ...func(*network.Config)) *Client {
 	t.Helper()
-	config := network.Config{Policy: egress.ForegroundPolicy()}
+	config := network.Config{Policy: network.ForegroundPolicy()}
 	if o != nil {
 		config.RootCAs = o.RootCAs()
 	}
@@ -406,7 +405,7 @@ func TestUploadThroughAProxyThatWantsAPassword(t *testing.T) {
 
 func TestPolicyHoldsForUploads(t *testing.T) {
 	sink := webtest.NewSink(t, webtest.SinkOptions{})
-	c := sinkClient(t, sink, func(c *network.Config) { c.Policy = egress.Policy{} })
+	c := sinkClient(t, sink, func(c *network.Config) { c.Policy = network.Policy{} })
 	d, s := newUpload(remote.ProtocolPut, sink.URL("/f"), 1000)
 	if _, f := send(t, c, d, s, 0, &noted{}); failureCode(f) != errcode.Egress || f.Unknown || f.Sent {
 		t.Errorf("%+v", f)

@@ -12,7 +12,7 @@ import (
 	"sync"
 	"time"
 
-	"godwit/internal/network/location"
+	"godwit/internal/network"
 	"godwit/storage/backend/upload"
 	"godwit/transfer/errcode"
 	"godwit/transfer/remote"
@@ -146,7 +146,7 @@ func (s *resumption) opened(d *upload.Upload, r *upload.Reply, f *upload.Failure
 			return upload.Opened{}, r.Failed(errcode.UploadProtocol, "the server names two places for one upload")
 		}
 	}
-	base, e := location.Parse(from)
+	base, e := network.ParseURL(from)
 	if e == nil {
 		session := remote.Session{
 			MinAppend: max(s.limit.minAppend, 0), MaxAppend: max(s.limit.maxAppend, 0), Expires: s.limit.expires(time.Now()),

@@ -7,7 +7,7 @@ import (
 	"net/url"
 	"slices"
 
-	"godwit/internal/network/answers"
+	"godwit/internal/network"
 	"godwit/storage/backend/upload"
 	"godwit/transfer/errcode"
 	"godwit/transfer/remote"
@@ -53,7 +53,7 @@ func (c *Client) options(ctx context.Context, d *upload.Upload) (options, *uploa
 		return options{}, f
 	case r.OK():
 		return options{url: r.URL, header: r.Header}, nil
-	case r.Status != http.StatusInternalServerError && answers.Temporary(r.Status):
+	case r.Status != http.StatusInternalServerError && network.IsTemporaryStatus(r.Status):
 		// Fail instead of falling back to a single request, because the server may support a
 		// resumable protocol once it is available again.
 		return options{}, r.Refused()

@@ -6,7 +6,7 @@ import (
 	"net/http"
 	"strings"
 
-	"godwit/internal/network/answers"
+	"godwit/internal/network"
 	"godwit/storage/backend/upload"
 	"godwit/transfer/errcode"
 )
@@ -46,7 +46,7 @@ func lengthOf(r *upload.Reply) (int64, bool) {
 	if r.Status != http.StatusOK && r.Status != http.StatusNoContent || r.Header.Get("Content-Encoding") != "" {
 		return 0, false
 	}
-	return answers.Number(strings.TrimSpace(r.Header.Get("Content-Length")))
+	return network.ParseNumber(strings.TrimSpace(r.Header.Get("Content-Length")))
 }
 
 func (p ranged) send(ctx context.Context, c *Client, d *upload.Upload, from int64, progress upload.Progress) (*upload.Answer, *upload.Failure) {
@@ -104,7 +104,7 @@ func (ranged) refused(r *upload.Reply) *upload.Failure {
 		}
 		return r.Failed(errcode.UploadProtocol, "the server responded with 308 before it had the chunk, and did not report how much it has")
 	case http.StatusBadRequest, http.StatusNotImplemented, http.StatusRequestedRangeNotSatisfiable:
-		return r.Failed(errcode.UploadProtocol, "the server does not accept a PUT with Content-Range: %s", answers.StatusText(r.Status))
+		return r.Failed(errcode.UploadProtocol, "the server does not accept a PUT with Content-Range: %s", network.StatusText(r.Status))
 	}
 	if r.OK() {
 		return nil
@@ -171,7 +171,7 @@ func (c *Client) chunk(ctx context.Context, d *upload.Upload, url string, at, en
 // the range begins at 0. Without such a header, ok is false.
 func received(r *upload.Reply) (n int64, ok bool) {
 	last, found := strings.CutPrefix(strings.ReplaceAll(r.Header.Get("Range"), " ", ""), "bytes=0-")
-	if n, ok = answers.Number(last); !found || !ok {
+	if n, ok = network.ParseNumber(last); !found || !ok {
 		return 0, false
 	}
 	return n + 1, true

@@ -9,7 +9,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"godwit/internal/network/location"
+	"godwit/internal/network"
 	"godwit/storage/backend/upload"
 	"godwit/storage/backend/webtest"
 	"godwit/transfer/errcode"
@@ -323,7 +323,7 @@ func TestOffsetsThatDoNotFit(t *testing.T) {
 	at := func(r *upload.Reply, before, has int64) errcode.Code {
 		return failureCode(misplaced(r, before, has, 1000))
 	}
-	home, _ := location.Parse("http://h.example/")
+	home, _ := network.ParseURL("http://h.example/")
 	r := &upload.Reply{Status: 308, URL: home}
 	if got := at(r, 0, 500); got != "" {
 		t.Errorf("more: %s", got)

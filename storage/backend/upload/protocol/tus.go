@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"godwit/internal/network"
-	"godwit/internal/network/answers"
 	"godwit/storage/backend/upload"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
@@ -54,7 +53,7 @@ func tusServerOf(h http.Header) tusServer {
 		versions: commas(h.Values("Tus-Version")), extensions: commas(h.Values("Tus-Extension")),
 		algorithms: commas(h.Values("Tus-Checksum-Algorithm")), maxSize: content.UnknownSize,
 	}
-	if n, ok := answers.Number(strings.TrimSpace(h.Get("Tus-Max-Size"))); ok {
+	if n, ok := network.ParseNumber(strings.TrimSpace(h.Get("Tus-Max-Size"))); ok {
 		s.maxSize = n
 	}
 	if len(s.versions) == 0 {
@@ -210,7 +209,7 @@ func (u *tusUpload) found(ctx context.Context, c *Client, d *upload.Upload) (int
 	case !r.OK():
 		return 0, nil, tusRefused(r)
 	}
-	offset, ok := answers.Number(r.Header.Get("Upload-Offset"))
+	offset, ok := network.ParseNumber(r.Header.Get("Upload-Offset"))
 	if !ok || offset > u.size {
 		return 0, nil, r.Failed(errcode.UploadProtocol, "the server does not report the upload offset")
 	}
@@ -280,7 +279,7 @@ func (u *tusUpload) patch(ctx context.Context, c *Client, d *upload.Upload, at, 
 	case !r.OK():
 		return upload.Added{}, tusRefused(r)
 	}
-	offset, ok := answers.Number(r.Header.Get("Upload-Offset"))
+	offset, ok := network.ParseNumber(r.Header.Get("Upload-Offset"))
 	if !ok {
 		return upload.Added{}, r.Failed(errcode.UploadProtocol, "the server does not report the upload offset")
 	}

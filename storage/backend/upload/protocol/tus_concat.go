@@ -8,8 +8,6 @@ import (
 	"time"
 
 	"godwit/internal/network"
-	"godwit/internal/network/answers"
-	"godwit/internal/network/location"
 	"godwit/storage/backend/upload"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
@@ -102,7 +100,7 @@ func discardPartial(ctx context.Context, c *Client, d *upload.Upload, url string
 func (j *joining) join(ctx context.Context) (*upload.Answer, *upload.Failure) {
 	paths := make([]string, len(j.parts))
 	for i, part := range j.parts {
-		u, e := location.Parse(part.Ref)
+		u, e := network.ParseURL(part.Ref)
 		if e != nil {
 			return nil, &upload.Failure{Err: e}
 		}
@@ -167,9 +165,9 @@ func (j *joining) joined(ctx context.Context, r *upload.Reply) (*upload.Answer, 
 				return answer, nil
 			}
 			seen = true
-		case f == nil && !answers.Temporary(head.Status) && seen:
+		case f == nil && !network.IsTemporaryStatus(head.Status) && seen:
 			return nil, head.Failed(errcode.UploadIncomplete, "the server did not concatenate the parts: it responded with %d", head.Status)
-		case f == nil && !answers.Temporary(head.Status):
+		case f == nil && !network.IsTemporaryStatus(head.Status):
 			return answer, nil // it was made, and is not shown, or lies elsewhere by now
 		}
 		if f = j.pause(ctx, pause, until); f != nil {

@@ -4,7 +4,7 @@ import (
 	"context"
 	"net/http"
 
-	"godwit/internal/network/answers"
+	"godwit/internal/network"
 	"godwit/storage/backend/upload"
 	"godwit/transfer/errcode"
 	"godwit/transfer/remote"
@@ -39,7 +39,7 @@ func (whole) send(ctx context.Context, c *Client, d *upload.Upload, _ int64, _ u
 		return nil, f
 	case reply.Accepted():
 		return reply.Located(), nil
-	case answers.IsRedirect(reply.Status):
+	case network.IsRedirect(reply.Status):
 		f = reply.Failed(errcode.RedirectBad, "the server redirects a request that is not safe to repeat, and may have processed it")
 		f.Unknown = true
 		return nil, f

@@ -15,7 +15,7 @@ import (
 	"golang.org/x/net/html"
 	"golang.org/x/net/html/atom"
 
-	"godwit/internal/network/answers"
+	"godwit/internal/network"
 	"godwit/storage/backend"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
@@ -128,7 +128,7 @@ func attribute(tag html.Token, name string) string {
 
 func (p *htmlPage) startTag(tag html.Token) error {
 	href := attribute(tag, "href")
-	if answers.IsNext(attribute(tag, "rel")) && !isDisabled(href) {
+	if network.IsNext(attribute(tag, "rel")) && !isDisabled(href) {
 		p.linkNext(href)
 		return p.flush()
 	}

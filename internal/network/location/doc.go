@@ -1,3 +1,0 @@
-// Package location parses URLs from users and from redirects, and keeps their paths as they were
-// written.
-package location

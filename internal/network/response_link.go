@@ -1,0 +1,39 @@
+package network
+
+import (
+	"net/http"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+)
+
+var (
+	// linkValue matches a link with its parameters, which end at a comma outside of quotes.
+	linkValue = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`<([^>]*)>((?:"(?:[^"\\]|\\.)*"|[^,<])*)`)
+	})
+	linkParameter = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`([^\s;=]+)\s*=\s*("(?:[^"\\]|\\.)*"|[^;]*)`)
+	})
+)
+
+// NextLink returns the target of the Link header with the relation "next" (RFC 8288), or "" if there
+// is none. The target may be relative.
+func NextLink(h http.Header) string {
+	for _, value := range h.Values("Link") {
+		for _, link := range linkValue().FindAllStringSubmatch(value, -1) {
+			for _, parameter := range linkParameter().FindAllStringSubmatch(link[2], -1) {
+				if strings.EqualFold(parameter[1], "rel") && IsNext(strings.Trim(parameter[2], `"' `)) {
+					return strings.TrimSpace(link[1])
+				}
+			}
+		}
+	}
+	return ""
+}
+
+// IsNext reports whether a list of link relations, separated by spaces, has the relation "next".
+func IsNext(relations string) bool {
+	return slices.Contains(strings.Fields(strings.ToLower(relations)), "next")
+}

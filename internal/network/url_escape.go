@@ -1,0 +1,73 @@
+package network
+
+import (
+	"encoding/hex"
+	"fmt"
+	"net/url"
+	"strings"
+)
+
+// escapePath percent-encodes the characters in the path of a URL or URL reference that people
+// commonly write although RFC 3986, section 3.3, forbids them. Otherwise package net/url would
+// re-encode the path from its decoded form, and so turn an encoded slash into a real one.
+func escapePath(raw string) string {
+	start := pathStart(raw)
+	end := len(raw)
+	if i := strings.IndexAny(raw[start:], "?#"); i >= 0 {
+		end = start + i
+	}
+	var out strings.Builder
+	out.WriteString(raw[:start])
+	for i := start; i < end; i++ {
+		if c := raw[i]; c >= 0x80 || strings.IndexByte("\"<>^`{|}", c) >= 0 {
+			fmt.Fprintf(&out, "%%%02X", c)
+		} else {
+			out.WriteByte(c)
+		}
+	}
+	out.WriteString(raw[end:])
+	return out.String()
+}
+
+// pathStart returns the index at which the path begins, after any scheme and authority.
+func pathStart(raw string) int {
+	scheme, rest, found := strings.Cut(raw, "//")
+	if !found || scheme != "" && !strings.HasSuffix(scheme, ":") || strings.ContainsAny(scheme, "/?#") {
+		return 0
+	}
+	if i := strings.IndexAny(rest, "/?#"); i >= 0 {
+		return len(raw) - len(rest) + i
+	}
+	return len(raw)
+}
+
+// parseURL is like url.Parse, for a URL that must be sent as it was given.
+func parseURL(raw string) (*url.URL, error) { return url.Parse(escapePath(raw)) }
+
+// escapeTarget percent-encodes the characters that servers leave unescaped in the path and query of
+// a Location: spaces, backslashes, letters of any encoding, and a lone percent sign in the path.
+func escapeTarget(raw string) string {
+	start := pathStart(raw)
+	path := true
+	var out strings.Builder
+	out.WriteString(raw[:start])
+	for i := start; i < len(raw); i++ {
+		c := raw[i]
+		path = path && c != '?' && c != '#'
+		if c == ' ' || c == '\\' || c >= 0x80 || path && c == '%' && !escapeAt(raw, i) {
+			fmt.Fprintf(&out, "%%%02X", c)
+		} else {
+			out.WriteByte(c)
+		}
+	}
+	return out.String()
+}
+
+// escapeAt reports whether two hexadecimal digits follow.
+func escapeAt(s string, i int) bool {
+	if i+2 >= len(s) {
+		return false
+	}
+	_, err := hex.DecodeString(s[i+1 : i+3])
+	return err == nil
+}

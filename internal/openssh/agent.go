@@ -1,0 +1,27 @@
+package openssh
+
+import (
+	"context"
+	"net"
+
+	"golang.org/x/crypto/ssh"
+	"golang.org/x/crypto/ssh/agent"
+
+	"godwit/internal/panics"
+)
+
+// AgentKeys returns the keys of the agent at a socket. They can sign until ctx ends, which also closes the
+// connection. An agent that cannot be reached has no keys.
+func AgentKeys(ctx context.Context, socket string) []ssh.Signer {
+	if socket == "" {
+		return nil
+	}
+	var d net.Dialer
+	conn, err := d.DialContext(ctx, "unix", socket)
+	if err != nil {
+		return nil
+	}
+	context.AfterFunc(ctx, panics.Guard(ctx, func() { _ = conn.Close() }))
+	signers, _ := agent.NewClient(conn).Signers()
+	return signers
+}

@@ -1,0 +1,53 @@
+package openssh
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net/netip"
+	"strconv"
+	"strings"
+)
+
+// canonicalizes reports whether CanonicalizeHostname is on.
+func (s *search) canonicalizes() bool {
+	return s.isOn("canonicalizehostname") || strings.EqualFold(s.value("canonicalizehostname"), "always")
+}
+
+// canonicalName returns the host's name after HostName and CanonicalizeHostname. The latter appends the
+// first of CanonicalDomains in which the name exists.
+func (s *search) canonicalName() (string, error) {
+	name := strings.ToLower(s.hostName())
+	if _, err := netip.ParseAddr(name); err == nil || !s.canonicalizes() {
+		return name, nil
+	}
+	proxy := cmp.Or(s.value("proxyjump"), s.value("proxycommand"), "none")
+	if !strings.EqualFold(proxy, "none") && !strings.EqualFold(s.value("canonicalizehostname"), "always") {
+		return name, nil
+	}
+	if absolute, found := strings.CutSuffix(name, "."); found {
+		return absolute, nil
+	}
+	maxDots, err := strconv.Atoi(cmp.Or(s.value("canonicalizemaxdots"), "1"))
+	if err != nil {
+		return "", errors.New("the value of CanonicalizeMaxDots is not a number")
+	}
+	if strings.Count(name, ".") > maxDots {
+		return name, nil
+	}
+	for _, domain := range words(strings.Join(s.found["canonicaldomains"], " ")) {
+		if strings.EqualFold(domain, "none") {
+			break
+		}
+		if s.config.env == nil {
+			return "", errors.New("the directive CanonicalDomains is not allowed here; use HostName")
+		}
+		if full := name + "." + strings.ToLower(strings.TrimSuffix(domain, ".")); s.config.env.Resolves(full + ".") {
+			return full, nil
+		}
+	}
+	if s.value("canonicalizefallbacklocal") != "" && !s.isOn("canonicalizefallbacklocal") {
+		return "", fmt.Errorf("none of CanonicalDomains has the name %s, and CanonicalizeFallbackLocal is off", name)
+	}
+	return name, nil
+}

@@ -1,0 +1,104 @@
+package openssh
+
+import (
+	"bytes"
+	"crypto/ed25519"
+	"crypto/x509"
+	"encoding/pem"
+	"errors"
+	"io"
+	"os"
+	"strings"
+
+	"golang.org/x/crypto/ssh"
+)
+
+// maxKeyFile bounds a file with keys, in bytes.
+const maxKeyFile = 256 << 10
+
+// Key is a private key, a public key whose private key may be in an agent, or a certificate.
+type Key struct {
+	// Public is nil for a locked key in a format that encrypts the public key too.
+	Public ssh.PublicKey
+	// Signer is nil unless the private key is available.
+	Signer ssh.Signer
+	// Locked means that the private key has a passphrase.
+	Locked bool
+}
+
+// ParseKeys returns the keys in a text: private keys in PEM blocks, and lines with public keys and
+// certificates. Anything else is ignored.
+func ParseKeys(text []byte) (keys []Key) {
+	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
+		signer, err := ssh.ParsePrivateKey(pem.EncodeToMemory(block))
+		if locked, ok := errors.AsType[*ssh.PassphraseMissingError](err); ok {
+			keys = append(keys, Key{Public: locked.PublicKey, Locked: true})
+		} else if err == nil {
+			keys = append(keys, Key{Public: signer.PublicKey(), Signer: signer})
+		}
+	}
+	for line := range bytes.Lines(text) {
+		if public, _, _, _, err := ssh.ParseAuthorizedKey(line); err == nil {
+			keys = append(keys, Key{Public: public})
+		}
+	}
+	return keys
+}
+
+// ReadKeyFile returns the content of a file with keys.
+func ReadKeyFile(name string) ([]byte, error) {
+	file, err := os.Open(name)
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	return io.ReadAll(io.LimitReader(file, maxKeyFile))
+}
+
+// KeysBeside returns the public key and the certificate that ssh looks for next to a key file, as text
+// for [ParseKeys]. Unreadable files are omitted.
+func KeysBeside(name string) (public, certificate []byte) {
+	name = strings.TrimSuffix(name, ".pub")
+	public, _ = ReadKeyFile(name + ".pub")
+	certificate, _ = ReadKeyFile(name + "-cert.pub")
+	return public, certificate
+}
+
+// ErrPassphrase means that a passphrase does not unlock a key.
+var ErrPassphrase = errors.New("the passphrase is wrong")
+
+// Unlock returns a private key in PEM form without its passphrase. The result is the same each time.
+func Unlock(text []byte, passphrase string) ([]byte, error) {
+	key, err := ssh.ParseRawPrivateKeyWithPassphrase(text, []byte(passphrase))
+	if errors.Is(err, x509.IncorrectPasswordError) || passphrase == "" {
+		return nil, ErrPassphrase
+	} else if err != nil {
+		return nil, err
+	}
+	if pointer, ok := key.(*ed25519.PrivateKey); ok {
+		key = *pointer
+	}
+	der, err := x509.MarshalPKCS8PrivateKey(key)
+	return pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}), err
+}
+
+// Certificate returns a key as a certificate, or nil.
+func Certificate(key ssh.PublicKey) *ssh.Certificate {
+	if key == nil {
+		return nil
+	}
+	parsed, _ := ssh.ParsePublicKey(key.Marshal()) // the keys of an agent have another type
+	certificate, _ := parsed.(*ssh.Certificate)
+	return certificate
+}
+
+// SameKey reports whether two keys, or the keys that they certify, are equal. A nil key equals none.
+func SameKey(a, b ssh.PublicKey) bool {
+	plain := func(key ssh.PublicKey) []byte {
+		if certificate := Certificate(key); certificate != nil {
+			key = certificate.Key
+		}
+		return key.Marshal()
+	}
+	return a != nil && b != nil && bytes.Equal(plain(a), plain(b))
+}
