@@ -135,12 +135,12 @@ func TestMayImport(t *testing.T) {
 	}{
 		{"transfer", "storage", false},
 		{"actors/internal/fetch", "storage", true},
-		{"actors/internal/fetch", "storage/dir", false},
+		{"actors/internal/fetch", "storage/backend/file", false},
 		{"actors", "actors/internal/job", true},
 		{"actors", "cluster", false},
 		{"actors", "cluster/placement", true},
 		{"actors", "node/peers", false},
-		{"node", "storage/s3", true},
+		{"node", "storage/backend/s3", true},
 		{"node", "storage/storagetest", false},
 		{"client", "node", false},
 		{"storage/backend", "transfer", false},
@@ -156,7 +156,7 @@ func TestMayImport(t *testing.T) {
 
 // owners are the folders that alone import a module.
 var owners = map[string][]string{
-	"github.com/minio/minio-go/v7":        {"storage/s3"},
+	"github.com/minio/minio-go/v7":        {"storage/backend/s3"},
 	"github.com/asynkron/protoactor-go":   {"actors"},
 	"github.com/hashicorp/memberlist":     {"cluster"},
 	"github.com/prometheus/client_golang": {"node/metrics"},
@@ -170,7 +170,7 @@ var owners = map[string][]string{
 	"go.opentelemetry.io/otel":            {"actors", "node/otlp"},
 	"github.com/coreos/go-oidc":           {"node/issuers"},
 	"github.com/go-jose":                  {"node/issuers"},
-	"github.com/aws":                      {"storage/s3"},
+	"github.com/aws":                      {"storage/backend/s3"},
 }
 
 func TestModulesHaveOwners(t *testing.T) {

@@ -34,11 +34,11 @@ var notPlaces = map[string]string{
 	"storage/backend/ftp/reply.go readReply":         "the version in a status line",
 	"storage/backend/hf/list.go info":                "the type of an entry",
 	"storage/backend/web/autoindex/json.go info":     "the type of an entry",
-	"storage/s3/client.go newCore":                   "the address of an S3 server",
-	"storage/s3/config.go endpoint":                  "the address of an S3 server",
+	"storage/backend/s3/client.go newCore":           "the address of an S3 server",
+	"storage/backend/s3/config.go endpoint":          "the address of an S3 server",
 	"node/config/issuers.go IsProtectedURL":          "an OIDC issuer",
 	"node/config/statestore.go ParseStateStore":      "the state store",
-	"storage/s3/url.go ParseURL":                     "the state store",
+	"storage/backend/s3/url.go ParseURL":             "the state store",
 	"transfer/apply_mirrors.go concernsSource":       "the first part of an error code",
 }
 

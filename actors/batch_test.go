@@ -22,7 +22,6 @@ import (
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/backend/file"
-	"godwit/storage/dir"
 	"godwit/storage/pages"
 	"godwit/storage/storagetest"
 	"godwit/storage/syncio"
@@ -46,7 +45,7 @@ type batchFixture struct {
 
 func newBatchFixture(b *bubble, rate int64) *batchFixture {
 	b.Helper()
-	files, err := dir.OpenObjects(dir.Config{Buffers: storage.NewBufferPool(64 << 20)})
+	files, err := file.OpenObjects(file.Config{Buffers: backend.NewBufferPool(64 << 20)})
 	if err != nil {
 		b.Fatal(err)
 	}

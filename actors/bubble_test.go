@@ -19,7 +19,7 @@ import (
 	"godwit/actors/internal/job"
 	"godwit/actors/record"
 	recordpb "godwit/protos/godwit/record/v1"
-	"godwit/storage"
+	"godwit/storage/backend"
 	"godwit/storage/storagetest"
 	"godwit/transfer"
 	"godwit/transfer/content"
@@ -60,11 +60,11 @@ func inBubble(t *testing.T, parts int, test func(b *bubble)) {
 }
 
 // fileLimits and s3Limits return the limits of a folder and of an object store, with small parts.
-func fileLimits() storage.Limits {
-	return storage.Limits{MinPart: 1, MaxPart: 1 << 30, Preferred: partSize, MaxParts: 10000, MaxPut: partSize, Checkpoint: time.Second}
+func fileLimits() backend.Limits {
+	return backend.Limits{MinPart: 1, MaxPart: 1 << 30, Preferred: partSize, MaxParts: 10000, MaxPut: partSize, Checkpoint: time.Second}
 }
 
-func s3Limits() storage.Limits {
+func s3Limits() backend.Limits {
 	l := fileLimits()
 	l.Buffered, l.Fenced, l.Checkpoint = true, true, 10*time.Second
 	return l
@@ -91,7 +91,7 @@ func (b *bubble) tryNode(ctx context.Context) (*actors.System, error) {
 	faults := &storagetest.Faults{Hook: b.hook}
 	cfg := actors.Config{
 		Node: "n1", Incarnation: fmt.Sprint("life-", b.lives), Records: faults.Records(b.records),
-		Backends: actorstest.Backends(b.source, map[string]storage.ObjectStore{"file": faults.Objects(b.objects)}),
+		Backends: actorstest.Backends(b.source, map[string]backend.ObjectStore{"file": faults.Objects(b.objects)}),
 		Sealer:   actorstest.Sealer{}, Meter: b.meter, Logger: slog.New(b.log),
 		Random: func() float64 { return 0.5 },
 	}

@@ -86,7 +86,7 @@ func (cp *comparer) destination(ctx context.Context, spec *request.Spec) (there 
 	return asDestination(info), err == nil
 }
 
-func asDestination(info storage.ObjectInfo) current.Destination {
+func asDestination(info backend.ObjectInfo) current.Destination {
 	there := current.Destination{Size: info.Size, Modified: info.ModTime, Changed: info.Changed, ETag: info.ETag, Token: info.Token}
 	if info.HasCRC64 {
 		there.Checksums = []content.Checksum{content.CRC64Checksum(info.CRC64)}
@@ -108,7 +108,7 @@ func (cp *comparer) readChecksums(ctx context.Context, spec *request.Spec, etag 
 	}
 	crc, digester := crc64nvme.New(), content.NewDigester(algorithms...)
 	for both := io.MultiWriter(crc, digester); err == nil && info.ETag == etag && ctx.Err() == nil; {
-		_, err = io.CopyN(both, body, storage.StreamBuffer)
+		_, err = io.CopyN(both, body, backend.StreamBuffer)
 	}
 	if !errors.Is(err, io.EOF) {
 		return nil
@@ -192,6 +192,6 @@ func (cp *comparer) describeSource(ctx context.Context, spec *request.Spec, req 
 }
 
 // result describes the object at the destination of a download.
-func (cp *comparer) result(ctx context.Context, d *request.Spec) (storage.ObjectInfo, error) {
+func (cp *comparer) result(ctx context.Context, d *request.Spec) (backend.ObjectInfo, error) {
 	return cp.stores.For(ctx).Of(d, d.Destination).Stat(ctx, places.Name(d.Destination))
 }

@@ -52,7 +52,7 @@ type Config struct {
 	Backends *backend.Resolver
 	// Buffers is the memory for content in flight, which the backends use too; 64 MiB by
 	// default.
-	Buffers *storage.BufferPool
+	Buffers *backend.BufferPool
 	Sealer  record.Sealer
 	// Access has the rules for what transfers and tasks may name; nil allows everything.
 	Access Access
@@ -173,7 +173,7 @@ func (c Config) withDefaults() (Config, error) {
 		c.SpoolURL = strings.TrimSuffix(c.SpoolURL, "/") + "/"
 	}
 	if c.Buffers == nil {
-		c.Buffers = storage.NewBufferPool(64 << 20)
+		c.Buffers = backend.NewBufferPool(64 << 20)
 	}
 	if c.Access == nil {
 		c.Access = allowAll{}

@@ -9,7 +9,6 @@ import (
 	"godwit/actors"
 	"godwit/actors/actorstest"
 	"godwit/actors/internal/watch"
-	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
@@ -154,7 +153,7 @@ func TestRandomAccess(t *testing.T) {
 	t.Run("S3", func(t *testing.T) { testRandomAccess(t, s3Limits()) })
 }
 
-func testRandomAccess(t *testing.T, limits storage.Limits) {
+func testRandomAccess(t *testing.T, limits backend.Limits) {
 	inBubble(t, 64, func(b *bubble) {
 		b.objects = actorstest.NewObjects(limits)
 		b.source.Script = func(int, backend.Request) actorstest.Answer {
@@ -216,7 +215,7 @@ func TestReadAtOnce(t *testing.T) {
 // TestContentChangesUnderReader changes the source during a read. The read aborts with the reason,
 // and the next read gets the new content.
 func TestContentChangesUnderReader(t *testing.T) {
-	for name, limits := range map[string]storage.Limits{"file": fileLimits(), "S3": s3Limits()} {
+	for name, limits := range map[string]backend.Limits{"file": fileLimits(), "S3": s3Limits()} {
 		t.Run(name, func(t *testing.T) {
 			inBubble(t, 64, func(b *bubble) {
 				b.objects = actorstest.NewObjects(limits)
@@ -253,7 +252,7 @@ func TestClusterRandomAccess(t *testing.T) {
 	t.Run("S3", func(t *testing.T) { testClusterRandomAccess(t, s3Limits()) })
 }
 
-func testClusterRandomAccess(t *testing.T, limits storage.Limits) {
+func testClusterRandomAccess(t *testing.T, limits backend.Limits) {
 	inCluster(t, 64, 3, func(c *testCluster) {
 		c.objects = actorstest.NewObjects(limits)
 		c.source.Script = func(int, backend.Request) actorstest.Answer {

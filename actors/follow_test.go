@@ -10,7 +10,6 @@ import (
 	"godwit/actors"
 	"godwit/actors/actorstest"
 	"godwit/actors/internal/watch"
-	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
@@ -31,7 +30,7 @@ func (b *bubble) readAll(sys *actors.System, offset int64) ([]byte, error) {
 // TestFollow opens a growing result at several offsets, both in stores that can be read before
 // publishing and in stores that cannot.
 func TestFollow(t *testing.T) {
-	for name, limits := range map[string]storage.Limits{"folder": fileLimits(), "objects": s3Limits()} {
+	for name, limits := range map[string]backend.Limits{"folder": fileLimits(), "objects": s3Limits()} {
 		for _, offset := range []int64{0, 1, partSize, 3*partSize - 1, 8 * partSize} {
 			t.Run(name, func(t *testing.T) {
 				inBubble(t, 8, func(b *bubble) {
@@ -131,7 +130,7 @@ func TestFollowNoResult(t *testing.T) {
 // end: immediately, or when the source has reported its size.
 func TestFollowBeyondTheEnd(t *testing.T) {
 	const size = 8 * partSize
-	for name, limits := range map[string]storage.Limits{"folder": fileLimits(), "objects": s3Limits()} {
+	for name, limits := range map[string]backend.Limits{"folder": fileLimits(), "objects": s3Limits()} {
 		t.Run(name, func(t *testing.T) {
 			inBubble(t, 8, func(b *bubble) {
 				b.objects = actorstest.NewObjects(limits)

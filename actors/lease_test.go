@@ -285,7 +285,7 @@ func (b *bubble) revoke() {
 // TestStopReleases stops a node while transfers run. The node must release its records and its
 // lease, and its next incarnation must not fetch stored data again.
 func TestStopReleases(t *testing.T) {
-	for name, limits := range map[string]storage.Limits{"folder": fileLimits(), "objects": s3Limits()} {
+	for name, limits := range map[string]backend.Limits{"folder": fileLimits(), "objects": s3Limits()} {
 		t.Run(name, func(t *testing.T) {
 			inBubble(t, 8, func(b *bubble) {
 				b.objects = actorstest.NewObjects(limits)

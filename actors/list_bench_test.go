@@ -10,7 +10,7 @@ import (
 	"godwit/actors"
 	"godwit/actors/actorstest"
 	"godwit/actors/internal/index"
-	"godwit/storage"
+	"godwit/storage/backend"
 	"godwit/storage/recordlog"
 	"godwit/transfer/request"
 )
@@ -58,7 +58,7 @@ func startWithIdleTransfers(b *testing.B, many int) *actors.System {
 	}
 	sys, err := actors.Start(b.Context(), actors.Config{
 		Node: "n1", Incarnation: "1", Records: records, Sealer: actorstest.Sealer{},
-		Backends: actorstest.Backends(actorstest.NewSource(1), map[string]storage.ObjectStore{"file": actorstest.NewObjects(fileLimits())}),
+		Backends: actorstest.Backends(actorstest.NewSource(1), map[string]backend.ObjectStore{"file": actorstest.NewObjects(fileLimits())}),
 	})
 	if err != nil {
 		b.Fatal(err)

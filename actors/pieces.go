@@ -10,6 +10,7 @@ import (
 	"godwit/actors/record"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	"godwit/storage"
+	"godwit/storage/backend"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 )
@@ -58,7 +59,7 @@ func (sh *sharer) servePiece(ctx context.Context, c *clusterpb.PieceCall) (*clus
 	if end == 0 {
 		return res, nil
 	}
-	body, err := sh.cfg.stores().At(place.FileURL(gen.Upload.Name)).ReadBack(ctx, storage.Upload(gen.Upload), end)
+	body, err := sh.cfg.stores().At(place.FileURL(gen.Upload.Name)).ReadBack(ctx, backend.Upload(gen.Upload), end)
 	if storage.KindOf(err) == storage.ErrNoUpload {
 		return &clusterpb.PieceResult{Idle: true}, nil // it was published, or removed, just now
 	}

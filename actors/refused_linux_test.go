@@ -9,7 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"godwit/actors/record"
-	"godwit/storage/dir"
+	"godwit/storage/backend/file"
 	"godwit/transfer/errcode"
 )
 
@@ -26,7 +26,7 @@ func TestRefusedDestinationsHaveCodesOfTheirOwn(t *testing.T) {
 	if err := unix.Mkfifo(filepath.Join(root, "pipe"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	files, err := dir.OpenObjects(dir.Config{Roots: []string{root}})
+	files, err := file.OpenObjects(file.Config{Roots: []string{root}})
 	if err != nil {
 		t.Fatal(err)
 	}

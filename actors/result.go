@@ -11,7 +11,6 @@ import (
 	"godwit/actors/internal/index"
 	"godwit/actors/internal/sets"
 	"godwit/actors/record"
-	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/content"
@@ -46,7 +45,7 @@ func requestHash(token string) string {
 
 // findResult marks the new transfer t as completed if the object at its destination is the result
 // of an earlier transfer with the same request.
-func (cr *creator) findResult(ctx context.Context, t *transfer.State, there storage.ObjectInfo) bool {
+func (cr *creator) findResult(ctx context.Context, t *transfer.State, there backend.ObjectInfo) bool {
 	hash := requestHash(t.Nonce)
 	if hash == "" || hash != requestHash(there.Token) || t.Spec.BodySource != "" {
 		return false

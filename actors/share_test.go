@@ -11,9 +11,8 @@ import (
 
 	"godwit/actors"
 	"godwit/actors/actorstest"
-	"godwit/storage"
 	"godwit/storage/backend"
-	"godwit/storage/s3"
+	"godwit/storage/backend/s3"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 	"godwit/transfer/remote"
@@ -208,7 +207,7 @@ func TestShareLittleMemory(t *testing.T) {
 	w := newWorld(t, "s3", size)
 	var err error
 	w.objects, err = s3.OpenObjects(s3.Config{
-		Endpoint: w.fake.Endpoint, Keys: s3.Keys{ID: "k", Secret: "s"}, Pool: storage.NewBufferPool(12 << 20),
+		Endpoint: w.fake.Endpoint, Keys: s3.Keys{ID: "k", Secret: "s"}, Pool: backend.NewBufferPool(12 << 20),
 	})
 	if err != nil {
 		t.Fatal(err)

@@ -6,21 +6,21 @@ import (
 	"godwit/actors/actorstest"
 	"godwit/actors/internal/ownership"
 	"godwit/actors/internal/places"
-	"godwit/storage"
+	"godwit/storage/backend"
 	"godwit/transfer/request"
 )
 
 // sited is a store at a server.
 type sited struct {
-	storage.ObjectStore
+	backend.ObjectStore
 	at string
 }
 
 func (s sited) Site() string                       { return s.at }
-func (s sited) At(site string) storage.ObjectStore { return sited{at: site} }
+func (s sited) At(site string) backend.ObjectStore { return sited{at: site} }
 
 func TestStoreIsThatOfTheRecord(t *testing.T) {
-	cfg := Config{guard: leaseGuard{&ownership.Guard{}}, Backends: actorstest.Backends(nil, map[string]storage.ObjectStore{"s3": sited{at: "http://here?"}, "file": nil})}
+	cfg := Config{guard: leaseGuard{&ownership.Guard{}}, Backends: actorstest.Backends(nil, map[string]backend.ObjectStore{"s3": sited{at: "http://here?"}, "file": nil})}
 	for name, tc := range map[string]struct {
 		spec request.Spec
 		site string
@@ -37,7 +37,7 @@ func TestStoreIsThatOfTheRecord(t *testing.T) {
 		}
 	}
 	for recorded, want := range map[string]string{"": "http://here?", "http://there?": "http://there?"} {
-		if got := cfg.stores().Of(&request.Spec{Site: recorded}, "s3://b/k").(storage.Sited).Site(); got != want {
+		if got := cfg.stores().Of(&request.Spec{Site: recorded}, "s3://b/k").(backend.Sited).Site(); got != want {
 			t.Errorf("recorded %q: store of %q", recorded, got)
 		}
 	}

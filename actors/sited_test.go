@@ -7,20 +7,20 @@ import (
 	"godwit/actors"
 	"godwit/actors/actorstest"
 	"godwit/actors/internal/places"
-	"godwit/storage"
+	"godwit/storage/backend"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
 )
 
 // server is the store of a process whose settings select an S3 server.
 type server struct {
-	storage.ObjectStore
+	backend.ObjectStore
 	site  string
-	sites map[string]storage.ObjectStore
+	sites map[string]backend.ObjectStore
 }
 
 func (s server) Site() string                       { return s.site }
-func (s server) At(site string) storage.ObjectStore { return s.sites[site] }
+func (s server) At(site string) backend.ObjectStore { return s.sites[site] }
 
 // A command without S3 settings resumes a transfer at the server where the transfer began. It must
 // contact no other server, so the test provides no store for the server that the command would
@@ -31,7 +31,7 @@ func TestSameCommandWithOtherSettings(t *testing.T) {
 		node := func(site string) *actors.System {
 			b.config = func(c *actors.Config) {
 				store := places.Stores{Backends: c.Backends}.At("file:///")
-				actorstest.UseStore(c.Backends, "file", server{store, site, map[string]storage.ObjectStore{private: store, other: store}})
+				actorstest.UseStore(c.Backends, "file", server{store, site, map[string]backend.ObjectStore{private: store, other: store}})
 			}
 			return b.node()
 		}

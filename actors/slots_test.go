@@ -9,7 +9,6 @@ import (
 
 	"godwit/actors"
 	"godwit/actors/actorstest"
-	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/storagetest"
 	"godwit/transfer"
@@ -109,7 +108,7 @@ func TestUpdateOfAWaiting(t *testing.T) {
 func TestSmallFilesWaitForTheDiskTogether(t *testing.T) {
 	for name, c := range map[string]struct {
 		slots, want int
-		limits      storage.Limits
+		limits      backend.Limits
 	}{
 		"files":         {32, 128, fileLimits()},
 		"reduced slots": {4, 4, fileLimits()},

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"godwit/storage/s3/s3test"
+	"godwit/storage/backend/s3/s3test"
 	"godwit/transfer"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"

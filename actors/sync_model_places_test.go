@@ -20,13 +20,11 @@ import (
 	"testing"
 	"time"
 
-	"godwit/storage"
 	"godwit/storage/backend"
 	s3backend "godwit/storage/backend/s3"
+	"godwit/storage/backend/s3/s3test"
 	"godwit/storage/backend/upload"
 	"godwit/storage/backend/walk"
-	"godwit/storage/s3"
-	"godwit/storage/s3/s3test"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
@@ -145,10 +143,10 @@ func (p bucketPlace) backend(l *life) backend.Backend {
 		}
 		return response, err
 	})
-	store, err := s3.OpenObjects(s3.Config{
+	store, err := s3backend.OpenObjects(s3backend.Config{
 		Endpoint:      "http://127.0.0.1:1",
-		Keys:          s3.Keys{ID: s3test.AccessKey, Secret: s3test.SecretKey},
-		Pool:          storage.NewBufferPool(64 << 20),
+		Keys:          s3backend.Keys{ID: s3test.AccessKey, Secret: s3test.SecretKey},
+		Pool:          backend.NewBufferPool(64 << 20),
 		WrapTransport: func(http.RoundTripper) http.RoundTripper { return serve },
 	})
 	if err != nil {

@@ -18,8 +18,7 @@ import (
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/backend/file"
-	"godwit/storage/dir"
-	"godwit/storage/s3/s3test"
+	"godwit/storage/backend/s3/s3test"
 	"godwit/storage/storagetest"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
@@ -139,7 +138,7 @@ type modelCase struct {
 	random   *rand.Rand
 	from, to modelPlace
 	faults   *sourceFaults
-	local    *dir.Objects
+	local    *file.Objects
 	options  modelOptions
 	owners   map[string]authorship
 	// unfinished is set from a command that has not succeeded until the next success.
@@ -151,7 +150,7 @@ type modelCase struct {
 func newModelCase(b *bubble, seed uint64) *modelCase {
 	c := &modelCase{bubble: b, seed: seed, random: rand.New(rand.NewPCG(seed, 0)), faults: &sourceFaults{}, owners: map[string]authorship{}}
 	var err error
-	if c.local, err = dir.OpenObjects(dir.Config{Buffers: storage.NewBufferPool(64 << 20)}); err != nil {
+	if c.local, err = file.OpenObjects(file.Config{Buffers: backend.NewBufferPool(64 << 20)}); err != nil {
 		b.Fatal(err)
 	}
 	fake := s3test.NewServer()

@@ -13,7 +13,7 @@ import (
 	"godwit/cluster/placement"
 	"godwit/internal/caller"
 	clusterpb "godwit/protos/godwit/cluster/v1"
-	"godwit/storage"
+	"godwit/storage/backend"
 	"godwit/transfer/request"
 )
 
@@ -41,7 +41,7 @@ func (s *System) watching(cfg Config) watch.Config {
 			return s.get(ctx, &message.Get{ID: id, Attached: true, SkipQueued: true})
 		},
 		List: s.pages, Sealer: cfg.Sealer, Piece: s.sharer.piece,
-		Destination: func(ctx context.Context, spec *request.Spec) (storage.ObjectStore, string) {
+		Destination: func(ctx context.Context, spec *request.Spec) (backend.ObjectStore, string) {
 			return cfg.stores().For(ctx).Of(spec, spec.Destination), places.Name(spec.Destination)
 		},
 	}

@@ -18,11 +18,12 @@ import (
 	"godwit/actors/record"
 	"godwit/internal/network"
 	"godwit/storage"
+	"godwit/storage/backend"
+	"godwit/storage/backend/file"
+	"godwit/storage/backend/s3"
+	"godwit/storage/backend/s3/s3test"
 	"godwit/storage/backend/web"
 	"godwit/storage/backend/webtest"
-	"godwit/storage/dir"
-	"godwit/storage/s3"
-	"godwit/storage/s3/s3test"
 	"godwit/storage/storagetest"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
@@ -36,9 +37,9 @@ type world struct {
 	origin  *webtest.Origin
 	client  *web.Client
 	records storage.RecordStore
-	objects storage.ObjectStore
+	objects backend.ObjectStore
 	// files are additional files, or nil.
-	files  storage.ObjectStore
+	files  backend.ObjectStore
 	scheme string
 	folder string
 	fake   *s3test.Fake
@@ -58,11 +59,11 @@ func newWorld(t *testing.T, scheme string, size int64) *world {
 		t: t, client: web.New(routes), scheme: scheme, records: storagetest.NewMemory(),
 		origin: webtest.New(t, webtest.Options{Size: size}),
 	}
-	pool := storage.NewBufferPool(64 << 20)
+	pool := backend.NewBufferPool(64 << 20)
 	switch scheme {
 	case "file":
 		w.folder = t.TempDir()
-		w.objects, err = dir.OpenObjects(dir.Config{Buffers: pool})
+		w.objects, err = file.OpenObjects(file.Config{Buffers: pool})
 	case "s3":
 		w.fake = s3test.NewFake(t)
 		w.objects, err = s3.OpenObjects(s3.Config{Endpoint: w.fake.Endpoint, Keys: s3.Keys{ID: "k", Secret: "s"}, Pool: pool})
@@ -81,7 +82,7 @@ func (w *world) node(faults *storagetest.Faults) *actors.System {
 	if faults != nil {
 		records, objects = faults.Records(records), faults.Objects(objects)
 	}
-	stores := map[string]storage.ObjectStore{w.scheme: objects}
+	stores := map[string]backend.ObjectStore{w.scheme: objects}
 	if w.files != nil {
 		stores["file"] = w.files
 	}

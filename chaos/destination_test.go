@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 	"testing"
 
+	"godwit/storage/backend/s3/s3test"
 	"godwit/storage/backend/webtest"
-	"godwit/storage/s3/s3test"
 )
 
 // destination is the location of one result, with functions to inspect it.

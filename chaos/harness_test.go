@@ -22,7 +22,7 @@ import (
 	"godwit/chaos/nodes"
 	"godwit/client"
 	pb "godwit/protos/godwit/v1"
-	"godwit/storage/s3/s3test"
+	"godwit/storage/backend/s3/s3test"
 )
 
 // patience limits waits that could otherwise block forever. No test should take this long.

@@ -9,8 +9,8 @@ import (
 	"sync"
 	"testing"
 
+	"godwit/storage/backend/s3/s3test"
 	"godwit/storage/backend/webtest"
-	"godwit/storage/s3/s3test"
 )
 
 // TestKillPutToS3 kills a command that sends a file to a bucket after some of the parts have

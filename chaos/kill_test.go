@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"godwit/chaos/nodes"
+	"godwit/storage/backend/s3/s3test"
 	"godwit/storage/backend/webtest"
-	"godwit/storage/s3/s3test"
 )
 
 const (

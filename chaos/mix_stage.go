@@ -15,7 +15,7 @@ import (
 	"godwit/chaos/proxy"
 	"godwit/chaos/servers"
 	pb "godwit/protos/godwit/v1"
-	"godwit/storage/s3/s3test"
+	"godwit/storage/backend/s3/s3test"
 )
 
 // prepare starts the servers, the nodes and everything else that the mix needs.

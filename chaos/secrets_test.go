@@ -11,8 +11,8 @@ import (
 
 	"godwit/client"
 	pb "godwit/protos/godwit/v1"
+	"godwit/storage/backend/s3/s3test"
 	"godwit/storage/backend/webtest"
-	"godwit/storage/s3/s3test"
 )
 
 // placed returns a distinct secret for each place that can hold one, so that a leak shows its

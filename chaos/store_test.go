@@ -7,8 +7,8 @@ import (
 
 	"godwit/client"
 	pb "godwit/protos/godwit/v1"
+	"godwit/storage/backend/s3/s3test"
 	"godwit/storage/backend/webtest"
-	"godwit/storage/s3/s3test"
 )
 
 // denials are stores that deny writes, each with a different error.

@@ -22,9 +22,9 @@ import (
 	recordpb "godwit/protos/godwit/record/v1"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/ftp/ftptest"
+	"godwit/storage/backend/s3/s3test"
 	"godwit/storage/backend/sftp/sftptest"
 	"godwit/storage/backend/webtest"
-	"godwit/storage/s3/s3test"
 )
 
 // threeNodes starts a cluster whose state is in the store that it returns.

@@ -9,8 +9,8 @@ import (
 	"godwit/chaos/nodes"
 	"godwit/cluster/placement"
 	pb "godwit/protos/godwit/v1"
+	"godwit/storage/backend/s3/s3test"
 	"godwit/storage/backend/webtest"
-	"godwit/storage/s3/s3test"
 )
 
 // TestWarmSetOutlivesItsNode kills the node that runs a warm set while the set is

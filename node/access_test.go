@@ -10,7 +10,7 @@ import (
 
 	"godwit/node/config"
 	pb "godwit/protos/godwit/v1"
-	"godwit/storage/s3/s3test"
+	"godwit/storage/backend/s3/s3test"
 )
 
 // refusesEverywhere checks that a place is refused in every field that can name a file or object.

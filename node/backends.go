@@ -12,8 +12,6 @@ import (
 	"godwit/storage/backend/sftp"
 	"godwit/storage/backend/web"
 	"godwit/storage/backend/webdav"
-	"godwit/storage/dir"
-	"godwit/storage/s3"
 	"godwit/transfer/errcode"
 )
 
@@ -22,7 +20,7 @@ type SSH = callers.SSH
 
 // newResolver returns a resolver with all backends, using the settings of the node, of a namespace
 // or of one command. files is nil if the node may not use any files.
-func (n *Node) newResolver(rules access.Rules, routes *network.Routes, ssh SSH, hub hf.Config, objects *s3.Objects, files *dir.Objects) *backend.Resolver {
+func (n *Node) newResolver(rules access.Rules, routes *network.Routes, ssh SSH, hub hf.Config, objects *s3backend.Objects, files *file.Objects) *backend.Resolver {
 	config := routes.Config()
 	r := &backend.Resolver{Rules: urlRules(rules), Hidden: rules.Hidden, Remotes: n.remotes.In(rules.Namespace()), Personal: n.role.foreground}
 	if files != nil {

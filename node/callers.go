@@ -12,12 +12,11 @@ import (
 	"godwit/node/callers"
 	"godwit/node/gate"
 	"godwit/protos/godwit/v1/godwitv1connect"
-	"godwit/storage"
 	"godwit/storage/backend"
+	"godwit/storage/backend/file"
 	"godwit/storage/backend/hf"
-	"godwit/storage/dir"
-	"godwit/storage/s3"
-	"godwit/storage/s3/aws"
+	"godwit/storage/backend/s3"
+	"godwit/storage/backend/s3/aws"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 )
@@ -29,7 +28,7 @@ type Cookies = callers.Cookies
 func (cfg *EmbedConfig) ownSettings() (callers.Settings, callers.Secrets) {
 	s := callers.Settings{
 		SSH:   SSH{User: cfg.SSH.User, Agent: callers.Absolute(cfg.SSH.Agent)},
-		Netrc: callers.Absolute(cfg.Netrc), Trust: callers.OwnTrust(), Umask: dir.Umask(), Hub: hf.FromEnvironment(), Cookies: cfg.Cookies,
+		Netrc: callers.Absolute(cfg.Netrc), Trust: callers.OwnTrust(), Umask: file.Umask(), Hub: hf.FromEnvironment(), Cookies: cfg.Cookies,
 	}
 	for _, path := range cfg.SSH.KnownHosts {
 		s.SSH.KnownHosts = append(s.SSH.KnownHosts, callers.Absolute(path))
@@ -81,7 +80,7 @@ func (n *Node) openCaller(settings callers.Settings, secrets callers.Secrets) (*
 
 // openWaitingS3 returns a store whose requests are not sent and fail temporarily, so that a transfer
 // waits for its command.
-func openWaitingS3(pool *storage.BufferPool) (*s3.Objects, error) {
+func openWaitingS3(pool *backend.BufferPool) (*s3.Objects, error) {
 	cfg, err := s3.Config{Pool: pool}.WithSettings(aws.Settings{}, func(context.Context, aws.Server) (aws.Credentials, error) {
 		return aws.Credentials{}, &aws.CredentialsError{Message: "no running command has the settings of this transfer; run its command again", Temporary: true}
 	})

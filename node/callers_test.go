@@ -19,9 +19,9 @@ import (
 	"godwit/node/api"
 	"godwit/node/callers"
 	pb "godwit/protos/godwit/v1"
+	"godwit/storage/backend/s3/aws"
+	"godwit/storage/backend/s3/s3test"
 	"godwit/storage/backend/webtest"
-	"godwit/storage/s3/aws"
-	"godwit/storage/s3/s3test"
 )
 
 // testCommand is a command with settings of its own.

@@ -16,8 +16,10 @@ import (
 	"godwit/node/secret"
 	"godwit/node/statestore"
 	"godwit/storage"
-	"godwit/storage/dir"
-	"godwit/storage/s3"
+	"godwit/storage/backend"
+	"godwit/storage/backend/file"
+	"godwit/storage/backend/s3"
+	"godwit/storage/probe"
 )
 
 // Severity says how much a finding matters.
@@ -103,8 +105,8 @@ func (d *doctor) note(area, check string, err error, well string) {
 }
 
 // probed adds the checks of a probe.
-func (d *doctor) probed(area string, report storage.Report) {
-	severities := map[storage.Outcome]Severity{storage.ProbePass: SeverityOK, storage.ProbeWarn: SeverityWarning}
+func (d *doctor) probed(area string, report probe.Report) {
+	severities := map[probe.Outcome]Severity{probe.Pass: SeverityOK, probe.Warn: SeverityWarning}
 	for _, check := range report.Checks {
 		severity, known := severities[check.Outcome]
 		if !known {
@@ -206,7 +208,7 @@ func (d *doctor) stateStore(cfg config.Config, state config.StateStore) {
 		d.add(area, "reach", SeverityError, err.Error())
 		return
 	}
-	d.probed(area, storage.Probe(d.ctx, records, statestore.ProbePrefix))
+	d.probed(area, probe.Records(d.ctx, records, statestore.ProbePrefix))
 	if state.Dir != "" {
 		d.features(area, state.Dir)
 	}
@@ -217,13 +219,13 @@ func (d *doctor) stateStore(cfg config.Config, state config.StateStore) {
 func (d *doctor) fileRoots(cfg config.Config) {
 	for _, root := range cfg.FileRoots {
 		area := "files in " + root
-		files, err := dir.OpenObjects(dir.Config{Roots: []string{filepath.Clean(root)}})
+		files, err := file.OpenObjects(file.Config{Roots: []string{filepath.Clean(root)}})
 		if err != nil {
 			d.add(area, "open", SeverityError, err.Error())
 			continue
 		}
 		name := filepath.Join(root, ".godwit-probe-"+rand.Text())
-		d.probed(area, storage.ProbeObjects(d.ctx, files, name))
+		d.probed(area, probe.Parts(d.ctx, files, name))
 		// The store removes the probe if it can. Anything that remains belongs only to this check.
 		_ = os.Remove(name)
 		d.features(area, root)
@@ -253,7 +255,7 @@ func (d *doctor) buckets(state config.StateStore, buckets []string) {
 	if len(buckets) == 0 {
 		return
 	}
-	cfg, err := state.ObjectConfig(storage.NewBufferPool(int64(config.MinMemoryBudget)))
+	cfg, err := state.ObjectConfig(backend.NewBufferPool(int64(config.MinMemoryBudget)))
 	var objects *s3.Objects
 	if err == nil {
 		objects, err = s3.OpenObjects(cfg)
@@ -264,6 +266,6 @@ func (d *doctor) buckets(state config.StateStore, buckets []string) {
 	}
 	for _, bucket := range buckets {
 		name := path.Join(bucket, "godwit-probe-"+rand.Text())
-		d.probed("objects in "+bucket, storage.ProbeObjects(d.ctx, objects, name))
+		d.probed("objects in "+bucket, probe.Parts(d.ctx, objects, name))
 	}
 }

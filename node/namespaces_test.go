@@ -18,10 +18,10 @@ import (
 	"godwit/node/config"
 	"godwit/node/maintenance"
 	pb "godwit/protos/godwit/v1"
+	"godwit/storage/backend/s3/s3test"
 	"godwit/storage/backend/webtest"
 	"godwit/storage/pages"
 	"godwit/storage/recordlog"
-	"godwit/storage/s3/s3test"
 )
 
 // entries returns the paths below a folder, or the error of the listing.

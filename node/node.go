@@ -38,10 +38,10 @@ import (
 	"godwit/node/tlsconfig"
 	"godwit/storage"
 	"godwit/storage/backend"
+	"godwit/storage/backend/file"
 	"godwit/storage/backend/hf"
-	"godwit/storage/dir"
+	"godwit/storage/backend/s3"
 	"godwit/storage/pages"
-	"godwit/storage/s3"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
 	"godwit/transfer/remote"
@@ -71,8 +71,8 @@ type Node struct {
 	engine    *engine
 	access    access.Rules
 	objects   *s3.Objects
-	fileStore *dir.Objects
-	buffers   *storage.BufferPool
+	fileStore *file.Objects
+	buffers   *backend.BufferPool
 	routes    *network.Routes
 	backends  *backend.Resolver
 	// namespaces has the settings of namespaces. scopes has the resources that their work may use.

@@ -11,8 +11,8 @@ import (
 
 	"godwit/node/config"
 	pb "godwit/protos/godwit/v1"
+	"godwit/storage/backend/s3/s3test"
 	"godwit/storage/backend/webtest"
-	"godwit/storage/s3/s3test"
 )
 
 var parityTransfers = []parityLine{

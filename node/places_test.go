@@ -12,7 +12,7 @@ import (
 	"godwit/client"
 	"godwit/node/config"
 	pb "godwit/protos/godwit/v1"
-	"godwit/storage/s3/s3test"
+	"godwit/storage/backend/s3/s3test"
 )
 
 // lists checks the recursive listing of a URL. An error is written as "!" and its code.

@@ -12,16 +12,15 @@ import (
 	"godwit/node/teams"
 	"godwit/storage"
 	s3backend "godwit/storage/backend/s3"
-	"godwit/storage/s3"
 	"godwit/transfer/namespace"
 	"godwit/transfer/remote"
 )
 
 // s3Config returns the settings of the S3 driver. A service treats the S3 endpoints that callers
 // name like web servers: its egress rules and its proxy apply to them.
-func (n *Node) s3Config(ns string, reach network.Config, objects *s3.Objects) s3backend.Config {
+func (n *Node) s3Config(ns string, reach network.Config, objects *s3backend.Objects) s3backend.DriverConfig {
 	transport := network.NewTransport(reach, "https")
-	return s3backend.Config{
+	return s3backend.DriverConfig{
 		Store: objects, Remotes: n.remotes.In(ns), Personal: n.role.foreground, NoIdentity: ns != namespace.Default,
 		Dial: func(ctx context.Context, address string) (net.Conn, error) {
 			return transport.Dial(ctx, remote.Network{}, address)

@@ -21,10 +21,10 @@ import (
 	"godwit/node/maintenance"
 	"godwit/node/secret"
 	pb "godwit/protos/godwit/v1"
+	"godwit/storage/backend/s3/s3test"
 	"godwit/storage/backend/sftp/sftptest"
 	"godwit/storage/backend/webtest"
 	"godwit/storage/recordlog"
-	"godwit/storage/s3/s3test"
 	"godwit/transfer/remote"
 )
 

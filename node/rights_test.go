@@ -9,8 +9,8 @@ import (
 
 	"godwit/node/config"
 	pb "godwit/protos/godwit/v1"
+	"godwit/storage/backend/s3/s3test"
 	"godwit/storage/backend/webtest"
-	"godwit/storage/s3/s3test"
 )
 
 // The permission to put objects is enough to store results in S3, both new results and results that

@@ -7,8 +7,8 @@ import (
 
 	"godwit/node/config"
 	pb "godwit/protos/godwit/v1"
+	"godwit/storage/backend/s3/s3test"
 	"godwit/storage/backend/webtest"
-	"godwit/storage/s3/s3test"
 )
 
 // A transfer to S3 resumes at the server where it was created, regardless of the settings of a

@@ -5,8 +5,8 @@ import (
 	"path/filepath"
 
 	"godwit/node/config"
-	"godwit/storage"
-	"godwit/storage/dir"
+	"godwit/storage/backend"
+	"godwit/storage/backend/file"
 )
 
 // openStores opens the stores for results. The file store is omitted if no files are allowed.
@@ -14,7 +14,7 @@ func (n *Node) openStores() (err error) {
 	if n.state, err = config.ParseStateStore(n.cfg.StateStore); err != nil {
 		return err
 	}
-	n.buffers = storage.NewBufferPool(int64(n.cfg.MemoryBudget))
+	n.buffers = backend.NewBufferPool(int64(n.cfg.MemoryBudget))
 	n.metrics.Use(n.cfg.Slots, n.buffers, append([]string{n.cfg.DataDir}, n.cfg.FileRoots...))
 	open := n.state.OpenObjects
 	if n.role.foreground {
@@ -45,7 +45,7 @@ func (n *Node) openFiles() error {
 	case len(roots) == 0:
 		return nil
 	}
-	files, err := dir.OpenObjects(dir.Config{Roots: roots, Buffers: n.buffers})
+	files, err := file.OpenObjects(file.Config{Roots: roots, Buffers: n.buffers})
 	if err != nil {
 		return &config.Error{Key: "file-root", Message: "cannot be opened", Err: err}
 	}

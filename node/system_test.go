@@ -18,8 +18,8 @@ import (
 
 	"godwit/node/config"
 	pb "godwit/protos/godwit/v1"
+	"godwit/storage/backend/s3/s3test"
 	"godwit/storage/backend/webtest"
-	"godwit/storage/s3/s3test"
 )
 
 // Every series exists before the first transfer.

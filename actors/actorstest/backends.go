@@ -1,13 +1,12 @@
 package actorstest
 
 import (
-	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/backend/objects"
 )
 
 // Backends returns a resolver with a backend for HTTP, which may be nil, and stores by URL scheme.
-func Backends(web backend.Backend, stores map[string]storage.ObjectStore) *backend.Resolver {
+func Backends(web backend.Backend, stores map[string]backend.ObjectStore) *backend.Resolver {
 	r := &backend.Resolver{}
 	if web != nil {
 		UseSource(r, web)
@@ -36,9 +35,9 @@ func UseUploads(r *backend.Resolver, w backend.StreamWriter) {
 }
 
 // UseStore registers a store for a URL scheme.
-func UseStore(r *backend.Resolver, scheme string, store storage.ObjectStore) {
+func UseStore(r *backend.Resolver, scheme string, store backend.ObjectStore) {
 	r.Register(func(at backend.Location) (backend.Backend, error) {
-		if sited, ok := store.(storage.Sited); ok && at.Site != "" {
+		if sited, ok := store.(backend.Sited); ok && at.Site != "" {
 			return objects.Backend{Store: sited.At(at.Site)}, nil
 		}
 		return objects.Backend{Store: store}, nil

@@ -14,12 +14,13 @@ import (
 	"github.com/minio/crc64nvme"
 
 	"godwit/storage"
+	"godwit/storage/backend"
 )
 
 // Objects is an object store in memory. It is safe for use by several
 // goroutines.
 type Objects struct {
-	limits storage.Limits
+	limits backend.Limits
 
 	mu        sync.Mutex
 	serial    int
@@ -36,19 +37,19 @@ type objectUpload struct {
 }
 
 type part struct {
-	storage.Part
+	backend.Part
 	data []byte
 }
 
 type object struct {
-	info storage.ObjectInfo
+	info backend.ObjectInfo
 	data []byte
 }
 
-var _ storage.ObjectStore = (*Objects)(nil)
+var _ backend.ObjectStore = (*Objects)(nil)
 
 // NewObjects returns an empty store with the given limits for parts.
-func NewObjects(limits storage.Limits) *Objects {
+func NewObjects(limits backend.Limits) *Objects {
 	return &Objects{limits: limits, uploads: map[string]*objectUpload{}, published: map[string]object{}}
 }
 
@@ -64,7 +65,7 @@ func (o *Objects) Publish(name string, data []byte) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	now := time.Now()
-	info := storage.ObjectInfo{Size: int64(len(data)), ModTime: now, Changed: now, ETag: fmt.Sprintf("%08x", crc32.ChecksumIEEE(data))}
+	info := backend.ObjectInfo{Size: int64(len(data)), ModTime: now, Changed: now, ETag: fmt.Sprintf("%08x", crc32.ChecksumIEEE(data))}
 	o.published[name] = object{info: info, data: data}
 }
 
@@ -98,23 +99,23 @@ func (o *Objects) Commits() int {
 	return o.commits
 }
 
-// Limits implements [storage.ObjectStore].
-func (o *Objects) Limits() storage.Limits { return o.limits }
+// Limits implements [backend.ObjectStore].
+func (o *Objects) Limits() backend.Limits { return o.limits }
 
-// Stat implements [storage.ObjectStore].
-func (o *Objects) Stat(_ context.Context, name string) (storage.ObjectInfo, error) {
+// Stat implements [backend.ObjectStore].
+func (o *Objects) Stat(_ context.Context, name string) (backend.ObjectInfo, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	obj, ok := o.published[name]
 	if !ok {
-		return storage.ObjectInfo{}, fail("stat", name, storage.ErrNotFound)
+		return backend.ObjectInfo{}, fail("stat", name, storage.ErrNotFound)
 	}
 	return obj.info, nil
 }
 
-// Begin implements [storage.ObjectStore]. A fenced store gives each upload a unique id; other
+// Begin implements [backend.ObjectStore]. A fenced store gives each upload a unique id; other
 // stores derive the id from the token.
-func (o *Objects) Begin(_ context.Context, name string, opts storage.BeginOptions) (storage.Upload, error) {
+func (o *Objects) Begin(_ context.Context, name string, opts backend.BeginOptions) (backend.Upload, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if opts.Retry {
@@ -126,32 +127,32 @@ func (o *Objects) Begin(_ context.Context, name string, opts storage.BeginOption
 		id = fmt.Sprintf("%s#%d", opts.Token, o.serial)
 	}
 	if _, ok := o.uploads[id]; ok {
-		return storage.Upload{}, fail("begin", name, storage.ErrInvalid)
+		return backend.Upload{}, fail("begin", name, storage.ErrInvalid)
 	}
 	o.uploads[id] = &objectUpload{name: name, token: opts.Token, parts: map[int]part{}, flushed: map[int64][]byte{}}
-	return storage.Upload{Name: name, ID: id}, nil
+	return backend.Upload{Name: name, ID: id}, nil
 }
 
-// ListParts implements [storage.ObjectStore].
-func (o *Objects) ListParts(_ context.Context, up storage.Upload) ([]storage.Part, error) {
+// ListParts implements [backend.ObjectStore].
+func (o *Objects) ListParts(_ context.Context, up backend.Upload) ([]backend.Part, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	u, ok := o.uploads[up.ID]
 	if !ok {
 		return nil, fail("list parts", up.Name, storage.ErrNoUpload)
 	}
-	var out []storage.Part
+	var out []backend.Part
 	for _, n := range slices.Sorted(maps.Keys(u.parts)) {
 		out = append(out, u.parts[n].Part)
 	}
 	return out, nil
 }
 
-// Sync implements [storage.ObjectStore].
-func (o *Objects) Sync(context.Context, storage.Upload) error { return nil }
+// Sync implements [backend.ObjectStore].
+func (o *Objects) Sync(context.Context, backend.Upload) error { return nil }
 
-// ReadBack implements [storage.ObjectStore].
-func (o *Objects) ReadBack(_ context.Context, up storage.Upload, size int64) (io.ReadCloser, error) {
+// ReadBack implements [backend.ObjectStore].
+func (o *Objects) ReadBack(_ context.Context, up backend.Upload, size int64) (io.ReadCloser, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	u, ok := o.uploads[up.ID]
@@ -211,8 +212,8 @@ func (u *objectUpload) join() []byte {
 	}
 }
 
-// Complete implements [storage.ObjectStore].
-func (o *Objects) Complete(_ context.Context, up storage.Upload, parts []storage.Part, opts storage.CompleteOptions) (storage.ObjectInfo, error) {
+// Complete implements [backend.ObjectStore].
+func (o *Objects) Complete(_ context.Context, up backend.Upload, parts []backend.Part, opts backend.CompleteOptions) (backend.ObjectInfo, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	there, exists := o.published[up.Name]
@@ -222,28 +223,28 @@ func (o *Objects) Complete(_ context.Context, up storage.Upload, parts []storage
 	u, ok := o.uploads[up.ID]
 	switch {
 	case !ok:
-		return storage.ObjectInfo{}, fail("complete", up.Name, storage.ErrNoUpload)
+		return backend.ObjectInfo{}, fail("complete", up.Name, storage.ErrNoUpload)
 	case exists && !opts.Replace:
-		return storage.ObjectInfo{}, fail("complete", up.Name, storage.ErrExists)
+		return backend.ObjectInfo{}, fail("complete", up.Name, storage.ErrExists)
 	}
 	for _, p := range parts {
 		if u.parts[p.Number].Part != p {
-			return storage.ObjectInfo{}, fail("complete", up.Name, storage.ErrPartLost)
+			return backend.ObjectInfo{}, fail("complete", up.Name, storage.ErrPartLost)
 		}
 	}
 	data := u.join()
 	if int64(len(data)) != opts.Size || crc64nvme.Checksum(data) != opts.CRC64 {
-		return storage.ObjectInfo{}, fail("complete", up.Name, storage.ErrCorrupt)
+		return backend.ObjectInfo{}, fail("complete", up.Name, storage.ErrCorrupt)
 	}
 	now := time.Now()
-	info := storage.ObjectInfo{Size: opts.Size, ModTime: now, Changed: now, Token: opts.Token, CRC64: opts.CRC64, HasCRC64: true}
+	info := backend.ObjectInfo{Size: opts.Size, ModTime: now, Changed: now, Token: opts.Token, CRC64: opts.CRC64, HasCRC64: true}
 	o.published[up.Name] = object{info: info, data: data}
 	delete(o.uploads, up.ID)
 	return info, nil
 }
 
-// Put implements [storage.ObjectStore].
-func (o *Objects) Put(_ context.Context, name string, content []byte, opts storage.CompleteOptions) (storage.ObjectInfo, error) {
+// Put implements [backend.ObjectStore].
+func (o *Objects) Put(_ context.Context, name string, content []byte, opts backend.CompleteOptions) (backend.ObjectInfo, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	there, exists := o.published[name]
@@ -251,42 +252,42 @@ func (o *Objects) Put(_ context.Context, name string, content []byte, opts stora
 	case exists && there.info.Token == opts.Token:
 		return there.info, nil
 	case content == nil:
-		return storage.ObjectInfo{}, fail("put", name, storage.ErrNoUpload)
+		return backend.ObjectInfo{}, fail("put", name, storage.ErrNoUpload)
 	case exists && !opts.Replace:
-		return storage.ObjectInfo{}, fail("put", name, storage.ErrExists)
+		return backend.ObjectInfo{}, fail("put", name, storage.ErrExists)
 	case int64(len(content)) != opts.Size || crc64nvme.Checksum(content) != opts.CRC64:
-		return storage.ObjectInfo{}, fail("put", name, storage.ErrCorrupt)
+		return backend.ObjectInfo{}, fail("put", name, storage.ErrCorrupt)
 	}
 	now := time.Now()
-	info := storage.ObjectInfo{Size: opts.Size, ModTime: now, Changed: now, Token: opts.Token, CRC64: opts.CRC64, HasCRC64: true}
+	info := backend.ObjectInfo{Size: opts.Size, ModTime: now, Changed: now, Token: opts.Token, CRC64: opts.CRC64, HasCRC64: true}
 	o.published[name] = object{info: info, data: slices.Clone(content)}
 	return info, nil
 }
 
-// Abort implements [storage.ObjectStore].
-func (o *Objects) Abort(_ context.Context, up storage.Upload) error {
+// Abort implements [backend.ObjectStore].
+func (o *Objects) Abort(_ context.Context, up backend.Upload) error {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	delete(o.uploads, up.ID)
 	return nil
 }
 
-// Delete implements [storage.ObjectStore].
+// Delete implements [backend.ObjectStore].
 func (o *Objects) Delete(_ context.Context, name string) error {
 	o.Unpublish(name)
 	return nil
 }
 
-// Open implements [storage.ObjectStore].
-func (o *Objects) Open(_ context.Context, name string, offset int64) (io.ReadCloser, storage.ObjectInfo, error) {
+// Open implements [backend.ObjectStore].
+func (o *Objects) Open(_ context.Context, name string, offset int64) (io.ReadCloser, backend.ObjectInfo, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	obj, ok := o.published[name]
 	if !ok {
-		return nil, storage.ObjectInfo{}, fail("open", name, storage.ErrNotFound)
+		return nil, backend.ObjectInfo{}, fail("open", name, storage.ErrNotFound)
 	}
 	if offset > obj.info.Size {
-		return nil, storage.ObjectInfo{}, fail("open", name, storage.ErrInvalid)
+		return nil, backend.ObjectInfo{}, fail("open", name, storage.ErrInvalid)
 	}
 	return io.NopCloser(strings.NewReader(string(obj.data[offset:]))), obj.info, nil
 }

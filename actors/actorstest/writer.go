@@ -10,10 +10,11 @@ import (
 	"github.com/minio/crc64nvme"
 
 	"godwit/storage"
+	"godwit/storage/backend"
 )
 
-// OpenPart implements [storage.ObjectStore].
-func (o *Objects) OpenPart(_ context.Context, up storage.Upload, number int, offset, size int64) (storage.PartWriter, error) {
+// OpenPart implements [backend.ObjectStore].
+func (o *Objects) OpenPart(_ context.Context, up backend.Upload, number int, offset, size int64) (backend.PartSink, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if _, ok := o.uploads[up.ID]; !ok {
@@ -22,8 +23,8 @@ func (o *Objects) OpenPart(_ context.Context, up storage.Upload, number int, off
 	return &writer{objects: o, up: up, number: number, offset: offset, size: size}, nil
 }
 
-// ContinuePart implements [storage.ObjectStore].
-func (o *Objects) ContinuePart(_ context.Context, up storage.Upload, beginning storage.Part, size int64) (storage.PartWriter, error) {
+// ContinuePart implements [backend.ObjectStore].
+func (o *Objects) ContinuePart(_ context.Context, up backend.Upload, beginning backend.Part, size int64) (backend.PartSink, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	u, ok := o.uploads[up.ID]
@@ -42,7 +43,7 @@ func (o *Objects) ContinuePart(_ context.Context, up storage.Upload, beginning s
 // writer receives the bytes of one part.
 type writer struct {
 	objects      *Objects
-	up           storage.Upload
+	up           backend.Upload
 	number       int
 	offset, size int64
 	data         []byte
@@ -84,21 +85,21 @@ func (w *writer) Bytes() []byte {
 	return w.data
 }
 
-func (w *writer) Commit(ctx context.Context) (storage.Part, error) {
+func (w *writer) Commit(ctx context.Context) (backend.Part, error) {
 	if ctx.Err() != nil {
-		return storage.Part{}, fail("commit part", w.up.Name, storage.ErrUnavailable)
+		return backend.Part{}, fail("commit part", w.up.Name, storage.ErrUnavailable)
 	}
 	w.objects.mu.Lock()
 	defer w.objects.mu.Unlock()
 	u, ok := w.objects.uploads[w.up.ID]
 	if !ok {
-		return storage.Part{}, fail("commit part", w.up.Name, storage.ErrNoUpload)
+		return backend.Part{}, fail("commit part", w.up.Name, storage.ErrNoUpload)
 	}
 	if w.Len() == w.size {
 		w.objects.commits++
 	}
 	sum := crc64nvme.Checksum(w.data)
-	p := storage.Part{Number: w.number, Offset: w.offset, Size: w.Len(), ETag: fmt.Sprintf("%x", sum), CRC64: sum}
+	p := backend.Part{Number: w.number, Offset: w.offset, Size: w.Len(), ETag: fmt.Sprintf("%x", sum), CRC64: sum}
 	u.parts[w.number] = part{Part: p, data: w.data}
 	return p, nil
 }

@@ -22,10 +22,8 @@ import (
 	"godwit/actors/actorstest"
 	"godwit/internal/network"
 	"godwit/internal/seedtest"
-	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/backend/file"
-	"godwit/storage/dir"
 	"godwit/storage/storagetest"
 	"godwit/transfer"
 	"godwit/transfer/content"
@@ -88,8 +86,8 @@ func TestProperty(t *testing.T) {
 
 func (p subject) run(t *testing.T, cases int) {
 	w := &world{T: t, folder: t.TempDir(), network: network.Config{Policy: network.ForegroundPolicy()}}
-	buffers := storage.NewBufferPool(256 << 20)
-	files, err := dir.OpenObjects(dir.Config{Buffers: buffers})
+	buffers := backend.NewBufferPool(256 << 20)
+	files, err := file.OpenObjects(file.Config{Buffers: buffers})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -196,16 +194,16 @@ func writeSource(s *scenario, path string) error {
 // that moment would correctly send this third version. Files that are already open still see every
 // step of the change.
 type settledFiles struct {
-	*dir.Objects
+	*file.Objects
 	world *world
 }
 
-func (f settledFiles) Stat(ctx context.Context, name string) (storage.ObjectInfo, error) {
+func (f settledFiles) Stat(ctx context.Context, name string) (backend.ObjectInfo, error) {
 	defer f.holdChange(name)()
 	return f.Objects.Stat(ctx, name)
 }
 
-func (f settledFiles) Open(ctx context.Context, name string, offset int64) (io.ReadCloser, storage.ObjectInfo, error) {
+func (f settledFiles) Open(ctx context.Context, name string, offset int64) (io.ReadCloser, backend.ObjectInfo, error) {
 	defer f.holdChange(name)()
 	return f.Objects.Open(ctx, name, offset)
 }

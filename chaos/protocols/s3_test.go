@@ -11,8 +11,7 @@ import (
 
 	"godwit/actors"
 	s3backend "godwit/storage/backend/s3"
-	"godwit/storage/s3"
-	"godwit/storage/s3/s3test"
+	"godwit/storage/backend/s3/s3test"
 	"godwit/transfer/request"
 )
 
@@ -61,11 +60,11 @@ func (e exactLength) WriteHeader(status int) {
 func (e exactLength) Unwrap() http.ResponseWriter { return e.ResponseWriter }
 
 func useS3(w *world, cfg *actors.Config, url string) {
-	objects, err := s3.OpenObjects(s3.Config{Endpoint: url, Keys: s3.Keys{ID: "key", Secret: "secret"}, Pool: cfg.Buffers})
+	objects, err := s3backend.OpenObjects(s3backend.Config{Endpoint: url, Keys: s3backend.Keys{ID: "key", Secret: "secret"}, Pool: cfg.Buffers})
 	if err != nil {
 		w.Fatal(err)
 	}
-	cfg.Backends.Register(s3backend.Driver(s3backend.Config{Store: objects}), "s3")
+	cfg.Backends.Register(s3backend.Driver(s3backend.DriverConfig{Store: objects}), "s3")
 }
 
 var s3Up = subject{

@@ -18,7 +18,7 @@ import (
 	"time"
 
 	"godwit/storage/backend/placetest"
-	"godwit/storage/s3/s3test"
+	"godwit/storage/backend/s3/s3test"
 )
 
 // copyWorld runs godwit cp in the process of a test.

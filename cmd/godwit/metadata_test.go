@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"godwit/storage/dir"
+	"godwit/storage/backend/file"
 	"godwit/transfer/syncs"
 )
 
@@ -208,7 +208,7 @@ func TestCopiesAreNotMoreOpenThanTheirSources(t *testing.T) {
 		w.succeeds(t, append([]string{"sync", source, synced}, flags...)...)
 		for _, name := range slices.Sorted(maps.Keys(modes)) {
 			w.succeeds(t, append([]string{"cp", source + name, copied + "/", "--if-exists=overwrite"}, flags...)...)
-			want := modes[name] &^ dir.Umask()
+			want := modes[name] &^ file.Umask()
 			if a, b := statCopy(t, synced, name).Mode(), statCopy(t, copied, name).Mode(); a != want || b != want {
 				t.Errorf("%s%s: sync gives %v and cp %v, want %v", source, name, a, b, want)
 			}

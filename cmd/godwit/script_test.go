@@ -22,9 +22,9 @@ import (
 
 	"godwit/internal/cloudtest"
 	"godwit/node/config"
+	"godwit/storage/backend/s3/s3test"
 	"godwit/storage/backend/sftp/sftptest"
 	"godwit/storage/backend/webtest"
-	"godwit/storage/s3/s3test"
 )
 
 func TestMain(m *testing.M) {

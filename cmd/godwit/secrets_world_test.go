@@ -24,8 +24,8 @@ import (
 	"golang.org/x/crypto/ssh"
 
 	"godwit/storage/backend/ftp/ftptest"
+	"godwit/storage/backend/s3/s3test"
 	"godwit/storage/backend/sftp/sftptest"
-	"godwit/storage/s3/s3test"
 )
 
 // secretWorld has the servers and the environment of TestSecretsStaySecret.

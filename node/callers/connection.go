@@ -13,7 +13,7 @@ import (
 
 	"godwit/internal/panics"
 	"godwit/node/api"
-	"godwit/storage/s3/aws"
+	"godwit/storage/backend/s3/aws"
 )
 
 // Header names the command that makes a request.

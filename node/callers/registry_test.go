@@ -6,19 +6,18 @@ import (
 
 	"godwit/actors"
 	"godwit/actors/actorstest"
-	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/transfer/request"
 )
 
 // named is a store that identifies its owner.
 type named struct {
-	storage.ObjectStore
+	backend.ObjectStore
 	name string
 }
 
 func storesOf(name string) *backend.Resolver {
-	return actorstest.Backends(nil, map[string]storage.ObjectStore{"file": named{name: name}})
+	return actorstest.Backends(nil, map[string]backend.ObjectStore{"file": named{name: name}})
 }
 
 func TestWhoseSettingsATransferGets(t *testing.T) {

@@ -20,7 +20,7 @@ import (
 	"godwit/actors"
 	"godwit/internal/network/cookies"
 	"godwit/storage/backend/hf"
-	"godwit/storage/s3/aws"
+	"godwit/storage/backend/s3/aws"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
 )

@@ -7,9 +7,10 @@ import (
 	"strings"
 
 	"godwit/storage"
+	"godwit/storage/backend"
+	"godwit/storage/backend/s3"
 	"godwit/storage/pages"
 	"godwit/storage/recordlog"
-	"godwit/storage/s3"
 	"godwit/transfer/place"
 )
 
@@ -64,7 +65,7 @@ func (s StateStore) Pages(records storage.RecordStore) pages.Objects {
 
 // ObjectConfig returns the settings for s3:// sources and destinations, taken from the state store
 // or else from the AWS command line's configuration.
-func (s StateStore) ObjectConfig(pool *storage.BufferPool) (s3.Config, error) {
+func (s StateStore) ObjectConfig(pool *backend.BufferPool) (s3.Config, error) {
 	cfg := s.S3
 	cfg.Pool, cfg.Reserved = pool, s.HoldsObject
 	return cfg.WithEnvironment()
@@ -81,7 +82,7 @@ const StateFolder = "state"
 
 // OpenObjects opens the store of s3:// sources and destinations. Invalid AWS settings are not an
 // error here, because most commands never use S3; they only make requests to S3 fail.
-func (s StateStore) OpenObjects(pool *storage.BufferPool) (*s3.Objects, error) {
+func (s StateStore) OpenObjects(pool *backend.BufferPool) (*s3.Objects, error) {
 	var objects *s3.Objects
 	cfg, err := s.ObjectConfig(pool)
 	if err == nil {

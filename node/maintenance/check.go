@@ -12,6 +12,7 @@ import (
 	"godwit/actors/record"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
+	"godwit/storage/backend"
 	"godwit/storage/pages"
 	"godwit/transfer"
 	"godwit/transfer/completion"
@@ -65,7 +66,7 @@ type CheckConfig struct {
 	// Pages holds the pages of syncs; if nil, they are not checked.
 	Pages pages.Objects
 	// Objects are the stores by scheme, "file" and "s3".
-	Objects map[string]storage.PendingLister
+	Objects map[string]backend.PendingLister
 	// Spool is the folder of the spooled sources of uploads. Places are the folders that hold
 	// results. All are URLs that end in a slash. Check searches them for leftovers, and also the
 	// buckets that records name.

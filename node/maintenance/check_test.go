@@ -11,9 +11,10 @@ import (
 
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
-	"godwit/storage/dir"
-	"godwit/storage/s3"
-	"godwit/storage/s3/s3test"
+	"godwit/storage/backend"
+	"godwit/storage/backend/file"
+	"godwit/storage/backend/s3"
+	"godwit/storage/backend/s3/s3test"
 )
 
 // wrongKeyOpener fails to open any secret.
@@ -96,7 +97,7 @@ func TestEveryKindOfDamage(t *testing.T) {
 
 // testObjects is a store with a folder for results and one for spooled sources.
 type testObjects struct {
-	store          storage.PendingLister
+	store          backend.PendingLister
 	scheme         string
 	results, spool string
 	// age sets the times of all objects two days back.
@@ -111,7 +112,7 @@ func fileObjects(t *testing.T) *testObjects {
 			t.Fatal(err)
 		}
 	}
-	store, err := dir.OpenObjects(dir.Config{Roots: []string{p.results, p.spool}})
+	store, err := file.OpenObjects(file.Config{Roots: []string{p.results, p.spool}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -131,7 +132,7 @@ func fileObjects(t *testing.T) *testObjects {
 func s3Objects(t *testing.T) *testObjects {
 	fake := s3test.NewFake(t)
 	store, err := s3.OpenObjects(s3.Config{
-		Endpoint: fake.Endpoint, Keys: s3.Keys{ID: "k", Secret: "s"}, Pool: storage.NewBufferPool(64 << 20),
+		Endpoint: fake.Endpoint, Keys: s3.Keys{ID: "k", Secret: "s"}, Pool: backend.NewBufferPool(64 << 20),
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -142,9 +143,9 @@ func s3Objects(t *testing.T) *testObjects {
 }
 
 // beginUpload begins an upload and stores a part.
-func (p *testObjects) beginUpload(t *testing.T, name, token string) storage.Upload {
+func (p *testObjects) beginUpload(t *testing.T, name, token string) backend.Upload {
 	t.Helper()
-	up, err := p.store.Begin(t.Context(), name, storage.BeginOptions{Token: token, Size: storage.UnknownSize})
+	up, err := p.store.Begin(t.Context(), name, backend.BeginOptions{Token: token, Size: backend.UnknownSize})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -165,16 +166,16 @@ func (p *testObjects) beginUpload(t *testing.T, name, token string) storage.Uplo
 // publish writes a complete object.
 func (p *testObjects) publish(t *testing.T, name string) {
 	t.Helper()
-	up, err := p.store.Begin(t.Context(), name, storage.BeginOptions{Token: "whole"})
+	up, err := p.store.Begin(t.Context(), name, backend.BeginOptions{Token: "whole"})
 	if err == nil {
-		_, err = p.store.Complete(t.Context(), up, nil, storage.CompleteOptions{Token: "whole"})
+		_, err = p.store.Complete(t.Context(), up, nil, backend.CompleteOptions{Token: "whole"})
 	}
 	if err != nil {
 		t.Fatal(err)
 	}
 }
 
-func (p *testObjects) has(t *testing.T, up storage.Upload) bool {
+func (p *testObjects) has(t *testing.T, up backend.Upload) bool {
 	t.Helper()
 	_, err := p.store.LastModified(t.Context(), up)
 	if err != nil && !errors.Is(err, storage.ErrNoUpload) {
@@ -185,12 +186,12 @@ func (p *testObjects) has(t *testing.T, up storage.Upload) bool {
 
 func (p *testObjects) config(w *testStore) CheckConfig {
 	return CheckConfig{
-		Records: w.records, Objects: map[string]storage.PendingLister{p.scheme: p.store},
+		Records: w.records, Objects: map[string]backend.PendingLister{p.scheme: p.store},
 		Spool: p.scheme + "://" + p.spool + "/", Places: []string{p.scheme + "://" + p.results + "/"},
 	}
 }
 
-func download(id, phase, destination string, up storage.Upload) *recordpb.Transfer {
+func download(id, phase, destination string, up backend.Upload) *recordpb.Transfer {
 	return &recordpb.Transfer{
 		Id: id, Phase: phase, Spec: &recordpb.Spec{Direction: "DOWNLOAD", Destination: destination},
 		Generation: &recordpb.Generation{Upload: &recordpb.Upload{Name: up.Name, Id: up.ID}},
@@ -199,7 +200,7 @@ func download(id, phase, destination string, up storage.Upload) *recordpb.Transf
 
 // agedStore is a store whose clock is ahead of the times of its objects.
 type agedStore struct {
-	storage.PendingLister
+	backend.PendingLister
 	by time.Duration
 }
 
@@ -209,16 +210,16 @@ func (o *agedStore) Clock(ctx context.Context, place string) (time.Time, error) 
 }
 
 // undatedStore is a store that does not know when an upload was begun.
-type undatedStore struct{ storage.PendingLister }
+type undatedStore struct{ backend.PendingLister }
 
-func (u undatedStore) ListPending(ctx context.Context, place string, visit func(storage.Pending) error) error {
-	return u.PendingLister.ListPending(ctx, place, func(p storage.Pending) error {
+func (u undatedStore) ListPending(ctx context.Context, place string, visit func(backend.Pending) error) error {
+	return u.PendingLister.ListPending(ctx, place, func(p backend.Pending) error {
 		p.Changed = time.Time{}
 		return visit(p)
 	})
 }
 
-func (u undatedStore) LastModified(context.Context, storage.Upload) (time.Time, error) {
+func (u undatedStore) LastModified(context.Context, backend.Upload) (time.Time, error) {
 	return time.Time{}, nil
 }
 
@@ -226,13 +227,13 @@ func (u undatedStore) LastModified(context.Context, storage.Upload) (time.Time, 
 // they may be new.
 func TestUploadsWithoutADateAreLeftAlone(t *testing.T) {
 	p, w := s3Objects(t), newTestStore(t)
-	up, err := p.store.Begin(t.Context(), p.results+"/a", storage.BeginOptions{Token: "new"})
+	up, err := p.store.Begin(t.Context(), p.results+"/a", backend.BeginOptions{Token: "new"})
 	if err != nil {
 		t.Fatal(err)
 	}
-	w.put(kindTransfer, "a", download("a", "COMPLETED", "s3://"+p.results+"/a", storage.Upload{}))
+	w.put(kindTransfer, "a", download("a", "COMPLETED", "s3://"+p.results+"/a", backend.Upload{}))
 	cfg := p.config(w)
-	cfg.Objects, cfg.Repair, cfg.Unclaimed = map[string]storage.PendingLister{"s3": undatedStore{p.store}}, true, true
+	cfg.Objects, cfg.Repair, cfg.Unclaimed = map[string]backend.PendingLister{"s3": undatedStore{p.store}}, true, true
 	if r := check(t, cfg); len(r.Findings) > 0 || !p.has(t, up) {
 		t.Errorf("%+v", r)
 	}
@@ -244,7 +245,7 @@ func realObjects(t *testing.T) *testObjects {
 	server.Bucket(t, "results")
 	server.Bucket(t, "state")
 	store, err := s3.OpenObjects(s3.Config{
-		Endpoint: server.Endpoint, Keys: s3.Keys{ID: s3test.AccessKey, Secret: s3test.SecretKey}, Pool: storage.NewBufferPool(64 << 20),
+		Endpoint: server.Endpoint, Keys: s3.Keys{ID: s3test.AccessKey, Secret: s3test.SecretKey}, Pool: backend.NewBufferPool(64 << 20),
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -265,29 +266,29 @@ func leftovers(t *testing.T, p *testObjects) {
 	w := newTestStore(t)
 	resultName := func(name string) string { return p.results + "/" + name }
 	url := func(name string) string { return p.scheme + "://" + resultName(name) }
-	kept := map[string]storage.Upload{}
+	kept := map[string]backend.Upload{}
 	for _, phase := range []string{"RUNNING", "PAUSED", "FAILED", "COMPLETING"} {
 		kept[phase] = p.beginUpload(t, resultName("named."+phase+".iso"), "nonce.1")
 		w.put(kindTransfer, phase, download(phase, phase, url("named."+phase+".iso"), kept[phase]))
 	}
 	// Begun, but not recorded yet.
 	kept["begun"] = p.beginUpload(t, resultName("begun"), "nonce.1")
-	w.put(kindTransfer, "begun", download("begun", "RUNNING", url("begun"), storage.Upload{}))
-	maybe := download("maybe", "FAILED", url("maybe"), storage.Upload{})
+	w.put(kindTransfer, "begun", download("begun", "RUNNING", url("begun"), backend.Upload{}))
+	maybe := download("maybe", "FAILED", url("maybe"), backend.Upload{})
 	maybe.MaybeBegun = true
 	kept["maybe"] = p.beginUpload(t, resultName("maybe"), "nonce.1")
 	w.put(kindTransfer, "maybe", maybe)
 	kept["garbage"] = p.beginUpload(t, resultName("garbage"), "nonce.1")
-	garbage := download("garbage", "COMPLETED", url("garbage"), storage.Upload{})
+	garbage := download("garbage", "COMPLETED", url("garbage"), backend.Upload{})
 	garbage.Garbage = []*recordpb.Upload{{Name: kept["garbage"].Name, Id: kept["garbage"].ID}}
 	w.put(kindTransfer, "garbage", garbage)
 	long := resultName(strings.Repeat("long.", 48))
 	kept["long"] = p.beginUpload(t, long, "nonce.1")
-	w.put(kindTransfer, "long", download("long", "QUEUED", p.scheme+"://"+long, storage.Upload{}))
+	w.put(kindTransfer, "long", download("long", "QUEUED", p.scheme+"://"+long, backend.Upload{}))
 
 	p.publish(t, resultName("ended"))
 	orphan := p.beginUpload(t, resultName("ended"), "nonce.2")
-	w.put(kindTransfer, "ended", download("ended", "COMPLETED", url("ended"), storage.Upload{}))
+	w.put(kindTransfer, "ended", download("ended", "COMPLETED", url("ended"), backend.Upload{}))
 	stranger := p.beginUpload(t, resultName("stranger"), "nonce.1")
 
 	p.publish(t, p.spool+"/wanted")
@@ -342,11 +343,11 @@ func leftovers(t *testing.T, p *testObjects) {
 
 // hookStore calls a function at the first read of a record after the stores were listed.
 type hookStore struct {
-	storage.PendingLister
+	backend.PendingLister
 	do func()
 }
 
-func (m *hookStore) ListPending(ctx context.Context, place string, visit func(storage.Pending) error) error {
+func (m *hookStore) ListPending(ctx context.Context, place string, visit func(backend.Pending) error) error {
 	err := m.PendingLister.ListPending(ctx, place, visit)
 	if m.do != nil {
 		m.do()
@@ -379,7 +380,7 @@ func TestANodeGoesOnMeanwhile(t *testing.T) {
 	}
 }
 
-func (p *testObjects) touch(t *testing.T, up storage.Upload) {
+func (p *testObjects) touch(t *testing.T, up backend.Upload) {
 	t.Helper()
 	now := time.Now()
 	if err := os.Chtimes(filepath.Join(filepath.Dir(up.Name), up.ID), now, now); err != nil {

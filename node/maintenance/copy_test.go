@@ -16,9 +16,9 @@ import (
 	"godwit/internal/seedtest"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
+	"godwit/storage/backend/s3"
+	"godwit/storage/backend/s3/s3test"
 	"godwit/storage/recordlog"
-	"godwit/storage/s3"
-	"godwit/storage/s3/s3test"
 	"godwit/storage/storagetest"
 )
 

@@ -11,7 +11,8 @@ import (
 
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
-	"godwit/storage/dir"
+	"godwit/storage/backend"
+	"godwit/storage/backend/file"
 	"godwit/transfer"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
@@ -83,9 +84,9 @@ func (c *claims) add(t *recordpb.Transfer) {
 	}
 	into[destination] = true
 	if place.SchemeNamed(scheme).IsLocal() {
-		into[scheme+"://"+dir.CutName(name)] = true
+		into[scheme+"://"+file.CutName(name)] = true
 		if folder, err := filepath.EvalSymlinks(filepath.Dir(name)); err == nil {
-			into[scheme+"://"+dir.CutName(filepath.Join(folder, filepath.Base(name)))] = true
+			into[scheme+"://"+file.CutName(filepath.Join(folder, filepath.Base(name)))] = true
 		}
 	}
 }
@@ -102,7 +103,7 @@ const (
 	uploadUnclaimed
 )
 
-func (c *claims) classify(scheme string, p storage.Pending) uploadStatus {
+func (c *claims) classify(scheme string, p backend.Pending) uploadStatus {
 	is := func(set map[string]bool) bool {
 		return slices.ContainsFunc(p.Names, func(name string) bool { return set[scheme+"://"+name] })
 	}
@@ -118,8 +119,8 @@ func (c *claims) classify(scheme string, p storage.Pending) uploadStatus {
 // candidate is an object or upload that has been unchanged for a long time.
 type candidate struct {
 	scheme    string
-	pending   *storage.Pending
-	published *storage.Published
+	pending   *backend.Pending
+	published *backend.Published
 	// spooled reports that the candidate is in the spool of upload sources.
 	spooled bool
 }
@@ -241,7 +242,7 @@ func (c *checker) candidatesIn(ctx context.Context, at string) ([]candidate, err
 	var out []candidate
 	spooled := at == c.Spool
 	if spooled {
-		err = store.ListPublished(ctx, folder, func(p storage.Published) error {
+		err = store.ListPublished(ctx, folder, func(p backend.Published) error {
 			if now.Sub(p.Changed) >= minAge {
 				out = append(out, candidate{scheme: scheme, published: &p, spooled: true})
 			}
@@ -251,7 +252,7 @@ func (c *checker) candidatesIn(ctx context.Context, at string) ([]candidate, err
 	if err != nil {
 		return out, err
 	}
-	return out, store.ListPending(ctx, folder, func(p storage.Pending) error {
+	return out, store.ListPending(ctx, folder, func(p backend.Pending) error {
 		inSpool := c.Spool != "" && strings.HasPrefix(p.Upload.Name, place.NameInStore(c.Spool))
 		if now.Sub(p.Changed) < minAge || inSpool != spooled {
 			return nil
@@ -265,7 +266,7 @@ func (c *checker) candidatesIn(ctx context.Context, at string) ([]candidate, err
 }
 
 // isOld reports whether an upload exists and has been unchanged for a long time.
-func (c *checker) isOld(ctx context.Context, scheme string, p storage.Pending) (bool, error) {
+func (c *checker) isOld(ctx context.Context, scheme string, p backend.Pending) (bool, error) {
 	store := c.Objects[scheme]
 	now, err := store.Clock(ctx, p.Upload.Name)
 	if err != nil {

@@ -14,7 +14,7 @@ import (
 	"godwit/actors"
 	"godwit/cluster"
 	pb "godwit/protos/godwit/v1"
-	"godwit/storage"
+	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
@@ -102,7 +102,7 @@ func (m *Meter) histogram(name, help string, buckets []float64, labels ...string
 }
 
 // Use adds metrics for the limits of a node, and for the usage of its buffers and folders.
-func (m *Meter) Use(slots int, buffers *storage.BufferPool, folders []string) {
+func (m *Meter) Use(slots int, buffers *backend.BufferPool, folders []string) {
 	m.registry.MustRegister(newDiskSpace(folders))
 	m.gauge("godwit_slots", "Transfers that may run at a time.").WithLabelValues().Set(float64(slots))
 	m.gauge("godwit_memory_budget_bytes", "Memory for parts on their way.").WithLabelValues().Set(float64(buffers.Budget()))

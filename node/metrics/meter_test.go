@@ -9,13 +9,13 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"godwit/storage"
+	"godwit/storage/backend"
 )
 
 func TestMetricsAreTheDocumentedOnes(t *testing.T) {
 	descriptions := make(chan *prometheus.Desc, 256)
 	m := New("v")
-	m.Use(1, storage.NewBufferPool(1), nil)
+	m.Use(1, backend.NewBufferPool(1), nil)
 	m.registry.Describe(descriptions)
 	close(descriptions)
 	var got, want []string

@@ -12,7 +12,8 @@ import (
 	"godwit/actors/record"
 	"godwit/internal/retry"
 	"godwit/storage"
-	"godwit/storage/s3/answers"
+	"godwit/storage/backend/s3"
+	"godwit/storage/probe"
 	"godwit/transfer/errcode"
 )
 
@@ -37,7 +38,7 @@ func CheckReliable(ctx context.Context, records storage.RecordStore) error {
 	if err := CheckReadable(ctx, records); err != nil {
 		return err // it would refuse every check of a probe
 	}
-	report := storage.ProbeQuick(ctx, records, ProbePrefix)
+	report := probe.RecordsQuick(ctx, records, ProbePrefix)
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
@@ -48,9 +49,9 @@ func CheckReliable(ctx context.Context, records storage.RecordStore) error {
 	var failure *errcode.Error
 	for _, check := range report.Checks {
 		switch {
-		case check.Outcome == storage.ProbeFail:
+		case check.Outcome == probe.Fail:
 			broken = append(broken, check.Name+": "+check.Detail)
-		case check.Outcome == storage.ProbeUnknown && (failure == nil || isTemporary(failure)):
+		case check.Outcome == probe.Unknown && (failure == nil || isTemporary(failure)):
 			failure = record.StoreError(check.Err)
 		}
 	}
@@ -81,8 +82,8 @@ func Await(ctx context.Context, log *slog.Logger, step func() error) error {
 
 // isTemporary reports whether an error of the state store may end without a change of settings.
 func isTemporary(err error) bool {
-	var response *answers.ResponseError
-	if errors.As(err, &response) && response.Code == answers.CodeNoBucket || storage.KindOf(err) == storage.ErrGone {
+	var response *s3.ResponseError
+	if errors.As(err, &response) && response.Code == s3.CodeNoBucket || storage.KindOf(err) == storage.ErrGone {
 		return false
 	}
 	return errors.Is(err, &errcode.Error{Code: errcode.StoreUnavailable})

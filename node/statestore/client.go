@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"godwit/storage"
+	"godwit/storage/probe"
 )
 
 // Retries of one request. Callers that must succeed repeat it afterwards, with longer pauses.
@@ -28,7 +29,7 @@ type Client struct {
 
 var (
 	_ storage.RecordStore = (*Client)(nil)
-	_ storage.ClockSkewer = (*Client)(nil)
+	_ probe.ClockSkewer   = (*Client)(nil)
 )
 
 // NewClient returns a client of a store. All requests of a node should go through one client.
@@ -105,7 +106,7 @@ func (c *Client) Delete(ctx context.Context, key string, old storage.Version) er
 // ClockSkew implements [storage.ClockSkewer]. It fails with ErrUnsupported if the store does not.
 func (c *Client) ClockSkew(ctx context.Context) (time.Duration, error) {
 	const op = "clock skew"
-	clock, ok := c.store.(storage.ClockSkewer)
+	clock, ok := c.store.(probe.ClockSkewer)
 	if !ok {
 		return 0, &storage.Error{Op: op, Kind: storage.ErrUnsupported}
 	}

@@ -16,8 +16,9 @@ import (
 	"godwit/node/maintenance"
 	"godwit/node/secret"
 	"godwit/storage"
-	"godwit/storage/dir"
-	"godwit/storage/s3"
+	"godwit/storage/backend"
+	"godwit/storage/backend/file"
+	"godwit/storage/backend/s3"
 	"godwit/transfer/place"
 )
 
@@ -133,11 +134,11 @@ func (g *guessedKey) Open(name string, sealed []byte) ([]byte, error) {
 
 // addPlaces opens the stores in which a check searches for leftovers.
 func addPlaces(check *maintenance.CheckConfig, cfg config.Config, at config.StateStore, buckets []string) error {
-	objects, err := at.OpenObjects(storage.NewBufferPool(int64(config.MinMemoryBudget)))
+	objects, err := at.OpenObjects(backend.NewBufferPool(int64(config.MinMemoryBudget)))
 	if err != nil {
 		return err
 	}
-	check.Objects = map[string]storage.PendingLister{"s3": objects}
+	check.Objects = map[string]backend.PendingLister{"s3": objects}
 	for _, where := range buckets {
 		if name, isURL := place.ObjectName(where); isURL {
 			where = name
@@ -168,7 +169,7 @@ func addPlaces(check *maintenance.CheckConfig, cfg config.Config, at config.Stat
 	if len(roots) == 0 {
 		return nil
 	}
-	if check.Objects["file"], err = dir.OpenObjects(dir.Config{Roots: roots}); err != nil {
+	if check.Objects["file"], err = file.OpenObjects(file.Config{Roots: roots}); err != nil {
 		return &config.Error{Key: "file-root", Message: "cannot be opened", Err: err}
 	}
 	return nil

@@ -8,8 +8,8 @@ import (
 
 	"godwit/actors/record"
 	"godwit/node/config"
-	"godwit/storage"
-	"godwit/storage/s3"
+	"godwit/storage/backend"
+	"godwit/storage/backend/s3"
 )
 
 // TestTemporaryErrorsOfS3 checks which S3 responses make a node wait, both for records and for the
@@ -40,7 +40,7 @@ func TestTemporaryErrorsOfS3(t *testing.T) {
 			if _, err = records.Create(t.Context(), "k", []byte("1")); isTemporary(record.StoreError(err)) != tc.temporary {
 				t.Errorf("record: %v", err)
 			}
-			objects, err := state.OpenObjects(storage.NewBufferPool(int64(config.MinMemoryBudget)))
+			objects, err := state.OpenObjects(backend.NewBufferPool(int64(config.MinMemoryBudget)))
 			if err != nil {
 				t.Fatal(err)
 			}

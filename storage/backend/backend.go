@@ -7,7 +7,6 @@ import (
 	"net/http"
 	"time"
 
-	"godwit/storage"
 	"godwit/storage/backend/upload"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
@@ -29,7 +28,7 @@ type Location struct {
 	// Remote is the current state of the remote that Account names. The Resolver sets the field
 	// before it calls a Driver.
 	Remote *remote.Remote
-	// Site identifies the S3 server, in the form that storage.Sited uses. If it is "", the server
+	// Site identifies the S3 server, in the form that Sited uses. If it is "", the server
 	// from the current settings is used.
 	Site string
 	// Admitted reports that the URL has already passed the access rules, as the URLs of a transfer
@@ -84,7 +83,7 @@ type Backend interface {
 // PartWriter is a Backend that builds files from parts, which are written in any order.
 type PartWriter interface {
 	// Parts returns the store that builds and publishes files, and reads them back to resume.
-	Parts() storage.ObjectStore
+	Parts() ObjectStore
 }
 
 // StreamWriter is a Backend that sends files as a stream and resumes at the offset of the server.
@@ -168,9 +167,9 @@ type TimeChange struct {
 // Copier is a [PartWriter] whose server copies its own files, with the same credentials at both
 // ends. Errors are of type *storage.Error, like the errors of the store.
 type Copier interface {
-	// CopyFile publishes a copy of a file under a name, as [storage.ObjectStore.Put] does.
-	CopyFile(ctx context.Context, from storage.CopySource, name string, opts storage.CompleteOptions) (storage.ObjectInfo, error)
+	// CopyFile publishes a copy of a file under a name, as [backend.ObjectStore.Put] does.
+	CopyFile(ctx context.Context, from CopySource, name string, opts CompleteOptions) (ObjectInfo, error)
 	// CopyPart stores a range of a file as a part of an upload without checksums, and returns the
 	// ETag of the part.
-	CopyPart(ctx context.Context, from storage.CopySource, up storage.Upload, part storage.Part) (etag string, err error)
+	CopyPart(ctx context.Context, from CopySource, up Upload, part Part) (etag string, err error)
 }

@@ -12,11 +12,11 @@ import (
 // storeAtRemote is atRemote for a [PartWriter].
 type storeAtRemote struct {
 	atRemote
-	limits storage.Limits
+	limits Limits
 }
 
 // Parts implements [PartWriter].
-func (b storeAtRemote) Parts() storage.ObjectStore { return remoteParts{b.atRemote, b.limits} }
+func (b storeAtRemote) Parts() ObjectStore { return remoteParts{b.atRemote, b.limits} }
 
 // copierAtRemote is atRemote for a [Copier].
 type copierAtRemote struct{ storeAtRemote }
@@ -32,16 +32,16 @@ func (b copierAtRemote) copier(ctx context.Context, from, to string) (Copier, er
 }
 
 // CopyFile implements [Copier].
-func (b copierAtRemote) CopyFile(ctx context.Context, from storage.CopySource, name string, opts storage.CompleteOptions) (storage.ObjectInfo, error) {
+func (b copierAtRemote) CopyFile(ctx context.Context, from CopySource, name string, opts CompleteOptions) (ObjectInfo, error) {
 	copier, err := b.copier(ctx, from.Name, name)
 	if err != nil {
-		return storage.ObjectInfo{}, err
+		return ObjectInfo{}, err
 	}
 	return copier.CopyFile(ctx, from, name, opts)
 }
 
 // CopyPart implements [Copier].
-func (b copierAtRemote) CopyPart(ctx context.Context, from storage.CopySource, up storage.Upload, part storage.Part) (string, error) {
+func (b copierAtRemote) CopyPart(ctx context.Context, from CopySource, up Upload, part Part) (string, error) {
 	copier, err := b.copier(ctx, from.Name, up.Name)
 	if err != nil {
 		return "", err
@@ -52,11 +52,11 @@ func (b copierAtRemote) CopyPart(ctx context.Context, from storage.CopySource, u
 // remoteParts passes the calls that a remote allows to the remote's store.
 type remoteParts struct {
 	remote atRemote
-	limits storage.Limits
+	limits Limits
 }
 
 // store returns the store for a call about the file or object with a name.
-func (p remoteParts) store(ctx context.Context, name string, write bool) (storage.ObjectStore, error) {
+func (p remoteParts) store(ctx context.Context, name string, write bool) (ObjectStore, error) {
 	found, err := p.remote.named(ctx, name, write)
 	if err != nil {
 		return nil, err
@@ -83,7 +83,7 @@ func (b atRemote) named(ctx context.Context, name string, write bool) (Backend, 
 }
 
 // inStore calls do with the store for a name.
-func inStore[T any](ctx context.Context, p remoteParts, name string, write bool, do func(storage.ObjectStore) (T, error)) (T, error) {
+func inStore[T any](ctx context.Context, p remoteParts, name string, write bool, do func(ObjectStore) (T, error)) (T, error) {
 	store, err := p.store(ctx, name, write)
 	if err != nil {
 		var none T
@@ -92,53 +92,53 @@ func inStore[T any](ctx context.Context, p remoteParts, name string, write bool,
 	return do(store)
 }
 
-func (p remoteParts) Limits() storage.Limits { return p.limits }
+func (p remoteParts) Limits() Limits { return p.limits }
 
-func (p remoteParts) Stat(ctx context.Context, name string) (storage.ObjectInfo, error) {
-	return inStore(ctx, p, name, false, func(s storage.ObjectStore) (storage.ObjectInfo, error) { return s.Stat(ctx, name) })
+func (p remoteParts) Stat(ctx context.Context, name string) (ObjectInfo, error) {
+	return inStore(ctx, p, name, false, func(s ObjectStore) (ObjectInfo, error) { return s.Stat(ctx, name) })
 }
 
-func (p remoteParts) Open(ctx context.Context, name string, offset int64) (io.ReadCloser, storage.ObjectInfo, error) {
+func (p remoteParts) Open(ctx context.Context, name string, offset int64) (io.ReadCloser, ObjectInfo, error) {
 	store, err := p.store(ctx, name, false)
 	if err != nil {
-		return nil, storage.ObjectInfo{}, err
+		return nil, ObjectInfo{}, err
 	}
 	return store.Open(ctx, name, offset)
 }
 
-func (p remoteParts) Begin(ctx context.Context, name string, opts storage.BeginOptions) (storage.Upload, error) {
-	return inStore(ctx, p, name, true, func(s storage.ObjectStore) (storage.Upload, error) { return s.Begin(ctx, name, opts) })
+func (p remoteParts) Begin(ctx context.Context, name string, opts BeginOptions) (Upload, error) {
+	return inStore(ctx, p, name, true, func(s ObjectStore) (Upload, error) { return s.Begin(ctx, name, opts) })
 }
 
-func (p remoteParts) OpenPart(ctx context.Context, up storage.Upload, number int, offset, size int64) (storage.PartWriter, error) {
-	return inStore(ctx, p, up.Name, true, func(s storage.ObjectStore) (storage.PartWriter, error) {
+func (p remoteParts) OpenPart(ctx context.Context, up Upload, number int, offset, size int64) (PartSink, error) {
+	return inStore(ctx, p, up.Name, true, func(s ObjectStore) (PartSink, error) {
 		return s.OpenPart(ctx, up, number, offset, size)
 	})
 }
 
-func (p remoteParts) ContinuePart(ctx context.Context, up storage.Upload, beginning storage.Part, size int64) (storage.PartWriter, error) {
-	return inStore(ctx, p, up.Name, true, func(s storage.ObjectStore) (storage.PartWriter, error) {
+func (p remoteParts) ContinuePart(ctx context.Context, up Upload, beginning Part, size int64) (PartSink, error) {
+	return inStore(ctx, p, up.Name, true, func(s ObjectStore) (PartSink, error) {
 		return s.ContinuePart(ctx, up, beginning, size)
 	})
 }
 
-func (p remoteParts) ListParts(ctx context.Context, up storage.Upload) ([]storage.Part, error) {
-	return inStore(ctx, p, up.Name, false, func(s storage.ObjectStore) ([]storage.Part, error) { return s.ListParts(ctx, up) })
+func (p remoteParts) ListParts(ctx context.Context, up Upload) ([]Part, error) {
+	return inStore(ctx, p, up.Name, false, func(s ObjectStore) ([]Part, error) { return s.ListParts(ctx, up) })
 }
 
-func (p remoteParts) ReadBack(ctx context.Context, up storage.Upload, size int64) (io.ReadCloser, error) {
-	return inStore(ctx, p, up.Name, false, func(s storage.ObjectStore) (io.ReadCloser, error) { return s.ReadBack(ctx, up, size) })
+func (p remoteParts) ReadBack(ctx context.Context, up Upload, size int64) (io.ReadCloser, error) {
+	return inStore(ctx, p, up.Name, false, func(s ObjectStore) (io.ReadCloser, error) { return s.ReadBack(ctx, up, size) })
 }
 
-func (p remoteParts) Complete(ctx context.Context, up storage.Upload, parts []storage.Part, opts storage.CompleteOptions) (storage.ObjectInfo, error) {
-	return inStore(ctx, p, up.Name, true, func(s storage.ObjectStore) (storage.ObjectInfo, error) { return s.Complete(ctx, up, parts, opts) })
+func (p remoteParts) Complete(ctx context.Context, up Upload, parts []Part, opts CompleteOptions) (ObjectInfo, error) {
+	return inStore(ctx, p, up.Name, true, func(s ObjectStore) (ObjectInfo, error) { return s.Complete(ctx, up, parts, opts) })
 }
 
-func (p remoteParts) Put(ctx context.Context, name string, content []byte, opts storage.CompleteOptions) (storage.ObjectInfo, error) {
-	return inStore(ctx, p, name, true, func(s storage.ObjectStore) (storage.ObjectInfo, error) { return s.Put(ctx, name, content, opts) })
+func (p remoteParts) Put(ctx context.Context, name string, content []byte, opts CompleteOptions) (ObjectInfo, error) {
+	return inStore(ctx, p, name, true, func(s ObjectStore) (ObjectInfo, error) { return s.Put(ctx, name, content, opts) })
 }
 
-func (p remoteParts) Sync(ctx context.Context, up storage.Upload) error {
+func (p remoteParts) Sync(ctx context.Context, up Upload) error {
 	store, err := p.store(ctx, up.Name, false)
 	if err != nil {
 		return err
@@ -147,7 +147,7 @@ func (p remoteParts) Sync(ctx context.Context, up storage.Upload) error {
 }
 
 // Abort removes the parts of a transfer even from a remote that has become read-only.
-func (p remoteParts) Abort(ctx context.Context, up storage.Upload) error {
+func (p remoteParts) Abort(ctx context.Context, up Upload) error {
 	store, err := p.store(ctx, up.Name, false)
 	if err != nil {
 		return err

@@ -10,24 +10,24 @@ import (
 
 	"github.com/minio/crc64nvme"
 
-	"godwit/storage"
+	"godwit/storage/backend"
 	"godwit/transfer/content"
 )
 
 // testUpload is an object under construction: its planned content, and the parts that are stored.
 type testUpload struct {
 	f     ObjectFixture
-	up    storage.Upload
+	up    backend.Upload
 	token string
 	// content is the planned content of each part; parts are the stored ones.
 	content []string
-	parts   []storage.Part
+	parts   []backend.Part
 }
 
 // newTestUpload plans an object with a number of parts. All parts but the last have the store's
 // minimum size, and at least 64 KiB; the last part is shorter. The content is different each time.
 func newTestUpload(f ObjectFixture, name string, parts int) *testUpload {
-	b := &testUpload{f: f, up: storage.Upload{Name: name}, token: "t-" + rand.Text()}
+	b := &testUpload{f: f, up: backend.Upload{Name: name}, token: "t-" + rand.Text()}
 	size := max(int(f.Store.Limits().MinPart), 64<<10) + 1
 	for range parts - 1 {
 		b.content = append(b.content, pattern(size))
@@ -47,7 +47,7 @@ func begin(t *testing.T, f ObjectFixture, parts int) *testUpload {
 func (b *testUpload) begin(t *testing.T) {
 	t.Helper()
 	name := b.up.Name
-	b.up = must(b.f.Store.Begin(t.Context(), name, storage.BeginOptions{
+	b.up = must(b.f.Store.Begin(t.Context(), name, backend.BeginOptions{
 		Token: b.token, Size: b.size(), Metadata: content.Metadata{ContentType: "application/x-test"},
 	}))(t)
 	if b.up.Name != name || b.up.ID == "" {
@@ -75,8 +75,8 @@ func (b *testUpload) crc() uint64 {
 	return crc64nvme.Checksum([]byte(strings.Join(b.content, "")))
 }
 
-func (b *testUpload) options() storage.CompleteOptions {
-	return storage.CompleteOptions{Token: b.token, Size: b.size(), CRC64: b.crc()}
+func (b *testUpload) options() backend.CompleteOptions {
+	return backend.CompleteOptions{Token: b.token, Size: b.size(), CRC64: b.crc()}
 }
 
 // tryStore stores part n, counting from 0, and records it.
@@ -95,7 +95,7 @@ func (b *testUpload) tryStore(t *testing.T, n int) error {
 	if err != nil {
 		return err
 	}
-	want := storage.Part{
+	want := backend.Part{
 		Number: n + 1, Offset: b.offset(n), Size: size, ETag: part.ETag,
 		CRC64: crc64nvme.Checksum([]byte(b.content[n])),
 	}
@@ -107,10 +107,10 @@ func (b *testUpload) tryStore(t *testing.T, n int) error {
 }
 
 // recordPart stores a part in order, and replaces an older one with the same number.
-func (b *testUpload) recordPart(part storage.Part) {
-	b.parts = slices.DeleteFunc(b.parts, func(p storage.Part) bool { return p.Number == part.Number })
+func (b *testUpload) recordPart(part backend.Part) {
+	b.parts = slices.DeleteFunc(b.parts, func(p backend.Part) bool { return p.Number == part.Number })
 	b.parts = append(b.parts, part)
-	slices.SortFunc(b.parts, func(a, b storage.Part) int { return a.Number - b.Number })
+	slices.SortFunc(b.parts, func(a, b backend.Part) int { return a.Number - b.Number })
 }
 
 func (b *testUpload) store(t *testing.T, n int) {
@@ -127,7 +127,7 @@ func (b *testUpload) storeAll(t *testing.T) {
 	}
 }
 
-func (b *testUpload) complete(t *testing.T) storage.ObjectInfo {
+func (b *testUpload) complete(t *testing.T) backend.ObjectInfo {
 	t.Helper()
 	return must(b.f.Store.Complete(t.Context(), b.up, b.parts, b.options()))(t)
 }
@@ -144,7 +144,7 @@ func (b *testUpload) wantPublished(t *testing.T) {
 	wantContent(t, b.f.Store, b.up.Name, 0, strings.Join(b.content, ""))
 }
 
-func wantContent(t *testing.T, store storage.ObjectStore, name string, offset int64, want string) storage.ObjectInfo {
+func wantContent(t *testing.T, store backend.ObjectStore, name string, offset int64, want string) backend.ObjectInfo {
 	t.Helper()
 	body, info, err := store.Open(t.Context(), name, offset)
 	if err != nil {
@@ -168,7 +168,7 @@ func wantStream(t *testing.T, body io.ReadCloser, want string) {
 	}
 }
 
-func wantParts(t *testing.T, got, want []storage.Part) {
+func wantParts(t *testing.T, got, want []backend.Part) {
 	t.Helper()
 	if !slices.Equal(got, want) {
 		t.Fatalf("parts %+v, want %+v", got, want)

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"godwit/storage"
+	"godwit/storage/backend"
 )
 
 func objectEmpty(t *testing.T, f ObjectFixture) {
@@ -95,11 +96,11 @@ func objectReplace(t *testing.T, f ObjectFixture) {
 func objectWrongFacts(t *testing.T, f ObjectFixture) {
 	b := begin(t, f, 2)
 	b.storeAll(t)
-	for name, change := range map[string]func(*storage.CompleteOptions){
-		"checksum": func(o *storage.CompleteOptions) { o.CRC64 ^= 1 },
-		"longer":   func(o *storage.CompleteOptions) { o.Size++ },
-		"shorter":  func(o *storage.CompleteOptions) { o.Size-- },
-		"nothing":  func(o *storage.CompleteOptions) { o.Size, o.CRC64 = 0, 0 },
+	for name, change := range map[string]func(*backend.CompleteOptions){
+		"checksum": func(o *backend.CompleteOptions) { o.CRC64 ^= 1 },
+		"longer":   func(o *backend.CompleteOptions) { o.Size++ },
+		"shorter":  func(o *backend.CompleteOptions) { o.Size-- },
+		"nothing":  func(o *backend.CompleteOptions) { o.Size, o.CRC64 = 0, 0 },
 	} {
 		opts := b.options()
 		change(&opts)
@@ -133,10 +134,10 @@ func objectPartMissing(t *testing.T, f ObjectFixture) {
 	b.wantPublished(t)
 }
 
-func wholeCRC(parts []storage.Part) uint64 {
+func wholeCRC(parts []backend.Part) uint64 {
 	var crc uint64
 	for _, part := range parts {
-		crc = storage.CombineCRC64(crc, part.CRC64, part.Size)
+		crc = backend.CombineCRC64(crc, part.CRC64, part.Size)
 	}
 	return crc
 }
@@ -145,7 +146,7 @@ func wholeCRC(parts []storage.Part) uint64 {
 func objectPartStale(t *testing.T, f ObjectFixture) {
 	b := begin(t, f, 2)
 	b.storeAll(t)
-	stale, opts := append([]storage.Part(nil), b.parts...), b.options()
+	stale, opts := append([]backend.Part(nil), b.parts...), b.options()
 	b.content[0] = pattern(len(b.content[0]))
 	b.store(t, 0)
 	_, err := f.Store.Complete(t.Context(), b.up, stale, opts)

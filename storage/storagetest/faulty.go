@@ -5,6 +5,7 @@ import (
 	"io"
 
 	"godwit/storage"
+	"godwit/storage/backend"
 )
 
 // Records wraps a record store.
@@ -13,7 +14,7 @@ func (f *Faults) Records(rs storage.RecordStore) storage.RecordStore {
 }
 
 // Objects wraps an object store and its part writers, but not the streams of Open and ReadBack.
-func (f *Faults) Objects(store storage.ObjectStore) storage.ObjectStore {
+func (f *Faults) Objects(store backend.ObjectStore) backend.ObjectStore {
 	return &faultyObjects{f: f, os: store}
 }
 
@@ -56,65 +57,65 @@ func (r *faultyRecords) Delete(ctx context.Context, key string, old storage.Vers
 
 type faultyObjects struct {
 	f  *Faults
-	os storage.ObjectStore
+	os backend.ObjectStore
 }
 
-func (o *faultyObjects) Limits() storage.Limits { return o.os.Limits() }
+func (o *faultyObjects) Limits() backend.Limits { return o.os.Limits() }
 
-func (o *faultyObjects) Stat(ctx context.Context, name string) (storage.ObjectInfo, error) {
-	return do(ctx, o.f, OpStat, name, func() (storage.ObjectInfo, error) { return o.os.Stat(ctx, name) }, nil)
+func (o *faultyObjects) Stat(ctx context.Context, name string) (backend.ObjectInfo, error) {
+	return do(ctx, o.f, OpStat, name, func() (backend.ObjectInfo, error) { return o.os.Stat(ctx, name) }, nil)
 }
 
-func (o *faultyObjects) Begin(ctx context.Context, name string, opts storage.BeginOptions) (storage.Upload, error) {
-	return do(ctx, o.f, OpBegin, name, func() (storage.Upload, error) { return o.os.Begin(ctx, name, opts) }, nil)
+func (o *faultyObjects) Begin(ctx context.Context, name string, opts backend.BeginOptions) (backend.Upload, error) {
+	return do(ctx, o.f, OpBegin, name, func() (backend.Upload, error) { return o.os.Begin(ctx, name, opts) }, nil)
 }
 
-func (o *faultyObjects) OpenPart(ctx context.Context, up storage.Upload, number int, offset, size int64) (storage.PartWriter, error) {
-	return o.writer(ctx, up, func() (storage.PartWriter, error) { return o.os.OpenPart(ctx, up, number, offset, size) })
+func (o *faultyObjects) OpenPart(ctx context.Context, up backend.Upload, number int, offset, size int64) (backend.PartSink, error) {
+	return o.writer(ctx, up, func() (backend.PartSink, error) { return o.os.OpenPart(ctx, up, number, offset, size) })
 }
 
-func (o *faultyObjects) ContinuePart(ctx context.Context, up storage.Upload, beginning storage.Part, size int64) (storage.PartWriter, error) {
-	return o.writer(ctx, up, func() (storage.PartWriter, error) { return o.os.ContinuePart(ctx, up, beginning, size) })
+func (o *faultyObjects) ContinuePart(ctx context.Context, up backend.Upload, beginning backend.Part, size int64) (backend.PartSink, error) {
+	return o.writer(ctx, up, func() (backend.PartSink, error) { return o.os.ContinuePart(ctx, up, beginning, size) })
 }
 
 // writer wraps the writer that open returns.
-func (o *faultyObjects) writer(ctx context.Context, up storage.Upload, open func() (storage.PartWriter, error)) (storage.PartWriter, error) {
-	return do(ctx, o.f, OpOpenPart, up.Name, func() (storage.PartWriter, error) {
+func (o *faultyObjects) writer(ctx context.Context, up backend.Upload, open func() (backend.PartSink, error)) (backend.PartSink, error) {
+	return do(ctx, o.f, OpOpenPart, up.Name, func() (backend.PartSink, error) {
 		w, err := open()
 		if err != nil {
 			return nil, err
 		}
-		return &faultyWriter{PartWriter: w, ctx: ctx, f: o.f, name: up.Name}, nil
-	}, storage.PartWriter.Discard)
+		return &faultyWriter{PartSink: w, ctx: ctx, f: o.f, name: up.Name}, nil
+	}, backend.PartSink.Discard)
 }
 
-func (o *faultyObjects) ListParts(ctx context.Context, up storage.Upload) ([]storage.Part, error) {
-	return do(ctx, o.f, OpListParts, up.Name, func() ([]storage.Part, error) { return o.os.ListParts(ctx, up) }, nil)
+func (o *faultyObjects) ListParts(ctx context.Context, up backend.Upload) ([]backend.Part, error) {
+	return do(ctx, o.f, OpListParts, up.Name, func() ([]backend.Part, error) { return o.os.ListParts(ctx, up) }, nil)
 }
 
-func (o *faultyObjects) Sync(ctx context.Context, up storage.Upload) error {
+func (o *faultyObjects) Sync(ctx context.Context, up backend.Upload) error {
 	return act(ctx, o.f, OpSync, up.Name, func() error { return o.os.Sync(ctx, up) })
 }
 
-func (o *faultyObjects) ReadBack(ctx context.Context, up storage.Upload, size int64) (io.ReadCloser, error) {
+func (o *faultyObjects) ReadBack(ctx context.Context, up backend.Upload, size int64) (io.ReadCloser, error) {
 	return do(ctx, o.f, OpReadBack, up.Name, func() (io.ReadCloser, error) {
 		return o.os.ReadBack(ctx, up, size)
 	}, func(body io.ReadCloser) { _ = body.Close() })
 }
 
-func (o *faultyObjects) Put(ctx context.Context, name string, content []byte, opts storage.CompleteOptions) (storage.ObjectInfo, error) {
-	return do(ctx, o.f, OpPut, name, func() (storage.ObjectInfo, error) {
+func (o *faultyObjects) Put(ctx context.Context, name string, content []byte, opts backend.CompleteOptions) (backend.ObjectInfo, error) {
+	return do(ctx, o.f, OpPut, name, func() (backend.ObjectInfo, error) {
 		return o.os.Put(ctx, name, content, opts)
 	}, nil)
 }
 
-func (o *faultyObjects) Complete(ctx context.Context, up storage.Upload, parts []storage.Part, opts storage.CompleteOptions) (storage.ObjectInfo, error) {
-	return do(ctx, o.f, OpComplete, up.Name, func() (storage.ObjectInfo, error) {
+func (o *faultyObjects) Complete(ctx context.Context, up backend.Upload, parts []backend.Part, opts backend.CompleteOptions) (backend.ObjectInfo, error) {
+	return do(ctx, o.f, OpComplete, up.Name, func() (backend.ObjectInfo, error) {
 		return o.os.Complete(ctx, up, parts, opts)
 	}, nil)
 }
 
-func (o *faultyObjects) Abort(ctx context.Context, up storage.Upload) error {
+func (o *faultyObjects) Abort(ctx context.Context, up backend.Upload) error {
 	return act(ctx, o.f, OpAbort, up.Name, func() error { return o.os.Abort(ctx, up) })
 }
 
@@ -125,10 +126,10 @@ func (o *faultyObjects) Delete(ctx context.Context, name string) error {
 // opened has the results of Open except the error.
 type opened struct {
 	body io.ReadCloser
-	info storage.ObjectInfo
+	info backend.ObjectInfo
 }
 
-func (o *faultyObjects) Open(ctx context.Context, name string, offset int64) (io.ReadCloser, storage.ObjectInfo, error) {
+func (o *faultyObjects) Open(ctx context.Context, name string, offset int64) (io.ReadCloser, backend.ObjectInfo, error) {
 	result, err := do(ctx, o.f, OpOpen, name, func() (opened, error) {
 		body, info, err := o.os.Open(ctx, name, offset)
 		return opened{body, info}, err
@@ -138,7 +139,7 @@ func (o *faultyObjects) Open(ctx context.Context, name string, offset int64) (io
 
 // faultyWriter wraps a part writer. It keeps the context of OpenPart for ReadFrom, which has none.
 type faultyWriter struct {
-	storage.PartWriter
+	backend.PartSink
 	ctx  context.Context
 	f    *Faults
 	name string
@@ -147,10 +148,10 @@ type faultyWriter struct {
 // ReadFrom fails before it has read a byte, or after it has read all of them.
 func (w *faultyWriter) ReadFrom(r io.Reader) (int64, error) {
 	before := w.Len()
-	n, err := do(w.ctx, w.f, OpReadFrom, w.name, func() (int64, error) { return w.PartWriter.ReadFrom(r) }, nil)
+	n, err := do(w.ctx, w.f, OpReadFrom, w.name, func() (int64, error) { return w.PartSink.ReadFrom(r) }, nil)
 	return max(n, w.Len()-before), err
 }
 
-func (w *faultyWriter) Commit(ctx context.Context) (storage.Part, error) {
-	return do(ctx, w.f, OpCommit, w.name, func() (storage.Part, error) { return w.PartWriter.Commit(ctx) }, nil)
+func (w *faultyWriter) Commit(ctx context.Context) (backend.Part, error) {
+	return do(ctx, w.f, OpCommit, w.name, func() (backend.Part, error) { return w.PartSink.Commit(ctx) }, nil)
 }

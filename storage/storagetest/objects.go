@@ -8,14 +8,15 @@ import (
 	"time"
 
 	"godwit/storage"
+	"godwit/storage/backend"
 )
 
 // ObjectFixture is an implementation to test in [Objects].
 type ObjectFixture struct {
 	// Store is the store under test.
-	Store storage.ObjectStore
+	Store backend.ObjectStore
 	// Second is another instance for the same objects, as in another process.
-	Second storage.ObjectStore
+	Second backend.ObjectStore
 	// NewName returns an unused object name.
 	NewName func(t *testing.T) string
 	// Leftovers returns the names of unfinished uploads, partial files and journals.
@@ -24,10 +25,10 @@ type ObjectFixture struct {
 	BadNames []string
 	// Damage changes a stored part behind the store's back so that its checksum no longer matches.
 	// It is nil if the test cannot do that.
-	Damage func(t *testing.T, up storage.Upload, part storage.Part)
+	Damage func(t *testing.T, up backend.Upload, part backend.Part)
 }
 
-// Objects runs the conformance suite of [storage.ObjectStore]. Each subtest
+// Objects runs the conformance suite of [backend.ObjectStore]. Each subtest
 // calls open.
 func Objects(t *testing.T, open func(t *testing.T) ObjectFixture) {
 	for _, test := range []struct {
@@ -108,7 +109,7 @@ func objectInvisible(t *testing.T, f ObjectFixture) {
 	b := begin(t, f, 2)
 	invisible := func() {
 		t.Helper()
-		for _, store := range []storage.ObjectStore{f.Store, f.Second} {
+		for _, store := range []backend.ObjectStore{f.Store, f.Second} {
 			_, err := store.Stat(t.Context(), b.up.Name)
 			wantKind(t, err, storage.ErrNotFound)
 			_, _, err = store.Open(t.Context(), b.up.Name, 0)
@@ -131,8 +132,8 @@ func objectBeginAgain(t *testing.T, f ObjectFixture) {
 	b := begin(t, f, 1)
 	// The upload has no parts, because a caller whose Begin had an unknown outcome lacks the id
 	// that is needed to store any.
-	for _, store := range []storage.ObjectStore{f.Store, f.Second} {
-		b.up = must(store.Begin(t.Context(), b.up.Name, storage.BeginOptions{
+	for _, store := range []backend.ObjectStore{f.Store, f.Second} {
+		b.up = must(store.Begin(t.Context(), b.up.Name, backend.BeginOptions{
 			Token: b.token, Size: b.size(), Retry: true, Since: since,
 		}))(t)
 	}
@@ -144,7 +145,7 @@ func objectBeginAgain(t *testing.T, f ObjectFixture) {
 
 	// Retry without an earlier begin is a plain begin.
 	fresh := newTestUpload(f, f.NewName(t), 1)
-	fresh.up = must(f.Store.Begin(t.Context(), fresh.up.Name, storage.BeginOptions{
+	fresh.up = must(f.Store.Begin(t.Context(), fresh.up.Name, backend.BeginOptions{
 		Token: fresh.token, Size: fresh.size(), Retry: true, Since: since,
 	}))(t)
 	fresh.storeAll(t)
@@ -162,7 +163,7 @@ func objectTwoAttempts(t *testing.T, f ObjectFixture) {
 	second.begin(t)
 	second.storeAll(t)
 	third := newTestUpload(f, first.up.Name, 1)
-	third.up = must(f.Store.Begin(t.Context(), first.up.Name, storage.BeginOptions{
+	third.up = must(f.Store.Begin(t.Context(), first.up.Name, backend.BeginOptions{
 		Token: third.token, Size: third.size(), Retry: true, Since: time.Now(),
 	}))(t)
 	first.store(t, 1)
@@ -178,7 +179,7 @@ func objectTwoAttempts(t *testing.T, f ObjectFixture) {
 
 func objectBadNames(t *testing.T, f ObjectFixture) {
 	for _, name := range f.BadNames {
-		_, err := f.Store.Begin(t.Context(), name, storage.BeginOptions{Token: rand.Text(), Size: 1})
+		_, err := f.Store.Begin(t.Context(), name, backend.BeginOptions{Token: rand.Text(), Size: 1})
 		wantKind(t, err, storage.ErrInvalid)
 		_, err = f.Store.Stat(t.Context(), name)
 		wantKind(t, err, storage.ErrInvalid)
@@ -195,7 +196,7 @@ func objectEndedContext(t *testing.T, f ObjectFixture) {
 	cancel()
 	_, err := f.Store.OpenPart(ctx, b.up, 1, 0, b.size())
 	wantKind(t, err, storage.ErrUnavailable)
-	_, err = f.Store.Begin(ctx, f.NewName(t), storage.BeginOptions{Token: rand.Text(), Size: 1})
+	_, err = f.Store.Begin(ctx, f.NewName(t), backend.BeginOptions{Token: rand.Text(), Size: 1})
 	if err == nil {
 		t.Error("began after the context ended")
 	}
@@ -293,7 +294,7 @@ func objectDelete(t *testing.T, f ObjectFixture) {
 	other.begin(t)
 	other.storeAll(t)
 	other.complete(t)
-	for _, store := range []storage.ObjectStore{f.Store, f.Second} {
+	for _, store := range []backend.ObjectStore{f.Store, f.Second} {
 		if err := store.Delete(t.Context(), b.up.Name); err != nil {
 			t.Fatal(err)
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/minio/crc64nvme"
 
 	"godwit/storage"
+	"godwit/storage/backend"
 )
 
 func objectAnyOrder(t *testing.T, f ObjectFixture) {
@@ -39,7 +40,7 @@ func objectPartAgain(t *testing.T, f ObjectFixture) {
 func objectPartContinued(t *testing.T, f ObjectFixture) {
 	b := begin(t, f, 2)
 	b.store(t, 1)
-	part, whole := storage.Part{Number: 1}, b.content[0]
+	part, whole := backend.Part{Number: 1}, b.content[0]
 	size := int64(len(whole))
 	if f.Store.Limits().Buffered {
 		_, err := f.Store.ContinuePart(t.Context(), b.up, part, size)
@@ -101,7 +102,7 @@ func objectFailingSource(t *testing.T, f ObjectFixture) {
 	b.wantPublished(t)
 }
 
-func wantBuffered(t *testing.T, f ObjectFixture, w storage.PartWriter, want string) {
+func wantBuffered(t *testing.T, f ObjectFixture, w backend.PartSink, want string) {
 	t.Helper()
 	switch got := w.Bytes(); {
 	case !f.Store.Limits().Buffered && got != nil:
@@ -187,7 +188,7 @@ func objectPartBounds(t *testing.T, f ObjectFixture) {
 
 func objectParallel(t *testing.T, f ObjectFixture) {
 	b := begin(t, f, 6)
-	stored := make([]storage.Part, len(b.content))
+	stored := make([]backend.Part, len(b.content))
 	var wg sync.WaitGroup
 	for n := range b.content {
 		wg.Go(func() {
@@ -229,7 +230,7 @@ func objectDamaged(t *testing.T, f ObjectFixture) {
 	b := begin(t, f, 3)
 	b.storeAll(t)
 	f.Damage(t, b.up, b.parts[1])
-	wantParts(t, must(f.Second.ListParts(t.Context(), b.up))(t), []storage.Part{b.parts[0], b.parts[2]})
+	wantParts(t, must(f.Second.ListParts(t.Context(), b.up))(t), []backend.Part{b.parts[0], b.parts[2]})
 	// With Check, another process verifies the parts before it publishes them, and fails.
 	opts := b.options()
 	opts.Check = true
@@ -262,8 +263,8 @@ func objectReadBack(t *testing.T, f ObjectFixture) {
 // it was announced.
 func objectUnknownSize(t *testing.T, f ObjectFixture) {
 	b := newTestUpload(f, f.NewName(t), 3)
-	b.up = must(f.Store.Begin(t.Context(), b.up.Name, storage.BeginOptions{
-		Token: b.token, Size: storage.UnknownSize,
+	b.up = must(f.Store.Begin(t.Context(), b.up.Name, backend.BeginOptions{
+		Token: b.token, Size: backend.UnknownSize,
 	}))(t)
 	b.store(t, 0)
 	b.store(t, 1)

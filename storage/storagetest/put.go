@@ -5,10 +5,11 @@ import (
 	"testing"
 
 	"godwit/storage"
+	"godwit/storage/backend"
 )
 
 // put publishes the content of a planned object of one part.
-func (b *testUpload) put(t *testing.T, store storage.ObjectStore, opts storage.CompleteOptions) (storage.ObjectInfo, error) {
+func (b *testUpload) put(t *testing.T, store backend.ObjectStore, opts backend.CompleteOptions) (backend.ObjectInfo, error) {
 	t.Helper()
 	return store.Put(t.Context(), b.up.Name, []byte(b.content[0]), opts)
 }
@@ -21,7 +22,7 @@ func objectPut(t *testing.T, f ObjectFixture) {
 	opts.Metadata.ModTime = modTime()
 	_, err := f.Store.Put(t.Context(), b.up.Name, nil, opts)
 	wantKind(t, err, storage.ErrNoUpload)
-	for _, store := range []storage.ObjectStore{f.Store, f.Store, f.Second} {
+	for _, store := range []backend.ObjectStore{f.Store, f.Store, f.Second} {
 		info := must(b.put(t, store, opts))(t)
 		if info.Size != b.size() {
 			t.Fatalf("put as %+v", info)

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"godwit/storage"
+	"godwit/storage/probe"
 )
 
 // racers is how many goroutines compete for one key.
@@ -16,7 +17,7 @@ const racers = 32
 // recordProbe runs the probe that a node runs at its start, with its races.
 func recordProbe(t *testing.T, rs storage.RecordStore) {
 	for range 5 {
-		if report := storage.ProbeQuick(t.Context(), rs, "probe"); !report.Safe {
+		if report := probe.RecordsQuick(t.Context(), rs, "probe"); !report.Safe {
 			t.Fatalf("not safe: %+v", report.Checks)
 		}
 	}

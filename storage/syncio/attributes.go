@@ -5,7 +5,6 @@ import (
 	"io/fs"
 	"time"
 
-	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/transfer/syncs"
 )
@@ -73,7 +72,7 @@ func (t *task) keepTimeOnServer(ctx context.Context, v syncs.Version, modified t
 	case err != nil:
 		return v, nil //nolint:nilerr // as in an upload, the time is optional
 	case etag != "":
-		return x.objectVersion(storage.ObjectInfo{Size: v.Size, ETag: etag}), nil
+		return x.objectVersion(backend.ObjectInfo{Size: v.Size, ETag: etag}), nil
 	}
 	now, err := x.written(ctx, t.Path)
 	if err != nil || now.Size != v.Size {

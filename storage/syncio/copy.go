@@ -148,7 +148,7 @@ func (t *task) copyOnServer(ctx context.Context) (copied bool, err error) {
 	if err := t.makeRoom(ctx); err != nil {
 		return false, err
 	}
-	opts := storage.CompleteOptions{Replace: t.Destination != nil, ReplaceETag: t.replacedETag(), Header: t.header}
+	opts := backend.CompleteOptions{Replace: t.Destination != nil, ReplaceETag: t.replacedETag(), Header: t.header}
 	info, err := t.copyObject(ctx, t.source, t.Source.ETag, t.destination, opts)
 	if err != nil || info.ETag == "" {
 		if errors.Is(err, storage.ErrUnsupported) || errors.Is(err, storage.ErrNotPermitted) {
@@ -163,7 +163,7 @@ func (t *task) copyOnServer(ctx context.Context) (copied bool, err error) {
 
 // succeedUnread ends the entry successfully without having read the source. The object that info
 // describes holds the listed version of the source, or a later one.
-func (t *task) succeedUnread(info storage.ObjectInfo) {
+func (t *task) succeedUnread(info backend.ObjectInfo) {
 	synced := t.rules.InSync(*t.Source, t.destination.objectVersion(info))
 	synced.CRC64, synced.HasCRC64 = info.CRC64, info.HasCRC64
 	t.Succeed(t.Outcome, synced)

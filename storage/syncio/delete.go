@@ -7,7 +7,6 @@ import (
 	"path"
 	"slices"
 
-	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/transfer/errcode"
 	"godwit/transfer/syncs"
@@ -149,7 +148,7 @@ func (t *task) backUp(ctx context.Context, v *syncs.Version) error {
 		return x.files.LinkTo(ctx, x.name(t.Path), t.backup.files, t.backup.name(t.Path), t.token(t.Path))
 	}
 	if _, ok := x.Backend.(backend.Copier); ok {
-		_, err := t.copyObject(ctx, x, v.ETag, t.backup, storage.CompleteOptions{Replace: true, Header: placement(t.header)})
+		_, err := t.copyObject(ctx, x, v.ETag, t.backup, backend.CompleteOptions{Replace: true, Header: placement(t.header)})
 		return err
 	}
 	if v.Size < 0 || t.Destination.Kind != syncs.Regular {

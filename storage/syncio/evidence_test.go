@@ -15,7 +15,7 @@ import (
 
 	"godwit/storage/backend"
 	"godwit/storage/backend/ftp/ftptest"
-	"godwit/storage/s3/s3test"
+	"godwit/storage/backend/s3/s3test"
 	"godwit/storage/syncio"
 	"godwit/transfer/errcode"
 	"godwit/transfer/remote"

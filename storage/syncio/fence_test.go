@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"godwit/storage/s3/s3test"
+	"godwit/storage/backend/s3/s3test"
 	"godwit/storage/syncio"
 )
 

@@ -8,7 +8,7 @@ import (
 	"os"
 
 	"godwit/storage/backend"
-	"godwit/storage/dir"
+	"godwit/storage/backend/file"
 	"godwit/transfer/syncs"
 )
 
@@ -85,7 +85,7 @@ func (x *end) folderMode(folder string) (mode fs.FileMode, found bool) {
 	if err != nil || !info.IsDir() {
 		return 0, false
 	}
-	return info.Mode() & dir.FolderBits, true
+	return info.Mode() & file.FolderBits, true
 }
 
 // FinishFolders gives the folders of the destination the modes of their sources, if the sync copies

@@ -18,7 +18,6 @@ import (
 	"golang.org/x/net/webdav"
 
 	"godwit/internal/network"
-	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/backend/backendtest"
 	"godwit/storage/backend/file"
@@ -26,13 +25,11 @@ import (
 	"godwit/storage/backend/ftp/ftptest"
 	"godwit/storage/backend/placetest"
 	s3backend "godwit/storage/backend/s3"
+	"godwit/storage/backend/s3/s3test"
 	"godwit/storage/backend/sftp"
 	"godwit/storage/backend/sftp/sftptest"
 	"godwit/storage/backend/web"
 	davbackend "godwit/storage/backend/webdav"
-	"godwit/storage/dir"
-	"godwit/storage/s3"
-	"godwit/storage/s3/s3test"
 	"godwit/storage/syncio"
 	"godwit/transfer/place"
 	"godwit/transfer/remote"
@@ -59,9 +56,9 @@ func newWorld(t *testing.T) *world {
 	config := network.Config{Policy: network.ForegroundPolicy()}
 	routes, err := network.New(config)
 	must(t, err)
-	files, err := dir.OpenObjects(dir.Config{})
+	files, err := file.OpenObjects(file.Config{})
 	must(t, err)
-	objects, err := s3.OpenObjects(s3.Config{Endpoint: w.fake.Endpoint, Keys: s3.Keys{ID: s3test.AccessKey, Secret: s3test.SecretKey}, Pool: storage.NewBufferPool(64 << 20)})
+	objects, err := s3backend.OpenObjects(s3backend.Config{Endpoint: w.fake.Endpoint, Keys: s3backend.Keys{ID: s3test.AccessKey, Secret: s3test.SecretKey}, Pool: backend.NewBufferPool(64 << 20)})
 	must(t, err)
 	w.backends.Register(backend.Fixed(file.New(files)), "file")
 	w.backends.Register(backend.Fixed(s3backend.New(objects)), "s3")

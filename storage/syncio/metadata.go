@@ -6,7 +6,6 @@ import (
 	"net/http"
 	"strings"
 
-	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/transfer/content"
 	"godwit/transfer/syncs"
@@ -14,20 +13,20 @@ import (
 
 // copyObject has an S3 server copy one version of the entry's object, with its metadata. The
 // backend of to must be a [backend.Copier]. Of opts, the caller sets what concerns the destination.
-func (t *task) copyObject(ctx context.Context, from *end, etag string, to *end, opts storage.CompleteOptions) (storage.ObjectInfo, error) {
+func (t *task) copyObject(ctx context.Context, from *end, etag string, to *end, opts backend.CompleteOptions) (backend.ObjectInfo, error) {
 	source, err := from.store.Stat(ctx, from.name(t.Path))
 	if err != nil {
-		return storage.ObjectInfo{}, err
+		return backend.ObjectInfo{}, err
 	}
 	if from.objectVersion(source).ETag != etag {
-		return storage.ObjectInfo{}, errChanged()
+		return backend.ObjectInfo{}, errChanged()
 	}
 	opts.Token = t.token(t.Path)
 	opts.Size = source.Size
 	opts.Metadata = source.Metadata
 	opts.NoCRC64 = true
 	opts.TrustServer = true
-	version := storage.CopySource{Name: from.name(t.Path), ETag: etag}
+	version := backend.CopySource{Name: from.name(t.Path), ETag: etag}
 	copied, err := to.Backend.(backend.Copier).CopyFile(ctx, version, to.name(t.Path), opts)
 	if err == nil && source.HasCRC64 {
 		copied.CRC64, copied.HasCRC64 = source.CRC64, true

@@ -20,10 +20,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/backend/file"
-	"godwit/storage/dir"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 	"godwit/transfer/syncs"
@@ -58,10 +56,10 @@ type end struct {
 	folder backend.Location
 	scheme place.Scheme
 	// store is nil unless the folder is local or in S3. files is nil unless the folder is local.
-	store storage.ObjectStore
-	files *dir.Objects
+	store backend.ObjectStore
+	files *file.Objects
 	// allFiles is like files, but also reaches the folder itself and the folders above it.
-	allFiles *dir.Objects
+	allFiles *file.Objects
 	// realPath is the path of a local folder without links, and without a final slash.
 	realPath string
 	// allow fails if the remote that names a local folder does not permit reading or writing. It is nil

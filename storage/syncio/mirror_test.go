@@ -19,7 +19,7 @@ import (
 	"golang.org/x/net/webdav"
 
 	"godwit/storage/backend"
-	"godwit/storage/s3/s3test"
+	"godwit/storage/backend/s3/s3test"
 	"godwit/storage/syncio"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"

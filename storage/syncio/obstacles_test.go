@@ -7,8 +7,8 @@ import (
 
 	"godwit/storage"
 	"godwit/storage/backend"
-	"godwit/storage/s3/answers"
-	"godwit/storage/s3/s3test"
+	"godwit/storage/backend/s3"
+	"godwit/storage/backend/s3/s3test"
 	"godwit/storage/syncio"
 	"godwit/transfer/syncs"
 )
@@ -32,7 +32,7 @@ func TestBucketOnAFileSystemReportsWhatIsInTheWay(t *testing.T) {
 			t.Errorf("%s: a small file ends with %v", code, e.Err)
 		}
 
-		stored := backend.StoreError(&storage.Error{Op: "complete", Kind: storage.ErrInvalid, Err: &answers.ResponseError{Code: code}})
+		stored := backend.StoreError(&storage.Error{Op: "complete", Kind: storage.ErrInvalid, Err: &s3.ResponseError{Code: code}})
 		stored.Err = nil // the record of a transfer has no cause
 		var large syncs.Entry
 		large.Fail(p.ExplainFailure(stored))

@@ -9,7 +9,6 @@ import (
 
 	"github.com/minio/crc64nvme"
 
-	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
@@ -20,7 +19,7 @@ import (
 const chunkSize = 128 << 10
 
 // buffers bounds the content that all syncs of the process hold in memory.
-var buffers = storage.NewBufferPool(3 * syncs.LargeFile)
+var buffers = backend.NewBufferPool(3 * syncs.LargeFile)
 
 // reader reads one version of a file. Read returns io.EOF only if the content has its size and its
 // declared checksums.

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"godwit/storage/s3/s3test"
+	"godwit/storage/backend/s3/s3test"
 	"godwit/storage/syncio"
 	"godwit/transfer/place"
 	"godwit/transfer/remote"

@@ -38,7 +38,7 @@ func (x *end) version(info backend.Info) syncs.Version {
 	return v
 }
 
-func (x *end) objectVersion(o storage.ObjectInfo) syncs.Version {
+func (x *end) objectVersion(o backend.ObjectInfo) syncs.Version {
 	info := backend.Info{Size: o.Size, ModTime: o.ModTime, Precision: time.Second, Changed: o.Changed, ETag: o.ETag, Mode: fs.FileMode(o.Metadata.Mode)}
 	if x.files != nil {
 		info.Precision = time.Nanosecond

@@ -27,7 +27,7 @@ func isExists(err error) bool {
 // put publishes content in the store of the destination, and returns its version.
 func (t *task) put(ctx context.Context, data []byte, from *reader, replace bool) (syncs.Version, error) {
 	x := t.destination
-	opts := storage.CompleteOptions{
+	opts := backend.CompleteOptions{
 		Token: t.token(t.Path), Size: from.size, CRC64: from.crc.Sum64(), Replace: replace,
 		Metadata: from.metadata, Header: t.header, ExactMode: t.spec.Perms, ReplaceETag: t.replacedETag(),
 		TrustServer: !t.doubt, // the listing has shown that the name is free

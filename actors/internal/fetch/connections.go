@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"godwit/internal/panics"
-	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/transfer/remote"
 )
@@ -63,7 +62,7 @@ func (s *session) assign(first, last int) assignment {
 			last = begun.Number - 1
 		}
 	}
-	return assignment{part: first, last: last, beginning: storage.Part(s.Gen.Ledger.Beginning(first)), ok: true}
+	return assignment{part: first, last: last, beginning: backend.Part(s.Gen.Ledger.Beginning(first)), ok: true}
 }
 
 func (s *session) startNext() bool {

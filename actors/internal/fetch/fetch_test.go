@@ -14,7 +14,6 @@ import (
 
 	"godwit/actors/actorstest"
 	"godwit/internal/panics"
-	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/storagetest"
 	"godwit/transfer"
@@ -30,7 +29,7 @@ const partSize = 64 << 10
 type rig struct {
 	source  *actorstest.Source
 	objects *actorstest.Objects
-	store   storage.ObjectStore
+	store   backend.ObjectStore
 	run     *Run
 	cfg     Config
 	panics  any
@@ -46,13 +45,13 @@ func newRig(parts int, buffered bool) *rig {
 func newRigSize(size int64, buffered bool) *rig {
 	r := &rig{
 		source: actorstest.NewSource(size),
-		objects: actorstest.NewObjects(storage.Limits{
+		objects: actorstest.NewObjects(backend.Limits{
 			MinPart: 1, MaxPart: 1 << 30, Preferred: partSize, MaxParts: 10000, Buffered: buffered,
 		}),
 		run: NewRun(context.Background()),
 	}
 	r.store = r.objects
-	up, err := r.objects.Begin(context.Background(), "/o", storage.BeginOptions{Token: "t"})
+	up, err := r.objects.Begin(context.Background(), "/o", backend.BeginOptions{Token: "t"})
 	if err != nil {
 		panic(err)
 	}
@@ -93,7 +92,7 @@ func (r *rig) again() {
 	r.run.Wait()
 	r.run = NewRun(context.Background())
 	r.take()
-	found, err := r.objects.ListParts(context.Background(), storage.Upload(r.cfg.Gen.Upload))
+	found, err := r.objects.ListParts(context.Background(), backend.Upload(r.cfg.Gen.Upload))
 	if err != nil {
 		panic(err)
 	}
@@ -121,7 +120,7 @@ func (r *rig) stored() error {
 	if !r.cfg.Gen.Ledger.Complete(r.cfg.Gen.Plan) {
 		return fmt.Errorf("%d parts are stored, %d bytes", r.cfg.Gen.Ledger.Count(), r.cfg.Gen.Ledger.Bytes())
 	}
-	body, err := r.objects.ReadBack(context.Background(), storage.Upload(r.cfg.Gen.Upload), r.cfg.Gen.Plan.Size)
+	body, err := r.objects.ReadBack(context.Background(), backend.Upload(r.cfg.Gen.Upload), r.cfg.Gen.Plan.Size)
 	if err != nil {
 		return nil // a store that cannot be read back checks when it completes
 	}
@@ -434,7 +433,7 @@ func TestInterruptionsCostNoBytes(t *testing.T) {
 
 // kept returns how many bytes another user of the store would see.
 func (r *rig) kept(t *testing.T) (n int64) {
-	parts, err := r.objects.ListParts(t.Context(), storage.Upload(r.cfg.Gen.Upload))
+	parts, err := r.objects.ListParts(t.Context(), backend.Upload(r.cfg.Gen.Upload))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -504,7 +503,7 @@ func TestKeptAnswer(t *testing.T) {
 				r := newRig(4, false)
 				r.cfg.Connections = 1
 				for _, n := range test.have {
-					content, err := r.objects.OpenPart(t.Context(), storage.Upload(r.cfg.Gen.Upload), n, int64(n-1)*partSize, partSize)
+					content, err := r.objects.OpenPart(t.Context(), backend.Upload(r.cfg.Gen.Upload), n, int64(n-1)*partSize, partSize)
 					if err != nil {
 						t.Fatal(err)
 					}
@@ -606,21 +605,21 @@ func TestFailedCommitGivesMemoryBack(t *testing.T) {
 
 // countingStore counts writers that were opened and discarded.
 type countingStore struct {
-	storage.ObjectStore
+	backend.ObjectStore
 	mu                sync.Mutex
 	opened, discarded int
 }
 
-func (s *countingStore) OpenPart(ctx context.Context, up storage.Upload, n int, offset, size int64) (storage.PartWriter, error) {
+func (s *countingStore) OpenPart(ctx context.Context, up backend.Upload, n int, offset, size int64) (backend.PartSink, error) {
 	w, err := s.ObjectStore.OpenPart(ctx, up, n, offset, size)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.opened++
-	return &countingWriter{PartWriter: w, store: s}, err
+	return &countingWriter{PartSink: w, store: s}, err
 }
 
 type countingWriter struct {
-	storage.PartWriter
+	backend.PartSink
 	store *countingStore
 }
 
@@ -628,5 +627,5 @@ func (w *countingWriter) Discard() {
 	w.store.mu.Lock()
 	defer w.store.mu.Unlock()
 	w.store.discarded++
-	w.PartWriter.Discard()
+	w.PartSink.Discard()
 }

@@ -3,13 +3,13 @@ package fetch
 import (
 	"sync"
 
-	"godwit/storage"
+	"godwit/storage/backend"
 )
 
 // Memory holds small content between Fetch and Complete, when there is no upload. The content is a
 // buffer from Pool; the caller that takes the buffer must return it.
 type Memory struct {
-	Pool *storage.BufferPool
+	Pool *backend.BufferPool
 
 	mu      sync.Mutex // guards what follows
 	content []byte

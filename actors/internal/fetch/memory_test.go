@@ -3,12 +3,12 @@ package fetch
 import (
 	"testing"
 
-	"godwit/storage"
+	"godwit/storage/backend"
 )
 
 // TestMemoryIsReturned checks that each buffer returns to the pool, regardless of its last holder.
 func TestMemoryIsReturned(t *testing.T) {
-	pool := storage.NewBufferPool(1 << 20)
+	pool := backend.NewBufferPool(1 << 20)
 	get := func() []byte {
 		buf, err := pool.Get(t.Context(), 1000)
 		if err != nil {

@@ -20,7 +20,7 @@ const comparedBytes = 64 << 10
 // store after Confirm has checked that they belong to the content.
 type Prefixed struct {
 	backend.Backend
-	Store storage.ObjectStore
+	Store backend.ObjectStore
 	Name  string
 	// HasChecksum means that the content will be verified against an expected checksum at the end.
 	HasChecksum bool

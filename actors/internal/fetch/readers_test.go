@@ -13,7 +13,6 @@ import (
 
 	"godwit/actors/actorstest"
 	"godwit/internal/seedtest"
-	"godwit/storage"
 	"godwit/storage/backend"
 )
 
@@ -46,7 +45,7 @@ func (r *rig) read(t *testing.T, reader string, offset, size, ahead int64) (firs
 			first = time.Since(began)
 		}
 		upto = min(upto, end)
-		body, err := r.objects.ReadBack(t.Context(), storage.Upload(gen.Upload), upto)
+		body, err := r.objects.ReadBack(t.Context(), backend.Upload(gen.Upload), upto)
 		if err != nil {
 			t.Fatal(err)
 		}

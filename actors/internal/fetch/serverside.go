@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 
 	"godwit/internal/panics"
-	"godwit/storage"
+	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/parts"
 )
@@ -18,7 +18,7 @@ const serverSideRequests = 8
 // for the default), and reports each one. It returns the first error of copyPart.
 func CopyParts(
 	run *Run, gen transfer.Generation, connections int,
-	copyPart func(context.Context, storage.Part) (etag string, err error), report func(transfer.Event),
+	copyPart func(context.Context, backend.Part) (etag string, err error), report func(transfer.Event),
 ) error {
 	ctx, cancel := context.WithCancelCause(run.ctx)
 	defer cancel(nil)
@@ -28,7 +28,7 @@ func CopyParts(
 			if _, stored := gen.Ledger.Get(n); stored {
 				continue
 			}
-			part := storage.Part{Number: n}
+			part := backend.Part{Number: n}
 			part.Offset, part.Size = gen.Plan.Part(n)
 			etag, err := copyPart(ctx, part)
 			if err != nil {

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"godwit/internal/panics"
-	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/content"
@@ -42,7 +41,7 @@ type Config struct {
 	// Request returns the request for length bytes from offset on. The session adds the validator.
 	Request func(offset, length int64) backend.Request
 	Source  backend.Backend
-	Store   storage.ObjectStore
+	Store   backend.ObjectStore
 	// Connections is the limit for connections, 0 for automatic.
 	Connections int
 	// MayOpenOnce means that the server may serve the file only once, so a response is not closed
@@ -140,7 +139,7 @@ type (
 	committing struct{}
 	// committed is the result of a commit.
 	committed struct {
-		part storage.Part
+		part backend.Part
 		// beginning means that only the beginning of the part was committed, and the part is not
 		// complete yet.
 		beginning  bool
@@ -175,7 +174,7 @@ type assignment struct {
 	// tail, if not 0, is the offset within the content at which fetching of part begins.
 	tail int64
 	// beginning has the stored bytes of part.
-	beginning storage.Part
+	beginning backend.Part
 	ok        bool
 }
 

@@ -5,7 +5,6 @@ import (
 	"context"
 	"io"
 
-	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/transfer/errcode"
 )
@@ -21,7 +20,7 @@ func (s *session) readStart(ctx context.Context) {
 	if !s.Gen.Resumable || s.buffered || !s.Gen.Ledger.Has(1) && s.Gen.Ledger.Beginning(1).Size < startSize {
 		return
 	}
-	body, err := s.Store.ReadBack(ctx, storage.Upload(s.Gen.Upload), startSize)
+	body, err := s.Store.ReadBack(ctx, backend.Upload(s.Gen.Upload), startSize)
 	if err != nil {
 		return // the next use of the store reports the error
 	}

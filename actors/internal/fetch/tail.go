@@ -4,7 +4,7 @@ import (
 	"errors"
 	"time"
 
-	"godwit/storage"
+	"godwit/storage/backend"
 	"godwit/transfer/errcode"
 )
 
@@ -15,7 +15,7 @@ var errFlushDue = errors.New("bytes are waited for")
 // but the part is stored only when it is fetched from its beginning.
 func (w *worker) fetchTail() (more bool, err *errcode.Error, storeErr error) {
 	end := w.Gen.Plan.End(w.part)
-	pw, storeErr := w.Store.OpenPart(w.run.ctx, storage.Upload(w.Gen.Upload), w.part, w.tail, end-w.tail)
+	pw, storeErr := w.Store.OpenPart(w.run.ctx, backend.Upload(w.Gen.Upload), w.part, w.tail, end-w.tail)
 	if storeErr != nil {
 		return false, nil, storeErr
 	}
@@ -34,7 +34,7 @@ func (w *worker) fetchTail() (more bool, err *errcode.Error, storeErr error) {
 }
 
 // flush makes the bytes of a part readable.
-func (w *worker) flush(pw storage.PartWriter, offset int64) error {
+func (w *worker) flush(pw backend.PartSink, offset int64) error {
 	err := pw.Flush()
 	if err == nil {
 		w.unflushed = 0

@@ -159,8 +159,8 @@ func (w *worker) fetchPart() (more bool, err *errcode.Error, storeErr error) {
 	return w.ok, nil, nil
 }
 
-func (w *worker) openPart(ctx context.Context, offset, size int64) (storage.PartWriter, error) {
-	up := storage.Upload(w.Gen.Upload)
+func (w *worker) openPart(ctx context.Context, offset, size int64) (backend.PartSink, error) {
+	up := backend.Upload(w.Gen.Upload)
 	if w.beginning.Size > 0 {
 		return w.Store.ContinuePart(ctx, up, w.beginning, size)
 	}
@@ -168,7 +168,7 @@ func (w *worker) openPart(ctx context.Context, offset, size int64) (storage.Part
 }
 
 // drop discards bytes that must be fetched again.
-func (w *worker) drop(pw storage.PartWriter) {
+func (w *worker) drop(pw backend.PartSink) {
 	w.run.flight.Add(-w.unstored)
 	if w.unstored > 0 {
 		w.Refetched("retry", w.unstored)
@@ -178,7 +178,7 @@ func (w *worker) drop(pw storage.PartWriter) {
 }
 
 // fillSafely is fill, but releases the part's memory if the source panics.
-func (w *worker) fillSafely(pw storage.PartWriter, offset, size int64) (ended bool, err *errcode.Error, storeErr error) {
+func (w *worker) fillSafely(pw backend.PartSink, offset, size int64) (ended bool, err *errcode.Error, storeErr error) {
 	defer func() {
 		if cause := recover(); cause != nil {
 			pw.Discard()
@@ -190,7 +190,7 @@ func (w *worker) fillSafely(pw storage.PartWriter, offset, size int64) (ended bo
 
 // fill reads until the part is complete or its bytes must be stored. ended reports that a stream of
 // unknown length has ended.
-func (w *worker) fill(pw storage.PartWriter, offset, size int64) (ended bool, err *errcode.Error, storeErr error) {
+func (w *worker) fill(pw backend.PartSink, offset, size int64) (ended bool, err *errcode.Error, storeErr error) {
 	for pw.Len() < size {
 		if w.resp == nil || w.left == 0 {
 			if err := w.open(offset + pw.Len()); err != nil {
@@ -286,7 +286,7 @@ func (s *session) fullAnswerError(resp *backend.Response) *errcode.Error {
 
 // commit stores a complete part. It does so in the background if the store has buffered the part in
 // memory and must send it.
-func (w *worker) commit(pw storage.PartWriter, offset int64) {
+func (w *worker) commit(pw backend.PartSink, offset int64) {
 	var done committed
 	if w.hash != nil {
 		done.hashed, done.hashedSize = w.hash.add(offset, pw.Bytes())
@@ -303,7 +303,7 @@ func (w *worker) commit(pw storage.PartWriter, offset int64) {
 
 // commitBeginning stores the bytes of an incomplete part, and reports whether the worker may
 // continue with it.
-func (w *worker) commitBeginning(pw storage.PartWriter) bool {
+func (w *worker) commitBeginning(pw backend.PartSink) bool {
 	done := w.store(pw, committed{beginning: true}, w.unstored)
 	w.beginning = done.part
 	w.messages <- done
@@ -312,7 +312,7 @@ func (w *worker) commitBeginning(pw storage.PartWriter) bool {
 
 // store commits a part with size new bytes. A panic of the store is passed on to the session's
 // loop.
-func (w *worker) store(pw storage.PartWriter, done committed, size int64) (out committed) {
+func (w *worker) store(pw backend.PartSink, done committed, size int64) (out committed) {
 	ctx := w.run.ctx
 	if !w.buffered {
 		ctx = context.WithoutCancel(ctx) // what was received is not lost when the run is stopped

@@ -140,7 +140,7 @@ func (t *job) syncParts(ctx actor.Context) func(context.Context) {
 	}
 	store, report := t.store(), t.Reporter(ctx)
 	return func(c context.Context) {
-		err := store.Sync(c, storage.Upload(up))
+		err := store.Sync(c, backend.Upload(up))
 		if kind := storage.KindOf(err); kind == storage.ErrPartLost || kind == storage.ErrFull {
 			report(&eventReported{event: storeFailed(err)})
 		}
@@ -273,7 +273,7 @@ func (t *job) checkDestination(ctx actor.Context) {
 
 func (t *job) begin(ctx actor.Context, e transfer.Begin) {
 	store, name := t.store(), places.Name(t.state.Spec.Destination)
-	opts := storage.BeginOptions{
+	opts := backend.BeginOptions{
 		Token: e.Token, Size: e.Size, Retry: e.Retry, Since: e.Since, Replace: t.state.Spec.Replaces(), Metadata: t.state.ResultMetadata(),
 		Header: objectHeader(&t.state.Spec), NoCRC64: t.state.Gen.ServerSide,
 	}
@@ -302,7 +302,7 @@ func objectHeader(spec *request.Spec) http.Header {
 func (t *job) listParts(ctx actor.Context, e transfer.ListParts) {
 	store, recorded := t.store(), t.state.Gen.Ledger.Parts()
 	t.runWork(ctx, func(c context.Context) transfer.Event {
-		found, err := store.ListParts(c, storage.Upload(e.Upload))
+		found, err := store.ListParts(c, backend.Upload(e.Upload))
 		if errors.Is(err, storage.ErrNotPermitted) {
 			// The store checks the parts when they are published.
 			return transfer.PartsFound{Parts: recorded}
@@ -321,13 +321,13 @@ func (t *job) listParts(ctx actor.Context, e transfer.ListParts) {
 func (t *job) digest(ctx actor.Context, e transfer.Digest) {
 	store, size, digests := t.store(), t.state.Gen.Plan.Size, t.state.Digests()
 	t.runWork(ctx, func(c context.Context) transfer.Event {
-		body, err := store.ReadBack(c, storage.Upload(e.Upload), size)
+		body, err := store.ReadBack(c, backend.Upload(e.Upload), size)
 		if err != nil {
 			return storeFailed(err)
 		}
 		defer func() { _ = body.Close() }()
 		h := content.NewDigester(digests...)
-		if _, err := io.CopyBuffer(h, readerOnly{body}, make([]byte, storage.StreamBuffer)); err != nil {
+		if _, err := io.CopyBuffer(h, readerOnly{body}, make([]byte, backend.StreamBuffer)); err != nil {
 			return storeFailed(err)
 		}
 		sum, other := h.Sums()
@@ -343,16 +343,16 @@ func (t *job) complete(ctx actor.Context, e transfer.Complete) {
 		return
 	}
 	store := t.store()
-	opts := storage.CompleteOptions{Token: e.Token, Size: e.Size, Replace: e.Replace, Check: e.Check, Header: objectHeader(&t.state.Spec)}
+	opts := backend.CompleteOptions{Token: e.Token, Size: e.Size, Replace: e.Replace, Check: e.Check, Header: objectHeader(&t.state.Spec)}
 	opts.Metadata = t.state.ResultMetadata()
 	if opts.NoCRC64 = t.state.Gen.ServerSide; opts.NoCRC64 && e.Upload == (transfer.UploadRef{}) {
 		t.copyFile(ctx, opts)
 		return
 	}
-	parts := make([]storage.Part, len(e.Parts))
+	parts := make([]backend.Part, len(e.Parts))
 	for i, p := range e.Parts {
-		parts[i] = storage.Part(p)
-		opts.CRC64 = storage.CombineCRC64(opts.CRC64, p.CRC64, p.Size)
+		parts[i] = backend.Part(p)
+		opts.CRC64 = backend.CombineCRC64(opts.CRC64, p.CRC64, p.Size)
 	}
 	mismatch, memory, name := t.state.CompareCRC64(opts.CRC64), t.memory, places.Name(t.state.Spec.Destination)
 	t.runWork(ctx, func(c context.Context) transfer.Event {
@@ -362,7 +362,7 @@ func (t *job) complete(ctx actor.Context, e transfer.Complete) {
 		if e.Upload == (transfer.UploadRef{}) {
 			return put(c, memory, store, name, opts)
 		}
-		info, err := store.Complete(c, storage.Upload(e.Upload), parts, opts)
+		info, err := store.Complete(c, backend.Upload(e.Upload), parts, opts)
 		if err != nil {
 			return storeFailed(err)
 		}

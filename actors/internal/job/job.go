@@ -375,6 +375,6 @@ func (t *job) apply(ctx actor.Context, ev transfer.Event) *errcode.Error {
 func (t *job) etag() string { return t.rec.ETag() }
 
 // store returns the destination's store; nil for an upload.
-func (t *job) store() storage.ObjectStore {
+func (t *job) store() backend.ObjectStore {
 	return t.cfg.Stores.Of(&t.state.Spec, t.state.Spec.Destination)
 }

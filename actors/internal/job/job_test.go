@@ -22,7 +22,6 @@ import (
 	"godwit/actors/internal/places"
 	"godwit/actors/record"
 	recordpb "godwit/protos/godwit/record/v1"
-	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
@@ -83,12 +82,12 @@ func run(t *testing.T, source *actorstest.Source, m *meter, spec request.Spec) [
 	store := actorstest.Records()
 	state := actorstest.Transfer(spec, transfer.PhaseQueued)
 	rec := actorstest.Write(store, &state, &recordpb.Owner{Node: "n", Incarnation: "1"})
-	objects := actorstest.NewObjects(storage.Limits{MinPart: 1, MaxPart: 1 << 30, Preferred: partSize, MaxParts: 100, Checkpoint: time.Second})
+	objects := actorstest.NewObjects(backend.Limits{MinPart: 1, MaxPart: 1 << 30, Preferred: partSize, MaxParts: 100, Checkpoint: time.Second})
 	system := actor.NewActorSystem(actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger { return slog.New(slog.DiscardHandler) }))
 	defer system.Shutdown()
 	parent := &shard{given: &Created{Record: rec, Snapshot: rec.Snapshot()}, cfg: &Config{
 		Self: ownership.Owner{Node: "n", Incarnation: "1"}, Started: time.Now(), Alone: true, Records: store,
-		Stores: places.Stores{Backends: actorstest.Backends(source, map[string]storage.ObjectStore{"file": objects})},
+		Stores: places.Stores{Backends: actorstest.Backends(source, map[string]backend.ObjectStore{"file": objects})},
 		Spool:  &places.Spool{}, Meter: m, Logger: logger, Random: store.Random, Readers: &fetch.Readers{},
 		HasOtherOwner: func(context.Context, *record.Transfer) bool { return false },
 		NewScope:      func() *owner.Scope { return owner.NewScope(t.Context()) },

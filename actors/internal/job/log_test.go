@@ -9,7 +9,7 @@ import (
 
 	"godwit/actors/actorstest"
 	"godwit/actors/internal/places"
-	"godwit/storage"
+	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/request"
 )
@@ -20,7 +20,7 @@ func TestRecordWithoutSiteIsWarnedOf(t *testing.T) {
 		var log bytes.Buffer
 		a := &job{cfg: &Config{
 			Meter: noMeter{}, Logger: slog.New(slog.NewTextHandler(&log, nil)),
-			Stores: places.Stores{Backends: actorstest.Backends(nil, map[string]storage.ObjectStore{"s3": atSite{site: "http://here?"}})},
+			Stores: places.Stores{Backends: actorstest.Backends(nil, map[string]backend.ObjectStore{"s3": atSite{site: "http://here?"}})},
 		}}
 		a.state = transfer.State{Phase: transfer.PhaseRunning, Spec: request.Spec{Destination: "s3://b/k", Site: site}}
 		a.logChange(&transfer.State{Phase: transfer.PhaseQueued})
@@ -32,12 +32,12 @@ func TestRecordWithoutSiteIsWarnedOf(t *testing.T) {
 
 // atSite is a store that only returns its server.
 type atSite struct {
-	storage.ObjectStore
+	backend.ObjectStore
 	site string
 }
 
 func (s atSite) Site() string                       { return s.site }
-func (s atSite) At(site string) storage.ObjectStore { return atSite{site: site} }
+func (s atSite) At(site string) backend.ObjectStore { return atSite{site: site} }
 
 // noMeter counts nothing.
 type noMeter struct{ Meter }

@@ -10,6 +10,7 @@ import (
 	"godwit/actors/internal/fetch"
 	"godwit/actors/internal/places"
 	"godwit/storage"
+	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
@@ -69,7 +70,7 @@ func (t *job) endSyncing() bool {
 
 // put publishes the content that is in memory. If memory has no content, put can succeed only if an
 // earlier attempt has already published the content.
-func put(ctx context.Context, m *fetch.Memory, store storage.ObjectStore, name string, opts storage.CompleteOptions) transfer.Event {
+func put(ctx context.Context, m *fetch.Memory, store backend.ObjectStore, name string, opts backend.CompleteOptions) transfer.Event {
 	content := m.Take()
 	if content != nil {
 		defer m.Pool.Put(content)

@@ -20,7 +20,7 @@ import (
 // serverCopy has the data for the requests of a server-side copy.
 type serverCopy struct {
 	backend.Copier
-	from storage.CopySource
+	from backend.CopySource
 	// guard fails while the node must not change anything.
 	guard func(context.Context) error
 }
@@ -30,7 +30,7 @@ type serverCopy struct {
 func (t *job) serverCopy() serverCopy {
 	spec, guard := &t.state.Spec, t.cfg.Stores.Guard
 	b, _ := t.cfg.Stores.Backend(spec, spec.Destination) // without a backend nothing is copied
-	c := serverCopy{from: storage.CopySource{Name: place.NameInStore(spec.Source), ETag: strings.Trim(t.state.Gen.Validator.ETag, `"`)}}
+	c := serverCopy{from: backend.CopySource{Name: place.NameInStore(spec.Source), ETag: strings.Trim(t.state.Gen.Validator.ETag, `"`)}}
 	c.Copier, _ = b.(backend.Copier)
 	c.guard = func(ctx context.Context) error {
 		switch {
@@ -73,11 +73,11 @@ func (t *job) copyParts(ctx actor.Context) {
 	gen, connections := t.state.Gen, t.state.MaxConnections()
 	gen.Ledger = gen.Ledger.Clone()
 	report := func(ev transfer.Event) { reporter(&eventReported{run: run, event: ev}) }
-	copyPart := func(c context.Context, part storage.Part) (string, error) {
+	copyPart := func(c context.Context, part backend.Part) (string, error) {
 		if err := server.guard(c); err != nil {
 			return "", err
 		}
-		return server.CopyPart(c, server.from, storage.Upload(gen.Upload), part)
+		return server.CopyPart(c, server.from, backend.Upload(gen.Upload), part)
 	}
 	t.runWork(ctx, func(context.Context) transfer.Event {
 		if err := fetch.CopyParts(run, gen, connections, copyPart, report); err != nil {
@@ -88,7 +88,7 @@ func (t *job) copyParts(ctx actor.Context) {
 }
 
 // copyFile has the server copy and publish the content with one request.
-func (t *job) copyFile(ctx actor.Context, opts storage.CompleteOptions) {
+func (t *job) copyFile(ctx actor.Context, opts backend.CompleteOptions) {
 	server, source, store := t.serverCopy(), t.cfg.Stores.Source(&t.state.Spec), t.store()
 	name, req := place.NameInStore(t.state.Spec.Destination), RequestFor(&t.state, t.state.Spec.Source, 0, 0)
 	req.Validator = t.state.Gen.Validator
@@ -132,7 +132,7 @@ func copyFailed(err error) transfer.CopyFailed {
 }
 
 // published returns the event for a published object.
-func published(info storage.ObjectInfo, opts storage.CompleteOptions) transfer.Published {
+func published(info backend.ObjectInfo, opts backend.CompleteOptions) transfer.Published {
 	if opts.NoCRC64 {
 		return transfer.Published{CRC64: info.CRC64, NoCRC64: !info.HasCRC64, ETag: info.ETag}
 	}

@@ -111,7 +111,7 @@ func (p *pageCheck) previousOnServer(ctx context.Context) webpage.Previous {
 	return webpage.Previous{Exists: true, Content: webpage.Content{Head: head}}
 }
 
-func readHead(ctx context.Context, store storage.ObjectStore, name string) ([]byte, error) {
+func readHead(ctx context.Context, store backend.ObjectStore, name string) ([]byte, error) {
 	body, _, err := store.Open(ctx, name, 0)
 	if err != nil {
 		return nil, err

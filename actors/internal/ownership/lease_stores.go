@@ -5,6 +5,7 @@ import (
 	"io"
 
 	"godwit/storage"
+	"godwit/storage/backend"
 )
 
 // Records returns a store whose writes wait for the guard.
@@ -59,22 +60,22 @@ func (g *Guard) permit(ctx context.Context, op, name string) (context.Context, e
 
 // Objects returns a store that begins, publishes and removes objects only when the guard permits
 // it.
-func (g *Guard) Objects(store storage.ObjectStore) storage.ObjectStore {
+func (g *Guard) Objects(store backend.ObjectStore) backend.ObjectStore {
 	guarded := guardedObjects{store, g}
-	if sited, ok := store.(storage.Sited); ok {
+	if sited, ok := store.(backend.Sited); ok {
 		return guardedSites{guarded, sited}
 	}
 	return guarded
 }
 
 type guardedObjects struct {
-	storage.ObjectStore
+	backend.ObjectStore
 	guard *Guard
 }
 
-// OpenRange implements [storage.RangeOpener], even for a store that can only read to the end.
-func (s guardedObjects) OpenRange(ctx context.Context, name string, offset, length int64) (io.ReadCloser, storage.ObjectInfo, error) {
-	if ranges, ok := s.ObjectStore.(storage.RangeOpener); ok {
+// OpenRange implements [backend.RangeOpener], even for a store that can only read to the end.
+func (s guardedObjects) OpenRange(ctx context.Context, name string, offset, length int64) (io.ReadCloser, backend.ObjectInfo, error) {
+	if ranges, ok := s.ObjectStore.(backend.RangeOpener); ok {
 		return ranges.OpenRange(ctx, name, offset, length)
 	}
 	return s.Open(ctx, name, offset)
@@ -83,35 +84,35 @@ func (s guardedObjects) OpenRange(ctx context.Context, name string, offset, leng
 // guardedSites is a guarded store with several servers.
 type guardedSites struct {
 	guardedObjects
-	sited storage.Sited
+	sited backend.Sited
 }
 
 func (s guardedSites) Site() string { return s.sited.Site() }
 
-func (s guardedSites) At(site string) storage.ObjectStore {
+func (s guardedSites) At(site string) backend.ObjectStore {
 	return s.guard.Objects(s.sited.At(site))
 }
 
-func (s guardedObjects) Begin(ctx context.Context, name string, opts storage.BeginOptions) (storage.Upload, error) {
+func (s guardedObjects) Begin(ctx context.Context, name string, opts backend.BeginOptions) (backend.Upload, error) {
 	ctx, err := s.guard.permit(ctx, "begin", name)
 	if err != nil {
-		return storage.Upload{}, err
+		return backend.Upload{}, err
 	}
 	return s.ObjectStore.Begin(ctx, name, opts)
 }
 
-func (s guardedObjects) Complete(ctx context.Context, up storage.Upload, parts []storage.Part, opts storage.CompleteOptions) (storage.ObjectInfo, error) {
+func (s guardedObjects) Complete(ctx context.Context, up backend.Upload, parts []backend.Part, opts backend.CompleteOptions) (backend.ObjectInfo, error) {
 	ctx, err := s.guard.permit(ctx, "complete", up.Name)
 	if err != nil {
-		return storage.ObjectInfo{}, err
+		return backend.ObjectInfo{}, err
 	}
 	return s.ObjectStore.Complete(ctx, up, parts, opts)
 }
 
-func (s guardedObjects) Put(ctx context.Context, name string, content []byte, opts storage.CompleteOptions) (storage.ObjectInfo, error) {
+func (s guardedObjects) Put(ctx context.Context, name string, content []byte, opts backend.CompleteOptions) (backend.ObjectInfo, error) {
 	ctx, err := s.guard.permit(ctx, "put", name)
 	if err != nil {
-		return storage.ObjectInfo{}, err
+		return backend.ObjectInfo{}, err
 	}
 	return s.ObjectStore.Put(ctx, name, content, opts)
 }
@@ -124,7 +125,7 @@ func (s guardedObjects) Delete(ctx context.Context, name string) error {
 	return s.ObjectStore.Delete(ctx, name)
 }
 
-func (s guardedObjects) Abort(ctx context.Context, up storage.Upload) error {
+func (s guardedObjects) Abort(ctx context.Context, up backend.Upload) error {
 	ctx, err := s.guard.permit(ctx, "abort", up.Name)
 	if err != nil {
 		return err

@@ -7,11 +7,12 @@ import (
 	"time"
 
 	"godwit/storage"
+	"godwit/storage/backend"
 )
 
 // retrying is a store whose writes call between, and then check whether they may be repeated.
 type retrying struct {
-	storage.ObjectStore
+	backend.ObjectStore
 	between func()
 }
 
@@ -20,12 +21,12 @@ func (s retrying) Delete(ctx context.Context, _ string) error {
 	return storage.CheckPrecondition(ctx)
 }
 
-func (s retrying) Put(ctx context.Context, name string, _ []byte, _ storage.CompleteOptions) (storage.ObjectInfo, error) {
-	return storage.ObjectInfo{}, s.Delete(ctx, name)
+func (s retrying) Put(ctx context.Context, name string, _ []byte, _ backend.CompleteOptions) (backend.ObjectInfo, error) {
+	return backend.ObjectInfo{}, s.Delete(ctx, name)
 }
 
-func (s retrying) Complete(ctx context.Context, up storage.Upload, _ []storage.Part, _ storage.CompleteOptions) (storage.ObjectInfo, error) {
-	return storage.ObjectInfo{}, s.Delete(ctx, up.Name)
+func (s retrying) Complete(ctx context.Context, up backend.Upload, _ []backend.Part, _ backend.CompleteOptions) (backend.ObjectInfo, error) {
+	return backend.ObjectInfo{}, s.Delete(ctx, up.Name)
 }
 
 func TestRetriesOfAStoreCheckTheGuard(t *testing.T) {
@@ -35,11 +36,11 @@ func TestRetriesOfAStoreCheckTheGuard(t *testing.T) {
 	for op, write := range map[string]func() error{
 		"delete": func() error { return store.Delete(ctx, "k") },
 		"put": func() error {
-			_, err := store.Put(ctx, "k", nil, storage.CompleteOptions{})
+			_, err := store.Put(ctx, "k", nil, backend.CompleteOptions{})
 			return err
 		},
 		"complete": func() error {
-			_, err := store.Complete(ctx, storage.Upload{}, nil, storage.CompleteOptions{})
+			_, err := store.Complete(ctx, backend.Upload{}, nil, backend.CompleteOptions{})
 			return err
 		},
 	} {

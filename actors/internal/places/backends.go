@@ -4,7 +4,6 @@ import (
 	"context"
 	"strings"
 
-	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/backend/upload"
 	"godwit/transfer/errcode"
@@ -38,13 +37,13 @@ func (s Stores) Backend(spec *request.Spec, url string) (backend.Backend, error)
 
 // Of returns the store for a URL of a transfer, nil if there is none. For S3 the store uses the
 // server where the transfer was created, regardless of the current settings.
-func (s Stores) Of(spec *request.Spec, url string) storage.ObjectStore {
+func (s Stores) Of(spec *request.Spec, url string) backend.ObjectStore {
 	return s.forTransfer(spec).partsAt(locationOf(spec, url))
 }
 
 // ForRemoval returns the store from which the unfinished result of a download is removed. A partial file
 // is removed even from a folder that the namespace may no longer use.
-func (s Stores) ForRemoval(spec *request.Spec) storage.ObjectStore {
+func (s Stores) ForRemoval(spec *request.Spec) backend.ObjectStore {
 	if s.Scoped != nil && place.SchemeOf(spec.Destination).IsLocal() {
 		if store := s.At(spec.Destination); store != nil {
 			return store
@@ -54,7 +53,7 @@ func (s Stores) ForRemoval(spec *request.Spec) storage.ObjectStore {
 }
 
 // SourceStore returns the store for the source of a transfer, nil if there is none.
-func (s Stores) SourceStore(spec *request.Spec) storage.ObjectStore {
+func (s Stores) SourceStore(spec *request.Spec) backend.ObjectStore {
 	at := locationOf(spec, spec.Source)
 	at.Account = spec.SourceAccount
 	return s.forTransfer(spec).partsAt(at)
@@ -62,11 +61,11 @@ func (s Stores) SourceStore(spec *request.Spec) storage.ObjectStore {
 
 // At returns the store for a URL with the current settings, nil if there is none. The caller has
 // applied the access rules.
-func (s Stores) At(url string) storage.ObjectStore {
+func (s Stores) At(url string) backend.ObjectStore {
 	return s.partsAt(backend.Location{URL: url, Admitted: true})
 }
 
-func (s Stores) partsAt(at backend.Location) storage.ObjectStore {
+func (s Stores) partsAt(at backend.Location) backend.ObjectStore {
 	if at.URL == "" {
 		return nil
 	}

@@ -28,7 +28,7 @@ type Stores struct {
 	// Guard may be nil.
 	Guard Guard
 	// Buffers is the memory for content in flight.
-	Buffers *storage.BufferPool
+	Buffers *backend.BufferPool
 }
 
 // Guard keeps a node from changing files while other nodes may have taken over its work.
@@ -36,7 +36,7 @@ type Guard interface {
 	// Check returns an error if the node must not change anything now.
 	Check(ctx context.Context, op, name string) error
 	// Objects and Stream return writers that call Check.
-	Objects(storage.ObjectStore) storage.ObjectStore
+	Objects(backend.ObjectStore) backend.ObjectStore
 	Stream(backend.StreamWriter) backend.StreamWriter
 }
 
@@ -60,7 +60,7 @@ func Host(source string) string {
 }
 
 // Traits returns the properties of a store that the state of a download needs.
-func Traits(store storage.ObjectStore) transfer.Traits {
+func Traits(store backend.ObjectStore) transfer.Traits {
 	l := store.Limits()
 	return transfer.Traits{
 		Limits:    parts.Limits{MinPart: l.MinPart, MaxPart: l.MaxPart, PreferredPart: l.Preferred, MaxParts: l.MaxParts},
@@ -78,7 +78,7 @@ func (s Stores) SiteOf(spec *request.Spec) string {
 		others.Destination = ""
 	}
 	for _, place := range urlsOf(&others) {
-		if sited, ok := s.At(place).(storage.Sited); ok {
+		if sited, ok := s.At(place).(backend.Sited); ok {
 			return sited.Site()
 		}
 	}

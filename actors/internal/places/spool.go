@@ -12,6 +12,7 @@ import (
 	"godwit/actors/record"
 	"godwit/internal/caller"
 	"godwit/storage"
+	"godwit/storage/backend"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/parts"
@@ -53,12 +54,12 @@ func (s *Spool) Keep(ctx context.Context, r io.Reader) (url string, size int64, 
 }
 
 // write stores the content of r at a URL. Errors of r are returned as they are.
-func (s *Spool) write(ctx context.Context, store storage.ObjectStore, url, token string, r io.Reader) (info storage.ObjectInfo, err error) {
-	up, err := store.Begin(ctx, place.NameInStore(url), storage.BeginOptions{Token: token, Size: storage.UnknownSize})
+func (s *Spool) write(ctx context.Context, store backend.ObjectStore, url, token string, r io.Reader) (info backend.ObjectInfo, err error) {
+	up, err := store.Begin(ctx, place.NameInStore(url), backend.BeginOptions{Token: token, Size: backend.UnknownSize})
 	if err != nil {
 		return info, err
 	}
-	opts := storage.CompleteOptions{Token: token}
+	opts := backend.CompleteOptions{Token: token}
 	parts, err := spoolParts(ctx, store, up, r, &opts)
 	if err == nil {
 		info, err = store.Complete(ctx, up, parts, opts)
@@ -71,12 +72,12 @@ func (s *Spool) write(ctx context.Context, store storage.ObjectStore, url, token
 }
 
 // spoolParts stores the content of r in parts and computes its size and checksum.
-func spoolParts(ctx context.Context, store storage.ObjectStore, up storage.Upload, r io.Reader, sum *storage.CompleteOptions) ([]storage.Part, error) {
+func spoolParts(ctx context.Context, store backend.ObjectStore, up backend.Upload, r io.Reader, sum *backend.CompleteOptions) ([]backend.Part, error) {
 	plan, planErr := parts.MakePlan(content.UnknownSize, 0, Traits(store).Limits)
 	if planErr != nil {
 		return nil, planErr
 	}
-	var parts []storage.Part
+	var parts []backend.Part
 	for n := 1; ; n++ {
 		offset, size := plan.Part(n)
 		part, err := spoolPart(ctx, store, up, r, n, offset, size)
@@ -85,7 +86,7 @@ func spoolParts(ctx context.Context, store storage.ObjectStore, up storage.Uploa
 		}
 		if part.Size > 0 {
 			parts = append(parts, part)
-			sum.CRC64 = storage.CombineCRC64(sum.CRC64, part.CRC64, part.Size)
+			sum.CRC64 = backend.CombineCRC64(sum.CRC64, part.CRC64, part.Size)
 			sum.Size += part.Size
 		}
 		if part.Size < size {
@@ -98,21 +99,21 @@ func spoolParts(ctx context.Context, store storage.ObjectStore, up storage.Uploa
 }
 
 // spoolPart stores one part, unless it is empty.
-func spoolPart(ctx context.Context, store storage.ObjectStore, up storage.Upload, r io.Reader, n int, offset, size int64) (storage.Part, error) {
+func spoolPart(ctx context.Context, store backend.ObjectStore, up backend.Upload, r io.Reader, n int, offset, size int64) (backend.Part, error) {
 	w, err := store.OpenPart(ctx, up, n, offset, size)
 	if err != nil {
-		return storage.Part{}, err
+		return backend.Part{}, err
 	}
 	defer w.Discard()
 	if _, err := w.ReadFrom(r); err != nil || w.Len() == 0 {
-		return storage.Part{}, err
+		return backend.Part{}, err
 	}
 	return w.Commit(ctx)
 }
 
 // dropSpooled removes incomplete content, even if it was published and the response was lost. The
 // caller waits for it.
-func (s *Spool) dropSpooled(ctx context.Context, store storage.ObjectStore, up storage.Upload) {
+func (s *Spool) dropSpooled(ctx context.Context, store backend.ObjectStore, up backend.Upload) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), s.DropTimeout)
 	defer cancel()
 	err := store.Abort(ctx, up)

@@ -8,6 +8,7 @@ import (
 
 	"godwit/actors/internal/send"
 	"godwit/storage"
+	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/namespace"
 	"godwit/transfer/place"
@@ -27,7 +28,7 @@ func (s *Spool) URLFor(t *transfer.State) string {
 // transfer, so that every owner finds the data that a previous owner left.
 type Copy struct {
 	spool      *Spool
-	store      storage.ObjectStore
+	store      backend.ObjectStore
 	url, token string
 	since      time.Time
 }
@@ -61,7 +62,7 @@ func (c *Copy) Write(ctx context.Context, r io.Reader) (request.Pin, error) {
 func (c *Copy) Remove(ctx context.Context) error {
 	name := place.NameInStore(c.url)
 	// Call Begin again with the same token, to find an upload that was started but not recorded.
-	up, err := c.store.Begin(ctx, name, storage.BeginOptions{Token: c.token, Retry: true, Since: c.since, Replace: true})
+	up, err := c.store.Begin(ctx, name, backend.BeginOptions{Token: c.token, Retry: true, Since: c.since, Replace: true})
 	if err == nil {
 		err = c.store.Abort(ctx, up)
 	}

@@ -98,7 +98,7 @@ func (s *Spool) pinSource(ctx context.Context, spec *request.Spec) (request.Pin,
 }
 
 // pin returns the version of a source in a store, which may be nil.
-func pin(ctx context.Context, store storage.ObjectStore, source, field string) (request.Pin, *errcode.Error) {
+func pin(ctx context.Context, store backend.ObjectStore, source, field string) (request.Pin, *errcode.Error) {
 	if store == nil {
 		e := noStoreFor(source)
 		e.Op, e.Field = createOp, field
@@ -120,8 +120,8 @@ func pin(ctx context.Context, store storage.ObjectStore, source, field string) (
 }
 
 // openFirstByte opens an object without making its server send all of it.
-func openFirstByte(ctx context.Context, store storage.ObjectStore, name string) (io.ReadCloser, storage.ObjectInfo, error) {
-	if ranges, ok := store.(storage.RangeOpener); ok {
+func openFirstByte(ctx context.Context, store backend.ObjectStore, name string) (io.ReadCloser, backend.ObjectInfo, error) {
+	if ranges, ok := store.(backend.RangeOpener); ok {
 		return ranges.OpenRange(ctx, name, 0, 1)
 	}
 	return store.Open(ctx, name, 0)

@@ -10,7 +10,7 @@ import (
 	"github.com/minio/crc64nvme"
 
 	"godwit/actors/internal/fetch"
-	"godwit/storage"
+	"godwit/storage/backend"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
 )
@@ -255,11 +255,11 @@ func (r *reader) Read(p []byte) (int, error) {
 }
 
 // buffers are for WriteTo.
-var buffers = sync.Pool{New: func() any { return new([storage.StreamBuffer]byte) }}
+var buffers = sync.Pool{New: func() any { return new([backend.StreamBuffer]byte) }}
 
 // WriteTo implements io.WriterTo with large reads.
 func (r *reader) WriteTo(w io.Writer) (total int64, err error) {
-	buf := buffers.Get().(*[storage.StreamBuffer]byte)
+	buf := buffers.Get().(*[backend.StreamBuffer]byte)
 	defer buffers.Put(buf)
 	for {
 		n, err := r.Read(buf[:])
@@ -312,7 +312,7 @@ func (c *Content) crc64(ctx context.Context, offset, size int64) (crc uint64, er
 				return 0, err
 			}
 		}
-		crc = storage.CombineCRC64(crc, p.crc, p.size)
+		crc = backend.CombineCRC64(crc, p.crc, p.size)
 	}
 	return crc, nil
 }
@@ -332,7 +332,7 @@ func (c *Content) copy(ctx context.Context, w io.Writer, offset, size int64) err
 		return err
 	}
 	defer raw.close()
-	buf := buffers.Get().(*[storage.StreamBuffer]byte)
+	buf := buffers.Get().(*[backend.StreamBuffer]byte)
 	defer buffers.Put(buf)
 	_, err = io.CopyBuffer(w, struct{ io.Reader }{raw}, buf[:])
 	return err

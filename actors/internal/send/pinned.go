@@ -8,12 +8,13 @@ import (
 	"sync/atomic"
 
 	"godwit/storage"
+	"godwit/storage/backend"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
 )
 
 // PinOf returns the version of stored content.
-func PinOf(info storage.ObjectInfo) request.Pin {
+func PinOf(info backend.ObjectInfo) request.Pin {
 	pin := request.Pin{ETag: info.ETag, Size: info.Size, Modified: info.ModTime.UTC()}
 	if original := info.Metadata.ModTime; !original.Equal(pin.Modified) {
 		pin.Original = original.UTC()
@@ -24,7 +25,7 @@ func PinOf(info storage.ObjectInfo) request.Pin {
 // Pinned reads stored content, and fails if it has changed since its version was recorded.
 type Pinned struct {
 	// Store is nil if this node has no store for the content.
-	Store storage.ObjectStore
+	Store backend.ObjectStore
 	Name  string
 	Pin   request.Pin
 	// Growing accepts a file that was appended to. Only the recorded size is read.
@@ -56,7 +57,7 @@ func (p *Pinned) Open(ctx context.Context, offset int64) (io.ReadCloser, error) 
 		return nil, p.StoreError(err)
 	}
 	now := PinOf(info)
-	grown := p.Growing && now.Size >= p.Pin.Size && storage.SameFile(now.ETag, p.Pin.ETag)
+	grown := p.Growing && now.Size >= p.Pin.Size && backend.SameFile(now.ETag, p.Pin.ETag)
 	if !grown && (now.ETag != p.Pin.ETag || now.Size != p.Pin.Size || !now.Modified.Equal(p.Pin.Modified)) {
 		_ = body.Close()
 		return nil, p.changed()

@@ -9,17 +9,17 @@ import (
 	"time"
 
 	"godwit/actors/internal/fetch"
-	"godwit/storage"
+	"godwit/storage/backend"
 	"godwit/transfer/request"
 )
 
 // files is a store whose objects are files, as in a folder.
 type files struct {
-	storage.ObjectStore
-	info storage.ObjectInfo
+	backend.ObjectStore
+	info backend.ObjectInfo
 }
 
-func (f files) Open(_ context.Context, name string, _ int64) (io.ReadCloser, storage.ObjectInfo, error) {
+func (f files) Open(_ context.Context, name string, _ int64) (io.ReadCloser, backend.ObjectInfo, error) {
 	file, err := os.Open(name)
 	return file, f.info, err
 }
@@ -39,7 +39,7 @@ func TestFileChangesWhileItIsRead(t *testing.T) {
 			} else if err := os.Chtimes(path, made, made); err != nil {
 				t.Fatal(err)
 			}
-			store := files{info: storage.ObjectInfo{Size: 8, ModTime: made}}
+			store := files{info: backend.ObjectInfo{Size: 8, ModTime: made}}
 			content := NewContent(fetch.NewRun(t.Context()), []request.Segment{{Source: path, Pin: PinOf(store.info)}},
 				storedIn(store), func(int64) {})
 			r, err := content.Open(t.Context(), 0, 8)

@@ -18,6 +18,7 @@ import (
 	"godwit/actors/actorstest"
 	"godwit/actors/internal/fetch"
 	"godwit/storage"
+	"godwit/storage/backend"
 	"godwit/storage/backend/upload"
 	"godwit/storage/storagetest"
 	"godwit/transfer"
@@ -45,7 +46,7 @@ type rig struct {
 }
 
 func newRig(t *testing.T, protocol remote.Protocol) *rig {
-	r := &rig{T: t, objects: actorstest.NewObjects(storage.Limits{}), far: actorstest.NewUploadServer(protocol, chunk), run: fetch.NewRun(t.Context())}
+	r := &rig{T: t, objects: actorstest.NewObjects(backend.Limits{}), far: actorstest.NewUploadServer(protocol, chunk), run: fetch.NewRun(t.Context())}
 	r.calls = &storagetest.Faults{}
 	source := make([]byte, 4*chunk+17)
 	_, _ = rand.NewChaCha8([32]byte{}).Read(source) // never fails
@@ -68,7 +69,7 @@ func (r *rig) pin(name string) request.Pin {
 }
 
 // storedIn returns the sources of segments that are in a store.
-func storedIn(store storage.ObjectStore) func(request.Segment) Source {
+func storedIn(store backend.ObjectStore) func(request.Segment) Source {
 	return func(s request.Segment) Source {
 		return &Pinned{Store: store, Name: s.Source, Pin: s.Pin, What: "the source", StoreError: func(err error) *errcode.Error {
 			return &errcode.Error{Code: errcode.StoreUnavailable, Message: "away", Err: err}
@@ -370,11 +371,11 @@ func TestReadFails(t *testing.T) {
 
 // failing is a store whose objects fail after 100 bytes.
 type failing struct {
-	storage.ObjectStore
+	backend.ObjectStore
 	err error
 }
 
-func (f failing) Open(ctx context.Context, name string, offset int64) (io.ReadCloser, storage.ObjectInfo, error) {
+func (f failing) Open(ctx context.Context, name string, offset int64) (io.ReadCloser, backend.ObjectInfo, error) {
 	body, info, err := f.ObjectStore.Open(ctx, name, offset)
 	if err != nil {
 		return nil, info, err

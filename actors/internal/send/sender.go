@@ -12,7 +12,6 @@ import (
 	"github.com/minio/crc64nvme"
 
 	"godwit/actors/internal/fetch"
-	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/backend/upload"
 	"godwit/transfer"
@@ -211,7 +210,7 @@ func (s *Sender) confirmed(ctx context.Context, offset int64, expires time.Time,
 		return
 	}
 	s.session.Offset = offset
-	s.session.CRC64 = storage.CombineCRC64(s.session.CRC64, crc, offset-known)
+	s.session.CRC64 = backend.CombineCRC64(s.session.CRC64, crc, offset-known)
 	s.content.forget(known, offset-known)
 	s.run.RemoveInFlight(offset - known)
 	s.report(transfer.Confirmed{Offset: offset, CRC64: s.session.CRC64, Expires: expires, Synced: synced})
@@ -271,11 +270,11 @@ func (s *Sender) checksum(ctx context.Context) (uint64, error) {
 		if err != nil {
 			return 0, err
 		}
-		crc = storage.CombineCRC64(crc, gap, p.Offset-at)
-		crc, at = storage.CombineCRC64(crc, p.CRC64, p.Size), p.Offset+p.Size
+		crc = backend.CombineCRC64(crc, gap, p.Offset-at)
+		crc, at = backend.CombineCRC64(crc, p.CRC64, p.Size), p.Offset+p.Size
 	}
 	rest, err := s.content.crc64(ctx, at, s.content.Size()-at)
-	return storage.CombineCRC64(crc, rest, s.content.Size()-at), err
+	return backend.CombineCRC64(crc, rest, s.content.Size()-at), err
 }
 
 // unreadable returns the event for content that cannot be read, so that the checksum of the upload

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"sort"
 
-	"godwit/storage"
+	"godwit/storage/backend"
 )
 
 // piece is a range of the content with its CRC-64/NVME, or a gap without one.
@@ -51,7 +51,7 @@ func (s *sums) join() {
 		p := s.pieces[i]
 		if i+1 < len(s.pieces) && p.end() == s.pieces[i+1].offset {
 			next := s.pieces[i+1]
-			p = piece{offset: p.offset, size: p.size + next.size, crc: storage.CombineCRC64(p.crc, next.crc, next.size)}
+			p = piece{offset: p.offset, size: p.size + next.size, crc: backend.CombineCRC64(p.crc, next.crc, next.size)}
 			i++
 		}
 		out = append(out, p)

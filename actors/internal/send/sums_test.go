@@ -7,7 +7,7 @@ import (
 	"pgregory.net/rapid"
 
 	_ "godwit/internal/seedtest"
-	"godwit/storage"
+	"godwit/storage/backend"
 )
 
 // TestSums adds pieces in any order, including duplicates and overlaps, and calls cover. The result
@@ -37,7 +37,7 @@ func TestSums(t *testing.T) {
 				if p.offset != at || p.size <= 0 || !p.gap && p.crc != sum {
 					t.Fatalf("from %d to %d: %+v at %d", from, to, p, at)
 				}
-				crc, at = storage.CombineCRC64(crc, sum, p.size), p.end()
+				crc, at = backend.CombineCRC64(crc, sum, p.size), p.end()
 			}
 			if at != to || crc != crc64nvme.Checksum(content[from:to]) {
 				t.Fatalf("covered up to %d of %d", at, to)

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"godwit/actors/record"
-	"godwit/storage"
+	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
@@ -69,7 +69,7 @@ func TagOf(g *transfer.Generation) string {
 
 // publishedTag returns the tag of the object at the destination. That is the tag of the fetched
 // content, unless the object was replaced or changed since.
-func publishedTag(s *transfer.State, info storage.ObjectInfo) string {
+func publishedTag(s *transfer.State, info backend.ObjectInfo) string {
 	ours := info.Token == s.Gen.Token && s.Gen.Token != "" && info.Size == s.Gen.Plan.Size
 	if place.SchemeOf(s.Spec.Destination).IsLocal() {
 		// Files can be changed in place, and some file systems keep no token.

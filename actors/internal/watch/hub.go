@@ -7,7 +7,7 @@ import (
 	"godwit/actors/record"
 	"godwit/cluster/placement"
 	clusterpb "godwit/protos/godwit/cluster/v1"
-	"godwit/storage"
+	"godwit/storage/backend"
 	"godwit/transfer/request"
 )
 
@@ -21,7 +21,7 @@ type Config struct {
 	// List returns a function that reads all transfers, page by page. The last page is empty.
 	List func() func(ctx context.Context) ([]*record.Snapshot, error)
 	// Destination returns the store and the name of a download's result.
-	Destination func(ctx context.Context, spec *request.Spec) (store storage.ObjectStore, name string)
+	Destination func(ctx context.Context, spec *request.Spec) (store backend.ObjectStore, name string)
 	// Ask polls the Hub of another node; nil without a cluster.
 	Ask    func(ctx context.Context, to placement.Member, call *clusterpb.FollowCall) (*clusterpb.FollowResult, error)
 	Sealer record.Sealer

@@ -10,6 +10,7 @@ import (
 
 	"godwit/actors/record"
 	"godwit/storage"
+	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 	"godwit/transfer/parts"
@@ -73,7 +74,7 @@ func changedContent(id string) *errcode.Error {
 	}
 }
 
-func (h *Hub) openResult(ctx context.Context, state *transfer.State, offset int64) (io.ReadCloser, storage.ObjectInfo, error) {
+func (h *Hub) openResult(ctx context.Context, state *transfer.State, offset int64) (io.ReadCloser, backend.ObjectInfo, error) {
 	store, name := h.cfg.Destination(ctx, &state.Spec)
 	body, info, err := store.Open(ctx, name, offset)
 	if err == nil {
@@ -262,7 +263,7 @@ func (r *stream) openPartial(s *transfer.State) error {
 		return nil // the digest of joined answers must be checked first
 	}
 	store, _ := r.hub.cfg.Destination(r.ctx, &s.Spec)
-	body, err := store.ReadBack(r.ctx, storage.Upload(s.Gen.Upload), end)
+	body, err := store.ReadBack(r.ctx, backend.Upload(s.Gen.Upload), end)
 	switch kind := storage.KindOf(err); {
 	case kind == storage.ErrUnsupported || kind == storage.ErrNoUpload:
 		return nil // it is read after publishing

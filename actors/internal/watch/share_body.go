@@ -10,7 +10,7 @@ import (
 
 	"godwit/actors/internal/fetch"
 	"godwit/actors/internal/places"
-	"godwit/storage"
+	"godwit/storage/backend"
 	"godwit/transfer/parts"
 )
 
@@ -144,7 +144,7 @@ func (b *body) open(v *view, part parts.Part) (io.ReadCloser, error) {
 		content, _, err := v.store.Open(b.ctx, places.Name(v.Spec.Destination), part.Offset)
 		return content, err
 	}
-	content, err := v.store.ReadBack(b.ctx, storage.Upload(v.Gen.Upload), part.Offset+part.Size)
+	content, err := v.store.ReadBack(b.ctx, backend.Upload(v.Gen.Upload), part.Offset+part.Size)
 	if err != nil {
 		return nil, err
 	}

@@ -5,7 +5,6 @@ import (
 	"context"
 	"time"
 
-	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
@@ -88,7 +87,7 @@ func (s *source) isStuck(v *view) bool {
 }
 
 // isUseful reports whether to copy from a transfer, and to wait for it.
-func (s *source) isUseful(l *transfer.State, store storage.ObjectStore) bool {
+func (s *source) isUseful(l *transfer.State, store backend.ObjectStore) bool {
 	if l.Err != nil && l.Err.Code == errcode.Mismatch {
 		s.setFailure(errcode.Errorf(errcode.SourceChanged, "another transfer of this URL, whose bytes were copied, has found that its checksum is wrong"))
 		return false

@@ -3,7 +3,7 @@ package watch
 import (
 	"sort"
 
-	"godwit/storage"
+	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/parts"
 )
@@ -11,11 +11,11 @@ import (
 // view is the leader's record as last read.
 type view struct {
 	*transfer.State
-	store storage.ObjectStore
+	store backend.ObjectStore
 	parts []parts.Part
 }
 
-func newView(s *transfer.State, store storage.ObjectStore) *view {
+func newView(s *transfer.State, store backend.ObjectStore) *view {
 	return &view{State: s, store: store, parts: s.Gen.Ledger.Parts()}
 }
 

@@ -14,7 +14,6 @@ import (
 
 	"github.com/minio/crc64nvme"
 
-	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/backend/objects"
 	"godwit/storage/backend/upload"
@@ -29,7 +28,7 @@ func (p Place) testPartWriter(t *testing.T) {
 	ctx, store := t.Context(), p.Backend.(backend.PartWriter).Parts()
 	for i, name := range oddNames {
 		name, want := "parts/"+name, noise(6, i)
-		options := storage.CompleteOptions{Token: "put", Size: int64(i), CRC64: crc64nvme.Checksum(want)}
+		options := backend.CompleteOptions{Token: "put", Size: int64(i), CRC64: crc64nvme.Checksum(want)}
 		_, err := store.Put(ctx, objects.Name(p.at(name).URL), want, options)
 		must(t, err)
 		p.expectFile(t, name, want)
@@ -39,9 +38,9 @@ func (p Place) testPartWriter(t *testing.T) {
 	partSize := max(store.Limits().MinPart, 1000)
 	want := noise(7, int(partSize)+100)
 	size := int64(len(want))
-	up, err := store.Begin(ctx, objects.Name(p.at(name).URL), storage.BeginOptions{Token: "parts", Size: size})
+	up, err := store.Begin(ctx, objects.Name(p.at(name).URL), backend.BeginOptions{Token: "parts", Size: size})
 	must(t, err)
-	parts := make([]storage.Part, 2)
+	parts := make([]backend.Part, 2)
 	for _, i := range []int{1, 0} {
 		offset := int64(i) * partSize
 		w, err := store.OpenPart(ctx, up, i+1, offset, min(partSize, size-offset))
@@ -52,7 +51,7 @@ func (p Place) testPartWriter(t *testing.T) {
 		must(t, err)
 	}
 	p.expectNoFile(t, name)
-	_, err = store.Complete(ctx, up, parts, storage.CompleteOptions{Token: "parts", Size: size, CRC64: crc64nvme.Checksum(want)})
+	_, err = store.Complete(ctx, up, parts, backend.CompleteOptions{Token: "parts", Size: size, CRC64: crc64nvme.Checksum(want)})
 	must(t, err)
 	if _, got, err := p.read(t, p.at(name).Request()); err != nil || !bytes.Equal(got, want) {
 		t.Errorf("read %d of %d bytes, %v", len(got), size, err)

@@ -2,64 +2,62 @@ package file
 
 import (
 	"context"
+	"errors"
+	"io"
 	"io/fs"
-	"iter"
-	"time"
+	"path/filepath"
 
 	"godwit/storage"
-	"godwit/storage/backend"
-	"godwit/storage/backend/objects"
-	"godwit/storage/backend/walk"
-	"godwit/storage/dir"
-	"godwit/transfer/content"
-	"godwit/transfer/errcode"
 )
 
-// List implements [backend.Lister].
-func (b *Backend) List(ctx context.Context, at backend.Location, opts backend.ListOptions) iter.Seq2[backend.Info, error] {
-	top := objects.Name(at.URL)
-	return walk.Tree{ReportsLinks: true, ReadDir: func(ctx context.Context, below string, add func(backend.Info) error) error {
-		folder := below
-		if opts.FollowLinks {
-			folder = resolve(top, below)
-		}
-		err := b.files.ReadDir(ctx, top, folder, func(info fs.FileInfo, target string) error {
-			entry := Describe(info, target)
-			if entry.Link && opts.FollowLinks {
-				if to := follow(top, below, info.Name()); to != nil {
-					entry = Describe(to, "")
-					entry.Path = info.Name()
-				}
-			}
-			return add(entry)
-		})
-		switch kind := storage.KindOf(err); {
-		case err == nil:
-			return nil
-		case kind == storage.ErrNotFound:
-			return errcode.Errorf(errcode.SourceMissing, "there is no such file or folder")
-		case kind == storage.ErrNotFolder:
-			return errcode.Errorf(errcode.NotFolder, "the path is not a folder")
-		case kind == storage.ErrDenied:
-			return errcode.Errorf(errcode.ListDenied, "the folder cannot be read: permission denied")
-		}
-		return backend.AsError(err)
-	}}.List(ctx, opts)
-}
+// readDirBatch is how many names are read from a folder at a time.
+const readDirBatch = 1024
 
-// Describe converts the description of a file. Target is the text of a link.
-func Describe(info fs.FileInfo, target string) backend.Info {
-	entry := backend.Info{Path: info.Name(), Size: content.UnknownSize, ModTime: info.ModTime(), Precision: time.Nanosecond}
-	switch info.Mode().Type() {
-	case 0:
-		entry.Size, entry.ETag = info.Size(), dir.ETag(info)
-		entry.Changed, entry.Mode = dir.Changed(info), info.Mode().Perm()
-	case fs.ModeDir:
-		entry.Dir = true
-	case fs.ModeSymlink:
-		entry.Link, entry.Target = true, target
-	default:
-		entry.Special = true
+// ReadDir calls visit for each entry of a folder, in any order, and returns the first error from
+// visit. The argument below is the folder's path relative to the absolute path top, and cannot lead
+// out of top. Links among the entries are not followed; target is their text.
+func (o *Objects) ReadDir(ctx context.Context, top, below string, visit func(info fs.FileInfo, target string) error) error {
+	const op = "list"
+	name := filepath.Join(top, below)
+	if o.isExcluded(name) {
+		return o.fail(op, name, storage.ErrOutside)
 	}
-	return entry
+	outer, err := o.openPath(filepath.Clean(top), false)
+	if err != nil {
+		return o.fail(op, name, err)
+	}
+	defer outer.Close()
+	root, err := outer.OpenRoot(filepath.Clean(below) + folderSuffix)
+	if err != nil {
+		return o.fail(op, name, err)
+	}
+	f, err := newFolder(root)
+	if err != nil {
+		return o.fail(op, name, err)
+	}
+	defer f.closeFiles()
+	for ctx.Err() == nil {
+		names, err := f.handle.Readdirnames(readDirBatch)
+		if errors.Is(err, io.EOF) {
+			return nil
+		} else if err != nil {
+			return o.fail(op, name, err)
+		}
+		for _, entry := range names {
+			info, err := f.Lstat(entry)
+			if errors.Is(err, fs.ErrNotExist) {
+				continue // removed meanwhile
+			} else if err != nil {
+				return o.fail(op, name, err)
+			}
+			var target string
+			if info.Mode().Type() == fs.ModeSymlink {
+				target, _ = f.Readlink(entry) // a link is listed without its text too
+			}
+			if err := visit(info, target); err != nil {
+				return err
+			}
+		}
+	}
+	return o.fail(op, name, ctx.Err())
 }

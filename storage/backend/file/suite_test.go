@@ -6,18 +6,16 @@ import (
 	"testing"
 	"time"
 
-	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/backend/backendtest"
 	"godwit/storage/backend/file"
-	"godwit/storage/dir"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 )
 
 func newPlace(t *testing.T) backendtest.Place {
 	folder := t.TempDir()
-	files, err := dir.OpenObjects(dir.Config{Roots: []string{folder}, Buffers: storage.NewBufferPool(8 << 20)})
+	files, err := file.OpenObjects(file.Config{Roots: []string{folder}, Buffers: backend.NewBufferPool(8 << 20)})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,4 +1,4 @@
-// Package objects implements the backend contract on a [storage.ObjectStore]. The backends for files
+// Package objects implements the backend contract on a [backend.ObjectStore]. The backends for files
 // and for S3 are built on it.
 package objects
 
@@ -24,7 +24,7 @@ import (
 
 // Backend is a [backend.PartWriter] and a [backend.Remover].
 type Backend struct {
-	Store storage.ObjectStore
+	Store backend.ObjectStore
 	// Precision is the granularity of the modification times of the store.
 	Precision time.Duration
 }
@@ -33,7 +33,7 @@ type Backend struct {
 func Name(url string) string { return place.NameInStore(url) }
 
 // Parts implements [backend.PartWriter].
-func (b Backend) Parts() storage.ObjectStore { return b.Store }
+func (b Backend) Parts() backend.ObjectStore { return b.Store }
 
 // Remove implements [backend.Remover].
 func (b Backend) Remove(ctx context.Context, at backend.Location) error {
@@ -74,13 +74,13 @@ func (b Backend) Open(ctx context.Context, req backend.Request) (*backend.Respon
 }
 
 // open opens the requested range of an object. It passes the end of the range to the store if the
-// store is a storage.RangeOpener.
-func (b Backend) open(ctx context.Context, req backend.Request) (io.ReadCloser, storage.ObjectInfo, error) {
+// store is a backend.RangeOpener.
+func (b Backend) open(ctx context.Context, req backend.Request) (io.ReadCloser, backend.ObjectInfo, error) {
 	if req.Length == 0 {
 		info, err := b.Store.Stat(ctx, place.NameInStore(req.URL))
 		return http.NoBody, info, err
 	}
-	if ranges, ok := b.Store.(storage.RangeOpener); ok && req.Length > 0 {
+	if ranges, ok := b.Store.(backend.RangeOpener); ok && req.Length > 0 {
 		return ranges.OpenRange(ctx, Name(req.URL), req.Offset, req.Length)
 	}
 	return b.Store.Open(ctx, Name(req.URL), req.Offset)
@@ -97,7 +97,7 @@ func errChanged() *errcode.Error {
 	return errcode.Errorf(errcode.SourceChanged, "the source has changed since its first bytes were read")
 }
 
-func validatorOf(info storage.ObjectInfo) content.Validator {
+func validatorOf(info backend.ObjectInfo) content.Validator {
 	v := content.Validator{LastModified: info.ModTime.UTC().Format(http.TimeFormat), Date: time.Now().UTC()}
 	if info.ETag != "" { // an empty tag would make all versions equal
 		v.ETag = `"` + info.ETag + `"`
@@ -106,7 +106,7 @@ func validatorOf(info storage.ObjectInfo) content.Validator {
 }
 
 // responseFor returns the response to a request, without its body.
-func responseFor(req backend.Request, info storage.ObjectInfo) *backend.Response {
+func responseFor(req backend.Request, info backend.ObjectInfo) *backend.Response {
 	v := validatorOf(info)
 	headers := []remote.Header{{Name: "Last-Modified", Value: v.LastModified}}
 	if v.ETag != "" {
@@ -127,7 +127,7 @@ func responseFor(req backend.Request, info storage.ObjectInfo) *backend.Response
 
 // contentType returns the media type that the user has set, or else the type that the store
 // reports, or else the type that the file name suggests.
-func contentType(req backend.Request, info storage.ObjectInfo) string {
+func contentType(req backend.Request, info backend.ObjectInfo) string {
 	for _, h := range req.Headers {
 		if strings.EqualFold(h.Name, "Content-Type") {
 			return h.Value
@@ -142,7 +142,7 @@ func contentType(req backend.Request, info storage.ObjectInfo) string {
 // body reads a range of an object, and fails if the object changes meanwhile.
 type body struct {
 	io.ReadCloser
-	info storage.ObjectInfo
+	info backend.ObjectInfo
 	left int64
 	// growing allows the file to be appended to while it is read.
 	growing bool

@@ -18,9 +18,9 @@ import (
 	"golang.org/x/net/webdav"
 
 	"godwit/storage/backend/ftp/ftptest"
+	"godwit/storage/backend/s3/s3test"
 	"godwit/storage/backend/sftp/sftptest"
 	"godwit/storage/backend/webtest"
-	"godwit/storage/s3/s3test"
 	"godwit/transfer/place"
 )
 

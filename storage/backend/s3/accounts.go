@@ -7,16 +7,15 @@ import (
 	"time"
 
 	"godwit/storage/backend"
-	"godwit/storage/s3"
-	"godwit/storage/s3/aws"
+	"godwit/storage/backend/s3/aws"
 	"godwit/transfer/errcode"
 	"godwit/transfer/remote"
 )
 
-// Config specifies how a driver reaches the servers of accounts.
-type Config struct {
+// DriverConfig specifies how a driver reaches the servers of accounts.
+type DriverConfig struct {
 	// Store has the settings of the service or the command.
-	Store *s3.Objects
+	Store *Objects
 	// Remotes has the access keys of remotes.
 	Remotes backend.Remotes
 	// Personal means that the credentials and profiles of Store belong to the same user who
@@ -30,7 +29,7 @@ type Config struct {
 
 // Driver returns a driver that uses the server and the credentials of a location's account, and
 // falls back to those of the configured store.
-func Driver(cfg Config) backend.Driver {
+func Driver(cfg DriverConfig) backend.Driver {
 	d := &driver{cfg: cfg, accounts: map[accountKey]*Backend{}}
 	configured := New(cfg.Store)
 	return func(at backend.Location) (backend.Backend, error) {
@@ -48,7 +47,7 @@ func Driver(cfg Config) backend.Driver {
 const maxAccounts = 256
 
 type driver struct {
-	cfg Config
+	cfg DriverConfig
 
 	mu       sync.Mutex
 	accounts map[accountKey]*Backend
@@ -63,11 +62,11 @@ type accountKey struct {
 	hasKeys bool
 }
 
-func (d *driver) site(site string) *s3.Objects {
+func (d *driver) site(site string) *Objects {
 	if site == "" {
 		return d.cfg.Store
 	}
-	return d.cfg.Store.At(site).(*s3.Objects)
+	return d.cfg.Store.At(site).(*Objects)
 }
 
 func (d *driver) account(at backend.Location) (backend.Backend, error) {
@@ -94,8 +93,8 @@ func (d *driver) account(at backend.Location) (backend.Backend, error) {
 	return d.accounts[key], nil
 }
 
-func (d *driver) open(key accountKey, r *remote.Remote) (*s3.Objects, error) {
-	a := s3.Account{S3: key.account.S3, Authorities: key.authorities}
+func (d *driver) open(key accountKey, r *remote.Remote) (*Objects, error) {
+	a := Account{S3: key.account.S3, Authorities: key.authorities}
 	if key.hasKeys {
 		a.Find = d.keysOf(r.Name, r.Recipient())
 	}

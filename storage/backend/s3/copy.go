@@ -2,19 +2,114 @@ package s3
 
 import (
 	"context"
+	"errors"
+	"strings"
+	"time"
+
+	"github.com/minio/minio-go/v7"
 
 	"godwit/storage"
 	"godwit/storage/backend"
 )
 
-var _ backend.Copier = (*Backend)(nil)
-
-// CopyFile implements [backend.Copier] with CopyObject.
-func (b *Backend) CopyFile(ctx context.Context, from storage.CopySource, name string, opts storage.CompleteOptions) (storage.ObjectInfo, error) {
-	return b.server.CopyObject(ctx, from, name, opts)
+// copyTimeout returns how long a server may take to copy size bytes.
+func copyTimeout(size int64) time.Duration {
+	return completeTimeout + time.Duration(size/assemblyRate)*time.Second
 }
 
-// CopyPart implements [backend.Copier] with UploadPartCopy.
-func (b *Backend) CopyPart(ctx context.Context, from storage.CopySource, up storage.Upload, part storage.Part) (string, error) {
-	return b.server.CopyPart(ctx, from, up, part)
+// copyHeaders returns the headers that make a copy conditional on the version of its source.
+func copyHeaders(from backend.CopySource) map[string]string {
+	return map[string]string{"X-Amz-Copy-Source-If-Match": `"` + from.ETag + `"`}
+}
+
+// errNoETag is the cause for a copy whose response has status 200 and an error in its body.
+var errNoETag = errors.New("the response has no ETag")
+
+// CopyObject publishes a copy of an object, with the guarantees of [Objects.Put]. The copy has the
+// metadata and the headers of opts, and the tags of its source. With opts.TrustServer a successful
+// response is not checked against the object.
+func (s *Objects) CopyObject(ctx context.Context, from backend.CopySource, name string, opts backend.CompleteOptions) (backend.ObjectInfo, error) {
+	const op = "copy"
+	if !isToken(opts.Token) {
+		return backend.ObjectInfo{}, invalid(op, name, "token may hold only [A-Za-z0-9._-]")
+	}
+	var etag string
+	err := s.checkAbsent(ctx, op, name, opts)
+	if err == nil {
+		etag, err = s.replaceVersion(ctx, op, name, opts, func(opts backend.CompleteOptions) (string, error) {
+			return withMetadata(name, opts.Metadata, opts.Token, func(put minio.PutObjectOptions) (string, error) {
+				return s.copyObject(ctx, from, name, put, opts)
+			})
+		})
+	}
+	if errors.Is(err, errOtherVersion) {
+		return backend.ObjectInfo{}, err
+	}
+	if err == nil && opts.TrustServer {
+		return backend.ObjectInfo{Size: opts.Size, ETag: etag, Token: opts.Token}, nil
+	}
+	return s.confirm(ctx, name, opts, err)
+}
+
+func (s *Objects) copyObject(ctx context.Context, from backend.CopySource, name string, put minio.PutObjectOptions, opts backend.CompleteOptions) (etag string, err error) {
+	const op = "copy"
+	fromBucket, fromKey, err := s.split(op, from.Name)
+	if err != nil {
+		return "", err
+	}
+	bucket, key, err := s.split(op, name)
+	if err != nil {
+		return "", err
+	}
+	headers := copyHeaders(from)
+	headers["X-Amz-Metadata-Directive"] = "REPLACE"
+	kind := setCondition(&put, opts)
+	for header, values := range put.Header() {
+		headers[header] = values[0]
+	}
+	if opts.Header.Get("X-Amz-Tagging") != "" {
+		headers["X-Amz-Tagging-Directive"] = "REPLACE"
+	}
+	ctx, cancel := context.WithTimeout(ctx, copyTimeout(opts.Size))
+	defer cancel()
+	ctx, t := newExchange(ctx, bucket)
+	t.header = opts.Header
+	copied, err := s.core.CopyObject(ctx, fromBucket, fromKey, bucket, key, headers, minio.CopySrcOptions{}, minio.PutObjectOptions{})
+	switch {
+	case err != nil:
+		return "", t.fail(op, name, kind, err)
+	case copied.ETag == "":
+		return "", &storage.Error{Op: op, Name: name, Kind: storage.ErrUnknown, Err: errNoETag}
+	}
+	return copied.ETag, nil
+}
+
+// CopyPart copies the range that part describes from an object into an upload, and returns the
+// part's ETag. The upload must have been begun with NoCRC64.
+func (s *Objects) CopyPart(ctx context.Context, from backend.CopySource, up backend.Upload, part backend.Part) (etag string, err error) {
+	const op = "copy part"
+	fromBucket, fromKey, err := s.split(op, from.Name)
+	if err != nil {
+		return "", err
+	}
+	bucket, key, err := s.split(op, up.Name)
+	if err != nil {
+		return "", err
+	}
+	id, _ := uploadID(up)
+	s.layouts.add(up.ID, part.Number, part.Offset, part.Size)
+	err = retry(ctx, func() error {
+		ctx, cancel := context.WithTimeout(ctx, copyTimeout(part.Size))
+		defer cancel()
+		ctx, t := newExchange(ctx, bucket)
+		copied, err := s.core.CopyObjectPart(ctx, fromBucket, fromKey, bucket, key, id, part.Number, part.Offset, part.Size, copyHeaders(from))
+		if err != nil {
+			return t.fail(op, up.Name, Write, err)
+		}
+		if etag = strings.Trim(copied.ETag, `"`); etag == "" {
+			return &storage.Error{Op: op, Name: up.Name, Kind: storage.ErrUnknown, Err: errNoETag}
+		}
+		return nil
+	})
+	return etag, err
 }

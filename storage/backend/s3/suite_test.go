@@ -18,17 +18,16 @@ import (
 	"godwit/storage/backend"
 	"godwit/storage/backend/backendtest"
 	s3backend "godwit/storage/backend/s3"
-	"godwit/storage/s3"
-	"godwit/storage/s3/s3test"
+	"godwit/storage/backend/s3/s3test"
 	"godwit/transfer/errcode"
 )
 
 // bucketFiles reaches the objects below bucket/root/ with a client of its own.
-type bucketFiles struct{ store *s3.Objects }
+type bucketFiles struct{ store *s3backend.Objects }
 
 func (b bucketFiles) Put(t *testing.T, name string, content []byte, _ time.Time) {
 	t.Helper()
-	_, err := b.store.Put(t.Context(), "bucket/root/"+name, append([]byte{}, content...), storage.CompleteOptions{
+	_, err := b.store.Put(t.Context(), "bucket/root/"+name, append([]byte{}, content...), backend.CompleteOptions{
 		Token: rand.Text(), Size: int64(len(content)), CRC64: crc64nvme.Checksum(content), Replace: true,
 	})
 	if err != nil {
@@ -53,9 +52,9 @@ func (b bucketFiles) Get(t *testing.T, name string) ([]byte, bool) {
 }
 
 func placeAt(t *testing.T, endpoint string) backendtest.Place {
-	open := func(endpoint string) *s3.Objects {
-		store, err := s3.OpenObjects(s3.Config{
-			Endpoint: endpoint, Keys: s3.Keys{ID: s3test.AccessKey, Secret: s3test.SecretKey}, Pool: storage.NewBufferPool(64 << 20),
+	open := func(endpoint string) *s3backend.Objects {
+		store, err := s3backend.OpenObjects(s3backend.Config{
+			Endpoint: endpoint, Keys: s3backend.Keys{ID: s3test.AccessKey, Secret: s3test.SecretKey}, Pool: backend.NewBufferPool(64 << 20),
 		})
 		if err != nil {
 			t.Fatal(err)

@@ -2,22 +2,83 @@ package s3
 
 import (
 	"context"
+	"errors"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/minio/minio-go/v7"
 
 	"godwit/storage"
 	"godwit/storage/backend"
-	"godwit/storage/backend/objects"
-	"godwit/transfer/errcode"
 )
 
-// SetModTime implements [backend.TimeSetter] with a copy of the object onto itself.
-func (b *Backend) SetModTime(ctx context.Context, at backend.Location, change backend.TimeChange) (etag string, err error) {
-	version := storage.CopySource{Name: objects.Name(at.URL), ETag: change.ETag}
-	etag, err = b.server.SetModTime(ctx, version, change.ModTime, change.Header)
+// maxCopy is the size in bytes of the largest object that CopyObject accepts.
+const maxCopy = 5 << 30
+
+const headerStorageClass = "X-Amz-Storage-Class"
+
+// errNoCopy is the cause for an object that cannot be copied in one request.
+var errNoCopy = errors.New("the object is archived or too large for a copy")
+
+// SetModTime stores a modification time with one version of an object, by copying the object onto
+// itself. It returns the new ETag, or ErrMismatch if the object has another version.
+//
+// The object keeps its token, headers, tags, storage class and encryption. A copy cannot inherit
+// the ACL and Object Lock, so they are taken from header, which has the user's headers for uploads.
+func (s *Objects) SetModTime(ctx context.Context, version backend.CopySource, modified time.Time, header http.Header) (etag string, err error) {
+	const op = "copy"
+	name := version.Name
+	info, stored, err := s.head(ctx, name)
 	switch {
-	case storage.KindOf(err) == storage.ErrMismatch:
-		return "", errcode.Errorf(errcode.DestExists, "another writer has replaced the object")
 	case err != nil:
-		return "", backend.StoreError(err)
+		return "", err
+	case info.ETag != version.ETag:
+		return "", &storage.Error{Op: op, Name: name, Kind: storage.ErrMismatch, Err: errOtherVersion}
+	case info.Metadata.ModTime.Equal(modified), header.Get(userPrefix+modTimeKey) != "": // the user's time has precedence
+		return info.ETag, nil
+	case info.Size > maxCopy, isArchived(stored):
+		return "", &storage.Error{Op: op, Name: name, Kind: storage.ErrUnsupported, Err: errNoCopy}
 	}
-	return etag, nil
+	info.Metadata.ModTime = modified
+	delete(info.Metadata.User, modTimeKey)
+	opts := backend.CompleteOptions{Size: info.Size, Replace: true, ReplaceETag: version.ETag, Header: http.Header{}}
+	addHeaders(opts.Header, stored, headerStorageClass, "X-Amz-Server-Side-Encryption", "X-Amz-Website-Redirect-Location")
+	addHeaders(opts.Header, header, "X-Amz-Acl", "X-Amz-Grant-", "X-Amz-Object-Lock-")
+	return s.replaceVersion(ctx, op, name, opts, func(opts backend.CompleteOptions) (string, error) {
+		put := minio.PutObjectOptions{UserMetadata: metadataHeaders(info.Metadata, info.Token)}
+		return s.copyObject(ctx, version, name, put, opts)
+	})
+}
+
+// head describes an object without its checksum, and also returns the header of the response.
+func (s *Objects) head(ctx context.Context, name string) (info backend.ObjectInfo, header http.Header, err error) {
+	bucket, key, err := s.split("stat", name)
+	if err != nil {
+		return info, nil, err
+	}
+	err = s.retryRead(ctx, "stat", name, func(ctx context.Context, t *exchange) error {
+		found, err := s.core.StatObject(ctx, bucket, key, minio.StatObjectOptions{})
+		header = t.received
+		info = objectInfo(found, header)
+		return err
+	})
+	return info, header, err
+}
+
+// isArchived reports whether an object must be restored before it can be read.
+func isArchived(header http.Header) bool {
+	class := header.Get(headerStorageClass)
+	return class == "GLACIER" || class == "DEEP_ARCHIVE" || header.Get("X-Amz-Archive-Status") != ""
+}
+
+// addHeaders copies the headers whose names begin with one of the prefixes.
+func addHeaders(to, from http.Header, prefixes ...string) {
+	for _, prefix := range prefixes {
+		for name, values := range from {
+			if strings.HasPrefix(name, prefix) {
+				to[name] = values
+			}
+		}
+	}
 }

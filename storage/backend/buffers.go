@@ -1,0 +1,136 @@
+package backend
+
+import (
+	"context"
+	"fmt"
+	"sync"
+
+	"golang.org/x/sync/semaphore"
+
+	"godwit/storage"
+)
+
+// BufferPool lends buffers from one budget of bytes. It provides the back-pressure of a node:
+// callers wait, in the order of their calls, until the budget has capacity.
+//
+// Returned buffers are kept for reuse and count against the budget, so that used and idle buffers
+// together never exceed it. A pool is safe for concurrent use.
+type BufferPool struct {
+	budget int64
+	sem    *semaphore.Weighted
+
+	mu sync.Mutex
+	// inUse and idle are the bytes in use and those kept for reuse, guarded
+	// by mu; inUse+idle <= budget.
+	inUse, idle int64
+	// free holds the idle buffers by their capacity, guarded by mu.
+	free map[int][][]byte
+}
+
+// NewBufferPool returns a pool that lends at most budgetBytes at a time.
+func NewBufferPool(budgetBytes int64) *BufferPool {
+	return &BufferPool{
+		budget: budgetBytes,
+		sem:    semaphore.NewWeighted(budgetBytes),
+		free:   make(map[int][][]byte),
+	}
+}
+
+// Budget is the number of bytes the pool lends at most.
+func (p *BufferPool) Budget() int64 { return p.budget }
+
+// InUse returns the number of bytes in use.
+func (p *BufferPool) InUse() int64 {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.inUse
+}
+
+// Get waits until the budget has capacity and returns a buffer of length n, whose content is
+// arbitrary. It returns [storage.ErrInvalid] if n is negative or exceeds the whole budget, and
+// [storage.ErrUnavailable] if ctx ends first.
+func (p *BufferPool) Get(ctx context.Context, n int) ([]byte, error) {
+	if n < 0 || int64(n) > p.budget {
+		return nil, &storage.Error{
+			Op: "get buffer", Name: fmt.Sprint(n), Kind: storage.ErrInvalid,
+			Err: fmt.Errorf("the budget is %d bytes", p.budget),
+		}
+	}
+	if n == 0 {
+		return nil, nil
+	}
+	size := min(sizeClass(n), int(p.budget))
+	if err := p.sem.Acquire(ctx, int64(size)); err != nil {
+		return nil, &storage.Error{Op: "get buffer", Name: fmt.Sprint(n), Kind: storage.ErrUnavailable, Err: err}
+	}
+	if buf := p.take(size); buf != nil {
+		return buf[:n], nil
+	}
+	return make([]byte, n, size), nil
+}
+
+// Put returns a buffer from Get to the pool; the caller must not use it any more. The slice may be
+// shortened at its end, never at its start.
+func (p *BufferPool) Put(buf []byte) {
+	size := cap(buf)
+	if size == 0 {
+		return
+	}
+	p.mu.Lock()
+	p.inUse -= int64(size)
+	p.idle += int64(size)
+	p.free[size] = append(p.free[size], buf[:0])
+	p.mu.Unlock()
+	p.sem.Release(int64(size))
+}
+
+// take adds size to the bytes in use and returns an idle buffer of that size. If there is none, it
+// drops other idle buffers until the pool is within its budget, and returns nil.
+func (p *BufferPool) take(size int) []byte {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.inUse += int64(size)
+	if list := p.free[size]; len(list) > 0 {
+		p.idle -= int64(size)
+		return p.pop(size)
+	}
+	for class := range p.free {
+		for len(p.free[class]) > 0 && p.inUse+p.idle > p.budget {
+			p.pop(class)
+			p.idle -= int64(class)
+		}
+	}
+	return nil
+}
+
+// pop removes one idle buffer; mu is held.
+func (p *BufferPool) pop(class int) []byte {
+	list := p.free[class]
+	last := len(list) - 1
+	buf := list[last]
+	list[last] = nil
+	if last == 0 {
+		delete(p.free, class)
+	} else {
+		p.free[class] = list[:last]
+	}
+	return buf
+}
+
+// sizeClass rounds n up so that similar sizes share buffers. The classes are powers of two up to 64
+// KiB, multiples of 64 KiB up to 1 MiB, and multiples of 1 MiB above that.
+func sizeClass(n int) int {
+	const small, large = 64 << 10, 1 << 20
+	switch {
+	case n <= small:
+		size := 4 << 10
+		for size < n {
+			size *= 2
+		}
+		return size
+	case n <= large:
+		return (n + small - 1) / small * small
+	default:
+		return (n + large - 1) / large * large
+	}
+}

@@ -1,0 +1,22 @@
+package file
+
+import "godwit/storage/backend"
+
+// Config is the configuration of [OpenObjects].
+type Config struct {
+	// Roots are the folders that must contain all names. They are absolute paths that must exist,
+	// and symbolic links must not lead out of them. If Roots is empty, any path is allowed.
+	Roots []string
+	// Buffers provides a buffer for each part that is being written. Default: a pool of 16 MiB.
+	Buffers *backend.BufferPool
+}
+
+// defaultBuffers is the size in bytes of the default pool.
+const defaultBuffers = 16 << 20
+
+func (c Config) withDefaults() Config {
+	if c.Buffers == nil {
+		c.Buffers = backend.NewBufferPool(defaultBuffers)
+	}
+	return c
+}

@@ -1,0 +1,146 @@
+package file
+
+import (
+	"context"
+	"io/fs"
+	"os"
+	"sync"
+	"time"
+
+	"godwit/internal/panics"
+)
+
+// folderMaxAge is how long an open folder is shared before its path is opened again from its root.
+const folderMaxAge = time.Second
+
+// folderIdleTimeout is how long a folder stays open for the next step of an upload. If no step is
+// expected, the folder is closed immediately.
+const folderIdleTimeout = 100 * time.Millisecond
+
+// folder is an open folder. Concurrent operations share it, because opening it costs more than
+// most operations on a small file in it.
+type folder struct {
+	*os.Root
+	// handle is the same folder, for system calls that need a descriptor.
+	handle *os.File
+	// info identifies the folder, in case a different folder takes over its path.
+	info   fs.FileInfo
+	opened time.Time
+	// The following fields are guarded by folders.mu. The last user closes the folder, unless
+	// uploads in it are expected to continue soon.
+	users   int
+	uploads map[string]struct{}
+	// closeScheduled means that closeUnused will be called.
+	closeScheduled, closed bool
+}
+
+// newFolder takes ownership of root, also if it fails.
+func newFolder(root *os.Root) (*folder, error) {
+	f := &folder{Root: root, opened: time.Now()}
+	var err error
+	if f.handle, err = root.Open("."); err == nil {
+		f.info, err = f.handle.Stat()
+	}
+	if err != nil {
+		f.closeFiles()
+		return nil, err
+	}
+	return f, nil
+}
+
+func (f *folder) closeFiles() {
+	if f.handle != nil {
+		_ = f.handle.Close()
+	}
+	_ = f.Root.Close()
+}
+
+// folders are the open folders by path.
+type folders struct {
+	mu   sync.Mutex
+	open map[string]*folder // guarded by mu
+	// keep is how many folders may stay open for folderIdleTimeout even though no upload in them is
+	// expected to continue.
+	keep int
+}
+
+func newFolders() *folders { return &folders{open: map[string]*folder{}} }
+
+// acquire returns the folder that is open at path. It returns nil if there is none, if the folder
+// is too old, or if the path now belongs to a different folder.
+func (s *folders) acquire(path string) *folder {
+	s.mu.Lock()
+	f := s.open[path]
+	if f == nil || time.Since(f.opened) > folderMaxAge {
+		s.mu.Unlock()
+		return nil
+	}
+	f.users++
+	s.mu.Unlock()
+	if info, err := os.Stat(path); err != nil || !os.SameFile(info, f.info) {
+		s.release(path, f)
+		return nil
+	}
+	return f
+}
+
+// add adds a newly opened folder, which has one user.
+func (s *folders) add(path string, f *folder) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	f.users = 1
+	s.open[path] = f
+}
+
+// release ends one use of a folder.
+func (s *folders) release(path string, f *folder) {
+	s.mu.Lock()
+	f.users--
+	if f.users == 0 && (len(f.uploads) > 0 || s.open[path] == f && len(s.open) <= s.keep) {
+		if !f.closeScheduled {
+			f.closeScheduled = true
+			time.AfterFunc(folderIdleTimeout, panics.Guard(context.Background(), func() { s.closeUnused(path, f) }))
+		}
+		s.mu.Unlock()
+		return
+	}
+	s.closeLocked(path, f)
+}
+
+func (s *folders) closeUnused(path string, f *folder) {
+	s.mu.Lock()
+	f.closeScheduled = false
+	s.closeLocked(path, f)
+}
+
+// closeLocked closes f if it has no users. The caller holds mu; closeLocked unlocks it before
+// closing the folder.
+func (s *folders) closeLocked(path string, f *folder) {
+	unused := f.users == 0 && !f.closed
+	if unused {
+		f.closed = true
+		if s.open[path] == f {
+			delete(s.open, path)
+		}
+	}
+	s.mu.Unlock()
+	if unused {
+		f.closeFiles()
+	}
+}
+
+// uploadBegun and uploadEnded record whether more steps of an upload are expected.
+func (p *objectFolder) uploadBegun(id string) {
+	p.folders.mu.Lock()
+	defer p.folders.mu.Unlock()
+	if p.uploads == nil {
+		p.uploads = map[string]struct{}{}
+	}
+	p.uploads[id] = struct{}{}
+}
+
+func (p *objectFolder) uploadEnded(id string) {
+	p.folders.mu.Lock()
+	defer p.folders.mu.Unlock()
+	delete(p.uploads, id)
+}

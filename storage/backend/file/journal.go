@@ -1,0 +1,181 @@
+package file
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"slices"
+
+	"github.com/minio/crc64nvme"
+
+	"godwit/storage/backend"
+)
+
+// The journal of a partial file has one entry for each committed part, the newest last:
+//
+//	magic uint32 | number uint32 | offset | size | CRC-64 of the part | CRC-64 of the entry
+//
+// Fields are little endian, and 64 bits wide unless stated otherwise. The journal is append-only,
+// with one write per entry, and any number of processes may append. A reader skips an entry that a
+// power loss has torn by searching byte by byte for the next entry. An entry of size 0 marks the
+// part as damaged, so that older entries are not trusted.
+//
+// An object no larger than one preferred part begins without a journal. The entry for its part 1 is
+// kept in an extended attribute of the partial file, which avoids creating and removing a second
+// file. Entries that do not fit there still go to a journal, and are newer than the attribute.
+const (
+	entryMagic = 0x314a5747 // "GWJ1"
+	entrySize  = 40
+	// maxJournal limits how many bytes of a journal are read: a hundred entries for each possible
+	// part.
+	maxJournal = 100 * maxParts * entrySize
+)
+
+func encodeEntry(part backend.Part) []byte {
+	entry := make([]byte, entrySize)
+	binary.LittleEndian.PutUint32(entry, entryMagic)
+	binary.LittleEndian.PutUint32(entry[4:], uint32(part.Number))
+	binary.LittleEndian.PutUint64(entry[8:], uint64(part.Offset))
+	binary.LittleEndian.PutUint64(entry[16:], uint64(part.Size))
+	binary.LittleEndian.PutUint64(entry[24:], part.CRC64)
+	binary.LittleEndian.PutUint64(entry[32:], crc64nvme.Checksum(entry[:32]))
+	return entry
+}
+
+// decodeJournal returns the parts of all valid entries, oldest first.
+func decodeJournal(journal []byte) []backend.Part {
+	var parts []backend.Part
+	for len(journal) >= entrySize {
+		part, ok := decodeEntry(journal[:entrySize])
+		if !ok {
+			journal = journal[1:]
+			continue
+		}
+		parts = append(parts, part)
+		journal = journal[entrySize:]
+	}
+	return parts
+}
+
+func decodeEntry(entry []byte) (backend.Part, bool) {
+	if binary.LittleEndian.Uint32(entry) != entryMagic ||
+		binary.LittleEndian.Uint64(entry[32:]) != crc64nvme.Checksum(entry[:32]) {
+		return backend.Part{}, false
+	}
+	part := backend.Part{
+		Number: int(binary.LittleEndian.Uint32(entry[4:])),
+		Offset: int64(binary.LittleEndian.Uint64(entry[8:])),
+		Size:   int64(binary.LittleEndian.Uint64(entry[16:])),
+		CRC64:  binary.LittleEndian.Uint64(entry[24:]),
+	}
+	part.ETag = partETag(part.CRC64)
+	return part, checkPart(part.Number, part.Offset, part.Size) == ""
+}
+
+// partETag returns the checksum as text.
+func partETag(crc uint64) string { return fmt.Sprintf("%016x", crc) }
+
+// addEntry records a part that was written to the partial file.
+func (o *Objects) addEntry(p *objectFolder, partial *os.File, id string, part backend.Part) error {
+	err := p.appendJournal(id, part, 0)
+	if !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	if info, err := partial.Stat(); err != nil {
+		return err
+	} else if isUnlinked(info) {
+		return fs.ErrNotExist
+	}
+	if part.Number == 1 {
+		err = o.setLabel(partial, partAttr, string(encodeEntry(part)))
+		if !errors.Is(err, errors.ErrUnsupported) {
+			return err
+		}
+	}
+	return p.appendJournal(id, part, os.O_CREATE)
+}
+
+// appendJournal adds an entry to the journal of an upload, which must exist
+// unless flag is os.O_CREATE.
+func (p *objectFolder) appendJournal(id string, part backend.Part, flag int) error {
+	f, err := p.openFile(journalName(id), os.O_WRONLY|os.O_APPEND|flag, 0o600)
+	if err != nil {
+		return err
+	}
+	_, err = f.Write(encodeEntry(part))
+	if closeErr := f.Close(); err == nil {
+		err = closeErr
+	}
+	return err
+}
+
+// journalState holds the journal entries of a partial file, oldest first. durable has the entries
+// of durable parts, and newer has the entries that follow them. If noJournal is set, there is no
+// journal file, and the only entry comes from the partial file's extended attribute.
+type journalState struct {
+	durable, newer []backend.Part
+	noJournal      bool
+	// durableBytes is how many bytes at the start of the journal describe durable parts. remounted
+	// means that, since this count was recorded, the file system was mounted again or another
+	// machine has written to the file.
+	durableBytes int
+	remounted    bool
+}
+
+func (r *journalState) all() []backend.Part { return slices.Concat(r.durable, r.newer) }
+
+// durableParts returns, by number, the newest entry of each part that is durable.
+func (r *journalState) durableParts() map[int]backend.Part {
+	parts := make(map[int]backend.Part, len(r.durable))
+	for _, part := range r.durable {
+		parts[part.Number] = part
+	}
+	for _, part := range r.newer {
+		delete(parts, part.Number)
+	}
+	return parts
+}
+
+// readJournal returns the state of the journal of a partial file.
+func (o *Objects) readJournal(p *objectFolder, partial *os.File, id string) (*journalState, error) {
+	label, err := o.label(partial, partAttr)
+	if err != nil && !errors.Is(err, errors.ErrUnsupported) {
+		return nil, err
+	}
+	f, err := p.openFile(journalName(id), os.O_RDONLY, 0)
+	if errors.Is(err, fs.ErrNotExist) {
+		return &journalState{newer: decodeJournal([]byte(label)), noJournal: true}, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	journal, err := io.ReadAll(io.LimitReader(f, maxJournal))
+	if err != nil {
+		return nil, err
+	}
+	edge, moved, err := o.durableSize(partial, len(journal))
+	if err != nil {
+		return nil, err
+	}
+	return &journalState{
+		durable: decodeJournal(append([]byte(label), journal[:edge]...)), newer: decodeJournal(journal[edge:]),
+		durableBytes: edge, remounted: moved,
+	}, nil
+}
+
+// forgetParts removes all entries: the written parts are not reliable any more.
+func (o *Objects) forgetParts(p *objectFolder, partial *os.File, id string) error {
+	err := errors.Join(o.removeLabel(partial, partAttr), o.removeLabel(partial, syncedAttr))
+	f, openErr := p.openFile(journalName(id), os.O_WRONLY|os.O_TRUNC, 0)
+	if openErr == nil {
+		openErr = f.Close()
+	}
+	if errors.Is(openErr, fs.ErrNotExist) {
+		return err
+	}
+	return errors.Join(err, openErr)
+}

@@ -1,0 +1,90 @@
+package file
+
+import (
+	"errors"
+	"os"
+	"strconv"
+	"strings"
+)
+
+// These are the names of extended attributes. tokenAttr holds the token and size of a published
+// object. partAttr holds the only journal entry of a partial file that has no journal. syncedAttr
+// is for a partial file with a journal: it holds the number of journal bytes that describe durable
+// parts, and the id of the mount during which the rest was written.
+const (
+	tokenAttr  = "user.godwit.token"
+	partAttr   = "user.godwit.part"
+	syncedAttr = "user.godwit.synced"
+)
+
+// markDurable records how many bytes of the journal describe durable parts. Later writes by this
+// machine are reliable for as long as the file system stays mounted.
+func (o *Objects) markDurable(partial *os.File, durable int64) error {
+	err := o.setLabel(partial, syncedAttr, strconv.FormatInt(durable, 10)+" "+mountOf(partial))
+	if errors.Is(err, errors.ErrUnsupported) {
+		return nil
+	}
+	return err
+}
+
+// durableSize returns the length of the journal's prefix whose parts need no verification, given
+// the journal's size in bytes. moved reports whether the remaining bytes were written before the
+// current mount of the file system.
+func (o *Objects) durableSize(partial *os.File, size int) (edge int, moved bool, err error) {
+	label, err := o.label(partial, syncedAttr)
+	if err != nil && !errors.Is(err, errors.ErrUnsupported) {
+		return 0, false, err
+	}
+	durable, mount, _ := strings.Cut(label, " ")
+	here := mountOf(partial)
+	if here != "" && mount == here {
+		return size, false, nil
+	}
+	edge, _ = strconv.Atoi(durable) // 0 without a label
+	return min(edge, size), here != "", nil
+}
+
+// setToken notes the token of an object, and the size that it is published with.
+func (o *Objects) setToken(f *os.File, token string, size int64) error {
+	return o.setLabel(f, tokenAttr, token+" "+strconv.FormatInt(size, 10))
+}
+
+// token returns the token of a published file of size bytes, or "" if the file was published with a
+// different size. It returns errors.ErrUnsupported if the file system has no extended attributes.
+func (o *Objects) token(f *os.File, size int64) (string, error) {
+	label, err := o.label(f, tokenAttr)
+	token, published, noted := strings.Cut(label, " ") // older versions noted no size
+	if noted && published != strconv.FormatInt(size, 10) {
+		return "", err
+	}
+	return token, err
+}
+
+// setLabel sets an extended attribute of f. It returns errors.ErrUnsupported if the file system has
+// no extended attributes.
+func (o *Objects) setLabel(f *os.File, attr, value string) error {
+	if o.noXattr {
+		return errors.ErrUnsupported
+	}
+	return setAttr(f, attr, value)
+}
+
+// label returns an extended attribute of f, or "" if it is not set. It returns
+// errors.ErrUnsupported if the file system has no extended attributes.
+func (o *Objects) label(f *os.File, attr string) (string, error) {
+	if o.noXattr {
+		return "", errors.ErrUnsupported
+	}
+	return getAttr(f, attr)
+}
+
+// removeLabel removes an extended attribute of f, if it is set.
+func (o *Objects) removeLabel(f *os.File, attr string) error {
+	if o.noXattr {
+		return nil
+	}
+	if err := removeAttr(f, attr); !errors.Is(err, errors.ErrUnsupported) {
+		return err
+	}
+	return nil
+}

@@ -1,0 +1,44 @@
+package file
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"testing"
+)
+
+// A published file has its token for as long as it has its size.
+func TestTokenOfAChangedFile(t *testing.T) {
+	o, err := OpenObjects(Config{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	name := filepath.Join(t.TempDir(), "file")
+	up, parts, opts := finished(t, o, name, "the content")
+	if _, err := o.Complete(t.Context(), up, parts, opts); err != nil {
+		t.Fatal(err)
+	}
+	f, err := os.OpenFile(name, os.O_RDWR, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer f.Close()
+	if _, err := o.label(f, tokenAttr); errors.Is(err, errors.ErrUnsupported) {
+		t.Skip(err)
+	}
+	want := func(when, token string) {
+		t.Helper()
+		if info, err := o.Stat(t.Context(), name); err != nil || info.Token != token {
+			t.Errorf("%s: token %q, %v", when, info.Token, err)
+		}
+	}
+	want("published", opts.Token)
+	if err := f.Truncate(5); err != nil {
+		t.Fatal(err)
+	}
+	want("changed", "")
+	if err := o.setLabel(f, tokenAttr, "older"); err != nil {
+		t.Fatal(err)
+	}
+	want("published by an older version", "older")
+}

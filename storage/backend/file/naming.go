@@ -1,0 +1,91 @@
+package file
+
+import (
+	"fmt"
+	"path/filepath"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/cespare/xxhash/v2"
+
+	"godwit/storage"
+	"godwit/storage/backend"
+	"godwit/storage/disk"
+)
+
+// Names of the files beside a destination while its upload is under way.
+const (
+	partSuffix    = ".godwit-part"
+	journalSuffix = ".godwit-journal"
+	maxName       = 255
+	maxToken      = 128
+)
+
+// partialName returns the name of the partial file of base: ".<base>.<token>" and a suffix. If that
+// name would be too long, base is truncated and a hash of base and token replaces the token.
+func partialName(base, token string) string {
+	// The journal's suffix is the longer one, and both names must fit.
+	const room = maxName - len(journalSuffix) - len("..")
+	if len(base)+len(token) > room {
+		hash := xxhash.Sum64String(base + "\x00" + token)
+		token = fmt.Sprintf("%016x", hash)
+		base = cutString(base, room-len(token))
+	}
+	return "." + base + "." + token + partSuffix
+}
+
+// cutString cuts s to at most n bytes, not within a character.
+func cutString(s string, n int) string {
+	if len(s) <= n {
+		return s
+	}
+	for n > 0 && !utf8.RuneStart(s[n]) {
+		n--
+	}
+	return s[:n]
+}
+
+// journalName is the name of the journal that belongs to a partial file.
+func journalName(id string) string {
+	return strings.TrimSuffix(id, partSuffix) + journalSuffix
+}
+
+// checkName returns an error unless name is an absolute path in its shortest form with a valid
+// last element.
+func checkName(op, name string) error {
+	switch {
+	case !filepath.IsAbs(name) || filepath.Clean(name) != name:
+		return disk.Invalid(op, name, "not an absolute path in its shortest form")
+	case strings.ContainsRune(name, 0):
+		return disk.Invalid(op, name, "a path holds no zero byte")
+	case filepath.Dir(name) == name:
+		return disk.Invalid(op, name, "the root folder is not a file")
+	case len(filepath.Base(name)) > maxName:
+		return disk.Invalid(op, name, "the file name is too long")
+	}
+	return nil
+}
+
+// checkUpload returns an error for handles that Begin never returns.
+func checkUpload(op string, up backend.Upload) error {
+	if err := checkName(op, up.Name); err != nil {
+		return err
+	}
+	if filepath.Base(up.ID) != up.ID || !strings.HasPrefix(up.ID, ".") || !strings.HasSuffix(up.ID, partSuffix) {
+		return disk.Invalid(op, up.Name, "not the handle of an upload")
+	}
+	return nil
+}
+
+// checkToken returns an error for tokens that are not safe in a file name.
+func checkToken(op, name, token string) error {
+	if strings.Contains(token, "/") || !storage.ValidKey(token) || len(token) > maxToken {
+		return disk.Invalid(op, name, "not a valid token")
+	}
+	return nil
+}
+
+// notFile returns the error for a name that belongs to a folder, a pipe or a device.
+func notFile(op, name string) error {
+	return &storage.Error{Op: op, Name: name, Kind: storage.ErrInvalid, Err: storage.ErrNotFile}
+}

@@ -1,0 +1,329 @@
+package file
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"math"
+	"os"
+	"path/filepath"
+	"time"
+
+	"godwit/storage"
+	"godwit/storage/backend"
+	"godwit/storage/disk"
+)
+
+// Limits of this store.
+const (
+	preferredPart = 4 << 20
+	maxParts      = 10_000
+	maxPart       = 1 << 40
+)
+
+// Maximum permissions of results whose source has none, and of the folders that are created for
+// results.
+const (
+	newFileMode   fs.FileMode = 0o664
+	newFolderMode fs.FileMode = 0o775
+)
+
+// Objects is a [storage.ObjectStore] of files. Create one with [OpenObjects].
+//
+// An instance keeps only its configuration between calls. Every upload is fully described by its
+// partial file and its journal, so another process can resume it at any moment.
+type Objects struct {
+	// roots are nil if any path is allowed. Nothing in excluded is allowed, even below a root.
+	roots, excluded []string
+	buffers         *backend.BufferPool
+	syncs           *dirSync
+	folders         *folders
+	// top is the folder below which no link is followed; "" for none.
+	top string
+	// umask is the mask for new files and folders. ownUmask is the umask of the process, which the
+	// operating system applies automatically.
+	umask, ownUmask fs.FileMode
+	// noXattr makes the store behave as on a file system without extended
+	// attributes; for tests.
+	noXattr bool
+}
+
+var _ backend.ObjectStore = (*Objects)(nil)
+
+// OpenObjects returns a store of files under cfg.Roots, or anywhere if there are no roots. It
+// returns ErrInvalid if a root is not a clean absolute path, and other kinds of error if a root
+// cannot be opened.
+func OpenObjects(cfg Config) (*Objects, error) {
+	cfg = cfg.withDefaults()
+	for _, root := range cfg.Roots {
+		if !filepath.IsAbs(root) || filepath.Clean(root) != root {
+			return nil, disk.Invalid("open objects", root, "a root must be an absolute path in its shortest form")
+		}
+		r, err := os.OpenRoot(root)
+		if err != nil {
+			return nil, disk.Error("open objects", root, storage.ErrUnavailable, err)
+		}
+		_ = r.Close()
+	}
+	if len(cfg.Roots) == 0 {
+		cfg.Roots = nil
+	}
+	mask := Umask()
+	return &Objects{roots: cfg.Roots, buffers: cfg.Buffers, syncs: newDirSync(), folders: newFolders(), umask: mask, ownUmask: mask}, nil
+}
+
+// WithUmask returns the same store, but new files and folders get mask instead of the umask of the
+// process.
+func (o *Objects) WithUmask(mask fs.FileMode) *Objects {
+	other := *o
+	other.umask = mask
+	return &other
+}
+
+// withheld returns the bits of mode that the umask of the process clears.
+func (o *Objects) withheld(mode fs.FileMode) fs.FileMode { return mode & o.ownUmask }
+
+// Limits implements [storage.ObjectStore].
+func (o *Objects) Limits() backend.Limits {
+	return backend.Limits{
+		MinPart: 1, MaxPart: maxPart, Preferred: preferredPart, MaxParts: maxParts,
+		MaxPut: backend.StreamBuffer, Checkpoint: time.Second,
+	}
+}
+
+// Begin implements [storage.ObjectStore]. It creates the partial file, its journal, and any missing
+// parent folders. If the size is known, Begin reserves the space or returns ErrFull. It returns
+// ErrExists if the Token was used for this name before and Retry is not set, ErrInvalid if the name
+// exists and is not a file, and ErrNotFolder if a parent is not a folder.
+func (o *Objects) Begin(ctx context.Context, name string, opts backend.BeginOptions) (backend.Upload, error) {
+	const op = "begin"
+	p, err := o.openNamed(ctx, op, name, true)
+	if err != nil {
+		return backend.Upload{}, err
+	}
+	defer p.Close()
+	if err := checkToken(op, name, opts.Token); err != nil {
+		return backend.Upload{}, err
+	}
+	if info, err := p.lstat(p.base); err != nil {
+		return backend.Upload{}, o.fail(op, name, err)
+	} else if info != nil && !info.Mode().IsRegular() {
+		return backend.Upload{}, notFile(op, name)
+	}
+	up := backend.Upload{Name: name, ID: partialName(p.base, opts.Token)}
+	if opts.Retry {
+		if err := p.removeUpload(up.ID); err != nil {
+			return backend.Upload{}, o.fail(op, name, err)
+		}
+	}
+	if err := o.createUpload(p, up.ID, opts.Size); err != nil {
+		return backend.Upload{}, o.fail(op, name, err)
+	}
+	p.uploadBegun(up.ID)
+	return up, nil
+}
+
+// createUpload creates the partial file and the journal of an upload, either both or neither. Small
+// objects need no journal and no reserved space.
+func (o *Objects) createUpload(p *objectFolder, id string, size int64) error {
+	partial, err := p.createFile(id)
+	if err != nil {
+		return err
+	}
+	defer partial.Close()
+	if 0 <= size && size <= preferredPart {
+		return nil
+	}
+	var journal *os.File
+	if err = errors.Join(reserve(partial, size), o.markDurable(partial, 0)); err == nil {
+		journal, err = p.createFile(journalName(id))
+	}
+	if err != nil {
+		return errors.Join(err, p.remove(id))
+	}
+	return journal.Close()
+}
+
+func (p *objectFolder) createFile(name string) (*os.File, error) {
+	return p.openFile(name, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600)
+}
+
+// removeUpload removes whichever files of an upload exist. It only unlinks them and never
+// truncates, because the partial file may already be published under its final name.
+func (p *objectFolder) removeUpload(id string) error {
+	return errors.Join(p.remove(id), p.remove(journalName(id)))
+}
+
+// Sync implements [storage.ObjectStore]. It syncs the data, then the journal, then the folder. If
+// the system could not write them, no part is reliable, so Sync forgets all parts. It then returns
+// ErrFull if the disk is full, and ErrPartLost otherwise.
+func (o *Objects) Sync(ctx context.Context, up backend.Upload) error {
+	const op = "sync"
+	p, err := o.openUpload(ctx, op, up)
+	if err != nil {
+		return err
+	}
+	defer p.Close()
+	partial, err := p.openFile(up.ID, os.O_RDWR, 0)
+	if err != nil {
+		return noUpload(op, up, err)
+	}
+	defer partial.Close()
+	if err := o.syncParts(p, partial, up.ID); err != nil {
+		return o.discardParts(p, partial, op, up, err)
+	}
+	if err := o.syncs.Sync(filepath.Dir(up.Name)); err != nil {
+		return o.fail(op, up.Name, err)
+	}
+	return nil
+}
+
+// syncParts syncs the partial file and its journal. Without a journal the partial file is synced
+// with its attributes, which a sync of data alone might omit.
+func (o *Objects) syncParts(p *objectFolder, partial *os.File, id string) error {
+	journal, err := p.openFile(journalName(id), os.O_WRONLY, 0)
+	if errors.Is(err, fs.ErrNotExist) {
+		return partial.Sync()
+	}
+	if err != nil {
+		return err
+	}
+	defer journal.Close()
+	info, err := journal.Stat() // an entry comes after its bytes
+	if err != nil {
+		return err
+	}
+	if err := errors.Join(disk.SyncData(partial), disk.SyncData(journal)); err != nil {
+		return err
+	}
+	return o.markDurable(partial, info.Size())
+}
+
+// discardParts forgets all parts after a failed sync. The system marks pages that it could not
+// write as clean, so a second sync would succeed without having written them.
+func (o *Objects) discardParts(p *objectFolder, partial *os.File, op string, up backend.Upload, err error) error {
+	err = errors.Join(err, o.forgetParts(p, partial, up.ID))
+	return disk.Error(op, up.Name, storage.ErrPartLost, err)
+}
+
+// Abort implements [storage.ObjectStore].
+func (o *Objects) Abort(ctx context.Context, up backend.Upload) error {
+	const op = "abort"
+	p, err := o.openUpload(ctx, op, up)
+	if errors.Is(err, storage.ErrNoUpload) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	defer p.Close()
+	p.uploadEnded(up.ID)
+	if err := p.removeUpload(up.ID); err != nil {
+		return o.fail(op, up.Name, err)
+	}
+	if err := o.syncs.Sync(filepath.Dir(up.Name)); err != nil {
+		return o.fail(op, up.Name, err)
+	}
+	return nil
+}
+
+// Delete implements [storage.ObjectStore]. It returns ErrInvalid if the name does not belong to a
+// regular file.
+func (o *Objects) Delete(ctx context.Context, name string) error {
+	const op = "delete"
+	p, err := o.openNamed(ctx, op, name, false)
+	switch storage.KindOf(err) {
+	case storage.ErrNotFound, storage.ErrNotFolder:
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	defer p.Close()
+	info, err := p.lstat(p.base)
+	switch {
+	case err != nil:
+		return o.fail(op, name, err)
+	case info == nil:
+		return nil
+	case !info.Mode().IsRegular():
+		return notFile(op, name)
+	}
+	if err := p.remove(p.base); err != nil {
+		return o.fail(op, name, err)
+	}
+	if err := o.syncs.Sync(filepath.Dir(name)); err != nil {
+		return o.fail(op, name, err)
+	}
+	return nil
+}
+
+// openNamed checks a name and opens its folder.
+func (o *Objects) openNamed(ctx context.Context, op, name string, create bool) (*objectFolder, error) {
+	if err := ctx.Err(); err != nil {
+		return nil, disk.Error(op, name, storage.ErrUnavailable, err)
+	}
+	if err := checkName(op, name); err != nil {
+		return nil, err
+	}
+	if o.isExcluded(name) {
+		return nil, o.fail(op, name, storage.ErrOutside)
+	}
+	p, err := o.open(name, create)
+	if err != nil {
+		return nil, o.fail(op, name, err)
+	}
+	return p, nil
+}
+
+// openUpload checks a handle and opens its folder. Without the folder, the upload does not exist.
+func (o *Objects) openUpload(ctx context.Context, op string, up backend.Upload) (*objectFolder, error) {
+	if err := checkUpload(op, up); err != nil {
+		return nil, err
+	}
+	p, err := o.openNamed(ctx, op, up.Name, false)
+	if errors.Is(err, storage.ErrNotFound) || errors.Is(err, storage.ErrNotFolder) {
+		return nil, noUpload(op, up, err)
+	}
+	return p, err
+}
+
+// noUpload returns the error for a file of an upload that cannot be opened.
+func noUpload(op string, up backend.Upload, err error) error {
+	switch disk.KindOf(err, "") {
+	case storage.ErrNotFound, storage.ErrNotFolder:
+		return &storage.Error{Op: op, Name: up.Name, Kind: storage.ErrNoUpload}
+	}
+	return disk.Error(op, up.Name, storage.ErrUnavailable, err)
+}
+
+// fail converts an error of the file system. A path that leads out of a root is an invalid name.
+func (o *Objects) fail(op, name string, err error) error {
+	if errors.Is(err, fs.ErrExist) {
+		return &storage.Error{Op: op, Name: name, Kind: storage.ErrExists, Err: err}
+	}
+	if errors.Is(err, storage.ErrOutside) || isEscape(err) {
+		return &storage.Error{Op: op, Name: name, Kind: storage.ErrInvalid, Err: storage.ErrOutside}
+	}
+	return disk.Error(op, name, storage.ErrUnavailable, err)
+}
+
+// isEscape reports whether os.Root has refused to leave its folder, for which there is no exported
+// error.
+func isEscape(err error) bool {
+	var path *fs.PathError
+	return errors.As(err, &path) && path.Err != nil && path.Err.Error() == "path escapes from parent"
+}
+
+// checkPart returns a description of the problem with a part's range, or "" if there is none.
+func checkPart(number int, offset, size int64) string {
+	switch {
+	case number < 1 || number > maxParts:
+		return "the part number is out of range"
+	case size < 0 || size > maxPart:
+		return "the part size is out of range"
+	case offset < 0 || offset > math.MaxInt64-size:
+		return "the part offset is out of range"
+	}
+	return ""
+}

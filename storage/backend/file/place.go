@@ -1,0 +1,203 @@
+package file
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"godwit/storage"
+)
+
+// objectFolder is the folder of an object, opened for one operation, so that all steps affect the
+// same folder even if its path changes.
+type objectFolder struct {
+	*folder
+	folders *folders
+	// path is the folder's path, and base is the name of the object in it.
+	path, base string
+}
+
+// Close ends the use of the folder.
+func (p *objectFolder) Close() error {
+	p.folders.release(p.path, p.folder)
+	return nil
+}
+
+// open opens the folder that contains name. If create is set, missing folders are created and
+// synced. Otherwise a missing folder results in fs.ErrNotExist.
+func (o *Objects) open(name string, create bool) (*objectFolder, error) {
+	p := &objectFolder{folders: o.folders, path: filepath.Dir(name), base: filepath.Base(name)}
+	if p.folder = o.folders.acquire(p.path); p.folder != nil {
+		return p, nil
+	}
+	open := o.openFollowing
+	if o.top != "" {
+		open = o.openBelow
+	}
+	root, err := open(p.path, create)
+	if err != nil {
+		return nil, err
+	}
+	if p.folder, err = newFolder(root); err != nil {
+		return nil, err
+	}
+	o.folders.add(p.path, p.folder)
+	return p, nil
+}
+
+// openFollowing opens a folder, and follows the links that stay inside its root.
+func (o *Objects) openFollowing(path string, create bool) (*os.Root, error) {
+	root, err := o.openPath(path, create)
+	if isEscape(err) {
+		if target, inside := o.resolveLinks(path); inside {
+			return o.openPath(target, create)
+		}
+	}
+	return root, err
+}
+
+// resolveLinks resolves the symbolic links in a path, and reports whether the target stays inside
+// its root. It is needed because os.Root refuses all absolute links. The result is opened through
+// the root again, so that a link that changes in the meantime cannot lead out.
+func (o *Objects) resolveLinks(path string) (target string, inside bool) {
+	target, err := realPath(path)
+	if err != nil || o.roots == nil {
+		return target, err == nil
+	}
+	root := o.rootOf(path)
+	realRoot, err := filepath.EvalSymlinks(root)
+	if err != nil {
+		return "", false
+	}
+	rest, err := filepath.Rel(realRoot, target)
+	return filepath.Join(root, rest), err == nil && filepath.IsLocal(rest)
+}
+
+// realPath resolves the symbolic links in the part of a path that exists.
+func realPath(path string) (string, error) {
+	existing, missing := path, ""
+	target, err := filepath.EvalSymlinks(existing)
+	for errors.Is(err, fs.ErrNotExist) && existing != filepath.Dir(existing) {
+		existing, missing = filepath.Dir(existing), filepath.Join(filepath.Base(existing), missing)
+		target, err = filepath.EvalSymlinks(existing)
+	}
+	return filepath.Join(target, missing), err
+}
+
+// openPath opens a folder from its root.
+func (o *Objects) openPath(path string, create bool) (*os.Root, error) {
+	top, rest, err := o.openTop(path)
+	if err != nil {
+		return nil, err
+	}
+	if rest == "." {
+		return top, nil
+	}
+	defer top.Close()
+	folder, err := top.OpenRoot(rest + folderSuffix)
+	if create && errors.Is(err, fs.ErrNotExist) {
+		if err := o.makeFolders(top, rest); err != nil {
+			return nil, err
+		}
+		return top.OpenRoot(rest + folderSuffix)
+	}
+	return folder, err
+}
+
+// folderSuffix is appended to a path so that the system rejects anything but a folder before
+// opening it. Opening a pipe would block.
+const folderSuffix = "/."
+
+// openTop opens an ancestor of folder, from which folder can then be opened without following links
+// that lead out of the ancestor. The ancestor is the configured root that contains folder or, if
+// there are no roots, the deepest existing folder on the path. rest is the path of folder relative
+// to the ancestor.
+func (o *Objects) openTop(folder string) (top *os.Root, rest string, err error) {
+	if o.roots != nil {
+		root := o.rootOf(folder)
+		if root == "" {
+			return nil, "", storage.ErrOutside
+		}
+		top, err = os.OpenRoot(root + folderSuffix)
+		if err != nil {
+			return nil, "", err
+		}
+		rest, err = filepath.Rel(root, folder)
+		return top, rest, err
+	}
+	for at := folder; ; at = filepath.Dir(at) {
+		top, err = os.OpenRoot(at + folderSuffix)
+		if err == nil {
+			rest, err = filepath.Rel(at, folder)
+			return top, rest, err
+		}
+		if !errors.Is(err, fs.ErrNotExist) || at == filepath.Dir(at) {
+			return nil, "", err
+		}
+	}
+}
+
+// rootOf returns the deepest configured root that contains folder, or "" if there is none.
+func (o *Objects) rootOf(folder string) string {
+	found := ""
+	for _, root := range o.roots {
+		rel, err := filepath.Rel(root, folder)
+		if err == nil && filepath.IsLocal(rel) && len(root) > len(found) {
+			found = root
+		}
+	}
+	return found
+}
+
+func (o *Objects) makeFolder(top *os.Root, path string) error {
+	return o.makeFolderWith(top, path, newFolderMode)
+}
+
+// makeFolderWith creates a folder with a mode, limited by the umask.
+func (o *Objects) makeFolderWith(top *os.Root, path string, mode fs.FileMode) error {
+	mode &^= o.umask
+	if err := top.Mkdir(path, mode); err != nil || o.withheld(mode) == 0 {
+		return err
+	}
+	info, err := top.Stat(path) // for an inherited setgid bit
+	if err != nil {
+		return err
+	}
+	return top.Chmod(path, info.Mode()|mode)
+}
+
+// makeFolders creates the folders of a path below top, and syncs the parent of each.
+func (o *Objects) makeFolders(top *os.Root, path string) error {
+	done := "."
+	for _, name := range strings.Split(filepath.ToSlash(path), "/") {
+		next := filepath.Join(done, name)
+		err := o.makeFolder(top, next)
+		if err == nil {
+			err = o.syncs.Sync(filepath.Join(top.Name(), done))
+		}
+		if err != nil && !errors.Is(err, fs.ErrExist) {
+			return err
+		}
+		done = next
+	}
+	return nil
+}
+
+// lstat returns a file's info without following links; nil if it does not exist.
+func (p *objectFolder) lstat(name string) (fs.FileInfo, error) {
+	info, err := p.Lstat(name)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	return info, err
+}
+
+// remove removes a file of the folder if it exists.
+func (p *objectFolder) remove(name string) error {
+	if err := p.Remove(name); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return nil
+}

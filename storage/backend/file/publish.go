@@ -1,0 +1,342 @@
+package file
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"os"
+	"slices"
+
+	"godwit/storage"
+	"godwit/storage/backend"
+	"godwit/storage/disk"
+)
+
+// Complete implements [storage.ObjectStore].
+//
+// Its steps are ordered so that the process may die between any two, and any process may repeat
+// them. First the partial file is checked, labeled with the token and synced. Then it is renamed to
+// the object's name. If the system has no rename that refuses to replace a file, the partial file
+// is hard-linked to that name and then unlinked; while both names exist, they refer to the same
+// file. Finally the folder is synced and the journal is removed.
+//
+// Afterwards an object is considered ours if its token, size and CRC-64 match opts. A file system
+// without extended attributes stores no token, but a matching object is still exactly what Complete
+// would have produced.
+func (o *Objects) Complete(ctx context.Context, up backend.Upload, parts []backend.Part, opts backend.CompleteOptions) (backend.ObjectInfo, error) {
+	const op = "complete"
+	p, err := o.openUpload(ctx, op, up)
+	if err != nil {
+		return backend.ObjectInfo{}, err
+	}
+	defer p.Close()
+	p.uploadEnded(up.ID)
+	if err := checkToken(op, up.Name, opts.Token); err != nil {
+		return backend.ObjectInfo{}, err
+	}
+	c := &completion{o: o, objectFolder: p, op: op, up: up, opts: opts}
+	defer c.close()
+	c.file, err = p.openFile(up.ID, os.O_RDWR, 0)
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		err = c.checkCompleted(ctx)
+	case err != nil:
+		err = noUpload(op, up, err)
+	default:
+		if err = c.prepare(ctx, parts); err == nil {
+			err = c.publish(ctx)
+		}
+	}
+	if err != nil {
+		return backend.ObjectInfo{}, err
+	}
+	return c.finish()
+}
+
+// completion is one run of Complete.
+type completion struct {
+	o *Objects
+	*objectFolder
+	op   string
+	up   backend.Upload
+	opts backend.CompleteOptions
+	// file is the partial file, or the published object.
+	file *os.File
+	// noJournal means that there is no journal to remove.
+	noJournal bool
+}
+
+func (c *completion) close() {
+	if c.file != nil {
+		_ = c.file.Close()
+	}
+}
+
+// checkCompleted returns ErrNoUpload unless this upload has already published the object.
+func (c *completion) checkCompleted(ctx context.Context) error {
+	info, err := c.lstat(c.base)
+	if err != nil {
+		return c.o.fail(c.op, c.up.Name, err)
+	}
+	if info != nil && info.Mode().IsRegular() && info.Size() == c.opts.Size {
+		ours, err := c.isOurs(ctx)
+		if err != nil {
+			return c.o.fail(c.op, c.up.Name, err)
+		}
+		if ours {
+			return nil
+		}
+	}
+	return &storage.Error{Op: c.op, Name: c.up.Name, Kind: storage.ErrNoUpload}
+}
+
+// isOurs reports whether the published file is the result of this upload. It compares the token, if
+// the file system has extended attributes. It also compares the content, which may have been
+// changed after publishing.
+func (c *completion) isOurs(ctx context.Context) (bool, error) {
+	var err error
+	if c.file, err = c.openFile(c.base, os.O_RDONLY|nonBlock, 0); err != nil {
+		return false, err
+	}
+	token, err := c.o.token(c.file, c.opts.Size)
+	if !errors.Is(err, errors.ErrUnsupported) && (err != nil || token != c.opts.Token) {
+		return false, err
+	}
+	buf, err := c.o.buffers.Get(ctx, backend.StreamBuffer)
+	if err != nil {
+		return false, err
+	}
+	defer c.o.buffers.Put(buf)
+	sum, err := checksum(ctx, c.file, buf)
+	return sum == (contentSum{c.opts.Size, c.opts.CRC64}), err
+}
+
+// prepare verifies the partial file, gives it the size, times and mode of the object, and syncs
+// it.
+func (c *completion) prepare(ctx context.Context, parts []backend.Part) error {
+	partial, err := c.file.Stat()
+	if err != nil {
+		return c.o.fail(c.op, c.up.Name, err)
+	}
+	published, err := c.lstat(c.base)
+	switch {
+	case err != nil:
+		return c.o.fail(c.op, c.up.Name, err)
+	case published != nil && os.SameFile(partial, published):
+		return nil // an earlier Complete was interrupted after this
+	case published != nil && !c.opts.Replace:
+		return &storage.Error{Op: c.op, Name: c.up.Name, Kind: storage.ErrExists}
+	}
+	known, err := c.o.readJournal(c.objectFolder, c.file, c.up.ID)
+	if err != nil {
+		return noUpload(c.op, c.up, err)
+	}
+	c.noJournal = known.noJournal
+	unverified, err := checkParts(c.op, c.up.Name, parts, known.all(), c.opts)
+	if err != nil {
+		return err
+	}
+	if c.opts.Check {
+		unverified = parts
+	}
+	if err := c.check(ctx, unverified); err != nil {
+		return err
+	}
+	if err := c.trim(partial.Size()); err != nil {
+		return err
+	}
+	if err := errors.Join(c.file.Chmod(c.mode(published)|ownerReadWrite), c.setMetadata()); err != nil {
+		return c.o.fail(c.op, c.up.Name, err)
+	}
+	if err := c.file.Sync(); err != nil {
+		return c.o.discardParts(c.objectFolder, c.file, c.op, c.up, err)
+	}
+	return nil
+}
+
+// check reads parts again and verifies their checksums.
+func (c *completion) check(ctx context.Context, parts []backend.Part) error {
+	if len(parts) == 0 {
+		return nil
+	}
+	intact, err := c.o.intact(ctx, c.file, parts, nil)
+	if err != nil {
+		return disk.Error(c.op, c.up.Name, storage.ErrUnavailable, err)
+	}
+	if len(intact) == len(parts) {
+		return nil
+	}
+	err = errors.New("bytes of the partial file have changed since they were written")
+	for _, part := range parts {
+		if !slices.Contains(intact, part) {
+			// Mark the part as damaged in the journal. Otherwise a later sync would mark it as
+			// durable.
+			err = errors.Join(err, c.o.addEntry(c.objectFolder, c.file, c.up.ID, backend.Part{Number: part.Number, Offset: part.Offset}))
+		}
+	}
+	return &storage.Error{Op: c.op, Name: c.up.Name, Kind: storage.ErrPartLost, Err: err}
+}
+
+// trim truncates the file to the size of the object. The file may be longer because of reserved
+// space or parts from an earlier plan.
+func (c *completion) trim(size int64) error {
+	if size < c.opts.Size {
+		return &storage.Error{
+			Op: c.op, Name: c.up.Name, Kind: storage.ErrPartLost,
+			Err: errors.New("the partial file is too short"),
+		}
+	}
+	if size > c.opts.Size {
+		if err := c.file.Truncate(c.opts.Size); err != nil {
+			return c.o.fail(c.op, c.up.Name, err)
+		}
+	}
+	return nil
+}
+
+// ownerReadWrite are the permissions that a file needs while its labels are set and removed.
+const ownerReadWrite fs.FileMode = 0o600
+
+// mode returns the mode of the new file. It grants no permissions that the source did not grant,
+// and grants group and others none that a replaced file did not grant.
+func (c *completion) mode(replaced fs.FileInfo) fs.FileMode {
+	const owner = 0o700
+	mode := newFileMode
+	if c.opts.Metadata.HasMode {
+		mode = fs.FileMode(c.opts.Metadata.Mode).Perm()
+	}
+	if c.opts.ExactMode {
+		return mode
+	}
+	if replaced != nil {
+		mode &= replaced.Mode().Perm() | owner
+	}
+	return mode &^ c.o.umask
+}
+
+// setMetadata sets the token and times of the finished object. It leaves the attribute with the
+// journal entry in place, because that entry is needed until the file is published.
+func (c *completion) setMetadata() error {
+	err := c.o.setToken(c.file, c.opts.Token, c.opts.Size)
+	if err != nil && !errors.Is(err, errors.ErrUnsupported) {
+		return err
+	}
+	modified := c.opts.Metadata.ModTime
+	if modified.IsZero() {
+		return nil
+	}
+	return c.Chtimes(c.up.ID, modified, modified)
+}
+
+// publish renames the file to the object's name, if the precondition of ctx holds.
+func (c *completion) publish(ctx context.Context) error {
+	if err := storage.CheckPrecondition(ctx); err != nil {
+		return &storage.Error{Op: c.op, Name: c.up.Name, Kind: storage.ErrUnavailable, Err: err}
+	}
+	if c.opts.Replace {
+		return c.replace()
+	}
+	var err error
+	for _, rename := range renames {
+		if err = rename(c.folder, c.up.ID, c.base); !isUnsupported(err) {
+			break
+		}
+	}
+	if errors.Is(err, fs.ErrExist) && c.isLinked() {
+		err = c.remove(c.up.ID)
+	}
+	if err != nil {
+		return c.o.fail(c.op, c.up.Name, err)
+	}
+	return nil
+}
+
+// isLinked reports whether object and partial file are the same file.
+func (c *completion) isLinked() bool {
+	partial, err1 := c.Lstat(c.up.ID)
+	published, err2 := c.Lstat(c.base)
+	return err1 == nil && err2 == nil && os.SameFile(partial, published)
+}
+
+// replace renames the partial file to the object's name, which must be free or belong to a regular
+// file. If both names already refer to the same file, a rename would do nothing, so replace removes
+// the partial name instead.
+func (c *completion) replace() error {
+	info, err := c.lstat(c.base)
+	switch {
+	case err != nil:
+	case info != nil && !info.Mode().IsRegular():
+		return notFile(c.op, c.up.Name)
+	case info != nil && c.isLinked():
+		err = c.remove(c.up.ID)
+	default:
+		err = c.Rename(c.up.ID, c.base)
+	}
+	if err != nil {
+		return c.o.fail(c.op, c.up.Name, err)
+	}
+	return nil
+}
+
+// finish syncs the folder and only then removes the journal. Before the sync, a power loss may
+// bring back the partial file, which is useless without the journal.
+func (c *completion) finish() (backend.ObjectInfo, error) {
+	if err := c.syncFolder(); err != nil {
+		return backend.ObjectInfo{}, err
+	}
+	var err error
+	if !c.noJournal {
+		err = c.remove(journalName(c.up.ID))
+	}
+	if err = errors.Join(err, c.seal()); err != nil {
+		return backend.ObjectInfo{}, disk.Error(c.op, c.up.Name, storage.ErrUnknown, err)
+	}
+	return c.describe()
+}
+
+// seal removes the labels of the upload from the published file, and then the permissions that the
+// owner has only for that purpose.
+func (c *completion) seal() error {
+	info, err := c.file.Stat()
+	if err != nil {
+		return err
+	}
+	mode := info.Mode().Perm()
+	if mode&ownerReadWrite != ownerReadWrite {
+		return nil // an earlier Complete has sealed the file
+	}
+	if !c.noJournal {
+		err = c.o.removeLabel(c.file, syncedAttr)
+	}
+	if err := errors.Join(err, c.o.removeLabel(c.file, partAttr)); err != nil {
+		return err
+	}
+	lent := ownerReadWrite &^ c.mode(nil)
+	if lent == 0 {
+		return nil
+	}
+	return errors.Join(c.file.Chmod(mode&^lent), c.file.Sync())
+}
+
+// syncFolder makes the object's name durable.
+func (c *completion) syncFolder() error { return c.outcome(c.o.syncs.Sync(c.path)) }
+
+// outcome converts the error of a folder sync, after which it is unknown whether the object has its
+// name.
+func (c *completion) outcome(err error) error {
+	if err != nil {
+		return &storage.Error{Op: c.op, Name: c.up.Name, Kind: storage.ErrUnknown, Err: err}
+	}
+	return nil
+}
+
+// describe returns the description of the published object.
+func (c *completion) describe() (backend.ObjectInfo, error) {
+	stat, err := c.file.Stat()
+	if err != nil {
+		return backend.ObjectInfo{}, disk.Error(c.op, c.up.Name, storage.ErrUnknown, err)
+	}
+	info := c.o.describe(c.file, stat)
+	info.CRC64, info.HasCRC64 = c.opts.CRC64, true
+	return info, nil
+}

@@ -1,0 +1,134 @@
+package file
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"os"
+
+	"godwit/storage"
+	"godwit/storage/backend"
+	"godwit/storage/disk"
+)
+
+// Put implements [storage.ObjectStore]. The content is written to a partial file, which gets the
+// object's name when it is synced.
+func (o *Objects) Put(ctx context.Context, name string, content []byte, opts backend.CompleteOptions) (backend.ObjectInfo, error) {
+	const op = "put"
+	if err := checkToken(op, name, opts.Token); err != nil {
+		return backend.ObjectInfo{}, err
+	}
+	p, err := o.openNamed(ctx, op, name, true)
+	if err != nil {
+		return backend.ObjectInfo{}, err
+	}
+	defer p.Close()
+	up := backend.Upload{Name: name, ID: partialName(p.base, opts.Token)}
+	c := &completion{o: o, objectFolder: p, op: op, up: up, opts: opts}
+	defer c.close()
+	if err := c.put(ctx, content); err != nil {
+		return backend.ObjectInfo{}, err
+	}
+	return c.describe()
+}
+
+// put publishes the content, unless an earlier Put with this token has already done so.
+func (c *completion) put(ctx context.Context, content []byte) error {
+	existing, err := c.lstat(c.base)
+	switch {
+	case err != nil:
+		return c.o.fail(c.op, c.up.Name, err)
+	case existing != nil && !existing.Mode().IsRegular():
+		return notFile(c.op, c.up.Name)
+	case content == nil || existing != nil && !c.opts.Replace:
+		return c.confirm(ctx, content != nil)
+	}
+	f := &wholeFile{completion: c, ctx: ctx}
+	var folderErr error
+	if f.fail(c.writeWhole(content, c.mode(existing))); f.err == nil {
+		folderErr = c.o.syncs.Commit(c.path, f)
+	}
+	if f.err != nil {
+		c.removeOwnPartial()
+		return f.err
+	}
+	return c.outcome(folderErr)
+}
+
+// removeOwnPartial removes the partial file, unless the name now belongs to the file of a node that
+// has taken over. The next attempt removes a file that stays.
+func (c *completion) removeOwnPartial() {
+	if c.file == nil {
+		return
+	}
+	own, err := c.file.Stat()
+	if err != nil {
+		return
+	}
+	if named, err := c.Lstat(c.up.ID); err == nil && os.SameFile(own, named) {
+		_ = c.remove(c.up.ID)
+	}
+}
+
+// confirm succeeds if an earlier Put has published the object.
+func (c *completion) confirm(ctx context.Context, hasContent bool) error {
+	err := c.checkCompleted(ctx)
+	if hasContent && errors.Is(err, storage.ErrNoUpload) {
+		return &storage.Error{Op: c.op, Name: c.up.Name, Kind: storage.ErrExists}
+	}
+	if err != nil {
+		return err
+	}
+	_ = c.remove(c.up.ID) // a crash may have left both names
+	return c.syncFolder()
+}
+
+// wholeFile is the [newFile] of a Put. err is the reason why the file was not renamed.
+type wholeFile struct {
+	*completion
+	ctx context.Context
+	err error
+}
+
+func (f *wholeFile) startWrite() { startWriteback(f.file, 0, f.opts.Size) }
+
+func (f *wholeFile) sync() { f.fail(f.o.syncs.syncFile(f.file)) }
+
+func (f *wholeFile) rename() {
+	if f.err == nil {
+		f.err = f.publish(f.ctx)
+	}
+}
+
+func (f *wholeFile) fail(err error) {
+	if err != nil {
+		f.err = disk.Error(f.op, f.up.Name, storage.ErrUnavailable, err)
+	}
+}
+
+// writeWhole writes the partial file.
+func (c *completion) writeWhole(content []byte, mode fs.FileMode) error {
+	const create = os.O_RDWR | os.O_CREATE | os.O_EXCL
+	first := mode | ownerReadWrite
+	file, err := c.openFile(c.up.ID, create, first)
+	if errors.Is(err, fs.ErrExist) { // an attempt before a crash has left it
+		if err := c.remove(c.up.ID); err != nil {
+			return err
+		}
+		file, err = c.openFile(c.up.ID, create, first)
+	}
+	if err != nil {
+		return err
+	}
+	c.file = file
+	if _, err := file.Write(content); err != nil {
+		return err
+	}
+	if err := c.setMetadata(); err != nil {
+		return err
+	}
+	if mode == first && c.o.withheld(mode) == 0 && !c.opts.ExactMode {
+		return nil
+	}
+	return file.Chmod(mode)
+}

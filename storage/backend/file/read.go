@@ -1,0 +1,169 @@
+package file
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"time"
+
+	"godwit/storage"
+	"godwit/storage/backend"
+	"godwit/storage/disk"
+	"godwit/transfer/content"
+)
+
+// Stat implements [storage.ObjectStore]. It returns ErrInvalid if the name does not belong to a
+// regular file, and ErrNotFolder if the name is below a regular file.
+func (o *Objects) Stat(ctx context.Context, name string) (backend.ObjectInfo, error) {
+	const op = "stat"
+	if ctx.Err() == nil && checkName(op, name) == nil && o.isMissing(name) {
+		return backend.ObjectInfo{}, o.fail(op, name, fs.ErrNotExist)
+	}
+	f, info, err := o.openObject(ctx, op, name)
+	if err != nil {
+		return backend.ObjectInfo{}, err
+	}
+	_ = f.Close()
+	return info, nil
+}
+
+// isMissing reports whether a name does not exist. It is cheaper than opening the folder, which
+// matters because every new download makes this check.
+func (o *Objects) isMissing(name string) bool {
+	if o.roots == nil {
+		_, err := os.Stat(name)
+		return errors.Is(err, fs.ErrNotExist)
+	}
+	top, rest, err := o.openTop(filepath.Dir(name))
+	if err != nil {
+		return false
+	}
+	defer top.Close()
+	_, err = top.Stat(filepath.Join(rest, filepath.Base(name)))
+	return errors.Is(err, fs.ErrNotExist)
+}
+
+// Open implements [storage.ObjectStore]. It returns ErrInvalid if offset is negative or beyond the
+// end.
+func (o *Objects) Open(ctx context.Context, name string, offset int64) (io.ReadCloser, backend.ObjectInfo, error) {
+	const op = "open"
+	f, info, err := o.openObject(ctx, op, name)
+	if err != nil {
+		return nil, backend.ObjectInfo{}, err
+	}
+	if offset < 0 || offset > info.Size {
+		_ = f.Close()
+		return nil, backend.ObjectInfo{}, disk.Invalid(op, name, "the offset is out of range")
+	}
+	if _, err := f.Seek(offset, io.SeekStart); err != nil {
+		_ = f.Close()
+		return nil, backend.ObjectInfo{}, disk.Error(op, name, storage.ErrUnavailable, err)
+	}
+	return f, info, nil
+}
+
+// openObject opens a published file for reading. It follows symbolic links, but not out of a root,
+// and does not block at a pipe.
+func (o *Objects) openObject(ctx context.Context, op, name string) (*os.File, backend.ObjectInfo, error) {
+	p, err := o.openNamed(ctx, op, name, false)
+	if err != nil {
+		return nil, backend.ObjectInfo{}, err
+	}
+	defer p.Close()
+	open := p.OpenFile
+	if o.top != "" {
+		open = p.openFile
+	}
+	f, err := open(p.base, os.O_RDONLY|nonBlock, 0)
+	if isEscape(err) { // a link that leaves the folder
+		if target, inside := o.resolveLinks(name); inside {
+			f, err = o.openTarget(target)
+		}
+	}
+	if err != nil {
+		return nil, backend.ObjectInfo{}, o.fail(op, name, err)
+	}
+	info, err := f.Stat()
+	if err != nil {
+		_ = f.Close()
+		return nil, backend.ObjectInfo{}, disk.Error(op, name, storage.ErrUnavailable, err)
+	}
+	if !info.Mode().IsRegular() {
+		_ = f.Close()
+		return nil, backend.ObjectInfo{}, notFile(op, name)
+	}
+	return f, o.describe(f, info), nil
+}
+
+// openTarget opens the target of a link for reading.
+func (o *Objects) openTarget(path string) (*os.File, error) {
+	p, err := o.open(path, false)
+	if err != nil {
+		return nil, err
+	}
+	defer p.Close()
+	return p.OpenFile(p.base, os.O_RDONLY|nonBlock, 0)
+}
+
+// ETag returns the version of a file. It contains the inode and the time of the last change, so
+// that changes by other programs are noticed even if they reset the modification time.
+func ETag(info fs.FileInfo) string {
+	inode, changed := identity(info)
+	return fmt.Sprintf("%x-%x-%x-%x", inode, info.Size(), info.ModTime().UnixNano(), changed)
+}
+
+// Changed returns the time of the last change of a file, of any kind.
+func Changed(info fs.FileInfo) time.Time {
+	_, changed := identity(info)
+	return time.Unix(0, changed)
+}
+
+// describe returns the description of a published file.
+func (o *Objects) describe(f *os.File, info fs.FileInfo) backend.ObjectInfo {
+	token, err := o.token(f, info.Size())
+	if err != nil {
+		token = ""
+	}
+	return backend.ObjectInfo{
+		Size:     info.Size(),
+		ModTime:  info.ModTime(),
+		Changed:  Changed(info),
+		ETag:     ETag(info),
+		Token:    token,
+		Metadata: content.Metadata{ModTime: info.ModTime(), Mode: uint32(info.Mode().Perm()), HasMode: true},
+	}
+}
+
+// ReadBack implements [storage.ObjectStore]. It returns ErrPartLost if fewer than size bytes have
+// been written.
+func (o *Objects) ReadBack(ctx context.Context, up backend.Upload, size int64) (io.ReadCloser, error) {
+	const op = "read back"
+	p, err := o.openUpload(ctx, op, up)
+	if err != nil {
+		return nil, err
+	}
+	defer p.Close()
+	f, err := p.openFile(up.ID, os.O_RDONLY, 0)
+	if err != nil {
+		return nil, noUpload(op, up, err)
+	}
+	info, err := f.Stat()
+	if err == nil && (size < 0 || size > info.Size()) {
+		err = &storage.Error{Op: op, Name: up.Name, Kind: storage.ErrPartLost, Err: errors.New("the partial file is too short")}
+	}
+	if err != nil {
+		_ = f.Close()
+		return nil, disk.Error(op, up.Name, storage.ErrUnavailable, err)
+	}
+	return readBack{SectionReader: io.NewSectionReader(f, 0, size), Closer: f}, nil
+}
+
+// readBack reads the beginning of a partial file, and can seek.
+type readBack struct {
+	*io.SectionReader
+	io.Closer
+}

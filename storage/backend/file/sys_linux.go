@@ -1,0 +1,160 @@
+package file
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"strconv"
+	"syscall"
+
+	"golang.org/x/sys/unix"
+)
+
+// nonBlock is the open flag that avoids waiting for the other end of a pipe.
+const nonBlock = unix.O_NONBLOCK
+
+// openFile opens a file of the folder, never through a symbolic link. A name without a slash cannot
+// lead elsewhere, so openFile skips the path walk of os.Root, which takes three times as many
+// system calls.
+func (f *folder) openFile(name string, flag int, perm fs.FileMode) (*os.File, error) {
+	for {
+		fd, err := unix.Openat(int(f.handle.Fd()), name, flag|unix.O_NOFOLLOW|unix.O_CLOEXEC, uint32(perm.Perm()))
+		if err == nil {
+			return os.NewFile(uintptr(fd), name), nil
+		}
+		if !errors.Is(err, unix.EINTR) {
+			return nil, &fs.PathError{Op: "openat", Path: name, Err: err}
+		}
+	}
+}
+
+// reserve allocates space for size bytes without changing the file's size. If the file system
+// cannot do that, it does nothing.
+func reserve(f *os.File, size int64) error {
+	if size <= 0 {
+		return nil
+	}
+	// On tmpfs, only check the free space. There, fallocate would allocate every page before the
+	// first byte can be written, and its only benefit would be the early error.
+	var stat unix.Statfs_t
+	if unix.Fstatfs(int(f.Fd()), &stat) == nil && stat.Type == unix.TMPFS_MAGIC {
+		if stat.Blocks > 0 && uint64(size) > stat.Bavail*uint64(stat.Bsize) {
+			return os.NewSyscallError("fstatfs", unix.ENOSPC)
+		}
+		return nil
+	}
+	err := unix.Fallocate(int(f.Fd()), unix.FALLOC_FL_KEEP_SIZE, 0, size)
+	if errors.Is(err, unix.EOPNOTSUPP) || errors.Is(err, unix.ENOSYS) {
+		return nil
+	}
+	return os.NewSyscallError("fallocate", err)
+}
+
+// startWriteback asks the system to begin writing a range, so that less is left to write when the
+// object is synced. Errors are ignored, because nothing depends on it.
+func startWriteback(f *os.File, offset, size int64) {
+	_ = unix.SyncFileRange(int(f.Fd()), offset, size, unix.SYNC_FILE_RANGE_WRITE)
+}
+
+// renameNew renames a file within a folder. It returns fs.ErrExist if the new name exists.
+func renameNew(f *folder, from, to string) error {
+	fd := int(f.handle.Fd())
+	return os.NewSyscallError("renameat2", unix.Renameat2(fd, from, fd, to, unix.RENAME_NOREPLACE))
+}
+
+// isUnsupported reports whether err may mean that the file system does not support the rename or
+// link. Some use unusual errors for that: exFAT returns EPERM, and rclone mounts return EIO.
+func isUnsupported(err error) bool {
+	for _, reason := range []error{errors.ErrUnsupported, unix.EINVAL, unix.EPERM, unix.EIO} {
+		if errors.Is(err, reason) {
+			return true
+		}
+	}
+	return false
+}
+
+func setAttr(f *os.File, name, value string) error {
+	return attrError("fsetxattr", unix.Fsetxattr(int(f.Fd()), name, []byte(value), 0))
+}
+
+// attrError returns errors.ErrUnsupported if a file system has no extended attributes. Some
+// user-space file systems, such as rclone mounts, report that as an I/O error.
+func attrError(call string, err error) error {
+	if errors.Is(err, unix.EIO) {
+		return errors.ErrUnsupported
+	}
+	return os.NewSyscallError(call, err)
+}
+
+// getAttr returns an extended attribute, "" when the file has none of that
+// name.
+func getAttr(f *os.File, name string) (string, error) {
+	value := make([]byte, maxName)
+	n, err := unix.Fgetxattr(int(f.Fd()), name, value)
+	switch {
+	case errors.Is(err, unix.ENODATA), errors.Is(err, unix.ERANGE):
+		return "", nil
+	case err != nil:
+		return "", attrError("fgetxattr", err)
+	}
+	return string(value[:n]), nil
+}
+
+// removeAttr removes an extended attribute if it is set.
+func removeAttr(f *os.File, name string) error {
+	err := unix.Fremovexattr(int(f.Fd()), name)
+	if errors.Is(err, unix.ENODATA) {
+		return nil
+	}
+	return attrError("fremovexattr", err)
+}
+
+// mountOf returns an id of the mount of f's file system, which is never reused; "" if the system
+// has none.
+func mountOf(f *os.File) string {
+	var stat unix.Statx_t
+	err := unix.Statx(int(f.Fd()), "", unix.AT_EMPTY_PATH, unix.STATX_MNT_ID_UNIQUE, &stat)
+	if err != nil || stat.Mask&unix.STATX_MNT_ID_UNIQUE == 0 {
+		return ""
+	}
+	boot, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
+	if err != nil {
+		return ""
+	}
+	return fmt.Sprintf("%s/%x", bytes.TrimSpace(boot), stat.Mnt_id)
+}
+
+// isUnlinked reports whether a file has no name any more.
+func isUnlinked(info fs.FileInfo) bool {
+	stat, ok := info.Sys().(*syscall.Stat_t)
+	return ok && stat.Nlink == 0
+}
+
+// identity returns the inode of a file and the time of its last change of any kind, in
+// nanoseconds.
+func identity(info fs.FileInfo) (inode uint64, changed int64) {
+	if stat, ok := info.Sys().(*syscall.Stat_t); ok {
+		return stat.Ino, stat.Ctim.Nano()
+	}
+	return 0, 0
+}
+
+// Umask returns the mask of this process without changing it; 022 if it cannot be read.
+func Umask() fs.FileMode {
+	const usual = 0o022
+	status, err := os.ReadFile("/proc/self/status")
+	if err != nil {
+		return usual
+	}
+	for line := range bytes.Lines(status) {
+		if text, ok := bytes.CutPrefix(line, []byte("Umask:")); ok {
+			mask, err := strconv.ParseUint(string(bytes.TrimSpace(text)), 8, 16)
+			if err == nil {
+				return fs.FileMode(mask) & fs.ModePerm
+			}
+		}
+	}
+	return usual
+}

@@ -1,0 +1,45 @@
+//go:build !linux
+
+package file
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+)
+
+// nonBlock is 0, because this platform uses no such open flag.
+const nonBlock = 0
+
+// openFile opens a file of the folder. os.Root prevents links from leading out of the folder.
+func (f *folder) openFile(name string, flag int, perm fs.FileMode) (*os.File, error) {
+	return f.OpenFile(name, flag, perm)
+}
+
+// reserve and startWriteback do nothing on this platform; they are optimizations for Linux.
+func reserve(*os.File, int64) error { return nil }
+
+func startWriteback(*os.File, int64, int64) {}
+
+// renameNew is unsupported, because without a special system call a rename may replace a file.
+func renameNew(*folder, string, string) error { return errors.ErrUnsupported }
+
+func isUnsupported(err error) bool { return errors.Is(err, errors.ErrUnsupported) }
+
+func setAttr(*os.File, string, string) error { return errors.ErrUnsupported }
+
+func getAttr(*os.File, string) (string, error) { return "", errors.ErrUnsupported }
+
+func removeAttr(*os.File, string) error { return errors.ErrUnsupported }
+
+// mountOf returns "", because this platform does not identify mounts.
+func mountOf(*os.File) string { return "" }
+
+// isUnlinked returns false, because the information is unavailable on this platform.
+func isUnlinked(fs.FileInfo) bool { return false }
+
+// identity returns only the modification time on this platform.
+func identity(info fs.FileInfo) (inode uint64, changed int64) { return 0, info.ModTime().UnixNano() }
+
+// Umask returns the usual mask.
+func Umask() fs.FileMode { return 0o022 }

@@ -1,0 +1,172 @@
+package file
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io"
+	"os"
+	"slices"
+
+	"github.com/minio/crc64nvme"
+
+	"godwit/storage"
+	"godwit/storage/backend"
+	"godwit/storage/disk"
+)
+
+// ListParts implements [storage.ObjectStore]. If the file system was mounted again since the parts
+// were written, it verifies the parts that are not durable, and omits the damaged ones.
+func (o *Objects) ListParts(ctx context.Context, up backend.Upload) ([]backend.Part, error) {
+	const op = "list parts"
+	p, err := o.openUpload(ctx, op, up)
+	if err != nil {
+		return nil, err
+	}
+	defer p.Close()
+	f, err := p.openFile(up.ID, os.O_RDONLY, 0)
+	if err != nil {
+		return nil, noUpload(op, up, err)
+	}
+	defer f.Close()
+	known, err := o.readJournal(p, f, up.ID)
+	if err != nil {
+		return nil, noUpload(op, up, err)
+	}
+	parts, err := o.intact(ctx, f, known.all(), known.durableParts())
+	if err != nil {
+		return nil, disk.Error(op, up.Name, storage.ErrUnavailable, err)
+	}
+	if err := o.correctJournal(p, f, up.ID, known.all(), parts); err != nil {
+		return nil, o.fail(op, up.Name, err)
+	}
+	if known.remounted {
+		// Record the current mount in the file. If the file returns to the machine that had it
+		// before, that machine must verify the parts that this machine writes from now on.
+		if err := o.markDurable(f, int64(known.durableBytes)); err != nil {
+			return nil, o.fail(op, up.Name, err)
+		}
+	}
+	return parts, nil
+}
+
+// correctJournal appends a corrected entry for each part whose newest entry does not match the
+// file. The wrong entries cannot be left, because the next sync marks all entries as durable.
+func (o *Objects) correctJournal(p *objectFolder, f *os.File, id string, journal, intact []backend.Part) error {
+	newest, found := map[int]backend.Part{}, map[int]backend.Part{}
+	for _, part := range journal {
+		newest[part.Number] = part
+	}
+	for _, part := range intact {
+		found[part.Number] = part
+	}
+	for number, part := range newest {
+		there, ok := found[number]
+		if !ok {
+			there = backend.Part{Number: number, Offset: part.Offset}
+		}
+		if there == part || !ok && part.Size == 0 {
+			continue
+		}
+		if err := o.addEntry(p, f, id, there); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// intact returns, in order, the parts whose bytes match the journal. If several entries match for
+// one part, it chooses the longest, and among equally long entries the newest. The parts in trusted
+// are accepted without being read.
+func (o *Objects) intact(ctx context.Context, f *os.File, journal []backend.Part, trusted map[int]backend.Part) ([]backend.Part, error) {
+	info, err := f.Stat()
+	if err != nil {
+		return nil, err
+	}
+	buf, err := o.buffers.Get(ctx, backend.StreamBuffer)
+	if err != nil {
+		return nil, err
+	}
+	defer o.buffers.Put(buf)
+	tried := make(map[backend.Part]bool, len(journal))
+	found := make(map[int]bool, len(journal))
+	journal = slices.Clone(journal)
+	slices.Reverse(journal)
+	slices.SortStableFunc(journal, func(a, b backend.Part) int { return cmp.Compare(b.Size, a.Size) })
+	var parts []backend.Part
+	for _, part := range journal {
+		if found[part.Number] || tried[part] || part.Size == 0 {
+			continue
+		}
+		tried[part] = true
+		if trusted[part.Number] == part && part.Offset+part.Size <= info.Size() {
+			found[part.Number] = true
+			parts = append(parts, part)
+			continue
+		}
+		crc, err := checksum(ctx, io.NewSectionReader(f, part.Offset, part.Size), buf)
+		if err != nil {
+			return nil, err
+		}
+		if crc == (contentSum{part.Size, part.CRC64}) {
+			found[part.Number] = true
+			parts = append(parts, part)
+		}
+	}
+	slices.SortFunc(parts, func(a, b backend.Part) int { return a.Number - b.Number })
+	return parts, nil
+}
+
+// contentSum is the length in bytes and the CRC-64/NVME of a content.
+type contentSum struct {
+	size int64
+	crc  uint64
+}
+
+// checksum reads r to its end through buf.
+func checksum(ctx context.Context, r io.Reader, buf []byte) (contentSum, error) {
+	var sum contentSum
+	for {
+		if err := ctx.Err(); err != nil {
+			return contentSum{}, err
+		}
+		n, err := r.Read(buf)
+		sum.crc = crc64nvme.Update(sum.crc, buf[:n])
+		sum.size += int64(n)
+		if errors.Is(err, io.EOF) {
+			return sum, nil
+		}
+		if err != nil {
+			return contentSum{}, err
+		}
+	}
+}
+
+// checkParts verifies parts without reading them. They must be in order and without gaps, add up to
+// the size and checksum of the object, and be in the journal. It returns the parts that have a
+// newer journal entry, whose bytes may have been overwritten.
+func checkParts(op, name string, parts, journal []backend.Part, opts backend.CompleteOptions) (unverified []backend.Part, err error) {
+	stored := make(map[backend.Part]bool, len(journal))
+	newest := make(map[int]backend.Part, len(journal))
+	for _, part := range journal {
+		stored[part], newest[part.Number] = true, part
+	}
+	var sum contentSum
+	for _, part := range parts {
+		if !stored[part] || part.Offset != sum.size {
+			return nil, &storage.Error{Op: op, Name: name, Kind: storage.ErrPartLost}
+		}
+		if newest[part.Number] != part {
+			unverified = append(unverified, part)
+		}
+		sum.crc = backend.CombineCRC64(sum.crc, part.CRC64, part.Size)
+		sum.size += part.Size
+	}
+	if sum != (contentSum{opts.Size, opts.CRC64}) {
+		return nil, &storage.Error{
+			Op: op, Name: name, Kind: storage.ErrCorrupt,
+			Err: errors.New("size or checksum of the parts is not that of the object"),
+		}
+	}
+	return unverified, nil
+}

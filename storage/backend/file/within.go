@@ -1,0 +1,35 @@
+package file
+
+import (
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+// Within returns a variant of the store that accepts only names below roots. It also refuses names
+// that lead into the excluded folders, even through symbolic links. Without roots, no name is
+// allowed. All paths must be absolute and clean.
+func (o *Objects) Within(roots, excluded []string) *Objects {
+	other := *o
+	other.roots, other.excluded, other.folders = append([]string{}, roots...), slices.Clone(excluded), newFolders()
+	for _, folder := range excluded {
+		if resolved, err := realPath(folder); err == nil && resolved != folder {
+			other.excluded = append(other.excluded, resolved)
+		}
+	}
+	return &other
+}
+
+// isExcluded reports whether a path is an excluded folder or leads into one.
+func (o *Objects) isExcluded(path string) bool {
+	if len(o.excluded) == 0 {
+		return false
+	}
+	resolved, err := realPath(path)
+	if err != nil { // the last element may be a link that cannot be followed, but can be replaced
+		resolved, _ = realPath(filepath.Dir(path))
+	}
+	return slices.ContainsFunc(o.excluded, func(folder string) bool {
+		return strings.HasPrefix(path+"/", folder+"/") || strings.HasPrefix(resolved+"/", folder+"/")
+	})
+}

@@ -1,0 +1,174 @@
+package file
+
+import (
+	"context"
+	"errors"
+	"io"
+	"os"
+	"syscall"
+
+	"github.com/minio/crc64nvme"
+
+	"godwit/storage"
+	"godwit/storage/backend"
+	"godwit/storage/disk"
+)
+
+// minWriteback is the minimum size in bytes of a part that is written to the disk immediately.
+// Smaller files are synced soon anyway.
+const minWriteback = 1 << 20
+
+// maxWrite is the largest number of bytes in one write. For a larger write, Linux allocates a
+// larger contiguous block of page cache. Such blocks are scarce, and a virtual machine may have
+// returned them to its host. In that case writes of 256 KiB cost 2.6 times as much CPU time, and
+// writes of 1 MiB four times as much.
+const maxWrite = 64 << 10
+
+// partWriter streams one part into the partial file through one buffer. The
+// checksum is taken of each read while its bytes are in the processor's cache,
+// and the file is written when the buffer is full.
+type partWriter struct {
+	o    *Objects
+	p    *objectFolder
+	file *os.File
+	up   backend.Upload
+	// number and offset give the position of the part, and size is its maximum length.
+	number       int
+	offset, size int64
+
+	// buf comes from the pool; buf[:buffered] is not yet written. It is nil after Commit or
+	// Discard.
+	buf      []byte
+	buffered int
+	// length counts all bytes, including a previously committed prefix and the bytes in buf. crc is
+	// their checksum.
+	length int64
+	crc    uint64
+	// part is the result once committed.
+	part      backend.Part
+	committed bool
+}
+
+// OpenPart implements [storage.ObjectStore].
+func (o *Objects) OpenPart(ctx context.Context, up backend.Upload, number int, offset, size int64) (backend.PartSink, error) {
+	return o.ContinuePart(ctx, up, backend.Part{Number: number, Offset: offset}, size)
+}
+
+// ContinuePart implements [storage.ObjectStore].
+func (o *Objects) ContinuePart(ctx context.Context, up backend.Upload, beginning backend.Part, size int64) (backend.PartSink, error) {
+	const op = "open part"
+	if reason := checkPart(beginning.Number, beginning.Offset, size); reason != "" {
+		return nil, disk.Invalid(op, up.Name, reason)
+	}
+	if beginning.Size < 0 || beginning.Size > size {
+		return nil, disk.Invalid(op, up.Name, "the beginning is longer than the part")
+	}
+	p, err := o.openUpload(ctx, op, up)
+	if err != nil {
+		return nil, err
+	}
+	file, err := p.openFile(up.ID, os.O_WRONLY, 0)
+	if err != nil {
+		_ = p.Close()
+		return nil, noUpload(op, up, err)
+	}
+	buf, err := o.buffers.Get(ctx, backend.StreamBuffer)
+	if err != nil {
+		_ = file.Close()
+		_ = p.Close()
+		return nil, disk.Error(op, up.Name, storage.ErrUnavailable, err)
+	}
+	p.uploadBegun(up.ID) // the folder may have been opened again since Begin
+	return &partWriter{
+		o: o, p: p, file: file, up: up, buf: buf,
+		number: beginning.Number, offset: beginning.Offset, size: size, length: beginning.Size, crc: beginning.CRC64,
+	}, nil
+}
+
+// ReadFrom implements [storage.PartWriter].
+func (w *partWriter) ReadFrom(r io.Reader) (int64, error) {
+	before := w.length
+	for w.length < w.size {
+		if w.buffered == len(w.buf) {
+			if err := w.flush("write part"); err != nil {
+				return w.length - before, err
+			}
+		}
+		room := min(int64(len(w.buf)-w.buffered), w.size-w.length)
+		n, err := r.Read(w.buf[w.buffered : w.buffered+int(room)])
+		w.crc = crc64nvme.Update(w.crc, w.buf[w.buffered:w.buffered+n])
+		w.buffered += n
+		w.length += int64(n)
+		if errors.Is(err, io.EOF) {
+			break
+		}
+		if err != nil {
+			return w.length - before, err
+		}
+	}
+	return w.length - before, nil
+}
+
+// flush writes the buffer. After an error the buffer keeps its content.
+func (w *partWriter) flush(op string) error {
+	at := w.offset + w.length - int64(w.buffered)
+	var err error
+	for done := 0; done < w.buffered && err == nil; done += maxWrite {
+		_, err = w.file.WriteAt(w.buf[done:min(done+maxWrite, w.buffered)], at+int64(done))
+	}
+	if errors.Is(err, syscall.EPERM) {
+		return disk.Invalid(op, w.up.Name, "the file system supports only sequential writes; for an rclone mount, use --vfs-cache-mode writes")
+	}
+	if err != nil {
+		return disk.Error(op, w.up.Name, storage.ErrUnavailable, err)
+	}
+	w.buffered = 0
+	return nil
+}
+
+// Flush implements [storage.PartWriter].
+func (w *partWriter) Flush() error { return w.flush("write part") }
+
+// Len implements [storage.PartWriter].
+func (w *partWriter) Len() int64 { return w.length }
+
+// Bytes implements [storage.PartWriter]: nothing is kept.
+func (w *partWriter) Bytes() []byte { return nil }
+
+// Commit implements [storage.PartWriter]. After an error it may be called
+// again.
+func (w *partWriter) Commit(ctx context.Context) (backend.Part, error) {
+	const op = "commit part"
+	if w.committed {
+		return w.part, nil
+	}
+	if err := ctx.Err(); err != nil {
+		return backend.Part{}, disk.Error(op, w.up.Name, storage.ErrUnavailable, err)
+	}
+	if err := w.flush(op); err != nil {
+		return backend.Part{}, err
+	}
+	part := backend.Part{Number: w.number, Offset: w.offset, Size: w.length, ETag: partETag(w.crc), CRC64: w.crc}
+	if err := w.o.addEntry(w.p, w.file, w.up.ID, part); err != nil {
+		return backend.Part{}, noUpload(op, w.up, err)
+	}
+	if w.length >= minWriteback {
+		startWriteback(w.file, w.offset, w.length)
+	}
+	w.part, w.committed = part, true
+	w.release()
+	return part, nil
+}
+
+// Discard implements [storage.PartWriter].
+func (w *partWriter) Discard() { w.release() }
+
+func (w *partWriter) release() {
+	if w.buf == nil {
+		return
+	}
+	w.o.buffers.Put(w.buf)
+	w.buf, w.buffered = nil, 0
+	_ = w.file.Close()
+	_ = w.p.Close()
+}

@@ -1,0 +1,237 @@
+package backend
+
+import (
+	"context"
+	"io"
+	"net/http"
+	"strings"
+	"time"
+
+	"godwit/transfer/content"
+)
+
+// UnknownSize is used when the number of bytes is not known beforehand.
+const UnknownSize int64 = -1
+
+// Limits are the limits of a store for the parts of an object.
+type Limits struct {
+	// MinPart and MaxPart bound the size of a part in bytes; the last part of
+	// an object may be smaller than MinPart.
+	MinPart, MaxPart int64
+	// Preferred is the part size in bytes with the best throughput.
+	Preferred int64
+	// MaxParts bounds the number of parts of one object.
+	MaxParts int
+	// MaxPut is the size in bytes up to which Put costs less than an upload.
+	MaxPut int64
+	// Buffered reports whether a part in flight is held in memory as a whole; otherwise it streams
+	// through a small buffer, see [StreamBuffer].
+	Buffered bool
+	// Fenced reports whether the store itself refuses to complete an upload for an owner that has
+	// been replaced. S3 does, because the ETags that the owner recorded must match the stored
+	// parts.
+	Fenced bool
+	// Checkpoint is how often the progress of a running transfer is recorded.
+	Checkpoint time.Duration
+}
+
+// StreamBuffer is the memory in bytes that one part needs in a store that is not Buffered.
+const StreamBuffer = 256 << 10
+
+// Upload names one object under construction.
+type Upload struct {
+	// Name is the object's name within its store: "bucket/key", or an absolute
+	// file path.
+	Name string
+	// ID is the store's own handle: a multipart upload id, or the name of the
+	// partial file.
+	ID string
+}
+
+// Part is one stored part.
+type Part struct {
+	// Number counts from 1; Offset and Size are in bytes within the object.
+	Number int
+	Offset int64
+	Size   int64
+	// ETag is the store's token for the stored bytes.
+	ETag string
+	// CRC64 is the CRC-64/NVME of the part's bytes.
+	CRC64 uint64
+}
+
+// BeginOptions describe an object about to be built.
+type BeginOptions struct {
+	// Token uniquely identifies this attempt of this transfer, and is safe as a file name. It is
+	// stored with the object so that a later owner recognizes its own result (see
+	// ObjectInfo.Token).
+	Token string
+	// Size is the object's size in bytes, or UnknownSize.
+	Size int64
+	// Retry reports that an earlier Begin with the same Token, at or after Since, may have
+	// succeeded. The store then removes or reuses the upload, so that none is left behind.
+	Retry bool
+	Since time.Time
+	// Replace reports that Complete will be allowed to replace an object. Without it a store that
+	// cannot prevent replacing fails with ErrUnsupported.
+	Replace bool
+	// Metadata is stored with the object, as far as the store supports that.
+	Metadata content.Metadata
+	// Header has additional headers for an object in S3. They take precedence over Metadata.
+	Header http.Header
+	// NoCRC64 reports that the server copies the parts, so that their checksums are not known.
+	NoCRC64 bool
+}
+
+// SameFile reports whether the ETags of two local files belong to versions of the same file, as
+// opposed to a file and its replacement. The ETag of a local file begins with the inode and a
+// hyphen.
+func SameFile(etag, other string) bool {
+	inode, _, found := strings.Cut(etag, "-")
+	return found && strings.HasPrefix(other, inode+"-")
+}
+
+// CopySource is the version of an object that a server copies.
+type CopySource struct{ Name, ETag string }
+
+// CompleteOptions describe how an object is published.
+type CompleteOptions struct {
+	Token string
+	// Size and CRC64 are the whole object's size in bytes and CRC-64/NVME; a
+	// store refuses (ErrCorrupt) to publish anything else.
+	Size  int64
+	CRC64 uint64
+	// NoCRC64 is the same as in BeginOptions. If it is set, all checksums are 0.
+	NoCRC64 bool
+	// Replace allows replacing an object of the same name. Without it, Complete returns ErrExists
+	// if an object with that name exists and is not ours.
+	Replace bool
+	// ReplaceETag, if not "", is the only version that Put and a server-side copy may replace. They
+	// return ErrMismatch if the name has another version or none. Stores and servers without
+	// conditional writes ignore it.
+	ReplaceETag string
+	// TrustServer skips the store's own check for an existing object, and relies on the server
+	// alone not to replace one. It is meant for probes of the server, and for names that a listing
+	// has shown to be free.
+	TrustServer bool
+	// Check verifies the parts again before they are published, if the store does not do so
+	// automatically. A changed part causes ErrPartLost. Check is for callers that did not just
+	// write the parts.
+	Check bool
+	// Metadata and Header are the same as in BeginOptions. A local file gets the permissions in
+	// Metadata without those that the umask clears and those that a replaced file did not grant.
+	Metadata content.Metadata
+	Header   http.Header
+	// ExactMode gives a local file all the permissions in Metadata.
+	ExactMode bool
+}
+
+// ObjectInfo describes a published object.
+type ObjectInfo struct {
+	Size int64
+	// ModTime is the time by which the store dates the object: for S3, that of the upload.
+	ModTime time.Time
+	// Changed is the time of the last change of any kind to the object, including a rename.
+	Changed time.Time
+	// ETag changes whenever the content changes.
+	ETag string
+	// Token is the BeginOptions.Token the object was built with, if the store
+	// keeps it and the size is still the same.
+	Token string
+	// Metadata is what a copy of the object keeps. The result of a write may lack it.
+	Metadata content.Metadata
+	// CRC64 is the CRC-64/NVME of the content when the store knows it.
+	CRC64    uint64
+	HasCRC64 bool
+}
+
+// PartSink receives the bytes of one part. It must be used by only one goroutine. If reading from
+// the source fails, the writer keeps the bytes that it has and accepts more.
+type PartSink interface {
+	// ReadFrom appends bytes from r until the part is full or r ends or fails. Errors from r are
+	// returned unchanged, and errors of the store as *[storage.Error]. It never reads more than fits into
+	// the part.
+	io.ReaderFrom
+	// Len returns the number of bytes received so far, including a prefix passed to ContinuePart.
+	Len() int64
+	// Bytes is the content so far for buffered stores and nil for others. It
+	// is valid until Commit or Discard.
+	Bytes() []byte
+	// Flush makes the bytes written so far visible to ReadBack, but does not commit them. It does
+	// nothing if parts are buffered.
+	Flush() error
+	// Commit stores the part and releases the writer's memory. A part that is shorter than
+	// announced must be the last part, or be extended with ContinuePart. After an error the writer
+	// still holds the part; Commit may be retried, and Discard must eventually be called.
+	Commit(ctx context.Context) (Part, error)
+	// Discard drops the part and releases the writer's memory. It is a no-op
+	// after Commit.
+	Discard()
+}
+
+// ObjectStore builds objects from parts and publishes them whole.
+//
+// Every method returns a *[storage.Error] when it fails. Begin, Commit, Complete,
+// Put, Abort and Delete are safe to repeat after an unknown outcome.
+type ObjectStore interface {
+	Limits() Limits
+	// Stat describes a published object. It returns ErrNotFound if there is none.
+	Stat(ctx context.Context, name string) (ObjectInfo, error)
+	// Begin starts an object. Nothing becomes visible under its name.
+	Begin(ctx context.Context, name string, opts BeginOptions) (Upload, error)
+	// OpenPart waits for memory and returns a writer for one part. number and offset give the
+	// position of the part, and size is its maximum length.
+	OpenPart(ctx context.Context, up Upload, number int, offset, size int64) (PartSink, error)
+	// ContinuePart is like OpenPart, for a part whose beginning was already committed. size is the
+	// length of the whole part, and the result of Commit includes the beginning. It returns
+	// ErrUnsupported if parts are buffered.
+	ContinuePart(ctx context.Context, up Upload, beginning Part, size int64) (PartSink, error)
+	// ListParts returns the parts that are stored intact, ordered by number. If it can, the store
+	// verifies the checksums of the parts that a power loss may have damaged. It returns
+	// ErrNoUpload if the upload is gone.
+	ListParts(ctx context.Context, up Upload) ([]Part, error)
+	// Sync makes the parts committed so far survive a power loss. A store
+	// whose Commit is already durable does nothing.
+	Sync(ctx context.Context, up Upload) error
+	// ReadBack streams the first size bytes of an unpublished object. Ranges that were not written
+	// have arbitrary content. A stream that is an io.Seeker reads no more than requested. ReadBack
+	// returns ErrUnsupported if only published objects are readable.
+	ReadBack(ctx context.Context, up Upload, size int64) (io.ReadCloser, error)
+	// Complete publishes exactly the given parts. Repeating a successful call returns the same
+	// object. It returns ErrExists if opts.Replace is false and a different object has the name,
+	// ErrNoUpload if the upload is gone and no object has our Token, and ErrPartLost if a part is
+	// missing or differs.
+	Complete(ctx context.Context, up Upload, parts []Part, opts CompleteOptions) (ObjectInfo, error)
+	// Put publishes a whole object from memory, without an upload. Repeating a successful call
+	// returns the same object. Put returns ErrExists as Complete does. With nil content it only
+	// confirms an earlier Put, and returns ErrNoUpload if there was none.
+	Put(ctx context.Context, name string, content []byte, opts CompleteOptions) (ObjectInfo, error)
+	// Abort removes the upload and its parts. An upload that is gone, or was
+	// completed, is no error.
+	Abort(ctx context.Context, up Upload) error
+	// Open streams a published object from offset to its end. It returns ErrNotFound if the object
+	// is missing, and ErrInvalid if offset is negative or beyond the end.
+	Open(ctx context.Context, name string, offset int64) (io.ReadCloser, ObjectInfo, error)
+	// Delete removes a published object. A missing object is not an error. It returns ErrInvalid if
+	// the name belongs to something else, such as a folder.
+	Delete(ctx context.Context, name string) error
+}
+
+// RangeOpener is an object store that reads more cheaply if it knows where a range ends.
+type RangeOpener interface {
+	// OpenRange is like Open, but reads at most length bytes. length must be positive.
+	OpenRange(ctx context.Context, name string, offset, length int64) (io.ReadCloser, ObjectInfo, error)
+}
+
+// Sited is an object store that can reach several servers, on which the same object names may
+// exist. A site is a string that identifies one of these servers. It lets an upload resume on the
+// server where it began, even if the settings have changed.
+type Sited interface {
+	ObjectStore
+	// Site identifies the server in use. The result contains no secrets. It consists of the
+	// server's URL, which is omitted for the default server, and a query string.
+	Site() string
+	// At returns the store for a server that Site has returned. At itself never fails; only
+	// requests to the store do.
+	At(site string) ObjectStore
+}

@@ -1,0 +1,113 @@
+package s3
+
+import (
+	"cmp"
+	"context"
+	"crypto/x509"
+	"fmt"
+	"net"
+	"net/url"
+	"os"
+	"path"
+
+	"godwit/storage/backend/s3/aws"
+	"godwit/transfer/remote"
+)
+
+// Account holds the settings of one end of a transfer that override the settings of a store.
+type Account struct {
+	remote.S3
+	// Find returns the account's own credentials. If Find is nil, the credentials of the profile or
+	// of the store are used.
+	Find aws.Finder
+	// Authorities holds CA certificates in PEM form that are trusted in addition to the store's.
+	Authorities string
+	// Dial, when not nil, makes the connections to the account's own endpoint.
+	Dial func(ctx context.Context, address string) (net.Conn, error)
+}
+
+// As returns a new store with the settings of an account; unset settings come from s. Even if s is
+// unusable because of its own settings, the result is usable if the account has its own endpoint
+// and credentials.
+func (s *Objects) As(a Account) (*Objects, error) {
+	cfg, ownIdentity := s.cfg, a.Find != nil || a.Unsigned
+	if cfg.unusable != nil && (a.Endpoint == "" || !ownIdentity) {
+		return s, nil
+	}
+	cfg.unusable, cfg.requesterPays, cfg.unsigned = nil, a.RequesterPays, a.Unsigned
+	cfg.AwaitRenewal = cfg.AwaitRenewal && !ownIdentity && a.Profile == ""
+	if a.Profile != "" {
+		if err := cfg.useProfile(a.Profile); err != nil {
+			return nil, err
+		}
+	}
+	if a.Endpoint != "" {
+		cfg.useEndpoint(a.Endpoint, a.Dial)
+		if ownIdentity {
+			cfg.Region, cfg.Addressing = "", AddressAuto
+		}
+	}
+	cfg.Region, cfg.Addressing = cmp.Or(a.Region, cfg.Region), cmp.Or(Addressing(a.Addressing), cfg.Addressing)
+	switch {
+	case a.Unsigned:
+		cfg.Keys, cfg.find = Keys{}, func(context.Context, aws.Server) (aws.Credentials, error) { return aws.Credentials{}, nil }
+	case a.Find != nil:
+		cfg.Keys, cfg.find = Keys{}, a.Find
+	}
+	if a.Authorities != "" {
+		cfg.RootCAs = withAuthorities(cfg.RootCAs, a.Authorities)
+	}
+	return OpenObjects(cfg)
+}
+
+// useProfile replaces server and credentials by those of a profile in the AWS files.
+func (c *Config) useProfile(name string) error {
+	if c.profiles == nil { // the AWS files are those of a command that is not running
+		c.Keys, c.find = Keys{}, func(context.Context, aws.Server) (aws.Credentials, error) {
+			return aws.Credentials{}, &aws.CredentialsError{Message: "no running command has the profile of this transfer; run its command again", Temporary: true}
+		}
+		return nil
+	}
+	p, found := c.profiles[name]
+	if !found {
+		return fmt.Errorf("there is no profile %q in the AWS files", name)
+	}
+	c.Endpoint, c.Region, c.Addressing = p.Endpoint, p.Region, Addressing(p.Addressing)
+	if p.CABundle != "" {
+		bundle, err := os.ReadFile(p.CABundle)
+		if c.RootCAs = x509.NewCertPool(); err != nil || !c.RootCAs.AppendCertsFromPEM(bundle) {
+			return fmt.Errorf("the ca_bundle of profile %q has no readable certificate", name)
+		}
+	}
+	find := c.find
+	c.Keys, c.find = Keys{}, func(ctx context.Context, server aws.Server) (aws.Credentials, error) {
+		server.Profile = name
+		return find(ctx, server)
+	}
+	return nil
+}
+
+// useEndpoint replaces the server. The state store's object names stay reserved, because a
+// different address may lead to the same server. Names are also checked with the endpoint's path
+// prepended, because that path may begin with the bucket.
+func (c *Config) useEndpoint(endpoint string, dial func(context.Context, string) (net.Conn, error)) {
+	c.Endpoint, c.dial = endpoint, dial
+	if u, err := url.Parse(endpoint); err == nil && c.Reserved != nil {
+		reserved := c.Reserved
+		c.Reserved = func(name string) bool { return reserved(name) || reserved(path.Join("/", u.Path, name)[1:]) }
+	}
+}
+
+// withAuthorities returns a pool with additional certificates. A nil pool stands for the system
+// pool.
+func withAuthorities(pool *x509.CertPool, pem string) *x509.CertPool {
+	if pool != nil {
+		pool = pool.Clone()
+	} else if system, err := x509.SystemCertPool(); err == nil {
+		pool = system
+	} else {
+		pool = x509.NewCertPool()
+	}
+	pool.AppendCertsFromPEM([]byte(pem))
+	return pool
+}

@@ -1,0 +1,275 @@
+package s3
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/minio/minio-go/v7"
+
+	"godwit/storage"
+	"godwit/storage/backend"
+)
+
+// noChecksumPrefix is the prefix of the Upload.ID of an upload without a checksum algorithm. The
+// parts of such an upload must have no checksums either.
+const noChecksumPrefix = "plain:"
+
+// These are the tolerances for comparing a server's times with ours. dateSlack allows for S3 dates
+// having whole seconds. unknownSlack applies without a Date header, when the clocks may differ by
+// as much as signatures allow.
+const (
+	dateSlack    = 2 * time.Second
+	unknownSlack = 15 * time.Minute
+)
+
+// maxUploadPages bounds how many pages of uploads of one key are looked at.
+const maxUploadPages = 20
+
+// uploadID returns the server's id of an upload, and whether its parts have checksums.
+func uploadID(up backend.Upload) (id string, checked bool) {
+	id, plain := strings.CutPrefix(up.ID, noChecksumPrefix)
+	return id, !plain
+}
+
+// Begin implements [storage.ObjectStore]. It returns ErrNotFound if the bucket does not exist.
+func (s *Objects) Begin(ctx context.Context, name string, opts backend.BeginOptions) (backend.Upload, error) {
+	const op = "begin"
+	bucket, key, err := s.split(op, name)
+	switch {
+	case err != nil:
+		return backend.Upload{}, err
+	case !isToken(opts.Token):
+		return backend.Upload{}, invalid(op, name, "token may hold only [A-Za-z0-9._-]")
+	}
+	if opts.Retry {
+		if err := s.abortLeftovers(ctx, name, bucket, key, opts.Since); err != nil {
+			return backend.Upload{}, err
+		}
+	}
+	if !opts.Replace {
+		if err := s.checkConditions(ctx, name, bucket, key); err != nil {
+			return backend.Upload{}, err
+		}
+	}
+	checked := !s.noChecksums.Load() && !opts.NoCRC64
+	id, err := s.initiate(ctx, name, bucket, key, opts, checked)
+	if checked && refusesChecksum(err) {
+		id, err = s.initiate(ctx, name, bucket, key, opts, false)
+		if err == nil {
+			s.noChecksums.Store(true)
+			checked = false
+		}
+	}
+	if err != nil {
+		return backend.Upload{}, withHeaderHint(err, opts.Header)
+	}
+	if !checked {
+		id = noChecksumPrefix + id
+	}
+	return backend.Upload{Name: name, ID: id}, nil
+}
+
+// checkConditions checks, before any content is sent, whether the server refuses the condition
+// under which the object will be published. To do so it tries to complete an upload that does not
+// exist. A server that ignores the condition passes; see checkAbsent.
+func (s *Objects) checkConditions(ctx context.Context, name, bucket, key string) error {
+	if s.conditional.Load() {
+		return nil
+	}
+	var put minio.PutObjectOptions
+	put.SetMatchETagExcept("*")
+	ctx, cancel := context.WithTimeout(ctx, objectTimeout)
+	defer cancel()
+	ctx, t := newExchange(ctx, bucket)
+	parts := []minio.CompletePart{{PartNumber: 1, ETag: "none"}}
+	if _, err := s.core.CompleteMultipartUpload(ctx, bucket, key, "none", parts, put); err != nil {
+		switch err := t.fail("begin", name, Read, err); storage.KindOf(err) {
+		case storage.ErrUnsupported:
+			return withConditionHint(err)
+		case storage.ErrUnavailable:
+			return nil // the next request will report it
+		}
+	}
+	s.conditional.Store(true)
+	return nil
+}
+
+// withConditionHint adds advice to the error of a server that has no conditional writes.
+func withConditionHint(err error) error {
+	var e *storage.Error
+	if errors.As(err, &e) && e.Kind == storage.ErrUnsupported {
+		e.Err = fmt.Errorf("the server does not support conditional writes, so it could replace an existing object: "+
+			"allow that with --if-exists overwrite (ifExists OVERWRITE); %w", e.Err)
+	}
+	return err
+}
+
+// withHeaderHint adds the user's headers to an error that they may have caused.
+func withHeaderHint(err error, header http.Header) error {
+	var e *storage.Error
+	if len(header) > 0 && refusesChecksum(err) && errors.As(err, &e) {
+		e.Err = fmt.Errorf("the server may not know one of the headers of the object (%s): %w",
+			strings.Join(slices.Sorted(maps.Keys(header)), ", "), e.Err)
+	}
+	return err
+}
+
+// refusesChecksum reports whether an error may mean that the server does not support the checksum
+// headers. The suspicion is confirmed if the same request succeeds without them.
+func refusesChecksum(err error) bool {
+	return errors.Is(err, storage.ErrInvalid) || errors.Is(err, storage.ErrUnsupported)
+}
+
+// initiate creates one multipart upload. It does not retry, because a retry after a lost response
+// would leave an unknown upload behind.
+func (s *Objects) initiate(ctx context.Context, name, bucket, key string, opts backend.BeginOptions, checked bool) (string, error) {
+	return withMetadata(key, opts.Metadata, opts.Token, func(put minio.PutObjectOptions) (string, error) {
+		return s.createUpload(ctx, name, bucket, key, put, opts.Header, checked)
+	})
+}
+
+func (s *Objects) createUpload(ctx context.Context, name, bucket, key string, put minio.PutObjectOptions, header http.Header, checked bool) (string, error) {
+	const op = "begin"
+	if checked {
+		put.UserMetadata[headerAlgorithm] = algorithmCRC
+		put.UserMetadata[headerType] = typeFullObject
+	}
+	ctx, cancel := context.WithTimeout(ctx, objectTimeout)
+	defer cancel()
+	ctx, t := newExchange(ctx, bucket)
+	t.header = header
+	id, err := s.core.NewMultipartUpload(ctx, bucket, key, put)
+	switch {
+	case err != nil:
+		return "", t.fail(op, name, Write, err)
+	case id == "":
+		return "", &storage.Error{
+			Op: op, Name: name, Kind: storage.ErrUnknown,
+			Err: errors.New("the response has no upload ID"),
+		}
+	}
+	return id, nil
+}
+
+// abortLeftovers aborts the uploads that an earlier Begin may have left behind. Those are the
+// uploads for exactly this key that are not older than since and have no parts.
+//
+// S3 returns no metadata for uploads, so another client's simultaneous upload to the same key may
+// be aborted too; that client has to start again. Without the permission to list uploads nothing is
+// aborted, and the cleanup is left to the bucket's lifecycle rule.
+func (s *Objects) abortLeftovers(ctx context.Context, name, bucket, key string, since time.Time) error {
+	found, err := s.recentUploads(ctx, name, bucket, key, since)
+	if errors.Is(err, storage.ErrDenied) || errors.Is(err, storage.ErrUnsupported) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	for _, id := range found {
+		up := backend.Upload{Name: name, ID: id}
+		empty, err := s.isEmpty(ctx, name, bucket, key, id)
+		if err != nil && !errors.Is(err, storage.ErrNoUpload) {
+			return err
+		}
+		if !empty {
+			continue
+		}
+		if err := s.Abort(ctx, up); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// recentUploads lists the uploads of a key that were initiated at or after
+// since, by the server's clock. The whole key is the prefix because minio
+// lists nothing for a shorter one.
+func (s *Objects) recentUploads(ctx context.Context, name, bucket, key string, since time.Time) ([]string, error) {
+	var ids []string
+	keyMarker, idMarker := "", ""
+	for range maxUploadPages {
+		var page minio.ListMultipartUploadsResult
+		var after time.Time
+		err := s.retryRead(ctx, "list uploads", name, func(ctx context.Context, t *exchange) (err error) {
+			page, err = s.core.ListMultipartUploads(ctx, bucket, key, keyMarker, idMarker, "", maxPage)
+			after = serverTime(since, t)
+			return err
+		})
+		if err != nil {
+			return nil, err
+		}
+		for _, u := range page.Uploads {
+			if u.Key == key && !u.Initiated.Before(after) {
+				ids = append(ids, u.UploadID)
+			}
+		}
+		if !page.IsTruncated || page.NextKeyMarker > key {
+			break
+		}
+		keyMarker, idMarker = page.NextKeyMarker, page.NextUploadIDMarker
+	}
+	return ids, nil
+}
+
+// serverTime converts since to the server's clock, minus some slack.
+func serverTime(since time.Time, t *exchange) time.Time {
+	if skew, known := t.clockSkew(); known {
+		return since.Add(skew - dateSlack)
+	}
+	return since.Add(-unknownSlack)
+}
+
+// isEmpty reports whether an upload has no parts.
+func (s *Objects) isEmpty(ctx context.Context, name, bucket, key, id string) (bool, error) {
+	empty := false
+	err := s.retryRead(ctx, "list parts", name, func(ctx context.Context, _ *exchange) error {
+		page, err := s.core.ListObjectParts(ctx, bucket, key, id, 0, 1)
+		empty = len(page.ObjectParts) == 0
+		return err
+	})
+	return empty && err == nil, err
+}
+
+// retryRead sends a request that changes nothing, with retries.
+func (s *Objects) retryRead(ctx context.Context, op, name string, send func(context.Context, *exchange) error) error {
+	return retry(ctx, func() error {
+		ctx, cancel := context.WithTimeout(ctx, objectTimeout)
+		defer cancel()
+		ctx, t := newExchange(ctx, name)
+		if err := send(ctx, t); err != nil {
+			return t.fail(op, name, Read, err)
+		}
+		return nil
+	})
+}
+
+// Abort implements [storage.ObjectStore].
+func (s *Objects) Abort(ctx context.Context, up backend.Upload) error {
+	const op = "abort"
+	bucket, key, err := s.split(op, up.Name)
+	if err != nil {
+		return err
+	}
+	id, _ := uploadID(up)
+	s.layouts.forget(up.ID)
+	return retry(ctx, func() error {
+		ctx, cancel := context.WithTimeout(ctx, objectTimeout)
+		defer cancel()
+		ctx, t := newExchange(ctx, bucket)
+		err := s.core.AbortMultipartUpload(ctx, bucket, key, id)
+		if err == nil {
+			return nil
+		}
+		err = t.fail(op, up.Name, Write, err)
+		if errors.Is(err, storage.ErrNoUpload) || errors.Is(err, storage.ErrNotFound) {
+			return nil
+		}
+		return err
+	})
+}

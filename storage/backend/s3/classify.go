@@ -1,0 +1,185 @@
+package s3
+
+import (
+	"fmt"
+	"net/http"
+	"strings"
+
+	"github.com/minio/minio-go/v7"
+
+	"godwit/storage"
+	"godwit/storage/backend/s3/aws"
+)
+
+// RequestKind describes what a failed request may have changed.
+type RequestKind int
+
+// The kinds of requests.
+const (
+	Read   RequestKind = iota // changes nothing
+	Write                     // may have happened although it failed
+	Create                    // a write under If-None-Match: *
+	Swap                      // a write under If-Match
+)
+
+// Reply describes the response to a failed request.
+type Reply struct {
+	// Status is the HTTP status, or 0 if there was no response. It may be 200, because some calls
+	// report failure in the body.
+	Status int
+	// Code is the S3 error code, or the status line when the body held none.
+	Code string
+	// Sent reports whether the header of the request was sent.
+	Sent bool
+}
+
+// Classify returns the kind of error for a failed request. A specific S3 code takes precedence,
+// because proxies and 200 responses with an error body make the status alone unreliable (S3 API
+// reference, "Error responses").
+//
+// A write is ErrUnavailable only if it certainly was not executed: the request was never sent, or
+// the server reported throttling. Any other 5xx may come from a proxy that timed out, or from a
+// write that reached only part of a quorum.
+func Classify(n RequestKind, r Reply) storage.Kind {
+	if kind, ok := codeKinds[r.Code]; ok {
+		return kind
+	}
+	if pathTakenCodes[r.Code] {
+		return storage.ErrInvalid
+	}
+	if strings.HasPrefix(r.Code, keyServicePrefix) {
+		return storage.ErrDenied
+	}
+	switch r.Status {
+	case http.StatusPreconditionFailed:
+		if n == Create {
+			return storage.ErrExists
+		}
+		return storage.ErrMismatch
+	case http.StatusNotFound, http.StatusGone:
+		return storage.ErrNotFound
+	case http.StatusConflict:
+		return storage.ErrConflict
+	case http.StatusUnauthorized, http.StatusForbidden:
+		return storage.ErrDenied
+	case http.StatusInsufficientStorage:
+		return storage.ErrFull
+	case http.StatusNotImplemented, http.StatusMethodNotAllowed:
+		return storage.ErrUnsupported
+	case http.StatusTooManyRequests:
+		return storage.ErrUnavailable
+	}
+	if r.Status >= 400 && r.Status < 500 && r.Status != http.StatusRequestTimeout && r.Status != statusClientGone && !transientCodes[r.Code] {
+		return storage.ErrInvalid
+	}
+	if r.Sent && n != Read {
+		return storage.ErrUnknown
+	}
+	return storage.ErrUnavailable
+}
+
+// statusClientGone is nginx's status for a request whose client went away.
+const statusClientGone = 499
+
+// transientCodes are errors that do not depend on the request, whatever the status. For example, S3
+// responds with 400 RequestTimeout when the connection stalls.
+var transientCodes = map[string]bool{"RequestTimeout": true, "RequestError": true, "InternalError": true, "SlowDownWrite": true}
+
+// pathTakenCodes are the codes of versitygw and MinIO for [storage.ErrPathTaken].
+var pathTakenCodes = map[string]bool{
+	"ExistingObjectIsDirectory": true, "ObjectParentIsFile": true, "XMinioObjectExistsAsDirectory": true, "XMinioParentIsObject": true,
+}
+
+// codeKinds are the S3 codes that mean one thing whatever the status.
+var codeKinds = map[string]storage.Kind{
+	minio.NoSuchUpload: storage.ErrNoUpload,
+	"InvalidPart":      storage.ErrPartLost,
+	// No part is ever planned below the minimum size, so this code means that a delayed, truncated
+	// write has replaced a complete part.
+	"EntityTooSmall":                 storage.ErrPartLost,
+	"InvalidPartOrder":               storage.ErrInvalid,
+	"EntityTooLarge":                 storage.ErrInvalid,
+	"KeyTooLongError":                storage.ErrInvalid,
+	"XMinioInvalidObjectName":        storage.ErrInvalid,
+	"BadDigest":                      storage.ErrCorrupt,
+	"XAmzContentSHA256Mismatch":      storage.ErrCorrupt,
+	"XAmzContentChecksumMismatch":    storage.ErrCorrupt,
+	CodeConditionConflict:            storage.ErrConflict,
+	"OperationAborted":               storage.ErrConflict,
+	CodeAccessDenied:                 storage.ErrDenied,
+	"SignatureDoesNotMatch":          storage.ErrDenied,
+	"InvalidAccessKeyId":             storage.ErrDenied,
+	aws.CodeExpired:                  storage.ErrDenied,
+	aws.CodeExpired + "Exception":    storage.ErrDenied,
+	"InvalidToken":                   storage.ErrDenied,
+	codeClockSkew:                    storage.ErrDenied,
+	"XMinioStorageFull":              storage.ErrFull,
+	"QuotaExceeded":                  storage.ErrFull,
+	"XMinioAdminBucketQuotaExceeded": storage.ErrFull,
+	"NotImplemented":                 storage.ErrUnsupported,
+	"SlowDown":                       storage.ErrUnavailable,
+	"SlowDownRead":                   storage.ErrUnavailable,
+	"Throttling":                     storage.ErrUnavailable,
+	"ThrottlingException":            storage.ErrUnavailable,
+	"RequestThrottled":               storage.ErrUnavailable,
+	"RequestLimitExceeded":           storage.ErrUnavailable,
+	"TooManyRequests":                storage.ErrUnavailable,
+}
+
+// keyServicePrefix is the prefix of the codes for a bucket encryption key that is disabled,
+// deleted, or not accessible. These codes come with status 400.
+const keyServicePrefix = "KMS."
+
+// Codes that callers look for.
+const (
+	CodeAccessDenied = "AccessDenied"
+	CodeNoBucket     = minio.NoSuchBucket
+	codeClockSkew    = "RequestTimeTooSkewed"
+	// CodeMetadataTooLarge means that the user metadata exceeds the server's limit.
+	CodeMetadataTooLarge = "MetadataTooLarge"
+	// CodeConditionConflict means that an upload was refused permanently, so its parts must be sent
+	// again (S3 API reference, CompleteMultipartUpload, If-None-Match).
+	CodeConditionConflict = "ConditionalRequestConflict"
+)
+
+// ResponseError is the cause of an error that the server returned. It holds the code but not the
+// message, which may echo the request.
+type ResponseError struct {
+	// Status is the HTTP status and Code the S3 error code.
+	Status int
+	Code   string
+	// RequestID is the server's own id of the request, for its operator.
+	RequestID string
+	// Unsigned is the reason why a request had no signature, "" if it had one.
+	Unsigned string
+}
+
+// Is reports whether the error corresponds to target, one of the causes that package storage
+// defines.
+func (e *ResponseError) Is(target error) bool {
+	switch target { //nolint:errorlint // Is compares the target itself
+	case storage.ErrNotPermitted:
+		return e.Code == CodeAccessDenied
+	case storage.ErrNoBucket:
+		return e.Code == CodeNoBucket
+	case storage.ErrPathTaken:
+		return pathTakenCodes[e.Code]
+	case storage.ErrBusy:
+		return Classify(Read, Reply{Status: e.Status, Code: e.Code}) == storage.ErrUnavailable
+	}
+	return false
+}
+
+func (e *ResponseError) Error() string {
+	text := fmt.Sprintf("status %d, code %s", e.Status, e.Code)
+	if e.RequestID != "" {
+		text += ", request " + e.RequestID
+	}
+	if e.Unsigned != "" {
+		text += "; " + e.Unsigned
+	}
+	if e.Code == codeClockSkew {
+		text += "; the clock of this machine and the store's differ too much"
+	}
+	return text
+}

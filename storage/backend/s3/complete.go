@@ -1,0 +1,235 @@
+package s3
+
+import (
+	"bytes"
+	"context"
+	"encoding/xml"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/minio/minio-go/v7"
+
+	"godwit/storage"
+	"godwit/storage/backend"
+	"godwit/storage/backend/s3/aws"
+)
+
+// The timeout for Complete is completeTimeout plus the time to copy the object at assemblyRate,
+// because some servers, such as versitygw, copy all parts before they respond.
+const (
+	completeTimeout = 2 * time.Minute
+	assemblyRate    = 16 << 20 // bytes a second
+)
+
+// Complete implements [storage.ObjectStore].
+//
+// An error response is trusted only after the object has been checked. A lost response, a retry by
+// a proxy and an earlier Complete by another owner all look like failures (NoSuchUpload, 412, 5xx),
+// although the object exists and is ours.
+func (s *Objects) Complete(ctx context.Context, up backend.Upload, parts []backend.Part, opts backend.CompleteOptions) (backend.ObjectInfo, error) {
+	const op = "complete"
+	bucket, key, err := s.split(op, up.Name)
+	if err != nil {
+		return backend.ObjectInfo{}, err
+	}
+	if err := checkParts(up.Name, parts, opts); err != nil {
+		return backend.ObjectInfo{}, err
+	}
+	var info backend.ObjectInfo
+	for n := 0; ; n++ {
+		switch err = s.checkAbsent(ctx, op, up.Name, opts); {
+		case errors.Is(err, storage.ErrExists) && len(parts) > 0:
+			// If the upload is gone, report that instead of ErrExists, as the server itself would.
+			id, _ := uploadID(up)
+			if _, listErr := s.isEmpty(ctx, up.Name, bucket, key, id); errors.Is(listErr, storage.ErrNoUpload) {
+				err = listErr
+			}
+		case err != nil:
+		case len(parts) == 0:
+			_, err = s.putObject(ctx, bucket, key, nil, opts) // S3 completes no upload without parts
+		default:
+			err = s.assemble(ctx, up, bucket, key, parts, opts)
+		}
+		info, err = s.confirm(ctx, up.Name, opts, err)
+		onFolder := s.mayBeOnFolder(ctx, bucket, key, err)
+		if onFolder && n+1 == attempts {
+			err = &storage.Error{Op: op, Name: up.Name, Kind: storage.ErrInvalid, Err: errOnFolder}
+		}
+		again := onFolder || errors.Is(err, storage.ErrConflict)
+		if !again || n+1 == attempts || !pause(ctx, n) {
+			break
+		}
+	}
+	if answer := new(ResponseError); errors.As(err, &answer) && answer.Code == CodeConditionConflict && len(parts) > 0 {
+		err = &storage.Error{Op: op, Name: up.Name, Kind: storage.ErrNoUpload, Err: answer}
+	}
+	if err == nil && len(parts) == 0 {
+		err = s.Abort(ctx, up) // the upload was not needed
+	}
+	if err != nil && !opts.Replace {
+		err = withConditionHint(err)
+	}
+	if err != nil {
+		return backend.ObjectInfo{}, err
+	}
+	s.layouts.forget(up.ID)
+	return info, nil
+}
+
+// errOnFolder is the cause for a Complete that has failed in every attempt; see mayBeOnFolder.
+var errOnFolder = fmt.Errorf("%w: the server keeps failing, and has a folder of this name", storage.ErrPathTaken)
+
+// mayBeOnFolder reports whether a Complete may have failed with err because its key is a folder.
+// versitygw responds with InternalError in that case, which would be retried without end.
+func (s *Objects) mayBeOnFolder(ctx context.Context, bucket, key string, err error) bool {
+	answer, ok := errors.AsType[*ResponseError](err)
+	if !ok || answer.Code != "InternalError" || aws.IsAWS(s.cfg.Endpoint) {
+		return false
+	}
+	for _, err := range s.Keys(ctx, KeyQuery{Bucket: bucket, Prefix: key + "/", Delimiter: "/"}) {
+		return err == nil
+	}
+	return false
+}
+
+// checkAbsent fails with ErrExists if an object exists and must not be replaced. It is called just
+// before publishing, because some servers accept If-None-Match and ignore it. Without the
+// permission to read the object, only the server's condition protects the object.
+func (s *Objects) checkAbsent(ctx context.Context, op, name string, opts backend.CompleteOptions) error {
+	if opts.Replace || opts.TrustServer {
+		return nil
+	}
+	_, err := s.Stat(ctx, name)
+	switch {
+	case err == nil:
+		return &storage.Error{Op: op, Name: name, Kind: storage.ErrExists}
+	case errors.Is(err, storage.ErrNotFound), errors.Is(err, storage.ErrNotPermitted):
+		return nil
+	}
+	return err
+}
+
+// checkParts checks that the parts form the object to be published: numbers increase, offsets are
+// contiguous, and sizes and checksums add up. It returns ErrCorrupt if they do not, and ErrInvalid
+// for a part that S3 would refuse only after all parts were uploaded.
+func checkParts(name string, parts []backend.Part, opts backend.CompleteOptions) error {
+	const op = "complete"
+	wrong := func(format string, args ...any) error {
+		return &storage.Error{Op: op, Name: name, Kind: storage.ErrCorrupt, Err: fmt.Errorf(format, args...)}
+	}
+	var size int64
+	var crc uint64
+	for i, p := range parts {
+		switch {
+		case i > 0 && p.Number <= parts[i-1].Number:
+			return wrong("part %d follows part %d", p.Number, parts[i-1].Number)
+		case p.Offset != size:
+			return wrong("part %d starts at byte %d, not at %d", p.Number, p.Offset, size)
+		case p.Size < minPart && i < len(parts)-1:
+			return invalid(op, name, fmt.Sprintf("part %d of %d bytes is too small", p.Number, p.Size))
+		}
+		size += p.Size
+		crc = backend.CombineCRC64(crc, p.CRC64, p.Size)
+	}
+	switch {
+	case size != opts.Size:
+		return wrong("the parts hold %d bytes, not %d", size, opts.Size)
+	case crc != opts.CRC64:
+		return wrong("the parts' checksum is %s, not %s", encodeCRC(crc), encodeCRC(opts.CRC64))
+	}
+	return nil
+}
+
+// assemble sends one CompleteMultipartUpload with exactly the given ETags.
+func (s *Objects) assemble(ctx context.Context, up backend.Upload, bucket, key string, parts []backend.Part, opts backend.CompleteOptions) error {
+	id, checked := uploadID(up)
+	list := make([]minio.CompletePart, len(parts))
+	for i, p := range parts {
+		list[i] = minio.CompletePart{PartNumber: p.Number, ETag: p.ETag}
+		if checked {
+			list[i].ChecksumCRC64NVME = encodeCRC(p.CRC64)
+		}
+	}
+	var put minio.PutObjectOptions
+	if checked {
+		put.UserMetadata = map[string]string{headerCRC: encodeCRC(opts.CRC64), headerType: typeFullObject}
+	}
+	if !opts.Replace {
+		put.SetMatchETagExcept("*")
+	}
+	ctx, cancel := context.WithTimeout(ctx, completeTimeout+time.Duration(opts.Size/assemblyRate)*time.Second)
+	defer cancel()
+	ctx, t := newExchange(ctx, bucket)
+	t.answer = new(bytes.Buffer)
+	if _, err := s.core.CompleteMultipartUpload(ctx, bucket, key, id, list, put); err != nil && !describesObject(t.answer.Bytes()) {
+		return uploadGone(t.fail("complete", up.Name, Create, err))
+	}
+	return nil
+}
+
+// describesObject reports whether a response body describes an object, and thus means success.
+// minio-go treats such a response as an error if the bucket name is missing.
+func describesObject(answer []byte) bool {
+	var object struct {
+		XMLName xml.Name
+		ETag    string
+	}
+	return xml.Unmarshal(answer, &object) == nil && object.XMLName.Local != "Error" && object.ETag != ""
+}
+
+// confirm determines the outcome of a Complete. If that is uncertain, it looks at the object.
+func (s *Objects) confirm(ctx context.Context, name string, opts backend.CompleteOptions, err error) (backend.ObjectInfo, error) {
+	if err != nil && !isUncertain(err) {
+		return backend.ObjectInfo{}, err
+	}
+	info, statErr := s.Stat(ctx, name)
+	kind, cause := completeOutcome(opts, err, info, statErr)
+	if kind == "" && statErr != nil {
+		return backend.ObjectInfo{Size: opts.Size, Token: opts.Token, CRC64: opts.CRC64, HasCRC64: !opts.NoCRC64}, nil
+	}
+	if kind == "" {
+		return info, nil
+	}
+	if storage.KindOf(cause) == kind {
+		return backend.ObjectInfo{}, cause
+	}
+	return backend.ObjectInfo{}, &storage.Error{Op: "complete", Name: name, Kind: kind, Err: cause}
+}
+
+// completeOutcome derives the outcome of a Complete from its error and from the object that exists
+// afterwards. An empty kind means success.
+//
+// If the object's token can be read, it alone decides. Our token means success, whatever the
+// response was. A different token means failure even after a successful response: if the upload is
+// gone, some servers, such as versitygw, respond with whichever object has that name.
+func completeOutcome(opts backend.CompleteOptions, err error, info backend.ObjectInfo, statErr error) (storage.Kind, error) {
+	absent := errors.Is(statErr, storage.ErrNotFound)
+	switch {
+	case errors.Is(statErr, storage.ErrNotPermitted):
+		// Without the permission to read the object, the response alone decides.
+		return storage.KindOf(err), err
+	case statErr == nil && isOwn(info, opts, err == nil):
+		if info.Size != opts.Size || (info.HasCRC64 && !opts.NoCRC64 && info.CRC64 != opts.CRC64) {
+			return storage.ErrCorrupt, errors.New("the published object is not what was sent")
+		}
+		return "", nil
+	case statErr == nil && err == nil:
+		return storage.ErrNoUpload, errors.New("another object is there")
+	case statErr != nil && (err == nil || !absent):
+		return storage.ErrUnknown, statErr
+	case absent && errors.Is(err, storage.ErrExists):
+		// The object that existed was deleted meanwhile.
+		return storage.ErrConflict, err
+	}
+	return storage.KindOf(err), err
+}
+
+// isUncertain reports whether the request may have succeeded in spite of the error.
+func isUncertain(err error) bool {
+	switch storage.KindOf(err) {
+	case storage.ErrExists, storage.ErrMismatch, storage.ErrConflict, storage.ErrNoUpload, storage.ErrUnknown:
+		return true
+	}
+	return false
+}

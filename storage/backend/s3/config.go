@@ -1,0 +1,156 @@
+package s3
+
+import (
+	"cmp"
+	"context"
+	"crypto/x509"
+	"log/slog"
+	"net"
+	"net/http"
+	"net/url"
+	"strings"
+
+	"github.com/minio/minio-go/v7"
+	"golang.org/x/net/http/httpproxy"
+
+	"godwit/storage/backend"
+	"godwit/storage/backend/s3/aws"
+)
+
+// DefaultEndpoint and DefaultRegion are used where a Config names none.
+const (
+	DefaultEndpoint = "https://s3.amazonaws.com"
+	DefaultRegion   = "us-east-1"
+)
+
+// Config specifies where a store is and how to reach it.
+type Config struct {
+	// Endpoint is "http://host:port" or "https://host", perhaps with a path; empty
+	// means [DefaultEndpoint].
+	Endpoint string
+	// Region is used to sign requests until the server names a different region for a bucket. Empty
+	// means [DefaultRegion].
+	Region string
+	// Addressing selects how requests name the bucket.
+	Addressing Addressing
+	// Bucket and Prefix specify where records are stored. [OpenObjects] ignores them, because an
+	// object's name includes its bucket. Prefix has no leading or trailing slash.
+	Bucket, Prefix string
+	// Keys are fixed credentials. If Keys is zero, credentials are looked up as in the AWS command
+	// line.
+	Keys Keys
+	// AwaitRenewal reports expired credentials as ErrUnavailable instead of ErrDenied. It is for
+	// the credentials of the state store, which must be renewed before a node can do anything.
+	AwaitRenewal bool
+	// RootCAs replace the system's roots for https endpoints when not nil.
+	RootCAs *x509.CertPool
+	// Pool gives memory for parts; required by [OpenObjects].
+	Pool *backend.BufferPool
+	// Reserved, if not nil, reports whether "bucket/key" belongs to the state store. Such objects
+	// are refused with ErrDenied, regardless of which version of godwit recorded the transfer.
+	Reserved func(name string) bool
+	// WrapTransport, when not nil, wraps the HTTP transport, for tests and metrics.
+	WrapTransport func(http.RoundTripper) http.RoundTripper
+	// proxy, find and profiles are set by WithSettings.
+	proxy    httpproxy.Config
+	find     aws.Finder
+	profiles map[string]aws.Profile
+	// dial, unsigned and requesterPays are those of an [Account].
+	dial                    func(ctx context.Context, address string) (net.Conn, error)
+	unsigned, requesterPays bool
+	// unusable, when not nil, is the error of every request.
+	unusable error
+}
+
+// Addressing is a way to name the bucket in a request.
+type Addressing string
+
+// The addressing styles: the bucket is in the path, in the host name, or wherever the endpoint is
+// known to expect it.
+const (
+	AddressAuto    Addressing = ""
+	AddressPath    Addressing = "path"
+	AddressVirtual Addressing = "virtual"
+)
+
+// lookups maps addressing styles to the corresponding values of minio-go. It includes "auto", which
+// may appear in the AWS files.
+var lookups = map[Addressing]minio.BucketLookupType{
+	AddressAuto: minio.BucketLookupAuto, "auto": minio.BucketLookupAuto,
+	AddressPath: minio.BucketLookupPath, AddressVirtual: minio.BucketLookupDNS,
+}
+
+// Keys are credentials. They print as a placeholder.
+type Keys struct{ ID, Secret, Session string }
+
+// String hides the keys from fmt.
+func (Keys) String() string { return "[keys]" }
+
+// GoString hides the keys from %#v.
+func (Keys) GoString() string { return "[keys]" }
+
+// LogValue hides the keys from slog.
+func (Keys) LogValue() slog.Value { return slog.StringValue("[keys]") }
+
+// WithEnvironment fills in missing settings as the AWS command line does: from the variables
+// AWS_*, then from the profile in ~/.aws/config and ~/.aws/credentials.
+func (c Config) WithEnvironment() (Config, error) {
+	settings, err := aws.LoadSettings()
+	if err != nil {
+		return c, invalid("open", "AWS settings", err.Error())
+	}
+	return c.WithSettings(settings, aws.Find)
+}
+
+// WithSettings fills in missing settings from the AWS settings of a process. find returns the
+// credentials of that process.
+func (c Config) WithSettings(settings aws.Settings, find aws.Finder) (Config, error) {
+	c.Endpoint = cmp.Or(c.Endpoint, settings.Endpoint)
+	c.Region = cmp.Or(c.Region, settings.Region)
+	c.Addressing = cmp.Or(c.Addressing, Addressing(settings.Addressing))
+	c.proxy, c.find, c.profiles = settings.Proxy, find, settings.Profiles
+	if c.RootCAs == nil && settings.CABundle != nil {
+		c.RootCAs = x509.NewCertPool()
+		if !c.RootCAs.AppendCertsFromPEM(settings.CABundle) {
+			return c, invalid("open", "AWS_CA_BUNDLE", "holds no certificate")
+		}
+	}
+	return c, nil
+}
+
+// withDefaults returns a copy with the defaults filled in.
+func (c Config) withDefaults() Config {
+	if c.Endpoint == "" {
+		c.Endpoint = DefaultEndpoint
+	}
+	if c.Region == "" {
+		c.Region = DefaultRegion
+	}
+	if c.find == nil {
+		c.find = aws.Find
+	}
+	c.Prefix = strings.Trim(c.Prefix, "/")
+	return c
+}
+
+// endpoint parses and checks the endpoint.
+func (c Config) endpoint() (*url.URL, error) {
+	u, err := url.Parse(c.Endpoint)
+	if err != nil {
+		return nil, invalid("open", "endpoint", "is not a URL")
+	}
+	switch {
+	case u.Scheme != "http" && u.Scheme != "https":
+		return nil, invalid("open", "endpoint", "must start with http:// or https://")
+	case u.User != nil:
+		return nil, invalid("open", "endpoint", "must not contain credentials")
+	case u.Hostname() == "":
+		return nil, invalid("open", "endpoint", "names no host")
+	case u.RawQuery != "" || u.Fragment != "":
+		return nil, invalid("open", "endpoint", "must be scheme, host, port and path only")
+	}
+	if _, known := lookups[c.Addressing]; !known {
+		return nil, invalid("open", "addressing style", "must be auto, path or virtual")
+	}
+	return u, nil
+}

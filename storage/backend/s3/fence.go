@@ -1,0 +1,91 @@
+package s3
+
+import (
+	"context"
+	"errors"
+	"net/http"
+
+	"github.com/minio/minio-go/v7"
+
+	"godwit/storage"
+	"godwit/storage/backend"
+)
+
+// Two things keep a node that has lost its lease from replacing a newer object. The precondition of
+// the context is checked before each request that changes something. A request that is delayed after
+// that check is refused by the server, because it names the version that it replaces.
+
+// fenced is a transport that sends a request that changes something only if the precondition of its
+// context holds. It lies below all retries.
+type fenced struct{ next http.RoundTripper }
+
+// RoundTrip implements http.RoundTripper.
+func (t fenced) RoundTrip(r *http.Request) (*http.Response, error) {
+	if r.Method == http.MethodGet || r.Method == http.MethodHead {
+		return t.next.RoundTrip(r)
+	}
+	if err := storage.CheckPrecondition(r.Context()); err != nil {
+		if r.Body != nil {
+			_ = r.Body.Close() // it was not read
+		}
+		return nil, &withheldError{err}
+	}
+	return t.next.RoundTrip(r)
+}
+
+// withheldError is the cause for a request that was not sent because of its precondition.
+type withheldError struct{ error }
+
+func (e *withheldError) Unwrap() error { return e.error }
+
+// errOtherVersion is the cause for a write that has found another version than the one to replace.
+var errOtherVersion = errors.New("the object was replaced or deleted by another writer")
+
+// setCondition makes a write conditional on what it may replace, and returns the kind of the write.
+func setCondition(put *minio.PutObjectOptions, opts backend.CompleteOptions) RequestKind {
+	switch {
+	case !opts.Replace:
+		put.SetMatchETagExcept("*")
+	case opts.ReplaceETag != "":
+		put.SetMatchETag(opts.ReplaceETag)
+		return Swap
+	}
+	return Create
+}
+
+// replaceVersion calls write, which sends one request of the operation op. If the server cannot
+// make that request conditional on opts.ReplaceETag, write is called again without the condition,
+// provided that the object still has that version or cannot be read.
+func (s *Objects) replaceVersion(ctx context.Context, op, name string, opts backend.CompleteOptions, write func(backend.CompleteOptions) (string, error)) (etag string, err error) {
+	unconditional := opts
+	unconditional.ReplaceETag = ""
+	if _, known := s.noIfMatch.Load(op); known || opts.ReplaceETag == "" {
+		return write(unconditional)
+	}
+	etag, err = write(opts)
+	// AWS refuses the condition to those who may not read the object.
+	refused := errors.Is(err, storage.ErrUnsupported) || errors.Is(err, storage.ErrInvalid) || errors.Is(err, storage.ErrNotPermitted)
+	// Some servers fail the condition for the right version too.
+	failed := errors.Is(err, storage.ErrMismatch) || errors.Is(err, storage.ErrNotFound)
+	if !refused && !failed {
+		return etag, err
+	}
+	otherVersion := &storage.Error{Op: op, Name: name, Kind: storage.ErrMismatch, Err: errOtherVersion}
+	switch there, statErr := s.Stat(ctx, name); {
+	case errors.Is(statErr, storage.ErrNotFound):
+		return "", otherVersion
+	case errors.Is(statErr, storage.ErrNotPermitted):
+		if failed {
+			return "", otherVersion
+		}
+	case statErr != nil:
+		return "", statErr
+	case there.ETag != opts.ReplaceETag:
+		return "", otherVersion
+	}
+	etag, err = write(unconditional)
+	if err == nil {
+		s.noIfMatch.Store(op, true)
+	}
+	return etag, err
+}

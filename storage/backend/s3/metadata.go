@@ -1,0 +1,194 @@
+package s3
+
+import (
+	"errors"
+	"fmt"
+	"mime"
+	"net/http"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/minio/minio-go/v7"
+
+	"godwit/storage/backend"
+	"godwit/transfer/content"
+)
+
+// userPrefix begins the names of the headers that hold user metadata.
+const userPrefix = "x-amz-meta-"
+
+// Names of user metadata.
+const (
+	// tokenKey holds BeginOptions.Token.
+	tokenKey = "godwit-token"
+	// modTimeKey holds the modification time as rclone writes it: decimal seconds since 1970.
+	modTimeKey = "mtime"
+)
+
+// maxUserMetadata is the limit of AWS for the names and values of user metadata, in bytes.
+const maxUserMetadata = 2 << 10
+
+// maxSeconds bounds a modification time, in both directions from 1970. File systems and rclone take
+// times as nanoseconds in an int64.
+const maxSeconds = 9_000_000_000
+
+// standardHeaders returns the fields of m by the names of their headers.
+func standardHeaders(m *content.Metadata) map[string]*string {
+	return map[string]*string{
+		"Content-Type":        &m.ContentType,
+		"Content-Encoding":    &m.ContentEncoding,
+		"Content-Disposition": &m.ContentDisposition,
+		"Content-Language":    &m.ContentLanguage,
+		"Cache-Control":       &m.CacheControl,
+		"Expires":             &m.Expires,
+	}
+}
+
+// parseMetadata returns the metadata and the token in the response to a HEAD or GET.
+func parseMetadata(header http.Header) (m content.Metadata, token string) {
+	for name, field := range standardHeaders(&m) {
+		*field = strings.Join(header.Values(name), ", ")
+	}
+	m.ContentEncoding = withoutChunking(m.ContentEncoding)
+	for name, values := range header {
+		key, isUser := strings.CutPrefix(strings.ToLower(name), userPrefix)
+		if !isUser {
+			continue
+		}
+		value := strings.Join(values, ",")
+		if key == tokenKey {
+			token = value
+			continue
+		}
+		if m.User == nil {
+			m.User = map[string]string{}
+		}
+		m.User[key] = value
+	}
+	m.ModTime = parseModTime(m.User[modTimeKey])
+	return m, token
+}
+
+// withoutChunking removes the coding aws-chunked, which describes the request that stored an object.
+// Some servers report it as a coding of the content.
+func withoutChunking(encoding string) string {
+	codings := slices.DeleteFunc(strings.Split(encoding, ","), func(coding string) bool {
+		return strings.TrimSpace(coding) == "aws-chunked"
+	})
+	return strings.TrimSpace(strings.Join(codings, ","))
+}
+
+// metadataHeaders returns the headers that store metadata and a token, which may be "", with an object.
+func metadataHeaders(m content.Metadata, token string) map[string]string {
+	headers := map[string]string{}
+	for name, field := range standardHeaders(&m) {
+		if *field != "" {
+			headers[name] = *field
+		}
+	}
+	if modified := formatModTime(m.ModTime); modified != "" {
+		headers[userPrefix+modTimeKey] = modified
+	}
+	for key, value := range m.User {
+		headers[userPrefix+key] = value
+	}
+	if token != "" {
+		headers[userPrefix+tokenKey] = token
+	}
+	return headers
+}
+
+// withMetadata calls send, which sends one request that creates an object, with the headers for metadata
+// and a token. If the server finds them too large, what godwit has added to the user metadata gives way:
+// first the modification time, and then the token.
+func withMetadata(name string, m content.Metadata, token string, send func(minio.PutObjectOptions) (string, error)) (string, error) {
+	m.ContentType = contentTypeFor(name, m.ContentType)
+	put := func(token string) (string, error) {
+		return send(minio.PutObjectOptions{UserMetadata: metadataHeaders(m, token)}) // minio-go sends them as they are
+	}
+	result, err := put(token)
+	if isTooLarge(err) && !m.ModTime.IsZero() {
+		m.ModTime = time.Time{}
+		result, err = put(token)
+	}
+	if isTooLarge(err) && crowdsOut(m.User, token) {
+		return put("")
+	}
+	return result, err
+}
+
+func isTooLarge(err error) bool {
+	answer, ok := errors.AsType[*ResponseError](err)
+	return ok && answer.Code == CodeMetadataTooLarge
+}
+
+// crowdsOut reports whether user metadata may leave no room for a token. Some servers count the prefix
+// of each name.
+func crowdsOut(user map[string]string, token string) bool {
+	size := len(userPrefix + tokenKey + token)
+	for key, value := range user {
+		size += len(userPrefix) + len(key) + len(value)
+	}
+	return size > maxUserMetadata
+}
+
+// isOwn reports whether an object is the result of a write with opts. An object without room for the token
+// is recognized by its user metadata, together with the server's confirmation or the checksum.
+func isOwn(info backend.ObjectInfo, opts backend.CompleteOptions, confirmed bool) bool {
+	if info.Token != "" || !crowdsOut(opts.Metadata.User, opts.Token) {
+		return info.Token == opts.Token
+	}
+	for key, value := range opts.Metadata.User {
+		if info.Metadata.User[key] != value && opts.Header.Get(userPrefix+key) == "" {
+			return false
+		}
+	}
+	return confirmed || (info.HasCRC64 && !opts.NoCRC64 && info.CRC64 == opts.CRC64)
+}
+
+// contentTypeFor returns the type that the source has reported, or else the type of the name's extension.
+func contentTypeFor(name, reported string) string {
+	if reported != "" && isContentType(reported) {
+		return reported
+	}
+	return mime.TypeByExtension(path.Ext(name))
+}
+
+// isContentType reports whether s can be sent as a header. Other values are ignored, because
+// content types come from remote servers.
+func isContentType(s string) bool {
+	return len(s) <= 256 && !strings.ContainsFunc(s, func(r rune) bool { return r < ' ' || r > '~' })
+}
+
+// formatModTime returns "" for the zero time and for other times out of range.
+func formatModTime(t time.Time) string {
+	if t.Unix() < -maxSeconds || t.Unix() > maxSeconds {
+		return ""
+	}
+	sign := ""
+	nanoseconds := t.UnixNano()
+	if nanoseconds < 0 {
+		sign = "-"
+		nanoseconds = -nanoseconds
+	}
+	text := fmt.Sprintf("%s%d.%09d", sign, nanoseconds/1e9, nanoseconds%1e9)
+	return strings.TrimSuffix(strings.TrimRight(text, "0"), ".")
+}
+
+// parseModTime returns the zero time for a text that is not a time in range.
+func parseModTime(text string) time.Time {
+	digits, negative := strings.CutPrefix(text, "-")
+	whole, fraction, _ := strings.Cut(digits, ".")
+	seconds, err := strconv.ParseUint(whole, 10, 63)
+	if err != nil || seconds >= maxSeconds || strings.Trim(fraction, "0123456789") != "" {
+		return time.Time{}
+	}
+	nanoseconds, _ := strconv.ParseInt((fraction + "000000000")[:9], 10, 64) // it has only digits
+	if negative {
+		return time.Unix(-int64(seconds), -nanoseconds).UTC()
+	}
+	return time.Unix(int64(seconds), nanoseconds).UTC()
+}

@@ -1,0 +1,130 @@
+package s3
+
+import (
+	"context"
+	"strings"
+	"time"
+
+	"github.com/minio/minio-go/v7"
+
+	"godwit/storage"
+	"godwit/storage/backend"
+)
+
+var _ backend.PendingLister = (*Objects)(nil)
+
+// splitPlace splits "bucket/prefix/"; the prefix may be empty.
+func splitPlace(op, place string) (bucket, prefix string, err error) {
+	bucket, prefix, _ = strings.Cut(place, "/")
+	if err := ValidateBucket(bucket); err != nil {
+		return "", "", err
+	}
+	if prefix != "" && ValidateKey(prefix) != nil {
+		return "", "", invalid(op, place, "is not a folder in a bucket")
+	}
+	return bucket, prefix, nil
+}
+
+// Clock implements [storage.PendingLister].
+func (s *Objects) Clock(ctx context.Context, place string) (time.Time, error) {
+	bucket, _, err := splitPlace("clock", place)
+	if err != nil {
+		return time.Time{}, err
+	}
+	skew, err := s.ClockSkew(ctx, bucket)
+	return time.Now().Add(skew), err
+}
+
+// ListPending implements [storage.PendingLister]. The Changed time of an upload is the time when it
+// began; LastModified also considers its parts. Some servers (minio) list uploads only for a whole
+// key, and return nothing for a shorter prefix.
+func (s *Objects) ListPending(ctx context.Context, place string, visit func(backend.Pending) error) error {
+	const op = "list uploads"
+	bucket, prefix, err := splitPlace(op, place)
+	if err != nil {
+		return err
+	}
+	for keyMarker, idMarker := "", ""; ; {
+		var page minio.ListMultipartUploadsResult
+		err := s.retryRead(ctx, op, place, func(ctx context.Context, _ *exchange) (err error) {
+			page, err = s.core.ListMultipartUploads(ctx, bucket, prefix, keyMarker, idMarker, "", maxPage)
+			return err
+		})
+		if err != nil {
+			return err
+		}
+		for _, u := range page.Uploads {
+			if !strings.HasPrefix(u.Key, prefix) {
+				continue
+			}
+			name := bucket + "/" + u.Key
+			up := backend.Pending{Upload: backend.Upload{Name: name, ID: u.UploadID}, Names: []string{name}, Changed: u.Initiated}
+			if err := visit(up); err != nil {
+				return err
+			}
+		}
+		if !page.IsTruncated || page.NextKeyMarker == keyMarker && page.NextUploadIDMarker == idMarker {
+			return nil
+		}
+		keyMarker, idMarker = page.NextKeyMarker, page.NextUploadIDMarker
+	}
+}
+
+// LastModified implements [storage.PendingLister]. It returns when the newest part was stored, or
+// the zero time for an upload without parts.
+func (s *Objects) LastModified(ctx context.Context, up backend.Upload) (time.Time, error) {
+	const op = "look at upload"
+	bucket, key, err := s.split(op, up.Name)
+	if err != nil {
+		return time.Time{}, err
+	}
+	id, _ := uploadID(up)
+	var newest time.Time
+	for marker := 0; ; {
+		var page minio.ListObjectPartsResult
+		err := s.retryRead(ctx, op, up.Name, func(ctx context.Context, _ *exchange) (err error) {
+			page, err = s.core.ListObjectParts(ctx, bucket, key, id, marker, maxPage)
+			return err
+		})
+		if err != nil {
+			return time.Time{}, uploadGone(err)
+		}
+		for _, part := range page.ObjectParts {
+			if part.LastModified.After(newest) {
+				newest = part.LastModified
+			}
+		}
+		if !page.IsTruncated || page.NextPartNumberMarker <= marker {
+			return newest, nil
+		}
+		marker = page.NextPartNumberMarker
+	}
+}
+
+// ListPublished implements [storage.PendingLister].
+func (s *Objects) ListPublished(ctx context.Context, place string, visit func(backend.Published) error) error {
+	const op = "list"
+	bucket, prefix, err := splitPlace(op, place)
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	ctx, t := newExchange(ctx, bucket)
+	for obj := range s.core.ListObjectsIter(ctx, bucket, minio.ListObjectsOptions{Prefix: prefix, MaxKeys: maxPage}) {
+		switch {
+		case obj.Err != nil:
+			return t.fail(op, place, Read, obj.Err)
+		case strings.HasSuffix(obj.Key, "/"):
+			continue // a subfolder
+		}
+		if err := visit(backend.Published{Name: bucket + "/" + obj.Key, Changed: obj.LastModified, Size: obj.Size}); err != nil {
+			return err
+		}
+	}
+	if err := ctx.Err(); err != nil {
+		// The iterator ends quietly when the context does.
+		return &storage.Error{Op: op, Name: place, Kind: storage.ErrUnavailable, Err: err}
+	}
+	return nil
+}

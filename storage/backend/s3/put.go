@@ -1,0 +1,113 @@
+package s3
+
+import (
+	"bytes"
+	"context"
+	"crypto/md5"
+	"encoding/base64"
+	"errors"
+	"time"
+
+	"github.com/minio/crc64nvme"
+	"github.com/minio/minio-go/v7"
+
+	"godwit/storage"
+	"godwit/storage/backend"
+)
+
+// Put implements [storage.ObjectStore]. It needs one request instead of the four of a multipart
+// upload.
+func (s *Objects) Put(ctx context.Context, name string, content []byte, opts backend.CompleteOptions) (backend.ObjectInfo, error) {
+	const op = "put"
+	bucket, key, err := s.split(op, name)
+	switch {
+	case err != nil:
+		return backend.ObjectInfo{}, err
+	case !isToken(opts.Token):
+		return backend.ObjectInfo{}, invalid(op, name, "token may hold only [A-Za-z0-9._-]")
+	case content == nil:
+		return s.confirm(ctx, name, opts, &storage.Error{Op: op, Name: name, Kind: storage.ErrNoUpload})
+	case int64(len(content)) != opts.Size || crc64nvme.Checksum(content) != opts.CRC64:
+		return backend.ObjectInfo{}, &storage.Error{Op: op, Name: name, Kind: storage.ErrCorrupt}
+	}
+	if !opts.Replace {
+		if err := s.checkConditions(ctx, name, bucket, key); err != nil {
+			return backend.ObjectInfo{}, err
+		}
+	}
+	var info backend.ObjectInfo
+	unknown := false // whether an attempt may have succeeded
+	err = retry(ctx, func() error {
+		var etag string
+		err := s.checkAbsent(ctx, op, name, opts)
+		if err == nil {
+			etag, err = s.replaceVersion(ctx, op, name, opts, func(opts backend.CompleteOptions) (string, error) {
+				return s.putObject(ctx, bucket, key, content, opts)
+			})
+		}
+		if errors.Is(err, errOtherVersion) && !unknown {
+			return err // whatever its token is, this call has not written that version
+		}
+		if err == nil {
+			info = backend.ObjectInfo{Size: opts.Size, ETag: etag, Token: opts.Token, CRC64: opts.CRC64, HasCRC64: true}
+			return nil
+		}
+		info, err = s.confirm(ctx, name, opts, err)
+		unknown = unknown || errors.Is(err, storage.ErrUnknown)
+		return err
+	})
+	if unknown && errors.Is(err, storage.ErrUnavailable) {
+		err = &storage.Error{Op: op, Name: name, Kind: storage.ErrUnknown, Err: err}
+	}
+	if err != nil && !opts.Replace {
+		err = withConditionHint(err)
+	}
+	return info, withHeaderHint(err, opts.Header)
+}
+
+// putObject sends an object in one request, with a checksum that the server knows.
+func (s *Objects) putObject(ctx context.Context, bucket, key string, content []byte, opts backend.CompleteOptions) (etag string, err error) {
+	send := func(checked bool) (string, error) {
+		return withMetadata(key, opts.Metadata, opts.Token, func(put minio.PutObjectOptions) (string, error) {
+			return s.sendObject(ctx, bucket, key, content, put, opts, checked)
+		})
+	}
+	checked := !s.noChecksums.Load()
+	etag, err = send(checked)
+	if checked && refusesChecksum(err) {
+		if etag, err = send(false); err == nil {
+			s.noChecksums.Store(true)
+		}
+	}
+	return etag, err
+}
+
+// sendObject sends an object once. After it has returned, the transport no longer reads content.
+// Content-MD5 lets a bucket with Object Lock accept the object even if the server does not support
+// the other checksum.
+func (s *Objects) sendObject(ctx context.Context, bucket, key string, content []byte, put minio.PutObjectOptions, opts backend.CompleteOptions, checked bool) (etag string, err error) {
+	name := bucket + "/" + key
+	put.DisableContentSha256 = true
+	kind := setCondition(&put, opts)
+	var md5Sum string
+	if checked {
+		put.UserMetadata[headerCRC] = encodeCRC(opts.CRC64)
+		put.UserMetadata[headerAlgorithm] = algorithmCRC
+	} else {
+		sum := md5.Sum(content)
+		md5Sum = base64.StdEncoding.EncodeToString(sum[:])
+	}
+	ctx, cancel := context.WithTimeout(ctx, partTimeout+time.Duration(len(content)/slowestRate)*time.Second)
+	defer cancel()
+	ctx, t := newExchange(ctx, bucket)
+	t.header, t.body = opts.Header, content
+	defer t.wait()
+	stored, err := s.core.PutObject(ctx, bucket, key, bytes.NewReader(content), int64(len(content)), md5Sum, "", put)
+	if err != nil {
+		return "", t.fail("put", name, kind, err)
+	}
+	if got, ok := decodeCRC(stored.ChecksumCRC64NVME); ok && got != opts.CRC64 {
+		return "", &storage.Error{Op: "put", Name: name, Kind: storage.ErrCorrupt, Err: errors.New("the server's checksum differs from ours")}
+	}
+	return stored.ETag, nil
+}

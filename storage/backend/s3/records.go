@@ -1,0 +1,233 @@
+package s3
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/minio/minio-go/v7"
+
+	"godwit/storage"
+	"godwit/storage/probe"
+)
+
+// Timeouts of one request for a record, including the response.
+const (
+	readTimeout  = 8 * time.Second
+	writeTimeout = 8 * time.Second
+)
+
+// maxPage is the maximum number of keys or parts that S3 lists in one response.
+const maxPage = 1000
+
+// Records is a [storage.RecordStore] in one bucket. It does not retry.
+type Records struct {
+	core   *minio.Core
+	bucket string
+	prefix string
+}
+
+var (
+	_ storage.RecordStore = (*Records)(nil)
+	_ probe.ClockSkewer   = (*Records)(nil)
+)
+
+// OpenRecords returns the record store that cfg describes. It sends no request, and returns
+// ErrInvalid if cfg is invalid.
+func OpenRecords(cfg Config) (*Records, error) {
+	cfg = cfg.withDefaults()
+	if err := ValidateBucket(cfg.Bucket); err != nil {
+		return nil, err
+	}
+	if err := validatePrefix(cfg.Prefix); err != nil {
+		return nil, err
+	}
+	core, err := newCore(cfg)
+	if err != nil {
+		return nil, err
+	}
+	prefix := ""
+	if cfg.Prefix != "" {
+		prefix = cfg.Prefix + "/"
+	}
+	return &Records{core: core, bucket: cfg.Bucket, prefix: prefix}, nil
+}
+
+// Create implements [storage.RecordStore].
+func (s *Records) Create(ctx context.Context, key string, body []byte) (storage.Version, error) {
+	var opts minio.PutObjectOptions
+	opts.SetMatchETagExcept("*")
+	return s.put(ctx, "create", key, body, Create, opts)
+}
+
+// CompareAndSwap implements [storage.RecordStore].
+func (s *Records) CompareAndSwap(ctx context.Context, key string, body []byte, old storage.Version) (storage.Version, error) {
+	if !isVersion(old) {
+		return "", invalid("swap", printable(key), "version is not one of this store")
+	}
+	var opts minio.PutObjectOptions
+	opts.SetMatchETag(string(old))
+	return s.put(ctx, "swap", key, body, Swap, opts)
+}
+
+// put sends one conditional PUT.
+func (s *Records) put(ctx context.Context, op, key string, body []byte, n RequestKind, opts minio.PutObjectOptions) (storage.Version, error) {
+	if err := checkRecord(op, key, body); err != nil {
+		return "", err
+	}
+	opts.DisableContentSha256 = true // the hash below is signed instead of a stream
+	opts.ContentType = "application/octet-stream"
+	sum := sha256.Sum256(body)
+	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
+	defer cancel()
+	ctx, t := newExchange(ctx, s.bucket)
+	t.body = body
+	defer t.wait()
+	info, err := s.core.PutObject(ctx, s.bucket, s.prefix+key, bytes.NewReader(body), int64(len(body)),
+		"", hex.EncodeToString(sum[:]), opts)
+	switch {
+	case err != nil:
+		return "", s.fail(t, op, key, n, err)
+	case !isVersion(storage.Version(info.ETag)):
+		// The record was written, but there is no version for the next write to name.
+		return "", &storage.Error{Op: op, Name: key, Kind: storage.ErrUnknown}
+	}
+	return storage.Version(info.ETag), nil
+}
+
+// Get implements [storage.RecordStore]. It returns ErrCorrupt if the body exceeds the maximum
+// record size.
+func (s *Records) Get(ctx context.Context, key string) (storage.Record, error) {
+	const op = "get"
+	if !storage.ValidKey(key) {
+		return storage.Record{}, invalid(op, printable(key), "is not a record key")
+	}
+	ctx, cancel := context.WithTimeout(ctx, readTimeout)
+	defer cancel()
+	ctx, t := newExchange(ctx, s.bucket)
+	rc, info, _, err := s.core.GetObject(ctx, s.bucket, s.prefix+key, minio.GetObjectOptions{})
+	if err != nil {
+		return storage.Record{}, s.fail(t, op, key, Read, err)
+	}
+	defer rc.Close() //nolint:errcheck // nothing depends on it once the body is read
+	body, err := io.ReadAll(io.LimitReader(rc, storage.MaxRecordSize+1))
+	switch {
+	case err != nil:
+		return storage.Record{}, &storage.Error{Op: op, Name: key, Kind: storage.ErrUnavailable, Err: err}
+	case len(body) > storage.MaxRecordSize:
+		return storage.Record{}, &storage.Error{
+			Op: op, Name: key, Kind: storage.ErrCorrupt,
+			Err: fmt.Errorf("longer than %d bytes", storage.MaxRecordSize),
+		}
+	}
+	return storage.Record{Key: key, Body: body, Version: storage.Version(info.ETag)}, nil
+}
+
+// List implements [storage.RecordStore].
+func (s *Records) List(ctx context.Context, prefix, startAfter string, limit int) ([]string, error) {
+	return storage.KeysOf(s.ListVersions(ctx, prefix, startAfter, limit))
+}
+
+// ListVersions implements [storage.RecordStore].
+func (s *Records) ListVersions(ctx context.Context, prefix, startAfter string, limit int) ([]storage.Listed, error) {
+	const op = "list"
+	if !storage.ValidPrefix(prefix) || limit < 1 {
+		return nil, invalid(op, printable(prefix), "is not a prefix of record keys, or the limit is not positive")
+	}
+	ctx, cancel := context.WithTimeout(ctx, readTimeout*time.Duration(1+limit/maxPage))
+	defer cancel()
+	ctx, t := newExchange(ctx, s.bucket)
+	opts := minio.ListObjectsOptions{Prefix: s.prefix + prefix, Recursive: true, MaxKeys: min(limit, maxPage)}
+	if startAfter != "" {
+		opts.StartAfter = s.prefix + startAfter
+	}
+	var keys []storage.Listed
+	for obj := range s.core.ListObjectsIter(ctx, s.bucket, opts) {
+		if obj.Err != nil {
+			return nil, s.fail(t, op, prefix, Read, obj.Err)
+		}
+		keys = append(keys, storage.Listed{Key: strings.TrimPrefix(obj.Key, s.prefix), Version: storage.Version(obj.ETag)})
+		if len(keys) == limit {
+			break
+		}
+	}
+	if err := ctx.Err(); err != nil && len(keys) < limit {
+		// The iterator ends silently when the context does, and a short list would be mistaken for
+		// the end.
+		return nil, &storage.Error{Op: op, Name: prefix, Kind: storage.ErrUnavailable, Err: err}
+	}
+	return keys, nil
+}
+
+// Delete implements [storage.RecordStore]. The condition is sent as If-Match, for which minio-go
+// has no option, and which some servers, such as minio, ignore.
+func (s *Records) Delete(ctx context.Context, key string, old storage.Version) error {
+	const op = "delete"
+	if !storage.ValidKey(key) || !isVersion(old) {
+		return invalid(op, printable(key), "key or version is not one of this store")
+	}
+	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
+	defer cancel()
+	ctx, t := newExchange(ctx, s.bucket)
+	t.header = http.Header{"If-Match": {`"` + string(old) + `"`}}
+	err := s.core.RemoveObject(ctx, s.bucket, s.prefix+key, minio.RemoveObjectOptions{})
+	if err == nil || minio.ToErrorResponse(err).Code == minio.NoSuchKey {
+		return nil
+	}
+	return s.fail(t, op, key, Swap, err)
+}
+
+// ClockSkew returns the store's clock minus this machine's, to about half a
+// second. Signatures stop being accepted at 15 minutes.
+func (s *Records) ClockSkew(ctx context.Context) (time.Duration, error) {
+	return clockSkew(ctx, s.core, s.bucket)
+}
+
+// fail converts errors that have a different meaning for records than for objects.
+func (s *Records) fail(t *exchange, op, key string, n RequestKind, err error) error {
+	out := t.fail(op, key, n, err)
+	var e *storage.Error
+	if !errors.As(out, &e) {
+		return out
+	}
+	switch minio.ToErrorResponse(err).Code {
+	case minio.NoSuchBucket:
+		// If the bucket is missing, it is unknown whether the record exists.
+		e.Kind = storage.ErrUnavailable
+	case "ExistingObjectIsDirectory":
+		// A record key is never a folder. versitygw returns this code when a create races with a
+		// delete of the same key.
+		e.Kind = storage.ErrConflict
+	}
+	return out
+}
+
+func checkRecord(op, key string, body []byte) error {
+	if !storage.ValidKey(key) {
+		return invalid(op, printable(key), "is not a record key")
+	}
+	if len(body) > storage.MaxRecordSize {
+		return invalid(op, key, "record is too long")
+	}
+	return nil
+}
+
+// isVersion reports whether v can be an ETag; "*" would match anything.
+func isVersion(v storage.Version) bool {
+	if v == "" || v == "*" || len(v) > 256 {
+		return false
+	}
+	for i := range len(v) {
+		if c := v[i]; c <= ' ' || c > '~' || c == '"' {
+			return false
+		}
+	}
+	return true
+}

@@ -1,0 +1,85 @@
+package s3
+
+import (
+	"fmt"
+	"net/http"
+	"net/url"
+	"strings"
+
+	"godwit/storage"
+	"godwit/storage/backend"
+)
+
+// Site returns a string that identifies the server of c and how requests to it are made. It
+// contains no credentials. The result is the server's URL, with the region and the addressing style
+// in the query. For AWS it is only the query.
+func (c Config) Site() string {
+	c = c.withDefaults()
+	if c.Endpoint == DefaultEndpoint {
+		c.Endpoint = ""
+	}
+	query := url.Values{"region": {c.Region}}
+	if c.Addressing != AddressAuto {
+		query.Set("addressing", string(c.Addressing))
+	}
+	return c.Endpoint + "?" + query.Encode()
+}
+
+// at returns a copy of c for the server of a site.
+func (c Config) at(site string) (Config, error) {
+	endpoint, query, _ := strings.Cut(site, "?")
+	c.Endpoint, c.Region, c.Addressing = endpoint, "", AddressAuto
+	if err := c.query(query); err != nil {
+		return c, err
+	}
+	return c.withDefaults(), nil
+}
+
+// Site implements [storage.Sited].
+func (s *Objects) Site() string { return s.cfg.Site() }
+
+// At implements [storage.Sited].
+func (s *Objects) At(site string) backend.ObjectStore {
+	if site == s.Site() {
+		return s
+	}
+	if known, ok := s.sites.Load(site); ok {
+		return known.(*Objects)
+	}
+	cfg, err := s.cfg.at(site)
+	var other *Objects
+	if err == nil {
+		other, err = OpenObjects(cfg)
+	}
+	if err != nil {
+		other = Unusable(s.pool, err)
+	}
+	known, _ := s.sites.LoadOrStore(site, other)
+	return known.(*Objects)
+}
+
+// Unusable returns a store whose requests all fail because of err, an error in the settings.
+func Unusable(pool *backend.BufferPool, err error) *Objects {
+	return failing(Config{Pool: pool}, fmt.Errorf("AWS_ENDPOINT_URL or another setting of AWS is wrong: %w", err))
+}
+
+// Failing returns a store whose requests all fail with err. The store reports the same site as s,
+// because a transfer records that site and may later use it with other credentials.
+func (s *Objects) Failing(err error) *Objects {
+	return failing(Config{Pool: s.pool, Endpoint: s.cfg.Endpoint, Region: s.cfg.Region, Addressing: s.cfg.Addressing}, err)
+}
+
+func failing(cfg Config, err error) *Objects {
+	cfg.Keys = Keys{ID: "none", Secret: "none"}
+	cfg.unusable = &storage.Error{Op: "open", Name: "s3 store", Kind: storage.ErrInvalid, Err: err}
+	objects, openErr := OpenObjects(cfg)
+	if openErr != nil {
+		panic(openErr) // the settings are the defaults, or those of an open store
+	}
+	return objects
+}
+
+type unusable struct{ err error }
+
+// RoundTrip implements [http.RoundTripper].
+func (u unusable) RoundTrip(*http.Request) (*http.Response, error) { return nil, u.err }

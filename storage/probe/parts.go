@@ -1,0 +1,164 @@
+package probe
+
+import (
+	"bytes"
+	"context"
+	"crypto/rand"
+	"errors"
+
+	"github.com/minio/crc64nvme"
+
+	"godwit/storage"
+	"godwit/storage/backend"
+)
+
+// Parts tests whether objects can be built, are published whole and only once, and can be
+// deleted. It uses the given name, which must be free, and removes the object.
+func Parts(ctx context.Context, os backend.ObjectStore, name string) Report {
+	p := &objectProbe{store: os, name: name}
+	defer p.cleanup(ctx)
+	var report Report
+	for _, check := range []struct {
+		name string
+		run  func(context.Context) finding
+	}{
+		{"publish", p.publish},
+		{"publish again", p.publishAgain},
+		{"keep what is there", p.keepExisting},
+		{"damaged part", p.damaged},
+		{"abort", p.abort},
+	} {
+		f := check.run(ctx)
+		report.add(check.name, f)
+		if f.outcome == Unknown {
+			break
+		}
+	}
+	return report.withSafe()
+}
+
+// objectProbe is one run of the object checks.
+type objectProbe struct {
+	store backend.ObjectStore
+	name  string
+	// published is the upload that the publish check used.
+	published testUpload
+	uploads   []backend.Upload
+}
+
+// testUpload is an upload of a single small part.
+type testUpload struct {
+	up    backend.Upload
+	parts []backend.Part
+	opts  backend.CompleteOptions
+}
+
+// build begins an object and stores its only part.
+func (p *objectProbe) build(ctx context.Context) (testUpload, error) {
+	body := []byte("probe " + rand.Text())
+	b := testUpload{opts: backend.CompleteOptions{Token: "probe-" + rand.Text(), Size: int64(len(body)), CRC64: crc64nvme.Checksum(body)}}
+	var err error
+	b.up, err = p.store.Begin(ctx, p.name, backend.BeginOptions{Token: b.opts.Token, Size: b.opts.Size})
+	if err != nil {
+		return b, err
+	}
+	p.uploads = append(p.uploads, b.up)
+	w, err := p.store.OpenPart(ctx, b.up, 1, 0, b.opts.Size)
+	if err != nil {
+		return b, err
+	}
+	defer w.Discard()
+	if _, err := w.ReadFrom(bytes.NewReader(body)); err != nil {
+		return b, err
+	}
+	part, err := w.Commit(ctx)
+	b.parts = []backend.Part{part}
+	return b, err
+}
+
+func (p *objectProbe) publish(ctx context.Context) finding {
+	b, err := p.build(ctx)
+	if err != nil {
+		return unknown(err)
+	}
+	if _, err := p.store.Stat(ctx, p.name); !errors.Is(err, storage.ErrNotFound) {
+		return failed("an object is visible before it is complete")
+	}
+	if _, err := p.store.Complete(ctx, b.up, b.parts, b.opts); err != nil {
+		return unknown(err)
+	}
+	p.published = b
+	info, err := p.store.Stat(ctx, p.name)
+	switch {
+	case err != nil:
+		return unknown(err)
+	case info.Size != b.opts.Size || (info.HasCRC64 && info.CRC64 != b.opts.CRC64):
+		return failed("the stored object differs from the data that was sent")
+	case info.Token != b.opts.Token:
+		return failed("the store does not keep the token that identifies the writer of an object")
+	case !info.HasCRC64:
+		return warned("the store keeps no checksum")
+	}
+	return passed("the object appeared only when complete")
+}
+
+func (p *objectProbe) publishAgain(ctx context.Context) finding {
+	b := p.published
+	if _, err := p.store.Complete(ctx, b.up, b.parts, b.opts); err != nil {
+		return failed("completing a second time: %v", err)
+	}
+	return passed("completing a second time changes nothing")
+}
+
+func (p *objectProbe) keepExisting(ctx context.Context) finding {
+	b, err := p.build(ctx)
+	if err != nil {
+		return unknown(err)
+	}
+	b.opts.TrustServer = true
+	_, err = p.store.Complete(ctx, b.up, b.parts, b.opts)
+	if f, ok := expectRefused(err, storage.ErrExists); !ok {
+		return f
+	}
+	return passed("an object that exists was not replaced")
+}
+
+func (p *objectProbe) damaged(ctx context.Context) finding {
+	b, err := p.build(ctx)
+	if err != nil {
+		return unknown(err)
+	}
+	b.parts[0].ETag = "0123456789abcdef0123456789abcdef"
+	b.opts.Replace = true
+	_, err = p.store.Complete(ctx, b.up, b.parts, b.opts)
+	if f, ok := expectRefused(err, storage.ErrPartLost, storage.ErrInvalid); !ok {
+		return f
+	}
+	return passed("a part that is not the recorded one was refused")
+}
+
+func (p *objectProbe) abort(ctx context.Context) finding {
+	for _, up := range p.uploads {
+		for range 2 {
+			if err := p.store.Abort(ctx, up); err != nil {
+				return unknown(err)
+			}
+		}
+	}
+	last := p.uploads[len(p.uploads)-1]
+	if _, err := p.store.ListParts(ctx, last); !errors.Is(err, storage.ErrNoUpload) {
+		return failed("an aborted upload still has parts")
+	}
+	return passed("aborted uploads are gone")
+}
+
+func (p *objectProbe) cleanup(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
+	defer cancel()
+	for _, up := range p.uploads {
+		_ = p.store.Abort(ctx, up)
+	}
+	if p.published.up.Name != "" {
+		_ = p.store.Delete(ctx, p.name)
+	}
+}

@@ -1,0 +1,162 @@
+// Package probe tests whether a state store or a backend keeps the promises that godwit depends on.
+package probe
+
+import (
+	"context"
+	"crypto/rand"
+	"fmt"
+	"strings"
+	"sync"
+	"time"
+
+	"godwit/storage"
+)
+
+// ClockSkewer is a store that knows its server's clock.
+type ClockSkewer interface {
+	// ClockSkew returns the server's clock minus ours.
+	ClockSkew(ctx context.Context) (time.Duration, error)
+}
+
+// Outcome is the result of one check of a probe.
+type Outcome string
+
+// These are the outcomes of a check. A store is safe only if no check results in ProbeFail or
+// ProbeUnknown.
+const (
+	Pass Outcome = "pass"
+	// Warn is a weakness that godwit can handle.
+	Warn Outcome = "warn"
+	// Fail means that the store violates a guarantee.
+	Fail Outcome = "fail"
+	// Unknown means that a request to the store failed, so the result is unknown.
+	Unknown Outcome = "unknown"
+)
+
+// Check is one named check of a probe.
+type Check struct {
+	Name    string
+	Outcome Outcome
+	// Detail describes for users what was observed.
+	Detail string
+	// Err is the error of the store if the outcome is ProbeUnknown.
+	Err error
+}
+
+// Report is the result of a probe.
+type Report struct {
+	Checks []Check
+	// Safe reports whether all promises that were tested hold. A store that is not safe must not
+	// hold records.
+	Safe bool
+}
+
+// Rounds and sizes of the two probes.
+const (
+	fullRounds, fullReads = 20, 200
+	racers                = 32
+)
+
+// cleanupTimeout bounds the removal of what a probe left.
+const cleanupTimeout = 30 * time.Second
+
+// Clock skews that are reported; S3 signatures fail at 15 minutes.
+const (
+	skewWarn = 5 * time.Minute
+	skewFail = 15 * time.Minute
+)
+
+// Records tests whether a store provides the guarantees of [storage.RecordStore] that ownership depends on,
+// because many stores accept a condition and ignore it. It writes under "<prefix>/probe-…" and
+// removes those records afterwards. It takes a few thousand requests; [RecordsQuick] takes about 170,
+// in six round trips.
+func Records(ctx context.Context, rs storage.RecordStore, prefix string) Report {
+	return probeRecords(ctx, rs, prefix, fullRounds, fullReads)
+}
+
+// RecordsQuick is Probe with one round of each check, for start-up.
+func RecordsQuick(ctx context.Context, rs storage.RecordStore, prefix string) Report {
+	return probeRecords(ctx, rs, prefix, 1, 1)
+}
+
+func probeRecords(ctx context.Context, rs storage.RecordStore, prefix string, rounds, reads int) Report {
+	p := &recordProbe{store: rs, folder: strings.Trim(prefix, "/") + "/probe-" + rand.Text()}
+	p.folder = strings.TrimPrefix(p.folder, "/")
+	defer p.cleanup(ctx)
+	checks := []struct {
+		name   string
+		rounds int
+		run    func(context.Context) finding
+	}{
+		{"create twice", rounds, p.createTwice},
+		{"create race", rounds, p.createRace},
+		{"swap race", rounds, p.swapRace},
+		{"stale swap", rounds, p.staleSwap},
+		{"swap of a missing key", rounds, p.missingSwap},
+		{"read after write", reads, p.readAfterWrite},
+		{"conditional delete", 1, p.staleDelete},
+		{"clock", 1, p.clock},
+	}
+	findings := make([]finding, len(checks))
+	var all sync.WaitGroup
+	for i, check := range checks {
+		all.Go(func() { findings[i] = repeat(ctx, check.rounds, check.run) })
+	}
+	all.Wait()
+	var report Report
+	for i, check := range checks {
+		report.add(check.name, findings[i])
+	}
+	return report.withSafe()
+}
+
+// finding is the outcome of one check.
+type finding struct {
+	outcome Outcome
+	detail  string
+	err     error
+}
+
+func passed(format string, args ...any) finding {
+	return finding{outcome: Pass, detail: fmt.Sprintf(format, args...)}
+}
+
+func failed(format string, args ...any) finding {
+	return finding{outcome: Fail, detail: fmt.Sprintf(format, args...)}
+}
+
+func warned(format string, args ...any) finding {
+	return finding{outcome: Warn, detail: fmt.Sprintf(format, args...)}
+}
+
+// unknown returns the finding for a check whose request failed.
+func unknown(err error) finding { return finding{Unknown, err.Error(), err} }
+
+// repeat runs a check up to rounds times, and stops as soon as the check does not pass.
+func repeat(ctx context.Context, rounds int, run func(context.Context) finding) finding {
+	var f finding
+	for range rounds {
+		if f = run(ctx); f.outcome != Pass {
+			return f
+		}
+	}
+	if rounds > 1 {
+		f.detail += fmt.Sprintf(", %d times", rounds)
+	}
+	return f
+}
+
+func (r *Report) add(name string, f finding) {
+	r.Checks = append(r.Checks, Check{Name: name, Outcome: f.outcome, Detail: f.detail, Err: f.err})
+}
+
+// withSafe sets Safe.
+func (r Report) withSafe() Report {
+	r.Safe = true
+	for _, c := range r.Checks {
+		if c.Outcome == Fail || c.Outcome == Unknown {
+			r.Safe = false
+		}
+	}
+	return r
+}

@@ -1,0 +1,276 @@
+package probe
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"godwit/storage"
+)
+
+// recordProbe is one run of the record checks.
+type recordProbe struct {
+	store  storage.RecordStore
+	folder string
+
+	mu   sync.Mutex
+	keys []string // all keys ever written, guarded by mu
+	n    int      // makes keys and bodies unique, guarded by mu
+}
+
+// unique returns a number that this probe has not used.
+func (p *recordProbe) unique() int {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.n++
+	return p.n
+}
+
+// key returns a fresh key that will be cleaned up.
+func (p *recordProbe) key() string {
+	key := fmt.Sprintf("%s/%d", p.folder, p.unique())
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.keys = append(p.keys, key)
+	return key
+}
+
+// body returns a body unlike any other.
+func (p *recordProbe) body() []byte { return fmt.Appendf(nil, "%s body %d", p.folder, p.unique()) }
+
+// cleanup removes all records of the probe, even if ctx has ended. Errors are ignored, because
+// leftover records are small and have unique names.
+func (p *recordProbe) cleanup(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
+	defer cancel()
+	for keys := range slices.Chunk(p.keys, racers) {
+		var all sync.WaitGroup
+		for _, key := range keys {
+			all.Go(func() {
+				if rec, err := p.store.Get(ctx, key); err == nil {
+					_ = p.store.Delete(ctx, key, rec.Version)
+				}
+			})
+		}
+		all.Wait()
+	}
+}
+
+// write performs a conditional write and determines its outcome with Settle. If old is empty, it
+// creates the record.
+func (p *recordProbe) write(ctx context.Context, key string, body []byte, old storage.Version) (storage.Version, error) {
+	var version storage.Version
+	var err error
+	if old == "" {
+		version, err = p.store.Create(ctx, key, body)
+	} else {
+		version, err = p.store.CompareAndSwap(ctx, key, body, old)
+	}
+	if err != nil {
+		return storage.Settle(ctx, p.store, key, body, old, err)
+	}
+	return version, nil
+}
+
+// holds checks that a key has a body and a version.
+func (p *recordProbe) holds(ctx context.Context, key string, body []byte, version storage.Version) (finding, bool) {
+	rec, err := p.store.Get(ctx, key)
+	switch {
+	case errors.Is(err, storage.ErrNotFound):
+		return failed("an acknowledged write cannot be read"), false
+	case err != nil:
+		return unknown(err), false
+	case !bytes.Equal(rec.Body, body) || rec.Version != version:
+		return failed("the body or version that was read differs from what was written"), false
+	}
+	return finding{}, true
+}
+
+// expectRefused checks that a write failed with one of the given kinds.
+func expectRefused(err error, kinds ...storage.Kind) (finding, bool) {
+	if err == nil {
+		return failed("the store accepted a write whose condition did not hold"), false
+	}
+	for _, kind := range kinds {
+		if errors.Is(err, kind) {
+			return finding{}, true
+		}
+	}
+	switch storage.KindOf(err) {
+	case storage.ErrUnavailable, storage.ErrUnknown, storage.ErrConflict, storage.ErrDenied, storage.ErrFull, "":
+		return unknown(err), false
+	}
+	return failed("the store refused for the wrong reason: %v", err), false
+}
+
+func (p *recordProbe) createTwice(ctx context.Context) finding {
+	key, first := p.key(), p.body()
+	version, err := p.write(ctx, key, first, "")
+	if err != nil {
+		return unknown(err)
+	}
+	_, err = p.write(ctx, key, p.body(), "")
+	if f, ok := expectRefused(err, storage.ErrExists); !ok {
+		return f
+	}
+	if f, ok := p.holds(ctx, key, first, version); !ok {
+		return f
+	}
+	return passed("the second create was refused")
+}
+
+func (p *recordProbe) staleSwap(ctx context.Context) finding {
+	key, second := p.key(), p.body()
+	v1, err := p.write(ctx, key, p.body(), "")
+	if err != nil {
+		return unknown(err)
+	}
+	v2, err := p.write(ctx, key, second, v1)
+	if err != nil {
+		return unknown(err)
+	}
+	_, err = p.write(ctx, key, p.body(), v1)
+	if f, ok := expectRefused(err, storage.ErrMismatch); !ok {
+		return f
+	}
+	if f, ok := p.holds(ctx, key, second, v2); !ok {
+		return f
+	}
+	return passed("a stale version was refused")
+}
+
+func (p *recordProbe) missingSwap(ctx context.Context) finding {
+	version, err := p.write(ctx, p.key(), p.body(), "")
+	if err != nil {
+		return unknown(err)
+	}
+	key := p.key()
+	_, err = p.store.CompareAndSwap(ctx, key, p.body(), version)
+	if f, ok := expectRefused(err, storage.ErrNotFound, storage.ErrMismatch); !ok {
+		return f
+	}
+	_, err = p.store.Get(ctx, key)
+	switch {
+	case err == nil:
+		return failed("a refused write created the key")
+	case !errors.Is(err, storage.ErrNotFound):
+		return unknown(err)
+	}
+	return passed("nothing was created")
+}
+
+func (p *recordProbe) readAfterWrite(ctx context.Context) finding {
+	key, body := p.key(), p.body()
+	version, err := p.write(ctx, key, body, "")
+	if err != nil {
+		return unknown(err)
+	}
+	if f, ok := p.holds(ctx, key, body, version); !ok {
+		return f
+	}
+	body = p.body()
+	if version, err = p.write(ctx, key, body, version); err != nil {
+		return unknown(err)
+	}
+	if f, ok := p.holds(ctx, key, body, version); !ok {
+		return f
+	}
+	return passed("every write was read back")
+}
+
+func (p *recordProbe) staleDelete(ctx context.Context) finding {
+	key := p.key()
+	v1, err := p.write(ctx, key, p.body(), "")
+	if err != nil {
+		return unknown(err)
+	}
+	if _, err = p.write(ctx, key, p.body(), v1); err != nil {
+		return unknown(err)
+	}
+	err = p.store.Delete(ctx, key, v1)
+	switch {
+	case err == nil:
+		return warned("the store ignores conditions on deletes")
+	case errors.Is(err, storage.ErrMismatch):
+		return passed("a stale version was refused")
+	case errors.Is(err, storage.ErrUnsupported):
+		return warned("the store has no conditional deletes")
+	}
+	return unknown(err)
+}
+
+func (p *recordProbe) createRace(ctx context.Context) finding { return p.race(ctx, p.key(), "") }
+
+func (p *recordProbe) swapRace(ctx context.Context) finding {
+	key := p.key()
+	version, err := p.write(ctx, key, p.body(), "")
+	if err != nil {
+		return unknown(err)
+	}
+	return p.race(ctx, key, version)
+}
+
+// race makes concurrent writes with the same condition. Exactly one must succeed, and its body
+// must be stored.
+func (p *recordProbe) race(ctx context.Context, key string, old storage.Version) finding {
+	var bodies [racers][]byte
+	var versions [racers]storage.Version
+	var errs [racers]error
+	start := make(chan struct{})
+	var wg sync.WaitGroup
+	for i := range racers {
+		bodies[i] = p.body()
+		wg.Go(func() {
+			<-start
+			versions[i], errs[i] = p.write(ctx, key, bodies[i], old)
+		})
+	}
+	close(start)
+	wg.Wait()
+	winners, last := 0, 0
+	for i, err := range errs {
+		if err == nil {
+			winners, last = winners+1, i
+		}
+	}
+	switch {
+	case winners > 1:
+		return failed("%d of %d concurrent writers won", winners, racers)
+	case winners == 0:
+		return unknown(fmt.Errorf("no writer won: %w", errs[0]))
+	}
+	if f, ok := p.holds(ctx, key, bodies[last], versions[last]); !ok {
+		return f
+	}
+	return passed("1 of %d concurrent writers won", racers)
+}
+
+func (p *recordProbe) clock(ctx context.Context) finding {
+	s, ok := p.store.(ClockSkewer)
+	if !ok {
+		return passed("the store has no clock of its own")
+	}
+	skew, err := s.ClockSkew(ctx)
+	switch {
+	case errors.Is(err, storage.ErrUnsupported):
+		return warned("the store does not report its time")
+	case err != nil:
+		return unknown(err)
+	}
+	return checkSkew(skew)
+}
+
+func checkSkew(skew time.Duration) finding {
+	shown := skew.Round(time.Second)
+	switch {
+	case skew.Abs() > skewFail:
+		return failed("the store's clock differs from ours by %v", shown)
+	case skew.Abs() > skewWarn:
+		return warned("the store's clock differs from ours by %v", shown)
+	}
+	return passed("the store's clock differs from ours by %v", shown)
+}
