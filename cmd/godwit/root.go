@@ -14,6 +14,7 @@ import (
 	"godwit/cmd/godwit/remotes"
 	"godwit/cmd/godwit/service"
 	"godwit/cmd/godwit/sets"
+	"godwit/cmd/godwit/syncs"
 	"godwit/cmd/godwit/teams"
 	"godwit/cmd/godwit/transfers"
 )
@@ -52,7 +53,7 @@ interruption or a crash, run the same command again to resume.`,
 		}
 		return cmd.Help()
 	}
-	help.Install(root, func() int { return a.Columns(a.Stdout) })
+	help.InstallHelp(root, func() int { return a.Columns(a.Stdout) })
 	root.SetIn(a.Stdin)
 	root.SetOut(a.Stdout)
 	root.SetErr(a.Stderr)
@@ -70,17 +71,24 @@ interruption or a crash, run the same command again to resume.`,
 		root.AddCommand(create.NewPut(a))
 		return root
 	case len(a.Args) > 0 && a.Args[0] == "sync":
-		root.AddCommand(create.NewSync(a))
+		root.AddCommand(newSync(a))
 		return root
 	case len(a.Args) > 0 && a.Args[0] == "ls":
 		root.AddCommand(create.NewLs(a))
 		return root
 	}
 	root.AddCommand(
-		create.NewGet(a), create.NewPut(a), create.NewCopy(a), create.NewSync(a), create.NewLs(a), service.NewServe(a), transfers.New(a), sets.NewGroup(a), sets.NewCompletion(a), sets.NewTask(a), nodes.NewNode(a), nodes.NewLink(a), sets.NewWarm(a), remotes.New(a),
+		create.NewGet(a), create.NewPut(a), create.NewCopy(a), newSync(a), create.NewLs(a), service.NewServe(a), transfers.NewTransfer(a), sets.NewGroup(a), sets.NewCompletion(a), sets.NewTask(a), nodes.NewNode(a), nodes.NewLink(a), sets.NewWarm(a), remotes.NewRemote(a),
 		teams.NewNamespace(a), teams.NewToken(a), teams.NewBinding(a), teams.NewWhoami(a),
 		nodes.NewHealth(a), service.NewDoctor(a), service.NewState(a), service.NewCerts(a), demo.New(a),
 		newVersion(a), newCompletionScript(a),
 	)
 	return root
+}
+
+// newSync returns the command that copies a folder, with the commands for existing syncs below it.
+func newSync(a *cli.App) *cobra.Command {
+	cmd := create.NewSync(a)
+	cmd.AddCommand(syncs.SyncCommands(a)...)
+	return cmd
 }

@@ -9,7 +9,6 @@ import (
 	"strings"
 	"sync"
 
-	"godwit/cmd/godwit/terminal"
 	"godwit/transfer/place"
 )
 
@@ -57,12 +56,4 @@ var scpAddress = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompil
 func IsFile(path string) bool {
 	info, err := os.Stat(path)
 	return err == nil && info.Mode().IsRegular()
-}
-
-// Printable returns a destination as it is shown to users.
-func Printable(destination string) string {
-	if path, isFile := place.FilePath(destination); isFile {
-		return terminal.Printable(path)
-	}
-	return terminal.Printable(destination)
 }

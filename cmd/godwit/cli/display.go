@@ -22,7 +22,7 @@ func (q *Verbosity) Add(fs *pflag.FlagSet) {
 
 // NewDisplay chooses the display for standard error. Expected is the number of transfers, 0 if
 // unknown.
-func (a *App) NewDisplay(q Verbosity, expected int) progress.Display {
+func NewDisplay(a *App, q Verbosity, expected int) progress.Display {
 	switch {
 	case q.Quiet:
 		return &progress.Silent{Notes: io.Discard, Errors: a.Stderr}

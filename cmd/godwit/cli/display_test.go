@@ -12,7 +12,7 @@ import (
 func TestSilenceNamesAFullDisk(t *testing.T) {
 	var errors bytes.Buffer
 	a := &App{Stderr: &errors}
-	d := a.NewDisplay(Verbosity{Quiet: true}, 1)
+	d := NewDisplay(a, Verbosity{Quiet: true}, 1)
 	full := &pb.Transfer{
 		Id: "a", Status: pb.Transfer_QUEUED, Destination: &pb.Endpoint{Url: "file:///srv/big.iso"},
 		Error: &pb.Error{Code: "store.full", Message: "there is no space left"},

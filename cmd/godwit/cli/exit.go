@@ -197,6 +197,6 @@ func asksForJSON(args []string, lookup func(string) (string, bool)) bool {
 			return args[i+1] == "json"
 		}
 	}
-	v, _ := lookup(option.Variable("output"))
+	v, _ := lookup(option.EnvVariable("output"))
 	return v == "json"
 }

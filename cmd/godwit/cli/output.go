@@ -16,6 +16,8 @@ const (
 	Table = "table"
 	JSON  = "json"
 	YAML  = "yaml"
+	// CSV is for the entries of a sync only.
+	CSV = "csv"
 )
 
 // AddOutput adds the flag that chooses the format.
@@ -58,9 +60,9 @@ func (a *App) PrintJSON(doc []byte) error {
 }
 
 // NewTable returns a table, with colours if w supports them.
-func (a *App) NewTable(w io.Writer, column int, colors terminal.Palette) *terminal.Table {
+func (a *App) NewTable(w io.Writer, column int, colors terminal.Palette) *terminal.TextTable {
 	if !a.Colored(w) {
 		colors = nil
 	}
-	return &terminal.Table{Column: column, Colors: colors}
+	return &terminal.TextTable{Column: column, Colors: colors}
 }

@@ -88,7 +88,7 @@ type serverSource struct {
 // transfer itself apply to the destination.
 func (s *serverSource) apply(t *pb.Transfer) (err error) {
 	download := &pb.Transfer{Source: t.GetSource()}
-	if download.Headers, err = option.Headers(s.headers); err != nil {
+	if download.Headers, err = option.ParseHeaders(s.headers); err != nil {
 		return err
 	}
 	if err := s.network.apply(download); err != nil {

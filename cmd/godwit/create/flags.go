@@ -125,7 +125,7 @@ func (f *downloadFlags) build(source, destination *pb.Endpoint) (*pb.Transfer, e
 	}
 	f.fillBody(t)
 	var err error
-	if t.ObjectHeaders, err = option.Headers(f.s3Headers); err != nil {
+	if t.ObjectHeaders, err = option.ParseHeaders(f.s3Headers); err != nil {
 		return nil, err
 	}
 	return t, setID(t)
@@ -153,16 +153,16 @@ func (f *specFlags) common() *pb.Transfer {
 
 // fill adds the options that have to be parsed or read from files.
 func (f *specFlags) fill(t *pb.Transfer) (err error) {
-	if t.Headers, err = option.Headers(f.headers); err != nil {
+	if t.Headers, err = option.ParseHeaders(f.headers); err != nil {
 		return err
 	}
 	if err := f.network.apply(t); err != nil {
 		return err
 	}
-	if t.Labels, err = option.Labels(f.labels); err != nil {
+	if t.Labels, err = option.ParseLabels(f.labels); err != nil {
 		return err
 	}
-	if t.Notifications, err = option.Notifications(f.notify); err != nil {
+	if t.Notifications, err = option.ParseNotifications(f.notify); err != nil {
 		return err
 	}
 	return f.fillAttention(t)
@@ -203,7 +203,7 @@ func (f *specFlags) fillAttention(t *pb.Transfer) error {
 	if f.resolverSecret == "" {
 		return nil
 	}
-	secret, err := option.Secret("--resolver-secret-file", f.resolverSecret)
+	secret, err := option.ReadSecret("--resolver-secret-file", f.resolverSecret)
 	t.Resolver.Secret = secret
 	return err
 }

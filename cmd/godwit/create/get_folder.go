@@ -192,7 +192,7 @@ func (g *getCommand) runSync(ctx context.Context, s *session.Session, source, di
 	identity := []string{from.GetRemote(), place.ShownLocation(from.GetUrl()), to.GetRemote(), place.ShownLocation(to.GetUrl())}
 	sum := sha256.Sum256(fmt.Appendf(nil, "%q", append(identity, want.GetFilter().GetInclude()...)))
 	want.Name = fmt.Sprintf("get-%x", sum[:8])
-	return syncs.Run(ctx, &g.Job, s, want)
+	return syncs.RunSync(ctx, &g.Job, s, want)
 }
 
 // warnOfIndex warns if a download has saved the index page of a folder under a name that does not

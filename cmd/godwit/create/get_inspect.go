@@ -108,7 +108,7 @@ func (g *getCommand) document(ctx context.Context, s *session.Session, at string
 	template.Method, template.Body, template.BodySource, template.Mirrors, template.ExpectedSize = "", nil, nil, nil, nil
 	found, err := s.InspectSource(ctx, template, &pb.InspectSourceRequest{ReadBytes: maxDocument})
 	if len(found.GetContent()) >= maxDocument {
-		return nil, failure.Usagef("%s has %s or more; download it first, and name the file", terminal.Printable(place.RemoteName(at)), terminal.Bytes(maxDocument))
+		return nil, failure.Usagef("%s has %s or more; download it first, and name the file", terminal.Printable(place.RemoteName(at)), terminal.HumanBytes(maxDocument))
 	}
 	return found.GetContent(), err
 }

@@ -235,7 +235,7 @@ func (g *getCommand) distinct(all []*downloadRequest) ([]*downloadRequest, error
 			if g.input == "" {
 				what, how = "URLs", "get them one by one, with a DEST"
 			}
-			return nil, failure.Usagef("%s %d and %d have the same destination %s; %s", what, first.entry.Line, o.entry.Line, address.Printable(to), how)
+			return nil, failure.Usagef("%s %d and %d have the same destination %s; %s", what, first.entry.Line, o.entry.Line, address.ShownPlace(to), how)
 		default:
 			if err := g.merge(first, o); err != nil {
 				return nil, err

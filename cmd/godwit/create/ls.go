@@ -86,7 +86,7 @@ func (l *lsCommand) run(ctx context.Context, a *cli.App, arg string) error {
 		return err
 	}
 	t := &pb.Transfer{Source: at}
-	if t.Headers, err = option.Headers(l.headers); err != nil {
+	if t.Headers, err = option.ParseHeaders(l.headers); err != nil {
 		return err
 	}
 	if err := l.network.apply(t); err != nil {
@@ -100,7 +100,7 @@ func (l *lsCommand) run(ctx context.Context, a *cli.App, arg string) error {
 		err := a.PrintEntries(s.Entries(ctx, &l.request))
 		aboutPlace := []errcode.Code{errcode.SourceMissing, errcode.NotFolder, errcode.ListDenied, errcode.ListFailed, errcode.Status}
 		if slices.Contains(aboutPlace, errcode.Code(client.CodeOf(err))) {
-			return cli.WithLocation(err, address.Printable(place.ShownLocation(url)))
+			return cli.WithLocation(err, address.ShownPlace(place.ShownLocation(url)))
 		}
 		return err
 	})

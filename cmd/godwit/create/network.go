@@ -84,14 +84,14 @@ func (f *networkFlags) load(a *cli.App, t *session.Target) (err error) {
 	if err := f.loadCookies(a, t); err != nil {
 		return err
 	}
-	if n.CaCertificates, err = option.Authorities("--cacert", f.caFile); err != nil {
+	if n.CaCertificates, err = option.ReadAuthorities("--cacert", f.caFile); err != nil {
 		return err
 	}
 	if ssh := f.sshSettings(a, t); f.hasSSHKey() {
 		if n.ClientKey, err = ssh.Key(f.keyFile, f.certFile); err != nil {
 			return err
 		}
-	} else if n.ClientCertificate, n.ClientKey, err = option.KeyPair("--cert", f.certFile, "--key", cmp.Or(f.keyFile, f.certFile)); err != nil {
+	} else if n.ClientCertificate, n.ClientKey, err = option.ReadKeyPair("--cert", f.certFile, "--key", cmp.Or(f.keyFile, f.certFile)); err != nil {
 		return err
 	}
 	if !proto.Equal(n, &pb.Network{}) {

@@ -145,7 +145,7 @@ func readUTF8(flag string, r io.Reader) (string, error) {
 	case err != nil:
 		return "", failure.Unreadable(flag, err)
 	case len(text) > maxTextFile:
-		return "", failure.Usagef("%s: the file has more than %s", flag, terminal.Bytes(maxTextFile))
+		return "", failure.Usagef("%s: the file has more than %s", flag, terminal.HumanBytes(maxTextFile))
 	case !utf8.Valid(text):
 		return "", failure.Usagef("%s: the file is not UTF-8 text", flag)
 	}

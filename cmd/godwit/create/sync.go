@@ -62,12 +62,11 @@ folders could not be listed.`,
 	c := newSyncCommand(a, cmd)
 	c.get.AddWaiting(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		return syncs.Result(c.get.RunWithTimeout(cmd.Context(), func(ctx context.Context) error {
-			return c.with(ctx, args[0], args[1], func(s *session.Session, want *pb.Sync) error { return syncs.Run(ctx, &c.get.Job, s, want) })
+		return syncs.SyncResult(c.get.RunWithTimeout(cmd.Context(), func(ctx context.Context) error {
+			return c.with(ctx, args[0], args[1], func(s *session.Session, want *pb.Sync) error { return syncs.RunSync(ctx, &c.get.Job, s, want) })
 		}))
 	}
 	cmd.AddCommand(newSyncCreate(a))
-	cmd.AddCommand(syncs.Commands(a)...)
 	return cmd
 }
 
@@ -104,7 +103,7 @@ With --dry-run, list what a run with these settings would do, and store nothing.
 		return c.with(cmd.Context(), args[1], args[2], func(s *session.Session, want *pb.Sync) error {
 			want.Name = args[0]
 			if want.GetDryRun() {
-				return syncs.Run(cmd.Context(), &c.get.Job, s, want)
+				return syncs.RunSync(cmd.Context(), &c.get.Job, s, want)
 			}
 			want.Every, want.Cron = optionalDuration(every), cron
 			m, err := s.CreateSync(cmd.Context(), &pb.CreateSyncRequest{Sync: want, Replace: replace, Run: served && cron == ""})
@@ -118,9 +117,9 @@ With --dry-run, list what a run with these settings would do, and store nothing.
 				fmt.Fprintf(a.Stderr, "The secret that signs the webhook's deliveries: %s\n", secret)
 			}
 			if !served && a.Format == cli.Table {
-				fmt.Fprintf(a.Stderr, "To start a run: %s\n", syncs.Command(&c.get.Target, "run", m.GetName()))
+				fmt.Fprintf(a.Stderr, "To start a run: %s\n", syncs.SyncCommandLine(&c.get.Target, "run", m.GetName()))
 			}
-			return syncs.Print(a, m)
+			return syncs.PrintSync(a, m)
 		})
 	}
 	return cmd
@@ -238,7 +237,7 @@ func (c *syncCommand) connect(end *pb.Endpoint, own *endFlags, two bool) (err er
 		return err
 	}
 	t := &pb.Transfer{Source: end}
-	if t.Headers, err = option.Headers(slices.Concat(f.headers, own.headers)); err != nil {
+	if t.Headers, err = option.ParseHeaders(slices.Concat(f.headers, own.headers)); err != nil {
 		return err
 	}
 	if err := network.apply(t); err != nil {

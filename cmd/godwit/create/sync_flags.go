@@ -75,7 +75,7 @@ func (f *syncFlags) message(given *pflag.FlagSet) (m *pb.Sync, err error) {
 	if m.Filter, err = f.filter(); err != nil {
 		return nil, err
 	}
-	if m.Notifications, err = option.Notifications(f.notify); err != nil {
+	if m.Notifications, err = option.ParseNotifications(f.notify); err != nil {
 		return nil, err
 	}
 	m.Webhook, err = f.hook()
@@ -139,7 +139,7 @@ func (f *syncFlags) hook() (hook *pb.Webhook, err error) {
 	bare, userinfo := place.CutLogin(f.webhook)
 	hook = &pb.Webhook{Url: bare, Headers: login.Add(nil, userinfo)}
 	if f.secretFile != "" {
-		if hook.Secret, err = option.Secret("--webhook-secret-file", f.secretFile); err == nil && hook.GetSecret() == "" {
+		if hook.Secret, err = option.ReadSecret("--webhook-secret-file", f.secretFile); err == nil && hook.GetSecret() == "" {
 			err = failure.Usagef("--webhook-secret-file: the file is empty")
 		}
 	}

@@ -128,7 +128,7 @@ func (d *command) run(ctx context.Context) error {
 	defer stop()
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
-	p := &demoRun{command: d, display: d.a.NewDisplay(cli.Verbosity{NoProgress: d.noProgress}, d.transfers), fail: fail}
+	p := &demoRun{command: d, display: cli.NewDisplay(d.a, cli.Verbosity{NoProgress: d.noProgress}, d.transfers), fail: fail}
 	err := p.execute(ctx)
 	if ctx.Err() != nil {
 		err = context.Cause(ctx) // such as a node that ended by itself

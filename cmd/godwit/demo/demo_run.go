@@ -63,7 +63,7 @@ func (p *demoRun) execute(ctx context.Context) error {
 		return err
 	}
 	p.notef("Nodes: %s.\nTo download: %s of %s. To sync: a folder of %d files.",
-		p.nodeTitles(), terminal.Counted(p.transfers, "file", "files"), terminal.Bytes(p.size), folderFiles)
+		p.nodeTitles(), terminal.Counted(p.transfers, "file", "files"), terminal.HumanBytes(p.size), folderFiles)
 	if err := p.startSync(ctx); err != nil {
 		return err
 	}

@@ -69,7 +69,7 @@ func (p *demoRun) report() outcome {
 		expect(t.Status == "COMPLETED", "%s: the download ended as %s %s", d.name, t.Status, progress.Reason(d.last))
 		expect(t.SHA256Match, "%s: the SHA-256 differs from that of the source", d.name)
 		expect(t.Restarts == 0, "%s: the download restarted at byte 0", d.name)
-		expect(t.RefetchedBytes <= maxRefetch, "%s: %s were fetched twice; the limit is %s", d.name, terminal.Bytes(t.RefetchedBytes), terminal.Bytes(maxRefetch))
+		expect(t.RefetchedBytes <= maxRefetch, "%s: %s were fetched twice; the limit is %s", d.name, terminal.HumanBytes(t.RefetchedBytes), terminal.HumanBytes(maxRefetch))
 		expect(t.Epochs == epochs, "%s: the download had %s", d.name, terminal.Counted(t.Epochs, "owner", "owners"))
 	}
 	expect(interrupted, "no transfer was interrupted by the kill")
@@ -101,7 +101,7 @@ func (p *demoRun) write(w io.Writer, r outcome, colored bool) {
 		}
 		return text
 	}
-	t := &terminal.Table{}
+	t := &terminal.TextTable{}
 	t.Add("FILE", "STATUS", "SIZE", "SHA-256", "NODES", "EPOCHS", "FETCHED TWICE")
 	orphans, refetched, all := 0, int64(0), p.totalSize()
 	for _, d := range r.Transfers {
@@ -109,7 +109,7 @@ func (p *demoRun) write(w io.Writer, r outcome, colored bool) {
 		if d.SHA256Match {
 			sum = "equal"
 		}
-		t.Add(d.name, strings.ToLower(d.Status), terminal.Bytes(p.size), sum, strings.Join(d.owners, ", then "), fmt.Sprint(d.Epochs), terminal.Bytes(d.RefetchedBytes))
+		t.Add(d.name, strings.ToLower(d.Status), terminal.HumanBytes(p.size), sum, strings.Join(d.owners, ", then "), fmt.Sprint(d.Epochs), terminal.HumanBytes(d.RefetchedBytes))
 		refetched += d.RefetchedBytes
 		if d.orphaned {
 			orphans++
@@ -130,6 +130,6 @@ Its %s resumed %.1f s later, from the data already stored:
 When all downloads had ended, their group called a signed webhook once.
 Meanwhile a folder of %d files was synced.
 `, p.killed, p.percent, terminal.Counted(orphans, "download", "downloads"), r.TakeoverSeconds,
-		terminal.Bytes(refetched), terminal.Bytes(all), 100*float64(refetched)/float64(all), r.Sync.Files)
+		terminal.HumanBytes(refetched), terminal.HumanBytes(all), 100*float64(refetched)/float64(all), r.Sync.Files)
 	fmt.Fprintln(w, paint(terminal.Green, "All files are identical to their sources."))
 }

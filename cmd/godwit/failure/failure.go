@@ -1,4 +1,3 @@
-// Package failure has the errors that commands make themselves, with stable codes.
 package failure
 
 import (

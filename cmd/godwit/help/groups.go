@@ -8,16 +8,16 @@ import (
 	"strings"
 )
 
-// group is a title in the help, with the names of the flags or commands under it, in order and
+// helpGroup is a title in the help, with the names of the flags or commands under it, in order and
 // separated by spaces. A name with * is a pattern, which matches only names that no group lists. A
 // group without names gets all remaining names.
-type group struct{ title, names string }
+type helpGroup struct{ title, names string }
 
-type groups []group
+type helpGroups []helpGroup
 
 // sort puts rows into sections by their names, and omits empty sections.
-func (all groups) sort(rows map[string]row) []section {
-	sections := make([]section, len(all))
+func (all helpGroups) sort(rows map[string]helpRow) []helpSection {
+	sections := make([]helpSection, len(all))
 	names := slices.Sorted(maps.Keys(rows))
 	slices.SortStableFunc(names, func(a, b string) int {
 		_, first := all.find(a)
@@ -26,13 +26,13 @@ func (all groups) sort(rows map[string]row) []section {
 	})
 	for _, name := range names {
 		i, _ := all.find(name)
-		sections[i] = section{all[i].title, append(sections[i].rows, rows[name])}
+		sections[i] = helpSection{all[i].title, append(sections[i].rows, rows[name])}
 	}
-	return slices.DeleteFunc(sections, func(s section) bool { return s.rows == nil })
+	return slices.DeleteFunc(sections, func(s helpSection) bool { return s.rows == nil })
 }
 
 // find returns the group of a name and its position in that group.
-func (all groups) find(name string) (index, position int) {
+func (all helpGroups) find(name string) (index, position int) {
 	exact := func(listed string) bool { return listed == name }
 	byPattern := func(pattern string) bool {
 		matches, _ := path.Match(pattern, name) // the patterns are constants
@@ -45,5 +45,5 @@ func (all groups) find(name string) (index, position int) {
 			}
 		}
 	}
-	return slices.IndexFunc(all, func(g group) bool { return g.names == "" }), 0
+	return slices.IndexFunc(all, func(g helpGroup) bool { return g.names == "" }), 0
 }

@@ -1,7 +1,3 @@
-// Package help prints the help of commands: a short page for --help, and everything for --help-all.
-//
-// The texts come from the commands. The first paragraph of Long and the first three examples belong
-// on the short page, so they must stand alone. layout.go sorts flags and commands into groups.
 package help
 
 import (
@@ -22,9 +18,9 @@ const (
 	shortExamples = 3
 )
 
-// Install adds the help and the flags --help and --help-all to all commands below root. columns
+// InstallHelp adds the help and the flags --help and --help-all to all commands below root. columns
 // returns the width of the terminal, or 0 if there is none.
-func Install(root *cobra.Command, columns func() int) {
+func InstallHelp(root *cobra.Command, columns func() int) {
 	flags, all := root.PersistentFlags(), false
 	wanted := flags.BoolP("help", "h", false, "show the common flags")
 	flags.BoolFunc("help-all", "show all flags and examples", func(string) error {
@@ -40,27 +36,27 @@ func Install(root *cobra.Command, columns func() int) {
 	})
 }
 
-// page is the help of a command before it is wrapped.
-type page struct {
+// helpPage is the help of a command before it is wrapped.
+type helpPage struct {
 	paragraphs, usage, examples []string
-	commands, flags             []section
+	commands, flags             []helpSection
 	footer                      string
 }
 
-// section is a list of commands or flags under a title.
-type section struct {
+// helpSection is a list of commands or flags under a title.
+type helpSection struct {
 	title string
-	rows  []row
+	rows  []helpRow
 }
 
-// row is a command or a flag with its description.
-type row struct{ name, description string }
+// helpRow is a command or a flag with its description.
+type helpRow struct{ name, description string }
 
 // pageOf returns the help page of a command: the complete page if all is set, and otherwise the
 // short page.
-func pageOf(cmd *cobra.Command, all bool) page {
+func pageOf(cmd *cobra.Command, all bool) helpPage {
 	l := layoutOf(cmd)
-	p := page{
+	p := helpPage{
 		paragraphs: strings.Split(cmp.Or(cmd.Long, cmd.Short+"."), "\n\n"),
 		usage:      usageOf(cmd),
 		examples:   examplesOf(cmd),
@@ -106,23 +102,23 @@ func examplesOf(cmd *cobra.Command) (examples []string) {
 	return examples
 }
 
-func commandSections(cmd *cobra.Command) []section {
-	groups := groups{{title: "Commands"}}
+func commandSections(cmd *cobra.Command) []helpSection {
+	groups := helpGroups{{title: "Commands"}}
 	if !cmd.HasParent() {
 		groups = commandGroups
 	}
-	rows := map[string]row{}
+	rows := map[string]helpRow{}
 	for _, sub := range cmd.Commands() {
 		if sub.IsAvailableCommand() {
-			rows[sub.Name()] = row{sub.Name(), sub.Short}
+			rows[sub.Name()] = helpRow{sub.Name(), sub.Short}
 		}
 	}
 	return groups.sort(rows)
 }
 
 // sections returns the flags of a command that pass a filter, in groups.
-func (l layout) sections(cmd *cobra.Command, shown func(*pflag.Flag) bool) []section {
-	rows := map[string]row{}
+func (l helpLayout) sections(cmd *cobra.Command, shown func(*pflag.Flag) bool) []helpSection {
+	rows := map[string]helpRow{}
 	add := func(f *pflag.Flag) {
 		if !f.Hidden && !strings.HasPrefix(f.Name, "help") && shown(f) {
 			rows[f.Name] = flagRow(f)
@@ -133,7 +129,7 @@ func (l layout) sections(cmd *cobra.Command, shown func(*pflag.Flag) bool) []sec
 	return l.groups.sort(rows)
 }
 
-func flagRow(f *pflag.Flag) row {
+func flagRow(f *pflag.Flag) helpRow {
 	name := "    --" + f.Name
 	if f.Shorthand != "" {
 		name = "-" + f.Shorthand + ", --" + f.Name
@@ -155,5 +151,5 @@ func flagRow(f *pflag.Flag) row {
 	if !slices.Contains([]string{"", "0", "0s", "0B", "false", "[]"}, f.DefValue) {
 		description += " (default " + f.DefValue + ")"
 	}
-	return row{name, description}
+	return helpRow{name, description}
 }

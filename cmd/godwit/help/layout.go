@@ -9,7 +9,7 @@ import (
 )
 
 // commandGroups are the groups of the top-level commands.
-var commandGroups = groups{
+var commandGroups = helpGroups{
 	{"Move files", "get put cp sync ls"},
 	{"Manage transfers", "transfer remote group completion task warm"},
 	{"Run a service", "serve health node link doctor state certs demo"},
@@ -17,15 +17,15 @@ var commandGroups = groups{
 	{"Other commands", ""},
 }
 
-// layout is how the flags of a command are shown.
-type layout struct {
-	groups groups
+// helpLayout is how the flags of a command are shown.
+type helpLayout struct {
+	groups helpGroups
 	// common lists the flags of the short page. If it is empty, all but rareFlags are shown.
 	common string
 }
 
 // layouts holds the layouts of the commands with many flags. All other commands use defaultLayout.
-var layouts = map[string]layout{
+var layouts = map[string]helpLayout{
 	"get": {transferGroups, "out directory-prefix input-file recursive if-exists if-newer continue checksum checksum-file " +
 		"user header limit-rate total-rate quiet output server detach"},
 	"put":         {transferGroups, "input-file if-exists protocol form checksum user header key limit-rate total-rate quiet output server detach"},
@@ -37,28 +37,28 @@ var layouts = map[string]layout{
 	"doctor":      {nodeGroups, "config data-dir file-root state-store bucket output"},
 }
 
-var defaultLayout = layout{groups: groups{{"Flags", ""}, outputGroup, serviceGroup}}
+var defaultLayout = helpLayout{groups: helpGroups{{"Flags", ""}, outputGroup, serviceGroup}}
 
 // rareFlags are left off the short page of a command with the default layout.
 const rareFlags = "data-dir log-level tls-ca tls-cert tls-key version"
 
 var (
-	outputGroup  = group{"Output", "quiet no-progress output"}
-	serviceGroup = group{"godwit service", "server detach namespace api-token-file tls-ca tls-cert tls-key data-dir log-level"}
-	loginGroup   = group{
+	outputGroup  = helpGroup{"Output", "quiet no-progress output"}
+	serviceGroup = helpGroup{"godwit service", "server detach namespace api-token-file tls-ca tls-cert tls-key data-dir log-level"}
+	loginGroup   = helpGroup{
 		"Login and TLS",
 		"user header load-cookies cacert cert key host-key insecure-tls *netrc* *cookie* *auth* *ssh* *pass* *known-hosts* *identity* *tls* *cert* *pubkey*",
 	}
-	networkGroup = group{
+	networkGroup = helpGroup{
 		"Network",
 		"limit-rate *-rate connections retries timeout first-byte-timeout proxy no-proxy proxy-insecure " +
 			"*proxy* *timeout* *retry* *redir* *resolve* *connect* ftp* http* ipv* *agent* referer compressed",
 	}
-	endsGroup = group{"Source or destination only", "source-* dest-*"}
-	s3Group   = group{"S3", "source-endpoint-url source-profile no-sign-request request-payer s3-*"}
+	endsGroup = helpGroup{"Source or destination only", "source-* dest-*"}
+	s3Group   = helpGroup{"S3", "source-endpoint-url source-profile no-sign-request request-payer s3-*"}
 )
 
-var transferGroups = groups{
+var transferGroups = helpGroups{
 	{"Files", "out directory-prefix content-disposition input-file base recursive after sort-first mirror if-exists if-newer continue continue-from remote-time inplace *name*"},
 	{"Verification", "checksum checksum-file digest digest-headers *checksum* ignore-*"},
 	{"Upload", "protocol form form-related presigned part-size idempotency-key repeat-unsafe expect allow-upload-host"},
@@ -71,7 +71,7 @@ var transferGroups = groups{
 	{"Other flags", ""},
 }
 
-var syncGroups = groups{
+var syncGroups = helpGroups{
 	{"Schedule", "every cron replace"},
 	{"Selection", "include exclude exclude-from files-from min-size max-size min-age max-age"},
 	{"Changes", "delete dry-run max-delete backup-dir compare if-exists links perms checksum-file ignore-*"},
@@ -80,7 +80,7 @@ var syncGroups = groups{
 	{"Other flags", ""},
 }
 
-var nodeGroups = groups{
+var nodeGroups = helpGroups{
 	{"Storage", "config data-dir file-root state-store bucket secrets-key-file retention"},
 	{"API", "api-addr api-token-file tls-cert tls-key tls-ca insecure no-ui api-* tls-* oidc* audit* *token*"},
 	{"Cluster", "name join advertise remote-addr gossip-addr gossip-*"},
@@ -90,14 +90,14 @@ var nodeGroups = groups{
 	{"Other flags", ""},
 }
 
-func layoutOf(cmd *cobra.Command) layout {
+func layoutOf(cmd *cobra.Command) helpLayout {
 	if l, ok := layouts[strings.TrimPrefix(cmd.CommandPath(), cmd.Root().Name()+" ")]; ok {
 		return l
 	}
 	return defaultLayout
 }
 
-func (l layout) isCommon(f *pflag.Flag) bool {
+func (l helpLayout) isCommon(f *pflag.Flag) bool {
 	if l.common == "" {
 		return !slices.Contains(strings.Fields(rareFlags), f.Name)
 	}

@@ -11,10 +11,10 @@ import (
 // longer name begins on the next line.
 const maxNameWidth = 30
 
-func (p page) lines() int { return strings.Count(p.text(maxWidth), "\n") }
+func (p helpPage) lines() int { return strings.Count(p.text(maxWidth), "\n") }
 
 // text returns the page wrapped to a width in columns.
-func (p page) text(width int) string {
+func (p helpPage) text(width int) string {
 	var blocks []string
 	for _, paragraph := range p.paragraphs {
 		if !strings.HasPrefix(paragraph, " ") { // an indented paragraph is a table
@@ -43,7 +43,7 @@ func (p page) text(width int) string {
 }
 
 // tables returns a block of text for each section. All descriptions begin in the same column.
-func tables(sections []section, width int) (blocks []string) {
+func tables(sections []helpSection, width int) (blocks []string) {
 	nameWidth := 0
 	for _, s := range sections {
 		for _, r := range s.rows {

@@ -260,7 +260,7 @@ func (s *SSHSettings) unlockFile(file, agent string) (key []byte, err error) {
 // unlock takes the passphrase from the flags or from the terminal. It returns nil if there is none.
 func (s *SSHSettings) unlock(file string, text []byte) (key []byte, err error) {
 	if s.PassphraseFile != "" && s.Passphrase == "" {
-		if s.Passphrase, err = option.Secret("--pass-file", s.PassphraseFile); err != nil {
+		if s.Passphrase, err = option.ReadSecret("--pass-file", s.PassphraseFile); err != nil {
 			return nil, err
 		}
 	}

@@ -79,12 +79,12 @@ func health(ctx context.Context, a *cli.App, s *session.Session, timeout time.Du
 	if err := printHealth(a, rows); err != nil {
 		return err
 	}
-	return worst(rows)
+	return worstHealth(rows)
 }
 
-// worst returns the most important failure, or nil. A server that does not respond is worse than a
+// worstHealth returns the most important failure, or nil. A server that does not respond is worse than a
 // server that is not ready.
-func worst(rows []serverHealth) error {
+func worstHealth(rows []serverHealth) error {
 	var out error
 	for _, row := range rows {
 		err := &failure.Error{Code: row.Code, Message: row.Server + ": " + row.Reason}
@@ -101,7 +101,7 @@ func worst(rows []serverHealth) error {
 
 func printHealth(a *cli.App, rows []serverHealth) error {
 	return a.Print(map[string]any{"servers": rows}, func(w io.Writer) {
-		tb := &terminal.Table{}
+		tb := &terminal.TextTable{}
 		for _, row := range rows {
 			tb.Add(row.Server, cmp.Or(row.Code, "ready"))
 		}

@@ -90,24 +90,24 @@ func newLinkCommand(a *cli.App, cmd *cobra.Command, span *string) *cobra.Command
 }
 
 func linkTable(w io.Writer, links []*pb.Link) {
-	tb := &terminal.Table{}
+	tb := &terminal.TextTable{}
 	tb.Add("NAME", "CLASS", "DOWN", "UP", "USED", "BUDGET", "RENEWED", "PRICE", "OPEN UNTIL", "BY")
 	for _, l := range links {
 		used, budget, renewed := "-", "-", "-"
 		if b := l.GetBudget(); b != nil {
-			used, budget, renewed = terminal.Bytes(b.GetUsedBytes()), terminal.Bytes(b.GetBytes()), terminal.Stamp(b.GetEndTime())
+			used, budget, renewed = terminal.HumanBytes(b.GetUsedBytes()), terminal.HumanBytes(b.GetBytes()), terminal.Stamp(b.GetEndTime())
 		}
 		until, by := "-", "-"
 		if o := l.GetOpenings(); len(o) > 0 && o[0].GetEndTime().AsTime().After(time.Now()) {
 			until, by = terminal.Stamp(o[0].GetEndTime()), terminal.Printable(o[0].GetBy())
 		}
-		tb.Add(l.GetName(), l.GetClass(), linkRate(l.DownRate), linkRate(l.UpRate), used, budget, renewed, price(l), until, by)
+		tb.Add(l.GetName(), l.GetClass(), linkRate(l.DownRate), linkRate(l.UpRate), used, budget, renewed, linkPrice(l), until, by)
 	}
 	tb.Print(w)
 }
 
-// price returns the cost of the used part of the budget or, without a budget, the cost of 1 GB.
-func price(l *pb.Link) string {
+// linkPrice returns the cost of the used part of the budget or, without a budget, the cost of 1 GB.
+func linkPrice(l *pb.Link) string {
 	switch {
 	case l.GetPrice() == 0:
 		return "-"
@@ -124,5 +124,5 @@ func linkRate(rate *int64) string {
 	case *rate == 0:
 		return "closed"
 	}
-	return terminal.Bytes(*rate) + "/s"
+	return terminal.HumanBytes(*rate) + "/s"
 }

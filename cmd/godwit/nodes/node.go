@@ -1,5 +1,3 @@
-// Package nodes has the commands that look at the nodes of a cluster, their health and
-// their network links, and operate on them.
 package nodes
 
 import (

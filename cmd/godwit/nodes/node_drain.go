@@ -80,7 +80,7 @@ func followDrain(ctx context.Context, c drainer, name string, out io.Writer) (dr
 	if err != nil {
 		return nil, false, err
 	}
-	fmt.Fprintf(out, "%s: draining, it has %s\n", terminal.Printable(name), load(before))
+	fmt.Fprintf(out, "%s: draining, it has %s\n", terminal.Printable(name), nodeLoad(before))
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
@@ -104,7 +104,7 @@ func printRemaining(ctx context.Context, c drainer, name string, out io.Writer) 
 	ctx, cancel := context.WithTimeout(ctx, progress.LineInterval)
 	defer cancel()
 	if now, err := c.Node(ctx, name); err == nil {
-		fmt.Fprintf(out, "%s: %s, %s left\n", terminal.Printable(name), stateText(now), load(now))
+		fmt.Fprintf(out, "%s: %s, %s left\n", terminal.Printable(name), nodeStateText(now), nodeLoad(now))
 	}
 }
 

@@ -10,10 +10,10 @@ import (
 )
 
 func nodeTable(a *cli.App, w io.Writer, nodes []*pb.Node) {
-	tb := a.NewTable(w, 1, stateColors)
+	tb := a.NewTable(w, 1, nodeColors)
 	tb.Add("NAME", "STATE", "SHARDS", "RUNNING", "QUEUED", "API", "VERSION", "EPOCH", "FREE")
 	for _, n := range nodes {
-		tb.Add(n.GetName(), stateText(n),
+		tb.Add(n.GetName(), nodeStateText(n),
 			fmt.Sprint(n.GetShards()), fmt.Sprint(n.GetTransfers().GetRunning()), fmt.Sprint(n.GetTransfers().GetQueued()),
 			terminal.OrDash(n.GetApiAddr()), terminal.OrDash(n.GetVersion()), fmt.Sprint(n.GetEpoch()), terminal.OrDash(freeSlots(n)))
 	}
@@ -28,22 +28,22 @@ func freeSlots(n *pb.Node) string {
 	return fmt.Sprintf("%d/%d", n.GetLoad().GetFreeSlots(), n.GetLoad().GetSlots())
 }
 
-// stateText returns the state of a node, and whether the node is cordoned.
-func stateText(n *pb.Node) string {
+// nodeStateText returns the state of a node, and whether the node is cordoned.
+func nodeStateText(n *pb.Node) string {
 	if n.GetCordoned() {
 		return n.GetState().String() + ",cordoned"
 	}
 	return n.GetState().String()
 }
 
-// stateColors shows dead nodes in red, serving nodes in green, and all others in yellow.
-var stateColors = terminal.Palette{"DEAD": terminal.Red, "DEAD,cordoned": terminal.Red, "ALIVE": terminal.Green, "": terminal.Yellow}
+// nodeColors shows dead nodes in red, serving nodes in green, and all others in yellow.
+var nodeColors = terminal.Palette{"DEAD": terminal.Red, "DEAD,cordoned": terminal.Red, "ALIVE": terminal.Green, "": terminal.Yellow}
 
 // nodeDetails describes a node in full, one property per line.
 func nodeDetails(w io.Writer, n *pb.Node) {
-	terminal.Properties(w, [][2]string{
+	terminal.PrintProperties(w, [][2]string{
 		{"name", n.GetName()},
-		{"state", stateText(n)},
+		{"state", nodeStateText(n)},
 		{"epoch", fmt.Sprint(n.GetEpoch())},
 		{"shards", fmt.Sprint(n.GetShards())},
 		{"transfers", fmt.Sprintf("%d running, %d queued", n.GetTransfers().GetRunning(), n.GetTransfers().GetQueued())},
@@ -58,12 +58,12 @@ func nodeDetails(w io.Writer, n *pb.Node) {
 // printNode prints the state of a node.
 func printNode(a *cli.App, n *pb.Node) error {
 	return a.Print(n, func(w io.Writer) {
-		fmt.Fprintf(w, "%s %s, %s\n", terminal.Printable(n.GetName()), stateText(n), load(n))
+		fmt.Fprintf(w, "%s %s, %s\n", terminal.Printable(n.GetName()), nodeStateText(n), nodeLoad(n))
 	})
 }
 
-// load describes the shards and transfers of a node.
-func load(n *pb.Node) string {
+// nodeLoad describes the shards and transfers of a node.
+func nodeLoad(n *pb.Node) string {
 	return fmt.Sprintf("%s, %d running, %d queued",
 		terminal.Counted(int(n.GetShards()), "shard", "shards"), n.GetTransfers().GetRunning(), n.GetTransfers().GetQueued())
 }

@@ -80,7 +80,7 @@ func TestStatesHaveColours(t *testing.T) {
 		"ALIVE  ": terminal.Green("ALIVE  "), "ALIVE,cordoned": terminal.Yellow("ALIVE,cordoned"), "DRAINING": terminal.Yellow("DRAINING"),
 		"SUSPECT": terminal.Yellow("SUSPECT"), "DEAD": terminal.Red("DEAD"), "DEAD,cordoned": terminal.Red("DEAD,cordoned"),
 	} {
-		if got := stateColors.Paint(text); got != want {
+		if got := nodeColors.Paint(text); got != want {
 			t.Errorf("%q is painted %q", text, got)
 		}
 	}

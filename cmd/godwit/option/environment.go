@@ -12,8 +12,8 @@ import (
 	"godwit/cmd/godwit/failure"
 )
 
-// Variable returns the name of the environment variable for a flag.
-func Variable(flag string) string {
+// EnvVariable returns the name of the environment variable for a flag.
+func EnvVariable(flag string) string {
 	return "GODWIT_" + strings.ToUpper(strings.ReplaceAll(flag, "-", "_"))
 }
 
@@ -22,7 +22,7 @@ func Variable(flag string) string {
 func FromEnvironment(flags *pflag.FlagSet, lookup func(string) (string, bool)) error {
 	var failed error
 	flags.VisitAll(func(f *pflag.Flag) {
-		value, ok := lookup(Variable(f.Name))
+		value, ok := lookup(EnvVariable(f.Name))
 		if failed != nil || f.Changed || !ok || value == "" || strings.HasPrefix(f.Name, "help") || f.Name == "version" {
 			return
 		}
@@ -30,12 +30,12 @@ func FromEnvironment(flags *pflag.FlagSet, lookup func(string) (string, bool)) e
 		if _, repeats := f.Value.(pflag.SliceValue); repeats {
 			var err error
 			if values, err = splitList(value); err != nil {
-				failed = failure.Usagef("%s: not a comma-separated list (an item with a comma needs double quotes)", Variable(f.Name))
+				failed = failure.Usagef("%s: not a comma-separated list (an item with a comma needs double quotes)", EnvVariable(f.Name))
 				return
 			}
 		}
-		if err := Assign(f, values); err != nil {
-			failed = failure.Usagef("%s: %s", Variable(f.Name), ErrorText(err))
+		if err := AssignFlag(f, values); err != nil {
+			failed = failure.Usagef("%s: %s", EnvVariable(f.Name), ValueErrorText(err))
 		}
 	})
 	return failed
@@ -48,8 +48,8 @@ func splitList(s string) ([]string, error) {
 	return r.Read()
 }
 
-// Assign sets a flag as if it had been given. The values of a repeated flag are replaced.
-func Assign(f *pflag.Flag, values []string) error {
+// AssignFlag sets a flag as if it had been given. The values of a repeated flag are replaced.
+func AssignFlag(f *pflag.Flag, values []string) error {
 	set := func() error { return f.Value.Set(values[0]) }
 	if slice, repeats := f.Value.(pflag.SliceValue); repeats {
 		set = func() error { return slice.Replace(values) }
@@ -61,9 +61,9 @@ func Assign(f *pflag.Flag, values []string) error {
 	return nil
 }
 
-// ErrorText describes a value that cannot be parsed, without the names of Go functions that errors
+// ValueErrorText describes a value that cannot be parsed, without the names of Go functions that errors
 // of strconv contain.
-func ErrorText(err error) string {
+func ValueErrorText(err error) string {
 	var number *strconv.NumError
 	switch {
 	case !errors.As(err, &number):

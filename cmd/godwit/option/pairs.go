@@ -8,9 +8,9 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// Headers parses lines like 'Name: value' and omits connection headers. Its errors never contain a
+// ParseHeaders parses lines like 'Name: value' and omits connection headers. Its errors never contain a
 // value, which may be a credential.
-func Headers(lines []string) ([]*pb.Header, error) {
+func ParseHeaders(lines []string) ([]*pb.Header, error) {
 	var headers []*pb.Header
 	for _, line := range lines {
 		name, value, found := strings.Cut(line, ":")
@@ -30,8 +30,8 @@ func Headers(lines []string) ([]*pb.Header, error) {
 // browser have them.
 var connectionHeaders = []string{"connection", "content-length", "expect", "keep-alive", "proxy-connection", "te"}
 
-// Labels reads the pairs of a --label flag.
-func Labels(pairs []string) (map[string]string, error) {
+// ParseLabels reads the pairs of a --label flag.
+func ParseLabels(pairs []string) (map[string]string, error) {
 	if len(pairs) == 0 {
 		return nil, nil
 	}
@@ -46,8 +46,8 @@ func Labels(pairs []string) (map[string]string, error) {
 	return labels, nil
 }
 
-// Notifications reads channels with their texts.
-func Notifications(lines []string) ([]*pb.Notification, error) {
+// ParseNotifications reads channels with their texts.
+func ParseNotifications(lines []string) ([]*pb.Notification, error) {
 	var out []*pb.Notification
 	for _, line := range lines {
 		channel, texts, found := strings.Cut(line, ":")

@@ -14,7 +14,7 @@ func TestParseNotifications(t *testing.T) {
 		"ops:only on a success": {Channel: "ops", Success: "only on a success"},
 		"log":                   nil, "log:": nil, ":text": nil, "log:|": nil,
 	} {
-		got, err := Notifications([]string{line})
+		got, err := ParseNotifications([]string{line})
 		switch {
 		case want == nil:
 			if err == nil {
@@ -28,7 +28,7 @@ func TestParseNotifications(t *testing.T) {
 
 // Browsers copy requests as curl commands, with headers about their connection.
 func TestHeadersOfConnectionsAreLeftOut(t *testing.T) {
-	got, err := Headers([]string{"Accept-Encoding: gzip, br", "Connection: keep-alive", "TE: trailers", "expect:", "Host: h"})
+	got, err := ParseHeaders([]string{"Accept-Encoding: gzip, br", "Connection: keep-alive", "TE: trailers", "expect:", "Host: h"})
 	if err != nil || len(got) != 2 || got[0].GetName() != "Accept-Encoding" || got[1].GetName() != "Host" {
 		t.Errorf("%v, %v", got, err)
 	}

@@ -8,9 +8,9 @@ import (
 	"godwit/cmd/godwit/failure"
 )
 
-// Authorities reads the CA certificates in the PEM file that a flag names. It returns "" if no file
+// ReadAuthorities reads the CA certificates in the PEM file that a flag names. It returns "" if no file
 // is named.
-func Authorities(flag, file string) (string, error) {
+func ReadAuthorities(flag, file string) (string, error) {
 	if file == "" {
 		return "", nil
 	}
@@ -24,8 +24,8 @@ func Authorities(flag, file string) (string, error) {
 	return string(text), nil
 }
 
-// KeyPair reads the PEM files of a certificate and its key, "" for none.
-func KeyPair(certFlag, certFile, keyFlag, keyFile string) (certificate, key string, err error) {
+// ReadKeyPair reads the PEM files of a certificate and its key, "" for none.
+func ReadKeyPair(certFlag, certFile, keyFlag, keyFile string) (certificate, key string, err error) {
 	if certFile == "" && keyFile == "" {
 		return "", "", nil
 	}

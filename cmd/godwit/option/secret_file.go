@@ -12,8 +12,8 @@ import (
 // maxSecretFile is how much of a file with secrets is read, in bytes.
 const maxSecretFile = 64 << 10
 
-// Secret reads the first secret of a file with one secret per line. It returns "" if there is none.
-func Secret(flag, name string) (string, error) {
+// ReadSecret reads the first secret of a file with one secret per line. It returns "" if there is none.
+func ReadSecret(flag, name string) (string, error) {
 	file, err := os.Open(name)
 	if err != nil {
 		return "", failure.Unreadable(flag, err)

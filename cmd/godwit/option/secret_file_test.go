@@ -16,7 +16,7 @@ func TestReadSecretTakesTheFirstOfAFile(t *testing.T) {
 		if err := os.WriteFile(file, []byte(content), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if got, err := Secret("--api-token-file", file); err != nil || got != want {
+		if got, err := ReadSecret("--api-token-file", file); err != nil || got != want {
 			t.Errorf("%q: %q, %v", content, got, err)
 		}
 	}

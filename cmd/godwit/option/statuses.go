@@ -9,8 +9,8 @@ import (
 	"godwit/cmd/godwit/terminal"
 )
 
-// Statuses reads the words of a --status flag.
-func Statuses[E interface {
+// ParseStatuses reads the words of a --status flag.
+func ParseStatuses[E interface {
 	~int32
 	protoreflect.Enum
 }](values map[string]int32, words []string) (all []E, err error) {

@@ -1,5 +1,3 @@
-// Package option reads the values of flags: words, numbers with units, times, and
-// files that hold secrets or certificates.
 package option
 
 import (

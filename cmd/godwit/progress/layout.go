@@ -66,7 +66,7 @@ func (v *view) right(l layout) string {
 	case pb.Transfer_COMPLETED:
 		text = fmt.Sprintf("%s %11s  %-10s %s", amount, "", "done", node)
 	default:
-		status := " " + terminal.List(StatusText(v.t), retryText(v.t, time.Now()))
+		status := " " + terminal.JoinParts(StatusText(v.t), retryText(v.t, time.Now()))
 		if text = amount + status; utf8.RuneCountInString(text) > room {
 			text = status
 		}

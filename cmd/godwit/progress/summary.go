@@ -14,7 +14,7 @@ import (
 // command, and fetched is the number of bytes transferred in that time.
 func Summary(t *pb.Transfer, elapsed time.Duration, fetched int64) string {
 	size := t.GetProgress().GetBytesDone()
-	words := []string{address.Printable(t.GetDestination().GetUrl()), terminal.Bytes(size)}
+	words := []string{address.ShownPlace(t.GetDestination().GetUrl()), terminal.HumanBytes(size)}
 	words = append(words, Checksums(t)...)
 	if t.GetSkipped() {
 		return strings.Join(append(words, "skipped: already exists"), "  ")
@@ -50,9 +50,9 @@ func (s BatchSummary) String() string {
 	files := fmt.Sprintf("%d/%d files", s.Moved+s.Kept, s.Moved+s.Kept+s.Failed)
 	moved := fmt.Sprintf("%d %s", s.Moved, s.Verb)
 	if s.Moved > 0 && s.Kept > 0 {
-		moved += " (" + terminal.Bytes(s.MovedBytes) + ")"
+		moved += " (" + terminal.HumanBytes(s.MovedBytes) + ")"
 	}
-	return fmt.Sprintf("%s: %s, %d kept", terminal.List(files, terminal.CountedIf(s.Failed, "failed"), terminal.Bytes(s.MovedBytes+s.KeptBytes)), moved, s.Kept)
+	return fmt.Sprintf("%s: %s, %d kept", terminal.JoinParts(files, terminal.CountedIf(s.Failed, "failed"), terminal.HumanBytes(s.MovedBytes+s.KeptBytes)), moved, s.Kept)
 }
 
 // answerText is the status of the last response to an upload, with its URL if that is not the
@@ -61,7 +61,7 @@ func answerText(t *pb.Transfer) string {
 	r := t.GetResponse()
 	text := fmt.Sprintf("response %d", r.GetStatusCode())
 	if url := r.GetActualUrl(); url != "" && url != t.GetDestination().GetUrl() {
-		text += " from " + address.Printable(url)
+		text += " from " + address.ShownPlace(url)
 	}
 	return text
 }
@@ -78,7 +78,7 @@ func Checksums(t *pb.Transfer) []string {
 func TimeAndRate(elapsed time.Duration, fetched int64) string {
 	text := shortTime(elapsed)
 	if seconds := elapsed.Seconds(); seconds > 0 && fetched > 0 {
-		text += fmt.Sprintf(" (%s/s)", terminal.Bytes(int64(float64(fetched)/seconds)))
+		text += fmt.Sprintf(" (%s/s)", terminal.HumanBytes(int64(float64(fetched)/seconds)))
 	}
 	return text
 }
@@ -94,6 +94,6 @@ func shortTime(d time.Duration) string {
 // ShortSummary is a Summary without time, rate and retries, for transfers that this command did
 // not run.
 func ShortSummary(t *pb.Transfer) string {
-	words := append([]string{address.Printable(t.GetDestination().GetUrl()), terminal.Bytes(t.GetProgress().GetBytesDone())}, Checksums(t)...)
+	words := append([]string{address.ShownPlace(t.GetDestination().GetUrl()), terminal.HumanBytes(t.GetProgress().GetBytesDone())}, Checksums(t)...)
 	return strings.Join(words, "  ")
 }

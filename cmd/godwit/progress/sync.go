@@ -61,13 +61,13 @@ func (s *Sync) line(m *pb.Sync) string {
 	case m.GetStatus() == pb.Sync_PAUSED:
 		pace = "paused"
 	case p.GetListing():
-		pace = terminal.List(s.rate(), "still listing")
+		pace = terminal.JoinParts(s.rate(), "still listing")
 	case p.GetFilesDone() == p.GetFilesTotal() && m.GetPendingDeletions() > 0:
 		pace = fmt.Sprintf("%d to delete", m.GetPendingDeletions())
 	default:
-		pace = terminal.List(s.rate(), s.timeLeft(p))
+		pace = terminal.JoinParts(s.rate(), s.timeLeft(p))
 	}
-	return terminal.List(SyncAmount(p), pace, terminal.CountedIf(int(m.GetCounts().GetUnchanged()), "unchanged"),
+	return terminal.JoinParts(SyncAmount(p), pace, terminal.CountedIf(int(m.GetCounts().GetUnchanged()), "unchanged"),
 		terminal.CountedIf(int(m.GetCounts().GetFailed()), "failed"), terminal.Printable(m.GetReason()), ErrorText(m.GetError()))
 }
 
@@ -93,5 +93,5 @@ func (s *Sync) timeLeft(p *pb.SyncProgress) string {
 
 // SyncAmount returns a text like "120/2000 files, 450.0 MiB/1.0 GiB".
 func SyncAmount(p *pb.SyncProgress) string {
-	return fmt.Sprintf("%d/%d files, %s/%s", p.GetFilesDone(), p.GetFilesTotal(), terminal.Bytes(p.GetBytesDone()), terminal.Bytes(p.GetBytesTotal()))
+	return fmt.Sprintf("%d/%d files, %s/%s", p.GetFilesDone(), p.GetFilesTotal(), terminal.HumanBytes(p.GetBytesDone()), terminal.HumanBytes(p.GetBytesTotal()))
 }

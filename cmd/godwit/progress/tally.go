@@ -69,15 +69,15 @@ func (s *tally) update(t *pb.Transfer) {
 // the tilde indicates.
 func (s *tally) text(m *meter) string {
 	files := max(s.expected, len(s.shares))
-	amount, eta := terminal.Bytes(s.sum.position), ""
+	amount, eta := terminal.HumanBytes(s.sum.position), ""
 	if samples := s.sum.sized - s.sum.failed; samples > 0 {
 		total, about := s.sum.size, ""
 		if unknown := files - s.sum.sized; unknown > 0 {
 			total, about = total+s.sum.size/int64(samples)*int64(unknown), "~"
 		}
 		total = max(total, s.sum.position)
-		amount += "/" + about + terminal.Bytes(total)
+		amount += "/" + about + terminal.HumanBytes(total)
 		eta = etaText(m, m.position+total-s.sum.position)
 	}
-	return terminal.List(fmt.Sprintf("%d/%d files", s.sum.completed, files), terminal.CountedIf(s.sum.failed, "failed"), amount, rateText(m), eta)
+	return terminal.JoinParts(fmt.Sprintf("%d/%d files", s.sum.completed, files), terminal.CountedIf(s.sum.failed, "failed"), amount, rateText(m), eta)
 }

@@ -39,9 +39,9 @@ func RemoteURL(t *pb.Transfer) string {
 
 // Amount returns a text like "450.0 MiB/1.0 GiB". The total is omitted if it is unknown.
 func Amount(t *pb.Transfer) string {
-	done := terminal.Bytes(Position(t))
+	done := terminal.HumanBytes(Position(t))
 	if size := Total(t); size >= 0 {
-		return done + "/" + terminal.Bytes(size)
+		return done + "/" + terminal.HumanBytes(size)
 	}
 	return done
 }
@@ -62,7 +62,7 @@ func rateText(m *meter) string {
 	if !m.known {
 		return "-"
 	}
-	return terminal.Bytes(int64(m.rate)) + "/s"
+	return terminal.HumanBytes(int64(m.rate)) + "/s"
 }
 
 func etaText(m *meter, total int64) string {
@@ -146,7 +146,7 @@ func retryText(t *pb.Transfer, now time.Time) string {
 
 // StatusLine is the state of a transfer in one line, for notes and plain logs.
 func StatusLine(t *pb.Transfer, now time.Time) string {
-	return terminal.List(StatusText(t), Reason(t), retryText(t, now))
+	return terminal.JoinParts(StatusText(t), Reason(t), retryText(t, now))
 }
 
 // ErrorText is an error in a few words, "" for none.

@@ -1,4 +1,3 @@
-// Package remotes has the commands that manage remotes, and resolves NAME:PATH for other commands.
 package remotes
 
 import (
@@ -17,18 +16,18 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// New returns the command remote.
-func New(a *cli.App) *cobra.Command {
+// NewRemote returns the command remote.
+func NewRemote(a *cli.App) *cobra.Command {
 	return cli.Group("remote", "Manage named places and their credentials",
 		`  godwit remote create lake s3://data/ml/ --endpoint https://s3.example --secret-file lake.key
   godwit get lake:2026/a.bin
   godwit remote import ~/.config/rclone/rclone.conf`,
-		newCreate(a), newLs(a),
+		newRemoteCreate(a), newRemoteLs(a),
 		session.NewVerb(a, session.Verb[*pb.Remote]{
 			Use: "show NAME", Short: "Show a remote without its secret", Example: "  godwit remote show lake",
 			Do: (*session.Session).Remote, Print: printRemote,
 		}),
-		newSet(a), newRm(a), newImport(a),
+		newRemoteSet(a), newRemoteRm(a), newRemoteImport(a),
 	)
 }
 
@@ -39,8 +38,8 @@ const secretHelp = `The file of --secret-file has one of these:
   SFTP                     a private key without a passphrase
   HTTP, WebDAV             Bearer TOKEN`
 
-func newCreate(a *cli.App) *cobra.Command {
-	var f settingFlags
+func newRemoteCreate(a *cli.App) *cobra.Command {
+	var f remoteFlags
 	cmd := new(session.Target).Command(a, &cobra.Command{
 		Use:   "create NAME URL",
 		Short: "Create a remote",
@@ -69,8 +68,8 @@ encrypted and is never shown.
 	return cmd
 }
 
-func newSet(a *cli.App) *cobra.Command {
-	var f settingFlags
+func newRemoteSet(a *cli.App) *cobra.Command {
+	var f remoteFlags
 	cmd := new(session.Target).Command(a, &cobra.Command{
 		Use:   "set NAME",
 		Short: "Change a remote",
@@ -105,7 +104,7 @@ An empty value removes a setting.
 	return cmd
 }
 
-func newLs(a *cli.App) *cobra.Command {
+func newRemoteLs(a *cli.App) *cobra.Command {
 	return new(session.Target).Command(a, &cobra.Command{
 		Use: "ls", Aliases: []string{"list"}, Short: "List remotes", Example: "  godwit remote ls", Args: cli.Arguments(0, 0),
 	}, func(ctx context.Context, s *session.Session, _ []string) error {
@@ -114,21 +113,21 @@ func newLs(a *cli.App) *cobra.Command {
 			return err
 		}
 		return a.Print(&pb.ListRemotesResponse{Remotes: all}, func(w io.Writer) {
-			table := &terminal.Table{}
+			table := &terminal.TextTable{}
 			table.Add("NAME", "URL", "ENDPOINT", "SECRET", "ACCESS")
 			for _, r := range all {
 				secret := terminal.OrDash(r.GetSecretKind())
 				if r.GetError() != nil {
 					secret = "unreadable"
 				}
-				table.Add(r.GetName(), r.GetUrl(), terminal.OrDash(r.GetS3().GetEndpoint()), secret, access(r))
+				table.Add(r.GetName(), r.GetUrl(), terminal.OrDash(r.GetS3().GetEndpoint()), secret, remoteAccess(r))
 			}
 			table.Print(w)
 		})
 	})
 }
 
-func newRm(a *cli.App) *cobra.Command {
+func newRemoteRm(a *cli.App) *cobra.Command {
 	var force bool
 	cmd := session.NewVerb(a, session.Removal("rm NAME", "Remove a remote; its files stay", "  godwit remote rm lake", &pb.DeleteRemoteResponse{},
 		func(s *session.Session, ctx context.Context, name string) error {
@@ -138,7 +137,7 @@ func newRm(a *cli.App) *cobra.Command {
 	return cmd
 }
 
-func access(r *pb.Remote) string {
+func remoteAccess(r *pb.Remote) string {
 	if r.GetReadOnly() {
 		return "read-only"
 	}
@@ -152,10 +151,10 @@ func printRemote(a *cli.App, r *pb.Remote) error {
 		certificates = fmt.Sprint(n)
 	}
 	return a.Print(r, func(w io.Writer) {
-		terminal.Properties(w, [][2]string{
+		terminal.PrintProperties(w, [][2]string{
 			{"name", r.GetName()},
 			{"url", r.GetUrl()},
-			{"access", access(r)},
+			{"access", remoteAccess(r)},
 			{"endpoint", r.GetS3().GetEndpoint()},
 			{"region", r.GetS3().GetRegion()},
 			{"addressing", r.GetS3().GetAddressing()},

@@ -21,8 +21,8 @@ import (
 	"godwit/transfer/remote"
 )
 
-// settingFlags are the flags of remote create and remote set.
-type settingFlags struct {
+// remoteFlags are the flags of remote create and remote set.
+type remoteFlags struct {
 	set *pflag.FlagSet
 
 	url, user, secretFile, hostKey, caFile       string
@@ -30,14 +30,14 @@ type settingFlags struct {
 	readOnly, unsigned                           bool
 }
 
-// flagFields has the field of a remote that each flag sets.
-var flagFields = map[string]string{
+// remoteFlagFields has the field of a remote that each flag sets.
+var remoteFlagFields = map[string]string{
 	"url": "url", "user": "user", "secret-file": "secret", "host-key": "host_key", "cacert": "ca_certificates", "read-only": "read_only",
 	"endpoint": "s3.endpoint", "region": "s3.region", "addressing": "s3.addressing", "profile": "s3.profile",
 	"no-sign-request": "s3.unsigned", "request-payer": "s3.requester_pays",
 }
 
-func (f *settingFlags) add(cmd *cobra.Command) {
+func (f *remoteFlags) add(cmd *cobra.Command) {
 	fs := cmd.Flags()
 	f.set = fs
 	fs.StringVar(&f.secretFile, "secret-file", "", "`file` with the credentials; - for standard input")
@@ -55,7 +55,7 @@ func (f *settingFlags) add(cmd *cobra.Command) {
 
 // remote returns the remote that the command line describes. The name comes from current, as do the
 // URL and the user if the command line has none.
-func (f *settingFlags) remote(a *cli.App, current *pb.Remote) (r *pb.Remote, err error) {
+func (f *remoteFlags) remote(a *cli.App, current *pb.Remote) (r *pb.Remote, err error) {
 	r = &pb.Remote{Name: current.GetName(), ReadOnly: f.readOnly, User: f.user, HostKey: f.hostKey, S3: &pb.S3Settings{
 		Endpoint: f.endpoint, Region: f.region, Addressing: f.addressing, Profile: f.profile, Unsigned: f.unsigned, RequesterPays: f.payer == "requester",
 	}}
@@ -64,10 +64,10 @@ func (f *settingFlags) remote(a *cli.App, current *pb.Remote) (r *pb.Remote, err
 			return nil, err
 		}
 	}
-	if r.CaCertificates, err = option.Authorities("--cacert", f.caFile); err != nil || f.secretFile == "" {
+	if r.CaCertificates, err = option.ReadAuthorities("--cacert", f.caFile); err != nil || f.secretFile == "" {
 		return r, err
 	}
-	text, err := readText("--secret-file", f.secretFile, a.Stdin)
+	text, err := readSettingFile("--secret-file", f.secretFile, a.Stdin)
 	if err != nil {
 		return nil, err
 	}
@@ -80,9 +80,9 @@ func (f *settingFlags) remote(a *cli.App, current *pb.Remote) (r *pb.Remote, err
 }
 
 // changedFields returns the fields that the command line sets. A URL or a secret may include the user.
-func (f *settingFlags) changedFields(r *pb.Remote) (fields []string) {
+func (f *remoteFlags) changedFields(r *pb.Remote) (fields []string) {
 	f.set.Visit(func(flag *pflag.Flag) {
-		if field := flagFields[flag.Name]; field != "" {
+		if field := remoteFlagFields[flag.Name]; field != "" {
 			fields = append(fields, field)
 		}
 	})
@@ -115,11 +115,11 @@ func setURL(r *pb.Remote, at string) error {
 	return nil
 }
 
-// maxFile is the size limit of a secret file and of an rclone configuration in bytes.
-const maxFile = 4 << 20
+// maxSettingFile is the size limit of a secret file and of an rclone configuration in bytes.
+const maxSettingFile = 4 << 20
 
-// readText reads a text file in any encoding; the name "-" means standard input.
-func readText(flag, name string, stdin io.Reader) (string, error) {
+// readSettingFile reads a text file in any encoding; the name "-" means standard input.
+func readSettingFile(flag, name string, stdin io.Reader) (string, error) {
 	if name != "-" {
 		file, err := os.Open(name)
 		if err != nil {
@@ -128,9 +128,9 @@ func readText(flag, name string, stdin io.Reader) (string, error) {
 		defer file.Close()
 		stdin = file
 	}
-	content, err := io.ReadAll(io.LimitReader(stdin, maxFile+1))
-	if err == nil && len(content) > maxFile {
-		return "", failure.Usagef("%s: the file has more than %d bytes", flag, maxFile)
+	content, err := io.ReadAll(io.LimitReader(stdin, maxSettingFile+1))
+	if err == nil && len(content) > maxSettingFile {
+		return "", failure.Usagef("%s: the file has more than %d bytes", flag, maxSettingFile)
 	}
 	if err == nil {
 		content, err = textfile.Decode(content)

@@ -16,8 +16,8 @@ import (
 	"godwit/cmd/godwit/terminal"
 )
 
-// outcome is the result of importing one section of an rclone configuration.
-type outcome struct {
+// importOutcome is the result of importing one section of an rclone configuration.
+type importOutcome struct {
 	// Section is the name in the configuration. Name is the name of the remote.
 	Section string `json:"section"`
 	Name    string `json:"name,omitempty"`
@@ -26,7 +26,7 @@ type outcome struct {
 	Notes  []string `json:"notes,omitempty"`
 }
 
-func newImport(a *cli.App) *cobra.Command {
+func newRemoteImport(a *cli.App) *cobra.Command {
 	return new(session.Target).Command(a, &cobra.Command{
 		Use:   "import RCLONE.CONF",
 		Short: "Import remotes from an rclone configuration",
@@ -39,7 +39,7 @@ The exit code is 7 if the node has refused a remote.`,
   rclone config show | godwit remote import -`,
 		Args: cli.Arguments(1, 1),
 	}, func(ctx context.Context, s *session.Session, args []string) error {
-		text, err := readText("RCLONE.CONF", args[0], a.Stdin)
+		text, err := readSettingFile("RCLONE.CONF", args[0], a.Stdin)
 		if err != nil {
 			return err
 		}
@@ -47,7 +47,7 @@ The exit code is 7 if the node has refused a remote.`,
 		if err != nil {
 			return err
 		}
-		return createAll(ctx, a, s, found)
+		return createRemotes(ctx, a, s, found)
 	})
 }
 
@@ -56,13 +56,13 @@ func readKeyFile(name string) (string, error) {
 	if rest, found := strings.CutPrefix(name, "~/"); found {
 		name = "$HOME/" + rest
 	}
-	return readText("key_file", os.ExpandEnv(name), strings.NewReader(""))
+	return readSettingFile("key_file", os.ExpandEnv(name), strings.NewReader(""))
 }
 
-func createAll(ctx context.Context, a *cli.App, s *session.Session, found []imported) error {
-	outcomes, failed := make([]outcome, len(found)), 0
+func createRemotes(ctx context.Context, a *cli.App, s *session.Session, found []importedRemote) error {
+	outcomes, failed := make([]importOutcome, len(found)), 0
 	for i, one := range found {
-		if outcomes[i] = (outcome{Section: one.section, Status: "skipped", Notes: one.notes}); one.remote == nil {
+		if outcomes[i] = (importOutcome{Section: one.section, Status: "skipped", Notes: one.notes}); one.remote == nil {
 			continue
 		}
 		_, err := s.CreateRemote(ctx, one.remote)
@@ -77,7 +77,7 @@ func createAll(ctx context.Context, a *cli.App, s *session.Session, found []impo
 		}
 	}
 	err := a.Print(map[string]any{"remotes": outcomes}, func(w io.Writer) {
-		table := &terminal.Table{}
+		table := &terminal.TextTable{}
 		table.Add("SECTION", "STATUS", "NOTES")
 		for _, o := range outcomes {
 			table.Add(o.Section, o.Status, strings.Join(o.Notes, "; "))

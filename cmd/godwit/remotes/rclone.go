@@ -23,8 +23,8 @@ import (
 	"godwit/transfer/remote"
 )
 
-// imported is the result of one section of an rclone configuration.
-type imported struct {
+// importedRemote is the result of one section of an rclone configuration.
+type importedRemote struct {
 	section string
 	// remote is nil if the section is skipped; the notes then say why.
 	remote *pb.Remote
@@ -39,12 +39,12 @@ type rcloneConfig struct {
 
 // parseRclone converts an rclone configuration. ReadFile reads the private keys that it names. Neither
 // notes nor errors contain a secret.
-func parseRclone(text string, readFile func(name string) (string, error)) ([]imported, error) {
+func parseRclone(text string, readFile func(name string) (string, error)) ([]importedRemote, error) {
 	if strings.Contains(text, "RCLONE_ENCRYPT_V") {
 		return nil, failure.Usagef("the configuration is encrypted; use: rclone config show | godwit remote import -")
 	}
 	c := rcloneConfig{sections: map[string]map[string]string{}, readFile: readFile}
-	var all []imported
+	var all []importedRemote
 	var options map[string]string
 	for i, line := range strings.Split(text, "\n") {
 		line = strings.TrimSpace(line)
@@ -55,7 +55,7 @@ func parseRclone(text string, readFile func(name string) (string, error)) ([]imp
 			name := strings.TrimSpace(line[1 : len(line)-1])
 			if options = c.sections[name]; options == nil {
 				options = map[string]string{}
-				c.sections[name], all = options, append(all, imported{section: name})
+				c.sections[name], all = options, append(all, importedRemote{section: name})
 			}
 		case isOption && options != nil:
 			options[strings.TrimSpace(key)] = unquote(strings.TrimSpace(value))
@@ -80,7 +80,7 @@ func unquote(value string) string {
 	return value
 }
 
-func (c rcloneConfig) convert(out *imported) {
+func (c rcloneConfig) convert(out *importedRemote) {
 	s, err := c.section(out.section, 0)
 	name := strings.Trim(strings.Map(func(r rune) rune {
 		if chars.Only(string(r), "_-") {
@@ -101,8 +101,8 @@ func (c rcloneConfig) convert(out *imported) {
 	}
 }
 
-// section is a section that is being converted. Options that were used are removed.
-type section struct {
+// rcloneSection is a section that is being converted. Options that were used are removed.
+type rcloneSection struct {
 	options map[string]string
 	remote  *pb.Remote
 	notes   []string
@@ -113,8 +113,8 @@ type section struct {
 // maxAliases is how many aliases may follow each other.
 const maxAliases = 16
 
-func (c rcloneConfig) section(name string, aliases int) (*section, error) {
-	s := &section{options: maps.Clone(c.sections[name]), remote: &pb.Remote{}}
+func (c rcloneConfig) section(name string, aliases int) (*rcloneSection, error) {
+	s := &rcloneSection{options: maps.Clone(c.sections[name]), remote: &pb.Remote{}}
 	switch kind := s.take("type"); kind {
 	case "s3":
 		s.s3()
@@ -135,22 +135,22 @@ func (c rcloneConfig) section(name string, aliases int) (*section, error) {
 	default:
 		return nil, fmt.Errorf("godwit does not speak %.30q; 'rclone serve webdav' can provide access", kind)
 	}
-	maps.DeleteFunc(s.options, func(key, value string) bool { return value == "" || slices.Contains(irrelevant, key) })
+	maps.DeleteFunc(s.options, func(key, value string) bool { return value == "" || slices.Contains(irrelevantRcloneKeys, key) })
 	if len(s.options) > 0 {
 		s.notes = append(s.notes, "ignored options: "+strings.Join(slices.Sorted(maps.Keys(s.options)), ", "))
 	}
 	return s, s.err
 }
 
-// irrelevant are options that rclone writes automatically or that have no counterpart.
-var irrelevant = []string{"description", "shell_type", "md5sum_command", "sha1sum_command", "location_constraint", "no_check_bucket", "key_use_agent"}
+// irrelevantRcloneKeys are options that rclone writes automatically or that have no counterpart.
+var irrelevantRcloneKeys = []string{"description", "shell_type", "md5sum_command", "sha1sum_command", "location_constraint", "no_check_bucket", "key_use_agent"}
 
 // alias converts the target of an alias: a local path, or a path in another section.
-func (c rcloneConfig) alias(target string, aliases int) (*section, error) {
+func (c rcloneConfig) alias(target string, aliases int) (*rcloneSection, error) {
 	name, path, _ := strings.Cut(target, ":")
 	switch {
 	case strings.HasPrefix(target, "/"):
-		return &section{remote: &pb.Remote{Url: place.FileURL(strings.TrimSuffix(target, "/") + "/")}}, nil
+		return &rcloneSection{remote: &pb.Remote{Url: place.FileURL(strings.TrimSuffix(target, "/") + "/")}}, nil
 	case aliases > maxAliases:
 		return nil, errors.New("the alias leads in a circle")
 	case c.sections[name] == nil || name == target:
@@ -177,18 +177,18 @@ func (c rcloneConfig) alias(target string, aliases int) (*section, error) {
 	return s, nil
 }
 
-func (s *section) take(key string) string {
+func (s *rcloneSection) take(key string) string {
 	value := s.options[key]
 	delete(s.options, key)
 	return value
 }
 
-func (s *section) takeBool(key string) bool {
+func (s *rcloneSection) takeBool(key string) bool {
 	value, _ := strconv.ParseBool(s.take(key)) // rclone refuses other values
 	return value
 }
 
-func (s *section) skip(format string, args ...any) {
+func (s *rcloneSection) skip(format string, args ...any) {
 	if s.err == nil {
 		s.err = fmt.Errorf(format, args...)
 	}
@@ -196,7 +196,7 @@ func (s *section) skip(format string, args ...any) {
 
 // refuse marks the section as skipped if it sets any of the given options. They cannot simply be
 // ignored, because godwit would then access something different from what rclone accesses.
-func (s *section) refuse(keys ...string) {
+func (s *rcloneSection) refuse(keys ...string) {
 	for _, key := range keys {
 		if value := s.take(key); value != "" && value != "false" {
 			s.skip("godwit does not support the option %s", key)
@@ -204,7 +204,7 @@ func (s *section) refuse(keys ...string) {
 	}
 }
 
-func (s *section) s3() {
+func (s *rcloneSection) s3() {
 	s.refuse("sse_customer_key", "sse_customer_key_base64", "v2_auth", "role_arn", "version_at", "shared_credentials_file")
 	settings := &pb.S3Settings{Endpoint: s.take("endpoint"), Region: s.take("region"), RequesterPays: s.takeBool("requester_pays")}
 	s.remote.Url, s.remote.S3 = place.ObjectURL(""), settings
@@ -243,7 +243,7 @@ func (s *section) s3() {
 }
 
 // server returns the host of a section with its port, or else with a default port, which may be "".
-func (s *section) server(defaultPort string) string {
+func (s *rcloneSection) server(defaultPort string) string {
 	host, port := strings.Trim(s.take("host"), "[]"), cmp.Or(s.take("port"), defaultPort)
 	if host == "" {
 		s.skip("the section has no host")
@@ -252,7 +252,7 @@ func (s *section) server(defaultPort string) string {
 }
 
 // login sets the user and the password.
-func (s *section) login() {
+func (s *rcloneSection) login() {
 	s.remote.User = cmp.Or(s.take("user"), s.remote.GetUser())
 	if obscured := s.take("pass"); obscured != "" {
 		password, ok := reveal(obscured)
@@ -263,7 +263,7 @@ func (s *section) login() {
 	}
 }
 
-func (s *section) sftp(readFile func(string) (string, error)) {
+func (s *rcloneSection) sftp(readFile func(string) (string, error)) {
 	s.refuse("ssh", "socks_proxy", "http_proxy")
 	s.remote.Url = "sftp://" + s.server("") + "/~/"
 	s.notes = append(s.notes, "the host key must be in known_hosts, or be set with 'godwit remote set --host-key'")
@@ -292,7 +292,7 @@ func checkPrivateKey(key string) error {
 	return nil
 }
 
-func (s *section) ftp() {
+func (s *rcloneSection) ftp() {
 	s.refuse("socks_proxy", "http_proxy")
 	switch implicit, explicit := s.takeBool("tls"), s.takeBool("explicit_tls"); {
 	case implicit:
@@ -305,7 +305,7 @@ func (s *section) ftp() {
 	s.login()
 }
 
-func (s *section) web() {
+func (s *rcloneSection) web() {
 	url, userinfo := place.CutLogin(s.take("url"))
 	if !place.SchemeOf(url).TakesHTTPOptions() {
 		s.skip("the section has no http:// or https:// URL")
@@ -316,7 +316,7 @@ func (s *section) web() {
 	}
 }
 
-func (s *section) webdav() {
+func (s *rcloneSection) webdav() {
 	s.refuse("bearer_token_command", "unix_socket")
 	if strings.HasPrefix(s.take("vendor"), "sharepoint") {
 		s.skip("godwit does not support the login of SharePoint")

@@ -209,7 +209,7 @@ func writeBundle(w io.Writer, m certs.Bundle) {
 		whose = " for " + strings.Join(m.Hosts, ", ")
 	}
 	fmt.Fprintf(w, "%s%s, valid until %s\n", terminal.Printable(m.Folder), terminal.Printable(whose), m.NotAfter.UTC().Format(time.DateOnly))
-	tb := &terminal.Table{}
+	tb := &terminal.TextTable{}
 	for _, f := range m.Files {
 		tb.Add("", f.Name, f.Description)
 	}

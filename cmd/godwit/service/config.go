@@ -95,7 +95,7 @@ func keepSetFlags(flags *pflag.FlagSet, load func() error) error {
 		return err
 	}
 	for f, values := range set {
-		if err := option.Assign(f, values); err != nil {
+		if err := option.AssignFlag(f, values); err != nil {
 			return err
 		}
 	}

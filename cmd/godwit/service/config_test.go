@@ -63,7 +63,7 @@ func TestEveryKeyWorksEverywhere(t *testing.T) {
 		if err := os.WriteFile(file, []byte(f.Name+": "+value+"\n"), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		byFlag, byVariable := configured(args, nil), configured(nil, map[string]string{option.Variable(f.Name): value})
+		byFlag, byVariable := configured(args, nil), configured(nil, map[string]string{option.EnvVariable(f.Name): value})
 		byFile := configured(nil, map[string]string{"GODWIT_CONFIG": file})
 		if reflect.DeepEqual(byFlag, configured(nil, nil)) {
 			t.Errorf("--%s changes nothing", f.Name)

@@ -79,7 +79,7 @@ func writeCheck(a *cli.App, w io.Writer, r maintenance.Report) {
 	for _, f := range r.Findings {
 		size, detail := "", f.Detail
 		if f.Size > 0 {
-			size = terminal.Bytes(f.Size)
+			size = terminal.HumanBytes(f.Size)
 		}
 		if f.Removed {
 			detail = "deleted: " + detail

@@ -108,12 +108,12 @@ func tokenSource(file string) (func(context.Context) (string, error), error) {
 	if file == "" {
 		return nil, nil
 	}
-	first, err := option.Secret("--api-token-file", file)
+	first, err := option.ReadSecret("--api-token-file", file)
 	var last atomic.Pointer[string]
 	last.Store(&first)
 	return func(context.Context) (string, error) {
 		if info, err := os.Stat(file); err == nil && info.Mode().IsRegular() {
-			if token, err := option.Secret("--api-token-file", file); err == nil && token != "" {
+			if token, err := option.ReadSecret("--api-token-file", file); err == nil && token != "" {
 				last.Store(&token)
 			}
 		}

@@ -55,7 +55,7 @@ func (t *Target) AddServers(cmd *cobra.Command) {
 // checkNamespace rejects --namespace without a server, partly because -n means something else in
 // curl, wget and rsync. A namespace from the environment variable is not an error.
 func (t *Target) checkNamespace(a *cli.App) error {
-	variable, _ := a.Lookup(option.Variable("namespace"))
+	variable, _ := a.Lookup(option.EnvVariable("namespace"))
 	switch {
 	case t.namespace == "":
 	case len(t.Servers) > 0:
@@ -95,7 +95,7 @@ func (t *Target) tlsConfig() (*tls.Config, error) {
 		return nil, nil
 	}
 	cfg := &tls.Config{MinVersion: tls.VersionTLS12}
-	authorities, err := option.Authorities("--tls-ca", t.CAFile)
+	authorities, err := option.ReadAuthorities("--tls-ca", t.CAFile)
 	if err != nil {
 		return nil, err
 	}
@@ -103,7 +103,7 @@ func (t *Target) tlsConfig() (*tls.Config, error) {
 		cfg.RootCAs = x509.NewCertPool()
 		cfg.RootCAs.AppendCertsFromPEM([]byte(authorities))
 	}
-	certificate, key, err := option.KeyPair("--tls-cert", t.CertFile, "--tls-key", t.keyFile)
+	certificate, key, err := option.ReadKeyPair("--tls-cert", t.CertFile, "--tls-key", t.keyFile)
 	if err != nil || certificate == "" {
 		return cfg, err
 	}

@@ -1,5 +1,3 @@
-// Package sets has the commands for several transfers that belong together: groups,
-// completion groups with their tasks, and warm sets.
 package sets
 
 import (
@@ -73,7 +71,7 @@ func newCompletionLs(a *cli.App) *cobra.Command {
 		Example: `  godwit completion ls --status open,enabled`,
 		Args:    cli.Arguments(0, 0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			wanted, err := option.Statuses[pb.CompletionGroup_Status](pb.CompletionGroup_Status_value, words)
+			wanted, err := option.ParseStatuses[pb.CompletionGroup_Status](pb.CompletionGroup_Status_value, words)
 			if err != nil {
 				return err
 			}

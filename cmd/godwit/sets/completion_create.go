@@ -104,7 +104,7 @@ func (c *completionCommand) request(args []string, now time.Time) (*pb.Completio
 		g.StartOnEnable = &no
 	}
 	var err error
-	if g.Labels, err = option.Labels(c.labels); err != nil {
+	if g.Labels, err = option.ParseLabels(c.labels); err != nil {
 		return nil, err
 	}
 	if g.Deadline, err = parseDeadline(c.deadline, now); err != nil {
@@ -117,7 +117,7 @@ func (c *completionCommand) request(args []string, now time.Time) (*pb.Completio
 		}
 		g.AutoEnableAfter = durationpb.New(after)
 	}
-	if g.Notifications, err = option.Notifications(c.notify); err != nil {
+	if g.Notifications, err = option.ParseNotifications(c.notify); err != nil {
 		return nil, err
 	}
 	return g, c.addTask(g)

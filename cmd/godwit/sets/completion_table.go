@@ -51,7 +51,7 @@ func completionStatusLine(g *pb.CompletionGroup) string {
 	if task != "" {
 		task = "task " + task
 	}
-	return terminal.List(terminal.Lowered(g.GetStatus()), terminal.Counted(int(m.GetTotal()), "member", "members"),
+	return terminal.JoinParts(terminal.Lowered(g.GetStatus()), terminal.Counted(int(m.GetTotal()), "member", "members"),
 		terminal.CountedIf(int(m.GetCompleted()), "completed"), terminal.CountedIf(int(m.GetFailed()), "failed"),
 		terminal.CountedIf(int(m.GetCanceled()), "canceled"), task, progress.ErrorText(g.GetError()))
 }
@@ -72,7 +72,7 @@ func completionDetails(w io.Writer, g *pb.CompletionGroup) {
 		{"deadline", terminal.Stamp(g.GetDeadline())},
 		{"auto enable", autoEnableText(g)},
 		{"parent", g.GetParent()},
-		{"labels", terminal.Labels(g.GetLabels())},
+		{"labels", terminal.JoinLabels(g.GetLabels())},
 		{"created", terminal.Stamp(g.GetCreateTime())},
 		{"enabled", terminal.Stamp(g.GetEnableTime())},
 		{"finished", terminal.Stamp(g.GetFinishTime())},
@@ -81,7 +81,7 @@ func completionDetails(w io.Writer, g *pb.CompletionGroup) {
 	for _, n := range g.GetNotifications() {
 		rows = append(rows, [2]string{"notifies", n.GetChannel() + ":" + n.GetSuccess() + "|" + n.GetFailure()})
 	}
-	terminal.Properties(w, rows)
+	terminal.PrintProperties(w, rows)
 }
 
 func policyText(g *pb.CompletionGroup) string {

@@ -17,8 +17,8 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// waitCommand is one invocation of completion wait.
-type waitCommand struct {
+// completionWaitCommand is one invocation of completion wait.
+type completionWaitCommand struct {
 	a       *cli.App
 	target  session.Target
 	quiet   cli.Verbosity
@@ -26,7 +26,7 @@ type waitCommand struct {
 }
 
 func newCompletionWait(a *cli.App) *cobra.Command {
-	c := &waitCommand{a: a}
+	c := &completionWaitCommand{a: a}
 	cmd := &cobra.Command{
 		Use:   "wait ID",
 		Short: "Wait until a completion group and its task have ended",
@@ -50,7 +50,7 @@ and 10 if --timeout expired first.`,
 	return cmd
 }
 
-func (c *waitCommand) run(ctx context.Context, s *session.Session, id string) error {
+func (c *completionWaitCommand) run(ctx context.Context, s *session.Session, id string) error {
 	last, err := s.WaitCompletionGroup(ctx, id, c.progress())
 	if err != nil {
 		c.printNextSteps(s, id, err)
@@ -63,7 +63,7 @@ func (c *waitCommand) run(ctx context.Context, s *session.Session, id string) er
 }
 
 // progress writes a line on standard error when something has changed.
-func (c *waitCommand) progress() func(*pb.CompletionGroup) {
+func (c *completionWaitCommand) progress() func(*pb.CompletionGroup) {
 	if c.quiet.Quiet || c.quiet.NoProgress {
 		return nil
 	}
@@ -93,7 +93,7 @@ func groupError(g *pb.CompletionGroup) error {
 }
 
 // printNextSteps prints how to wait again, after the command was interrupted.
-func (c *waitCommand) printNextSteps(s *session.Session, id string, err error) {
+func (c *completionWaitCommand) printNextSteps(s *session.Session, id string, err error) {
 	if s.Embedded() || !cli.StoppedWaiting(err) || c.quiet.Quiet || c.a.Format == cli.JSON {
 		return
 	}

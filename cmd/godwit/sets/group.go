@@ -77,7 +77,7 @@ group that does not exist, the group is created with the default settings.`,
   godwit group create mirrors --limit 4 --label team=web`,
 		Args: cli.Arguments(1, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			pairs, err := option.Labels(labels)
+			pairs, err := option.ParseLabels(labels)
 			if err != nil {
 				return err
 			}

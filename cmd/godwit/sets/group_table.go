@@ -11,7 +11,7 @@ import (
 )
 
 func groupTable(w io.Writer, groups []*pb.Group, now time.Time) {
-	tb := &terminal.Table{}
+	tb := &terminal.TextTable{}
 	tb.Add("NAME", "BEHAVIOR", "LIMIT", "RUNNING", "QUEUED", "PAUSED", "AGE")
 	for _, g := range groups {
 		m := g.GetMembers()
@@ -55,7 +55,7 @@ func groupDetails(w io.Writer, g *pb.Group) {
 		{"behavior", behaviorText(g)},
 		{"limit", limitText(g)},
 		{"members", memberText(g.GetMembers())},
-		{"labels", terminal.Labels(g.GetLabels())},
+		{"labels", terminal.JoinLabels(g.GetLabels())},
 		{"created", terminal.Stamp(g.GetCreateTime())},
 		{"updated", terminal.Stamp(g.GetUpdateTime())},
 		{"etag", g.GetEtag()},
@@ -63,7 +63,7 @@ func groupDetails(w io.Writer, g *pb.Group) {
 	for i, id := range g.GetMembers().GetOrder() {
 		rows = append(rows, [2]string{fmt.Sprint(i + 1), id})
 	}
-	terminal.Properties(w, rows)
+	terminal.PrintProperties(w, rows)
 }
 
 // printGroup prints the state of a group.
@@ -73,6 +73,6 @@ func printGroup(a *cli.App, g *pb.Group) error {
 		if g.GetLimit() > 0 && g.GetBehavior() != pb.Group_SERIALIZED {
 			limit = "limit " + limitText(g)
 		}
-		fmt.Fprintf(w, "%s %s\n", terminal.Printable(g.GetName()), terminal.List(behaviorText(g), limit, memberText(g.GetMembers())))
+		fmt.Fprintf(w, "%s %s\n", terminal.Printable(g.GetName()), terminal.JoinParts(behaviorText(g), limit, memberText(g.GetMembers())))
 	})
 }

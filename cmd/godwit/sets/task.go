@@ -99,7 +99,7 @@ func newTaskLs(a *cli.App) *cobra.Command {
 		Example: `  godwit task ls --status pending,dead-letter`,
 		Args:    cli.Arguments(0, 0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			wanted, err := option.Statuses[pb.Task_Status](pb.Task_Status_value, words)
+			wanted, err := option.ParseStatuses[pb.Task_Status](pb.Task_Status_value, words)
 			if err != nil {
 				return err
 			}
@@ -137,7 +137,7 @@ func taskStatusLine(t *pb.Task, now time.Time) string {
 	if next := t.GetNextAttemptTime(); next != nil && next.AsTime().After(now) {
 		retry = "next try in " + terminal.ShortDuration(next.AsTime().Sub(now))
 	}
-	return terminal.List(terminal.Lowered(t.GetStatus()), progress.ErrorText(t.GetError()), retry)
+	return terminal.JoinParts(terminal.Lowered(t.GetStatus()), progress.ErrorText(t.GetError()), retry)
 }
 
 // taskDetails describes a task in full, its last attempts at the end.
@@ -161,7 +161,7 @@ func taskDetails(w io.Writer, t *pb.Task, now time.Time) {
 			rows = append(rows, [2]string{"output", attempt.GetOutput()})
 		}
 	}
-	terminal.Properties(w, rows)
+	terminal.PrintProperties(w, rows)
 }
 
 func attemptText(a *pb.TaskAttempt) string {

@@ -37,7 +37,7 @@ func readTransfer(file string, stdin io.Reader) (*pb.Transfer, error) {
 	case err != nil:
 		return nil, failure.Unreadable("--submit", err)
 	case len(text) > maxTemplate:
-		return nil, failure.Usagef("--submit: the file has more than %s", terminal.Bytes(maxTemplate))
+		return nil, failure.Usagef("--submit: the file has more than %s", terminal.HumanBytes(maxTemplate))
 	}
 	t, err := parseTransfer(text)
 	if err != nil {

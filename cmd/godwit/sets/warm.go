@@ -59,7 +59,7 @@ func newWarmRun(a *cli.App) *cobra.Command {
 			if err := printWarmSet(a, found); err != nil || !wait {
 				return err
 			}
-			return runError(found)
+			return warmError(found)
 		},
 	})
 	cmd.Flags().BoolVar(&wait, "wait", false, "wait until the run has ended; the exit code is 7 if a download failed")
@@ -198,16 +198,16 @@ func (f *warmFlags) request(name string) (*pb.WarmSet, error) {
 		CostPolicy: option.Enum[pb.CostClass_CostPolicy](pb.CostClass_CostPolicy_value, f.cost),
 	}
 	set := &pb.WarmSet{Name: name, Download: download, Cron: f.cron, MaxItems: f.items, MaxBytes: int64(f.bytes), Keep: f.keep}
-	if download.Headers, err = option.Headers(f.headers); err != nil {
+	if download.Headers, err = option.ParseHeaders(f.headers); err != nil {
 		return nil, err
 	}
 	if place.SchemeOf(from.GetUrl()).IsRemote() || from.GetRemote() != "" {
 		bare, userinfo := place.CutLogin(from.GetUrl())
 		from.Url, download.Source, download.Headers = bare, from, login.Add(download.GetHeaders(), userinfo)
-	} else if set.Manifest, err = readList(f.manifest); err != nil {
+	} else if set.Manifest, err = readWarmList(f.manifest); err != nil {
 		return nil, err
 	}
-	if download.Labels, err = option.Labels(f.labels); err != nil {
+	if download.Labels, err = option.ParseLabels(f.labels); err != nil {
 		return nil, err
 	}
 	if f.every != "" {
@@ -227,14 +227,14 @@ func (f *warmFlags) completion() (*pb.CompletionGroup, error) {
 	c := completionCommand{webhook: hook, exec: f.exec}
 	g := &pb.CompletionGroup{Exec: f.exec}
 	var err error
-	if g.Notifications, err = option.Notifications(f.notify); err != nil {
+	if g.Notifications, err = option.ParseNotifications(f.notify); err != nil {
 		return nil, err
 	}
 	return g, c.addTask(g)
 }
 
-// readList reads a local list.
-func readList(name string) ([]byte, error) {
+// readWarmList reads a local list.
+func readWarmList(name string) ([]byte, error) {
 	file, err := os.Open(name)
 	if err != nil {
 		return nil, failure.Unreadable("--manifest", err)

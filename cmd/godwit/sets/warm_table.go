@@ -18,7 +18,7 @@ import (
 var warmOutcomes = []string{"new", "unchanged", "failed", "skipped", "pending"}
 
 func warmTable(w io.Writer, sets []*pb.WarmSet, now time.Time) {
-	tb := &terminal.Table{}
+	tb := &terminal.TextTable{}
 	tb.Add("NAME", "STATUS", "NEW", "UNCHANGED", "FAILED", "LAST SUCCESS", "NEXT RUN")
 	for _, s := range sets {
 		success := terminal.Age(s.GetSuccessTime(), now)
@@ -50,7 +50,7 @@ func warmStatusLine(s *pb.WarmSet) string {
 		parts = append(parts, terminal.CountedIf(int(s.GetCounts()[word]), word))
 	}
 	parts = append(parts, terminal.CountedIf(int(s.GetLeftOut()), "beyond --max-items"), progress.ErrorText(s.GetError()))
-	return terminal.List(parts...)
+	return terminal.JoinParts(parts...)
 }
 
 // warmDetails describes a set and the state of each URL.
@@ -63,7 +63,7 @@ func warmDetails(a *cli.App, w io.Writer, s *pb.WarmSet) {
 	if s.GetEvery() != nil {
 		when = "every " + terminal.ShortDuration(s.GetEvery().AsDuration())
 	}
-	terminal.Properties(w, [][2]string{
+	terminal.PrintProperties(w, [][2]string{
 		{"name", s.GetName()},
 		{"status", warmStatusLine(s)},
 		{"list", source},
@@ -88,7 +88,7 @@ func warmDetails(a *cli.App, w io.Writer, s *pb.WarmSet) {
 			outcome = terminal.Lowered(item.GetOutcome())
 		}
 		if item.GetDestination() != "" {
-			size = terminal.Bytes(item.GetSize())
+			size = terminal.HumanBytes(item.GetSize())
 		}
 		tb.Add(outcome, size, item.GetUrl(), terminal.OrDash(item.GetDestination()), cmp.Or(progress.ErrorText(item.GetError()), progress.WarningText(item.GetWarnings())))
 	}
@@ -108,8 +108,8 @@ func printWarmSet(a *cli.App, s *pb.WarmSet) error {
 	return a.Print(s, func(w io.Writer) { fmt.Fprintf(w, "%s %s\n", terminal.Printable(s.GetName()), warmStatusLine(s)) })
 }
 
-// runError returns the error for a run with failures.
-func runError(s *pb.WarmSet) error {
+// warmError returns the error for a run with failures.
+func warmError(s *pb.WarmSet) error {
 	if why := progress.ErrorText(s.GetError()); why != "" {
 		return &failure.Error{Code: failure.CodeSomeFailed, Message: "the list was not read: " + why}
 	}

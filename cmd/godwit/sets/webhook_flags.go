@@ -38,7 +38,7 @@ func (f *webhookFlags) message() (*pb.Webhook, error) {
 	if f.summary {
 		hook.Summary = &f.summary
 	}
-	headers, err := option.Headers(f.headers)
+	headers, err := option.ParseHeaders(f.headers)
 	if err != nil {
 		return nil, err
 	}
@@ -54,7 +54,7 @@ func (f *webhookFlags) message() (*pb.Webhook, error) {
 		return hook, nil
 	}
 	// An empty file is an error, not a request to generate a secret.
-	hook.Secret, err = option.Secret("--webhook-secret-file", f.secretFile)
+	hook.Secret, err = option.ReadSecret("--webhook-secret-file", f.secretFile)
 	if err == nil && hook.GetSecret() == "" {
 		err = failure.Usagef("--webhook-secret-file: the file is empty")
 	}

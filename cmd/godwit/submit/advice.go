@@ -64,7 +64,7 @@ func shownPlace(e *pb.Endpoint) string {
 	if e.GetUrl() == "" {
 		return ""
 	}
-	return address.Printable(place.ShownLocation(e.GetUrl()))
+	return address.ShownPlace(place.ShownLocation(e.GetUrl()))
 }
 
 // withSubject puts a URL or path before a message that does not contain it yet.

@@ -55,7 +55,7 @@ func (j *Job) Many(ctx context.Context, s *session.Session, all []*pb.Transfer) 
 		outcomes[i] = &outcome{want: want}
 	}
 	started := time.Now()
-	d := j.App.NewDisplay(j.Quiet, len(outcomes))
+	d := cli.NewDisplay(j.App, j.Quiet, len(outcomes))
 	b := &batch{
 		s: s, d: d, q: acquirer{s: s, note: d.Note, start: !j.noStart, derivedID: true, onlyNewer: j.OnlyNewer, continueFile: j.ContinueFile},
 		wait: !j.detach && !j.noStart, maxListed: len(outcomes),
@@ -215,7 +215,7 @@ func (j *Job) report(ctx context.Context, s *session.Session, all []*outcome, el
 	for _, o := range all {
 		if o.last != nil {
 			list.Transfers = append(list.Transfers, o.last)
-			j.printWarnings(address.Printable(o.last.GetDestination().GetUrl()), o.last)
+			j.printWarnings(address.ShownPlace(o.last.GetDestination().GetUrl()), o.last)
 		}
 		if o.failure() != nil {
 			failed = append(failed, o)

@@ -132,7 +132,7 @@ func (q *acquirer) continueLast(ctx context.Context, last, want *pb.Transfer) (f
 		return acquired{}, false, &failure.Error{
 			Code: string(errcode.DestBusy), Err: err,
 			Advice:  fmt.Sprintf("To follow it: godwit transfer watch %s; to resume with these options: godwit transfer pause %[1]s, then this command again.", terminal.Quote(last.GetId())),
-			Message: fmt.Sprintf("transfer %s writes to %s now, with other options", last.GetId(), address.Printable(last.GetDestination().GetUrl())),
+			Message: fmt.Sprintf("transfer %s writes to %s now, with other options", last.GetId(), address.ShownPlace(last.GetDestination().GetUrl())),
 		}
 	}
 	if err != nil {
@@ -190,7 +190,7 @@ func checkDestinationFree(s *session.Session, want *pb.Transfer) error {
 	if _, err := os.Lstat(path); err != nil {
 		return nil
 	}
-	return &failure.Error{Code: string(errcode.DestExists), Message: address.Printable(path) + " exists"}
+	return &failure.Error{Code: string(errcode.DestExists), Message: address.ShownPlace(path) + " exists"}
 }
 
 // continueExistingFile lets a new download resume from the file that another program has left at

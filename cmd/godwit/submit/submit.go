@@ -95,7 +95,7 @@ func (j *Job) One(ctx context.Context, s *session.Session, want *pb.Transfer) er
 	if j.detach || j.noStart {
 		return j.printID(found.t)
 	}
-	d := j.App.NewDisplay(j.Quiet, 1)
+	d := cli.NewDisplay(j.App, j.Quiet, 1)
 	before := progress.Position(found.t)
 	last, err := followOne(ctx, s, found, d)
 	d.Close()
@@ -157,7 +157,7 @@ func (j *Job) printWarnings(name string, t *pb.Transfer) {
 // printAnswerHint prints how to read the response to an upload.
 func (j *Job) printAnswerHint(w io.Writer, t *pb.Transfer) {
 	if n := t.GetResponse().GetBodyBytes(); n > 0 && t.GetDirection() == pb.Transfer_UPLOAD {
-		fmt.Fprintf(w, "The response has %s: %s\n", terminal.Bytes(n), terminal.QuoteAll(j.command("cat", t.GetId())))
+		fmt.Fprintf(w, "The response has %s: %s\n", terminal.HumanBytes(n), terminal.QuoteAll(j.command("cat", t.GetId())))
 	}
 }
 

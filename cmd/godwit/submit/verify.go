@@ -45,7 +45,7 @@ func verifySize(s *session.Session, t, want *pb.Transfer) error {
 	}
 	return &failure.Error{
 		Code: string(code), Advice: "Correct the size in the list, or remove the file.",
-		Message: fmt.Sprintf("%s exists and has %d bytes, but %d were expected", address.Printable(want.GetDestination().GetUrl()), size, want.GetExpectedSize()),
+		Message: fmt.Sprintf("%s exists and has %d bytes, but %d were expected", address.ShownPlace(want.GetDestination().GetUrl()), size, want.GetExpectedSize()),
 	}
 }
 
@@ -70,7 +70,7 @@ func verifyChecksums(ctx context.Context, s *session.Session, t, want *pb.Transf
 		if found != declared {
 			return &failure.Error{
 				Code: string(errcode.Mismatch), Advice: "To download the file again, add --if-exists overwrite.",
-				Message: address.Printable(want.GetDestination().GetUrl()) + " exists, but does not have the expected checksum",
+				Message: address.ShownPlace(want.GetDestination().GetUrl()) + " exists, but does not have the expected checksum",
 			}
 		}
 	}

@@ -1,4 +1,3 @@
-// Package syncs has the commands for syncs that exist, and follows a run to its end.
 package syncs
 
 import (
@@ -20,8 +19,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// pauseTimeout is how long an interrupted command tries to pause its run.
-const pauseTimeout = 5 * time.Second
+// syncPauseTimeout is how long an interrupted command tries to pause its run.
+const syncPauseTimeout = 5 * time.Second
 
 // A command without a server reads the task of its run every taskPoll, for at most taskTimeout.
 const (
@@ -29,9 +28,9 @@ const (
 	taskTimeout = 40 * time.Second
 )
 
-// Run creates a sync or replaces its settings, requests a run, follows that run unless the
+// RunSync creates a sync or replaces its settings, requests a run, follows that run unless the
 // command is detached, and prints the result. The error gives the exit code of the run.
-func Run(ctx context.Context, j *submit.Job, s *session.Session, want *pb.Sync) error {
+func RunSync(ctx context.Context, j *submit.Job, s *session.Session, want *pb.Sync) error {
 	m, err := s.CreateSync(ctx, &pb.CreateSyncRequest{Sync: want, Replace: true, Run: true})
 	if err != nil {
 		return err
@@ -45,12 +44,18 @@ func Run(ctx context.Context, j *submit.Job, s *session.Session, want *pb.Sync) 
 	if m.GetProgress().GetFilesTotal() > 0 && !m.GetDryRun() {
 		j.App.Warn("the server has an earlier version and resumes an unfinished run: changes since its listing are copied by the next run")
 	}
-	return follower{Job: j, s: s, works: true, again: terminal.SameCommand(j.App.Args), listsFiles: len(want.GetFilter().GetFiles()) > 0}.finish(ctx, m)
+	return syncFollower{Job: j, s: s, works: true, again: terminal.SameCommand(j.App.Args), listsFiles: len(want.GetFilter().GetFiles()) > 0}.finish(ctx, m)
 }
 
-// Result returns the error of a command that runs or follows a sync. The exit code 5 of such a command
+// FollowSync follows the run of m to its end and prints the result. If works is set and there is no
+// server, the command keeps the run going.
+func FollowSync(ctx context.Context, j *submit.Job, s *session.Session, m *pb.Sync, works bool) error {
+	return syncFollower{Job: j, s: s, works: works}.finish(ctx, m)
+}
+
+// SyncResult returns the error of a command that runs or follows a sync. The exit code 5 of such a command
 // promises that everything was copied, so other conflicts get the exit code of a failure.
-func Result(err error) error {
+func SyncResult(err error) error {
 	if err == nil {
 		return nil
 	}
@@ -61,8 +66,8 @@ func Result(err error) error {
 	return err
 }
 
-// follower follows one run.
-type follower struct {
+// syncFollower follows one run.
+type syncFollower struct {
 	*submit.Job
 	s *session.Session
 	// works reports that, without a server, this command keeps the run going.
@@ -74,7 +79,7 @@ type follower struct {
 }
 
 // finish waits for the end of the run of m, and prints the result.
-func (f follower) finish(ctx context.Context, m *pb.Sync) error {
+func (f syncFollower) finish(ctx context.Context, m *pb.Sync) error {
 	if f.Detached() {
 		return f.App.Print(m, func(w io.Writer) { fmt.Fprintln(w, terminal.Printable(m.GetName())) })
 	}
@@ -105,15 +110,15 @@ func (f follower) finish(ctx context.Context, m *pb.Sync) error {
 	}
 	if f.App.Format == cli.Table {
 		if last.GetDryRun() && !client.SyncActive(last) && last.GetError() == nil && !f.Quiet.Quiet {
-			if err := printEntries(f.App, f.s.SyncRunEntries(ctx, m.GetName(), last.GetRun(), changes...)); err != nil {
+			if err := PrintSyncEntries(f.App, f.s.SyncRunEntries(ctx, m.GetName(), last.GetRun(), syncChanges...)); err != nil {
 				return err
 			}
 		}
-		printFailures(f.App.Stderr, last)
+		PrintSyncFailures(f.App.Stderr, last)
 	}
 	if err := f.App.Print(last, func(w io.Writer) {
 		if !f.Quiet.Quiet && (last.GetError() == nil || last.GetProgress().GetFilesTotal() > 0) {
-			fmt.Fprintln(w, summary(last)+otherCounts(last.GetCounts()))
+			fmt.Fprintln(w, SyncSummary(last)+OtherSyncCounts(last.GetCounts()))
 		}
 	}); err != nil {
 		return err
@@ -122,7 +127,7 @@ func (f follower) finish(ctx context.Context, m *pb.Sync) error {
 }
 
 // awaitTask keeps the embedded node running until the task of a run has had its first attempt.
-func (f follower) awaitTask(ctx context.Context, id string) {
+func (f syncFollower) awaitTask(ctx context.Context, id string) {
 	ctx, cancel := context.WithTimeout(ctx, taskTimeout)
 	defer cancel()
 	why := "no response"
@@ -143,12 +148,12 @@ func (f follower) awaitTask(ctx context.Context, id string) {
 	f.App.Warn("the webhook was not delivered: " + why + "; see 'godwit task show " + id + "'")
 }
 
-// changes are the outcomes that change the destination.
-var changes = []pb.SyncEntry_Outcome{pb.SyncEntry_NEW, pb.SyncEntry_CHANGED, pb.SyncEntry_REPAIRED, pb.SyncEntry_DELETED}
+// syncChanges are the outcomes that change the destination.
+var syncChanges = []pb.SyncEntry_Outcome{pb.SyncEntry_NEW, pb.SyncEntry_CHANGED, pb.SyncEntry_REPAIRED, pb.SyncEntry_DELETED}
 
 // follow shows progress until the run of m has ended, or cannot proceed without the user. It also
 // returns the runs that had to end first.
-func (f follower) follow(ctx context.Context, m *pb.Sync) (last *pb.Sync, earlier []*pb.Sync, err error) {
+func (f syncFollower) follow(ctx context.Context, m *pb.Sync) (last *pb.Sync, earlier []*pb.Sync, err error) {
 	run := cmp.Or(m.GetEarlierRun(), m.GetRun())
 	for {
 		if run != m.GetRun() && !f.Quiet.Quiet && f.App.Format == cli.Table {
@@ -174,12 +179,12 @@ func (f follower) follow(ctx context.Context, m *pb.Sync) (last *pb.Sync, earlie
 
 // orphaned reports whether this command must resume a run, because the process that ran the node has
 // ended.
-func (f follower) orphaned(m *pb.Sync) bool {
+func (f syncFollower) orphaned(m *pb.Sync) bool {
 	return m.GetStatus() == pb.Sync_PAUSED && !m.GetPaused() && m.GetError() == nil && f.s.Embedded() && f.works
 }
 
 // watch shows the progress of one run until it has ended, or waits for a command.
-func (f follower) watch(ctx context.Context, name string, run int32) (last *pb.Sync, _ error) {
+func (f syncFollower) watch(ctx context.Context, name string, run int32) (last *pb.Sync, _ error) {
 	out := f.App.Stderr
 	if f.Quiet.Quiet || f.Quiet.NoProgress {
 		out = io.Discard
@@ -203,12 +208,12 @@ func (f follower) watch(ctx context.Context, name string, run int32) (last *pb.S
 }
 
 // leave ends the work of an interrupted command, and says how to resume.
-func (f follower) leave(ctx context.Context, name string) {
+func (f syncFollower) leave(ctx context.Context, name string) {
 	hint := "The sync continues. To watch it: " + f.command("watch", name)
 	if f.s.Embedded() && f.works {
 		hint = "The sync is paused. To resume: " + f.resumeCommand(name)
 		if !f.s.Hosting() { // otherwise the run stops with the node
-			ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), pauseTimeout)
+			ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), syncPauseTimeout)
 			defer cancel()
 			_, _ = f.s.PauseSync(ctx, name) // the run may have ended
 		}
@@ -218,22 +223,22 @@ func (f follower) leave(ctx context.Context, name string) {
 	}
 }
 
-func (f follower) resumeCommand(name string) string {
+func (f syncFollower) resumeCommand(name string) string {
 	if f.again != "" {
 		return f.again
 	}
 	return f.command("resume", name)
 }
 
-func (f follower) command(words ...string) string { return Command(&f.Target, words...) }
+func (f syncFollower) command(words ...string) string { return SyncCommandLine(&f.Target, words...) }
 
-// Command returns a godwit sync command line for the records of a target.
-func Command(t *session.Target, words ...string) string {
+// SyncCommandLine returns a godwit sync command line for the records of a target.
+func SyncCommandLine(t *session.Target, words ...string) string {
 	return terminal.QuoteAll(slices.Concat([]string{"godwit", "sync"}, words, t.Flags()))
 }
 
 // outcome returns the error for a run that has not completed.
-func (f follower) outcome(m *pb.Sync) error {
+func (f syncFollower) outcome(m *pb.Sync) error {
 	name := m.GetName()
 	switch m.GetStatus() {
 	case pb.Sync_COMPLETED:
@@ -246,7 +251,7 @@ func (f follower) outcome(m *pb.Sync) error {
 			Advice: "To list them: " + f.command("report", name, "--only", "deleted") + "\n  To delete the files: " + f.command("approve", name),
 		}
 	case pb.Sync_INCOMPLETE:
-		e := &failure.Error{Code: failure.CodeSomeFailed, Message: "the sync is incomplete: " + problems(m)}
+		e := &failure.Error{Code: failure.CodeSomeFailed, Message: "the sync is incomplete: " + syncProblems(m)}
 		if m.GetCounts().GetFailed() > 0 {
 			e.Advice = "To list the files: " + f.command("report", name, "--only", "failed")
 		}
@@ -255,15 +260,15 @@ func (f follower) outcome(m *pb.Sync) error {
 		return &failure.Error{Code: client.CodeCanceled, Message: "the run was canceled"}
 	}
 	if m.GetError() != nil {
-		return runError(m)
+		return syncError(m)
 	}
 	return &failure.Error{Code: string(errcode.State), Message: "the run is paused", Advice: "To resume: " + f.resumeCommand(name)}
 }
 
-// runError returns the error that has stopped a run as a whole.
-func runError(m *pb.Sync) error {
+// syncError returns the error that has stopped a run as a whole.
+func syncError(m *pb.Sync) error {
 	e := &failure.Error{Code: m.GetError().GetCode(), Message: m.GetError().GetMessage()}
-	switch source, _ := ends(m); errcode.Code(e.Code) {
+	switch source, _ := SyncEnds(m); errcode.Code(e.Code) {
 	case errcode.SourceMissing:
 		e.Message = source + ": " + e.Message
 	case errcode.NotFolder:
@@ -272,8 +277,8 @@ func runError(m *pb.Sync) error {
 	return e
 }
 
-// problems describes why a run is not complete.
-func problems(m *pb.Sync) string {
+// syncProblems describes why a run is not complete.
+func syncProblems(m *pb.Sync) string {
 	var failed, unlisted, kept string
 	if n := int(m.GetCounts().GetFailed()); n > 0 {
 		failed = terminal.Counted(n, "file", "files") + " failed"
@@ -284,5 +289,5 @@ func problems(m *pb.Sync) string {
 	if n := int(m.GetPendingDeletions()); n > 0 {
 		kept = terminal.Counted(n, "file was", "files were") + " not deleted"
 	}
-	return terminal.List(failed, unlisted, kept)
+	return terminal.JoinParts(failed, unlisted, kept)
 }

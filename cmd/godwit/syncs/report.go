@@ -2,34 +2,26 @@ package syncs
 
 import (
 	"context"
-	"encoding/csv"
 	"fmt"
-	"iter"
-	"strconv"
-	"strings"
 
 	"github.com/spf13/cobra"
 
 	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/failure"
 	"godwit/cmd/godwit/option"
-	"godwit/cmd/godwit/progress"
 	"godwit/cmd/godwit/session"
 	"godwit/cmd/godwit/terminal"
 	pb "godwit/protos/godwit/v1"
 )
 
-const (
-	formatCSV    = "csv"
-	outcomeWords = "new, changed, repaired, adopted, unchanged, deleted, skipped, vanished or failed"
-)
+const outcomeWords = "new, changed, repaired, adopted, unchanged, deleted, skipped, vanished or failed"
 
 // entriesCommand makes a command that prints entries of the sync in its argument.
 func entriesCommand(a *cli.App, cmd *cobra.Command, work func(context.Context, *session.Session, string) error) *cobra.Command {
 	var t session.Target
 	t.Add(cmd)
 	a.Format = cli.Table
-	option.AddWord(cmd, &a.Format, "output", "o", "format of the entries; json prints one object per line", cli.Table, cli.JSON, cli.YAML, formatCSV)
+	option.AddWord(cmd, &a.Format, "output", "o", "format of the entries; json prints one object per line", cli.Table, cli.JSON, cli.YAML, cli.CSV)
 	cmd.Args = cli.Arguments(1, 1)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		return t.With(cmd.Context(), a, func(s *session.Session) error { return work(cmd.Context(), s, args[0]) })
@@ -37,7 +29,7 @@ func entriesCommand(a *cli.App, cmd *cobra.Command, work func(context.Context, *
 	return cmd
 }
 
-func newReport(a *cli.App) *cobra.Command {
+func newSyncReport(a *cli.App) *cobra.Command {
 	var only []string
 	cmd := entriesCommand(a, &cobra.Command{
 		Use: "report NAME", Short: "List what the last run did with each file",
@@ -50,13 +42,13 @@ func newReport(a *cli.App) *cobra.Command {
 				return failure.Usagef("--only: %q is not one of %s", word, outcomeWords)
 			}
 		}
-		return printEntries(a, s.SyncEntries(ctx, name, outcomes...))
+		return PrintSyncEntries(a, s.SyncEntries(ctx, name, outcomes...))
 	})
 	cmd.Flags().StringSliceVar(&only, "only", nil, "list only these `outcomes`: "+outcomeWords)
 	return cmd
 }
 
-func newVerify(a *cli.App) *cobra.Command {
+func newSyncVerify(a *cli.App) *cobra.Command {
 	var content bool
 	cmd := entriesCommand(a, &cobra.Command{
 		Use: "verify NAME", Short: "Check that the destination still has what the sync has written",
@@ -65,7 +57,7 @@ changed. The source is not used. The exit code is 7 if a file differs; the next 
 		Example: "  godwit sync verify nightly --content",
 	}, func(ctx context.Context, s *session.Session, name string) error {
 		checked, differ, unread := 0, 0, 0
-		err := printEntries(a, func(yield func(*pb.SyncEntry, error) bool) {
+		err := PrintSyncEntries(a, func(yield func(*pb.SyncEntry, error) bool) {
 			for entry, err := range s.VerifySync(ctx, name, content) {
 				checked++
 				switch entry.GetOutcome() {
@@ -94,62 +86,4 @@ changed. The source is not used. The exit code is 7 if a file differs; the next 
 	})
 	cmd.Flags().BoolVar(&content, "content", false, "also read each file and compare its checksum")
 	return cmd
-}
-
-// printEntries writes entries as they arrive.
-func printEntries(a *cli.App, entries iter.Seq2[*pb.SyncEntry, error]) error {
-	return a.Stream(func(write func(string) error) error {
-		header := ""
-		if a.Format == formatCSV {
-			header = csvLine("path", "outcome", "pending", "size", "modTime", "etag", "crc64nvme", "errorCode", "errorMessage")
-		}
-		for entry, err := range entries {
-			switch {
-			case err != nil:
-			case a.Format == cli.JSON || a.Format == cli.YAML:
-				err = a.WriteItem(write, entry)
-			default:
-				err = write(header + entryLine(a.Format, entry))
-			}
-			if header = ""; err != nil {
-				return err
-			}
-		}
-		return write(header)
-	})
-}
-
-func entryLine(format string, e *pb.SyncEntry) string {
-	outcome := terminal.Lowered(e.GetOutcome())
-	if format == formatCSV {
-		return csvLine(csvText(e.GetPath()), outcome, strconv.FormatBool(e.GetPending()), strconv.FormatInt(e.GetSize(), 10),
-			terminal.Stamp(e.GetModTime()), csvText(e.GetEtag()), e.GetCrc64Nvme(), e.GetError().GetCode(), csvText(e.GetError().GetMessage()))
-	}
-	note := ""
-	if e.GetError() != nil {
-		note = "  " + progress.ErrorText(e.GetError())
-	} else if e.GetPending() {
-		note = "  (pending)"
-	}
-	return fmt.Sprintf("%-9s  %12d  %s%s\n", outcome, e.GetSize(), cli.ShownPath(e.GetPath()), note)
-}
-
-// csvLine returns a record.
-func csvLine(fields ...string) string {
-	var line strings.Builder
-	_ = csv.NewWriter(&line).WriteAll([][]string{fields}) // a Builder never fails
-	return line.String()
-}
-
-// csvText makes a text from a source safe to open in a spreadsheet. It escapes control characters,
-// and puts an apostrophe before what would be a formula. In many locales a semicolon separates cells,
-// so a formula can also begin after one.
-func csvText(text string) string {
-	cells := strings.Split(terminal.Printable(text), ";")
-	for i, cell := range cells {
-		if strings.IndexAny(strings.TrimLeft(cell, ` "`), "=+-@") == 0 {
-			cells[i] = "'" + cell
-		}
-	}
-	return strings.Join(cells, ";")
 }

@@ -66,7 +66,7 @@ func newBindingLs(a *cli.App) *cobra.Command {
 }
 
 func printBindings(w io.Writer, bindings ...*pb.Binding) {
-	table := &terminal.Table{}
+	table := &terminal.TextTable{}
 	table.Add("ID", "NAMESPACE", "ROLE", "ISSUER", "SUBJECT", "GROUP")
 	for _, b := range bindings {
 		table.Add(b.GetId(), cmp.Or(b.GetNamespace(), wholeCluster), b.GetRole(), b.GetIssuer(), terminal.OrDash(b.GetSubject()), terminal.OrDash(b.GetGroup()))

@@ -1,4 +1,3 @@
-// Package teams has the commands for namespaces, tokens and bindings, and whoami.
 package teams
 
 import (
@@ -32,8 +31,8 @@ func NewNamespace(a *cli.App) *cobra.Command {
 	)
 }
 
-// settingFlags are the flags of the settings, with their names in an update mask.
-var settingFlags = [][2]string{
+// namespaceFlags are the flags of the settings, with their names in an update mask.
+var namespaceFlags = [][2]string{
 	{"root", "roots"},
 	{"egress-allow", "egress_allow"},
 	{"command", "commands"},
@@ -42,8 +41,8 @@ var settingFlags = [][2]string{
 	{"max-queued", "max_queued"},
 }
 
-// addSettings adds the flags of the settings, and returns a function that reads them.
-func addSettings(cmd *cobra.Command) func(name string) (*pb.Namespace, error) {
+// addNamespaceFlags adds the flags of the settings, and returns a function that reads them.
+func addNamespaceFlags(cmd *cobra.Command) func(name string) (*pb.Namespace, error) {
 	fs, n := cmd.Flags(), &pb.Namespace{}
 	fs.StringArrayVar(&n.Roots, "root", nil, "absolute path of a `folder` for the namespace's files, within a --file-root of the server (repeatable)")
 	fs.StringArrayVar(&n.EgressAllow, "egress-allow", nil, "allow connections to this private network, in `CIDR` form (repeatable)")
@@ -72,7 +71,7 @@ its own private networks. Roots that do not exist are created.`,
 		Example: `  godwit namespace create ml --root /srv/ml
   godwit namespace create web --root /srv/web --egress-allow 10.2.0.0/16 --weight 2 --max-running 64`,
 	}
-	settings := addSettings(cmd)
+	settings := addNamespaceFlags(cmd)
 	return new(session.Target).ClusterCommand(a, cmd, func(ctx context.Context, s *session.Session, args []string) error {
 		n, err := settings(args[0])
 		if err == nil {
@@ -92,10 +91,10 @@ func newNamespaceSet(a *cli.App) *cobra.Command {
 it. The namespace default has only a weight and limits.`,
 		Example: "  godwit namespace set ml --weight 3 --max-queued 100000\n  godwit namespace set ml --egress-allow ''",
 	}
-	settings := addSettings(cmd)
+	settings := addNamespaceFlags(cmd)
 	return new(session.Target).ClusterCommand(a, cmd, func(ctx context.Context, s *session.Session, args []string) error {
 		var fields []string
-		for _, flag := range settingFlags {
+		for _, flag := range namespaceFlags {
 			if cmd.Flags().Changed(flag[0]) {
 				fields = append(fields, flag[1])
 			}
@@ -123,10 +122,10 @@ func newNamespaceLs(a *cli.App) *cobra.Command {
 			return err
 		}
 		return a.Print(&pb.ListNamespacesResponse{Namespaces: all}, func(w io.Writer) {
-			table := &terminal.Table{}
+			table := &terminal.TextTable{}
 			table.Add("NAME", "WEIGHT", "MAX RUNNING", "MAX QUEUED", "ROOTS")
 			for _, n := range all {
-				table.Add(n.GetName(), number(n.GetWeight()), terminal.OrDash(number(n.GetMaxRunning())), terminal.OrDash(number(n.GetMaxQueued())),
+				table.Add(n.GetName(), numberText(n.GetWeight()), terminal.OrDash(numberText(n.GetMaxRunning())), terminal.OrDash(numberText(n.GetMaxQueued())),
 					terminal.OrDash(strings.Join(n.GetRoots(), ", ")))
 			}
 			table.Print(w)
@@ -134,8 +133,8 @@ func newNamespaceLs(a *cli.App) *cobra.Command {
 	})
 }
 
-// number returns "" for 0.
-func number(n int32) string {
+// numberText returns "" for 0.
+func numberText(n int32) string {
 	if n == 0 {
 		return ""
 	}
@@ -144,14 +143,14 @@ func number(n int32) string {
 
 func printNamespace(a *cli.App, n *pb.Namespace) error {
 	return a.Print(n, func(w io.Writer) {
-		terminal.Properties(w, [][2]string{
+		terminal.PrintProperties(w, [][2]string{
 			{"name", n.GetName()},
 			{"roots", strings.Join(n.GetRoots(), ", ")},
 			{"allowed networks", strings.Join(n.GetEgressAllow(), ", ")},
 			{"commands", strings.Join(n.GetCommands(), ", ")},
-			{"weight", number(n.GetWeight())},
-			{"max running", number(n.GetMaxRunning())},
-			{"max queued", number(n.GetMaxQueued())},
+			{"weight", numberText(n.GetWeight())},
+			{"max running", numberText(n.GetMaxRunning())},
+			{"max queued", numberText(n.GetMaxQueued())},
 			{"created", terminal.Stamp(n.GetCreateTime())},
 		})
 	})

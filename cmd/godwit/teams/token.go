@@ -88,7 +88,7 @@ func newTokenLs(a *cli.App) *cobra.Command {
 			return err
 		}
 		return a.Print(&pb.ListTokensResponse{Tokens: all}, func(w io.Writer) {
-			table := &terminal.Table{}
+			table := &terminal.TextTable{}
 			table.Add("NAMESPACE", "NAME", "ROLE", "EXPIRES", "CREATED BY")
 			for _, t := range all {
 				expires := cmp.Or(terminal.Stamp(t.GetExpireTime()), "never")
@@ -116,7 +116,7 @@ func NewWhoami(a *cli.App) *cobra.Command {
 			all = strings.Join(caller.GetNamespaces(), ", ")
 		}
 		return a.Print(caller, func(w io.Writer) {
-			terminal.Properties(w, [][2]string{
+			terminal.PrintProperties(w, [][2]string{
 				{"name", caller.GetName()},
 				{"role", caller.GetRole()},
 				{"namespace", caller.GetNamespace()},

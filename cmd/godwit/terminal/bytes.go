@@ -1,5 +1,3 @@
-// Package terminal formats output for terminals: sizes, tables, quoted commands, and untrusted
-// names.
 package terminal
 
 import "fmt"
@@ -7,8 +5,8 @@ import "fmt"
 // Units are powers of 1024, here as in all flags: K M G T P.
 const units = "KMGTP"
 
-// Bytes formats a number of bytes with four digits at most.
-func Bytes(n int64) string {
+// HumanBytes formats a number of bytes with four digits at most.
+func HumanBytes(n int64) string {
 	if n < 1024 {
 		return fmt.Sprintf("%d B", n)
 	}

@@ -22,7 +22,7 @@ func CountedIf(n int, word string) string {
 	return fmt.Sprintf("%d %s", n, word)
 }
 
-// List joins the non-empty texts with commas.
-func List(texts ...string) string {
+// JoinParts joins the non-empty texts with commas.
+func JoinParts(texts ...string) string {
 	return strings.Join(slices.DeleteFunc(texts, func(s string) bool { return s == "" }), ", ")
 }

@@ -7,8 +7,8 @@ import (
 	"unicode/utf8"
 )
 
-// Table aligns columns. The last one is not padded.
-type Table struct {
+// TextTable aligns columns. The last one is not padded.
+type TextTable struct {
 	rows [][]string
 	// Column is the column whose words are coloured with Colors.
 	Column int
@@ -30,7 +30,7 @@ func (p Palette) Paint(text string) string {
 }
 
 // Add adds a row. Each cell is made printable before it is measured.
-func (t *Table) Add(cells ...string) {
+func (t *TextTable) Add(cells ...string) {
 	for i, c := range cells {
 		cells[i] = Printable(c)
 	}
@@ -38,7 +38,7 @@ func (t *Table) Add(cells ...string) {
 }
 
 // Print writes the aligned rows.
-func (t *Table) Print(w io.Writer) {
+func (t *TextTable) Print(w io.Writer) {
 	widths := t.widths()
 	for r, row := range t.rows {
 		var line strings.Builder
@@ -56,7 +56,7 @@ func (t *Table) Print(w io.Writer) {
 	}
 }
 
-func (t *Table) widths() []int {
+func (t *TextTable) widths() []int {
 	var widths []int
 	for _, row := range t.rows {
 		for i, cell := range row {

@@ -27,8 +27,8 @@ func Age(at *timestamppb.Timestamp, now time.Time) string {
 	return ShortDuration(max(now.Sub(at.AsTime()), 0))
 }
 
-// Labels formats labels in the order of their keys.
-func Labels(labels map[string]string) string {
+// JoinLabels formats labels in the order of their keys.
+func JoinLabels(labels map[string]string) string {
 	var pairs []string
 	for _, key := range slices.Sorted(maps.Keys(labels)) {
 		pairs = append(pairs, key+"="+labels[key])
@@ -49,9 +49,9 @@ func Lowered(v any) string {
 	return strings.ToLower(strings.ReplaceAll(fmt.Sprint(v), "_", "-"))
 }
 
-// Properties writes one property per line, and omits empty properties.
-func Properties(w io.Writer, rows [][2]string) {
-	tb := &Table{}
+// PrintProperties writes one property per line, and omits empty properties.
+func PrintProperties(w io.Writer, rows [][2]string) {
+	tb := &TextTable{}
 	for _, row := range rows {
 		if row[1] != "" {
 			tb.Add(row[0], row[1])

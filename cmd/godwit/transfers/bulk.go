@@ -50,8 +50,8 @@ func (c *selectionFlags) request(action pb.BulkTransfersRequest_Action, ids []st
 	return &pb.BulkTransfersRequest{Action: action, Filter: filter, DryRun: c.dryRun}, nil
 }
 
-// bulk changes many transfers and prints the result.
-func bulk(ctx context.Context, a *cli.App, s *session.Session, req *pb.BulkTransfersRequest) error {
+// changeInBulk changes many transfers and prints the result.
+func changeInBulk(ctx context.Context, a *cli.App, s *session.Session, req *pb.BulkTransfersRequest) error {
 	done, err := s.Bulk(ctx, req)
 	if err != nil {
 		return err

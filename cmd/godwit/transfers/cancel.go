@@ -28,9 +28,9 @@ that was already sent.`,
 			return t.With(cmd.Context(), a, func(s *session.Session) error {
 				if bulkRequest != nil {
 					bulkRequest.Reason = reason
-					return bulk(cmd.Context(), a, s, bulkRequest)
+					return changeInBulk(cmd.Context(), a, s, bulkRequest)
 				}
-				return each(a, ids, func(id string) (*pb.Transfer, error) { return s.Cancel(cmd.Context(), id, reason) })
+				return eachTransfer(a, ids, func(id string) (*pb.Transfer, error) { return s.Cancel(cmd.Context(), id, reason) })
 			})
 		},
 	}

@@ -22,9 +22,9 @@ func accountText(end *pb.Endpoint) string {
 	return end.GetS3().GetEndpoint()
 }
 
-// details describes a transfer in full, one property per line.
-func details(w io.Writer, t *pb.Transfer, now time.Time) {
-	terminal.Properties(w, [][2]string{
+// transferDetails describes a transfer in full, one property per line.
+func transferDetails(w io.Writer, t *pb.Transfer, now time.Time) {
+	terminal.PrintProperties(w, [][2]string{
 		{"id", t.GetId()},
 		{"status", progress.StatusLine(t, now)},
 		{"warning", progress.WarningText(t.GetWarnings())},
@@ -34,8 +34,8 @@ func details(w io.Writer, t *pb.Transfer, now time.Time) {
 		{"destination", t.GetDestination().GetUrl()},
 		{"destination at", accountText(t.GetDestination())},
 		{"progress", strings.TrimSpace(progress.Percent(t) + " " + progress.Amount(t))},
-		{"node", owner(t)},
-		{"attempts", counts(t)},
+		{"node", ownerText(t)},
+		{"attempts", transferCounts(t)},
 		{"priority", strings.ToLower(t.GetPriority().String())},
 		{"group", t.GetGroup()},
 		{"completion group", t.GetCompletionGroup()},
@@ -45,7 +45,7 @@ func details(w io.Writer, t *pb.Transfer, now time.Time) {
 		{"may have arrived twice", yes(t.GetUpload().GetMaybeDuplicate())},
 		{"session expires", terminal.Stamp(t.GetUpload().GetExpireTime())},
 		{"checksums", strings.Join(progress.Checksums(t), " ")},
-		{"labels", terminal.Labels(t.GetLabels())},
+		{"labels", terminal.JoinLabels(t.GetLabels())},
 		{"created", terminal.Stamp(t.GetCreateTime())},
 		{"updated", terminal.Stamp(t.GetUpdateTime())},
 		{"finished", terminal.Stamp(t.GetFinishTime())},
@@ -65,7 +65,7 @@ func attemptTable(w io.Writer, history []*pb.Attempt) {
 	if len(history) == 0 {
 		return
 	}
-	tb := &terminal.Table{}
+	tb := &terminal.TextTable{}
 	tb.Add("TIME", "NODE", "STATUS", "FROM", "URL", "ERROR")
 	for _, a := range history {
 		status := "-"
@@ -78,14 +78,14 @@ func attemptTable(w io.Writer, history []*pb.Attempt) {
 	tb.Print(w)
 }
 
-func owner(t *pb.Transfer) string {
+func ownerText(t *pb.Transfer) string {
 	if t.GetOwner().GetNode() == "" {
 		return ""
 	}
 	return fmt.Sprintf("%s (epoch %d)", t.GetOwner().GetNode(), t.GetOwner().GetEpoch())
 }
 
-func counts(t *pb.Transfer) string {
+func transferCounts(t *pb.Transfer) string {
 	return fmt.Sprintf("%d, %s", t.GetAttempts(), terminal.Counted(int(t.GetProgress().GetRestarts()), "restart", "restarts"))
 }
 
@@ -136,7 +136,7 @@ func answerBody(t *pb.Transfer) string {
 	if r.GetBodyBytes() == 0 {
 		return ""
 	}
-	text := terminal.Bytes(r.GetBodyBytes()) + ", see godwit transfer cat"
+	text := terminal.HumanBytes(r.GetBodyBytes()) + ", see godwit transfer cat"
 	if r.GetBodyTruncated() {
 		text = "the first " + text
 	}

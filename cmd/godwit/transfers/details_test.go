@@ -12,7 +12,7 @@ import (
 
 func TestUploadInFull(t *testing.T) {
 	var b strings.Builder
-	details(&b, &pb.Transfer{
+	transferDetails(&b, &pb.Transfer{
 		Direction: pb.Transfer_UPLOAD, Status: pb.Transfer_COMPLETED, Destination: &pb.Endpoint{Url: "http://h/files/"},
 		Response: &pb.Response{StatusCode: 201, BodyBytes: 70 << 10, BodyTruncated: true},
 		Upload: &pb.Upload{

@@ -34,9 +34,9 @@ func (f *listFilters) request() (*pb.ListTransfersRequest, error) {
 		Direction: option.Enum[pb.Transfer_Direction](pb.Transfer_Direction_value, f.direction),
 	}
 	var err error
-	if filter.Statuses, err = option.Statuses[pb.Transfer_Status](pb.Transfer_Status_value, f.statuses); err != nil {
+	if filter.Statuses, err = option.ParseStatuses[pb.Transfer_Status](pb.Transfer_Status_value, f.statuses); err != nil {
 		return nil, err
 	}
-	filter.Labels, err = option.Labels(f.labels)
+	filter.Labels, err = option.ParseLabels(f.labels)
 	return filter, err
 }

@@ -19,7 +19,7 @@ import (
 
 func newTransferLs(a *cli.App) *cobra.Command {
 	var t session.Target
-	var f lsFlags
+	var f transferLsFlags
 	cmd := &cobra.Command{
 		Use:     "ls",
 		Aliases: []string{"list"},
@@ -35,11 +35,11 @@ func newTransferLs(a *cli.App) *cobra.Command {
 				return err
 			}
 			return t.With(cmd.Context(), a, func(s *session.Session) error {
-				found, err := session.Collect(first(f.limit, s.List(cmd.Context(), filter)))
+				found, err := session.Collect(firstTransfers(f.limit, s.List(cmd.Context(), filter)))
 				if err != nil {
 					return err
 				}
-				return a.Print(&pb.ListTransfersResponse{Transfers: found}, func(w io.Writer) { listTable(a, w, found, time.Now()) })
+				return a.Print(&pb.ListTransfersResponse{Transfers: found}, func(w io.Writer) { transferTable(a, w, found, time.Now()) })
 			})
 		},
 	}
@@ -54,8 +54,8 @@ func newTransferLs(a *cli.App) *cobra.Command {
 	return cmd
 }
 
-// first returns at most limit entries of a list; 0 means no limit.
-func first(limit int, list iter.Seq2[*pb.Transfer, error]) iter.Seq2[*pb.Transfer, error] {
+// firstTransfers returns at most limit entries of a list; 0 means no limit.
+func firstTransfers(limit int, list iter.Seq2[*pb.Transfer, error]) iter.Seq2[*pb.Transfer, error] {
 	return func(yield func(*pb.Transfer, error) bool) {
 		left := limit
 		for t, err := range list {
@@ -67,8 +67,8 @@ func first(limit int, list iter.Seq2[*pb.Transfer, error]) iter.Seq2[*pb.Transfe
 	}
 }
 
-// lsFlags say which transfers are listed, and how.
-type lsFlags struct {
+// transferLsFlags say which transfers are listed, and how.
+type transferLsFlags struct {
 	filters              listFilters
 	sort                 string
 	newestFirst, reverse bool
@@ -78,7 +78,7 @@ type lsFlags struct {
 // sortFields are the fields of the API for the words of --sort.
 var sortFields = map[string]string{"": "create_time", "created": "create_time", "ended": "finish_time", "size": "size", "id": "id"}
 
-func (f *lsFlags) filter() (*pb.ListTransfersRequest, error) {
+func (f *transferLsFlags) filter() (*pb.ListTransfersRequest, error) {
 	filter, err := f.filters.request()
 	if err != nil {
 		return nil, err
@@ -102,23 +102,23 @@ func (f *lsFlags) filter() (*pb.ListTransfersRequest, error) {
 	return filter, nil
 }
 
-func listTable(a *cli.App, w io.Writer, transfers []*pb.Transfer, now time.Time) {
-	tb := a.NewTable(w, 1, statusColors)
+func transferTable(a *cli.App, w io.Writer, transfers []*pb.Transfer, now time.Time) {
+	tb := a.NewTable(w, 1, transferColors)
 	tb.Add("ID", "STATUS", "PROGRESS", "SIZE", "NODE", "AGE", "DIRECTION", "URL")
 	for _, t := range transfers {
 		size := "-"
 		if n := progress.Total(t); n >= 0 {
-			size = terminal.Bytes(n)
+			size = terminal.HumanBytes(n)
 		}
 		done := strings.TrimSpace(progress.Percent(t))
 		if done == "" {
-			done = terminal.Bytes(progress.Position(t))
+			done = terminal.HumanBytes(progress.Position(t))
 		}
 		tb.Add(t.GetId(), progress.StatusText(t), done, size, terminal.OrDash(t.GetOwner().GetNode()), terminal.Age(t.GetCreateTime(), now), progress.Direction(t), progress.RemoteURL(t))
 	}
 	tb.Print(w)
 }
 
-// statusColors shows failed transfers in red, paused ones in yellow, and running and completed ones
+// transferColors shows failed transfers in red, paused ones in yellow, and running and completed ones
 // in green.
-var statusColors = terminal.Palette{"failed": terminal.Red, "paused": terminal.Yellow, "running": terminal.Green, "completed": terminal.Green}
+var transferColors = terminal.Palette{"failed": terminal.Red, "paused": terminal.Yellow, "running": terminal.Green, "completed": terminal.Green}

@@ -12,7 +12,7 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-func sample() *pb.Transfer {
+func sampleTransfer() *pb.Transfer {
 	size := int64(2048)
 	return &pb.Transfer{
 		Id: "t1", Status: pb.Transfer_RUNNING, Source: &pb.Endpoint{Url: "https://h/x"},
@@ -26,11 +26,11 @@ func sample() *pb.Transfer {
 func TestTablesAreHarmlessAndAligned(t *testing.T) {
 	a := &cli.App{Lookup: func(string) (string, bool) { return "", false }}
 	var b bytes.Buffer
-	other := sample()
+	other := sampleTransfer()
 	other.Id, other.Status, other.Progress = "a-longer-id", pb.Transfer_PAUSED, &pb.Progress{BytesDone: 5}
 	other.PauseReasons = []pb.Transfer_PauseReason{pb.Transfer_APPLICATION, pb.Transfer_NO_NETWORK}
 	other.Direction, other.Source, other.Destination = pb.Transfer_UPLOAD, other.GetDestination(), &pb.Endpoint{Url: "https://far/y"}
-	listTable(a, &b, []*pb.Transfer{sample(), other}, time.Unix(1100, 0))
+	transferTable(a, &b, []*pb.Transfer{sampleTransfer(), other}, time.Unix(1100, 0))
 	want := `ID           STATUS                        PROGRESS  SIZE     NODE  AGE    DIRECTION  URL
 t1           running                       50%       2.0 KiB  n1    1m40s  download   https://h/x
 a-longer-id  paused (by user, no network)  5 B       -        n1    1m40s  upload     https://far/y
@@ -39,7 +39,7 @@ a-longer-id  paused (by user, no network)  5 B       -        n1    1m40s  uploa
 		t.Errorf("got\n%s", b.String())
 	}
 	b.Reset()
-	details(&b, sample(), time.Unix(1100, 0))
+	transferDetails(&b, sampleTransfer(), time.Unix(1100, 0))
 	if strings.ContainsAny(b.String(), "\x1b\u202e") || !strings.Contains(b.String(), `evil\x1b[31m\u202e.iso`) {
 		t.Errorf("control characters pass:\n%q", b.String())
 	}

@@ -28,7 +28,7 @@ Downloaded and uploaded files stay. An unfinished transfer is canceled first.`,
 			}
 			return t.With(cmd.Context(), a, func(s *session.Session) error {
 				if bulkRequest != nil {
-					return bulk(cmd.Context(), a, s, bulkRequest)
+					return changeInBulk(cmd.Context(), a, s, bulkRequest)
 				}
 				var first error
 				for _, id := range ids {

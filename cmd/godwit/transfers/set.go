@@ -15,8 +15,8 @@ import (
 	"godwit/transfer/place"
 )
 
-// setFlags are the settings that can be changed.
-type setFlags struct {
+// transferSetFlags are the settings that can be changed.
+type transferSetFlags struct {
 	url            string
 	headers        []string
 	append, remove []string
@@ -32,7 +32,7 @@ type setFlags struct {
 
 func newTransferSet(a *cli.App) *cobra.Command {
 	var t session.Target
-	var f setFlags
+	var f transferSetFlags
 	cmd := &cobra.Command{
 		Use:   "set ID...",
 		Short: "Change the URL, headers, rate or scheduling of transfers",
@@ -53,7 +53,7 @@ has no completion group or that group has ended.`,
 				return err
 			}
 			return t.With(cmd.Context(), a, func(s *session.Session) error {
-				return each(a, ids, func(id string) (*pb.Transfer, error) {
+				return eachTransfer(a, ids, func(id string) (*pb.Transfer, error) {
 					change.Id = id
 					return s.Update(cmd.Context(), change)
 				})
@@ -79,7 +79,7 @@ has no completion group or that group has ended.`,
 	return cmd
 }
 
-func (f *setFlags) request(given *pflag.FlagSet) (*pb.UpdateTransferRequest, error) {
+func (f *transferSetFlags) request(given *pflag.FlagSet) (*pb.UpdateTransferRequest, error) {
 	r := &pb.UpdateTransferRequest{
 		Etag:       f.etag,
 		StartTime:  f.start.Message(),
@@ -104,11 +104,11 @@ func (f *setFlags) request(given *pflag.FlagSet) (*pb.UpdateTransferRequest, err
 		r.CompletionGroup = &f.completionGroup
 	}
 	var err error
-	if r.Headers, err = option.Headers(f.headers); err != nil {
+	if r.Headers, err = option.ParseHeaders(f.headers); err != nil {
 		return nil, err
 	}
 	r.Headers = login.Add(r.Headers, userinfo)
-	if r.AppendHeaders, err = option.Headers(f.append); err != nil {
+	if r.AppendHeaders, err = option.ParseHeaders(f.append); err != nil {
 		return nil, err
 	}
 	r.RemoveHeaders, r.ReplaceHeaders = f.remove, f.replace

@@ -36,7 +36,7 @@ func writeSummary(w io.Writer, s *pb.Summary) {
 		name := pb.Transfer_Status_name[n]
 		fmt.Fprintf(w, "%-10s %d\n", strings.ToLower(name), s.GetTransfers()[name])
 	}
-	fmt.Fprintf(w, "\ndownloads  %s/s\nuploads    %s/s\n", terminal.Bytes(s.GetDownloadRate()), terminal.Bytes(s.GetUploadRate()))
+	fmt.Fprintf(w, "\ndownloads  %s/s\nuploads    %s/s\n", terminal.HumanBytes(s.GetDownloadRate()), terminal.HumanBytes(s.GetUploadRate()))
 	if s.GetNeedsAttention() > 0 {
 		fmt.Fprintf(w, "\n%d need attention, see 'godwit transfer ls --needs-attention':\n", s.GetNeedsAttention())
 	}

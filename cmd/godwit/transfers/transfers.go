@@ -1,4 +1,3 @@
-// Package transfers has the commands that look at transfers and operate on them.
 package transfers
 
 import (
@@ -16,8 +15,8 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// New makes the commands.
-func New(a *cli.App) *cobra.Command {
+// NewTransfer makes the commands.
+func NewTransfer(a *cli.App) *cobra.Command {
 	return cli.Group("transfer", "List, watch, pause, resume and cancel transfers",
 		`  godwit transfer ls --server http://127.0.0.1:7480
   godwit transfer pause ID
@@ -26,7 +25,7 @@ func New(a *cli.App) *cobra.Command {
 		session.NewVerb(a, session.Verb[*pb.Transfer]{
 			Use: "show ID", Short: "Show the details of a transfer", Do: (*session.Session).Get,
 			Print: func(a *cli.App, t *pb.Transfer) error {
-				return a.Print(t, func(w io.Writer) { details(w, t, time.Now()) })
+				return a.Print(t, func(w io.Writer) { transferDetails(w, t, time.Now()) })
 			},
 		}),
 		session.NewVerb(a, session.Verb[*pb.ExplainTransferResponse]{
@@ -36,11 +35,11 @@ func New(a *cli.App) *cobra.Command {
 				return &pb.ExplainTransferResponse{Transfer: found, Reasons: reasons}, err
 			},
 		}),
-		newCommand(a, verb{name: "start", action: pb.BulkTransfersRequest_START, short: "Start transfers that were created with --no-start", do: (*session.Session).Start, runs: "IDLE"}),
-		newCommand(a, verb{name: "pause", action: pb.BulkTransfersRequest_PAUSE, short: "Pause transfers; partial data is kept", do: (*session.Session).Pause}),
-		newCommand(a, verb{name: "resume", action: pb.BulkTransfersRequest_RESUME, short: "Resume paused transfers", do: (*session.Session).Resume, runs: "PAUSED"}),
-		newCommand(a, verb{name: "retry", action: pb.BulkTransfersRequest_RETRY, short: "Retry failed transfers from where they stopped", do: (*session.Session).Retry, runs: "FAILED"}),
-		newCommand(a, verb{name: "ack", action: pb.BulkTransfersRequest_ACKNOWLEDGE, short: "Mark ended transfers as seen", do: (*session.Session).Acknowledge}),
+		newTransferCommand(a, transferVerb{name: "start", action: pb.BulkTransfersRequest_START, short: "Start transfers that were created with --no-start", do: (*session.Session).Start, runs: "IDLE"}),
+		newTransferCommand(a, transferVerb{name: "pause", action: pb.BulkTransfersRequest_PAUSE, short: "Pause transfers; partial data is kept", do: (*session.Session).Pause}),
+		newTransferCommand(a, transferVerb{name: "resume", action: pb.BulkTransfersRequest_RESUME, short: "Resume paused transfers", do: (*session.Session).Resume, runs: "PAUSED"}),
+		newTransferCommand(a, transferVerb{name: "retry", action: pb.BulkTransfersRequest_RETRY, short: "Retry failed transfers from where they stopped", do: (*session.Session).Retry, runs: "FAILED"}),
+		newTransferCommand(a, transferVerb{name: "ack", action: pb.BulkTransfersRequest_ACKNOWLEDGE, short: "Mark ended transfers as seen", do: (*session.Session).Acknowledge}),
 		newTransferCancel(a), newTransferRm(a),
 	)
 }
@@ -54,8 +53,8 @@ func printReasons(a *cli.App, r *pb.ExplainTransferResponse) error {
 	})
 }
 
-// verb is a command that does one thing to each transfer that is named or selected.
-type verb struct {
+// transferVerb is a command that does one thing to each transfer that is named or selected.
+type transferVerb struct {
 	name, short string
 	action      pb.BulkTransfersRequest_Action
 	do          func(*session.Session, context.Context, string) (*pb.Transfer, error)
@@ -64,7 +63,7 @@ type verb struct {
 	runs string
 }
 
-func newCommand(a *cli.App, v verb) *cobra.Command {
+func newTransferCommand(a *cli.App, v transferVerb) *cobra.Command {
 	w := &watchCommand{a: a, resume: true}
 	var selection selectionFlags
 	cmd := &cobra.Command{
@@ -80,16 +79,16 @@ func newCommand(a *cli.App, v verb) *cobra.Command {
 			return w.target.With(cmd.Context(), a, func(s *session.Session) error {
 				switch here := v.runs != "" && s.Hosting(); {
 				case bulkRequest != nil && !(here && !selection.dryRun):
-					return bulk(cmd.Context(), a, s, bulkRequest)
+					return changeInBulk(cmd.Context(), a, s, bulkRequest)
 				case bulkRequest != nil:
-					if ids, err = selected(s, cmd.Context(), bulkRequest.GetFilter(), v.runs); err != nil || len(ids) == 0 {
+					if ids, err = selectedTransfers(s, cmd.Context(), bulkRequest.GetFilter(), v.runs); err != nil || len(ids) == 0 {
 						return err
 					}
 					return w.finish(cmd.Context(), s, ids, v.do)
 				case here:
 					return w.finish(cmd.Context(), s, ids, v.do)
 				}
-				return each(a, ids, func(id string) (*pb.Transfer, error) { return v.do(s, cmd.Context(), id) })
+				return eachTransfer(a, ids, func(id string) (*pb.Transfer, error) { return v.do(s, cmd.Context(), id) })
 			})
 		},
 	}
@@ -104,8 +103,8 @@ Without --server this process does the work, and stays until they have ended.`
 	return cmd
 }
 
-// selected are the ids of the transfers that a filter selects and that have a status.
-func selected(s *session.Session, ctx context.Context, filter *pb.ListTransfersRequest, status string) (ids []string, err error) {
+// selectedTransfers are the ids of the transfers that a filter selects and that have a status.
+func selectedTransfers(s *session.Session, ctx context.Context, filter *pb.ListTransfersRequest, status string) (ids []string, err error) {
 	for t, err := range s.List(ctx, filter) {
 		if err != nil {
 			return nil, err
@@ -134,9 +133,9 @@ func (w *watchCommand) finish(ctx context.Context, s *session.Session, ids []str
 	return err
 }
 
-// each calls do for every named transfer, even after a failure, and prints the resulting states. It
+// eachTransfer calls do for every named transfer, even after a failure, and prints the resulting states. It
 // returns the first error.
-func each(a *cli.App, ids []string, do func(id string) (*pb.Transfer, error)) error {
+func eachTransfer(a *cli.App, ids []string, do func(id string) (*pb.Transfer, error)) error {
 	list := &pb.ListTransfersResponse{}
 	var first error
 	for _, id := range ids {
@@ -150,14 +149,14 @@ func each(a *cli.App, ids []string, do func(id string) (*pb.Transfer, error)) er
 			a.ReportError(err)
 		}
 	}
-	if err := printEach(a, list, len(ids)); err != nil {
+	if err := printTransfers(a, list, len(ids)); err != nil {
 		return err
 	}
 	return first
 }
 
-// printEach prints a single transfer on its own, and several transfers as a list.
-func printEach(a *cli.App, list *pb.ListTransfersResponse, asked int) error {
+// printTransfers prints a single transfer on its own, and several transfers as a list.
+func printTransfers(a *cli.App, list *pb.ListTransfersResponse, asked int) error {
 	brief := func(w io.Writer) {
 		for _, t := range list.GetTransfers() {
 			fmt.Fprintf(w, "%s %s\n", terminal.Printable(t.GetId()), progress.StatusLine(t, time.Now()))
