@@ -4,7 +4,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"godwit/cmd/godwit/cli"
-	"godwit/cmd/godwit/failure"
 )
 
 func newCompletionScript(a *cli.App) *cobra.Command {
@@ -25,7 +24,7 @@ func newCompletionScript(a *cli.App) *cobra.Command {
 			case "fish":
 				return root.GenFishCompletion(a.Stdout, true)
 			}
-			return failure.Usagef("there is no script for %q; use bash, zsh or fish", args[0])
+			return cli.Usagef("there is no script for %q; use bash, zsh or fish", args[0])
 		},
 	}
 }

@@ -8,15 +8,8 @@ import (
 	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/create"
 	"godwit/cmd/godwit/demo"
-	"godwit/cmd/godwit/help"
-	"godwit/cmd/godwit/nodes"
-	"godwit/cmd/godwit/option"
-	"godwit/cmd/godwit/remotes"
+	"godwit/cmd/godwit/manage"
 	"godwit/cmd/godwit/service"
-	"godwit/cmd/godwit/sets"
-	"godwit/cmd/godwit/syncs"
-	"godwit/cmd/godwit/teams"
-	"godwit/cmd/godwit/transfers"
 )
 
 // newRoot assembles the commands. Flags are filled from the environment before
@@ -36,7 +29,7 @@ interruption or a crash, run the same command again to resume.`,
 		SilenceUsage:      true,
 		CompletionOptions: cobra.CompletionOptions{DisableDefaultCmd: true},
 		PersistentPreRunE: func(cmd *cobra.Command, _ []string) error {
-			return option.FromEnvironment(cmd.Flags(), a.Lookup)
+			return cli.FromEnvironment(cmd.Flags(), a.Lookup)
 		},
 		Args: cobra.ArbitraryArgs,
 	}
@@ -53,7 +46,7 @@ interruption or a crash, run the same command again to resume.`,
 		}
 		return cmd.Help()
 	}
-	help.InstallHelp(root, func() int { return a.Columns(a.Stdout) })
+	cli.InstallHelp(root, func() int { return a.Columns(a.Stdout) })
 	root.SetIn(a.Stdin)
 	root.SetOut(a.Stdout)
 	root.SetErr(a.Stderr)
@@ -78,9 +71,9 @@ interruption or a crash, run the same command again to resume.`,
 		return root
 	}
 	root.AddCommand(
-		create.NewGet(a), create.NewPut(a), create.NewCopy(a), newSync(a), create.NewLs(a), service.NewServe(a), transfers.NewTransfer(a), sets.NewGroup(a), sets.NewCompletion(a), sets.NewTask(a), nodes.NewNode(a), nodes.NewLink(a), sets.NewWarm(a), remotes.NewRemote(a),
-		teams.NewNamespace(a), teams.NewToken(a), teams.NewBinding(a), teams.NewWhoami(a),
-		nodes.NewHealth(a), service.NewDoctor(a), service.NewState(a), service.NewCerts(a), demo.New(a),
+		create.NewGet(a), create.NewPut(a), create.NewCopy(a), newSync(a), create.NewLs(a), service.NewServe(a), manage.NewTransfer(a), manage.NewGroup(a), manage.NewCompletion(a), manage.NewTask(a), manage.NewNode(a), manage.NewLink(a), manage.NewWarm(a), manage.NewRemote(a),
+		manage.NewNamespace(a), manage.NewToken(a), manage.NewBinding(a), manage.NewWhoami(a),
+		manage.NewHealth(a), service.NewDoctor(a), service.NewState(a), service.NewCerts(a), demo.New(a),
 		newVersion(a), newCompletionScript(a),
 	)
 	return root
@@ -89,6 +82,6 @@ interruption or a crash, run the same command again to resume.`,
 // newSync returns the command that copies a folder, with the commands for existing syncs below it.
 func newSync(a *cli.App) *cobra.Command {
 	cmd := create.NewSync(a)
-	cmd.AddCommand(syncs.SyncCommands(a)...)
+	cmd.AddCommand(manage.SyncCommands(a)...)
 	return cmd
 }

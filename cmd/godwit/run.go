@@ -9,7 +9,6 @@ import (
 
 	"godwit/client"
 	"godwit/cmd/godwit/cli"
-	"godwit/cmd/godwit/failure"
 )
 
 // run is the whole program: it returns the exit code.
@@ -39,7 +38,7 @@ func untilSignal(parent context.Context) (context.Context, func()) {
 			select {
 			case <-signals:
 				if !first {
-					os.Exit(cli.ExitOf(failure.CodeInterrupted))
+					os.Exit(cli.ExitOf(cli.CodeInterrupted))
 				}
 				cancel(cli.ErrInterrupted)
 			case <-done:

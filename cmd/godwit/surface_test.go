@@ -20,7 +20,6 @@ import (
 
 	"godwit/client"
 	"godwit/cmd/godwit/cli"
-	"godwit/cmd/godwit/failure"
 	"godwit/transfer/errcode"
 )
 
@@ -59,7 +58,7 @@ var newDefaults = strings.NewReplacer(
 func surface(t *testing.T) []string {
 	lines := commandSurface(newRoot(&cli.App{}))
 	codes := []string{
-		failure.CodeUsage, failure.CodeUnreadable, failure.CodeFileExists, failure.CodeUnwritable, failure.CodeSomeFailed, failure.CodeTimedOut, failure.CodeInterrupted,
+		cli.CodeUsage, cli.CodeUnreadable, cli.CodeFileExists, cli.CodeUnwritable, cli.CodeSomeFailed, cli.CodeTimedOut, cli.CodeInterrupted,
 		client.CodeUnreachable, client.CodeAuth, client.CodeIncompatible, client.CodeNotReady, client.CodeInvalid, client.CodeInterrupted, client.CodeCanceled,
 	}
 	for _, c := range errcode.Codes() {

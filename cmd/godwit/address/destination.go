@@ -5,8 +5,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"godwit/cmd/godwit/failure"
-	"godwit/cmd/godwit/terminal"
+	"godwit/cmd/godwit/cli"
 	"godwit/transfer/place"
 )
 
@@ -29,7 +28,7 @@ func (f Folder) ResolveAs(dest, name string) (string, error) {
 	prefix, rest, isURL := strings.Cut(dest, "://")
 	switch scheme := place.SchemeNamed(prefix); {
 	case dest == "-":
-		return "", failure.Usagef("a download goes to a file or an object; for standard output use 'godwit transfer cat ID'")
+		return "", cli.Usagef("a download goes to a file or an object; for standard output use 'godwit transfer cat ID'")
 	case !isURL:
 		return place.FileURL(f.file(dest, name)), nil
 	case scheme.IsLocal():
@@ -37,9 +36,9 @@ func (f Folder) ResolveAs(dest, name string) (string, error) {
 	case scheme.HasBuckets():
 		return place.ObjectURL(object(rest, name)), nil
 	case scheme.TakesHTTPOptions():
-		return "", failure.Usagef("DEST must not be a web address; to download several files list them with -i, one per line")
+		return "", cli.Usagef("DEST must not be a web address; to download several files list them with -i, one per line")
 	default:
-		return "", failure.Usagef("DEST is a path, file:///path or s3://bucket/key, not %s://", terminal.Printable(prefix))
+		return "", cli.Usagef("DEST is a path, file:///path or s3://bucket/key, not %s://", cli.Printable(prefix))
 	}
 }
 
@@ -89,7 +88,7 @@ func object(key, name string) string {
 func CurrentFolder() (Folder, error) {
 	current, err := os.Getwd()
 	if err != nil {
-		return Folder{}, &failure.Error{Code: failure.CodeUnreadable, Message: "the current folder cannot be found", Err: err}
+		return Folder{}, &cli.Error{Code: cli.CodeUnreadable, Message: "the current folder cannot be found", Err: err}
 	}
 	return Folder{current: current, isFolder: func(path string) bool {
 		info, err := os.Stat(path)

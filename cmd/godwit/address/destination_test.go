@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"godwit/cmd/godwit/failure"
+	"godwit/cmd/godwit/cli"
 	"godwit/transfer/place"
 )
 
@@ -39,7 +39,7 @@ func TestResolve(t *testing.T) {
 	}
 	for _, dest := range []string{"-", "https://h/x", "HTTP://h/x", "ftp://h/x", "\x1b[31m://x"} {
 		_, err := here.Resolve(dest, url)
-		if own := (*failure.Error)(nil); !errors.As(err, &own) || own.Code != failure.CodeUsage || strings.ContainsAny(own.Message, "\x1b") {
+		if own := (*cli.Error)(nil); !errors.As(err, &own) || own.Code != cli.CodeUsage || strings.ContainsAny(own.Message, "\x1b") {
 			t.Errorf("resolve(%q): %v", dest, err)
 		}
 	}

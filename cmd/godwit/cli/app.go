@@ -13,8 +13,6 @@ import (
 	"time"
 
 	"golang.org/x/term"
-
-	"godwit/cmd/godwit/terminal"
 )
 
 // These errors are the causes with which a command's context ends.
@@ -68,7 +66,7 @@ func (a *App) ReadOnce(path string) ([]byte, error) {
 }
 
 // Warn prints a warning on standard error.
-func (a *App) Warn(text string) { fmt.Fprintln(a.Stderr, "godwit: warning: "+terminal.Printable(text)) }
+func (a *App) Warn(text string) { fmt.Fprintln(a.Stderr, "godwit: warning: "+Printable(text)) }
 
 // IsTerminal reports whether a stream is a terminal.
 func IsTerminal(stream any) bool {

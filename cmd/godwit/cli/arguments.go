@@ -7,7 +7,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"godwit/cmd/godwit/failure"
 	"godwit/transfer/place"
 )
 
@@ -39,7 +38,7 @@ func UnknownCommand(cmd *cobra.Command, word string) error {
 	case len(near) > 0:
 		hint = fmt.Sprintf("did you mean '%s'?", strings.Join(near[:min(len(near), maxSuggestions)], "' or '"))
 	}
-	return failure.Usagef("unknown command %q; %s", word, hint)
+	return Usagef("unknown command %q; %s", word, hint)
 }
 
 // Group returns a command that only holds subcommands.
@@ -51,7 +50,7 @@ func Group(use, short string, example string, subs ...*cobra.Command) *cobra.Com
 			if len(args) > 0 {
 				return UnknownCommand(cmd, args[0])
 			}
-			return failure.Usagef("a command is missing; see '%s --help'", cmd.CommandPath())
+			return Usagef("a command is missing; see '%s --help'", cmd.CommandPath())
 		},
 	}
 	cmd.AddCommand(subs...)
@@ -63,9 +62,9 @@ func Arguments(least, most int) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		switch {
 		case len(args) < least:
-			return failure.Usagef("an argument is missing: %s", cmd.UseLine())
+			return Usagef("an argument is missing: %s", cmd.UseLine())
 		case most >= 0 && len(args) > most:
-			return failure.Usagef("unexpected argument %q; usage: %s", args[most], cmd.UseLine())
+			return Usagef("unexpected argument %q; usage: %s", args[most], cmd.UseLine())
 		}
 		return nil
 	}

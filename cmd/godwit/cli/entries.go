@@ -17,8 +17,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"godwit/client"
-	"godwit/cmd/godwit/failure"
-	"godwit/cmd/godwit/terminal"
 	pb "godwit/protos/godwit/v1"
 )
 
@@ -43,7 +41,7 @@ func (a *App) PrintEntries(entries iter.Seq2[*pb.Entry, error]) error {
 			}
 		}
 		if failed > 0 {
-			return &failure.Error{Code: failure.CodeSomeFailed, Message: fmt.Sprintf("the listing is incomplete: %d of its entries could not be listed", failed)}
+			return &Error{Code: CodeSomeFailed, Message: fmt.Sprintf("the listing is incomplete: %d of its entries could not be listed", failed)}
 		}
 		return nil
 	})
@@ -67,7 +65,7 @@ func (a *App) stream(produce func(*lineBuffer) error) error {
 	case errors.Is(err, syscall.EPIPE):
 		return nil
 	case err != nil:
-		return &failure.Error{Code: failure.CodeUnwritable, Message: "the listing cannot be written: " + err.Error(), Err: err}
+		return &Error{Code: CodeUnwritable, Message: "the listing cannot be written: " + err.Error(), Err: err}
 	}
 	return ended
 }
@@ -78,7 +76,7 @@ func (a *App) printEntryError(entry *pb.Entry) {
 		return
 	}
 	e := entry.GetError()
-	fmt.Fprintf(a.Stderr, "godwit: %s: %s\n", ShownPath(client.EntryPath(entry)), terminal.Printable(e.GetMessage()+" ["+e.GetCode()+"]"))
+	fmt.Fprintf(a.Stderr, "godwit: %s: %s\n", ShownPath(client.EntryPath(entry)), Printable(e.GetMessage()+" ["+e.GetCode()+"]"))
 }
 
 // WriteItem writes one message of a stream: as a line of JSON, or as a YAML document.
@@ -116,7 +114,7 @@ func (a *App) writeEntry(out *lineBuffer, entry *pb.Entry) error {
 // ShownPath returns a path for display. The path is quoted if it is not printable or could be
 // mistaken for a quoted string.
 func ShownPath(path string) string {
-	if !utf8.ValidString(path) || terminal.Printable(path) != path || strings.HasPrefix(path, `"`) {
+	if !utf8.ValidString(path) || Printable(path) != path || strings.HasPrefix(path, `"`) {
 		return strconv.Quote(path)
 	}
 	return path

@@ -8,9 +8,6 @@ import (
 	"strings"
 
 	"godwit/client"
-	"godwit/cmd/godwit/failure"
-	"godwit/cmd/godwit/option"
-	"godwit/cmd/godwit/terminal"
 	"godwit/node/config"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
@@ -25,28 +22,28 @@ type outcome struct {
 // outcomes maps error codes to their outcomes. It lists the codes that only the command line has,
 // and those that need different advice on the command line.
 var outcomes = map[string]outcome{
-	failure.CodeUsage:         {exit: 2},
-	failure.CodeUnreadable:    {exit: 2},
-	failure.CodeFileExists:    {exit: 5},
-	failure.CodeUnwritable:    {exit: 1},
-	failure.CodeSomeFailed:    {exit: 7},
-	failure.CodeNeedsApproval: {exit: 5},
-	failure.CodeTimedOut:      {exit: 10},
-	failure.CodeInterrupted:   {exit: 130},
-	failure.CodeStateDamaged:  {exit: 1},
-	failure.CodeStateCopy:     {exit: 9},
-	failure.CodeStateNotEmpty: {exit: 5},
-	failure.CodeStateInUse:    {exit: 5},
-	failure.CodeStateMissing:  {exit: 4},
-	failure.CodeDoctor:        {exit: 1},
-	failure.CodeDemo:          {exit: 1},
-	client.CodeInvalid:        {exit: 2},
-	client.CodeInterrupted:    {exit: 130},
-	client.CodeCanceled:       {exit: 1},
-	client.CodeUnreachable:    {6, "Check that the godwit service is running, and the scheme, host and port of --server."},
-	client.CodeNotReady:       {1, "Wait if the node is starting. A drained node becomes ready after 'godwit node uncordon'."},
-	client.CodeAuth:           {3, "Pass a token with --api-token-file, and a certificate with --tls-cert and --tls-key if the service requires one."},
-	client.CodeIncompatible:   {6, "Check --server: the server there is not godwit, or runs another version."},
+	CodeUsage:               {exit: 2},
+	CodeUnreadable:          {exit: 2},
+	CodeFileExists:          {exit: 5},
+	CodeUnwritable:          {exit: 1},
+	CodeSomeFailed:          {exit: 7},
+	CodeNeedsApproval:       {exit: 5},
+	CodeTimedOut:            {exit: 10},
+	CodeInterrupted:         {exit: 130},
+	CodeStateDamaged:        {exit: 1},
+	CodeStateCopy:           {exit: 9},
+	CodeStateNotEmpty:       {exit: 5},
+	CodeStateInUse:          {exit: 5},
+	CodeStateMissing:        {exit: 4},
+	CodeDoctor:              {exit: 1},
+	CodeDemo:                {exit: 1},
+	client.CodeInvalid:      {exit: 2},
+	client.CodeInterrupted:  {exit: 130},
+	client.CodeCanceled:     {exit: 1},
+	client.CodeUnreachable:  {6, "Check that the godwit service is running, and the scheme, host and port of --server."},
+	client.CodeNotReady:     {1, "Wait if the node is starting. A drained node becomes ready after 'godwit node uncordon'."},
+	client.CodeAuth:         {3, "Pass a token with --api-token-file, and a certificate with --tls-cert and --tls-key if the service requires one."},
+	client.CodeIncompatible: {6, "Check --server: the server there is not godwit, or runs another version."},
 }
 
 func outcomeOf(code, message string) outcome {
@@ -92,12 +89,12 @@ func WithoutCode(err error) error { return codelessError{err} }
 // WithLocation annotates an error with its position in a list or a form.
 func WithLocation(err error, where string) error {
 	m := Describe(err)
-	return &failure.Error{Code: m.GetCode(), Message: where + ": " + m.GetMessage(), Advice: adviceOf(err, m), Err: err}
+	return &Error{Code: m.GetCode(), Message: where + ": " + m.GetMessage(), Advice: adviceOf(err, m), Err: err}
 }
 
 // adviceOf returns the advice of the error itself or, if it has none, that of its code.
 func adviceOf(err error, m *pb.Error) string {
-	if own := (*failure.Error)(nil); errors.As(err, &own) && own.Advice != "" {
+	if own := (*Error)(nil); errors.As(err, &own) && own.Advice != "" {
 		return own.Advice
 	}
 	if better := (*adviceError)(nil); errors.As(err, &better) {
@@ -114,20 +111,20 @@ func adviceOf(err error, m *pb.Error) string {
 
 // Describe converts any error of a command to an error of the API.
 func Describe(err error) *pb.Error {
-	var own *failure.Error
+	var own *Error
 	var expired timeoutError
 	var remote *client.Error
 	var local *errcode.Error
 	var config *config.Error
 	switch {
-	case errors.As(err, &own) && own.Code == failure.CodeTimedOut:
+	case errors.As(err, &own) && own.Code == CodeTimedOut:
 		return &pb.Error{Code: own.Code, Message: own.Message, Retryable: true}
 	case errors.As(err, &expired):
-		return &pb.Error{Code: failure.CodeTimedOut, Message: expired.Error(), Retryable: true}
+		return &pb.Error{Code: CodeTimedOut, Message: expired.Error(), Retryable: true}
 	case errors.Is(err, ErrTimedOut):
-		return &pb.Error{Code: failure.CodeTimedOut, Message: ErrTimedOut.Error(), Retryable: true}
+		return &pb.Error{Code: CodeTimedOut, Message: ErrTimedOut.Error(), Retryable: true}
 	case errors.Is(err, ErrInterrupted), errors.Is(err, context.Canceled):
-		return &pb.Error{Code: failure.CodeInterrupted, Message: ErrInterrupted.Error(), Retryable: true}
+		return &pb.Error{Code: CodeInterrupted, Message: ErrInterrupted.Error(), Retryable: true}
 	case errors.As(err, &own):
 		return &pb.Error{Code: own.Code, Message: own.Message}
 	case errors.As(err, &remote):
@@ -135,7 +132,7 @@ func Describe(err error) *pb.Error {
 	case errors.As(err, &local):
 		return &pb.Error{Code: string(local.Code), Field: local.Field, Message: local.Message, Retryable: local.Code.Retryable()}
 	case errors.As(err, &config):
-		return &pb.Error{Code: failure.CodeUsage, Field: config.Key, Message: err.Error()}
+		return &pb.Error{Code: CodeUsage, Field: config.Key, Message: err.Error()}
 	default:
 		return &pb.Error{Code: client.CodeInternal, Message: err.Error()}
 	}
@@ -156,7 +153,7 @@ func (a *App) ReportError(err error) int {
 		return 0
 	}
 	m := Describe(err)
-	m.Message = terminal.MaskArguments(m.GetMessage(), a.Args)
+	m.Message = MaskArguments(m.GetMessage(), a.Args)
 	if a.Format == JSON || asksForJSON(a.Args, a.Lookup) {
 		fmt.Fprintln(a.Stderr, CompactJSON(m))
 	} else {
@@ -174,9 +171,9 @@ func (a *App) printError(m *pb.Error, advice string, withCode bool) {
 	if message == "" {
 		message = "failed"
 	}
-	fmt.Fprintf(a.Stderr, "godwit: %s", terminal.Printable(message))
-	if withCode && m.GetCode() != failure.CodeUsage && m.GetCode() != failure.CodeInterrupted {
-		fmt.Fprintf(a.Stderr, " [%s]", terminal.Printable(m.GetCode()))
+	fmt.Fprintf(a.Stderr, "godwit: %s", Printable(message))
+	if withCode && m.GetCode() != CodeUsage && m.GetCode() != CodeInterrupted {
+		fmt.Fprintf(a.Stderr, " [%s]", Printable(m.GetCode()))
 	}
 	fmt.Fprintln(a.Stderr)
 	if advice != "" && !strings.Contains(message, advice) {
@@ -197,6 +194,6 @@ func asksForJSON(args []string, lookup func(string) (string, bool)) bool {
 			return args[i+1] == "json"
 		}
 	}
-	v, _ := lookup(option.EnvVariable("output"))
+	v, _ := lookup(EnvVariable("output"))
 	return v == "json"
 }

@@ -9,7 +9,6 @@ import (
 	"testing"
 
 	"godwit/client"
-	"godwit/cmd/godwit/failure"
 	"godwit/transfer/errcode"
 )
 
@@ -21,12 +20,12 @@ func TestExitCodes(t *testing.T) {
 	for want, errs := range map[int][]error{
 		0:   {nil},
 		1:   {&client.Error{Code: "http.status"}, &client.Error{Code: client.CodeCanceled}, &client.Error{Code: "code.of_the_future"}, errors.New("disk")},
-		2:   {failure.Usagef("x"), &client.Error{Code: client.CodeInvalid}, errcode.Errorf(errcode.URLScheme, "x")},
+		2:   {Usagef("x"), &client.Error{Code: client.CodeInvalid}, errcode.Errorf(errcode.URLScheme, "x")},
 		3:   {&client.Error{Code: client.CodeAuth}, &client.Error{Code: "egress.denied"}},
 		4:   {&client.Error{Code: "transfer.not_found"}},
 		5:   {&client.Error{Code: "dest.exists"}, fmt.Errorf("wrapped: %w", errcode.Errorf(errcode.IDConflict, "x"))},
 		6:   {&client.Error{Code: client.CodeUnreachable}, &client.Error{Code: client.CodeIncompatible}, &client.Error{Code: "server.stopping"}},
-		7:   {&failure.Error{Code: failure.CodeSomeFailed}},
+		7:   {&Error{Code: CodeSomeFailed}},
 		9:   {&client.Error{Code: "checksum.mismatch"}},
 		10:  {ErrTimedOut, &client.Error{Code: client.CodeInterrupted, Err: ErrTimedOut}},
 		130: {ErrInterrupted, context.Canceled, &client.Error{Code: client.CodeInterrupted, Err: ErrInterrupted}},

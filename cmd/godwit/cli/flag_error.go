@@ -9,9 +9,6 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
-
-	"godwit/cmd/godwit/failure"
-	"godwit/cmd/godwit/option"
 )
 
 // foreignFlags lists flags of curl, wget, rsync and rclone, each with its godwit alternative. A row
@@ -45,12 +42,12 @@ func FlagError(cmd *cobra.Command, err error) error {
 	message, advice := err.Error(), fmt.Sprintf("see '%s --help-all'", cmd.CommandPath())
 	if invalid, ok := errors.AsType[*pflag.InvalidValueError](err); ok {
 		name := invalid.GetFlag().Name
-		message = fmt.Sprintf("--%s: %s", name, option.ValueErrorText(invalid.Unwrap()))
+		message = fmt.Sprintf("--%s: %s", name, ValueErrorText(invalid.Unwrap()))
 		if !strings.Contains(message, strconv.Quote(invalid.GetValue())) {
 			message = fmt.Sprintf("--%s %q: %s", name, invalid.GetValue(), invalid.Unwrap())
 		}
 		if name != "output" || cmd.Flag("out") == nil {
-			return failure.Usagef("%s", message)
+			return Usagef("%s", message)
 		}
 		advice = "a file name goes after the URL, or after -O"
 	}
@@ -66,5 +63,5 @@ func FlagError(cmd *cobra.Command, err error) error {
 			}
 		}
 	}
-	return failure.Usagef("%s; %s", message, advice)
+	return Usagef("%s; %s", message, advice)
 }

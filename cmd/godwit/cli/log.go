@@ -7,9 +7,6 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
-
-	"godwit/cmd/godwit/option"
-	"godwit/cmd/godwit/terminal"
 )
 
 // logLevels are the levels of the log, as words.
@@ -20,7 +17,7 @@ var logLevels = map[string]slog.Level{
 // AddLogLevel adds the flag that chooses the level for [NewLogger].
 func AddLogLevel(cmd *cobra.Command, value *string, preset, usage string) {
 	*value = preset
-	option.AddWord(cmd, value, "log-level", "", usage, "debug", "info", "warn", "error")
+	AddWord(cmd, value, "log-level", "", usage, "debug", "info", "warn", "error")
 }
 
 // NewLogger returns a logger that writes text to a terminal and JSON elsewhere. Libraries log to
@@ -51,6 +48,6 @@ type libraryLog struct{ log *slog.Logger }
 // Write logs a line up to its first quote: quoted text may come from a remote host.
 func (l libraryLog) Write(p []byte) (int, error) {
 	text, _, _ := strings.Cut(string(p), `"`)
-	l.log.Debug("a library has something to say", slog.String("text", terminal.Printable(strings.TrimSpace(text))))
+	l.log.Debug("a library has something to say", slog.String("text", Printable(strings.TrimSpace(text))))
 	return len(p), nil
 }

@@ -6,9 +6,6 @@ import (
 
 	"github.com/spf13/cobra"
 	"google.golang.org/protobuf/proto"
-
-	"godwit/cmd/godwit/option"
-	"godwit/cmd/godwit/terminal"
 )
 
 // Formats of results on standard output.
@@ -23,7 +20,7 @@ const (
 // AddOutput adds the flag that chooses the format.
 func (a *App) AddOutput(cmd *cobra.Command) {
 	a.Format = Table
-	option.AddWord(cmd, &a.Format, "output", "o", "format of the results", Table, JSON, YAML)
+	AddWord(cmd, &a.Format, "output", "o", "format of the results", Table, JSON, YAML)
 }
 
 // Print writes v, a protobuf message or any other value, as JSON or YAML. For the table format it
@@ -60,9 +57,9 @@ func (a *App) PrintJSON(doc []byte) error {
 }
 
 // NewTable returns a table, with colours if w supports them.
-func (a *App) NewTable(w io.Writer, column int, colors terminal.Palette) *terminal.TextTable {
+func (a *App) NewTable(w io.Writer, column int, colors Palette) *TextTable {
 	if !a.Colored(w) {
 		colors = nil
 	}
-	return &terminal.TextTable{Column: column, Colors: colors}
+	return &TextTable{Column: column, Colors: colors}
 }

@@ -13,9 +13,7 @@ import (
 
 	"godwit/cmd/godwit/address"
 	"godwit/cmd/godwit/cli"
-	"godwit/cmd/godwit/failure"
 	"godwit/cmd/godwit/submit"
-	"godwit/cmd/godwit/terminal"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/chars"
 	"godwit/transfer/errcode"
@@ -150,8 +148,8 @@ func (c *copyCommand) checkEnds(from, to *pb.Endpoint) error {
 }
 
 func errFolder(name string) error {
-	return &failure.Error{
-		Code: string(errcode.PathInvalid), Message: terminal.Printable(name) + " is a folder", Advice: "cp copies one file: name a file in the folder, or copy the folder with 'godwit sync'.",
+	return &cli.Error{
+		Code: string(errcode.PathInvalid), Message: cli.Printable(name) + " is a folder", Advice: "cp copies one file: name a file in the folder, or copy the folder with 'godwit sync'.",
 	}
 }
 
@@ -168,7 +166,7 @@ func (c *copyCommand) fileURL(source string) (string, error) {
 // different kind of destination.
 func (c *copyCommand) refuse(flags []string, kind string) error {
 	if i := slices.IndexFunc(flags, c.get.spec.set.Changed); i >= 0 {
-		return failure.Usagef("--%s needs a destination %s", flags[i], kind)
+		return cli.Usagef("--%s needs a destination %s", flags[i], kind)
 	}
 	return nil
 }
@@ -181,13 +179,13 @@ func (c *copyCommand) send(ctx context.Context, source string, from, to *pb.Endp
 		return err
 	}
 	if !place.SchemeOf(to.GetUrl()).IsRemote() && to.GetRemote() == "" {
-		return failure.Usagef("standard input is copied to a server or to S3; for a local file, redirect it with >")
+		return cli.Usagef("standard input is copied to a server or to S3; for a local file, redirect it with >")
 	}
 	shared := p.spec.network
 	p.spec.network, p.spec.headers = c.destination.over(shared), slices.Concat(p.spec.headers, c.destination.headers)
 	if place.SchemeOf(from.GetUrl()).HasHost() {
 		if shared.user != "" || len(c.get.spec.headers) > 0 {
-			return failure.Usagef("with two servers, --user and --header do not say which one they are for; " +
+			return cli.Usagef("with two servers, --user and --header do not say which one they are for; " +
 				"use --source-user, --dest-user, --source-header and --dest-header")
 		}
 		p.from = &serverSource{network: c.source.over(shared.withKeyFor(from)), headers: c.source.headers}
@@ -228,13 +226,13 @@ func nameOf(source string, from *pb.Endpoint) (string, error) {
 	case e != nil:
 		return "", e
 	case at.IsFolder():
-		return "", failure.Usagef("the source has no file name; name the file in DST")
+		return "", cli.Usagef("the source has no file name; name the file in DST")
 	case place.SchemeOf(url).TakesHTTPOptions():
 		return place.RemoteName(url), nil
 	}
 	name := at.Path[strings.LastIndexByte(at.Path, '/')+1:]
 	if name == "" || name == "." || name == ".." || !utf8.ValidString(name) || strings.ContainsFunc(name, chars.Unprintable) {
-		return "", failure.Usagef("the name of the source is not safe as a file name; name the file in DST")
+		return "", cli.Usagef("the name of the source is not safe as a file name; name the file in DST")
 	}
 	return name, nil
 }

@@ -7,8 +7,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"godwit/cmd/godwit/failure"
-	"godwit/cmd/godwit/option"
+	"godwit/cmd/godwit/cli"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/place"
 )
@@ -49,9 +48,9 @@ func (f *endFlags) check(given *pflag.FlagSet, end *pb.Endpoint) error {
 		switch {
 		case !given.Changed(name):
 		case !scheme.HasHost():
-			return failure.Usagef("--%s needs a %s on a server", name, f.noun)
+			return cli.Usagef("--%s needs a %s on a server", name, f.noun)
 		case name == f.prefix+"host-key" && !scheme.SSH:
-			return failure.Usagef("--%s needs a %s on an SFTP server", name, f.noun)
+			return cli.Usagef("--%s needs a %s on an SFTP server", name, f.noun)
 		}
 	}
 	return nil
@@ -88,7 +87,7 @@ type serverSource struct {
 // transfer itself apply to the destination.
 func (s *serverSource) apply(t *pb.Transfer) (err error) {
 	download := &pb.Transfer{Source: t.GetSource()}
-	if download.Headers, err = option.ParseHeaders(s.headers); err != nil {
+	if download.Headers, err = cli.ParseHeaders(s.headers); err != nil {
 		return err
 	}
 	if err := s.network.apply(download); err != nil {

@@ -10,9 +10,8 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/durationpb"
 
-	"godwit/cmd/godwit/failure"
-	"godwit/cmd/godwit/option"
-	"godwit/cmd/godwit/remotes"
+	"godwit/cmd/godwit/address"
+	"godwit/cmd/godwit/cli"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/content"
 	"godwit/transfer/place"
@@ -33,12 +32,12 @@ type specFlags struct {
 	id                       string
 	method                   string
 	headers                  []string
-	places                   remotes.Places
+	places                   address.Places
 	network                  networkFlags
 	checksum, digest         string
 	priority, cost           string
 	recoverable              []int32
-	limitRate                option.Rate
+	limitRate                cli.Rate
 	totalRate                totalRate
 	retries                  int32
 	retriesGiven             bool
@@ -46,7 +45,7 @@ type specFlags struct {
 	notify                   []string
 	resolver, resolverSecret string
 	attentionTTL             time.Duration
-	start                    option.StartTime
+	start                    cli.StartTime
 }
 
 // downloadFlags are the additional flags of a download.
@@ -76,11 +75,11 @@ func (f *downloadFlags) addOwn(cmd *cobra.Command) {
 }
 
 func addIfExists(cmd *cobra.Command, word *string, usage string) {
-	option.AddWord(cmd, word, "if-exists", "", usage, "fail", "overwrite", "skip")
+	cli.AddWord(cmd, word, "if-exists", "", usage, "fail", "overwrite", "skip")
 }
 
 func existsPolicy(word string) pb.ExistsPolicy_IfExists {
-	return option.Enum[pb.ExistsPolicy_IfExists](pb.ExistsPolicy_IfExists_value, word)
+	return cli.Enum[pb.ExistsPolicy_IfExists](pb.ExistsPolicy_IfExists_value, word)
 }
 
 func (f *specFlags) add(cmd *cobra.Command, method string) {
@@ -92,14 +91,14 @@ func (f *specFlags) add(cmd *cobra.Command, method string) {
 	f.network.add(cmd)
 	f.places.AddFlags(cmd)
 	fs.StringVar(&f.checksum, "checksum", "", "expected checksum, as `sha256:HEX`; also sha512, sha384, sha1, md5")
-	option.AddWord(cmd, &f.digest, "digest", "", "compute and report this checksum of the file", "sha256")
-	option.AddWord(cmd, &f.priority, "priority", "", "priority in the queue", "low", "default", "high")
-	option.AddWord(cmd, &f.cost, "cost-policy", "", "which network links the transfer may use; unrestricted-only avoids metered links", "default", "unrestricted-only", "always")
+	cli.AddWord(cmd, &f.digest, "digest", "", "compute and report this checksum of the file", "sha256")
+	cli.AddWord(cmd, &f.priority, "priority", "", "priority in the queue", "low", "default", "high")
+	cli.AddWord(cmd, &f.cost, "cost-policy", "", "which network links the transfer may use; unrestricted-only avoids metered links", "default", "unrestricted-only", "always")
 	fs.Int32SliceVar(&f.recoverable, "recoverable", nil, "pause instead of failing on this HTTP `status` (repeatable)")
 	fs.Lookup("recoverable").DefValue = "" // not "[]"
 	fs.StringVar(&f.resolver, "resolver", "", "after a --recoverable status, request a new URL or headers from this `URL`")
 	fs.StringVar(&f.resolverSecret, "resolver-secret-file", "", "`file` with the secret that signs requests to --resolver (default: a new secret)")
-	option.DurationVar(fs, &f.attentionTTL, "attention-ttl", 0, "how long a transfer paused by --recoverable waits before it fails (default 7d)")
+	cli.DurationVar(fs, &f.attentionTTL, "attention-ttl", 0, "how long a transfer paused by --recoverable waits before it fails (default 7d)")
 	fs.Var(&f.limitRate, "limit-rate", "maximum bytes per second for each file, such as 10M, or a schedule")
 	fs.Var(&f.totalRate, "total-rate", "maximum bytes per second for all files together, or a schedule")
 	f.start.Add(fs)
@@ -125,7 +124,7 @@ func (f *downloadFlags) build(source, destination *pb.Endpoint) (*pb.Transfer, e
 	}
 	f.fillBody(t)
 	var err error
-	if t.ObjectHeaders, err = option.ParseHeaders(f.s3Headers); err != nil {
+	if t.ObjectHeaders, err = cli.ParseHeaders(f.s3Headers); err != nil {
 		return nil, err
 	}
 	return t, setID(t)
@@ -137,8 +136,8 @@ func (f *specFlags) common() *pb.Transfer {
 		Id:         f.id,
 		Method:     f.method,
 		Digest:     f.digest,
-		Priority:   option.Enum[pb.PriorityClass_Priority](pb.PriorityClass_Priority_value, f.priority),
-		CostPolicy: option.Enum[pb.CostClass_CostPolicy](pb.CostClass_CostPolicy_value, f.cost),
+		Priority:   cli.Enum[pb.PriorityClass_Priority](pb.PriorityClass_Priority_value, f.priority),
+		CostPolicy: cli.Enum[pb.CostClass_CostPolicy](pb.CostClass_CostPolicy_value, f.cost),
 		LimitRate:  f.limitRate.Bytes, LimitRateSchedule: f.limitRate.Schedule,
 		StartTime: f.start.Message(),
 	}
@@ -153,16 +152,16 @@ func (f *specFlags) common() *pb.Transfer {
 
 // fill adds the options that have to be parsed or read from files.
 func (f *specFlags) fill(t *pb.Transfer) (err error) {
-	if t.Headers, err = option.ParseHeaders(f.headers); err != nil {
+	if t.Headers, err = cli.ParseHeaders(f.headers); err != nil {
 		return err
 	}
 	if err := f.network.apply(t); err != nil {
 		return err
 	}
-	if t.Labels, err = option.ParseLabels(f.labels); err != nil {
+	if t.Labels, err = cli.ParseLabels(f.labels); err != nil {
 		return err
 	}
-	if t.Notifications, err = option.ParseNotifications(f.notify); err != nil {
+	if t.Notifications, err = cli.ParseNotifications(f.notify); err != nil {
 		return err
 	}
 	return f.fillAttention(t)
@@ -195,7 +194,7 @@ func (f *specFlags) fillAttention(t *pb.Transfer) error {
 	}
 	if f.resolver == "" {
 		if f.resolverSecret != "" {
-			return failure.Usagef("--resolver-secret-file needs --resolver")
+			return cli.Usagef("--resolver-secret-file needs --resolver")
 		}
 		return nil
 	}
@@ -203,7 +202,7 @@ func (f *specFlags) fillAttention(t *pb.Transfer) error {
 	if f.resolverSecret == "" {
 		return nil
 	}
-	secret, err := option.ReadSecret("--resolver-secret-file", f.resolverSecret)
+	secret, err := cli.ReadSecret("--resolver-secret-file", f.resolverSecret)
 	t.Resolver.Secret = secret
 	return err
 }
@@ -247,7 +246,7 @@ func setID(t *pb.Transfer) error {
 		return e
 	}
 	if t.GetId() == "" {
-		t.Id = request.DeriveID(remotes.Identity(source, t.GetSource()), remotes.Identity(destination.String(), t.GetDestination()))
+		t.Id = request.DeriveID(address.Identity(source, t.GetSource()), address.Identity(destination.String(), t.GetDestination()))
 	}
 	return nil
 }
@@ -256,14 +255,14 @@ func readBody(name string, stdin io.Reader) ([]byte, error) {
 	if name != "-" {
 		f, err := os.Open(name)
 		if err != nil {
-			return nil, failure.Unreadable("--body", err)
+			return nil, cli.Unreadable("--body", err)
 		}
 		defer f.Close()
 		stdin = f
 	}
 	body, err := io.ReadAll(io.LimitReader(stdin, maxBody))
 	if err != nil {
-		return nil, failure.Unreadable("--body", err)
+		return nil, cli.Unreadable("--body", err)
 	}
 	return body, nil
 }

@@ -14,7 +14,6 @@ import (
 
 	"godwit/cmd/godwit/address"
 	"godwit/cmd/godwit/cli"
-	"godwit/cmd/godwit/failure"
 	"godwit/cmd/godwit/session"
 	"godwit/cmd/godwit/submit"
 	"godwit/internal/manifest"
@@ -203,7 +202,7 @@ func (g *getCommand) download(ctx context.Context, args []string) error {
 func (g *getCommand) resolveIfExists() error {
 	switch {
 	case g.OnlyNewer && g.spec.ifExists != "" && g.spec.ifExists != "overwrite":
-		return failure.Usagef("--if-newer replaces an existing file; it cannot be combined with --if-exists %s", g.spec.ifExists)
+		return cli.Usagef("--if-newer replaces an existing file; it cannot be combined with --if-exists %s", g.spec.ifExists)
 	case g.OnlyNewer:
 		g.spec.ifExists = "overwrite"
 	}
@@ -216,7 +215,7 @@ func (g *getCommand) resolveFlags() error {
 		return err
 	}
 	if g.input == "-" && g.spec.body == "-" {
-		return failure.Usagef("standard input can be the list or the body, not both")
+		return cli.Usagef("standard input can be the list or the body, not both")
 	}
 	if err := g.spec.loadBody(g.App.Stdin); err != nil {
 		return err
@@ -287,7 +286,7 @@ func (g *getCommand) entries(args []string) ([]manifest.Entry, error) {
 	dest := g.out
 	if n := len(args); n > 1 && endsWithDestination(args) {
 		if dest != "" {
-			return nil, failure.Usagef("give the destination once: as DEST or with --out")
+			return nil, cli.Usagef("give the destination once: as DEST or with --out")
 		}
 		dest, args = typed[n-1], args[:n-1]
 	}
@@ -300,9 +299,9 @@ func (g *getCommand) entries(args []string) ([]manifest.Entry, error) {
 	}
 	switch {
 	case len(args) == 0:
-		return nil, failure.Usagef("an argument is missing: godwit get URL... [DEST]")
+		return nil, cli.Usagef("an argument is missing: godwit get URL... [DEST]")
 	case len(args) > 1 && (g.spec.id != "" || g.out != "" || len(g.checksum) > 0 || len(g.spec.mirrors) > 0):
-		return nil, failure.Usagef("--id, --out, --checksum and --mirror apply to a single download; there are %d URLs", len(args))
+		return nil, cli.Usagef("--id, --out, --checksum and --mirror apply to a single download; there are %d URLs", len(args))
 	case len(args) > 1 && dest != "" && !strings.HasSuffix(dest, "/"):
 		dest += "/"
 	}
@@ -311,13 +310,13 @@ func (g *getCommand) entries(args []string) ([]manifest.Entry, error) {
 		switch {
 		case isLocalMetalink(arg):
 		case (place.SchemeOf(arg).HasBuckets() || place.SchemeOf(arg).ServesFiles()) && place.NamesFolder(arg):
-			return nil, failure.Usagef("%s is a folder; name a file in it, or download all its files with get -r", place.ShownLocation(arg))
+			return nil, cli.Usagef("%s is a folder; name a file in it, or download all its files with get -r", place.ShownLocation(arg))
 		case i > 0 && !isSource(arg):
-			return nil, failure.Usagef("%q is not a URL; a destination comes last", arg)
+			return nil, cli.Usagef("%q is not a URL; a destination comes last", arg)
 		case i == 0 && address.IsFile(arg):
-			return nil, failure.Usagef("%s is a file here, not a URL; a list of URLs is given with -i %s", arg, arg)
+			return nil, cli.Usagef("%s is a file here, not a URL; a list of URLs is given with -i %s", arg, arg)
 		case !isSource(arg) && len(args) > 1:
-			return nil, failure.Usagef("the URL comes first: godwit get URL... [DEST]")
+			return nil, cli.Usagef("the URL comes first: godwit get URL... [DEST]")
 		}
 		sums, invalid := manifest.FragmentChecksums(arg)
 		if invalid != nil {

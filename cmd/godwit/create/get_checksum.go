@@ -8,9 +8,7 @@ import (
 	"slices"
 
 	"godwit/cmd/godwit/cli"
-	"godwit/cmd/godwit/failure"
 	"godwit/cmd/godwit/session"
-	"godwit/cmd/godwit/terminal"
 	"godwit/internal/manifest"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
@@ -32,7 +30,7 @@ func (g *getCommand) resolveChecksum() error {
 		return invalid
 	}
 	if g.sums != "" {
-		return failure.Usagef("give the checksums once: with --checksum or with --checksum-file")
+		return cli.Usagef("give the checksums once: with --checksum or with --checksum-file")
 	}
 	g.sums = text
 	return nil
@@ -58,7 +56,7 @@ func (g *getCommand) requireChecksumFile(ctx context.Context, s *session.Session
 	}
 	file, err := manifest.ParseChecksumFile(saved)
 	if err != nil {
-		return failure.Unreadable("--checksum-file", err)
+		return cli.Unreadable("--checksum-file", err)
 	}
 	for _, o := range all {
 		sums, e := file.Find(o.transfer.GetSource().GetUrl(), place.Literal(o.transfer.GetDestination().GetUrl()))
@@ -71,7 +69,7 @@ func (g *getCommand) requireChecksumFile(ctx context.Context, s *session.Session
 		case len(o.required) > 0 || len(o.entry.Checksums) > 0 && !o.fromMetalink:
 			g.warn("the checksum file has no entry for some downloads; these are verified against their own checksums only")
 		default:
-			return &failure.Error{Code: string(errcode.Checksum), Message: shownDocument(g.sums) + " has no entry for " + o.name()}
+			return &cli.Error{Code: string(errcode.Checksum), Message: shownDocument(g.sums) + " has no entry for " + o.name()}
 		}
 	}
 	return nil
@@ -79,7 +77,7 @@ func (g *getCommand) requireChecksumFile(ctx context.Context, s *session.Session
 
 // name returns the name of the result for messages.
 func (o *downloadRequest) name() string {
-	return terminal.Printable(path.Base(place.NameInStore(o.transfer.GetDestination().GetUrl())))
+	return cli.Printable(path.Base(place.NameInStore(o.transfer.GetDestination().GetUrl())))
 }
 
 // declareChecksums sets the expected checksums of a download: all that the user required, and the
@@ -88,7 +86,7 @@ func (o *downloadRequest) name() string {
 func (g *getCommand) declareChecksums(o *downloadRequest) error {
 	all, conflict := content.Checksums{}.Add(slices.Concat(o.required, o.listed)...)
 	if conflict != nil {
-		return &failure.Error{
+		return &cli.Error{
 			Code: string(conflict.Code), Message: fmt.Sprintf("%s: %s; nothing was downloaded", o.name(), conflict.Message),
 			Advice: "Check that the checksum and the list or Metalink are for the same version of the file.",
 		}
@@ -99,7 +97,7 @@ func (g *getCommand) declareChecksums(o *downloadRequest) error {
 	}
 	for _, sum := range o.required {
 		if !fits(sum) {
-			return failure.Usagef("%s: two checksums can be checked only if one is a SHA-256; give the stronger one alone", o.name())
+			return cli.Usagef("%s: two checksums can be checked only if one is a SHA-256; give the stronger one alone", o.name())
 		}
 		declared = append(declared, sum)
 	}

@@ -4,9 +4,8 @@ import (
 	"os"
 
 	"godwit/cmd/godwit/address"
-	"godwit/cmd/godwit/failure"
+	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/submit"
-	"godwit/cmd/godwit/terminal"
 	pb "godwit/protos/godwit/v1"
 )
 
@@ -17,16 +16,16 @@ func (g *getCommand) continueFrom(all []*downloadRequest) error {
 	case g.partial == "":
 		return nil
 	case len(g.Target.Servers) > 0:
-		return failure.Usagef("--continue-from names a file of this machine, which a server does not read; omit --server")
+		return cli.Usagef("--continue-from names a file of this machine, which a server does not read; omit --server")
 	case len(all) != 1 || g.input != "":
-		return failure.Usagef("--continue-from applies to a single download")
+		return cli.Usagef("--continue-from applies to a single download")
 	}
 	info, err := os.Stat(g.partial)
 	if err != nil {
-		return failure.Unreadable("--continue-from", err)
+		return cli.Unreadable("--continue-from", err)
 	}
 	if !info.Mode().IsRegular() {
-		return failure.Usagef("--continue-from: %s is not a regular file", terminal.Printable(g.partial))
+		return cli.Usagef("--continue-from: %s is not a regular file", cli.Printable(g.partial))
 	}
 	if warning := submit.Gaps(g.partial); warning != "" {
 		g.warn("%s", warning)

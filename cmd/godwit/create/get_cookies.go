@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"godwit/cmd/godwit/failure"
+	"godwit/cmd/godwit/cli"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/remote"
 )
@@ -24,7 +24,7 @@ func (g *getCommand) withCookies(run func() error) error {
 		g.Revise = g.carryCookies
 		return run()
 	case len(g.Target.Servers) > 0:
-		return failure.Usagef("--save-cookies does not work with --server, because a service does not return cookies")
+		return cli.Usagef("--save-cookies does not work with --server, because a service does not return cookies")
 	}
 	g.InOrder = true
 	err := run()

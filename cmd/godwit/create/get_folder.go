@@ -18,10 +18,8 @@ import (
 	"godwit/client"
 	"godwit/cmd/godwit/address"
 	"godwit/cmd/godwit/cli"
-	"godwit/cmd/godwit/failure"
 	"godwit/cmd/godwit/session"
-	"godwit/cmd/godwit/syncs"
-	"godwit/cmd/godwit/terminal"
+	"godwit/cmd/godwit/submit"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
@@ -62,15 +60,15 @@ func (g *getCommand) wildcardOf(arg string) *address.Wildcard {
 // downloadFolder executes get -r.
 func (g *getCommand) downloadFolder(ctx context.Context, args []string) error {
 	if name := g.singleFileFlag(); name != "" {
-		return failure.Usagef("--%s applies to single files, not to -r; 'godwit sync' has more options for folders", name)
+		return cli.Usagef("--%s applies to single files, not to -r; 'godwit sync' has more options for folders", name)
 	}
 	if len(args) == 0 || len(args) > 2 || len(args) == 2 && place.SchemeOf(args[1]).HasHost() {
-		return failure.Usagef("-r takes one folder: godwit get -r URL [DIR]")
+		return cli.Usagef("-r takes one folder: godwit get -r URL [DIR]")
 	}
 	source := args[0]
 	if !g.spec.places.Names(source) {
 		if source = address.Complete(source); !isSource(source) {
-			err := failure.Usagef("%s is not a URL; local folders are copied with 'godwit sync'", terminal.Printable(source))
+			err := cli.Usagef("%s is not a URL; local folders are copied with 'godwit sync'", cli.Printable(source))
 			return g.spec.places.Advise(err, source)
 		}
 	}
@@ -118,7 +116,7 @@ func (g *getCommand) downloadMatches(ctx context.Context, args []string) (done b
 	return true, g.Target.With(ctx, g.App, func(s *session.Session) error {
 		dir := g.folderArgument(args, ".")
 		if info, err := os.Stat(dir); len(args) == 2 && !place.NamesFolder(dir) && !strings.HasSuffix(dir, ":") && (err != nil || !info.IsDir()) {
-			return failure.Usagef("the URL is a pattern, so DEST must be a folder: end it with a slash")
+			return cli.Usagef("the URL is a pattern, so DEST must be a folder: end it with a slash")
 		}
 		return g.runSync(ctx, s, w.Folder, dir, w)
 	})
@@ -152,14 +150,14 @@ func (g *getCommand) expands(ctx context.Context, s *session.Session, w *address
 		}
 		selected := !entry.GetDir() && filter.SelectsPath(name)
 		if selected && entry.GetLink() {
-			g.warn("%s is skipped: it is a symbolic link; download it by its own URL", terminal.Printable(name))
+			g.warn("%s is skipped: it is a symbolic link; download it by its own URL", cli.Printable(name))
 		}
 		if matched = matched || selected && !entry.GetLink(); matched && !toEnd && name > w.Name+"/" {
 			break
 		}
 	}
 	if !matched && strings.Contains(w.Name, "*") {
-		g.warn("no file matches %s", terminal.Printable(w.Name))
+		g.warn("no file matches %s", cli.Printable(w.Name))
 	}
 	return matched
 }
@@ -192,7 +190,7 @@ func (g *getCommand) runSync(ctx context.Context, s *session.Session, source, di
 	identity := []string{from.GetRemote(), place.ShownLocation(from.GetUrl()), to.GetRemote(), place.ShownLocation(to.GetUrl())}
 	sum := sha256.Sum256(fmt.Appendf(nil, "%q", append(identity, want.GetFilter().GetInclude()...)))
 	want.Name = fmt.Sprintf("get-%x", sum[:8])
-	return syncs.RunSync(ctx, &g.Job, s, want)
+	return submit.RunSync(ctx, &g.Job, s, want)
 }
 
 // warnOfIndex warns if a download has saved the index page of a folder under a name that does not

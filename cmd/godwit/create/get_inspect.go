@@ -8,10 +8,9 @@ import (
 	"golang.org/x/sync/errgroup"
 	"google.golang.org/protobuf/proto"
 
-	"godwit/cmd/godwit/failure"
+	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/login"
 	"godwit/cmd/godwit/session"
-	"godwit/cmd/godwit/terminal"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/place"
 )
@@ -96,7 +95,7 @@ func (g *getCommand) document(ctx context.Context, s *session.Session, at string
 	if !isSource(from.GetUrl()) {
 		content, err := os.ReadFile(at)
 		if err != nil {
-			return nil, failure.Unreadable(at, err)
+			return nil, cli.Unreadable(at, err)
 		}
 		return content, nil
 	}
@@ -108,7 +107,7 @@ func (g *getCommand) document(ctx context.Context, s *session.Session, at string
 	template.Method, template.Body, template.BodySource, template.Mirrors, template.ExpectedSize = "", nil, nil, nil, nil
 	found, err := s.InspectSource(ctx, template, &pb.InspectSourceRequest{ReadBytes: maxDocument})
 	if len(found.GetContent()) >= maxDocument {
-		return nil, failure.Usagef("%s has %s or more; download it first, and name the file", terminal.Printable(place.RemoteName(at)), terminal.HumanBytes(maxDocument))
+		return nil, cli.Usagef("%s has %s or more; download it first, and name the file", cli.Printable(place.RemoteName(at)), cli.HumanBytes(maxDocument))
 	}
 	return found.GetContent(), err
 }

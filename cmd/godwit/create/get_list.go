@@ -12,10 +12,7 @@ import (
 
 	"godwit/cmd/godwit/address"
 	"godwit/cmd/godwit/cli"
-	"godwit/cmd/godwit/failure"
-	"godwit/cmd/godwit/remotes"
 	"godwit/cmd/godwit/session"
-	"godwit/cmd/godwit/terminal"
 	"godwit/internal/manifest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/content"
@@ -49,13 +46,13 @@ type downloadRequest struct {
 func (g *getCommand) readList(args []string) ([]*downloadRequest, error) {
 	switch {
 	case len(args) > 1 || len(args) == 1 && (place.SchemeOf(args[0]).HasHost() || args[0] == "-"):
-		return nil, failure.Usagef("with --input-file only a folder may follow: godwit get -i FILE [FOLDER]")
+		return nil, cli.Usagef("with --input-file only a folder may follow: godwit get -i FILE [FOLDER]")
 	case g.spec.id != "" || g.out != "":
-		return nil, failure.Usagef("--id and --out name one download; they cannot be combined with --input-file")
+		return nil, cli.Usagef("--id and --out name one download; they cannot be combined with --input-file")
 	case len(g.checksum) > 0:
-		return nil, failure.Usagef("a checksum applies to a single download; write it into the input file, or pass a checksum file with --checksum-file")
+		return nil, cli.Usagef("a checksum applies to a single download; write it into the input file, or pass a checksum file with --checksum-file")
 	case len(g.spec.mirrors) > 0:
-		return nil, failure.Usagef("a mirror applies to a single download; write it into the input file, after a tab")
+		return nil, cli.Usagef("a mirror applies to a single download; write it into the input file, after a tab")
 	}
 	if len(args) == 1 {
 		g.folder, g.folderGiven = args[0], true
@@ -71,7 +68,7 @@ func (g *getCommand) readList(args []string) ([]*downloadRequest, error) {
 		saved, err = os.ReadFile(g.input)
 	}
 	if err != nil {
-		return nil, failure.Unreadable("--input-file", err)
+		return nil, cli.Unreadable("--input-file", err)
 	}
 	list, err := g.parseList(saved, g.base)
 	if err != nil {
@@ -119,7 +116,7 @@ func (g *getCommand) fetchList(ctx context.Context, s *session.Session) ([]*down
 		e := &list.Entries[i]
 		// A list that is stored on a remote may name files of the same remote.
 		if name, _, short := remote.Cut(e.URL); !place.SchemeOf(e.URL).IsRemote() && (!short || name != input.GetRemote()) {
-			return nil, failure.Usagef("line %d of the list has no URL of a server; relative URLs need --base", e.Line)
+			return nil, cli.Usagef("line %d of the list has no URL of a server; relative URLs need --base", e.Line)
 		}
 		if e.Dest != "" || e.Dir != "" {
 			e.Dest, e.Dir = g.plainName(place.SafePath(e.Dir+"/"+e.Dest, e.URL)), ""
@@ -136,9 +133,9 @@ func (g *getCommand) fetchList(ctx context.Context, s *session.Session) ([]*down
 func (g *getCommand) parseList(saved []byte, base string) (manifest.List, error) {
 	list, err := manifest.Parse(saved, manifest.Options{Base: base, MaxBytes: maxUnpackedList})
 	if coded := (*errcode.Error)(nil); errors.As(err, &coded) {
-		return list, &failure.Error{Code: string(coded.Code), Message: terminal.Printable(coded.Message), Advice: "Correct the list."}
+		return list, &cli.Error{Code: string(coded.Code), Message: cli.Printable(coded.Message), Advice: "Correct the list."}
 	} else if err != nil {
-		return list, failure.Usagef("%s", terminal.Printable(err.Error()))
+		return list, cli.Usagef("%s", cli.Printable(err.Error()))
 	}
 	for _, warning := range list.Warnings {
 		g.warn("%s", warning)
@@ -166,7 +163,7 @@ func (g *getCommand) plainName(name string) string {
 // listRequests makes the downloads of the input file.
 func (g *getCommand) listRequests(list manifest.List) ([]*downloadRequest, error) {
 	if i := slices.IndexFunc(list.Entries, func(e manifest.Entry) bool { return e.Dest == "-" }); i >= 0 {
-		return nil, failure.Usagef("line %d: a download of a list cannot go to standard output", list.Entries[i].Line)
+		return nil, cli.Usagef("line %d: a download of a list cannot go to standard output", list.Entries[i].Line)
 	}
 	if len(list.Entries) == 0 && !g.Quiet.Quiet {
 		g.warn("the list contains no URLs")
@@ -222,7 +219,7 @@ func (g *getCommand) distinct(all []*downloadRequest) ([]*downloadRequest, error
 	var kept []*downloadRequest
 	for _, o := range all {
 		to := o.transfer.GetDestination().GetUrl()
-		key := remotes.Identity(to, o.transfer.GetDestination())
+		key := address.Identity(to, o.transfer.GetDestination())
 		if o.nameless { // its destination is not final
 			key += "\n" + o.transfer.GetId()
 		}
@@ -235,7 +232,7 @@ func (g *getCommand) distinct(all []*downloadRequest) ([]*downloadRequest, error
 			if g.input == "" {
 				what, how = "URLs", "get them one by one, with a DEST"
 			}
-			return nil, failure.Usagef("%s %d and %d have the same destination %s; %s", what, first.entry.Line, o.entry.Line, address.ShownPlace(to), how)
+			return nil, cli.Usagef("%s %d and %d have the same destination %s; %s", what, first.entry.Line, o.entry.Line, cli.ShownPlace(to), how)
 		default:
 			if err := g.merge(first, o); err != nil {
 				return nil, err
@@ -250,7 +247,7 @@ func (g *getCommand) merge(first, again *downloadRequest) error {
 	first.required, first.listed = slices.Concat(first.required, again.required), slices.Concat(first.listed, again.listed)
 	if size := again.transfer.ExpectedSize; size != nil {
 		if own := first.transfer.GetExpectedSize(); own > 0 && own != *size {
-			return failure.Usagef("lines %d and %d have different sizes for %s", first.entry.Line, again.entry.Line, first.name())
+			return cli.Usagef("lines %d and %d have different sizes for %s", first.entry.Line, again.entry.Line, first.name())
 		}
 		first.transfer.ExpectedSize = size
 	}

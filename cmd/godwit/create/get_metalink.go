@@ -7,9 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"godwit/cmd/godwit/failure"
+	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/session"
-	"godwit/cmd/godwit/terminal"
 	"godwit/internal/manifest"
 	"godwit/transfer/place"
 	"godwit/transfer/remote"
@@ -30,17 +29,17 @@ func isLocalMetalink(arg string) bool { return isMetalink(arg) && !isSource(arg)
 func (g *getCommand) readMetalink(arg manifest.Entry) ([]*downloadRequest, error) {
 	saved, err := os.ReadFile(arg.URL)
 	if err != nil {
-		return nil, failure.Unreadable(arg.URL, err)
+		return nil, cli.Unreadable(arg.URL, err)
 	}
 	if !manifest.LooksLikeMetalink(saved) {
-		return nil, failure.Usagef("%s is not a Metalink; a list of URLs is given with -i", terminal.Printable(arg.URL))
+		return nil, cli.Usagef("%s is not a Metalink; a list of URLs is given with -i", cli.Printable(arg.URL))
 	}
 	files, err := g.metalinkFiles(saved, arg)
 	if err != nil {
 		return nil, err
 	}
 	if arg.Dest == "-" && len(files) > 1 {
-		return nil, failure.Usagef("standard output takes one download; the Metalink has %d files", len(files))
+		return nil, cli.Usagef("standard output takes one download; the Metalink has %d files", len(files))
 	}
 	for i := range files {
 		if arg.Dest == "-" {
@@ -115,7 +114,7 @@ func (g *getCommand) metalinkFiles(saved []byte, outer manifest.Entry) ([]manife
 	}
 	files := list.Entries
 	if len(files) > 1 && (g.spec.id != "" || len(g.checksum)+len(outer.Checksums)+len(outer.Mirrors) > 0 || outer.Size > 0) {
-		return nil, failure.Usagef("an id, a checksum, a size and a mirror apply to a single download; the Metalink has %d files. --checksum-file checks several", len(files))
+		return nil, cli.Usagef("an id, a checksum, a size and a mirror apply to a single download; the Metalink has %d files. --checksum-file checks several", len(files))
 	}
 	own := slices.DeleteFunc(slices.Clone(outer.Mirrors), isMetalink)
 	if len(own) < len(outer.Mirrors) {
@@ -124,7 +123,7 @@ func (g *getCommand) metalinkFiles(saved []byte, outer manifest.Entry) ([]manife
 	for i := range files {
 		f := &files[i]
 		if outer.Size > 0 && f.Size > 0 && outer.Size != f.Size {
-			return nil, failure.Usagef("line %d declares %d bytes, but its Metalink declares %d", outer.Line, outer.Size, f.Size)
+			return nil, cli.Usagef("line %d declares %d bytes, but its Metalink declares %d", outer.Line, outer.Size, f.Size)
 		}
 		mirrors := slices.Concat(own, f.Mirrors)
 		f.Line, f.Headers, f.Size = outer.Line, outer.Headers, max(f.Size, outer.Size)

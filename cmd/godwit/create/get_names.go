@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"godwit/cmd/godwit/remotes"
-	"godwit/cmd/godwit/terminal"
+	"godwit/cmd/godwit/address"
+	"godwit/cmd/godwit/cli"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/chars"
 	"godwit/transfer/place"
@@ -39,7 +39,7 @@ func (g *getCommand) setName(t *pb.Transfer, name string) error {
 // colliding returns the downloads that share their destination with a different URL.
 func colliding(all []*downloadRequest) []*downloadRequest {
 	destination := func(o *downloadRequest) string {
-		return remotes.Identity(o.transfer.GetDestination().GetUrl(), o.transfer.GetDestination())
+		return address.Identity(o.transfer.GetDestination().GetUrl(), o.transfer.GetDestination())
 	}
 	firstID, contested := map[string]string{}, map[string]bool{}
 	for _, o := range all {
@@ -111,6 +111,6 @@ func nameHint(all []*downloadRequest) func(*pb.Transfer) string {
 		if o == nil || offered == "" || offered == o.name() {
 			return ""
 		}
-		return terminal.Printable(fmt.Sprintf("the server's name for %s is %s; --content-disposition uses that name", o.name(), offered))
+		return cli.Printable(fmt.Sprintf("the server's name for %s is %s; --content-disposition uses that name", o.name(), offered))
 	}
 }

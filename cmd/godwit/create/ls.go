@@ -13,11 +13,7 @@ import (
 	"godwit/client"
 	"godwit/cmd/godwit/address"
 	"godwit/cmd/godwit/cli"
-	"godwit/cmd/godwit/failure"
-	"godwit/cmd/godwit/option"
-	"godwit/cmd/godwit/remotes"
 	"godwit/cmd/godwit/session"
-	"godwit/cmd/godwit/terminal"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
@@ -27,7 +23,7 @@ import (
 type lsCommand struct {
 	target  session.Target
 	network networkFlags
-	places  remotes.Places
+	places  address.Places
 	headers []string
 	request pb.ListEntriesRequest
 }
@@ -54,7 +50,7 @@ if some folders could not be read.`,
   godwit ls --server http://127.0.0.1:7480 /srv/files`,
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 {
-				return failure.Usagef("name a folder or URL to list: godwit ls PLACE; did you mean 'godwit transfer ls'?")
+				return cli.Usagef("name a folder or URL to list: godwit ls PLACE; did you mean 'godwit transfer ls'?")
 			}
 			return cli.Arguments(1, 1)(cmd, args)
 		},
@@ -80,13 +76,13 @@ func (l *lsCommand) run(ctx context.Context, a *cli.App, arg string) error {
 	}
 	url := at.GetUrl()
 	if !utf8.ValidString(url + l.request.GetAfter()) {
-		return failure.Usagef("PLACE and --after must be valid UTF-8")
+		return cli.Usagef("PLACE and --after must be valid UTF-8")
 	}
 	if err := l.network.load(a, &l.target); err != nil {
 		return err
 	}
 	t := &pb.Transfer{Source: at}
-	if t.Headers, err = option.ParseHeaders(l.headers); err != nil {
+	if t.Headers, err = cli.ParseHeaders(l.headers); err != nil {
 		return err
 	}
 	if err := l.network.apply(t); err != nil {
@@ -100,7 +96,7 @@ func (l *lsCommand) run(ctx context.Context, a *cli.App, arg string) error {
 		err := a.PrintEntries(s.Entries(ctx, &l.request))
 		aboutPlace := []errcode.Code{errcode.SourceMissing, errcode.NotFolder, errcode.ListDenied, errcode.ListFailed, errcode.Status}
 		if slices.Contains(aboutPlace, errcode.Code(client.CodeOf(err))) {
-			return cli.WithLocation(err, address.ShownPlace(place.ShownLocation(url)))
+			return cli.WithLocation(err, cli.ShownPlace(place.ShownLocation(url)))
 		}
 		return err
 	})
@@ -113,7 +109,7 @@ func (l *lsCommand) locate(arg string) (*pb.Endpoint, error) {
 	case err != nil:
 		return nil, err
 	case at.GetUrl() == place.ObjectURL(""):
-		return nil, failure.Usagef("buckets cannot be listed; name one: godwit ls %sBUCKET", terminal.Printable(arg))
+		return nil, cli.Usagef("buckets cannot be listed; name one: godwit ls %sBUCKET", cli.Printable(arg))
 	case at.GetRemote() == "":
 		if at.Url, err = placeURL(arg); err != nil {
 			return nil, err
@@ -124,8 +120,8 @@ func (l *lsCommand) locate(arg string) (*pb.Endpoint, error) {
 			return nil, err
 		}
 	}
-	if !remotes.TakesFlags(at) && l.places.NamesServer() {
-		return nil, failure.Usagef("--source-endpoint-url and --source-profile need an s3:// URL; a remote has its own settings")
+	if !address.TakesFlags(at) && l.places.NamesServer() {
+		return nil, cli.Usagef("--source-endpoint-url and --source-profile need an s3:// URL; a remote has its own settings")
 	}
 	return at, l.places.ApplyFlags(at, nil)
 }
@@ -138,11 +134,11 @@ func placeURL(arg string) (string, error) {
 		}
 	}
 	if arg == "" {
-		return "", failure.Usagef("PLACE is empty; the current folder is written as a dot")
+		return "", cli.Usagef("PLACE is empty; the current folder is written as a dot")
 	}
 	path, err := filepath.Abs(arg)
 	if err != nil {
-		return "", failure.Unreadable("the current folder", err)
+		return "", cli.Unreadable("the current folder", err)
 	}
 	if strings.HasSuffix(arg, "/") && path != "/" {
 		path += "/"

@@ -16,7 +16,6 @@ import (
 
 	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/login"
-	"godwit/cmd/godwit/option"
 	"godwit/cmd/godwit/session"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/place"
@@ -53,7 +52,7 @@ func (f *networkFlags) add(cmd *cobra.Command) {
 	fs.StringVar(&f.cookieFile, "load-cookies", "", "read cookies from this `file`, as written by curl -c or wget --save-cookies")
 	fs.StringVar(&f.caFile, "cacert", "", "trust the CA certificates in this PEM `file`, in addition to the system's")
 	fs.StringVar(&f.certFile, "cert", "", "PEM `file` with a client certificate for the file server, or an SSH certificate for --key")
-	option.TimeoutVar(fs, &f.firstByte, "first-byte-timeout", 0, "how long to wait for the first byte of a response, such as 2h (default 15m)")
+	cli.TimeoutVar(fs, &f.firstByte, "first-byte-timeout", 0, "how long to wait for the first byte of a response, such as 2h (default 15m)")
 	fs.StringVar(&f.keyFile, "key", "", "private key `file` for SFTP or for --cert; for SFTP, a public key selects that key from ssh-agent (default: the keys that ssh uses, or the --cert file)")
 	fs.StringVar(&f.hostKey, "host-key", "", "expected `fingerprint` of the SFTP host key, SHA256:… (default: from ~/.ssh/known_hosts)")
 	fs.BoolVarP(&f.insecure, "insecure-tls", "k", false, "do not verify the file server's certificate; anyone on the network path can read and change the data")
@@ -84,14 +83,14 @@ func (f *networkFlags) load(a *cli.App, t *session.Target) (err error) {
 	if err := f.loadCookies(a, t); err != nil {
 		return err
 	}
-	if n.CaCertificates, err = option.ReadAuthorities("--cacert", f.caFile); err != nil {
+	if n.CaCertificates, err = cli.ReadAuthorities("--cacert", f.caFile); err != nil {
 		return err
 	}
 	if ssh := f.sshSettings(a, t); f.hasSSHKey() {
 		if n.ClientKey, err = ssh.Key(f.keyFile, f.certFile); err != nil {
 			return err
 		}
-	} else if n.ClientCertificate, n.ClientKey, err = option.ReadKeyPair("--cert", f.certFile, "--key", cmp.Or(f.keyFile, f.certFile)); err != nil {
+	} else if n.ClientCertificate, n.ClientKey, err = cli.ReadKeyPair("--cert", f.certFile, "--key", cmp.Or(f.keyFile, f.certFile)); err != nil {
 		return err
 	}
 	if !proto.Equal(n, &pb.Network{}) {

@@ -9,9 +9,9 @@ import (
 	"github.com/spf13/pflag"
 	"google.golang.org/protobuf/proto"
 
+	"godwit/cmd/godwit/address"
 	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/login"
-	"godwit/cmd/godwit/remotes"
 	"godwit/cmd/godwit/session"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/place"
@@ -79,7 +79,7 @@ func toHeaders(headers []*pb.Header) (all []remote.Header) {
 
 // expandHost converts HOST:PATH to a URL if the SSH configuration names the host and no remote or
 // file has that name. Otherwise it returns arg unchanged.
-func (f *networkFlags) expandHost(a *cli.App, t *session.Target, places *remotes.Places, arg string) string {
+func (f *networkFlags) expandHost(a *cli.App, t *session.Target, places *address.Places, arg string) string {
 	host, path, ok := strings.Cut(arg, ":")
 	if !ok || host == "" || strings.ContainsAny(host, "/@ ") || strings.HasPrefix(path, "//") {
 		return arg

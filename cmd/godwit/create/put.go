@@ -15,9 +15,6 @@ import (
 	"godwit/client"
 	"godwit/cmd/godwit/address"
 	"godwit/cmd/godwit/cli"
-	"godwit/cmd/godwit/failure"
-	"godwit/cmd/godwit/option"
-	"godwit/cmd/godwit/remotes"
 	"godwit/cmd/godwit/session"
 	"godwit/cmd/godwit/submit"
 	pb "godwit/protos/godwit/v1"
@@ -50,7 +47,7 @@ type uploadFlags struct {
 	digestHeaders, expect bool
 	allowedHosts          []string
 	presigned             string
-	partSize              option.Bytes
+	partSize              cli.Bytes
 	ifExists              string
 }
 
@@ -70,7 +67,7 @@ func (f *uploadFlags) addOwn(cmd *cobra.Command) {
 	for i, p := range remote.Protocols {
 		words[i] = string(p)
 	}
-	option.AddWord(cmd, &f.protocol, "protocol", "", "upload protocol (default auto: ask the server)", words...)
+	cli.AddWord(cmd, &f.protocol, "protocol", "", "upload protocol (default auto: ask the server)", words...)
 	fs.StringVar(&f.key, "idempotency-key", "", "send this idempotency `key`, which makes a POST safe to retry")
 	fs.BoolVar(&f.repeatUnsafe, "repeat-unsafe", false, "retry a request even if the server may already have processed it")
 	fs.BoolVar(&f.digestHeaders, "digest-headers", false, "send the SHA-256 in Content-Digest and Repr-Digest (put, post, ietf) or Upload-Checksum (tus)")
@@ -223,9 +220,9 @@ func (f *uploadFlags) resolveProtocol() error {
 	presigned := string(remote.ProtocolS3)
 	switch {
 	case f.keyGiven && f.key == "":
-		return failure.Usagef("--idempotency-key is empty")
+		return cli.Usagef("--idempotency-key is empty")
 	case f.presigned == "" && f.protocol == presigned:
-		return failure.Usagef("--protocol s3-presigned needs --presigned FILE, with the signed URLs")
+		return cli.Usagef("--protocol s3-presigned needs --presigned FILE, with the signed URLs")
 	case f.presigned != "" && f.protocol == "":
 		f.protocol = presigned
 	}
@@ -237,15 +234,15 @@ func (p *putCommand) splitArgs(args []string) (sources []string, url string, err
 	form, last := len(p.spec.form) > 0, len(args)-1
 	switch {
 	case form && (last > 0 || p.input != ""):
-		return nil, "", failure.Usagef("with --form there is no SRC: godwit put --form … URL")
+		return nil, "", cli.Usagef("with --form there is no SRC: godwit put --form … URL")
 	case form && last < 0:
-		return nil, "", failure.Usagef("an argument is missing: godwit put --form … URL")
+		return nil, "", cli.Usagef("an argument is missing: godwit put --form … URL")
 	case last < 0, !form && last == 0 && p.input == "":
-		return nil, "", failure.Usagef("an argument is missing: godwit put SRC... URL")
+		return nil, "", cli.Usagef("an argument is missing: godwit put SRC... URL")
 	case p.spec.related && !form:
-		return nil, "", failure.Usagef("--form-related needs --form")
+		return nil, "", cli.Usagef("--form-related needs --form")
 	case slices.ContainsFunc(args[:last], place.Where(place.Scheme.TakesHTTPOptions)):
-		return nil, "", failure.Usagef("the sources come first, and one URL: godwit put SRC... URL")
+		return nil, "", cli.Usagef("the sources come first, and one URL: godwit put SRC... URL")
 	}
 	if p.spec.places.Names(args[last]) {
 		return args[:last], args[last], nil
@@ -264,7 +261,7 @@ func (p *putCommand) setID(t *pb.Transfer) error {
 	if e != nil {
 		return e
 	}
-	url = remotes.Identity(url, t.GetDestination())
+	url = address.Identity(url, t.GetDestination())
 	if t.GetId() != "" || p.FromStdin {
 		return nil
 	}
@@ -279,7 +276,7 @@ func (p *putCommand) setID(t *pb.Transfer) error {
 	if name := t.GetUpload().GetName(); name != path.Base(source.Path) {
 		url += name
 	}
-	t.Id = request.DeriveID(remotes.Identity(source.String(), t.GetSource()), url)
+	t.Id = request.DeriveID(address.Identity(source.String(), t.GetSource()), url)
 	return nil
 }
 
@@ -292,11 +289,11 @@ func sourceURL(source string, local bool) (string, error) {
 	case place.SchemeOf(source).IsStore():
 		return source, nil
 	case strings.Contains(source, "://"):
-		return "", failure.Usagef("a source is a path, file:///path or s3://bucket/key; godwit cp copies from a server")
+		return "", cli.Usagef("a source is a path, file:///path or s3://bucket/key; godwit cp copies from a server")
 	default:
 		abs, err := filepath.Abs(source)
 		if err != nil {
-			return "", &failure.Error{Code: failure.CodeUnreadable, Message: "the current folder cannot be found", Err: err}
+			return "", &cli.Error{Code: cli.CodeUnreadable, Message: "the current folder cannot be found", Err: err}
 		}
 		if path = abs; strings.HasSuffix(source, "/") {
 			path += "/"
@@ -314,23 +311,23 @@ func checkSource(path string) error {
 	info, err := os.Stat(path)
 	switch {
 	case err != nil && os.IsNotExist(err):
-		return &failure.Error{Code: string(errcode.SourceMissing), Message: "there is no file " + path, Err: err}
+		return &cli.Error{Code: string(errcode.SourceMissing), Message: "there is no file " + path, Err: err}
 	case err != nil:
-		return failure.Unreadable("SRC", err)
+		return cli.Unreadable("SRC", err)
 	case info.IsDir():
-		return &failure.Error{
+		return &cli.Error{
 			Code: string(errcode.PathInvalid), Message: path + " is a folder",
 			Advice: "End the URL with a slash to send each file of the folder, or send one archive: tar c FOLDER | godwit put - URL.",
 		}
 	case !info.Mode().IsRegular():
-		return &failure.Error{
+		return &cli.Error{
 			Code: string(errcode.PathInvalid), Message: path + " is not a regular file", Advice: "Pipe it: godwit put - URL.",
 		}
 	}
 	f, err := os.Open(path)
 	if err != nil {
-		return &failure.Error{
-			Code: string(errcode.StoreDenied), Message: path + " cannot be read: " + failure.Reason(err),
+		return &cli.Error{
+			Code: string(errcode.StoreDenied), Message: path + " cannot be read: " + cli.Reason(err),
 			Advice: "Check the permissions of the file.", Err: err,
 		}
 	}
@@ -346,7 +343,7 @@ func readPresigned(file string) (*pb.Presigned, error) {
 	}
 	p := &pb.Presigned{}
 	if err := protojson.Unmarshal([]byte(text), p); err != nil {
-		return nil, failure.Usagef("--presigned: the file is not JSON with partUrls, completeUrl, abortUrl and objectUrl")
+		return nil, cli.Usagef("--presigned: the file is not JSON with partUrls, completeUrl, abortUrl and objectUrl")
 	}
 	return p, nil
 }

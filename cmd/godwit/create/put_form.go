@@ -9,8 +9,6 @@ import (
 	"unicode/utf8"
 
 	"godwit/cmd/godwit/cli"
-	"godwit/cmd/godwit/failure"
-	"godwit/cmd/godwit/terminal"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/place"
 )
@@ -39,7 +37,7 @@ func (f *uploadFlags) makeForm(stdin io.Reader, local bool) (*pb.Form, error) {
 func parsePart(text string, stdin io.Reader, local bool) (*pb.FormPart, error) {
 	name, rest, found := strings.Cut(text, "=")
 	if !found {
-		return nil, failure.Usagef("write name=value, name=@path or name=<path")
+		return nil, cli.Usagef("write name=value, name=@path or name=<path")
 	}
 	part := &pb.FormPart{Name: name}
 	kind, rest := cutKind(rest)
@@ -85,11 +83,11 @@ func cutOptions(s string, isPath bool) (value string, options map[string]string,
 	if isPath && strings.HasPrefix(s, `"`) {
 		end := strings.Index(s[1:], `"`)
 		if end < 0 {
-			return "", nil, failure.Usagef("a quote is not closed")
+			return "", nil, cli.Usagef("a quote is not closed")
 		}
 		value, s = s[1:1+end], s[2+end:]
 		if s != "" && !strings.HasPrefix(s, ";type=") && !strings.HasPrefix(s, ";filename=") {
-			return "", nil, failure.Usagef("after the path only ;type= and ;filename= may follow")
+			return "", nil, cli.Usagef("after the path only ;type= and ;filename= may follow")
 		}
 	}
 	for {
@@ -99,10 +97,10 @@ func cutOptions(s string, isPath bool) (value string, options map[string]string,
 		}
 		key, option, _ := strings.Cut(s[at+1:], "=")
 		if _, twice := options[key]; twice {
-			return "", nil, failure.Usagef("%s is given twice", key)
+			return "", nil, cli.Usagef("%s is given twice", key)
 		}
 		if options[key] = strings.Trim(option, `"`); options[key] == "" {
-			return "", nil, failure.Usagef("%s is empty", key)
+			return "", nil, cli.Usagef("%s is empty", key)
 		}
 		s = s[:at]
 	}
@@ -112,7 +110,7 @@ func cutOptions(s string, isPath bool) (value string, options map[string]string,
 // source.
 func storedPart(part *pb.FormPart, source string, local bool) error {
 	if source == "" || source == fromStdin {
-		return failure.Usagef("a path is missing; standard input can be read as text, with name=<-")
+		return cli.Usagef("a path is missing; standard input can be read as text, with name=<-")
 	}
 	url, err := sourceURL(source, local)
 	if err != nil {
@@ -133,7 +131,7 @@ func readText(file string, stdin io.Reader) (string, error) {
 func readTextFile(flag, file string) (string, error) {
 	f, err := os.Open(file)
 	if err != nil {
-		return "", failure.Unreadable(flag, err)
+		return "", cli.Unreadable(flag, err)
 	}
 	defer f.Close()
 	return readUTF8(flag, f)
@@ -143,11 +141,11 @@ func readUTF8(flag string, r io.Reader) (string, error) {
 	text, err := io.ReadAll(io.LimitReader(r, maxTextFile+1))
 	switch {
 	case err != nil:
-		return "", failure.Unreadable(flag, err)
+		return "", cli.Unreadable(flag, err)
 	case len(text) > maxTextFile:
-		return "", failure.Usagef("%s: the file has more than %s", flag, terminal.HumanBytes(maxTextFile))
+		return "", cli.Usagef("%s: the file has more than %s", flag, cli.HumanBytes(maxTextFile))
 	case !utf8.Valid(text):
-		return "", failure.Usagef("%s: the file is not UTF-8 text", flag)
+		return "", cli.Usagef("%s: the file is not UTF-8 text", flag)
 	}
 	return string(text), nil
 }

@@ -12,8 +12,7 @@ import (
 	"slices"
 	"strings"
 
-	"godwit/cmd/godwit/failure"
-	"godwit/cmd/godwit/terminal"
+	"godwit/cmd/godwit/cli"
 	"godwit/internal/manifest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/place"
@@ -54,7 +53,7 @@ func (p *putCommand) readList() ([]uploadSource, error) {
 	if p.input != fromStdin {
 		f, err := os.Open(p.input)
 		if err != nil {
-			return nil, failure.Unreadable("--input-file", err)
+			return nil, cli.Unreadable("--input-file", err)
 		}
 		defer f.Close()
 		in = f
@@ -75,7 +74,7 @@ func (p *putCommand) readList() ([]uploadSource, error) {
 		case err == io.EOF:
 			return all, nil
 		case err != nil:
-			return nil, failure.Unreadable("--input-file", err)
+			return nil, cli.Unreadable("--input-file", err)
 		}
 	}
 }
@@ -109,13 +108,13 @@ func (p *putCommand) expand(s uploadSource) ([]uploadSource, error) {
 		}
 		if entry.IsDir() {
 			if absolute, err := filepath.Abs(file); err == nil && absolute == dataFolder {
-				fmt.Fprintf(p.App.Stderr, "%s is skipped: it is godwit's data folder\n", terminal.Printable(file))
+				fmt.Fprintf(p.App.Stderr, "%s is skipped: it is godwit's data folder\n", cli.Printable(file))
 				return fs.SkipDir
 			}
 			return nil
 		}
 		if info, err := os.Stat(file); err != nil || !info.Mode().IsRegular() {
-			fmt.Fprintf(p.App.Stderr, "%s is skipped: it is not a regular file\n", terminal.Printable(file))
+			fmt.Fprintf(p.App.Stderr, "%s is skipped: it is not a regular file\n", cli.Printable(file))
 			return nil
 		}
 		name, err := filepath.Rel(at, file)
@@ -123,7 +122,7 @@ func (p *putCommand) expand(s uploadSource) ([]uploadSource, error) {
 		return err
 	})
 	if err != nil {
-		return nil, failure.Unreadable("SRC", err)
+		return nil, cli.Unreadable("SRC", err)
 	}
 	return found, nil
 }
@@ -152,18 +151,18 @@ func (p *putCommand) requests(args []string) ([]*pb.Transfer, error) {
 	case err != nil:
 		return nil, err
 	case len(files) == 0:
-		return nil, failure.Usagef("there is no file to send")
+		return nil, cli.Usagef("there is no file to send")
 	case !folder:
-		return nil, failure.Usagef("several files go to a folder: end the URL with a slash")
+		return nil, cli.Usagef("several files go to a folder: end the URL with a slash")
 	case len(files) > 1 && (p.spec.id+p.spec.checksum+p.spec.key+p.spec.presigned != "" || slices.Contains(sources, fromStdin)):
-		return nil, failure.Usagef("--id, --checksum, --idempotency-key, --presigned and standard input apply to a single upload; there are %d files", len(files))
+		return nil, cli.Usagef("--id, --checksum, --idempotency-key, --presigned and standard input apply to a single upload; there are %d files", len(files))
 	}
 	var all []*pb.Transfer
 	writers := map[string]string{}
 	for _, file := range files {
 		if first, taken := writers[file.name]; taken && first != file.source {
-			return nil, failure.Usagef("%s and %s have the same destination %s; send them one by one, or give another name in a list (-i)",
-				terminal.Printable(first), terminal.Printable(file.source), terminal.Printable(file.name))
+			return nil, cli.Usagef("%s and %s have the same destination %s; send them one by one, or give another name in a list (-i)",
+				cli.Printable(first), cli.Printable(file.source), cli.Printable(file.name))
 		} else if taken {
 			continue
 		}

@@ -9,7 +9,6 @@ import (
 	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/progress"
 	"godwit/cmd/godwit/session"
-	"godwit/cmd/godwit/terminal"
 	pb "godwit/protos/godwit/v1"
 )
 
@@ -56,7 +55,7 @@ func (k *spoolReader) Read(p []byte) (int, error) {
 		every, end = progress.BarInterval, "\r"
 	}
 	if now := k.now(); now.Sub(k.lastPrint) >= every {
-		fmt.Fprintf(k.w, "standard input: %10s buffered; the upload starts at the end of the input%s", terminal.HumanBytes(k.n), end)
+		fmt.Fprintf(k.w, "standard input: %10s buffered; the upload starts at the end of the input%s", cli.HumanBytes(k.n), end)
 		k.lastPrint, k.printed = now, true
 	}
 	return n, err

@@ -5,7 +5,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"godwit/cmd/godwit/failure"
+	"godwit/cmd/godwit/cli"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/place"
 )
@@ -15,7 +15,7 @@ import (
 func (p *putCommand) downloadToObject(t *pb.Transfer, name string) error {
 	if url := t.GetDestination().GetUrl(); place.NamesFolder(url) {
 		if name == "" {
-			return failure.Usagef("give the object a name: s3://bucket/key")
+			return cli.Usagef("give the object a name: s3://bucket/key")
 		}
 		t.Destination.Url = place.BelowURL(strings.TrimSuffix(url, "/")+"/", name)
 	}

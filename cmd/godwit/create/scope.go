@@ -5,9 +5,9 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"godwit/cmd/godwit/failure"
+	"godwit/cmd/godwit/address"
+	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/login"
-	"godwit/cmd/godwit/remotes"
 	"godwit/cmd/godwit/submit"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/place"
@@ -136,12 +136,12 @@ var (
 	// the wrong server.
 	fromS3 = condition{
 		func(u use) bool {
-			return remotes.TakesFlags(u.GetSource()) || slices.ContainsFunc([]string{"input-file", "checksum-file"}, u.namesObject)
+			return address.TakesFlags(u.GetSource()) || slices.ContainsFunc([]string{"input-file", "checksum-file"}, u.namesObject)
 		},
 		"without an s3:// source; a remote has its own settings", true,
 	}
 	withS3 = condition{
-		holds:     func(u use) bool { return fromS3.holds(u) || remotes.TakesFlags(u.GetDestination()) },
+		holds:     func(u use) bool { return fromS3.holds(u) || address.TakesFlags(u.GetDestination()) },
 		otherwise: "without an s3:// URL; a remote has its own settings",
 	}
 	// A file that --if-exists skip keeps is verified by the command, not by the node, so the
@@ -242,7 +242,7 @@ func checkScopesOf(j *submit.Job, flags *pflag.FlagSet, all []use, scopes func(f
 				continue
 			}
 			if c.essential {
-				err = failure.Usagef("--%s has no effect %s", f.Name, c.otherwise)
+				err = cli.Usagef("--%s has no effect %s", f.Name, c.otherwise)
 			} else if !j.Quiet.Quiet {
 				j.App.Warn("--" + f.Name + " has no effect " + c.otherwise)
 			}

@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"godwit/cmd/godwit/cli"
-	"godwit/cmd/godwit/option"
+	"godwit/cmd/godwit/progress"
 	"godwit/cmd/godwit/submit"
 	pb "godwit/protos/godwit/v1"
 )
@@ -71,7 +71,7 @@ func TestFlagsWithoutEffect(t *testing.T) {
 		{"--part-size=8M", []use{upload("https://h/a", "put")}, warned},
 	} {
 		var stderr strings.Builder
-		job := &submit.Job{App: &cli.App{Stderr: &stderr}, Quiet: cli.Verbosity{Quiet: strings.HasSuffix(c.args, "-q")}}
+		job := &submit.Job{App: &cli.App{Stderr: &stderr}, Quiet: progress.Verbosity{Quiet: strings.HasSuffix(c.args, "-q")}}
 		flags := NewGet(job.App).Flags()
 		if c.uses[0].uploads() {
 			flags = NewPut(job.App).Flags()
@@ -80,7 +80,7 @@ func TestFlagsWithoutEffect(t *testing.T) {
 			t.Fatal(err)
 		}
 		// A variable that does not apply is no reason for a warning.
-		if err := option.FromEnvironment(flags, func(name string) (string, bool) { return "key.pem", name == "GODWIT_TLS_KEY" }); err != nil {
+		if err := cli.FromEnvironment(flags, func(name string) (string, bool) { return "key.pem", name == "GODWIT_TLS_KEY" }); err != nil {
 			t.Fatal(err)
 		}
 		got := silent

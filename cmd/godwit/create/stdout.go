@@ -6,8 +6,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"godwit/cmd/godwit/failure"
-	"godwit/cmd/godwit/terminal"
+	"godwit/cmd/godwit/cli"
 	"godwit/storage/disk"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
@@ -18,7 +17,7 @@ import (
 // run concurrently get separate files, because each removes its file at the end.
 func (g *getCommand) stdoutFile(url string) (string, error) {
 	if len(g.Target.Servers) > 0 {
-		return "", failure.Usagef("with --server the result stays there: give a DEST, and read it with 'godwit transfer cat ID'")
+		return "", cli.Usagef("with --server the result stays there: give a DEST, and read it with 'godwit transfer cat ID'")
 	}
 	dir, err := g.Target.DataFolder(g.App.Lookup)
 	if err != nil {
@@ -26,7 +25,7 @@ func (g *getCommand) stdoutFile(url string) (string, error) {
 	}
 	file, lock, err := lockFreeName(filepath.Join(dir, "stdout", request.DeriveID(place.RedactURL(url), "-")))
 	if err != nil {
-		return "", failure.Usagef("the data folder cannot be used: %s; name another one with --data-dir", terminal.Printable(err.Error()))
+		return "", cli.Usagef("the data folder cannot be used: %s; name another one with --data-dir", cli.Printable(err.Error()))
 	}
 	g.stdoutLock = lock
 	return file, nil

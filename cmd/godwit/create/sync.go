@@ -12,11 +12,9 @@ import (
 
 	"godwit/cmd/godwit/address"
 	"godwit/cmd/godwit/cli"
-	"godwit/cmd/godwit/failure"
-	"godwit/cmd/godwit/option"
+	"godwit/cmd/godwit/progress"
 	"godwit/cmd/godwit/session"
 	"godwit/cmd/godwit/submit"
-	"godwit/cmd/godwit/syncs"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
@@ -62,8 +60,8 @@ folders could not be listed.`,
 	c := newSyncCommand(a, cmd)
 	c.get.AddWaiting(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		return syncs.SyncResult(c.get.RunWithTimeout(cmd.Context(), func(ctx context.Context) error {
-			return c.with(ctx, args[0], args[1], func(s *session.Session, want *pb.Sync) error { return syncs.RunSync(ctx, &c.get.Job, s, want) })
+		return submit.SyncResult(c.get.RunWithTimeout(cmd.Context(), func(ctx context.Context) error {
+			return c.with(ctx, args[0], args[1], func(s *session.Session, want *pb.Sync) error { return submit.RunSync(ctx, &c.get.Job, s, want) })
 		}))
 	}
 	cmd.AddCommand(newSyncCreate(a))
@@ -83,7 +81,7 @@ With --dry-run, list what a run with these settings would do, and store nothing.
     --webhook https://example.com/hook --server http://127.0.0.1:7480`,
 		Args: cli.Arguments(3, 3),
 	}
-	var every option.Duration
+	var every cli.Duration
 	var cron string
 	var replace bool
 	c := newSyncCommand(a, cmd)
@@ -96,14 +94,14 @@ With --dry-run, list what a run with these settings would do, and store nothing.
 		served := len(c.get.Target.Servers) > 0
 		switch {
 		case args[0] == "":
-			return failure.Usagef("NAME is empty")
+			return cli.Usagef("NAME is empty")
 		case !served && (every != 0 || cron != ""):
-			return failure.Usagef("--every and --cron need --server: without a server no process would start the runs")
+			return cli.Usagef("--every and --cron need --server: without a server no process would start the runs")
 		}
 		return c.with(cmd.Context(), args[1], args[2], func(s *session.Session, want *pb.Sync) error {
 			want.Name = args[0]
 			if want.GetDryRun() {
-				return syncs.RunSync(cmd.Context(), &c.get.Job, s, want)
+				return submit.RunSync(cmd.Context(), &c.get.Job, s, want)
 			}
 			want.Every, want.Cron = optionalDuration(every), cron
 			m, err := s.CreateSync(cmd.Context(), &pb.CreateSyncRequest{Sync: want, Replace: replace, Run: served && cron == ""})
@@ -117,15 +115,15 @@ With --dry-run, list what a run with these settings would do, and store nothing.
 				fmt.Fprintf(a.Stderr, "The secret that signs the webhook's deliveries: %s\n", secret)
 			}
 			if !served && a.Format == cli.Table {
-				fmt.Fprintf(a.Stderr, "To start a run: %s\n", syncs.SyncCommandLine(&c.get.Target, "run", m.GetName()))
+				fmt.Fprintf(a.Stderr, "To start a run: %s\n", submit.SyncCommandLine(&c.get.Target, "run", m.GetName()))
 			}
-			return syncs.PrintSync(a, m)
+			return progress.PrintSync(a, m)
 		})
 	}
 	return cmd
 }
 
-func optionalDuration(d option.Duration) *durationpb.Duration {
+func optionalDuration(d cli.Duration) *durationpb.Duration {
 	if d == 0 {
 		return nil
 	}
@@ -143,7 +141,7 @@ func newSyncCommand(a *cli.App, cmd *cobra.Command) *syncCommand {
 	f.places.AddFlags(cmd)
 	c.source.add(cmd, "source", "source")
 	c.destination.add(cmd, "dest", "destination")
-	option.AddWord(cmd, &f.priority, "priority", "", "priority in the queue", "low", "default", "high")
+	cli.AddWord(cmd, &f.priority, "priority", "", "priority in the queue", "low", "default", "high")
 	fs.Var(&f.limitRate, "limit-rate", "maximum bytes per second for the whole run, such as 10M or the schedule \"08:00,1M 19:00,off\"")
 	fs.Int32Var(&f.retries, "retries", request.DefaultRetries, "maximum number of consecutive retries without progress")
 	fs.StringVar(&c.get.sums, "checksum-file", "", "verify against this checksum `file` or URL, in the format of sha256sum, with paths relative to SRC")
@@ -167,7 +165,7 @@ func (c *syncCommand) with(ctx context.Context, source, destination string, do f
 	}
 	if c.flags.inPlace {
 		if !place.SchemeOf(want.GetTemplate().GetDestination().GetUrl()).InPlace {
-			return failure.Usagef("--inplace needs a DST on an SFTP or FTP server")
+			return cli.Usagef("--inplace needs a DST on an SFTP or FTP server")
 		}
 		want.Template.Direction, want.Template.Upload = pb.Transfer_UPLOAD, &pb.Upload{Inplace: true}
 	}
@@ -177,7 +175,7 @@ func (c *syncCommand) with(ctx context.Context, source, destination string, do f
 			return err
 		}
 		if backup.GetRemote() != want.GetTemplate().GetDestination().GetRemote() {
-			return failure.Usagef("--backup-dir and DST must both be in the same remote, or in none")
+			return cli.Usagef("--backup-dir and DST must both be in the same remote, or in none")
 		}
 		want.BackupDir, _ = place.CutLogin(backup.GetUrl())
 	}
@@ -205,7 +203,7 @@ func (c *syncCommand) template(source, destination string) (t *pb.Transfer, err 
 	}
 	two := place.SchemeOf(t.GetSource().GetUrl()).HasHost() && place.SchemeOf(t.GetDestination().GetUrl()).HasHost()
 	if two && (f.network.user != "" || len(f.headers) > 0) {
-		return nil, failure.Usagef("with two servers, --user and --header do not say which one they are for; " +
+		return nil, cli.Usagef("with two servers, --user and --header do not say which one they are for; " +
 			"use --source-user, --dest-user, --source-header and --dest-header")
 	}
 	if err := c.connect(t.GetSource(), &c.source, two); err != nil {
@@ -237,7 +235,7 @@ func (c *syncCommand) connect(end *pb.Endpoint, own *endFlags, two bool) (err er
 		return err
 	}
 	t := &pb.Transfer{Source: end}
-	if t.Headers, err = option.ParseHeaders(slices.Concat(f.headers, own.headers)); err != nil {
+	if t.Headers, err = cli.ParseHeaders(slices.Concat(f.headers, own.headers)); err != nil {
 		return err
 	}
 	if err := network.apply(t); err != nil {
@@ -259,11 +257,11 @@ func (c *syncCommand) locate(arg, what string) (*pb.Endpoint, error) {
 		return &pb.Endpoint{Url: url}, nil
 	}
 	if arg == "" || arg == "-" {
-		return nil, failure.Usagef("%s must be a folder; the current folder is written as a dot", what)
+		return nil, cli.Usagef("%s must be a folder; the current folder is written as a dot", what)
 	}
 	path, err := filepath.Abs(arg)
 	if err != nil {
-		return nil, failure.Unreadable("the current folder", err)
+		return nil, cli.Unreadable("the current folder", err)
 	}
 	return &pb.Endpoint{Url: place.FileURL(path)}, nil
 }

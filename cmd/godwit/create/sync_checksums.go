@@ -10,7 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"godwit/client"
-	"godwit/cmd/godwit/failure"
+	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/session"
 	"godwit/internal/manifest"
 	pb "godwit/protos/godwit/v1"
@@ -34,14 +34,14 @@ func (c *syncCommand) checksums(ctx context.Context, s *session.Session, source 
 	}
 	file, err := manifest.ParseChecksumFile(saved)
 	if err != nil {
-		return nil, failure.Unreadable("--checksum-file", err)
+		return nil, cli.Unreadable("--checksum-file", err)
 	}
 	sums, e := file.ByPath()
 	switch {
 	case e != nil:
 		return nil, e
 	case len(sums) == 0:
-		return nil, failure.Usagef("--checksum-file: no line has a checksum and a path")
+		return nil, cli.Usagef("--checksum-file: no line has a checksum and a path")
 	}
 	texts := make(map[string]string, len(sums))
 	for path, sum := range sums {

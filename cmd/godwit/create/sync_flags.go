@@ -8,9 +8,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"godwit/cmd/godwit/failure"
+	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/login"
-	"godwit/cmd/godwit/option"
 	"godwit/internal/textfile"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/place"
@@ -19,8 +18,8 @@ import (
 // syncFlags are the flags that say which files a sync selects and what it does with them.
 type syncFlags struct {
 	include, exclude, excludeFrom, filesFrom []string
-	minSize, maxSize                         option.Bytes
-	minAge, maxAge                           option.Duration
+	minSize, maxSize                         cli.Bytes
+	minAge, maxAge                           cli.Duration
 
 	compare, ifExists, links     string
 	delete, maxDelete, backupDir string
@@ -39,13 +38,13 @@ func (f *syncFlags) add(cmd *cobra.Command) {
 	fs.Var(&f.maxSize, "max-size", "skip files larger than this, such as 2G")
 	fs.Var(&f.minAge, "min-age", "skip files modified less than this long ago, such as 10m")
 	fs.Var(&f.maxAge, "max-age", "skip files modified more than this long ago, such as 7d")
-	option.AddWord(cmd, &f.compare, "compare", "", "how to detect changes (default version)", "version", "checksum", "size")
+	cli.AddWord(cmd, &f.compare, "compare", "", "how to detect changes (default version)", "version", "checksum", "size")
 	addIfExists(cmd, &f.ifExists, "what to do with a different file at DST (default overwrite)")
-	option.AddWord(cmd, &f.delete, "delete", "", "delete synced files that are gone from SRC; with =all, any extra file", "own", "all")
+	cli.AddWord(cmd, &f.delete, "delete", "", "delete synced files that are gone from SRC; with =all, any extra file", "own", "all")
 	fs.Lookup("delete").NoOptDefVal = "own"
 	fs.StringVar(&f.maxDelete, "max-delete", "", "wait for approval if a run would delete more than `N|P%|off` files (default 10% if more than 100 files)")
 	fs.StringVar(&f.backupDir, "backup-dir", "", "move replaced and deleted files to this `folder` outside DST")
-	option.AddWord(cmd, &f.links, "links", "", "what to do with symbolic links (default skip)", "skip", "keep", "follow")
+	cli.AddWord(cmd, &f.links, "links", "", "what to do with symbolic links (default skip)", "skip", "keep", "follow")
 	fs.BoolVar(&f.perms, "perms", false, "copy permission bits between local folders")
 	fs.BoolVar(&f.inPlace, "inplace", false, "write directly to the final names, for SFTP and FTP servers that refuse renames")
 	fs.BoolVar(&f.dryRun, "dry-run", false, "list what a run would do, and change nothing")
@@ -59,23 +58,23 @@ func (f *syncFlags) add(cmd *cobra.Command) {
 // checksums are left unset.
 func (f *syncFlags) message(given *pflag.FlagSet) (m *pb.Sync, err error) {
 	m = &pb.Sync{
-		Compare: option.Enum[pb.Sync_Compare](pb.Sync_Compare_value, f.compare), IfExists: existsPolicy(f.ifExists),
-		Delete: option.Enum[pb.Sync_Delete](pb.Sync_Delete_value, f.delete), MaxDelete: f.maxDelete,
-		Links: option.Enum[pb.Sync_Links](pb.Sync_Links_value, f.links), Perms: f.perms, DryRun: f.dryRun,
+		Compare: cli.Enum[pb.Sync_Compare](pb.Sync_Compare_value, f.compare), IfExists: existsPolicy(f.ifExists),
+		Delete: cli.Enum[pb.Sync_Delete](pb.Sync_Delete_value, f.delete), MaxDelete: f.maxDelete,
+		Links: cli.Enum[pb.Sync_Links](pb.Sync_Links_value, f.links), Perms: f.perms, DryRun: f.dryRun,
 		Exec: f.exec,
 	}
 	switch {
 	case given.Changed("backup-dir") && f.backupDir == "":
-		return nil, failure.Usagef("--backup-dir is empty, so no file would be kept")
+		return nil, cli.Usagef("--backup-dir is empty, so no file would be kept")
 	case given.Changed("max-size") && f.maxSize == 0:
-		return nil, failure.Usagef("--max-size must be at least 1")
+		return nil, cli.Usagef("--max-size must be at least 1")
 	case f.maxDelete != "" && f.delete == "":
-		return nil, failure.Usagef("--max-delete needs --delete")
+		return nil, cli.Usagef("--max-delete needs --delete")
 	}
 	if m.Filter, err = f.filter(); err != nil {
 		return nil, err
 	}
-	if m.Notifications, err = option.ParseNotifications(f.notify); err != nil {
+	if m.Notifications, err = cli.ParseNotifications(f.notify); err != nil {
 		return nil, err
 	}
 	m.Webhook, err = f.hook()
@@ -102,7 +101,7 @@ func (f *syncFlags) filter() (*pb.SyncFilter, error) {
 		m.Files = append(m.Files, paths...)
 	}
 	if len(f.filesFrom) > 0 && len(m.GetFiles()) == 0 {
-		return nil, failure.Usagef("--files-from: the list has no paths")
+		return nil, cli.Usagef("--files-from: the list has no paths")
 	}
 	return m, nil
 }
@@ -113,7 +112,7 @@ func readLines(flag, name string, parse func([]byte) ([]string, error)) (lines [
 		lines, err = parse(content)
 	}
 	if err != nil {
-		return nil, failure.Unreadable(flag, err)
+		return nil, cli.Unreadable(flag, err)
 	}
 	return lines, nil
 }
@@ -132,15 +131,15 @@ func listedPaths(content []byte) (paths []string, err error) {
 func (f *syncFlags) hook() (hook *pb.Webhook, err error) {
 	if f.webhook == "" {
 		if f.secretFile != "" {
-			return nil, failure.Usagef("--webhook-secret-file needs --webhook")
+			return nil, cli.Usagef("--webhook-secret-file needs --webhook")
 		}
 		return nil, nil
 	}
 	bare, userinfo := place.CutLogin(f.webhook)
 	hook = &pb.Webhook{Url: bare, Headers: login.Add(nil, userinfo)}
 	if f.secretFile != "" {
-		if hook.Secret, err = option.ReadSecret("--webhook-secret-file", f.secretFile); err == nil && hook.GetSecret() == "" {
-			err = failure.Usagef("--webhook-secret-file: the file is empty")
+		if hook.Secret, err = cli.ReadSecret("--webhook-secret-file", f.secretFile); err == nil && hook.GetSecret() == "" {
+			err = cli.Usagef("--webhook-secret-file: the file is empty")
 		}
 	}
 	return hook, err

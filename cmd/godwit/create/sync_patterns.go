@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"godwit/cmd/godwit/terminal"
+	"godwit/cmd/godwit/cli"
 	"godwit/internal/textfile"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/syncs"
@@ -44,10 +44,10 @@ func (c *syncCommand) checkPatterns(m *pb.SyncFilter, source string) error {
 	}
 	warnings := append(selection.Warnings(), sourceWarnings(slices.Concat(m.GetInclude(), m.GetExclude()), source)...)
 	for _, warning := range warnings[:min(len(warnings), maxPatternWarnings)] {
-		c.get.App.Warn(terminal.Printable(warning))
+		c.get.App.Warn(cli.Printable(warning))
 	}
 	if more := len(warnings) - maxPatternWarnings; more > 0 {
-		c.get.App.Warn("there are warnings about " + terminal.Counted(more, "more pattern", "more patterns"))
+		c.get.App.Warn("there are warnings about " + cli.Counted(more, "more pattern", "more patterns"))
 	}
 	return nil
 }

@@ -12,8 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"godwit/cmd/godwit/cli"
-	"godwit/cmd/godwit/failure"
-	"godwit/cmd/godwit/option"
+	"godwit/cmd/godwit/progress"
 )
 
 const (
@@ -86,7 +85,7 @@ checks pass.`,
 	d.size = 64 * mebibyte
 	fs.IntVar(&d.nodes, "nodes", 3, "number of nodes; with 1 the killed node is restarted")
 	fs.IntVar(&d.transfers, "transfers", 4, "number of concurrent downloads")
-	fs.Var((*option.Bytes)(&d.size), "size", "size of each file")
+	fs.Var((*cli.Bytes)(&d.size), "size", "size of each file")
 	fs.BoolVar(&d.noProgress, "no-progress", false, "do not show progress")
 	fs.BoolVar(&d.ui, "ui", false, "open the web page of a node, and keep running until Ctrl-C")
 	a.AddOutput(cmd)
@@ -101,13 +100,13 @@ func (d *command) partSize() int64 { return min(d.size/16, 4*mebibyte) }
 func (d *command) validate() error {
 	switch {
 	case d.nodes < 1 || d.nodes > maxNodes:
-		return failure.Usagef("--nodes: use 1 to %d", maxNodes)
+		return cli.Usagef("--nodes: use 1 to %d", maxNodes)
 	case d.transfers < 1 || d.transfers > maxTransfers:
-		return failure.Usagef("--transfers: use 1 to %d", maxTransfers)
+		return cli.Usagef("--transfers: use 1 to %d", maxTransfers)
 	case d.ui && d.nodes == 1:
-		return failure.Usagef("--ui needs --nodes 2 or more: a surviving node must serve the page")
+		return cli.Usagef("--ui needs --nodes 2 or more: a surviving node must serve the page")
 	case d.size < minSize:
-		return failure.Usagef("--size: use at least %s, so that the downloads are still running at the kill", option.Bytes(minSize))
+		return cli.Usagef("--size: use at least %s, so that the downloads are still running at the kill", cli.Bytes(minSize))
 	}
 	return nil
 }
@@ -128,7 +127,7 @@ func (d *command) run(ctx context.Context) error {
 	defer stop()
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
-	p := &demoRun{command: d, display: cli.NewDisplay(d.a, cli.Verbosity{NoProgress: d.noProgress}, d.transfers), fail: fail}
+	p := &demoRun{command: d, display: progress.NewDisplay(d.a, progress.Verbosity{NoProgress: d.noProgress}, d.transfers), fail: fail}
 	err := p.execute(ctx)
 	if ctx.Err() != nil {
 		err = context.Cause(ctx) // such as a node that ended by itself
@@ -152,7 +151,7 @@ func (d *command) run(ctx context.Context) error {
 }
 
 func errorf(format string, args ...any) error {
-	return &failure.Error{Code: failure.CodeDemo, Message: fmt.Sprintf(format, args...)}
+	return &cli.Error{Code: cli.CodeDemo, Message: fmt.Sprintf(format, args...)}
 }
 
 // open creates the temporary folder and starts the server. The folder's path has no symbolic links,

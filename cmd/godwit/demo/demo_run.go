@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"godwit/client"
+	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/progress"
-	"godwit/cmd/godwit/terminal"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/place"
 )
@@ -63,7 +63,7 @@ func (p *demoRun) execute(ctx context.Context) error {
 		return err
 	}
 	p.notef("Nodes: %s.\nTo download: %s of %s. To sync: a folder of %d files.",
-		p.nodeTitles(), terminal.Counted(p.transfers, "file", "files"), terminal.HumanBytes(p.size), folderFiles)
+		p.nodeTitles(), cli.Counted(p.transfers, "file", "files"), cli.HumanBytes(p.size), folderFiles)
 	if err := p.startSync(ctx); err != nil {
 		return err
 	}
@@ -183,7 +183,7 @@ func (p *demoRun) kill() {
 		d.orphaned = true
 	}
 	p.notef("kill -9 %d: %s is dead. It had %s; %d%% of all bytes had arrived.",
-		busiest.cmd.Process.Pid, p.killed, terminal.Counted(len(has[p.killed]), "download", "downloads"), p.percent)
+		busiest.cmd.Process.Pid, p.killed, cli.Counted(len(has[p.killed]), "download", "downloads"), p.percent)
 }
 
 // busiest returns the node with the most downloads, and the downloads by node. The node whose web

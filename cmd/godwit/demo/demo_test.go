@@ -18,7 +18,6 @@ import (
 	"time"
 
 	"godwit/cmd/godwit/cli"
-	"godwit/cmd/godwit/failure"
 )
 
 // The demo fails if the origin sends a wrong byte. A single node is restarted after the kill, and
@@ -29,7 +28,7 @@ func TestDemoFailsWhenTheContentIsWrong(t *testing.T) {
 	a := &cli.App{Stdout: &out, Stderr: &log, Lookup: os.LookupEnv, Format: cli.JSON}
 	d := &command{a: a, nodes: 1, transfers: 1, size: minSize, pace: testPace, noProgress: true, corrupt: true}
 	err := d.run(t.Context())
-	if codeOf(err) != failure.CodeDemo {
+	if codeOf(err) != cli.CodeDemo {
 		t.Errorf("error %v\n%s", err, log.String())
 	}
 	var report outcome
@@ -76,7 +75,7 @@ func TestDemoNodeThatEnds(t *testing.T) {
 	}}
 	var out bytes.Buffer
 	err := testDemo(2, &out, log).run(t.Context())
-	if codeOf(err) != failure.CodeDemo || !strings.Contains(err.Error(), "node n2 exited unexpectedly") || out.Len() > 0 {
+	if codeOf(err) != cli.CodeDemo || !strings.Contains(err.Error(), "node n2 exited unexpectedly") || out.Len() > 0 {
 		t.Errorf("error %v\n%s", err, log.String())
 	}
 	expectNothingLeft(t, temporary, log.String(), 2)

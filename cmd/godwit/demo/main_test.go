@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"godwit/cmd/godwit/cli"
-	"godwit/cmd/godwit/failure"
 	"godwit/cmd/godwit/service"
 )
 
@@ -24,7 +23,7 @@ func TestMain(m *testing.M) {
 
 // codeOf is the code of a command's own error, or "".
 func codeOf(err error) string {
-	if own := (*failure.Error)(nil); errors.As(err, &own) {
+	if own := (*cli.Error)(nil); errors.As(err, &own) {
 		return own.Code
 	}
 	return ""

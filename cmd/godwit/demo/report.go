@@ -6,8 +6,8 @@ import (
 	"os"
 	"strings"
 
+	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/progress"
-	"godwit/cmd/godwit/terminal"
 	pb "godwit/protos/godwit/v1"
 )
 
@@ -69,12 +69,12 @@ func (p *demoRun) report() outcome {
 		expect(t.Status == "COMPLETED", "%s: the download ended as %s %s", d.name, t.Status, progress.Reason(d.last))
 		expect(t.SHA256Match, "%s: the SHA-256 differs from that of the source", d.name)
 		expect(t.Restarts == 0, "%s: the download restarted at byte 0", d.name)
-		expect(t.RefetchedBytes <= maxRefetch, "%s: %s were fetched twice; the limit is %s", d.name, terminal.HumanBytes(t.RefetchedBytes), terminal.HumanBytes(maxRefetch))
-		expect(t.Epochs == epochs, "%s: the download had %s", d.name, terminal.Counted(t.Epochs, "owner", "owners"))
+		expect(t.RefetchedBytes <= maxRefetch, "%s: %s were fetched twice; the limit is %s", d.name, cli.HumanBytes(t.RefetchedBytes), cli.HumanBytes(maxRefetch))
+		expect(t.Epochs == epochs, "%s: the download had %s", d.name, cli.Counted(t.Epochs, "owner", "owners"))
 	}
 	expect(interrupted, "no transfer was interrupted by the kill")
 	expect(p.group.GetStatus() == pb.CompletionGroup_DONE, "the completion group ended as %s", p.group.GetStatus())
-	expect(r.TaskRuns == 1, "the group's task ran %s", terminal.Counted(r.TaskRuns, "time", "times"))
+	expect(r.TaskRuns == 1, "the group's task ran %s", cli.Counted(r.TaskRuns, "time", "times"))
 	expect(r.Sync.Status == "COMPLETED" && r.Sync.EqualFiles == folderFiles, "the sync ended as %s with %d of %d files", r.Sync.Status, r.Sync.EqualFiles, folderFiles)
 	r.OK = len(r.Problems) == 0
 	return r
@@ -101,7 +101,7 @@ func (p *demoRun) write(w io.Writer, r outcome, colored bool) {
 		}
 		return text
 	}
-	t := &terminal.TextTable{}
+	t := &cli.TextTable{}
 	t.Add("FILE", "STATUS", "SIZE", "SHA-256", "NODES", "EPOCHS", "FETCHED TWICE")
 	orphans, refetched, all := 0, int64(0), p.totalSize()
 	for _, d := range r.Transfers {
@@ -109,7 +109,7 @@ func (p *demoRun) write(w io.Writer, r outcome, colored bool) {
 		if d.SHA256Match {
 			sum = "equal"
 		}
-		t.Add(d.name, strings.ToLower(d.Status), terminal.HumanBytes(p.size), sum, strings.Join(d.owners, ", then "), fmt.Sprint(d.Epochs), terminal.HumanBytes(d.RefetchedBytes))
+		t.Add(d.name, strings.ToLower(d.Status), cli.HumanBytes(p.size), sum, strings.Join(d.owners, ", then "), fmt.Sprint(d.Epochs), cli.HumanBytes(d.RefetchedBytes))
 		refetched += d.RefetchedBytes
 		if d.orphaned {
 			orphans++
@@ -119,7 +119,7 @@ func (p *demoRun) write(w io.Writer, r outcome, colored bool) {
 	t.Print(w)
 	fmt.Fprintln(w)
 	for _, problem := range r.Problems {
-		fmt.Fprintln(w, paint(terminal.Red, "Wrong: "+terminal.Printable(problem)))
+		fmt.Fprintln(w, paint(cli.Red, "Wrong: "+cli.Printable(problem)))
 	}
 	if !r.OK {
 		return
@@ -129,7 +129,7 @@ Its %s resumed %.1f s later, from the data already stored:
 %s of %s had to be fetched twice (%.1f%%).
 When all downloads had ended, their group called a signed webhook once.
 Meanwhile a folder of %d files was synced.
-`, p.killed, p.percent, terminal.Counted(orphans, "download", "downloads"), r.TakeoverSeconds,
-		terminal.HumanBytes(refetched), terminal.HumanBytes(all), 100*float64(refetched)/float64(all), r.Sync.Files)
-	fmt.Fprintln(w, paint(terminal.Green, "All files are identical to their sources."))
+`, p.killed, p.percent, cli.Counted(orphans, "download", "downloads"), r.TakeoverSeconds,
+		cli.HumanBytes(refetched), cli.HumanBytes(all), 100*float64(refetched)/float64(all), r.Sync.Files)
+	fmt.Fprintln(w, paint(cli.Green, "All files are identical to their sources."))
 }

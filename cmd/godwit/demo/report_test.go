@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"godwit/cmd/godwit/terminal"
+	"godwit/cmd/godwit/cli"
 	pb "godwit/protos/godwit/v1"
 )
 
@@ -71,7 +71,7 @@ func TestDemoReport(t *testing.T) {
 	}
 	var failed, text bytes.Buffer
 	p.write(&failed, r, true)
-	if !strings.Contains(failed.String(), terminal.Red("Wrong: file-1.bin: the SHA-256 differs from that of the source")) || strings.Contains(failed.String(), "resumed") {
+	if !strings.Contains(failed.String(), cli.Red("Wrong: file-1.bin: the SHA-256 differs from that of the source")) || strings.Contains(failed.String(), "resumed") {
 		t.Errorf("got %s", failed.String())
 	}
 	r.OK, r.Problems = true, nil

@@ -10,8 +10,6 @@ import (
 	"golang.org/x/term"
 
 	"godwit/cmd/godwit/cli"
-	"godwit/cmd/godwit/failure"
-	"godwit/cmd/godwit/terminal"
 )
 
 // Ask reads a secret from the terminal without showing it. It returns "" if standard input is not a
@@ -24,11 +22,11 @@ func Ask(a *cli.App, prompt string) (string, error) {
 	fd := int(keyboard.Fd())
 	state, err := term.GetState(fd)
 	if err != nil {
-		return "", failure.Unreadable("the terminal", err)
+		return "", cli.Unreadable("the terminal", err)
 	}
 	interrupted, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	fmt.Fprintf(a.Stderr, "%s: ", terminal.Printable(prompt))
+	fmt.Fprintf(a.Stderr, "%s: ", cli.Printable(prompt))
 	defer fmt.Fprintln(a.Stderr)
 	var secret []byte
 	done := make(chan error, 1)
@@ -43,7 +41,7 @@ func Ask(a *cli.App, prompt string) (string, error) {
 		return "", context.Canceled
 	case err := <-done:
 		if err != nil {
-			return "", failure.Unreadable("the terminal", err)
+			return "", cli.Unreadable("the terminal", err)
 		}
 		return string(secret), nil
 	}

@@ -10,8 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"godwit/cmd/godwit/failure"
-	"godwit/cmd/godwit/terminal"
+	"godwit/cmd/godwit/cli"
 	"godwit/internal/network/cookies"
 	"godwit/internal/textfile"
 	"godwit/node"
@@ -53,13 +52,13 @@ func (c *Cookies) Load(flag, file string, warn func(string)) error {
 		content, err = textfile.Decode(content)
 	}
 	if err != nil {
-		return failure.Unreadable(flag, err)
+		return cli.Unreadable(flag, err)
 	}
 	c.warn, c.reported = func(text string) { warn(flag + ": " + text) }, map[string]bool{}
 	c.current.Load(string(content))
 	switch count, invalid := c.loaded.Load(string(content)); {
 	case len(invalid) > 0 && count == 0:
-		return failure.Usagef("%s: line %d is not a cookie, nor is any other; a line has seven fields separated by tabs, as curl -c and wget --save-cookies write them", flag, invalid[0])
+		return cli.Usagef("%s: line %d is not a cookie, nor is any other; a line has seven fields separated by tabs, as curl -c and wget --save-cookies write them", flag, invalid[0])
 	case len(invalid) == 1:
 		c.warn(fmt.Sprintf("line %d is not a valid cookie and is skipped", invalid[0]))
 	case len(invalid) > 1:
@@ -77,7 +76,7 @@ func (c *Cookies) Add(headers []*pb.Header, to string) []*pb.Header {
 	}
 	valid, expired := c.loaded.Names(u)
 	expired = slices.DeleteFunc(expired, func(name string) bool { return slices.Contains(valid, name) })
-	if text := terminal.Printable("expired cookies are not sent to " + u.Hostname() + ": " + strings.Join(expired, ", ")); len(expired) > 0 && !c.reported[text] {
+	if text := cli.Printable("expired cookies are not sent to " + u.Hostname() + ": " + strings.Join(expired, ", ")); len(expired) > 0 && !c.reported[text] {
 		c.reported[text] = true
 		c.warn(text)
 	}
@@ -118,7 +117,7 @@ func withCookies(headers []*pb.Header, jar *cookies.Jar, u *url.URL) []*pb.Heade
 // step.
 func (c *Cookies) Save(flag, file string) error {
 	if err := replaceFile(file, c.current.File()); err != nil {
-		return failure.Usagef("%s: cannot write %s: %s", flag, terminal.Printable(file), failure.Reason(err))
+		return cli.Usagef("%s: cannot write %s: %s", flag, cli.Printable(file), cli.Reason(err))
 	}
 	return nil
 }

@@ -8,8 +8,6 @@ import (
 	"strings"
 
 	"godwit/cmd/godwit/cli"
-	"godwit/cmd/godwit/failure"
-	"godwit/cmd/godwit/terminal"
 	"godwit/internal/textfile"
 	"godwit/node/config"
 )
@@ -34,7 +32,7 @@ func ReadNetrc(a *cli.App) Netrc {
 		content, err = textfile.Decode(content)
 	}
 	if err != nil && !os.IsNotExist(err) {
-		fmt.Fprintf(a.Stderr, "godwit: %s is ignored, because it cannot be read: %s\n", terminal.Printable(path), failure.Reason(err))
+		fmt.Fprintf(a.Stderr, "godwit: %s is ignored, because it cannot be read: %s\n", cli.Printable(path), cli.Reason(err))
 	}
 	if err != nil {
 		return ""

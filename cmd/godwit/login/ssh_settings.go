@@ -16,9 +16,6 @@ import (
 	"golang.org/x/crypto/ssh"
 
 	"godwit/cmd/godwit/cli"
-	"godwit/cmd/godwit/failure"
-	"godwit/cmd/godwit/option"
-	"godwit/cmd/godwit/terminal"
 	"godwit/internal/openssh"
 	"godwit/node/config"
 )
@@ -77,7 +74,7 @@ func (s *SSHSettings) load() (err error) {
 	}
 	loaded, err := openssh.LoadConfig(env, file, s.Options)
 	if err != nil {
-		return failure.Usagef("the SSH configuration cannot be used: %s", terminal.Printable(err.Error()))
+		return cli.Usagef("the SSH configuration cannot be used: %s", cli.Printable(err.Error()))
 	}
 	s.config = loaded
 	return nil
@@ -137,7 +134,7 @@ func (s *SSHSettings) route(asked openssh.Host, typed string) (route openssh.Rou
 		asked.Name = typed
 	}
 	if route, err = s.config.Route(asked); err != nil {
-		usage := failure.Usagef("the SSH configuration cannot be used: %s", terminal.Printable(err.Error()))
+		usage := cli.Usagef("the SSH configuration cannot be used: %s", cli.Printable(err.Error()))
 		if errors.Is(err, openssh.ErrProxyCommand) {
 			return route, cli.WithAdvice(usage, "Use --ssh-option ProxyJump=HOST, or --ssh-option ProxyCommand=none with or without --proxy.")
 		}
@@ -148,7 +145,7 @@ func (s *SSHSettings) route(asked openssh.Host, typed string) (route openssh.Rou
 		s.App.Warn("the SSH configuration has settings under 'Match " + route.Skipped[0] + "', which godwit does not evaluate; they are not used")
 	}
 	if !s.Personal && slices.ContainsFunc(route.Hosts, func(h openssh.Host) bool { return h.NamesFiles() }) {
-		return route, failure.Usagef("with --server the SSH configuration must not name files; use --key and --host-key")
+		return route, cli.Usagef("with --server the SSH configuration must not name files; use --key and --host-key")
 	}
 	return route, nil
 }
@@ -159,12 +156,12 @@ func (s *SSHSettings) route(asked openssh.Host, typed string) (route openssh.Rou
 func (s *SSHSettings) Key(file, certificateFile string) (string, error) {
 	text, err := openssh.ReadKeyFile(file)
 	if err != nil {
-		return "", failure.Unreadable("--key", err)
+		return "", cli.Unreadable("--key", err)
 	}
 	public, certificate := openssh.KeysBeside(file)
 	if certificateFile != "" {
 		if certificate, err = openssh.ReadKeyFile(certificateFile); err != nil {
-			return "", failure.Unreadable("--cert", err)
+			return "", cli.Unreadable("--cert", err)
 		}
 	}
 	switch keys := openssh.ParseKeys(text); {
@@ -177,7 +174,7 @@ func (s *SSHSettings) Key(file, certificateFile string) (string, error) {
 		if text, err = s.unlock(file, text); err != nil {
 			return "", err
 		} else if text == nil {
-			return "", failure.Usagef("--key: the key has a passphrase; give it with --pass-file, or add the key to ssh-agent")
+			return "", cli.Usagef("--key: the key has a passphrase; give it with --pass-file, or add the key to ssh-agent")
 		}
 	}
 	if len(certificate) > 0 {
@@ -260,7 +257,7 @@ func (s *SSHSettings) unlockFile(file, agent string) (key []byte, err error) {
 // unlock takes the passphrase from the flags or from the terminal. It returns nil if there is none.
 func (s *SSHSettings) unlock(file string, text []byte) (key []byte, err error) {
 	if s.PassphraseFile != "" && s.Passphrase == "" {
-		if s.Passphrase, err = option.ReadSecret("--pass-file", s.PassphraseFile); err != nil {
+		if s.Passphrase, err = cli.ReadSecret("--pass-file", s.PassphraseFile); err != nil {
 			return nil, err
 		}
 	}
@@ -270,7 +267,7 @@ func (s *SSHSettings) unlock(file string, text []byte) (key []byte, err error) {
 		key, err = s.askPassphrase(file, text)
 	}
 	if err != nil && !errors.Is(err, context.Canceled) {
-		err = &failure.Error{Code: failure.CodeUsage, Message: "the key " + terminal.Printable(file) + " cannot be unlocked: " + err.Error(), Err: err}
+		err = &cli.Error{Code: cli.CodeUsage, Message: "the key " + cli.Printable(file) + " cannot be unlocked: " + err.Error(), Err: err}
 	}
 	return key, err
 }

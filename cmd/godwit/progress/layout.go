@@ -7,7 +7,7 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"godwit/cmd/godwit/terminal"
+	"godwit/cmd/godwit/cli"
 	pb "godwit/protos/godwit/v1"
 )
 
@@ -56,7 +56,7 @@ func (v *view) right(l layout) string {
 		amount = fmt.Sprintf(" %-*s", l.amount-1, Amount(v.t))
 	}
 	if l.node > 0 {
-		node = terminal.Printable(v.t.GetOwner().GetNode())
+		node = cli.Printable(v.t.GetOwner().GetNode())
 	}
 	var text string
 	switch v.t.GetStatus() {
@@ -66,7 +66,7 @@ func (v *view) right(l layout) string {
 	case pb.Transfer_COMPLETED:
 		text = fmt.Sprintf("%s %11s  %-10s %s", amount, "", "done", node)
 	default:
-		status := " " + terminal.JoinParts(StatusText(v.t), retryText(v.t, time.Now()))
+		status := " " + cli.JoinParts(StatusText(v.t), retryText(v.t, time.Now()))
 		if text = amount + status; utf8.RuneCountInString(text) > room {
 			text = status
 		}

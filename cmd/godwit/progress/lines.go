@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"godwit/client"
-	"godwit/cmd/godwit/terminal"
+	"godwit/cmd/godwit/cli"
 	pb "godwit/protos/godwit/v1"
 )
 
@@ -93,12 +93,12 @@ func (l *Lines) showOne(t *pb.Transfer) {
 func (l *Lines) progress(t *pb.Transfer, m *meter) {
 	pace, node := answerDue(t), t.GetOwner().GetNode()
 	if pace == "" && m.known {
-		pace = terminal.JoinParts(rateText(m), etaText(m, Total(t)))
+		pace = cli.JoinParts(rateText(m), etaText(m, Total(t)))
 	}
 	if node != "" {
-		node = "on " + terminal.Printable(node)
+		node = "on " + cli.Printable(node)
 	}
-	fmt.Fprintf(l.w, "%s: running, %s\n", Name(t), terminal.JoinParts(strings.TrimSpace(Percent(t)), Amount(t), pace, node))
+	fmt.Fprintf(l.w, "%s: running, %s\n", Name(t), cli.JoinParts(strings.TrimSpace(Percent(t)), Amount(t), pace, node))
 }
 
 // showFailure writes a line for a failed transfer, once.

@@ -9,7 +9,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"godwit/cmd/godwit/terminal"
+	"godwit/cmd/godwit/cli"
 	_ "godwit/internal/seedtest"
 	pb "godwit/protos/godwit/v1"
 )
@@ -200,7 +200,7 @@ func TestShortDuration(t *testing.T) {
 	for d, want := range map[time.Duration]string{
 		0: "0s", 12 * time.Second: "12s", 110 * time.Second: "1m50s", 200 * time.Minute: "3h20m", 102 * time.Hour: "4d6h",
 	} {
-		if got := terminal.ShortDuration(d); got != want {
+		if got := cli.ShortDuration(d); got != want {
 			t.Errorf("%v: %s", d, got)
 		}
 	}

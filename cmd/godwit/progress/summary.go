@@ -5,8 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"godwit/cmd/godwit/address"
-	"godwit/cmd/godwit/terminal"
+	"godwit/cmd/godwit/cli"
 	pb "godwit/protos/godwit/v1"
 )
 
@@ -14,7 +13,7 @@ import (
 // command, and fetched is the number of bytes transferred in that time.
 func Summary(t *pb.Transfer, elapsed time.Duration, fetched int64) string {
 	size := t.GetProgress().GetBytesDone()
-	words := []string{address.ShownPlace(t.GetDestination().GetUrl()), terminal.HumanBytes(size)}
+	words := []string{cli.ShownPlace(t.GetDestination().GetUrl()), cli.HumanBytes(size)}
 	words = append(words, Checksums(t)...)
 	if t.GetSkipped() {
 		return strings.Join(append(words, "skipped: already exists"), "  ")
@@ -24,10 +23,10 @@ func Summary(t *pb.Transfer, elapsed time.Duration, fetched int64) string {
 	}
 	words = append(words, TimeAndRate(elapsed, fetched))
 	if n := t.GetAttempts() - 1; n > 0 {
-		words = append(words, terminal.Counted(int(n), "retry", "retries"))
+		words = append(words, cli.Counted(int(n), "retry", "retries"))
 	}
 	if n := t.GetProgress().GetRestarts(); n > 0 {
-		words = append(words, terminal.Counted(int(n), "restart", "restarts"))
+		words = append(words, cli.Counted(int(n), "restart", "restarts"))
 	}
 	if t.GetUpload().GetMaybeDuplicate() {
 		words = append(words, "may have arrived twice")
@@ -50,9 +49,9 @@ func (s BatchSummary) String() string {
 	files := fmt.Sprintf("%d/%d files", s.Moved+s.Kept, s.Moved+s.Kept+s.Failed)
 	moved := fmt.Sprintf("%d %s", s.Moved, s.Verb)
 	if s.Moved > 0 && s.Kept > 0 {
-		moved += " (" + terminal.HumanBytes(s.MovedBytes) + ")"
+		moved += " (" + cli.HumanBytes(s.MovedBytes) + ")"
 	}
-	return fmt.Sprintf("%s: %s, %d kept", terminal.JoinParts(files, terminal.CountedIf(s.Failed, "failed"), terminal.HumanBytes(s.MovedBytes+s.KeptBytes)), moved, s.Kept)
+	return fmt.Sprintf("%s: %s, %d kept", cli.JoinParts(files, cli.CountedIf(s.Failed, "failed"), cli.HumanBytes(s.MovedBytes+s.KeptBytes)), moved, s.Kept)
 }
 
 // answerText is the status of the last response to an upload, with its URL if that is not the
@@ -61,7 +60,7 @@ func answerText(t *pb.Transfer) string {
 	r := t.GetResponse()
 	text := fmt.Sprintf("response %d", r.GetStatusCode())
 	if url := r.GetActualUrl(); url != "" && url != t.GetDestination().GetUrl() {
-		text += " from " + address.ShownPlace(url)
+		text += " from " + cli.ShownPlace(url)
 	}
 	return text
 }
@@ -78,7 +77,7 @@ func Checksums(t *pb.Transfer) []string {
 func TimeAndRate(elapsed time.Duration, fetched int64) string {
 	text := shortTime(elapsed)
 	if seconds := elapsed.Seconds(); seconds > 0 && fetched > 0 {
-		text += fmt.Sprintf(" (%s/s)", terminal.HumanBytes(int64(float64(fetched)/seconds)))
+		text += fmt.Sprintf(" (%s/s)", cli.HumanBytes(int64(float64(fetched)/seconds)))
 	}
 	return text
 }
@@ -88,12 +87,12 @@ func shortTime(d time.Duration) string {
 	if d < time.Minute {
 		return fmt.Sprintf("%.1fs", d.Seconds())
 	}
-	return terminal.ShortDuration(d)
+	return cli.ShortDuration(d)
 }
 
 // ShortSummary is a Summary without time, rate and retries, for transfers that this command did
 // not run.
 func ShortSummary(t *pb.Transfer) string {
-	words := append([]string{address.ShownPlace(t.GetDestination().GetUrl()), terminal.HumanBytes(t.GetProgress().GetBytesDone())}, Checksums(t)...)
+	words := append([]string{cli.ShownPlace(t.GetDestination().GetUrl()), cli.HumanBytes(t.GetProgress().GetBytesDone())}, Checksums(t)...)
 	return strings.Join(words, "  ")
 }

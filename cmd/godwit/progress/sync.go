@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/term"
 
-	"godwit/cmd/godwit/terminal"
+	"godwit/cmd/godwit/cli"
 	pb "godwit/protos/godwit/v1"
 )
 
@@ -61,14 +61,14 @@ func (s *Sync) line(m *pb.Sync) string {
 	case m.GetStatus() == pb.Sync_PAUSED:
 		pace = "paused"
 	case p.GetListing():
-		pace = terminal.JoinParts(s.rate(), "still listing")
+		pace = cli.JoinParts(s.rate(), "still listing")
 	case p.GetFilesDone() == p.GetFilesTotal() && m.GetPendingDeletions() > 0:
 		pace = fmt.Sprintf("%d to delete", m.GetPendingDeletions())
 	default:
-		pace = terminal.JoinParts(s.rate(), s.timeLeft(p))
+		pace = cli.JoinParts(s.rate(), s.timeLeft(p))
 	}
-	return terminal.JoinParts(SyncAmount(p), pace, terminal.CountedIf(int(m.GetCounts().GetUnchanged()), "unchanged"),
-		terminal.CountedIf(int(m.GetCounts().GetFailed()), "failed"), terminal.Printable(m.GetReason()), ErrorText(m.GetError()))
+	return cli.JoinParts(SyncAmount(p), pace, cli.CountedIf(int(m.GetCounts().GetUnchanged()), "unchanged"),
+		cli.CountedIf(int(m.GetCounts().GetFailed()), "failed"), cli.Printable(m.GetReason()), ErrorText(m.GetError()))
 }
 
 func (s *Sync) rate() string {
@@ -88,10 +88,10 @@ func (s *Sync) timeLeft(p *pb.SyncProgress) string {
 	if left < 0 {
 		return ""
 	}
-	return "ETA " + terminal.ShortDuration(left)
+	return "ETA " + cli.ShortDuration(left)
 }
 
 // SyncAmount returns a text like "120/2000 files, 450.0 MiB/1.0 GiB".
 func SyncAmount(p *pb.SyncProgress) string {
-	return fmt.Sprintf("%d/%d files, %s/%s", p.GetFilesDone(), p.GetFilesTotal(), terminal.HumanBytes(p.GetBytesDone()), terminal.HumanBytes(p.GetBytesTotal()))
+	return fmt.Sprintf("%d/%d files, %s/%s", p.GetFilesDone(), p.GetFilesTotal(), cli.HumanBytes(p.GetBytesDone()), cli.HumanBytes(p.GetBytesTotal()))
 }

@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"godwit/client"
-	"godwit/cmd/godwit/terminal"
+	"godwit/cmd/godwit/cli"
 	pb "godwit/protos/godwit/v1"
 )
 
@@ -69,15 +69,15 @@ func (s *tally) update(t *pb.Transfer) {
 // the tilde indicates.
 func (s *tally) text(m *meter) string {
 	files := max(s.expected, len(s.shares))
-	amount, eta := terminal.HumanBytes(s.sum.position), ""
+	amount, eta := cli.HumanBytes(s.sum.position), ""
 	if samples := s.sum.sized - s.sum.failed; samples > 0 {
 		total, about := s.sum.size, ""
 		if unknown := files - s.sum.sized; unknown > 0 {
 			total, about = total+s.sum.size/int64(samples)*int64(unknown), "~"
 		}
 		total = max(total, s.sum.position)
-		amount += "/" + about + terminal.HumanBytes(total)
+		amount += "/" + about + cli.HumanBytes(total)
 		eta = etaText(m, m.position+total-s.sum.position)
 	}
-	return terminal.JoinParts(fmt.Sprintf("%d/%d files", s.sum.completed, files), terminal.CountedIf(s.sum.failed, "failed"), amount, rateText(m), eta)
+	return cli.JoinParts(fmt.Sprintf("%d/%d files", s.sum.completed, files), cli.CountedIf(s.sum.failed, "failed"), amount, rateText(m), eta)
 }

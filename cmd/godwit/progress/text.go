@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"godwit/cmd/godwit/terminal"
+	"godwit/cmd/godwit/cli"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/place"
 )
@@ -18,7 +18,7 @@ func Name(t *pb.Transfer) string {
 	if source := t.GetSource().GetUrl(); source != "" && t.GetDirection() == pb.Transfer_UPLOAD && !t.GetUpload().GetSpooled() {
 		at = source
 	}
-	return terminal.Printable(path.Base(place.Literal(at)))
+	return cli.Printable(path.Base(place.Literal(at)))
 }
 
 // Direction returns the direction of a transfer as one word.
@@ -39,9 +39,9 @@ func RemoteURL(t *pb.Transfer) string {
 
 // Amount returns a text like "450.0 MiB/1.0 GiB". The total is omitted if it is unknown.
 func Amount(t *pb.Transfer) string {
-	done := terminal.HumanBytes(Position(t))
+	done := cli.HumanBytes(Position(t))
 	if size := Total(t); size >= 0 {
-		return done + "/" + terminal.HumanBytes(size)
+		return done + "/" + cli.HumanBytes(size)
 	}
 	return done
 }
@@ -62,7 +62,7 @@ func rateText(m *meter) string {
 	if !m.known {
 		return "-"
 	}
-	return terminal.HumanBytes(int64(m.rate)) + "/s"
+	return cli.HumanBytes(int64(m.rate)) + "/s"
 }
 
 func etaText(m *meter, total int64) string {
@@ -70,7 +70,7 @@ func etaText(m *meter, total int64) string {
 	if left < 0 {
 		return ""
 	}
-	return "ETA " + terminal.ShortDuration(left)
+	return "ETA " + cli.ShortDuration(left)
 }
 
 // answerDue returns a text for an upload that has sent all bytes and waits for the response, else
@@ -126,7 +126,7 @@ func Reason(t *pb.Transfer) string {
 		return why
 	}
 	if CodeMisleads(t) {
-		return terminal.Printable(t.GetError().GetMessage())
+		return cli.Printable(t.GetError().GetMessage())
 	}
 	return ErrorText(t.GetError())
 }
@@ -141,12 +141,12 @@ func retryText(t *pb.Transfer, now time.Time) string {
 	if wait < time.Second {
 		return ""
 	}
-	return "next try in " + terminal.ShortDuration(wait)
+	return "next try in " + cli.ShortDuration(wait)
 }
 
 // StatusLine is the state of a transfer in one line, for notes and plain logs.
 func StatusLine(t *pb.Transfer, now time.Time) string {
-	return terminal.JoinParts(StatusText(t), Reason(t), retryText(t, now))
+	return cli.JoinParts(StatusText(t), Reason(t), retryText(t, now))
 }
 
 // ErrorText is an error in a few words, "" for none.
@@ -154,7 +154,7 @@ func ErrorText(e *pb.Error) string {
 	if e.GetCode() == "" {
 		return ""
 	}
-	return terminal.Printable(e.GetMessage() + " [" + e.GetCode() + "]")
+	return cli.Printable(e.GetMessage() + " [" + e.GetCode() + "]")
 }
 
 // WarningText returns warnings as one line, "" for none.

@@ -13,8 +13,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"godwit/cmd/godwit/cli"
-	"godwit/cmd/godwit/failure"
-	"godwit/cmd/godwit/terminal"
 	"godwit/node/certs"
 	"godwit/node/config"
 )
@@ -45,14 +43,14 @@ runs no node, and back it up.`,
 			made, err := certs.Init(args[0])
 			if keep && errors.Is(err, fs.ErrExist) {
 				if err := certs.Check(args[0]); err != nil {
-					return &failure.Error{Code: failure.CodeUnreadable, Message: err.Error(), Advice: "The folder is incomplete: restore the missing files, or move the folder away.", Err: err}
+					return &cli.Error{Code: cli.CodeUnreadable, Message: err.Error(), Advice: "The folder is incomplete: restore the missing files, or move the folder away.", Err: err}
 				}
 				return printBundles(a, nil, []string{args[0] + " is already initialized"})
 			}
 			if err != nil {
 				return certsError(err)
 			}
-			next := []string{"Next, for each node: " + terminal.QuoteAll([]string{"godwit", "certs", "node", args[0], "NAME=HOST"})}
+			next := []string{"Next, for each node: " + cli.QuoteAll([]string{"godwit", "certs", "node", args[0], "NAME=HOST"})}
 			return printBundles(a, []certs.Bundle{made}, next)
 		},
 	}
@@ -101,7 +99,7 @@ func hostList(arg, list string) ([]string, error) {
 	case list != "":
 		return strings.Split(list, ","), nil
 	case strings.Contains(arg, "="):
-		return nil, failure.Usagef("%q: a host is missing after the =", arg)
+		return nil, cli.Usagef("%q: a host is missing after the =", arg)
 	}
 	return nil, nil
 }
@@ -142,7 +140,7 @@ func serveCommands(all []certs.Bundle) []string {
 		if len(seeds) == len(all) && len(all) > 1 {
 			command = append(command, "--join", strings.Join(seeds, ","))
 		}
-		lines = append(lines, "  "+terminal.QuoteAll(command))
+		lines = append(lines, "  "+cli.QuoteAll(command))
 	}
 	return lines
 }
@@ -168,7 +166,7 @@ func serveCommand(m certs.Bundle) []string {
 
 // clientCommand returns a command that calls a node with the files of a folder.
 func clientCommand(m certs.Bundle) string {
-	return "  " + terminal.QuoteAll([]string{
+	return "  " + cli.QuoteAll([]string{
 		"godwit", "node", "ls", "--server", "https://HOST:7480",
 		"--tls-ca", m.Path(certs.AuthorityCert), "--tls-cert", m.Path(certs.ClientCert), "--tls-key", m.Path(certs.ClientKey),
 		"--api-token-file", m.Path(certs.Token),
@@ -177,18 +175,18 @@ func clientCommand(m certs.Bundle) string {
 
 // certsError gives an error its stable code.
 func certsError(err error) error {
-	code := failure.CodeUnwritable
+	code := cli.CodeUnwritable
 	switch {
 	case errors.Is(err, certs.ErrInvalid):
-		return failure.Usagef("%s", err)
+		return cli.Usagef("%s", err)
 	case errors.Is(err, fs.ErrExist):
-		return &failure.Error{Code: failure.CodeFileExists, Message: err.Error(), Advice: "Move the existing file away, or choose another name.", Err: err}
+		return &cli.Error{Code: cli.CodeFileExists, Message: err.Error(), Advice: "Move the existing file away, or choose another name.", Err: err}
 	case errors.Is(err, certs.ErrAuthority) && errors.Is(err, fs.ErrNotExist):
-		return &failure.Error{Code: failure.CodeUnreadable, Message: err.Error(), Advice: "Create a CA with 'godwit certs init DIR'.", Err: err}
+		return &cli.Error{Code: cli.CodeUnreadable, Message: err.Error(), Advice: "Create a CA with 'godwit certs init DIR'.", Err: err}
 	case errors.Is(err, certs.ErrAuthority):
-		code = failure.CodeUnreadable
+		code = cli.CodeUnreadable
 	}
-	return &failure.Error{Code: code, Message: err.Error(), Err: err}
+	return &cli.Error{Code: code, Message: err.Error(), Err: err}
 }
 
 // printBundles prints the created files and, to a terminal, what to do next.
@@ -198,7 +196,7 @@ func printBundles(a *cli.App, all []certs.Bundle, next []string) error {
 			writeBundle(w, m)
 		}
 		for _, line := range next {
-			fmt.Fprintln(w, terminal.Printable(line))
+			fmt.Fprintln(w, cli.Printable(line))
 		}
 	})
 }
@@ -208,8 +206,8 @@ func writeBundle(w io.Writer, m certs.Bundle) {
 	if len(m.Hosts) > 0 {
 		whose = " for " + strings.Join(m.Hosts, ", ")
 	}
-	fmt.Fprintf(w, "%s%s, valid until %s\n", terminal.Printable(m.Folder), terminal.Printable(whose), m.NotAfter.UTC().Format(time.DateOnly))
-	tb := &terminal.TextTable{}
+	fmt.Fprintf(w, "%s%s, valid until %s\n", cli.Printable(m.Folder), cli.Printable(whose), m.NotAfter.UTC().Format(time.DateOnly))
+	tb := &cli.TextTable{}
 	for _, f := range m.Files {
 		tb.Add("", f.Name, f.Description)
 	}

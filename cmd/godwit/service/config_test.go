@@ -11,7 +11,6 @@ import (
 	"github.com/spf13/pflag"
 
 	"godwit/cmd/godwit/cli"
-	"godwit/cmd/godwit/option"
 	"godwit/node/config"
 )
 
@@ -28,7 +27,7 @@ func TestEveryKeyWorksEverywhere(t *testing.T) {
 		if err := cmd.ParseFlags(args); err != nil {
 			t.Fatal(err)
 		}
-		if err := option.FromEnvironment(cmd.Flags(), a.Lookup); err != nil {
+		if err := cli.FromEnvironment(cmd.Flags(), a.Lookup); err != nil {
 			t.Fatal(err)
 		}
 		cfg, err := flags.config(a, cmd.Flags())
@@ -63,7 +62,7 @@ func TestEveryKeyWorksEverywhere(t *testing.T) {
 		if err := os.WriteFile(file, []byte(f.Name+": "+value+"\n"), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		byFlag, byVariable := configured(args, nil), configured(nil, map[string]string{option.EnvVariable(f.Name): value})
+		byFlag, byVariable := configured(args, nil), configured(nil, map[string]string{cli.EnvVariable(f.Name): value})
 		byFile := configured(nil, map[string]string{"GODWIT_CONFIG": file})
 		if reflect.DeepEqual(byFlag, configured(nil, nil)) {
 			t.Errorf("--%s changes nothing", f.Name)

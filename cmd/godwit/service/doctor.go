@@ -6,8 +6,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"godwit/cmd/godwit/cli"
-	"godwit/cmd/godwit/failure"
-	"godwit/cmd/godwit/terminal"
 	"godwit/node"
 )
 
@@ -33,7 +31,7 @@ state store, and the destinations. The check writes small test records and objec
 				return err
 			}
 			if !report.Safe() {
-				return &failure.Error{Code: failure.CodeDoctor, Message: "a node with this configuration would not be safe"}
+				return &cli.Error{Code: cli.CodeDoctor, Message: "a node with this configuration would not be safe"}
 			}
 			return nil
 		},
@@ -56,4 +54,4 @@ func printReport(a *cli.App, r node.Report) error {
 }
 
 // severityColors are the colours of findings by severity.
-var severityColors = terminal.Palette{string(node.SeverityError): terminal.Red, string(node.SeverityWarning): terminal.Yellow, string(node.SeverityOK): terminal.Green}
+var severityColors = cli.Palette{string(node.SeverityError): cli.Red, string(node.SeverityWarning): cli.Yellow, string(node.SeverityOK): cli.Green}

@@ -12,8 +12,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"godwit/cmd/godwit/cli"
-	"godwit/cmd/godwit/failure"
-	"godwit/cmd/godwit/terminal"
 	"godwit/node/maintenance"
 	"godwit/node/statestore"
 )
@@ -55,8 +53,8 @@ Secrets stay encrypted, so back up the secrets key too, in a separate place.`,
 				return err
 			}
 			if n := len(summary.LeftOut); n > 0 {
-				return &failure.Error{Code: failure.CodeStateDamaged, Message: fmt.Sprintf("%s omitted from the backup, starting with %s; all other records are intact",
-					terminal.Counted(n, "damaged record was", "damaged records were"), summary.LeftOut[0])}
+				return &cli.Error{Code: cli.CodeStateDamaged, Message: fmt.Sprintf("%s omitted from the backup, starting with %s; all other records are intact",
+					cli.Counted(n, "damaged record was", "damaged records were"), summary.LeftOut[0])}
 			}
 			return nil
 		},
@@ -110,7 +108,7 @@ func createFile(a *cli.App, path string) (io.Writer, func(error) error, error) {
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	switch {
 	case errors.Is(err, fs.ErrExist):
-		return nil, nil, &failure.Error{Code: failure.CodeFileExists, Message: fmt.Sprintf("%s: the file exists", path), Advice: "Move the existing file away, or choose another name.", Err: err}
+		return nil, nil, &cli.Error{Code: cli.CodeFileExists, Message: fmt.Sprintf("%s: the file exists", path), Advice: "Move the existing file away, or choose another name.", Err: err}
 	case err != nil:
 		return nil, nil, unwritable(path, err)
 	}
@@ -142,7 +140,7 @@ func (o output) Write(p []byte) (int, error) {
 }
 
 func unwritable(path string, err error) error {
-	return &failure.Error{Code: failure.CodeUnwritable, Message: fmt.Sprintf("%s: the file cannot be written: %s", path, failure.Reason(err)), Err: err}
+	return &cli.Error{Code: cli.CodeUnwritable, Message: fmt.Sprintf("%s: the file cannot be written: %s", path, cli.Reason(err)), Err: err}
 }
 
 // openSeekable opens a file, or copies standard input to a temporary one.
@@ -150,13 +148,13 @@ func openSeekable(a *cli.App, path string) (io.ReadSeeker, func(), error) {
 	if path != "-" {
 		f, err := os.Open(path)
 		if err != nil {
-			return nil, nil, failure.Unreadable(path, err)
+			return nil, nil, cli.Unreadable(path, err)
 		}
 		return f, func() { _ = f.Close() }, nil
 	}
 	f, err := os.CreateTemp("", "godwit-import-*")
 	if err != nil {
-		return nil, nil, &failure.Error{Code: failure.CodeUnwritable, Message: fmt.Sprintf("standard input cannot be saved to a temporary file: %s", failure.Reason(err)), Err: err}
+		return nil, nil, &cli.Error{Code: cli.CodeUnwritable, Message: fmt.Sprintf("standard input cannot be saved to a temporary file: %s", cli.Reason(err)), Err: err}
 	}
 	done := func() {
 		_ = f.Close()
@@ -167,7 +165,7 @@ func openSeekable(a *cli.App, path string) (io.ReadSeeker, func(), error) {
 	}
 	if err != nil {
 		done()
-		return nil, nil, failure.Unreadable("standard input", err)
+		return nil, nil, cli.Unreadable("standard input", err)
 	}
 	return f, done, nil
 }
@@ -175,18 +173,18 @@ func openSeekable(a *cli.App, path string) (io.ReadSeeker, func(), error) {
 // stateError gives an error its stable code.
 func stateError(err error) error {
 	for code, of := range map[string]error{
-		failure.CodeStateCopy: maintenance.ErrCopy, failure.CodeStateNotEmpty: maintenance.ErrNotEmpty, failure.CodeStateInUse: maintenance.ErrInUse, failure.CodeStateMissing: maintenance.ErrNoStore,
+		cli.CodeStateCopy: maintenance.ErrCopy, cli.CodeStateNotEmpty: maintenance.ErrNotEmpty, cli.CodeStateInUse: maintenance.ErrInUse, cli.CodeStateMissing: maintenance.ErrNoStore,
 	} {
 		if errors.Is(err, of) {
-			return &failure.Error{Code: code, Message: err.Error(), Advice: stateAdvice[code], Err: err}
+			return &cli.Error{Code: code, Message: err.Error(), Advice: stateAdvice[code], Err: err}
 		}
 	}
 	return err
 }
 
 var stateAdvice = map[string]string{
-	failure.CodeStateNotEmpty: "Use an empty store, or pass --replace to delete the existing records.",
-	failure.CodeStateInUse:    "Stop all nodes that use the store.",
+	cli.CodeStateNotEmpty: "Use an empty store, or pass --replace to delete the existing records.",
+	cli.CodeStateInUse:    "Stop all nodes that use the store.",
 }
 
 // printSummary prints what was copied, to standard error if the copy goes to standard output.
@@ -202,7 +200,7 @@ func printSummary(a *cli.App, s maintenance.Summary, path, what string) error {
 	if path == "-" {
 		w = a.Stderr
 	}
-	fmt.Fprintf(w, "%s of cluster %s %s, as of %s, SHA-256 %s\n", terminal.Counted(int(s.Records), "record", "records"),
-		terminal.Printable(s.ClusterID), what, s.Time.Format(time.RFC3339), terminal.Printable(s.SHA256))
+	fmt.Fprintf(w, "%s of cluster %s %s, as of %s, SHA-256 %s\n", cli.Counted(int(s.Records), "record", "records"),
+		cli.Printable(s.ClusterID), what, s.Time.Format(time.RFC3339), cli.Printable(s.SHA256))
 	return nil
 }

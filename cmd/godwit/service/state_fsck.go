@@ -10,8 +10,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"godwit/cmd/godwit/cli"
-	"godwit/cmd/godwit/failure"
-	"godwit/cmd/godwit/terminal"
 	"godwit/node/maintenance"
 	"godwit/node/statestore"
 )
@@ -40,7 +38,7 @@ The exit code is 1 if a record is damaged or refers to a missing record.`,
 		Args: cli.Arguments(0, 0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if unclaimed && !repair {
-				return failure.Usagef("--unclaimed needs --repair")
+				return cli.Usagef("--unclaimed needs --repair")
 			}
 			cfg, err := flags.config(a, cmd.Flags())
 			if err != nil {
@@ -54,7 +52,7 @@ The exit code is 1 if a record is damaged or refers to a missing record.`,
 				return err
 			}
 			if report.Damaged() {
-				return &failure.Error{Code: failure.CodeStateDamaged, Message: "some records are damaged or refer to missing records"}
+				return &cli.Error{Code: cli.CodeStateDamaged, Message: "some records are damaged or refer to missing records"}
 			}
 			return nil
 		},
@@ -79,7 +77,7 @@ func writeCheck(a *cli.App, w io.Writer, r maintenance.Report) {
 	for _, f := range r.Findings {
 		size, detail := "", f.Detail
 		if f.Size > 0 {
-			size = terminal.HumanBytes(f.Size)
+			size = cli.HumanBytes(f.Size)
 		}
 		if f.Removed {
 			detail = "deleted: " + detail
@@ -91,5 +89,5 @@ func writeCheck(a *cli.App, w io.Writer, r maintenance.Report) {
 	for _, kind := range slices.Sorted(maps.Keys(r.Records)) {
 		counts = append(counts, fmt.Sprintf("%s %d", kind, r.Records[kind]))
 	}
-	fmt.Fprintf(w, "%s; %s\n", strings.Join(counts, ", "), terminal.Counted(len(r.Findings), "finding", "findings"))
+	fmt.Fprintf(w, "%s; %s\n", strings.Join(counts, ", "), cli.Counted(len(r.Findings), "finding", "findings"))
 }

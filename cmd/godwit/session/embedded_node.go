@@ -6,7 +6,6 @@ import (
 	"sync"
 
 	"godwit/cmd/godwit/cli"
-	"godwit/cmd/godwit/failure"
 	"godwit/node"
 )
 
@@ -52,7 +51,7 @@ func (m *embeddedNode) current(ctx context.Context) (attachment, error) {
 		case <-m.at.Closed():
 			if err := m.at.Close(ctx); err != nil {
 				reason := cli.Describe(err)
-				m.failure = &failure.Error{
+				m.failure = &cli.Error{
 					Code: reason.GetCode(), Message: reason.GetMessage(), Err: http.ErrServerClosed,
 					Advice: "Run the command again. Files beside the results whose names end in .godwit-part and .godwit-journal can be deleted.",
 				}

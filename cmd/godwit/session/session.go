@@ -16,7 +16,6 @@ import (
 	"godwit/client"
 	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/login"
-	"godwit/cmd/godwit/option"
 	"godwit/node"
 	pb "godwit/protos/godwit/v1"
 )
@@ -108,12 +107,12 @@ func tokenSource(file string) (func(context.Context) (string, error), error) {
 	if file == "" {
 		return nil, nil
 	}
-	first, err := option.ReadSecret("--api-token-file", file)
+	first, err := cli.ReadSecret("--api-token-file", file)
 	var last atomic.Pointer[string]
 	last.Store(&first)
 	return func(context.Context) (string, error) {
 		if info, err := os.Stat(file); err == nil && info.Mode().IsRegular() {
-			if token, err := option.ReadSecret("--api-token-file", file); err == nil && token != "" {
+			if token, err := cli.ReadSecret("--api-token-file", file); err == nil && token != "" {
 				last.Store(&token)
 			}
 		}

@@ -10,9 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"godwit/cmd/godwit/cli"
-	"godwit/cmd/godwit/failure"
 	"godwit/cmd/godwit/login"
-	"godwit/cmd/godwit/option"
 	"godwit/node/config"
 	"godwit/transfer/namespace"
 )
@@ -55,15 +53,15 @@ func (t *Target) AddServers(cmd *cobra.Command) {
 // checkNamespace rejects --namespace without a server, partly because -n means something else in
 // curl, wget and rsync. A namespace from the environment variable is not an error.
 func (t *Target) checkNamespace(a *cli.App) error {
-	variable, _ := a.Lookup(option.EnvVariable("namespace"))
+	variable, _ := a.Lookup(cli.EnvVariable("namespace"))
 	switch {
 	case t.namespace == "":
 	case len(t.Servers) > 0:
 		if e := namespace.CheckName(t.namespace); e != nil {
-			return failure.Usagef("--namespace (-n): %s", e.Message)
+			return cli.Usagef("--namespace (-n): %s", e.Message)
 		}
 	case t.namespace != variable:
-		return failure.Usagef("-n is short for --namespace, and only servers have namespaces; add --server, or omit -n")
+		return cli.Usagef("-n is short for --namespace, and only servers have namespaces; add --server, or omit -n")
 	}
 	return nil
 }
@@ -95,7 +93,7 @@ func (t *Target) tlsConfig() (*tls.Config, error) {
 		return nil, nil
 	}
 	cfg := &tls.Config{MinVersion: tls.VersionTLS12}
-	authorities, err := option.ReadAuthorities("--tls-ca", t.CAFile)
+	authorities, err := cli.ReadAuthorities("--tls-ca", t.CAFile)
 	if err != nil {
 		return nil, err
 	}
@@ -103,7 +101,7 @@ func (t *Target) tlsConfig() (*tls.Config, error) {
 		cfg.RootCAs = x509.NewCertPool()
 		cfg.RootCAs.AppendCertsFromPEM([]byte(authorities))
 	}
-	certificate, key, err := option.ReadKeyPair("--tls-cert", t.CertFile, "--tls-key", t.keyFile)
+	certificate, key, err := cli.ReadKeyPair("--tls-cert", t.CertFile, "--tls-key", t.keyFile)
 	if err != nil || certificate == "" {
 		return cfg, err
 	}
@@ -165,7 +163,7 @@ func (t *Target) Leave() {
 // WithCluster is like With, but requires servers, because an embedded node has no peers.
 func (t *Target) WithCluster(ctx context.Context, a *cli.App, do func(*Session) error) error {
 	if len(t.Servers) == 0 {
-		return failure.Usagef("--server is missing: name a server of the cluster, such as --server http://127.0.0.1:7480")
+		return cli.Usagef("--server is missing: name a server of the cluster, such as --server http://127.0.0.1:7480")
 	}
 	return t.With(ctx, a, do)
 }

@@ -10,7 +10,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"godwit/cmd/godwit/cli"
-	"godwit/cmd/godwit/terminal"
 )
 
 // Verb is a command that does one thing to one object, such as a group or a task, and prints its
@@ -51,7 +50,7 @@ func Removal(use, short, example string, gone proto.Message, do func(*Session, c
 		Use: use, Short: short, Example: example,
 		Do: func(s *Session, ctx context.Context, name string) (string, error) { return name, do(s, ctx, name) },
 		Print: func(a *cli.App, name string) error {
-			return a.Print(gone, func(w io.Writer) { fmt.Fprintf(w, "%s removed\n", terminal.Printable(name)) })
+			return a.Print(gone, func(w io.Writer) { fmt.Fprintf(w, "%s removed\n", cli.Printable(name)) })
 		},
 	}
 }

@@ -13,9 +13,8 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"godwit/client"
-	"godwit/cmd/godwit/failure"
+	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/session"
-	"godwit/cmd/godwit/terminal"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
@@ -184,7 +183,7 @@ func (q *acquirer) acquire(ctx context.Context, want *pb.Transfer) (acquired, er
 			return found, err
 		}
 		if !q.derivedID {
-			return acquired{}, &failure.Error{Code: string(errcode.IDConflict), Message: fmt.Sprintf(
+			return acquired{}, &cli.Error{Code: string(errcode.IDConflict), Message: fmt.Sprintf(
 				"transfer %s has ended (%s); choose another --id", got.GetId(), got.GetStatus())}
 		}
 	}
@@ -222,7 +221,7 @@ func listUploads(s *session.Session, ctx context.Context, most int) (map[string]
 }
 
 func tooManyTransfers() error {
-	return &failure.Error{Code: string(errcode.IDConflict), Message: fmt.Sprintf(
+	return &cli.Error{Code: string(errcode.IDConflict), Message: fmt.Sprintf(
 		"there are %d transfers of this command already; choose an --id", maxSeries)}
 }
 
@@ -277,7 +276,7 @@ func (q *acquirer) runStep(ctx context.Context, t *pb.Transfer, same bool) (foun
 		_, err = q.s.Cancel(ctx, t.GetId(), "replaced by the same command with other options")
 		return acquired{}, true, err
 	case stepRefuse:
-		return acquired{}, false, &failure.Error{Code: string(errcode.IDConflict), Message: fmt.Sprintf(
+		return acquired{}, false, &cli.Error{Code: string(errcode.IDConflict), Message: fmt.Sprintf(
 			"transfer %s is unfinished and has other options", t.GetId()), Advice: conflictAdvice(t.GetId())}
 	}
 	return acquired{t: t}, false, err
@@ -285,7 +284,7 @@ func (q *acquirer) runStep(ctx context.Context, t *pb.Transfer, same bool) (foun
 
 // conflictAdvice says what can be done when the transfer has other options than the command.
 func conflictAdvice(id string) string {
-	id = terminal.Quote(id)
+	id = cli.Quote(id)
 	return fmt.Sprintf("Repeat the original options, or change the transfer with 'godwit transfer set %s',\n"+
 		"  or delete its partial data with 'godwit transfer cancel %s'.", id, id)
 }

@@ -8,11 +8,8 @@ import (
 	"strings"
 
 	"godwit/client"
-	"godwit/cmd/godwit/address"
 	"godwit/cmd/godwit/cli"
-	"godwit/cmd/godwit/failure"
 	"godwit/cmd/godwit/progress"
-	"godwit/cmd/godwit/terminal"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
@@ -23,7 +20,7 @@ import (
 // with specific advice. Errors that the command itself created are returned unchanged.
 func (j *Job) explain(t *pb.Transfer, err error) error {
 	refusal, ok := errors.AsType[*client.Error](err)
-	if !ok || cli.StoppedWaiting(err) || errors.As(err, new(*failure.Error)) {
+	if !ok || cli.StoppedWaiting(err) || errors.As(err, new(*cli.Error)) {
 		return err
 	}
 	named := *refusal
@@ -64,7 +61,7 @@ func shownPlace(e *pb.Endpoint) string {
 	if e.GetUrl() == "" {
 		return ""
 	}
-	return address.ShownPlace(place.ShownLocation(e.GetUrl()))
+	return cli.ShownPlace(place.ShownLocation(e.GetUrl()))
 }
 
 // withSubject puts a URL or path before a message that does not contain it yet.
@@ -130,7 +127,7 @@ func interruptsUnrepeatable(t *pb.Transfer) bool {
 // exits, so the transfer must be removed and created again instead.
 func (j *Job) retryCommand(id string) string {
 	if len(j.Target.Servers) > 0 {
-		return terminal.QuoteAll(j.command("retry", id))
+		return cli.QuoteAll(j.command("retry", id))
 	}
-	return terminal.QuoteAll(j.command("rm", id)) + ", then run this command again"
+	return cli.QuoteAll(j.command("rm", id)) + ", then run this command again"
 }

@@ -12,12 +12,9 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"godwit/client"
-	"godwit/cmd/godwit/address"
 	"godwit/cmd/godwit/cli"
-	"godwit/cmd/godwit/failure"
 	"godwit/cmd/godwit/progress"
 	"godwit/cmd/godwit/session"
-	"godwit/cmd/godwit/terminal"
 	pb "godwit/protos/godwit/v1"
 )
 
@@ -55,7 +52,7 @@ func (j *Job) Many(ctx context.Context, s *session.Session, all []*pb.Transfer) 
 		outcomes[i] = &outcome{want: want}
 	}
 	started := time.Now()
-	d := cli.NewDisplay(j.App, j.Quiet, len(outcomes))
+	d := progress.NewDisplay(j.App, j.Quiet, len(outcomes))
 	b := &batch{
 		s: s, d: d, q: acquirer{s: s, note: d.Note, start: !j.noStart, derivedID: true, onlyNewer: j.OnlyNewer, continueFile: j.ContinueFile},
 		wait: !j.detach && !j.noStart, maxListed: len(outcomes),
@@ -215,7 +212,7 @@ func (j *Job) report(ctx context.Context, s *session.Session, all []*outcome, el
 	for _, o := range all {
 		if o.last != nil {
 			list.Transfers = append(list.Transfers, o.last)
-			j.printWarnings(address.ShownPlace(o.last.GetDestination().GetUrl()), o.last)
+			j.printWarnings(cli.ShownPlace(o.last.GetDestination().GetUrl()), o.last)
 		}
 		if o.failure() != nil {
 			failed = append(failed, o)
@@ -227,7 +224,7 @@ func (j *Job) report(ctx context.Context, s *session.Session, all []*outcome, el
 		for _, o := range all {
 			if o.why != "" {
 				return withReason(context.Cause(ctx), o.last, o.why)
-			} else if o.err != nil && cli.Describe(o.err).GetCode() == failure.CodeTimedOut {
+			} else if o.err != nil && cli.Describe(o.err).GetCode() == cli.CodeTimedOut {
 				return o.err
 			}
 		}
@@ -240,7 +237,7 @@ func (j *Job) report(ctx context.Context, s *session.Session, all []*outcome, el
 		switch {
 		case j.detach || j.noStart:
 			for _, t := range list.GetTransfers() {
-				fmt.Fprintln(w, terminal.Printable(t.GetId()))
+				fmt.Fprintln(w, cli.Printable(t.GetId()))
 			}
 		case !j.Quiet.Quiet:
 			sum, fetched := summarize(all)
@@ -253,7 +250,7 @@ func (j *Job) report(ctx context.Context, s *session.Session, all []*outcome, el
 	if len(all) == 1 {
 		return j.explain(cmp.Or(failed[0].last, failed[0].want), failed[0].failure())
 	}
-	return &failure.Error{Code: failure.CodeSomeFailed, Message: fmt.Sprintf("%d of %d transfers failed", len(failed), len(all))}
+	return &cli.Error{Code: cli.CodeSomeFailed, Message: fmt.Sprintf("%d of %d transfers failed", len(failed), len(all))}
 }
 
 // summarize counts the outcomes, and the bytes that this command has transferred.
@@ -289,8 +286,8 @@ func (j *Job) reportFailures(failed []*outcome) {
 	}
 	for _, o := range failed {
 		m := cli.Describe(o.failure())
-		destination := shownPlace(o.want.GetDestination()) + terminal.Printable(o.want.GetUpload().GetName())
-		text := terminal.Printable(m.GetMessage())
+		destination := shownPlace(o.want.GetDestination()) + cli.Printable(o.want.GetUpload().GetName())
+		text := cli.Printable(m.GetMessage())
 		if subject := subjectOf(cmp.Or(o.last, o.want), m); subject == shownPlace(o.want.GetSource()) {
 			text = withSubject(subject, text)
 		}

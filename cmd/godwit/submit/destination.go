@@ -10,10 +10,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"godwit/client"
-	"godwit/cmd/godwit/address"
-	"godwit/cmd/godwit/failure"
+	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/session"
-	"godwit/cmd/godwit/terminal"
 	"godwit/node/translate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
@@ -129,10 +127,10 @@ func (q *acquirer) continueLast(ctx context.Context, last, want *pb.Transfer) (f
 	same.Id = last.GetId()
 	t, err := q.s.Replace(ctx, same, q.start)
 	if client.CodeOf(err) == string(errcode.State) {
-		return acquired{}, false, &failure.Error{
+		return acquired{}, false, &cli.Error{
 			Code: string(errcode.DestBusy), Err: err,
-			Advice:  fmt.Sprintf("To follow it: godwit transfer watch %s; to resume with these options: godwit transfer pause %[1]s, then this command again.", terminal.Quote(last.GetId())),
-			Message: fmt.Sprintf("transfer %s writes to %s now, with other options", last.GetId(), address.ShownPlace(last.GetDestination().GetUrl())),
+			Advice:  fmt.Sprintf("To follow it: godwit transfer watch %s; to resume with these options: godwit transfer pause %[1]s, then this command again.", cli.Quote(last.GetId())),
+			Message: fmt.Sprintf("transfer %s writes to %s now, with other options", last.GetId(), cli.ShownPlace(last.GetDestination().GetUrl())),
 		}
 	}
 	if err != nil {
@@ -190,7 +188,7 @@ func checkDestinationFree(s *session.Session, want *pb.Transfer) error {
 	if _, err := os.Lstat(path); err != nil {
 		return nil
 	}
-	return &failure.Error{Code: string(errcode.DestExists), Message: address.ShownPlace(path) + " exists"}
+	return &cli.Error{Code: string(errcode.DestExists), Message: cli.ShownPlace(path) + " exists"}
 }
 
 // continueExistingFile lets a new download resume from the file that another program has left at

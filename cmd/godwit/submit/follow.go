@@ -11,10 +11,8 @@ import (
 
 	"godwit/client"
 	"godwit/cmd/godwit/cli"
-	"godwit/cmd/godwit/failure"
 	"godwit/cmd/godwit/progress"
 	"godwit/cmd/godwit/session"
-	"godwit/cmd/godwit/terminal"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/place"
 )
@@ -59,12 +57,12 @@ func withReason(err error, t *pb.Transfer, why string) error {
 	if why == "" || !errors.Is(err, cli.ErrTimedOut) {
 		return err
 	}
-	return &failure.Error{Code: failure.CodeTimedOut, Message: fmt.Sprintf("%s; %s: %s", cli.Describe(err).GetMessage(), progress.Name(t), why), Err: err}
+	return &cli.Error{Code: cli.CodeTimedOut, Message: fmt.Sprintf("%s; %s: %s", cli.Describe(err).GetMessage(), progress.Name(t), why), Err: err}
 }
 
 // repairAdvice returns how to resume a transfer that waits for its user, or "".
 func repairAdvice(t *pb.Transfer) string {
-	id := terminal.Quote(t.GetId())
+	id := cli.Quote(t.GetId())
 	switch {
 	case slices.Contains(t.GetPauseReasons(), pb.Transfer_APPLICATION):
 		return fmt.Sprintf("%s waits: it was paused\n  To resume: godwit transfer resume %s", progress.Name(t), id)

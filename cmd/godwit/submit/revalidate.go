@@ -14,10 +14,9 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"godwit/client"
-	"godwit/cmd/godwit/failure"
+	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/progress"
 	"godwit/cmd/godwit/session"
-	"godwit/cmd/godwit/terminal"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer"
 	"godwit/transfer/content"
@@ -125,7 +124,7 @@ func digestOf(ctx context.Context, s *session.Session, t *pb.Transfer, path, alg
 			return "", err
 		}
 	} else if err := readFile(path, d); err != nil {
-		return "", failure.Unreadable(path, err)
+		return "", cli.Unreadable(path, err)
 	}
 	sum, other := d.Sums()
 	return sum + other, nil
@@ -160,8 +159,8 @@ func (q *acquirer) withRetries(ctx context.Context, want *pb.Transfer, ask func(
 			return withReason(err, want, why)
 		}
 		pause := transfer.Backoff(int(failures), rand.Float64())
-		why = terminal.Printable(refusal.Message) + " [" + refusal.Code + "]"
-		q.note(fmt.Sprintf("%s waits: %s, next try in %s", progress.Name(want), why, terminal.ShortDuration(pause)))
+		why = cli.Printable(refusal.Message) + " [" + refusal.Code + "]"
+		q.note(fmt.Sprintf("%s waits: %s, next try in %s", progress.Name(want), why, cli.ShortDuration(pause)))
 		select {
 		case <-time.After(pause):
 		case <-ctx.Done():

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"os"
 
-	"godwit/cmd/godwit/terminal"
+	"godwit/cmd/godwit/cli"
 )
 
 // controlSuffixes end the names of the files in which aria2, lftp and axel record the missing
@@ -17,7 +17,7 @@ func Gaps(path string) string {
 	for _, suffix := range controlSuffixes {
 		if _, err := os.Lstat(path + suffix); err == nil {
 			return fmt.Sprintf("%s is not resumed: %s shows that it was downloaded in segments and may have gaps",
-				terminal.Printable(path), terminal.Printable(path+suffix))
+				cli.Printable(path), cli.Printable(path+suffix))
 		}
 	}
 	return ""

@@ -13,11 +13,8 @@ import (
 
 	"godwit/client"
 	"godwit/cmd/godwit/cli"
-	"godwit/cmd/godwit/failure"
-	"godwit/cmd/godwit/option"
 	"godwit/cmd/godwit/progress"
 	"godwit/cmd/godwit/session"
-	"godwit/cmd/godwit/terminal"
 	pb "godwit/protos/godwit/v1"
 )
 
@@ -25,7 +22,7 @@ import (
 type Job struct {
 	App    *cli.App
 	Target session.Target
-	Quiet  cli.Verbosity
+	Quiet  progress.Verbosity
 	// CustomID reports that the user chose the id. FromStdin reports that the source is standard
 	// input, so a repeated command cannot resume the transfer.
 	CustomID, FromStdin bool
@@ -61,7 +58,7 @@ func (j *Job) Detached() bool { return j.detach }
 func (j *Job) AddWaiting(cmd *cobra.Command) {
 	fs := cmd.Flags()
 	fs.BoolVar(&j.detach, "detach", false, "submit the work to --server and exit without waiting")
-	option.TimeoutVar(fs, &j.timeout, "timeout", 0, "stop waiting after this time, such as 10m, with exit code 10; run the command again to resume")
+	cli.TimeoutVar(fs, &j.timeout, "timeout", 0, "stop waiting after this time, such as 10m, with exit code 10; run the command again to resume")
 	j.Target.Add(cmd)
 	j.Quiet.Add(fs)
 	j.App.AddOutput(cmd)
@@ -70,7 +67,7 @@ func (j *Job) AddWaiting(cmd *cobra.Command) {
 // RunWithTimeout runs work for as long as the flags allow.
 func (j *Job) RunWithTimeout(ctx context.Context, work func(context.Context) error) error {
 	if j.detach && len(j.Target.Servers) == 0 {
-		return failure.Usagef("--detach needs --server: without a server this process does the work")
+		return cli.Usagef("--detach needs --server: without a server this process does the work")
 	}
 	ctx, cancel := cli.WithTimeout(ctx, j.timeout)
 	defer cancel()
@@ -95,7 +92,7 @@ func (j *Job) One(ctx context.Context, s *session.Session, want *pb.Transfer) er
 	if j.detach || j.noStart {
 		return j.printID(found.t)
 	}
-	d := cli.NewDisplay(j.App, j.Quiet, 1)
+	d := progress.NewDisplay(j.App, j.Quiet, 1)
 	before := progress.Position(found.t)
 	last, err := followOne(ctx, s, found, d)
 	d.Close()
@@ -157,7 +154,7 @@ func (j *Job) printWarnings(name string, t *pb.Transfer) {
 // printAnswerHint prints how to read the response to an upload.
 func (j *Job) printAnswerHint(w io.Writer, t *pb.Transfer) {
 	if n := t.GetResponse().GetBodyBytes(); n > 0 && t.GetDirection() == pb.Transfer_UPLOAD {
-		fmt.Fprintf(w, "The response has %s: %s\n", terminal.HumanBytes(n), terminal.QuoteAll(j.command("cat", t.GetId())))
+		fmt.Fprintf(w, "The response has %s: %s\n", cli.HumanBytes(n), cli.QuoteAll(j.command("cat", t.GetId())))
 	}
 }
 
@@ -169,7 +166,7 @@ func (j *Job) command(verb, id string) []string {
 
 // printID prints the id of a transfer that the command does not wait for.
 func (j *Job) printID(t *pb.Transfer) error {
-	return j.App.Print(t, func(w io.Writer) { fmt.Fprintln(w, terminal.Printable(t.GetId())) })
+	return j.App.Print(t, func(w io.Writer) { fmt.Fprintln(w, cli.Printable(t.GetId())) })
 }
 
 func (j *Job) finish(t *pb.Transfer, elapsed time.Duration, fetched int64) error {
@@ -198,14 +195,14 @@ func (j *Job) printNextSteps(s *session.Session, t *pb.Transfer, err error) {
 	case s.Embedded() && interruptsUnrepeatable(t):
 		fmt.Fprintln(j.App.Stderr, "The request was cut off, and the server may have processed it: check on the server. This command does not repeat it.")
 	case !s.Embedded():
-		fmt.Fprintf(j.App.Stderr, "The transfer continues. To watch it: %s\n", terminal.QuoteAll(j.command("watch", t.GetId())))
+		fmt.Fprintf(j.App.Stderr, "The transfer continues. To watch it: %s\n", cli.QuoteAll(j.command("watch", t.GetId())))
 	case j.FromStdin && t.GetId() == "":
 	case j.FromStdin:
-		fmt.Fprintf(j.App.Stderr, "The transfer is paused. To resume: %s\n", terminal.QuoteAll(j.command("resume", t.GetId())))
+		fmt.Fprintf(j.App.Stderr, "The transfer is paused. To resume: %s\n", cli.QuoteAll(j.command("resume", t.GetId())))
 	default:
-		fmt.Fprintf(j.App.Stderr, "The transfer is paused. To resume: %s\n", terminal.SameCommand(j.App.Args))
+		fmt.Fprintf(j.App.Stderr, "The transfer is paused. To resume: %s\n", cli.SameCommand(j.App.Args))
 	}
 	if s.Embedded() && t.GetId() != "" {
-		fmt.Fprintf(j.App.Stderr, "To cancel and delete the partial data: %s\n", terminal.QuoteAll(j.command("cancel", t.GetId())))
+		fmt.Fprintf(j.App.Stderr, "To cancel and delete the partial data: %s\n", cli.QuoteAll(j.command("cancel", t.GetId())))
 	}
 }

@@ -5,8 +5,7 @@ import (
 	"fmt"
 	"os"
 
-	"godwit/cmd/godwit/address"
-	"godwit/cmd/godwit/failure"
+	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/session"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
@@ -43,9 +42,9 @@ func verifySize(s *session.Session, t, want *pb.Transfer) error {
 	if size > want.GetExpectedSize() {
 		code = errcode.SizeExceeded
 	}
-	return &failure.Error{
+	return &cli.Error{
 		Code: string(code), Advice: "Correct the size in the list, or remove the file.",
-		Message: fmt.Sprintf("%s exists and has %d bytes, but %d were expected", address.ShownPlace(want.GetDestination().GetUrl()), size, want.GetExpectedSize()),
+		Message: fmt.Sprintf("%s exists and has %d bytes, but %d were expected", cli.ShownPlace(want.GetDestination().GetUrl()), size, want.GetExpectedSize()),
 	}
 }
 
@@ -68,9 +67,9 @@ func verifyChecksums(ctx context.Context, s *session.Session, t, want *pb.Transf
 			}
 		}
 		if found != declared {
-			return &failure.Error{
+			return &cli.Error{
 				Code: string(errcode.Mismatch), Advice: "To download the file again, add --if-exists overwrite.",
-				Message: address.ShownPlace(want.GetDestination().GetUrl()) + " exists, but does not have the expected checksum",
+				Message: cli.ShownPlace(want.GetDestination().GetUrl()) + " exists, but does not have the expected checksum",
 			}
 		}
 	}

@@ -1,0 +1,204 @@
+package address
+
+import (
+	"context"
+	"os"
+	"regexp"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+	"google.golang.org/protobuf/proto"
+
+	"godwit/client"
+	"godwit/cmd/godwit/cli"
+	"godwit/cmd/godwit/session"
+	"godwit/node/translate"
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/errcode"
+	"godwit/transfer/place"
+	"godwit/transfer/remote"
+)
+
+// Places converts the places of a command to endpoints: it resolves NAME:PATH and applies the flags
+// for S3. Remotes are recognized only after [Places.Connect]. Places is not safe for concurrent
+// use.
+type Places struct {
+	endpoint, profile, payer string
+	unsigned                 bool
+
+	flags *pflag.FlagSet
+
+	get func(name string) (*pb.Remote, error)
+	// known has the result of each lookup, nil for a name that no remote has.
+	known map[string]*pb.Remote
+	// supported reports that the node is known to support remotes and S3 settings.
+	supported bool
+}
+
+// AddFlags adds the flags for S3 without a remote.
+func (p *Places) AddFlags(cmd *cobra.Command) {
+	fs := cmd.Flags()
+	p.flags = fs
+	fs.StringVar(&p.endpoint, "source-endpoint-url", "", "`URL` of the source S3 server (default: from the AWS settings)")
+	fs.StringVar(&p.profile, "source-profile", "", "AWS `profile` with the credentials and the endpoint of the S3 source")
+	fs.BoolVar(&p.unsigned, "no-sign-request", false, "access S3 anonymously: the source if it is in S3, otherwise the destination")
+	cli.AddWord(cmd, &p.payer, "request-payer", "", "accept the charges of a Requester Pays bucket", "requester")
+}
+
+// NamesServer reports whether the command line, not a variable, selects an S3 server for the source.
+func (p *Places) NamesServer() (found bool) {
+	p.flags.Visit(func(f *pflag.Flag) { found = found || f.Name == "source-endpoint-url" || f.Name == "source-profile" })
+	return found
+}
+
+// Connect lets p look remotes up. The session is opened only if a place may name a remote. The caller
+// must call the returned function when the command ends.
+func (p *Places) Connect(ctx context.Context, a *cli.App, t *session.Target) (leave func()) {
+	p.known = map[string]*pb.Remote{}
+	p.get = func(name string) (*pb.Remote, error) {
+		s, err := t.Session(ctx, a)
+		if err != nil {
+			return nil, err
+		}
+		return s.Remote(ctx, name)
+	}
+	return t.Leave
+}
+
+// lookup returns the remote with a name, or nil.
+func (p *Places) lookup(name string) (*pb.Remote, error) {
+	if r, ok := p.known[name]; ok || p.get == nil {
+		return r, nil
+	}
+	r, err := p.get(name)
+	switch code := client.CodeOf(err); {
+	case err == nil, code == string(errcode.RemoteNotFound):
+		p.supported = true
+	case code != string(errcode.Path) && code != client.CodeIncompatible: // an earlier version has no remotes
+		return nil, err
+	}
+	p.known[name] = r
+	return r, nil
+}
+
+// Locate is [Places.Resolve] for a place that may be a local path. It fails if [Places.Check] does.
+func (p *Places) Locate(place string) (*pb.Endpoint, error) {
+	if err := p.Check(place); err != nil {
+		return nil, err
+	}
+	return p.Resolve(place)
+}
+
+// timeStamped matches a path whose first colon belongs to a time of day, such as db-2026-12-26T03:00.sql.
+var timeStamped = regexp.MustCompile(`^([^:]*(\dT|[-_.]))?([01]\d|2[0-3]):[0-5]\d(\D|$)`)
+
+// Check refuses NAME:PATH if NAME could be a remote and is none, so that a mistyped remote does not
+// become a local folder. It accepts the place if its first element exists in the current folder, or if
+// the colon belongs to a time of day.
+func (p *Places) Check(place string) error {
+	name, _, ok := remote.Cut(place)
+	if !ok || p.get == nil || timeStamped.MatchString(place) {
+		return nil
+	}
+	first, _, _ := strings.Cut(place, "/")
+	if _, err := os.Lstat(first); err == nil {
+		return nil
+	}
+	if r, err := p.lookup(name); r != nil || err != nil {
+		return err
+	}
+	local := "./" + cli.Printable(place)
+	if strings.Contains(place, "@") { // the text may be USER:PASSWORD@HOST
+		local = "./ before the name"
+	}
+	return cli.WithAdvice(remote.NotFound(name), "See 'godwit remote ls'. Write "+local+" for a local file or folder, and USER@HOST:PATH for SFTP.")
+}
+
+// Resolve returns the URL and the remote of NAME:PATH. Any other place becomes the URL of the endpoint
+// unchanged.
+func (p *Places) Resolve(place string) (*pb.Endpoint, error) {
+	name, path, ok := remote.Cut(place)
+	if !ok {
+		return &pb.Endpoint{Url: place}, nil
+	}
+	r, err := p.lookup(name)
+	if r == nil {
+		return &pb.Endpoint{Url: place}, err
+	}
+	url, e := remote.Join(r.GetUrl(), path)
+	if e != nil {
+		return nil, e
+	}
+	return &pb.Endpoint{Url: url, Remote: name, S3: proto.CloneOf(r.GetS3())}, nil
+}
+
+// Names reports whether a place is NAME:PATH with the name of a remote. If the lookup fails it reports
+// true, so that Resolve returns the error.
+func (p *Places) Names(place string) bool {
+	m, err := p.Resolve(place)
+	return err != nil || m.GetRemote() != ""
+}
+
+// Advise adds advice to the error about a place that looks like NAME:PATH, but names no remote.
+func (p *Places) Advise(err error, place string) error {
+	if name, _, ok := remote.Cut(place); ok && err != nil && !p.Names(place) {
+		return cli.WithAdvice(err, "There is no remote named "+name+"; see 'godwit remote ls'. Write a URL with its scheme.")
+	}
+	return err
+}
+
+// Short is the inverse of Resolve: it returns the command-line form of an endpoint.
+func (p *Places) Short(m *pb.Endpoint) string {
+	r := p.known[m.GetRemote()]
+	if r == nil {
+		return m.GetUrl()
+	}
+	path := strings.TrimPrefix(m.GetUrl(), r.GetUrl())
+	if !place.SchemeOf(m.GetUrl()).HasBuckets() {
+		path = place.DecodeEscapes(path)
+	}
+	return r.GetName() + ":" + path
+}
+
+// TakesFlags reports whether the flags for S3 apply to an endpoint.
+func TakesFlags(m *pb.Endpoint) bool {
+	return m.GetRemote() == "" && place.SchemeOf(m.GetUrl()).HasBuckets()
+}
+
+// ApplyFlags adds the flags for S3 to a source and a destination, each of which may be nil.
+func (p *Places) ApplyFlags(source, destination *pb.Endpoint) error {
+	from := remote.S3{Endpoint: p.endpoint, Profile: p.profile, Unsigned: p.unsigned, RequesterPays: p.payer != ""}
+	to := remote.S3{Unsigned: p.unsigned && !TakesFlags(source), RequesterPays: from.RequesterPays}
+	from.RequesterPays = from.RequesterPays && !(from.Unsigned && TakesFlags(destination)) // then only the destination is paid for
+	if err := p.apply(source, from, "source"); err != nil {
+		return err
+	}
+	return p.apply(destination, to, "destination")
+}
+
+func (p *Places) apply(m *pb.Endpoint, settings remote.S3, field string) error {
+	if !TakesFlags(m) || settings == (remote.S3{}) {
+		return nil
+	}
+	account, e := remote.Account{S3: settings}.Normalize(m.GetUrl(), field)
+	if e != nil {
+		return e
+	}
+	translate.WithAccount(m, account)
+	// A node of an earlier version would ignore the S3 settings, and use its own server and
+	// credentials.
+	if !p.supported {
+		if _, err := p.lookup("any"); err != nil {
+			return err
+		}
+	}
+	if !p.supported {
+		return &cli.Error{Code: client.CodeIncompatible, Message: "the node runs an earlier version of godwit, which has no S3 options for each end"}
+	}
+	return nil
+}
+
+// Identity returns a string that identifies an endpoint. Endpoints that may name different files
+// get different strings. url is the endpoint's URL in canonical form.
+func Identity(url string, m *pb.Endpoint) string { return url + translate.ToAccount(m).Identity() }

@@ -1,0 +1,75 @@
+package cli
+
+import (
+	"encoding/csv"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/pflag"
+)
+
+// EnvVariable returns the name of the environment variable for a flag.
+func EnvVariable(flag string) string {
+	return "GODWIT_" + strings.ToUpper(strings.ReplaceAll(flag, "-", "_"))
+}
+
+// FromEnvironment fills the flags that the command line did not set. Such a flag is treated as
+// given, so it also takes precedence over the configuration file.
+func FromEnvironment(flags *pflag.FlagSet, lookup func(string) (string, bool)) error {
+	var failed error
+	flags.VisitAll(func(f *pflag.Flag) {
+		value, ok := lookup(EnvVariable(f.Name))
+		if failed != nil || f.Changed || !ok || value == "" || strings.HasPrefix(f.Name, "help") || f.Name == "version" {
+			return
+		}
+		values := []string{value}
+		if _, repeats := f.Value.(pflag.SliceValue); repeats {
+			var err error
+			if values, err = splitList(value); err != nil {
+				failed = Usagef("%s: not a comma-separated list (an item with a comma needs double quotes)", EnvVariable(f.Name))
+				return
+			}
+		}
+		if err := AssignFlag(f, values); err != nil {
+			failed = Usagef("%s: %s", EnvVariable(f.Name), ValueErrorText(err))
+		}
+	})
+	return failed
+}
+
+// splitList splits at commas, as CSV does: an item may be in double quotes.
+func splitList(s string) ([]string, error) {
+	r := csv.NewReader(strings.NewReader(s))
+	r.TrimLeadingSpace = true
+	return r.Read()
+}
+
+// AssignFlag sets a flag as if it had been given. The values of a repeated flag are replaced.
+func AssignFlag(f *pflag.Flag, values []string) error {
+	set := func() error { return f.Value.Set(values[0]) }
+	if slice, repeats := f.Value.(pflag.SliceValue); repeats {
+		set = func() error { return slice.Replace(values) }
+	}
+	if err := set(); err != nil {
+		return err
+	}
+	f.Changed = true
+	return nil
+}
+
+// ValueErrorText describes a value that cannot be parsed, without the names of Go functions that errors
+// of strconv contain.
+func ValueErrorText(err error) string {
+	var number *strconv.NumError
+	switch {
+	case !errors.As(err, &number):
+		return err.Error()
+	case errors.Is(err, strconv.ErrRange):
+		return fmt.Sprintf("%q is out of range", number.Num)
+	case number.Func == "ParseBool":
+		return fmt.Sprintf("%q is neither true nor false", number.Num)
+	}
+	return fmt.Sprintf("%q is not a whole number", number.Num)
+}

@@ -1,0 +1,45 @@
+package cli
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"os"
+)
+
+// ReadAuthorities reads the CA certificates in the PEM file that a flag names. It returns "" if no file
+// is named.
+func ReadAuthorities(flag, file string) (string, error) {
+	if file == "" {
+		return "", nil
+	}
+	text, err := os.ReadFile(file)
+	if err != nil {
+		return "", Unreadable(flag, err)
+	}
+	if !x509.NewCertPool().AppendCertsFromPEM(text) {
+		return "", Usagef("%s: the file contains no PEM certificate", flag)
+	}
+	return string(text), nil
+}
+
+// ReadKeyPair reads the PEM files of a certificate and its key, "" for none.
+func ReadKeyPair(certFlag, certFile, keyFlag, keyFile string) (certificate, key string, err error) {
+	if certFile == "" && keyFile == "" {
+		return "", "", nil
+	}
+	if certFile == "" || keyFile == "" {
+		return "", "", Usagef("%s and %s must be used together", certFlag, keyFlag)
+	}
+	cert, err := os.ReadFile(certFile)
+	if err != nil {
+		return "", "", Unreadable(certFlag, err)
+	}
+	secret, err := os.ReadFile(keyFile)
+	if err != nil {
+		return "", "", Unreadable(keyFlag, err)
+	}
+	if _, err := tls.X509KeyPair(cert, secret); err != nil {
+		return "", "", Usagef("%s and %s: %s", certFlag, keyFlag, err)
+	}
+	return string(cert), string(secret), nil
+}

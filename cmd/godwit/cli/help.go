@@ -1,0 +1,155 @@
+package cli
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+)
+
+const (
+	// maxWidth and maxLines bound the short page; minWidth is the narrowest page that is readable.
+	maxWidth, minWidth = 100, 40
+	maxLines           = 50
+	// shortExamples is the number of examples on the short page.
+	shortExamples = 3
+)
+
+// InstallHelp adds the help and the flags --help and --help-all to all commands below root. columns
+// returns the width of the terminal, or 0 if there is none.
+func InstallHelp(root *cobra.Command, columns func() int) {
+	flags, all := root.PersistentFlags(), false
+	wanted := flags.BoolP("help", "h", false, "show the common flags")
+	flags.BoolFunc("help-all", "show all flags and examples", func(string) error {
+		*wanted, all = true, true
+		return nil
+	})
+	root.SetHelpFunc(func(cmd *cobra.Command, _ []string) {
+		if cmd.Name() == "help" { // godwit help get --help-all
+			cmd, _, _ = root.Find(cmd.Flags().Args())
+		}
+		width := min(max(cmp.Or(columns(), maxWidth), minWidth), maxWidth)
+		fmt.Fprint(cmd.OutOrStdout(), pageOf(cmd, all).text(width))
+	})
+}
+
+// helpPage is the help of a command before it is wrapped.
+type helpPage struct {
+	paragraphs, usage, examples []string
+	commands, flags             []helpSection
+	footer                      string
+}
+
+// helpSection is a list of commands or flags under a title.
+type helpSection struct {
+	title string
+	rows  []helpRow
+}
+
+// helpRow is a command or a flag with its description.
+type helpRow struct{ name, description string }
+
+// pageOf returns the help page of a command: the complete page if all is set, and otherwise the
+// short page.
+func pageOf(cmd *cobra.Command, all bool) helpPage {
+	l := layoutOf(cmd)
+	p := helpPage{
+		paragraphs: strings.Split(cmp.Or(cmd.Long, cmd.Short+"."), "\n\n"),
+		usage:      usageOf(cmd),
+		examples:   examplesOf(cmd),
+		commands:   commandSections(cmd),
+		flags:      l.sections(cmd, func(*pflag.Flag) bool { return true }),
+	}
+	if cmd.HasAvailableSubCommands() {
+		p.footer = fmt.Sprintf("Run '%s COMMAND --help' for the help of a command.", cmd.CommandPath())
+	}
+	if all {
+		if len(p.flags) > 0 && cmd.HasParent() {
+			p.footer = strings.TrimSpace(p.footer + " Every flag has an environment variable: --data-dir is GODWIT_DATA_DIR.")
+		}
+		return p
+	}
+	short := p
+	short.examples = p.examples[:min(len(p.examples), shortExamples)]
+	short.flags = l.sections(cmd, l.isCommon)
+	if l.common != "" || short.lines() > maxLines-2 { // the footer may need two more lines
+		short.paragraphs = p.paragraphs[:1]
+	}
+	if short.text(maxWidth) != p.text(maxWidth) {
+		short.footer = strings.TrimSpace(fmt.Sprintf("Run '%s --help-all' for all flags and details.\n%s", cmd.CommandPath(), p.footer))
+	}
+	return short
+}
+
+func usageOf(cmd *cobra.Command) (lines []string) {
+	if !cmd.HasAvailableSubCommands() || strings.Contains(cmd.Use, " ") {
+		lines = append(lines, strings.TrimSuffix(cmd.UseLine(), " [flags]")+" [flags]")
+	}
+	if cmd.HasAvailableSubCommands() {
+		lines = append(lines, cmd.CommandPath()+" COMMAND")
+	}
+	return lines
+}
+
+// examplesOf returns the examples of a command, each as one line.
+func examplesOf(cmd *cobra.Command) (examples []string) {
+	for line := range strings.Lines(strings.ReplaceAll(cmd.Example, "\\\n", "")) {
+		examples = append(examples, strings.TrimSpace(line))
+	}
+	return examples
+}
+
+func commandSections(cmd *cobra.Command) []helpSection {
+	groups := helpGroups{{title: "Commands"}}
+	if !cmd.HasParent() {
+		groups = commandGroups
+	}
+	rows := map[string]helpRow{}
+	for _, sub := range cmd.Commands() {
+		if sub.IsAvailableCommand() {
+			rows[sub.Name()] = helpRow{sub.Name(), sub.Short}
+		}
+	}
+	return groups.sort(rows)
+}
+
+// sections returns the flags of a command that pass a filter, in groups.
+func (l helpLayout) sections(cmd *cobra.Command, shown func(*pflag.Flag) bool) []helpSection {
+	rows := map[string]helpRow{}
+	add := func(f *pflag.Flag) {
+		if !f.Hidden && !strings.HasPrefix(f.Name, "help") && shown(f) {
+			rows[f.Name] = flagRow(f)
+		}
+	}
+	cmd.LocalFlags().VisitAll(add)
+	cmd.InheritedFlags().VisitAll(add)
+	return l.groups.sort(rows)
+}
+
+func flagRow(f *pflag.Flag) helpRow {
+	name := "    --" + f.Name
+	if f.Shorthand != "" {
+		name = "-" + f.Shorthand + ", --" + f.Name
+	}
+	value, description := pflag.UnquoteUsage(f)
+	switch value {
+	case "string", "strings", "stringArray":
+		value = "text"
+	case "int", "int32", "uint", "uint32", "float":
+		value = "N"
+	}
+	switch {
+	case value == "":
+	case f.NoOptDefVal != "":
+		name += "[=" + value + "]"
+	default:
+		name += " " + value
+	}
+	if !slices.Contains([]string{"", "0", "0s", "0B", "false", "[]"}, f.DefValue) {
+		description += " (default " + f.DefValue + ")"
+	}
+	return helpRow{name, description}
+}

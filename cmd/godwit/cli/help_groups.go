@@ -1,0 +1,49 @@
+package cli
+
+import (
+	"cmp"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+)
+
+// helpGroup is a title in the help, with the names of the flags or commands under it, in order and
+// separated by spaces. A name with * is a pattern, which matches only names that no group lists. A
+// group without names gets all remaining names.
+type helpGroup struct{ title, names string }
+
+type helpGroups []helpGroup
+
+// sort puts rows into sections by their names, and omits empty sections.
+func (all helpGroups) sort(rows map[string]helpRow) []helpSection {
+	sections := make([]helpSection, len(all))
+	names := slices.Sorted(maps.Keys(rows))
+	slices.SortStableFunc(names, func(a, b string) int {
+		_, first := all.find(a)
+		_, second := all.find(b)
+		return cmp.Compare(first, second)
+	})
+	for _, name := range names {
+		i, _ := all.find(name)
+		sections[i] = helpSection{all[i].title, append(sections[i].rows, rows[name])}
+	}
+	return slices.DeleteFunc(sections, func(s helpSection) bool { return s.rows == nil })
+}
+
+// find returns the group of a name and its position in that group.
+func (all helpGroups) find(name string) (index, position int) {
+	exact := func(listed string) bool { return listed == name }
+	byPattern := func(pattern string) bool {
+		matches, _ := path.Match(pattern, name) // the patterns are constants
+		return matches
+	}
+	for _, matches := range []func(string) bool{exact, byPattern} {
+		for i, g := range all {
+			if position := slices.IndexFunc(strings.Fields(g.names), matches); position >= 0 {
+				return i, position
+			}
+		}
+	}
+	return slices.IndexFunc(all, func(g helpGroup) bool { return g.names == "" }), 0
+}

@@ -1,0 +1,103 @@
+package cli
+
+import (
+	"regexp"
+	"strings"
+	"sync"
+	"unicode/utf8"
+)
+
+// maxNameWidth is the widest name that shares a line with its description. The description of a
+// longer name begins on the next line.
+const maxNameWidth = 30
+
+func (p helpPage) lines() int { return strings.Count(p.text(maxWidth), "\n") }
+
+// text returns the page wrapped to a width in columns.
+func (p helpPage) text(width int) string {
+	var blocks []string
+	for _, paragraph := range p.paragraphs {
+		if !strings.HasPrefix(paragraph, " ") { // an indented paragraph is a table
+			paragraph = strings.Join(wrap(wordsOf(paragraph), width), "\n")
+		}
+		blocks = append(blocks, paragraph)
+	}
+	blocks = append(blocks, "Usage:\n  "+strings.Join(p.usage, "\n  "))
+	if len(p.examples) > 0 {
+		block := "Examples:"
+		for _, example := range p.examples {
+			block += "\n  " + wrapCommand(example, width-2)
+		}
+		blocks = append(blocks, block)
+	}
+	blocks = append(blocks, tables(p.commands, width)...)
+	blocks = append(blocks, tables(p.flags, width)...)
+	var footer []string
+	for line := range strings.Lines(p.footer) {
+		footer = append(footer, wrap(strings.Fields(line), width)...)
+	}
+	if footer != nil {
+		blocks = append(blocks, strings.Join(footer, "\n"))
+	}
+	return strings.Join(blocks, "\n\n") + "\n"
+}
+
+// tables returns a block of text for each section. All descriptions begin in the same column.
+func tables(sections []helpSection, width int) (blocks []string) {
+	nameWidth := 0
+	for _, s := range sections {
+		for _, r := range s.rows {
+			if n := utf8.RuneCountInString(r.name); n <= min(maxNameWidth, width/3) {
+				nameWidth = max(nameWidth, n)
+			}
+		}
+	}
+	indent := "\n" + strings.Repeat(" ", nameWidth+4)
+	for _, s := range sections {
+		block := s.title + ":"
+		for _, r := range s.rows {
+			gap := indent
+			if n := utf8.RuneCountInString(r.name); n <= nameWidth {
+				gap = strings.Repeat(" ", nameWidth-n+2)
+			}
+			block += "\n  " + r.name + gap + strings.Join(wrap(wordsOf(r.description), width-nameWidth-4), indent)
+		}
+		blocks = append(blocks, block)
+	}
+	return blocks
+}
+
+// wrapCommand breaks a command line with backslashes, so that it can still be pasted into a shell.
+// A flag stays with its value, and quoted text stays whole.
+func wrapCommand(command string, width int) string {
+	words := argument().FindAllString(command, -1)
+	if line := strings.Join(words, " "); utf8.RuneCountInString(line) <= width {
+		return line
+	}
+	return strings.Join(wrap(words, width-4), " \\\n    ")
+}
+
+// argument matches a word of a shell, or a flag with its value.
+var argument = sync.OnceValue(func() *regexp.Regexp {
+	const word = `(?:'[^']*'|"[^"]*"|\S)+`
+	return regexp.MustCompile(`-[-\w]+ +(?:'[^']*'|"[^"]*"|[^-\s|])(?:` + word + `)?|` + word)
+})
+
+// wordsOf splits a text at spaces, but keeps a quoted command whole.
+func wordsOf(text string) []string {
+	return word().FindAllString(strings.ReplaceAll(text, "\n", " "), -1)
+}
+
+var word = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`'godwit [^']{1,28}'\S*|\S+`) })
+
+// wrap fills lines with words. A word that is longer than the width gets a line of its own.
+func wrap(words []string, width int) (lines []string) {
+	for _, word := range words {
+		if last := len(lines) - 1; last >= 0 && utf8.RuneCountInString(lines[last]+word) < width {
+			lines[last] += " " + word
+		} else {
+			lines = append(lines, word)
+		}
+	}
+	return lines
+}

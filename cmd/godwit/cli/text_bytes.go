@@ -1,0 +1,19 @@
+package cli
+
+import "fmt"
+
+// Units are powers of 1024, here as in all flags: K M G T P.
+const units = "KMGTP"
+
+// HumanBytes formats a number of bytes with four digits at most.
+func HumanBytes(n int64) string {
+	if n < 1024 {
+		return fmt.Sprintf("%d B", n)
+	}
+	value, unit := float64(n), -1
+	for value >= 1023.95 && unit < len(units)-1 {
+		value /= 1024
+		unit++
+	}
+	return fmt.Sprintf("%.1f %ciB", value, units[unit])
+}

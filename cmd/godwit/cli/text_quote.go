@@ -1,0 +1,89 @@
+package cli
+
+import (
+	"net/url"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"godwit/transfer/place"
+)
+
+// SameCommand returns the command that resumes an interrupted get or put. That is the original
+// command, quoted for a shell, unless it may contain a secret.
+func SameCommand(args []string) string {
+	if slices.ContainsFunc(args, mayBeSecret) {
+		return "run the same command again"
+	}
+	return "godwit " + QuoteAll(args)
+}
+
+// secretShorthand matches -H, -F, -u and -x, also after other short flags, as in -qu.
+var secretShorthand = regexp.MustCompile(`^-[A-Za-z]*[HFux]`)
+
+// mayBeSecret reports whether an argument can carry a credential: headers, parts of forms, logins,
+// proxies, resolvers, and URLs with a query or with userinfo.
+func mayBeSecret(arg string) bool {
+	name, _, _ := strings.Cut(arg, "=")
+	name = strings.NewReplacer("--source-", "--", "--dest-", "--").Replace(name)
+	if slices.Contains([]string{"--header", "--s3-header", "--form", "--user", "--proxy", "--resolver"}, name) || secretShorthand.MatchString(arg) {
+		return true
+	}
+	value := flagValue(arg)
+	if !strings.Contains(value, "://") {
+		return secretInURL.MatchString(value)
+	}
+	u, err := url.Parse(value)
+	return err != nil || u.User != nil || u.RawQuery != "" || u.Fragment != ""
+}
+
+// flagValue returns the value of "--name=value", and other arguments unchanged.
+func flagValue(arg string) string {
+	if _, value, found := strings.Cut(arg, "="); found && strings.HasPrefix(arg, "--") {
+		return value
+	}
+	return arg
+}
+
+// secretInURL matches a URL with a password or a query, also if its scheme is missing.
+var secretInURL = regexp.MustCompile(`^[^/]*://([^/@]*:.*@|.*\?)|^[^/@\s]*:[^/]*@|^[^/\s]+/.*\?.*=`)
+
+// MaskArguments removes passwords and queries from the arguments that a message repeats. A user may
+// mistakenly put a URL anywhere, even in place of a command, a file or a number.
+func MaskArguments(message string, args []string) string {
+	for _, arg := range args {
+		value := flagValue(arg)
+		if !secretInURL.MatchString(value) || place.SchemeOf(value).IsStore() {
+			continue
+		}
+		shown := place.RedactURL(value)
+		if !strings.Contains(value, "://") {
+			_, shown, _ = strings.Cut(place.RedactURL("http://"+value), "://")
+		}
+		message = strings.NewReplacer(strconv.Quote(value), strconv.Quote(shown), value, shown).Replace(message)
+	}
+	return message
+}
+
+// QuoteAll quotes arguments so that a POSIX shell parses them back unchanged.
+func QuoteAll(args []string) string {
+	quoted := make([]string, len(args))
+	for i, arg := range args {
+		quoted[i] = Quote(arg)
+	}
+	return strings.Join(quoted, " ")
+}
+
+// Quote quotes an argument as one word for a POSIX shell.
+func Quote(arg string) string {
+	if arg != "" && strings.IndexFunc(arg, needsQuotes) < 0 {
+		return arg
+	}
+	return "'" + strings.ReplaceAll(arg, "'", `'\''`) + "'"
+}
+
+func needsQuotes(r rune) bool {
+	return !strings.ContainsRune("%+,-./:=@_", r) &&
+		(r < '0' || r > '9') && (r < 'A' || r > 'Z') && (r < 'a' || r > 'z')
+}

@@ -1,0 +1,79 @@
+package cli
+
+import (
+	"fmt"
+	"io"
+	"strings"
+	"unicode/utf8"
+)
+
+// TextTable aligns columns. The last one is not padded.
+type TextTable struct {
+	rows [][]string
+	// Column is the column whose words are coloured with Colors.
+	Column int
+	Colors Palette
+}
+
+// Palette maps words to their colours. The key "" applies to all other words.
+type Palette map[string]func(string) string
+
+// Paint colours a cell after it was padded.
+func (p Palette) Paint(text string) string {
+	word, _, _ := strings.Cut(text, " ")
+	for _, key := range []string{word, ""} {
+		if color := p[key]; color != nil {
+			return color(text)
+		}
+	}
+	return text
+}
+
+// Add adds a row. Each cell is made printable before it is measured.
+func (t *TextTable) Add(cells ...string) {
+	for i, c := range cells {
+		cells[i] = Printable(c)
+	}
+	t.rows = append(t.rows, cells)
+}
+
+// Print writes the aligned rows.
+func (t *TextTable) Print(w io.Writer) {
+	widths := t.widths()
+	for r, row := range t.rows {
+		var line strings.Builder
+		for i, cell := range row {
+			text := cell
+			if i < len(row)-1 {
+				text += strings.Repeat(" ", widths[i]-utf8.RuneCountInString(cell)+2)
+			}
+			if r > 0 && i == t.Column {
+				text = t.Colors.Paint(text)
+			}
+			line.WriteString(text)
+		}
+		fmt.Fprintln(w, strings.TrimRight(line.String(), " "))
+	}
+}
+
+func (t *TextTable) widths() []int {
+	var widths []int
+	for _, row := range t.rows {
+		for i, cell := range row {
+			if i == len(widths) {
+				widths = append(widths, 0)
+			}
+			widths[i] = max(widths[i], utf8.RuneCountInString(cell))
+		}
+	}
+	return widths
+}
+
+// Red colours a text (ECMA-48, select graphic rendition), as Green and Yellow do.
+func Red(s string) string { return "\x1b[31m" + s + "\x1b[0m" }
+
+// Green colours a text green.
+func Green(s string) string { return "\x1b[32m" + s + "\x1b[0m" }
+
+// Yellow colours a text yellow.
+func Yellow(s string) string { return "\x1b[33m" + s + "\x1b[0m" }

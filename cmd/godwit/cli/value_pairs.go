@@ -1,0 +1,61 @@
+package cli
+
+import (
+	"slices"
+	"strings"
+
+	pb "godwit/protos/godwit/v1"
+)
+
+// ParseHeaders parses lines like 'Name: value' and omits connection headers. Its errors never contain a
+// value, which may be a credential.
+func ParseHeaders(lines []string) ([]*pb.Header, error) {
+	var headers []*pb.Header
+	for _, line := range lines {
+		name, value, found := strings.Cut(line, ":")
+		if !found {
+			return nil, Usagef("a header is written 'Name: value', but one header has no colon")
+		}
+		name = strings.TrimSpace(name)
+		if slices.Contains(connectionHeaders, strings.ToLower(name)) {
+			continue
+		}
+		headers = append(headers, &pb.Header{Name: name, Value: strings.TrimSpace(value)})
+	}
+	return headers, nil
+}
+
+// connectionHeaders are ignored: they belong to the connection, and curl commands copied from a
+// browser have them.
+var connectionHeaders = []string{"connection", "content-length", "expect", "keep-alive", "proxy-connection", "te"}
+
+// ParseLabels reads the pairs of a --label flag.
+func ParseLabels(pairs []string) (map[string]string, error) {
+	if len(pairs) == 0 {
+		return nil, nil
+	}
+	labels := make(map[string]string, len(pairs))
+	for _, pair := range pairs {
+		key, value, found := strings.Cut(pair, "=")
+		if !found {
+			return nil, Usagef("a label is written key=value, not %q", pair)
+		}
+		labels[key] = value
+	}
+	return labels, nil
+}
+
+// ParseNotifications reads channels with their texts.
+func ParseNotifications(lines []string) ([]*pb.Notification, error) {
+	var out []*pb.Notification
+	for _, line := range lines {
+		channel, texts, found := strings.Cut(line, ":")
+		success, failed, _ := strings.Cut(texts, "|")
+		success, failed = strings.TrimSpace(success), strings.TrimSpace(failed)
+		if !found || channel == "" || success == "" && failed == "" {
+			return nil, Usagef("a notification is written 'CHANNEL:SUCCESS|FAILURE' with at least one text, not %q", line)
+		}
+		out = append(out, &pb.Notification{Channel: strings.TrimSpace(channel), Success: success, Failure: failed})
+	}
+	return out, nil
+}

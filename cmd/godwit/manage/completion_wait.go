@@ -1,0 +1,104 @@
+package manage
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"godwit/cmd/godwit/cli"
+	"godwit/cmd/godwit/progress"
+	"godwit/cmd/godwit/session"
+	pb "godwit/protos/godwit/v1"
+)
+
+// completionWaitCommand is one invocation of completion wait.
+type completionWaitCommand struct {
+	a       *cli.App
+	target  session.Target
+	quiet   progress.Verbosity
+	timeout time.Duration
+}
+
+func newCompletionWait(a *cli.App) *cobra.Command {
+	c := &completionWaitCommand{a: a}
+	cmd := &cobra.Command{
+		Use:   "wait ID",
+		Short: "Wait until a completion group and its task have ended",
+		Long: `Wait until a completion group is done or has failed, and print its state.
+
+The exit code is 0 if all members completed, 7 if a member failed or was canceled or the group failed,
+and 10 if --timeout expired first.`,
+		Example: `  godwit completion wait release --timeout 2h
+  godwit completion wait release -o json`,
+		Args: cli.Arguments(1, 1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			ctx, cancel := cli.WithTimeout(cmd.Context(), c.timeout)
+			defer cancel()
+			return c.target.With(ctx, a, func(s *session.Session) error { return c.run(ctx, s, args[0]) })
+		},
+	}
+	cli.TimeoutVar(cmd.Flags(), &c.timeout, "timeout", 0, "stop waiting after this time, such as 10m, with exit code 10; the group continues")
+	c.target.Add(cmd)
+	c.quiet.Add(cmd.Flags())
+	a.AddOutput(cmd)
+	return cmd
+}
+
+func (c *completionWaitCommand) run(ctx context.Context, s *session.Session, id string) error {
+	last, err := s.WaitCompletionGroup(ctx, id, c.progress())
+	if err != nil {
+		c.printNextSteps(s, id, err)
+		return err
+	}
+	if err := printCompletion(c.a, last); err != nil {
+		return err
+	}
+	return groupError(last)
+}
+
+// progress writes a line on standard error when something has changed.
+func (c *completionWaitCommand) progress() func(*pb.CompletionGroup) {
+	if c.quiet.Quiet || c.quiet.NoProgress {
+		return nil
+	}
+	lastLine := ""
+	return func(g *pb.CompletionGroup) {
+		if line := completionStatusLine(g); line != lastLine {
+			lastLine = line
+			fmt.Fprintf(c.a.Stderr, "%s: %s\n", cli.Printable(g.GetId()), line)
+		}
+	}
+}
+
+// groupError returns the error for a group that has failed or has failed members.
+func groupError(g *pb.CompletionGroup) error {
+	m := g.GetMembers()
+	if bad := m.GetFailed() + m.GetCanceled(); bad > 0 {
+		return &cli.Error{Code: cli.CodeSomeFailed, Message: fmt.Sprintf("%d of %s failed or were canceled", bad, cli.Counted(int(m.GetTotal()), "member", "members"))}
+	}
+	if g.GetStatus() != pb.CompletionGroup_FAILED {
+		return nil
+	}
+	message := "the completion group has failed"
+	if why := progress.ErrorText(g.GetError()); why != "" {
+		message += ": " + why
+	}
+	return &cli.Error{Code: cli.CodeSomeFailed, Message: message}
+}
+
+// printNextSteps prints how to wait again, after the command was interrupted.
+func (c *completionWaitCommand) printNextSteps(s *session.Session, id string, err error) {
+	if s.Embedded() || !cli.StoppedWaiting(err) || c.quiet.Quiet || c.a.Format == cli.JSON {
+		return
+	}
+	again := cli.QuoteAll(append([]string{"godwit", "completion", "wait", id}, c.target.Flags()...))
+	fmt.Fprintf(c.a.Stderr, "The group continues. To wait for it: %s\n", again)
+}
+
+// printCompletion prints the state of a completion group.
+func printCompletion(a *cli.App, g *pb.CompletionGroup) error {
+	return a.Print(g, func(w io.Writer) { fmt.Fprintf(w, "%s %s\n", cli.Printable(g.GetId()), completionStatusLine(g)) })
+}

@@ -1,0 +1,68 @@
+package manage
+
+import (
+	"fmt"
+	"io"
+
+	"godwit/cmd/godwit/cli"
+	pb "godwit/protos/godwit/v1"
+)
+
+func nodeTable(a *cli.App, w io.Writer, nodes []*pb.Node) {
+	tb := a.NewTable(w, 1, nodeColors)
+	tb.Add("NAME", "STATE", "SHARDS", "RUNNING", "QUEUED", "API", "VERSION", "EPOCH", "FREE")
+	for _, n := range nodes {
+		tb.Add(n.GetName(), nodeStateText(n),
+			fmt.Sprint(n.GetShards()), fmt.Sprint(n.GetTransfers().GetRunning()), fmt.Sprint(n.GetTransfers().GetQueued()),
+			cli.OrDash(n.GetApiAddr()), cli.OrDash(n.GetVersion()), fmt.Sprint(n.GetEpoch()), cli.OrDash(freeSlots(n)))
+	}
+	tb.Print(w)
+}
+
+// freeSlots returns the free and the total slots of a node, "" if it reports no load.
+func freeSlots(n *pb.Node) string {
+	if n.GetLoad() == nil {
+		return ""
+	}
+	return fmt.Sprintf("%d/%d", n.GetLoad().GetFreeSlots(), n.GetLoad().GetSlots())
+}
+
+// nodeStateText returns the state of a node, and whether the node is cordoned.
+func nodeStateText(n *pb.Node) string {
+	if n.GetCordoned() {
+		return n.GetState().String() + ",cordoned"
+	}
+	return n.GetState().String()
+}
+
+// nodeColors shows dead nodes in red, serving nodes in green, and all others in yellow.
+var nodeColors = cli.Palette{"DEAD": cli.Red, "DEAD,cordoned": cli.Red, "ALIVE": cli.Green, "": cli.Yellow}
+
+// nodeDetails describes a node in full, one property per line.
+func nodeDetails(w io.Writer, n *pb.Node) {
+	cli.PrintProperties(w, [][2]string{
+		{"name", n.GetName()},
+		{"state", nodeStateText(n)},
+		{"epoch", fmt.Sprint(n.GetEpoch())},
+		{"shards", fmt.Sprint(n.GetShards())},
+		{"transfers", fmt.Sprintf("%d running, %d queued", n.GetTransfers().GetRunning(), n.GetTransfers().GetQueued())},
+		{"free", freeSlots(n)},
+		{"api", n.GetApiAddr()},
+		{"remote", n.GetRemoteAddr()},
+		{"gossip", n.GetGossipAddr()},
+		{"version", n.GetVersion()},
+	})
+}
+
+// printNode prints the state of a node.
+func printNode(a *cli.App, n *pb.Node) error {
+	return a.Print(n, func(w io.Writer) {
+		fmt.Fprintf(w, "%s %s, %s\n", cli.Printable(n.GetName()), nodeStateText(n), nodeLoad(n))
+	})
+}
+
+// nodeLoad describes the shards and transfers of a node.
+func nodeLoad(n *pb.Node) string {
+	return fmt.Sprintf("%s, %d running, %d queued",
+		cli.Counted(int(n.GetShards()), "shard", "shards"), n.GetTransfers().GetRunning(), n.GetTransfers().GetQueued())
+}

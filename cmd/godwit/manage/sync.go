@@ -1,0 +1,138 @@
+package manage
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"godwit/client"
+	"godwit/cmd/godwit/cli"
+	"godwit/cmd/godwit/progress"
+	"godwit/cmd/godwit/session"
+	"godwit/cmd/godwit/submit"
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/errcode"
+)
+
+// SyncCommands returns the commands for syncs that exist.
+func SyncCommands(a *cli.App) []*cobra.Command {
+	return []*cobra.Command{
+		newSyncLs(a), newSyncExplain(a), newSyncRun(a), newSyncReport(a), newSyncVerify(a),
+		session.NewVerb(a, session.Verb[*pb.Sync]{
+			Use: "show NAME", Short: "Show the settings of a sync and its current or last run", Example: "  godwit sync show nightly",
+			Do: (*session.Session).Sync, Print: func(a *cli.App, m *pb.Sync) error { return a.Print(m, func(w io.Writer) { syncDetails(w, m) }) },
+		}),
+		session.NewVerb(a, session.Verb[*pb.Sync]{
+			Use: "pause NAME", Short: "Pause the run and the schedule of a sync", Example: "  godwit sync pause nightly",
+			Do: (*session.Session).PauseSync, Print: progress.PrintSync,
+		}),
+		session.NewVerb(a, session.Verb[*pb.Sync]{
+			Use: "cancel NAME", Short: "Cancel the current run; copied files stay", Example: "  godwit sync cancel nightly", Do: cancelSync, Print: progress.PrintSync,
+		}),
+		session.NewVerb(a, session.Removal("rm NAME", "Remove a sync with its index and report; the files stay", "  godwit sync rm nightly",
+			&pb.DeleteSyncResponse{}, (*session.Session).DeleteSync)),
+		followingSync(a, &cobra.Command{
+			Use: "watch NAME", Short: "Follow the current run to its end", Example: "  godwit sync watch nightly",
+		}, false, requestedSync),
+		followingSync(a, &cobra.Command{
+			Use: "resume NAME", Short: "Resume a paused sync, and follow its run", Example: "  godwit sync resume nightly",
+		}, true, (*session.Session).ResumeSync),
+		followingSync(a, &cobra.Command{
+			Use: "approve NAME", Short: "Approve the pending deletions, and follow them",
+			Example: "  godwit sync report nightly --only deleted\n  godwit sync approve nightly",
+		}, true, (*session.Session).ApproveSync),
+	}
+}
+
+// followingSync sets up cmd to call start and then follow the run of the sync. works reports whether
+// start makes the run proceed, so that the command must keep it going if there is no server.
+func followingSync(a *cli.App, cmd *cobra.Command, works bool, start func(*session.Session, context.Context, string) (*pb.Sync, error)) *cobra.Command {
+	j := &submit.Job{App: a}
+	j.AddWaiting(cmd)
+	cmd.Args = cli.Arguments(1, 1)
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		err := j.RunWithTimeout(cmd.Context(), func(ctx context.Context) error {
+			return j.Target.With(ctx, a, func(s *session.Session) error {
+				m, err := start(s, ctx, args[0])
+				switch {
+				case client.CodeOf(err) == string(errcode.State):
+					return cli.WithAdvice(err, "To see the status: "+submit.SyncCommandLine(&j.Target, "explain", args[0]))
+				case err != nil:
+					return err
+				case cmd.Name() == "resume" && !client.SyncActive(m): // only the schedule was paused
+					return progress.PrintSync(a, m)
+				}
+				return submit.FollowSync(ctx, j, s, m, works)
+			})
+		})
+		if cmd.Name() == "approve" { // an approval that has nothing to approve is an ordinary conflict
+			return err
+		}
+		return submit.SyncResult(err)
+	}
+	return cmd
+}
+
+// requestedSync returns a sync with the run that was requested last.
+func requestedSync(s *session.Session, ctx context.Context, name string) (m *pb.Sync, err error) { //nolint:revive // the order of a method expression
+	for m, err = range s.WatchSync(ctx, name, 0) {
+		break
+	}
+	return m, err
+}
+
+func newSyncRun(a *cli.App) *cobra.Command {
+	var dryRun bool
+	cmd := followingSync(a, &cobra.Command{
+		Use: "run NAME", Short: "Start a run, after an unfinished one, and follow it",
+		Example: "  godwit sync run nightly\n  godwit sync run nightly --dry-run\n  godwit sync run nightly --server http://127.0.0.1:7480 --detach",
+	}, true, func(s *session.Session, ctx context.Context, name string) (*pb.Sync, error) {
+		return s.RunSync(ctx, name, dryRun)
+	})
+	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "list what the run would do, and change nothing")
+	return cmd
+}
+
+// cancelSync returns when the run has ended, so that an embedded node can remove its partial files.
+func cancelSync(s *session.Session, ctx context.Context, name string) (*pb.Sync, error) { //nolint:revive // the order of a method expression
+	last, err := s.CancelSync(ctx, name)
+	if err != nil || !client.SyncActive(last) {
+		return last, err
+	}
+	for last, err = range s.WatchSync(ctx, name, last.GetRun()) {
+		if err != nil {
+			break
+		}
+	}
+	return last, err
+}
+
+func newSyncLs(a *cli.App) *cobra.Command {
+	return new(session.Target).Command(a, &cobra.Command{
+		Use: "ls", Aliases: []string{"list"}, Short: "List syncs", Example: "  godwit sync ls", Args: cli.Arguments(0, 0),
+	}, func(ctx context.Context, s *session.Session, _ []string) error {
+		all, err := session.Collect(s.Syncs(ctx))
+		if err != nil {
+			return err
+		}
+		return a.Print(&pb.ListSyncsResponse{Syncs: all}, func(w io.Writer) { syncTable(a, w, all, time.Now()) })
+	})
+}
+
+func newSyncExplain(a *cli.App) *cobra.Command {
+	return session.NewVerb(a, session.Verb[*pb.ExplainSyncResponse]{
+		Use: "explain NAME", Short: "Explain what a sync is doing or waiting for", Example: "  godwit sync explain nightly",
+		Do: (*session.Session).ExplainSync,
+		Print: func(a *cli.App, m *pb.ExplainSyncResponse) error {
+			return a.Print(m, func(w io.Writer) {
+				for _, reason := range m.GetReasons() {
+					fmt.Fprintln(w, cli.Printable(reason))
+				}
+				progress.PrintSyncFailures(w, m.GetSync())
+			})
+		},
+	})
+}

@@ -1,0 +1,102 @@
+package manage
+
+import (
+	"fmt"
+	"io"
+	"strings"
+	"time"
+
+	"godwit/cmd/godwit/cli"
+	"godwit/cmd/godwit/progress"
+	pb "godwit/protos/godwit/v1"
+)
+
+var syncColors = cli.Palette{
+	"completed": cli.Green, "failed": cli.Red, "incomplete": cli.Red, "paused": cli.Yellow, "needs-approval": cli.Yellow,
+}
+
+func syncSchedule(m *pb.Sync) string {
+	if m.GetEvery() != nil {
+		return "every " + cli.ShortDuration(m.GetEvery().AsDuration())
+	}
+	return m.GetCron()
+}
+
+func syncTable(a *cli.App, w io.Writer, all []*pb.Sync, now time.Time) {
+	table := a.NewTable(w, 1, syncColors)
+	table.Add("NAME", "STATUS", "LAST SUCCESS", "SCHEDULE", "SOURCE", "DESTINATION")
+	for _, m := range all {
+		source, destination := progress.SyncEnds(m)
+		table.Add(m.GetName(), progress.SyncStatus(m), cli.OrDash(cli.Age(m.GetSuccessTime(), now)), cli.OrDash(syncSchedule(m)), source, destination)
+	}
+	table.Print(w)
+}
+
+func syncDetails(w io.Writer, m *pb.Sync) {
+	source, destination := progress.SyncEnds(m)
+	rows := [][2]string{
+		{"name", m.GetName()},
+		{"status", progress.SyncStatus(m)},
+		{"source", source},
+		{"destination", destination},
+		{"options", syncOptions(m)},
+		{"schedule", syncSchedule(m)},
+		{"next run", cli.Stamp(m.GetNextRunTime())},
+		{"last success", cli.Stamp(m.GetSuccessTime())},
+		{"webhook", m.GetWebhook().GetUrl()},
+		{"exec", m.GetExec()},
+		{"node", m.GetNode()},
+	}
+	if m.GetRun() > 0 {
+		rows = append(rows, [][2]string{
+			{"run", fmt.Sprint(m.GetRun())},
+			{"started", cli.Stamp(m.GetRunTime())},
+			{"finished", cli.Stamp(m.GetFinishTime())},
+			{"progress", progress.SyncAmount(m.GetProgress())},
+			{"files", progress.SyncCounts(m.GetCounts()) + progress.OtherSyncCounts(m.GetCounts())},
+			{"to delete", cli.CountedIf(int(m.GetPendingDeletions()), "files")},
+			{"not listed", cli.CountedIf(int(m.GetUnlistedFolders()), "folders")},
+			{"reason", m.GetReason()},
+			{"error", progress.ErrorText(m.GetError())},
+			{"task", m.GetTask()},
+		}...)
+	}
+	for _, warning := range m.GetWarnings() {
+		rows = append(rows, [2]string{"warning", warning})
+	}
+	cli.PrintProperties(w, rows)
+	progress.PrintSyncFailures(w, m)
+}
+
+// syncOptions returns the settings that differ from the defaults, as flags.
+func syncOptions(m *pb.Sync) string {
+	var words []string
+	add := func(set bool, flag string, value ...string) {
+		if set {
+			words = append(words, strings.TrimSpace("--"+flag+" "+cli.QuoteAll(value)))
+		}
+	}
+	f := m.GetFilter()
+	for _, pattern := range f.GetInclude() {
+		add(true, "include", pattern)
+	}
+	for _, pattern := range f.GetExclude() {
+		add(true, "exclude", pattern)
+	}
+	add(f.GetMinSize() > 0, "min-size", fmt.Sprint(f.GetMinSize()))
+	add(f.GetMaxSize() > 0, "max-size", fmt.Sprint(f.GetMaxSize()))
+	add(f.GetMinAge() != nil, "min-age", f.GetMinAge().AsDuration().String())
+	add(f.GetMaxAge() != nil, "max-age", f.GetMaxAge().AsDuration().String())
+	add(m.GetCompare() != pb.Sync_VERSION, "compare", cli.Lowered(m.GetCompare()))
+	add(m.GetIfExists() != pb.ExistsPolicy_OVERWRITE, "if-exists", cli.Lowered(m.GetIfExists()))
+	add(m.GetDelete() == pb.Sync_OWN, "delete")
+	add(m.GetDelete() == pb.Sync_ALL, "delete=all")
+	add(m.GetMaxDelete() != "", "max-delete", m.GetMaxDelete())
+	add(m.GetBackupDir() != "", "backup-dir", cli.ShownPlace(m.GetBackupDir()))
+	add(m.GetLinks() != pb.Sync_SKIP, "links", cli.Lowered(m.GetLinks()))
+	add(m.GetPerms(), "perms")
+	add(m.GetOnlyDryRuns(), "dry-run")
+	add(m.GetTemplate().GetLimitRate() > 0, "limit-rate", fmt.Sprint(m.GetTemplate().GetLimitRate()))
+	add(m.GetTemplate().GetLimitRateSchedule() != "", "limit-rate", m.GetTemplate().GetLimitRateSchedule())
+	return strings.Join(words, " ")
+}

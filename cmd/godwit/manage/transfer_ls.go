@@ -1,0 +1,121 @@
+package manage
+
+import (
+	"io"
+	"iter"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"godwit/cmd/godwit/cli"
+	"godwit/cmd/godwit/progress"
+	"godwit/cmd/godwit/session"
+	pb "godwit/protos/godwit/v1"
+)
+
+func newTransferLs(a *cli.App) *cobra.Command {
+	var t session.Target
+	var f transferLsFlags
+	cmd := &cobra.Command{
+		Use:     "ls",
+		Aliases: []string{"list"},
+		Short:   "List transfers, oldest first",
+		Example: `  godwit transfer ls --status running,queued
+  godwit transfer ls --newest-first --limit 20
+  godwit transfer ls --search images.example.com/2026
+  godwit transfer ls --label project=apollo -o json`,
+		Args: cli.Arguments(0, 0),
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			filter, err := f.filter()
+			if err != nil {
+				return err
+			}
+			return t.With(cmd.Context(), a, func(s *session.Session) error {
+				found, err := session.Collect(firstTransfers(f.limit, s.List(cmd.Context(), filter)))
+				if err != nil {
+					return err
+				}
+				return a.Print(&pb.ListTransfersResponse{Transfers: found}, func(w io.Writer) { transferTable(a, w, found, time.Now()) })
+			})
+		},
+	}
+	f.filters.add(cmd)
+	fs := cmd.Flags()
+	fs.BoolVar(&f.newestFirst, "newest-first", false, "list the newest transfers first")
+	cli.AddWord(cmd, &f.sort, "sort", "", "sort by this field", "created", "ended", "size", "id")
+	fs.BoolVar(&f.reverse, "reverse", false, "reverse the order")
+	fs.IntVar(&f.limit, "limit", 0, "list at most this many transfers; 0 for all")
+	t.Add(cmd)
+	a.AddOutput(cmd)
+	return cmd
+}
+
+// firstTransfers returns at most limit entries of a list; 0 means no limit.
+func firstTransfers(limit int, list iter.Seq2[*pb.Transfer, error]) iter.Seq2[*pb.Transfer, error] {
+	return func(yield func(*pb.Transfer, error) bool) {
+		left := limit
+		for t, err := range list {
+			left--
+			if !yield(t, err) || left == 0 {
+				return
+			}
+		}
+	}
+}
+
+// transferLsFlags say which transfers are listed, and how.
+type transferLsFlags struct {
+	filters              listFilters
+	sort                 string
+	newestFirst, reverse bool
+	limit                int
+}
+
+// sortFields are the fields of the API for the words of --sort.
+var sortFields = map[string]string{"": "create_time", "created": "create_time", "ended": "finish_time", "size": "size", "id": "id"}
+
+func (f *transferLsFlags) filter() (*pb.ListTransfersRequest, error) {
+	filter, err := f.filters.request()
+	if err != nil {
+		return nil, err
+	}
+	if f.newestFirst && (f.sort != "" || f.reverse) {
+		return nil, cli.Usagef("--newest-first cannot be combined with --sort; use --reverse")
+	}
+	if f.limit < 0 {
+		return nil, cli.Usagef("--limit must not be negative; 0 lists all")
+	}
+	filter.PageSize, filter.NewestFirst = session.PageSize, f.newestFirst
+	if f.limit > 0 {
+		filter.PageSize = int32(min(f.limit, session.PageSize))
+	}
+	if f.sort != "" {
+		filter.OrderBy = sortFields[f.sort]
+	}
+	if f.reverse {
+		filter.OrderBy = sortFields[f.sort] + " desc"
+	}
+	return filter, nil
+}
+
+func transferTable(a *cli.App, w io.Writer, transfers []*pb.Transfer, now time.Time) {
+	tb := a.NewTable(w, 1, transferColors)
+	tb.Add("ID", "STATUS", "PROGRESS", "SIZE", "NODE", "AGE", "DIRECTION", "URL")
+	for _, t := range transfers {
+		size := "-"
+		if n := progress.Total(t); n >= 0 {
+			size = cli.HumanBytes(n)
+		}
+		done := strings.TrimSpace(progress.Percent(t))
+		if done == "" {
+			done = cli.HumanBytes(progress.Position(t))
+		}
+		tb.Add(t.GetId(), progress.StatusText(t), done, size, cli.OrDash(t.GetOwner().GetNode()), cli.Age(t.GetCreateTime(), now), progress.Direction(t), progress.RemoteURL(t))
+	}
+	tb.Print(w)
+}
+
+// transferColors shows failed transfers in red, paused ones in yellow, and running and completed ones
+// in green.
+var transferColors = cli.Palette{"failed": cli.Red, "paused": cli.Yellow, "running": cli.Green, "completed": cli.Green}

@@ -1,0 +1,36 @@
+package progress
+
+import (
+	"io"
+	"time"
+
+	"github.com/spf13/pflag"
+
+	"godwit/cmd/godwit/cli"
+)
+
+// Verbosity says how much is shown.
+type Verbosity struct {
+	Quiet, NoProgress bool
+}
+
+// Add adds the flags.
+func (q *Verbosity) Add(fs *pflag.FlagSet) {
+	fs.BoolVarP(&q.Quiet, "quiet", "q", false, "print only errors")
+	fs.BoolVar(&q.NoProgress, "no-progress", false, "do not show progress")
+}
+
+// NewDisplay chooses the display for standard error. Expected is the number of transfers, 0 if
+// unknown.
+func NewDisplay(a *cli.App, q Verbosity, expected int) Display {
+	switch {
+	case q.Quiet:
+		return &Silent{Notes: io.Discard, Errors: a.Stderr}
+	case q.NoProgress:
+		return &Silent{Notes: a.Stderr, Errors: a.Stderr}
+	case cli.IsTerminal(a.Stderr):
+		return NewBars(a.Stderr, a.Columns(a.Stderr), expected)
+	default:
+		return NewLines(a.Stderr, expected, LineInterval, time.Now)
+	}
+}

@@ -1,0 +1,80 @@
+package progress
+
+import (
+	"fmt"
+	"io"
+
+	"godwit/cmd/godwit/cli"
+	pb "godwit/protos/godwit/v1"
+)
+
+// SyncCounts lists the outcomes of a run. Rare outcomes appear only if files have them.
+func SyncCounts(c *pb.SyncCounts) string {
+	rare := func(n int32, word string) string { return cli.CountedIf(int(n), word) }
+	return cli.JoinParts(
+		fmt.Sprintf("%d new, %d changed", c.GetNew(), c.GetChanged()), rare(c.GetRepaired(), "repaired"), rare(c.GetAdopted(), "adopted"),
+		fmt.Sprintf("%d unchanged, %d deleted", c.GetUnchanged(), c.GetDeleted()), rare(c.GetSkipped(), "skipped"), rare(c.GetVanished(), "vanished"),
+		fmt.Sprintf("%d failed", c.GetFailed()))
+}
+
+// OtherSyncCounts lists the counts that are not outcomes, after a semicolon, if files have them.
+func OtherSyncCounts(c *pb.SyncCounts) string {
+	if list := cli.JoinParts(cli.CountedIf(int(c.GetExtra()), "extra"), cli.CountedIf(int(c.GetVerified()), "verified")); list != "" {
+		return "; " + list
+	}
+	return ""
+}
+
+// SyncSummary is the last line of a run.
+func SyncSummary(m *pb.Sync) string {
+	line, copied := cli.Printable(m.GetName())+": "+SyncCounts(m.GetCounts()), cli.HumanBytes(m.GetProgress().GetBytesCopied())
+	switch {
+	case m.GetDryRun():
+		return line + "; dry run, " + copied + " would be copied"
+	case m.GetFinishTime() == nil:
+		return line + "; " + copied + " copied"
+	}
+	return line + "; " + copied + " copied in " + cli.ShortDuration(m.GetFinishTime().AsTime().Sub(m.GetRunTime().AsTime()))
+}
+
+// PrintSyncFailures writes a line for each error code.
+func PrintSyncFailures(w io.Writer, m *pb.Sync) {
+	for _, f := range m.GetFailures() {
+		others := ""
+		if f.GetCount() > 1 {
+			others = fmt.Sprintf(" and %d more", f.GetCount()-1)
+		}
+		fmt.Fprintf(w, "failed: %s%s: %s\n", cli.ShownPath(f.GetPath()), others, ErrorText(f.GetError()))
+	}
+}
+
+// SyncStatus returns the status of a sync, with notes on a paused schedule and a dry run.
+func SyncStatus(m *pb.Sync) string {
+	var paused, dry string
+	if m.GetPaused() && m.GetStatus() != pb.Sync_PAUSED {
+		paused = "paused"
+	}
+	if m.GetDryRun() {
+		dry = "dry run"
+	}
+	if notes := cli.JoinParts(paused, dry); notes != "" {
+		return cli.Lowered(m.GetStatus()) + " (" + notes + ")"
+	}
+	return cli.Lowered(m.GetStatus())
+}
+
+// SyncEnds returns the two folders of a sync as they are shown to users.
+func SyncEnds(m *pb.Sync) (source, destination string) {
+	return cli.ShownPlace(m.GetTemplate().GetSource().GetUrl()), cli.ShownPlace(m.GetTemplate().GetDestination().GetUrl())
+}
+
+// PrintSync writes the name and the status of a sync.
+func PrintSync(a *cli.App, m *pb.Sync) error {
+	return a.Print(m, func(w io.Writer) {
+		next := ""
+		if m.GetNextRunTime() != nil {
+			next = "next run at " + cli.Stamp(m.GetNextRunTime())
+		}
+		fmt.Fprintf(w, "%s  %s\n", cli.Printable(m.GetName()), cli.JoinParts(SyncStatus(m), next))
+	})
+}

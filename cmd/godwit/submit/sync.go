@@ -1,0 +1,290 @@
+package submit
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"slices"
+	"time"
+
+	"godwit/client"
+	"godwit/cmd/godwit/cli"
+	"godwit/cmd/godwit/progress"
+	"godwit/cmd/godwit/session"
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/errcode"
+)
+
+// syncPauseTimeout is how long an interrupted command tries to pause its run.
+const syncPauseTimeout = 5 * time.Second
+
+// A command without a server reads the task of its run every taskPoll, for at most taskTimeout.
+const (
+	taskPoll    = 20 * time.Millisecond
+	taskTimeout = 40 * time.Second
+)
+
+// RunSync creates a sync or replaces its settings, requests a run, follows that run unless the
+// command is detached, and prints the result. The error gives the exit code of the run.
+func RunSync(ctx context.Context, j *Job, s *session.Session, want *pb.Sync) error {
+	m, err := s.CreateSync(ctx, &pb.CreateSyncRequest{Sync: want, Replace: true, Run: true})
+	if err != nil {
+		return err
+	}
+	if secret := m.GetWebhook().GetSecret(); secret != "" && !want.GetDryRun() {
+		fmt.Fprintf(j.App.Stderr, "The secret that signs the webhook's deliveries: %s\n", secret)
+	}
+	if other := m.GetPredecessor(); other != "" && !j.Quiet.Quiet && j.App.Format == cli.Table {
+		fmt.Fprintf(j.App.Stderr, "This sync replaces %s, which had another source, and takes over its files at the destination.\n", cli.Printable(other))
+	}
+	if m.GetProgress().GetFilesTotal() > 0 && !m.GetDryRun() {
+		j.App.Warn("the server has an earlier version and resumes an unfinished run: changes since its listing are copied by the next run")
+	}
+	return syncFollower{Job: j, s: s, works: true, again: cli.SameCommand(j.App.Args), listsFiles: len(want.GetFilter().GetFiles()) > 0}.finish(ctx, m)
+}
+
+// FollowSync follows the run of m to its end and prints the result. If works is set and there is no
+// server, the command keeps the run going.
+func FollowSync(ctx context.Context, j *Job, s *session.Session, m *pb.Sync, works bool) error {
+	return syncFollower{Job: j, s: s, works: works}.finish(ctx, m)
+}
+
+// SyncResult returns the error of a command that runs or follows a sync. The exit code 5 of such a command
+// promises that everything was copied, so other conflicts get the exit code of a failure.
+func SyncResult(err error) error {
+	if err == nil {
+		return nil
+	}
+	code := cli.Describe(err).GetCode()
+	if code != cli.CodeNeedsApproval && cli.ExitOf(code) == cli.ExitOf(cli.CodeNeedsApproval) {
+		return cli.WithExit(err, cli.ExitOf(client.CodeCanceled))
+	}
+	return err
+}
+
+// syncFollower follows one run.
+type syncFollower struct {
+	*Job
+	s *session.Session
+	// works reports that, without a server, this command keeps the run going.
+	works bool
+	// again is the command line that resumes the run. If it is "", that command is sync resume.
+	again string
+	// listsFiles reports that the command has selected the files by a list.
+	listsFiles bool
+}
+
+// finish waits for the end of the run of m, and prints the result.
+func (f syncFollower) finish(ctx context.Context, m *pb.Sync) error {
+	if f.Detached() {
+		return f.App.Print(m, func(w io.Writer) { fmt.Fprintln(w, cli.Printable(m.GetName())) })
+	}
+	last, earlier, err := f.follow(ctx, m)
+	if err != nil {
+		if cli.StoppedWaiting(err) && m.GetPreviewRun() == 0 { // nobody resumes a dry run
+			f.leave(ctx, m.GetName())
+		}
+		return err
+	}
+	for _, run := range append(earlier, last) {
+		if f.s.Embedded() && run.GetTask() != "" {
+			f.awaitTask(ctx, run.GetTask())
+		}
+	}
+	if n := len(earlier); n > 0 && !earlier[n-1].GetDryRun() { // the counts include that run
+		last.RunTime = earlier[n-1].GetRunTime()
+	}
+	for _, warning := range last.GetWarnings() {
+		f.App.Warn(warning)
+	}
+	if last.GetDryRun() && last.GetStatus() == pb.Sync_COMPLETED && last.GetReason() != "" {
+		f.App.Warn("a run would wait for approval of its deletions: " + last.GetReason())
+	}
+	if n := last.GetCounts().GetVanished(); n > 0 && f.listsFiles {
+		f.App.Warn(fmt.Sprintf("%d of the paths in --files-from are missing at the source, or are folders; to list them: %s",
+			n, f.command("report", m.GetName(), "--only", "vanished")))
+	}
+	if f.App.Format == cli.Table {
+		if last.GetDryRun() && !client.SyncActive(last) && last.GetError() == nil && !f.Quiet.Quiet {
+			if err := progress.PrintSyncEntries(f.App, f.s.SyncRunEntries(ctx, m.GetName(), last.GetRun(), syncChanges...)); err != nil {
+				return err
+			}
+		}
+		progress.PrintSyncFailures(f.App.Stderr, last)
+	}
+	if err := f.App.Print(last, func(w io.Writer) {
+		if !f.Quiet.Quiet && (last.GetError() == nil || last.GetProgress().GetFilesTotal() > 0) {
+			fmt.Fprintln(w, progress.SyncSummary(last)+progress.OtherSyncCounts(last.GetCounts()))
+		}
+	}); err != nil {
+		return err
+	}
+	return f.outcome(last)
+}
+
+// awaitTask keeps the embedded node running until the task of a run has had its first attempt.
+func (f syncFollower) awaitTask(ctx context.Context, id string) {
+	ctx, cancel := context.WithTimeout(ctx, taskTimeout)
+	defer cancel()
+	why := "no response"
+	for ctx.Err() == nil {
+		t, err := f.s.Task(ctx, id) // the task may not exist yet
+		if err == nil && t.GetStatus() == pb.Task_SUCCEEDED {
+			return
+		}
+		if t.GetError() != nil {
+			why = progress.ErrorText(t.GetError())
+			break
+		}
+		select {
+		case <-time.After(taskPoll):
+		case <-ctx.Done():
+		}
+	}
+	f.App.Warn("the webhook was not delivered: " + why + "; see 'godwit task show " + id + "'")
+}
+
+// syncChanges are the outcomes that change the destination.
+var syncChanges = []pb.SyncEntry_Outcome{pb.SyncEntry_NEW, pb.SyncEntry_CHANGED, pb.SyncEntry_REPAIRED, pb.SyncEntry_DELETED}
+
+// follow shows progress until the run of m has ended, or cannot proceed without the user. It also
+// returns the runs that had to end first.
+func (f syncFollower) follow(ctx context.Context, m *pb.Sync) (last *pb.Sync, earlier []*pb.Sync, err error) {
+	run := cmp.Or(m.GetEarlierRun(), m.GetRun())
+	for {
+		if run != m.GetRun() && !f.Quiet.Quiet && f.App.Format == cli.Table {
+			fmt.Fprintf(f.App.Stderr, "Run %d began earlier and ends first. Then run %d copies what has changed since.\n", run, m.GetRun())
+		}
+		last, err = f.watch(ctx, m.GetName(), run)
+		switch {
+		case err != nil:
+			return nil, nil, err
+		case f.orphaned(last):
+			if m, err = f.s.ResumeSync(ctx, m.GetName()); err != nil {
+				return nil, nil, err
+			}
+			run = cmp.Or(m.GetEarlierRun(), m.GetRun())
+		case run == m.GetRun(), client.SyncActive(last):
+			return last, earlier, nil
+		default:
+			earlier = append(earlier, last)
+			run = m.GetRun()
+		}
+	}
+}
+
+// orphaned reports whether this command must resume a run, because the process that ran the node has
+// ended.
+func (f syncFollower) orphaned(m *pb.Sync) bool {
+	return m.GetStatus() == pb.Sync_PAUSED && !m.GetPaused() && m.GetError() == nil && f.s.Embedded() && f.works
+}
+
+// watch shows the progress of one run until it has ended, or waits for a command.
+func (f syncFollower) watch(ctx context.Context, name string, run int32) (last *pb.Sync, _ error) {
+	out := f.App.Stderr
+	if f.Quiet.Quiet || f.Quiet.NoProgress {
+		out = io.Discard
+	}
+	display := progress.NewSync(out, time.Now())
+	defer display.Close()
+	for m, err := range f.s.WatchSync(ctx, name, run) {
+		if err != nil {
+			return nil, cmp.Or(context.Cause(ctx), err)
+		}
+		last = m
+		stuck := m.GetError() != nil || f.orphaned(m) || (f.s.Hosting() && !f.works)
+		if m.GetStatus() == pb.Sync_PAUSED && stuck {
+			break
+		}
+		if client.SyncActive(m) {
+			display.Show(m, time.Now())
+		}
+	}
+	return last, nil
+}
+
+// leave ends the work of an interrupted command, and says how to resume.
+func (f syncFollower) leave(ctx context.Context, name string) {
+	hint := "The sync continues. To watch it: " + f.command("watch", name)
+	if f.s.Embedded() && f.works {
+		hint = "The sync is paused. To resume: " + f.resumeCommand(name)
+		if !f.s.Hosting() { // otherwise the run stops with the node
+			ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), syncPauseTimeout)
+			defer cancel()
+			_, _ = f.s.PauseSync(ctx, name) // the run may have ended
+		}
+	}
+	if !f.Quiet.Quiet && f.App.Format != cli.JSON {
+		fmt.Fprintln(f.App.Stderr, hint)
+	}
+}
+
+func (f syncFollower) resumeCommand(name string) string {
+	if f.again != "" {
+		return f.again
+	}
+	return f.command("resume", name)
+}
+
+func (f syncFollower) command(words ...string) string { return SyncCommandLine(&f.Target, words...) }
+
+// SyncCommandLine returns a godwit sync command line for the records of a target.
+func SyncCommandLine(t *session.Target, words ...string) string {
+	return cli.QuoteAll(slices.Concat([]string{"godwit", "sync"}, words, t.Flags()))
+}
+
+// outcome returns the error for a run that has not completed.
+func (f syncFollower) outcome(m *pb.Sync) error {
+	name := m.GetName()
+	switch m.GetStatus() {
+	case pb.Sync_COMPLETED:
+		return nil
+	case pb.Sync_IDLE:
+		return &cli.Error{Code: string(errcode.State), Message: "the sync has not run yet", Advice: "To start a run: " + f.command("run", name)}
+	case pb.Sync_NEEDS_APPROVAL:
+		return &cli.Error{
+			Code: cli.CodeNeedsApproval, Message: "deletions wait for approval: " + m.GetReason(),
+			Advice: "To list them: " + f.command("report", name, "--only", "deleted") + "\n  To delete the files: " + f.command("approve", name),
+		}
+	case pb.Sync_INCOMPLETE:
+		e := &cli.Error{Code: cli.CodeSomeFailed, Message: "the sync is incomplete: " + syncProblems(m)}
+		if m.GetCounts().GetFailed() > 0 {
+			e.Advice = "To list the files: " + f.command("report", name, "--only", "failed")
+		}
+		return e
+	case pb.Sync_CANCELED:
+		return &cli.Error{Code: client.CodeCanceled, Message: "the run was canceled"}
+	}
+	if m.GetError() != nil {
+		return syncError(m)
+	}
+	return &cli.Error{Code: string(errcode.State), Message: "the run is paused", Advice: "To resume: " + f.resumeCommand(name)}
+}
+
+// syncError returns the error that has stopped a run as a whole.
+func syncError(m *pb.Sync) error {
+	e := &cli.Error{Code: m.GetError().GetCode(), Message: m.GetError().GetMessage()}
+	switch source, _ := progress.SyncEnds(m); errcode.Code(e.Code) {
+	case errcode.SourceMissing:
+		e.Message = source + ": " + e.Message
+	case errcode.NotFolder:
+		e.Advice = "Source and destination must be folders. To copy one file, use 'godwit cp'."
+	}
+	return e
+}
+
+// syncProblems describes why a run is not complete.
+func syncProblems(m *pb.Sync) string {
+	var failed, unlisted, kept string
+	if n := int(m.GetCounts().GetFailed()); n > 0 {
+		failed = cli.Counted(n, "file", "files") + " failed"
+	}
+	if n := int(m.GetUnlistedFolders()); n > 0 {
+		unlisted = cli.Counted(n, "folder", "folders") + " could not be listed"
+	}
+	if n := int(m.GetPendingDeletions()); n > 0 {
+		kept = cli.Counted(n, "file was", "files were") + " not deleted"
+	}
+	return cli.JoinParts(failed, unlisted, kept)
+}
