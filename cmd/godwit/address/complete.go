@@ -1,5 +1,5 @@
 // Package address resolves the sources and destinations that users type: URLs without a scheme,
-// scp-style addresses, paths and folders.
+// scp-style addresses, REMOTE:PATH, paths and folders.
 package address
 
 import (

@@ -1,5 +1,3 @@
-// Package cli has what all commands share: streams and environment, common flags, output formats,
-// and the conversion of errors to messages and exit codes.
 package cli
 
 import (

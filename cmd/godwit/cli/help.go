@@ -20,6 +20,9 @@ const (
 
 // InstallHelp adds the help and the flags --help and --help-all to all commands below root. columns
 // returns the width of the terminal, or 0 if there is none.
+//
+// The texts come from the commands. The first paragraph of Long and the first three examples belong
+// on the short page, so they must stand alone.
 func InstallHelp(root *cobra.Command, columns func() int) {
 	flags, all := root.PersistentFlags(), false
 	wanted := flags.BoolP("help", "h", false, "show the common flags")
