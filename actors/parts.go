@@ -69,6 +69,17 @@ func (s *System) shardConfig(self ownership.Owner, registry *actor.PID) *shard.C
 		next.Context, next.Pool = panics.WithLogger(next.Context, cfg.Logger), s.pool
 		return next
 	}
+	entities := &sets.Config{
+		Self:       self,
+		Alone:      alone,
+		Records:    s.records,
+		Retention:  cfg.retention(),
+		Logger:     cfg.Logger,
+		Random:     cfg.Random,
+		OtherOwner: claims.OtherOwner,
+		NewScope:   newScope,
+		Lists:      registry,
+	}
 	return &shard.Config{
 		Config: job.Config{
 			Self: self, Started: time.Now(), Alone: alone, OnDemand: cfg.OnDemand, Checkpoint: cfg.checkpoint(),
@@ -90,13 +101,31 @@ func (s *System) shardConfig(self ownership.Owner, registry *actor.PID) *shard.C
 				return sets.CreateTask(ctx, s, cfg.Sealer, state)
 			},
 		},
-		Sets: &sets.Config{
-			Self: self, Alone: alone, Cluster: s, Records: s.records, Retention: cfg.retention(), Batches: s.batches(),
-			Meter: cfg.Meter, Logger: cfg.Logger, Random: cfg.Random, Reached: cfg.Reached,
-			Delivery:   &sets.Deliverer{Node: self.Node, Cluster: ownWork{s}, Records: s.records, Actions: cfg.TaskActions, Logger: cfg.Logger},
-			OtherOwner: claims.OtherOwner, NewScope: newScope, Lists: registry, Warm: warmEngine{ownWork{s}},
-			OnDemand: cfg.OnDemand, Stores: cfg.stores(), Pages: cfg.Pages, SyncMeter: cfg.SyncMeter, Place: s.place,
+		Entities: entities,
+		Groups: &sets.GroupsConfig{
+			Config:  entities,
+			Cluster: s,
+			Delivery: &sets.Deliverer{
+				Node:    self.Node,
+				Cluster: ownWork{s},
+				Records: s.records,
+				Actions: cfg.TaskActions,
+				Logger:  cfg.Logger,
+			},
+			Meter:   cfg.Meter,
+			Reached: cfg.Reached,
 		},
+		Syncs: &sets.SyncConfig{
+			Config:    entities,
+			Cluster:   s,
+			OnDemand:  cfg.OnDemand,
+			Stores:    cfg.stores(),
+			Pages:     cfg.Pages,
+			Place:     s.place,
+			Batches:   s.batches(),
+			SyncMeter: cfg.SyncMeter,
+		},
+		Warm:   &sets.WarmConfig{Config: entities, Cluster: s, Warm: warmEngine{ownWork{s}}},
 		Claims: claims, Registry: registry, Pool: s.pool, ReadTimeout: cfg.CallTimeout,
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"godwit/actors/internal/message"
+	"godwit/actors/internal/sets"
 	"godwit/actors/record"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage/pages"
@@ -18,12 +19,12 @@ import (
 // Syncs provides access to the syncs of all nodes. It is safe for concurrent use. The states that
 // it returns contain secrets, and its errors are *errcode.Error.
 type Syncs struct {
-	router   *router
-	requests *setRequests
+	router *router
+	system sets.Lister
 }
 
 // Syncs returns the API for syncs.
-func (s *System) Syncs() Syncs { return Syncs{s.router, s.setRequests} }
+func (s *System) Syncs() Syncs { return Syncs{s.router, s} }
 
 // place returns the node that owns an id, or "" if there is none, and the number of nodes that
 // accept work.
@@ -58,7 +59,7 @@ func (s Syncs) Create(ctx context.Context, spec *syncs.Spec, replace, run bool) 
 		return nil, err
 	}
 	call := &recordpb.SyncCall{Sealed: sealed, Replace: replace, Run: run, Takeover: record.EncodeSourceChange(takeover)}
-	return s.requests.AskSync(ctx, own.Name, message.OpCreate, call)
+	return s.call(ctx, own.Name, message.OpCreate, call)
 }
 
 // check applies the access rules.
@@ -82,8 +83,12 @@ func (s Syncs) check(spec *syncs.Spec) error {
 	return nil
 }
 
+func (s Syncs) call(ctx context.Context, name, op string, call *recordpb.SyncCall) (*syncs.State, error) {
+	return sets.AskSync(ctx, s.router, s.router.cfg.Sealer, name, op, call)
+}
+
 func (s Syncs) ask(ctx context.Context, name, op string) (*syncs.State, error) {
-	return s.requests.AskSync(ctx, name, op, &recordpb.SyncCall{})
+	return s.call(ctx, name, op, &recordpb.SyncCall{})
 }
 
 // Get returns the current state of a sync.
@@ -94,13 +99,13 @@ func (s Syncs) Get(ctx context.Context, name string) (*syncs.State, error) {
 // List returns the first syncs in the namespace of ctx after a name, and whether there are more.
 // Drafts are included.
 func (s Syncs) List(ctx context.Context, after string, limit int) ([]*syncs.State, bool, error) {
-	return s.requests.ListSyncs(ctx, after, limit, s.Get)
+	return sets.Page(ctx, s.system, record.KindSync, after, limit, errcode.SyncNotFound, s.Get)
 }
 
 // Run requests a run that lists the source after the call; see [syncs.State.Requested]. An unfinished
 // run is resumed and ends first. A dry run is a [syncs.Preview], and changes nothing else.
 func (s Syncs) Run(ctx context.Context, name string, dryRun bool) (*syncs.State, error) {
-	return s.requests.AskSync(ctx, name, message.OpRun, &recordpb.SyncCall{DryRun: dryRun})
+	return s.call(ctx, name, message.OpRun, &recordpb.SyncCall{DryRun: dryRun})
 }
 
 // Pause stops the active run and the schedule until Resume.
@@ -121,7 +126,7 @@ func (s Syncs) Cancel(ctx context.Context, name string) (*syncs.State, error) {
 // Approve executes the deletions that the last run held back. Unless run is 0, it must be the
 // number of the last run. A new run follows.
 func (s Syncs) Approve(ctx context.Context, name string, run int64) (*syncs.State, error) {
-	return s.requests.AskSync(ctx, name, message.OpApprove, &recordpb.SyncCall{ApprovedRun: run})
+	return s.call(ctx, name, message.OpApprove, &recordpb.SyncCall{ApprovedRun: run})
 }
 
 // Delete removes a sync with its index. The files at the destination stay.

@@ -24,6 +24,8 @@ import (
 	"log/slog"
 	"runtime/debug"
 	"sync/atomic"
+
+	"golang.org/x/sync/errgroup"
 )
 
 // Error is a recovered panic.
@@ -136,3 +138,17 @@ func Guard(ctx context.Context, work func()) func() {
 
 // Go runs work in a new goroutine, under [Guard].
 func Go(ctx context.Context, work func()) { go Guard(ctx, work)() }
+
+// ForEach calls do for all values, at most limit at a time, and waits for all calls to return. It
+// continues the first panic in the calling goroutine.
+func ForEach[T any](ctx context.Context, limit int, values []T, do func(i int, value T)) {
+	var all errgroup.Group
+	all.SetLimit(limit)
+	for i, value := range values {
+		all.Go(Func(ctx, func() error {
+			do(i, value)
+			return nil
+		}))
+	}
+	Raise(all.Wait())
+}

@@ -1,6 +1,7 @@
 package errcode
 
 import (
+	"errors"
 	"fmt"
 	"time"
 )
@@ -59,3 +60,6 @@ func (e *Error) Is(target error) bool {
 func Errorf(code Code, format string, args ...any) *Error {
 	return &Error{Code: code, Message: fmt.Sprintf(format, args...)}
 }
+
+// Has reports whether err is or wraps an error with a code.
+func Has(err error, code Code) bool { return errors.Is(err, &Error{Code: code}) }

@@ -49,6 +49,9 @@ const (
 	OpResume  = "resume"
 	OpRun     = "run"
 	OpApprove = "approve"
+	// OpBatchEnded reports the end of a batch to its sync. Nodes of earlier releases expect this
+	// value.
+	OpBatchEnded = "task-ended"
 )
 
 // TurnRequest grants or revokes the turn of a transfer in its transfer group.

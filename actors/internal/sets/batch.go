@@ -34,6 +34,10 @@ const (
 	orphanRecheck = time.Hour
 )
 
+// batchNotFound is the code with which a batch that does not exist responds. No user sees it, and
+// syncs on nodes of earlier releases expect this value.
+const batchNotFound = errcode.TaskNotFound
+
 // batchLogic executes one page of a sync run's plan. Requests and results only change its state;
 // advance then starts or stops the work that the state calls for.
 //
@@ -41,7 +45,8 @@ const (
 // its end, and deleting its record. The sync polls the batch, so a lost message causes only a
 // delay.
 type batchLogic struct {
-	*entity
+	*Shell
+	cfg *SyncConfig
 	batchState
 }
 
@@ -107,7 +112,20 @@ type (
 	syncChecked struct{ err error }
 )
 
-func (l *batchLogic) load(ctx actor.Context, body []byte) error {
+// Receive implements actor.Actor. Messages from admission are handled like results.
+func (l *batchLogic) Receive(ctx actor.Context) {
+	switch msg := ctx.Message().(type) {
+	case *admission.Granted, *admission.ConnectionsChanged, *admission.Preempt:
+		if l.Owns() {
+			l.HandleResult(ctx, msg)
+			l.Step(ctx)
+		}
+	default:
+		l.Shell.Receive(ctx)
+	}
+}
+
+func (l *batchLogic) Restore(ctx actor.Context, body []byte) error {
 	l.reset(ctx)
 	if body == nil {
 		return nil
@@ -120,7 +138,7 @@ func (l *batchLogic) load(ctx actor.Context, body []byte) error {
 		return err
 	}
 	l.resumed = true
-	l.held = l.cfg.OnDemand && l.rec.Envelope.GetOwner().GetIncarnation() != l.cfg.Self.Incarnation
+	l.held = l.cfg.OnDemand && l.Record.Envelope.GetOwner().GetIncarnation() != l.cfg.Self.Incarnation
 	l.parked = l.held // the node holds the transfers of an earlier process
 	l.Queue(batchAdvance{})
 	return nil
@@ -128,7 +146,7 @@ func (l *batchLogic) load(ctx actor.Context, body []byte) error {
 
 // reset forgets the batch.
 func (l *batchLogic) reset(ctx actor.Context) {
-	l.stopped(ctx)
+	l.Stopped(ctx)
 	l.batchState = batchState{large: map[int]*largeFile{}, asked: time.Now(), saved: time.Now()}
 }
 
@@ -147,7 +165,7 @@ func (l *batchLogic) open(b *recordpb.Batch) (err error) {
 	return nil
 }
 
-func (l *batchLogic) encode() (proto.Message, error) {
+func (l *batchLogic) Encode() (proto.Message, error) {
 	l.saved, l.recorded, l.body.Finished = time.Now(), len(l.finished), nil
 	if !l.ended() && len(l.finished) > 0 {
 		slices.SortFunc(l.finished, func(a, b syncs.Entry) int { return strings.Compare(a.Path, b.Path) })
@@ -159,7 +177,7 @@ func (l *batchLogic) encode() (proto.Message, error) {
 func (l *batchLogic) ended() bool  { return l.body.GetResult() != nil }
 func (l *batchLogic) paused() bool { return !l.ended() && (l.held || l.body.GetPaused()) }
 
-func (l *batchLogic) idle() (bool, time.Time) {
+func (l *batchLogic) Idle() (bool, time.Time) {
 	if l.body == nil {
 		return true, time.Time{}
 	}
@@ -167,8 +185,8 @@ func (l *batchLogic) idle() (bool, time.Time) {
 	return resting && l.needed && l.step == nil && !l.deleting, time.Now().Add(orphanRecheck)
 }
 
-func (l *batchLogic) stopped(ctx actor.Context) {
-	stopTimers(l.timer)
+func (l *batchLogic) Stopped(ctx actor.Context) {
+	StopTimers(l.timer)
 	l.releaseSlot(ctx)
 	for _, to := range l.deleters {
 		owner.Refuse(ctx, to, record.OutcomeUnknown(l.At.ID))
@@ -176,11 +194,11 @@ func (l *batchLogic) stopped(ctx actor.Context) {
 	l.deleters = nil
 }
 
-func (l *batchLogic) onRequest(_ actor.Context, r *message.EntityRequest, to *actor.PID) *errcode.Error {
+func (l *batchLogic) HandleRequest(_ actor.Context, r *message.EntityRequest, to *actor.PID) *errcode.Error {
 	l.asked, l.needed = time.Now(), false
 	switch {
 	case r.Op == message.OpDelete && l.body == nil:
-		l.answer(to, nil)
+		l.Answer(to, nil)
 		return nil
 	case r.Op == message.OpDelete:
 		l.deleting, l.deleters = true, append(l.deleters, to)
@@ -189,7 +207,7 @@ func (l *batchLogic) onRequest(_ actor.Context, r *message.EntityRequest, to *ac
 	case l.deleting:
 		return &errcode.Error{Code: errcode.Overloaded, Op: "reach batch", Subject: l.At.ID, Message: "the batch is being deleted; try again"}
 	case l.body == nil && r.Op != message.OpCreate:
-		return &errcode.Error{Code: errcode.TaskNotFound, Op: "find batch", Subject: l.At.ID, Message: "there is no batch with this id"}
+		return &errcode.Error{Code: batchNotFound, Op: "find batch", Subject: l.At.ID, Message: "there is no batch with this id"}
 	}
 	if err := l.change(r); err != nil {
 		return err
@@ -197,7 +215,7 @@ func (l *batchLogic) onRequest(_ actor.Context, r *message.EntityRequest, to *ac
 	// Capture the status now, so that it does not show an end whose write is queued behind the
 	// response.
 	status := l.status()
-	l.answer(to, func() proto.Message { return status })
+	l.Answer(to, func() proto.Message { return status })
 	if r.Op != message.OpGet {
 		l.Queue(batchAdvance{})
 	}
@@ -213,15 +231,15 @@ func (l *batchLogic) change(r *message.EntityRequest) *errcode.Error {
 	case message.OpPause:
 		if !l.ended() && !l.body.GetPaused() {
 			l.body.Paused = true
-			l.Queue(save{})
+			l.Queue(Save{})
 		}
 	case message.OpCancel:
 		if !l.body.GetCanceled() {
 			l.body.Canceled = true
-			l.Queue(save{})
+			l.Queue(Save{})
 		}
 	default:
-		return unreadable(r.Op)
+		return Unreadable(r.Op)
 	}
 	return nil
 }
@@ -232,7 +250,7 @@ func (l *batchLogic) create(r *message.EntityRequest) *errcode.Error {
 		return nil
 	}
 	b := &recordpb.Batch{}
-	if err := decode(r, b); err != nil {
+	if err := Decode(r, b); err != nil {
 		return err
 	}
 	if l.body == nil {
@@ -245,7 +263,7 @@ func (l *batchLogic) create(r *message.EntityRequest) *errcode.Error {
 	}
 	l.body.Paused, l.held, l.parked = false, false, false
 	l.failures, l.notBefore = 0, time.Time{}
-	l.Queue(save{})
+	l.Queue(Save{})
 	return nil
 }
 
@@ -278,7 +296,7 @@ func (l *batchLogic) status() *recordpb.BatchStatus {
 	return s
 }
 
-func (l *batchLogic) execute(ctx actor.Context, effect any) {
+func (l *batchLogic) Perform(ctx actor.Context, effect any) {
 	switch effect := effect.(type) {
 	case batchAdvance:
 		l.advance(ctx)
@@ -292,7 +310,7 @@ func (l *batchLogic) execute(ctx actor.Context, effect any) {
 	}
 }
 
-func (l *batchLogic) onResult(ctx actor.Context, msg any) {
+func (l *batchLogic) HandleResult(ctx actor.Context, msg any) {
 	if l.body == nil {
 		return
 	}
@@ -392,7 +410,7 @@ func (l *batchLogic) onTick(ctx actor.Context) {
 	l.timer = nil
 	l.reportProgress(ctx)
 	if len(l.finished) > l.recorded && !l.ended() && !l.deleting && time.Since(l.saved) >= batchCheckpoint {
-		l.Queue(save{})
+		l.Queue(Save{})
 	}
 	if time.Since(l.asked) < orphanAfter || l.checking || l.deleting {
 		return
@@ -417,7 +435,7 @@ func (l *batchLogic) announce() {
 	c, cancel := context.WithTimeout(context.WithoutCancel(l.Scope), AskTimeout)
 	panics.Go(c, func() {
 		defer cancel()
-		_ = Ask(c, l.cfg.Cluster, to, message.OpTaskEnded, call, nil)
+		_ = Ask(c, l.cfg.Cluster, to, message.OpBatchEnded, call, nil)
 	})
 }
 
@@ -434,7 +452,7 @@ func (l *batchLogic) begin(ctx actor.Context, interruptible bool, work func(cont
 }
 
 // usePages calls use until it succeeds, fails permanently, or ctx ends.
-func (c *Config) usePages(ctx context.Context, prefix string, use func(*pages.Store) error) *errcode.Error {
+func (c *SyncConfig) usePages(ctx context.Context, prefix string, use func(*pages.Store) error) *errcode.Error {
 	store := pages.Open(c.Pages, prefix)
 	for failures := 1; ; failures++ {
 		err := use(store)
@@ -511,7 +529,7 @@ func (l *batchLogic) end(result syncs.PageRef, problem *errcode.Error) {
 	l.body.Result, l.body.Error = pages.RefProto(result), record.EncodeError(problem)
 	l.counts, l.problem, l.entries, l.finished = result.Counts, problem, nil, nil
 	clear(l.large)
-	l.Queue(save{}, batchAnnounce{})
+	l.Queue(Save{}, batchAnnounce{})
 }
 
 // park records the progress of a paused batch and pauses its transfers.
@@ -520,7 +538,7 @@ func (l *batchLogic) park(ctx actor.Context) {
 		return
 	}
 	if l.parked = true; len(l.finished) > l.recorded {
-		l.Queue(save{})
+		l.Queue(Save{})
 	}
 	transfers := slices.Clone(l.body.GetTransfers())
 	l.begin(ctx, true, func(c context.Context) func() {
@@ -541,7 +559,7 @@ func (l *batchLogic) remove(ctx actor.Context) {
 			// Writes that are already queued still need the body, so the batch is forgotten only
 			// after they are done.
 			l.step = &batchStep{}
-			l.Queue(forgetRecord{}, batchForgotten{})
+			l.Queue(Forget{}, batchForgotten{})
 		}
 	})
 }
@@ -551,7 +569,7 @@ type batchForgotten struct{}
 
 func (l *batchLogic) onForgotten(ctx actor.Context) {
 	for _, to := range l.deleters {
-		l.answer(to, nil)
+		l.Answer(to, nil)
 	}
 	l.deleters = nil
 	l.reset(ctx)

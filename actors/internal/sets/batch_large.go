@@ -63,7 +63,7 @@ func (l *batchLogic) addLarge(i int, e syncs.Entry) {
 		return
 	}
 	l.body.Transfers = append(l.body.Transfers, f.id)
-	l.Queue(save{}, transferRecorded{f})
+	l.Queue(Save{}, transferRecorded{f})
 }
 
 // advanceLarge starts transfers. With a rate limit they run one at a time, after the small files, so
@@ -143,7 +143,7 @@ func (c *largeCopy) run(ctx context.Context, m *syncio.Mirror) error {
 	}
 	spec.RateLimit, spec.RateSchedule = c.spec.Template.RateLimit, c.spec.Template.RateSchedule
 	end, err := c.transfer(ctx, &spec)
-	if hasCode(err, errcode.NotFound) { // a user or an earlier batch has deleted the transfer
+	if errcode.Has(err, errcode.NotFound) { // a user or an earlier batch has deleted the transfer
 		end, err = c.transfer(ctx, &spec)
 	}
 	switch {

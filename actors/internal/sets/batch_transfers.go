@@ -2,12 +2,10 @@ package sets
 
 import (
 	"context"
-	"errors"
 	"log/slog"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
-	"golang.org/x/sync/errgroup"
 
 	"godwit/actors/internal/admission"
 	"godwit/actors/record"
@@ -55,8 +53,6 @@ type Transfers interface {
 	WithPrefix(ctx context.Context, prefix string) ([]string, error)
 }
 
-func hasCode(err error, code errcode.Code) bool { return errors.Is(err, &errcode.Error{Code: code}) }
-
 // startTransfer creates a transfer, or resumes the existing transfer with the same id. begun means
 // that this batch may already have started the transfer. Without begun, a completed or canceled
 // transfer is left over from an earlier batch and proves nothing about the destination, so it is
@@ -66,7 +62,7 @@ func (b *Batches) startTransfer(ctx context.Context, spec *request.Spec, begun b
 	if created {
 		return err
 	}
-	conflict := hasCode(err, errcode.IDConflict) || hasCode(err, errcode.State)
+	conflict := errcode.Has(err, errcode.IDConflict) || errcode.Has(err, errcode.State)
 	if conflict {
 		snap, err = b.Transfers.Get(ctx, spec.ID)
 	}
@@ -96,9 +92,9 @@ func sourceChanged(err *errcode.Error) bool {
 
 // pauseTransfers pauses the transfers that can be paused.
 func (b *Batches) pauseTransfers(ctx context.Context, ids []string) {
-	b.forEach(ctx, ids, "pause", func(ctx context.Context, id string) error {
+	b.commandAll(ctx, ids, "pause", func(ctx context.Context, id string) error {
 		_, err := b.Transfers.Command(ctx, id, transfer.Pause{}, "")
-		if hasCode(err, errcode.State) {
+		if errcode.Has(err, errcode.State) {
 			return nil
 		}
 		return err
@@ -116,7 +112,7 @@ func (b *Batches) RemoveTransfers(ctx context.Context, name string) {
 }
 
 func (b *Batches) removeTransfers(ctx context.Context, ids []string, keepPartial bool) {
-	b.forEach(ctx, ids, "remove", func(ctx context.Context, id string) error {
+	b.commandAll(ctx, ids, "remove", func(ctx context.Context, id string) error {
 		return b.removeTransfer(ctx, id, keepPartial)
 	})
 }
@@ -144,24 +140,18 @@ func (b *Batches) removeTransfer(ctx context.Context, id string, keepPartial boo
 	return err
 }
 
-// forEach calls do for transfers in parallel, and retries after transient errors. A missing
+// commandAll calls do for transfers in parallel, and retries after transient errors. A missing
 // transfer is not an error.
-func (b *Batches) forEach(ctx context.Context, ids []string, op string, do func(context.Context, string) error) {
-	var all errgroup.Group
-	all.SetLimit(parallelRequests)
-	for _, id := range ids {
-		all.Go(panics.Func(ctx, func() error {
-			c, cancel := context.WithTimeout(ctx, commandTimeout)
-			defer cancel()
-			err := do(c, id)
-			for n := 1; err != nil && record.AsError(err).Code.Retryable() && retry.Wait(c, n, b.Random) == nil; n++ {
-				err = do(c, id)
-			}
-			if err != nil && !hasCode(err, errcode.NotFound) && ctx.Err() == nil {
-				b.Logger.WarnContext(ctx, "a request to the transfer of a sync failed", slog.String("op", op), slog.String("id", id), slog.Any("error", err))
-			}
-			return nil
-		}))
-	}
-	panics.Raise(all.Wait())
+func (b *Batches) commandAll(ctx context.Context, ids []string, op string, do func(context.Context, string) error) {
+	panics.ForEach(ctx, ParallelRequests, ids, func(_ int, id string) {
+		c, cancel := context.WithTimeout(ctx, commandTimeout)
+		defer cancel()
+		err := do(c, id)
+		for n := 1; err != nil && record.AsError(err).Code.Retryable() && retry.Wait(c, n, b.Random) == nil; n++ {
+			err = do(c, id)
+		}
+		if err != nil && !errcode.Has(err, errcode.NotFound) && ctx.Err() == nil {
+			b.Logger.WarnContext(ctx, "a request to the transfer of a sync failed", slog.String("op", op), slog.String("id", id), slog.Any("error", err))
+		}
+	})
 }

@@ -29,7 +29,8 @@ const maxWaitingShown = 100
 // completionLogic runs one completion group: it turns messages into events, and executes the
 // effects of package completion.
 type completionLogic struct {
-	*entity
+	*Shell
+	cfg   *GroupsConfig
 	body  *recordpb.CompletionGroup
 	state completion.State
 	// exists means that the group has a record, or that its record is being created.
@@ -61,8 +62,8 @@ type (
 	phaseRecorded struct{ phase completion.Phase }
 )
 
-func (l *completionLogic) load(ctx actor.Context, body []byte) error {
-	stopTimers(l.timer, l.checkTimer)
+func (l *completionLogic) Restore(ctx actor.Context, body []byte) error {
+	StopTimers(l.timer, l.checkTimer)
 	l.checking = false // what an earlier instance counts is not reported any more
 	l.body, l.exists = &recordpb.CompletionGroup{}, body != nil
 	if !l.exists {
@@ -79,13 +80,13 @@ func (l *completionLogic) load(ctx actor.Context, body []byte) error {
 	l.state, l.recorded = state, state.Phase
 	l.joined = &joinedMembers{pages: l.body.GetMemberPages(), recent: l.body.GetMembers(), inMarkers: !l.body.GetSealedMembers()}
 	l.report(completion.Recovered{})
-	if l.state.Phase.Ended() && time.Now().After(l.expiresAt(l.state.Finished)) {
+	if l.state.Phase.Ended() && time.Now().After(l.ExpiresAt(l.state.Finished)) {
 		l.report(completion.Delete{})
 	}
 	return nil
 }
 
-func (l *completionLogic) encode() (proto.Message, error) {
+func (l *completionLogic) Encode() (proto.Message, error) {
 	if l.state.Phase == completion.PhaseOpen || l.state.MembersUnread {
 		l.body.Members, l.body.MemberPages, l.body.SealedMembers = l.joined.recent, l.joined.pages, !l.joined.inMarkers
 	} else {
@@ -94,13 +95,13 @@ func (l *completionLogic) encode() (proto.Message, error) {
 	return l.body, record.EncodeCompletion(l.body, &l.state, l.cfg.Records.Sealer)
 }
 
-// idle reports whether the actor may stop. The actor of a group that has not ended keeps running to
+// Idle reports whether the actor may stop. The actor of a group that has not ended keeps running to
 // receive reports from the members.
-func (l *completionLogic) idle() (bool, time.Time) {
+func (l *completionLogic) Idle() (bool, time.Time) {
 	if !l.exists || !l.state.Phase.Ended() {
 		return !l.exists, time.Time{}
 	}
-	return true, l.expiresAt(l.state.Finished)
+	return true, l.ExpiresAt(l.state.Finished)
 }
 
 func (l *completionLogic) apply(ev completion.Event) *errcode.Error {
@@ -126,7 +127,7 @@ func (l *completionLogic) queueEffects(effects []completion.Effect) {
 			l.Queue(e)
 			continue
 		}
-		l.Queue(savePage{}, save{})
+		l.Queue(savePage{}, Save{})
 		if l.state.Phase != l.recorded {
 			l.recorded = l.state.Phase
 			l.Queue(phaseRecorded{l.state.Phase})
@@ -134,7 +135,7 @@ func (l *completionLogic) queueEffects(effects []completion.Effect) {
 	}
 }
 
-func (l *completionLogic) onRequest(_ actor.Context, r *message.EntityRequest, to *actor.PID) *errcode.Error {
+func (l *completionLogic) HandleRequest(_ actor.Context, r *message.EntityRequest, to *actor.PID) *errcode.Error {
 	if !l.exists && r.Op != message.OpCreate && r.Op != message.OpCreateAgain {
 		return completionNotFound(l.At.ID)
 	}
@@ -142,17 +143,17 @@ func (l *completionLogic) onRequest(_ actor.Context, r *message.EntityRequest, t
 	case message.OpCreate, message.OpCreateAgain:
 		return l.create(r, to)
 	case message.OpGet:
-		l.answer(to, l.show)
+		l.Answer(to, l.show)
 	case message.OpExists:
 		return l.answerPhase(r, to)
 	case message.OpRetrySource:
-		l.answer(to, func() proto.Message {
+		l.Answer(to, func() proto.Message {
 			out := l.shown()
 			out.Group = proto.CloneOf(l.body)
 			return out
 		})
 	case message.OpMembers:
-		l.answer(to, func() proto.Message {
+		l.Answer(to, func() proto.Message {
 			out := l.shown()
 			out.Group.Members = slices.Sorted(maps.Keys(l.state.Members))
 			return out
@@ -165,15 +166,15 @@ func (l *completionLogic) onRequest(_ actor.Context, r *message.EntityRequest, t
 		return l.answerAfter(to, completion.Delete{})
 	case message.OpTaskEnded:
 		var c recordpb.Task
-		if err := decode(r, &c); err != nil {
+		if err := Decode(r, &c); err != nil {
 			return err
 		}
 		if c.GetId() == completion.TaskID(l.At.ID, l.state.Run) {
 			return l.answerAfter(to, completion.TaskEnded{Succeeded: c.GetError() == nil, Err: record.DecodeError(c.GetError())})
 		}
-		l.answer(to, nil) // of an earlier group of this id
+		l.Answer(to, nil) // of an earlier group of this id
 	default:
-		return unreadable(r.Op)
+		return Unreadable(r.Op)
 	}
 	return nil
 }
@@ -182,10 +183,10 @@ func (l *completionLogic) onRequest(_ actor.Context, r *message.EntityRequest, t
 // for every member, so it omits the other members.
 func (l *completionLogic) answerPhase(r *message.EntityRequest, to *actor.PID) *errcode.Error {
 	var c clusterpb.MemberCall
-	if err := decode(r, &c); err != nil {
+	if err := Decode(r, &c); err != nil {
 		return err
 	}
-	l.answer(to, func() proto.Message {
+	l.Answer(to, func() proto.Message {
 		out := &recordpb.CompletionGroup{Id: l.At.ID, Phase: string(l.state.Phase)}
 		if _, member := l.state.Members[c.GetId()]; member {
 			out.Members = []string{c.GetId()}
@@ -198,7 +199,7 @@ func (l *completionLogic) answerPhase(r *message.EntityRequest, to *actor.PID) *
 // create creates a group, or compares the request with the existing one.
 func (l *completionLogic) create(r *message.EntityRequest, to *actor.PID) *errcode.Error {
 	var c recordpb.CompletionGroup
-	if err := decode(r, &c); err != nil {
+	if err := Decode(r, &c); err != nil {
 		return err
 	}
 	asked, err := record.DecodeCompletion(&c, l.cfg.Records.Sealer)
@@ -218,17 +219,17 @@ func (l *completionLogic) create(r *message.EntityRequest, to *actor.PID) *errco
 	case l.exists && !record.SameCompletion(&asked.Spec, &l.state.Spec):
 		return entityConflict("completion group", l.At.ID)
 	case l.exists:
-		l.answer(to, l.show)
+		l.Answer(to, l.show)
 		return nil
 	}
 	state, effects := completion.New(asked.Spec, time.Now().UTC(), asked.Adopting...)
 	state.Run = record.NewNonce()
-	stopTimers(l.timer, l.checkTimer)
+	StopTimers(l.timer, l.checkTimer)
 	l.checking = false
 	l.state, l.exists, l.body, l.joined = state, true, &recordpb.CompletionGroup{}, &joinedMembers{}
 	l.Queue(removePages{})
 	l.queueEffects(effects)
-	l.answer(to, func() proto.Message {
+	l.Answer(to, func() proto.Message {
 		out := l.shown()
 		out.Created = true
 		return out
@@ -239,7 +240,7 @@ func (l *completionLogic) create(r *message.EntityRequest, to *actor.PID) *errco
 // onMemberReport handles a report about a member.
 func (l *completionLogic) onMemberReport(r *message.EntityRequest, to *actor.PID) *errcode.Error {
 	var c clusterpb.MemberCall
-	if err := decode(r, &c); err != nil {
+	if err := Decode(r, &c); err != nil {
 		return err
 	}
 	var ev completion.Event
@@ -258,7 +259,7 @@ func (l *completionLogic) onMemberReport(r *message.EntityRequest, to *actor.PID
 	if _, adopting := slices.BinarySearch(l.state.Adopting, c.GetId()); !adopting && len(l.state.Members) > before {
 		l.joined.recent = append(l.joined.recent, c.GetId())
 	}
-	l.answer(to, nil)
+	l.Answer(to, nil)
 	return nil
 }
 
@@ -267,11 +268,11 @@ func (l *completionLogic) answerAfter(to *actor.PID, ev completion.Event) *errco
 	if err := l.apply(ev); err != nil {
 		return err
 	}
-	l.answer(to, l.show)
+	l.Answer(to, l.show)
 	return nil
 }
 
-func (l *completionLogic) onResult(ctx actor.Context, msg any) {
+func (l *completionLogic) HandleResult(ctx actor.Context, msg any) {
 	switch msg := msg.(type) {
 	case *membersRead:
 		l.onMembersRead(msg)

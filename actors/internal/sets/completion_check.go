@@ -8,6 +8,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"godwit/internal/panics"
 	"godwit/transfer"
 	"godwit/transfer/completion"
 	"godwit/transfer/errcode"
@@ -53,11 +54,11 @@ func (l *completionLogic) checkMembers(ctx actor.Context) {
 // checkLater schedules the next check, since reports may be lost.
 func (l *completionLogic) checkLater(ctx actor.Context, after time.Duration) {
 	if l.state.Phase == completion.PhaseEnabled {
-		l.checkTimer = l.later(ctx, l.checkTimer, after, &checkAgain{})
+		l.checkTimer = l.Reschedule(ctx, l.checkTimer, after, &checkAgain{})
 	}
 }
 
-func (l *completionLogic) stopped(actor.Context) { stopTimers(l.timer, l.checkTimer) }
+func (l *completionLogic) Stopped(actor.Context) { StopTimers(l.timer, l.checkTimer) }
 
 // readEnds reads the records of members that seem to have ended, or that no node knows.
 func (l *completionLogic) readEnds(ctx context.Context, ids map[string]bool, out *membersFound) {
@@ -67,7 +68,7 @@ func (l *completionLogic) readEnds(ctx context.Context, ids map[string]bool, out
 		gone, unknown bool
 	}
 	ends := make(chan end, len(ids))
-	each(ctx, slices.Collect(maps.Keys(ids)), func(id string) {
+	panics.ForEach(ctx, ParallelRequests, slices.Collect(maps.Keys(ids)), func(_ int, id string) {
 		e := end{id: id}
 		rec, err := l.cfg.Records.Read(ctx, id)
 		switch {

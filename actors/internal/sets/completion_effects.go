@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
-	"golang.org/x/sync/errgroup"
 	"google.golang.org/protobuf/proto"
 
 	"godwit/actors/internal/message"
@@ -21,9 +20,9 @@ import (
 	"godwit/transfer/task"
 )
 
-// execute executes an effect of the group. Requests to other actors are retried until they succeed,
+// Perform executes an effect of the group. Requests to other actors are retried until they succeed,
 // even after a takeover.
-func (l *completionLogic) execute(ctx actor.Context, effect any) {
+func (l *completionLogic) Perform(ctx actor.Context, effect any) {
 	switch e := effect.(type) {
 	case completion.ReadMembers:
 		l.readMembers(ctx)
@@ -49,7 +48,7 @@ func (l *completionLogic) execute(ctx actor.Context, effect any) {
 	case completion.WakeAt:
 		l.wakeAt(ctx, e.Time)
 	case completion.Remove:
-		l.Pending = append([]any{forgetRecord{}, removePages{}}, l.Pending...)
+		l.Pending = append([]any{Forget{}, removePages{}}, l.Pending...)
 	case removePages:
 		l.removePages(ctx)
 	}
@@ -72,9 +71,9 @@ func (l *completionLogic) onPhaseRecorded(phase completion.Phase) {
 }
 
 func (l *completionLogic) wakeAt(ctx actor.Context, at time.Time) {
-	stopTimers(l.timer)
+	StopTimers(l.timer)
 	if !at.IsZero() {
-		l.timer = l.later(ctx, l.timer, time.Until(at), &completionEvent{completion.Tick{}})
+		l.timer = l.Reschedule(ctx, l.timer, time.Until(at), &completionEvent{completion.Tick{}})
 	}
 }
 
@@ -86,7 +85,7 @@ func (l *completionLogic) startMembers(ctx actor.Context, ids []string) {
 		for _, m := range found {
 			known[m.ID] = m.Phase
 		}
-		each(c, ids, func(id string) {
+		panics.ForEach(c, ParallelRequests, ids, func(_ int, id string) {
 			if phase, ok := known[id]; err == nil && ok && phase != transfer.PhaseIdle {
 				return
 			}
@@ -98,27 +97,11 @@ func (l *completionLogic) startMembers(ctx actor.Context, ids []string) {
 
 func (l *completionLogic) cancelMembers(ctx actor.Context, ids []string) {
 	l.Go(ctx, func(c context.Context) any {
-		each(c, ids, func(id string) {
+		panics.ForEach(c, ParallelRequests, ids, func(_ int, id string) {
 			_ = l.cfg.command(c, id, transfer.Cancel{By: "completion group " + l.At.ID, Reason: "its deadline has passed"})
 		})
 		return nil
 	})
-}
-
-// parallelRequests is how many members are handled in parallel.
-const parallelRequests = 16
-
-// each calls do for every id, several at a time.
-func each(ctx context.Context, ids []string, do func(id string)) {
-	var group errgroup.Group
-	group.SetLimit(parallelRequests)
-	for _, id := range ids {
-		group.Go(panics.Func(ctx, func() error {
-			do(id)
-			return nil
-		}))
-	}
-	panics.Raise(group.Wait()) // the only error
 }
 
 // submitTask creates the record of a task, and retries until it exists.
@@ -155,7 +138,7 @@ func (l *completionLogic) askTask(ctx actor.Context, id string) {
 func (l *completionLogic) adopt(ctx actor.Context, ids []string) {
 	report, id := l.Reporter(ctx), l.At.ID
 	l.Go(ctx, func(c context.Context) any {
-		each(c, ids, func(member string) {
+		panics.ForEach(c, ParallelRequests, ids, func(_ int, member string) {
 			var ev completion.Event = completion.Adopted{ID: member}
 			err := l.cfg.adopt(c, id, member)
 			if c.Err() != nil {
@@ -173,7 +156,7 @@ func (l *completionLogic) adopt(ctx actor.Context, ids []string) {
 
 // adopt adds a failed transfer to a different group and retries it. If an earlier owner of the
 // group has already retried the transfer, the retry fails, and the error is ignored.
-func (c *Config) adopt(ctx context.Context, completionID, id string) *errcode.Error {
+func (c *GroupsConfig) adopt(ctx context.Context, completionID, id string) *errcode.Error {
 	if err := c.command(ctx, id, transfer.Update{CompletionGroup: &completionID}); err != nil {
 		return err
 	}
@@ -189,7 +172,7 @@ func (l *completionLogic) shown() *clusterpb.CompletionState {
 	// Secrets are omitted.
 	record.EncodePublicCompletion(body, &l.state)
 	out := &clusterpb.CompletionState{
-		Group: body, Etag: l.etag(), Total: int32(len(l.state.Members)),
+		Group: body, Etag: l.ETag(), Total: int32(len(l.state.Members)),
 		Completed: int32(l.state.Completed), Failed: int32(l.state.Failed), Canceled: int32(l.state.Canceled),
 		WaitingOn: l.state.WaitingOn(maxWaitingShown),
 	}
@@ -197,7 +180,7 @@ func (l *completionLogic) shown() *clusterpb.CompletionState {
 }
 
 // command sends a command to a transfer, and retries until it is executed or refused.
-func (c *Config) command(ctx context.Context, id string, ev transfer.Event) *errcode.Error {
+func (c *GroupsConfig) command(ctx context.Context, id string, ev transfer.Event) *errcode.Error {
 	for {
 		_, err := c.Cluster.Request(ctx, &message.Command{ID: id, Event: ev})
 		if err == nil {

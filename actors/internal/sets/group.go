@@ -27,7 +27,8 @@ const (
 // recorded, because each member knows its own turn. A new owner therefore asks all nodes before it
 // grants any turn.
 type groupLogic struct {
-	*entity
+	*Shell
+	cfg    *GroupsConfig
 	body   *recordpb.Group
 	state  group.State
 	exists bool
@@ -90,11 +91,11 @@ type (
 	revokeSent struct{ id string }
 )
 
-func (l *groupLogic) load(ctx actor.Context, body []byte) error {
+func (l *groupLogic) Restore(ctx actor.Context, body []byte) error {
 	l.body, l.exists = &recordpb.Group{}, body != nil
 	l.members, l.reports, l.revoking = group.NewMembers(), map[string]memberReport{}, map[string]bool{}
 	l.complete, l.counting, l.planScheduled = false, false, false
-	stopTimers(l.timer)
+	StopTimers(l.timer)
 	l.timer = nil
 	if !l.exists {
 		return nil
@@ -107,18 +108,18 @@ func (l *groupLogic) load(ctx actor.Context, body []byte) error {
 	return nil
 }
 
-func (l *groupLogic) encode() (proto.Message, error) {
+func (l *groupLogic) Encode() (proto.Message, error) {
 	record.EncodeGroup(l.body, &l.state)
 	return l.body, nil
 }
 
-// idle reports whether the actor may stop. The actor of a group with members keeps running to grant
+// Idle reports whether the actor may stop. The actor of a group with members keeps running to grant
 // turns.
-func (l *groupLogic) idle() (bool, time.Time) {
+func (l *groupLogic) Idle() (bool, time.Time) {
 	return !l.exists || l.complete && l.members.Len() == 0 && len(l.waitingReplies) == 0 && !l.counting, time.Time{}
 }
 
-func (l *groupLogic) onRequest(ctx actor.Context, r *message.EntityRequest, to *actor.PID) *errcode.Error {
+func (l *groupLogic) HandleRequest(ctx actor.Context, r *message.EntityRequest, to *actor.PID) *errcode.Error {
 	if !l.exists && r.Op != message.OpCreate && r.Op != message.OpMember {
 		return groupNotFound(l.At.ID)
 	}
@@ -128,7 +129,7 @@ func (l *groupLogic) onRequest(ctx actor.Context, r *message.EntityRequest, to *
 	case message.OpMember:
 		return l.onMemberReport(ctx, r, to)
 	case message.OpExists:
-		l.answer(to, nil)
+		l.Answer(to, nil)
 	case message.OpGet:
 		l.answerCountedLater(ctx, countedReply{to: to})
 	case message.OpDelete:
@@ -136,14 +137,14 @@ func (l *groupLogic) onRequest(ctx actor.Context, r *message.EntityRequest, to *
 	case message.OpChange:
 		return l.change(ctx, r, to, false)
 	default:
-		return unreadable(r.Op)
+		return Unreadable(r.Op)
 	}
 	return nil
 }
 
 func (l *groupLogic) create(ctx actor.Context, r *message.EntityRequest, to *actor.PID) *errcode.Error {
 	asked := &recordpb.Group{}
-	if err := decode(r, asked); err != nil {
+	if err := Decode(r, asked); err != nil {
 		return err
 	}
 	spec := record.DecodeGroup(asked).Spec
@@ -155,7 +156,7 @@ func (l *groupLogic) create(ctx actor.Context, r *message.EntityRequest, to *act
 		return nil
 	}
 	l.begin(ctx, spec)
-	l.answer(to, func() proto.Message {
+	l.Answer(to, func() proto.Message {
 		out := l.shown()
 		out.Created = true
 		return out
@@ -166,7 +167,7 @@ func (l *groupLogic) create(ctx actor.Context, r *message.EntityRequest, to *act
 // begin creates the group.
 func (l *groupLogic) begin(ctx actor.Context, spec group.Spec) {
 	l.state, l.exists, l.body = group.New(spec, time.Now().UTC()), true, &recordpb.Group{}
-	l.Queue(save{})
+	l.Queue(Save{})
 	l.count(ctx)
 }
 
@@ -174,17 +175,17 @@ func (l *groupLogic) begin(ctx actor.Context, spec group.Spec) {
 // yet.
 func (l *groupLogic) onMemberReport(ctx actor.Context, r *message.EntityRequest, to *actor.PID) *errcode.Error {
 	m := &clusterpb.Member{}
-	if err := decode(r, m); err != nil {
+	if err := Decode(r, m); err != nil {
 		return err
 	}
 	if now := message.DecodeMember(m); !l.exists && !l.isMember(&now) {
-		l.answer(to, nil) // it was the last one of a group that was removed since
+		l.Answer(to, nil) // it was the last one of a group that was removed since
 		return nil
 	}
 	if !l.exists {
 		l.begin(ctx, group.Spec{Name: l.At.ID, Behavior: group.Parallel})
 	}
-	l.answer(to, nil)
+	l.Answer(to, nil)
 	last := l.reports[m.GetId()]
 	if last.source == m.GetSource() && last.sequence >= m.GetSequence() {
 		return nil
@@ -261,10 +262,10 @@ func groupMember(m *message.Member) group.Member {
 
 func (l *groupLogic) change(ctx actor.Context, r *message.EntityRequest, to *actor.PID, counted bool) *errcode.Error {
 	c := &clusterpb.GroupChange{}
-	if err := decode(r, c); err != nil {
+	if err := Decode(r, c); err != nil {
 		return err
 	}
-	if c.GetEtag() != "" && c.GetEtag() != l.etag() {
+	if c.GetEtag() != "" && c.GetEtag() != l.ETag() {
 		return staleGroup(l.At.ID)
 	}
 	if c.GetMove() != nil && !counted {
@@ -278,12 +279,12 @@ func (l *groupLogic) change(ctx actor.Context, r *message.EntityRequest, to *act
 		return err
 	}
 	l.state = state
-	l.Queue(save{}, updateTurns{})
-	l.answer(to, func() proto.Message { return l.shown() })
+	l.Queue(Save{}, updateTurns{})
+	l.Answer(to, func() proto.Message { return l.shown() })
 	return nil
 }
 
-func (l *groupLogic) onResult(ctx actor.Context, msg any) {
+func (l *groupLogic) HandleResult(ctx actor.Context, msg any) {
 	switch msg := msg.(type) {
 	case *recount:
 		l.timer = nil

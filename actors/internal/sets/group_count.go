@@ -42,11 +42,11 @@ func (l *groupLogic) countLater(ctx actor.Context, after time.Duration) {
 	if l.timer != nil && !due.Before(l.due) {
 		return
 	}
-	l.timer, l.due = l.later(ctx, l.timer, after, &recount{}), due
+	l.timer, l.due = l.Reschedule(ctx, l.timer, after, &recount{}), due
 }
 
-func (l *groupLogic) stopped(ctx actor.Context) {
-	stopTimers(l.timer)
+func (l *groupLogic) Stopped(ctx actor.Context) {
+	StopTimers(l.timer)
 	for _, a := range l.waitingReplies {
 		owner.Refuse(ctx, a.to, record.NotHere(l.At.ID))
 	}
@@ -107,7 +107,7 @@ func (l *groupLogic) answerCounted(ctx actor.Context) {
 				owner.Refuse(ctx, a.to, err)
 			}
 		case !a.remove:
-			l.answer(a.to, func() proto.Message { return l.shown() })
+			l.Answer(a.to, func() proto.Message { return l.shown() })
 		case l.members.Len() > 0:
 			owner.Refuse(ctx, a.to, &errcode.Error{
 				Code: errcode.State, Op: "delete group", Subject: l.At.ID,
@@ -115,8 +115,8 @@ func (l *groupLogic) answerCounted(ctx actor.Context) {
 			})
 		default:
 			l.exists = false
-			l.Queue(forgetRecord{})
-			l.answer(a.to, nil)
+			l.Queue(Forget{})
+			l.Answer(a.to, nil)
 		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"godwit/actors/internal/message"
+	"godwit/internal/panics"
 	"godwit/transfer/group"
 )
 
@@ -39,7 +40,7 @@ func (l *groupLogic) updateTurnsSoon(ctx actor.Context) {
 // updateTurns is queued after a write.
 type updateTurns struct{}
 
-func (l *groupLogic) execute(ctx actor.Context, effect any) {
+func (l *groupLogic) Perform(ctx actor.Context, effect any) {
 	if _, ok := effect.(updateTurns); ok {
 		l.updateTurns(ctx)
 	}
@@ -83,7 +84,7 @@ func (l *groupLogic) sendTurns(ctx actor.Context, ids []string, granted bool) {
 	}
 	name, report := l.At.ID, l.Reporter(ctx)
 	l.Go(ctx, func(c context.Context) any {
-		each(c, ids, func(id string) {
+		panics.ForEach(c, ParallelRequests, ids, func(_ int, id string) {
 			c, cancel := context.WithTimeout(c, AskTimeout)
 			defer cancel()
 			_, err := l.cfg.Cluster.Request(c, &message.TurnRequest{ID: id, Group: name, Granted: granted})

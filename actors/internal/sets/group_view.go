@@ -17,7 +17,7 @@ func (l *groupLogic) shown() *clusterpb.GroupState {
 	body := &recordpb.Group{}
 	record.EncodeGroup(body, &l.state)
 	body.Places = nil
-	out := &clusterpb.GroupState{Group: body, Etag: l.etag(), Total: int32(l.members.Len())}
+	out := &clusterpb.GroupState{Group: body, Etag: l.ETag(), Total: int32(l.members.Len())}
 	counts := l.members.Count()
 	out.Running, out.Paused = int32(counts[group.Running]), int32(counts[group.Paused])
 	out.Queued = int32(counts[group.Waiting] + counts[group.Delayed])

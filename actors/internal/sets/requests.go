@@ -4,10 +4,7 @@ import (
 	"context"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
 	"godwit/actors/record"
-	"godwit/internal/panics"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 	"godwit/transfer/task"
@@ -33,47 +30,7 @@ func NewRequests(cluster Router, sealer record.Sealer, checkTask func(ns string,
 // Router sends requests to transfers, groups and tasks on all nodes.
 type Router interface {
 	Requester
+	Lister
 	Get(ctx context.Context, id string) (*record.Snapshot, error)
 	Command(ctx context.Context, id string, ev transfer.Event, etag string) (*record.Snapshot, error)
-	// Entities returns, in order, the first groups or tasks of a kind in the namespace of ctx that
-	// follow the id after. more reports whether further ids follow.
-	Entities(ctx context.Context, kind record.Kind, after string, limit int) (ids []string, more bool, err error)
-}
-
-// parallelReads is how many groups or tasks one list reads in parallel.
-const parallelReads = 16
-
-// pageOf reads a page of entities, omitting those that were deleted meanwhile.
-func pageOf[T any](ctx context.Context, s *Requests, kind record.Kind, after string, limit int, missing errcode.Code,
-	get func(context.Context, string) (T, error),
-) ([]T, bool, error) {
-	ids, more, err := s.cluster.Entities(ctx, kind, after, limit)
-	if err != nil {
-		return nil, false, err
-	}
-	found := make([]*T, len(ids))
-	group, ctx := errgroup.WithContext(ctx)
-	group.SetLimit(parallelReads)
-	for i, id := range ids {
-		group.Go(panics.Func(ctx, func() error {
-			one, err := get(ctx, id)
-			switch {
-			case err == nil:
-				found[i] = &one
-			case record.AsError(err).Code != missing:
-				return err
-			}
-			return nil
-		}))
-	}
-	if err := group.Wait(); err != nil {
-		return nil, false, err
-	}
-	var out []T
-	for _, one := range found {
-		if one != nil {
-			out = append(out, *one)
-		}
-	}
-	return out, more, nil
 }

@@ -62,7 +62,7 @@ func (s *Requests) askCompletion(ctx context.Context, id, op string) (Completion
 
 // Completions lists completion groups by id.
 func (s *Requests) Completions(ctx context.Context, after string, limit int) ([]Completion, bool, error) {
-	return pageOf(ctx, s, record.KindCompletion, after, limit, errcode.CompletionNotFound, s.Completion)
+	return Page(ctx, s.cluster, record.KindCompletion, after, limit, errcode.CompletionNotFound, s.Completion)
 }
 
 // DeleteCompletion removes a group that has ended, or has no members.

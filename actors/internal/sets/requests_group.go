@@ -80,7 +80,7 @@ func (s *Requests) Group(ctx context.Context, name string) (Group, error) {
 
 // Groups lists transfer groups by name, without their order.
 func (s *Requests) Groups(ctx context.Context, after string, limit int) ([]Group, bool, error) {
-	page, more, err := pageOf(ctx, s, record.KindGroup, after, limit, errcode.GroupNotFound, s.Group)
+	page, more, err := Page(ctx, s.cluster, record.KindGroup, after, limit, errcode.GroupNotFound, s.Group)
 	for i := range page {
 		page[i].Order = nil
 	}

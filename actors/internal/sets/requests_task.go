@@ -95,7 +95,7 @@ func (s *Requests) askTask(ctx context.Context, id, op string) (Task, error) {
 
 // Tasks lists tasks by id.
 func (s *Requests) Tasks(ctx context.Context, after string, limit int) ([]Task, bool, error) {
-	return pageOf(ctx, s, record.KindTask, after, limit, errcode.TaskNotFound, s.Task)
+	return Page(ctx, s.cluster, record.KindTask, after, limit, errcode.TaskNotFound, s.Task)
 }
 
 // endOfTask returns the report of an ended task to its group, nil if no group waits for it.

@@ -26,7 +26,8 @@ import (
 // starts the one worker that the state calls for. A worker has a copy of the state and reports its
 // progress. Before any action that the next owner must know about, the worker waits for a write.
 type syncLogic struct {
-	*entity
+	*Shell
+	cfg *SyncConfig
 	// state is nil if the sync does not exist.
 	state  *syncs.State
 	sealed record.SealedSettings
@@ -73,8 +74,8 @@ type (
 	syncJobEnded struct{ end *runEnd }
 )
 
-func (l *syncLogic) load(ctx actor.Context, body []byte) (err error) {
-	l.stopped(ctx)
+func (l *syncLogic) Restore(ctx actor.Context, body []byte) (err error) {
+	l.Stopped(ctx)
 	l.state, l.worker, l.parked = nil, nil, false
 	if body == nil {
 		return nil
@@ -89,7 +90,7 @@ func (l *syncLogic) load(ctx actor.Context, body []byte) (err error) {
 	l.sealed = record.SealedSettings{Sync: b.GetSealed(), Preview: b.GetPreview().GetSealed()}
 	l.work = &recordpb.SyncWork{}
 	proto.Merge(l.work, b.GetWork())
-	ofEarlierProcess := l.rec.Envelope.GetOwner().GetIncarnation() != l.cfg.Self.Incarnation
+	ofEarlierProcess := l.Record.Envelope.GetOwner().GetIncarnation() != l.cfg.Self.Incarnation
 	l.state.Interrupted = l.cfg.OnDemand && (ofEarlierProcess || l.state.Interrupted)
 	l.parked = l.state.Interrupted // the batches of an earlier process wait too
 	if l.cfg.OnDemand && ofEarlierProcess {
@@ -99,14 +100,14 @@ func (l *syncLogic) load(ctx actor.Context, body []byte) (err error) {
 	return nil
 }
 
-func (l *syncLogic) encode() (proto.Message, error) {
+func (l *syncLogic) Encode() (proto.Message, error) {
 	l.state.Updated = time.Now().UTC()
 	b := record.EncodeSync(l.state, l.sealed)
 	b.Work = l.work
 	return b, nil
 }
 
-func (l *syncLogic) idle() (bool, time.Time) {
+func (l *syncLogic) Idle() (bool, time.Time) {
 	if l.state == nil {
 		return true, time.Time{}
 	}
@@ -135,8 +136,8 @@ func (l *syncLogic) deadline() time.Time {
 	return at
 }
 
-func (l *syncLogic) stopped(ctx actor.Context) {
-	stopTimers(l.timer)
+func (l *syncLogic) Stopped(ctx actor.Context) {
+	StopTimers(l.timer)
 	for _, to := range l.removers {
 		owner.Refuse(ctx, to, record.OutcomeUnknown(l.At.ID))
 	}
@@ -151,16 +152,16 @@ func (l *syncLogic) refuse(code errcode.Code, why string) *errcode.Error {
 	return &errcode.Error{Code: code, Op: "change sync", Subject: l.At.ID, Message: why}
 }
 
-func (l *syncLogic) onRequest(_ actor.Context, r *message.EntityRequest, to *actor.PID) *errcode.Error {
+func (l *syncLogic) HandleRequest(_ actor.Context, r *message.EntityRequest, to *actor.PID) *errcode.Error {
 	switch {
 	case l.state == nil && r.Op != message.OpCreate:
 		return syncNotFound(l.At.ID)
-	case r.Op == message.OpExists, r.Op == message.OpTaskEnded:
+	case r.Op == message.OpExists, r.Op == message.OpBatchEnded:
 		return l.onBatchRequest(r, to)
 	case r.Op == message.OpDelete:
 		if l.removers = append(l.removers, to); !l.work.GetRemoving() {
 			l.work.Removing = true
-			l.Queue(save{}, syncAdvance{})
+			l.Queue(Save{}, syncAdvance{})
 		}
 		return nil
 	case r.Op == message.OpGet:
@@ -172,28 +173,28 @@ func (l *syncLogic) onRequest(_ actor.Context, r *message.EntityRequest, to *act
 		if err := l.change(r); err != nil {
 			return err
 		}
-		l.Queue(save{}, syncAdvance{})
+		l.Queue(Save{}, syncAdvance{})
 	}
 	// Capture the state now, so that it does not show an end whose write is queued behind the
 	// response.
 	shown := l.show()
-	l.answer(to, func() proto.Message { return shown })
+	l.Answer(to, func() proto.Message { return shown })
 	return nil
 }
 
 // onBatchRequest tells a batch whether it is still needed, or notes that it has ended.
 func (l *syncLogic) onBatchRequest(r *message.EntityRequest, to *actor.PID) *errcode.Error {
 	call := &clusterpb.GetCall{}
-	if err := decode(r, call); err != nil {
+	if err := Decode(r, call); err != nil {
 		return err
 	}
 	if !slices.Contains(batchIDs(l.work), call.GetId()) {
 		return syncNotFound(l.At.ID)
 	}
-	if r.Op == message.OpTaskEnded && l.worker != nil {
+	if r.Op == message.OpBatchEnded && l.worker != nil {
 		l.worker.wakeUp()
 	}
-	l.answer(to, nil)
+	l.Answer(to, nil)
 	return nil
 }
 
@@ -274,7 +275,7 @@ func (l *syncLogic) wanted() syncJob {
 	return noJob
 }
 
-func (l *syncLogic) execute(ctx actor.Context, effect any) {
+func (l *syncLogic) Perform(ctx actor.Context, effect any) {
 	switch effect := effect.(type) {
 	case syncAdvance:
 		l.advance(ctx)
@@ -282,7 +283,7 @@ func (l *syncLogic) execute(ctx actor.Context, effect any) {
 		close(effect)
 	case syncForgotten:
 		for _, to := range l.removers {
-			l.answer(to, nil)
+			l.Answer(to, nil)
 		}
 		l.state, l.worker, l.removers = nil, nil, nil
 	}
@@ -293,13 +294,13 @@ func (l *syncLogic) advance(ctx actor.Context) {
 	if l.state == nil {
 		return
 	}
-	if slices.Contains(l.Pending, any(save{})) { // a worker starts from a recorded state
+	if slices.Contains(l.Pending, any(Save{})) { // a worker starts from a recorded state
 		l.Queue(syncAdvance{})
 		return
 	}
 	l.cfg.SyncMeter.SyncDeadline(l.At.ID, l.deadline())
 	if l.checkSchedule(ctx) || l.checkExpiry() || l.startQueued() {
-		l.Queue(save{}, syncAdvance{})
+		l.Queue(Save{}, syncAdvance{})
 		return
 	}
 	job := l.wanted()
@@ -321,7 +322,7 @@ func (l *syncLogic) advance(ctx actor.Context) {
 // checkSchedule queues a run that is due, and reports whether one was due.
 func (l *syncLogic) checkSchedule(ctx actor.Context) bool {
 	due, now := l.nextRun(), time.Now()
-	if stopTimers(l.timer); due.IsZero() {
+	if StopTimers(l.timer); due.IsZero() {
 		return false
 	}
 	if due.After(now) {
@@ -337,7 +338,7 @@ func (l *syncLogic) checkSchedule(ctx actor.Context) bool {
 	return true
 }
 
-func (l *syncLogic) onResult(_ actor.Context, msg any) {
+func (l *syncLogic) HandleResult(_ actor.Context, msg any) {
 	if l.state == nil {
 		return
 	}
@@ -351,7 +352,7 @@ func (l *syncLogic) onResult(_ actor.Context, msg any) {
 			l.state.Preview.Run = msg.run
 		}
 		if msg.saved != nil {
-			l.Queue(save{}, msg.saved)
+			l.Queue(Save{}, msg.saved)
 		}
 		return
 	case *syncJobEnded:
@@ -368,7 +369,7 @@ type syncInterrupted struct{}
 func (l *syncLogic) onJobEnded(end *runEnd) {
 	job := l.worker.job
 	if job == removeJob { // the worker stays, so that nothing starts before the record is gone
-		l.Queue(forgetRecord{}, syncForgotten{})
+		l.Queue(Forget{}, syncForgotten{})
 		return
 	}
 	gone := l.previewIsGone()
@@ -393,7 +394,7 @@ func (l *syncLogic) onJobEnded(end *runEnd) {
 	default:
 		l.endRun(run, end)
 	}
-	l.Queue(save{})
+	l.Queue(Save{})
 }
 
 // endRun records the end of the active run, and leaves the rest to a wrapUpJob.

@@ -14,7 +14,7 @@ import (
 // change applies the request of a user to the state.
 func (l *syncLogic) change(r *message.EntityRequest) *errcode.Error {
 	call := &recordpb.SyncCall{}
-	if err := decode(r, call); err != nil {
+	if err := Decode(r, call); err != nil {
 		return err
 	}
 	switch {
@@ -45,7 +45,7 @@ func (l *syncLogic) change(r *message.EntityRequest) *errcode.Error {
 	case message.OpApprove:
 		return l.approve(call.GetApprovedRun())
 	default:
-		return unreadable(r.Op)
+		return Unreadable(r.Op)
 	}
 	return nil
 }

@@ -158,8 +158,7 @@ func (d *dealer) round(ctx context.Context) *errcode.Error {
 // up.
 func (d *dealer) poll(ctx context.Context) (problem *errcode.Error) {
 	open := d.active()
-	askInParallel(ctx, len(open), func(i int) {
-		p := open[i]
+	panics.ForEach(ctx, ParallelRequests, open, func(_ int, p *dealtPage) {
 		op, req := message.OpGet, &recordpb.Batch{}
 		switch {
 		case d.job == abortJob:
@@ -171,7 +170,7 @@ func (d *dealer) poll(ctx context.Context) (problem *errcode.Error) {
 			}
 		}
 		status, err := d.ask(ctx, p.batch.GetId(), op, req)
-		if p.err = err; err == nil || err.Code == errcode.TaskNotFound {
+		if p.err = err; err == nil || err.Code == batchNotFound {
 			p.status = status
 		}
 	})
@@ -181,7 +180,7 @@ func (d *dealer) poll(ctx context.Context) (problem *errcode.Error) {
 		case result != nil:
 			d.end(p, result)
 			problem = cmp.Or(problem, record.DecodeError(p.status.GetError()))
-		case d.job == abortJob && (broken || p.err != nil && p.err.Code == errcode.TaskNotFound):
+		case d.job == abortJob && (broken || p.err != nil && p.err.Code == batchNotFound):
 			d.end(p, pages.RefProto(p.ref))
 		case broken:
 			problem = cmp.Or(problem, p.err)
@@ -406,7 +405,7 @@ func (d *dealer) count() {
 	if working || run.Reason == "" {
 		run.Reason = d.planReason
 	}
-	if unreached != nil && unreached.Code != errcode.TaskNotFound {
+	if unreached != nil && unreached.Code != batchNotFound {
 		run.Reason = "a batch is not reachable (a node of an earlier version must be upgraded or drained): " + unreached.Message
 	}
 }

@@ -14,7 +14,7 @@ import (
 )
 
 // openMirror connects the ends of a run.
-func (c *Config) openMirror(spec *syncs.Spec, rules *syncs.Rules) (*syncio.Mirror, error) {
+func (c *SyncConfig) openMirror(spec *syncs.Spec, rules *syncs.Rules) (*syncio.Mirror, error) {
 	m, err := syncio.New(c.Stores.BackendsOf(&spec.Template), spec, rules)
 	if err != nil {
 		return nil, err
@@ -108,7 +108,7 @@ func (w *syncWorker) finishFolders(ctx context.Context) bool {
 }
 
 // guardSync returns an error while other nodes may have taken over the syncs of this node.
-func (c *Config) guardSync(ctx context.Context) error {
+func (c *SyncConfig) guardSync(ctx context.Context) error {
 	if g := c.Stores.Guard; g != nil {
 		return g.Check(ctx, "sync", "")
 	}

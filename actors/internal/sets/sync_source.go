@@ -61,7 +61,7 @@ func (w *syncWorker) changeSource(ctx context.Context) *runEnd {
 	at := record.Address{Kind: record.KindSync, ID: change.Predecessor}
 	for {
 		err := Ask(ctx, w.cfg.Cluster, at, message.OpDelete, &recordpb.SyncCall{}, nil)
-		if err == nil || hasCode(err, errcode.SyncNotFound) {
+		if err == nil || errcode.Has(err, errcode.SyncNotFound) {
 			return nil
 		}
 		if failure := record.AsError(err); !failure.Code.Retryable() || retry.Sleep(ctx, RetryInterval) != nil {

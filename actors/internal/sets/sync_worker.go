@@ -12,7 +12,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"golang.org/x/sync/errgroup"
 	"google.golang.org/protobuf/proto"
 
 	"godwit/actors/internal/message"
@@ -37,7 +36,7 @@ type syncWorker struct {
 	cancel context.CancelFunc
 	wake   chan struct{}
 
-	cfg    *Config
+	cfg    *SyncConfig
 	report func(any)
 	state  syncs.State
 	run    syncs.Run
@@ -155,19 +154,6 @@ func (w *syncWorker) ask(ctx context.Context, id, op string, req proto.Message) 
 	return status, nil
 }
 
-// askInParallel calls do for each number below n, and waits for all calls to return.
-func askInParallel(ctx context.Context, n int, do func(i int)) {
-	var group errgroup.Group
-	group.SetLimit(parallelReads)
-	for i := range n {
-		group.Go(panics.Func(ctx, func() error {
-			do(i)
-			return nil
-		}))
-	}
-	_ = group.Wait() // a panic has ended ctx
-}
-
 // maxTells bounds the attempts to pause or delete a batch. A batch that is not reached asks its sync
 // later whether it is still needed.
 const maxTells = 6
@@ -176,8 +162,8 @@ const maxTells = 6
 func (w *syncWorker) tellAll(ctx context.Context, ids []string, op string) {
 	for failures := 1; failures <= maxTells; failures++ {
 		var unreached atomic.Bool
-		askInParallel(ctx, len(ids), func(i int) {
-			if _, err := w.ask(ctx, ids[i], op, &recordpb.Batch{}); err != nil && err.Code != errcode.TaskNotFound {
+		panics.ForEach(ctx, ParallelRequests, ids, func(_ int, id string) {
+			if _, err := w.ask(ctx, id, op, &recordpb.Batch{}); err != nil && err.Code != batchNotFound {
 				unreached.Store(true)
 			}
 		})

@@ -21,7 +21,8 @@ import (
 // taskLogic runs one background task: see package task. Attempts run in goroutines, which end with
 // the actor.
 type taskLogic struct {
-	*entity
+	*Shell
+	cfg    *GroupsConfig
 	body   *recordpb.Task
 	state  task.State
 	exists bool
@@ -34,8 +35,8 @@ type (
 	taskDue struct{}
 )
 
-func (l *taskLogic) load(ctx actor.Context, body []byte) error {
-	stopTimers(l.timer)
+func (l *taskLogic) Restore(ctx actor.Context, body []byte) error {
+	StopTimers(l.timer)
 	l.body, l.exists = &recordpb.Task{}, body != nil
 	if !l.exists {
 		return nil
@@ -49,24 +50,24 @@ func (l *taskLogic) load(ctx actor.Context, body []byte) error {
 	}
 	l.state = state
 	l.state.NotBefore = record.MonotonicWait(l.state.NotBefore, time.Now())
-	if l.state.Phase.Ended() && time.Now().After(l.expiresAt(l.state.Finished)) {
+	if l.state.Phase.Ended() && time.Now().After(l.ExpiresAt(l.state.Finished)) {
 		l.exists = false
-		l.Queue(forgetRecord{})
+		l.Queue(Forget{})
 		return nil
 	}
 	l.report(task.Recovered{})
 	return nil
 }
 
-func (l *taskLogic) encode() (proto.Message, error) {
+func (l *taskLogic) Encode() (proto.Message, error) {
 	return l.body, record.EncodeTask(l.body, &l.state, l.cfg.Records.Sealer)
 }
 
-func (l *taskLogic) idle() (bool, time.Time) {
+func (l *taskLogic) Idle() (bool, time.Time) {
 	if !l.exists || !l.state.Phase.Ended() {
 		return !l.exists, time.Time{}
 	}
-	return true, l.expiresAt(l.state.Finished)
+	return true, l.ExpiresAt(l.state.Finished)
 }
 
 // apply applies an event. It is the only place where the state changes.
@@ -76,7 +77,7 @@ func (l *taskLogic) apply(ev task.Event) *errcode.Error {
 	l.state = state
 	for _, e := range effects {
 		if _, ok := e.(task.Persist); ok {
-			l.Queue(save{})
+			l.Queue(Save{})
 			continue
 		}
 		l.Queue(e)
@@ -87,7 +88,7 @@ func (l *taskLogic) apply(ev task.Event) *errcode.Error {
 // report applies an event that cannot be refused.
 func (l *taskLogic) report(ev task.Event) { _ = l.apply(ev) }
 
-func (l *taskLogic) onRequest(_ actor.Context, r *message.EntityRequest, to *actor.PID) *errcode.Error {
+func (l *taskLogic) HandleRequest(_ actor.Context, r *message.EntityRequest, to *actor.PID) *errcode.Error {
 	if !l.exists && r.Op != message.OpCreate {
 		return taskNotFound(l.At.ID)
 	}
@@ -95,7 +96,7 @@ func (l *taskLogic) onRequest(_ actor.Context, r *message.EntityRequest, to *act
 	case message.OpCreate:
 		return l.create(r, to)
 	case message.OpGet:
-		l.answer(to, l.show)
+		l.Answer(to, l.show)
 	case message.OpRedeliver:
 		return l.answerAfter(to, task.Redeliver{})
 	case message.OpCancel:
@@ -107,10 +108,10 @@ func (l *taskLogic) onRequest(_ actor.Context, r *message.EntityRequest, to *act
 			return taskNotEnded(l.At.ID)
 		}
 		l.exists = false
-		l.Queue(forgetRecord{})
-		l.answer(to, nil)
+		l.Queue(Forget{})
+		l.Answer(to, nil)
 	default:
-		return unreadable(r.Op)
+		return Unreadable(r.Op)
 	}
 	return nil
 }
@@ -120,14 +121,14 @@ func (l *taskLogic) answerAfter(to *actor.PID, ev task.Event) *errcode.Error {
 	if err := l.apply(ev); err != nil {
 		return err
 	}
-	l.answer(to, l.show)
+	l.Answer(to, l.show)
 	return nil
 }
 
 // change changes how the task's webhook is called.
 func (l *taskLogic) change(r *message.EntityRequest, to *actor.PID) *errcode.Error {
 	asked := &recordpb.Task{}
-	if err := decode(r, asked); err != nil {
+	if err := Decode(r, asked); err != nil {
 		return err
 	}
 	spec, err := record.OpenTask(asked.GetSealed(), l.At.Key(), l.cfg.Records.Sealer)
@@ -141,11 +142,11 @@ func (l *taskLogic) change(r *message.EntityRequest, to *actor.PID) *errcode.Err
 // create creates the task, unless it exists.
 func (l *taskLogic) create(r *message.EntityRequest, to *actor.PID) *errcode.Error {
 	if l.exists {
-		l.answer(to, nil)
+		l.Answer(to, nil)
 		return nil
 	}
 	asked := &recordpb.Task{}
-	if err := decode(r, asked); err != nil {
+	if err := Decode(r, asked); err != nil {
 		return err
 	}
 	state, err := record.DecodeTask(asked, l.cfg.Records.Sealer)
@@ -155,13 +156,13 @@ func (l *taskLogic) create(r *message.EntityRequest, to *actor.PID) *errcode.Err
 	l.state = task.New(l.At.ID, state.Spec, time.Now().UTC())
 	l.state.CompletionGroup, l.state.Transfer = state.CompletionGroup, state.Transfer
 	l.exists, l.body = true, &recordpb.Task{}
-	l.Queue(save{})
-	l.answer(to, nil)
+	l.Queue(Save{})
+	l.Answer(to, nil)
 	l.Queue(taskDue{})
 	return nil
 }
 
-func (l *taskLogic) onResult(ctx actor.Context, msg any) {
+func (l *taskLogic) HandleResult(ctx actor.Context, msg any) {
 	switch msg := msg.(type) {
 	case *taskDue:
 		l.report(task.Due{})
@@ -180,7 +181,7 @@ func (l *taskLogic) count(a *task.Attempt) {
 	l.cfg.Meter.TaskDelivery(outcome)
 }
 
-func (l *taskLogic) execute(ctx actor.Context, effect any) {
+func (l *taskLogic) Perform(ctx actor.Context, effect any) {
 	switch e := effect.(type) {
 	case taskDue:
 		l.report(task.Due{})
@@ -221,15 +222,15 @@ func (l *taskLogic) reportEnd() {
 }
 
 func (l *taskLogic) wait(ctx actor.Context, until time.Time) {
-	l.timer = l.later(ctx, l.timer, time.Until(until), &taskDue{})
+	l.timer = l.Reschedule(ctx, l.timer, time.Until(until), &taskDue{})
 }
 
-func (l *taskLogic) stopped(actor.Context) { stopTimers(l.timer) }
+func (l *taskLogic) Stopped(actor.Context) { StopTimers(l.timer) }
 
 func (l *taskLogic) show() proto.Message {
 	body := &recordpb.Task{}
 	record.EncodePublicTask(body, &l.state)
-	return &clusterpb.TaskState{Task: body, Etag: l.etag()}
+	return &clusterpb.TaskState{Task: body, Etag: l.ETag()}
 }
 
 func taskNotFound(id string) *errcode.Error {

@@ -28,7 +28,8 @@ const failureRoom = 1024
 // old version stays in the record until it is removed. The next owner therefore finds everything
 // that a crash leaves behind.
 type warmLogic struct {
-	*entity
+	*Shell
+	cfg   *WarmConfig
 	state warm.State
 	// body is the state at the last commit; nil if the set does not exist.
 	body *recordpb.WarmSet
@@ -56,9 +57,9 @@ type (
 	warmRelease struct{}
 )
 
-func (l *warmLogic) load(_ actor.Context, body []byte) error {
-	stopTimers(l.timer, l.checkpoint)
-	*l = warmLogic{entity: l.entity, message: &recordpb.WarmState{}}
+func (l *warmLogic) Restore(_ actor.Context, body []byte) error {
+	StopTimers(l.timer, l.checkpoint)
+	*l = warmLogic{Shell: l.Shell, cfg: l.cfg, message: &recordpb.WarmState{}}
 	if body == nil {
 		return nil
 	}
@@ -79,7 +80,7 @@ func (l *warmLogic) revert() (err error) {
 	return err
 }
 
-func (l *warmLogic) encode() (proto.Message, error) { return l.body, nil }
+func (l *warmLogic) Encode() (proto.Message, error) { return l.body, nil }
 
 // seal encodes the state and queues a write. It returns an error instead if that would leave fewer
 // than room bytes free in the record.
@@ -92,7 +93,7 @@ func (l *warmLogic) seal(room int) *errcode.Error {
 		return &errcode.Error{Code: errcode.TooLarge, Op: "write warm set", Message: "the URLs of the warm set exceed the size limit of a record; use fewer items"}
 	}
 	l.body = body
-	l.Queue(save{})
+	l.Queue(Save{})
 	return nil
 }
 
@@ -111,7 +112,7 @@ func (l *warmLogic) commit() bool {
 	return false
 }
 
-func (l *warmLogic) idle() (bool, time.Time) {
+func (l *warmLogic) Idle() (bool, time.Time) {
 	if l.body == nil {
 		return true, time.Time{}
 	}
@@ -121,16 +122,16 @@ func (l *warmLogic) idle() (bool, time.Time) {
 // busy reports whether a run or a download is still unfinished.
 func (l *warmLogic) busy() bool { return l.state.Running || len(l.state.Pending()) > 0 }
 
-func (l *warmLogic) stopped(actor.Context) { stopTimers(l.timer, l.checkpoint) }
+func (l *warmLogic) Stopped(actor.Context) { StopTimers(l.timer, l.checkpoint) }
 
-func (l *warmLogic) onRequest(ctx actor.Context, r *message.EntityRequest, to *actor.PID) *errcode.Error {
+func (l *warmLogic) HandleRequest(ctx actor.Context, r *message.EntityRequest, to *actor.PID) *errcode.Error {
 	switch {
 	case l.stopping:
 		l.Hold(message.Held{Message: r, Sender: to})
 	case r.Op == message.OpCreate, r.Op == message.OpChange:
 		return l.create(r, to)
 	case r.Op == message.OpResume: // a node of an earlier release has written the record
-		l.answer(to, nil)
+		l.Answer(to, nil)
 		l.Queue(warmReload{})
 	case l.body == nil:
 		return record.WarmSetNotFound(l.At.ID)
@@ -140,15 +141,15 @@ func (l *warmLogic) onRequest(ctx actor.Context, r *message.EntityRequest, to *a
 		}
 		l.respond(to)
 	case r.Op != message.OpDelete:
-		return unreadable(r.Op)
+		return Unreadable(r.Op)
 	case l.busy():
 		l.stopFor(r, to)
 	default:
 		l.removeObsolete()
-		l.stopped(ctx)
+		l.Stopped(ctx)
 		l.body, l.state, l.checkpoint = nil, warm.State{}, nil
-		l.Queue(forgetRecord{})
-		l.answer(to, nil)
+		l.Queue(Forget{})
+		l.Answer(to, nil)
 	}
 	return nil
 }
@@ -156,7 +157,7 @@ func (l *warmLogic) onRequest(ctx actor.Context, r *message.EntityRequest, to *a
 // create creates the set and starts its first run. OpChange also replaces other settings.
 func (l *warmLogic) create(r *message.EntityRequest, to *actor.PID) *errcode.Error {
 	var call recordpb.WarmSetChange
-	if e := decode(r, &call); e != nil {
+	if e := Decode(r, &call); e != nil {
 		return e
 	}
 	spec, secret, err := record.OpenWarmSetChange(&call, l.At.ID, l.cfg.Records.Sealer)
@@ -195,7 +196,7 @@ func (l *warmLogic) create(r *message.EntityRequest, to *actor.PID) *errcode.Err
 // respond responds with the last committed state, once that state has been written.
 func (l *warmLogic) respond(to *actor.PID) {
 	body := l.body
-	l.answer(to, func() proto.Message { return body })
+	l.Answer(to, func() proto.Message { return body })
 }
 
 // stopFor ends the run and its downloads, and then handles the request again.
@@ -262,10 +263,10 @@ func (l *warmLogic) logFailure(e *errcode.Error) {
 }
 
 func (l *warmLogic) work() *warmWork {
-	return &warmWork{Config: l.cfg, spec: l.state.Spec, log: l.cfg.Logger.With(slog.String("set", l.At.ID))}
+	return &warmWork{WarmConfig: l.cfg, spec: l.state.Spec, log: l.cfg.Logger.With(slog.String("set", l.At.ID))}
 }
 
-func (l *warmLogic) execute(ctx actor.Context, effect any) {
+func (l *warmLogic) Perform(ctx actor.Context, effect any) {
 	switch e := effect.(type) {
 	case warmStop:
 		l.cancelDownloads(ctx, e)

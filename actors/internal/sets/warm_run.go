@@ -79,7 +79,7 @@ type (
 	warmCheckpointDue struct{}
 )
 
-func (l *warmLogic) onResult(ctx actor.Context, msg any) {
+func (l *warmLogic) HandleResult(ctx actor.Context, msg any) {
 	switch msg := msg.(type) {
 	case *warmStopped:
 		l.onStopped(ctx, msg)
@@ -130,7 +130,7 @@ func (l *warmLogic) advance(ctx actor.Context) {
 		due = l.check.progress.Add(warmPatience)
 	}
 	if wait := time.Until(due); wait > 0 {
-		l.timer = l.later(ctx, l.timer, wait, &warmAdvance{})
+		l.timer = l.Reschedule(ctx, l.timer, wait, &warmAdvance{})
 		return
 	}
 	l.begin()
@@ -381,7 +381,7 @@ func (l *warmLogic) end(run string) {
 	if l.state.Run != run || !l.state.Running || l.stopping {
 		return
 	}
-	stopTimers(l.checkpoint)
+	StopTimers(l.checkpoint)
 	l.checkpoint = nil
 	if l.state.End(time.Now()); !l.commit() {
 		return

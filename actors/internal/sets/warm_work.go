@@ -12,8 +12,6 @@ import (
 	"strings"
 	"sync/atomic"
 
-	"golang.org/x/sync/errgroup"
-
 	"godwit/actors/internal/watch"
 	"godwit/actors/record"
 	"godwit/internal/manifest"
@@ -60,7 +58,7 @@ type WarmEngine interface {
 
 // warmWork implements the work of a warm set's goroutines. It shares no state with the actor.
 type warmWork struct {
-	*Config
+	*WarmConfig
 	spec warm.Spec
 	log  *slog.Logger
 }
@@ -118,19 +116,6 @@ func (w *warmWork) persist(ctx context.Context, do func() error) error {
 			return err
 		}
 	}
-}
-
-// inParallel calls do for all values, at most limit at a time.
-func inParallel[T any](ctx context.Context, limit int, values []T, do func(i int, value T)) {
-	var all errgroup.Group
-	all.SetLimit(limit)
-	for i, value := range values {
-		all.Go(panics.Func(ctx, func() error {
-			do(i, value)
-			return nil
-		}))
-	}
-	panics.Raise(all.Wait())
 }
 
 // list reads the list of the set.
@@ -203,9 +188,9 @@ func (w *warmWork) checkAll(check *warmCheck, items []warmDownload, report func(
 		}
 		byHost[host] = append(byHost[host], d)
 	}
-	inParallel(check.ctx, warmHosts, slices.Collect(maps.Values(byHost)), func(_ int, items []warmDownload) {
+	panics.ForEach(check.ctx, warmHosts, slices.Collect(maps.Values(byHost)), func(_ int, items []warmDownload) {
 		var down atomic.Bool
-		inParallel(check.ctx, warmParallel, items, func(_ int, d warmDownload) {
+		panics.ForEach(check.ctx, warmParallel, items, func(_ int, d warmDownload) {
 			if check.ctx.Err() == nil {
 				msg := &warmChecked{check: check, warmDownload: d}
 				msg.outcome, msg.err = w.check(check.ctx, &msg.warmDownload, &down)
@@ -259,11 +244,11 @@ func (w *warmWork) create(ctx, wanted context.Context, run string, downloads []w
 		_, _, err := w.Warm.CreateCompletionAgain(ctx, group)
 		return err
 	})
-	if hasCode(groupErr, errcode.IDConflict) { // an earlier release has begun the run
+	if errcode.Has(groupErr, errcode.IDConflict) { // an earlier release has begun the run
 		groupErr = nil
 	}
 	errs, out := make([]error, len(downloads)), &warmCreated{refused: map[string]*errcode.Error{}}
-	inParallel(ctx, warmParallel, downloads, func(i int, d warmDownload) {
+	panics.ForEach(ctx, warmParallel, downloads, func(i int, d warmDownload) {
 		if errs[i] = groupErr; groupErr == nil && (i < warmParallel || wanted.Err() == nil) {
 			errs[i] = w.persist(wanted, func() error {
 				_, _, err := w.Warm.Create(ctx, d.request, true)
@@ -272,7 +257,7 @@ func (w *warmWork) create(ctx, wanted context.Context, run string, downloads []w
 		}
 	})
 	for i, err := range errs {
-		if id := downloads[i].request.ID; err == nil || isTransient(err) || hasCode(err, errcode.IDConflict) {
+		if id := downloads[i].request.ID; err == nil || isTransient(err) || errcode.Has(err, errcode.IDConflict) {
 			out.transfers = append(out.transfers, id) // if it does not exist, follow reports that
 		} else {
 			out.refused[id] = record.AsError(err)
@@ -289,10 +274,10 @@ func (w *warmWork) closeGroup(ctx context.Context, group warmGroup) (err error) 
 	if !group.hasMembers {
 		err = w.Warm.DeleteCompletion(ctx, group.id)
 	}
-	if group.hasMembers || hasCode(err, errcode.State) {
+	if group.hasMembers || errcode.Has(err, errcode.State) {
 		_, err = w.Warm.EnableCompletion(ctx, group.id)
 	}
-	if hasCode(err, errcode.CompletionNotFound) || hasCode(err, errcode.State) {
+	if errcode.Has(err, errcode.CompletionNotFound) || errcode.Has(err, errcode.State) {
 		return nil
 	}
 	return err
@@ -301,7 +286,7 @@ func (w *warmWork) closeGroup(ctx context.Context, group warmGroup) (err error) 
 // missing returns the transfers that do not exist.
 func (w *warmWork) missing(ctx context.Context, transfers []string) []string {
 	missing := make([]string, len(transfers))
-	inParallel(ctx, warmParallel, transfers, func(i int, id string) {
+	panics.ForEach(ctx, warmParallel, transfers, func(i int, id string) {
 		err := w.persist(ctx, func() error {
 			_, err := w.Warm.Get(ctx, id)
 			return err
@@ -316,7 +301,7 @@ func (w *warmWork) missing(ctx context.Context, transfers []string) []string {
 // join adds the downloads of a run to its completion group, in case their creation was
 // interrupted. It waits for the group's response, because an enabled group would refuse them.
 func (w *warmWork) join(ctx context.Context, run string, transfers []string) {
-	inParallel(ctx, warmParallel, transfers, func(_ int, id string) {
+	panics.ForEach(ctx, warmParallel, transfers, func(_ int, id string) {
 		if !strings.HasPrefix(id, run+"-") {
 			return
 		}
@@ -369,11 +354,11 @@ func (w *warmWork) watch(ctx context.Context, open map[string]bool, ended func(s
 // cancel cancels downloads, and returns the states of those that exist.
 func (w *warmWork) cancel(ctx context.Context, transfers []string, reason string) ([]*transfer.State, error) {
 	states, errs := make([]*transfer.State, len(transfers)), make([]error, len(transfers))
-	inParallel(ctx, warmParallel, transfers, func(i int, id string) {
+	panics.ForEach(ctx, warmParallel, transfers, func(i int, id string) {
 		snap, err := w.Warm.Command(ctx, id, transfer.Cancel{By: "warm set " + namespace.Plain(w.spec.Name), Reason: reason}, "")
 		if err == nil && snap.State.Phase.Terminal() {
 			states[i] = &snap.State
-		} else if err == nil || hasCode(err, errcode.State) { // it has ended, or is being published
+		} else if err == nil || errcode.Has(err, errcode.State) { // it has ended, or is being published
 			states[i], err = w.awaitEnd(ctx, id)
 		}
 		errs[i] = err
@@ -401,7 +386,7 @@ func (w *warmWork) awaitEnd(ctx context.Context, id string) (state *transfer.Sta
 // remove deletes versions, and returns those that are gone.
 func (w *warmWork) remove(ctx context.Context, destinations []string) (removed []string) {
 	errs := make([]error, len(destinations))
-	inParallel(ctx, warmParallel, destinations, func(i int, destination string) {
+	panics.ForEach(ctx, warmParallel, destinations, func(i int, destination string) {
 		spec := w.spec.Download
 		spec.ID, spec.Destination = w.spec.Name, destination
 		errs[i] = w.Warm.RemoveResult(ctx, &spec)

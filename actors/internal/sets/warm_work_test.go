@@ -11,7 +11,6 @@ import (
 
 // startingCluster refuses its first requests, as a node does before it has taken over all shards.
 type startingCluster struct {
-	Cluster
 	refusals, accepted int
 }
 
@@ -27,7 +26,7 @@ func (c *startingCluster) Request(_ context.Context, r message.ForTransfer) (*me
 func TestRecoveredDownloadWaitsForItsGroup(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cluster := &startingCluster{refusals: 3}
-		work := warmWork{Config: &Config{Cluster: cluster, Random: func() float64 { return 0.5 }}}
+		work := warmWork{WarmConfig: &WarmConfig{Cluster: cluster, Config: &Config{Random: func() float64 { return 0.5 }}}}
 		work.join(t.Context(), "run", []string{"run-a"})
 		if cluster.accepted != 1 {
 			t.Errorf("the download has joined its group %d times", cluster.accepted)

@@ -16,8 +16,11 @@ import (
 type Config struct {
 	// The configuration of transfers.
 	job.Config
-	// Sets is for groups and tasks.
-	Sets *sets.Config
+	// Entities is for all kinds of entities. Groups, Syncs and Warm add what one kind needs.
+	Entities *sets.Config
+	Groups   *sets.GroupsConfig
+	Syncs    *sets.SyncConfig
+	Warm     *sets.WarmConfig
 	// Claims decides which records may be written.
 	Claims *ownership.Claims
 	// Registry is the actor that shards report to.

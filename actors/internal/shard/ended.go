@@ -58,7 +58,7 @@ func (s *shard) addEndedEntity(ctx actor.Context, summary *index.Summary) {
 		s.start(ctx, r)
 		return
 	}
-	r.schedule(ctx, r.expiry.At(summary.Finished(), time.Now(), s.cfg.Sets.Retention))
+	r.schedule(ctx, r.expiry.At(summary.Finished(), time.Now(), s.cfg.Entities.Retention))
 }
 
 // readUnverified reads records one after another, in only a few shards at a time.

@@ -77,8 +77,26 @@ func (s *shard) start(ctx actor.Context, r *entityRow) {
 	if r.pid != nil || s.leaving || r.fault != nil {
 		return
 	}
-	cfg, start := s.cfg.Sets, sets.Start{At: r.at, Reports: ctx.Self(), Expiry: &r.expiry}
-	s.spawn(ctx, &r.child, string(r.at.Kind)+"-"+r.at.ID, func() actor.Actor { return sets.New(cfg, start) })
+	cfg := s.cfg
+	start := sets.Start{At: r.at, Reports: ctx.Self(), Expiry: &r.expiry}
+	s.spawn(ctx, &r.child, string(r.at.Kind)+"-"+r.at.ID, func() actor.Actor { return cfg.newEntity(start) })
+}
+
+// newEntity returns the actor for the kind of an entity.
+func (c *Config) newEntity(start sets.Start) actor.Actor {
+	switch start.At.Kind {
+	case record.KindCompletion:
+		return sets.NewCompletion(c.Groups, start)
+	case record.KindGroup:
+		return sets.NewGroup(c.Groups, start)
+	case record.KindSync:
+		return sets.NewSync(c.Syncs, start)
+	case record.KindBatch:
+		return sets.NewBatch(c.Syncs, start)
+	case record.KindWarm:
+		return sets.NewWarm(c.Warm, start)
+	}
+	return sets.NewTask(c.Groups, start)
 }
 
 func (s *shard) onEntityRequest(ctx actor.Context, msg *message.EntityRequest) {
@@ -215,7 +233,7 @@ func (s *shard) stopEntities(ctx actor.Context) {
 	for _, r := range s.entities {
 		r.schedule(ctx, time.Time{})
 		if r.at.Kind == record.KindSync {
-			s.cfg.Sets.SyncMeter.SyncDeadline(r.at.ID, time.Time{}) // the next owner reports it
+			s.cfg.Syncs.SyncMeter.SyncDeadline(r.at.ID, time.Time{}) // the next owner reports it
 		}
 		if r.pid != nil && !r.stopping {
 			r.poison(ctx)

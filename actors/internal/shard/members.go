@@ -66,7 +66,7 @@ func (s *shard) join(ctx actor.Context, t *transferRow) {
 		defer cancel()
 		msg := &joined{id: id, completion: completion, err: record.OutcomeUnknown(id)}
 		defer root.Send(self, msg) // after a panic too, so that the join is retried
-		msg.err = sets.Join(c, s.cfg.Sets.Cluster, completion, id)
+		msg.err = sets.Join(c, s.cfg.Groups.Cluster, completion, id)
 	})
 }
 
@@ -206,8 +206,8 @@ func (s *shard) reportToCompletion(completion, id string, phase transfer.Phase) 
 		defer cancel()
 		call := &clusterpb.MemberCall{Id: id, Status: string(phase)}
 		// A group that no longer exists refuses the report.
-		if err := sets.Ask(c, s.cfg.Sets.Cluster, record.Address{Kind: record.KindCompletion, ID: completion}, message.OpMember, call, nil); err == nil {
-			s.cfg.Sets.Reached(sets.PointMemberReported)
+		if err := sets.Ask(c, s.cfg.Groups.Cluster, record.Address{Kind: record.KindCompletion, ID: completion}, message.OpMember, call, nil); err == nil {
+			s.cfg.Groups.Reached(sets.PointMemberReported)
 		}
 	})
 }

@@ -118,7 +118,7 @@ func (r *registry) onReadOverdue(ctx actor.Context) {
 func (r *registry) hasExpired(key string) bool { return r.expired(r.unreadEnded.Finished(key)) }
 
 func (r *registry) expired(finished time.Time) bool {
-	return !finished.IsZero() && time.Since(finished) > r.shardConfig.Sets.Retention.Period
+	return !finished.IsZero() && time.Since(finished) > r.shardConfig.Entities.Retention.Period
 }
 
 // FindExpired requests the ids of transfers that must be deleted. The response is a []string with

@@ -55,7 +55,7 @@ func (s *shard) scheduleExpiry(ctx actor.Context, t *transferRow) {
 	if t.entry.Finished().IsZero() {
 		return
 	}
-	due := t.due(time.Now(), s.cfg.Sets.Retention)
+	due := t.due(time.Now(), s.cfg.Entities.Retention)
 	if w := &s.sweeping; w.timer == nil || due.Before(w.at) {
 		s.sweepAt(ctx, due)
 	}
@@ -106,7 +106,7 @@ func (s *shard) expired(now time.Time, next *time.Time) []*transferRow {
 		switch e := t.entry; {
 		case e.Finished().IsZero() || t.otherOwner != nil || t.fault != nil || t.purged || t.unverified:
 		default:
-			due := t.due(now, s.cfg.Sets.Retention)
+			due := t.due(now, s.cfg.Entities.Retention)
 			if due.Before(now) {
 				out = append(out, t)
 			} else if next.IsZero() || due.Before(*next) {

@@ -325,7 +325,7 @@ func (s *shard) onChanged(ctx actor.Context, msg *job.Changed) {
 func (s *shard) reportToSets(ctx actor.Context, before *index.Entry, t *transferRow) {
 	ended, revived := t.entry.Terminal() && !before.Terminal(), before.Terminal() && !t.entry.Terminal()
 	if ended && t.entry.CompletionGroup() != "" {
-		s.cfg.Sets.Reached(sets.PointMemberRecorded)
+		s.cfg.Groups.Reached(sets.PointMemberRecorded)
 	}
 	if t.entry.CompletionGroup() != "" && (ended || revived && before.CompletionGroup() == t.entry.CompletionGroup()) {
 		s.reportToCompletion(t.entry.CompletionGroup(), t.entry.ID, t.entry.Phase())

@@ -111,13 +111,15 @@ func inShard(t *testing.T, test func(w *fixture)) {
 		self := ownership.Owner{Node: "n", Incarnation: "2"}
 		newScope := func() *owner.Scope { return owner.NewScope(t.Context()) }
 		parent := w.system.Root.Spawn(actor.PropsFromProducer(func() actor.Actor { return w.parent }))
+		entities := &sets.Config{Self: self, Records: w.records, Logger: quiet, NewScope: newScope, Lists: parent}
 		w.shard = w.system.Root.Spawn(actor.PropsFromProducer(New(&Config{
 			Config: job.Config{
 				Self: self, Started: time.Now(), Records: w.records, Logger: quiet, Random: w.records.Random, NewScope: newScope, Admission: parent,
 				HasOtherOwner: func(_ context.Context, r *record.Transfer) bool { return w.alive(r.Envelope.GetOwner().GetNode()) },
 				Publish:       func(string, *record.Snapshot) {},
 			},
-			Sets:     &sets.Config{Self: self, Cluster: w.parent, Records: w.records, Logger: quiet, NewScope: newScope, Lists: parent},
+			Entities: entities,
+			Groups:   &sets.GroupsConfig{Config: entities, Cluster: w.parent},
 			Claims:   &ownership.Claims{Node: self.Node, Serves: func(o ownership.Owner) bool { return !w.alive(o.Node) }, Nodes: &ownership.Nodes{Records: w.records.Records, Prefix: "nodes/"}},
 			Registry: parent, ReadTimeout: time.Second, Index: w.parent,
 		}, 0)))

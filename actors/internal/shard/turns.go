@@ -133,7 +133,7 @@ func (s *shard) reportMember(ctx actor.Context, t *transferRow, e *index.Entry) 
 	c, cancel := context.WithTimeout(s.scope, sets.AskTimeout)
 	panics.Go(s.scope, func() {
 		defer cancel()
-		_ = sets.Ask(c, s.cfg.Sets.Cluster, to, message.OpMember, call, nil) // the group also counts its members regularly
+		_ = sets.Ask(c, s.cfg.Groups.Cluster, to, message.OpMember, call, nil) // the group also counts its members regularly
 	})
 	return cancel
 }
