@@ -77,10 +77,10 @@ linters:
         linters: [errcheck, revive, unparam] # a test fails where it looks
       - source: '^\s*defer .*\.Close\(\)'
         linters: [errcheck] # what was written is synced, and closed where it is looked at
-      - path: ^actors/(system|router|lists|quota|rate|internal/(ownership/(lease_guard|nodes|directory|keeper|give|view)|admission/bandwidth\w*|owner/scope\w*|sets/(requests|delivery)\w*))\.go$
+      - path: ^actors/(system|router|lists|quota|rate|internal/(ownership/(lease_guard|nodes|directory|keeper|give|view)|admission/bandwidth\w*|owner/scope\w*|entity/(ask|list)|groupactor/(requests|delivery)\w*))\.go$
         linters: [forbidigo] # no actors: they are called from any goroutine
         text: actors
-      - path-except: ^actors/(record/|internal/(admission|job|message|owner|ownership|sets|shard)/)?[^/]+\.go$
+      - path-except: ^actors/(record/|internal/(admission|job|message|owner|ownership|entity|\w+actor|shard)/)?[^/]+\.go$
         linters: [forbidigo]
         text: actors # the other packages own synchronisation
       - path: _test\.go$

@@ -15,8 +15,8 @@ import (
 
 	"godwit/actors"
 	"godwit/actors/actorstest"
+	"godwit/actors/internal/entity"
 	"godwit/actors/internal/message"
-	"godwit/actors/internal/sets"
 	"godwit/actors/record"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
@@ -110,7 +110,7 @@ func (f *batchFixture) try(sys *actors.System, id, op string, body proto.Message
 	ctx, cancel := context.WithTimeout(f.Context(), 15*time.Second)
 	defer cancel()
 	status := &recordpb.BatchStatus{}
-	return status, sets.Ask(ctx, sys, batchAt(id), op, body, status)
+	return status, entity.Ask(ctx, sys, batchAt(id), op, body, status)
 }
 
 func (f *batchFixture) ask(sys *actors.System, id, op string, body proto.Message) *recordpb.BatchStatus {

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"godwit/actors/internal/places"
-	"godwit/actors/internal/sets"
+	"godwit/actors/internal/syncactor"
 	"godwit/actors/record"
 	"godwit/transfer/link"
 	"godwit/transfer/namespace"
@@ -15,9 +15,9 @@ import (
 )
 
 // batches returns the resources that the batches of this node share.
-func (s *System) batches() *sets.Batches {
+func (s *System) batches() *syncactor.Batches {
 	cfg := &s.cfg
-	return &sets.Batches{
+	return &syncactor.Batches{
 		Admission: s.slots, Links: cfg.Links, Transfers: largeFiles{s}, Meter: cfg.Meter, Logger: cfg.Logger, Random: cfg.Random,
 		Restriction: func(t *request.Spec) string {
 			if cfg.Shortage != nil {
@@ -36,15 +36,15 @@ func (s *System) batches() *sets.Batches {
 	}
 }
 
-// largeFiles implements [sets.Transfers].
+// largeFiles implements [syncactor.Transfers].
 type largeFiles struct{ *System }
 
-// Put implements [sets.Transfers]. The checks use the backends of the command that runs the sync.
+// Put implements [syncactor.Transfers]. The checks use the backends of the command that runs the sync.
 func (l largeFiles) Put(ctx context.Context, spec request.Spec) (*record.Snapshot, bool, error) {
 	return l.create(places.OnBehalfOf(ctx, &spec), spec, true, true)
 }
 
-// Follow implements [sets.Transfers].
+// Follow implements [syncactor.Transfers].
 func (l largeFiles) Follow(ctx context.Context, id string, changed func(*record.Snapshot)) error {
 	w := l.Watch([]string{id})
 	defer w.Close()
@@ -62,7 +62,7 @@ func (l largeFiles) Follow(ctx context.Context, id string, changed func(*record.
 // prefixPage is how many transfers WithPrefix lists at a time.
 const prefixPage = 500
 
-// WithPrefix implements [sets.Transfers].
+// WithPrefix implements [syncactor.Transfers].
 func (l largeFiles) WithPrefix(ctx context.Context, prefix string) (ids []string, err error) {
 	for q := (Query{Namespace: namespace.Of(prefix), Search: namespace.Plain(prefix), Brief: true, Limit: prefixPage}); ; {
 		page, err := l.List(ctx, q)

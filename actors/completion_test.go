@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"godwit/actors"
-	"godwit/actors/internal/sets"
+	"godwit/actors/internal/groupactor"
 	"godwit/actors/record"
 	"godwit/internal/webhook"
 	"godwit/storage"
@@ -356,7 +356,7 @@ func TestCompletionWaitsForPaused(t *testing.T) {
 // delivery of the task. The group must decide exactly once, with a single id, and only after it is
 // enabled. The decision must never be lost.
 func TestCompletionKilledAtEachPoint(t *testing.T) {
-	for _, point := range sets.Points() {
+	for _, point := range groupactor.Points() {
 		t.Run(point, func(t *testing.T) {
 			inCluster(t, 2, 0, func(c *testCluster) {
 				r := c.withReceiver()

@@ -11,11 +11,12 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"godwit/actors/internal/admission"
+	"godwit/actors/internal/groupactor"
 	"godwit/actors/internal/index"
 	"godwit/actors/internal/job"
 	"godwit/actors/internal/ownership"
 	"godwit/actors/internal/places"
-	"godwit/actors/internal/sets"
+	"godwit/actors/internal/syncactor"
 	"godwit/actors/record"
 	"godwit/storage"
 	"godwit/storage/backend"
@@ -72,7 +73,7 @@ type Config struct {
 	Meter    Meter
 	Logger   *slog.Logger
 	// SyncMeter may be nil.
-	SyncMeter sets.SyncMeter
+	SyncMeter syncactor.SyncMeter
 	// Tracer creates spans for the work on transfers; nil for none. Its provider must use
 	// [godwit/actors/tracing.IDs].
 	Tracer trace.Tracer
@@ -242,7 +243,7 @@ func (c *Config) retention() record.Retention {
 // Meter counts events. Implementations must be safe for concurrent use and must not block.
 type Meter interface {
 	job.Meter
-	sets.Meter
+	groupactor.Meter
 	record.Meter
 	index.Meter
 	// QuotaExceeded counts a transfer that was rejected because its namespace has too many waiting

@@ -5,8 +5,8 @@ import (
 	"context"
 	"io"
 
+	"godwit/actors/internal/groupactor"
 	"godwit/actors/internal/places"
-	"godwit/actors/internal/sets"
 	"godwit/actors/record"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
@@ -66,7 +66,7 @@ func (cr *creator) create(ctx context.Context, spec request.Spec, start, replace
 		return nil, false, err
 	}
 	if !res.Created {
-		err = sets.Rejoin(ctx, cr.setRequests, &res.Snapshot.State)
+		err = groupactor.Rejoin(ctx, cr.setRequests, &res.Snapshot.State)
 	}
 	return res.Snapshot, res.Created, err
 }
@@ -84,7 +84,7 @@ func (cr *creator) checkDownload(ctx context.Context, t *transfer.State) error {
 	if err := cr.spool.CheckStored(ctx, spec); err != nil {
 		return err
 	}
-	if err := sets.CheckNew(ctx, cr.setRequests, spec); err != nil {
+	if err := groupactor.CheckNew(ctx, cr.setRequests, spec); err != nil {
 		return err
 	}
 	if spec.IfExists == request.IfExistsFail && !spec.ContinuesDestination() {
@@ -97,7 +97,7 @@ func (cr *creator) checkUpload(ctx context.Context, t *transfer.State) error {
 	if err := cr.spool.CheckUpload(ctx, &t.Spec); err != nil {
 		return err
 	}
-	return sets.CheckNew(ctx, cr.setRequests, &t.Spec)
+	return groupactor.CheckNew(ctx, cr.setRequests, &t.Spec)
 }
 
 // Spool stores content for an upload, and returns its URL and its length in bytes. If a transfer

@@ -4,11 +4,11 @@ import (
 	"context"
 
 	"godwit/actors/internal/admission"
+	"godwit/actors/internal/groupactor"
 	"godwit/actors/internal/index"
 	"godwit/actors/internal/job"
 	"godwit/actors/internal/ownership"
 	"godwit/actors/internal/places"
-	"godwit/actors/internal/sets"
 	"godwit/actors/internal/tracing"
 	"godwit/actors/internal/watch"
 	recordpb "godwit/protos/godwit/record/v1"
@@ -20,7 +20,7 @@ import (
 // This file re-exports the names from internal packages that a node needs.
 
 // setRequests gives System its methods for groups and tasks.
-type setRequests = sets.Requests
+type setRequests = groupactor.Requests
 
 type (
 	// Query selects transfers for List.
@@ -34,15 +34,15 @@ type (
 	// End describes the end of a transfer for the Meter.
 	End = job.End
 	// Completion is a completion group as users see it.
-	Completion = sets.Completion
+	Completion = groupactor.Completion
 	// Group is a transfer group as users see it.
-	Group = sets.Group
+	Group = groupactor.Group
 	// Task is a task as users see it.
-	Task = sets.Task
+	Task = groupactor.Task
 	// TaskActions provides the operations that tasks execute.
-	TaskActions = sets.Actions
+	TaskActions = groupactor.Actions
 	// CommandResult is how a command of a task ended.
-	CommandResult = sets.CommandResult
+	CommandResult = groupactor.CommandResult
 	// Links enforces the limits of a node's network links.
 	Links = admission.Links
 	// LinksConfig is the configuration of Links.

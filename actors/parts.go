@@ -7,11 +7,14 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"godwit/actors/internal/admission"
+	"godwit/actors/internal/entity"
+	"godwit/actors/internal/groupactor"
 	"godwit/actors/internal/job"
 	"godwit/actors/internal/owner"
 	"godwit/actors/internal/ownership"
-	"godwit/actors/internal/sets"
 	"godwit/actors/internal/shard"
+	"godwit/actors/internal/syncactor"
+	"godwit/actors/internal/warmactor"
 	"godwit/actors/record"
 	"godwit/internal/panics"
 	clusterpb "godwit/protos/godwit/cluster/v1"
@@ -69,7 +72,7 @@ func (s *System) shardConfig(self ownership.Owner, registry *actor.PID) *shard.C
 		next.Context, next.Pool = panics.WithLogger(next.Context, cfg.Logger), s.pool
 		return next
 	}
-	entities := &sets.Config{
+	entities := &entity.Config{
 		Self:       self,
 		Alone:      alone,
 		Records:    s.records,
@@ -98,14 +101,14 @@ func (s *System) shardConfig(self ownership.Owner, registry *actor.PID) *shard.C
 			Syncing:  make(chan struct{}, cfg.maxSyncing()),
 			Publish:  s.hub.Publish, Spool: s.spool, DropTimeout: cfg.CallTimeout,
 			CreateTask: func(ctx context.Context, state *task.State) error {
-				return sets.CreateTask(ctx, s, cfg.Sealer, state)
+				return groupactor.CreateTask(ctx, s, cfg.Sealer, state)
 			},
 		},
 		Entities: entities,
-		Groups: &sets.GroupsConfig{
+		Groups: &groupactor.GroupsConfig{
 			Config:  entities,
 			Cluster: s,
-			Delivery: &sets.Deliverer{
+			Delivery: &groupactor.Deliverer{
 				Node:    self.Node,
 				Cluster: ownWork{s},
 				Records: s.records,
@@ -115,7 +118,7 @@ func (s *System) shardConfig(self ownership.Owner, registry *actor.PID) *shard.C
 			Meter:   cfg.Meter,
 			Reached: cfg.Reached,
 		},
-		Syncs: &sets.SyncConfig{
+		Syncs: &syncactor.SyncConfig{
 			Config:    entities,
 			Cluster:   s,
 			OnDemand:  cfg.OnDemand,
@@ -125,7 +128,7 @@ func (s *System) shardConfig(self ownership.Owner, registry *actor.PID) *shard.C
 			Batches:   s.batches(),
 			SyncMeter: cfg.SyncMeter,
 		},
-		Warm:   &sets.WarmConfig{Config: entities, Cluster: s, Warm: warmEngine{ownWork{s}}},
+		Warm:   &warmactor.WarmConfig{Config: entities, Cluster: s, Warm: warmEngine{ownWork{s}}},
 		Claims: claims, Registry: registry, Pool: s.pool, ReadTimeout: cfg.CallTimeout,
 	}
 }

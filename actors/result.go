@@ -8,8 +8,8 @@ import (
 	"errors"
 	"strings"
 
+	"godwit/actors/internal/groupactor"
 	"godwit/actors/internal/index"
-	"godwit/actors/internal/sets"
 	"godwit/actors/record"
 	"godwit/storage/backend"
 	"godwit/transfer"
@@ -103,7 +103,7 @@ func (cr *creator) FindResult(ctx context.Context, spec request.Spec, adopt bool
 	if last != nil {
 		return last, nil
 	}
-	if err := sets.CheckNew(ctx, cr.setRequests, &t.Spec); err != nil {
+	if err := groupactor.CheckNew(ctx, cr.setRequests, &t.Spec); err != nil {
 		return nil, err
 	}
 	t.FindResult(there, c.response, c.Source.Validator)

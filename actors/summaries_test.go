@@ -11,8 +11,8 @@ import (
 
 	"godwit/actors"
 	"godwit/actors/actorstest"
+	"godwit/actors/internal/groupactor"
 	"godwit/actors/internal/index"
-	"godwit/actors/internal/sets"
 	"godwit/actors/record"
 	"godwit/storage"
 	"godwit/storage/backend"
@@ -222,7 +222,7 @@ func TestTakeoverReadsNoEndedRecords(t *testing.T) {
 		}
 		for _, id := range ids {
 			c.create(c.any(0), c.spec(id), true)
-			if err := sets.CreateTask(c.Context(), c.any(0), actorstest.Sealer{}, &task.State{ID: id, Spec: task.Spec{Kind: task.Notification, Text: "done", Channel: "ops"}}); err != nil {
+			if err := groupactor.CreateTask(c.Context(), c.any(0), actorstest.Sealer{}, &task.State{ID: id, Spec: task.Spec{Kind: task.Notification, Text: "done", Channel: "ops"}}); err != nil {
 				c.Fatal(err)
 			}
 		}

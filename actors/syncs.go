@@ -6,8 +6,9 @@ import (
 	"iter"
 	"slices"
 
+	"godwit/actors/internal/entity"
 	"godwit/actors/internal/message"
-	"godwit/actors/internal/sets"
+	"godwit/actors/internal/syncactor"
 	"godwit/actors/record"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage/pages"
@@ -20,7 +21,7 @@ import (
 // it returns contain secrets, and its errors are *errcode.Error.
 type Syncs struct {
 	router *router
-	system sets.Lister
+	system entity.Lister
 }
 
 // Syncs returns the API for syncs.
@@ -84,7 +85,7 @@ func (s Syncs) check(spec *syncs.Spec) error {
 }
 
 func (s Syncs) call(ctx context.Context, name, op string, call *recordpb.SyncCall) (*syncs.State, error) {
-	return sets.AskSync(ctx, s.router, s.router.cfg.Sealer, name, op, call)
+	return syncactor.AskSync(ctx, s.router, s.router.cfg.Sealer, name, op, call)
 }
 
 func (s Syncs) ask(ctx context.Context, name, op string) (*syncs.State, error) {
@@ -99,7 +100,7 @@ func (s Syncs) Get(ctx context.Context, name string) (*syncs.State, error) {
 // List returns the first syncs in the namespace of ctx after a name, and whether there are more.
 // Drafts are included.
 func (s Syncs) List(ctx context.Context, after string, limit int) ([]*syncs.State, bool, error) {
-	return sets.Page(ctx, s.system, record.KindSync, after, limit, errcode.SyncNotFound, s.Get)
+	return entity.Page(ctx, s.system, record.KindSync, after, limit, errcode.SyncNotFound, s.Get)
 }
 
 // Run requests a run that lists the source after the call; see [syncs.State.Requested]. An unfinished

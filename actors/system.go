@@ -12,12 +12,12 @@ import (
 
 	"godwit/actors/internal/admission"
 	"godwit/actors/internal/fetch"
+	"godwit/actors/internal/groupactor"
 	"godwit/actors/internal/index"
 	"godwit/actors/internal/message"
 	"godwit/actors/internal/owner"
 	"godwit/actors/internal/ownership"
 	"godwit/actors/internal/places"
-	"godwit/actors/internal/sets"
 	"godwit/actors/internal/shard"
 	"godwit/actors/internal/watch"
 	"godwit/actors/record"
@@ -119,7 +119,7 @@ func newSystem(cfg Config) *System {
 	cfg.guard = leaseGuard{guard}
 	cfg.TaskActions = cfg.TaskActions.Guarded(guard.Check, guard.Busy)
 	s.hub = watch.New(s.watching(cfg))
-	s.setRequests = sets.NewRequests(s, cfg.Sealer, cfg.checkTask, cfg.RouteTimeout)
+	s.setRequests = groupactor.NewRequests(s, cfg.Sealer, cfg.checkTask, cfg.RouteTimeout)
 	spool := &places.Spool{Stores: cfg.stores(), Folder: cfg.SpoolURL, Find: s.Get, DropTimeout: cfg.CallTimeout, Logger: cfg.Logger}
 	s.cfg, s.comparer, s.balancer = cfg, &comparer{cfg.stores()}, &balancer{rt, guard}
 	s.creator = &creator{router: rt, setRequests: s.setRequests, spool: spool, comparer: s.comparer, list: s.List}
@@ -216,7 +216,7 @@ func (s *System) shutdown() {
 func (s *System) Command(ctx context.Context, id string, ev transfer.Event, etag string) (*record.Snapshot, error) {
 	switch ev := ev.(type) {
 	case transfer.Purge:
-		if err := sets.CheckPurge(ctx, s.setRequests, id); err != nil {
+		if err := groupactor.CheckPurge(ctx, s.setRequests, id); err != nil {
 			return nil, err
 		}
 	case transfer.Update:

@@ -8,9 +8,9 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"godwit/actors/internal/entity"
 	"godwit/actors/internal/message"
 	"godwit/actors/internal/places"
-	"godwit/actors/internal/sets"
 	"godwit/actors/record"
 	"godwit/internal/caller"
 	clusterpb "godwit/protos/godwit/cluster/v1"
@@ -82,7 +82,7 @@ func warmAddress(name string) record.Address { return record.Address{Kind: recor
 
 func (s *System) askWarmSet(ctx context.Context, name, op string, call proto.Message) (warm.State, error) {
 	var body recordpb.WarmSet
-	if err := sets.Ask(ctx, s, warmAddress(name), op, call, &body); err != nil {
+	if err := entity.Ask(ctx, s, warmAddress(name), op, call, &body); err != nil {
 		return warm.State{}, err
 	}
 	return record.OpenWarmSet(&body, name, &recordpb.WarmState{}, s.cfg.Sealer)
@@ -119,7 +119,7 @@ func (s *System) DeleteWarmSet(ctx context.Context, name string) error {
 	if _, err := s.WarmSet(ctx, name); err != nil {
 		return err
 	}
-	err := sets.Ask(ctx, s, warmAddress(name), message.OpDelete, &clusterpb.Empty{}, nil)
+	err := entity.Ask(ctx, s, warmAddress(name), message.OpDelete, &clusterpb.Empty{}, nil)
 	if errors.Is(err, errNoWarmSet) { // the request was repeated
 		return nil
 	}
@@ -129,10 +129,10 @@ func (s *System) DeleteWarmSet(ctx context.Context, name string) error {
 // serveTouch handles a notification that a node of an earlier release has changed a warm set.
 func (s *System) serveTouch(ctx context.Context, c *clusterpb.GetCall) (*clusterpb.Empty, error) {
 	name := strings.TrimPrefix(c.GetId(), record.WarmPrefix)
-	return &clusterpb.Empty{}, sets.Ask(ctx, s, warmAddress(name), message.OpResume, &clusterpb.Empty{}, nil)
+	return &clusterpb.Empty{}, entity.Ask(ctx, s, warmAddress(name), message.OpResume, &clusterpb.Empty{}, nil)
 }
 
-// warmEngine implements sets.WarmEngine.
+// warmEngine implements warmactor.WarmEngine.
 type warmEngine struct{ ownWork }
 
 func (w warmEngine) ReadSource(ctx context.Context, spec request.Spec, limit int64) ([]byte, int64, error) {

@@ -5,11 +5,14 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"godwit/actors/internal/entity"
+	"godwit/actors/internal/groupactor"
 	"godwit/actors/internal/index"
 	"godwit/actors/internal/job"
 	"godwit/actors/internal/owner"
 	"godwit/actors/internal/ownership"
-	"godwit/actors/internal/sets"
+	"godwit/actors/internal/syncactor"
+	"godwit/actors/internal/warmactor"
 )
 
 // Config is the configuration that all shards of an incarnation share.
@@ -17,10 +20,10 @@ type Config struct {
 	// The configuration of transfers.
 	job.Config
 	// Entities is for all kinds of entities. Groups, Syncs and Warm add what one kind needs.
-	Entities *sets.Config
-	Groups   *sets.GroupsConfig
-	Syncs    *sets.SyncConfig
-	Warm     *sets.WarmConfig
+	Entities *entity.Config
+	Groups   *groupactor.GroupsConfig
+	Syncs    *syncactor.SyncConfig
+	Warm     *warmactor.WarmConfig
 	// Claims decides which records may be written.
 	Claims *ownership.Claims
 	// Registry is the actor that shards report to.

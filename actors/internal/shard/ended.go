@@ -6,8 +6,9 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"godwit/actors/internal/entity"
+	"godwit/actors/internal/groupactor"
 	"godwit/actors/internal/index"
-	"godwit/actors/internal/sets"
 	"godwit/actors/record"
 	"godwit/internal/retry"
 	"godwit/storage"
@@ -52,9 +53,9 @@ func (s *shard) addSummaries(ctx actor.Context, ended []index.Summary) (unverifi
 // addEndedEntity adds an entity that needs no actor until it expires. An entity that has just ended
 // gets an actor, which reports the end again.
 func (s *shard) addEndedEntity(ctx actor.Context, summary *index.Summary) {
-	ctx.Send(s.cfg.Registry, &sets.Listed{At: summary.At})
+	ctx.Send(s.cfg.Registry, &entity.Listed{At: summary.At})
 	r := s.findOrAdd(summary.At)
-	if time.Since(summary.Finished()) < 2*sets.MemberCheckInterval {
+	if time.Since(summary.Finished()) < 2*groupactor.MemberCheckInterval {
 		s.start(ctx, r)
 		return
 	}
@@ -126,7 +127,7 @@ func (s *shard) forgetSummary(id string) {
 
 // summarizeEntity keeps the summary of an idle completion group or task. An idle entity of these
 // kinds has either ended or does not exist.
-func (s *shard) summarizeEntity(r *entityRow, msg *sets.Idle) {
+func (s *shard) summarizeEntity(r *entityRow, msg *entity.Idle) {
 	switch {
 	case msg.Absent:
 		s.cfg.Summaries.Remove(r.at)

@@ -7,10 +7,13 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"godwit/actors/internal/entity"
+	"godwit/actors/internal/groupactor"
 	"godwit/actors/internal/message"
 	"godwit/actors/internal/owner"
 	"godwit/actors/internal/ownership"
-	"godwit/actors/internal/sets"
+	"godwit/actors/internal/syncactor"
+	"godwit/actors/internal/warmactor"
 	"godwit/actors/record"
 	"godwit/internal/panics"
 	"godwit/transfer"
@@ -44,17 +47,17 @@ func (s *shard) receiveEntities(ctx actor.Context) bool {
 	switch msg := ctx.Message().(type) {
 	case *message.EntityRequest:
 		s.onEntityRequest(ctx, msg)
-	case *sets.Owned:
+	case *entity.Owned:
 		s.onEntityOwned(ctx, msg)
-	case *sets.Idle:
+	case *entity.Idle:
 		s.onEntityIdle(ctx, msg)
-	case *sets.Lost:
+	case *entity.Lost:
 		s.reloadLater(ctx, msg.At)
 	case *entityReload:
 		s.onEntityReload(ctx, msg)
 	case *entityDue:
 		s.start(ctx, s.findOrAdd(msg.at))
-	case *sets.Faulty:
+	case *entity.Faulty:
 		s.onEntityFaulty(ctx, msg)
 	default:
 		return false
@@ -78,25 +81,25 @@ func (s *shard) start(ctx actor.Context, r *entityRow) {
 		return
 	}
 	cfg := s.cfg
-	start := sets.Start{At: r.at, Reports: ctx.Self(), Expiry: &r.expiry}
+	start := entity.Start{At: r.at, Reports: ctx.Self(), Expiry: &r.expiry}
 	s.spawn(ctx, &r.child, string(r.at.Kind)+"-"+r.at.ID, func() actor.Actor { return cfg.newEntity(start) })
 }
 
 // newEntity returns the actor for the kind of an entity.
-func (c *Config) newEntity(start sets.Start) actor.Actor {
+func (c *Config) newEntity(start entity.Start) actor.Actor {
 	switch start.At.Kind {
 	case record.KindCompletion:
-		return sets.NewCompletion(c.Groups, start)
+		return groupactor.NewCompletion(c.Groups, start)
 	case record.KindGroup:
-		return sets.NewGroup(c.Groups, start)
+		return groupactor.NewGroup(c.Groups, start)
 	case record.KindSync:
-		return sets.NewSync(c.Syncs, start)
+		return syncactor.NewSync(c.Syncs, start)
 	case record.KindBatch:
-		return sets.NewBatch(c.Syncs, start)
+		return syncactor.NewBatch(c.Syncs, start)
 	case record.KindWarm:
-		return sets.NewWarm(c.Warm, start)
+		return warmactor.NewWarm(c.Warm, start)
 	}
-	return sets.NewTask(c.Groups, start)
+	return groupactor.NewTask(c.Groups, start)
 }
 
 func (s *shard) onEntityRequest(ctx actor.Context, msg *message.EntityRequest) {
@@ -132,7 +135,7 @@ func (s *shard) refuseEntity(ctx actor.Context, sender *actor.PID, err *errcode.
 // onEntityOwned makes an entity wait until the previous owner of its record has ended. Until then,
 // that owner could still respond to members or run a task, since neither requires writing the
 // record.
-func (s *shard) onEntityOwned(ctx actor.Context, msg *sets.Owned) {
+func (s *shard) onEntityOwned(ctx actor.Context, msg *entity.Owned) {
 	if r := s.entities[msg.At]; r != nil && r.pid != nil {
 		r.owner = msg.Owner
 		s.checkOwnersLater(ctx)
@@ -142,14 +145,14 @@ func (s *shard) onEntityOwned(ctx actor.Context, msg *sets.Owned) {
 }
 
 // onEntityIdle stops an idle actor, unless it got another request.
-func (s *shard) onEntityIdle(ctx actor.Context, msg *sets.Idle) {
+func (s *shard) onEntityIdle(ctx actor.Context, msg *entity.Idle) {
 	r := s.entities[msg.At]
 	if r == nil || !r.isIdle(ctx, msg.LastSeen) {
 		return
 	}
 	r.crashes = 0
 	r.stop(ctx)
-	ctx.Send(s.cfg.Registry, &sets.Listed{At: msg.At, Gone: msg.Absent})
+	ctx.Send(s.cfg.Registry, &entity.Listed{At: msg.At, Gone: msg.Absent})
 	r.absent = msg.Absent
 	s.summarizeEntity(r, msg)
 	r.schedule(ctx, msg.Until)
@@ -174,13 +177,13 @@ func (s *shard) reloadLater(ctx actor.Context, at record.Address) {
 
 func (s *shard) onEntityReload(ctx actor.Context, msg *entityReload) {
 	if r := s.entities[msg.at]; r != nil && r.pid != nil && !r.stopping {
-		ctx.Send(r.pid, &sets.Reread{})
+		ctx.Send(r.pid, &entity.Reread{})
 	}
 }
 
 // onEntityFaulty stops an entity whose record is invalid. Requests for it are refused with the
 // reason.
-func (s *shard) onEntityFaulty(ctx actor.Context, msg *sets.Faulty) {
+func (s *shard) onEntityFaulty(ctx actor.Context, msg *entity.Faulty) {
 	r := s.entities[msg.At]
 	if r == nil || r.pid == nil {
 		return

@@ -9,10 +9,11 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"golang.org/x/sync/errgroup"
 
+	"godwit/actors/internal/entity"
+	"godwit/actors/internal/groupactor"
 	"godwit/actors/internal/index"
 	"godwit/actors/internal/owner"
 	"godwit/actors/internal/ownership"
-	"godwit/actors/internal/sets"
 	"godwit/actors/record"
 	"godwit/internal/panics"
 	"godwit/storage"
@@ -158,7 +159,7 @@ func (s *shard) onListed(ctx actor.Context, msg *recordsListed) {
 		s.addRecord(ctx, l)
 	}
 	for _, at := range msg.entities {
-		ctx.Send(s.cfg.Registry, &sets.Listed{At: at})
+		ctx.Send(s.cfg.Registry, &entity.Listed{At: at})
 		s.start(ctx, s.findOrAdd(at))
 	}
 	unverified := s.addSummaries(ctx, msg.ended)
@@ -206,7 +207,7 @@ func (s *shard) applyRecord(ctx actor.Context, t *transferRow, l listed) {
 // reportEndAgain reports the end of a transfer to its completion group, because the node that
 // recorded the end may have stopped before reporting it. The group discovers older ends on its own.
 func (s *shard) reportEndAgain(e *index.Entry) {
-	if e.Terminal() && e.CompletionGroup() != "" && e.Fault == nil && time.Since(e.Finished()) < 2*sets.MemberCheckInterval {
+	if e.Terminal() && e.CompletionGroup() != "" && e.Fault == nil && time.Since(e.Finished()) < 2*groupactor.MemberCheckInterval {
 		s.reportToCompletion(e.CompletionGroup(), e.ID, e.Phase())
 	}
 }
@@ -254,7 +255,7 @@ func (s *shard) onOwnersEnded(ctx actor.Context, msg *ownersEnded) {
 	for _, r := range s.entities {
 		if r.owner != ownership.Nobody && r.pid != nil && msg.owners[r.owner] {
 			r.owner = ownership.Nobody
-			ctx.Send(r.pid, &sets.Reread{})
+			ctx.Send(r.pid, &entity.Reread{})
 		}
 	}
 	s.checkOwnersLater(ctx)

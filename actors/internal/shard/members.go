@@ -7,10 +7,11 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"godwit/actors/internal/entity"
+	"godwit/actors/internal/groupactor"
 	"godwit/actors/internal/job"
 	"godwit/actors/internal/message"
 	"godwit/actors/internal/owner"
-	"godwit/actors/internal/sets"
 	"godwit/actors/record"
 	"godwit/internal/panics"
 	clusterpb "godwit/protos/godwit/cluster/v1"
@@ -62,11 +63,11 @@ func (s *shard) join(ctx actor.Context, t *transferRow) {
 	id, completion := t.entry.ID, t.entry.CompletionGroup()
 	self, root := ctx.Self(), ctx.ActorSystem().Root
 	panics.Go(s.scope, func() {
-		c, cancel := context.WithTimeout(s.scope, sets.AskTimeout)
+		c, cancel := context.WithTimeout(s.scope, entity.AskTimeout)
 		defer cancel()
 		msg := &joined{id: id, completion: completion, err: record.OutcomeUnknown(id)}
 		defer root.Send(self, msg) // after a panic too, so that the join is retried
-		msg.err = sets.Join(c, s.cfg.Groups.Cluster, completion, id)
+		msg.err = groupactor.Join(c, s.cfg.Groups.Cluster, completion, id)
 	})
 }
 
@@ -90,7 +91,7 @@ func (s *shard) onJoined(ctx actor.Context, msg *joined) {
 		s.rejectMember(ctx, t, msg.err)
 	default:
 		s.reportUnconfirmed(ctx, t, msg.err)
-		owner.SendLater(ctx, sets.RetryInterval, &retryJoin{id: msg.id})
+		owner.SendLater(ctx, entity.RetryInterval, &retryJoin{id: msg.id})
 	}
 }
 
@@ -202,12 +203,12 @@ func (s *shard) onMemberRejected(ctx actor.Context, msg *memberRejected) {
 // the group discovers the phase on its own.
 func (s *shard) reportToCompletion(completion, id string, phase transfer.Phase) {
 	panics.Go(s.scope, func() {
-		c, cancel := context.WithTimeout(s.scope, sets.AskTimeout)
+		c, cancel := context.WithTimeout(s.scope, entity.AskTimeout)
 		defer cancel()
 		call := &clusterpb.MemberCall{Id: id, Status: string(phase)}
 		// A group that no longer exists refuses the report.
-		if err := sets.Ask(c, s.cfg.Groups.Cluster, record.Address{Kind: record.KindCompletion, ID: completion}, message.OpMember, call, nil); err == nil {
-			s.cfg.Groups.Reached(sets.PointMemberReported)
+		if err := entity.Ask(c, s.cfg.Groups.Cluster, record.Address{Kind: record.KindCompletion, ID: completion}, message.OpMember, call, nil); err == nil {
+			s.cfg.Groups.Reached(groupactor.PointMemberReported)
 		}
 	})
 }

@@ -5,10 +5,10 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"godwit/actors/internal/entity"
 	"godwit/actors/internal/index"
 	"godwit/actors/internal/message"
 	"godwit/actors/internal/ownership"
-	"godwit/actors/internal/sets"
 	"godwit/actors/record"
 	"godwit/transfer/namespace"
 )
@@ -51,7 +51,7 @@ func (r *registry) receiveSets(ctx actor.Context) {
 		r.forward(ctx, msg)
 	case *message.TurnRequest:
 		r.forward(ctx, msg)
-	case *sets.Listed:
+	case *entity.Listed:
 		r.onEntityListed(msg)
 	case *ListEntities:
 		r.onEntityList(ctx, msg)
@@ -74,7 +74,7 @@ func (r *registry) receiveSets(ctx actor.Context) {
 	}
 }
 
-func (r *registry) onEntityListed(msg *sets.Listed) {
+func (r *registry) onEntityListed(msg *entity.Listed) {
 	run := r.shards[record.ShardOf(msg.At.ID)]
 	switch {
 	case run == nil || run.pid == nil:

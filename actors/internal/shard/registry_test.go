@@ -13,13 +13,14 @@ import (
 
 	"godwit/actors/actorstest"
 	"godwit/actors/internal/admission"
+	"godwit/actors/internal/entity"
+	"godwit/actors/internal/groupactor"
 	"godwit/actors/internal/index"
 	"godwit/actors/internal/job"
 	"godwit/actors/internal/message"
 	"godwit/actors/internal/owner"
 	"godwit/actors/internal/ownership"
 	"godwit/actors/internal/places"
-	"godwit/actors/internal/sets"
 	"godwit/actors/record"
 	"godwit/cluster/placement"
 	recordpb "godwit/protos/godwit/record/v1"
@@ -66,7 +67,7 @@ func inRegistryWith(t *testing.T, ended *index.Ended, test func(w *testFixture))
 			Self: self, Alone: true, Records: w.records, Ended: ended, Owners: &ownership.Directory{}, Admission: nobody, Meter: uncounted{}, Logger: quiet,
 			Failed: func(err error) { t.Error(err) },
 			Shards: func(_ ownership.Owner, parent *actor.PID) *Config {
-				entities := &sets.Config{Self: self, Records: w.records, NewScope: newScope, Retention: record.Retention{Period: 24 * time.Hour}}
+				entities := &entity.Config{Self: self, Records: w.records, NewScope: newScope, Retention: record.Retention{Period: 24 * time.Hour}}
 				return &Config{
 					Config: job.Config{
 						Self: self, Alone: true, Started: time.Now(), Records: w.records, Logger: quiet, Random: w.records.Random, NewScope: newScope, Admission: nobody,
@@ -74,7 +75,7 @@ func inRegistryWith(t *testing.T, ended *index.Ended, test func(w *testFixture))
 						HasOtherOwner: func(context.Context, *record.Transfer) bool { return false },
 						Publish:       func(string, *record.Snapshot) {}, Links: admission.NewLinks(), Cordoned: func() bool { return false },
 					},
-					Entities: entities, Groups: &sets.GroupsConfig{Config: entities}, Claims: claims, Registry: parent, ReadTimeout: time.Second,
+					Entities: entities, Groups: &groupactor.GroupsConfig{Config: entities}, Claims: claims, Registry: parent, ReadTimeout: time.Second,
 				}
 			},
 		})))

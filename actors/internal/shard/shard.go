@@ -10,12 +10,12 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"godwit/actors/internal/admission"
+	"godwit/actors/internal/groupactor"
 	"godwit/actors/internal/index"
 	"godwit/actors/internal/job"
 	"godwit/actors/internal/message"
 	"godwit/actors/internal/owner"
 	"godwit/actors/internal/ownership"
-	"godwit/actors/internal/sets"
 	"godwit/actors/record"
 	"godwit/transfer/errcode"
 )
@@ -325,7 +325,7 @@ func (s *shard) onChanged(ctx actor.Context, msg *job.Changed) {
 func (s *shard) reportToSets(ctx actor.Context, before *index.Entry, t *transferRow) {
 	ended, revived := t.entry.Terminal() && !before.Terminal(), before.Terminal() && !t.entry.Terminal()
 	if ended && t.entry.CompletionGroup() != "" {
-		s.cfg.Groups.Reached(sets.PointMemberRecorded)
+		s.cfg.Groups.Reached(groupactor.PointMemberRecorded)
 	}
 	if t.entry.CompletionGroup() != "" && (ended || revived && before.CompletionGroup() == t.entry.CompletionGroup()) {
 		s.reportToCompletion(t.entry.CompletionGroup(), t.entry.ID, t.entry.Phase())

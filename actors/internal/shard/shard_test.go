@@ -16,12 +16,13 @@ import (
 
 	"godwit/actors/actorstest"
 	"godwit/actors/internal/admission"
+	"godwit/actors/internal/entity"
+	"godwit/actors/internal/groupactor"
 	"godwit/actors/internal/index"
 	"godwit/actors/internal/job"
 	"godwit/actors/internal/message"
 	"godwit/actors/internal/owner"
 	"godwit/actors/internal/ownership"
-	"godwit/actors/internal/sets"
 	"godwit/actors/record"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage/storagetest"
@@ -111,7 +112,7 @@ func inShard(t *testing.T, test func(w *fixture)) {
 		self := ownership.Owner{Node: "n", Incarnation: "2"}
 		newScope := func() *owner.Scope { return owner.NewScope(t.Context()) }
 		parent := w.system.Root.Spawn(actor.PropsFromProducer(func() actor.Actor { return w.parent }))
-		entities := &sets.Config{Self: self, Records: w.records, Logger: quiet, NewScope: newScope, Lists: parent}
+		entities := &entity.Config{Self: self, Records: w.records, Logger: quiet, NewScope: newScope, Lists: parent}
 		w.shard = w.system.Root.Spawn(actor.PropsFromProducer(New(&Config{
 			Config: job.Config{
 				Self: self, Started: time.Now(), Records: w.records, Logger: quiet, Random: w.records.Random, NewScope: newScope, Admission: parent,
@@ -119,7 +120,7 @@ func inShard(t *testing.T, test func(w *fixture)) {
 				Publish:       func(string, *record.Snapshot) {},
 			},
 			Entities: entities,
-			Groups:   &sets.GroupsConfig{Config: entities, Cluster: w.parent},
+			Groups:   &groupactor.GroupsConfig{Config: entities, Cluster: w.parent},
 			Claims:   &ownership.Claims{Node: self.Node, Serves: func(o ownership.Owner) bool { return !w.alive(o.Node) }, Nodes: &ownership.Nodes{Records: w.records.Records, Prefix: "nodes/"}},
 			Registry: parent, ReadTimeout: time.Second, Index: w.parent,
 		}, 0)))

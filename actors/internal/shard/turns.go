@@ -7,10 +7,10 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"godwit/actors/internal/admission"
+	"godwit/actors/internal/entity"
 	"godwit/actors/internal/index"
 	"godwit/actors/internal/job"
 	"godwit/actors/internal/message"
-	"godwit/actors/internal/sets"
 	"godwit/actors/record"
 	"godwit/internal/panics"
 	"godwit/transfer"
@@ -130,10 +130,10 @@ func (s *shard) reportMember(ctx actor.Context, t *transferRow, e *index.Entry) 
 	call := message.EncodeMember(&member)
 	call.Source, call.Sequence = s.cfg.Self.Incarnation+" "+ctx.Self().Id, s.reports
 	to := record.Address{Kind: record.KindGroup, ID: e.Group()}
-	c, cancel := context.WithTimeout(s.scope, sets.AskTimeout)
+	c, cancel := context.WithTimeout(s.scope, entity.AskTimeout)
 	panics.Go(s.scope, func() {
 		defer cancel()
-		_ = sets.Ask(c, s.cfg.Groups.Cluster, to, message.OpMember, call, nil) // the group also counts its members regularly
+		_ = entity.Ask(c, s.cfg.Groups.Cluster, to, message.OpMember, call, nil) // the group also counts its members regularly
 	})
 	return cancel
 }

@@ -1,0 +1,46 @@
+package entity
+
+import (
+	"context"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"godwit/actors/internal/message"
+	"godwit/actors/record"
+	"godwit/transfer/errcode"
+)
+
+// AskTimeout is the timeout of one attempt of a repeatable request to an entity;
+// RetryInterval is the time between two attempts.
+const (
+	AskTimeout    = 10 * time.Second
+	RetryInterval = 2 * time.Second
+)
+
+// ParallelRequests is how many requests one operation sends at a time.
+const ParallelRequests = 16
+
+// Requester sends a request to the node that has a transfer or an entity.
+type Requester interface {
+	Request(ctx context.Context, r message.ForTransfer) (*message.Result, error)
+}
+
+// Ask sends a request to an entity and decodes the response into res, unless res is nil.
+func Ask(ctx context.Context, through Requester, at record.Address, op string, req, res proto.Message) error {
+	body, err := proto.Marshal(req)
+	if err != nil {
+		return errcode.Errorf(errcode.Internal, "encode %s: %v", op, err)
+	}
+	answer, err := through.Request(ctx, &message.EntityRequest{At: at, Op: op, Body: body})
+	if err != nil {
+		return err
+	}
+	if res == nil {
+		return nil
+	}
+	if err := proto.Unmarshal(answer.Body, res); err != nil {
+		return errcode.Errorf(errcode.Internal, "the response to %s is not readable", op)
+	}
+	return nil
+}

@@ -1,0 +1,54 @@
+package entity
+
+import (
+	"context"
+
+	"golang.org/x/sync/errgroup"
+
+	"godwit/actors/record"
+	"godwit/internal/panics"
+	"godwit/transfer/errcode"
+)
+
+// Lister lists the entities of all nodes.
+type Lister interface {
+	// Entities returns, in order, the first entities of a kind in the namespace of ctx that follow
+	// the id after. more reports whether further ids follow.
+	Entities(ctx context.Context, kind record.Kind, after string, limit int) (ids []string, more bool, err error)
+}
+
+// Page reads a page of entities with get, and omits those that were deleted meanwhile. It reports
+// whether there are more.
+func Page[T any](ctx context.Context, lister Lister, kind record.Kind, after string, limit int, missing errcode.Code,
+	get func(context.Context, string) (T, error),
+) ([]T, bool, error) {
+	ids, more, err := lister.Entities(ctx, kind, after, limit)
+	if err != nil {
+		return nil, false, err
+	}
+	found := make([]*T, len(ids))
+	group, ctx := errgroup.WithContext(ctx)
+	group.SetLimit(ParallelRequests)
+	for i, id := range ids {
+		group.Go(panics.Func(ctx, func() error {
+			one, err := get(ctx, id)
+			switch {
+			case err == nil:
+				found[i] = &one
+			case record.AsError(err).Code != missing:
+				return err
+			}
+			return nil
+		}))
+	}
+	if err := group.Wait(); err != nil {
+		return nil, false, err
+	}
+	var out []T
+	for _, one := range found {
+		if one != nil {
+			out = append(out, *one)
+		}
+	}
+	return out, more, nil
+}

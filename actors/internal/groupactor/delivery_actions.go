@@ -1,0 +1,68 @@
+package groupactor
+
+import (
+	"context"
+	"io"
+	"time"
+
+	"godwit/actors/record"
+	"godwit/internal/webhook"
+	"godwit/transfer/errcode"
+	"godwit/transfer/request"
+	"godwit/transfer/task"
+)
+
+// Actions has the functions that tasks need. Each may be nil if this node does not support it.
+// Deliver and Run act with the permissions of their context's namespace.
+type Actions struct {
+	// Deliver sends a webhook. *webhook.Client has a matching method.
+	Deliver func(ctx context.Context, d webhook.Delivery) (webhook.Answer, error)
+	// Run runs one of the commands that the node's configuration names.
+	Run func(ctx context.Context, name string, stdin io.Reader, taskID string, attempt int) CommandResult
+	// Channel returns the webhook for the notifications of a channel.
+	Channel func(name string) (request.Webhook, bool)
+	// Member renders a member of a group for Finished.
+	Member func(*record.Snapshot) ([]byte, error)
+	// Finished returns the event for a finished group, including all its members. Summary returns
+	// the same event with a link to the members instead.
+	Finished func(id string, at time.Time, c *Completion, members [][]byte) (webhook.Event, error)
+	Summary  func(id string, at time.Time, c *Completion) (webhook.Event, error)
+	// Notice returns the event for a notification, or for the task of a sync.
+	Notice func(id string, at time.Time, t *task.State) (webhook.Event, error)
+}
+
+// CommandResult is the result of a command.
+type CommandResult struct {
+	Exit    int
+	HasExit bool
+	// Output is the end of its output.
+	Output string
+	// Err is nil if it exited with 0.
+	Err *errcode.Error
+}
+
+// Guarded returns actions that do not send or run anything while check fails, because a stale owner
+// must not act. Each action calls busy when it starts, and calls the returned function when it
+// ends.
+func (o Actions) Guarded(check func(ctx context.Context, op, name string) error, busy func() (done func())) Actions {
+	deliver, run := o.Deliver, o.Run
+	if deliver != nil {
+		o.Deliver = func(ctx context.Context, d webhook.Delivery) (webhook.Answer, error) {
+			defer busy()()
+			if err := check(ctx, "deliver", d.ID); err != nil {
+				return webhook.Answer{}, record.StoreError(err)
+			}
+			return deliver(ctx, d)
+		}
+	}
+	if run != nil {
+		o.Run = func(ctx context.Context, name string, stdin io.Reader, taskID string, attempt int) CommandResult {
+			defer busy()()
+			if err := check(ctx, "run", taskID); err != nil {
+				return CommandResult{Err: record.StoreError(err)}
+			}
+			return run(ctx, name, stdin, taskID, attempt)
+		}
+	}
+	return o
+}

@@ -1,0 +1,34 @@
+package groupactor
+
+import (
+	"godwit/actors/record"
+	clusterpb "godwit/protos/godwit/cluster/v1"
+	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/transfer/errcode"
+	"godwit/transfer/group"
+	"godwit/transfer/namespace"
+)
+
+// maxOrderShown is the limit for members in Order.
+const maxOrderShown = 1000
+
+// shown returns the group for users.
+func (l *groupLogic) shown() *clusterpb.GroupState {
+	body := &recordpb.Group{}
+	record.EncodeGroup(body, &l.state)
+	body.Places = nil
+	out := &clusterpb.GroupState{Group: body, Etag: l.ETag(), Total: int32(l.members.Len())}
+	counts := l.members.Count()
+	out.Running, out.Paused = int32(counts[group.Running]), int32(counts[group.Paused])
+	out.Queued = int32(counts[group.Waiting] + counts[group.Delayed])
+	out.Order = l.members.Order(l.state, maxOrderShown)
+	return out
+}
+
+func groupNotFound(name string) *errcode.Error {
+	return &errcode.Error{Code: errcode.GroupNotFound, Op: "find group", Subject: name, Message: "there is no transfer group named " + namespace.Plain(name)}
+}
+
+func staleGroup(name string) *errcode.Error {
+	return &errcode.Error{Code: errcode.Stale, Op: "change group", Subject: name, Field: "etag", Message: "the group has changed since this etag was read; read it again"}
+}

@@ -1,0 +1,84 @@
+package groupactor
+
+import (
+	"google.golang.org/protobuf/proto"
+
+	"godwit/actors/record"
+	clusterpb "godwit/protos/godwit/cluster/v1"
+	"godwit/transfer/completion"
+	"godwit/transfer/group"
+	"godwit/transfer/task"
+)
+
+// Completion is a completion group without secrets.
+type Completion struct {
+	State completion.State
+	ETag  string
+	// Total, Completed, Failed and Canceled count members; WaitingOn has some that have not ended.
+	Total, Completed, Failed, Canceled int
+	WaitingOn                          []string
+	// Task is nil before the group has fired, and if the group has no task.
+	Task *Task
+}
+
+// Task is a task without secrets.
+type Task struct {
+	State task.State
+	ETag  string
+}
+
+// Group is a transfer group.
+type Group struct {
+	State group.State
+	ETag  string
+	// Total, Running, Queued and Paused count members that have not ended.
+	Total, Running, Queued, Paused int
+	// Order has the first members in the order in which they run; nil in lists.
+	Order []string
+}
+
+// decodeCompletion decodes the response of a group's owner.
+func decodeCompletion(res *clusterpb.CompletionState) Completion {
+	return Completion{
+		State: record.DecodePublicCompletion(res.GetGroup()), ETag: res.GetEtag(), Total: int(res.GetTotal()),
+		Completed: int(res.GetCompleted()), Failed: int(res.GetFailed()), Canceled: int(res.GetCanceled()), WaitingOn: res.GetWaitingOn(),
+	}
+}
+
+// decodeTask decodes the response of a task's owner.
+func decodeTask(res *clusterpb.TaskState) Task {
+	return Task{State: record.DecodePublicTask(res.GetTask()), ETag: res.GetEtag()}
+}
+
+// decodeGroup decodes the response of a group's owner.
+func decodeGroup(res *clusterpb.GroupState) Group {
+	return Group{
+		State: record.DecodeGroup(res.GetGroup()), ETag: res.GetEtag(), Total: int(res.GetTotal()), Running: int(res.GetRunning()),
+		Queued: int(res.GetQueued()), Paused: int(res.GetPaused()), Order: res.GetOrder(),
+	}
+}
+
+// encodeChange encodes a change for another node.
+func encodeChange(c *group.Change, etag string) *clusterpb.GroupChange {
+	out := &clusterpb.GroupChange{Etag: etag, Behavior: (*string)(c.Behavior), StrictOrder: c.StrictOrder, Timetable: c.Timetable, Paused: c.Paused}
+	if c.Limit != nil {
+		out.Limit = proto.Int32(int32(*c.Limit))
+	}
+	if m := c.Move; m != nil {
+		out.Move = &clusterpb.Move{Id: m.ID, Where: string(m.Where), Other: m.Other}
+	}
+	return out
+}
+
+// decodeChange is the inverse of encodeChange.
+func decodeChange(c *clusterpb.GroupChange) group.Change {
+	out := group.Change{Behavior: (*group.Behavior)(c.Behavior), StrictOrder: c.StrictOrder, Timetable: c.Timetable, Paused: c.Paused}
+	if c.Limit != nil {
+		limit := int(*c.Limit)
+		out.Limit = &limit
+	}
+	if m := c.GetMove(); m != nil {
+		out.Move = &group.Move{ID: m.GetId(), Where: group.Where(m.GetWhere()), Other: m.GetOther()}
+	}
+	return out
+}

@@ -1,0 +1,34 @@
+package syncactor
+
+import (
+	"testing"
+	"time"
+
+	"godwit/transfer"
+	"godwit/transfer/content"
+	"godwit/transfer/syncs"
+)
+
+func TestCopiedVersion(t *testing.T) {
+	listedAt := time.Date(2020, 1, 2, 3, 4, 5, 6, time.UTC)
+	const same, later = "Thu, 02 Jan 2020 03:04:05 GMT", "Thu, 02 Jan 2020 04:00:00 GMT"
+	for _, tc := range []struct {
+		name, source string
+		listed       syncs.Version
+		copied       content.Validator
+		changed      bool
+	}{
+		{"same file", "file:///a", syncs.Version{Size: 9, ModTime: listedAt}, content.Validator{ETag: "x", LastModified: same}, false},
+		{"later file", "file:///a", syncs.Version{Size: 9, ModTime: listedAt}, content.Validator{ETag: "x", LastModified: later}, true},
+		{"other size", "file:///a", syncs.Version{Size: 8, ModTime: listedAt}, content.Validator{LastModified: same}, true},
+		{"same object", "s3://b/a", syncs.Version{Size: 9, ETag: "x"}, content.Validator{ETag: `"x"`}, false},
+		{"other object", "s3://b/a", syncs.Version{Size: 9, ETag: "x"}, content.Validator{ETag: `"y"`}, true},
+		{"tag in another format", "https://host.example/a", syncs.Version{Size: 9, ETag: "x"}, content.Validator{ETag: `W/"x-gzip"`}, false},
+	} {
+		end := &transfer.State{Phase: transfer.PhaseCompleted}
+		end.Spec.Source, end.Gen.Validator, end.Gen.Plan.Size = tc.source, tc.copied, 9
+		if got := copiedVersion(tc.listed, end); (*got != tc.listed) != tc.changed || got.Size != 9 {
+			t.Errorf("%s: version %+v, want changed = %v", tc.name, got, tc.changed)
+		}
+	}
+}
