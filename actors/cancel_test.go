@@ -9,7 +9,7 @@ import (
 	"godwit/storage/backend"
 	"godwit/storage/storagetest"
 	"godwit/transfer"
-	"godwit/transfer/remote"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -84,7 +84,7 @@ func TestAnotherURL(t *testing.T) {
 					b.source.Change()
 				}
 				url := "https://other.example/b"
-				b.command(sys, "a", transfer.Update{Source: &url, SetHeaders: []remote.Header{{Name: "X-Key", Value: "new"}}})
+				b.command(sys, "a", transfer.Update{Source: &url, SetHeaders: []place.Header{{Name: "X-Key", Value: "new"}}})
 				b.command(sys, "a", transfer.Resume{})
 				snap := b.completed(sys, "a")
 				if before.State.Gen.Ledger.Count() == 0 {

@@ -19,7 +19,7 @@ import (
 	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
-	"godwit/transfer/remote"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -544,7 +544,7 @@ func TestClusterCommandsAnywhere(t *testing.T) {
 			_, err := c.any(i+1).Command(c.Context(), id, transfer.Resume{}, `"0-0"`)
 			c.code(err, errcode.Stale)
 			source := "https://mirror.example/x?token=secret"
-			headers := []remote.Header{{Name: "X-Key", Value: "v"}}
+			headers := []place.Header{{Name: "X-Key", Value: "v"}}
 			c.command(c.any(i+1), id, transfer.Update{Source: &source, Headers: &headers})
 			if got, err := c.any(i+2).Command(c.Context(), id, transfer.Resume{}, c.get(c.any(i), id).ETag); err != nil {
 				c.Fatalf("%v %v", got, err)

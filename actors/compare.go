@@ -20,7 +20,6 @@ import (
 	"godwit/transfer/current"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
-	"godwit/transfer/remote"
 	"godwit/transfer/request"
 )
 
@@ -34,7 +33,7 @@ type Comparison struct {
 	// Source is nil if the source was not asked.
 	Source *current.Source
 
-	response remote.Response
+	response content.Response
 }
 
 // Compare uses [current.Compare] to check whether the destination of a download already holds the

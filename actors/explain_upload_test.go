@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"godwit/transfer"
-	"godwit/transfer/remote"
+	"godwit/transfer/outgoing"
 	"godwit/transfer/request"
 )
 
@@ -20,10 +20,10 @@ func TestExplainUpload(t *testing.T) {
 		"is being asked":                 upload(func(*transfer.State) {}),
 		"the checksum is being computed": upload(func(s *transfer.State) { s.Spec.Outgoing.DigestHeaders = true }),
 		"tus, because it says so; 4 of 10 bytes": upload(func(s *transfer.State) {
-			s.Session = remote.Session{Protocol: remote.ProtocolTus, Reason: "it says so", Offset: 4}
+			s.Session = outgoing.Session{Protocol: outgoing.ProtocolTus, Reason: "it says so", Offset: 4}
 		}),
 		"put, because that protocol was requested; the number of bytes": upload(func(s *transfer.State) {
-			s.Session = remote.Session{Protocol: remote.ProtocolPut, Reason: "that protocol was requested"}
+			s.Session = outgoing.Session{Protocol: outgoing.ProtocolPut, Reason: "that protocol was requested"}
 		}),
 	} {
 		if got := strings.Join(explainState(s, "", explainRunning{}), "\n"); !strings.Contains(got, want) {

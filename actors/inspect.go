@@ -11,13 +11,12 @@ import (
 	"godwit/transfer"
 	"godwit/transfer/content"
 	"godwit/transfer/current"
-	"godwit/transfer/remote"
 	"godwit/transfer/request"
 )
 
 // Inspected describes the content at the source of a download.
 type Inspected struct {
-	Response  remote.Response
+	Response  content.Response
 	Validator content.Validator
 	// Name is the file name from the server with safe characters, "" if there is none.
 	Name string
@@ -55,7 +54,7 @@ func (cp *comparer) inspect(ctx context.Context, spec request.Spec, known conten
 	defer func() { _ = answer.Body.Close() }()
 	found := Inspected{
 		Response: answer.Shown, Validator: answer.Validator, Size: answer.Size,
-		Name:      remote.AnswerName(answer.Shown, spec.Source),
+		Name:      content.AnswerName(answer.Shown, spec.Source),
 		Unchanged: isKnown(known, answer),
 	}
 	if read > 0 && !found.Unchanged {

@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"godwit/transfer"
-	"godwit/transfer/remote"
+	"godwit/transfer/place"
 )
 
 // oddContent is the content of every odd server, in four parts.
@@ -36,7 +36,7 @@ type oddServer struct {
 	handle func(n int, w http.ResponseWriter, r *http.Request)
 	// headers are request headers that the user supplies. If checksum is set, the transfer declares
 	// the correct checksum.
-	headers  []remote.Header
+	headers  []place.Header
 	checksum bool
 	// says is a substring of the expected error, or "" if the transfer must succeed. fallback is
 	// the fallback that the transfer is expected to use.
@@ -483,10 +483,10 @@ func oddMessages() []oddServer {
 			good(w, r)
 		}},
 		{name: "redirect to nowhere", says: "redirect", handle: redirect("")},
-		{name: "it wants a Referer", headers: []remote.Header{{Name: "Referer", Value: "http://page/"}}, handle: wants(func(r *http.Request) bool {
+		{name: "it wants a Referer", headers: []place.Header{{Name: "Referer", Value: "http://page/"}}, handle: wants(func(r *http.Request) bool {
 			return r.Referer() == "http://page/"
 		})},
-		{name: "it wants no User-Agent", headers: []remote.Header{{Name: "User-Agent"}}, handle: wants(func(r *http.Request) bool {
+		{name: "it wants no User-Agent", headers: []place.Header{{Name: "User-Agent"}}, handle: wants(func(r *http.Request) bool {
 			return r.UserAgent() == ""
 		})},
 		{name: "it wants Accept", handle: wants(func(r *http.Request) bool { return r.Header.Get("Accept") == "*/*" })},

@@ -10,7 +10,8 @@ import (
 	"godwit/storage/pages"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
-	"godwit/transfer/remote"
+	"godwit/transfer/outgoing"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 	"godwit/transfer/syncs"
 )
@@ -59,17 +60,17 @@ func TestBatchFollowsItsSchedule(t *testing.T) {
 }
 
 func TestUploadResumesWithOtherOptions(t *testing.T) {
-	inUpload(t, remote.ProtocolTus, 8, func(b *bubble, far *actorstest.UploadServer) {
+	inUpload(t, outgoing.ProtocolTus, 8, func(b *bubble, far *actorstest.UploadServer) {
 		sys := b.node()
-		b.create(sys, outgoing("a", func(s *request.Spec) { s.RateLimit = chunk }), true)
+		b.create(sys, uploadSpec("a", func(s *request.Spec) { s.RateLimit = chunk }), true)
 		settle(4 * time.Second)
-		faster := outgoing("a", func(s *request.Spec) {
-			s.Retries, s.Headers = 3, []remote.Header{{Name: "Authorization", Value: "Bearer renewed"}}
+		faster := uploadSpec("a", func(s *request.Spec) {
+			s.Retries, s.Headers = 3, []place.Header{{Name: "Authorization", Value: "Bearer renewed"}}
 		})
 		_, err := sys.Replace(b.Context(), faster, true)
 		b.code(err, errcode.State)
 		b.command(sys, "a", transfer.Pause{})
-		_, err = sys.Replace(b.Context(), outgoing("a", func(s *request.Spec) { s.Headers = []remote.Header{{Name: "X-Author", Value: "b"}} }), true)
+		_, err = sys.Replace(b.Context(), uploadSpec("a", func(s *request.Spec) { s.Headers = []place.Header{{Name: "X-Author", Value: "b"}} }), true)
 		b.code(err, errcode.IDConflict)
 		if _, err = sys.Replace(b.Context(), faster, true); err != nil {
 			b.Fatal(err)

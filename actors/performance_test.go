@@ -10,7 +10,7 @@ import (
 	"godwit/storage/backend"
 	"godwit/storage/storagetest"
 	"godwit/transfer/link"
-	"godwit/transfer/remote"
+	"godwit/transfer/outgoing"
 	"godwit/transfer/request"
 )
 
@@ -98,10 +98,10 @@ func TestWhatLimitsAnUpload(t *testing.T) {
 		"own rate": {own: chunk, want: "limited by the transfer's rate limit"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			inUpload(t, remote.ProtocolTus, 64, func(b *bubble, far *actorstest.UploadServer) {
+			inUpload(t, outgoing.ProtocolTus, 64, func(b *bubble, far *actorstest.UploadServer) {
 				far.Script = func(actorstest.ServerCall) actorstest.ServerFault { return actorstest.ServerFault{Rate: tc.far} }
 				sys := b.node()
-				b.create(sys, outgoing("a", func(s *request.Spec) { s.RateLimit = tc.own }), true)
+				b.create(sys, uploadSpec("a", func(s *request.Spec) { s.RateLimit = tc.own }), true)
 				settle(10 * time.Second)
 				b.explained(sys, "a", "with the protocol tus", "/s over 1 connection, about ", tc.want)
 			})

@@ -18,7 +18,6 @@ import (
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
 	"godwit/transfer/place"
-	"godwit/transfer/remote"
 	"godwit/transfer/request"
 )
 
@@ -52,7 +51,7 @@ func (cr *creator) findResult(ctx context.Context, t *transfer.State, there back
 	}
 	if !place.SchemeOf(t.Spec.Source).IsStore() {
 		// No server is queried here; callers that need that check use FindResult.
-		t.FindResult(asDestination(there), remote.Response{}, content.Validator{})
+		t.FindResult(asDestination(there), content.Response{}, content.Validator{})
 		return true
 	}
 	c, err := cr.comparer.compare(ctx, &t.Spec, asDestination(there), nil, current.Policy{Adopt: true})

@@ -8,7 +8,7 @@ import (
 	"godwit/actors"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
-	"godwit/transfer/remote"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -19,7 +19,7 @@ func TestFindResult(t *testing.T) {
 	derived := request.DeriveID("source", "destination")
 	stored := func(s *request.Spec) { s.Source = from }
 	header := func(name, value string) func(*request.Spec) {
-		return func(s *request.Spec) { s.Headers = []remote.Header{{Name: name, Value: value}} }
+		return func(s *request.Spec) { s.Headers = []place.Header{{Name: name, Value: value}} }
 	}
 	for name, c := range map[string]struct {
 		id            string

@@ -15,7 +15,7 @@ import (
 	"godwit/storage/backend/s3"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
-	"godwit/transfer/remote"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -238,8 +238,8 @@ func TestShareLittleMemory(t *testing.T) {
 // TestShareNothing runs transfers that must not share content with others.
 func TestShareNothing(t *testing.T) {
 	for name, change := range map[string]func(*request.Spec){
-		"private header": func(s *request.Spec) { s.Headers = []remote.Header{{Name: "Authorization", Value: "Bearer a"}} },
-		"other header":   func(s *request.Spec) { s.Headers = []remote.Header{{Name: "Accept-Language", Value: s.ID}} },
+		"private header": func(s *request.Spec) { s.Headers = []place.Header{{Name: "Authorization", Value: "Bearer a"}} },
+		"other header":   func(s *request.Spec) { s.Headers = []place.Header{{Name: "Accept-Language", Value: s.ID}} },
 		"--no-share":     func(s *request.Spec) { s.NoShare = true },
 		"POST":           func(s *request.Spec) { s.Method = "POST" },
 		"rate limit":     func(s *request.Spec) { s.RateLimit = 1 << 30 },

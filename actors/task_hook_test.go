@@ -17,7 +17,7 @@ import (
 	"godwit/internal/webhook"
 	"godwit/transfer/completion"
 	"godwit/transfer/errcode"
-	"godwit/transfer/remote"
+	"godwit/transfer/place"
 	"godwit/transfer/task"
 )
 
@@ -37,7 +37,7 @@ func TestWebhookForms(t *testing.T) {
 		"JSON on request":   {task.Hook{Format: task.JSON}, nil, []string{webhook.JSONContentType}, 2},
 		"summary":           {task.Hook{Summary: true}, nil, []string{webhook.EventContentType}, 0},
 		"binary":            {task.Hook{Format: task.Binary}, nil, []string{webhook.JSONContentType}, -1},
-		"headers, and time": {task.Hook{Headers: []remote.Header{{Name: "Authorization", Value: "Bearer x"}}, Timeout: time.Minute}, nil, []string{webhook.EventContentType}, 2},
+		"headers, and time": {task.Hook{Headers: []place.Header{{Name: "Authorization", Value: "Bearer x"}}, Timeout: time.Minute}, nil, []string{webhook.EventContentType}, 2},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inNodes(t, 1, 1, func(c *testCluster, r *receiver) {
@@ -173,7 +173,7 @@ func TestTaskChanged(t *testing.T) {
 		c.wantCompletion("g", completion.PhaseFailed)
 		for _, by := range []task.Spec{
 			{Kind: task.Webhook, URL: "https://right.example/"},
-			{Kind: task.Webhook, Hook: task.Hook{Headers: []remote.Header{{Name: "Authorization", Value: "Bearer x"}}}},
+			{Kind: task.Webhook, Hook: task.Hook{Headers: []place.Header{{Name: "Authorization", Value: "Bearer x"}}}},
 		} {
 			if _, err := c.any(2).UpdateTask(c.Context(), "task_g", by); err != nil {
 				c.Fatal(err)

@@ -11,13 +11,13 @@ import (
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 	"godwit/transfer/group"
-	"godwit/transfer/remote"
+	"godwit/transfer/outgoing"
 	"godwit/transfer/request"
 )
 
 // inUploadCluster runs a test in a cluster with an upload server and a source of the given number
 // of chunks.
-func inUploadCluster(t *testing.T, protocol remote.Protocol, chunks, nodes int, test func(c *testCluster, far *actorstest.UploadServer)) {
+func inUploadCluster(t *testing.T, protocol outgoing.Protocol, chunks, nodes int, test func(c *testCluster, far *actorstest.UploadServer)) {
 	t.Helper()
 	inCluster(t, 1, 0, func(c *testCluster) {
 		far := c.farSide(protocol, chunks)
@@ -39,7 +39,7 @@ func (c *testCluster) uploadMany(n int, change ...func(*request.Spec)) []string 
 	var ids []string
 	for i := range n {
 		id := fmt.Sprintf("u%03d", i)
-		c.create(c.any(i), outgoing(id, append(change, putAs(id))...), true)
+		c.create(c.any(i), uploadSpec(id, append(change, putAs(id))...), true)
 		ids = append(ids, id)
 	}
 	return ids
@@ -65,7 +65,7 @@ func (c *testCluster) sentAll(far *actorstest.UploadServer, ids []string) int64 
 
 // TestUploadsOfAKilledNode checks that uploads resume on another node, at the server's offset.
 func TestUploadsOfAKilledNode(t *testing.T) {
-	inUploadCluster(t, remote.ProtocolTus, 8, 3, func(c *testCluster, far *actorstest.UploadServer) {
+	inUploadCluster(t, outgoing.ProtocolTus, 8, 3, func(c *testCluster, far *actorstest.UploadServer) {
 		ids := c.uploadMany(12)
 		settle(4500 * time.Millisecond)
 		mine := c.owners(ids)["n2"]
@@ -91,7 +91,7 @@ func TestUploadsOfAKilledNode(t *testing.T) {
 func TestUploadsOfALostNode(t *testing.T) {
 	inCluster(t, 1, 0, func(c *testCluster) {
 		c.objects = actorstest.NewObjects(s3Limits())
-		far := c.farSide(remote.ProtocolPost, 12)
+		far := c.farSide(outgoing.ProtocolPost, 12)
 		far.Script = func(actorstest.ServerCall) actorstest.ServerFault { return actorstest.ServerFault{Rate: chunk} }
 		for i := range 3 {
 			c.start(fmt.Sprintf("n%d", i+1))
@@ -131,9 +131,9 @@ func TestUploadsOfALostNode(t *testing.T) {
 // TestUploadsDrain drains a node under load. Running chunks finish, so nothing is sent twice.
 func TestUploadsDrain(t *testing.T) {
 	for name, test := range map[string]struct {
-		protocol remote.Protocol
+		protocol outgoing.Protocol
 		change   func(*request.Spec)
-	}{"sessions": {remote.ProtocolTus, func(*request.Spec) {}}, "parts": {remote.ProtocolS3, presigned}} {
+	}{"sessions": {outgoing.ProtocolTus, func(*request.Spec) {}}, "parts": {outgoing.ProtocolS3, presigned}} {
 		t.Run(name, func(t *testing.T) {
 			inUploadCluster(t, test.protocol, 8, 3, func(c *testCluster, far *actorstest.UploadServer) {
 				ids := c.uploadMany(12, test.change)
@@ -158,7 +158,7 @@ func TestUploadsDrain(t *testing.T) {
 func TestPostsDrain(t *testing.T) {
 	for name, chunks := range map[string]int{"short": 4, "long": 20} {
 		t.Run(name, func(t *testing.T) {
-			inUploadCluster(t, remote.ProtocolPost, chunks, 3, func(c *testCluster, far *actorstest.UploadServer) {
+			inUploadCluster(t, outgoing.ProtocolPost, chunks, 3, func(c *testCluster, far *actorstest.UploadServer) {
 				ids := c.uploadMany(12, posting)
 				settle(2500 * time.Millisecond)
 				mine := c.owners(ids)["n1"]
@@ -188,7 +188,7 @@ func TestPostsDrain(t *testing.T) {
 func TestUploadsInAGroup(t *testing.T) {
 	r := &receiver{}
 	inCluster(t, 3, 0, func(c *testCluster) {
-		far := c.farSide(remote.ProtocolTus, 3)
+		far := c.farSide(outgoing.ProtocolTus, 3)
 		far.Script = func(actorstest.ServerCall) actorstest.ServerFault { return actorstest.ServerFault{Rate: chunk} }
 		config := c.config
 		c.config = func(cfg *actors.Config) {

@@ -15,7 +15,8 @@ import (
 	"godwit/storage/storagetest"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
-	"godwit/transfer/remote"
+	"godwit/transfer/outgoing"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -25,14 +26,14 @@ func form(s *request.Spec) {
 	s.Outgoing.IdempotencyKey = "k"
 	s.Outgoing.Form = request.Form{Subtype: "form-data", Parts: []request.FormPart{
 		{Name: "title", Text: "A title"},
-		{Name: "file", FileName: "a.bin", Source: sourceAt, Headers: []remote.Header{{Name: "Content-Type", Value: "application/x-test"}}},
+		{Name: "file", FileName: "a.bin", Source: sourceAt, Headers: []place.Header{{Name: "Content-Type", Value: "application/x-test"}}},
 		{Name: "end", Text: "over"},
 	}}
 }
 
 // TestUploadCreate checks that an impossible upload is rejected at creation.
 func TestUploadCreate(t *testing.T) {
-	inUpload(t, remote.ProtocolPut, 2, func(b *bubble, _ *actorstest.UploadServer) {
+	inUpload(t, outgoing.ProtocolPut, 2, func(b *bubble, _ *actorstest.UploadServer) {
 		b.hook = func(c storagetest.Call) storagetest.Fault {
 			if c.Name == "/sources/folder" {
 				return storagetest.Fault{Kind: storage.ErrInvalid}
@@ -62,13 +63,13 @@ func TestUploadCreate(t *testing.T) {
 				s.Outgoing.Presigned.PartURLs = []string{"https://far.example/1"}
 			}, errcode.Presigned, "upload.presigned"},
 		} {
-			_, _, err := sys.Create(b.Context(), outgoing("a", test.change), true)
+			_, _, err := sys.Create(b.Context(), uploadSpec("a", test.change), true)
 			var e *errcode.Error
 			if !errors.As(err, &e) || e.Code != test.code || e.Field != test.field {
 				b.Errorf("%s: %v, field %q", name, err, e.Field)
 			}
 		}
-		_, _, err := sys.Create(b.Context(), outgoing("a", func(s *request.Spec) { s.Size = size }), false)
+		_, _, err := sys.Create(b.Context(), uploadSpec("a", func(s *request.Spec) { s.Size = size }), false)
 		if err != nil {
 			b.Error(err)
 		}
@@ -80,17 +81,17 @@ func TestUploadCreate(t *testing.T) {
 func TestUploadCreatedTwice(t *testing.T) {
 	for name, change := range map[string]func(*request.Spec){"source": func(*request.Spec) {}, "form": form} {
 		t.Run(name, func(t *testing.T) {
-			inUpload(t, remote.ProtocolPost, 2, func(b *bubble, _ *actorstest.UploadServer) {
+			inUpload(t, outgoing.ProtocolPost, 2, func(b *bubble, _ *actorstest.UploadServer) {
 				sys := b.node()
-				first := b.create(sys, outgoing("a", change), false)
+				first := b.create(sys, uploadSpec("a", change), false)
 				b.objects.Unpublish("/sources/a")
-				again, created, err := sys.Create(b.Context(), outgoing("a", change), false)
+				again, created, err := sys.Create(b.Context(), uploadSpec("a", change), false)
 				if err != nil || created || again.State.Spec.Outgoing.Form.Boundary != first.State.Spec.Outgoing.Form.Boundary {
 					b.Errorf("created %v, %v", created, err)
 				}
-				_, _, err = sys.Create(b.Context(), outgoing("a", change, func(s *request.Spec) { s.RateLimit = 5000 }), false)
+				_, _, err = sys.Create(b.Context(), uploadSpec("a", change, func(s *request.Spec) { s.RateLimit = 5000 }), false)
 				b.code(err, errcode.IDConflict)
-				_, _, err = sys.Create(b.Context(), outgoing("b", change), false)
+				_, _, err = sys.Create(b.Context(), uploadSpec("b", change), false)
 				b.code(err, errcode.SourceMissing)
 			})
 		})
@@ -100,7 +101,7 @@ func TestUploadCreatedTwice(t *testing.T) {
 // TestFormIsTheSameEachTime checks that a form is identical, byte for byte, after lost responses
 // and a death of the node.
 func TestFormIsTheSameEachTime(t *testing.T) {
-	inUpload(t, remote.ProtocolPost, 2, func(b *bubble, far *actorstest.UploadServer) {
+	inUpload(t, outgoing.ProtocolPost, 2, func(b *bubble, far *actorstest.UploadServer) {
 		var sizes []int64
 		far.Script = func(c actorstest.ServerCall) actorstest.ServerFault {
 			if c.Op == actorstest.OpSend {
@@ -110,7 +111,7 @@ func TestFormIsTheSameEachTime(t *testing.T) {
 		}
 		sys := b.node()
 		// Without an idempotency key, the server records each repetition.
-		spec := outgoing("a", form, func(s *request.Spec) { s.Outgoing.IdempotencyKey, s.Outgoing.RepeatUnsafe = "", true })
+		spec := uploadSpec("a", form, func(s *request.Spec) { s.Outgoing.IdempotencyKey, s.Outgoing.RepeatUnsafe = "", true })
 		b.create(sys, spec, true)
 		settle(time.Second)
 		sys.Abandon()
@@ -135,7 +136,7 @@ func TestFormIsTheSameEachTime(t *testing.T) {
 // TestSpool checks that spooled content is kept until it has been sent.
 func TestSpool(t *testing.T) {
 	for _, size := range []int{0, 1, partSize, 5*partSize + 3} {
-		inUpload(t, remote.ProtocolPut, 2, func(b *bubble, far *actorstest.UploadServer) {
+		inUpload(t, outgoing.ProtocolPut, 2, func(b *bubble, far *actorstest.UploadServer) {
 			b.config = withRetention(b.config)
 			sys := b.node()
 			content := bytes.Repeat([]byte("x"), size)
@@ -144,8 +145,8 @@ func TestSpool(t *testing.T) {
 				b.Fatalf("%s, %d bytes, %v", url, n, err)
 			}
 			name := strings.TrimPrefix(url, "file://")
-			b.create(sys, outgoing("a", func(s *request.Spec) { s.Source, s.Outgoing.Spooled = url, true }), true)
-			b.create(sys, outgoing("b", putAs("b")), true)
+			b.create(sys, uploadSpec("a", func(s *request.Spec) { s.Source, s.Outgoing.Spooled = url, true }), true)
+			b.create(sys, uploadSpec("b", putAs("b")), true)
 			if snap := b.await(sys, "a"); snap.State.Phase != transfer.PhaseCompleted || !bytes.Equal(far.Arrived(farURL)[0], content) {
 				b.Errorf("%d bytes: %s, %v", size, snap.State.Phase, snap.State.Err)
 			}
@@ -164,14 +165,14 @@ func TestSpool(t *testing.T) {
 // TestSpoolKeepsWhatHasFailed checks that the spooled content of a failed transfer is kept for a
 // retry until the transfer is deleted.
 func TestSpoolKeepsWhatHasFailed(t *testing.T) {
-	inUpload(t, remote.ProtocolPut, 1, func(b *bubble, _ *actorstest.UploadServer) {
+	inUpload(t, outgoing.ProtocolPut, 1, func(b *bubble, _ *actorstest.UploadServer) {
 		b.config = withRetention(b.config)
 		sys := b.node()
 		url, _, err := sys.Spool(b.Context(), strings.NewReader("content"))
 		if err != nil {
 			b.Fatal(err)
 		}
-		b.create(sys, outgoing("a", func(s *request.Spec) {
+		b.create(sys, uploadSpec("a", func(s *request.Spec) {
 			s.Source, s.Outgoing.Spooled, s.SHA256 = url, true, strings.Repeat("0", 64)
 		}), true)
 		b.await(sys, "a")
@@ -198,7 +199,7 @@ func withRetention(config func(*actors.Config)) func(*actors.Config) {
 
 // TestSpoolFails checks that a failed spool leaves nothing behind.
 func TestSpoolFails(t *testing.T) {
-	inUpload(t, remote.ProtocolPut, 2, func(b *bubble, _ *actorstest.UploadServer) {
+	inUpload(t, outgoing.ProtocolPut, 2, func(b *bubble, _ *actorstest.UploadServer) {
 		broken := io.MultiReader(strings.NewReader("begun"), iotest.ErrReader(errors.New("the client has gone")))
 		sys := b.node()
 		_, _, err := sys.Spool(b.Context(), broken)
@@ -222,7 +223,7 @@ func TestSpoolFails(t *testing.T) {
 // TestSpooledSourceIsRemoved checks that a spooled source is removed before its record, despite a
 // store outage and a death of the node.
 func TestSpooledSourceIsRemoved(t *testing.T) {
-	inUpload(t, remote.ProtocolPut, 2, func(b *bubble, _ *actorstest.UploadServer) {
+	inUpload(t, outgoing.ProtocolPut, 2, func(b *bubble, _ *actorstest.UploadServer) {
 		away := true
 		b.hook = func(c storagetest.Call) storagetest.Fault {
 			if away && c.Op == storagetest.OpRemove {
@@ -235,7 +236,7 @@ func TestSpooledSourceIsRemoved(t *testing.T) {
 		if err != nil {
 			b.Fatal(err)
 		}
-		b.create(sys, outgoing("a", func(s *request.Spec) { s.Source, s.Outgoing.Spooled = url, true }), true)
+		b.create(sys, uploadSpec("a", func(s *request.Spec) { s.Source, s.Outgoing.Spooled = url, true }), true)
 		b.await(sys, "a")
 		go func() { _, _ = sys.Command(b.Context(), "a", transfer.Purge{}, "") }()
 		settle(time.Minute)

@@ -14,7 +14,7 @@ import (
 	"godwit/storage/storagetest"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
-	"godwit/transfer/remote"
+	"godwit/transfer/outgoing"
 	"godwit/transfer/request"
 )
 
@@ -30,7 +30,7 @@ func TestUploadWithStoreFaults(t *testing.T) {
 				t.Parallel()
 				for k, more := 1, true; more && !t.Failed(); k++ {
 					inUpload(t, test.protocol, 3, func(b *bubble, far *actorstest.UploadServer) {
-						more = b.uploadWithFault(far, outgoing("a", test.change), k, fault)
+						more = b.uploadWithFault(far, uploadSpec("a", test.change), k, fault)
 					})
 				}
 			})
@@ -75,7 +75,7 @@ func TestUploadKill(t *testing.T) {
 				t.Parallel()
 				for k, more := 1, true; more && !t.Failed(); k++ {
 					inUpload(t, test.protocol, 3, func(b *bubble, far *actorstest.UploadServer) {
-						more = b.killUpload(far, outgoing("a", test.change), where, k)
+						more = b.killUpload(far, uploadSpec("a", test.change), where, k)
 					})
 				}
 			})
@@ -173,7 +173,7 @@ func (b *bubble) checkInterruptedUpload(sys *actors.System, far *actorstest.Uplo
 		b.Errorf("kill at %d: the content was sent twice", k)
 	}
 	protocol := snap.State.Session.Protocol
-	if protocol != remote.ProtocolPut && len(arrived) != 1 {
+	if protocol != outgoing.ProtocolPut && len(arrived) != 1 {
 		b.Errorf("kill at %d: arrived %d times", k, len(arrived))
 	}
 	if twice := far.Read() - int64(len(want)); protocol.Resumes() && twice > most {
@@ -207,7 +207,7 @@ func TestUploadFaults(t *testing.T) {
 							most *= 3
 						}
 						sys := b.node()
-						spec := outgoing("a", test.change)
+						spec := uploadSpec("a", test.change)
 						b.create(sys, spec, true)
 						b.checkInterruptedUpload(sys, far, &spec, k, most)
 						more = len(far.Calls()) >= k
@@ -221,24 +221,24 @@ func TestUploadFaults(t *testing.T) {
 // TestCutsAreProgress cuts every request off halfway. The received bytes are kept, so no retries
 // are used up.
 func TestCutsAreProgress(t *testing.T) {
-	inUpload(t, remote.ProtocolTus, 8, func(b *bubble, far *actorstest.UploadServer) {
+	inUpload(t, outgoing.ProtocolTus, 8, func(b *bubble, far *actorstest.UploadServer) {
 		far.Script = func(c actorstest.ServerCall) actorstest.ServerFault {
 			return actorstest.ServerFault{Cut: min(chunk/2, c.Size)}
 		}
 		sys := b.node()
-		b.create(sys, outgoing("a", func(s *request.Spec) { s.Retries = 1 }), true)
+		b.create(sys, uploadSpec("a", func(s *request.Spec) { s.Retries = 1 }), true)
 		b.sent(sys, far, "a")
 	})
 }
 
 // TestPostOnce loses the response to a non-repeatable request, and lets the user decide.
 func TestPostOnce(t *testing.T) {
-	inUpload(t, remote.ProtocolPost, 2, func(b *bubble, far *actorstest.UploadServer) {
+	inUpload(t, outgoing.ProtocolPost, 2, func(b *bubble, far *actorstest.UploadServer) {
 		far.Script = func(c actorstest.ServerCall) actorstest.ServerFault {
 			return actorstest.ServerFault{LostReply: c.Op == actorstest.OpSend, Rate: chunk}
 		}
 		sys := b.node()
-		b.create(sys, outgoing("a", posting), true)
+		b.create(sys, uploadSpec("a", posting), true)
 		settle(time.Second)
 		_, err := sys.Command(context.Background(), "a", transfer.Pause{}, "")
 		b.code(err, errcode.State)

@@ -16,14 +16,14 @@ import (
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 	"godwit/transfer/group"
-	"godwit/transfer/remote"
+	"godwit/transfer/outgoing"
 	"godwit/transfer/request"
 )
 
 // TestUploadPriorities checks that urgent uploads run first, and that two uploads may have the same
 // URL.
 func TestUploadPriorities(t *testing.T) {
-	inUpload(t, remote.ProtocolPut, 2, func(b *bubble, far *actorstest.UploadServer) {
+	inUpload(t, outgoing.ProtocolPut, 2, func(b *bubble, far *actorstest.UploadServer) {
 		config := b.config
 		b.config = func(c *actors.Config) {
 			config(c)
@@ -38,7 +38,7 @@ func TestUploadPriorities(t *testing.T) {
 		}
 		sys := b.node()
 		for _, id := range []string{"first", "low", "second", "high"} {
-			b.create(sys, outgoing(id, putAs(id), func(s *request.Spec) {
+			b.create(sys, uploadSpec(id, putAs(id), func(s *request.Spec) {
 				s.Priority = map[string]request.Priority{"low": request.PriorityLow, "high": request.PriorityHigh}[id]
 				if s.Priority == "" {
 					s.Priority = request.PriorityDefault
@@ -46,7 +46,7 @@ func TestUploadPriorities(t *testing.T) {
 			}), true)
 			settle(time.Millisecond)
 		}
-		b.create(sys, outgoing("same", putAs("low"), func(s *request.Spec) { s.Priority = request.PriorityLow }), true)
+		b.create(sys, uploadSpec("same", putAs("low"), func(s *request.Spec) { s.Priority = request.PriorityLow }), true)
 		b.await(sys, "same")
 		if got := strings.Join(order, " "); got != "first high second low low" {
 			b.Errorf("sent in the order %s", got)
@@ -57,7 +57,7 @@ func TestUploadPriorities(t *testing.T) {
 // TestUploadResolver checks that a rejected upload requests a new URL, and resumes there with its
 // existing session.
 func TestUploadResolver(t *testing.T) {
-	inUpload(t, remote.ProtocolRange, 4, func(b *bubble, far *actorstest.UploadServer) {
+	inUpload(t, outgoing.ProtocolRange, 4, func(b *bubble, far *actorstest.UploadServer) {
 		fresh := "https://far.example/fresh?token=SECRET2"
 		resolver := &fakeResolver{answer: func(int) (webhook.Resolution, error) { return webhook.Resolution{Found: true, URL: &fresh}, nil }}
 		config := b.config
@@ -72,7 +72,7 @@ func TestUploadResolver(t *testing.T) {
 			return actorstest.ServerFault{}
 		}
 		sys := b.node()
-		b.create(sys, outgoing("a", func(s *request.Spec) {
+		b.create(sys, uploadSpec("a", func(s *request.Spec) {
 			s.Recoverable = []int{403}
 			s.Resolver = request.Webhook{URL: "https://resolver.example/", Secret: "whsec_c2VjcmV0IHNlY3JldCBzZWNyZXQgc2VjcmV0"}
 		}), true)
@@ -90,7 +90,7 @@ func TestUploadResolver(t *testing.T) {
 // TestUploadRetryAfter checks that all uploads and downloads avoid a host for as long as it
 // requests.
 func TestUploadRetryAfter(t *testing.T) {
-	inUpload(t, remote.ProtocolPut, 1, func(b *bubble, far *actorstest.UploadServer) {
+	inUpload(t, outgoing.ProtocolPut, 1, func(b *bubble, far *actorstest.UploadServer) {
 		began, early := time.Now(), 0
 		far.Script = func(c actorstest.ServerCall) actorstest.ServerFault {
 			if c.Index == 2 {
@@ -104,9 +104,9 @@ func TestUploadRetryAfter(t *testing.T) {
 			return actorstest.ServerFault{}
 		}
 		sys := b.node()
-		b.create(sys, outgoing("a"), true)
+		b.create(sys, uploadSpec("a"), true)
 		settle(time.Second)
-		b.create(sys, outgoing("b", putAs("b")), true)
+		b.create(sys, uploadSpec("b", putAs("b")), true)
 		b.await(sys, "a")
 		b.await(sys, "b")
 		if early > 0 || time.Since(began) > 95*time.Second {
@@ -119,17 +119,17 @@ func TestUploadRetryAfter(t *testing.T) {
 // request must still finish, whereas a resumable upload is queued again.
 func TestTurnDoesNotCutAPost(t *testing.T) {
 	for name, test := range map[string]struct {
-		protocol remote.Protocol
+		protocol outgoing.Protocol
 		change   func(*request.Spec)
 		during   transfer.Phase
 	}{
-		"post":    {remote.ProtocolPost, posting, transfer.PhaseRunning},
-		"session": {remote.ProtocolTus, func(*request.Spec) {}, transfer.PhaseQueued},
+		"post":    {outgoing.ProtocolPost, posting, transfer.PhaseRunning},
+		"session": {outgoing.ProtocolTus, func(*request.Spec) {}, transfer.PhaseQueued},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inUploadCluster(t, test.protocol, 6, 1, func(c *testCluster, far *actorstest.UploadServer) {
 				c.group(group.Spec{Name: "q", Behavior: group.Serialized})
-				c.create(c.any(0), outgoing("a", test.change, putAs("a"), ofGroup("q")), true)
+				c.create(c.any(0), uploadSpec("a", test.change, putAs("a"), ofGroup("q")), true)
 				settle(2500 * time.Millisecond)
 				paused, going := true, false
 				c.change("q", group.Change{Paused: &paused})
@@ -150,7 +150,7 @@ func TestTurnDoesNotCutAPost(t *testing.T) {
 // TestStopBeforeThePost stops the node while it records that a POST request is about to be sent.
 // The request was not sent yet, so the next process must send it.
 func TestStopBeforeThePost(t *testing.T) {
-	inUpload(t, remote.ProtocolPost, 2, func(b *bubble, far *actorstest.UploadServer) {
+	inUpload(t, outgoing.ProtocolPost, 2, func(b *bubble, far *actorstest.UploadServer) {
 		var probed atomic.Bool
 		far.Script = func(c actorstest.ServerCall) actorstest.ServerFault {
 			probed.Store(true)
@@ -163,7 +163,7 @@ func TestStopBeforeThePost(t *testing.T) {
 			return storagetest.Fault{}
 		}
 		sys := b.node()
-		b.create(sys, outgoing("a", posting), true)
+		b.create(sys, uploadSpec("a", posting), true)
 		settle(500 * time.Millisecond)
 		if err := sys.Stop(b.Context()); err != nil {
 			b.Fatal(err)
@@ -178,7 +178,7 @@ func TestStopBeforeThePost(t *testing.T) {
 
 // TestStopWhileProbing checks that a stop during the probe creates no unrecorded session.
 func TestStopWhileProbing(t *testing.T) {
-	inUpload(t, remote.ProtocolTus, 2, func(b *bubble, far *actorstest.UploadServer) {
+	inUpload(t, outgoing.ProtocolTus, 2, func(b *bubble, far *actorstest.UploadServer) {
 		config := b.config
 		b.config = func(c *actors.Config) {
 			config(c)
@@ -191,7 +191,7 @@ func TestStopWhileProbing(t *testing.T) {
 			return actorstest.ServerFault{}
 		}
 		sys := b.node()
-		b.create(sys, outgoing("a"), true)
+		b.create(sys, uploadSpec("a"), true)
 		settle(500 * time.Millisecond)
 		if err := sys.Stop(b.Context()); err != nil {
 			b.Fatal(err)
@@ -206,10 +206,10 @@ func TestStopWhileProbing(t *testing.T) {
 
 // TestUploadWithoutASender checks that an upload fails on a node that cannot send uploads.
 func TestUploadWithoutASender(t *testing.T) {
-	inUpload(t, remote.ProtocolPut, 1, func(b *bubble, _ *actorstest.UploadServer) {
+	inUpload(t, outgoing.ProtocolPut, 1, func(b *bubble, _ *actorstest.UploadServer) {
 		b.config = nil
 		sys := b.node()
-		b.create(sys, outgoing("a"), true)
+		b.create(sys, uploadSpec("a"), true)
 		b.code(b.await(sys, "a").State.Err, errcode.UploadProtocol)
 	})
 }
@@ -229,7 +229,7 @@ func (c *connecting) Send(ctx context.Context, u *upload.Upload, from int64, p u
 // TestUploadConnections checks that the protocol chooses the number of connections unless the user
 // sets it. Some protocols lose the bytes in flight when a node dies.
 func TestUploadConnections(t *testing.T) {
-	inUpload(t, remote.ProtocolPut, 1, func(b *bubble, far *actorstest.UploadServer) {
+	inUpload(t, outgoing.ProtocolPut, 1, func(b *bubble, far *actorstest.UploadServer) {
 		noting := &connecting{UploadServer: far}
 		b.config = func(c *actors.Config) {
 			actorstest.UseUploads(c.Backends, noting)
@@ -238,7 +238,7 @@ func TestUploadConnections(t *testing.T) {
 		sys := b.node()
 		for _, n := range []int{0, 1, 5} {
 			id := fmt.Sprint("of-", n)
-			b.create(sys, outgoing(id, func(s *request.Spec) { s.Connections = n }), true)
+			b.create(sys, uploadSpec(id, func(s *request.Spec) { s.Connections = n }), true)
 			b.await(sys, id)
 			if noting.asked.Load() != int64(n) || noting.room.Load() != 7 {
 				b.Errorf("%d connections, %d at most, for %d", noting.asked.Load(), noting.room.Load(), n)
@@ -250,7 +250,7 @@ func TestUploadConnections(t *testing.T) {
 // TestUploadSharesAHost checks that an upload uses no more than its share of the connections to a
 // host.
 func TestUploadSharesAHost(t *testing.T) {
-	inUpload(t, remote.ProtocolPut, 1, func(b *bubble, far *actorstest.UploadServer) {
+	inUpload(t, outgoing.ProtocolPut, 1, func(b *bubble, far *actorstest.UploadServer) {
 		config := b.config
 		b.config = func(c *actors.Config) {
 			config(c)
@@ -259,7 +259,7 @@ func TestUploadSharesAHost(t *testing.T) {
 		far.Script = func(actorstest.ServerCall) actorstest.ServerFault { return actorstest.ServerFault{Rate: chunk} }
 		sys := b.node()
 		for _, id := range []string{"a", "b", "c", "d"} {
-			b.create(sys, outgoing(id, putAs(id)), true)
+			b.create(sys, uploadSpec(id, putAs(id)), true)
 		}
 		settle(500 * time.Millisecond)
 		if n := far.Count(actorstest.OpSend); n != 2 {

@@ -16,7 +16,7 @@ import (
 	"godwit/transfer"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
-	"godwit/transfer/remote"
+	"godwit/transfer/outgoing"
 	"godwit/transfer/request"
 )
 
@@ -28,7 +28,7 @@ const (
 
 // inUpload runs a test in virtual time, with an upload server and a source of the given number of
 // chunks.
-func inUpload(t *testing.T, protocol remote.Protocol, chunks int, test func(b *bubble, far *actorstest.UploadServer)) {
+func inUpload(t *testing.T, protocol outgoing.Protocol, chunks int, test func(b *bubble, far *actorstest.UploadServer)) {
 	t.Helper()
 	inBubble(t, 1, func(b *bubble) {
 		far := b.farSide(protocol, chunks)
@@ -36,7 +36,7 @@ func inUpload(t *testing.T, protocol remote.Protocol, chunks int, test func(b *b
 	})
 }
 
-func (b *bubble) farSide(protocol remote.Protocol, chunks int) *actorstest.UploadServer {
+func (b *bubble) farSide(protocol outgoing.Protocol, chunks int) *actorstest.UploadServer {
 	far := actorstest.NewUploadServer(protocol, chunk)
 	b.config = func(c *actors.Config) {
 		actorstest.UseUploads(c.Backends, far)
@@ -56,12 +56,12 @@ func contentOf(chunks int) []byte {
 	return out
 }
 
-// outgoing is an upload of the source, as request.Normalize would leave it.
-func outgoing(id string, change ...func(*request.Spec)) request.Spec {
+// uploadSpec is an upload of the source, as request.Normalize would leave it.
+func uploadSpec(id string, change ...func(*request.Spec)) request.Spec {
 	s := request.Spec{
 		ID: id, Direction: request.Upload, Source: sourceAt, Destination: farURL, Method: "PUT",
 		Size: content.UnknownSize, Retries: 5, IfExists: request.IfExistsFail, Priority: request.PriorityDefault,
-		Cost: request.CostDefault, Outgoing: request.Outgoing{Protocol: remote.ProtocolAuto},
+		Cost: request.CostDefault, Outgoing: request.Outgoing{Protocol: outgoing.ProtocolAuto},
 	}
 	for _, c := range change {
 		c(&s)
@@ -74,7 +74,7 @@ func posting(s *request.Spec) { s.Method = "POST" }
 // presigned configures parts of one chunk each, with presigned URLs.
 func presigned(s *request.Spec) {
 	s.PartSize = chunk
-	s.Outgoing.Protocol = remote.ProtocolS3
+	s.Outgoing.Protocol = outgoing.ProtocolS3
 	s.Outgoing.Presigned = request.Presigned{CompleteURL: "https://far.example/complete?sig=SECRET", AbortURL: "https://far.example/abort?sig=SECRET"}
 }
 
@@ -104,16 +104,16 @@ func (b *bubble) arrived(far *actorstest.UploadServer, snap *record.Snapshot) {
 
 // everyProtocol has each kind of upload, with the protocol of its server.
 var everyProtocol = map[string]struct {
-	protocol remote.Protocol
+	protocol outgoing.Protocol
 	change   func(*request.Spec)
 }{
-	"put":       {remote.ProtocolPut, func(*request.Spec) {}},
-	"post":      {remote.ProtocolPost, posting},
-	"post, key": {remote.ProtocolPost, func(s *request.Spec) { posting(s); s.Outgoing.IdempotencyKey = "k" }},
-	"session":   {remote.ProtocolTus, func(*request.Spec) {}},
-	"digest":    {remote.ProtocolTus, func(s *request.Spec) { s.WantSHA256 = true }},
-	"range":     {remote.ProtocolRange, func(s *request.Spec) { s.Outgoing.Protocol = remote.ProtocolRange }},
-	"s3, parts": {remote.ProtocolS3, presigned},
+	"put":       {outgoing.ProtocolPut, func(*request.Spec) {}},
+	"post":      {outgoing.ProtocolPost, posting},
+	"post, key": {outgoing.ProtocolPost, func(s *request.Spec) { posting(s); s.Outgoing.IdempotencyKey = "k" }},
+	"session":   {outgoing.ProtocolTus, func(*request.Spec) {}},
+	"digest":    {outgoing.ProtocolTus, func(s *request.Spec) { s.WantSHA256 = true }},
+	"range":     {outgoing.ProtocolRange, func(s *request.Spec) { s.Outgoing.Protocol = outgoing.ProtocolRange }},
+	"s3, parts": {outgoing.ProtocolS3, presigned},
 }
 
 func TestUpload(t *testing.T) {
@@ -122,7 +122,7 @@ func TestUpload(t *testing.T) {
 			inUpload(t, test.protocol, 4, func(b *bubble, far *actorstest.UploadServer) {
 				sys := b.node()
 				began := time.Now()
-				b.create(sys, outgoing("a", test.change), true)
+				b.create(sys, uploadSpec("a", test.change), true)
 				snap := b.sent(sys, far, "a")
 				if snap.State.OnWire != far.Read() || b.meter.count("sent") != int(far.Read()) || snap.InFlight != 0 {
 					b.Errorf("%d on the wire, %d counted, %d came", snap.State.OnWire, b.meter.count("sent"), far.Read())
@@ -148,10 +148,10 @@ func TestUpload(t *testing.T) {
 
 // TestUploadRateLimit checks the user's rate limit, and changes the limit during the upload.
 func TestUploadRateLimit(t *testing.T) {
-	inUpload(t, remote.ProtocolTus, 8, func(b *bubble, far *actorstest.UploadServer) {
+	inUpload(t, outgoing.ProtocolTus, 8, func(b *bubble, far *actorstest.UploadServer) {
 		sys := b.node()
 		began := time.Now()
-		b.create(sys, outgoing("a", func(s *request.Spec) { s.RateLimit = chunk }), true)
+		b.create(sys, uploadSpec("a", func(s *request.Spec) { s.RateLimit = chunk }), true)
 		settle(2 * time.Second)
 		rate := int64(2 * chunk)
 		b.command(sys, "a", transfer.Update{RateLimit: &rate})
@@ -178,18 +178,18 @@ func (b *bubble) answer(sys *actors.System, id string, offset int64, want string
 // TestAnswerIsAwaited opens the server's response while the upload runs, and after failures with
 // and without a response.
 func TestAnswerIsAwaited(t *testing.T) {
-	inUpload(t, remote.ProtocolPut, 2, func(b *bubble, far *actorstest.UploadServer) {
+	inUpload(t, outgoing.ProtocolPut, 2, func(b *bubble, far *actorstest.UploadServer) {
 		far.Script = func(c actorstest.ServerCall) actorstest.ServerFault { return actorstest.ServerFault{Rate: chunk} }
 		sys := b.node()
-		b.create(sys, outgoing("a"), true)
+		b.create(sys, uploadSpec("a"), true)
 		settle(time.Second)
 		b.answer(sys, "a", 0, "taken")
 		far.Script = func(actorstest.ServerCall) actorstest.ServerFault {
 			return actorstest.ServerFault{Err: &errcode.Error{Code: errcode.Status, Status: 403, Message: "no"}}
 		}
-		b.create(sys, outgoing("b"), true)
+		b.create(sys, uploadSpec("b"), true)
 		b.answer(sys, "b", 0, "no")
-		b.create(sys, outgoing("c"), false)
+		b.create(sys, uploadSpec("c"), false)
 		b.command(sys, "c", transfer.Cancel{})
 		_, err := sys.Read(b.Context(), "c", watch.ReadOptions{PausedTimeout: watch.NoTimeout})
 		b.code(err, errcode.NoResult)
@@ -198,10 +198,10 @@ func TestAnswerIsAwaited(t *testing.T) {
 
 // TestUploadPause checks that an upload stops within a chunk and resumes at the server's offset.
 func TestUploadPause(t *testing.T) {
-	inUpload(t, remote.ProtocolTus, 6, func(b *bubble, far *actorstest.UploadServer) {
+	inUpload(t, outgoing.ProtocolTus, 6, func(b *bubble, far *actorstest.UploadServer) {
 		far.Script = func(actorstest.ServerCall) actorstest.ServerFault { return actorstest.ServerFault{Rate: chunk} }
 		sys := b.node()
-		b.create(sys, outgoing("a"), true)
+		b.create(sys, uploadSpec("a"), true)
 		settle(2500 * time.Millisecond)
 		if snap := b.want(sys, "a", transfer.PhaseRunning); snap.InFlight == 0 || snap.State.Done() != 2*chunk {
 			b.Errorf("%d in flight, %d done", snap.InFlight, snap.State.Done())
@@ -222,7 +222,7 @@ func TestUploadPause(t *testing.T) {
 
 // TestUploadCancel deletes the upload on the server, even if that fails several times.
 func TestUploadCancel(t *testing.T) {
-	inUpload(t, remote.ProtocolTus, 6, func(b *bubble, far *actorstest.UploadServer) {
+	inUpload(t, outgoing.ProtocolTus, 6, func(b *bubble, far *actorstest.UploadServer) {
 		discards := 0
 		far.Script = func(c actorstest.ServerCall) actorstest.ServerFault {
 			if c.Op == actorstest.OpDiscard {
@@ -233,7 +233,7 @@ func TestUploadCancel(t *testing.T) {
 			return actorstest.ServerFault{Rate: chunk}
 		}
 		sys := b.node()
-		b.create(sys, outgoing("a"), true)
+		b.create(sys, uploadSpec("a"), true)
 		settle(2500 * time.Millisecond)
 		b.command(sys, "a", transfer.Cancel{})
 		settle(time.Minute)
@@ -254,7 +254,7 @@ func TestUploadCancel(t *testing.T) {
 func TestUploadRetried(t *testing.T) {
 	for name, purged := range map[string]bool{"retried": false, "deleted": true} {
 		t.Run(name, func(t *testing.T) {
-			inUpload(t, remote.ProtocolTus, 6, func(b *bubble, far *actorstest.UploadServer) {
+			inUpload(t, outgoing.ProtocolTus, 6, func(b *bubble, far *actorstest.UploadServer) {
 				refuse := true
 				far.Script = func(c actorstest.ServerCall) actorstest.ServerFault {
 					if c.From == 3*chunk && refuse {
@@ -264,7 +264,7 @@ func TestUploadRetried(t *testing.T) {
 					return actorstest.ServerFault{}
 				}
 				sys := b.node()
-				b.create(sys, outgoing("a"), true)
+				b.create(sys, uploadSpec("a"), true)
 				snap := b.await(sys, "a")
 				if snap.State.Phase != transfer.PhaseFailed || snap.State.Session.Offset != 3*chunk || len(far.Sessions()) != 1 {
 					b.Fatalf("%s at %d, sessions %v", snap.State.Phase, snap.State.Session.Offset, far.Sessions())
@@ -296,9 +296,9 @@ func TestUploadOfWhatChanged(t *testing.T) {
 		"gone":          func(b *bubble) { b.objects.Unpublish("/sources/a") },
 	} {
 		t.Run(name, func(t *testing.T) {
-			inUpload(t, remote.ProtocolTus, 6, func(b *bubble, far *actorstest.UploadServer) {
+			inUpload(t, outgoing.ProtocolTus, 6, func(b *bubble, far *actorstest.UploadServer) {
 				sys := b.node()
-				b.create(sys, outgoing("a"), false)
+				b.create(sys, uploadSpec("a"), false)
 				change(b)
 				b.command(sys, "a", transfer.Start{})
 				snap := b.await(sys, "a")

@@ -18,7 +18,7 @@ import (
 	"godwit/storage/storagetest"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
-	"godwit/transfer/remote"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -148,7 +148,7 @@ func (r *fakeResolver) asked() (ids, bodies []string) {
 func TestResolver(t *testing.T) {
 	inBubble(t, 4, func(b *bubble) {
 		fresh, stale, bad := "https://origin.example/a?token=SECRET", "https://origin.example/stale", "ftp://nowhere/"
-		headers := []remote.Header{{Name: "x-key", Value: "1"}}
+		headers := []place.Header{{Name: "x-key", Value: "1"}}
 		resolver := &fakeResolver{answer: func(n int) (webhook.Resolution, error) {
 			switch n {
 			case 1:

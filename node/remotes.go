@@ -13,7 +13,7 @@ import (
 	"godwit/storage"
 	s3backend "godwit/storage/backend/s3"
 	"godwit/transfer/namespace"
-	"godwit/transfer/remote"
+	"godwit/transfer/place"
 )
 
 // s3Config returns the settings of the S3 driver. A service treats the S3 endpoints that callers
@@ -23,7 +23,7 @@ func (n *Node) s3Config(ns string, reach network.Config, objects *s3backend.Obje
 	return s3backend.DriverConfig{
 		Store: objects, Remotes: n.remotes.In(ns), Personal: n.role.foreground, NoIdentity: ns != namespace.Default,
 		Dial: func(ctx context.Context, address string) (net.Conn, error) {
-			return transport.Dial(ctx, remote.Network{}, address)
+			return transport.Dial(ctx, place.Network{}, address)
 		},
 	}
 }

@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"godwit/transfer/errcode"
+	"godwit/transfer/outgoing"
 	"godwit/transfer/parts"
 	"godwit/transfer/place"
-	"godwit/transfer/remote"
 )
 
 const (
@@ -399,7 +399,7 @@ func (m *machine) keepsBytes(err *errcode.Error) bool {
 	case errcode.UploadProtocol:
 		// Drop the session, unless it is a presigned upload. A retry would trust the server's
 		// report on the session, which might wrongly claim that the upload is complete.
-		return m.Session.Protocol == remote.ProtocolS3
+		return m.Session.Protocol == outgoing.ProtocolS3
 	}
 	return m.canContinue()
 }
@@ -408,7 +408,7 @@ func (m *machine) keepsBytes(err *errcode.Error) bool {
 func (m *machine) canContinue() bool {
 	if m.uploads() {
 		// Always keep a presigned upload: the user started it, so godwit cannot start it again.
-		return m.Session.Protocol == remote.ProtocolS3 || m.Session.Exposed || m.Session.Protocol.Resumes() && m.Session.Bytes() > 0
+		return m.Session.Protocol == outgoing.ProtocolS3 || m.Session.Exposed || m.Session.Protocol.Resumes() && m.Session.Bytes() > 0
 	}
 	return m.Gen.Resumable && m.Gen.Ledger.Bytes() > 0
 }

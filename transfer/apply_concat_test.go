@@ -6,17 +6,17 @@ import (
 	"time"
 
 	"godwit/transfer/errcode"
-	"godwit/transfer/remote"
+	"godwit/transfer/outgoing"
 	"godwit/transfer/request"
 )
 
 // inParts returns an upload that is sent in parts, which the server then concatenates.
 func inParts() State {
 	spec := request.Spec{Direction: request.Upload, Source: "file:///a", Destination: "http://h/files/", Retries: 5}
-	spec.Outgoing.Protocol = remote.ProtocolTus
+	spec.Outgoing.Protocol = outgoing.ProtocolTus
 	return State{
 		Spec: spec, Phase: PhaseRunning,
-		Session: remote.Session{Protocol: remote.ProtocolTus, Concatenate: true, PartSize: 10, Parts: []remote.SessionPart{{Number: 1, Size: 10, Ref: "http://h/files/1"}}},
+		Session: outgoing.Session{Protocol: outgoing.ProtocolTus, Concatenate: true, PartSize: 10, Parts: []outgoing.SessionPart{{Number: 1, Size: 10, Ref: "http://h/files/1"}}},
 	}
 }
 
@@ -24,7 +24,7 @@ func inParts() State {
 func TestPartsOfTheirOwnAreSentWithoutAsking(t *testing.T) {
 	s := inParts()
 	opened := s.Session
-	s.Session = remote.Session{Protocol: remote.ProtocolTus}
+	s.Session = outgoing.Session{Protocol: outgoing.ProtocolTus}
 	s, effects, err := Apply(s, SessionOpened{Session: opened}, Context{Now: time.Unix(1, 0)})
 	if err != nil || !slices.Contains(effects, Effect(Send{})) || !slices.Contains(effects, Effect(Persist{})) || !s.Session.Concatenate {
 		t.Errorf("%v %v %+v", effects, err, s.Session)

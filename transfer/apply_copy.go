@@ -5,8 +5,8 @@ import (
 
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
+	"godwit/transfer/outgoing"
 	"godwit/transfer/place"
-	"godwit/transfer/remote"
 	"godwit/transfer/request"
 	"godwit/transfer/webpage"
 )
@@ -162,7 +162,7 @@ func (m *machine) mayStartOver() bool {
 	case o.InPlace:
 		return !s.Sent && !s.Exposed
 	}
-	return s.Protocol != remote.ProtocolRange && o.IdempotencyKey == ""
+	return s.Protocol != outgoing.ProtocolRange && o.IdempotencyKey == ""
 }
 
 // forgetSource drops the version of the source, so that the next attempt opens it again.

@@ -10,7 +10,7 @@ import (
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/parts"
-	"godwit/transfer/remote"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 	"godwit/transfer/webpage"
 )
@@ -149,7 +149,7 @@ func TestMirrorMustProveItsVersion(t *testing.T) {
 }
 
 func pageOf(size int64, verdict webpage.Verdict) Opened {
-	return Opened{Size: size, Page: verdict, Response: remote.Response{StatusCode: 200, Headers: []remote.Header{{Name: "Content-Type", Value: "text/html"}}}}
+	return Opened{Size: size, Page: verdict, Response: content.Response{StatusCode: 200, Headers: []place.Header{{Name: "Content-Type", Value: "text/html"}}}}
 }
 
 func TestMirrorReplacesAPage(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 	_ "godwit/internal/seedtest"
 	"godwit/transfer/content"
 	"godwit/transfer/parts"
-	"godwit/transfer/remote"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -115,7 +115,7 @@ func (w *simulation) randomEvent() {
 		w.apply(Woken{})
 	case 43:
 		url := "http://other/x"
-		w.apply(Update{Source: &url, SetHeaders: []remote.Header{{Name: "X-A", Value: "1"}}})
+		w.apply(Update{Source: &url, SetHeaders: []place.Header{{Name: "X-A", Value: "1"}}})
 	default:
 		w.step()
 	}

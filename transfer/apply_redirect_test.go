@@ -5,14 +5,14 @@ import (
 	"time"
 
 	"godwit/transfer/errcode"
-	"godwit/transfer/remote"
+	"godwit/transfer/outgoing"
 	"godwit/transfer/request"
 )
 
 // A presigned upload needs a different URL for each part, because parts with the same URL would
 // overwrite each other.
 func TestPresignedKeepsURLsForParts(t *testing.T) {
-	spec := request.Spec{Direction: request.Upload, Destination: "http://h/x?n={part}", Outgoing: request.Outgoing{Protocol: remote.ProtocolS3}}
+	spec := request.Spec{Direction: request.Upload, Destination: "http://h/x?n={part}", Outgoing: request.Outgoing{Protocol: outgoing.ProtocolS3}}
 	paused := State{Spec: spec, Phase: PhasePaused, Pauses: []PauseReason{PauseRecoverableError}, Resolving: true}
 	c := Context{Now: time.Unix(1, 0)}
 	for url, want := range map[string]string{

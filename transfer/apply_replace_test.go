@@ -6,7 +6,7 @@ import (
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/parts"
-	"godwit/transfer/remote"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -29,7 +29,7 @@ func TestReplaceKeepsWhatMayBeGoneOnWith(t *testing.T) {
 	}{
 		"a renewed link": {func(s *request.Spec) { s.Source = "http://a/f.iso?sig=new" }, true},
 		"another host":   {func(s *request.Spec) { s.Source = "http://b/pub/f.iso" }, true},
-		"another token":  {func(s *request.Spec) { s.Headers = []remote.Header{{Name: "Authorization", Value: "new"}} }, true},
+		"another token":  {func(s *request.Spec) { s.Headers = []place.Header{{Name: "Authorization", Value: "new"}} }, true},
 		// Servers derive entity tags from time and length, which two files can share.
 		"another name":                 {func(s *request.Spec) { s.Source = "http://a/g.iso" }, false},
 		"another name with a checksum": {func(s *request.Spec) { s.Source, s.SHA256 = "http://a/g.iso", "00" }, true},

@@ -3,9 +3,9 @@ package transfer
 import (
 	"time"
 
+	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/parts"
-	"godwit/transfer/remote"
 	"godwit/transfer/request"
 	"godwit/transfer/webpage"
 )
@@ -165,7 +165,7 @@ func (m *machine) checkPage(ev *Opened) *errcode.Error {
 		return ev.PageErr
 	case m.Gen.Ledger.Bytes() > 0 && (unexpected || newType) && !isFile,
 		unexpected && (newType && m.Restarts > 0 || len(m.Spec.Mirrors) > 0):
-		return remote.PageError(ev.Response.StatusCode)
+		return content.PageError(ev.Response.StatusCode)
 	}
 	return nil
 }

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"godwit/transfer/errcode"
+	"godwit/transfer/outgoing"
 	"godwit/transfer/place"
-	"godwit/transfer/remote"
 	"godwit/transfer/request"
 )
 
@@ -46,11 +46,11 @@ func (m *machine) sendNext() {
 		m.prepareSource()
 		return
 	}
-	if m.Session.Protocol == "" && m.Spec.Outgoing.Protocol != remote.ProtocolAuto {
+	if m.Session.Protocol == "" && m.Spec.Outgoing.Protocol != outgoing.ProtocolAuto {
 		m.choose(m.Spec.Outgoing.Protocol, "that protocol was requested")
 	}
 	s := &m.Session
-	if s.Protocol == remote.ProtocolS3 && s.PartSize == 0 {
+	if s.Protocol == outgoing.ProtocolS3 && s.PartSize == 0 {
 		s.PartSize = m.Spec.PresignedPartSize()
 	}
 	m.noteExposure()
@@ -63,7 +63,7 @@ func (m *machine) sendNext() {
 		m.do(FindSession{})
 	case s.Protocol.HasSession() && s.URL == "" && !s.Concatenate:
 		m.do(OpenSession{})
-	case s.URL != "", s.Protocol == remote.ProtocolRange && s.Offset > 0:
+	case s.URL != "", s.Protocol == outgoing.ProtocolRange && s.Offset > 0:
 		m.do(FindSession{})
 	default:
 		m.send(s.Offset)
@@ -80,8 +80,8 @@ func (m *machine) noteExposure() {
 }
 
 // choose sets the protocol and resets the session.
-func (m *machine) choose(p remote.Protocol, reason string) {
-	m.Session = remote.Session{Protocol: p, Reason: reason}
+func (m *machine) choose(p outgoing.Protocol, reason string) {
+	m.Session = outgoing.Session{Protocol: p, Reason: reason}
 }
 
 // send sends the bytes that the server does not have. In two cases, the attempt is recorded before
@@ -252,7 +252,7 @@ func (m *machine) onSendFailed(ev SendFailed) {
 		m.MaybeDuplicate = true
 	}
 	m.noteExposure()
-	asks := m.Session.Protocol.HasSession() && m.Session.URL != "" || m.Session.Protocol == remote.ProtocolRange
+	asks := m.Session.Protocol.HasSession() && m.Session.URL != "" || m.Session.Protocol == outgoing.ProtocolRange
 	switch {
 	case m.inDoubt():
 		m.end(PhaseFailed, m.maybeDuplicate(ev.Err))
@@ -355,14 +355,14 @@ func (m *machine) redirectSending(url string) {
 	s := &m.Session
 	origin := place.OriginOf(url) != place.OriginOf(m.Spec.Destination)
 	path := place.RedactURL(url) != place.RedactURL(m.Spec.Destination)
-	if origin && s.Protocol != remote.ProtocolS3 || path && (s.Protocol == remote.ProtocolRange || place.SchemeOf(url).ServesFiles()) {
+	if origin && s.Protocol != outgoing.ProtocolS3 || path && (s.Protocol == outgoing.ProtocolRange || place.SchemeOf(url).ServesFiles()) {
 		m.dropSession()
 	}
 	if m.Spec.Outgoing.InPlace && path {
 		m.dropSession()
 		s.Sent, s.Exposed = false, false
 	}
-	if origin && m.Spec.Outgoing.Protocol == remote.ProtocolAuto {
+	if origin && m.Spec.Outgoing.Protocol == outgoing.ProtocolAuto {
 		s.Protocol, s.Reason = "", ""
 	}
 	m.Spec.DestinationAccount = m.Spec.DestinationAccount.Follow(m.Spec.Destination, url)
@@ -371,7 +371,7 @@ func (m *machine) redirectSending(url string) {
 }
 
 // checkSending checks a new URL and new headers for an upload; nil means unchanged.
-func (m *machine) checkSending(url *string, headers *[]remote.Header) *errcode.Error {
+func (m *machine) checkSending(url *string, headers *[]place.Header) *errcode.Error {
 	if !m.uploads() {
 		return nil
 	}
@@ -395,5 +395,5 @@ func (s *State) repeatable() bool { return s.isSafeToRepeat() || s.Spec.Outgoing
 // isSafeToRepeat reports whether the server recognizes a repeated request, or the repetition is
 // harmless.
 func (s *State) isSafeToRepeat() bool {
-	return s.Session.Protocol.Resumes() || s.Spec.Outgoing.IdempotencyKey != "" || remote.Idempotent(s.Spec.Method)
+	return s.Session.Protocol.Resumes() || s.Spec.Outgoing.IdempotencyKey != "" || outgoing.Idempotent(s.Spec.Method)
 }

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"godwit/transfer/errcode"
-	"godwit/transfer/remote"
+	"godwit/transfer/outgoing"
 	"godwit/transfer/request"
 )
 
@@ -18,8 +18,8 @@ type sftpUpload struct {
 
 func newSFTPUpload(t *testing.T, inPlace bool) *sftpUpload {
 	spec := request.Spec{Direction: request.Upload, Source: "file:///a", Destination: "sftp://h/a", IfExists: request.IfExistsSkip}
-	spec.Outgoing = request.Outgoing{Protocol: remote.ProtocolAuto, InPlace: inPlace, SourcePin: request.Pin{Size: 10}}
-	u := &sftpUpload{t: t, State: State{Spec: spec, Phase: PhaseRunning, Session: remote.Session{Protocol: remote.ProtocolSFTP}}}
+	spec.Outgoing = request.Outgoing{Protocol: outgoing.ProtocolAuto, InPlace: inPlace, SourcePin: request.Pin{Size: 10}}
+	u := &sftpUpload{t: t, State: State{Spec: spec, Phase: PhaseRunning, Session: outgoing.Session{Protocol: outgoing.ProtocolSFTP}}}
 	var opened SessionOpened
 	if !inPlace {
 		opened.Session.URL = "sftp://h/.a.part"
@@ -92,6 +92,6 @@ func TestSyncedOffset(t *testing.T) {
 
 func TestRetryDistrustsSessionAfterProtocolError(t *testing.T) {
 	u := newSFTPUpload(t, false)
-	u.Session.Protocol = remote.ProtocolTus
+	u.Session.Protocol = outgoing.ProtocolTus
 	u.expect(OpenSession{}, Confirmed{Offset: 3}, SendFailed{Err: errcode.Errorf(errcode.UploadProtocol, "too many bytes")}, Retry{}, Granted{})
 }

@@ -7,7 +7,6 @@ import (
 
 	"godwit/transfer/content"
 	"godwit/transfer/place"
-	"godwit/transfer/remote"
 	"godwit/transfer/request"
 )
 
@@ -45,7 +44,7 @@ func TestNewURLsOfEveryScheme(t *testing.T) {
 	download := request.Spec{Direction: request.Download, Source: "http://h/a", Destination: "file:///d/a"}
 	upload := request.Spec{Direction: request.Upload, Source: "file:///d/a", Destination: "http://h/a"}
 	withHeader, spooled := download, download
-	withHeader.Headers, spooled.Outgoing.Spooled = []remote.Header{{Name: "Accept", Value: "x"}}, true
+	withHeader.Headers, spooled.Outgoing.Spooled = []place.Header{{Name: "Accept", Value: "x"}}, true
 	for _, c := range []struct {
 		spec      request.Spec
 		url, want string // want is "" for a refusal

@@ -8,7 +8,6 @@ import (
 
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
-	"godwit/transfer/remote"
 	"godwit/transfer/request"
 )
 
@@ -68,7 +67,7 @@ func (m *machine) onUpdate(ev Update) *errcode.Error {
 
 // headersFor returns the headers that a transfer keeps with a new URL; url is nil if the URL does
 // not change. Credentials are kept only for the server that they were given for.
-func (m *machine) headersFor(url *string) []remote.Header {
+func (m *machine) headersFor(url *string) []place.Header {
 	old := m.Spec.Source
 	if m.uploads() {
 		old = m.Spec.Destination
@@ -76,14 +75,14 @@ func (m *machine) headersFor(url *string) []remote.Header {
 	if url == nil || place.KeepsCredentials(old, *url) {
 		return m.Spec.Headers
 	}
-	return slices.DeleteFunc(slices.Clone(m.Spec.Headers), func(h remote.Header) bool {
-		return remote.IsCredential(h.Name) || h.Name == "Host"
+	return slices.DeleteFunc(slices.Clone(m.Spec.Headers), func(h place.Header) bool {
+		return place.IsCredential(h.Name) || h.Name == "Host"
 	})
 }
 
 // checkChange checks a new URL with the headers and network settings that will go with it; nil means
 // unchanged.
-func (m *machine) checkChange(url *string, headers *[]remote.Header, network *remote.Network) *errcode.Error {
+func (m *machine) checkChange(url *string, headers *[]place.Header, network *place.Network) *errcode.Error {
 	if url != nil {
 		spec := m.Spec
 		spec.Headers, spec.Network = *cmp.Or(headers, &spec.Headers), *cmp.Or(network, &spec.Network)
@@ -111,7 +110,7 @@ func (u *Update) changesHeaders() bool {
 
 // headers returns the new headers. Each header is already valid, but together they may exceed the
 // limit.
-func (u *Update) headers(now []remote.Header) ([]remote.Header, *errcode.Error) {
+func (u *Update) headers(now []place.Header) ([]place.Header, *errcode.Error) {
 	if !u.changesHeaders() {
 		return now, nil
 	}
@@ -122,8 +121,8 @@ func (u *Update) headers(now []remote.Header) ([]remote.Header, *errcode.Error) 
 	for _, h := range u.SetHeaders {
 		gone = append(gone, h.Name)
 	}
-	kept := slices.DeleteFunc(slices.Clone(now), func(h remote.Header) bool { return slices.Contains(gone, h.Name) })
-	return remote.NormalizeHeaders(slices.Concat(kept, u.SetHeaders, u.AppendHeaders))
+	kept := slices.DeleteFunc(slices.Clone(now), func(h place.Header) bool { return slices.Contains(gone, h.Name) })
+	return place.NormalizeHeaders(slices.Concat(kept, u.SetHeaders, u.AppendHeaders))
 }
 
 // sourceReplaced is the value of Generation.Source if the source that responded was replaced.
@@ -203,7 +202,7 @@ func (m *machine) replaceDownload(spec request.Spec, nonce string) {
 // content. Many servers derive validators from time and length, which can be the same for different
 // files.
 func sameFile(a, b *request.Spec) bool {
-	return SameRequest(a, b) && (b.HasChecksum() || place.RemoteName(a.Source) == place.RemoteName(b.Source))
+	return SameRequest(a, b) && (b.HasChecksum() || place.FileName(a.Source) == place.FileName(b.Source))
 }
 
 // SameRequest reports whether two specs have the same method and body, and the same account at the source.

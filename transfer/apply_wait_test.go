@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"godwit/transfer/remote"
+	"godwit/transfer/outgoing"
 	"godwit/transfer/request"
 )
 
@@ -14,7 +14,7 @@ import (
 func TestMustWait(t *testing.T) {
 	now := time.Unix(1e9, 0)
 	ev := MustWait{Pause: PauseCostedNetwork, Until: now.Add(time.Hour), Reason: "the link is closed"}
-	doubtful := State{Phase: PhaseRunning, Spec: request.Spec{Direction: request.Upload, Method: http.MethodPost}, Session: remote.Session{Protocol: remote.ProtocolPost, Sent: true}}
+	doubtful := State{Phase: PhaseRunning, Spec: request.Spec{Direction: request.Upload, Method: http.MethodPost}, Session: outgoing.Session{Protocol: outgoing.ProtocolPost, Sent: true}}
 	for name, tt := range map[string]struct {
 		state State
 		want  Phase

@@ -5,8 +5,9 @@ import (
 
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
+	"godwit/transfer/outgoing"
 	"godwit/transfer/parts"
-	"godwit/transfer/remote"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 	"godwit/transfer/webpage"
 )
@@ -46,11 +47,11 @@ type (
 		// Headers replaces all headers. The fields that follow change individual headers: they
 		// remove headers, replace headers of the same name, or append headers. Header names must be
 		// canonical. Headers and SetHeaders must not both be set.
-		Headers       *[]remote.Header
+		Headers       *[]place.Header
 		RemoveHeaders []string
-		SetHeaders    []remote.Header
-		AppendHeaders []remote.Header
-		Network       *remote.Network
+		SetHeaders    []place.Header
+		AppendHeaders []place.Header
+		Network       *place.Network
 
 		Priority *request.Priority
 		Cost     *request.CostPolicy
@@ -80,7 +81,7 @@ type (
 	Revoked struct{ Unsent bool }
 	// Opened answers Open.
 	Opened struct {
-		Response  remote.Response
+		Response  content.Response
 		Validator content.Validator
 		Metadata  content.Metadata
 		// Size of the whole content in bytes, or content.UnknownSize.
@@ -190,15 +191,15 @@ type (
 	Resolved struct {
 		Found   bool
 		Source  *string
-		Headers *[]remote.Header
+		Headers *[]place.Header
 	}
 	// Probed answers Probe.
 	Probed struct {
-		Protocol remote.Protocol
+		Protocol outgoing.Protocol
 		Reason   string
 	}
 	// SessionOpened answers OpenSession.
-	SessionOpened struct{ Session remote.Session }
+	SessionOpened struct{ Session outgoing.Session }
 	// SourceSpooled answers SpoolSource with the version of the stored content.
 	SourceSpooled struct {
 		Pin          request.Pin
@@ -220,12 +221,12 @@ type (
 		Synced bool
 	}
 	// PartSent reports that the server has another part.
-	PartSent struct{ Part remote.SessionPart }
+	PartSent struct{ Part outgoing.SessionPart }
 	// Answered reports that the upload is complete. Response is the server's response, and Body
 	// holds the first bytes of its body. BodySize is the full length of that body, or
 	// content.UnknownSize. CRC64 is the CRC-64/NVME of the uploaded content.
 	Answered struct {
-		Response remote.Response
+		Response content.Response
 		Body     []byte
 		BodySize int64
 		CRC64    uint64
@@ -237,7 +238,7 @@ type (
 		// longer exists. Sent means that content was sent.
 		Unknown, Lost, Sent bool
 		// Response is the response, if there was one, as in Answered.
-		Response remote.Response
+		Response content.Response
 		Body     []byte
 		BodySize int64
 	}

@@ -14,8 +14,9 @@ import (
 
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
+	"godwit/transfer/outgoing"
 	"godwit/transfer/parts"
-	"godwit/transfer/remote"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -146,7 +147,7 @@ func (h *history) begin(w words) {
 		spec.Method = m
 	}
 	if p := w.named["upload"]; p != "" {
-		outgoing(w, remote.Protocol(p), &spec, h.t)
+		asUpload(w, outgoing.Protocol(p), &spec, h.t)
 	}
 	h.state = State{Spec: spec, Nonce: "n", Phase: PhaseIdle, Created: h.now, Traits: Traits{
 		Limits:    parts.Limits{MinPart: 1, MaxPart: 1 << 30, PreferredPart: 10, MaxParts: 100},
@@ -235,9 +236,9 @@ func parseUpdate(w words) Update {
 	if len(w.args) > 0 && w.args[0] != "none" {
 		ev.Source = &w.args[0]
 	}
-	header := func(key string) []remote.Header {
+	header := func(key string) []place.Header {
 		if name, value, ok := strings.Cut(w.named[key], ":"); ok {
-			return []remote.Header{{Name: name, Value: value}}
+			return []place.Header{{Name: name, Value: value}}
 		}
 		return nil
 	}
@@ -256,14 +257,14 @@ func parseUpdate(w words) Update {
 func (h *history) report(w words) Event {
 	switch w.name {
 	case "opened":
-		var headers []remote.Header
+		var headers []place.Header
 		if w.has("page") {
-			headers = []remote.Header{{Name: "Content-Type", Value: "text/html; charset=utf-8"}}
+			headers = []place.Header{{Name: "Content-Type", Value: "text/html; charset=utf-8"}}
 		}
 		return Opened{
 			Validator: content.Validator{ETag: w.named["etag"]}, Size: w.number(h.t, "size", content.UnknownSize),
 			Offset: w.number(h.t, "offset", 0), Ranges: w.has("ranges"),
-			Response: remote.Response{StatusCode: 200, Headers: headers},
+			Response: content.Response{StatusCode: 200, Headers: headers},
 		}
 	case "open-failed":
 		return OpenFailed{Err: h.failure(w)}

@@ -7,14 +7,15 @@ import (
 	"testing"
 	"time"
 
-	"godwit/transfer/remote"
+	"godwit/transfer/content"
+	"godwit/transfer/outgoing"
 	"godwit/transfer/request"
 )
 
-// outgoing sets the options of an upload from the words of a script line. "upload=PROTOCOL" selects
+// asUpload sets the options of an upload from the words of a script line. "upload=PROTOCOL" selects
 // the protocol, "key" adds an idempotency key, "unsafe" sets RepeatUnsafe, and "content" is the
 // size in bytes.
-func outgoing(w words, p remote.Protocol, spec *request.Spec, t *testing.T) {
+func asUpload(w words, p outgoing.Protocol, spec *request.Spec, t *testing.T) {
 	spec.Direction, spec.Source, spec.Destination, spec.PartSize = request.Upload, "file:///d/x", "http://far/x?secret", 0
 	spec.Outgoing = request.Outgoing{Protocol: p, SourcePin: request.Pin{Size: w.number(t, "content", 30)}, RepeatUnsafe: w.has("unsafe")}
 	if w.named["method"] == "" {
@@ -23,7 +24,7 @@ func outgoing(w words, p remote.Protocol, spec *request.Spec, t *testing.T) {
 	if w.has("key") {
 		spec.Outgoing.IdempotencyKey = "k"
 	}
-	if p == remote.ProtocolS3 {
+	if p == outgoing.ProtocolS3 {
 		spec.PartSize = 10
 		spec.Outgoing.Presigned = request.Presigned{PartURLs: []string{"1", "2", "3"}, CompleteURL: "c", AbortURL: "http://far/abort"}
 	}
@@ -42,22 +43,22 @@ func (h *history) garbage(id string) UploadRef {
 
 // reportSending parses a report of an upload.
 func (h *history) reportSending(w words) Event {
-	answer := remote.Response{StatusCode: int(w.number(h.t, "answer", 0))}
+	answer := content.Response{StatusCode: int(w.number(h.t, "answer", 0))}
 	switch w.name {
 	case "probed":
-		return Probed{Protocol: remote.Protocol(w.args[0]), Reason: "it says so"}
+		return Probed{Protocol: outgoing.Protocol(w.args[0]), Reason: "it says so"}
 	case "session":
 		if w.has("concatenate") {
-			return SessionOpened{Session: remote.Session{Concatenate: true, PartSize: 10}}
+			return SessionOpened{Session: outgoing.Session{Concatenate: true, PartSize: 10}}
 		}
-		return SessionOpened{Session: remote.Session{URL: w.args[0], Expires: h.now.Add(24 * time.Hour)}}
+		return SessionOpened{Session: outgoing.Session{URL: w.args[0], Expires: h.now.Add(24 * time.Hour)}}
 	case "at":
 		return SessionFound{Offset: h.offset(w)}
 	case "confirmed":
 		return Confirmed{Offset: h.offset(w), CRC64: uint64(h.offset(w))}
 	case "part-sent":
 		n := int(h.offset(w))
-		return PartSent{Part: remote.SessionPart{Number: n, Offset: int64(n-1) * 10, Size: 10, Ref: "http://far/" + w.args[0]}}
+		return PartSent{Part: outgoing.SessionPart{Number: n, Offset: int64(n-1) * 10, Size: 10, Ref: "http://far/" + w.args[0]}}
 	case "answered":
 		answer.StatusCode = 201
 		return Answered{Response: answer, Body: []byte("ok"), BodySize: 2, CRC64: 7}

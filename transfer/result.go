@@ -6,13 +6,12 @@ import (
 	"godwit/transfer/content"
 	"godwit/transfer/current"
 	"godwit/transfer/parts"
-	"godwit/transfer/remote"
 )
 
 // FindResult marks a new transfer as completed, because its result already exists at the
 // destination although no record describes it. The arguments response and validator describe the
 // source; they are empty if the source was not queried. No notifications are sent.
-func (s *State) FindResult(there current.Destination, response remote.Response, validator content.Validator) {
+func (s *State) FindResult(there current.Destination, response content.Response, validator content.Validator) {
 	s.Phase, s.Queued, s.Finished = PhaseCompleted, time.Time{}, s.Created
 	s.Skipped, s.Announced, s.Response = true, true, response
 	s.Gen = Generation{

@@ -3,23 +3,23 @@ package transfer
 import (
 	"testing"
 
-	"godwit/transfer/remote"
+	"godwit/transfer/outgoing"
 	"godwit/transfer/request"
 )
 
 func TestSendURL(t *testing.T) {
 	for _, tc := range []struct {
 		destination, name string
-		protocol          remote.Protocol
+		protocol          outgoing.Protocol
 		want              string
 	}{
-		{"http://h/in/", "a.bin", remote.ProtocolPut, "http://h/in/a.bin"},
-		{"http://h/in/?sig=x", "d/a #1?.bin", remote.ProtocolRange, "http://h/in/d/a%20%231%3F.bin?sig=x"},
-		{"sftp://h/~/in/", "d/a #1?.bin", remote.ProtocolSFTP, "sftp://h/~/in/d/a%20%231%3F.bin"},
-		{"http://h/files/", "a.bin", remote.ProtocolTus, "http://h/files/"},
-		{"http://h/in/", "", remote.ProtocolPut, "http://h/in/"},
+		{"http://h/in/", "a.bin", outgoing.ProtocolPut, "http://h/in/a.bin"},
+		{"http://h/in/?sig=x", "d/a #1?.bin", outgoing.ProtocolRange, "http://h/in/d/a%20%231%3F.bin?sig=x"},
+		{"sftp://h/~/in/", "d/a #1?.bin", outgoing.ProtocolSFTP, "sftp://h/~/in/d/a%20%231%3F.bin"},
+		{"http://h/files/", "a.bin", outgoing.ProtocolTus, "http://h/files/"},
+		{"http://h/in/", "", outgoing.ProtocolPut, "http://h/in/"},
 	} {
-		s := State{Spec: request.Spec{Destination: tc.destination, Outgoing: request.Outgoing{Name: tc.name}}, Session: remote.Session{Protocol: tc.protocol}}
+		s := State{Spec: request.Spec{Destination: tc.destination, Outgoing: request.Outgoing{Name: tc.name}}, Session: outgoing.Session{Protocol: tc.protocol}}
 		if got := s.SendURL(); got != tc.want {
 			t.Errorf("%+v: %s", tc, got)
 		}

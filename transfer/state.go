@@ -5,9 +5,9 @@ import (
 
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
+	"godwit/transfer/outgoing"
 	"godwit/transfer/parts"
 	"godwit/transfer/place"
-	"godwit/transfer/remote"
 	"godwit/transfer/request"
 )
 
@@ -152,7 +152,7 @@ type State struct {
 	Gen    Generation
 	// Session is the session of an upload. SessionsLost counts the sessions that the server has
 	// lost.
-	Session      remote.Session
+	Session      outgoing.Session
 	SessionsLost int
 	// Spool is used by a copy between two servers. It is the URL at which the content of the source
 	// may have been spooled (stored temporarily).
@@ -201,7 +201,7 @@ type State struct {
 	// the transfer may resume, or zero if that is not known.
 	WaitReason string
 	WaitUntil  time.Time
-	Response   remote.Response
+	Response   content.Response
 	// Err is the last error, which caused the retry, the pause or the failure.
 	Err *errcode.Error
 	// SHA256 (hex) and CRC64 are of the whole content, once known.
@@ -299,7 +299,7 @@ func (s *State) UsesFirstBytes() bool { return s.Spec.ContinueFrom != "" && s.Ch
 // below that folder.
 func (s *State) SendURL() string {
 	name, to := s.Spec.Outgoing.Name, s.Spec.Destination
-	if p := s.Session.Protocol; name == "" || p != remote.ProtocolPut && p != remote.ProtocolRange && !p.WritesFiles() {
+	if p := s.Session.Protocol; name == "" || p != outgoing.ProtocolPut && p != outgoing.ProtocolRange && !p.WritesFiles() {
 		return to
 	}
 	return place.BelowURL(to, name)

@@ -10,14 +10,14 @@ import (
 
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
-	"godwit/transfer/remote"
+	"godwit/transfer/outgoing"
 	"godwit/transfer/request"
 )
 
 // uploadServer simulates a server for uploads.
 type uploadServer struct {
 	// speaks is its protocol.
-	speaks remote.Protocol
+	speaks outgoing.Protocol
 	// sessions maps the URLs of unfinished uploads to their number of bytes. known has the sessions
 	// whose URL is recorded.
 	sessions map[string]int64
@@ -40,25 +40,25 @@ const sentBytes = 30
 func newSending(t *rapid.T) *simulation {
 	w := &simulation{t: t, trouble: true, now: time.Unix(1_800_000_000, 0).UTC(), origin: origin{sizes: []int64{0}}}
 	w.store = store{uploads: map[UploadRef]*upload{}}
-	speaks := rapid.SampledFrom([]remote.Protocol{remote.ProtocolPut, remote.ProtocolPost, remote.ProtocolTus, remote.ProtocolRange, remote.ProtocolS3}).Draw(t, "protocol")
+	speaks := rapid.SampledFrom([]outgoing.Protocol{outgoing.ProtocolPut, outgoing.ProtocolPost, outgoing.ProtocolTus, outgoing.ProtocolRange, outgoing.ProtocolS3}).Draw(t, "protocol")
 	w.far = &uploadServer{speaks: speaks, sessions: map[string]int64{}, known: map[string]bool{}, parts: map[int]bool{}}
-	w.far.concatenates = speaks == remote.ProtocolTus && w.flip("concatenates")
+	w.far.concatenates = speaks == outgoing.ProtocolTus && w.flip("concatenates")
 	spec := request.Spec{
 		ID: "t", Direction: request.Upload, Source: "file:///d/x", Destination: "http://h/x", Method: "PUT", Size: content.UnknownSize,
 		Retries: rapid.IntRange(0, 6).Draw(t, "retries"), WantSHA256: w.flip("digest"),
 		Outgoing: request.Outgoing{Protocol: speaks, SourcePin: request.Pin{Size: sentBytes}, RepeatUnsafe: w.flip("unsafe")},
 	}
 	switch {
-	case speaks == remote.ProtocolPost:
+	case speaks == outgoing.ProtocolPost:
 		spec.Method = "POST"
 		if w.flip("key") {
 			spec.Outgoing.IdempotencyKey = "k"
 		}
-	case speaks == remote.ProtocolS3:
+	case speaks == outgoing.ProtocolS3:
 		spec.PartSize = 10
 		spec.Outgoing.Presigned = request.Presigned{PartURLs: []string{"1", "2", "3"}, CompleteURL: "c", AbortURL: "abort"}
 	case w.flip("auto"):
-		spec.Outgoing.Protocol = remote.ProtocolAuto
+		spec.Outgoing.Protocol = outgoing.ProtocolAuto
 	}
 	if w.flip("recoverable") {
 		spec.Recoverable = []int{403}
@@ -148,12 +148,12 @@ func (w *simulation) atServer(e Effect) (Event, bool) {
 		return Digested{SHA256: "00"}, true
 	case OpenSession:
 		if f.concatenates {
-			return SessionOpened{Session: remote.Session{Concatenate: true, PartSize: 10}}, true
+			return SessionOpened{Session: outgoing.Session{Concatenate: true, PartSize: 10}}, true
 		}
 		f.opened++
 		url := fmt.Sprintf("http://h/s%d", f.opened)
 		f.sessions[url] = 0
-		return SessionOpened{Session: remote.Session{URL: url}}, true
+		return SessionOpened{Session: outgoing.Session{URL: url}}, true
 	case FindSession:
 		return f.find(w), true
 	case Send:
@@ -175,7 +175,7 @@ func (f *uploadServer) find(w *simulation) Event {
 	n, ok := f.sessions[w.state.Session.URL]
 	switch {
 	case n == sentBytes:
-		return Answered{Response: remote.Response{StatusCode: 201}}
+		return Answered{Response: content.Response{StatusCode: 201}}
 	case !ok && w.state.Session.Protocol.HasSession():
 		return SendFailed{Lost: true, Err: errcode.Errorf(errcode.SessionLost, "find")}
 	}
@@ -185,11 +185,11 @@ func (f *uploadServer) find(w *simulation) Event {
 // take receives more bytes, and reports whether the upload is complete.
 func (f *uploadServer) take(url string) bool {
 	switch f.speaks {
-	case remote.ProtocolTus, remote.ProtocolRange:
+	case outgoing.ProtocolTus, outgoing.ProtocolRange:
 		f.sessions[url] = min(f.sessions[url]+10, sentBytes)
 		f.done = f.done || f.sessions[url] == sentBytes
 		return f.sessions[url] == sentBytes
-	case remote.ProtocolS3:
+	case outgoing.ProtocolS3:
 		if f.parts == nil {
 			return false
 		}
@@ -235,10 +235,10 @@ func (w *simulation) sendSome(e Send) {
 	case s.Protocol.HasSession() && !ok:
 		w.apply(SendFailed{Lost: true, Err: errcode.Errorf(errcode.SessionLost, "send")})
 		return
-	case s.Protocol == remote.ProtocolS3 && f.parts == nil:
+	case s.Protocol == outgoing.ProtocolS3 && f.parts == nil:
 		w.apply(SendFailed{Lost: true, Err: errcode.Errorf(errcode.SessionLost, "send")})
 		return
-	case (s.Protocol == remote.ProtocolTus || s.Protocol == remote.ProtocolRange) && n != e.From:
+	case (s.Protocol == outgoing.ProtocolTus || s.Protocol == outgoing.ProtocolRange) && n != e.From:
 		w.apply(SendFailed{Err: errcode.Errorf(errcode.UploadOffset, "send")})
 		return
 	case w.rarely(8, "sending fails"):
@@ -251,18 +251,18 @@ func (w *simulation) sendSome(e Send) {
 		w.apply(SendFailed{Unknown: true, Sent: true, Err: errcode.Errorf(errcode.Reset, "send")})
 		return
 	case all:
-		w.apply(Answered{Response: remote.Response{StatusCode: 201}, Body: []byte("ok"), BodySize: 2})
+		w.apply(Answered{Response: content.Response{StatusCode: 201}, Body: []byte("ok"), BodySize: 2})
 		return
 	}
 	e.From = f.sessions[s.URL]
 	w.running = append(w.running, e)
-	if s.Protocol != remote.ProtocolS3 {
+	if s.Protocol != outgoing.ProtocolS3 {
 		w.apply(Confirmed{Offset: e.From})
 		return
 	}
 	for n := range f.parts {
 		if !s.Has(n) {
-			w.apply(PartSent{Part: remote.SessionPart{Number: n, Size: 10}})
+			w.apply(PartSent{Part: outgoing.SessionPart{Number: n, Size: 10}})
 		}
 	}
 }
@@ -281,7 +281,7 @@ func (w *simulation) sendPart(e Send) {
 		w.apply(SendFailed{Unknown: true, Sent: true, Err: failed(errcode.Reset)})
 	case s.Bytes() == sentBytes:
 		f.done = true
-		w.apply(Answered{Response: remote.Response{StatusCode: 201}})
+		w.apply(Answered{Response: content.Response{StatusCode: 201}})
 	default:
 		f.opened++
 		url := fmt.Sprintf("http://h/s%d", f.opened)
@@ -291,7 +291,7 @@ func (w *simulation) sendPart(e Send) {
 			n++
 		}
 		w.running = append(w.running, e)
-		w.apply(PartSent{Part: remote.SessionPart{Number: n, Size: 10, Ref: url}})
+		w.apply(PartSent{Part: outgoing.SessionPart{Number: n, Size: 10, Ref: url}})
 	}
 }
 

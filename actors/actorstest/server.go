@@ -10,9 +10,10 @@ import (
 	"time"
 
 	"godwit/storage/backend/upload"
+	"godwit/transfer/content"
 	"godwit/transfer/errcode"
+	"godwit/transfer/outgoing"
 	"godwit/transfer/place"
-	"godwit/transfer/remote"
 )
 
 // ServerOp is a kind of request to an upload server.
@@ -64,7 +65,7 @@ type UploadServer struct {
 	Script func(ServerCall) ServerFault
 	// Speaks is the protocol that Probe returns, Chunk is the chunk size in bytes, and Answer is
 	// the body of responses.
-	Speaks remote.Protocol
+	Speaks outgoing.Protocol
 	Chunk  int64
 	Answer string
 
@@ -87,7 +88,7 @@ type serverSession struct {
 }
 
 // NewUploadServer returns a server for a protocol and a chunk size in bytes.
-func NewUploadServer(speaks remote.Protocol, chunk int64) *UploadServer {
+func NewUploadServer(speaks outgoing.Protocol, chunk int64) *UploadServer {
 	return &UploadServer{
 		Speaks: speaks, Chunk: chunk, Answer: "taken",
 		sessions: map[string]*serverSession{}, arrived: map[string][][]byte{}, keys: map[string]bool{},
@@ -166,7 +167,7 @@ func (f *UploadServer) begin(ctx context.Context, u *upload.Upload, op ServerOp,
 		return fault, connectionLost(false)
 	}
 	if fault.Err != nil {
-		answer := &upload.Answer{Shown: remote.Response{StatusCode: fault.Err.Status}, Body: []byte("no"), Size: 2}
+		answer := &upload.Answer{Shown: content.Response{StatusCode: fault.Err.Status}, Body: []byte("no"), Size: 2}
 		if fault.Err.Status == 0 {
 			answer = nil
 		}
@@ -213,7 +214,7 @@ func (f *UploadServer) OpenSession(ctx context.Context, u *upload.Upload) (uploa
 	if fault.LostReply {
 		return upload.Opened{}, connectionLost(true)
 	}
-	return upload.Opened{Session: remote.Session{URL: id}}, nil
+	return upload.Opened{Session: outgoing.Session{URL: id}}, nil
 }
 
 // FindSession implements backend.StreamWriter.
@@ -247,7 +248,7 @@ func (f *UploadServer) Discard(ctx context.Context, u *upload.Upload, url string
 
 func (f *UploadServer) answer(u *upload.Upload) *upload.Answer {
 	return &upload.Answer{
-		Shown: remote.Response{ActualURL: place.RedactURL(u.URL), StatusCode: 201},
+		Shown: content.Response{ActualURL: place.RedactURL(u.URL), StatusCode: 201},
 		Body:  []byte(f.Answer), Size: int64(len(f.Answer)),
 	}
 }

@@ -11,15 +11,15 @@ import (
 
 	"godwit/storage/backend/upload"
 	"godwit/transfer/errcode"
-	"godwit/transfer/remote"
+	"godwit/transfer/outgoing"
 )
 
 // Send implements backend.StreamWriter.
 func (f *UploadServer) Send(ctx context.Context, u *upload.Upload, from int64, p upload.Progress) (*upload.Answer, *upload.Failure) {
 	switch u.Session.Protocol {
-	case remote.ProtocolS3:
+	case outgoing.ProtocolS3:
 		return f.sendParts(ctx, u, p)
-	case remote.ProtocolPut, remote.ProtocolPost:
+	case outgoing.ProtocolPut, outgoing.ProtocolPost:
 		return f.sendWhole(ctx, u)
 	}
 	return f.sendChunks(ctx, u, from, p)
@@ -165,7 +165,7 @@ func (f *UploadServer) sendParts(ctx context.Context, u *upload.Upload, p upload
 			return nil, shuttingDown()
 		}
 		offset := int64(n-1) * size
-		part := remote.SessionPart{Number: n, Offset: offset, Size: min(size, u.Size-offset)}
+		part := outgoing.SessionPart{Number: n, Offset: offset, Size: min(size, u.Size-offset)}
 		fault, fail := f.begin(ctx, u, OpSend, offset, part.Size)
 		if fail != nil {
 			return nil, fail

@@ -11,7 +11,6 @@ import (
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
-	"godwit/transfer/remote"
 )
 
 // Answer describes the response to one request. The zero value delivers all requested bytes
@@ -137,7 +136,7 @@ func (s *Source) respond(ctx context.Context, req backend.Request, a Answer, c w
 		length = min(length, a.Length)
 	}
 	resp := &backend.Response{
-		Shown:     remote.Response{ActualURL: place.RedactURL(req.URL), StatusCode: 206},
+		Shown:     content.Response{ActualURL: place.RedactURL(req.URL), StatusCode: 206},
 		Validator: content.Validator{ETag: tag}, Size: c.Size, Offset: offset, Length: length, Ranges: !a.NoRanges,
 		Body: &body{ctx: ctx, source: s, answer: a, content: c, at: offset, end: offset + length},
 	}

@@ -12,6 +12,7 @@ import (
 	"godwit/storage"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
+	"godwit/transfer/place"
 	"godwit/transfer/remote"
 )
 
@@ -155,7 +156,7 @@ func (w *Store) encodeRemote(m *recordpb.Remote, name string, r *remote.Remote) 
 }
 
 // encodeAccount returns nil for the zero account.
-func encodeAccount(a remote.Account) *recordpb.Account {
+func encodeAccount(a place.Account) *recordpb.Account {
 	if a.IsZero() {
 		return nil
 	}
@@ -165,8 +166,8 @@ func encodeAccount(a remote.Account) *recordpb.Account {
 	}
 }
 
-func decodeAccount(m *recordpb.Account) remote.Account {
-	return remote.Account{Remote: m.GetRemote(), S3: remote.S3{
+func decodeAccount(m *recordpb.Account) place.Account {
+	return place.Account{Remote: m.GetRemote(), S3: place.S3{
 		Endpoint: m.GetEndpoint(), Region: m.GetRegion(), Addressing: m.GetAddressing(),
 		Profile: m.GetProfile(), Unsigned: m.GetUnsigned(), RequesterPays: m.GetRequesterPays(),
 	}}

@@ -8,7 +8,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"godwit/transfer/place"
-	"godwit/transfer/remote"
 	"godwit/transfer/request"
 )
 
@@ -48,7 +47,7 @@ func needsAnyPair(s *request.Spec) bool {
 
 // needsSSHSettings reports whether versions before format 4 would ignore some settings for SSH. They
 // know only a single private key.
-func needsSSHSettings(n *remote.Network) bool {
+func needsSSHSettings(n *place.Network) bool {
 	if n.SSHConfig != "" {
 		return true
 	}

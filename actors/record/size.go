@@ -7,7 +7,7 @@ import (
 
 	"godwit/storage"
 	"godwit/transfer/errcode"
-	"godwit/transfer/remote"
+	"godwit/transfer/outgoing"
 	"godwit/transfer/request"
 )
 
@@ -21,7 +21,7 @@ const (
 // CheckSize refuses a transfer that would not fit into a record, before anything is sent.
 func CheckSize(spec *request.Spec) *errcode.Error {
 	need := proto.Size(secretOfSpec(spec)) + proto.Size(encodeSpec(nil, spec)) + recordReserve
-	if spec.Outgoing.Protocol == remote.ProtocolS3 || spec.Outgoing.Protocol == remote.ProtocolAuto {
+	if spec.Outgoing.Protocol == outgoing.ProtocolS3 || spec.Outgoing.Protocol == outgoing.ProtocolAuto {
 		need += request.MaxPresigned * partRecord
 	}
 	if need <= storage.MaxRecordSize {

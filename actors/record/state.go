@@ -16,7 +16,6 @@ import (
 	"godwit/transfer/errcode"
 	"godwit/transfer/parts"
 	"godwit/transfer/place"
-	"godwit/transfer/remote"
 	"godwit/transfer/request"
 )
 
@@ -156,7 +155,7 @@ func encodeParts(stored []parts.Part) []*recordpb.Part {
 	return out
 }
 
-func encodeHeaders(hs []remote.Header) []*recordpb.Header {
+func encodeHeaders(hs []place.Header) []*recordpb.Header {
 	out := make([]*recordpb.Header, len(hs))
 	for i, h := range hs {
 		out[i] = &recordpb.Header{Name: h.Name, Value: h.Value}
@@ -186,7 +185,7 @@ func decodeState(b *recordpb.Transfer, secret *recordpb.Secret) *transfer.State 
 		Restarts: int(b.Restarts), Changes: int(b.Changes),
 		Attempts: int(b.Attempts), Failures: int(b.Failures), HighWater: b.HighWater,
 		NotBefore: FromTimestamp(b.NotBefore),
-		Response: remote.Response{
+		Response: content.Response{
 			ActualURL: b.GetResponse().GetActualUrl(), StatusCode: int(b.GetResponse().GetStatusCode()),
 			Headers: decodeHeaders(b.GetResponse().GetHeaders()),
 		},
@@ -288,10 +287,10 @@ func decodePart(plan parts.Plan, p *recordpb.Part) parts.Part {
 	return parts.Part{Number: int(p.Number), Offset: offset, Size: p.Size, ETag: p.Etag, CRC64: p.Crc64}
 }
 
-func decodeHeaders(hs []*recordpb.Header) []remote.Header {
-	var out []remote.Header
+func decodeHeaders(hs []*recordpb.Header) []place.Header {
+	var out []place.Header
 	for _, h := range hs {
-		out = append(out, remote.Header{Name: h.Name, Value: h.Value})
+		out = append(out, place.Header{Name: h.Name, Value: h.Value})
 	}
 	return out
 }

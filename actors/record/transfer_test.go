@@ -19,7 +19,7 @@ import (
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/parts"
-	"godwit/transfer/remote"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -55,8 +55,8 @@ var (
 		}
 		return time.Unix(rapid.Int64Range(1, 1<<33).Draw(t, "s"), rapid.Int64Range(0, 999999999).Draw(t, "ns")).UTC()
 	})
-	anyHeaders = rapid.SliceOfN(rapid.Custom(func(t *rapid.T) remote.Header {
-		return remote.Header{Name: anyWord.Draw(t, "name"), Value: anyWord.Draw(t, "value")}
+	anyHeaders = rapid.SliceOfN(rapid.Custom(func(t *rapid.T) place.Header {
+		return place.Header{Name: anyWord.Draw(t, "name"), Value: anyWord.Draw(t, "value")}
 	}), 0, 3)
 	anyUpload = rapid.Custom(func(t *rapid.T) transfer.UploadRef {
 		return transfer.UploadRef{Name: anyWord.Draw(t, "name"), ID: anyWord.Draw(t, "id")}
@@ -143,7 +143,7 @@ var anyState = rapid.Custom(func(t *rapid.T) transfer.State {
 		History:   anyHistory.Draw(t, "history"), Outages: anyInt.Draw(t, "outages"), Resolves: anyInt.Draw(t, "resolves"),
 		AttentionDeadline: anyTime.Draw(t, "deadline"),
 		OnWire:            rapid.Int64().Draw(t, "on wire"),
-		Response:          remote.Response{ActualURL: anyWord.Draw(t, "actual"), StatusCode: anyInt.Draw(t, "status"), Headers: anyHeaders.Draw(t, "response")},
+		Response:          content.Response{ActualURL: anyWord.Draw(t, "actual"), StatusCode: anyInt.Draw(t, "status"), Headers: anyHeaders.Draw(t, "response")},
 		SHA256:            anyWord.Draw(t, "sha256"), Skipped: rapid.Bool().Draw(t, "skipped"),
 		Garbage:    rapid.SliceOfN(anyUpload, 0, 3).Draw(t, "garbage"),
 		CanceledBy: anyWord.Draw(t, "by"), CancelReason: anyWord.Draw(t, "reason"),
@@ -216,7 +216,7 @@ func show(s transfer.State) string {
 func TestRecordsHideSecrets(t *testing.T) {
 	state := transfer.State{Phase: transfer.PhaseIdle, Spec: request.Spec{
 		ID: "a", Source: "https://user:canary1@h/p?token=canary2", Mirrors: []string{"https://m/?canary3"},
-		Headers: []remote.Header{{Name: "Authorization", Value: "canary4"}}, Body: []byte("canary5"), Network: remote.Network{Proxy: "http://canary6", Key: "canary7"}, Size: content.UnknownSize,
+		Headers: []place.Header{{Name: "Authorization", Value: "canary4"}}, Body: []byte("canary5"), Network: place.Network{Proxy: "http://canary6", Key: "canary7"}, Size: content.UnknownSize,
 	}}
 	raw, _, err := NewTransfer("a").Encode(&state, &recordpb.Owner{Node: "n1"}, 1, testSealer{})
 	if err != nil {

@@ -8,8 +8,8 @@ import (
 
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/transfer"
+	"godwit/transfer/outgoing"
 	"godwit/transfer/place"
-	"godwit/transfer/remote"
 	"godwit/transfer/request"
 )
 
@@ -48,8 +48,8 @@ func secretOfSpec(s *request.Spec) *recordpb.Secret {
 }
 
 // encodeNetwork encodes network settings, nil if there are none.
-func encodeNetwork(n remote.Network) *recordpb.Network {
-	if n == (remote.Network{}) {
+func encodeNetwork(n place.Network) *recordpb.Network {
+	if n == (place.Network{}) {
 		return nil
 	}
 	return &recordpb.Network{
@@ -60,8 +60,8 @@ func encodeNetwork(n remote.Network) *recordpb.Network {
 	}
 }
 
-func decodeNetwork(n *recordpb.Network) remote.Network {
-	return remote.Network{
+func decodeNetwork(n *recordpb.Network) place.Network {
+	return place.Network{
 		Proxy: n.GetProxy(), HTTPProxy: n.GetHttpProxy(), HTTPSProxy: n.GetHttpsProxy(), NoProxy: n.GetNoProxy(),
 		Authorities: n.GetAuthorities(), Certificate: n.GetCertificate(), Key: n.GetKey(), InsecureTLS: n.GetInsecureTls(),
 		FirstByteTimeout: time.Duration(n.GetFirstByteTimeoutMs()) * time.Millisecond, HostKey: n.GetHostKey(), SSHConfig: n.GetSshConfig(),
@@ -84,7 +84,7 @@ func keepUnknown(to, from *recordpb.Secret) {
 }
 
 // isZero reports whether a session is empty.
-func isZero(s remote.Session) bool {
+func isZero(s outgoing.Session) bool {
 	return proto.Equal(encodeSession(&s), &recordpb.Session{})
 }
 
@@ -108,7 +108,7 @@ func encodeOutgoing(o *request.Outgoing) *recordpb.Outgoing {
 
 func decodeOutgoing(b *recordpb.Outgoing) request.Outgoing {
 	out := request.Outgoing{
-		Protocol: remote.Protocol(b.GetProtocol()), SourcePin: decodePin(b.GetSourcePin()), Spooled: b.GetSpooled(), Name: b.GetName(),
+		Protocol: outgoing.Protocol(b.GetProtocol()), SourcePin: decodePin(b.GetSourcePin()), Spooled: b.GetSpooled(), Name: b.GetName(),
 		Form:           request.Form{Subtype: b.GetFormSubtype(), Boundary: b.GetFormBoundary()},
 		IdempotencyKey: b.GetIdempotencyKey(), RepeatUnsafe: b.GetRepeatUnsafe(), DigestHeaders: b.GetDigestHeaders(), Expect: b.GetExpect(),
 		AllowedHosts: slices.Clone(b.GetAllowedHosts()), InPlace: b.GetInPlace(),
@@ -125,7 +125,7 @@ func decodeOutgoing(b *recordpb.Outgoing) request.Outgoing {
 	return out
 }
 
-func encodeSession(s *remote.Session) *recordpb.Session {
+func encodeSession(s *outgoing.Session) *recordpb.Session {
 	out := &recordpb.Session{
 		Protocol: string(s.Protocol), Reason: s.Reason, Url: s.URL, Offset: s.Offset, Crc64: s.CRC64,
 		PartSize: s.PartSize, Concatenate: s.Concatenate, MinAppend: s.MinAppend, MaxAppend: s.MaxAppend,
@@ -139,14 +139,14 @@ func encodeSession(s *remote.Session) *recordpb.Session {
 	return out
 }
 
-func decodeSession(b *recordpb.Session) remote.Session {
-	out := remote.Session{
-		Protocol: remote.Protocol(b.GetProtocol()), Reason: b.GetReason(), URL: b.GetUrl(), Offset: b.GetOffset(), CRC64: b.GetCrc64(),
+func decodeSession(b *recordpb.Session) outgoing.Session {
+	out := outgoing.Session{
+		Protocol: outgoing.Protocol(b.GetProtocol()), Reason: b.GetReason(), URL: b.GetUrl(), Offset: b.GetOffset(), CRC64: b.GetCrc64(),
 		PartSize: b.GetPartSize(), Concatenate: b.GetConcatenate(), MinAppend: b.GetMinAppend(), MaxAppend: b.GetMaxAppend(),
 		Checksum: b.GetChecksum(), Expires: FromTimestamp(b.GetExpires()), Sent: b.GetSent(), Synced: b.GetSynced(), Exposed: b.GetExposed(),
 	}
 	for _, p := range b.GetParts() {
-		out.Parts = append(out.Parts, remote.SessionPart{
+		out.Parts = append(out.Parts, outgoing.SessionPart{
 			Number: int(p.Number), Offset: p.Offset, Size: p.Size, Ref: p.Ref, CRC64: p.Crc64,
 		})
 	}

@@ -15,7 +15,7 @@ import (
 	"godwit/transfer"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
-	"godwit/transfer/remote"
+	"godwit/transfer/outgoing"
 	"godwit/transfer/request"
 )
 
@@ -72,7 +72,7 @@ func fullState(d request.Direction) transfer.State {
 		s.History[i].Err.Err = nil
 	}
 	if d == request.Download {
-		s.Spec.Outgoing, s.Session, s.Answer, s.AnswerSize = request.Outgoing{}, remote.Session{}, nil, 0
+		s.Spec.Outgoing, s.Session, s.Answer, s.AnswerSize = request.Outgoing{}, outgoing.Session{}, nil, 0
 	}
 	return s
 }
@@ -174,7 +174,7 @@ func TestUploadSnapshotTravels(t *testing.T) {
 func TestManyPartsFit(t *testing.T) {
 	state := transfer.State{Spec: request.Spec{ID: "a", Direction: request.Upload, Size: 1 << 50}, Answer: make([]byte, 64<<10)}
 	for n := range request.MaxPresigned {
-		state.Session.Parts = append(state.Session.Parts, remote.SessionPart{
+		state.Session.Parts = append(state.Session.Parts, outgoing.SessionPart{
 			Number: n + 1, Offset: 1<<50 + int64(n), Size: 1 << 40, Ref: strings.Repeat("x", 100), CRC64: 1 << 63,
 		})
 	}
@@ -190,7 +190,7 @@ func TestManyPartsFit(t *testing.T) {
 // TestTooMuchForARecord checks that a transfer that is too large for a record is rejected at
 // creation.
 func TestTooMuchForARecord(t *testing.T) {
-	spec := request.Spec{ID: "a", Direction: request.Upload, Size: content.UnknownSize, Outgoing: request.Outgoing{Protocol: remote.ProtocolS3}}
+	spec := request.Spec{ID: "a", Direction: request.Upload, Size: content.UnknownSize, Outgoing: request.Outgoing{Protocol: outgoing.ProtocolS3}}
 	url := "https://far.example/" + strings.Repeat("x", 1000)
 	for range 1000 {
 		spec.Outgoing.Presigned.PartURLs = append(spec.Outgoing.Presigned.PartURLs, url)
@@ -245,7 +245,7 @@ func TestFormatOfUploadInPlace(t *testing.T) {
 func drawSending(t *rapid.T, s *transfer.State) {
 	s.Spec.Direction = request.Upload
 	s.Spec.Outgoing = request.Outgoing{
-		Protocol: remote.ProtocolTus, Spooled: rapid.Bool().Draw(t, "spooled"), Name: anyWord.Draw(t, "name"), IdempotencyKey: anyWord.Draw(t, "key"),
+		Protocol: outgoing.ProtocolTus, Spooled: rapid.Bool().Draw(t, "spooled"), Name: anyWord.Draw(t, "name"), IdempotencyKey: anyWord.Draw(t, "key"),
 		SourcePin: request.Pin{ETag: anyWord.Draw(t, "source pin"), Modified: anyTime.Draw(t, "source time")},
 		Presigned: request.Presigned{PartURLs: rapid.SliceOfN(anyWord, 0, 3).Draw(t, "urls"), AbortURL: anyWord.Draw(t, "abort")},
 	}
@@ -254,12 +254,12 @@ func drawSending(t *rapid.T, s *transfer.State) {
 			{Name: anyWord.Draw(t, "part"), Headers: anyHeaders.Draw(t, "part headers"), Source: anyWord.Draw(t, "part source")},
 		}}
 	}
-	s.Session = remote.Session{
-		Protocol: remote.Protocol(anyWord.Draw(t, "protocol")), URL: anyWord.Draw(t, "session"), Offset: rapid.Int64().Draw(t, "offset"),
+	s.Session = outgoing.Session{
+		Protocol: outgoing.Protocol(anyWord.Draw(t, "protocol")), URL: anyWord.Draw(t, "session"), Offset: rapid.Int64().Draw(t, "offset"),
 		CRC64: rapid.Uint64().Draw(t, "session crc"), Expires: anyTime.Draw(t, "expires"), Sent: rapid.Bool().Draw(t, "sent"),
 	}
 	for n := range rapid.IntRange(0, 3).Draw(t, "session parts") {
-		s.Session.Parts = append(s.Session.Parts, remote.SessionPart{Number: n + 1, Ref: anyWord.Draw(t, "ref"), CRC64: rapid.Uint64().Draw(t, "part crc")})
+		s.Session.Parts = append(s.Session.Parts, outgoing.SessionPart{Number: n + 1, Ref: anyWord.Draw(t, "ref"), CRC64: rapid.Uint64().Draw(t, "part crc")})
 	}
 	s.SessionsLost, s.MaybeDuplicate = anyInt.Draw(t, "lost"), rapid.Bool().Draw(t, "duplicate")
 	s.Answer, s.AnswerSize = rapid.SliceOfN(rapid.Byte(), 0, 20).Draw(t, "answer"), anySize.Draw(t, "answer size")

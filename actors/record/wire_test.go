@@ -11,7 +11,7 @@ import (
 
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	"godwit/transfer"
-	"godwit/transfer/remote"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -19,7 +19,7 @@ import (
 // secret is readable in transit.
 func TestCommandsTravel(t *testing.T) {
 	at, yes, group, cost := time.Unix(1, 2).UTC(), true, "g", request.CostAlways
-	rate, low, source, all := int64(7), request.PriorityLow, "https://h/SECRET", []remote.Header{{Name: "X", Value: "SECRET"}}
+	rate, low, source, all := int64(7), request.PriorityLow, "https://h/SECRET", []place.Header{{Name: "X", Value: "SECRET"}}
 	events := []transfer.Event{
 		transfer.Start{},
 		transfer.Pause{},
@@ -33,13 +33,13 @@ func TestCommandsTravel(t *testing.T) {
 		transfer.Update{RateSchedule: "08:00,1M"},
 		transfer.Update{Source: &source},
 		transfer.Update{Headers: &all, AppendHeaders: all},
-		transfer.Update{Headers: &[]remote.Header{}},
+		transfer.Update{Headers: &[]place.Header{}},
 		transfer.Update{SetHeaders: all},
 		transfer.Update{AppendHeaders: all},
 		transfer.Update{RemoveHeaders: []string{"X", "Y"}},
-		transfer.Update{Network: &remote.Network{Proxy: "http://u:SECRET@p", Key: "SECRET", InsecureTLS: true}},
-		transfer.Update{Network: &remote.Network{}},
-		transfer.Update{SetHeaders: all, AppendHeaders: []remote.Header{{Name: "Y", Value: "SECRET"}}, RemoveHeaders: []string{"Z"}},
+		transfer.Update{Network: &place.Network{Proxy: "http://u:SECRET@p", Key: "SECRET", InsecureTLS: true}},
+		transfer.Update{Network: &place.Network{}},
+		transfer.Update{SetHeaders: all, AppendHeaders: []place.Header{{Name: "Y", Value: "SECRET"}}, RemoveHeaders: []string{"Z"}},
 		transfer.Update{Cost: &cost, Start: &at, WhileAttached: &yes, Group: &group, CompletionGroup: &group},
 	}
 	for field := range reflect.TypeFor[transfer.Update]().Fields() {
@@ -76,7 +76,7 @@ func TestCommandsTravel(t *testing.T) {
 // plain makes an empty list of headers equal to a missing list.
 func plain(ev transfer.Event) transfer.Event {
 	if u, ok := ev.(transfer.Update); ok && u.Headers != nil && len(*u.Headers) == 0 {
-		u.Headers = &[]remote.Header{}
+		u.Headers = &[]place.Header{}
 		return u
 	}
 	return ev

@@ -15,7 +15,7 @@ import (
 	"godwit/internal/network"
 	"godwit/storage/backend"
 	"godwit/storage/backend/web"
-	"godwit/transfer/remote"
+	"godwit/transfer/outgoing"
 	"godwit/transfer/request"
 )
 
@@ -169,9 +169,9 @@ var httpUp = subject{
 		cfg.Backends.Register(backend.Fixed(web.New(routes)), "http", "https")
 		w.result = func(s *scenario) ([]byte, bool) { return s.uploaded(s.name) }
 		return func(s *scenario, spec *request.Spec) {
-			spec.Destination, spec.Outgoing.Protocol = url+"/"+s.name, remote.ProtocolPut
+			spec.Destination, spec.Outgoing.Protocol = url+"/"+s.name, outgoing.ProtocolPut
 			if s.speaksTus() {
-				spec.Outgoing.Protocol = remote.ProtocolTus
+				spec.Outgoing.Protocol = outgoing.ProtocolTus
 			}
 		}
 	},

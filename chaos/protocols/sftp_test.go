@@ -17,7 +17,7 @@ import (
 	"godwit/actors"
 	"godwit/storage/backend"
 	"godwit/storage/backend/sftp"
-	"godwit/transfer/remote"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -79,7 +79,7 @@ func startSFTP(w *world, cfg *actors.Config) func(*scenario, *request.Spec) stri
 		if spec.Direction == request.Upload && s.offersSync() {
 			user = "fsync"
 		}
-		spec.Headers = []remote.Header{{Name: "Authorization", Value: "Basic " + base64.StdEncoding.EncodeToString([]byte(user+":sesame"))}}
+		spec.Headers = []place.Header{{Name: "Authorization", Value: "Basic " + base64.StdEncoding.EncodeToString([]byte(user+":sesame"))}}
 		spec.Network.HostKey = ssh.FingerprintSHA256(key.PublicKey())
 		return "sftp://" + address + "/" + string(spec.Direction) + "/" + s.name + "/" + s.name
 	}

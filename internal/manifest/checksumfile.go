@@ -125,7 +125,7 @@ func (f ChecksumFile) Find(source, destination string) (content.Checksums, *errc
 	if u, err := url.Parse(source); err == nil {
 		folder = path.Dir(u.Path)
 	}
-	for _, wanted := range []string{path.Join(folder, place.RemoteName(source)), destination} {
+	for _, wanted := range []string{path.Join(folder, place.FileName(source)), destination} {
 		if lines := f.byName[path.Base(wanted)]; len(lines) > 0 {
 			return bestMatch(lines, wanted)
 		}

@@ -218,7 +218,7 @@ func isMirror(f, source field) bool {
 	case f.role == roleMirror, !f.member && f.label == source.label, !f.member && f.label == "":
 		return true
 	}
-	return f.role == roleURL && strings.Trim(f.subject, "0123456789") == "" && place.RemoteName(f.value) == place.RemoteName(source.value)
+	return f.role == roleURL && strings.Trim(f.subject, "0123456789") == "" && place.FileName(f.value) == place.FileName(source.value)
 }
 
 // use applies a field to the file that it describes. It warns about an unused field that the author
@@ -292,7 +292,7 @@ func (b *builder) name(e *Entry, fields []field, f field) error {
 		e.Dest = f.value
 	case isName(f):
 		e.Dest = place.SafeName(f.value)
-	case !slices.ContainsFunc(fields, isName) && f.value != place.RemoteName(e.URL):
+	case !slices.ContainsFunc(fields, isName) && f.value != place.FileName(e.URL):
 		b.warn("%s is not used; the name of a file belongs in \"name\"", f)
 	}
 	return nil

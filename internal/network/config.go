@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"godwit/internal/network/cookies"
-	"godwit/transfer/remote"
+	"godwit/transfer/place"
 )
 
 // The defaults of Config and the fixed limits, all in one place.
@@ -53,7 +53,7 @@ type Config struct {
 	// proxy's own address. In URLs and redirects, it checks literal addresses, ports, and names
 	// that resolve the same everywhere. To restrict all other names, and to prevent DNS rebinding,
 	// the proxy needs its own policy.
-	Network remote.Network
+	Network place.Network
 	// RootCAs are the trusted CAs, nil for the system's CAs.
 	RootCAs *x509.CertPool
 	// HTTP2 offers HTTP/2 to sources. It is off by default, because ranges are fast only with
@@ -100,7 +100,7 @@ type Config struct {
 
 // Patience returns how long to wait for the start of a response. brief marks a request that can be
 // repeated or sent elsewhere.
-func (c *Config) Patience(n remote.Network, brief bool) time.Duration {
+func (c *Config) Patience(n place.Network, brief bool) time.Duration {
 	most := cmp.Or(n.FirstByteTimeout, c.HeaderTimeout)
 	if brief {
 		return min(most, briefTimeout)

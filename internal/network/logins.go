@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"godwit/transfer/errcode"
-	"godwit/transfer/remote"
+	"godwit/transfer/place"
 )
 
 const (
@@ -92,8 +92,8 @@ func (l *Logins) Connect(ctx context.Context, account any, login func() error) e
 // Status 401 may concern only one file or one method. A refusal therefore blocks only requests with
 // the same method, and only if the server has accepted no such request. Unless wholeServer is set,
 // the refusal at first applies only to the folder of the file.
-func (l *Logins) Request(ctx context.Context, method string, u *url.URL, headers []remote.Header, n remote.Network, wholeServer bool) (*LoginAttempt, *errcode.Error) {
-	if _, password, _ := remote.Login(headers); password == "" {
+func (l *Logins) Request(ctx context.Context, method string, u *url.URL, headers []place.Header, n place.Network, wholeServer bool) (*LoginAttempt, *errcode.Error) {
+	if _, password, _ := place.BasicLogin(headers); password == "" {
 		return nil, nil
 	}
 	folder := ""

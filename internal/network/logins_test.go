@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"godwit/transfer/errcode"
-	"godwit/transfer/remote"
+	"godwit/transfer/place"
 )
 
 // loginServer takes a second for each login.
@@ -102,7 +102,7 @@ func TestRefusedRequests(t *testing.T) {
 		var l Logins
 		for _, r := range tc.requests {
 			u := &url.URL{Scheme: "https", Host: "files.invalid", Path: r.path}
-			a, e := l.Request(t.Context(), r.method, u, []remote.Header{remote.LoginHeader(tc.login)}, remote.Network{}, tc.wholeServer)
+			a, e := l.Request(t.Context(), r.method, u, []place.Header{place.LoginHeader(tc.login)}, place.Network{}, tc.wholeServer)
 			if (e == nil) != r.sent {
 				t.Errorf("%s: %s %s: got %v, want sent = %v", name, r.method, r.path, e, r.sent)
 			}

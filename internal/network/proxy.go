@@ -12,7 +12,6 @@ import (
 
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
-	"godwit/transfer/remote"
 )
 
 // CheckProxy rejects a proxy early if it has a literal address that the policy denies. A proxy's
@@ -39,7 +38,7 @@ func proxyPort(u *url.URL) string {
 }
 
 // proxySetting returns the proxy that is set for URLs of a scheme, "" for none.
-func proxySetting(n remote.Network, scheme string) string {
+func proxySetting(n place.Network, scheme string) string {
 	if n.Proxy != "" {
 		return n.Proxy
 	}
@@ -57,7 +56,7 @@ func proxySetting(n remote.Network, scheme string) string {
 }
 
 // proxyOf is the proxy for a URL, nil for none.
-func proxyOf(n remote.Network, u *url.URL) (*url.URL, *errcode.Error) {
+func proxyOf(n place.Network, u *url.URL) (*url.URL, *errcode.Error) {
 	raw := proxySetting(n, u.Scheme)
 	if raw == "" {
 		return nil, nil

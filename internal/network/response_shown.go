@@ -7,8 +7,8 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"godwit/transfer/content"
 	"godwit/transfer/place"
-	"godwit/transfer/remote"
 )
 
 // maxShownValue is how much of a header value is shown, in bytes.
@@ -28,8 +28,8 @@ func shownHeaders() []string {
 const ChecksumPrefix = "X-Amz-Checksum-"
 
 // ShownResponse returns the part of a response that is safe to display.
-func ShownResponse(u *url.URL, status int, h http.Header) remote.Response {
-	r := remote.Response{ActualURL: place.RedactURL(u.String()), StatusCode: status}
+func ShownResponse(u *url.URL, status int, h http.Header) content.Response {
+	r := content.Response{ActualURL: place.RedactURL(u.String()), StatusCode: status}
 	names := shownHeaders()
 	for name := range h {
 		if strings.HasPrefix(name, ChecksumPrefix) {
@@ -40,9 +40,9 @@ func ShownResponse(u *url.URL, status int, h http.Header) remote.Response {
 	for _, name := range names {
 		for _, v := range h[name] {
 			if name == "Content-Disposition" { // the file name is taken from here
-				v = remote.DecodeValue(v)
+				v = content.DecodeValue(v)
 			}
-			r.Headers = append(r.Headers, remote.Header{Name: name, Value: printable(v)})
+			r.Headers = append(r.Headers, place.Header{Name: name, Value: printable(v)})
 		}
 	}
 	return r

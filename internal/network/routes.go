@@ -10,7 +10,6 @@ import (
 
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
-	"godwit/transfer/remote"
 )
 
 // maxRoutes is how many routes keep their connections.
@@ -70,7 +69,7 @@ type Route struct {
 // Check rejects unusable proxies and certificates. Its errors have the code network.invalid and do
 // not quote the settings. The proxies for FTP and SFTP are checked when they are used, so that an
 // unusable ftp_proxy does not stop HTTP transfers.
-func Check(n remote.Network) *errcode.Error {
+func Check(n place.Network) *errcode.Error {
 	for _, proxy := range []string{n.Proxy, n.HTTPProxy, n.HTTPSProxy} {
 		if _, e := parseProxy(proxy); e != nil {
 			return e
@@ -81,7 +80,7 @@ func Check(n remote.Network) *errcode.Error {
 }
 
 // routeTo returns the key of the route for a URL.
-func (c Config) routeTo(n remote.Network, u *url.URL) (routeKey, *errcode.Error) {
+func (c Config) routeTo(n place.Network, u *url.URL) (routeKey, *errcode.Error) {
 	r := routeKey{authorities: n.Authorities, certificate: n.Certificate, key: n.Key, insecure: n.InsecureTLS, proxyInsecure: n.ProxyInsecure}
 	n.NoProxy = cmp.Or(n.NoProxy, c.Network.NoProxy)
 	if proxySetting(n, u.Scheme) == "" {
@@ -130,7 +129,7 @@ func tlsConfig(roots *x509.CertPool, r routeKey) (*tls.Config, *errcode.Error) {
 }
 
 // Reach returns the route for a URL, if the policy allows the URL.
-func (c *Routes) Reach(n remote.Network, u *url.URL) (*Route, error) {
+func (c *Routes) Reach(n place.Network, u *url.URL) (*Route, error) {
 	r, e := c.config.routeTo(n, u)
 	if e != nil {
 		return nil, e
@@ -147,7 +146,7 @@ func (c *Routes) Reach(n remote.Network, u *url.URL) (*Route, error) {
 
 // SetHost sets a request's Host to the value in the user's headers, if there is one. A proxy still
 // receives the host of the URL too.
-func (t *Route) SetHost(r *http.Request, headers []remote.Header) {
+func (t *Route) SetHost(r *http.Request, headers []place.Header) {
 	for _, h := range headers {
 		if h.Name != "Host" {
 			continue
@@ -244,12 +243,12 @@ func (c Config) transport(d httpDialer, http2 bool) *http.Transport {
 // SetUserHeaders sets the user's headers, which replace the default headers. Headers that may
 // contain credentials are sent only to the origin that they were given for. A header without a
 // value removes the default header.
-func SetUserHeaders(h http.Header, headers []remote.Header, trusted bool) {
+func SetUserHeaders(h http.Header, headers []place.Header, trusted bool) {
 	for _, u := range headers {
 		h[u.Name] = nil // net/http would add a User-Agent of its own
 	}
 	for _, u := range headers {
-		if u.Value != "" && (trusted || !remote.IsCredential(u.Name)) {
+		if u.Value != "" && (trusted || !place.IsCredential(u.Name)) {
 			h.Add(u.Name, u.Value)
 		}
 	}

@@ -9,25 +9,25 @@ import (
 	"net/url"
 	"testing"
 
-	"godwit/transfer/remote"
+	"godwit/transfer/place"
 )
 
 func TestProxyOf(t *testing.T) {
-	everything := remote.Network{Proxy: "http://p:3128"}
-	environment := remote.Network{HTTPProxy: "plain:1", HTTPSProxy: "socks5h://s", NoProxy: ".corp.example, 10.0.0.0/8"}
+	everything := place.Network{Proxy: "http://p:3128"}
+	environment := place.Network{HTTPProxy: "plain:1", HTTPSProxy: "socks5h://s", NoProxy: ".corp.example, 10.0.0.0/8"}
 	for _, tc := range []struct {
-		network   remote.Network
+		network   place.Network
 		url, want string
 	}{
-		{remote.Network{}, "http://a.example/", ""},
+		{place.Network{}, "http://a.example/", ""},
 		{everything, "http://a.example/", "http://p:3128"},
 		{everything, "https://a.example/", "http://p:3128"},
 		{everything, "http://localhost/", "http://p:3128"},
 		{everything, "http://127.0.0.1:8000/", "http://p:3128"},
-		{remote.Network{Proxy: "p", NoProxy: "127.0.0.1"}, "http://127.0.0.1/", ""},
-		{remote.Network{Proxy: "p", NoProxy: "*"}, "http://localhost/", ""},
-		{remote.Network{Proxy: "p", NoProxy: "*"}, "http://a.example/", ""},
-		{remote.Network{Proxy: "http://u:p%40@p"}, "http://a.example/", "http://u:p%40@p"},
+		{place.Network{Proxy: "p", NoProxy: "127.0.0.1"}, "http://127.0.0.1/", ""},
+		{place.Network{Proxy: "p", NoProxy: "*"}, "http://localhost/", ""},
+		{place.Network{Proxy: "p", NoProxy: "*"}, "http://a.example/", ""},
+		{place.Network{Proxy: "http://u:p%40@p"}, "http://a.example/", "http://u:p%40@p"},
 		{environment, "http://a.example/", "http://plain:1"},
 		{environment, "https://a.example/", "socks5://s"},
 		{environment, "http://a.corp.example/", ""},

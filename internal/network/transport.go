@@ -14,7 +14,6 @@ import (
 	"godwit/internal/panics"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
-	"godwit/transfer/remote"
 )
 
 // Transport gives clients of protocols other than HTTP the policy, proxies, logins and timeouts of
@@ -38,7 +37,7 @@ func NewTransport(config Config, scheme string) *Transport {
 func (t *Transport) Config() Config { return t.config }
 
 // Dial connects to host:port, through the proxy of the request or of the configuration.
-func (t *Transport) Dial(ctx context.Context, n remote.Network, address string) (net.Conn, error) {
+func (t *Transport) Dial(ctx context.Context, n place.Network, address string) (net.Conn, error) {
 	r, e := t.config.routeTo(n, &url.URL{Scheme: t.scheme, Host: address})
 	if e != nil {
 		return nil, e
@@ -66,7 +65,7 @@ func (t *Transport) Admit(address string, relayed bool) (string, error) {
 
 // DialBeside connects to a different port of the server at address (host:port). It uses the same IP
 // address and proxy as control, an existing connection to that server.
-func (t *Transport) DialBeside(ctx context.Context, n remote.Network, control net.Conn, address, port string) (net.Conn, error) {
+func (t *Transport) DialBeside(ctx context.Context, n place.Network, control net.Conn, address, port string) (net.Conn, error) {
 	r, e := t.config.routeTo(n, &url.URL{Scheme: t.scheme, Host: address})
 	if e != nil {
 		return nil, e
@@ -102,7 +101,7 @@ func (t *Transport) dialRoute(ctx context.Context, r routeKey, address string, p
 }
 
 // TLS returns the TLS configuration for connections to a host.
-func (t *Transport) TLS(n remote.Network, host string) (*tls.Config, error) {
+func (t *Transport) TLS(n place.Network, host string) (*tls.Config, error) {
 	config, e := tlsConfig(t.config.RootCAs, routeKey{
 		authorities: n.Authorities, certificate: n.Certificate, key: n.Key, insecure: n.InsecureTLS,
 	})
@@ -116,10 +115,10 @@ func (t *Transport) TLS(n remote.Network, host string) (*tls.Config, error) {
 // Login returns the credentials for u. The login in headers was given for the URL home, and is used
 // only if u has the same origin. Otherwise Login returns the node's configured login for the host
 // of u.
-func (t *Transport) Login(home string, headers []remote.Header, u *url.URL) (name, password string, ok bool) {
+func (t *Transport) Login(home string, headers []place.Header, u *url.URL) (name, password string, ok bool) {
 	own, e := url.Parse(home)
 	if e == nil && SameOrigin(own, u) {
-		if name, password, ok = remote.Login(headers); ok {
+		if name, password, ok = place.BasicLogin(headers); ok {
 			return name, password, ok
 		}
 	}

@@ -17,7 +17,7 @@ import (
 
 	"godwit/storage/backend/webtest"
 	"godwit/transfer/errcode"
-	"godwit/transfer/remote"
+	"godwit/transfer/place"
 )
 
 func clientCertificate(t *testing.T) (certificate, key string) {
@@ -39,7 +39,7 @@ func clientCertificate(t *testing.T) (certificate, key string) {
 }
 
 // reachAll reaches a server in every way that exists, and returns the errors.
-func reachAll(t *testing.T, configured, n remote.Network, servers ...string) map[string]error {
+func reachAll(t *testing.T, configured, n place.Network, servers ...string) map[string]error {
 	t.Helper()
 	config := Config{Policy: ForegroundPolicy(), Network: configured}
 	routes, err := New(config)
@@ -80,8 +80,8 @@ func TestTLSSettingsOfProxyAndServerAreSeparate(t *testing.T) {
 		"--proxy-insecure for the node": {proxyInsecure: true, ofNode: true},
 	} {
 		proxy := webtest.NewProxy(t, true)
-		var configured remote.Network
-		n := remote.Network{
+		var configured place.Network
+		n := place.Network{
 			Proxy:       strings.Replace(proxy.URL, "://", "://bob:secret@", 1),
 			InsecureTLS: true, ProxyInsecure: tc.proxyInsecure, Certificate: certificate, Key: key,
 		}
@@ -105,17 +105,17 @@ func TestTLSSettingsOfProxyAndServerAreSeparate(t *testing.T) {
 			}
 		}
 	}
-	n := remote.Network{Proxy: webtest.NewProxy(t, true).URL, ProxyInsecure: true}
-	if err := reachAll(t, remote.Network{}, n, secure)["https download"]; err == nil || Describe(t.Context(), err, "").Code != errcode.TLSVerify {
+	n := place.Network{Proxy: webtest.NewProxy(t, true).URL, ProxyInsecure: true}
+	if err := reachAll(t, place.Network{}, n, secure)["https download"]; err == nil || Describe(t.Context(), err, "").Code != errcode.TLSVerify {
 		t.Errorf("--proxy-insecure and an unknown server: %v", err)
 	}
 }
 
 func TestProxyOfEachScheme(t *testing.T) {
-	node := Config{Network: remote.Network{Proxy: "node"}}
-	own := remote.Network{HTTPProxy: "web", FTPProxy: "files", NoProxy: "direct.invalid"}
+	node := Config{Network: place.Network{Proxy: "node"}}
+	own := place.Network{HTTPProxy: "web", FTPProxy: "files", NoProxy: "direct.invalid"}
 	for _, tc := range []struct {
-		network   remote.Network
+		network   place.Network
 		url, want string
 	}{
 		{own, "ftp://a.invalid:21", "http://files"},
@@ -123,8 +123,8 @@ func TestProxyOfEachScheme(t *testing.T) {
 		{own, "ftp://direct.invalid:21", ""},
 		{own, "sftp://a.invalid:22", "http://node"},
 		{own, "https://a.invalid", "http://node"},
-		{remote.Network{SFTPProxy: "socks5h://s"}, "sftp://a.invalid:22", "socks5://s"},
-		{remote.Network{Proxy: "all", SFTPProxy: "s"}, "sftp://a.invalid:22", "http://all"},
+		{place.Network{SFTPProxy: "socks5h://s"}, "sftp://a.invalid:22", "socks5://s"},
+		{place.Network{Proxy: "all", SFTPProxy: "s"}, "sftp://a.invalid:22", "http://all"},
 	} {
 		u, _ := url.Parse(tc.url)
 		if r, e := node.routeTo(tc.network, u); e != nil || r.proxy != tc.want {
@@ -146,7 +146,7 @@ func TestNoTunnelNoConnection(t *testing.T) {
 		{"socks5://" + down.Addr(), "127.0.0.1", "the proxy " + down.Addr() + " cannot be reached"},
 		{"socks4://" + down.Addr(), "127.0.0.1", "http, https or socks5"},
 	} {
-		_, err := transport.Dial(t.Context(), remote.Network{Proxy: tc.proxy}, net.JoinHostPort(tc.host, port))
+		_, err := transport.Dial(t.Context(), place.Network{Proxy: tc.proxy}, net.JoinHostPort(tc.host, port))
 		if err == nil || !strings.Contains(err.Error(), tc.want) {
 			t.Errorf("%s: %v, want %q", tc.proxy, err, tc.want)
 		}

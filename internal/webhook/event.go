@@ -7,7 +7,7 @@ import (
 
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
-	"godwit/transfer/remote"
+	"godwit/transfer/place"
 )
 
 // EventType says what an event is about.
@@ -67,8 +67,8 @@ func (e Event) shownNamespace() string {
 
 // Headers returns the event's attributes as headers, for a request whose body is the event's data
 // (binary content mode).
-func (e Event) Headers() []remote.Header {
-	out := []remote.Header{
+func (e Event) Headers() []place.Header {
+	out := []place.Header{
 		{Name: "ce-specversion", Value: "1.0"},
 		{Name: "ce-type", Value: string(e.Type)},
 		{Name: "ce-id", Value: namespace.Plain(e.ID)},
@@ -76,10 +76,10 @@ func (e Event) Headers() []remote.Header {
 		{Name: "ce-time", Value: e.Time.UTC().Format(time.RFC3339Nano)},
 	}
 	if e.Subject != "" {
-		out = append(out, remote.Header{Name: "ce-subject", Value: namespace.Plain(e.Subject)})
+		out = append(out, place.Header{Name: "ce-subject", Value: namespace.Plain(e.Subject)})
 	}
 	if ns := e.shownNamespace(); ns != "" {
-		out = append(out, remote.Header{Name: "ce-namespace", Value: ns})
+		out = append(out, place.Header{Name: "ce-namespace", Value: ns})
 	}
 	return out
 }

@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"godwit/transfer/place"
-	"godwit/transfer/remote"
 )
 
 // minMasked is the length of the shortest text that is masked in a response, in bytes. Shorter
@@ -44,11 +43,11 @@ func secretsOf(d Delivery) []string {
 		secrets = append(secrets, cmp.Or(value, name))
 	}
 	for _, h := range d.Headers {
-		if remote.IsCredential(h.Name) {
+		if place.IsCredential(h.Name) {
 			secrets = append(secrets, h.Value[strings.LastIndexByte(h.Value, ' ')+1:], h.Value)
 		}
 	}
-	if _, password, ok := remote.Login(d.Headers); ok {
+	if _, password, ok := place.BasicLogin(d.Headers); ok {
 		secrets = append(secrets, password)
 	}
 	return secrets

@@ -12,14 +12,13 @@ import (
 	"godwit/internal/network"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
-	"godwit/transfer/remote"
 )
 
 // Resolution is a resolver's response for a transfer that cannot proceed.
 type Resolution struct {
 	// URL and Headers replace those of the transfer; nil keeps them.
 	URL     *string
-	Headers *[]remote.Header
+	Headers *[]place.Header
 	// Found is false when the resolver has nothing.
 	Found bool
 }
@@ -94,11 +93,11 @@ func parseResolution(body []byte) (Resolution, *errcode.Error) {
 		r.URL, r.Found = &canonical, true
 	}
 	if in.Headers != nil {
-		headers := make([]remote.Header, len(*in.Headers))
+		headers := make([]place.Header, len(*in.Headers))
 		for i, h := range *in.Headers {
-			headers[i] = remote.Header{Name: h.Name, Value: h.Value}
+			headers[i] = place.Header{Name: h.Name, Value: h.Value}
 		}
-		normal, err := remote.NormalizeHeaders(headers)
+		normal, err := place.NormalizeHeaders(headers)
 		if err != nil {
 			return Resolution{}, err
 		}

@@ -15,7 +15,6 @@ import (
 	"godwit/internal/network"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
-	"godwit/transfer/remote"
 )
 
 const (
@@ -49,7 +48,7 @@ type Delivery struct {
 	ContentType string
 	Body        []byte
 	// Headers are sent in addition to the client's own headers.
-	Headers []remote.Header
+	Headers []place.Header
 	// Timeout limits the whole delivery; 0 means 30 seconds.
 	Timeout time.Duration
 }
@@ -165,7 +164,7 @@ func (w *Client) send(ctx context.Context, u *url.URL, d Delivery, auth *network
 	if u.Scheme != "https" {
 		c = w.plain
 	}
-	through, err := c.Reach(remote.Network{}, u)
+	through, err := c.Reach(place.Network{}, u)
 	if err != nil {
 		return nil, nil, err
 	}

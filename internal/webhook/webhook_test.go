@@ -19,7 +19,6 @@ import (
 	"godwit/storage/backend/webtest"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
-	"godwit/transfer/remote"
 )
 
 // goodSecret is the secret from the published examples of Standard Webhooks.
@@ -155,7 +154,7 @@ func TestWebhookMoved(t *testing.T) {
 	} {
 		location, status = tt.location, tt.status
 		d := delivery(o.URL("/hook"))
-		d.Headers = []remote.Header{{Name: "Authorization", Value: "Bearer x"}}
+		d.Headers = []place.Header{{Name: "Authorization", Value: "Bearer x"}}
 		a, err := w.Deliver(t.Context(), d)
 		switch {
 		case tt.names == "" && (err != nil || a.Status != 200):
@@ -346,7 +345,7 @@ func TestResolve(t *testing.T) {
 	answer = `{"url": "HTTPS://H/x?sig=1", "headers": [{"name": "authorization", "value": " Bearer x "}]}`
 	r, err := resolve()
 	if err != nil || !r.Found || *r.URL != "https://h/x?sig=1" || len(*r.Headers) != 1 ||
-		(*r.Headers)[0] != (remote.Header{Name: "Authorization", Value: "Bearer x"}) {
+		(*r.Headers)[0] != (place.Header{Name: "Authorization", Value: "Bearer x"}) {
 		t.Errorf("%+v, %v", r, err)
 	}
 	for _, none := range []int{204, 404} {
@@ -423,7 +422,7 @@ func codeOf(err error) errcode.Code {
 
 func TestSecretsAreMaskedInResponses(t *testing.T) {
 	d := delivery("https://h/hooks/q7Rw2K%2BxVn4?sig=a%2Fb9Zt&v=1")
-	d.Headers = []remote.Header{{Name: "Authorization", Value: "Bearer opensesame"}, {Name: "Accept", Value: "text/plain"}}
+	d.Headers = []place.Header{{Name: "Authorization", Value: "Bearer opensesame"}, {Name: "Accept", Value: "text/plain"}}
 	got := maskSecrets([]byte("Cannot POST /hooks/q7Rw2K%2BxVn4?sig=a%2Fb9Zt&v=1 (q7Rw2K+xVn4, a/b9Zt, opensesame) as text/plain"), d)
 	if want := "Cannot POST /hooks/REDACTED?sig=REDACTED&v=1 (REDACTED, REDACTED, REDACTED) as text/plain"; string(got) != want {
 		t.Errorf("%s, want %s", got, want)

@@ -6,6 +6,7 @@ import (
 
 	"godwit/internal/network"
 	"godwit/transfer/errcode"
+	"godwit/transfer/outgoing"
 	"godwit/transfer/place"
 	"godwit/transfer/remote"
 	"godwit/transfer/request"
@@ -16,8 +17,8 @@ func (r Rules) CheckRemote(m *remote.Remote) *errcode.Error {
 	e := r.CheckAccount(m.Account(), "")
 	switch {
 	case e != nil:
-	case r.restricted != "" && m.Secret.AccessKeyID == "" && usesNodeIdentity(m.Root, remote.Account{S3: m.S3}):
-		e = remote.NoIdentity("secret")
+	case r.restricted != "" && m.Secret.AccessKeyID == "" && usesNodeIdentity(m.Root, place.Account{S3: m.S3}):
+		e = place.NoIdentity("secret")
 	case !place.SchemeOf(m.Root).IsStore():
 		e = r.checkFar("url", m.Root)
 	case m.Root != place.ObjectURL(""):
@@ -26,7 +27,7 @@ func (r Rules) CheckRemote(m *remote.Remote) *errcode.Error {
 		}
 	}
 	if e == nil {
-		e = network.Check(remote.Network{Authorities: m.Authorities})
+		e = network.Check(place.Network{Authorities: m.Authorities})
 	}
 	if e != nil {
 		e.Op = "change remote"
@@ -35,10 +36,10 @@ func (r Rules) CheckRemote(m *remote.Remote) *errcode.Error {
 }
 
 // CheckAccount checks a normalized account. Parent is the path of its message, for errors.
-func (r Rules) CheckAccount(a remote.Account, parent string) *errcode.Error {
+func (r Rules) CheckAccount(a place.Account, parent string) *errcode.Error {
 	switch {
 	case a.S3.Profile != "" && !r.Personal:
-		return remote.NoProfiles(parent + "s3.profile")
+		return place.NoProfiles(parent + "s3.profile")
 	case a.S3.Endpoint == "":
 		return nil
 	}
@@ -60,13 +61,13 @@ func (r Rules) checkAccounts(spec *request.Spec) *errcode.Error {
 	if e := r.CheckAccount(spec.DestinationAccount, "destination."); e != nil {
 		return e
 	}
-	server, source := spec.SourceAccount, remote.Account{}
+	server, source := spec.SourceAccount, place.Account{}
 	if spec.Direction == request.Upload {
 		server, source = spec.DestinationAccount, spec.SourceAccount
 	}
 	o := &spec.Outgoing
 	switch {
-	case spec.DestinationAccount.Remote != "" && (len(o.AllowedHosts) > 0 || o.Protocol == remote.ProtocolS3):
+	case spec.DestinationAccount.Remote != "" && (len(o.AllowedHosts) > 0 || o.Protocol == outgoing.ProtocolS3):
 		return errcode.Invalid(errcode.Field, "upload", "an upload to a remote takes no further hosts and no presigned URLs")
 	case !r.Personal && (reroutes(server, spec.Network) || reroutes(source, spec.SourceNetwork)):
 		return errcode.Invalid(errcode.Field, "network", "a service reaches a remote with the remote's own settings; omit proxies, certificates and keys")
@@ -75,6 +76,6 @@ func (r Rules) checkAccounts(spec *request.Spec) *errcode.Error {
 }
 
 // reroutes reports whether network settings change how a remote is reached or verified.
-func reroutes(a remote.Account, n remote.Network) bool {
-	return a.Remote != "" && n != remote.Network{FirstByteTimeout: n.FirstByteTimeout}
+func reroutes(a place.Account, n place.Network) bool {
+	return a.Remote != "" && n != place.Network{FirstByteTimeout: n.FirstByteTimeout}
 }

@@ -7,7 +7,6 @@ import (
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
 	"godwit/transfer/place"
-	"godwit/transfer/remote"
 	"godwit/transfer/request"
 )
 
@@ -57,17 +56,17 @@ func (r Rules) checkIdentity(spec *request.Spec) *errcode.Error {
 	case r.restricted == "":
 		return nil
 	case !spec.Outgoing.Spooled && usesNodeIdentity(spec.Source, spec.SourceAccount):
-		return remote.NoIdentity("source.url")
+		return place.NoIdentity("source.url")
 	case usesNodeIdentity(spec.Destination, spec.DestinationAccount):
-		return remote.NoIdentity("destination.url")
-	case usesNodeIdentity(spec.BodySource, remote.Account{}):
-		return remote.NoIdentity("bodySource")
-	case spec.ContinueFrom != spec.Destination && usesNodeIdentity(spec.ContinueFrom, remote.Account{}):
-		return remote.NoIdentity("continueFrom")
+		return place.NoIdentity("destination.url")
+	case usesNodeIdentity(spec.BodySource, place.Account{}):
+		return place.NoIdentity("bodySource")
+	case spec.ContinueFrom != spec.Destination && usesNodeIdentity(spec.ContinueFrom, place.Account{}):
+		return place.NoIdentity("continueFrom")
 	}
 	for _, part := range spec.Outgoing.Form.Parts {
-		if usesNodeIdentity(part.Source, remote.Account{}) {
-			return remote.NoIdentity("upload.form")
+		if usesNodeIdentity(part.Source, place.Account{}) {
+			return place.NoIdentity("upload.form")
 		}
 	}
 	return nil
@@ -75,6 +74,6 @@ func (r Rules) checkIdentity(spec *request.Spec) *errcode.Error {
 
 // usesNodeIdentity reports whether a service would sign the requests for a URL with its own
 // credentials. Remotes are not checked here, but when they are changed and when they are used.
-func usesNodeIdentity(url string, a remote.Account) bool {
+func usesNodeIdentity(url string, a place.Account) bool {
 	return place.SchemeOf(url).HasBuckets() && a.Remote == "" && a.S3.Endpoint == "" && !a.S3.Unsigned
 }

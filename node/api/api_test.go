@@ -23,7 +23,7 @@ import (
 	"godwit/protos/godwit/v1/godwitv1connect"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
-	"godwit/transfer/remote"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -259,7 +259,7 @@ func TestUpdate(t *testing.T) {
 		t.Errorf("not normalized: %+v", spec)
 	}
 	_, body = a.post(t, "UpdateTransfer", `{"id":"t1","headers":[{"name":"x-b","value":"1"}],"appendHeaders":[{"name":"x-b","value":"2"}],"removeHeaders":["x-A"]}`)
-	want := []remote.Header{{Name: "X-B", Value: "1"}, {Name: "X-B", Value: "2"}}
+	want := []place.Header{{Name: "X-B", Value: "1"}, {Name: "X-B", Value: "2"}}
 	if got := a.engine.snaps["t1"].State.Spec.Headers; !slices.Equal(got, want) {
 		t.Errorf("the headers are %v: %s", got, body)
 	}

@@ -12,6 +12,7 @@ import (
 	"godwit/protos/godwit/v1/godwitv1connect"
 	"godwit/storage/backend"
 	"godwit/transfer/errcode"
+	"godwit/transfer/place"
 	"godwit/transfer/remote"
 )
 
@@ -28,7 +29,7 @@ type Remotes interface {
 
 var _ godwitv1connect.RemoteServiceHandler = (*service)(nil)
 
-var remoteKind = kind[remote.Remote, pb.Remote]{remote.CheckName, func(r remote.Remote) string { return r.Name }, translate.FromRemote}
+var remoteKind = kind[remote.Remote, pb.Remote]{place.CheckRemoteName, func(r remote.Remote) string { return r.Name }, translate.FromRemote}
 
 func (s *service) CreateRemote(ctx context.Context, req *connect.Request[pb.CreateRemoteRequest]) (*connect.Response[pb.Remote], error) {
 	wanted, e := translate.ToRemote(req.Msg.GetRemote())
@@ -105,7 +106,7 @@ func (s *service) resolveRemote(ctx context.Context, m *pb.Endpoint, write bool,
 		return m, nil
 	}
 	var resolved *pb.Endpoint
-	e := remote.CheckName(name)
+	e := place.CheckRemoteName(name)
 	switch {
 	case e != nil:
 	case s.remotes == nil:

@@ -19,7 +19,7 @@ import (
 	"godwit/node/command"
 	"godwit/node/secret"
 	"godwit/transfer/errcode"
-	"godwit/transfer/remote"
+	"godwit/transfer/place"
 )
 
 // Config has the settings of `godwit serve`. The YAML keys are the names of the flags, where there
@@ -313,8 +313,8 @@ func (c *Config) checkEgress() error {
 }
 
 // Network is the proxy configuration for remote servers.
-func (c *Config) Network() remote.Network {
-	return remote.Network{Proxy: c.Proxy, NoProxy: strings.Join(c.NoProxy, ",")}
+func (c *Config) Network() place.Network {
+	return place.Network{Proxy: c.Proxy, NoProxy: strings.Join(c.NoProxy, ",")}
 }
 
 // ParsePrefixes parses networks; an address without prefix length is a network of one address.

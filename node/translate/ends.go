@@ -3,7 +3,7 @@ package translate
 import (
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
-	"godwit/transfer/remote"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -51,7 +51,7 @@ func readEnds(m *pb.Transfer, spec *request.Spec) (e *errcode.Error) {
 	return e
 }
 
-func toConnection(c connection, parent string) ([]remote.Header, remote.Network, *errcode.Error) {
+func toConnection(c connection, parent string) ([]place.Header, place.Network, *errcode.Error) {
 	network, e := toNetwork(c.GetNetwork())
 	return toHeaders(c.GetHeaders()), network, WithField(e, parent)
 }

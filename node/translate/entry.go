@@ -11,23 +11,22 @@ import (
 	"godwit/storage/backend"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
-	"godwit/transfer/remote"
 )
 
 // ToLocation returns the location of a file or folder that a request names in a field.
 func ToLocation(m *pb.Endpoint, field string) (backend.Location, *errcode.Error) {
-	place, e := place.Parse(m.GetUrl(), field+".url")
+	parsed, e := place.Parse(m.GetUrl(), field+".url")
 	if e != nil {
 		return backend.Location{}, e
 	}
-	at := backend.Location{URL: place.String()}
+	at := backend.Location{URL: parsed.String()}
 	if at.Account, e = ToAccount(m).Normalize(at.URL, field); e != nil {
 		return at, e
 	}
 	if at.Headers, at.Network, e = toConnection(m, field+"."); e != nil {
 		return at, e
 	}
-	at.Headers, e = remote.NormalizeHeaders(at.Headers)
+	at.Headers, e = place.NormalizeHeaders(at.Headers)
 	return at, WithField(e, field+".")
 }
 

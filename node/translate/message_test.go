@@ -23,8 +23,9 @@ import (
 	"godwit/transfer/completion"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
+	"godwit/transfer/outgoing"
 	"godwit/transfer/parts"
-	"godwit/transfer/remote"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 	"godwit/transfer/task"
 )
@@ -40,7 +41,7 @@ func full() *record.Snapshot {
 		Spec: request.Spec{
 			ID: "01J9ZQ0000000000000000000A", Direction: request.Download, Method: "GET",
 			Source: "https://example.com/f?token=CANARY", Mirrors: []string{"https://m.example/f?CANARY"},
-			Destination: "s3://bucket/key", Headers: []remote.Header{{Name: "Authorization", Value: "CANARY"}},
+			Destination: "s3://bucket/key", Headers: []place.Header{{Name: "Authorization", Value: "CANARY"}},
 			Body: []byte("CANARY"), SHA256: "00", WantSHA256: true, Size: 3 << 20, IfExists: request.IfExistsSkip,
 			Priority: request.PriorityDefault, Cost: request.CostDefault, PartSize: 1 << 20, Connections: 4,
 			Group: "g", CompletionGroup: "c", AttentionTTL: time.Hour,
@@ -55,9 +56,9 @@ func full() *record.Snapshot {
 			Plan: parts.Plan{Size: 3 << 20, PartSize: 1 << 20},
 		},
 		Attempts: 1,
-		Response: remote.Response{
+		Response: content.Response{
 			ActualURL: "https://cdn.example/f?CANARY", StatusCode: 206,
-			Headers: []remote.Header{{Name: "Etag", Value: `"v1"`}},
+			Headers: []place.Header{{Name: "Etag", Value: `"v1"`}},
 		},
 		Err:    &errcode.Error{Code: errcode.Status, Message: "the server says 404", Status: 404},
 		SHA256: "0123", CRC64: 0x0102030405060708, HasCRC64: true,
@@ -78,11 +79,11 @@ func fullUpload() *record.Snapshot {
 	st := transfer.State{
 		Spec: request.Spec{
 			ID: "u", Direction: request.Upload, Method: "POST", Destination: "https://example.com/u?token=CANARY",
-			Headers: []remote.Header{{Name: "Authorization", Value: "CANARY"}}, Size: content.UnknownSize,
+			Headers: []place.Header{{Name: "Authorization", Value: "CANARY"}}, Size: content.UnknownSize,
 			Outgoing: request.Outgoing{
-				Protocol: remote.ProtocolAuto, Spooled: true, IdempotencyKey: "key", RepeatUnsafe: true, DigestHeaders: true, Expect: true,
+				Protocol: outgoing.ProtocolAuto, Spooled: true, IdempotencyKey: "key", RepeatUnsafe: true, DigestHeaders: true, Expect: true,
 				Form: request.Form{Subtype: "form-data", Boundary: "b", Parts: []request.FormPart{
-					{Name: "text", Text: "CANARY", Headers: []remote.Header{{Name: "X-Secret", Value: "CANARY"}}},
+					{Name: "text", Text: "CANARY", Headers: []place.Header{{Name: "X-Secret", Value: "CANARY"}}},
 					{Name: "file", FileName: "f.bin", Source: "file:///srv/f", Pin: request.Pin{Size: 3 << 20}},
 				}},
 				Presigned: request.Presigned{
@@ -92,13 +93,13 @@ func fullUpload() *record.Snapshot {
 			},
 		},
 		Phase: transfer.PhaseRunning,
-		Session: remote.Session{
-			Protocol: remote.ProtocolTus, Reason: "it answered OPTIONS", URL: "https://example.com/u/CANARY",
+		Session: outgoing.Session{
+			Protocol: outgoing.ProtocolTus, Reason: "it answered OPTIONS", URL: "https://example.com/u/CANARY",
 			Offset: 1 << 20, Expires: epoch.Add(time.Hour),
-			Parts: []remote.SessionPart{{Number: 2, Offset: 1 << 20, Size: 10, Ref: "CANARY"}, {Number: 4, Offset: 2 << 20, Size: 10, Ref: "CANARY"}},
+			Parts: []outgoing.SessionPart{{Number: 2, Offset: 1 << 20, Size: 10, Ref: "CANARY"}, {Number: 4, Offset: 2 << 20, Size: 10, Ref: "CANARY"}},
 		},
 		MaybeDuplicate: true,
-		Response:       remote.Response{ActualURL: "https://example.com/u?CANARY", StatusCode: 503},
+		Response:       content.Response{ActualURL: "https://example.com/u?CANARY", StatusCode: 503},
 		Answer:         []byte("CANARY"), AnswerSize: 1 << 20,
 		Created: epoch, Updated: epoch,
 	}

@@ -10,27 +10,27 @@ import (
 )
 
 // ToAccount reads the account of an endpoint.
-func ToAccount(m *pb.Endpoint) remote.Account {
-	return remote.Account{Remote: m.GetRemote(), S3: toS3(m.GetS3())}
+func ToAccount(m *pb.Endpoint) place.Account {
+	return place.Account{Remote: m.GetRemote(), S3: toS3(m.GetS3())}
 }
 
-func toS3(m *pb.S3Settings) remote.S3 {
-	return remote.S3{
+func toS3(m *pb.S3Settings) place.S3 {
+	return place.S3{
 		Endpoint: m.GetEndpoint(), Region: m.GetRegion(), Addressing: m.GetAddressing(),
 		Profile: m.GetProfile(), Unsigned: m.GetUnsigned(), RequesterPays: m.GetRequesterPays(),
 	}
 }
 
 // WithAccount sets the account of an endpoint, which may be nil, and returns the endpoint.
-func WithAccount(m *pb.Endpoint, a remote.Account) *pb.Endpoint {
+func WithAccount(m *pb.Endpoint, a place.Account) *pb.Endpoint {
 	if m != nil {
 		m.Remote, m.S3 = a.Remote, fromS3(a.S3)
 	}
 	return m
 }
 
-func fromS3(s remote.S3) *pb.S3Settings {
-	if s == (remote.S3{}) {
+func fromS3(s place.S3) *pb.S3Settings {
+	if s == (place.S3{}) {
 		return nil
 	}
 	return &pb.S3Settings{
@@ -111,7 +111,7 @@ func InRemote(m *pb.Endpoint, r *remote.Remote, write bool) (*pb.Endpoint, *errc
 			return nil, e
 		}
 	}
-	if given := toS3(m.GetS3()); given != (remote.S3{}) && given != r.S3 {
+	if given := toS3(m.GetS3()); given != (place.S3{}) && given != r.S3 {
 		return nil, errcode.Invalid(errcode.Field, "", "remote %s has its own S3 settings", r.Name)
 	}
 	checked := url

@@ -11,7 +11,7 @@ import (
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/link"
-	"godwit/transfer/remote"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -134,16 +134,16 @@ func unsupported(field, why string) *errcode.Error {
 	return &errcode.Error{Code: errcode.Field, Field: "transfer." + field, Message: why}
 }
 
-func toHeaders(in []*pb.Header) []remote.Header {
-	out := make([]remote.Header, len(in))
+func toHeaders(in []*pb.Header) []place.Header {
+	out := make([]place.Header, len(in))
 	for i, h := range in {
-		out[i] = remote.Header{Name: h.GetName(), Value: h.GetValue()}
+		out[i] = place.Header{Name: h.GetName(), Value: h.GetValue()}
 	}
 	return out
 }
 
-func toNetwork(n *pb.Network) (remote.Network, *errcode.Error) {
-	asked := remote.Network{
+func toNetwork(n *pb.Network) (place.Network, *errcode.Error) {
+	asked := place.Network{
 		Proxy: n.GetProxy(), HTTPProxy: n.GetHttpProxy(), HTTPSProxy: n.GetHttpsProxy(), NoProxy: n.GetNoProxy(),
 		Authorities: n.GetCaCertificates(), Certificate: n.GetClientCertificate(), Key: n.GetClientKey(), InsecureTLS: n.GetInsecureTls(),
 		FirstByteTimeout: n.GetFirstByteTimeout().AsDuration(), HostKey: n.GetHostKey(), SSHConfig: n.GetSshConfig(),

@@ -10,7 +10,6 @@ import (
 	"godwit/transfer/errcode"
 	"godwit/transfer/link"
 	"godwit/transfer/place"
-	"godwit/transfer/remote"
 	"godwit/transfer/request"
 )
 
@@ -51,11 +50,11 @@ func ToUpdate(m *pb.UpdateTransferRequest) (transfer.Update, *errcode.Error) {
 // headerChange adds the changes of the headers. They are checked together with the existing headers
 // only when the update is applied.
 func headerChange(m *pb.UpdateTransferRequest, ev transfer.Update) (transfer.Update, *errcode.Error) {
-	set, e := remote.NormalizeHeaders(toHeaders(m.GetHeaders()))
+	set, e := place.NormalizeHeaders(toHeaders(m.GetHeaders()))
 	if e != nil {
 		return ev, e
 	}
-	if ev.AppendHeaders, e = remote.NormalizeHeaders(toHeaders(m.GetAppendHeaders())); e != nil {
+	if ev.AppendHeaders, e = place.NormalizeHeaders(toHeaders(m.GetAppendHeaders())); e != nil {
 		e.Field = "appendHeaders"
 		return ev, e
 	}
@@ -65,7 +64,7 @@ func headerChange(m *pb.UpdateTransferRequest, ev transfer.Update) (transfer.Upd
 		ev.SetHeaders = set
 	}
 	for _, name := range m.GetRemoveHeaders() {
-		if e := remote.CheckHeaderName(name); e != nil {
+		if e := place.CheckHeaderName(name); e != nil {
 			e.Field = "removeHeaders"
 			return ev, e
 		}

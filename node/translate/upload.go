@@ -6,8 +6,8 @@ import (
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
+	"godwit/transfer/outgoing"
 	"godwit/transfer/place"
-	"godwit/transfer/remote"
 	"godwit/transfer/request"
 )
 
@@ -34,7 +34,7 @@ func expressibleUpload(m *pb.Transfer) *errcode.Error {
 // toOutgoing reads how an upload is to be sent.
 func toOutgoing(m *pb.Upload) request.Outgoing {
 	return request.Outgoing{
-		Protocol:       remote.Protocol(m.GetProtocol()),
+		Protocol:       outgoing.Protocol(m.GetProtocol()),
 		Spooled:        m.GetSpooled(),
 		Name:           m.GetName(),
 		Form:           toForm(m.GetForm()),

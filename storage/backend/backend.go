@@ -10,6 +10,7 @@ import (
 	"godwit/storage/backend/upload"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
+	"godwit/transfer/place"
 	"godwit/transfer/remote"
 )
 
@@ -20,11 +21,11 @@ type Location struct {
 	URL string
 	// Headers are the user's headers. The login of an SFTP or FTP server is an Authorization
 	// header.
-	Headers []remote.Header
+	Headers []place.Header
 	// Network has the proxies, TLS and SSH settings for the server.
-	Network remote.Network
+	Network place.Network
 	// Account holds either the name of the location's remote or the location's S3 settings.
-	Account remote.Account
+	Account place.Account
 	// Remote is the current state of the remote that Account names. The Resolver sets the field
 	// before it calls a Driver.
 	Remote *remote.Remote

@@ -99,11 +99,11 @@ func Allowed(ctx context.Context, remotes Remotes, name string, check func(*remo
 }
 
 // apply returns headers and network settings with the login of a remote.
-func (b atRemote) apply(r *remote.Remote, headers []remote.Header, n remote.Network) ([]remote.Header, remote.Network) {
+func (b atRemote) apply(r *remote.Remote, headers []place.Header, n place.Network) ([]place.Header, place.Network) {
 	if r.HasLogin() && !b.resolver.Personal {
 		// Drop the caller's network settings. A caller could otherwise capture the secret by
 		// setting a proxy or a CA.
-		n = remote.Network{FirstByteTimeout: n.FirstByteTimeout}
+		n = place.Network{FirstByteTimeout: n.FirstByteTimeout}
 	}
 	return r.Apply(headers, n)
 }

@@ -10,7 +10,7 @@ import (
 	"godwit/internal/network"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
-	"godwit/transfer/remote"
+	"godwit/transfer/place"
 )
 
 // Request asks for a range of a source.
@@ -21,12 +21,12 @@ type Request struct {
 	Method string
 	// Headers are the user's headers. Host and the headers that may hold credentials are sent only
 	// to the exact origin of Home.
-	Headers []remote.Header
+	Headers []place.Header
 	// Home is the URL for which the user gave the headers. If it is "", the headers were given for
 	// the URL field.
 	Home string
 	// Network is how the server is reached.
-	Network remote.Network
+	Network place.Network
 	Body    []byte
 	// OpenBody, if not nil, returns a request body of BodySize bytes that replaces Body. It is
 	// called again for each request. If it returns an *errcode.Error, Open returns that error.
@@ -69,7 +69,7 @@ func Retried(ctx context.Context, refused time.Time) context.Context {
 // Response is an accepted response whose body is being delivered.
 type Response struct {
 	// Shown is the part of the response that is safe to show.
-	Shown     remote.Response
+	Shown     content.Response
 	Validator content.Validator
 	// Size is the size of the whole content in bytes, or content.UnknownSize.
 	Size int64

@@ -32,7 +32,6 @@ import (
 	davbackend "godwit/storage/backend/webdav"
 	"godwit/storage/syncio"
 	"godwit/transfer/place"
-	"godwit/transfer/remote"
 	"godwit/transfer/request"
 	"godwit/transfer/syncs"
 )
@@ -119,7 +118,7 @@ func (w *world) side(scheme, name string) *side {
 	case "sftp":
 		server := sftptest.New(w.T, top, nil)
 		p.URL, p.Headers = "sftp://"+server.Addr+"/~/", backendtest.Login(sftptest.User, sftptest.Password)
-		p.Network = remote.Network{HostKey: ssh.FingerprintSHA256(server.HostKey)}
+		p.Network = place.Network{HostKey: ssh.FingerprintSHA256(server.HostKey)}
 	default:
 		p.Location = realServer(w.T, scheme, top)
 	}

@@ -12,7 +12,7 @@ import (
 
 	"godwit/storage/backend"
 	"godwit/storage/backend/backendtest"
-	"godwit/transfer/remote"
+	"godwit/transfer/place"
 )
 
 func TestRealServers(t *testing.T) {
@@ -49,7 +49,7 @@ func realServer(t *testing.T, server, folder string) backend.Location {
 		public, err := ssh.NewPublicKey(key.Public())
 		must(t, err)
 		addr := backendtest.Rclone(t, "sftp", folder, "--user", "bob", "--pass", "sesame", "--key", own, "--authorized-keys", "")
-		return backend.Location{URL: "sftp://" + addr + "/", Headers: backendtest.Login("bob", "sesame"), Network: remote.Network{HostKey: ssh.FingerprintSHA256(public)}}
+		return backend.Location{URL: "sftp://" + addr + "/", Headers: backendtest.Login("bob", "sesame"), Network: place.Network{HostKey: ssh.FingerprintSHA256(public)}}
 	}
 	addr := backendtest.Serve(t, "vsftpd", func(port string) []string {
 		must(t, os.WriteFile(own, fmt.Appendf(nil, `listen=YES

@@ -69,7 +69,7 @@ func TestNewTimeReachesServers(t *testing.T) {
 
 func TestNewTimeKeepsHowAnObjectIsStored(t *testing.T) {
 	p := touchedPair(t, "s3")
-	p.spec.Template.ObjectHeaders = append(p.spec.Template.ObjectHeaders, remote.Header{Name: "X-Amz-Acl", Value: "public-read"})
+	p.spec.Template.ObjectHeaders = append(p.spec.Template.ObjectHeaders, place.Header{Name: "X-Amz-Acl", Value: "public-read"})
 	stored := http.Header{
 		"Cache-Control": {"no-cache"}, "Content-Type": {"text/x-own"}, "X-Amz-Meta-Owner": {"ann"}, "X-Amz-Storage-Class": {"STANDARD_IA"},
 		"X-Amz-Server-Side-Encryption": {"aws:kms"}, "X-Amz-Server-Side-Encryption-Aws-Kms-Key-Id": {"key"},

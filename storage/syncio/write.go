@@ -14,7 +14,7 @@ import (
 	"godwit/storage/backend/upload"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
-	"godwit/transfer/remote"
+	"godwit/transfer/outgoing"
 	"godwit/transfer/request"
 	"godwit/transfer/syncs"
 )
@@ -99,7 +99,7 @@ func (x *end) send(ctx context.Context, name, token string, size int64, m conten
 	u.Replace = replace
 	u.Outgoing.SourcePin.Modified = m.ModTime
 	u.Mode = func() fs.FileMode { return fs.FileMode(m.Mode) }
-	progress := upload.Progress{Confirmed: func(int64, time.Time) {}, PartSent: func(remote.SessionPart) {}}
+	progress := upload.Progress{Confirmed: func(int64, time.Time) {}, PartSent: func(outgoing.SessionPart) {}}
 	w := x.Backend.(backend.StreamWriter)
 	_, f := w.Send(ctx, u, 0, progress)
 	if f == nil {

@@ -41,7 +41,7 @@ func TestRemoteNameOnFileServer(t *testing.T) {
 		"ftp://h/a/b.iso;type=i":             "b.iso",
 		"sftp://h/a;type=i":                  "a;type=i",
 	} {
-		if got := RemoteName(in); got != want {
+		if got := FileName(in); got != want {
 			t.Errorf("%s: %q", in, got)
 		}
 	}

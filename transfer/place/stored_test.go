@@ -184,7 +184,7 @@ func TestRemoteName(t *testing.T) {
 		"http://h/" + strings.Repeat("a", 252) + ".txt": strings.Repeat("a", 251) + ".txt",
 		"http://h/" + strings.Repeat("%C3%BC", 150) + ".tar.gz": strings.Repeat("ü", 124) + ".tar.gz",
 	} {
-		if got := RemoteName(in); got != want {
+		if got := FileName(in); got != want {
 			t.Errorf("%s: got %q, want %q", chars.Cut(in, 40), got, want)
 		}
 	}
@@ -196,7 +196,7 @@ func FuzzRemoteName(f *testing.F) {
 		f.Add(s)
 	}
 	f.Fuzz(func(t *testing.T, segment string) {
-		name := RemoteName("http://h/" + segment)
+		name := FileName("http://h/" + segment)
 		if !filepath.IsLocal(name) || strings.ContainsFunc(name, separator) || strings.HasPrefix(name, ".") || len(name) > maxName {
 			t.Fatalf("%q gives %q", segment, name)
 		}

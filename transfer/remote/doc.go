@@ -1,3 +1,3 @@
-// Package remote describes servers and the communication with them: network settings, headers,
-// responses, protocols of uploads and their sessions.
+// Package remote describes remotes: named folders that keep the credentials and settings for their
+// server, so that a request can say NAME:PATH and carry no secret.
 package remote

@@ -17,9 +17,9 @@ type Remote struct {
 	// Root is the canonical URL of the folder, with a slash at its end. With "s3://" alone, paths
 	// begin with the bucket.
 	Root     string
-	S3       S3
+	S3       place.S3
 	ReadOnly bool
-	// User, HostKey and Authorities are as in the login and the [Network] of a transfer.
+	// User, HostKey and Authorities are as in the login and the [place.Network] of a transfer.
 	User, HostKey, Authorities string
 	Secret                     Secret
 	// SecretErr is why the stored secret cannot be read, nil if it can.
@@ -63,24 +63,13 @@ func (s Secret) Kind() string {
 	return strings.Join(kinds, ", ")
 }
 
-// Length limits in bytes.
-const (
-	maxName   = 64
-	maxSecret = 16 << 10
-)
-
-// CheckName returns an error unless name can be the name of a remote.
-func CheckName(name string) *errcode.Error {
-	if name == "" || len(name) > maxName || !chars.Only(name, "_-") || !chars.Only(name[:1], "") {
-		return errcode.Invalid(errcode.RemoteInvalid, "name", "the name of a remote is 1 to %d letters, digits, hyphens and underscores, the first a letter or a digit", maxName)
-	}
-	return nil
-}
+// maxSecret is the length limit of a secret in bytes.
+const maxSecret = 16 << 10
 
 // Cut splits NAME:PATH. It reports false for a URL, and if NAME cannot be the name of a remote.
-func Cut(place string) (name, path string, ok bool) {
-	name, path, ok = strings.Cut(place, ":")
-	return name, path, ok && !strings.HasPrefix(path, "//") && CheckName(name) == nil
+func Cut(text string) (name, path string, ok bool) {
+	name, path, ok = strings.Cut(text, ":")
+	return name, path, ok && !strings.HasPrefix(path, "//") && place.CheckRemoteName(name) == nil
 }
 
 // NotFound returns the error for a name that no remote has.
@@ -90,12 +79,12 @@ func NotFound(name string) *errcode.Error {
 
 // Normalize checks a remote and returns its canonical form. Errors never repeat a secret.
 func (r Remote) Normalize() (Remote, *errcode.Error) {
-	e := CheckName(r.Name)
+	e := place.CheckRemoteName(r.Name)
 	if e == nil {
 		r.Root, e = normalizeRoot(r.Root)
 	}
 	if e == nil {
-		r.S3, e = r.S3.normalize(r.Root, "s3")
+		r.S3, e = r.S3.Normalize(r.Root, "s3")
 	}
 	if e == nil {
 		e = r.checkLogin()
@@ -115,7 +104,7 @@ func normalizeRoot(root string) (string, *errcode.Error) {
 		return "", errcode.Invalid(errcode.URLScheme, "url", "a repository cannot be a remote; use its URL, with HF_TOKEN and HF_ENDPOINT")
 	case folder.Scheme.TakesHTTPOptions() && strings.ContainsAny(root, "?#"):
 		return "", errcode.Invalid(errcode.URLInvalid, "url", "the URL of a remote has no query and no fragment")
-	case hasDotSegment(folder.String()):
+	case place.HasDotSegment(folder.String()):
 		return "", errcode.Invalid(errcode.PathEscape, "url", `the URL of a remote must not contain ".."`)
 	}
 	return folder.String(), nil
@@ -161,7 +150,7 @@ func (r *Remote) checkLogin() *errcode.Error {
 }
 
 // Account returns the account of a new transfer that uses the remote.
-func (r *Remote) Account() Account { return Account{Remote: r.Name, S3: r.S3} }
+func (r *Remote) Account() place.Account { return place.Account{Remote: r.Name, S3: r.S3} }
 
 // Recipient identifies the server that gets the secret, and how that server is verified.
 func (r *Remote) Recipient() string {
@@ -177,7 +166,7 @@ func Join(root, path string) (string, *errcode.Error) {
 		// scp and rclone would treat this as an absolute path.
 		return "", errcode.Invalid(errcode.RemoteOutside, "", "the root of the remote is the home folder, so a path must not begin with a slash")
 	}
-	if path = strings.TrimLeft(path, "/"); hasDotSegment(path) {
+	if path = strings.TrimLeft(path, "/"); place.HasDotSegment(path) {
 		return "", errcode.Invalid(errcode.RemoteOutside, "", `a path in a remote must not contain ".."`)
 	}
 	return place.BelowURL(root, path), nil
@@ -192,33 +181,16 @@ func IsHome(root string) bool {
 	return scheme.ServesFiles() && !scheme.OverHTTP() && root == place.OriginOf(root)+"/"
 }
 
-// hasDotSegment reports whether a path has the segment "..", or could have on a server that decodes
-// escapes, treats backslashes as slashes or ignores path parameters.
-func hasDotSegment(path string) bool {
-	for {
-		for segment := range strings.FieldsFuncSeq(path, func(r rune) bool { return r == '/' || r == '\\' }) {
-			if segment == ".." || strings.HasPrefix(segment, "..;") {
-				return true
-			}
-		}
-		decoded := place.DecodeEscapes(path)
-		if decoded == path {
-			return false
-		}
-		path = decoded
-	}
-}
-
 // Contains reports whether a canonical URL names the root or something below it.
 func (r *Remote) Contains(url string) bool {
 	path, below := strings.CutPrefix(url, r.Root)
 	absolute := IsHome(r.Root) && strings.HasPrefix(place.DecodeEscapes(path), "/")
-	return below && !absolute && !hasDotSegment(path)
+	return below && !absolute && !place.HasDotSegment(path)
 }
 
 // Allow checks that the remote's current settings allow a transfer to access url, which must be
 // canonical. The argument a is the transfer's account.
-func (r *Remote) Allow(a Account, url string, write bool) *errcode.Error {
+func (r *Remote) Allow(a place.Account, url string, write bool) *errcode.Error {
 	e := &errcode.Error{Op: "use remote", Subject: r.Name}
 	switch {
 	case r.SecretErr != nil:
@@ -240,7 +212,7 @@ func (r *Remote) HasLogin() bool { return r.User != "" || r.Secret != Secret{} }
 
 // Apply merges the headers and network settings of a request with those of the remote, which take
 // precedence.
-func (r *Remote) Apply(headers []Header, n Network) ([]Header, Network) {
+func (r *Remote) Apply(headers []place.Header, n place.Network) ([]place.Header, place.Network) {
 	if r.HostKey != "" {
 		n.HostKey = r.HostKey
 	}
@@ -250,7 +222,7 @@ func (r *Remote) Apply(headers []Header, n Network) ([]Header, Network) {
 	if r.Secret.PrivateKey != "" {
 		n.Certificate, n.Key = "", r.Secret.PrivateKey
 	}
-	login := Header{Name: "Authorization"}
+	login := place.Header{Name: "Authorization"}
 	switch {
 	case r.Secret.Token != "":
 		login.Value = "Bearer " + r.Secret.Token
@@ -260,7 +232,7 @@ func (r *Remote) Apply(headers []Header, n Network) ([]Header, Network) {
 		return headers, n
 	}
 	// A Host header could direct the login to a different site at the same address.
-	others := slices.DeleteFunc(slices.Clone(headers), func(h Header) bool {
+	others := slices.DeleteFunc(slices.Clone(headers), func(h place.Header) bool {
 		return strings.EqualFold(h.Name, login.Name) || strings.EqualFold(h.Name, "Host")
 	})
 	return append(others, login), n

@@ -76,14 +76,14 @@ func TestInvalidRemotes(t *testing.T) {
 		"dots":                {Remote{Root: "sftp://h/a/../"}, errcode.PathEscape},
 		"key for SFTP":        {Remote{Root: "sftp://h/", Secret: key}, errcode.RemoteInvalid},
 		"half a key":          {Remote{Root: "s3://data", Secret: Secret{SecretAccessKey: "CANARY"}}, errcode.RemoteInvalid},
-		"key and profile":     {Remote{Root: "s3://data", Secret: key, S3: S3{Profile: "p"}}, errcode.RemoteInvalid},
+		"key and profile":     {Remote{Root: "s3://data", Secret: key, S3: place.S3{Profile: "p"}}, errcode.RemoteInvalid},
 		"no user":             {Remote{Root: "ftp://h/", Secret: Secret{Password: "CANARY"}}, errcode.RemoteInvalid},
 		"token for FTP":       {Remote{Root: "ftp://h/", Secret: Secret{Token: "CANARY"}}, errcode.RemoteInvalid},
 		"two kinds":           {Remote{Root: "https://h/", User: "bob", Secret: Secret{Token: "CANARY", Password: "CANARY"}}, errcode.RemoteInvalid},
 		"line break":          {Remote{Root: "https://h/", Secret: Secret{Token: "CANARY\r\nX: y"}}, errcode.RemoteInvalid},
-		"endpoint for HTTP":   {Remote{Root: "https://h/", S3: S3{Endpoint: "https://h"}}, errcode.Field},
-		"query in endpoint":   {Remote{Root: "s3://data", S3: S3{Endpoint: "https://h/?k=CANARY"}}, errcode.URLInvalid},
-		"endpoint, no scheme": {Remote{Root: "s3://data", S3: S3{Endpoint: "h:9000"}}, errcode.URLScheme},
+		"endpoint for HTTP":   {Remote{Root: "https://h/", S3: place.S3{Endpoint: "https://h"}}, errcode.Field},
+		"query in endpoint":   {Remote{Root: "s3://data", S3: place.S3{Endpoint: "https://h/?k=CANARY"}}, errcode.URLInvalid},
+		"endpoint, no scheme": {Remote{Root: "s3://data", S3: place.S3{Endpoint: "h:9000"}}, errcode.URLScheme},
 	} {
 		tc.Name = "r"
 		if _, e := tc.Normalize(); e == nil || e.Code != tc.code || strings.Contains(e.Error(), "CANARY") {

@@ -3,7 +3,6 @@ package request
 import (
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
-	"godwit/transfer/remote"
 )
 
 // DirectionTo returns the direction of a transfer to a destination.
@@ -24,7 +23,7 @@ func (s *Spec) BetweenServers() bool {
 // servers, by the rules for those of a download.
 func normalizeSourceEnd(s *Spec) *errcode.Error {
 	switch {
-	case !s.BetweenServers() && (len(s.SourceHeaders) > 0 || s.SourceNetwork != remote.Network{}):
+	case !s.BetweenServers() && (len(s.SourceHeaders) > 0 || s.SourceNetwork != place.Network{}):
 		return errcode.Invalid(errcode.Field, "source", "the source has its own headers and network settings only if both ends are on servers")
 	case !s.BetweenServers():
 		return nil
@@ -35,7 +34,7 @@ func normalizeSourceEnd(s *Spec) *errcode.Error {
 	}
 	download := Spec{Direction: Download, Source: s.Source, Network: s.SourceNetwork}
 	var err *errcode.Error
-	if download.Headers, err = remote.NormalizeHeaders(s.SourceHeaders); err == nil {
+	if download.Headers, err = place.NormalizeHeaders(s.SourceHeaders); err == nil {
 		err = checkFileServer(&download)
 	}
 	if err == nil {

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"godwit/transfer/errcode"
+	"godwit/transfer/outgoing"
 	"godwit/transfer/place"
-	"godwit/transfer/remote"
 )
 
 // checkFileServer refuses options that would have no effect on a file server. For an HTTP server,
@@ -28,7 +28,7 @@ func checkFileServer(s *Spec) *errcode.Error {
 	if s.Method != "" && s.Method != method || len(s.Body) > 0 || s.BodySource != "" {
 		return errcode.Invalid(errcode.Method, "method", "methods and bodies apply only to http:// and https:// URLs")
 	}
-	if _, _, ok := remote.Login(s.Headers); onlyLogin && (len(s.Headers) > 1 || len(s.Headers) == 1 && !ok) {
+	if _, _, ok := place.BasicLogin(s.Headers); onlyLogin && (len(s.Headers) > 1 || len(s.Headers) == 1 && !ok) {
 		return errcode.Invalid(errcode.Field, "headers", "SFTP and FTP accept no headers except a login (Authorization: Basic)")
 	}
 	if s.Direction == Upload {
@@ -53,7 +53,7 @@ func checkFileTarget(s *Spec) *errcode.Error {
 // needsHTTP reports whether an upload uses an option that only web servers support.
 func (o Outgoing) needsHTTP() bool {
 	o.Spooled = false
-	if o.Protocol == remote.ProtocolAuto {
+	if o.Protocol == outgoing.ProtocolAuto {
 		o.Protocol = ""
 	}
 	return !reflect.ValueOf(o).IsZero()

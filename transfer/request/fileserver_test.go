@@ -5,7 +5,8 @@ import (
 
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
-	"godwit/transfer/remote"
+	"godwit/transfer/outgoing"
+	"godwit/transfer/place"
 )
 
 func TestFileServerTakesNoRequest(t *testing.T) {
@@ -16,8 +17,8 @@ func TestFileServerTakesNoRequest(t *testing.T) {
 	for name, change := range map[string]func(*Spec){
 		"method": func(s *Spec) { s.Method = "POST" },
 		"body":   func(s *Spec) { s.Method, s.Body = "POST", []byte("x") },
-		"header": func(s *Spec) { s.Headers = []remote.Header{{Name: "Accept", Value: "x"}} },
-		"bearer": func(s *Spec) { s.Headers = []remote.Header{{Name: "Authorization", Value: "Bearer x"}} },
+		"header": func(s *Spec) { s.Headers = []place.Header{{Name: "Accept", Value: "x"}} },
+		"bearer": func(s *Spec) { s.Headers = []place.Header{{Name: "Authorization", Value: "Bearer x"}} },
 		"key":    func(s *Spec) { s.Source, s.Network.Key = "https://h/a", "key" },
 	} {
 		bad := good
@@ -33,7 +34,7 @@ func TestUploadToFileServer(t *testing.T) {
 		s := Spec{ID: "a", Direction: Upload, Source: "file:///a", Destination: to, Size: content.UnknownSize}
 		change(&s)
 		normal, err := Normalize(s)
-		if err == nil && normal.Outgoing.Protocol != remote.ProtocolAuto {
+		if err == nil && normal.Outgoing.Protocol != outgoing.ProtocolAuto {
 			t.Errorf("%s: protocol %s", to, normal.Outgoing.Protocol)
 		}
 		return err
@@ -52,11 +53,11 @@ func TestUploadToFileServer(t *testing.T) {
 	for name, change := range map[string]func(*Spec){
 		"folder":   func(s *Spec) { s.Destination = "sftp://h/a/" },
 		"method":   func(s *Spec) { s.Method = "POST" },
-		"protocol": func(s *Spec) { s.Outgoing.Protocol = remote.ProtocolTus },
-		"its own":  func(s *Spec) { s.Outgoing.Protocol = remote.ProtocolSFTP },
+		"protocol": func(s *Spec) { s.Outgoing.Protocol = outgoing.ProtocolTus },
+		"its own":  func(s *Spec) { s.Outgoing.Protocol = outgoing.ProtocolSFTP },
 		"form":     func(s *Spec) { s.Source, s.Outgoing.Form.Parts = "", []FormPart{{Name: "a"}} },
 		"key":      func(s *Spec) { s.Outgoing.IdempotencyKey = "k" },
-		"header":   func(s *Spec) { s.Headers = []remote.Header{{Name: "Accept", Value: "x"}} },
+		"header":   func(s *Spec) { s.Headers = []place.Header{{Name: "Accept", Value: "x"}} },
 		"web": func(s *Spec) {
 			s.Destination, s.IfExists = "http://h/a", IfExistsSkip
 		},

@@ -10,7 +10,6 @@ import (
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
 	"godwit/transfer/place"
-	"godwit/transfer/remote"
 )
 
 // maxID is the longest id in bytes.
@@ -62,7 +61,7 @@ func (s *Spec) Identity() string {
 		identity = append(identity, account)
 	}
 	for _, h := range s.Headers {
-		if !remote.IsCredential(h.Name) { // a token is renewed, and the content stays
+		if !place.IsCredential(h.Name) { // a token is renewed, and the content stays
 			identity = append(identity, h.Name, h.Value)
 		}
 	}

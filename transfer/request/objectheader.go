@@ -6,7 +6,6 @@ import (
 
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
-	"godwit/transfer/remote"
 )
 
 // objectHeaders are the headers that an S3 object may be stored with ("PutObject", S3 API
@@ -27,7 +26,7 @@ func checkObjectHeaders(s *Spec) *errcode.Error {
 	if len(s.ObjectHeaders) > 0 && !place.SchemeOf(s.Destination).HasBuckets() {
 		return errcode.Invalid(errcode.Field, field, "object headers apply only to a destination in S3")
 	}
-	headers, err := remote.NormalizeHeaders(s.ObjectHeaders)
+	headers, err := place.NormalizeHeaders(s.ObjectHeaders)
 	if err != nil {
 		err.Field = field
 		return err
@@ -39,7 +38,7 @@ func checkObjectHeaders(s *Spec) *errcode.Error {
 		})
 		if !known || strings.HasPrefix(name, "x-amz-meta-godwit-") {
 			return errcode.Invalid(errcode.HeaderName, field, "%s is not a header of S3 objects, such as Cache-Control, x-amz-storage-class or x-amz-meta-NAME",
-				remote.ShownName(h.Name))
+				place.ShownHeaderName(h.Name))
 		}
 	}
 	s.ObjectHeaders = headers

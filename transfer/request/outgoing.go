@@ -4,12 +4,13 @@ import (
 	"strconv"
 	"strings"
 
-	"godwit/transfer/remote"
+	"godwit/transfer/outgoing"
+	"godwit/transfer/place"
 )
 
 // Outgoing has the options of an upload.
 type Outgoing struct {
-	Protocol remote.Protocol
+	Protocol outgoing.Protocol
 	// SourcePin is the version that a stored source had when the transfer was created. For a source
 	// on a server, it has the size and time of the version being sent.
 	SourcePin Pin
@@ -35,7 +36,7 @@ type Outgoing struct {
 	// AllowedHosts are origins, such as https://h:8443, that may receive content and headers in
 	// addition to the origin of the destination.
 	AllowedHosts []string
-	// Presigned has the settings for remote.ProtocolS3.
+	// Presigned has the settings for outgoing.ProtocolS3.
 	Presigned Presigned
 }
 
@@ -66,7 +67,7 @@ type FormPart struct {
 	// form-data.
 	Name, FileName string
 	// Headers are further headers, Content-Type among them.
-	Headers []remote.Header
+	Headers []place.Header
 	Text    string
 	// Source is a file:// or s3:// URL. Pin is the version that the source must have.
 	Source string

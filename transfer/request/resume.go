@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"godwit/transfer/remote"
+	"godwit/transfer/place"
 )
 
 // WithOptionsOf returns a copy of the upload spec s, with the options that may change during a
@@ -28,11 +28,11 @@ func (s *Spec) WithOptionsOf(o *Spec) Spec {
 	return out
 }
 
-func differInCredentialsOnly(a, b []remote.Header) bool {
+func differInCredentialsOnly(a, b []place.Header) bool {
 	return slices.Equal(slices.DeleteFunc(slices.Clone(a), isCredential), slices.DeleteFunc(slices.Clone(b), isCredential))
 }
 
 // isCredential is stricter than [remote.IsCredential], which also matches metadata and encryption keys.
-func isCredential(h remote.Header) bool {
+func isCredential(h place.Header) bool {
 	return slices.ContainsFunc([]string{"Authorization", "Cookie", "Token", "Api-Key"}, func(end string) bool { return strings.HasSuffix(h.Name, end) })
 }

@@ -6,7 +6,6 @@ import (
 	"godwit/transfer/content"
 	"godwit/transfer/namespace"
 	"godwit/transfer/place"
-	"godwit/transfer/remote"
 )
 
 // Direction is how a transfer writes: a download stores parts in a file or an S3 object, and an
@@ -67,16 +66,16 @@ type Spec struct {
 	// upload.
 	Destination string
 	// SourceAccount and DestinationAccount select the server and the credentials of each end.
-	SourceAccount, DestinationAccount remote.Account
+	SourceAccount, DestinationAccount place.Account
 	// Method is the HTTP method. The default is GET for a download and PUT for an upload, or POST
-	// for a form and for remote.ProtocolPost.
+	// for a form and for outgoing.ProtocolPost.
 	Method string
 	// Headers and Network are for the server of [Spec.RemoteURL].
-	Headers []remote.Header
-	Network remote.Network
+	Headers []place.Header
+	Network place.Network
 	// SourceHeaders and SourceNetwork are for the source of a copy between two servers.
-	SourceHeaders []remote.Header
-	SourceNetwork remote.Network
+	SourceHeaders []place.Header
+	SourceNetwork place.Network
 	Body          []byte
 	// ContinueFrom is the file:// or s3:// URL of a partial download made by another program, or
 	// "". It may be the destination, which the finished download then replaces.
@@ -105,7 +104,7 @@ type Spec struct {
 	// IgnoreSize accepts a source that is appended to while it is read.
 	IgnoreSize bool `option:"ignore_size"`
 	// ObjectHeaders are the headers that a result in S3 is stored with.
-	ObjectHeaders []remote.Header
+	ObjectHeaders []place.Header
 	// Size is the declared size in bytes, or content.UnknownSize.
 	Size     int64
 	IfExists IfExists

@@ -12,7 +12,6 @@ import (
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
-	"godwit/transfer/remote"
 )
 
 // LeastRate is the lowest rate limit in bytes per second.
@@ -139,7 +138,7 @@ func normalizeRequest(s *Spec) *errcode.Error {
 	if err := checkObjectHeaders(s); err != nil {
 		return err
 	}
-	headers, err := remote.NormalizeHeaders(s.Headers)
+	headers, err := place.NormalizeHeaders(s.Headers)
 	s.Headers = headers
 	return err
 }

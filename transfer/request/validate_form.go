@@ -8,7 +8,6 @@ import (
 	"godwit/transfer/chars"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
-	"godwit/transfer/remote"
 )
 
 // Limits of a form, in bytes unless noted otherwise.
@@ -107,7 +106,7 @@ func (p *FormPart) normalizeHeaders(number int) *errcode.Error {
 	if len(p.Headers) > maxPartHeaders {
 		return errcode.Invalid(errcode.Form, formField, "part %d has more than %d headers", number, maxPartHeaders)
 	}
-	headers, err := remote.NormalizeHeaders(p.Headers)
+	headers, err := place.NormalizeHeaders(p.Headers)
 	if err != nil {
 		return errcode.Invalid(errcode.Form, formField, "part %d: %s", number, err.Message)
 	}

@@ -11,7 +11,7 @@ import (
 	"godwit/transfer/chars"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
-	"godwit/transfer/remote"
+	"godwit/transfer/place"
 )
 
 func goodSpec() Spec {
@@ -23,7 +23,7 @@ func goodSpec() Spec {
 func TestNormalizeFillsDefaults(t *testing.T) {
 	in := goodSpec()
 	in.Source, in.Mirrors = "HTTP://H:80", []string{"https://M:443/x#y"}
-	in.Headers = []remote.Header{{Name: "x-token", Value: " \tv "}}
+	in.Headers = []place.Header{{Name: "x-token", Value: " \tv "}}
 	in.SHA256 = "sha256:" + strings.Repeat("AB", 32)
 	in.Recoverable = []int{503, 401, 503}
 	before := in
@@ -35,7 +35,7 @@ func TestNormalizeFillsDefaults(t *testing.T) {
 	want.Direction, want.Method = Download, "GET"
 	want.IfExists, want.Priority, want.Cost = IfExistsFail, PriorityDefault, CostDefault
 	want.Source, want.Mirrors = "http://h/", []string{"https://m/x"}
-	want.Headers = []remote.Header{{Name: "X-Token", Value: "v"}}
+	want.Headers = []place.Header{{Name: "X-Token", Value: "v"}}
 	want.SHA256 = strings.Repeat("ab", 32)
 	want.Recoverable = []int{401, 503}
 	if !reflect.DeepEqual(got, want) {
@@ -58,10 +58,10 @@ func TestNormalizeUpload(t *testing.T) {
 	}
 }
 
-func repeatHeaders(n int) []remote.Header {
-	var out []remote.Header
+func repeatHeaders(n int) []place.Header {
+	var out []place.Header
 	for i := range n {
-		out = append(out, remote.Header{Name: fmt.Sprintf("X-%d", i), Value: "v"})
+		out = append(out, place.Header{Name: fmt.Sprintf("X-%d", i), Value: "v"})
 	}
 	return out
 }
@@ -87,19 +87,19 @@ func TestNormalizeRefuses(t *testing.T) {
 		{func(s *Spec) { s.Mirrors = slices.Repeat([]string{"http://h/"}, MaxMirrors+1) }, "mirrors", errcode.URLInvalid},
 		{func(s *Spec) { s.Mirrors = slices.Repeat([]string{"http://h/" + strings.Repeat("a", 8000)}, 17) }, "mirrors", errcode.URLInvalid},
 		{func(s *Spec) { s.RateLimit, s.RateSchedule = 1<<20, "08:00,1M" }, "rate_limit", errcode.Rate},
-		{func(s *Spec) { s.Headers = []remote.Header{{Name: "X", Value: canary + "\r\nY: z"}} }, "headers", errcode.HeaderValue},
-		{func(s *Spec) { s.Headers = []remote.Header{{Name: "X", Value: canary + "\x00"}} }, "headers", errcode.HeaderValue},
-		{func(s *Spec) { s.Headers = []remote.Header{{Name: "X", Value: canary + "\xff"}} }, "headers", errcode.HeaderValue},
-		{func(s *Spec) { s.Headers = []remote.Header{{Name: "X Y", Value: canary}} }, "headers", errcode.HeaderName},
-		{func(s *Spec) { s.Headers = []remote.Header{{Name: "X:Y", Value: canary}} }, "headers", errcode.HeaderName},
-		{func(s *Spec) { s.Headers = []remote.Header{{Name: "", Value: canary}} }, "headers", errcode.HeaderName},
-		{func(s *Spec) { s.Headers = []remote.Header{{Name: "Ü", Value: canary}} }, "headers", errcode.HeaderName},
-		{func(s *Spec) { s.Headers = []remote.Header{{Name: strings.Repeat("x", 300), Value: canary}} }, "headers", errcode.HeaderName},
-		{func(s *Spec) { s.Headers = []remote.Header{{Name: "proxy-\x1b[31m", Value: canary}} }, "headers", errcode.HeaderResrvd},
+		{func(s *Spec) { s.Headers = []place.Header{{Name: "X", Value: canary + "\r\nY: z"}} }, "headers", errcode.HeaderValue},
+		{func(s *Spec) { s.Headers = []place.Header{{Name: "X", Value: canary + "\x00"}} }, "headers", errcode.HeaderValue},
+		{func(s *Spec) { s.Headers = []place.Header{{Name: "X", Value: canary + "\xff"}} }, "headers", errcode.HeaderValue},
+		{func(s *Spec) { s.Headers = []place.Header{{Name: "X Y", Value: canary}} }, "headers", errcode.HeaderName},
+		{func(s *Spec) { s.Headers = []place.Header{{Name: "X:Y", Value: canary}} }, "headers", errcode.HeaderName},
+		{func(s *Spec) { s.Headers = []place.Header{{Name: "", Value: canary}} }, "headers", errcode.HeaderName},
+		{func(s *Spec) { s.Headers = []place.Header{{Name: "Ü", Value: canary}} }, "headers", errcode.HeaderName},
+		{func(s *Spec) { s.Headers = []place.Header{{Name: strings.Repeat("x", 300), Value: canary}} }, "headers", errcode.HeaderName},
+		{func(s *Spec) { s.Headers = []place.Header{{Name: "proxy-\x1b[31m", Value: canary}} }, "headers", errcode.HeaderResrvd},
 		{func(s *Spec) { s.Headers = repeatHeaders(101) }, "headers", errcode.HeaderCount},
-		{func(s *Spec) { s.Headers = []remote.Header{{Name: "X", Value: strings.Repeat("v", 16<<10)}} }, "headers", errcode.HeaderValue},
+		{func(s *Spec) { s.Headers = []place.Header{{Name: "X", Value: strings.Repeat("v", 16<<10)}} }, "headers", errcode.HeaderValue},
 		{func(s *Spec) {
-			s.Headers = []remote.Header{{Name: "Authorization", Value: canary}, {Name: "authorization", Value: canary}}
+			s.Headers = []place.Header{{Name: "Authorization", Value: canary}, {Name: "authorization", Value: canary}}
 		}, "headers", errcode.HeaderCount},
 		{func(s *Spec) {
 			s.Headers = repeatHeaders(9)
@@ -170,9 +170,9 @@ func TestNormalizeAccepts(t *testing.T) {
 		"own verb":  func(s *Spec) { s.Method, s.Body = "REPORT", []byte("x") },
 		"s3":        func(s *Spec) { s.Destination, s.PartSize = "s3://bucket/k", 5<<20 },
 		"label key": func(s *Spec) { s.Labels = map[string]string{"a.b/C_d-9": "ü"} },
-		"tab":       func(s *Spec) { s.Headers = []remote.Header{{Name: "X", Value: "a\tb"}} },
+		"tab":       func(s *Spec) { s.Headers = []place.Header{{Name: "X", Value: "a\tb"}} },
 		"as curl": func(s *Spec) {
-			s.Headers = []remote.Header{{Name: "host", Value: "a.example:81"}, {Name: "Accept-Encoding", Value: "gzip"}}
+			s.Headers = []place.Header{{Name: "host", Value: "a.example:81"}, {Name: "Accept-Encoding", Value: "gzip"}}
 		},
 	} {
 		spec := goodSpec()

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"godwit/transfer/errcode"
+	"godwit/transfer/outgoing"
 	"godwit/transfer/place"
-	"godwit/transfer/remote"
 )
 
 // Limits of an upload's Spec, in bytes unless noted otherwise.
@@ -93,13 +93,13 @@ func refuseDownloadFields(s *Spec) *errcode.Error {
 // for a PUT of a single source.
 func normalizeProtocol(s *Spec) *errcode.Error {
 	o := &s.Outgoing
-	if !oneOf(&o.Protocol, remote.Protocols...) {
+	if !oneOf(&o.Protocol, outgoing.Protocols...) {
 		return errcode.Invalid(errcode.Enum, "upload.protocol", "the protocol must be one of %s", strings.Join(protocolNames(), ", "))
 	}
 	form := len(o.Form.Parts) > 0
 	if s.Method == "" {
 		s.Method = http.MethodPut
-		if o.Protocol == remote.ProtocolPost || form && o.Protocol == remote.ProtocolAuto {
+		if o.Protocol == outgoing.ProtocolPost || form && o.Protocol == outgoing.ProtocolAuto {
 			s.Method = http.MethodPost
 		}
 	}
@@ -107,14 +107,14 @@ func normalizeProtocol(s *Spec) *errcode.Error {
 	switch {
 	case method == http.MethodGet:
 		return errcode.Invalid(errcode.Method, "method", "GET does not send content")
-	case o.Protocol == remote.ProtocolPut && method == http.MethodPost:
+	case o.Protocol == outgoing.ProtocolPut && method == http.MethodPost:
 		return errcode.Invalid(errcode.Method, "method", "the protocol put does not go with POST; use post or auto")
 	case form && o.Protocol.Resumes():
 		return errcode.Invalid(errcode.Form, "upload.protocol", "a form needs put, post or auto")
-	case o.Protocol == remote.ProtocolAuto && (form || method != http.MethodPut):
-		o.Protocol = remote.ProtocolPost
-		if remote.Idempotent(method) {
-			o.Protocol = remote.ProtocolPut
+	case o.Protocol == outgoing.ProtocolAuto && (form || method != http.MethodPut):
+		o.Protocol = outgoing.ProtocolPost
+		if outgoing.Idempotent(method) {
+			o.Protocol = outgoing.ProtocolPut
 		}
 	}
 	return nil
@@ -129,8 +129,8 @@ func checkInPlace(s *Spec) *errcode.Error {
 }
 
 func protocolNames() []string {
-	names := make([]string, len(remote.Protocols))
-	for i, p := range remote.Protocols {
+	names := make([]string, len(outgoing.Protocols))
+	for i, p := range outgoing.Protocols {
 		names[i] = string(p)
 	}
 	return names
@@ -141,9 +141,9 @@ func protocolNames() []string {
 func checkUploadPartSize(s *Spec) *errcode.Error {
 	switch p := s.Outgoing.Protocol; {
 	case s.PartSize == 0:
-	case p == remote.ProtocolS3 && s.PartSize < leastS3Part:
+	case p == outgoing.ProtocolS3 && s.PartSize < leastS3Part:
 		return errcode.Invalid(errcode.PartSize, "part_size", "a part has at least %d bytes here, not %d", int64(leastS3Part), s.PartSize)
-	case p == remote.ProtocolGCS && s.PartSize%partStepGCS != 0:
+	case p == outgoing.ProtocolGCS && s.PartSize%partStepGCS != 0:
 		return errcode.Invalid(errcode.PartSize, "part_size", "a part is a multiple of %d bytes here, not %d", int64(partStepGCS), s.PartSize)
 	}
 	return nil
@@ -187,9 +187,9 @@ func normalizePresigned(s *Spec) *errcode.Error {
 	p := &s.Outgoing.Presigned
 	given := len(p.PartURLs) > 0 || p.CompleteURL != "" || p.AbortURL != "" || p.ObjectURL != ""
 	switch {
-	case s.Outgoing.Protocol != remote.ProtocolS3 && given:
-		return errcode.Invalid(errcode.Presigned, field, "signed URLs need the protocol %s", remote.ProtocolS3)
-	case s.Outgoing.Protocol != remote.ProtocolS3:
+	case s.Outgoing.Protocol != outgoing.ProtocolS3 && given:
+		return errcode.Invalid(errcode.Presigned, field, "signed URLs need the protocol %s", outgoing.ProtocolS3)
+	case s.Outgoing.Protocol != outgoing.ProtocolS3:
 		return nil
 	case p.CompleteURL == "":
 		return errcode.Invalid(errcode.Presigned, field, "the URL that completes the upload is missing")
@@ -220,7 +220,7 @@ func normalizePresigned(s *Spec) *errcode.Error {
 
 // CheckPartToken refuses a destination at which all parts would have the same URL.
 func CheckPartToken(o *Outgoing, destination string) *errcode.Error {
-	if o.Protocol == remote.ProtocolS3 && len(o.Presigned.PartURLs) == 0 && !strings.Contains(destination, partToken) {
+	if o.Protocol == outgoing.ProtocolS3 && len(o.Presigned.PartURLs) == 0 && !strings.Contains(destination, partToken) {
 		return errcode.Invalid(errcode.Presigned, "upload.presigned", "there are no URLs for parts, and the destination's URL has no %s", partToken)
 	}
 	return nil
@@ -228,7 +228,7 @@ func CheckPartToken(o *Outgoing, destination string) *errcode.Error {
 
 // TargetURL returns url in the form in which it is stored as the destination of an upload.
 func (s *Spec) TargetURL(url string) string {
-	if s.Outgoing.Protocol != remote.ProtocolS3 {
+	if s.Outgoing.Protocol != outgoing.ProtocolS3 {
 		return url
 	}
 	return strings.NewReplacer(partTokenEscaped, partToken, strings.ToLower(partTokenEscaped), partToken).Replace(url)
@@ -237,7 +237,7 @@ func (s *Spec) TargetURL(url string) string {
 // CheckPresigned returns an error unless the signed URLs suffice for the content, whose length must
 // already be pinned. It fails with presigned.invalid.
 func CheckPresigned(s *Spec) *errcode.Error {
-	if s.Outgoing.Protocol != remote.ProtocolS3 {
+	if s.Outgoing.Protocol != outgoing.ProtocolS3 {
 		return nil
 	}
 	size, part := s.ContentSize(), s.PresignedPartSize()
@@ -255,8 +255,8 @@ func CheckPresigned(s *Spec) *errcode.Error {
 }
 
 // CheckUploadHeaders refuses the headers that upload protocols set themselves.
-// remote.NormalizeHeaders checks all other headers.
-func CheckUploadHeaders(headers []remote.Header, form bool) *errcode.Error {
+// place.NormalizeHeaders checks all other headers.
+func CheckUploadHeaders(headers []place.Header, form bool) *errcode.Error {
 	for _, h := range headers {
 		name := strings.ToLower(h.Name)
 		switch {
@@ -266,7 +266,7 @@ func CheckUploadHeaders(headers []remote.Header, form bool) *errcode.Error {
 			return errcode.Invalid(errcode.HeaderResrvd, "headers", "pass the idempotency key with its own option, not as a header")
 		case name == "upload-metadata": // of tus, for which only the user knows it
 		case name == "content-range", strings.HasPrefix(name, "upload-"), strings.HasPrefix(name, "tus-"):
-			return errcode.Invalid(errcode.HeaderResrvd, "headers", "%s is set by godwit and cannot be overridden", remote.ShownName(h.Name))
+			return errcode.Invalid(errcode.HeaderResrvd, "headers", "%s is set by godwit and cannot be overridden", place.ShownHeaderName(h.Name))
 		}
 	}
 	return nil

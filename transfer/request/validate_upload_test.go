@@ -10,7 +10,8 @@ import (
 	"godwit/transfer/chars"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
-	"godwit/transfer/remote"
+	"godwit/transfer/outgoing"
+	"godwit/transfer/place"
 )
 
 func goodUpload() Spec {
@@ -28,7 +29,7 @@ func goodForm() Spec {
 
 func goodPresigned() Spec {
 	s := goodUpload()
-	s.Outgoing.Protocol = remote.ProtocolS3
+	s.Outgoing.Protocol = outgoing.ProtocolS3
 	s.Outgoing.Presigned = Presigned{PartURLs: []string{"http://H/1", "http://h/2"}, CompleteURL: "http://h:80/c"}
 	return s
 }
@@ -44,9 +45,9 @@ func TestNormalizeUploadRefuses(t *testing.T) {
 		{"no source", goodUpload, func(s *Spec) { s.Source = "" }, "source", errcode.DestInvalid},
 		{"source is no place", goodUpload, func(s *Spec) { s.Source = "gopher://h/" + canary }, "source", errcode.URLScheme},
 		{"source is the destination", goodUpload, func(s *Spec) { s.Source = s.Destination }, "destination", errcode.DestInvalid},
-		{"headers for a stored source", goodUpload, func(s *Spec) { s.SourceHeaders = []remote.Header{{Name: "A", Value: canary}} }, "source", errcode.Field},
+		{"headers for a stored source", goodUpload, func(s *Spec) { s.SourceHeaders = []place.Header{{Name: "A", Value: canary}} }, "source", errcode.Field},
 		{"header for a source on a file server", goodUpload, func(s *Spec) {
-			s.Source, s.SourceHeaders = "ftp://h/a", []remote.Header{{Name: "A", Value: canary}}
+			s.Source, s.SourceHeaders = "ftp://h/a", []place.Header{{Name: "A", Value: canary}}
 		}, "source.headers", errcode.Field},
 		{"resolver for two servers", goodUpload, func(s *Spec) { s.Source, s.Resolver.URL = "ftp://h/a", "http://h/"+canary }, "resolver", errcode.Field},
 		{"destination is a file", goodUpload, func(s *Spec) { s.Destination = "file:///d/x" }, "destination", errcode.URLScheme},
@@ -61,9 +62,9 @@ func TestNormalizeUploadRefuses(t *testing.T) {
 		{"protocol", goodUpload, func(s *Spec) { s.Outgoing.Protocol = "ftp" }, "upload.protocol", errcode.Enum},
 		{"get", goodUpload, func(s *Spec) { s.Method = "GET" }, "method", errcode.Method},
 		{"head", goodUpload, func(s *Spec) { s.Method = "HEAD" }, "method", errcode.Method},
-		{"put with POST", goodUpload, func(s *Spec) { s.Method, s.Outgoing.Protocol = "POST", remote.ProtocolPut }, "method", errcode.Method},
-		{"form by tus", goodForm, func(s *Spec) { s.Outgoing.Protocol = remote.ProtocolTus }, "upload.protocol", errcode.Form},
-		{"form by ranges", goodForm, func(s *Spec) { s.Outgoing.Protocol = remote.ProtocolRange }, "upload.protocol", errcode.Form},
+		{"put with POST", goodUpload, func(s *Spec) { s.Method, s.Outgoing.Protocol = "POST", outgoing.ProtocolPut }, "method", errcode.Method},
+		{"form by tus", goodForm, func(s *Spec) { s.Outgoing.Protocol = outgoing.ProtocolTus }, "upload.protocol", errcode.Form},
+		{"form by ranges", goodForm, func(s *Spec) { s.Outgoing.Protocol = outgoing.ProtocolRange }, "upload.protocol", errcode.Form},
 		{"subtype", goodForm, func(s *Spec) { s.Outgoing.Form.Subtype = "alternative" }, formField, errcode.Form},
 		{"subtype without parts", goodUpload, func(s *Spec) { s.Outgoing.Form.Subtype = "mixed" }, formField, errcode.Form},
 		{"boundary too long", goodForm, func(s *Spec) { s.Outgoing.Form.Boundary = strings.Repeat("b", 71) }, formField, errcode.Form},
@@ -81,31 +82,31 @@ func TestNormalizeUploadRefuses(t *testing.T) {
 		{"file name with a backslash", goodForm, func(s *Spec) { s.Outgoing.Form.Parts[1].FileName = `a\b` }, formField, errcode.Form},
 		{"text and source", goodForm, func(s *Spec) { s.Outgoing.Form.Parts[1].Text = canary }, formField, errcode.Form},
 		{"source climbs", goodForm, func(s *Spec) { s.Outgoing.Form.Parts[1].Source = "file:///d/../x" }, formField, errcode.PathEscape},
-		{"part header", goodForm, func(s *Spec) { s.Outgoing.Form.Parts[0].Headers = []remote.Header{{Name: "X", Value: canary + "\n"}} }, formField, errcode.Form},
+		{"part header", goodForm, func(s *Spec) { s.Outgoing.Form.Parts[0].Headers = []place.Header{{Name: "X", Value: canary + "\n"}} }, formField, errcode.Form},
 		{"part length", goodForm, func(s *Spec) {
-			s.Outgoing.Form.Parts[0].Headers = []remote.Header{{Name: "Content-Length", Value: "1"}}
+			s.Outgoing.Form.Parts[0].Headers = []place.Header{{Name: "Content-Length", Value: "1"}}
 		}, formField, errcode.Form},
 		{"part disposition", goodForm, func(s *Spec) {
-			s.Outgoing.Form.Parts[0].Headers = []remote.Header{{Name: "content-disposition", Value: "x"}}
+			s.Outgoing.Form.Parts[0].Headers = []place.Header{{Name: "content-disposition", Value: "x"}}
 		}, formField, errcode.Form},
 		{"part encoding", goodForm, func(s *Spec) {
-			s.Outgoing.Form.Parts[0].Headers = []remote.Header{{Name: "Content-Transfer-Encoding", Value: "x"}}
+			s.Outgoing.Form.Parts[0].Headers = []place.Header{{Name: "Content-Transfer-Encoding", Value: "x"}}
 		}, formField, errcode.Form},
 		{"part headers", goodForm, func(s *Spec) { s.Outgoing.Form.Parts[0].Headers = repeatHeaders(17) }, formField, errcode.Form},
 		{"texts", goodForm, func(s *Spec) { s.Outgoing.Form.Parts[0].Text = strings.Repeat("t", 1<<20) }, formField, errcode.Form},
-		{"form's content type", goodForm, func(s *Spec) { s.Headers = []remote.Header{{Name: "Content-Type", Value: "text/plain"}} }, "headers", errcode.HeaderResrvd},
-		{"range header", goodUpload, func(s *Spec) { s.Headers = []remote.Header{{Name: "content-range", Value: "x"}} }, "headers", errcode.HeaderResrvd},
-		{"upload header", goodUpload, func(s *Spec) { s.Headers = []remote.Header{{Name: "Upload-Offset", Value: "0"}} }, "headers", errcode.HeaderResrvd},
-		{"tus header", goodUpload, func(s *Spec) { s.Headers = []remote.Header{{Name: "tus-resumable", Value: "0"}} }, "headers", errcode.HeaderResrvd},
-		{"key header", goodUpload, func(s *Spec) { s.Headers = []remote.Header{{Name: "Idempotency-Key", Value: canary}} }, "headers", errcode.HeaderResrvd},
-		{"length header", goodUpload, func(s *Spec) { s.Headers = []remote.Header{{Name: "Content-Length", Value: "0"}} }, "headers", errcode.HeaderResrvd},
+		{"form's content type", goodForm, func(s *Spec) { s.Headers = []place.Header{{Name: "Content-Type", Value: "text/plain"}} }, "headers", errcode.HeaderResrvd},
+		{"range header", goodUpload, func(s *Spec) { s.Headers = []place.Header{{Name: "content-range", Value: "x"}} }, "headers", errcode.HeaderResrvd},
+		{"upload header", goodUpload, func(s *Spec) { s.Headers = []place.Header{{Name: "Upload-Offset", Value: "0"}} }, "headers", errcode.HeaderResrvd},
+		{"tus header", goodUpload, func(s *Spec) { s.Headers = []place.Header{{Name: "tus-resumable", Value: "0"}} }, "headers", errcode.HeaderResrvd},
+		{"key header", goodUpload, func(s *Spec) { s.Headers = []place.Header{{Name: "Idempotency-Key", Value: canary}} }, "headers", errcode.HeaderResrvd},
+		{"length header", goodUpload, func(s *Spec) { s.Headers = []place.Header{{Name: "Content-Length", Value: "0"}} }, "headers", errcode.HeaderResrvd},
 		{"key too long", goodUpload, func(s *Spec) { s.Outgoing.IdempotencyKey = strings.Repeat("k", 256) }, "upload.idempotencyKey", errcode.KeyHeader},
 		{"key with a space", goodUpload, func(s *Spec) { s.Outgoing.IdempotencyKey = canary + " " }, "upload.idempotencyKey", errcode.KeyHeader},
 		{"key outside ASCII", goodUpload, func(s *Spec) { s.Outgoing.IdempotencyKey = canary + "é" }, "upload.idempotencyKey", errcode.KeyHeader},
 		{"part size", goodUpload, func(s *Spec) { s.PartSize = 4095 }, "part_size", errcode.PartSize},
 		{"part size for signed URLs", goodPresigned, func(s *Spec) { s.PartSize = 5<<20 - 1 }, "part_size", errcode.PartSize},
-		{"part size of gcs", goodUpload, func(s *Spec) { s.Outgoing.Protocol, s.PartSize = remote.ProtocolGCS, 256<<10+4 }, "part_size", errcode.PartSize},
-		{"signed URLs for put", goodPresigned, func(s *Spec) { s.Outgoing.Protocol = remote.ProtocolPut }, "upload.presigned", errcode.Presigned},
+		{"part size of gcs", goodUpload, func(s *Spec) { s.Outgoing.Protocol, s.PartSize = outgoing.ProtocolGCS, 256<<10+4 }, "part_size", errcode.PartSize},
+		{"signed URLs for put", goodPresigned, func(s *Spec) { s.Outgoing.Protocol = outgoing.ProtocolPut }, "upload.presigned", errcode.Presigned},
 		{"no complete URL", goodPresigned, func(s *Spec) { s.Outgoing.Presigned.CompleteURL = "" }, "upload.presigned", errcode.Presigned},
 		{"no part URLs", goodPresigned, func(s *Spec) { s.Outgoing.Presigned.PartURLs = nil }, "upload.presigned", errcode.Presigned},
 		{"part URLs", goodPresigned, func(s *Spec) {
@@ -131,24 +132,24 @@ func TestNormalizeUploadRefuses(t *testing.T) {
 
 func TestUploadProtocolAndMethod(t *testing.T) {
 	for _, tc := range []struct {
-		protocol   remote.Protocol
+		protocol   outgoing.Protocol
 		method     string
 		form       bool
-		want       remote.Protocol
+		want       outgoing.Protocol
 		wantMethod string
 	}{
-		{"", "", false, remote.ProtocolAuto, "PUT"},
-		{remote.ProtocolAuto, "PUT", false, remote.ProtocolAuto, "PUT"},
-		{remote.ProtocolAuto, "POST", false, remote.ProtocolPost, "POST"},
-		{remote.ProtocolAuto, "PATCH", false, remote.ProtocolPost, "PATCH"},
-		{remote.ProtocolAuto, "DELETE", false, remote.ProtocolPut, "DELETE"},
-		{"", "", true, remote.ProtocolPost, "POST"},
-		{"", "PUT", true, remote.ProtocolPut, "PUT"},
-		{remote.ProtocolPut, "", true, remote.ProtocolPut, "PUT"},
-		{remote.ProtocolPost, "", false, remote.ProtocolPost, "POST"},
-		{remote.ProtocolPost, "PUT", false, remote.ProtocolPost, "PUT"},
-		{remote.ProtocolTus, "", false, remote.ProtocolTus, "PUT"},
-		{remote.ProtocolIETF, "POST", false, remote.ProtocolIETF, "POST"},
+		{"", "", false, outgoing.ProtocolAuto, "PUT"},
+		{outgoing.ProtocolAuto, "PUT", false, outgoing.ProtocolAuto, "PUT"},
+		{outgoing.ProtocolAuto, "POST", false, outgoing.ProtocolPost, "POST"},
+		{outgoing.ProtocolAuto, "PATCH", false, outgoing.ProtocolPost, "PATCH"},
+		{outgoing.ProtocolAuto, "DELETE", false, outgoing.ProtocolPut, "DELETE"},
+		{"", "", true, outgoing.ProtocolPost, "POST"},
+		{"", "PUT", true, outgoing.ProtocolPut, "PUT"},
+		{outgoing.ProtocolPut, "", true, outgoing.ProtocolPut, "PUT"},
+		{outgoing.ProtocolPost, "", false, outgoing.ProtocolPost, "POST"},
+		{outgoing.ProtocolPost, "PUT", false, outgoing.ProtocolPost, "PUT"},
+		{outgoing.ProtocolTus, "", false, outgoing.ProtocolTus, "PUT"},
+		{outgoing.ProtocolIETF, "POST", false, outgoing.ProtocolIETF, "POST"},
 	} {
 		in := goodUpload()
 		if tc.form {
@@ -173,14 +174,14 @@ func TestNormalizeUploadAccepts(t *testing.T) {
 		"related without a name": func(s *Spec) {
 			*s = goodForm()
 			s.Outgoing.Form.Subtype = "related"
-			s.Outgoing.Form.Parts[0] = FormPart{Headers: []remote.Header{{Name: "content-id", Value: "<a>"}}}
+			s.Outgoing.Form.Parts[0] = FormPart{Headers: []place.Header{{Name: "content-id", Value: "<a>"}}}
 		},
 		"content type": func(s *Spec) {
-			s.Headers = []remote.Header{{Name: "Content-Type", Value: "text/plain"}, {Name: "Content-Encoding", Value: "gzip"}, {Name: "Upload-Metadata", Value: "a YQ=="}}
+			s.Headers = []place.Header{{Name: "Content-Type", Value: "text/plain"}, {Name: "Content-Encoding", Value: "gzip"}, {Name: "Upload-Metadata", Value: "a YQ=="}}
 		},
 		"s3 source": func(s *Spec) { s.Source, s.PartSize = "s3://bucket/k", 4096 },
 		"signed":    func(s *Spec) { *s = goodPresigned() },
-		"gcs":       func(s *Spec) { s.Outgoing.Protocol, s.PartSize = remote.ProtocolGCS, 512<<10 },
+		"gcs":       func(s *Spec) { s.Outgoing.Protocol, s.PartSize = outgoing.ProtocolGCS, 512<<10 },
 	} {
 		in := goodUpload()
 		change(&in)
@@ -197,13 +198,13 @@ func TestNormalizeUploadAccepts(t *testing.T) {
 
 func TestNormalizeUploadLeavesItsArgument(t *testing.T) {
 	form, signed := goodForm(), goodPresigned()
-	form.Outgoing.Form.Parts[0].Headers = []remote.Header{{Name: "x-a", Value: " v "}}
+	form.Outgoing.Form.Parts[0].Headers = []place.Header{{Name: "x-a", Value: " v "}}
 	f, err := Normalize(form)
 	s, err2 := Normalize(signed)
 	if err != nil || err2 != nil {
 		t.Fatal(err, err2)
 	}
-	if p := f.Outgoing.Form.Parts; p[0].Headers[0] != (remote.Header{Name: "X-A", Value: "v"}) || p[1].Source != "file:///d/x" || f.Outgoing.Form.Subtype != formData {
+	if p := f.Outgoing.Form.Parts; p[0].Headers[0] != (place.Header{Name: "X-A", Value: "v"}) || p[1].Source != "file:///d/x" || f.Outgoing.Form.Subtype != formData {
 		t.Errorf("%+v", f.Outgoing.Form)
 	}
 	if p := s.Outgoing.Presigned; p.PartURLs[0] != "http://h/1" || p.CompleteURL != "http://h/c" || p.AbortURL != "" {
@@ -267,15 +268,15 @@ func FuzzNormalizeUpload(f *testing.F) {
 	f.Add("s3://bucket/key", "https://h/%7Bpart%7D", "", "s3-presigned", "", "", "", "", "Upload-Offset")
 	f.Fuzz(func(t *testing.T, source, destination, method, protocol, name, file, text, boundary, header string) {
 		s := Spec{ID: "a", Direction: Upload, Source: source, Destination: destination, Method: method, Size: content.UnknownSize}
-		s.Outgoing.Protocol = remote.Protocol(protocol)
+		s.Outgoing.Protocol = outgoing.Protocol(protocol)
 		s.Outgoing.Form.Boundary = boundary
 		if name != "" {
 			s.Outgoing.Form.Parts = []FormPart{{Name: name, FileName: file, Text: text}}
 		}
 		if header != "" {
-			s.Headers = []remote.Header{{Name: header, Value: text}}
+			s.Headers = []place.Header{{Name: header, Value: text}}
 		}
-		if s.Outgoing.Protocol == remote.ProtocolS3 {
+		if s.Outgoing.Protocol == outgoing.ProtocolS3 {
 			s.Outgoing.Presigned.CompleteURL = destination
 		}
 		got, err := Normalize(s)

@@ -5,7 +5,7 @@ import (
 
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
-	"godwit/transfer/remote"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 	"godwit/transfer/syncs"
 )
@@ -72,7 +72,7 @@ func TestSpecRefusals(t *testing.T) {
 
 func TestSpecAllowsOnePrefixOnTwoServers(t *testing.T) {
 	s := between("s3://data/a", "s3://data/a")
-	s.Template.SourceAccount = remote.Account{S3: remote.S3{Endpoint: "https://s3.example.com"}}
+	s.Template.SourceAccount = place.Account{S3: place.S3{Endpoint: "https://s3.example.com"}}
 	normalized(t, s)
 }
 

@@ -9,7 +9,6 @@ import (
 
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
-	"godwit/transfer/remote"
 	"godwit/transfer/request"
 )
 
@@ -49,7 +48,7 @@ const (
 )
 
 func normalizeHook(h Hook) (Hook, *errcode.Error) {
-	headers, err := remote.NormalizeHeaders(h.Headers)
+	headers, err := place.NormalizeHeaders(h.Headers)
 	if err != nil {
 		err.Field = "webhook.headers"
 		return h, err

@@ -11,7 +11,6 @@ import (
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
-	"godwit/transfer/remote"
 	"godwit/transfer/request"
 )
 
@@ -54,8 +53,8 @@ func TestNormalize(t *testing.T) {
 			Spec{Kind: Webhook, URL: "https://h/", Secret: secret},
 		},
 		"hook": {
-			hook(Hook{Headers: []remote.Header{{Name: "authorization", Value: " Bearer x"}}, Format: JSON, Timeout: time.Minute}),
-			hook(Hook{Headers: []remote.Header{{Name: "Authorization", Value: "Bearer x"}}, Format: JSON, Timeout: time.Minute}),
+			hook(Hook{Headers: []place.Header{{Name: "authorization", Value: " Bearer x"}}, Format: JSON, Timeout: time.Minute}),
+			hook(Hook{Headers: []place.Header{{Name: "Authorization", Value: "Bearer x"}}, Format: JSON, Timeout: time.Minute}),
 		},
 		"exec":   {full(Spec{Kind: Exec, Command: "scan-it", URL: "x"}), Spec{Kind: Exec, Command: "scan-it"}},
 		"submit": {full(Spec{Kind: Submit, Template: template()}), Spec{Kind: Submit, Template: template()}},
@@ -91,8 +90,8 @@ func TestNormalizeRefuses(t *testing.T) {
 		"scheme":           {Spec{Kind: Webhook, URL: "ftp://h/", Secret: secret}, errcode.URLScheme, "webhook.url"},
 		"short secret":     {Spec{Kind: Webhook, URL: "https://h/", Secret: "whsec_cHdwdw=="}, errcode.Secret, "webhook.secret"},
 		"no secret":        {Spec{Kind: Webhook, URL: "https://h/"}, errcode.Secret, "webhook.secret"},
-		"own header":       {hook(Hook{Headers: []remote.Header{{Name: "Webhook-Id", Value: "pw"}}}), errcode.HeaderResrvd, "webhook.headers"},
-		"bad header":       {hook(Hook{Headers: []remote.Header{{Name: "A b", Value: "pw"}}}), errcode.HeaderName, "webhook.headers"},
+		"own header":       {hook(Hook{Headers: []place.Header{{Name: "Webhook-Id", Value: "pw"}}}), errcode.HeaderResrvd, "webhook.headers"},
+		"bad header":       {hook(Hook{Headers: []place.Header{{Name: "A b", Value: "pw"}}}), errcode.HeaderName, "webhook.headers"},
 		"endless":          {hook(Hook{Timeout: time.Hour}), errcode.Duration, "webhook.timeout"},
 		"no command":       {Spec{Kind: Exec}, errcode.ID, "exec"},
 		"path":             {Spec{Kind: Exec, Command: "/bin/sh"}, errcode.ID, "exec"},

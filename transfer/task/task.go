@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"godwit/transfer/errcode"
-	"godwit/transfer/remote"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -54,7 +54,7 @@ const (
 // Hook has the options of a Webhook.
 type Hook struct {
 	// Headers are sent with each delivery. They are secret.
-	Headers []remote.Header
+	Headers []place.Header
 	Format  Format
 	// Summary omits the members from the event.
 	Summary bool

@@ -11,7 +11,6 @@ import (
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
 	"godwit/transfer/place"
-	"godwit/transfer/remote"
 	"godwit/transfer/request"
 )
 
@@ -52,8 +51,8 @@ func (s *State) Request(i *Item) (request.Spec, *errcode.Error) {
 	}
 	d.SourceAccount = d.SourceAccount.Follow(s.Spec.Download.Source, i.URL)
 	d.Headers = s.headers(i.URL)
-	if slices.ContainsFunc(i.Headers, remote.Header.IsAuthorization) { // the item's login takes precedence
-		d.Headers = slices.DeleteFunc(slices.Clone(d.Headers), remote.Header.IsAuthorization)
+	if slices.ContainsFunc(i.Headers, place.Header.IsAuthorization) { // the item's login takes precedence
+		d.Headers = slices.DeleteFunc(slices.Clone(d.Headers), place.Header.IsAuthorization)
 	}
 	d.Headers = slices.Concat(d.Headers, i.Headers)
 	d, e := request.Normalize(d)
@@ -72,13 +71,13 @@ func (s *State) destination(i *Item) string {
 
 // headers returns the set's headers for a URL. Credentials are sent only to the server that has the
 // list. Stores get no headers, and non-HTTP servers get only a login.
-func (s *State) headers(source string) []remote.Header {
+func (s *State) headers(source string) []place.Header {
 	scheme := place.SchemeOf(source)
 	home, err := url.Parse(s.Spec.Download.Source)
 	there, err2 := url.Parse(source)
 	trusted := s.Spec.Download.Source == "" || err == nil && err2 == nil && home.Scheme == there.Scheme && home.Host == there.Host
-	return slices.DeleteFunc(slices.Clone(s.Spec.Download.Headers), func(h remote.Header) bool {
+	return slices.DeleteFunc(slices.Clone(s.Spec.Download.Headers), func(h place.Header) bool {
 		applies := scheme.OverHTTP() || scheme.HasHost() && h.IsAuthorization() && strings.HasPrefix(h.Value, "Basic ")
-		return !applies || !trusted && (remote.IsCredential(h.Name) || strings.EqualFold(h.Name, "Host"))
+		return !applies || !trusted && (place.IsCredential(h.Name) || strings.EqualFold(h.Name, "Host"))
 	})
 }

@@ -9,7 +9,6 @@ import (
 	"godwit/transfer/current"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
-	"godwit/transfer/remote"
 	"godwit/transfer/schedule"
 )
 
@@ -40,7 +39,7 @@ type ListEntry struct {
 	Mirrors  []string
 	Name     string
 	Checksum string
-	Headers  []remote.Header
+	Headers  []place.Header
 	// Size is in bytes, or 0 if the list has no size.
 	Size int64
 }

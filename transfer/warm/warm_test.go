@@ -10,7 +10,7 @@ import (
 
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
-	"godwit/transfer/remote"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -93,7 +93,7 @@ func TestTake(t *testing.T) {
 }
 
 func TestRequest(t *testing.T) {
-	secret := []remote.Header{{Name: "Authorization", Value: "sesame"}, {Name: "Accept", Value: "k"}}
+	secret := []place.Header{{Name: "Authorization", Value: "sesame"}, {Name: "Accept", Value: "k"}}
 	s := startedState(t, func(s *Spec) { s.Download.Headers = secret })
 	sum := fmt.Sprintf("%064d", 0)
 	s.SetList([]ListEntry{{URL: "https://lists.example/a", Checksum: "sha256:" + sum, Size: 7}, {URL: "https://cdn.example/b"}, {URL: "file:///etc/passwd", Name: "p"}, {URL: "http://h/c", Checksum: "crc:1"}}, withoutQuery)
@@ -115,16 +115,16 @@ func TestRequest(t *testing.T) {
 }
 
 func TestRequestsOfAllSchemes(t *testing.T) {
-	own := remote.LoginHeader("bob:secret")
+	own := place.LoginHeader("bob:secret")
 	s := startedState(t, func(s *Spec) {
 		s.Download.Source, s.List = "", []byte("sent with the set")
-		s.Download.Headers = []remote.Header{remote.LoginHeader("ann:sesame"), {Name: "Accept", Value: "k"}}
+		s.Download.Headers = []place.Header{place.LoginHeader("ann:sesame"), {Name: "Accept", Value: "k"}}
 	})
-	s.SetList([]ListEntry{{URL: "s3://bucket/a%20b"}, {URL: "file:///srv/c"}, {URL: "sftp://h/d", Headers: []remote.Header{own}}}, withoutQuery)
+	s.SetList([]ListEntry{{URL: "s3://bucket/a%20b"}, {URL: "file:///srv/c"}, {URL: "sftp://h/d", Headers: []place.Header{own}}}, withoutQuery)
 	for i, want := range []struct {
 		destination string
-		headers     []remote.Header
-	}{{"file:///srv/w/a%2520b", nil}, {"file:///srv/w/c", nil}, {"file:///srv/w/d", []remote.Header{own}}} {
+		headers     []place.Header
+	}{{"file:///srv/w/a%2520b", nil}, {"file:///srv/w/c", nil}, {"file:///srv/w/d", []place.Header{own}}} {
 		if got, e := s.Request(&s.Items[i]); e != nil || got.Destination != want.destination || !slices.Equal(got.Headers, want.headers) {
 			t.Errorf("%s: to %s with %v, %v", s.Items[i].URL, got.Destination, got.Headers, e)
 		}

@@ -9,9 +9,9 @@ import (
 	"slices"
 	"strings"
 
+	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
-	"godwit/transfer/remote"
 	"godwit/transfer/request"
 )
 
@@ -117,7 +117,7 @@ func objection(spec *request.Spec, labeled bool, previous *Previous) string {
 	if declaredKind(spec) == kindBinary {
 		return "the request declares another media type"
 	}
-	sourceName := place.RemoteName(spec.Source)
+	sourceName := place.FileName(spec.Source)
 	sourceIsPage := nameKind(sourceName) == kindHTML
 	for _, name := range []string{path.Base(spec.Destination), sourceName} {
 		if k := nameKind(name); k == kindBinary || k == kindText && labeled && !sourceIsPage {
@@ -197,7 +197,7 @@ func declaredKind(spec *request.Spec) kind {
 }
 
 // mediaTypes returns the media types listed in the headers with the given name.
-func mediaTypes(headers []remote.Header, name string) []string {
+func mediaTypes(headers []place.Header, name string) []string {
 	var types []string
 	for _, h := range headers {
 		if !strings.EqualFold(h.Name, name) {
@@ -219,7 +219,7 @@ func mediaType(contentType string) string {
 }
 
 func isHTMLType(contentType string) bool {
-	return remote.IsPage(contentType) || mediaType(contentType) == "application/xhtml+xml"
+	return content.IsPage(contentType) || mediaType(contentType) == "application/xhtml+xml"
 }
 
 // isGenericType reports whether a Content-Type is missing, or is a type that servers use for any

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"godwit/transfer/errcode"
-	"godwit/transfer/remote"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -64,7 +64,7 @@ func TestJudge(t *testing.T) {
 		spec := &request.Spec{Source: "https://example.com/" + c.source, Destination: "file:///" + cmp.Or(c.dest, c.source), SHA256: c.sha256}
 		spec.Destination, _, _ = strings.Cut(spec.Destination, "?")
 		if c.accept != "" {
-			spec.Headers = []remote.Header{{Name: "Accept", Value: c.accept}}
+			spec.Headers = []place.Header{{Name: "Accept", Value: c.accept}}
 		}
 		response := Content{Type: cmp.Or(c.contentType, "text/html; charset=utf-8"), Head: []byte(cmp.Or(c.body, page))}
 		got, err := Judge(spec, response, &c.previous)

@@ -5,7 +5,7 @@ import (
 
 	"godwit/internal/panics"
 	"godwit/storage/backend"
-	"godwit/transfer/remote"
+	"godwit/transfer/content"
 )
 
 // The number of connections, and the first part of each.
@@ -14,7 +14,7 @@ import (
 // starts where a part's missing bytes start.
 func (s *session) startFirst() {
 	if resp := s.run.Take(); resp != nil {
-		s.page = remote.IsPage(resp.ContentType)
+		s.page = content.IsPage(resp.ContentType)
 		if n, ok := s.partAt(resp.Offset); ok && s.dispatcher.Take(1, n) {
 			s.start(1, n, s.dispatcher.Last(1), resp)
 			return

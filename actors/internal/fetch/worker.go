@@ -12,7 +12,6 @@ import (
 	"godwit/storage/backend"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
-	"godwit/transfer/remote"
 )
 
 const (
@@ -274,8 +273,8 @@ func (s *session) openAt(ctx context.Context, offset, length int64) (*backend.Re
 func (s *session) fullAnswerError(resp *backend.Response) *errcode.Error {
 	change := s.Gen.Validator.Change(resp.Validator)
 	switch {
-	case remote.IsPage(resp.ContentType) && !s.page:
-		return remote.PageError(resp.Shown.StatusCode)
+	case content.IsPage(resp.ContentType) && !s.page:
+		return content.PageError(resp.Shown.StatusCode)
 	case change == errcode.SourceChanged, resp.Size >= 0 && resp.Size != s.Gen.Plan.Size:
 		return errcode.Errorf(errcode.SourceChanged, "the file has changed since the transfer started")
 	case change != "":

@@ -14,7 +14,6 @@ import (
 	"godwit/transfer"
 	"godwit/transfer/namespace"
 	"godwit/transfer/place"
-	"godwit/transfer/remote"
 )
 
 // Resolver asks a user's endpoint for a new URL or new headers for a transfer that was paused by a
@@ -100,7 +99,7 @@ func resolved(r webhook.Resolution, err error) (transfer.Resolved, error) {
 		ev.Source = &url
 	}
 	if r.Headers != nil {
-		headers, err := remote.NormalizeHeaders(*r.Headers)
+		headers, err := place.NormalizeHeaders(*r.Headers)
 		if err != nil {
 			return transfer.Resolved{}, err
 		}

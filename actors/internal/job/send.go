@@ -17,8 +17,8 @@ import (
 	"godwit/storage/backend/upload"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
+	"godwit/transfer/outgoing"
 	"godwit/transfer/place"
-	"godwit/transfer/remote"
 	"godwit/transfer/request"
 )
 
@@ -129,7 +129,7 @@ func (t *job) upload() upload.Upload {
 	case spec.Outgoing.Name != "":
 		u.Name = path.Base(spec.Outgoing.Name)
 	case spec.BetweenServers():
-		u.Name = place.RemoteName(spec.Source) // without the query, which may be secret
+		u.Name = place.FileName(spec.Source) // without the query, which may be secret
 	case spec.Source != "":
 		u.Name = path.Base(places.Name(spec.Source))
 	}
@@ -139,7 +139,7 @@ func (t *job) upload() upload.Upload {
 // discard returns a function that deletes an upload on the server.
 func (t *job) discard(e transfer.Remove) func(context.Context) *errcode.Error {
 	u, uploads := t.upload(), t.cfg.Stores.UploadsOf(&t.state.Spec)
-	u.Session = remote.Session{Protocol: remote.Protocol(e.Upload.Name), URL: e.Upload.ID}
+	u.Session = outgoing.Session{Protocol: outgoing.Protocol(e.Upload.Name), URL: e.Upload.ID}
 	return func(c context.Context) *errcode.Error {
 		c, cancel := context.WithTimeout(c, discardTimeout)
 		defer cancel()

@@ -8,7 +8,6 @@ import (
 	"godwit/storage/backend/upload"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
-	"godwit/transfer/remote"
 	"godwit/transfer/request"
 )
 
@@ -105,7 +104,7 @@ type router struct {
 // resolve returns the backend for the source or a mirror.
 func (r router) resolve(url string) (backend.Backend, error) {
 	at := locationOf(&r.spec, url)
-	if at.Account = (remote.Account{}); url == r.spec.Source {
+	if at.Account = (place.Account{}); url == r.spec.Source {
 		at.Account = r.spec.SourceAccount
 	}
 	return r.stores.resolve(at)

@@ -7,9 +7,9 @@ import (
 
 	"godwit/actors/internal/fetch"
 	"godwit/storage/backend"
+	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
-	"godwit/transfer/remote"
 )
 
 const (
@@ -89,8 +89,8 @@ func (s *Remote) open(ctx context.Context, offset, length int64) (*backend.Respo
 		return resp, nil
 	}
 	_ = resp.Body.Close() // nothing was read
-	if remote.IsPage(resp.ContentType) && resp.Validator.Empty() {
-		return nil, remote.PageError(resp.Shown.StatusCode)
+	if content.IsPage(resp.ContentType) && resp.Validator.Empty() {
+		return nil, content.PageError(resp.Shown.StatusCode)
 	}
 	return nil, err
 }

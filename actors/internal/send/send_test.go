@@ -23,7 +23,7 @@ import (
 	"godwit/storage/storagetest"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
-	"godwit/transfer/remote"
+	"godwit/transfer/outgoing"
 	"godwit/transfer/request"
 )
 
@@ -45,7 +45,7 @@ type rig struct {
 	events  []transfer.Event
 }
 
-func newRig(t *testing.T, protocol remote.Protocol) *rig {
+func newRig(t *testing.T, protocol outgoing.Protocol) *rig {
 	r := &rig{T: t, objects: actorstest.NewObjects(backend.Limits{}), far: actorstest.NewUploadServer(protocol, chunk), run: fetch.NewRun(t.Context())}
 	r.calls = &storagetest.Faults{}
 	source := make([]byte, 4*chunk+17)
@@ -56,7 +56,7 @@ func newRig(t *testing.T, protocol remote.Protocol) *rig {
 		{Text: []byte("before")}, {Source: "/source", Pin: r.pin("/source")}, {Source: "/empty", Pin: r.pin("/empty")}, {Text: []byte("after")},
 	}
 	r.want = append(append([]byte("before"), source...), "after"...)
-	r.upload = upload.Upload{URL: "https://far.example/a", Session: remote.Session{Protocol: protocol, PartSize: chunk}}
+	r.upload = upload.Upload{URL: "https://far.example/a", Session: outgoing.Session{Protocol: protocol, PartSize: chunk}}
 	return r
 }
 
@@ -131,20 +131,20 @@ func (r *rig) checkEvents() {
 	}
 }
 
-var allProtocols = []remote.Protocol{remote.ProtocolPut, remote.ProtocolTus, remote.ProtocolRange, remote.ProtocolS3}
+var allProtocols = []outgoing.Protocol{outgoing.ProtocolPut, outgoing.ProtocolTus, outgoing.ProtocolRange, outgoing.ProtocolS3}
 
 func TestSendsAll(t *testing.T) {
 	for _, protocol := range allProtocols {
 		t.Run(string(protocol), func(t *testing.T) {
 			r := newRig(t, protocol)
-			if protocol == remote.ProtocolTus {
+			if protocol == outgoing.ProtocolTus {
 				opened := r.do((*Sender).Open).(transfer.SessionOpened)
 				opened.Session.Protocol = protocol
 				r.upload.Session = opened.Session
 			}
 			r.complete(r.send(0))
 			r.checkEvents()
-			if protocol != remote.ProtocolPut && len(r.events) == 0 {
+			if protocol != outgoing.ProtocolPut && len(r.events) == 0 {
 				t.Error("nothing was reported")
 			}
 		})
@@ -155,7 +155,7 @@ func TestSendsAll(t *testing.T) {
 // that the server has beyond that point are read again for their checksum, but not sent.
 func TestGoesOn(t *testing.T) {
 	for _, cut := range []int64{1, chunk - 1, 2 << 20, 100_000} {
-		r := newRig(t, remote.ProtocolRange)
+		r := newRig(t, outgoing.ProtocolRange)
 		sends := 0
 		r.far.Script = func(c actorstest.ServerCall) actorstest.ServerFault {
 			if c.Op == actorstest.OpSend {
@@ -195,7 +195,7 @@ func TestGoesOn(t *testing.T) {
 
 // TestAnswerFoundLater finds a completed upload with a new sender that has read nothing.
 func TestAnswerFoundLater(t *testing.T) {
-	r := newRig(t, remote.ProtocolRange)
+	r := newRig(t, outgoing.ProtocolRange)
 	r.far.Script = func(c actorstest.ServerCall) actorstest.ServerFault {
 		return actorstest.ServerFault{LostReply: c.From+c.Size == int64(len(r.want))}
 	}
@@ -236,7 +236,7 @@ func TestSourceChanges(t *testing.T) {
 
 // TestStoreAway: an unavailable store is a temporary error.
 func TestStoreAway(t *testing.T) {
-	r := newRig(t, remote.ProtocolPut)
+	r := newRig(t, outgoing.ProtocolPut)
 	r.calls.Hook = storagetest.FailOps(storagetest.Refused(), storagetest.OpOpen)
 	if ev, ok := r.send(0).(transfer.SendFailed); !ok || ev.Err.Code != errcode.StoreUnavailable {
 		t.Errorf("%T %+v", ev, ev)
@@ -248,7 +248,7 @@ func TestStoreAway(t *testing.T) {
 
 // TestFinishing ends a run after the current chunk, without a failure.
 func TestFinishing(t *testing.T) {
-	r := newRig(t, remote.ProtocolRange)
+	r := newRig(t, outgoing.ProtocolRange)
 	r.far.Script = func(c actorstest.ServerCall) actorstest.ServerFault {
 		if c.From == chunk {
 			r.run.Finish()
@@ -272,7 +272,7 @@ func TestFinishing(t *testing.T) {
 // TestStopped: a stopped run reports nothing.
 func TestStopped(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRig(t, remote.ProtocolPut)
+		r := newRig(t, outgoing.ProtocolPut)
 		r.far.Script = func(actorstest.ServerCall) actorstest.ServerFault { return actorstest.ServerFault{Rate: 1 << 20} }
 		time.AfterFunc(time.Second, r.run.Stop)
 		if ev := r.send(0); ev != nil {
@@ -284,7 +284,7 @@ func TestStopped(t *testing.T) {
 // TestRateLimit sends as fast as allowed, and counts what is in flight.
 func TestRateLimit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRig(t, remote.ProtocolRange)
+		r := newRig(t, outgoing.ProtocolRange)
 		r.run.Limit(1 << 20)
 		began := time.Now()
 		var most int64
@@ -305,7 +305,7 @@ func TestRateLimit(t *testing.T) {
 
 // TestReader reads ranges of the content with Read and WriteTo.
 func TestReader(t *testing.T) {
-	r := newRig(t, remote.ProtocolPut)
+	r := newRig(t, outgoing.ProtocolPut)
 	c := r.content()
 	size := int64(len(r.want))
 	for _, at := range [][2]int64{{0, size}, {0, 0}, {size, size}, {3, 9}, {size - 3, size}, {6, size - 5}, {size - 6, size}, {1 << 20, 2 << 20}} {
@@ -348,7 +348,7 @@ func TestReadFails(t *testing.T) {
 		"ends":      {io.EOF, errcode.SourceChanged},
 		"is broken": {io.ErrUnexpectedEOF, errcode.StoreUnavailable},
 	} {
-		r := newRig(t, remote.ProtocolPut)
+		r := newRig(t, outgoing.ProtocolPut)
 		store := failing{r.objects, test.err}
 		c := NewContent(r.run, r.form, storedIn(store), func(int64) {})
 		body, err := c.Open(t.Context(), 0, c.Size())
@@ -388,7 +388,7 @@ type longRefs struct{ *actorstest.UploadServer }
 
 func (w longRefs) Send(ctx context.Context, u *upload.Upload, from int64, p upload.Progress) (*upload.Answer, *upload.Failure) {
 	report := p.PartSent
-	p.PartSent = func(part remote.SessionPart) {
+	p.PartSent = func(part outgoing.SessionPart) {
 		part.Ref = strings.Repeat("x", 400<<10)
 		report(part)
 	}
@@ -398,7 +398,7 @@ func (w longRefs) Send(ctx context.Context, u *upload.Upload, from int64, p uplo
 // TestLongNames checks that names that do not fit into a record are omitted, and that the upload
 // continues.
 func TestLongNames(t *testing.T) {
-	r := newRig(t, remote.ProtocolS3)
+	r := newRig(t, outgoing.ProtocolS3)
 	parts := 0
 	s := NewSender(longRefs{r.far}, r.run, r.content(), r.upload, func(ev transfer.Event) {
 		if _, ok := ev.(transfer.PartSent); ok {

@@ -17,7 +17,7 @@ import (
 	"godwit/transfer"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
-	"godwit/transfer/remote"
+	"godwit/transfer/outgoing"
 )
 
 // maxRefs limits the total length in bytes of the names that the server gives to the parts of an
@@ -40,7 +40,7 @@ type Sender struct {
 	mu sync.Mutex
 	// session is the state of the upload on the server, including this run's part; refs is the
 	// total length of the names of its parts.
-	session remote.Session
+	session outgoing.Session
 	refs    int
 }
 
@@ -106,7 +106,7 @@ func (s *Sender) Send(ctx context.Context, from int64) transfer.Event {
 	answer, f := s.uploader.Send(ctx, &s.upload, from, upload.Progress{
 		Confirmed: func(offset int64, expires time.Time) { s.confirmed(ctx, offset, expires, false) },
 		Synced:    func(offset int64) { s.confirmed(ctx, offset, time.Time{}, true) },
-		PartSent:  func(p remote.SessionPart) { s.partSent(ctx, p) },
+		PartSent:  func(p outgoing.SessionPart) { s.partSent(ctx, p) },
 	})
 	if f != nil {
 		return s.failed(ctx, f)
@@ -217,7 +217,7 @@ func (s *Sender) confirmed(ctx context.Context, offset int64, expires time.Time,
 }
 
 // partSent reports a part that the server has, with its checksum.
-func (s *Sender) partSent(ctx context.Context, p remote.SessionPart) {
+func (s *Sender) partSent(ctx context.Context, p outgoing.SessionPart) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.session.Has(p.Number) || s.refs+len(p.Ref) > maxRefs {
@@ -236,8 +236,8 @@ func (s *Sender) partSent(ctx context.Context, p remote.SessionPart) {
 }
 
 // withPart returns parts with p added, sorted by number.
-func withPart(parts []remote.SessionPart, p remote.SessionPart) []remote.SessionPart {
-	out := make([]remote.SessionPart, 0, len(parts)+1)
+func withPart(parts []outgoing.SessionPart, p outgoing.SessionPart) []outgoing.SessionPart {
+	out := make([]outgoing.SessionPart, 0, len(parts)+1)
 	for len(parts) > 0 && parts[0].Number < p.Number {
 		out, parts = append(out, parts[0]), parts[1:]
 	}

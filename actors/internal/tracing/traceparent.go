@@ -8,7 +8,7 @@ import (
 	"go.opentelemetry.io/otel/propagation"
 	"go.opentelemetry.io/otel/trace"
 
-	"godwit/transfer/remote"
+	"godwit/transfer/place"
 )
 
 // header is the name of the W3C Trace Context header.
@@ -19,12 +19,12 @@ func Normalize(traceparent string) string { return format(parse(traceparent)) }
 
 // Carry adds a traceparent to the headers of a webhook, unless the headers already have one or
 // traceparent is empty.
-func Carry(headers []remote.Header, traceparent string) []remote.Header {
-	has := slices.ContainsFunc(headers, func(h remote.Header) bool { return strings.EqualFold(h.Name, header) })
+func Carry(headers []place.Header, traceparent string) []place.Header {
+	has := slices.ContainsFunc(headers, func(h place.Header) bool { return strings.EqualFold(h.Name, header) })
 	if has || traceparent == "" {
 		return headers
 	}
-	return append(slices.Clip(headers), remote.Header{Name: header, Value: traceparent})
+	return append(slices.Clip(headers), place.Header{Name: header, Value: traceparent})
 }
 
 // Same reports whether two traceparents belong to the same trace.

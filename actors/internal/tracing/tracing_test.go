@@ -13,7 +13,7 @@ import (
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
-	"godwit/transfer/remote"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -172,7 +172,7 @@ func TestTraceparent(t *testing.T) {
 			t.Errorf("%q becomes %q", in, got)
 		}
 	}
-	own := []remote.Header{{Name: "Traceparent", Value: "own"}}
+	own := []place.Header{{Name: "Traceparent", Value: "own"}}
 	if got := Carry(own, valid); len(got) != 1 {
 		t.Errorf("%v", got)
 	}

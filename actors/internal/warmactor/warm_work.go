@@ -25,7 +25,6 @@ import (
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
 	"godwit/transfer/place"
-	"godwit/transfer/remote"
 	"godwit/transfer/request"
 	"godwit/transfer/warm"
 )
@@ -171,10 +170,10 @@ func listEntry(e manifest.Entry) warm.ListEntry {
 	}
 	for _, h := range e.Headers {
 		name, value, _ := strings.Cut(h, ":")
-		l.Headers = append(l.Headers, remote.Header{Name: strings.TrimSpace(name), Value: strings.TrimSpace(value)})
+		l.Headers = append(l.Headers, place.Header{Name: strings.TrimSpace(name), Value: strings.TrimSpace(value)})
 	}
-	if login != "" && !slices.ContainsFunc(l.Headers, remote.Header.IsAuthorization) {
-		l.Headers = append(l.Headers, remote.LoginHeader(login))
+	if login != "" && !slices.ContainsFunc(l.Headers, place.Header.IsAuthorization) {
+		l.Headers = append(l.Headers, place.LoginHeader(login))
 	}
 	return l
 }

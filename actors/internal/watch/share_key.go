@@ -9,7 +9,6 @@ import (
 	"godwit/transfer"
 	"godwit/transfer/namespace"
 	"godwit/transfer/place"
-	"godwit/transfer/remote"
 )
 
 // maxChanges is how many times a transfer may have started over and still share a download. Beyond
@@ -35,7 +34,7 @@ func keyOf(s *transfer.State) []byte {
 	network.FirstByteTimeout = 0
 	// The key includes s.Changes, so that transfers that found changed content or a wrong checksum
 	// share only among themselves.
-	headers := append([]remote.Header{}, spec.Headers...) // a record has nil in place of none
+	headers := append([]place.Header{}, spec.Headers...) // a record has nil in place of none
 	fields := []any{spec.Source, headers, network, s.Changes}
 	if spec.Settings.Local != "" { // commands may differ in their logins and trusted CAs
 		fields = append(fields, spec.Settings.Local)
@@ -51,4 +50,4 @@ func keyOf(s *transfer.State) []byte {
 	return sum[:]
 }
 
-func isPrivate(h remote.Header) bool { return remote.IsCredential(h.Name) }
+func isPrivate(h place.Header) bool { return place.IsCredential(h.Name) }

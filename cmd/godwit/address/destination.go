@@ -20,7 +20,7 @@ type Folder struct {
 // Resolve converts DEST to a destination URL. If DEST is empty, is an existing folder or ends with
 // a slash, the name of the source is appended. Relative paths start at the current folder.
 func (f Folder) Resolve(dest, source string) (string, error) {
-	return f.ResolveAs(dest, place.RemoteName(source))
+	return f.ResolveAs(dest, place.FileName(source))
 }
 
 // ResolveAs is like [Folder.Resolve], but appends name instead of the name of the source.

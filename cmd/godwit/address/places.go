@@ -168,8 +168,8 @@ func TakesFlags(m *pb.Endpoint) bool {
 
 // ApplyFlags adds the flags for S3 to a source and a destination, each of which may be nil.
 func (p *Places) ApplyFlags(source, destination *pb.Endpoint) error {
-	from := remote.S3{Endpoint: p.endpoint, Profile: p.profile, Unsigned: p.unsigned, RequesterPays: p.payer != ""}
-	to := remote.S3{Unsigned: p.unsigned && !TakesFlags(source), RequesterPays: from.RequesterPays}
+	from := place.S3{Endpoint: p.endpoint, Profile: p.profile, Unsigned: p.unsigned, RequesterPays: p.payer != ""}
+	to := place.S3{Unsigned: p.unsigned && !TakesFlags(source), RequesterPays: from.RequesterPays}
 	from.RequesterPays = from.RequesterPays && !(from.Unsigned && TakesFlags(destination)) // then only the destination is paid for
 	if err := p.apply(source, from, "source"); err != nil {
 		return err
@@ -177,11 +177,11 @@ func (p *Places) ApplyFlags(source, destination *pb.Endpoint) error {
 	return p.apply(destination, to, "destination")
 }
 
-func (p *Places) apply(m *pb.Endpoint, settings remote.S3, field string) error {
-	if !TakesFlags(m) || settings == (remote.S3{}) {
+func (p *Places) apply(m *pb.Endpoint, settings place.S3, field string) error {
+	if !TakesFlags(m) || settings == (place.S3{}) {
 		return nil
 	}
-	account, e := remote.Account{S3: settings}.Normalize(m.GetUrl(), field)
+	account, e := place.Account{S3: settings}.Normalize(m.GetUrl(), field)
 	if e != nil {
 		return e
 	}

@@ -228,7 +228,7 @@ func nameOf(source string, from *pb.Endpoint) (string, error) {
 	case at.IsFolder():
 		return "", cli.Usagef("the source has no file name; name the file in DST")
 	case place.SchemeOf(url).TakesHTTPOptions():
-		return place.RemoteName(url), nil
+		return place.FileName(url), nil
 	}
 	name := at.Path[strings.LastIndexByte(at.Path, '/')+1:]
 	if name == "" || name == "." || name == ".." || !utf8.ValidString(name) || strings.ContainsFunc(name, chars.Unprintable) {

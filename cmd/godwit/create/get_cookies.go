@@ -8,7 +8,7 @@ import (
 
 	"godwit/cmd/godwit/cli"
 	pb "godwit/protos/godwit/v1"
-	"godwit/transfer/remote"
+	"godwit/transfer/place"
 )
 
 func (g *getCommand) addCookieFlags(cmd *cobra.Command) {
@@ -43,7 +43,7 @@ func (g *getCommand) withCookies(run func() error) error {
 // other responses have set, and reports whether any are new. Concurrent downloads do not share
 // cookies from the start, because a server may store the selected file in its session.
 func (g *getCommand) carryCookies(want *pb.Transfer, failed *pb.Error) bool {
-	hasLogin := slices.ContainsFunc(want.GetHeaders(), func(h *pb.Header) bool { return remote.Header{Name: h.GetName()}.IsAuthorization() })
+	hasLogin := slices.ContainsFunc(want.GetHeaders(), func(h *pb.Header) bool { return place.Header{Name: h.GetName()}.IsAuthorization() })
 	if hasLogin || want.GetMethod() != "" && want.GetMethod() != http.MethodGet ||
 		!slices.Contains([]string{"BAD_REQUEST", "UNAUTHORIZED", "FORBIDDEN"}, failed.GetWebErrorStatus()) {
 		return false

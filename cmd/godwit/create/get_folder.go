@@ -21,6 +21,7 @@ import (
 	"godwit/cmd/godwit/session"
 	"godwit/cmd/godwit/submit"
 	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 	"godwit/transfer/remote"
@@ -202,7 +203,7 @@ func (g *getCommand) warnOfIndex(ctx context.Context, s *session.Session, t *pb.
 	}
 	done, err := s.Get(ctx, t.GetId())
 	isPage := slices.ContainsFunc(done.GetResponse().GetHeaders(), func(h *pb.Header) bool {
-		return strings.EqualFold(h.GetName(), "Content-Type") && remote.IsPage(h.GetValue())
+		return strings.EqualFold(h.GetName(), "Content-Type") && content.IsPage(h.GetValue())
 	})
 	if err != nil || !isPage || !strings.HasSuffix(done.GetResponse().GetActualUrl(), "/") {
 		return

@@ -107,7 +107,7 @@ func (g *getCommand) document(ctx context.Context, s *session.Session, at string
 	template.Method, template.Body, template.BodySource, template.Mirrors, template.ExpectedSize = "", nil, nil, nil, nil
 	found, err := s.InspectSource(ctx, template, &pb.InspectSourceRequest{ReadBytes: maxDocument})
 	if len(found.GetContent()) >= maxDocument {
-		return nil, cli.Usagef("%s has %s or more; download it first, and name the file", cli.Printable(place.RemoteName(at)), cli.HumanBytes(maxDocument))
+		return nil, cli.Usagef("%s has %s or more; download it first, and name the file", cli.Printable(place.FileName(at)), cli.HumanBytes(maxDocument))
 	}
 	return found.GetContent(), err
 }

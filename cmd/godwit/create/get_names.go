@@ -11,8 +11,8 @@ import (
 	"godwit/cmd/godwit/cli"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/chars"
+	"godwit/transfer/content"
 	"godwit/transfer/place"
-	"godwit/transfer/remote"
 )
 
 // maxNumberedStem limits the stem of a file name, in bytes, so that a suffix and an extension still
@@ -103,11 +103,11 @@ func nameHint(all []*downloadRequest) func(*pb.Transfer) string {
 		}
 	}
 	return func(t *pb.Transfer) string {
-		var response remote.Response
+		var response content.Response
 		for _, h := range t.GetResponse().GetHeaders() {
-			response.Headers = append(response.Headers, remote.Header{Name: h.GetName(), Value: h.GetValue()})
+			response.Headers = append(response.Headers, place.Header{Name: h.GetName(), Value: h.GetValue()})
 		}
-		o, offered := byDestination[t.GetDestination().GetUrl()], remote.AnswerName(response, "")
+		o, offered := byDestination[t.GetDestination().GetUrl()], content.AnswerName(response, "")
 		if o == nil || offered == "" || offered == o.name() {
 			return ""
 		}

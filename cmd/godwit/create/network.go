@@ -19,7 +19,6 @@ import (
 	"godwit/cmd/godwit/session"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/place"
-	"godwit/transfer/remote"
 )
 
 // networkFlags are the proxy, the credentials and the certificates for the server of a URL.
@@ -179,7 +178,7 @@ func (f *networkFlags) dropCredentials(t *pb.Transfer, original string) {
 		return
 	}
 	others := slices.DeleteFunc(slices.Clone(t.GetHeaders()), func(h *pb.Header) bool {
-		return remote.IsCredential(h.GetName()) || strings.EqualFold(h.GetName(), "Host")
+		return place.IsCredential(h.GetName()) || strings.EqualFold(h.GetName(), "Host")
 	})
 	t.Headers = f.cookies.Add(login.Add(others, f.netrc.Login(to.Hostname(), false)), to.String())
 }

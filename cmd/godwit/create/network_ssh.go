@@ -15,7 +15,6 @@ import (
 	"godwit/cmd/godwit/session"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/place"
-	"godwit/transfer/remote"
 )
 
 func (f *networkFlags) addSSH(fs *pflag.FlagSet) {
@@ -41,7 +40,7 @@ func (f *networkFlags) hasSSHKey() bool {
 // applySSH adds the SSH settings for the server of a transfer and for its mirrors. The transfer has its
 // login already.
 func (f *networkFlags) applySSH(t *pb.Transfer, server *pb.Endpoint) error {
-	user, password, _ := remote.Login(toHeaders(t.GetHeaders()))
+	user, password, _ := place.BasicLogin(toHeaders(t.GetHeaders()))
 	var hosts []string
 	for i, end := range slices.Concat([]*pb.Endpoint{server}, t.GetMirrors()) {
 		u, err := url.Parse(place.OriginOf(end.GetUrl()))
@@ -70,9 +69,9 @@ func (f *networkFlags) applySSH(t *pb.Transfer, server *pb.Endpoint) error {
 	return nil
 }
 
-func toHeaders(headers []*pb.Header) (all []remote.Header) {
+func toHeaders(headers []*pb.Header) (all []place.Header) {
 	for _, h := range headers {
-		all = append(all, remote.Header{Name: h.GetName(), Value: h.GetValue()})
+		all = append(all, place.Header{Name: h.GetName(), Value: h.GetValue()})
 	}
 	return all
 }

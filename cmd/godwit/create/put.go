@@ -19,6 +19,7 @@ import (
 	"godwit/cmd/godwit/submit"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
+	"godwit/transfer/outgoing"
 	"godwit/transfer/place"
 	"godwit/transfer/remote"
 	"godwit/transfer/request"
@@ -63,8 +64,8 @@ func (f *uploadFlags) add(cmd *cobra.Command) {
 // addOwn adds the flags that say how a file is sent.
 func (f *uploadFlags) addOwn(cmd *cobra.Command) {
 	fs := cmd.Flags()
-	words := make([]string, len(remote.Protocols))
-	for i, p := range remote.Protocols {
+	words := make([]string, len(outgoing.Protocols))
+	for i, p := range outgoing.Protocols {
 		words[i] = string(p)
 	}
 	cli.AddWord(cmd, &f.protocol, "protocol", "", "upload protocol (default auto: ask the server)", words...)
@@ -217,7 +218,7 @@ func (p *putCommand) request(what uploadSource, to *pb.Endpoint) (t *pb.Transfer
 
 // resolveProtocol checks the protocol flags, and sets the protocol that they imply.
 func (f *uploadFlags) resolveProtocol() error {
-	presigned := string(remote.ProtocolS3)
+	presigned := string(outgoing.ProtocolS3)
 	switch {
 	case f.keyGiven && f.key == "":
 		return cli.Usagef("--idempotency-key is empty")

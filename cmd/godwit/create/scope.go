@@ -10,8 +10,8 @@ import (
 	"godwit/cmd/godwit/login"
 	"godwit/cmd/godwit/submit"
 	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/outgoing"
 	"godwit/transfer/place"
-	"godwit/transfer/remote"
 )
 
 // use is a transfer together with the command that creates it. The conditions of flags are checked
@@ -212,12 +212,12 @@ func (u use) canFailIfExists() bool {
 
 // mayAnnounce reports whether the protocol of an upload can have headers that announce its content.
 func (u use) mayAnnounce() bool {
-	return !slices.Contains([]remote.Protocol{remote.ProtocolGCS, remote.ProtocolRange, remote.ProtocolS3}, remote.Protocol(u.GetUpload().GetProtocol()))
+	return !slices.Contains([]outgoing.Protocol{outgoing.ProtocolGCS, outgoing.ProtocolRange, outgoing.ProtocolS3}, outgoing.Protocol(u.GetUpload().GetProtocol()))
 }
 
 func (u use) mayHaveParts() bool {
-	protocol := remote.Protocol(u.GetUpload().GetProtocol())
-	whole := protocol == remote.ProtocolPut || protocol == remote.ProtocolPost || u.GetUpload().GetForm() != nil
+	protocol := outgoing.Protocol(u.GetUpload().GetProtocol())
+	whole := protocol == outgoing.ProtocolPut || protocol == outgoing.ProtocolPost || u.GetUpload().GetForm() != nil
 	return !whole && !u.sendsTo(place.Scheme.ServesFiles)
 }
 

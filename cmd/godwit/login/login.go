@@ -9,7 +9,7 @@ import (
 
 	"godwit/cmd/godwit/cli"
 	pb "godwit/protos/godwit/v1"
-	"godwit/transfer/remote"
+	"godwit/transfer/place"
 )
 
 // Add adds a login to headers that have none.
@@ -18,7 +18,7 @@ func Add(headers []*pb.Header, login string) []*pb.Header {
 	if login == "" || authorized {
 		return headers
 	}
-	h := remote.LoginHeader(login)
+	h := place.LoginHeader(login)
 	return append(headers, &pb.Header{Name: h.Name, Value: h.Value})
 }
 

@@ -12,7 +12,6 @@ import (
 
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/place"
-	"godwit/transfer/remote"
 )
 
 // obscured is the output of "rclone obscure" for password.
@@ -104,7 +103,7 @@ func FuzzParseRclone(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		found, _ := parseRclone(text, noFiles)
 		for _, one := range found {
-			if one.remote == nil && len(one.notes) == 0 || one.remote != nil && remote.CheckName(one.remote.GetName()) != nil {
+			if one.remote == nil && len(one.notes) == 0 || one.remote != nil && place.CheckRemoteName(one.remote.GetName()) != nil {
 				t.Errorf("section %q is neither a remote nor skipped with a reason", one.section)
 			}
 		}

@@ -12,8 +12,8 @@ import (
 	"godwit/cmd/godwit/progress"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
+	"godwit/transfer/outgoing"
 	"godwit/transfer/place"
-	"godwit/transfer/remote"
 )
 
 // explain annotates the error of a failed or refused transfer with the affected URL or path, and
@@ -78,7 +78,7 @@ func withSubject(subject, message string) string {
 // adviceFor returns what to do about the error of a transfer, or "" if the advice of its code fits.
 func (j *Job) adviceFor(t *pb.Transfer, e *client.Error) string {
 	switch code := errcode.Code(e.Code); {
-	case code == errcode.MaybeDuplicate && remote.Protocol(t.GetUpload().GetChosenProtocol()).WritesFiles():
+	case code == errcode.MaybeDuplicate && outgoing.Protocol(t.GetUpload().GetChosenProtocol()).WritesFiles():
 		return "Ask the receiver what has arrived. To send the file again: " + j.retryCommand(t.GetId()) + "."
 	case code == errcode.MaybeDuplicate:
 		return "Check on the server whether the upload arrived. If it did not: " + j.retryCommand(t.GetId()) + "."
@@ -117,7 +117,7 @@ func adviceForStatus(t *pb.Transfer) string {
 // safe to repeat.
 func interruptsUnrepeatable(t *pb.Transfer) bool {
 	u := t.GetUpload()
-	once := u.GetChosenProtocol() == string(remote.ProtocolPut) || u.GetChosenProtocol() == string(remote.ProtocolPost)
+	once := u.GetChosenProtocol() == string(outgoing.ProtocolPut) || u.GetChosenProtocol() == string(outgoing.ProtocolPost)
 	idempotent := t.GetMethod() == http.MethodPut || t.GetMethod() == http.MethodDelete
 	return t.GetStatus() == pb.Transfer_RUNNING && once && !idempotent && u.GetIdempotencyKey() == "" && !u.GetRepeatUnsafe()
 }

@@ -15,7 +15,7 @@ import (
 
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
-	"godwit/transfer/remote"
+	"godwit/transfer/place"
 )
 
 // cutCases is how many reads, and how many writes, are interrupted by cutting their connections.
@@ -160,7 +160,7 @@ func (p Place) testGrowing(t *testing.T) {
 // testRefusedLogin checks that a wrong password is not sent again for other files, and does not
 // delay a login with the right password.
 func (p Place) testRefusedLogin(t *testing.T) {
-	user, password, _ := remote.Login(p.Root.Headers)
+	user, password, _ := place.BasicLogin(p.Root.Headers)
 	if password == "" {
 		t.Skip("the server needs no password")
 	}

@@ -13,12 +13,12 @@ import (
 	"time"
 
 	"godwit/storage/backend/webtest"
-	"godwit/transfer/remote"
+	"godwit/transfer/place"
 )
 
 // Login returns the headers of a location for a user and a password.
-func Login(user, password string) []remote.Header {
-	return []remote.Header{{Name: "Authorization", Value: "Basic " + base64.StdEncoding.EncodeToString([]byte(user+":"+password))}}
+func Login(user, password string) []place.Header {
+	return []place.Header{{Name: "Authorization", Value: "Basic " + base64.StdEncoding.EncodeToString([]byte(user+":"+password))}}
 }
 
 // Serve runs a server on a free port of 127.0.0.1 until the test ends, and returns its host:port. If

@@ -18,8 +18,8 @@ import (
 	"godwit/storage/backend/objects"
 	"godwit/storage/backend/upload"
 	"godwit/transfer/errcode"
+	"godwit/transfer/outgoing"
 	"godwit/transfer/place"
-	"godwit/transfer/remote"
 )
 
 // testPartWriter checks that Parts writes the files that the backend reads. Package storagetest
@@ -118,14 +118,14 @@ func (s *sending) attempt(ctx context.Context) *errcode.Error {
 		_, f = s.Send(ctx, &u, u.Session.Offset, upload.Progress{
 			Confirmed: func(offset int64, _ time.Time) { confirm(offset, false) },
 			Synced:    func(offset int64) { confirm(offset, true) },
-			PartSent:  func(remote.SessionPart) {},
+			PartSent:  func(outgoing.SessionPart) {},
 		})
 	}
 	if f == nil {
 		return nil
 	}
 	if f.Lost || f.Err.Code == errcode.SessionLost {
-		s.Session = remote.Session{Protocol: s.Session.Protocol}
+		s.Session = outgoing.Session{Protocol: s.Session.Protocol}
 	}
 	return f.Err
 }

@@ -12,7 +12,6 @@ import (
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
-	"godwit/transfer/remote"
 )
 
 // File holds the attributes that a server reports for a file.
@@ -33,14 +32,14 @@ var UnknownFile = File{Size: content.UnknownSize}
 func (f File) Answer(req backend.Request) (*backend.Response, *errcode.Error) {
 	now := time.Now().UTC().Truncate(time.Second)
 	r := &backend.Response{
-		Shown:     remote.Response{ActualURL: place.RedactURL(req.URL)},
+		Shown:     content.Response{ActualURL: place.RedactURL(req.URL)},
 		Validator: content.Validator{Date: now},
 		Size:      f.Size, Offset: req.Offset, Length: f.Size - req.Offset, Ranges: true, ModTime: f.Modified,
 		Attributes: content.Metadata{Mode: uint32(f.Mode), HasMode: f.Mode != 0},
 	}
 	if !f.Modified.IsZero() {
 		r.Validator.LastModified = f.Modified.UTC().Format(http.TimeFormat)
-		r.Shown.Headers = []remote.Header{{Name: "Last-Modified", Value: r.Validator.LastModified}}
+		r.Shown.Headers = []place.Header{{Name: "Last-Modified", Value: r.Validator.LastModified}}
 	}
 	if e := backend.CheckVersion(req.Validator, r.Validator); e != nil {
 		return nil, e

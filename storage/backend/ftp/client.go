@@ -22,7 +22,6 @@ import (
 	"godwit/storage/backend"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
-	"godwit/transfer/remote"
 )
 
 // openTimeout is how long connecting to a server and opening a file may take.
@@ -92,7 +91,7 @@ func (c *Client) openBody(ctx context.Context, req backend.Request) (*body, *bac
 	if errors.Is(err, network.ErrNoTunnel) && c.Gateway != nil && !place.SchemeNamed(u.Scheme).TLS {
 		name, password, ok := c.transports[u.Scheme].Login(cmp.Or(req.Home, req.URL), req.Headers, u)
 		if req.Headers = nil; ok && name != "" {
-			req.Headers = []remote.Header{remote.LoginHeader(name + ":" + password)}
+			req.Headers = []place.Header{place.LoginHeader(name + ":" + password)}
 		}
 		r, err = c.Gateway(ctx, req, network.Describe(soon, err, u.Host))
 		return nil, r, err

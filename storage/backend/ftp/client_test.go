@@ -17,7 +17,7 @@ import (
 	"godwit/storage/backend/ftp/ftptest"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
-	"godwit/transfer/remote"
+	"godwit/transfer/place"
 )
 
 // site is a server with one file, and a client.
@@ -49,8 +49,8 @@ func write(t *testing.T, path string, content []byte) {
 	}
 }
 
-func login(name, password string) []remote.Header {
-	return []remote.Header{{Name: "Authorization", Value: "Basic " + base64.StdEncoding.EncodeToString([]byte(name+":"+password))}}
+func login(name, password string) []place.Header {
+	return []place.Header{{Name: "Authorization", Value: "Basic " + base64.StdEncoding.EncodeToString([]byte(name+":"+password))}}
 }
 
 // all asks for the whole file.

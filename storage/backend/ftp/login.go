@@ -14,7 +14,6 @@ import (
 	"godwit/storage/backend"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
-	"godwit/transfer/remote"
 )
 
 const (
@@ -36,7 +35,7 @@ type account struct {
 	// host is the server without a port, and address is the server with its port.
 	host, address  string
 	user, password string
-	network        remote.Network
+	network        place.Network
 }
 
 func (c *Client) accountFor(req backend.Request, u *url.URL) account {

@@ -19,7 +19,7 @@ import (
 
 	"godwit/storage/backend"
 	"godwit/storage/backend/backendtest"
-	"godwit/transfer/remote"
+	"godwit/transfer/place"
 )
 
 // TestServers reads from vsftpd and ProFTPD, which require data connections to resume the TLS
@@ -47,7 +47,7 @@ func TestServers(t *testing.T) {
 			if strings.HasPrefix(name, "vsftpd") {
 				req.Headers = nil // anonymous
 			}
-			req.Network = remote.Network{Authorities: certificate}
+			req.Network = place.Network{Authorities: certificate}
 			first, got := s.open(t, req)
 			if !bytes.Equal(got, s.content) || !first.Validator.Strong() {
 				t.Errorf("%d bytes, %+v", len(got), first.Validator)

@@ -16,7 +16,7 @@ import (
 	"godwit/storage/backend"
 	"godwit/storage/backend/upload"
 	"godwit/transfer/errcode"
-	"godwit/transfer/remote"
+	"godwit/transfer/outgoing"
 )
 
 // FTP neither acknowledges bytes before the end of a transfer nor syncs them. An upload resumes at
@@ -27,7 +27,7 @@ const comparedSize = 1 << 20
 
 // Probe returns the only protocol of ftp:// and ftps:// URLs.
 func (c *Client) Probe(context.Context, *upload.Upload) (upload.Choice, *upload.Failure) {
-	return upload.Choice{Protocol: remote.ProtocolFTP, Reason: "the URL says so"}, nil
+	return upload.Choice{Protocol: outgoing.ProtocolFTP, Reason: "the URL says so"}, nil
 }
 
 // target is the destination of an upload.
@@ -69,7 +69,7 @@ func (c *Client) OpenSession(ctx context.Context, d *upload.Upload) (upload.Open
 	case d.Outgoing.InPlace:
 		return upload.Opened{}, nil
 	}
-	return upload.Opened{Session: remote.Session{URL: upload.PartialURL(t.url)}}, nil
+	return upload.Opened{Session: outgoing.Session{URL: upload.PartialURL(t.url)}}, nil
 }
 
 // Discard removes the temporary file of an upload.

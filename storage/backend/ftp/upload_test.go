@@ -17,7 +17,7 @@ import (
 	"godwit/storage/backend/ftp/ftptest"
 	"godwit/storage/backend/upload"
 	"godwit/transfer/errcode"
-	"godwit/transfer/remote"
+	"godwit/transfer/place"
 )
 
 // sending returns an upload of the content of the site.
@@ -214,7 +214,7 @@ func TestUploadToServers(t *testing.T) {
 			t.Parallel()
 			s := newSite(t)
 			dir := filepath.Dir(s.path)
-			network, pem := remote.Network{Authorities: newCertificate(t, dir)}, filepath.Join(dir, "tls.pem")
+			network, pem := place.Network{Authorities: newCertificate(t, dir)}, filepath.Join(dir, "tls.pem")
 			var base string
 			if name == "vsftpd" {
 				base = vsftpd(t, dir, "write_enable=YES\nanon_upload_enable=YES\nanon_mkdir_write_enable=YES\nanon_other_write_enable=YES\n"+

@@ -21,7 +21,6 @@ import (
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
-	"godwit/transfer/remote"
 )
 
 const defaultRevision = "main"
@@ -175,15 +174,15 @@ func (c *Client) request(at backend.Location, path string) (backend.Request, *er
 		return backend.Request{}, e
 	}
 	at.URL = endpoint + path
-	if c.config.Token != "" && !slices.ContainsFunc(at.Headers, remote.Header.IsAuthorization) {
+	if c.config.Token != "" && !slices.ContainsFunc(at.Headers, place.Header.IsAuthorization) {
 		if c.config.Shared {
 			// Drop the caller's headers and network settings. A caller could otherwise capture the
 			// token by setting a proxy, a CA or a Host header.
-			at.Headers, at.Network = nil, remote.Network{FirstByteTimeout: at.Network.FirstByteTimeout}
+			at.Headers, at.Network = nil, place.Network{FirstByteTimeout: at.Network.FirstByteTimeout}
 		}
-		at.Headers = append(slices.Clip(at.Headers), remote.Header{Name: "Authorization", Value: "Bearer " + c.config.Token})
+		at.Headers = append(slices.Clip(at.Headers), place.Header{Name: "Authorization", Value: "Bearer " + c.config.Token})
 	}
-	at.Headers = append(slices.Clip(at.Headers), remote.Header{Name: "Accept-Encoding", Value: "identity"})
+	at.Headers = append(slices.Clip(at.Headers), place.Header{Name: "Accept-Encoding", Value: "identity"})
 	return at.Request(), nil
 }
 
@@ -202,7 +201,7 @@ func (c *Client) send(ctx context.Context, req backend.Request, about place.Repo
 	}
 	e := backend.AsError(err)
 	if e.Status != 0 && e.Status == lastStatus { // else the error is that of a CDN
-		e = explain(e, all, about, slices.ContainsFunc(req.Headers, remote.Header.IsAuthorization))
+		e = explain(e, all, about, slices.ContainsFunc(req.Headers, place.Header.IsAuthorization))
 	}
 	return nil, nil, e
 }

@@ -16,7 +16,7 @@ import (
 	"godwit/storage/backend/hf/hftest"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
-	"godwit/transfer/remote"
+	"godwit/transfer/place"
 )
 
 const model = "hf://" + hftest.Model
@@ -217,10 +217,10 @@ func TestTokenOfServiceIsNotCombinedWithSettingsOfCallers(t *testing.T) {
 		t.Error("the caller's proxy was used")
 		return false
 	}})
-	file := backend.Location{URL: model + "/weights", Network: remote.Network{Proxy: proxy.URL}}
+	file := backend.Location{URL: model + "/weights", Network: place.Network{Proxy: proxy.URL}}
 	read(t, c, file.Request())
 
-	file = backend.Location{URL: file.URL, Headers: []remote.Header{{Name: "Authorization", Value: "Bearer own"}}}
+	file = backend.Location{URL: file.URL, Headers: []place.Header{{Name: "Authorization", Value: "Bearer own"}}}
 	if _, err := c.Stat(t.Context(), file); err == nil {
 		t.Error("the caller's token has no precedence")
 	}

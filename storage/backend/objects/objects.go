@@ -19,7 +19,6 @@ import (
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
-	"godwit/transfer/remote"
 )
 
 // Backend is a [backend.PartWriter] and a [backend.Remover].
@@ -108,14 +107,14 @@ func validatorOf(info backend.ObjectInfo) content.Validator {
 // responseFor returns the response to a request, without its body.
 func responseFor(req backend.Request, info backend.ObjectInfo) *backend.Response {
 	v := validatorOf(info)
-	headers := []remote.Header{{Name: "Last-Modified", Value: v.LastModified}}
+	headers := []place.Header{{Name: "Last-Modified", Value: v.LastModified}}
 	if v.ETag != "" {
-		headers = slices.Insert(headers, 0, remote.Header{Name: "Etag", Value: v.ETag})
+		headers = slices.Insert(headers, 0, place.Header{Name: "Etag", Value: v.ETag})
 	}
 	r := &backend.Response{
 		// Although no HTTP server is involved, the released API reports status 200 and these
 		// headers for a file or object.
-		Shown:     remote.Response{ActualURL: req.URL, StatusCode: http.StatusOK, Headers: headers},
+		Shown:     content.Response{ActualURL: req.URL, StatusCode: http.StatusOK, Headers: headers},
 		Validator: v, Size: info.Size, Offset: req.Offset, Length: info.Size - req.Offset, Ranges: true, Exact: true,
 		ModTime: info.ModTime, ContentType: contentType(req, info), Attributes: info.Metadata,
 	}

@@ -11,12 +11,12 @@ import (
 	"path"
 
 	"godwit/storage/backend/s3/aws"
-	"godwit/transfer/remote"
+	"godwit/transfer/place"
 )
 
 // Account holds the settings of one end of a transfer that override the settings of a store.
 type Account struct {
-	remote.S3
+	place.S3
 	// Find returns the account's own credentials. If Find is nil, the credentials of the profile or
 	// of the store are used.
 	Find aws.Finder

@@ -9,6 +9,7 @@ import (
 	"godwit/storage/backend"
 	"godwit/storage/backend/s3/aws"
 	"godwit/transfer/errcode"
+	"godwit/transfer/place"
 	"godwit/transfer/remote"
 )
 
@@ -55,7 +56,7 @@ type driver struct {
 
 // accountKey holds all the settings that distinguish the stores of different accounts.
 type accountKey struct {
-	account     remote.Account
+	account     place.Account
 	site        string
 	authorities string
 	// hasKeys reports whether the remote has an access key.
@@ -100,12 +101,12 @@ func (d *driver) open(key accountKey, r *remote.Remote) (*Objects, error) {
 	}
 	if !d.cfg.Personal {
 		if a.Profile != "" {
-			return nil, remote.NoProfiles("")
+			return nil, place.NoProfiles("")
 		}
 		a.Dial, a.Unsigned = d.cfg.Dial, a.Unsigned || a.Endpoint != "" && !key.hasKeys
 	}
 	if d.cfg.NoIdentity && !a.Unsigned && !key.hasKeys {
-		return nil, remote.NoIdentity("")
+		return nil, place.NoIdentity("")
 	}
 	return d.site(key.site).As(a)
 }

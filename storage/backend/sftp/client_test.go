@@ -22,7 +22,7 @@ import (
 	"godwit/storage/backend/sftp/sftptest"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
-	"godwit/transfer/remote"
+	"godwit/transfer/place"
 )
 
 // site is a server with one file, and a client that knows its key.
@@ -62,8 +62,8 @@ func write(t *testing.T, path string, content []byte) string {
 	return path
 }
 
-func login(name, password string) []remote.Header {
-	return []remote.Header{{Name: "Authorization", Value: "Basic " + base64.StdEncoding.EncodeToString([]byte(name+":"+password))}}
+func login(name, password string) []place.Header {
+	return []place.Header{{Name: "Authorization", Value: "Basic " + base64.StdEncoding.EncodeToString([]byte(name+":"+password))}}
 }
 
 // all asks for the whole file.
@@ -269,7 +269,7 @@ func TestLogins(t *testing.T) {
 	req := s.all()
 	req.URL = "sftp://" + keyed.Addr + "/~/a%20b%25.bin"
 	req.Headers = login("joe", "")
-	req.Network = remote.Network{Key: string(pem.EncodeToMemory(block)), HostKey: ssh.FingerprintSHA256(keyed.HostKey)}
+	req.Network = place.Network{Key: string(pem.EncodeToMemory(block)), HostKey: ssh.FingerprintSHA256(keyed.HostKey)}
 	if r, err = s.client.Open(t.Context(), req); err != nil {
 		t.Fatalf("a key: %v", err)
 	}

@@ -15,7 +15,7 @@ import (
 	"godwit/internal/panics"
 	"godwit/storage/backend"
 	"godwit/transfer/errcode"
-	"godwit/transfer/remote"
+	"godwit/transfer/place"
 )
 
 // account is what requests must have in common to share connections.
@@ -23,7 +23,7 @@ type account struct {
 	// host, port and user are those of the request. The SSH configuration in network may complete them.
 	host, port     string
 	user, password string
-	network        remote.Network
+	network        place.Network
 }
 
 func (c *Client) accountFor(req backend.Request, u *url.URL) account {

@@ -24,7 +24,7 @@ import (
 	"godwit/storage/backend/sftp"
 	"godwit/storage/backend/sftp/sftptest"
 	"godwit/transfer/errcode"
-	"godwit/transfer/remote"
+	"godwit/transfer/place"
 )
 
 func checked[T any](value T, err error) T {
@@ -57,7 +57,7 @@ func (ca identity) certify(key identity, kind uint32, principal string, validBef
 // connection describes one attempt to reach a server, and its result.
 type connection struct {
 	config  sftp.Config
-	network remote.Network
+	network place.Network
 	// noPassword logs in with keys.
 	noPassword bool
 	// code is the code of the expected error, and says is text that the error's message must
@@ -90,8 +90,8 @@ func (c connection) try(t *testing.T, what, host string) {
 
 var personal = sftp.Config{Personal: true}
 
-func pinOf(s *sftptest.Server, config string) remote.Network {
-	return remote.Network{HostKey: ssh.FingerprintSHA256(s.HostKey), SSHConfig: config}
+func pinOf(s *sftptest.Server, config string) place.Network {
+	return place.Network{HostKey: ssh.FingerprintSHA256(s.HostKey), SSHConfig: config}
 }
 
 func TestAlgorithms(t *testing.T) {
@@ -120,9 +120,9 @@ func TestPinnedKeyOfAnyType(t *testing.T) {
 	second := newIdentity(checked(ecdsa.GenerateKey(elliptic.P256(), rand.Reader)))
 	s := sftptest.New(t, t.TempDir(), nil, func(c *ssh.ServerConfig) { c.AddHostKey(second) })
 	pin := ssh.FingerprintSHA256(second.PublicKey())
-	connection{config: personal, network: remote.Network{HostKey: pin}}.try(t, "the second key", s.Addr)
+	connection{config: personal, network: place.Network{HostKey: pin}}.try(t, "the second key", s.Addr)
 	connection{
-		config: personal, network: remote.Network{HostKey: "SHA256:other"}, code: errcode.HostKey, says: []string{pin, ssh.FingerprintSHA256(s.HostKey)},
+		config: personal, network: place.Network{HostKey: "SHA256:other"}, code: errcode.HostKey, says: []string{pin, ssh.FingerprintSHA256(s.HostKey)},
 	}.try(t, "none of the keys", s.Addr)
 	if n := s.Logins.Load(); n != 1 {
 		t.Errorf("%d logins", n)
@@ -242,7 +242,7 @@ func TestJumpHosts(t *testing.T) {
 	s := sftptest.New(t, t.TempDir(), nil)
 	known := []string{write(t, filepath.Join(t.TempDir(), "known"), []byte(first.KnownHost()+second.KnownHost()))}
 	service := sftp.Config{KnownHosts: known, Endpoint: network.Config{Policy: network.ServerPolicy([]netip.Prefix{netip.MustParsePrefix("127.0.0.1/32")}, nil)}}
-	route := func(jumps, host string) remote.Network {
+	route := func(jumps, host string) place.Network {
 		n := pinOf(s, fmt.Sprintf("Host box\nProxyJump %s\nHostName %s\nPort %d", jumps, host, netip.MustParseAddrPort(s.Addr).Port()))
 		n.Key = key.text
 		return n

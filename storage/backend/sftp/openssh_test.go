@@ -20,7 +20,7 @@ import (
 	"godwit/storage/backend/webtest"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
-	"godwit/transfer/remote"
+	"godwit/transfer/place"
 )
 
 // openSSH is an OpenSSH server that gives the current user access to the whole machine, with key
@@ -28,7 +28,7 @@ import (
 type openSSH struct {
 	*inetd
 	user    string
-	network remote.Network
+	network place.Network
 }
 
 func newOpenSSH(t *testing.T) *openSSH {
@@ -52,7 +52,7 @@ func newOpenSSH(t *testing.T) *openSSH {
 	return &openSSH{
 		// Each process serves one connection, and then ends.
 		inetd: serveEach(t, program, "-i", "-e", "-f", filepath.Join(dir, "config")),
-		user:  us.Username, network: remote.Network{Key: own.text, HostKey: ssh.FingerprintSHA256(host.public)},
+		user:  us.Username, network: place.Network{Key: own.text, HostKey: ssh.FingerprintSHA256(host.public)},
 	}
 }
 

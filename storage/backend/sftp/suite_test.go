@@ -9,7 +9,7 @@ import (
 	"godwit/storage/backend"
 	"godwit/storage/backend/backendtest"
 	"godwit/storage/backend/sftp/sftptest"
-	"godwit/transfer/remote"
+	"godwit/transfer/place"
 )
 
 func TestSuite(t *testing.T) {
@@ -19,7 +19,7 @@ func TestSuite(t *testing.T) {
 		"in process": func(t *testing.T, folder string) (string, backend.Location) {
 			s := sftptest.New(t, folder, nil)
 			return s.Addr, backend.Location{
-				URL: "/~/", Headers: login(sftptest.User, sftptest.Password), Network: remote.Network{HostKey: ssh.FingerprintSHA256(s.HostKey)},
+				URL: "/~/", Headers: login(sftptest.User, sftptest.Password), Network: place.Network{HostKey: ssh.FingerprintSHA256(s.HostKey)},
 			}
 		},
 		"OpenSSH": func(t *testing.T, folder string) (string, backend.Location) {
@@ -30,7 +30,7 @@ func TestSuite(t *testing.T) {
 			keys := t.TempDir()
 			host := newKey(t, keys, "host")
 			addr := backendtest.Rclone(t, "sftp", folder, "--user", "bob", "--pass", "sesame", "--key", filepath.Join(keys, "host"), "--authorized-keys", "")
-			return addr, backend.Location{URL: "/", Headers: login("bob", "sesame"), Network: remote.Network{HostKey: ssh.FingerprintSHA256(host.public)}}
+			return addr, backend.Location{URL: "/", Headers: login("bob", "sesame"), Network: place.Network{HostKey: ssh.FingerprintSHA256(host.public)}}
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -16,14 +16,14 @@ import (
 	"godwit/storage/backend"
 	"godwit/storage/backend/upload"
 	"godwit/transfer/errcode"
-	"godwit/transfer/remote"
+	"godwit/transfer/outgoing"
 )
 
 // Only open, write and close are required of a server. Every other request may be refused.
 
 // Probe returns the only protocol of sftp:// URLs.
 func (c *Client) Probe(context.Context, *upload.Upload) (upload.Choice, *upload.Failure) {
-	return upload.Choice{Protocol: remote.ProtocolSFTP, Reason: "the URL says so"}, nil
+	return upload.Choice{Protocol: outgoing.ProtocolSFTP, Reason: "the URL says so"}, nil
 }
 
 // target is the destination of an upload.
@@ -70,7 +70,7 @@ func (c *Client) OpenSession(ctx context.Context, d *upload.Upload) (upload.Open
 	if err != nil {
 		return upload.Opened{}, t.failed(ctx, err)
 	}
-	return upload.Opened{Session: remote.Session{URL: upload.PartialURL(u)}}, nil
+	return upload.Opened{Session: outgoing.Session{URL: upload.PartialURL(u)}}, nil
 }
 
 // Discard removes the temporary file of an upload.

@@ -16,8 +16,8 @@ import (
 	"godwit/storage/backend/sftp/sftptest"
 	"godwit/storage/backend/upload"
 	"godwit/transfer/errcode"
+	"godwit/transfer/outgoing"
 	"godwit/transfer/place"
-	"godwit/transfer/remote"
 	"godwit/transfer/request"
 )
 
@@ -61,7 +61,7 @@ func (s *sending) once(t *testing.T) (f *upload.Failure) {
 			if e := s.client.Discard(t.Context(), &s.Upload, s.Session.URL); e != nil {
 				t.Log(e)
 			}
-			s.Session = remote.Session{Exposed: s.Session.Exposed}
+			s.Session = outgoing.Session{Exposed: s.Session.Exposed}
 		}
 	}()
 	var found upload.Found

@@ -10,9 +10,9 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
-	"godwit/transfer/remote"
 )
 
 // An upload to a file server writes a temporary file beside the destination and renames that file
@@ -52,7 +52,7 @@ func BackupName(partial string) string { return strings.TrimSuffix(partial, part
 
 // FileAnswer returns the result of a complete upload to a file server.
 func FileAnswer(d *Upload) *Answer {
-	return &Answer{Shown: remote.Response{ActualURL: place.RedactURL(d.URL)}}
+	return &Answer{Shown: content.Response{ActualURL: place.RedactURL(d.URL)}}
 }
 
 // StartOver returns the error that makes an upload start again with a new temporary file.

@@ -7,7 +7,7 @@ import (
 	"sync"
 
 	"godwit/internal/panics"
-	"godwit/transfer/remote"
+	"godwit/transfer/outgoing"
 )
 
 // parts sends the parts of an upload that the server does not have, several at
@@ -19,10 +19,10 @@ type parts struct {
 	own      int
 	inFlight int64
 	// send sends one part and records the server's identifier for it.
-	send func(*remote.SessionPart) *Failure
+	send func(*outgoing.SessionPart) *Failure
 
 	mu            sync.Mutex // guards what follows
-	Missing, have []remote.SessionPart
+	Missing, have []outgoing.SessionPart
 	failure       *Failure // the first
 	active        int      // workers
 
@@ -31,7 +31,7 @@ type parts struct {
 
 // NewParts divides the content into parts of the session's size. Empty content is
 // one part.
-func NewParts(d *Upload, own int, inFlight int64, send func(*remote.SessionPart) *Failure) *parts {
+func NewParts(d *Upload, own int, inFlight int64, send func(*outgoing.SessionPart) *Failure) *parts {
 	p := &parts{d: d, own: own, inFlight: inFlight, send: send, have: slices.Clone(d.Session.Parts)}
 	known := map[int]bool{}
 	for _, part := range p.have {
@@ -39,7 +39,7 @@ func NewParts(d *Upload, own int, inFlight int64, send func(*remote.SessionPart)
 	}
 	size := d.Session.PartSize
 	for i := range max(1, (d.Size+size-1)/size) {
-		part := remote.SessionPart{Number: int(i) + 1, Offset: i * size, Size: min(size, d.Size-i*size)}
+		part := outgoing.SessionPart{Number: int(i) + 1, Offset: i * size, Size: min(size, d.Size-i*size)}
 		if !known[part.Number] {
 			p.Missing = append(p.Missing, part)
 		}
@@ -54,15 +54,15 @@ func (p *parts) workers() int {
 
 // Run sends parts until none are left or one fails. After a failure the parts in flight are
 // finished, so that their bytes are not lost. Run returns all parts, in order.
-func (p *parts) Run(ctx context.Context, sent func(remote.SessionPart)) ([]remote.SessionPart, *Failure) {
+func (p *parts) Run(ctx context.Context, sent func(outgoing.SessionPart)) ([]outgoing.SessionPart, *Failure) {
 	p.start(ctx, sent)
 	p.running.Wait()
-	slices.SortFunc(p.have, func(a, b remote.SessionPart) int { return cmp.Compare(a.Number, b.Number) })
+	slices.SortFunc(p.have, func(a, b outgoing.SessionPart) int { return cmp.Compare(a.Number, b.Number) })
 	return p.have, p.failure
 }
 
 // start starts as many additional workers as the limit allows.
-func (p *parts) start(ctx context.Context, sent func(remote.SessionPart)) {
+func (p *parts) start(ctx context.Context, sent func(outgoing.SessionPart)) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for len(p.Missing) > 0 && p.failure == nil {
@@ -84,17 +84,17 @@ func (p *parts) count(n int) {
 
 // supervise runs a worker. A panic in the worker fails the upload, so that an incomplete set of
 // parts is never returned as complete.
-func (p *parts) supervise(ctx context.Context, sent func(remote.SessionPart)) {
+func (p *parts) supervise(ctx context.Context, sent func(outgoing.SessionPart)) {
 	err := panics.Call(ctx, func() error {
 		p.work(ctx, sent)
 		return nil
 	})
 	if err != nil {
-		p.done(remote.SessionPart{}, Crashed(err))
+		p.done(outgoing.SessionPart{}, Crashed(err))
 	}
 }
 
-func (p *parts) work(ctx context.Context, sent func(remote.SessionPart)) {
+func (p *parts) work(ctx context.Context, sent func(outgoing.SessionPart)) {
 	for {
 		part, ok := p.next()
 		if !ok {
@@ -109,7 +109,7 @@ func (p *parts) work(ctx context.Context, sent func(remote.SessionPart)) {
 
 // next returns the next part to send. It returns none after a failure, or if there are too many
 // workers.
-func (p *parts) next() (part remote.SessionPart, ok bool) {
+func (p *parts) next() (part outgoing.SessionPart, ok bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	switch {
@@ -125,7 +125,7 @@ func (p *parts) next() (part remote.SessionPart, ok bool) {
 }
 
 // done records the result of a part, and reports whether the server has the part.
-func (p *parts) done(part remote.SessionPart, f *Failure) bool {
+func (p *parts) done(part outgoing.SessionPart, f *Failure) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if f == nil {

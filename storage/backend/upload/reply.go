@@ -12,7 +12,6 @@ import (
 	"godwit/internal/panics"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
-	"godwit/transfer/remote"
 )
 
 // MaxAnswer is how many bytes of the response body of an upload are kept.
@@ -62,7 +61,7 @@ func (r *Reply) Located() *Answer {
 	a := r.Answer()
 	if locations := r.Header["Location"]; len(locations) == 1 {
 		if u, e := network.ResolveLocation(r.URL, locations[0]); e == nil {
-			a.Shown.Headers = append(a.Shown.Headers, remote.Header{Name: "Location", Value: place.RedactURL(u.String())})
+			a.Shown.Headers = append(a.Shown.Headers, place.Header{Name: "Location", Value: place.RedactURL(u.String())})
 		}
 	}
 	return a

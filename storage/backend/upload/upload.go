@@ -6,8 +6,10 @@ import (
 	"io/fs"
 	"time"
 
+	"godwit/transfer/content"
 	"godwit/transfer/errcode"
-	"godwit/transfer/remote"
+	"godwit/transfer/outgoing"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -18,9 +20,9 @@ type Upload struct {
 	// Method is the HTTP method for the protocols that send everything in one request.
 	Method string
 	// Headers are the user's headers. They are sent only to the exact origin of URL.
-	Headers []remote.Header
+	Headers []place.Header
 	// Network is how the server is reached.
-	Network remote.Network
+	Network place.Network
 	// ContentType is the media type of the content, unless Headers sets one. Name is a file name to
 	// suggest to the server, or "".
 	ContentType, Name string
@@ -41,7 +43,7 @@ type Upload struct {
 	PartSize    int64
 	Connections int
 	// Session is the known state of the session.
-	Session remote.Session
+	Session outgoing.Session
 	// Open returns length bytes of the content, starting at offset. If it returns an
 	// *errcode.Error, the upload call fails with that error.
 	Open func(ctx context.Context, offset, length int64) (io.ReadCloser, error)
@@ -90,19 +92,19 @@ type Progress struct {
 	// nil, Confirmed is called instead.
 	Synced func(offset int64)
 	// PartSent reports that the server has received another part. The part's CRC64 is not set.
-	PartSent func(remote.SessionPart)
+	PartSent func(outgoing.SessionPart)
 }
 
 // Choice is the protocol that a server supports, and how it was detected.
 type Choice struct {
-	Protocol remote.Protocol
+	Protocol outgoing.Protocol
 	Reason   string
 }
 
 // Opened is the result of creating a session.
 type Opened struct {
 	// Session has Protocol and Reason set if the upload must switch to a different protocol.
-	remote.Session
+	outgoing.Session
 	// Answer is set when the server needs nothing more.
 	Answer *Answer
 }
@@ -118,7 +120,7 @@ type Found struct {
 // Answer is a server's response to an upload.
 type Answer struct {
 	// Shown is the part that is safe to show.
-	Shown remote.Response
+	Shown content.Response
 	// Body is the beginning of the response body, at most MaxAnswer bytes. Size is the length of
 	// the whole body, or content.UnknownSize.
 	Body []byte

@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"godwit/storage/backend"
-	"godwit/transfer/remote"
+	"godwit/transfer/place"
 )
 
 // serveWithoutLength serves the bodies in turn over TLS. A body that ends in "." is followed by
@@ -61,7 +61,7 @@ func TestEndWithoutCloseNotify(t *testing.T) {
 			client := placeAt(t, "127.0.0.1:1", "").Backend
 			for _, accept := range []bool{true, false} {
 				requests.Store(0)
-				req := backend.Location{URL: url, Network: remote.Network{InsecureTLS: true}}.Request()
+				req := backend.Location{URL: url, Network: place.Network{InsecureTLS: true}}.Request()
 				req.Method = cmp.Or(tc.method, http.MethodGet)
 				req.AcceptUnconfirmed = accept
 				r, err := client.Open(t.Context(), req)

@@ -11,7 +11,7 @@ import (
 	"godwit/storage/backend/upload"
 	"godwit/storage/backend/webtest"
 	"godwit/transfer/errcode"
-	"godwit/transfer/remote"
+	"godwit/transfer/place"
 )
 
 // counted serves a handler and counts its requests.
@@ -34,13 +34,13 @@ var echo = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 func TestDigestLogin(t *testing.T) {
 	server, requests := counted(t, webtest.DigestLogin("bob", "a:b", false, echo))
 	c, req := newClient(t, nil), first(server.URL+"/a%20b?q=1")
-	req.Method, req.Body, req.Headers = http.MethodPost, []byte("body"), []remote.Header{remote.LoginHeader("bob:a:b")}
+	req.Method, req.Body, req.Headers = http.MethodPost, []byte("body"), []place.Header{place.LoginHeader("bob:a:b")}
 	for _, want := range []int32{2, 3} {
 		if _, data, err := fetch(t, c, req); err != nil || string(data) != "got body" || requests.Load() != want {
 			t.Errorf("%q, %v after %d requests", data, err, requests.Load())
 		}
 	}
-	req.Headers = []remote.Header{remote.LoginHeader("eve:wrong")}
+	req.Headers = []place.Header{place.LoginHeader("eve:wrong")}
 	if _, _, err := fetch(t, c, req); err == nil || requests.Load() != 5 {
 		t.Errorf("wrong password: %v after %d requests", err, requests.Load())
 	}
@@ -48,7 +48,7 @@ func TestDigestLogin(t *testing.T) {
 
 func TestDigestLoginOfAnUpload(t *testing.T) {
 	server, _ := counted(t, webtest.DigestLogin("bob", "pw", false, echo))
-	u := &upload.Upload{URL: server.URL + "/f", Headers: []remote.Header{remote.LoginHeader("bob:pw")}}
+	u := &upload.Upload{URL: server.URL + "/f", Headers: []place.Header{place.LoginHeader("bob:pw")}}
 	m := upload.Message{Method: http.MethodPost, URL: u.URL, Once: true, Body: inline("body"), Size: 4}
 	if r, f := upload.NewSender(newClient(t, nil).routes).Deliver(t.Context(), u, m); f != nil || string(r.Body) != "got body" {
 		t.Errorf("%+v, %+v", r, f)
@@ -70,7 +70,7 @@ func TestDigestLoginAtAProxy(t *testing.T) {
 		{"https://127.0.0.1:1/f", "gate:wrong", string(errcode.ProxyAuth)},
 	} {
 		req := first(tc.url)
-		req.Headers, req.Network.Proxy = []remote.Header{remote.LoginHeader("bob:pw")}, tc.login+"@"+proxy.Listener.Addr().String()
+		req.Headers, req.Network.Proxy = []place.Header{place.LoginHeader("bob:pw")}, tc.login+"@"+proxy.Listener.Addr().String()
 		_, got, err := fetch(t, newClient(t, nil), req)
 		if err != nil {
 			got = []byte(string(code(err)) + err.Error())

@@ -12,7 +12,7 @@ import (
 	"godwit/internal/network"
 	"godwit/storage/backend/webtest"
 	"godwit/transfer/errcode"
-	"godwit/transfer/remote"
+	"godwit/transfer/place"
 )
 
 func TestNamesAreJudgedWhenDialled(t *testing.T) {
@@ -145,7 +145,7 @@ func TestProxyIsUsedAndJudged(t *testing.T) {
 		t.Errorf("redirect behind a proxy: %v", err)
 	}
 	for _, bad := range []string{"ftp://h", "http://", "http://h:x"} {
-		if _, err := network.New(network.Config{Network: remote.Network{Proxy: bad}}); code(err) != errcode.Network {
+		if _, err := network.New(network.Config{Network: place.Network{Proxy: bad}}); code(err) != errcode.Network {
 			t.Errorf("%s is taken for a proxy: %v", bad, err)
 		}
 	}

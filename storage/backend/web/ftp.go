@@ -11,7 +11,7 @@ import (
 	"godwit/storage/backend"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
-	"godwit/transfer/remote"
+	"godwit/transfer/place"
 )
 
 // openFTP opens the file on an FTP server that a chain of redirects has led to. The server gets none of
@@ -32,7 +32,7 @@ func (c *Client) openFTP(ctx context.Context, req backend.Request, h hop, resour
 	}
 	req.URL, req.Home, req.Method, req.Headers = h.url.String(), "", h.method, nil
 	if h.login != "" {
-		req.Headers = []remote.Header{remote.LoginHeader(h.login)}
+		req.Headers = []place.Header{place.LoginHeader(h.login)}
 	}
 	r, err := c.FTP.Open(ctx, req)
 	if err != nil {

@@ -12,11 +12,10 @@ import (
 	"godwit/storage/backend/web/autoindex"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
-	"godwit/transfer/remote"
 )
 
 // acceptIndex prefers the JSON that Caddy sends on request, which has exact sizes and times.
-var acceptIndex = remote.Header{Name: "Accept", Value: "application/json, text/html;q=0.9, */*;q=0.1"}
+var acceptIndex = place.Header{Name: "Accept", Value: "application/json, text/html;q=0.9, */*;q=0.1"}
 
 // List implements [backend.Lister] with the index pages that servers generate for folders.
 func (c *Client) List(ctx context.Context, at backend.Location, opts backend.ListOptions) iter.Seq2[backend.Info, error] {
@@ -24,7 +23,7 @@ func (c *Client) List(ctx context.Context, at backend.Location, opts backend.Lis
 	if e != nil {
 		return walk.Fail(e)
 	}
-	if !slices.ContainsFunc(at.Headers, func(h remote.Header) bool { return strings.EqualFold(h.Name, acceptIndex.Name) }) {
+	if !slices.ContainsFunc(at.Headers, func(h place.Header) bool { return strings.EqualFold(h.Name, acceptIndex.Name) }) {
 		at.Headers = append(slices.Clip(at.Headers), acceptIndex)
 	}
 	return walk.Tree{ReadDir: func(ctx context.Context, dir string, add func(backend.Info) error) error {

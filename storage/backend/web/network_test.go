@@ -20,13 +20,13 @@ import (
 	"godwit/internal/network"
 	"godwit/storage/backend/webtest"
 	"godwit/transfer/errcode"
-	"godwit/transfer/remote"
+	"godwit/transfer/place"
 )
 
 // The proxy of a request takes precedence over the proxy of the client.
 func TestProxyOfTheRequest(t *testing.T) {
 	ours, theirs := webtest.New(t, webtest.Options{Size: 10}), webtest.New(t, webtest.Options{Size: 20})
-	c := newClient(t, nil, func(c *network.Config) { c.Network = remote.Network{Proxy: ours.URL(""), NoProxy: "direct.invalid"} })
+	c := newClient(t, nil, func(c *network.Config) { c.Network = place.Network{Proxy: ours.URL(""), NoProxy: "direct.invalid"} })
 	req := first("http://name.invalid/f")
 	if _, data, err := fetch(t, c, req); err != nil || len(data) != 10 {
 		t.Errorf("%d bytes, %v", len(data), err)
@@ -46,7 +46,7 @@ func TestHostHeaderThroughAProxy(t *testing.T) {
 	proxy := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { asked, named = r.RequestURI, r.Host }))
 	t.Cleanup(proxy.Close)
 	req := first("http://name.invalid/a%2Fb?c=d")
-	req.Network.Proxy, req.Headers = proxy.URL, []remote.Header{{Name: "Host", Value: "other.invalid"}}
+	req.Network.Proxy, req.Headers = proxy.URL, []place.Header{{Name: "Host", Value: "other.invalid"}}
 	if _, _, err := fetch(t, newClient(t, nil), req); err != nil || asked != "http://name.invalid/a%2Fb?c=d" {
 		t.Errorf("the proxy was asked for %s at %s: %v", asked, named, err)
 	}
@@ -79,7 +79,7 @@ func TestProxyThatWantsAPassword(t *testing.T) {
 	t.Cleanup(proxy.Close)
 	c := newClient(t, nil)
 	for userinfo, want := range map[string]errcode.Code{"": errcode.ProxyAuth, "bob:wrong@": errcode.ProxyAuth, "bob:p%40ss@": ""} {
-		network := remote.Network{Proxy: strings.Replace(proxy.URL, "://", "://"+userinfo, 1)}
+		network := place.Network{Proxy: strings.Replace(proxy.URL, "://", "://"+userinfo, 1)}
 		req := first("http://name.invalid/f")
 		req.Network = network
 		if _, _, err := fetch(t, c, req); code(err) != want {
@@ -107,13 +107,13 @@ func TestCertificates(t *testing.T) {
 	t.Cleanup(asks.Close)
 	c := newClient(t, nil)
 	for name, tc := range map[string]struct {
-		network remote.Network
+		network place.Network
 		want    bool
 	}{
-		"all":                {remote.Network{Authorities: certificate, Certificate: certificate, Key: key}, true},
-		"unverified":         {remote.Network{InsecureTLS: true, Certificate: certificate, Key: key}, true},
-		"no authority":       {remote.Network{Certificate: certificate, Key: key}, false},
-		"no own certificate": {remote.Network{Authorities: certificate}, false},
+		"all":                {place.Network{Authorities: certificate, Certificate: certificate, Key: key}, true},
+		"unverified":         {place.Network{InsecureTLS: true, Certificate: certificate, Key: key}, true},
+		"no authority":       {place.Network{Certificate: certificate, Key: key}, false},
+		"no own certificate": {place.Network{Authorities: certificate}, false},
 	} {
 		req := first(asks.URL + "/f")
 		req.Network = tc.network
@@ -121,7 +121,7 @@ func TestCertificates(t *testing.T) {
 			t.Errorf("%s: %q, %v", name, data, err)
 		}
 	}
-	for name, bad := range map[string]remote.Network{
+	for name, bad := range map[string]place.Network{
 		"authorities": {Authorities: "none"}, "no key": {Certificate: certificate}, "no certificate": {Key: key},
 	} {
 		if e := network.Check(bad); e == nil || e.Code != errcode.Network {

@@ -15,7 +15,7 @@ import (
 	"godwit/internal/network"
 	"godwit/storage/backend/webtest"
 	"godwit/transfer/errcode"
-	"godwit/transfer/remote"
+	"godwit/transfer/place"
 )
 
 func TestRedirectTargets(t *testing.T) {
@@ -175,7 +175,7 @@ func TestSchemeIsPartOfTheOrigin(t *testing.T) {
 	plain.Redirect("/f", 302, secure.URL("/f"))
 	secure.Redirect("/down", 302, plain.URL("/g"))
 	req := first(plain.URL("/f"))
-	req.Headers = []remote.Header{{Name: "X-Api-Key", Value: "secret"}}
+	req.Headers = []place.Header{{Name: "X-Api-Key", Value: "secret"}}
 	if _, _, err := fetch(t, newClient(t, secure), req); err != nil {
 		t.Fatal(err)
 	}
@@ -245,9 +245,9 @@ func TestCredentialsStayWithTheirOrigin(t *testing.T) {
 		}
 		req := first(all[0].URL("/0?token=secret"))
 		for _, n := range names {
-			req.Headers = append(req.Headers, remote.Header{Name: n, Value: "secret"})
+			req.Headers = append(req.Headers, place.Header{Name: n, Value: "secret"})
 		}
-		req.Headers = append(req.Headers, remote.Header{Name: "Referer", Value: "page"}, remote.Header{Name: "User-Agent", Value: "me"})
+		req.Headers = append(req.Headers, place.Header{Name: "Referer", Value: "page"}, place.Header{Name: "User-Agent", Value: "me"})
 		if r, err := c.Open(t.Context(), req); err == nil {
 			_ = r.Body.Close()
 		}
@@ -276,7 +276,7 @@ func TestDroppedHeadersAreNotRestored(t *testing.T) {
 	a.Redirect("/2", 302, b.URL("/3"))
 	b.Redirect("/3", 302, a.URL("/4"))
 	req := first(a.URL("/1"))
-	req.Headers = []remote.Header{{Name: "Authorization", Value: "secret"}}
+	req.Headers = []place.Header{{Name: "Authorization", Value: "secret"}}
 	if _, _, err := fetch(t, newClient(t, nil), req); err != nil {
 		t.Fatal(err)
 	}
@@ -300,7 +300,7 @@ func TestCookiesLiveForOneChain(t *testing.T) {
 		w.WriteHeader(302)
 	}))
 	req := first(o.URL("/f"))
-	req.Headers = []remote.Header{{Name: "Cookie", Value: "mine=1"}}
+	req.Headers = []place.Header{{Name: "Cookie", Value: "mine=1"}}
 	c := newClient(t, o)
 	for range 2 {
 		if _, _, err := fetch(t, c, req); err != nil {
@@ -328,7 +328,7 @@ func TestChallengesAreNotAnswered(t *testing.T) {
 func TestHeadersOfUsersTakeThePlaceOfOurs(t *testing.T) {
 	o := webtest.New(t, webtest.Options{Size: 10})
 	req := first(o.URL("/f"))
-	req.Headers = []remote.Header{{Name: "User-Agent"}, {Name: "Accept", Value: "a/b"}, {Name: "Accept", Value: "c/d"}, {Name: "Referer", Value: "page"}}
+	req.Headers = []place.Header{{Name: "User-Agent"}, {Name: "Accept", Value: "a/b"}, {Name: "Accept", Value: "c/d"}, {Name: "Referer", Value: "page"}}
 	if _, _, err := fetch(t, newClient(t, o), req); err != nil {
 		t.Fatal(err)
 	}
@@ -370,7 +370,7 @@ func TestErrorsHoldNoSecrets(t *testing.T) {
 		"/rawte", "/reason", "/range",
 	} {
 		req := first(o.URL(path + "?" + canary))
-		req.Headers = []remote.Header{{Name: "X-Key", Value: canary}}
+		req.Headers = []place.Header{{Name: "X-Key", Value: canary}}
 		_, _, err := fetch(t, c, req)
 		if err == nil {
 			t.Errorf("%s: no error", path)
@@ -449,7 +449,7 @@ func TestCredentialsOfMirrors(t *testing.T) {
 	})
 	req := first(home.URL("/f"))
 	req.Home = home.URL("/f")
-	req.Headers = []remote.Header{{Name: "Authorization", Value: "secret"}, {Name: "Cookie", Value: "a=b"}, {Name: "Host", Value: "other.example"}}
+	req.Headers = []place.Header{{Name: "Authorization", Value: "secret"}, {Name: "Cookie", Value: "a=b"}, {Name: "Host", Value: "other.example"}}
 	for _, o := range []*webtest.Origin{home, mirror} {
 		req.URL = o.URL("/f")
 		if _, _, err := fetch(t, c, req); err != nil {

@@ -14,7 +14,6 @@ import (
 	"godwit/storage/backend/web"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
-	"godwit/transfer/remote"
 )
 
 // wantedProperties is the body of each PROPFIND. Without a body, servers compute all properties.
@@ -28,9 +27,9 @@ const wantedProperties = `<?xml version="1.0" encoding="utf-8"?>
 func (c *Client) propfind(ctx context.Context, at backend.Location, home, depth string, each func(requested string, r *resource) error) error {
 	req := at.Request()
 	req.URL, req.Home, req.Method, req.Body = httpURL(at.URL), httpURL(home), "PROPFIND", []byte(wantedProperties)
-	own := []remote.Header{{Name: "Depth", Value: depth}, {Name: "Content-Type", Value: "application/xml; charset=utf-8"}}
-	req.Headers = append(slices.DeleteFunc(slices.Clone(at.Headers), func(h remote.Header) bool {
-		return slices.ContainsFunc(own, func(o remote.Header) bool { return strings.EqualFold(o.Name, h.Name) })
+	own := []place.Header{{Name: "Depth", Value: depth}, {Name: "Content-Type", Value: "application/xml; charset=utf-8"}}
+	req.Headers = append(slices.DeleteFunc(slices.Clone(at.Headers), func(h place.Header) bool {
+		return slices.ContainsFunc(own, func(o place.Header) bool { return strings.EqualFold(o.Name, h.Name) })
 	}), own...)
 	err := c.web.ReadPages(ctx, req, func(page web.Page) (string, error) {
 		if page.Shown.StatusCode != http.StatusMultiStatus {

@@ -14,15 +14,15 @@ import (
 	"godwit/storage/backend/upload"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
+	"godwit/transfer/outgoing"
 	"godwit/transfer/place"
-	"godwit/transfer/remote"
 )
 
 // WebDAV has no standard way to append to a file. The temporary file is written with one PUT, and
 // an interrupted PUT starts again. The offset of a session is therefore either 0 or the full size.
 
 // protocol is the upload protocol that is shown for WebDAV transfers.
-const protocol remote.Protocol = "webdav"
+const protocol outgoing.Protocol = "webdav"
 
 // Probe returns the only protocol of WebDAV URLs.
 func (c *Client) Probe(context.Context, *upload.Upload) (upload.Choice, *upload.Failure) {
@@ -54,7 +54,7 @@ func (c *Client) lookup(ctx context.Context, u *upload.Upload, url string) (*bac
 	case e != nil:
 		f := failed(e)
 		if e.Status != 0 {
-			f.Answer = &upload.Answer{Shown: remote.Response{ActualURL: place.RedactURL(url), StatusCode: e.Status}}
+			f.Answer = &upload.Answer{Shown: content.Response{ActualURL: place.RedactURL(url), StatusCode: e.Status}}
 		}
 		return nil, f
 	}
@@ -97,7 +97,7 @@ func (c *Client) OpenSession(ctx context.Context, u *upload.Upload) (upload.Open
 	if f := c.checkDestination(ctx, u); f != nil {
 		return upload.Opened{}, f
 	}
-	return upload.Opened{Session: remote.Session{URL: upload.PartialURL(destination)}}, nil
+	return upload.Opened{Session: outgoing.Session{URL: upload.PartialURL(destination)}}, nil
 }
 
 // FindSession finds out whether an earlier attempt has stored or even published the whole file.

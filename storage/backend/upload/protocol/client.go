@@ -6,8 +6,8 @@ import (
 	"godwit/internal/network"
 	"godwit/storage/backend/upload"
 	"godwit/transfer/errcode"
+	"godwit/transfer/outgoing"
 	"godwit/transfer/place"
-	"godwit/transfer/remote"
 )
 
 // Client sends uploads over HTTP/1.1. It is safe for concurrent use.
@@ -31,17 +31,17 @@ type protocol interface {
 }
 
 // protocols holds the implementation of every protocol except auto.
-var protocols = map[remote.Protocol]protocol{
-	remote.ProtocolPut:   whole{},
-	remote.ProtocolPost:  whole{},
-	remote.ProtocolRange: ranged{},
-	remote.ProtocolGCS:   gcs{},
-	remote.ProtocolS3:    presigned{},
-	remote.ProtocolTus:   tus{},
-	remote.ProtocolIETF:  ietf{},
+var protocols = map[outgoing.Protocol]protocol{
+	outgoing.ProtocolPut:   whole{},
+	outgoing.ProtocolPost:  whole{},
+	outgoing.ProtocolRange: ranged{},
+	outgoing.ProtocolGCS:   gcs{},
+	outgoing.ProtocolS3:    presigned{},
+	outgoing.ProtocolTus:   tus{},
+	outgoing.ProtocolIETF:  ietf{},
 }
 
-func protocolOf(p remote.Protocol) (protocol, *upload.Failure) {
+func protocolOf(p outgoing.Protocol) (protocol, *upload.Failure) {
 	if impl, ok := protocols[p]; ok {
 		return impl, nil
 	}

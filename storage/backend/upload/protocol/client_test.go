@@ -19,7 +19,8 @@ import (
 	"godwit/storage/backend/upload"
 	"godwit/storage/backend/webtest"
 	"godwit/transfer/errcode"
-	"godwit/transfer/remote"
+	"godwit/transfer/outgoing"
+	"godwit/transfer/place"
 )
 
 // source is the content of an upload. It notes how it is used.
@@ -72,30 +73,30 @@ func (r *sourceReader) Close() error {
 const secretQuery = "?token=S3CRET"
 
 // newUpload is an upload of size bytes to url.
-func newUpload(protocol remote.Protocol, url string, size int64) (*upload.Upload, *source) {
+func newUpload(protocol outgoing.Protocol, url string, size int64) (*upload.Upload, *source) {
 	s := &source{content: webtest.Content{Seed: 9, Generation: 1, Size: size}}
 	method := http.MethodPut
-	if protocol == remote.ProtocolPost {
+	if protocol == outgoing.ProtocolPost {
 		method = http.MethodPost
 	}
 	return &upload.Upload{
 		URL: url, Method: method, Size: size, ContentType: "application/octet-stream", Open: s.Open,
-		Headers: []remote.Header{{Name: "Authorization", Value: "Bearer S3CRET"}},
-		Session: remote.Session{Protocol: protocol},
+		Headers: []place.Header{{Name: "Authorization", Value: "Bearer S3CRET"}},
+		Session: outgoing.Session{Protocol: protocol},
 	}, s
 }
 
 // noted records the calls to a Progress.
 type noted struct {
 	offsets []int64
-	parts   []remote.SessionPart
+	parts   []outgoing.SessionPart
 }
 
 func (n *noted) progress() upload.Progress {
 	lock := make(chan struct{}, 1)
 	return upload.Progress{
 		Confirmed: func(offset int64, _ time.Time) { n.offsets = append(n.offsets, offset) },
-		PartSent: func(p remote.SessionPart) {
+		PartSent: func(p outgoing.SessionPart) {
 			lock <- struct{}{}
 			n.parts = append(n.parts, p)
 			<-lock
@@ -180,7 +181,7 @@ func TestWholeDeliversExactly(t *testing.T) {
 		for _, method := range []string{"PUT", "POST", "PATCH", "REPORT"} {
 			for _, size := range []int64{0, 1, 4095, 100_000, 5 << 20} {
 				path := fmt.Sprintf("/%s-%d", method, size)
-				d, s := newUpload(remote.ProtocolPut, sink.URL(path+secretQuery), size)
+				d, s := newUpload(outgoing.ProtocolPut, sink.URL(path+secretQuery), size)
 				d.Method = method
 				a, f := send(t, c, d, s, 0, &noted{})
 				if f != nil || a.Shown.StatusCode != 201 {
@@ -199,10 +200,10 @@ func TestWholeDeliversExactly(t *testing.T) {
 
 func TestHeadersOfUploads(t *testing.T) {
 	sink := webtest.NewSink(t, webtest.SinkOptions{})
-	d, s := newUpload(remote.ProtocolPost, sink.URL("/h"), 1000)
+	d, s := newUpload(outgoing.ProtocolPost, sink.URL("/h"), 1000)
 	d.SHA256 = s.content.SHA256()
 	d.Outgoing.DigestHeaders, d.Outgoing.IdempotencyKey = true, `"key-1"`
-	d.Headers = append(d.Headers, remote.Header{Name: "Content-Type", Value: "text/csv"})
+	d.Headers = append(d.Headers, place.Header{Name: "Content-Type", Value: "text/csv"})
 	if _, f := send(t, sinkClient(t, sink), d, s, 0, &noted{}); f != nil {
 		t.Fatal(f.Err)
 	}
@@ -230,14 +231,14 @@ func TestHeadersCanBeLeftOut(t *testing.T) {
 	})
 	server := httptest.NewServer(refuses)
 	defer server.Close()
-	for _, protocol := range []remote.Protocol{remote.ProtocolPut, remote.ProtocolPost, remote.ProtocolRange} {
+	for _, protocol := range []outgoing.Protocol{outgoing.ProtocolPut, outgoing.ProtocolPost, outgoing.ProtocolRange} {
 		d, s := newUpload(protocol, server.URL+"/f", 1000)
-		d.Headers = []remote.Header{{Name: "Content-Type"}, {Name: "User-Agent"}}
+		d.Headers = []place.Header{{Name: "Content-Type"}, {Name: "User-Agent"}}
 		if _, f := send(t, newClient(t, nil), d, s, 0, &noted{}); f != nil {
 			t.Errorf("%s: %+v", protocol, f)
 		}
 	}
-	d, s := newUpload(remote.ProtocolPut, server.URL+"/f", 1000)
+	d, s := newUpload(outgoing.ProtocolPut, server.URL+"/f", 1000)
 	if _, f := send(t, newClient(t, nil), d, s, 0, &noted{}); f == nil || !strings.Contains(f.Err.Message, "-H 'Content-Type:'") {
 		t.Errorf("%+v", f)
 	}
@@ -261,7 +262,7 @@ func TestStatusesOfUploads(t *testing.T) {
 		520: {errcode.StatusRetry, true}, 529: {errcode.StatusRetry, true}, 599: {errcode.StatusRetry, true},
 	} {
 		sink.Fault(webtest.SinkFault{Kind: webtest.FaultStatus, Status: status, RetryAfter: "7"})
-		d, s := newUpload(remote.ProtocolPut, sink.URL("/f"+secretQuery), 1000)
+		d, s := newUpload(outgoing.ProtocolPut, sink.URL("/f"+secretQuery), 1000)
 		_, f := send(t, c, d, s, 0, &noted{})
 		if f == nil || f.Err.Code != want.code || f.Err.Status != status || f.Unknown != want.unknown || !f.Sent || f.Answer == nil {
 			t.Errorf("%d: %+v", status, f)
@@ -277,12 +278,12 @@ func TestStatusesOfUploads(t *testing.T) {
 func TestSeeOtherIsTaken(t *testing.T) {
 	sink := webtest.NewSink(t, webtest.SinkOptions{})
 	sink.Fault(webtest.SinkFault{Kind: webtest.FaultStatus, Status: 303, Location: "/result" + secretQuery})
-	d, s := newUpload(remote.ProtocolPost, sink.URL("/f"), 1000)
+	d, s := newUpload(outgoing.ProtocolPost, sink.URL("/f"), 1000)
 	a, f := send(t, sinkClient(t, sink), d, s, 0, &noted{})
 	if f != nil || a.Shown.StatusCode != 303 || len(sink.Requests()) != 1 {
 		t.Fatalf("%+v %+v", a, f)
 	}
-	if h := a.Shown.Headers; h[len(h)-1] != (remote.Header{Name: "Location", Value: sink.URL("/result")}) {
+	if h := a.Shown.Headers; h[len(h)-1] != (place.Header{Name: "Location", Value: sink.URL("/result")}) {
 		t.Errorf("%v", h)
 	}
 }
@@ -311,7 +312,7 @@ func TestRedirectsOfUploads(t *testing.T) {
 					Kind: kind, Path: "/from", Times: webtest.Always, Status: status, Location: tc.location,
 				})
 				before := tc.sink.Count("POST", "/there")
-				d, s := newUpload(remote.ProtocolPost, tc.sink.URL("/from"+secretQuery), 100_000)
+				d, s := newUpload(outgoing.ProtocolPost, tc.sink.URL("/from"+secretQuery), 100_000)
 				if d.Outgoing.RepeatUnsafe = i == 0; i > 0 {
 					d.Outgoing.IdempotencyKey = "key"
 				}
@@ -344,7 +345,7 @@ func TestRedirectsOfOnlyRequests(t *testing.T) {
 				Kind: webtest.FaultStatus, Path: "/from", Times: webtest.Always, Status: status, Location: "/there",
 			})
 			before := len(sink.Requests())
-			d, s := newUpload(remote.ProtocolPost, sink.URL("/from"), 1000)
+			d, s := newUpload(outgoing.ProtocolPost, sink.URL("/from"), 1000)
 			d.Method = method
 			_, f := send(t, sinkClient(t, sink), d, s, 0, &noted{})
 			made := len(sink.Requests()) - before
@@ -394,7 +395,7 @@ func TestUploadThroughAProxyThatWantsAPassword(t *testing.T) {
 	t.Cleanup(proxy.Close)
 	c := newClient(t, nil)
 	for userinfo, want := range map[string]errcode.Code{"": errcode.ProxyAuth, "bob:wrong@": errcode.ProxyAuth, "bob:p%40ss@": ""} {
-		d, _ := newUpload(remote.ProtocolPut, "http://name.invalid/f", 10)
+		d, _ := newUpload(outgoing.ProtocolPut, "http://name.invalid/f", 10)
 		d.Network.Proxy = strings.Replace(proxy.URL, "://", "://"+userinfo, 1)
 		_, f := c.Send(t.Context(), d, 0, upload.Progress{})
 		if want == "" && f != nil || want != "" && (f == nil || f.Err.Code != want || f.Unknown) {
@@ -406,7 +407,7 @@ func TestUploadThroughAProxyThatWantsAPassword(t *testing.T) {
 func TestPolicyHoldsForUploads(t *testing.T) {
 	sink := webtest.NewSink(t, webtest.SinkOptions{})
 	c := sinkClient(t, sink, func(c *network.Config) { c.Policy = network.Policy{} })
-	d, s := newUpload(remote.ProtocolPut, sink.URL("/f"), 1000)
+	d, s := newUpload(outgoing.ProtocolPut, sink.URL("/f"), 1000)
 	if _, f := send(t, c, d, s, 0, &noted{}); failureCode(f) != errcode.Egress || f.Unknown || f.Sent {
 		t.Errorf("%+v", f)
 	}
@@ -420,7 +421,7 @@ func TestUploadsBesideHTTP2(t *testing.T) {
 	o := webtest.New(t, webtest.Options{Size: 10, TLS: true, HTTP2: true})
 	o.Handle("/f", http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	c := newClient(t, o, func(c *network.Config) { c.HTTP2 = true })
-	d, s := newUpload(remote.ProtocolPut, o.URL("/f"), 1000)
+	d, s := newUpload(outgoing.ProtocolPut, o.URL("/f"), 1000)
 	a, f := send(t, c, d, s, 0, &noted{})
 	if f != nil || a.Shown.StatusCode != 200 || o.Requests()[0].Proto != "HTTP/1.1" {
 		t.Fatalf("%+v", f)

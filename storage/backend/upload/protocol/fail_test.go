@@ -23,7 +23,7 @@ import (
 	"godwit/storage/backend/webtest"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
-	"godwit/transfer/remote"
+	"godwit/transfer/outgoing"
 )
 
 // rawServer hands each connection to serve and returns its URL.
@@ -66,7 +66,7 @@ func TestEarlyRefusalIsReported(t *testing.T) {
 				})
 				c := sinkClient(t, sink)
 				for range 5 {
-					d, s := newUpload(remote.ProtocolPut, sink.URL("/f"), size)
+					d, s := newUpload(outgoing.ProtocolPut, sink.URL("/f"), size)
 					_, f := send(t, c, d, s, 0, &noted{})
 					if f == nil || f.Err.Status != status || f.Unknown || at > 0 && !f.Sent || string(f.Answer.Body) != "no" {
 						t.Fatalf("%d at %d: %+v", status, at, f)
@@ -89,7 +89,7 @@ func TestAnswerCountsMoreThanAReset(t *testing.T) {
 	})
 	c := newClient(t, nil)
 	for range 50 {
-		d, s := newUpload(remote.ProtocolPost, url, 20<<20)
+		d, s := newUpload(outgoing.ProtocolPost, url, 20<<20)
 		_, f := send(t, c, d, s, 0, &noted{})
 		if failureCode(f) != errcode.UploadTooLarge || string(f.Answer.Body) != "large" || f.Unknown {
 			t.Fatalf("%+v", f)
@@ -102,7 +102,7 @@ func TestEarlySuccessIsIncomplete(t *testing.T) {
 	sink := webtest.NewSink(t, webtest.SinkOptions{})
 	for _, status := range []int{200, 204, 303} {
 		sink.Fault(webtest.SinkFault{Kind: webtest.FaultEarly, At: 1 << 20, Status: status, Location: "/x"})
-		d, s := newUpload(remote.ProtocolPut, sink.URL("/f"), 20<<20)
+		d, s := newUpload(outgoing.ProtocolPut, sink.URL("/f"), 20<<20)
 		if _, f := send(t, sinkClient(t, sink), d, s, 0, &noted{}); failureCode(f) != errcode.UploadIncomplete {
 			t.Errorf("%d: %+v", status, f)
 		}
@@ -134,7 +134,7 @@ func TestAnswersAreBounded(t *testing.T) {
 						_, _ = io.Copy(io.Discard, far)
 					}
 				})
-				d, s := newUpload(remote.ProtocolPost, "http://h.example/f", 1000)
+				d, s := newUpload(outgoing.ProtocolPost, "http://h.example/f", 1000)
 				a, f := send(t, c, d, s, 0, &noted{})
 				if f != nil || int64(len(a.Body)) != tc.kept || a.Size != tc.size {
 					t.Errorf("%+v %+v", a, f)
@@ -161,7 +161,7 @@ func TestNothingIsUnknownBeforeARequest(t *testing.T) {
 		"http://nowhere.example/f":           errcode.DNS,
 		tls.URL("/f"):                        errcode.TLSVerify,
 	} {
-		d, s := newUpload(remote.ProtocolPost, url, 1000)
+		d, s := newUpload(outgoing.ProtocolPost, url, 1000)
 		_, f := send(t, newClient(t, nil, notFound), d, s, 0, &noted{})
 		if failureCode(f) != want || f.Unknown || f.Sent {
 			t.Errorf("%s: %+v", url, f)
@@ -189,7 +189,7 @@ func TestCutAnywhereIsUnknown(t *testing.T) {
 		const size = 400_000
 		cut.Store(rapid.Int64Range(1, size).Draw(t, "at")) // header and content are longer than that
 		s := &source{content: webtest.Content{Size: size}}
-		d := &upload.Upload{URL: url, Method: "POST", Size: size, Open: s.Open, Session: remote.Session{Protocol: remote.ProtocolPost}}
+		d := &upload.Upload{URL: url, Method: "POST", Size: size, Open: s.Open, Session: outgoing.Session{Protocol: outgoing.ProtocolPost}}
 		_, f := c.Send(t.Context(), d, 0, upload.Progress{})
 		if f == nil || f.Err.Code != errcode.Reset || !f.Unknown || f.Sent != (s.read.Load() > 0) || s.open.Load() != 0 {
 			t.Fatalf("%+v", f)
@@ -221,7 +221,7 @@ func TestLostAndLateAnswers(t *testing.T) {
 			case webtest.FaultLost:
 				change = func(*network.Config) {}
 			}
-			d, s := newUpload(remote.ProtocolPost, sink.URL("/f"+secretQuery), size)
+			d, s := newUpload(outgoing.ProtocolPost, sink.URL("/f"+secretQuery), size)
 			_, f := send(t, sinkClient(t, sink, change), d, s, 0, &noted{})
 			if failureCode(f) != want || !f.Unknown || !f.Sent || f.Answer != nil {
 				t.Errorf("fault %d, TLS %v: %+v", kind, tls, f)
@@ -251,7 +251,7 @@ func TestSlowUploadIsNoStall(t *testing.T) {
 			time.Sleep(59 * time.Second)
 			_, _ = io.WriteString(far, "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n")
 		})
-		d, s := newUpload(remote.ProtocolPut, "http://h.example/f", 200_000)
+		d, s := newUpload(outgoing.ProtocolPut, "http://h.example/f", 200_000)
 		if _, f := send(t, c, d, s, 0, &noted{}); f != nil {
 			t.Error(f.Err)
 		}
@@ -282,7 +282,7 @@ func TestSlowAnswersToUploads(t *testing.T) {
 				time.Sleep(tc.silent)
 				_, _ = io.WriteString(far, "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n")
 			})
-			d, s := newUpload(remote.ProtocolPost, "http://h.example/f", 1000)
+			d, s := newUpload(outgoing.ProtocolPost, "http://h.example/f", 1000)
 			d.Network.FirstByteTimeout = tc.most
 			if _, f := send(t, c, d, s, 0, &noted{}); failureCode(f) != tc.want || f != nil && !f.Unknown {
 				t.Errorf("%+v: %+v", tc, f)
@@ -298,7 +298,7 @@ func TestStallWhileSending(t *testing.T) {
 			time.Sleep(time.Hour)
 		})
 		start := time.Now()
-		d, s := newUpload(remote.ProtocolPut, "http://h.example/f", 200_000)
+		d, s := newUpload(outgoing.ProtocolPut, "http://h.example/f", 200_000)
 		_, f := send(t, c, d, s, 0, &noted{})
 		if took := time.Since(start); failureCode(f) != errcode.Stall || !f.Unknown || took < time.Minute || took > 2*time.Minute {
 			t.Errorf("%+v after %v", f, took)
@@ -309,7 +309,7 @@ func TestStallWhileSending(t *testing.T) {
 func TestExpect(t *testing.T) {
 	sink := webtest.NewSink(t, webtest.SinkOptions{})
 	c := sinkClient(t, sink)
-	d, s := newUpload(remote.ProtocolPost, sink.URL("/f"), 100_000)
+	d, s := newUpload(outgoing.ProtocolPost, sink.URL("/f"), 100_000)
 	d.Outgoing.Expect = true
 	if _, f := send(t, c, d, s, 0, &noted{}); f != nil {
 		t.Error(f.Err)
@@ -321,7 +321,7 @@ func TestExpect(t *testing.T) {
 	}
 	for _, status := range []int{401, 413} {
 		sink.Fault(webtest.SinkFault{Kind: webtest.FaultEarly, Status: status})
-		d, s := newUpload(remote.ProtocolPost, sink.URL("/refused"), 100_000)
+		d, s := newUpload(outgoing.ProtocolPost, sink.URL("/refused"), 100_000)
 		d.Outgoing.Expect = true
 		_, f := send(t, c, d, s, 0, &noted{})
 		if f == nil || f.Err.Status != status || f.Sent || f.Unknown || s.read.Load() != 0 {
@@ -337,7 +337,7 @@ func TestExpectIgnored(t *testing.T) {
 			_, _ = io.WriteString(far, "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n")
 		})
 		start := time.Now()
-		d, s := newUpload(remote.ProtocolPut, "http://h.example/f", 200_000)
+		d, s := newUpload(outgoing.ProtocolPut, "http://h.example/f", 200_000)
 		d.Outgoing.Expect = true
 		if _, f := send(t, c, d, s, 0, &noted{}); f != nil || time.Since(start) != 5*time.Second {
 			t.Errorf("%+v after %v", f, time.Since(start))
@@ -361,7 +361,7 @@ func TestContentThatFails(t *testing.T) {
 		"short":   {500_000, io.EOF, errcode.SourceChanged},
 	} {
 		sink := webtest.NewSink(t, webtest.SinkOptions{})
-		d, s := newUpload(remote.ProtocolPost, sink.URL("/f"), 1_000_000)
+		d, s := newUpload(outgoing.ProtocolPost, sink.URL("/f"), 1_000_000)
 		s.failAt, s.err = tc.failAt, tc.err
 		_, f := send(t, sinkClient(t, sink), d, s, 0, &noted{})
 		if failureCode(f) != tc.want || f.Unknown != (tc.failAt >= 0) || f.Sent != (tc.failAt > 0) {
@@ -378,7 +378,7 @@ func TestCanceledUpload(t *testing.T) {
 	sink.Fault(webtest.SinkFault{Kind: webtest.FaultStall, At: 100_000})
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	d, s := newUpload(remote.ProtocolPost, sink.URL("/f"), 20<<20)
+	d, s := newUpload(outgoing.ProtocolPost, sink.URL("/f"), 20<<20)
 	go func() {
 		_ = sink.WaitReceived(ctx, "/f", 100_000)
 		cancel()
@@ -412,7 +412,7 @@ func TestEachTryIsOurs(t *testing.T) {
 	for _, fresh := range []bool{false, true} {
 		for i, path := range []string{"/f", "/lost"} {
 			requests.Store(0)
-			d, s := newUpload(remote.ProtocolPost, strings.Replace(url, "/f", path, 1), 1000)
+			d, s := newUpload(outgoing.ProtocolPost, strings.Replace(url, "/f", path, 1), 1000)
 			d.Outgoing.IdempotencyKey = "k"
 			m := upload.Message{
 				Method: d.Method, URL: d.URL, Size: d.Size, Fresh: fresh,
@@ -439,7 +439,7 @@ func TestWholeHasAConnectionOfItsOwn(t *testing.T) {
 	})
 	c := newClient(t, nil)
 	for range 20 {
-		d, s := newUpload(remote.ProtocolPost, url, 1000)
+		d, s := newUpload(outgoing.ProtocolPost, url, 1000)
 		if _, f := send(t, c, d, s, 0, &noted{}); f != nil {
 			t.Fatalf("%+v", f)
 		}

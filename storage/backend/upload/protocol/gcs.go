@@ -9,7 +9,7 @@ import (
 
 	"godwit/storage/backend/upload"
 	"godwit/transfer/errcode"
-	"godwit/transfer/remote"
+	"godwit/transfer/outgoing"
 )
 
 const (
@@ -49,7 +49,7 @@ func (gcs) open(ctx context.Context, c *Client, d *upload.Upload) (upload.Opened
 	if e != nil {
 		return upload.Opened{}, &upload.Failure{Err: upload.SendError(e, r.URL), Answer: r.Answer()}
 	}
-	return upload.Opened{Session: remote.Session{URL: at, Expires: time.Now().Add(gcsLife)}}, nil
+	return upload.Opened{Session: outgoing.Session{URL: at, Expires: time.Now().Add(gcsLife)}}, nil
 }
 
 // status queries how much of the content the server has. The query also completes an upload that

@@ -15,7 +15,7 @@ import (
 	"godwit/internal/network"
 	"godwit/storage/backend/upload"
 	"godwit/transfer/errcode"
-	"godwit/transfer/remote"
+	"godwit/transfer/outgoing"
 )
 
 // ietf implements Resumable Uploads for HTTP (draft-ietf-httpbis-resumable-upload, interop version
@@ -75,8 +75,8 @@ func (p ietf) open(ctx context.Context, c *Client, d *upload.Upload) (upload.Ope
 	if f != nil {
 		return upload.Opened{}, f
 	}
-	if choice := server.resumes(d); choice.Protocol != remote.ProtocolIETF {
-		return upload.Opened{Session: remote.Session{Protocol: choice.Protocol, Reason: choice.Reason}}, nil
+	if choice := server.resumes(d); choice.Protocol != outgoing.ProtocolIETF {
+		return upload.Opened{Session: outgoing.Session{Protocol: choice.Protocol, Reason: choice.Reason}}, nil
 	}
 	if limit, _ := limitOf(server.header); limit.refuses(d.Size) != nil {
 		return upload.Opened{}, &upload.Failure{Err: upload.SendError(limit.refuses(d.Size), server.url)}
@@ -130,9 +130,9 @@ func (s *resumption) opened(d *upload.Upload, r *upload.Reply, f *upload.Failure
 		return upload.Opened{}, f
 	case f == nil && upload.Complete(r.Header):
 		return completedEarly(r)
-	case f == nil && r.OK() && !s.understood(r) && remote.Idempotent(d.Method):
+	case f == nil && r.OK() && !s.understood(r) && outgoing.Idempotent(d.Method):
 		choice := oneRequest(d.Method, "the server took the request that begins a resumable upload for an ordinary one")
-		return upload.Opened{Session: remote.Session{Protocol: choice.Protocol, Reason: choice.Reason}}, nil
+		return upload.Opened{Session: outgoing.Session{Protocol: choice.Protocol, Reason: choice.Reason}}, nil
 	case f == nil && r.Status < http.StatusInternalServerError && !r.OK(), f == nil && !r.OK() && len(s.locations) == 0:
 		return upload.Opened{}, ietfRefused(r)
 	case f == nil && r.OK():
@@ -148,7 +148,7 @@ func (s *resumption) opened(d *upload.Upload, r *upload.Reply, f *upload.Failure
 	}
 	base, e := network.ParseURL(from)
 	if e == nil {
-		session := remote.Session{
+		session := outgoing.Session{
 			MinAppend: max(s.limit.minAppend, 0), MaxAppend: max(s.limit.maxAppend, 0), Expires: s.limit.expires(time.Now()),
 		}
 		if session.URL, e = d.Resource(base, locations, offset); e == nil {

@@ -12,7 +12,8 @@ import (
 
 	"godwit/storage/backend/upload"
 	"godwit/transfer/errcode"
-	"godwit/transfer/remote"
+	"godwit/transfer/outgoing"
+	"godwit/transfer/place"
 )
 
 // folder keeps the last body of PUT and POST by path, as ordinary servers do.
@@ -109,7 +110,7 @@ func TestIETFLeavesWhatIsThere(t *testing.T) {
 			server := httptest.NewServer(s)
 			defer server.Close()
 			u := &sender{c: newClient(t, nil)}
-			u.d = upload.Upload{URL: server.URL + "/f", Method: tc.method, Size: int64(len(content)), PartSize: 4, Session: remote.Session{Protocol: remote.ProtocolIETF}, Open: open}
+			u.d = upload.Upload{URL: server.URL + "/f", Method: tc.method, Size: int64(len(content)), PartSize: 4, Session: outgoing.Session{Protocol: outgoing.ProtocolIETF}, Open: open}
 			if tc.method == "" {
 				u.d.Method = http.MethodPut
 			}
@@ -124,7 +125,7 @@ func TestIETFLeavesWhatIsThere(t *testing.T) {
 			if s.files["/f"] != tc.want || strings.Join(asked, " ") != tc.asked {
 				t.Errorf("it is %q after %v", s.files["/f"], s.methods)
 			}
-			if tc.handle != nil && f == nil && !slices.Contains(answer.Shown.Headers, remote.Header{Name: "Location", Value: server.URL + "/result"}) {
+			if tc.handle != nil && f == nil && !slices.Contains(answer.Shown.Headers, place.Header{Name: "Location", Value: server.URL + "/result"}) {
 				t.Errorf("%+v", answer.Shown)
 			}
 		})

@@ -12,12 +12,12 @@ import (
 	"godwit/storage/backend/webtest"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
-	"godwit/transfer/remote"
+	"godwit/transfer/outgoing"
 )
 
 func newIETFSender(t testing.TB, s *uploadtest.Server, size int64) *sender {
 	t.Helper()
-	return newSender(t, remote.ProtocolIETF, s, size)
+	return newSender(t, outgoing.ProtocolIETF, s, size)
 }
 
 func TestIETFCreation(t *testing.T) {
@@ -122,7 +122,7 @@ func TestIETFCreationIsJudged(t *testing.T) {
 			o := webtest.New(t, webtest.Options{})
 			tc.answer.offers = "min-size=0"
 			o.Handle("/in", tc.answer)
-			d := &upload.Upload{URL: o.URL("/in"), Method: http.MethodPost, Size: 1000, Session: remote.Session{Protocol: remote.ProtocolIETF}}
+			d := &upload.Upload{URL: o.URL("/in"), Method: http.MethodPost, Size: 1000, Session: outgoing.Session{Protocol: outgoing.ProtocolIETF}}
 			session, f := newClient(t, o).OpenSession(t.Context(), d)
 			switch {
 			case f == nil:
@@ -239,7 +239,7 @@ func TestIETFFindJudges(t *testing.T) {
 		"500":             {500, nil, errcode.StatusRetry, 0, false},
 	} {
 		o.Handle("/u", interim{status: tc.status, header: tc.header})
-		d := &upload.Upload{URL: o.URL("/"), Size: 1000, Session: remote.Session{Protocol: remote.ProtocolIETF, URL: o.URL("/u")}}
+		d := &upload.Upload{URL: o.URL("/"), Size: 1000, Session: outgoing.Session{Protocol: outgoing.ProtocolIETF, URL: o.URL("/u")}}
 		found, f := newClient(t, o).FindSession(t.Context(), d)
 		switch {
 		case f == nil:

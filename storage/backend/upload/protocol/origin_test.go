@@ -9,7 +9,8 @@ import (
 	"godwit/internal/network"
 	"godwit/storage/backend/uploadtest"
 	"godwit/transfer/errcode"
-	"godwit/transfer/remote"
+	"godwit/transfer/outgoing"
+	"godwit/transfer/place"
 )
 
 // proxied starts a proxy that terminates TLS and adds the path prefix folder, in front of a server
@@ -67,16 +68,16 @@ func TestUploadsToAllowedHosts(t *testing.T) {
 		defer front.Close()
 		u := newSender(t, p.protocol, s, 1000)
 		u.d.URL = front.URL + uploadtest.Path
-		if _, f := u.once(t.Context()); p.protocol == remote.ProtocolTus &&
+		if _, f := u.once(t.Context()); p.protocol == outgoing.ProtocolTus &&
 			(failureCode(f) != errcode.RedirectBody || !strings.Contains(f.Err.Message, "--allow-upload-host http://"+s.Addr())) {
 			t.Errorf("%+v", f)
 		}
 		if n := len(s.Requests()); n > 0 {
 			t.Errorf("%d requests without leave", n)
 		}
-		u.d.Session = remote.Session{Protocol: p.protocol}
+		u.d.Session = outgoing.Session{Protocol: p.protocol}
 		u.d.Outgoing.AllowedHosts = []string{"http://" + s.Addr()}
-		u.d.Headers = []remote.Header{{Name: "Authorization", Value: "Bearer x"}}
+		u.d.Headers = []place.Header{{Name: "Authorization", Value: "Bearer x"}}
 		u.mustRun(t, s, 1)
 		for _, r := range s.Requests() {
 			if r.Header.Get("Authorization") == "" {

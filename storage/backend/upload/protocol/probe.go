@@ -10,7 +10,7 @@ import (
 	"godwit/internal/network"
 	"godwit/storage/backend/upload"
 	"godwit/transfer/errcode"
-	"godwit/transfer/remote"
+	"godwit/transfer/outgoing"
 )
 
 // Probe detects the server's upload protocol with one OPTIONS request without content. It looks for
@@ -21,17 +21,17 @@ import (
 func (c *Client) Probe(ctx context.Context, d *upload.Upload) (upload.Choice, *upload.Failure) {
 	switch d.Method {
 	case http.MethodPost:
-		return upload.Choice{Protocol: remote.ProtocolPost, Reason: "the method is POST"}, nil
+		return upload.Choice{Protocol: outgoing.ProtocolPost, Reason: "the method is POST"}, nil
 	case http.MethodPut, "":
 	default:
-		return upload.Choice{Protocol: remote.ProtocolPut, Reason: "the method is " + d.Method}, nil
+		return upload.Choice{Protocol: outgoing.ProtocolPut, Reason: "the method is " + d.Method}, nil
 	}
 	server, f := c.options(ctx, d)
 	if f != nil {
 		return upload.Choice{}, f
 	}
 	if tus := tusServerOf(server.header); slices.Contains(tus.versions, tusVersion) && tus.has("creation") {
-		return upload.Choice{Protocol: remote.ProtocolTus, Reason: "the server offers tus " + tusVersion + " with creation"}, nil
+		return upload.Choice{Protocol: outgoing.ProtocolTus, Reason: "the server offers tus " + tusVersion + " with creation"}, nil
 	}
 	return server.resumes(d), nil
 }
@@ -78,9 +78,9 @@ func oneRequest(method, why string) upload.Choice {
 	if method == "" {
 		method = http.MethodPut
 	}
-	protocol := remote.ProtocolPost
-	if remote.Idempotent(method) {
-		protocol = remote.ProtocolPut
+	protocol := outgoing.ProtocolPost
+	if outgoing.Idempotent(method) {
+		protocol = outgoing.ProtocolPut
 	}
 	return upload.Choice{Protocol: protocol, Reason: fmt.Sprintf("%s: the content is sent in one %s request", why, method)}
 }
@@ -96,5 +96,5 @@ func (o *options) resumes(d *upload.Upload) upload.Choice {
 	case d.Size < limit.minSize:
 		return oneRequest(d.Method, fmt.Sprintf("the server resumes uploads of at least %d bytes", limit.minSize))
 	}
-	return upload.Choice{Protocol: remote.ProtocolIETF, Reason: "the server offers resumable uploads with an Upload-Limit"}
+	return upload.Choice{Protocol: outgoing.ProtocolIETF, Reason: "the server offers resumable uploads with an Upload-Limit"}
 }

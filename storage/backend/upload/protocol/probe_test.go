@@ -8,7 +8,7 @@ import (
 	"godwit/storage/backend/uploadtest"
 	"godwit/storage/backend/webtest"
 	"godwit/transfer/errcode"
-	"godwit/transfer/remote"
+	"godwit/transfer/outgoing"
 )
 
 func TestProbe(t *testing.T) {
@@ -18,38 +18,38 @@ func TestProbe(t *testing.T) {
 		method string
 		status int
 		header http.Header
-		want   remote.Protocol
+		want   outgoing.Protocol
 		reason string
 		asked  int
 	}{
-		"POST":           {"POST", 200, tus, remote.ProtocolPost, "the method is POST", 0},
-		"PATCH":          {"PATCH", 200, tus, remote.ProtocolPut, "the method is PATCH", 0},
-		"tus":            {"PUT", 204, tus, remote.ProtocolTus, "the server offers tus 1.0.0 with creation", 1},
-		"tus, no method": {"", 200, tus, remote.ProtocolTus, "the server offers tus 1.0.0 with creation", 1},
+		"POST":           {"POST", 200, tus, outgoing.ProtocolPost, "the method is POST", 0},
+		"PATCH":          {"PATCH", 200, tus, outgoing.ProtocolPut, "the method is PATCH", 0},
+		"tus":            {"PUT", 204, tus, outgoing.ProtocolTus, "the server offers tus 1.0.0 with creation", 1},
+		"tus, no method": {"", 200, tus, outgoing.ProtocolTus, "the server offers tus 1.0.0 with creation", 1},
 		"tus, resumable only": {
 			"PUT", 204,
 			http.Header{"Tus-Resumable": {"1.0.0"}, "Tus-Extension": {"creation"}},
-			remote.ProtocolTus, "the server offers tus 1.0.0 with creation", 1,
+			outgoing.ProtocolTus, "the server offers tus 1.0.0 with creation", 1,
 		},
-		"tus without creation": {"PUT", 204, http.Header{"Tus-Version": {"1.0.0"}}, remote.ProtocolPut, "OPTIONS offers no protocol that resumes" + one, 1},
+		"tus without creation": {"PUT", 204, http.Header{"Tus-Version": {"1.0.0"}}, outgoing.ProtocolPut, "OPTIONS offers no protocol that resumes" + one, 1},
 		"tus of another version": {
 			"PUT", 204,
 			http.Header{"Tus-Version": {"0.2.2"}, "Tus-Extension": {"creation"}},
-			remote.ProtocolPut, "OPTIONS offers no protocol that resumes" + one, 1,
+			outgoing.ProtocolPut, "OPTIONS offers no protocol that resumes" + one, 1,
 		},
 		"ietf": {
 			"PUT", 200,
 			http.Header{"Upload-Limit": {"min-size=0"}},
-			remote.ProtocolIETF, "the server offers resumable uploads with an Upload-Limit", 1,
+			outgoing.ProtocolIETF, "the server offers resumable uploads with an Upload-Limit", 1,
 		},
-		"ietf, malformed": {"PUT", 200, http.Header{"Upload-Limit": {"min-size"}}, remote.ProtocolPut, "OPTIONS offers no protocol that resumes" + one, 1},
-		"nothing":         {"PUT", 200, nil, remote.ProtocolPut, "OPTIONS offers no protocol that resumes" + one, 1},
-		"405":             {"PUT", 405, tus, remote.ProtocolPut, "the server responded to OPTIONS with 405" + one, 1},
-		"500":             {"PUT", 500, nil, remote.ProtocolPut, "the server responded to OPTIONS with 500" + one, 1},
+		"ietf, malformed": {"PUT", 200, http.Header{"Upload-Limit": {"min-size"}}, outgoing.ProtocolPut, "OPTIONS offers no protocol that resumes" + one, 1},
+		"nothing":         {"PUT", 200, nil, outgoing.ProtocolPut, "OPTIONS offers no protocol that resumes" + one, 1},
+		"405":             {"PUT", 405, tus, outgoing.ProtocolPut, "the server responded to OPTIONS with 405" + one, 1},
+		"500":             {"PUT", 500, nil, outgoing.ProtocolPut, "the server responded to OPTIONS with 500" + one, 1},
 		"another origin": {
 			"PUT", 307,
 			http.Header{"Location": {"http://example.org/"}},
-			remote.ProtocolPut, "the response to OPTIONS was invalid" + one, 1,
+			outgoing.ProtocolPut, "the response to OPTIONS was invalid" + one, 1,
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"godwit/transfer/errcode"
-	"godwit/transfer/remote"
+	"godwit/transfer/outgoing"
 )
 
 // sparseFile is a server that writes each range at its offset, as into a file.
@@ -37,7 +37,7 @@ func sparseFile(t *testing.T, size int, head bool) string {
 
 func TestRangesAreCheckedAtTheEnd(t *testing.T) {
 	c := newClient(t, nil)
-	d, s := newUpload(remote.ProtocolRange, sparseFile(t, 1000, true), 1000)
+	d, s := newUpload(outgoing.ProtocolRange, sparseFile(t, 1000, true), 1000)
 	d.PartSize = 600
 	for _, step := range []struct {
 		from int64
@@ -60,7 +60,7 @@ func TestSessionWithBytesThatWereNotSent(t *testing.T) {
 		w.WriteHeader(http.StatusPermanentRedirect)
 	}))
 	defer server.Close()
-	d, s := newUpload(remote.ProtocolGCS, server.URL, 3*gcsUnit)
+	d, s := newUpload(outgoing.ProtocolGCS, server.URL, 3*gcsUnit)
 	d.Session.URL, d.PartSize = server.URL, gcsUnit
 	n := &noted{}
 	if _, f := send(t, newClient(t, nil), d, s, 0, n); failureCode(f) != errcode.UploadProtocol || len(n.offsets) > 0 {

@@ -13,7 +13,8 @@ import (
 	"godwit/storage/backend/upload"
 	"godwit/storage/backend/webtest"
 	"godwit/transfer/errcode"
-	"godwit/transfer/remote"
+	"godwit/transfer/outgoing"
+	"godwit/transfer/place"
 )
 
 // resume acts as the engine. It sends the content, and after each transient failure it queries the
@@ -55,7 +56,7 @@ func TestRangesDeliverInChunks(t *testing.T) {
 	for _, opts := range []webtest.SinkOptions{{}, {NoHead: true}, {TLS: true}} {
 		sink := webtest.NewSink(t, opts)
 		for _, size := range []int64{0, 1, 100_000, 100_001, 250_000} {
-			d, s := newUpload(remote.ProtocolRange, sink.URL("/f"+secretQuery), size)
+			d, s := newUpload(outgoing.ProtocolRange, sink.URL("/f"+secretQuery), size)
 			d.PartSize, d.Outgoing.IdempotencyKey = 100_000, "key"
 			n := &noted{}
 			before, received := sink.Count("PUT", "/f"), sink.Received("/f")
@@ -83,7 +84,7 @@ func TestRangesResume(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		sink := webtest.NewSink(t, webtest.SinkOptions{NoHead: rapid.Bool().Draw(rt, "no HEAD")})
 		defer sink.Close()
-		d, s := newUpload(remote.ProtocolRange, sink.URL("/f"), rapid.Int64Range(1, 300_000).Draw(rt, "size"))
+		d, s := newUpload(outgoing.ProtocolRange, sink.URL("/f"), rapid.Int64Range(1, 300_000).Draw(rt, "size"))
 		d.PartSize = rapid.Int64Range(20_000, 200_000).Draw(rt, "part")
 		for range rapid.IntRange(0, 4).Draw(rt, "faults") {
 			sink.Fault(webtest.SinkFault{
@@ -104,7 +105,7 @@ func TestRangesAreRefused(t *testing.T) {
 	for _, status := range []int{400, 416, 501} {
 		sink := webtest.NewSink(t, webtest.SinkOptions{})
 		sink.Fault(webtest.SinkFault{Kind: webtest.FaultStatus, Status: status})
-		d, s := newUpload(remote.ProtocolRange, sink.URL("/f"), 1000)
+		d, s := newUpload(outgoing.ProtocolRange, sink.URL("/f"), 1000)
 		_, f := send(t, sinkClient(t, sink), d, s, 0, &noted{})
 		if failureCode(f) != errcode.UploadProtocol || f.Err.Status != status || !strings.Contains(f.Err.Message, "Content-Range") {
 			t.Errorf("%d: %+v", status, f)
@@ -116,7 +117,7 @@ func TestRangesAreRefused(t *testing.T) {
 func TestIgnoredRangesAreNoticed(t *testing.T) {
 	for _, noHead := range []bool{false, true} {
 		sink := webtest.NewSink(t, webtest.SinkOptions{IgnoreRanges: true, NoHead: noHead})
-		d, s := newUpload(remote.ProtocolRange, sink.URL("/f"), 1000)
+		d, s := newUpload(outgoing.ProtocolRange, sink.URL("/f"), 1000)
 		d.PartSize = 600
 		want := errcode.UploadIncomplete
 		if noHead {
@@ -133,11 +134,11 @@ func TestIgnoredRangesAreNoticed(t *testing.T) {
 func TestRangesBelieveNoMoreThanConfirmed(t *testing.T) {
 	sink := webtest.NewSink(t, webtest.SinkOptions{})
 	c := sinkClient(t, sink)
-	old, s := newUpload(remote.ProtocolPut, sink.URL("/f"), 5000)
+	old, s := newUpload(outgoing.ProtocolPut, sink.URL("/f"), 5000)
 	if _, f := send(t, c, old, s, 0, &noted{}); f != nil {
 		t.Fatal(f.Err)
 	}
-	d, _ := newUpload(remote.ProtocolRange, sink.URL("/f"), 9000)
+	d, _ := newUpload(outgoing.ProtocolRange, sink.URL("/f"), 9000)
 	for _, recorded := range []int64{0, 3000, 5000, 9000} {
 		d.Session.Offset = recorded
 		found, f := c.FindSession(t.Context(), d)
@@ -151,7 +152,7 @@ func TestRangesBelieveNoMoreThanConfirmed(t *testing.T) {
 func TestRangesConfirmedInPart(t *testing.T) {
 	sink := webtest.NewSink(t, webtest.SinkOptions{NoHead: true})
 	c := sinkClient(t, sink)
-	d, s := newUpload(remote.ProtocolRange, sink.URL("/f"), 1000)
+	d, s := newUpload(outgoing.ProtocolRange, sink.URL("/f"), 1000)
 	sink.Fault(webtest.SinkFault{Kind: webtest.FaultStatus, Status: 308})
 	n := &noted{}
 	d.PartSize = 600
@@ -168,7 +169,7 @@ func TestRangesConfirmedInPart(t *testing.T) {
 
 func TestFinishingBeginsNothing(t *testing.T) {
 	sink := webtest.NewSink(t, webtest.SinkOptions{})
-	for _, protocol := range []remote.Protocol{remote.ProtocolPut, remote.ProtocolRange} {
+	for _, protocol := range []outgoing.Protocol{outgoing.ProtocolPut, outgoing.ProtocolRange} {
 		d, s := newUpload(protocol, sink.URL("/f"), 1000)
 		d.Finishing = func() bool { return true }
 		_, f := send(t, sinkClient(t, sink), d, s, 0, &noted{})
@@ -179,7 +180,7 @@ func TestFinishingBeginsNothing(t *testing.T) {
 }
 
 func TestFinishingEndsBetweenChunks(t *testing.T) {
-	for _, protocol := range []remote.Protocol{remote.ProtocolRange, remote.ProtocolGCS} {
+	for _, protocol := range []outgoing.Protocol{outgoing.ProtocolRange, outgoing.ProtocolGCS} {
 		sink := webtest.NewSink(t, webtest.SinkOptions{})
 		c := sinkClient(t, sink)
 		d, s := newUpload(protocol, sink.URL("/f"), 1_000_000)
@@ -211,8 +212,8 @@ func TestSessionsDeliver(t *testing.T) {
 	sink := webtest.NewSink(t, webtest.SinkOptions{TLS: true})
 	c := sinkClient(t, sink)
 	for _, size := range []int64{0, 1, gcsUnit, gcsUnit + 1, 5*gcsUnit + 77} {
-		d, s := newUpload(remote.ProtocolGCS, sink.URL("/f"+secretQuery), size)
-		d.Headers = append(d.Headers, remote.Header{Name: "Content-Type", Value: "text/csv"})
+		d, s := newUpload(outgoing.ProtocolGCS, sink.URL("/f"+secretQuery), size)
+		d.Headers = append(d.Headers, place.Header{Name: "Content-Type", Value: "text/csv"})
 		d.PartSize = 2*gcsUnit + 5
 		openSession(t, c, d)
 		if left := time.Until(d.Session.Expires); left < gcsLife-time.Hour || left > gcsLife {
@@ -237,7 +238,7 @@ func TestSessionsResume(t *testing.T) {
 		sink := webtest.NewSink(t, webtest.SinkOptions{})
 		defer sink.Close()
 		c := sinkClient(t, sink)
-		d, s := newUpload(remote.ProtocolGCS, sink.URL("/f"), rapid.Int64Range(0, 5*gcsUnit).Draw(rt, "size"))
+		d, s := newUpload(outgoing.ProtocolGCS, sink.URL("/f"), rapid.Int64Range(0, 5*gcsUnit).Draw(rt, "size"))
 		d.PartSize = gcsUnit
 		openSession(t, c, d)
 		faults := rapid.IntRange(0, 4).Draw(rt, "faults")
@@ -274,7 +275,7 @@ func TestSessionsAreLostAndCanceled(t *testing.T) {
 			}
 		},
 	} {
-		d, s := newUpload(remote.ProtocolGCS, sink.URL("/f"), 1000)
+		d, s := newUpload(outgoing.ProtocolGCS, sink.URL("/f"), 1000)
 		openSession(t, c, d)
 		end(d)
 		_, f := c.FindSession(t.Context(), d)
@@ -299,7 +300,7 @@ func TestSessionsElsewhereAreRefused(t *testing.T) {
 	} {
 		sink.Heal()
 		sink.Fault(webtest.SinkFault{Kind: webtest.FaultStatus, Status: 200, Location: location})
-		d, _ := newUpload(remote.ProtocolGCS, sink.URL("/f"), 1000)
+		d, _ := newUpload(outgoing.ProtocolGCS, sink.URL("/f"), 1000)
 		session, f := sinkClient(t, sink).OpenSession(t.Context(), d)
 		checkFailure(t, f)
 		if failureCode(f) != want || session.URL != "" {

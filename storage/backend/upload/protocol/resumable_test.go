@@ -19,18 +19,19 @@ import (
 	"godwit/storage/backend/uploadtest"
 	"godwit/storage/backend/webtest"
 	"godwit/transfer/errcode"
-	"godwit/transfer/remote"
+	"godwit/transfer/outgoing"
+	"godwit/transfer/place"
 )
 
 // speech is a resumable protocol together with a server for it.
 type speech struct {
-	protocol remote.Protocol
+	protocol outgoing.Protocol
 	serve    func(testing.TB, uploadtest.Options) *uploadtest.Server
 }
 
 var speeches = []speech{
-	{remote.ProtocolTus, uploadtest.NewTus},
-	{remote.ProtocolIETF, uploadtest.NewIETF},
+	{outgoing.ProtocolTus, uploadtest.NewTus},
+	{outgoing.ProtocolIETF, uploadtest.NewIETF},
 }
 
 func everySpeech(t *testing.T, test func(*testing.T, speech)) {
@@ -54,13 +55,13 @@ type sender struct {
 	failures  []*upload.Failure
 }
 
-func newSender(t testing.TB, p remote.Protocol, s *uploadtest.Server, size int64) *sender {
+func newSender(t testing.TB, p outgoing.Protocol, s *uploadtest.Server, size int64) *sender {
 	t.Helper()
 	c := newClient(t, nil, func(c *network.Config) { c.RootCAs = s.RootCAs() })
 	u := &sender{c: c, content: webtest.Content{Seed: 7, Generation: 1, Size: size}}
 	u.d = upload.Upload{
 		URL: s.URL(), Method: http.MethodPut, Size: size, PartSize: 1 << 20, ContentType: "video/x-test", Name: "näme.bin",
-		Session: remote.Session{Protocol: p}, Open: u.open,
+		Session: outgoing.Session{Protocol: p}, Open: u.open,
 	}
 	return u
 }
@@ -93,7 +94,7 @@ func (u *sender) progress() upload.Progress {
 				u.d.Session.Expires = expires
 			}
 		},
-		PartSent: func(p remote.SessionPart) {
+		PartSent: func(p outgoing.SessionPart) {
 			u.mu.Lock()
 			defer u.mu.Unlock()
 			u.d.Session.Parts = append(slices.Clone(u.d.Session.Parts), p)
@@ -138,7 +139,7 @@ func (u *sender) run(t testing.TB, tries int) (*upload.Answer, *upload.Failure) 
 		switch {
 		case f.Lost:
 			u.lost++
-			u.d.Session = remote.Session{Protocol: u.d.Session.Protocol}
+			u.d.Session = outgoing.Session{Protocol: u.d.Session.Protocol}
 		case f.Err.Code.Class() != errcode.Transient:
 			return nil, f
 		}
@@ -430,7 +431,7 @@ func TestResumableUploadWhereItMustNotGo(t *testing.T) {
 		front.Redirect("/in", http.StatusTemporaryRedirect, other.URL())
 		u := newSender(t, p.protocol, other, 5000)
 		u.d.URL = front.URL("/in")
-		u.d.Headers = []remote.Header{{Name: "Authorization", Value: "Bearer secret"}}
+		u.d.Headers = []place.Header{{Name: "Authorization", Value: "Bearer secret"}}
 		if _, f := u.once(t.Context()); f == nil || f.Err.Code != errcode.RedirectBody {
 			t.Errorf("%+v", f)
 		}
@@ -444,7 +445,7 @@ func TestResumableUploadSendsTheUsersHeaders(t *testing.T) {
 	everySpeech(t, func(t *testing.T, p speech) {
 		s := p.serve(t, uploadtest.Options{})
 		u := newSender(t, p.protocol, s, 2<<20)
-		u.d.Headers = []remote.Header{{Name: "Authorization", Value: "Bearer secret"}, {Name: "Content-Type", Value: "audio/x-mine"}}
+		u.d.Headers = []place.Header{{Name: "Authorization", Value: "Bearer secret"}, {Name: "Content-Type", Value: "audio/x-mine"}}
 		u.d.Outgoing.IdempotencyKey = "only-one-request-could-have-it"
 		u.mustRun(t, s, 1)
 		for _, r := range s.Requests() {
@@ -495,7 +496,7 @@ func TestOnlyUnfinishedUploadsAreDiscarded(t *testing.T) {
 		}
 		o := webtest.New(t, webtest.Options{})
 		o.Handle("/file", interim{status: 200, header: http.Header{"Etag": {`"1"`}}})
-		d := &upload.Upload{URL: o.URL("/file"), Session: remote.Session{Protocol: p.protocol}}
+		d := &upload.Upload{URL: o.URL("/file"), Session: outgoing.Session{Protocol: p.protocol}}
 		if e := newClient(t, o).Discard(t.Context(), d, o.URL("/file")); e != nil || len(o.Requests()) != 1 {
 			t.Errorf("%v %+v", e, o.Requests())
 		}

@@ -7,7 +7,7 @@ import (
 
 	"godwit/storage/backend/upload"
 	"godwit/transfer/errcode"
-	"godwit/transfer/remote"
+	"godwit/transfer/outgoing"
 	"godwit/transfer/request"
 )
 
@@ -39,7 +39,7 @@ func (p presigned) send(ctx context.Context, c *Client, d *upload.Upload, _ int6
 	if e := checkS3Parts(d); e != nil {
 		return nil, &upload.Failure{Err: e}
 	}
-	s := upload.NewParts(d, s3Connections, s3InFlight, func(part *remote.SessionPart) *upload.Failure { return p.sendPart(ctx, c, d, part) })
+	s := upload.NewParts(d, s3Connections, s3InFlight, func(part *outgoing.SessionPart) *upload.Failure { return p.sendPart(ctx, c, d, part) })
 	sent := len(s.Missing) > 0
 	have, f := s.Run(ctx, progress.PartSent)
 	if f != nil {
@@ -64,7 +64,7 @@ func checkS3Parts(d *upload.Upload) *errcode.Error {
 
 // sendPart sends one part and records its ETag. The content type does not apply to a part, so no
 // type is sent unless the user sets one.
-func (presigned) sendPart(ctx context.Context, c *Client, d *upload.Upload, part *remote.SessionPart) *upload.Failure {
+func (presigned) sendPart(ctx context.Context, c *Client, d *upload.Upload, part *outgoing.SessionPart) *upload.Failure {
 	r, f := c.sender.Deliver(ctx, d, upload.Message{
 		Method: http.MethodPut, URL: d.Outgoing.Presigned.PartURL(d.URL, part.Number), Named: true, Keyless: true, Size: part.Size,
 		Body: d.Body(ctx, part.Offset, part.Size),

@@ -18,7 +18,7 @@ import (
 	"godwit/storage/backend/upload"
 	"godwit/storage/backend/webtest"
 	"godwit/transfer/errcode"
-	"godwit/transfer/remote"
+	"godwit/transfer/outgoing"
 	"godwit/transfer/request"
 )
 
@@ -26,7 +26,7 @@ import (
 func presign(sink *webtest.Sink, size, partSize int64) (*upload.Upload, *source, string) {
 	id := sink.NewUpload("/o")
 	url := sink.URL("/o?uploadId=" + id)
-	d, s := newUpload(remote.ProtocolS3, sink.URL("/o?uploadId="+id+"&partNumber={part}&X-Amz-Signature=S3CRET"), size)
+	d, s := newUpload(outgoing.ProtocolS3, sink.URL("/o?uploadId="+id+"&partNumber={part}&X-Amz-Signature=S3CRET"), size)
 	d.Session.PartSize = partSize
 	d.Outgoing.Presigned = request.Presigned{CompleteURL: url, AbortURL: url, ObjectURL: sink.URL("/o")}
 	return d, s, id
@@ -102,7 +102,7 @@ func TestPresignedResumes(t *testing.T) {
 				}
 				d.Session.Parts = append(d.Session.Parts, p)
 			}
-			slices.SortFunc(d.Session.Parts, func(a, b remote.SessionPart) int { return a.Number - b.Number })
+			slices.SortFunc(d.Session.Parts, func(a, b outgoing.SessionPart) int { return a.Number - b.Number })
 			if f == nil {
 				break
 			}
@@ -147,7 +147,7 @@ func TestCompletionThatIsNotKnown(t *testing.T) {
 			t.Fatalf("%s: %+v", name, f)
 		}
 		d.Session.Parts = n.parts
-		slices.SortFunc(d.Session.Parts, func(a, b remote.SessionPart) int { return a.Number - b.Number })
+		slices.SortFunc(d.Session.Parts, func(a, b outgoing.SessionPart) int { return a.Number - b.Number })
 		tc.prepare(sink, d)
 		before := sink.Received("/o")
 		a, f := send(t, c, d, s, 0, &noted{})
@@ -209,9 +209,9 @@ func TestPartsShareAHost(t *testing.T) {
 		var room, active, most, connected atomic.Int64
 		d := &upload.Upload{
 			Connected:   func(n int) { connected.Store(int64(n)) },
-			Connections: 8, MostConnections: func() int { return int(room.Load()) }, Size: 40, Session: remote.Session{PartSize: 1},
+			Connections: 8, MostConnections: func() int { return int(room.Load()) }, Size: 40, Session: outgoing.Session{PartSize: 1},
 		}
-		s := upload.NewParts(d, 1, 100, func(*remote.SessionPart) *upload.Failure {
+		s := upload.NewParts(d, 1, 100, func(*outgoing.SessionPart) *upload.Failure {
 			n := active.Add(1)
 			for now := most.Load(); n > now && !most.CompareAndSwap(now, n); now = most.Load() {
 				continue
@@ -223,7 +223,7 @@ func TestPartsShareAHost(t *testing.T) {
 		room.Store(2)
 		ended := make(chan int)
 		go func() {
-			have, _ := s.Run(t.Context(), func(remote.SessionPart) {})
+			have, _ := s.Run(t.Context(), func(outgoing.SessionPart) {})
 			ended <- len(have)
 		}()
 		time.Sleep(time.Second / 2) // parts begin and end at whole seconds
@@ -305,24 +305,24 @@ func TestCompletionOfAnotherServer(t *testing.T) {
 }
 
 func TestETagsOfParts(t *testing.T) {
-	part := func(s string) remote.SessionPart {
-		return remote.SessionPart{Ref: fmt.Sprintf(`"%x"`, md5.Sum([]byte(s)))}
+	part := func(s string) outgoing.SessionPart {
+		return outgoing.SessionPart{Ref: fmt.Sprintf(`"%x"`, md5.Sum([]byte(s)))}
 	}
 	a, b := md5.Sum([]byte("a")), md5.Sum([]byte("b"))
 	both := fmt.Sprintf(`"%x-2"`, md5.Sum(append(a[:], b[:]...)))
 	for _, tc := range []struct {
 		etag  string
-		parts []remote.SessionPart
+		parts []outgoing.SessionPart
 		want  bool
 	}{
-		{both, []remote.SessionPart{part("a"), part("b")}, true},
-		{both, []remote.SessionPart{part("b"), part("a")}, false},
-		{both, []remote.SessionPart{part("a")}, false},
-		{both, []remote.SessionPart{part("a"), {Ref: "opaque"}}, true},
-		{part("a").Ref, []remote.SessionPart{part("a")}, false},
-		{part("a").Ref, []remote.SessionPart{{Ref: "opaque"}}, true},
-		{`"opaque"`, []remote.SessionPart{part("a")}, true},
-		{"", []remote.SessionPart{part("a")}, true},
+		{both, []outgoing.SessionPart{part("a"), part("b")}, true},
+		{both, []outgoing.SessionPart{part("b"), part("a")}, false},
+		{both, []outgoing.SessionPart{part("a")}, false},
+		{both, []outgoing.SessionPart{part("a"), {Ref: "opaque"}}, true},
+		{part("a").Ref, []outgoing.SessionPart{part("a")}, false},
+		{part("a").Ref, []outgoing.SessionPart{{Ref: "opaque"}}, true},
+		{`"opaque"`, []outgoing.SessionPart{part("a")}, true},
+		{"", []outgoing.SessionPart{part("a")}, true},
 	} {
 		if got := madeOf(tc.etag, tc.parts); got != tc.want {
 			t.Errorf("%s: %v", tc.etag, got)

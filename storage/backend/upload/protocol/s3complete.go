@@ -13,7 +13,7 @@ import (
 
 	"godwit/storage/backend/upload"
 	"godwit/transfer/errcode"
-	"godwit/transfer/remote"
+	"godwit/transfer/outgoing"
 )
 
 // completion is the body of CompleteMultipartUpload.
@@ -29,7 +29,7 @@ type completionPart struct {
 
 // complete assembles the object from the parts. sent reports whether some parts were sent in this
 // attempt.
-func (p presigned) complete(ctx context.Context, c *Client, d *upload.Upload, parts []remote.SessionPart, sent bool) (*upload.Answer, *upload.Failure) {
+func (p presigned) complete(ctx context.Context, c *Client, d *upload.Upload, parts []outgoing.SessionPart, sent bool) (*upload.Answer, *upload.Failure) {
 	var list completion
 	for _, part := range parts {
 		list.Parts = append(list.Parts, completionPart{part.Number, `"` + strings.Trim(part.Ref, `"`) + `"`})
@@ -100,7 +100,7 @@ func failedLate(r *upload.Reply, code string) *upload.Failure {
 // forgotten handles a response saying that the server does not know the upload. The reason may be
 // that an earlier attempt has completed the upload. sent reports whether this attempt has sent
 // parts.
-func (p presigned) forgotten(ctx context.Context, c *Client, d *upload.Upload, parts []remote.SessionPart, sent bool, r *upload.Reply) (*upload.Answer, *upload.Failure) {
+func (p presigned) forgotten(ctx context.Context, c *Client, d *upload.Upload, parts []outgoing.SessionPart, sent bool, r *upload.Reply) (*upload.Answer, *upload.Failure) {
 	e := &errcode.Error{Code: errcode.Status, Status: http.StatusNotFound, Message: "the server does not know the multipart upload"}
 	gone := &upload.Failure{Err: upload.SendError(e, r.URL), Sent: true, Answer: r.Answer()}
 	switch {
@@ -115,7 +115,7 @@ func (p presigned) forgotten(ctx context.Context, c *Client, d *upload.Upload, p
 
 // object checks whether the server has the object that the parts make up. If not, it returns the
 // failure that is passed as the argument otherwise.
-func (presigned) object(ctx context.Context, c *Client, d *upload.Upload, parts []remote.SessionPart, otherwise *upload.Failure) (*upload.Answer, *upload.Failure) {
+func (presigned) object(ctx context.Context, c *Client, d *upload.Upload, parts []outgoing.SessionPart, otherwise *upload.Failure) (*upload.Answer, *upload.Failure) {
 	object, f := c.sender.Deliver(ctx, d, upload.Message{Method: http.MethodHead, URL: d.Outgoing.Presigned.ObjectURL, Named: true})
 	switch {
 	case f != nil:
@@ -132,7 +132,7 @@ func (presigned) object(ctx context.Context, c *Client, d *upload.Upload, parts 
 // madeOf reports whether an object's ETag may belong to these parts. If all ETags have the usual
 // form, the object's ETag is the MD5 of the parts' MD5s, followed by the number of parts. A plain
 // MD5 belongs to an object that was sent in one request.
-func madeOf(etag string, parts []remote.SessionPart) bool {
+func madeOf(etag string, parts []outgoing.SessionPart) bool {
 	sum, _, _ := strings.Cut(strings.Trim(etag, `"`), "-")
 	if _, ok := md5Of(sum); !ok {
 		return true

@@ -12,7 +12,7 @@ import (
 
 	"godwit/storage/backend/upload"
 	"godwit/transfer/errcode"
-	"godwit/transfer/remote"
+	"godwit/transfer/outgoing"
 )
 
 func TestNginxTakesWhole(t *testing.T) {
@@ -21,7 +21,7 @@ func TestNginxTakesWhole(t *testing.T) {
 	for _, size := range []int64{0, 1, 100_000, 20 << 20} {
 		for _, expect := range []bool{false, true} {
 			name := strconv.FormatInt(size, 10) + strconv.FormatBool(expect)
-			d, s := newUpload(remote.ProtocolPut, base+"/"+name, size)
+			d, s := newUpload(outgoing.ProtocolPut, base+"/"+name, size)
 			d.Outgoing.Expect = expect
 			if _, f := send(t, c, d, s, 0, &noted{}); f != nil {
 				t.Fatalf("%d: %+v", size, f)
@@ -34,7 +34,7 @@ func TestNginxTakesWhole(t *testing.T) {
 // A truncated upload is not stored.
 func TestNginxTakesNothingOfWhatBreaks(t *testing.T) {
 	base, files := startNginx(t)
-	d, s := newUpload(remote.ProtocolPut, base+"/f", 20<<20)
+	d, s := newUpload(outgoing.ProtocolPut, base+"/f", 20<<20)
 	s.failAt, s.err = 10<<20, errcode.Errorf(errcode.SourceChanged, "it is another")
 	if _, f := send(t, newClient(t, nil), d, s, 0, &noted{}); failureCode(f) != errcode.SourceChanged || !f.Unknown {
 		t.Errorf("%+v", f)
@@ -54,7 +54,7 @@ func TestNginxRefuses(t *testing.T) {
 	c := newClient(t, nil)
 	for _, expect := range []bool{false, true} {
 		for range 10 {
-			d, s := newUpload(remote.ProtocolPut, base+"/small/f", 4<<30)
+			d, s := newUpload(outgoing.ProtocolPut, base+"/small/f", 4<<30)
 			d.Outgoing.Expect = expect
 			_, f := send(t, c, d, s, 0, &noted{})
 			if failureCode(f) != errcode.UploadTooLarge || f.Unknown || s.read.Load() > 1<<30 {
@@ -62,11 +62,11 @@ func TestNginxRefuses(t *testing.T) {
 			}
 		}
 	}
-	d, s := newUpload(remote.ProtocolPost, base+"/early", 4<<30)
+	d, s := newUpload(outgoing.ProtocolPost, base+"/early", 4<<30)
 	if _, f := send(t, c, d, s, 0, &noted{}); failureCode(f) != errcode.UploadIncomplete {
 		t.Errorf("%+v", f)
 	}
-	d, s = newUpload(remote.ProtocolRange, base+"/ranges", 1000)
+	d, s = newUpload(outgoing.ProtocolRange, base+"/ranges", 1000)
 	if _, f := send(t, c, d, s, 0, &noted{}); failureCode(f) != errcode.UploadProtocol || f.Err.Status != 501 {
 		t.Errorf("%+v", f)
 	}
@@ -88,7 +88,7 @@ func presignS3(t *testing.T, s s3Signer, key string, size int64) (*upload.Upload
 		t.Fatalf("%s: %v", resp.Status, err)
 	}
 	id := url.Values{"uploadId": {begun.UploadId}}
-	d, content := newUpload(remote.ProtocolS3, s.sign(http.MethodPut, key, nil), size)
+	d, content := newUpload(outgoing.ProtocolS3, s.sign(http.MethodPut, key, nil), size)
 	d.Headers, d.Session.PartSize = nil, s3Part
 	p := &d.Outgoing.Presigned
 	for n := range max(1, (size+s3Part-1)/s3Part) {
@@ -123,7 +123,7 @@ func TestVersityCompletedBefore(t *testing.T) {
 		t.Fatalf("%+v", f)
 	}
 	d.Session.Parts = n.parts
-	slices.SortFunc(d.Session.Parts, func(a, b remote.SessionPart) int { return a.Number - b.Number })
+	slices.SortFunc(d.Session.Parts, func(a, b outgoing.SessionPart) int { return a.Number - b.Number })
 	content.read.Store(0)
 	a, f := send(t, c, d, content, 0, &noted{})
 	if f != nil || a.Shown.StatusCode != 200 || content.read.Load() != 0 {

@@ -7,7 +7,8 @@ import (
 	"godwit/storage/backend/upload"
 	"godwit/storage/backend/uploadtest"
 	"godwit/storage/backend/webtest"
-	"godwit/transfer/remote"
+	"godwit/transfer/outgoing"
+	"godwit/transfer/place"
 )
 
 // The session URL of an upload is never shown, not even in responses that refuse the upload.
@@ -19,7 +20,7 @@ func TestSessionsAreNotShown(t *testing.T) {
 		t.Fatal(f.Err)
 	}
 	u.d.Session = session.Session
-	u.d.Session.Protocol = remote.ProtocolTus
+	u.d.Session.Protocol = outgoing.ProtocolTus
 	s.Set(func(f *uploadtest.Faults) {
 		f.Status, f.StatusTimes = http.StatusForbidden, webtest.Always
 	})
@@ -41,7 +42,7 @@ func TestDiscardsAtAnotherOrigin(t *testing.T) {
 	if f != nil {
 		t.Fatal(f.Err)
 	}
-	u.d.URL, u.d.Headers = "http://another.example/files/", []remote.Header{{Name: "Authorization", Value: "Bearer S3CRET"}}
+	u.d.URL, u.d.Headers = "http://another.example/files/", []place.Header{{Name: "Authorization", Value: "Bearer S3CRET"}}
 	if e := u.c.Discard(t.Context(), &u.d, session.URL); e != nil || len(s.Uploads()) > 0 {
 		t.Errorf("%v, %d are left", e, len(s.Uploads()))
 	}

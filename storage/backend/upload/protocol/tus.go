@@ -16,7 +16,7 @@ import (
 	"godwit/storage/backend/upload"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
-	"godwit/transfer/remote"
+	"godwit/transfer/outgoing"
 )
 
 // tus implements tus 1.0.0 (https://tus.io/protocols/resumable-upload) with the extensions
@@ -115,7 +115,7 @@ func (tus) open(ctx context.Context, c *Client, d *upload.Upload) (upload.Opened
 		e.Op = "send"
 		return upload.Opened{}, &upload.Failure{Err: e}
 	}
-	session := remote.Session{Checksum: server.checksum(d)}
+	session := outgoing.Session{Checksum: server.checksum(d)}
 	if size := server.partSize(d); size > 0 {
 		session.Concatenate, session.PartSize = true, size
 		return upload.Opened{Session: session}, nil

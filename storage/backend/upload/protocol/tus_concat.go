@@ -10,8 +10,8 @@ import (
 	"godwit/internal/network"
 	"godwit/storage/backend/upload"
 	"godwit/transfer/errcode"
+	"godwit/transfer/outgoing"
 	"godwit/transfer/place"
-	"godwit/transfer/remote"
 )
 
 const (
@@ -47,12 +47,12 @@ func (s *tusServer) partSize(d *upload.Upload) int64 {
 type joining struct {
 	c     *Client
 	d     *upload.Upload
-	parts []remote.SessionPart // in order
+	parts []outgoing.SessionPart // in order
 }
 
 // concatenate sends the parts that the session lacks, and then concatenates all parts.
 func concatenate(ctx context.Context, c *Client, d *upload.Upload, p upload.Progress) (*upload.Answer, *upload.Failure) {
-	s := upload.NewParts(d, 1, concatInFlight, func(part *remote.SessionPart) *upload.Failure { return sendPartial(ctx, c, d, part) })
+	s := upload.NewParts(d, 1, concatInFlight, func(part *outgoing.SessionPart) *upload.Failure { return sendPartial(ctx, c, d, part) })
 	have, f := s.Run(ctx, p.PartSent)
 	if f != nil {
 		// It does not matter whether the server executed the request. Sending a part twice is
@@ -66,7 +66,7 @@ func concatenate(ctx context.Context, c *Client, d *upload.Upload, p upload.Prog
 
 // sendPartial creates and fills the upload for one part. No later attempt will resume that upload,
 // so sendPartial itself resumes it after an interruption, as long as it makes progress.
-func sendPartial(ctx context.Context, c *Client, d *upload.Upload, part *remote.SessionPart) *upload.Failure {
+func sendPartial(ctx context.Context, c *Client, d *upload.Upload, part *outgoing.SessionPart) *upload.Failure {
 	var f *upload.Failure
 	part.Ref, _, f = createTus(ctx, c, d, part.Size, tusHeader("Upload-Concat", "partial"))
 	if f != nil {

@@ -10,7 +10,7 @@ import (
 	"godwit/storage/backend/upload"
 	"godwit/storage/backend/webtest"
 	"godwit/transfer/errcode"
-	"godwit/transfer/remote"
+	"godwit/transfer/outgoing"
 )
 
 // The client validates the server's description of the concatenated upload.
@@ -49,8 +49,8 @@ func TestTusPartsPutTogetherAreJudged(t *testing.T) {
 					result.Close = true
 					_ = result.Write(far)
 				})
-				d := &upload.Upload{URL: "http://h.example/in", Size: 2000, Session: remote.Session{
-					Protocol: remote.ProtocolTus, Concatenate: true, PartSize: 1000, Parts: []remote.SessionPart{
+				d := &upload.Upload{URL: "http://h.example/in", Size: 2000, Session: outgoing.Session{
+					Protocol: outgoing.ProtocolTus, Concatenate: true, PartSize: 1000, Parts: []outgoing.SessionPart{
 						{Number: 1, Size: 1000, Ref: "http://h.example/1?a=b"}, {Number: 2, Offset: 1000, Size: 1000, Ref: "http://h.example/2"},
 					},
 				}}
@@ -78,8 +78,8 @@ func TestTusPartsArePutTogetherLater(t *testing.T) {
 				w.WriteHeader(status)
 			}
 		}))
-		d := &upload.Upload{URL: o.URL("/in"), Size: 2000, Session: remote.Session{
-			Protocol: remote.ProtocolTus, Concatenate: true, PartSize: 2000, Parts: []remote.SessionPart{{Number: 1, Size: 2000, Ref: o.URL("/1")}},
+		d := &upload.Upload{URL: o.URL("/in"), Size: 2000, Session: outgoing.Session{
+			Protocol: outgoing.ProtocolTus, Concatenate: true, PartSize: 2000, Parts: []outgoing.SessionPart{{Number: 1, Size: 2000, Ref: o.URL("/1")}},
 		}}
 		if _, f := newClient(t, o).Send(t.Context(), d, 0, upload.Progress{}); failureCode(f) != want || looks != 2 {
 			t.Errorf("%d: %+v after %d looks", status, f, looks)
@@ -100,7 +100,7 @@ func TestTusWithNothingLeftToSend(t *testing.T) {
 	} {
 		o := webtest.New(t, webtest.Options{})
 		o.Handle("/u", tc.answer)
-		d := &upload.Upload{URL: o.URL("/in"), Size: 1000, Session: remote.Session{Protocol: remote.ProtocolTus, URL: o.URL("/u")}}
+		d := &upload.Upload{URL: o.URL("/in"), Size: 1000, Session: outgoing.Session{Protocol: outgoing.ProtocolTus, URL: o.URL("/u")}}
 		answer, f := newClient(t, o).Send(t.Context(), d, 1000, upload.Progress{})
 		if (f == nil) != (tc.want == "") || f != nil && f.Err.Code != tc.want || f == nil && answer.Shown.StatusCode != 200 {
 			t.Errorf("%s: %+v %+v", name, answer, f)
@@ -111,26 +111,26 @@ func TestTusWithNothingLeftToSend(t *testing.T) {
 // TestAnswersToAppends checks how the client handles invalid responses to append requests.
 func TestAnswersToAppends(t *testing.T) {
 	for name, tc := range map[string]struct {
-		protocol remote.Protocol
+		protocol outgoing.Protocol
 		answer   interim
 		want     errcode.Code
 	}{
-		"tus, no offset":       {remote.ProtocolTus, interim{status: 204}, errcode.UploadProtocol},
-		"tus, no number":       {remote.ProtocolTus, interim{status: 204, header: http.Header{"Upload-Offset": {"1e3"}}}, errcode.UploadProtocol},
-		"tus, conflict":        {remote.ProtocolTus, interim{status: 409}, errcode.UploadOffset},
-		"tus, version":         {remote.ProtocolTus, interim{status: 412}, errcode.UploadProtocol},
-		"tus, checksum":        {remote.ProtocolTus, interim{status: 460}, errcode.UploadChecksum},
-		"ietf, offset":         {remote.ProtocolIETF, interim{status: 409, header: http.Header{"Upload-Offset": {"7"}}}, errcode.UploadOffset},
-		"ietf, other conflict": {remote.ProtocolIETF, interim{status: 409}, errcode.Status},
-		"ietf, other problem": {remote.ProtocolIETF, interim{
+		"tus, no offset":       {outgoing.ProtocolTus, interim{status: 204}, errcode.UploadProtocol},
+		"tus, no number":       {outgoing.ProtocolTus, interim{status: 204, header: http.Header{"Upload-Offset": {"1e3"}}}, errcode.UploadProtocol},
+		"tus, conflict":        {outgoing.ProtocolTus, interim{status: 409}, errcode.UploadOffset},
+		"tus, version":         {outgoing.ProtocolTus, interim{status: 412}, errcode.UploadProtocol},
+		"tus, checksum":        {outgoing.ProtocolTus, interim{status: 460}, errcode.UploadChecksum},
+		"ietf, offset":         {outgoing.ProtocolIETF, interim{status: 409, header: http.Header{"Upload-Offset": {"7"}}}, errcode.UploadOffset},
+		"ietf, other conflict": {outgoing.ProtocolIETF, interim{status: 409}, errcode.Status},
+		"ietf, other problem": {outgoing.ProtocolIETF, interim{
 			status: 400, header: http.Header{"Content-Type": {"application/problem+json"}}, body: "{",
 		}, errcode.Status},
-		"ietf, more than sent": {remote.ProtocolIETF, interim{status: 204, header: http.Header{"Upload-Offset": {"501"}}}, errcode.UploadProtocol},
+		"ietf, more than sent": {outgoing.ProtocolIETF, interim{status: 204, header: http.Header{"Upload-Offset": {"501"}}}, errcode.UploadProtocol},
 	} {
 		o := webtest.New(t, webtest.Options{})
 		o.Handle("/u", tc.answer)
 		u := &sender{c: newClient(t, o), content: webtest.Content{Size: 1000}}
-		u.d = upload.Upload{URL: o.URL("/in"), Size: 1000, PartSize: 500, Session: remote.Session{Protocol: tc.protocol, URL: o.URL("/u")}, Open: u.open}
+		u.d = upload.Upload{URL: o.URL("/in"), Size: 1000, PartSize: 500, Session: outgoing.Session{Protocol: tc.protocol, URL: o.URL("/u")}, Open: u.open}
 		if _, f := u.c.Send(t.Context(), &u.d, 0, u.progress()); f == nil || f.Err.Code != tc.want || !f.Sent || f.Answer == nil {
 			t.Errorf("%s: %+v", name, f)
 		}

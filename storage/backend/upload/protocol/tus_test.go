@@ -16,12 +16,13 @@ import (
 	"godwit/storage/backend/uploadtest"
 	"godwit/storage/backend/webtest"
 	"godwit/transfer/errcode"
-	"godwit/transfer/remote"
+	"godwit/transfer/outgoing"
+	"godwit/transfer/place"
 )
 
 func newTusSender(t testing.TB, s *uploadtest.Server, size int64) *sender {
 	t.Helper()
-	return newSender(t, remote.ProtocolTus, s, size)
+	return newSender(t, outgoing.ProtocolTus, s, size)
 }
 
 func TestTusMetadata(t *testing.T) {
@@ -33,9 +34,9 @@ func TestTusMetadata(t *testing.T) {
 		"both":         {func(*upload.Upload) {}, "filename " + encode("näme.bin") + ",filetype " + encode("video/x-test")},
 		"no name":      {func(d *upload.Upload) { d.Name = "" }, "filetype " + encode("video/x-test")},
 		"nothing":      {func(d *upload.Upload) { d.Name, d.ContentType = "", "" }, ""},
-		"another type": {func(d *upload.Upload) { d.Headers = []remote.Header{{Name: "Content-Type", Value: "a/b"}} }, "filename " + encode("näme.bin") + ",filetype " + encode("a/b")},
+		"another type": {func(d *upload.Upload) { d.Headers = []place.Header{{Name: "Content-Type", Value: "a/b"}} }, "filename " + encode("näme.bin") + ",filetype " + encode("a/b")},
 		"the user's": {func(d *upload.Upload) {
-			d.Headers = []remote.Header{{Name: "Upload-Metadata", Value: "mine " + encode("x")}}
+			d.Headers = []place.Header{{Name: "Upload-Metadata", Value: "mine " + encode("x")}}
 		}, "mine " + encode("x")},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -147,7 +148,7 @@ func TestTusFindJudges(t *testing.T) {
 			}
 			w.WriteHeader(tc.status)
 		}))
-		d := &upload.Upload{URL: o.URL("/"), Size: 1000, Session: remote.Session{Protocol: remote.ProtocolTus, URL: o.URL("/u")}}
+		d := &upload.Upload{URL: o.URL("/"), Size: 1000, Session: outgoing.Session{Protocol: outgoing.ProtocolTus, URL: o.URL("/u")}}
 		found, f := newClient(t, o).FindSession(t.Context(), d)
 		switch {
 		case f == nil:
@@ -265,7 +266,7 @@ func TestTusPartsWhenTheLastReplyIsLost(t *testing.T) {
 		if f != nil {
 			t.Fatal(f.Err)
 		}
-		session.Protocol = remote.ProtocolTus
+		session.Protocol = outgoing.ProtocolTus
 		u.d.Session = session.Session
 		created := 0
 		u.mustSendParts(t)
@@ -295,7 +296,7 @@ func TestTusPartsWhenTheLastReplyIsLost(t *testing.T) {
 func (u *sender) mustSendParts(t *testing.T) {
 	t.Helper()
 	d := u.d
-	s := upload.NewParts(&d, 1, concatInFlight, func(part *remote.SessionPart) *upload.Failure { return sendPartial(t.Context(), u.c, &d, part) })
+	s := upload.NewParts(&d, 1, concatInFlight, func(part *outgoing.SessionPart) *upload.Failure { return sendPartial(t.Context(), u.c, &d, part) })
 	if _, f := s.Run(t.Context(), u.progress().PartSent); f != nil {
 		t.Fatal(f.Err)
 	}
@@ -304,7 +305,7 @@ func (u *sender) mustSendParts(t *testing.T) {
 func TestTusPartsAreForgotten(t *testing.T) {
 	s := uploadtest.NewTus(t, uploadtest.Options{})
 	u := newJoiner(t, s, 4<<20)
-	u.d.Session = remote.Session{Protocol: remote.ProtocolTus, Concatenate: true, PartSize: 1 << 20}
+	u.d.Session = outgoing.Session{Protocol: outgoing.ProtocolTus, Concatenate: true, PartSize: 1 << 20}
 	u.mustSendParts(t)
 	s.Forget(http.StatusGone, "u3")
 	u.mustRun(t, s, 2)
@@ -368,7 +369,7 @@ func TestTusPartsAreRefused(t *testing.T) {
 func TestTusDiscardsParts(t *testing.T) {
 	s := uploadtest.NewTus(t, uploadtest.Options{})
 	u := newJoiner(t, s, 4<<20)
-	u.d.Session = remote.Session{Protocol: remote.ProtocolTus, Concatenate: true, PartSize: 1 << 20}
+	u.d.Session = outgoing.Session{Protocol: outgoing.ProtocolTus, Concatenate: true, PartSize: 1 << 20}
 	u.mustSendParts(t)
 	for _, p := range u.d.Session.Parts {
 		if e := u.c.Discard(t.Context(), &u.d, p.Ref); e != nil {

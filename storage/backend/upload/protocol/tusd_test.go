@@ -25,7 +25,7 @@ import (
 	"godwit/internal/network"
 	"godwit/storage/backend/upload"
 	"godwit/storage/backend/webtest"
-	"godwit/transfer/remote"
+	"godwit/transfer/outgoing"
 )
 
 // startTusd runs tusd, the reference server of tus, and returns the URL at which uploads are
@@ -85,7 +85,7 @@ func sendToTusd(t *testing.T, url string, size, cut int64, change func(*upload.U
 		URL: url, Method: http.MethodPut, Size: size, PartSize: 1 << 20, ContentType: "video/x-test", Name: "näme.bin", Open: u.open,
 	}
 	choice, f := c.Probe(t.Context(), &u.d)
-	if f != nil || choice.Protocol != remote.ProtocolTus {
+	if f != nil || choice.Protocol != outgoing.ProtocolTus {
 		t.Fatalf("%+v %+v", choice, f)
 	}
 	u.d.Session.Protocol = choice.Protocol

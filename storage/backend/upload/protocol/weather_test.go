@@ -10,7 +10,7 @@ import (
 	"godwit/storage/backend/upload"
 	"godwit/storage/backend/uploadtest"
 	"godwit/transfer/errcode"
-	"godwit/transfer/remote"
+	"godwit/transfer/outgoing"
 )
 
 // weather lists functions that each inject one fault.
@@ -77,7 +77,7 @@ func (u *sender) inWeather(t *testing.T, s *uploadtest.Server, random *rand.Rand
 		case f == nil:
 			return answer
 		case f.Lost:
-			u.d.Session = remote.Session{Protocol: u.d.Session.Protocol}
+			u.d.Session = outgoing.Session{Protocol: u.d.Session.Protocol}
 		case f.Err.Code.Class() != errcode.Transient:
 			t.Fatalf("%v after %d tries", f.Err, try)
 		}

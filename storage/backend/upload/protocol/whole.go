@@ -7,7 +7,7 @@ import (
 	"godwit/internal/network"
 	"godwit/storage/backend/upload"
 	"godwit/transfer/errcode"
-	"godwit/transfer/remote"
+	"godwit/transfer/outgoing"
 )
 
 // whole sends the whole content in one request, with PUT, POST or another method. Its progress
@@ -53,5 +53,5 @@ func (whole) send(ctx context.Context, c *Client, d *upload.Upload, _ int64, _ u
 
 // repeatable reports whether the request may be sent twice.
 func repeatable(d *upload.Upload) bool {
-	return remote.Idempotent(d.Method) || d.Outgoing.IdempotencyKey != "" || d.Outgoing.RepeatUnsafe
+	return outgoing.Idempotent(d.Method) || d.Outgoing.IdempotencyKey != "" || d.Outgoing.RepeatUnsafe
 }

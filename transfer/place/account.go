@@ -1,4 +1,4 @@
-package remote
+package place
 
 import (
 	"fmt"
@@ -6,7 +6,6 @@ import (
 
 	"godwit/transfer/chars"
 	"godwit/transfer/errcode"
-	"godwit/transfer/place"
 )
 
 // Account selects the server and the credentials for one end of a transfer. It holds no secret. The
@@ -65,7 +64,7 @@ func (a Account) Identity() string {
 // account's own URL (from). If the new URL is on a different server, Follow returns the zero
 // Account.
 func (a Account) Follow(from, to string) Account {
-	if place.OriginOf(from) == place.OriginOf(to) || place.SchemeOf(from).HasBuckets() && place.SchemeOf(to).HasBuckets() {
+	if OriginOf(from) == OriginOf(to) || SchemeOf(from).HasBuckets() && SchemeOf(to).HasBuckets() {
 		return a
 	}
 	return Account{}
@@ -75,27 +74,27 @@ func (a Account) Follow(from, to string) Account {
 // errors.
 func (a Account) Normalize(url, field string) (Account, *errcode.Error) {
 	if a.Remote != "" {
-		if e := CheckName(a.Remote); e != nil {
+		if e := CheckRemoteName(a.Remote); e != nil {
 			e.Field = field + ".remote"
 			return a, e
 		}
 	}
 	var e *errcode.Error
-	a.S3, e = a.S3.normalize(url, field+".s3")
+	a.S3, e = a.S3.Normalize(url, field+".s3")
 	return a, e
 }
 
 // maxSetting is the length limit of a region or a profile name in bytes.
 const maxSetting = 64
 
-func (s S3) normalize(url, field string) (S3, *errcode.Error) {
+func (s S3) Normalize(url, field string) (S3, *errcode.Error) {
 	if s.Addressing == "auto" {
 		s.Addressing = ""
 	}
 	switch {
 	case s == S3{}:
 		return s, nil
-	case !place.SchemeOf(url).HasBuckets():
+	case !SchemeOf(url).HasBuckets():
 		return s, errcode.Invalid(errcode.Field, field, "S3 settings apply to s3:// URLs only")
 	case len(s.Region) > maxSetting || !chars.Only(s.Region, "-_"):
 		return s, errcode.Invalid(errcode.Field, field+".region", "a region has at most %d letters, digits, hyphens and underscores", maxSetting)
@@ -108,8 +107,8 @@ func (s S3) normalize(url, field string) (S3, *errcode.Error) {
 	case s.Endpoint == "":
 		return s, nil
 	}
-	endpoint, e := place.NormalizeURL(s.Endpoint, field+".endpoint")
-	if e == nil && (strings.ContainsAny(endpoint, "?%") || hasDotSegment(endpoint)) {
+	endpoint, e := NormalizeURL(s.Endpoint, field+".endpoint")
+	if e == nil && (strings.ContainsAny(endpoint, "?%") || HasDotSegment(endpoint)) {
 		e = errcode.Invalid(errcode.URLInvalid, field+".endpoint", "an endpoint has only a scheme, a host, a port and a plain path")
 	}
 	s.Endpoint = strings.TrimRight(endpoint, "/")
@@ -126,4 +125,32 @@ func NoProfiles(field string) *errcode.Error {
 // namespace.
 func NoIdentity(field string) *errcode.Error {
 	return errcode.Invalid(errcode.Field, field, "the S3 credentials of the service belong to the namespace default; use a remote with an access key, or unsigned requests")
+}
+
+// maxRemoteName is the length limit of the name of a remote in bytes.
+const maxRemoteName = 64
+
+// CheckRemoteName returns an error unless name can be the name of a remote.
+func CheckRemoteName(name string) *errcode.Error {
+	if name == "" || len(name) > maxRemoteName || !chars.Only(name, "_-") || !chars.Only(name[:1], "") {
+		return errcode.Invalid(errcode.RemoteInvalid, "name", "the name of a remote is 1 to %d letters, digits, hyphens and underscores, the first a letter or a digit", maxRemoteName)
+	}
+	return nil
+}
+
+// HasDotSegment reports whether a path has the segment "..", or could have on a server that decodes
+// escapes, treats backslashes as slashes or ignores path parameters.
+func HasDotSegment(path string) bool {
+	for {
+		for segment := range strings.FieldsFuncSeq(path, func(r rune) bool { return r == '/' || r == '\\' }) {
+			if segment == ".." || strings.HasPrefix(segment, "..;") {
+				return true
+			}
+		}
+		decoded := DecodeEscapes(path)
+		if decoded == path {
+			return false
+		}
+		path = decoded
+	}
 }

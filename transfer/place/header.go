@@ -1,4 +1,4 @@
-package remote
+package place
 
 import (
 	"encoding/base64"
@@ -16,8 +16,8 @@ import (
 // Header is one request or response header.
 type Header struct{ Name, Value string }
 
-// Login returns name and password of an Authorization header of type Basic.
-func Login(headers []Header) (name, password string, ok bool) {
+// BasicLogin returns name and password of an Authorization header of type Basic.
+func BasicLogin(headers []Header) (name, password string, ok bool) {
 	for _, h := range headers {
 		kind, value, _ := strings.Cut(h.Value, " ")
 		if !strings.EqualFold(h.Name, "Authorization") || !strings.EqualFold(kind, "Basic") {
@@ -76,7 +76,7 @@ func CheckHeaderName(name string) *errcode.Error {
 	case strings.EqualFold(name, "Range"):
 		return errcode.Invalid(errcode.HeaderResrvd, "headers", "Range cannot be set: godwit downloads whole files and asks for ranges itself; for a part of a file there is curl --range")
 	case reservedHeader(strings.ToLower(name)):
-		return errcode.Invalid(errcode.HeaderResrvd, "headers", "%s is set by godwit and cannot be overridden", ShownName(name))
+		return errcode.Invalid(errcode.HeaderResrvd, "headers", "%s is set by godwit and cannot be overridden", ShownHeaderName(name))
 	case len(name) > maxHeaderName || !httpguts.ValidHeaderFieldName(name):
 		return errcode.Invalid(errcode.HeaderName, "headers", "a header's name is not a token of at most %d bytes", maxHeaderName)
 	}
@@ -95,8 +95,8 @@ func checkHeaderValue(name, value string) *errcode.Error {
 	return nil
 }
 
-// ShownName returns the name of a header for errors.
-func ShownName(name string) string { return chars.Printable(chars.Cut(name, 63)) }
+// ShownHeaderName returns the name of a header for errors.
+func ShownHeaderName(name string) string { return chars.Printable(chars.Cut(name, 63)) }
 
 // IsCredential reports whether a header may have credentials, judging by its name. A false positive
 // only means that the header is not sent to other servers.

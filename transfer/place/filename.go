@@ -10,9 +10,9 @@ import (
 
 const fallbackName = "download"
 
-// RemoteName returns a file name for a URL: the last segment of its path, or "download". The
+// FileName returns a file name for a URL: the last segment of its path, or "download". The
 // result is that of [SafeName].
-func RemoteName(rawURL string) string {
+func FileName(rawURL string) string {
 	scheme := SchemeOf(rawURL)
 	if path, ok := FilePath(rawURL); ok {
 		return SafeName(path)
@@ -59,7 +59,7 @@ func SafeName(name string) string {
 }
 
 // SafePath sanitizes a path that comes from a document, so that the path stays below its folder. A
-// path that is empty or ends in a slash gets the [RemoteName] of rawURL.
+// path that is empty or ends in a slash gets the [FileName] of rawURL.
 func SafePath(name, rawURL string) string {
 	var path []string
 	for part := range strings.SplitSeq(name, "/") {
@@ -68,7 +68,7 @@ func SafePath(name, rawURL string) string {
 		}
 	}
 	if len(path) == 0 || strings.HasSuffix(name, "/") {
-		path = append(path, RemoteName(rawURL))
+		path = append(path, FileName(rawURL))
 	}
 	return strings.Join(path, "/")
 }
@@ -103,7 +103,7 @@ var (
 // Nameless reports whether a URL does not name its file. Such a URL ends in a slash, in the name of
 // a server-side program, or in a generic word like "download".
 func Nameless(rawURL string) bool {
-	name := strings.ToLower(RemoteName(rawURL))
+	name := strings.ToLower(FileName(rawURL))
 	stem, extension, found := strings.Cut(name, ".")
 	if found {
 		return slices.Contains(programs, extension)

@@ -1,4 +1,4 @@
-package remote
+package content
 
 import (
 	"mime"
@@ -17,12 +17,12 @@ import (
 type Response struct {
 	ActualURL  string
 	StatusCode int
-	Headers    []Header
+	Headers    []place.Header
 }
 
 // Page reports whether a response is a web page.
 func (r *Response) Page() bool {
-	return slices.ContainsFunc(r.Headers, func(h Header) bool { return h.Name == "Content-Type" && IsPage(h.Value) })
+	return slices.ContainsFunc(r.Headers, func(h place.Header) bool { return h.Name == "Content-Type" && IsPage(h.Value) })
 }
 
 // ContentType returns the Content-Type of a response, "" if it has none.
@@ -61,7 +61,7 @@ func AnswerName(r Response, asked string) string {
 	if r.ActualURL == "" || r.ActualURL == place.RedactURL(asked) || place.Nameless(r.ActualURL) {
 		return ""
 	}
-	return place.RemoteName(r.ActualURL)
+	return place.FileName(r.ActualURL)
 }
 
 // dispositionName parses filename* (RFC 8187) and filename, and tolerates missing quotes.

@@ -1,6 +1,10 @@
-package remote
+package content
 
-import "testing"
+import (
+	"testing"
+
+	"godwit/transfer/place"
+)
 
 func TestAnswerName(t *testing.T) {
 	for disposition, want := range map[string]string{
@@ -21,7 +25,7 @@ func TestAnswerName(t *testing.T) {
 		`attachment; filename="a;b.iso"`:                                 "a;b.iso",
 		`attachment; filename="x.iso"; size=12; creation-date=yesterday`: "x.iso",
 	} {
-		r := Response{ActualURL: "http://h/download.php", Headers: []Header{{"Content-Disposition", disposition}}}
+		r := Response{ActualURL: "http://h/download.php", Headers: []place.Header{{"Content-Disposition", disposition}}}
 		if got := AnswerName(r, "http://h/download.php?id=1"); got != want {
 			t.Errorf("%q: %q, want %q", disposition, got, want)
 		}
