@@ -18,7 +18,7 @@ import (
 func (s *System) batches() *syncactor.Batches {
 	cfg := &s.cfg
 	return &syncactor.Batches{
-		Admission: s.slots, Links: cfg.Links, Transfers: largeFiles{s}, Meter: cfg.Meter, Logger: cfg.Logger, Random: cfg.Random,
+		Admission: s.slots, Links: cfg.Links, Memory: cfg.memory, Transfers: largeFiles{s}, Meter: cfg.Meter, Logger: cfg.Logger, Random: cfg.Random,
 		Restriction: func(t *request.Spec) string {
 			if cfg.Shortage != nil {
 				if why := cfg.Shortage(t); why != "" {

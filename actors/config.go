@@ -67,6 +67,8 @@ type Config struct {
 	Callers places.Callers
 	// guard is set by Start.
 	guard places.Guard
+	// memory shares Buffers among the jobs that copy small files.
+	memory *admission.Memory
 	// Resolver calls the external resolver of a paused transfer, which may supply a new URL. It may
 	// be nil.
 	Resolver job.Resolver
@@ -176,6 +178,7 @@ func (c Config) withDefaults() (Config, error) {
 	if c.Buffers == nil {
 		c.Buffers = backend.NewBufferPool(64 << 20)
 	}
+	c.memory = admission.NewMemory(c.Buffers)
 	if c.Access == nil {
 		c.Access = allowAll{}
 	}
@@ -224,7 +227,7 @@ func (c *Config) setTimes() {
 
 // stores returns the stores of transfers.
 func (c *Config) stores() places.Stores {
-	stores := places.Stores{Backends: c.Backends, Callers: c.Callers, Spool: c.SpoolURL, Guard: c.guard, Buffers: c.Buffers}
+	stores := places.Stores{Backends: c.Backends, Callers: c.Callers, Spool: c.SpoolURL, Guard: c.guard}
 	if c.Scopes != nil {
 		stores.Scoped = c.Scopes.Backends
 	}

@@ -86,7 +86,7 @@ func (s *System) shardConfig(self ownership.Owner, registry *actor.PID) *shard.C
 	return &shard.Config{
 		Config: job.Config{
 			Self: self, Started: time.Now(), Alone: alone, OnDemand: cfg.OnDemand, Checkpoint: cfg.checkpoint(),
-			Records: s.records, Stores: cfg.stores(), Resolver: cfg.Resolver,
+			Records: s.records, Stores: cfg.stores(), Memory: cfg.memory, Resolver: cfg.Resolver,
 			Meter: cfg.Meter, Logger: cfg.Logger, Tracer: cfg.Tracer, Random: cfg.Random, NewScope: newScope, Admission: s.slots, Links: cfg.Links, Shortage: cfg.Shortage, Cordoned: s.cordoned, Readers: s.sharer.readers,
 			HasOtherOwner: func(ctx context.Context, rec *record.Transfer) bool { return isTheirs(ctx, claims, rec) },
 			AwaitLease:    func(ctx context.Context) error { return s.lease.Guard.Check(ctx, "transfer", "") },

@@ -13,6 +13,7 @@ import (
 	"godwit/actors"
 	"godwit/actors/record"
 	"godwit/storage"
+	"godwit/storage/backend"
 	"godwit/storage/storagetest"
 	"godwit/transfer/errcode"
 	"godwit/transfer/syncs"
@@ -414,5 +415,31 @@ func TestSyncExplainsThatItCannotReachABatch(t *testing.T) {
 		}
 		c.refused.set(nil)
 		f.awaitRun(sys, syncs.StatusSucceeded)
+	})
+}
+
+func TestSlowSyncDoesNotBlockOtherSyncs(t *testing.T) {
+	inBubble(t, 1, func(b *bubble) {
+		quick, slow := newBatchFixture(b, 0), newBatchFixture(b, 1024)
+		buffers := backend.NewBufferPool(4 << 20)
+		b.config = func(c *actors.Config) {
+			c.Backends = slow.backends
+			c.Buffers = buffers
+		}
+		slow.settings.Name = "slow"
+		slow.write(slow.from, "f", 6, 1<<20)
+		quick.write(quick.from, "f", 3, 300<<10)
+		quick.write(quick.from, "too large for the budget", 1, 2<<20)
+		sys := b.node()
+		slow.mustSync(slow.startSync(sys))
+		settle(5 * time.Second)
+		if buffers.InUse() == 0 {
+			b.Fatal("the slow sync holds none of the node's memory")
+		}
+		quick.runSync(sys, syncs.StatusSucceeded)
+		quick.wantEqualFolders()
+		if copied, _ := os.ReadDir(slow.to); len(copied) > 0 {
+			b.Errorf("the other sync has waited for %v", copied)
+		}
 	})
 }

@@ -59,7 +59,7 @@ func (p *BufferPool) Get(ctx context.Context, n int) ([]byte, error) {
 	if n == 0 {
 		return nil, nil
 	}
-	size := min(sizeClass(n), int(p.budget))
+	size := min(BufferSize(n), int(p.budget))
 	if err := p.sem.Acquire(ctx, int64(size)); err != nil {
 		return nil, &storage.Error{Op: "get buffer", Name: fmt.Sprint(n), Kind: storage.ErrUnavailable, Err: err}
 	}
@@ -117,9 +117,9 @@ func (p *BufferPool) pop(class int) []byte {
 	return buf
 }
 
-// sizeClass rounds n up so that similar sizes share buffers. The classes are powers of two up to 64
-// KiB, multiples of 64 KiB up to 1 MiB, and multiples of 1 MiB above that.
-func sizeClass(n int) int {
+// BufferSize returns the capacity of a buffer for n bytes. Similar sizes share buffers: the capacities
+// are powers of two up to 64 KiB, multiples of 64 KiB up to 1 MiB, and multiples of 1 MiB above that.
+func BufferSize(n int) int {
 	const small, large = 64 << 10, 1 << 20
 	switch {
 	case n <= small:

@@ -31,16 +31,25 @@ func (t *task) copy(ctx context.Context) error {
 	if err != nil {
 		return t.sourceFailed(ctx, err)
 	}
-	if r.version.Size < 0 || r.version.Size > syncs.LargeFile {
+	small := 0 <= r.version.Size && r.version.Size <= syncs.LargeFile
+	var data []byte
+	if small {
+		data, err = t.hooks.Memory.Get(ctx, max(int(r.version.Size), 1)) // nil is no content
+	}
+	if !small || errors.Is(err, storage.ErrInvalid) {
 		r.close()
 		t.Source = new(recorded(t.Source, r.version))
 		return t.prepareLarge(ctx)
 	}
-	data, err := r.readAll(ctx)
-	if r.close(); err != nil {
+	if err == nil {
+		defer t.hooks.Memory.Put(data)
+		data = data[:r.version.Size]
+		err = r.readAll(data)
+	}
+	r.close()
+	if err != nil {
 		return t.sourceFailed(ctx, err)
 	}
-	defer buffers.Put(data)
 	if t.destination.files != nil {
 		t.disconnect()
 	}

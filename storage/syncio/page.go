@@ -8,6 +8,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"godwit/internal/panics"
+	"godwit/storage/backend"
+	"godwit/storage/filecopy"
 	"godwit/transfer/errcode"
 	"godwit/transfer/syncs"
 )
@@ -18,6 +20,9 @@ type Hooks struct {
 	// Concurrency is how many entries use connections at a time; 0 means [Mirror.Concurrency]. The
 	// same number of additional entries may wait for the disk.
 	Concurrency int
+	// Memory holds the content of small files. A file that it refuses is left to the caller, like a
+	// large one. By default the call has memory of its own.
+	Memory filecopy.Memory
 	// Resumed reports that an earlier call with these entries may have been interrupted.
 	Resumed bool
 	// Connection is called before an entry uses connections, and may block.
@@ -92,6 +97,9 @@ func (m *Mirror) Preview(ctx context.Context, entries []syncs.Entry, hooks Hooks
 func (m *Mirror) newPage(entries []syncs.Entry, hooks Hooks) *page {
 	if hooks.Concurrency <= 0 {
 		hooks.Concurrency = m.Concurrency()
+	}
+	if hooks.Memory == nil {
+		hooks.Memory = backend.NewBufferPool(syncs.LargeFile)
 	}
 	p := &page{Mirror: m, hooks: hooks, slots: make(chan struct{}, hooks.Concurrency), paths: make([]string, len(entries))}
 	for i := range entries {

@@ -18,9 +18,6 @@ import (
 // chunkSize is the maximum size of one read, so that a rate limit is smooth.
 const chunkSize = 128 << 10
 
-// buffers bounds the content that all syncs of the process hold in memory.
-var buffers = backend.NewBufferPool(3 * syncs.LargeFile)
-
 // reader reads one version of a file. Read returns io.EOF only if the content has its size and its
 // declared checksums.
 type reader struct {
@@ -149,20 +146,19 @@ func errChanged() error {
 
 func (r *reader) close() { _ = r.body.Close() } // the file was only read
 
-// readAll reads content of a known size into a buffer, which the caller returns to buffers.
-func (r *reader) readAll(ctx context.Context) ([]byte, error) {
-	buffer, err := buffers.Get(ctx, int(r.version.Size)+1)
-	if err != nil {
-		return nil, err
-	}
-	for err == nil {
+// readAll reads content of a known size into a buffer of that size.
+func (r *reader) readAll(buffer []byte) error {
+	var err error
+	for err == nil && r.size < int64(len(buffer)) {
 		_, err = r.Read(buffer[r.size:])
 	}
-	if err != io.EOF { //nolint:errorlint // see Read
-		buffers.Put(buffer)
-		return nil, err
+	for err == nil {
+		_, err = r.Read(make([]byte, 1))
 	}
-	return buffer[:r.size], nil
+	if err != io.EOF { //nolint:errorlint // see Read
+		return err
+	}
+	return nil
 }
 
 // drain reads the rest of the content.

@@ -3,13 +3,13 @@ package fetch
 import (
 	"sync"
 
-	"godwit/storage/backend"
+	"godwit/storage/filecopy"
 )
 
 // Memory holds small content between Fetch and Complete, when there is no upload. The content is a
 // buffer from Pool; the caller that takes the buffer must return it.
 type Memory struct {
-	Pool *backend.BufferPool
+	Pool filecopy.Memory
 
 	mu      sync.Mutex // guards what follows
 	content []byte

@@ -35,6 +35,8 @@ type Config struct {
 	Checkpoint time.Duration
 	Records    *record.Store
 	Stores     places.Stores
+	// Memory holds small files.
+	Memory *admission.Memory
 	// Resolver may be nil.
 	Resolver Resolver
 	Meter    Meter

@@ -20,7 +20,7 @@ import (
 // receive fetches small content into memory.
 func (t *job) receive(ctx actor.Context) {
 	t.memory.Drop()
-	t.memory = &fetch.Memory{Pool: t.cfg.Stores.Buffers}
+	t.memory = &fetch.Memory{Pool: t.cfg.Memory.Share(t.ID)}
 	run, memory, size, digests := t.run, t.memory, t.state.Gen.Plan.Size, t.state.Digests()
 	host := places.Host(t.state.SourceURL())
 	t.runWork(ctx, func(c context.Context) transfer.Event {

@@ -27,8 +27,6 @@ type Stores struct {
 	unscoped *backend.Resolver
 	// Guard may be nil.
 	Guard Guard
-	// Buffers is the memory for content in flight.
-	Buffers *backend.BufferPool
 }
 
 // Guard keeps a node from changing files while other nodes may have taken over its work.

@@ -269,8 +269,9 @@ func (l *batchLogic) startSmall(ctx actor.Context) {
 	entries, indexes := l.pendingSmall()
 	hooks := syncio.Hooks{
 		Resumed: l.resumed, Guard: l.guard, Connection: s.connect, Transferred: l.pacer(s),
-		Done:  func(i int, e syncs.Entry) { report(&entryDone{indexes[i], e}) },
-		Large: func(i int, e syncs.Entry) { report(&largeFound{indexes[i], e}) },
+		Memory: l.cfg.Batches.Memory.Share(l.spec.Name),
+		Done:   func(i int, e syncs.Entry) { report(&entryDone{indexes[i], e}) },
+		Large:  func(i int, e syncs.Entry) { report(&largeFound{indexes[i], e}) },
 		Waiting: func(path string, err *errcode.Error) {
 			report(&filesRetrying{fmt.Sprintf("retrying %q: %v", path, err)})
 		},

@@ -26,6 +26,7 @@ type Batches struct {
 	// Admission is the actor that grants slots.
 	Admission *actor.PID
 	Links     *admission.Links
+	Memory    *admission.Memory
 	// Restriction returns why files of a sync with this template must not be copied now, "" if they may.
 	Restriction func(template *request.Spec) string
 	Transfers   Transfers
