@@ -159,7 +159,7 @@ var owners = map[string][]string{
 	"github.com/minio/minio-go/v7":        {"storage/backend/s3"},
 	"github.com/asynkron/protoactor-go":   {"actors"},
 	"github.com/hashicorp/memberlist":     {"cluster"},
-	"github.com/prometheus/client_golang": {"node/metrics"},
+	"github.com/prometheus/client_golang": {"node/telemetry"},
 	"github.com/spf13":                    {"cmd"},
 	"github.com/vbauerster/mpb":           {"cmd"},
 	"connectrpc.com/connect":              {"node", "client", "protos", "cmd"},
@@ -167,9 +167,9 @@ var owners = map[string][]string{
 	"github.com/dunglas/httpsfv":          {"storage/backend/upload"},
 	"github.com/chromedp":                 {}, // of tests alone
 	"github.com/pkg/sftp":                 {"storage/backend/sftp"},
-	"go.opentelemetry.io/otel":            {"actors", "node/otlp"},
-	"github.com/coreos/go-oidc":           {"node/issuers"},
-	"github.com/go-jose":                  {"node/issuers"},
+	"go.opentelemetry.io/otel":            {"actors", "node/telemetry"},
+	"github.com/coreos/go-oidc":           {"node/auth"},
+	"github.com/go-jose":                  {"node/auth"},
 	"github.com/aws":                      {"storage/backend/s3"},
 }
 

@@ -2,8 +2,8 @@ package node
 
 import (
 	"godwit/internal/network"
-	"godwit/node/access"
-	"godwit/node/callers"
+	"godwit/node/attach"
+	"godwit/node/auth"
 	"godwit/storage/backend"
 	"godwit/storage/backend/file"
 	"godwit/storage/backend/ftp"
@@ -16,11 +16,11 @@ import (
 )
 
 // SSH holds a user's ssh setup, or the SFTP settings of a service.
-type SSH = callers.SSH
+type SSH = attach.SSH
 
 // newResolver returns a resolver with all backends, using the settings of the node, of a namespace
 // or of one command. files is nil if the node may not use any files.
-func (n *Node) newResolver(rules access.Rules, routes *network.Routes, ssh SSH, hub hf.Config, objects *s3backend.Objects, files *file.Objects) *backend.Resolver {
+func (n *Node) newResolver(rules auth.Rules, routes *network.Routes, ssh SSH, hub hf.Config, objects *s3backend.Objects, files *file.Objects) *backend.Resolver {
 	config := routes.Config()
 	r := &backend.Resolver{Rules: urlRules(rules), Hidden: rules.Hidden, Remotes: n.remotes.In(rules.Namespace()), Personal: n.role.foreground}
 	if files != nil {
@@ -43,7 +43,7 @@ func (n *Node) newResolver(rules access.Rules, routes *network.Routes, ssh SSH, 
 func (n *Node) serviceSSH() SSH { return SSH{KnownHosts: []string{n.cfg.KnownHosts}} }
 
 // urlRules returns a function that applies rules to a URL that a request names outside of a transfer.
-func urlRules(rules access.Rules) func(url string) *errcode.Error {
+func urlRules(rules auth.Rules) func(url string) *errcode.Error {
 	return func(url string) *errcode.Error {
 		e := rules.CheckURL(url)
 		if e != nil {

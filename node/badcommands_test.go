@@ -12,8 +12,8 @@ import (
 	"syscall"
 	"testing"
 
-	"godwit/node/command"
 	"godwit/node/config"
+	"godwit/node/subprocess"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
 )
@@ -58,7 +58,7 @@ func TestCommandsThatAreNotConfigured(t *testing.T) {
 	for _, name := range []string{"none", "/bin/sh", "../sh", "./show", "show --flag", "show;id", "Show", "$(show)"} {
 		b.want(errcode.Command, createCompletion, fmt.Sprintf(`{"completionGroup":{"exec":%q}}`, name))
 	}
-	_, err := New(config.Config{DataDir: t.TempDir(), Commands: map[string]command.Config{"show": {Argv: []string{"bin/show"}}}})
+	_, err := New(config.Config{DataDir: t.TempDir(), Commands: map[string]subprocess.Config{"show": {Argv: []string{"bin/show"}}}})
 	wantConfigError(t, err, "commands.show.argv")
 }
 
@@ -149,7 +149,7 @@ commands:
 
 func TestCommandsOfANamespace(t *testing.T) {
 	p := newParityAlone(t, func(c *config.Config) {
-		c.Commands = map[string]command.Config{"show": {Argv: []string{program(t, `echo "$GODWIT_TASK_NAMESPACE ${GODWIT_TASK_ID%%-*}"`)}}}
+		c.Commands = map[string]subprocess.Config{"show": {Argv: []string{program(t, `echo "$GODWIT_TASK_NAMESPACE ${GODWIT_TASK_ID%%-*}"`)}}}
 	})
 	ml := p.team("ml")
 	allow := func(commands ...string) {

@@ -9,7 +9,7 @@ import (
 	"slices"
 
 	"godwit/internal/network"
-	"godwit/node/callers"
+	"godwit/node/attach"
 	"godwit/node/gate"
 	"godwit/protos/godwit/v1/godwitv1connect"
 	"godwit/storage/backend"
@@ -22,38 +22,38 @@ import (
 )
 
 // Cookies are the cookies of a command.
-type Cookies = callers.Cookies
+type Cookies = attach.Cookies
 
 // ownSettings returns the settings and the secrets of the command in this process.
-func (cfg *EmbedConfig) ownSettings() (callers.Settings, callers.Secrets) {
-	s := callers.Settings{
-		SSH:   SSH{User: cfg.SSH.User, Agent: callers.Absolute(cfg.SSH.Agent)},
-		Netrc: callers.Absolute(cfg.Netrc), Trust: callers.OwnTrust(), Umask: file.Umask(), Hub: hf.FromEnvironment(), Cookies: cfg.Cookies,
+func (cfg *EmbedConfig) ownSettings() (attach.Settings, attach.Secrets) {
+	s := attach.Settings{
+		SSH:   SSH{User: cfg.SSH.User, Agent: attach.Absolute(cfg.SSH.Agent)},
+		Netrc: attach.Absolute(cfg.Netrc), Trust: attach.OwnTrust(), Umask: file.Umask(), Hub: hf.FromEnvironment(), Cookies: cfg.Cookies,
 	}
 	for _, path := range cfg.SSH.KnownHosts {
-		s.SSH.KnownHosts = append(s.SSH.KnownHosts, callers.Absolute(path))
+		s.SSH.KnownHosts = append(s.SSH.KnownHosts, attach.Absolute(path))
 	}
 	for _, path := range cfg.SSH.Keys {
-		s.SSH.Keys = append(s.SSH.Keys, callers.Absolute(path))
+		s.SSH.Keys = append(s.SSH.Keys, attach.Absolute(path))
 	}
 	var err error
 	if s.AWS, err = aws.LoadSettings(); err != nil {
 		s.AWSError = err.Error()
 	}
-	return s, callers.Secrets{Credentials: aws.Find, Login: cfg.Login}
+	return s, attach.Secrets{Credentials: aws.Find, Login: cfg.Login}
 }
 
 // openCallers prepares a foreground node to work for the commands that share it. Each command
 // brings its own credentials; the node's own stores and clients have none.
 func (n *Node) openCallers() error {
 	if n.role.foreground {
-		n.callers = callers.NewRegistry(n.openCaller, n.backends)
+		n.callers = attach.NewRegistry(n.openCaller, n.backends)
 	}
 	return nil
 }
 
-// openCaller is the [callers.Opener] of a foreground node.
-func (n *Node) openCaller(settings callers.Settings, secrets callers.Secrets) (*backend.Resolver, error) {
+// openCaller is the [attach.Opener] of a foreground node.
+func (n *Node) openCaller(settings attach.Settings, secrets attach.Secrets) (*backend.Resolver, error) {
 	config := n.routes.Config()
 	config.RootCAs, config.Login = settings.Trust.Roots(), secrets.Login
 	config.Cookies = settings.Cookies.Jar()
@@ -105,7 +105,7 @@ type asCaller struct {
 // RoundTrip implements [http.RoundTripper].
 func (t asCaller) RoundTrip(r *http.Request) (*http.Response, error) {
 	r = r.Clone(r.Context())
-	r.Header.Set(callers.Header, t.id)
+	r.Header.Set(attach.Header, t.id)
 	return t.transport.RoundTrip(r)
 }
 
@@ -129,7 +129,7 @@ func (t toEarlierVersion) RoundTrip(r *http.Request) (*http.Response, error) {
 		return s.UsesOwnIdentity() && bytes.Contains(body, []byte(s.Name+"://"))
 	}) {
 		refusal := &recorder{header: http.Header{}}
-		gate.Refuse(refusal, r, errcode.State.Info().HTTP, errcode.Errorf(errcode.State, "%s", callers.OtherVersion))
+		gate.Refuse(refusal, r, errcode.State.Info().HTTP, errcode.Errorf(errcode.State, "%s", attach.OtherVersion))
 		return refusal.response(r), nil
 	}
 	r = r.Clone(r.Context())

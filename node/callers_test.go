@@ -17,7 +17,7 @@ import (
 	"connectrpc.com/connect"
 
 	"godwit/node/api"
-	"godwit/node/callers"
+	"godwit/node/attach"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/s3/aws"
 	"godwit/storage/backend/s3/s3test"
@@ -31,10 +31,10 @@ type testCommand struct {
 }
 
 // startCommand attaches a command whose S3 key and password are its name.
-func startCommand(t *testing.T, dir, name string, settings callers.Settings) testCommand {
+func startCommand(t *testing.T, dir, name string, settings attach.Settings) testCommand {
 	t.Helper()
 	settings.AWS.Identity = name
-	a, err := attachWith(t.Context(), EmbedConfig{DataDir: dir, Logger: testLogger(t)}, settings, callers.Secrets{
+	a, err := attachWith(t.Context(), EmbedConfig{DataDir: dir, Logger: testLogger(t)}, settings, attach.Secrets{
 		Credentials: func(context.Context, aws.Server) (aws.Credentials, error) {
 			return aws.Credentials{ID: name, Secret: "secret"}, nil
 		},
@@ -115,8 +115,8 @@ func newKeyedStore(t *testing.T, fault func(op, key string) s3test.Fault) *keyed
 	return s
 }
 
-func (s *keyedStore) settings() callers.Settings {
-	return callers.Settings{AWS: aws.Settings{Endpoint: s.Endpoint}}
+func (s *keyedStore) settings() attach.Settings {
+	return attach.Settings{AWS: aws.Settings{Endpoint: s.Endpoint}}
 }
 
 // wantKeys checks the keys that were used, in the order of their use.
@@ -187,13 +187,13 @@ func TestCommandsUseTheirOwnUmaskLoginAndCAs(t *testing.T) {
 	front := httptest.NewServer(http.RedirectHandler(private.URL, http.StatusFound))
 	defer front.Close()
 	dir, out := t.TempDir(), t.TempDir()
-	trust := callers.Trust{File: filepath.Join(out, "ca.pem"), Folders: []string{t.TempDir()}}
+	trust := attach.Trust{File: filepath.Join(out, "ca.pem"), Folders: []string{t.TempDir()}}
 	if err := os.WriteFile(trust.File, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: private.Certificate().Raw}), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	for name, umask := range map[string]fs.FileMode{"strict": 0o077, "generous": 0o002} {
 		path := filepath.Join(out, name, "f")
-		wantCompleted(t, startCommand(t, dir, name, callers.Settings{Trust: trust, Umask: umask}).get(name, front.URL, "file://"+path))
+		wantCompleted(t, startCommand(t, dir, name, attach.Settings{Trust: trust, Umask: umask}).get(name, front.URL, "file://"+path))
 		if got, err := os.ReadFile(path); string(got) != name {
 			t.Errorf("%s has logged in as %q, %v", name, got, err)
 		}
@@ -203,7 +203,7 @@ func TestCommandsUseTheirOwnUmaskLoginAndCAs(t *testing.T) {
 			}
 		}
 	}
-	wary := startCommand(t, dir, "wary", callers.Settings{Trust: callers.Trust{File: os.DevNull, Folders: trust.Folders}})
+	wary := startCommand(t, dir, "wary", attach.Settings{Trust: attach.Trust{File: os.DevNull, Folders: trust.Folders}})
 	if got := wary.get("wary", front.URL, "file://"+filepath.Join(out, "wary")); got.GetError() == nil {
 		t.Errorf("the CA of another command was trusted: %v", got)
 	}
@@ -234,7 +234,7 @@ func TestEarlierVersionGetsNoTransfersThatNeedSettings(t *testing.T) {
 	})}
 	go func() { _ = earlier.Serve(listener) }()
 	defer func() { _ = earlier.Close() }()
-	c := startCommand(t, dir, "new", callers.Settings{})
+	c := startCommand(t, dir, "new", attach.Settings{})
 	if err := c.create("a", "http://127.0.0.1:1/f", "file:///f"); err != nil {
 		t.Error(err)
 	}

@@ -41,7 +41,7 @@ func TestRepeatedDeathsOfCommands(t *testing.T) {
 			dir, dest := t.TempDir(), filepath.Join(t.TempDir(), "f")
 			for life := range tc.deaths {
 				host := startHost(t, dir)
-				client := attached(attach(t, dir))
+				client := attached(mustAttach(t, dir))
 				victims <- host.Process
 				// The process may end before it responds.
 				if life == 0 {

@@ -15,7 +15,7 @@ import (
 
 	"godwit/internal/panics"
 	"godwit/node/api"
-	"godwit/node/callers"
+	"godwit/node/attach"
 	"godwit/node/config"
 	"godwit/node/statestore"
 	"godwit/storage"
@@ -82,7 +82,7 @@ func Attach(ctx context.Context, cfg EmbedConfig) (*Attachment, error) {
 	return attachWith(ctx, cfg, settings, secrets)
 }
 
-func attachWith(ctx context.Context, cfg EmbedConfig, settings callers.Settings, secrets callers.Secrets) (*Attachment, error) {
+func attachWith(ctx context.Context, cfg EmbedConfig, settings attach.Settings, secrets attach.Secrets) (*Attachment, error) {
 	full, err := config.Config{
 		Name: embeddedName, DataDir: cfg.DataDir, Version: cfg.Version, Logger: cfg.Logger,
 		Slots: cfg.Slots, MemoryBudget: cfg.MemoryBudget,
@@ -119,7 +119,7 @@ func attachWith(ctx context.Context, cfg EmbedConfig, settings callers.Settings,
 }
 
 // host runs the node in this process. It takes ownership of lock.
-func host(ctx context.Context, cfg config.Config, settings callers.Settings, secrets callers.Secrets, socket string, lock io.Closer) (*Attachment, error) {
+func host(ctx context.Context, cfg config.Config, settings attach.Settings, secrets attach.Secrets, socket string, lock io.Closer) (*Attachment, error) {
 	listener, err := listenPrivate(socket)
 	if err != nil {
 		return nil, errors.Join(&config.Error{Key: "data-dir", Message: "cannot hold a socket; choose a folder on another file system, or with a shorter path", Err: err}, lock.Close())
@@ -188,7 +188,7 @@ func clearSpool(folder string) error {
 }
 
 // join uses the node of another process, if it is ready.
-func join(ctx context.Context, socket string, settings callers.Settings, secrets callers.Secrets) (*Attachment, error) {
+func join(ctx context.Context, socket string, settings attach.Settings, secrets attach.Secrets) (*Attachment, error) {
 	runCtx, stop := context.WithCancel(context.WithoutCancel(ctx))
 	defer context.AfterFunc(ctx, stop)() // until it has joined
 	plain := socketTransport(socket)
@@ -211,8 +211,8 @@ func join(ctx context.Context, socket string, settings callers.Settings, secrets
 
 // introduce opens a connection that stays open until ctx or the node ends, and sends the settings
 // of this process. The returned function serves the connection until it ends.
-func (a *Attachment) introduce(ctx context.Context, plain transport, settings callers.Settings, secrets callers.Secrets) (func(context.Context), error) {
-	stream, err := a.call(ctx, api.AttachPath, http.Header{"Connection": {"Upgrade"}, "Upgrade": {callers.Protocol}})
+func (a *Attachment) introduce(ctx context.Context, plain transport, settings attach.Settings, secrets attach.Secrets) (func(context.Context), error) {
+	stream, err := a.call(ctx, api.AttachPath, http.Header{"Connection": {"Upgrade"}, "Upgrade": {attach.Protocol}})
 	if err != nil {
 		return nil, err
 	}
@@ -222,7 +222,7 @@ func (a *Attachment) introduce(ctx context.Context, plain transport, settings ca
 		a.client.Transport = toEarlierVersion{plain}
 		return func(context.Context) { _, _ = io.Copy(io.Discard, stream) }, nil
 	}
-	id, serve, err := callers.Introduce(conn, settings, secrets)
+	id, serve, err := attach.Introduce(conn, settings, secrets)
 	a.client.Transport = asCaller{plain, id}
 	return serve, err
 }

@@ -19,7 +19,7 @@ import (
 	"godwit/storage/backend/webtest"
 )
 
-func attach(t *testing.T, dir string) *Attachment {
+func mustAttach(t *testing.T, dir string) *Attachment {
 	t.Helper()
 	a, err := Attach(t.Context(), EmbedConfig{DataDir: dir, Logger: testLogger(t)})
 	if err != nil {
@@ -43,7 +43,7 @@ func goOn(t *testing.T, dir string) *pb.Transfer {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	client := attached(attach(t, dir))
+	client := attached(mustAttach(t, dir))
 	stream, err := client.WatchTransfers(ctx, connect.NewRequest(&pb.WatchTransfersRequest{Ids: []string{"t1"}}))
 	if err != nil {
 		t.Fatal(err)
@@ -70,8 +70,8 @@ func goOn(t *testing.T, dir string) *pb.Transfer {
 
 func TestOneNodeForAllOnADataDir(t *testing.T) {
 	dir := t.TempDir()
-	first := attach(t, dir)
-	second := attach(t, dir)
+	first := mustAttach(t, dir)
+	second := mustAttach(t, dir)
 	_, err := attached(second).CreateTransfer(t.Context(), connect.NewRequest(&pb.CreateTransferRequest{
 		Transfer: &pb.Transfer{
 			Id: "t1", Source: &pb.Endpoint{Url: "http://127.0.0.1:1/f"},
@@ -101,8 +101,8 @@ func TestOneNodeForAllOnADataDir(t *testing.T) {
 func TestTheNextTakesOver(t *testing.T) {
 	origin := webtest.New(t, webtest.Options{Seed: 3, Size: 48 << 20, Behavior: webtest.Behavior{Rate: 4 << 20}})
 	dir, dest := t.TempDir(), filepath.Join(t.TempDir(), "f")
-	first := attach(t, dir)
-	second := attach(t, dir)
+	first := mustAttach(t, dir)
+	second := mustAttach(t, dir)
 	_, err := attached(second).CreateTransfer(t.Context(), connect.NewRequest(&pb.CreateTransferRequest{
 		Transfer: &pb.Transfer{Id: "t1", Source: &pb.Endpoint{Url: origin.URL("/f")}, Destination: &pb.Endpoint{Url: "file://" + dest}},
 	}))
@@ -151,8 +151,8 @@ func TestManyAttachAtOnce(t *testing.T) {
 func TestSocketOfALongPath(t *testing.T) {
 	t.Setenv("TMPDIR", "/tmp")
 	dir := filepath.Join(t.TempDir(), strings.Repeat("long", 40))
-	first := attach(t, dir)
-	second := attach(t, dir)
+	first := mustAttach(t, dir)
+	second := mustAttach(t, dir)
 	if _, err := attached(second).ListTransfers(t.Context(), connect.NewRequest(&pb.ListTransfersRequest{})); err != nil {
 		t.Fatal(err)
 	}

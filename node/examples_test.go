@@ -11,8 +11,8 @@ import (
 	"strings"
 	"testing"
 
-	"godwit/node/command"
 	"godwit/node/config"
+	"godwit/node/subprocess"
 	"godwit/storage/backend/webtest"
 )
 
@@ -65,7 +65,7 @@ func TestNightlyExample(t *testing.T) {
 		t.Fatal(err)
 	}
 	b := startBad(t, func(c *config.Config) {
-		c.Commands = map[string]command.Config{"after-sync": {Argv: []string{"/bin/sh", script}}}
+		c.Commands = map[string]subprocess.Config{"after-sync": {Argv: []string{"/bin/sh", script}}}
 	})
 	if err := os.CopyFS(filepath.Join(b.root, "source"), os.DirFS(filepath.Dir(script))); err != nil {
 		t.Fatal(err)

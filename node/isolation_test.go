@@ -20,7 +20,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoregistry"
 
 	"godwit/client"
-	"godwit/node/auth"
+	"godwit/node/gate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/webtest"
 	"godwit/transfer/namespace"
@@ -54,7 +54,7 @@ func (m team) send(verb, path, contentType string, body []byte) (int, string) {
 	m.Helper()
 	req := must(http.NewRequestWithContext(m.ctx, verb, "http://"+m.node.Addr()+path, bytes.NewReader(body)))(m.parity)
 	req.Header.Set("Content-Type", contentType)
-	req.Header.Set(auth.NamespaceHeader, m.name)
+	req.Header.Set(gate.NamespaceHeader, m.name)
 	resp := must(http.DefaultClient.Do(req))(m.parity)
 	defer func() { _ = resp.Body.Close() }()
 	return resp.StatusCode, string(must(io.ReadAll(resp.Body))(m.parity))
@@ -364,7 +364,7 @@ func (m team) wantOwnLists() {
 		}
 	}
 	req := must(http.NewRequestWithContext(m.ctx, http.MethodGet, "http://"+m.node.Addr()+"/v1/transfers?watch", nil))(m.parity)
-	req.Header.Set(auth.NamespaceHeader, m.name)
+	req.Header.Set(gate.NamespaceHeader, m.name)
 	resp := must(http.DefaultClient.Do(req))(m.parity)
 	defer func() { _ = resp.Body.Close() }()
 	for lines, line := json.NewDecoder(resp.Body), json.RawMessage(nil); !bytes.Contains(line, []byte("of-")); {

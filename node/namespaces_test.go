@@ -14,9 +14,9 @@ import (
 
 	"connectrpc.com/connect"
 
-	"godwit/node/auth"
 	"godwit/node/config"
-	"godwit/node/maintenance"
+	"godwit/node/gate"
+	"godwit/node/statestore"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/s3/s3test"
 	"godwit/storage/backend/webtest"
@@ -285,12 +285,12 @@ func TestLinksAndPageTokensStayInTheirNamespace(t *testing.T) {
 
 	ml.add(between("u", "file://"+ml.file("t"), "file://"+ml.file("u")))
 	list := connect.NewRequest(&pb.ListTransfersRequest{PageSize: 1})
-	list.Header().Set(auth.NamespaceHeader, "ml")
+	list.Header().Set(gate.NamespaceHeader, "ml")
 	list.Msg.PageToken = must(rpc(p.node).ListTransfers(p.ctx, list))(p).Msg.GetNextPageToken()
 	if got := must(rpc(p.node).ListTransfers(p.ctx, list))(p).Msg.GetTransfers(); len(got) != 1 || got[0].GetId() != "u" {
 		t.Errorf("the second page is %v", got)
 	}
-	list.Header().Set(auth.NamespaceHeader, "web")
+	list.Header().Set(gate.NamespaceHeader, "web")
 	if _, err := rpc(p.node).ListTransfers(p.ctx, list); connect.CodeOf(err) != connect.CodeInvalidArgument {
 		t.Errorf("a page token of another namespace: %v", err)
 	}
@@ -326,12 +326,12 @@ func TestExportAndImportKeepNamespaces(t *testing.T) {
 
 	var exported bytes.Buffer
 	from, dir := must(recordlog.Open(p.state))(p), t.TempDir()
-	if report := must(maintenance.Check(p.ctx, maintenance.CheckConfig{Records: from, Pages: pages.Folder(p.state)}))(p); len(report.Findings) > 0 {
+	if report := must(statestore.CheckRecords(p.ctx, statestore.CheckConfig{Records: from, Pages: pages.Folder(p.state)}))(p); len(report.Findings) > 0 {
 		t.Errorf("the check has found %+v", report.Findings)
 	}
-	must(maintenance.Export(p.ctx, from, "test", &exported))(p)
+	must(statestore.ExportRecords(p.ctx, from, "test", &exported))(p)
 	to := must(recordlog.Open(dir))(p)
-	must(maintenance.Import(p.ctx, to, bytes.NewReader(exported.Bytes()), maintenance.ImportConfig{}))(p)
+	must(statestore.ImportRecords(p.ctx, to, bytes.NewReader(exported.Bytes()), statestore.ImportConfig{}))(p)
 	if err := errors.Join(from.Close(), to.Close()); err != nil {
 		t.Fatal(err)
 	}

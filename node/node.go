@@ -22,20 +22,14 @@ import (
 	"godwit/cluster"
 	"godwit/internal/network"
 	"godwit/internal/webhook"
-	"godwit/node/access"
+	"godwit/node/attach"
 	"godwit/node/audit"
-	"godwit/node/callers"
+	"godwit/node/auth"
 	"godwit/node/config"
-	"godwit/node/gate"
-	"godwit/node/issuers"
-	"godwit/node/metrics"
-	"godwit/node/otlp"
-	"godwit/node/remotes"
 	"godwit/node/secret"
 	"godwit/node/shortage"
 	"godwit/node/statestore"
-	"godwit/node/teams"
-	"godwit/node/tlsconfig"
+	"godwit/node/telemetry"
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/backend/file"
@@ -65,11 +59,11 @@ type Node struct {
 	role      role
 	state     config.StateStore
 	sealer    *secret.Sealer
-	metrics   *metrics.Meter
-	tokens    *gate.Tokens
-	cert      *tlsconfig.Certificate
+	metrics   *telemetry.Meter
+	tokens    *auth.FileTokens
+	cert      *config.Certificate
 	engine    *engine
-	access    access.Rules
+	access    auth.Rules
 	objects   *s3.Objects
 	fileStore *file.Objects
 	buffers   *backend.BufferPool
@@ -81,15 +75,15 @@ type Node struct {
 	taskActions taskActions
 	links       *actors.Links
 	// callers are the commands that share the node; nil for a service.
-	callers   *callers.Registry
-	remotes   *remotes.Registry
+	callers   *attach.Registry
+	remotes   *remoteRegistry
 	shortages *shortage.Watcher
 	// teams is nil for the node of a command. audit is nil for a node without an audit log.
-	teams   *teams.Registry
-	issuers issuers.Set
+	teams   *auth.Registry
+	issuers auth.Issuers
 	audit   *audit.Log
 	// traces is nil when none are exported.
-	traces    *otlp.Provider
+	traces    *telemetry.Traces
 	gossipKey []byte
 	// member is the node's membership in a cluster, or nil.
 	member *member
@@ -141,7 +135,7 @@ func New(cfg config.Config) (*Node, error) {
 func newNode(cfg config.Config, r role) (*Node, error) {
 	n := &Node{
 		cfg: cfg, role: r, readiness: newReadiness(), closing: make(chan struct{}),
-		metrics: metrics.New(cfg.Version), links: actors.NewLinks(), namespaces: namespace.Fixed{},
+		metrics: telemetry.NewMeter(cfg.Version), links: actors.NewLinks(), namespaces: namespace.Fixed{},
 	}
 	limits, err := cfg.Limits()
 	if err != nil {
@@ -149,7 +143,7 @@ func newNode(cfg config.Config, r role) (*Node, error) {
 	}
 	n.links.Set(limits)
 	n.shortages = shortage.New(cfg, n.links.Recheck)
-	n.traces = otlp.Open(cfg.Name, cfg.Version, cfg.Logger)
+	n.traces = telemetry.OpenTraces(cfg.Name, cfg.Version, cfg.Logger)
 	for _, open := range []func() error{n.openSecrets, n.openTeams, n.openStores, n.openSource, n.openCallers, n.openTaskActions, n.openAudit, n.openAPI} {
 		if err := open(); err != nil {
 			n.traces.Close()
@@ -170,7 +164,7 @@ func (n *Node) openSecrets() (err error) {
 // openCredentials reads the credentials that the node presents and the credentials that it requires
 // of others.
 func (n *Node) openCredentials() (err error) {
-	if n.cert, err = tlsconfig.Load(n.cfg); err != nil {
+	if n.cert, err = config.LoadCertificate(n.cfg); err != nil {
 		return err
 	}
 	if n.cfg.GossipKeyFile != "" {
@@ -183,7 +177,7 @@ func (n *Node) openCredentials() (err error) {
 	}
 	content, err := secret.Read(n.cfg.APITokenFile, secret.OtherBits)
 	if err == nil {
-		n.tokens, err = gate.NewTokens(content)
+		n.tokens, err = auth.NewFileTokens(content)
 	}
 	if err != nil {
 		return &config.Error{Key: "api-token-file", Message: "cannot be used", Err: err}
@@ -193,7 +187,7 @@ func (n *Node) openCredentials() (err error) {
 
 // openAccess sets the access rules. Self are the addresses at which the node listens.
 func (n *Node) openAccess(self []netip.AddrPort) error {
-	n.access = access.Rules{
+	n.access = auth.Rules{
 		Policy: network.ForegroundPolicy(), Personal: n.role.foreground, Roots: n.cfg.FileRoots, Spool: n.state.Spool(),
 		HoldsRecords: n.state.HoldsObject,
 		Private: []string{
@@ -220,7 +214,7 @@ func (n *Node) openSource() error {
 	if err := n.openAccess(n.self()); err != nil {
 		return err
 	}
-	n.remotes = &remotes.Registry{
+	n.remotes = &remoteRegistry{
 		Check:     func(ns string, r *remote.Remote) *errcode.Error { return n.scopes.of(ns).rules.CheckRemote(r) },
 		Transfers: func(ctx context.Context, q actors.Query) (actors.Page, error) { return n.engine.List(ctx, q) },
 	}

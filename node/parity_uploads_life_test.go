@@ -25,7 +25,7 @@ func killed(t *testing.T, f *farSide, upload *pb.Upload) *pb.Transfer {
 		t.Fatal(err)
 	}
 	other := startHost(t, dir)
-	ours := attach(t, dir)
+	ours := mustAttach(t, dir)
 	_, err := attached(ours).CreateTransfer(t.Context(), connect.NewRequest(&pb.CreateTransferRequest{Transfer: &pb.Transfer{
 		Id: "t1", Direction: pb.Transfer_UPLOAD, Upload: upload,
 		Source: &pb.Endpoint{Url: "file://" + source}, Destination: &pb.Endpoint{Url: f.URL + "/held"},

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"godwit/node/config"
-	"godwit/node/tlsconfig"
 )
 
 // TestChangedFilesAreReadAgain replaces a mounted certificate as an orchestrator does, through a
@@ -39,7 +38,7 @@ func TestChangedFilesAreReadAgain(t *testing.T) {
 		Logger: slog.New(slog.DiscardHandler),
 	}}
 	var err error
-	if n.cert, err = tlsconfig.Load(n.cfg); err != nil {
+	if n.cert, err = config.LoadCertificate(n.cfg); err != nil {
 		t.Fatal(err)
 	}
 	synctest.Test(t, func(t *testing.T) {
@@ -72,7 +71,7 @@ func TestFailedReloadsAreRepeated(t *testing.T) {
 	cert, key := writeCertificate(t, t.TempDir())
 	n := &Node{cfg: config.Config{TLSCert: cert, TLSKey: key, Logger: slog.New(slog.DiscardHandler)}}
 	var err error
-	if n.cert, err = tlsconfig.Load(n.cfg); err != nil {
+	if n.cert, err = config.LoadCertificate(n.cfg); err != nil {
 		t.Fatal(err)
 	}
 	synctest.Test(t, func(t *testing.T) {

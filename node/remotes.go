@@ -6,10 +6,9 @@ import (
 
 	"godwit/actors/record"
 	"godwit/internal/network"
-	"godwit/node/access"
+	"godwit/node/auth"
 	"godwit/node/config"
 	"godwit/node/secret"
-	"godwit/node/teams"
 	"godwit/storage"
 	s3backend "godwit/storage/backend/s3"
 	"godwit/transfer/namespace"
@@ -42,7 +41,7 @@ func (d *doctor) remotes(cfg config.Config, state config.StateStore, records sto
 	if err != nil || n.openAccess(nil) != nil {
 		return // other findings report the key and the configuration
 	}
-	registry := teams.New(teams.Config{Logger: cfg.Logger})
+	registry := auth.NewRegistry(auth.RegistryConfig{Logger: cfg.Logger})
 	defer registry.Close()
 	_ = registry.Open(d.ctx, store) // another finding reports the record; the default namespace remains
 	for _, settings := range registry.All() {
@@ -55,7 +54,7 @@ func (d *doctor) remotes(cfg config.Config, state config.StateStore, records sto
 }
 
 // remotesOf checks the remotes of the namespace to which the rules apply.
-func (d *doctor) remotesOf(store *record.Store, rules access.Rules) {
+func (d *doctor) remotesOf(store *record.Store, rules auth.Rules) {
 	const area = "remotes"
 	for after := ""; ; {
 		names, err := store.Remotes(d.ctx, rules.Namespace(), after, record.ListPage)

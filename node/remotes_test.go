@@ -18,8 +18,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"godwit/node/config"
-	"godwit/node/maintenance"
 	"godwit/node/secret"
+	"godwit/node/statestore"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/s3/s3test"
 	"godwit/storage/backend/sftp/sftptest"
@@ -357,9 +357,9 @@ func TestRemotesSurviveExportAndANewSecretsKey(t *testing.T) {
 	p.stop()
 	var exported bytes.Buffer
 	from, dir := must(recordlog.Open(p.state))(p), t.TempDir()
-	must(maintenance.Export(p.ctx, from, "test", &exported))(p)
+	must(statestore.ExportRecords(p.ctx, from, "test", &exported))(p)
 	to := must(recordlog.Open(dir))(p)
-	must(maintenance.Import(p.ctx, to, bytes.NewReader(exported.Bytes()), maintenance.ImportConfig{}))(p)
+	must(statestore.ImportRecords(p.ctx, to, bytes.NewReader(exported.Bytes()), statestore.ImportConfig{}))(p)
 	if err := errors.Join(from.Close(), to.Close()); err != nil {
 		t.Fatal(err)
 	}

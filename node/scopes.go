@@ -12,7 +12,7 @@ import (
 	"godwit/internal/caller"
 	"godwit/internal/network"
 	"godwit/internal/webhook"
-	"godwit/node/access"
+	"godwit/node/auth"
 	"godwit/storage/backend"
 	"godwit/storage/backend/hf"
 	"godwit/transfer/namespace"
@@ -22,7 +22,7 @@ import (
 // scope is what the work of one namespace may use. It never changes; new settings make a new scope.
 type scope struct {
 	grant    grant
-	rules    access.Rules
+	rules    auth.Rules
 	backends *backend.Resolver
 	webhooks *webhook.Client
 }

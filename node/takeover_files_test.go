@@ -38,7 +38,7 @@ func TestTakeoverOfFileServers(t *testing.T) {
 		t.Run(protocol, func(t *testing.T) {
 			dir, dest := t.TempDir(), filepath.Join(t.TempDir(), "f")
 			other := startHost(t, dir)
-			ours := attach(t, dir)
+			ours := mustAttach(t, dir)
 			_, err := attached(ours).CreateTransfer(t.Context(), connect.NewRequest(&pb.CreateTransferRequest{Transfer: &pb.Transfer{
 				Id: "t1", Source: &pb.Endpoint{Url: url}, Destination: &pb.Endpoint{Url: "file://" + dest}, LimitRate: 16 << 20,
 				Headers: []*pb.Header{{Name: "Authorization", Value: "Basic " + login}}, Network: &pb.Network{HostKey: ssh.FingerprintSHA256(secure.HostKey)},

@@ -41,7 +41,7 @@ func TestTakeoverFromAKilledProcess(t *testing.T) {
 	origin := webtest.New(t, webtest.Options{Seed: 4, Size: size, Behavior: webtest.Behavior{Rate: 16 << 20}})
 	dir, dest := t.TempDir(), filepath.Join(t.TempDir(), "f")
 	other := startHost(t, dir)
-	ours := attach(t, dir)
+	ours := mustAttach(t, dir)
 	_, err := attached(ours).CreateTransfer(t.Context(), connect.NewRequest(&pb.CreateTransferRequest{
 		Transfer: &pb.Transfer{Id: "t1", Source: &pb.Endpoint{Url: origin.URL("/f")}, Destination: &pb.Endpoint{Url: "file://" + dest}},
 	}))

@@ -9,9 +9,8 @@ import (
 	"godwit/actors/record"
 	"godwit/internal/panics"
 	"godwit/node/audit"
+	"godwit/node/auth"
 	"godwit/node/config"
-	"godwit/node/issuers"
-	"godwit/node/teams"
 	"godwit/storage"
 	"godwit/transfer/errcode"
 )
@@ -28,20 +27,20 @@ func (n *Node) openTeams() (err error) {
 	if n.role.foreground {
 		return nil
 	}
-	if n.issuers, err = issuers.New(n.cfg.Issuers, n.cfg.Logger); err != nil {
+	if n.issuers, err = auth.NewIssuers(n.cfg.Issuers, n.cfg.Logger); err != nil {
 		return err
 	}
 	cfg := teamsConfig(n.cfg, n.issuers)
 	cfg.Owned = func(ctx context.Context, ns string) ([]string, error) { return n.engine.Owned(ctx, ns) }
 	cfg.Changed = n.links.Recheck
 	cfg.Announce = func(ctx context.Context) error { return n.member.announceTeams(ctx) }
-	n.teams = teams.New(cfg)
+	n.teams = auth.NewRegistry(cfg)
 	n.namespaces = n.teams
 	return nil
 }
 
-func teamsConfig(cfg config.Config, issuers issuers.Set) teams.Config {
-	return teams.Config{
+func teamsConfig(cfg config.Config, issuers auth.Issuers) auth.RegistryConfig {
+	return auth.RegistryConfig{
 		Roots: cfg.FileRoots, HasIssuer: issuers.Has, Logger: cfg.Logger,
 		HasCommand: func(name string) bool {
 			_, found := cfg.Commands[name]
@@ -93,7 +92,7 @@ func (m *member) announceTeams(ctx context.Context) error {
 // teams checks the keys of the issuers, and whether namespaces and bindings fit the configuration.
 func (d *doctor) teams(cfg config.Config, records storage.RecordStore) {
 	const area = "teams"
-	set, err := issuers.New(cfg.Issuers, cfg.Logger)
+	set, err := auth.NewIssuers(cfg.Issuers, cfg.Logger)
 	if err != nil {
 		d.note(area, "issuers", err, "")
 		return
@@ -109,7 +108,7 @@ func (d *doctor) teams(cfg config.Config, records storage.RecordStore) {
 	if err == nil && version == "" {
 		return
 	}
-	problems := teams.Problems(teamsConfig(cfg, set), m, time.Now())
+	problems := auth.TeamsProblems(teamsConfig(cfg, set), m, time.Now())
 	if cfg.APITokenFile == "" && len(m.GetTokens()) > 0 {
 		problems = append(problems, "there are tokens with roles, but without api-token-file all callers have full access")
 	}

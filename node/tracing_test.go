@@ -59,7 +59,7 @@ func TestTraceOverATakeover(t *testing.T) {
 	origin := webtest.New(t, webtest.Options{Seed: 5, Size: size, Behavior: webtest.Behavior{StallAt: size - 1, StallTimes: webtest.Always}})
 	dir, dest := t.TempDir(), filepath.Join(t.TempDir(), "f")
 	other := startHost(t, dir)
-	ours := attach(t, dir)
+	ours := mustAttach(t, dir)
 	req := connect.NewRequest(&pb.CreateTransferRequest{Transfer: &pb.Transfer{
 		Id: "t1", Source: &pb.Endpoint{Url: origin.URL("/f?token=SECRET")}, Destination: &pb.Endpoint{Url: "file://" + dest},
 		Headers: []*pb.Header{{Name: "Authorization", Value: "SECRET"}},

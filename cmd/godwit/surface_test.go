@@ -73,7 +73,7 @@ func surface(t *testing.T) []string {
 	})
 	lines = append(lines, clientSurface(t)...)
 	lines = append(lines, matchesIn(t, "route", "../../node/openapi/openapi.yaml", `(?m)^  '?(/\S+?)'?:$`)...)
-	// Take the metrics from the manual. A test of package metrics checks that the manual matches
+	// Take the metrics from the manual. A test of package telemetry checks that the manual matches
 	// the registry.
 	lines = append(lines, matchesIn(t, "metric", "../../docs/*.md", "(?m)^\\| `(godwit_\\w+)")...)
 	slices.Sort(lines)

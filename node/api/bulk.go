@@ -7,7 +7,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"godwit/internal/caller"
-	"godwit/node/bulk"
 	"godwit/node/translate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer"
@@ -16,7 +15,7 @@ import (
 )
 
 // bulkActions maps each action to its event and the statuses to which the event applies.
-var bulkActions = map[pb.BulkTransfersRequest_Action]bulk.Job{
+var bulkActions = map[pb.BulkTransfersRequest_Action]bulkJob{
 	pb.BulkTransfersRequest_START:       {Event: transfer.Start{}, Statuses: []string{"IDLE"}},
 	pb.BulkTransfersRequest_PAUSE:       {Event: transfer.Pause{}, Statuses: []string{"QUEUED", "RUNNING"}},
 	pb.BulkTransfersRequest_RESUME:      {Event: transfer.Resume{}, Statuses: []string{"PAUSED"}},
@@ -33,7 +32,7 @@ func (s *service) BulkTransfers(ctx context.Context, req *connect.Request[pb.Bul
 	}
 	ctx, cancel := s.untilClosing(ctx)
 	defer cancel()
-	done, err := bulk.Run(ctx, s.engine, job)
+	done, err := runBulk(ctx, s.engine, job)
 	if err != nil {
 		return nil, stopped(ctx, err)
 	}
@@ -45,7 +44,7 @@ func (s *service) BulkTransfers(ctx context.Context, req *connect.Request[pb.Bul
 }
 
 // job translates a request, or refuses it.
-func (s *service) job(ctx context.Context, req *pb.BulkTransfersRequest) (job bulk.Job, err error) {
+func (s *service) job(ctx context.Context, req *pb.BulkTransfersRequest) (job bulkJob, err error) {
 	job, known := bulkActions[req.GetAction()]
 	switch {
 	case !known:

@@ -11,7 +11,7 @@ import (
 	"connectrpc.com/connect"
 
 	"godwit/actors"
-	"godwit/node/gate"
+	"godwit/node/auth"
 	pb "godwit/protos/godwit/v1"
 	"godwit/protos/godwit/v1/godwitv1connect"
 	"godwit/transfer/errcode"
@@ -157,7 +157,7 @@ func TestNodesFailLikeTransfers(t *testing.T) {
 }
 
 func TestNodesNeedTheToken(t *testing.T) {
-	tokens, err := gate.NewTokens([]byte("a token of the test\n"))
+	tokens, err := auth.NewFileTokens([]byte("a token of the test\n"))
 	if err != nil {
 		t.Fatal(err)
 	}

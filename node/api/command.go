@@ -8,7 +8,7 @@ import (
 	"connectrpc.com/connect"
 
 	"godwit/internal/caller"
-	"godwit/node/teams"
+	"godwit/node/auth"
 	"godwit/node/translate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer"
@@ -61,7 +61,7 @@ func cancelFor(ctx context.Context, reason string) (transfer.Event, error) {
 		e.Field = "reason"
 		return nil, e
 	}
-	return transfer.Cancel{By: cmp.Or(caller.Name(ctx), teams.Anonymous), Reason: reason}, nil
+	return transfer.Cancel{By: cmp.Or(caller.Name(ctx), auth.Anonymous), Reason: reason}, nil
 }
 
 func (s *service) UpdateTransfer(ctx context.Context, req *connect.Request[pb.UpdateTransferRequest]) (*connect.Response[pb.Transfer], error) {

@@ -10,7 +10,6 @@ import (
 	"godwit/actors"
 	"godwit/internal/caller"
 	"godwit/node/gate"
-	"godwit/node/reader"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
@@ -40,7 +39,7 @@ func (s *service) serveContent(w http.ResponseWriter, r *http.Request) {
 	open := func(offset int64) (io.ReadCloser, error) {
 		return s.engine.Read(ctx, id, actors.ReadOptions{Offset: offset, Tag: content.Tag, PausedTimeout: timeout})
 	}
-	reader.Serve(w, r, content, open, func(err error) { s.refuseContent(ctx, w, r, id, err) })
+	serveRanges(w, r, content, open, func(err error) { s.refuseContent(ctx, w, r, id, err) })
 }
 
 // describe checks a request and returns a description of the content.

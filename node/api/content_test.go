@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"godwit/actors"
-	"godwit/node/gate"
+	"godwit/node/auth"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 )
@@ -152,7 +152,7 @@ func TestContentBreaksOff(t *testing.T) {
 
 // TestLinks reads content without a token, through a signed link.
 func TestLinks(t *testing.T) {
-	tokens, err := gate.NewTokens([]byte("a token of sixteen or more\n"))
+	tokens, err := auth.NewFileTokens([]byte("a token of sixteen or more\n"))
 	if err != nil {
 		t.Fatal(err)
 	}

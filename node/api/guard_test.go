@@ -7,7 +7,7 @@ import (
 
 	"connectrpc.com/connect"
 
-	"godwit/node/gate"
+	"godwit/node/auth"
 	"godwit/node/ui"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
@@ -69,7 +69,7 @@ const testToken = "0123456789abcdef-token"
 
 func withTokens(t *testing.T) func(*Config) {
 	return func(c *Config) {
-		tokens, err := gate.NewTokens([]byte("\ufeff# rotation\r\nthe-old-token-0123456\r\n" + testToken + "\r\n"))
+		tokens, err := auth.NewFileTokens([]byte("\ufeff# rotation\r\nthe-old-token-0123456\r\n" + testToken + "\r\n"))
 		if err != nil {
 			t.Fatal(err)
 		}

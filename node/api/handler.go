@@ -11,11 +11,8 @@ import (
 	"godwit/node/audit"
 	"godwit/node/auth"
 	"godwit/node/gate"
-	"godwit/node/issuers"
 	"godwit/node/openapi"
 	"godwit/node/rest"
-	"godwit/node/strictjson"
-	"godwit/node/teams"
 	"godwit/node/translate"
 	"godwit/node/ui"
 	"godwit/protos/godwit/v1/godwitv1connect"
@@ -42,10 +39,10 @@ type Config struct {
 	// channel "log" always exists.
 	Commands, Channels func(name string) bool
 	// Tokens are required of clients; nil disables authentication.
-	Tokens *gate.Tokens
+	Tokens *auth.FileTokens
 	// Teams has namespaces and further tokens; nil for a node that has none. Issuers verify OIDC tokens.
-	Teams   *teams.Registry
-	Issuers issuers.Set
+	Teams   *auth.Registry
+	Issuers auth.Issuers
 	// Audit may be nil.
 	Audit *audit.Log
 	// Certificates means that clients must also present a certificate. The server has already
@@ -90,7 +87,7 @@ func New(cfg Config) http.Handler {
 		names: translate.Names{Commands: cfg.Commands, Channels: cfg.Channels}, traces: cfg.Traces,
 		closing: cfg.Closing, log: cfg.Logger,
 	}
-	guard := auth.Guard{Tokens: cfg.Tokens, Teams: cfg.Teams, Issuers: cfg.Issuers}
+	guard := gate.Guard{Tokens: cfg.Tokens, Teams: cfg.Teams, Issuers: cfg.Issuers}
 	guarded := gate.RequireCertificate(cfg.Certificates, guard.Authenticate(routes(cfg, svc, guard)))
 	content := http.HandlerFunc(svc.serveContent)
 
@@ -98,7 +95,7 @@ func New(cfg Config) http.Handler {
 	open.HandleFunc("GET /livez", serveLive)
 	open.Handle("GET /readyz", readiness(cfg.Ready))
 	open.Handle("GET "+ContentPath, gate.RequireCertificate(cfg.Certificates, gate.WhenStarted(cfg.Started,
-		svc.signed(auth.Linked(content), guard.Authenticate(guard.Authorize(auth.Content, content))))))
+		svc.signed(gate.Linked(content), guard.Authenticate(guard.Authorize(gate.Content, content))))))
 	open.Handle("/", guarded)
 	if cfg.Page != nil {
 		open.Handle("GET "+ui.Path, cfg.Page)
@@ -108,12 +105,12 @@ func New(cfg Config) http.Handler {
 }
 
 // routes returns the handler for authenticated requests. Every route passes the guard.
-func routes(cfg Config, svc *service, guard auth.Guard) http.Handler {
+func routes(cfg Config, svc *service, guard gate.Guard) http.Handler {
 	options := connect.WithHandlerOptions(
-		connect.WithCodec(strictjson.Codec("json")),
-		connect.WithCodec(strictjson.Codec("json; charset=utf-8")),
+		connect.WithCodec(translate.JSONCodec("json")),
+		connect.WithCodec(translate.JSONCodec("json; charset=utf-8")),
 		connect.WithReadMaxBytes(gate.MaxRequest),
-		connect.WithInterceptors(interceptor{svc, cfg.Called}, auth.Interceptor{}),
+		connect.WithInterceptors(interceptor{svc, cfg.Called}, gate.Interceptor{}),
 		connect.WithRecover(svc.recovered),
 	)
 	closed := http.NewServeMux()
@@ -124,7 +121,7 @@ func routes(cfg Config, svc *service, guard auth.Guard) http.Handler {
 		serve("/"+name+"/", func() http.Handler {
 			_, rpc := make()
 			return gate.CheckRequest(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-				guard.Authorize(auth.RouteOf(r.URL.Path), rpc).ServeHTTP(w, r)
+				guard.Authorize(gate.RouteOf(r.URL.Path), rpc).ServeHTTP(w, r)
 			}))
 		})
 	}
@@ -154,12 +151,12 @@ func routes(cfg Config, svc *service, guard auth.Guard) http.Handler {
 	}
 	serve(rest.Prefix, func() http.Handler { return svc.plain(closed, guard) })
 	closed.HandleFunc("/", serveNothing)
-	closed.Handle("GET /openapi.yaml", guard.Authorize(auth.Description, http.HandlerFunc(serveDescription)))
+	closed.Handle("GET /openapi.yaml", guard.Authorize(gate.Description, http.HandlerFunc(serveDescription)))
 	if cfg.Metrics != nil {
-		closed.Handle("GET /metrics", guard.Authorize(auth.Metrics, cfg.Metrics))
+		closed.Handle("GET /metrics", guard.Authorize(gate.Metrics, cfg.Metrics))
 	}
 	if cfg.Attach {
-		closed.Handle("GET "+AttachPath, guard.Authorize(auth.Attach, attachment(cfg.Closing)))
+		closed.Handle("GET "+AttachPath, guard.Authorize(gate.Attach, attachment(cfg.Closing)))
 	}
 	return closed
 }

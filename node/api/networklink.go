@@ -9,7 +9,7 @@ import (
 	"connectrpc.com/connect"
 
 	"godwit/internal/caller"
-	"godwit/node/teams"
+	"godwit/node/auth"
 	"godwit/node/translate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
@@ -41,7 +41,7 @@ func (s *service) OpenLink(ctx context.Context, req *connect.Request[pb.OpenLink
 	if name := caller.Name(ctx); name != "" && by != "" {
 		by = name + " (" + by + ")"
 	}
-	by = cmp.Or(by, caller.Name(ctx), teams.Anonymous)
+	by = cmp.Or(by, caller.Name(ctx), auth.Anonymous)
 	opened, err := s.cluster.OpenLink(ctx, req.Msg.GetName(), d, by)
 	if err != nil {
 		return nil, err

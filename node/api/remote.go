@@ -17,7 +17,7 @@ import (
 )
 
 // Remotes stores remotes. Its methods work in the namespace of their context, and take plain
-// (unqualified) names. *remotes.Registry implements it.
+// (unqualified) names. *node.RemoteRegistry implements it.
 type Remotes interface {
 	backend.Remotes
 	Create(ctx context.Context, r remote.Remote) (remote.Remote, error)

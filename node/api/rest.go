@@ -5,7 +5,6 @@ import (
 	"net/http"
 
 	"godwit/node/audit"
-	"godwit/node/auth"
 	"godwit/node/gate"
 	"godwit/node/rest"
 	pb "godwit/protos/godwit/v1"
@@ -14,11 +13,11 @@ import (
 
 // plain returns the handler of the GET routes, which forwards to calls, the handler of all API
 // calls.
-func (s *service) plain(calls http.Handler, guard auth.Guard) http.Handler {
+func (s *service) plain(calls http.Handler, guard gate.Guard) http.Handler {
 	gets := rest.New(rest.Config{
 		Calls: calls, Transfers: s, Failure: s.failure,
 		Authorize: func(procedure string, next http.Handler) http.Handler {
-			return guard.Authorize(auth.RouteOf(procedure), next)
+			return guard.Authorize(gate.RouteOf(procedure), next)
 		},
 		Entries: func(ctx context.Context, req *pb.ListEntriesRequest, send func(*pb.Entry) error) error {
 			audit.From(ctx).Describe(req)

@@ -12,6 +12,7 @@ import (
 
 	"connectrpc.com/connect"
 
+	"godwit/node/auth"
 	"godwit/node/gate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
@@ -128,7 +129,7 @@ func TestBadSpool(t *testing.T) {
 }
 
 func TestSpoolSourceNeedsAToken(t *testing.T) {
-	tokens, err := gate.NewTokens([]byte(testToken))
+	tokens, err := auth.NewFileTokens([]byte(testToken))
 	if err != nil {
 		t.Fatal(err)
 	}

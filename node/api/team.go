@@ -8,7 +8,7 @@ import (
 
 	"godwit/actors/record"
 	"godwit/node/auth"
-	"godwit/node/teams"
+	"godwit/node/gate"
 	"godwit/node/translate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/protos/godwit/v1/godwitv1connect"
@@ -18,7 +18,7 @@ import (
 
 // teamService implements TeamService.
 type teamService struct {
-	teams *teams.Registry
+	teams *auth.Registry
 	// authenticates is false for a node without authentication.
 	authenticates bool
 }
@@ -37,13 +37,13 @@ func (t teamService) GetCaller(ctx context.Context, _ *connect.Request[pb.GetCal
 	if err != nil {
 		return nil, err
 	}
-	s := auth.SessionOf(ctx)
+	s := gate.SessionOf(ctx)
 	return connect.NewResponse(&pb.Caller{
 		Name: s.Name, Role: string(s.Role), Namespace: s.Namespace, Namespaces: selectable(s, snapshot), Methods: s.Methods(), ExpireTime: record.Timestamp(s.Expires),
 	}), nil
 }
 
-func selectable(s auth.Session, snapshot *teams.Snapshot) []string {
+func selectable(s gate.Session, snapshot *auth.Snapshot) []string {
 	return slices.DeleteFunc(snapshot.Names(), func(name string) bool { return !s.MaySelect(name) })
 }
 
@@ -56,8 +56,8 @@ func (t teamService) GetNamespace(ctx context.Context, req *connect.Request[pb.G
 	if e := namespace.CheckName(name); e != nil {
 		return nil, e
 	}
-	if !auth.SessionOf(ctx).MaySelect(name) {
-		return nil, teams.NotFound(name)
+	if !gate.SessionOf(ctx).MaySelect(name) {
+		return nil, auth.NamespaceNotFound(name)
 	}
 	snapshot, err := t.teams.Latest(ctx)
 	if err != nil {
@@ -72,7 +72,7 @@ func (t teamService) ListNamespaces(ctx context.Context, _ *connect.Request[pb.L
 		return nil, err
 	}
 	out := &pb.ListNamespacesResponse{}
-	for _, name := range selectable(auth.SessionOf(ctx), snapshot) {
+	for _, name := range selectable(gate.SessionOf(ctx), snapshot) {
 		n, err := snapshot.Namespace(name)
 		if err != nil {
 			return nil, err
@@ -91,25 +91,25 @@ func (t teamService) DeleteNamespace(ctx context.Context, req *connect.Request[p
 }
 
 // changeScope returns the scope of the tokens and bindings that a call may remove.
-func changeScope(ctx context.Context) teams.Scope {
-	s := auth.SessionOf(ctx)
-	return teams.Scope{Namespace: s.Namespace, Cluster: s.Role == teams.Root}
+func changeScope(ctx context.Context) auth.Scope {
+	s := gate.SessionOf(ctx)
+	return auth.Scope{Namespace: s.Namespace, Cluster: s.Role == auth.Root}
 }
 
 // listScope is like changeScope, but covers everything for root unless the call names a namespace.
-func listScope(ctx context.Context) teams.Scope {
-	if s := auth.SessionOf(ctx); s.Role == teams.Root && !s.Explicit {
-		return teams.Scope{Cluster: true}
+func listScope(ctx context.Context) auth.Scope {
+	if s := gate.SessionOf(ctx); s.Role == auth.Root && !s.Explicit {
+		return auth.Scope{Cluster: true}
 	}
 	return changeScope(ctx)
 }
 
 func (t teamService) CreateToken(ctx context.Context, req *connect.Request[pb.CreateTokenRequest]) (*connect.Response[pb.Token], error) {
-	s := auth.SessionOf(ctx)
-	switch role := teams.Role(req.Msg.GetRole()); {
+	s := gate.SessionOf(ctx)
+	switch role := auth.Role(req.Msg.GetRole()); {
 	case !t.authenticates:
 		return nil, errcode.Errorf(errcode.TokenInvalid, "this server does not authenticate callers, so a token would have no effect; start the server with --api-token-file")
-	case role.OfCluster() && s.Role != teams.Root:
+	case role.OfCluster() && s.Role != auth.Root:
 		return nil, errcode.Errorf(errcode.Denied, "%s has the role %s, and may give only the roles viewer, writer and admin", s.Name, s.Role)
 	}
 	return respond(t.teams.CreateToken(ctx, s.Namespace, s.Name, req.Msg))
@@ -131,7 +131,7 @@ func (t teamService) CreateBinding(ctx context.Context, req *connect.Request[pb.
 	if req.Msg.GetBinding() == nil {
 		return nil, translate.Missing("binding")
 	}
-	return respond(t.teams.CreateBinding(ctx, auth.SessionOf(ctx).Namespace, req.Msg.GetBinding()))
+	return respond(t.teams.CreateBinding(ctx, gate.SessionOf(ctx).Namespace, req.Msg.GetBinding()))
 }
 
 func (t teamService) ListBindings(ctx context.Context, _ *connect.Request[pb.ListBindingsRequest]) (*connect.Response[pb.ListBindingsResponse], error) {

@@ -1,189 +1,302 @@
 package auth
 
 import (
-	"maps"
+	"errors"
+	"net/netip"
+	"net/url"
+	"os"
+	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 
-	"godwit/node/audit"
-	"godwit/node/teams"
-	pb "godwit/protos/godwit/v1"
+	"godwit/internal/network"
+	"godwit/node/config"
+	"godwit/transfer/errcode"
+	"godwit/transfer/place"
+	"godwit/transfer/request"
+	"godwit/transfer/task"
 )
 
-// rights is a set of rights.
-type rights uint
+// Rules refuse servers at forbidden literal addresses, files outside the roots, and the node's own
+// state. Host names are checked when they are dialed. Symbolic links that leave a root are checked
+// when files are opened. The engine applies the rules; see actors.Access.
+type Rules struct {
+	Policy network.Policy
+	// Personal means that the node works for the user who runs it. Files may be anywhere, not only
+	// below the roots, and the AWS profiles may be used.
+	Personal bool
+	Roots    []string
+	// Spool is the URL, ending in a slash, where the node stores spooled sources, or "" if there is
+	// no spool.
+	Spool string
+	// HoldsRecords reports whether the object "bucket/key" belongs to the state store. It is nil if
+	// the state store has no objects.
+	HoldsRecords func(name string) bool
+	// Private are the node's own folders and files, such as its state and its keys. They are refused
+	// even below a root. Paths that do not exist are ignored.
+	Private []string
+	// Foreign are the roots of other namespaces. They are refused even below a root.
+	Foreign []string
 
-const (
-	// identify is a right that every role has. It needs no namespace.
-	identify rights = 1 << iota
-	// view is the right to see the status of records, but not content.
-	view
-	// control is the right to pause, resume and cancel.
-	control
-	// write is the right to create, change and remove.
-	write
-	// read is for content, and for listing and inspecting servers and folders.
-	read
-	// manage is for the tokens and remotes of a namespace.
-	manage
-	// monitor is for metrics and the status of nodes.
-	monitor
-	// operate is the right to change nodes and links.
-	operate
-	// configure is for namespaces and bindings.
-	configure
-)
-
-// roles lists the rights of the roles, from the lowest to the highest.
-var roles = []struct {
-	role   teams.Role
-	rights rights
-}{
-	{teams.Monitor, identify | monitor},
-	{teams.Viewer, identify | view},
-	{teams.Operator, identify | view | control | monitor | operate},
-	{teams.Writer, identify | view | control | write | read},
-	{teams.Admin, identify | view | control | write | read | manage},
-	{teams.Root, ^rights(0)},
+	// restricted is the namespace if the rules come from [Rules.Restrict]. commands are the
+	// commands that the namespace may run.
+	restricted string
+	commands   []string
+	// namesOnly means that paths are checked without accessing the file system.
+	namesOnly bool
 }
 
-// The routes that are not API methods.
-const (
-	Content     = "Content"
-	Metrics     = "Metrics"
-	Description = "Description"
-	Attach      = "Attach"
-)
-
-// rule says who may use a route, and whether its use is logged.
-type rule struct {
-	// needs are the rights that allow the route. Any one of them is enough.
-	needs rights
-	audit audit.Kind
+// Check checks a normalized specification.
+func (r Rules) Check(spec *request.Spec) *errcode.Error {
+	if e := r.checkAccounts(spec); e != nil {
+		return e
+	}
+	if e := r.checkIdentity(spec); e != nil {
+		return e
+	}
+	if spec.Resolver.URL != "" {
+		if e := r.checkFar("resolver.url", spec.Resolver.URL); e != nil {
+			return e
+		}
+	}
+	if spec.Direction == request.Upload {
+		return r.checkUpload(spec)
+	}
+	if e := r.checkOrigin(spec); e != nil {
+		return e
+	}
+	if e := r.checkFar("mirrors.url", spec.Mirrors...); e != nil {
+		return e
+	}
+	if e := r.checkNear(spec.BodySource, "bodySource"); e != nil {
+		return e
+	}
+	if e := r.checkNear(spec.ContinueFrom, "continueFrom"); e != nil {
+		return e
+	}
+	return r.checkNear(spec.Destination, "destination.url")
 }
 
-// rules has every route. Methods are named SERVICE/METHOD. A route that is not listed is denied to
-// every caller.
-var rules = map[string]rule{
-	Content:     {read, audit.Read},
-	Metrics:     {monitor, ""},
-	Description: {identify, ""},
-	Attach:      {configure, ""},
-
-	"TransferService/CreateTransfer":      {write, audit.Change},
-	"TransferService/CreateTransfers":     {write, audit.Change},
-	"TransferService/GetTransfer":         {view, ""},
-	"TransferService/ListTransfers":       {view, ""},
-	"TransferService/GetSummary":          {view, ""},
-	"TransferService/WatchTransfers":      {view, ""},
-	"TransferService/ExplainTransfer":     {view, ""},
-	"TransferService/UpdateTransfer":      {write, audit.Change},
-	"TransferService/StartTransfer":       {write, audit.Change},
-	"TransferService/PauseTransfer":       {control, audit.Change},
-	"TransferService/ResumeTransfer":      {control, audit.Change},
-	"TransferService/CancelTransfer":      {control, audit.Change},
-	"TransferService/RetryTransfer":       {write, audit.Change},
-	"TransferService/AcknowledgeTransfer": {write, audit.Change},
-	"TransferService/DeleteTransfer":      {write, audit.Change},
-	"TransferService/BulkTransfers":       {control, audit.Change}, // see bulkRoutes
-	"TransferService/SpoolSource":         {write, audit.Change},
-	"TransferService/FindResult":          {write, audit.Read},
-	"TransferService/ReadTransfer":        {read, audit.Read},
-	"TransferService/LinkContent":         {read, audit.Read},
-	"TransferService/InspectSource":       {read, audit.Read},
-	"PlaceService/ListEntries":            {read, audit.Read},
-
-	"SyncService/CreateSync":      {write, audit.Change},
-	"SyncService/GetSync":         {view, ""},
-	"SyncService/ListSyncs":       {view, ""},
-	"SyncService/ExplainSync":     {view, ""},
-	"SyncService/WatchSync":       {view, ""},
-	"SyncService/ListSyncEntries": {view, ""},
-	"SyncService/RunSync":         {write, audit.Change},
-	"SyncService/PauseSync":       {control, audit.Change},
-	"SyncService/ResumeSync":      {control, audit.Change},
-	"SyncService/CancelSync":      {control, audit.Change},
-	"SyncService/ApproveSync":     {write, audit.Change},
-	"SyncService/DeleteSync":      {write, audit.Change},
-	"SyncService/VerifySync":      {read, audit.Read},
-
-	"GroupService/CreateGroup":  {write, audit.Change},
-	"GroupService/GetGroup":     {view, ""},
-	"GroupService/ListGroups":   {view, ""},
-	"GroupService/UpdateGroup":  {write, audit.Change},
-	"GroupService/DeleteGroup":  {write, audit.Change},
-	"GroupService/PauseGroup":   {control, audit.Change},
-	"GroupService/ResumeGroup":  {control, audit.Change},
-	"GroupService/MoveTransfer": {write, audit.Change},
-
-	"CompletionService/CreateCompletionGroup": {write, audit.Change},
-	"CompletionService/GetCompletionGroup":    {view, ""},
-	"CompletionService/ListCompletionGroups":  {view, ""},
-	"CompletionService/AddTransfers":          {write, audit.Change},
-	"CompletionService/EnableCompletionGroup": {write, audit.Change},
-	"CompletionService/RetryCompletionGroup":  {write, audit.Change},
-	"CompletionService/DeleteCompletionGroup": {write, audit.Change},
-
-	"TaskService/GetTask":       {view, ""},
-	"TaskService/ListTasks":     {view, ""},
-	"TaskService/RedeliverTask": {write, audit.Change},
-	"TaskService/UpdateTask":    {write, audit.Change},
-	"TaskService/CancelTask":    {control, audit.Change},
-	"TaskService/DeleteTask":    {write, audit.Change},
-
-	"WarmService/CreateWarmSet": {write, audit.Change},
-	"WarmService/GetWarmSet":    {view, ""},
-	"WarmService/ListWarmSets":  {view, ""},
-	"WarmService/RunWarmSet":    {write, audit.Change},
-	"WarmService/DeleteWarmSet": {write, audit.Change},
-
-	"RemoteService/CreateRemote": {manage, audit.Change},
-	"RemoteService/GetRemote":    {view, ""},
-	"RemoteService/ListRemotes":  {view, ""},
-	"RemoteService/UpdateRemote": {manage, audit.Change},
-	"RemoteService/DeleteRemote": {manage, audit.Change},
-
-	"ClusterService/ListNodes":    {monitor, ""},
-	"ClusterService/GetNode":      {monitor, ""},
-	"ClusterService/ListLinks":    {view | monitor, ""},
-	"ClusterService/DrainNode":    {operate, audit.Change},
-	"ClusterService/CordonNode":   {operate, audit.Change},
-	"ClusterService/UncordonNode": {operate, audit.Change},
-	"ClusterService/OpenLink":     {operate, audit.Change},
-
-	"TeamService/GetCaller":       {identify, ""},
-	"TeamService/GetNamespace":    {identify, ""},
-	"TeamService/ListNamespaces":  {identify, ""},
-	"TeamService/CreateNamespace": {configure, audit.Change},
-	"TeamService/UpdateNamespace": {configure, audit.Change},
-	"TeamService/DeleteNamespace": {configure, audit.Change},
-	"TeamService/CreateToken":     {manage, audit.Change},
-	"TeamService/ListTokens":      {manage, ""},
-	"TeamService/RevokeToken":     {manage, audit.Change},
-	// A binding also affects callers of other teams that match it, so admins cannot change bindings.
-	"TeamService/CreateBinding": {configure, audit.Change},
-	"TeamService/ListBindings":  {manage, ""},
-	"TeamService/DeleteBinding": {configure, audit.Change},
+// checkUpload checks everything that an upload connects to or reads.
+func (r Rules) checkUpload(spec *request.Spec) *errcode.Error {
+	if e := r.checkFar("destination.url", spec.Destination); e != nil {
+		return e
+	}
+	p := &spec.Outgoing.Presigned
+	for _, url := range append([]string{p.CompleteURL, p.AbortURL, p.ObjectURL}, p.PartURLs...) {
+		if e := r.checkFar("upload.presigned", url); e != nil {
+			return e
+		}
+	}
+	for _, part := range spec.Outgoing.Form.Parts {
+		if e := r.checkNear(part.Source, "upload.form"); e != nil {
+			return e
+		}
+	}
+	if spec.BetweenServers() {
+		return r.checkOrigin(spec)
+	}
+	return r.checkRead(spec)
 }
 
-// bulkRoutes are the routes whose rules decide on the actions of BulkTransfers.
-var bulkRoutes = map[pb.BulkTransfersRequest_Action]string{
-	pb.BulkTransfersRequest_ACTION_UNSPECIFIED: "TransferService/BulkTransfers", // the handler refuses it
-	pb.BulkTransfersRequest_START:              "TransferService/StartTransfer",
-	pb.BulkTransfersRequest_PAUSE:              "TransferService/PauseTransfer",
-	pb.BulkTransfersRequest_RESUME:             "TransferService/ResumeTransfer",
-	pb.BulkTransfersRequest_CANCEL:             "TransferService/CancelTransfer",
-	pb.BulkTransfersRequest_RETRY:              "TransferService/RetryTransfer",
-	pb.BulkTransfersRequest_ACKNOWLEDGE:        "TransferService/AcknowledgeTransfer",
-	pb.BulkTransfersRequest_DELETE:             "TransferService/DeleteTransfer",
+// checkOrigin checks the source of a download, or of a copy between two servers.
+func (r Rules) checkOrigin(spec *request.Spec) *errcode.Error {
+	if place.SchemeOf(spec.Source).IsStore() {
+		return r.checkRead(spec)
+	}
+	return r.checkFar("source.url", spec.Source)
 }
 
-// RouteOf returns the route of a procedure such as /godwit.v1.TransferService/GetTransfer.
-func RouteOf(procedure string) string { return strings.TrimPrefix(procedure, "/godwit.v1.") }
+// CheckURL checks a normalized URL that replaces the URL of an existing transfer.
+func (r Rules) CheckURL(url string) *errcode.Error {
+	var e *errcode.Error
+	if place.SchemeOf(url).IsStore() {
+		e = r.checkNear(url, "url")
+	} else {
+		e = r.checkFar("url", url)
+	}
+	if e != nil {
+		e.Op = "change transfer"
+	}
+	return e
+}
 
-// methods returns the methods that a set of rights allows, in order.
-func (r rights) methods() []string {
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(rules)), func(route string) bool {
-		return !strings.Contains(route, "/") || rules[route].needs&r == 0
+// checkRead checks a source that this node reads itself.
+func (r Rules) checkRead(spec *request.Spec) *errcode.Error {
+	switch {
+	case !spec.Outgoing.Spooled:
+		return r.checkNear(spec.Source, "source.url")
+	case !r.spooled(spec.Source) || r.isRecord(spec.Source):
+		// Accept only sources that really are in the spool, because a spooled source is deleted
+		// with its transfer.
+		return &errcode.Error{
+			Code: errcode.PathDenied, Op: "create transfer", Field: "source.url",
+			Message: "only what was spooled here is a spooled source",
+		}
+	}
+	return nil
+}
+
+// spooled reports whether a place is in the node's spool.
+func (r Rules) spooled(place string) bool {
+	return r.Spool != "" && config.InSpool(place, r.Spool)
+}
+
+// isRecord reports whether a place is an object of the state store.
+func (r Rules) isRecord(at string) bool {
+	name, isObject := place.ObjectName(at)
+	return isObject && r.HoldsRecords != nil && r.HoldsRecords(name)
+}
+
+// checkFar checks the URLs whose hosts are IP addresses.
+func (r Rules) checkFar(field string, urls ...string) *errcode.Error {
+	for _, url := range urls {
+		if e := r.checkSource(url); e != nil {
+			e.Field = field
+			return e
+		}
+	}
+	return nil
+}
+
+// checkNear checks a file or object that a user names. It must not be part of the node's state or
+// spool, and a file must be below a root.
+func (r Rules) checkNear(at, field string) *errcode.Error {
+	denied := &errcode.Error{Code: errcode.PathDenied, Op: "create transfer", Field: field}
+	path, isFile := place.FilePath(at)
+	shown := path
+	if !isFile {
+		denied.Code, shown = errcode.KeyReserved, at
+	}
+	resolved := path
+	if isFile && !r.namesOnly {
+		resolved = existingPart(path)
+	}
+	switch {
+	case r.spooled(at):
+		denied.Message = shown + " is reserved for the node's temporary upload data; choose another place"
+	case r.isRecord(at):
+		denied.Message = shown + " is reserved for the node's state; choose another place"
+	case isFile && !r.Personal && !isBelow(r.Roots, path):
+		denied.Message = r.outside(path)
+	case isFile && (r.isForeign(path) || r.isForeign(resolved)):
+		denied.Message = path + " belongs to another namespace"
+	case isFile && !r.namesOnly && r.isPrivate(resolved):
+		denied.Message = path + " is reserved for the node's state or keys; choose another path"
+	default:
+		return nil
+	}
+	return denied
+}
+
+// outside returns the message for a path that is in no root.
+func (r Rules) outside(path string) string {
+	switch {
+	case len(r.Roots) > 0:
+		return path + " is outside the allowed folders: " + strings.Join(r.Roots, ", ")
+	case r.restricted != "":
+		return path + " is not allowed: the namespace " + r.restricted + " has no root on this node"
+	}
+	return path + " is not allowed: the node has no --file-root"
+}
+
+// isPrivate reports whether a path without links is a private path or is below one. A root inside a
+// private folder is an exception that the operator has made.
+func (r Rules) isPrivate(path string) bool {
+	private, root := isOneOf(r.Private), isOneOf(r.Roots)
+	for at := path; ; at = filepath.Dir(at) {
+		info, err := os.Stat(at)
+		switch {
+		case err == nil && private(info):
+			return true
+		case err == nil && root(info), at == filepath.Dir(at):
+			return false
+		}
+	}
+}
+
+// isOneOf returns a function that reports whether a file is at one of the paths. It compares files,
+// not names, so that symbolic links, mounts and case-insensitive file systems make no difference.
+func isOneOf(paths []string) func(os.FileInfo) bool {
+	var files []os.FileInfo
+	for _, path := range paths {
+		if info, err := os.Stat(path); err == nil {
+			files = append(files, info)
+		}
+	}
+	return func(info os.FileInfo) bool {
+		return slices.ContainsFunc(files, func(file os.FileInfo) bool { return os.SameFile(file, info) })
+	}
+}
+
+// existingPart returns the longest leading part of a path that exists, with symbolic links resolved.
+func existingPart(path string) string {
+	for ; path != filepath.Dir(path); path = filepath.Dir(path) {
+		if resolved, err := filepath.EvalSymlinks(path); err == nil {
+			return resolved
+		}
+	}
+	return path
+}
+
+// checkWebhook refuses a receiver to which the node would never deliver.
+func (r Rules) checkWebhook(url string) *errcode.Error {
+	err := r.Policy.CheckWebhook(url)
+	if err == nil {
+		return nil
+	}
+	var e *errcode.Error
+	if !errors.As(err, &e) {
+		e = errcode.Errorf(errcode.Egress, "this node delivers nothing to that address")
+	}
+	named := *e
+	named.Field = "webhook.url"
+	return &named
+}
+
+// isBelow reports whether a path is inside a root. The path of a folder, which ends in a slash, may
+// be the root itself.
+func isBelow(roots []string, path string) bool {
+	return slices.ContainsFunc(roots, func(root string) bool {
+		rel, err := filepath.Rel(root, path)
+		return err == nil && filepath.IsLocal(rel) && (rel != "." || strings.HasSuffix(path, "/"))
 	})
+}
+
+// checkSource checks a URL whose host is an IP address.
+func (r Rules) checkSource(source string) *errcode.Error {
+	u, err := url.Parse(source)
+	if err != nil {
+		// Normalize has accepted the URL, so the request will report any error.
+		return nil
+	}
+	addr, err := netip.ParseAddr(u.Hostname())
+	if err != nil {
+		return nil
+	}
+	port := uint16(place.SchemeNamed(u.Scheme).Port)
+	if n, err := strconv.ParseUint(u.Port(), 10, 16); err == nil {
+		port = uint16(n)
+	}
+	denied, _ := errors.AsType[*errcode.Error](r.Policy.For(u.Scheme).CheckAddr(netip.AddrPortFrom(addr, port)))
+	return denied
+}
+
+// CheckTask refuses a task that would certainly be refused when it runs.
+func (r Rules) CheckTask(spec *task.Spec) *errcode.Error {
+	switch {
+	case spec == nil:
+	case spec.Kind == task.Webhook:
+		return r.checkWebhook(spec.URL)
+	case spec.Kind == task.Exec:
+		return r.CheckCommand(spec.Command)
+	case spec.Template != nil:
+		refused := r.Check(spec.Template)
+		if refused != nil {
+			refused.Field = "submit.transfer." + refused.Field
+		}
+		return refused
+	}
+	return nil
 }

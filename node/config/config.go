@@ -16,8 +16,8 @@ import (
 
 	"godwit/cluster"
 	"godwit/internal/network"
-	"godwit/node/command"
 	"godwit/node/secret"
+	"godwit/node/subprocess"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 )
@@ -100,8 +100,8 @@ type Config struct {
 
 	// Commands are the commands that EXEC tasks may run. Channels are the destinations for
 	// notifications besides the log. Both are keyed by name, and can be set only in the file.
-	Commands map[string]command.Config `yaml:"commands"`
-	Channels map[string]Channel        `yaml:"channels"`
+	Commands map[string]subprocess.Config `yaml:"commands"`
+	Channels map[string]Channel           `yaml:"channels"`
 	// Links are network links whose limits transfers share, by name.
 	Links map[string]Link `yaml:"links"`
 	// Issuers are the OpenID Connect providers whose tokens are accepted, by name.

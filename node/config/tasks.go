@@ -7,8 +7,8 @@ import (
 
 	"godwit/internal/network"
 	"godwit/internal/textfile"
-	"godwit/node/command"
 	"godwit/node/secret"
+	"godwit/node/subprocess"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
@@ -26,13 +26,13 @@ type Channel struct {
 // checkCommands returns an error for commands that cannot be run. They are checked again when the
 // node starts.
 func (c *Config) checkCommands() error {
-	_, err := command.New(c.Commands)
+	_, err := subprocess.New(c.Commands)
 	return CommandError(err)
 }
 
 // CommandError adds the path of the configuration key to a command's error.
 func CommandError(err error) error {
-	var e *command.ConfigError
+	var e *subprocess.ConfigError
 	if !errors.As(err, &e) {
 		return err
 	}

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"godwit/node/command"
+	"godwit/node/subprocess"
 	"godwit/transfer/request"
 )
 
@@ -26,7 +26,7 @@ channels:
   ops: {webhook: "https://h/x", secret_file: /etc/s}
 `))
 	want := Config{
-		Commands: map[string]command.Config{
+		Commands: map[string]subprocess.Config{
 			"scan": {
 				Argv: []string{"/usr/bin/true", "--flag", "; rm -rf /"}, Timeout: 90 * time.Second,
 				Env: map[string]string{"REGION": "eu", "EMPTY": ""},
@@ -80,19 +80,19 @@ func TestValidateRefusesCommandsAndChannels(t *testing.T) {
 	if err := os.WriteFile(open, []byte("x"), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	commands := func(name string, c command.Config) Config {
-		return Config{Commands: map[string]command.Config{name: c}}
+	commands := func(name string, c subprocess.Config) Config {
+		return Config{Commands: map[string]subprocess.Config{name: c}}
 	}
 	channels := func(name string, c Channel) Config { return Config{Channels: map[string]Channel{name: c}} }
 	for name, tt := range map[string]struct {
 		cfg Config
 		key string
 	}{
-		"relative":        {commands("a", command.Config{Argv: []string{"sh"}}), "commands.a.argv"},
-		"not executable":  {commands("a", command.Config{Argv: []string{open}}), "commands.a.argv"},
-		"preload":         {commands("a", command.Config{Argv: []string{"/bin/sh"}, Env: map[string]string{"LD_PRELOAD": "x"}}), "commands.a.env"},
-		"timeout":         {commands("a", command.Config{Argv: []string{"/bin/sh"}, Timeout: -1}), "commands.a.timeout"},
-		"command's name":  {commands("a b", command.Config{Argv: []string{"/bin/sh"}}), "commands.a b"},
+		"relative":        {commands("a", subprocess.Config{Argv: []string{"sh"}}), "commands.a.argv"},
+		"not executable":  {commands("a", subprocess.Config{Argv: []string{open}}), "commands.a.argv"},
+		"preload":         {commands("a", subprocess.Config{Argv: []string{"/bin/sh"}, Env: map[string]string{"LD_PRELOAD": "x"}}), "commands.a.env"},
+		"timeout":         {commands("a", subprocess.Config{Argv: []string{"/bin/sh"}, Timeout: -1}), "commands.a.timeout"},
+		"command's name":  {commands("a b", subprocess.Config{Argv: []string{"/bin/sh"}}), "commands.a b"},
 		"channel's name":  {channels("a b", Channel{Webhook: "https://h/"}), "channels.a b"},
 		"log":             {channels("log", Channel{Webhook: "https://h/"}), "channels.log"},
 		"no URL":          {channels("a", Channel{}), "channels.a.webhook"},

@@ -14,7 +14,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/reflect/protoregistry"
 
-	"godwit/node/strictjson"
+	"godwit/node/translate"
 	"godwit/transfer/errcode"
 )
 
@@ -148,7 +148,7 @@ func checkBody(w http.ResponseWriter, r *http.Request, frame framing) *errcode.E
 	if !frame.json {
 		return nil
 	}
-	return strictjson.Check(message, methodOf(r.URL.Path).Input())
+	return translate.CheckJSON(message, methodOf(r.URL.Path).Input())
 }
 
 // unwrap takes the only message out of its envelope.

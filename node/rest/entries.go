@@ -6,7 +6,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"godwit/node/strictjson"
+	"godwit/node/translate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
 )
@@ -19,7 +19,7 @@ func (g get) entries(r *http.Request, body []byte) (source, *errcode.Error) {
 		return nil, errcode.Errorf(errcode.Origin, "requests from another origin are refused")
 	}
 	req := &pb.ListEntriesRequest{}
-	e := strictjson.Read(body, req)
+	e := translate.ReadJSON(body, req)
 	return func(ctx context.Context, send func(string, proto.Message) error) error {
 		return g.Entries(ctx, req, func(entry *pb.Entry) error { return send("", entry) })
 	}, e

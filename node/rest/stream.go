@@ -10,7 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"godwit/internal/panics"
-	"godwit/node/strictjson"
+	"godwit/node/translate"
 	pb "godwit/protos/godwit/v1"
 )
 
@@ -76,7 +76,7 @@ func (s *stream) run(ctx context.Context, from source) error {
 
 // message encodes a message, as an object with one field if it has a name.
 func (s *stream) message(name string, m proto.Message) ([]byte, error) {
-	text, err := strictjson.Codec("json").Marshal(m)
+	text, err := translate.JSONCodec("json").Marshal(m)
 	if err != nil || name == "" {
 		return text, err
 	}

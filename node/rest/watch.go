@@ -12,7 +12,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"godwit/node/gate"
-	"godwit/node/strictjson"
+	"godwit/node/translate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/protos/godwit/v1/godwitv1connect"
 	"godwit/transfer/errcode"
@@ -96,7 +96,7 @@ func (g get) source(r *http.Request, body []byte) (source, *errcode.Error) {
 		}, nil
 	case godwitv1connect.TransferServiceListTransfersProcedure:
 		list := &pb.ListTransfersRequest{}
-		e := strictjson.Read(body, list)
+		e := translate.ReadJSON(body, list)
 		return (&overview{transfers: g.Transfers, list: list}).follow, e
 	case godwitv1connect.PlaceServiceListEntriesProcedure:
 		return g.entries(r, body)

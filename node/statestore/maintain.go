@@ -1,4 +1,3 @@
-// Package statestore tests, copies and repairs the state store that a configuration names.
 package statestore
 
 import (
@@ -13,7 +12,6 @@ import (
 
 	"godwit/actors/record"
 	"godwit/node/config"
-	"godwit/node/maintenance"
 	"godwit/node/secret"
 	"godwit/storage"
 	"godwit/storage/backend"
@@ -63,23 +61,23 @@ func OpenError(err error) error {
 }
 
 // Export writes a copy of the records in a configuration's state store; see
-// [maintenance.Export].
-func Export(ctx context.Context, cfg config.Config, w io.Writer) (out maintenance.Summary, err error) {
+// [ExportRecords].
+func Export(ctx context.Context, cfg config.Config, w io.Writer) (out Summary, err error) {
 	err = withRecords(cfg, false, func(cfg config.Config, _ config.StateStore, records storage.RecordStore) error {
-		out, err = maintenance.Export(ctx, records, cfg.Version, w)
+		out, err = ExportRecords(ctx, records, cfg.Version, w)
 		return err
 	})
 	return out, err
 }
 
-// Import restores a copy into a configuration's state store; see [maintenance.Import]. It probes
+// Import restores a copy into a configuration's state store; see [ImportRecords]. It probes
 // the store first.
-func Import(ctx context.Context, cfg config.Config, r io.ReadSeeker, replace bool) (out maintenance.Summary, err error) {
+func Import(ctx context.Context, cfg config.Config, r io.ReadSeeker, replace bool) (out Summary, err error) {
 	err = withRecords(cfg, true, func(_ config.Config, _ config.StateStore, records storage.RecordStore) error {
 		if err := CheckReliable(ctx, records); err != nil {
 			return err
 		}
-		out, err = maintenance.Import(ctx, records, r, maintenance.ImportConfig{Replace: replace, LeaseExpiry: leaseWatch})
+		out, err = ImportRecords(ctx, records, r, ImportConfig{Replace: replace, LeaseExpiry: leaseWatch})
 		return err
 	})
 	return out, err
@@ -87,10 +85,10 @@ func Import(ctx context.Context, cfg config.Config, r io.ReadSeeker, replace boo
 
 // Check reads all records of a configuration's state store, and searches for leftovers of transfers
 // below the file roots, in the buckets that records name and in the given buckets; see
-// [maintenance.Check].
-func Check(ctx context.Context, cfg config.Config, buckets []string, repair, unclaimed bool) (out maintenance.Report, err error) {
+// [CheckRecords].
+func Check(ctx context.Context, cfg config.Config, buckets []string, repair, unclaimed bool) (out Report, err error) {
 	err = withRecords(cfg, false, func(cfg config.Config, at config.StateStore, records storage.RecordStore) error {
-		check := maintenance.CheckConfig{Records: records, Pages: at.Pages(records), Spool: at.Spool(), Repair: repair, Unclaimed: unclaimed}
+		check := CheckConfig{Records: records, Pages: at.Pages(records), Spool: at.Spool(), Repair: repair, Unclaimed: unclaimed}
 		sealer, err := sealerIfAny(cfg)
 		if err != nil {
 			return err
@@ -104,10 +102,10 @@ func Check(ctx context.Context, cfg config.Config, buckets []string, repair, unc
 		if err := addPlaces(&check, cfg, at, buckets); err != nil {
 			return err
 		}
-		out, err = maintenance.Check(ctx, check)
+		out, err = CheckRecords(ctx, check)
 		if guess.unread > 0 {
-			out.Findings = append(out.Findings, maintenance.Finding{
-				Severity: maintenance.SeverityWarning, Subject: "secrets",
+			out.Findings = append(out.Findings, Finding{
+				Severity: SeverityWarning, Subject: "secrets",
 				Detail: fmt.Sprintf("those of %d records were not checked, their key is not here: name it with --secrets-key-file", guess.unread),
 			})
 		}
@@ -123,7 +121,7 @@ type guessedKey struct {
 	unread int
 }
 
-// Open implements [maintenance.Opener].
+// Open implements [Opener].
 func (g *guessedKey) Open(name string, sealed []byte) ([]byte, error) {
 	if g.sealer == nil || !g.sealer.UsesKey(sealed) {
 		g.unread++
@@ -133,7 +131,7 @@ func (g *guessedKey) Open(name string, sealed []byte) ([]byte, error) {
 }
 
 // addPlaces opens the stores in which a check searches for leftovers.
-func addPlaces(check *maintenance.CheckConfig, cfg config.Config, at config.StateStore, buckets []string) error {
+func addPlaces(check *CheckConfig, cfg config.Config, at config.StateStore, buckets []string) error {
 	objects, err := at.OpenObjects(backend.NewBufferPool(int64(config.MinMemoryBudget)))
 	if err != nil {
 		return err

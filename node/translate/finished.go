@@ -7,14 +7,13 @@ import (
 
 	"godwit/actors"
 	"godwit/actors/record"
-	"godwit/node/strictjson"
 	"godwit/protos/godwit/v1/godwitv1connect"
 )
 
 // Finished renders the input of a background task: the completion group as the API returns it, with
 // all its members under "transfers".
 func Finished(c actors.Completion, members [][]byte) ([]byte, error) {
-	codec := strictjson.Codec("json")
+	codec := JSONCodec("json")
 	group, err := codec.Marshal(ToCompletion(c))
 	if err != nil {
 		return nil, fmt.Errorf("render the group: %w", err)
@@ -24,13 +23,13 @@ func Finished(c actors.Completion, members [][]byte) ([]byte, error) {
 
 // FinishedMember renders a member for [Finished].
 func FinishedMember(member *record.Snapshot) ([]byte, error) {
-	return strictjson.Codec("json").Marshal(ToMessage(member))
+	return JSONCodec("json").Marshal(ToMessage(member))
 }
 
 // FinishedSummary is like Finished, but omits the members. "transfersUrl" is the URL at which they
 // can be listed page by page. Address is the URL of the API.
 func FinishedSummary(c actors.Completion, address string) ([]byte, error) {
-	codec := strictjson.Codec("json")
+	codec := JSONCodec("json")
 	group, err := codec.Marshal(ToCompletion(c))
 	if err != nil {
 		return nil, fmt.Errorf("render the group: %w", err)

@@ -17,7 +17,6 @@ import (
 	"godwit/actors"
 	"godwit/actors/record"
 	_ "godwit/internal/seedtest"
-	"godwit/node/strictjson"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer"
 	"godwit/transfer/completion"
@@ -108,7 +107,7 @@ func fullUpload() *record.Snapshot {
 
 func transferJSON(t *testing.T, m proto.Message) []byte {
 	t.Helper()
-	raw, err := strictjson.Codec("json").Marshal(m)
+	raw, err := JSONCodec("json").Marshal(m)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -13,8 +13,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"godwit/cmd/godwit/cli"
-	"godwit/node/certs"
 	"godwit/node/config"
+	"godwit/node/secret"
 )
 
 // NewCerts makes the commands for certificates of a cluster.
@@ -40,9 +40,9 @@ runs no node, and back it up.`,
 		Example: `  godwit certs init certs`,
 		Args:    cli.Arguments(1, 1),
 		RunE: func(_ *cobra.Command, args []string) error {
-			made, err := certs.Init(args[0])
+			made, err := secret.InitAuthority(args[0])
 			if keep && errors.Is(err, fs.ErrExist) {
-				if err := certs.Check(args[0]); err != nil {
+				if err := secret.CheckAuthority(args[0]); err != nil {
 					return &cli.Error{Code: cli.CodeUnreadable, Message: err.Error(), Advice: "The folder is incomplete: restore the missing files, or move the folder away.", Err: err}
 				}
 				return printBundles(a, nil, []string{args[0] + " is already initialized"})
@@ -51,7 +51,7 @@ runs no node, and back it up.`,
 				return certsError(err)
 			}
 			next := []string{"Next, for each node: " + cli.QuoteAll([]string{"godwit", "certs", "node", args[0], "NAME=HOST"})}
-			return printBundles(a, []certs.Bundle{made}, next)
+			return printBundles(a, []secret.Bundle{made}, next)
 		},
 	}
 	cmd.Flags().BoolVar(&keep, "keep", false, "succeed without changes if the folder is already initialized")
@@ -73,14 +73,14 @@ the node and send the node SIGHUP.`,
   godwit certs node certs n1 n2 n3`,
 		Args: cli.Arguments(2, -1),
 		RunE: func(_ *cobra.Command, args []string) error {
-			var all []certs.Bundle
+			var all []secret.Bundle
 			for _, arg := range args[1:] {
 				name, list, _ := strings.Cut(arg, "=")
 				hosts, err := hostList(arg, list)
 				if err != nil {
 					return err
 				}
-				made, err := certs.Node(args[0], name, hosts)
+				made, err := secret.IssueNode(args[0], name, hosts)
 				if err != nil {
 					return errors.Join(printBundles(a, all, nil), certsError(err))
 				}
@@ -114,11 +114,11 @@ certificate.`,
 		Example: `  godwit certs client certs alice`,
 		Args:    cli.Arguments(2, 2),
 		RunE: func(_ *cobra.Command, args []string) error {
-			made, err := certs.Client(args[0], args[1])
+			made, err := secret.IssueClient(args[0], args[1])
 			if err != nil {
 				return certsError(err)
 			}
-			return printBundles(a, []certs.Bundle{made}, []string{"To use the certificate:", clientCommand(made)})
+			return printBundles(a, []secret.Bundle{made}, []string{"To use the certificate:", clientCommand(made)})
 		},
 	}
 	a.AddOutput(cmd)
@@ -127,7 +127,7 @@ certificate.`,
 
 // serveCommands returns the commands that start the nodes. If each node has a host of its own,
 // they join each other.
-func serveCommands(all []certs.Bundle) []string {
+func serveCommands(all []secret.Bundle) []string {
 	lines := []string{"Copy each folder to its node, readable only by the user that runs godwit. Then start the nodes, adding --state-store:"}
 	var seeds []string
 	for _, m := range all {
@@ -155,21 +155,21 @@ func wildcardAddr(addr string) string {
 }
 
 // serveCommand returns the command that starts a node with the files of its folder.
-func serveCommand(m certs.Bundle) []string {
+func serveCommand(m secret.Bundle) []string {
 	return []string{
 		"godwit", "serve", "--name", m.Name, "--advertise", m.Hosts[0],
 		"--api-addr", wildcardAddr(config.DefaultAPIAddr), "--remote-addr", wildcardAddr(config.DefaultRemoteAddr), "--gossip-addr", wildcardAddr(config.DefaultGossipAddr),
-		"--tls-ca", m.Path(certs.AuthorityCert), "--tls-cert", m.Path(certs.NodeCert), "--tls-key", m.Path(certs.NodeKey),
-		"--gossip-key-file", m.Path(certs.GossipKey), "--secrets-key-file", m.Path(certs.SecretsKey), "--api-token-file", m.Path(certs.Token),
+		"--tls-ca", m.Path(secret.AuthorityCert), "--tls-cert", m.Path(secret.NodeCert), "--tls-key", m.Path(secret.NodeKey),
+		"--gossip-key-file", m.Path(secret.GossipKey), "--secrets-key-file", m.Path(secret.SecretsKey), "--api-token-file", m.Path(secret.TokenFile),
 	}
 }
 
 // clientCommand returns a command that calls a node with the files of a folder.
-func clientCommand(m certs.Bundle) string {
+func clientCommand(m secret.Bundle) string {
 	return "  " + cli.QuoteAll([]string{
 		"godwit", "node", "ls", "--server", "https://HOST:7480",
-		"--tls-ca", m.Path(certs.AuthorityCert), "--tls-cert", m.Path(certs.ClientCert), "--tls-key", m.Path(certs.ClientKey),
-		"--api-token-file", m.Path(certs.Token),
+		"--tls-ca", m.Path(secret.AuthorityCert), "--tls-cert", m.Path(secret.ClientCert), "--tls-key", m.Path(secret.ClientKey),
+		"--api-token-file", m.Path(secret.TokenFile),
 	})
 }
 
@@ -177,21 +177,21 @@ func clientCommand(m certs.Bundle) string {
 func certsError(err error) error {
 	code := cli.CodeUnwritable
 	switch {
-	case errors.Is(err, certs.ErrInvalid):
+	case errors.Is(err, secret.ErrInvalidName):
 		return cli.Usagef("%s", err)
 	case errors.Is(err, fs.ErrExist):
 		return &cli.Error{Code: cli.CodeFileExists, Message: err.Error(), Advice: "Move the existing file away, or choose another name.", Err: err}
-	case errors.Is(err, certs.ErrAuthority) && errors.Is(err, fs.ErrNotExist):
+	case errors.Is(err, secret.ErrAuthority) && errors.Is(err, fs.ErrNotExist):
 		return &cli.Error{Code: cli.CodeUnreadable, Message: err.Error(), Advice: "Create a CA with 'godwit certs init DIR'.", Err: err}
-	case errors.Is(err, certs.ErrAuthority):
+	case errors.Is(err, secret.ErrAuthority):
 		code = cli.CodeUnreadable
 	}
 	return &cli.Error{Code: code, Message: err.Error(), Err: err}
 }
 
 // printBundles prints the created files and, to a terminal, what to do next.
-func printBundles(a *cli.App, all []certs.Bundle, next []string) error {
-	return a.Print(map[string][]certs.Bundle{"made": all}, func(w io.Writer) {
+func printBundles(a *cli.App, all []secret.Bundle, next []string) error {
+	return a.Print(map[string][]secret.Bundle{"made": all}, func(w io.Writer) {
 		for _, m := range all {
 			writeBundle(w, m)
 		}
@@ -201,7 +201,7 @@ func printBundles(a *cli.App, all []certs.Bundle, next []string) error {
 	})
 }
 
-func writeBundle(w io.Writer, m certs.Bundle) {
+func writeBundle(w io.Writer, m secret.Bundle) {
 	whose := ""
 	if len(m.Hosts) > 0 {
 		whose = " for " + strings.Join(m.Hosts, ", ")

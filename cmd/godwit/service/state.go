@@ -12,7 +12,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"godwit/cmd/godwit/cli"
-	"godwit/node/maintenance"
 	"godwit/node/statestore"
 )
 
@@ -173,7 +172,7 @@ func openSeekable(a *cli.App, path string) (io.ReadSeeker, func(), error) {
 // stateError gives an error its stable code.
 func stateError(err error) error {
 	for code, of := range map[string]error{
-		cli.CodeStateCopy: maintenance.ErrCopy, cli.CodeStateNotEmpty: maintenance.ErrNotEmpty, cli.CodeStateInUse: maintenance.ErrInUse, cli.CodeStateMissing: maintenance.ErrNoStore,
+		cli.CodeStateCopy: statestore.ErrCopy, cli.CodeStateNotEmpty: statestore.ErrNotEmpty, cli.CodeStateInUse: statestore.ErrInUse, cli.CodeStateMissing: statestore.ErrNoStore,
 	} {
 		if errors.Is(err, of) {
 			return &cli.Error{Code: code, Message: err.Error(), Advice: stateAdvice[code], Err: err}
@@ -188,7 +187,7 @@ var stateAdvice = map[string]string{
 }
 
 // printSummary prints what was copied, to standard error if the copy goes to standard output.
-func printSummary(a *cli.App, s maintenance.Summary, path, what string) error {
+func printSummary(a *cli.App, s statestore.Summary, path, what string) error {
 	if a.Format != cli.Table && (path != "-" || what != "written") {
 		text, err := json.Marshal(s)
 		if err != nil {

@@ -10,7 +10,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"godwit/cmd/godwit/cli"
-	"godwit/node/maintenance"
 	"godwit/node/statestore"
 )
 
@@ -65,11 +64,11 @@ The exit code is 1 if a record is damaged or refers to a missing record.`,
 	return cmd
 }
 
-func printCheck(a *cli.App, r maintenance.Report) error {
+func printCheck(a *cli.App, r statestore.Report) error {
 	return a.Print(r, func(w io.Writer) { writeCheck(a, w, r) })
 }
 
-func writeCheck(a *cli.App, w io.Writer, r maintenance.Report) {
+func writeCheck(a *cli.App, w io.Writer, r statestore.Report) {
 	tb := a.NewTable(w, 0, severityColors)
 	if len(r.Findings) > 0 {
 		tb.Add("", "SIZE", "SUBJECT", "DETAIL")

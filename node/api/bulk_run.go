@@ -1,0 +1,171 @@
+package api
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"godwit/actors"
+	"godwit/actors/record"
+	"godwit/internal/panics"
+	"godwit/transfer"
+	"godwit/transfer/errcode"
+)
+
+// bulkEngine gives access to the transfers of a cluster.
+type bulkEngine interface {
+	List(ctx context.Context, q actors.Query) (actors.Page, error)
+	Get(ctx context.Context, id string) (*record.Snapshot, error)
+	Command(ctx context.Context, id string, ev transfer.Event, etag string) (*record.Snapshot, error)
+}
+
+const (
+	// page is how many transfers are selected at a time, and parallel is how many are changed
+	// concurrently.
+	page     = 1000
+	parallel = 16
+	// maxIDs and maxRefused limit how many ids and how many errors an [bulkOutcome] lists.
+	maxIDs     = 1000
+	maxRefused = 100
+)
+
+// bulkJob is an action and the transfers to which it applies.
+type bulkJob struct {
+	Event transfer.Event
+	// Statuses are the statuses to which the event applies.
+	Statuses []string
+	// Query selects transfers if there are no IDs.
+	Query actors.Query
+	IDs   []string
+	// DryRun changes nothing.
+	DryRun bool
+}
+
+// bulkOutcome is the result of a [bulkJob].
+type bulkOutcome struct {
+	// Matched counts the transfers to which the job applies. IDs has the ids of the first few.
+	Matched int
+	IDs     []string
+	Changed int
+	// Refused holds the first errors, keyed by transfer id.
+	Refused map[string]*errcode.Error
+}
+
+// runBulk executes a job. It returns an error if the job ended early.
+func runBulk(ctx context.Context, t bulkEngine, job bulkJob) (bulkOutcome, error) {
+	r := &bulkRun{transfers: t, job: job, out: bulkOutcome{Refused: map[string]*errcode.Error{}}}
+	work := r.selected
+	if len(job.IDs) > 0 {
+		work = func(ctx context.Context) error { return r.each(ctx, job.IDs, r.named) }
+	}
+	err := work(ctx)
+	return r.out, err
+}
+
+// bulkRun is a job in progress.
+type bulkRun struct {
+	transfers bulkEngine
+	job       bulkJob
+	mu        sync.Mutex
+	out       bulkOutcome
+}
+
+// selected iterates over the list in order of creation, so that changed transfers do not shift the
+// start of the next page, and transfers created in the meantime are skipped.
+func (r *bulkRun) selected(ctx context.Context) error {
+	began := time.Now()
+	q := r.job.Query
+	q.Limit, q.Brief, q.Order, q.Descending = page, true, 0, false
+	switch r.job.Event.(type) {
+	case transfer.Pause, transfer.Cancel:
+		// Change the newest first. Otherwise queued transfers would start in place of the stopped
+		// transfers.
+		if !r.job.DryRun {
+			q.Descending, q.After = true, actors.Cursor{Key: began.UnixNano() + 1}
+		}
+	}
+	if q.Statuses = fitting(q.Statuses, r.job.Statuses); len(q.Statuses) == 0 {
+		return nil
+	}
+	for {
+		found, err := r.transfers.List(ctx, q)
+		if err != nil {
+			return err
+		}
+		var ids []string
+		for _, snap := range found.Transfers {
+			if snap.State.Created.After(began) {
+				return r.each(ctx, ids, r.change)
+			}
+			ids = append(ids, snap.State.Spec.ID)
+		}
+		if err := r.each(ctx, ids, r.change); err != nil || found.Next == nil {
+			return err
+		}
+		q.After = *found.Next
+	}
+}
+
+// fitting returns the allowed statuses that are also wanted, or all allowed statuses if wanted is
+// empty.
+func fitting(wanted, allowed []string) []string {
+	return slices.DeleteFunc(slices.Clone(allowed), func(s string) bool { return len(wanted) > 0 && !slices.Contains(wanted, s) })
+}
+
+func (r *bulkRun) each(ctx context.Context, ids []string, do func(ctx context.Context, id string) error) error {
+	group, ctx := errgroup.WithContext(ctx)
+	group.SetLimit(parallel)
+	for _, id := range ids {
+		group.Go(panics.Func(ctx, func() error { return do(ctx, id) }))
+	}
+	return group.Wait()
+}
+
+// named checks the status of a transfer that was named by id, and changes the transfer.
+func (r *bulkRun) named(ctx context.Context, id string) error {
+	snap, err := r.transfers.Get(ctx, id)
+	if err == nil && !slices.Contains(r.job.Statuses, snap.State.Phase.Status()) {
+		err = &errcode.Error{Code: errcode.State, Subject: id, Message: "it is " + snap.State.Phase.Status()}
+	}
+	if err != nil {
+		return r.refused(id, err)
+	}
+	return r.change(ctx, id)
+}
+
+func (r *bulkRun) change(ctx context.Context, id string) error {
+	r.mu.Lock()
+	r.out.Matched++
+	if len(r.out.IDs) < maxIDs {
+		r.out.IDs = append(r.out.IDs, id)
+	}
+	r.mu.Unlock()
+	if r.job.DryRun {
+		return nil
+	}
+	if _, err := r.transfers.Command(ctx, id, r.job.Event, ""); err != nil {
+		return r.refused(id, err)
+	}
+	r.mu.Lock()
+	r.out.Changed++
+	r.mu.Unlock()
+	return nil
+}
+
+// refused records why a transfer was not changed. The job continues unless the caller is gone.
+func (r *bulkRun) refused(id string, err error) error {
+	var known *errcode.Error
+	if !errors.As(err, &known) {
+		return err
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if len(r.out.Refused) < maxRefused {
+		r.out.Refused[id] = known
+	}
+	return nil
+}

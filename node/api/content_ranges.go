@@ -1,0 +1,174 @@
+package api
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"mime"
+	"net/http"
+	"strings"
+	"time"
+
+	"godwit/actors"
+	"godwit/transfer/errcode"
+)
+
+// serveRanges responds to GET and HEAD with content, or ranges of it. The function open reads the content
+// from an offset. If the first byte cannot be read, refuse writes the response instead. A later
+// failure aborts the connection.
+func serveRanges(w http.ResponseWriter, r *http.Request, content actors.Content, open func(offset int64) (io.ReadCloser, error), refuse func(error)) {
+	header := w.Header()
+	header.Set("ETag", `"`+content.Tag+`"`)
+	header.Set("Content-Type", mediaType(content.Type))
+	header.Set("Content-Disposition", mime.FormatMediaType("inline", map[string]string{"filename": content.Name}))
+	header.Set("Cache-Control", "private, no-store")
+	// The content is untrusted, so a browser must not treat it as a page of any origin.
+	header.Set("Content-Security-Policy", "sandbox")
+	header.Set("X-Content-Type-Options", "nosniff")
+	header.Set("Cross-Origin-Resource-Policy", "same-origin")
+	source := &contentBody{size: content.Size, open: open}
+	defer source.close()
+	out := &contentWriter{ResponseWriter: w, body: source, head: r.Method == http.MethodHead, refuse: refuse}
+	if content.Size < 0 {
+		serveStream(out, r)
+	} else {
+		http.ServeContent(out, r, "", time.Time{}, source)
+	}
+	if source.err != nil && out.begun {
+		panic(http.ErrAbortHandler) // what was sent is not the whole of what was promised
+	}
+}
+
+// mediaType returns a media type that is valid in a header, or the generic type for bytes if there
+// is none.
+func mediaType(given string) string {
+	if name, parameters, err := mime.ParseMediaType(given); err == nil && strings.Contains(name, "/") {
+		return mime.FormatMediaType(name, parameters)
+	}
+	return "application/octet-stream"
+}
+
+// serveStream responds with the whole of a content of unknown size.
+func serveStream(w http.ResponseWriter, r *http.Request) {
+	w.Header().Set("Accept-Ranges", "none")
+	w.WriteHeader(http.StatusOK)
+	if r.Method != http.MethodHead {
+		_, _ = io.Copy(w, w.(*contentWriter).body) // the body keeps its error
+	}
+}
+
+// contentBody is seekable content. It is opened at its current position when the first byte is read.
+type contentBody struct {
+	open      func(offset int64) (io.ReadCloser, error)
+	size, pos int64
+	stream    io.ReadCloser
+	// ahead holds the bytes that were read ahead. err is the error that ended the content.
+	ahead []byte
+	err   error
+}
+
+// Seek implements [io.Seeker].
+func (b *contentBody) Seek(offset int64, whence int) (int64, error) {
+	switch whence {
+	case io.SeekCurrent:
+		offset += b.pos
+	case io.SeekEnd:
+		offset += b.size
+	}
+	if offset < 0 {
+		return b.pos, fmt.Errorf("seek to %d", offset)
+	}
+	if offset != b.pos {
+		b.close()
+		b.pos = offset
+	}
+	return offset, nil
+}
+
+func (b *contentBody) close() {
+	if b.stream != nil {
+		_ = b.stream.Close()
+	}
+	b.stream, b.ahead = nil, nil
+}
+
+// Read implements [io.Reader].
+func (b *contentBody) Read(p []byte) (int, error) {
+	if len(b.ahead) == 0 {
+		return b.read(p)
+	}
+	n := copy(p, b.ahead)
+	b.ahead = b.ahead[n:]
+	b.pos += int64(n)
+	return n, nil
+}
+
+func (b *contentBody) read(p []byte) (n int, err error) {
+	if b.stream == nil {
+		b.stream, err = b.open(b.pos)
+	}
+	if err == nil {
+		n, err = b.stream.Read(p)
+		b.pos += int64(n)
+	}
+	if err != nil && !errors.Is(err, io.EOF) {
+		b.err = err
+	}
+	return n, err
+}
+
+// wait returns when a byte is available, the content has ended, or the content cannot be read.
+func (b *contentBody) wait() error {
+	first := make([]byte, 32<<10) // what ServeContent reads at a time
+	n, err := b.read(first)
+	b.ahead = first[:n]
+	b.pos -= int64(n)
+	if errors.Is(err, io.EOF) {
+		return nil
+	}
+	return err
+}
+
+// contentWriter is a response that begins only when the first byte is available, so that an earlier error
+// can be sent as an error response. Each write is flushed immediately, because the next write may
+// take long.
+type contentWriter struct {
+	http.ResponseWriter
+	body   *contentBody
+	head   bool
+	refuse func(error)
+	// begun reports that the header of the content was sent, refused that an error was sent
+	// instead.
+	begun, refused bool
+}
+
+// WriteHeader implements [http.ResponseWriter].
+func (a *contentWriter) WriteHeader(status int) {
+	var err error
+	parts := strings.HasPrefix(a.Header().Get("Content-Type"), "multipart/") // each begins elsewhere
+	switch {
+	case status == http.StatusRequestedRangeNotSatisfiable:
+		err = &errcode.Error{Code: errcode.Offset, Field: "Range", Message: fmt.Sprintf("the content has %d bytes", a.body.size)}
+	case status < http.StatusMultipleChoices && !a.head && !parts && a.body.size != 0:
+		err = a.body.wait()
+	}
+	if err != nil {
+		a.refused = true
+		a.refuse(err)
+		return
+	}
+	a.begun = true
+	a.ResponseWriter.WriteHeader(status)
+}
+
+// Write implements [http.ResponseWriter].
+func (a *contentWriter) Write(p []byte) (int, error) {
+	if a.refused {
+		return len(p), a.body.err
+	}
+	n, err := a.ResponseWriter.Write(p)
+	if err == nil {
+		err = http.NewResponseController(a.ResponseWriter).Flush()
+	}
+	return n, err
+}

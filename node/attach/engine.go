@@ -1,0 +1,114 @@
+package attach
+
+import (
+	"context"
+
+	"godwit/actors"
+	"godwit/actors/record"
+	"godwit/node/api"
+	"godwit/transfer"
+	"godwit/transfer/errcode"
+	"godwit/transfer/place"
+	"godwit/transfer/request"
+)
+
+// Engine returns an engine that assigns each transfer to the commands that create or change it.
+func (r *Registry) Engine(next api.Engine) api.Engine { return engine{Engine: next, registry: r} }
+
+type engine struct {
+	api.Engine
+	registry *Registry
+}
+
+// Create implements [api.Engine].
+func (e engine) Create(ctx context.Context, spec request.Spec, start bool) (snap *record.Snapshot, created bool, err error) {
+	err = e.create(ctx, &spec, false, func() (err error) {
+		snap, created, err = e.Engine.Create(ctx, spec, start)
+		return err
+	})
+	return snap, created, err
+}
+
+// Replace implements [api.Engine].
+func (e engine) Replace(ctx context.Context, spec request.Spec, start bool) (snap *record.Snapshot, err error) {
+	err = e.create(ctx, &spec, true, func() (err error) {
+		snap, err = e.Engine.Replace(ctx, spec, start)
+		return err
+	})
+	return snap, err
+}
+
+// create calls do and assigns the transfer to the calling command. A new transfer is assigned
+// before do, so that it cannot start unassigned. If another command already works on a transfer
+// with that ID, the transfer is assigned only after do has succeeded, which shows that the request
+// refers to that transfer.
+func (e engine) create(ctx context.Context, spec *request.Spec, replace bool, do func() error) error {
+	c := callerOf(ctx)
+	if c == nil {
+		if actors.Uses(spec, place.Scheme.HasBuckets) || usesSSH(spec) {
+			return errcode.Errorf(errcode.State, "%s", OtherVersion)
+		}
+		return do()
+	}
+	spec.Settings = c.settings.fingerprint(spec)
+	first := !e.registry.hasOtherWorker(c, spec.ID)
+	if !first {
+		there, err := e.Get(ctx, spec.ID)
+		first = err != nil || replace && !isActive(there) && !c.namesOtherServer(&there.State.Spec)
+	}
+	added := first && e.registry.assign(c, spec.ID, true)
+	err := do()
+	switch {
+	case err != nil && added && ctx.Err() == nil:
+		e.registry.unassign(c, spec.ID)
+	case err == nil && !first:
+		e.registry.assign(c, spec.ID, false)
+	}
+	return err
+}
+
+// OtherVersion is the message for a request whose settings cannot reach the node.
+const OtherVersion = "another version of godwit is using the data folder, so this command cannot use its own AWS and ssh settings; " +
+	"wait until the other command has ended, or choose another folder with --data-dir"
+
+// Command implements [api.Engine].
+func (e engine) Command(ctx context.Context, id string, ev transfer.Event, etag string) (*record.Snapshot, error) {
+	c, runs, deletes := callerOf(ctx), false, false
+	switch ev.(type) {
+	case transfer.Start, transfer.Resume, transfer.Retry:
+		runs = true
+	case transfer.Purge:
+		deletes = true
+	case transfer.Pause, transfer.Acknowledge:
+		c = nil // they need no settings
+	}
+	if c == nil {
+		return e.Engine.Command(ctx, id, ev, etag)
+	}
+	there, err := e.Get(ctx, id)
+	switch {
+	case err != nil: // the command reports it
+	case !c.isStranger(&there.State.Spec):
+		_, start := ev.(transfer.Start) // it leaves a paused transfer as it is
+		e.registry.assign(c, id, runs && !isActive(there) && (!start || there.State.Phase == transfer.PhaseIdle))
+	case runs || deletes && there.State.HasLeftovers():
+		return nil, &errcode.Error{
+			Code: errcode.State, Subject: id,
+			Message: "the transfer belongs to another S3 server than the AWS settings of this command; use the settings that it was created with",
+		}
+	}
+	return e.Engine.Command(ctx, id, ev, etag)
+}
+
+// isStranger reports whether the credentials of a command are for a different server than the
+// transfer's server.
+func (c *caller) isStranger(spec *request.Spec) bool {
+	identity := spec.Settings.Identity
+	return identity != "" && c.namesOtherServer(spec) && identity != c.settings.fingerprint(spec).Identity
+}
+
+// isActive reports whether a transfer proceeds without a further request.
+func isActive(snap *record.Snapshot) bool {
+	phase := snap.State.Phase
+	return phase != transfer.PhaseIdle && phase != transfer.PhasePaused && !phase.Terminal()
+}

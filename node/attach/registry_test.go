@@ -1,0 +1,57 @@
+package attach
+
+import (
+	"context"
+	"testing"
+
+	"godwit/actors"
+	"godwit/actors/actorstest"
+	"godwit/storage/backend"
+	"godwit/transfer/request"
+)
+
+// named is a store that identifies its owner.
+type named struct {
+	backend.ObjectStore
+	name string
+}
+
+func storesOf(name string) *backend.Resolver {
+	return actorstest.Backends(nil, map[string]backend.ObjectStore{"file": named{name: name}})
+}
+
+func TestWhoseSettingsATransferGets(t *testing.T) {
+	r := NewRegistry(func(s Settings, _ Secrets) (*backend.Resolver, error) {
+		return storesOf(s.SSH.User), nil
+	}, storesOf("nobody"))
+	attach := func(user string) (*caller, func()) {
+		id, detach, err := r.Attach(Settings{SSH: SSH{User: user}}, Secrets{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return callerOf(r.withCaller(context.Background(), id)), detach
+	}
+	spec := &request.Spec{ID: "a", Destination: "sftp://127.0.0.1/f"}
+	spec.Settings = (&Settings{SSH: SSH{User: "alice"}}).fingerprint(spec)
+	want := func(when, name string) {
+		t.Helper()
+		stores, found := r.OfTransfer(spec)
+		if got := (actors.Stores{Backends: stores}).At("file:///").(named).name; got != name || found != (name != "nobody") {
+			t.Errorf("%s: %s, %v, want %s", when, got, found, name)
+		}
+	}
+	bob, endBob := attach("bob")
+	want("an unrelated command runs the node", "nobody")
+	alice, endAlice := attach("alice")
+	want("a command has the recorded settings", "alice")
+	r.assign(alice, "a", true)
+	r.assign(bob, "a", false)
+	want("a second command follows", "alice")
+	r.assign(bob, "a", true)
+	want("the second command resumes", "bob")
+	endBob()
+	want("the second command has ended", "alice")
+	endAlice()
+	attach("carol")
+	want("both have ended", "bob")
+}

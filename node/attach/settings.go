@@ -1,0 +1,112 @@
+// Package attach lets the commands that share the node of a data folder work with their own
+// settings, whichever process runs the node.
+//
+// A command sends its [Settings] when it attaches, and identifies itself in every request. The node
+// creates stores and clients for each command, and a transfer uses the stores and clients of the
+// command that works on it. Secrets stay with the command until they are needed. The node then
+// requests them over the connection of the attachment, so that a credential_process runs in the
+// environment of its command. Only hashes of the settings are recorded. A service does not use this
+// package.
+package attach
+
+import (
+	"crypto/sha256"
+	"encoding/base64"
+	"fmt"
+	"io/fs"
+	"net/url"
+	"slices"
+
+	"godwit/actors"
+	"godwit/internal/network/cookies"
+	"godwit/storage/backend/hf"
+	"godwit/storage/backend/s3/aws"
+	"godwit/transfer/place"
+	"godwit/transfer/request"
+)
+
+// SSH holds a user's ssh setup, or the SFTP settings of a service.
+type SSH struct {
+	// User is the login name if a URL has no user name.
+	User string
+	// KnownHosts are files with trusted host keys, and Keys are files with private keys. Files that
+	// do not exist are ignored.
+	KnownHosts, Keys []string
+	// Agent is the socket of an agent, "" for none.
+	Agent string
+}
+
+// Cookies are the cookies of a command.
+type Cookies struct {
+	// File has the cookies to begin with, as [cookies.Jar.Load] reads them.
+	File []byte
+	// Shared has the same meaning as in [cookies.Jar].
+	Shared bool
+	// Store, if not nil, receives the values of Set-Cookie from each response.
+	Store func(u *url.URL, setCookie []string) `json:"-"`
+}
+
+// Jar returns a new jar with the cookies.
+func (c Cookies) Jar() *cookies.Jar {
+	jar := &cookies.Jar{Shared: c.Shared, Stored: c.Store}
+	jar.Load(string(c.File))
+	return jar
+}
+
+// Settings are the settings that a command reads from its process. All paths are absolute.
+type Settings struct {
+	AWS aws.Settings
+	// AWSError is the reason why the AWS settings cannot be read, or "".
+	AWSError string
+	SSH      SSH
+	// Hub holds the settings for the Hugging Face Hub. They include a secret, the token from the
+	// environment.
+	Hub hf.Config
+	// Netrc is the path of the file from which Secrets.Login reads.
+	Netrc string
+	// Cookies holds the cookies of the command. They are the only secret here besides the token in
+	// Hub.
+	Cookies Cookies
+	Trust   Trust
+	Umask   fs.FileMode
+}
+
+// Secrets are the functions that return the secrets of a command.
+type Secrets struct {
+	Credentials aws.Finder
+	// Login returns the user's login at a host that a mirror or redirect leads to. It may be nil.
+	Login func(host string) (name, password string, ok bool)
+}
+
+// fingerprint returns the hashes of the settings that concern a transfer.
+func (s *Settings) fingerprint(spec *request.Spec) request.Fingerprint {
+	var identities []any
+	if actors.Uses(spec, place.Scheme.HasBuckets) {
+		identities = append(identities, s.AWS.Identity)
+	}
+	if usesSSH(spec) {
+		identities = append(identities, s.SSH)
+	}
+	if uses(spec, func(s place.Scheme) bool { return s.Hub }) {
+		identities = append(identities, s.Hub.Endpoint, s.Hub.Token)
+	}
+	f := request.Fingerprint{Local: hash(s.Netrc, s.Trust, s.Umask)}
+	if identities != nil {
+		f.Identity = hash(identities...)
+	}
+	return f
+}
+
+func usesSSH(spec *request.Spec) bool {
+	return uses(spec, func(s place.Scheme) bool { return s.SSH })
+}
+
+// uses reports whether has is true for the scheme of any of a transfer's URLs or mirrors.
+func uses(spec *request.Spec, has func(place.Scheme) bool) bool {
+	return actors.Uses(spec, has) || slices.ContainsFunc(spec.Mirrors, place.Where(has))
+}
+
+func hash(values ...any) string {
+	sum := sha256.Sum256(fmt.Appendf(nil, "%q", values))
+	return base64.RawURLEncoding.EncodeToString(sum[:9])
+}

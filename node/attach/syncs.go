@@ -1,0 +1,68 @@
+package attach
+
+import (
+	"context"
+
+	"godwit/actors/record"
+	"godwit/node/api"
+	"godwit/transfer/errcode"
+	"godwit/transfer/syncs"
+)
+
+// Syncs wraps next so that each sync runs with the settings of the command that starts or changes
+// it.
+func (r *Registry) Syncs(next api.Syncs) api.Syncs { return callerSyncs{next, r} }
+
+type callerSyncs struct {
+	api.Syncs
+	registry *Registry
+}
+
+// assign assigns a sync to the command that made the request. The command replaces other commands
+// if it sets the sync's settings.
+func (s callerSyncs) assign(ctx context.Context, name string, first bool) error {
+	c := callerOf(ctx)
+	if c == nil {
+		return errcode.Errorf(errcode.State, "%s", OtherVersion)
+	}
+	s.registry.assign(c, record.SyncWorkID(name), first)
+	return nil
+}
+
+// then assigns a sync to the calling command, and then calls request.
+func (s callerSyncs) then(ctx context.Context, name string, request func(context.Context, string) (*syncs.State, error)) (*syncs.State, error) {
+	if err := s.assign(ctx, name, false); err != nil {
+		return nil, err
+	}
+	return request(ctx, name)
+}
+
+// Create implements [api.Syncs].
+func (s callerSyncs) Create(ctx context.Context, spec *syncs.Spec, replace, run bool) (*syncs.State, error) {
+	if err := s.assign(ctx, spec.Name, replace && !spec.DryRun); err != nil {
+		return nil, err
+	}
+	return s.Syncs.Create(ctx, spec, replace, run)
+}
+
+// Run implements [api.Syncs].
+func (s callerSyncs) Run(ctx context.Context, name string, dryRun bool) (*syncs.State, error) {
+	return s.then(ctx, name, func(ctx context.Context, name string) (*syncs.State, error) { return s.Syncs.Run(ctx, name, dryRun) })
+}
+
+// Resume implements [api.Syncs].
+func (s callerSyncs) Resume(ctx context.Context, name string) (*syncs.State, error) {
+	return s.then(ctx, name, s.Syncs.Resume)
+}
+
+// Cancel implements [api.Syncs].
+func (s callerSyncs) Cancel(ctx context.Context, name string) (*syncs.State, error) {
+	return s.then(ctx, name, s.Syncs.Cancel)
+}
+
+// Approve implements [api.Syncs].
+func (s callerSyncs) Approve(ctx context.Context, name string, run int64) (*syncs.State, error) {
+	return s.then(ctx, name, func(ctx context.Context, name string) (*syncs.State, error) {
+		return s.Syncs.Approve(ctx, name, run)
+	})
+}

@@ -1,0 +1,44 @@
+package auth
+
+import (
+	"fmt"
+	"os"
+	"slices"
+	"time"
+
+	recordpb "godwit/protos/godwit/record/v1"
+)
+
+// expiryWarning is how long before its expiry a token is reported.
+const expiryWarning = 7 * 24 * time.Hour
+
+// TeamsProblems returns the conflicts between a record and the configuration of a node, and the tokens
+// that expire soon. Only Roots, HasCommand and HasIssuer of the configuration are used.
+func TeamsProblems(cfg RegistryConfig, m *recordpb.Teams, now time.Time) []string {
+	var problems []string
+	report := func(format string, args ...any) { problems = append(problems, fmt.Sprintf(format, args...)) }
+	for _, n := range m.GetNamespaces() {
+		if err := checkRoots(cfg.Roots, m, n); err != nil {
+			report("namespace %s: %v", n.GetName(), err)
+		}
+		for _, root := range n.GetRoots() {
+			if _, err := os.Stat(root); err != nil {
+				report("namespace %s: %v", n.GetName(), err)
+			}
+		}
+		for _, name := range slices.DeleteFunc(slices.Clone(n.GetCommands()), cfg.HasCommand) {
+			report("namespace %s: the configuration has no command %s", n.GetName(), name)
+		}
+	}
+	for _, b := range m.GetBindings() {
+		if !cfg.HasIssuer(b.GetIssuer()) {
+			report("binding %s: the configuration has no issuer %s", b.GetId(), b.GetIssuer())
+		}
+	}
+	for _, t := range m.GetTokens() {
+		if expires := t.GetExpires().AsTime(); t.Expires != nil && expires.Before(now.Add(expiryWarning)) {
+			report("token %s of namespace %s is valid only until %s", t.GetName(), home(t.GetNamespace()), expires.Format(time.RFC3339))
+		}
+	}
+	return problems
+}

@@ -1,0 +1,144 @@
+package auth
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"log/slog"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/coreos/go-oidc/v3/oidc"
+	"github.com/go-jose/go-jose/v4"
+
+	"godwit/node/config"
+	"godwit/transfer/errcode"
+)
+
+// algorithms are the accepted signature algorithms. All use public keys, because with HMAC anyone
+// who can verify a token could also sign one.
+var algorithms = []jose.SignatureAlgorithm{
+	jose.RS256, jose.RS384, jose.RS512, jose.PS256, jose.PS384, jose.PS512, jose.ES256, jose.ES384, jose.ES512, jose.EdDSA,
+}
+
+// maxSubject bounds the claim "sub" in bytes.
+const maxSubject = 512
+
+// Issuers is safe for concurrent use. The zero value has no issuers.
+type Issuers struct {
+	issuers []*issuer
+}
+
+type issuer struct {
+	name     string
+	cfg      config.Issuer
+	keys     *keySet
+	verifier *oidc.IDTokenVerifier
+}
+
+// Claims are the claims of a valid token.
+type Claims struct {
+	// Issuer is the name of the issuer in the configuration.
+	Issuer, Subject string
+	Groups          []string
+	Expires         time.Time
+}
+
+// NewIssuers takes a validated configuration. It reads the files that the configuration names, but contacts
+// no issuer. Errors are of type *[config.Error].
+func NewIssuers(configured map[string]config.Issuer, log *slog.Logger) (Issuers, error) {
+	var accepted []string
+	for _, algorithm := range algorithms {
+		accepted = append(accepted, string(algorithm))
+	}
+	var s Issuers
+	for _, name := range slices.Sorted(maps.Keys(configured)) {
+		cfg := configured[name]
+		keys, err := newKeySet(cfg, log.With(slog.String("issuer", name)))
+		if err != nil {
+			return Issuers{}, &config.Error{Key: "issuers." + name, Message: "cannot be used", Err: err}
+		}
+		verifier := oidc.NewVerifier(cfg.URL, keys, &oidc.Config{ClientID: cfg.Audience, SupportedSigningAlgs: accepted})
+		s.issuers = append(s.issuers, &issuer{name, cfg, keys, verifier})
+	}
+	return s, nil
+}
+
+// Has reports whether there is an issuer with the name.
+func (s Issuers) Has(name string) bool {
+	return slices.ContainsFunc(s.issuers, func(i *issuer) bool { return i.name == name })
+}
+
+// Check fetches the keys of each issuer, and calls report with the result.
+func (s Issuers) Check(ctx context.Context, report func(name string, err error)) {
+	for _, i := range s.issuers {
+		_, err := i.keys.fetch(ctx)
+		report(i.name, err)
+	}
+}
+
+// IsJWT reports whether a bearer token has the form of a JSON Web Token.
+func IsJWT(token string) bool { return strings.Count(token, ".") == 2 }
+
+// Verify checks a token. It fails with auth.required and the cause, or with auth.unavailable while the
+// keys of the issuer cannot be fetched.
+func (s Issuers) Verify(ctx context.Context, raw string) (Claims, error) {
+	i, err := s.issuerOf(raw)
+	if err != nil {
+		return Claims{}, err
+	}
+	if len(i.keys.get(ctx, keysMaxAge)) == 0 {
+		return Claims{}, errcode.Errorf(errcode.AuthUnavailable, "the keys of issuer %s cannot be fetched; see the log of the node", i.name)
+	}
+	token, err := i.verifier.Verify(ctx, raw)
+	if expired, ok := errors.AsType[*oidc.TokenExpiredError](err); ok {
+		return Claims{}, refusedToken("it expired at %s", expired.Expiry.UTC().Format(time.RFC3339))
+	}
+	if err != nil {
+		return Claims{}, refusedToken("%.300s", strings.TrimPrefix(err.Error(), "oidc: "))
+	}
+	var claims map[string]json.RawMessage
+	if token.Subject == "" || len(token.Subject) > maxSubject || token.Claims(&claims) != nil {
+		return Claims{}, refusedToken("its subject must have 1 to %d bytes", maxSubject)
+	}
+	return Claims{Issuer: i.name, Subject: token.Subject, Groups: groupsOf(claims[i.cfg.GroupsClaim]), Expires: token.Expiry}, nil
+}
+
+// issuerOf returns the issuer that a token claims to come from.
+func (s Issuers) issuerOf(raw string) (*issuer, error) {
+	signed, err := jose.ParseSignedCompact(raw, algorithms)
+	if other, ok := errors.AsType[*jose.ErrUnexpectedSignatureAlgorithm](err); ok {
+		return nil, refusedToken("the signature algorithm %.20q is not accepted", other.Got)
+	}
+	var claims struct {
+		Issuer string `json:"iss"`
+	}
+	if err != nil || json.Unmarshal(signed.UnsafePayloadWithoutVerification(), &claims) != nil {
+		return nil, refusedToken("it is malformed")
+	}
+	for _, i := range s.issuers {
+		if i.cfg.URL == claims.Issuer {
+			return i, nil
+		}
+	}
+	return nil, refusedToken("the issuer %.200q is not configured", claims.Issuer)
+}
+
+func refusedToken(format string, args ...any) error {
+	return errcode.Errorf(errcode.Auth, "the OIDC token is refused: "+format, args...)
+}
+
+// groupsOf reads a list of strings or a single string. Any other value has no groups.
+func groupsOf(claim json.RawMessage) []string {
+	var groups []string
+	if json.Unmarshal(claim, &groups) == nil {
+		return groups
+	}
+	var group string
+	if json.Unmarshal(claim, &group) == nil {
+		return []string{group}
+	}
+	return nil
+}

@@ -1,0 +1,99 @@
+package auth
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/coreos/go-oidc/v3/oidc"
+
+	"godwit/node/config"
+)
+
+const (
+	// discoveryTimeout bounds the two requests for the keys together.
+	discoveryTimeout = 5 * time.Second
+	// maxDocument bounds a response of an issuer in bytes.
+	maxDocument = 1 << 20
+)
+
+// discovery returns a function that finds and reads the key set of an issuer.
+func discovery(cfg config.Issuer) (func(context.Context) ([]byte, error), error) {
+	transport := &http.Transport{Proxy: http.ProxyFromEnvironment, DisableKeepAlives: true}
+	if cfg.CAFile != "" {
+		certificates, err := os.ReadFile(cfg.CAFile)
+		if err != nil {
+			return nil, err
+		}
+		transport.TLSClientConfig = &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: x509.NewCertPool()}
+		if !transport.TLSClientConfig.RootCAs.AppendCertsFromPEM(certificates) {
+			return nil, errors.New("ca-file has no PEM certificate")
+		}
+	}
+	client := &http.Client{
+		Transport: issuerTransport{transport, cfg.TokenFile},
+		// A redirect would carry the token to another server.
+		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+	}
+	return func(ctx context.Context) ([]byte, error) {
+		ctx, cancel := context.WithTimeout(ctx, discoveryTimeout)
+		defer cancel()
+		provider, err := oidc.NewProvider(oidc.ClientContext(ctx, client), cfg.URL)
+		if err != nil {
+			return nil, fmt.Errorf("discovery: %.300s", err.Error()) // the error may quote a whole response
+		}
+		var metadata struct {
+			Keys string `json:"jwks_uri"`
+		}
+		if provider.Claims(&metadata) != nil || !config.IsProtectedURL(metadata.Keys) {
+			return nil, errors.New("discovery: jwks_uri is not an https URL")
+		}
+		return download(ctx, client, metadata.Keys)
+	}, nil
+}
+
+func download(ctx context.Context, client *http.Client, url string) ([]byte, error) {
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
+	if err != nil {
+		return nil, err
+	}
+	res, err := client.Do(req)
+	if err != nil {
+		return nil, err
+	}
+	defer res.Body.Close()
+	if res.StatusCode != http.StatusOK {
+		return nil, fmt.Errorf("the request for the keys failed with status %d", res.StatusCode)
+	}
+	return io.ReadAll(res.Body)
+}
+
+// issuerTransport bounds responses, and sends the token of a file, which may be replaced at any time.
+type issuerTransport struct {
+	next      http.RoundTripper
+	tokenFile string
+}
+
+// RoundTrip implements [http.RoundTripper].
+func (t issuerTransport) RoundTrip(r *http.Request) (*http.Response, error) {
+	if t.tokenFile != "" {
+		token, err := os.ReadFile(t.tokenFile)
+		if err != nil {
+			return nil, err
+		}
+		r = r.Clone(r.Context())
+		r.Header.Set("Authorization", "Bearer "+strings.TrimSpace(string(token)))
+	}
+	res, err := t.next.RoundTrip(r)
+	if err == nil {
+		res.Body = http.MaxBytesReader(nil, res.Body, maxDocument)
+	}
+	return res, err
+}

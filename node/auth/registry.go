@@ -1,0 +1,242 @@
+package auth
+
+import (
+	"context"
+	"log/slog"
+	"reflect"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/sync/semaphore"
+
+	"godwit/actors/record"
+	"godwit/internal/panics"
+	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/storage"
+	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
+)
+
+const (
+	// refreshAge is the age at which the copy is refreshed in the background, when it is used to
+	// check credentials. Once the copy is older than maxAge, calls wait for the refresh. This
+	// limits how long a revoked credential keeps working.
+	refreshAge = 4 * time.Second
+	maxAge     = 7 * time.Second
+	// outageAge is how long a copy is trusted while the state store is unavailable.
+	outageAge = 5 * time.Minute
+	// settingsAge is the equivalent of refreshAge for the settings of namespaces.
+	settingsAge = time.Minute
+	// minInterval is the minimum time between two reads that callers trigger, for example with
+	// unknown tokens.
+	minInterval = time.Second
+	// patience is how long calls wait for a read while there is a copy to fall back on.
+	patience = 2 * time.Second
+	// storeTimeout bounds one read or change.
+	storeTimeout = 15 * time.Second
+)
+
+// RegistryConfig connects a registry to its node.
+type RegistryConfig struct {
+	// Roots are the file roots of the node.
+	Roots []string
+	// HasCommand and HasIssuer report whether the node's configuration has a name.
+	HasCommand, HasIssuer func(name string) bool
+	// Owned returns the kinds of records that a namespace has besides tokens and bindings.
+	Owned func(ctx context.Context, ns string) ([]string, error)
+	// Announce makes all other nodes call [Registry.Reload]. It fails if a node does not confirm.
+	Announce func(context.Context) error
+	// Changed is called after the settings of namespaces have changed. It may be nil, and must not block.
+	Changed func()
+	Logger  *slog.Logger
+}
+
+// Registry is safe for concurrent use. It implements [namespace.Directory].
+type Registry struct {
+	cfg     RegistryConfig
+	records *record.Store
+	// current is the node's copy of the record. Its read time is zero until Open has succeeded.
+	current atomic.Pointer[Snapshot]
+	// store serializes reads and changes, so that an older copy never replaces a newer one.
+	store *semaphore.Weighted
+
+	// background is the context of refreshes; Close ends it.
+	background context.Context
+	cancel     context.CancelFunc
+
+	mu sync.Mutex
+	// last is the latest refresh. failed is the time at which the latest finished refresh failed.
+	last   *refresh
+	failed time.Time
+}
+
+// refresh is one read in the background.
+type refresh struct {
+	began time.Time
+	done  chan struct{}
+	// err is set before done is closed.
+	err error
+}
+
+func (f *refresh) running() bool {
+	select {
+	case <-f.done:
+		return false
+	default:
+		return true
+	}
+}
+
+// NewRegistry returns a registry that has only the default namespace until it is opened.
+func NewRegistry(cfg RegistryConfig) *Registry {
+	r := &Registry{cfg: cfg, store: semaphore.NewWeighted(1)}
+	r.background, r.cancel = context.WithCancel(panics.WithLogger(context.Background(), cfg.Logger))
+	r.current.Store(newSnapshot(&recordpb.Teams{}, time.Time{}))
+	return r
+}
+
+// Open reads the record for the first time. It may be called again until it succeeds.
+func (r *Registry) Open(ctx context.Context, records *record.Store) error {
+	r.records = records
+	return r.Reload(ctx)
+}
+
+// Close ends a refresh that is in progress.
+func (r *Registry) Close() {
+	r.cancel()
+	r.mu.Lock()
+	last := r.last
+	r.mu.Unlock()
+	if last != nil {
+		<-last.done
+	}
+}
+
+// Reload reads the record now.
+func (r *Registry) Reload(ctx context.Context) error {
+	// Use a high priority, so that a revocation takes effect in time even while transfers keep the
+	// store busy.
+	return r.replace(storage.WithPriority(ctx, storage.PriorityLease), func(ctx context.Context) (*recordpb.Teams, error) {
+		m, _, err := r.records.Teams(ctx)
+		return m, err
+	})
+}
+
+// replace makes the result of a read or a change the node's copy.
+func (r *Registry) replace(ctx context.Context, fetch func(context.Context) (*recordpb.Teams, error)) error {
+	ctx, cancel := context.WithTimeout(ctx, storeTimeout)
+	defer cancel()
+	if err := r.store.Acquire(ctx, 1); err != nil {
+		return record.StoreError(err)
+	}
+	defer r.store.Release(1)
+	began := time.Now()
+	m, err := fetch(ctx)
+	if err != nil {
+		return err
+	}
+	next := newSnapshot(m, began)
+	if last := r.current.Swap(next); r.cfg.Changed != nil && !reflect.DeepEqual(last.settings, next.settings) {
+		r.cfg.Changed()
+	}
+	return nil
+}
+
+// change changes the record and tells the other nodes.
+func (r *Registry) change(ctx context.Context, change func(*recordpb.Teams) error) error {
+	err := r.replace(ctx, func(ctx context.Context) (*recordpb.Teams, error) { return r.records.ChangeTeams(ctx, change) })
+	if err != nil {
+		return err
+	}
+	if err := r.cfg.Announce(context.WithoutCancel(ctx)); err != nil {
+		r.cfg.Logger.WarnContext(ctx, "a node was not told about a change of namespaces or tokens, and will read it later", slog.Any("error", err))
+	}
+	return nil
+}
+
+// startRefresh returns the running or very recent refresh, or starts a new one. The result failing
+// reports whether the store failed a moment ago.
+func (r *Registry) startRefresh() (f *refresh, failing bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	failing = time.Since(r.failed) < refreshAge
+	if r.last != nil && (r.last.running() || time.Since(r.last.began) < minInterval) {
+		return r.last, failing
+	}
+	f = &refresh{began: time.Now(), done: make(chan struct{})}
+	r.last = f
+	panics.Go(r.background, func() {
+		defer close(f.done)
+		f.err = r.Reload(r.background)
+		r.noteResult(f.err)
+	})
+	return f, failing
+}
+
+func (r *Registry) noteResult(err error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if err == nil {
+		r.failed = time.Time{}
+		return
+	}
+	if r.failed.IsZero() && r.background.Err() == nil {
+		r.cfg.Logger.Warn("namespaces and tokens cannot be read; the last copy is used", slog.Any("error", err))
+	}
+	r.failed = time.Now()
+}
+
+// Current returns a copy that is recent enough to check credentials. While the copy is in regular
+// use, Current needs no request to the store. It fails if the store has been unavailable for five
+// minutes.
+func (r *Registry) Current(ctx context.Context) (*Snapshot, error) { return r.notOlder(ctx, maxAge) }
+
+// Latest is like Current, but the copy is at most a second old. It is for a caller whose lookup has
+// found nothing.
+func (r *Registry) Latest(ctx context.Context) (*Snapshot, error) {
+	return r.notOlder(ctx, minInterval)
+}
+
+func (r *Registry) notOlder(ctx context.Context, limit time.Duration) (*Snapshot, error) {
+	s := r.current.Load()
+	age := time.Since(s.read)
+	switch {
+	case s.read.IsZero():
+		return nil, errcode.Errorf(errcode.ShuttingDown, "the node is starting")
+	case age < min(limit, refreshAge):
+		return s, nil
+	}
+	f, failing := r.startRefresh()
+	if age < limit || failing && age < outageAge {
+		return s, nil
+	}
+	var impatient <-chan time.Time
+	if age < outageAge {
+		impatient = time.After(patience - time.Since(f.began))
+	}
+	select {
+	case <-f.done:
+		if f.err != nil && age >= outageAge {
+			return nil, f.err
+		}
+	case <-impatient:
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+	return r.current.Load(), nil
+}
+
+// Lookup implements [namespace.Directory]. It starts a background refresh if the name is unknown or
+// the copy is old.
+func (r *Registry) Lookup(name string) (namespace.Settings, bool) {
+	s := r.current.Load()
+	settings, found := s.Lookup(name)
+	if age := time.Since(s.read); !s.read.IsZero() && (age >= settingsAge || !found && age >= minInterval) {
+		r.startRefresh()
+	}
+	return settings, found
+}
+
+// All implements [namespace.Directory].
+func (r *Registry) All() []namespace.Settings { return r.current.Load().settings }

@@ -1,0 +1,82 @@
+package auth
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"unicode"
+
+	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/transfer/errcode"
+)
+
+// rootMode is the mode of a root that is created, before the umask.
+const rootMode = 0o777
+
+func invalidRoot(format string, args ...any) error {
+	return errcode.Invalid(errcode.NamespaceInvalid, "roots", format, args...)
+}
+
+// cleanRoots gives paths their canonical form.
+func cleanRoots(roots []string) error {
+	for i, root := range roots {
+		if !filepath.IsAbs(root) || strings.ContainsFunc(root, unicode.IsControl) {
+			return invalidRoot("%.200q is not an absolute path", root)
+		}
+		roots[i] = filepath.Clean(root)
+	}
+	return nil
+}
+
+// claimRoots checks the roots of a namespace of m, and creates those that do not exist.
+func (r *Registry) claimRoots(m *recordpb.Teams, n *recordpb.Namespace) error {
+	if err := checkRoots(r.cfg.Roots, m, n); err != nil {
+		return err
+	}
+	for _, root := range n.GetRoots() {
+		if err := os.MkdirAll(root, rootMode); err != nil {
+			return invalidRoot("the root cannot be created: %v", err)
+		}
+	}
+	return nil
+}
+
+// checkRoots checks that the roots of a namespace are within the node's roots, and do not overlap
+// the roots of another namespace. Both conditions must hold for the paths as written and with
+// symbolic links resolved.
+func checkRoots(nodeRoots []string, m *recordpb.Teams, n *recordpb.Namespace) error {
+	for _, root := range n.GetRoots() {
+		resolved := resolve(root)
+		if !slices.ContainsFunc(nodeRoots, func(outer string) bool { return contains(outer, root) && contains(resolve(outer), resolved) }) {
+			return invalidRoot("%s is not inside a --file-root of the node", root)
+		}
+		for _, other := range m.GetNamespaces() {
+			for _, taken := range other.GetRoots() {
+				if other != n && (overlap(root, taken) || overlap(resolved, resolve(taken))) {
+					return invalidRoot("%s overlaps %s, a root of namespace %s", root, taken, other.GetName())
+				}
+			}
+		}
+	}
+	return nil
+}
+
+// contains reports whether path is folder or is below folder.
+func contains(folder, path string) bool {
+	rel, err := filepath.Rel(folder, path)
+	return err == nil && filepath.IsLocal(rel)
+}
+
+func overlap(a, b string) bool { return contains(a, b) || contains(b, a) }
+
+// resolve follows the symbolic links in the part of an absolute path that exists.
+func resolve(path string) string {
+	if resolved, err := filepath.EvalSymlinks(path); err == nil {
+		return resolved
+	}
+	if parent := filepath.Dir(path); parent != path {
+		return filepath.Join(resolve(parent), filepath.Base(path))
+	}
+	return path
+}

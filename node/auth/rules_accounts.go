@@ -1,0 +1,81 @@
+package auth
+
+import (
+	"cmp"
+	"errors"
+
+	"godwit/internal/network"
+	"godwit/transfer/errcode"
+	"godwit/transfer/outgoing"
+	"godwit/transfer/place"
+	"godwit/transfer/remote"
+	"godwit/transfer/request"
+)
+
+// CheckRemote checks a normalized remote. Each use of the remote is checked again.
+func (r Rules) CheckRemote(m *remote.Remote) *errcode.Error {
+	e := r.CheckAccount(m.Account(), "")
+	switch {
+	case e != nil:
+	case r.restricted != "" && m.Secret.AccessKeyID == "" && usesNodeIdentity(m.Root, place.Account{S3: m.S3}):
+		e = place.NoIdentity("secret")
+	case !place.SchemeOf(m.Root).IsStore():
+		e = r.checkFar("url", m.Root)
+	case m.Root != place.ObjectURL(""):
+		if e = r.checkNear(place.BelowURL(m.Root, "file"), "url"); e != nil {
+			e = cmp.Or(r.checkNear(m.Root, "url"), e) // name the folder instead of the example
+		}
+	}
+	if e == nil {
+		e = network.Check(place.Network{Authorities: m.Authorities})
+	}
+	if e != nil {
+		e.Op = "change remote"
+	}
+	return e
+}
+
+// CheckAccount checks a normalized account. Parent is the path of its message, for errors.
+func (r Rules) CheckAccount(a place.Account, parent string) *errcode.Error {
+	switch {
+	case a.S3.Profile != "" && !r.Personal:
+		return place.NoProfiles(parent + "s3.profile")
+	case a.S3.Endpoint == "":
+		return nil
+	}
+	if err, refused := errors.AsType[*errcode.Error](r.Policy.CheckURL(a.S3.Endpoint)); refused {
+		return &errcode.Error{
+			Code: errcode.Egress, Op: "create transfer", Field: parent + "s3.endpoint", Subject: a.S3.Endpoint, Err: err,
+			Message: err.Message,
+		}
+	}
+	return nil
+}
+
+// checkAccounts checks a transfer's source and destination accounts. It rejects options that would
+// send a remote's credentials anywhere but to that remote.
+func (r Rules) checkAccounts(spec *request.Spec) *errcode.Error {
+	if e := r.CheckAccount(spec.SourceAccount, "source."); e != nil {
+		return e
+	}
+	if e := r.CheckAccount(spec.DestinationAccount, "destination."); e != nil {
+		return e
+	}
+	server, source := spec.SourceAccount, place.Account{}
+	if spec.Direction == request.Upload {
+		server, source = spec.DestinationAccount, spec.SourceAccount
+	}
+	o := &spec.Outgoing
+	switch {
+	case spec.DestinationAccount.Remote != "" && (len(o.AllowedHosts) > 0 || o.Protocol == outgoing.ProtocolS3):
+		return errcode.Invalid(errcode.Field, "upload", "an upload to a remote takes no further hosts and no presigned URLs")
+	case !r.Personal && (reroutes(server, spec.Network) || reroutes(source, spec.SourceNetwork)):
+		return errcode.Invalid(errcode.Field, "network", "a service reaches a remote with the remote's own settings; omit proxies, certificates and keys")
+	}
+	return nil
+}
+
+// reroutes reports whether network settings change how a remote is reached or verified.
+func reroutes(a place.Account, n place.Network) bool {
+	return a.Remote != "" && n != place.Network{FirstByteTimeout: n.FirstByteTimeout}
+}

@@ -1,0 +1,79 @@
+package auth
+
+import (
+	"slices"
+	"strings"
+
+	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
+	"godwit/transfer/place"
+	"godwit/transfer/request"
+)
+
+// Restrict derives the rules for a namespace other than the default from the rules of the node.
+// Roots outside the node's roots are omitted.
+func (r Rules) Restrict(s namespace.Settings) Rules {
+	r.Roots = slices.DeleteFunc(slices.Clone(s.Roots), func(root string) bool { return !isBelow(r.Roots, root+"/") })
+	r.Policy, r.restricted, r.commands = r.Policy.Allowing(s.EgressAllow), s.Name, s.Commands
+	return r
+}
+
+// Namespace returns the namespace to which the rules apply.
+func (r Rules) Namespace() string {
+	if r.restricted == "" {
+		return namespace.Default
+	}
+	return r.restricted
+}
+
+// Recheck is Check for a transfer that was accepted earlier. It does not use the file system.
+func (r Rules) Recheck(spec *request.Spec) *errcode.Error {
+	r.namesOnly = true
+	return r.Check(spec)
+}
+
+// CheckCommand refuses a command that the namespace may not run.
+func (r Rules) CheckCommand(name string) *errcode.Error {
+	if r.restricted == "" || slices.Contains(r.commands, name) {
+		return nil
+	}
+	return &errcode.Error{
+		Code: errcode.Command, Op: "run", Subject: name, Field: "exec", Message: "the namespace " + r.restricted + " may not run the command " + name,
+	}
+}
+
+// isForeign reports whether a path is a root of another namespace or is below such a root.
+func (r Rules) isForeign(path string) bool {
+	return slices.ContainsFunc(r.Foreign, func(root string) bool {
+		rest, found := strings.CutPrefix(path, root)
+		return found && (rest == "" || rest[0] == '/')
+	})
+}
+
+// checkIdentity refuses the places of a transfer that need the S3 credentials of the node.
+func (r Rules) checkIdentity(spec *request.Spec) *errcode.Error {
+	switch {
+	case r.restricted == "":
+		return nil
+	case !spec.Outgoing.Spooled && usesNodeIdentity(spec.Source, spec.SourceAccount):
+		return place.NoIdentity("source.url")
+	case usesNodeIdentity(spec.Destination, spec.DestinationAccount):
+		return place.NoIdentity("destination.url")
+	case usesNodeIdentity(spec.BodySource, place.Account{}):
+		return place.NoIdentity("bodySource")
+	case spec.ContinueFrom != spec.Destination && usesNodeIdentity(spec.ContinueFrom, place.Account{}):
+		return place.NoIdentity("continueFrom")
+	}
+	for _, part := range spec.Outgoing.Form.Parts {
+		if usesNodeIdentity(part.Source, place.Account{}) {
+			return place.NoIdentity("upload.form")
+		}
+	}
+	return nil
+}
+
+// usesNodeIdentity reports whether a service would sign the requests for a URL with its own
+// credentials. Remotes are not checked here, but when they are changed and when they are used.
+func usesNodeIdentity(url string, a place.Account) bool {
+	return place.SchemeOf(url).HasBuckets() && a.Remote == "" && a.S3.Endpoint == "" && !a.S3.Unsigned
+}

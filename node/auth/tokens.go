@@ -1,0 +1,128 @@
+package auth
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"slices"
+	"strings"
+	"time"
+
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	recordpb "godwit/protos/godwit/record/v1"
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/errcode"
+	"godwit/transfer/request"
+)
+
+// TokenPrefix begins every stored token, so that people and secret scanners recognize it.
+const TokenPrefix = "gwt_"
+
+const (
+	// maxTokens is the limit on tokens per namespace. maxTokenName is the length limit of a name in
+	// bytes.
+	maxTokens    = 100
+	maxTokenName = 64
+)
+
+func checkTokenName(name string) error {
+	switch {
+	case strings.HasPrefix(name, TokenPrefix):
+		return errcode.Invalid(errcode.TokenInvalid, "name", "this is a token and not the name of a token; 'godwit token ls' shows the names")
+	case len(name) > maxTokenName || request.CheckID(name) != nil:
+		return errcode.Invalid(errcode.TokenInvalid, "name",
+			"the name of a token has 1 to %d letters, digits, dots, hyphens and underscores, and begins with a letter or a digit", maxTokenName)
+	case name == string(Root) || name == Anonymous:
+		return errcode.Invalid(errcode.TokenInvalid, "name", "the name %s is reserved", name)
+	}
+	return nil
+}
+
+// CreateToken creates a token in the namespace ns, or for the cluster if the role is a cluster
+// role. The result has the secret, which cannot be read again. Creator is the name of the caller.
+func (r *Registry) CreateToken(ctx context.Context, ns, creator string, req *pb.CreateTokenRequest) (*pb.Token, error) {
+	if err := checkTokenName(req.GetName()); err != nil {
+		return nil, err
+	}
+	grant, err := newGrant(ns, Role(req.GetRole()), errcode.TokenInvalid)
+	if err != nil {
+		return nil, err
+	}
+	secret, now := TokenPrefix+rand.Text(), time.Now()
+	token := &recordpb.Token{
+		Name: req.GetName(), Namespace: grant.Namespace, Role: string(grant.Role), CreatedBy: creator, Created: timestamppb.New(now), Hash: hash(secret),
+	}
+	if ttl := req.GetTtl(); ttl != nil {
+		if !ttl.IsValid() || ttl.AsDuration() < time.Second {
+			return nil, errcode.Invalid(errcode.TokenInvalid, "ttl", "a token must be valid for at least a second")
+		}
+		token.Expires = timestamppb.New(now.Add(ttl.AsDuration()))
+	}
+	if err := r.change(ctx, func(m *recordpb.Teams) error { return addToken(m, token, now) }); err != nil {
+		return nil, err
+	}
+	shown := showToken(token)
+	shown.Secret = secret
+	return shown, nil
+}
+
+// addToken adds a token to m, replacing an expired token of the same name.
+func addToken(m *recordpb.Teams, token *recordpb.Token, now time.Time) error {
+	ns := home(token.GetNamespace())
+	if _, err := findNamespace(m, ns); err != nil {
+		return err
+	}
+	m.Tokens = slices.DeleteFunc(m.Tokens, func(t *recordpb.Token) bool {
+		return t.GetNamespace() == token.GetNamespace() && t.GetName() == token.GetName() && t.Expires != nil && !now.Before(t.GetExpires().AsTime())
+	})
+	count := 0
+	for _, t := range m.GetTokens() {
+		if home(t.GetNamespace()) == ns && t.GetName() == token.GetName() {
+			return errcode.Errorf(errcode.TokenExists, "a token named %s exists already", t.GetName())
+		}
+		if t.GetNamespace() == token.GetNamespace() {
+			count++
+		}
+	}
+	if count >= maxTokens {
+		return errcode.Errorf(errcode.Quota, "a namespace has at most %d tokens, expired ones included", maxTokens)
+	}
+	m.Tokens = append(m.Tokens, token)
+	slices.SortFunc(m.Tokens, func(a, b *recordpb.Token) int {
+		return cmp.Or(strings.Compare(a.GetNamespace(), b.GetNamespace()), strings.Compare(a.GetName(), b.GetName()))
+	})
+	return nil
+}
+
+// RevokeToken removes the named token from a scope. The scope must name a namespace.
+func (r *Registry) RevokeToken(ctx context.Context, scope Scope, name string) error {
+	if err := checkTokenName(name); err != nil {
+		return err
+	}
+	return r.change(ctx, func(m *recordpb.Teams) error {
+		i := slices.IndexFunc(m.GetTokens(), func(t *recordpb.Token) bool { return t.GetName() == name && scope.includes(t.GetNamespace()) })
+		if i < 0 {
+			return errcode.Errorf(errcode.TokenNotFound, "namespace %s has no token named %s", scope.Namespace, name)
+		}
+		m.Tokens = slices.Delete(m.Tokens, i, i+1)
+		return nil
+	})
+}
+
+// Tokens returns the tokens of a scope, in the order of their namespaces and names.
+func (s *Snapshot) Tokens(scope Scope) []*pb.Token {
+	var tokens []*pb.Token
+	for _, t := range s.record.GetTokens() {
+		if scope.includes(t.GetNamespace()) {
+			tokens = append(tokens, showToken(t))
+		}
+	}
+	return tokens
+}
+
+func showToken(t *recordpb.Token) *pb.Token {
+	return &pb.Token{
+		Name: t.GetName(), Namespace: t.GetNamespace(), Role: t.GetRole(), CreatedBy: t.GetCreatedBy(), CreateTime: t.GetCreated(), ExpireTime: t.GetExpires(),
+	}
+}

@@ -1,0 +1,57 @@
+package auth
+
+import (
+	"crypto/sha256"
+	"crypto/subtle"
+	"fmt"
+	"sync/atomic"
+
+	"godwit/internal/textfile"
+)
+
+// minToken is the minimum length of a token in bytes. 16 random characters cannot be guessed over a
+// network.
+const minToken = 16
+
+// FileTokens is the set of bearer tokens that a node accepts. It keeps digests
+// only, and may be replaced while requests are served.
+type FileTokens struct {
+	digests atomic.Pointer[[][sha256.Size]byte]
+}
+
+// NewFileTokens reads tokens, one per line, from the content of a token file. With several tokens, one
+// can be replaced without an interruption. Empty lines and lines that begin with # are skipped.
+func NewFileTokens(content []byte) (*FileTokens, error) {
+	t := &FileTokens{}
+	return t, t.Replace(content)
+}
+
+// Replace replaces all tokens with the tokens in content. After an error the old tokens remain.
+func (t *FileTokens) Replace(content []byte) error {
+	lines, err := textfile.Lines(content)
+	if err != nil {
+		return err
+	}
+	var digests [][sha256.Size]byte
+	for _, token := range lines {
+		if len(token) < minToken {
+			return fmt.Errorf("a token is shorter than %d characters", minToken)
+		}
+		digests = append(digests, sha256.Sum256([]byte(token)))
+	}
+	if len(digests) == 0 {
+		return fmt.Errorf("there is no token")
+	}
+	t.digests.Store(&digests)
+	return nil
+}
+
+// Has reports whether a token is in the set. It takes the same time for every wrong token.
+func (t *FileTokens) Has(token string) bool {
+	got := sha256.Sum256([]byte(token))
+	found := 0
+	for _, want := range *t.digests.Load() {
+		found |= subtle.ConstantTimeCompare(got[:], want[:])
+	}
+	return found == 1
+}

@@ -1,0 +1,109 @@
+package config
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"os"
+	"slices"
+	"sync/atomic"
+
+	"godwit/node/secret"
+)
+
+// Certificate is the API's certificate; it may be loaded anew while the node
+// serves.
+type Certificate struct {
+	cfg     Config
+	current atomic.Pointer[tls.Certificate]
+}
+
+// LoadCertificate loads the certificate of a configuration. It returns nil if the configuration has none.
+func LoadCertificate(cfg Config) (*Certificate, error) {
+	if cfg.TLSCert == "" {
+		return nil, nil
+	}
+	c := &Certificate{cfg: cfg}
+	return c, c.Reload()
+}
+
+// Current is the certificate that was read last.
+func (c *Certificate) Current() *tls.Certificate { return c.current.Load() }
+
+// Reload reads the files again; on an error the certificate stays.
+func (c *Certificate) Reload() error {
+	if err := secret.Check(c.cfg.TLSKey, secret.OtherBits); err != nil {
+		return &Error{Key: "tls-key", Message: "cannot be used", Err: err}
+	}
+	pair, err := tls.LoadX509KeyPair(c.cfg.TLSCert, c.cfg.TLSKey)
+	if err != nil {
+		return &Error{Key: "tls-cert", Message: "cannot be used", Err: err}
+	}
+	c.current.Store(&pair)
+	return nil
+}
+
+// ForCallers returns the TLS configuration of the API, which requires TLS 1.2 or newer. If there is
+// a CA for clients, any certificate that a client presents must come from that CA. The handshake
+// also succeeds without a certificate, because health probes have none; the API rejects calls that
+// lack one.
+func (c *Certificate) ForCallers() (*tls.Config, error) {
+	out := &tls.Config{
+		MinVersion: tls.VersionTLS12,
+		GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) {
+			return c.Current(), nil
+		},
+	}
+	if c.cfg.TLSCA == "" {
+		return out, nil
+	}
+	var err error
+	if out.ClientCAs, err = c.authority(); err != nil {
+		return nil, err
+	}
+	out.ClientAuth = tls.VerifyClientCertIfGiven
+	return out, nil
+}
+
+func (c *Certificate) authority() (*x509.CertPool, error) {
+	pem, err := os.ReadFile(c.cfg.TLSCA)
+	if err != nil {
+		return nil, &Error{Key: "tls-ca", Message: "cannot be read", Err: err}
+	}
+	pool := x509.NewCertPool()
+	if !pool.AppendCertsFromPEM(pem) {
+		return nil, Errorf("tls-ca", "contains no PEM certificate")
+	}
+	return pool, nil
+}
+
+// ForNodes returns the TLS configuration for both sides of a connection between nodes, each of
+// which presents a certificate from the CA. Without a CA it returns nil, and connections are not
+// encrypted.
+func (c *Certificate) ForNodes() (*tls.Config, error) {
+	if c == nil || c.cfg.TLSCA == "" {
+		return nil, nil
+	}
+	pool, err := c.authority()
+	if err != nil {
+		return nil, err
+	}
+	return &tls.Config{
+		RootCAs: pool, ClientCAs: pool, ClientAuth: tls.RequireAndVerifyClientCert, MinVersion: tls.VersionTLS13,
+		GetCertificate:       func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return c.Current(), nil },
+		GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return c.Current(), nil },
+		VerifyConnection: func(s tls.ConnectionState) error {
+			if !isNode(s.PeerCertificates[0]) {
+				return errors.New("the certificate is one for calling the API, not a node's")
+			}
+			return nil
+		},
+	}, nil
+}
+
+// isNode reports whether a certificate belongs to a node, not to an API client. Both come from the
+// same CA, but a node's certificate is valid for both sides of a connection.
+func isNode(c *x509.Certificate) bool {
+	return len(c.ExtKeyUsage)+len(c.UnknownExtKeyUsage) == 0 ||
+		slices.Contains(c.ExtKeyUsage, x509.ExtKeyUsageServerAuth) || slices.Contains(c.ExtKeyUsage, x509.ExtKeyUsageAny)
+}

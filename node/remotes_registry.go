@@ -1,0 +1,258 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"sync"
+	"time"
+
+	"golang.org/x/sync/semaphore"
+
+	"godwit/actors"
+	"godwit/actors/record"
+	"godwit/internal/caller"
+	"godwit/storage/backend"
+	"godwit/transfer"
+	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
+	"godwit/transfer/remote"
+)
+
+const (
+	// remoteMaxAge is how long a node uses a remote without reading its record again.
+	remoteMaxAge = 2 * time.Second
+	// remoteRefreshTimeout bounds the wait for the state store while an older copy is cached.
+	remoteRefreshTimeout = time.Second
+)
+
+// remoteRegistry is safe for concurrent use. Its fields must be set before the first call. Its methods work in
+// the namespace of their context, with plain names.
+type remoteRegistry struct {
+	Records *record.Store
+	// Check applies the access rules of a namespace to a remote.
+	Check func(ns string, r *remote.Remote) *errcode.Error
+	// Transfers lists the transfers of all nodes.
+	Transfers func(context.Context, actors.Query) (actors.Page, error)
+
+	cache sync.Map // from qualified name to *entry
+}
+
+// cachedRemote is the cached copy of a remote. The semaphore guards the other fields, and lets one caller
+// at a time read the record.
+type cachedRemote struct {
+	*semaphore.Weighted
+	remote *remote.Remote
+	read   time.Time
+}
+
+// In returns the remotes of one namespace, regardless of the namespace of a context.
+func (g *remoteRegistry) In(ns string) backend.Remotes { return namespaceRemotes{g, ns} }
+
+type namespaceRemotes struct {
+	registry *remoteRegistry
+	ns       string
+}
+
+// Cached implements [backend.Remotes].
+func (in namespaceRemotes) Cached(ctx context.Context, name string) (*remote.Remote, error) {
+	return in.registry.Cached(caller.WithNamespace(ctx, in.ns), name)
+}
+
+// Current implements [backend.Remotes].
+func (in namespaceRemotes) Current(ctx context.Context, name string) (*remote.Remote, error) {
+	return in.registry.Current(caller.WithNamespace(ctx, in.ns), name)
+}
+
+// Cached implements [backend.Remotes].
+func (g *remoteRegistry) Cached(ctx context.Context, name string) (*remote.Remote, error) {
+	return g.find(ctx, name, time.Now().Add(-remoteMaxAge))
+}
+
+// Current implements [backend.Remotes]. While the state store is unavailable it returns the last
+// copy, so that running transfers continue.
+func (g *remoteRegistry) Current(ctx context.Context, name string) (*remote.Remote, error) {
+	return g.find(ctx, name, time.Now())
+}
+
+// find returns a remote whose record was read after the given time.
+func (g *remoteRegistry) find(ctx context.Context, name string, after time.Time) (*remote.Remote, error) {
+	name = caller.Qualify(ctx, name)
+	cached, ok := g.cache.Load(name)
+	if !ok {
+		cached, _ = g.cache.LoadOrStore(name, &cachedRemote{Weighted: semaphore.NewWeighted(1)})
+	}
+	e := cached.(*cachedRemote)
+	if err := e.Acquire(ctx, 1); err != nil {
+		return nil, record.StoreError(err)
+	}
+	defer e.Release(1)
+	if e.remote != nil && e.read.After(after) {
+		return e.remote, nil
+	}
+	read := ctx
+	if e.remote != nil {
+		var cancel context.CancelFunc
+		read, cancel = context.WithTimeout(ctx, remoteRefreshTimeout)
+		defer cancel()
+	}
+	began := time.Now()
+	r, err := g.Records.Remote(read, name)
+	switch {
+	case err == nil:
+		e.remote, e.read = &r, began
+	case ctx.Err() != nil:
+		return nil, err
+	case e.remote != nil && errors.Is(err, &errcode.Error{Code: errcode.StoreUnavailable}):
+		e.read = time.Now()
+	default:
+		e.remote = nil
+		g.cache.CompareAndDelete(name, e)
+		return nil, err
+	}
+	return e.remote, nil
+}
+
+// Get reads a remote from the state store.
+func (g *remoteRegistry) Get(ctx context.Context, name string) (remote.Remote, error) {
+	return g.Records.Remote(ctx, caller.Qualify(ctx, name))
+}
+
+// List returns remotes in the order of their names, after the given name.
+func (g *remoteRegistry) List(ctx context.Context, after string, limit int) (page []remote.Remote, more bool, err error) {
+	names, err := g.Records.Remotes(ctx, caller.Namespace(ctx), caller.Qualify(ctx, after), limit+1)
+	if err != nil {
+		return nil, false, err
+	}
+	for _, name := range names[:min(len(names), limit)] {
+		switch r, err := g.Records.Remote(ctx, name); {
+		case err == nil:
+			page = append(page, r)
+		case !errors.Is(err, &errcode.Error{Code: errcode.RemoteNotFound}): // otherwise it was just removed
+			return nil, false, err
+		}
+	}
+	return page, len(names) > limit, nil
+}
+
+// errSameRemote aborts a change that would leave the record the same.
+var errSameRemote = errors.New("the remote exists with the same settings")
+
+// Create creates a remote. It is idempotent by name.
+func (g *remoteRegistry) Create(ctx context.Context, wanted remote.Remote) (remote.Remote, error) {
+	wanted, e := g.normalize(ctx, wanted)
+	if e != nil {
+		return remote.Remote{}, e
+	}
+	r, err := g.change(ctx, wanted.Name, func(r *remote.Remote) error {
+		same := wanted
+		same.Created, same.Updated = r.Created, r.Updated
+		switch {
+		case *r == same:
+			return errSameRemote
+		case r.Name != "":
+			return &errcode.Error{Code: errcode.RemoteExists, Op: "create remote", Subject: r.Name, Message: "remote " + r.Name + " exists with other settings"}
+		}
+		*r = wanted
+		r.Created = time.Now().UTC()
+		r.Updated = r.Created
+		return nil
+	})
+	if errors.Is(err, errSameRemote) {
+		err = nil
+	}
+	return r, err
+}
+
+// Update changes a remote. The function set applies the changes, and newSecret reports whether they
+// include the secret. A stored secret is never kept when a remote moves to a different server.
+func (g *remoteRegistry) Update(ctx context.Context, name string, set func(*remote.Remote), newSecret bool) (remote.Remote, error) {
+	return g.change(ctx, name, func(r *remote.Remote) error {
+		if r.Name == "" {
+			return remote.NotFound(name)
+		}
+		recipient, hadSecret := r.Recipient(), r.SecretErr != nil || r.Secret != remote.Secret{}
+		set(r)
+		var e *errcode.Error
+		switch *r, e = g.normalize(ctx, *r); {
+		case e != nil:
+			return e
+		case newSecret:
+			r.SecretErr = nil
+		case hadSecret && r.Recipient() != recipient:
+			return errcode.Invalid(errcode.RemoteInvalid, "secret", "a change of the server, its host key or its CA certificates needs the secret again")
+		}
+		r.Updated = time.Now().UTC()
+		return nil
+	})
+}
+
+func (g *remoteRegistry) normalize(ctx context.Context, r remote.Remote) (remote.Remote, *errcode.Error) {
+	r, e := r.Normalize()
+	if e == nil {
+		e = g.Check(caller.Namespace(ctx), &r)
+	}
+	return r, e
+}
+
+func (g *remoteRegistry) change(ctx context.Context, name string, change func(*remote.Remote) error) (remote.Remote, error) {
+	name = caller.Qualify(ctx, name)
+	defer g.cache.Delete(name)
+	return g.Records.ChangeRemote(ctx, name, change)
+}
+
+// Delete removes a remote. Without force it fails with remote.in_use while unfinished transfers use
+// the remote.
+func (g *remoteRegistry) Delete(ctx context.Context, name string, force bool) error {
+	if !force {
+		if _, err := g.Get(ctx, name); errors.Is(err, &errcode.Error{Code: errcode.RemoteNotFound}) {
+			return err
+		}
+		if err := g.checkUnused(ctx, name); err != nil {
+			return err
+		}
+	}
+	name = caller.Qualify(ctx, name)
+	defer g.cache.Delete(name)
+	return g.Records.DeleteRemote(ctx, name)
+}
+
+const (
+	// usersPage is how many transfers are examined at a time. maxUsers is how many transfers an
+	// error names.
+	usersPage = 500
+	maxUsers  = 3
+)
+
+func (g *remoteRegistry) checkUnused(ctx context.Context, name string) error {
+	q := actors.Query{Namespace: caller.Namespace(ctx), Limit: usersPage}
+	for _, phase := range []transfer.Phase{transfer.PhaseIdle, transfer.PhaseQueued, transfer.PhaseRunning, transfer.PhasePaused} {
+		q.Statuses = append(q.Statuses, phase.Status())
+	}
+	for {
+		page, err := g.Transfers(ctx, q)
+		if err != nil {
+			return err
+		}
+		var users []string
+		for _, t := range page.Transfers {
+			if spec := &t.State.Spec; spec.SourceAccount.Remote == name || spec.DestinationAccount.Remote == name {
+				users = append(users, namespace.Plain(spec.ID))
+			}
+		}
+		if len(users) > maxUsers {
+			users = append(users[:maxUsers], "and others")
+		}
+		switch {
+		case len(users) > 0:
+			return &errcode.Error{
+				Code: errcode.RemoteInUse, Op: "remove remote", Subject: name,
+				Message: fmt.Sprintf("unfinished transfers use remote %s: %s", name, strings.Join(users, ", ")),
+			}
+		case page.Next == nil:
+			return nil
+		}
+		q.After = *page.Next
+	}
+}

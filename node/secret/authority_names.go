@@ -1,0 +1,53 @@
+package secret
+
+import (
+	"errors"
+	"fmt"
+	"net/netip"
+	"regexp"
+	"sync"
+)
+
+// ErrInvalidName is wrapped by the errors for names and hosts that cannot be used.
+var ErrInvalidName = errors.New("not acceptable")
+
+// maxHosts bounds the hosts of one certificate; maxHostName is the longest DNS
+// name in bytes.
+const (
+	maxHosts    = 100
+	maxHostName = 253
+)
+
+var (
+	// nodeName matches names of nodes, which also name folders.
+	nodeName = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$`) })
+	// hostName matches DNS names and wildcards. Underscores are accepted because names of
+	// containers have them.
+	hostName = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^(\*\.)?([A-Za-z0-9]([A-Za-z0-9_-]{0,61}[A-Za-z0-9])?\.)*[A-Za-z0-9]([A-Za-z0-9_-]{0,61}[A-Za-z0-9])?$`)
+	})
+	// numeric matches texts that look like an IP address but are not one.
+	numeric = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(^|\.)[0-9]+$`) })
+)
+
+func checkName(name string) error {
+	if !nodeName().MatchString(name) {
+		return fmt.Errorf("the name %q is %w: use 1 to 63 letters, digits, dots, hyphens and underscores, beginning with a letter or digit", name, ErrInvalidName)
+	}
+	return nil
+}
+
+func checkHosts(hosts []string) error {
+	if len(hosts) > maxHosts {
+		return fmt.Errorf("%d hosts are %w: a certificate has at most %d", len(hosts), ErrInvalidName, maxHosts)
+	}
+	for _, host := range hosts {
+		addr, err := netip.ParseAddr(host)
+		isAddr := err == nil && addr.Zone() == ""
+		isName := hostName().MatchString(host) && len(host) <= maxHostName && !numeric().MatchString(host)
+		if !isAddr && !isName {
+			return fmt.Errorf("the host %q is %w: use a DNS name or an address, without a port", host, ErrInvalidName)
+		}
+	}
+	return nil
+}

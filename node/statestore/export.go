@@ -1,0 +1,82 @@
+package statestore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"time"
+
+	"godwit/actors/record"
+	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/storage"
+)
+
+// ErrNoStore is wrapped by the errors for a place without state, or whose cluster record cannot be
+// read.
+var ErrNoStore = errors.New("the store holds no cluster state")
+
+// ExportRecords writes a copy of all records except the leases of nodes. Nodes may keep running: each
+// record is read atomically, at some time during the export. Damaged records are omitted, and named
+// in the summary.
+//
+// Each record is read before the records that it refers to. The order is warm sets, completion
+// groups, transfers, groups, tasks. A group that has fired is therefore exported with its task.
+func ExportRecords(ctx context.Context, records storage.RecordStore, version string, w io.Writer) (Summary, error) {
+	rec, cluster, err := readCluster(ctx, records)
+	if err != nil {
+		return Summary{}, err
+	}
+	header := Header{Format: copyFormat, ClusterID: cluster.GetId(), Time: time.Now().UTC().Truncate(time.Second), Version: version}
+	c, err := newCopyWriter(w, header)
+	if err != nil {
+		return Summary{}, err
+	}
+	if err := c.record(rec.Key, rec.Body); err != nil {
+		return Summary{}, err
+	}
+	for _, pass := range [][]string{{kindWarm, kindLink}, {kindCompletion}, {kindSync, kindBatch}, {kindTransfer}, {kindGroup}, {kindTask, kindMember, kindRemote, kindTeams, kindUnknown}} {
+		wanted := func(key string) bool { return slices.Contains(pass, parseKey(key).kind) }
+		err := eachRecord(ctx, records, "", wanted, func(one stored) error {
+			if one.readErr != nil || isDamaged(one.Record) {
+				c.trailer.LeftOut = append(c.trailer.LeftOut, one.Key)
+				return nil
+			}
+			return c.record(one.Key, one.Body)
+		})
+		if err != nil {
+			return Summary{}, err
+		}
+	}
+	if err := c.close(); err != nil {
+		return Summary{}, err
+	}
+	return Summary{header, c.trailer}, nil
+}
+
+// isDamaged reports whether an import would refuse the record. Records of a newer version are
+// exported unchanged.
+func isDamaged(rec storage.Record) bool {
+	_, wrong := checkStored(rec.Key, rec.Body)
+	return wrong != nil && !wrong.newer
+}
+
+func readCluster(ctx context.Context, records storage.RecordStore) (storage.Record, *recordpb.Cluster, error) {
+	rec, err := records.Get(ctx, record.ClusterKey)
+	if storage.KindOf(err) == storage.ErrNotFound {
+		return rec, nil, fmt.Errorf("%w: the record %q is missing", ErrNoStore, record.ClusterKey)
+	}
+	if err != nil {
+		return rec, nil, fmt.Errorf("read record %s: %w", record.ClusterKey, err)
+	}
+	m, wrong := checkStored(record.ClusterKey, rec.Body)
+	if wrong != nil {
+		return rec, nil, fmt.Errorf("%w: the record %q: %s", ErrNoStore, record.ClusterKey, wrong.why)
+	}
+	cluster := m.(*recordpb.Cluster)
+	if cluster.GetRestoring() {
+		return rec, nil, fmt.Errorf("%w: a restore is in progress or was interrupted", ErrNoStore)
+	}
+	return rec, cluster, nil
+}

@@ -1,0 +1,260 @@
+package statestore
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+	"google.golang.org/protobuf/proto"
+
+	"godwit/actors"
+	"godwit/actors/record"
+	"godwit/internal/panics"
+	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/storage"
+)
+
+// Reasons why an import is refused. Nothing was written.
+var (
+	ErrNotEmpty = errors.New("the state store is not empty")
+	ErrInUse    = errors.New("the state store is in use")
+)
+
+// maxWrites is how many records are written at a time.
+const maxWrites = 16
+
+// ImportConfig specifies how a copy is restored.
+type ImportConfig struct {
+	// Replace removes the existing records of the store first.
+	Replace bool
+	// LeaseExpiry is how long a lease is observed before its node counts as stopped. It must be
+	// longer than the interval between renewals.
+	LeaseExpiry time.Duration
+}
+
+// ImportRecords restores a copy into an empty store. It reads the copy twice, so that nothing is written
+// before the whole copy has been checked. No node can start on the store while Import writes. An
+// interrupted import must be repeated with Replace.
+//
+// Each record gets a new write id, a higher epoch than it ever had, and no owner. As a result, the
+// next write by the record's former owner is refused, and older ETags of the API match nothing.
+func ImportRecords(ctx context.Context, records storage.RecordStore, r io.ReadSeeker, cfg ImportConfig) (Summary, error) {
+	summary, cluster, err := verifyCopy(r)
+	if err != nil {
+		return Summary{}, err
+	}
+	if _, err := r.Seek(0, io.SeekStart); err != nil {
+		return Summary{}, fmt.Errorf("read the copy again: %w", err)
+	}
+	if cfg.Replace {
+		err = checkIdle(ctx, records, cfg.LeaseExpiry)
+	} else {
+		err = checkEmpty(ctx, records)
+	}
+	if err != nil {
+		return Summary{}, err
+	}
+	version, err := lock(ctx, records, cluster, cfg.Replace)
+	if err != nil {
+		return Summary{}, err
+	}
+	if err := restore(ctx, records, r, uint64(max(time.Now().Unix(), 1))); err != nil {
+		return Summary{}, err
+	}
+	if err := unlock(ctx, records, cluster, version); err != nil {
+		return Summary{}, err
+	}
+	return summary, nil
+}
+
+// verifyCopy reads a whole copy and checks it.
+func verifyCopy(r io.Reader) (Summary, *recordpb.Cluster, error) {
+	var cluster *recordpb.Cluster
+	seen := map[string]bool{}
+	summary, err := readCopy(r, func(key string, body []byte) error {
+		m, wrong := checkStored(key, body)
+		if wrong != nil {
+			return invalidCopy("record %s: %s", key, wrong.why)
+		}
+		if seen[key] {
+			return invalidCopy("it holds %s twice", key)
+		}
+		seen[key] = true
+		if c, ok := m.(*recordpb.Cluster); ok {
+			cluster = c
+		}
+		return nil
+	})
+	switch {
+	case err != nil:
+		return summary, nil, err
+	case cluster == nil || cluster.GetId() != summary.ClusterID:
+		return summary, nil, invalidCopy("it does not hold the record of its cluster")
+	case cluster.GetShards() != record.Shards:
+		return summary, nil, invalidCopy("it has %d shards, this version works with %d", cluster.GetShards(), record.Shards)
+	}
+	return summary, cluster, nil
+}
+
+// checkEmpty returns an error if the store has records other than probes.
+func checkEmpty(ctx context.Context, records storage.RecordStore) error {
+	return eachKey(ctx, records, "", func(page []string) error {
+		for _, key := range page {
+			if parseKey(key).kind != kindProbe {
+				return fmt.Errorf("%w: it holds the record %s", ErrNotEmpty, key)
+			}
+		}
+		return nil
+	})
+}
+
+// lock first writes the cluster record in a form that prevents nodes from starting. It then removes
+// the other records if replace is set, and checks that none is left. The order matters, because
+// nodes must not use a partly emptied store.
+func lock(ctx context.Context, records storage.RecordStore, cluster *recordpb.Cluster, replace bool) (storage.Version, error) {
+	locked := proto.CloneOf(cluster)
+	locked.Restoring = true
+	body, err := proto.Marshal(locked)
+	if err != nil {
+		return "", fmt.Errorf("encode record %s: %w", record.ClusterKey, err)
+	}
+	var version storage.Version
+	if replace {
+		if version, err = overwrite(ctx, records, record.ClusterKey, body); err == nil {
+			err = wipe(ctx, records)
+		}
+	} else {
+		version, err = create(ctx, records, record.ClusterKey, body)
+	}
+	if err != nil {
+		return "", err
+	}
+	return version, eachKey(ctx, records, "", func(page []string) error {
+		for _, key := range page {
+			if kind := parseKey(key).kind; kind != kindProbe && kind != kindCluster {
+				return fmt.Errorf("%w: another process has written %s", ErrInUse, key)
+			}
+		}
+		return nil
+	})
+}
+
+// unlock lets nodes start. It fails if a node read the cluster record before it was locked and has
+// started since.
+func unlock(ctx context.Context, records storage.RecordStore, cluster *recordpb.Cluster, version storage.Version) error {
+	err := eachKey(ctx, records, actors.LeasePrefix, func(page []string) error {
+		if len(page) > 0 {
+			return fmt.Errorf("%w: node %s was started meanwhile", ErrInUse, parseKey(page[0]).id)
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	body, err := proto.Marshal(cluster)
+	if err != nil {
+		return fmt.Errorf("encode record %s: %w", record.ClusterKey, err)
+	}
+	_, err = records.CompareAndSwap(ctx, record.ClusterKey, body, version)
+	if err != nil {
+		_, err = storage.Settle(ctx, records, record.ClusterKey, body, version, err)
+	}
+	if err != nil {
+		return fmt.Errorf("let nodes use the store: %w", err)
+	}
+	return nil
+}
+
+// restore writes all records of a copy except the cluster record.
+func restore(ctx context.Context, records storage.RecordStore, r io.Reader, epoch uint64) error {
+	g, ctx := errgroup.WithContext(ctx)
+	g.SetLimit(maxWrites)
+	_, err := readCopy(r, func(key string, body []byte) error {
+		if kind := parseKey(key).kind; kind == kindCluster || kind == kindLease || kind == kindProbe {
+			return nil
+		}
+		if ctx.Err() != nil {
+			return context.Cause(ctx)
+		}
+		g.Go(panics.Func(ctx, func() error {
+			renewed, err := resetEnvelope(key, body, epoch)
+			if err == nil {
+				_, err = create(ctx, records, key, renewed)
+			}
+			return err
+		}))
+		return nil
+	})
+	if failed := g.Wait(); failed != nil {
+		return failed
+	}
+	return err
+}
+
+// resetEnvelope gives a record of a shard a new envelope and keeps its body.
+func resetEnvelope(key string, body []byte, epoch uint64) ([]byte, error) {
+	if kind := parseKey(key).kind; kind == kindWarm || kind == kindLink || kind == kindMember || kind == kindRemote || kind == kindTeams || kind == kindUnknown {
+		return body, nil
+	}
+	env, wrong := openEnvelope(body)
+	if wrong != nil {
+		return nil, invalidCopy("record %s: %s", key, wrong.why)
+	}
+	env.WriteId = make([]byte, 16)
+	_, _ = rand.Read(env.WriteId) // never fails, see crypto/rand
+	env.Epoch = max(env.GetEpoch()+1, epoch)
+	env.Sequence++
+	env.Owner.Released = true
+	out, err := proto.Marshal(env)
+	if err != nil {
+		return nil, fmt.Errorf("encode record %s: %w", key, err)
+	}
+	return out, nil
+}
+
+// maxTries is how often a write with an unknown outcome is attempted.
+const maxTries = 3
+
+// create writes a record that must not exist.
+func create(ctx context.Context, records storage.RecordStore, key string, body []byte) (storage.Version, error) {
+	for n := 1; ; n++ {
+		version, err := records.Create(ctx, key, body)
+		if err != nil {
+			version, err = storage.Settle(ctx, records, key, body, "", err)
+		}
+		switch kind := storage.KindOf(err); {
+		case err == nil:
+			return version, nil
+		case kind == storage.ErrExists:
+			return "", fmt.Errorf("%w: another process has written %s", ErrInUse, key)
+		case n == maxTries || kind != storage.ErrConflict && kind != storage.ErrUnknown && kind != storage.ErrUnavailable:
+			return "", fmt.Errorf("write record %s: %w", key, err)
+		}
+	}
+}
+
+// overwrite writes a record whether it exists or not.
+func overwrite(ctx context.Context, records storage.RecordStore, key string, body []byte) (storage.Version, error) {
+	for n := 1; ; n++ {
+		rec, err := records.Get(ctx, key)
+		if storage.KindOf(err) == storage.ErrNotFound {
+			return create(ctx, records, key, body)
+		}
+		var version storage.Version
+		if err == nil {
+			if version, err = records.CompareAndSwap(ctx, key, body, rec.Version); err != nil {
+				version, err = storage.Settle(ctx, records, key, body, rec.Version, err)
+			}
+		}
+		switch kind := storage.KindOf(err); {
+		case err == nil:
+			return version, nil
+		case n == maxTries || kind == storage.ErrDenied || kind == storage.ErrCorrupt:
+			return "", fmt.Errorf("write record %s: %w", key, err)
+		}
+	}
+}

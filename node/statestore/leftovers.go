@@ -1,0 +1,306 @@
+package statestore
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/storage"
+	"godwit/storage/backend"
+	"godwit/storage/backend/file"
+	"godwit/transfer"
+	"godwit/transfer/place"
+	"godwit/transfer/request"
+)
+
+// Leftovers are uploads and partial files that no record refers to, and spooled sources that no
+// transfer names. A transfer is recorded before it begins an upload, and the upload is recorded
+// soon after. Anything that is unchanged for a day and that no record names is therefore not in
+// use. The records are read after the stores have been listed.
+
+// claims are the uploads, sources and destinations that records name.
+type claims struct {
+	// uploads is keyed by claimKey, and sources by URL.
+	uploads, sources map[string]bool
+	// open holds the destinations of transfers that may have an unrecorded upload. ended holds the
+	// destinations of all other transfers.
+	open, ended map[string]bool
+	// unreadable counts the records of transfers that cannot be read.
+	unreadable int
+}
+
+// claimKey returns a key for an upload that is the same whether the upload was found in a record or
+// in a store. For a partial file, the destination path is left out of the key, because the file's
+// own name is unique whichever links lead to it. For an upload in S3, the id is stripped of the
+// prefix that marks missing checksums.
+func claimKey(scheme, name, id string) string {
+	if place.SchemeNamed(scheme).IsLocal() {
+		name = ""
+	}
+	if _, unmarked, marked := strings.Cut(id, ":"); marked && place.SchemeNamed(scheme).HasBuckets() {
+		id = unmarked
+	}
+	return scheme + "\x00" + name + "\x00" + id
+}
+
+// readClaims reads the records of all transfers.
+func readClaims(ctx context.Context, records storage.RecordStore) (*claims, error) {
+	c := &claims{uploads: map[string]bool{}, sources: map[string]bool{}, open: map[string]bool{}, ended: map[string]bool{}}
+	transfers := func(key string) bool { return parseKey(key).kind == kindTransfer }
+	return c, eachRecord(ctx, records, shardsPrefix, transfers, func(one stored) error {
+		m, wrong := checkStored(one.Key, one.Body)
+		if one.readErr != nil || wrong != nil {
+			c.unreadable++
+			return nil
+		}
+		c.add(m.(*recordpb.Transfer))
+		return nil
+	})
+}
+
+func (c *claims) add(t *recordpb.Transfer) {
+	if t.GetSpec().GetDirection() == string(request.Upload) {
+		c.sources[t.GetSpec().GetShownSource()] = true
+		c.sources[t.GetSpool()] = true
+		return
+	}
+	destination := t.GetSpec().GetDestination()
+	scheme, name, _ := strings.Cut(destination, "://")
+	for _, up := range append(t.GetGarbage(), t.GetGeneration().GetUpload()) {
+		if up.GetId() != "" {
+			c.uploads[claimKey(scheme, up.GetName(), up.GetId())] = true
+		}
+	}
+	phase := transfer.Phase(t.GetPhase())
+	into := c.open
+	// A failed transfer may be retried, and then looks for an upload that it may have begun.
+	if phase.Terminal() && (phase != transfer.PhaseFailed || !t.GetMaybeBegun()) {
+		into = c.ended
+	}
+	into[destination] = true
+	if place.SchemeNamed(scheme).IsLocal() {
+		into[scheme+"://"+file.CutName(name)] = true
+		if folder, err := filepath.EvalSymlinks(filepath.Dir(name)); err == nil {
+			into[scheme+"://"+file.CutName(filepath.Join(folder, filepath.Base(name)))] = true
+		}
+	}
+}
+
+// uploadStatus says whether an upload is in use.
+type uploadStatus int
+
+const (
+	// uploadInUse means that a record names the upload, or may soon do so.
+	uploadInUse uploadStatus = iota
+	// uploadOrphaned means that all transfers to the upload's destination have ended.
+	uploadOrphaned
+	// uploadUnclaimed means that no record names the upload's destination.
+	uploadUnclaimed
+)
+
+func (c *claims) classify(scheme string, p backend.Pending) uploadStatus {
+	is := func(set map[string]bool) bool {
+		return slices.ContainsFunc(p.Names, func(name string) bool { return set[scheme+"://"+name] })
+	}
+	switch {
+	case c.uploads[claimKey(scheme, p.Upload.Name, p.Upload.ID)], is(c.open):
+		return uploadInUse
+	case is(c.ended):
+		return uploadOrphaned
+	}
+	return uploadUnclaimed
+}
+
+// candidate is an object or upload that has been unchanged for a long time.
+type candidate struct {
+	scheme    string
+	pending   *backend.Pending
+	published *backend.Published
+	// spooled reports that the candidate is in the spool of upload sources.
+	spooled bool
+}
+
+func (s *candidate) url() string {
+	if s.published != nil {
+		return s.scheme + "://" + s.published.Name
+	}
+	if place.SchemeNamed(s.scheme).IsLocal() {
+		return s.scheme + "://" + filepath.Join(filepath.Dir(s.pending.Upload.Name), s.pending.Upload.ID)
+	}
+	return s.scheme + "://" + s.pending.Upload.Name + "?uploadId=" + s.pending.Upload.ID
+}
+
+func (s *candidate) size() int64 {
+	if s.published != nil {
+		return s.published.Size
+	}
+	return s.pending.Size
+}
+
+// checkLeftovers lists old objects and uploads, reads the records again, and reports or deletes
+// those that are not in use.
+func (c *checker) checkLeftovers(ctx context.Context) error {
+	candidates, err := c.candidates(ctx)
+	if err != nil || len(candidates) == 0 {
+		return err
+	}
+	claims, err := readClaims(ctx, c.Records)
+	if err != nil {
+		return err
+	}
+	if claims.unreadable > 0 && c.Repair {
+		c.addFinding(SeverityWarning, shardsPrefix, "nothing is deleted: %d records of transfers cannot be read, so the files that they use are unknown", claims.unreadable)
+	}
+	for _, s := range candidates {
+		why, deletable := c.explain(s, claims)
+		if why == "" {
+			continue
+		}
+		f := Finding{Severity: SeverityWarning, Subject: s.url(), Detail: why, Size: s.size()}
+		if c.Repair && deletable && claims.unreadable == 0 {
+			if f.Removed, err = c.remove(ctx, s); err != nil {
+				f.Detail += "; it cannot be deleted: " + err.Error()
+			}
+		}
+		c.report.Findings = append(c.report.Findings, f)
+	}
+	return nil
+}
+
+// explain returns why a candidate is a leftover, and whether it may be deleted. The reason is "" if
+// the candidate is in use.
+func (c *checker) explain(s candidate, claims *claims) (why string, deletable bool) {
+	switch {
+	case s.published != nil && claims.sources[place.RedactURL(s.url())]:
+		return "", false
+	case s.published != nil:
+		return "temporary upload data that no transfer refers to", true
+	case s.spooled:
+		return "incomplete temporary upload data", true
+	}
+	switch claims.classify(s.scheme, *s.pending) {
+	case uploadOrphaned:
+		return "an upload left behind by a transfer that has ended", true
+	case uploadUnclaimed:
+		return "an upload whose destination no record names; it may belong to another installation", c.Unclaimed
+	}
+	return "", false
+}
+
+// remove deletes a candidate if it is still unchanged.
+func (c *checker) remove(ctx context.Context, s candidate) (bool, error) {
+	store := c.Objects[s.scheme]
+	if s.published != nil {
+		info, err := store.Stat(ctx, s.published.Name)
+		if errors.Is(err, storage.ErrNotFound) || err == nil && !info.ModTime.Equal(s.published.Changed) && info.ModTime.After(s.published.Changed.Add(time.Second)) {
+			return false, nil
+		}
+		if err == nil {
+			err = store.Delete(ctx, s.published.Name)
+		}
+		return err == nil, err
+	}
+	old, err := c.isOld(ctx, s.scheme, *s.pending)
+	if err != nil || !old {
+		return false, err
+	}
+	err = store.Abort(ctx, s.pending.Upload)
+	return err == nil, err
+}
+
+// candidates lists all old objects and uploads. A place that cannot be listed is reported.
+func (c *checker) candidates(ctx context.Context) ([]candidate, error) {
+	var out []candidate
+	for _, place := range c.allPlaces() {
+		found, err := c.candidatesIn(ctx, place)
+		if ctx.Err() != nil {
+			return nil, context.Cause(ctx)
+		}
+		if err != nil {
+			c.addFinding(SeverityWarning, place, "cannot be listed: %s", err)
+		}
+		out = append(out, found...)
+	}
+	return out, nil
+}
+
+func (c *checker) candidatesIn(ctx context.Context, at string) ([]candidate, error) {
+	scheme, folder := place.SchemeOf(at).Name, place.NameInStore(at)
+	store := c.Objects[scheme]
+	if store == nil {
+		return nil, nil
+	}
+	now, err := store.Clock(ctx, folder)
+	if err != nil {
+		return nil, err
+	}
+	var out []candidate
+	spooled := at == c.Spool
+	if spooled {
+		err = store.ListPublished(ctx, folder, func(p backend.Published) error {
+			if now.Sub(p.Changed) >= minAge {
+				out = append(out, candidate{scheme: scheme, published: &p, spooled: true})
+			}
+			return nil
+		})
+	}
+	if err != nil {
+		return out, err
+	}
+	return out, store.ListPending(ctx, folder, func(p backend.Pending) error {
+		inSpool := c.Spool != "" && strings.HasPrefix(p.Upload.Name, place.NameInStore(c.Spool))
+		if now.Sub(p.Changed) < minAge || inSpool != spooled {
+			return nil
+		}
+		old, err := c.isOld(ctx, scheme, p)
+		if old {
+			out = append(out, candidate{scheme: scheme, pending: &p, spooled: spooled})
+		}
+		return err
+	})
+}
+
+// isOld reports whether an upload exists and has been unchanged for a long time.
+func (c *checker) isOld(ctx context.Context, scheme string, p backend.Pending) (bool, error) {
+	store := c.Objects[scheme]
+	now, err := store.Clock(ctx, p.Upload.Name)
+	if err != nil {
+		return false, err
+	}
+	touched, err := store.LastModified(ctx, p.Upload)
+	if errors.Is(err, storage.ErrNoUpload) {
+		return false, nil
+	}
+	if touched.Before(p.Changed) {
+		touched = p.Changed
+	}
+	if touched.IsZero() {
+		return false, err // some servers do not say when an upload was begun
+	}
+	return now.Sub(touched) >= minAge, err
+}
+
+// allPlaces returns the places of the configuration and the buckets that records name, without
+// duplicates and without places below others.
+func (c *checker) allPlaces() []string {
+	places := slices.Clone(c.Places)
+	for bucket := range maps.Keys(c.buckets) {
+		places = append(places, "s3://"+bucket+"/")
+	}
+	slices.Sort(places)
+	var out []string
+	for _, place := range places {
+		if n := len(out); n == 0 || !strings.HasPrefix(place, out[n-1]) {
+			out = append(out, place)
+		}
+	}
+	if c.Spool != "" && !slices.Contains(out, c.Spool) {
+		out = append(out, c.Spool)
+	}
+	return out
+}

@@ -1,0 +1,83 @@
+package statestore
+
+import (
+	"context"
+	"slices"
+
+	"godwit/actors/record"
+	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/storage/pages"
+)
+
+// checkPages reports pages whose sync no longer exists. A new sync is never reported by mistake,
+// because it is recorded before its first page is written, and its record is read after the pages
+// were listed.
+func (c *checker) checkPages(ctx context.Context) error {
+	if c.Pages == nil {
+		return nil
+	}
+	for _, s := range c.syncs {
+		if err := c.checkIndex(ctx, s); err != nil {
+			return err
+		}
+	}
+	owners, err := pages.Owners(ctx, c.Pages)
+	if err != nil {
+		return err
+	}
+	for _, owner := range owners {
+		s, readable, err := c.readSync(ctx, owner.Name)
+		if err != nil {
+			return err
+		}
+		if !readable || s != nil && pagePrefix(s) == owner.Prefix {
+			continue
+		}
+		f := Finding{Severity: SeverityWarning, Subject: owner.Prefix, Detail: "pages of a sync that no longer exists"}
+		if c.Repair {
+			err := pages.Open(c.Pages, owner.Prefix).Remove(ctx)
+			if f.Removed = err == nil; err != nil {
+				f.Detail += "; they cannot be deleted: " + err.Error()
+			}
+		}
+		c.report.Findings = append(c.report.Findings, f)
+	}
+	return nil
+}
+
+// checkIndex reads the index of a sync, and reports lost pages unless a run has replaced the index
+// meanwhile.
+func (c *checker) checkIndex(ctx context.Context, s *recordpb.Sync) error {
+	index, lost := pages.TableOf(s.GetIndex()), int64(0)
+	for page, err := range pages.Open(c.Pages, pagePrefix(s)).Pages(ctx, index, pages.Query{}) {
+		if pages.IsLost(err) {
+			lost += page.Ref.Pages
+		} else if err != nil {
+			return err
+		}
+	}
+	if lost == 0 {
+		return nil
+	}
+	now, _, err := c.readSync(ctx, s.GetId())
+	if err == nil && slices.Equal(index, pages.TableOf(now.GetIndex())) {
+		c.addFinding(SeverityWarning, recordKey(kindSync, s.GetId()),
+			"%d of the %d pages of the index are missing or damaged; the next run compares their files as a first run does", lost, index.Len())
+	}
+	return err
+}
+
+// readSync returns nil for a sync that does not exist or is not readable.
+func (c *checker) readSync(ctx context.Context, name string) (s *recordpb.Sync, readable bool, err error) {
+	one, err := readOne(ctx, c.Records, recordKey(kindSync, name))
+	if err != nil || one == nil {
+		return nil, err == nil, err
+	}
+	m, _ := checkStored(one.Key, one.Body)
+	s, readable = m.(*recordpb.Sync)
+	return s, readable, nil
+}
+
+func pagePrefix(s *recordpb.Sync) string {
+	return pages.Prefix(s.GetId(), record.FromTimestamp(s.GetCreated()))
+}

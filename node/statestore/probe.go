@@ -1,0 +1,90 @@
+package statestore
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"log/slog"
+	"math/rand/v2"
+	"strings"
+	"time"
+
+	"godwit/actors/record"
+	"godwit/internal/retry"
+	"godwit/storage"
+	"godwit/storage/backend/s3"
+	"godwit/storage/probe"
+	"godwit/transfer/errcode"
+)
+
+// ProbePrefix is the folder of records that probes write and remove.
+const ProbePrefix = "probe"
+
+// CheckReadable refuses a state store that has lost records whose names are unknown
+// (store.corrupt).
+func CheckReadable(ctx context.Context, records storage.RecordStore) error {
+	_, err := records.Get(ctx, ProbePrefix+"/none")
+	if lost := new(storage.Error); errors.As(err, &lost) && lost.Kind == storage.ErrCorrupt {
+		return &errcode.Error{
+			Code: errcode.StoreCorrupt, Op: "read", Subject: "state store", Message: cmp.Or(lost.Err, err).Error(), Err: err,
+		}
+	}
+	return nil
+}
+
+// CheckReliable refuses a state store that is not readable, that lacks the guarantees on which
+// ownership depends (store.unsafe), or whose requests fail (store.unavailable, store.denied).
+func CheckReliable(ctx context.Context, records storage.RecordStore) error {
+	if err := CheckReadable(ctx, records); err != nil {
+		return err // it would refuse every check of a probe
+	}
+	report := probe.RecordsQuick(ctx, records, ProbePrefix)
+	if ctx.Err() != nil {
+		return context.Cause(ctx)
+	}
+	if report.Safe {
+		return nil
+	}
+	var broken []string
+	var failure *errcode.Error
+	for _, check := range report.Checks {
+		switch {
+		case check.Outcome == probe.Fail:
+			broken = append(broken, check.Name+": "+check.Detail)
+		case check.Outcome == probe.Unknown && (failure == nil || isTemporary(failure)):
+			failure = record.StoreError(check.Err)
+		}
+	}
+	if len(broken) > 0 {
+		return &errcode.Error{Code: errcode.StoreUnsafe, Op: "probe", Subject: "state store", Message: strings.Join(broken, "; ")}
+	}
+	failure.Op, failure.Subject = "probe", "state store"
+	return failure
+}
+
+// awaitInterval is the average time between two attempts of Await.
+const awaitInterval = 2 * time.Second
+
+// Await retries a startup step of a node while the state store is unavailable. Other errors, such
+// as wrong credentials or a missing bucket, are returned immediately.
+func Await(ctx context.Context, log *slog.Logger, step func() error) error {
+	for {
+		err := step()
+		if !isTemporary(err) {
+			return err
+		}
+		log.WarnContext(ctx, "waiting for the state store", slog.Any("error", err))
+		if err := retry.Sleep(ctx, awaitInterval/2+rand.N(awaitInterval)); err != nil {
+			return err
+		}
+	}
+}
+
+// isTemporary reports whether an error of the state store may end without a change of settings.
+func isTemporary(err error) bool {
+	var response *s3.ResponseError
+	if errors.As(err, &response) && response.Code == s3.CodeNoBucket || storage.KindOf(err) == storage.ErrGone {
+		return false
+	}
+	return errors.Is(err, &errcode.Error{Code: errcode.StoreUnavailable})
+}

@@ -1,0 +1,177 @@
+package subprocess
+
+import (
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"godwit/transfer/request"
+)
+
+// DefaultTimeout is the default time limit of a command. maxTimeout is the longest limit that can
+// be configured.
+const (
+	DefaultTimeout = time.Hour
+	maxTimeout     = 24 * time.Hour
+)
+
+// Config is one command.
+type Config struct {
+	// Argv is the absolute path of a program and its arguments.
+	Argv []string `yaml:"argv"`
+	// Timeout is how long the command may run; 0 means DefaultTimeout.
+	Timeout time.Duration `yaml:"timeout"`
+	// Env holds additional environment variables. The command gets only these, PATH, and the
+	// variables that identify the task.
+	Env map[string]string `yaml:"env"`
+}
+
+// ConfigError says what is wrong with a command's configuration.
+type ConfigError struct {
+	// Name is the name of the command. Key is the key of the setting, or "" if the error concerns
+	// the whole command.
+	Name, Key string
+	Message   string
+	Err       error
+}
+
+func (e *ConfigError) Error() string { return "command " + e.Name + ": " + e.Message }
+
+// Unwrap returns the cause.
+func (e *ConfigError) Unwrap() error { return e.Err }
+
+// Runner runs commands. It is safe for concurrent use.
+type Runner struct {
+	commands map[string]prepared
+	// grace is the time between SIGTERM and SIGKILL.
+	grace time.Duration
+}
+
+// prepared is a command whose configuration was checked.
+type prepared struct {
+	argv    []string
+	timeout time.Duration
+	env     []string
+	// path is the program's path with symbolic links resolved. checked is the file info from the
+	// time of the check.
+	path    string
+	checked os.FileInfo
+}
+
+// New checks commands and the files they name. It fails with a *ConfigError.
+func New(configs map[string]Config) (*Runner, error) {
+	r := &Runner{commands: make(map[string]prepared, len(configs)), grace: killAfter}
+	for _, name := range slices.Sorted(maps.Keys(configs)) {
+		p, err := prepare(configs[name])
+		if err == nil && request.CheckID(name) != nil {
+			err = &ConfigError{Message: "a name is at most 128 letters, digits, dots, hyphens and underscores, the first a letter or a digit"}
+		}
+		if err == nil && !supported {
+			err = &ConfigError{Message: "commands run on Linux only"}
+		}
+		if err != nil {
+			err.Name = name
+			return nil, err
+		}
+		r.commands[name] = p
+	}
+	return r, nil
+}
+
+// Has reports whether there is a command of this name.
+func (r *Runner) Has(name string) bool {
+	_, known := r.commands[name]
+	return known
+}
+
+// Names returns the names of all commands, sorted.
+func (r *Runner) Names() []string { return slices.Sorted(maps.Keys(r.commands)) }
+
+func prepare(c Config) (prepared, *ConfigError) {
+	p := prepared{argv: slices.Clone(c.Argv), timeout: c.Timeout}
+	if p.timeout == 0 {
+		p.timeout = DefaultTimeout
+	}
+	if p.timeout < 0 || p.timeout > maxTimeout {
+		return prepared{}, &ConfigError{Key: "timeout", Message: "use at most " + maxTimeout.String()}
+	}
+	if err := checkArgv(c.Argv); err != nil {
+		return prepared{}, err
+	}
+	if err := checkEnv(c.Env); err != nil {
+		return prepared{}, err
+	}
+	for _, name := range slices.Sorted(maps.Keys(c.Env)) {
+		p.env = append(p.env, name+"="+c.Env[name])
+	}
+	path, err := filepath.EvalSymlinks(c.Argv[0])
+	if err != nil {
+		return prepared{}, &ConfigError{Key: "argv", Message: "the program cannot be found", Err: err}
+	}
+	p.path = path
+	var e *ConfigError
+	p.checked, e = checkProgram(path)
+	return p, e
+}
+
+func checkArgv(argv []string) *ConfigError {
+	if len(argv) == 0 || !filepath.IsAbs(argv[0]) {
+		return &ConfigError{Key: "argv", Message: "begin with the absolute path of a program"}
+	}
+	if slices.ContainsFunc(argv, func(arg string) bool { return strings.ContainsRune(arg, 0) }) {
+		return &ConfigError{Key: "argv", Message: "an argument contains a NUL"}
+	}
+	return nil
+}
+
+// checkProgram returns the file info of a program, or an error if the program must not be run, for
+// example because it is world-writable.
+func checkProgram(path string) (os.FileInfo, *ConfigError) {
+	info, err := os.Stat(path)
+	switch {
+	case err != nil:
+		return nil, &ConfigError{Key: "argv", Message: "the program cannot be accessed", Err: err}
+	case !info.Mode().IsRegular():
+		return nil, &ConfigError{Key: "argv", Message: "the program is not a regular file"}
+	case info.Mode()&0o111 == 0:
+		return nil, &ConfigError{Key: "argv", Message: "the program is not executable"}
+	case info.Mode()&0o002 != 0:
+		return nil, &ConfigError{Key: "argv", Message: "others may write the program; use chmod o-w"}
+	}
+	return info, nil
+}
+
+// unchanged reports whether the program is still the file that was checked.
+func (p prepared) unchanged() bool {
+	info, err := checkProgram(p.path)
+	return err == nil && os.SameFile(info, p.checked) && info.Size() == p.checked.Size() &&
+		info.ModTime().Equal(p.checked.ModTime()) && info.Mode() == p.checked.Mode()
+}
+
+// checkEnv refuses variables that decide what code runs, and those that the node sets.
+func checkEnv(env map[string]string) *ConfigError {
+	for _, name := range slices.Sorted(maps.Keys(env)) {
+		switch {
+		case !isVariableName(name):
+			return &ConfigError{Key: "env", Message: "a name is letters, digits and underscores, the first no digit"}
+		case name == "PATH" || name == "IFS" || name == "ENV" || name == "BASH_ENV" ||
+			strings.HasPrefix(name, "LD_") || strings.HasPrefix(name, "DYLD_") || strings.HasPrefix(name, "GODWIT_"):
+			return &ConfigError{Key: "env", Message: name + " may not be set"}
+		case strings.ContainsRune(env[name], 0):
+			return &ConfigError{Key: "env", Message: "the value of " + name + " contains a NUL"}
+		}
+	}
+	return nil
+}
+
+func isVariableName(name string) bool {
+	if name == "" || '0' <= name[0] && name[0] <= '9' {
+		return false
+	}
+	return !strings.ContainsFunc(name, func(r rune) bool {
+		return r != '_' && !('a' <= r && r <= 'z' || 'A' <= r && r <= 'Z' || '0' <= r && r <= '9')
+	})
+}

@@ -1,0 +1,15 @@
+//go:build !linux
+
+package subprocess
+
+import "syscall"
+
+// supported is false on systems that cannot wait for a child without reaping it, because killing
+// the child's group would not be safe.
+const supported = false
+
+func attributes() *syscall.SysProcAttr { return nil }
+
+func awaitExit(int) {}
+
+func signalGroup(int, syscall.Signal) {}

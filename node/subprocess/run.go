@@ -1,0 +1,153 @@
+package subprocess
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"os/exec"
+	"runtime"
+	"slices"
+	"strconv"
+	"syscall"
+	"time"
+
+	"godwit/internal/panics"
+	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
+)
+
+const (
+	// killAfter is the time between SIGTERM and SIGKILL.
+	killAfter = 5 * time.Second
+	// searchPath is where a command finds the programs that it starts.
+	searchPath = "/usr/bin:/bin"
+)
+
+// Request is one run.
+type Request struct {
+	// Name is the name of the command.
+	Name string
+	// Task and Attempt identify the run; Input is its standard input.
+	Task    string
+	Attempt int
+	Input   io.Reader
+}
+
+// Result is how a run ended.
+type Result struct {
+	// Exit is the exit code of a command that exited on its own.
+	Exit    int
+	HasExit bool
+	// Output is the last 64 KiB or less of the combined standard output and standard error. It is
+	// not always text.
+	Output string
+	// Err is nil only after exit code 0. Its code is exec.unknown, exec.failed or exec.timeout. If
+	// ctx ended, Err wraps the context's error.
+	Err *errcode.Error
+}
+
+// Run runs a command to its end. It returns only when the command's process
+// group is gone.
+func (r *Runner) Run(ctx context.Context, req Request) Result {
+	p, known := r.commands[req.Name]
+	switch {
+	case !known:
+		return Result{Err: failure(errcode.Command, req.Name, "no command of this name is configured here")}
+	case ctx.Err() != nil:
+		return Result{Err: canceled(req.Name, ctx.Err())}
+	case !p.unchanged():
+		return Result{Err: failure(errcode.ExecFailed, req.Name,
+			"the program is not the file that it was when the node started; restart the node if that is right")}
+	}
+	timed, cancel := context.WithTimeout(ctx, p.timeout)
+	defer cancel()
+	// The kernel kills the command when the thread that started it ends.
+	runtime.LockOSThread()
+	defer runtime.UnlockOSThread()
+	var out tail
+	cmd := p.command(req, &out)
+	cmd.WaitDelay = r.grace // for processes outside of the group that hold its output
+	if err := cmd.Start(); err != nil {
+		e := failure(errcode.ExecFailed, req.Name, "the command could not be started")
+		e.Err = err
+		return Result{Err: e}
+	}
+	exitedItself := supervise(timed, cmd.Process.Pid, r.grace)
+	// The error of Wait is ignored, because the process state has the same information. The only
+	// other error is that a process outside the group keeps the output open, which is not a failure
+	// of the command.
+	_ = cmd.Wait()
+	res := Result{Output: out.String()}
+	switch {
+	case exitedItself:
+		res.setExit(req.Name, cmd.ProcessState.Sys())
+	case ctx.Err() != nil:
+		res.Err = canceled(req.Name, ctx.Err())
+	default:
+		res.Err = failure(errcode.ExecTimeout, req.Name, "the command was killed after "+p.timeout.String())
+	}
+	return res
+}
+
+func (p prepared) command(req Request, out *tail) *exec.Cmd {
+	ns, id := namespace.Split(req.Task)
+	env := append(slices.Clone(p.env), "PATH="+searchPath, "GODWIT_TASK_ID="+id, "GODWIT_TASK_ATTEMPT="+strconv.Itoa(req.Attempt))
+	if ns != namespace.Default {
+		env = append(env, "GODWIT_TASK_NAMESPACE="+ns)
+	}
+	return &exec.Cmd{
+		Path: p.path, Args: p.argv, Dir: "/", Env: env,
+		Stdin: req.Input, Stdout: out, Stderr: out,
+		SysProcAttr: attributes(),
+	}
+}
+
+// supervise waits until the leader of a process group has ended, and kills all other processes of
+// the group. It reports whether the leader ended before ctx did. The leader is not reaped
+// meanwhile, so that its process id is not reused.
+func supervise(ctx context.Context, leader int, grace time.Duration) (exitedItself bool) {
+	exited := make(chan struct{})
+	panics.Go(ctx, func() {
+		defer close(exited)
+		awaitExit(leader)
+	})
+	select {
+	case <-exited:
+		exitedItself = true
+	case <-ctx.Done():
+		signalGroup(leader, syscall.SIGTERM)
+		select {
+		case <-exited:
+		case <-time.After(grace):
+		}
+	}
+	signalGroup(leader, syscall.SIGKILL)
+	<-exited
+	return exitedItself
+}
+
+// setExit sets the result of a command that exited on its own.
+func (r *Result) setExit(name string, state any) {
+	status, ok := state.(syscall.WaitStatus)
+	switch {
+	case ok && status.Exited():
+		r.Exit, r.HasExit = status.ExitStatus(), true
+		if r.Exit != 0 {
+			r.Err = failure(errcode.ExecFailed, name, fmt.Sprintf("the command exited with code %d", r.Exit))
+		}
+	case ok && status.Signaled():
+		r.Err = failure(errcode.ExecFailed, name, fmt.Sprintf("the command was killed by signal %d", status.Signal()))
+	default:
+		r.Err = failure(errcode.ExecFailed, name, "the outcome of the command is unknown")
+	}
+}
+
+func canceled(name string, cause error) *errcode.Error {
+	e := failure(errcode.ExecFailed, name, "the command was killed because its node is stopping")
+	e.Err = cause
+	return e
+}
+
+func failure(code errcode.Code, name, message string) *errcode.Error {
+	return &errcode.Error{Code: code, Op: "run", Subject: name, Message: message}
+}

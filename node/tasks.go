@@ -1,0 +1,100 @@
+package node
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"io"
+	"time"
+
+	"godwit/actors"
+	"godwit/internal/webhook"
+	"godwit/node/config"
+	"godwit/node/subprocess"
+	"godwit/node/translate"
+	"godwit/transfer/namespace"
+	"godwit/transfer/request"
+	"godwit/transfer/task"
+)
+
+// taskActions are the targets of this node's background tasks: webhook receivers, and the commands
+// and channels of the configuration.
+type taskActions struct {
+	scopes   *scopes
+	commands *subprocess.Runner
+	channels map[string]request.Webhook
+}
+
+func (n *Node) openTaskActions() (err error) {
+	n.taskActions.scopes = n.scopes
+	if n.taskActions.commands, err = subprocess.New(n.cfg.Commands); err != nil {
+		return config.CommandError(err)
+	}
+	n.taskActions.channels, err = n.cfg.LoadChannels()
+	return err
+}
+
+func (o *taskActions) hasChannel(name string) bool {
+	_, ok := o.channels[name]
+	return ok
+}
+
+// forTasks returns the actions in the form that the actors use. The argument cluster names the
+// source of events, and address is the API address in their links.
+func (o *taskActions) forTasks(cluster, address string) actors.TaskActions {
+	finished := func(id string, at time.Time, c *actors.Completion, data []byte, err error) (webhook.Event, error) {
+		return webhook.Event{
+			Type: webhook.EventCompletionFinished, ID: id, Cluster: cluster, Subject: c.State.Spec.ID, Time: at, Data: data,
+		}, err
+	}
+	return actors.TaskActions{
+		Deliver: o.scopes.Deliver,
+		Run:     o.run,
+		Channel: func(name string) (request.Webhook, bool) {
+			hook, ok := o.channels[name]
+			return hook, ok
+		},
+		Member: translate.FinishedMember,
+		Finished: func(id string, at time.Time, c *actors.Completion, members [][]byte) (webhook.Event, error) {
+			data, err := translate.Finished(*c, members)
+			return finished(id, at, c, data, err)
+		},
+		Summary: func(id string, at time.Time, c *actors.Completion) (webhook.Event, error) {
+			data, err := translate.FinishedSummary(*c, address)
+			return finished(id, at, c, data, err)
+		},
+		Notice: func(id string, at time.Time, t *task.State) (webhook.Event, error) {
+			if t.OfSync() {
+				return webhook.Event{Type: webhook.EventSyncFinished, ID: id, Cluster: cluster, Subject: t.Spec.Tag, Time: at, Data: []byte(t.Spec.Text)}, nil
+			}
+			return notice(id, cluster, at, t)
+		},
+	}
+}
+
+func (o *taskActions) run(ctx context.Context, name string, stdin io.Reader, taskID string, attempt int) actors.CommandResult {
+	if e := o.scopes.in(ctx).rules.CheckCommand(name); e != nil {
+		return actors.CommandResult{Err: e}
+	}
+	r := o.commands.Run(ctx, subprocess.Request{Name: name, Task: taskID, Attempt: attempt, Input: stdin})
+	return actors.CommandResult{Exit: r.Exit, HasExit: r.HasExit, Output: r.Output, Err: r.Err}
+}
+
+// notice returns the event for a notification. The event has a human-readable text, an expiry time,
+// and a tag. It replaces earlier notifications with the same tag.
+func notice(id, cluster string, at time.Time, t *task.State) (webhook.Event, error) {
+	data := struct {
+		Text            string     `json:"text"`
+		Tag             string     `json:"tag,omitempty"`
+		Expires         *time.Time `json:"expires,omitempty"`
+		CompletionGroup string     `json:"completionGroup,omitempty"`
+		Transfer        string     `json:"transfer,omitempty"`
+	}{Text: t.Spec.Text, Tag: t.Spec.Tag, CompletionGroup: namespace.Plain(t.CompletionGroup), Transfer: namespace.Plain(t.Transfer)}
+	if !t.Spec.Expires.IsZero() {
+		data.Expires = &t.Spec.Expires
+	}
+	raw, err := json.Marshal(data)
+	return webhook.Event{
+		Type: webhook.EventNotification, ID: id, Cluster: cluster, Subject: cmp.Or(t.CompletionGroup, t.Transfer), Time: at, Data: raw,
+	}, err
+}

@@ -1,0 +1,75 @@
+package telemetry
+
+import (
+	"context"
+	"path/filepath"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"godwit/internal/panics"
+	"godwit/node/shortage"
+)
+
+// diskPatience is how long a file system may take to report its free space, so that a hanging file
+// system does not block the other metrics.
+const diskPatience = time.Second
+
+// diskSpace reports the free space in the folders to which a node writes.
+type diskSpace struct {
+	desc    *prometheus.Desc
+	free    func(folder string) (bytes float64, err error)
+	folders []string
+	// asked marks, by index, the folders whose file systems have not responded yet.
+	asked []atomic.Bool
+}
+
+func newDiskSpace(folders []string) *diskSpace {
+	var clean []string
+	for _, folder := range folders {
+		clean = append(clean, filepath.Clean(folder))
+	}
+	slices.Sort(clean)
+	clean = slices.Compact(clean)
+	return &diskSpace{
+		desc: prometheus.NewDesc("godwit_disk_free_bytes", "Room that is left in the data folder and the file roots.", []string{"folder"}, nil),
+		free: shortage.FreeSpace, folders: clean, asked: make([]atomic.Bool, len(clean)),
+	}
+}
+
+// Describe implements [prometheus.Collector].
+func (d *diskSpace) Describe(out chan<- *prometheus.Desc) { out <- d.desc }
+
+// Collect implements [prometheus.Collector]. It omits values that are not available in time.
+func (d *diskSpace) Collect(out chan<- prometheus.Metric) {
+	type answer struct {
+		folder string
+		bytes  float64
+		err    error
+	}
+	answers, wanted := make(chan answer, len(d.folders)), 0
+	for i, folder := range d.folders {
+		if !d.asked[i].CompareAndSwap(false, true) {
+			continue
+		}
+		wanted++
+		panics.Go(context.Background(), func() {
+			bytes, err := d.free(folder)
+			d.asked[i].Store(false)
+			answers <- answer{folder, bytes, err}
+		})
+	}
+	late := time.After(diskPatience)
+	for range wanted {
+		select {
+		case a := <-answers:
+			if a.err == nil {
+				out <- prometheus.MustNewConstMetric(d.desc, prometheus.GaugeValue, a.bytes, a.folder)
+			}
+		case <-late:
+			return
+		}
+	}
+}

@@ -1,0 +1,122 @@
+package telemetry
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+)
+
+const (
+	// shownHosts is how many of the most used hosts have their own series. The other hosts share
+	// the label otherHosts.
+	shownHosts = 20
+	otherHosts = "other"
+	// knownHosts limits how many hosts are tracked to find the most used ones.
+	knownHosts = 1000
+)
+
+// hostMetrics counts by remote host.
+type hostMetrics struct {
+	bytes, errors, throttled *prometheus.CounterVec
+
+	mu sync.Mutex
+	// used is a score of recent use for each host. An error counts as much as one MiB.
+	used map[string]float64
+	// busy maps each shown host to the end of the backoff that the host requested.
+	busy   map[string]time.Time
+	ranked time.Time
+}
+
+func newHostMetrics(m *Meter) *hostMetrics {
+	h := &hostMetrics{used: map[string]float64{}, busy: map[string]time.Time{}, ranked: time.Now()}
+	h.bytes = m.counter("godwit_host_bytes_total", "Bytes from and to a far host.", "host")
+	h.errors = m.counter("godwit_host_errors_total", "Requests to a far host that failed.", "host")
+	h.throttled = m.counter("godwit_host_throttled_seconds_total", "Time for which a far host asked to be left alone.", "host")
+	h.begin(otherHosts)
+	return h
+}
+
+func (h *hostMetrics) begin(label string) {
+	for _, counters := range []*prometheus.CounterVec{h.bytes, h.errors, h.throttled} {
+		counters.WithLabelValues(label)
+	}
+}
+
+func (h *hostMetrics) moved(host string, n int64) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.bytes.WithLabelValues(h.label(host, float64(n)/(1<<20))).Add(float64(n))
+}
+
+// failed counts a failed request; wait is the backoff that the host requested. Overlapping waits
+// count once.
+func (h *hostMetrics) failed(host string, wait time.Duration) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	label := h.label(host, 1)
+	h.errors.WithLabelValues(label).Inc()
+	now := time.Now()
+	from, until := now, now.Add(wait)
+	if busy := h.busy[label]; busy.After(from) {
+		from = busy
+	}
+	if until.After(from) {
+		h.throttled.WithLabelValues(label).Add(until.Sub(from).Seconds())
+		h.busy[label] = until
+	}
+}
+
+// label returns the label of a host that is being used.
+func (h *hostMetrics) label(host string, use float64) string {
+	if time.Since(h.ranked) > time.Minute {
+		h.rank()
+	}
+	if _, known := h.used[host]; known || len(h.used) < knownHosts {
+		h.used[host] += use
+	}
+	if _, shown := h.busy[host]; shown {
+		return host
+	}
+	if _, known := h.used[host]; !known || h.shown() >= shownHosts {
+		return otherHosts
+	}
+	h.busy[host] = time.Time{}
+	h.begin(host)
+	return host
+}
+
+// shown is how many hosts have series of their own.
+func (h *hostMetrics) shown() int {
+	n := len(h.busy)
+	if _, throttled := h.busy[otherHosts]; throttled {
+		n--
+	}
+	return n
+}
+
+// rank deletes the series of hosts that other hosts have overtaken. The next use of such a host
+// starts new series at 0, which Prometheus treats as a restart.
+func (h *hostMetrics) rank() {
+	h.ranked = time.Now()
+	for host := range h.used {
+		h.used[host] /= 2
+		if _, shown := h.busy[host]; !shown && h.used[host] < .001 {
+			delete(h.used, host)
+		}
+	}
+	byUse := slices.SortedFunc(maps.Keys(h.used), func(a, b string) int {
+		return cmp.Or(cmp.Compare(h.used[b], h.used[a]), cmp.Compare(a, b))
+	})
+	for _, host := range byUse[min(shownHosts, len(byUse)):] {
+		if _, shown := h.busy[host]; shown {
+			delete(h.busy, host)
+			h.bytes.DeleteLabelValues(host)
+			h.errors.DeleteLabelValues(host)
+			h.throttled.DeleteLabelValues(host)
+		}
+	}
+}

@@ -1,0 +1,246 @@
+package telemetry
+
+import (
+	"net/http"
+	"runtime"
+	"time"
+
+	"connectrpc.com/connect"
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/collectors"
+	"github.com/prometheus/client_golang/prometheus/promhttp"
+
+	"godwit/actors"
+	"godwit/cluster"
+	pb "godwit/protos/godwit/v1"
+	"godwit/storage/backend"
+	"godwit/transfer"
+	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
+	"godwit/transfer/request"
+)
+
+// Meter counts the events of one node in its own registry, which also has the Go and process
+// metrics. No label ever holds a URL or the id of a transfer.
+type Meter struct {
+	registry    *prometheus.Registry
+	transfers   *prometheus.GaugeVec
+	ended       *prometheus.CounterVec
+	failures    *prometheus.CounterVec
+	queued      *prometheus.HistogramVec
+	took        *prometheus.HistogramVec
+	bytes       *prometheus.CounterVec
+	refetched   *prometheus.CounterVec
+	takeovers   *prometheus.CounterVec
+	takeover    prometheus.Observer
+	fenced      prometheus.Counter
+	stateWrites *prometheus.CounterVec
+	members     *prometheus.GaugeVec
+	hosts       *hostMetrics
+	syncs       *syncMetrics
+	namespaces  *namespaceMetrics
+	calls       *prometheus.HistogramVec
+	callErrors  *prometheus.CounterVec
+	storeTimes  *prometheus.HistogramVec
+	triggers    *prometheus.CounterVec
+	deliveries  *prometheus.CounterVec
+}
+
+// longTimes are from a tenth of a second to a day.
+var longTimes = []float64{.1, .5, 1, 5, 15, 60, 300, 900, 3600, 4 * 3600, 24 * 3600}
+
+// shortTimes are from a millisecond to a minute.
+var shortTimes = []float64{.001, .005, .02, .1, .5, 1, 3, 10, 60}
+
+var _ actors.Meter = (*Meter)(nil)
+
+// NewMeter returns a meter whose series all begin at 0.
+func NewMeter(version string) *Meter {
+	m := &Meter{registry: prometheus.NewRegistry()}
+	m.transfers = m.gauge("godwit_transfers", "Transfers by state and direction.", "state", "direction")
+	m.ended = m.counter("godwit_transfers_ended_total", "Transfers that ended, by state and direction.", "state", "direction")
+	m.failures = m.counter("godwit_transfer_failures_total", "Transfers that failed for good, by code.", "code")
+	m.queued = m.histogram("godwit_queue_seconds", "Time that a transfer waited for a slot, by priority.", longTimes, "priority")
+	m.took = m.histogram("godwit_transfer_seconds", "Time from the first slot of a transfer until it was completed, by direction.", longTimes, "direction")
+	m.bytes = m.counter("godwit_transfer_bytes_total", "Bytes moved between server and storage.", "direction")
+	m.hosts, m.syncs, m.namespaces = newHostMetrics(m), newSyncMetrics(m), newNamespaceMetrics(m)
+	m.refetched = m.counter("godwit_refetched_bytes_total", "Bytes that had to be fetched again, by reason.", "reason")
+	m.takeovers = m.counter("godwit_takeovers_total", "Transfers taken over from another owner, by reason.", "reason")
+	m.takeover = m.histogram("godwit_takeover_seconds", "Time until a transfer that was taken over ran again.",
+		[]float64{.1, .25, .5, 1, 2, 3, 5, 10, 15, 22, 30, 60}).WithLabelValues()
+	m.fenced = m.counter("godwit_fenced_writes_total", "Writes refused because another owner has the record.").WithLabelValues()
+	m.stateWrites = m.counter("godwit_state_writes_total", "Writes to the state store, by operation and result.", "op", "result")
+	m.storeTimes = m.histogram("godwit_state_write_seconds", "Duration of writes to the state store, by operation.", shortTimes, "op")
+	m.calls = m.histogram("godwit_api_seconds", "Duration of API calls, by method.", shortTimes, "method")
+	m.callErrors = m.counter("godwit_api_errors_total", "API calls that failed, by code of Connect.", "code")
+	m.members = m.gauge("godwit_cluster_members", "Members of the cluster by state, as this node sees them.", "state")
+	m.triggers = m.counter("godwit_group_triggers_total", "Completion groups that triggered their task, by result.", "result")
+	m.deliveries = m.counter("godwit_task_deliveries_total", "Attempts to deliver background tasks, by result.", "result")
+	m.gauge("godwit_build_info", "Always 1; the labels say what runs.", "version", "go_version").WithLabelValues(version, runtime.Version()).Set(1)
+	m.registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+	m.begin()
+	return m
+}
+
+func (m *Meter) gauge(name, help string, labels ...string) *prometheus.GaugeVec {
+	v := prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: name, Help: help}, labels)
+	m.registry.MustRegister(v)
+	return v
+}
+
+func (m *Meter) counter(name, help string, labels ...string) *prometheus.CounterVec {
+	v := prometheus.NewCounterVec(prometheus.CounterOpts{Name: name, Help: help}, labels)
+	m.registry.MustRegister(v)
+	return v
+}
+
+func (m *Meter) histogram(name, help string, buckets []float64, labels ...string) *prometheus.HistogramVec {
+	v := prometheus.NewHistogramVec(prometheus.HistogramOpts{Name: name, Help: help, Buckets: buckets}, labels)
+	m.registry.MustRegister(v)
+	return v
+}
+
+// Use adds metrics for the limits of a node, and for the usage of its buffers and folders.
+func (m *Meter) Use(slots int, buffers *backend.BufferPool, folders []string) {
+	m.registry.MustRegister(newDiskSpace(folders))
+	m.gauge("godwit_slots", "Transfers that may run at a time.").WithLabelValues().Set(float64(slots))
+	m.gauge("godwit_memory_budget_bytes", "Memory for parts on their way.").WithLabelValues().Set(float64(buffers.Budget()))
+	m.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+		Name: "godwit_memory_in_use_bytes", Help: "Memory of parts on their way.",
+	}, func() float64 { return float64(buffers.InUse()) }))
+}
+
+// begin initializes the missing series to 0. A rule cannot evaluate a missing series, so a rule
+// about growth would miss the first increase.
+func (m *Meter) begin() {
+	for n, name := range pb.Transfer_Status_name {
+		if n != int32(pb.Transfer_STATUS_UNSPECIFIED) {
+			m.Transfers(name, "DOWNLOAD", 0)
+			m.Transfers(name, "UPLOAD", 0)
+		}
+	}
+	for _, direction := range []string{"DOWNLOAD", "UPLOAD"} {
+		m.took.WithLabelValues(direction)
+		m.bytes.WithLabelValues(direction)
+		for _, phase := range []transfer.Phase{transfer.PhaseCompleted, transfer.PhaseCanceled, transfer.PhaseFailed} {
+			m.ended.WithLabelValues(string(phase), direction)
+		}
+	}
+	for _, priority := range []request.Priority{request.PriorityLow, request.PriorityDefault, request.PriorityHigh} {
+		m.queued.WithLabelValues(string(priority))
+	}
+	for _, code := range errcode.Codes() {
+		if code.Class != errcode.Refused { // most of those refuse the request, and no transfer comes to be
+			m.failures.WithLabelValues(string(code.Code))
+		}
+	}
+	for _, c := range []struct {
+		counters *prometheus.CounterVec
+		values   []string
+	}{
+		{m.refetched, []string{"retry", "restart"}},
+		{m.takeovers, []string{"death", "release", "restart"}},
+		{m.triggers, []string{"fired", "failed"}},
+		{m.deliveries, []string{"ok", "failed"}},
+	} {
+		for _, value := range c.values {
+			c.counters.WithLabelValues(value)
+		}
+	}
+	for code := connect.CodeCanceled; code <= connect.CodeUnauthenticated; code++ {
+		m.callErrors.WithLabelValues(code.String())
+	}
+	for _, op := range []string{"create", "update", "delete"} {
+		m.storeTimes.WithLabelValues(op)
+		for _, result := range []string{"ok", "lost", "unknown", "error"} {
+			m.stateWrites.WithLabelValues(op, result)
+		}
+	}
+	for _, state := range []cluster.State{cluster.StateAlive, cluster.StateDraining, cluster.StateSuspect, cluster.StateDead} {
+		m.members.WithLabelValues(string(state))
+	}
+}
+
+// Handler returns a handler that serves all metrics.
+func (m *Meter) Handler() http.Handler {
+	return promhttp.HandlerFor(m.registry, promhttp.HandlerOpts{})
+}
+
+// Received implements [actors.Meter].
+func (m *Meter) Received(ns, host string, n int64) {
+	m.bytes.WithLabelValues("DOWNLOAD").Add(float64(n))
+	m.namespaces.bytes.WithLabelValues(ns, "DOWNLOAD").Add(float64(n))
+	m.hosts.moved(host, n)
+}
+
+// Sent implements [actors.Meter].
+func (m *Meter) Sent(ns, host string, n int64) {
+	m.bytes.WithLabelValues("UPLOAD").Add(float64(n))
+	m.namespaces.bytes.WithLabelValues(ns, "UPLOAD").Add(float64(n))
+	m.hosts.moved(host, n)
+}
+
+// HostFailed implements [actors.Meter].
+func (m *Meter) HostFailed(host string, wait time.Duration) { m.hosts.failed(host, wait) }
+
+// Refetched implements [actors.Meter].
+func (m *Meter) Refetched(reason string, n int64) {
+	m.refetched.WithLabelValues(reason).Add(float64(n))
+}
+
+// Takeover implements [actors.Meter].
+func (m *Meter) Takeover(reason string, after time.Duration) {
+	m.takeovers.WithLabelValues(reason).Inc()
+	m.takeover.Observe(after.Seconds())
+}
+
+// GroupTrigger implements [actors.Meter].
+func (m *Meter) GroupTrigger(result string) { m.triggers.WithLabelValues(result).Inc() }
+
+// TaskDelivery implements [actors.Meter].
+func (m *Meter) TaskDelivery(result string) { m.deliveries.WithLabelValues(result).Inc() }
+
+// Fenced implements [actors.Meter].
+func (m *Meter) Fenced() { m.fenced.Inc() }
+
+// StateWrite implements [actors.Meter].
+func (m *Meter) StateWrite(op, result string, took time.Duration) {
+	m.stateWrites.WithLabelValues(op, result).Inc()
+	m.storeTimes.WithLabelValues(op).Observe(took.Seconds())
+}
+
+// Members sets the number of cluster members that are in a state.
+func (m *Meter) Members(state cluster.State, n int) {
+	m.members.WithLabelValues(string(state)).Set(float64(n))
+}
+
+// Called counts an API call.
+func (m *Meter) Called(method, code string, took time.Duration) {
+	m.calls.WithLabelValues(method).Observe(took.Seconds())
+	if code != "" {
+		m.callErrors.WithLabelValues(code).Inc()
+	}
+}
+
+// Waited implements [actors.Meter].
+func (m *Meter) Waited(ns string, priority request.Priority, d time.Duration) {
+	m.namespaces.queued.WithLabelValues(ns).Observe(d.Seconds())
+	m.queued.WithLabelValues(string(priority)).Observe(d.Seconds())
+}
+
+// Ended implements [actors.Meter].
+func (m *Meter) Ended(e actors.End) {
+	m.ended.WithLabelValues(string(e.Phase), string(e.Direction)).Inc()
+	m.namespaces.ended.WithLabelValues(namespace.Of(e.ID), string(e.Phase)).Inc()
+	switch {
+	case e.Phase == transfer.PhaseCompleted:
+		m.took.WithLabelValues(string(e.Direction)).Observe(e.Took.Seconds())
+	case e.Phase == transfer.PhaseFailed && e.Err != nil:
+		m.failures.WithLabelValues(string(e.Err.Code)).Inc()
+	}
+}
+
+// Transfers implements [actors.Meter].
+func (m *Meter) Transfers(status, direction string, n int) {
+	m.transfers.WithLabelValues(status, direction).Set(float64(n))
+}

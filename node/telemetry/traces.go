@@ -1,0 +1,76 @@
+package telemetry
+
+import (
+	"context"
+	"log/slog"
+	"net/http"
+	"time"
+
+	"go.opentelemetry.io/otel/attribute"
+	"go.opentelemetry.io/otel/exporters/otlp/otlptrace"
+	"go.opentelemetry.io/otel/sdk/resource"
+	sdk "go.opentelemetry.io/otel/sdk/trace"
+	"go.opentelemetry.io/otel/trace"
+
+	"godwit/actors"
+)
+
+// flushTimeout is how long the end of a process may wait for a collector.
+const flushTimeout = time.Second
+
+// Traces collects spans and exports them in the background. If the collector is slow or
+// unavailable, spans are dropped and no caller is blocked. A nil Provider is off.
+type Traces struct {
+	sdk      *sdk.TracerProvider
+	exporter *exporter
+	version  string
+	stop     context.CancelFunc
+}
+
+// OpenTraces returns nil if the environment names no collector or an invalid collector. An invalid
+// collector is logged.
+func OpenTraces(node, version string, logger *slog.Logger) *Traces {
+	settings, err := fromEnvironment()
+	if err != nil {
+		logger.Warn("no traces are exported", slog.Any("error", err))
+	}
+	if err != nil || settings.endpoint == "" {
+		return nil
+	}
+	ctx, stop := context.WithCancel(context.Background())
+	described, err := resource.New(ctx, resource.WithTelemetrySDK(), resource.WithAttributes(
+		attribute.String("service.name", "godwit"), attribute.String("service.version", version), attribute.String("service.instance.id", node),
+	), resource.WithFromEnv())
+	if err != nil {
+		logger.Warn("OTEL_RESOURCE_ATTRIBUTES is not used as a whole", slog.Any("error", err))
+	}
+	client := &http.Client{
+		Transport: http.DefaultTransport.(*http.Transport).Clone(),
+		// Do not follow redirects, because the headers are meant for this collector only.
+		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+	}
+	e := &exporter{traceSettings: settings, client: client, logger: logger, closing: make(chan struct{}), ctx: ctx}
+	provider := sdk.NewTracerProvider(sdk.WithBatcher(otlptrace.NewUnstarted(e)), sdk.WithResource(described), sdk.WithIDGenerator(actors.SpanIDs{}))
+	return &Traces{sdk: provider, exporter: e, version: version, stop: stop}
+}
+
+// Tracer is nil when nothing is exported.
+func (p *Traces) Tracer() trace.Tracer {
+	if p == nil {
+		return nil
+	}
+	return p.sdk.Tracer("godwit", trace.WithInstrumentationVersion(p.version))
+}
+
+// Close exports the remaining spans, waiting at most a second.
+func (p *Traces) Close() {
+	if p == nil {
+		return
+	}
+	close(p.exporter.closing)
+	ctx, cancel := context.WithTimeout(context.Background(), flushTimeout)
+	defer cancel()
+	_ = p.sdk.Shutdown(ctx) // errors are logged by the exporter
+	p.stop()
+	p.exporter.client.CloseIdleConnections()
+}

@@ -1,0 +1,70 @@
+package translate
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+
+	"google.golang.org/protobuf/encoding/protojson"
+	"google.golang.org/protobuf/proto"
+
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/errcode"
+)
+
+// JSONCodec is the API's JSON codec, and its value is the codec's name for Connect. Fields with default
+// values are written, and unknown fields are refused. Except for the messages of client streams,
+// requests have already passed [CheckJSON], which names the fault.
+type JSONCodec string
+
+// Name implements [connect.Codec].
+func (c JSONCodec) Name() string { return string(c) }
+
+// Marshal implements [connect.Codec].
+func (JSONCodec) Marshal(message any) ([]byte, error) {
+	m, ok := message.(proto.Message)
+	if !ok {
+		return nil, fmt.Errorf("marshal %T: not a message", message)
+	}
+	raw, err := protojson.MarshalOptions{EmitDefaultValues: true}.Marshal(m)
+	if err != nil {
+		return nil, fmt.Errorf("marshal %T: %w", message, err)
+	}
+	// protojson adds random spaces so that callers cannot rely on its layout.
+	var out bytes.Buffer
+	if err := json.Compact(&out, raw); err != nil {
+		return nil, fmt.Errorf("marshal %T: %w", message, err)
+	}
+	return out.Bytes(), nil
+}
+
+// Unmarshal implements [connect.Codec].
+func (JSONCodec) Unmarshal(data []byte, message any) error {
+	m, ok := message.(proto.Message)
+	if !ok {
+		return fmt.Errorf("unmarshal %T: not a message", message)
+	}
+	read := decodeJSON
+	if _, streamed := message.(*pb.SpoolSourceRequest); streamed {
+		read = ReadJSON
+	}
+	if e := read(data, m); e != nil {
+		return e
+	}
+	return nil
+}
+
+// ReadJSON checks and decodes a message.
+func ReadJSON(data []byte, m proto.Message) *errcode.Error {
+	if e := CheckJSON(data, m.ProtoReflect().Descriptor()); e != nil {
+		return e
+	}
+	return decodeJSON(data, m)
+}
+
+func decodeJSON(data []byte, m proto.Message) *errcode.Error {
+	if protojson.Unmarshal(data, m) != nil {
+		return refusedJSON("", "the message does not fit the API") // the cause would repeat what the client sent
+	}
+	return nil
+}

@@ -1,0 +1,324 @@
+package translate
+
+import (
+	"bytes"
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"regexp"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+	"unicode/utf8"
+
+	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"godwit/transfer/chars"
+	"godwit/transfer/errcode"
+)
+
+// maxDepth bounds the nesting of messages. The API's messages need five levels.
+const maxDepth = 32
+
+// valueCodes are the error codes of fields that have a specific code for invalid values. All other
+// fields use request.json.
+var valueCodes = map[protoreflect.FullName]errcode.Code{
+	"godwit.v1.Transfer.expected_size":           errcode.SizeInvalid,
+	"godwit.v1.Transfer.part_size":               errcode.PartSize,
+	"godwit.v1.Transfer.limit_rate":              errcode.Rate,
+	"godwit.v1.UpdateTransferRequest.limit_rate": errcode.Rate,
+	"godwit.v1.Transfer.connections":             errcode.Connections,
+	"godwit.v1.Transfer.retries":                 errcode.Retries,
+	"godwit.v1.Transfer.recoverable_statuses":    errcode.Recoverable,
+	"godwit.v1.Transfer.body":                    errcode.Body,
+	"godwit.v1.ListTransfersRequest.page_size":   errcode.PageSize,
+	"godwit.v1.Group.limit":                      errcode.Limit,
+	"godwit.v1.UpdateGroupRequest.limit":         errcode.Limit,
+	"godwit.v1.CompletionGroup.quorum":           errcode.Policy,
+	"godwit.v1.ReadTransferRequest.offset":       errcode.SizeInvalid,
+}
+
+// CheckJSON checks that data is one JSON object that exactly fits the message md. protojson alone would
+// accept numbers in odd notations, and its errors contain values. The errors of Check name the
+// field, never its value.
+func CheckJSON(data []byte, md protoreflect.MessageDescriptor) *errcode.Error {
+	switch {
+	case len(data) == 0:
+		return refusedJSON("", "the body is empty; send {} at least")
+	case bytes.HasPrefix(data, []byte("\xef\xbb\xbf")):
+		return refusedJSON("", "the body begins with a byte order mark")
+	case !utf8.Valid(data):
+		return refusedJSON("", "the body is not valid UTF-8")
+	}
+	c := &jsonChecker{dec: json.NewDecoder(bytes.NewReader(data))}
+	c.dec.UseNumber()
+	token, e := c.next("")
+	if e != nil {
+		return e
+	}
+	if token != json.Delim('{') {
+		return refusedJSON("", "the body must be a JSON object")
+	}
+	if e := c.message(md, "", 1); e != nil {
+		return e
+	}
+	if _, err := c.dec.Token(); !errors.Is(err, io.EOF) {
+		return refusedJSON("", "there are bytes after the JSON object")
+	}
+	return nil
+}
+
+func refusedJSON(field, format string, args ...any) *errcode.Error {
+	e := errcode.Errorf(errcode.JSON, format, args...)
+	e.Field = field
+	return e
+}
+
+// jsonChecker walks the tokens of one document.
+type jsonChecker struct{ dec *json.Decoder }
+
+func (c *jsonChecker) next(path string) (json.Token, *errcode.Error) {
+	token, err := c.dec.Token()
+	if err != nil {
+		return nil, refusedJSON(path, "malformed JSON at byte %d", c.dec.InputOffset())
+	}
+	return token, nil
+}
+
+// message checks the rest of an object whose opening brace was read.
+func (c *jsonChecker) message(md protoreflect.MessageDescriptor, path string, depth int) *errcode.Error {
+	if depth > maxDepth {
+		return refusedJSON(path, "objects nest too deep")
+	}
+	seen := make(map[protoreflect.FieldNumber]bool)
+	for c.dec.More() {
+		key, e := c.key(path)
+		if e != nil {
+			return e
+		}
+		field := md.Fields().ByJSONName(key)
+		if field == nil {
+			field = md.Fields().ByTextName(key)
+		}
+		if field == nil {
+			return refusedJSON(join(path, shown(key)), "unknown field %s", shown(key))
+		}
+		name := join(path, field.JSONName())
+		if seen[field.Number()] {
+			return refusedJSON(name, "duplicate key")
+		}
+		seen[field.Number()] = true
+		if e := c.field(field, name, depth); e != nil {
+			return e
+		}
+	}
+	_, e := c.next(path)
+	return e
+}
+
+func (c *jsonChecker) key(path string) (string, *errcode.Error) {
+	token, e := c.next(path)
+	if e != nil {
+		return "", e
+	}
+	// Inside an object the decoder yields only strings here.
+	key, _ := token.(string)
+	return key, nil
+}
+
+func (c *jsonChecker) field(fd protoreflect.FieldDescriptor, path string, depth int) *errcode.Error {
+	token, e := c.next(path)
+	switch {
+	case e != nil:
+		return e
+	case token == nil:
+		// null stands for an absent field.
+		return nil
+	case fd.IsMap() && token == json.Delim('{'):
+		return c.entries(fd, path, depth)
+	case fd.IsList() && token == json.Delim('['):
+		return c.elements(fd, path, depth)
+	case fd.IsMap():
+		return refusedJSON(path, "must be an object")
+	case fd.IsList():
+		return refusedJSON(path, "must be an array")
+	}
+	return c.value(fd, token, path, depth)
+}
+
+func (c *jsonChecker) entries(fd protoreflect.FieldDescriptor, path string, depth int) *errcode.Error {
+	seen := make(map[string]bool)
+	for c.dec.More() {
+		key, e := c.key(path)
+		if e != nil {
+			return e
+		}
+		if seen[key] {
+			return refusedJSON(path, "duplicate key")
+		}
+		seen[key] = true
+		token, e := c.next(path)
+		if e != nil {
+			return e
+		}
+		if e := c.value(fd.MapValue(), token, path, depth); e != nil {
+			return e
+		}
+	}
+	_, e := c.next(path)
+	return e
+}
+
+func (c *jsonChecker) elements(fd protoreflect.FieldDescriptor, path string, depth int) *errcode.Error {
+	for i := 0; c.dec.More(); i++ {
+		name := fmt.Sprintf("%s[%d]", path, i)
+		token, e := c.next(name)
+		if e != nil {
+			return e
+		}
+		if e := c.value(fd, token, name, depth); e != nil {
+			return e
+		}
+	}
+	_, e := c.next(path)
+	return e
+}
+
+// value checks one value, whose first token was read.
+func (c *jsonChecker) value(fd protoreflect.FieldDescriptor, token json.Token, path string, depth int) *errcode.Error {
+	if fd.Message() != nil && !wellKnown(fd) {
+		if token != json.Delim('{') {
+			return refusedJSON(path, "must be an object")
+		}
+		return c.message(fd.Message(), path, depth+1)
+	}
+	if want := scalar(fd, token); want != "" {
+		code, special := valueCodes[fd.FullName()]
+		switch {
+		case special:
+		case fd.Kind() == protoreflect.EnumKind:
+			code = errcode.Enum
+		case isDuration(fd):
+			code = errcode.Duration
+		default:
+			code = errcode.JSON
+		}
+		return &errcode.Error{Code: code, Field: path, Message: "must be " + want}
+	}
+	return nil
+}
+
+// scalar returns a description of the expected value, or "" if the value is valid.
+func scalar(fd protoreflect.FieldDescriptor, token json.Token) string {
+	text, isString := token.(string)
+	switch fd.Kind() {
+	case protoreflect.BoolKind:
+		if _, ok := token.(bool); !ok {
+			return "true or false"
+		}
+	case protoreflect.StringKind:
+		if !isString || strings.ContainsRune(text, utf8.RuneError) {
+			return "a string of valid Unicode"
+		}
+	case protoreflect.BytesKind:
+		if _, err := base64.StdEncoding.DecodeString(text); !isString || err != nil {
+			return "a string in standard Base64"
+		}
+	case protoreflect.EnumKind:
+		if !isString || fd.Enum().Values().ByName(protoreflect.Name(text)) == nil {
+			return "one of " + enumNames(fd.Enum())
+		}
+	case protoreflect.MessageKind:
+		if isDuration(fd) {
+			return duration(token)
+		}
+		if isFieldMask(fd) {
+			return fieldMask(token)
+		}
+		if _, err := time.Parse(time.RFC3339Nano, text); !isString || err != nil {
+			return "a time as in RFC 3339"
+		}
+	case protoreflect.Int32Kind:
+		return integer(token, 32)
+	case protoreflect.Int64Kind:
+		return integer(token, 64)
+	}
+	return ""
+}
+
+// wellKnown reports whether a field is a message that JSON writes as a string.
+func wellKnown(fd protoreflect.FieldDescriptor) bool {
+	return isDuration(fd) || isFieldMask(fd) || fd.Message().FullName() == "google.protobuf.Timestamp"
+}
+
+func isFieldMask(fd protoreflect.FieldDescriptor) bool {
+	return fd.Message().FullName() == "google.protobuf.FieldMask"
+}
+
+// fieldMask accepts names of fields as JSON writes them, separated by commas.
+func fieldMask(token json.Token) string {
+	text, isString := token.(string)
+	if !isString || !chars.Only(text, ",.") {
+		return "names of fields, separated by commas, such as readOnly,url"
+	}
+	return ""
+}
+
+func isDuration(fd protoreflect.FieldDescriptor) bool {
+	return fd.Message() != nil && fd.Message().FullName() == "google.protobuf.Duration"
+}
+
+// durationPattern is how the JSON mapping of protobuf writes a duration.
+var durationPattern = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^-?(0|[1-9][0-9]{0,10})(\.[0-9]{1,9})?s$`) })
+
+// duration accepts a number of seconds followed by "s". Eleven digits are more than any field
+// accepts.
+func duration(token json.Token) string {
+	if text, isString := token.(string); !isString || !durationPattern().MatchString(text) {
+		return "seconds with an s, such as 3600s"
+	}
+	return ""
+}
+
+// integer accepts a whole decimal number, or a string of one.
+func integer(token json.Token, bits int) string {
+	text := ""
+	switch t := token.(type) {
+	case json.Number:
+		text = t.String()
+	case string:
+		text = t
+	}
+	if _, err := strconv.ParseInt(text, 10, bits); err != nil || strings.HasPrefix(text, "+") {
+		return fmt.Sprintf("a whole number of at most %d bits", bits)
+	}
+	return ""
+}
+
+// enumNames lists the values a user may choose; the zero value means absent.
+func enumNames(ed protoreflect.EnumDescriptor) string {
+	var names []string
+	for i := 1; i < ed.Values().Len(); i++ {
+		names = append(names, string(ed.Values().Get(i).Name()))
+	}
+	return strings.Join(names, ", ")
+}
+
+func join(path, name string) string {
+	if path == "" {
+		return name
+	}
+	return path + "." + name
+}
+
+// shown makes an unknown key safe to include in an error.
+func shown(key string) string {
+	const most = 40
+	if len(key) > most {
+		key = strings.ToValidUTF8(key[:most], "") + "…"
+	}
+	return strings.Trim(strconv.QuoteToASCII(key), `"`)
+}
