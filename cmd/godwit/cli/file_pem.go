@@ -3,7 +3,6 @@ package cli
 import (
 	"crypto/tls"
 	"crypto/x509"
-	"os"
 )
 
 // ReadAuthorities reads the CA certificates in the PEM file that a flag names. It returns "" if no file
@@ -12,9 +11,9 @@ func ReadAuthorities(flag, file string) (string, error) {
 	if file == "" {
 		return "", nil
 	}
-	text, err := os.ReadFile(file)
+	text, err := File{Flag: flag, Name: file}.Bytes()
 	if err != nil {
-		return "", Unreadable(flag, err)
+		return "", err
 	}
 	if !x509.NewCertPool().AppendCertsFromPEM(text) {
 		return "", Usagef("%s: the file contains no PEM certificate", flag)
@@ -30,13 +29,13 @@ func ReadKeyPair(certFlag, certFile, keyFlag, keyFile string) (certificate, key 
 	if certFile == "" || keyFile == "" {
 		return "", "", Usagef("%s and %s must be used together", certFlag, keyFlag)
 	}
-	cert, err := os.ReadFile(certFile)
+	cert, err := File{Flag: certFlag, Name: certFile}.Bytes()
 	if err != nil {
-		return "", "", Unreadable(certFlag, err)
+		return "", "", err
 	}
-	secret, err := os.ReadFile(keyFile)
+	secret, err := File{Flag: keyFlag, Name: keyFile}.Bytes()
 	if err != nil {
-		return "", "", Unreadable(keyFlag, err)
+		return "", "", err
 	}
 	if _, err := tls.X509KeyPair(cert, secret); err != nil {
 		return "", "", Usagef("%s and %s: %s", certFlag, keyFlag, err)

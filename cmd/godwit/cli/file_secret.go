@@ -1,8 +1,6 @@
 package cli
 
 import (
-	"io"
-	"os"
 	"strings"
 
 	"godwit/internal/textfile"
@@ -13,14 +11,9 @@ const maxSecretFile = 64 << 10
 
 // ReadSecret reads the first secret of a file with one secret per line. It returns "" if there is none.
 func ReadSecret(flag, name string) (string, error) {
-	file, err := os.Open(name)
+	content, err := File{Flag: flag, Name: name}.Head(maxSecretFile)
 	if err != nil {
-		return "", Unreadable(flag, err)
-	}
-	defer file.Close()
-	content, err := io.ReadAll(io.LimitReader(file, maxSecretFile))
-	if err != nil {
-		return "", Unreadable(flag, err)
+		return "", err
 	}
 	lines, err := textfile.Lines(content)
 	if err != nil {

@@ -2,7 +2,6 @@ package create
 
 import (
 	"io"
-	"os"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -170,7 +169,7 @@ func (f *specFlags) fill(t *pb.Transfer) (err error) {
 // loadBody reads the file of --body, once for all downloads.
 func (f *downloadFlags) loadBody(stdin io.Reader) (err error) {
 	if f.body != "" && !place.SchemeOf(f.body).IsStore() {
-		f.content, err = readBody(f.body, stdin)
+		f.content, err = cli.File{Flag: "--body", Name: f.body, Stdin: stdin}.Head(maxBody)
 	}
 	return err
 }
@@ -249,20 +248,4 @@ func setID(t *pb.Transfer) error {
 		t.Id = request.DeriveID(address.Identity(source, t.GetSource()), address.Identity(destination.String(), t.GetDestination()))
 	}
 	return nil
-}
-
-func readBody(name string, stdin io.Reader) ([]byte, error) {
-	if name != "-" {
-		f, err := os.Open(name)
-		if err != nil {
-			return nil, cli.Unreadable("--body", err)
-		}
-		defer f.Close()
-		stdin = f
-	}
-	body, err := io.ReadAll(io.LimitReader(stdin, maxBody))
-	if err != nil {
-		return nil, cli.Unreadable("--body", err)
-	}
-	return body, nil
 }

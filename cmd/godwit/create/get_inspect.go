@@ -2,7 +2,6 @@ package create
 
 import (
 	"context"
-	"os"
 	"slices"
 
 	"golang.org/x/sync/errgroup"
@@ -93,11 +92,7 @@ func (g *getCommand) document(ctx context.Context, s *session.Session, at string
 		return nil, err
 	}
 	if !isSource(from.GetUrl()) {
-		content, err := os.ReadFile(at)
-		if err != nil {
-			return nil, cli.Unreadable(at, err)
-		}
-		return content, nil
+		return cli.File{Flag: at, Name: at}.Bytes()
 	}
 	template, original := proto.CloneOf(template), template.GetSource().GetUrl()
 	bare, userinfo := place.CutLogin(from.GetUrl())

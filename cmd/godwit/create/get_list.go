@@ -5,8 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
-	"os"
 	"slices"
 	"strings"
 
@@ -57,18 +55,12 @@ func (g *getCommand) readList(args []string) ([]*downloadRequest, error) {
 	if len(args) == 1 {
 		g.folder, g.folderGiven = args[0], true
 	}
-	var saved []byte
-	var err error
-	switch {
-	case g.isStoredList():
+	if g.isStoredList() {
 		return nil, nil
-	case g.input == "-":
-		saved, err = io.ReadAll(g.App.Stdin)
-	default:
-		saved, err = os.ReadFile(g.input)
 	}
+	saved, err := cli.File{Flag: "--input-file", Name: g.input, Stdin: g.App.Stdin}.Bytes()
 	if err != nil {
-		return nil, cli.Unreadable("--input-file", err)
+		return nil, err
 	}
 	list, err := g.parseList(saved, g.base)
 	if err != nil {

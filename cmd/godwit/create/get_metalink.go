@@ -2,7 +2,6 @@ package create
 
 import (
 	"context"
-	"os"
 	"path"
 	"slices"
 	"strings"
@@ -27,9 +26,9 @@ func isLocalMetalink(arg string) bool { return isMetalink(arg) && !isSource(arg)
 // readMetalink returns the downloads of the local Metalink that an argument names. Its destination is
 // a folder, or standard output.
 func (g *getCommand) readMetalink(arg manifest.Entry) ([]*downloadRequest, error) {
-	saved, err := os.ReadFile(arg.URL)
+	saved, err := cli.File{Flag: arg.URL, Name: arg.URL}.Bytes()
 	if err != nil {
-		return nil, cli.Unreadable(arg.URL, err)
+		return nil, err
 	}
 	if !manifest.LooksLikeMetalink(saved) {
 		return nil, cli.Usagef("%s is not a Metalink; a list of URLs is given with -i", cli.Printable(arg.URL))

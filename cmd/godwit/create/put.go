@@ -338,7 +338,7 @@ func checkSource(path string) error {
 // readPresigned reads a file of presigned URLs. Its errors never contain a value, because the URLs
 // are signed.
 func readPresigned(file string) (*pb.Presigned, error) {
-	text, err := readTextFile("--presigned", file)
+	text, err := cli.File{Flag: "--presigned", Name: file, MaxSize: maxTextFile}.Text()
 	if err != nil {
 		return nil, err
 	}

@@ -3,7 +3,6 @@ package create
 import (
 	"fmt"
 	"io"
-	"os"
 	"path"
 	"strings"
 	"unicode/utf8"
@@ -49,7 +48,7 @@ func parsePart(text string, stdin io.Reader, local bool) (*pb.FormPart, error) {
 	case '@':
 		err = storedPart(part, value, local)
 	case '<':
-		part.Text, err = readText(value, stdin)
+		part.Text, err = readValue(value, stdin)
 	default:
 		part.Text = value
 	}
@@ -120,32 +119,15 @@ func storedPart(part *pb.FormPart, source string, local bool) error {
 	return nil
 }
 
-// readText reads the text of a form part from a file or standard input.
-func readText(file string, stdin io.Reader) (string, error) {
-	if file != fromStdin {
-		return readTextFile("--form", file)
-	}
-	return readUTF8("--form", stdin)
-}
-
-func readTextFile(flag, file string) (string, error) {
-	f, err := os.Open(file)
+// readValue reads the value of a form field from a file or standard input. The value is sent as it
+// is, with its line endings.
+func readValue(name string, stdin io.Reader) (string, error) {
+	text, err := cli.File{Flag: "--form", Name: name, Stdin: stdin, MaxSize: maxTextFile}.Bytes()
 	if err != nil {
-		return "", cli.Unreadable(flag, err)
+		return "", err
 	}
-	defer f.Close()
-	return readUTF8(flag, f)
-}
-
-func readUTF8(flag string, r io.Reader) (string, error) {
-	text, err := io.ReadAll(io.LimitReader(r, maxTextFile+1))
-	switch {
-	case err != nil:
-		return "", cli.Unreadable(flag, err)
-	case len(text) > maxTextFile:
-		return "", cli.Usagef("%s: the file has more than %s", flag, cli.HumanBytes(maxTextFile))
-	case !utf8.Valid(text):
-		return "", cli.Usagef("%s: the file is not UTF-8 text", flag)
+	if !utf8.Valid(text) {
+		return "", cli.Usagef("--form: the file is not UTF-8 text")
 	}
 	return string(text), nil
 }

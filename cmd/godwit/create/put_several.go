@@ -1,10 +1,8 @@
 package create
 
 import (
-	"bufio"
 	"cmp"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
 	"path"
@@ -49,34 +47,25 @@ func (p *putCommand) uploadSources(sources []string) ([]uploadSource, error) {
 
 // readList reads a list of paths or URLs, one per line, each with an optional name after a tab.
 func (p *putCommand) readList() ([]uploadSource, error) {
-	in := p.App.Stdin
-	if p.input != fromStdin {
-		f, err := os.Open(p.input)
-		if err != nil {
-			return nil, cli.Unreadable("--input-file", err)
-		}
-		defer f.Close()
-		in = f
+	text, err := cli.File{Flag: "--input-file", Name: p.input, Stdin: p.App.Stdin}.Text()
+	if err != nil {
+		return nil, err
 	}
 	var all []uploadSource
-	lines, warned := bufio.NewReader(in), false
-	for {
-		line, err := lines.ReadString('\n')
-		if line = strings.TrimRight(line, "\r\n"); strings.TrimSpace(line) != "" && !strings.HasPrefix(line, "#") {
-			source, name, _ := strings.Cut(line, "\t")
-			all = append(all, uploadSource{source, name})
-			if !warned && slices.ContainsFunc(strings.Split(name, "\t"), manifest.LooksLikeDigest) {
-				warned = true
-				p.App.Warn("a name in the list looks like a checksum; it is used as a name, and nothing is checked")
-			}
+	for line := range strings.SplitSeq(text, "\n") {
+		if strings.TrimSpace(line) == "" || strings.HasPrefix(line, "#") {
+			continue
 		}
-		switch {
-		case err == io.EOF:
-			return all, nil
-		case err != nil:
-			return nil, cli.Unreadable("--input-file", err)
-		}
+		source, name, _ := strings.Cut(line, "\t")
+		all = append(all, uploadSource{source, name})
 	}
+	hasDigest := func(s uploadSource) bool {
+		return slices.ContainsFunc(strings.Split(s.name, "\t"), manifest.LooksLikeDigest)
+	}
+	if slices.ContainsFunc(all, hasDigest) {
+		p.App.Warn("a name in the list looks like a checksum; it is used as a name, and nothing is checked")
+	}
+	return all, nil
 }
 
 // expand returns the source itself or, for a local folder, the files below it. The file names begin

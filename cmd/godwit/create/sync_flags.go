@@ -1,7 +1,6 @@
 package create
 
 import (
-	"os"
 	"path"
 	"strings"
 
@@ -10,7 +9,6 @@ import (
 
 	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/login"
-	"godwit/internal/textfile"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/place"
 )
@@ -87,18 +85,18 @@ func (f *syncFlags) filter() (*pb.SyncFilter, error) {
 		MinAge: optionalDuration(f.minAge), MaxAge: optionalDuration(f.maxAge),
 	}
 	for _, name := range f.excludeFrom {
-		patterns, err := readLines("--exclude-from", name, listedPatterns)
+		text, err := cli.File{Flag: "--exclude-from", Name: name}.Text()
 		if err != nil {
 			return nil, err
 		}
-		m.Exclude = append(m.Exclude, patterns...)
+		m.Exclude = append(m.Exclude, listedPatterns(text)...)
 	}
 	for _, name := range f.filesFrom {
-		paths, err := readLines("--files-from", name, listedPaths)
+		text, err := cli.File{Flag: "--files-from", Name: name}.Text()
 		if err != nil {
 			return nil, err
 		}
-		m.Files = append(m.Files, paths...)
+		m.Files = append(m.Files, listedPaths(text)...)
 	}
 	if len(f.filesFrom) > 0 && len(m.GetFiles()) == 0 {
 		return nil, cli.Usagef("--files-from: the list has no paths")
@@ -106,26 +104,14 @@ func (f *syncFlags) filter() (*pb.SyncFilter, error) {
 	return m, nil
 }
 
-func readLines(flag, name string, parse func([]byte) ([]string, error)) (lines []string, err error) {
-	content, err := os.ReadFile(name)
-	if err == nil {
-		lines, err = parse(content)
-	}
-	if err != nil {
-		return nil, cli.Unreadable(flag, err)
-	}
-	return lines, nil
-}
-
 // listedPaths returns the path on each line. A name may begin with # or a space, so there are no comments.
-func listedPaths(content []byte) (paths []string, err error) {
-	text, err := textfile.Decode(content)
-	for line := range strings.Lines(string(text)) {
-		if line = strings.TrimRight(line, "\r\n"); line != "" {
+func listedPaths(text string) (paths []string) {
+	for line := range strings.SplitSeq(text, "\n") {
+		if line != "" {
 			paths = append(paths, strings.TrimPrefix(path.Clean(line), "/"))
 		}
 	}
-	return paths, err
+	return paths
 }
 
 func (f *syncFlags) hook() (hook *pb.Webhook, err error) {

@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"godwit/cmd/godwit/cli"
-	"godwit/internal/textfile"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/syncs"
 )
@@ -18,12 +17,8 @@ const maxPatternWarnings = 10
 
 // listedPatterns returns the pattern on each line. As in rsync and rclone, a line that begins with
 // # or ; is a comment.
-func listedPatterns(content []byte) (patterns []string, err error) {
-	text, err := textfile.Decode(content)
-	if err != nil {
-		return nil, err
-	}
-	for line := range strings.Lines(string(text)) {
+func listedPatterns(text string) (patterns []string) {
+	for line := range strings.Lines(text) {
 		line = strings.TrimSpace(line)
 		if line == "" || line[0] == '#' || line[0] == ';' {
 			continue
@@ -32,7 +27,7 @@ func listedPatterns(content []byte) (patterns []string, err error) {
 		plain := strings.ReplaceAll(line, "\u00a0", " ")
 		patterns = append(patterns, slices.Compact([]string{plain, line})...)
 	}
-	return patterns, nil
+	return patterns
 }
 
 // checkPatterns refuses invalid patterns, which a node of an earlier version would accept, and warns

@@ -12,7 +12,6 @@ import (
 
 	"godwit/cmd/godwit/cli"
 	"godwit/internal/network/cookies"
-	"godwit/internal/textfile"
 	"godwit/node"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/place"
@@ -47,16 +46,13 @@ func (c *Cookies) Empty() bool { return c.current.File() == new(cookies.Jar).Fil
 // Load reads a cookie file as browsers, curl and wget write it. Warn is called for lines that are
 // skipped, and later for cookies that a URL does not get because they have expired.
 func (c *Cookies) Load(flag, file string, warn func(string)) error {
-	content, err := os.ReadFile(file)
-	if err == nil {
-		content, err = textfile.Decode(content)
-	}
+	text, err := cli.File{Flag: flag, Name: file}.Text()
 	if err != nil {
-		return cli.Unreadable(flag, err)
+		return err
 	}
-	c.warn, c.reported = func(text string) { warn(flag + ": " + text) }, map[string]bool{}
-	c.current.Load(string(content))
-	switch count, invalid := c.loaded.Load(string(content)); {
+	c.warn, c.reported = func(warning string) { warn(flag + ": " + warning) }, map[string]bool{}
+	c.current.Load(text)
+	switch count, invalid := c.loaded.Load(text); {
 	case len(invalid) > 0 && count == 0:
 		return cli.Usagef("%s: line %d is not a cookie, nor is any other; a line has seven fields separated by tabs, as curl -c and wget --save-cookies write them", flag, invalid[0])
 	case len(invalid) == 1:

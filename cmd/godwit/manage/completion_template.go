@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"os"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
@@ -23,20 +22,9 @@ const maxTemplate = 1 << 20
 
 // readTransfer reads a transfer in YAML or in JSON, which is a subset of YAML.
 func readTransfer(file string, stdin io.Reader) (*pb.Transfer, error) {
-	if file != "-" {
-		f, err := os.Open(file)
-		if err != nil {
-			return nil, cli.Unreadable("--submit", err)
-		}
-		defer f.Close()
-		stdin = f
-	}
-	text, err := io.ReadAll(io.LimitReader(stdin, maxTemplate+1))
-	switch {
-	case err != nil:
-		return nil, cli.Unreadable("--submit", err)
-	case len(text) > maxTemplate:
-		return nil, cli.Usagef("--submit: the file has more than %s", cli.HumanBytes(maxTemplate))
+	text, err := cli.File{Flag: "--submit", Name: file, Stdin: stdin, MaxSize: maxTemplate}.Bytes()
+	if err != nil {
+		return nil, err
 	}
 	t, err := parseTransfer(text)
 	if err != nil {

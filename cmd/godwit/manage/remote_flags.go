@@ -3,7 +3,6 @@ package manage
 import (
 	"cmp"
 	"io"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -13,7 +12,6 @@ import (
 
 	"godwit/cmd/godwit/address"
 	"godwit/cmd/godwit/cli"
-	"godwit/internal/textfile"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/place"
 	"godwit/transfer/remote"
@@ -118,25 +116,7 @@ const maxSettingFile = 4 << 20
 
 // readSettingFile reads a text file in any encoding; the name "-" means standard input.
 func readSettingFile(flag, name string, stdin io.Reader) (string, error) {
-	if name != "-" {
-		file, err := os.Open(name)
-		if err != nil {
-			return "", cli.Unreadable(flag, err)
-		}
-		defer file.Close()
-		stdin = file
-	}
-	content, err := io.ReadAll(io.LimitReader(stdin, maxSettingFile+1))
-	if err == nil && len(content) > maxSettingFile {
-		return "", cli.Usagef("%s: the file has more than %d bytes", flag, maxSettingFile)
-	}
-	if err == nil {
-		content, err = textfile.Decode(content)
-	}
-	if err != nil {
-		return "", cli.Unreadable(flag, err)
-	}
-	return string(content), nil
+	return cli.File{Flag: flag, Name: name, Stdin: stdin, MaxSize: maxSettingFile}.Text()
 }
 
 // parseSecret parses the text of a secret file for a remote with the given scheme. user is the user

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"io"
-	"os"
 	"strings"
 	"time"
 
@@ -232,14 +231,9 @@ func (f *warmFlags) completion() (*pb.CompletionGroup, error) {
 
 // readWarmList reads a local list.
 func readWarmList(name string) ([]byte, error) {
-	file, err := os.Open(name)
+	content, err := cli.File{Flag: "--manifest", Name: name}.Head(warm.MaxList + 1)
 	if err != nil {
-		return nil, cli.Unreadable("--manifest", err)
-	}
-	defer file.Close()
-	content, err := io.ReadAll(io.LimitReader(file, warm.MaxList+1))
-	if err != nil {
-		return nil, cli.Unreadable("--manifest", err)
+		return nil, err
 	}
 	if len(content) == 0 {
 		return nil, cli.Usagef("--manifest: the file is empty")
