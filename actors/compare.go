@@ -177,9 +177,9 @@ func (cp *comparer) describeSource(ctx context.Context, spec *request.Spec, req 
 		return Comparison{}, err
 	}
 	_ = resp.Body.Close()
-	source := &current.Source{Version: current.Version{
+	source := &current.Source{
 		Validator: resp.Validator, Requested: backend.Identify(spec.Source), URL: resp.Shown.ActualURL, Size: resp.Size,
-	}}
+	}
 	if place.SchemeOf(req.URL).IsStore() {
 		info, err := cp.stores.For(ctx).SourceStore(spec).Stat(ctx, places.Name(req.URL))
 		if err != nil {

@@ -69,7 +69,7 @@ func (cp *comparer) inspect(ctx context.Context, spec request.Spec, known conten
 // caller's copy is assumed to be intact, and the time when it was fetched is unknown.
 func isKnown(known content.Validator, resp *backend.Response) bool {
 	known.Date, known.Encoding = resp.Validator.Date, resp.Validator.Encoding
-	source := &current.Source{Version: current.Version{Validator: resp.Validator, Size: resp.Size}}
-	remembered := &current.Remembered{Version: current.Version{Validator: known, Size: content.UnknownSize}}
+	source := &current.Source{Validator: resp.Validator, Size: resp.Size}
+	remembered := &current.Remembered{Source: current.Source{Validator: known, Size: content.UnknownSize}}
 	return current.Compare(source, current.Destination{Hidden: true}, remembered, current.Policy{TrustHidden: true}) == current.Unchanged
 }

@@ -12,8 +12,6 @@ import (
 )
 
 const (
-	// maxChanges is how often the content may change before the transfer fails.
-	maxChanges = 3
 	// maxRefetch limits how many bytes must be fetched again after a crash. If the store can find
 	// an unfinished object without the record, the record is written right after Begin only for
 	// content larger than maxRefetch.

@@ -139,7 +139,7 @@ func (m *machine) onSourceLost(err *errcode.Error) {
 	default:
 		m.fallBack(FallbackWhole, 0, err)
 	}
-	if m.Changes > maxChanges || !m.mayStartOver() {
+	if m.Changes > errcode.MaxRestarts || !m.mayStartOver() {
 		m.end(PhaseFailed, errcode.Errorf(errcode.SourceChanged, "%s", err.Message))
 		return
 	}

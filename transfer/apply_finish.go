@@ -48,7 +48,7 @@ func (m *machine) verified(ev Digested) {
 // mismatched handles content with a wrong checksum. If the bytes may come from different versions,
 // the transfer restarts. Otherwise the transfer stops using the source.
 func (m *machine) mismatched(err *errcode.Error) {
-	if !m.Gen.Mixed && !m.Gen.Copied && !m.UsesFirstBytes() || m.Changes >= maxChanges {
+	if !m.Gen.Mixed && !m.Gen.Copied && !m.UsesFirstBytes() || m.Changes >= errcode.MaxRestarts {
 		if m.Gen.Source != sourceReplaced {
 			m.SourceIndex = m.Gen.Source
 		}
@@ -231,12 +231,12 @@ func (m *machine) requeue(err *errcode.Error) {
 	m.queue(m.c.Now.Add(delay))
 }
 
-// retriesExhausted counts a failure, and reports whether the consecutive failures without progress
-// exceed the budget.
+// retriesExhausted counts a failure that may be temporary, and reports whether the consecutive
+// failures without progress exceed the budget.
 func (m *machine) retriesExhausted(budget int) bool {
 	m.noteProgress()
 	m.Failures++
-	return m.Failures > budget
+	return !errcode.Retry(errcode.Transient, m.Failures, budget)
 }
 
 // noteProgress resets the failure count once more bytes have been moved than ever before.

@@ -250,7 +250,7 @@ func (m *machine) onChanged(ev *Opened) {
 		// content.
 		m.Changes++
 	}
-	if m.Changes > maxChanges {
+	if m.Changes > errcode.MaxRestarts {
 		m.end(PhaseFailed, errcode.Errorf(errcode.SourceChanged, "the source changed %d times during the download", m.Changes))
 		return
 	}

@@ -47,7 +47,7 @@ func (m *machine) onCopyFailed(ev CopyFailed) {
 	case ev.Exists, m.CancelWanted, transient && m.Outages < maxServerSideOutages:
 		m.onStoreFailed(ev.StoreFailed)
 		return
-	case ev.Err.Code == errcode.SourceChanged && m.Changes < maxChanges:
+	case ev.Err.Code == errcode.SourceChanged && m.Changes < errcode.MaxRestarts:
 		m.Changes++
 	default:
 		m.fallBack(FallbackDownload, 0, ev.Err)

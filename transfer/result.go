@@ -27,8 +27,8 @@ func (s *State) Remembered() *current.Remembered {
 		return nil
 	}
 	r := &current.Remembered{
-		Version: current.Version{Validator: s.Gen.Validator, URL: s.Response.ActualURL, Size: s.Done()},
-		Stored:  s.Gen.Stored, Token: s.Gen.Token, Finished: s.Finished, Adopted: s.Skipped,
+		Source: current.Source{Validator: s.Gen.Validator, URL: s.Response.ActualURL, Size: s.Done()},
+		Stored: s.Gen.Stored, Token: s.Gen.Token, Finished: s.Finished, Adopted: s.Skipped,
 	}
 	if s.HasCRC64 {
 		r.Checksums = append(r.Checksums, content.CRC64Checksum(s.CRC64))

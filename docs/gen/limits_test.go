@@ -55,7 +55,7 @@ var limits = map[string]string{
 	"failures in a row without progress (`--retries`)":          "transfer/request.DefaultRetries",
 	"delay between two attempts":                                "transfer.maxBackoff",
 	"delay while the destination is full or does not respond":   "transfer.maxStoreBackoff",
-	"changes of the content while it is downloaded":             "transfer.maxChanges",
+	"changes of the content while it is downloaded":             "transfer/errcode.MaxRestarts",
 	"connections of one transfer (`--connections`)":             "actors/internal/fetch.maxConnections",
 	"bytes in parts that are not stored yet":                    "actors/internal/fetch.inFlight",
 	"readers with read-ahead (`--random-access`)":               "actors/internal/fetch.maxReaders",

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/syncs"
 )
@@ -100,7 +101,7 @@ func checkOrder(entries []syncs.Entry) error {
 	return nil
 }
 
-func versionProto(v *syncs.Version) *recordpb.FileVersion {
+func versionProto(v *content.Version) *recordpb.FileVersion {
 	if v == nil {
 		return nil
 	}
@@ -110,15 +111,15 @@ func versionProto(v *syncs.Version) *recordpb.FileVersion {
 	return p
 }
 
-func versionOf(p *recordpb.FileVersion) syncs.Version {
-	return syncs.Version{
-		Kind: syncs.Kind(min(p.GetKind(), uint32(syncs.Special))), Size: p.GetSize(), Precision: time.Duration(p.GetPrecisionNanos()), ETag: string(p.GetEtag()),
+func versionOf(p *recordpb.FileVersion) content.Version {
+	return content.Version{
+		Kind: content.Kind(min(p.GetKind(), uint32(content.Special))), Size: p.GetSize(), Precision: time.Duration(p.GetPrecisionNanos()), ETag: string(p.GetEtag()),
 		ModTime: timeOf(p.ModifiedSeconds, p.GetModifiedNanos()), Changed: timeOf(p.ChangedSeconds, p.GetChangedNanos()),
 		Mode: p.GetMode(),
 	}
 }
 
-func optionalVersionOf(p *recordpb.FileVersion) *syncs.Version {
+func optionalVersionOf(p *recordpb.FileVersion) *content.Version {
 	if p == nil {
 		return nil
 	}

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/syncs"
 )
@@ -12,7 +13,7 @@ func TestReportWithEarlier(t *testing.T) {
 	ctx := t.Context()
 	s, _ := inMemory()
 	deleted := func(path string) syncs.Entry { return syncs.Entry{Path: path, Outcome: syncs.Deleted, Run: 2} }
-	pending := syncs.Entry{Path: "f", Action: syncs.Copy, Source: &syncs.Version{}, Outcome: syncs.New, Run: 2}
+	pending := syncs.Entry{Path: "f", Action: syncs.Copy, Source: &content.Version{}, Outcome: syncs.New, Run: 2}
 	earlier := tableOf(ctx, s, 2, deleted("a"), synced("b", 2), synced("c", 1), deleted("d"), failed("e", 2, errcode.State), pending, deleted("z"))
 	run := &syncs.Run{
 		Number:  3,

@@ -15,6 +15,7 @@ import (
 
 	"godwit/storage"
 	"godwit/storage/storagetest"
+	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/syncs"
 )
@@ -35,7 +36,7 @@ func inMemory() (*Store, *storagetest.Faults) {
 }
 
 func synced(path string, run int64) syncs.Entry {
-	v := syncs.Version{Size: 3, ModTime: epoch}
+	v := content.Version{Size: 3, ModTime: epoch}
 	return syncs.Entry{Path: path, Synced: &syncs.Synced{Source: v, Destination: v, CRC64: 7, HasCRC64: true}, Outcome: syncs.New, Run: run}
 }
 
@@ -119,7 +120,7 @@ func fill(t *testing.T, v reflect.Value, n *int64) {
 
 func TestNoFieldIsLost(t *testing.T) {
 	var n int64
-	entries := []syncs.Entry{{Path: "a"}, {}, {Path: "z", Source: &syncs.Version{ModTime: time.Unix(0, 0).UTC()}}}
+	entries := []syncs.Entry{{Path: "a"}, {}, {Path: "z", Source: &content.Version{ModTime: time.Unix(0, 0).UTC()}}}
 	fill(t, reflect.ValueOf(&entries[1]).Elem(), &n)
 	s, _ := inMemory()
 	if got := must(s.Get(t.Context(), must(s.Put(t.Context(), 1, entries)))); !reflect.DeepEqual(got, entries) {
@@ -316,9 +317,9 @@ func TestVerify(t *testing.T) {
 		{Path: "denied/", Err: errcode.Errorf(errcode.ListDenied, "cause")},
 		{Path: "foreign", Version: same},
 		{Path: "good", Version: same},
-		{Path: "longer", Version: syncs.Version{Size: 4, ModTime: epoch}},
+		{Path: "longer", Version: content.Version{Size: 4, ModTime: epoch}},
 		{Path: "rotten", Version: same},
-		{Path: "touched", Version: syncs.Version{Size: 3, ModTime: epoch.Add(time.Hour)}},
+		{Path: "touched", Version: content.Version{Size: 3, ModTime: epoch.Add(time.Hour)}},
 	}
 	const common = "denied/a failed list.denied, gone failed dest.missing, good unchanged, longer failed dest.changed, "
 	filter := new(syncs.Filter{Exclude: []string{"excluded"}}.Compile())

@@ -6,15 +6,16 @@ import (
 	"time"
 
 	"godwit/storage/backend"
+	"godwit/transfer/content"
 	"godwit/transfer/syncs"
 )
 
 // keepAttributes gives a file that has the right content the modification time unless that is zero, and
 // a local file the mode that the rules ask for. The file has the version v; the result is its new version.
-func (t *task) keepAttributes(ctx context.Context, v syncs.Version, modified time.Time) (syncs.Version, error) {
+func (t *task) keepAttributes(ctx context.Context, v content.Version, modified time.Time) (content.Version, error) {
 	x := t.destination
 	switch {
-	case t.preview, v.Kind != syncs.Regular:
+	case t.preview, v.Kind != content.Regular:
 		return v, nil
 	case x.files == nil:
 		return t.keepTimeOnServer(ctx, v, modified)
@@ -50,7 +51,7 @@ func (t *task) keepAttributes(ctx context.Context, v syncs.Version, modified tim
 
 // keepTimeOnServer is keepAttributes for a file on a server. If the server cannot set the time, the
 // file stays as it is. The index gets the new time of the source anyway, so no later run tries again.
-func (t *task) keepTimeOnServer(ctx context.Context, v syncs.Version, modified time.Time) (syncs.Version, error) {
+func (t *task) keepTimeOnServer(ctx context.Context, v content.Version, modified time.Time) (content.Version, error) {
 	x := t.destination
 	setter, ok := x.Backend.(backend.TimeSetter)
 	if !ok || !t.rules.MayReplace() || !t.isNewTime(modified) {
@@ -115,7 +116,7 @@ func (t *task) refresh(ctx context.Context) error {
 
 // timeOf returns the modification time that a copy of a version should have, or zero if the version
 // does not tell. The time of an object in a bucket is that of its upload.
-func (x *end) timeOf(v *syncs.Version) time.Time {
+func (x *end) timeOf(v *content.Version) time.Time {
 	if x.scheme.HasBuckets() || v.Precision > time.Second {
 		return time.Time{}
 	}

@@ -40,7 +40,7 @@ func (t *task) decideExactly(ctx context.Context) error {
 	t.rules.DecideExactly(&decided)
 	inSync := decided.Action == syncs.NoAction && (decided.Outcome == syncs.Unchanged || decided.Outcome == syncs.Adopted)
 	unrecorded := t.Synced == nil && (t.doubt || t.rules.MayHide(t.Path))
-	if inSync && unrecorded && t.Source.Kind == syncs.Regular {
+	if inSync && unrecorded && t.Source.Kind == content.Regular {
 		// An earlier attempt or a canceled run may have written the file, from content that has changed
 		// within the same second.
 		t.Action, t.Outcome = syncs.Verify, syncs.Adopted
@@ -143,7 +143,7 @@ func (t *task) differs(err error) error {
 
 // confirm ends the entry successfully, once source and destination are both known to have the
 // content that was read.
-func (t *task) confirm(ctx context.Context, source, destination syncs.Version, read *reader) error {
+func (t *task) confirm(ctx context.Context, source, destination content.Version, read *reader) error {
 	destination, err := t.keepAttributes(ctx, destination, t.source.timeOf(&source))
 	if err != nil {
 		return err
@@ -154,7 +154,7 @@ func (t *task) confirm(ctx context.Context, source, destination syncs.Version, r
 	return nil
 }
 
-func md5Of(v *syncs.Version) content.Checksum {
+func md5Of(v *content.Version) content.Checksum {
 	return content.Checksum{Algorithm: "md5", Digits: v.MD5()}
 }
 
@@ -181,16 +181,16 @@ func digest(r *reader, err error, sum content.Checksum) (*reader, error) {
 
 // existing handles a destination file that was expected to be new but already exists. It returns
 // that file's version if its content equals the source's, and an error otherwise.
-func (t *task) existing(ctx context.Context, source *reader) (syncs.Version, error) {
+func (t *task) existing(ctx context.Context, source *reader) (content.Version, error) {
 	if err := t.checkSpelling(ctx); err != nil {
-		return syncs.Version{}, err
+		return content.Version{}, err
 	}
 	r, err := t.readDestination(ctx, content.Checksum{})
 	switch {
 	case err != nil:
-		return syncs.Version{}, err
+		return content.Version{}, err
 	case r.size != source.size || r.crc.Sum64() != source.crc.Sum64():
-		return syncs.Version{}, errcode.Errorf(errcode.DestExists, "a file with other content has appeared at the destination since the listing; run the sync again")
+		return content.Version{}, errcode.Errorf(errcode.DestExists, "a file with other content has appeared at the destination since the listing; run the sync again")
 	}
 	return t.keepAttributes(ctx, r.version, time.Time{})
 }

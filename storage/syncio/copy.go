@@ -8,6 +8,7 @@ import (
 
 	"godwit/storage"
 	"godwit/storage/backend"
+	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/syncs"
 )
@@ -16,7 +17,7 @@ import (
 // pending.
 func (t *task) copy(ctx context.Context) error {
 	switch {
-	case t.Source.Kind == syncs.Link:
+	case t.Source.Kind == content.Link:
 		return t.explainObstacle(ctx, t.copyLink(ctx))
 	case t.Source.Size > syncs.LargeFile:
 		if err := t.refuseLargePage(ctx); err != nil {
@@ -63,16 +64,16 @@ func (t *task) copy(ctx context.Context) error {
 	return t.explainObstacle(ctx, err)
 }
 
-func (t *task) write(ctx context.Context, data []byte, from *reader) (syncs.Version, error) {
+func (t *task) write(ctx context.Context, data []byte, from *reader) (content.Version, error) {
 	if err := t.makeRoom(ctx); err != nil {
-		return syncs.Version{}, err
+		return content.Version{}, err
 	}
 	x, replace := t.destination, t.Destination != nil
 	if x.files != nil && !replace {
 		// Without extended attributes the store would take an equal file for the result of an earlier
 		// attempt, even if it has another spelling and is about to be deleted.
 		if there, _ := x.stat(ctx, t.Path); there != nil {
-			return syncs.Version{}, storageExists(x.name(t.Path))
+			return content.Version{}, storageExists(x.name(t.Path))
 		}
 	}
 	if x.store != nil {
@@ -82,13 +83,13 @@ func (t *task) write(ctx context.Context, data []byte, from *reader) (syncs.Vers
 		return io.NopCloser(bytes.NewReader(data[offset : offset+length])), nil
 	})
 	if err != nil {
-		return syncs.Version{}, err
+		return content.Version{}, err
 	}
 	return x.written(ctx, t.Path)
 }
 
 // succeed ends the entry successfully after its source was read to the end.
-func (t *task) succeed(source *reader, destination syncs.Version) {
+func (t *task) succeed(source *reader, destination content.Version) {
 	synced := t.rules.InSync(recorded(t.Source, source.version), destination)
 	synced.CRC64, synced.HasCRC64 = source.crc.Sum64(), true
 	t.Succeed(t.Outcome, synced)
@@ -107,11 +108,11 @@ func (t *task) makeRoom(ctx context.Context) error {
 	if err := t.destination.prepareFolders(ctx, t.source, t.Path, t.rules.Perms); err != nil || t.Destination == nil {
 		return err
 	}
-	if t.Destination.Kind == syncs.Special {
+	if t.Destination.Kind == content.Special {
 		return errcode.Errorf(errcode.DestExists, "the destination is a device, a pipe or a socket")
 	}
 	x := t.destination
-	if t.backup == nil && (x.files == nil || t.Destination.Kind != syncs.Link) {
+	if t.backup == nil && (x.files == nil || t.Destination.Kind != content.Link) {
 		return nil
 	}
 	now, err := x.stat(ctx, t.Path)
@@ -125,7 +126,7 @@ func (t *task) makeRoom(ctx context.Context) error {
 			return err
 		}
 	}
-	if x.files != nil && now.Kind == syncs.Link && t.Source.Kind != syncs.Link {
+	if x.files != nil && now.Kind == content.Link && t.Source.Kind != content.Link {
 		return x.files.Unlink(ctx, x.name(t.Path))
 	}
 	return nil
@@ -185,7 +186,7 @@ func (t *task) recover(ctx context.Context) error {
 	if err := t.guard(ctx); err != nil {
 		return err
 	}
-	if err := x.discard(ctx, t.Path, t.token(t.Path)); err != nil || x.store == nil || t.Action != syncs.Copy || t.Source.Kind != syncs.Regular {
+	if err := x.discard(ctx, t.Path, t.token(t.Path)); err != nil || x.store == nil || t.Action != syncs.Copy || t.Source.Kind != content.Regular {
 		return err
 	}
 	info, err := x.store.Stat(ctx, x.name(t.Path))

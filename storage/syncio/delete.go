@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"godwit/storage/backend"
+	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/syncs"
 )
@@ -74,10 +75,10 @@ func (t *task) delete(ctx context.Context) error {
 	switch {
 	case err != nil:
 		return err
-	case now == nil && t.Destination.Kind == syncs.Regular:
+	case now == nil && t.Destination.Kind == content.Regular:
 		t.Succeed(syncs.Deleted, nil)
 		return nil
-	case now == nil, t.Destination.Kind == syncs.Link && x.files == nil: // a server describes the target of a link
+	case now == nil, t.Destination.Kind == content.Link && x.files == nil: // a server describes the target of a link
 		now = t.Destination
 	case !t.unchanged(now):
 		t.Succeed(syncs.Skipped, nil)
@@ -127,7 +128,7 @@ func (t *task) sourceHas(ctx context.Context) (bool, error) {
 
 // unchanged reports whether the destination is still the file that was listed. If the sync deletes
 // only its own files, the destination must also be the file that the sync wrote.
-func (t *task) unchanged(now *syncs.Version) bool {
+func (t *task) unchanged(now *content.Version) bool {
 	listed := *t.Destination
 	if !exact(&listed) && t.rules.Delete == syncs.DeleteOwn && t.Synced != nil {
 		listed = t.Synced.Destination
@@ -139,7 +140,7 @@ func (t *task) unchanged(now *syncs.Version) bool {
 }
 
 // backUp copies the destination, whose version is v, into the backup folder.
-func (t *task) backUp(ctx context.Context, v *syncs.Version) error {
+func (t *task) backUp(ctx context.Context, v *content.Version) error {
 	x := t.destination
 	if x.files != nil {
 		if err := t.backup.prepareFolders(ctx, x, t.Path, false); err != nil {
@@ -151,7 +152,7 @@ func (t *task) backUp(ctx context.Context, v *syncs.Version) error {
 		_, err := t.copyObject(ctx, x, v.ETag, t.backup, backend.CompleteOptions{Replace: true, Header: placement(t.header)})
 		return err
 	}
-	if v.Size < 0 || t.Destination.Kind != syncs.Regular {
+	if v.Size < 0 || t.Destination.Kind != content.Regular {
 		return errcode.Errorf(errcode.PathInvalid, "a link or a file of unknown size cannot be copied to the backup folder")
 	}
 	metadata, err := x.metadata(ctx, t.Path, v)

@@ -17,6 +17,7 @@ import (
 	"godwit/storage/backend/ftp/ftptest"
 	"godwit/storage/backend/s3/s3test"
 	"godwit/storage/syncio"
+	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/remote"
 	"godwit/transfer/syncs"
@@ -295,9 +296,9 @@ func TestEmptyFoldersMakeRoomForAFile(t *testing.T) {
 func TestForeignFileIsNotClaimedAfterAFailure(t *testing.T) {
 	p := newPair(t, "file", "file")
 	modified := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
-	stated := syncs.Version{Size: 1, ModTime: modified, Precision: time.Second}
-	listed := syncs.Version{Size: 1, ModTime: modified.Truncate(time.Minute), Precision: time.Minute}
-	index := []syncs.Entry{{Path: "a", Source: &syncs.Version{Size: 1}, Destination: &stated, Outcome: syncs.Vanished}}
+	stated := content.Version{Size: 1, ModTime: modified, Precision: time.Second}
+	listed := content.Version{Size: 1, ModTime: modified.Truncate(time.Minute), Precision: time.Minute}
+	index := []syncs.Entry{{Path: "a", Source: &content.Version{Size: 1}, Destination: &stated, Outcome: syncs.Vanished}}
 	for page, err := range syncs.Plan(p.spec.Rules(2, modified), syncs.Input{
 		Source:      slices.Values([]syncs.File{}),
 		Destination: slices.Values([]syncs.File{{Path: "a", Version: listed}}),

@@ -9,6 +9,7 @@ import (
 
 	"godwit/internal/panics"
 	"godwit/storage/backend"
+	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/syncs"
 )
@@ -92,7 +93,7 @@ func (l *lister) list(ctx context.Context) *errcode.Error {
 			case info.Path == "", StopsRun(e):
 				return e
 			case e.Code == errcode.ListName && syncs.CheckPath(info.Path, false) != nil:
-				f.Version = syncs.Version{Size: max(info.Size, 0)} // the rules fail this entry
+				f.Version = content.Version{Size: max(info.Size, 0)} // the rules fail this entry
 			case strings.HasSuffix(f.Path, "/"):
 				f = syncs.File{Path: f.Path, Err: e}
 			default: // a name with a slash, which would pass for a path

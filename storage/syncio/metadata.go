@@ -8,7 +8,6 @@ import (
 
 	"godwit/storage/backend"
 	"godwit/transfer/content"
-	"godwit/transfer/syncs"
 )
 
 // copyObject has an S3 server copy one version of the entry's object, with its metadata. The
@@ -45,7 +44,7 @@ func placement(header http.Header) http.Header {
 }
 
 // metadata returns the metadata of a file on a file server, whose version is v.
-func (x *end) metadata(ctx context.Context, path string, v *syncs.Version) (content.Metadata, error) {
+func (x *end) metadata(ctx context.Context, path string, v *content.Version) (content.Metadata, error) {
 	if !x.scheme.SSH { // the other servers report no permissions
 		return content.Metadata{ModTime: v.ModTime}, nil
 	}

@@ -10,6 +10,7 @@ import (
 	"godwit/internal/panics"
 	"godwit/storage/backend"
 	"godwit/storage/filecopy"
+	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/syncs"
 )
@@ -49,7 +50,7 @@ type page struct {
 
 	mu sync.Mutex // orders the calls of Done and Large
 	// relisted is nil until the source has been listed again, which relisting does once.
-	relisted  *relisting
+	relisted  *syncs.Relisting
 	relisting perFolder
 	// preview means that nothing may be changed.
 	preview bool
@@ -66,9 +67,9 @@ type task struct {
 	failure *errcode.Error
 	// listed is the version of the source in the listing. Source may be replaced by what the server
 	// reports for the file itself.
-	listed *syncs.Version
+	listed *content.Version
 	// listedDestination is the same for Destination.
-	listedDestination *syncs.Version
+	listedDestination *content.Version
 	// doubt is set if an earlier attempt may have written the destination or a temporary file.
 	doubt bool
 	// whole is set if the server has reported a wrong size for the source, so that the reported

@@ -12,7 +12,6 @@ import (
 	"godwit/storage/backend"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
-	"godwit/transfer/syncs"
 )
 
 // chunkSize is the maximum size of one read, so that a rate limit is smooth.
@@ -22,7 +21,7 @@ const chunkSize = 128 << 10
 // declared checksums.
 type reader struct {
 	body     io.ReadCloser
-	version  syncs.Version
+	version  content.Version
 	metadata content.Metadata
 	encoded  bool
 	// growing allows the file to be appended to while it is read.

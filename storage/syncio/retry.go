@@ -10,10 +10,7 @@ import (
 )
 
 const (
-	// maxRestarts is how often a file is read again at once because it has changed or arrived
-	// damaged. As in a transfer, this does not count against the retries.
-	maxRestarts = 3
-	// restartDelay is the unit of the short waits between those attempts.
+	// restartDelay is the unit of the short waits before a changed or damaged file is read again.
 	restartDelay = 50 * time.Millisecond
 	// probeStreak is how many entries in a row may fail before the servers are probed.
 	probeStreak = 16
@@ -43,7 +40,7 @@ func (p *page) retry(ctx context.Context, tasks []*task, action func(*task, cont
 			return failed[0].failure
 		case ctx.Err() != nil:
 			return context.Cause(ctx)
-		case failures > p.spec.Template.Retries:
+		case !errcode.Retry(errcode.Transient, failures, p.spec.Template.Retries):
 			for _, t := range failed {
 				t.Fail(t.failure)
 				t.report()
@@ -92,7 +89,7 @@ func (t *task) try(ctx context.Context, action func(*task, context.Context) erro
 			return e
 		case e.Code.Class() == errcode.Transient:
 			return t.postpone(ctx, e)
-		case !startsOver, restarts == maxRestarts:
+		case !startsOver, restarts == errcode.MaxRestarts:
 			t.Fail(e)
 			return nil
 		}

@@ -4,27 +4,25 @@ import (
 	"context"
 	"errors"
 	"io/fs"
-	"net/http"
-	"strings"
 	"time"
 
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/backend/file"
+	"godwit/transfer/content"
 	"godwit/transfer/errcode"
-	"godwit/transfer/syncs"
 )
 
 // version converts info to a normalized version, so that a file has the same version whether info
 // comes from a listing, a response or a write.
-func (x *end) version(info backend.Info) syncs.Version {
+func (x *end) version(info backend.Info) content.Version {
 	switch {
 	case info.Link:
-		return syncs.Version{Kind: syncs.Link, ETag: info.Target}
+		return content.Version{Kind: content.Link, ETag: info.Target}
 	case info.Special, info.Dir:
-		return syncs.Version{Kind: syncs.Special}
+		return content.Version{Kind: content.Special}
 	}
-	v := syncs.Version{Size: info.Size}
+	v := content.Version{Size: info.Size}
 	if !info.ModTime.IsZero() {
 		v.ModTime, v.Precision = info.ModTime.UTC(), info.Precision
 	}
@@ -33,12 +31,12 @@ func (x *end) version(info backend.Info) syncs.Version {
 		v.Changed = info.Changed.UTC()
 		v.Mode = uint32(info.Mode.Perm())
 	} else {
-		v.ETag = strings.Trim(strings.TrimPrefix(info.ETag, "W/"), `"`)
+		v.ETag = content.BareTag(info.ETag)
 	}
 	return v
 }
 
-func (x *end) objectVersion(o backend.ObjectInfo) syncs.Version {
+func (x *end) objectVersion(o backend.ObjectInfo) content.Version {
 	info := backend.Info{Size: o.Size, ModTime: o.ModTime, Precision: time.Second, Changed: o.Changed, ETag: o.ETag, Mode: fs.FileMode(o.Metadata.Mode)}
 	if x.files != nil {
 		info.Precision = time.Nanosecond
@@ -47,7 +45,7 @@ func (x *end) objectVersion(o backend.ObjectInfo) syncs.Version {
 }
 
 // stat returns the current version of a path, or nil if no file has the path.
-func (x *end) stat(ctx context.Context, path string) (*syncs.Version, error) {
+func (x *end) stat(ctx context.Context, path string) (*content.Version, error) {
 	info, err := x.describe(ctx, path)
 	switch {
 	case isMissing(err), errors.Is(err, backend.ErrFolder), err == nil && info.Dir:
@@ -72,23 +70,20 @@ func (x *end) describe(ctx context.Context, path string) (backend.Info, error) {
 
 // isMissing reports whether an error means that a file does not exist.
 func isMissing(err error) bool {
-	if e, ok := errors.AsType[*errcode.Error](err); ok && (e.Code == errcode.SourceMissing || e.Status == http.StatusNotFound || e.Status == http.StatusGone) {
-		return true
-	}
-	return errors.Is(err, storage.ErrNotFound) || errors.Is(err, storage.ErrNotFolder) || errors.Is(err, fs.ErrNotExist)
+	return errcode.IsMissing(err) || errors.Is(err, storage.ErrNotFound) || errors.Is(err, storage.ErrNotFolder) || errors.Is(err, fs.ErrNotExist)
 }
 
 // exact reports whether a version changes whenever the content does.
-func exact(v *syncs.Version) bool { return v.Same(v) }
+func exact(v *content.Version) bool { return v.Same(v) }
 
 // sameTime reports whether two versions have the same modification time, to the second.
-func sameTime(a, b *syncs.Version) bool {
+func sameTime(a, b *content.Version) bool {
 	return !a.ModTime.IsZero() && max(a.Precision, b.Precision) <= time.Second && a.ModTime.Unix() == b.ModTime.Unix()
 }
 
 // matches reports whether a file still has its listed version. If the listed version is not exact,
 // only the sizes can be compared.
-func matches(listed, now *syncs.Version) bool {
+func matches(listed, now *content.Version) bool {
 	if exact(listed) {
 		return listed.Same(now)
 	}
@@ -97,7 +92,7 @@ func matches(listed, now *syncs.Version) bool {
 
 // recorded returns the version to record for a file that was listed and then read. The listed version
 // has precedence if both agree, because the next listing will repeat it.
-func recorded(listed *syncs.Version, read syncs.Version) syncs.Version {
+func recorded(listed *content.Version, read content.Version) content.Version {
 	if listed.Same(&read) || exact(listed) && !exact(&read) && listed.Size == read.Size {
 		v := *listed
 		v.Seen = read.Seen

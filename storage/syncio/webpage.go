@@ -6,8 +6,8 @@ import (
 	"io"
 
 	"godwit/storage/backend"
+	"godwit/transfer/content"
 	"godwit/transfer/request"
-	"godwit/transfer/syncs"
 	"godwit/transfer/webpage"
 )
 
@@ -63,7 +63,7 @@ func (t *task) refuseLargePage(ctx context.Context) error {
 }
 
 // compareWithListing reports what the listed version of a file says about a response.
-func compareWithListing(listed *syncs.Version, r *reader) webpage.Listing {
+func compareWithListing(listed *content.Version, r *reader) webpage.Listing {
 	got := &r.version
 	sized := got.Size >= 0 && !r.encoded
 	otherTime := exact(listed) && !listed.ModTime.IsZero() && !got.ModTime.IsZero() && !sameTime(listed, got)
@@ -84,7 +84,7 @@ func compareWithListing(listed *syncs.Version, r *reader) webpage.Listing {
 
 // previous describes the file that the entry would replace.
 func (t *task) previous(ctx context.Context) (webpage.Previous, error) {
-	if t.Destination == nil || t.Destination.Kind != syncs.Regular {
+	if t.Destination == nil || t.Destination.Kind != content.Regular {
 		return webpage.Previous{}, nil
 	}
 	var head []byte

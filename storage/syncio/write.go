@@ -25,7 +25,7 @@ func isExists(err error) bool {
 }
 
 // put publishes content in the store of the destination, and returns its version.
-func (t *task) put(ctx context.Context, data []byte, from *reader, replace bool) (syncs.Version, error) {
+func (t *task) put(ctx context.Context, data []byte, from *reader, replace bool) (content.Version, error) {
 	x := t.destination
 	opts := backend.CompleteOptions{
 		Token: t.token(t.Path), Size: from.size, CRC64: from.crc.Sum64(), Replace: replace,
@@ -34,9 +34,9 @@ func (t *task) put(ctx context.Context, data []byte, from *reader, replace bool)
 	}
 	if !replace && t.unconditional.Load() {
 		if there, err := x.stat(ctx, t.Path); err != nil {
-			return syncs.Version{}, err
+			return content.Version{}, err
 		} else if there != nil {
-			return syncs.Version{}, storageExists(x.name(t.Path))
+			return content.Version{}, storageExists(x.name(t.Path))
 		}
 		opts.Replace = true
 	}
@@ -46,7 +46,7 @@ func (t *task) put(ctx context.Context, data []byte, from *reader, replace bool)
 		return t.put(ctx, data, from, replace)
 	}
 	if storage.KindOf(err) == storage.ErrMismatch {
-		return syncs.Version{}, t.overtaken(ctx)
+		return content.Version{}, t.overtaken(ctx)
 	}
 	if err == nil && info.ETag == "" {
 		return x.written(ctx, t.Path)
@@ -59,13 +59,13 @@ func storageExists(name string) error {
 }
 
 // written returns the version of a file that was just written.
-func (x *end) written(ctx context.Context, path string) (syncs.Version, error) {
+func (x *end) written(ctx context.Context, path string) (content.Version, error) {
 	v, err := x.stat(ctx, path)
 	switch {
 	case err != nil:
-		return syncs.Version{}, err
+		return content.Version{}, err
 	case v == nil:
-		return syncs.Version{}, upload.FileVanished()
+		return content.Version{}, upload.FileVanished()
 	}
 	return *v, nil
 }

@@ -8,8 +8,8 @@ import (
 	"godwit/transfer/place"
 )
 
-// Validator identifies one version of content. The bytes of two responses may be combined only if
-// their validators match (RFC 9110, section 8.8).
+// Validator has the headers of a response that identify its bytes, as they were sent. The bytes of
+// two responses may be combined only if their validators match (RFC 9110, section 8.8).
 type Validator struct {
 	// ETag is the entity tag as sent, quotes and W/ included, or "".
 	ETag string
@@ -33,9 +33,9 @@ type Validator struct {
 // NotRedirected is the Resource of a response that came from the requested URL.
 const NotRedirected = "."
 
-// StrongAge is how much older than its response a Last-Modified date must be to distinguish
+// strongAge is how much older than its response a Last-Modified date must be to distinguish
 // versions (RFC 9110, section 8.8.2.2). Two changes within one second have the same date.
-const StrongAge = 60 * time.Second
+const strongAge = 60 * time.Second
 
 // Empty reports whether the server sent neither an entity tag nor a date.
 func (v Validator) Empty() bool { return v.ETag == "" && v.LastModified == "" }
@@ -50,19 +50,29 @@ func (v Validator) Comparable(w Validator) bool {
 // other cases the dates must also agree. A value that only one validator has is not a difference.
 // [Validator.Strong] decides whether responses may be combined at all.
 func (v Validator) Same(w Validator) bool {
-	if v.OtherResource(w) || v.Encoding != w.Encoding && !v.Empty() && !w.Empty() {
+	otherTag := v.ETag != "" && w.ETag != "" && opaque(v.ETag) != opaque(w.ETag)
+	return !otherTag && !v.Contradicts(w)
+}
+
+// Contradicts reports whether two responses differ in what a [Version] does not tell: they come from
+// different resources, have different encodings, or have different dates and no strong entity tags.
+func (v Validator) Contradicts(w Validator) bool {
+	switch {
+	case v.OtherResource(w), v.Encoding != w.Encoding && !v.Empty() && !w.Empty():
+		return true
+	case strongTag(v.ETag) && strongTag(w.ETag):
 		return false
 	}
-	if v.ETag != "" && w.ETag != "" {
-		if strongTag(v.ETag) && strongTag(w.ETag) {
-			return v.ETag == w.ETag
-		}
-		if opaque(v.ETag) != opaque(w.ETag) {
-			return false
-		}
-	}
-	return v.LastModified == "" || w.LastModified == "" || sameDate(v.LastModified, w.LastModified)
+	return v.LastModified != "" && w.LastModified != "" && !sameDate(v.LastModified, w.LastModified)
 }
+
+// Version returns the version of a file that has this validator and a size.
+func (v Validator) Version(size int64) Version {
+	return Version{Size: size, ModTime: v.Modified(), Precision: time.Second, ETag: BareTag(v.ETag), Seen: v.Date}
+}
+
+// BareTag returns an entity tag as a [Version] has it: without quotes and without the prefix W/.
+func BareTag(tag string) string { return strings.Trim(opaque(tag), `"`) }
 
 // FromFileServer reports whether redirects have led to an FTP server.
 func (v Validator) FromFileServer() bool { return place.SchemeOf(v.Resource).ReadsUnchecked() }
@@ -116,7 +126,7 @@ func (v Validator) Modified() time.Time {
 
 func (v Validator) strongDate() bool {
 	modified, ok := parseHTTPDate(v.LastModified)
-	return ok && !v.Date.IsZero() && v.Date.Sub(modified) >= StrongAge
+	return ok && !v.Date.IsZero() && v.Date.Sub(modified) >= strongAge
 }
 
 // strongTag reports whether an entity tag is well-formed and not weak.

@@ -1,8 +1,8 @@
 // Package current decides whether a destination holds the content that its source has now.
 //
-// A destination is current if the version at the source equals the version that was fetched, and
-// the destination has not changed since. Dates are compared only for equality, because a new
-// version may have an earlier date. If equality cannot be proven, the content is downloaded again.
+// A destination is current if the version at the source equals the version that was fetched (see
+// [content.Version.Compare]), and the destination has not changed since. If equality cannot be proven,
+// the content is downloaded again.
 package current
 
 import (
@@ -13,19 +13,14 @@ import (
 	"godwit/transfer/place"
 )
 
-// Version identifies content at a source.
-type Version struct {
+// Source describes the content at a source.
+type Source struct {
 	Validator content.Validator
 	// Requested identifies the source that the download names, ignoring any signature. URL is the
 	// final URL after redirects, without query and userinfo. Both are "" if they are not known.
 	Requested, URL string
 	// Size is in bytes, or content.UnknownSize.
 	Size int64
-}
-
-// Source describes the content that a source has now.
-type Source struct {
-	Version
 	// Changed is when a file or object in a store was last changed in any way; zero for servers.
 	Changed time.Time
 }
@@ -45,9 +40,10 @@ type Destination struct {
 	Checksums []content.Checksum
 }
 
-// Remembered describes the last download to a destination. Its Size is the number of bytes stored.
+// Remembered describes the last download to a destination.
 type Remembered struct {
-	Version
+	// Source is what was fetched. Its Size is the number of bytes stored.
+	Source
 	// Stored is the ETag of the destination after the download. If a record has no Stored, only
 	// Token and Finished identify the result. Finished is the time at which the download ended.
 	Stored, Token string
@@ -107,12 +103,15 @@ func Compare(source *Source, destination Destination, remembered *Remembered, po
 		return adopt(source, destination, policy)
 	case !destination.Hidden && destination.Size != remembered.Size:
 		return Different
-	case remembered.Validator.ETag == "" && !hasDate(remembered.Validator):
+	}
+	fetched := remembered.Validator.Version(remembered.Size)
+	switch {
+	case fetched.ETag == "" && !fetched.Settled(place.Scheme{}):
 		return Unproven
 	case source == nil:
 		return NeedsSource
 	}
-	if v := compareVersions(remembered.Version, source.Version); v != Unchanged {
+	if v := compareSources(&remembered.Source, source); v != Unchanged {
 		return v
 	}
 	return compareContent(destination, remembered, policy)
@@ -139,39 +138,31 @@ func adopt(source *Source, destination Destination, policy Policy) Verdict {
 	return compareChecksums(policy.Checksums, destination.Checksums)
 }
 
-// compareVersions compares the version that was fetched with the version at the source.
-func compareVersions(fetched, now Version) Verdict {
-	a, b := fetched.Validator, now.Validator
-	switch {
-	case differ(fetched.Requested, now.Requested), differ(fetched.URL, now.URL):
+// compareSources compares what was fetched with what the source has now.
+func compareSources(fetched, source *Source) Verdict {
+	if differ(fetched.Requested, source.Requested) || differ(fetched.URL, source.URL) {
 		return Different // tags and dates say nothing about two resources
-	case !a.Same(b), fetched.Size >= 0 && now.Size >= 0 && fetched.Size != now.Size:
+	}
+	was := fetched.Validator.Version(fetched.Size)
+	now := source.Validator.Version(source.Size)
+	if now.ETag == "" {
+		was.ETag = "" // the date alone must be settled
+	}
+	switch match := was.Compare(&now); {
+	case match == content.Unequal, fetched.Validator.Contradicts(source.Validator):
 		return Different
-	case hasTag(a, now) && b.ETag != "", hasDate(a) && !b.Modified().IsZero():
+	case match == content.Incomparable:
+		return Unproven
+	case was.Settled(place.SchemeOf(source.Requested)):
 		return Unchanged
+	case was.ETag != "" && now.ModTime.After(was.ModTime):
+		return Unchanged // the tag has outlasted the date, so it is not derived from it
 	}
 	return Unproven
 }
 
 // differ reports whether two values are known and unequal.
 func differ(a, b string) bool { return a != "" && b != "" && a != b }
-
-// hasDate reports whether the modification date identifies a single version, because it was old
-// enough when the content was fetched.
-func hasDate(v content.Validator) bool {
-	return Observation{Modified: v.Modified(), At: v.Date}.Settled()
-}
-
-// hasTag reports whether the entity tag of the fetched content identifies a single version.
-func hasTag(fetched content.Validator, now Version) bool {
-	if fetched.ETag == "" {
-		return false
-	}
-	if now.Validator.Modified().After(fetched.Modified()) {
-		return true // the tag has outlasted the date, so it is not derived from it
-	}
-	return Observation{Scheme: place.SchemeOf(now.Requested), ETag: fetched.ETag, Modified: fetched.Modified(), At: fetched.Date}.Settled()
-}
 
 // compareContent reports whether the destination still holds the remembered download, and whether
 // the download has the declared digests. A destination that was only touched, by chmod for example,

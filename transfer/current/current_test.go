@@ -25,15 +25,15 @@ type facts struct {
 
 // unchangedFacts describes a file with only a date, a day after its download.
 func unchangedFacts() *facts {
-	v := Version{
+	v := Source{
 		Validator: content.Validator{LastModified: date(time.Hour), Date: fetchTime, Resource: content.NotRedirected},
 		Requested: "https://example.com/a", URL: "https://example.com/a", Size: 10,
 	}
 	f := &facts{
-		source:      &Source{Version: v},
+		source:      new(v),
 		destination: Destination{Size: 10, Modified: fetchTime, Changed: fetchTime, ETag: "stored", Token: "token"},
 		remembered: &Remembered{
-			Version: v, Stored: "stored", Token: "token", Finished: fetchTime, Checksums: []content.Checksum{content.CRC64Checksum(1)},
+			Source: v, Stored: "stored", Token: "token", Finished: fetchTime, Checksums: []content.Checksum{content.CRC64Checksum(1)},
 		},
 	}
 	f.source.Validator.Date = fetchTime.Add(24 * time.Hour)
@@ -118,21 +118,6 @@ func TestCompare(t *testing.T) {
 		c.change(f)
 		if got := Compare(f.source, f.destination, f.remembered, f.policy); got != c.want {
 			t.Errorf("%s: %v, want %v", c.name, got, c.want)
-		}
-	}
-}
-
-func TestHasFineTag(t *testing.T) {
-	fine := fetchTime.Add(123456 * time.Microsecond)
-	for tag, want := range map[string]bool{
-		fmt.Sprintf("a-%x", fine.UnixMicro()):      true,
-		fmt.Sprintf("%xa", fine.UnixNano()):        true,
-		fmt.Sprintf("a-%x", fetchTime.UnixMicro()): false,
-		fmt.Sprintf("%x-a", fine.Unix()):           false,
-		"9e107d9d372bb6826bd81d3542a419d6":         false,
-	} {
-		if got := (Observation{ETag: tag, Modified: fetchTime}).HasFineTag(); got != want {
-			t.Errorf("%s: %t", tag, got)
 		}
 	}
 }

@@ -52,10 +52,7 @@ func HasAdvice(message string) bool { return strings.Contains(message, "; ") }
 func (c Code) Class() Class { return c.Info().Class }
 
 // Retryable reports whether the same request may work later.
-func (c Code) Retryable() bool {
-	class := c.Class()
-	return class == Transient || class == Restart
-}
+func (c Code) Retryable() bool { return c.Class().temporary() }
 
 // String returns the name that the documentation uses for the class.
 func (c Class) String() string {

@@ -3,80 +3,16 @@ package syncs
 import (
 	"errors"
 	"slices"
-	"time"
 
+	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 )
-
-// Kind is the type of a listed file.
-type Kind uint8
-
-// The kinds.
-const (
-	Regular Kind = iota
-	Link
-	// Special is a device, a pipe or a socket.
-	Special
-)
-
-// Version identifies the content of a file as far as its server allows.
-type Version struct {
-	Kind Kind
-	// Size is in bytes; negative if unknown.
-	Size int64
-	// ModTime is zero if unknown. Precision is its granularity.
-	ModTime   time.Time
-	Precision time.Duration
-	// Changed is the status change time of a local file; zero elsewhere.
-	Changed time.Time
-	// ETag is "" if the server reports none. For a link, it is the link's target.
-	ETag string
-	// Seen is when the server has reported the version, by its own clock if it tells the time; zero
-	// for a listing. It is not part of the version, and is not stored.
-	Seen time.Time
-	// Mode has the permission bits of a local file; zero elsewhere. It is not part of the content.
-	Mode uint32
-}
-
-// conclusive reports whether every change of the content would change the version.
-func (v *Version) conclusive() bool {
-	return v.Kind != Regular || v.Size >= 0 && (v.ETag != "" || !v.ModTime.IsZero() && v.Precision <= time.Second)
-}
-
-// Same reports whether two observations of one file prove that the file has not changed.
-func (v *Version) Same(o *Version) bool {
-	switch {
-	case v.Kind != o.Kind || !v.conclusive() || !o.conclusive():
-		return false
-	case v.Kind == Link:
-		return v.ETag == o.ETag
-	case v.Size != o.Size:
-		return false
-	case v.ETag != "" && o.ETag != "":
-		return v.ETag == o.ETag
-	}
-	return v.sameTime(o) && (v.Changed.IsZero() || o.Changed.IsZero() || v.Changed.Equal(o.Changed))
-}
-
-// resembles reports whether two observations of one file show no change. One of them may be less exact.
-func (v *Version) resembles(o *Version) bool {
-	otherTag := v.ETag != "" && o.ETag != "" && v.ETag != o.ETag
-	timed := !v.ModTime.IsZero() && !o.ModTime.IsZero()
-	otherTime := timed && v.ModTime.Sub(o.ModTime).Abs() >= max(v.Precision, o.Precision, time.Nanosecond)
-	return v.Size == o.Size && !otherTag && !otherTime
-}
-
-// sameTime compares modification times at the coarser of both precisions.
-func (v *Version) sameTime(o *Version) bool {
-	precision := max(v.Precision, o.Precision)
-	return !v.ModTime.IsZero() && precision <= time.Second && v.ModTime.Truncate(precision).Equal(o.ModTime.Truncate(precision))
-}
 
 // Synced records the versions at which the source and the destination of a path had the same
 // content. Only a file with this record counts as the sync's own, that is, as written or adopted by
 // the sync.
 type Synced struct {
-	Source, Destination Version
+	Source, Destination content.Version
 	// CRC64 is the CRC-64/NVME of the content, if HasCRC64.
 	CRC64    uint64
 	HasCRC64 bool
@@ -145,7 +81,7 @@ type Entry struct {
 	// Action is the pending action. Source and Destination are the listed versions, or nil for a
 	// missing file.
 	Action              Action
-	Source, Destination *Version
+	Source, Destination *content.Version
 
 	// Outcome is the result of the run whose number is Run. While Action is pending, Outcome is the
 	// result that the action has if it succeeds. Run is 0 if the outcome applies to every run.
@@ -224,7 +160,7 @@ func (e *Entry) Size() int64 {
 // textSize returns the length of the path and of the ETags.
 func (e *Entry) textSize() int {
 	n := len(e.Path)
-	for _, v := range []*Version{e.Source, e.Destination} {
+	for _, v := range []*content.Version{e.Source, e.Destination} {
 		if v != nil {
 			n += len(v.ETag)
 		}

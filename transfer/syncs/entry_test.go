@@ -3,12 +3,13 @@ package syncs_test
 import (
 	"testing"
 
+	"godwit/transfer/content"
 	"godwit/transfer/syncs"
 )
 
 func TestCopyOfASourceWithoutASizeIsCounted(t *testing.T) {
-	e := syncs.Entry{Action: syncs.Copy, Source: &syncs.Version{Size: -1}}
-	e.Succeed(syncs.New, &syncs.Synced{Source: *e.Source, Destination: syncs.Version{Size: 5000}})
+	e := syncs.Entry{Action: syncs.Copy, Source: &content.Version{Size: -1}}
+	e.Succeed(syncs.New, &syncs.Synced{Source: *e.Source, Destination: content.Version{Size: 5000}})
 	var c syncs.Counts
 	c.Count(&e, 1)
 	if got := c.Done[syncs.New].Bytes; got != 5000 {

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 )
 
@@ -108,12 +109,12 @@ func matchesAny(patterns []pattern, path string) bool {
 }
 
 // needsVersion reports whether the limits need a size or time that v lacks.
-func (f *Filter) needsVersion(v *Version) bool {
+func (f *Filter) needsVersion(v *content.Version) bool {
 	return v.Size < 0 && (f.MinSize > 0 || f.MaxSize > 0) || (v.ModTime.IsZero() || v.Precision > time.Second) && (f.MinAge > 0 || f.MaxAge > 0)
 }
 
 // selectsVersion applies the limits. An unknown size or time passes.
-func (f *Filter) selectsVersion(v *Version, now time.Time) bool {
+func (f *Filter) selectsVersion(v *content.Version, now time.Time) bool {
 	if v.Size >= 0 && (v.Size < f.MinSize || f.MaxSize > 0 && v.Size > f.MaxSize) {
 		return false
 	}

@@ -4,10 +4,12 @@ import (
 	"maps"
 	"slices"
 	"testing"
+
+	"godwit/transfer/content"
 )
 
 func TestListedPathsThatAreNoFilesHaveVanished(t *testing.T) {
-	file := func(path string) File { return File{Path: path, Version: Version{Size: 1, ETag: "1"}} }
+	file := func(path string) File { return File{Path: path, Version: content.Version{Size: 1, ETag: "1"}} }
 	rules := &Rules{Run: 1, Filter: Filter{Files: []string{"a", "b", "dir", "kept", "x.tmp", "z"}, Exclude: []string{"*.tmp"}}.Compile()}
 	got := map[string]Outcome{}
 	for page, err := range Plan(rules, Input{

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 )
 
@@ -197,7 +198,7 @@ func (p *planner) step(path string) bool {
 			e.Run = p.rules.Run
 			e.Fail(p.rules.errNotFolder(file))
 		}
-	} else if destination != nil && destination.Kind == Link {
+	} else if destination != nil && destination.Kind == content.Link {
 		p.fileAbove(path) // a server would follow the link
 	}
 	if keep {
@@ -217,7 +218,7 @@ func (r *Rules) errNotFolder(file string) *errcode.Error {
 }
 
 // count adds a selected path to the counts of the cursor.
-func (p *planner) count(path string, source, destination *Version, last *Entry, sourceKnown bool) {
+func (p *planner) count(path string, source, destination *content.Version, last *Entry, sourceKnown bool) {
 	found := &p.at.Findings
 	copied := source != nil && !p.rules.skips(source)
 	if copied {
@@ -237,7 +238,7 @@ func (p *planner) count(path string, source, destination *Version, last *Entry, 
 
 // hiddenByLink reports whether a path is below a link of the source that could not be followed, so
 // that nobody knows whether the source has the path. If the destination has a copy, the link is a gap.
-func (p *planner) hiddenByLink(path string, source *Version, hasCopy bool) bool {
+func (p *planner) hiddenByLink(path string, source *content.Version, hasCopy bool) bool {
 	var link string
 	p.at.Links, link = folderAmong(p.at.Links, path)
 	if link == "" {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"godwit/internal/seedtest"
+	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
 )
@@ -23,7 +24,9 @@ type file struct {
 	at      time.Time
 }
 
-func (f file) version() Version { return Version{Size: int64(len(f.content)), ModTime: f.at} }
+func (f file) version() content.Version {
+	return content.Version{Size: int64(len(f.content)), ModTime: f.at}
+}
 
 // world executes plans on two maps.
 type world struct {
@@ -182,13 +185,13 @@ func TestRecentSourceIsComparedAgain(t *testing.T) {
 
 func TestCoarseListingNeedsStat(t *testing.T) {
 	rules := Rules{Run: 2, Started: epoch.Add(time.Hour)}
-	exact, local := Version{Size: 3, ETag: `"v1"`}, file{"one", epoch}.version()
+	exact, local := content.Version{Size: 3, ETag: `"v1"`}, file{"one", epoch}.version()
 	last := &Entry{Path: "a", Synced: rules.InSync(exact, local), Outcome: New, Run: 1}
 	for _, tc := range []struct {
-		stat Version
+		stat content.Version
 		want Action
-	}{{exact, NoAction}, {Version{Size: 4, ETag: `"v2"`}, Copy}, {Version{Size: -1}, Verify}} {
-		e, _ := rules.Decide("a", &Version{Size: 3, ModTime: epoch, Precision: time.Minute}, &local, last)
+	}{{exact, NoAction}, {content.Version{Size: 4, ETag: `"v2"`}, Copy}, {content.Version{Size: -1}, Verify}} {
+		e, _ := rules.Decide("a", &content.Version{Size: 3, ModTime: epoch, Precision: time.Minute}, &local, last)
 		if e.Action != Stat {
 			t.Fatalf("action %d", e.Action)
 		}
@@ -331,7 +334,7 @@ func TestSourceWithOnlyALinkIsEmpty(t *testing.T) {
 	w := newWorld()
 	w.rules.Delete = DeleteAll
 	w.destination["a"] = file{"one", epoch}
-	w.spoil = func([]File) []File { return []File{{Path: "link", Version: Version{Kind: Link}}} }
+	w.spoil = func([]File) []File { return []File{{Path: "link", Version: content.Version{Kind: content.Link}}} }
 	if _, verdict, _ := w.run(t); verdict != Held {
 		t.Errorf("verdict %d", verdict)
 	}

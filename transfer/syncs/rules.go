@@ -7,7 +7,6 @@ import (
 
 	"godwit/transfer/chars"
 	"godwit/transfer/content"
-	"godwit/transfer/current"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
@@ -82,7 +81,7 @@ type Rules struct {
 // Decide returns the entry for a path, with the action to execute. The argument last is the path's
 // entry in the index. Each of source, destination and last is nil if it does not exist. The
 // returned entry is needed only if keep is true.
-func (r *Rules) Decide(path string, source, destination *Version, last *Entry) (e Entry, keep bool) {
+func (r *Rules) Decide(path string, source, destination *content.Version, last *Entry) (e Entry, keep bool) {
 	e = Entry{Path: path, Source: source, Destination: destination, Run: r.Run}
 	if last != nil {
 		e.Synced = last.Synced
@@ -115,10 +114,10 @@ func (r *Rules) MayHide(path string) bool {
 
 // unlisted returns the version to assume for a destination that its listing may have omitted. Every
 // action asks the server for the real version first.
-func unlisted(e *Entry) *Version {
+func unlisted(e *Entry) *content.Version {
 	switch {
 	case e.Source != nil:
-		return &Version{Size: content.UnknownSize}
+		return &content.Version{Size: content.UnknownSize}
 	case e.Synced != nil:
 		return clone(&e.Synced.Destination)
 	}
@@ -142,31 +141,32 @@ func (r *Rules) Differs(e *Entry) {
 }
 
 // InSync returns the Synced record for a source and a destination that have the same content.
-func (r *Rules) InSync(source, destination Version) *Synced {
+func (r *Rules) InSync(source, destination content.Version) *Synced {
 	synced := &Synced{Source: source, Destination: destination}
 	synced.Source.Seen, synced.Destination.Seen = time.Time{}, time.Time{}
-	if source.Kind != Regular {
+	if source.Kind != content.Regular {
 		return synced
 	}
-	synced.Recent = !source.ModTime.IsZero() && !r.observe(r.SourceScheme, &source).Settled()
+	source.Seen = r.seen(&source)
+	synced.Recent = !source.ModTime.IsZero() && !source.Settled(r.SourceScheme)
 	// Every destination has just been written, and reading it back is costly. So a store is trusted,
 	// and so is a server whose ETags are as precise as the times of a local folder.
-	if there := r.observe(r.DestinationScheme, &destination); there.Scheme.HasHost() && !there.Modified.IsZero() {
-		synced.RecentDestination = !there.Settled() && !there.HasFineTag()
+	if r.DestinationScheme.HasHost() && !destination.ModTime.IsZero() {
+		destination.Seen = r.seen(&destination)
+		synced.RecentDestination = !destination.Settled(r.DestinationScheme) && !destination.HasFineTag()
 	}
 	return synced
 }
 
-// observe describes a version for [current.Observation.Settled].
-func (r *Rules) observe(scheme place.Scheme, v *Version) current.Observation {
-	o := current.Observation{Scheme: scheme, ETag: v.ETag, Modified: v.ModTime, At: v.Seen}
-	if o.At.IsZero() {
-		o.At = r.Started
-		if v.ETag != "" { // the rule for a time alone has such a margin already
-			o.At = r.Started.Add(-clockMargin)
-		}
+// seen returns the earliest time at which a server may have reported a version.
+func (r *Rules) seen(v *content.Version) time.Time {
+	switch {
+	case !v.Seen.IsZero():
+		return v.Seen
+	case v.ETag == "": // the rule for a time alone has a margin already
+		return r.Started
 	}
-	return o
+	return r.Started.Add(-clockMargin)
 }
 
 // repeat gives the entry an outcome that is not tied to a run number, so that its page need not be
@@ -181,11 +181,11 @@ func (e *Entry) ignore() {
 // decideExtra decides for a path that the source does not have.
 func (r *Rules) decideExtra(e *Entry) {
 	d := e.Destination
-	if d == nil || e.Synced != nil && d.conclusive() && !e.Synced.Destination.Same(d) {
+	if d == nil || e.Synced != nil && d.Conclusive() && !e.Synced.Destination.Same(d) {
 		e.Synced = nil // the file is gone, or somebody else has written it
 	}
 	deletable := r.Delete == DeleteAll || r.Delete == DeleteOwn && e.Synced != nil
-	if d == nil || !deletable || d.Kind == Special || !r.Filter.selectsVersion(e.original(), r.Started) || CheckPath(e.Path, false) != nil {
+	if d == nil || !deletable || d.Kind == content.Special || !r.Filter.selectsVersion(e.original(), r.Started) || CheckPath(e.Path, false) != nil {
 		e.ignore()
 		return
 	}
@@ -194,7 +194,7 @@ func (r *Rules) decideExtra(e *Entry) {
 
 // original returns the version of the destination with the modification time that its source had, if
 // that is known. Many servers date a file by its upload.
-func (e *Entry) original() *Version {
+func (e *Entry) original() *content.Version {
 	v := *e.Destination
 	if e.Synced != nil && !e.Synced.Source.ModTime.IsZero() {
 		v.ModTime = e.Synced.Source.ModTime
@@ -207,7 +207,7 @@ func (e *Entry) original() *Version {
 func (r *Rules) decide(e *Entry, exact bool) {
 	s, d, was := e.Source, e.Destination, e.Synced
 	switch {
-	case r.breaks(s) && d != nil && was != nil && was.Source.Kind == Regular:
+	case r.breaks(s) && d != nil && was != nil && was.Source.Kind == content.Regular:
 		e.Fail(errBrokenLink())
 		return
 	case r.skips(s):
@@ -222,7 +222,7 @@ func (r *Rules) decide(e *Entry, exact bool) {
 		e.Fail(err)
 		return
 	}
-	coarse := r.Filter.needsVersion(s) || (d != nil || e.Synced != nil) && !s.conclusive() || d != nil && !d.conclusive()
+	coarse := r.Filter.needsVersion(s) || (d != nil || e.Synced != nil) && !s.Conclusive() || d != nil && !d.Conclusive()
 	switch {
 	case coarse && !exact:
 		e.Action, e.Outcome = Stat, Changed
@@ -240,7 +240,7 @@ func (r *Rules) decide(e *Entry, exact bool) {
 	default:
 		r.decideKnown(e)
 	}
-	if !e.inSync() || s.Kind != Regular {
+	if !e.inSync() || s.Kind != content.Regular {
 		return
 	}
 	switch {
@@ -255,7 +255,7 @@ func (r *Rules) decide(e *Entry, exact bool) {
 }
 
 // reopen gives an entry that counts as in sync one more action.
-func (e *Entry) reopen(action Action, source, destination *Version, was *Synced) {
+func (e *Entry) reopen(action Action, source, destination *content.Version, was *Synced) {
 	e.Action = action
 	e.Source = source
 	e.Destination = destination
@@ -263,23 +263,25 @@ func (e *Entry) reopen(action Action, source, destination *Version, was *Synced)
 }
 
 // skips reports whether a source is of a kind that the sync does not copy.
-func (r *Rules) skips(v *Version) bool {
-	return v.Kind == Special || v.Kind == Link && r.Links != LinksKeep
+func (r *Rules) skips(v *content.Version) bool {
+	return v.Kind == content.Special || v.Kind == content.Link && r.Links != LinksKeep
 }
 
 // breaks reports whether a source is a link that should be followed and cannot be.
-func (r *Rules) breaks(v *Version) bool { return v.Kind == Link && r.Links == LinksFollow }
+func (r *Rules) breaks(v *content.Version) bool {
+	return v.Kind == content.Link && r.Links == LinksFollow
+}
 
 func errBrokenLink() *errcode.Error {
 	return errcode.Errorf(errcode.ListFailed, "the link is broken, leads out of the source or forms a loop, so its copy is kept; repair, remove or exclude the link")
 }
 
 // mayBeEqual reports whether two files can have the same content.
-func mayBeEqual(s, d *Version) bool {
-	if s.Kind == Link {
-		return d.Kind == Link && s.ETag == d.ETag
+func mayBeEqual(s, d *content.Version) bool {
+	if s.Kind == content.Link {
+		return d.Kind == content.Link && s.ETag == d.ETag
 	}
-	return d.Kind == Regular && (s.Size == d.Size || s.Size < 0 || d.Size < 0)
+	return d.Kind == content.Regular && (s.Size == d.Size || s.Size < 0 || d.Size < 0)
 }
 
 // decideUnknown decides for a destination that the sync has not written.
@@ -288,7 +290,7 @@ func (r *Rules) decideUnknown(e *Entry) {
 	switch sized := s.Size >= 0 && d.Size >= 0; {
 	case r.IfExists == request.IfExistsSkip, !mayBeEqual(s, d):
 		r.replace(e, Changed)
-	case s.Kind == Link, sized && r.Compare == CompareSize:
+	case s.Kind == content.Link, sized && r.Compare == CompareSize:
 		e.Succeed(Adopted, r.InSync(*s, *d))
 	case sized && r.Compare != CompareChecksum && provesEqual(s, d):
 		e.Succeed(Adopted, r.InSync(*s, *d))
@@ -299,21 +301,11 @@ func (r *Rules) decideUnknown(e *Entry) {
 
 // provesEqual reports whether two files of equal size have the same MD5 or, if neither has an MD5,
 // the same modification time.
-func provesEqual(s, d *Version) bool {
+func provesEqual(s, d *content.Version) bool {
 	if s.MD5() != "" || d.MD5() != "" {
 		return s.MD5() == d.MD5()
 	}
-	return s.sameTime(d)
-}
-
-// MD5 returns the ETag in lower case if it has the form of an MD5, and "" otherwise. Equal content
-// does not always have equal ETags of this form, for example in encrypted buckets.
-func (v *Version) MD5() string {
-	tag := strings.ToLower(strings.Trim(v.ETag, `"`))
-	if v.Kind != Regular || len(tag) != 32 || strings.Trim(tag, "0123456789abcdef") != "" {
-		return ""
-	}
-	return tag
+	return s.SameTime(d)
 }
 
 // decideKnown decides for a destination that was in sync.
@@ -322,11 +314,11 @@ func (r *Rules) decideKnown(e *Entry) {
 	sameSource, sameDestination := was.Source.Same(s), was.Destination.Same(d)
 	trusted := !was.Recent && !was.RecentDestination && r.Compare != CompareChecksum && !r.StoredAgain(e)
 	switch {
-	case sameSource && sameDestination && (s.Kind == Link || trusted):
+	case sameSource && sameDestination && (s.Kind == content.Link || trusted):
 		e.Succeed(Unchanged, was)
 	case !mayBeEqual(s, d), r.Hashes && r.Compare != CompareSize && sameDestination && s.ETag != "" && was.Source.ETag != "" && s.ETag != was.Source.ETag:
 		r.Differs(e)
-	case s.Kind == Link:
+	case s.Kind == content.Link:
 		e.Succeed(Unchanged, r.InSync(*s, *d))
 	case r.Compare == CompareSize && s.Size >= 0 && d.Size >= 0 && (sameDestination || r.fingerprint(e.Path) == 0):
 		e.Succeed(Unchanged, was) // Synced stays, so that another comparison finds the change

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"godwit/transfer/content"
 	"godwit/transfer/namespace"
 )
 
@@ -88,7 +89,7 @@ func ForgetSource(entries []Entry) (own []Entry) {
 			continue
 		}
 		synced := *e.Synced
-		synced.Source = Version{Kind: synced.Source.Kind, Size: synced.Source.Size, Mode: synced.Source.Mode}
+		synced.Source = content.Version{Kind: synced.Source.Kind, Size: synced.Source.Size, Mode: synced.Source.Mode}
 		own = append(own, Entry{Path: e.Path, Synced: &synced, Outcome: Unchanged})
 	}
 	return own

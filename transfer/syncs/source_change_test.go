@@ -4,12 +4,13 @@ import (
 	"testing"
 	"time"
 
+	"godwit/transfer/content"
 	"godwit/transfer/syncs"
 )
 
 // Snapshots of one tree often have files with the same size and time, and different content.
 func TestForgottenSourceProvesNothing(t *testing.T) {
-	v := syncs.Version{Size: 3, ModTime: time.Unix(1000, 0), Precision: time.Second, ETag: `"3e8-3"`}
+	v := content.Version{Size: 3, ModTime: time.Unix(1000, 0), Precision: time.Second, ETag: `"3e8-3"`}
 	index := []syncs.Entry{{Path: "own", Synced: &syncs.Synced{Source: v, Destination: v}}, {Path: "skipped", Outcome: syncs.Skipped}}
 	own := syncs.ForgetSource(index)
 	if len(own) != 1 {

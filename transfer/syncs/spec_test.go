@@ -85,7 +85,7 @@ func TestSpecOfLargeFile(t *testing.T) {
 	if e != nil || f.Source != "https://example.com/pub/d/a%20b" || f.Outgoing.Name != "d/a b" || f.Declared != sum || f.Replaces() {
 		t.Errorf("new file: %+v, %v", f, e)
 	}
-	if f, e = spec.File("id", &syncs.Entry{Path: "b", Destination: &syncs.Version{}}); e != nil || !f.Replaces() || f.HasChecksum() {
+	if f, e = spec.File("id", &syncs.Entry{Path: "b", Destination: &content.Version{}}); e != nil || !f.Replaces() || f.HasChecksum() {
 		t.Errorf("changed file: %+v, %v", f, e)
 	}
 }

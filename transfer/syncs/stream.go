@@ -4,13 +4,14 @@ import (
 	"iter"
 	"strings"
 
+	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 )
 
 // File is an item of a listing.
 type File struct {
 	Path    string
-	Version Version
+	Version content.Version
 	// Err means that the rest of the folder Path could not be listed. Path then ends in a slash, or
 	// is "" for the root. The listing may continue after that folder.
 	Err *errcode.Error
@@ -68,7 +69,7 @@ func (l *listing) advance() {
 
 // take returns the version at a path, or nil if there is none. The result known is false if the
 // path is in a part of the listing that failed. Successive calls must pass ascending paths.
-func (l *listing) take(path string) (v *Version, known bool) {
+func (l *listing) take(path string) (v *content.Version, known bool) {
 	if l.head != nil && l.head.Path == path {
 		v = &l.head.Version
 		l.advance()

@@ -3,6 +3,7 @@ package syncs
 import (
 	"iter"
 
+	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 )
 
@@ -11,8 +12,8 @@ import (
 // Skipped if neither can be proven.
 //
 // If an entry has the action Verify, the caller must read the file and call [Entry.VerifyCRC64]. If
-// content is true, an unchanged version is not accepted as proof that the file matches.
-func Audit(filter *Selection, destination iter.Seq[File], index iter.Seq2[[]Entry, error], content bool) iter.Seq2[Entry, error] {
+// read is true, an unchanged version is not accepted as proof that the file matches.
+func Audit(filter *Selection, destination iter.Seq[File], index iter.Seq2[[]Entry, error], read bool) iter.Seq2[Entry, error] {
 	return func(yield func(Entry, error) bool) {
 		var gap *errcode.Error
 		listed := newListing(destination, "", func(_ string, err *errcode.Error) { gap = err })
@@ -31,7 +32,7 @@ func Audit(filter *Selection, destination iter.Seq[File], index iter.Seq2[[]Entr
 				}
 				e := Entry{Path: last.Path, Synced: last.Synced, Outcome: Unchanged}
 				if found, known := listed.take(e.Path); known {
-					e.audit(found, content)
+					e.audit(found, read)
 				} else {
 					e.Fail(gap)
 				}
@@ -43,17 +44,17 @@ func Audit(filter *Selection, destination iter.Seq[File], index iter.Seq2[[]Entr
 	}
 }
 
-func (e *Entry) audit(found *Version, content bool) {
+func (e *Entry) audit(found *content.Version, read bool) {
 	was := &e.Synced.Destination
 	switch {
 	case found == nil:
 		e.Fail(errcode.Errorf(errcode.DestMissing, "the file is missing"))
 	case !mayBeEqual(was, found):
 		e.Fail(errcode.Errorf(errcode.DestChanged, "the size, the type or the link target has changed"))
-	case was.Same(found) && (!content || found.Kind != Regular):
-	case e.Synced.HasCRC64 && (content || !was.conclusive() || !found.conclusive()):
+	case was.Same(found) && (!read || found.Kind != content.Regular):
+	case e.Synced.HasCRC64 && (read || !was.Conclusive() || !found.Conclusive()):
 		e.Action = Verify
-	case !was.Same(found) && was.conclusive() && found.conclusive():
+	case !was.Same(found) && was.Conclusive() && found.Conclusive():
 		e.Fail(errcode.Errorf(errcode.DestChanged, "the time or the ETag has changed"))
 	default:
 		e.Outcome = Skipped

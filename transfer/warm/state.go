@@ -79,7 +79,7 @@ type Version struct {
 
 // Remembered describes the download of a version.
 func (v *Version) Remembered() *current.Remembered {
-	r := &current.Remembered{Version: current.Version{Validator: v.Validator, Requested: v.Requested, Size: v.Size}, Stored: v.Stored}
+	r := &current.Remembered{Source: current.Source{Validator: v.Validator, Requested: v.Requested, Size: v.Size}, Stored: v.Stored}
 	if r.Validator.Date.IsZero() {
 		r.Validator.Date = v.Time // records of earlier versions have only the start of the run
 	}

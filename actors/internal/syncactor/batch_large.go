@@ -14,6 +14,7 @@ import (
 	"godwit/internal/panics"
 	"godwit/storage/syncio"
 	"godwit/transfer"
+	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
@@ -182,7 +183,7 @@ func (c *largeCopy) run(ctx context.Context, m *syncio.Mirror) error {
 
 // isDoubtful reports whether a transfer warns that it may not have saved the listed file: its end is
 // unconfirmed, or the server began to send a web page after the mirror had checked the file.
-func isDoubtful(end *transfer.State, listed *syncs.Version) bool {
+func isDoubtful(end *transfer.State, listed *content.Version) bool {
 	switch warning := end.Gen.Warning; {
 	case warning == nil:
 		return false
@@ -196,8 +197,8 @@ func isDoubtful(end *transfer.State, listed *syncs.Version) bool {
 // copiedVersion returns the version of the source that a transfer has copied. It returns the listed
 // version unless the transfer proves a change, because some servers format versions differently in
 // listings.
-func copiedVersion(listed syncs.Version, end *transfer.State) *syncs.Version {
-	copied := syncs.Version{Size: end.Done(), ETag: end.Gen.Validator.ETag, Precision: time.Second}
+func copiedVersion(listed content.Version, end *transfer.State) *content.Version {
+	copied := content.Version{Size: end.Done(), ETag: end.Gen.Validator.ETag, Precision: time.Second}
 	copied.ModTime, _ = time.Parse(time.RFC1123, end.Gen.Validator.LastModified) // zero if unknown
 	if pin := end.Spec.Outgoing.SourcePin; end.Spec.Direction == request.Upload {
 		copied.ETag, copied.ModTime = pin.ETag, pin.Modified.Truncate(time.Second)

@@ -6,7 +6,6 @@ import (
 
 	"godwit/transfer"
 	"godwit/transfer/content"
-	"godwit/transfer/syncs"
 )
 
 func TestCopiedVersion(t *testing.T) {
@@ -14,16 +13,16 @@ func TestCopiedVersion(t *testing.T) {
 	const same, later = "Thu, 02 Jan 2020 03:04:05 GMT", "Thu, 02 Jan 2020 04:00:00 GMT"
 	for _, tc := range []struct {
 		name, source string
-		listed       syncs.Version
+		listed       content.Version
 		copied       content.Validator
 		changed      bool
 	}{
-		{"same file", "file:///a", syncs.Version{Size: 9, ModTime: listedAt}, content.Validator{ETag: "x", LastModified: same}, false},
-		{"later file", "file:///a", syncs.Version{Size: 9, ModTime: listedAt}, content.Validator{ETag: "x", LastModified: later}, true},
-		{"other size", "file:///a", syncs.Version{Size: 8, ModTime: listedAt}, content.Validator{LastModified: same}, true},
-		{"same object", "s3://b/a", syncs.Version{Size: 9, ETag: "x"}, content.Validator{ETag: `"x"`}, false},
-		{"other object", "s3://b/a", syncs.Version{Size: 9, ETag: "x"}, content.Validator{ETag: `"y"`}, true},
-		{"tag in another format", "https://host.example/a", syncs.Version{Size: 9, ETag: "x"}, content.Validator{ETag: `W/"x-gzip"`}, false},
+		{"same file", "file:///a", content.Version{Size: 9, ModTime: listedAt}, content.Validator{ETag: "x", LastModified: same}, false},
+		{"later file", "file:///a", content.Version{Size: 9, ModTime: listedAt}, content.Validator{ETag: "x", LastModified: later}, true},
+		{"other size", "file:///a", content.Version{Size: 8, ModTime: listedAt}, content.Validator{LastModified: same}, true},
+		{"same object", "s3://b/a", content.Version{Size: 9, ETag: "x"}, content.Validator{ETag: `"x"`}, false},
+		{"other object", "s3://b/a", content.Version{Size: 9, ETag: "x"}, content.Validator{ETag: `"y"`}, true},
+		{"tag in another format", "https://host.example/a", content.Version{Size: 9, ETag: "x"}, content.Validator{ETag: `W/"x-gzip"`}, false},
 	} {
 		end := &transfer.State{Phase: transfer.PhaseCompleted}
 		end.Spec.Source, end.Gen.Validator, end.Gen.Plan.Size = tc.source, tc.copied, 9

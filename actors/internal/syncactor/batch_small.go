@@ -362,6 +362,6 @@ func (l *batchLogic) onProblem(err *errcode.Error) {
 	l.problem = err
 	l.failures++
 	outage := err.Code == errcode.StoreFull || err.Code == errcode.StoreUnavailable || err.Code == errcode.Offline
-	l.givenUp = !outage && (!err.Code.Retryable() || l.failures > l.spec.Template.Retries)
+	l.givenUp = !outage && !errcode.Retry(err.Code.Class(), l.failures, l.spec.Template.Retries)
 	l.notBefore = time.Now().Add(max(min(transfer.Backoff(l.failures, l.cfg.Random()), maxProblemWait), min(err.RetryAfter, maxHostBusy)))
 }

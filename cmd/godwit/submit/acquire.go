@@ -16,6 +16,7 @@ import (
 	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/session"
 	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 )
@@ -311,7 +312,12 @@ func fileChanged(source string, modified *timestamppb.Timestamp, size int64) boo
 		return false
 	}
 	info, err := os.Stat(path)
-	return err == nil && (!info.ModTime().Equal(modified.AsTime()) || size >= 0 && info.Size() != size)
+	if err != nil {
+		return false
+	}
+	was := content.Version{Size: size, ModTime: modified.AsTime()}
+	now := content.Version{Size: info.Size(), ModTime: info.ModTime()}
+	return was.Compare(&now) == content.Unequal
 }
 
 // resultInPlace reports whether the result exists and has the right size. With an embedded node, a

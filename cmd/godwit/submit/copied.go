@@ -7,7 +7,7 @@ import (
 
 	"godwit/client"
 	pb "godwit/protos/godwit/v1"
-	"godwit/transfer/current"
+	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 )
@@ -48,14 +48,14 @@ func (q *acquirer) sentCurrentVersion(ctx context.Context, done, want *pb.Transf
 // current response of the source shows whether its clock is behind.
 func wasSettled(scheme place.Scheme, done *pb.Transfer, now *pb.InspectSourceResponse) bool {
 	upload := done.GetUpload()
-	sent := current.Observation{Scheme: scheme, ETag: upload.GetSourceEtag(), At: done.GetCreateTime().AsTime()}
+	sent := content.Version{ETag: upload.GetSourceEtag(), Seen: done.GetCreateTime().AsTime()}
 	if upload.GetSourceTime() != nil {
-		sent.Modified = upload.GetSourceTime().AsTime()
+		sent.ModTime = upload.GetSourceTime().AsTime()
 	}
 	for _, h := range now.GetResponse().GetHeaders() {
 		if date, err := http.ParseTime(h.GetValue()); err == nil && h.GetName() == "Date" {
-			sent.At = sent.At.Add(min(time.Until(date), 0))
+			sent.Seen = sent.Seen.Add(min(time.Until(date), 0))
 		}
 	}
-	return sent.Settled()
+	return sent.Settled(scheme)
 }

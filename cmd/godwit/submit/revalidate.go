@@ -147,18 +147,18 @@ func keptWhatExisted(t *pb.Transfer) bool {
 
 // withRetries repeats a request about the source after errors, as often as the transfer would.
 func (q *acquirer) withRetries(ctx context.Context, want *pb.Transfer, ask func() error) error {
-	tries := int32(request.DefaultRetries)
+	tries := request.DefaultRetries
 	if want.Retries != nil {
-		tries = want.GetRetries()
+		tries = int(want.GetRetries())
 	}
 	why := ""
-	for failures := int32(1); ; failures++ {
+	for failures := 1; ; failures++ {
 		err := ask()
 		refusal := (*client.Error)(nil)
-		if err == nil || failures > tries || !errors.As(err, &refusal) || !errcode.Code(refusal.Code).Retryable() {
+		if !errors.As(err, &refusal) || !errcode.Retry(errcode.Code(refusal.Code).Class(), failures, tries) {
 			return withReason(err, want, why)
 		}
-		pause := transfer.Backoff(int(failures), rand.Float64())
+		pause := transfer.Backoff(failures, rand.Float64())
 		why = cli.Printable(refusal.Message) + " [" + refusal.Code + "]"
 		q.note(fmt.Sprintf("%s waits: %s, next try in %s", progress.Name(want), why, cli.ShortDuration(pause)))
 		select {

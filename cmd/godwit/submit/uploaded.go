@@ -10,6 +10,7 @@ import (
 	"godwit/client"
 	"godwit/cmd/godwit/session"
 	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 )
@@ -55,8 +56,12 @@ func matchesUpload(there *pb.InspectSourceResponse, done *pb.Transfer) bool {
 	if err != nil || there.Size == nil || there.GetSize() != done.GetProgress().GetBytesDone() {
 		return false
 	}
-	if source := done.GetUpload().GetSourceTime(); source != nil && source.GetSeconds() == modified.Unix() {
-		return true
+	if sourceTime := done.GetUpload().GetSourceTime(); sourceTime != nil {
+		sent := content.Version{Size: there.GetSize(), ModTime: sourceTime.AsTime()}
+		now := content.Version{Size: there.GetSize(), ModTime: modified, Precision: time.Second}
+		if sent.Compare(&now) == content.Equal {
+			return true
+		}
 	}
 	return !overwrites(done) && modified.After(done.GetCreateTime().AsTime().Add(-clockTolerance)) &&
 		modified.Before(done.GetFinishTime().AsTime().Add(clockTolerance))

@@ -1,0 +1,150 @@
+package content
+
+import (
+	"strconv"
+	"strings"
+	"time"
+
+	"godwit/transfer/place"
+)
+
+// Kind is the type of a listed file.
+type Kind uint8
+
+// The kinds.
+const (
+	Regular Kind = iota
+	Link
+	// Special is a device, a pipe or a socket.
+	Special
+)
+
+// Version identifies the content of a file as far as its server allows. Whether a copy is current is
+// decided by [Version.Compare] and [Version.Settled], for every command and every kind of place.
+type Version struct {
+	Kind Kind
+	// Size is in bytes; negative if unknown.
+	Size int64
+	// ModTime is zero if unknown. Precision is its granularity.
+	ModTime   time.Time
+	Precision time.Duration
+	// Changed is the status change time of a local file; zero elsewhere.
+	Changed time.Time
+	// ETag is "" if the server reports none. For a link, it is the link's target.
+	ETag string
+	// Seen is when the server has reported the version, by its own clock if it tells the time; zero
+	// for a listing. It is not later than the start of reading, and is not part of the version.
+	Seen time.Time
+	// Mode has the permission bits of a local file; zero elsewhere. It is not part of the content.
+	Mode uint32
+}
+
+// Match is the result of [Version.Compare].
+type Match int
+
+// The results of a comparison.
+const (
+	// Incomparable: the versions have neither entity tags nor precise times in common.
+	Incomparable Match = iota
+	Unequal
+	Equal
+)
+
+// Compare compares two versions of one file. Entity tags take precedence over times. Times are
+// compared only for equality, because a new version may have an earlier time.
+//
+// Equal versions prove equal content only if the earlier one was [Version.Settled].
+func (v *Version) Compare(o *Version) Match {
+	equalIf := func(equal bool) Match {
+		if equal {
+			return Equal
+		}
+		return Unequal
+	}
+	switch {
+	case v.Kind != o.Kind:
+		return Unequal
+	case v.Kind == Link:
+		return equalIf(v.ETag == o.ETag)
+	case v.Size >= 0 && o.Size >= 0 && v.Size != o.Size:
+		return Unequal
+	case v.ETag != "" && o.ETag != "":
+		return equalIf(v.ETag == o.ETag)
+	case !v.hasPreciseTime() || !o.hasPreciseTime():
+		return Incomparable
+	case !v.Changed.IsZero() && !o.Changed.IsZero() && !v.Changed.Equal(o.Changed):
+		return Unequal
+	}
+	return equalIf(v.SameTime(o))
+}
+
+// Same reports whether two versions of one file are conclusive and equal.
+func (v *Version) Same(o *Version) bool {
+	return v.Conclusive() && o.Conclusive() && v.Compare(o) == Equal
+}
+
+// Conclusive reports whether the version has a size, and an entity tag or a precise time.
+func (v *Version) Conclusive() bool {
+	return v.Kind != Regular || (v.Size >= 0 && (v.ETag != "" || v.hasPreciseTime()))
+}
+
+// SameTime reports whether two precise modification times are equal at the coarser of their precisions.
+func (v *Version) SameTime(o *Version) bool {
+	precision := max(v.Precision, o.Precision)
+	return v.hasPreciseTime() && o.hasPreciseTime() && v.ModTime.Truncate(precision).Equal(o.ModTime.Truncate(precision))
+}
+
+func (v *Version) hasPreciseTime() bool { return !v.ModTime.IsZero() && v.Precision <= time.Second }
+
+const (
+	// tagResolution is how long after a change another change may still produce the same entity
+	// tag, on servers that build tags from a time in seconds.
+	tagResolution = 2 * time.Second
+	// maxAhead is how far a wrong clock or time zone may put the time of a fresh change into the
+	// future. A later time was set on purpose.
+	maxAhead = 24 * time.Hour
+)
+
+// Settled reports whether every change after v.Seen gives the file another version. The scheme is
+// that of the file's place, or the zero value if that is unknown.
+//
+// A version that was seen just after a change is not settled: a time in seconds stays the same, and
+// so do the entity tags that nginx, Apache and Nextcloud derive from such a time. Their form does not
+// tell them from hashes, so only the tags of stores and of the hub are settled at once.
+func (v *Version) Settled(scheme place.Scheme) bool {
+	age := v.Seen.Sub(v.ModTime)
+	switch {
+	case v.ETag == "":
+		return !v.ModTime.IsZero() && age >= strongAge
+	case scheme.IsStore(), scheme.Hub, v.ModTime.IsZero():
+		return true
+	}
+	return age >= tagResolution || age <= -maxAhead
+}
+
+// HasFineTag reports whether the entity tag contains the modification time in hexadecimal
+// microseconds (Apache) or nanoseconds (rclone), with a fraction of a second. Such a tag is as
+// precise as the time of a local file.
+func (v *Version) HasFineTag() bool {
+	for _, perSecond := range []uint64{1e6, 1e9} {
+		second := uint64(v.ModTime.Unix()) * perSecond
+		width := len(strconv.FormatUint(second, 16))
+		for i := 0; i+width <= len(v.ETag); i++ {
+			n, err := strconv.ParseUint(v.ETag[i:i+width], 16, 64)
+			if err == nil && n > second && n < second+perSecond {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// MD5 returns the ETag in lower case if it has the form of an MD5, and "" otherwise. Equal content
+// does not always have equal ETags of this form, for example in encrypted buckets.
+func (v *Version) MD5() string {
+	tag := strings.ToLower(strings.Trim(v.ETag, `"`))
+	if v.Kind != Regular || len(tag) != 32 || strings.Trim(tag, "0123456789abcdef") != "" {
+		return ""
+	}
+	return tag
+}

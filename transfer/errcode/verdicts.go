@@ -1,0 +1,25 @@
+package errcode
+
+import "errors"
+
+// MaxRestarts is how often a file is read again because it has changed or has arrived damaged. This
+// does not count against the retries.
+const MaxRestarts = 3
+
+// Retry reports whether to make another attempt after a number of failures in a row, the last of
+// which had this class. The argument retries is how many attempts may follow the first. Transfers,
+// syncs, warm sets and commands all decide with this function.
+func Retry(class Class, failures, retries int) bool {
+	return class.temporary() && failures <= retries
+}
+
+func (c Class) temporary() bool { return c == Transient || c == Restart }
+
+// IsMissing reports whether a place has responded that it has no such file. That does not prove that
+// the file is gone: servers respond in the same way for a file that they refuse, and all files are
+// missing once a disk is unmounted.
+func IsMissing(err error) bool {
+	const notFound, gone = 404, 410
+	e, ok := errors.AsType[*Error](err)
+	return ok && e != nil && (e.Code == SourceMissing || e.Status == notFound || e.Status == gone)
+}

@@ -1,0 +1,54 @@
+package syncs
+
+import (
+	"strings"
+
+	"godwit/transfer/errcode"
+)
+
+// Relisting is a second listing of some paths of the source. A sync makes it when the source responds
+// that a listed file is missing, because that response is no evidence; see [errcode.IsMissing].
+type Relisting struct {
+	// Has holds the paths that are listed.
+	Has map[string]bool
+	// Gaps has the cause for each folder that could not be read. Its keys end in a slash.
+	Gaps map[string]*errcode.Error
+	// Empty means that the source has no entry at all.
+	Empty bool
+}
+
+// Absence is the result of [Relisting.Judge].
+type Absence int
+
+// The verdicts on a missing file.
+const (
+	// FileGone: the file has been removed since the first listing.
+	FileGone Absence = iota
+	// FileWithheld: the file may well exist, so its entry fails.
+	FileWithheld
+	// SourceGone: the whole source may be unmounted, so the run stops.
+	SourceGone
+)
+
+// Judge decides what the response that a file of any size is missing means. The file is gone only if
+// the listing of its folder is complete and lacks it, and the source is not empty. The error is nil
+// for FileGone.
+func (l *Relisting) Judge(path string, response *errcode.Error) (Absence, *errcode.Error) {
+	if l.Empty {
+		return SourceGone, errcode.Errorf(errcode.SourceMissing,
+			"the source has become empty during the run; check that it is mounted")
+	}
+	if l.Has[path] {
+		code := errcode.SourceMissing
+		if response.Code == errcode.Status {
+			code = errcode.Status // as in a download from a web server
+		}
+		return FileWithheld, errcode.Errorf(code, "the source lists the file, but does not send it")
+	}
+	for folder, cause := range l.Gaps {
+		if strings.HasPrefix(path+"/", folder) {
+			return FileWithheld, cause
+		}
+	}
+	return FileGone, nil
+}

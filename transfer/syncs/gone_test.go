@@ -1,0 +1,31 @@
+package syncs_test
+
+import (
+	"testing"
+
+	"godwit/transfer/errcode"
+	"godwit/transfer/syncs"
+)
+
+func TestAbsenceNeedsEvidence(t *testing.T) {
+	missing := errcode.Errorf(errcode.SourceMissing, "no such file")
+	listing := syncs.Relisting{
+		Has:  map[string]bool{"listed": true},
+		Gaps: map[string]*errcode.Error{"locked/": errcode.Errorf(errcode.ListFailed, "denied")},
+	}
+	for path, want := range map[string]syncs.Absence{
+		"removed":      syncs.FileGone,
+		"locked.txt":   syncs.FileGone,
+		"listed":       syncs.FileWithheld,
+		"locked":       syncs.FileWithheld,
+		"locked/a/b.c": syncs.FileWithheld,
+	} {
+		if got, err := listing.Judge(path, missing); got != want || (err == nil) != (want == syncs.FileGone) {
+			t.Errorf("%s: got %d, %v, want %d", path, got, err, want)
+		}
+	}
+	empty := syncs.Relisting{Empty: true}
+	if got, _ := empty.Judge("removed", missing); got != syncs.SourceGone {
+		t.Errorf("in an empty source: got %d", got)
+	}
+}
