@@ -17,6 +17,7 @@ import (
 	"godwit/storage/backend"
 	"godwit/storage/storagetest"
 	"godwit/transfer"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -140,7 +141,7 @@ func TestWaitingTransfersMoveAndShardsReturn(t *testing.T) {
 		}
 		for _, id := range ids {
 			c.command(c.any(0), id, transfer.Purge{})
-			c.create(c.any(0), c.spec(id, func(s *request.Spec) { s.Destination += "-again" }), false)
+			c.create(c.any(0), c.spec(id, func(s *request.Spec) { s.Destination.Place = place.Of(s.Destination.URL() + "-again") }), false)
 		}
 		if owners := c.owners(ids); owners["n1"] != len(ids) {
 			c.Errorf("the shards are on %v, want all on n1 again", owners)
@@ -246,7 +247,7 @@ func TestSilentHostDoesNotHoldSlots(t *testing.T) {
 		sys := b.node()
 		silent := b.createMany(sys, 2)
 		for _, host := range []string{"first", "second"} {
-			b.create(sys, b.spec(host, oneConnection, func(s *request.Spec) { s.Source = "https://" + host + ".example/" }), true)
+			b.create(sys, b.spec(host, oneConnection, func(s *request.Spec) { s.Source.Place = place.Of("https://" + host + ".example/") }), true)
 			settle(time.Millisecond)
 		}
 		settle(8 * time.Second)

@@ -27,6 +27,7 @@ import (
 	"godwit/storage/syncio"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 	"godwit/transfer/syncs"
 )
@@ -57,7 +58,7 @@ func newBatchFixture(b *bubble, rate int64) *batchFixture {
 		return file.New(files), nil
 	}, "file")
 	f.store = pages.Open(b.records, f.prefix)
-	template := request.Spec{Source: "file://" + f.from + "/", Destination: "file://" + f.to + "/", RateLimit: rate, Retries: 10}
+	template := request.Spec{Source: place.EndAt("file://" + f.from + "/"), Destination: place.EndAt("file://" + f.to + "/"), RateLimit: rate, Retries: 10}
 	spec, invalid := syncs.Normalize(syncs.Spec{Name: "s", Template: template, Delete: syncs.DeleteAll})
 	if invalid != nil {
 		b.Fatal(invalid)
@@ -352,7 +353,7 @@ func TestBatchesShareTheConnectionsToAHost(t *testing.T) {
 		sys := b.node()
 		for _, id := range []string{"a", "b"} {
 			f.from, f.to = b.TempDir(), b.TempDir()
-			f.settings.Template.Source, f.settings.Template.Destination = "file://"+f.from+"/", "file://"+f.to+"/"
+			f.settings.Template.Source.Place, f.settings.Template.Destination.Place = place.Of("file://"+f.from+"/"), place.Of("file://"+f.to+"/")
 			f.write(f.from, id, 20, 1000)
 			f.ask(sys, id, message.OpCreate, f.plan(id))
 			settle(time.Second)

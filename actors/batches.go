@@ -28,7 +28,7 @@ func (s *System) batches() *syncactor.Batches {
 			if d := link.DecideOwn(t, cfg.Links.Now()); d.Pause != "" {
 				return d.Message
 			}
-			if d := cfg.Links.Decide(places.Host(t.RemoteURL()), t); d.Pause != "" {
+			if d := cfg.Links.Decide(places.Host(t.Server().URL()), t); d.Pause != "" {
 				return d.Message
 			}
 			return ""

@@ -24,6 +24,7 @@ import (
 	"godwit/transfer"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -149,7 +150,7 @@ func dest(id string) string { return "file:///results/" + id }
 func (b *bubble) spec(id string, change ...func(*request.Spec)) request.Spec {
 	b.Helper()
 	s := request.Spec{
-		ID: id, Direction: request.Download, Source: "https://origin.example/" + id, Destination: dest(id),
+		ID: id, Direction: request.Download, Source: place.EndAt("https://origin.example/" + id), Destination: place.EndAt(dest(id)),
 		Size: content.UnknownSize, Retries: 5,
 	}
 	for _, c := range change {

@@ -16,6 +16,7 @@ import (
 	"godwit/storage/storagetest"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -256,7 +257,7 @@ func TestCreateAgain(t *testing.T) {
 				if snap.State.Nonce != before.State.Nonce || snap.State.Phase != phase {
 					b.Errorf("answered with another transfer, %s", snap.State.Phase)
 				}
-				_, _, err = sys.Create(b.Context(), b.spec("a", func(s *request.Spec) { s.Source = "https://origin.example/other" }), true)
+				_, _, err = sys.Create(b.Context(), b.spec("a", func(s *request.Spec) { s.Source.Place = place.Of("https://origin.example/other") }), true)
 				b.code(err, errcode.IDConflict)
 			})
 		})
@@ -296,11 +297,11 @@ func TestCreateAtOnce(t *testing.T) {
 func TestDestinations(t *testing.T) {
 	inBubble(t, 2, func(b *bubble) {
 		sys := b.node()
-		same := func(s *request.Spec) { s.Destination = dest("shared") }
+		same := func(s *request.Spec) { s.Destination.Place = place.Of(dest("shared")) }
 		b.create(sys, b.spec("a", same), false)
 		_, _, err := sys.Create(b.Context(), b.spec("b", same), true)
 		b.code(err, errcode.DestBusy)
-		b.create(sys, b.spec("c", func(s *request.Spec) { s.Destination = dest("SHARED") }), true) // another file
+		b.create(sys, b.spec("c", func(s *request.Spec) { s.Destination.Place = place.Of(dest("SHARED")) }), true) // another file
 		b.command(sys, "a", transfer.Cancel{})
 		b.create(sys, b.spec("b", same), true)
 		b.await(sys, "b")
@@ -310,7 +311,7 @@ func TestDestinations(t *testing.T) {
 		if snap := b.await(sys, "e"); !snap.State.Skipped {
 			b.Error("not skipped although the destination exists")
 		}
-		_, _, err = sys.Create(b.Context(), b.spec("f", func(s *request.Spec) { s.Destination = "s3://bucket/key" }), true)
+		_, _, err = sys.Create(b.Context(), b.spec("f", func(s *request.Spec) { s.Destination.Place = place.Of("s3://bucket/key") }), true)
 		b.code(err, errcode.URLScheme)
 	})
 }
@@ -322,7 +323,9 @@ func TestDestinationFreeAtTheEnd(t *testing.T) {
 		sys := b.node()
 		for i := range 100 {
 			id := fmt.Sprint("t", i)
-			b.create(sys, b.spec(id, func(s *request.Spec) { s.Destination, s.IfExists = dest("shared"), request.IfExistsOverwrite }), true)
+			b.create(sys, b.spec(id, func(s *request.Spec) {
+				s.Destination.Place, s.IfExists = place.Of(dest("shared")), request.IfExistsOverwrite
+			}), true)
 			b.await(sys, id)
 		}
 	})
@@ -332,7 +335,9 @@ func TestDestinationFreeAtTheEnd(t *testing.T) {
 // happens while shards move. The request reserves no destination on that node.
 func TestDestinationOfAnotherNode(t *testing.T) {
 	inCluster(t, 1, 2, func(c *testCluster) {
-		same := func(s *request.Spec) { s.Destination, s.IfExists = dest("shared"), request.IfExistsOverwrite }
+		same := func(s *request.Spec) {
+			s.Destination.Place, s.IfExists = place.Of(dest("shared")), request.IfExistsOverwrite
+		}
 		wrong, here := 0, 0
 		for i := range 20 {
 			id := fmt.Sprint("t", i)
@@ -386,7 +391,7 @@ func TestDeleteReplyLost(t *testing.T) {
 // another writer by now.
 func TestRetryOfABusyDestination(t *testing.T) {
 	inPhase(t, transfer.PhaseFailed, func(b *bubble, sys *actors.System) {
-		b.create(sys, b.spec("b", func(s *request.Spec) { s.Destination = dest("a") }), true)
+		b.create(sys, b.spec("b", func(s *request.Spec) { s.Destination.Place = place.Of(dest("a")) }), true)
 		_, err := sys.Command(b.Context(), "a", transfer.Retry{}, "")
 		b.code(err, errcode.DestBusy)
 		b.command(sys, "b", transfer.Cancel{})

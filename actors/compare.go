@@ -75,7 +75,7 @@ func (cp *comparer) compare(ctx context.Context, spec *request.Spec, there curre
 
 // destination describes the destination of a download, if it exists or may exist.
 func (cp *comparer) destination(ctx context.Context, spec *request.Spec) (there current.Destination, exists bool) {
-	if cp.stores.At(spec.Destination) == nil {
+	if cp.stores.At(spec.Destination.URL()) == nil {
 		return there, false
 	}
 	info, err := cp.result(ctx, spec)
@@ -96,7 +96,7 @@ func asDestination(info backend.ObjectInfo) current.Destination {
 // readChecksums returns the CRC-64 of the destination and its digests in the algorithms of the
 // declared checksums. It returns nil if the destination cannot be read, or no longer has the ETag.
 func (cp *comparer) readChecksums(ctx context.Context, spec *request.Spec, etag string, declared []content.Checksum) []content.Checksum {
-	body, info, err := cp.stores.For(ctx).Of(spec, spec.Destination).Open(ctx, places.Name(spec.Destination), 0)
+	body, info, err := cp.stores.For(ctx).Of(spec, spec.Destination.URL()).Open(ctx, spec.Destination.Name(), 0)
 	if err != nil {
 		return nil
 	}
@@ -128,7 +128,7 @@ func (cp *comparer) readChecksums(ctx context.Context, spec *request.Spec, etag 
 // none does, it returns the error of the source, not of a mirror.
 func (cp *comparer) askSources(ctx context.Context, spec *request.Spec, suffices func(*current.Source) bool) (Comparison, error) {
 	var first error
-	for _, url := range slices.Concat([]string{spec.Source}, spec.Mirrors) {
+	for _, url := range slices.Concat([]string{spec.Source.URL()}, spec.Mirrors) {
 		c, err := cp.askSource(ctx, spec, url, suffices)
 		if err == nil {
 			return c, nil
@@ -178,7 +178,7 @@ func (cp *comparer) describeSource(ctx context.Context, spec *request.Spec, req 
 	}
 	_ = resp.Body.Close()
 	source := &current.Source{
-		Validator: resp.Validator, Requested: backend.Identify(spec.Source), URL: resp.Shown.ActualURL, Size: resp.Size,
+		Validator: resp.Validator, Requested: backend.Identify(spec.Source.URL()), URL: resp.Shown.ActualURL, Size: resp.Size,
 	}
 	if place.SchemeOf(req.URL).IsStore() {
 		info, err := cp.stores.For(ctx).SourceStore(spec).Stat(ctx, places.Name(req.URL))
@@ -192,5 +192,5 @@ func (cp *comparer) describeSource(ctx context.Context, spec *request.Spec, req 
 
 // result describes the object at the destination of a download.
 func (cp *comparer) result(ctx context.Context, d *request.Spec) (backend.ObjectInfo, error) {
-	return cp.stores.For(ctx).Of(d, d.Destination).Stat(ctx, places.Name(d.Destination))
+	return cp.stores.For(ctx).Of(d, d.Destination.URL()).Stat(ctx, d.Destination.Name())
 }

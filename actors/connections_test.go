@@ -10,6 +10,7 @@ import (
 	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -29,7 +30,7 @@ func TestCoordinatorsThatDoNotAnswer(t *testing.T) {
 		var ids []string
 		for i := range 16 {
 			id := fmt.Sprintf("t%03d", i)
-			spec := c.spec(id, func(s *request.Spec) { s.Source = fmt.Sprintf("https://h%d.example/x", i) })
+			spec := c.spec(id, func(s *request.Spec) { s.Source.Place = place.Of(fmt.Sprintf("https://h%d.example/x", i)) })
 			if _, _, err := c.systems["n1"].Create(c.Context(), spec, true); err == nil {
 				ids = append(ids, id)
 			}

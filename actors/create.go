@@ -73,9 +73,9 @@ func (cr *creator) create(ctx context.Context, spec request.Spec, start, replace
 
 func (cr *creator) checkDownload(ctx context.Context, t *transfer.State) error {
 	spec := &t.Spec
-	if cr.cfg.stores().At(spec.Destination) == nil {
+	if cr.cfg.stores().At(spec.Destination.URL()) == nil {
 		return &errcode.Error{
-			Code: errcode.URLScheme, Field: "destination.url", Message: "this node has no store for " + places.Scheme(spec.Destination) + ":// destinations",
+			Code: errcode.URLScheme, Field: "destination.url", Message: "this node has no store for " + places.Scheme(spec.Destination.URL()) + ":// destinations",
 		}
 	}
 	if err := cr.spool.PinBody(ctx, spec); err != nil {
@@ -112,7 +112,7 @@ func (cr *creator) Spool(ctx context.Context, r io.Reader) (url string, size int
 // destination is the result of an identical earlier request, checkFree marks t as completed.
 func (cr *creator) checkFree(ctx context.Context, t *transfer.State) error {
 	spec := &t.Spec
-	there, err := cr.cfg.stores().For(ctx).Of(spec, spec.Destination).Stat(ctx, places.Name(spec.Destination))
+	there, err := cr.cfg.stores().For(ctx).Of(spec, spec.Destination.URL()).Stat(ctx, spec.Destination.Name())
 	if places.IsFree(err) {
 		return nil
 	}
@@ -128,9 +128,9 @@ func (cr *creator) checkFree(ctx context.Context, t *transfer.State) error {
 	if cr.findResult(ctx, t, there) {
 		return nil
 	}
-	path, _ := place.FilePath(spec.Destination)
+	path, _ := place.FilePath(spec.Destination.URL())
 	return &errcode.Error{
-		Code: errcode.DestExists, Op: "create transfer", Subject: spec.Destination, Field: "destination.url",
-		Message: cmp.Or(path, spec.Destination) + " already exists",
+		Code: errcode.DestExists, Op: "create transfer", Subject: spec.Destination.URL(), Field: "destination.url",
+		Message: cmp.Or(path, spec.Destination.URL()) + " already exists",
 	}
 }

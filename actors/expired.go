@@ -7,11 +7,9 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"godwit/actors/internal/message"
-	"godwit/actors/internal/places"
 	"godwit/actors/internal/shard"
 	"godwit/internal/panics"
 	"godwit/transfer"
-	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -55,10 +53,10 @@ func (s *System) isCompared(ctx context.Context, id string) bool {
 		return false
 	}
 	t := &snap.State
-	toFile := t.Spec.Direction == request.Download && place.SchemeOf(t.Spec.Destination).IsLocal()
+	toFile := t.Spec.Direction == request.Download && t.Spec.Destination.Scheme().IsLocal()
 	if !toFile || t.Phase != transfer.PhaseCompleted || t.Spec.IfExists != request.IfExistsOverwrite {
 		return false
 	}
-	there, err := s.cfg.stores().Of(&t.Spec, t.Spec.Destination).Stat(ctx, places.Name(t.Spec.Destination))
+	there, err := s.cfg.stores().Of(&t.Spec, t.Spec.Destination.URL()).Stat(ctx, t.Spec.Destination.Name())
 	return err == nil && (there.Token == t.Gen.Token || there.ETag == t.Gen.Stored)
 }

@@ -8,12 +8,13 @@ import (
 	"godwit/transfer"
 	"godwit/transfer/content"
 	"godwit/transfer/parts"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
 // running is a transfer of which a quarter is done, at 1 MiB/s.
 func running(r explainRunning, change func(*request.Spec)) string {
-	s := &transfer.State{Phase: transfer.PhaseRunning, Spec: request.Spec{Source: "http://h/x"}}
+	s := &transfer.State{Phase: transfer.PhaseRunning, Spec: request.Spec{Source: place.EndAt("http://h/x")}}
 	s.Gen.Number = 1
 	s.Gen.Plan = parts.Plan{Size: 400 << 20, PartSize: 100 << 20}
 	s.Gen.Ledger.Add(parts.Part{Number: 1, Size: 100 << 20})

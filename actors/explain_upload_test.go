@@ -6,12 +6,13 @@ import (
 
 	"godwit/transfer"
 	"godwit/transfer/outgoing"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
 func TestExplainUpload(t *testing.T) {
 	upload := func(change func(*transfer.State)) *transfer.State {
-		s := &transfer.State{Phase: transfer.PhaseRunning, Spec: request.Spec{Direction: request.Upload, Source: "file:///srv/f"}}
+		s := &transfer.State{Phase: transfer.PhaseRunning, Spec: request.Spec{Direction: request.Upload, Source: place.EndAt("file:///srv/f")}}
 		s.Spec.Outgoing.SourcePin.Size = 10
 		change(s)
 		return s

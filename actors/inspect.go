@@ -11,6 +11,7 @@ import (
 	"godwit/transfer"
 	"godwit/transfer/content"
 	"godwit/transfer/current"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -31,7 +32,7 @@ type Inspected struct {
 // is the number of content bytes to return. If no content is requested, Inspect tries HEAD first,
 // because some links are valid for only one GET.
 func (s *System) Inspect(ctx context.Context, spec request.Spec, known content.Validator, read int64) (Inspected, error) {
-	spec.Destination = "" // nothing is written
+	spec.Destination.Place = place.Place{} // nothing is written
 	if e := s.cfg.accessOf(spec.ID).Check(&spec); e != nil {
 		return Inspected{}, e
 	}
@@ -47,14 +48,14 @@ func (s *System) Inspect(ctx context.Context, spec request.Spec, known content.V
 }
 
 func (cp *comparer) inspect(ctx context.Context, spec request.Spec, known content.Validator, read int64) (Inspected, error) {
-	answer, err := cp.stores.For(ctx).Source(&spec).Open(ctx, job.RequestFor(&transfer.State{Spec: spec}, spec.Source, 0, content.UnknownSize))
+	answer, err := cp.stores.For(ctx).Source(&spec).Open(ctx, job.RequestFor(&transfer.State{Spec: spec}, spec.Source.URL(), 0, content.UnknownSize))
 	if err != nil {
 		return Inspected{}, record.AsError(err)
 	}
 	defer func() { _ = answer.Body.Close() }()
 	found := Inspected{
 		Response: answer.Shown, Validator: answer.Validator, Size: answer.Size,
-		Name:      content.AnswerName(answer.Shown, spec.Source),
+		Name:      content.AnswerName(answer.Shown, spec.Source.URL()),
 		Unchanged: isKnown(known, answer),
 	}
 	if read > 0 && !found.Unchanged {

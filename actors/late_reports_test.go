@@ -16,6 +16,7 @@ import (
 	"godwit/storage/backend"
 	"godwit/storage/storagetest"
 	"godwit/transfer"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -82,7 +83,9 @@ func TestListsShowAnsweredCommands(t *testing.T) {
 // still be able to reuse the destination.
 func TestDestinationFreeAfterRead(t *testing.T) {
 	inBubble(t, 1, func(b *bubble) {
-		same := func(s *request.Spec) { s.Destination, s.IfExists = dest("shared"), request.IfExistsOverwrite }
+		same := func(s *request.Spec) {
+			s.Destination.Place, s.IfExists = place.Of(dest("shared")), request.IfExistsOverwrite
+		}
 		ended := make(chan struct{})
 		var first atomic.Bool
 		b.hook = func(call storagetest.Call) storagetest.Fault {

@@ -12,6 +12,7 @@ import (
 	"godwit/actors/internal/index"
 	"godwit/storage/backend"
 	"godwit/storage/recordlog"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -70,7 +71,7 @@ func startWithIdleTransfers(b *testing.B, many int) *actors.System {
 		group.Go(func() error {
 			id := fmt.Sprintf("t%06d", i)
 			spec, err := request.Normalize(request.Spec{
-				ID: id, Direction: request.Download, Source: "https://origin.example/" + id, Destination: dest(id), Size: int64(i),
+				ID: id, Direction: request.Download, Source: place.EndAt("https://origin.example/" + id), Destination: place.EndAt(dest(id)), Size: int64(i),
 			})
 			if err != nil {
 				return err

@@ -13,6 +13,7 @@ import (
 	"godwit/actors/actorstest"
 	"godwit/storage/backend"
 	"godwit/transfer"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -62,7 +63,9 @@ func TestPagesWhileThingsChange(t *testing.T) {
 func TestListByDestination(t *testing.T) {
 	inBubble(t, 1, func(b *bubble) {
 		sys := b.node()
-		here := func(s *request.Spec) { s.Destination, s.IfExists = dest("here"), request.IfExistsOverwrite }
+		here := func(s *request.Spec) {
+			s.Destination.Place, s.IfExists = place.Of(dest("here")), request.IfExistsOverwrite
+		}
 		want := func(ids ...string) {
 			b.Helper()
 			page, err := sys.List(b.Context(), actors.Query{Destination: dest("here"), Limit: 10})

@@ -73,7 +73,7 @@ func fetchFromOddServers(t *testing.T, w *world, servers []oddServer) {
 		server.Start()
 		defer server.Close()
 		spec := w.spec(fmt.Sprint("s", i))
-		spec.Source, spec.Headers = server.URL+"/f", s.headers
+		spec.Source.Place, spec.Server().Headers = place.Of(server.URL+"/f"), s.headers
 		if spec.Retries = 5; w.scheme == "file" {
 			spec.PartSize = 64 << 10
 		}

@@ -65,12 +65,12 @@ func TestUploadResumesWithOtherOptions(t *testing.T) {
 		b.create(sys, uploadSpec("a", func(s *request.Spec) { s.RateLimit = chunk }), true)
 		settle(4 * time.Second)
 		faster := uploadSpec("a", func(s *request.Spec) {
-			s.Retries, s.Headers = 3, []place.Header{{Name: "Authorization", Value: "Bearer renewed"}}
+			s.Retries, s.Server().Headers = 3, []place.Header{{Name: "Authorization", Value: "Bearer renewed"}}
 		})
 		_, err := sys.Replace(b.Context(), faster, true)
 		b.code(err, errcode.State)
 		b.command(sys, "a", transfer.Pause{})
-		_, err = sys.Replace(b.Context(), uploadSpec("a", func(s *request.Spec) { s.Headers = []place.Header{{Name: "X-Author", Value: "b"}} }), true)
+		_, err = sys.Replace(b.Context(), uploadSpec("a", func(s *request.Spec) { s.Server().Headers = []place.Header{{Name: "X-Author", Value: "b"}} }), true)
 		b.code(err, errcode.IDConflict)
 		if _, err = sys.Replace(b.Context(), faster, true); err != nil {
 			b.Fatal(err)

@@ -49,7 +49,7 @@ func (cr *creator) findResult(ctx context.Context, t *transfer.State, there back
 	if hash == "" || hash != requestHash(there.Token) || t.Spec.BodySource != "" {
 		return false
 	}
-	if !place.SchemeOf(t.Spec.Source).IsStore() {
+	if !t.Spec.Source.Scheme().IsStore() {
 		// No server is queried here; callers that need that check use FindResult.
 		t.FindResult(asDestination(there), content.Response{}, content.Validator{})
 		return true
@@ -87,7 +87,7 @@ func (cr *creator) FindResult(ctx context.Context, spec request.Spec, adopt bool
 	var remembered *current.Remembered
 	if last != nil {
 		remembered = last.State.Remembered()
-		remembered.Requested = backend.Identify(last.State.Spec.Source)
+		remembered.Requested = backend.Identify(last.State.Spec.Source.URL())
 		// A result that findResult recognized by its token has a known origin, so it does not count
 		// as adopted.
 		remembered.Adopted = remembered.Adopted && last.State.Spec.IfExists != request.IfExistsFail
@@ -124,7 +124,7 @@ const lastDownloadsPage = 4
 func (cr *creator) lastDownload(ctx context.Context, spec *request.Spec) (*record.Snapshot, error) {
 	q := Query{
 		Namespace: namespace.Of(spec.ID),
-		Statuses:  []string{transfer.PhaseCompleted.Status()}, Direction: request.Download, Destination: spec.DestinationAccount.S3.Qualify(spec.Destination),
+		Statuses:  []string{transfer.PhaseCompleted.Status()}, Direction: request.Download, Destination: spec.Destination.Qualified(),
 		Order: index.ByEnd, Descending: true, Limit: lastDownloadsPage,
 	}
 	for {
@@ -148,7 +148,7 @@ func (cr *creator) lastDownload(ctx context.Context, spec *request.Spec) (*recor
 // spec, or "" if it is unknown.
 func (cr *creator) lastType(ctx context.Context, spec *request.Spec) string {
 	last, err := cr.lastDownload(ctx, spec)
-	if err != nil || last == nil || place.RedactURL(last.State.Spec.Source) != place.RedactURL(spec.Source) {
+	if err != nil || last == nil || place.RedactURL(last.State.Spec.Source.URL()) != place.RedactURL(spec.Source.URL()) {
 		return ""
 	}
 	return last.State.Response.ContentType()

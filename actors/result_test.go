@@ -17,9 +17,9 @@ import (
 func TestFindResult(t *testing.T) {
 	const from = "file:///sources/a"
 	derived := request.DeriveID("source", "destination")
-	stored := func(s *request.Spec) { s.Source = from }
+	stored := func(s *request.Spec) { s.Source.Place = place.Of(from) }
 	header := func(name, value string) func(*request.Spec) {
-		return func(s *request.Spec) { s.Headers = []place.Header{{Name: name, Value: value}} }
+		return func(s *request.Spec) { s.Server().Headers = []place.Header{{Name: name, Value: value}} }
 	}
 	for name, c := range map[string]struct {
 		id            string
@@ -30,7 +30,7 @@ func TestFindResult(t *testing.T) {
 	}{
 		"the same":               {},
 		"with other options":     {second: func(s *request.Spec) { s.Priority, s.Retries = request.PriorityHigh, 9 }},
-		"another URL":            {second: func(s *request.Spec) { s.Source += "?v=2" }, other: true},
+		"another URL":            {second: func(s *request.Spec) { s.Source.Place = place.Of(s.Source.URL() + "?v=2") }, other: true},
 		"another form":           {second: header("Accept", "text/csv"), other: true},
 		"another token":          {first: header("Authorization", "Bearer a"), second: header("Authorization", "Bearer b")},
 		"another id":             {second: func(s *request.Spec) { s.ID = "b" }, other: true},
@@ -50,7 +50,7 @@ func TestFindResult(t *testing.T) {
 				if c.id == "" {
 					c.id = "a"
 				}
-				changes := []func(*request.Spec){func(s *request.Spec) { s.Destination = dest("a") }}
+				changes := []func(*request.Spec){func(s *request.Spec) { s.Destination.Place = place.Of(dest("a")) }}
 				if c.first != nil {
 					changes = append(changes, c.first)
 				}

@@ -9,6 +9,7 @@ import (
 	"godwit/storage/storagetest"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -25,6 +26,6 @@ func TestRefusedRetryFreesDestination(t *testing.T) {
 		settle(time.Second)
 		_, err := sys.Command(b.Context(), "a", transfer.Retry{}, "")
 		b.code(err, errcode.State)
-		b.create(sys, b.spec("b", func(s *request.Spec) { s.Destination = dest("a") }), false)
+		b.create(sys, b.spec("b", func(s *request.Spec) { s.Destination.Place = place.Of(dest("a")) }), false)
 	})
 }

@@ -9,6 +9,7 @@ import (
 	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -64,7 +65,7 @@ func TestRetryAfter(t *testing.T) {
 		b.create(sys, b.spec("a"), true)
 		settle(time.Second)
 		b.create(sys, b.spec("b"), true)
-		b.create(sys, b.spec("c", func(s *request.Spec) { s.Source = "https://elsewhere.example/" }), true)
+		b.create(sys, b.spec("c", func(s *request.Spec) { s.Source.Place = place.Of("https://elsewhere.example/") }), true)
 		b.completed(sys, "c")
 		if took := time.Since(began); took > 2*time.Second {
 			b.Errorf("the transfer from another host took %v", took)

@@ -31,7 +31,7 @@ func (b *bubble) share(sys *actors.System, n int, change ...func(*request.Spec))
 
 func (b *bubble) sharedSpec(id string, change ...func(*request.Spec)) request.Spec {
 	b.Helper()
-	return b.spec(id, append(change, func(s *request.Spec) { s.Source, s.Connections = "https://origin.example/shared", 1 })...)
+	return b.spec(id, append(change, func(s *request.Spec) { s.Source.Place, s.Connections = place.Of("https://origin.example/shared"), 1 })...)
 }
 
 func limitedRate(int, backend.Request) actorstest.Answer {
@@ -169,7 +169,7 @@ func TestShareFilesAndS3(t *testing.T) {
 		b.config = func(c *actors.Config) { actorstest.UseStore(c.Backends, "s3", actorstest.NewObjects(s3Limits())) }
 		sys := b.node()
 		for i, destination := range []string{"s3://results/s0", "file:///results/s1", "s3://results/s2"} {
-			b.create(sys, b.sharedSpec(fmt.Sprint("s", i), func(s *request.Spec) { s.Destination = destination }), true)
+			b.create(sys, b.sharedSpec(fmt.Sprint("s", i), func(s *request.Spec) { s.Destination.Place = place.Of(destination) }), true)
 			settle(time.Second)
 		}
 		began := time.Now()
@@ -215,7 +215,7 @@ func TestShareLittleMemory(t *testing.T) {
 	sys := w.node(nil)
 	for i := range n {
 		spec := w.spec(fmt.Sprint("s", i))
-		spec.Source = w.origin.URL("/shared")
+		spec.Source.Place = place.Of(w.origin.URL("/shared"))
 		if _, _, err := sys.Create(t.Context(), spec, true); err != nil {
 			t.Fatal(err)
 		}
@@ -238,8 +238,8 @@ func TestShareLittleMemory(t *testing.T) {
 // TestShareNothing runs transfers that must not share content with others.
 func TestShareNothing(t *testing.T) {
 	for name, change := range map[string]func(*request.Spec){
-		"private header": func(s *request.Spec) { s.Headers = []place.Header{{Name: "Authorization", Value: "Bearer a"}} },
-		"other header":   func(s *request.Spec) { s.Headers = []place.Header{{Name: "Accept-Language", Value: s.ID}} },
+		"private header": func(s *request.Spec) { s.Server().Headers = []place.Header{{Name: "Authorization", Value: "Bearer a"}} },
+		"other header":   func(s *request.Spec) { s.Server().Headers = []place.Header{{Name: "Accept-Language", Value: s.ID}} },
 		"--no-share":     func(s *request.Spec) { s.NoShare = true },
 		"POST":           func(s *request.Spec) { s.Method = "POST" },
 		"rate limit":     func(s *request.Spec) { s.RateLimit = 1 << 30 },

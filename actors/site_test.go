@@ -7,6 +7,7 @@ import (
 	"godwit/actors/internal/ownership"
 	"godwit/actors/internal/places"
 	"godwit/storage/backend"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -25,10 +26,10 @@ func TestStoreIsThatOfTheRecord(t *testing.T) {
 		spec request.Spec
 		site string
 	}{
-		"files":    {request.Spec{Source: "http://o/f", Destination: "file:///f"}, ""},
-		"download": {request.Spec{Source: "http://o/f", Destination: "s3://b/k"}, "http://here?"},
-		"upload":   {request.Spec{Source: "s3://b/k", Destination: "http://o/f"}, "http://here?"},
-		"form": {request.Spec{Destination: "http://o/f", Outgoing: request.Outgoing{
+		"files":    {request.Spec{Source: place.EndAt("http://o/f"), Destination: place.EndAt("file:///f")}, ""},
+		"download": {request.Spec{Source: place.EndAt("http://o/f"), Destination: place.EndAt("s3://b/k")}, "http://here?"},
+		"upload":   {request.Spec{Source: place.EndAt("s3://b/k"), Destination: place.EndAt("http://o/f")}, "http://here?"},
+		"form": {request.Spec{Destination: place.EndAt("http://o/f"), Outgoing: request.Outgoing{
 			Form: request.Form{Parts: []request.FormPart{{Source: "s3://b/k"}}},
 		}}, "http://here?"},
 	} {

@@ -49,7 +49,7 @@ func TestSameCommandWithOtherSettings(t *testing.T) {
 		sys.Abandon()
 
 		sys = node(other)
-		page, err := sys.List(b.Context(), actors.Query{Destination: b.spec("a").Destination, Limit: 1})
+		page, err := sys.List(b.Context(), actors.Query{Destination: b.spec("a").Destination.URL(), Limit: 1})
 		if err != nil || len(page.Transfers) != 0 {
 			b.Errorf("found %d transfers to the same name at another server, %v", len(page.Transfers), err)
 		}

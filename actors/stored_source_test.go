@@ -14,13 +14,14 @@ import (
 	"godwit/transfer"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
 // storedSpec returns a spec that sends content from the world's stores to an object.
 func (w *world) storedSpec(id, source, destination string) request.Spec {
 	return w.normalized(request.Spec{
-		ID: id, Direction: request.Upload, Source: source, Destination: destination, Size: content.UnknownSize, PartSize: 5 << 20, Retries: 3,
+		ID: id, Direction: request.Upload, Source: place.EndAt(source), Destination: place.EndAt(destination), Size: content.UnknownSize, PartSize: 5 << 20, Retries: 3,
 	})
 }
 
@@ -52,7 +53,7 @@ func TestFileToObjectAndBack(t *testing.T) {
 		{"up", "file://" + file, "s3://results/a?b.html"}, {"copy", "s3://results/a?b.html", "s3://results/copy"}, {"down", "s3://results/copy", "file://" + back},
 	} {
 		spec := w.storedSpec(hop[0], hop[1], "s3://results/x")
-		spec.Destination = hop[2]
+		spec.Destination.Place = place.Of(hop[2])
 		if _, _, err := sys.Create(t.Context(), w.normalized(spec), true); err != nil {
 			t.Fatal(err)
 		}

@@ -19,6 +19,7 @@ import (
 	"godwit/storage/storagetest"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 	"godwit/transfer/task"
 )
@@ -155,7 +156,7 @@ func TestOutdatedSummaries(t *testing.T) {
 				b.command(sys, failed, transfer.Retry{})
 				b.command(sys, deleted, transfer.Purge{})
 				b.command(sys, reused, transfer.Purge{})
-				b.create(sys, b.spec(reused, func(s *request.Spec) { s.Destination = dest("other") }), true)
+				b.create(sys, b.spec(reused, func(s *request.Spec) { s.Destination.Place = place.Of(dest("other")) }), true)
 				sys.Abandon()
 				settle(time.Second)
 

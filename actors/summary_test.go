@@ -13,6 +13,7 @@ import (
 	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -24,7 +25,7 @@ func TestOrders(t *testing.T) {
 		for i := range 20 {
 			c.create(c.any(i), c.spec(fmt.Sprintf("t%02d", (i*7)%20), func(s *request.Spec) {
 				s.Size = int64(1000 - i)
-				s.Source = fmt.Sprintf("https://Origin.example/%s/%d?key=hidden", []string{"images", "Films"}[i%2], i)
+				s.Source.Place = place.Of(fmt.Sprintf("https://Origin.example/%s/%d?key=hidden", []string{"images", "Films"}[i%2], i))
 			}), false)
 			settle(time.Millisecond)
 		}
@@ -66,7 +67,9 @@ func TestListAfterUpdate(t *testing.T) {
 		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
 		sys := b.node()
 		b.create(sys, b.spec("a", func(s *request.Spec) { s.Connections = 1 }), true)
-		source, replaced := "https://elsewhere.example/b", b.spec("a", func(s *request.Spec) { s.Source, s.Labels = "https://third.example/c", map[string]string{"k": "v"} })
+		source, replaced := "https://elsewhere.example/b", b.spec("a", func(s *request.Spec) {
+			s.Source.Place, s.Labels = place.Of("https://third.example/c"), map[string]string{"k": "v"}
+		})
 		for _, step := range []struct {
 			event transfer.Event
 			query actors.Query
@@ -124,7 +127,7 @@ func TestSummary(t *testing.T) {
 		c.create(c.any(0), c.spec("runs", func(s *request.Spec) { s.Connections = 1 }), true)
 		c.create(c.any(1), c.spec("gone"), true)
 		c.create(c.any(1), c.spec("waits", func(s *request.Spec) {
-			s.Source, s.Recoverable = "https://origin.example/also-gone", []int{404}
+			s.Source.Place, s.Recoverable = place.Of("https://origin.example/also-gone"), []int{404}
 		}), true)
 		settle(6 * time.Second)
 		got, err := c.any(2).Summary(c.Context())

@@ -21,6 +21,7 @@ import (
 	"godwit/storage/backend/s3/s3test"
 	"godwit/storage/storagetest"
 	"godwit/transfer/errcode"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 	"godwit/transfer/syncs"
 )
@@ -466,7 +467,7 @@ func (c *modelCase) start(l *life) *actors.System {
 
 func (c *modelCase) settings(dry bool) *syncs.Spec {
 	spec := syncs.Spec{Name: "s", Delete: c.options.delete, DryRun: dry}
-	spec.Template = request.Spec{Source: c.from.url(), Destination: c.to.url(), Retries: 2}
+	spec.Template = request.Spec{Source: place.EndAt(c.from.url()), Destination: place.EndAt(c.to.url()), Retries: 2}
 	if c.options.exclude != "" {
 		spec.Filter.Exclude = []string{c.options.exclude}
 	}

@@ -10,6 +10,7 @@ import (
 	"godwit/actors"
 	"godwit/storage"
 	"godwit/storage/storagetest"
+	"godwit/transfer/place"
 	"godwit/transfer/syncs"
 )
 
@@ -17,7 +18,7 @@ import (
 func (f *batchFixture) useSource(folder string, named bool) {
 	f.from = folder
 	f.settings.Delete = syncs.DeleteOwn
-	f.settings.Template.Source = "file://" + folder + "/"
+	f.settings.Template.Source.Place = place.Of("file://" + folder + "/")
 	if !named {
 		f.settings.Name = syncs.DeriveName(&f.settings.Template)
 	}

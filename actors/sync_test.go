@@ -16,6 +16,7 @@ import (
 	"godwit/storage/backend"
 	"godwit/storage/storagetest"
 	"godwit/transfer/errcode"
+	"godwit/transfer/place"
 	"godwit/transfer/syncs"
 )
 
@@ -314,7 +315,7 @@ func TestSyncRefusesSecondSyncThatDeletes(t *testing.T) {
 		sys := b.node()
 		f.mustSync(sys.Syncs().Create(b.Context(), &f.settings, false, false))
 		other := f.settings
-		other.Name, other.Template.Destination = "other", other.Template.Destination+"below/"
+		other.Name, other.Template.Destination.Place = "other", place.Of(other.Template.Destination.URL()+"below/")
 		if _, err := sys.Syncs().Create(b.Context(), &other, false, false); err == nil {
 			b.Error("a second sync that deletes was created")
 		}

@@ -13,6 +13,7 @@ import (
 	"godwit/storage/backend"
 	"godwit/transfer/completion"
 	"godwit/transfer/errcode"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 	"godwit/transfer/task"
 )
@@ -228,7 +229,7 @@ func TestTaskKinds(t *testing.T) {
 		}
 
 		template := c.spec("template", func(s *request.Spec) {
-			s.Source, s.Destination = "https://origin.example/{name}", "file:///copies/{group}/{name}"
+			s.Source.Place, s.Destination.Place = place.Of("https://origin.example/{name}"), place.Of("file:///copies/{group}/{name}")
 		})
 		c.fired("submit", 3, func(s *completion.Spec) { s.Task = &task.Spec{Kind: task.Submit, Template: &template} })
 		c.wantCompletion("submit", completion.PhaseDone)

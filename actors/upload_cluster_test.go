@@ -12,6 +12,7 @@ import (
 	"godwit/transfer/errcode"
 	"godwit/transfer/group"
 	"godwit/transfer/outgoing"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -31,7 +32,7 @@ func inUploadCluster(t *testing.T, protocol outgoing.Protocol, chunks, nodes int
 
 // putAs gives each upload a URL of its own.
 func putAs(id string) func(*request.Spec) {
-	return func(s *request.Spec) { s.Destination = "https://far.example/" + id }
+	return func(s *request.Spec) { s.Destination.Place = place.Of("https://far.example/" + id) }
 }
 
 func (c *testCluster) uploadMany(n int, change ...func(*request.Spec)) []string {

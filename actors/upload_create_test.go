@@ -22,7 +22,7 @@ import (
 
 // form sends the source as a form field between two text fields.
 func form(s *request.Spec) {
-	s.Source, s.Method = "", "POST"
+	s.Source.Place, s.Method = place.Place{}, "POST"
 	s.Outgoing.IdempotencyKey = "k"
 	s.Outgoing.Form = request.Form{Subtype: "form-data", Parts: []request.FormPart{
 		{Name: "title", Text: "A title"},
@@ -47,9 +47,9 @@ func TestUploadCreate(t *testing.T) {
 			code   errcode.Code
 			field  string
 		}{
-			"missing":  {func(s *request.Spec) { s.Source = "file:///sources/b" }, errcode.SourceMissing, "source"},
-			"folder":   {func(s *request.Spec) { s.Source = "file:///sources/folder" }, errcode.StoreInvalid, "source"},
-			"no store": {func(s *request.Spec) { s.Source = "s3://bucket/a" }, errcode.URLScheme, "source"},
+			"missing":  {func(s *request.Spec) { s.Source.Place = place.Of("file:///sources/b") }, errcode.SourceMissing, "source"},
+			"folder":   {func(s *request.Spec) { s.Source.Place = place.Of("file:///sources/folder") }, errcode.StoreInvalid, "source"},
+			"no store": {func(s *request.Spec) { s.Source.Place = place.Of("s3://bucket/a") }, errcode.URLScheme, "source"},
 			"missing in a form": {func(s *request.Spec) {
 				form(s)
 				s.Outgoing.Form.Parts[1].Source = "file:///sources/b"
@@ -57,7 +57,7 @@ func TestUploadCreate(t *testing.T) {
 			"too long":    {func(s *request.Spec) { s.Size = size - 1 }, errcode.SizeExceeded, "size"},
 			"too short":   {func(s *request.Spec) { s.Size = size + 1 }, errcode.SizeShort, "size"},
 			"not spooled": {func(s *request.Spec) { s.Outgoing.Spooled = true }, errcode.PathDenied, "upload.spooled"},
-			"below spool": {func(s *request.Spec) { s.Outgoing.Spooled, s.Source = true, "file:///spool/x/y" }, errcode.PathDenied, "upload.spooled"},
+			"below spool": {func(s *request.Spec) { s.Outgoing.Spooled, s.Source.Place = true, place.Of("file:///spool/x/y") }, errcode.PathDenied, "upload.spooled"},
 			"too few URLs": {func(s *request.Spec) {
 				presigned(s)
 				s.Outgoing.Presigned.PartURLs = []string{"https://far.example/1"}
@@ -145,7 +145,7 @@ func TestSpool(t *testing.T) {
 				b.Fatalf("%s, %d bytes, %v", url, n, err)
 			}
 			name := strings.TrimPrefix(url, "file://")
-			b.create(sys, uploadSpec("a", func(s *request.Spec) { s.Source, s.Outgoing.Spooled = url, true }), true)
+			b.create(sys, uploadSpec("a", func(s *request.Spec) { s.Source.Place, s.Outgoing.Spooled = place.Of(url), true }), true)
 			b.create(sys, uploadSpec("b", putAs("b")), true)
 			if snap := b.await(sys, "a"); snap.State.Phase != transfer.PhaseCompleted || !bytes.Equal(far.Arrived(farURL)[0], content) {
 				b.Errorf("%d bytes: %s, %v", size, snap.State.Phase, snap.State.Err)
@@ -173,7 +173,7 @@ func TestSpoolKeepsWhatHasFailed(t *testing.T) {
 			b.Fatal(err)
 		}
 		b.create(sys, uploadSpec("a", func(s *request.Spec) {
-			s.Source, s.Outgoing.Spooled, s.SHA256 = url, true, strings.Repeat("0", 64)
+			s.Source.Place, s.Outgoing.Spooled, s.SHA256 = place.Of(url), true, strings.Repeat("0", 64)
 		}), true)
 		b.await(sys, "a")
 		b.want(sys, "a", transfer.PhaseFailed)
@@ -236,7 +236,7 @@ func TestSpooledSourceIsRemoved(t *testing.T) {
 		if err != nil {
 			b.Fatal(err)
 		}
-		b.create(sys, uploadSpec("a", func(s *request.Spec) { s.Source, s.Outgoing.Spooled = url, true }), true)
+		b.create(sys, uploadSpec("a", func(s *request.Spec) { s.Source.Place, s.Outgoing.Spooled = place.Of(url), true }), true)
 		b.await(sys, "a")
 		go func() { _, _ = sys.Command(b.Context(), "a", transfer.Purge{}, "") }()
 		settle(time.Minute)

@@ -17,6 +17,7 @@ import (
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/outgoing"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -59,7 +60,7 @@ func contentOf(chunks int) []byte {
 // uploadSpec is an upload of the source, as request.Normalize would leave it.
 func uploadSpec(id string, change ...func(*request.Spec)) request.Spec {
 	s := request.Spec{
-		ID: id, Direction: request.Upload, Source: sourceAt, Destination: farURL, Method: "PUT",
+		ID: id, Direction: request.Upload, Source: place.EndAt(sourceAt), Destination: place.EndAt(farURL), Method: "PUT",
 		Size: content.UnknownSize, Retries: 5, IfExists: request.IfExistsFail, Priority: request.PriorityDefault,
 		Cost: request.CostDefault, Outgoing: request.Outgoing{Protocol: outgoing.ProtocolAuto},
 	}

@@ -213,7 +213,7 @@ func TestHistoryOfAttempts(t *testing.T) {
 			return actorstest.Answer{}
 		}
 		sys := b.node()
-		b.create(sys, b.spec("a", func(s *request.Spec) { s.Source, s.Retries = "https://origin.example/a?SECRET", 50 }), true)
+		b.create(sys, b.spec("a", func(s *request.Spec) { s.Source.Place, s.Retries = place.Of("https://origin.example/a?SECRET"), 50 }), true)
 		snap := b.completed(sys, "a")
 		history := snap.State.History
 		if len(history) != 16 || history[15].Status != 206 || history[15].Err != nil || history[14].Status != 503 {

@@ -10,7 +10,6 @@ import (
 
 	"godwit/actors/internal/entity"
 	"godwit/actors/internal/message"
-	"godwit/actors/internal/places"
 	"godwit/actors/record"
 	"godwit/internal/caller"
 	clusterpb "godwit/protos/godwit/cluster/v1"
@@ -19,6 +18,7 @@ import (
 	"godwit/transfer/current"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 	"godwit/transfer/warm"
 )
@@ -58,7 +58,7 @@ func (s *System) CreateWarmSet(ctx context.Context, spec warm.Spec, replace bool
 // admitWarmSet applies the access rules and the quota. Concurrent calls may exceed the quota.
 func (s *System) admitWarmSet(ctx context.Context, spec *warm.Spec) error {
 	example := spec.Download
-	example.Destination += "x"
+	example.Destination.Place = place.Of(example.Destination.URL() + "x")
 	if e := s.cfg.accessOf(spec.Name).Check(&example); e != nil {
 		e = cmp.Or(s.cfg.accessOf(spec.Name).Check(&spec.Download), e) // name the folder instead of the example
 		e.Field = "download." + e.Field
@@ -146,7 +146,7 @@ func (w warmEngine) IsCurrent(ctx context.Context, spec request.Spec, remembered
 }
 
 func (w warmEngine) RemoveResult(ctx context.Context, d *request.Spec) error {
-	if err := w.cfg.stores().For(ctx).Of(d, d.Destination).Delete(ctx, places.Name(d.Destination)); err != nil {
+	if err := w.cfg.stores().For(ctx).Of(d, d.Destination.URL()).Delete(ctx, d.Destination.Name()); err != nil {
 		return record.StoreError(err)
 	}
 	return nil

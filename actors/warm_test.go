@@ -17,6 +17,7 @@ import (
 	"godwit/transfer"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 	"godwit/transfer/warm"
 )
@@ -24,7 +25,7 @@ import (
 // createWarmSet creates the set "w" of some files of the source.
 func (b *bubble) createWarmSet(sys *actors.System, spec warm.Spec, names ...string) {
 	b.Helper()
-	spec.Name, spec.Download = "w", request.Spec{Destination: dest(""), Size: content.UnknownSize, Retries: 5}
+	spec.Name, spec.Download = "w", request.Spec{Destination: place.EndAt(dest("")), Size: content.UnknownSize, Retries: 5}
 	for _, name := range names {
 		spec.List = fmt.Appendf(spec.List, "https://%[1]s.example/%[1]s\n", name)
 	}

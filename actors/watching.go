@@ -7,7 +7,6 @@ import (
 
 	"godwit/actors/internal/index"
 	"godwit/actors/internal/message"
-	"godwit/actors/internal/places"
 	"godwit/actors/internal/watch"
 	"godwit/actors/record"
 	"godwit/cluster/placement"
@@ -42,7 +41,7 @@ func (s *System) watching(cfg Config) watch.Config {
 		},
 		List: s.pages, Sealer: cfg.Sealer, Piece: s.sharer.piece,
 		Destination: func(ctx context.Context, spec *request.Spec) (backend.ObjectStore, string) {
-			return cfg.stores().For(ctx).Of(spec, spec.Destination), places.Name(spec.Destination)
+			return cfg.stores().For(ctx).Of(spec, spec.Destination.URL()), spec.Destination.Name()
 		},
 	}
 	if cfg.Peers != nil {

@@ -27,6 +27,7 @@ import (
 	"godwit/storage/storagetest"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -107,7 +108,7 @@ func (w *world) spec(id string) request.Spec {
 		dest = "file://" + filepath.Join(w.folder, id)
 	}
 	return w.normalized(request.Spec{
-		ID: id, Direction: request.Download, Source: w.origin.URL("/" + id), Destination: dest, Size: content.UnknownSize, Retries: 10,
+		ID: id, Direction: request.Download, Source: place.EndAt(w.origin.URL("/" + id)), Destination: place.EndAt(dest), Size: content.UnknownSize, Retries: 10,
 	})
 }
 

@@ -237,7 +237,7 @@ func (g *remoteRegistry) checkUnused(ctx context.Context, name string) error {
 		}
 		var users []string
 		for _, t := range page.Transfers {
-			if spec := &t.State.Spec; spec.SourceAccount.Remote == name || spec.DestinationAccount.Remote == name {
+			if spec := &t.State.Spec; spec.Source.Account.Remote == name || spec.Destination.Account.Remote == name {
 				users = append(users, namespace.Plain(spec.ID))
 			}
 		}

@@ -121,7 +121,7 @@ func (m *machine) onResolved(ev Resolved) {
 		m.replaceSource(*ev.Source)
 	}
 	if ev.Headers != nil {
-		m.Spec.Headers = *ev.Headers
+		m.Spec.Server().Headers = *ev.Headers
 	}
 	m.SourcesTried = 0
 	m.unpause(PauseRecoverableError)

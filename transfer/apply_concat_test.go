@@ -7,12 +7,13 @@ import (
 
 	"godwit/transfer/errcode"
 	"godwit/transfer/outgoing"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
 // inParts returns an upload that is sent in parts, which the server then concatenates.
 func inParts() State {
-	spec := request.Spec{Direction: request.Upload, Source: "file:///a", Destination: "http://h/files/", Retries: 5}
+	spec := request.Spec{Direction: request.Upload, Source: place.EndAt("file:///a"), Destination: place.EndAt("http://h/files/"), Retries: 5}
 	spec.Outgoing.Protocol = outgoing.ProtocolTus
 	return State{
 		Spec: spec, Phase: PhaseRunning,

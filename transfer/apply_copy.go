@@ -25,7 +25,7 @@ func (s *State) AwaitsSource() bool {
 // that a wrong login or an existing file does not waste a download.
 func (m *machine) prepareSource() {
 	switch s := &m.Session; {
-	case !place.SchemeOf(m.Spec.Destination).ServesFiles(), s.URL != "", s.Exposed:
+	case !m.Spec.Destination.Scheme().ServesFiles(), s.URL != "", s.Exposed:
 		m.openSource(false)
 	case s.Protocol == "":
 		m.do(Probe{})
@@ -36,9 +36,9 @@ func (m *machine) prepareSource() {
 
 // openSource requests the source from its first byte. If whole is true, the request has no range.
 func (m *machine) openSource(whole bool) {
-	whole = whole || m.Spec.MayGrow(m.Spec.Source) || m.fallback(FallbackWhole) != nil
-	m.addAttempt(Attempt{Time: m.c.Now, URL: place.RedactURL(m.Spec.Source), Node: m.c.Node, Whole: whole})
-	m.do(Open{URL: m.Spec.Source, Whole: whole})
+	whole = whole || m.Spec.MayGrow(m.Spec.Source.URL()) || m.fallback(FallbackWhole) != nil
+	m.addAttempt(Attempt{Time: m.c.Now, URL: place.RedactURL(m.Spec.Source.URL()), Node: m.c.Node, Whole: whole})
+	m.do(Open{URL: m.Spec.Source.URL(), Whole: whole})
 }
 
 // openedWhole reports whether the source was last requested without a range.
@@ -74,7 +74,7 @@ func (m *machine) onSourceOpened(ev Opened) {
 	streamed := ev.Size == 0 || ev.Size > 0 && ev.Ranges && ev.Validator.Strong() && !m.openedWhole()
 	m.Gen = Generation{Number: max(m.Gen.Number, 1), Validator: ev.Validator, Warning: ev.PageErr, Resumable: streamed}
 	m.Gen.Metadata = m.keptMetadata(&ev)
-	if !streamed || ev.Checksum.Algorithm == content.CRC64 || place.SchemeOf(m.Spec.Source).Hub {
+	if !streamed || ev.Checksum.Algorithm == content.CRC64 || m.Spec.Source.Scheme().Hub {
 		m.Gen.ServerChecksum = ev.Checksum // another digest would cost reading the server twice
 	}
 	switch {
@@ -114,7 +114,7 @@ func (m *machine) sendSource(size int64) {
 		return
 	}
 	m.persist()
-	m.addAttempt(Attempt{Time: m.c.Now, URL: place.RedactURL(m.Spec.Destination), Node: m.c.Node})
+	m.addAttempt(Attempt{Time: m.c.Now, URL: place.RedactURL(m.Spec.Destination.URL()), Node: m.c.Node})
 	m.sendNext()
 }
 

@@ -3,12 +3,13 @@ package transfer
 import (
 	"testing"
 
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
 func TestConnectionsToFileServers(t *testing.T) {
 	for from, want := range map[string]int{"https://h/a": 0, "sftp://h/a": 8, "ftps://h/a": 3} {
-		s := State{Spec: request.Spec{Source: from}}
+		s := State{Spec: request.Spec{Source: place.EndAt(from)}}
 		if got := s.MaxConnections(); got != want {
 			t.Errorf("%s: %d", from, got)
 		}

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"godwit/transfer/content"
-	"godwit/transfer/place"
 )
 
 // keptMetadata returns the metadata of a response that the destination can store.
@@ -14,7 +13,7 @@ func (s *State) keptMetadata(ev *Opened) content.Metadata {
 	if s.Spec.Outgoing.Spooled { // the time and the permissions are those of the node's own file
 		m = content.Metadata{ContentType: m.ContentType}
 	}
-	if !place.SchemeOf(s.Spec.Destination).HasBuckets() {
+	if !s.Spec.Destination.Scheme().HasBuckets() {
 		return m.WithoutHeaders()
 	}
 	return m
@@ -27,7 +26,7 @@ func (s *State) ResultMetadata() content.Metadata {
 	switch {
 	case s.Spec.RemoteTime:
 		m.ModTime = cmp.Or(m.ModTime, s.Gen.Validator.Modified()) // records of earlier versions have no metadata
-	case !place.SchemeOf(s.Spec.Destination).HasBuckets():
+	case !s.Spec.Destination.Scheme().HasBuckets():
 		m.ModTime = time.Time{}
 	}
 	return m

@@ -24,7 +24,7 @@ func newSimulation(t *rapid.T) *simulation {
 	}
 	w.store = store{derivable: w.flip("derivable"), uploads: map[UploadRef]*upload{}}
 	spec := request.Spec{
-		ID: "t", Source: "http://h/x", Destination: "file:///d/x", Method: "GET", Size: content.UnknownSize, PartSize: 10,
+		ID: "t", Source: place.EndAt("http://h/x"), Destination: place.EndAt("file:///d/x"), Method: "GET", Size: content.UnknownSize, PartSize: 10,
 		Retries: rapid.IntRange(0, 6).Draw(t, "retries"), WantSHA256: w.flip("digest"),
 		IfExists: rapid.SampledFrom([]request.IfExists{request.IfExistsFail, request.IfExistsOverwrite, request.IfExistsSkip}).Draw(t, "if exists"),
 	}

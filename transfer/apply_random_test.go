@@ -7,6 +7,7 @@ import (
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/parts"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -28,7 +29,7 @@ func TestRandomAccess(t *testing.T) {
 			t.Errorf("%s: %s, %v, %v", name, s.Phase, s.Err, err)
 		}
 	}
-	spec := request.Spec{ID: "a", Direction: request.Upload, Source: "file:///f", Destination: "https://h/f", Size: content.UnknownSize, RandomAccess: true}
+	spec := request.Spec{ID: "a", Direction: request.Upload, Source: place.EndAt("file:///f"), Destination: place.EndAt("https://h/f"), Size: content.UnknownSize, RandomAccess: true}
 	if _, err := request.Normalize(spec); err == nil || err.Code != errcode.Field {
 		t.Errorf("an upload: %v", err)
 	}

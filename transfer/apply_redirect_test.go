@@ -6,25 +6,26 @@ import (
 
 	"godwit/transfer/errcode"
 	"godwit/transfer/outgoing"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
 // A presigned upload needs a different URL for each part, because parts with the same URL would
 // overwrite each other.
 func TestPresignedKeepsURLsForParts(t *testing.T) {
-	spec := request.Spec{Direction: request.Upload, Destination: "http://h/x?n={part}", Outgoing: request.Outgoing{Protocol: outgoing.ProtocolS3}}
+	spec := request.Spec{Direction: request.Upload, Destination: place.EndAt("http://h/x?n={part}"), Outgoing: request.Outgoing{Protocol: outgoing.ProtocolS3}}
 	paused := State{Spec: spec, Phase: PhasePaused, Pauses: []PauseReason{PauseRecoverableError}, Resolving: true}
 	c := Context{Now: time.Unix(1, 0)}
 	for url, want := range map[string]string{
 		"http://h/y": "", "http://h/y?n={part}": "http://h/y?n={part}", "http://h/y?n=%7Bpart%7D": "http://h/y?n={part}",
 	} {
 		s, _, err := Apply(paused, Update{Source: &url}, c)
-		if refused := err != nil && err.Code == errcode.Presigned; refused != (want == "") || !refused && s.Spec.Destination != want {
-			t.Errorf("update to %s: %v, %s", url, err, s.Spec.Destination)
+		if refused := err != nil && err.Code == errcode.Presigned; refused != (want == "") || !refused && s.Spec.Destination.URL() != want {
+			t.Errorf("update to %s: %v, %s", url, err, s.Spec.Destination.URL())
 		}
 		s, _, _ = Apply(paused, Resolved{Found: true, Source: &url}, c)
-		if goesOn := s.Phase == PhaseQueued; goesOn != (want != "") || goesOn && s.Spec.Destination != want {
-			t.Errorf("resolved to %s: %s, %s", url, s.Phase, s.Spec.Destination)
+		if goesOn := s.Phase == PhaseQueued; goesOn != (want != "") || goesOn && s.Spec.Destination.URL() != want {
+			t.Errorf("resolved to %s: %s, %s", url, s.Phase, s.Spec.Destination.URL())
 		}
 	}
 	paused.Spec.Outgoing.Presigned.PartURLs = []string{"http://h/1"}

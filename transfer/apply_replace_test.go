@@ -12,7 +12,7 @@ import (
 
 // stoppedDownload returns a paused download with a stored part.
 func stoppedDownload() State {
-	spec := request.Spec{ID: "x", Direction: request.Download, Source: "http://a/f.iso?sig=old", Destination: "file:///f.iso", Size: content.UnknownSize}
+	spec := request.Spec{ID: "x", Direction: request.Download, Source: place.EndAt("http://a/f.iso?sig=old"), Destination: place.EndAt("file:///f.iso"), Size: content.UnknownSize}
 	s := State{Spec: spec, Phase: PhasePaused, Pauses: []PauseReason{PauseApplication}}
 	s.Gen = Generation{
 		Number: 1, Plan: parts.Plan{PartSize: 10, Size: 30}, Resumable: true, Token: "t", Upload: UploadRef{Name: "f"},
@@ -27,20 +27,20 @@ func TestReplaceKeepsWhatMayBeGoneOnWith(t *testing.T) {
 		change func(*request.Spec)
 		keeps  bool
 	}{
-		"a renewed link": {func(s *request.Spec) { s.Source = "http://a/f.iso?sig=new" }, true},
-		"another host":   {func(s *request.Spec) { s.Source = "http://b/pub/f.iso" }, true},
-		"another token":  {func(s *request.Spec) { s.Headers = []place.Header{{Name: "Authorization", Value: "new"}} }, true},
+		"a renewed link": {func(s *request.Spec) { s.Source.Place = place.Of("http://a/f.iso?sig=new") }, true},
+		"another host":   {func(s *request.Spec) { s.Source.Place = place.Of("http://b/pub/f.iso") }, true},
+		"another token":  {func(s *request.Spec) { s.Server().Headers = []place.Header{{Name: "Authorization", Value: "new"}} }, true},
 		// Servers derive entity tags from time and length, which two files can share.
-		"another name":                 {func(s *request.Spec) { s.Source = "http://a/g.iso" }, false},
-		"another name with a checksum": {func(s *request.Spec) { s.Source, s.SHA256 = "http://a/g.iso", "00" }, true},
+		"another name":                 {func(s *request.Spec) { s.Source.Place = place.Of("http://a/g.iso") }, false},
+		"another name with a checksum": {func(s *request.Spec) { s.Source.Place, s.SHA256 = place.Of("http://a/g.iso"), "00" }, true},
 		"another request":              {func(s *request.Spec) { s.Method, s.Body = "POST", []byte("q") }, false},
 	} {
 		s := stoppedDownload()
 		spec := s.Spec
-		spec.ID, spec.Destination = "y", "file:///elsewhere"
+		spec.ID, spec.Destination.Place = "y", place.Of("file:///elsewhere")
 		tc.change(&spec)
 		s, _, err := Apply(s, Replace{Spec: spec}, Context{})
-		if err != nil || s.Spec.ID != "x" || s.Spec.Destination != "file:///f.iso" || s.Spec.Source != spec.Source || s.Phase != PhasePaused {
+		if err != nil || s.Spec.ID != "x" || s.Spec.Destination.URL() != "file:///f.iso" || s.Spec.Source.Place != spec.Source.Place || s.Phase != PhasePaused {
 			t.Errorf("%s: %+v, %v", name, s.Spec, err)
 		}
 		if kept := s.Gen.Ledger.Count() == 1; kept != tc.keeps || s.Restarts == 0 != tc.keeps {
@@ -56,7 +56,7 @@ func TestReplaceNamesItsOwnContent(t *testing.T) {
 	s := stoppedDownload()
 	s.Nonce = "old"
 	spec := s.Spec
-	spec.Source = "http://b/pub/f.iso"
+	spec.Source.Place = place.Of("http://b/pub/f.iso")
 	s, _, err := Apply(s, Replace{Spec: spec, Nonce: "new"}, Context{})
 	if err != nil || s.Gen.Token != "t" {
 		t.Fatalf("token %s, %v", s.Gen.Token, err)

@@ -33,8 +33,8 @@ func (m *machine) uploads() bool { return m.Spec.Direction == request.Upload }
 // beginSending starts an upload that got a slot.
 func (m *machine) beginSending() {
 	m.Attempts++
-	if !m.AwaitsSource() || place.SchemeOf(m.Spec.Destination).ServesFiles() {
-		m.addAttempt(Attempt{Time: m.c.Now, URL: place.RedactURL(m.Spec.Destination), Node: m.c.Node, Offset: m.Session.Offset})
+	if !m.AwaitsSource() || m.Spec.Destination.Scheme().ServesFiles() {
+		m.addAttempt(Attempt{Time: m.c.Now, URL: place.RedactURL(m.Spec.Destination.URL()), Node: m.c.Node, Offset: m.Session.Offset})
 	}
 	m.sendNext()
 }
@@ -353,8 +353,8 @@ func (m *machine) releaseSession(abort string) (left []UploadRef) {
 // file also drops its session if the path changes.
 func (m *machine) redirectSending(url string) {
 	s := &m.Session
-	origin := place.OriginOf(url) != place.OriginOf(m.Spec.Destination)
-	path := place.RedactURL(url) != place.RedactURL(m.Spec.Destination)
+	origin := place.OriginOf(url) != place.OriginOf(m.Spec.Destination.URL())
+	path := place.RedactURL(url) != place.RedactURL(m.Spec.Destination.URL())
 	if origin && s.Protocol != outgoing.ProtocolS3 || path && (s.Protocol == outgoing.ProtocolRange || place.SchemeOf(url).ServesFiles()) {
 		m.dropSession()
 	}
@@ -365,8 +365,7 @@ func (m *machine) redirectSending(url string) {
 	if origin && m.Spec.Outgoing.Protocol == outgoing.ProtocolAuto {
 		s.Protocol, s.Reason = "", ""
 	}
-	m.Spec.DestinationAccount = m.Spec.DestinationAccount.Follow(m.Spec.Destination, url)
-	m.Spec.Destination = m.Spec.TargetURL(url)
+	m.Spec.Destination = m.Spec.Destination.MovedTo(place.Of(m.Spec.TargetURL(url)))
 	m.SourcesTried = 0
 }
 

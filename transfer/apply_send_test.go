@@ -7,6 +7,7 @@ import (
 
 	"godwit/transfer/errcode"
 	"godwit/transfer/outgoing"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -17,7 +18,7 @@ type sftpUpload struct {
 }
 
 func newSFTPUpload(t *testing.T, inPlace bool) *sftpUpload {
-	spec := request.Spec{Direction: request.Upload, Source: "file:///a", Destination: "sftp://h/a", IfExists: request.IfExistsSkip}
+	spec := request.Spec{Direction: request.Upload, Source: place.EndAt("file:///a"), Destination: place.EndAt("sftp://h/a"), IfExists: request.IfExistsSkip}
 	spec.Outgoing = request.Outgoing{Protocol: outgoing.ProtocolAuto, InPlace: inPlace, SourcePin: request.Pin{Size: 10}}
 	u := &sftpUpload{t: t, State: State{Spec: spec, Phase: PhaseRunning, Session: outgoing.Session{Protocol: outgoing.ProtocolSFTP}}}
 	var opened SessionOpened

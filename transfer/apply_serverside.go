@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"godwit/transfer/errcode"
-	"godwit/transfer/place"
 )
 
 // When both ends are on one S3 server, the server copies the content: a small object with one
@@ -33,8 +32,8 @@ func (s *State) WantsServerSide() bool {
 // bytes to pass through the node.
 func (s *State) allowsServerSide() bool {
 	spec := &s.Spec
-	return place.SchemeOf(spec.Source).HasBuckets() && place.SchemeOf(spec.Destination).HasBuckets() &&
-		spec.SourceAccount == spec.DestinationAccount &&
+	return spec.Source.Scheme().HasBuckets() && spec.Destination.Scheme().HasBuckets() &&
+		spec.Source.Account == spec.Destination.Account &&
 		!s.wantsSHA256() && !spec.RandomAccess && !spec.HasRateLimit() && spec.ContinueFrom == ""
 }
 

@@ -19,11 +19,11 @@ func TestTargetsAreNotCutShort(t *testing.T) {
 		"http://h/report%237.pdf": true, "http://h/what%3F.pdf": true, "http://h/f?uploads": true, "http://h/f?v1.2": true, "http://h/f?a.pdf&": true,
 		"http://h/f?name=a.pdf": true, "http://h/f?http://x/a.pdf": true, "http://h/f?x.eyJhbGciOi": true, "http://h/a.pdf": true,
 	} {
-		spec, err := request.Normalize(request.Spec{ID: "a", Direction: request.Upload, Source: "file:///d/x", Destination: url, Size: content.UnknownSize})
-		if (err == nil) != good || err == nil && spec.Destination != url {
-			t.Errorf("%s: %v, %s", url, err, spec.Destination)
+		spec, err := request.Normalize(request.Spec{ID: "a", Direction: request.Upload, Source: place.EndAt("file:///d/x"), Destination: place.EndAt(url), Size: content.UnknownSize})
+		if (err == nil) != good || err == nil && spec.Destination.URL() != url {
+			t.Errorf("%s: %v, %s", url, err, spec.Destination.URL())
 		}
-		upload := State{Spec: request.Spec{Direction: request.Upload, Destination: "http://h/"}, Phase: PhasePaused, Pauses: []PauseReason{PauseRecoverableError}, Resolving: true}
+		upload := State{Spec: request.Spec{Direction: request.Upload, Destination: place.EndAt("http://h/")}, Phase: PhasePaused, Pauses: []PauseReason{PauseRecoverableError}, Resolving: true}
 		canonical, _ := place.NormalizeURL(url, "url")
 		source, _ := place.NormalizeReplacement(url, "url")
 		if _, _, err := Apply(upload, Update{Source: &source}, c); (err == nil) != good {
@@ -32,19 +32,19 @@ func TestTargetsAreNotCutShort(t *testing.T) {
 		if s, _, _ := Apply(upload, Resolved{Found: true, Source: &source}, c); (s.Phase == PhaseQueued) != good {
 			t.Errorf("resolved to %s: %s", url, s.Phase)
 		}
-		download := State{Spec: request.Spec{Source: "http://h/"}, Phase: PhasePaused, Pauses: []PauseReason{PauseApplication}}
-		if s, _, err := Apply(download, Update{Source: &source}, c); err != nil || s.Spec.Source != canonical {
-			t.Errorf("a download from %s: %v, %s", url, err, s.Spec.Source)
+		download := State{Spec: request.Spec{Source: place.EndAt("http://h/")}, Phase: PhasePaused, Pauses: []PauseReason{PauseApplication}}
+		if s, _, err := Apply(download, Update{Source: &source}, c); err != nil || s.Spec.Source.URL() != canonical {
+			t.Errorf("a download from %s: %v, %s", url, err, s.Spec.Source.URL())
 		}
 	}
 }
 
 // Every URL that is valid for a new transfer can also be set later, by a user or by a resolver.
 func TestNewURLsOfEveryScheme(t *testing.T) {
-	download := request.Spec{Direction: request.Download, Source: "http://h/a", Destination: "file:///d/a"}
-	upload := request.Spec{Direction: request.Upload, Source: "file:///d/a", Destination: "http://h/a"}
+	download := request.Spec{Direction: request.Download, Source: place.EndAt("http://h/a"), Destination: place.EndAt("file:///d/a")}
+	upload := request.Spec{Direction: request.Upload, Source: place.EndAt("file:///d/a"), Destination: place.EndAt("http://h/a")}
 	withHeader, spooled := download, download
-	withHeader.Headers, spooled.Outgoing.Spooled = []place.Header{{Name: "Accept", Value: "x"}}, true
+	withHeader.Server().Headers, spooled.Outgoing.Spooled = []place.Header{{Name: "Accept", Value: "x"}}, true
 	for _, c := range []struct {
 		spec      request.Spec
 		url, want string // want is "" for a refusal
@@ -68,7 +68,7 @@ func TestNewURLsOfEveryScheme(t *testing.T) {
 		paused := State{Spec: c.spec, Phase: PhasePaused, Pauses: []PauseReason{PauseRecoverableError}, Resolving: true}
 		for _, ev := range []Event{Update{Source: &url}, Resolved{Found: true, Source: &url}} {
 			s, _, err := Apply(paused, ev, Context{Now: time.Unix(1, 0)})
-			if got := s.Spec.RemoteURL(); got != cmp.Or(c.want, "http://h/a") {
+			if got := s.Spec.Server().URL(); got != cmp.Or(c.want, "http://h/a") {
 				t.Errorf("%T with %s: the URL is %s, %v", ev, c.url, got, err)
 			}
 		}

@@ -25,9 +25,9 @@ func (m *machine) onUpdate(ev Update) *errcode.Error {
 	if err := m.checkChange(ev.Source, &headers, ev.Network); err != nil {
 		return err
 	}
-	m.Spec.Headers = headers
+	m.Spec.Server().Headers = headers
 	if ev.Network != nil {
-		m.Spec.Network = *ev.Network
+		m.Spec.Server().Network = *ev.Network
 	}
 	before := len(m.Garbage)
 	if ev.Source != nil {
@@ -68,14 +68,11 @@ func (m *machine) onUpdate(ev Update) *errcode.Error {
 // headersFor returns the headers that a transfer keeps with a new URL; url is nil if the URL does
 // not change. Credentials are kept only for the server that they were given for.
 func (m *machine) headersFor(url *string) []place.Header {
-	old := m.Spec.Source
-	if m.uploads() {
-		old = m.Spec.Destination
+	server := m.Spec.Server()
+	if url == nil || place.KeepsCredentials(server.URL(), *url) {
+		return server.Headers
 	}
-	if url == nil || place.KeepsCredentials(old, *url) {
-		return m.Spec.Headers
-	}
-	return slices.DeleteFunc(slices.Clone(m.Spec.Headers), func(h place.Header) bool {
+	return slices.DeleteFunc(slices.Clone(server.Headers), func(h place.Header) bool {
 		return place.IsCredential(h.Name) || h.Name == "Host"
 	})
 }
@@ -85,7 +82,9 @@ func (m *machine) headersFor(url *string) []place.Header {
 func (m *machine) checkChange(url *string, headers *[]place.Header, network *place.Network) *errcode.Error {
 	if url != nil {
 		spec := m.Spec
-		spec.Headers, spec.Network = *cmp.Or(headers, &spec.Headers), *cmp.Or(network, &spec.Network)
+		server := spec.Server()
+		server.Headers = *cmp.Or(headers, &server.Headers)
+		server.Network = *cmp.Or(network, &server.Network)
 		if err := request.CheckReplacement(spec, *url); err != nil {
 			return err
 		}
@@ -135,10 +134,10 @@ func (m *machine) replaceSource(url string) {
 		m.redirectSending(url)
 		return
 	}
-	m.Spec.SourceAccount = m.Spec.SourceAccount.Follow(m.Spec.Source, url)
-	if m.Spec.Source = url; place.SchemeOf(url).TakesHTTPOptions() {
-		m.Spec.Source, _, _ = strings.Cut(url, "#")
+	if place.SchemeOf(url).TakesHTTPOptions() {
+		url, _, _ = strings.Cut(url, "#")
 	}
+	m.Spec.Source = m.Spec.Source.MovedTo(place.Of(url))
 	m.Spec.Mirrors = nil
 	m.sourcesReplaced()
 }
@@ -159,7 +158,7 @@ func (m *machine) onReplace(spec request.Spec, nonce string) *errcode.Error {
 		return m.conflict("replace", "a download cannot become an upload, nor the reverse")
 	case m.Phase.Terminal() && m.Phase != PhaseFailed || m.Purging:
 		return m.conflict("replace", "it has ended")
-	case !spec.DestinationAccount.S3.SameServer(m.Spec.DestinationAccount.S3):
+	case !spec.Destination.Account.SameServer(m.Spec.Destination.Account):
 		return m.conflict("replace", "its destination is at another S3 server")
 	case m.active():
 		return m.conflict("replace", "pause it first")
@@ -178,9 +177,9 @@ func (m *machine) onReplace(spec request.Spec, nonce string) *errcode.Error {
 
 func (m *machine) replaceDownload(spec request.Spec, nonce string) {
 	old, digests := m.Spec, m.Digests()
-	spec.ID, spec.Destination, spec.Site = old.ID, old.Destination, old.Site
+	spec.ID, spec.Destination.Place, spec.Site = old.ID, old.Destination.Place, old.Site
 	m.Spec = spec
-	if spec.Source != old.Source || !slices.Equal(spec.Mirrors, old.Mirrors) {
+	if spec.Source.Place != old.Source.Place || !slices.Equal(spec.Mirrors, old.Mirrors) {
 		m.sourcesReplaced()
 	}
 	if spec.Size != old.Size || !slices.Equal(spec.Checksums(), old.Checksums()) {
@@ -202,10 +201,10 @@ func (m *machine) replaceDownload(spec request.Spec, nonce string) {
 // content. Many servers derive validators from time and length, which can be the same for different
 // files.
 func sameFile(a, b *request.Spec) bool {
-	return SameRequest(a, b) && (b.HasChecksum() || place.FileName(a.Source) == place.FileName(b.Source))
+	return SameRequest(a, b) && (b.HasChecksum() || place.FileName(a.Source.URL()) == place.FileName(b.Source.URL()))
 }
 
 // SameRequest reports whether two specs have the same method and body, and the same account at the source.
 func SameRequest(a, b *request.Spec) bool {
-	return a.SourceAccount.Identity() == b.SourceAccount.Identity() && a.Method == b.Method && bytes.Equal(a.Body, b.Body) && a.BodySource == b.BodySource && a.BodyPin == b.BodyPin
+	return a.Source.Account.Identity() == b.Source.Account.Identity() && a.Method == b.Method && bytes.Equal(a.Body, b.Body) && a.BodySource == b.BodySource && a.BodyPin == b.BodyPin
 }

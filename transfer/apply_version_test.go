@@ -7,6 +7,7 @@ import (
 
 	"godwit/transfer/errcode"
 	"godwit/transfer/parts"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -14,7 +15,7 @@ func TestFileIsCheckedAfterItsLastPart(t *testing.T) {
 	// lastPart stores the second of two parts, and then the first.
 	lastPart := func(source string, inOrder bool) (*State, []Effect) {
 		s := &State{
-			Phase: PhaseRunning, Spec: request.Spec{Source: source, Size: -1, Retries: 3},
+			Phase: PhaseRunning, Spec: request.Spec{Source: place.EndAt(source), Size: -1, Retries: 3},
 			Gen: Generation{Number: 1, Resumable: true, Plan: parts.Plan{Size: 20, PartSize: 10}, Upload: UploadRef{Name: "a", ID: "u"}},
 		}
 		s.Gen.Ledger.Add(parts.Part{Number: 2, Offset: 10, Size: 10})
@@ -53,7 +54,7 @@ func TestFileIsCheckedAfterItsLastPart(t *testing.T) {
 
 func TestFileShorterThanReportedHasAWarning(t *testing.T) {
 	for reported, want := range map[int64]bool{-1: false, 0: false, 10: false, 11: true} {
-		small := &State{Phase: PhaseRunning, Spec: request.Spec{Source: "ftp://h/a", Size: -1}}
+		small := &State{Phase: PhaseRunning, Spec: request.Spec{Source: place.EndAt("ftp://h/a"), Size: -1}}
 		stream := *small
 		small.Apply(Opened{Size: 10, ReportedSize: reported}, Context{})
 		stream.Apply(Opened{Size: -1, ReportedSize: reported}, Context{})

@@ -127,7 +127,7 @@ func (w words) number(t *testing.T, key string, otherwise int64) int64 {
 
 func (h *history) begin(w words) {
 	spec := request.Spec{
-		ID: "t", Source: "http://origin/x", Destination: "file:///d/x", Method: "GET", PartSize: 10,
+		ID: "t", Source: place.EndAt("http://origin/x"), Destination: place.EndAt("file:///d/x"), Method: "GET", PartSize: 10,
 		Size: w.number(h.t, "size", content.UnknownSize), Retries: int(w.number(h.t, "retries", 3)),
 		WantSHA256: w.has("digest"), IfExists: request.IfExists(strings.ToUpper(w.named["if-exists"])),
 	}
@@ -399,7 +399,7 @@ func (h *history) summary() string {
 	add(s.Resolving, "resolving")
 	add(!s.AttentionDeadline.IsZero(), "fails in %v", s.AttentionDeadline.Sub(h.now))
 	add(s.CanceledBy != "", "by %s", s.CanceledBy)
-	for _, header := range s.Spec.Headers {
+	for _, header := range s.Spec.Server().Headers {
 		add(true, "%s:%s", header.Name, header.Value)
 	}
 	add(s.Err != nil && s.Phase != PhaseRunning, "error %v", codeOf(s.Err))

@@ -9,6 +9,7 @@ import (
 
 	"godwit/transfer/content"
 	"godwit/transfer/outgoing"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -16,7 +17,7 @@ import (
 // the protocol, "key" adds an idempotency key, "unsafe" sets RepeatUnsafe, and "content" is the
 // size in bytes.
 func asUpload(w words, p outgoing.Protocol, spec *request.Spec, t *testing.T) {
-	spec.Direction, spec.Source, spec.Destination, spec.PartSize = request.Upload, "file:///d/x", "http://far/x?secret", 0
+	spec.Direction, spec.Source.Place, spec.Destination.Place, spec.PartSize = request.Upload, place.Of("file:///d/x"), place.Of("http://far/x?secret"), 0
 	spec.Outgoing = request.Outgoing{Protocol: p, SourcePin: request.Pin{Size: w.number(t, "content", 30)}, RepeatUnsafe: w.has("unsafe")}
 	if w.named["method"] == "" {
 		spec.Method = "PUT"

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"godwit/transfer/outgoing"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -19,7 +20,7 @@ func TestSendURL(t *testing.T) {
 		{"http://h/files/", "a.bin", outgoing.ProtocolTus, "http://h/files/"},
 		{"http://h/in/", "", outgoing.ProtocolPut, "http://h/in/"},
 	} {
-		s := State{Spec: request.Spec{Destination: tc.destination, Outgoing: request.Outgoing{Name: tc.name}}, Session: outgoing.Session{Protocol: tc.protocol}}
+		s := State{Spec: request.Spec{Destination: place.EndAt(tc.destination), Outgoing: request.Outgoing{Name: tc.name}}, Session: outgoing.Session{Protocol: tc.protocol}}
 		if got := s.SendURL(); got != tc.want {
 			t.Errorf("%+v: %s", tc, got)
 		}

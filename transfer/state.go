@@ -283,12 +283,12 @@ func (s *State) LastRanOn(node string) bool {
 // SourceURL returns the URL of the server in use.
 func (s *State) SourceURL() string {
 	if s.Spec.Direction == request.Upload {
-		return s.Spec.Destination
+		return s.Spec.Destination.URL()
 	}
 	if i := s.SourceIndex - 1; i >= 0 && i < len(s.Spec.Mirrors) {
 		return s.Spec.Mirrors[i]
 	}
-	return s.Spec.Source
+	return s.Spec.Source.URL()
 }
 
 // UsesFirstBytes reports whether the partial download at Spec.ContinueFrom may be used. It may not
@@ -298,7 +298,7 @@ func (s *State) UsesFirstBytes() bool { return s.Spec.ContinueFrom != "" && s.Ch
 // SendURL returns the URL for the requests of an upload. If the destination is a folder, the URL is
 // below that folder.
 func (s *State) SendURL() string {
-	name, to := s.Spec.Outgoing.Name, s.Spec.Destination
+	name, to := s.Spec.Outgoing.Name, s.Spec.Destination.URL()
 	if p := s.Session.Protocol; name == "" || p != outgoing.ProtocolPut && p != outgoing.ProtocolRange && !p.WritesFiles() {
 		return to
 	}

@@ -11,6 +11,7 @@ import (
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/outgoing"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -44,7 +45,7 @@ func newSending(t *rapid.T) *simulation {
 	w.far = &uploadServer{speaks: speaks, sessions: map[string]int64{}, known: map[string]bool{}, parts: map[int]bool{}}
 	w.far.concatenates = speaks == outgoing.ProtocolTus && w.flip("concatenates")
 	spec := request.Spec{
-		ID: "t", Direction: request.Upload, Source: "file:///d/x", Destination: "http://h/x", Method: "PUT", Size: content.UnknownSize,
+		ID: "t", Direction: request.Upload, Source: place.EndAt("file:///d/x"), Destination: place.EndAt("http://h/x"), Method: "PUT", Size: content.UnknownSize,
 		Retries: rapid.IntRange(0, 6).Draw(t, "retries"), WantSHA256: w.flip("digest"),
 		Outgoing: request.Outgoing{Protocol: speaks, SourcePin: request.Pin{Size: sentBytes}, RepeatUnsafe: w.flip("unsafe")},
 	}

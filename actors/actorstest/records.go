@@ -10,6 +10,7 @@ import (
 	"godwit/storage/storagetest"
 	"godwit/transfer"
 	"godwit/transfer/content"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -38,11 +39,11 @@ func Records() *record.Store {
 // Transfer returns a new, normalized download in the given phase.
 func Transfer(spec request.Spec, phase transfer.Phase) transfer.State {
 	spec.Direction, spec.Size, spec.Retries = request.Download, content.UnknownSize, 5
-	if spec.Source == "" {
-		spec.Source = "https://origin.example/" + spec.ID
+	if spec.Source.URL() == "" {
+		spec.Source.Place = place.Of("https://origin.example/" + spec.ID)
 	}
-	if spec.Destination == "" {
-		spec.Destination = "file:///results/" + spec.ID
+	if spec.Destination.URL() == "" {
+		spec.Destination.Place = place.Of("file:///results/" + spec.ID)
 	}
 	spec, err := request.Normalize(spec)
 	if err != nil {

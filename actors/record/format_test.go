@@ -8,6 +8,7 @@ import (
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/transfer"
 	"godwit/transfer/namespace"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 	"godwit/transfer/warm"
 )
@@ -34,13 +35,13 @@ func TestFormatOfSchemes(t *testing.T) {
 		spec request.Spec
 		want uint32
 	}{
-		{request.Spec{Source: "https://h/f", Destination: "file:///f"}, 1},
-		{request.Spec{Source: "webdav://h/f", Destination: "file:///f"}, 4},
-		{request.Spec{Direction: request.Upload, Source: "file:///f", Destination: "webdavs://h/f"}, 4},
+		{request.Spec{Source: place.EndAt("https://h/f"), Destination: place.EndAt("file:///f")}, 1},
+		{request.Spec{Source: place.EndAt("webdav://h/f"), Destination: place.EndAt("file:///f")}, 4},
+		{request.Spec{Direction: request.Upload, Source: place.EndAt("file:///f"), Destination: place.EndAt("webdavs://h/f")}, 4},
 	} {
 		_, env, err := NewTransfer("a").Encode(&transfer.State{Spec: c.spec}, &recordpb.Owner{Node: "n1"}, 1, testSealer{})
 		if err != nil || env.GetFormat() != c.want {
-			t.Errorf("%s to %s: format %d, %v", c.spec.Source, c.spec.Destination, env.GetFormat(), err)
+			t.Errorf("%s to %s: format %d, %v", c.spec.Source.URL(), c.spec.Destination.URL(), env.GetFormat(), err)
 		}
 	}
 }

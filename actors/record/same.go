@@ -23,7 +23,8 @@ func SameSpec(a, b *request.Spec) bool {
 	if !usesFileServer(a) {
 		// Ignore these proxies: commands add them from the environment, but commands of earlier
 		// versions did not.
-		there.Network.FTPProxy, there.Network.SFTPProxy = a.Network.FTPProxy, a.Network.SFTPProxy
+		there.Server().Network.FTPProxy = a.Server().Network.FTPProxy
+		there.Server().Network.SFTPProxy = a.Server().Network.SFTPProxy
 	}
 	there.Settings, there.TotalRateKey = a.Settings, a.TotalRateKey
 	if a.BetweenServers() {
@@ -35,13 +36,13 @@ func SameSpec(a, b *request.Spec) bool {
 // usesFileServer reports whether a transfer names an SFTP or FTP server.
 func usesFileServer(s *request.Spec) bool {
 	hasOwnProxy := place.Where(func(s place.Scheme) bool { return s.Proxy == place.FTPProxy || s.Proxy == place.SFTPProxy })
-	return hasOwnProxy(s.RemoteURL()) || slices.ContainsFunc(s.Mirrors, hasOwnProxy)
+	return hasOwnProxy(s.Server().URL()) || slices.ContainsFunc(s.Mirrors, hasOwnProxy)
 }
 
 // needsAnyPair reports whether an upload needs record format 4, because earlier versions do not
 // support its source, destination or checksum for uploads.
 func needsAnyPair(s *request.Spec) bool {
-	to := place.SchemeOf(s.Destination)
+	to := s.Destination.Scheme()
 	return s.Direction == request.Upload && (s.BetweenServers() || to.ServesFiles() && !to.SSH || s.Declared.Algorithm != "")
 }
 
@@ -58,5 +59,5 @@ func needsSSHSettings(n *place.Network) bool {
 // needsFileServerProxy reports whether a transfer has a proxy that versions before format 3 would
 // ignore: they would connect directly.
 func needsFileServerProxy(s *request.Spec) bool {
-	return s.Network.FTPProxy+s.Network.SFTPProxy != "" && usesFileServer(s)
+	return s.Server().Network.FTPProxy+s.Server().Network.SFTPProxy != "" && usesFileServer(s)
 }

@@ -5,6 +5,7 @@ import (
 
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/transfer"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -15,13 +16,13 @@ func TestFileServerProxyCountsForFileServersOnly(t *testing.T) {
 		spec   request.Spec
 		counts bool
 	}{
-		"http":   {request.Spec{Source: "https://h/f"}, false},
-		"ftp":    {request.Spec{Source: "ftp://h/f"}, true},
-		"mirror": {request.Spec{Source: "https://h/f", Mirrors: []string{"sftp://h/f"}}, true},
-		"upload": {request.Spec{Direction: request.Upload, Source: "file:///f", Destination: "sftp://h/f"}, true},
+		"http":   {request.Spec{Source: place.EndAt("https://h/f")}, false},
+		"ftp":    {request.Spec{Source: place.EndAt("ftp://h/f")}, true},
+		"mirror": {request.Spec{Source: place.EndAt("https://h/f"), Mirrors: []string{"sftp://h/f"}}, true},
+		"upload": {request.Spec{Direction: request.Upload, Source: place.EndAt("file:///f"), Destination: place.EndAt("sftp://h/f")}, true},
 	} {
 		proxied := tc.spec
-		proxied.Network.FTPProxy, proxied.Network.SFTPProxy = "p", "p"
+		proxied.Server().Network.FTPProxy, proxied.Server().Network.SFTPProxy = "p", "p"
 		_, env, err := NewTransfer("a").Encode(&transfer.State{Spec: proxied}, &recordpb.Owner{Node: "n1"}, 1, testSealer{})
 		if err != nil {
 			t.Fatal(err)

@@ -70,9 +70,9 @@ func encodeSpec(b *recordpb.Spec, s *request.Spec) *recordpb.Spec {
 	if b == nil {
 		b = &recordpb.Spec{}
 	}
-	b.Direction, b.Destination, b.Method = string(s.Direction), place.Literal(s.Destination), s.Method
+	b.Direction, b.Destination, b.Method = string(s.Direction), place.Literal(s.Destination.URL()), s.Method
 	if b.ShownDestination = ""; s.Direction == request.Upload {
-		b.Destination, b.ShownDestination = "", shownURL(s.Destination)
+		b.Destination, b.ShownDestination = "", shownURL(s.Destination.URL())
 	}
 	b.Sha256, b.WantSha256 = s.SHA256, s.WantSHA256
 	plainOptions.Encode(b, s)
@@ -85,11 +85,11 @@ func encodeSpec(b *recordpb.Spec, s *request.Spec) *recordpb.Spec {
 		b.Recoverable = append(b.Recoverable, int32(r))
 	}
 	b.Labels = maps.Clone(s.Labels)
-	b.ShownSource = place.Literal(shownURL(s.Source))
+	b.ShownSource = place.Literal(shownURL(s.Source.URL()))
 	b.BodySource, b.BodyPin = place.Literal(s.BodySource), encodePin(s.BodyPin)
 	b.ContinueFrom, b.Site = place.Literal(s.ContinueFrom), s.Site
 	b.Previous = place.Literal(s.Previous)
-	b.SourceAccount, b.DestinationAccount = encodeAccount(s.SourceAccount), encodeAccount(s.DestinationAccount)
+	b.SourceAccount, b.DestinationAccount = encodeAccount(s.Source.Account), encodeAccount(s.Destination.Account)
 	b.LocalSettings, b.IdentitySettings = s.Settings.Local, s.Settings.Identity
 	b.AttentionTtlMs = s.AttentionTTL.Milliseconds()
 	b.Notifications, b.StartTime, b.Traceparent = encodeNotifications(s.Notifications), Timestamp(s.Start), s.Traceparent
@@ -212,11 +212,10 @@ func decodeState(b *recordpb.Transfer, secret *recordpb.Secret) *transfer.State 
 func decodeSpec(b *recordpb.Spec, secret *recordpb.Secret) request.Spec {
 	s := request.Spec{
 		Direction: request.Direction(b.GetDirection()),
-		Source:    place.FromLiteral(secret.GetSource()), Mirrors: slices.Clone(secret.GetMirrors()),
-		Headers: decodeHeaders(secret.GetHeaders()), Network: decodeNetwork(secret.GetNetwork()), Body: secret.GetBody(),
-		SourceHeaders: decodeHeaders(secret.GetSourceHeaders()), SourceNetwork: decodeNetwork(secret.GetSourceNetwork()),
-		Destination: place.FromLiteral(b.GetDestination()), Method: b.GetMethod(),
-		SHA256: b.GetSha256(), WantSHA256: b.GetWantSha256(),
+		Mirrors:   slices.Clone(secret.GetMirrors()),
+		Body:      secret.GetBody(),
+		Method:    b.GetMethod(),
+		SHA256:    b.GetSha256(), WantSHA256: b.GetWantSha256(),
 		Size:     content.UnknownSize,
 		IfExists: request.IfExists(b.GetIfExists()), Priority: request.Priority(b.GetPriority()), Cost: request.CostPolicy(b.GetCost()),
 		RateLimit: b.GetRateLimit(), Retries: int(b.GetRetries()),
@@ -239,17 +238,35 @@ func decodeSpec(b *recordpb.Spec, secret *recordpb.Secret) request.Spec {
 	if b != nil {
 		s.Size = fromSize(b.Size)
 	}
-	s.SourceAccount, s.DestinationAccount = decodeAccount(b.GetSourceAccount()), decodeAccount(b.GetDestinationAccount())
+	s.Source, s.Destination = decodeEnds(b, secret)
 	s.Declared = decodeChecksum(b.GetDeclaredChecksum())
-	if s.Direction == request.Upload {
-		// Without the secret, use the redacted destination.
-		s.Destination = cmp.Or(secret.GetDestination(), b.GetShownDestination())
-	}
 	s.Outgoing = decodeOutgoing(secret.GetOutgoing())
 	for _, r := range b.GetRecoverable() {
 		s.Recoverable = append(s.Recoverable, int(r))
 	}
 	return s
+}
+
+// decodeEnds returns the ends of a spec. Their URLs are not checked again, because the rules may have been
+// different when the record was written. The plain headers and network settings of a record are those of
+// [request.Spec.Server].
+func decodeEnds(b *recordpb.Spec, secret *recordpb.Secret) (source, destination place.End) {
+	source = place.EndAt(place.FromLiteral(secret.GetSource()))
+	server := &source
+	if request.Direction(b.GetDirection()) == request.Upload {
+		// Without the secret, use the redacted destination.
+		destination = place.EndAt(cmp.Or(secret.GetDestination(), b.GetShownDestination()))
+		source.Headers = decodeHeaders(secret.GetSourceHeaders())
+		source.Network = decodeNetwork(secret.GetSourceNetwork())
+		server = &destination
+	} else {
+		destination = place.EndAt(place.FromLiteral(b.GetDestination()))
+	}
+	server.Headers = decodeHeaders(secret.GetHeaders())
+	server.Network = decodeNetwork(secret.GetNetwork())
+	source.Account = decodeAccount(b.GetSourceAccount())
+	destination.Account = decodeAccount(b.GetDestinationAccount())
+	return source, destination
 }
 
 func decodeGeneration(b *recordpb.Generation) transfer.Generation {

@@ -17,7 +17,6 @@ import (
 	"godwit/transfer"
 	"godwit/transfer/completion"
 	"godwit/transfer/namespace"
-	"godwit/transfer/place"
 )
 
 // A record is written in the oldest format whose readers handle it correctly. A node that does not
@@ -198,11 +197,11 @@ func (r *Transfer) Encode(s *transfer.State, owner *recordpb.Owner, epoch uint64
 	}
 	encodeState(r.Body, s)
 	// Older versions would fail a transfer with a scheme that they do not know.
-	format := max(formatOf(r.Body), place.SchemeOf(s.Spec.Source).Format, place.SchemeOf(s.Spec.Destination).Format)
+	format := max(formatOf(r.Body), s.Spec.Source.Scheme().Format, s.Spec.Destination.Scheme().Format)
 	if needsFileServerProxy(&s.Spec) { // the proxy is sealed, so the body does not show it
 		format = max(format, formatFileServers)
 	}
-	if needsAnyPair(&s.Spec) || needsSSHSettings(&s.Spec.Network) || s.Gen.ServerSide && s.Phase != transfer.PhaseCompleted {
+	if needsAnyPair(&s.Spec) || needsSSHSettings(&s.Spec.Server().Network) || s.Gen.ServerSide && s.Phase != transfer.PhaseCompleted {
 		format = NewestFormat
 	}
 	return r.enclose(r.Body, format, owner, epoch)

@@ -70,9 +70,12 @@ var (
 // anySpec generates random specs.
 var anySpec = rapid.Custom(func(t *rapid.T) request.Spec {
 	return request.Spec{
-		ID: "a", Direction: request.Download, Source: anyWord.Draw(t, "source"),
-		Mirrors: rapid.SliceOfN(anyWord, 0, 3).Draw(t, "mirrors"), Destination: anyWord.Draw(t, "destination"),
-		Method: anyWord.Draw(t, "method"), Headers: anyHeaders.Draw(t, "headers"), Body: rapid.SliceOfN(rapid.Byte(), 0, 20).Draw(t, "body"),
+		ID: "a", Direction: request.Download, Source: place.End{
+			Place:   place.Of(anyWord.Draw(t, "source")),
+			Headers: anyHeaders.Draw(t, "headers"),
+		},
+		Mirrors: rapid.SliceOfN(anyWord, 0, 3).Draw(t, "mirrors"), Destination: place.EndAt(anyWord.Draw(t, "destination")),
+		Method: anyWord.Draw(t, "method"), Body: rapid.SliceOfN(rapid.Byte(), 0, 20).Draw(t, "body"),
 		SHA256: anyWord.Draw(t, "sha256"), WantSHA256: rapid.Bool().Draw(t, "want"), Size: anySize.Draw(t, "size"),
 		IfExists: request.IfExistsSkip, Priority: request.PriorityHigh, Cost: request.CostAlways,
 		PartSize: rapid.Int64().Draw(t, "part"), Connections: anyInt.Draw(t, "connections"), RateLimit: rapid.Int64().Draw(t, "rate"),
@@ -215,8 +218,12 @@ func show(s transfer.State) string {
 // TestRecordsHideSecrets searches the bytes of a record for the secrets of the user's request.
 func TestRecordsHideSecrets(t *testing.T) {
 	state := transfer.State{Phase: transfer.PhaseIdle, Spec: request.Spec{
-		ID: "a", Source: "https://user:canary1@h/p?token=canary2", Mirrors: []string{"https://m/?canary3"},
-		Headers: []place.Header{{Name: "Authorization", Value: "canary4"}}, Body: []byte("canary5"), Network: place.Network{Proxy: "http://canary6", Key: "canary7"}, Size: content.UnknownSize,
+		ID: "a", Source: place.End{
+			Place:   place.Of("https://user:canary1@h/p?token=canary2"),
+			Headers: []place.Header{{Name: "Authorization", Value: "canary4"}},
+			Network: place.Network{Proxy: "http://canary6", Key: "canary7"},
+		}, Mirrors: []string{"https://m/?canary3"},
+		Body: []byte("canary5"), Size: content.UnknownSize,
 	}}
 	raw, _, err := NewTransfer("a").Encode(&state, &recordpb.Owner{Node: "n1"}, 1, testSealer{})
 	if err != nil {
@@ -253,7 +260,7 @@ func TestNoTwoBodiesAreEqual(t *testing.T) {
 // nothing of its content.
 func FuzzParseRecord(f *testing.F) {
 	state := transfer.State{Phase: transfer.PhaseQueued, Spec: request.Spec{
-		ID: "a", Source: "https://user:canary@h/p", Destination: "file:///canary", Size: 5,
+		ID: "a", Source: place.EndAt("https://user:canary@h/p"), Destination: place.EndAt("file:///canary"), Size: 5,
 	}}
 	raw, _, err := NewTransfer("a").Encode(&state, &recordpb.Owner{Node: "n1", Incarnation: "canary"}, 1, testSealer{})
 	if err != nil {

@@ -33,13 +33,14 @@ func secretOf(s *transfer.State) *recordpb.Secret {
 // secretOfSpec returns the part of a spec that may have credentials.
 func secretOfSpec(s *request.Spec) *recordpb.Secret {
 	out := &recordpb.Secret{
-		Source: place.Literal(s.Source), Mirrors: s.Mirrors, Headers: encodeHeaders(s.Headers), Body: s.Body,
-		ResolverUrl: s.Resolver.URL, ResolverSecret: s.Resolver.Secret, Network: encodeNetwork(s.Network),
+		Source: place.Literal(s.Source.URL()), Mirrors: s.Mirrors, Headers: encodeHeaders(s.Server().Headers), Body: s.Body,
+		ResolverUrl: s.Resolver.URL, ResolverSecret: s.Resolver.Secret, Network: encodeNetwork(s.Server().Network),
 		ObjectHeaders: encodeHeaders(s.ObjectHeaders),
-		SourceHeaders: encodeHeaders(s.SourceHeaders), SourceNetwork: encodeNetwork(s.SourceNetwork),
 	}
 	if s.Direction == request.Upload {
-		out.Destination = s.Destination
+		out.Destination = s.Destination.URL()
+		out.SourceHeaders = encodeHeaders(s.Source.Headers)
+		out.SourceNetwork = encodeNetwork(s.Source.Network)
 	}
 	if s.Direction == request.Upload || s.Outgoing.Spooled {
 		out.Outgoing = encodeOutgoing(&s.Outgoing)
@@ -180,9 +181,9 @@ func decodeSending(s *transfer.State, b *recordpb.Transfer, secret *recordpb.Sec
 // ShownDestination returns the destination without secrets.
 func ShownDestination(s *request.Spec) string {
 	if s.Direction == request.Upload {
-		return place.RedactURL(s.Destination)
+		return place.RedactURL(s.Destination.URL())
 	}
-	return s.Destination
+	return s.Destination.URL()
 }
 
 // shownSecret returns the part of a transfer's secret data that other nodes may display: its URLs

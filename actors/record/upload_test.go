@@ -16,6 +16,7 @@ import (
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/outgoing"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -123,7 +124,7 @@ func showDeep(s transfer.State) string {
 func TestUploadRecordsHideSecrets(t *testing.T) {
 	state := fullState(request.Upload)
 	state.Spec.ID = "a"
-	state.Spec.Destination = "https://user:canary@far.example/put?canary"
+	state.Spec.Destination.Place = place.Of("https://user:canary@far.example/put?canary")
 	state.Spec.Outgoing.IdempotencyKey = "canary"
 	state.Spec.Outgoing.Presigned = request.Presigned{
 		PartURLs: []string{"https://far.example/1?canary"}, CompleteURL: "https://far.example/c?canary",
@@ -153,15 +154,15 @@ func TestUploadRecordsHideSecrets(t *testing.T) {
 func TestUploadSnapshotTravels(t *testing.T) {
 	state := fullState(request.Upload)
 	state.Spec.ID = "a"
-	state.Spec.Destination = "https://far.example/put?canary"
+	state.Spec.Destination.Place = place.Of("https://far.example/put?canary")
 	state.Session.URL = "https://far.example/session?canary"
 	for _, answer := range []bool{true, false} {
 		got := DecodeSnapshot(EncodeSnapshot(&Snapshot{State: state, Node: "n1"}, testSealer{}, answer), testSealer{}).State
 		if got.Done() != state.Done() || got.Size() != state.Size() || got.Session.Protocol != state.Session.Protocol {
 			t.Errorf("%d of %d bytes with %s", got.Done(), got.Size(), got.Session.Protocol)
 		}
-		if got.Spec.Destination != "https://far.example/put" || got.Session.URL != "https://far.example/session" {
-			t.Errorf("shown as %s and %s", got.Spec.Destination, got.Session.URL)
+		if got.Spec.Destination.URL() != "https://far.example/put" || got.Session.URL != "https://far.example/session" {
+			t.Errorf("shown as %s and %s", got.Spec.Destination.URL(), got.Session.URL)
 		}
 		if (len(got.Answer) > 0) != answer || got.AnswerSize != state.AnswerSize {
 			t.Errorf("%d bytes of an answer of %d", len(got.Answer), got.AnswerSize)

@@ -185,7 +185,7 @@ func EncodeSnapshot(s *Snapshot, sealer Sealer, answer bool) *clusterpb.Snapshot
 	ranges := state.Gen.Ledger.Ranges()
 	state.Gen.Ledger, state.Gen.Hashed = parts.Ledger{}, nil
 	out := &clusterpb.Snapshot{
-		Transfer: &recordpb.Transfer{}, Source: place.Literal(shownURL(state.Spec.Source)),
+		Transfer: &recordpb.Transfer{}, Source: place.Literal(shownURL(state.Spec.Source.URL())),
 		Node: s.Node, Epoch: s.Epoch, Sequence: s.Sequence, Etag: s.ETag, InFlight: s.InFlight, OnWire: s.OnWire,
 	}
 	if url := state.Spec.Resolver.URL; url != "" {

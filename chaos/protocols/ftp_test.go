@@ -12,6 +12,7 @@ import (
 	"godwit/actors"
 	"godwit/storage/backend"
 	"godwit/storage/backend/ftp"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -52,7 +53,7 @@ var ftpDown = subject{
 		client := ftp.New(w.network)
 		w.Cleanup(client.Close)
 		cfg.Backends.Register(backend.Fixed(client), "ftp")
-		return func(s *scenario, spec *request.Spec) { spec.Source = "ftp://" + address + "/" + s.name }
+		return func(s *scenario, spec *request.Spec) { spec.Source.Place = place.Of("ftp://" + address + "/" + s.name) }
 	},
 }
 

@@ -10,6 +10,7 @@ import (
 	"godwit/actors"
 	"godwit/storage/backend"
 	"godwit/storage/backend/ftp"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -39,7 +40,7 @@ var ftpUp = subject{
 		cfg.Backends.Register(backend.Fixed(client), "ftp")
 		w.result = func(s *scenario) ([]byte, bool) { return s.uploaded(s.name) }
 		return func(s *scenario, spec *request.Spec) {
-			spec.Destination = "ftp://" + address + "/" + s.name + "/" + s.name
+			spec.Destination.Place = place.Of("ftp://" + address + "/" + s.name + "/" + s.name)
 		}
 	},
 }

@@ -16,6 +16,7 @@ import (
 	"godwit/storage/backend"
 	"godwit/storage/backend/web"
 	"godwit/transfer/outgoing"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -51,7 +52,7 @@ var httpDown = subject{
 			serveRange(rw, r, s, version, tagged)
 		})
 		cfg.Backends.Register(backend.Fixed(web.New(w.routes())), "http", "https")
-		return func(s *scenario, spec *request.Spec) { spec.Source = url + "/" + s.name }
+		return func(s *scenario, spec *request.Spec) { spec.Source.Place = place.Of(url + "/" + s.name) }
 	},
 }
 
@@ -169,7 +170,7 @@ var httpUp = subject{
 		cfg.Backends.Register(backend.Fixed(web.New(routes)), "http", "https")
 		w.result = func(s *scenario) ([]byte, bool) { return s.uploaded(s.name) }
 		return func(s *scenario, spec *request.Spec) {
-			spec.Destination, spec.Outgoing.Protocol = url+"/"+s.name, outgoing.ProtocolPut
+			spec.Destination.Place, spec.Outgoing.Protocol = place.Of(url+"/"+s.name), outgoing.ProtocolPut
 			if s.speaksTus() {
 				spec.Outgoing.Protocol = outgoing.ProtocolTus
 			}

@@ -28,6 +28,7 @@ import (
 	"godwit/transfer"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -140,12 +141,12 @@ func (p subject) play(w *world, sys *actors.System, s *scenario, address func(*s
 		spec.SHA256 = hex.EncodeToString(sum[:])
 	}
 	if p.upload {
-		spec.Direction, spec.Source = request.Upload, "file://"+local
+		spec.Direction, spec.Source.Place = request.Upload, place.Of("file://"+local)
 		if err := writeSource(s, local); err != nil {
 			return false, err
 		}
 	} else {
-		spec.Destination, spec.PartSize = "file://"+local, partSize
+		spec.Destination.Place, spec.PartSize = place.Of("file://"+local), partSize
 	}
 	address(s, &spec)
 	state, err := transferOnce(w.Context(), sys, spec)

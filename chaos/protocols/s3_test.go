@@ -12,6 +12,7 @@ import (
 	"godwit/actors"
 	s3backend "godwit/storage/backend/s3"
 	"godwit/storage/backend/s3/s3test"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -40,7 +41,7 @@ var s3Down = subject{
 			}
 			serveRange(rw, r, s, version, version)
 		}))
-		return func(s *scenario, spec *request.Spec) { spec.Source = "s3://bucket/" + s.name }
+		return func(s *scenario, spec *request.Spec) { spec.Source.Place = place.Of("s3://bucket/" + s.name) }
 	},
 }
 
@@ -89,7 +90,7 @@ var s3Up = subject{
 			return got.Body.Bytes(), got.Code == http.StatusOK
 		}
 		// A client remembers which requests a bucket refuses, so each case uses its own bucket.
-		return func(s *scenario, spec *request.Spec) { spec.Destination = "s3://" + s.name + "/object" }
+		return func(s *scenario, spec *request.Spec) { spec.Destination.Place = place.Of("s3://" + s.name + "/object") }
 	},
 }
 

@@ -37,7 +37,7 @@ var sftpDown = subject{
 	},
 	start: func(w *world, cfg *actors.Config) func(*scenario, *request.Spec) {
 		address := startSFTP(w, cfg)
-		return func(s *scenario, spec *request.Spec) { spec.Source = address(s, spec) }
+		return func(s *scenario, spec *request.Spec) { spec.Source.Place = place.Of(address(s, spec)) }
 	},
 }
 
@@ -58,7 +58,7 @@ var sftpUp = subject{
 	start: func(w *world, cfg *actors.Config) func(*scenario, *request.Spec) {
 		address := startSFTP(w, cfg)
 		w.result = func(s *scenario) ([]byte, bool) { return s.uploaded(s.name) }
-		return func(s *scenario, spec *request.Spec) { spec.Destination = address(s, spec) }
+		return func(s *scenario, spec *request.Spec) { spec.Destination.Place = place.Of(address(s, spec)) }
 	},
 }
 
@@ -79,8 +79,8 @@ func startSFTP(w *world, cfg *actors.Config) func(*scenario, *request.Spec) stri
 		if spec.Direction == request.Upload && s.offersSync() {
 			user = "fsync"
 		}
-		spec.Headers = []place.Header{{Name: "Authorization", Value: "Basic " + base64.StdEncoding.EncodeToString([]byte(user+":sesame"))}}
-		spec.Network.HostKey = ssh.FingerprintSHA256(key.PublicKey())
+		spec.Server().Headers = []place.Header{{Name: "Authorization", Value: "Basic " + base64.StdEncoding.EncodeToString([]byte(user+":sesame"))}}
+		spec.Server().Network.HostKey = ssh.FingerprintSHA256(key.PublicKey())
 		return "sftp://" + address + "/" + string(spec.Direction) + "/" + s.name + "/" + s.name
 	}
 }

@@ -255,12 +255,12 @@ func TestUpdate(t *testing.T) {
 		t.Fatalf("%d %s", status, body)
 	}
 	spec := a.engine.snaps["t1"].State.Spec
-	if spec.Source != "https://example.com/g" || len(spec.Headers) != 1 || spec.Headers[0].Name != "X-A" {
+	if spec.Source.URL() != "https://example.com/g" || len(spec.Server().Headers) != 1 || spec.Server().Headers[0].Name != "X-A" {
 		t.Errorf("not normalized: %+v", spec)
 	}
 	_, body = a.post(t, "UpdateTransfer", `{"id":"t1","headers":[{"name":"x-b","value":"1"}],"appendHeaders":[{"name":"x-b","value":"2"}],"removeHeaders":["x-A"]}`)
 	want := []place.Header{{Name: "X-B", Value: "1"}, {Name: "X-B", Value: "2"}}
-	if got := a.engine.snaps["t1"].State.Spec.Headers; !slices.Equal(got, want) {
+	if got := a.engine.snaps["t1"].State.Spec.Server().Headers; !slices.Equal(got, want) {
 		t.Errorf("the headers are %v: %s", got, body)
 	}
 	status, body = a.post(t, "UpdateTransfer", `{"id":"t1","etag":"v1","priority":"LOW"}`)

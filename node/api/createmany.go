@@ -98,7 +98,7 @@ func (s *service) refuseKnown(ctx context.Context, all []*wanted, results []*pb.
 		if results[i] != nil || w.Direction != request.Download {
 			continue
 		}
-		key := w.DestinationAccount.S3.Qualify(w.Destination)
+		key := w.Destination.Qualified()
 		if _, twice := writers[key]; !twice {
 			writers[key] = nil
 			query.Destinations = append(query.Destinations, key)
@@ -110,7 +110,7 @@ func (s *service) refuseKnown(ctx context.Context, all []*wanted, results []*pb.
 			return err
 		}
 		for _, snap := range page.Transfers {
-			to := snap.State.Spec.Destination
+			to := snap.State.Spec.Destination.URL()
 			writers[to] = append(writers[to], snap.State.Spec.ID)
 		}
 		if more = page.Next != nil; more {
@@ -121,7 +121,7 @@ func (s *service) refuseKnown(ctx context.Context, all []*wanted, results []*pb.
 		if results[i] != nil || w.Direction != request.Download {
 			continue
 		}
-		others := writers[w.DestinationAccount.S3.Qualify(w.Destination)]
+		others := writers[w.Destination.Qualified()]
 		// A repeated call finds the transfers that it created before.
 		if other := slices.IndexFunc(others, func(id string) bool { return id != w.ID }); other >= 0 {
 			results[i] = refused(ctx, &errcode.Error{

@@ -67,11 +67,11 @@ func (s *service) query(ctx context.Context, req *pb.ListTransfersRequest) (acto
 		if e != nil {
 			return q, e
 		}
-		account, e := translate.ToAccount(&pb.Endpoint{S3: req.GetDestinationS3()}).Normalize(place.String(), "destination")
+		account, e := translate.ToAccount(&pb.Endpoint{S3: req.GetDestinationS3()}).Normalize(place.URL(), "destination")
 		if e != nil {
 			return q, e
 		}
-		q.Destination = account.S3.Qualify(place.String())
+		q.Destination = account.Qualify(place.URL())
 	}
 	q.NeedsAttention, q.AttentionCode, q.Search = req.GetNeedsAttention(), req.GetAttentionCode(), searchText(req.GetSearch())
 	if q.Order, q.Descending, e = order(req); e != nil {

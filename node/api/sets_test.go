@@ -217,7 +217,7 @@ func TestSubmitTemplate(t *testing.T) {
 		t.Fatalf("%d %s", status, body)
 	}
 	spec := a.sets.completions["c1"].State.Spec.Task.Template
-	if spec.Source != "https://mirror.example/{name}?sig=CANARY" || spec.Labels["from"] != "{id}" {
+	if spec.Source.URL() != "https://mirror.example/{name}?sig=CANARY" || spec.Labels["from"] != "{id}" {
 		t.Errorf("%+v", spec)
 	}
 }

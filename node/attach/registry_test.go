@@ -7,6 +7,7 @@ import (
 	"godwit/actors"
 	"godwit/actors/actorstest"
 	"godwit/storage/backend"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -31,7 +32,7 @@ func TestWhoseSettingsATransferGets(t *testing.T) {
 		}
 		return callerOf(r.withCaller(context.Background(), id)), detach
 	}
-	spec := &request.Spec{ID: "a", Destination: "sftp://127.0.0.1/f"}
+	spec := &request.Spec{ID: "a", Destination: place.EndAt("sftp://127.0.0.1/f")}
 	spec.Settings = (&Settings{SSH: SSH{User: "alice"}}).fingerprint(spec)
 	want := func(when, name string) {
 		t.Helper()

@@ -75,12 +75,12 @@ func (r Rules) Check(spec *request.Spec) *errcode.Error {
 	if e := r.checkNear(spec.ContinueFrom, "continueFrom"); e != nil {
 		return e
 	}
-	return r.checkNear(spec.Destination, "destination.url")
+	return r.checkNear(spec.Destination.URL(), "destination.url")
 }
 
 // checkUpload checks everything that an upload connects to or reads.
 func (r Rules) checkUpload(spec *request.Spec) *errcode.Error {
-	if e := r.checkFar("destination.url", spec.Destination); e != nil {
+	if e := r.checkFar("destination.url", spec.Destination.URL()); e != nil {
 		return e
 	}
 	p := &spec.Outgoing.Presigned
@@ -102,10 +102,10 @@ func (r Rules) checkUpload(spec *request.Spec) *errcode.Error {
 
 // checkOrigin checks the source of a download, or of a copy between two servers.
 func (r Rules) checkOrigin(spec *request.Spec) *errcode.Error {
-	if place.SchemeOf(spec.Source).IsStore() {
+	if spec.Source.Scheme().IsStore() {
 		return r.checkRead(spec)
 	}
-	return r.checkFar("source.url", spec.Source)
+	return r.checkFar("source.url", spec.Source.URL())
 }
 
 // CheckURL checks a normalized URL that replaces the URL of an existing transfer.
@@ -126,8 +126,8 @@ func (r Rules) CheckURL(url string) *errcode.Error {
 func (r Rules) checkRead(spec *request.Spec) *errcode.Error {
 	switch {
 	case !spec.Outgoing.Spooled:
-		return r.checkNear(spec.Source, "source.url")
-	case !r.spooled(spec.Source) || r.isRecord(spec.Source):
+		return r.checkNear(spec.Source.URL(), "source.url")
+	case !r.spooled(spec.Source.URL()) || r.isRecord(spec.Source.URL()):
 		// Accept only sources that really are in the spool, because a spooled source is deleted
 		// with its transfer.
 		return &errcode.Error{

@@ -55,27 +55,23 @@ func (r Rules) CheckAccount(a place.Account, parent string) *errcode.Error {
 // checkAccounts checks a transfer's source and destination accounts. It rejects options that would
 // send a remote's credentials anywhere but to that remote.
 func (r Rules) checkAccounts(spec *request.Spec) *errcode.Error {
-	if e := r.CheckAccount(spec.SourceAccount, "source."); e != nil {
+	if e := r.CheckAccount(spec.Source.Account, "source."); e != nil {
 		return e
 	}
-	if e := r.CheckAccount(spec.DestinationAccount, "destination."); e != nil {
+	if e := r.CheckAccount(spec.Destination.Account, "destination."); e != nil {
 		return e
-	}
-	server, source := spec.SourceAccount, place.Account{}
-	if spec.Direction == request.Upload {
-		server, source = spec.DestinationAccount, spec.SourceAccount
 	}
 	o := &spec.Outgoing
 	switch {
-	case spec.DestinationAccount.Remote != "" && (len(o.AllowedHosts) > 0 || o.Protocol == outgoing.ProtocolS3):
+	case spec.Destination.Account.Remote != "" && (len(o.AllowedHosts) > 0 || o.Protocol == outgoing.ProtocolS3):
 		return errcode.Invalid(errcode.Field, "upload", "an upload to a remote takes no further hosts and no presigned URLs")
-	case !r.Personal && (reroutes(server, spec.Network) || reroutes(source, spec.SourceNetwork)):
+	case !r.Personal && (reroutes(&spec.Source) || reroutes(&spec.Destination)):
 		return errcode.Invalid(errcode.Field, "network", "a service reaches a remote with the remote's own settings; omit proxies, certificates and keys")
 	}
 	return nil
 }
 
-// reroutes reports whether network settings change how a remote is reached or verified.
-func reroutes(a place.Account, n place.Network) bool {
-	return a.Remote != "" && n != place.Network{FirstByteTimeout: n.FirstByteTimeout}
+// reroutes reports whether the network settings of an end change how its remote is reached or verified.
+func reroutes(e *place.End) bool {
+	return e.Account.Remote != "" && e.Network != place.Network{FirstByteTimeout: e.Network.FirstByteTimeout}
 }

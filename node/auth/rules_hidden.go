@@ -14,17 +14,17 @@ import (
 func (r Rules) Hidden(folderURL string) func(path string) bool {
 	folder, e := place.ParseFolder(folderURL, "url")
 	switch {
-	case e != nil || !folder.Scheme.IsStore():
+	case e != nil || !folder.Scheme().IsStore():
 		return nil
-	case folder.Scheme.HasBuckets():
+	case folder.Scheme().HasBuckets():
 		return func(path string) bool {
-			url := place.BelowURL(folder.String(), path)
-			return r.isRecord(url) || r.spooled(url) || place.KeyUnder(folder.Path+path, place.ReservedPrefix)
+			url := place.BelowURL(folder.URL(), path)
+			return r.isRecord(url) || r.spooled(url) || place.KeyUnder(folder.Path()+path, place.ReservedPrefix)
 		}
 	}
 	// A listing does not follow symbolic links, so it can reach a private file only by the file's
 	// real path.
-	top, hidden := existingPart(folder.Path), map[string]bool{}
+	top, hidden := existingPart(folder.Path()), map[string]bool{}
 	spool, _ := place.FilePath(r.Spool)
 	for _, private := range slices.Concat([]string{spool}, r.Private, r.Foreign) {
 		if path, ok := realPathBelow(top, private); ok {

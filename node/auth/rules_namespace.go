@@ -55,13 +55,13 @@ func (r Rules) checkIdentity(spec *request.Spec) *errcode.Error {
 	switch {
 	case r.restricted == "":
 		return nil
-	case !spec.Outgoing.Spooled && usesNodeIdentity(spec.Source, spec.SourceAccount):
+	case !spec.Outgoing.Spooled && usesNodeIdentity(spec.Source.URL(), spec.Source.Account):
 		return place.NoIdentity("source.url")
-	case usesNodeIdentity(spec.Destination, spec.DestinationAccount):
+	case usesNodeIdentity(spec.Destination.URL(), spec.Destination.Account):
 		return place.NoIdentity("destination.url")
 	case usesNodeIdentity(spec.BodySource, place.Account{}):
 		return place.NoIdentity("bodySource")
-	case spec.ContinueFrom != spec.Destination && usesNodeIdentity(spec.ContinueFrom, place.Account{}):
+	case spec.ContinueFrom != spec.Destination.URL() && usesNodeIdentity(spec.ContinueFrom, place.Account{}):
 		return place.NoIdentity("continueFrom")
 	}
 	for _, part := range spec.Outgoing.Form.Parts {

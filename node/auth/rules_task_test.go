@@ -5,6 +5,7 @@ import (
 
 	"godwit/internal/network"
 	"godwit/transfer/errcode"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 	"godwit/transfer/task"
 )
@@ -12,7 +13,7 @@ import (
 func TestTasksThatWouldFailAreRefused(t *testing.T) {
 	rules := Rules{Policy: network.ServerPolicy(nil, nil), Roots: []string{"/srv"}}
 	submit := func(source, destination string) *task.Spec {
-		return &task.Spec{Kind: task.Submit, Template: &request.Spec{Source: source, Destination: destination}}
+		return &task.Spec{Kind: task.Submit, Template: &request.Spec{Source: place.EndAt(source), Destination: place.EndAt(destination)}}
 	}
 	for _, row := range []struct {
 		spec  *task.Spec

@@ -112,7 +112,7 @@ func (s *Watcher) Why(spec *request.Spec) string {
 	if now.memory {
 		return fmt.Sprintf("this node has less than %s of memory left", s.leastMemory)
 	}
-	path, toFile := place.FilePath(spec.Destination)
+	path, toFile := place.FilePath(spec.Destination.URL())
 	if toFile && spec.Direction == request.Download && covers(now.folders, path) {
 		return fmt.Sprintf("less than %s is left on the disk of its destination", s.leastDisk)
 	}

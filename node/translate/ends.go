@@ -10,7 +10,7 @@ import (
 // directionOf returns the direction that a request names, or else the direction that its
 // destination implies.
 func directionOf(m *pb.Transfer) request.Direction {
-	return request.Direction(Word(m.GetDirection(), string(request.DirectionTo(m.GetDestination().GetUrl()))))
+	return request.Direction(Word(m.GetDirection(), string(request.DirectionTo(place.Of(m.GetDestination().GetUrl())))))
 }
 
 // connection is a message with the headers and network settings for one server.
@@ -27,7 +27,7 @@ func readEnds(m *pb.Transfer, spec *request.Spec) (e *errcode.Error) {
 	if e := refuseConnections(m); e != nil {
 		return e
 	}
-	spec.SourceAccount, spec.DestinationAccount = ToAccount(m.GetSource()), ToAccount(m.GetDestination())
+	spec.Source.Account, spec.Destination.Account = ToAccount(m.GetSource()), ToAccount(m.GetDestination())
 	server, serverField, other, otherField := m.GetSource(), "source", m.GetDestination(), "destination"
 	if spec.Direction == request.Upload {
 		server, serverField, other, otherField = other, otherField, server, serverField
@@ -36,7 +36,7 @@ func readEnds(m *pb.Transfer, spec *request.Spec) (e *errcode.Error) {
 	case spec.BetweenServers() && hasConnection(m):
 		return unsupported("headers", "both ends are on servers; give headers and network in source and in destination")
 	case spec.BetweenServers():
-		if spec.SourceHeaders, spec.SourceNetwork, e = toConnection(other, "transfer.source."); e != nil {
+		if spec.Source.Headers, spec.Source.Network, e = toConnection(other, "transfer.source."); e != nil {
 			return e
 		}
 	case hasConnection(other):
@@ -44,10 +44,10 @@ func readEnds(m *pb.Transfer, spec *request.Spec) (e *errcode.Error) {
 	case hasConnection(m) && hasConnection(server):
 		return unsupported(serverField, "give headers and network in the transfer or in its "+serverField+", not in both")
 	case hasConnection(m):
-		spec.Headers, spec.Network, e = toConnection(m, "transfer.")
+		spec.Server().Headers, spec.Server().Network, e = toConnection(m, "transfer.")
 		return e
 	}
-	spec.Headers, spec.Network, e = toConnection(server, "transfer."+serverField+".")
+	spec.Server().Headers, spec.Server().Network, e = toConnection(server, "transfer."+serverField+".")
 	return e
 }
 

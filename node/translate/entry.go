@@ -19,7 +19,7 @@ func ToLocation(m *pb.Endpoint, field string) (backend.Location, *errcode.Error)
 	if e != nil {
 		return backend.Location{}, e
 	}
-	at := backend.Location{URL: parsed.String()}
+	at := backend.Location{URL: parsed.URL()}
 	if at.Account, e = ToAccount(m).Normalize(at.URL, field); e != nil {
 		return at, e
 	}

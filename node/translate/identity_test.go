@@ -99,7 +99,7 @@ func transferIdentity(t *testing.T, m *pb.Transfer) string {
 		t.Errorf("%v is another request after it was stored", m)
 	}
 	shown := ToMessage(loaded)
-	id := request.DeriveID(spec.Source, spec.Destination)
+	id := request.DeriveID(spec.Source.URL(), spec.Destination.URL())
 	sum := shortHash(spec.Identity(), wire(t, r.Body.GetSpec()), wire(t, r.Secret), wire(t, shown.GetSource()), wire(t, shown.GetDestination()))
 	return fmt.Sprintf("%.9s/%d/%s", id, envelope.GetFormat(), sum)
 }

@@ -39,9 +39,12 @@ func full() *record.Snapshot {
 	st := transfer.State{
 		Spec: request.Spec{
 			ID: "01J9ZQ0000000000000000000A", Direction: request.Download, Method: "GET",
-			Source: "https://example.com/f?token=CANARY", Mirrors: []string{"https://m.example/f?CANARY"},
-			Destination: "s3://bucket/key", Headers: []place.Header{{Name: "Authorization", Value: "CANARY"}},
-			Body: []byte("CANARY"), SHA256: "00", WantSHA256: true, Size: 3 << 20, IfExists: request.IfExistsSkip,
+			Source: place.End{
+				Place:   place.Of("https://example.com/f?token=CANARY"),
+				Headers: []place.Header{{Name: "Authorization", Value: "CANARY"}},
+			}, Mirrors: []string{"https://m.example/f?CANARY"},
+			Destination: place.EndAt("s3://bucket/key"),
+			Body:        []byte("CANARY"), SHA256: "00", WantSHA256: true, Size: 3 << 20, IfExists: request.IfExistsSkip,
 			Priority: request.PriorityDefault, Cost: request.CostDefault, PartSize: 1 << 20, Connections: 4,
 			Group: "g", CompletionGroup: "c", AttentionTTL: time.Hour,
 			Resolver:      request.Webhook{URL: "https://resolver.example/?CANARY", Secret: "CANARY"},
@@ -77,8 +80,11 @@ func full() *record.Snapshot {
 func fullUpload() *record.Snapshot {
 	st := transfer.State{
 		Spec: request.Spec{
-			ID: "u", Direction: request.Upload, Method: "POST", Destination: "https://example.com/u?token=CANARY",
-			Headers: []place.Header{{Name: "Authorization", Value: "CANARY"}}, Size: content.UnknownSize,
+			ID: "u", Direction: request.Upload, Method: "POST", Destination: place.End{
+				Place:   place.Of("https://example.com/u?token=CANARY"),
+				Headers: []place.Header{{Name: "Authorization", Value: "CANARY"}},
+			},
+			Size: content.UnknownSize,
 			Outgoing: request.Outgoing{
 				Protocol: outgoing.ProtocolAuto, Spooled: true, IdempotencyKey: "key", RepeatUnsafe: true, DigestHeaders: true, Expect: true,
 				Form: request.Form{Subtype: "form-data", Boundary: "b", Parts: []request.FormPart{
@@ -122,7 +128,7 @@ func TestTransferAsJSON(t *testing.T) {
 	golden := map[string]*record.Snapshot{
 		"full.json":   full(),
 		"upload.json": fullUpload(),
-		"fresh.json":  {State: transfer.State{Phase: transfer.PhaseIdle, Spec: request.Spec{ID: "t", Size: content.UnknownSize, Direction: request.Download, Source: "http://h/", Destination: "file:///f"}}},
+		"fresh.json":  {State: transfer.State{Phase: transfer.PhaseIdle, Spec: request.Spec{ID: "t", Size: content.UnknownSize, Direction: request.Download, Source: place.EndAt("http://h/"), Destination: place.EndAt("file:///f")}}},
 	}
 	for name, snap := range golden {
 		got := transferJSON(t, ToMessage(snap))

@@ -116,7 +116,7 @@ func InRemote(m *pb.Endpoint, r *remote.Remote, write bool) (*pb.Endpoint, *errc
 	}
 	checked := url
 	if place, e := place.Parse(url, ""); e == nil {
-		checked = place.String()
+		checked = place.URL()
 	}
 	return WithAccount(&pb.Endpoint{Url: url, Headers: m.GetHeaders(), Network: m.GetNetwork()}, r.Account()), r.Allow(r.Account(), checked, write)
 }

@@ -36,8 +36,8 @@ func ToSpec(m *pb.Transfer) (request.Spec, *errcode.Error) {
 	spec := request.Spec{
 		ID:            m.GetId(),
 		Direction:     directionOf(m),
-		Source:        m.GetSource().GetUrl(),
-		Destination:   m.GetDestination().GetUrl(),
+		Source:        place.EndAt(m.GetSource().GetUrl()),
+		Destination:   place.EndAt(m.GetDestination().GetUrl()),
 		Method:        m.GetMethod(),
 		ObjectHeaders: toHeaders(m.GetObjectHeaders()),
 		Body:          m.GetBody(),

@@ -56,10 +56,10 @@ func fromTemplate(spec *request.Spec) *pb.Transfer {
 		return nil
 	}
 	m := ToMessage(&record.Snapshot{State: transfer.State{Spec: *spec}})
-	if spec.Source != "" {
-		m.Source = WithAccount(&pb.Endpoint{Url: shownTemplate(spec.Source)}, spec.SourceAccount)
+	if spec.Source.URL() != "" {
+		m.Source = WithAccount(&pb.Endpoint{Url: shownTemplate(spec.Source.URL())}, spec.Source.Account)
 	}
-	m.Destination = WithAccount(&pb.Endpoint{Url: shownTemplate(spec.Destination)}, spec.DestinationAccount)
+	m.Destination = WithAccount(&pb.Endpoint{Url: shownTemplate(spec.Destination.URL())}, spec.Destination.Account)
 	// A template is not a transfer yet, so it has no progress.
 	m.Progress = nil
 	return m

@@ -75,7 +75,7 @@ func headerChange(m *pb.UpdateTransferRequest, ev transfer.Update) (transfer.Upd
 
 // normalUpdate checks the new values like the values of a new transfer.
 func normalUpdate(ev transfer.Update) (transfer.Update, *errcode.Error) {
-	like := request.Spec{ID: "update", Source: "http://localhost/", Destination: "file:///update", Size: content.UnknownSize}
+	like := request.Spec{ID: "update", Source: place.EndAt("http://localhost/"), Destination: place.EndAt("file:///update"), Size: content.UnknownSize}
 	if ev.Source != nil {
 		url, e := place.NormalizeReplacement(*ev.Source, "url")
 		if e != nil {

@@ -7,7 +7,6 @@ import (
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 	"godwit/transfer/outgoing"
-	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -92,7 +91,7 @@ func fromUpload(st *transfer.State) *pb.Upload {
 }
 
 func sourceETag(st *transfer.State) string {
-	if tag := st.Spec.Outgoing.SourcePin.ETag; tag != "" && place.SchemeOf(st.Spec.Source).HasBuckets() {
+	if tag := st.Spec.Outgoing.SourcePin.ETag; tag != "" && st.Spec.Source.Scheme().HasBuckets() {
 		return `"` + tag + `"`
 	}
 	return st.Gen.Validator.ETag

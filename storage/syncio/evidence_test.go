@@ -19,6 +19,7 @@ import (
 	"godwit/storage/syncio"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
+	"godwit/transfer/place"
 	"godwit/transfer/remote"
 	"godwit/transfer/syncs"
 )
@@ -105,7 +106,7 @@ func TestLocalRemoteIsALocalFolder(t *testing.T) {
 	p := newPair(t, "file", "file")
 	disk := &remote.Remote{Name: "disk", Root: strings.TrimSuffix(p.to.URL, "to/")}
 	p.backends.Remotes = remotes{disk}
-	p.spec.Template.DestinationAccount.Remote = "disk"
+	p.spec.Template.Destination.Account.Remote = "disk"
 	p.spec.BackupDir = p.to.beside("backup").URL
 	p.from.put("sub/a", "old")
 	p.run("sub/a=new")
@@ -170,7 +171,7 @@ func TestDestinationBelowAnEmptyFolderLooksUnmounted(t *testing.T) {
 		t.Run(destination, func(t *testing.T) {
 			t.Parallel()
 			p := newPair(t, "file", destination)
-			p.spec.Template.Destination += "backup/today/"
+			p.spec.Template.Destination.Place = place.Of(p.spec.Template.Destination.URL() + "backup/today/")
 			p.from.put("a", "x")
 			p.run("a=new")
 			must(t, os.RemoveAll(filepath.Join(p.to.folder, "backup")))
@@ -204,7 +205,7 @@ func TestDestinationThatDoesNotListDotFiles(t *testing.T) {
 	p := newPair(t, "file", "webdav")
 	p.to.put(".differs", "theirs")
 	server := &webdav.Handler{FileSystem: withoutDotFiles{webdav.Dir(p.to.folder)}, LockSystem: webdav.NewMemLS()}
-	p.spec.Template.Destination = "webdav://" + p.serve(server) + "/"
+	p.spec.Template.Destination.Place = place.Of("webdav://" + p.serve(server) + "/")
 	for _, name := range []string{".differs", ".git/é", "a"} {
 		p.from.put(name, "x")
 	}
@@ -219,10 +220,10 @@ func TestHiddenFileSurvivesARenameOfCase(t *testing.T) {
 	p := newPair(t, "file", "webdav")
 	p.to.put("other", "x")
 	server := &webdav.Handler{FileSystem: withoutDotFiles{webdav.Dir(p.to.folder)}, LockSystem: webdav.NewMemLS()}
-	p.spec.Template.Destination = "webdav://" + p.serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	p.spec.Template.Destination.Place = place.Of("webdav://" + p.serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		r.URL.Path = strings.ToLower(r.URL.Path)
 		server.ServeHTTP(w, r)
-	})) + "/"
+	})) + "/")
 	p.spec.Compare = syncs.CompareChecksum
 	p.from.put(".name", "x")
 	p.run(".name=new")
@@ -320,7 +321,7 @@ func TestFolderWithATimeIsNotAFile(t *testing.T) {
 		}
 		return ""
 	}
-	p.spec.Template.Destination = "ftp://" + server.Addr + "/to/"
+	p.spec.Template.Destination.Place = place.Of("ftp://" + server.Addr + "/to/")
 	p.to.put("folder/other", "x")
 	p.from.put("folder/large", "")
 	must(t, os.Truncate(filepath.Join(p.from.folder, "folder/large"), syncs.LargeFile+1))

@@ -200,9 +200,10 @@ type pair struct {
 func newPair(t *testing.T, source, destination string) *pair {
 	w := newWorld(t)
 	p := &pair{world: w, from: w.side(source, "from"), to: w.side(destination, "to")}
-	template := request.Spec{Source: p.from.URL, Destination: p.to.URL, Direction: request.DirectionTo(p.to.URL), Headers: p.from.Headers, Network: p.from.Network}
-	if template.Direction == request.Upload {
-		template.Headers, template.Network, template.SourceHeaders, template.SourceNetwork = p.to.Headers, p.to.Network, p.from.Headers, p.from.Network
+	template := request.Spec{
+		Source:      place.End{Place: place.Of(p.from.URL), Headers: p.from.Headers, Network: p.from.Network},
+		Destination: place.End{Place: place.Of(p.to.URL), Headers: p.to.Headers, Network: p.to.Network},
+		Direction:   request.DirectionTo(place.Of(p.to.URL)),
 	}
 	template.Retries = request.DefaultRetries
 	p.spec = syncs.Spec{Name: "test", Template: template, Delete: syncs.DeleteOwn}

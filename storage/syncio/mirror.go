@@ -85,11 +85,8 @@ func New(backends *backend.Resolver, spec *syncs.Spec, rules *syncs.Rules) (*Mir
 		return nil, e
 	}
 	t := &spec.Template
-	to := backend.Location{URL: t.Destination, Headers: t.Headers, Network: t.Network, Account: t.DestinationAccount, Site: t.Site, Admitted: true}
-	from := to
-	if from.URL, from.Account = t.Source, t.SourceAccount; t.BetweenServers() {
-		from.Headers, from.Network = t.SourceHeaders, t.SourceNetwork
-	}
+	from := backend.Location{URL: t.Source.URL(), Headers: t.Source.Headers, Network: t.Source.Network, Account: t.Source.Account, Site: t.Site, Admitted: true}
+	to := backend.Location{URL: t.Destination.URL(), Headers: t.Destination.Headers, Network: t.Destination.Network, Account: t.Destination.Account, Site: t.Site, Admitted: true}
 	m := &Mirror{spec: spec, rules: rules, header: http.Header{}, systemMounts: systemMounts}
 	for _, h := range t.ObjectHeaders {
 		m.header.Add(h.Name, h.Value)
@@ -98,7 +95,7 @@ func New(backends *backend.Resolver, spec *syncs.Spec, rules *syncs.Rules) (*Mir
 	if m.source, err = newEnd(backends, from, rules.Links == syncs.LinksFollow); err != nil {
 		return nil, err
 	}
-	m.source.growing = t.MayGrow(t.Source)
+	m.source.growing = t.MayGrow(t.Source.URL())
 	if m.destination, err = newEnd(backends, to, false); err != nil {
 		return nil, err
 	}

@@ -23,6 +23,7 @@ import (
 	"godwit/storage/syncio"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
+	"godwit/transfer/place"
 	"godwit/transfer/syncs"
 )
 
@@ -283,7 +284,7 @@ func TestErrorsOfFilesAndOfTheRun(t *testing.T) {
 			t.Parallel()
 			p := newPair(t, "file", "file")
 			var requests atomic.Int32
-			p.spec.Template.Source = "http://" + p.serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			p.spec.Template.Source.Place = place.Of("http://" + p.serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 				const entry = `{"name":%q,"type":"file","mtime":"Mon, 02 Jan 2006 15:04:05 GMT","size":2}`
 				switch {
 				case r.URL.Path == "/":
@@ -296,7 +297,7 @@ func TestErrorsOfFilesAndOfTheRun(t *testing.T) {
 				default:
 					fmt.Fprint(w, "ok")
 				}
-			})) + "/"
+			})) + "/")
 			entries := p.plan()
 			if want != "" {
 				p.finish(entries, syncio.Hooks{}, "a.bin="+string(want), "b.bin=new")
@@ -408,7 +409,7 @@ func TestExcludedAndUnreadableFolders(t *testing.T) {
 		p.from.put(name, "x")
 	}
 	p.spec.Filter.Exclude = []string{"excluded/"}
-	p.spec.Template.Source = "http://" + p.serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	p.spec.Template.Source.Place = place.Of("http://" + p.serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
 		case "/excluded/":
 			t.Error("the excluded folder is listed")
@@ -417,7 +418,7 @@ func TestExcludedAndUnreadableFolders(t *testing.T) {
 		default:
 			indexPages(p.from.folder)(w, r)
 		}
-	})) + "/"
+	})) + "/")
 	entries := p.plan()
 	if len(p.gaps) != 1 || p.gaps[0].Folder != "locked/" || p.gaps[0].Err.Code != errcode.ListDenied {
 		t.Fatalf("gaps: %v", p.gaps)
@@ -441,10 +442,10 @@ func TestDestinationThatIgnoresCase(t *testing.T) {
 	p.from.put("Name", "x")
 	p.to.put("name", "x")
 	server := &webdav.Handler{FileSystem: webdav.Dir(p.to.folder), LockSystem: webdav.NewMemLS()}
-	p.spec.Template.Destination = "webdav://" + p.serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	p.spec.Template.Destination.Place = place.Of("webdav://" + p.serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		r.URL.Path = strings.ToLower(r.URL.Path)
 		server.ServeHTTP(w, r)
-	})) + "/"
+	})) + "/")
 	p.run("Name=name.collision")
 	p.to.expect(map[string]string{"name": "x"})
 }

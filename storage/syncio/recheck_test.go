@@ -14,6 +14,7 @@ import (
 
 	"godwit/storage/backend/placetest"
 	"godwit/storage/syncio"
+	"godwit/transfer/place"
 )
 
 // coarseServer is a WebDAV server with a clock of its own, whose ETags are derived from whole seconds.
@@ -81,7 +82,7 @@ func (s *coarseServer) expectNoReads(p *pair) {
 func TestSourceRewrittenWithinTheSecond(t *testing.T) {
 	coarseServers(t, func(t *testing.T, s *coarseServer) {
 		p := newPair(t, "file", "file")
-		p.spec.Template.Source = "webdav://" + p.serve(s) + "/"
+		p.spec.Template.Source.Place = place.Of("webdav://" + p.serve(s) + "/")
 		s.write(t, "one")
 		p.run("a=new")
 		p.run()
@@ -96,7 +97,7 @@ func TestSourceRewrittenWithinTheSecond(t *testing.T) {
 func TestDestinationRewrittenWithinTheSecond(t *testing.T) {
 	coarseServers(t, func(t *testing.T, s *coarseServer) {
 		p := newPair(t, "s3", "webdav")
-		p.spec.Template.Destination, p.to.folder = "webdav://"+p.serve(s)+"/", s.top
+		p.spec.Template.Destination.Place, p.to.folder = place.Of("webdav://"+p.serve(s)+"/"), s.top
 		p.from.put("a", "one")
 		p.run("a=new")
 		s.write(t, "two")
@@ -113,7 +114,7 @@ func TestDestinationThatCannotBeReadIsUnchanged(t *testing.T) {
 	s := &coarseServer{top: t.TempDir(), tag: func(time.Time, int64) string { return `"x"` }, writeOnly: true}
 	s.now.Store(time.Now().Unix())
 	p := newPair(t, "file", "webdav")
-	p.spec.Template.Destination = "webdav://" + p.serve(s) + "/"
+	p.spec.Template.Destination.Place = place.Of("webdav://" + p.serve(s) + "/")
 	p.from.put("a", "one")
 	p.run("a=new")
 	p.run()

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"godwit/storage/syncio"
+	"godwit/transfer/place"
 )
 
 // busySite lists 40 files and the file "z". It responds to the first requests for each of the 40 with 503.
@@ -52,7 +53,7 @@ func TestFailingFilesShareTheirWaits(t *testing.T) {
 	} {
 		site := &busySite{failures: c.failures, requests: map[string]int{}}
 		p := newPair(t, "file", "file")
-		p.spec.Template.Source = "http://" + p.serve(site) + "/"
+		p.spec.Template.Source.Place = place.Of("http://" + p.serve(site) + "/")
 		p.spec.Template.Retries = c.retries
 		entries := p.plan()
 		var waits []int

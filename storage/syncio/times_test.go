@@ -162,7 +162,7 @@ func TestNewTimeReachesRemotes(t *testing.T) {
 	for _, destination := range []string{"ftp", "s3", "webdav"} {
 		p := newPair(t, "file", destination)
 		p.backends.Remotes = remotes{&remote.Remote{Name: "there", Root: strings.TrimSuffix(p.to.URL, "to/")}}
-		p.spec.Template.DestinationAccount.Remote = "there"
+		p.spec.Template.Destination.Account.Remote = "there"
 		p.from.put("f", "one")
 		p.run("f=new")
 		p.from.put("f", "one")

@@ -7,6 +7,7 @@ import (
 
 	"godwit/storage/backend"
 	"godwit/transfer/content"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 	"godwit/transfer/webpage"
 )
@@ -18,9 +19,8 @@ func (t *task) refusePage(ctx context.Context, r *reader) error {
 		return nil
 	}
 	spec := &request.Spec{
-		Source:        t.source.at(t.Path).URL,
-		Destination:   t.destination.at(t.Path).URL,
-		Headers:       t.source.folder.Headers,
+		Source:        place.End{Place: place.Of(t.source.at(t.Path).URL), Headers: t.source.folder.Headers},
+		Destination:   place.EndAt(t.destination.at(t.Path).URL),
 		ObjectHeaders: t.spec.Template.ObjectHeaders,
 		Declared:      t.spec.Checksums[t.Path],
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"godwit/storage/syncio"
+	"godwit/transfer/place"
 	"godwit/transfer/syncs"
 )
 
@@ -40,7 +41,7 @@ func (s *site) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 func (s *site) start(t *testing.T, destination string) *pair {
 	p := newPair(t, "file", destination)
-	p.spec.Template.Source = "http://" + p.serve(s) + "/"
+	p.spec.Template.Source.Place = place.Of("http://" + p.serve(s) + "/")
 	return p
 }
 

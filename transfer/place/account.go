@@ -30,23 +30,23 @@ type S3 struct {
 	RequesterPays bool
 }
 
-// HasOwnServer reports whether the settings select the server.
-func (s S3) HasOwnServer() bool { return s.Endpoint != "" || s.Profile != "" }
+// HasOwnServer reports whether the account selects the server, which the URL of an object does not name.
+func (a Account) HasOwnServer() bool { return a.S3.Endpoint != "" || a.S3.Profile != "" }
 
-// Qualify returns a string that identifies the object at url across all servers. For the default
-// server it is the URL; otherwise the server follows on a second line.
-func (s S3) Qualify(url string) string {
+// Qualify returns a string that identifies the file at url across all servers. It is the URL, and the
+// account's own server on a second line.
+func (a Account) Qualify(url string) string {
 	switch {
-	case s.Endpoint != "":
-		return url + "\n" + s.Endpoint
-	case s.Profile != "":
-		return url + "\nprofile " + s.Profile
+	case a.S3.Endpoint != "":
+		return url + "\n" + a.S3.Endpoint
+	case a.S3.Profile != "":
+		return url + "\nprofile " + a.S3.Profile
 	}
 	return url
 }
 
-// SameServer reports whether two settings select the same server.
-func (s S3) SameServer(other S3) bool { return s.Qualify("") == other.Qualify("") }
+// SameServer reports whether a URL names the same file for two accounts.
+func (a Account) SameServer(other Account) bool { return a.Qualify("") == other.Qualify("") }
 
 // IsZero reports whether the account selects nothing.
 func (a Account) IsZero() bool { return a == Account{} }
@@ -58,16 +58,6 @@ func (a Account) Identity() string {
 		return ""
 	}
 	return fmt.Sprintf("%q", []string{a.Remote, a.S3.Endpoint, a.S3.Profile})
-}
-
-// Follow returns the account to use for a new URL (to) that replaces, or is referenced by, the
-// account's own URL (from). If the new URL is on a different server, Follow returns the zero
-// Account.
-func (a Account) Follow(from, to string) Account {
-	if OriginOf(from) == OriginOf(to) || SchemeOf(from).HasBuckets() && SchemeOf(to).HasBuckets() {
-		return a
-	}
-	return Account{}
 }
 
 // Normalize checks the account of a canonical URL and returns its canonical form. Field is named in

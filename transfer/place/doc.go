@@ -1,3 +1,8 @@
-// Package place parses the sources and destinations of transfers: URLs, file paths and object
-// keys. It normalizes them, removes their secrets for display, and derives file names from them.
+// Package place says where a file is and how it is reached.
+//
+// A [Place] is a parsed URL. Text becomes a Place where it arrives, with [Parse], and the Place is passed
+// on. Its [Scheme], a row of the table in scheme.go, says what the place can do; no other code compares
+// schemes. An [End] adds the headers, network settings and account that belong to one place.
+//
+// The package also removes the secrets of URLs for display, and derives file names from URLs.
 package place

@@ -23,8 +23,8 @@ var repoURLs = map[string]string{
 
 func TestParseRepoPath(t *testing.T) {
 	for raw, want := range repoURLs {
-		if l, e := Parse(raw, "url"); l.String() != want || (e == nil) != (want != "") || NamesFolder(raw) != NamesFolder(want) {
-			t.Errorf("Parse(%q) = %q, %v, want %q", raw, l, e, want)
+		if l, e := Parse(raw, "url"); l.URL() != want || (e == nil) != (want != "") || NamesFolder(raw) != NamesFolder(want) {
+			t.Errorf("Parse(%q) = %q, %v, want %q", raw, l.URL(), e, want)
 		}
 	}
 }

@@ -1,13 +1,10 @@
 package place
 
-import (
-	"slices"
-	"strings"
-)
+import "strings"
 
 // schemes is the table of all schemes. Other code never compares schemes; it asks [SchemeOf] for a
 // capability instead.
-var schemes = []Scheme{
+var schemes = []*Scheme{
 	{Name: "file", Kind: Local, Writes: InParts, Lists: true, Removes: true},
 	{Name: "s3", Kind: Bucket, Writes: InParts, Lists: true, Removes: true},
 	{Name: "http", Kind: Web, Port: 80, Over: "http", Proxy: HTTPProxy, Writes: AsStream, Lists: true},
@@ -108,23 +105,37 @@ const (
 )
 
 // Schemes returns all schemes.
-func Schemes() []Scheme { return slices.Clone(schemes) }
+func Schemes() []Scheme {
+	all := make([]Scheme, len(schemes))
+	for i, s := range schemes {
+		all[i] = *s
+	}
+	return all
+}
 
 // SchemeNamed returns the scheme with a name or an alias, in any case.
 func SchemeNamed(name string) Scheme {
-	name = strings.ToLower(name)
-	if canonical, ok := aliases[name]; ok {
-		name = canonical
-	}
-	for i := range schemes {
-		if schemes[i].Name == name {
-			return schemes[i]
-		}
+	if s := lookUp(name); s != nil {
+		return *s
 	}
 	return Scheme{}
 }
 
-// SchemeOf returns the scheme of a URL, which need not be valid or canonical.
+// lookUp returns the row of the table with a name or an alias, or nil.
+func lookUp(name string) *Scheme {
+	name = strings.ToLower(name)
+	if canonical, ok := aliases[name]; ok {
+		name = canonical
+	}
+	for _, s := range schemes {
+		if s.Name == name {
+			return s
+		}
+	}
+	return nil
+}
+
+// SchemeOf returns the scheme of a text that may be a URL. Code that has a [Place] asks the Place.
 func SchemeOf(url string) Scheme {
 	if name, _, found := strings.Cut(url, "://"); found {
 		return SchemeNamed(name)
@@ -186,7 +197,7 @@ func Where(has func(Scheme) bool) func(url string) bool {
 func Prefixes(has func(Scheme) bool) string {
 	var names []string
 	for _, s := range schemes {
-		if has(s) {
+		if has(*s) {
 			names = append(names, s.Name+"://")
 		}
 	}

@@ -94,18 +94,18 @@ func ObjectName(url string) (string, bool) {
 // ParseLocation is [Parse] for one local file or one object: file:///absolute/path or
 // s3://bucket/key. Errors carry dest.invalid or one of path.escape, path.invalid, bucket.invalid,
 // key.invalid and key.reserved.
-func ParseLocation(raw, field string) (Location, *errcode.Error) {
+func ParseLocation(raw, field string) (Place, *errcode.Error) {
 	if !SchemeOf(raw).IsStore() {
-		return Location{}, errcode.Invalid(errcode.DestInvalid, field, "the location must be file:///absolute/path or s3://bucket/key")
+		return Place{}, errcode.Invalid(errcode.DestInvalid, field, "the location must be file:///absolute/path or s3://bucket/key")
 	}
 	l, err := Parse(raw, field)
 	switch {
 	case err != nil || !l.IsFolder():
 		return l, err
-	case l.Scheme.IsLocal():
-		return Location{}, errcode.Invalid(errcode.PathInvalid, field, "the path names a folder; add a file name")
-	case l.Path == "":
-		return Location{}, keyLength(field)
+	case l.scheme.IsLocal():
+		return Place{}, errcode.Invalid(errcode.PathInvalid, field, "the path names a folder; add a file name")
+	case l.path == "":
+		return Place{}, keyLength(field)
 	}
 	return l, nil // a key may end in a slash
 }
@@ -114,37 +114,40 @@ func keyLength(field string) *errcode.Error {
 	return errcode.Invalid(errcode.Key, field, "an object key is 1 to %d bytes", MaxKey)
 }
 
-// parseLocal parses the text after file://. The path is percent-decoded. A percent sign that does
-// not start an escape is kept, and "?" and "#" belong to the name.
-func parseLocal(scheme Scheme, rest, field string) (Location, *errcode.Error) {
+// normalizeLocal returns the canonical URL of a local file or folder. The path is percent-decoded. A
+// percent sign that does not start an escape is kept, and "?" and "#" belong to the name.
+func normalizeLocal(raw, field string) (string, *errcode.Error) {
+	_, rest, _ := strings.Cut(raw, "://")
 	decoded := DecodeEscapes(rest)
 	path, err := cleanPath(decoded, field)
 	if err != nil && err.Code == errcode.PathInvalid && decoded != rest {
 		err.Message += " after percent-decoding; write %25 for a percent sign"
 	}
 	if err != nil {
-		return Location{}, err
+		return "", err
 	}
-	return Location{Scheme: scheme, Path: path, url: FileURL(path)}, nil
+	return FileURL(path), nil
 }
 
-// parseBucket parses "bucket/key". The key is literal: it has no escapes, wildcards or variables.
-func parseBucket(scheme Scheme, rest, field string) (Location, *errcode.Error) {
-	bucket, key, _ := strings.Cut(rest, "/")
+// normalizeObject returns the canonical URL of an object or a prefix. The key is literal: it has no
+// escapes, wildcards or variables.
+func normalizeObject(raw, field string) (string, *errcode.Error) {
+	p := Of(raw)
+	bucket, key := p.host, p.path
 	if !validBucket(bucket) {
-		return Location{}, errcode.Invalid(errcode.Bucket, field,
+		return "", errcode.Invalid(errcode.Bucket, field,
 			"a bucket name is 3 to 63 lower-case letters, digits, dots and hyphens, and is not an IP address")
 	}
 	if len(key) > MaxKey {
-		return Location{}, keyLength(field)
+		return "", keyLength(field)
 	}
 	if !utf8.ValidString(key) || strings.ContainsFunc(key, chars.Unprintable) {
-		return Location{}, errcode.Invalid(errcode.Key, field, "an object key is UTF-8 without control characters")
+		return "", errcode.Invalid(errcode.Key, field, "an object key is UTF-8 without control characters")
 	}
 	if KeyUnder(key, ReservedPrefix) {
-		return Location{}, errcode.Invalid(errcode.KeyReserved, field, "keys under %s are reserved for godwit's records", ReservedPrefix)
+		return "", errcode.Invalid(errcode.KeyReserved, field, "keys under %s are reserved for godwit's records", ReservedPrefix)
 	}
-	return Location{Scheme: scheme, Host: bucket, Path: key, url: scheme.Name + "://" + bucket + "/" + key}, nil
+	return p.scheme.Name + "://" + bucket + "/" + key, nil
 }
 
 // validBucket follows the general purpose bucket naming rules of Amazon S3.

@@ -89,13 +89,13 @@ func TestParseLocation(t *testing.T) {
 		t.Run(chars.Cut(tc.in, 40), func(t *testing.T) {
 			got, err := ParseLocation(tc.in, "destination")
 			if tc.code == "" {
-				if err != nil || got.String() != tc.want {
-					t.Fatalf("got %q (%v), want %q", got, err, tc.want)
+				if err != nil || got.URL() != tc.want {
+					t.Fatalf("got %q (%v), want %q", got.URL(), err, tc.want)
 				}
 				return
 			}
 			if err == nil || err.Code != tc.code || err.Field != "destination" {
-				t.Fatalf("got %q and %+v, want %s", got, err, tc.code)
+				t.Fatalf("got %q and %+v, want %s", got.URL(), err, tc.code)
 			}
 			if strings.ContainsFunc(err.Error(), chars.Unprintable) {
 				t.Fatalf("the error repeats its input: %q", err.Error())
@@ -128,14 +128,14 @@ func FuzzParseLocation(f *testing.F) {
 			}
 			return
 		}
-		if again, err := ParseLocation(got.String(), "destination"); err != nil || again != got {
-			t.Fatalf("%q becomes %q, which becomes %q (%v)", raw, got, again, err)
+		if again, err := ParseLocation(got.URL(), "destination"); err != nil || again != got {
+			t.Fatalf("%q becomes %q, which becomes %q (%v)", raw, got.URL(), again.URL(), err)
 		}
-		if got.Host == "" && (!path.IsAbs(got.Path) || path.Clean(got.Path) != got.Path || !filepath.IsLocal(got.Path[1:])) {
-			t.Fatalf("%q gives path %q", raw, got.Path)
+		if got.Host() == "" && (!path.IsAbs(got.Path()) || path.Clean(got.Path()) != got.Path() || !filepath.IsLocal(got.Path()[1:])) {
+			t.Fatalf("%q gives path %q", raw, got.Path())
 		}
-		if got.Host != "" && KeyUnder(got.Path, ReservedPrefix) {
-			t.Fatalf("%q gives key %q", raw, got.Path)
+		if got.Host() != "" && KeyUnder(got.Path(), ReservedPrefix) {
+			t.Fatalf("%q gives key %q", raw, got.Path())
 		}
 	})
 }
@@ -200,7 +200,7 @@ func FuzzRemoteName(f *testing.F) {
 		if !filepath.IsLocal(name) || strings.ContainsFunc(name, separator) || strings.HasPrefix(name, ".") || len(name) > maxName {
 			t.Fatalf("%q gives %q", segment, name)
 		}
-		if got, err := ParseLocation(BelowURL("file:///d/", name), "destination"); err != nil || got.Path != "/d/"+name {
+		if got, err := ParseLocation(BelowURL("file:///d/", name), "destination"); err != nil || got.Path() != "/d/"+name {
 			t.Fatalf("%q gives %q, which is refused: %v", segment, name, err)
 		}
 	})

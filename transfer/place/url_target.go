@@ -57,7 +57,7 @@ func CheckTarget(url, field string) *errcode.Error {
 // refuse a fragment in a destination.
 func NormalizeReplacement(raw, field string) (string, *errcode.Error) {
 	l, err := Parse(raw, field)
-	if _, fragment, found := strings.Cut(raw, "#"); found && l.Scheme.TakesHTTPOptions() {
+	if _, fragment, found := strings.Cut(raw, "#"); found && l.Scheme().TakesHTTPOptions() {
 		return l.url + "#" + fragment, nil
 	}
 	return l.url, err

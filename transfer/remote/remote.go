@@ -100,14 +100,14 @@ func normalizeRoot(root string) (string, *errcode.Error) {
 	switch {
 	case e != nil:
 		return "", e
-	case folder.Scheme.Hub:
+	case folder.Scheme().Hub:
 		return "", errcode.Invalid(errcode.URLScheme, "url", "a repository cannot be a remote; use its URL, with HF_TOKEN and HF_ENDPOINT")
-	case folder.Scheme.TakesHTTPOptions() && strings.ContainsAny(root, "?#"):
+	case folder.Scheme().TakesHTTPOptions() && strings.ContainsAny(root, "?#"):
 		return "", errcode.Invalid(errcode.URLInvalid, "url", "the URL of a remote has no query and no fragment")
-	case place.HasDotSegment(folder.String()):
+	case place.HasDotSegment(folder.URL()):
 		return "", errcode.Invalid(errcode.PathEscape, "url", `the URL of a remote must not contain ".."`)
 	}
-	return folder.String(), nil
+	return folder.URL(), nil
 }
 
 // checkLogin refuses credentials that do not fit the kind of server.
@@ -195,7 +195,7 @@ func (r *Remote) Allow(a place.Account, url string, write bool) *errcode.Error {
 	switch {
 	case r.SecretErr != nil:
 		e.Code, e.Message = errcode.RemoteSecret, r.SecretErr.Message
-	case !a.S3.SameServer(r.S3):
+	case !a.SameServer(r.Account()):
 		e.Code, e.Message = errcode.RemoteOutside, "remote "+r.Name+" is at another S3 server than when the transfer was created"
 	case !r.Contains(url):
 		e.Code, e.Message = errcode.RemoteOutside, "the URL is not below "+place.ShownLocation(r.Root)+", the root of remote "+r.Name

@@ -58,8 +58,8 @@ func FuzzJoin(f *testing.F) {
 			if e != nil {
 				continue
 			}
-			if clean := path.Clean("/"+l.Path) + "/"; !strings.HasPrefix(clean, "/ml/") || !(&Remote{Root: root}).Contains(l.String()) {
-				t.Errorf("%q below %s is %s", below, root, l)
+			if clean := path.Clean("/"+l.Path()) + "/"; !strings.HasPrefix(clean, "/ml/") || !(&Remote{Root: root}).Contains(l.URL()) {
+				t.Errorf("%q below %s is %s", below, root, l.URL())
 			}
 		}
 	})

@@ -6,35 +6,50 @@ import (
 )
 
 // DirectionTo returns the direction of a transfer to a destination.
-func DirectionTo(destination string) Direction {
-	if place.SchemeOf(destination).HasHost() {
+func DirectionTo(destination place.Place) Direction {
+	if destination.Scheme().HasHost() {
 		return Upload
 	}
 	return Download
 }
 
+// SetDirection corrects the direction. Headers and network settings that were given for the transfer as a
+// whole then belong to its other end, unless they were given for a server.
+func (s *Spec) SetDirection(d Direction) {
+	before := s.Server()
+	s.Direction = d
+	after := s.Server()
+	if before.Scheme().HasHost() || after.HasConnection() {
+		return
+	}
+	after.Headers, before.Headers = before.Headers, nil
+	after.Network, before.Network = before.Network, place.Network{}
+}
+
 // BetweenServers reports whether a transfer reads from one server and writes to another, so that
 // each end has its own headers and network settings.
 func (s *Spec) BetweenServers() bool {
-	return s.Direction == Upload && place.SchemeOf(s.Source).HasHost()
+	return s.Direction == Upload && s.Source.Scheme().HasHost()
 }
 
 // normalizeSourceEnd checks the headers and network settings for the source of a copy between two
 // servers, by the rules for those of a download.
 func normalizeSourceEnd(s *Spec) *errcode.Error {
 	switch {
-	case !s.BetweenServers() && (len(s.SourceHeaders) > 0 || s.SourceNetwork != place.Network{}):
+	case s.Direction == Download && s.Destination.HasConnection():
+		return errcode.Invalid(errcode.Field, "destination", "headers and network belong to an end that is on a server")
+	case s.Direction == Upload && !s.BetweenServers() && s.Source.HasConnection():
 		return errcode.Invalid(errcode.Field, "source", "the source has its own headers and network settings only if both ends are on servers")
 	case !s.BetweenServers():
 		return nil
-	case s.Source == s.Destination, s.Outgoing.Name != "" && s.Source == place.BelowURL(s.Destination, s.Outgoing.Name):
+	case s.Source.Place == s.Destination.Place, s.Outgoing.Name != "" && s.Source.URL() == place.BelowURL(s.Destination.URL(), s.Outgoing.Name):
 		return errcode.Invalid(errcode.DestInvalid, "destination", "source and destination are the same")
 	case s.Resolver.URL != "":
 		return errcode.Invalid(errcode.Field, "resolver", "a copy between two servers has no resolver: its response would not say which server it is for")
 	}
-	download := Spec{Direction: Download, Source: s.Source, Network: s.SourceNetwork}
+	download := Spec{Direction: Download, Source: s.Source}
 	var err *errcode.Error
-	if download.Headers, err = place.NormalizeHeaders(s.SourceHeaders); err == nil {
+	if download.Source.Headers, err = place.NormalizeHeaders(s.Source.Headers); err == nil {
 		err = checkFileServer(&download)
 	}
 	if err == nil {
@@ -44,6 +59,6 @@ func normalizeSourceEnd(s *Spec) *errcode.Error {
 		err.Field = "source." + err.Field
 		return err
 	}
-	s.SourceHeaders = download.Headers
+	s.Source.Headers = download.Source.Headers
 	return nil
 }

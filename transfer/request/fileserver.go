@@ -13,9 +13,9 @@ import (
 // checkFileServer refuses options that would have no effect on a file server. For an HTTP server,
 // it refuses a client key that has no certificate.
 func checkFileServer(s *Spec) *errcode.Error {
-	scheme := place.SchemeOf(s.RemoteURL())
+	scheme := s.Server().Scheme()
 	onlyLogin := scheme.HasHost() && !scheme.OverHTTP()
-	if !onlyLogin && s.Network.Key != "" && s.Network.Certificate == "" {
+	if !onlyLogin && s.Server().Network.Key != "" && s.Server().Network.Certificate == "" {
 		return errcode.Invalid(errcode.Network, "network", "a key without a certificate applies only to sftp:// URLs")
 	}
 	if !scheme.ServesFiles() {
@@ -28,7 +28,7 @@ func checkFileServer(s *Spec) *errcode.Error {
 	if s.Method != "" && s.Method != method || len(s.Body) > 0 || s.BodySource != "" {
 		return errcode.Invalid(errcode.Method, "method", "methods and bodies apply only to http:// and https:// URLs")
 	}
-	if _, _, ok := place.BasicLogin(s.Headers); onlyLogin && (len(s.Headers) > 1 || len(s.Headers) == 1 && !ok) {
+	if _, _, ok := place.BasicLogin(s.Server().Headers); onlyLogin && (len(s.Server().Headers) > 1 || len(s.Server().Headers) == 1 && !ok) {
 		return errcode.Invalid(errcode.Field, "headers", "SFTP and FTP accept no headers except a login (Authorization: Basic)")
 	}
 	if s.Direction == Upload {
@@ -44,7 +44,7 @@ func checkFileTarget(s *Spec) *errcode.Error {
 	switch {
 	case o.needsHTTP():
 		return errcode.Invalid(errcode.Field, "upload", "protocols, forms and idempotency keys apply only to uploads to http:// and https:// URLs")
-	case s.Outgoing.Name == "" && strings.HasSuffix(s.Destination, "/"):
+	case s.Outgoing.Name == "" && strings.HasSuffix(s.Destination.URL(), "/"):
 		return errcode.Invalid(errcode.URLInvalid, "destination", "the URL names a folder; add a file name")
 	}
 	return nil

@@ -10,16 +10,16 @@ import (
 )
 
 func TestFileServerTakesNoRequest(t *testing.T) {
-	good := Spec{ID: "a", Source: "sftp://h/a", Destination: "file:///a", Size: content.UnknownSize}
+	good := Spec{ID: "a", Source: place.EndAt("sftp://h/a"), Destination: place.EndAt("file:///a"), Size: content.UnknownSize}
 	if _, err := Normalize(good); err != nil {
 		t.Fatal(err)
 	}
 	for name, change := range map[string]func(*Spec){
 		"method": func(s *Spec) { s.Method = "POST" },
 		"body":   func(s *Spec) { s.Method, s.Body = "POST", []byte("x") },
-		"header": func(s *Spec) { s.Headers = []place.Header{{Name: "Accept", Value: "x"}} },
-		"bearer": func(s *Spec) { s.Headers = []place.Header{{Name: "Authorization", Value: "Bearer x"}} },
-		"key":    func(s *Spec) { s.Source, s.Network.Key = "https://h/a", "key" },
+		"header": func(s *Spec) { s.Server().Headers = []place.Header{{Name: "Accept", Value: "x"}} },
+		"bearer": func(s *Spec) { s.Server().Headers = []place.Header{{Name: "Authorization", Value: "Bearer x"}} },
+		"key":    func(s *Spec) { s.Source.Place, s.Server().Network.Key = place.Of("https://h/a"), "key" },
 	} {
 		bad := good
 		change(&bad)
@@ -31,7 +31,7 @@ func TestFileServerTakesNoRequest(t *testing.T) {
 
 func TestUploadToFileServer(t *testing.T) {
 	upload := func(to string, change func(*Spec)) *errcode.Error {
-		s := Spec{ID: "a", Direction: Upload, Source: "file:///a", Destination: to, Size: content.UnknownSize}
+		s := Spec{ID: "a", Direction: Upload, Source: place.EndAt("file:///a"), Destination: place.EndAt(to), Size: content.UnknownSize}
 		change(&s)
 		normal, err := Normalize(s)
 		if err == nil && normal.Outgoing.Protocol != outgoing.ProtocolAuto {
@@ -40,7 +40,7 @@ func TestUploadToFileServer(t *testing.T) {
 		return err
 	}
 	for to, change := range map[string]func(*Spec){
-		"sftp://h/a":   func(s *Spec) { s.IfExists, s.Network.Key = IfExistsSkip, "key" },
+		"sftp://h/a":   func(s *Spec) { s.IfExists, s.Server().Network.Key = IfExistsSkip, "key" },
 		"sftp://h/~/b": func(s *Spec) { s.Method = "PUT" },
 		"sftp://h/b/":  func(s *Spec) { s.Outgoing.Name = "c/d" },
 		"ftp://h/a":    func(s *Spec) { s.Outgoing.InPlace = true },
@@ -51,15 +51,15 @@ func TestUploadToFileServer(t *testing.T) {
 		}
 	}
 	for name, change := range map[string]func(*Spec){
-		"folder":   func(s *Spec) { s.Destination = "sftp://h/a/" },
+		"folder":   func(s *Spec) { s.Destination.Place = place.Of("sftp://h/a/") },
 		"method":   func(s *Spec) { s.Method = "POST" },
 		"protocol": func(s *Spec) { s.Outgoing.Protocol = outgoing.ProtocolTus },
 		"its own":  func(s *Spec) { s.Outgoing.Protocol = outgoing.ProtocolSFTP },
-		"form":     func(s *Spec) { s.Source, s.Outgoing.Form.Parts = "", []FormPart{{Name: "a"}} },
+		"form":     func(s *Spec) { s.Source.Place, s.Outgoing.Form.Parts = place.Place{}, []FormPart{{Name: "a"}} },
 		"key":      func(s *Spec) { s.Outgoing.IdempotencyKey = "k" },
-		"header":   func(s *Spec) { s.Headers = []place.Header{{Name: "Accept", Value: "x"}} },
+		"header":   func(s *Spec) { s.Server().Headers = []place.Header{{Name: "Accept", Value: "x"}} },
 		"web": func(s *Spec) {
-			s.Destination, s.IfExists = "http://h/a", IfExistsSkip
+			s.Destination.Place, s.IfExists = place.Of("http://h/a"), IfExistsSkip
 		},
 	} {
 		if upload("sftp://h/a", change) == nil {

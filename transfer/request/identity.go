@@ -56,11 +56,11 @@ func (s *Spec) Identity() string {
 	if isDerived(id) {
 		id = ""
 	}
-	identity := []string{namespace.Prefix(ns) + id, s.Source, s.Method, string(s.Body), s.SHA256, s.Declared.String()}
-	if account := s.SourceAccount.Identity(); account != "" {
+	identity := []string{namespace.Prefix(ns) + id, s.Source.URL(), s.Method, string(s.Body), s.SHA256, s.Declared.String()}
+	if account := s.Source.Account.Identity(); account != "" {
 		identity = append(identity, account)
 	}
-	for _, h := range s.Headers {
+	for _, h := range s.Server().Headers {
 		if !place.IsCredential(h.Name) { // a token is renewed, and the content stays
 			identity = append(identity, h.Name, h.Value)
 		}

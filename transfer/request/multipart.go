@@ -24,7 +24,7 @@ func (s *Spec) Content() []Segment {
 	if len(s.Outgoing.Form.Parts) > 0 {
 		return s.Outgoing.Form.segments()
 	}
-	return []Segment{{Source: s.Source, Pin: s.Outgoing.SourcePin}}
+	return []Segment{{Source: s.Source.URL(), Pin: s.Outgoing.SourcePin}}
 }
 
 // ContentSize returns the length of an upload's content in bytes.

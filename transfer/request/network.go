@@ -8,7 +8,7 @@ const maxNetwork = 512 << 10
 // checkNetwork limits the size of the network settings in a record. Proxies and certificates are
 // validated by the code that uses them.
 func checkNetwork(s *Spec) *errcode.Error {
-	n := &s.Network
+	n := &s.Server().Network
 	if n.FirstByteTimeout < 0 {
 		return errcode.Invalid(errcode.Duration, "network", "the time for the first byte cannot be negative")
 	}

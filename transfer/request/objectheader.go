@@ -23,7 +23,7 @@ var objectPrefixes, objectHeaders = []string{"x-amz-grant-", "x-amz-meta-"}, []s
 // checkObjectHeaders brings the headers of a result into canonical form.
 func checkObjectHeaders(s *Spec) *errcode.Error {
 	const field = "objectHeaders"
-	if len(s.ObjectHeaders) > 0 && !place.SchemeOf(s.Destination).HasBuckets() {
+	if len(s.ObjectHeaders) > 0 && !s.Destination.Scheme().HasBuckets() {
 		return errcode.Invalid(errcode.Field, field, "object headers apply only to a destination in S3")
 	}
 	headers, err := place.NormalizeHeaders(s.ObjectHeaders)

@@ -23,7 +23,7 @@ func TestObjectHeaders(t *testing.T) {
 		"condition":     {"s3://bucket/k", "if-none-match", errcode.HeaderResrvd},
 		"file":          {"file:///k", "content-type", errcode.Field},
 	} {
-		s := Spec{Destination: tc.destination, ObjectHeaders: []place.Header{{Name: tc.header, Value: " v "}}}
+		s := Spec{Destination: place.EndAt(tc.destination), ObjectHeaders: []place.Header{{Name: tc.header, Value: " v "}}}
 		err := checkObjectHeaders(&s)
 		switch {
 		case err == nil && (tc.code != "" || s.ObjectHeaders[0].Value != "v"):

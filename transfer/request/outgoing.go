@@ -74,14 +74,6 @@ type FormPart struct {
 	Pin    Pin
 }
 
-// RemoteURL returns the destination of an upload, or the source of a download.
-func (s *Spec) RemoteURL() string {
-	if s.Direction == Upload {
-		return s.Destination
-	}
-	return s.Source
-}
-
 // leastPresigned is the part size in bytes for signed URLs, unless larger parts are needed.
 const leastPresigned = 16 << 20
 

@@ -14,11 +14,11 @@ func CheckReplacement(s Spec, url string) *errcode.Error {
 	case s.Direction == Upload && !scheme.HasHost():
 		return errcode.Invalid(errcode.URLScheme, "url", "an upload cannot be redirected to a folder or a bucket; create a new transfer")
 	case s.Direction == Upload:
-		s.Destination = url
+		s.Destination.Place = place.Of(url)
 	case s.Outgoing.Spooled:
 		return errcode.Invalid(errcode.Field, "url", "the source is spooled content, which cannot be replaced; create a new transfer")
 	default:
-		s.Source, s.Mirrors = url, nil
+		s.Source.Place, s.Mirrors = place.Of(url), nil
 	}
 	steps := []func(*Spec) *errcode.Error{normalizeAccounts}
 	if !scheme.TakesHTTPOptions() { // a web server takes all options of the other kinds

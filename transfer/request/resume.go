@@ -17,13 +17,14 @@ func (s *Spec) WithOptionsOf(o *Spec) Spec {
 	out.Priority, out.Cost, out.Start, out.WhileAttached = o.Priority, o.Cost, o.Start, o.WhileAttached
 	out.Retries, out.Recoverable, out.Resolver, out.AttentionTTL = o.Retries, o.Recoverable, o.Resolver, o.AttentionTTL
 	out.Labels, out.Notifications = o.Labels, o.Notifications
-	out.Network, out.SourceNetwork = o.Network, o.SourceNetwork
+	out.Source.Network = o.Source.Network
+	out.Destination.Network = o.Destination.Network
 	out.IfExists, out.Outgoing.RepeatUnsafe = o.IfExists, o.Outgoing.RepeatUnsafe
-	if differInCredentialsOnly(s.Headers, o.Headers) {
-		out.Headers = o.Headers
+	if differInCredentialsOnly(s.Destination.Headers, o.Destination.Headers) {
+		out.Destination.Headers = o.Destination.Headers
 	}
-	if differInCredentialsOnly(s.SourceHeaders, o.SourceHeaders) {
-		out.SourceHeaders = o.SourceHeaders
+	if differInCredentialsOnly(s.Source.Headers, o.Source.Headers) {
+		out.Source.Headers = o.Source.Headers
 	}
 	return out
 }

@@ -58,25 +58,18 @@ type Spec struct {
 	// are qualified with the namespace; see [Spec.In].
 	ID        string
 	Direction Direction
-	// Source is the canonical URL to fetch; Mirrors are further URLs of the
-	// same content, tried in order. The source of a form is "".
-	Source  string
+	// Source is what is read. The source of a form is no place.
+	Source place.End
+	// Mirrors are further URLs of the same content, tried in order. They are reached with the network
+	// settings of Source.
 	Mirrors []string
-	// Destination is file:///abs/path or s3://bucket/key for a download, and a canonical URL for an
-	// upload.
-	Destination string
-	// SourceAccount and DestinationAccount select the server and the credentials of each end.
-	SourceAccount, DestinationAccount place.Account
+	// Destination is a local file or an object for a download, and is on a server for an upload. Only the
+	// end that [Spec.Server] returns has headers and network settings, unless [Spec.BetweenServers].
+	Destination place.End
 	// Method is the HTTP method. The default is GET for a download and PUT for an upload, or POST
 	// for a form and for outgoing.ProtocolPost.
 	Method string
-	// Headers and Network are for the server of [Spec.RemoteURL].
-	Headers []place.Header
-	Network place.Network
-	// SourceHeaders and SourceNetwork are for the source of a copy between two servers.
-	SourceHeaders []place.Header
-	SourceNetwork place.Network
-	Body          []byte
+	Body   []byte
 	// ContinueFrom is the file:// or s3:// URL of a partial download made by another program, or
 	// "". It may be the destination, which the finished download then replaces.
 	ContinueFrom string
@@ -164,7 +157,9 @@ func (s Spec) In(ns string) Spec {
 }
 
 // HasAccount reports whether an end has a remote or its own S3 settings.
-func (s *Spec) HasAccount() bool { return !s.SourceAccount.IsZero() || !s.DestinationAccount.IsZero() }
+func (s *Spec) HasAccount() bool {
+	return !s.Source.Account.IsZero() || !s.Destination.Account.IsZero()
+}
 
 // HasRateLimit reports whether the user has limited the rate, so that the bytes must pass through the
 // transfer's own connections.
@@ -188,6 +183,15 @@ func (s *Spec) Checksums() []content.Checksum {
 	return sums
 }
 
+// Server returns the end to which the method, the status codes and the limits of a host apply: the source of
+// a download, or the destination of an upload.
+func (s *Spec) Server() *place.End {
+	if s.Direction == Upload {
+		return &s.Destination
+	}
+	return &s.Source
+}
+
 // MayGrow reports whether the file at a source URL may grow while it is read. Objects in S3 and files
 // of a repository never do.
 func (s *Spec) MayGrow(source string) bool {
@@ -198,7 +202,7 @@ func (s *Spec) MayGrow(source string) bool {
 // ContinuesDestination reports whether the download continues from a partial file at its own
 // destination. That file is replaced only if it is the beginning of the content.
 func (s *Spec) ContinuesDestination() bool {
-	return s.IfExists == IfExistsFail && s.ContinueFrom != "" && s.ContinueFrom == s.Destination
+	return s.IfExists == IfExistsFail && s.ContinueFrom != "" && s.ContinueFrom == s.Destination.URL()
 }
 
 // Replaces reports whether the result may replace an existing object.

@@ -13,7 +13,7 @@ import (
 // can contain it.
 func checkName(s *Spec) *errcode.Error {
 	name := s.Outgoing.Name
-	folder, _, _ := strings.Cut(s.Destination, "?")
+	folder, _, _ := strings.Cut(s.Destination.URL(), "?")
 	odd := func(segment string) bool { return segment == "" || segment == "." || segment == ".." }
 	switch {
 	case name == "":

@@ -1,6 +1,10 @@
 package request
 
-import "testing"
+import (
+	"testing"
+
+	"godwit/transfer/place"
+)
 
 func TestUploadName(t *testing.T) {
 	for _, tc := range []struct {
@@ -14,7 +18,7 @@ func TestUploadName(t *testing.T) {
 		{"http://h/in/", "../a.bin", false},
 		{"http://h/in/", "/a.bin", false},
 	} {
-		if err := checkName(&Spec{Destination: tc.destination, Outgoing: Outgoing{Name: tc.name}}); (err == nil) != tc.good {
+		if err := checkName(&Spec{Destination: place.EndAt(tc.destination), Outgoing: Outgoing{Name: tc.name}}); (err == nil) != tc.good {
 			t.Errorf("%+v: %v", tc, err)
 		}
 	}

@@ -57,7 +57,7 @@ func Normalize(s Spec) (Spec, *errcode.Error) {
 func normalizeID(s *Spec) *errcode.Error { return CheckID(s.ID) }
 
 func normalizeEnums(s *Spec) *errcode.Error {
-	if !oneOf(&s.Direction, DirectionTo(s.Destination), Download, Upload) {
+	if !oneOf(&s.Direction, DirectionTo(s.Destination.Place), Download, Upload) {
 		return errcode.Invalid(errcode.Enum, "direction", "the direction must be DOWNLOAD or UPLOAD")
 	}
 	if !oneOf(&s.IfExists, IfExistsFail, IfExistsOverwrite, IfExistsSkip) {
@@ -85,15 +85,16 @@ func normalizeEnds(s *Spec) *errcode.Error {
 	if s.Direction == Upload {
 		return normalizeUploadEnds(s)
 	}
-	from, err := place.NormalizeSource(s.Source, "source")
+	from, err := place.ParseSource(s.Source.URL(), "source")
 	if err != nil {
 		return err
 	}
-	near, err := place.ParseLocation(s.Destination, "destination")
+	near, err := place.ParseLocation(s.Destination.URL(), "destination")
 	if err != nil {
 		return err
 	}
-	s.Source, s.Destination = from, near.String()
+	s.Source.Place = from
+	s.Destination.Place = near
 	if len(s.Mirrors) > MaxMirrors || len(strings.Join(s.Mirrors, "")) > maxMirrorBytes {
 		return errcode.Invalid(errcode.URLInvalid, "mirrors", "a download has at most %d mirrors, with %d bytes of URLs", MaxMirrors, maxMirrorBytes)
 	}
@@ -107,13 +108,13 @@ func normalizeEnds(s *Spec) *errcode.Error {
 }
 
 func normalizeAccounts(s *Spec) (e *errcode.Error) {
-	if s.SourceAccount, e = s.SourceAccount.Normalize(s.Source, "source"); e != nil {
+	if s.Source.Account, e = s.Source.Account.Normalize(s.Source.URL(), "source"); e != nil {
 		return e
 	}
-	if s.Outgoing.Spooled && !s.SourceAccount.IsZero() {
+	if s.Outgoing.Spooled && !s.Source.Account.IsZero() {
 		return errcode.Invalid(errcode.Field, "source", "a spooled source has no remote and no S3 settings")
 	}
-	s.DestinationAccount, e = s.DestinationAccount.Normalize(s.Destination, "destination")
+	s.Destination.Account, e = s.Destination.Account.Normalize(s.Destination.URL(), "destination")
 	return e
 }
 
@@ -138,8 +139,8 @@ func normalizeRequest(s *Spec) *errcode.Error {
 	if err := checkObjectHeaders(s); err != nil {
 		return err
 	}
-	headers, err := place.NormalizeHeaders(s.Headers)
-	s.Headers = headers
+	headers, err := place.NormalizeHeaders(s.Server().Headers)
+	s.Server().Headers = headers
 	return err
 }
 
@@ -176,7 +177,7 @@ func normalizeChecksum(s *Spec) *errcode.Error {
 
 func checkNumbers(s *Spec) *errcode.Error {
 	least := int64(leastPartSize)
-	if place.SchemeOf(s.Destination).HasBuckets() {
+	if s.Destination.Scheme().HasBuckets() {
 		least = leastS3Part
 	}
 	switch {

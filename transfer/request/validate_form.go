@@ -92,7 +92,7 @@ func (p *FormPart) normalize(f *Form, number int) *errcode.Error {
 		return nil
 	}
 	location, err := place.ParseLocation(p.Source, formField)
-	p.Source = location.String()
+	p.Source = location.URL()
 	return err
 }
 

@@ -54,7 +54,7 @@ func checkBodySource(s *Spec) *errcode.Error {
 		return errcode.Invalid(errcode.Body, "bodySource", "a body needs the method POST, PUT or PATCH")
 	}
 	location, err := place.ParseLocation(s.BodySource, "bodySource")
-	s.BodySource = location.String()
+	s.BodySource = location.URL()
 	return err
 }
 
@@ -67,7 +67,7 @@ func checkContinueFrom(s *Spec) *errcode.Error {
 		return errcode.Invalid(errcode.Field, "continueFrom", "only a download with GET can resume a partial file of another program")
 	}
 	location, err := place.ParseLocation(s.ContinueFrom, "continueFrom")
-	s.ContinueFrom = location.String()
+	s.ContinueFrom = location.URL()
 	return err
 }
 

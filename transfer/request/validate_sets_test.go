@@ -7,6 +7,7 @@ import (
 
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
+	"godwit/transfer/place"
 )
 
 func secretOf(bytes int) string {
@@ -47,7 +48,7 @@ func TestNormalizeWhatComesAfter(t *testing.T) {
 		"notification":           {tell(Notification{Channel: "log", Success: "{id} {status} {error} {total} {completed} {failed} {canceled}", TTL: maxTTL}), "", ""},
 		"many notifications":     {func(s *Spec) { s.Notifications = make([]Notification, 9) }, errcode.Template, "notifications"},
 	} {
-		s := Spec{ID: "t", Source: "http://h/", Destination: "file:///f", Size: content.UnknownSize}
+		s := Spec{ID: "t", Source: place.EndAt("http://h/"), Destination: place.EndAt("file:///f"), Size: content.UnknownSize}
 		tt.change(&s)
 		got, err := Normalize(s)
 		if err == nil && tt.code != "" || err != nil && (err.Code != tt.code || err.Field != tt.field) {

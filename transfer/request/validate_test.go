@@ -16,14 +16,14 @@ import (
 
 func goodSpec() Spec {
 	return Spec{
-		ID: "a", Source: "http://h/x", Destination: "file:///d/x", Size: content.UnknownSize, Retries: DefaultRetries,
+		ID: "a", Source: place.EndAt("http://h/x"), Destination: place.EndAt("file:///d/x"), Size: content.UnknownSize, Retries: DefaultRetries,
 	}
 }
 
 func TestNormalizeFillsDefaults(t *testing.T) {
 	in := goodSpec()
-	in.Source, in.Mirrors = "HTTP://H:80", []string{"https://M:443/x#y"}
-	in.Headers = []place.Header{{Name: "x-token", Value: " \tv "}}
+	in.Source.Place, in.Mirrors = place.Of("HTTP://H:80"), []string{"https://M:443/x#y"}
+	in.Server().Headers = []place.Header{{Name: "x-token", Value: " \tv "}}
 	in.SHA256 = "sha256:" + strings.Repeat("AB", 32)
 	in.Recoverable = []int{503, 401, 503}
 	before := in
@@ -34,14 +34,14 @@ func TestNormalizeFillsDefaults(t *testing.T) {
 	want := goodSpec()
 	want.Direction, want.Method = Download, "GET"
 	want.IfExists, want.Priority, want.Cost = IfExistsFail, PriorityDefault, CostDefault
-	want.Source, want.Mirrors = "http://h/", []string{"https://m/x"}
-	want.Headers = []place.Header{{Name: "X-Token", Value: "v"}}
+	want.Source.Place, want.Mirrors = place.Of("http://h/"), []string{"https://m/x"}
+	want.Server().Headers = []place.Header{{Name: "X-Token", Value: "v"}}
 	want.SHA256 = strings.Repeat("ab", 32)
 	want.Recoverable = []int{401, 503}
 	if !reflect.DeepEqual(got, want) {
 		t.Fatalf("got  %+v\nwant %+v", got, want)
 	}
-	if !reflect.DeepEqual(in, before) || in.Mirrors[0] != "https://M:443/x#y" || in.Headers[0].Name != "x-token" || in.Recoverable[0] != 503 {
+	if !reflect.DeepEqual(in, before) || in.Mirrors[0] != "https://M:443/x#y" || in.Server().Headers[0].Name != "x-token" || in.Recoverable[0] != 503 {
 		t.Fatalf("the argument was changed: %+v", in)
 	}
 	if again, err := Normalize(got); err != nil || !reflect.DeepEqual(again, got) {
@@ -51,9 +51,9 @@ func TestNormalizeFillsDefaults(t *testing.T) {
 
 func TestNormalizeUpload(t *testing.T) {
 	in := goodSpec()
-	in.Direction, in.Source, in.Destination = Upload, "file:///d//x", "HTTP://h:80/x"
+	in.Direction, in.Source.Place, in.Destination.Place = Upload, place.Of("file:///d//x"), place.Of("HTTP://h:80/x")
 	got, err := Normalize(in)
-	if err != nil || got.Source != "file:///d/x" || got.Destination != "http://h/x" || got.Method != "PUT" {
+	if err != nil || got.Source.URL() != "file:///d/x" || got.Destination.URL() != "http://h/x" || got.Method != "PUT" {
 		t.Fatalf("%+v (%v)", got, err)
 	}
 }
@@ -82,35 +82,35 @@ func TestNormalizeRefuses(t *testing.T) {
 		field  string
 		code   errcode.Code
 	}{
-		{func(s *Spec) { s.Source = "" }, "source", errcode.URLEmpty},
+		{func(s *Spec) { s.Source.Place = place.Place{} }, "source", errcode.URLEmpty},
 		{func(s *Spec) { s.Mirrors = []string{"http://u:" + canary + "@h/"} }, "mirrors", errcode.URLUserinfo},
 		{func(s *Spec) { s.Mirrors = slices.Repeat([]string{"http://h/"}, MaxMirrors+1) }, "mirrors", errcode.URLInvalid},
 		{func(s *Spec) { s.Mirrors = slices.Repeat([]string{"http://h/" + strings.Repeat("a", 8000)}, 17) }, "mirrors", errcode.URLInvalid},
 		{func(s *Spec) { s.RateLimit, s.RateSchedule = 1<<20, "08:00,1M" }, "rate_limit", errcode.Rate},
-		{func(s *Spec) { s.Headers = []place.Header{{Name: "X", Value: canary + "\r\nY: z"}} }, "headers", errcode.HeaderValue},
-		{func(s *Spec) { s.Headers = []place.Header{{Name: "X", Value: canary + "\x00"}} }, "headers", errcode.HeaderValue},
-		{func(s *Spec) { s.Headers = []place.Header{{Name: "X", Value: canary + "\xff"}} }, "headers", errcode.HeaderValue},
-		{func(s *Spec) { s.Headers = []place.Header{{Name: "X Y", Value: canary}} }, "headers", errcode.HeaderName},
-		{func(s *Spec) { s.Headers = []place.Header{{Name: "X:Y", Value: canary}} }, "headers", errcode.HeaderName},
-		{func(s *Spec) { s.Headers = []place.Header{{Name: "", Value: canary}} }, "headers", errcode.HeaderName},
-		{func(s *Spec) { s.Headers = []place.Header{{Name: "Ü", Value: canary}} }, "headers", errcode.HeaderName},
-		{func(s *Spec) { s.Headers = []place.Header{{Name: strings.Repeat("x", 300), Value: canary}} }, "headers", errcode.HeaderName},
-		{func(s *Spec) { s.Headers = []place.Header{{Name: "proxy-\x1b[31m", Value: canary}} }, "headers", errcode.HeaderResrvd},
-		{func(s *Spec) { s.Headers = repeatHeaders(101) }, "headers", errcode.HeaderCount},
-		{func(s *Spec) { s.Headers = []place.Header{{Name: "X", Value: strings.Repeat("v", 16<<10)}} }, "headers", errcode.HeaderValue},
+		{func(s *Spec) { s.Server().Headers = []place.Header{{Name: "X", Value: canary + "\r\nY: z"}} }, "headers", errcode.HeaderValue},
+		{func(s *Spec) { s.Server().Headers = []place.Header{{Name: "X", Value: canary + "\x00"}} }, "headers", errcode.HeaderValue},
+		{func(s *Spec) { s.Server().Headers = []place.Header{{Name: "X", Value: canary + "\xff"}} }, "headers", errcode.HeaderValue},
+		{func(s *Spec) { s.Server().Headers = []place.Header{{Name: "X Y", Value: canary}} }, "headers", errcode.HeaderName},
+		{func(s *Spec) { s.Server().Headers = []place.Header{{Name: "X:Y", Value: canary}} }, "headers", errcode.HeaderName},
+		{func(s *Spec) { s.Server().Headers = []place.Header{{Name: "", Value: canary}} }, "headers", errcode.HeaderName},
+		{func(s *Spec) { s.Server().Headers = []place.Header{{Name: "Ü", Value: canary}} }, "headers", errcode.HeaderName},
+		{func(s *Spec) { s.Server().Headers = []place.Header{{Name: strings.Repeat("x", 300), Value: canary}} }, "headers", errcode.HeaderName},
+		{func(s *Spec) { s.Server().Headers = []place.Header{{Name: "proxy-\x1b[31m", Value: canary}} }, "headers", errcode.HeaderResrvd},
+		{func(s *Spec) { s.Server().Headers = repeatHeaders(101) }, "headers", errcode.HeaderCount},
+		{func(s *Spec) { s.Server().Headers = []place.Header{{Name: "X", Value: strings.Repeat("v", 16<<10)}} }, "headers", errcode.HeaderValue},
 		{func(s *Spec) {
-			s.Headers = []place.Header{{Name: "Authorization", Value: canary}, {Name: "authorization", Value: canary}}
+			s.Server().Headers = []place.Header{{Name: "Authorization", Value: canary}, {Name: "authorization", Value: canary}}
 		}, "headers", errcode.HeaderCount},
 		{func(s *Spec) {
-			s.Headers = repeatHeaders(9)
-			for i := range s.Headers {
-				s.Headers[i].Value = strings.Repeat("v", 8<<10)
+			s.Server().Headers = repeatHeaders(9)
+			for i := range s.Server().Headers {
+				s.Server().Headers[i].Value = strings.Repeat("v", 8<<10)
 			}
 		}, "headers", errcode.HeaderCount},
 		{func(s *Spec) { s.Size = -2 }, "size", errcode.SizeInvalid},
 		{func(s *Spec) { s.PartSize = 1 }, "part_size", errcode.PartSize},
 		{func(s *Spec) { s.PartSize = -1 }, "part_size", errcode.PartSize},
-		{func(s *Spec) { s.PartSize, s.Destination = 5<<20-1, "s3://bucket/k" }, "part_size", errcode.PartSize},
+		{func(s *Spec) { s.PartSize, s.Destination.Place = 5<<20-1, place.Of("s3://bucket/k") }, "part_size", errcode.PartSize},
 		{func(s *Spec) { s.PartSize = 5<<30 + 1 }, "part_size", errcode.PartSize},
 		{func(s *Spec) { s.Connections = -1 }, "connections", errcode.Connections},
 		{func(s *Spec) { s.Connections = 65 }, "connections", errcode.Connections},
@@ -119,8 +119,8 @@ func TestNormalizeRefuses(t *testing.T) {
 		{func(s *Spec) { s.Retries = -1 }, "retries", errcode.Retries},
 		{func(s *Spec) { s.Retries = 1001 }, "retries", errcode.Retries},
 		{func(s *Spec) { s.SHA256 = "abc" }, "checksum", errcode.Checksum},
-		{func(s *Spec) { s.Destination = "file:///a/../b" }, "destination", errcode.PathEscape},
-		{func(s *Spec) { s.Destination = "s3://AB/x" }, "destination", errcode.Bucket},
+		{func(s *Spec) { s.Destination.Place = place.Of("file:///a/../b") }, "destination", errcode.PathEscape},
+		{func(s *Spec) { s.Destination.Place = place.Of("s3://AB/x") }, "destination", errcode.Bucket},
 		{func(s *Spec) { s.ID = "a/b" }, "id", errcode.ID},
 		{func(s *Spec) { s.ID = "" }, "id", errcode.ID},
 		{func(s *Spec) { s.Labels = map[string]string{"k": "\x1b[31m"} }, "labels", errcode.Label},
@@ -162,17 +162,17 @@ func TestNormalizeRefuses(t *testing.T) {
 func TestNormalizeAccepts(t *testing.T) {
 	for name, change := range map[string]func(*Spec){
 		"limits": func(s *Spec) {
-			s.Headers, s.Connections, s.Retries, s.RateLimit = repeatHeaders(100), 64, 1000, 1024
+			s.Server().Headers, s.Connections, s.Retries, s.RateLimit = repeatHeaders(100), 64, 1000, 1024
 			s.Labels, s.PartSize, s.Recoverable = labels(32), 4096, []int{400, 599}
 		},
 		"zero":      func(s *Spec) { s.Size, s.Connections, s.Retries = 0, 0, 0 },
 		"post":      func(s *Spec) { s.Method, s.Body = "POST", make([]byte, 1<<20) },
 		"own verb":  func(s *Spec) { s.Method, s.Body = "REPORT", []byte("x") },
-		"s3":        func(s *Spec) { s.Destination, s.PartSize = "s3://bucket/k", 5<<20 },
+		"s3":        func(s *Spec) { s.Destination.Place, s.PartSize = place.Of("s3://bucket/k"), 5<<20 },
 		"label key": func(s *Spec) { s.Labels = map[string]string{"a.b/C_d-9": "ü"} },
-		"tab":       func(s *Spec) { s.Headers = []place.Header{{Name: "X", Value: "a\tb"}} },
+		"tab":       func(s *Spec) { s.Server().Headers = []place.Header{{Name: "X", Value: "a\tb"}} },
 		"as curl": func(s *Spec) {
-			s.Headers = []place.Header{{Name: "host", Value: "a.example:81"}, {Name: "Accept-Encoding", Value: "gzip"}}
+			s.Server().Headers = []place.Header{{Name: "host", Value: "a.example:81"}, {Name: "Accept-Encoding", Value: "gzip"}}
 		},
 	} {
 		spec := goodSpec()

@@ -34,7 +34,7 @@ const (
 func normalizeOutgoing(s *Spec) *errcode.Error {
 	if s.Direction != Upload {
 		o := s.Outgoing
-		o.Spooled = o.Spooled && !place.SchemeOf(s.Source).IsStore()
+		o.Spooled = o.Spooled && !s.Source.Scheme().IsStore()
 		if !reflect.ValueOf(o).IsZero() {
 			return errcode.Invalid(errcode.Field, "upload", "a download cannot have upload options; set the direction to UPLOAD")
 		}
@@ -47,33 +47,33 @@ func normalizeOutgoing(s *Spec) *errcode.Error {
 			return err
 		}
 	}
-	return CheckUploadHeaders(s.Headers, len(s.Outgoing.Form.Parts) > 0)
+	return CheckUploadHeaders(s.Destination.Headers, len(s.Outgoing.Form.Parts) > 0)
 }
 
 // normalizeUploadEnds brings both ends of an upload into canonical form. A form
 // has its sources in its parts.
 func normalizeUploadEnds(s *Spec) *errcode.Error {
-	far, err := place.NormalizeTarget(s.Destination, "destination")
+	far, err := place.NormalizeTarget(s.Destination.URL(), "destination")
 	if err != nil {
 		return err
 	}
-	s.Destination = far
+	s.Destination.Place = place.Of(far)
 	switch form := len(s.Outgoing.Form.Parts) > 0; {
-	case form && s.Source != "":
+	case form && s.Source.URL() != "":
 		return errcode.Invalid(errcode.Form, "source", "give a source or a form, not both")
 	case form:
 		return nil
-	case s.Source == "":
+	case s.Source.URL() == "":
 		return errcode.Invalid(errcode.DestInvalid, "source", "an upload needs a source or a form")
 	}
-	s.Source, err = place.NormalizeSource(s.Source, "source")
+	s.Source.Place, err = place.ParseSource(s.Source.URL(), "source")
 	return err
 }
 
 // refuseDownloadFields refuses fields that would have no effect on an upload.
 func refuseDownloadFields(s *Spec) *errcode.Error {
 	switch {
-	case s.IfExists != IfExistsFail && !place.SchemeOf(s.Destination).ServesFiles():
+	case s.IfExists != IfExistsFail && !s.Destination.Scheme().ServesFiles():
 		return errcode.Invalid(errcode.Field, "if_exists", "over HTTP the server decides whether an upload replaces an existing file")
 	case len(s.Mirrors) > 0:
 		return errcode.Invalid(errcode.Field, "mirrors", "an upload has one destination and no mirrors")
@@ -121,7 +121,7 @@ func normalizeProtocol(s *Spec) *errcode.Error {
 }
 
 func checkInPlace(s *Spec) *errcode.Error {
-	if s.Outgoing.InPlace && !place.SchemeOf(s.Destination).InPlace {
+	if s.Outgoing.InPlace && !s.Destination.Scheme().InPlace {
 		return errcode.Invalid(errcode.Field, "upload.inplace", "only an upload to %s can be written in place",
 			place.Prefixes(func(s place.Scheme) bool { return s.InPlace }))
 	}
@@ -168,7 +168,7 @@ func normalizeAllowedHosts(s *Spec) *errcode.Error {
 	s.Outgoing.AllowedHosts = slices.Clone(s.Outgoing.AllowedHosts)
 	for i, host := range s.Outgoing.AllowedHosts {
 		if !strings.Contains(host, "://") {
-			scheme, _, _ := strings.Cut(s.Destination, "://")
+			scheme, _, _ := strings.Cut(s.Destination.URL(), "://")
 			host = scheme + "://" + host
 		}
 		url, err := place.NormalizeURL(host, field)
@@ -196,8 +196,8 @@ func normalizePresigned(s *Spec) *errcode.Error {
 	case len(p.PartURLs) > maxPartURLs:
 		return errcode.Invalid(errcode.Presigned, field, "an upload has at most %d part URLs", maxPartURLs)
 	}
-	s.Destination = s.TargetURL(s.Destination)
-	if err := CheckPartToken(&s.Outgoing, s.Destination); err != nil {
+	s.Destination.Place = place.Of(s.TargetURL(s.Destination.URL()))
+	if err := CheckPartToken(&s.Outgoing, s.Destination.URL()); err != nil {
 		return err
 	}
 	p.PartURLs = slices.Clone(p.PartURLs)

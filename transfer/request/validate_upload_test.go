@@ -16,13 +16,13 @@ import (
 
 func goodUpload() Spec {
 	return Spec{
-		ID: "a", Direction: Upload, Source: "file:///d/x", Destination: "http://h/x", Size: content.UnknownSize, Retries: DefaultRetries,
+		ID: "a", Direction: Upload, Source: place.EndAt("file:///d/x"), Destination: place.EndAt("http://h/x"), Size: content.UnknownSize, Retries: DefaultRetries,
 	}
 }
 
 func goodForm() Spec {
 	s := goodUpload()
-	s.Source = ""
+	s.Source.Place = place.Place{}
 	s.Outgoing.Form.Parts = []FormPart{{Name: "a", Text: "1"}, {Name: "f", FileName: "x.bin", Source: "file:///d//x"}}
 	return s
 }
@@ -42,18 +42,18 @@ func TestNormalizeUploadRefuses(t *testing.T) {
 		field  string
 		code   errcode.Code
 	}{
-		{"no source", goodUpload, func(s *Spec) { s.Source = "" }, "source", errcode.DestInvalid},
-		{"source is no place", goodUpload, func(s *Spec) { s.Source = "gopher://h/" + canary }, "source", errcode.URLScheme},
-		{"source is the destination", goodUpload, func(s *Spec) { s.Source = s.Destination }, "destination", errcode.DestInvalid},
-		{"headers for a stored source", goodUpload, func(s *Spec) { s.SourceHeaders = []place.Header{{Name: "A", Value: canary}} }, "source", errcode.Field},
+		{"no source", goodUpload, func(s *Spec) { s.Source.Place = place.Place{} }, "source", errcode.DestInvalid},
+		{"source is no place", goodUpload, func(s *Spec) { s.Source.Place = place.Of("gopher://h/" + canary) }, "source", errcode.URLScheme},
+		{"source is the destination", goodUpload, func(s *Spec) { s.Source.Place = s.Destination.Place }, "destination", errcode.DestInvalid},
+		{"headers for a stored source", goodUpload, func(s *Spec) { s.Source.Headers = []place.Header{{Name: "A", Value: canary}} }, "source", errcode.Field},
 		{"header for a source on a file server", goodUpload, func(s *Spec) {
-			s.Source, s.SourceHeaders = "ftp://h/a", []place.Header{{Name: "A", Value: canary}}
+			s.Source.Place, s.Source.Headers = place.Of("ftp://h/a"), []place.Header{{Name: "A", Value: canary}}
 		}, "source.headers", errcode.Field},
-		{"resolver for two servers", goodUpload, func(s *Spec) { s.Source, s.Resolver.URL = "ftp://h/a", "http://h/"+canary }, "resolver", errcode.Field},
-		{"destination is a file", goodUpload, func(s *Spec) { s.Destination = "file:///d/x" }, "destination", errcode.URLScheme},
+		{"resolver for two servers", goodUpload, func(s *Spec) { s.Source.Place, s.Resolver.URL = place.Of("ftp://h/a"), "http://h/"+canary }, "resolver", errcode.Field},
+		{"destination is a file", goodUpload, func(s *Spec) { s.Destination.Place = place.Of("file:///d/x") }, "destination", errcode.URLScheme},
 		{"allowed host with a path", goodUpload, func(s *Spec) { s.Outgoing.AllowedHosts = []string{"https://h/x"} }, "upload.allowedHosts", errcode.URLInvalid},
 		{"allowed host is none", goodUpload, func(s *Spec) { s.Outgoing.AllowedHosts = []string{"a b"} }, "upload.allowedHosts", errcode.URLInvalid},
-		{"source and form", goodForm, func(s *Spec) { s.Source = "file:///d/x" }, "source", errcode.Form},
+		{"source and form", goodForm, func(s *Spec) { s.Source.Place = place.Of("file:///d/x") }, "source", errcode.Form},
 		{"skip", goodUpload, func(s *Spec) { s.IfExists = IfExistsSkip }, "if_exists", errcode.Field},
 		{"overwrite", goodUpload, func(s *Spec) { s.IfExists = IfExistsOverwrite }, "if_exists", errcode.Field},
 		{"mirrors", goodUpload, func(s *Spec) { s.Mirrors = []string{"http://h/"} }, "mirrors", errcode.Field},
@@ -94,12 +94,12 @@ func TestNormalizeUploadRefuses(t *testing.T) {
 		}, formField, errcode.Form},
 		{"part headers", goodForm, func(s *Spec) { s.Outgoing.Form.Parts[0].Headers = repeatHeaders(17) }, formField, errcode.Form},
 		{"texts", goodForm, func(s *Spec) { s.Outgoing.Form.Parts[0].Text = strings.Repeat("t", 1<<20) }, formField, errcode.Form},
-		{"form's content type", goodForm, func(s *Spec) { s.Headers = []place.Header{{Name: "Content-Type", Value: "text/plain"}} }, "headers", errcode.HeaderResrvd},
-		{"range header", goodUpload, func(s *Spec) { s.Headers = []place.Header{{Name: "content-range", Value: "x"}} }, "headers", errcode.HeaderResrvd},
-		{"upload header", goodUpload, func(s *Spec) { s.Headers = []place.Header{{Name: "Upload-Offset", Value: "0"}} }, "headers", errcode.HeaderResrvd},
-		{"tus header", goodUpload, func(s *Spec) { s.Headers = []place.Header{{Name: "tus-resumable", Value: "0"}} }, "headers", errcode.HeaderResrvd},
-		{"key header", goodUpload, func(s *Spec) { s.Headers = []place.Header{{Name: "Idempotency-Key", Value: canary}} }, "headers", errcode.HeaderResrvd},
-		{"length header", goodUpload, func(s *Spec) { s.Headers = []place.Header{{Name: "Content-Length", Value: "0"}} }, "headers", errcode.HeaderResrvd},
+		{"form's content type", goodForm, func(s *Spec) { s.Server().Headers = []place.Header{{Name: "Content-Type", Value: "text/plain"}} }, "headers", errcode.HeaderResrvd},
+		{"range header", goodUpload, func(s *Spec) { s.Server().Headers = []place.Header{{Name: "content-range", Value: "x"}} }, "headers", errcode.HeaderResrvd},
+		{"upload header", goodUpload, func(s *Spec) { s.Server().Headers = []place.Header{{Name: "Upload-Offset", Value: "0"}} }, "headers", errcode.HeaderResrvd},
+		{"tus header", goodUpload, func(s *Spec) { s.Server().Headers = []place.Header{{Name: "tus-resumable", Value: "0"}} }, "headers", errcode.HeaderResrvd},
+		{"key header", goodUpload, func(s *Spec) { s.Server().Headers = []place.Header{{Name: "Idempotency-Key", Value: canary}} }, "headers", errcode.HeaderResrvd},
+		{"length header", goodUpload, func(s *Spec) { s.Server().Headers = []place.Header{{Name: "Content-Length", Value: "0"}} }, "headers", errcode.HeaderResrvd},
 		{"key too long", goodUpload, func(s *Spec) { s.Outgoing.IdempotencyKey = strings.Repeat("k", 256) }, "upload.idempotencyKey", errcode.KeyHeader},
 		{"key with a space", goodUpload, func(s *Spec) { s.Outgoing.IdempotencyKey = canary + " " }, "upload.idempotencyKey", errcode.KeyHeader},
 		{"key outside ASCII", goodUpload, func(s *Spec) { s.Outgoing.IdempotencyKey = canary + "é" }, "upload.idempotencyKey", errcode.KeyHeader},
@@ -177,9 +177,9 @@ func TestNormalizeUploadAccepts(t *testing.T) {
 			s.Outgoing.Form.Parts[0] = FormPart{Headers: []place.Header{{Name: "content-id", Value: "<a>"}}}
 		},
 		"content type": func(s *Spec) {
-			s.Headers = []place.Header{{Name: "Content-Type", Value: "text/plain"}, {Name: "Content-Encoding", Value: "gzip"}, {Name: "Upload-Metadata", Value: "a YQ=="}}
+			s.Server().Headers = []place.Header{{Name: "Content-Type", Value: "text/plain"}, {Name: "Content-Encoding", Value: "gzip"}, {Name: "Upload-Metadata", Value: "a YQ=="}}
 		},
-		"s3 source": func(s *Spec) { s.Source, s.PartSize = "s3://bucket/k", 4096 },
+		"s3 source": func(s *Spec) { s.Source.Place, s.PartSize = place.Of("s3://bucket/k"), 4096 },
 		"signed":    func(s *Spec) { *s = goodPresigned() },
 		"gcs":       func(s *Spec) { s.Outgoing.Protocol, s.PartSize = outgoing.ProtocolGCS, 512<<10 },
 	} {
@@ -218,14 +218,14 @@ func TestNormalizeUploadLeavesItsArgument(t *testing.T) {
 func TestPartURL(t *testing.T) {
 	for _, destination := range []string{"http://h/x?n={part}", "http://h/x?n=%7Bpart%7D", "http://h/x?n=%7bpart%7d"} {
 		s := goodPresigned()
-		s.Destination, s.Outgoing.Presigned.PartURLs = destination, nil
+		s.Destination.Place, s.Outgoing.Presigned.PartURLs = place.Of(destination), nil
 		got, err := Normalize(s)
-		if err != nil || got.Destination != "http://h/x?n={part}" || got.Outgoing.Presigned.PartURL(got.Destination, 17) != "http://h/x?n=17" {
-			t.Errorf("%s: %s, part 17 at %s (%v)", destination, got.Destination, got.Outgoing.Presigned.PartURL(got.Destination, 17), err)
+		if err != nil || got.Destination.URL() != "http://h/x?n={part}" || got.Outgoing.Presigned.PartURL(got.Destination.URL(), 17) != "http://h/x?n=17" {
+			t.Errorf("%s: %s, part 17 at %s (%v)", destination, got.Destination.URL(), got.Outgoing.Presigned.PartURL(got.Destination.URL(), 17), err)
 		}
 	}
 	s := goodPresigned()
-	if s.Outgoing.Presigned.PartURL(s.Destination, 2) != "http://h/2" || s.Outgoing.Presigned.PartURL(s.Destination, 3) != "" || s.Outgoing.Presigned.PartURL(s.Destination, 0) != "" {
+	if s.Outgoing.Presigned.PartURL(s.Destination.URL(), 2) != "http://h/2" || s.Outgoing.Presigned.PartURL(s.Destination.URL(), 3) != "" || s.Outgoing.Presigned.PartURL(s.Destination.URL(), 0) != "" {
 		t.Error("the URLs of parts are not in order")
 	}
 }
@@ -267,14 +267,14 @@ func FuzzNormalizeUpload(f *testing.F) {
 	f.Add("", "http://h/x", http.MethodPost, "", "a", "x.bin", "text", "boundary", "Content-Type")
 	f.Add("s3://bucket/key", "https://h/%7Bpart%7D", "", "s3-presigned", "", "", "", "", "Upload-Offset")
 	f.Fuzz(func(t *testing.T, source, destination, method, protocol, name, file, text, boundary, header string) {
-		s := Spec{ID: "a", Direction: Upload, Source: source, Destination: destination, Method: method, Size: content.UnknownSize}
+		s := Spec{ID: "a", Direction: Upload, Source: place.EndAt(source), Destination: place.EndAt(destination), Method: method, Size: content.UnknownSize}
 		s.Outgoing.Protocol = outgoing.Protocol(protocol)
 		s.Outgoing.Form.Boundary = boundary
 		if name != "" {
 			s.Outgoing.Form.Parts = []FormPart{{Name: name, FileName: file, Text: text}}
 		}
 		if header != "" {
-			s.Headers = []place.Header{{Name: header, Value: text}}
+			s.Server().Headers = []place.Header{{Name: header, Value: text}}
 		}
 		if s.Outgoing.Protocol == outgoing.ProtocolS3 {
 			s.Outgoing.Presigned.CompleteURL = destination

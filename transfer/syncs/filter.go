@@ -66,8 +66,8 @@ func compilePatterns(texts []string, exclude bool) ([]pattern, *errcode.Error) {
 func (s *Spec) Selection() Selection {
 	selection := s.Filter.Compile()
 	selection.err = cmp.Or(
-		s.Filter.checkRelativeTo(s.Template.Source, "source"),
-		s.Filter.checkRelativeTo(s.Template.Destination, "destination"),
+		s.Filter.checkRelativeTo(s.Template.Source.URL(), "source"),
+		s.Filter.checkRelativeTo(s.Template.Destination.URL(), "destination"),
 		selection.err,
 	)
 	return selection

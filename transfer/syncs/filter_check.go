@@ -73,7 +73,7 @@ func (f *Filter) checkRelativeTo(url, what string) *errcode.Error {
 	if e != nil {
 		return nil // the template has its own check
 	}
-	path := "/" + strings.TrimPrefix(folder.Path, "/")
+	path := "/" + strings.TrimPrefix(folder.Path(), "/")
 	for i, text := range slices.Concat(f.Include, f.Exclude) {
 		text = withoutSign(text, i >= len(f.Include))
 		if rest, found := strings.CutPrefix(text, url); found {

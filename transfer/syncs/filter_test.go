@@ -10,6 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"godwit/transfer/errcode"
+	"godwit/transfer/place"
 )
 
 func compiled(t testing.TB, f Filter) *Selection {
@@ -167,8 +168,8 @@ func TestAbsolutePathsAreRefused(t *testing.T) {
 		"/private/*":              false,
 	} {
 		spec := Spec{Filter: Filter{Exclude: []string{pattern}}}
-		spec.Template.Source = "file:///srv/data/"
-		spec.Template.Destination = "s3://bucket/copy/"
+		spec.Template.Source.Place = place.Of("file:///srv/data/")
+		spec.Template.Destination.Place = place.Of("s3://bucket/copy/")
 		if s := spec.Selection(); (s.Err() != nil) != refused {
 			t.Errorf("%s: %v", pattern, s.Err())
 		}

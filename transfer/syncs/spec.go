@@ -89,7 +89,7 @@ func ends(t *request.Spec) string {
 		}
 		return url
 	}
-	return t.SourceAccount.S3.Qualify(folder(t.Source)) + "\x00" + t.DestinationAccount.S3.Qualify(folder(t.Destination))
+	return t.Source.Account.Qualify(folder(t.Source.URL())) + "\x00" + t.Destination.Account.Qualify(folder(t.Destination.URL()))
 }
 
 // SameEnds reports whether two normalized specs connect the same folders, so that the index of one is
@@ -101,7 +101,7 @@ func (s *Spec) Equal(o *Spec) bool { return reflect.DeepEqual(s, o) }
 
 // Rules returns the rules for the run with the given number and start time.
 func (s *Spec) Rules(run int64, started time.Time) *Rules {
-	source, destination := place.SchemeOf(s.Template.Source), place.SchemeOf(s.Template.Destination)
+	source, destination := s.Template.Source.Scheme(), s.Template.Destination.Scheme()
 	return &Rules{
 		Filter:            s.Selection(),
 		Compare:           s.Compare,
@@ -139,11 +139,11 @@ func (s *Spec) File(id string, e *Entry) (request.Spec, *errcode.Error) {
 
 // below returns the template for one path.
 func below(t request.Spec, path string) request.Spec {
-	t.Source = place.BelowURL(t.Source, path)
+	t.Source.Place = t.Source.Below(path)
 	if t.Direction == request.Upload {
 		t.Outgoing.Name = path // so that missing folders are created
 	} else {
-		t.Destination = place.BelowURL(t.Destination, path)
+		t.Destination.Place = t.Destination.Below(path)
 	}
 	return t
 }
@@ -172,19 +172,19 @@ func Normalize(s Spec) (Spec, *errcode.Error) {
 
 // normalizeTemplate checks the template as the transfer of an example file.
 func normalizeTemplate(t *request.Spec) *errcode.Error {
-	source, e := place.ParseFolder(t.Source, "source")
+	source, e := place.ParseFolder(t.Source.URL(), "source")
 	if e != nil {
 		return e
 	}
-	destination, e := place.ParseFolder(t.Destination, "destination")
+	destination, e := place.ParseFolder(t.Destination.URL(), "destination")
 	if e != nil {
 		return e
 	}
 	writable := func(s place.Scheme) bool { return s.Lists && s.Removes && s.Writes != place.ReadOnly }
 	switch {
-	case !source.Scheme.Lists:
-		return errcode.Invalid(errcode.URLScheme, "source", "%s:// has no folders that can be listed", source.Scheme.Name)
-	case !writable(destination.Scheme):
+	case !source.Scheme().Lists:
+		return errcode.Invalid(errcode.URLScheme, "source", "%s:// has no folders that can be listed", source.Scheme().Name)
+	case !writable(destination.Scheme()):
 		return errcode.Invalid(errcode.DestInvalid, "destination", "the destination of a sync is a path or begins with %s", place.Prefixes(writable))
 	case t.ID != "" || len(t.Mirrors) > 0 || t.HasChecksum() || t.WantSHA256 || t.Size > 0 || t.ContinueFrom != "" || t.RandomAccess || t.WhileAttached ||
 		t.Group != "" || t.CompletionGroup != "" || !t.Start.IsZero() || len(t.Body) > 0 || t.BodySource != "" || t.Method != "" ||
@@ -193,15 +193,15 @@ func normalizeTemplate(t *request.Spec) *errcode.Error {
 		return errcode.Invalid(errcode.Field, "", "the template of a sync has only source, destination, their headers and network settings, "+
 			"objectHeaders, priority, costPolicy, limitRate, limitRateSchedule, totalRate, connections, partSize, ignoreSize, upload.inplace, retries and labels")
 	}
-	t.Source, t.Destination, t.Size = source.String(), destination.String(), content.UnknownSize
-	t.Direction = request.DirectionTo(t.Destination)
-	if t.SourceAccount, e = t.SourceAccount.Normalize(t.Source, "source"); e != nil {
+	t.Source.Place, t.Destination.Place, t.Size = source, destination, content.UnknownSize
+	t.SetDirection(request.DirectionTo(destination))
+	if t.Source.Account, e = t.Source.Account.Normalize(t.Source.URL(), "source"); e != nil {
 		return e
 	}
-	if t.DestinationAccount, e = t.DestinationAccount.Normalize(t.Destination, "destination"); e != nil {
+	if t.Destination.Account, e = t.Destination.Account.Normalize(t.Destination.URL(), "destination"); e != nil {
 		return e
 	}
-	if t.SourceAccount.S3.SameServer(t.DestinationAccount.S3) && overlap(source, destination) {
+	if t.Source.Account.SameServer(t.Destination.Account) && overlap(source, destination) {
 		return errcode.Invalid(errcode.DestInvalid, "destination", "source and destination overlap; choose a destination that neither contains the source nor is inside it")
 	}
 	example := below(*t, exampleFile)
@@ -209,34 +209,36 @@ func normalizeTemplate(t *request.Spec) *errcode.Error {
 	if example, e = request.Normalize(example); e != nil {
 		return e
 	}
-	t.Headers, t.SourceHeaders, t.ObjectHeaders = example.Headers, example.SourceHeaders, example.ObjectHeaders
+	t.Source.Headers = example.Source.Headers
+	t.Destination.Headers = example.Destination.Headers
+	t.ObjectHeaders = example.ObjectHeaders
 	t.Priority, t.Cost = example.Priority, example.Cost
 	return nil
 }
 
 // SharesDestination reports whether the destination of one normalized spec contains that of the other.
 func (s *Spec) SharesDestination(o *Spec) bool {
-	a, errA := place.ParseFolder(s.Template.Destination, "")
-	b, errB := place.ParseFolder(o.Template.Destination, "")
-	return errA == nil && errB == nil && s.Template.DestinationAccount.S3.Endpoint == o.Template.DestinationAccount.S3.Endpoint && overlap(a, b)
+	a, errA := place.ParseFolder(s.Template.Destination.URL(), "")
+	b, errB := place.ParseFolder(o.Template.Destination.URL(), "")
+	return errA == nil && errB == nil && s.Template.Destination.Account.S3.Endpoint == o.Template.Destination.Account.S3.Endpoint && overlap(a, b)
 }
 
 // overlap reports whether one folder contains the other.
-func overlap(a, b place.Location) bool {
-	return sameServer(a, b) && (strings.HasPrefix(a.Path, b.Path) || strings.HasPrefix(b.Path, a.Path))
+func overlap(a, b place.Place) bool {
+	return sameServer(a, b) && (strings.HasPrefix(a.Path(), b.Path()) || strings.HasPrefix(b.Path(), a.Path()))
 }
 
-func sameServer(a, b place.Location) bool {
-	return a.Host == b.Host && (a.Scheme.Name == b.Scheme.Name || a.Scheme.OverHTTP() && a.Scheme.Over == b.Scheme.Over)
+func sameServer(a, b place.Place) bool {
+	return a.Host() == b.Host() && (a.Scheme().Name == b.Scheme().Name || a.Scheme().OverHTTP() && a.Scheme().Over == b.Scheme().Over)
 }
 
 // mayDeleteSource reports whether a sync could delete its own source, because it deletes under a
 // prefix that contains the source's prefix. Different S3 endpoints do not rule this out, because
 // they may be names of one server.
 func mayDeleteSource(s *Spec) bool {
-	source, _ := place.ParseFolder(s.Template.Source, "")
-	destination, _ := place.ParseFolder(s.Template.Destination, "")
-	return s.Delete == DeleteAll && sameServer(source, destination) && source.Path != destination.Path && strings.HasPrefix(source.Path, destination.Path)
+	source, _ := place.ParseFolder(s.Template.Source.URL(), "")
+	destination, _ := place.ParseFolder(s.Template.Destination.URL(), "")
+	return s.Delete == DeleteAll && sameServer(source, destination) && source.Path() != destination.Path() && strings.HasPrefix(source.Path(), destination.Path())
 }
 
 func normalizeModes(s *Spec) *errcode.Error {
@@ -244,8 +246,8 @@ func normalizeModes(s *Spec) *errcode.Error {
 		return errcode.Invalid(errcode.DestInvalid, "delete", "if both endpoints are one server, the destination contains the source; use --delete without =all")
 	}
 	s.Compare, s.IfExists = cmp.Or(s.Compare, CompareVersion), cmp.Or(s.IfExists, request.IfExistsOverwrite)
-	local := place.SchemeOf(s.Template.Source).IsLocal()
-	bothLocal := local && place.SchemeOf(s.Template.Destination).IsLocal()
+	local := s.Template.Source.Scheme().IsLocal()
+	bothLocal := local && s.Template.Destination.Scheme().IsLocal()
 	switch {
 	case !slices.Contains([]Comparison{CompareVersion, CompareChecksum, CompareSize}, s.Compare):
 		return errcode.Invalid(errcode.Enum, "compare", "the comparison is VERSION, CHECKSUM or SIZE")
@@ -284,15 +286,15 @@ func normalizeBackupDir(s *Spec) *errcode.Error {
 		return e
 	}
 	t := &s.Template
-	source, _ := place.Parse(t.Source, "")
-	destination, _ := place.Parse(t.Destination, "")
+	source, _ := place.Parse(t.Source.URL(), "")
+	destination, _ := place.Parse(t.Destination.URL(), "")
 	switch {
-	case backup.Scheme.Name != destination.Scheme.Name || backup.Host != destination.Host:
+	case backup.Scheme().Name != destination.Scheme().Name || backup.Host() != destination.Host():
 		return errcode.Invalid(errcode.DestInvalid, "backup_dir", "the backup folder must be on the server, or in the bucket, of the destination")
 	case overlap(backup, destination), overlap(backup, source):
 		return errcode.Invalid(errcode.DestInvalid, "backup_dir", "the backup folder overlaps the source or the destination; choose a folder beside them")
 	}
-	s.BackupDir = backup.String()
+	s.BackupDir = backup.URL()
 	return nil
 }
 

@@ -11,7 +11,7 @@ import (
 )
 
 func between(source, destination string) syncs.Spec {
-	return syncs.Spec{Template: request.Spec{Source: source, Destination: destination}}
+	return syncs.Spec{Template: request.Spec{Source: place.EndAt(source), Destination: place.EndAt(destination)}}
 }
 
 func normalized(t *testing.T, s syncs.Spec) *syncs.Spec {
@@ -34,7 +34,7 @@ func TestSpecNameFollowsFromTheFolders(t *testing.T) {
 		t.Errorf("another spelling has the name %s, want %s", got, name)
 	}
 	otherServer := between("https://example.com/pub/", "s3://data/a/")
-	otherServer.Template.DestinationAccount.S3.Endpoint = "https://s3.example.com"
+	otherServer.Template.Destination.Account.S3.Endpoint = "https://s3.example.com"
 	for _, other := range []syncs.Spec{otherServer, between("https://example.com/pub/", "s3://data/b/")} {
 		if normalized(t, other).Name == name {
 			t.Errorf("%+v has the same name", other.Template)
@@ -47,17 +47,17 @@ func TestSpecRefusals(t *testing.T) {
 		change func(*syncs.Spec)
 		want   errcode.Code
 	}{
-		"destination in source": {func(s *syncs.Spec) { s.Template.Destination = "file:///a/b" }, errcode.DestInvalid},
-		"source in destination": {func(s *syncs.Spec) { s.Template.Destination = "file:///" }, errcode.DestInvalid},
+		"destination in source": {func(s *syncs.Spec) { s.Template.Destination.Place = place.Of("file:///a/b") }, errcode.DestInvalid},
+		"source in destination": {func(s *syncs.Spec) { s.Template.Destination.Place = place.Of("file:///") }, errcode.DestInvalid},
 		"source at another name of the server": {func(s *syncs.Spec) {
-			s.Template.Source, s.Template.Destination, s.Delete = "s3://data/q/in/", "s3://data/q/", syncs.DeleteAll
-			s.Template.SourceAccount.S3.Endpoint = "http://127.0.0.1:1"
+			s.Template.Source.Place, s.Template.Destination.Place, s.Delete = place.Of("s3://data/q/in/"), place.Of("s3://data/q/"), syncs.DeleteAll
+			s.Template.Source.Account.S3.Endpoint = "http://127.0.0.1:1"
 		}, errcode.DestInvalid},
-		"web destination":       {func(s *syncs.Spec) { s.Template.Destination = "https://example.com/" }, errcode.DestInvalid},
+		"web destination":       {func(s *syncs.Spec) { s.Template.Destination.Place = place.Of("https://example.com/") }, errcode.DestInvalid},
 		"backup in destination": {func(s *syncs.Spec) { s.BackupDir = "file:///ab/old" }, errcode.DestInvalid},
 		"backup elsewhere":      {func(s *syncs.Spec) { s.BackupDir = "s3://data/old" }, errcode.DestInvalid},
 		"mirrors":               {func(s *syncs.Spec) { s.Template.Mirrors = []string{"https://example.com/"} }, errcode.Field},
-		"perms in a bucket":     {func(s *syncs.Spec) { s.Perms, s.Template.Destination = true, "s3://data/" }, errcode.Field},
+		"perms in a bucket":     {func(s *syncs.Spec) { s.Perms, s.Template.Destination.Place = true, place.Of("s3://data/") }, errcode.Field},
 		"limit without delete":  {func(s *syncs.Spec) { s.MaxDelete.Off = true }, errcode.Field},
 		"escaping path":         {func(s *syncs.Spec) { s.Filter.Files = []string{"../x"} }, errcode.PathEscape},
 		"name":                  {func(s *syncs.Spec) { s.Name = "a/b" }, errcode.ID},
@@ -72,7 +72,7 @@ func TestSpecRefusals(t *testing.T) {
 
 func TestSpecAllowsOnePrefixOnTwoServers(t *testing.T) {
 	s := between("s3://data/a", "s3://data/a")
-	s.Template.SourceAccount = place.Account{S3: place.S3{Endpoint: "https://s3.example.com"}}
+	s.Template.Source.Account = place.Account{S3: place.S3{Endpoint: "https://s3.example.com"}}
 	normalized(t, s)
 }
 
@@ -82,7 +82,7 @@ func TestSpecOfLargeFile(t *testing.T) {
 	s.Checksums = map[string]content.Checksum{"d/a b": sum}
 	spec := normalized(t, s)
 	f, e := spec.File("id", &syncs.Entry{Path: "d/a b"})
-	if e != nil || f.Source != "https://example.com/pub/d/a%20b" || f.Outgoing.Name != "d/a b" || f.Declared != sum || f.Replaces() {
+	if e != nil || f.Source.URL() != "https://example.com/pub/d/a%20b" || f.Outgoing.Name != "d/a b" || f.Declared != sum || f.Replaces() {
 		t.Errorf("new file: %+v, %v", f, e)
 	}
 	if f, e = spec.File("id", &syncs.Entry{Path: "b", Destination: &content.Version{}}); e != nil || !f.Replaces() || f.HasChecksum() {

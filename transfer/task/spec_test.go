@@ -18,7 +18,7 @@ const secret = "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw"
 
 func template() *request.Spec {
 	return &request.Spec{
-		Source: "https://api/convert?file={destination}", Destination: "s3://results/{group}/{id}-{name}",
+		Source: place.EndAt("https://api/convert?file={destination}"), Destination: place.EndAt("s3://results/{group}/{id}-{name}"),
 		Labels: map[string]string{"task": "{task}"}, Size: content.UnknownSize,
 	}
 }
@@ -97,10 +97,10 @@ func TestNormalizeRefuses(t *testing.T) {
 		"path":             {Spec{Kind: Exec, Command: "/bin/sh"}, errcode.ID, "exec"},
 		"shell":            {Spec{Kind: Exec, Command: "a;id"}, errcode.ID, "exec"},
 		"no template":      {Spec{Kind: Submit}, errcode.Template, "submit.transfer"},
-		"variable":         {Spec{Kind: Submit, Template: with(func(s *request.Spec) { s.Source = "https://h/{secret}" })}, errcode.Template, "submit.transfer.source"},
-		"variable in host": {Spec{Kind: Submit, Template: with(func(s *request.Spec) { s.Source = "https://{name}.h/" })}, errcode.Template, "submit.transfer.source"},
+		"variable":         {Spec{Kind: Submit, Template: with(func(s *request.Spec) { s.Source.Place = place.Of("https://h/{secret}") })}, errcode.Template, "submit.transfer.source"},
+		"variable in host": {Spec{Kind: Submit, Template: with(func(s *request.Spec) { s.Source.Place = place.Of("https://{name}.h/") })}, errcode.Template, "submit.transfer.source"},
 		"in a label":       {Spec{Kind: Submit, Template: with(func(s *request.Spec) { s.Labels = map[string]string{"a": "}"} })}, errcode.Template, "submit.transfer.labels"},
-		"never a transfer": {Spec{Kind: Submit, Template: with(func(s *request.Spec) { s.Destination = "{name}" })}, errcode.DestInvalid, "destination"},
+		"never a transfer": {Spec{Kind: Submit, Template: with(func(s *request.Spec) { s.Destination.Place = place.Of("{name}") })}, errcode.DestInvalid, "destination"},
 		"no text":          {Spec{Kind: Notification, Channel: "log"}, errcode.Template, "text"},
 		"channel":          {Spec{Kind: Notification, Channel: "a/b", Text: "x"}, errcode.Channel, "channel"},
 	} {
@@ -141,8 +141,8 @@ func TestExpand(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got.Source != "https://api/convert?file=file%3A%2F%2F%2Fd%2Fa%20b%26c.bin" ||
-		got.Destination != "s3://results/g/m.1-a b&c.bin" || got.Labels["task"] != "t1" {
+	if got.Source.URL() != "https://api/convert?file=file%3A%2F%2F%2Fd%2Fa%20b%26c.bin" ||
+		got.Destination.URL() != "s3://results/g/m.1-a b&c.bin" || got.Labels["task"] != "t1" {
 		t.Errorf("%+v", got)
 	}
 	if got.ID != SubmitID("t1", "m.1") || got.ID == SubmitID("t1", "m.2") || got.ID == SubmitID("t2", "m.1") || request.CheckID(got.ID) != nil {
@@ -151,9 +151,9 @@ func TestExpand(t *testing.T) {
 	if template().Labels["task"] != "{task}" {
 		t.Error("the template was changed")
 	}
-	upload := request.Spec{Direction: request.Upload, Source: "{destination}", Destination: "https://h/{name}", Size: content.UnknownSize}
+	upload := request.Spec{Direction: request.Upload, Source: place.EndAt("{destination}"), Destination: place.EndAt("https://h/{name}"), Size: content.UnknownSize}
 	got, err = Expand(upload, VarsOf("m", "file:///d/ä?.bin", "g", "t"))
-	if err != nil || got.Source != "file:///d/ä?.bin" || got.Destination != "https://h/%C3%A4%3F.bin" {
+	if err != nil || got.Source.URL() != "file:///d/ä?.bin" || got.Destination.URL() != "https://h/%C3%A4%3F.bin" {
 		t.Errorf("%+v, %v", got, err)
 	}
 }
@@ -162,18 +162,18 @@ func TestExpandKeepsPercentSignsOfNames(t *testing.T) {
 	for template, want := range map[string]string{
 		"file:///a%20b/{name}": "file:///a b/c%2541", "s3://bucket/{name}": "s3://bucket/c%41", "{destination}.bak": "file:///d/c%2541.bak",
 	} {
-		got, err := Expand(request.Spec{Source: "sftp://h/{name}", Destination: template, Size: content.UnknownSize}, VarsOf("m", "file:///d/c%2541", "g", "t"))
-		if err != nil || got.Source != "sftp://h/c%2541" || got.Destination != want {
-			t.Errorf("%s: from %s to %s, %v", template, got.Source, got.Destination, err)
+		got, err := Expand(request.Spec{Source: place.EndAt("sftp://h/{name}"), Destination: place.EndAt(template), Size: content.UnknownSize}, VarsOf("m", "file:///d/c%2541", "g", "t"))
+		if err != nil || got.Source.URL() != "sftp://h/c%2541" || got.Destination.URL() != want {
+			t.Errorf("%s: from %s to %s, %v", template, got.Source.URL(), got.Destination.URL(), err)
 		}
 	}
 }
 
 func TestExpandRefusesHostileNames(t *testing.T) {
-	files := request.Spec{Source: "https://h/x", Destination: "file:///out/{name}", Size: content.UnknownSize}
+	files := request.Spec{Source: place.EndAt("https://h/x"), Destination: place.EndAt("file:///out/{name}"), Size: content.UnknownSize}
 	for _, destination := range []string{"s3://b/..", "s3://b/a/../..", "s3://b/a\x00", "s3://b/x/"} {
 		if got, err := Expand(files, VarsOf("m", destination, "g", "t")); err == nil {
-			t.Errorf("%q became %s", destination, got.Destination)
+			t.Errorf("%q became %s", destination, got.Destination.URL())
 		}
 	}
 }
@@ -194,21 +194,21 @@ func FuzzExpand(f *testing.F) {
 	f.Add("file:///d/x", "https://h/a/{name}/b?c={id}")
 	f.Add("s3://b/../x", "https://h/{destination}")
 	f.Fuzz(func(t *testing.T, destination, source string) {
-		spec := request.Spec{Source: source, Destination: "file:///out/{name}", Size: content.UnknownSize}
+		spec := request.Spec{Source: place.EndAt(source), Destination: place.EndAt("file:///out/{name}"), Size: content.UnknownSize}
 		got, err := Expand(spec, VarsOf("m", destination, "g", "t"))
 		if err != nil {
 			return
 		}
-		if !strings.HasPrefix(got.Destination, "file:///out/") || strings.Count(got.Destination, "/") != 4 {
-			t.Errorf("%q became %q", destination, got.Destination)
+		if !strings.HasPrefix(got.Destination.URL(), "file:///out/") || strings.Count(got.Destination.URL(), "/") != 4 {
+			t.Errorf("%q became %q", destination, got.Destination.URL())
 		}
 		before, err1 := url.Parse(strings.NewReplacer("{", "", "}", "").Replace(source))
-		after, err2 := url.Parse(got.Source)
+		after, err2 := url.Parse(got.Source.URL())
 		if err1 != nil || err2 != nil || !place.SchemeOf(source).HasHost() {
 			return
 		}
 		if n, m := strings.Count(before.EscapedPath(), "/"), strings.Count(after.EscapedPath(), "/"); before.Path != "" && n != m {
-			t.Errorf("%q became %q", source, got.Source)
+			t.Errorf("%q became %q", source, got.Source.URL())
 		}
 	})
 }

@@ -56,8 +56,8 @@ func Expand(template request.Spec, v Vars) (request.Spec, *errcode.Error) {
 	e := expander{values: v.values()}
 	out := template
 	out.ID = SubmitID(v.Task, v.ID)
-	out.Source = e.expandURL(template.Source, "submit.transfer.source")
-	out.Destination = e.expandURL(template.Destination, "submit.transfer.destination")
+	out.Source.Place = place.Of(e.expandURL(template.Source.URL(), "submit.transfer.source"))
+	out.Destination.Place = place.Of(e.expandURL(template.Destination.URL(), "submit.transfer.destination"))
 	out.Group = e.expandText(template.Group, "submit.transfer.group")
 	out.Mirrors = slices.Clone(template.Mirrors)
 	for i, mirror := range template.Mirrors {

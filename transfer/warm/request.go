@@ -20,11 +20,13 @@ const Label = "warm-set"
 // Request returns the spec of an item's download in this run. Repeated calls return the same spec.
 func (s *State) Request(i *Item) (request.Spec, *errcode.Error) {
 	d := s.Spec.Download
-	d.Source, d.Mirrors, d.Destination = i.URL, slices.Clone(i.Mirrors), s.destination(i)
+	d.Source = d.Source.MovedTo(place.Of(i.URL))
+	d.Mirrors = slices.Clone(i.Mirrors)
+	d.Destination.Place = s.destination(i)
 	ns, run := namespace.Split(s.Run)
 	d.ID = run + "-" + request.DeriveID(i.Name, "")[1:17]
 	d.CompletionGroup = run
-	if latest := i.Latest(); latest != nil && latest.Destination != d.Destination {
+	if latest := i.Latest(); latest != nil && latest.Destination != d.Destination.URL() {
 		d.Previous = latest.Destination
 	}
 	d.Labels = maps.Clone(d.Labels)
@@ -46,37 +48,36 @@ func (s *State) Request(i *Item) (request.Spec, *errcode.Error) {
 			d.Declared = sum
 		}
 	}
-	if place.SchemeOf(i.URL).IsLocal() && place.SchemeOf(s.Spec.Download.Source).IsRemote() {
+	if d.Source.Scheme().IsLocal() && s.Spec.Download.Source.Scheme().IsRemote() {
 		return d.In(ns), invalid(errcode.URLScheme, "source", "a list on a server must not name local files")
 	}
-	d.SourceAccount = d.SourceAccount.Follow(s.Spec.Download.Source, i.URL)
-	d.Headers = s.headers(i.URL)
+	d.Source.Headers = s.headers(i.URL)
 	if slices.ContainsFunc(i.Headers, place.Header.IsAuthorization) { // the item's login takes precedence
-		d.Headers = slices.DeleteFunc(slices.Clone(d.Headers), place.Header.IsAuthorization)
+		d.Source.Headers = slices.DeleteFunc(slices.Clone(d.Source.Headers), place.Header.IsAuthorization)
 	}
-	d.Headers = slices.Concat(d.Headers, i.Headers)
+	d.Source.Headers = slices.Concat(d.Source.Headers, i.Headers)
 	d, e := request.Normalize(d)
 	return d.In(ns), e
 }
 
 // destination returns the destination of an item's next version. If several versions are kept,
 // each has its own name, so that no file changes while it is read.
-func (s *State) destination(i *Item) string {
+func (s *State) destination(i *Item) place.Place {
 	if s.Spec.Keep == 1 {
-		return place.BelowURL(s.Spec.Download.Destination, i.Name)
+		return s.Spec.Download.Destination.Below(i.Name)
 	}
 	folder, name := path.Split(i.Name)
-	return place.BelowURL(s.Spec.Download.Destination, folder+s.Started.Format(stampLayout)+"-"+name)
+	return s.Spec.Download.Destination.Below(folder + s.Started.Format(stampLayout) + "-" + name)
 }
 
 // headers returns the set's headers for a URL. Credentials are sent only to the server that has the
 // list. Stores get no headers, and non-HTTP servers get only a login.
 func (s *State) headers(source string) []place.Header {
 	scheme := place.SchemeOf(source)
-	home, err := url.Parse(s.Spec.Download.Source)
+	home, err := url.Parse(s.Spec.Download.Source.URL())
 	there, err2 := url.Parse(source)
-	trusted := s.Spec.Download.Source == "" || err == nil && err2 == nil && home.Scheme == there.Scheme && home.Host == there.Host
-	return slices.DeleteFunc(slices.Clone(s.Spec.Download.Headers), func(h place.Header) bool {
+	trusted := s.Spec.Download.Source.URL() == "" || err == nil && err2 == nil && home.Scheme == there.Scheme && home.Host == there.Host
+	return slices.DeleteFunc(slices.Clone(s.Spec.Download.Source.Headers), func(h place.Header) bool {
 		applies := scheme.OverHTTP() || scheme.HasHost() && h.IsAuthorization() && strings.HasPrefix(h.Value, "Basic ")
 		return !applies || !trusted && (place.IsCredential(h.Name) || strings.EqualFold(h.Name, "Host"))
 	})

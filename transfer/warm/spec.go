@@ -8,6 +8,7 @@ import (
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 	"godwit/transfer/schedule"
 )
@@ -75,7 +76,7 @@ func Normalize(s Spec) (Spec, *errcode.Error) {
 		return s, invalid(errcode.Limit, "keep", "1 to 100 versions can be kept")
 	case len(s.List) > MaxList:
 		return s, invalid(errcode.TooLarge, "manifest", "a list has at most 1 MiB")
-	case s.Download.Source == "" && len(s.List) == 0, s.Download.Source != "" && len(s.List) > 0:
+	case s.Download.Source.URL() == "" && len(s.List) == 0, s.Download.Source.URL() != "" && len(s.List) > 0:
 		return s, invalid(errcode.Field, "manifest", "give the URL of a list, or the list itself")
 	}
 	if s.MaxItems == 0 {
@@ -95,14 +96,14 @@ func normalizeDownload(s *Spec) *errcode.Error {
 		d.CompletionGroup != "" || !d.Start.IsZero() || d.WhileAttached || len(d.Body) > 0 || d.BodySource != "" || d.Method != "" && d.Method != "GET" {
 		return invalid(errcode.Field, "download", "the template of a warm set accepts only options that apply to all downloads")
 	}
-	if !strings.HasSuffix(d.Destination, "/") {
-		d.Destination += "/"
+	if !strings.HasSuffix(d.Destination.URL(), "/") {
+		d.Destination.Place = place.Of(d.Destination.URL() + "/")
 	}
-	source := d.Source
+	source := d.Source.URL()
 	if source == "" {
-		d.Source = "https://localhost/"
+		d.Source.Place = place.Of("https://localhost/")
 	}
-	d.ID, d.IfExists, d.Destination = GroupID(s.Name), request.IfExistsOverwrite, d.Destination+templateName
+	d.ID, d.IfExists, d.Destination.Place = GroupID(s.Name), request.IfExistsOverwrite, place.Of(d.Destination.URL()+templateName)
 	d, e := request.Normalize(d)
 	if e != nil {
 		named := *e
@@ -110,9 +111,9 @@ func normalizeDownload(s *Spec) *errcode.Error {
 		return &named
 	}
 	if source == "" {
-		d.Source = ""
+		d.Source.Place = place.Place{}
 	}
-	d.Destination = strings.TrimSuffix(d.Destination, templateName)
+	d.Destination.Place = place.Of(strings.TrimSuffix(d.Destination.URL(), templateName))
 	s.Download = d
 	return nil
 }

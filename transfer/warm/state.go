@@ -129,7 +129,7 @@ func (s *State) Configure(spec Spec, now time.Time) {
 	if s.Created.IsZero() {
 		s.Created = now.UTC()
 	}
-	if s.Spec.Download.Destination != spec.Download.Destination {
+	if s.Spec.Download.Destination.Place != spec.Download.Destination.Place {
 		s.Items, s.Obsolete = nil, nil // the new destination has none of the versions
 	}
 	s.Spec, s.Next = spec, now.UTC()
@@ -266,7 +266,7 @@ func (s *State) SetList(list []ListEntry, identify func(url string) string) (unw
 				item.Outcome, item.Err, item.Transfer = old.Outcome, old.Err, old.Transfer
 			}
 		}
-		names[one.Name], kept[item.Transfer], targets[s.destination(&item)] = true, true, true
+		names[one.Name], kept[item.Transfer], targets[s.destination(&item).URL()] = true, true, true
 		s.Items = append(s.Items, item)
 	}
 	s.Obsolete = slices.DeleteFunc(s.Obsolete, func(destination string) bool { return targets[destination] })

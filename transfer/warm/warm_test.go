@@ -17,7 +17,7 @@ import (
 var noon = time.Date(2026, 1, 2, 12, 0, 0, 0, time.UTC)
 
 func spec(change func(*Spec)) Spec {
-	s := Spec{Name: "w", Download: request.Spec{Source: "https://lists.example/l", Destination: "file:///srv/w", Size: content.UnknownSize}}
+	s := Spec{Name: "w", Download: request.Spec{Source: place.EndAt("https://lists.example/l"), Destination: place.EndAt("file:///srv/w"), Size: content.UnknownSize}}
 	change(&s)
 	return s
 }
@@ -43,8 +43,8 @@ func TestNormalizeRefuses(t *testing.T) {
 		"keep":                 func(s *Spec) { s.Keep = MaxKeep + 1 },
 		"manifest":             func(s *Spec) { s.List = []byte("http://h/a") },
 		"download":             func(s *Spec) { s.Download.Mirrors = []string{"http://h/a"} },
-		"download.source":      func(s *Spec) { s.Download.Source = "gopher://h/" },
-		"download.destination": func(s *Spec) { s.Download.Destination = "srv" },
+		"download.source":      func(s *Spec) { s.Download.Source.Place = place.Of("gopher://h/") },
+		"download.destination": func(s *Spec) { s.Download.Destination.Place = place.Of("srv") },
 	} {
 		if _, e := Normalize(spec(change)); e == nil || e.Field != field {
 			t.Errorf("%s: %v", field, e)
@@ -56,11 +56,13 @@ func TestNormalizeRefuses(t *testing.T) {
 }
 
 func TestNormalizeAccepts(t *testing.T) {
-	s, e := Normalize(spec(func(s *Spec) { s.Download.Source, s.Download.Destination = "s3://lists/today", "s3://results" }))
-	if e != nil || s.Download.Destination != "s3://results/" || s.Download.Source != "s3://lists/today" || s.MaxItems != defaultItems || s.Keep != 1 {
+	s, e := Normalize(spec(func(s *Spec) {
+		s.Download.Source.Place, s.Download.Destination.Place = place.Of("s3://lists/today"), place.Of("s3://results")
+	}))
+	if e != nil || s.Download.Destination.URL() != "s3://results/" || s.Download.Source.URL() != "s3://lists/today" || s.MaxItems != defaultItems || s.Keep != 1 {
 		t.Errorf("%+v, %v", s, e)
 	}
-	if s, e = Normalize(spec(func(s *Spec) { s.Download.Source, s.List = "", []byte("http://h/a") })); e != nil || s.Download.Source != "" {
+	if s, e = Normalize(spec(func(s *Spec) { s.Download.Source.Place, s.List = place.Place{}, []byte("http://h/a") })); e != nil || s.Download.Source.URL() != "" {
 		t.Errorf("%+v, %v", s, e)
 	}
 }
@@ -94,18 +96,18 @@ func TestTake(t *testing.T) {
 
 func TestRequest(t *testing.T) {
 	secret := []place.Header{{Name: "Authorization", Value: "sesame"}, {Name: "Accept", Value: "k"}}
-	s := startedState(t, func(s *Spec) { s.Download.Headers = secret })
+	s := startedState(t, func(s *Spec) { s.Download.Server().Headers = secret })
 	sum := fmt.Sprintf("%064d", 0)
 	s.SetList([]ListEntry{{URL: "https://lists.example/a", Checksum: "sha256:" + sum, Size: 7}, {URL: "https://cdn.example/b"}, {URL: "file:///etc/passwd", Name: "p"}, {URL: "http://h/c", Checksum: "crc:1"}}, withoutQuery)
 	home, e := s.Request(&s.Items[0])
-	if e != nil || home.Destination != "file:///srv/w/a" || len(home.Headers) != 2 || home.SHA256 != sum || home.Size != 7 || home.CompletionGroup != s.Run || home.Labels[Label] != "w" {
+	if e != nil || home.Destination.URL() != "file:///srv/w/a" || len(home.Server().Headers) != 2 || home.SHA256 != sum || home.Size != 7 || home.CompletionGroup != s.Run || home.Labels[Label] != "w" {
 		t.Errorf("%+v, %v", home, e)
 	}
 	if again, _ := s.Request(&s.Items[0]); !reflect.DeepEqual(home, again) {
 		t.Errorf("made again it is %+v", again)
 	}
-	if away, e := s.Request(&s.Items[1]); e != nil || len(away.Headers) != 1 || away.Headers[0].Name != "Accept" {
-		t.Errorf("another server gets %v, %v", away.Headers, e)
+	if away, e := s.Request(&s.Items[1]); e != nil || len(away.Server().Headers) != 1 || away.Server().Headers[0].Name != "Accept" {
+		t.Errorf("another server gets %v, %v", away.Server().Headers, e)
 	}
 	for _, bad := range s.Items[2:] {
 		if got, e := s.Request(&bad); e == nil {
@@ -117,16 +119,16 @@ func TestRequest(t *testing.T) {
 func TestRequestsOfAllSchemes(t *testing.T) {
 	own := place.LoginHeader("bob:secret")
 	s := startedState(t, func(s *Spec) {
-		s.Download.Source, s.List = "", []byte("sent with the set")
-		s.Download.Headers = []place.Header{place.LoginHeader("ann:sesame"), {Name: "Accept", Value: "k"}}
+		s.Download.Source.Place, s.List = place.Place{}, []byte("sent with the set")
+		s.Download.Server().Headers = []place.Header{place.LoginHeader("ann:sesame"), {Name: "Accept", Value: "k"}}
 	})
 	s.SetList([]ListEntry{{URL: "s3://bucket/a%20b"}, {URL: "file:///srv/c"}, {URL: "sftp://h/d", Headers: []place.Header{own}}}, withoutQuery)
 	for i, want := range []struct {
 		destination string
 		headers     []place.Header
 	}{{"file:///srv/w/a%2520b", nil}, {"file:///srv/w/c", nil}, {"file:///srv/w/d", []place.Header{own}}} {
-		if got, e := s.Request(&s.Items[i]); e != nil || got.Destination != want.destination || !slices.Equal(got.Headers, want.headers) {
-			t.Errorf("%s: to %s with %v, %v", s.Items[i].URL, got.Destination, got.Headers, e)
+		if got, e := s.Request(&s.Items[i]); e != nil || got.Destination.URL() != want.destination || !slices.Equal(got.Server().Headers, want.headers) {
+			t.Errorf("%s: to %s with %v, %v", s.Items[i].URL, got.Destination.URL(), got.Server().Headers, e)
 		}
 	}
 }
@@ -139,7 +141,7 @@ func TestVersions(t *testing.T) {
 		if e != nil {
 			t.Fatal(e)
 		}
-		s.AddVersion(&s.Items[0], Version{Destination: request.Destination})
+		s.AddVersion(&s.Items[0], Version{Destination: request.Destination.URL()})
 		s.End(noon)
 		s.Begin(noon) // in the same second
 	}

@@ -71,11 +71,11 @@ const (
 // page, in which case [Judge] needs its first bytes. It is false if a checksum is declared, because
 // that is a stricter test.
 func Applies(spec *request.Spec, contentType string) bool {
-	if !place.SchemeOf(spec.Source).OverHTTP() || spec.HasChecksum() {
+	if !spec.Source.Scheme().OverHTTP() || spec.HasChecksum() {
 		return false
 	}
 	return (isHTMLType(contentType) || isGenericType(contentType)) && declaredKind(spec) != kindHTML &&
-		nameKind(spec.Destination) != kindHTML
+		nameKind(spec.Destination.URL()) != kindHTML
 }
 
 // Judge decides what to do with the response to a download. Previous is nil if it has not been
@@ -117,9 +117,9 @@ func objection(spec *request.Spec, labeled bool, previous *Previous) string {
 	if declaredKind(spec) == kindBinary {
 		return "the request declares another media type"
 	}
-	sourceName := place.FileName(spec.Source)
+	sourceName := place.FileName(spec.Source.URL())
 	sourceIsPage := nameKind(sourceName) == kindHTML
-	for _, name := range []string{path.Base(spec.Destination), sourceName} {
+	for _, name := range []string{path.Base(spec.Destination.URL()), sourceName} {
 		if k := nameKind(name); k == kindBinary || k == kindText && labeled && !sourceIsPage {
 			return fmt.Sprintf("the name %q is not that of a web page", name)
 		}
@@ -184,7 +184,7 @@ func nameKind(name string) kind {
 // object's type. An Accept header that lists HTML among other types, as a browser's does, indicates
 // nothing.
 func declaredKind(spec *request.Spec) kind {
-	for _, types := range [][]string{mediaTypes(spec.Headers, "Accept"), mediaTypes(spec.ObjectHeaders, "Content-Type")} {
+	for _, types := range [][]string{mediaTypes(spec.Source.Headers, "Accept"), mediaTypes(spec.ObjectHeaders, "Content-Type")} {
 		switch {
 		case len(types) == 0:
 		case !slices.ContainsFunc(types, func(t string) bool { return !isHTMLType(t) }):

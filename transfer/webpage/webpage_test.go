@@ -61,10 +61,11 @@ func TestJudge(t *testing.T) {
 		{name: "checksum", source: "a.zip", sha256: "1", previous: file(archive)},
 		{name: "page wanted", source: "a.zip", accept: "text/html", previous: file(archive)},
 	} {
-		spec := &request.Spec{Source: "https://example.com/" + c.source, Destination: "file:///" + cmp.Or(c.dest, c.source), SHA256: c.sha256}
-		spec.Destination, _, _ = strings.Cut(spec.Destination, "?")
+		spec := &request.Spec{Source: place.EndAt("https://example.com/" + c.source), Destination: place.EndAt("file:///" + cmp.Or(c.dest, c.source)), SHA256: c.sha256}
+		bare, _, _ := strings.Cut(spec.Destination.URL(), "?")
+		spec.Destination.Place = place.Of(bare)
 		if c.accept != "" {
-			spec.Headers = []place.Header{{Name: "Accept", Value: c.accept}}
+			spec.Source.Headers = []place.Header{{Name: "Accept", Value: c.accept}}
 		}
 		response := Content{Type: cmp.Or(c.contentType, "text/html; charset=utf-8"), Head: []byte(cmp.Or(c.body, page))}
 		got, err := Judge(spec, response, &c.previous)

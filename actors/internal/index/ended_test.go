@@ -8,6 +8,7 @@ import (
 	"godwit/actors/record"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/transfer"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -35,7 +36,7 @@ func TestEnded(t *testing.T) {
 			finished := time.Unix(1_700_000_000, 0)
 			state := transfer.State{
 				Phase: transfer.PhaseCompleted, Finished: finished,
-				Spec: request.Spec{ID: "a", Direction: request.Download, Destination: destination},
+				Spec: request.Spec{ID: "a", Direction: request.Download, Destination: place.EndAt(destination)},
 			}
 			var ended Ended
 			see := func() {

@@ -11,6 +11,7 @@ import (
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -68,7 +69,7 @@ func EntryOf(s *transfer.State) Entry {
 	return Entry{
 		ID: s.Spec.ID,
 		common: unique.Make(common{
-			Kind: Kind{s.Phase.Status(), s.Spec.Direction, namespace.Of(s.Spec.ID)}, priority: s.Spec.Priority, host: places.Host(s.Spec.RemoteURL()),
+			Kind: Kind{s.Phase.Status(), s.Spec.Direction, namespace.Of(s.Spec.ID)}, priority: s.Spec.Priority, host: places.Host(s.Spec.Server().URL()),
 			group: s.Spec.Group, completionGroup: s.Spec.CompletionGroup, attention: attentionOf(s), labels: request.LabelText(s.Spec.Labels),
 			untouched: s.Attempts == 0 && s.Started.IsZero() && !s.Spec.WhileAttached,
 		}),
@@ -103,7 +104,7 @@ func DestinationKey(s *request.Spec) string {
 	if s.Direction == request.Upload {
 		return ""
 	}
-	return s.DestinationAccount.S3.Qualify(s.Destination)
+	return s.Destination.Qualified()
 }
 
 // Kind returns status, direction and namespace of the transfer.
@@ -194,7 +195,7 @@ func FaultyEntry(id string, fault *errcode.Error) Entry {
 // Brief returns a snapshot with the fields of the entry. Its destination is the [DestinationKey].
 func (e *Entry) Brief() *record.Snapshot {
 	return &record.Snapshot{State: transfer.State{
-		Spec:  request.Spec{ID: e.ID, Direction: e.Kind().Direction, Destination: e.Destination, Size: e.size},
+		Spec:  request.Spec{ID: e.ID, Direction: e.Kind().Direction, Destination: place.EndAt(e.Destination), Size: e.size},
 		Phase: e.Phase(), Created: e.Created(), Finished: e.Finished(),
 	}}
 }

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"godwit/transfer"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -16,7 +17,7 @@ func TestClaims(t *testing.T) {
 		}
 	}
 	writes("")
-	old := EntryOf(&transfer.State{Spec: request.Spec{ID: "old", Direction: request.Download, Destination: "file:///f"}})
+	old := EntryOf(&transfer.State{Spec: request.Spec{ID: "old", Direction: request.Download, Destination: place.EndAt("file:///f")}})
 	x.Put(&old)
 	writes("old")
 	// The old transfer's shard is moving to another node, so its entry is no longer meaningful.

@@ -10,7 +10,6 @@ import (
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
-	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -105,9 +104,9 @@ func Sort(snapshots []*record.Snapshot, q *Query) {
 // searchable returns the text for searches, without the id and a download's destination.
 func searchable(s *request.Spec) string {
 	if s.Direction == request.Upload {
-		return place.ShownLocation(s.Destination) + "\n" + place.ShownLocation(s.Source)
+		return s.Destination.Shown() + "\n" + s.Source.Shown()
 	}
-	return place.ShownLocation(s.Source)
+	return s.Source.Shown()
 }
 
 // attentionOf returns the code of the error that needs a user's attention, "" for none.

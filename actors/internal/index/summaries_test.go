@@ -13,6 +13,7 @@ import (
 	"godwit/storage"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -20,7 +21,7 @@ func endedEntry(id string, phase transfer.Phase) *Entry {
 	return new(EntryOf(&transfer.State{
 		Phase: phase, Created: time.Unix(1, 2), Finished: time.Unix(3, 4), Attempts: 1, Err: &errcode.Error{Code: errcode.Mismatch},
 		Spec: request.Spec{
-			ID: id, Direction: request.Download, Source: "https://origin.example/" + id, Destination: "file:///results/" + id, Size: 7,
+			ID: id, Direction: request.Download, Source: place.EndAt("https://origin.example/" + id), Destination: place.EndAt("file:///results/" + id), Size: 7,
 			Priority: "HIGH", Group: "g", CompletionGroup: "c", Labels: map[string]string{"k": "v"},
 		},
 	}))

@@ -27,8 +27,8 @@ import (
 func (t *job) sourceRequest() backend.Request {
 	spec := &t.state.Spec
 	return backend.Request{
-		URL: spec.Source, Method: http.MethodGet, Headers: spec.SourceHeaders, Network: spec.SourceNetwork,
-		Length: content.UnknownSize, Size: content.UnknownSize, Unprotected: spec.SHA256 != "", Growing: spec.MayGrow(spec.Source),
+		URL: spec.Source.URL(), Method: http.MethodGet, Headers: spec.Source.Headers, Network: spec.Source.Network,
+		Length: content.UnknownSize, Size: content.UnknownSize, Unprotected: spec.SHA256 != "", Growing: spec.MayGrow(spec.Source.URL()),
 		AcceptUnconfirmed: true,
 	}
 }
@@ -38,11 +38,10 @@ func (t *job) openSource(ctx actor.Context, e transfer.Open) {
 	run, source, spool := t.run, t.cfg.Stores.Source(&t.state.Spec), t.cfg.Spool.URLFor(&t.state)
 	req, page := t.sourceRequest(), t.pageCheck(e.URL)
 	req.Whole = e.Whole
-	if spec := t.state.Spec; spec.Replaces() && place.SchemeOf(spec.Destination).ServesFiles() {
+	if spec := t.state.Spec; spec.Replaces() && spec.Destination.Scheme().ServesFiles() {
 		page.upload = &spec
 	}
-	page.spec.Headers = req.Headers
-	page.spec.Destination = t.state.SendURL()
+	page.spec.Destination.Place = place.Of(t.state.SendURL())
 	page.spec.IfExists = request.IfExistsFail // the destination is in no store
 	t.runWork(ctx, func(c context.Context) transfer.Event {
 		resp, err := run.Open(c, source, req)
@@ -111,7 +110,7 @@ func (r *spoolReader) Read(p []byte) (int, error) {
 
 // received returns a function that counts bytes from the source.
 func (t *job) received() func(n int64) {
-	host := places.Host(t.state.Spec.Source)
+	host := places.Host(t.state.Spec.Source.URL())
 	return func(n int64) { t.cfg.Meter.Received(t.namespace(), host, n) }
 }
 

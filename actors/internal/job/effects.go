@@ -81,7 +81,7 @@ func (t *job) queue(ctx actor.Context, e transfer.Queue) {
 		return
 	}
 	ctx.Send(t.cfg.Admission, &admission.Request{
-		ID: t.ID, ReplyTo: t.Reports, Host: places.Host(t.state.Spec.RemoteURL()),
+		ID: t.ID, ReplyTo: t.Reports, Host: places.Host(t.state.Spec.Server().URL()),
 		Priority: t.state.Spec.Priority, Rank: request.Rank(t.state.Spec.Priority, t.state.Created), Started: hasRun(&t.state), NotBefore: e.NotBefore,
 	})
 }
@@ -251,14 +251,14 @@ func (t *job) checkSource(ctx actor.Context) {
 // user's headers are sent.
 func RequestFor(s *transfer.State, url string, offset, length int64) backend.Request {
 	return backend.Request{
-		URL: url, Method: s.Spec.Method, Headers: s.Spec.Headers, Home: s.Spec.Source, Network: s.Spec.Network, Body: s.Spec.Body,
+		URL: url, Method: s.Spec.Method, Headers: s.Spec.Server().Headers, Home: s.Spec.Source.URL(), Network: s.Spec.Server().Network, Body: s.Spec.Body,
 		Offset: offset, Length: length, Size: content.UnknownSize, Unprotected: s.Spec.SHA256 != "", Growing: s.Spec.MayGrow(url),
 		AcceptUnconfirmed: true,
 	}
 }
 
 func (t *job) checkDestination(ctx actor.Context) {
-	store, name := t.store(), places.Name(t.state.Spec.Destination)
+	store, name := t.store(), t.state.Spec.Destination.Name()
 	t.runWork(ctx, func(c context.Context) transfer.Event {
 		switch _, err := store.Stat(c, name); {
 		case err == nil:
@@ -272,7 +272,7 @@ func (t *job) checkDestination(ctx actor.Context) {
 }
 
 func (t *job) begin(ctx actor.Context, e transfer.Begin) {
-	store, name := t.store(), places.Name(t.state.Spec.Destination)
+	store, name := t.store(), t.state.Spec.Destination.Name()
 	opts := backend.BeginOptions{
 		Token: e.Token, Size: e.Size, Retry: e.Retry, Since: e.Since, Replace: t.state.Spec.Replaces(), Metadata: t.state.ResultMetadata(),
 		Header: objectHeader(&t.state.Spec), NoCRC64: t.state.Gen.ServerSide,
@@ -354,7 +354,7 @@ func (t *job) complete(ctx actor.Context, e transfer.Complete) {
 		parts[i] = backend.Part(p)
 		opts.CRC64 = backend.CombineCRC64(opts.CRC64, p.CRC64, p.Size)
 	}
-	mismatch, memory, name := t.state.CompareCRC64(opts.CRC64), t.memory, places.Name(t.state.Spec.Destination)
+	mismatch, memory, name := t.state.CompareCRC64(opts.CRC64), t.memory, t.state.Spec.Destination.Name()
 	t.runWork(ctx, func(c context.Context) transfer.Event {
 		if mismatch != nil {
 			return transfer.StoreFailed{Err: mismatch}

@@ -25,6 +25,7 @@ import (
 	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -110,11 +111,11 @@ func TestLogTellsWhatBecameOfATransfer(t *testing.T) {
 		want []string
 	}{
 		"completed": {
-			request.Spec{ID: "good", Source: "http://user.example/f?token=SECRET"},
+			request.Spec{ID: "good", Source: place.EndAt("http://user.example/f?token=SECRET")},
 			[]string{`level=INFO msg="transfer started" transfer=good host=user.example`, `level=INFO msg="transfer completed" transfer=good host=user.example bytes=131072 seconds=`},
 		},
 		"failed": {
-			request.Spec{ID: "bad", Source: "https://origin.example/f", SHA256: strings.Repeat("0", 64)},
+			request.Spec{ID: "bad", Source: place.EndAt("https://origin.example/f"), SHA256: strings.Repeat("0", 64)},
 			[]string{`level=INFO msg="transfer started" transfer=bad host=`, `level=WARN msg="transfer failed" transfer=bad host=origin.example bytes=131072 seconds=`},
 		},
 	} {
@@ -146,7 +147,7 @@ func TestMeterHearsOfHostsThatThrottle(t *testing.T) {
 			}
 			return actorstest.Answer{}
 		}
-		log := run(t, source, m, request.Spec{ID: "t", Source: "https://origin.example/f"})
+		log := run(t, source, m, request.Spec{ID: "t", Source: place.EndAt("https://origin.example/f")})
 		if m.paused != 10*time.Second || !strings.Contains(log[len(log)-1], "transfer completed") {
 			t.Errorf("paused for %s: %q", m.paused, log)
 		}

@@ -11,6 +11,7 @@ import (
 	"godwit/actors/internal/places"
 	"godwit/storage/backend"
 	"godwit/transfer"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -22,7 +23,7 @@ func TestRecordWithoutSiteIsWarnedOf(t *testing.T) {
 			Meter: noMeter{}, Logger: slog.New(slog.NewTextHandler(&log, nil)),
 			Stores: places.Stores{Backends: actorstest.Backends(nil, map[string]backend.ObjectStore{"s3": atSite{site: "http://here?"}})},
 		}}
-		a.state = transfer.State{Phase: transfer.PhaseRunning, Spec: request.Spec{Destination: "s3://b/k", Site: site}}
+		a.state = transfer.State{Phase: transfer.PhaseRunning, Spec: request.Spec{Destination: place.EndAt("s3://b/k"), Site: site}}
 		a.logChange(&transfer.State{Phase: transfer.PhaseQueued})
 		if got := strings.Contains(log.String(), "level=WARN"); got != want {
 			t.Errorf("site %q: %s", site, log.String())

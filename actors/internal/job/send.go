@@ -115,7 +115,7 @@ func (t *job) content(run *fetch.Run) *send.Content {
 func (t *job) upload() upload.Upload {
 	spec := &t.state.Spec
 	u := upload.Upload{
-		URL: t.state.SendURL(), Method: spec.Method, Headers: spec.Headers, Network: spec.Network, ContentType: spec.ContentType(),
+		URL: t.state.SendURL(), Method: spec.Method, Headers: spec.Destination.Headers, Network: spec.Destination.Network, ContentType: spec.ContentType(),
 		Replace: spec.Replaces(), SHA256: t.state.SHA256, Outgoing: spec.Outgoing, PartSize: spec.PartSize,
 		Connections: spec.Connections, MostConnections: t.run.Connections, Connected: t.run.Connected, Session: t.state.Session, Size: spec.ContentSize(),
 	}
@@ -129,9 +129,9 @@ func (t *job) upload() upload.Upload {
 	case spec.Outgoing.Name != "":
 		u.Name = path.Base(spec.Outgoing.Name)
 	case spec.BetweenServers():
-		u.Name = place.FileName(spec.Source) // without the query, which may be secret
-	case spec.Source != "":
-		u.Name = path.Base(places.Name(spec.Source))
+		u.Name = place.FileName(spec.Source.URL()) // without the query, which may be secret
+	case spec.Source.URL() != "":
+		u.Name = path.Base(spec.Source.Name())
 	}
 	return u
 }

@@ -12,7 +12,6 @@ import (
 	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
-	"godwit/transfer/place"
 )
 
 // Effects of a download whose content is copied by the destination's server.
@@ -29,8 +28,8 @@ type serverCopy struct {
 // backend is not a Copier.
 func (t *job) serverCopy() serverCopy {
 	spec, guard := &t.state.Spec, t.cfg.Stores.Guard
-	b, _ := t.cfg.Stores.Backend(spec, spec.Destination) // without a backend nothing is copied
-	c := serverCopy{from: backend.CopySource{Name: place.NameInStore(spec.Source), ETag: strings.Trim(t.state.Gen.Validator.ETag, `"`)}}
+	b, _ := t.cfg.Stores.Backend(spec, spec.Destination.URL()) // without a backend nothing is copied
+	c := serverCopy{from: backend.CopySource{Name: spec.Source.Name(), ETag: strings.Trim(t.state.Gen.Validator.ETag, `"`)}}
 	c.Copier, _ = b.(backend.Copier)
 	c.guard = func(ctx context.Context) error {
 		switch {
@@ -90,7 +89,7 @@ func (t *job) copyParts(ctx actor.Context) {
 // copyFile has the server copy and publish the content with one request.
 func (t *job) copyFile(ctx actor.Context, opts backend.CompleteOptions) {
 	server, source, store := t.serverCopy(), t.cfg.Stores.Source(&t.state.Spec), t.store()
-	name, req := place.NameInStore(t.state.Spec.Destination), RequestFor(&t.state, t.state.Spec.Source, 0, 0)
+	name, req := t.state.Spec.Destination.Name(), RequestFor(&t.state, t.state.Spec.Source.URL(), 0, 0)
 	req.Validator = t.state.Gen.Validator
 	// After a failure or a takeover, an earlier attempt may already have made the copy, and the
 	// source may be gone.

@@ -23,7 +23,7 @@ type outline struct {
 }
 
 func outlineOf(s *transfer.State) outline {
-	return outline{s.Phase.Status(), !s.Acknowledged.IsZero(), s.WakeAt(), s.Spec.Group, s.Spec.CompletionGroup, s.Size(), s.Waits(), s.Spec.WhileAttached, s.Spec.RemoteURL(), request.LabelText(s.Spec.Labels), s.Spec.Priority}
+	return outline{s.Phase.Status(), !s.Acknowledged.IsZero(), s.WakeAt(), s.Spec.Group, s.Spec.CompletionGroup, s.Size(), s.Waits(), s.Spec.WhileAttached, s.Spec.Server().URL(), request.LabelText(s.Spec.Labels), s.Spec.Priority}
 }
 
 // visibleState returns the state to show. The end of a transfer is not shown before it is

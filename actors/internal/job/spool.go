@@ -8,7 +8,6 @@ import (
 	"godwit/internal/retry"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
-	"godwit/transfer/place"
 )
 
 // spoolRemover returns a function that removes the spooled source, nil if there is none.
@@ -20,7 +19,7 @@ func (t *job) spoolRemover() func(context.Context) error {
 	if !t.cfg.Spool.Owns(spec) {
 		return nil
 	}
-	store, name := t.cfg.Stores.Of(spec, spec.Source), place.NameInStore(spec.Source)
+	store, name := t.cfg.Stores.Of(spec, spec.Source.URL()), spec.Source.Name()
 	if store == nil {
 		return nil
 	}

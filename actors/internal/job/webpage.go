@@ -13,6 +13,7 @@ import (
 	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 	"godwit/transfer/webpage"
 )
@@ -29,7 +30,7 @@ type pageCheck struct {
 
 func (t *job) pageCheck(url string) *pageCheck {
 	p := &pageCheck{cfg: t.cfg, run: t.run, spec: t.state.Spec}
-	p.spec.Source = url
+	p.spec.Source.Place = place.Of(url)
 	return p
 }
 
@@ -69,7 +70,7 @@ func (p *pageCheck) previous(ctx context.Context) (webpage.Previous, error) {
 	}
 	place := p.spec.Previous
 	if place == "" && p.spec.Replaces() {
-		place = p.spec.Destination
+		place = p.spec.Destination.URL()
 	}
 	if place != "" {
 		head, err := readHead(ctx, p.cfg.Stores.Of(&p.spec, place), places.Name(place))
@@ -91,11 +92,11 @@ func (p *pageCheck) previous(ctx context.Context) (webpage.Previous, error) {
 // previousOnServer describes the file that an upload replaces.
 func (p *pageCheck) previousOnServer(ctx context.Context) webpage.Previous {
 	unreadable := webpage.Previous{Exists: true, Unreadable: true}
-	server, err := p.cfg.Stores.Backend(p.upload, p.upload.Destination)
+	server, err := p.cfg.Stores.Backend(p.upload, p.upload.Destination.URL())
 	if err != nil {
 		return unreadable
 	}
-	at := backend.Location{URL: p.spec.Destination, Headers: p.upload.Headers, Network: p.upload.Network}
+	at := backend.Location{URL: p.spec.Destination.URL(), Headers: p.upload.Destination.Headers, Network: p.upload.Destination.Network}
 	resp, err := server.Open(ctx, at.Request())
 	if errors.Is(err, &errcode.Error{Code: errcode.SourceMissing}) {
 		return webpage.Previous{}

@@ -15,15 +15,15 @@ import (
 // already checked when the transfer got the URL. The source and the destination may have the same
 // URL on different servers; such a URL is treated as the destination.
 func locationOf(spec *request.Spec, url string) backend.Location {
-	at := backend.Location{URL: url, Headers: spec.Headers, Network: spec.Network, Site: spec.Site, Admitted: true}
-	if url == spec.Source && spec.BetweenServers() {
-		at.Headers, at.Network = spec.SourceHeaders, spec.SourceNetwork
+	at := backend.Location{URL: url, Headers: spec.Server().Headers, Network: spec.Server().Network, Site: spec.Site, Admitted: true}
+	if url == spec.Source.URL() && spec.BetweenServers() {
+		at.Headers, at.Network = spec.Source.Headers, spec.Source.Network
 	}
 	switch url {
-	case spec.Destination:
-		at.Account = spec.DestinationAccount
-	case spec.Source:
-		at.Account = spec.SourceAccount
+	case spec.Destination.URL():
+		at.Account = spec.Destination.Account
+	case spec.Source.URL():
+		at.Account = spec.Source.Account
 	}
 	return at
 }
@@ -43,18 +43,18 @@ func (s Stores) Of(spec *request.Spec, url string) backend.ObjectStore {
 // ForRemoval returns the store from which the unfinished result of a download is removed. A partial file
 // is removed even from a folder that the namespace may no longer use.
 func (s Stores) ForRemoval(spec *request.Spec) backend.ObjectStore {
-	if s.Scoped != nil && place.SchemeOf(spec.Destination).IsLocal() {
-		if store := s.At(spec.Destination); store != nil {
+	if s.Scoped != nil && spec.Destination.Scheme().IsLocal() {
+		if store := s.At(spec.Destination.URL()); store != nil {
 			return store
 		}
 	}
-	return s.Of(spec, spec.Destination)
+	return s.Of(spec, spec.Destination.URL())
 }
 
 // SourceStore returns the store for the source of a transfer, nil if there is none.
 func (s Stores) SourceStore(spec *request.Spec) backend.ObjectStore {
-	at := locationOf(spec, spec.Source)
-	at.Account = spec.SourceAccount
+	at := locationOf(spec, spec.Source.URL())
+	at.Account = spec.Source.Account
 	return s.forTransfer(spec).partsAt(at)
 }
 
@@ -104,8 +104,8 @@ type router struct {
 // resolve returns the backend for the source or a mirror.
 func (r router) resolve(url string) (backend.Backend, error) {
 	at := locationOf(&r.spec, url)
-	if at.Account = (place.Account{}); url == r.spec.Source {
-		at.Account = r.spec.SourceAccount
+	if at.Account = (place.Account{}); url == r.spec.Source.URL() {
+		at.Account = r.spec.Source.Account
 	}
 	return r.stores.resolve(at)
 }
@@ -128,7 +128,7 @@ func (r router) Open(ctx context.Context, req backend.Request) (*backend.Respons
 
 func (r router) writer(url string) (backend.StreamWriter, *upload.Failure) {
 	at := locationOf(&r.spec, url)
-	at.Account = r.spec.DestinationAccount
+	at.Account = r.spec.Destination.Account
 	b, err := r.stores.resolve(at)
 	if err != nil {
 		return nil, &upload.Failure{Err: backend.AsError(err)}

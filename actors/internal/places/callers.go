@@ -79,7 +79,7 @@ func (s Stores) BackendsOf(spec *request.Spec) *backend.Resolver { return s.forT
 // LacksCredentials reports whether the destination of a transfer needs the credentials of a command
 // that is not running.
 func (s Stores) LacksCredentials(spec *request.Spec) bool {
-	if s.Callers == nil || !place.SchemeOf(spec.Destination).UsesOwnIdentity() {
+	if s.Callers == nil || !spec.Destination.Scheme().UsesOwnIdentity() {
 		return false
 	}
 	_, found := s.Callers.OfTransfer(workOf(spec))
@@ -93,7 +93,7 @@ func Uses(spec *request.Spec, has func(place.Scheme) bool) bool {
 }
 
 func urlsOf(spec *request.Spec) []string {
-	urls := []string{spec.Destination, spec.Source, spec.BodySource, spec.ContinueFrom}
+	urls := []string{spec.Destination.URL(), spec.Source.URL(), spec.BodySource, spec.ContinueFrom}
 	for _, part := range spec.Outgoing.Form.Parts {
 		urls = append(urls, part.Source)
 	}

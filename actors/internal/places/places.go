@@ -69,11 +69,11 @@ func Traits(store backend.ObjectStore) transfer.Traits {
 // SiteOf returns the S3 server of the current settings if a new transfer uses that server, else "".
 func (s Stores) SiteOf(spec *request.Spec) string {
 	others := *spec
-	if spec.SourceAccount.S3.HasOwnServer() {
-		others.Source = ""
+	if spec.Source.Account.HasOwnServer() {
+		others.Source.Place = place.Place{}
 	}
-	if spec.DestinationAccount.S3.HasOwnServer() {
-		others.Destination = ""
+	if spec.Destination.Account.HasOwnServer() {
+		others.Destination.Place = place.Place{}
 	}
 	for _, place := range urlsOf(&others) {
 		if sited, ok := s.At(place).(backend.Sited); ok {

@@ -49,7 +49,7 @@ func (s *Spool) CheckUpload(ctx context.Context, spec *request.Spec) *errcode.Er
 // sameSources reports whether two uploads have the same sources.
 func sameSources(a, b *request.Spec) bool {
 	x, y := a.Outgoing.Form, b.Outgoing.Form
-	if a.Direction != b.Direction || a.Source != b.Source || len(x.Parts) != len(y.Parts) {
+	if a.Direction != b.Direction || a.Source.Place != b.Source.Place || len(x.Parts) != len(y.Parts) {
 		return false
 	}
 	for i := range x.Parts {
@@ -94,7 +94,7 @@ func (s *Spool) pinSources(ctx context.Context, spec *request.Spec) (err *errcod
 }
 
 func (s *Spool) pinSource(ctx context.Context, spec *request.Spec) (request.Pin, *errcode.Error) {
-	return pin(ctx, s.Stores.For(ctx).SourceStore(spec), spec.Source, "source")
+	return pin(ctx, s.Stores.For(ctx).SourceStore(spec), spec.Source.URL(), "source")
 }
 
 // pin returns the version of a source in a store, which may be nil.
@@ -162,7 +162,7 @@ const unclaimedTimeout = 12 * time.Hour
 // checkAge refuses a new transfer of content that was spooled too long ago. The name of the content
 // contains the time of spooling.
 func checkAge(spec *request.Spec, now time.Time) *errcode.Error {
-	id, err := ulid.Parse(namespace.Plain(record.IDOfKey(spec.Source)))
+	id, err := ulid.Parse(namespace.Plain(record.IDOfKey(spec.Source.URL())))
 	if !spec.Outgoing.Spooled || err != nil || now.Sub(id.Timestamp()) < unclaimedTimeout {
 		return nil
 	}
@@ -174,7 +174,7 @@ func checkAge(spec *request.Spec, now time.Time) *errcode.Error {
 
 // Owns reports whether the source was written for this transfer only.
 func (s *Spool) Owns(spec *request.Spec) bool {
-	name, below := strings.CutPrefix(spec.Source, s.Folder)
+	name, below := strings.CutPrefix(spec.Source.URL(), s.Folder)
 	return spec.Outgoing.Spooled && s.Folder != "" && below &&
 		name != "" && !strings.Contains(name, "/") && namespace.Of(name) == namespace.Of(spec.ID)
 }

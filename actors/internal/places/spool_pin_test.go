@@ -7,6 +7,7 @@ import (
 
 	"github.com/oklog/ulid/v2"
 
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -27,7 +28,7 @@ func TestSpooledContentExpires(t *testing.T) {
 		{"s3://bucket/p-spool/" + name(unclaimedTimeout+time.Minute), true, true},
 		{"file:///srv/" + name(unclaimedTimeout+time.Minute), false, false},
 	} {
-		spec := &request.Spec{Direction: request.Upload, Source: tc.source, Outgoing: request.Outgoing{Spooled: tc.spooled}}
+		spec := &request.Spec{Direction: request.Upload, Source: place.EndAt(tc.source), Outgoing: request.Outgoing{Spooled: tc.spooled}}
 		if err := checkAge(spec, now); (err != nil) != tc.refused {
 			t.Errorf("%s: %v", tc.source, err)
 		}

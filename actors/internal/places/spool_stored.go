@@ -6,14 +6,13 @@ import (
 	"time"
 
 	"godwit/storage"
-	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
 // CheckStored refuses a new transfer whose source does not exist. It accepts an existing transfer,
 // which might no longer need its source.
 func (s *Spool) CheckStored(ctx context.Context, spec *request.Spec) error {
-	if !place.SchemeOf(spec.Source).IsStore() {
+	if !spec.Source.Scheme().IsStore() {
 		return nil
 	}
 	err := s.checkSpooled(spec)

@@ -26,6 +26,7 @@ import (
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -152,10 +153,10 @@ func TestOneWriter(t *testing.T) {
 	inRegistry(t, func(w *testFixture) {
 		w.begin()
 		same := "file:///results/same"
-		if res := w.create(request.Spec{ID: "first", Destination: same}); res.Err != nil {
+		if res := w.create(request.Spec{ID: "first", Destination: place.EndAt(same)}); res.Err != nil {
 			t.Fatal(res.Err)
 		}
-		if res := w.create(request.Spec{ID: "second", Destination: same}); !errors.Is(res.Err, &errcode.Error{Code: errcode.DestBusy}) {
+		if res := w.create(request.Spec{ID: "second", Destination: place.EndAt(same)}); !errors.Is(res.Err, &errcode.Error{Code: errcode.DestBusy}) {
 			t.Errorf("%+v", res)
 		}
 		if res := w.create(request.Spec{ID: "third"}); res.Err != nil {
@@ -170,7 +171,7 @@ func TestRetriedTogether(t *testing.T) {
 	inRegistry(t, func(w *testFixture) {
 		ids := []string{"a", "b"}
 		for _, id := range ids {
-			w.store(request.Spec{ID: id, Destination: "file:///results/same"}, transfer.PhaseFailed)
+			w.store(request.Spec{ID: id, Destination: place.EndAt("file:///results/same")}, transfer.PhaseFailed)
 		}
 		w.begin()
 		var answers []*actor.Future
@@ -197,7 +198,7 @@ func TestRetriedTogether(t *testing.T) {
 func TestRefusedRetry(t *testing.T) {
 	inRegistry(t, func(w *testFixture) {
 		for _, id := range []string{"a", "b"} {
-			w.store(request.Spec{ID: id, Destination: "file:///results/same"}, transfer.PhaseFailed)
+			w.store(request.Spec{ID: id, Destination: place.EndAt("file:///results/same")}, transfer.PhaseFailed)
 		}
 		w.begin()
 		if res := w.ask(&message.Command{ID: "a", Event: transfer.Retry{}, ETag: "another"}).(*message.Result); res.Err == nil {

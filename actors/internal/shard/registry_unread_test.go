@@ -13,6 +13,7 @@ import (
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	"godwit/storage"
 	"godwit/transfer"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -56,7 +57,7 @@ func TestUnread(t *testing.T) {
 			return []string{string(w.ask(&message.Get{ID: "done"}).(*message.Result).Snapshot.State.Phase)}
 		}, []string{"COMPLETED"}, 4},
 		"the same id": {func(w *testFixture) []string {
-			res := w.create(request.Spec{ID: "done", Destination: same})
+			res := w.create(request.Spec{ID: "done", Destination: place.EndAt(same)})
 			return []string{string(res.Snapshot.State.Phase)}
 		}, []string{"COMPLETED"}, 5},
 		"counts": {func(w *testFixture) []string {
@@ -71,7 +72,7 @@ func TestUnread(t *testing.T) {
 				for i := range ended {
 					w.store(request.Spec{ID: "t" + time.Duration(i).String()}, transfer.PhaseCompleted)
 				}
-				w.store(request.Spec{ID: "done", Destination: same}, transfer.PhaseCompleted)
+				w.store(request.Spec{ID: "done", Destination: place.EndAt(same)}, transfer.PhaseCompleted)
 				w.store(request.Spec{ID: "live"}, transfer.PhaseRunning)
 				counting := &reads{RecordStore: w.records.Records}
 				w.records.Records = counting

@@ -16,7 +16,6 @@ import (
 	"godwit/transfer"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
-	"godwit/transfer/place"
 	"godwit/transfer/request"
 	"godwit/transfer/syncs"
 )
@@ -210,7 +209,7 @@ func copiedVersion(listed content.Version, end *transfer.State) *content.Version
 		copied.ETag = ""
 		timed := !listed.ModTime.IsZero() && !copied.ModTime.IsZero() && listed.Precision <= time.Second
 		changed = changed || timed && listed.ModTime.Unix() != copied.ModTime.Unix()
-	case copied.ETag != "" && place.SchemeOf(end.Spec.Source).HasBuckets():
+	case copied.ETag != "" && end.Spec.Source.Scheme().HasBuckets():
 		changed = changed || strings.Trim(listed.ETag, `"`) != strings.Trim(copied.ETag, `"`)
 	}
 	if changed {

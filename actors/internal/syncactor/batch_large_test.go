@@ -6,6 +6,7 @@ import (
 
 	"godwit/transfer"
 	"godwit/transfer/content"
+	"godwit/transfer/place"
 )
 
 func TestCopiedVersion(t *testing.T) {
@@ -25,7 +26,7 @@ func TestCopiedVersion(t *testing.T) {
 		{"tag in another format", "https://host.example/a", content.Version{Size: 9, ETag: "x"}, content.Validator{ETag: `W/"x-gzip"`}, false},
 	} {
 		end := &transfer.State{Phase: transfer.PhaseCompleted}
-		end.Spec.Source, end.Gen.Validator, end.Gen.Plan.Size = tc.source, tc.copied, 9
+		end.Spec.Source.Place, end.Gen.Validator, end.Gen.Plan.Size = place.Of(tc.source), tc.copied, 9
 		if got := copiedVersion(tc.listed, end); (*got != tc.listed) != tc.changed || got.Size != 9 {
 			t.Errorf("%s: version %+v, want changed = %v", tc.name, got, tc.changed)
 		}

@@ -110,7 +110,7 @@ func (s *smallFiles) disconnect() {
 }
 
 // host returns the host whose connections and links the batch uses.
-func (l *batchLogic) host() string { return places.Host(l.spec.Template.RemoteURL()) }
+func (l *batchLogic) host() string { return places.Host(l.spec.Template.Server().URL()) }
 
 // advanceSmall requests a slot if there are small files and nothing forbids copying them.
 func (l *batchLogic) advanceSmall(ctx actor.Context) {

@@ -9,7 +9,6 @@ import (
 	"godwit/storage/pages"
 	"godwit/storage/syncio"
 	"godwit/transfer/errcode"
-	"godwit/transfer/place"
 	"godwit/transfer/syncs"
 )
 
@@ -84,7 +83,7 @@ const nameCacheTime = 1200 * time.Millisecond
 
 // awaitNameCaches waits until the destination has forgotten the files that the run has deleted.
 func (w *syncWorker) awaitNameCaches(ctx context.Context) {
-	if place.SchemeOf(w.state.Spec.Template.Destination).HasBuckets() {
+	if w.state.Spec.Template.Destination.Scheme().HasBuckets() {
 		return
 	}
 	select {

@@ -14,6 +14,7 @@ import (
 	"godwit/storage/pages"
 	"godwit/storage/syncio"
 	"godwit/transfer/errcode"
+	"godwit/transfer/place"
 	"godwit/transfer/syncs"
 )
 
@@ -82,10 +83,7 @@ func (w *syncWorker) step(ctx context.Context) *errcode.Error {
 // pin fixes the revision of a source that has revisions, for the whole run.
 func (w *syncWorker) pin(ctx context.Context) *errcode.Error {
 	t := &w.state.Spec.Template
-	at := backend.Location{URL: t.Source, Headers: t.Headers, Network: t.Network, Account: t.SourceAccount, Site: t.Site, Admitted: true}
-	if t.BetweenServers() {
-		at.Headers, at.Network = t.SourceHeaders, t.SourceNetwork
-	}
+	at := backend.Location{URL: t.Source.URL(), Headers: t.Source.Headers, Network: t.Source.Network, Account: t.Source.Account, Site: t.Site, Admitted: true}
 	source, _ := w.cfg.Stores.BackendsOf(t).Resolve(at) // the listing reports the error
 	pinner, pins := source.(backend.Pinner)
 	for failures := 1; pins && w.work.GetSource() == ""; failures++ {
@@ -102,7 +100,7 @@ func (w *syncWorker) pin(ctx context.Context) *errcode.Error {
 func (w *syncWorker) specOfRun() *syncs.Spec {
 	spec := w.state.Spec
 	if pinned := w.work.GetSource(); pinned != "" {
-		spec.Template.Source = pinned
+		spec.Template.Source.Place = place.Of(pinned)
 	}
 	return &spec
 }
@@ -277,7 +275,7 @@ func (p *planner) store(ctx context.Context, m *syncio.Mirror, page *syncs.Page)
 // succeeded.
 func (p *planner) predict(ctx context.Context, m *syncio.Mirror, entries []syncs.Entry) (counts syncs.Counts, _ *errcode.Error) {
 	t, links := &p.spec.Template, p.cfg.Batches.Links
-	limit, path := newRunLimit(t, links.Now), links.Path(places.Host(t.RemoteURL()), t)
+	limit, path := newRunLimit(t, links.Now), links.Path(places.Host(t.Server().URL()), t)
 	hooks := syncio.Hooks{Concurrency: min(m.Concurrency(), previewConnections)}
 	hooks.Transferred = func(ctx context.Context, n int) error {
 		return cmp.Or(limit.wait(ctx, n), path.Wait(ctx, n))

@@ -32,7 +32,7 @@ func newWorld(t *testing.T, caller string) *world {
 	w := &world{rec: record.NewTransfer("a"), out: out, spans: Spans{Tracer: provider.Tracer("test"), Node: "n1"}}
 	w.rec.Envelope.Owner = &recordpb.Owner{Node: "n1"}
 	w.state = transfer.State{Phase: transfer.PhaseQueued, Spec: request.Spec{
-		ID: "a", Direction: request.Download, Source: "https://user:SECRET@origin.example:8443/f?SECRET", Traceparent: caller,
+		ID: "a", Direction: request.Download, Source: place.EndAt("https://user:SECRET@origin.example:8443/f?SECRET"), Traceparent: caller,
 	}}
 	return w
 }

@@ -224,7 +224,7 @@ func (l *warmLogic) cancelDownloads(ctx actor.Context, e warmStop) {
 		}
 		for _, t := range ended {
 			if e.discard && t.Phase == transfer.PhaseCompleted {
-				work.remove(c, []string{t.Spec.Destination})
+				work.remove(c, []string{t.Spec.Destination.URL()})
 			}
 		}
 		return &warmStopped{ended: ended, err: err}

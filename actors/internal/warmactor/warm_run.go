@@ -339,14 +339,14 @@ func (l *warmLogic) recordResult(id string, t *transfer.State) bool {
 		item.Outcome, item.Err = warm.Failed, t.Err
 	case t.Phase != transfer.PhaseCompleted:
 		item.Outcome, item.Err = warm.Failed, errcode.Errorf(errcode.State, "its download was canceled")
-		l.state.Discard(item, t.Spec.Destination)
+		l.state.Discard(item, t.Spec.Destination.URL())
 	default:
 		if t.Gen.Warning != nil {
 			l.cfg.Logger.Warn("a download of a warm set has a warning", slog.String("set", l.At.ID),
 				slog.String("transfer", id), slog.Any("warning", t.Gen.Warning))
 		}
 		l.state.AddVersion(item, warm.Version{
-			Destination: t.Spec.Destination, Validator: t.Gen.Validator, Size: t.Done(), CRC64: t.CRC64, HasCRC64: t.HasCRC64,
+			Destination: t.Spec.Destination.URL(), Validator: t.Gen.Validator, Size: t.Done(), CRC64: t.CRC64, HasCRC64: t.HasCRC64,
 			Requested: backend.Identify(item.URL), Checksum: item.Checksum, Stored: t.Gen.Stored, Warning: t.Gen.Warning, Time: l.state.Started,
 		})
 	}

@@ -122,8 +122,8 @@ func (w *warmWork) persist(ctx context.Context, do func() error) error {
 // list reads the list of the set.
 func (w *warmWork) list(ctx context.Context) (_ []warm.ListEntry, warnings []string, _ *errcode.Error) {
 	text := w.spec.List
-	if source := w.spec.Download; source.Source != "" {
-		source.ID, source.Destination = w.spec.Name, ""
+	if source := w.spec.Download; source.Source.URL() != "" {
+		source.ID, source.Destination.Place = w.spec.Name, place.Place{}
 		err := w.try(ctx, func() (err error) {
 			text, _, err = w.Warm.ReadSource(ctx, source, warm.MaxList+1)
 			return err
@@ -184,7 +184,7 @@ func (w *warmWork) checkAll(check *warmCheck, items []warmDownload, report func(
 	byHost := map[string][]warmDownload{}
 	for _, d := range items {
 		host := ""
-		if u, err := url.Parse(d.request.Source); err == nil {
+		if u, err := url.Parse(d.request.Source.URL()); err == nil {
 			host = u.Host
 		}
 		byHost[host] = append(byHost[host], d)
@@ -207,7 +207,7 @@ func (w *warmWork) check(ctx context.Context, d *warmDownload, down *atomic.Bool
 	if d.latest != nil {
 		var unchanged bool
 		var source *current.Source
-		spec.Destination = d.latest.Destination
+		spec.Destination.Place = place.Of(d.latest.Destination)
 		err := w.tryItem(ctx, down, func() (err error) {
 			unchanged, source, err = w.Warm.IsCurrent(ctx, spec, d.latest.Remembered())
 			return err
@@ -389,7 +389,7 @@ func (w *warmWork) remove(ctx context.Context, destinations []string) (removed [
 	errs := make([]error, len(destinations))
 	panics.ForEach(ctx, warmParallel, destinations, func(i int, destination string) {
 		spec := w.spec.Download
-		spec.ID, spec.Destination = w.spec.Name, destination
+		spec.ID, spec.Destination.Place = w.spec.Name, place.Of(destination)
 		errs[i] = w.Warm.RemoveResult(ctx, &spec)
 	})
 	for i, err := range errs {

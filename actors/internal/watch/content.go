@@ -10,7 +10,6 @@ import (
 	"godwit/actors/record"
 	"godwit/storage/backend"
 	"godwit/transfer"
-	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -38,7 +37,7 @@ func (h *Hub) Describe(ctx context.Context, id string, pausedTimeout time.Durati
 			return Content{}, err
 		}
 		content := Content{
-			Tag: TagOf(&state.Gen), Size: state.Size(), Name: path.Base(place.NameInStore(state.Spec.Destination)), Type: state.Response.ContentType(),
+			Tag: TagOf(&state.Gen), Size: state.Size(), Name: path.Base(state.Spec.Destination.Name()), Type: state.Response.ContentType(),
 		}
 		switch {
 		case state.Spec.Direction == request.Upload:
@@ -71,7 +70,7 @@ func TagOf(g *transfer.Generation) string {
 // content, unless the object was replaced or changed since.
 func publishedTag(s *transfer.State, info backend.ObjectInfo) string {
 	ours := info.Token == s.Gen.Token && s.Gen.Token != "" && info.Size == s.Gen.Plan.Size
-	if place.SchemeOf(s.Spec.Destination).IsLocal() {
+	if s.Spec.Destination.Scheme().IsLocal() {
 		// Files can be changed in place, and some file systems keep no token.
 		untouched := !info.ModTime.After(s.Finished) || info.ModTime.Equal(s.ResultMetadata().ModTime)
 		ours = (ours || info.Token == "" && info.Size == s.Gen.Plan.Size) && untouched

@@ -9,7 +9,6 @@ import (
 	"github.com/minio/crc64nvme"
 
 	"godwit/actors/internal/fetch"
-	"godwit/actors/internal/places"
 	"godwit/storage/backend"
 	"godwit/transfer/parts"
 )
@@ -141,7 +140,7 @@ func (b *body) closeContent() {
 // open opens the leader's result, or the stored part of it, at the beginning of a part.
 func (b *body) open(v *view, part parts.Part) (io.ReadCloser, error) {
 	if v.completed() {
-		content, _, err := v.store.Open(b.ctx, places.Name(v.Spec.Destination), part.Offset)
+		content, _, err := v.store.Open(b.ctx, v.Spec.Destination.Name(), part.Offset)
 		return content, err
 	}
 	content, err := v.store.ReadBack(b.ctx, backend.Upload(v.Gen.Upload), part.Offset+part.Size)

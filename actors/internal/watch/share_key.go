@@ -23,19 +23,19 @@ func keyOf(s *transfer.State) []byte {
 	switch {
 	case spec.NoShare, spec.IgnoreSize, spec.HasRateLimit(), spec.RandomAccess, spec.ContinueFrom != "", s.SourceIndex > 0, s.Changes > maxChanges:
 		return nil
-	case !place.SchemeOf(spec.Source).OverHTTP():
+	case !spec.Source.Scheme().OverHTTP():
 		return nil
 	case spec.Method != "" && spec.Method != http.MethodGet, len(spec.Body) > 0, spec.BodySource != "":
 		return nil
-	case !spec.SourceAccount.IsZero(), spec.Network.Certificate != "", slices.ContainsFunc(spec.Headers, isPrivate):
+	case !spec.Source.Account.IsZero(), spec.Source.Network.Certificate != "", slices.ContainsFunc(spec.Source.Headers, isPrivate):
 		return nil
 	}
-	network := spec.Network
+	network := spec.Source.Network
 	network.FirstByteTimeout = 0
 	// The key includes s.Changes, so that transfers that found changed content or a wrong checksum
 	// share only among themselves.
-	headers := append([]place.Header{}, spec.Headers...) // a record has nil in place of none
-	fields := []any{spec.Source, headers, network, s.Changes}
+	headers := append([]place.Header{}, spec.Source.Headers...) // a record has nil in place of none
+	fields := []any{spec.Source.URL(), headers, network, s.Changes}
 	if spec.Settings.Local != "" { // commands may differ in their logins and trusted CAs
 		fields = append(fields, spec.Settings.Local)
 	}

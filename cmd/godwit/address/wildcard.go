@@ -79,5 +79,5 @@ func FolderName(url string) string {
 		return place.SafeName(path.Base(path.Join(p.ID, p.Path)))
 	}
 	at, _ := place.ParseFolder(url, "") // the sync reports an invalid URL
-	return place.SafeName(path.Base(path.Join(at.Host, at.Path)))
+	return place.SafeName(path.Base(path.Join(at.Host(), at.Path())))
 }

@@ -230,7 +230,7 @@ func nameOf(source string, from *pb.Endpoint) (string, error) {
 	case place.SchemeOf(url).TakesHTTPOptions():
 		return place.FileName(url), nil
 	}
-	name := at.Path[strings.LastIndexByte(at.Path, '/')+1:]
+	name := at.Path()[strings.LastIndexByte(at.Path(), '/')+1:]
 	if name == "" || name == "." || name == ".." || !utf8.ValidString(name) || strings.ContainsFunc(name, chars.Unprintable) {
 		return "", cli.Usagef("the name of the source is not safe as a file name; name the file in DST")
 	}

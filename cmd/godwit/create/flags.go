@@ -236,7 +236,7 @@ func declareChecksum(t *pb.Transfer, text string) error {
 // setID derives the id from the normalized source and destination, so that a repeated command finds
 // the same transfer. An id that is already set is kept.
 func setID(t *pb.Transfer) error {
-	source, e := place.NormalizeSource(t.GetSource().GetUrl(), "source")
+	source, e := place.ParseSource(t.GetSource().GetUrl(), "source")
 	if e != nil {
 		return e
 	}
@@ -245,7 +245,7 @@ func setID(t *pb.Transfer) error {
 		return e
 	}
 	if t.GetId() == "" {
-		t.Id = request.DeriveID(address.Identity(source, t.GetSource()), address.Identity(destination.String(), t.GetDestination()))
+		t.Id = request.DeriveID(address.Identity(source.URL(), t.GetSource()), address.Identity(destination.URL(), t.GetDestination()))
 	}
 	return nil
 }

@@ -274,10 +274,10 @@ func (p *putCommand) setID(t *pb.Transfer) error {
 	if e != nil {
 		return e
 	}
-	if name := t.GetUpload().GetName(); name != path.Base(source.Path) {
+	if name := t.GetUpload().GetName(); name != path.Base(source.Path()) {
 		url += name
 	}
-	t.Id = request.DeriveID(address.Identity(source.String(), t.GetSource()), url)
+	t.Id = request.DeriveID(address.Identity(source.URL(), t.GetSource()), url)
 	return nil
 }
 

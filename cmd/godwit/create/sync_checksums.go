@@ -65,7 +65,7 @@ func relativeToSource(ctx context.Context, s *session.Session, source *pb.Endpoi
 		return sums
 	}
 	subfolder := proto.CloneOf(source)
-	subfolder.Url = place.BelowURL(folder.String(), prefix)
+	subfolder.Url = place.BelowURL(folder.URL(), prefix)
 	if meansSubfolder(ctx, s, subfolder, prefix, sums) {
 		return sums
 	}
@@ -74,16 +74,16 @@ func relativeToSource(ctx context.Context, s *session.Session, source *pb.Endpoi
 
 // outsidePrefixes returns the paths of a folder that no path inside it can begin with: absolute
 // ones, and one that begins with "..".
-func outsidePrefixes(folder place.Location) []string {
-	prefixes := []string{"/" + strings.TrimPrefix(folder.Path, "/")}
-	if !folder.Scheme.IsLocal() {
+func outsidePrefixes(folder place.Place) []string {
+	prefixes := []string{"/" + strings.TrimPrefix(folder.Path(), "/")}
+	if !folder.Scheme().IsLocal() {
 		return prefixes
 	}
-	if resolved, err := filepath.EvalSymlinks(folder.Path); err == nil {
+	if resolved, err := filepath.EvalSymlinks(folder.Path()); err == nil {
 		prefixes = append(prefixes, resolved+"/")
 	}
 	current, _ := os.Getwd() // without it, Rel fails
-	relative, err := filepath.Rel(current, folder.Path)
+	relative, err := filepath.Rel(current, folder.Path())
 	if err == nil && strings.HasPrefix(relative+"/", "../") {
 		prefixes = append(prefixes, relative+"/")
 	}
@@ -92,9 +92,9 @@ func outsidePrefixes(folder place.Location) []string {
 
 // repeatedFolders returns the end of a folder's path, such as "srv/data/" or "data/", that most
 // paths begin with. It returns "" if none does.
-func repeatedFolders(folder place.Location, sums map[string]string) (best string) {
+func repeatedFolders(folder place.Place, sums map[string]string) (best string) {
 	most := 0
-	prefix := strings.TrimPrefix(path.Join(folder.Host, folder.Path), "/") + "/"
+	prefix := strings.TrimPrefix(path.Join(folder.Host(), folder.Path()), "/") + "/"
 	for prefix != "" {
 		count := 0
 		for path := range sums {

@@ -63,7 +63,7 @@ func (q *acquirer) lastDownloadTo(ctx context.Context, to *pb.Endpoint) (*pb.Tra
 
 // destinationKey returns a key that distinguishes objects with the same URL on different S3
 // servers.
-func destinationKey(to *pb.Endpoint) string { return translate.ToAccount(to).S3.Qualify(to.GetUrl()) }
+func destinationKey(to *pb.Endpoint) string { return translate.ToAccount(to).Qualify(to.GetUrl()) }
 
 // lastDownloads maps a destination to the download that lastDownloadTo returns for it.
 type lastDownloads map[string]*pb.Transfer

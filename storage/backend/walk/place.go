@@ -22,14 +22,14 @@ func Place(ctx context.Context, backends *backend.Resolver, at backend.Location,
 		return Fail(e)
 	}
 	folder := at
-	folder.URL = where.String()
+	folder.URL = where.URL()
 	b, err := backends.Resolve(folder)
 	if err != nil {
 		return Fail(err)
 	}
 	lister, ok := b.(backend.Lister)
 	if !ok {
-		return Fail(errcode.Errorf(errcode.URLScheme, "%s:// URLs cannot be listed", where.Scheme.Name))
+		return Fail(errcode.Errorf(errcode.URLScheme, "%s:// URLs cannot be listed", where.Scheme().Name))
 	}
 	return func(yield func(backend.Info, error) bool) {
 		var failure error
@@ -57,8 +57,8 @@ func Place(ctx context.Context, backends *backend.Resolver, at backend.Location,
 
 // statFile describes the file at a URL that could not be listed as a folder. The argument failure
 // is the listing's error, which statFile returns if there is no such file.
-func statFile(ctx context.Context, backends *backend.Resolver, at backend.Location, place place.Location, failure error) (backend.Info, error) {
-	name, code := path.Base(place.Path), backend.AsError(failure).Code
+func statFile(ctx context.Context, backends *backend.Resolver, at backend.Location, place place.Place, failure error) (backend.Info, error) {
+	name, code := path.Base(place.Path()), backend.AsError(failure).Code
 	if !slices.Contains(refusalsOfFiles, code) || !safeName(name) {
 		return backend.Info{}, failure
 	}
@@ -67,7 +67,7 @@ func statFile(ctx context.Context, backends *backend.Resolver, at backend.Locati
 		return backend.Info{}, err
 	}
 	var file backend.Info
-	if place.Scheme.TakesHTTPOptions() {
+	if place.Scheme().TakesHTTPOptions() {
 		file, err = statPage(ctx, b, at, code != errcode.SourceMissing && path.Ext(name) == "")
 	} else if file, err = b.Stat(ctx, at); err == nil && file.Size < 0 && file.ModTime.IsZero() {
 		return file, failure // the server has confirmed nothing

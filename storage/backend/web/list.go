@@ -28,7 +28,7 @@ func (c *Client) List(ctx context.Context, at backend.Location, opts backend.Lis
 	}
 	return walk.Tree{ReadDir: func(ctx context.Context, dir string, add func(backend.Info) error) error {
 		req := at.Request()
-		req.URL, req.Whole = place.BelowURL(top.String(), dir), true
+		req.URL, req.Whole = place.BelowURL(top.URL(), dir), true
 		return c.readIndex(ctx, req, dir, add)
 	}}.List(ctx, opts)
 }

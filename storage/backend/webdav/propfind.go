@@ -90,7 +90,7 @@ func (c *Client) List(ctx context.Context, at backend.Location, opts backend.Lis
 	}
 	return walk.Tree{ReadDir: func(ctx context.Context, dir string, add func(backend.Info) error) error {
 		folder := at
-		folder.URL = place.BelowURL(top.String(), dir)
+		folder.URL = place.BelowURL(top.URL(), dir)
 		err := c.propfind(ctx, folder, folder.URL, "1", func(requested string, r *resource) error {
 			if !strings.HasSuffix(path.Clean(requested)+"/", "/"+dir) && dir != "" {
 				return errcode.Errorf(errcode.ListFailed, "the server redirects to another folder")

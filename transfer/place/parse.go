@@ -7,68 +7,35 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Location is a parsed URL of a file or a folder.
-type Location struct {
-	Scheme Scheme
-	// Host is the server, with its port unless that is the default, or the bucket. It is empty for a
-	// local file.
-	Host string
-	// Path has no escapes. It is absolute, except for the key of an object. The path of a folder ends
-	// in a slash, or is the empty prefix of a bucket.
-	Path string
-
-	url string
-}
-
-// String returns the canonical URL. Parsing it returns the same Location.
-func (l Location) String() string { return l.url }
-
-// Name returns the name of a local file or an object within its store.
-func (l Location) Name() string {
-	if l.Scheme.HasBuckets() {
-		return l.Host + "/" + l.Path
-	}
-	return l.Path
-}
-
-// IsFolder reports whether the URL is that of a folder or a prefix.
-func (l Location) IsFolder() bool { return NamesFolder(l.url) }
-
-// Parse parses the URL of a file or a folder with any scheme. Errors name the field and never repeat
-// the URL.
-func Parse(raw, field string) (Location, *errcode.Error) {
-	scheme := SchemeOf(raw)
-	_, rest, _ := strings.Cut(raw, "://")
-	switch scheme.Kind {
+// Parse checks the URL of a file or a folder with any scheme, and returns its place with the canonical
+// URL. Errors name the field and never repeat the URL.
+func Parse(raw, field string) (Place, *errcode.Error) {
+	var canonical string
+	var err *errcode.Error
+	switch scheme := SchemeOf(raw); scheme.Kind {
 	case Local:
-		return parseLocal(scheme, rest, field)
+		canonical, err = normalizeLocal(raw, field)
 	case Bucket:
-		return parseBucket(scheme, rest, field)
+		canonical, err = normalizeObject(raw, field)
 	case FileServer:
-		return onServer(normalizeFile(raw, field))
+		canonical, err = normalizeFile(raw, field)
+	default:
+		canonical, err = normalizeURL(raw, field, Scheme.Known)
 	}
-	return onServer(normalizeURL(raw, field, Scheme.Known))
+	if err != nil {
+		return Place{}, err
+	}
+	return Of(canonical), nil
 }
 
 // ParseFolder is [Parse] for a URL that names a folder whether or not it ends in a slash.
-func ParseFolder(raw, field string) (Location, *errcode.Error) {
+func ParseFolder(raw, field string) (Place, *errcode.Error) {
 	l, err := Parse(raw, field)
 	if err != nil || l.IsFolder() {
 		return l, err
 	}
 	path, query := cutQuery(l.url)
 	return Parse(path+"/"+query, field)
-}
-
-// onServer splits a canonical URL that has a host.
-func onServer(canonical string, err *errcode.Error) (Location, *errcode.Error) {
-	if err != nil {
-		return Location{}, err
-	}
-	withoutQuery, _ := cutQuery(canonical)
-	_, rest, _ := strings.Cut(withoutQuery, "://")
-	host, path := cutAuthority(rest)
-	return Location{Scheme: SchemeOf(canonical), Host: host, Path: DecodeEscapes(path), url: canonical}, nil
 }
 
 // cutQuery splits a URL before its query, if its scheme has queries.
@@ -126,17 +93,16 @@ func NamesFolder(url string) bool {
 	return strings.HasSuffix(path, "/")
 }
 
-// NormalizeSource returns the canonical URL of a file that can be read, with any scheme.
-func NormalizeSource(raw, field string) (string, *errcode.Error) {
-	if !SchemeOf(raw).IsStore() {
-		url, err := NormalizeRemote(raw, field)
-		if err != nil && err.Code == errcode.URLScheme {
-			err.Message = "the URL must begin with " + Prefixes(Scheme.Known)
-		}
-		return url, err
+// ParseSource is [Parse] for a file that can be read, with any scheme.
+func ParseSource(raw, field string) (Place, *errcode.Error) {
+	if SchemeOf(raw).IsStore() {
+		return ParseLocation(raw, field)
 	}
-	place, err := ParseLocation(raw, field)
-	return place.String(), err
+	url, err := NormalizeRemote(raw, field)
+	if err != nil && err.Code == errcode.URLScheme {
+		err.Message = "the URL must begin with " + Prefixes(Scheme.Known)
+	}
+	return Of(url), err
 }
 
 // KeepsCredentials reports whether the credentials for one URL (from) may be sent to another URL
@@ -144,8 +110,8 @@ func NormalizeSource(raw, field string) (string, *errcode.Error) {
 func KeepsCredentials(from, to string) bool {
 	a, errA := Parse(from, "")
 	b, errB := Parse(to, "")
-	if errA != nil || errB != nil || a.Host != b.Host {
+	if errA != nil || errB != nil || a.host != b.host {
 		return false
 	}
-	return a.Scheme.Name == b.Scheme.Name || b.Scheme.TLS && b.Scheme.Name == a.Scheme.Name+"s"
+	return a.scheme == b.scheme || (b.scheme.TLS && b.scheme.Name == a.scheme.Name+"s")
 }

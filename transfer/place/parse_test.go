@@ -23,14 +23,14 @@ func TestParse(t *testing.T) {
 		{"ftpes://host/pub/", "ftps://host:21/pub/", "host:21", "/pub/", ""},
 	} {
 		l, err := place.Parse(c.raw, "url")
-		if err != nil || l.String() != c.url || l.Host != c.host || l.Path != c.path || l.IsFolder() != (c.folder == "") {
-			t.Errorf("Parse(%q) = %q, host %q, path %q, folder %t, %v", c.raw, l, l.Host, l.Path, l.IsFolder(), err)
+		if err != nil || l.URL() != c.url || l.Host() != c.host || l.Path() != c.path || l.IsFolder() != (c.folder == "") {
+			t.Errorf("Parse(%q) = %q, host %q, path %q, folder %t, %v", c.raw, l.URL(), l.Host(), l.Path(), l.IsFolder(), err)
 		}
 		if c.folder == "" {
 			c.folder = c.url
 		}
-		if l, err := place.ParseFolder(c.raw, "url"); err != nil || l.String() != c.folder {
-			t.Errorf("ParseFolder(%q) = %q, %v; want %q", c.raw, l, err, c.folder)
+		if l, err := place.ParseFolder(c.raw, "url"); err != nil || l.URL() != c.folder {
+			t.Errorf("ParseFolder(%q) = %q, %v; want %q", c.raw, l.URL(), err, c.folder)
 		}
 	}
 	if _, err := place.Parse("gopher://host/a", "url"); err == nil || !strings.Contains(err.Message, "sftp://") {
@@ -49,8 +49,8 @@ func TestNamesBelowAFolderKeepTheirMeaning(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, name := range []string{"a b", "a%20b", "100%", "%%41%2", "sub/ü?#.txt", "a;type=i"} {
-			if l, err := place.Parse(place.BelowURL(folder.String(), name), "url"); err != nil || l.Path != folder.Path+name {
-				t.Errorf("%q below %s has the path %q, %v", name, folder, l.Path, err)
+			if l, err := place.Parse(place.BelowURL(folder.URL(), name), "url"); err != nil || l.Path() != folder.Path()+name {
+				t.Errorf("%q below %s has the path %q, %v", name, folder.URL(), l.Path(), err)
 			}
 		}
 	}
@@ -65,8 +65,8 @@ func FuzzParse(f *testing.F) {
 		if err != nil {
 			return
 		}
-		if again, err := place.Parse(l.String(), "url"); err != nil || again != l {
-			t.Errorf("%q is %q, and then %q, %v", raw, l, again, err)
+		if again, err := place.Parse(l.URL(), "url"); err != nil || again != l {
+			t.Errorf("%q is %q, and then %q, %v", raw, l.URL(), again.URL(), err)
 		}
 	})
 }

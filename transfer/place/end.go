@@ -1,0 +1,33 @@
+package place
+
+// An End is a place together with all that is needed to reach it. A transfer and a sync have two ends,
+// and the settings of one never apply to the other. Treat an End as secret.
+type End struct {
+	Place
+	// Headers are the user's headers. The login of an SFTP or FTP server is an Authorization header.
+	Headers []Header
+	// Network has the proxies, and the settings for TLS and SSH.
+	Network Network
+	// Account names a remote, or selects the server and the credentials of an object store.
+	Account Account
+}
+
+// EndAt returns an end without settings. Like [Of], it does not check the URL.
+func EndAt(url string) End { return End{Place: Of(url)} }
+
+// HasConnection reports whether the end has headers or network settings.
+func (e End) HasConnection() bool { return len(e.Headers) > 0 || e.Network != Network{} }
+
+// Qualified returns a string that identifies the place across all servers; see [Account.Qualify].
+func (e End) Qualified() string { return e.Account.Qualify(e.url) }
+
+// MovedTo returns the end at another place, which replaces its own or is named by its content. The
+// account is kept only on the same server, or in the same object store.
+func (e End) MovedTo(p Place) End {
+	sameStore := e.scheme == p.scheme && p.Scheme().HasBuckets()
+	if !sameStore && OriginOf(e.url) != OriginOf(p.url) {
+		e.Account = Account{}
+	}
+	e.Place = p
+	return e
+}
