@@ -11,6 +11,7 @@ import (
 
 	"godwit/storage"
 	"godwit/storage/backend"
+	"godwit/storage/backend/fileserver"
 	"godwit/storage/backend/upload"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
@@ -65,7 +66,7 @@ func (x *end) written(ctx context.Context, path string) (content.Version, error)
 	case err != nil:
 		return content.Version{}, err
 	case v == nil:
-		return content.Version{}, upload.FileVanished()
+		return content.Version{}, fileserver.Vanished()
 	}
 	return *v, nil
 }
@@ -83,7 +84,7 @@ func (x *end) upload(name, token string) (*upload.Upload, error) {
 		Outgoing: request.Outgoing{Name: name, InPlace: x.inPlace},
 	}
 	if !x.inPlace {
-		u.Session.URL = upload.PartialURLWith(destination, token)
+		u.Session.URL = fileserver.PartialURL(destination, token)
 	}
 	return u, nil
 }

@@ -1,6 +1,3 @@
-// Package fileserver contains the code that the SFTP and FTP backends share. In both protocols only
-// size and modification time identify the version of a file, and the size that a server reports may
-// be wrong.
 package fileserver
 
 import (

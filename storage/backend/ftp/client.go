@@ -20,7 +20,9 @@ import (
 
 	"godwit/internal/network"
 	"godwit/storage/backend"
+	"godwit/storage/backend/fileserver"
 	"godwit/transfer/errcode"
+	"godwit/transfer/outgoing"
 	"godwit/transfer/place"
 )
 
@@ -30,6 +32,8 @@ const openTimeout = time.Minute
 // Client opens files on FTP servers. It is safe for concurrent use and keeps
 // connections.
 type Client struct {
+	fileserver.Publisher
+
 	// Gateway, if not nil, opens an ftp:// URL through an HTTP proxy that has refused a tunnel with the
 	// error noTunnel.
 	Gateway func(ctx context.Context, req backend.Request, noTunnel error) (*backend.Response, error)
@@ -45,11 +49,13 @@ type Client struct {
 
 // New returns a new Client.
 func New(config network.Config) *Client {
-	return &Client{
+	c := &Client{
 		transports: map[string]*network.Transport{"ftp": network.NewTransport(config, "ftp"), "ftps": network.NewTransport(config, "ftps")},
 		idle:       map[account][]*conn{},
 		quirks:     map[account]*quirks{},
 	}
+	c.Publisher = fileserver.Publisher{Protocol: outgoing.ProtocolFTP, NewConn: c.newUploadConn}
+	return c
 }
 
 // Stat implements [backend.Backend]. Some servers send files that they refuse to describe. Stat

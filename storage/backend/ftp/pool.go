@@ -40,6 +40,20 @@ func (c *Client) command(ctx context.Context, to account, run func(*conn) error)
 	}
 }
 
+// working returns an idle connection that still responds, or a new one.
+func (c *Client) working(ctx context.Context, to account) (*conn, error) {
+	for on := c.take(to); on != nil; on = c.take(to) {
+		done := on.within(ctx)
+		_ = on.ping() // a failure marks the connection as lost
+		done()
+		if !on.lost {
+			return on, nil
+		}
+		c.give(on)
+	}
+	return c.connect(ctx, to)
+}
+
 // take returns an idle connection, or nil if there is none.
 func (c *Client) take(to account) *conn {
 	c.mu.Lock()

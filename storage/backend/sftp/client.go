@@ -1,9 +1,8 @@
 // Package sftp reads and writes files on SFTP servers.
 //
-// [Client] has the methods of web.Client for downloads and of protocol.Client for uploads. Only
-// size and modification time distinguish the versions of a file; both are compared when a file is
-// opened and again after its last byte. A file ends where the server reports its end, regardless of
-// the reported size.
+// Only size and modification time distinguish the versions of a file; both are compared when a file
+// is opened and again after its last byte. A file ends where the server reports its end, regardless
+// of the reported size. Uploads are the work of [fileserver.Publisher].
 //
 // A server's host key must be pinned by the request or be in a known_hosts file. There is no option
 // to accept arbitrary keys.
@@ -26,6 +25,7 @@ import (
 	"godwit/storage/backend"
 	"godwit/storage/backend/fileserver"
 	"godwit/transfer/errcode"
+	"godwit/transfer/outgoing"
 	"godwit/transfer/place"
 )
 
@@ -53,6 +53,8 @@ type Config struct {
 // Client opens files on SFTP servers. It is safe for concurrent use and keeps
 // connections.
 type Client struct {
+	fileserver.Publisher
+
 	config    Config
 	transport *network.Transport
 
@@ -73,11 +75,13 @@ type Client struct {
 
 // New returns a new Client.
 func New(config Config) *Client {
-	return &Client{
+	c := &Client{
 		config: config, transport: network.NewTransport(config.Endpoint, "sftp"),
 		idle: map[account][]*session{}, links: map[account][]*link{}, turns: map[string]chan struct{}{},
 		retained: map[download][]*handle{},
 	}
+	c.Publisher = fileserver.Publisher{Protocol: outgoing.ProtocolSFTP, NewConn: c.newUploadConn}
+	return c
 }
 
 // Stat implements [backend.Backend].
@@ -141,12 +145,11 @@ func (c *Client) head(ctx context.Context, req backend.Request, file download) (
 			return err
 		}
 		switch there, lookupErr := lookup(s, file.path); {
-		case lookupErr != nil:
+		case errors.Is(lookupErr, fs.ErrNotExist), optional(lookupErr) != nil:
 			return lookupErr
-		case there.missing:
-			return fs.ErrNotExist
-		case there.info != nil && there.info.Mode()&fs.ModeSymlink == 0:
-			attributes, err = there.info, nil
+		case lookupErr == nil && there.Mode()&fs.ModeSymlink == 0:
+			attributes = there
+			return nil
 		}
 		return err
 	})

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"io/fs"
 	"net"
 	"slices"
 	"sync"
@@ -274,4 +275,22 @@ func (c *Client) Close() {
 	for _, s := range idle {
 		c.expire(s)
 	}
+}
+
+// isRefusal reports whether the server has responded to a request with an error status.
+func isRefusal(err error) bool {
+	if _, own := errors.AsType[*errcode.Error](err); own {
+		return false
+	}
+	_, status := errors.AsType[*sftp.StatusError](err)
+	return status || errors.Is(err, fs.ErrPermission) || errors.Is(err, fs.ErrNotExist)
+}
+
+// optional filters the error of a request that the server is allowed to refuse. It returns nil for
+// a refusal, and any other error unchanged.
+func optional(err error) error {
+	if isRefusal(err) {
+		return nil
+	}
+	return err
 }

@@ -101,16 +101,16 @@ const maxInOrder = 1024
 func (w *writer) mayWiden() bool {
 	w.client.mu.Lock()
 	defer w.client.mu.Unlock()
-	return w.session.openSSH && !w.inPlace() && w.created != nil && !w.client.inOrder[w.account]
+	return w.session.openSSH && !w.inPlace() && w.created.Exists && !w.client.inOrder[w.account]
 }
 
 // widen opens further streams in the background. The returned function closes them.
 func (w *writer) widen() (done func()) {
-	ctx, cancel := context.WithCancel(w.dog.ctx)
+	ctx, cancel := context.WithCancel(w.dog.Context)
 	var opening sync.WaitGroup
 	if w.mayWiden() {
 		opening.Go(panics.Guard(ctx, func() {
-			for n := 2; n <= mostStreams && w.upload.Size-w.from > int64(n)*worthStream && w.mayHave(n); n++ {
+			for n := 2; n <= mostStreams && w.upload.Size-w.Offset > int64(n)*worthStream && w.mayHave(n); n++ {
 				l, err := w.openStream(ctx)
 				if err != nil {
 					w.count(n - 1)
@@ -159,7 +159,7 @@ func (w *writer) openStream(ctx context.Context) (*stream, error) {
 	}
 	l := &stream{session: s}
 	err = within(ctx, func() (err error) {
-		if l.file, err = s.sftp.OpenFile(w.partial, os.O_WRONLY); err != nil {
+		if l.file, err = s.sftp.OpenFile(w.name, os.O_WRONLY); err != nil {
 			return err
 		}
 		w.widened.Store(true)
@@ -169,7 +169,7 @@ func (w *writer) openStream(ctx context.Context) (*stream, error) {
 		w.client.end(s)
 		return nil, err
 	}
-	stop := context.AfterFunc(w.dog.ctx, panics.Guard(ctx, func() { w.client.end(s) }))
+	stop := context.AfterFunc(w.dog.Context, panics.Guard(ctx, func() { w.client.end(s) }))
 	l.end = func() {
 		l.writing.Wait()
 		err := l.file.Close()

@@ -1,252 +1,247 @@
 package sftp
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io/fs"
 	"net/url"
-	"path"
 	"strings"
 	"time"
 
-	"github.com/pkg/sftp"
-
 	"godwit/internal/network"
-	"godwit/internal/panics"
 	"godwit/storage/backend"
+	"godwit/storage/backend/fileserver"
 	"godwit/storage/backend/upload"
 	"godwit/transfer/errcode"
-	"godwit/transfer/outgoing"
 )
 
-// Only open, write and close are required of a server. Every other request may be refused.
-
-// Probe returns the only protocol of sftp:// URLs.
-func (c *Client) Probe(context.Context, *upload.Upload) (upload.Choice, *upload.Failure) {
-	return upload.Choice{Protocol: outgoing.ProtocolSFTP, Reason: "the URL says so"}, nil
-}
-
-// target is the destination of an upload.
-type target struct {
+// uploadConn implements [fileserver.Conn]. Only open, write and close are required of a server.
+// Every other request may be refused.
+type uploadConn struct {
+	ctx     context.Context
+	client  *Client
+	upload  *upload.Upload
 	host    string
 	account account
-	// path is the destination. partial is the file that is being written: the temporary file, or
-	// path itself for an in-place upload.
-	path, partial string
+	// destination and partial are paths on the server.
+	destination, partial string
+	// timeout is how long an operation may take, unless it reads or writes content.
+	timeout time.Duration
+
+	// session is nil until an operation needs it, and dog watches it.
+	session *session
+	dog     *fileserver.Watchdog
+	traits  fileserver.Traits
+	// wasIdle means that the session has not responded since it was idle. spoiled means that it
+	// must not be used for another file.
+	wasIdle, spoiled bool
+
+	// writer is that of the last Write, or nil.
+	writer *writer
 }
 
-// targetOf parses the URLs of an upload. session is the URL of the temporary file, "" for none.
-func (c *Client) targetOf(d *upload.Upload, session string) (target, *upload.Failure) {
-	if session == "" {
-		session = d.URL
-	}
-	at, err := url.Parse(d.URL)
-	growing, err2 := url.Parse(session)
+func (c *Client) newUploadConn(ctx context.Context, u *upload.Upload, partialURL string) (fileserver.Conn, *errcode.Error) {
+	destination, err := url.Parse(u.URL)
+	partial, err2 := url.Parse(partialURL)
 	if err != nil || err2 != nil {
-		return target{}, &upload.Failure{Err: errcode.Errorf(errcode.URLInvalid, "this is not an sftp:// URL")}
+		return nil, errcode.Errorf(errcode.URLInvalid, "this is not an sftp:// URL")
 	}
-	to := c.accountFor(backend.Request{URL: session, Home: d.URL, Headers: d.Headers, Network: d.Network}, growing)
-	return target{host: growing.Host, account: to, path: pathOf(at), partial: pathOf(growing)}, nil
+	req := backend.Request{URL: partialURL, Home: u.URL, Headers: u.Headers, Network: u.Network}
+	return &uploadConn{
+		ctx:         ctx,
+		client:      c,
+		upload:      u,
+		host:        partial.Host,
+		account:     c.accountFor(req, partial),
+		destination: pathOf(destination),
+		partial:     pathOf(partial),
+		timeout:     openTimeout,
+	}, nil
 }
 
-// OpenSession checks the destination and chooses the name of the temporary file. It creates
-// nothing, because a crash before the name is recorded would leave that file behind.
-func (c *Client) OpenSession(ctx context.Context, d *upload.Upload) (upload.Opened, *upload.Failure) {
-	t, f := c.targetOf(d, "")
-	if f != nil {
-		return upload.Opened{}, f
+func (c *uploadConn) Names() (destination, partial string) { return c.destination, c.partial }
+
+func (c *uploadConn) Traits() fileserver.Traits { return c.traits }
+
+// connect gets a session, unless there is one.
+func (c *uploadConn) connect() error {
+	if c.session != nil {
+		return nil
 	}
-	err := c.in(ctx, t.account, func(s *session, _ *watchdog) error {
-		_, err := t.destination(s, d)
+	ctx, cancel := context.WithTimeout(c.ctx, openTimeout)
+	defer cancel()
+	s, wasIdle, err := c.client.session(ctx, c.account)
+	if err != nil {
 		return err
+	}
+	c.session = s
+	c.wasIdle = wasIdle
+	c.spoiled = false
+	c.dog = fileserver.NewWatchdog(c.ctx, openTimeout)
+	c.traits = fileserver.Traits{
+		Resume:             fileserver.ResumeVerified,
+		Syncs:              s.syncs(),
+		Conforms:           s.openSSH,
+		CreatesExclusively: true,
+		ZeroMayBeUnknown:   true,
+	}
+	return nil
+}
+
+// release gives the session back, or ends it if it is spoiled.
+func (c *uploadConn) release() {
+	if c.session == nil {
+		return
+	}
+	if c.spoiled {
+		c.client.end(c.session)
+	} else {
+		c.client.give(c.session)
+	}
+	c.dog.Stop()
+	c.session = nil
+}
+
+// call sends requests in the session. If the server stalls or the context ends, call returns while
+// the function requests is still running. Its results may therefore be read only after success.
+func (c *uploadConn) call(timeout time.Duration, requests func(*session) error) error {
+	if err := c.connect(); err != nil {
+		return err
+	}
+	s := c.session
+	c.dog.Allow(timeout)
+	err := within(c.dog.Context, func() error { return requests(s) })
+	c.dog.Suspend()
+	if optional(err) == nil {
+		c.wasIdle = false
+		if err != nil {
+			return &fileserver.Refusal{Err: err}
+		}
+		return nil
+	}
+	c.spoiled = true
+	canceled := context.Cause(c.dog.Context)
+	if canceled != nil || isLost(err) {
+		c.release()
+	}
+	return cmp.Or(canceled, err)
+}
+
+// callIdempotent is like call, but repeats the requests if an idle session turns out to have ended.
+func (c *uploadConn) callIdempotent(requests func(*session) error) error {
+	for {
+		if err := c.connect(); err != nil {
+			return err
+		}
+		err := c.call(c.timeout, requests)
+		if !c.wasIdle || !isLost(err) {
+			return err
+		}
+	}
+}
+
+func (c *uploadConn) Lookup(name string) (fileserver.Entry, error) {
+	var there fileserver.Entry
+	err := c.callIdempotent(func(s *session) error {
+		info, err := lookup(s, name)
+		if err != nil {
+			there.Missing = errors.Is(err, fs.ErrNotExist)
+			return optional(err)
+		}
+		there = entryOf(info)
+		return nil
 	})
 	if err != nil {
-		return upload.Opened{}, t.failed(ctx, err)
-	}
-	if d.Outgoing.InPlace {
-		return upload.Opened{}, nil
-	}
-	u, err := url.Parse(d.URL)
-	if err != nil {
-		return upload.Opened{}, t.failed(ctx, err)
-	}
-	return upload.Opened{Session: outgoing.Session{URL: upload.PartialURL(u)}}, nil
-}
-
-// Discard removes the temporary file of an upload.
-func (c *Client) Discard(ctx context.Context, d *upload.Upload, url string) *errcode.Error {
-	t, f := c.targetOf(d, url)
-	if f != nil {
-		return f.Err
-	}
-	if t.partial == t.path {
-		return nil
-	}
-	err := c.in(ctx, t.account, func(s *session, _ *watchdog) error { return s.sftp.Remove(t.partial) })
-	if err == nil || errors.Is(err, fs.ErrNotExist) {
-		return nil
-	}
-	return t.failed(ctx, err).Err
-}
-
-// watchdog cancels its context when a server makes no progress.
-type watchdog struct {
-	ctx    context.Context
-	cancel context.CancelCauseFunc
-	timer  *time.Timer
-}
-
-// newWatchdog returns a watchdog that waits for openTimeout. The caller stops it.
-func newWatchdog(parent context.Context) *watchdog {
-	ctx, cancel := context.WithCancelCause(parent)
-	return &watchdog{ctx: ctx, cancel: cancel, timer: time.AfterFunc(openTimeout, panics.Guard(ctx, func() {
-		cancel(errcode.Errorf(errcode.Stall, "the server has stopped responding"))
-	}))}
-}
-
-// allow resets the server's timeout to d.
-func (w *watchdog) allow(d time.Duration) { w.timer.Reset(d) }
-
-// suspend stops the clock until allow is called, for work that does not depend on the server.
-func (w *watchdog) suspend() { w.timer.Stop() }
-
-func (w *watchdog) stop() {
-	w.timer.Stop()
-	w.cancel(nil)
-}
-
-// in calls do with a session, and calls it again if an idle session turns out to have ended.
-func (c *Client) in(ctx context.Context, to account, do func(*session, *watchdog) error) error {
-	for {
-		s, kept, err := c.sessionSoon(ctx, to)
-		if err != nil {
-			return err
-		}
-		dog := newWatchdog(ctx)
-		err = within(dog.ctx, func() error { return do(s, dog) })
-		canceled := context.Cause(dog.ctx)
-		dog.stop()
-		if canceled == nil && !isLost(err) && panics.From(err) == nil {
-			c.give(s)
-			return err
-		}
-		c.end(s)
-		switch {
-		case canceled != nil:
-			return canceled
-		case !kept || !isLost(err):
-			return err
-		}
-	}
-}
-
-// sessionSoon is like session, but is limited to openTimeout.
-func (c *Client) sessionSoon(ctx context.Context, to account) (s *session, kept bool, err error) {
-	ctx, cancel := context.WithTimeout(ctx, openTimeout)
-	defer cancel()
-	return c.session(ctx, to)
-}
-
-// isRefusal reports whether the server has responded to a request with an error status.
-func isRefusal(err error) bool {
-	if _, own := errors.AsType[*errcode.Error](err); own {
-		return false
-	}
-	_, status := errors.AsType[*sftp.StatusError](err)
-	return status || errors.Is(err, fs.ErrPermission) || errors.Is(err, fs.ErrNotExist)
-}
-
-// optional filters the error of a request that the server is allowed to refuse. It returns nil for
-// a refusal, and any other error unchanged.
-func optional(err error) error {
-	if isRefusal(err) {
-		return nil
-	}
-	return err
-}
-
-// entry holds the server's information about a path. Both fields are zero if the server refuses to
-// give any.
-type entry struct {
-	info    fs.FileInfo
-	missing bool
-}
-
-func (e entry) unknown() bool { return e.info == nil && !e.missing }
-
-// lookup queries a path with lstat, stat or a listing of its folder, whichever the server allows.
-// It follows a symbolic link unless the link is broken.
-func lookup(s *session, name string) (entry, error) {
-	info, err := s.sftp.Lstat(name)
-	switch {
-	case err == nil && info.Mode()&fs.ModeSymlink != 0:
-		if to, err := s.sftp.Stat(name); err == nil {
-			info = to
-		}
-	case isRefusal(err) && !errors.Is(err, fs.ErrNotExist):
-		info, err = s.sftp.Stat(name)
-	}
-	if isRefusal(err) && !errors.Is(err, fs.ErrNotExist) {
-		info, err = listed(s, name)
-	}
-	if err != nil {
-		return entry{missing: errors.Is(err, fs.ErrNotExist)}, optional(err)
-	}
-	return entry{info: info}, nil
-}
-
-func listed(s *session, name string) (fs.FileInfo, error) {
-	all, err := s.sftp.ReadDir(path.Dir(name))
-	if err != nil {
-		return nil, err
-	}
-	for _, info := range all {
-		if info.Name() == path.Base(name) {
-			return info, nil
-		}
-	}
-	return nil, fs.ErrNotExist
-}
-
-// destination looks up the destination, and fails if the upload must not write there.
-func (t *target) destination(s *session, d *upload.Upload) (entry, error) {
-	there, err := lookup(s, t.path)
-	switch {
-	case err != nil, there.missing:
-		return there, err
-	case there.info != nil && there.info.IsDir():
-		return there, errcode.Errorf(errcode.Status, "there is a folder of that name; end the URL with a slash to put the file into it")
-	case d.Replace:
-	case there.info != nil:
-		return there, errcode.Errorf(errcode.DestExists, "the server has a file of that name")
-	case !d.Outgoing.InPlace && !s.openSSH:
-		// According to the protocol, a rename must not replace an existing file, but on many
-		// servers it does.
-		return there, errcode.Errorf(errcode.Status, "the server does not tell whether the file exists, and a rename could replace it; "+
-			"check the path, or use --inplace or --if-exists overwrite")
+		return fileserver.Entry{}, err
 	}
 	return there, nil
 }
 
-// failed describes why a request of an upload failed.
-func (t *target) failed(ctx context.Context, err error) *upload.Failure {
+func entryOf(info fs.FileInfo) fileserver.Entry {
+	file := fileserver.File{Size: info.Size(), Modified: info.ModTime(), Mode: info.Mode().Perm()}
+	return fileserver.Entry{Exists: true, Dir: info.IsDir(), File: file}
+}
+
+// SetAttributes sets the file's time to that of the source. The permissions come from the replaced
+// file, if any, and otherwise from the source.
+func (c *uploadConn) SetAttributes(name string, own, replaced fileserver.Entry) error {
+	if !own.Exists {
+		own = c.writer.created
+	}
+	mode := own.Mode
+	if mode != 0 && !c.writer.KeepMode {
+		mode = cmp.Or(replaced.Mode, sourceMode(c.upload, own.Mode))
+	}
+	modified := c.upload.Outgoing.SourcePin.Modified
+	return c.call(c.timeout, func(s *session) error {
+		if mode != own.Mode {
+			if err := optional(s.sftp.Chmod(name, mode)); err != nil {
+				return err
+			}
+		}
+		if modified.IsZero() {
+			return nil
+		}
+		return optional(s.sftp.Chtimes(name, modified, modified))
+	})
+}
+
+// sourceMode returns the permissions of the source, minus the bits that the server withholds from
+// new files. The argument own is the permissions that the server gave the new file; these never
+// include execute bits.
+func sourceMode(u *upload.Upload, own fs.FileMode) fs.FileMode {
+	if u.Mode == nil || u.Mode() == 0 {
+		return own
+	}
+	return u.Mode() & (own | own&0o444>>2)
+}
+
+// Rename uses the plain request, which must not replace a file, and the extension that does. Servers
+// refuse either, so both are tried, the more promising one first.
+func (c *uploadConn) Rename(from, to string, overwrite fileserver.Overwrite) error {
+	return c.call(c.timeout, func(s *session) error {
+		_, posix := s.sftp.HasExtension("posix-rename@openssh.com")
+		if !posix || overwrite == fileserver.OverwriteNever {
+			return s.sftp.Rename(from, to)
+		}
+		first, second := s.sftp.Rename, s.sftp.PosixRename
+		if overwrite == fileserver.OverwriteExisting {
+			first, second = second, first
+		}
+		if err := first(from, to); !isRefusal(err) {
+			return err
+		}
+		return second(from, to)
+	})
+}
+
+func (c *uploadConn) Remove(name string) error {
+	return c.callIdempotent(func(s *session) error { return s.sftp.Remove(name) })
+}
+
+func (c *uploadConn) Explain(err error) *upload.Failure {
 	switch {
-	case panics.From(err) != nil:
-		return upload.Crashed(err)
 	case !isRefusal(err):
 	case errors.Is(err, fs.ErrPermission), errors.Is(err, fs.ErrNotExist):
 		text := "the server does not let this user write there"
-		if strings.HasPrefix(t.path, "/") {
+		if strings.HasPrefix(c.destination, "/") {
 			text += "; a path in the home folder is written sftp://HOST/~/PATH"
 		}
-		if t.partial != t.path {
+		if c.partial != c.destination {
 			text += "; if the server accepts only certain file names, use --inplace"
 		}
 		err = errcode.Errorf(errcode.Status, "%s", text)
 	default:
 		err = errcode.Errorf(errcode.StatusRetry, "the server cannot write the file now; its disk may be full")
 	}
-	e := network.Describe(ctx, err, t.host)
-	e.Op = "send"
-	return &upload.Failure{Err: e}
+	return &upload.Failure{Err: upload.SendError(network.Describe(c.ctx, err, c.host), nil)}
+}
+
+func (c *uploadConn) Close(outcome error) {
+	c.release()
+	damaged := errcode.Has(outcome, errcode.SessionLost)
+	if damaged && c.writer != nil && c.writer.widened.Load() {
+		c.client.keepInOrder(c.account)
+	}
 }

@@ -47,7 +47,7 @@ func (s *sending) Read(p []byte) (int, error) {
 	case errors.Is(err, io.EOF):
 		err = errcode.Errorf(errcode.SourceChanged, "the content ended %d bytes early", s.left)
 	}
-	s.err = contentError(err)
+	s.err = ContentError(err)
 	return n, s.err
 }
 
@@ -70,8 +70,8 @@ func (s *sending) state() (read, left int64, err *errcode.Error) {
 	return s.size - s.left, s.left, s.err
 }
 
-// contentError is the error of content that cannot be read.
-func contentError(err error) *errcode.Error {
+// ContentError returns err if it has a code, and otherwise the error for content that cannot be read.
+func ContentError(err error) *errcode.Error {
 	var e *errcode.Error
 	if errors.As(err, &e) {
 		return e
@@ -134,7 +134,7 @@ func (d *Upload) Sum(ctx context.Context, h hash.Hash, offset, n int64) ([]byte,
 		return errors.Join(err, r.Close())
 	}()
 	if err != nil {
-		return nil, &Failure{Err: contentError(err)}
+		return nil, &Failure{Err: ContentError(err)}
 	}
 	return h.Sum(nil), nil
 }
@@ -143,11 +143,11 @@ func (d *Upload) Sum(ctx context.Context, h hash.Hash, offset, n int64) ([]byte,
 func (d *Upload) StartsWith(ctx context.Context, prefix []byte) (bool, *Failure) {
 	r, err := d.Reread(ctx, 0, int64(len(prefix)))
 	if err != nil {
-		return false, &Failure{Err: contentError(err)}
+		return false, &Failure{Err: ContentError(err)}
 	}
 	own, err := io.ReadAll(r)
 	if err := errors.Join(err, r.Close()); err != nil {
-		return false, &Failure{Err: contentError(err)}
+		return false, &Failure{Err: ContentError(err)}
 	}
 	return bytes.Equal(own, prefix), nil
 }

@@ -216,7 +216,7 @@ func (m *Message) request(ctx context.Context, d *Upload, home, target *url.URL,
 		return r, s, nil
 	}
 	if s.body, err = m.Body(); err != nil {
-		return nil, nil, contentError(err)
+		return nil, nil, ContentError(err)
 	}
 	s.size, s.left = m.Size, m.Size
 	r.Body, r.ContentLength = s, m.Size

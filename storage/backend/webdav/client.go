@@ -13,6 +13,7 @@ import (
 
 	"godwit/internal/network"
 	"godwit/storage/backend"
+	"godwit/storage/backend/fileserver"
 	"godwit/storage/backend/upload"
 	"godwit/storage/backend/web"
 	"godwit/transfer/errcode"
@@ -21,6 +22,8 @@ import (
 
 // Client is the backend of WebDAV servers. It is safe for concurrent use.
 type Client struct {
+	fileserver.Publisher
+
 	web    *web.Client
 	sender *upload.Sender
 }
@@ -36,6 +39,7 @@ var (
 func New(routes *network.Routes) *Client {
 	c := &Client{web: web.New(routes), sender: upload.NewSender(routes)}
 	c.web.OneLogin, c.sender.OneLogin = true, true
+	c.Publisher = fileserver.Publisher{Protocol: protocol, NewConn: c.newUploadConn}
 	return c
 }
 

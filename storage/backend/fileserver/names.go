@@ -1,0 +1,34 @@
+package fileserver
+
+import (
+	"net/url"
+	"path"
+	"strings"
+	"unicode/utf8"
+)
+
+const (
+	// partSuffix is the suffix of a temporary file. oldSuffix, which is shorter, is the suffix of a
+	// file that is moved aside to be replaced.
+	partSuffix = ".godwit-part"
+	oldSuffix  = ".godwit-old"
+	// maxName is the limit for a file name, in bytes.
+	maxName = 255
+)
+
+// PartialURL returns the URL of a temporary file beside a destination. A short token distinguishes
+// it from those of other uploads.
+func PartialURL(destination *url.URL, token string) string {
+	folder, name := path.Split(destination.Path)
+	end := "." + token + partSuffix
+	for len(name) > maxName-len(".")-len(end) {
+		_, last := utf8.DecodeLastRuneInString(name)
+		name = name[:len(name)-last]
+	}
+	partial := url.URL{Scheme: destination.Scheme, Host: destination.Host, Path: folder + "." + name + end}
+	return partial.String()
+}
+
+// backupName returns the name to which a destination is moved while the temporary file partial
+// replaces it.
+func backupName(partial string) string { return strings.TrimSuffix(partial, partSuffix) + oldSuffix }

@@ -1,0 +1,207 @@
+package fileserver
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"io/fs"
+	"net/url"
+	"strings"
+
+	"godwit/internal/panics"
+	"godwit/storage/backend/upload"
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+	"godwit/transfer/outgoing"
+	"godwit/transfer/place"
+)
+
+// Publisher uploads files to the servers of one protocol. A backend embeds it to implement
+// backend.StreamWriter.
+//
+// An upload writes a temporary file beside the destination, checks it, and renames it. The URL of
+// the temporary file serves as the session URL. An in-place upload writes the destination directly.
+// It has no session URL, so discarding the upload never removes the destination.
+type Publisher struct {
+	// Protocol is the upload protocol that transfers show.
+	Protocol outgoing.Protocol
+	// NewConn returns a Conn for an upload that writes the file at the URL partial. That URL may
+	// belong to an earlier destination of the upload, on another server.
+	NewConn func(ctx context.Context, u *upload.Upload, partial string) (Conn, *errcode.Error)
+}
+
+// Probe returns the protocol, which follows from the URL.
+func (p Publisher) Probe(context.Context, *upload.Upload) (upload.Choice, *upload.Failure) {
+	return upload.Choice{Protocol: p.Protocol, Reason: "the URL says so"}, nil
+}
+
+// OpenSession checks the destination and chooses the name of the temporary file. It creates
+// nothing, because a crash before the name is recorded would leave that file behind.
+func (p Publisher) OpenSession(ctx context.Context, u *upload.Upload) (upload.Opened, *upload.Failure) {
+	destination, err := url.Parse(u.URL)
+	if err != nil {
+		return upload.Opened{}, &upload.Failure{Err: errcode.Errorf(errcode.URLInvalid, "the URL cannot be parsed")}
+	}
+	f := p.try(ctx, u, "", func(a *attempt) error {
+		_, err := a.checkDestination()
+		return err
+	})
+	if f != nil || u.Outgoing.InPlace {
+		return upload.Opened{}, f
+	}
+	token := strings.ToLower(rand.Text()[:12])
+	return upload.Opened{Session: outgoing.Session{URL: PartialURL(destination, token)}}, nil
+}
+
+// FindSession returns how many bytes on the server can be trusted.
+func (p Publisher) FindSession(ctx context.Context, u *upload.Upload) (upload.Found, *upload.Failure) {
+	var found upload.Found
+	f := p.try(ctx, u, u.Session.URL, func(a *attempt) (err error) {
+		if u.Outgoing.InPlace {
+			found, err = a.findInPlace()
+		} else {
+			found, err = a.findPartial()
+		}
+		return err
+	})
+	return found, f
+}
+
+// Send writes the content, starting at offset from, and gives the file its final name.
+func (p Publisher) Send(ctx context.Context, u *upload.Upload, from int64, progress upload.Progress) (*upload.Answer, *upload.Failure) {
+	f := p.try(ctx, u, u.Session.URL, func(a *attempt) error {
+		if u.Outgoing.InPlace {
+			return a.sendInPlace(from, progress)
+		}
+		return a.sendPartial(from, progress)
+	})
+	if f != nil {
+		return nil, f
+	}
+	return answer(u), nil
+}
+
+// Discard removes the temporary file of an upload. A missing file is no error.
+func (p Publisher) Discard(ctx context.Context, u *upload.Upload, session string) *errcode.Error {
+	f := p.try(ctx, u, session, func(a *attempt) error {
+		if a.partial == a.destination {
+			return nil
+		}
+		refusal := a.remove(a.partial)
+		switch {
+		case !isRefusal(refusal):
+			return refusal
+		case errors.Is(refusal, fs.ErrNotExist):
+			return nil
+		case !a.conn.Traits().VagueRefusals:
+			return refusal
+		}
+		there, err := a.lookup(a.partial)
+		if err != nil || !there.Exists {
+			return err
+		}
+		return refusal
+	})
+	if f != nil {
+		return f.Err
+	}
+	return nil
+}
+
+// attempt is one call of a Publisher.
+type attempt struct {
+	ctx    context.Context
+	upload *upload.Upload
+	conn   Conn
+	// partial is the file that is being written: the temporary file, or the destination itself.
+	destination, partial string
+	// exposed means that an in-place upload may have written the destination.
+	exposed bool
+}
+
+// try runs an attempt, and describes its failure. session is the URL of the temporary file, "" for
+// none.
+func (p Publisher) try(ctx context.Context, u *upload.Upload, session string, do func(*attempt) error) *upload.Failure {
+	conn, e := p.NewConn(ctx, u, cmp.Or(session, u.URL))
+	if e != nil {
+		return &upload.Failure{Err: e}
+	}
+	var err error
+	defer func() { conn.Close(err) }()
+	a := &attempt{ctx: ctx, upload: u, conn: conn}
+	a.destination, a.partial = conn.Names()
+	err = do(a)
+
+	var f *upload.Failure
+	switch {
+	case err == nil:
+		return nil
+	case panics.From(err) != nil:
+		f = upload.Crashed(err)
+	default:
+		f = conn.Explain(err)
+	}
+	if !a.exposed {
+		return f
+	}
+	f.Unknown = true
+	if f.Err.Code != errcode.UploadIncomplete && f.Err.Code != errcode.SourceChanged {
+		warned := *f.Err
+		warned.Message += "; the server may have a part of the file under its name"
+		f.Err = &warned
+	}
+	return f
+}
+
+// lookup describes a name. A name that does not exist has no size.
+func (a *attempt) lookup(name string) (Entry, error) {
+	there, err := a.conn.Lookup(name)
+	if !there.Exists {
+		there.File = UnknownFile
+	}
+	return there, err
+}
+
+// remove removes a file, unless another node has taken over the upload.
+func (a *attempt) remove(name string) error {
+	if e := upload.MayChange(a.ctx); e != nil {
+		return e
+	}
+	return a.conn.Remove(name)
+}
+
+// checkDestination looks up the destination, and fails if the upload must not write there.
+func (a *attempt) checkDestination() (Entry, error) {
+	there, err := a.lookup(a.destination)
+	if err != nil {
+		return there, err
+	}
+	return there, a.mayWrite(there)
+}
+
+// mayWrite fails if the upload must not take the place of what is at its destination.
+func (a *attempt) mayWrite(there Entry) error {
+	traits := a.conn.Traits()
+	inPlace := a.upload.Outgoing.InPlace
+	switch {
+	case there.Dir: // even with Replace: some servers would delete everything in the folder
+		return errFolder()
+	case there.Missing, a.upload.Replace:
+		return nil
+	case there.Exists:
+		return Exists()
+	case inPlace && traits.CreatesExclusively, !inPlace && traits.Conforms:
+		return nil // the server will refuse to replace a file
+	case traits.CreatesExclusively:
+		return errcode.Errorf(errcode.Status, "the server does not tell whether the file exists, and a rename could replace it; "+
+			"check the path, or use --inplace or --if-exists overwrite")
+	}
+	return errcode.Errorf(errcode.Status, "the server does not tell whether the file exists, and the upload could replace it; "+
+		"check the path, or use --if-exists overwrite")
+}
+
+// answer returns the result of a complete upload.
+func answer(u *upload.Upload) *upload.Answer {
+	return &upload.Answer{Shown: content.Response{ActualURL: place.RedactURL(u.URL)}}
+}

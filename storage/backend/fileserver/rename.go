@@ -1,0 +1,114 @@
+package fileserver
+
+import (
+	"cmp"
+	"errors"
+	"io/fs"
+
+	"godwit/storage/backend/upload"
+	"godwit/transfer/errcode"
+)
+
+// publish gives the checked temporary file its attributes and its final name. A file that is
+// replaced is never removed before the new one has its name.
+func (a *attempt) publish(closed Entry, resumed bool) error {
+	there, overwrite, err := a.prepareRename(closed)
+	if err != nil {
+		return err
+	}
+	if e := upload.MayChange(a.ctx); e != nil {
+		return e
+	}
+	err = a.conn.Rename(a.partial, a.destination, overwrite)
+	if err == nil && !there.Exists && resumed {
+		a.removeBackup()
+	}
+	if isRefusal(err) && there.Exists && !errors.Is(err, fs.ErrNotExist) {
+		if a.conn.Traits().VagueRefusals {
+			if err := a.checkNotTaken(err); err != nil {
+				return err
+			}
+		}
+		err = a.replaceInSteps()
+	}
+	refusal, refused := errors.AsType[*Refusal](err)
+	if !refused {
+		return err
+	}
+
+	if err := a.checkNotTaken(refusal); err != nil {
+		return err
+	}
+	// Another client may have just created a file with this name.
+	if _, err := a.checkDestination(); err != nil {
+		return err
+	}
+	e := errcode.Errorf(errcode.UploadRename, "the server refuses to give the temporary file its final name")
+	if refusal.Reason != "" {
+		e.Message += ": " + refusal.Reason
+	}
+	return e
+}
+
+// prepareRename sets the attributes of the temporary file, and checks the destination again,
+// because something may have appeared there during the upload.
+func (a *attempt) prepareRename(closed Entry) (there Entry, overwrite Overwrite, err error) {
+	if !a.upload.Replace {
+		// Look last, because many servers replace a file although they are told not to.
+		if err := a.conn.SetAttributes(a.partial, closed, Entry{}); err != nil {
+			return Entry{}, OverwriteNever, err
+		}
+		there, err = a.checkDestination()
+		return there, OverwriteNever, err
+	}
+	there, err = a.checkDestination()
+	if err != nil {
+		return Entry{}, OverwriteNever, err
+	}
+	overwrite = OverwriteExisting
+	if there.Missing {
+		overwrite = OverwriteIfAppeared
+	}
+	return there, overwrite, a.conn.SetAttributes(a.partial, closed, there)
+}
+
+// checkNotTaken fails if a rename was refused because the temporary file is gone.
+func (a *attempt) checkNotTaken(refusal error) error {
+	now, err := a.lookup(a.partial)
+	if err != nil {
+		return err
+	}
+	if now.Missing || (now.unknown() && errors.Is(refusal, fs.ErrNotExist)) {
+		return errTaken(a.conn.Traits())
+	}
+	return nil
+}
+
+// replaceInSteps replaces the destination on a server whose renames do not. It moves the old file
+// aside, and moves it back if the server refuses the new one.
+func (a *attempt) replaceInSteps() error {
+	backup := backupName(a.partial)
+	if err := a.conn.Rename(a.destination, backup, OverwriteNever); err != nil {
+		return err
+	}
+	refusal := a.conn.Rename(a.partial, a.destination, OverwriteNever)
+	if refusal == nil {
+		a.removeBackup()
+	}
+	if !isRefusal(refusal) {
+		return refusal
+	}
+	err := a.conn.Rename(backup, a.destination, OverwriteNever)
+	if isRefusal(err) {
+		return errcode.Errorf(errcode.UploadRename, "the server refuses to rename files; the previous file is now %s", backup)
+	}
+	return cmp.Or(err, refusal)
+}
+
+// removeBackup removes the file that this or an earlier attempt may have moved aside. The upload is
+// complete whether or not that works.
+func (a *attempt) removeBackup() {
+	if a.upload.Replace && !a.conn.Traits().Overwrites {
+		_ = a.remove(backupName(a.partial))
+	}
+}

@@ -1,0 +1,160 @@
+package fileserver
+
+import (
+	"godwit/storage/backend/upload"
+	"godwit/transfer/content"
+)
+
+// tailSize is how many bytes are read back before the offset at which [ResumeAtSize] continues.
+const tailSize = 1 << 20
+
+// findPartial examines the temporary file.
+func (a *attempt) findPartial() (upload.Found, error) {
+	there, err := a.lookup(a.partial)
+	if err != nil {
+		return upload.Found{}, err
+	}
+	if there.Missing {
+		return a.findRenamed()
+	}
+	switch a.conn.Traits().Resume {
+	case ResumeVerified:
+		return a.resumeVerified(there)
+	case ResumeAtSize:
+		return a.resumeAtSize(there)
+	case ResumeNever:
+	}
+	// The size alone proves nothing: some servers allocate the whole file when a write begins.
+	if a.wasClosed() && (there.Size == a.upload.Size || there.Size == content.UnknownSize) {
+		return upload.Found{Offset: a.upload.Size}, nil
+	}
+	_, err = a.checkDestination() // before everything is sent again
+	return upload.Found{}, err
+}
+
+// wasClosed reports whether an earlier attempt has written and checked the whole file.
+func (a *attempt) wasClosed() bool {
+	return a.upload.Size > 0 && a.upload.Session.Offset == a.upload.Size
+}
+
+func (a *attempt) resumeVerified(there Entry) (upload.Found, error) {
+	var synced int64
+	if there.Size >= a.upload.Session.Synced {
+		synced = a.upload.Session.Synced
+	}
+	read, err := a.readBack(a.partial, synced, a.upload.Size)
+	switch {
+	case err != nil:
+		return upload.Found{}, err
+	case read.verdict == absent && there.unknown():
+		return a.findRenamed()
+	case read.isPrefix(), read.equal > 0 && a.conn.Traits().Syncs:
+		return upload.Found{Offset: read.equal}, nil
+	case read.verdict == differs:
+		return upload.Found{}, StartOver("the partial file on the server differs from the source at byte %d", read.equal)
+	}
+	return upload.Found{}, StartOver("the server has not synced the partial file and does not allow reading it back")
+}
+
+func (a *attempt) resumeAtSize(there Entry) (upload.Found, error) {
+	switch {
+	case there.Size <= 0:
+		return upload.Found{}, nil
+	case there.Size > a.upload.Size:
+		return upload.Found{}, StartOver("the partial file on the server is longer than the source")
+	}
+	read, err := a.readBack(a.partial, max(there.Size-tailSize, 0), there.Size)
+	switch {
+	case err != nil:
+		return upload.Found{}, err
+	case read.contradicts():
+		return upload.Found{}, StartOver("the partial file on the server differs from the source at byte %d", read.equal)
+	}
+	return upload.Found{Offset: there.Size}, nil
+}
+
+// findRenamed determines the state of an upload whose temporary file does not exist. The file was
+// not created yet, or was removed, or the response to its rename was lost.
+func (a *attempt) findRenamed() (upload.Found, error) {
+	there, err := a.lookup(a.destination)
+	if err != nil {
+		return upload.Found{}, err
+	}
+	if !there.Exists && a.wasClosed() && !a.upload.Outgoing.RepeatUnsafe {
+		return upload.Found{}, Vanished()
+	}
+	renamed, err := a.isRenamed(there)
+	if err != nil {
+		return upload.Found{}, err
+	}
+	if !renamed {
+		return upload.Found{}, a.mayWrite(there)
+	}
+	a.removeBackup()
+	return upload.Found{Answer: answer(a.upload)}, nil
+}
+
+// isRenamed reports whether the file at the destination is the one that the upload has written.
+func (a *attempt) isRenamed(there Entry) (bool, error) {
+	u := a.upload
+	unsized := there.Size == content.UnknownSize && a.conn.Traits().ReadUnsized
+	switch {
+	case !there.Exists, there.Dir, there.Size != u.Size && !unsized:
+		return false, nil
+	case u.Replace && u.Session.Offset == 0:
+		return false, nil // most likely the old file, and replacing it does no harm
+	}
+	// Size and time do not distinguish the uploaded content from a file that it was meant to replace.
+	expected := a.wasClosed() && !u.Replace
+	hasTime := !there.Modified.IsZero()
+	if expected && hasTime && there.Modified.Unix() == u.Outgoing.SourcePin.Modified.Unix() {
+		return true, nil
+	}
+	read, err := a.readBack(a.destination, 0, u.Size)
+	if err != nil {
+		return false, err
+	}
+	if read.verdict == unreadable {
+		return expected && !hasTime, nil // the size is all that this server tells
+	}
+	return read.verdict == matches, nil
+}
+
+// findInPlace examines the destination after an attempt that may have written it. The whole file is
+// read back, because the name may belong to a different file by now.
+func (a *attempt) findInPlace() (upload.Found, error) {
+	u := a.upload
+	there, err := a.lookup(a.destination)
+	if err != nil {
+		return upload.Found{}, err
+	}
+	end := u.Size
+	if a.conn.Traits().Resume == ResumeAtSize {
+		end = there.Size
+	}
+	var read comparison
+	switch {
+	case there.Dir:
+		return upload.Found{}, errFolder()
+	case there.Size > u.Size:
+		read.verdict = differs
+	case !there.Missing && end != content.UnknownSize:
+		read, err = a.readBack(a.destination, 0, end)
+	}
+	// remains reports whether the file is known to be still on the server, so that no consumer has
+	// picked it up. That is not known for a file that has the full size but cannot be read.
+	remains := read.verdict == differs || (0 <= there.Size && there.Size < u.Size)
+	switch {
+	case err != nil:
+		return upload.Found{}, err
+	case read.isPrefix() && read.equal == u.Size:
+		return upload.Found{Answer: answer(u)}, nil
+	case read.isPrefix():
+		return upload.Found{Offset: read.equal}, nil
+	case !u.Replace && (there.Exists || read.verdict == differs):
+		return upload.Found{}, errIncomplete("the upload was interrupted, and the file on the server cannot be confirmed to be its beginning")
+	case !remains && !u.Outgoing.RepeatUnsafe:
+		return upload.Found{}, errInterrupted()
+	}
+	return upload.Found{}, nil
+}

@@ -1,0 +1,234 @@
+package fileserver
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"time"
+
+	"godwit/storage/backend/upload"
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+)
+
+const (
+	// headSize is how many bytes are read back at the beginning of a resumed file.
+	headSize = 128 << 10
+	// seamSize is how many bytes are read back after the offset at which bytes were appended.
+	seamSize = 64 << 10
+)
+
+// sendPartial writes the temporary file, checks it, and gives it its final name.
+func (a *attempt) sendPartial(from int64, progress upload.Progress) error {
+	written, err := a.conn.Write(a.partial, WriteOptions{Offset: from, Progress: progress})
+	if isRefusal(err) && !written.Begun {
+		// Some servers never open a file a second time.
+		if from == 0 {
+			there, lookupErr := a.lookup(a.partial)
+			if lookupErr != nil || !there.Exists {
+				return cmp.Or(lookupErr, err)
+			}
+		}
+		return errNotReopened()
+	}
+	if errors.Is(err, ErrNotStored) {
+		return a.damaged(err.Error())
+	}
+	if err != nil {
+		return err
+	}
+	if from > 0 && a.conn.Traits().Resume == ResumeNever {
+		return a.publish(Entry{}, true) // the file was checked when it was written, and has just been found
+	}
+	closed, err := a.lookup(a.partial)
+	if err != nil {
+		return err
+	}
+	if err := a.check(from, written, closed); err != nil {
+		return err
+	}
+	a.reportComplete(progress, written)
+	return a.publish(closed, from > 0)
+}
+
+// sendInPlace writes the destination and checks it.
+func (a *attempt) sendInPlace(from int64, progress upload.Progress) (err error) {
+	defer func() {
+		if a.exposed && errcode.Has(err, errcode.SourceChanged) {
+			// The upload fails for good, and the file is its own. The first error is the one to report.
+			_ = a.remove(a.destination)
+		}
+	}()
+	written, err := a.writeInPlace(from, from > 0, progress)
+	if errcode.Has(err, errcode.SessionLost) {
+		// The server does not resume. FindSession has verified that the file contains only bytes of
+		// the source, so truncating it loses nothing.
+		from = 0
+		written, err = a.writeInPlace(0, true, progress)
+	}
+	if errors.Is(err, ErrNotStored) {
+		return a.damaged(err.Error())
+	}
+	if err != nil {
+		return err
+	}
+	closed, err := a.lookup(a.destination)
+	if err != nil {
+		if from == 0 && written.Acknowledged && !written.SyncFailed && !a.hasWrongSize(written.Open) {
+			return nil // the file is delivered, and a lost connection changes nothing
+		}
+		return err
+	}
+	if err := a.check(from, written, closed); err != nil {
+		return err
+	}
+	a.reportComplete(progress, written)
+	taken := closed.Missing && !a.conn.Traits().VagueRefusals
+	if !taken {
+		_ = a.conn.SetAttributes(a.destination, closed, Entry{}) // the file is complete whether or not this works
+	}
+	return nil
+}
+
+// writeInPlace writes the destination. A new file is created exclusively where that is possible,
+// unless the upload may replace a file. compared means that FindSession has found the file of an
+// earlier attempt to be the beginning of the source.
+func (a *attempt) writeInPlace(from int64, compared bool, progress upload.Progress) (Written, error) {
+	u := a.upload
+	there, err := a.checkDestination()
+	own := compared || (u.Session.Exposed && there.Size == 0)
+	if err != nil && (!own || !errcode.Has(err, errcode.DestExists)) {
+		return Written{}, err
+	}
+	if compared && there.Missing {
+		return Written{}, errInterrupted()
+	}
+	opts := WriteOptions{
+		Offset:    from,
+		Exclusive: !own && !u.Replace && a.conn.Traits().CreatesExclusively,
+		KeepMode:  u.Replace && !there.Missing,
+		Progress:  progress,
+	}
+	for {
+		written, refusal := a.conn.Write(a.destination, opts)
+		a.exposed = a.exposed || written.Begun
+		switch {
+		case written.Begun, !isRefusal(refusal):
+			return written, refusal
+		case from > 0:
+			return written, errNotReopened()
+		case compared:
+			return written, errIncomplete("the upload was interrupted, and the server does not open its file again")
+		case !opts.Exclusive:
+			return written, refusal
+		}
+		there, err := a.checkDestination()
+		if err != nil {
+			return written, err
+		}
+		if there.unknown() {
+			return written, errcode.Errorf(errcode.Status, "the server refuses to create the file and does not tell whether it exists; "+
+				"check the path, or use --if-exists overwrite")
+		}
+		opts.Exclusive = false // this server does not support it
+	}
+}
+
+// check compares the closed file, which was written from an offset on, with the content. It reads
+// the file back where there is reason for doubt.
+func (a *attempt) check(from int64, written Written, closed Entry) error {
+	u := a.upload
+	traits := a.conn.Traits()
+
+	// Servers that are backed by an object store know the size only after the file is closed, so
+	// the size of the open file is used only if there is no other.
+	described := closed
+	if !closed.Exists && written.Open.Exists {
+		described = written.Open
+	}
+	if a.hasWrongSize(described) {
+		return a.damaged(fmt.Sprintf("the server has %d bytes, %d were sent", described.Size, u.Size))
+	}
+
+	// If the file is in doubt, everything from the offset trusted on must be read back.
+	var doubt bool
+	var trusted int64
+	switch {
+	case described.Size == content.UnknownSize && (from > 0 || traits.ReadUnsized):
+		doubt = true
+	case closed.Size == 0 && u.Size > 0:
+		doubt = true
+	case written.SyncFailed:
+		doubt = true
+		trusted = written.Synced
+	}
+
+	if closed.Missing && !u.Outgoing.InPlace {
+		// The server may merely be hiding the temporary file, and the rename will show. But then it
+		// may also be hiding an existing destination, which the rename would replace.
+		mayRename := u.Replace || traits.Conforms || traits.VagueRefusals
+		if doubt || !mayRename {
+			return errTaken(traits)
+		}
+	}
+
+	switch {
+	case doubt:
+		return a.verify(trusted, u.Size, true)
+	case from == 0, !written.Begun, traits.Conforms:
+		return nil
+	}
+	// Some servers resume by replacing the file with one that has zeros before the offset.
+	if err := a.verify(0, min(from, headSize), false); err != nil {
+		return err
+	}
+	if written.Appended {
+		// The real end of the file was not at the offset if the server has reported a wrong size.
+		return a.verify(max(from-tailSize, 0), min(from+seamSize, u.Size), false)
+	}
+	return nil
+}
+
+// hasWrongSize reports whether the server states a size that is not the size of the content.
+func (a *attempt) hasWrongSize(file Entry) bool {
+	switch {
+	case !file.Exists, file.Size == content.UnknownSize:
+		return false
+	case file.Size == 0 && a.conn.Traits().ZeroMayBeUnknown:
+		return false
+	}
+	return file.Size != a.upload.Size
+}
+
+// verify fails if the range [from, to) of the closed file differs from the source. With required,
+// it also fails if the file cannot be read.
+func (a *attempt) verify(from, to int64, required bool) error {
+	read, err := a.readBack(a.partial, from, to)
+	switch {
+	case err != nil:
+		return err
+	case read.contradicts():
+		return a.damaged(fmt.Sprintf("the file on the server differs from the source at byte %d", read.equal))
+	case read.verdict != matches && required:
+		return a.damaged("the server does not confirm that it has stored the file, and does not allow reading it back")
+	}
+	return nil
+}
+
+// damaged returns the error for a closed file that cannot be trusted.
+func (a *attempt) damaged(cause string) error {
+	if a.upload.Outgoing.InPlace {
+		return errIncomplete(cause)
+	}
+	return StartOver("%s", cause)
+}
+
+// reportComplete reports that the server has the whole content.
+func (a *attempt) reportComplete(progress upload.Progress, written Written) {
+	size := a.upload.Size
+	if size > 0 && written.Synced == size && progress.Synced != nil {
+		progress.Synced(size)
+		return
+	}
+	progress.Confirmed(size, time.Time{})
+}

@@ -1,0 +1,59 @@
+package ftp
+
+import (
+	"context"
+	"io"
+	"net/http"
+
+	"godwit/transfer/errcode"
+)
+
+func (c *uploadConn) Read(name string, from, to int64) (io.ReadCloser, error) {
+	if from == to {
+		return http.NoBody, nil
+	}
+	r := &readBack{owner: c, left: to - from}
+	err := c.call(func() (err error) {
+		r.data, err = c.openData("RETR", name, from)
+		return asRefusal(err)
+	})
+	if err != nil {
+		return nil, err
+	}
+	return r, nil
+}
+
+// readBack reads an uploaded file, of which left more bytes are expected.
+type readBack struct {
+	owner *uploadConn
+	data  *dataConn
+	left  int64
+}
+
+// Read fails if the data ends early, because the end of the file looks like a broken connection.
+func (r *readBack) Read(p []byte) (int, error) {
+	c := r.owner
+	c.dog.Allow(c.conn.transport.Config().StallTimeout)
+	defer c.dog.Suspend()
+	n, err := r.data.Read(p)
+	r.left -= int64(n)
+	switch {
+	case err == nil:
+		return n, nil
+	case r.left <= 0:
+		return n, io.EOF
+	case c.dog.Context.Err() != nil:
+		return n, context.Cause(c.dog.Context)
+	}
+	return n, errcode.Errorf(errcode.Reset, "the connection broke while the file was read back")
+}
+
+// Close gives up the transfer. Some servers then end the control connection, so it goes back to the
+// pool, where the next operation tests it.
+func (r *readBack) Close() error {
+	c := r.owner
+	c.dog.Allow(confirmTimeout)
+	_, _ = c.conn.finish(r.data) // the bytes have been compared, whatever the reply is
+	c.release()
+	return nil
+}

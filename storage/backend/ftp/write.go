@@ -1,0 +1,255 @@
+package ftp
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"io"
+	"path"
+	"sync/atomic"
+	"time"
+
+	"godwit/internal/panics"
+	"godwit/storage/backend/fileserver"
+	"godwit/storage/backend/upload"
+	"godwit/transfer/errcode"
+)
+
+const (
+	// blockSize is how many bytes are written at a time.
+	blockSize = 64 << 10
+	// pollInterval is how often the server is asked for the size of a file that is being written.
+	pollInterval = time.Second
+)
+
+func (c *uploadConn) Write(name string, opts fileserver.WriteOptions) (fileserver.Written, error) {
+	if opts.Offset > 0 && opts.Offset == c.upload.Size {
+		return fileserver.Written{}, nil
+	}
+	w := &writer{uploadConn: c, name: name, from: opts.Offset, progress: opts.Progress}
+	err := w.write()
+	if w.begun && !c.upload.Outgoing.InPlace && codeOf(err) == codeFileBusy {
+		err = w.afterLateRefusal(err)
+	}
+	return fileserver.Written{Begun: w.begun, Appended: w.appends}, err
+}
+
+// writer writes one file.
+type writer struct {
+	*uploadConn
+	name     string
+	progress upload.Progress
+	// from is the offset of the first byte; sent is the offset of the next byte.
+	from int64
+	sent atomic.Int64
+	// appends means that the file is resumed with APPE, not with REST and STOR.
+	appends bool
+	// begun is set once the server has accepted the command that writes the file.
+	begun bool
+}
+
+// write writes the content. If the server refuses the file, it tries once more: with APPE for a
+// resumed file, and with the folders that it needs for a new one.
+func (w *writer) write() error {
+	content, err := w.upload.Open(w.ctx, w.from, w.upload.Size-w.from)
+	if err != nil {
+		return err
+	}
+	defer content.Close() //nolint:errcheck // it was only read
+
+	refused, err := w.store(content)
+	folder := path.Dir(w.name)
+	switch {
+	case !refused:
+		return err
+	case w.from > 0:
+		w.appends = true
+		refused, err = w.store(content)
+		if refused {
+			return errNoResume()
+		}
+	case folder != path.Dir(folder):
+		if err := w.makeFolders(folder); err != nil {
+			return err
+		}
+		refused, err = w.store(content)
+	}
+	if refused && isPermanent(err) {
+		return asRefusal(err)
+	}
+	return err
+}
+
+func errNoResume() error { return fileserver.StartOver("the server does not resume a partial file") }
+
+// afterLateRefusal handles a refusal that arrives after STOR was accepted. Some servers, such as
+// "rclone serve ftp", accept every STOR and open the file only afterwards. If nothing was written,
+// the cause is a missing folder or a server that cannot resume.
+func (w *writer) afterLateRefusal(refusal error) error {
+	there, err := w.Lookup(w.name)
+	switch {
+	case err != nil:
+		return err
+	case w.from > 0 && there.Size <= w.from:
+		return errNoResume()
+	case w.from > 0 || !there.Missing || path.Dir(w.name) == ".":
+		return refusal
+	}
+	if err := w.makeFolders(path.Dir(w.name)); err != nil {
+		return err
+	}
+	w.begun = false
+	return w.write()
+}
+
+// makeFolders creates a folder and its parents. A refusal is no error: the folder may exist.
+func (c *uploadConn) makeFolders(name string) error {
+	parent := path.Dir(name)
+	if parent == name {
+		return nil
+	}
+	if err := c.makeFolders(parent); err != nil {
+		return err
+	}
+	return c.call(func() error {
+		if err := c.conn.run("MKD", name); !isRefusal(err) {
+			return err
+		}
+		return nil
+	})
+}
+
+// store sends one command that writes the file, and the content if the server accepts the command.
+// refused means that the server has refused the command for a reason that may lie with the file.
+func (w *writer) store(content io.Reader) (refused bool, err error) {
+	command, offset := "STOR", w.from
+	if w.appends {
+		command, offset = "APPE", 0
+	}
+	err = w.call(func() error {
+		if e := upload.MayChange(w.ctx); e != nil {
+			return e
+		}
+		data, err := w.openData(command, w.name, offset)
+		if err != nil {
+			code := codeOf(err)
+			refused = isRefusal(err) && code != codeNoDataConnection && code != codeNoSpace && code != codeStorageAllocation
+			return err
+		}
+		w.begun = true
+		broken, err := w.feed(data, content)
+		if err != nil {
+			w.conn.abort(data)
+			return err
+		}
+		if broken != nil {
+			w.dog.Allow(closeTimeout) // for the reply that says why
+		}
+		_, err = w.conn.finish(data)
+		if broken != nil {
+			w.conn.lost = true // replies and commands may be out of step
+			return cmp.Or[error](err, errcode.Errorf(errcode.Reset, "the data connection broke"))
+		}
+		return err
+	})
+	return refused, err
+}
+
+// feed writes the content to a data connection. It returns a failure of that connection in broken,
+// and a failure to read the content in err.
+func (w *writer) feed(data *dataConn, content io.Reader) (broken, err error) {
+	size := w.upload.Size
+	w.sent.Store(w.from)
+	defer w.poll(w.dog.Context)()
+	block := make([]byte, blockSize)
+	for at := w.from; at < size; at = w.sent.Load() {
+		w.dog.Suspend()
+		n := min(blockSize, size-at)
+		if _, err := io.ReadFull(content, block[:n]); err != nil {
+			return nil, err
+		}
+		if w.upload.Ending() && !w.upload.Outgoing.InPlace {
+			return nil, upload.Stopping().Err
+		}
+		w.dog.Allow(w.conn.transport.Config().StallTimeout)
+		if _, err := data.Write(block[:n]); err != nil {
+			return err, nil
+		}
+		w.sent.Add(n)
+	}
+	w.dog.Allow(w.patience())
+	if secured, ok := data.Conn.(*tls.Conn); ok {
+		return shutDown(secured), nil
+	}
+	return nil, nil
+}
+
+// shutDown closes the write side of a TLS connection, and drains the data that the server has sent.
+// Closing a connection with unread session tickets would reset it, and the last bytes would be
+// lost.
+func shutDown(data *tls.Conn) error {
+	if err := data.Handshake(); err != nil { // an empty file has had none
+		return err
+	}
+	if err := data.CloseWrite(); err != nil {
+		return err
+	}
+	if wire, ok := data.NetConn().(interface{ CloseWrite() error }); ok {
+		_ = wire.CloseWrite() // the server may have closed the connection already
+	}
+	_ = data.SetReadDeadline(time.Now().Add(closeTimeout))
+	_, _ = io.Copy(io.Discard, data) // the reply on the control connection decides
+	return nil
+}
+
+// abort closes the control connection and then the data connection. In the opposite order the
+// server would consider the file complete.
+func (c *conn) abort(data *dataConn) {
+	c.lost = true
+	_ = c.wire.Close()
+	_ = data.SetDeadline(time.Unix(1, 0)) // nothing more is written
+	_ = data.Close()
+}
+
+// poll reports the size of the file as progress, until stop is called. It needs a second
+// connection, and ends if the server refuses that connection.
+func (w *writer) poll(parent context.Context) (stop func()) {
+	ctx, cancel := context.WithCancel(parent)
+	ended := make(chan struct{})
+	panics.Go(ctx, func() {
+		defer close(ended)
+		ticker := time.NewTicker(pollInterval)
+		defer ticker.Stop()
+		for err := error(nil); err == nil; {
+			select {
+			case <-ctx.Done():
+				return
+			case <-ticker.C:
+				err = w.reportSize(ctx)
+			}
+		}
+	})
+	return func() {
+		cancel()
+		<-ended
+	}
+}
+
+func (w *writer) reportSize(ctx context.Context) error {
+	second := &uploadConn{ctx: ctx, client: w.client, account: w.account}
+	defer second.release()
+	var r *reply
+	err := second.call(func() (err error) {
+		r, err = second.conn.optional("SIZE", w.name)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	// Report only whole blocks, because their checksums are already known. The last block is
+	// confirmed when the transfer ends.
+	if stored := min(r.size(), w.sent.Load(), w.upload.Size-1) - w.from; stored >= blockSize {
+		w.progress.Confirmed(w.from+stored/blockSize*blockSize, time.Time{})
+	}
+	return nil
+}
