@@ -5,6 +5,7 @@ import (
 	"errors"
 	"testing"
 
+	"godwit/actors/internal/access"
 	"godwit/actors/record"
 	"godwit/internal/webhook"
 	"godwit/storage"
@@ -21,7 +22,7 @@ func (r fixedResolver) Resolve(context.Context, webhook.Delivery) (webhook.Resol
 
 // denyURL refuses a single URL.
 type denyURL struct {
-	allowAll
+	access.AllowAll
 	url string
 }
 

@@ -18,7 +18,7 @@ import (
 func (s *System) batches() *syncactor.Batches {
 	cfg := &s.cfg
 	return &syncactor.Batches{
-		Admission: s.slots, Links: cfg.Links, Memory: cfg.memory, Transfers: largeFiles{s}, Meter: cfg.Meter, Logger: cfg.Logger, Random: cfg.Random,
+		Admission: s.actors.Slots.PID, Links: cfg.Links, Memory: cfg.memory, Transfers: largeFiles{s}, Meter: cfg.Meter, Logger: cfg.Logger, Random: cfg.Random,
 		Restriction: func(t *request.Spec) string {
 			if cfg.Shortage != nil {
 				if why := cfg.Shortage(t); why != "" {
@@ -41,7 +41,7 @@ type largeFiles struct{ *System }
 
 // Put implements [syncactor.Transfers]. The checks use the backends of the command that runs the sync.
 func (l largeFiles) Put(ctx context.Context, spec request.Spec) (*record.Snapshot, bool, error) {
-	return l.create(places.OnBehalfOf(ctx, &spec), spec, true, true)
+	return l.intake.CreateAccepted(places.OnBehalfOf(ctx, &spec), spec, true, true)
 }
 
 // Follow implements [syncactor.Transfers].

@@ -10,9 +10,8 @@ import (
 
 	"go.opentelemetry.io/otel/trace"
 
+	"godwit/actors/internal/access"
 	"godwit/actors/internal/admission"
-	"godwit/actors/internal/groupactor"
-	"godwit/actors/internal/index"
 	"godwit/actors/internal/job"
 	"godwit/actors/internal/ownership"
 	"godwit/actors/internal/places"
@@ -77,7 +76,7 @@ type Config struct {
 	// SyncMeter may be nil.
 	SyncMeter syncactor.SyncMeter
 	// Tracer creates spans for the work on transfers; nil for none. Its provider must use
-	// [godwit/actors/tracing.IDs].
+	// [SpanIDs].
 	Tracer trace.Tracer
 	// Slots is how many transfers run at a time; 32 by default.
 	Slots int
@@ -146,6 +145,23 @@ type Config struct {
 	Random func() float64
 }
 
+// Scopes provides the current access rules and backends of each namespace. Its methods must be safe
+// for concurrent use and must not block.
+type Scopes interface {
+	// Access returns the rules of a namespace.
+	Access(ns string) Access
+	// Backends returns backends that are restricted by the rules of a namespace.
+	Backends(ns string) *backend.Resolver
+}
+
+// rules returns the access rules of a namespace.
+func (c *Config) rules(ns string) Access {
+	if c.Scopes == nil {
+		return c.Access
+	}
+	return c.Scopes.Access(ns)
+}
+
 // remoteCheckpoint is the minimum interval between two writes of a transfer's progress to a remote
 // state store.
 const remoteCheckpoint = 10 * time.Second
@@ -180,13 +196,13 @@ func (c Config) withDefaults() (Config, error) {
 	}
 	c.memory = admission.NewMemory(c.Buffers)
 	if c.Access == nil {
-		c.Access = allowAll{}
+		c.Access = access.AllowAll{}
 	}
 	if c.Namespaces == nil {
 		c.Namespaces = namespace.Fixed{}
 	}
 	if c.Resolver != nil {
-		c.Resolver = checkedResolver{c.Resolver, c.accessIn}
+		c.Resolver = access.Resolver{Unchecked: c.Resolver, Rules: c.rules}
 	}
 	if c.Links == nil {
 		c.Links = admission.NewLinks()
@@ -225,6 +241,11 @@ func (c *Config) setTimes() {
 	c.CallTimeout = cmp.Or(c.CallTimeout, 3*time.Second)
 }
 
+// recordStore returns the typed view of the state store.
+func (c *Config) recordStore() *record.Store {
+	return &record.Store{Records: c.Records, Sealer: c.Sealer, Meter: c.Meter, Random: c.Random, Logger: c.Logger}
+}
+
 // stores returns the stores of transfers.
 func (c *Config) stores() places.Stores {
 	stores := places.Stores{Backends: c.Backends, Callers: c.Callers, Spool: c.SpoolURL, Guard: c.guard}
@@ -241,17 +262,6 @@ func (c *Config) retention() record.Retention {
 		return record.Retention{Period: c.Retention, Overdue: 0}
 	}
 	return record.Retention{Period: c.Retention, Overdue: record.OverdueGrace}
-}
-
-// Meter counts events. Implementations must be safe for concurrent use and must not block.
-type Meter interface {
-	job.Meter
-	groupactor.Meter
-	record.Meter
-	index.Meter
-	// QuotaExceeded counts a transfer that was rejected because its namespace has too many waiting
-	// transfers.
-	QuotaExceeded(namespace string)
 }
 
 // maxSyncing returns how many small files may wait for the disk without a slot. It returns 0 if the

@@ -27,14 +27,14 @@ func (s *System) deleteExpired(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, deleteTimeout)
 	defer cancel()
 	ended := time.Now().Add(-s.cfg.Retention)
-	found, _ := s.ask(ctx, s.registry, &shard.FindExpired{AtLeast: enoughExpired})
+	found, _ := s.actors.Registry.Ask(ctx, &shard.FindExpired{AtLeast: enoughExpired})
 	ids, _ := found.([]string)
 	var all errgroup.Group
 	for _, id := range ids {
 		all.Go(panics.Func(ctx, func() error {
 			if !s.isCompared(ctx, id) {
 				// Errors are not reported, because the next command retries.
-				_, _ = s.Request(ctx, &message.Command{ID: id, Event: transfer.Purge{EndedBefore: ended}})
+				_, _ = s.router.Request(ctx, &message.Command{ID: id, Event: transfer.Purge{EndedBefore: ended}})
 			}
 			return nil
 		}))

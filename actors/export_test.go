@@ -17,13 +17,13 @@ func (s *System) Crash(name string) {
 		"shards": (*message.Create)(nil), "lease": (*ownership.SetRole)(nil),
 		"slots": (*admission.Request)(nil),
 	}[name]
-	s.actors.Root.Send(s.actors.NewLocalPID(name), message)
+	s.actors.System.Root.Send(s.actors.System.NewLocalPID(name), message)
 }
 
 // CreateLocally creates a transfer as if another node had sent it here, regardless of which node
 // owns the shard.
 func (s *System) CreateLocally(ctx context.Context, spec request.Spec) error {
-	if res := s.local(ctx, s.newTransfer(spec, true)); res.Err != nil {
+	if res := s.router.Local(ctx, s.intake.NewRequest(spec, true)); res.Err != nil {
 		return res.Err
 	}
 	return nil
@@ -31,7 +31,7 @@ func (s *System) CreateLocally(ctx context.Context, spec request.Spec) error {
 
 // Abandon stops a system as kill -9 would: nothing is recorded or finished.
 func (s *System) Abandon() {
-	s.actors.Root.Send(s.registry, &ownership.LeaseLost{})
+	s.actors.Registry.Send(&ownership.LeaseLost{})
 	s.shutdown()
 }
 
@@ -44,7 +44,7 @@ func ShardOf(id string) int { return record.ShardOf(id) }
 // Actors counts the transfers that are actors at the moment.
 func (s *System) Actors() int {
 	n := 0
-	for _, shard := range s.actors.ProcessRegistry.LocalPIDs.LocalPIDs {
+	for _, shard := range s.actors.System.ProcessRegistry.LocalPIDs.LocalPIDs {
 		for _, name := range shard.Keys() {
 			if strings.Contains(name, "/t-") {
 				n++
@@ -52,4 +52,14 @@ func (s *System) Actors() int {
 		}
 	}
 	return n
+}
+
+// Entities lists the entities of a kind on all nodes.
+func (s *System) Entities(ctx context.Context, kind record.Kind, after string, limit int) ([]string, bool, error) {
+	return s.lists.Entities(ctx, kind, after, limit)
+}
+
+// Request sends a request to the node that has a transfer or an entity.
+func (s *System) Request(ctx context.Context, msg message.ForTransfer) (*message.Result, error) {
+	return s.router.Request(ctx, msg)
 }

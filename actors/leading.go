@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"godwit/actors/internal/fetch"
+	"godwit/actors/internal/router"
 	"godwit/actors/internal/watch"
 	"godwit/actors/record"
-	"godwit/cluster/placement"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
@@ -15,7 +15,9 @@ import (
 
 // sharer lets transfers and readers on any node use a download that runs on another.
 type sharer struct {
-	*router
+	cfg     *Config
+	router  *router.Router
+	records *record.Store
 	// sharing makes transfers of the same URL fetch it only once.
 	sharing *watch.Sharing
 	// readers connects readers with downloads that run here.
@@ -32,11 +34,7 @@ const leadTimeout = 500 * time.Millisecond
 // askLeader returns the id of the leader for key: the transfer that fetches the content for all
 // transfers that share it.
 func (sh *sharer) askLeader(ctx context.Context, key []byte, id, lost string) (string, error) {
-	r := sh.routes.Load()
-	if r == nil {
-		return "", record.NotHere(id)
-	}
-	m := r.topology.Member(placement.OwnerOfKey(r.topology.Members, "lead/"+string(key)))
+	m := sh.router.MemberFor("lead/" + string(key))
 	switch {
 	case m == nil:
 		return "", record.NotHere(id)
@@ -46,7 +44,7 @@ func (sh *sharer) askLeader(ctx context.Context, key []byte, id, lost string) (s
 	ctx, cancel := context.WithTimeout(ctx, leadTimeout)
 	defer cancel()
 	res := &clusterpb.LeadResult{}
-	err := sh.call(ctx, *m, kindLead, &clusterpb.LeadCall{Key: key, Id: id, Lost: lost}, res)
+	err := sh.router.Call(ctx, *m, router.KindLead, &clusterpb.LeadCall{Key: key, Id: id, Lost: lost}, res)
 	return res.GetId(), err
 }
 

@@ -16,7 +16,7 @@ func (s *System) Owned(ctx context.Context, ns string) (kinds []string, _ error)
 	}
 	entities := func(kind record.Kind) func() (int, error) {
 		return func() (int, error) {
-			ids, _, err := s.Entities(ctx, kind, "", 1)
+			ids, _, err := s.lists.Entities(ctx, kind, "", 1)
 			return len(ids), err
 		}
 	}

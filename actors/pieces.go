@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"godwit/actors/internal/fetch"
+	"godwit/actors/internal/router"
 	"godwit/actors/internal/watch"
 	"godwit/actors/record"
 	clusterpb "godwit/protos/godwit/cluster/v1"
@@ -31,12 +32,12 @@ func (sh *sharer) piece(ctx context.Context, node string, call *clusterpb.PieceC
 	if node == sh.cfg.Node {
 		return sh.servePiece(ctx, call)
 	}
-	to, err := sh.memberNamed(node)
+	to, err := sh.router.Member(node)
 	if err != nil {
 		return nil, err
 	}
 	res := &clusterpb.PieceResult{}
-	return res, sh.call(ctx, to, kindPiece, call, res)
+	return res, sh.router.Call(ctx, to, router.KindPiece, call, res)
 }
 
 // servePiece handles a request for a piece of a download on this node.

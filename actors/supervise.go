@@ -8,19 +8,23 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// HandleFailure supervises the top-level actors. A node cannot work without its registry or its
+// supervisor supervises the top-level actors. A node cannot work without its registry or its
 // lease, so a failure of either actor stops the node. Any other actor is restarted together with
 // all work that depends on it, just as when the node loses its lease.
-func (s *System) HandleFailure(_ *actor.ActorSystem, sup actor.Supervisor, child *actor.PID, crashes *actor.RestartStatistics, reason, _ any) {
+type supervisor struct{ *System }
+
+// HandleFailure implements [actor.SupervisorStrategy].
+func (s *supervisor) HandleFailure(_ *actor.ActorSystem, sup actor.Supervisor, child *actor.PID, crashes *actor.RestartStatistics, reason, _ any) {
 	crashes.Fail()
-	if child.Equal(s.registry) || child.Equal(s.holder) || crashes.NumberOfFailures(owner.Memory) > owner.CrashLimit {
+	essential := child.Equal(s.actors.Registry.PID) || child.Equal(s.actors.Lease.PID)
+	if essential || crashes.NumberOfFailures(owner.Memory) > owner.CrashLimit {
 		sup.StopChildren(child)
 		s.fail(errcode.Errorf(errcode.Internal, "actor %s failed: %v", child.Id, reason))
 		return
 	}
 	sup.RestartChildren(child)
-	if r := s.routes.Load(); r != nil {
-		s.setRoutes(r)
+	if t := s.router.Topology(); t != nil {
+		s.announce(t)
 	}
-	s.actors.Root.Send(s.holder, &ownership.RestartWork{})
+	s.actors.Lease.Send(&ownership.RestartWork{})
 }

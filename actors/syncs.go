@@ -8,45 +8,34 @@ import (
 
 	"godwit/actors/internal/entity"
 	"godwit/actors/internal/message"
+	"godwit/actors/internal/router"
 	"godwit/actors/internal/syncactor"
 	"godwit/actors/record"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage/pages"
 	"godwit/storage/syncio"
 	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
 	"godwit/transfer/syncs"
 )
 
 // Syncs provides access to the syncs of all nodes. It is safe for concurrent use. The states that
 // it returns contain secrets, and its errors are *errcode.Error.
 type Syncs struct {
-	router *router
+	cfg    *Config
+	router *router.Router
 	system entity.Lister
 }
 
 // Syncs returns the API for syncs.
-func (s *System) Syncs() Syncs { return Syncs{s.router, s} }
-
-// place returns the node that owns an id, or "" if there is none, and the number of nodes that
-// accept work.
-func (rt *router) place(id string) (node string, nodes int) {
-	if r := rt.routes.Load(); r != nil {
-		for i := range r.topology.Members {
-			if r.topology.Members[i].Serves() {
-				nodes++
-			}
-		}
-	}
-	m, _ := rt.owner(id)
-	return m.Name, max(nodes, 1)
-}
+func (s *System) Syncs() Syncs { return Syncs{&s.cfg, s.router, s.lists} }
 
 // Create records a sync, whose spec must be normalized. If a sync of that name exists, it must have
 // the same settings, unless replace is set. If run is set, Create also requests a run, as
 // [Syncs.Run] does. With replace and spec.DryRun it starts a [syncs.Preview] and stores no settings; see
 // CreateSyncRequest for the exceptions.
 func (s Syncs) Create(ctx context.Context, spec *syncs.Spec, replace, run bool) (*syncs.State, error) {
-	cfg, own := &s.router.cfg, *spec
+	cfg, own := s.cfg, *spec
 	if err := s.check(spec); err != nil {
 		return nil, err
 	}
@@ -65,7 +54,7 @@ func (s Syncs) Create(ctx context.Context, spec *syncs.Spec, replace, run bool) 
 
 // check applies the access rules.
 func (s Syncs) check(spec *syncs.Spec) error {
-	access := s.router.cfg.accessOf(spec.Name)
+	access := s.cfg.rules(namespace.Of(spec.Name))
 	file, err := spec.File("x", &syncs.Entry{Path: "x"})
 	if err != nil {
 		return err
@@ -85,7 +74,7 @@ func (s Syncs) check(spec *syncs.Spec) error {
 }
 
 func (s Syncs) call(ctx context.Context, name, op string, call *recordpb.SyncCall) (*syncs.State, error) {
-	return syncactor.AskSync(ctx, s.router, s.router.cfg.Sealer, name, op, call)
+	return syncactor.AskSync(ctx, s.router, s.cfg.Sealer, name, op, call)
 }
 
 func (s Syncs) ask(ctx context.Context, name, op string) (*syncs.State, error) {
@@ -163,7 +152,7 @@ func (s Syncs) removeDrafts(ctx context.Context) error {
 }
 
 func (s Syncs) pagesOf(state *syncs.State) *pages.Store {
-	return pages.Open(s.router.cfg.Pages, pages.Prefix(state.Spec.Name, state.Created))
+	return pages.Open(s.cfg.Pages, pages.Prefix(state.Spec.Name, state.Created))
 }
 
 // checkEnded refuses a run that does not exist or has not ended.
@@ -222,7 +211,7 @@ func (s Syncs) Verify(ctx context.Context, name string, content bool) iter.Seq2[
 			return nil, err
 		}
 		rules := spec.Rules(run.Number, run.Started)
-		m, err := syncio.New(s.router.cfg.stores().For(ctx).BackendsOf(&spec.Template), spec, rules)
+		m, err := syncio.New(s.cfg.stores().For(ctx).BackendsOf(&spec.Template), spec, rules)
 		if err != nil {
 			return nil, err
 		}

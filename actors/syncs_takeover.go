@@ -37,7 +37,7 @@ func (s Syncs) takeover(ctx context.Context, spec *syncs.Spec, replace bool) (*s
 		busy := other.Active() != nil || other.Queued
 		// Without a server, a run is paused because its command was interrupted. The command with the
 		// new source is the one that comes next.
-		abandoned := s.router.cfg.OnDemand && (other.Interrupted || other.Paused)
+		abandoned := s.cfg.OnDemand && (other.Interrupted || other.Paused)
 		switch {
 		case slices.ContainsFunc(rivals, func(r *syncs.State) bool { return r.SourceChange.Settling() }):
 		case spec.DryRun && succeeds:

@@ -59,12 +59,12 @@ func (s *System) CreateWarmSet(ctx context.Context, spec warm.Spec, replace bool
 func (s *System) admitWarmSet(ctx context.Context, spec *warm.Spec) error {
 	example := spec.Download
 	example.Destination.Place = place.Of(example.Destination.URL() + "x")
-	if e := s.cfg.accessOf(spec.Name).Check(&example); e != nil {
-		e = cmp.Or(s.cfg.accessOf(spec.Name).Check(&spec.Download), e) // name the folder instead of the example
+	if e := s.intake.Access.Of(spec.Name).Check(&example); e != nil {
+		e = cmp.Or(s.intake.Access.Of(spec.Name).Check(&spec.Download), e) // name the folder instead of the example
 		e.Field = "download." + e.Field
 		return e
 	}
-	if e := s.cfg.accessOf(spec.Name).CheckTask(spec.Group.Task); e != nil {
+	if e := s.intake.Access.Of(spec.Name).CheckTask(spec.Group.Task); e != nil {
 		e.Field = "completionGroup." + e.Field
 		return e
 	}
@@ -82,7 +82,7 @@ func warmAddress(name string) record.Address { return record.Address{Kind: recor
 
 func (s *System) askWarmSet(ctx context.Context, name, op string, call proto.Message) (warm.State, error) {
 	var body recordpb.WarmSet
-	if err := entity.Ask(ctx, s, warmAddress(name), op, call, &body); err != nil {
+	if err := entity.Ask(ctx, s.router, warmAddress(name), op, call, &body); err != nil {
 		return warm.State{}, err
 	}
 	return record.OpenWarmSet(&body, name, &recordpb.WarmState{}, s.cfg.Sealer)
@@ -119,7 +119,7 @@ func (s *System) DeleteWarmSet(ctx context.Context, name string) error {
 	if _, err := s.WarmSet(ctx, name); err != nil {
 		return err
 	}
-	err := entity.Ask(ctx, s, warmAddress(name), message.OpDelete, &clusterpb.Empty{}, nil)
+	err := entity.Ask(ctx, s.router, warmAddress(name), message.OpDelete, &clusterpb.Empty{}, nil)
 	if errors.Is(err, errNoWarmSet) { // the request was repeated
 		return nil
 	}
@@ -129,7 +129,7 @@ func (s *System) DeleteWarmSet(ctx context.Context, name string) error {
 // serveTouch handles a notification that a node of an earlier release has changed a warm set.
 func (s *System) serveTouch(ctx context.Context, c *clusterpb.GetCall) (*clusterpb.Empty, error) {
 	name := strings.TrimPrefix(c.GetId(), record.WarmPrefix)
-	return &clusterpb.Empty{}, entity.Ask(ctx, s, warmAddress(name), message.OpResume, &clusterpb.Empty{}, nil)
+	return &clusterpb.Empty{}, entity.Ask(ctx, s.router, warmAddress(name), message.OpResume, &clusterpb.Empty{}, nil)
 }
 
 // warmEngine implements warmactor.WarmEngine.
@@ -141,7 +141,7 @@ func (w warmEngine) ReadSource(ctx context.Context, spec request.Spec, limit int
 }
 
 func (w warmEngine) IsCurrent(ctx context.Context, spec request.Spec, remembered *current.Remembered) (bool, *current.Source, error) {
-	c, err := w.Compare(ctx, spec, remembered, current.Policy{TrustHidden: true})
+	c, err := w.inspector.Compare(ctx, spec, remembered, current.Policy{TrustHidden: true})
 	return c.Unchanged, c.Source, err
 }
 

@@ -2,11 +2,10 @@ package actors
 
 import (
 	"context"
-	"io"
-	"time"
 
 	"godwit/actors/internal/index"
 	"godwit/actors/internal/message"
+	"godwit/actors/internal/router"
 	"godwit/actors/internal/watch"
 	"godwit/actors/record"
 	"godwit/cluster/placement"
@@ -16,28 +15,14 @@ import (
 	"godwit/transfer/request"
 )
 
-// Watch follows the named transfers, or all transfers if ids is empty, indefinitely. The caller
-// must close the Watch.
-func (s *System) Watch(ids []string) *watch.Watch { return s.hub.Watch(ids) }
-
-// Read streams the result of a transfer, see [watch.Hub.Read].
-func (s *System) Read(ctx context.Context, id string, r watch.ReadOptions) (io.ReadCloser, error) {
-	return s.hub.Read(ctx, id, r)
-}
-
-// Describe describes the content of a download; see [watch.Hub.Describe].
-func (s *System) Describe(ctx context.Context, id string, pausedTimeout time.Duration) (watch.Content, error) {
-	return s.hub.Describe(ctx, id, pausedTimeout)
-}
-
 // watching returns the configuration of the hub.
 func (s *System) watching(cfg Config) watch.Config {
 	out := watch.Config{
 		Get: func(ctx context.Context, id string) (*record.Snapshot, error) {
-			return s.get(ctx, &message.Get{ID: id, Attached: true})
+			return s.router.Snapshot(ctx, &message.Get{ID: id, Attached: true})
 		},
 		GetUnlessQueued: func(ctx context.Context, id string) (*record.Snapshot, error) {
-			return s.get(ctx, &message.Get{ID: id, Attached: true, SkipQueued: true})
+			return s.router.Snapshot(ctx, &message.Get{ID: id, Attached: true, SkipQueued: true})
 		},
 		List: s.pages, Sealer: cfg.Sealer, Piece: s.sharer.piece,
 		Destination: func(ctx context.Context, spec *request.Spec) (backend.ObjectStore, string) {
@@ -47,7 +32,7 @@ func (s *System) watching(cfg Config) watch.Config {
 	if cfg.Peers != nil {
 		out.Ask = func(ctx context.Context, to placement.Member, call *clusterpb.FollowCall) (*clusterpb.FollowResult, error) {
 			res := &clusterpb.FollowResult{}
-			return res, s.call(ctx, to, kindFollow, call, res)
+			return res, s.router.Call(ctx, to, router.KindFollow, call, res)
 		}
 	}
 	return out

@@ -1,6 +1,7 @@
 package message
 
 import (
+	"context"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -33,8 +34,15 @@ type Answer struct {
 	Result *Result
 }
 
-// AnswerAs converts the response of an actor to type R.
-func AnswerAs[R any](answer any, err error) (R, error) {
+// Asker sends requests to an actor of this node. It is safe for concurrent use.
+type Asker interface {
+	// Ask waits until the response arrives, ctx ends or all actors have stopped.
+	Ask(ctx context.Context, request any) (any, error)
+}
+
+// Ask sends a request to an actor, and expects a response of type R.
+func Ask[R any](ctx context.Context, to Asker, request any) (R, error) {
+	answer, err := to.Ask(ctx, request)
 	res, ok := answer.(R)
 	if err == nil && !ok {
 		err = errcode.Errorf(errcode.Internal, "a response of type %T", answer)

@@ -1,0 +1,317 @@
+package actors
+
+import (
+	"context"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"godwit/actors/internal/access"
+	"godwit/actors/internal/admin"
+	"godwit/actors/internal/admission"
+	"godwit/actors/internal/capacity"
+	"godwit/actors/internal/entity"
+	"godwit/actors/internal/explain"
+	"godwit/actors/internal/fetch"
+	"godwit/actors/internal/groupactor"
+	"godwit/actors/internal/inspect"
+	"godwit/actors/internal/intake"
+	"godwit/actors/internal/job"
+	"godwit/actors/internal/lists"
+	"godwit/actors/internal/local"
+	"godwit/actors/internal/message"
+	"godwit/actors/internal/owner"
+	"godwit/actors/internal/ownership"
+	"godwit/actors/internal/places"
+	"godwit/actors/internal/router"
+	"godwit/actors/internal/shard"
+	"godwit/actors/internal/syncactor"
+	"godwit/actors/internal/warmactor"
+	"godwit/actors/internal/watch"
+	"godwit/actors/record"
+	"godwit/internal/panics"
+	clusterpb "godwit/protos/godwit/cluster/v1"
+	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/transfer/request"
+	"godwit/transfer/task"
+)
+
+// newSystem creates the parts of a node, each from those before it. The actors are not spawned yet.
+func newSystem(cfg Config) *System {
+	s := &System{
+		actors: local.New(cfg.Logger),
+		pool:   &owner.Pool{},
+		owners: &ownership.Directory{},
+		failed: make(chan error, 1),
+	}
+	throughput := &lists.Throughput{}
+	cfg.Meter = throughputMeter{cfg.Meter, throughput}
+
+	// Only leases are written without the guard.
+	guard := &ownership.Guard{Limit: cfg.LeaseTimeout}
+	s.lease = s.leaseConfig(&cfg, guard)
+	s.leases = &ownership.Nodes{
+		Self:    cfg.Node,
+		Records: cfg.Records,
+		Prefix:  ownership.LeasePrefix,
+		Own:     guard,
+		Logger:  cfg.Logger,
+	}
+	cfg.Records = guard.Records(cfg.Records)
+	cfg.guard = leaseGuard{guard}
+	cfg.TaskActions = cfg.TaskActions.Guarded(guard.Check, guard.Busy)
+	s.cfg = cfg
+	s.records = cfg.recordStore()
+	stores := cfg.stores()
+	rules := access.Namespaces(cfg.rules)
+
+	s.router = router.New(router.Config{
+		Node:         cfg.Node,
+		Registry:     s.actors.Registry,
+		Peers:        cfg.Peers,
+		Owners:       s.owners,
+		Nodes:        s.leases,
+		Records:      s.records,
+		RouteTimeout: cfg.RouteTimeout,
+		CallTimeout:  cfg.CallTimeout,
+		Random:       cfg.Random,
+	})
+	s.lists = lists.New(lists.Config{
+		Node:        cfg.Node,
+		Registry:    s.actors.Registry,
+		Cluster:     s.router,
+		Records:     s.records,
+		Summarized:  cfg.RemoteRecords,
+		ReadsLazily: cfg.Ended != nil,
+		Stores:      stores,
+		Throughput:  throughput,
+		Timeout:     cfg.RouteTimeout,
+	})
+	s.Requests = groupactor.NewRequests(s.allNodes(), cfg.Sealer, rules.CheckTask, cfg.RouteTimeout)
+	s.inspector = &inspect.Inspector{Stores: stores, Access: rules}
+	s.explainer = &explain.Explainer{Node: cfg.Node, Slots: s.actors.Slots, Router: s.router, Groups: s.Requests}
+	s.spool = &places.Spool{
+		Stores:      stores,
+		Folder:      cfg.SpoolURL,
+		Find:        s.router.Get,
+		DropTimeout: cfg.CallTimeout,
+		Logger:      cfg.Logger,
+	}
+	s.intake = &intake.Intake{
+		Router:    s.router,
+		Lister:    s.lists,
+		Groups:    s.Requests,
+		Inspector: s.inspector,
+		Access:    rules,
+		Quota:     &intake.Quota{Namespaces: cfg.Namespaces, Counts: s.lists, Transfers: s.router, Meter: cfg.Meter},
+		Stores:    stores,
+		Spool:     s.spool,
+		ResultKey: cfg.ResultKey,
+	}
+	s.sharer = &sharer{cfg: &s.cfg, router: s.router, records: s.records, readers: &fetch.Readers{}}
+	s.sharer.sharing = watch.NewSharing(watch.SharingConfig{Lead: s.sharer.askLeader, Read: s.sharer.recorded, Checkpoint: cfg.checkpoint(), Stores: stores})
+	s.hub = watch.New(s.watching(cfg))
+	s.nodes = &admin.Nodes{
+		Self:   cfg.Node,
+		Lease:  s.actors.Lease,
+		Router: s.router,
+		Lister: s.lists,
+		Gossip: cfg.Gossip,
+	}
+	s.balancer = &capacity.Balancer{
+		Router:      s.router,
+		Registry:    s.actors.Registry,
+		Slots:       s.actors.Slots,
+		Owners:      s.owners,
+		Lease:       guard,
+		Links:       cfg.Links,
+		Gossip:      cfg.Gossip,
+		Constrained: cfg.Constrained,
+		Congested:   cfg.Congested,
+		Logger:      cfg.Logger,
+	}
+	s.links = &capacity.Links{
+		Node:    cfg.Node,
+		Alone:   cfg.Peers == nil,
+		Limits:  cfg.Links,
+		Router:  s.router,
+		Records: s.records,
+		Logger:  cfg.Logger,
+	}
+	return s
+}
+
+// allNodes reaches and lists the records of all nodes.
+type allNodes struct {
+	*router.Router
+	*lists.Lister
+}
+
+func (s *System) allNodes() allNodes { return allNodes{s.router, s.lists} }
+
+// spawn starts the top-level actors.
+func (s *System) spawn() error {
+	options := []actor.PropsOption{owner.LogCrashes(s.cfg.Logger), actor.WithGuardian(&supervisor{s})}
+	if err := s.actors.Slots.Spawn(admission.NewSlots(s.admissionConfig()), options...); err != nil {
+		return err
+	}
+	if err := s.actors.Registry.Spawn(shard.NewRegistry(s.registryConfig()), options...); err != nil {
+		return err
+	}
+	return s.actors.Lease.Spawn(ownership.NewLeaseHolder(s.lease, s.actors.Registry.PID), options...)
+}
+
+// leaseConfig returns the configuration of the node's lease. The records of cfg must be unguarded.
+func (s *System) leaseConfig(cfg *Config, guard *ownership.Guard) ownership.LeaseConfig {
+	lease := &recordpb.Lease{
+		Node:        cfg.Node,
+		Incarnation: cfg.Incarnation,
+		Version:     cfg.Version,
+		ApiAddr:     cfg.APIAddr,
+		RemoteAddr:  cfg.RemoteAddr,
+		GossipAddr:  cfg.GossipAddr,
+		UsesOwners:  cfg.Peers != nil,
+	}
+	ownership.SetTimeout(lease, cfg.LeaseTimeout)
+	return ownership.LeaseConfig{
+		Lease:     lease,
+		Renewal:   cfg.LeaseRenewal,
+		Timeout:   cfg.LeaseTimeout,
+		Records:   cfg.Records,
+		Write:     cfg.recordStore().WriteOnce,
+		Guard:     guard,
+		Logger:    cfg.Logger,
+		OnChanged: cfg.OnSelfChanged,
+		// The owner table is refreshed at each renewal, so that an idle node wakes up only once for
+		// both.
+		OnRenewed: s.owners.Refresh,
+		OnFailed:  func(err error) { s.fail(record.AsError(err)) },
+	}
+}
+
+// admissionConfig returns the configuration of admission.
+func (s *System) admissionConfig() admission.Config {
+	return admission.Config{
+		Node: s.cfg.Node, Slots: s.cfg.Slots, HostConnections: s.cfg.HostConnections, Namespaces: s.cfg.Namespaces, Balancing: s.balancer.Balancing(),
+		Ask: func(ctx context.Context, to Member, call *clusterpb.HostLimitCall) (*clusterpb.HostLimitResult, error) {
+			res := &clusterpb.HostLimitResult{}
+			return res, s.router.Call(ctx, to, router.KindLink, call, res)
+		},
+	}
+}
+
+func (s *System) registryConfig() *shard.RegistryConfig {
+	return &shard.RegistryConfig{
+		Self:           ownership.Owner{Node: s.cfg.Node, Incarnation: s.cfg.Incarnation},
+		Alone:          s.cfg.Peers == nil,
+		Records:        s.records,
+		Ended:          s.cfg.Ended,
+		SkipWarmSets:   s.cfg.OnDemand,
+		Summarize:      s.cfg.RemoteRecords,
+		Nodes:          s.leases,
+		Owners:         s.owners,
+		Hint:           s.router.HintOwners,
+		Shards:         s.shardConfig,
+		Admission:      s.actors.Slots.PID,
+		HandoverGrace:  s.cfg.HandoverGrace,
+		RebalanceGrace: s.cfg.RebalanceGrace,
+		Failed:         s.fail,
+		Meter:          s.cfg.Meter,
+		Logger:         s.cfg.Logger,
+	}
+}
+
+// shardConfig returns the configuration for the shards of an incarnation, and for their transfers,
+// groups and tasks.
+func (s *System) shardConfig(self ownership.Owner, registry *actor.PID) *shard.Config {
+	cfg, alone := &s.cfg, s.cfg.Peers == nil
+	claims := &ownership.Claims{Node: self.Node, Alone: alone, Nodes: s.leases, Serves: s.router.Serves}
+	newScope := func() *owner.Scope {
+		next := ownership.NewScope(self.Incarnation)
+		next.Context, next.Pool = panics.WithLogger(next.Context, cfg.Logger), s.pool
+		return next
+	}
+	entities := &entity.Config{
+		Self:       self,
+		Alone:      alone,
+		Records:    s.records,
+		Retention:  cfg.retention(),
+		Logger:     cfg.Logger,
+		Random:     cfg.Random,
+		OtherOwner: claims.OtherOwner,
+		NewScope:   newScope,
+		Lists:      registry,
+	}
+	return &shard.Config{
+		Config: job.Config{
+			Self: self, Started: time.Now(), Alone: alone, OnDemand: cfg.OnDemand, Checkpoint: cfg.checkpoint(),
+			Records: s.records, Stores: cfg.stores(), Memory: cfg.memory, Resolver: cfg.Resolver,
+			Meter: cfg.Meter, Logger: cfg.Logger, Tracer: cfg.Tracer, Random: cfg.Random, NewScope: newScope, Admission: s.actors.Slots.PID, Links: cfg.Links, Shortage: cfg.Shortage, Cordoned: s.router.Cordoned, Readers: s.sharer.readers,
+			HasOtherOwner: func(ctx context.Context, rec *record.Transfer) bool { return isTheirs(ctx, claims, rec) },
+			AwaitLease:    func(ctx context.Context) error { return s.lease.Guard.Check(ctx, "transfer", "") },
+			Died: func(ctx context.Context, node, incarnation string) bool {
+				ctx, cancel := context.WithTimeout(ctx, cfg.CallTimeout)
+				defer cancel()
+				return ownership.Died(ctx, cfg.Records, node, incarnation)
+			},
+			Crashed: cfg.Crashed, Trials: make(chan struct{}, 1),
+			Share:    s.sharer.sharing.Source,
+			LastType: s.intake.LastType,
+			Syncing:  make(chan struct{}, cfg.maxSyncing()),
+			Publish:  s.hub.Publish, Spool: s.spool, DropTimeout: cfg.CallTimeout,
+			CreateTask: func(ctx context.Context, state *task.State) error {
+				return groupactor.CreateTask(ctx, s.router, cfg.Sealer, state)
+			},
+		},
+		Entities: entities,
+		Groups: &groupactor.GroupsConfig{
+			Config:  entities,
+			Cluster: s.allNodes(),
+			Delivery: &groupactor.Deliverer{
+				Node:    self.Node,
+				Cluster: ownWork{s},
+				Records: s.records,
+				Actions: cfg.TaskActions,
+				Logger:  cfg.Logger,
+			},
+			Meter:   cfg.Meter,
+			Reached: cfg.Reached,
+		},
+		Syncs: &syncactor.SyncConfig{
+			Config:    entities,
+			Cluster:   s.allNodes(),
+			OnDemand:  cfg.OnDemand,
+			Stores:    cfg.stores(),
+			Pages:     cfg.Pages,
+			Place:     s.router.Place,
+			Batches:   s.batches(),
+			SyncMeter: cfg.SyncMeter,
+		},
+		Warm:   &warmactor.WarmConfig{Config: entities, Cluster: s.allNodes(), Warm: warmEngine{ownWork{s}}},
+		Claims: claims, Registry: registry, Pool: s.pool, ReadTimeout: cfg.CallTimeout,
+	}
+}
+
+// isTheirs reports whether a transfer still belongs to another owner. Ended transfers need no
+// owner until they change.
+func isTheirs(ctx context.Context, claims *ownership.Claims, rec *record.Transfer) bool {
+	writer := claims.Writer(rec.Envelope)
+	if writer == ownership.Nobody {
+		return false
+	}
+	state := rec.State()
+	return !(state.Phase.Terminal() && state.Settled()) && !claims.MayTake(ctx, writer)
+}
+
+// ownWork is the System for tasks and warm sets, whose transfers no quota rejects.
+type ownWork struct{ *System }
+
+// Request implements [entity.Requester].
+func (o ownWork) Request(ctx context.Context, msg message.ForTransfer) (*message.Result, error) {
+	return o.router.Request(ctx, msg)
+}
+
+// Create is [System.Create] without the limit of waiting transfers.
+func (o ownWork) Create(ctx context.Context, spec request.Spec, start bool) (*record.Snapshot, bool, error) {
+	return o.intake.CreateAccepted(ctx, spec, start, false)
+}

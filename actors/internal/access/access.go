@@ -1,0 +1,77 @@
+// Package access defines the rules for the files, objects and servers that transfers and tasks may
+// name. The engine applies them to everything that it creates, changes or inspects, whoever asks for
+// it: the API, a task, a warm set or a resolver.
+package access
+
+import (
+	"context"
+
+	"godwit/internal/caller"
+	"godwit/internal/webhook"
+	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
+	"godwit/transfer/request"
+	"godwit/transfer/task"
+)
+
+// Rules has the rules of one namespace. Each method returns nil or a new error.
+type Rules interface {
+	// Check checks a normalized transfer.
+	Check(spec *request.Spec) *errcode.Error
+	// CheckURL checks the new URL of an existing transfer.
+	CheckURL(url string) *errcode.Error
+	// CheckTask checks a task, which may be nil.
+	CheckTask(spec *task.Spec) *errcode.Error
+}
+
+// Namespaces returns the current rules of a namespace. It must be safe for concurrent use and must
+// not block.
+type Namespaces func(ns string) Rules
+
+// Of returns the rules for the record with a qualified id.
+func (rules Namespaces) Of(id string) Rules { return rules(namespace.Of(id)) }
+
+// CheckTask checks a task of a namespace.
+func (rules Namespaces) CheckTask(ns string, spec *task.Spec) *errcode.Error {
+	return rules(ns).CheckTask(spec)
+}
+
+// CheckNewURL checks the URL of a change, which is nil if the URL stays the same.
+func CheckNewURL(rules Rules, url *string) *errcode.Error {
+	if url == nil {
+		return nil
+	}
+	return rules.CheckURL(*url)
+}
+
+// Resolver rejects a resolver's URL if a user would not be allowed to set that URL.
+type Resolver struct {
+	Unchecked interface {
+		Resolve(ctx context.Context, question webhook.Delivery) (webhook.Resolution, error)
+	}
+	Rules Namespaces
+}
+
+// Resolve implements job.Resolver.
+func (r Resolver) Resolve(ctx context.Context, question webhook.Delivery) (webhook.Resolution, error) {
+	found, err := r.Unchecked.Resolve(ctx, question)
+	if err != nil {
+		return found, err
+	}
+	if e := CheckNewURL(r.Rules(caller.Namespace(ctx)), found.URL); e != nil {
+		return webhook.Resolution{}, e
+	}
+	return found, nil
+}
+
+// AllowAll refuses nothing.
+type AllowAll struct{}
+
+// Check implements [Rules].
+func (AllowAll) Check(*request.Spec) *errcode.Error { return nil }
+
+// CheckURL implements [Rules].
+func (AllowAll) CheckURL(string) *errcode.Error { return nil }
+
+// CheckTask implements [Rules].
+func (AllowAll) CheckTask(*task.Spec) *errcode.Error { return nil }

@@ -1,0 +1,37 @@
+package intake
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"godwit/actors/internal/message"
+	"godwit/actors/internal/places"
+	"godwit/transfer"
+	"godwit/transfer/request"
+)
+
+// siteOf returns the S3 server for a transfer that is being created. If the transfer already
+// exists, it keeps its server, unless the current settings name a different one.
+func (in *Intake) siteOf(ctx context.Context, spec *request.Spec) string {
+	site := in.Stores.For(ctx).SiteOf(spec)
+	if site == "" {
+		return ""
+	}
+	if snap, err := in.Router.Get(ctx, spec.ID); err == nil && !places.IsOtherServer(snap.State.Spec.Site, site) {
+		return cmp.Or(snap.State.Spec.Site, site)
+	}
+	return site
+}
+
+// NewRequest returns the request that creates a transfer.
+func (in *Intake) NewRequest(spec request.Spec, start bool) *message.Create {
+	now := time.Now().UTC()
+	msg := &message.Create{ID: spec.ID}
+	t := &msg.State
+	t.Spec, t.Nonce, t.Phase, t.Created, t.Updated = spec, in.newNonce(&spec), transfer.PhaseIdle, now, now
+	if start {
+		t.Phase, t.Queued = transfer.PhaseQueued, now
+	}
+	return msg
+}

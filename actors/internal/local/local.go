@@ -1,0 +1,109 @@
+// Package local runs the top-level actors of this node, and lets any goroutine send them requests.
+package local
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+
+	"github.com/asynkron/protoactor-go/actor"
+	cmap "github.com/orcaman/concurrent-map"
+
+	"godwit/actors/record"
+	"godwit/transfer/errcode"
+)
+
+// The library's registry of actors has 1024 maps. With the default of 32 partitions per map, creating
+// them would dominate a node's startup time. The library has no option for that number, and reads
+// this variable at every access of a map, so it must be set before the first map exists.
+func init() { cmap.SHARD_COUNT = 1 }
+
+// Actors are the top-level actors of a node. Their addresses are valid before they are spawned.
+type Actors struct {
+	System *actor.ActorSystem
+	// Slots grants slots, Registry runs the shards of the node, and Lease renews the node's lease.
+	Slots, Registry, Lease *Actor
+	// ended is closed when all actors have ended.
+	ended chan struct{}
+}
+
+// New returns actors that are not spawned yet.
+func New(logger *slog.Logger) *Actors {
+	system := actor.NewActorSystem(actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger {
+		return slog.New(atLeast{slog.LevelWarn, logger.Handler()}).With(slog.String("component", "actor"))
+	}))
+	all := &Actors{System: system, ended: make(chan struct{})}
+	all.Slots = &Actor{PID: system.NewLocalPID("slots"), all: all}
+	all.Registry = &Actor{PID: system.NewLocalPID("shards"), all: all}
+	all.Lease = &Actor{PID: system.NewLocalPID("lease"), all: all}
+	return all
+}
+
+// Stop stops all actors and waits for them. It must be called only once.
+func (all *Actors) Stop() {
+	for _, a := range []*Actor{all.Lease, all.Registry, all.Slots} {
+		_ = all.System.Root.StopFuture(a.PID).Wait()
+	}
+	close(all.ended)
+	all.System.Shutdown()
+}
+
+// Actor is a top-level actor. It is safe for concurrent use.
+type Actor struct {
+	PID *actor.PID
+	all *Actors
+}
+
+// Spawn starts the actor.
+func (a *Actor) Spawn(producer actor.Producer, options ...actor.PropsOption) error {
+	if _, err := a.all.System.Root.SpawnNamed(actor.PropsFromProducer(producer, options...), a.PID.Id); err != nil {
+		return fmt.Errorf("start %s: %w", a.PID.Id, err)
+	}
+	return nil
+}
+
+// Send sends a message that has no response.
+func (a *Actor) Send(msg any) { a.all.System.Root.Send(a.PID, msg) }
+
+// Ask sends a request and waits until the response arrives, ctx ends or all actors have stopped.
+func (a *Actor) Ask(ctx context.Context, request any) (any, error) {
+	processes := a.all.System.ProcessRegistry
+	first := make(answer, 1)
+	asker, _ := processes.Add(first, processes.NextId())
+	defer processes.Remove(asker)
+	a.all.System.Root.RequestWithCustomSender(a.PID, request, asker)
+	select {
+	case got := <-first:
+		if _, dead := got.(*actor.DeadLetterResponse); dead {
+			return nil, record.NotHere("")
+		}
+		return got, nil
+	case <-a.all.ended: // an actor that crashes answers nothing
+		return nil, record.OutcomeUnknown("")
+	case <-ctx.Done():
+		return nil, &errcode.Error{
+			Code:    errcode.StoreUnavailable,
+			Message: "the request timed out, so its outcome is unknown",
+			Err:     context.Cause(ctx),
+		}
+	}
+}
+
+// answer is an [actor.Process] that receives the response to one request: the first message that is
+// sent to it. It is used because spawning an actor would cost more than most requests do, and the
+// futures of the actor library have a race in their timeouts.
+type answer chan any
+
+// SendUserMessage implements [actor.Process].
+func (a answer) SendUserMessage(_ *actor.PID, msg any) {
+	select {
+	case a <- actor.UnwrapEnvelopeMessage(msg):
+	default:
+	}
+}
+
+// SendSystemMessage implements [actor.Process].
+func (answer) SendSystemMessage(*actor.PID, any) {}
+
+// Stop implements [actor.Process].
+func (answer) Stop(*actor.PID) {}

@@ -1,0 +1,80 @@
+package router
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"google.golang.org/protobuf/proto"
+
+	"godwit/cluster/placement"
+	clusterpb "godwit/protos/godwit/cluster/v1"
+)
+
+// Peers sends requests to other nodes. Implementations must be safe for concurrent use and must
+// return when ctx ends.
+type Peers interface {
+	// Call sends a request to a member and returns the response. An error that wraps
+	// ErrNotCarriedOut means that the member did nothing; after any other error the outcome is
+	// unknown.
+	Call(ctx context.Context, to placement.Member, kind string, body []byte) ([]byte, error)
+}
+
+// ErrNotCarriedOut is wrapped by errors of Peers when a request did not reach
+// the member, or was refused before anything was done.
+var ErrNotCarriedOut = errors.New("the request was not carried out")
+
+// Kinds of requests between nodes. They must never change, because nodes of two versions may run
+// in one cluster.
+const (
+	KindCreate   = "create"
+	KindCommand  = "command"
+	KindGet      = "get"
+	KindExplain  = "explain"
+	KindFollow   = "follow"
+	KindOwners   = "owners"
+	KindStatus   = "status"
+	KindRole     = "role"
+	KindLink     = "link"
+	KindEntity   = "entity"
+	KindTurn     = "turn"
+	KindPiece    = "piece"
+	KindShare    = "share"
+	KindTouch    = "touch"
+	KindLead     = "lead"
+	KindList     = "list"
+	KindEntities = "entities"
+	KindMembers  = "census"
+	// KindCreateWithAccount is like KindCreate, for a transfer with an account, a rate schedule or
+	// IgnoreSize. Earlier versions reject this kind. With KindCreate they would silently drop these
+	// options, and use their own server and credentials instead of the account.
+	KindCreateWithAccount = "create-with-account"
+)
+
+// Call sends a request to a member and decodes the response into res. It gives up after CallTimeout,
+// so that there is time to ask another node afterwards.
+func (rt *Router) Call(ctx context.Context, to placement.Member, kind string, req, res proto.Message) error {
+	ctx, cancel := context.WithTimeout(ctx, rt.cfg.CallTimeout)
+	defer cancel()
+	return rt.call(ctx, to, kind, req, res)
+}
+
+// HintOwners tells a member that the table of owners has changed.
+func (rt *Router) HintOwners(ctx context.Context, to placement.Member) error {
+	return rt.call(ctx, to, KindOwners, &clusterpb.OwnersCall{}, &clusterpb.OwnersResult{})
+}
+
+func (rt *Router) call(ctx context.Context, to placement.Member, kind string, req, res proto.Message) error {
+	body, err := proto.Marshal(req)
+	if err != nil {
+		return fmt.Errorf("encode %s: %w", kind, err)
+	}
+	answer, err := rt.cfg.Peers.Call(ctx, to, kind, body)
+	if err != nil {
+		return fmt.Errorf("ask node %s to %s: %w", to.Name, kind, err)
+	}
+	if err := proto.Unmarshal(answer, res); err != nil {
+		return fmt.Errorf("ask node %s to %s: the response is not readable", to.Name, kind)
+	}
+	return nil
+}

@@ -1,0 +1,83 @@
+package actors
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"google.golang.org/protobuf/proto"
+
+	"godwit/actors/internal/admission"
+	"godwit/actors/internal/message"
+	"godwit/actors/internal/router"
+	clusterpb "godwit/protos/godwit/cluster/v1"
+)
+
+// Serve handles a request from another member. It returns an error if the request is invalid or of
+// an unknown kind; other errors are part of the response.
+func (s *System) Serve(ctx context.Context, from, kind string, body []byte) ([]byte, error) {
+	switch kind {
+	case router.KindCreate, router.KindCreateWithAccount:
+		return serve(ctx, body, s.router.ServeCreate)
+	case router.KindCommand:
+		return serve(ctx, body, s.router.ServeCommand)
+	case router.KindGet:
+		return serve(ctx, body, s.router.ServeGet)
+	case router.KindEntity:
+		return serve(ctx, body, s.router.ServeEntity)
+	case router.KindTurn:
+		return serve(ctx, body, s.router.ServeTurn)
+	case router.KindList:
+		return serve(ctx, body, s.lists.ServeList)
+	case router.KindEntities:
+		return serve(ctx, body, s.lists.ServeEntities)
+	case router.KindMembers:
+		return serve(ctx, body, s.lists.ServeMembers)
+	case router.KindStatus:
+		return serve(ctx, body, s.lists.ServeStatus)
+	case router.KindRole:
+		return serve(ctx, body, s.nodes.ServeRole)
+	case router.KindShare:
+		return serve(ctx, body, s.links.ServeShare)
+	case router.KindExplain:
+		return serve(ctx, body, s.explainer.Serve)
+	case router.KindPiece:
+		return serve(ctx, body, s.sharer.servePiece)
+	case router.KindLead:
+		return serve(ctx, body, s.sharer.serveLead)
+	case router.KindTouch:
+		return serve(ctx, body, s.serveTouch)
+	case router.KindFollow:
+		return serve(ctx, body, func(ctx context.Context, c *clusterpb.FollowCall) (*clusterpb.FollowResult, error) {
+			return s.hub.Serve(ctx, from, c), nil
+		})
+	case router.KindLink:
+		return serve(ctx, body, func(ctx context.Context, c *clusterpb.HostLimitCall) (*clusterpb.HostLimitResult, error) {
+			return message.Ask[*clusterpb.HostLimitResult](ctx, s.actors.Slots, &admission.LeaseRequest{From: from, Call: c})
+		})
+	case router.KindOwners:
+		s.owners.Refresh()
+		return nil, nil // an empty result
+	}
+	return nil, fmt.Errorf("this version does not know requests of the kind %q", kind)
+}
+
+// serve decodes a request, calls answer, and encodes the result.
+func serve[Req, Res any, PReq interface {
+	*Req
+	proto.Message
+}, PRes interface {
+	*Res
+	proto.Message
+}](ctx context.Context, body []byte, answer func(context.Context, PReq) (PRes, error),
+) ([]byte, error) {
+	req := PReq(new(Req))
+	if err := proto.Unmarshal(body, req); err != nil {
+		return nil, errors.New("the request is not readable")
+	}
+	res, err := answer(ctx, req)
+	if err != nil {
+		return nil, err
+	}
+	return proto.Marshal(res)
+}

@@ -1,0 +1,86 @@
+package actors
+
+import (
+	"context"
+	"io"
+	"time"
+
+	"godwit/actors/internal/watch"
+	"godwit/actors/record"
+	"godwit/transfer"
+	"godwit/transfer/content"
+	"godwit/transfer/request"
+)
+
+// NewID returns a plain id for a new transfer in the namespace of ctx. In a cluster, the id's shard
+// belongs to the node with the most free capacity.
+func (s *System) NewID(ctx context.Context) string { return s.balancer.NewID(ctx) }
+
+// Create records a new transfer and, if start is set, starts it. The spec must come from
+// request.Normalize. If a transfer with the same id and spec exists, Create returns that transfer
+// and created is false.
+func (s *System) Create(ctx context.Context, spec request.Spec, start bool) (_ *record.Snapshot, created bool, _ error) {
+	return s.intake.Create(ctx, spec, start)
+}
+
+// Replace is like Create, but an existing transfer that is not running adopts the new spec.
+func (s *System) Replace(ctx context.Context, spec request.Spec, start bool) (*record.Snapshot, error) {
+	return s.intake.Replace(ctx, spec, start)
+}
+
+// FindResult returns the completed download whose result is what spec would fetch now, or nil. See
+// [intake.Intake.FindResult].
+func (s *System) FindResult(ctx context.Context, spec request.Spec, adopt bool) (*record.Snapshot, error) {
+	return s.intake.FindResult(ctx, spec, adopt)
+}
+
+// Spool stores content for an upload, and returns its URL and its length in bytes. If a transfer
+// has this URL as its source and is marked as spooled, the content is removed when the transfer
+// completes, is canceled or is deleted. See [places.Spool.Keep].
+func (s *System) Spool(ctx context.Context, r io.Reader) (url string, size int64, err error) {
+	return s.spool.Keep(ctx, r)
+}
+
+// Command applies a command event. If etag is set, the command is rejected unless etag is the
+// transfer's current ETag.
+func (s *System) Command(ctx context.Context, id string, ev transfer.Event, etag string) (*record.Snapshot, error) {
+	return s.intake.Command(ctx, id, ev, etag)
+}
+
+// Get returns a transfer as it is now.
+func (s *System) Get(ctx context.Context, id string) (*record.Snapshot, error) {
+	return s.router.Get(ctx, id)
+}
+
+// Explain returns the reasons why a transfer does not run, the most important first. For a running
+// transfer, it returns the speed and the limiting factor.
+func (s *System) Explain(ctx context.Context, id string) (*record.Snapshot, []string, error) {
+	return s.explainer.Explain(ctx, id)
+}
+
+// List returns transfers of all nodes, in the order that the query names. Its limit must be at
+// least 1.
+func (s *System) List(ctx context.Context, q Query) (Page, error) { return s.lists.List(ctx, q) }
+
+// Summary returns the sum of the numbers of all nodes for the namespace of ctx.
+func (s *System) Summary(ctx context.Context) (Summary, error) { return s.lists.Summary(ctx) }
+
+// Inspect describes the source of a download. known is the validator of the caller's copy, and read
+// is the number of content bytes to return.
+func (s *System) Inspect(ctx context.Context, spec request.Spec, known content.Validator, read int64) (Inspected, error) {
+	return s.inspector.Inspect(ctx, spec, known, read)
+}
+
+// Watch follows the named transfers, or all transfers if ids is empty, indefinitely. The caller
+// must close the Watch.
+func (s *System) Watch(ids []string) *watch.Watch { return s.hub.Watch(ids) }
+
+// Read streams the result of a transfer, see [watch.Hub.Read].
+func (s *System) Read(ctx context.Context, id string, r watch.ReadOptions) (io.ReadCloser, error) {
+	return s.hub.Read(ctx, id, r)
+}
+
+// Describe describes the content of a download; see [watch.Hub.Describe].
+func (s *System) Describe(ctx context.Context, id string, pausedTimeout time.Duration) (watch.Content, error) {
+	return s.hub.Describe(ctx, id, pausedTimeout)
+}

@@ -1,0 +1,138 @@
+package actors
+
+import (
+	"context"
+
+	"godwit/actors/internal/access"
+	"godwit/actors/internal/admin"
+	"godwit/actors/internal/admission"
+	"godwit/actors/internal/groupactor"
+	"godwit/actors/internal/index"
+	"godwit/actors/internal/inspect"
+	"godwit/actors/internal/job"
+	"godwit/actors/internal/lists"
+	"godwit/actors/internal/ownership"
+	"godwit/actors/internal/places"
+	"godwit/actors/internal/router"
+	"godwit/actors/internal/tracing"
+	"godwit/actors/internal/watch"
+	"godwit/cluster/placement"
+	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/storage"
+	"godwit/transfer/place"
+	"godwit/transfer/request"
+)
+
+// The types of the methods and the configuration of a System are declared by the internal packages
+// that use them. This file makes them available to a node.
+
+type (
+	// Query selects transfers for List.
+	Query = index.Query
+	// Page is one page of a list.
+	Page = lists.Page
+	// Summary holds cluster-wide statistics for one namespace.
+	Summary = lists.Summary
+	// Inspected describes the content at the source of a download.
+	Inspected = inspect.Inspected
+	// NodeStatus describes a member and its work.
+	NodeStatus = admin.NodeStatus
+	// Access has the rules for the files, objects and servers that transfers and tasks may name.
+	Access = access.Rules
+	// Peers sends requests to other nodes.
+	Peers = router.Peers
+	// Cursor is a position in a list.
+	Cursor = index.Cursor
+	// Order is the order of a list.
+	Order = index.Order
+	// Ended holds the transfers whose records need not be read immediately.
+	Ended = index.Ended
+	// End describes the end of a transfer for the Meter.
+	End = job.End
+	// Completion is a completion group as users see it.
+	Completion = groupactor.Completion
+	// Group is a transfer group as users see it.
+	Group = groupactor.Group
+	// Task is a task as users see it.
+	Task = groupactor.Task
+	// TaskActions provides the operations that tasks execute.
+	TaskActions = groupactor.Actions
+	// CommandResult is how a command of a task ended.
+	CommandResult = groupactor.CommandResult
+	// Links enforces the limits of a node's network links.
+	Links = admission.Links
+	// LinksConfig is the configuration of Links.
+	LinksConfig = admission.LinksConfig
+	// LinkStatus is the state of a network link.
+	LinkStatus = admission.LinkStatus
+	// Stores finds the backends for the URLs of a transfer.
+	Stores = places.Stores
+	// Content describes the result of a transfer for readers.
+	Content = watch.Content
+	// ReadOptions select a range of a result.
+	ReadOptions = watch.ReadOptions
+	// Self is the identity and the role of this node.
+	Self = ownership.Self
+	// SpanIDs generates the ids of spans.
+	SpanIDs = tracing.IDs
+)
+
+type (
+	// Topology lists the members of the cluster.
+	Topology = placement.Topology
+	// Member is one node of a cluster.
+	Member = placement.Member
+	// MemberState is the state of a member as seen by the local node.
+	MemberState = placement.State
+)
+
+// The states of members.
+const (
+	MemberAlive    = placement.Alive
+	MemberDraining = placement.Draining
+	MemberSuspect  = placement.Suspect
+	MemberDead     = placement.Dead
+)
+
+// ErrNotCarriedOut is wrapped by errors of Peers when a request did not reach the member, or was
+// refused before anything was done.
+var ErrNotCarriedOut = router.ErrNotCarriedOut
+
+// The orders of a list.
+const (
+	ByID       = index.ByID
+	ByCreation = index.ByCreation
+	ByEnd      = index.ByEnd
+	BySize     = index.BySize
+)
+
+const (
+	// NoTimeout makes a reader wait for a paused transfer without a limit.
+	NoTimeout = watch.NoTimeout
+	// LeasePrefix begins the keys of leases in the state store.
+	LeasePrefix = ownership.LeasePrefix
+	// OwnersKey is the key of the record that assigns shards to nodes.
+	OwnersKey = ownership.Key
+)
+
+// NewLinks returns Links without any link.
+func NewLinks() *Links { return admission.NewLinks() }
+
+// NextEpoch returns the epoch that the next lease of a node will have.
+func NextEpoch(ctx context.Context, store storage.RecordStore, node string) (uint64, error) {
+	return ownership.NextEpoch(ctx, store, node)
+}
+
+// WokenLease returns a copy of an idle lease that prompts a live node to renew the lease.
+func WokenLease(lease *recordpb.Lease) *recordpb.Lease { return ownership.Woken(lease) }
+
+// NormalizeTraceparent returns the canonical form of a traceparent header, "" if it is invalid.
+func NormalizeTraceparent(header string) string { return tracing.Normalize(header) }
+
+// Uses reports whether has returns true for the scheme of a URL that the transfer reads from or
+// writes to.
+func Uses(spec *request.Spec, has func(place.Scheme) bool) bool { return places.Uses(spec, has) }
+
+// IsOtherServer reports whether the settings name a different S3 server than the one where a
+// transfer began.
+func IsOtherServer(begun, wanted string) bool { return places.IsOtherServer(begun, wanted) }
