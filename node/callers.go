@@ -126,7 +126,7 @@ func (t toEarlierVersion) RoundTrip(r *http.Request) (*http.Response, error) {
 		return nil, err
 	}
 	if slices.ContainsFunc(place.Schemes(), func(s place.Scheme) bool {
-		return s.UsesOwnIdentity() && bytes.Contains(body, []byte(s.Name+"://"))
+		return s.UsesOwnIdentity() && bytes.Contains(body, []byte(s.Prefix()))
 	}) {
 		refusal := &recorder{header: http.Header{}}
 		gate.Refuse(refusal, r, errcode.State.Info().HTTP, errcode.Errorf(errcode.State, "%s", attach.OtherVersion))

@@ -74,7 +74,7 @@ func (m *machine) onSourceOpened(ev Opened) {
 	streamed := ev.Size == 0 || ev.Size > 0 && ev.Ranges && ev.Validator.Strong() && !m.openedWhole()
 	m.Gen = Generation{Number: max(m.Gen.Number, 1), Validator: ev.Validator, Warning: ev.PageErr, Resumable: streamed}
 	m.Gen.Metadata = m.keptMetadata(&ev)
-	if !streamed || ev.Checksum.Algorithm == content.CRC64 || m.Spec.Source.Scheme().Hub {
+	if !streamed || ev.Checksum.Algorithm == content.CRC64 || m.Spec.Source.Scheme().Hashes {
 		m.Gen.ServerChecksum = ev.Checksum // another digest would cost reading the server twice
 	}
 	switch {

@@ -28,12 +28,11 @@ func (s *State) WantsServerSide() bool {
 	return s.allowsServerSide() && s.fallback(FallbackDownload) == nil
 }
 
-// allowsServerSide reports whether both ends are in S3 with the same account, and nothing needs the
+// allowsServerSide reports whether both ends are in one object store, and nothing needs the
 // bytes to pass through the node.
 func (s *State) allowsServerSide() bool {
 	spec := &s.Spec
-	return spec.Source.Scheme().HasBuckets() && spec.Destination.Scheme().HasBuckets() &&
-		spec.Source.Account == spec.Destination.Account &&
+	return spec.Source.SharesStore(spec.Destination) &&
 		!s.wantsSHA256() && !spec.RandomAccess && !spec.HasRateLimit() && spec.ContinueFrom == ""
 }
 

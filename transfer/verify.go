@@ -38,7 +38,7 @@ func (s *State) HashesOnTheFly() bool { return !s.Traits.ReadBack && len(s.Diges
 // number of connections.
 func (m *machine) comparable(sum content.Checksum) bool {
 	single := !m.Gen.Resumable || m.Gen.Plan.Count() == 1 || m.wantsSHA256()
-	return m.Traits.ReadBack || single || sum.Algorithm == content.CRC64 || place.SchemeOf(m.SourceURL()).Hub
+	return m.Traits.ReadBack || single || sum.Algorithm == content.CRC64 || place.SchemeOf(m.SourceURL()).Hashes
 }
 
 // compare returns an error if a digest differs from the declared one or, if none is declared, from

@@ -34,3 +34,20 @@ func TestFileURLsOfRecordsAreLiteral(t *testing.T) {
 		}
 	}
 }
+
+// A record keeps its URLs byte for byte, even if a new request could not have them.
+func TestRecordsKeepURLsThatAreNowRefused(t *testing.T) {
+	for _, url := range []string{"https://host/100%", "https://Host_/a b", "s3://UPPER/_godwit/a", "file:///d/../a", "gopher://host/a"} {
+		if _, e := place.Parse(url, "url"); e == nil {
+			t.Errorf("%s is accepted", url)
+		}
+		spec := decodeSpec(&recordpb.Spec{Destination: url}, &recordpb.Secret{Source: url})
+		if spec.Source.Scheme() != place.SchemeOf(url) {
+			t.Errorf("%s is read with the scheme %q", url, spec.Source.Scheme().Name)
+		}
+		source, destination := secretOfSpec(&spec).GetSource(), encodeSpec(nil, &spec).GetDestination()
+		if source != url || destination != url {
+			t.Errorf("%s is written as %s and %s", url, source, destination)
+		}
+	}
+}

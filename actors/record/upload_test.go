@@ -29,6 +29,10 @@ func full(v reflect.Value, n *int) {
 			v.Set(reflect.ValueOf(time.Unix(int64(1_000_000+*n), 0).UTC()))
 			return
 		}
+		if v.Type() == reflect.TypeFor[place.Place]() {
+			v.Set(reflect.ValueOf(place.Of(fmt.Sprint("https://host/", *n))))
+			return
+		}
 		for i := range v.NumField() {
 			if v.Field(i).CanSet() {
 				full(v.Field(i), n)
@@ -74,6 +78,8 @@ func fullState(d request.Direction) transfer.State {
 	}
 	if d == request.Download {
 		s.Spec.Outgoing, s.Session, s.Answer, s.AnswerSize = request.Outgoing{}, outgoing.Session{}, nil, 0
+		s.Spec.Destination.Headers = nil // a store takes neither
+		s.Spec.Destination.Network = place.Network{}
 	}
 	return s
 }

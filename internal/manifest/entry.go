@@ -200,7 +200,7 @@ func (b *builder) resolve(source string) string {
 		return source
 	}
 	if base := b.base.String(); place.SchemeOf(base).HasBuckets() { // keys are not percent-encoded
-		return "s3://" + b.base.Host + strings.TrimSuffix(b.base.Path, "/") + "/" + strings.TrimPrefix(source, "/")
+		return b.base.Scheme + "://" + b.base.Host + strings.TrimSuffix(b.base.Path, "/") + "/" + strings.TrimPrefix(source, "/")
 	}
 	reference, err := url.Parse(source)
 	if err != nil || reference.Scheme != "" {

@@ -81,13 +81,13 @@ type Secrets struct {
 // fingerprint returns the hashes of the settings that concern a transfer.
 func (s *Settings) fingerprint(spec *request.Spec) request.Fingerprint {
 	var identities []any
-	if actors.Uses(spec, place.Scheme.HasBuckets) {
+	if actors.Uses(spec, func(s place.Scheme) bool { return s.S3 }) {
 		identities = append(identities, s.AWS.Identity)
 	}
 	if usesSSH(spec) {
 		identities = append(identities, s.SSH)
 	}
-	if uses(spec, func(s place.Scheme) bool { return s.Hub }) {
+	if uses(spec, func(s place.Scheme) bool { return s.Repositories }) {
 		identities = append(identities, s.Hub.Endpoint, s.Hub.Token)
 	}
 	f := request.Fingerprint{Local: hash(s.Netrc, s.Trust, s.Umask)}

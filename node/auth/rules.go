@@ -145,7 +145,7 @@ func (r Rules) spooled(place string) bool {
 
 // isRecord reports whether a place is an object of the state store.
 func (r Rules) isRecord(at string) bool {
-	name, isObject := place.ObjectName(at)
+	name, isObject := place.S3Name(at)
 	return isObject && r.HoldsRecords != nil && r.HoldsRecords(name)
 }
 

@@ -21,7 +21,7 @@ func (r Rules) CheckRemote(m *remote.Remote) *errcode.Error {
 		e = place.NoIdentity("secret")
 	case !place.SchemeOf(m.Root).IsStore():
 		e = r.checkFar("url", m.Root)
-	case m.Root != place.ObjectURL(""):
+	case !place.Of(m.Root).IsAllBuckets():
 		if e = r.checkNear(place.BelowURL(m.Root, "file"), "url"); e != nil {
 			e = cmp.Or(r.checkNear(m.Root, "url"), e) // name the folder instead of the example
 		}

@@ -124,11 +124,11 @@ func (s StateStore) SpoolDir() string {
 // InSpool reports whether a canonical location is in the spool, or might be for a store that
 // normalizes names.
 func InSpool(at, spool string) bool {
-	folder, isS3 := place.ObjectName(spool)
+	folder, isS3 := place.S3Name(spool)
 	if !isS3 {
 		return strings.HasPrefix(at, spool)
 	}
-	name, isObject := place.ObjectName(at)
+	name, isObject := place.S3Name(at)
 	return isObject && place.ObjectUnder(name, folder)
 }
 

@@ -151,7 +151,7 @@ func (c *checker) checkRecord(one stored) {
 		c.syncs = append(c.syncs, s)
 	}
 	if t, ok := m.(*recordpb.Transfer); ok {
-		if object, isS3 := place.ObjectName(t.GetSpec().GetDestination()); isS3 && t.GetSpec().GetDirection() != string(request.Upload) {
+		if object, isS3 := place.S3Name(t.GetSpec().GetDestination()); isS3 && t.GetSpec().GetDirection() != string(request.Upload) {
 			bucket, _, _ := strings.Cut(object, "/")
 			c.buckets[bucket] = true
 		}

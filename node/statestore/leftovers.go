@@ -42,7 +42,7 @@ func claimKey(scheme, name, id string) string {
 	if place.SchemeNamed(scheme).IsLocal() {
 		name = ""
 	}
-	if _, unmarked, marked := strings.Cut(id, ":"); marked && place.SchemeNamed(scheme).HasBuckets() {
+	if _, unmarked, marked := strings.Cut(id, ":"); marked && place.SchemeNamed(scheme).S3 {
 		id = unmarked
 	}
 	return scheme + "\x00" + name + "\x00" + id

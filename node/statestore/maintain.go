@@ -138,7 +138,7 @@ func addPlaces(check *CheckConfig, cfg config.Config, at config.StateStore, buck
 	}
 	check.Objects = map[string]backend.PendingLister{"s3": objects}
 	for _, where := range buckets {
-		if name, isURL := place.ObjectName(where); isURL {
+		if name, isURL := place.S3Name(where); isURL {
 			where = name
 		}
 		where = strings.Trim(where, "/")

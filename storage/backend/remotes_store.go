@@ -67,7 +67,7 @@ func (p remoteParts) store(ctx context.Context, name string, write bool) (Object
 // named is like open, but takes the name of a file or object within its store. It returns store
 // errors.
 func (b atRemote) named(ctx context.Context, name string, write bool) (Backend, error) {
-	url := place.ObjectURL(name)
+	url := place.SchemeOf(b.at.URL).Prefix() + name
 	if place.SchemeOf(b.at.URL).IsLocal() {
 		url = place.FileURL(name)
 	}

@@ -151,7 +151,7 @@ func (t *task) copyLink(ctx context.Context) error {
 // does not have to be read. After a refusal the content is copied as usual.
 func (t *task) copyOnServer(ctx context.Context) (copied bool, err error) {
 	_, ok := t.destination.Backend.(backend.Copier)
-	if !ok || !t.source.scheme.HasBuckets() || t.source.folder.Account != t.destination.folder.Account || t.Source.ETag == "" ||
+	if !ok || !t.spec.Template.Source.SharesStore(t.spec.Template.Destination) || t.Source.ETag == "" ||
 		t.spec.Checksums[t.Path].Algorithm != "" || t.spec.Template.HasRateLimit() || t.noServerCopy.Load() || t.doubt {
 		return false, nil
 	}

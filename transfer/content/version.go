@@ -116,7 +116,7 @@ func (v *Version) Settled(scheme place.Scheme) bool {
 	switch {
 	case v.ETag == "":
 		return !v.ModTime.IsZero() && age >= strongAge
-	case scheme.IsStore(), scheme.Hub, v.ModTime.IsZero():
+	case scheme.IsStore(), scheme.Hashes, v.ModTime.IsZero():
 		return true
 	}
 	return age >= tagResolution || age <= -maxAhead

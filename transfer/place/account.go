@@ -84,7 +84,7 @@ func (s S3) Normalize(url, field string) (S3, *errcode.Error) {
 	switch {
 	case s == S3{}:
 		return s, nil
-	case !SchemeOf(url).HasBuckets():
+	case !SchemeOf(url).S3:
 		return s, errcode.Invalid(errcode.Field, field, "S3 settings apply to s3:// URLs only")
 	case len(s.Region) > maxSetting || !chars.Only(s.Region, "-_"):
 		return s, errcode.Invalid(errcode.Field, field+".region", "a region has at most %d letters, digits, hyphens and underscores", maxSetting)

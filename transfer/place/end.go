@@ -21,6 +21,12 @@ func (e End) HasConnection() bool { return len(e.Headers) > 0 || e.Network != Ne
 // Qualified returns a string that identifies the place across all servers; see [Account.Qualify].
 func (e End) Qualified() string { return e.Account.Qualify(e.url) }
 
+// SharesStore reports whether two ends are in one object store and have the same account, so that the store
+// can copy from one to the other.
+func (e End) SharesStore(other End) bool {
+	return e.Scheme().HasBuckets() && e.scheme == other.scheme && e.Account == other.Account
+}
+
 // MovedTo returns the end at another place, which replaces its own or is named by its content. The
 // account is kept only on the same server, or in the same object store.
 func (e End) MovedTo(p Place) End {

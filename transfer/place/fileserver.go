@@ -42,7 +42,7 @@ func NormalizeRemote(raw, field string) (string, *errcode.Error) {
 
 // normalizeFile is like NormalizeRemote, but accepts only file servers, and also accepts folders.
 func normalizeFile(raw, field string) (string, *errcode.Error) {
-	if SchemeOf(raw).Hub {
+	if SchemeOf(raw).Repositories {
 		p, err := ParseRepoPath(raw, field)
 		if err != nil {
 			return "", err

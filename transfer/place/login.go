@@ -7,7 +7,7 @@ import (
 
 // CutLogin removes NAME:PASSWORD from a URL and returns both parts.
 func CutLogin(raw string) (bare, login string) {
-	if s := SchemeOf(raw); !s.HasHost() || s.Hub {
+	if s := SchemeOf(raw); !s.HasHost() || s.Repositories {
 		return raw, ""
 	}
 	scheme, rest, _ := strings.Cut(raw, "://")

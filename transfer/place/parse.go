@@ -81,10 +81,10 @@ func BelowURL(folder, name string) string {
 // NamesFolder reports whether a URL, which need not be valid or canonical, is that of a folder: its
 // path ends in a slash, or it names only a bucket or a repository.
 func NamesFolder(url string) bool {
-	if name, ok := ObjectName(url); ok && !strings.Contains(name, "/") {
+	if SchemeOf(url).HasBuckets() && !strings.Contains(NameInStore(url), "/") {
 		return true
 	}
-	if SchemeOf(url).Hub {
+	if SchemeOf(url).Repositories {
 		if p, e := ParseRepoPath(url, ""); e == nil && p.Path == "" {
 			return true
 		}

@@ -72,5 +72,16 @@ func (p Place) Name() string {
 // IsFolder reports whether the URL is that of a folder or a prefix.
 func (p Place) IsFolder() bool { return NamesFolder(p.url) }
 
+// IsAllBuckets reports whether the URL is only the scheme of an object store, such as "s3://". The root of
+// a remote may be such a place.
+func (p Place) IsAllBuckets() bool { return p.Scheme().HasBuckets() && p.Name() == "" }
+
+// Contains reports whether other is the folder p or is below it, however the two are reached.
+func (p Place) Contains(other Place) bool {
+	a, b := p.Scheme(), other.Scheme()
+	sameProtocol := a.Name == b.Name || (a.OverHTTP() && a.Over == b.Over)
+	return sameProtocol && p.host == other.host && strings.HasPrefix(other.path, p.path)
+}
+
 // Below returns the place of a relative path in a folder; see [BelowURL].
 func (p Place) Below(path string) Place { return Of(BelowURL(p.url, path)) }

@@ -2,19 +2,58 @@ package place
 
 import "strings"
 
-// schemes is the table of all schemes. Other code never compares schemes; it asks [SchemeOf] for a
+// schemes is the table of all schemes. Other code never compares schemes; it asks a [Scheme] for a
 // capability instead.
 var schemes = []*Scheme{
-	{Name: "file", Kind: Local, Writes: InParts, Lists: true, Removes: true},
-	{Name: "s3", Kind: Bucket, Writes: InParts, Lists: true, Removes: true},
-	{Name: "http", Kind: Web, Port: 80, Over: "http", Proxy: HTTPProxy, Writes: AsStream, Lists: true},
-	{Name: "https", Kind: Web, Port: 443, Over: "https", TLS: true, Proxy: HTTPSProxy, Writes: AsStream, Lists: true},
-	{Name: "sftp", Kind: FileServer, Port: 22, SSH: true, Proxy: SFTPProxy, Writes: AsStream, InPlace: true, Lists: true, Removes: true, Connections: 8},
-	{Name: "ftp", Kind: FileServer, Port: 21, Proxy: FTPProxy, Writes: AsStream, InPlace: true, Lists: true, Removes: true, Connections: 3, typeCode: true},
-	{Name: "ftps", Kind: FileServer, Port: 990, PlainPort: 21, TLS: true, Proxy: FTPProxy, Writes: AsStream, InPlace: true, Lists: true, Removes: true, Connections: 3, typeCode: true},
-	{Name: "webdav", Kind: FileServer, Port: 80, Over: "http", Proxy: HTTPProxy, Writes: AsStream, Lists: true, Removes: true, Format: 4},
-	{Name: "webdavs", Kind: FileServer, Port: 443, Over: "https", TLS: true, Proxy: HTTPSProxy, Writes: AsStream, Lists: true, Removes: true, Format: 4},
-	{Name: "hf", Kind: FileServer, Port: 443, Over: "https", TLS: true, Proxy: HTTPSProxy, Hub: true, Lists: true, Format: 4},
+	{
+		Name: "file", Kind: Local,
+		Writes: InParts, Lists: true, Removes: true,
+	},
+	{
+		Name: "s3", Kind: Bucket, S3: true, Immutable: true,
+		Writes: InParts, MinPart: 5 << 20, Lists: true, Removes: true,
+	},
+	{
+		Name: "http", Kind: Web, Port: 80, Over: "http", Proxy: HTTPProxy,
+		Writes: AsStream, Lists: true,
+	},
+	{
+		Name: "https", Kind: Web, Port: 443, Over: "https", TLS: true, Proxy: HTTPSProxy,
+		Writes: AsStream, Lists: true,
+	},
+	{
+		Name: "sftp", Kind: FileServer, Port: 22, SSH: true, Proxy: SFTPProxy, Connections: 8,
+		Writes: AsStream, InPlace: true, Lists: true, Removes: true,
+	},
+	{
+		Name: "ftp", Kind: FileServer, Port: 21, Proxy: FTPProxy, Connections: 3, typeCode: true,
+		Writes: AsStream, InPlace: true, Lists: true, Removes: true,
+	},
+	{
+		Name: "ftps", Kind: FileServer, Port: 990, PlainPort: 21, TLS: true, Proxy: FTPProxy, Connections: 3, typeCode: true,
+		Writes: AsStream, InPlace: true, Lists: true, Removes: true,
+	},
+	{
+		Name: "webdav", Kind: FileServer, Port: 80, Over: "http", Proxy: HTTPProxy, Format: 4,
+		Writes: AsStream, Lists: true, Removes: true,
+	},
+	{
+		Name: "webdavs", Kind: FileServer, Port: 443, Over: "https", TLS: true, Proxy: HTTPSProxy, Format: 4,
+		Writes: AsStream, Lists: true, Removes: true,
+	},
+	{
+		Name: "hf", Kind: FileServer, Port: 443, Over: "https", TLS: true, Proxy: HTTPSProxy, Format: 4,
+		Repositories: true, Hashes: true, Immutable: true, Lists: true,
+	},
+}
+
+// Register adds a row to the table of schemes. Call it only while the program is initialized. It panics
+// if the scheme has no kind, or if its name is taken or not in lower case.
+func Register(s Scheme) {
+	if !s.Known() || s.Name == "" || s.Name != strings.ToLower(s.Name) || lookUp(s.Name) != nil {
+		panic("place: cannot register the scheme " + s.Name)
+	}
+	schemes = append(schemes, &s)
 }
 
 // aliases maps alternative spellings to scheme names. If a URL with an alias has no port, the
@@ -39,10 +78,13 @@ type Scheme struct {
 	TLS bool
 	// SSH means that host keys and the user's SSH keys apply, and that /~/ is the home folder.
 	SSH bool
-	// Hub means that URLs name a repository (see [RepoPath]) on the server that the settings
-	// specify. The hub has a hash of every file, which is checked even if that slows a transfer
-	// down.
-	Hub bool
+	// S3 means that the servers speak the protocol of Amazon S3, so that the S3 settings of an account,
+	// the AWS credentials, x-amz headers and Amazon's rules for bucket names apply. What holds for every
+	// object store is [Scheme.HasBuckets].
+	S3 bool
+	// Repositories means that URLs name a repository (see [RepoPath]) in place of a host. The server and
+	// its token come from the settings of the node or the command.
+	Repositories bool
 	// Proxy is the proxy setting that applies unless a proxy is set for all schemes.
 	Proxy Proxy
 	// Connections is the default limit on the connections to one file; 0 means no such limit. It is
@@ -50,7 +92,15 @@ type Scheme struct {
 	// connections per client, and lose the data in flight when a range ends early.
 	Connections int
 
+	// Hashes means that the server has a hash of every file, which is also the file's entity tag. The hash
+	// is checked even if that slows a transfer down.
+	Hashes bool
+	// Immutable means that files are replaced but never changed, so that none grows while it is read.
+	Immutable bool
+
 	Writes WriteMode
+	// MinPart is the smallest part size in bytes that a request may ask for, or 0 for no limit of the scheme.
+	MinPart int64
 	// InPlace means that a file can be written under its final name, on request.
 	InPlace bool
 	// Lists and Removes mean that folders can be listed, and files removed.
@@ -143,6 +193,9 @@ func SchemeOf(url string) Scheme {
 	return Scheme{}
 }
 
+// Prefix returns the text with which the scheme's URLs begin, such as "s3://".
+func (s Scheme) Prefix() string { return s.Name + "://" }
+
 // Known reports whether the scheme is in the table.
 func (s Scheme) Known() bool { return s.Kind != 0 }
 
@@ -183,7 +236,8 @@ func (s Scheme) ReadsUnchecked() bool { return s.HasHost() && !s.OverHTTP() }
 // servers are allowed; schemes that use the user's keys are not.
 func (s Scheme) IsRedirectTarget() bool { return s.Kind == Web || s.ReadsUnchecked() && !s.SSH }
 
-// UsesOwnIdentity reports whether access depends on the AWS or SSH identity of the process.
+// UsesOwnIdentity reports whether access depends on an identity of the process: its credentials for
+// object stores, or its SSH keys.
 func (s Scheme) UsesOwnIdentity() bool { return s.Kind == Bucket || s.SSH }
 
 // Where converts has, a test for a capability of a scheme, into a function that applies the test to
@@ -198,7 +252,7 @@ func Prefixes(has func(Scheme) bool) string {
 	var names []string
 	for _, s := range schemes {
 		if has(*s) {
-			names = append(names, s.Name+"://")
+			names = append(names, s.Prefix())
 		}
 	}
 	if last := len(names) - 1; last > 0 {

@@ -11,11 +11,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// The prefixes that turn a name within a store into a URL.
-const (
-	fileScheme = "file://"
-	s3Scheme   = "s3://"
-)
+// fileScheme turns a path into a URL.
+const fileScheme = "file://"
 
 // MaxKey is the longest object key in bytes.
 const MaxKey = 1024
@@ -80,15 +77,12 @@ func FromLiteral(url string) string {
 	return url
 }
 
-// ObjectURL returns the URL of "bucket/key".
-func ObjectURL(name string) string { return s3Scheme + name }
-
-// ObjectName returns "bucket/key" of an object's URL, and false for any other URL.
-func ObjectName(url string) (string, bool) {
-	if !SchemeOf(url).HasBuckets() {
-		return "", false
+// S3Name returns "bucket/key" of a URL in S3, and false for any other URL.
+func S3Name(url string) (string, bool) {
+	if p := Of(url); p.Scheme().S3 {
+		return p.Name(), true
 	}
-	return NameInStore(url), true
+	return "", false
 }
 
 // ParseLocation is [Parse] for one local file or one object: file:///absolute/path or
@@ -134,7 +128,11 @@ func normalizeLocal(raw, field string) (string, *errcode.Error) {
 func normalizeObject(raw, field string) (string, *errcode.Error) {
 	p := Of(raw)
 	bucket, key := p.host, p.path
-	if !validBucket(bucket) {
+	if !p.scheme.S3 && (bucket == "" || len(bucket) > maxName || !chars.Only(bucket, "._-") || !chars.Only(bucket[:1], "")) {
+		return "", errcode.Invalid(errcode.Bucket, field,
+			"a bucket name is 1 to %d letters, digits, dots, hyphens and underscores, the first a letter or a digit", maxName)
+	}
+	if p.scheme.S3 && !validBucket(bucket) {
 		return "", errcode.Invalid(errcode.Bucket, field,
 			"a bucket name is 3 to 63 lower-case letters, digits, dots and hyphens, and is not an IP address")
 	}
@@ -147,7 +145,7 @@ func normalizeObject(raw, field string) (string, *errcode.Error) {
 	if KeyUnder(key, ReservedPrefix) {
 		return "", errcode.Invalid(errcode.KeyReserved, field, "keys under %s are reserved for godwit's records", ReservedPrefix)
 	}
-	return p.scheme.Name + "://" + bucket + "/" + key, nil
+	return p.scheme.Prefix() + bucket + "/" + key, nil
 }
 
 // validBucket follows the general purpose bucket naming rules of Amazon S3.

@@ -93,14 +93,14 @@ func (r Remote) Normalize() (Remote, *errcode.Error) {
 }
 
 func normalizeRoot(root string) (string, *errcode.Error) {
-	if name, ok := place.ObjectName(root); ok && name == "" {
-		return place.ObjectURL(""), nil
+	if p := place.Of(root); p.IsAllBuckets() {
+		return p.Scheme().Prefix(), nil
 	}
 	folder, e := place.ParseFolder(root, "url")
 	switch {
 	case e != nil:
 		return "", e
-	case folder.Scheme().Hub:
+	case folder.Scheme().Repositories:
 		return "", errcode.Invalid(errcode.URLScheme, "url", "a repository cannot be a remote; use its URL, with HF_TOKEN and HF_ENDPOINT")
 	case folder.Scheme().TakesHTTPOptions() && strings.ContainsAny(root, "?#"):
 		return "", errcode.Invalid(errcode.URLInvalid, "url", "the URL of a remote has no query and no fragment")
@@ -154,7 +154,7 @@ func (r *Remote) Account() place.Account { return place.Account{Remote: r.Name, 
 
 // Recipient identifies the server that gets the secret, and how that server is verified.
 func (r *Remote) Recipient() string {
-	if place.SchemeOf(r.Root).HasBuckets() {
+	if place.SchemeOf(r.Root).S3 {
 		return r.S3.Endpoint + "\n" + r.Authorities
 	}
 	return place.OriginOf(r.Root) + "\n" + r.HostKey + "\n" + r.Authorities

@@ -36,7 +36,8 @@ func checkObjectHeaders(s *Spec) *errcode.Error {
 		known := slices.Contains(objectHeaders, name) || slices.ContainsFunc(objectPrefixes, func(p string) bool {
 			return strings.HasPrefix(name, p) && name != p
 		})
-		if !known || strings.HasPrefix(name, "x-amz-meta-godwit-") {
+		foreign := strings.HasPrefix(name, "x-amz-") && !s.Destination.Scheme().S3
+		if !known || foreign || strings.HasPrefix(name, "x-amz-meta-godwit-") {
 			return errcode.Invalid(errcode.HeaderName, field, "%s is not a header of S3 objects, such as Cache-Control, x-amz-storage-class or x-amz-meta-NAME",
 				place.ShownHeaderName(h.Name))
 		}

@@ -192,12 +192,8 @@ func (s *Spec) Server() *place.End {
 	return &s.Source
 }
 
-// MayGrow reports whether the file at a source URL may grow while it is read. Objects in S3 and files
-// of a repository never do.
-func (s *Spec) MayGrow(source string) bool {
-	scheme := place.SchemeOf(source)
-	return s.IgnoreSize && !scheme.HasBuckets() && !scheme.Hub
-}
+// MayGrow reports whether the file at a source URL may grow while it is read.
+func (s *Spec) MayGrow(source string) bool { return s.IgnoreSize && !place.SchemeOf(source).Immutable }
 
 // ContinuesDestination reports whether the download continues from a partial file at its own
 // destination. That file is replaced only if it is the beginning of the content.

@@ -176,10 +176,7 @@ func normalizeChecksum(s *Spec) *errcode.Error {
 }
 
 func checkNumbers(s *Spec) *errcode.Error {
-	least := int64(leastPartSize)
-	if s.Destination.Scheme().HasBuckets() {
-		least = leastS3Part
-	}
+	least := max(leastPartSize, s.Destination.Scheme().MinPart)
 	switch {
 	case s.Size < content.UnknownSize:
 		return errcode.Invalid(errcode.SizeInvalid, "size", "a size is 0 or more bytes, not %d", s.Size)

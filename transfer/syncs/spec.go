@@ -35,9 +35,8 @@ type Spec struct {
 	// Name is derived from source and destination if it is empty; see [DeriveName].
 	Name string
 	// Template has the settings that all files share. Its Source and Destination are folders. The
-	// only other fields that are set are the accounts, headers, network settings, ObjectHeaders,
-	// Site, Settings, Priority, Cost, Connections, PartSize, Retries, Labels, TotalRate and
-	// RateLimit. RateLimit applies to the whole run.
+	// only other fields that are set are ObjectHeaders, Site, Settings, Priority, Cost, Connections,
+	// PartSize, Retries, Labels, TotalRate and RateLimit. RateLimit applies to the whole run.
 	Template request.Spec
 
 	Filter  Filter
@@ -83,13 +82,14 @@ func DeriveName(template *request.Spec) string {
 // ends identifies the two folders of a template. It ignores logins and the signatures in queries,
 // which may change.
 func ends(t *request.Spec) string {
-	folder := func(url string) string {
-		if place.SchemeOf(url).TakesHTTPOptions() {
+	folder := func(e place.End) string {
+		url := e.URL()
+		if e.Scheme().TakesHTTPOptions() {
 			url, _, _ = strings.Cut(url, "?")
 		}
-		return url
+		return e.Account.Qualify(url)
 	}
-	return t.Source.Account.Qualify(folder(t.Source.URL())) + "\x00" + t.Destination.Account.Qualify(folder(t.Destination.URL()))
+	return folder(t.Source) + "\x00" + folder(t.Destination)
 }
 
 // SameEnds reports whether two normalized specs connect the same folders, so that the index of one is
@@ -109,7 +109,7 @@ func (s *Spec) Rules(run int64, started time.Time) *Rules {
 		Delete:            s.Delete,
 		Links:             s.Links,
 		Folders:           !destination.HasBuckets(),
-		Hashes:            source.Hub,
+		Hashes:            source.Hashes,
 		Perms:             s.Perms,
 		SourceScheme:      source,
 		DestinationScheme: destination,
@@ -218,27 +218,19 @@ func normalizeTemplate(t *request.Spec) *errcode.Error {
 
 // SharesDestination reports whether the destination of one normalized spec contains that of the other.
 func (s *Spec) SharesDestination(o *Spec) bool {
-	a, errA := place.ParseFolder(s.Template.Destination.URL(), "")
-	b, errB := place.ParseFolder(o.Template.Destination.URL(), "")
-	return errA == nil && errB == nil && s.Template.Destination.Account.S3.Endpoint == o.Template.Destination.Account.S3.Endpoint && overlap(a, b)
+	a, b := &s.Template.Destination, &o.Template.Destination
+	return a.Account.S3.Endpoint == b.Account.S3.Endpoint && overlap(a.Place, b.Place)
 }
 
 // overlap reports whether one folder contains the other.
-func overlap(a, b place.Place) bool {
-	return sameServer(a, b) && (strings.HasPrefix(a.Path(), b.Path()) || strings.HasPrefix(b.Path(), a.Path()))
-}
-
-func sameServer(a, b place.Place) bool {
-	return a.Host() == b.Host() && (a.Scheme().Name == b.Scheme().Name || a.Scheme().OverHTTP() && a.Scheme().Over == b.Scheme().Over)
-}
+func overlap(a, b place.Place) bool { return a.Contains(b) || b.Contains(a) }
 
 // mayDeleteSource reports whether a sync could delete its own source, because it deletes under a
 // prefix that contains the source's prefix. Different S3 endpoints do not rule this out, because
 // they may be names of one server.
 func mayDeleteSource(s *Spec) bool {
-	source, _ := place.ParseFolder(s.Template.Source.URL(), "")
-	destination, _ := place.ParseFolder(s.Template.Destination.URL(), "")
-	return s.Delete == DeleteAll && sameServer(source, destination) && source.Path() != destination.Path() && strings.HasPrefix(source.Path(), destination.Path())
+	source, destination := s.Template.Source.Place, s.Template.Destination.Place
+	return s.Delete == DeleteAll && destination.Contains(source) && source.Path() != destination.Path()
 }
 
 func normalizeModes(s *Spec) *errcode.Error {
@@ -285,9 +277,7 @@ func normalizeBackupDir(s *Spec) *errcode.Error {
 	if e != nil {
 		return e
 	}
-	t := &s.Template
-	source, _ := place.Parse(t.Source.URL(), "")
-	destination, _ := place.Parse(t.Destination.URL(), "")
+	source, destination := s.Template.Source.Place, s.Template.Destination.Place
 	switch {
 	case backup.Scheme().Name != destination.Scheme().Name || backup.Host() != destination.Host():
 		return errcode.Invalid(errcode.DestInvalid, "backup_dir", "the backup folder must be on the server, or in the bucket, of the destination")

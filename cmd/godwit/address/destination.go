@@ -34,7 +34,7 @@ func (f Folder) ResolveAs(dest, name string) (string, error) {
 	case scheme.IsLocal():
 		return place.FileURL(f.named(place.NameInStore(dest), name)), nil
 	case scheme.HasBuckets():
-		return place.ObjectURL(object(rest, name)), nil
+		return scheme.Prefix() + object(rest, name), nil
 	case scheme.TakesHTTPOptions():
 		return "", cli.Usagef("DEST must not be a web address; to download several files list them with -i, one per line")
 	default:

@@ -163,7 +163,7 @@ func (p *Places) Short(m *pb.Endpoint) string {
 
 // TakesFlags reports whether the flags for S3 apply to an endpoint.
 func TakesFlags(m *pb.Endpoint) bool {
-	return m.GetRemote() == "" && place.SchemeOf(m.GetUrl()).HasBuckets()
+	return m.GetRemote() == "" && place.SchemeOf(m.GetUrl()).S3
 }
 
 // ApplyFlags adds the flags for S3 to a source and a destination, each of which may be nil.

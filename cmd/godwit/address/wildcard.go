@@ -75,7 +75,7 @@ func (w *Wildcard) Filter(recursive bool) *syncs.Filter {
 // FolderName returns the name for a copy of the folder at a URL, which is the name of the folder,
 // repository, bucket or host.
 func FolderName(url string) string {
-	if p, e := place.ParseRepoPath(url, ""); place.SchemeOf(url).Hub && e == nil {
+	if p, e := place.ParseRepoPath(url, ""); place.SchemeOf(url).Repositories && e == nil {
 		return place.SafeName(path.Base(path.Join(p.ID, p.Path)))
 	}
 	at, _ := place.ParseFolder(url, "") // the sync reports an invalid URL

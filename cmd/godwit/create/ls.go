@@ -108,7 +108,7 @@ func (l *lsCommand) locate(arg string) (*pb.Endpoint, error) {
 	switch {
 	case err != nil:
 		return nil, err
-	case at.GetUrl() == place.ObjectURL(""):
+	case place.Of(at.GetUrl()).IsAllBuckets():
 		return nil, cli.Usagef("buckets cannot be listed; name one: godwit ls %sBUCKET", cli.Printable(arg))
 	case at.GetRemote() == "":
 		if at.Url, err = placeURL(arg); err != nil {

@@ -156,7 +156,7 @@ func (f *networkFlags) apply(t *pb.Transfer) error {
 func (f *networkFlags) loginFor(bare, userinfo string) (string, error) {
 	given := cmp.Or(f.user, strings.TrimSuffix(userinfo, ":"))
 	u, err := url.Parse(bare)
-	if scheme := place.SchemeOf(bare); err != nil || !scheme.HasHost() || scheme.Hub || strings.Contains(given, ":") {
+	if scheme := place.SchemeOf(bare); err != nil || !scheme.HasHost() || scheme.Repositories || strings.Contains(given, ":") {
 		return cmp.Or(f.user, userinfo), nil
 	}
 	if given == "" {

@@ -69,8 +69,8 @@ func withSubject(subject, message string) string {
 	if strings.Contains(message, subject) {
 		return message
 	}
-	if name, isObject := place.ObjectName(subject); isObject && strings.HasPrefix(message, name+":") {
-		return place.ObjectURL(message)
+	if p := place.Of(subject); p.Scheme().HasBuckets() && strings.HasPrefix(message, p.Name()+":") {
+		return p.Scheme().Prefix() + message
 	}
 	return subject + ": " + message
 }
