@@ -14,7 +14,7 @@ import (
 	"godwit/internal/network"
 	"godwit/internal/network/cookies"
 	"godwit/storage/backend"
-	"godwit/storage/backend/upload/protocol"
+	"godwit/storage/backend/web/httpupload"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
@@ -40,7 +40,7 @@ type Client struct {
 
 // New returns a Client that reaches servers by these routes.
 func New(routes *network.Routes) *Client {
-	return &Client{StreamWriter: protocol.New(routes), routes: routes, config: routes.Config(), rangeLength: boundedRange}
+	return &Client{StreamWriter: httpupload.New(routes), routes: routes, config: routes.Config(), rangeLength: boundedRange}
 }
 
 // Close closes the idle connections.

@@ -1,0 +1,110 @@
+package httpupload
+
+import (
+	"context"
+
+	"godwit/internal/network"
+	"godwit/storage/backend/upload"
+	"godwit/transfer/errcode"
+	"godwit/transfer/outgoing"
+	"godwit/transfer/place"
+)
+
+// Client sends uploads over HTTP/1.1. It is safe for concurrent use.
+type Client struct{ sender *upload.Sender }
+
+// New returns a Client that reaches servers through routes.
+func New(routes *network.Routes) *Client { return &Client{upload.NewSender(routes)} }
+
+// protocol is one way to upload. It holds no state: everything is in the
+// Upload. A nil Failure is success.
+type protocol interface {
+	// open creates the session, if the protocol uses sessions.
+	open(ctx context.Context, c *Client, d *upload.Upload) (upload.Opened, *upload.Failure)
+	// find queries how much of Upload.Session the server has.
+	find(ctx context.Context, c *Client, d *upload.Upload) (upload.Found, *upload.Failure)
+	// send sends the content starting at offset from, or the parts that the session lacks.
+	send(ctx context.Context, c *Client, d *upload.Upload, from int64, p upload.Progress) (*upload.Answer, *upload.Failure)
+	// discard asks the server to forget the upload at url. An upload that is gone or cannot be
+	// deleted is not a failure.
+	discard(ctx context.Context, c *Client, d *upload.Upload, url string) *upload.Failure
+}
+
+// protocols holds the implementation of every protocol except auto.
+var protocols = map[outgoing.Protocol]protocol{
+	outgoing.ProtocolPut:   whole{},
+	outgoing.ProtocolPost:  whole{},
+	outgoing.ProtocolRange: ranged{},
+	outgoing.ProtocolGCS:   gcs{},
+	outgoing.ProtocolS3:    presigned{},
+	outgoing.ProtocolTus:   tus{},
+	outgoing.ProtocolIETF:  ietf{},
+}
+
+func protocolOf(p outgoing.Protocol) (protocol, *upload.Failure) {
+	if impl, ok := protocols[p]; ok {
+		return impl, nil
+	}
+	return nil, &upload.Failure{Err: errcode.Errorf(errcode.Internal, "there is no protocol %q", p)}
+}
+
+// OpenSession creates the resource for an upload on the server.
+func (c *Client) OpenSession(ctx context.Context, d *upload.Upload) (upload.Opened, *upload.Failure) {
+	impl, f := protocolOf(d.Session.Protocol)
+	if f != nil {
+		return upload.Opened{}, f
+	}
+	return impl.open(ctx, c, d)
+}
+
+// FindSession queries how much of the upload the server has.
+func (c *Client) FindSession(ctx context.Context, d *upload.Upload) (upload.Found, *upload.Failure) {
+	impl, f := protocolOf(d.Session.Protocol)
+	if f != nil {
+		return upload.Found{}, f
+	}
+	found, f := impl.find(ctx, c, d)
+	return found, conceal(d, f)
+}
+
+// Send sends the content starting at offset from, or the parts that the session lacks, and returns
+// the server's last response.
+func (c *Client) Send(ctx context.Context, d *upload.Upload, from int64, p upload.Progress) (*upload.Answer, *upload.Failure) {
+	impl, f := protocolOf(d.Session.Protocol)
+	if f != nil {
+		return nil, f
+	}
+	answer, f := impl.send(ctx, c, d, from, p)
+	return answer, conceal(d, f)
+}
+
+// conceal removes the session's location from a failure, whose response is shown to users. The
+// location alone may be enough to write to the upload.
+func conceal(d *upload.Upload, f *upload.Failure) *upload.Failure {
+	if f != nil && f.Answer != nil && d.Session.Protocol.HasSession() {
+		f.Answer.Shown.ActualURL = place.RedactURL(d.URL)
+	}
+	return f
+}
+
+// Discard asks the server to forget an upload that is not wanted any more.
+func (c *Client) Discard(ctx context.Context, d *upload.Upload, url string) *errcode.Error {
+	impl, f := protocolOf(d.Session.Protocol)
+	if f == nil {
+		f = impl.discard(ctx, c, d, url)
+	}
+	if f == nil {
+		return nil
+	}
+	return f.Err
+}
+
+// found returns a function that uses protocol p to query how many bytes the upload at a URL has.
+func (c *Client) found(ctx context.Context, d *upload.Upload, p protocol) func(url string) (int64, *upload.Failure) {
+	return func(url string) (int64, *upload.Failure) {
+		there := *d
+		there.Session.URL = url
+		found, f := p.find(ctx, c, &there)
+		return found.Offset, f
+	}
+}

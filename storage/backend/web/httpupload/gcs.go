@@ -1,0 +1,174 @@
+package httpupload
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"strconv"
+	"time"
+
+	"godwit/storage/backend/upload"
+	"godwit/transfer/errcode"
+	"godwit/transfer/outgoing"
+)
+
+const (
+	// gcsChunk is the default size of one request in bytes. The size of every request but the last
+	// is a multiple of gcsUnit.
+	gcsChunk = 32 << 20
+	gcsUnit  = 256 << 10
+	// gcsLife is how long a session is kept.
+	gcsLife = 7 * 24 * time.Hour
+	// statusCanceled is the status that the service returns for a deleted session.
+	statusCanceled = 499
+)
+
+// gcs is the resumable upload of Google Cloud Storage. The upload's URL is the one that creates a
+// session: a JSON API URL or a signed XML API URL.
+type gcs struct{}
+
+func (gcs) open(ctx context.Context, c *Client, d *upload.Upload) (upload.Opened, *upload.Failure) {
+	header := http.Header{
+		"X-Goog-Resumable":        {"start"}, // signed URLs have it among what is signed
+		"X-Upload-Content-Length": {strconv.FormatInt(d.Size, 10)},
+	}
+	if kind := d.MediaType(); kind != "" {
+		header.Set("X-Upload-Content-Type", kind)
+	}
+	r, f := c.sender.Deliver(ctx, d, upload.Message{
+		Method: http.MethodPost, URL: d.URL, Header: header, Keyless: true,
+		Body: d.Body(ctx, 0, 0), // so that a Content-Type is sent, if it is signed
+	})
+	if f != nil {
+		return upload.Opened{}, f
+	}
+	if !r.OK() {
+		return upload.Opened{}, r.Refused()
+	}
+	at, e := d.Resource(r.URL, r.Header["Location"], nil)
+	if e != nil {
+		return upload.Opened{}, &upload.Failure{Err: upload.SendError(e, r.URL), Answer: r.Answer()}
+	}
+	return upload.Opened{Session: outgoing.Session{URL: at, Expires: time.Now().Add(gcsLife)}}, nil
+}
+
+// status queries how much of the content the server has. The query also completes an upload that
+// has all its bytes.
+func (gcs) status(ctx context.Context, c *Client, d *upload.Upload) (*upload.Reply, *upload.Failure) {
+	return c.sender.Deliver(ctx, d, upload.Message{
+		Method: http.MethodPut, URL: d.Session.URL, Partial: true,
+		Header: http.Header{"Content-Range": {fmt.Sprintf("bytes */%d", d.Size)}},
+	})
+}
+
+func (p gcs) find(ctx context.Context, c *Client, d *upload.Upload) (upload.Found, *upload.Failure) {
+	r, f := p.status(ctx, c, d)
+	if f != nil {
+		return upload.Found{}, f
+	}
+	if f = p.refused(r); f != nil {
+		return upload.Found{}, f
+	}
+	if r.OK() {
+		return upload.Found{Offset: d.Size, Answer: r.Answer()}, nil
+	}
+	n, _ := received(r)
+	return upload.Found{Offset: n}, nil
+}
+
+// refused returns the failure for a response, or nil if the response reports progress or
+// completion.
+func (gcs) refused(r *upload.Reply) *upload.Failure {
+	switch r.Status {
+	case http.StatusPermanentRedirect:
+		return nil
+	case http.StatusNotFound, http.StatusGone, statusCanceled:
+		return r.Forgotten()
+	}
+	if r.OK() {
+		return nil
+	}
+	return r.Refused()
+}
+
+func (p gcs) send(ctx context.Context, c *Client, d *upload.Upload, from int64, progress upload.Progress) (*upload.Answer, *upload.Failure) {
+	size := max(d.Chunk(gcsChunk)/gcsUnit*gcsUnit, gcsUnit)
+	for at := from; ; {
+		var r *upload.Reply
+		var f *upload.Failure
+		if at >= d.Size {
+			r, f = p.status(ctx, c, d)
+		} else {
+			r, f = c.chunk(ctx, d, d.Session.URL, at, min(at+size, d.Size))
+		}
+		if f != nil {
+			return nil, f
+		}
+		if f = p.refused(r); f != nil {
+			return nil, f
+		}
+		if r.OK() {
+			return p.finish(r, at+size, d.Size)
+		}
+		has, _ := received(r)
+		if has > at+size {
+			return nil, r.Failed(errcode.UploadProtocol, "the server has %d bytes, only %d were sent", has, at+size)
+		}
+		if f = misplaced(r, at, has, d.Size); f != nil {
+			return nil, f
+		}
+		progress.Confirmed(has, d.Session.Expires)
+		at = has
+	}
+}
+
+// finish interprets the response to the last chunk.
+func (gcs) finish(r *upload.Reply, end, size int64) (*upload.Answer, *upload.Failure) {
+	if end < size {
+		return nil, r.Failed(errcode.UploadProtocol, "the server considered the upload complete after %d bytes of %d", end, size)
+	}
+	return r.Answer(), nil
+}
+
+func (gcs) discard(ctx context.Context, c *Client, d *upload.Upload, url string) *upload.Failure {
+	return c.erase(ctx, d, upload.Message{Method: http.MethodDelete, URL: url})
+}
+
+// abandon deletes the upload at url, if that upload is still waiting for content.
+func (c *Client) abandon(ctx context.Context, d *upload.Upload, url string, header http.Header, waits func(http.Header) bool) *upload.Failure {
+	r, f := c.sender.Deliver(ctx, d, upload.Message{Method: http.MethodHead, URL: url, Header: header, Named: true})
+	switch {
+	case f != nil:
+		return f
+	case !r.OK():
+		return unerased(r)
+	case !waits(r.Header):
+		return nil
+	}
+	return c.erase(ctx, d, upload.Message{Method: http.MethodDelete, URL: url, Header: header})
+}
+
+// erase sends a request that deletes a resource. A missing resource is treated as deleted. The
+// resource may be at an origin that the upload used before the user changed its URL; the user's
+// headers are not sent there.
+func (c *Client) erase(ctx context.Context, d *upload.Upload, m upload.Message) *upload.Failure {
+	m.Named = true
+	r, f := c.sender.Deliver(ctx, d, m)
+	if f != nil {
+		return f
+	}
+	return unerased(r)
+}
+
+// unerased returns a failure unless the response shows that the resource is gone or that the server
+// does not support deleting it.
+func unerased(r *upload.Reply) *upload.Failure {
+	switch r.Status {
+	case http.StatusNotFound, http.StatusGone, http.StatusMethodNotAllowed, http.StatusNotImplemented, statusCanceled:
+		return nil
+	}
+	if r.OK() {
+		return nil
+	}
+	return r.Refused()
+}

@@ -1,0 +1,352 @@
+package httpupload
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/base64"
+	"encoding/hex"
+	"mime"
+	"net/http"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"godwit/internal/network"
+	"godwit/storage/backend/upload"
+	"godwit/transfer/errcode"
+	"godwit/transfer/outgoing"
+)
+
+// ietf implements Resumable Uploads for HTTP (draft-ietf-httpbis-resumable-upload, interop version
+// 8). It creates uploads without content, so that the URL for resuming is recorded before any
+// content is sent.
+type ietf struct{}
+
+const (
+	interopVersion = "8"
+	partialUpload  = "application/partial-upload"
+	// statusResumption is Upload Resumption Supported.
+	statusResumption = 104
+)
+
+// supportsResumption reports whether an informational response belongs to this protocol. A response
+// with a different version, or without a version, is ignored.
+func supportsResumption(status int, h http.Header) bool {
+	version, ok := fieldInteger(h, "Upload-Draft-Interop-Version")
+	return status == statusResumption && ok && strconv.FormatInt(version, 10) == interopVersion
+}
+
+func ietfHeader(pairs ...string) http.Header {
+	h := http.Header{"Upload-Draft-Interop-Version": {interopVersion}}
+	for i := 0; i+1 < len(pairs); i += 2 {
+		h.Set(pairs[i], pairs[i+1])
+	}
+	return h
+}
+
+// resumption collects the informational responses to a creation request. They arrive on a different
+// goroutine.
+type resumption struct {
+	mu        sync.Mutex
+	locations []string
+	limit     uploadLimit
+	limited   bool
+}
+
+func (s *resumption) informed(status int, h http.Header) {
+	if !supportsResumption(status, h) {
+		return
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if l := h["Location"]; len(l) > 0 {
+		s.locations = append([]string(nil), l...)
+	}
+	if limit, ok := limitOf(h); ok {
+		s.limit, s.limited = limit, true
+	}
+}
+
+// open creates an upload only if the server offers resumable uploads for content of this size. Any
+// other server would treat the request without content as an empty file.
+func (p ietf) open(ctx context.Context, c *Client, d *upload.Upload) (upload.Opened, *upload.Failure) {
+	server, f := c.options(ctx, d)
+	if f != nil {
+		return upload.Opened{}, f
+	}
+	if choice := server.resumes(d); choice.Protocol != outgoing.ProtocolIETF {
+		return upload.Opened{Session: outgoing.Session{Protocol: choice.Protocol, Reason: choice.Reason}}, nil
+	}
+	if limit, _ := limitOf(server.header); limit.refuses(d.Size) != nil {
+		return upload.Opened{}, &upload.Failure{Err: upload.SendError(limit.refuses(d.Size), server.url)}
+	}
+	return p.create(ctx, c, d)
+}
+
+// create creates an upload.
+func (p ietf) create(ctx context.Context, c *Client, d *upload.Upload) (upload.Opened, *upload.Failure) {
+	header := ietfHeader("Upload-Complete", "?0", "Upload-Length", strconv.FormatInt(d.Size, 10))
+	if d.Name != "" {
+		header.Set("Content-Disposition", mime.FormatMediaType("inline", map[string]string{"filename": d.Name}))
+	}
+	if sum, err := hex.DecodeString(d.SHA256); err == nil && len(sum) > 0 && d.Outgoing.DigestHeaders {
+		header.Set("Repr-Digest", digestField(sum))
+	}
+	said := &resumption{limit: noLimit()}
+	r, f := c.sender.Deliver(ctx, d, upload.Message{
+		Method: d.Method, URL: d.URL, Header: header, ContentType: d.ContentType, Body: d.Body(ctx, 0, 0), Keyless: true,
+		Informed: said.informed,
+	})
+	said.mu.Lock()
+	defer said.mu.Unlock()
+	opened, f := said.opened(d, r, f, c.found(ctx, d, p))
+	if f == nil && opened.URL != "" {
+		if e := said.limit.refuses(d.Size); e != nil {
+			e.Op = "send"
+			f = &upload.Failure{Err: e, Answer: answerIfAny(r)}
+			_ = p.discard(ctx, c, d, opened.URL) // it expires otherwise
+		}
+	}
+	return opened, f
+}
+
+func answerIfAny(r *upload.Reply) *upload.Answer {
+	if r == nil {
+		return nil
+	}
+	return r.Answer()
+}
+
+// opened returns the result of a creation request. Even if the response is lost or is a server
+// error, the upload exists if an informational response announced it.
+func (s *resumption) opened(d *upload.Upload, r *upload.Reply, f *upload.Failure, offset func(url string) (int64, *upload.Failure)) (upload.Opened, *upload.Failure) {
+	from, locations := d.URL, s.locations
+	if f == nil {
+		from = r.URL.String()
+	}
+	switch {
+	case f != nil && len(s.locations) == 0:
+		return upload.Opened{}, f
+	case f == nil && upload.Complete(r.Header):
+		return completedEarly(r)
+	case f == nil && r.OK() && !s.understood(r) && outgoing.Idempotent(d.Method):
+		choice := oneRequest(d.Method, "the server took the request that begins a resumable upload for an ordinary one")
+		return upload.Opened{Session: outgoing.Session{Protocol: choice.Protocol, Reason: choice.Reason}}, nil
+	case f == nil && r.Status < http.StatusInternalServerError && !r.OK(), f == nil && !r.OK() && len(s.locations) == 0:
+		return upload.Opened{}, ietfRefused(r)
+	case f == nil && r.OK():
+		if final := r.Header["Location"]; len(final) > 0 {
+			locations = final
+		}
+		if limit, ok := limitOf(r.Header); ok {
+			s.limit = limit
+		}
+		if len(s.locations) == 1 && s.locations[0] != locations[0] {
+			return upload.Opened{}, r.Failed(errcode.UploadProtocol, "the server names two places for one upload")
+		}
+	}
+	base, e := network.ParseURL(from)
+	if e == nil {
+		session := outgoing.Session{
+			MinAppend: max(s.limit.minAppend, 0), MaxAppend: max(s.limit.maxAppend, 0), Expires: s.limit.expires(time.Now()),
+		}
+		if session.URL, e = d.Resource(base, locations, offset); e == nil {
+			return upload.Opened{Session: session}, nil
+		}
+	}
+	e.Op = "send"
+	return upload.Opened{}, &upload.Failure{Err: e, Answer: answerIfAny(r)}
+}
+
+// understood reports whether the server recognized the request as the creation of a resumable
+// upload.
+func (s *resumption) understood(r *upload.Reply) bool {
+	said := false
+	for name := range r.Header {
+		said = said || strings.HasPrefix(name, "Upload-")
+	}
+	return said || len(s.locations) > 0
+}
+
+// completedEarly interprets a response that comes from the target resource itself, meaning that the
+// upload is already over. On success, no content needs to be sent, and the Location header points
+// to the result.
+func completedEarly(r *upload.Reply) (upload.Opened, *upload.Failure) {
+	if !r.Accepted() {
+		return upload.Opened{}, r.Refused()
+	}
+	return upload.Opened{Answer: r.Located()}, nil
+}
+
+// ietfRefused returns the failure for a response that rejects the request.
+func ietfRefused(r *upload.Reply) *upload.Failure {
+	switch problem := problemOf(r); {
+	case r.Status == http.StatusBadRequest && problem == "inconsistent-upload-length":
+		return r.Failed(errcode.UploadProtocol, "the upload on the server has a different length than the file")
+	case r.Status == http.StatusBadRequest && problem == "digest-mismatching-values":
+		return r.Failed(errcode.UploadChecksum, "the data that arrived does not match the digest that was sent")
+	case r.Status == http.StatusLocked:
+		return r.Failed(errcode.UploadLocked, "the server still serves an earlier request for this upload")
+	}
+	return r.Refused()
+}
+
+func (ietf) find(ctx context.Context, c *Client, d *upload.Upload) (upload.Found, *upload.Failure) {
+	r, f := c.sender.Deliver(ctx, d, upload.Message{Method: http.MethodHead, URL: d.Session.URL, Header: ietfHeader()})
+	switch {
+	case f != nil:
+		return upload.Found{}, f
+	case r.Status == http.StatusNotFound || r.Status == http.StatusGone:
+		return upload.Found{}, r.Forgotten()
+	case !r.OK():
+		return upload.Found{}, ietfRefused(r)
+	}
+	offset, ok := fieldInteger(r.Header, "Upload-Offset")
+	if !ok || offset > d.Size {
+		return upload.Found{}, r.Failed(errcode.UploadProtocol, "the server does not report the upload offset")
+	}
+	if size, ok := fieldInteger(r.Header, "Upload-Length"); ok && size != d.Size {
+		return upload.Found{}, r.Failed(errcode.UploadProtocol, "the upload on the server has a different length than the file")
+	}
+	limit, _ := limitOf(r.Header)
+	found := upload.Found{Offset: offset, Expires: limit.expires(time.Now())}
+	if upload.Complete(r.Header) {
+		if offset != d.Size {
+			return upload.Found{}, r.Failed(errcode.UploadIncomplete, "the server considered the upload complete after %d of %d bytes", offset, d.Size)
+		}
+		found.Answer = r.Answer()
+	}
+	return found, nil
+}
+
+func (ietf) send(ctx context.Context, c *Client, d *upload.Upload, from int64, p upload.Progress) (*upload.Answer, *upload.Failure) {
+	s := upload.Chunks{Total: d.Size, Size: d.Chunk(upload.DefaultChunk), Least: d.Session.MinAppend, Confirmed: p.Confirmed}
+	if most := d.Session.MaxAppend; most > 0 {
+		s.Size = min(s.Size, most)
+	}
+	s.Size = max(s.Size, s.Least)
+	s.Add = func(at, n int64) (upload.Added, *upload.Failure) { return ietf{}.patch(ctx, c, d, at, n, p) }
+	return s.Send(d, from)
+}
+
+// patch appends the n bytes that start at offset at. The last request completes the upload, and may
+// be empty.
+func (ietf) patch(ctx context.Context, c *Client, d *upload.Upload, at, n int64, p upload.Progress) (upload.Added, *upload.Failure) {
+	header := ietfHeader("Upload-Offset", strconv.FormatInt(at, 10), "Content-Type", partialUpload, "Upload-Complete", "?0")
+	last := at+n == d.Size
+	if last {
+		header.Set("Upload-Complete", "?1")
+	}
+	if f := contentDigest(ctx, d, header, at, n); f != nil {
+		return upload.Added{}, f
+	}
+	report := &reporting{p: p, after: at, most: at + n}
+	if d.Outgoing.DigestHeaders {
+		report.end() // what has a digest counts whole or not at all
+	}
+	r, f := c.sender.Deliver(ctx, d, upload.Message{
+		Method: http.MethodPatch, URL: d.Session.URL, Header: header, Body: d.Body(ctx, at, n), Size: n,
+		Expect: d.Outgoing.Expect, Keyless: true, Informed: report.informed,
+	})
+	report.end()
+	if f != nil {
+		return upload.Added{}, f
+	}
+	if upload.Complete(r.Header) {
+		return ietfCompleted(ctx, c, d, r, at+n)
+	}
+	return appended(r, at, n, last)
+}
+
+// ietfCompleted interprets the response of the target resource, which may not need the rest of the
+// content. A resource that refuses the content will refuse it again, so the upload cannot be
+// resumed.
+func ietfCompleted(ctx context.Context, c *Client, d *upload.Upload, r *upload.Reply, end int64) (upload.Added, *upload.Failure) {
+	if r.Accepted() {
+		return upload.Added{Offset: end, Answer: r.Located(), Complete: true}, nil
+	}
+	f := r.Refused()
+	// The completed upload must not be found later and mistaken for a success.
+	_ = c.erase(ctx, d, upload.Message{Method: http.MethodDelete, URL: d.Session.URL, Header: ietfHeader()})
+	f.Lost = f.Err.Code.Class() == errcode.Transient
+	return upload.Added{}, f
+}
+
+// appended interprets a response from the upload resource.
+func appended(r *upload.Reply, at, n int64, last bool) (upload.Added, *upload.Failure) {
+	offset, told := fieldInteger(r.Header, "Upload-Offset")
+	switch {
+	case r.Status == http.StatusNotFound || r.Status == http.StatusGone:
+		return upload.Added{}, r.Forgotten()
+	case r.Status == http.StatusConflict && (told || problemOf(r) == "mismatching-upload-offset"):
+		return upload.Added{}, r.Failed(errcode.UploadOffset, "the server does not have %d bytes of the upload", at)
+	case !r.OK():
+		return upload.Added{}, ietfRefused(r)
+	case last && (!told || offset == at+n):
+		return upload.Added{}, r.Failed(errcode.UploadOffset, "the server does not say that the upload is complete")
+	}
+	got := upload.Added{Offset: at + n, Answer: r.Answer()}
+	if told {
+		got.Offset = offset
+	}
+	if limit, ok := limitOf(r.Header); ok {
+		got.Expires = limit.expires(time.Now())
+	}
+	return got, nil
+}
+
+// reporting forwards the progress from the informational responses to one request, until the
+// request has ended.
+type reporting struct {
+	p           upload.Progress
+	mu          sync.Mutex // guards what follows
+	after, most int64
+}
+
+func (s *reporting) informed(status int, h http.Header) {
+	offset, ok := fieldInteger(h, "Upload-Offset")
+	if !ok || !supportsResumption(status, h) {
+		return
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if offset > s.after && offset <= s.most {
+		s.after = offset
+		s.p.Confirmed(offset, time.Time{})
+	}
+}
+
+func (s *reporting) end() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.most = 0
+}
+
+// contentDigest sets Content-Digest (RFC 9530), which requires reading the request's content an
+// extra time.
+func contentDigest(ctx context.Context, d *upload.Upload, h http.Header, at, n int64) *upload.Failure {
+	if !d.Outgoing.DigestHeaders || n == 0 {
+		return nil
+	}
+	sum, known := d.WholeSum(at, n)
+	if !known {
+		var f *upload.Failure
+		if sum, f = d.Sum(ctx, sha256.New(), at, n); f != nil {
+			return f
+		}
+	}
+	h.Set("Content-Digest", digestField(sum))
+	return nil
+}
+
+func digestField(sha256 []byte) string {
+	return "sha-256=:" + base64.StdEncoding.EncodeToString(sha256) + ":"
+}
+
+func (ietf) discard(ctx context.Context, c *Client, d *upload.Upload, url string) *upload.Failure {
+	return c.abandon(ctx, d, url, ietfHeader(), func(h http.Header) bool {
+		_, ok := fieldInteger(h, "Upload-Offset")
+		return ok && !upload.Complete(h)
+	})
+}

@@ -1,0 +1,188 @@
+package httpupload
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"strings"
+
+	"godwit/internal/network"
+	"godwit/storage/backend/upload"
+	"godwit/transfer/errcode"
+)
+
+// rangeChunk is the default size in bytes of one PUT with a Content-Range. It is a multiple of 256
+// KiB, as Google requires, and of 320 KiB, as OneDrive requires.
+const rangeChunk = 15 << 20
+
+// ranged sends the content in order, in PUTs with a Content-Range (RFC 9110, section 14.5). There
+// is no session: each successful response confirms its chunk, and HEAD may report how much is
+// stored.
+type ranged struct{}
+
+func (ranged) open(context.Context, *Client, *upload.Upload) (upload.Opened, *upload.Failure) {
+	return upload.Opened{}, nil
+}
+
+func (ranged) discard(context.Context, *Client, *upload.Upload, string) *upload.Failure { return nil }
+
+// find queries how much of the content the server has. It trusts the server only up to the
+// confirmed offset, because bytes beyond that offset may come from an earlier upload to the same
+// URL.
+func (ranged) find(ctx context.Context, c *Client, d *upload.Upload) (upload.Found, *upload.Failure) {
+	r, f := c.sender.Deliver(ctx, d, upload.Message{Method: http.MethodHead, URL: d.URL})
+	if f != nil {
+		return upload.Found{}, f
+	}
+	found := upload.Found{Offset: d.Session.Offset}
+	if n, ok := lengthOf(r); ok {
+		found.Offset = min(n, found.Offset)
+	}
+	return found, nil
+}
+
+// lengthOf returns the length that a response to HEAD reports.
+func lengthOf(r *upload.Reply) (int64, bool) {
+	if r.Status != http.StatusOK && r.Status != http.StatusNoContent || r.Header.Get("Content-Encoding") != "" {
+		return 0, false
+	}
+	return network.ParseNumber(strings.TrimSpace(r.Header.Get("Content-Length")))
+}
+
+func (p ranged) send(ctx context.Context, c *Client, d *upload.Upload, from int64, progress upload.Progress) (*upload.Answer, *upload.Failure) {
+	if d.Size == 0 {
+		return p.sendEmpty(ctx, c, d)
+	}
+	size := d.Chunk(rangeChunk)
+	if from >= d.Size {
+		from = max(d.Size-size, 0) // its answer is wanted
+	}
+	for at := from; ; {
+		end := min(at+size, d.Size)
+		r, f := c.chunk(ctx, d, d.URL, at, end)
+		if f != nil {
+			return nil, f
+		}
+		if f = p.refused(r); f != nil {
+			return nil, f
+		}
+		has, told := received(r)
+		if told && r.Status == http.StatusPermanentRedirect && has < end {
+			end = has
+			if f = misplaced(r, at, has, d.Size); f != nil {
+				return nil, f
+			}
+		}
+		if end == d.Size {
+			return p.check(ctx, c, d, r, from)
+		}
+		progress.Confirmed(end, d.Session.Expires)
+		at = end
+	}
+}
+
+func (ranged) sendEmpty(ctx context.Context, c *Client, d *upload.Upload) (*upload.Answer, *upload.Failure) {
+	r, f := c.sender.Deliver(ctx, d, upload.Message{
+		Method: http.MethodPut, URL: d.URL, ContentType: d.ContentType,
+		Body: d.Body(ctx, 0, 0),
+	})
+	switch {
+	case f != nil:
+		return nil, f
+	case !r.OK():
+		return nil, r.Refused()
+	}
+	return r.Answer(), nil
+}
+
+// refused returns the failure for a response, or nil if the response confirms a chunk.
+func (ranged) refused(r *upload.Reply) *upload.Failure {
+	switch r.Status {
+	case http.StatusPermanentRedirect:
+		if _, told := received(r); told || r.Left == 0 {
+			return nil
+		}
+		return r.Failed(errcode.UploadProtocol, "the server responded with 308 before it had the chunk, and did not report how much it has")
+	case http.StatusBadRequest, http.StatusNotImplemented, http.StatusRequestedRangeNotSatisfiable:
+		return r.Failed(errcode.UploadProtocol, "the server does not accept a PUT with Content-Range: %s", network.StatusText(r.Status))
+	}
+	if r.OK() {
+		return nil
+	}
+	return r.Refused()
+}
+
+// check verifies that the server has the whole content, because a server that ignores Content-Range
+// has only the last chunk. A server that refuses HEAD is trusted. from is the offset at which this
+// attempt began.
+func (p ranged) check(ctx context.Context, c *Client, d *upload.Upload, last *upload.Reply, from int64) (*upload.Answer, *upload.Failure) {
+	r, f := c.sender.Deliver(ctx, d, upload.Message{Method: http.MethodHead, URL: d.URL})
+	switch {
+	case f != nil && f.Err.Code.Class() == errcode.Transient && d.Size > d.Chunk(rangeChunk):
+		return nil, f
+	case f != nil || r.Status != http.StatusOK:
+		return last.Answer(), nil //nolint:nilerr // the server has taken it
+	}
+	if n, ok := lengthOf(r); ok && n != d.Size {
+		e := errcode.Errorf(errcode.UploadIncomplete, "the server has %d bytes, %d were sent", n, d.Size)
+		return nil, &upload.Failure{Err: upload.SendError(e, r.URL), Sent: true, Answer: last.Answer()}
+	}
+	if from > 0 {
+		if f := p.checkBeginning(ctx, c, d, min(from, upload.MaxAnswer)); f != nil {
+			return nil, f
+		}
+	}
+	return last.Answer(), nil
+}
+
+// checkBeginning compares the first n bytes of a resumed upload with the source, if the server sends
+// them. A server that has lost the partial file creates a new one that begins with zeros.
+func (ranged) checkBeginning(ctx context.Context, c *Client, d *upload.Upload, n int64) *upload.Failure {
+	r, f := c.sender.Deliver(ctx, d, upload.Message{
+		Method: http.MethodGet, URL: d.URL, Header: http.Header{"Range": {fmt.Sprintf("bytes=0-%d", n-1)}},
+	})
+	switch {
+	case f != nil && f.Err.Code.Class() == errcode.Transient:
+		return f
+	case f != nil || !r.OK() || r.Header.Get("Content-Encoding") != "" || int64(len(r.Body)) < n:
+		return nil
+	}
+	same, f := d.StartsWith(ctx, r.Body[:n])
+	if f == nil && !same {
+		f = r.Failed(errcode.SessionLost, "the server has lost the beginning of the upload")
+	}
+	return f
+}
+
+// chunk sends the range [at, end) of the content in one PUT with a Content-Range (RFC 9110, section
+// 14.5). A 308 without a Location is a final response, not a redirect.
+func (c *Client) chunk(ctx context.Context, d *upload.Upload, url string, at, end int64) (*upload.Reply, *upload.Failure) {
+	if d.Ending() {
+		return nil, upload.Stopping()
+	}
+	return c.sender.Deliver(ctx, d, upload.Message{
+		Method: http.MethodPut, URL: url, Size: end - at, ContentType: d.ContentType, Partial: true, Keyless: true,
+		Header: http.Header{"Content-Range": {fmt.Sprintf("bytes %d-%d/%d", at, end-1, d.Size)}},
+		Body:   d.Body(ctx, at, end-at),
+	})
+}
+
+// received returns how many bytes the server has according to the Range header of a 308 response;
+// the range begins at 0. Without such a header, ok is false.
+func received(r *upload.Reply) (n int64, ok bool) {
+	last, found := strings.CutPrefix(strings.ReplaceAll(r.Header.Get("Range"), " ", ""), "bytes=0-")
+	if n, ok = network.ParseNumber(last); !found || !ok {
+		return 0, false
+	}
+	return n + 1, true
+}
+
+// misplaced returns the failure for a response that reports an unexpected offset. The argument has
+// is the reported offset, and before is the previous offset. misplaced returns nil if the offset
+// has advanced but is still less than size.
+func misplaced(r *upload.Reply, before, has, size int64) *upload.Failure {
+	if has > before && has < size {
+		return nil
+	}
+	return r.Failed(errcode.UploadOffset, "the server says that it has %d bytes of %d, it had %d before", has, size, before)
+}

@@ -1,0 +1,154 @@
+package httpupload
+
+import (
+	"bytes"
+	"context"
+	"crypto/md5"
+	"encoding/hex"
+	"encoding/xml"
+	"fmt"
+	"io"
+	"net/http"
+	"strings"
+
+	"godwit/storage/backend/upload"
+	"godwit/transfer/errcode"
+	"godwit/transfer/outgoing"
+)
+
+// completion is the body of CompleteMultipartUpload.
+type completion struct {
+	XMLName xml.Name         `xml:"http://s3.amazonaws.com/doc/2006-03-01/ CompleteMultipartUpload"`
+	Parts   []completionPart `xml:"Part"`
+}
+
+type completionPart struct {
+	PartNumber int
+	ETag       string
+}
+
+// complete assembles the object from the parts. sent reports whether some parts were sent in this
+// attempt.
+func (p presigned) complete(ctx context.Context, c *Client, d *upload.Upload, parts []outgoing.SessionPart, sent bool) (*upload.Answer, *upload.Failure) {
+	var list completion
+	for _, part := range parts {
+		list.Parts = append(list.Parts, completionPart{part.Number, `"` + strings.Trim(part.Ref, `"`) + `"`})
+	}
+	body, err := xml.Marshal(list)
+	if err != nil {
+		return nil, &upload.Failure{Err: errcode.Errorf(errcode.Internal, "the list of parts cannot be written")}
+	}
+	r, f := c.sender.Deliver(ctx, d, upload.Message{
+		Method: http.MethodPost, URL: d.Outgoing.Presigned.CompleteURL, Named: true, Keyless: true,
+		Size: int64(len(body)), ContentType: "application/xml",
+		Body: func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(body)), nil },
+	})
+	if f != nil {
+		return nil, f
+	}
+	root, code := s3Result(r.Body)
+	switch {
+	case r.Status == http.StatusNotFound || code == "NoSuchUpload":
+		return p.forgotten(ctx, c, d, parts, sent, r)
+	case !r.OK():
+		return nil, refusedByS3(r)
+	case root == "Error":
+		return nil, failedLate(r, code)
+	case r.Broken:
+		// The service responds with 200 before it knows the result.
+		e := errcode.Errorf(errcode.Reset, "the server's response was cut off")
+		return nil, &upload.Failure{Err: upload.SendError(e, r.URL), Unknown: true, Sent: true, Answer: r.Answer()}
+	case root == "" && d.Outgoing.Presigned.ObjectURL != "":
+		// This response does not come from the S3 service.
+		f = r.Failed(errcode.UploadProtocol, "the response to the completion of the upload is not an S3 response")
+		if _, f = p.object(ctx, c, d, parts, f); f != nil {
+			return nil, f
+		}
+	}
+	return r.Answer(), nil
+}
+
+// s3Result returns the name of the root element of an S3 response body, and the code if the body is
+// an error. Both are "" for any other body.
+func s3Result(body []byte) (root, code string) {
+	var e struct {
+		XMLName xml.Name
+		Code    string
+	}
+	if xml.Unmarshal(body, &e) != nil {
+		return "", ""
+	}
+	// Only a code of the expected form is quoted in messages.
+	if strings.Trim(e.Code, "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz") != "" || len(e.Code) > 64 {
+		e.Code = ""
+	}
+	return e.XMLName.Local, e.Code
+}
+
+// failedLate returns the failure for a 200 response whose body is an error.
+func failedLate(r *upload.Reply, code string) *upload.Failure {
+	f := &upload.Failure{Sent: true, Answer: r.Answer(), Err: upload.SendError(&errcode.Error{
+		Code: errcode.Status, Status: r.Status, Message: "the server could not complete the upload: " + code,
+	}, r.URL)}
+	switch code {
+	case "InternalError", "SlowDown", "ServiceUnavailable", "OperationAborted", "RequestTimeout", "":
+		f.Err.Code, f.Unknown = errcode.StatusRetry, true
+	}
+	return f
+}
+
+// forgotten handles a response saying that the server does not know the upload. The reason may be
+// that an earlier attempt has completed the upload. sent reports whether this attempt has sent
+// parts.
+func (p presigned) forgotten(ctx context.Context, c *Client, d *upload.Upload, parts []outgoing.SessionPart, sent bool, r *upload.Reply) (*upload.Answer, *upload.Failure) {
+	e := &errcode.Error{Code: errcode.Status, Status: http.StatusNotFound, Message: "the server does not know the multipart upload"}
+	gone := &upload.Failure{Err: upload.SendError(e, r.URL), Sent: true, Answer: r.Answer()}
+	switch {
+	case d.Outgoing.Presigned.ObjectURL != "":
+		return p.object(ctx, c, d, parts, gone)
+	case !sent:
+		e.Code, gone.Unknown = errcode.MaybeDuplicate, true
+		e.Message = "the server does not know the multipart upload any more, so it may or may not have been completed"
+	}
+	return nil, gone
+}
+
+// object checks whether the server has the object that the parts make up. If not, it returns the
+// failure that is passed as the argument otherwise.
+func (presigned) object(ctx context.Context, c *Client, d *upload.Upload, parts []outgoing.SessionPart, otherwise *upload.Failure) (*upload.Answer, *upload.Failure) {
+	object, f := c.sender.Deliver(ctx, d, upload.Message{Method: http.MethodHead, URL: d.Outgoing.Presigned.ObjectURL, Named: true})
+	switch {
+	case f != nil:
+		return nil, f
+	case object.Status >= http.StatusInternalServerError, object.Status == http.StatusTooManyRequests:
+		return nil, object.Refused()
+	}
+	if n, ok := lengthOf(object); !ok || n != d.Size || !madeOf(object.Header.Get("Etag"), parts) {
+		return nil, otherwise
+	}
+	return object.Answer(), nil
+}
+
+// madeOf reports whether an object's ETag may belong to these parts. If all ETags have the usual
+// form, the object's ETag is the MD5 of the parts' MD5s, followed by the number of parts. A plain
+// MD5 belongs to an object that was sent in one request.
+func madeOf(etag string, parts []outgoing.SessionPart) bool {
+	sum, _, _ := strings.Cut(strings.Trim(etag, `"`), "-")
+	if _, ok := md5Of(sum); !ok {
+		return true
+	}
+	all := md5.New()
+	for _, part := range parts {
+		one, ok := md5Of(strings.Trim(part.Ref, `"`))
+		if !ok {
+			return true
+		}
+		all.Write(one) //nolint:errcheck // a hash never fails
+	}
+	return strings.EqualFold(strings.Trim(etag, `"`), fmt.Sprintf("%x-%d", all.Sum(nil), len(parts)))
+}
+
+func md5Of(s string) ([]byte, bool) {
+	sum, err := hex.DecodeString(s)
+	return sum, err == nil && len(sum) == md5.Size
+}

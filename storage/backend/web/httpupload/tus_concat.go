@@ -1,0 +1,215 @@
+package httpupload
+
+import (
+	"context"
+	"net/http"
+	"strconv"
+	"strings"
+	"time"
+
+	"godwit/internal/network"
+	"godwit/storage/backend/upload"
+	"godwit/transfer/errcode"
+	"godwit/transfer/outgoing"
+	"godwit/transfer/place"
+)
+
+const (
+	// concatPart is the default size of a partial upload. concatPartMost is the size up to which it
+	// grows for large content.
+	concatPart     = 16 << 20
+	concatPartMost = 32 << 20
+	// concatParts is the maximum number of partial uploads. Their URLs go into one header, and many
+	// servers limit a header to 8 KiB.
+	concatParts = 128
+	// concatInFlight limits the bytes in incomplete partial uploads, which are lost if the process
+	// is killed.
+	concatInFlight = 64 << 20
+)
+
+// partSize returns the size of the partial uploads, which are sent in parallel and then
+// concatenated. It returns 0, for a sequential upload, if concatenation is not wanted, not
+// possible, or not useful.
+func (s *tusServer) partSize(d *upload.Upload) int64 {
+	size := d.PartSize
+	if size == 0 {
+		size = min(max(concatPart, (d.Size+concatParts-1)/concatParts), concatPartMost)
+	}
+	switch {
+	case !s.has("concatenation"), d.AtATime(1) < 2,
+		d.Size <= 2*size, (d.Size-1)/size+1 > concatParts, concatInFlight/size < 2:
+		return 0
+	}
+	return size
+}
+
+// joining holds the state for concatenating partial uploads.
+type joining struct {
+	c     *Client
+	d     *upload.Upload
+	parts []outgoing.SessionPart // in order
+}
+
+// concatenate sends the parts that the session lacks, and then concatenates all parts.
+func concatenate(ctx context.Context, c *Client, d *upload.Upload, p upload.Progress) (*upload.Answer, *upload.Failure) {
+	s := upload.NewParts(d, 1, concatInFlight, func(part *outgoing.SessionPart) *upload.Failure { return sendPartial(ctx, c, d, part) })
+	have, f := s.Run(ctx, p.PartSent)
+	if f != nil {
+		// It does not matter whether the server executed the request. Sending a part twice is
+		// harmless; only a repeated concatenation would be visible.
+		f.Unknown = false
+		return nil, f
+	}
+	j := &joining{c: c, d: d, parts: have}
+	return j.join(ctx)
+}
+
+// sendPartial creates and fills the upload for one part. No later attempt will resume that upload,
+// so sendPartial itself resumes it after an interruption, as long as it makes progress.
+func sendPartial(ctx context.Context, c *Client, d *upload.Upload, part *outgoing.SessionPart) *upload.Failure {
+	var f *upload.Failure
+	part.Ref, _, f = createTus(ctx, c, d, part.Size, tusHeader("Upload-Concat", "partial"))
+	if f != nil {
+		return f
+	}
+	u := &tusUpload{url: part.Ref, base: part.Offset, size: part.Size}
+	for at := int64(0); ; {
+		_, f := u.send(ctx, c, d, at, nil)
+		if f == nil || f.Err.Code.Class() != errcode.Transient || d.Ending() || ctx.Err() != nil {
+			return discardPartial(ctx, c, d, part.Ref, f)
+		}
+		offset, _, missing := u.found(ctx, c, d)
+		if missing != nil || offset <= at {
+			return discardPartial(ctx, c, d, part.Ref, f)
+		}
+		at = offset
+	}
+}
+
+// discardPartial asks the server to forget a failed part, because no record refers to it. If that
+// request fails, the part is left to expire.
+func discardPartial(ctx context.Context, c *Client, d *upload.Upload, url string, f *upload.Failure) *upload.Failure {
+	if f != nil && ctx.Err() == nil {
+		_ = tus{}.discard(ctx, c, d, url)
+	}
+	return f
+}
+
+// join requests the concatenation of all parts. If the response is lost, the request may be
+// repeated, because only the parts can show that it was executed.
+func (j *joining) join(ctx context.Context) (*upload.Answer, *upload.Failure) {
+	paths := make([]string, len(j.parts))
+	for i, part := range j.parts {
+		u, e := network.ParseURL(part.Ref)
+		if e != nil {
+			return nil, &upload.Failure{Err: e}
+		}
+		paths[i] = u.RequestURI()
+	}
+	r, f := j.c.sender.Deliver(ctx, j.d, upload.Message{
+		Method: http.MethodPost, URL: j.d.URL,
+		Header: tusMetadata(j.d, tusHeader("Upload-Concat", "final;"+strings.Join(paths, " "))),
+	})
+	if f != nil {
+		return nil, f
+	}
+	if !r.OK() {
+		f = tusRefused(r)
+		if gone := j.gone(ctx, f); gone != nil {
+			return nil, gone
+		}
+		return nil, f
+	}
+	return j.joined(ctx, r)
+}
+
+// gone checks whether the server refuses the concatenation because it has forgotten a part.
+func (j *joining) gone(ctx context.Context, refused *upload.Failure) *upload.Failure {
+	if refused.Err.Code.Class() == errcode.Transient {
+		return nil
+	}
+	for _, part := range j.parts {
+		u := tusUpload{url: part.Ref, size: part.Size}
+		if _, _, f := u.found(ctx, j.c, j.d); f != nil && f.Lost {
+			return f
+		}
+	}
+	return nil
+}
+
+// joined waits until the server has concatenated the parts. The server may continue that work after
+// responding, and reports Upload-Offset when it is done. joined returns the response to the
+// concatenation request, with the URL of the final upload.
+func (j *joining) joined(ctx context.Context, r *upload.Reply) (*upload.Answer, *upload.Failure) {
+	at, e := j.d.Resource(r.URL, r.Header["Location"], func(url string) (int64, *upload.Failure) {
+		head, f := j.look(ctx, url)
+		if f == nil && (!head.OK() || head.Header.Get("Upload-Concat")+head.Header.Get("Upload-Length") == "") {
+			f = head.Forgotten()
+		}
+		return 0, f
+	})
+	if e != nil {
+		return nil, &upload.Failure{Err: network.OpenError(e, r.URL), Answer: r.Answer()}
+	}
+	answer := r.Answer()
+	answer.Shown.ActualURL = place.RedactURL(at)
+	until := time.Now().Add(j.c.sender.AnswerTime(j.d, http.MethodPost))
+	for pause, seen := joinPause, false; ; pause = min(2*pause, joinPauseMost) {
+		head, f := j.look(ctx, at)
+		switch {
+		case f == nil && head.OK():
+			switch done, f := j.whole(head); {
+			case f != nil:
+				return nil, f
+			case done:
+				return answer, nil
+			}
+			seen = true
+		case f == nil && !network.IsTemporaryStatus(head.Status) && seen:
+			return nil, head.Failed(errcode.UploadIncomplete, "the server did not concatenate the parts: it responded with %d", head.Status)
+		case f == nil && !network.IsTemporaryStatus(head.Status):
+			return answer, nil // it was made, and is not shown, or lies elsewhere by now
+		}
+		if f = j.pause(ctx, pause, until); f != nil {
+			f.Answer = answer
+			return nil, f
+		}
+	}
+}
+
+const (
+	// joinPause is the initial interval between polls of a concatenation, and joinPauseMost is the
+	// maximum interval.
+	joinPause     = 100 * time.Millisecond
+	joinPauseMost = 30 * time.Second
+)
+
+func (j *joining) look(ctx context.Context, url string) (*upload.Reply, *upload.Failure) {
+	return j.c.sender.Deliver(ctx, j.d, upload.Message{Method: http.MethodHead, URL: url, Header: tusHeader()})
+}
+
+// whole reports whether an upload contains all bytes of its parts.
+func (j *joining) whole(head *upload.Reply) (bool, *upload.Failure) {
+	size := strconv.FormatInt(j.d.Size, 10)
+	if length := head.Header.Get("Upload-Length"); length != "" && length != size {
+		return false, head.Failed(errcode.UploadIncomplete, "the server made an upload of another length of the parts")
+	}
+	return head.Header.Get("Upload-Offset") == size, nil
+}
+
+// pause waits before the next poll. The concatenation may still complete after polling has stopped.
+func (j *joining) pause(ctx context.Context, pause time.Duration, until time.Time) *upload.Failure {
+	if j.d.Ending() {
+		return upload.Stopping()
+	}
+	select {
+	case <-time.After(pause):
+	case <-ctx.Done():
+	}
+	if ctx.Err() == nil && time.Now().Before(until) {
+		return nil
+	}
+	e := errcode.Errorf(errcode.Timeout, "the server did not concatenate the parts in time; raise --first-byte-timeout")
+	e.Op = "send"
+	return &upload.Failure{Err: e, Unknown: true}
+}

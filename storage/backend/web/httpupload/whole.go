@@ -1,0 +1,57 @@
+package httpupload
+
+import (
+	"context"
+	"net/http"
+
+	"godwit/internal/network"
+	"godwit/storage/backend/upload"
+	"godwit/transfer/errcode"
+	"godwit/transfer/outgoing"
+)
+
+// whole sends the whole content in one request, with PUT, POST or another method. Its progress
+// cannot be queried.
+type whole struct{}
+
+func (whole) open(context.Context, *Client, *upload.Upload) (upload.Opened, *upload.Failure) {
+	return upload.Opened{}, nil
+}
+
+func (whole) find(context.Context, *Client, *upload.Upload) (upload.Found, *upload.Failure) {
+	return upload.Found{}, nil
+}
+
+func (whole) discard(context.Context, *Client, *upload.Upload, string) *upload.Failure { return nil }
+
+func (whole) send(ctx context.Context, c *Client, d *upload.Upload, _ int64, _ upload.Progress) (*upload.Answer, *upload.Failure) {
+	if d.Ending() {
+		return nil, upload.Stopping()
+	}
+	header := http.Header{}
+	d.SetDigests(header)
+	reply, f := c.sender.Deliver(ctx, d, upload.Message{
+		Method: d.Method, URL: d.URL, Header: header, Expect: d.Outgoing.Expect, ContentType: d.ContentType,
+		Body: d.Body(ctx, 0, d.Size), Size: d.Size, Fresh: true, Once: !repeatable(d),
+	})
+	switch {
+	case f != nil:
+		return nil, f
+	case reply.Accepted():
+		return reply.Located(), nil
+	case network.IsRedirect(reply.Status):
+		f = reply.Failed(errcode.RedirectBad, "the server redirects a request that is not safe to repeat, and may have processed it")
+		f.Unknown = true
+		return nil, f
+	}
+	f = refusedByS3(reply)
+	if _, code := s3Result(reply.Body); code == "SignatureDoesNotMatch" && d.MediaType() != "" {
+		f.Err.Message += ": " + code + "; if the URL was signed without a Content-Type, send none: -H 'Content-Type:'"
+	}
+	return nil, f
+}
+
+// repeatable reports whether the request may be sent twice.
+func repeatable(d *upload.Upload) bool {
+	return outgoing.Idempotent(d.Method) || d.Outgoing.IdempotencyKey != "" || d.Outgoing.RepeatUnsafe
+}
