@@ -164,7 +164,7 @@ var owners = map[string][]string{
 	"github.com/vbauerster/mpb":           {"cmd"},
 	"connectrpc.com/connect":              {"node", "client", "protos", "cmd"},
 	"github.com/standard-webhooks":        {"internal/webhook"},
-	"github.com/dunglas/httpsfv":          {"storage/backend/upload"},
+	"github.com/dunglas/httpsfv":          {"storage/backend/web/httpupload"},
 	"github.com/chromedp":                 {}, // of tests alone
 	"github.com/pkg/sftp":                 {"storage/backend/sftp"},
 	"go.opentelemetry.io/otel":            {"actors", "node/telemetry"},

@@ -1,10 +1,6 @@
-// Package upload contains the code that all upload protocols share: the [Upload] type, the sending
-// of its requests, and the interpretation of responses.
+// Package upload has the arguments and results of the methods of backend.StreamWriter: an [Upload],
+// its [Progress], and the [Answer] or [Failure] with which a call ends.
 //
-// A [Sender] sends each request once. A [Failure] reports whether the server may have executed the
-// request, and whether the server has forgotten the upload. Content and headers go only to the
-// origin of the upload and to URLs that the user named.
-//
-// A response is valid even if the connection breaks after it (see package network). However, a
-// success response that arrives before all content was sent is not valid.
+// Package web/httpupload implements these methods for HTTP servers, and package fileserver for SFTP,
+// FTP and WebDAV servers.
 package upload

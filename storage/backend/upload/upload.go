@@ -2,8 +2,11 @@ package upload
 
 import (
 	"context"
+	"errors"
 	"io"
 	"io/fs"
+	"net/http"
+	"net/url"
 	"time"
 
 	"godwit/transfer/content"
@@ -70,6 +73,20 @@ func (d *Upload) Reread(ctx context.Context, offset, length int64) (io.ReadClose
 	return d.OpenQuietly(ctx, offset, length)
 }
 
+// Ending reports whether the upload must not begin another request with content.
+func (d *Upload) Ending() bool { return d.Finishing != nil && d.Finishing() }
+
+// Body returns a function that opens n bytes of the content, starting at offset. The function may
+// be called repeatedly.
+func (d *Upload) Body(ctx context.Context, offset, n int64) func() (io.ReadCloser, error) {
+	return func() (io.ReadCloser, error) {
+		if n == 0 {
+			return http.NoBody, nil
+		}
+		return d.Open(ctx, offset, n)
+	}
+}
+
 // AtATime returns how many requests with content may run at a time. own is the protocol's default.
 func (d *Upload) AtATime(own int) int {
 	n := own
@@ -121,7 +138,7 @@ type Found struct {
 type Answer struct {
 	// Shown is the part that is safe to show.
 	Shown content.Response
-	// Body is the beginning of the response body, at most MaxAnswer bytes. Size is the length of
+	// Body is the beginning of the response body, at most 64 KiB. Size is the length of
 	// the whole body, or content.UnknownSize.
 	Body []byte
 	Size int64
@@ -135,4 +152,33 @@ type Failure struct {
 	Unknown, Lost, Sent bool
 	// Answer is the server's response, or nil if there was none.
 	Answer *Answer
+}
+
+// ContentError returns err if it has a code, and otherwise the error for content that cannot be read.
+func ContentError(err error) *errcode.Error {
+	var e *errcode.Error
+	if errors.As(err, &e) {
+		return e
+	}
+	return &errcode.Error{Code: errcode.StoreUnavailable, Op: "read source", Message: "the content cannot be read", Err: err}
+}
+
+// Stopping returns the failure for an upload that must not begin another request.
+func Stopping() *Failure {
+	return &Failure{Err: errcode.Errorf(errcode.ShuttingDown, "this node sends nothing more")}
+}
+
+// Crashed is the failure of an upload that has panicked; err is from package panics.
+func Crashed(err error) *Failure {
+	return &Failure{Err: &errcode.Error{Code: errcode.Internal, Op: "send", Message: "the upload has crashed", Err: err}}
+}
+
+// SendError marks e as an error that occurred while sending. If e has no subject, SendError sets
+// the subject to the host of u. The argument u may be nil.
+func SendError(e *errcode.Error, u *url.URL) *errcode.Error {
+	e.Op = "send"
+	if u != nil && e.Subject == "" {
+		e.Subject = u.Host
+	}
+	return e
 }

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"godwit/storage/backend/upload"
+	"godwit/storage/backend/web/httpupload"
 	"godwit/storage/backend/webtest"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
@@ -49,8 +50,8 @@ func TestDigestLogin(t *testing.T) {
 func TestDigestLoginOfAnUpload(t *testing.T) {
 	server, _ := counted(t, webtest.DigestLogin("bob", "pw", false, echo))
 	u := &upload.Upload{URL: server.URL + "/f", Headers: []place.Header{place.LoginHeader("bob:pw")}}
-	m := upload.Message{Method: http.MethodPost, URL: u.URL, Once: true, Body: inline("body"), Size: 4}
-	if r, f := upload.NewSender(newClient(t, nil).routes).Deliver(t.Context(), u, m); f != nil || string(r.Body) != "got body" {
+	m := httpupload.Message{Method: http.MethodPost, URL: u.URL, Once: true, Body: inline("body"), Size: 4}
+	if r, f := httpupload.NewSender(newClient(t, nil).routes).Deliver(t.Context(), u, m); f != nil || string(r.Body) != "got body" {
 		t.Errorf("%+v, %+v", r, f)
 	}
 }

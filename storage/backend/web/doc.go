@@ -1,5 +1,5 @@
 // Package web is the backend of HTTP servers. It reads over HTTP/1.1 and HTTP/2, and writes with
-// the protocols of package upload/protocol.
+// the protocols of package httpupload.
 //
 // [Client.Open] turns a request for a range into a response whose bytes are known to belong to the
 // requested content, or into an *errcode.Error. It delivers no bytes of a response that contradicts

@@ -16,6 +16,7 @@ import (
 	"godwit/storage/backend/fileserver"
 	"godwit/storage/backend/upload"
 	"godwit/storage/backend/web"
+	"godwit/storage/backend/web/httpupload"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 )
@@ -25,7 +26,7 @@ type Client struct {
 	fileserver.Publisher
 
 	web    *web.Client
-	sender *upload.Sender
+	sender *httpupload.Sender
 }
 
 var (
@@ -37,7 +38,7 @@ var (
 
 // New returns a Client that reaches servers by these routes.
 func New(routes *network.Routes) *Client {
-	c := &Client{web: web.New(routes), sender: upload.NewSender(routes)}
+	c := &Client{web: web.New(routes), sender: httpupload.NewSender(routes)}
 	c.web.OneLogin, c.sender.OneLogin = true, true
 	c.Publisher = fileserver.Publisher{Protocol: protocol, NewConn: c.newUploadConn}
 	return c
@@ -134,7 +135,7 @@ func (c *Client) Remove(ctx context.Context, at backend.Location) error {
 
 // delete removes the resource at a URL, if it exists.
 func (c *Client) delete(ctx context.Context, at backend.Location) *errcode.Error {
-	r, f := c.change(ctx, at, upload.Message{Method: http.MethodDelete, Once: true})
+	r, f := c.change(ctx, at, httpupload.Message{Method: http.MethodDelete, Once: true})
 	if f == nil && r.Status != http.StatusOK && r.Status != http.StatusNoContent && r.Status != http.StatusNotFound {
 		f = refused(r, "remove the file")
 	}
@@ -145,13 +146,13 @@ func (c *Client) delete(ctx context.Context, at backend.Location) *errcode.Error
 }
 
 // change sends a request that changes the resource at a URL.
-func (c *Client) change(ctx context.Context, at backend.Location, m upload.Message) (*upload.Reply, *upload.Failure) {
+func (c *Client) change(ctx context.Context, at backend.Location, m httpupload.Message) (*httpupload.Reply, *upload.Failure) {
 	m.URL = httpURL(at.URL)
 	return c.sender.Deliver(ctx, &upload.Upload{URL: m.URL, Headers: at.Headers, Network: at.Network}, m)
 }
 
 // refused returns the failure for a response that refuses an action.
-func refused(r *upload.Reply, action string) *upload.Failure {
+func refused(r *httpupload.Reply, action string) *upload.Failure {
 	f := r.Refused()
 	if r.Status == http.StatusLocked { // perhaps by an interrupted request that the server has not given up yet
 		f.Err.Code = errcode.StatusRetry

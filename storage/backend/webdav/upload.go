@@ -11,6 +11,7 @@ import (
 	"godwit/storage/backend"
 	"godwit/storage/backend/fileserver"
 	"godwit/storage/backend/upload"
+	"godwit/storage/backend/web/httpupload"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/outgoing"
@@ -101,7 +102,7 @@ func (c *uploadConn) Write(url string, opts fileserver.WriteOptions) (fileserver
 	if modified := u.Outgoing.SourcePin.Modified; modified.Unix() > 0 {
 		header.Set("X-OC-Mtime", strconv.FormatInt(modified.Unix(), 10)) // an extension of ownCloud
 	}
-	r, f := c.client.change(c.ctx, c.locate(url), upload.Message{
+	r, f := c.client.change(c.ctx, c.locate(url), httpupload.Message{
 		Method:      http.MethodPut,
 		Header:      header,
 		ContentType: u.ContentType,
@@ -133,7 +134,7 @@ func (c *uploadConn) makeParent(url string) error {
 	if err := c.makeParent(parent); err != nil {
 		return err
 	}
-	r, f := c.client.change(c.ctx, c.locate(parent), upload.Message{Method: "MKCOL"})
+	r, f := c.client.change(c.ctx, c.locate(parent), httpupload.Message{Method: "MKCOL"})
 	if f != nil {
 		return requestError{f}
 	}
@@ -151,12 +152,12 @@ func (c *uploadConn) makeParent(url string) error {
 func (c *uploadConn) SetAttributes(string, fileserver.Entry, fileserver.Entry) error { return nil }
 
 func (c *uploadConn) Rename(from, to string, overwrite fileserver.Overwrite) error {
-	move := func(destination string) (*upload.Reply, *upload.Failure) {
+	move := func(destination string) (*httpupload.Reply, *upload.Failure) {
 		header := http.Header{"Destination": {destination}, "Overwrite": {"T"}}
 		if overwrite == fileserver.OverwriteNever {
 			header.Set("Overwrite", "F")
 		}
-		return c.client.change(c.ctx, c.locate(from), upload.Message{Method: "MOVE", Header: header, Once: true})
+		return c.client.change(c.ctx, c.locate(from), httpupload.Message{Method: "MOVE", Header: header, Once: true})
 	}
 	destination := httpURL(to)
 	r, f := move(destination)

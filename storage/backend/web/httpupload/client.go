@@ -11,10 +11,10 @@ import (
 )
 
 // Client sends uploads over HTTP/1.1. It is safe for concurrent use.
-type Client struct{ sender *upload.Sender }
+type Client struct{ sender *Sender }
 
 // New returns a Client that reaches servers through routes.
-func New(routes *network.Routes) *Client { return &Client{upload.NewSender(routes)} }
+func New(routes *network.Routes) *Client { return &Client{NewSender(routes)} }
 
 // protocol is one way to upload. It holds no state: everything is in the
 // Upload. A nil Failure is success.

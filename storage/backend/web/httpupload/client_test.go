@@ -368,7 +368,7 @@ func TestStatusesOfUnknownOutcome(t *testing.T) {
 		400: false, 408: false, 429: false, 499: false, 500: true, 501: false, 502: true, 503: false, 504: true, 507: false,
 		520: true, 524: true, 599: true,
 	} {
-		r := upload.Reply{URL: &url.URL{Scheme: "http", Host: "h"}, Status: status}
+		r := Reply{URL: &url.URL{Scheme: "http", Host: "h"}, Status: status}
 		if got := r.Refused().Unknown; got != want {
 			t.Errorf("%d: %v", status, got)
 		}

@@ -118,9 +118,9 @@ func TestAnswersAreBounded(t *testing.T) {
 	}{
 		"empty":       {"Content-Length: 0\r\n\r\n", false, 0, 0},
 		"short":       {"Content-Length: 5\r\n\r\nhello", false, 5, 5},
-		"limit":       {"Content-Length: 65536\r\n\r\n" + long[:upload.MaxAnswer], false, upload.MaxAnswer, upload.MaxAnswer},
-		"long":        {"Content-Length: 200000\r\n\r\n" + long, false, upload.MaxAnswer, 200_000},
-		"unknown":     {"Connection: close\r\n\r\n" + long, false, upload.MaxAnswer, content.UnknownSize},
+		"limit":       {"Content-Length: 65536\r\n\r\n" + long[:MaxAnswer], false, MaxAnswer, MaxAnswer},
+		"long":        {"Content-Length: 200000\r\n\r\n" + long, false, MaxAnswer, 200_000},
+		"unknown":     {"Connection: close\r\n\r\n" + long, false, MaxAnswer, content.UnknownSize},
 		"known later": {"Connection: close\r\n\r\nhello", false, 5, 5},
 		"broken":      {"Content-Length: 10\r\n\r\nhello", false, 5, 10},
 		"stalls":      {"Content-Length: 10\r\n\r\nhello", true, 5, 10},
@@ -414,7 +414,7 @@ func TestEachTryIsOurs(t *testing.T) {
 			requests.Store(0)
 			d, s := newUpload(outgoing.ProtocolPost, strings.Replace(url, "/f", path, 1), 1000)
 			d.Outgoing.IdempotencyKey = "k"
-			m := upload.Message{
+			m := Message{
 				Method: d.Method, URL: d.URL, Size: d.Size, Fresh: fresh,
 				Body: func() (io.ReadCloser, error) { return s.Open(t.Context(), 0, d.Size) },
 			}

@@ -32,10 +32,10 @@ func (gcs) open(ctx context.Context, c *Client, d *upload.Upload) (upload.Opened
 		"X-Goog-Resumable":        {"start"}, // signed URLs have it among what is signed
 		"X-Upload-Content-Length": {strconv.FormatInt(d.Size, 10)},
 	}
-	if kind := d.MediaType(); kind != "" {
+	if kind := mediaType(d); kind != "" {
 		header.Set("X-Upload-Content-Type", kind)
 	}
-	r, f := c.sender.Deliver(ctx, d, upload.Message{
+	r, f := c.sender.Deliver(ctx, d, Message{
 		Method: http.MethodPost, URL: d.URL, Header: header, Keyless: true,
 		Body: d.Body(ctx, 0, 0), // so that a Content-Type is sent, if it is signed
 	})
@@ -45,7 +45,7 @@ func (gcs) open(ctx context.Context, c *Client, d *upload.Upload) (upload.Opened
 	if !r.OK() {
 		return upload.Opened{}, r.Refused()
 	}
-	at, e := d.Resource(r.URL, r.Header["Location"], nil)
+	at, e := resourceURL(d, r.URL, r.Header["Location"], nil)
 	if e != nil {
 		return upload.Opened{}, &upload.Failure{Err: upload.SendError(e, r.URL), Answer: r.Answer()}
 	}
@@ -54,8 +54,8 @@ func (gcs) open(ctx context.Context, c *Client, d *upload.Upload) (upload.Opened
 
 // status queries how much of the content the server has. The query also completes an upload that
 // has all its bytes.
-func (gcs) status(ctx context.Context, c *Client, d *upload.Upload) (*upload.Reply, *upload.Failure) {
-	return c.sender.Deliver(ctx, d, upload.Message{
+func (gcs) status(ctx context.Context, c *Client, d *upload.Upload) (*Reply, *upload.Failure) {
+	return c.sender.Deliver(ctx, d, Message{
 		Method: http.MethodPut, URL: d.Session.URL, Partial: true,
 		Header: http.Header{"Content-Range": {fmt.Sprintf("bytes */%d", d.Size)}},
 	})
@@ -78,7 +78,7 @@ func (p gcs) find(ctx context.Context, c *Client, d *upload.Upload) (upload.Foun
 
 // refused returns the failure for a response, or nil if the response reports progress or
 // completion.
-func (gcs) refused(r *upload.Reply) *upload.Failure {
+func (gcs) refused(r *Reply) *upload.Failure {
 	switch r.Status {
 	case http.StatusPermanentRedirect:
 		return nil
@@ -92,9 +92,9 @@ func (gcs) refused(r *upload.Reply) *upload.Failure {
 }
 
 func (p gcs) send(ctx context.Context, c *Client, d *upload.Upload, from int64, progress upload.Progress) (*upload.Answer, *upload.Failure) {
-	size := max(d.Chunk(gcsChunk)/gcsUnit*gcsUnit, gcsUnit)
+	size := max(chunkSize(d, gcsChunk)/gcsUnit*gcsUnit, gcsUnit)
 	for at := from; ; {
-		var r *upload.Reply
+		var r *Reply
 		var f *upload.Failure
 		if at >= d.Size {
 			r, f = p.status(ctx, c, d)
@@ -123,7 +123,7 @@ func (p gcs) send(ctx context.Context, c *Client, d *upload.Upload, from int64, 
 }
 
 // finish interprets the response to the last chunk.
-func (gcs) finish(r *upload.Reply, end, size int64) (*upload.Answer, *upload.Failure) {
+func (gcs) finish(r *Reply, end, size int64) (*upload.Answer, *upload.Failure) {
 	if end < size {
 		return nil, r.Failed(errcode.UploadProtocol, "the server considered the upload complete after %d bytes of %d", end, size)
 	}
@@ -131,12 +131,12 @@ func (gcs) finish(r *upload.Reply, end, size int64) (*upload.Answer, *upload.Fai
 }
 
 func (gcs) discard(ctx context.Context, c *Client, d *upload.Upload, url string) *upload.Failure {
-	return c.erase(ctx, d, upload.Message{Method: http.MethodDelete, URL: url})
+	return c.erase(ctx, d, Message{Method: http.MethodDelete, URL: url})
 }
 
 // abandon deletes the upload at url, if that upload is still waiting for content.
 func (c *Client) abandon(ctx context.Context, d *upload.Upload, url string, header http.Header, waits func(http.Header) bool) *upload.Failure {
-	r, f := c.sender.Deliver(ctx, d, upload.Message{Method: http.MethodHead, URL: url, Header: header, Named: true})
+	r, f := c.sender.Deliver(ctx, d, Message{Method: http.MethodHead, URL: url, Header: header, Named: true})
 	switch {
 	case f != nil:
 		return f
@@ -145,13 +145,13 @@ func (c *Client) abandon(ctx context.Context, d *upload.Upload, url string, head
 	case !waits(r.Header):
 		return nil
 	}
-	return c.erase(ctx, d, upload.Message{Method: http.MethodDelete, URL: url, Header: header})
+	return c.erase(ctx, d, Message{Method: http.MethodDelete, URL: url, Header: header})
 }
 
 // erase sends a request that deletes a resource. A missing resource is treated as deleted. The
 // resource may be at an origin that the upload used before the user changed its URL; the user's
 // headers are not sent there.
-func (c *Client) erase(ctx context.Context, d *upload.Upload, m upload.Message) *upload.Failure {
+func (c *Client) erase(ctx context.Context, d *upload.Upload, m Message) *upload.Failure {
 	m.Named = true
 	r, f := c.sender.Deliver(ctx, d, m)
 	if f != nil {
@@ -162,7 +162,7 @@ func (c *Client) erase(ctx context.Context, d *upload.Upload, m upload.Message) 
 
 // unerased returns a failure unless the response shows that the resource is gone or that the server
 // does not support deleting it.
-func unerased(r *upload.Reply) *upload.Failure {
+func unerased(r *Reply) *upload.Failure {
 	switch r.Status {
 	case http.StatusNotFound, http.StatusGone, http.StatusMethodNotAllowed, http.StatusNotImplemented, statusCanceled:
 		return nil

@@ -94,7 +94,7 @@ func (p ietf) create(ctx context.Context, c *Client, d *upload.Upload) (upload.O
 		header.Set("Repr-Digest", digestField(sum))
 	}
 	said := &resumption{limit: noLimit()}
-	r, f := c.sender.Deliver(ctx, d, upload.Message{
+	r, f := c.sender.Deliver(ctx, d, Message{
 		Method: d.Method, URL: d.URL, Header: header, ContentType: d.ContentType, Body: d.Body(ctx, 0, 0), Keyless: true,
 		Informed: said.informed,
 	})
@@ -111,7 +111,7 @@ func (p ietf) create(ctx context.Context, c *Client, d *upload.Upload) (upload.O
 	return opened, f
 }
 
-func answerIfAny(r *upload.Reply) *upload.Answer {
+func answerIfAny(r *Reply) *upload.Answer {
 	if r == nil {
 		return nil
 	}
@@ -120,7 +120,7 @@ func answerIfAny(r *upload.Reply) *upload.Answer {
 
 // opened returns the result of a creation request. Even if the response is lost or is a server
 // error, the upload exists if an informational response announced it.
-func (s *resumption) opened(d *upload.Upload, r *upload.Reply, f *upload.Failure, offset func(url string) (int64, *upload.Failure)) (upload.Opened, *upload.Failure) {
+func (s *resumption) opened(d *upload.Upload, r *Reply, f *upload.Failure, offset func(url string) (int64, *upload.Failure)) (upload.Opened, *upload.Failure) {
 	from, locations := d.URL, s.locations
 	if f == nil {
 		from = r.URL.String()
@@ -128,7 +128,7 @@ func (s *resumption) opened(d *upload.Upload, r *upload.Reply, f *upload.Failure
 	switch {
 	case f != nil && len(s.locations) == 0:
 		return upload.Opened{}, f
-	case f == nil && upload.Complete(r.Header):
+	case f == nil && declaresComplete(r.Header):
 		return completedEarly(r)
 	case f == nil && r.OK() && !s.understood(r) && outgoing.Idempotent(d.Method):
 		choice := oneRequest(d.Method, "the server took the request that begins a resumable upload for an ordinary one")
@@ -151,7 +151,7 @@ func (s *resumption) opened(d *upload.Upload, r *upload.Reply, f *upload.Failure
 		session := outgoing.Session{
 			MinAppend: max(s.limit.minAppend, 0), MaxAppend: max(s.limit.maxAppend, 0), Expires: s.limit.expires(time.Now()),
 		}
-		if session.URL, e = d.Resource(base, locations, offset); e == nil {
+		if session.URL, e = resourceURL(d, base, locations, offset); e == nil {
 			return upload.Opened{Session: session}, nil
 		}
 	}
@@ -161,7 +161,7 @@ func (s *resumption) opened(d *upload.Upload, r *upload.Reply, f *upload.Failure
 
 // understood reports whether the server recognized the request as the creation of a resumable
 // upload.
-func (s *resumption) understood(r *upload.Reply) bool {
+func (s *resumption) understood(r *Reply) bool {
 	said := false
 	for name := range r.Header {
 		said = said || strings.HasPrefix(name, "Upload-")
@@ -172,7 +172,7 @@ func (s *resumption) understood(r *upload.Reply) bool {
 // completedEarly interprets a response that comes from the target resource itself, meaning that the
 // upload is already over. On success, no content needs to be sent, and the Location header points
 // to the result.
-func completedEarly(r *upload.Reply) (upload.Opened, *upload.Failure) {
+func completedEarly(r *Reply) (upload.Opened, *upload.Failure) {
 	if !r.Accepted() {
 		return upload.Opened{}, r.Refused()
 	}
@@ -180,7 +180,7 @@ func completedEarly(r *upload.Reply) (upload.Opened, *upload.Failure) {
 }
 
 // ietfRefused returns the failure for a response that rejects the request.
-func ietfRefused(r *upload.Reply) *upload.Failure {
+func ietfRefused(r *Reply) *upload.Failure {
 	switch problem := problemOf(r); {
 	case r.Status == http.StatusBadRequest && problem == "inconsistent-upload-length":
 		return r.Failed(errcode.UploadProtocol, "the upload on the server has a different length than the file")
@@ -193,7 +193,7 @@ func ietfRefused(r *upload.Reply) *upload.Failure {
 }
 
 func (ietf) find(ctx context.Context, c *Client, d *upload.Upload) (upload.Found, *upload.Failure) {
-	r, f := c.sender.Deliver(ctx, d, upload.Message{Method: http.MethodHead, URL: d.Session.URL, Header: ietfHeader()})
+	r, f := c.sender.Deliver(ctx, d, Message{Method: http.MethodHead, URL: d.Session.URL, Header: ietfHeader()})
 	switch {
 	case f != nil:
 		return upload.Found{}, f
@@ -211,7 +211,7 @@ func (ietf) find(ctx context.Context, c *Client, d *upload.Upload) (upload.Found
 	}
 	limit, _ := limitOf(r.Header)
 	found := upload.Found{Offset: offset, Expires: limit.expires(time.Now())}
-	if upload.Complete(r.Header) {
+	if declaresComplete(r.Header) {
 		if offset != d.Size {
 			return upload.Found{}, r.Failed(errcode.UploadIncomplete, "the server considered the upload complete after %d of %d bytes", offset, d.Size)
 		}
@@ -221,39 +221,39 @@ func (ietf) find(ctx context.Context, c *Client, d *upload.Upload) (upload.Found
 }
 
 func (ietf) send(ctx context.Context, c *Client, d *upload.Upload, from int64, p upload.Progress) (*upload.Answer, *upload.Failure) {
-	s := upload.Chunks{Total: d.Size, Size: d.Chunk(upload.DefaultChunk), Least: d.Session.MinAppend, Confirmed: p.Confirmed}
+	s := chunker{Total: d.Size, Size: chunkSize(d, defaultChunk), Least: d.Session.MinAppend, Confirmed: p.Confirmed}
 	if most := d.Session.MaxAppend; most > 0 {
 		s.Size = min(s.Size, most)
 	}
 	s.Size = max(s.Size, s.Least)
-	s.Add = func(at, n int64) (upload.Added, *upload.Failure) { return ietf{}.patch(ctx, c, d, at, n, p) }
+	s.Add = func(at, n int64) (chunkResult, *upload.Failure) { return ietf{}.patch(ctx, c, d, at, n, p) }
 	return s.Send(d, from)
 }
 
 // patch appends the n bytes that start at offset at. The last request completes the upload, and may
 // be empty.
-func (ietf) patch(ctx context.Context, c *Client, d *upload.Upload, at, n int64, p upload.Progress) (upload.Added, *upload.Failure) {
+func (ietf) patch(ctx context.Context, c *Client, d *upload.Upload, at, n int64, p upload.Progress) (chunkResult, *upload.Failure) {
 	header := ietfHeader("Upload-Offset", strconv.FormatInt(at, 10), "Content-Type", partialUpload, "Upload-Complete", "?0")
 	last := at+n == d.Size
 	if last {
 		header.Set("Upload-Complete", "?1")
 	}
 	if f := contentDigest(ctx, d, header, at, n); f != nil {
-		return upload.Added{}, f
+		return chunkResult{}, f
 	}
 	report := &reporting{p: p, after: at, most: at + n}
 	if d.Outgoing.DigestHeaders {
 		report.end() // what has a digest counts whole or not at all
 	}
-	r, f := c.sender.Deliver(ctx, d, upload.Message{
+	r, f := c.sender.Deliver(ctx, d, Message{
 		Method: http.MethodPatch, URL: d.Session.URL, Header: header, Body: d.Body(ctx, at, n), Size: n,
 		Expect: d.Outgoing.Expect, Keyless: true, Informed: report.informed,
 	})
 	report.end()
 	if f != nil {
-		return upload.Added{}, f
+		return chunkResult{}, f
 	}
-	if upload.Complete(r.Header) {
+	if declaresComplete(r.Header) {
 		return ietfCompleted(ctx, c, d, r, at+n)
 	}
 	return appended(r, at, n, last)
@@ -262,31 +262,31 @@ func (ietf) patch(ctx context.Context, c *Client, d *upload.Upload, at, n int64,
 // ietfCompleted interprets the response of the target resource, which may not need the rest of the
 // content. A resource that refuses the content will refuse it again, so the upload cannot be
 // resumed.
-func ietfCompleted(ctx context.Context, c *Client, d *upload.Upload, r *upload.Reply, end int64) (upload.Added, *upload.Failure) {
+func ietfCompleted(ctx context.Context, c *Client, d *upload.Upload, r *Reply, end int64) (chunkResult, *upload.Failure) {
 	if r.Accepted() {
-		return upload.Added{Offset: end, Answer: r.Located(), Complete: true}, nil
+		return chunkResult{Offset: end, Answer: r.Located(), Complete: true}, nil
 	}
 	f := r.Refused()
 	// The completed upload must not be found later and mistaken for a success.
-	_ = c.erase(ctx, d, upload.Message{Method: http.MethodDelete, URL: d.Session.URL, Header: ietfHeader()})
+	_ = c.erase(ctx, d, Message{Method: http.MethodDelete, URL: d.Session.URL, Header: ietfHeader()})
 	f.Lost = f.Err.Code.Class() == errcode.Transient
-	return upload.Added{}, f
+	return chunkResult{}, f
 }
 
 // appended interprets a response from the upload resource.
-func appended(r *upload.Reply, at, n int64, last bool) (upload.Added, *upload.Failure) {
+func appended(r *Reply, at, n int64, last bool) (chunkResult, *upload.Failure) {
 	offset, told := fieldInteger(r.Header, "Upload-Offset")
 	switch {
 	case r.Status == http.StatusNotFound || r.Status == http.StatusGone:
-		return upload.Added{}, r.Forgotten()
+		return chunkResult{}, r.Forgotten()
 	case r.Status == http.StatusConflict && (told || problemOf(r) == "mismatching-upload-offset"):
-		return upload.Added{}, r.Failed(errcode.UploadOffset, "the server does not have %d bytes of the upload", at)
+		return chunkResult{}, r.Failed(errcode.UploadOffset, "the server does not have %d bytes of the upload", at)
 	case !r.OK():
-		return upload.Added{}, ietfRefused(r)
+		return chunkResult{}, ietfRefused(r)
 	case last && (!told || offset == at+n):
-		return upload.Added{}, r.Failed(errcode.UploadOffset, "the server does not say that the upload is complete")
+		return chunkResult{}, r.Failed(errcode.UploadOffset, "the server does not say that the upload is complete")
 	}
-	got := upload.Added{Offset: at + n, Answer: r.Answer()}
+	got := chunkResult{Offset: at + n, Answer: r.Answer()}
 	if told {
 		got.Offset = offset
 	}
@@ -329,10 +329,10 @@ func contentDigest(ctx context.Context, d *upload.Upload, h http.Header, at, n i
 	if !d.Outgoing.DigestHeaders || n == 0 {
 		return nil
 	}
-	sum, known := d.WholeSum(at, n)
+	sum, known := knownSum(d, at, n)
 	if !known {
 		var f *upload.Failure
-		if sum, f = d.Sum(ctx, sha256.New(), at, n); f != nil {
+		if sum, f = hashRange(ctx, d, sha256.New(), at, n); f != nil {
 			return f
 		}
 	}
@@ -347,6 +347,6 @@ func digestField(sha256 []byte) string {
 func (ietf) discard(ctx context.Context, c *Client, d *upload.Upload, url string) *upload.Failure {
 	return c.abandon(ctx, d, url, ietfHeader(), func(h http.Header) bool {
 		_, ok := fieldInteger(h, "Upload-Offset")
-		return ok && !upload.Complete(h)
+		return ok && !declaresComplete(h)
 	})
 }

@@ -9,7 +9,6 @@ import (
 
 	"github.com/dunglas/httpsfv"
 
-	"godwit/storage/backend/upload"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 )
@@ -90,7 +89,7 @@ func (l *uploadLimit) refuses(size int64) *errcode.Error {
 
 // problemOf returns the fragment of the type URI of a problem document (RFC 9457), or "" for any
 // other response.
-func problemOf(r *upload.Reply) string {
+func problemOf(r *Reply) string {
 	if kind, _, err := mime.ParseMediaType(r.Header.Get("Content-Type")); err != nil || kind != "application/problem+json" {
 		return ""
 	}

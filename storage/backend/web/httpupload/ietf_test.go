@@ -301,7 +301,7 @@ func FuzzUploadFields(f *testing.F) {
 		if n, ok := fieldInteger(h, "Upload-Offset"); ok && (n < 0 || n > 999_999_999_999_999) {
 			t.Errorf("%d", n)
 		}
-		if upload.Complete(h) && !strings.Contains(s, "?1") {
+		if declaresComplete(h) && !strings.Contains(s, "?1") {
 			t.Error("it is not true")
 		}
 	})

@@ -45,7 +45,7 @@ type options struct {
 }
 
 func (c *Client) options(ctx context.Context, d *upload.Upload) (options, *upload.Failure) {
-	r, f := c.sender.Deliver(ctx, d, upload.Message{Method: http.MethodOptions, URL: d.URL, Header: ietfHeader()})
+	r, f := c.sender.Deliver(ctx, d, Message{Method: http.MethodOptions, URL: d.URL, Header: ietfHeader()})
 	switch {
 	case f != nil && answeredOtherwise(f.Err.Code):
 		return options{refused: "the response to OPTIONS was invalid"}, nil

@@ -30,7 +30,7 @@ func (ranged) discard(context.Context, *Client, *upload.Upload, string) *upload.
 // confirmed offset, because bytes beyond that offset may come from an earlier upload to the same
 // URL.
 func (ranged) find(ctx context.Context, c *Client, d *upload.Upload) (upload.Found, *upload.Failure) {
-	r, f := c.sender.Deliver(ctx, d, upload.Message{Method: http.MethodHead, URL: d.URL})
+	r, f := c.sender.Deliver(ctx, d, Message{Method: http.MethodHead, URL: d.URL})
 	if f != nil {
 		return upload.Found{}, f
 	}
@@ -42,7 +42,7 @@ func (ranged) find(ctx context.Context, c *Client, d *upload.Upload) (upload.Fou
 }
 
 // lengthOf returns the length that a response to HEAD reports.
-func lengthOf(r *upload.Reply) (int64, bool) {
+func lengthOf(r *Reply) (int64, bool) {
 	if r.Status != http.StatusOK && r.Status != http.StatusNoContent || r.Header.Get("Content-Encoding") != "" {
 		return 0, false
 	}
@@ -53,7 +53,7 @@ func (p ranged) send(ctx context.Context, c *Client, d *upload.Upload, from int6
 	if d.Size == 0 {
 		return p.sendEmpty(ctx, c, d)
 	}
-	size := d.Chunk(rangeChunk)
+	size := chunkSize(d, rangeChunk)
 	if from >= d.Size {
 		from = max(d.Size-size, 0) // its answer is wanted
 	}
@@ -82,7 +82,7 @@ func (p ranged) send(ctx context.Context, c *Client, d *upload.Upload, from int6
 }
 
 func (ranged) sendEmpty(ctx context.Context, c *Client, d *upload.Upload) (*upload.Answer, *upload.Failure) {
-	r, f := c.sender.Deliver(ctx, d, upload.Message{
+	r, f := c.sender.Deliver(ctx, d, Message{
 		Method: http.MethodPut, URL: d.URL, ContentType: d.ContentType,
 		Body: d.Body(ctx, 0, 0),
 	})
@@ -96,7 +96,7 @@ func (ranged) sendEmpty(ctx context.Context, c *Client, d *upload.Upload) (*uplo
 }
 
 // refused returns the failure for a response, or nil if the response confirms a chunk.
-func (ranged) refused(r *upload.Reply) *upload.Failure {
+func (ranged) refused(r *Reply) *upload.Failure {
 	switch r.Status {
 	case http.StatusPermanentRedirect:
 		if _, told := received(r); told || r.Left == 0 {
@@ -115,10 +115,10 @@ func (ranged) refused(r *upload.Reply) *upload.Failure {
 // check verifies that the server has the whole content, because a server that ignores Content-Range
 // has only the last chunk. A server that refuses HEAD is trusted. from is the offset at which this
 // attempt began.
-func (p ranged) check(ctx context.Context, c *Client, d *upload.Upload, last *upload.Reply, from int64) (*upload.Answer, *upload.Failure) {
-	r, f := c.sender.Deliver(ctx, d, upload.Message{Method: http.MethodHead, URL: d.URL})
+func (p ranged) check(ctx context.Context, c *Client, d *upload.Upload, last *Reply, from int64) (*upload.Answer, *upload.Failure) {
+	r, f := c.sender.Deliver(ctx, d, Message{Method: http.MethodHead, URL: d.URL})
 	switch {
-	case f != nil && f.Err.Code.Class() == errcode.Transient && d.Size > d.Chunk(rangeChunk):
+	case f != nil && f.Err.Code.Class() == errcode.Transient && d.Size > chunkSize(d, rangeChunk):
 		return nil, f
 	case f != nil || r.Status != http.StatusOK:
 		return last.Answer(), nil //nolint:nilerr // the server has taken it
@@ -128,7 +128,7 @@ func (p ranged) check(ctx context.Context, c *Client, d *upload.Upload, last *up
 		return nil, &upload.Failure{Err: upload.SendError(e, r.URL), Sent: true, Answer: last.Answer()}
 	}
 	if from > 0 {
-		if f := p.checkBeginning(ctx, c, d, min(from, upload.MaxAnswer)); f != nil {
+		if f := p.checkBeginning(ctx, c, d, min(from, MaxAnswer)); f != nil {
 			return nil, f
 		}
 	}
@@ -138,7 +138,7 @@ func (p ranged) check(ctx context.Context, c *Client, d *upload.Upload, last *up
 // checkBeginning compares the first n bytes of a resumed upload with the source, if the server sends
 // them. A server that has lost the partial file creates a new one that begins with zeros.
 func (ranged) checkBeginning(ctx context.Context, c *Client, d *upload.Upload, n int64) *upload.Failure {
-	r, f := c.sender.Deliver(ctx, d, upload.Message{
+	r, f := c.sender.Deliver(ctx, d, Message{
 		Method: http.MethodGet, URL: d.URL, Header: http.Header{"Range": {fmt.Sprintf("bytes=0-%d", n-1)}},
 	})
 	switch {
@@ -147,7 +147,7 @@ func (ranged) checkBeginning(ctx context.Context, c *Client, d *upload.Upload, n
 	case f != nil || !r.OK() || r.Header.Get("Content-Encoding") != "" || int64(len(r.Body)) < n:
 		return nil
 	}
-	same, f := d.StartsWith(ctx, r.Body[:n])
+	same, f := contentStartsWith(ctx, d, r.Body[:n])
 	if f == nil && !same {
 		f = r.Failed(errcode.SessionLost, "the server has lost the beginning of the upload")
 	}
@@ -156,11 +156,11 @@ func (ranged) checkBeginning(ctx context.Context, c *Client, d *upload.Upload, n
 
 // chunk sends the range [at, end) of the content in one PUT with a Content-Range (RFC 9110, section
 // 14.5). A 308 without a Location is a final response, not a redirect.
-func (c *Client) chunk(ctx context.Context, d *upload.Upload, url string, at, end int64) (*upload.Reply, *upload.Failure) {
+func (c *Client) chunk(ctx context.Context, d *upload.Upload, url string, at, end int64) (*Reply, *upload.Failure) {
 	if d.Ending() {
 		return nil, upload.Stopping()
 	}
-	return c.sender.Deliver(ctx, d, upload.Message{
+	return c.sender.Deliver(ctx, d, Message{
 		Method: http.MethodPut, URL: url, Size: end - at, ContentType: d.ContentType, Partial: true, Keyless: true,
 		Header: http.Header{"Content-Range": {fmt.Sprintf("bytes %d-%d/%d", at, end-1, d.Size)}},
 		Body:   d.Body(ctx, at, end-at),
@@ -169,7 +169,7 @@ func (c *Client) chunk(ctx context.Context, d *upload.Upload, url string, at, en
 
 // received returns how many bytes the server has according to the Range header of a 308 response;
 // the range begins at 0. Without such a header, ok is false.
-func received(r *upload.Reply) (n int64, ok bool) {
+func received(r *Reply) (n int64, ok bool) {
 	last, found := strings.CutPrefix(strings.ReplaceAll(r.Header.Get("Range"), " ", ""), "bytes=0-")
 	if n, ok = network.ParseNumber(last); !found || !ok {
 		return 0, false
@@ -180,7 +180,7 @@ func received(r *upload.Reply) (n int64, ok bool) {
 // misplaced returns the failure for a response that reports an unexpected offset. The argument has
 // is the reported offset, and before is the previous offset. misplaced returns nil if the offset
 // has advanced but is still less than size.
-func misplaced(r *upload.Reply, before, has, size int64) *upload.Failure {
+func misplaced(r *Reply, before, has, size int64) *upload.Failure {
 	if has > before && has < size {
 		return nil
 	}

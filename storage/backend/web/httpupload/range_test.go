@@ -160,7 +160,7 @@ func TestRangesConfirmedInPart(t *testing.T) {
 		t.Errorf("%v %+v", n.offsets, f)
 	}
 	for value, want := range map[string]int64{"bytes=0-299": 300, "bytes=0-": -1, "bytes=1-5": -1, "": -1, "0-4": -1} {
-		r := &upload.Reply{Header: http.Header{"Range": {value}}}
+		r := &Reply{Header: http.Header{"Range": {value}}}
 		if got, ok := received(r); ok != (want >= 0) || ok && got != want {
 			t.Errorf("%q: %d %v", value, got, ok)
 		}
@@ -321,11 +321,11 @@ func TestSessionsElsewhereAreRefused(t *testing.T) {
 // If a server reports too few bytes, or all bytes without completing the upload, the engine queries
 // it again.
 func TestOffsetsThatDoNotFit(t *testing.T) {
-	at := func(r *upload.Reply, before, has int64) errcode.Code {
+	at := func(r *Reply, before, has int64) errcode.Code {
 		return failureCode(misplaced(r, before, has, 1000))
 	}
 	home, _ := network.ParseURL("http://h.example/")
-	r := &upload.Reply{Status: 308, URL: home}
+	r := &Reply{Status: 308, URL: home}
 	if got := at(r, 0, 500); got != "" {
 		t.Errorf("more: %s", got)
 	}

@@ -32,16 +32,16 @@ func (presigned) find(_ context.Context, _ *Client, d *upload.Upload) (upload.Fo
 }
 
 func (presigned) discard(ctx context.Context, c *Client, d *upload.Upload, url string) *upload.Failure {
-	return c.erase(ctx, d, upload.Message{Method: http.MethodDelete, URL: url})
+	return c.erase(ctx, d, Message{Method: http.MethodDelete, URL: url})
 }
 
 func (p presigned) send(ctx context.Context, c *Client, d *upload.Upload, _ int64, progress upload.Progress) (*upload.Answer, *upload.Failure) {
 	if e := checkS3Parts(d); e != nil {
 		return nil, &upload.Failure{Err: e}
 	}
-	s := upload.NewParts(d, s3Connections, s3InFlight, func(part *outgoing.SessionPart) *upload.Failure { return p.sendPart(ctx, c, d, part) })
-	sent := len(s.Missing) > 0
-	have, f := s.Run(ctx, progress.PartSent)
+	s := newParts(d, s3Connections, s3InFlight, func(part *outgoing.SessionPart) *upload.Failure { return p.sendPart(ctx, c, d, part) })
+	sent := len(s.missing) > 0
+	have, f := s.run(ctx, progress.PartSent)
 	if f != nil {
 		f.Sent = true
 		return nil, f
@@ -65,7 +65,7 @@ func checkS3Parts(d *upload.Upload) *errcode.Error {
 // sendPart sends one part and records its ETag. The content type does not apply to a part, so no
 // type is sent unless the user sets one.
 func (presigned) sendPart(ctx context.Context, c *Client, d *upload.Upload, part *outgoing.SessionPart) *upload.Failure {
-	r, f := c.sender.Deliver(ctx, d, upload.Message{
+	r, f := c.sender.Deliver(ctx, d, Message{
 		Method: http.MethodPut, URL: d.Outgoing.Presigned.PartURL(d.URL, part.Number), Named: true, Keyless: true, Size: part.Size,
 		Body: d.Body(ctx, part.Offset, part.Size),
 	})
@@ -83,7 +83,7 @@ func (presigned) sendPart(ctx context.Context, c *Client, d *upload.Upload, part
 
 // refusedByS3 is like Reply.Refused, but also recognizes an error that S3 reports only in the body:
 // the content arrived too slowly.
-func refusedByS3(r *upload.Reply) *upload.Failure {
+func refusedByS3(r *Reply) *upload.Failure {
 	f := r.Refused()
 	if _, code := s3Result(r.Body); code == "RequestTimeout" {
 		f.Err.Code = errcode.StatusRetry

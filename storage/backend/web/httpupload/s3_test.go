@@ -211,7 +211,7 @@ func TestPartsShareAHost(t *testing.T) {
 			Connected:   func(n int) { connected.Store(int64(n)) },
 			Connections: 8, MostConnections: func() int { return int(room.Load()) }, Size: 40, Session: outgoing.Session{PartSize: 1},
 		}
-		s := upload.NewParts(d, 1, 100, func(*outgoing.SessionPart) *upload.Failure {
+		s := newParts(d, 1, 100, func(*outgoing.SessionPart) *upload.Failure {
 			n := active.Add(1)
 			for now := most.Load(); n > now && !most.CompareAndSwap(now, n); now = most.Load() {
 				continue
@@ -223,7 +223,7 @@ func TestPartsShareAHost(t *testing.T) {
 		room.Store(2)
 		ended := make(chan int)
 		go func() {
-			have, _ := s.Run(t.Context(), func(outgoing.SessionPart) {})
+			have, _ := s.run(t.Context(), func(outgoing.SessionPart) {})
 			ended <- len(have)
 		}()
 		time.Sleep(time.Second / 2) // parts begin and end at whole seconds

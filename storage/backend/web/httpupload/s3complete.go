@@ -38,7 +38,7 @@ func (p presigned) complete(ctx context.Context, c *Client, d *upload.Upload, pa
 	if err != nil {
 		return nil, &upload.Failure{Err: errcode.Errorf(errcode.Internal, "the list of parts cannot be written")}
 	}
-	r, f := c.sender.Deliver(ctx, d, upload.Message{
+	r, f := c.sender.Deliver(ctx, d, Message{
 		Method: http.MethodPost, URL: d.Outgoing.Presigned.CompleteURL, Named: true, Keyless: true,
 		Size: int64(len(body)), ContentType: "application/xml",
 		Body: func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(body)), nil },
@@ -86,7 +86,7 @@ func s3Result(body []byte) (root, code string) {
 }
 
 // failedLate returns the failure for a 200 response whose body is an error.
-func failedLate(r *upload.Reply, code string) *upload.Failure {
+func failedLate(r *Reply, code string) *upload.Failure {
 	f := &upload.Failure{Sent: true, Answer: r.Answer(), Err: upload.SendError(&errcode.Error{
 		Code: errcode.Status, Status: r.Status, Message: "the server could not complete the upload: " + code,
 	}, r.URL)}
@@ -100,7 +100,7 @@ func failedLate(r *upload.Reply, code string) *upload.Failure {
 // forgotten handles a response saying that the server does not know the upload. The reason may be
 // that an earlier attempt has completed the upload. sent reports whether this attempt has sent
 // parts.
-func (p presigned) forgotten(ctx context.Context, c *Client, d *upload.Upload, parts []outgoing.SessionPart, sent bool, r *upload.Reply) (*upload.Answer, *upload.Failure) {
+func (p presigned) forgotten(ctx context.Context, c *Client, d *upload.Upload, parts []outgoing.SessionPart, sent bool, r *Reply) (*upload.Answer, *upload.Failure) {
 	e := &errcode.Error{Code: errcode.Status, Status: http.StatusNotFound, Message: "the server does not know the multipart upload"}
 	gone := &upload.Failure{Err: upload.SendError(e, r.URL), Sent: true, Answer: r.Answer()}
 	switch {
@@ -116,7 +116,7 @@ func (p presigned) forgotten(ctx context.Context, c *Client, d *upload.Upload, p
 // object checks whether the server has the object that the parts make up. If not, it returns the
 // failure that is passed as the argument otherwise.
 func (presigned) object(ctx context.Context, c *Client, d *upload.Upload, parts []outgoing.SessionPart, otherwise *upload.Failure) (*upload.Answer, *upload.Failure) {
-	object, f := c.sender.Deliver(ctx, d, upload.Message{Method: http.MethodHead, URL: d.Outgoing.Presigned.ObjectURL, Named: true})
+	object, f := c.sender.Deliver(ctx, d, Message{Method: http.MethodHead, URL: d.Outgoing.Presigned.ObjectURL, Named: true})
 	switch {
 	case f != nil:
 		return nil, f

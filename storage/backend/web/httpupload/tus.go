@@ -79,7 +79,7 @@ func (s *tusServer) has(extension string) bool { return slices.Contains(s.extens
 // askTus queries the capabilities of a server. If the server reports none, the upload is attempted
 // anyway, and the response to the creation request decides.
 func askTus(ctx context.Context, c *Client, d *upload.Upload) tusServer {
-	reply, f := c.sender.Deliver(ctx, d, upload.Message{Method: http.MethodOptions, URL: d.URL})
+	reply, f := c.sender.Deliver(ctx, d, Message{Method: http.MethodOptions, URL: d.URL})
 	if f != nil || !reply.OK() {
 		return tusServer{maxSize: content.UnknownSize}
 	}
@@ -128,14 +128,14 @@ func (tus) open(ctx context.Context, c *Client, d *upload.Upload) (upload.Opened
 // createTus creates an upload of size bytes and returns its URL and expiry time.
 func createTus(ctx context.Context, c *Client, d *upload.Upload, size int64, header http.Header) (string, time.Time, *upload.Failure) {
 	header.Set("Upload-Length", strconv.FormatInt(size, 10))
-	reply, f := c.sender.Deliver(ctx, d, upload.Message{Method: http.MethodPost, URL: d.URL, Header: header})
+	reply, f := c.sender.Deliver(ctx, d, Message{Method: http.MethodPost, URL: d.URL, Header: header})
 	if f != nil {
 		return "", time.Time{}, f
 	}
 	if !reply.OK() {
 		return "", time.Time{}, tusRefused(reply)
 	}
-	at, e := d.Resource(reply.URL, reply.Header["Location"], func(url string) (int64, *upload.Failure) {
+	at, e := resourceURL(d, reply.URL, reply.Header["Location"], func(url string) (int64, *upload.Failure) {
 		u := tusUpload{url: url, size: size}
 		n, _, f := u.found(ctx, c, d)
 		return n, f
@@ -154,7 +154,7 @@ func tusMetadata(d *upload.Upload, h http.Header) http.Header {
 		}
 	}
 	var pairs []string
-	for _, p := range [][2]string{{"filename", d.Name}, {"filetype", d.MediaType()}} {
+	for _, p := range [][2]string{{"filename", d.Name}, {"filetype", mediaType(d)}} {
 		if p[1] != "" {
 			pairs = append(pairs, p[0]+" "+base64.StdEncoding.EncodeToString([]byte(p[1])))
 		}
@@ -173,7 +173,7 @@ func tusExpires(h http.Header) time.Time {
 
 // tusRefused returns the failure for a refused request that creates an upload, concatenates
 // uploads, or appends bytes.
-func tusRefused(r *upload.Reply) *upload.Failure {
+func tusRefused(r *Reply) *upload.Failure {
 	switch r.Status {
 	case http.StatusPreconditionFailed:
 		return r.Failed(errcode.UploadProtocol, "the server does not support tus %s", tusVersion)
@@ -195,8 +195,8 @@ type tusUpload struct {
 }
 
 // found queries how many bytes an upload has. It also returns the response.
-func (u *tusUpload) found(ctx context.Context, c *Client, d *upload.Upload) (int64, *upload.Reply, *upload.Failure) {
-	r, f := c.sender.Deliver(ctx, d, upload.Message{Method: http.MethodHead, URL: u.url, Header: tusHeader()})
+func (u *tusUpload) found(ctx context.Context, c *Client, d *upload.Upload) (int64, *Reply, *upload.Failure) {
+	r, f := c.sender.Deliver(ctx, d, Message{Method: http.MethodHead, URL: u.url, Header: tusHeader()})
 	switch {
 	case f != nil:
 		return 0, nil, f
@@ -254,40 +254,40 @@ func (u *tusUpload) send(ctx context.Context, c *Client, d *upload.Upload, from 
 		}
 		return r.Answer(), nil
 	}
-	s := upload.Chunks{Total: u.size, Size: d.Chunk(upload.DefaultChunk), Confirmed: confirmed}
-	s.Add = func(at, n int64) (upload.Added, *upload.Failure) { return u.patch(ctx, c, d, at, n) }
+	s := chunker{Total: u.size, Size: chunkSize(d, defaultChunk), Confirmed: confirmed}
+	s.Add = func(at, n int64) (chunkResult, *upload.Failure) { return u.patch(ctx, c, d, at, n) }
 	return s.Send(d, from)
 }
 
 // patch appends n bytes to the upload. The parameter at is their offset within the upload.
-func (u *tusUpload) patch(ctx context.Context, c *Client, d *upload.Upload, at, n int64) (upload.Added, *upload.Failure) {
+func (u *tusUpload) patch(ctx context.Context, c *Client, d *upload.Upload, at, n int64) (chunkResult, *upload.Failure) {
 	header := tusHeader("Upload-Offset", strconv.FormatInt(at, 10), "Content-Type", tusContent)
 	if f := u.checksum(ctx, d, header, at, n); f != nil {
-		return upload.Added{}, f
+		return chunkResult{}, f
 	}
-	r, f := u.deliver(ctx, c, d, upload.Message{
+	r, f := u.deliver(ctx, c, d, Message{
 		Method: http.MethodPatch, URL: u.url, Header: header, Body: d.Body(ctx, u.base+at, n), Size: n,
 		Expect: d.Outgoing.Expect, Keyless: true,
 	})
 	switch {
 	case f != nil:
-		return upload.Added{}, f
+		return chunkResult{}, f
 	case r.Status == http.StatusNotFound || r.Status == http.StatusGone:
-		return upload.Added{}, r.Forgotten()
+		return chunkResult{}, r.Forgotten()
 	case r.Status == http.StatusConflict:
-		return upload.Added{}, r.Failed(errcode.UploadOffset, "the server does not have %d bytes of the upload", at)
+		return chunkResult{}, r.Failed(errcode.UploadOffset, "the server does not have %d bytes of the upload", at)
 	case !r.OK():
-		return upload.Added{}, tusRefused(r)
+		return chunkResult{}, tusRefused(r)
 	}
 	offset, ok := network.ParseNumber(r.Header.Get("Upload-Offset"))
 	if !ok {
-		return upload.Added{}, r.Failed(errcode.UploadProtocol, "the server does not report the upload offset")
+		return chunkResult{}, r.Failed(errcode.UploadProtocol, "the server does not report the upload offset")
 	}
-	return upload.Added{Offset: offset, Expires: tusExpires(r.Header), Answer: r.Answer(), Complete: offset == u.size}, nil
+	return chunkResult{Offset: offset, Expires: tusExpires(r.Header), Answer: r.Answer(), Complete: offset == u.size}, nil
 }
 
 // deliver sends a request, and falls back to POST if PATCH is blocked.
-func (u *tusUpload) deliver(ctx context.Context, c *Client, d *upload.Upload, m upload.Message) (*upload.Reply, *upload.Failure) {
+func (u *tusUpload) deliver(ctx context.Context, c *Client, d *upload.Upload, m Message) (*Reply, *upload.Failure) {
 	if !u.override {
 		r, f := c.sender.Deliver(ctx, d, m)
 		if f != nil || r.Status != http.StatusMethodNotAllowed {
@@ -309,13 +309,13 @@ func (u *tusUpload) checksum(ctx context.Context, d *upload.Upload, header http.
 	case "sha1":
 		h = sha1.New() //nolint:gosec // see the import
 	default:
-		if sum, ok := d.WholeSum(u.base+at, n); ok {
+		if sum, ok := knownSum(d, u.base+at, n); ok {
 			header.Set("Upload-Checksum", "sha256 "+base64.StdEncoding.EncodeToString(sum))
 			return nil
 		}
 		h = sha256.New()
 	}
-	sum, f := d.Sum(ctx, h, u.base+at, n)
+	sum, f := hashRange(ctx, d, h, u.base+at, n)
 	if f == nil {
 		header.Set("Upload-Checksum", d.Session.Checksum+" "+base64.StdEncoding.EncodeToString(sum))
 	}

@@ -52,8 +52,8 @@ type joining struct {
 
 // concatenate sends the parts that the session lacks, and then concatenates all parts.
 func concatenate(ctx context.Context, c *Client, d *upload.Upload, p upload.Progress) (*upload.Answer, *upload.Failure) {
-	s := upload.NewParts(d, 1, concatInFlight, func(part *outgoing.SessionPart) *upload.Failure { return sendPartial(ctx, c, d, part) })
-	have, f := s.Run(ctx, p.PartSent)
+	s := newParts(d, 1, concatInFlight, func(part *outgoing.SessionPart) *upload.Failure { return sendPartial(ctx, c, d, part) })
+	have, f := s.run(ctx, p.PartSent)
 	if f != nil {
 		// It does not matter whether the server executed the request. Sending a part twice is
 		// harmless; only a repeated concatenation would be visible.
@@ -106,7 +106,7 @@ func (j *joining) join(ctx context.Context) (*upload.Answer, *upload.Failure) {
 		}
 		paths[i] = u.RequestURI()
 	}
-	r, f := j.c.sender.Deliver(ctx, j.d, upload.Message{
+	r, f := j.c.sender.Deliver(ctx, j.d, Message{
 		Method: http.MethodPost, URL: j.d.URL,
 		Header: tusMetadata(j.d, tusHeader("Upload-Concat", "final;"+strings.Join(paths, " "))),
 	})
@@ -140,8 +140,8 @@ func (j *joining) gone(ctx context.Context, refused *upload.Failure) *upload.Fai
 // joined waits until the server has concatenated the parts. The server may continue that work after
 // responding, and reports Upload-Offset when it is done. joined returns the response to the
 // concatenation request, with the URL of the final upload.
-func (j *joining) joined(ctx context.Context, r *upload.Reply) (*upload.Answer, *upload.Failure) {
-	at, e := j.d.Resource(r.URL, r.Header["Location"], func(url string) (int64, *upload.Failure) {
+func (j *joining) joined(ctx context.Context, r *Reply) (*upload.Answer, *upload.Failure) {
+	at, e := resourceURL(j.d, r.URL, r.Header["Location"], func(url string) (int64, *upload.Failure) {
 		head, f := j.look(ctx, url)
 		if f == nil && (!head.OK() || head.Header.Get("Upload-Concat")+head.Header.Get("Upload-Length") == "") {
 			f = head.Forgotten()
@@ -184,12 +184,12 @@ const (
 	joinPauseMost = 30 * time.Second
 )
 
-func (j *joining) look(ctx context.Context, url string) (*upload.Reply, *upload.Failure) {
-	return j.c.sender.Deliver(ctx, j.d, upload.Message{Method: http.MethodHead, URL: url, Header: tusHeader()})
+func (j *joining) look(ctx context.Context, url string) (*Reply, *upload.Failure) {
+	return j.c.sender.Deliver(ctx, j.d, Message{Method: http.MethodHead, URL: url, Header: tusHeader()})
 }
 
 // whole reports whether an upload contains all bytes of its parts.
-func (j *joining) whole(head *upload.Reply) (bool, *upload.Failure) {
+func (j *joining) whole(head *Reply) (bool, *upload.Failure) {
 	size := strconv.FormatInt(j.d.Size, 10)
 	if length := head.Header.Get("Upload-Length"); length != "" && length != size {
 		return false, head.Failed(errcode.UploadIncomplete, "the server made an upload of another length of the parts")

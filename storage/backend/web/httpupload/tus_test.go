@@ -296,8 +296,8 @@ func TestTusPartsWhenTheLastReplyIsLost(t *testing.T) {
 func (u *sender) mustSendParts(t *testing.T) {
 	t.Helper()
 	d := u.d
-	s := upload.NewParts(&d, 1, concatInFlight, func(part *outgoing.SessionPart) *upload.Failure { return sendPartial(t.Context(), u.c, &d, part) })
-	if _, f := s.Run(t.Context(), u.progress().PartSent); f != nil {
+	s := newParts(&d, 1, concatInFlight, func(part *outgoing.SessionPart) *upload.Failure { return sendPartial(t.Context(), u.c, &d, part) })
+	if _, f := s.run(t.Context(), u.progress().PartSent); f != nil {
 		t.Fatal(f.Err)
 	}
 }
@@ -400,7 +400,7 @@ var errBroken = errors.New("broken")
 // A read error of the source is not mistaken for a network error.
 func TestChunkDigestOfABrokenSource(t *testing.T) {
 	d := &upload.Upload{Size: 10, Open: func(context.Context, int64, int64) (io.ReadCloser, error) { return nil, errBroken }}
-	if _, f := d.Sum(t.Context(), sha256.New(), 0, 10); f == nil || f.Err.Code != errcode.StoreUnavailable || f.Sent {
+	if _, f := hashRange(t.Context(), d, sha256.New(), 0, 10); f == nil || f.Err.Code != errcode.StoreUnavailable || f.Sent {
 		t.Errorf("%+v", f)
 	}
 }

@@ -29,8 +29,8 @@ func (whole) send(ctx context.Context, c *Client, d *upload.Upload, _ int64, _ u
 		return nil, upload.Stopping()
 	}
 	header := http.Header{}
-	d.SetDigests(header)
-	reply, f := c.sender.Deliver(ctx, d, upload.Message{
+	setDigests(d, header)
+	reply, f := c.sender.Deliver(ctx, d, Message{
 		Method: d.Method, URL: d.URL, Header: header, Expect: d.Outgoing.Expect, ContentType: d.ContentType,
 		Body: d.Body(ctx, 0, d.Size), Size: d.Size, Fresh: true, Once: !repeatable(d),
 	})
@@ -45,7 +45,7 @@ func (whole) send(ctx context.Context, c *Client, d *upload.Upload, _ int64, _ u
 		return nil, f
 	}
 	f = refusedByS3(reply)
-	if _, code := s3Result(reply.Body); code == "SignatureDoesNotMatch" && d.MediaType() != "" {
+	if _, code := s3Result(reply.Body); code == "SignatureDoesNotMatch" && mediaType(d) != "" {
 		f.Err.Message += ": " + code + "; if the URL was signed without a Content-Type, send none: -H 'Content-Type:'"
 	}
 	return nil, f

@@ -1,4 +1,4 @@
-package upload
+package httpupload
 
 import (
 	"cmp"
@@ -7,31 +7,32 @@ import (
 	"sync"
 
 	"godwit/internal/panics"
+	"godwit/storage/backend/upload"
 	"godwit/transfer/outgoing"
 )
 
 // parts sends the parts of an upload that the server does not have, several at
 // a time, in any order.
 type parts struct {
-	d *Upload
+	d *upload.Upload
 	// own is the protocol's default number of concurrent parts. inFlight limits the total size of
 	// the concurrent parts, in bytes.
 	own      int
 	inFlight int64
 	// send sends one part and records the server's identifier for it.
-	send func(*outgoing.SessionPart) *Failure
+	send func(*outgoing.SessionPart) *upload.Failure
 
 	mu            sync.Mutex // guards what follows
-	Missing, have []outgoing.SessionPart
-	failure       *Failure // the first
-	active        int      // workers
+	missing, have []outgoing.SessionPart
+	failure       *upload.Failure // the first
+	active        int             // workers
 
 	running sync.WaitGroup
 }
 
-// NewParts divides the content into parts of the session's size. Empty content is
+// newParts divides the content into parts of the session's size. Empty content is
 // one part.
-func NewParts(d *Upload, own int, inFlight int64, send func(*outgoing.SessionPart) *Failure) *parts {
+func newParts(d *upload.Upload, own int, inFlight int64, send func(*outgoing.SessionPart) *upload.Failure) *parts {
 	p := &parts{d: d, own: own, inFlight: inFlight, send: send, have: slices.Clone(d.Session.Parts)}
 	known := map[int]bool{}
 	for _, part := range p.have {
@@ -41,7 +42,7 @@ func NewParts(d *Upload, own int, inFlight int64, send func(*outgoing.SessionPar
 	for i := range max(1, (d.Size+size-1)/size) {
 		part := outgoing.SessionPart{Number: int(i) + 1, Offset: i * size, Size: min(size, d.Size-i*size)}
 		if !known[part.Number] {
-			p.Missing = append(p.Missing, part)
+			p.missing = append(p.missing, part)
 		}
 	}
 	return p
@@ -52,9 +53,9 @@ func (p *parts) workers() int {
 	return max(1, min(p.d.AtATime(p.own), int(p.inFlight/p.d.Session.PartSize)))
 }
 
-// Run sends parts until none are left or one fails. After a failure the parts in flight are
+// run sends parts until none are left or one fails. After a failure the parts in flight are
 // finished, so that their bytes are not lost. Run returns all parts, in order.
-func (p *parts) Run(ctx context.Context, sent func(outgoing.SessionPart)) ([]outgoing.SessionPart, *Failure) {
+func (p *parts) run(ctx context.Context, sent func(outgoing.SessionPart)) ([]outgoing.SessionPart, *upload.Failure) {
 	p.start(ctx, sent)
 	p.running.Wait()
 	slices.SortFunc(p.have, func(a, b outgoing.SessionPart) int { return cmp.Compare(a.Number, b.Number) })
@@ -65,7 +66,7 @@ func (p *parts) Run(ctx context.Context, sent func(outgoing.SessionPart)) ([]out
 func (p *parts) start(ctx context.Context, sent func(outgoing.SessionPart)) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	for len(p.Missing) > 0 && p.failure == nil {
+	for len(p.missing) > 0 && p.failure == nil {
 		if p.count(1); p.active > p.workers() {
 			p.count(-1)
 			return
@@ -90,7 +91,7 @@ func (p *parts) supervise(ctx context.Context, sent func(outgoing.SessionPart)) 
 		return nil
 	})
 	if err != nil {
-		p.done(outgoing.SessionPart{}, Crashed(err))
+		p.done(outgoing.SessionPart{}, upload.Crashed(err))
 	}
 }
 
@@ -113,11 +114,11 @@ func (p *parts) next() (part outgoing.SessionPart, ok bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	switch {
-	case p.failure != nil || len(p.Missing) == 0 || p.active > p.workers():
+	case p.failure != nil || len(p.missing) == 0 || p.active > p.workers():
 	case p.d.Ending():
-		p.failure = Stopping()
+		p.failure = upload.Stopping()
 	default:
-		part, p.Missing = p.Missing[0], p.Missing[1:]
+		part, p.missing = p.missing[0], p.missing[1:]
 		return part, true
 	}
 	p.count(-1)
@@ -125,7 +126,7 @@ func (p *parts) next() (part outgoing.SessionPart, ok bool) {
 }
 
 // done records the result of a part, and reports whether the server has the part.
-func (p *parts) done(part outgoing.SessionPart, f *Failure) bool {
+func (p *parts) done(part outgoing.SessionPart, f *upload.Failure) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if f == nil {

@@ -1,4 +1,4 @@
-package upload
+package httpupload
 
 import (
 	"bytes"
@@ -13,6 +13,7 @@ import (
 	"sync"
 
 	"godwit/internal/network"
+	"godwit/storage/backend/upload"
 	"godwit/transfer/errcode"
 )
 
@@ -47,7 +48,7 @@ func (s *sending) Read(p []byte) (int, error) {
 	case errors.Is(err, io.EOF):
 		err = errcode.Errorf(errcode.SourceChanged, "the content ended %d bytes early", s.left)
 	}
-	s.err = ContentError(err)
+	s.err = upload.ContentError(err)
 	return n, s.err
 }
 
@@ -70,19 +71,10 @@ func (s *sending) state() (read, left int64, err *errcode.Error) {
 	return s.size - s.left, s.left, s.err
 }
 
-// ContentError returns err if it has a code, and otherwise the error for content that cannot be read.
-func ContentError(err error) *errcode.Error {
-	var e *errcode.Error
-	if errors.As(err, &e) {
-		return e
-	}
-	return &errcode.Error{Code: errcode.StoreUnavailable, Op: "read source", Message: "the content cannot be read", Err: err}
-}
-
 // failed returns the failure for a request that got no response.
-func (s *sending) failed(x *network.Exchange, err error, target *url.URL) *Failure {
+func (s *sending) failed(x *network.Exchange, err error, target *url.URL) *upload.Failure {
 	read, _, e := s.state()
-	f := &Failure{Err: e, Unknown: x.Wrote(), Sent: read > 0}
+	f := &upload.Failure{Err: e, Unknown: x.Wrote(), Sent: read > 0}
 	if e == nil || context.Cause(x.Context) != nil {
 		f.Err = network.OpenError(x.Explain(err), target)
 		f.Err.Op = "send"
@@ -90,41 +82,17 @@ func (s *sending) failed(x *network.Exchange, err error, target *url.URL) *Failu
 	return f
 }
 
-// Stopping returns the failure for an upload that must not begin another request.
-func Stopping() *Failure {
-	return &Failure{Err: errcode.Errorf(errcode.ShuttingDown, "this node sends nothing more")}
-}
-
-// Crashed is the failure of an upload that has panicked; err is from package panics.
-func Crashed(err error) *Failure {
-	return &Failure{Err: &errcode.Error{Code: errcode.Internal, Op: "send", Message: "the upload has crashed", Err: err}}
-}
-
-// Ending reports whether the upload must not begin another request with content.
-func (d *Upload) Ending() bool { return d.Finishing != nil && d.Finishing() }
-
-// Chunk returns the preferred size of one request, before server limits apply. own is the
+// chunkSize returns the preferred size of one request, before server limits apply. own is the
 // protocol's default size.
-func (d *Upload) Chunk(own int64) int64 {
+func chunkSize(d *upload.Upload, own int64) int64 {
 	if d.PartSize > 0 {
 		return d.PartSize
 	}
 	return own
 }
 
-// Body returns a function that opens n bytes of the content, starting at offset. The function may
-// be called repeatedly.
-func (d *Upload) Body(ctx context.Context, offset, n int64) func() (io.ReadCloser, error) {
-	return func() (io.ReadCloser, error) {
-		if n == 0 {
-			return http.NoBody, nil
-		}
-		return d.Open(ctx, offset, n)
-	}
-}
-
-// Sum hashes n bytes of the content, starting at offset.
-func (d *Upload) Sum(ctx context.Context, h hash.Hash, offset, n int64) ([]byte, *Failure) {
+// hashRange hashes n bytes of the content, starting at offset.
+func hashRange(ctx context.Context, d *upload.Upload, h hash.Hash, offset, n int64) ([]byte, *upload.Failure) {
 	err := func() error {
 		r, err := d.Body(ctx, offset, n)()
 		if err != nil {
@@ -134,27 +102,27 @@ func (d *Upload) Sum(ctx context.Context, h hash.Hash, offset, n int64) ([]byte,
 		return errors.Join(err, r.Close())
 	}()
 	if err != nil {
-		return nil, &Failure{Err: ContentError(err)}
+		return nil, &upload.Failure{Err: upload.ContentError(err)}
 	}
 	return h.Sum(nil), nil
 }
 
-// StartsWith reports whether the content begins with prefix, which is not longer than the content.
-func (d *Upload) StartsWith(ctx context.Context, prefix []byte) (bool, *Failure) {
+// contentStartsWith reports whether the content begins with prefix, which is not longer than the content.
+func contentStartsWith(ctx context.Context, d *upload.Upload, prefix []byte) (bool, *upload.Failure) {
 	r, err := d.Reread(ctx, 0, int64(len(prefix)))
 	if err != nil {
-		return false, &Failure{Err: ContentError(err)}
+		return false, &upload.Failure{Err: upload.ContentError(err)}
 	}
 	own, err := io.ReadAll(r)
 	if err := errors.Join(err, r.Close()); err != nil {
-		return false, &Failure{Err: ContentError(err)}
+		return false, &upload.Failure{Err: upload.ContentError(err)}
 	}
 	return bytes.Equal(own, prefix), nil
 }
 
-// WholeSum returns the SHA-256 of the content, if the sum is known and the n bytes at offset are
+// knownSum returns the SHA-256 of the content, if the sum is known and the n bytes at offset are
 // the whole content.
-func (d *Upload) WholeSum(offset, n int64) ([]byte, bool) {
+func knownSum(d *upload.Upload, offset, n int64) ([]byte, bool) {
 	if offset != 0 || n != d.Size || d.SHA256 == "" {
 		return nil, false
 	}
@@ -162,8 +130,8 @@ func (d *Upload) WholeSum(offset, n int64) ([]byte, bool) {
 	return sum, err == nil
 }
 
-// MediaType returns the media type that the user has set, or else the known type of the content.
-func (d *Upload) MediaType() string {
+// mediaType returns the media type that the user has set, or else the known type of the content.
+func mediaType(d *upload.Upload) string {
 	for _, h := range d.Headers {
 		if http.CanonicalHeaderKey(h.Name) == "Content-Type" {
 			return h.Value
@@ -172,9 +140,9 @@ func (d *Upload) MediaType() string {
 	return d.ContentType
 }
 
-// SetDigests sets Content-Digest and Repr-Digest for the whole content (RFC 9530). They are equal
+// setDigests sets Content-Digest and Repr-Digest for the whole content (RFC 9530). They are equal
 // because no content encoding is applied.
-func (d *Upload) SetDigests(h http.Header) {
+func setDigests(d *upload.Upload, h http.Header) {
 	if !d.Outgoing.DigestHeaders {
 		return
 	}

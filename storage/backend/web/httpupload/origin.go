@@ -1,4 +1,4 @@
-package upload
+package httpupload
 
 import (
 	"net/http"
@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"godwit/internal/network"
+	"godwit/storage/backend/upload"
 	"godwit/transfer/errcode"
 )
 
@@ -17,23 +18,23 @@ import (
 func originOf(u *url.URL) string { return u.Scheme + "://" + u.Host }
 
 // trusts reports whether data meant for home may be sent to target.
-func (d *Upload) trusts(home, target *url.URL) bool {
+func trusts(d *upload.Upload, home, target *url.URL) bool {
 	return network.SameOrigin(home, target) || slices.Contains(d.Outgoing.AllowedHosts, originOf(target))
 }
 
 func elsewhere(u *url.URL) *errcode.Error {
-	return SendError(errcode.Errorf(errcode.RedirectBody,
+	return upload.SendError(errcode.Errorf(errcode.RedirectBody,
 		"the content would go to %s, which is not the server of the URL; --allow-upload-host %s allows it", originOf(u), originOf(u)), u)
 }
 
-// Resource returns the URL of an upload that the server has created, given the values of the
+// resourceURL returns the URL of an upload that the server has created, given the values of the
 // Location header.
 //
 // A server behind a proxy often reports its internal address, with a different port or host and
-// without TLS. Resource then looks for the upload at the origin that the user named, and uses that
+// without TLS. resourceURL then looks for the upload at the origin that the user named, and uses that
 // URL if the upload exists there and is still empty. To check this it calls offset, which returns
 // how many bytes the upload at a URL has. offset may be nil if that query is not safe.
-func (d *Upload) Resource(from *url.URL, locations []string, offset func(url string) (int64, *Failure)) (string, *errcode.Error) {
+func resourceURL(d *upload.Upload, from *url.URL, locations []string, offset func(url string) (int64, *upload.Failure)) (string, *errcode.Error) {
 	if len(locations) != 1 || locations[0] == "" {
 		return "", errcode.Errorf(errcode.UploadProtocol, "the server does not say where the upload is")
 	}
@@ -47,7 +48,7 @@ func (d *Upload) Resource(from *url.URL, locations []string, offset func(url str
 		return "", errcode.Errorf(errcode.UploadProtocol, "the server names no usable URL for the upload")
 	case e != nil:
 		return "", e
-	case d.trusts(home, to):
+	case trusts(d, home, to):
 		return to.String(), nil
 	}
 	if offset != nil {
@@ -75,8 +76,8 @@ func withinOrigin(home, to *url.URL) []string {
 	return slices.Compact([]string{same, beside})
 }
 
-// redirected returns the target of a redirect, if the request's content may be sent there.
-func (d *Upload) redirected(first, from *url.URL, header http.Header) (*url.URL, *errcode.Error) {
+// redirectTarget returns the target of a redirect, if the request's content may be sent there.
+func redirectTarget(d *upload.Upload, first, from *url.URL, header http.Header) (*url.URL, *errcode.Error) {
 	locations := header["Location"]
 	if len(locations) != 1 || locations[0] == "" {
 		return nil, errcode.Errorf(errcode.RedirectBad, "the redirect has no Location header")
@@ -85,7 +86,7 @@ func (d *Upload) redirected(first, from *url.URL, header http.Header) (*url.URL,
 	switch {
 	case e != nil:
 		return nil, e
-	case d.trusts(first, to):
+	case trusts(d, first, to):
 		return to, nil
 	case network.LosesTLS(from, to):
 		return nil, errcode.Errorf(errcode.Downgrade, "the server redirects from https to http")

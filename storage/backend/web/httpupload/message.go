@@ -1,4 +1,4 @@
-package upload
+package httpupload
 
 import (
 	"context"
@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"godwit/internal/network"
+	"godwit/storage/backend/upload"
 	"godwit/transfer/errcode"
 )
 
@@ -60,17 +61,17 @@ type Message struct {
 // if the redirect keeps the method and leads to the request's origin or to an origin that the user
 // allows. Content and the user's headers never go anywhere else. A success response that arrives
 // before all content was sent is a failure.
-func (c *Sender) Deliver(ctx context.Context, d *Upload, m Message) (*Reply, *Failure) {
+func (c *Sender) Deliver(ctx context.Context, d *upload.Upload, m Message) (*Reply, *upload.Failure) {
 	home, first, e := m.endpoints(d)
 	if e != nil {
-		return nil, &Failure{Err: SendError(e, home)}
+		return nil, &upload.Failure{Err: upload.SendError(e, home)}
 	}
 	if !network.SameOrigin(home, first) {
 		return c.follow(ctx, d, m, home, first)
 	}
 	attempt, e := c.routes.Logins.Request(ctx, m.Method, first, d.Headers, d.Network, c.OneLogin)
 	if e != nil {
-		return nil, &Failure{Err: SendError(e, first)}
+		return nil, &upload.Failure{Err: upload.SendError(e, first)}
 	}
 	defer attempt.End()
 	r, f := c.follow(ctx, d, m, home, first)
@@ -81,7 +82,7 @@ func (c *Sender) Deliver(ctx context.Context, d *Upload, m Message) (*Reply, *Fa
 }
 
 // follow sends a request and follows its redirects.
-func (c *Sender) follow(ctx context.Context, d *Upload, m Message, home, first *url.URL) (*Reply, *Failure) {
+func (c *Sender) follow(ctx context.Context, d *upload.Upload, m Message, home, first *url.URL) (*Reply, *upload.Failure) {
 	var e *errcode.Error
 	sent, target := false, first
 	for redirects := 0; ; redirects++ {
@@ -106,11 +107,11 @@ func (c *Sender) follow(ctx context.Context, d *Upload, m Message, home, first *
 		if redirects >= c.config.MaxRedirects {
 			e = errcode.Errorf(errcode.RedirectMany, "the server redirected more than %d times", max(c.config.MaxRedirects, 0))
 		} else {
-			target, e = d.redirected(first, target, r.Header)
+			target, e = redirectTarget(d, first, target, r.Header)
 		}
 		if e != nil {
 			e.Status = r.Status
-			return nil, &Failure{Err: SendError(e, r.URL), Sent: sent, Answer: r.Answer()}
+			return nil, &upload.Failure{Err: upload.SendError(e, r.URL), Sent: sent, Answer: r.Answer()}
 		}
 	}
 }
@@ -131,37 +132,27 @@ func (m *Message) final(r *Reply) bool {
 
 // endpoints returns the URLs of the upload and of the request. Their origins may differ only if the
 // user has allowed that.
-func (m *Message) endpoints(d *Upload) (home, target *url.URL, e *errcode.Error) {
+func (m *Message) endpoints(d *upload.Upload) (home, target *url.URL, e *errcode.Error) {
 	if home, e = network.ParseURL(d.URL); e != nil {
 		return nil, nil, e
 	}
 	if target, e = network.ParseURL(m.URL); e != nil {
 		return home, nil, e
 	}
-	if !m.Named && !d.trusts(home, target) {
+	if !m.Named && !trusts(d, home, target) {
 		return home, nil, elsewhere(target)
 	}
 	return home, target, nil
 }
 
-// SendError marks e as an error that occurred while sending. If e has no subject, SendError sets
-// the subject to the host of u. The argument u may be nil.
-func SendError(e *errcode.Error, u *url.URL) *errcode.Error {
-	e.Op = "send"
-	if u != nil && e.Subject == "" {
-		e.Subject = u.Host
-	}
-	return e
-}
-
 // once sends one request and follows no redirects.
-func (c *Sender) once(ctx context.Context, d *Upload, m Message, home, target *url.URL, auth *network.Auth) (*Reply, *Failure) {
-	if e := MayChange(ctx); e != nil {
-		return nil, &Failure{Err: e}
+func (c *Sender) once(ctx context.Context, d *upload.Upload, m Message, home, target *url.URL, auth *network.Auth) (*Reply, *upload.Failure) {
+	if e := upload.MayChange(ctx); e != nil {
+		return nil, &upload.Failure{Err: e}
 	}
 	through, err := c.routes.Reach(d.Network, target)
 	if err != nil {
-		return nil, &Failure{Err: SendError(network.OpenError(err, target), target)}
+		return nil, &upload.Failure{Err: upload.SendError(network.OpenError(err, target), target)}
 	}
 	x := network.NewExchange(ctx, target.Host, through.Proxy)
 	x.Informed = m.Informed
@@ -169,7 +160,7 @@ func (c *Sender) once(ctx context.Context, d *Upload, m Message, home, target *u
 	defer x.Cancel(nil)
 	request, s, e := m.request(x.Context, d, home, target, c.config.UserAgent)
 	if e != nil {
-		return nil, &Failure{Err: e}
+		return nil, &upload.Failure{Err: e}
 	}
 	defer s.Close() //nolint:errcheck // what was read of it counts
 	if network.SameOrigin(home, target) {
@@ -198,25 +189,25 @@ func (c *Sender) once(ctx context.Context, d *Upload, m Message, home, target *u
 // AnswerTime returns how long the server may take to begin its response after it has received the
 // whole request. The time allows for a server that has to move large content into place, and for
 // requests that cannot be retried after a timeout because they must not be sent twice.
-func (c *Sender) AnswerTime(d *Upload, method string) time.Duration {
+func (c *Sender) AnswerTime(d *upload.Upload, method string) time.Duration {
 	return c.config.Patience(d.Network, method == http.MethodHead || method == http.MethodOptions)
 }
 
 // request builds the request and its body. It does not set GetBody, because net/http would then
 // retry some requests automatically. If they have an Idempotency-Key, it would even retry requests
 // that were already sent.
-func (m *Message) request(ctx context.Context, d *Upload, home, target *url.URL, agent string) (*http.Request, *sending, *errcode.Error) {
+func (m *Message) request(ctx context.Context, d *upload.Upload, home, target *url.URL, agent string) (*http.Request, *sending, *errcode.Error) {
 	s := &sending{}
 	r, err := http.NewRequestWithContext(ctx, m.Method, target.String(), http.NoBody)
 	if err != nil {
-		return nil, nil, SendError(errcode.Errorf(errcode.URLInvalid, "the request cannot be made"), target)
+		return nil, nil, upload.SendError(errcode.Errorf(errcode.URLInvalid, "the request cannot be made"), target)
 	}
-	m.setHeaders(r, d, d.trusts(home, target), agent)
+	m.setHeaders(r, d, trusts(d, home, target), agent)
 	if m.Body == nil || m.Size == 0 {
 		return r, s, nil
 	}
 	if s.body, err = m.Body(); err != nil {
-		return nil, nil, ContentError(err)
+		return nil, nil, upload.ContentError(err)
 	}
 	s.size, s.left = m.Size, m.Size
 	r.Body, r.ContentLength = s, m.Size
@@ -228,7 +219,7 @@ func (m *Message) request(ctx context.Context, d *Upload, home, target *url.URL,
 
 // setHeaders sets the user's headers, if they may be sent, and then godwit's own. The user's
 // Content-Type takes precedence if the request has content.
-func (m *Message) setHeaders(r *http.Request, d *Upload, trusted bool, agent string) {
+func (m *Message) setHeaders(r *http.Request, d *upload.Upload, trusted bool, agent string) {
 	if trusted {
 		network.SetUserHeaders(r.Header, d.Headers, true)
 		if key := d.Outgoing.IdempotencyKey; key != "" && m.Body != nil && !m.Keyless {

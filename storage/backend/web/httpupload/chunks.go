@@ -1,48 +1,49 @@
-package upload
+package httpupload
 
 import (
 	"time"
 
+	"godwit/storage/backend/upload"
 	"godwit/transfer/errcode"
 )
 
 const (
-	// DefaultChunk is how many bytes one request appends, unless the user or the server asks for a
+	// defaultChunk is how many bytes one request appends, unless the user or the server asks for a
 	// different size.
-	DefaultChunk = 32 << 20
+	defaultChunk = 32 << 20
 	// leastChunk is the smallest size to which chunks shrink when a server rejects requests that
 	// are within its announced limit. Proxies accept this size in their default configuration.
 	leastChunk = 1 << 20
 )
 
-// Added is the result of a request that appends bytes to an upload.
-type Added struct {
+// chunkResult is the result of a request that appends bytes to an upload.
+type chunkResult struct {
 	// Offset is how many bytes the server has now.
 	Offset  int64
 	Expires time.Time
-	Answer  *Answer
+	Answer  *upload.Answer
 	// Complete reports whether the server has all bytes.
 	Complete bool
 }
 
-// Chunks adds bytes to one resource, in order, by requests of bounded size.
-type Chunks struct {
+// chunker adds bytes to one resource, in order, by requests of bounded size.
+type chunker struct {
 	// Total is the final size of the resource. Size is the maximum size of one request, and Least
 	// is the minimum size of every request except the last.
 	Total, Size, Least int64
 	// Add sends one request with the n bytes that start at offset at.
-	Add func(at, n int64) (Added, *Failure)
+	Add func(at, n int64) (chunkResult, *upload.Failure)
 	// Confirmed, if not nil, is called with the offset that the server has confirmed.
 	Confirmed func(offset int64, expires time.Time)
 }
 
 // Send sends chunks until the server reports that the upload is complete. The offset that the
 // server reports is trusted as long as it grows.
-func (s *Chunks) Send(d *Upload, from int64) (*Answer, *Failure) {
+func (s *chunker) Send(d *upload.Upload, from int64) (*upload.Answer, *upload.Failure) {
 	for at := from; ; {
 		n := min(s.Size, s.Total-at)
 		if n > 0 && d.Ending() {
-			return nil, Stopping()
+			return nil, upload.Stopping()
 		}
 		got, f := s.Add(at, n)
 		if f != nil && f.Err.Code == errcode.UploadTooLarge && s.shrink(n) {
@@ -65,7 +66,7 @@ func (s *Chunks) Send(d *Upload, from int64) (*Answer, *Failure) {
 }
 
 // shrink reduces the chunk size, if possible, after a chunk of n bytes was too large.
-func (s *Chunks) shrink(n int64) bool {
+func (s *chunker) shrink(n int64) bool {
 	least := max(s.Least, leastChunk)
 	if n <= least {
 		return false
@@ -74,7 +75,7 @@ func (s *Chunks) shrink(n int64) bool {
 	return true
 }
 
-func (s *Chunks) check(at, n int64, got Added) *Failure {
+func (s *chunker) check(at, n int64, got chunkResult) *upload.Failure {
 	var e *errcode.Error
 	switch {
 	case got.Offset > at+n:
@@ -85,5 +86,5 @@ func (s *Chunks) check(at, n int64, got Added) *Failure {
 		return nil
 	}
 	e.Op, e.Status = "send", got.Answer.Shown.StatusCode
-	return &Failure{Err: e, Sent: n > 0, Answer: got.Answer}
+	return &upload.Failure{Err: e, Sent: n > 0, Answer: got.Answer}
 }

@@ -1,4 +1,4 @@
-package upload
+package httpupload
 
 import (
 	"io"
@@ -10,6 +10,7 @@ import (
 
 	"godwit/internal/network"
 	"godwit/internal/panics"
+	"godwit/storage/backend/upload"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 )
@@ -44,20 +45,20 @@ func (r *Reply) Accepted() bool { return r.OK() || r.Status == http.StatusSeeOth
 
 // whole returns the reply, or a failure if the server accepted the request before all content was
 // sent and did not declare the upload complete.
-func (r *Reply) whole() (*Reply, *Failure) {
-	if !r.Accepted() || r.Left == 0 || Complete(r.Header) {
+func (r *Reply) whole() (*Reply, *upload.Failure) {
+	if !r.Accepted() || r.Left == 0 || declaresComplete(r.Header) {
 		return r, nil
 	}
 	return nil, r.Failed(errcode.UploadIncomplete, "the server responded with %d when %d bytes were still to be sent", r.Status, r.Left)
 }
 
 // Answer returns the part of a reply that users see.
-func (r *Reply) Answer() *Answer {
-	return &Answer{Shown: network.ShownResponse(r.URL, r.Status, r.Header), Body: r.Body, Size: r.size}
+func (r *Reply) Answer() *upload.Answer {
+	return &upload.Answer{Shown: network.ShownResponse(r.URL, r.Status, r.Header), Body: r.Body, Size: r.size}
 }
 
 // Located is like Answer, but adds the location of the result, without its query.
-func (r *Reply) Located() *Answer {
+func (r *Reply) Located() *upload.Answer {
 	a := r.Answer()
 	if locations := r.Header["Location"]; len(locations) == 1 {
 		if u, e := network.ResolveLocation(r.URL, locations[0]); e == nil {
@@ -68,14 +69,14 @@ func (r *Reply) Located() *Answer {
 }
 
 // Failed returns the failure for an unusable response.
-func (r *Reply) Failed(code errcode.Code, format string, args ...any) *Failure {
-	e := SendError(errcode.Errorf(code, format, args...), r.URL)
+func (r *Reply) Failed(code errcode.Code, format string, args ...any) *upload.Failure {
+	e := upload.SendError(errcode.Errorf(code, format, args...), r.URL)
 	e.Status = r.Status
-	return &Failure{Err: e, Sent: r.sent, Answer: r.Answer()}
+	return &upload.Failure{Err: e, Sent: r.sent, Answer: r.Answer()}
 }
 
 // Forgotten returns the failure for a response that reports that the upload does not exist.
-func (r *Reply) Forgotten() *Failure {
+func (r *Reply) Forgotten() *upload.Failure {
 	f := r.Failed(errcode.SessionLost, "the server no longer knows the upload: it responded with %d", r.Status)
 	f.Lost = true
 	return f
@@ -83,7 +84,7 @@ func (r *Reply) Forgotten() *Failure {
 
 // Refused returns the failure for a reply that rejects the request. If the server broke down, it is
 // unknown whether the request was executed.
-func (r *Reply) Refused() *Failure {
+func (r *Reply) Refused() *upload.Failure {
 	e := network.StatusError(r.Status, r.Header, time.Now())
 	switch r.Status {
 	case http.StatusRequestEntityTooLarge:
@@ -91,7 +92,7 @@ func (r *Reply) Refused() *Failure {
 	case http.StatusInsufficientStorage, http.StatusRequestedRangeNotSatisfiable:
 		e.Code, e.Message, e.RetryAfter = errcode.Status, network.StatusText(r.Status), 0
 	}
-	f := &Failure{Err: SendError(e, r.URL), Sent: r.sent, Answer: r.Answer()}
+	f := &upload.Failure{Err: upload.SendError(e, r.URL), Sent: r.sent, Answer: r.Answer()}
 	switch r.Status {
 	case http.StatusInternalServerError, http.StatusBadGateway, http.StatusGatewayTimeout:
 		f.Unknown = true
@@ -132,8 +133,8 @@ func (t *touching) Read(p []byte) (int, error) {
 	return t.Reader.Read(p)
 }
 
-// Complete reports whether Upload-Complete is the Boolean true.
-func Complete(h http.Header) bool {
+// declaresComplete reports whether Upload-Complete is the Boolean true.
+func declaresComplete(h http.Header) bool {
 	item, err := httpsfv.UnmarshalItem(h.Values("Upload-Complete"))
 	if err != nil {
 		return false

@@ -1,9 +1,10 @@
-package upload
+package httpupload
 
 import (
 	"testing"
 
 	"godwit/internal/panics"
+	"godwit/storage/backend/upload"
 	"godwit/transfer/outgoing"
 )
 
@@ -16,8 +17,8 @@ func TestPartsInFlightAreBounded(t *testing.T) {
 	}{
 		{0, 0, 5 << 20, 3}, {16, 0, 5 << 20, 12}, {64, 0, 16 << 20, 4}, {8, 0, 1 << 30, 1}, {0, 2, 5 << 20, 2}, {8, 4, 5 << 20, 4}, {0, 9, 5 << 20, 3},
 	} {
-		d := &Upload{Connections: tc.connections, MostConnections: func() int { return tc.room }, Session: outgoing.Session{PartSize: tc.partSize}}
-		if got := NewParts(d, 3, 64<<20, nil).workers(); got != tc.want {
+		d := &upload.Upload{Connections: tc.connections, MostConnections: func() int { return tc.room }, Session: outgoing.Session{PartSize: tc.partSize}}
+		if got := newParts(d, 3, 64<<20, nil).workers(); got != tc.want {
 			t.Errorf("%+v: %d", tc, got)
 		}
 	}
@@ -26,8 +27,8 @@ func TestPartsInFlightAreBounded(t *testing.T) {
 func TestPanicOfPartFailsUpload(t *testing.T) {
 	var reported *panics.Error
 	ctx := panics.WithSupervisor(t.Context(), func(e *panics.Error) { reported = e })
-	d := &Upload{Size: 20, Session: outgoing.Session{PartSize: 10}}
-	_, f := NewParts(d, 1, 100, func(*outgoing.SessionPart) *Failure { panic("broken") }).Run(ctx, func(outgoing.SessionPart) {})
+	d := &upload.Upload{Size: 20, Session: outgoing.Session{PartSize: 10}}
+	_, f := newParts(d, 1, 100, func(*outgoing.SessionPart) *upload.Failure { panic("broken") }).run(ctx, func(outgoing.SessionPart) {})
 	if f == nil || reported == nil || panics.From(f.Err) != reported {
 		t.Errorf("%+v, %v", f, reported)
 	}
