@@ -9,7 +9,9 @@ import (
 	"godwit/actors/internal/access"
 	"godwit/actors/internal/admin"
 	"godwit/actors/internal/admission"
+	"godwit/actors/internal/batchactor"
 	"godwit/actors/internal/capacity"
+	"godwit/actors/internal/children"
 	"godwit/actors/internal/entity"
 	"godwit/actors/internal/explain"
 	"godwit/actors/internal/fetch"
@@ -242,6 +244,7 @@ func (s *System) shardConfig(self ownership.Owner, registry *actor.PID) *shard.C
 		NewScope:   newScope,
 		Lists:      registry,
 	}
+	transfers := &children.Transfers{Engine: childEngine{s}, Logger: cfg.Logger, Random: cfg.Random}
 	return &shard.Config{
 		Config: job.Config{
 			Self: self, Started: time.Now(), Alone: alone, OnDemand: cfg.OnDemand, Checkpoint: cfg.checkpoint(),
@@ -278,16 +281,23 @@ func (s *System) shardConfig(self ownership.Owner, registry *actor.PID) *shard.C
 			Reached: cfg.Reached,
 		},
 		Syncs: &syncactor.SyncConfig{
-			Config:    entities,
-			Cluster:   s.allNodes(),
-			OnDemand:  cfg.OnDemand,
-			Stores:    cfg.stores(),
-			Pages:     cfg.Pages,
+			Config: &batchactor.Config{
+				Config:      entities,
+				Cluster:     s.allNodes(),
+				OnDemand:    cfg.OnDemand,
+				Stores:      cfg.stores(),
+				Pages:       cfg.Pages,
+				Admission:   s.actors.Slots.PID,
+				Links:       cfg.Links,
+				Memory:      cfg.memory,
+				Restriction: cfg.restriction,
+				Transfers:   transfers,
+				Traffic:     cfg.Meter,
+			},
 			Place:     s.router.Place,
-			Batches:   s.batches(),
 			SyncMeter: cfg.SyncMeter,
 		},
-		Warm:   &warmactor.WarmConfig{Config: entities, Cluster: s.allNodes(), Warm: warmEngine{ownWork{s}}},
+		Warm:   &warmactor.WarmConfig{Config: entities, Cluster: s.allNodes(), Transfers: transfers, Warm: warmEngine{s}},
 		Claims: claims, Registry: registry, Pool: s.pool, ReadTimeout: cfg.CallTimeout,
 	}
 }
@@ -303,7 +313,7 @@ func isTheirs(ctx context.Context, claims *ownership.Claims, rec *record.Transfe
 	return !(state.Phase.Terminal() && state.Settled()) && !claims.MayTake(ctx, writer)
 }
 
-// ownWork is the System for tasks and warm sets, whose transfers no quota rejects.
+// ownWork is the System for tasks, whose transfers no quota rejects.
 type ownWork struct{ *System }
 
 // Request implements [entity.Requester].

@@ -133,7 +133,7 @@ func (s *System) serveTouch(ctx context.Context, c *clusterpb.GetCall) (*cluster
 }
 
 // warmEngine implements warmactor.WarmEngine.
-type warmEngine struct{ ownWork }
+type warmEngine struct{ *System }
 
 func (w warmEngine) ReadSource(ctx context.Context, spec request.Spec, limit int64) ([]byte, int64, error) {
 	found, err := w.Inspect(ctx, spec, content.Validator{}, limit)

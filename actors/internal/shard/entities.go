@@ -7,6 +7,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"godwit/actors/internal/batchactor"
 	"godwit/actors/internal/entity"
 	"godwit/actors/internal/groupactor"
 	"godwit/actors/internal/message"
@@ -95,7 +96,7 @@ func (c *Config) newEntity(start entity.Start) actor.Actor {
 	case record.KindSync:
 		return syncactor.NewSync(c.Syncs, start)
 	case record.KindBatch:
-		return syncactor.NewBatch(c.Syncs, start)
+		return batchactor.New(c.Syncs.Config, start)
 	case record.KindWarm:
 		return warmactor.NewWarm(c.Warm, start)
 	}

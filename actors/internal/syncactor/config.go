@@ -5,26 +5,16 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"godwit/actors/internal/batchactor"
 	"godwit/actors/internal/entity"
-	"godwit/actors/internal/places"
-	"godwit/storage/pages"
 	"godwit/transfer/syncs"
 )
 
-// Config is the configuration that the syncs and batches of a node share.
+// Config is the configuration that the syncs of a node share.
 type SyncConfig struct {
-	*entity.Config
-	Cluster entity.Requester
-	// OnDemand means that syncs and batches of an earlier incarnation wait until a user resumes
-	// them.
-	OnDemand bool
-	// Stores has the backends of syncs, and Pages their pages.
-	Stores places.Stores
-	Pages  pages.Objects
+	*batchactor.Config
 	// Place returns the node that has an id, "" for none, and the number of nodes that accept work.
-	Place func(id string) (node string, nodes int)
-	// Batches has the dependencies that only batches need.
-	Batches   *Batches
+	Place     func(id string) (node string, nodes int)
 	SyncMeter SyncMeter
 }
 
@@ -40,13 +30,6 @@ type SyncMeter interface {
 // NewSync returns the actor of a sync.
 func NewSync(cfg *SyncConfig, start entity.Start) actor.Actor {
 	l := &syncLogic{cfg: cfg}
-	l.Shell = entity.New(cfg.Config, start, l)
-	return l
-}
-
-// NewBatch returns the actor of a batch.
-func NewBatch(cfg *SyncConfig, start entity.Start) actor.Actor {
-	l := &batchLogic{cfg: cfg}
-	l.Shell = entity.New(cfg.Config, start, l)
+	l.Shell = entity.New(cfg.Config.Config, start, l)
 	return l
 }

@@ -14,6 +14,7 @@ import (
 	"godwit/internal/panics"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage/pages"
+	"godwit/transfer/batch"
 	"godwit/transfer/errcode"
 	"godwit/transfer/syncs"
 )
@@ -171,7 +172,7 @@ func (d *dealer) poll(ctx context.Context) (problem *errcode.Error) {
 			}
 		}
 		status, err := d.ask(ctx, p.batch.GetId(), op, req)
-		if p.err = err; err == nil || err.Code == batchNotFound {
+		if p.err = err; err == nil || err.Code == batch.NotFound {
 			p.status = status
 		}
 	})
@@ -181,7 +182,7 @@ func (d *dealer) poll(ctx context.Context) (problem *errcode.Error) {
 		case result != nil:
 			d.end(p, result)
 			problem = cmp.Or(problem, record.DecodeError(p.status.GetError()))
-		case d.job == abortJob && (broken || p.err != nil && p.err.Code == batchNotFound):
+		case d.job == abortJob && (broken || p.err != nil && p.err.Code == batch.NotFound):
 			d.end(p, pages.RefProto(p.ref))
 		case broken:
 			problem = cmp.Or(problem, p.err)
@@ -406,7 +407,7 @@ func (d *dealer) count() {
 	if working || run.Reason == "" {
 		run.Reason = d.planReason
 	}
-	if unreached != nil && unreached.Code != batchNotFound {
+	if unreached != nil && unreached.Code != batch.NotFound {
 		run.Reason = "a batch is not reachable (a node of an earlier version must be upgraded or drained): " + unreached.Message
 	}
 }

@@ -12,19 +12,9 @@ import (
 	"godwit/transfer/syncs"
 )
 
-// openMirror connects the ends of a run.
-func (c *SyncConfig) openMirror(spec *syncs.Spec, rules *syncs.Rules) (*syncio.Mirror, error) {
-	m, err := syncio.New(c.Stores.BackendsOf(&spec.Template), spec, rules)
-	if err != nil {
-		return nil, err
-	}
-	m.Backoff = func(failures int) time.Duration { return fileBackoff(failures, c.Random()) }
-	return m, nil
-}
-
 // mirror connects the ends of the worker's run.
 func (w *syncWorker) mirror(spec *syncs.Spec) (*syncio.Mirror, *errcode.Error) {
-	m, err := w.cfg.openMirror(spec, spec.Rules(w.run.Number, w.run.Started))
+	m, err := w.cfg.OpenMirror(spec, spec.Rules(w.run.Number, w.run.Started))
 	if err != nil {
 		return nil, record.AsError(err)
 	}
@@ -100,16 +90,8 @@ func (w *syncWorker) finishFolders(ctx context.Context) bool {
 	m, err := w.mirror(&w.state.Spec)
 	gaps := []syncs.Gap{{AtDestination: true, Err: err}}
 	if err == nil {
-		gaps = m.FinishFolders(ctx, w.cfg.guardSync)
+		gaps = m.FinishFolders(ctx, w.cfg.Guard)
 	}
 	w.run.AddGaps(gaps)
 	return len(gaps) == 0
-}
-
-// guardSync returns an error while other nodes may have taken over the syncs of this node.
-func (c *SyncConfig) guardSync(ctx context.Context) error {
-	if g := c.Stores.Guard; g != nil {
-		return g.Check(ctx, "sync", "")
-	}
-	return nil
 }

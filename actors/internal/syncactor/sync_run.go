@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"godwit/actors/internal/batchactor"
 	"godwit/actors/internal/places"
 	"godwit/actors/record"
 	"godwit/internal/panics"
@@ -196,7 +197,7 @@ func (p *planner) planAll(ctx context.Context) {
 
 func (p *planner) plan(ctx context.Context) *errcode.Error {
 	rules, after := p.spec.Rules(p.run.Number, p.run.Started), p.run.Cursor.After
-	m, err := p.cfg.openMirror(p.spec, rules)
+	m, err := p.cfg.OpenMirror(p.spec, rules)
 	if err != nil {
 		return record.AsError(err)
 	}
@@ -274,11 +275,11 @@ func (p *planner) store(ctx context.Context, m *syncio.Mirror, page *syncs.Page)
 // predict compares files as a real run does, and counts the entries as if their remaining actions had
 // succeeded.
 func (p *planner) predict(ctx context.Context, m *syncio.Mirror, entries []syncs.Entry) (counts syncs.Counts, _ *errcode.Error) {
-	t, links := &p.spec.Template, p.cfg.Batches.Links
-	limit, path := newRunLimit(t, links.Now), links.Path(places.Host(t.Server().URL()), t)
+	t, links := &p.spec.Template, p.cfg.Links
+	limit, path := batchactor.NewRunLimit(t, links.Now), links.Path(places.Host(t.Server().URL()), t)
 	hooks := syncio.Hooks{Concurrency: min(m.Concurrency(), previewConnections)}
 	hooks.Transferred = func(ctx context.Context, n int) error {
-		return cmp.Or(limit.wait(ctx, n), path.Wait(ctx, n))
+		return cmp.Or(limit.Wait(ctx, n), path.Wait(ctx, n))
 	}
 	if err := m.Preview(ctx, entries, hooks); err != nil {
 		panics.Raise(err)

@@ -55,7 +55,7 @@ func (l *syncLogic) endSourceChange() {
 func (w *syncWorker) changeSource(ctx context.Context) *runEnd {
 	change := w.state.SourceChange
 	if change.Pending {
-		w.cfg.Batches.RemoveTransfers(ctx, w.state.Spec.Name) // they have parts of the other source's files
+		w.cfg.Transfers.RemoveAll(ctx, syncs.TransferPrefix(w.state.Spec.Name)) // they have parts of the other source's files
 		index, files := w.forgetSource(ctx, change, 0)
 		return &runEnd{index: index, files: files}
 	}

@@ -22,6 +22,7 @@ import (
 	"godwit/internal/retry"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage/pages"
+	"godwit/transfer/batch"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
 	"godwit/transfer/request"
@@ -105,7 +106,7 @@ func (w *syncWorker) do(ctx context.Context) any {
 		w.wrapUp(ctx)
 	case removeJob:
 		w.tellAll(ctx, batchIDs(w.work), message.OpDelete)
-		w.cfg.Batches.RemoveTransfers(ctx, w.state.Spec.Name)
+		w.cfg.Transfers.RemoveAll(ctx, syncs.TransferPrefix(w.state.Spec.Name))
 		w.warn(ctx, "pages of a sync not removed", w.usePages(ctx, func() error { return w.pages.Remove(ctx) }))
 	}
 	if ctx.Err() != nil {
@@ -122,7 +123,7 @@ func (w *syncWorker) warn(ctx context.Context, problem string, err *errcode.Erro
 
 // usePages calls use until it succeeds, fails permanently, or ctx ends.
 func (w *syncWorker) usePages(ctx context.Context, use func() error) *errcode.Error {
-	return w.cfg.usePages(ctx, w.prefix, func(*pages.Store) error { return use() })
+	return w.cfg.UsePages(ctx, w.prefix, func(*pages.Store) error { return use() })
 }
 
 // publish reports the state of the worker, which the actor may write at any time from then on.
@@ -165,7 +166,7 @@ func (w *syncWorker) tellAll(ctx context.Context, ids []string, op string) {
 	for failures := 1; failures <= maxTells; failures++ {
 		var unreached atomic.Bool
 		panics.ForEach(ctx, entity.ParallelRequests, ids, func(_ int, id string) {
-			if _, err := w.ask(ctx, id, op, &recordpb.Batch{}); err != nil && err.Code != batchNotFound {
+			if _, err := w.ask(ctx, id, op, &recordpb.Batch{}); err != nil && err.Code != batch.NotFound {
 				unreached.Store(true)
 			}
 		})
@@ -180,7 +181,7 @@ func (w *syncWorker) tellAll(ctx context.Context, ids []string, op string) {
 func (w *syncWorker) wrapUp(ctx context.Context) {
 	w.tellAll(ctx, w.work.GetSpent(), message.OpDelete)
 	if status := w.run.Status; !w.run.DryRun && (status == syncs.StatusSucceeded || status == syncs.StatusCanceled) {
-		w.cfg.Batches.RemoveTransfers(ctx, w.state.Spec.Name)
+		w.cfg.Transfers.RemoveAll(ctx, syncs.TransferPrefix(w.state.Spec.Name))
 	}
 	for _, t := range w.tasks() {
 		if err := groupactor.CreateTask(ctx, w.cfg.Cluster, w.cfg.Records.Sealer, &t); err != nil {

@@ -3,6 +3,7 @@ package warmactor
 import (
 	"github.com/asynkron/protoactor-go/actor"
 
+	"godwit/actors/internal/children"
 	"godwit/actors/internal/entity"
 )
 
@@ -10,6 +11,8 @@ import (
 type WarmConfig struct {
 	*entity.Config
 	Cluster entity.Requester
+	// Transfers runs the downloads.
+	Transfers *children.Transfers
 	// Engine does the work of warm sets.
 	Warm WarmEngine
 }

@@ -144,7 +144,7 @@ func (l *warmLogic) findDownloads(ctx actor.Context) {
 		named = nil
 	}
 	l.Await(ctx, func(c context.Context) any {
-		missing := work.missing(c, named)
+		missing := work.Transfers.Missing(c, named)
 		work.join(c, run, slices.DeleteFunc(named, func(id string) bool { return slices.Contains(missing, id) }))
 		return &warmRecovered{missing}
 	})
@@ -309,7 +309,7 @@ func (l *warmLogic) group() warmGroup {
 func (l *warmLogic) closeGroup() {
 	work, group := l.work(), l.group()
 	l.Queue(&warmStep{func(c context.Context) any {
-		if err := work.persist(c, func() error { return work.closeGroup(c, group) }); err != nil && c.Err() == nil {
+		if err := work.Transfers.Repeat(c, func() error { return work.closeGroup(c, group) }); err != nil && c.Err() == nil {
 			work.log.WarnContext(c, "the completion group of a warm set was not enabled", slog.Any("error", err))
 		}
 		return &warmAdvance{}
@@ -322,7 +322,9 @@ func (l *warmLogic) follow(ctx actor.Context, transfers []string) {
 	}
 	work, report := l.work(), l.Reporter(ctx)
 	l.Go(ctx, func(c context.Context) any {
-		work.follow(c, transfers, report)
+		work.Transfers.Follow(c, transfers, func(id string, end *transfer.State) {
+			report(&warmEnded{transfer: id, state: end})
+		})
 		return nil
 	})
 }

@@ -3,7 +3,6 @@ package warmactor
 import (
 	"context"
 	"errors"
-	"io"
 	"log/slog"
 	"maps"
 	"net/url"
@@ -12,9 +11,7 @@ import (
 	"strings"
 	"sync/atomic"
 
-	"godwit/actors/internal/entity"
 	"godwit/actors/internal/groupactor"
-	"godwit/actors/internal/watch"
 	"godwit/actors/record"
 	"godwit/internal/manifest"
 	"godwit/internal/panics"
@@ -41,10 +38,6 @@ const (
 
 // Engine is the part of the engine that warm sets need.
 type WarmEngine interface {
-	Create(ctx context.Context, spec request.Spec, start bool) (*record.Snapshot, bool, error)
-	Get(ctx context.Context, id string) (*record.Snapshot, error)
-	Command(ctx context.Context, id string, ev transfer.Event, etag string) (*record.Snapshot, error)
-	Watch(ids []string) *watch.Watch
 	CreateCompletionAgain(ctx context.Context, spec completion.Spec) (groupactor.Completion, bool, error)
 	EnableCompletion(ctx context.Context, id string) (groupactor.Completion, error)
 	DeleteCompletion(ctx context.Context, id string) error
@@ -80,14 +73,14 @@ type warmGroup struct {
 	hasMembers bool
 }
 
-func isTransient(err error) bool {
-	return err != nil && record.AsError(err).Code.Class() == errcode.Transient
-}
-
 // try repeats a request to a source a few times.
 func (w *warmWork) try(ctx context.Context, do func() error) error {
 	for failures := 1; ; failures++ {
-		if err := do(); !isTransient(err) || failures == warmTries || retry.Wait(ctx, failures, w.Random) != nil {
+		err := do()
+		if err == nil || !errcode.Retry(record.AsError(err).Code.Class(), failures, warmTries-1) {
+			return err
+		}
+		if retry.Wait(ctx, failures, w.Random) != nil {
 			return err
 		}
 	}
@@ -99,21 +92,12 @@ func (w *warmWork) tryItem(ctx context.Context, down *atomic.Bool, do func() err
 	for failures := 1; ; failures++ {
 		err := do()
 		switch {
-		case !isTransient(err):
+		case err == nil || !record.AsError(err).Code.Retryable():
 			return err
-		case failures > w.spec.Download.Retries:
+		case !errcode.Retry(record.AsError(err).Code.Class(), failures, w.spec.Download.Retries):
 			down.Store(true)
 			return err
 		case down.Load() && failures >= warmTries, retry.Wait(ctx, failures, w.Random) != nil:
-			return err
-		}
-	}
-}
-
-// persist repeats a request within the cluster until it succeeds, is refused, or ctx ends.
-func (w *warmWork) persist(ctx context.Context, do func() error) error {
-	for failures := 1; ; failures++ {
-		if err := do(); !isTransient(err) || retry.Wait(ctx, failures, w.Random) != nil {
 			return err
 		}
 	}
@@ -235,33 +219,30 @@ func (w *warmWork) check(ctx context.Context, d *warmDownload, down *atomic.Bool
 	return "", nil
 }
 
-// create creates downloads, and stops starting new ones when the context wanted ends. It never
-// abandons a request in progress, because that download might then appear after the set has
-// canceled its downloads.
+// create creates the completion group of a run and downloads; see [children.Transfers.Create].
 func (w *warmWork) create(ctx, wanted context.Context, run string, downloads []warmDownload) *warmCreated {
 	group := w.spec.Group
 	group.ID = run
-	groupErr := w.persist(wanted, func() error {
+	err := w.Transfers.Repeat(wanted, func() error {
 		_, _, err := w.Warm.CreateCompletionAgain(ctx, group)
 		return err
 	})
-	if errcode.Has(groupErr, errcode.IDConflict) { // an earlier release has begun the run
-		groupErr = nil
+	specs := make([]request.Spec, len(downloads))
+	for i, d := range downloads {
+		specs[i] = d.request
 	}
-	errs, out := make([]error, len(downloads)), &warmCreated{refused: map[string]*errcode.Error{}}
-	panics.ForEach(ctx, warmParallel, downloads, func(i int, d warmDownload) {
-		if errs[i] = groupErr; groupErr == nil && (i < warmParallel || wanted.Err() == nil) {
-			errs[i] = w.persist(wanted, func() error {
-				_, _, err := w.Warm.Create(ctx, d.request, true)
-				return err
-			})
+	out := &warmCreated{refused: map[string]*errcode.Error{}}
+	switch {
+	case err == nil, errcode.Has(err, errcode.IDConflict): // an earlier release has begun the run
+		out.refused = w.Transfers.Create(ctx, wanted, specs)
+	case record.AsError(err).Code.Class() != errcode.Transient:
+		for _, spec := range specs {
+			out.refused[spec.ID] = record.AsError(err)
 		}
-	})
-	for i, err := range errs {
-		if id := downloads[i].request.ID; err == nil || isTransient(err) || errcode.Has(err, errcode.IDConflict) {
-			out.transfers = append(out.transfers, id) // if it does not exist, follow reports that
-		} else {
-			out.refused[id] = record.AsError(err)
+	}
+	for _, spec := range specs {
+		if out.refused[spec.ID] == nil {
+			out.transfers = append(out.transfers, spec.ID) // if it does not exist, follow reports that
 		}
 	}
 	return out
@@ -284,21 +265,6 @@ func (w *warmWork) closeGroup(ctx context.Context, group warmGroup) (err error) 
 	return err
 }
 
-// missing returns the transfers that do not exist.
-func (w *warmWork) missing(ctx context.Context, transfers []string) []string {
-	missing := make([]string, len(transfers))
-	panics.ForEach(ctx, warmParallel, transfers, func(i int, id string) {
-		err := w.persist(ctx, func() error {
-			_, err := w.Warm.Get(ctx, id)
-			return err
-		})
-		if err != nil && !isTransient(err) {
-			missing[i] = id
-		}
-	})
-	return slices.DeleteFunc(missing, func(id string) bool { return id == "" })
-}
-
 // join adds the downloads of a run to its completion group, in case their creation was
 // interrupted. It waits for the group's response, because an enabled group would refuse them.
 func (w *warmWork) join(ctx context.Context, run string, transfers []string) {
@@ -306,7 +272,7 @@ func (w *warmWork) join(ctx context.Context, run string, transfers []string) {
 		if !strings.HasPrefix(id, run+"-") {
 			return
 		}
-		_ = w.persist(ctx, func() error { // a download that is refused ends, and follow reports that
+		_ = w.Transfers.Repeat(ctx, func() error { // a download that is refused ends, and follow reports that
 			if e := groupactor.Join(ctx, w.Cluster, run, id); e != nil {
 				return e
 			}
@@ -315,73 +281,9 @@ func (w *warmWork) join(ctx context.Context, run string, transfers []string) {
 	})
 }
 
-// follow reports the end of each download.
-func (w *warmWork) follow(ctx context.Context, transfers []string, report func(any)) {
-	open := map[string]bool{}
-	for _, id := range transfers {
-		open[id] = true
-	}
-	ended := func(id string, state *transfer.State) {
-		delete(open, id)
-		report(&warmEnded{transfer: id, state: state})
-	}
-	for failures := 1; ; failures++ {
-		if err := w.watch(ctx, open, ended); err != nil && !errors.Is(err, io.EOF) && ctx.Err() == nil {
-			for _, id := range w.missing(ctx, slices.Sorted(maps.Keys(open))) {
-				ended(id, nil)
-			}
-		}
-		if len(open) == 0 || retry.Wait(ctx, failures, w.Random) != nil {
-			return
-		}
-	}
-}
-
-func (w *warmWork) watch(ctx context.Context, open map[string]bool, ended func(string, *transfer.State)) error {
-	changes := w.Warm.Watch(slices.Sorted(maps.Keys(open)))
-	defer changes.Close()
-	for len(open) > 0 {
-		snap, err := changes.Next(ctx)
-		if err != nil {
-			return err
-		}
-		if snap.State.Phase.Terminal() {
-			ended(snap.State.Spec.ID, &snap.State)
-		}
-	}
-	return nil
-}
-
 // cancel cancels downloads, and returns the states of those that exist.
 func (w *warmWork) cancel(ctx context.Context, transfers []string, reason string) ([]*transfer.State, error) {
-	states, errs := make([]*transfer.State, len(transfers)), make([]error, len(transfers))
-	panics.ForEach(ctx, warmParallel, transfers, func(i int, id string) {
-		snap, err := w.Warm.Command(ctx, id, transfer.Cancel{By: "warm set " + namespace.Plain(w.spec.Name), Reason: reason}, "")
-		if err == nil && snap.State.Phase.Terminal() {
-			states[i] = &snap.State
-		} else if err == nil || errcode.Has(err, errcode.State) { // it has ended, or is being published
-			states[i], err = w.awaitEnd(ctx, id)
-		}
-		errs[i] = err
-	})
-	if i := slices.IndexFunc(errs, isTransient); i >= 0 {
-		return nil, errs[i]
-	}
-	return slices.DeleteFunc(states, func(s *transfer.State) bool { return s == nil }), nil
-}
-
-func (w *warmWork) awaitEnd(ctx context.Context, id string) (state *transfer.State, err error) {
-	ctx, cancel := context.WithTimeout(ctx, entity.AskTimeout)
-	defer cancel()
-	open := map[string]bool{id: true}
-	err = w.watch(ctx, open, func(_ string, ended *transfer.State) {
-		state = ended
-		clear(open)
-	})
-	if state == nil && ctx.Err() != nil {
-		return nil, errcode.Errorf(errcode.Overloaded, "the download %s is still being finalized; try again", id)
-	}
-	return state, err
+	return w.Transfers.Cancel(ctx, transfers, transfer.Cancel{By: "warm set " + namespace.Plain(w.spec.Name), Reason: reason})
 }
 
 // remove deletes versions, and returns those that are gone.

@@ -1,4 +1,4 @@
-package syncactor
+package batchactor
 
 import (
 	"context"
@@ -10,8 +10,11 @@ import (
 	"godwit/transfer/request"
 )
 
-// runLimit applies the rate limit of a sync to its small files. It is safe for concurrent use.
-type runLimit struct {
+// minRateBurst is the smallest number of bytes that a rate limit lets pass at once.
+const minRateBurst = 4 << 10
+
+// RunLimit applies the rate limit of a sync to its small files. It is safe for concurrent use.
+type RunLimit struct {
 	template *request.Spec
 	now      func() time.Time
 	limiter  *rate.Limiter
@@ -19,14 +22,15 @@ type runLimit struct {
 	review rate.Sometimes
 }
 
-func newRunLimit(template *request.Spec, now func() time.Time) *runLimit {
-	l := &runLimit{template: template, now: now, limiter: rate.NewLimiter(rate.Inf, minRateBurst), review: rate.Sometimes{Interval: time.Second}}
+// NewRunLimit returns the limit of a sync. The function now returns the time of day for its schedule.
+func NewRunLimit(template *request.Spec, now func() time.Time) *RunLimit {
+	l := &RunLimit{template: template, now: now, limiter: rate.NewLimiter(rate.Inf, minRateBurst), review: rate.Sometimes{Interval: time.Second}}
 	l.update()
 	l.limiter.AllowN(time.Now(), int(l.limiter.Tokens())) // or each batch would add a burst to the run's rate
 	return l
 }
 
-func (l *runLimit) update() {
+func (l *RunLimit) update() {
 	bytesPerSecond := link.OwnRate(l.template, l.now())
 	if bytesPerSecond == 0 {
 		l.limiter.SetLimit(rate.Inf)
@@ -36,8 +40,8 @@ func (l *runLimit) update() {
 	l.limiter.SetBurst(int(max(minRateBurst, min(bytesPerSecond/10, 1<<20))))
 }
 
-// wait returns when n more bytes are within the limit.
-func (l *runLimit) wait(ctx context.Context, n int) error {
+// Wait returns when n more bytes are within the limit.
+func (l *RunLimit) Wait(ctx context.Context, n int) error {
 	if !l.template.HasOwnRate() {
 		return nil
 	}

@@ -1,4 +1,4 @@
-package syncactor
+package batch
 
 import (
 	"testing"
@@ -27,7 +27,7 @@ func TestCopiedVersion(t *testing.T) {
 	} {
 		end := &transfer.State{Phase: transfer.PhaseCompleted}
 		end.Spec.Source.Place, end.Gen.Validator, end.Gen.Plan.Size = place.Of(tc.source), tc.copied, 9
-		if got := copiedVersion(tc.listed, end); (*got != tc.listed) != tc.changed || got.Size != 9 {
+		if got := CopiedVersion(tc.listed, end); (*got != tc.listed) != tc.changed || got.Size != 9 {
 			t.Errorf("%s: version %+v, want changed = %v", tc.name, got, tc.changed)
 		}
 	}

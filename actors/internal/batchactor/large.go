@@ -1,0 +1,105 @@
+package batchactor
+
+import (
+	"context"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"godwit/actors/internal/places"
+	"godwit/actors/record"
+	"godwit/internal/panics"
+	"godwit/storage/syncio"
+	"godwit/transfer"
+	"godwit/transfer/batch"
+	"godwit/transfer/errcode"
+	"godwit/transfer/request"
+	"godwit/transfer/syncs"
+)
+
+// copyLarge copies an entry with a transfer.
+func (l *logic) copyLarge(ctx actor.Context, e batch.CopyLarge) {
+	job := &largeCopy{CopyLarge: e, cfg: l.cfg, spec: l.state.Spec, report: l.Reporter(ctx)}
+	open := l.mirrorOpener()
+	l.stopLarge[e.Index] = l.start(ctx, func(c context.Context) batch.Event {
+		m, err := open()
+		if err == nil {
+			err = job.run(c, m)
+		}
+		panics.Raise(err)
+		ended := batch.LargeEnded{Index: e.Index, Entry: job.Entry, Exhausted: job.exhausted}
+		if err != nil && c.Err() == nil {
+			ended.Err = record.AsError(err)
+		}
+		return ended
+	})
+}
+
+// largeCopy copies one entry with a transfer. It runs outside the actor.
+type largeCopy struct {
+	batch.CopyLarge
+	cfg    *Config
+	spec   *syncs.Spec
+	report func(any)
+	// exhausted means that the transfer has failed after all its retries.
+	exhausted bool
+}
+
+// run copies the file and sets the entry's outcome, or returns an error that affects the whole sync
+// run.
+func (c *largeCopy) run(ctx context.Context, m *syncio.Mirror) error {
+	spec, invalid := c.spec.File(c.Transfer, &c.Entry)
+	if invalid != nil {
+		c.Entry.Fail(invalid)
+		return nil
+	}
+	spec.RateLimit, spec.RateSchedule = c.spec.Template.RateLimit, c.spec.Template.RateSchedule
+	// The checks of the new transfer use the backends of the command that runs the sync.
+	end, err := c.cfg.Transfers.Run(places.OnBehalfOf(ctx, &spec), &spec, c.Begun, func(snap *record.Snapshot) {
+		done := snap.State.Done() + snap.InFlight
+		c.report(batch.LargeProgress{Index: c.Index, Done: done, Reason: batch.WaitReason(&snap.State)})
+	})
+	switch {
+	case err != nil && (ctx.Err() != nil || syncio.StopsRun(record.AsError(err))):
+		return err
+	case err != nil:
+		return c.fail(ctx, m, record.AsError(err))
+	case end.Phase == transfer.PhaseFailed && m.ConcernsRun(ctx, end.Err):
+		c.exhausted = true
+		return end.Err
+	case end.Phase == transfer.PhaseFailed:
+		return c.fail(ctx, m, end.Err)
+	case end.Phase == transfer.PhaseCompleted && batch.IsDoubtful(end, c.Entry.Source):
+		c.Entry.Fail(end.Gen.Warning)
+		return nil
+	case end.Phase == transfer.PhaseCanceled:
+		c.Entry.Fail(errcode.Errorf(errcode.State, "the transfer %s was canceled; run the sync again to copy the file", c.Transfer))
+		return nil
+	}
+	if err := c.cfg.Guard(ctx); err != nil {
+		return err
+	}
+	if end.Skipped {
+		return m.FinishExisting(ctx, &c.Entry)
+	}
+	c.Entry.Source = batch.CopiedVersion(*c.Entry.Source, end)
+	if err := m.Finish(ctx, &c.Entry); err != nil {
+		return err
+	}
+	if s := c.Entry.Synced; s != nil && c.Entry.Outcome != syncs.Failed && c.Entry.Outcome != syncs.Vanished {
+		s.CRC64, s.HasCRC64 = end.CRC64, end.HasCRC64
+	}
+	return nil
+}
+
+// fail sets the entry's outcome after an error that concerns only this file.
+func (c *largeCopy) fail(ctx context.Context, m *syncio.Mirror, err *errcode.Error) error {
+	switch {
+	case err.Code == errcode.DestExists:
+		return m.FinishExisting(ctx, &c.Entry)
+	case err.Code == errcode.SourceMissing, err.Status == 404 && c.spec.Template.Direction == request.Download:
+		return m.FinishMissing(ctx, &c.Entry, err)
+	default:
+		c.Entry.Fail(m.ExplainFailure(err))
+	}
+	return nil
+}

@@ -1,0 +1,85 @@
+package children
+
+import (
+	"context"
+	"errors"
+	"io"
+	"maps"
+	"slices"
+
+	"godwit/actors/record"
+	"godwit/internal/panics"
+	"godwit/internal/retry"
+	"godwit/transfer"
+)
+
+// Follow calls ended once for each transfer, when it has ended; the state is nil if the transfer does
+// not exist. Follow returns after the last call, or when ctx ends.
+func (t *Transfers) Follow(ctx context.Context, ids []string, ended func(id string, end *transfer.State)) {
+	open := map[string]bool{}
+	for _, id := range ids {
+		open[id] = true
+	}
+	for failures := 1; len(open) > 0; failures++ {
+		err := t.watch(ctx, slices.Sorted(maps.Keys(open)), func(snap *record.Snapshot) {
+			if id := snap.State.Spec.ID; snap.State.Phase.Terminal() && open[id] {
+				delete(open, id)
+				ended(id, &snap.State)
+			}
+		})
+		if err != nil && ctx.Err() == nil {
+			for _, id := range t.Missing(ctx, slices.Sorted(maps.Keys(open))) {
+				delete(open, id)
+				ended(id, nil)
+			}
+		}
+		if len(open) == 0 || retry.Wait(ctx, failures, t.Random) != nil {
+			return
+		}
+	}
+}
+
+// Missing returns the transfers that do not exist.
+func (t *Transfers) Missing(ctx context.Context, ids []string) []string {
+	missing := make([]string, len(ids))
+	panics.ForEach(ctx, parallel, ids, func(i int, id string) {
+		err := t.Repeat(ctx, func() error {
+			_, err := t.Engine.Get(ctx, id)
+			return err
+		})
+		if err != nil && !isTransient(err) {
+			missing[i] = id
+		}
+	})
+	return slices.DeleteFunc(missing, func(id string) bool { return id == "" })
+}
+
+// awaitEnd calls changed with each state of a transfer, and returns the last.
+func (t *Transfers) awaitEnd(ctx context.Context, id string, changed func(*record.Snapshot)) (*transfer.State, error) {
+	var last *transfer.State
+	err := t.watch(ctx, []string{id}, func(snap *record.Snapshot) {
+		last = &snap.State
+		changed(snap)
+	})
+	if err != nil {
+		return nil, err
+	}
+	return last, nil
+}
+
+// watch calls changed with each state of some transfers, until all have ended. The list must not be
+// empty.
+func (t *Transfers) watch(ctx context.Context, ids []string, changed func(*record.Snapshot)) error {
+	w := t.Engine.Watch(ids)
+	defer w.Close()
+	for {
+		snap, err := w.Next(ctx)
+		if errors.Is(err, io.EOF) {
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+		changed(snap)
+	}
+}

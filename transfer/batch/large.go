@@ -1,0 +1,90 @@
+package batch
+
+import (
+	"maps"
+	"slices"
+
+	"godwit/transfer/syncs"
+)
+
+// largeFile is a pending entry that an ordinary transfer copies.
+type largeFile struct {
+	transfer string
+	// begun means that this batch may have started the transfer, so a completed transfer belongs to
+	// this batch.
+	begun bool
+	// running means that a CopyLarge has not ended, and stopping that it was told to.
+	running, stopping bool
+	// done is the number of bytes copied, and reason is why the transfer waits.
+	done   int64
+	reason string
+}
+
+// onLargeFound adds the transfer of an entry to the record. The write precedes every CopyLarge.
+func (m *machine) onLargeFound(ev LargeFound) {
+	m.replace(ev.Index, ev.Entry)
+	id := syncs.TransferID(m.Spec.Name, ev.Entry.Path)
+	recorded := slices.Contains(m.Transfers, id)
+	m.large[ev.Index] = &largeFile{transfer: id, begun: recorded}
+	if !recorded {
+		m.Transfers = append(m.Transfers, id)
+		m.persist()
+	}
+}
+
+// advanceLarge starts transfers. With a rate limit they run one at a time, after the small files, so
+// that each may use the whole rate.
+func (m *machine) advanceLarge() {
+	limited := m.Spec.Template.HasOwnRate()
+	if m.Now.Before(m.problem.notBefore) || (limited && m.remainingSmall() > 0) {
+		return
+	}
+	for _, i := range slices.Sorted(maps.Keys(m.large)) {
+		if f := m.large[i]; !f.running {
+			m.do(CopyLarge{Index: i, Entry: m.entries[i].Clone(), Transfer: f.transfer, Begun: f.begun})
+			f.running = true
+			f.begun = true
+		}
+		if limited {
+			return
+		}
+	}
+}
+
+// stopLarge stops following the transfers, and reports whether that is done.
+func (m *machine) stopLarge() bool {
+	stopped := true
+	for _, i := range slices.Sorted(maps.Keys(m.large)) {
+		f := m.large[i]
+		if f.running && !f.stopping {
+			f.stopping = true
+			m.do(StopLarge{i})
+		}
+		stopped = stopped && !f.running
+	}
+	return stopped
+}
+
+func (m *machine) onLargeProgress(ev LargeProgress) {
+	if f := m.large[ev.Index]; f != nil {
+		f.done = ev.Done
+		f.reason = ev.Reason
+	}
+}
+
+func (m *machine) onLargeEnded(ev LargeEnded) {
+	f := m.large[ev.Index]
+	f.running = false
+	f.stopping = false
+	switch {
+	case ev.Entry.Action == syncs.NoAction:
+		delete(m.large, ev.Index)
+		m.finish(ev.Index, ev.Entry)
+	case ev.Err == nil: // stopped
+	case ev.Exhausted:
+		m.problem.err = ev.Err
+		m.problem.givenUp = true
+	case !m.Now.Before(m.problem.notBefore): // transfers that fail together count once
+		m.onProblem(ev.Err)
+	}
+}

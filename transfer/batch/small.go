@@ -1,0 +1,158 @@
+package batch
+
+import (
+	"time"
+
+	"godwit/transfer"
+	"godwit/transfer/errcode"
+	"godwit/transfer/request"
+	"godwit/transfer/syncs"
+)
+
+// maxFileWait is the longest wait before single files are retried, during the default number of
+// retries. A file that always fails holds up its batch, and so the run, for all of these waits, and
+// again when the run retries its failed files.
+const maxFileWait = time.Second
+
+// FileBackoff returns the wait before small files are retried while their servers are available.
+func FileBackoff(failures int, random float64) time.Duration {
+	limit := maxFileWait
+	if failures > request.DefaultRetries { // the user has asked to wait longer
+		limit = maxProblemWait
+	}
+	return min(transfer.Backoff(failures, random), limit)
+}
+
+// attempt is one attempt to execute the entries that need no transfer. It uses one slot of the node.
+type attempt struct {
+	phase attemptPhase
+	began time.Time
+	// files counts the finished entries, and bytes the part of [Context.Read] that belongs to them.
+	files, bytes int64
+	// retrying is why files wait for another attempt, or "".
+	retrying string
+}
+
+type attemptPhase uint8
+
+const (
+	noAttempt attemptPhase = iota
+	awaitingSlot
+	copying
+	stopping
+)
+
+func (a *attempt) running() bool { return a.phase == copying || a.phase == stopping }
+
+// inFlight returns the number of bytes read for pending entries.
+func (a *attempt) inFlight(read int64) int64 {
+	if !a.running() {
+		return 0
+	}
+	return max(0, read-a.bytes)
+}
+
+// restricted reports whether small files are left that must not be copied now.
+func (s *State) restricted() bool { return s.restriction != "" && s.remainingSmall() > 0 }
+
+// advanceSmall requests a slot if there are small files and nothing forbids copying them.
+func (m *machine) advanceSmall() {
+	switch {
+	case m.restricted():
+		m.stopSmall()
+	case m.small.phase == noAttempt && m.remainingSmall() > 0:
+		m.small.phase = awaitingSlot
+		m.do(RequestSlot{Started: m.interrupted, NotBefore: m.problem.notBefore})
+	}
+}
+
+// stopSmall stops the attempt, and reports whether it has ended.
+func (m *machine) stopSmall() bool {
+	switch m.small.phase {
+	case awaitingSlot:
+		m.releaseSlot()
+	case copying:
+		m.small.phase = stopping
+		m.do(StopSmall{})
+	case noAttempt, stopping:
+	}
+	return m.small.phase == noAttempt
+}
+
+func (m *machine) releaseSlot() {
+	m.small = attempt{}
+	m.do(ReleaseSlot{})
+}
+
+func (m *machine) onSlotGranted() {
+	if m.small.phase != awaitingSlot { // the request was withdrawn
+		return
+	}
+	m.small = attempt{phase: copying, began: m.Now}
+	entries, indexes := m.pendingSmall()
+	m.do(CopySmall{Entries: entries, Indexes: indexes, Interrupted: m.interrupted})
+}
+
+// pendingSmall returns copies of the pending entries without a transfer, and their indexes.
+func (m *machine) pendingSmall() (entries []syncs.Entry, indexes []int) {
+	for i := range m.entries {
+		e := &m.entries[i]
+		if e.Action != syncs.NoAction && (e.Action == syncs.Delete) == m.Deletes && m.large[i] == nil {
+			entries = append(entries, e.Clone())
+			indexes = append(indexes, i)
+		}
+	}
+	return entries, indexes
+}
+
+// leftovers returns the entries for which an interrupted attempt may have left a temporary file.
+func (m *machine) leftovers() []syncs.Entry {
+	if !m.interrupted || m.Deletes {
+		return nil
+	}
+	entries, _ := m.pendingSmall()
+	return entries
+}
+
+func (m *machine) onSmallDone(ev SmallDone) {
+	m.small.files++
+	m.small.bytes = min(m.small.bytes+ev.Entry.Size(), m.Read)
+	m.small.retrying = ""
+	m.finish(ev.Index, ev.Entry)
+}
+
+func (m *machine) onSmallEnded(ev SmallEnded) {
+	err := ev.Err
+	if ev.Stopped || err != nil {
+		m.interrupted = true
+	} else if m.remainingSmall() > 0 {
+		err = errcode.Errorf(errcode.Internal, "the batch %s has entries that it cannot carry out", m.ID)
+	}
+	if err != nil {
+		m.onProblem(err)
+		m.do(HostFailed{Wait: min(err.RetryAfter, maxHostBusy)})
+	}
+	m.releaseSlot()
+}
+
+// reportProgress reports how much is left, once the host has responded.
+func (m *machine) reportProgress() {
+	a := &m.small
+	if !a.running() || (a.files == 0 && m.Read == 0) {
+		return
+	}
+	pending := m.counts.Pending.Bytes
+	for i := range m.large {
+		pending -= m.entries[i].Size()
+	}
+	p := ReportProgress{
+		Files:     m.remainingSmall(),
+		Size:      pending + a.bytes,
+		Remaining: max(0, pending-a.inFlight(m.Read)),
+	}
+	if a.files > 0 {
+		p.Estimated = true
+		p.Left = m.Now.Sub(a.began) / time.Duration(a.files) * time.Duration(p.Files)
+	}
+	m.do(p)
+}
