@@ -60,7 +60,7 @@ func newSystem(cfg Config) *System {
 		Logger:  cfg.Logger,
 	}
 	cfg.Records = guard.Records(cfg.Records)
-	cfg.guard = leaseGuard{guard}
+	cfg.lease = guard.Check
 	cfg.TaskActions = cfg.TaskActions.Guarded(guard.Check, guard.Busy)
 	s.cfg = cfg
 	s.records = cfg.recordStore()

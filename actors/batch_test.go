@@ -46,16 +46,16 @@ type batchFixture struct {
 
 func newBatchFixture(b *bubble, rate int64) *batchFixture {
 	b.Helper()
-	files, err := file.OpenObjects(file.Config{Buffers: backend.NewBufferPool(64 << 20)})
+	files, err := file.New(file.Config{Buffers: backend.NewBufferPool(64 << 20)})
 	if err != nil {
 		b.Fatal(err)
 	}
 	f := &batchFixture{bubble: b, from: b.TempDir(), to: b.TempDir(), backends: &backend.Resolver{}, prefix: pages.Prefix("s", time.Now())}
-	f.backends.Register(func(backend.Location) (backend.Backend, error) {
+	f.backends.Register(func(at backend.Location, guard backend.Guard) (backend.Backend, error) {
 		if err := f.outage.Load(); err != nil {
 			return nil, err
 		}
-		return file.New(files), nil
+		return files.Bind(at, guard)
 	}, "file")
 	f.store = pages.Open(b.records, f.prefix)
 	template := request.Spec{Source: place.EndAt("file://" + f.from + "/"), Destination: place.EndAt("file://" + f.to + "/"), RateLimit: rate, Retries: 10}

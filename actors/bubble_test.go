@@ -92,7 +92,7 @@ func (b *bubble) tryNode(ctx context.Context) (*actors.System, error) {
 	faults := &storagetest.Faults{Hook: b.hook}
 	cfg := actors.Config{
 		Node: "n1", Incarnation: fmt.Sprint("life-", b.lives), Records: faults.Records(b.records),
-		Backends: actorstest.Backends(b.source, map[string]backend.ObjectStore{"file": faults.Objects(b.objects)}),
+		Backends: actorstest.Backends(b.source, map[string]backend.PartWriter{"file": faults.Objects(b.objects)}),
 		Sealer:   actorstest.Sealer{}, Meter: b.meter, Logger: slog.New(b.log),
 		Random: func() float64 { return 0.5 },
 	}

@@ -65,7 +65,7 @@ type Config struct {
 	// overriding Backends. It is nil if the node is a service.
 	Callers places.Callers
 	// guard is set by Start.
-	guard places.Guard
+	lease backend.Lease
 	// memory shares Buffers among the jobs that copy small files.
 	memory *admission.Memory
 	// Resolver calls the external resolver of a paused transfer, which may supply a new URL. It may
@@ -248,7 +248,7 @@ func (c *Config) recordStore() *record.Store {
 
 // stores returns the stores of transfers.
 func (c *Config) stores() places.Stores {
-	stores := places.Stores{Backends: c.Backends, Callers: c.Callers, Spool: c.SpoolURL, Guard: c.guard}
+	stores := places.Stores{Backends: c.Backends, Callers: c.Callers, Spool: c.SpoolURL, Lease: c.lease}
 	if c.Scopes != nil {
 		stores.Scoped = c.Scopes.Backends
 	}

@@ -9,6 +9,7 @@ import (
 	"godwit/actors/internal/message"
 	"godwit/actors/internal/shard"
 	"godwit/internal/panics"
+	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/request"
 )
@@ -57,6 +58,6 @@ func (s *System) isCompared(ctx context.Context, id string) bool {
 	if !toFile || t.Phase != transfer.PhaseCompleted || t.Spec.IfExists != request.IfExistsOverwrite {
 		return false
 	}
-	there, err := s.cfg.stores().Of(&t.Spec, t.Spec.Destination.URL()).Stat(ctx, t.Spec.Destination.Name())
+	there, err := s.cfg.stores().Of(&t.Spec, t.Spec.Destination.URL()).Stat(ctx, backend.At(t.Spec.Destination.URL()))
 	return err == nil && (there.Token == t.Gen.Token || there.ETag == t.Gen.Stored)
 }

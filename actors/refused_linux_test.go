@@ -10,6 +10,7 @@ import (
 
 	"godwit/actors/record"
 	"godwit/storage/backend/file"
+	"godwit/storage/storagetest"
 	"godwit/transfer/errcode"
 )
 
@@ -26,14 +27,14 @@ func TestRefusedDestinationsHaveCodesOfTheirOwn(t *testing.T) {
 	if err := unix.Mkfifo(filepath.Join(root, "pipe"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	files, err := file.OpenObjects(file.Config{Roots: []string{root}})
+	files, err := file.New(file.Config{Roots: []string{root}})
 	if err != nil {
 		t.Fatal(err)
 	}
 	for name, want := range map[string]errcode.Code{
 		"link/x": errcode.PathDenied, "direct": errcode.PathDenied, "pipe": errcode.PathInvalid, "pipe/x": errcode.PathInvalid,
 	} {
-		_, err := files.Stat(context.Background(), filepath.Join(root, name))
+		_, err := files.Stat(context.Background(), storagetest.At(filepath.Join(root, name)))
 		if got := record.StoreError(err); got.Code != want {
 			t.Errorf("%s: %s, want %s", name, got, want)
 		}

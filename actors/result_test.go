@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"godwit/actors"
+	"godwit/storage/storagetest"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
@@ -97,7 +98,7 @@ func TestResultsKeepURLsSecret(t *testing.T) {
 			b.create(sys, b.spec("a", func(s *request.Spec) { s.IfExists = request.IfExistsOverwrite }), true)
 			b.completed(sys, "a")
 			b.command(sys, "a", transfer.Purge{})
-			info, err := b.objects.Stat(b.Context(), "/results/a")
+			info, err := b.objects.Stat(b.Context(), storagetest.At("/results/a"))
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -206,7 +206,7 @@ func TestShareLittleMemory(t *testing.T) {
 	const size, n = 11 << 20, 5
 	w := newWorld(t, "s3", size)
 	var err error
-	w.objects, err = s3.OpenObjects(s3.Config{
+	w.objects, err = s3.New(s3.Config{
 		Endpoint: w.fake.Endpoint, Keys: s3.Keys{ID: "k", Secret: "s"}, Pool: backend.NewBufferPool(12 << 20),
 	})
 	if err != nil {

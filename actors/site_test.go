@@ -4,7 +4,6 @@ import (
 	"testing"
 
 	"godwit/actors/actorstest"
-	"godwit/actors/internal/ownership"
 	"godwit/actors/internal/places"
 	"godwit/storage/backend"
 	"godwit/transfer/place"
@@ -13,15 +12,15 @@ import (
 
 // sited is a store at a server.
 type sited struct {
-	backend.ObjectStore
+	backend.PartWriter
 	at string
 }
 
-func (s sited) Site() string                       { return s.at }
-func (s sited) At(site string) backend.ObjectStore { return sited{at: site} }
+func (s sited) Site() string                      { return s.at }
+func (s sited) At(site string) backend.PartWriter { return sited{at: site} }
 
 func TestStoreIsThatOfTheRecord(t *testing.T) {
-	cfg := Config{guard: leaseGuard{&ownership.Guard{}}, Backends: actorstest.Backends(nil, map[string]backend.ObjectStore{"s3": sited{at: "http://here?"}, "file": nil})}
+	cfg := Config{Backends: actorstest.Backends(nil, map[string]backend.PartWriter{"s3": sited{at: "http://here?"}, "file": sited{}})}
 	for name, tc := range map[string]struct {
 		spec request.Spec
 		site string
@@ -38,7 +37,7 @@ func TestStoreIsThatOfTheRecord(t *testing.T) {
 		}
 	}
 	for recorded, want := range map[string]string{"": "http://here?", "http://there?": "http://there?"} {
-		if got := cfg.stores().Of(&request.Spec{Site: recorded}, "s3://b/k").(backend.Sited).Site(); got != want {
+		if got := cfg.stores().Of(&request.Spec{Site: recorded}, "s3://b/k").Site(); got != want {
 			t.Errorf("recorded %q: store of %q", recorded, got)
 		}
 	}

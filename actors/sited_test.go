@@ -14,13 +14,13 @@ import (
 
 // server is the store of a process whose settings select an S3 server.
 type server struct {
-	backend.ObjectStore
+	backend.PartWriter
 	site  string
-	sites map[string]backend.ObjectStore
+	sites map[string]backend.PartWriter
 }
 
-func (s server) Site() string                       { return s.site }
-func (s server) At(site string) backend.ObjectStore { return s.sites[site] }
+func (s server) Site() string                      { return s.site }
+func (s server) At(site string) backend.PartWriter { return s.sites[site] }
 
 // A command without S3 settings resumes a transfer at the server where the transfer began. It must
 // contact no other server, so the test provides no store for the server that the command would
@@ -31,7 +31,7 @@ func TestSameCommandWithOtherSettings(t *testing.T) {
 		node := func(site string) *actors.System {
 			b.config = func(c *actors.Config) {
 				store := places.Stores{Backends: c.Backends}.At("file:///")
-				actorstest.UseStore(c.Backends, "file", server{store, site, map[string]backend.ObjectStore{private: store, other: store}})
+				actorstest.UseStore(c.Backends, "file", server{store, site, map[string]backend.PartWriter{private: store, other: store}})
 			}
 			return b.node()
 		}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"godwit/storage/backend/s3/s3test"
+	"godwit/storage/storagetest"
 	"godwit/transfer"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
@@ -64,9 +65,9 @@ func TestFileToObjectAndBack(t *testing.T) {
 	if got, err := os.ReadFile(back); err != nil || !bytes.Equal(got, content) {
 		t.Errorf("%d bytes came back, %v", len(got), err)
 	}
-	if got, _, err := w.objects.Open(t.Context(), "results/copy", 0); err != nil {
+	if got, _, err := storagetest.Open(t.Context(), w.objects, "results/copy", 0); err != nil {
 		t.Error(err)
-	} else if info, _ := w.objects.Stat(t.Context(), "results/copy"); got.Close() != nil || info.Metadata.ContentType != "text/html; charset=utf-8" {
+	} else if info, _ := w.objects.Stat(t.Context(), storagetest.At("results/copy")); got.Close() != nil || info.Metadata.ContentType != "text/html; charset=utf-8" {
 		t.Errorf("the copy is of type %q", info.Metadata.ContentType)
 	}
 }

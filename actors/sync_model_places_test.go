@@ -143,7 +143,7 @@ func (p bucketPlace) backend(l *life) backend.Backend {
 		}
 		return response, err
 	})
-	store, err := s3backend.OpenObjects(s3backend.Config{
+	store, err := s3backend.New(s3backend.Config{
 		Endpoint:      "http://127.0.0.1:1",
 		Keys:          s3backend.Keys{ID: s3test.AccessKey, Secret: s3test.SecretKey},
 		Pool:          backend.NewBufferPool(64 << 20),
@@ -152,7 +152,7 @@ func (p bucketPlace) backend(l *life) backend.Backend {
 	if err != nil {
 		p.Fatal(err)
 	}
-	return s3backend.New(store)
+	return store
 }
 
 // sourceFaults are the faults of a source during one command.
@@ -316,7 +316,7 @@ func (c serverClient) at(ctx context.Context, rawURL string, do func(name string
 }
 
 func (c serverClient) Stat(ctx context.Context, at backend.Location) (backend.Info, error) {
-	return backend.StatByHead(ctx, c, at)
+	return backend.StatByHead(ctx, c.Open, at)
 }
 
 func (c serverClient) Open(ctx context.Context, req backend.Request) (r *backend.Response, err error) {

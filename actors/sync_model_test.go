@@ -139,7 +139,7 @@ type modelCase struct {
 	random   *rand.Rand
 	from, to modelPlace
 	faults   *sourceFaults
-	local    *file.Objects
+	local    *file.Backend
 	options  modelOptions
 	owners   map[string]authorship
 	// unfinished is set from a command that has not succeeded until the next success.
@@ -151,7 +151,7 @@ type modelCase struct {
 func newModelCase(b *bubble, seed uint64) *modelCase {
 	c := &modelCase{bubble: b, seed: seed, random: rand.New(rand.NewPCG(seed, 0)), faults: &sourceFaults{}, owners: map[string]authorship{}}
 	var err error
-	if c.local, err = file.OpenObjects(file.Config{Buffers: backend.NewBufferPool(64 << 20)}); err != nil {
+	if c.local, err = file.New(file.Config{Buffers: backend.NewBufferPool(64 << 20)}); err != nil {
 		b.Fatal(err)
 	}
 	fake := s3test.NewServer()
@@ -443,9 +443,9 @@ func (c *modelCase) execute(dry bool, steps int64) syncs.Run {
 // start starts a node whose calls to the state store and to servers count as steps of its life.
 func (c *modelCase) start(l *life) *actors.System {
 	backends := &backend.Resolver{}
-	backends.Register(backend.Fixed(file.New(c.local)), "file")
+	backends.Register(c.local.Bind, "file")
 	from, to := c.from.backend(l), c.to.backend(l)
-	backends.Register(func(at backend.Location) (backend.Backend, error) {
+	backends.Register(func(at backend.Location, _ backend.Guard) (backend.Backend, error) {
 		if strings.HasPrefix(at.URL, c.from.url()) {
 			return from, nil
 		}

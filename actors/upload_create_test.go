@@ -152,7 +152,7 @@ func TestSpool(t *testing.T) {
 			}
 			b.await(sys, "b")
 			settle(time.Second)
-			if _, err := b.objects.Stat(b.Context(), name); storage.KindOf(err) != storage.ErrNotFound {
+			if _, err := b.objects.Stat(b.Context(), storagetest.At(name)); storage.KindOf(err) != storage.ErrNotFound {
 				b.Errorf("the source is left: %v", err)
 			}
 			if b.objects.Result("/sources/a") == nil {
@@ -178,7 +178,7 @@ func TestSpoolKeepsWhatHasFailed(t *testing.T) {
 		b.await(sys, "a")
 		b.want(sys, "a", transfer.PhaseFailed)
 		settle(time.Minute)
-		if _, err := b.objects.Stat(b.Context(), strings.TrimPrefix(url, "file://")); err != nil {
+		if _, err := b.objects.Stat(b.Context(), storagetest.At(strings.TrimPrefix(url, "file://"))); err != nil {
 			b.Errorf("the source is gone before its transfer: %v", err)
 		}
 		settle(2 * time.Hour)

@@ -14,6 +14,7 @@ import (
 	"godwit/internal/caller"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/storage/backend"
 	"godwit/transfer/content"
 	"godwit/transfer/current"
 	"godwit/transfer/errcode"
@@ -146,7 +147,7 @@ func (w warmEngine) IsCurrent(ctx context.Context, spec request.Spec, remembered
 }
 
 func (w warmEngine) RemoveResult(ctx context.Context, d *request.Spec) error {
-	if err := w.cfg.stores().For(ctx).Of(d, d.Destination.URL()).Delete(ctx, d.Destination.Name()); err != nil {
+	if err := w.cfg.stores().For(ctx).Of(d, d.Destination.URL()).Remove(ctx, backend.At(d.Destination.URL())); err != nil {
 		return record.StoreError(err)
 	}
 	return nil

@@ -25,8 +25,8 @@ func (s *System) watching(cfg Config) watch.Config {
 			return s.router.Snapshot(ctx, &message.Get{ID: id, Attached: true, SkipQueued: true})
 		},
 		List: s.pages, Sealer: cfg.Sealer, Piece: s.sharer.piece,
-		Destination: func(ctx context.Context, spec *request.Spec) (backend.ObjectStore, string) {
-			return cfg.stores().For(ctx).Of(spec, spec.Destination.URL()), spec.Destination.Name()
+		Destination: func(ctx context.Context, spec *request.Spec) backend.PartWriter {
+			return cfg.stores().For(ctx).Of(spec, spec.Destination.URL())
 		},
 	}
 	if cfg.Peers != nil {

@@ -38,9 +38,9 @@ type world struct {
 	origin  *webtest.Origin
 	client  *web.Client
 	records storage.RecordStore
-	objects backend.ObjectStore
+	objects backend.PartWriter
 	// files are additional files, or nil.
-	files  backend.ObjectStore
+	files  backend.PartWriter
 	scheme string
 	folder string
 	fake   *s3test.Fake
@@ -64,10 +64,10 @@ func newWorld(t *testing.T, scheme string, size int64) *world {
 	switch scheme {
 	case "file":
 		w.folder = t.TempDir()
-		w.objects, err = file.OpenObjects(file.Config{Buffers: pool})
+		w.objects, err = file.New(file.Config{Buffers: pool})
 	case "s3":
 		w.fake = s3test.NewFake(t)
-		w.objects, err = s3.OpenObjects(s3.Config{Endpoint: w.fake.Endpoint, Keys: s3.Keys{ID: "k", Secret: "s"}, Pool: pool})
+		w.objects, err = s3.New(s3.Config{Endpoint: w.fake.Endpoint, Keys: s3.Keys{ID: "k", Secret: "s"}, Pool: pool})
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -83,7 +83,7 @@ func (w *world) node(faults *storagetest.Faults) *actors.System {
 	if faults != nil {
 		records, objects = faults.Records(records), faults.Objects(objects)
 	}
-	stores := map[string]backend.ObjectStore{w.scheme: objects}
+	stores := map[string]backend.PartWriter{w.scheme: objects}
 	if w.files != nil {
 		stores["file"] = w.files
 	}

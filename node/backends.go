@@ -20,11 +20,11 @@ type SSH = attach.SSH
 
 // newResolver returns a resolver with all backends, using the settings of the node, of a namespace
 // or of one command. files is nil if the node may not use any files.
-func (n *Node) newResolver(rules auth.Rules, routes *network.Routes, ssh SSH, hub hf.Config, objects *s3backend.Objects, files *file.Objects) *backend.Resolver {
+func (n *Node) newResolver(rules auth.Rules, routes *network.Routes, ssh SSH, hub hf.Config, objects *s3backend.Backend, files *file.Backend) *backend.Resolver {
 	config := routes.Config()
 	r := &backend.Resolver{Rules: urlRules(rules), Hidden: rules.Hidden, Remotes: n.remotes.In(rules.Namespace()), Personal: n.role.foreground}
 	if files != nil {
-		r.Register(backend.Fixed(file.New(files)), "file")
+		r.Register(files.Bind, "file")
 	}
 	r.Register(s3backend.Driver(n.s3Config(rules.Namespace(), config, objects)), "s3")
 	webClient, ftpClient := web.New(routes), ftp.New(config)

@@ -61,7 +61,7 @@ func (n *Node) openCaller(settings attach.Settings, secrets attach.Secrets) (*ba
 	if err != nil {
 		return nil, err
 	}
-	var objects *s3.Objects
+	var objects *s3.Backend
 	cfg, err := s3.Config{Pool: n.buffers}.WithSettings(settings.AWS, secrets.Credentials)
 	if settings.AWSError != "" {
 		err = errors.New(settings.AWSError)
@@ -70,7 +70,7 @@ func (n *Node) openCaller(settings attach.Settings, secrets attach.Secrets) (*ba
 		cfg.RootCAs = config.RootCAs
 	}
 	if err == nil {
-		objects, err = s3.OpenObjects(cfg)
+		objects, err = s3.New(cfg)
 	}
 	if err != nil {
 		objects = s3.Unusable(n.buffers, err)
@@ -80,14 +80,14 @@ func (n *Node) openCaller(settings attach.Settings, secrets attach.Secrets) (*ba
 
 // openWaitingS3 returns a store whose requests are not sent and fail temporarily, so that a transfer
 // waits for its command.
-func openWaitingS3(pool *backend.BufferPool) (*s3.Objects, error) {
+func openWaitingS3(pool *backend.BufferPool) (*s3.Backend, error) {
 	cfg, err := s3.Config{Pool: pool}.WithSettings(aws.Settings{}, func(context.Context, aws.Server) (aws.Credentials, error) {
 		return aws.Credentials{}, &aws.CredentialsError{Message: "no running command has the settings of this transfer; run its command again", Temporary: true}
 	})
 	if err != nil {
 		return nil, err
 	}
-	return s3.OpenObjects(cfg)
+	return s3.New(cfg)
 }
 
 // transport is an [http.RoundTripper] that keeps connections.

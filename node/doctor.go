@@ -20,6 +20,7 @@ import (
 	"godwit/storage/backend/file"
 	"godwit/storage/backend/s3"
 	"godwit/storage/probe"
+	"godwit/transfer/place"
 )
 
 // Severity says how much a finding matters.
@@ -219,13 +220,13 @@ func (d *doctor) stateStore(cfg config.Config, state config.StateStore) {
 func (d *doctor) fileRoots(cfg config.Config) {
 	for _, root := range cfg.FileRoots {
 		area := "files in " + root
-		files, err := file.OpenObjects(file.Config{Roots: []string{filepath.Clean(root)}})
+		files, err := file.New(file.Config{Roots: []string{filepath.Clean(root)}})
 		if err != nil {
 			d.add(area, "open", SeverityError, err.Error())
 			continue
 		}
 		name := filepath.Join(root, ".godwit-probe-"+rand.Text())
-		d.probed(area, probe.Parts(d.ctx, files, name))
+		d.probed(area, probe.Parts(d.ctx, files, backend.At(place.FileURL(name))))
 		// The store removes the probe if it can. Anything that remains belongs only to this check.
 		_ = os.Remove(name)
 		d.features(area, root)
@@ -256,9 +257,9 @@ func (d *doctor) buckets(state config.StateStore, buckets []string) {
 		return
 	}
 	cfg, err := state.ObjectConfig(backend.NewBufferPool(int64(config.MinMemoryBudget)))
-	var objects *s3.Objects
+	var objects *s3.Backend
 	if err == nil {
-		objects, err = s3.OpenObjects(cfg)
+		objects, err = s3.New(cfg)
 	}
 	if err != nil {
 		d.add("objects", "open", SeverityError, err.Error())
@@ -266,6 +267,6 @@ func (d *doctor) buckets(state config.StateStore, buckets []string) {
 	}
 	for _, bucket := range buckets {
 		name := path.Join(bucket, "godwit-probe-"+rand.Text())
-		d.probed("objects in "+bucket, probe.Parts(d.ctx, objects, name))
+		d.probed("objects in "+bucket, probe.Parts(d.ctx, objects, backend.At("s3://"+name)))
 	}
 }

@@ -64,8 +64,8 @@ type Node struct {
 	cert      *config.Certificate
 	engine    *engine
 	access    auth.Rules
-	objects   *s3.Objects
-	fileStore *file.Objects
+	objects   *s3.Backend
+	fileStore *file.Backend
 	buffers   *backend.BufferPool
 	routes    *network.Routes
 	backends  *backend.Resolver

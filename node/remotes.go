@@ -17,7 +17,7 @@ import (
 
 // s3Config returns the settings of the S3 driver. A service treats the S3 endpoints that callers
 // name like web servers: its egress rules and its proxy apply to them.
-func (n *Node) s3Config(ns string, reach network.Config, objects *s3backend.Objects) s3backend.DriverConfig {
+func (n *Node) s3Config(ns string, reach network.Config, objects *s3backend.Backend) s3backend.DriverConfig {
 	transport := network.NewTransport(reach, "https")
 	return s3backend.DriverConfig{
 		Store: objects, Remotes: n.remotes.In(ns), Personal: n.role.foreground, NoIdentity: ns != namespace.Default,

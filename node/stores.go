@@ -45,7 +45,7 @@ func (n *Node) openFiles() error {
 	case len(roots) == 0:
 		return nil
 	}
-	files, err := file.OpenObjects(file.Config{Roots: roots, Buffers: n.buffers})
+	files, err := file.New(file.Config{Roots: roots, Buffers: n.buffers})
 	if err != nil {
 		return &config.Error{Key: "file-root", Message: "cannot be opened", Err: err}
 	}

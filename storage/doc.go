@@ -3,7 +3,7 @@
 //   - A [RecordStore] keeps small records under keys, and replaces a record only
 //     if the caller names its current version. This decides which node owns a
 //     transfer.
-//   - An [backend.ObjectStore] receives results part by part, or small ones whole, and
+//   - An [backend.PartWriter] receives results part by part, or small ones whole, and
 //     publishes them when they are complete. It also serves the sources of uploads.
 //
 // The package has the common types (keys, versions, parts, kinds of errors) and [Settle], which

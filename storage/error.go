@@ -11,7 +11,7 @@ type Kind string
 
 func (k Kind) Error() string { return string(k) }
 
-// Kinds of errors. The methods of [RecordStore] and [backend.ObjectStore] name those that they return.
+// Kinds of errors. The methods of [RecordStore] and [backend.PartWriter] name those that they return.
 const (
 	// ErrNotFound means that the key or object definitely does not exist.
 	ErrNotFound Kind = "not found"

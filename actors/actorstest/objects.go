@@ -15,6 +15,7 @@ import (
 
 	"godwit/storage"
 	"godwit/storage/backend"
+	"godwit/transfer/place"
 )
 
 // Objects is an object store in memory. It is safe for use by several
@@ -42,11 +43,11 @@ type part struct {
 }
 
 type object struct {
-	info backend.ObjectInfo
+	info backend.Info
 	data []byte
 }
 
-var _ backend.ObjectStore = (*Objects)(nil)
+var _ backend.PartWriter = (*Objects)(nil)
 
 // NewObjects returns an empty store with the given limits for parts.
 func NewObjects(limits backend.Limits) *Objects {
@@ -65,7 +66,7 @@ func (o *Objects) Publish(name string, data []byte) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	now := time.Now()
-	info := backend.ObjectInfo{Size: int64(len(data)), ModTime: now, Changed: now, ETag: fmt.Sprintf("%08x", crc32.ChecksumIEEE(data))}
+	info := backend.Info{Size: int64(len(data)), ModTime: now, Changed: now, ETag: fmt.Sprintf("%08x", crc32.ChecksumIEEE(data))}
 	o.published[name] = object{info: info, data: data}
 }
 
@@ -99,23 +100,30 @@ func (o *Objects) Commits() int {
 	return o.commits
 }
 
-// Limits implements [backend.ObjectStore].
+// Limits implements [backend.PartWriter].
 func (o *Objects) Limits() backend.Limits { return o.limits }
 
-// Stat implements [backend.ObjectStore].
-func (o *Objects) Stat(_ context.Context, name string) (backend.ObjectInfo, error) {
+// Site implements [backend.PartWriter].
+func (o *Objects) Site() string { return "" }
+
+// Stat implements [backend.PartWriter].
+func (o *Objects) Stat(_ context.Context, at backend.Location) (backend.Info, error) {
+	name := place.NameInStore(at.URL)
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	obj, ok := o.published[name]
 	if !ok {
-		return backend.ObjectInfo{}, fail("stat", name, storage.ErrNotFound)
+		return backend.Info{}, backend.ReadError(fail("stat", name, storage.ErrNotFound), 0)
 	}
-	return obj.info, nil
+	info := obj.info
+	info.Validator = backend.ValidatorOf(info)
+	return info, nil
 }
 
-// Begin implements [backend.ObjectStore]. A fenced store gives each upload a unique id; other
+// Begin implements [backend.PartWriter]. A fenced store gives each upload a unique id; other
 // stores derive the id from the token.
-func (o *Objects) Begin(_ context.Context, name string, opts backend.BeginOptions) (backend.Upload, error) {
+func (o *Objects) Begin(_ context.Context, at backend.Location, opts backend.BeginOptions) (backend.Upload, error) {
+	name := place.NameInStore(at.URL)
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if opts.Retry {
@@ -133,7 +141,7 @@ func (o *Objects) Begin(_ context.Context, name string, opts backend.BeginOption
 	return backend.Upload{Name: name, ID: id}, nil
 }
 
-// ListParts implements [backend.ObjectStore].
+// ListParts implements [backend.PartWriter].
 func (o *Objects) ListParts(_ context.Context, up backend.Upload) ([]backend.Part, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -148,10 +156,10 @@ func (o *Objects) ListParts(_ context.Context, up backend.Upload) ([]backend.Par
 	return out, nil
 }
 
-// Sync implements [backend.ObjectStore].
+// Sync implements [backend.PartWriter].
 func (o *Objects) Sync(context.Context, backend.Upload) error { return nil }
 
-// ReadBack implements [backend.ObjectStore].
+// ReadBack implements [backend.PartWriter].
 func (o *Objects) ReadBack(_ context.Context, up backend.Upload, size int64) (io.ReadCloser, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -212,8 +220,8 @@ func (u *objectUpload) join() []byte {
 	}
 }
 
-// Complete implements [backend.ObjectStore].
-func (o *Objects) Complete(_ context.Context, up backend.Upload, parts []backend.Part, opts backend.CompleteOptions) (backend.ObjectInfo, error) {
+// Complete implements [backend.PartWriter].
+func (o *Objects) Complete(_ context.Context, up backend.Upload, parts []backend.Part, opts backend.CompleteOptions) (backend.Info, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	there, exists := o.published[up.Name]
@@ -223,28 +231,29 @@ func (o *Objects) Complete(_ context.Context, up backend.Upload, parts []backend
 	u, ok := o.uploads[up.ID]
 	switch {
 	case !ok:
-		return backend.ObjectInfo{}, fail("complete", up.Name, storage.ErrNoUpload)
+		return backend.Info{}, fail("complete", up.Name, storage.ErrNoUpload)
 	case exists && !opts.Replace:
-		return backend.ObjectInfo{}, fail("complete", up.Name, storage.ErrExists)
+		return backend.Info{}, fail("complete", up.Name, storage.ErrExists)
 	}
 	for _, p := range parts {
 		if u.parts[p.Number].Part != p {
-			return backend.ObjectInfo{}, fail("complete", up.Name, storage.ErrPartLost)
+			return backend.Info{}, fail("complete", up.Name, storage.ErrPartLost)
 		}
 	}
 	data := u.join()
 	if int64(len(data)) != opts.Size || crc64nvme.Checksum(data) != opts.CRC64 {
-		return backend.ObjectInfo{}, fail("complete", up.Name, storage.ErrCorrupt)
+		return backend.Info{}, fail("complete", up.Name, storage.ErrCorrupt)
 	}
 	now := time.Now()
-	info := backend.ObjectInfo{Size: opts.Size, ModTime: now, Changed: now, Token: opts.Token, CRC64: opts.CRC64, HasCRC64: true}
+	info := backend.Info{Size: opts.Size, ModTime: now, Changed: now, Token: opts.Token, CRC64: opts.CRC64, HasCRC64: true}
 	o.published[up.Name] = object{info: info, data: data}
 	delete(o.uploads, up.ID)
 	return info, nil
 }
 
-// Put implements [backend.ObjectStore].
-func (o *Objects) Put(_ context.Context, name string, content []byte, opts backend.CompleteOptions) (backend.ObjectInfo, error) {
+// Put implements [backend.PartWriter].
+func (o *Objects) Put(_ context.Context, at backend.Location, content []byte, opts backend.CompleteOptions) (backend.Info, error) {
+	name := place.NameInStore(at.URL)
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	there, exists := o.published[name]
@@ -252,19 +261,19 @@ func (o *Objects) Put(_ context.Context, name string, content []byte, opts backe
 	case exists && there.info.Token == opts.Token:
 		return there.info, nil
 	case content == nil:
-		return backend.ObjectInfo{}, fail("put", name, storage.ErrNoUpload)
+		return backend.Info{}, fail("put", name, storage.ErrNoUpload)
 	case exists && !opts.Replace:
-		return backend.ObjectInfo{}, fail("put", name, storage.ErrExists)
+		return backend.Info{}, fail("put", name, storage.ErrExists)
 	case int64(len(content)) != opts.Size || crc64nvme.Checksum(content) != opts.CRC64:
-		return backend.ObjectInfo{}, fail("put", name, storage.ErrCorrupt)
+		return backend.Info{}, fail("put", name, storage.ErrCorrupt)
 	}
 	now := time.Now()
-	info := backend.ObjectInfo{Size: opts.Size, ModTime: now, Changed: now, Token: opts.Token, CRC64: opts.CRC64, HasCRC64: true}
+	info := backend.Info{Size: opts.Size, ModTime: now, Changed: now, Token: opts.Token, CRC64: opts.CRC64, HasCRC64: true}
 	o.published[name] = object{info: info, data: slices.Clone(content)}
 	return info, nil
 }
 
-// Abort implements [backend.ObjectStore].
+// Abort implements [backend.PartWriter].
 func (o *Objects) Abort(_ context.Context, up backend.Upload) error {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -272,26 +281,28 @@ func (o *Objects) Abort(_ context.Context, up backend.Upload) error {
 	return nil
 }
 
-// Delete implements [backend.ObjectStore].
-func (o *Objects) Delete(_ context.Context, name string) error {
+// Remove implements [backend.PartWriter].
+func (o *Objects) Remove(_ context.Context, at backend.Location) error {
+	name := place.NameInStore(at.URL)
 	o.Unpublish(name)
 	return nil
 }
 
-// Open implements [backend.ObjectStore].
-func (o *Objects) Open(_ context.Context, name string, offset int64) (io.ReadCloser, backend.ObjectInfo, error) {
+// Open implements [backend.Backend].
+func (o *Objects) Open(_ context.Context, req backend.Request) (*backend.Response, error) {
+	name := place.NameInStore(req.URL)
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	obj, ok := o.published[name]
 	if !ok {
-		return nil, backend.ObjectInfo{}, fail("open", name, storage.ErrNotFound)
+		return nil, backend.ReadError(fail("open", name, storage.ErrNotFound), req.Offset)
 	}
-	if offset > obj.info.Size {
-		return nil, backend.ObjectInfo{}, fail("open", name, storage.ErrInvalid)
+	if req.Offset > obj.info.Size {
+		return nil, backend.ReadError(fail("open", name, storage.ErrInvalid), req.Offset)
 	}
-	return io.NopCloser(strings.NewReader(string(obj.data[offset:]))), obj.info, nil
+	return backend.StoredResponse(req, obj.info, io.NopCloser(strings.NewReader(string(obj.data[req.Offset:]))))
 }
 
 func fail(op, name string, kind storage.Kind) error {
-	return &storage.Error{Op: op, Name: name, Kind: kind}
+	return backend.StoreError(&storage.Error{Op: op, Name: name, Kind: kind})
 }

@@ -171,5 +171,5 @@ func pause(ctx context.Context, d time.Duration) error {
 
 // Stat implements [backend.Backend].
 func (s *Source) Stat(ctx context.Context, at backend.Location) (backend.Info, error) {
-	return backend.StatByHead(ctx, s, at)
+	return backend.StatByHead(ctx, s.Open, at)
 }

@@ -13,7 +13,7 @@ import (
 	"godwit/storage/backend"
 )
 
-// OpenPart implements [backend.ObjectStore].
+// OpenPart implements [backend.PartWriter].
 func (o *Objects) OpenPart(_ context.Context, up backend.Upload, number int, offset, size int64) (backend.PartSink, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -23,7 +23,7 @@ func (o *Objects) OpenPart(_ context.Context, up backend.Upload, number int, off
 	return &writer{objects: o, up: up, number: number, offset: offset, size: size}, nil
 }
 
-// ContinuePart implements [backend.ObjectStore].
+// ContinuePart implements [backend.PartWriter].
 func (o *Objects) ContinuePart(_ context.Context, up backend.Upload, beginning backend.Part, size int64) (backend.PartSink, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()

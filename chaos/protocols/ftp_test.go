@@ -10,7 +10,6 @@ import (
 	"sync"
 
 	"godwit/actors"
-	"godwit/storage/backend"
 	"godwit/storage/backend/ftp"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
@@ -52,7 +51,7 @@ var ftpDown = subject{
 		address := w.listen(func(c net.Conn) { (&ftpSession{world: w, control: textproto.NewConn(c)}).serve() })
 		client := ftp.New(w.network)
 		w.Cleanup(client.Close)
-		cfg.Backends.Register(backend.Fixed(client), "ftp")
+		cfg.Backends.Register(client.Bind, "ftp")
 		return func(s *scenario, spec *request.Spec) { spec.Source.Place = place.Of("ftp://" + address + "/" + s.name) }
 	},
 }

@@ -8,7 +8,6 @@ import (
 	"slices"
 
 	"godwit/actors"
-	"godwit/storage/backend"
 	"godwit/storage/backend/ftp"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
@@ -37,7 +36,7 @@ var ftpUp = subject{
 		address := w.listen(func(c net.Conn) { (&ftpSession{world: w, control: textproto.NewConn(c), stores: true}).serve() })
 		client := ftp.New(w.network)
 		w.Cleanup(client.Close)
-		cfg.Backends.Register(backend.Fixed(client), "ftp")
+		cfg.Backends.Register(client.Bind, "ftp")
 		w.result = func(s *scenario) ([]byte, bool) { return s.uploaded(s.name) }
 		return func(s *scenario, spec *request.Spec) {
 			spec.Destination.Place = place.Of("ftp://" + address + "/" + s.name + "/" + s.name)

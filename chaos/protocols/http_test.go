@@ -13,7 +13,6 @@ import (
 
 	"godwit/actors"
 	"godwit/internal/network"
-	"godwit/storage/backend"
 	"godwit/storage/backend/web"
 	"godwit/transfer/outgoing"
 	"godwit/transfer/place"
@@ -51,7 +50,7 @@ var httpDown = subject{
 			}
 			serveRange(rw, r, s, version, tagged)
 		})
-		cfg.Backends.Register(backend.Fixed(web.New(w.routes())), "http", "https")
+		cfg.Backends.Register(web.New(w.routes()).Bind, "http", "https")
 		return func(s *scenario, spec *request.Spec) { spec.Source.Place = place.Of(url + "/" + s.name) }
 	},
 }
@@ -167,7 +166,7 @@ var httpUp = subject{
 			}
 		})
 		routes := w.routes()
-		cfg.Backends.Register(backend.Fixed(web.New(routes)), "http", "https")
+		cfg.Backends.Register(web.New(routes).Bind, "http", "https")
 		w.result = func(s *scenario) ([]byte, bool) { return s.uploaded(s.name) }
 		return func(s *scenario, spec *request.Spec) {
 			spec.Destination.Place, spec.Outgoing.Protocol = place.Of(url+"/"+s.name), outgoing.ProtocolPut

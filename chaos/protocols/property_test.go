@@ -23,6 +23,7 @@ import (
 	"godwit/internal/network"
 	"godwit/internal/seedtest"
 	"godwit/storage/backend"
+	"godwit/storage/backend/backendtest"
 	"godwit/storage/backend/file"
 	"godwit/storage/storagetest"
 	"godwit/transfer"
@@ -88,7 +89,7 @@ func TestProperty(t *testing.T) {
 func (p subject) run(t *testing.T, cases int) {
 	w := &world{T: t, folder: t.TempDir(), network: network.Config{Policy: network.ForegroundPolicy()}}
 	buffers := backend.NewBufferPool(256 << 20)
-	files, err := file.OpenObjects(file.Config{Buffers: buffers})
+	files, err := file.New(file.Config{Buffers: buffers})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -97,11 +98,11 @@ func (p subject) run(t *testing.T, cases int) {
 		Backends: &backend.Resolver{}, Buffers: buffers,
 		Slots: atOnce, HostConnections: 4 * atOnce, LeaseTimeout: time.Hour, Random: func() float64 { return 0 },
 	}
-	local := file.New(files)
+	local := files.Bind
 	if p.upload {
-		local.Store = settledFiles{files, w}
+		local = backendtest.Unguarded(settledFiles{files, w})
 	}
-	cfg.Backends.Register(backend.Fixed(local), "file")
+	cfg.Backends.Register(local, "file")
 	address := p.start(w, &cfg)
 	sys, err := actors.Start(t.Context(), cfg)
 	if err != nil {
@@ -195,18 +196,18 @@ func writeSource(s *scenario, path string) error {
 // that moment would correctly send this third version. Files that are already open still see every
 // step of the change.
 type settledFiles struct {
-	*file.Objects
+	*file.Backend
 	world *world
 }
 
-func (f settledFiles) Stat(ctx context.Context, name string) (backend.ObjectInfo, error) {
-	defer f.holdChange(name)()
-	return f.Objects.Stat(ctx, name)
+func (f settledFiles) Stat(ctx context.Context, at backend.Location) (backend.Info, error) {
+	defer f.holdChange(place.NameInStore(at.URL))()
+	return f.Backend.Stat(ctx, at)
 }
 
-func (f settledFiles) Open(ctx context.Context, name string, offset int64) (io.ReadCloser, backend.ObjectInfo, error) {
-	defer f.holdChange(name)()
-	return f.Objects.Open(ctx, name, offset)
+func (f settledFiles) Open(ctx context.Context, req backend.Request) (*backend.Response, error) {
+	defer f.holdChange(place.NameInStore(req.URL))()
+	return f.Backend.Open(ctx, req)
 }
 
 func (f settledFiles) holdChange(name string) (release func()) {

@@ -61,7 +61,7 @@ func (e exactLength) WriteHeader(status int) {
 func (e exactLength) Unwrap() http.ResponseWriter { return e.ResponseWriter }
 
 func useS3(w *world, cfg *actors.Config, url string) {
-	objects, err := s3backend.OpenObjects(s3backend.Config{Endpoint: url, Keys: s3backend.Keys{ID: "key", Secret: "secret"}, Pool: cfg.Buffers})
+	objects, err := s3backend.New(s3backend.Config{Endpoint: url, Keys: s3backend.Keys{ID: "key", Secret: "secret"}, Pool: cfg.Buffers})
 	if err != nil {
 		w.Fatal(err)
 	}

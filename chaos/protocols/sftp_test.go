@@ -15,7 +15,6 @@ import (
 	"golang.org/x/crypto/ssh"
 
 	"godwit/actors"
-	"godwit/storage/backend"
 	"godwit/storage/backend/sftp"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
@@ -73,7 +72,7 @@ func startSFTP(w *world, cfg *actors.Config) func(*scenario, *request.Spec) stri
 	address := w.listen(func(c net.Conn) { serveSSH(w, c, config) })
 	client := sftp.New(sftp.Config{Endpoint: w.network})
 	w.Cleanup(client.Close)
-	cfg.Backends.Register(backend.Fixed(client), "sftp")
+	cfg.Backends.Register(client.Bind, "sftp")
 	return func(s *scenario, spec *request.Spec) string {
 		user := "plain"
 		if spec.Direction == request.Upload && s.offersSync() {

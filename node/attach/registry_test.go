@@ -13,12 +13,12 @@ import (
 
 // named is a store that identifies its owner.
 type named struct {
-	backend.ObjectStore
+	backend.PartWriter
 	name string
 }
 
 func storesOf(name string) *backend.Resolver {
-	return actorstest.Backends(nil, map[string]backend.ObjectStore{"file": named{name: name}})
+	return actorstest.Backends(nil, map[string]backend.PartWriter{"file": named{name: name}})
 }
 
 func TestWhoseSettingsATransferGets(t *testing.T) {

@@ -82,11 +82,11 @@ const StateFolder = "state"
 
 // OpenObjects opens the store of s3:// sources and destinations. Invalid AWS settings are not an
 // error here, because most commands never use S3; they only make requests to S3 fail.
-func (s StateStore) OpenObjects(pool *backend.BufferPool) (*s3.Objects, error) {
-	var objects *s3.Objects
+func (s StateStore) OpenObjects(pool *backend.BufferPool) (*s3.Backend, error) {
+	var objects *s3.Backend
 	cfg, err := s.ObjectConfig(pool)
 	if err == nil {
-		objects, err = s3.OpenObjects(cfg)
+		objects, err = s3.New(cfg)
 	}
 	if err != nil && s.Dir != "" {
 		return s3.Unusable(pool, err), nil

@@ -15,6 +15,7 @@ import (
 	"godwit/storage/backend/file"
 	"godwit/storage/backend/s3"
 	"godwit/storage/backend/s3/s3test"
+	"godwit/storage/storagetest"
 )
 
 // wrongKeyOpener fails to open any secret.
@@ -112,7 +113,7 @@ func fileObjects(t *testing.T) *testObjects {
 			t.Fatal(err)
 		}
 	}
-	store, err := file.OpenObjects(file.Config{Roots: []string{p.results, p.spool}})
+	store, err := file.New(file.Config{Roots: []string{p.results, p.spool}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -131,7 +132,7 @@ func fileObjects(t *testing.T) *testObjects {
 
 func s3Objects(t *testing.T) *testObjects {
 	fake := s3test.NewFake(t)
-	store, err := s3.OpenObjects(s3.Config{
+	store, err := s3.New(s3.Config{
 		Endpoint: fake.Endpoint, Keys: s3.Keys{ID: "k", Secret: "s"}, Pool: backend.NewBufferPool(64 << 20),
 	})
 	if err != nil {
@@ -145,7 +146,7 @@ func s3Objects(t *testing.T) *testObjects {
 // beginUpload begins an upload and stores a part.
 func (p *testObjects) beginUpload(t *testing.T, name, token string) backend.Upload {
 	t.Helper()
-	up, err := p.store.Begin(t.Context(), name, backend.BeginOptions{Token: token, Size: backend.UnknownSize})
+	up, err := p.store.Begin(t.Context(), storagetest.At(name), backend.BeginOptions{Token: token, Size: backend.UnknownSize})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -166,7 +167,7 @@ func (p *testObjects) beginUpload(t *testing.T, name, token string) backend.Uplo
 // publish writes a complete object.
 func (p *testObjects) publish(t *testing.T, name string) {
 	t.Helper()
-	up, err := p.store.Begin(t.Context(), name, backend.BeginOptions{Token: "whole"})
+	up, err := p.store.Begin(t.Context(), storagetest.At(name), backend.BeginOptions{Token: "whole"})
 	if err == nil {
 		_, err = p.store.Complete(t.Context(), up, nil, backend.CompleteOptions{Token: "whole"})
 	}
@@ -227,7 +228,7 @@ func (u undatedStore) LastModified(context.Context, backend.Upload) (time.Time, 
 // they may be new.
 func TestUploadsWithoutADateAreLeftAlone(t *testing.T) {
 	p, w := s3Objects(t), newTestStore(t)
-	up, err := p.store.Begin(t.Context(), p.results+"/a", backend.BeginOptions{Token: "new"})
+	up, err := p.store.Begin(t.Context(), storagetest.At(p.results+"/a"), backend.BeginOptions{Token: "new"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -244,7 +245,7 @@ func realObjects(t *testing.T) *testObjects {
 	server := s3test.StartVersity(t)
 	server.Bucket(t, "results")
 	server.Bucket(t, "state")
-	store, err := s3.OpenObjects(s3.Config{
+	store, err := s3.New(s3.Config{
 		Endpoint: server.Endpoint, Keys: s3.Keys{ID: s3test.AccessKey, Secret: s3test.SecretKey}, Pool: backend.NewBufferPool(64 << 20),
 	})
 	if err != nil {
@@ -332,7 +333,7 @@ func leftovers(t *testing.T, p *testObjects) {
 		}
 	}
 	for name, there := range map[string]bool{resultName("ended"): true, p.spool + "/wanted": true, p.spool + "/unwanted": false} {
-		if _, err := p.store.Stat(t.Context(), name); (err == nil) != there {
+		if _, err := p.store.Stat(t.Context(), storagetest.At(name)); (err == nil) != there {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

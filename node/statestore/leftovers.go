@@ -196,12 +196,13 @@ func (c *checker) explain(s candidate, claims *claims) (why string, deletable bo
 func (c *checker) remove(ctx context.Context, s candidate) (bool, error) {
 	store := c.Objects[s.scheme]
 	if s.published != nil {
-		info, err := store.Stat(ctx, s.published.Name)
+		at := backend.At(place.BelowURL(s.scheme+"://", s.published.Name))
+		info, err := store.Stat(ctx, at)
 		if errors.Is(err, storage.ErrNotFound) || err == nil && !info.ModTime.Equal(s.published.Changed) && info.ModTime.After(s.published.Changed.Add(time.Second)) {
 			return false, nil
 		}
 		if err == nil {
-			err = store.Delete(ctx, s.published.Name)
+			err = store.Remove(ctx, at)
 		}
 		return err == nil, err
 	}

@@ -167,7 +167,7 @@ func addPlaces(check *CheckConfig, cfg config.Config, at config.StateStore, buck
 	if len(roots) == 0 {
 		return nil
 	}
-	if check.Objects["file"], err = file.OpenObjects(file.Config{Roots: roots}); err != nil {
+	if check.Objects["file"], err = file.New(file.Config{Roots: roots}); err != nil {
 		return &config.Error{Key: "file-root", Message: "cannot be opened", Err: err}
 	}
 	return nil

@@ -10,6 +10,7 @@ import (
 	"godwit/node/config"
 	"godwit/storage/backend"
 	"godwit/storage/backend/s3"
+	"godwit/storage/storagetest"
 )
 
 // TestTemporaryErrorsOfS3 checks which S3 responses make a node wait, both for records and for the
@@ -44,7 +45,7 @@ func TestTemporaryErrorsOfS3(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if _, err = objects.Stat(t.Context(), "bucket/result"); isTemporary(record.StoreError(err)) != tc.temporary {
+			if _, err = objects.Stat(t.Context(), storagetest.At("bucket/result")); isTemporary(record.StoreError(err)) != tc.temporary {
 				t.Errorf("object: %v", err)
 			}
 		})

@@ -11,7 +11,6 @@ import (
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
-	"godwit/transfer/remote"
 )
 
 // Location is a file or folder, together with the credentials and settings that are needed to
@@ -26,16 +25,17 @@ type Location struct {
 	Network place.Network
 	// Account holds either the name of the location's remote or the location's S3 settings.
 	Account place.Account
-	// Remote is the current state of the remote that Account names. The Resolver sets the field
-	// before it calls a Driver.
-	Remote *remote.Remote
-	// Site identifies the S3 server, in the form that Sited uses. If it is "", the server
+	// Site identifies the server, in the form of [PartWriter.Site]. If it is "", the server
 	// from the current settings is used.
 	Site string
 	// Admitted reports that the URL has already passed the access rules, as the URLs of a transfer
 	// have. The Resolver then does not check it again.
 	Admitted bool
 }
+
+// At returns the location of a URL that needs no headers or network settings, such as the URL of a
+// [PartWriter].
+func At(url string) Location { return Location{URL: url} }
 
 // Request returns a request for the whole content of any version.
 func (l Location) Request() Request {
@@ -65,26 +65,38 @@ type Info struct {
 	// Validator identifies this version of the file, and can be passed to Open to request that
 	// version. Only Stat sets it.
 	Validator content.Validator
-	// Changed is the time of the last change of any kind to a local file, and Mode holds the file's
-	// permissions. Both are zero for other places.
+	// Changed is the time of the last change of any kind, including a rename, and Mode holds the
+	// permissions. A listing has them only for local files.
 	Changed time.Time
 	Mode    fs.FileMode
+
+	// Only a [PartWriter] sets the remaining fields, and not in listings.
+
+	// Token is the BeginOptions.Token that the file was built with, if the backend keeps it and the
+	// size is still the same.
+	Token string
+	// Metadata is what a copy of the file keeps. The result of a write may lack it.
+	Metadata content.Metadata
+	// CRC64 is the CRC-64/NVME of the content, if HasCRC64 is set.
+	CRC64    uint64
+	HasCRC64 bool
 }
 
-// Backend reads the files of one kind of place. Errors are of type *errcode.Error.
-type Backend interface {
-	// Stat describes a file without reading it. A missing file is an error.
-	Stat(ctx context.Context, at Location) (Info, error)
+// Opener reads ranges of files.
+type Opener interface {
 	// Open returns a range of a file, or fails with source.changed unless the content has the
 	// requested version. The body returns io.EOF only after the server has confirmed that the
 	// range is complete.
 	Open(ctx context.Context, req Request) (*Response, error)
 }
 
-// PartWriter is a Backend that builds files from parts, which are written in any order.
-type PartWriter interface {
-	// Parts returns the store that builds and publishes files, and reads them back to resume.
-	Parts() ObjectStore
+// Backend reads the files of one kind of place. It is bound to the [Guard] that its [Driver] was
+// given, and asks that guard in each call. The errors of all its methods, including those of the
+// optional interfaces, are of type *errcode.Error.
+type Backend interface {
+	Opener
+	// Stat describes a file without reading it. A missing file is an error.
+	Stat(ctx context.Context, at Location) (Info, error)
 }
 
 // StreamWriter is a Backend that sends files as a stream and resumes at the offset of the server.
@@ -163,14 +175,4 @@ type TimeChange struct {
 	ETag string
 	// Header has the user's headers for objects, for a server that has to store the object again.
 	Header http.Header
-}
-
-// Copier is a [PartWriter] whose server copies its own files, with the same credentials at both
-// ends. Errors are of type *storage.Error, like the errors of the store.
-type Copier interface {
-	// CopyFile publishes a copy of a file under a name, as [backend.ObjectStore.Put] does.
-	CopyFile(ctx context.Context, from CopySource, name string, opts CompleteOptions) (ObjectInfo, error)
-	// CopyPart stores a range of a file as a part of an upload without checksums, and returns the
-	// ETag of the part.
-	CopyPart(ctx context.Context, from CopySource, up Upload, part Part) (etag string, err error)
 }

@@ -21,7 +21,9 @@ func StoreError(err error) *errcode.Error {
 		return &errcode.Error{Code: errcode.Internal, Err: err, Message: "an unexpected failure: " + err.Error()}
 	}
 	if refusal, ok := errors.AsType[*errcode.Error](se.Err); ok && (se.Kind == storage.ErrDenied || se.Kind == storage.ErrInvalid) {
-		return refusal // of a remote, an account or the egress rules
+		*e = *refusal // of a remote, an account or the egress rules
+		e.Err = err
+		return e
 	}
 	e.Op, e.Subject = se.Op, se.Name
 	e.Message = storeMessage(se)
@@ -52,6 +54,14 @@ func StoreError(err error) *errcode.Error {
 		e.Code = errcode.UploadLost
 	}
 	return e
+}
+
+// Convert gives an error of a store its code, as [StoreError] does. The methods of a [PartWriter]
+// defer it for their result.
+func Convert(err *error) {
+	if _, converted := (*err).(*errcode.Error); *err != nil && !converted { //nolint:errorlint // a cause may have a code of its own
+		*err = StoreError(*err)
+	}
 }
 
 // opPathTaken is the operation of an error whose cause is [storage.ErrPathTaken]. Unlike the cause,

@@ -38,13 +38,12 @@ type Limits struct {
 // StreamBuffer is the memory in bytes that one part needs in a store that is not Buffered.
 const StreamBuffer = 256 << 10
 
-// Upload names one object under construction.
+// Upload is the handle of a file under construction. It is stored in records, and means something
+// only to the kind of backend that has returned it.
 type Upload struct {
-	// Name is the object's name within its store: "bucket/key", or an absolute
-	// file path.
+	// Name is the place of the file, in the form of place.NameInStore.
 	Name string
-	// ID is the store's own handle: a multipart upload id, or the name of the
-	// partial file.
+	// ID is the id of a multipart upload, or the name of a partial file.
 	ID string
 }
 
@@ -64,7 +63,7 @@ type Part struct {
 type BeginOptions struct {
 	// Token uniquely identifies this attempt of this transfer, and is safe as a file name. It is
 	// stored with the object so that a later owner recognizes its own result (see
-	// ObjectInfo.Token).
+	// Info.Token).
 	Token string
 	// Size is the object's size in bytes, or UnknownSize.
 	Size int64
@@ -92,7 +91,7 @@ func SameFile(etag, other string) bool {
 }
 
 // CopySource is the version of an object that a server copies.
-type CopySource struct{ Name, ETag string }
+type CopySource struct{ URL, ETag string }
 
 // CompleteOptions describe how an object is published.
 type CompleteOptions struct {
@@ -126,30 +125,11 @@ type CompleteOptions struct {
 	ExactMode bool
 }
 
-// ObjectInfo describes a published object.
-type ObjectInfo struct {
-	Size int64
-	// ModTime is the time by which the store dates the object: for S3, that of the upload.
-	ModTime time.Time
-	// Changed is the time of the last change of any kind to the object, including a rename.
-	Changed time.Time
-	// ETag changes whenever the content changes.
-	ETag string
-	// Token is the BeginOptions.Token the object was built with, if the store
-	// keeps it and the size is still the same.
-	Token string
-	// Metadata is what a copy of the object keeps. The result of a write may lack it.
-	Metadata content.Metadata
-	// CRC64 is the CRC-64/NVME of the content when the store knows it.
-	CRC64    uint64
-	HasCRC64 bool
-}
-
 // PartSink receives the bytes of one part. It must be used by only one goroutine. If reading from
 // the source fails, the writer keeps the bytes that it has and accepts more.
 type PartSink interface {
 	// ReadFrom appends bytes from r until the part is full or r ends or fails. Errors from r are
-	// returned unchanged, and errors of the store as *[storage.Error]. It never reads more than fits into
+	// returned unchanged, and errors of the backend have a storage.Kind. It never reads more than fits into
 	// the part.
 	io.ReaderFrom
 	// Len returns the number of bytes received so far, including a prefix passed to ContinuePart.
@@ -169,16 +149,22 @@ type PartSink interface {
 	Discard()
 }
 
-// ObjectStore builds objects from parts and publishes them whole.
+// PartWriter is a Backend that builds files from parts, which are written in any order, and publishes
+// them whole. Begin, Commit, Complete, Put, Abort and Remove are safe to repeat after an unknown
+// outcome.
 //
-// Every method returns a *[storage.Error] when it fails. Begin, Commit, Complete,
-// Put, Abort and Delete are safe to repeat after an unknown outcome.
-type ObjectStore interface {
+// Besides its code, each error has a kind such as ErrNotFound, which errors.Is and storage.KindOf
+// find in its cause.
+type PartWriter interface {
+	Backend
+	Remover
 	Limits() Limits
-	// Stat describes a published object. It returns ErrNotFound if there is none.
-	Stat(ctx context.Context, name string) (ObjectInfo, error)
+	// Site identifies the server in use, so that an upload resumes on the server where it began even
+	// if the settings have changed; see Location.Site. It is the server's URL, which is omitted for
+	// the default server, and a query. It has no secrets, and is "" if there is no choice of servers.
+	Site() string
 	// Begin starts an object. Nothing becomes visible under its name.
-	Begin(ctx context.Context, name string, opts BeginOptions) (Upload, error)
+	Begin(ctx context.Context, at Location, opts BeginOptions) (Upload, error)
 	// OpenPart waits for memory and returns a writer for one part. number and offset give the
 	// position of the part, and size is its maximum length.
 	OpenPart(ctx context.Context, up Upload, number int, offset, size int64) (PartSink, error)
@@ -201,37 +187,22 @@ type ObjectStore interface {
 	// object. It returns ErrExists if opts.Replace is false and a different object has the name,
 	// ErrNoUpload if the upload is gone and no object has our Token, and ErrPartLost if a part is
 	// missing or differs.
-	Complete(ctx context.Context, up Upload, parts []Part, opts CompleteOptions) (ObjectInfo, error)
+	Complete(ctx context.Context, up Upload, parts []Part, opts CompleteOptions) (Info, error)
 	// Put publishes a whole object from memory, without an upload. Repeating a successful call
 	// returns the same object. Put returns ErrExists as Complete does. With nil content it only
 	// confirms an earlier Put, and returns ErrNoUpload if there was none.
-	Put(ctx context.Context, name string, content []byte, opts CompleteOptions) (ObjectInfo, error)
+	Put(ctx context.Context, at Location, content []byte, opts CompleteOptions) (Info, error)
 	// Abort removes the upload and its parts. An upload that is gone, or was
 	// completed, is no error.
 	Abort(ctx context.Context, up Upload) error
-	// Open streams a published object from offset to its end. It returns ErrNotFound if the object
-	// is missing, and ErrInvalid if offset is negative or beyond the end.
-	Open(ctx context.Context, name string, offset int64) (io.ReadCloser, ObjectInfo, error)
-	// Delete removes a published object. A missing object is not an error. It returns ErrInvalid if
-	// the name belongs to something else, such as a folder.
-	Delete(ctx context.Context, name string) error
 }
 
-// RangeOpener is an object store that reads more cheaply if it knows where a range ends.
-type RangeOpener interface {
-	// OpenRange is like Open, but reads at most length bytes. length must be positive.
-	OpenRange(ctx context.Context, name string, offset, length int64) (io.ReadCloser, ObjectInfo, error)
-}
-
-// Sited is an object store that can reach several servers, on which the same object names may
-// exist. A site is a string that identifies one of these servers. It lets an upload resume on the
-// server where it began, even if the settings have changed.
-type Sited interface {
-	ObjectStore
-	// Site identifies the server in use. The result contains no secrets. It consists of the
-	// server's URL, which is omitted for the default server, and a query string.
-	Site() string
-	// At returns the store for a server that Site has returned. At itself never fails; only
-	// requests to the store do.
-	At(site string) ObjectStore
+// Copier is a [PartWriter] whose server copies its own files, with the same credentials at both
+// ends.
+type Copier interface {
+	// CopyFile publishes a copy of a file, as [PartWriter.Put] does.
+	CopyFile(ctx context.Context, from CopySource, to Location, opts CompleteOptions) (Info, error)
+	// CopyPart stores a range of a file as a part of an upload without checksums, and returns the
+	// ETag of the part.
+	CopyPart(ctx context.Context, from CopySource, up Upload, part Part) (etag string, err error)
 }

@@ -29,7 +29,7 @@ type Published struct {
 // names a folder: "bucket/", "bucket/prefix/" or an absolute path. ListPending is recursive,
 // ListPublished is not.
 type PendingLister interface {
-	ObjectStore
+	PartWriter
 	// Clock is the store's time.
 	Clock(ctx context.Context, place string) (time.Time, error)
 	// ListPending calls visit for the uploads whose objects are below a place.

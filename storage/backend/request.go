@@ -99,6 +99,8 @@ type Response struct {
 	// Attributes has the metadata that a store or a file server keeps with the file; see
 	// [Response.Metadata].
 	Attributes content.Metadata
+	// File describes the whole file, if the backend is a [PartWriter].
+	File Info
 	// Body delivers exactly Length bytes or fails with an *errcode.Error. A read fails if the
 	// transfer stalls or its rate falls below the minimum.
 	Body io.ReadCloser
@@ -119,11 +121,17 @@ func (r *Response) Metadata() content.Metadata {
 	return m
 }
 
-// StatByHead implements Stat for a backend whose Open accepts the method HEAD.
-func StatByHead(ctx context.Context, b Backend, at Location) (Info, error) {
+// OpenFunc is a function that is an [Opener].
+type OpenFunc func(ctx context.Context, req Request) (*Response, error)
+
+// Open calls f.
+func (f OpenFunc) Open(ctx context.Context, req Request) (*Response, error) { return f(ctx, req) }
+
+// StatByHead implements Stat with a function that accepts the method HEAD.
+func StatByHead(ctx context.Context, open OpenFunc, at Location) (Info, error) {
 	req := at.Request()
 	req.Method = http.MethodHead
-	r, err := b.Open(ctx, req)
+	r, err := open(ctx, req)
 	if err != nil {
 		return Info{}, err
 	}

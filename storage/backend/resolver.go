@@ -4,16 +4,12 @@ import (
 	"strings"
 
 	"godwit/transfer/errcode"
+	"godwit/transfer/remote"
 )
 
-// A Driver returns the backend for a location, with the settings and credentials of the location.
-// A Driver does not block. Its errors are of type *errcode.Error.
-type Driver func(at Location) (Backend, error)
-
-// Fixed returns a Driver that uses one backend for all locations.
-func Fixed(b Backend) Driver {
-	return func(Location) (Backend, error) { return b, nil }
-}
+// A Driver returns the backend for a location, with the settings and credentials of the location, and
+// bound to a guard. A Driver does not block. Its errors are of type *errcode.Error.
+type Driver func(at Location, guard Guard) (Backend, error)
 
 // Resolver finds the backend for a location. A service has one Resolver. A node that is shared by
 // several commands has one Resolver for each command, with that command's settings. The zero value
@@ -30,6 +26,7 @@ type Resolver struct {
 	// network settings may be used together with the remotes' secrets.
 	Personal bool
 
+	lease   Lease
 	drivers map[string]Driver
 	closers []func()
 }
@@ -44,17 +41,25 @@ func (r *Resolver) Register(d Driver, schemes ...string) {
 	}
 }
 
-// Client is a Backend that reaches many servers and keeps idle connections to them.
+// Client reaches many servers and keeps idle connections to them.
 type Client interface {
-	Backend
+	// Bind is the [Driver] of the client. Its results share the connections.
+	Bind(at Location, guard Guard) (Backend, error)
 	// Close closes the idle connections.
 	Close()
 }
 
 // RegisterClient registers a client for URL schemes. [Resolver.Close] closes the client.
 func (r *Resolver) RegisterClient(c Client, schemes ...string) {
-	r.Register(Fixed(c), schemes...)
+	r.Register(c.Bind, schemes...)
 	r.closers = append(r.closers, c.Close)
+}
+
+// WithLease returns a copy of the resolver whose backends change files only while lease permits it.
+func (r *Resolver) WithLease(lease Lease) *Resolver {
+	fenced := *r
+	fenced.lease = lease
+	return &fenced
 }
 
 // Resolve returns the backend for a location. It fails with url.scheme if there is no driver for
@@ -70,10 +75,10 @@ func (r *Resolver) Resolve(at Location) (Backend, error) {
 	if driver == nil {
 		return nil, errcode.Errorf(errcode.URLScheme, "this node has no store for %s:// URLs", scheme)
 	}
-	if at.Account.Remote != "" {
-		return r.throughRemote(driver, at)
+	if at.Account.Remote != "" && r.Remotes == nil {
+		return nil, remote.NotFound(at.Account.Remote)
 	}
-	return driver(at)
+	return driver(at, Guard{lease: r.lease, remotes: r.Remotes, account: at.Account, personal: r.Personal})
 }
 
 // Close closes the idle connections of all clients.

@@ -13,6 +13,8 @@ type client struct {
 	closed int
 }
 
+func (c *client) Bind(backend.Location, backend.Guard) (backend.Backend, error) { return c, nil }
+
 func (c *client) Close() { c.closed++ }
 
 func TestResolver(t *testing.T) {
@@ -24,7 +26,7 @@ func TestResolver(t *testing.T) {
 		return nil
 	}}
 	r.RegisterClient(web, "http", "https")
-	r.Register(backend.Fixed(files), "file")
+	r.Register(files.Bind, "file")
 	for _, tc := range []struct {
 		at   backend.Location
 		want backend.Backend

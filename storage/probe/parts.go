@@ -13,9 +13,9 @@ import (
 )
 
 // Parts tests whether objects can be built, are published whole and only once, and can be
-// deleted. It uses the given name, which must be free, and removes the object.
-func Parts(ctx context.Context, os backend.ObjectStore, name string) Report {
-	p := &objectProbe{store: os, name: name}
+// deleted. It uses the given location, which must be free, and removes the object.
+func Parts(ctx context.Context, store backend.PartWriter, at backend.Location) Report {
+	p := &objectProbe{store: store, at: at}
 	defer p.cleanup(ctx)
 	var report Report
 	for _, check := range []struct {
@@ -39,8 +39,8 @@ func Parts(ctx context.Context, os backend.ObjectStore, name string) Report {
 
 // objectProbe is one run of the object checks.
 type objectProbe struct {
-	store backend.ObjectStore
-	name  string
+	store backend.PartWriter
+	at    backend.Location
 	// published is the upload that the publish check used.
 	published testUpload
 	uploads   []backend.Upload
@@ -58,7 +58,7 @@ func (p *objectProbe) build(ctx context.Context) (testUpload, error) {
 	body := []byte("probe " + rand.Text())
 	b := testUpload{opts: backend.CompleteOptions{Token: "probe-" + rand.Text(), Size: int64(len(body)), CRC64: crc64nvme.Checksum(body)}}
 	var err error
-	b.up, err = p.store.Begin(ctx, p.name, backend.BeginOptions{Token: b.opts.Token, Size: b.opts.Size})
+	b.up, err = p.store.Begin(ctx, p.at, backend.BeginOptions{Token: b.opts.Token, Size: b.opts.Size})
 	if err != nil {
 		return b, err
 	}
@@ -81,14 +81,14 @@ func (p *objectProbe) publish(ctx context.Context) finding {
 	if err != nil {
 		return unknown(err)
 	}
-	if _, err := p.store.Stat(ctx, p.name); !errors.Is(err, storage.ErrNotFound) {
+	if _, err := p.store.Stat(ctx, p.at); !errors.Is(err, storage.ErrNotFound) {
 		return failed("an object is visible before it is complete")
 	}
 	if _, err := p.store.Complete(ctx, b.up, b.parts, b.opts); err != nil {
 		return unknown(err)
 	}
 	p.published = b
-	info, err := p.store.Stat(ctx, p.name)
+	info, err := p.store.Stat(ctx, p.at)
 	switch {
 	case err != nil:
 		return unknown(err)
@@ -159,6 +159,6 @@ func (p *objectProbe) cleanup(ctx context.Context) {
 		_ = p.store.Abort(ctx, up)
 	}
 	if p.published.up.Name != "" {
-		_ = p.store.Delete(ctx, p.name)
+		_ = p.store.Remove(ctx, p.at)
 	}
 }

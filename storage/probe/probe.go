@@ -4,6 +4,7 @@ package probe
 import (
 	"context"
 	"crypto/rand"
+	"errors"
 	"fmt"
 	"strings"
 	"sync"
@@ -130,7 +131,13 @@ func warned(format string, args ...any) finding {
 }
 
 // unknown returns the finding for a check whose request failed.
-func unknown(err error) finding { return finding{Unknown, err.Error(), err} }
+func unknown(err error) finding {
+	detail := err.Error()
+	if cause, ok := errors.AsType[*storage.Error](err); ok {
+		detail = cause.Error()
+	}
+	return finding{Unknown, detail, err}
+}
 
 // repeat runs a check up to rounds times, and stops as soon as the check does not pass.
 func repeat(ctx context.Context, rounds int, run func(context.Context) finding) finding {

@@ -47,7 +47,7 @@ func begin(t *testing.T, f ObjectFixture, parts int) *testUpload {
 func (b *testUpload) begin(t *testing.T) {
 	t.Helper()
 	name := b.up.Name
-	b.up = must(b.f.Store.Begin(t.Context(), name, backend.BeginOptions{
+	b.up = must(b.f.Store.Begin(t.Context(), At(name), backend.BeginOptions{
 		Token: b.token, Size: b.size(), Metadata: content.Metadata{ContentType: "application/x-test"},
 	}))(t)
 	if b.up.Name != name || b.up.ID == "" {
@@ -127,7 +127,7 @@ func (b *testUpload) storeAll(t *testing.T) {
 	}
 }
 
-func (b *testUpload) complete(t *testing.T) backend.ObjectInfo {
+func (b *testUpload) complete(t *testing.T) backend.Info {
 	t.Helper()
 	return must(b.f.Store.Complete(t.Context(), b.up, b.parts, b.options()))(t)
 }
@@ -144,9 +144,9 @@ func (b *testUpload) wantPublished(t *testing.T) {
 	wantContent(t, b.f.Store, b.up.Name, 0, strings.Join(b.content, ""))
 }
 
-func wantContent(t *testing.T, store backend.ObjectStore, name string, offset int64, want string) backend.ObjectInfo {
+func wantContent(t *testing.T, store backend.PartWriter, name string, offset int64, want string) backend.Info {
 	t.Helper()
-	body, info, err := store.Open(t.Context(), name, offset)
+	body, info, err := Open(t.Context(), store, name, offset)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -108,7 +108,7 @@ func objectWrongFacts(t *testing.T, f ObjectFixture) {
 		if !errors.Is(err, storage.ErrCorrupt) {
 			t.Fatalf("wrong facts (%s): %v", name, err)
 		}
-		_, err = f.Store.Stat(t.Context(), b.up.Name)
+		_, err = f.Store.Stat(t.Context(), At(b.up.Name))
 		wantKind(t, err, storage.ErrNotFound)
 	}
 	b.complete(t)
@@ -127,7 +127,7 @@ func objectPartMissing(t *testing.T, f ObjectFixture) {
 	opts.CRC64 = wholeCRC(parts)
 	_, err := f.Store.Complete(t.Context(), b.up, parts, opts)
 	wantKind(t, err, storage.ErrPartLost)
-	_, err = f.Store.Stat(t.Context(), b.up.Name)
+	_, err = f.Store.Stat(t.Context(), At(b.up.Name))
 	wantKind(t, err, storage.ErrNotFound)
 	b.store(t, 2)
 	b.complete(t)
@@ -151,7 +151,7 @@ func objectPartStale(t *testing.T, f ObjectFixture) {
 	b.store(t, 0)
 	_, err := f.Store.Complete(t.Context(), b.up, stale, opts)
 	wantKind(t, err, storage.ErrPartLost)
-	_, err = f.Store.Stat(t.Context(), b.up.Name)
+	_, err = f.Store.Stat(t.Context(), At(b.up.Name))
 	wantKind(t, err, storage.ErrNotFound)
 	b.complete(t)
 	b.wantPublished(t)

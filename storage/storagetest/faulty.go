@@ -6,6 +6,7 @@ import (
 
 	"godwit/storage"
 	"godwit/storage/backend"
+	"godwit/transfer/place"
 )
 
 // Records wraps a record store.
@@ -14,7 +15,7 @@ func (f *Faults) Records(rs storage.RecordStore) storage.RecordStore {
 }
 
 // Objects wraps an object store and its part writers, but not the streams of Open and ReadBack.
-func (f *Faults) Objects(store backend.ObjectStore) backend.ObjectStore {
+func (f *Faults) Objects(store backend.PartWriter) backend.PartWriter {
 	return &faultyObjects{f: f, os: store}
 }
 
@@ -57,17 +58,19 @@ func (r *faultyRecords) Delete(ctx context.Context, key string, old storage.Vers
 
 type faultyObjects struct {
 	f  *Faults
-	os backend.ObjectStore
+	os backend.PartWriter
 }
 
 func (o *faultyObjects) Limits() backend.Limits { return o.os.Limits() }
 
-func (o *faultyObjects) Stat(ctx context.Context, name string) (backend.ObjectInfo, error) {
-	return do(ctx, o.f, OpStat, name, func() (backend.ObjectInfo, error) { return o.os.Stat(ctx, name) }, nil)
+func (o *faultyObjects) Site() string { return o.os.Site() }
+
+func (o *faultyObjects) Stat(ctx context.Context, at backend.Location) (backend.Info, error) {
+	return do(ctx, o.f, OpStat, place.NameInStore(at.URL), func() (backend.Info, error) { return o.os.Stat(ctx, at) }, nil)
 }
 
-func (o *faultyObjects) Begin(ctx context.Context, name string, opts backend.BeginOptions) (backend.Upload, error) {
-	return do(ctx, o.f, OpBegin, name, func() (backend.Upload, error) { return o.os.Begin(ctx, name, opts) }, nil)
+func (o *faultyObjects) Begin(ctx context.Context, at backend.Location, opts backend.BeginOptions) (backend.Upload, error) {
+	return do(ctx, o.f, OpBegin, place.NameInStore(at.URL), func() (backend.Upload, error) { return o.os.Begin(ctx, at, opts) }, nil)
 }
 
 func (o *faultyObjects) OpenPart(ctx context.Context, up backend.Upload, number int, offset, size int64) (backend.PartSink, error) {
@@ -103,14 +106,14 @@ func (o *faultyObjects) ReadBack(ctx context.Context, up backend.Upload, size in
 	}, func(body io.ReadCloser) { _ = body.Close() })
 }
 
-func (o *faultyObjects) Put(ctx context.Context, name string, content []byte, opts backend.CompleteOptions) (backend.ObjectInfo, error) {
-	return do(ctx, o.f, OpPut, name, func() (backend.ObjectInfo, error) {
-		return o.os.Put(ctx, name, content, opts)
+func (o *faultyObjects) Put(ctx context.Context, at backend.Location, content []byte, opts backend.CompleteOptions) (backend.Info, error) {
+	return do(ctx, o.f, OpPut, place.NameInStore(at.URL), func() (backend.Info, error) {
+		return o.os.Put(ctx, at, content, opts)
 	}, nil)
 }
 
-func (o *faultyObjects) Complete(ctx context.Context, up backend.Upload, parts []backend.Part, opts backend.CompleteOptions) (backend.ObjectInfo, error) {
-	return do(ctx, o.f, OpComplete, up.Name, func() (backend.ObjectInfo, error) {
+func (o *faultyObjects) Complete(ctx context.Context, up backend.Upload, parts []backend.Part, opts backend.CompleteOptions) (backend.Info, error) {
+	return do(ctx, o.f, OpComplete, up.Name, func() (backend.Info, error) {
 		return o.os.Complete(ctx, up, parts, opts)
 	}, nil)
 }
@@ -119,22 +122,18 @@ func (o *faultyObjects) Abort(ctx context.Context, up backend.Upload) error {
 	return act(ctx, o.f, OpAbort, up.Name, func() error { return o.os.Abort(ctx, up) })
 }
 
-func (o *faultyObjects) Delete(ctx context.Context, name string) error {
-	return act(ctx, o.f, OpRemove, name, func() error { return o.os.Delete(ctx, name) })
+func (o *faultyObjects) Remove(ctx context.Context, at backend.Location) error {
+	return act(ctx, o.f, OpRemove, place.NameInStore(at.URL), func() error { return o.os.Remove(ctx, at) })
 }
 
-// opened has the results of Open except the error.
-type opened struct {
-	body io.ReadCloser
-	info backend.ObjectInfo
-}
-
-func (o *faultyObjects) Open(ctx context.Context, name string, offset int64) (io.ReadCloser, backend.ObjectInfo, error) {
-	result, err := do(ctx, o.f, OpOpen, name, func() (opened, error) {
-		body, info, err := o.os.Open(ctx, name, offset)
-		return opened{body, info}, err
-	}, func(result opened) { _ = result.body.Close() })
-	return result.body, result.info, err
+func (o *faultyObjects) Open(ctx context.Context, req backend.Request) (*backend.Response, error) {
+	op := OpOpen
+	if req.Length == 0 {
+		op = OpStat
+	}
+	return do(ctx, o.f, op, place.NameInStore(req.URL), func() (*backend.Response, error) {
+		return o.os.Open(ctx, req)
+	}, func(resp *backend.Response) { _ = resp.Body.Close() })
 }
 
 // faultyWriter wraps a part writer. It keeps the context of OpenPart for ReadFrom, which has none.

@@ -14,9 +14,9 @@ import (
 // ObjectFixture is an implementation to test in [Objects].
 type ObjectFixture struct {
 	// Store is the store under test.
-	Store backend.ObjectStore
+	Store backend.PartWriter
 	// Second is another instance for the same objects, as in another process.
-	Second backend.ObjectStore
+	Second backend.PartWriter
 	// NewName returns an unused object name.
 	NewName func(t *testing.T) string
 	// Leftovers returns the names of unfinished uploads, partial files and journals.
@@ -28,7 +28,7 @@ type ObjectFixture struct {
 	Damage func(t *testing.T, up backend.Upload, part backend.Part)
 }
 
-// Objects runs the conformance suite of [backend.ObjectStore]. Each subtest
+// Objects runs the conformance suite of [backend.PartWriter]. Each subtest
 // calls open.
 func Objects(t *testing.T, open func(t *testing.T) ObjectFixture) {
 	for _, test := range []struct {
@@ -109,10 +109,10 @@ func objectInvisible(t *testing.T, f ObjectFixture) {
 	b := begin(t, f, 2)
 	invisible := func() {
 		t.Helper()
-		for _, store := range []backend.ObjectStore{f.Store, f.Second} {
-			_, err := store.Stat(t.Context(), b.up.Name)
+		for _, store := range []backend.PartWriter{f.Store, f.Second} {
+			_, err := store.Stat(t.Context(), At(b.up.Name))
 			wantKind(t, err, storage.ErrNotFound)
-			_, _, err = store.Open(t.Context(), b.up.Name, 0)
+			_, _, err = Open(t.Context(), store, b.up.Name, 0)
 			wantKind(t, err, storage.ErrNotFound)
 		}
 	}
@@ -132,8 +132,8 @@ func objectBeginAgain(t *testing.T, f ObjectFixture) {
 	b := begin(t, f, 1)
 	// The upload has no parts, because a caller whose Begin had an unknown outcome lacks the id
 	// that is needed to store any.
-	for _, store := range []backend.ObjectStore{f.Store, f.Second} {
-		b.up = must(store.Begin(t.Context(), b.up.Name, backend.BeginOptions{
+	for _, store := range []backend.PartWriter{f.Store, f.Second} {
+		b.up = must(store.Begin(t.Context(), At(b.up.Name), backend.BeginOptions{
 			Token: b.token, Size: b.size(), Retry: true, Since: since,
 		}))(t)
 	}
@@ -145,7 +145,7 @@ func objectBeginAgain(t *testing.T, f ObjectFixture) {
 
 	// Retry without an earlier begin is a plain begin.
 	fresh := newTestUpload(f, f.NewName(t), 1)
-	fresh.up = must(f.Store.Begin(t.Context(), fresh.up.Name, backend.BeginOptions{
+	fresh.up = must(f.Store.Begin(t.Context(), At(fresh.up.Name), backend.BeginOptions{
 		Token: fresh.token, Size: fresh.size(), Retry: true, Since: since,
 	}))(t)
 	fresh.storeAll(t)
@@ -163,7 +163,7 @@ func objectTwoAttempts(t *testing.T, f ObjectFixture) {
 	second.begin(t)
 	second.storeAll(t)
 	third := newTestUpload(f, first.up.Name, 1)
-	third.up = must(f.Store.Begin(t.Context(), first.up.Name, backend.BeginOptions{
+	third.up = must(f.Store.Begin(t.Context(), At(first.up.Name), backend.BeginOptions{
 		Token: third.token, Size: third.size(), Retry: true, Since: time.Now(),
 	}))(t)
 	first.store(t, 1)
@@ -179,11 +179,11 @@ func objectTwoAttempts(t *testing.T, f ObjectFixture) {
 
 func objectBadNames(t *testing.T, f ObjectFixture) {
 	for _, name := range f.BadNames {
-		_, err := f.Store.Begin(t.Context(), name, backend.BeginOptions{Token: rand.Text(), Size: 1})
+		_, err := f.Store.Begin(t.Context(), At(name), backend.BeginOptions{Token: rand.Text(), Size: 1})
 		wantKind(t, err, storage.ErrInvalid)
-		_, err = f.Store.Stat(t.Context(), name)
+		_, err = f.Store.Stat(t.Context(), At(name))
 		wantKind(t, err, storage.ErrInvalid)
-		_, _, err = f.Store.Open(t.Context(), name, 0)
+		_, _, err = Open(t.Context(), f.Store, name, 0)
 		wantKind(t, err, storage.ErrInvalid)
 	}
 	wantNoLeftovers(t, f)
@@ -196,7 +196,7 @@ func objectEndedContext(t *testing.T, f ObjectFixture) {
 	cancel()
 	_, err := f.Store.OpenPart(ctx, b.up, 1, 0, b.size())
 	wantKind(t, err, storage.ErrUnavailable)
-	_, err = f.Store.Begin(ctx, f.NewName(t), backend.BeginOptions{Token: rand.Text(), Size: 1})
+	_, err = f.Store.Begin(ctx, At(f.NewName(t)), backend.BeginOptions{Token: rand.Text(), Size: 1})
 	if err == nil {
 		t.Error("began after the context ended")
 	}
@@ -217,7 +217,7 @@ func objectAbort(t *testing.T, f ObjectFixture) {
 	if err := f.Second.Abort(t.Context(), b.up); err != nil {
 		t.Fatalf("abort on a second instance: %v", err)
 	}
-	_, err := f.Store.Stat(t.Context(), b.up.Name)
+	_, err := f.Store.Stat(t.Context(), At(b.up.Name))
 	wantKind(t, err, storage.ErrNotFound)
 	wantNoLeftovers(t, f)
 }
@@ -259,15 +259,15 @@ func objectNoUpload(t *testing.T, f ObjectFixture) {
 }
 
 func objectOpen(t *testing.T, f ObjectFixture) {
-	_, err := f.Store.Stat(t.Context(), f.NewName(t))
+	_, err := f.Store.Stat(t.Context(), At(f.NewName(t)))
 	wantKind(t, err, storage.ErrNotFound)
-	_, _, err = f.Store.Open(t.Context(), f.NewName(t), 0)
+	_, _, err = Open(t.Context(), f.Store, f.NewName(t), 0)
 	wantKind(t, err, storage.ErrNotFound)
 
 	b := begin(t, f, 2)
 	b.storeAll(t)
 	completed := b.complete(t)
-	stat := must(f.Second.Stat(t.Context(), b.up.Name))(t)
+	stat := must(f.Second.Stat(t.Context(), At(b.up.Name)))(t)
 	if stat.Size != b.size() || stat.ETag == "" || stat.ETag != completed.ETag || stat.Token != completed.Token {
 		t.Fatalf("stat %+v after completing %+v", stat, completed)
 	}
@@ -278,9 +278,9 @@ func objectOpen(t *testing.T, f ObjectFixture) {
 			t.Errorf("open at %d says %+v, stat %+v", offset, info, stat)
 		}
 	}
-	_, _, err = f.Store.Open(t.Context(), b.up.Name, -1)
+	_, _, err = Open(t.Context(), f.Store, b.up.Name, -1)
 	wantKind(t, err, storage.ErrInvalid)
-	_, _, err = f.Store.Open(t.Context(), b.up.Name, b.size()+1)
+	_, _, err = Open(t.Context(), f.Store, b.up.Name, b.size()+1)
 	wantKind(t, err, storage.ErrInvalid)
 }
 
@@ -294,15 +294,15 @@ func objectDelete(t *testing.T, f ObjectFixture) {
 	other.begin(t)
 	other.storeAll(t)
 	other.complete(t)
-	for _, store := range []backend.ObjectStore{f.Store, f.Second} {
-		if err := store.Delete(t.Context(), b.up.Name); err != nil {
+	for _, store := range []backend.PartWriter{f.Store, f.Second} {
+		if err := store.Remove(t.Context(), At(b.up.Name)); err != nil {
 			t.Fatal(err)
 		}
-		_, err := store.Stat(t.Context(), b.up.Name)
+		_, err := store.Stat(t.Context(), At(b.up.Name))
 		wantKind(t, err, storage.ErrNotFound)
 	}
 	other.wantPublished(t)
-	if err := f.Store.Delete(t.Context(), f.NewName(t)); err != nil {
+	if err := f.Store.Remove(t.Context(), At(f.NewName(t))); err != nil {
 		t.Errorf("delete what never was: %v", err)
 	}
 	again := newTestUpload(f, b.up.Name, 1)

@@ -263,7 +263,7 @@ func objectReadBack(t *testing.T, f ObjectFixture) {
 // it was announced.
 func objectUnknownSize(t *testing.T, f ObjectFixture) {
 	b := newTestUpload(f, f.NewName(t), 3)
-	b.up = must(f.Store.Begin(t.Context(), b.up.Name, backend.BeginOptions{
+	b.up = must(f.Store.Begin(t.Context(), At(b.up.Name), backend.BeginOptions{
 		Token: b.token, Size: backend.UnknownSize,
 	}))(t)
 	b.store(t, 0)

@@ -9,9 +9,9 @@ import (
 )
 
 // put publishes the content of a planned object of one part.
-func (b *testUpload) put(t *testing.T, store backend.ObjectStore, opts backend.CompleteOptions) (backend.ObjectInfo, error) {
+func (b *testUpload) put(t *testing.T, store backend.PartWriter, opts backend.CompleteOptions) (backend.Info, error) {
 	t.Helper()
-	return store.Put(t.Context(), b.up.Name, []byte(b.content[0]), opts)
+	return store.Put(t.Context(), At(b.up.Name), []byte(b.content[0]), opts)
 }
 
 // objectPut repeats a Put in the same instance of the store, as after a lost response, and in
@@ -20,18 +20,18 @@ func objectPut(t *testing.T, f ObjectFixture) {
 	b := newTestUpload(f, f.NewName(t), 1)
 	opts := b.options()
 	opts.Metadata.ModTime = modTime()
-	_, err := f.Store.Put(t.Context(), b.up.Name, nil, opts)
+	_, err := f.Store.Put(t.Context(), At(b.up.Name), nil, opts)
 	wantKind(t, err, storage.ErrNoUpload)
-	for _, store := range []backend.ObjectStore{f.Store, f.Store, f.Second} {
+	for _, store := range []backend.PartWriter{f.Store, f.Store, f.Second} {
 		info := must(b.put(t, store, opts))(t)
 		if info.Size != b.size() {
 			t.Fatalf("put as %+v", info)
 		}
-		if stat := must(store.Stat(t.Context(), b.up.Name))(t); stat.Size != b.size() || stat.Token != b.token {
+		if stat := must(store.Stat(t.Context(), At(b.up.Name)))(t); stat.Size != b.size() || stat.Token != b.token {
 			t.Fatalf("put as %+v", stat)
 		}
 		b.wantPublished(t)
-		if info := must(store.Put(t.Context(), b.up.Name, nil, opts))(t); info.Size != b.size() {
+		if info := must(store.Put(t.Context(), At(b.up.Name), nil, opts))(t); info.Size != b.size() {
 			t.Fatalf("confirmed as %+v", info)
 		}
 	}
@@ -44,7 +44,7 @@ func objectPutExists(t *testing.T, f ObjectFixture) {
 	b := newTestUpload(f, old.up.Name, 1)
 	_, err := b.put(t, f.Store, b.options())
 	wantKind(t, err, storage.ErrExists)
-	_, err = f.Store.Put(t.Context(), b.up.Name, nil, b.options())
+	_, err = f.Store.Put(t.Context(), At(b.up.Name), nil, b.options())
 	wantKind(t, err, storage.ErrNoUpload)
 	old.wantPublished(t)
 	wantNoLeftovers(t, f)

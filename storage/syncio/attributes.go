@@ -39,12 +39,12 @@ func (t *task) keepAttributes(ctx context.Context, v content.Version, modified t
 	}
 	// Some file systems have no modes, and only the owner of a file may change its mode or time.
 	if mode != v.Mode {
-		if err := x.files.Chmod(ctx, x.name(t.Path), fs.FileMode(mode)); err != nil && t.rules.Perms {
+		if err := x.files.Chmod(ctx, x.at(t.Path), fs.FileMode(mode)); err != nil && t.rules.Perms {
 			return v, err
 		}
 	}
 	if setTime {
-		_ = x.files.Chtimes(ctx, x.name(t.Path), modified)
+		_ = x.files.Chtimes(ctx, x.at(t.Path), modified)
 	}
 	return x.written(ctx, t.Path)
 }
@@ -73,7 +73,7 @@ func (t *task) keepTimeOnServer(ctx context.Context, v content.Version, modified
 	case err != nil:
 		return v, nil //nolint:nilerr // as in an upload, the time is optional
 	case etag != "":
-		return x.objectVersion(backend.ObjectInfo{Size: v.Size, ETag: etag}), nil
+		return x.version(backend.Info{Size: v.Size, ETag: etag}), nil
 	}
 	now, err := x.written(ctx, t.Path)
 	if err != nil || now.Size != v.Size {
@@ -102,7 +102,7 @@ func (t *task) refresh(ctx context.Context) error {
 	if !t.Synced.Destination.Same(t.Destination) || t.rules.Compare == syncs.CompareChecksum || t.rules.Unverified(&t.Entry) {
 		return t.verify(ctx)
 	}
-	object, err := t.source.store.Stat(ctx, t.source.name(t.Path))
+	object, err := t.source.store.Stat(ctx, t.source.at(t.Path))
 	if err != nil {
 		return t.sourceFailed(ctx, err)
 	}

@@ -127,7 +127,7 @@ func (t *task) makeRoom(ctx context.Context) error {
 		}
 	}
 	if x.files != nil && now.Kind == content.Link && t.Source.Kind != content.Link {
-		return x.files.Unlink(ctx, x.name(t.Path))
+		return x.files.Unlink(ctx, x.at(t.Path))
 	}
 	return nil
 }
@@ -140,7 +140,7 @@ func (t *task) copyLink(ctx context.Context) error {
 	if err := t.makeRoom(ctx); err != nil {
 		return err
 	}
-	if err := x.files.PutLink(ctx, x.name(t.Path), t.Source.ETag, t.token(t.Path), t.Destination != nil); err != nil {
+	if err := x.files.PutLink(ctx, x.at(t.Path), t.Source.ETag, t.token(t.Path), t.Destination != nil); err != nil {
 		return err
 	}
 	t.Succeed(t.Outcome, t.rules.InSync(*t.Source, *t.Source))
@@ -173,8 +173,8 @@ func (t *task) copyOnServer(ctx context.Context) (copied bool, err error) {
 
 // succeedUnread ends the entry successfully without having read the source. The object that info
 // describes holds the listed version of the source, or a later one.
-func (t *task) succeedUnread(info backend.ObjectInfo) {
-	synced := t.rules.InSync(*t.Source, t.destination.objectVersion(info))
+func (t *task) succeedUnread(info backend.Info) {
+	synced := t.rules.InSync(*t.Source, t.destination.version(info))
 	synced.CRC64, synced.HasCRC64 = info.CRC64, info.HasCRC64
 	t.Succeed(t.Outcome, synced)
 }
@@ -189,7 +189,7 @@ func (t *task) recover(ctx context.Context) error {
 	if err := x.discard(ctx, t.Path, t.token(t.Path)); err != nil || x.store == nil || t.Action != syncs.Copy || t.Source.Kind != content.Regular {
 		return err
 	}
-	info, err := x.store.Stat(ctx, x.name(t.Path))
+	info, err := x.store.Stat(ctx, x.at(t.Path))
 	if err != nil || info.Token != t.token(t.Path) || t.Source.Size >= 0 && info.Size != t.Source.Size {
 		return nil //nolint:nilerr // copying reports the error
 	}
@@ -202,7 +202,7 @@ func (t *task) recover(ctx context.Context) error {
 		if info.CRC64, err = t.VerifyContent(ctx, t.Path); err != nil {
 			return err
 		}
-		if err := x.files.SyncFolder(x.name(t.Path)); err != nil {
+		if err := x.files.SyncFolder(ctx, x.at(t.Path)); err != nil {
 			return err
 		}
 		info.HasCRC64 = true

@@ -47,7 +47,7 @@ func (p *page) removeIfEmpty(ctx context.Context, folder string) {
 		}
 	}
 	if x := p.destination; x.files != nil {
-		_ = x.files.RemoveFolder(ctx, x.name(folder))
+		_ = x.files.RemoveFolder(ctx, x.at(folder))
 	} else if remover, ok := x.Backend.(backend.FolderRemover); ok && x.store == nil {
 		// Some servers remove folders together with their content.
 		if empty, _ := x.isEmpty(ctx, x.at(folder+"/")); empty {
@@ -102,7 +102,7 @@ func (t *task) delete(ctx context.Context) error {
 	}
 	if x.files != nil {
 		t.disconnect()
-		err = x.files.Unlink(ctx, x.name(t.Path))
+		err = x.files.Unlink(ctx, x.at(t.Path))
 	} else {
 		err = x.Backend.(backend.Remover).Remove(ctx, x.at(t.Path))
 	}
@@ -146,7 +146,7 @@ func (t *task) backUp(ctx context.Context, v *content.Version) error {
 		if err := t.backup.prepareFolders(ctx, x, t.Path, false); err != nil {
 			return err
 		}
-		return x.files.LinkTo(ctx, x.name(t.Path), t.backup.files, t.backup.name(t.Path), t.token(t.Path))
+		return x.files.LinkTo(ctx, x.at(t.Path), t.backup.files, t.backup.at(t.Path), t.token(t.Path))
 	}
 	if _, ok := x.Backend.(backend.Copier); ok {
 		_, err := t.copyObject(ctx, x, v.ETag, t.backup, backend.CompleteOptions{Replace: true, Header: placement(t.header)})

@@ -8,7 +8,6 @@ import (
 	"os"
 
 	"godwit/storage/backend"
-	"godwit/storage/backend/file"
 	"godwit/transfer/syncs"
 )
 
@@ -56,11 +55,11 @@ func (x *end) prepareFolder(ctx context.Context, model *end, folder string, exac
 	if folder == "" {
 		store = x.allFiles
 	}
-	if err := store.CreateFolder(ctx, x.name(folder), mode|ownerAccess); err != nil {
+	if err := store.CreateFolder(ctx, x.at(folder), mode|ownerAccess); err != nil {
 		return err
 	}
 	if exact {
-		_ = x.files.ChmodFolder(ctx, x.name(folder), mode|ownerAccess) // FinishFolders reports the error
+		_ = x.files.ChmodFolder(ctx, x.at(folder), mode|ownerAccess) // FinishFolders reports the error
 	}
 	return nil
 }
@@ -74,7 +73,7 @@ func (t *task) openFolders(ctx context.Context) {
 	x := t.destination
 	for folder := range foldersOf(t.Path) {
 		if mode, found := x.folderMode(folder); found && mode&ownerAccess != ownerAccess {
-			_ = x.files.ChmodFolder(ctx, x.name(folder), mode|ownerAccess) // the deletion reports the error
+			_ = x.files.ChmodFolder(ctx, x.at(folder), mode|ownerAccess) // the deletion reports the error
 		}
 	}
 }
@@ -85,7 +84,7 @@ func (x *end) folderMode(folder string) (mode fs.FileMode, found bool) {
 	if err != nil || !info.IsDir() {
 		return 0, false
 	}
-	return info.Mode() & file.FolderBits, true
+	return info.Mode() & backend.FolderBits, true
 }
 
 // FinishFolders gives the folders of the destination the modes of their sources, if the sync copies
@@ -124,7 +123,7 @@ func (p *page) chmodFolder(ctx context.Context, folder string, mode fs.FileMode)
 	if err := p.guard(ctx); err != nil {
 		return err
 	}
-	err := p.destination.files.ChmodFolder(ctx, p.destination.name(folder), mode)
+	err := p.destination.files.ChmodFolder(ctx, p.destination.at(folder), mode)
 	if folder == "" && errors.Is(err, fs.ErrPermission) {
 		return nil
 	}
@@ -134,11 +133,13 @@ func (p *page) chmodFolder(ctx context.Context, folder string, mode fs.FileMode)
 // subfolders returns the selected folders in a folder of a local destination.
 func (m *Mirror) subfolders(ctx context.Context, folder string) (folders []string, err error) {
 	x := m.destination
-	err = x.files.ReadDir(ctx, x.name(""), folder, func(info fs.FileInfo, _ string) error {
-		if path := folder + info.Name() + "/"; info.IsDir() && !m.rules.Filter.SkipsFolder(path) {
+	for info, err := range x.files.List(ctx, x.at(folder), backend.ListOptions{}) {
+		if err != nil && info.Path == "" {
+			return folders, err
+		}
+		if path := folder + info.Path; err == nil && info.Dir && !m.rules.Filter.SkipsFolder(path) {
 			folders = append(folders, path)
 		}
-		return nil
-	})
-	return folders, err
+	}
+	return folders, nil
 }

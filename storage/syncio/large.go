@@ -26,7 +26,7 @@ func (t *task) prepareLarge(ctx context.Context) error {
 	if err := t.makeRoom(ctx); err != nil || t.destination.files == nil {
 		return err
 	}
-	return t.destination.files.MakeFolder(ctx, t.destination.name(t.Path))
+	return t.destination.files.MakeFolder(ctx, t.destination.at(t.Path))
 }
 
 // Finish ends an entry whose large file the caller has copied. A returned error concerns the whole

@@ -12,21 +12,21 @@ import (
 
 // copyObject has an S3 server copy one version of the entry's object, with its metadata. The
 // backend of to must be a [backend.Copier]. Of opts, the caller sets what concerns the destination.
-func (t *task) copyObject(ctx context.Context, from *end, etag string, to *end, opts backend.CompleteOptions) (backend.ObjectInfo, error) {
-	source, err := from.store.Stat(ctx, from.name(t.Path))
+func (t *task) copyObject(ctx context.Context, from *end, etag string, to *end, opts backend.CompleteOptions) (backend.Info, error) {
+	source, err := from.store.Stat(ctx, from.at(t.Path))
 	if err != nil {
-		return backend.ObjectInfo{}, err
+		return backend.Info{}, err
 	}
-	if from.objectVersion(source).ETag != etag {
-		return backend.ObjectInfo{}, errChanged()
+	if from.version(source).ETag != etag {
+		return backend.Info{}, errChanged()
 	}
 	opts.Token = t.token(t.Path)
 	opts.Size = source.Size
 	opts.Metadata = source.Metadata
 	opts.NoCRC64 = true
 	opts.TrustServer = true
-	version := backend.CopySource{Name: from.name(t.Path), ETag: etag}
-	copied, err := to.Backend.(backend.Copier).CopyFile(ctx, version, to.name(t.Path), opts)
+	version := backend.CopySource{URL: from.at(t.Path).URL, ETag: etag}
+	copied, err := to.Backend.(backend.Copier).CopyFile(ctx, version, to.at(t.Path), opts)
 	if err == nil && source.HasCRC64 {
 		copied.CRC64, copied.HasCRC64 = source.CRC64, true
 	}

@@ -11,7 +11,6 @@ package syncio
 
 import (
 	"cmp"
-	"context"
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
@@ -21,7 +20,6 @@ import (
 	"time"
 
 	"godwit/storage/backend"
-	"godwit/storage/backend/file"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 	"godwit/transfer/syncs"
@@ -56,15 +54,12 @@ type end struct {
 	folder backend.Location
 	scheme place.Scheme
 	// store is nil unless the folder is local or in S3. files is nil unless the folder is local.
-	store backend.ObjectStore
-	files *file.Objects
+	store backend.PartWriter
+	files backend.FileSystem
 	// allFiles is like files, but also reaches the folder itself and the folders above it.
-	allFiles *file.Objects
+	allFiles backend.FileSystem
 	// realPath is the path of a local folder without links, and without a final slash.
 	realPath string
-	// allow fails if the remote that names a local folder does not permit reading or writing. It is nil
-	// for other places, whose backends check each call.
-	allow func(ctx context.Context, write bool) error
 	// follow lists the targets of symbolic links in place of the links.
 	follow bool
 	// spelled has the folders whose spelling was checked, and prepared those that were created.
@@ -118,32 +113,17 @@ func newEnd(backends *backend.Resolver, folder backend.Location, followLinks boo
 		return nil, errcode.Errorf(errcode.URLScheme, "%s:// URLs cannot be listed", x.scheme.Name)
 	}
 	x.hidden = hiddenIn(backends, folder.URL, followLinks)
-	if x.scheme.IsLocal() {
-		if b, x.allow, err = backend.Unwrap(b); err != nil {
-			return nil, err
-		}
-	}
-	switch b := b.(type) {
-	case *file.Backend:
+	x.store, _ = b.(backend.PartWriter)
+	if files, ok := b.(backend.FileSystem); ok {
 		x.realPath = strings.TrimSuffix(realPath(x.name("")), "/")
-		x.allFiles = b.Files()
-		x.files = x.allFiles
+		x.allFiles = files
+		x.files = files
 		if !followLinks {
-			x.files = x.allFiles.Below(x.name(""))
+			x.files = files.Below(folder)
 		}
 		x.store = x.files
-	case backend.PartWriter:
-		x.store = b.Parts()
 	}
 	return x, nil
-}
-
-// permits returns an error unless the end may be read, or written.
-func (x *end) permits(ctx context.Context, write bool) error {
-	if x.allow == nil {
-		return nil
-	}
-	return x.allow(ctx, write)
 }
 
 // at returns the location of a path.

@@ -211,8 +211,8 @@ func (t *task) disconnect() {
 }
 
 func (p *page) guard(ctx context.Context) error {
-	if err := p.destination.permits(ctx, true); err != nil || p.hooks.Guard == nil {
-		return stopping(err)
+	if p.hooks.Guard == nil {
+		return nil
 	}
 	return stopping(p.hooks.Guard(ctx))
 }
@@ -221,9 +221,6 @@ func (p *page) guard(ctx context.Context) error {
 func (t *task) apply(ctx context.Context) error {
 	if err := t.connect(ctx); err != nil {
 		return err
-	}
-	if err := t.source.permits(ctx, false); err != nil {
-		return stopping(err)
 	}
 	if t.doubt && !t.preview {
 		if err := t.recover(ctx); err != nil {

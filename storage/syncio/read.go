@@ -5,7 +5,6 @@ import (
 	"context"
 	"hash"
 	"io"
-	"io/fs"
 
 	"github.com/minio/crc64nvme"
 
@@ -47,12 +46,16 @@ func (x *end) open(ctx context.Context, path string, whole bool) (*reader, error
 		req.Growing = x.growing
 		return x.request(ctx, req)
 	}
-	body, info, err := x.store.Open(ctx, x.name(path), 0)
+	req := x.at(path).Request()
+	req.Growing = x.growing
+	resp, err := x.store.Open(ctx, req)
 	if err != nil {
 		return nil, err
 	}
 	r := &reader{crc: crc64nvme.New(), growing: x.growing}
-	r.body, r.version = body, x.objectVersion(info)
+	info := resp.File
+	r.body = resp.Body
+	r.version = x.version(info)
 	r.metadata = info.Metadata
 	if info.HasCRC64 {
 		r.expect(content.CRC64Checksum(info.CRC64))
@@ -122,11 +125,6 @@ func (r *reader) checkEnd() error {
 		return errChanged()
 	}
 	r.version.Size = r.size
-	if f, isFile := r.body.(fs.File); isFile && !r.growing {
-		if now, err := f.Stat(); err != nil || now.Size() != r.size || !now.ModTime().Equal(r.version.ModTime) {
-			return errChanged()
-		}
-	}
 	for _, c := range r.checks {
 		got := content.CRC64Checksum(r.crc.Sum64()).Digits
 		if c.digester != nil {

@@ -8,7 +8,6 @@ import (
 
 	"godwit/storage"
 	"godwit/storage/backend"
-	"godwit/storage/backend/file"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 )
@@ -36,14 +35,6 @@ func (x *end) version(info backend.Info) content.Version {
 	return v
 }
 
-func (x *end) objectVersion(o backend.ObjectInfo) content.Version {
-	info := backend.Info{Size: o.Size, ModTime: o.ModTime, Precision: time.Second, Changed: o.Changed, ETag: o.ETag, Mode: fs.FileMode(o.Metadata.Mode)}
-	if x.files != nil {
-		info.Precision = time.Nanosecond
-	}
-	return x.version(info)
-}
-
 // stat returns the current version of a path, or nil if no file has the path.
 func (x *end) stat(ctx context.Context, path string) (*content.Version, error) {
 	info, err := x.describe(ctx, path)
@@ -61,11 +52,7 @@ func (x *end) describe(ctx context.Context, path string) (backend.Info, error) {
 	if x.files == nil {
 		return x.Stat(ctx, x.at(path))
 	}
-	info, target, err := x.files.Lstat(ctx, x.name(path))
-	if err != nil {
-		return backend.Info{}, err
-	}
-	return file.Describe(info, target), nil
+	return x.files.Lstat(ctx, x.at(path))
 }
 
 // isMissing reports whether an error means that a file does not exist.

@@ -41,7 +41,7 @@ func (t *task) put(ctx context.Context, data []byte, from *reader, replace bool)
 		}
 		opts.Replace = true
 	}
-	info, err := x.store.Put(ctx, x.name(t.Path), data, opts)
+	info, err := x.store.Put(ctx, x.at(t.Path), data, opts)
 	if errors.Is(err, storage.ErrUnsupported) && !opts.Replace && x.files == nil {
 		t.unconditional.Store(true)
 		return t.put(ctx, data, from, replace)
@@ -52,7 +52,7 @@ func (t *task) put(ctx context.Context, data []byte, from *reader, replace bool)
 	if err == nil && info.ETag == "" {
 		return x.written(ctx, t.Path)
 	}
-	return x.objectVersion(info), err
+	return x.version(info), err
 }
 
 func storageExists(name string) error {
@@ -115,7 +115,7 @@ func (x *end) send(ctx context.Context, name, token string, size int64, m conten
 // discard removes the temporary file that an interrupted write may have left.
 func (x *end) discard(ctx context.Context, name, token string) error {
 	if x.files != nil {
-		return x.files.DiscardPut(ctx, x.name(name), token)
+		return x.files.DiscardPut(ctx, x.at(name), token)
 	}
 	w, streams := x.Backend.(backend.StreamWriter)
 	if !streams {

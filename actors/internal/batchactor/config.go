@@ -64,8 +64,8 @@ func (c *Config) OpenMirror(spec *syncs.Spec, rules *syncs.Rules) (*syncio.Mirro
 
 // Guard returns an error while other nodes may have taken over the syncs and batches of this node.
 func (c *Config) Guard(ctx context.Context) error {
-	if g := c.Stores.Guard; g != nil {
-		return g.Check(ctx, "sync", "")
+	if lease := c.Stores.Lease; lease != nil {
+		return lease(ctx, "sync", "")
 	}
 	return nil
 }

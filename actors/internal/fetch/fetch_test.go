@@ -29,7 +29,7 @@ const partSize = 64 << 10
 type rig struct {
 	source  *actorstest.Source
 	objects *actorstest.Objects
-	store   backend.ObjectStore
+	store   backend.PartWriter
 	run     *Run
 	cfg     Config
 	panics  any
@@ -51,7 +51,7 @@ func newRigSize(size int64, buffered bool) *rig {
 		run: NewRun(context.Background()),
 	}
 	r.store = r.objects
-	up, err := r.objects.Begin(context.Background(), "/o", backend.BeginOptions{Token: "t"})
+	up, err := r.objects.Begin(context.Background(), storagetest.At("/o"), backend.BeginOptions{Token: "t"})
 	if err != nil {
 		panic(err)
 	}
@@ -587,7 +587,7 @@ func TestUnknownLength(t *testing.T) {
 func TestFailedCommitGivesMemoryBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(4, true)
-		counted := &countingStore{ObjectStore: r.objects}
+		counted := &countingStore{PartWriter: r.objects}
 		r.store = (&storagetest.Faults{Hook: storagetest.FailOps(storagetest.Refused(), storagetest.OpCommit)}).Objects(counted)
 		r.fetch()
 		if counted.opened == 0 || counted.discarded != counted.opened {
@@ -605,13 +605,13 @@ func TestFailedCommitGivesMemoryBack(t *testing.T) {
 
 // countingStore counts writers that were opened and discarded.
 type countingStore struct {
-	backend.ObjectStore
+	backend.PartWriter
 	mu                sync.Mutex
 	opened, discarded int
 }
 
 func (s *countingStore) OpenPart(ctx context.Context, up backend.Upload, n int, offset, size int64) (backend.PartSink, error) {
-	w, err := s.ObjectStore.OpenPart(ctx, up, n, offset, size)
+	w, err := s.PartWriter.OpenPart(ctx, up, n, offset, size)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.opened++

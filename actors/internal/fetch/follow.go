@@ -10,7 +10,7 @@ import (
 // Follower is a source that may copy the bytes of another transfer, in the order in which that
 // transfer receives them. A Follower needs only one connection.
 type Follower interface {
-	backend.Backend
+	backend.Opener
 	// Leader returns the id of the transfer that is copied from, or "" if there is none.
 	Leader() string
 	// Has reports whether the byte at an offset can be copied now.

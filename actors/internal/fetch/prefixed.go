@@ -19,9 +19,10 @@ const comparedBytes = 64 << 10
 // Prefixed is a source whose first bytes are already in a store. It reads those bytes from the
 // store after Confirm has checked that they belong to the content.
 type Prefixed struct {
-	backend.Backend
-	Store backend.ObjectStore
-	Name  string
+	Source backend.Opener
+	// Store has the first bytes at URL.
+	Store backend.Backend
+	URL   string
 	// HasChecksum means that the content will be verified against an expected checksum at the end.
 	HasChecksum bool
 	// Owned means that the result replaces the stored bytes, and must therefore begin with them.
@@ -39,13 +40,13 @@ type Prefixed struct {
 // Confirm compares the end of the stored bytes with the source, if there are any after the offset
 // of the request. It must be called before the first Open.
 func (p *Prefixed) Confirm(ctx context.Context, req backend.Request) (bool, error) {
-	info, err := p.Store.Stat(ctx, p.Name)
+	info, err := p.Store.Stat(ctx, backend.At(p.URL))
 	if err != nil || info.Size <= req.Offset {
 		return err == nil || storage.KindOf(err) == storage.ErrNotFound, nil
 	}
 	length := min(info.Size, comparedBytes)
 	req.Whole, req.Offset, req.Length = false, info.Size-length, length
-	answer, err := p.Backend.Open(ctx, req)
+	answer, err := p.Source.Open(ctx, req)
 	if errors.Is(err, &errcode.Error{Code: errcode.Range}) {
 		return false, nil // the content is shorter
 	}
@@ -66,7 +67,7 @@ func (p *Prefixed) Confirm(ctx context.Context, req backend.Request) (bool, erro
 	if err != nil {
 		return false, err
 	}
-	stored, _, err := p.Store.Open(ctx, p.Name, req.Offset)
+	stored, err := p.openStored(ctx, req.Offset)
 	if err != nil {
 		return false, err
 	}
@@ -80,15 +81,27 @@ func (p *Prefixed) Confirm(ctx context.Context, req backend.Request) (bool, erro
 	return true, nil
 }
 
-// Open implements [backend.Backend]. A response from the store ends with the stored bytes.
+// openStored reads the stored bytes from an offset on. The other program may still append to them.
+func (p *Prefixed) openStored(ctx context.Context, offset int64) (io.ReadCloser, error) {
+	req := backend.At(p.URL).Request()
+	req.Offset = offset
+	req.Growing = true
+	resp, err := p.Store.Open(ctx, req)
+	if err != nil {
+		return nil, err
+	}
+	return resp.Body, nil
+}
+
+// Open implements [backend.Opener]. A response from the store ends with the stored bytes.
 func (p *Prefixed) Open(ctx context.Context, req backend.Request) (*backend.Response, error) {
 	if req.Offset >= p.size {
-		return p.Backend.Open(ctx, req)
+		return p.Source.Open(ctx, req)
 	}
 	if p.single {
 		return p.openSingle(ctx, req)
 	}
-	stored, _, err := p.Store.Open(ctx, p.Name, req.Offset)
+	stored, err := p.openStored(ctx, req.Offset)
 	if err != nil {
 		return nil, err
 	}
@@ -107,11 +120,11 @@ func (p *Prefixed) Open(ctx context.Context, req backend.Request) (*backend.Resp
 // openSingle returns the whole content: the stored bytes, and a response that overlaps their end.
 func (p *Prefixed) openSingle(ctx context.Context, req backend.Request) (*backend.Response, error) {
 	req.Whole, req.Offset, req.Length = false, max(0, p.size-comparedBytes), content.UnknownSize
-	answer, err := p.Backend.Open(ctx, req)
+	answer, err := p.Source.Open(ctx, req)
 	if err != nil {
 		return nil, err
 	}
-	stored, _, err := p.Store.Open(ctx, p.Name, 0)
+	stored, err := p.openStored(ctx, 0)
 	if err != nil {
 		_ = answer.Body.Close()
 		return nil, err

@@ -11,7 +11,7 @@ import (
 func (r *Run) AwaitSource(n int32) { r.atSource.Add(n) }
 
 // Open opens a source.
-func (r *Run) Open(ctx context.Context, source backend.Backend, req backend.Request) (*backend.Response, error) {
+func (r *Run) Open(ctx context.Context, source backend.Opener, req backend.Request) (*backend.Response, error) {
 	r.AwaitSource(1)
 	defer r.AwaitSource(-1)
 	asked := time.Now()

@@ -40,8 +40,8 @@ type Config struct {
 	Gen transfer.Generation
 	// Request returns the request for length bytes from offset on. The session adds the validator.
 	Request func(offset, length int64) backend.Request
-	Source  backend.Backend
-	Store   backend.ObjectStore
+	Source  backend.Opener
+	Store   backend.PartWriter
 	// Connections is the limit for connections, 0 for automatic.
 	Connections int
 	// MayOpenOnce means that the server may serve the file only once, so a response is not closed

@@ -91,7 +91,7 @@ func (in *Inspector) Destination(ctx context.Context, spec *request.Spec) (there
 }
 
 // AsDestination returns the description of a stored file that package current needs.
-func AsDestination(info backend.ObjectInfo) current.Destination {
+func AsDestination(info backend.Info) current.Destination {
 	there := current.Destination{Size: info.Size, Modified: info.ModTime, Changed: info.Changed, ETag: info.ETag, Token: info.Token}
 	if info.HasCRC64 {
 		there.Checksums = []content.Checksum{content.CRC64Checksum(info.CRC64)}
@@ -102,10 +102,11 @@ func AsDestination(info backend.ObjectInfo) current.Destination {
 // readChecksums returns the CRC-64 of the destination and its digests in the algorithms of the
 // declared checksums. It returns nil if the destination cannot be read, or no longer has the ETag.
 func (in *Inspector) readChecksums(ctx context.Context, spec *request.Spec, etag string, declared []content.Checksum) []content.Checksum {
-	body, info, err := in.Stores.For(ctx).Of(spec, spec.Destination.URL()).Open(ctx, spec.Destination.Name(), 0)
+	resp, err := in.Stores.For(ctx).Of(spec, spec.Destination.URL()).Open(ctx, backend.At(spec.Destination.URL()).Request())
 	if err != nil {
 		return nil
 	}
+	body, info := resp.Body, resp.File
 	defer func() { _ = body.Close() }()
 	var algorithms []string
 	for _, c := range declared {
@@ -185,18 +186,12 @@ func (in *Inspector) describeSource(ctx context.Context, spec *request.Spec, req
 	_ = resp.Body.Close()
 	source := &current.Source{
 		Validator: resp.Validator, Requested: backend.Identify(spec.Source.URL()), URL: resp.Shown.ActualURL, Size: resp.Size,
-	}
-	if place.SchemeOf(req.URL).IsStore() {
-		info, err := in.Stores.For(ctx).SourceStore(spec).Stat(ctx, places.Name(req.URL))
-		if err != nil {
-			return Comparison{}, record.StoreError(err)
-		}
-		source.Changed = info.Changed
+		Changed: resp.File.Changed,
 	}
 	return Comparison{Source: source, Response: resp.Shown}, nil
 }
 
 // result describes the object at the destination of a download.
-func (in *Inspector) result(ctx context.Context, d *request.Spec) (backend.ObjectInfo, error) {
-	return in.Stores.For(ctx).Of(d, d.Destination.URL()).Stat(ctx, d.Destination.Name())
+func (in *Inspector) result(ctx context.Context, d *request.Spec) (backend.Info, error) {
+	return in.Stores.For(ctx).Of(d, d.Destination.URL()).Stat(ctx, backend.At(d.Destination.URL()))
 }

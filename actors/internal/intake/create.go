@@ -11,6 +11,7 @@ import (
 	"godwit/actors/internal/places"
 	"godwit/actors/internal/router"
 	"godwit/actors/record"
+	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
@@ -116,7 +117,7 @@ func (in *Intake) checkUpload(ctx context.Context, t *transfer.State) error {
 // destination is the result of an identical earlier request, checkFree marks t as completed.
 func (in *Intake) checkFree(ctx context.Context, t *transfer.State) error {
 	spec := &t.Spec
-	there, err := in.Stores.For(ctx).Of(spec, spec.Destination.URL()).Stat(ctx, spec.Destination.Name())
+	there, err := in.Stores.For(ctx).Of(spec, spec.Destination.URL()).Stat(ctx, backend.At(spec.Destination.URL()))
 	if places.IsFree(err) {
 		return nil
 	}

@@ -45,7 +45,7 @@ func requestHash(token string) string {
 
 // findResult marks the new transfer t as completed if the object at its destination is the result
 // of an earlier transfer with the same request.
-func (in *Intake) findResult(ctx context.Context, t *transfer.State, there backend.ObjectInfo) bool {
+func (in *Intake) findResult(ctx context.Context, t *transfer.State, there backend.Info) bool {
 	hash := requestHash(t.Nonce)
 	if hash == "" || hash != requestHash(there.Token) || t.Spec.BodySource != "" {
 		return false

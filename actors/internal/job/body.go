@@ -4,7 +4,6 @@ import (
 	"context"
 	"io"
 
-	"godwit/actors/internal/places"
 	"godwit/actors/internal/send"
 	"godwit/actors/record"
 	"godwit/storage/backend"
@@ -21,8 +20,8 @@ func (t *job) storedBody() storedBody {
 		return storedBody{}
 	}
 	return storedBody{&send.Pinned{
-		Store: t.cfg.Stores.Of(&t.state.Spec, source), Name: places.Name(source), Pin: t.state.Spec.BodyPin,
-		What: "the body of the request", StoreError: record.StoreError,
+		Store: t.cfg.Stores.Of(&t.state.Spec, source), URL: source, Pin: t.state.Spec.BodyPin,
+		What: "the body of the request",
 	}}
 }
 
@@ -32,7 +31,7 @@ func (b storedBody) sendWith(ctx context.Context, req *backend.Request) {
 		return
 	}
 	req.BodySize = b.Pin.Size
-	req.OpenBody = func() (io.ReadCloser, error) { return b.Open(ctx, 0) }
+	req.OpenBody = func() (io.ReadCloser, error) { return b.OpenRange(ctx, 0, b.Pin.Size) }
 }
 
 // failed returns the event for a failed request. If the body has changed, there is no retry.

@@ -74,7 +74,7 @@ type Config struct {
 	// Share returns the backend from which a transfer reads. That backend may copy the bytes of
 	// another transfer instead of reading from origin, and calls copies when it starts and stops
 	// doing so. Share is nil if transfers do not share downloads.
-	Share func(s *transfer.State, origin backend.Backend, copies func(bool)) backend.Backend
+	Share func(s *transfer.State, origin backend.Opener, copies func(bool)) backend.Opener
 	// LastType returns the Content-Type of the last completed download to the destination of a
 	// spec, "" if none is known; it may be nil.
 	LastType func(ctx context.Context, spec *request.Spec) string

@@ -5,7 +5,6 @@ import (
 	"log/slog"
 
 	"godwit/actors/internal/fetch"
-	"godwit/actors/internal/places"
 	"godwit/actors/record"
 	"godwit/storage/backend"
 	"godwit/transfer"
@@ -28,7 +27,7 @@ func (t *job) firstBytes() firstBytes {
 	if !t.state.UsesFirstBytes() || store == nil {
 		return firstBytes{}
 	}
-	p := &fetch.Prefixed{Backend: t.source, Store: store, Name: places.Name(spec.ContinueFrom), HasChecksum: spec.HasChecksum(), Owned: spec.ContinuesDestination()}
+	p := &fetch.Prefixed{Source: t.source, Store: store, URL: spec.ContinueFrom, HasChecksum: spec.HasChecksum(), Owned: spec.ContinuesDestination()}
 	t.source = p
 	return firstBytes{Prefixed: p, log: t.cfg.Logger.With(slog.String("transfer", t.ID))}
 }

@@ -120,8 +120,8 @@ func (t *job) copySource(run *fetch.Run) send.Source {
 	s := &t.state
 	if !s.Gen.Resumable {
 		return &send.Pinned{
-			Store: t.cfg.Stores.Of(&s.Spec, s.Spool), Name: place.NameInStore(s.Spool), Pin: s.Gen.SpoolPin,
-			What: "the spooled source", StoreError: record.StoreError,
+			Store: t.cfg.Stores.Of(&s.Spec, s.Spool), URL: s.Spool, Pin: s.Gen.SpoolPin,
+			What: "the spooled source",
 		}
 	}
 	req := t.sourceRequest()

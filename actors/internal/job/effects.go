@@ -258,9 +258,10 @@ func RequestFor(s *transfer.State, url string, offset, length int64) backend.Req
 }
 
 func (t *job) checkDestination(ctx actor.Context) {
-	store, name := t.store(), t.state.Spec.Destination.Name()
+	store := t.store()
+	at := backend.At(t.state.Spec.Destination.URL())
 	t.runWork(ctx, func(c context.Context) transfer.Event {
-		switch _, err := store.Stat(c, name); {
+		switch _, err := store.Stat(c, at); {
 		case err == nil:
 			return transfer.DestinationExists{}
 		case places.IsFree(err):
@@ -272,7 +273,8 @@ func (t *job) checkDestination(ctx actor.Context) {
 }
 
 func (t *job) begin(ctx actor.Context, e transfer.Begin) {
-	store, name := t.store(), t.state.Spec.Destination.Name()
+	store := t.store()
+	at := backend.At(t.state.Spec.Destination.URL())
 	opts := backend.BeginOptions{
 		Token: e.Token, Size: e.Size, Retry: e.Retry, Since: e.Since, Replace: t.state.Spec.Replaces(), Metadata: t.state.ResultMetadata(),
 		Header: objectHeader(&t.state.Spec), NoCRC64: t.state.Gen.ServerSide,
@@ -282,7 +284,7 @@ func (t *job) begin(ctx actor.Context, e transfer.Begin) {
 		do, store = t.cleanUp, t.cfg.Stores.ForRemoval(&t.state.Spec)
 	}
 	do(ctx, func(c context.Context) transfer.Event {
-		up, err := store.Begin(c, name, opts)
+		up, err := store.Begin(c, at, opts)
 		if err != nil {
 			return storeFailed(err)
 		}
@@ -354,13 +356,13 @@ func (t *job) complete(ctx actor.Context, e transfer.Complete) {
 		parts[i] = backend.Part(p)
 		opts.CRC64 = backend.CombineCRC64(opts.CRC64, p.CRC64, p.Size)
 	}
-	mismatch, memory, name := t.state.CompareCRC64(opts.CRC64), t.memory, t.state.Spec.Destination.Name()
+	mismatch, memory, at := t.state.CompareCRC64(opts.CRC64), t.memory, backend.At(t.state.Spec.Destination.URL())
 	t.runWork(ctx, func(c context.Context) transfer.Event {
 		if mismatch != nil {
 			return transfer.StoreFailed{Err: mismatch}
 		}
 		if e.Upload == (transfer.UploadRef{}) {
-			return put(c, memory, store, name, opts)
+			return put(c, memory, store, at, opts)
 		}
 		info, err := store.Complete(c, backend.Upload(e.Upload), parts, opts)
 		if err != nil {

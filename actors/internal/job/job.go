@@ -65,7 +65,7 @@ type job struct {
 	// path is the network path, nil before the first request.
 	path *admission.Path
 	// source is the source of the last Open and of the requests that follow.
-	source backend.Backend
+	source backend.Opener
 	// copying means that the bytes are copied from another transfer.
 	copying bool
 	// memory has small content that is not published yet; it may be nil.
@@ -375,6 +375,6 @@ func (t *job) apply(ctx actor.Context, ev transfer.Event) *errcode.Error {
 func (t *job) etag() string { return t.rec.ETag() }
 
 // store returns the destination's store; nil for an upload.
-func (t *job) store() backend.ObjectStore {
+func (t *job) store() backend.PartWriter {
 	return t.cfg.Stores.Of(&t.state.Spec, t.state.Spec.Destination.URL())
 }

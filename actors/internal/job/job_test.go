@@ -88,7 +88,7 @@ func run(t *testing.T, source *actorstest.Source, m *meter, spec request.Spec) [
 	defer system.Shutdown()
 	parent := &shard{given: &Created{Record: rec, Snapshot: rec.Snapshot()}, cfg: &Config{
 		Self: ownership.Owner{Node: "n", Incarnation: "1"}, Started: time.Now(), Alone: true, Records: store,
-		Stores: places.Stores{Backends: actorstest.Backends(source, map[string]backend.ObjectStore{"file": objects})},
+		Stores: places.Stores{Backends: actorstest.Backends(source, map[string]backend.PartWriter{"file": objects})},
 		Spool:  &places.Spool{}, Meter: m, Logger: logger, Random: store.Random, Readers: &fetch.Readers{},
 		HasOtherOwner: func(context.Context, *record.Transfer) bool { return false },
 		NewScope:      func() *owner.Scope { return owner.NewScope(t.Context()) },

@@ -21,7 +21,7 @@ func TestRecordWithoutSiteIsWarnedOf(t *testing.T) {
 		var log bytes.Buffer
 		a := &job{cfg: &Config{
 			Meter: noMeter{}, Logger: slog.New(slog.NewTextHandler(&log, nil)),
-			Stores: places.Stores{Backends: actorstest.Backends(nil, map[string]backend.ObjectStore{"s3": atSite{site: "http://here?"}})},
+			Stores: places.Stores{Backends: actorstest.Backends(nil, map[string]backend.PartWriter{"s3": atSite{site: "http://here?"}})},
 		}}
 		a.state = transfer.State{Phase: transfer.PhaseRunning, Spec: request.Spec{Destination: place.EndAt("s3://b/k"), Site: site}}
 		a.logChange(&transfer.State{Phase: transfer.PhaseQueued})
@@ -33,12 +33,12 @@ func TestRecordWithoutSiteIsWarnedOf(t *testing.T) {
 
 // atSite is a store that only returns its server.
 type atSite struct {
-	backend.ObjectStore
+	backend.PartWriter
 	site string
 }
 
-func (s atSite) Site() string                       { return s.site }
-func (s atSite) At(site string) backend.ObjectStore { return atSite{site: site} }
+func (s atSite) Site() string                      { return s.site }
+func (s atSite) At(site string) backend.PartWriter { return atSite{site: site} }
 
 // noMeter counts nothing.
 type noMeter struct{ Meter }

@@ -70,12 +70,12 @@ func (t *job) endSyncing() bool {
 
 // put publishes the content that is in memory. If memory has no content, put can succeed only if an
 // earlier attempt has already published the content.
-func put(ctx context.Context, m *fetch.Memory, store backend.ObjectStore, name string, opts backend.CompleteOptions) transfer.Event {
+func put(ctx context.Context, m *fetch.Memory, store backend.PartWriter, at backend.Location, opts backend.CompleteOptions) transfer.Event {
 	content := m.Take()
 	if content != nil {
 		defer m.Pool.Put(content)
 	}
-	info, err := store.Put(ctx, name, content, opts)
+	info, err := store.Put(ctx, at, content, opts)
 	if err != nil {
 		failed := storeFailed(err)
 		if content != nil && storage.KindOf(err) != storage.ErrUnknown && failed.Err.Code.Class() == errcode.Transient {

@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"path"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -13,7 +14,7 @@ import (
 	"godwit/actors/internal/fetch"
 	"godwit/actors/internal/places"
 	"godwit/actors/internal/send"
-	"godwit/actors/record"
+	"godwit/storage/backend"
 	"godwit/storage/backend/upload"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
@@ -50,7 +51,7 @@ func (t *job) carryOutSending(ctx actor.Context, e any) bool {
 		t.sending(ctx, func(s *send.Sender, c context.Context) transfer.Event { return s.Send(c, e.From) })
 	case transfer.Digest:
 		digests := t.state.Digests()
-		t.withSender(ctx, func(s *send.Sender, c context.Context) transfer.Event { return s.Digest(c, digests) })
+		t.withSender(ctx, nil, func(s *send.Sender, c context.Context) transfer.Event { return s.Digest(c, digests) })
 	default:
 		return false
 	}
@@ -69,20 +70,24 @@ func (t *job) unsent() bool {
 // sending runs requests to the destination.
 func (t *job) sending(ctx actor.Context, work func(*send.Sender, context.Context) transfer.Event) {
 	t.useLinks()
-	t.withSender(ctx, work)
+	server, e := t.cfg.Stores.UploadsOf(&t.state.Spec, t.state.SendURL())
+	if e != nil {
+		work = func(*send.Sender, context.Context) transfer.Event { return transfer.SendFailed{Err: e} }
+	}
+	t.withSender(ctx, server, work)
 }
 
-// withSender runs work with a new Sender. It does nothing if the run is finishing, because a new
-// upload session might then not be recorded. Events are reported before the run counts the work as
-// ended.
-func (t *job) withSender(ctx actor.Context, work func(*send.Sender, context.Context) transfer.Event) {
+// withSender runs work with a new Sender; server is nil for work that sends nothing. It does nothing
+// if the run is finishing, because a new upload session might then not be recorded. Events are
+// reported before the run counts the work as ended.
+func (t *job) withSender(ctx actor.Context, server backend.StreamWriter, work func(*send.Sender, context.Context) transfer.Event) {
 	if t.run.Finishing() {
 		t.unsentRun = t.run
 		return
 	}
 	run, reporter := t.run, t.Reporter(ctx)
 	report := func(ev transfer.Event) { reporter(&eventReported{run: run, event: ev}) }
-	sender := send.NewSender(t.cfg.Stores.UploadsOf(&t.state.Spec), run, t.content(run), t.upload(), report)
+	sender := send.NewSender(server, run, t.content(run), t.upload(), report)
 	if sum, known := t.state.ExpectedCRC64(); known {
 		sender.Expect(sum)
 	}
@@ -104,7 +109,7 @@ func (t *job) content(run *fetch.Run) *send.Content {
 			return t.copySource(run)
 		}
 		return &send.Pinned{
-			Store: t.cfg.Stores.Of(spec, s.Source), Name: place.NameInStore(s.Source), Pin: s.Pin, What: "the source", StoreError: record.StoreError,
+			Store: t.cfg.Stores.Of(spec, s.Source), URL: s.Source, Pin: s.Pin, What: "the source",
 			Growing: spec.MayGrow(s.Source),
 		}
 	}
@@ -138,9 +143,18 @@ func (t *job) upload() upload.Upload {
 
 // discard returns a function that deletes an upload on the server.
 func (t *job) discard(e transfer.Remove) func(context.Context) *errcode.Error {
-	u, uploads := t.upload(), t.cfg.Stores.UploadsOf(&t.state.Spec)
+	u := t.upload()
+	// The backend is the one that has created the session, because the upload's URL may have changed since.
+	url := e.Upload.ID
+	if !strings.Contains(url, "://") {
+		url = u.URL
+	}
+	uploads, unable := t.cfg.Stores.UploadsOf(&t.state.Spec, url)
 	u.Session = outgoing.Session{Protocol: outgoing.Protocol(e.Upload.Name), URL: e.Upload.ID}
 	return func(c context.Context) *errcode.Error {
+		if unable != nil {
+			return unable
+		}
 		c, cancel := context.WithTimeout(c, discardTimeout)
 		defer cancel()
 		return uploads.Discard(c, &u, e.Upload.ID)

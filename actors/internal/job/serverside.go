@@ -12,6 +12,7 @@ import (
 	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
+	"godwit/transfer/place"
 )
 
 // Effects of a download whose content is copied by the destination's server.
@@ -20,27 +21,24 @@ import (
 type serverCopy struct {
 	backend.Copier
 	from backend.CopySource
-	// guard fails while the node must not change anything.
-	guard func(context.Context) error
 }
 
 // serverCopy returns the data for a server-side copy. Its Copier is nil if the destination's
 // backend is not a Copier.
 func (t *job) serverCopy() serverCopy {
-	spec, guard := &t.state.Spec, t.cfg.Stores.Guard
+	spec := &t.state.Spec
 	b, _ := t.cfg.Stores.Backend(spec, spec.Destination.URL()) // without a backend nothing is copied
-	c := serverCopy{from: backend.CopySource{Name: spec.Source.Name(), ETag: strings.Trim(t.state.Gen.Validator.ETag, `"`)}}
+	c := serverCopy{from: backend.CopySource{URL: spec.Source.URL(), ETag: strings.Trim(t.state.Gen.Validator.ETag, `"`)}}
 	c.Copier, _ = b.(backend.Copier)
-	c.guard = func(ctx context.Context) error {
-		switch {
-		case c.Copier == nil || c.from.ETag == "":
-			return &storage.Error{Op: "copy", Name: c.from.Name, Kind: storage.ErrUnsupported}
-		case guard == nil:
-			return nil
-		}
-		return guard.Check(ctx, "copy", c.from.Name)
-	}
 	return c
+}
+
+// check returns an error if the server cannot be asked for the copy.
+func (c serverCopy) check() error {
+	if c.Copier == nil || c.from.ETag == "" {
+		return &storage.Error{Op: "copy", Name: place.NameInStore(c.from.URL), Kind: storage.ErrUnsupported}
+	}
+	return nil
 }
 
 // describeSource is like open, for content that the server is to copy. It returns false if the
@@ -73,7 +71,7 @@ func (t *job) copyParts(ctx actor.Context) {
 	gen.Ledger = gen.Ledger.Clone()
 	report := func(ev transfer.Event) { reporter(&eventReported{run: run, event: ev}) }
 	copyPart := func(c context.Context, part backend.Part) (string, error) {
-		if err := server.guard(c); err != nil {
+		if err := server.check(); err != nil {
 			return "", err
 		}
 		return server.CopyPart(c, server.from, backend.Upload(gen.Upload), part)
@@ -89,14 +87,14 @@ func (t *job) copyParts(ctx actor.Context) {
 // copyFile has the server copy and publish the content with one request.
 func (t *job) copyFile(ctx actor.Context, opts backend.CompleteOptions) {
 	server, source, store := t.serverCopy(), t.cfg.Stores.Source(&t.state.Spec), t.store()
-	name, req := t.state.Spec.Destination.Name(), RequestFor(&t.state, t.state.Spec.Source.URL(), 0, 0)
+	at, req := backend.At(t.state.Spec.Destination.URL()), RequestFor(&t.state, t.state.Spec.Source.URL(), 0, 0)
 	req.Validator = t.state.Gen.Validator
 	// After a failure or a takeover, an earlier attempt may already have made the copy, and the
 	// source may be gone.
 	repeated := opts.Check
 	t.runWork(ctx, func(c context.Context) transfer.Event {
 		if repeated {
-			if info, err := store.Put(c, name, nil, opts); err == nil {
+			if info, err := store.Put(c, at, nil, opts); err == nil {
 				return published(info, opts)
 			}
 			resp, err := source.Open(c, req)
@@ -106,11 +104,10 @@ func (t *job) copyFile(ctx actor.Context, opts backend.CompleteOptions) {
 			_ = resp.Body.Close() // it has no bytes
 			opts.Metadata = resp.Metadata()
 		}
-		if err := server.guard(c); err != nil {
+		if err := server.check(); err != nil {
 			return copyFailed(err)
 		}
-		fenced := storage.WithPrecondition(c, func() error { return server.guard(c) })
-		info, err := server.CopyFile(fenced, server.from, name, opts)
+		info, err := server.CopyFile(c, server.from, at, opts)
 		if err != nil {
 			// A failed precondition may concern the source instead of the destination. In that
 			// case, a regular download will detect that the source has changed.
@@ -131,7 +128,7 @@ func copyFailed(err error) transfer.CopyFailed {
 }
 
 // published returns the event for a published object.
-func published(info backend.ObjectInfo, opts backend.CompleteOptions) transfer.Published {
+func published(info backend.Info, opts backend.CompleteOptions) transfer.Published {
 	if opts.NoCRC64 {
 		return transfer.Published{CRC64: info.CRC64, NoCRC64: !info.HasCRC64, ETag: info.ETag}
 	}

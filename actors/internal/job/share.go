@@ -16,7 +16,7 @@ type copyingChanged struct {
 }
 
 // share returns the source of the next requests, which may copy from another transfer.
-func (t *job) share(ctx actor.Context) backend.Backend {
+func (t *job) share(ctx actor.Context) backend.Opener {
 	if t.cfg.Share == nil {
 		return t.source
 	}

@@ -6,6 +6,7 @@ import (
 
 	"godwit/actors/record"
 	"godwit/internal/retry"
+	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 )
@@ -19,11 +20,12 @@ func (t *job) spoolRemover() func(context.Context) error {
 	if !t.cfg.Spool.Owns(spec) {
 		return nil
 	}
-	store, name := t.cfg.Stores.Of(spec, spec.Source.URL()), spec.Source.Name()
+	store := t.cfg.Stores.Of(spec, spec.Source.URL())
+	at := backend.At(spec.Source.URL())
 	if store == nil {
 		return nil
 	}
-	return func(ctx context.Context) error { return store.Delete(ctx, name) }
+	return func(ctx context.Context) error { return store.Remove(ctx, at) }
 }
 
 // dropSource returns a function that removes a spooled source once the record shows that the source

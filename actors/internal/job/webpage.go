@@ -7,7 +7,6 @@ import (
 	"io"
 
 	"godwit/actors/internal/fetch"
-	"godwit/actors/internal/places"
 	"godwit/actors/record"
 	"godwit/storage"
 	"godwit/storage/backend"
@@ -73,7 +72,7 @@ func (p *pageCheck) previous(ctx context.Context) (webpage.Previous, error) {
 		place = p.spec.Destination.URL()
 	}
 	if place != "" {
-		head, err := readHead(ctx, p.cfg.Stores.Of(&p.spec, place), places.Name(place))
+		head, err := readHead(ctx, p.cfg.Stores.Of(&p.spec, place), place)
 		switch kind := storage.KindOf(err); {
 		case err == nil:
 			return webpage.Previous{Exists: true, Content: webpage.Content{Head: head}}, nil
@@ -112,15 +111,17 @@ func (p *pageCheck) previousOnServer(ctx context.Context) webpage.Previous {
 	return webpage.Previous{Exists: true, Content: webpage.Content{Head: head}}
 }
 
-func readHead(ctx context.Context, store backend.ObjectStore, name string) ([]byte, error) {
-	body, _, err := store.Open(ctx, name, 0)
+func readHead(ctx context.Context, store backend.Opener, url string) ([]byte, error) {
+	req := backend.At(url).Request()
+	req.Length = webpage.HeadSize
+	resp, err := store.Open(ctx, req)
 	if err != nil {
 		return nil, err
 	}
-	defer func() { _ = body.Close() }()
-	head, err := io.ReadAll(io.LimitReader(body, webpage.HeadSize))
+	defer func() { _ = resp.Body.Close() }()
+	head, err := io.ReadAll(resp.Body)
 	if err != nil {
-		return nil, &storage.Error{Op: "read", Name: name, Kind: storage.ErrUnavailable, Err: err}
+		return nil, &storage.Error{Op: "read", Name: place.NameInStore(url), Kind: storage.ErrUnavailable, Err: err}
 	}
 	return head, nil
 }

@@ -6,37 +6,44 @@ import (
 	"testing"
 	"time"
 
+	"godwit/actors/actorstest"
 	"godwit/storage"
 	"godwit/storage/backend"
 )
 
 // retrying is a store whose writes call between, and then check whether they may be repeated.
 type retrying struct {
-	backend.ObjectStore
+	backend.PartWriter
 	between func()
 }
 
-func (s retrying) Delete(ctx context.Context, _ string) error {
+func (s retrying) Remove(ctx context.Context, _ backend.Location) error {
 	s.between()
 	return storage.CheckPrecondition(ctx)
 }
 
-func (s retrying) Put(ctx context.Context, name string, _ []byte, _ backend.CompleteOptions) (backend.ObjectInfo, error) {
-	return backend.ObjectInfo{}, s.Delete(ctx, name)
+func (s retrying) Put(ctx context.Context, at backend.Location, _ []byte, _ backend.CompleteOptions) (backend.Info, error) {
+	return backend.Info{}, s.Remove(ctx, at)
 }
 
-func (s retrying) Complete(ctx context.Context, up backend.Upload, _ []backend.Part, _ backend.CompleteOptions) (backend.ObjectInfo, error) {
-	return backend.ObjectInfo{}, s.Delete(ctx, up.Name)
+func (s retrying) Complete(ctx context.Context, _ backend.Upload, _ []backend.Part, _ backend.CompleteOptions) (backend.Info, error) {
+	return backend.Info{}, s.Remove(ctx, backend.Location{})
 }
 
 func TestRetriesOfAStoreCheckTheGuard(t *testing.T) {
 	guard := &Guard{Limit: time.Hour}
-	store := guard.Objects(retrying{between: guard.fence})
+	at := backend.At("file:///k")
+	backends := actorstest.Backends(nil, map[string]backend.PartWriter{"file": retrying{between: guard.fence}})
+	b, err := backends.WithLease(guard.Check).Resolve(at)
+	if err != nil {
+		t.Fatal(err)
+	}
+	store := b.(backend.PartWriter)
 	ctx := withIncarnation(t.Context(), "a")
 	for op, write := range map[string]func() error{
-		"delete": func() error { return store.Delete(ctx, "k") },
+		"delete": func() error { return store.Remove(ctx, at) },
 		"put": func() error {
-			_, err := store.Put(ctx, "k", nil, backend.CompleteOptions{})
+			_, err := store.Put(ctx, at, nil, backend.CompleteOptions{})
 			return err
 		},
 		"complete": func() error {

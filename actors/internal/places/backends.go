@@ -2,10 +2,8 @@ package places
 
 import (
 	"context"
-	"strings"
 
 	"godwit/storage/backend"
-	"godwit/storage/backend/upload"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
@@ -28,21 +26,20 @@ func locationOf(spec *request.Spec, url string) backend.Location {
 	return at
 }
 
-// Backend returns the backend for a URL of a transfer. Call Guard.Check before changing anything
-// through the backend; the results of Of and UploadsOf call it themselves.
+// Backend returns the backend for a URL of a transfer.
 func (s Stores) Backend(spec *request.Spec, url string) (backend.Backend, error) {
 	return s.forTransfer(spec).resolve(locationOf(spec, url))
 }
 
 // Of returns the store for a URL of a transfer, nil if there is none. For S3 the store uses the
 // server where the transfer was created, regardless of the current settings.
-func (s Stores) Of(spec *request.Spec, url string) backend.ObjectStore {
+func (s Stores) Of(spec *request.Spec, url string) backend.PartWriter {
 	return s.forTransfer(spec).partsAt(locationOf(spec, url))
 }
 
 // ForRemoval returns the store from which the unfinished result of a download is removed. A partial file
 // is removed even from a folder that the namespace may no longer use.
-func (s Stores) ForRemoval(spec *request.Spec) backend.ObjectStore {
+func (s Stores) ForRemoval(spec *request.Spec) backend.PartWriter {
 	if s.Scoped != nil && spec.Destination.Scheme().IsLocal() {
 		if store := s.At(spec.Destination.URL()); store != nil {
 			return store
@@ -52,7 +49,7 @@ func (s Stores) ForRemoval(spec *request.Spec) backend.ObjectStore {
 }
 
 // SourceStore returns the store for the source of a transfer, nil if there is none.
-func (s Stores) SourceStore(spec *request.Spec) backend.ObjectStore {
+func (s Stores) SourceStore(spec *request.Spec) backend.PartWriter {
 	at := locationOf(spec, spec.Source.URL())
 	at.Account = spec.Source.Account
 	return s.forTransfer(spec).partsAt(at)
@@ -60,130 +57,51 @@ func (s Stores) SourceStore(spec *request.Spec) backend.ObjectStore {
 
 // At returns the store for a URL with the current settings, nil if there is none. The caller has
 // applied the access rules.
-func (s Stores) At(url string) backend.ObjectStore {
+func (s Stores) At(url string) backend.PartWriter {
 	return s.partsAt(backend.Location{URL: url, Admitted: true})
 }
 
-func (s Stores) partsAt(at backend.Location) backend.ObjectStore {
+func (s Stores) partsAt(at backend.Location) backend.PartWriter {
 	if at.URL == "" {
 		return nil
 	}
 	b, _ := s.resolve(at) // without a backend there is no store
-	w, ok := b.(backend.PartWriter)
-	switch {
-	case !ok:
-		return nil
-	case s.Guard == nil:
-		return w.Parts()
+	store, _ := b.(backend.PartWriter)
+	return store
+}
+
+// Source returns a function that opens the source of a transfer or one of its mirrors, which may have
+// other schemes. Only the source has the source's account.
+func (s Stores) Source(spec *request.Spec) backend.OpenFunc {
+	s = s.forTransfer(spec)
+	fixed := *spec // the caller's spec may change while requests run
+	return func(ctx context.Context, req backend.Request) (*backend.Response, error) {
+		at := locationOf(&fixed, req.URL)
+		at.Account = place.Account{}
+		if req.URL == fixed.Source.URL() {
+			at.Account = fixed.Source.Account
+		}
+		b, err := s.resolve(at)
+		if err != nil {
+			return nil, err
+		}
+		return b.Open(ctx, req)
 	}
-	return s.Guard.Objects(w.Parts())
 }
 
-// Source returns a backend that reads any URL of a transfer, since mirrors may have different
-// schemes than the source.
-func (s Stores) Source(spec *request.Spec) backend.Backend { return s.router(spec) }
-
-// UploadsOf returns the writer that sends an upload.
-func (s Stores) UploadsOf(spec *request.Spec) backend.StreamWriter {
-	if s.Guard == nil {
-		return s.router(spec)
-	}
-	return s.Guard.Stream(s.router(spec))
-}
-
-func (s Stores) router(spec *request.Spec) router {
-	return router{s.forTransfer(spec), *spec}
-}
-
-// router passes each call of a transfer to the backend of its URL.
-type router struct {
-	stores Stores
-	spec   request.Spec
-}
-
-// resolve returns the backend for the source or a mirror.
-func (r router) resolve(url string) (backend.Backend, error) {
-	at := locationOf(&r.spec, url)
-	if at.Account = (place.Account{}); url == r.spec.Source.URL() {
-		at.Account = r.spec.Source.Account
-	}
-	return r.stores.resolve(at)
-}
-
-func (r router) Stat(ctx context.Context, at backend.Location) (backend.Info, error) {
-	b, err := r.resolve(at.URL)
+// UploadsOf returns the backend that sends an upload to a URL, with the account of its destination.
+func (s Stores) UploadsOf(spec *request.Spec, url string) (backend.StreamWriter, *errcode.Error) {
+	at := locationOf(spec, url)
+	at.Account = spec.Destination.Account
+	b, err := s.forTransfer(spec).resolve(at)
 	if err != nil {
-		return backend.Info{}, err
-	}
-	return b.Stat(ctx, at)
-}
-
-func (r router) Open(ctx context.Context, req backend.Request) (*backend.Response, error) {
-	b, err := r.resolve(req.URL)
-	if err != nil {
-		return nil, err
-	}
-	return b.Open(ctx, req)
-}
-
-func (r router) writer(url string) (backend.StreamWriter, *upload.Failure) {
-	at := locationOf(&r.spec, url)
-	at.Account = r.spec.Destination.Account
-	b, err := r.stores.resolve(at)
-	if err != nil {
-		return nil, &upload.Failure{Err: backend.AsError(err)}
+		return nil, backend.AsError(err)
 	}
 	w, ok := b.(backend.StreamWriter)
 	if !ok {
-		return nil, &upload.Failure{Err: errcode.Errorf(errcode.UploadProtocol, "this node sends no uploads to %s:// URLs", Scheme(url))}
+		return nil, errcode.Errorf(errcode.UploadProtocol, "this node sends no uploads to %s:// URLs", Scheme(url))
 	}
 	return w, nil
-}
-
-func (r router) Probe(ctx context.Context, u *upload.Upload) (upload.Choice, *upload.Failure) {
-	w, f := r.writer(u.URL)
-	if f != nil {
-		return upload.Choice{}, f
-	}
-	return w.Probe(ctx, u)
-}
-
-func (r router) OpenSession(ctx context.Context, u *upload.Upload) (upload.Opened, *upload.Failure) {
-	w, f := r.writer(u.URL)
-	if f != nil {
-		return upload.Opened{}, f
-	}
-	return w.OpenSession(ctx, u)
-}
-
-func (r router) FindSession(ctx context.Context, u *upload.Upload) (upload.Found, *upload.Failure) {
-	w, f := r.writer(u.URL)
-	if f != nil {
-		return upload.Found{}, f
-	}
-	return w.FindSession(ctx, u)
-}
-
-func (r router) Send(ctx context.Context, u *upload.Upload, from int64, p upload.Progress) (*upload.Answer, *upload.Failure) {
-	w, f := r.writer(u.URL)
-	if f != nil {
-		return nil, f
-	}
-	return w.Send(ctx, u, from, p)
-}
-
-// Discard uses the backend that created the session, because the upload's URL may have changed
-// since.
-func (r router) Discard(ctx context.Context, u *upload.Upload, session string) *errcode.Error {
-	url := session
-	if !strings.Contains(session, "://") {
-		url = u.URL
-	}
-	w, f := r.writer(url)
-	if f != nil {
-		return f.Err
-	}
-	return w.Discard(ctx, u, session)
 }
 
 // noStoreFor returns the error for a source without a store.

@@ -68,13 +68,15 @@ func (s Stores) forTransfer(spec *request.Spec) Stores {
 // resolve returns the backend for a location.
 func (s Stores) resolve(at backend.Location) (backend.Backend, error) {
 	if s.unscoped != nil && s.Spool != "" && strings.HasPrefix(at.URL, s.Spool) && at.Account.IsZero() {
-		return s.unscoped.Resolve(at)
+		return s.unscoped.WithLease(s.Lease).Resolve(at)
 	}
-	return s.Backends.Resolve(at)
+	return s.Backends.WithLease(s.Lease).Resolve(at)
 }
 
 // BackendsOf returns the backends for the work of a transfer, or of a sync with this template.
-func (s Stores) BackendsOf(spec *request.Spec) *backend.Resolver { return s.forTransfer(spec).Backends }
+func (s Stores) BackendsOf(spec *request.Spec) *backend.Resolver {
+	return s.forTransfer(spec).Backends.WithLease(s.Lease)
+}
 
 // LacksCredentials reports whether the destination of a transfer needs the credentials of a command
 // that is not running.

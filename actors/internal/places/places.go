@@ -1,7 +1,6 @@
 package places
 
 import (
-	"context"
 	"errors"
 	"strings"
 
@@ -25,17 +24,8 @@ type Stores struct {
 	Spool  string
 	// unscoped are the Backends that Scoped has replaced.
 	unscoped *backend.Resolver
-	// Guard may be nil.
-	Guard Guard
-}
-
-// Guard keeps a node from changing files while other nodes may have taken over its work.
-type Guard interface {
-	// Check returns an error if the node must not change anything now.
-	Check(ctx context.Context, op, name string) error
-	// Objects and Stream return writers that call Check.
-	Objects(backend.ObjectStore) backend.ObjectStore
-	Stream(backend.StreamWriter) backend.StreamWriter
+	// Lease fences the changes that the backends make. It may be nil.
+	Lease backend.Lease
 }
 
 // Scheme returns the scheme of a URL, which selects the store.
@@ -58,7 +48,7 @@ func Host(source string) string {
 }
 
 // Traits returns the properties of a store that the state of a download needs.
-func Traits(store backend.ObjectStore) transfer.Traits {
+func Traits(store backend.PartWriter) transfer.Traits {
 	l := store.Limits()
 	return transfer.Traits{
 		Limits:    parts.Limits{MinPart: l.MinPart, MaxPart: l.MaxPart, PreferredPart: l.Preferred, MaxParts: l.MaxParts},
@@ -76,8 +66,8 @@ func (s Stores) SiteOf(spec *request.Spec) string {
 		others.Destination.Place = place.Place{}
 	}
 	for _, place := range urlsOf(&others) {
-		if sited, ok := s.At(place).(backend.Sited); ok {
-			return sited.Site()
+		if store := s.At(place); store != nil && store.Site() != "" {
+			return store.Site()
 		}
 	}
 	return ""

@@ -16,7 +16,6 @@ import (
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/parts"
-	"godwit/transfer/place"
 )
 
 // Spool stores content for uploads, and checks the sources of new transfers. It is safe for
@@ -54,8 +53,8 @@ func (s *Spool) Keep(ctx context.Context, r io.Reader) (url string, size int64, 
 }
 
 // write stores the content of r at a URL. Errors of r are returned as they are.
-func (s *Spool) write(ctx context.Context, store backend.ObjectStore, url, token string, r io.Reader) (info backend.ObjectInfo, err error) {
-	up, err := store.Begin(ctx, place.NameInStore(url), backend.BeginOptions{Token: token, Size: backend.UnknownSize})
+func (s *Spool) write(ctx context.Context, store backend.PartWriter, url, token string, r io.Reader) (info backend.Info, err error) {
+	up, err := store.Begin(ctx, backend.At(url), backend.BeginOptions{Token: token, Size: backend.UnknownSize})
 	if err != nil {
 		return info, err
 	}
@@ -65,14 +64,14 @@ func (s *Spool) write(ctx context.Context, store backend.ObjectStore, url, token
 		info, err = store.Complete(ctx, up, parts, opts)
 	}
 	if err != nil {
-		s.dropSpooled(ctx, store, up)
+		s.dropSpooled(ctx, store, url, up)
 	}
 	info.Size = opts.Size
 	return info, err
 }
 
 // spoolParts stores the content of r in parts and computes its size and checksum.
-func spoolParts(ctx context.Context, store backend.ObjectStore, up backend.Upload, r io.Reader, sum *backend.CompleteOptions) ([]backend.Part, error) {
+func spoolParts(ctx context.Context, store backend.PartWriter, up backend.Upload, r io.Reader, sum *backend.CompleteOptions) ([]backend.Part, error) {
 	plan, planErr := parts.MakePlan(content.UnknownSize, 0, Traits(store).Limits)
 	if planErr != nil {
 		return nil, planErr
@@ -99,7 +98,7 @@ func spoolParts(ctx context.Context, store backend.ObjectStore, up backend.Uploa
 }
 
 // spoolPart stores one part, unless it is empty.
-func spoolPart(ctx context.Context, store backend.ObjectStore, up backend.Upload, r io.Reader, n int, offset, size int64) (backend.Part, error) {
+func spoolPart(ctx context.Context, store backend.PartWriter, up backend.Upload, r io.Reader, n int, offset, size int64) (backend.Part, error) {
 	w, err := store.OpenPart(ctx, up, n, offset, size)
 	if err != nil {
 		return backend.Part{}, err
@@ -113,12 +112,12 @@ func spoolPart(ctx context.Context, store backend.ObjectStore, up backend.Upload
 
 // dropSpooled removes incomplete content, even if it was published and the response was lost. The
 // caller waits for it.
-func (s *Spool) dropSpooled(ctx context.Context, store backend.ObjectStore, up backend.Upload) {
+func (s *Spool) dropSpooled(ctx context.Context, store backend.PartWriter, url string, up backend.Upload) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), s.DropTimeout)
 	defer cancel()
 	err := store.Abort(ctx, up)
 	if err == nil {
-		err = store.Delete(ctx, up.Name)
+		err = store.Remove(ctx, backend.At(url))
 	}
 	if err != nil {
 		s.Logger.WarnContext(ctx, "spooled content is left behind", slog.String("name", up.Name), slog.Any("error", err))

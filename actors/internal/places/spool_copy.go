@@ -28,7 +28,7 @@ func (s *Spool) URLFor(t *transfer.State) string {
 // transfer, so that every owner finds the data that a previous owner left.
 type Copy struct {
 	spool      *Spool
-	store      backend.ObjectStore
+	store      backend.PartWriter
 	url, token string
 	since      time.Time
 }
@@ -54,20 +54,20 @@ func (c *Copy) Write(ctx context.Context, r io.Reader) (request.Pin, error) {
 	if _, err := c.spool.write(ctx, c.store, c.url, c.token, r); err != nil {
 		return request.Pin{}, err
 	}
-	info, err := c.store.Stat(ctx, place.NameInStore(c.url))
+	info, err := c.store.Stat(ctx, backend.At(c.url))
 	return send.PinOf(info), err
 }
 
 // Remove removes the content, complete or not.
 func (c *Copy) Remove(ctx context.Context) error {
-	name := place.NameInStore(c.url)
+	at := backend.At(c.url)
 	// Call Begin again with the same token, to find an upload that was started but not recorded.
-	up, err := c.store.Begin(ctx, name, backend.BeginOptions{Token: c.token, Retry: true, Since: c.since, Replace: true})
+	up, err := c.store.Begin(ctx, at, backend.BeginOptions{Token: c.token, Retry: true, Since: c.since, Replace: true})
 	if err == nil {
 		err = c.store.Abort(ctx, up)
 	}
 	if err != nil && !errors.Is(err, storage.ErrNotPermitted) {
 		return err
 	}
-	return c.store.Delete(ctx, name)
+	return c.store.Remove(ctx, at)
 }

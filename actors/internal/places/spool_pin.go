@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/rand"
 	"fmt"
-	"io"
 	"strings"
 	"time"
 
@@ -98,17 +97,19 @@ func (s *Spool) pinSource(ctx context.Context, spec *request.Spec) (request.Pin,
 }
 
 // pin returns the version of a source in a store, which may be nil.
-func pin(ctx context.Context, store backend.ObjectStore, source, field string) (request.Pin, *errcode.Error) {
+func pin(ctx context.Context, store backend.PartWriter, source, field string) (request.Pin, *errcode.Error) {
 	if store == nil {
 		e := noStoreFor(source)
 		e.Op, e.Field = createOp, field
 		return request.Pin{}, e
 	}
 	// The source is opened, so that missing permissions are found at once.
-	body, info, err := openFirstByte(ctx, store, Name(source))
+	req := backend.At(source).Request()
+	req.Length = 1
+	resp, err := store.Open(ctx, req)
 	if err == nil {
-		_ = body.Close()
-		return send.PinOf(info), nil
+		_ = resp.Body.Close()
+		return send.PinOf(resp.File), nil
 	}
 	e := *record.AsError(err)
 	e.Op, e.Field = createOp, field
@@ -117,14 +118,6 @@ func pin(ctx context.Context, store backend.ObjectStore, source, field string) (
 		e.Code, e.Message = errcode.SourceMissing, backend.MissingSource(err).Message
 	}
 	return request.Pin{}, &e
-}
-
-// openFirstByte opens an object without making its server send all of it.
-func openFirstByte(ctx context.Context, store backend.ObjectStore, name string) (io.ReadCloser, backend.ObjectInfo, error) {
-	if ranges, ok := store.(backend.RangeOpener); ok {
-		return ranges.OpenRange(ctx, name, 0, 1)
-	}
-	return store.Open(ctx, name, 0)
 }
 
 // checkContent compares the size of the content with the declared size, and with the capacity of a

@@ -6,6 +6,7 @@ import (
 	"godwit/actors/internal/send"
 	"godwit/actors/record"
 	"godwit/storage"
+	"godwit/storage/backend"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
 )
@@ -24,7 +25,7 @@ func (s *Spool) PinBody(ctx context.Context, spec *request.Spec) error {
 			Message: "this node has no store for " + Scheme(spec.BodySource) + ":// bodies",
 		}
 	}
-	info, err := store.Stat(ctx, Name(spec.BodySource))
+	info, err := store.Stat(ctx, backend.At(spec.BodySource))
 	if err == nil {
 		spec.BodyPin = send.PinOf(info)
 		return nil

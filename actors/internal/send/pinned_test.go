@@ -10,18 +10,21 @@ import (
 
 	"godwit/actors/internal/fetch"
 	"godwit/storage/backend"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
 // files is a store whose objects are files, as in a folder.
 type files struct {
-	backend.ObjectStore
-	info backend.ObjectInfo
+	info backend.Info
 }
 
-func (f files) Open(_ context.Context, name string, _ int64) (io.ReadCloser, backend.ObjectInfo, error) {
-	file, err := os.Open(name)
-	return file, f.info, err
+func (f files) Open(_ context.Context, req backend.Request) (*backend.Response, error) {
+	file, err := os.Open(place.NameInStore(req.URL))
+	if err != nil {
+		return nil, err
+	}
+	return backend.StoredResponse(req, f.info, file)
 }
 
 func TestFileChangesWhileItIsRead(t *testing.T) {
@@ -39,7 +42,7 @@ func TestFileChangesWhileItIsRead(t *testing.T) {
 			} else if err := os.Chtimes(path, made, made); err != nil {
 				t.Fatal(err)
 			}
-			store := files{info: backend.ObjectInfo{Size: 8, ModTime: made}}
+			store := files{info: backend.Info{Size: 8, ModTime: made}}
 			content := NewContent(fetch.NewRun(t.Context()), []request.Segment{{Source: path, Pin: PinOf(store.info)}},
 				storedIn(store), func(int64) {})
 			r, err := content.Open(t.Context(), 0, 8)

@@ -22,7 +22,7 @@ const (
 
 // Remote reads one version of a file on a server. It is safe for concurrent use.
 type Remote struct {
-	Backend backend.Backend
+	Backend backend.Opener
 	// Request has the URL, the credentials, and the size and validator of the version.
 	Request backend.Request
 	// Run may have kept a response with the whole file.

@@ -61,7 +61,7 @@ func newRig(t *testing.T, protocol outgoing.Protocol) *rig {
 }
 
 func (r *rig) pin(name string) request.Pin {
-	info, err := r.objects.Stat(r.Context(), name)
+	info, err := r.objects.Stat(r.Context(), storagetest.At(name))
 	if err != nil {
 		r.Fatal(err)
 	}
@@ -69,11 +69,9 @@ func (r *rig) pin(name string) request.Pin {
 }
 
 // storedIn returns the sources of segments that are in a store.
-func storedIn(store backend.ObjectStore) func(request.Segment) Source {
+func storedIn(store backend.Opener) func(request.Segment) Source {
 	return func(s request.Segment) Source {
-		return &Pinned{Store: store, Name: s.Source, Pin: s.Pin, What: "the source", StoreError: func(err error) *errcode.Error {
-			return &errcode.Error{Code: errcode.StoreUnavailable, Message: "away", Err: err}
-		}}
+		return &Pinned{Store: store, URL: "file://" + s.Source, Pin: s.Pin, What: "the source"}
 	}
 }
 
@@ -346,7 +344,7 @@ func TestReadFails(t *testing.T) {
 	}{
 		"fails":     {&storage.Error{Kind: storage.ErrUnavailable}, errcode.StoreUnavailable},
 		"ends":      {io.EOF, errcode.SourceChanged},
-		"is broken": {io.ErrUnexpectedEOF, errcode.StoreUnavailable},
+		"is broken": {&storage.Error{Kind: storage.ErrUnavailable, Err: io.ErrUnexpectedEOF}, errcode.StoreUnavailable},
 	} {
 		r := newRig(t, outgoing.ProtocolPut)
 		store := failing{r.objects, test.err}
@@ -371,16 +369,17 @@ func TestReadFails(t *testing.T) {
 
 // failing is a store whose objects fail after 100 bytes.
 type failing struct {
-	backend.ObjectStore
+	backend.PartWriter
 	err error
 }
 
-func (f failing) Open(ctx context.Context, name string, offset int64) (io.ReadCloser, backend.ObjectInfo, error) {
-	body, info, err := f.ObjectStore.Open(ctx, name, offset)
+func (f failing) Open(ctx context.Context, req backend.Request) (*backend.Response, error) {
+	resp, err := f.PartWriter.Open(ctx, req)
 	if err != nil {
-		return nil, info, err
+		return nil, err
 	}
-	return io.NopCloser(io.MultiReader(io.LimitReader(body, 100), iotest.ErrReader(f.err))), info, nil
+	stream := io.MultiReader(io.LimitReader(resp.Body, 100), iotest.ErrReader(f.err))
+	return backend.StoredResponse(req, resp.File, io.NopCloser(stream))
 }
 
 // longRefs gives each part a very long name.

@@ -7,7 +7,6 @@ import (
 	"path"
 	"time"
 
-	"godwit/actors/record"
 	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/request"
@@ -45,10 +44,10 @@ func (h *Hub) Describe(ctx context.Context, id string, pausedTimeout time.Durati
 			e.Message = "an upload has no content to read; read its source instead"
 			return content, e
 		case state.Phase == transfer.PhaseCompleted:
-			store, name := h.cfg.Destination(ctx, &state.Spec)
-			info, err := store.Stat(ctx, name)
+			store := h.cfg.Destination(ctx, &state.Spec)
+			info, err := store.Stat(ctx, backend.At(state.Spec.Destination.URL()))
 			if err != nil {
-				return content, record.AsError(err)
+				return content, backend.StoreError(err) // a missing result is not a missing source
 			}
 			content.Tag, content.Size = publishedTag(state, info), info.Size
 			return content, nil
@@ -68,7 +67,7 @@ func TagOf(g *transfer.Generation) string {
 
 // publishedTag returns the tag of the object at the destination. That is the tag of the fetched
 // content, unless the object was replaced or changed since.
-func publishedTag(s *transfer.State, info backend.ObjectInfo) string {
+func publishedTag(s *transfer.State, info backend.Info) string {
 	ours := info.Token == s.Gen.Token && s.Gen.Token != "" && info.Size == s.Gen.Plan.Size
 	if s.Spec.Destination.Scheme().IsLocal() {
 		// Files can be changed in place, and some file systems keep no token.

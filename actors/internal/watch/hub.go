@@ -20,8 +20,8 @@ type Config struct {
 	GetUnlessQueued func(ctx context.Context, id string) (*record.Snapshot, error)
 	// List returns a function that reads all transfers, page by page. The last page is empty.
 	List func() func(ctx context.Context) ([]*record.Snapshot, error)
-	// Destination returns the store and the name of a download's result.
-	Destination func(ctx context.Context, spec *request.Spec) (store backend.ObjectStore, name string)
+	// Destination returns the store of a download's result.
+	Destination func(ctx context.Context, spec *request.Spec) backend.PartWriter
 	// Ask polls the Hub of another node; nil without a cluster.
 	Ask    func(ctx context.Context, to placement.Member, call *clusterpb.FollowCall) (*clusterpb.FollowResult, error)
 	Sealer record.Sealer

@@ -74,19 +74,22 @@ func changedContent(id string) *errcode.Error {
 	}
 }
 
-func (h *Hub) openResult(ctx context.Context, state *transfer.State, offset int64) (io.ReadCloser, backend.ObjectInfo, error) {
-	store, name := h.cfg.Destination(ctx, &state.Spec)
-	body, info, err := store.Open(ctx, name, offset)
+func (h *Hub) openResult(ctx context.Context, state *transfer.State, offset int64) (io.ReadCloser, backend.Info, error) {
+	store := h.cfg.Destination(ctx, &state.Spec)
+	at := backend.At(state.Spec.Destination.URL())
+	req := at.Request()
+	req.Offset = offset
+	resp, err := store.Open(ctx, req)
 	if err == nil {
-		return body, info, nil
+		return resp.Body, resp.File, nil
 	}
 	if storage.KindOf(err) == storage.ErrInvalid {
 		// The object may differ from the fetched content, so use the object's own size.
-		if info, statErr := store.Stat(ctx, name); statErr == nil && offset > info.Size {
+		if info, statErr := store.Stat(ctx, at); statErr == nil && offset > info.Size {
 			return nil, info, beyondEnd(state, info.Size)
 		}
 	}
-	return nil, info, record.AsError(err)
+	return nil, backend.Info{}, backend.StoreError(err) // a missing result is not a missing source
 }
 
 // stream reads a result that may still grow. It is not safe for concurrent use.
@@ -262,7 +265,7 @@ func (r *stream) openPartial(s *transfer.State) error {
 	if end <= r.Offset || s.Gen.Upload == (transfer.UploadRef{}) || s.Gen.Mixed {
 		return nil // the digest of joined answers must be checked first
 	}
-	store, _ := r.hub.cfg.Destination(r.ctx, &s.Spec)
+	store := r.hub.cfg.Destination(r.ctx, &s.Spec)
 	body, err := store.ReadBack(r.ctx, backend.Upload(s.Gen.Upload), end)
 	switch kind := storage.KindOf(err); {
 	case kind == storage.ErrUnsupported || kind == storage.ErrNoUpload:

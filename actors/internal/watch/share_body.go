@@ -140,8 +140,13 @@ func (b *body) closeContent() {
 // open opens the leader's result, or the stored part of it, at the beginning of a part.
 func (b *body) open(v *view, part parts.Part) (io.ReadCloser, error) {
 	if v.completed() {
-		content, _, err := v.store.Open(b.ctx, v.Spec.Destination.Name(), part.Offset)
-		return content, err
+		req := backend.At(v.Spec.Destination.URL()).Request()
+		req.Offset = part.Offset
+		resp, err := v.store.Open(b.ctx, req)
+		if err != nil {
+			return nil, err
+		}
+		return resp.Body, nil
 	}
 	content, err := v.store.ReadBack(b.ctx, backend.Upload(v.Gen.Upload), part.Offset+part.Size)
 	if err != nil {

@@ -48,7 +48,7 @@ func NewSharing(cfg SharingConfig) *Sharing {
 // source is the source of one transfer: its origin, or the leading transfer.
 type source struct {
 	*Sharing
-	origin    backend.Backend
+	origin    backend.Opener
 	key       []byte
 	id        string
 	since     time.Time
@@ -78,7 +78,7 @@ type source struct {
 
 // Source returns the source of a transfer with the given origin. copies is called before bytes
 // come from another transfer, and when they no longer do.
-func (h *Sharing) Source(s *transfer.State, origin backend.Backend, copies func(bool)) backend.Backend {
+func (h *Sharing) Source(s *transfer.State, origin backend.Opener, copies func(bool)) backend.Opener {
 	key := keyOf(s)
 	if key == nil {
 		return origin
@@ -87,11 +87,6 @@ func (h *Sharing) Source(s *transfer.State, origin backend.Backend, copies func(
 		Sharing: h, origin: origin, key: key, dropped: map[string]bool{}, onCopying: copies,
 		id: s.Spec.ID, since: s.Created, grows: !h.cfg.Stores.Of(&s.Spec, s.Spec.Destination.URL()).Limits().Buffered,
 	}
-}
-
-// Stat implements [backend.Backend].
-func (s *source) Stat(ctx context.Context, at backend.Location) (backend.Info, error) {
-	return s.origin.Stat(ctx, at)
 }
 
 // Leader implements [fetch.Follower].
@@ -112,7 +107,7 @@ func (s *source) Has(offset int64) bool {
 	return has
 }
 
-// Open implements [backend.Backend].
+// Open implements [backend.Opener].
 func (s *source) Open(ctx context.Context, req backend.Request) (*backend.Response, error) {
 	if err := s.takeFailure(); err != nil {
 		return nil, err

@@ -11,11 +11,11 @@ import (
 // view is the leader's record as last read.
 type view struct {
 	*transfer.State
-	store backend.ObjectStore
+	store backend.PartWriter
 	parts []parts.Part
 }
 
-func newView(s *transfer.State, store backend.ObjectStore) *view {
+func newView(s *transfer.State, store backend.PartWriter) *view {
 	return &view{State: s, store: store, parts: s.Gen.Ledger.Parts()}
 }
 

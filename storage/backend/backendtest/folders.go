@@ -58,7 +58,7 @@ func (p Place) testLister(t *testing.T) {
 // checkPlaces lists URLs that may name a folder, a file or nothing.
 func (p Place) checkPlaces(t *testing.T) {
 	backends := &backend.Resolver{}
-	backends.Register(backend.Fixed(p.Backend), place.SchemeOf(p.Root.URL).Name)
+	backends.Register(Unguarded(p.Backend), place.SchemeOf(p.Root.URL).Name)
 	for name, want := range map[string]string{
 		"list/b": "a", "list/a.b": "a.b", "list/a/b": "b",
 		"list/missing": "!source.not_found", "list/missing/": "!source.not_found", "lis": "!source.not_found",

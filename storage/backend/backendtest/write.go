@@ -15,21 +15,20 @@ import (
 	"github.com/minio/crc64nvme"
 
 	"godwit/storage/backend"
-	"godwit/storage/backend/objects"
 	"godwit/storage/backend/upload"
 	"godwit/transfer/errcode"
 	"godwit/transfer/outgoing"
 	"godwit/transfer/place"
 )
 
-// testPartWriter checks that Parts writes the files that the backend reads. Package storagetest
+// testPartWriter checks that the backend reads the files that it has written. Package storagetest
 // has the full contract of the store.
 func (p Place) testPartWriter(t *testing.T) {
-	ctx, store := t.Context(), p.Backend.(backend.PartWriter).Parts()
+	ctx, store := t.Context(), p.Backend.(backend.PartWriter)
 	for i, name := range oddNames {
 		name, want := "parts/"+name, noise(6, i)
 		options := backend.CompleteOptions{Token: "put", Size: int64(i), CRC64: crc64nvme.Checksum(want)}
-		_, err := store.Put(ctx, objects.Name(p.at(name).URL), want, options)
+		_, err := store.Put(ctx, p.at(name), want, options)
 		must(t, err)
 		p.expectFile(t, name, want)
 	}
@@ -38,7 +37,7 @@ func (p Place) testPartWriter(t *testing.T) {
 	partSize := max(store.Limits().MinPart, 1000)
 	want := noise(7, int(partSize)+100)
 	size := int64(len(want))
-	up, err := store.Begin(ctx, objects.Name(p.at(name).URL), backend.BeginOptions{Token: "parts", Size: size})
+	up, err := store.Begin(ctx, p.at(name), backend.BeginOptions{Token: "parts", Size: size})
 	must(t, err)
 	parts := make([]backend.Part, 2)
 	for _, i := range []int{1, 0} {

@@ -36,9 +36,9 @@ func BenchmarkSmallObjects(b *testing.B) {
 	b.ReportMetric(float64(b.N)/b.Elapsed().Seconds(), "objects/s")
 }
 
-func buildObject(b *testing.B, objects *file.Objects, name string, size int64, streams int) {
+func buildObject(b *testing.B, objects *file.Backend, name string, size int64, streams int) {
 	ctx := b.Context()
-	up, err := objects.Begin(ctx, name, backend.BeginOptions{Token: "bench", Size: size})
+	up, err := objects.Begin(ctx, storagetest.At(name), backend.BeginOptions{Token: "bench", Size: size})
 	if err != nil {
 		b.Fatal(err)
 	}

@@ -2,7 +2,7 @@ package file
 
 import "godwit/storage/backend"
 
-// Config is the configuration of [OpenObjects].
+// Config is the configuration of [New].
 type Config struct {
 	// Roots are the folders that must contain all names. They are absolute paths that must exist,
 	// and symbolic links must not lead out of them. If Roots is empty, any path is allowed.

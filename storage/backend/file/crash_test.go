@@ -12,12 +12,13 @@ import (
 
 	"godwit/storage"
 	"godwit/storage/backend"
+	"godwit/storage/storagetest"
 )
 
 // finished writes an object up to the call of Complete.
-func finished(t *testing.T, o *Objects, name, content string) (backend.Upload, []backend.Part, backend.CompleteOptions) {
+func finished(t *testing.T, o *Backend, name, content string) (backend.Upload, []backend.Part, backend.CompleteOptions) {
 	t.Helper()
-	up, err := o.Begin(t.Context(), name, backend.BeginOptions{Token: "tok", Size: backend.UnknownSize})
+	up, err := o.Begin(t.Context(), storagetest.At(name), backend.BeginOptions{Token: "tok", Size: backend.UnknownSize})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -54,7 +55,7 @@ func TestCompleteAfterEachStep(t *testing.T) {
 func completeAfter(t *testing.T, done int, replace, noXattr bool) {
 	folder := t.TempDir()
 	name := filepath.Join(folder, "file")
-	o, err := OpenObjects(Config{})
+	o, err := New(Config{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -77,7 +78,7 @@ func completeAfter(t *testing.T, done int, replace, noXattr bool) {
 }
 
 // die executes the first steps of Complete.
-func die(t *testing.T, o *Objects, up backend.Upload, parts []backend.Part, opts backend.CompleteOptions, done int) {
+func die(t *testing.T, o *Backend, up backend.Upload, parts []backend.Part, opts backend.CompleteOptions, done int) {
 	t.Helper()
 	p, err := o.open(up.Name, false)
 	if err != nil {
@@ -106,7 +107,7 @@ func die(t *testing.T, o *Objects, up backend.Upload, parts []backend.Part, opts
 // match.
 func TestOursWithoutAttributes(t *testing.T) {
 	for content, want := range map[string]storage.Kind{"the content": "", "The content": storage.ErrNoUpload, "shorter": storage.ErrNoUpload} {
-		o, err := OpenObjects(Config{})
+		o, err := New(Config{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -127,7 +128,7 @@ func TestOursWithoutAttributes(t *testing.T) {
 
 // After a failed sync no part is reliable.
 func TestFailedSyncForgetsParts(t *testing.T) {
-	o, err := OpenObjects(Config{})
+	o, err := New(Config{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -175,12 +176,12 @@ func MountAgain(t *testing.T, path string) {
 // parts are durable while the file system stays mounted; after a remount, only synced parts are.
 // Even durable parts are read before an upload that was begun by another owner is published.
 func TestDurablePartsAreNotReadAgain(t *testing.T) {
-	o, err := OpenObjects(Config{})
+	o, err := New(Config{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	name := filepath.Join(t.TempDir(), "file")
-	up, err := o.Begin(t.Context(), name, backend.BeginOptions{Token: "t", Size: 3 * preferredPart})
+	up, err := o.Begin(t.Context(), storagetest.At(name), backend.BeginOptions{Token: "t", Size: 3 * preferredPart})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -243,12 +244,12 @@ func TestDurablePartsAreNotReadAgain(t *testing.T) {
 // TestLostPartsStayLost checks that parts whose bytes were lost in a power loss are not listed,
 // even if the file is synced again before they are fetched.
 func TestLostPartsStayLost(t *testing.T) {
-	o, err := OpenObjects(Config{})
+	o, err := New(Config{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	name := filepath.Join(t.TempDir(), "file")
-	up, err := o.Begin(t.Context(), name, backend.BeginOptions{Token: "t", Size: 3 * preferredPart})
+	up, err := o.Begin(t.Context(), storagetest.At(name), backend.BeginOptions{Token: "t", Size: 3 * preferredPart})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -279,7 +280,7 @@ func TestLostPartsStayLost(t *testing.T) {
 // A result that was changed after publishing is not confirmed, even though its token and size
 // match.
 func TestChangedResultIsNotConfirmed(t *testing.T) {
-	o, err := OpenObjects(Config{})
+	o, err := New(Config{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -290,7 +291,7 @@ func TestChangedResultIsNotConfirmed(t *testing.T) {
 		if _, err := o.Complete(t.Context(), up, parts, opts); storage.KindOf(err) != want {
 			t.Errorf("%s: complete: %v", when, err)
 		}
-		if _, err := o.Put(t.Context(), name, nil, opts); storage.KindOf(err) != want {
+		if _, err := o.Put(t.Context(), storagetest.At(name), nil, opts); storage.KindOf(err) != want {
 			t.Errorf("%s: put: %v", when, err)
 		}
 	}

@@ -19,8 +19,8 @@ func TestFullDisk(t *testing.T) {
 	}
 }
 
-func fillDisk(t *testing.T, objects backend.ObjectStore, name string, size int64) {
-	up, err := objects.Begin(t.Context(), name, backend.BeginOptions{Token: "t", Size: size})
+func fillDisk(t *testing.T, objects backend.PartWriter, name string, size int64) {
+	up, err := objects.Begin(t.Context(), storagetest.At(name), backend.BeginOptions{Token: "t", Size: size})
 	if err == nil {
 		var w backend.PartSink
 		if w, err = objects.OpenPart(t.Context(), up, 1, 0, 64<<20); err != nil {

@@ -1,6 +1,6 @@
-// Package file keeps objects in a local file system.
+// Package file is the backend for the folders of a node. It enforces the file roots.
 //
-// [Objects] is a [storage.ObjectStore] whose names are absolute paths. An object is written to a
+// A file is written to a
 // partial file beside its destination, with a journal of the completed parts, and is renamed when
 // it is complete and synced. A small object is written in one step and needs no journal.
 //

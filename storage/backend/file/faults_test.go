@@ -27,7 +27,7 @@ func TestObjectAtEveryFault(t *testing.T) {
 		for k := 1; ; k++ {
 			folder := t.TempDir()
 			faults := &storagetest.Faults{Hook: storagetest.FailAt(k, fault)}
-			store := &retryingStore{t: t, ObjectStore: faults.Objects(openObjects(t))}
+			store := &retryingStore{t: t, PartWriter: faults.Objects(openObjects(t))}
 			store.build(filepath.Join(folder, "file"), content)
 			if got := readFile(t, filepath.Join(folder, "file")); got != content {
 				t.Errorf("%s at call %d: %d bytes that differ", name, k, len(got))
@@ -44,7 +44,7 @@ func TestObjectAtEveryFault(t *testing.T) {
 
 // retryingStore repeats failed calls.
 type retryingStore struct {
-	backend.ObjectStore
+	backend.PartWriter
 	t *testing.T
 }
 
@@ -67,7 +67,7 @@ func retryOnce[T any](t *testing.T, run func(attempt int) (T, error)) T {
 func (s *retryingStore) build(name, content string) {
 	ctx := s.t.Context()
 	up := retryOnce(s.t, func(attempt int) (backend.Upload, error) {
-		return s.Begin(ctx, name, backend.BeginOptions{
+		return s.Begin(ctx, storagetest.At(name), backend.BeginOptions{
 			Token: "token", Size: int64(len(content)), Retry: attempt > 0, Since: time.Now(),
 		})
 	})
@@ -87,7 +87,7 @@ func (s *retryingStore) build(name, content string) {
 		s.t.Errorf("read back %d bytes, %v", len(read), err)
 	}
 	_ = back.Close()
-	retryOnce(s.t, func(int) (backend.ObjectInfo, error) {
+	retryOnce(s.t, func(int) (backend.Info, error) {
 		return s.Complete(ctx, up, parts, backend.CompleteOptions{
 			Token: "token", Size: int64(len(content)), CRC64: crc64nvme.Checksum([]byte(content)),
 		})

@@ -12,7 +12,7 @@ import (
 // after the last one.
 func TestFoldersAreShared(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		o, err := OpenObjects(Config{})
+		o, err := New(Config{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -54,7 +54,7 @@ func TestFoldersAreShared(t *testing.T) {
 // The last user closes a folder. If an upload is under way in it, it is closed a little later.
 func TestFoldersAreClosed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		o, err := OpenObjects(Config{})
+		o, err := New(Config{})
 		if err != nil {
 			t.Fatal(err)
 		}

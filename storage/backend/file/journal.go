@@ -79,7 +79,7 @@ func decodeEntry(entry []byte) (backend.Part, bool) {
 func partETag(crc uint64) string { return fmt.Sprintf("%016x", crc) }
 
 // addEntry records a part that was written to the partial file.
-func (o *Objects) addEntry(p *objectFolder, partial *os.File, id string, part backend.Part) error {
+func (o *Backend) addEntry(p *objectFolder, partial *os.File, id string, part backend.Part) error {
 	err := p.appendJournal(id, part, 0)
 	if !errors.Is(err, fs.ErrNotExist) {
 		return err
@@ -140,7 +140,7 @@ func (r *journalState) durableParts() map[int]backend.Part {
 }
 
 // readJournal returns the state of the journal of a partial file.
-func (o *Objects) readJournal(p *objectFolder, partial *os.File, id string) (*journalState, error) {
+func (o *Backend) readJournal(p *objectFolder, partial *os.File, id string) (*journalState, error) {
 	label, err := o.label(partial, partAttr)
 	if err != nil && !errors.Is(err, errors.ErrUnsupported) {
 		return nil, err
@@ -168,7 +168,7 @@ func (o *Objects) readJournal(p *objectFolder, partial *os.File, id string) (*jo
 }
 
 // forgetParts removes all entries: the written parts are not reliable any more.
-func (o *Objects) forgetParts(p *objectFolder, partial *os.File, id string) error {
+func (o *Backend) forgetParts(p *objectFolder, partial *os.File, id string) error {
 	err := errors.Join(o.removeLabel(partial, partAttr), o.removeLabel(partial, syncedAttr))
 	f, openErr := p.openFile(journalName(id), os.O_WRONLY|os.O_TRUNC, 0)
 	if openErr == nil {

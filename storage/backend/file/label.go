@@ -19,7 +19,7 @@ const (
 
 // markDurable records how many bytes of the journal describe durable parts. Later writes by this
 // machine are reliable for as long as the file system stays mounted.
-func (o *Objects) markDurable(partial *os.File, durable int64) error {
+func (o *Backend) markDurable(partial *os.File, durable int64) error {
 	err := o.setLabel(partial, syncedAttr, strconv.FormatInt(durable, 10)+" "+mountOf(partial))
 	if errors.Is(err, errors.ErrUnsupported) {
 		return nil
@@ -30,7 +30,7 @@ func (o *Objects) markDurable(partial *os.File, durable int64) error {
 // durableSize returns the length of the journal's prefix whose parts need no verification, given
 // the journal's size in bytes. moved reports whether the remaining bytes were written before the
 // current mount of the file system.
-func (o *Objects) durableSize(partial *os.File, size int) (edge int, moved bool, err error) {
+func (o *Backend) durableSize(partial *os.File, size int) (edge int, moved bool, err error) {
 	label, err := o.label(partial, syncedAttr)
 	if err != nil && !errors.Is(err, errors.ErrUnsupported) {
 		return 0, false, err
@@ -45,13 +45,13 @@ func (o *Objects) durableSize(partial *os.File, size int) (edge int, moved bool,
 }
 
 // setToken notes the token of an object, and the size that it is published with.
-func (o *Objects) setToken(f *os.File, token string, size int64) error {
+func (o *Backend) setToken(f *os.File, token string, size int64) error {
 	return o.setLabel(f, tokenAttr, token+" "+strconv.FormatInt(size, 10))
 }
 
 // token returns the token of a published file of size bytes, or "" if the file was published with a
 // different size. It returns errors.ErrUnsupported if the file system has no extended attributes.
-func (o *Objects) token(f *os.File, size int64) (string, error) {
+func (o *Backend) token(f *os.File, size int64) (string, error) {
 	label, err := o.label(f, tokenAttr)
 	token, published, noted := strings.Cut(label, " ") // older versions noted no size
 	if noted && published != strconv.FormatInt(size, 10) {
@@ -62,7 +62,7 @@ func (o *Objects) token(f *os.File, size int64) (string, error) {
 
 // setLabel sets an extended attribute of f. It returns errors.ErrUnsupported if the file system has
 // no extended attributes.
-func (o *Objects) setLabel(f *os.File, attr, value string) error {
+func (o *Backend) setLabel(f *os.File, attr, value string) error {
 	if o.noXattr {
 		return errors.ErrUnsupported
 	}
@@ -71,7 +71,7 @@ func (o *Objects) setLabel(f *os.File, attr, value string) error {
 
 // label returns an extended attribute of f, or "" if it is not set. It returns
 // errors.ErrUnsupported if the file system has no extended attributes.
-func (o *Objects) label(f *os.File, attr string) (string, error) {
+func (o *Backend) label(f *os.File, attr string) (string, error) {
 	if o.noXattr {
 		return "", errors.ErrUnsupported
 	}
@@ -79,7 +79,7 @@ func (o *Objects) label(f *os.File, attr string) (string, error) {
 }
 
 // removeLabel removes an extended attribute of f, if it is set.
-func (o *Objects) removeLabel(f *os.File, attr string) error {
+func (o *Backend) removeLabel(f *os.File, attr string) error {
 	if o.noXattr {
 		return nil
 	}

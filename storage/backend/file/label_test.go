@@ -5,11 +5,13 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"godwit/storage/storagetest"
 )
 
 // A published file has its token for as long as it has its size.
 func TestTokenOfAChangedFile(t *testing.T) {
-	o, err := OpenObjects(Config{})
+	o, err := New(Config{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -28,7 +30,7 @@ func TestTokenOfAChangedFile(t *testing.T) {
 	}
 	want := func(when, token string) {
 		t.Helper()
-		if info, err := o.Stat(t.Context(), name); err != nil || info.Token != token {
+		if info, err := o.Stat(t.Context(), storagetest.At(name)); err != nil || info.Token != token {
 			t.Errorf("%s: token %q, %v", when, info.Token, err)
 		}
 	}

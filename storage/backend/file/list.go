@@ -5,18 +5,78 @@ import (
 	"errors"
 	"io"
 	"io/fs"
+	"iter"
 	"path/filepath"
+	"time"
 
 	"godwit/storage"
+	"godwit/storage/backend"
+	"godwit/storage/backend/walk"
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+	"godwit/transfer/place"
 )
+
+// List implements [backend.Lister].
+func (o *Backend) List(ctx context.Context, at backend.Location, opts backend.ListOptions) iter.Seq2[backend.Info, error] {
+	return o.guard.List(ctx, at, opts, o.list)
+}
+
+func (o *Backend) list(ctx context.Context, at backend.Location, opts backend.ListOptions) iter.Seq2[backend.Info, error] {
+	top := place.NameInStore(at.URL)
+	return walk.Tree{ReportsLinks: true, ReadDir: func(ctx context.Context, below string, add func(backend.Info) error) error {
+		folder := below
+		if opts.FollowLinks {
+			folder = resolve(top, below)
+		}
+		err := o.readDir(ctx, top, folder, func(info fs.FileInfo, target string) error {
+			entry := describeEntry(info, target)
+			if entry.Link && opts.FollowLinks {
+				if to := follow(top, below, info.Name()); to != nil {
+					entry = describeEntry(to, "")
+					entry.Path = info.Name()
+				}
+			}
+			return add(entry)
+		})
+		switch kind := storage.KindOf(err); {
+		case err == nil:
+			return nil
+		case kind == storage.ErrNotFound:
+			return errcode.Errorf(errcode.SourceMissing, "there is no such file or folder")
+		case kind == storage.ErrNotFolder:
+			return errcode.Errorf(errcode.NotFolder, "the path is not a folder")
+		case kind == storage.ErrDenied:
+			return errcode.Errorf(errcode.ListDenied, "the folder cannot be read: permission denied")
+		}
+		return backend.AsError(err)
+	}}.List(ctx, opts)
+}
+
+// describeEntry converts the description of a file. Target is the text of a link.
+func describeEntry(info fs.FileInfo, target string) backend.Info {
+	entry := backend.Info{Path: info.Name(), Size: content.UnknownSize, ModTime: info.ModTime(), Precision: time.Nanosecond}
+	switch info.Mode().Type() {
+	case 0:
+		entry.Size, entry.ETag = info.Size(), ETag(info)
+		entry.Changed, entry.Mode = Changed(info), info.Mode().Perm()
+	case fs.ModeDir:
+		entry.Dir = true
+	case fs.ModeSymlink:
+		entry.Link, entry.Target = true, target
+	default:
+		entry.Special = true
+	}
+	return entry
+}
 
 // readDirBatch is how many names are read from a folder at a time.
 const readDirBatch = 1024
 
-// ReadDir calls visit for each entry of a folder, in any order, and returns the first error from
+// readDir calls visit for each entry of a folder, in any order, and returns the first error from
 // visit. The argument below is the folder's path relative to the absolute path top, and cannot lead
 // out of top. Links among the entries are not followed; target is their text.
-func (o *Objects) ReadDir(ctx context.Context, top, below string, visit func(info fs.FileInfo, target string) error) error {
+func (o *Backend) readDir(ctx context.Context, top, below string, visit func(info fs.FileInfo, target string) error) error {
 	const op = "list"
 	name := filepath.Join(top, below)
 	if o.isExcluded(name) {

@@ -12,6 +12,7 @@ import (
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/disk"
+	"godwit/transfer/place"
 )
 
 // Limits of this store.
@@ -28,11 +29,12 @@ const (
 	newFolderMode fs.FileMode = 0o775
 )
 
-// Objects is a [storage.ObjectStore] of files. Create one with [OpenObjects].
+// Backend is the [backend.FileSystem] of a node. Create one with [New].
 //
 // An instance keeps only its configuration between calls. Every upload is fully described by its
 // partial file and its journal, so another process can resume it at any moment.
-type Objects struct {
+type Backend struct {
+	guard backend.Guard
 	// roots are nil if any path is allowed. Nothing in excluded is allowed, even below a root.
 	roots, excluded []string
 	buffers         *backend.BufferPool
@@ -48,12 +50,12 @@ type Objects struct {
 	noXattr bool
 }
 
-var _ backend.ObjectStore = (*Objects)(nil)
+var _ backend.FileSystem = (*Backend)(nil)
 
-// OpenObjects returns a store of files under cfg.Roots, or anywhere if there are no roots. It
+// New returns a store of files under cfg.Roots, or anywhere if there are no roots. It
 // returns ErrInvalid if a root is not a clean absolute path, and other kinds of error if a root
 // cannot be opened.
-func OpenObjects(cfg Config) (*Objects, error) {
+func New(cfg Config) (*Backend, error) {
 	cfg = cfg.withDefaults()
 	for _, root := range cfg.Roots {
 		if !filepath.IsAbs(root) || filepath.Clean(root) != root {
@@ -69,34 +71,50 @@ func OpenObjects(cfg Config) (*Objects, error) {
 		cfg.Roots = nil
 	}
 	mask := Umask()
-	return &Objects{roots: cfg.Roots, buffers: cfg.Buffers, syncs: newDirSync(), folders: newFolders(), umask: mask, ownUmask: mask}, nil
+	return &Backend{roots: cfg.Roots, buffers: cfg.Buffers, syncs: newDirSync(), folders: newFolders(), umask: mask, ownUmask: mask}, nil
 }
+
+// Bind is the [backend.Driver] for files.
+func (o *Backend) Bind(_ backend.Location, guard backend.Guard) (backend.Backend, error) {
+	bound := *o
+	bound.guard = guard
+	return &bound, nil
+}
+
+// Site implements [backend.PartWriter].
+func (o *Backend) Site() string { return "" }
 
 // WithUmask returns the same store, but new files and folders get mask instead of the umask of the
 // process.
-func (o *Objects) WithUmask(mask fs.FileMode) *Objects {
+func (o *Backend) WithUmask(mask fs.FileMode) *Backend {
 	other := *o
 	other.umask = mask
 	return &other
 }
 
 // withheld returns the bits of mode that the umask of the process clears.
-func (o *Objects) withheld(mode fs.FileMode) fs.FileMode { return mode & o.ownUmask }
+func (o *Backend) withheld(mode fs.FileMode) fs.FileMode { return mode & o.ownUmask }
 
-// Limits implements [storage.ObjectStore].
-func (o *Objects) Limits() backend.Limits {
+// Limits implements [backend.PartWriter].
+func (o *Backend) Limits() backend.Limits {
 	return backend.Limits{
 		MinPart: 1, MaxPart: maxPart, Preferred: preferredPart, MaxParts: maxParts,
 		MaxPut: backend.StreamBuffer, Checkpoint: time.Second,
 	}
 }
 
-// Begin implements [storage.ObjectStore]. It creates the partial file, its journal, and any missing
+// Begin implements [backend.PartWriter]. It creates the partial file, its journal, and any missing
 // parent folders. If the size is known, Begin reserves the space or returns ErrFull. It returns
 // ErrExists if the Token was used for this name before and Retry is not set, ErrInvalid if the name
 // exists and is not a file, and ErrNotFolder if a parent is not a folder.
-func (o *Objects) Begin(ctx context.Context, name string, opts backend.BeginOptions) (backend.Upload, error) {
+func (o *Backend) Begin(ctx context.Context, at backend.Location, opts backend.BeginOptions) (_ backend.Upload, err error) {
 	const op = "begin"
+	defer backend.Convert(&err)
+	ctx, err = o.guard.Permit(ctx, backend.Change, at.URL)
+	if err != nil {
+		return backend.Upload{}, err
+	}
+	name := place.NameInStore(at.URL)
 	p, err := o.openNamed(ctx, op, name, true)
 	if err != nil {
 		return backend.Upload{}, err
@@ -125,7 +143,7 @@ func (o *Objects) Begin(ctx context.Context, name string, opts backend.BeginOpti
 
 // createUpload creates the partial file and the journal of an upload, either both or neither. Small
 // objects need no journal and no reserved space.
-func (o *Objects) createUpload(p *objectFolder, id string, size int64) error {
+func (o *Backend) createUpload(p *objectFolder, id string, size int64) error {
 	partial, err := p.createFile(id)
 	if err != nil {
 		return err
@@ -154,11 +172,16 @@ func (p *objectFolder) removeUpload(id string) error {
 	return errors.Join(p.remove(id), p.remove(journalName(id)))
 }
 
-// Sync implements [storage.ObjectStore]. It syncs the data, then the journal, then the folder. If
+// Sync implements [backend.PartWriter]. It syncs the data, then the journal, then the folder. If
 // the system could not write them, no part is reliable, so Sync forgets all parts. It then returns
 // ErrFull if the disk is full, and ErrPartLost otherwise.
-func (o *Objects) Sync(ctx context.Context, up backend.Upload) error {
+func (o *Backend) Sync(ctx context.Context, up backend.Upload) (err error) {
 	const op = "sync"
+	defer backend.Convert(&err)
+	ctx, err = o.guard.Permit(ctx, backend.Read, place.FileURL(up.Name))
+	if err != nil {
+		return err
+	}
 	p, err := o.openUpload(ctx, op, up)
 	if err != nil {
 		return err
@@ -180,7 +203,7 @@ func (o *Objects) Sync(ctx context.Context, up backend.Upload) error {
 
 // syncParts syncs the partial file and its journal. Without a journal the partial file is synced
 // with its attributes, which a sync of data alone might omit.
-func (o *Objects) syncParts(p *objectFolder, partial *os.File, id string) error {
+func (o *Backend) syncParts(p *objectFolder, partial *os.File, id string) error {
 	journal, err := p.openFile(journalName(id), os.O_WRONLY, 0)
 	if errors.Is(err, fs.ErrNotExist) {
 		return partial.Sync()
@@ -201,14 +224,19 @@ func (o *Objects) syncParts(p *objectFolder, partial *os.File, id string) error 
 
 // discardParts forgets all parts after a failed sync. The system marks pages that it could not
 // write as clean, so a second sync would succeed without having written them.
-func (o *Objects) discardParts(p *objectFolder, partial *os.File, op string, up backend.Upload, err error) error {
+func (o *Backend) discardParts(p *objectFolder, partial *os.File, op string, up backend.Upload, err error) error {
 	err = errors.Join(err, o.forgetParts(p, partial, up.ID))
 	return disk.Error(op, up.Name, storage.ErrPartLost, err)
 }
 
-// Abort implements [storage.ObjectStore].
-func (o *Objects) Abort(ctx context.Context, up backend.Upload) error {
+// Abort implements [backend.PartWriter].
+func (o *Backend) Abort(ctx context.Context, up backend.Upload) (err error) {
 	const op = "abort"
+	defer backend.Convert(&err)
+	ctx, err = o.guard.Permit(ctx, backend.CleanUp, place.FileURL(up.Name))
+	if err != nil {
+		return err
+	}
 	p, err := o.openUpload(ctx, op, up)
 	if errors.Is(err, storage.ErrNoUpload) {
 		return nil
@@ -227,10 +255,16 @@ func (o *Objects) Abort(ctx context.Context, up backend.Upload) error {
 	return nil
 }
 
-// Delete implements [storage.ObjectStore]. It returns ErrInvalid if the name does not belong to a
+// Remove implements [backend.Remover]. It returns ErrInvalid if the name does not belong to a
 // regular file.
-func (o *Objects) Delete(ctx context.Context, name string) error {
+func (o *Backend) Remove(ctx context.Context, at backend.Location) (err error) {
 	const op = "delete"
+	defer backend.Convert(&err)
+	ctx, err = o.guard.Permit(ctx, backend.Change, at.URL)
+	if err != nil {
+		return err
+	}
+	name := place.NameInStore(at.URL)
 	p, err := o.openNamed(ctx, op, name, false)
 	switch storage.KindOf(err) {
 	case storage.ErrNotFound, storage.ErrNotFolder:
@@ -259,7 +293,7 @@ func (o *Objects) Delete(ctx context.Context, name string) error {
 }
 
 // openNamed checks a name and opens its folder.
-func (o *Objects) openNamed(ctx context.Context, op, name string, create bool) (*objectFolder, error) {
+func (o *Backend) openNamed(ctx context.Context, op, name string, create bool) (*objectFolder, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, disk.Error(op, name, storage.ErrUnavailable, err)
 	}
@@ -277,7 +311,7 @@ func (o *Objects) openNamed(ctx context.Context, op, name string, create bool) (
 }
 
 // openUpload checks a handle and opens its folder. Without the folder, the upload does not exist.
-func (o *Objects) openUpload(ctx context.Context, op string, up backend.Upload) (*objectFolder, error) {
+func (o *Backend) openUpload(ctx context.Context, op string, up backend.Upload) (*objectFolder, error) {
 	if err := checkUpload(op, up); err != nil {
 		return nil, err
 	}
@@ -298,7 +332,7 @@ func noUpload(op string, up backend.Upload, err error) error {
 }
 
 // fail converts an error of the file system. A path that leads out of a root is an invalid name.
-func (o *Objects) fail(op, name string, err error) error {
+func (o *Backend) fail(op, name string, err error) error {
 	if errors.Is(err, fs.ErrExist) {
 		return &storage.Error{Op: op, Name: name, Kind: storage.ErrExists, Err: err}
 	}

@@ -49,9 +49,9 @@ func fixture(t *testing.T, folder string, roots ...string) storagetest.ObjectFix
 	}
 }
 
-func openObjects(t testing.TB, roots ...string) *file.Objects {
+func openObjects(t testing.TB, roots ...string) *file.Backend {
 	t.Helper()
-	objects, err := file.OpenObjects(file.Config{Roots: roots})
+	objects, err := file.New(file.Config{Roots: roots})
 	if err != nil {
 		t.Fatal(err)
 	}

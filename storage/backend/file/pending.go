@@ -13,15 +13,15 @@ import (
 	"godwit/storage/backend"
 )
 
-var _ backend.PendingLister = (*Objects)(nil)
+var _ backend.PendingLister = (*Backend)(nil)
 
-// Clock implements [storage.PendingLister]. The times of files come from this machine, or from a
+// Clock implements [backend.PendingLister]. The times of files come from this machine, or from a
 // file server with nearly the same time.
-func (o *Objects) Clock(context.Context, string) (time.Time, error) { return time.Now(), nil }
+func (o *Backend) Clock(context.Context, string) (time.Time, error) { return time.Now(), nil }
 
-// ListPending implements [storage.PendingLister]. It does not follow links, and fails at folders
+// ListPending implements [backend.PendingLister]. It does not follow links, and fails at folders
 // that cannot be read.
-func (o *Objects) ListPending(ctx context.Context, place string, visit func(backend.Pending) error) error {
+func (o *Backend) ListPending(ctx context.Context, place string, visit func(backend.Pending) error) error {
 	const op = "list uploads"
 	seen := map[string]bool{}
 	err := filepath.WalkDir(place, func(path string, entry fs.DirEntry, err error) error {
@@ -131,8 +131,8 @@ func lastModified(folder, id string) (at time.Time, size int64, err error) {
 	return at, size, nil
 }
 
-// LastModified implements [storage.PendingLister].
-func (o *Objects) LastModified(_ context.Context, up backend.Upload) (time.Time, error) {
+// LastModified implements [backend.PendingLister].
+func (o *Backend) LastModified(_ context.Context, up backend.Upload) (time.Time, error) {
 	const op = "look at upload"
 	if err := checkUpload(op, up); err != nil {
 		return time.Time{}, err
@@ -144,8 +144,8 @@ func (o *Objects) LastModified(_ context.Context, up backend.Upload) (time.Time,
 	return at, nil
 }
 
-// ListPublished implements [storage.PendingLister]. Hidden files are omitted.
-func (o *Objects) ListPublished(_ context.Context, place string, visit func(backend.Published) error) error {
+// ListPublished implements [backend.PendingLister]. Hidden files are omitted.
+func (o *Backend) ListPublished(_ context.Context, place string, visit func(backend.Published) error) error {
 	entries, err := os.ReadDir(place)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil

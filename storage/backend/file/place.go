@@ -27,7 +27,7 @@ func (p *objectFolder) Close() error {
 
 // open opens the folder that contains name. If create is set, missing folders are created and
 // synced. Otherwise a missing folder results in fs.ErrNotExist.
-func (o *Objects) open(name string, create bool) (*objectFolder, error) {
+func (o *Backend) open(name string, create bool) (*objectFolder, error) {
 	p := &objectFolder{folders: o.folders, path: filepath.Dir(name), base: filepath.Base(name)}
 	if p.folder = o.folders.acquire(p.path); p.folder != nil {
 		return p, nil
@@ -48,7 +48,7 @@ func (o *Objects) open(name string, create bool) (*objectFolder, error) {
 }
 
 // openFollowing opens a folder, and follows the links that stay inside its root.
-func (o *Objects) openFollowing(path string, create bool) (*os.Root, error) {
+func (o *Backend) openFollowing(path string, create bool) (*os.Root, error) {
 	root, err := o.openPath(path, create)
 	if isEscape(err) {
 		if target, inside := o.resolveLinks(path); inside {
@@ -61,7 +61,7 @@ func (o *Objects) openFollowing(path string, create bool) (*os.Root, error) {
 // resolveLinks resolves the symbolic links in a path, and reports whether the target stays inside
 // its root. It is needed because os.Root refuses all absolute links. The result is opened through
 // the root again, so that a link that changes in the meantime cannot lead out.
-func (o *Objects) resolveLinks(path string) (target string, inside bool) {
+func (o *Backend) resolveLinks(path string) (target string, inside bool) {
 	target, err := realPath(path)
 	if err != nil || o.roots == nil {
 		return target, err == nil
@@ -87,7 +87,7 @@ func realPath(path string) (string, error) {
 }
 
 // openPath opens a folder from its root.
-func (o *Objects) openPath(path string, create bool) (*os.Root, error) {
+func (o *Backend) openPath(path string, create bool) (*os.Root, error) {
 	top, rest, err := o.openTop(path)
 	if err != nil {
 		return nil, err
@@ -114,7 +114,7 @@ const folderSuffix = "/."
 // that lead out of the ancestor. The ancestor is the configured root that contains folder or, if
 // there are no roots, the deepest existing folder on the path. rest is the path of folder relative
 // to the ancestor.
-func (o *Objects) openTop(folder string) (top *os.Root, rest string, err error) {
+func (o *Backend) openTop(folder string) (top *os.Root, rest string, err error) {
 	if o.roots != nil {
 		root := o.rootOf(folder)
 		if root == "" {
@@ -140,7 +140,7 @@ func (o *Objects) openTop(folder string) (top *os.Root, rest string, err error) 
 }
 
 // rootOf returns the deepest configured root that contains folder, or "" if there is none.
-func (o *Objects) rootOf(folder string) string {
+func (o *Backend) rootOf(folder string) string {
 	found := ""
 	for _, root := range o.roots {
 		rel, err := filepath.Rel(root, folder)
@@ -151,12 +151,12 @@ func (o *Objects) rootOf(folder string) string {
 	return found
 }
 
-func (o *Objects) makeFolder(top *os.Root, path string) error {
+func (o *Backend) makeFolder(top *os.Root, path string) error {
 	return o.makeFolderWith(top, path, newFolderMode)
 }
 
 // makeFolderWith creates a folder with a mode, limited by the umask.
-func (o *Objects) makeFolderWith(top *os.Root, path string, mode fs.FileMode) error {
+func (o *Backend) makeFolderWith(top *os.Root, path string, mode fs.FileMode) error {
 	mode &^= o.umask
 	if err := top.Mkdir(path, mode); err != nil || o.withheld(mode) == 0 {
 		return err
@@ -169,7 +169,7 @@ func (o *Objects) makeFolderWith(top *os.Root, path string, mode fs.FileMode) er
 }
 
 // makeFolders creates the folders of a path below top, and syncs the parent of each.
-func (o *Objects) makeFolders(top *os.Root, path string) error {
+func (o *Backend) makeFolders(top *os.Root, path string) error {
 	done := "."
 	for _, name := range strings.Split(filepath.ToSlash(path), "/") {
 		next := filepath.Join(done, name)

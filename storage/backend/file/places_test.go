@@ -22,9 +22,9 @@ import (
 )
 
 // put builds a whole object of one part.
-func put(t *testing.T, objects backend.ObjectStore, name, content string, opts backend.CompleteOptions) error {
+func put(t *testing.T, objects backend.PartWriter, name, content string, opts backend.CompleteOptions) error {
 	t.Helper()
-	up, err := objects.Begin(t.Context(), name, backend.BeginOptions{Token: "token", Size: int64(len(content))})
+	up, err := objects.Begin(t.Context(), storagetest.At(name), backend.BeginOptions{Token: "token", Size: int64(len(content))})
 	if err != nil {
 		return err
 	}
@@ -76,7 +76,7 @@ func TestNothingEscapesFromARoot(t *testing.T) {
 				t.Errorf("put %s: %v", name, err)
 			}
 		}
-		if _, _, err := objects.Open(t.Context(), name, 0); !errors.Is(err, storage.ErrInvalid) {
+		if _, _, err := storagetest.Open(t.Context(), objects, name, 0); !errors.Is(err, storage.ErrInvalid) {
 			t.Errorf("open %s: %v", name, err)
 		}
 	}
@@ -110,7 +110,7 @@ func TestLinksInsideARoot(t *testing.T) {
 			t.Errorf("%s: read %q", name, got)
 		}
 		link(t, target+"/"+name+"/file", toFile)
-		if info, err := objects.Stat(t.Context(), toFile); err != nil || info.Size != int64(len(name)) {
+		if info, err := objects.Stat(t.Context(), storagetest.At(toFile)); err != nil || info.Size != int64(len(name)) {
 			t.Errorf("%s link to a file: %+v, %v", name, info, err)
 		}
 	}
@@ -139,7 +139,7 @@ func TestDestinationsThatAreNoFiles(t *testing.T) {
 		t.Run(kind, func(t *testing.T) {
 			name := filepath.Join(t.TempDir(), "there")
 			objects := openObjects(t)
-			up, err := objects.Begin(t.Context(), name, backend.BeginOptions{Token: "t", Size: 0})
+			up, err := objects.Begin(t.Context(), storagetest.At(name), backend.BeginOptions{Token: "t", Size: 0})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -174,14 +174,14 @@ func TestBelowWhatIsNoFolder(t *testing.T) {
 	if err := syscall.Mkfifo(filepath.Join(folder, "pipe"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	for way, objects := range map[string]*file.Objects{"confined": openObjects(t, folder), "anywhere": openObjects(t)} {
+	for way, objects := range map[string]*file.Backend{"confined": openObjects(t, folder), "anywhere": openObjects(t)} {
 		for _, name := range []string{"file/x", "file/deeper/x", "link/x", "pipe/x", "pipe/deeper/x"} {
 			t.Run(way+"/"+name, func(t *testing.T) {
 				name := filepath.Join(folder, name)
 				if err := put(t, objects, name, "x", backend.CompleteOptions{Replace: true}); !errors.Is(err, storage.ErrNotFolder) {
 					t.Errorf("put: %v", err)
 				}
-				if _, err := objects.Stat(t.Context(), name); !errors.Is(err, storage.ErrNotFolder) {
+				if _, err := objects.Stat(t.Context(), storagetest.At(name)); !errors.Is(err, storage.ErrNotFolder) {
 					t.Errorf("stat: %v", err)
 				}
 				if err := objects.Abort(t.Context(), backend.Upload{Name: name, ID: ".x.token.godwit-part"}); err != nil {
@@ -201,7 +201,7 @@ func TestModesAndTimes(t *testing.T) {
 	folder := t.TempDir()
 	name := filepath.Join(folder, "new/file")
 	objects := openObjects(t)
-	up, err := objects.Begin(t.Context(), name, backend.BeginOptions{Token: "t", Size: 0})
+	up, err := objects.Begin(t.Context(), storagetest.At(name), backend.BeginOptions{Token: "t", Size: 0})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -243,7 +243,7 @@ func TestModesAreNotWidened(t *testing.T) {
 			defer syscall.Umask(syscall.Umask(c.umask))
 			name := filepath.Join(t.TempDir(), "new/file")
 			objects := openObjects(t)
-			up, err := objects.Begin(t.Context(), name, backend.BeginOptions{Token: "t", Size: 0})
+			up, err := objects.Begin(t.Context(), storagetest.At(name), backend.BeginOptions{Token: "t", Size: 0})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -289,11 +289,11 @@ func TestNoOpenFilesRemain(t *testing.T) {
 			}
 		}
 		for _, bad := range []string{"/elsewhere", filepath.Join(folder, "none"), folder} {
-			if _, _, err := objects.Open(t.Context(), bad, 0); err == nil {
+			if _, _, err := storagetest.Open(t.Context(), objects, bad, 0); err == nil {
 				t.Fatal("opened ", bad)
 			}
 		}
-		if _, _, err := objects.Open(t.Context(), name, 100); err == nil {
+		if _, _, err := storagetest.Open(t.Context(), objects, name, 100); err == nil {
 			t.Fatal("opened beyond the end")
 		}
 	}
@@ -309,11 +309,11 @@ func TestNoOpenFilesRemain(t *testing.T) {
 
 func TestConfigIsChecked(t *testing.T) {
 	for _, roots := range [][]string{{"relative"}, {"/tmp/../etc"}, {""}} {
-		if _, err := file.OpenObjects(file.Config{Roots: roots}); !errors.Is(err, storage.ErrInvalid) {
+		if _, err := file.New(file.Config{Roots: roots}); !errors.Is(err, storage.ErrInvalid) {
 			t.Errorf("roots %q: %v", roots, err)
 		}
 	}
-	if _, err := file.OpenObjects(file.Config{Roots: []string{"/does/not/exist"}}); !errors.Is(err, storage.ErrNotFound) {
+	if _, err := file.New(file.Config{Roots: []string{"/does/not/exist"}}); !errors.Is(err, storage.ErrNotFound) {
 		t.Errorf("missing root: %v", err)
 	}
 }

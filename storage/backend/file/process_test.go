@@ -26,7 +26,7 @@ const killedPart = 100_000
 // storeForever commits one part after the other and prints their numbers.
 func storeForever(t *testing.T, root string) {
 	objects := openObjects(t)
-	up, err := objects.Begin(t.Context(), filepath.Join(root, "big"), backend.BeginOptions{Token: "t", Size: backend.UnknownSize})
+	up, err := objects.Begin(t.Context(), storagetest.At(filepath.Join(root, "big")), backend.BeginOptions{Token: "t", Size: backend.UnknownSize})
 	for n := 1; err == nil; n++ {
 		var w backend.PartSink
 		w, err = objects.OpenPart(t.Context(), up, n, int64(n-1)*killedPart, killedPart)

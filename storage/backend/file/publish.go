@@ -10,9 +10,10 @@ import (
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/disk"
+	"godwit/transfer/place"
 )
 
-// Complete implements [storage.ObjectStore].
+// Complete implements [backend.PartWriter].
 //
 // Its steps are ordered so that the process may die between any two, and any process may repeat
 // them. First the partial file is checked, labeled with the token and synced. Then it is renamed to
@@ -23,16 +24,21 @@ import (
 // Afterwards an object is considered ours if its token, size and CRC-64 match opts. A file system
 // without extended attributes stores no token, but a matching object is still exactly what Complete
 // would have produced.
-func (o *Objects) Complete(ctx context.Context, up backend.Upload, parts []backend.Part, opts backend.CompleteOptions) (backend.ObjectInfo, error) {
+func (o *Backend) Complete(ctx context.Context, up backend.Upload, parts []backend.Part, opts backend.CompleteOptions) (_ backend.Info, err error) {
 	const op = "complete"
+	defer backend.Convert(&err)
+	ctx, err = o.guard.Permit(ctx, backend.Change, place.FileURL(up.Name))
+	if err != nil {
+		return backend.Info{}, err
+	}
 	p, err := o.openUpload(ctx, op, up)
 	if err != nil {
-		return backend.ObjectInfo{}, err
+		return backend.Info{}, err
 	}
 	defer p.Close()
 	p.uploadEnded(up.ID)
 	if err := checkToken(op, up.Name, opts.Token); err != nil {
-		return backend.ObjectInfo{}, err
+		return backend.Info{}, err
 	}
 	c := &completion{o: o, objectFolder: p, op: op, up: up, opts: opts}
 	defer c.close()
@@ -48,14 +54,14 @@ func (o *Objects) Complete(ctx context.Context, up backend.Upload, parts []backe
 		}
 	}
 	if err != nil {
-		return backend.ObjectInfo{}, err
+		return backend.Info{}, err
 	}
 	return c.finish()
 }
 
 // completion is one run of Complete.
 type completion struct {
-	o *Objects
+	o *Backend
 	*objectFolder
 	op   string
 	up   backend.Upload
@@ -280,16 +286,16 @@ func (c *completion) replace() error {
 
 // finish syncs the folder and only then removes the journal. Before the sync, a power loss may
 // bring back the partial file, which is useless without the journal.
-func (c *completion) finish() (backend.ObjectInfo, error) {
+func (c *completion) finish() (backend.Info, error) {
 	if err := c.syncFolder(); err != nil {
-		return backend.ObjectInfo{}, err
+		return backend.Info{}, err
 	}
 	var err error
 	if !c.noJournal {
 		err = c.remove(journalName(c.up.ID))
 	}
 	if err = errors.Join(err, c.seal()); err != nil {
-		return backend.ObjectInfo{}, disk.Error(c.op, c.up.Name, storage.ErrUnknown, err)
+		return backend.Info{}, disk.Error(c.op, c.up.Name, storage.ErrUnknown, err)
 	}
 	return c.describe()
 }
@@ -331,10 +337,10 @@ func (c *completion) outcome(err error) error {
 }
 
 // describe returns the description of the published object.
-func (c *completion) describe() (backend.ObjectInfo, error) {
+func (c *completion) describe() (backend.Info, error) {
 	stat, err := c.file.Stat()
 	if err != nil {
-		return backend.ObjectInfo{}, disk.Error(c.op, c.up.Name, storage.ErrUnknown, err)
+		return backend.Info{}, disk.Error(c.op, c.up.Name, storage.ErrUnknown, err)
 	}
 	info := c.o.describe(c.file, stat)
 	info.CRC64, info.HasCRC64 = c.opts.CRC64, true

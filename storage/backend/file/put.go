@@ -9,25 +9,32 @@ import (
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/disk"
+	"godwit/transfer/place"
 )
 
-// Put implements [storage.ObjectStore]. The content is written to a partial file, which gets the
+// Put implements [backend.PartWriter]. The content is written to a partial file, which gets the
 // object's name when it is synced.
-func (o *Objects) Put(ctx context.Context, name string, content []byte, opts backend.CompleteOptions) (backend.ObjectInfo, error) {
+func (o *Backend) Put(ctx context.Context, at backend.Location, content []byte, opts backend.CompleteOptions) (_ backend.Info, err error) {
 	const op = "put"
+	defer backend.Convert(&err)
+	ctx, err = o.guard.Permit(ctx, backend.Change, at.URL)
+	if err != nil {
+		return backend.Info{}, err
+	}
+	name := place.NameInStore(at.URL)
 	if err := checkToken(op, name, opts.Token); err != nil {
-		return backend.ObjectInfo{}, err
+		return backend.Info{}, err
 	}
 	p, err := o.openNamed(ctx, op, name, true)
 	if err != nil {
-		return backend.ObjectInfo{}, err
+		return backend.Info{}, err
 	}
 	defer p.Close()
 	up := backend.Upload{Name: name, ID: partialName(p.base, opts.Token)}
 	c := &completion{o: o, objectFolder: p, op: op, up: up, opts: opts}
 	defer c.close()
 	if err := c.put(ctx, content); err != nil {
-		return backend.ObjectInfo{}, err
+		return backend.Info{}, err
 	}
 	return c.describe()
 }

@@ -14,11 +14,12 @@ import (
 
 	"godwit/storage"
 	"godwit/storage/backend"
+	"godwit/storage/storagetest"
 )
 
 // A Put is confirmed only when the folder is synced, so that a power loss cannot undo it.
 func TestConfirmedPutIsDurable(t *testing.T) {
-	o, err := OpenObjects(Config{})
+	o, err := New(Config{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -30,12 +31,12 @@ func TestConfirmedPutIsDurable(t *testing.T) {
 
 	syncErr = broken
 	for _, again := range [][]byte{content, nil} {
-		if _, err := o.Put(t.Context(), name, again, opts); !errors.Is(err, broken) || storage.KindOf(err) != storage.ErrUnknown {
+		if _, err := o.Put(t.Context(), storagetest.At(name), again, opts); !errors.Is(err, broken) || storage.KindOf(err) != storage.ErrUnknown {
 			t.Errorf("not synced: %v", err)
 		}
 	}
 	syncErr = nil
-	if _, err := o.Put(t.Context(), name, nil, opts); err != nil {
+	if _, err := o.Put(t.Context(), storagetest.At(name), nil, opts); err != nil {
 		t.Error(err)
 	}
 }
@@ -43,21 +44,21 @@ func TestConfirmedPutIsDurable(t *testing.T) {
 // If the system has no rename that refuses to replace, a crash may leave the file under both its
 // partial and its final name.
 func TestConfirmedPutLeavesOneName(t *testing.T) {
-	o, err := OpenObjects(Config{})
+	o, err := New(Config{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	content, folder := []byte("the content"), t.TempDir()
 	name := filepath.Join(folder, "file")
 	opts := backend.CompleteOptions{Token: "tok", Size: int64(len(content)), CRC64: crc64nvme.Checksum(content)}
-	if _, err := o.Put(t.Context(), name, content, opts); err != nil {
+	if _, err := o.Put(t.Context(), storagetest.At(name), content, opts); err != nil {
 		t.Fatal(err)
 	}
 	for _, again := range [][]byte{content, nil} {
 		if err := os.Link(name, filepath.Join(folder, partialName("file", "tok"))); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := o.Put(t.Context(), name, again, opts); err != nil {
+		if _, err := o.Put(t.Context(), storagetest.At(name), again, opts); err != nil {
 			t.Fatal(err)
 		}
 		if entries, err := os.ReadDir(folder); err != nil || len(entries) != 1 {
@@ -71,7 +72,7 @@ func TestConfirmedPutLeavesOneName(t *testing.T) {
 func TestPutsShareSyncs(t *testing.T) {
 	folder := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
-		o, err := OpenObjects(Config{})
+		o, err := New(Config{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -88,7 +89,7 @@ func TestPutsShareSyncs(t *testing.T) {
 		var puts sync.WaitGroup
 		for _, name := range []string{"a", "b", "bad", "c"} {
 			puts.Go(func() {
-				_, err := o.Put(t.Context(), filepath.Join(folder, name), content, opts)
+				_, err := o.Put(t.Context(), storagetest.At(filepath.Join(folder, name)), content, opts)
 				if name == "bad" && (!errors.Is(err, broken) || storage.KindOf(err) != storage.ErrUnavailable) || name != "bad" && err != nil {
 					t.Errorf("%s: %v", name, err)
 				}

@@ -14,26 +14,32 @@ import (
 	"godwit/storage/backend"
 	"godwit/storage/disk"
 	"godwit/transfer/content"
+	"godwit/transfer/place"
 )
 
-// Stat implements [storage.ObjectStore]. It returns ErrInvalid if the name does not belong to a
-// regular file, and ErrNotFolder if the name is below a regular file.
-func (o *Objects) Stat(ctx context.Context, name string) (backend.ObjectInfo, error) {
+// Stat implements [backend.Backend]. It returns ErrInvalid if the name does not belong to a regular
+// file, and ErrNotFolder if the name is below a regular file.
+func (o *Backend) Stat(ctx context.Context, at backend.Location) (backend.Info, error) {
 	const op = "stat"
+	if _, err := o.guard.Permit(ctx, backend.Read, at.URL); err != nil {
+		return backend.Info{}, err
+	}
+	name := place.NameInStore(at.URL)
 	if ctx.Err() == nil && checkName(op, name) == nil && o.isMissing(name) {
-		return backend.ObjectInfo{}, o.fail(op, name, fs.ErrNotExist)
+		return backend.Info{}, backend.ReadError(o.fail(op, name, fs.ErrNotExist), 0)
 	}
 	f, info, err := o.openObject(ctx, op, name)
 	if err != nil {
-		return backend.ObjectInfo{}, err
+		return backend.Info{}, backend.ReadError(err, 0)
 	}
 	_ = f.Close()
+	info.Validator = backend.ValidatorOf(info)
 	return info, nil
 }
 
 // isMissing reports whether a name does not exist. It is cheaper than opening the folder, which
 // matters because every new download makes this check.
-func (o *Objects) isMissing(name string) bool {
+func (o *Backend) isMissing(name string) bool {
 	if o.roots == nil {
 		_, err := os.Stat(name)
 		return errors.Is(err, fs.ErrNotExist)
@@ -47,31 +53,34 @@ func (o *Objects) isMissing(name string) bool {
 	return errors.Is(err, fs.ErrNotExist)
 }
 
-// Open implements [storage.ObjectStore]. It returns ErrInvalid if offset is negative or beyond the
-// end.
-func (o *Objects) Open(ctx context.Context, name string, offset int64) (io.ReadCloser, backend.ObjectInfo, error) {
+// Open implements [backend.Backend].
+func (o *Backend) Open(ctx context.Context, req backend.Request) (*backend.Response, error) {
 	const op = "open"
+	if _, err := o.guard.Permit(ctx, backend.Read, req.URL); err != nil {
+		return nil, err
+	}
+	name := place.NameInStore(req.URL)
 	f, info, err := o.openObject(ctx, op, name)
 	if err != nil {
-		return nil, backend.ObjectInfo{}, err
+		return nil, backend.ReadError(err, req.Offset)
 	}
-	if offset < 0 || offset > info.Size {
+	if req.Offset < 0 || req.Offset > info.Size {
 		_ = f.Close()
-		return nil, backend.ObjectInfo{}, disk.Invalid(op, name, "the offset is out of range")
+		return nil, backend.ReadError(disk.Invalid(op, name, "the offset is out of range"), req.Offset)
 	}
-	if _, err := f.Seek(offset, io.SeekStart); err != nil {
+	if _, err := f.Seek(req.Offset, io.SeekStart); err != nil {
 		_ = f.Close()
-		return nil, backend.ObjectInfo{}, disk.Error(op, name, storage.ErrUnavailable, err)
+		return nil, backend.StoreError(disk.Error(op, name, storage.ErrUnavailable, err))
 	}
-	return f, info, nil
+	return backend.StoredResponse(req, info, f)
 }
 
 // openObject opens a published file for reading. It follows symbolic links, but not out of a root,
 // and does not block at a pipe.
-func (o *Objects) openObject(ctx context.Context, op, name string) (*os.File, backend.ObjectInfo, error) {
+func (o *Backend) openObject(ctx context.Context, op, name string) (*os.File, backend.Info, error) {
 	p, err := o.openNamed(ctx, op, name, false)
 	if err != nil {
-		return nil, backend.ObjectInfo{}, err
+		return nil, backend.Info{}, err
 	}
 	defer p.Close()
 	open := p.OpenFile
@@ -85,22 +94,22 @@ func (o *Objects) openObject(ctx context.Context, op, name string) (*os.File, ba
 		}
 	}
 	if err != nil {
-		return nil, backend.ObjectInfo{}, o.fail(op, name, err)
+		return nil, backend.Info{}, o.fail(op, name, err)
 	}
 	info, err := f.Stat()
 	if err != nil {
 		_ = f.Close()
-		return nil, backend.ObjectInfo{}, disk.Error(op, name, storage.ErrUnavailable, err)
+		return nil, backend.Info{}, disk.Error(op, name, storage.ErrUnavailable, err)
 	}
 	if !info.Mode().IsRegular() {
 		_ = f.Close()
-		return nil, backend.ObjectInfo{}, notFile(op, name)
+		return nil, backend.Info{}, notFile(op, name)
 	}
 	return f, o.describe(f, info), nil
 }
 
 // openTarget opens the target of a link for reading.
-func (o *Objects) openTarget(path string) (*os.File, error) {
+func (o *Backend) openTarget(path string) (*os.File, error) {
 	p, err := o.open(path, false)
 	if err != nil {
 		return nil, err
@@ -123,25 +132,32 @@ func Changed(info fs.FileInfo) time.Time {
 }
 
 // describe returns the description of a published file.
-func (o *Objects) describe(f *os.File, info fs.FileInfo) backend.ObjectInfo {
+func (o *Backend) describe(f *os.File, info fs.FileInfo) backend.Info {
 	token, err := o.token(f, info.Size())
 	if err != nil {
 		token = ""
 	}
-	return backend.ObjectInfo{
-		Size:     info.Size(),
-		ModTime:  info.ModTime(),
-		Changed:  Changed(info),
-		ETag:     ETag(info),
-		Token:    token,
-		Metadata: content.Metadata{ModTime: info.ModTime(), Mode: uint32(info.Mode().Perm()), HasMode: true},
+	return backend.Info{
+		Size:      info.Size(),
+		ModTime:   info.ModTime(),
+		Precision: time.Nanosecond,
+		Changed:   Changed(info),
+		Mode:      info.Mode().Perm(),
+		ETag:      ETag(info),
+		Token:     token,
+		Metadata:  content.Metadata{ModTime: info.ModTime(), Mode: uint32(info.Mode().Perm()), HasMode: true},
 	}
 }
 
-// ReadBack implements [storage.ObjectStore]. It returns ErrPartLost if fewer than size bytes have
+// ReadBack implements [backend.PartWriter]. It returns ErrPartLost if fewer than size bytes have
 // been written.
-func (o *Objects) ReadBack(ctx context.Context, up backend.Upload, size int64) (io.ReadCloser, error) {
+func (o *Backend) ReadBack(ctx context.Context, up backend.Upload, size int64) (_ io.ReadCloser, err error) {
 	const op = "read back"
+	defer backend.Convert(&err)
+	ctx, err = o.guard.Permit(ctx, backend.Read, place.FileURL(up.Name))
+	if err != nil {
+		return nil, err
+	}
 	p, err := o.openUpload(ctx, op, up)
 	if err != nil {
 		return nil, err

@@ -15,11 +15,11 @@ import (
 
 func newPlace(t *testing.T) backendtest.Place {
 	folder := t.TempDir()
-	files, err := file.OpenObjects(file.Config{Roots: []string{folder}, Buffers: backend.NewBufferPool(8 << 20)})
+	files, err := file.New(file.Config{Roots: []string{folder}, Buffers: backend.NewBufferPool(8 << 20)})
 	if err != nil {
 		t.Fatal(err)
 	}
-	return backendtest.Place{Backend: file.New(files), Root: backend.Location{URL: place.FileURL(folder) + "/"}, Files: backendtest.Folder(folder)}
+	return backendtest.Place{Backend: files, Root: backend.Location{URL: place.FileURL(folder) + "/"}, Files: backendtest.Folder(folder)}
 }
 
 func TestSuite(t *testing.T) { backendtest.Run(t, newPlace(t)) }

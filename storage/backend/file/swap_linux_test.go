@@ -14,6 +14,7 @@ import (
 
 	"godwit/storage/backend"
 	"godwit/storage/backend/file"
+	"godwit/storage/storagetest"
 )
 
 // TestNothingEscapesWhileFoldersAreSwapped writes and reads below a folder that is constantly
@@ -57,7 +58,7 @@ func TestNothingEscapesWhileFoldersAreSwapped(t *testing.T) {
 }
 
 // race executes all steps for an object and counts those that succeed.
-func race(t *testing.T, objects *file.Objects, name, token string) (done int) {
+func race(t *testing.T, objects *file.Backend, name, token string) (done int) {
 	t.Helper()
 	ctx := t.Context()
 	count := func(err error) bool {
@@ -66,13 +67,13 @@ func race(t *testing.T, objects *file.Objects, name, token string) (done int) {
 		}
 		return err == nil
 	}
-	if body, _, err := objects.Open(ctx, name, 0); count(err) {
+	if body, _, err := storagetest.Open(ctx, objects, name, 0); count(err) {
 		if text, err := io.ReadAll(body); err == nil && string(text) == "secret" {
 			t.Error("the file outside was read")
 		}
 		_ = body.Close()
 	}
-	up, err := objects.Begin(ctx, name, backend.BeginOptions{Token: token, Size: 1})
+	up, err := objects.Begin(ctx, storagetest.At(name), backend.BeginOptions{Token: token, Size: 1})
 	if !count(err) {
 		return done
 	}

@@ -13,12 +13,18 @@ import (
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/disk"
+	"godwit/transfer/place"
 )
 
-// ListParts implements [storage.ObjectStore]. If the file system was mounted again since the parts
+// ListParts implements [backend.PartWriter]. If the file system was mounted again since the parts
 // were written, it verifies the parts that are not durable, and omits the damaged ones.
-func (o *Objects) ListParts(ctx context.Context, up backend.Upload) ([]backend.Part, error) {
+func (o *Backend) ListParts(ctx context.Context, up backend.Upload) (_ []backend.Part, err error) {
 	const op = "list parts"
+	defer backend.Convert(&err)
+	ctx, err = o.guard.Permit(ctx, backend.Read, place.FileURL(up.Name))
+	if err != nil {
+		return nil, err
+	}
 	p, err := o.openUpload(ctx, op, up)
 	if err != nil {
 		return nil, err
@@ -52,7 +58,7 @@ func (o *Objects) ListParts(ctx context.Context, up backend.Upload) ([]backend.P
 
 // correctJournal appends a corrected entry for each part whose newest entry does not match the
 // file. The wrong entries cannot be left, because the next sync marks all entries as durable.
-func (o *Objects) correctJournal(p *objectFolder, f *os.File, id string, journal, intact []backend.Part) error {
+func (o *Backend) correctJournal(p *objectFolder, f *os.File, id string, journal, intact []backend.Part) error {
 	newest, found := map[int]backend.Part{}, map[int]backend.Part{}
 	for _, part := range journal {
 		newest[part.Number] = part
@@ -78,7 +84,7 @@ func (o *Objects) correctJournal(p *objectFolder, f *os.File, id string, journal
 // intact returns, in order, the parts whose bytes match the journal. If several entries match for
 // one part, it chooses the longest, and among equally long entries the newest. The parts in trusted
 // are accepted without being read.
-func (o *Objects) intact(ctx context.Context, f *os.File, journal []backend.Part, trusted map[int]backend.Part) ([]backend.Part, error) {
+func (o *Backend) intact(ctx context.Context, f *os.File, journal []backend.Part, trusted map[int]backend.Part) ([]backend.Part, error) {
 	info, err := f.Stat()
 	if err != nil {
 		return nil, err

@@ -9,7 +9,7 @@ import (
 // Within returns a variant of the store that accepts only names below roots. It also refuses names
 // that lead into the excluded folders, even through symbolic links. Without roots, no name is
 // allowed. All paths must be absolute and clean.
-func (o *Objects) Within(roots, excluded []string) *Objects {
+func (o *Backend) Within(roots, excluded []string) *Backend {
 	other := *o
 	other.roots, other.excluded, other.folders = append([]string{}, roots...), slices.Clone(excluded), newFolders()
 	for _, folder := range excluded {
@@ -21,7 +21,7 @@ func (o *Objects) Within(roots, excluded []string) *Objects {
 }
 
 // isExcluded reports whether a path is an excluded folder or leads into one.
-func (o *Objects) isExcluded(path string) bool {
+func (o *Backend) isExcluded(path string) bool {
 	if len(o.excluded) == 0 {
 		return false
 	}

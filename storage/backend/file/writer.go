@@ -12,6 +12,7 @@ import (
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/disk"
+	"godwit/transfer/place"
 )
 
 // minWriteback is the minimum size in bytes of a part that is written to the disk immediately.
@@ -28,7 +29,7 @@ const maxWrite = 64 << 10
 // checksum is taken of each read while its bytes are in the processor's cache,
 // and the file is written when the buffer is full.
 type partWriter struct {
-	o    *Objects
+	o    *Backend
 	p    *objectFolder
 	file *os.File
 	up   backend.Upload
@@ -49,14 +50,19 @@ type partWriter struct {
 	committed bool
 }
 
-// OpenPart implements [storage.ObjectStore].
-func (o *Objects) OpenPart(ctx context.Context, up backend.Upload, number int, offset, size int64) (backend.PartSink, error) {
+// OpenPart implements [backend.PartWriter].
+func (o *Backend) OpenPart(ctx context.Context, up backend.Upload, number int, offset, size int64) (backend.PartSink, error) {
 	return o.ContinuePart(ctx, up, backend.Part{Number: number, Offset: offset}, size)
 }
 
-// ContinuePart implements [storage.ObjectStore].
-func (o *Objects) ContinuePart(ctx context.Context, up backend.Upload, beginning backend.Part, size int64) (backend.PartSink, error) {
+// ContinuePart implements [backend.PartWriter].
+func (o *Backend) ContinuePart(ctx context.Context, up backend.Upload, beginning backend.Part, size int64) (_ backend.PartSink, err error) {
 	const op = "open part"
+	defer backend.Convert(&err)
+	ctx, err = o.guard.Permit(ctx, backend.Stage, place.FileURL(up.Name))
+	if err != nil {
+		return nil, err
+	}
 	if reason := checkPart(beginning.Number, beginning.Offset, size); reason != "" {
 		return nil, disk.Invalid(op, up.Name, reason)
 	}
@@ -85,7 +91,7 @@ func (o *Objects) ContinuePart(ctx context.Context, up backend.Upload, beginning
 	}, nil
 }
 
-// ReadFrom implements [storage.PartWriter].
+// ReadFrom implements [backend.PartSink].
 func (w *partWriter) ReadFrom(r io.Reader) (int64, error) {
 	before := w.length
 	for w.length < w.size {
@@ -110,9 +116,9 @@ func (w *partWriter) ReadFrom(r io.Reader) (int64, error) {
 }
 
 // flush writes the buffer. After an error the buffer keeps its content.
-func (w *partWriter) flush(op string) error {
+func (w *partWriter) flush(op string) (err error) {
+	defer backend.Convert(&err)
 	at := w.offset + w.length - int64(w.buffered)
-	var err error
 	for done := 0; done < w.buffered && err == nil; done += maxWrite {
 		_, err = w.file.WriteAt(w.buf[done:min(done+maxWrite, w.buffered)], at+int64(done))
 	}
@@ -126,19 +132,20 @@ func (w *partWriter) flush(op string) error {
 	return nil
 }
 
-// Flush implements [storage.PartWriter].
+// Flush implements [backend.PartSink].
 func (w *partWriter) Flush() error { return w.flush("write part") }
 
-// Len implements [storage.PartWriter].
+// Len implements [backend.PartSink].
 func (w *partWriter) Len() int64 { return w.length }
 
-// Bytes implements [storage.PartWriter]: nothing is kept.
+// Bytes implements [backend.PartSink]: nothing is kept.
 func (w *partWriter) Bytes() []byte { return nil }
 
-// Commit implements [storage.PartWriter]. After an error it may be called
+// Commit implements [backend.PartSink]. After an error it may be called
 // again.
-func (w *partWriter) Commit(ctx context.Context) (backend.Part, error) {
+func (w *partWriter) Commit(ctx context.Context) (_ backend.Part, err error) {
 	const op = "commit part"
+	defer backend.Convert(&err)
 	if w.committed {
 		return w.part, nil
 	}
@@ -160,7 +167,7 @@ func (w *partWriter) Commit(ctx context.Context) (backend.Part, error) {
 	return part, nil
 }
 
-// Discard implements [storage.PartWriter].
+// Discard implements [backend.PartSink].
 func (w *partWriter) Discard() { w.release() }
 
 func (w *partWriter) release() {

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"godwit/internal/panics"
+	"godwit/storage/backend"
 	"godwit/storage/backend/upload"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
@@ -29,16 +30,26 @@ type Publisher struct {
 	// NewConn returns a Conn for an upload that writes the file at the URL partial. That URL may
 	// belong to an earlier destination of the upload, on another server.
 	NewConn func(ctx context.Context, u *upload.Upload, partial string) (Conn, *errcode.Error)
+	// Guard is asked before each call. The Bind method of the backend sets it.
+	Guard backend.Guard
 }
 
 // Probe returns the protocol, which follows from the URL.
-func (p Publisher) Probe(context.Context, *upload.Upload) (upload.Choice, *upload.Failure) {
+func (p Publisher) Probe(ctx context.Context, u *upload.Upload) (upload.Choice, *upload.Failure) {
+	return p.Guard.Probe(ctx, u, p.probe)
+}
+
+func (p Publisher) probe(context.Context, *upload.Upload) (upload.Choice, *upload.Failure) {
 	return upload.Choice{Protocol: p.Protocol, Reason: "the URL says so"}, nil
 }
 
 // OpenSession checks the destination and chooses the name of the temporary file. It creates
 // nothing, because a crash before the name is recorded would leave that file behind.
 func (p Publisher) OpenSession(ctx context.Context, u *upload.Upload) (upload.Opened, *upload.Failure) {
+	return p.Guard.OpenSession(ctx, u, p.openSession)
+}
+
+func (p Publisher) openSession(ctx context.Context, u *upload.Upload) (upload.Opened, *upload.Failure) {
 	destination, err := url.Parse(u.URL)
 	if err != nil {
 		return upload.Opened{}, &upload.Failure{Err: errcode.Errorf(errcode.URLInvalid, "the URL cannot be parsed")}
@@ -56,6 +67,10 @@ func (p Publisher) OpenSession(ctx context.Context, u *upload.Upload) (upload.Op
 
 // FindSession returns how many bytes on the server can be trusted.
 func (p Publisher) FindSession(ctx context.Context, u *upload.Upload) (upload.Found, *upload.Failure) {
+	return p.Guard.FindSession(ctx, u, p.findSession)
+}
+
+func (p Publisher) findSession(ctx context.Context, u *upload.Upload) (upload.Found, *upload.Failure) {
 	var found upload.Found
 	f := p.try(ctx, u, u.Session.URL, func(a *attempt) (err error) {
 		if u.Outgoing.InPlace {
@@ -70,6 +85,10 @@ func (p Publisher) FindSession(ctx context.Context, u *upload.Upload) (upload.Fo
 
 // Send writes the content, starting at offset from, and gives the file its final name.
 func (p Publisher) Send(ctx context.Context, u *upload.Upload, from int64, progress upload.Progress) (*upload.Answer, *upload.Failure) {
+	return p.Guard.Send(ctx, u, from, progress, p.send)
+}
+
+func (p Publisher) send(ctx context.Context, u *upload.Upload, from int64, progress upload.Progress) (*upload.Answer, *upload.Failure) {
 	f := p.try(ctx, u, u.Session.URL, func(a *attempt) error {
 		if u.Outgoing.InPlace {
 			return a.sendInPlace(from, progress)
@@ -84,6 +103,10 @@ func (p Publisher) Send(ctx context.Context, u *upload.Upload, from int64, progr
 
 // Discard removes the temporary file of an upload. A missing file is no error.
 func (p Publisher) Discard(ctx context.Context, u *upload.Upload, session string) *errcode.Error {
+	return p.Guard.Discard(ctx, u, session, p.discard)
+}
+
+func (p Publisher) discard(ctx context.Context, u *upload.Upload, session string) *errcode.Error {
 	f := p.try(ctx, u, session, func(a *attempt) error {
 		if a.partial == a.destination {
 			return nil

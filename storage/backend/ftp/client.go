@@ -40,7 +40,12 @@ type Client struct {
 
 	// transports is keyed by scheme.
 	transports map[string]*network.Transport
+	guard      backend.Guard
+	*pool
+}
 
+// pool is what the results of [Client.Bind] share.
+type pool struct {
 	mu sync.Mutex // guards the fields below
 	// idle holds the idle connections.
 	idle   map[account][]*conn
@@ -51,16 +56,15 @@ type Client struct {
 func New(config network.Config) *Client {
 	c := &Client{
 		transports: map[string]*network.Transport{"ftp": network.NewTransport(config, "ftp"), "ftps": network.NewTransport(config, "ftps")},
-		idle:       map[account][]*conn{},
-		quirks:     map[account]*quirks{},
+		pool:       &pool{idle: map[account][]*conn{}, quirks: map[account]*quirks{}},
 	}
 	c.Publisher = fileserver.Publisher{Protocol: outgoing.ProtocolFTP, NewConn: c.newUploadConn}
 	return c
 }
 
-// Stat implements [backend.Backend]. Some servers send files that they refuse to describe. Stat
+// statFile implements [backend.Backend]. Some servers send files that they refuse to describe. Stat
 // reports such a file as missing, although Open would succeed.
-func (c *Client) Stat(ctx context.Context, at backend.Location) (backend.Info, error) {
+func (c *Client) statFile(ctx context.Context, at backend.Location) (backend.Info, error) {
 	req := at.Request()
 	req.Method = http.MethodHead
 	b, r, err := c.openBody(ctx, req)
@@ -74,9 +78,9 @@ func (c *Client) Stat(ctx context.Context, at backend.Location) (backend.Info, e
 	return r.Info(), nil
 }
 
-// Open requests a range of a file. Errors are of type *errcode.Error. ctx also applies to reading
+// openFile requests a range of a file. Errors are of type *errcode.Error. ctx also applies to reading
 // the body, which the caller closes.
-func (c *Client) Open(ctx context.Context, req backend.Request) (*backend.Response, error) {
+func (c *Client) openFile(ctx context.Context, req backend.Request) (*backend.Response, error) {
 	_, r, err := c.openBody(ctx, req)
 	return r, err
 }

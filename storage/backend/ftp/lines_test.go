@@ -1,6 +1,7 @@
 package ftp
 
 import (
+	"reflect"
 	"strings"
 	"testing"
 	"time"
@@ -46,7 +47,7 @@ var listLines = map[string]backend.Info{
 func TestLines(t *testing.T) {
 	check := func(parse lineParser, good map[string]backend.Info, bad ...string) {
 		for line, want := range good {
-			if got, ok := parse(line, now); !ok || got != want {
+			if got, ok := parse(line, now); !ok || !reflect.DeepEqual(got, want) {
 				t.Errorf("%q:\n got %+v, %v\nwant %+v", line, got, ok, want)
 			}
 		}

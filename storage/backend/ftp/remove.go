@@ -12,8 +12,8 @@ import (
 	"godwit/transfer/place"
 )
 
-// Remove implements [backend.Remover].
-func (c *Client) Remove(ctx context.Context, at backend.Location) error {
+// removeFile implements [backend.Remover].
+func (c *Client) removeFile(ctx context.Context, at backend.Location) error {
 	u, err := c.parse(at.URL)
 	if err != nil {
 		return err
@@ -41,8 +41,8 @@ func (c *Client) Remove(ctx context.Context, at backend.Location) error {
 	return errcode.Errorf(errcode.StatusRetry, "the server cannot remove the file now: %v", err)
 }
 
-// RemoveFolder implements [backend.FolderRemover].
-func (c *Client) RemoveFolder(ctx context.Context, at backend.Location) error {
+// removeFolder implements [backend.FolderRemover].
+func (c *Client) removeFolder(ctx context.Context, at backend.Location) error {
 	u, err := c.parse(at.URL)
 	if err != nil {
 		return err
@@ -63,7 +63,7 @@ func (c *Client) RemoveFolder(ctx context.Context, at backend.Location) error {
 func (c *Client) lacks(ctx context.Context, at backend.Location, name string) bool {
 	at.URL = at.URL[:strings.LastIndexByte(at.URL, '/')+1]
 	other := func(path string) bool { return strings.TrimSuffix(path, "/") != name }
-	for _, err := range c.List(ctx, at, backend.ListOptions{Skip: other}) {
+	for _, err := range c.listFolder(ctx, at, backend.ListOptions{Skip: other}) {
 		if err == nil || backend.AsError(err).Code != errcode.SourceMissing {
 			return false
 		}

@@ -10,8 +10,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// SetModTime implements [backend.TimeSetter] with MFMT.
-func (c *Client) SetModTime(ctx context.Context, at backend.Location, change backend.TimeChange) (etag string, err error) {
+// setModTime implements [backend.TimeSetter] with MFMT.
+func (c *Client) setModTime(ctx context.Context, at backend.Location, change backend.TimeChange) (etag string, err error) {
 	u, err := c.parse(at.URL)
 	if err != nil {
 		return "", err

@@ -27,6 +27,7 @@ const defaultRevision = "main"
 
 // Client is the backend of one hub. It is safe for concurrent use.
 type Client struct {
+	guard  backend.Guard
 	web    *web.Client
 	config Config
 }
@@ -45,13 +46,13 @@ func New(routes *network.Routes, config Config) *Client {
 // Close closes the idle connections.
 func (c *Client) Close() { c.web.Close() }
 
-// Stat implements [backend.Backend].
-func (c *Client) Stat(ctx context.Context, at backend.Location) (backend.Info, error) {
-	return backend.StatByHead(ctx, c, at)
+// statFile implements [backend.Backend].
+func (c *Client) statFile(ctx context.Context, at backend.Location) (backend.Info, error) {
+	return backend.StatByHead(ctx, c.openFile, at)
 }
 
-// Open implements [backend.Backend]. Every response has the checksum of the whole file.
-func (c *Client) Open(ctx context.Context, req backend.Request) (*backend.Response, error) {
+// openFile implements [backend.Backend]. Every response has the checksum of the whole file.
+func (c *Client) openFile(ctx context.Context, req backend.Request) (*backend.Response, error) {
 	file, e := place.ParseRepoPath(req.URL, "url")
 	if e != nil {
 		return nil, e

@@ -30,8 +30,8 @@ const (
 	maxWait = 5 * time.Minute
 )
 
-// Pin implements [backend.Pinner].
-func (c *Client) Pin(ctx context.Context, at backend.Location) (string, error) {
+// pinRevision implements [backend.Pinner].
+func (c *Client) pinRevision(ctx context.Context, at backend.Location) (string, error) {
 	p, e := place.ParseRepoPath(at.URL, "url")
 	if e == nil {
 		p, e = c.pin(ctx, at, p)
@@ -60,9 +60,9 @@ func (c *Client) pin(ctx context.Context, at backend.Location, p place.RepoPath)
 	return p, nil
 }
 
-// List implements [backend.Lister]. All pages are those of one commit. The hub lists folders before
+// listFolder implements [backend.Lister]. All pages are those of one commit. The hub lists folders before
 // files, so the whole listing is sorted before its first entry.
-func (c *Client) List(ctx context.Context, at backend.Location, opts backend.ListOptions) iter.Seq2[backend.Info, error] {
+func (c *Client) listFolder(ctx context.Context, at backend.Location, opts backend.ListOptions) iter.Seq2[backend.Info, error] {
 	opts.SortFirst = true
 	return walk.Keys(func(ctx context.Context, _ string) iter.Seq2[backend.Info, error] {
 		return func(yield func(backend.Info, error) bool) {

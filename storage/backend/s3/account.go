@@ -29,7 +29,7 @@ type Account struct {
 // As returns a new store with the settings of an account; unset settings come from s. Even if s is
 // unusable because of its own settings, the result is usable if the account has its own endpoint
 // and credentials.
-func (s *Objects) As(a Account) (*Objects, error) {
+func (s *Backend) As(a Account) (*Backend, error) {
 	cfg, ownIdentity := s.cfg, a.Find != nil || a.Unsigned
 	if cfg.unusable != nil && (a.Endpoint == "" || !ownIdentity) {
 		return s, nil
@@ -57,7 +57,7 @@ func (s *Objects) As(a Account) (*Objects, error) {
 	if a.Authorities != "" {
 		cfg.RootCAs = withAuthorities(cfg.RootCAs, a.Authorities)
 	}
-	return OpenObjects(cfg)
+	return New(cfg)
 }
 
 // useProfile replaces server and credentials by those of a profile in the AWS files.

@@ -14,6 +14,7 @@ import (
 
 	"godwit/storage"
 	"godwit/storage/backend"
+	"godwit/transfer/place"
 )
 
 // noChecksumPrefix is the prefix of the Upload.ID of an upload without a checksum algorithm. The
@@ -37,9 +38,15 @@ func uploadID(up backend.Upload) (id string, checked bool) {
 	return id, !plain
 }
 
-// Begin implements [storage.ObjectStore]. It returns ErrNotFound if the bucket does not exist.
-func (s *Objects) Begin(ctx context.Context, name string, opts backend.BeginOptions) (backend.Upload, error) {
+// Begin implements [backend.PartWriter]. It returns ErrNotFound if the bucket does not exist.
+func (s *Backend) Begin(ctx context.Context, at backend.Location, opts backend.BeginOptions) (_ backend.Upload, err error) {
 	const op = "begin"
+	defer backend.Convert(&err)
+	ctx, s, err = s.permit(ctx, backend.Change, at.URL)
+	if err != nil {
+		return backend.Upload{}, err
+	}
+	name := place.NameInStore(at.URL)
 	bucket, key, err := s.split(op, name)
 	switch {
 	case err != nil:
@@ -78,7 +85,7 @@ func (s *Objects) Begin(ctx context.Context, name string, opts backend.BeginOpti
 // checkConditions checks, before any content is sent, whether the server refuses the condition
 // under which the object will be published. To do so it tries to complete an upload that does not
 // exist. A server that ignores the condition passes; see checkAbsent.
-func (s *Objects) checkConditions(ctx context.Context, name, bucket, key string) error {
+func (s *Backend) checkConditions(ctx context.Context, name, bucket, key string) error {
 	if s.conditional.Load() {
 		return nil
 	}
@@ -128,13 +135,13 @@ func refusesChecksum(err error) bool {
 
 // initiate creates one multipart upload. It does not retry, because a retry after a lost response
 // would leave an unknown upload behind.
-func (s *Objects) initiate(ctx context.Context, name, bucket, key string, opts backend.BeginOptions, checked bool) (string, error) {
+func (s *Backend) initiate(ctx context.Context, name, bucket, key string, opts backend.BeginOptions, checked bool) (string, error) {
 	return withMetadata(key, opts.Metadata, opts.Token, func(put minio.PutObjectOptions) (string, error) {
 		return s.createUpload(ctx, name, bucket, key, put, opts.Header, checked)
 	})
 }
 
-func (s *Objects) createUpload(ctx context.Context, name, bucket, key string, put minio.PutObjectOptions, header http.Header, checked bool) (string, error) {
+func (s *Backend) createUpload(ctx context.Context, name, bucket, key string, put minio.PutObjectOptions, header http.Header, checked bool) (string, error) {
 	const op = "begin"
 	if checked {
 		put.UserMetadata[headerAlgorithm] = algorithmCRC
@@ -163,7 +170,7 @@ func (s *Objects) createUpload(ctx context.Context, name, bucket, key string, pu
 // S3 returns no metadata for uploads, so another client's simultaneous upload to the same key may
 // be aborted too; that client has to start again. Without the permission to list uploads nothing is
 // aborted, and the cleanup is left to the bucket's lifecycle rule.
-func (s *Objects) abortLeftovers(ctx context.Context, name, bucket, key string, since time.Time) error {
+func (s *Backend) abortLeftovers(ctx context.Context, name, bucket, key string, since time.Time) error {
 	found, err := s.recentUploads(ctx, name, bucket, key, since)
 	if errors.Is(err, storage.ErrDenied) || errors.Is(err, storage.ErrUnsupported) {
 		return nil
@@ -190,7 +197,7 @@ func (s *Objects) abortLeftovers(ctx context.Context, name, bucket, key string, 
 // recentUploads lists the uploads of a key that were initiated at or after
 // since, by the server's clock. The whole key is the prefix because minio
 // lists nothing for a shorter one.
-func (s *Objects) recentUploads(ctx context.Context, name, bucket, key string, since time.Time) ([]string, error) {
+func (s *Backend) recentUploads(ctx context.Context, name, bucket, key string, since time.Time) ([]string, error) {
 	var ids []string
 	keyMarker, idMarker := "", ""
 	for range maxUploadPages {
@@ -226,7 +233,7 @@ func serverTime(since time.Time, t *exchange) time.Time {
 }
 
 // isEmpty reports whether an upload has no parts.
-func (s *Objects) isEmpty(ctx context.Context, name, bucket, key, id string) (bool, error) {
+func (s *Backend) isEmpty(ctx context.Context, name, bucket, key, id string) (bool, error) {
 	empty := false
 	err := s.retryRead(ctx, "list parts", name, func(ctx context.Context, _ *exchange) error {
 		page, err := s.core.ListObjectParts(ctx, bucket, key, id, 0, 1)
@@ -237,7 +244,7 @@ func (s *Objects) isEmpty(ctx context.Context, name, bucket, key, id string) (bo
 }
 
 // retryRead sends a request that changes nothing, with retries.
-func (s *Objects) retryRead(ctx context.Context, op, name string, send func(context.Context, *exchange) error) error {
+func (s *Backend) retryRead(ctx context.Context, op, name string, send func(context.Context, *exchange) error) error {
 	return retry(ctx, func() error {
 		ctx, cancel := context.WithTimeout(ctx, objectTimeout)
 		defer cancel()
@@ -249,9 +256,14 @@ func (s *Objects) retryRead(ctx context.Context, op, name string, send func(cont
 	})
 }
 
-// Abort implements [storage.ObjectStore].
-func (s *Objects) Abort(ctx context.Context, up backend.Upload) error {
+// Abort implements [backend.PartWriter].
+func (s *Backend) Abort(ctx context.Context, up backend.Upload) (err error) {
 	const op = "abort"
+	defer backend.Convert(&err)
+	ctx, s, err = s.permit(ctx, backend.CleanUp, s.prefix+up.Name)
+	if err != nil {
+		return err
+	}
 	bucket, key, err := s.split(op, up.Name)
 	if err != nil {
 		return err

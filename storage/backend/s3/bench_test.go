@@ -17,6 +17,7 @@ import (
 	"godwit/storage/backend"
 	"godwit/storage/backend/s3"
 	"godwit/storage/backend/s3/s3test"
+	"godwit/storage/storagetest"
 )
 
 // discardEnv makes the test binary serve a discarding fake instead of running
@@ -78,7 +79,7 @@ func BenchmarkPutPart(b *testing.B) {
 	for _, streams := range []int{1, 4} {
 		b.Run(fmt.Sprintf("streams=%d", streams), func(b *testing.B) {
 			os := openObjects(b, s3.Config{Endpoint: endpoint})
-			up, err := os.Begin(b.Context(), "bucket/k", backend.BeginOptions{Token: "t"})
+			up, err := os.Begin(b.Context(), storagetest.At("bucket/k"), backend.BeginOptions{Token: "t"})
 			if err != nil {
 				b.Fatal(err)
 			}
@@ -104,7 +105,7 @@ func BenchmarkPutPart(b *testing.B) {
 	}
 }
 
-func putPart(b *testing.B, os *s3.Objects, up backend.Upload, number int, content []byte) error {
+func putPart(b *testing.B, os *s3.Backend, up backend.Upload, number int, content []byte) error {
 	w, err := os.OpenPart(b.Context(), up, number, int64(number-1)*int64(len(content)), int64(len(content)))
 	if err != nil {
 		return err

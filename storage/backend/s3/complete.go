@@ -22,21 +22,26 @@ const (
 	assemblyRate    = 16 << 20 // bytes a second
 )
 
-// Complete implements [storage.ObjectStore].
+// Complete implements [backend.PartWriter].
 //
 // An error response is trusted only after the object has been checked. A lost response, a retry by
 // a proxy and an earlier Complete by another owner all look like failures (NoSuchUpload, 412, 5xx),
 // although the object exists and is ours.
-func (s *Objects) Complete(ctx context.Context, up backend.Upload, parts []backend.Part, opts backend.CompleteOptions) (backend.ObjectInfo, error) {
+func (s *Backend) Complete(ctx context.Context, up backend.Upload, parts []backend.Part, opts backend.CompleteOptions) (_ backend.Info, err error) {
 	const op = "complete"
+	defer backend.Convert(&err)
+	ctx, s, err = s.permit(ctx, backend.Change, s.prefix+up.Name)
+	if err != nil {
+		return backend.Info{}, err
+	}
 	bucket, key, err := s.split(op, up.Name)
 	if err != nil {
-		return backend.ObjectInfo{}, err
+		return backend.Info{}, err
 	}
 	if err := checkParts(up.Name, parts, opts); err != nil {
-		return backend.ObjectInfo{}, err
+		return backend.Info{}, err
 	}
-	var info backend.ObjectInfo
+	var info backend.Info
 	for n := 0; ; n++ {
 		switch err = s.checkAbsent(ctx, op, up.Name, opts); {
 		case errors.Is(err, storage.ErrExists) && len(parts) > 0:
@@ -71,7 +76,7 @@ func (s *Objects) Complete(ctx context.Context, up backend.Upload, parts []backe
 		err = withConditionHint(err)
 	}
 	if err != nil {
-		return backend.ObjectInfo{}, err
+		return backend.Info{}, err
 	}
 	s.layouts.forget(up.ID)
 	return info, nil
@@ -82,7 +87,7 @@ var errOnFolder = fmt.Errorf("%w: the server keeps failing, and has a folder of 
 
 // mayBeOnFolder reports whether a Complete may have failed with err because its key is a folder.
 // versitygw responds with InternalError in that case, which would be retried without end.
-func (s *Objects) mayBeOnFolder(ctx context.Context, bucket, key string, err error) bool {
+func (s *Backend) mayBeOnFolder(ctx context.Context, bucket, key string, err error) bool {
 	answer, ok := errors.AsType[*ResponseError](err)
 	if !ok || answer.Code != "InternalError" || aws.IsAWS(s.cfg.Endpoint) {
 		return false
@@ -96,11 +101,11 @@ func (s *Objects) mayBeOnFolder(ctx context.Context, bucket, key string, err err
 // checkAbsent fails with ErrExists if an object exists and must not be replaced. It is called just
 // before publishing, because some servers accept If-None-Match and ignore it. Without the
 // permission to read the object, only the server's condition protects the object.
-func (s *Objects) checkAbsent(ctx context.Context, op, name string, opts backend.CompleteOptions) error {
+func (s *Backend) checkAbsent(ctx context.Context, op, name string, opts backend.CompleteOptions) error {
 	if opts.Replace || opts.TrustServer {
 		return nil
 	}
-	_, err := s.Stat(ctx, name)
+	_, err := s.stat(ctx, name)
 	switch {
 	case err == nil:
 		return &storage.Error{Op: op, Name: name, Kind: storage.ErrExists}
@@ -142,7 +147,7 @@ func checkParts(name string, parts []backend.Part, opts backend.CompleteOptions)
 }
 
 // assemble sends one CompleteMultipartUpload with exactly the given ETags.
-func (s *Objects) assemble(ctx context.Context, up backend.Upload, bucket, key string, parts []backend.Part, opts backend.CompleteOptions) error {
+func (s *Backend) assemble(ctx context.Context, up backend.Upload, bucket, key string, parts []backend.Part, opts backend.CompleteOptions) error {
 	id, checked := uploadID(up)
 	list := make([]minio.CompletePart, len(parts))
 	for i, p := range parts {
@@ -179,22 +184,22 @@ func describesObject(answer []byte) bool {
 }
 
 // confirm determines the outcome of a Complete. If that is uncertain, it looks at the object.
-func (s *Objects) confirm(ctx context.Context, name string, opts backend.CompleteOptions, err error) (backend.ObjectInfo, error) {
+func (s *Backend) confirm(ctx context.Context, name string, opts backend.CompleteOptions, err error) (backend.Info, error) {
 	if err != nil && !isUncertain(err) {
-		return backend.ObjectInfo{}, err
+		return backend.Info{}, err
 	}
-	info, statErr := s.Stat(ctx, name)
+	info, statErr := s.stat(ctx, name)
 	kind, cause := completeOutcome(opts, err, info, statErr)
 	if kind == "" && statErr != nil {
-		return backend.ObjectInfo{Size: opts.Size, Token: opts.Token, CRC64: opts.CRC64, HasCRC64: !opts.NoCRC64}, nil
+		return backend.Info{Size: opts.Size, Precision: time.Second, Token: opts.Token, CRC64: opts.CRC64, HasCRC64: !opts.NoCRC64}, nil
 	}
 	if kind == "" {
 		return info, nil
 	}
 	if storage.KindOf(cause) == kind {
-		return backend.ObjectInfo{}, cause
+		return backend.Info{}, cause
 	}
-	return backend.ObjectInfo{}, &storage.Error{Op: "complete", Name: name, Kind: kind, Err: cause}
+	return backend.Info{}, &storage.Error{Op: "complete", Name: name, Kind: kind, Err: cause}
 }
 
 // completeOutcome derives the outcome of a Complete from its error and from the object that exists
@@ -203,7 +208,7 @@ func (s *Objects) confirm(ctx context.Context, name string, opts backend.Complet
 // If the object's token can be read, it alone decides. Our token means success, whatever the
 // response was. A different token means failure even after a successful response: if the upload is
 // gone, some servers, such as versitygw, respond with whichever object has that name.
-func completeOutcome(opts backend.CompleteOptions, err error, info backend.ObjectInfo, statErr error) (storage.Kind, error) {
+func completeOutcome(opts backend.CompleteOptions, err error, info backend.Info, statErr error) (storage.Kind, error) {
 	absent := errors.Is(statErr, storage.ErrNotFound)
 	switch {
 	case errors.Is(statErr, storage.ErrNotPermitted):

@@ -14,13 +14,14 @@ import (
 	"godwit/storage/backend"
 	"godwit/storage/backend/s3"
 	"godwit/storage/backend/s3/s3test"
+	"godwit/storage/storagetest"
 	"godwit/transfer/content"
 )
 
 // putParts begins an upload and stores these parts.
-func putParts(t *testing.T, os *s3.Objects, name, token string, contents ...string) (backend.Upload, []backend.Part, backend.CompleteOptions) {
+func putParts(t *testing.T, os *s3.Backend, name, token string, contents ...string) (backend.Upload, []backend.Part, backend.CompleteOptions) {
 	t.Helper()
-	up, err := os.Begin(t.Context(), name, backend.BeginOptions{Token: token, Size: backend.UnknownSize, Replace: true})
+	up, err := os.Begin(t.Context(), storagetest.At(name), backend.BeginOptions{Token: token, Size: backend.UnknownSize, Replace: true})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -144,7 +145,7 @@ func TestBeginRetryAbortsLeftovers(t *testing.T) {
 	f.SetClock(func() time.Time { return server })
 	os := openObjects(t, s3.Config{Endpoint: f.Endpoint})
 	begin := func(name string, retry bool) (backend.Upload, error) {
-		return os.Begin(t.Context(), name, backend.BeginOptions{Token: "t", Retry: retry, Since: time.Now().Add(-time.Second)})
+		return os.Begin(t.Context(), storagetest.At(name), backend.BeginOptions{Token: "t", Retry: retry, Since: time.Now().Add(-time.Second)})
 	}
 	server = server.Add(-time.Hour)
 	old, err := begin("bucket/k", false)
@@ -186,7 +187,7 @@ func TestBeginRetryWithoutPermission(t *testing.T) {
 	f := s3test.NewFake(t)
 	os := openObjects(t, s3.Config{Endpoint: f.Endpoint})
 	f.SetFaults(first("ListMultipartUploads", s3test.Fault{Status: 403, Code: "AccessDenied"}))
-	_, err := os.Begin(t.Context(), "bucket/k", backend.BeginOptions{Token: "t", Retry: true})
+	_, err := os.Begin(t.Context(), storagetest.At("bucket/k"), backend.BeginOptions{Token: "t", Retry: true})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -276,15 +277,15 @@ func TestReservedNames(t *testing.T) {
 	f := s3test.NewFake(t)
 	os := openObjects(t, s3.Config{Endpoint: f.Endpoint, Reserved: func(name string) bool { return strings.HasPrefix(name+"/", "bucket/state/") }})
 	for _, name := range []string{"bucket/state", "bucket/state/x", "bucket/state/../x"} {
-		_, err := os.Begin(t.Context(), name, backend.BeginOptions{Token: "t"})
+		_, err := os.Begin(t.Context(), storagetest.At(name), backend.BeginOptions{Token: "t"})
 		wantKind(t, err, storage.ErrDenied)
-		_, err = os.Stat(t.Context(), name)
+		_, err = os.Stat(t.Context(), storagetest.At(name))
 		wantKind(t, err, storage.ErrDenied)
-		_, _, err = os.Open(t.Context(), name, 0)
+		_, _, err = storagetest.Open(t.Context(), os, name, 0)
 		wantKind(t, err, storage.ErrDenied)
 	}
 	for _, name := range []string{"bucket/stateful", "other/state/x"} {
-		if _, err := os.Begin(t.Context(), name, backend.BeginOptions{Token: "t"}); err != nil {
+		if _, err := os.Begin(t.Context(), storagetest.At(name), backend.BeginOptions{Token: "t"}); err != nil {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -294,11 +295,11 @@ func TestBeginRefusesTokens(t *testing.T) {
 	f := s3test.NewFake(t)
 	os := openObjects(t, s3.Config{Endpoint: f.Endpoint})
 	for _, token := range []string{"", "a b", "a\r\nX-Evil: 1", "é", strings.Repeat("t", 300)} {
-		_, err := os.Begin(t.Context(), "bucket/k", backend.BeginOptions{Token: token})
+		_, err := os.Begin(t.Context(), storagetest.At("bucket/k"), backend.BeginOptions{Token: token})
 		wantKind(t, err, storage.ErrInvalid)
 	}
 	// An invalid content type of a source is ignored.
-	_, err := os.Begin(t.Context(), "bucket/k", backend.BeginOptions{Token: "t", Metadata: content.Metadata{ContentType: "a\r\nX-Evil: 1"}})
+	_, err := os.Begin(t.Context(), storagetest.At("bucket/k"), backend.BeginOptions{Token: "t", Metadata: content.Metadata{ContentType: "a\r\nX-Evil: 1"}})
 	if err != nil {
 		t.Error(err)
 	}
@@ -314,7 +315,7 @@ func TestOpenChecksRange(t *testing.T) {
 		f := s3test.NewFake(t)
 		os := openObjects(t, s3.Config{Endpoint: f.Endpoint})
 		f.SetFaults(always("GetObject", 100, s3test.Fault{Status: 200, Raw: "hello", Header: header}))
-		_, _, err := os.Open(t.Context(), "bucket/k", 2)
+		_, _, err := storagetest.Open(t.Context(), os, "bucket/k", 2)
 		if storage.KindOf(err) != storage.ErrUnavailable {
 			t.Errorf("%s: got %v", name, err)
 		}
@@ -329,7 +330,7 @@ func TestRemove(t *testing.T) {
 		t.Fatal(err)
 	}
 	for range 2 {
-		if err := os.Delete(t.Context(), "bucket/k"); err != nil {
+		if err := os.Remove(t.Context(), storagetest.At("bucket/k")); err != nil {
 			t.Fatal(err)
 		}
 	}

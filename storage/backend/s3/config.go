@@ -33,7 +33,7 @@ type Config struct {
 	Region string
 	// Addressing selects how requests name the bucket.
 	Addressing Addressing
-	// Bucket and Prefix specify where records are stored. [OpenObjects] ignores them, because an
+	// Bucket and Prefix specify where records are stored. [New] ignores them, because an
 	// object's name includes its bucket. Prefix has no leading or trailing slash.
 	Bucket, Prefix string
 	// Keys are fixed credentials. If Keys is zero, credentials are looked up as in the AWS command
@@ -44,7 +44,7 @@ type Config struct {
 	AwaitRenewal bool
 	// RootCAs replace the system's roots for https endpoints when not nil.
 	RootCAs *x509.CertPool
-	// Pool gives memory for parts; required by [OpenObjects].
+	// Pool gives memory for parts; required by [New].
 	Pool *backend.BufferPool
 	// Reserved, if not nil, reports whether "bucket/key" belongs to the state store. Such objects
 	// are refused with ErrDenied, regardless of which version of godwit recorded the transfer.

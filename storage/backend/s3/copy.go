@@ -10,6 +10,7 @@ import (
 
 	"godwit/storage"
 	"godwit/storage/backend"
+	"godwit/transfer/place"
 )
 
 // copyTimeout returns how long a server may take to copy size bytes.
@@ -25,16 +26,21 @@ func copyHeaders(from backend.CopySource) map[string]string {
 // errNoETag is the cause for a copy whose response has status 200 and an error in its body.
 var errNoETag = errors.New("the response has no ETag")
 
-// CopyObject publishes a copy of an object, with the guarantees of [Objects.Put]. The copy has the
-// metadata and the headers of opts, and the tags of its source. With opts.TrustServer a successful
-// response is not checked against the object.
-func (s *Objects) CopyObject(ctx context.Context, from backend.CopySource, name string, opts backend.CompleteOptions) (backend.ObjectInfo, error) {
+// CopyFile implements [backend.Copier]. The copy has the metadata and the headers of opts, and the
+// tags of its source. With opts.TrustServer a successful response is not checked against the object.
+func (s *Backend) CopyFile(ctx context.Context, from backend.CopySource, to backend.Location, opts backend.CompleteOptions) (_ backend.Info, err error) {
 	const op = "copy"
+	defer backend.Convert(&err)
+	ctx, s, err = s.permitCopy(ctx, from, to.URL)
+	if err != nil {
+		return backend.Info{}, err
+	}
+	name := place.NameInStore(to.URL)
 	if !isToken(opts.Token) {
-		return backend.ObjectInfo{}, invalid(op, name, "token may hold only [A-Za-z0-9._-]")
+		return backend.Info{}, invalid(op, name, "token may hold only [A-Za-z0-9._-]")
 	}
 	var etag string
-	err := s.checkAbsent(ctx, op, name, opts)
+	err = s.checkAbsent(ctx, op, name, opts)
 	if err == nil {
 		etag, err = s.replaceVersion(ctx, op, name, opts, func(opts backend.CompleteOptions) (string, error) {
 			return withMetadata(name, opts.Metadata, opts.Token, func(put minio.PutObjectOptions) (string, error) {
@@ -43,17 +49,25 @@ func (s *Objects) CopyObject(ctx context.Context, from backend.CopySource, name 
 		})
 	}
 	if errors.Is(err, errOtherVersion) {
-		return backend.ObjectInfo{}, err
+		return backend.Info{}, err
 	}
 	if err == nil && opts.TrustServer {
-		return backend.ObjectInfo{Size: opts.Size, ETag: etag, Token: opts.Token}, nil
+		return backend.Info{Size: opts.Size, Precision: time.Second, ETag: etag, Token: opts.Token}, nil
 	}
 	return s.confirm(ctx, name, opts, err)
 }
 
-func (s *Objects) copyObject(ctx context.Context, from backend.CopySource, name string, put minio.PutObjectOptions, opts backend.CompleteOptions) (etag string, err error) {
+// permitCopy is like permit, for both ends of a copy.
+func (s *Backend) permitCopy(ctx context.Context, from backend.CopySource, to string) (context.Context, *Backend, error) {
+	if _, err := s.guard.Permit(ctx, backend.Read, from.URL); err != nil {
+		return ctx, s, err
+	}
+	return s.permit(ctx, backend.Change, to)
+}
+
+func (s *Backend) copyObject(ctx context.Context, from backend.CopySource, name string, put minio.PutObjectOptions, opts backend.CompleteOptions) (etag string, err error) {
 	const op = "copy"
-	fromBucket, fromKey, err := s.split(op, from.Name)
+	fromBucket, fromKey, err := s.split(op, place.NameInStore(from.URL))
 	if err != nil {
 		return "", err
 	}
@@ -84,11 +98,15 @@ func (s *Objects) copyObject(ctx context.Context, from backend.CopySource, name 
 	return copied.ETag, nil
 }
 
-// CopyPart copies the range that part describes from an object into an upload, and returns the
-// part's ETag. The upload must have been begun with NoCRC64.
-func (s *Objects) CopyPart(ctx context.Context, from backend.CopySource, up backend.Upload, part backend.Part) (etag string, err error) {
+// CopyPart implements [backend.Copier]. The upload must have been begun with NoCRC64.
+func (s *Backend) CopyPart(ctx context.Context, from backend.CopySource, up backend.Upload, part backend.Part) (etag string, err error) {
 	const op = "copy part"
-	fromBucket, fromKey, err := s.split(op, from.Name)
+	defer backend.Convert(&err)
+	ctx, s, err = s.permitCopy(ctx, from, s.prefix+up.Name)
+	if err != nil {
+		return "", err
+	}
+	fromBucket, fromKey, err := s.split(op, place.NameInStore(from.URL))
 	if err != nil {
 		return "", err
 	}

@@ -15,6 +15,7 @@ import (
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/backend/s3"
+	"godwit/storage/storagetest"
 )
 
 // cloud fakes STS, SSO, the container credentials endpoint, the metadata service, and S3, without
@@ -89,7 +90,7 @@ func (c *cloud) RoundTrip(r *http.Request) (*http.Response, error) {
 }
 
 // open returns a store at AWS with a profile and variables, in which URL and HOME are replaced.
-func (c *cloud) open(t *testing.T, profile string, env map[string]string) *s3.Objects {
+func (c *cloud) open(t *testing.T, profile string, env map[string]string) *s3.Backend {
 	t.Helper()
 	server := httptest.NewServer(c)
 	t.Cleanup(server.Close)
@@ -121,7 +122,7 @@ func (c *cloud) open(t *testing.T, profile string, env map[string]string) *s3.Ob
 	if err != nil {
 		t.Fatal(err)
 	}
-	store, err := s3.OpenObjects(cfg)
+	store, err := s3.New(cfg)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -166,7 +167,7 @@ func TestSourcesOfCredentials(t *testing.T) {
 			c := &cloud{status: tc.status, lifetime: time.Hour}
 			store := c.open(t, tc.profile, tc.env)
 			for range 2 {
-				_, err := store.Stat(t.Context(), "bucket/k")
+				_, err := store.Stat(t.Context(), storagetest.At("bucket/k"))
 				wantKind(t, err, storage.ErrNotFound)
 			}
 			runs, _ := os.ReadFile(filepath.Join(os.Getenv("HOME"), "runs"))
@@ -201,7 +202,7 @@ func TestFailedSourceOfCredentialsIsAnError(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := &cloud{status: tc.status, lifetime: time.Hour}
-			_, err := c.open(t, tc.profile, tc.env).Begin(t.Context(), "bucket/k", backend.BeginOptions{Token: "t", Replace: true})
+			_, err := c.open(t, tc.profile, tc.env).Begin(t.Context(), storagetest.At("bucket/k"), backend.BeginOptions{Token: "t", Replace: true})
 			wantKind(t, err, tc.kind)
 			if len(c.signers) > 0 || !strings.Contains(err.Error(), "AWS credentials") || strings.Contains(err.Error(), "canary") {
 				t.Errorf("requests signed by %q, then %v", c.signers, err)
@@ -215,7 +216,7 @@ func TestSSOCredentialsAreRenewed(t *testing.T) {
 	store := c.open(t, ssoProfile, nil)
 	for range 2 {
 		before := len(c.calls)
-		_, err := store.Stat(t.Context(), "bucket/k")
+		_, err := store.Stat(t.Context(), storagetest.At("bucket/k"))
 		wantKind(t, err, storage.ErrNotFound)
 		if len(c.calls) == before {
 			t.Error("expired credentials were used")

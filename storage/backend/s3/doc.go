@@ -2,7 +2,7 @@
 //
 // [Records] is the compare-and-swap store. It sends single PUT requests with If-None-Match or
 // If-Match. The client library never retries them, because a retried conditional write conflicts
-// with its own first attempt and reports a success as a failure. [Objects] sends small objects in
+// with its own first attempt and reports a success as a failure. [Backend] sends small objects in
 // one request, and builds large ones by multipart upload. A repeated part is harmless, so this
 // package retries parts and reads; each attempt reads from the buffer, never from the source.
 //

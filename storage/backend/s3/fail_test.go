@@ -52,38 +52,38 @@ func TestKeysArePlaceholders(t *testing.T) {
 
 func TestCompleteOutcome(t *testing.T) {
 	opts := backend.CompleteOptions{Token: "ours", Size: 10, CRC64: 7}
-	ours := backend.ObjectInfo{Token: "ours", Size: 10, CRC64: 7, HasCRC64: true}
-	other := backend.ObjectInfo{Token: "theirs", Size: 10}
+	ours := backend.Info{Token: "ours", Size: 10, CRC64: 7, HasCRC64: true}
+	other := backend.Info{Token: "theirs", Size: 10}
 	kind := func(k storage.Kind) error { return &storage.Error{Op: "x", Kind: k} }
 	absent := kind(storage.ErrNotFound)
 	hidden := &storage.Error{Kind: storage.ErrDenied, Err: &ResponseError{Status: 403, Code: CodeAccessDenied}}
 	for name, test := range map[string]struct {
 		err     error
-		info    backend.ObjectInfo
+		info    backend.Info
 		statErr error
 		want    storage.Kind
 	}{
 		"done":                        {nil, ours, nil, ""},
-		"done, nobody can look":       {nil, backend.ObjectInfo{}, kind(storage.ErrUnavailable), storage.ErrUnknown},
-		"done, not there yet":         {nil, backend.ObjectInfo{}, absent, storage.ErrUnknown},
+		"done, nobody can look":       {nil, backend.Info{}, kind(storage.ErrUnavailable), storage.ErrUnknown},
+		"done, not there yet":         {nil, backend.Info{}, absent, storage.ErrUnknown},
 		"done, but another's":         {nil, other, nil, storage.ErrNoUpload},
-		"done, may not look":          {nil, backend.ObjectInfo{}, hidden, ""},
-		"412, may not look":           {kind(storage.ErrExists), backend.ObjectInfo{}, hidden, storage.ErrExists},
+		"done, may not look":          {nil, backend.Info{}, hidden, ""},
+		"412, may not look":           {kind(storage.ErrExists), backend.Info{}, hidden, storage.ErrExists},
 		"reply lost, ours":            {kind(storage.ErrUnknown), ours, nil, ""},
-		"reply lost, nothing":         {kind(storage.ErrUnknown), backend.ObjectInfo{}, absent, storage.ErrUnknown},
+		"reply lost, nothing":         {kind(storage.ErrUnknown), backend.Info{}, absent, storage.ErrUnknown},
 		"reply lost, another's":       {kind(storage.ErrUnknown), other, nil, storage.ErrUnknown},
 		"412, ours":                   {kind(storage.ErrExists), ours, nil, ""},
 		"412, another's":              {kind(storage.ErrExists), other, nil, storage.ErrExists},
-		"412, gone again":             {kind(storage.ErrExists), backend.ObjectInfo{}, absent, storage.ErrConflict},
-		"412, nobody can look":        {kind(storage.ErrExists), backend.ObjectInfo{}, kind(storage.ErrUnavailable), storage.ErrUnknown},
+		"412, gone again":             {kind(storage.ErrExists), backend.Info{}, absent, storage.ErrConflict},
+		"412, nobody can look":        {kind(storage.ErrExists), backend.Info{}, kind(storage.ErrUnavailable), storage.ErrUnknown},
 		"no upload, ours":             {kind(storage.ErrNoUpload), ours, nil, ""},
-		"no upload, nothing":          {kind(storage.ErrNoUpload), backend.ObjectInfo{}, absent, storage.ErrNoUpload},
+		"no upload, nothing":          {kind(storage.ErrNoUpload), backend.Info{}, absent, storage.ErrNoUpload},
 		"no upload, another's":        {kind(storage.ErrNoUpload), other, nil, storage.ErrNoUpload},
-		"409, nothing":                {kind(storage.ErrConflict), backend.ObjectInfo{}, absent, storage.ErrConflict},
-		"ours, but of another size":   {nil, backend.ObjectInfo{Token: "ours", Size: 9}, nil, storage.ErrCorrupt},
-		"ours, but of other content":  {nil, backend.ObjectInfo{Token: "ours", Size: 10, CRC64: 8, HasCRC64: true}, nil, storage.ErrCorrupt},
-		"ours, checksum not known":    {nil, backend.ObjectInfo{Token: "ours", Size: 10}, nil, ""},
-		"reply lost, ours, corrupted": {kind(storage.ErrUnknown), backend.ObjectInfo{Token: "ours", Size: 1}, nil, storage.ErrCorrupt},
+		"409, nothing":                {kind(storage.ErrConflict), backend.Info{}, absent, storage.ErrConflict},
+		"ours, but of another size":   {nil, backend.Info{Token: "ours", Size: 9}, nil, storage.ErrCorrupt},
+		"ours, but of other content":  {nil, backend.Info{Token: "ours", Size: 10, CRC64: 8, HasCRC64: true}, nil, storage.ErrCorrupt},
+		"ours, checksum not known":    {nil, backend.Info{Token: "ours", Size: 10}, nil, ""},
+		"reply lost, ours, corrupted": {kind(storage.ErrUnknown), backend.Info{Token: "ours", Size: 1}, nil, storage.ErrCorrupt},
 	} {
 		if got, _ := completeOutcome(opts, test.err, test.info, test.statErr); got != test.want {
 			t.Errorf("%s: got %q, want %q", name, got, test.want)

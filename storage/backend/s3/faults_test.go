@@ -14,6 +14,7 @@ import (
 	"godwit/storage/backend"
 	"godwit/storage/backend/s3"
 	"godwit/storage/backend/s3/s3test"
+	"godwit/storage/storagetest"
 )
 
 // first returns faults that hit only the first call of an operation.
@@ -133,7 +134,7 @@ func TestUnreachable(t *testing.T) {
 	cfg := s3.Config{Endpoint: f.Endpoint, Bucket: "bucket", WrapTransport: dialFails}
 	_, err := openRecords(t, cfg).Create(t.Context(), "k", []byte("1"))
 	wantKind(t, err, storage.ErrUnavailable)
-	_, err = openObjects(t, cfg).Begin(t.Context(), "bucket/k", backend.BeginOptions{Token: "a"})
+	_, err = openObjects(t, cfg).Begin(t.Context(), storagetest.At("bucket/k"), backend.BeginOptions{Token: "a"})
 	wantKind(t, err, storage.ErrUnavailable)
 }
 
@@ -221,6 +222,6 @@ func TestOpenRefuses(t *testing.T) {
 			t.Errorf("%s: error says %v", name, err)
 		}
 	}
-	_, err := s3.OpenObjects(s3.Config{})
+	_, err := s3.New(s3.Config{})
 	wantKind(t, err, storage.ErrInvalid)
 }

@@ -56,7 +56,7 @@ func setCondition(put *minio.PutObjectOptions, opts backend.CompleteOptions) Req
 // replaceVersion calls write, which sends one request of the operation op. If the server cannot
 // make that request conditional on opts.ReplaceETag, write is called again without the condition,
 // provided that the object still has that version or cannot be read.
-func (s *Objects) replaceVersion(ctx context.Context, op, name string, opts backend.CompleteOptions, write func(backend.CompleteOptions) (string, error)) (etag string, err error) {
+func (s *Backend) replaceVersion(ctx context.Context, op, name string, opts backend.CompleteOptions, write func(backend.CompleteOptions) (string, error)) (etag string, err error) {
 	unconditional := opts
 	unconditional.ReplaceETag = ""
 	if _, known := s.noIfMatch.Load(op); known || opts.ReplaceETag == "" {
@@ -71,7 +71,7 @@ func (s *Objects) replaceVersion(ctx context.Context, op, name string, opts back
 		return etag, err
 	}
 	otherVersion := &storage.Error{Op: op, Name: name, Kind: storage.ErrMismatch, Err: errOtherVersion}
-	switch there, statErr := s.Stat(ctx, name); {
+	switch there, statErr := s.stat(ctx, name); {
 	case errors.Is(statErr, storage.ErrNotFound):
 		return "", otherVersion
 	case errors.Is(statErr, storage.ErrNotPermitted):

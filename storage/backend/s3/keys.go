@@ -48,7 +48,7 @@ type KeyQuery struct {
 }
 
 // Keys yields the keys of a bucket in the order of the server. An error ends the sequence.
-func (s *Objects) Keys(ctx context.Context, q KeyQuery) iter.Seq2[Key, error] {
+func (s *Backend) Keys(ctx context.Context, q KeyQuery) iter.Seq2[Key, error] {
 	return func(yield func(Key, error) bool) {
 		if err := s.pageThrough(ctx, q, yield); err != nil {
 			yield(Key{}, err)
@@ -56,7 +56,7 @@ func (s *Objects) Keys(ctx context.Context, q KeyQuery) iter.Seq2[Key, error] {
 	}
 }
 
-func (s *Objects) pageThrough(ctx context.Context, q KeyQuery, yield func(Key, error) bool) error {
+func (s *Backend) pageThrough(ctx context.Context, q KeyQuery, yield func(Key, error) bool) error {
 	if err := ValidateBucket(q.Bucket); err != nil {
 		return err
 	}
@@ -95,7 +95,7 @@ func (s *Objects) pageThrough(ctx context.Context, q KeyQuery, yield func(Key, e
 }
 
 // keyPage requests a page of a listing. Its keys are not decoded yet.
-func (s *Objects) keyPage(ctx context.Context, q KeyQuery, query url.Values) (keyPage, error) {
+func (s *Backend) keyPage(ctx context.Context, q KeyQuery, query url.Values) (keyPage, error) {
 	var body string
 	err := s.retryRead(ctx, opList, q.name(), func(ctx context.Context, t *exchange) (err error) {
 		// Avoid the listing functions of minio-go, which treat any XML or HTML as an empty
@@ -117,7 +117,7 @@ func (s *Objects) keyPage(ctx context.Context, q KeyQuery, query url.Values) (ke
 
 // firstKey returns the first key with a prefix, as the server writes it. It returns "" if there is
 // none, or if the server refuses the prefix.
-func (s *Objects) firstKey(ctx context.Context, bucket, prefix string) (string, error) {
+func (s *Backend) firstKey(ctx context.Context, bucket, prefix string) (string, error) {
 	q := KeyQuery{Bucket: bucket, Prefix: prefix}
 	query := q.values()
 	query.Set("max-keys", "1")

@@ -13,6 +13,7 @@ import (
 	"godwit/storage/backend"
 	"godwit/storage/backend/s3"
 	"godwit/storage/backend/s3/s3test"
+	"godwit/storage/storagetest"
 	"godwit/transfer/content"
 )
 
@@ -41,7 +42,7 @@ func TestStoreWithoutTags(t *testing.T) {
 	})
 	store := openObjects(t, s3.Config{Endpoint: f.Endpoint, Region: "auto"})
 	header := http.Header{"X-Amz-Tagging": {"secret=canary"}}
-	_, err := store.Begin(t.Context(), "bucket/k", backend.BeginOptions{Token: "t", Header: header})
+	_, err := store.Begin(t.Context(), storagetest.At("bucket/k"), backend.BeginOptions{Token: "t", Header: header})
 	wantKind(t, err, storage.ErrUnsupported)
 	if !strings.Contains(err.Error(), "X-Amz-Tagging") || strings.Contains(err.Error(), "canary") {
 		t.Error(err)
@@ -53,7 +54,7 @@ func TestStoreWithoutConditionsOrChecksums(t *testing.T) {
 	f := s3test.NewFake(t)
 	f.SetFaults(backblazeFaults)
 	store := openObjects(t, s3.Config{Endpoint: f.Endpoint})
-	_, err := store.Begin(t.Context(), "bucket/k", backend.BeginOptions{Token: "t"})
+	_, err := store.Begin(t.Context(), storagetest.At("bucket/k"), backend.BeginOptions{Token: "t"})
 	wantKind(t, err, storage.ErrUnsupported)
 	if !strings.Contains(err.Error(), "--if-exists overwrite") || f.Calls("CreateMultipartUpload") != 0 {
 		t.Errorf("%d uploads begun, then %v", f.Calls("CreateMultipartUpload"), err)
@@ -67,7 +68,7 @@ func TestStoreWithoutConditionsOrChecksums(t *testing.T) {
 		if _, err := store.Complete(t.Context(), up, parts, opts); err != nil {
 			t.Fatal(err)
 		}
-		body, info, err := store.Open(t.Context(), "bucket/k", 0)
+		body, info, err := storagetest.Open(t.Context(), store, "bucket/k", 0)
 		if err != nil || info.Size != int64(len(content)) {
 			t.Fatalf("%+v, %v", info, err)
 		}
@@ -80,7 +81,7 @@ func TestConditionsAreAskedForOnce(t *testing.T) {
 	f := s3test.NewFake(t)
 	store := openObjects(t, s3.Config{Endpoint: f.Endpoint})
 	for range 2 {
-		if _, err := store.Begin(t.Context(), "bucket/k", backend.BeginOptions{Token: "t"}); err != nil {
+		if _, err := store.Begin(t.Context(), storagetest.At("bucket/k"), backend.BeginOptions{Token: "t"}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -102,7 +103,7 @@ func TestHeadersOfObjects(t *testing.T) {
 		}
 		return s3test.Fault{}
 	})
-	up, err := os.Begin(t.Context(), "bucket/k", backend.BeginOptions{Token: "t", Metadata: content.Metadata{ContentType: "text/html"}, Header: header})
+	up, err := os.Begin(t.Context(), storagetest.At("bucket/k"), backend.BeginOptions{Token: "t", Metadata: content.Metadata{ContentType: "text/html"}, Header: header})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -187,16 +188,16 @@ func TestAddedMetadataGivesWayToThatOfTheSource(t *testing.T) {
 		opts := backend.CompleteOptions{Token: "t", Size: 5, CRC64: crc64nvme.Checksum(data)}
 		opts.Metadata = content.Metadata{ModTime: modified, User: user}
 		prefix := fmt.Sprintf("bucket/%d/", c.size)
-		put, err := store.Put(ctx, prefix+"put", data, opts)
+		put, err := store.Put(ctx, storagetest.At(prefix+"put"), data, opts)
 		if err != nil {
 			t.Fatal(c.size, err)
 		}
 		opts.NoCRC64 = true
-		from := backend.CopySource{Name: prefix + "put", ETag: put.ETag}
-		if _, err := store.CopyObject(ctx, from, prefix+"copy", opts); err != nil {
+		from := backend.CopySource{URL: storagetest.At(prefix + "put").URL, ETag: put.ETag}
+		if _, err := store.CopyFile(ctx, from, storagetest.At(prefix+"copy"), opts); err != nil {
 			t.Fatal(c.size, err)
 		}
-		up, err := store.Begin(ctx, prefix+"parts", backend.BeginOptions{Token: "t", Metadata: opts.Metadata, NoCRC64: true})
+		up, err := store.Begin(ctx, storagetest.At(prefix+"parts"), backend.BeginOptions{Token: "t", Metadata: opts.Metadata, NoCRC64: true})
 		if err != nil {
 			t.Fatal(c.size, err)
 		}
@@ -208,14 +209,14 @@ func TestAddedMetadataGivesWayToThatOfTheSource(t *testing.T) {
 			t.Fatal(c.size, err)
 		}
 		for _, name := range []string{"put", "copy", "parts"} {
-			info, err := store.Stat(ctx, prefix+name)
+			info, err := store.Stat(ctx, storagetest.At(prefix+name))
 			if err != nil || info.Metadata.User["a"] != user["a"] || info.Metadata.ModTime.Equal(modified) != c.hasTime || (info.Token != "") != c.hasToken {
 				t.Errorf("%s has the time %v and the token %q: %v", prefix+name, info.Metadata.ModTime, info.Token, err)
 			}
 		}
 		// Equal metadata and an equal size do not make an object the result of another write.
 		opts.Token = "u"
-		_, err = store.CopyObject(ctx, from, prefix+"copy", opts)
+		_, err = store.CopyFile(ctx, from, storagetest.At(prefix+"copy"), opts)
 		wantKind(t, err, storage.ErrExists)
 	}
 }

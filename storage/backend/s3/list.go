@@ -3,157 +3,89 @@ package s3
 import (
 	"context"
 	"errors"
-	"slices"
+	"iter"
 	"strings"
-	"sync"
-
-	"github.com/minio/minio-go/v7"
+	"time"
 
 	"godwit/storage"
 	"godwit/storage/backend"
+	"godwit/storage/backend/walk"
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+	"godwit/transfer/place"
 )
 
-// ListParts implements [storage.ObjectStore]. If the server does not know a part's checksum, CRC64
-// is 0 even for a nonempty part. Only a caller that has recorded the checksum under the same ETag
-// may rely on such a part.
-//
-// S3 does not store offsets. Up to the first missing part number, the offsets are derived from the
-// sizes. After that, they are computed on the assumption that all parts have the same size, so a
-// caller that plans parts of different sizes must check them against its plan. Parts that
-// contradict the assumption are omitted.
-func (s *Objects) ListParts(ctx context.Context, up backend.Upload) ([]backend.Part, error) {
-	const op = "list parts"
-	bucket, key, err := s.split(op, up.Name)
-	if err != nil {
-		return nil, err
+// List implements [backend.Lister]. A folder is a prefix that ends in a slash. It exists if it is a
+// whole bucket or if a key begins with it; an empty object whose key ends in a slash marks a folder.
+func (s *Backend) List(ctx context.Context, at backend.Location, opts backend.ListOptions) iter.Seq2[backend.Info, error] {
+	var q KeyQuery
+	if q.Bucket, q.Prefix, _ = strings.Cut(place.NameInStore(at.URL), "/"); q.Prefix != "" && !strings.HasSuffix(q.Prefix, "/") {
+		q.Prefix += "/"
 	}
-	id, _ := uploadID(up)
-	var parts []backend.Part
-	for marker := 0; ; {
-		var page minio.ListObjectPartsResult
-		err := s.retryRead(ctx, op, up.Name, func(ctx context.Context, _ *exchange) (err error) {
-			page, err = s.core.ListObjectParts(ctx, bucket, key, id, marker, maxPage)
-			return err
-		})
+	if !opts.Recursive {
+		q.Delimiter = "/"
+	}
+	return walk.Keys(func(ctx context.Context, after string) iter.Seq2[backend.Info, error] {
+		return func(yield func(backend.Info, error) bool) {
+			ctx, s, err := s.permit(ctx, backend.Read, at.URL)
+			if err == nil {
+				err = s.list(ctx, q, after, yield)
+			}
+			if err != nil {
+				yield(backend.Info{}, err)
+			}
+		}
+	}).List(ctx, opts)
+}
+
+func (s *Backend) list(ctx context.Context, all KeyQuery, after string, yield func(backend.Info, error) bool) error {
+	q := all
+	if after != "" {
+		q.After = strings.ToValidUTF8(q.Prefix+after, "\x01") // which sorts before the bytes that it replaces
+	}
+	exists := q.Prefix == ""
+	for key, err := range s.Keys(ctx, q) {
 		if err != nil {
-			return nil, uploadGone(err)
+			return listError(err)
 		}
-		parts = append(parts, convertParts(page.ObjectParts)...)
-		if !page.IsTruncated || page.NextPartNumberMarker <= marker {
-			break
-		}
-		marker = page.NextPartNumberMarker
-	}
-	return assignOffsets(parts, s.layouts.get(up.ID)), nil
-}
-
-// uploadGone turns a plain 404 about an upload into ErrNoUpload.
-func uploadGone(err error) error {
-	var e *storage.Error
-	if errors.As(err, &e) && e.Kind == storage.ErrNotFound {
-		e.Kind = storage.ErrNoUpload
-	}
-	return err
-}
-
-// convertParts converts one page of parts.
-func convertParts(page []minio.ObjectPart) []backend.Part {
-	var parts []backend.Part
-	for _, p := range page {
-		crc, _ := decodeCRC(p.ChecksumCRC64NVME)
-		parts = append(parts, backend.Part{
-			Number: p.PartNumber, Size: p.Size, ETag: strings.Trim(p.ETag, `"`), CRC64: crc,
-		})
-	}
-	return parts
-}
-
-// assignOffsets sorts the parts and sets their offsets. The argument equal is the size shared by
-// all parts except the last. It is the constant unequal if their sizes differ, and 0 if that is
-// unknown.
-func assignOffsets(parts []backend.Part, equal int64) []backend.Part {
-	slices.SortFunc(parts, func(a, b backend.Part) int { return a.Number - b.Number })
-	if equal == 0 {
-		equal = equalSize(parts)
-	}
-	placed, next, end := parts[:0], 1, int64(0)
-	for _, p := range parts {
-		switch {
-		case p.Number == next:
-			p.Offset = end
-		case equal != unequal && p.Size <= equal:
-			p.Offset = int64(p.Number-1) * equal
-		default:
-			continue
-		}
-		placed = append(placed, p)
-		next, end = p.Number+1, p.Offset+p.Size
-	}
-	return placed
-}
-
-// equalSize returns the size shared by all parts except the last, or the constant unequal. A part
-// is known not to be the last only if another part follows it.
-func equalSize(parts []backend.Part) int64 {
-	if len(parts) < 2 {
-		return unequal
-	}
-	size := parts[0].Size
-	for i, p := range parts {
-		if p.Size > size || (p.Size < size && i < len(parts)-1) {
-			return unequal
+		exists = true
+		if info := entry(key, q); info.Path != "" && !yield(info, nil) {
+			return nil
 		}
 	}
-	return size
+	if exists {
+		return nil
+	}
+	if after != "" {
+		for _, err := range s.Keys(ctx, all) {
+			return listError(err)
+		}
+	}
+	return errcode.Errorf(errcode.SourceMissing, "there is no such object, and no key has this prefix")
 }
 
-// unequal is used in place of a part size if the parts have different sizes.
-const unequal int64 = -1
-
-// maxLayouts is how many uploads' layouts are kept.
-const maxLayouts = 4096
-
-// layouts stores the part sizes of the uploads that this process writes to. Without it
-// assignOffsets has to guess.
-type layouts struct {
-	mu sync.Mutex
-	// size maps each Upload.ID to the size shared by all parts except the last, or to the constant
-	// unequal. It is guarded by mu.
-	size map[string]int64
+func entry(key Key, q KeyQuery) backend.Info {
+	path := strings.TrimPrefix(key.Name, q.Prefix)
+	if folder, _, nested := strings.Cut(path, "/"); nested && q.Delimiter != "" {
+		return backend.Info{Path: folder + "/", Dir: true, Size: content.UnknownSize}
+	}
+	// Two kinds of entries keep their final slash but are not marked as folders, so that they are
+	// reported as unsafe names: a prefix in a listing without a delimiter, and a non-empty object
+	// whose key ends in a slash.
+	return backend.Info{
+		Path: path, Dir: strings.HasSuffix(path, "/") && key.Size <= 0 && !key.Prefix,
+		Size: key.Size, ModTime: key.ModTime.Truncate(time.Second), Precision: time.Second, ETag: key.ETag,
+	}
 }
 
-// add records the part size that a part's number and offset imply. Part 1 is ignored, because it
-// may be the only part, and shorter than announced.
-func (l *layouts) add(id string, number int, offset, size int64) {
-	if number == 1 {
-		return
+func listError(err error) error {
+	switch e, ok := errors.AsType[*storage.Error](err); {
+	case err == nil:
+		return nil
+	case ok && errors.Is(e.Err, ErrBadListing):
+		return errcode.Errorf(errcode.ListFailed, "%v", e.Err)
+	case storage.KindOf(err) == storage.ErrNotFound:
+		return errcode.Errorf(errcode.SourceMissing, "the bucket does not exist")
 	}
-	equal := offset / int64(number-1)
-	if offset%int64(number-1) != 0 || size > equal {
-		equal = unequal
-	}
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if known, ok := l.size[id]; ok && known != equal {
-		l.size[id] = unequal
-		return
-	}
-	if l.size == nil || len(l.size) >= maxLayouts {
-		l.size = make(map[string]int64)
-	}
-	l.size[id] = equal
-}
-
-// get returns the recorded size, or 0.
-func (l *layouts) get(id string) int64 {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.size[id]
-}
-
-// forget removes an upload that has ended.
-func (l *layouts) forget(id string) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	delete(l.size, id)
+	return backend.StoreError(err)
 }

@@ -137,7 +137,7 @@ func crowdsOut(user map[string]string, token string) bool {
 
 // isOwn reports whether an object is the result of a write with opts. An object without room for the token
 // is recognized by its user metadata, together with the server's confirmation or the checksum.
-func isOwn(info backend.ObjectInfo, opts backend.CompleteOptions, confirmed bool) bool {
+func isOwn(info backend.Info, opts backend.CompleteOptions, confirmed bool) bool {
 	if info.Token != "" || !crowdsOut(opts.Metadata.User, opts.Token) {
 		return info.Token == opts.Token
 	}

@@ -7,6 +7,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"io"
+	"io/fs"
 	"net/http"
 	"strings"
 	"sync"
@@ -17,6 +18,8 @@ import (
 
 	"godwit/storage"
 	"godwit/storage/backend"
+	"godwit/transfer/place"
+	"godwit/transfer/remote"
 )
 
 // Limits of S3 multipart uploads ("Amazon S3 multipart upload limits").
@@ -32,8 +35,19 @@ const checkpoint = 10 * time.Second
 // objectTimeout bounds one request about an object that moves no bytes.
 const objectTimeout = 20 * time.Second
 
-// Objects is a [storage.ObjectStore]; names are "bucket/key".
-type Objects struct {
+// Backend reads, writes and removes the objects of one S3 server, with one identity. Inside this
+// package an object has the name "bucket/key".
+type Backend struct {
+	*server
+	guard backend.Guard
+	// prefix turns the name of an object into its URL, for the guard.
+	prefix string
+	// ofRemote returns the backend for the current settings of the location's remote.
+	ofRemote func(*remote.Remote) *Backend
+}
+
+// server has the connections to a server, and what has been learned about the server.
+type server struct {
 	cfg  Config
 	core *minio.Core
 	pool *backend.BufferPool
@@ -51,11 +65,16 @@ type Objects struct {
 	sites sync.Map
 }
 
-var _ backend.Sited = (*Objects)(nil)
+var (
+	_ backend.PartWriter = (*Backend)(nil)
+	_ backend.Lister     = (*Backend)(nil)
+	_ backend.Copier     = (*Backend)(nil)
+	_ backend.TimeSetter = (*Backend)(nil)
+)
 
-// OpenObjects returns the object store that cfg describes. It sends no request, and returns
+// New returns the object store that cfg describes. It sends no request, and returns
 // ErrInvalid if cfg is invalid.
-func OpenObjects(cfg Config) (*Objects, error) {
+func New(cfg Config) (*Backend, error) {
 	if cfg.Pool == nil {
 		return nil, invalid("open", "s3 objects", "has no memory for parts")
 	}
@@ -64,11 +83,20 @@ func OpenObjects(cfg Config) (*Objects, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Objects{cfg: cfg, core: core, pool: cfg.Pool}, nil
+	return &Backend{server: &server{cfg: cfg, core: core, pool: cfg.Pool}}, nil
 }
 
-// Limits implements [storage.ObjectStore].
-func (s *Objects) Limits() backend.Limits {
+// permit asks the guard, and returns the backend that makes the call.
+func (s *Backend) permit(ctx context.Context, use backend.Use, url string) (context.Context, *Backend, error) {
+	ctx, r, err := s.guard.PermitWithRemote(ctx, use, url)
+	if r != nil {
+		return ctx, s.ofRemote(r), nil
+	}
+	return ctx, s, err
+}
+
+// Limits implements [backend.PartWriter].
+func (s *Backend) Limits() backend.Limits {
 	return backend.Limits{
 		// The smallest part size is preferred, because an interruption loses the current part of
 		// each connection. Larger parts are not faster, because the total number of bytes in flight
@@ -78,13 +106,26 @@ func (s *Objects) Limits() backend.Limits {
 	}
 }
 
-// Stat implements [storage.ObjectStore].
-func (s *Objects) Stat(ctx context.Context, name string) (backend.ObjectInfo, error) {
+// Stat implements [backend.Backend].
+func (s *Backend) Stat(ctx context.Context, at backend.Location) (backend.Info, error) {
+	ctx, s, err := s.permit(ctx, backend.Read, at.URL)
+	if err != nil {
+		return backend.Info{}, err
+	}
+	info, err := s.stat(ctx, place.NameInStore(at.URL))
+	if err != nil {
+		return backend.Info{}, backend.ReadError(err, 0)
+	}
+	info.Validator = backend.ValidatorOf(info)
+	return info, nil
+}
+
+func (s *Backend) stat(ctx context.Context, name string) (backend.Info, error) {
 	bucket, key, err := s.split("stat", name)
 	if err != nil {
-		return backend.ObjectInfo{}, err
+		return backend.Info{}, err
 	}
-	var info backend.ObjectInfo
+	var info backend.Info
 	err = s.withChecksum(func(wanted bool) error {
 		return s.retryRead(ctx, "stat", name, func(ctx context.Context, t *exchange) error {
 			found, err := s.core.StatObject(ctx, bucket, key, minio.StatObjectOptions{Checksum: wanted})
@@ -97,7 +138,7 @@ func (s *Objects) Stat(ctx context.Context, name string) (backend.ObjectInfo, er
 
 // withChecksum calls describe(true), which asks the server for the object's checksum. If the server
 // refuses that, it calls describe(false).
-func (s *Objects) withChecksum(describe func(wanted bool) error) error {
+func (s *Backend) withChecksum(describe func(wanted bool) error) error {
 	wanted := !s.noChecksumMode.Load()
 	err := describe(wanted)
 	if !wanted || !refusesChecksum(err) {
@@ -109,8 +150,14 @@ func (s *Objects) withChecksum(describe func(wanted bool) error) error {
 	return err
 }
 
-// Delete implements [storage.ObjectStore].
-func (s *Objects) Delete(ctx context.Context, name string) error {
+// Remove implements [backend.Remover].
+func (s *Backend) Remove(ctx context.Context, at backend.Location) (err error) {
+	defer backend.Convert(&err)
+	ctx, s, err = s.permit(ctx, backend.Change, at.URL)
+	if err != nil {
+		return err
+	}
+	name := place.NameInStore(at.URL)
 	bucket, key, err := s.split("delete", name)
 	if err != nil {
 		return err
@@ -127,24 +174,24 @@ func (s *Objects) Delete(ctx context.Context, name string) error {
 	})
 }
 
-// Sync implements [storage.ObjectStore]: a stored part is as durable as the
+// Sync implements [backend.PartWriter]: a stored part is as durable as the
 // server makes it.
-func (s *Objects) Sync(context.Context, backend.Upload) error { return nil }
+func (s *Backend) Sync(context.Context, backend.Upload) error { return nil }
 
-// ReadBack implements [storage.ObjectStore]: parts cannot be read before they
+// ReadBack implements [backend.PartWriter]: parts cannot be read before they
 // are published.
-func (s *Objects) ReadBack(_ context.Context, up backend.Upload, _ int64) (io.ReadCloser, error) {
-	return nil, &storage.Error{Op: "read back", Name: up.Name, Kind: storage.ErrUnsupported}
+func (s *Backend) ReadBack(_ context.Context, up backend.Upload, _ int64) (io.ReadCloser, error) {
+	return nil, backend.StoreError(&storage.Error{Op: "read back", Name: up.Name, Kind: storage.ErrUnsupported})
 }
 
 // ClockSkew returns the server's clock minus this machine's, measured with a request for the
 // bucket.
-func (s *Objects) ClockSkew(ctx context.Context, bucket string) (time.Duration, error) {
+func (s *Backend) ClockSkew(ctx context.Context, bucket string) (time.Duration, error) {
 	return clockSkew(ctx, s.core, bucket)
 }
 
 // split splits an object name, and refuses names in the state store.
-func (s *Objects) split(op, name string) (bucket, key string, err error) {
+func (s *Backend) split(op, name string) (bucket, key string, err error) {
 	bucket, key, err = SplitName(name)
 	if err != nil {
 		return "", "", err
@@ -159,10 +206,11 @@ func (s *Objects) split(op, name string) (bucket, key string, err error) {
 }
 
 // objectInfo converts the response to a HEAD or GET. The header is the one that the server has sent.
-func objectInfo(o minio.ObjectInfo, header http.Header) backend.ObjectInfo {
-	info := backend.ObjectInfo{Size: o.Size, ModTime: o.LastModified, Changed: o.LastModified, ETag: o.ETag}
+func objectInfo(o minio.ObjectInfo, header http.Header) backend.Info {
+	info := backend.Info{Size: o.Size, ModTime: o.LastModified, Precision: time.Second, Changed: o.LastModified, ETag: o.ETag}
 	info.Metadata, info.Token = parseMetadata(header)
 	info.Metadata.ModTime = cmp.Or(info.Metadata.ModTime, info.ModTime)
+	info.Mode = fs.FileMode(info.Metadata.Mode)
 	// A composite checksum ("…-3") covers the parts' checksums, not the bytes.
 	info.CRC64, info.HasCRC64 = decodeCRC(o.ChecksumCRC64NVME)
 	if o.ChecksumMode != "" && !strings.EqualFold(o.ChecksumMode, "FULL_OBJECT") {

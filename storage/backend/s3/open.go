@@ -14,6 +14,7 @@ import (
 
 	"godwit/storage"
 	"godwit/storage/backend"
+	"godwit/transfer/place"
 )
 
 // readStall is how long a stream may return nothing.
@@ -21,24 +22,35 @@ const readStall = time.Minute
 
 var errStalled = errors.New("no bytes for a minute")
 
-// Open implements [storage.ObjectStore]. It returns ErrInvalid if offset is negative or beyond the
-// end.
-func (s *Objects) Open(ctx context.Context, name string, offset int64) (io.ReadCloser, backend.ObjectInfo, error) {
-	return s.OpenRange(ctx, name, offset, backend.UnknownSize)
+// Open implements [backend.Backend].
+func (s *Backend) Open(ctx context.Context, req backend.Request) (*backend.Response, error) {
+	ctx, s, err := s.permit(ctx, backend.Read, req.URL)
+	if err != nil {
+		return nil, err
+	}
+	body, info, err := s.openRange(ctx, place.NameInStore(req.URL), req.Offset, req.Length)
+	if err != nil {
+		return nil, backend.ReadError(err, req.Offset)
+	}
+	return backend.StoredResponse(req, info, body)
 }
 
-// OpenRange implements [storage.RangeOpener]. A negative length reads to the end.
-func (s *Objects) OpenRange(ctx context.Context, name string, offset, length int64) (io.ReadCloser, backend.ObjectInfo, error) {
+// openRange returns ErrInvalid if offset is negative or beyond the end. A negative length reads to
+// the end.
+func (s *Backend) openRange(ctx context.Context, name string, offset, length int64) (io.ReadCloser, backend.Info, error) {
 	const op = "open"
 	bucket, key, err := s.split(op, name)
 	switch {
 	case err != nil:
-		return nil, backend.ObjectInfo{}, err
+		return nil, backend.Info{}, err
 	case offset < 0:
-		return nil, backend.ObjectInfo{}, invalid(op, name, "offset is negative")
+		return nil, backend.Info{}, invalid(op, name, "offset is negative")
+	case length == 0:
+		info, err := s.stat(ctx, name)
+		return http.NoBody, info, err
 	}
 	var body io.ReadCloser
-	var info backend.ObjectInfo
+	var info backend.Info
 	err = s.withChecksum(func(wanted bool) error {
 		return retry(ctx, func() (err error) {
 			body, info, err = s.get(ctx, name, bucket, key, offset, length, wanted)
@@ -54,19 +66,19 @@ func (s *Objects) OpenRange(ctx context.Context, name string, offset, length int
 
 // openEnd handles an offset that the server reports as out of range. Unlike S3, Open accepts the
 // end of the object as an offset.
-func (s *Objects) openEnd(ctx context.Context, name string, offset int64) (io.ReadCloser, backend.ObjectInfo, error) {
-	info, err := s.Stat(ctx, name)
+func (s *Backend) openEnd(ctx context.Context, name string, offset int64) (io.ReadCloser, backend.Info, error) {
+	info, err := s.stat(ctx, name)
 	switch {
 	case err != nil:
-		return nil, backend.ObjectInfo{}, err
+		return nil, backend.Info{}, err
 	case info.Size != offset:
-		return nil, backend.ObjectInfo{}, invalid("open", name, "offset is after the end")
+		return nil, backend.Info{}, invalid("open", name, "offset is after the end")
 	}
 	return http.NoBody, info, nil
 }
 
 // get sends one GET and returns its body, with a timeout for stalls.
-func (s *Objects) get(ctx context.Context, name, bucket, key string, offset, length int64, checksum bool) (io.ReadCloser, backend.ObjectInfo, error) {
+func (s *Backend) get(ctx context.Context, name, bucket, key string, offset, length int64, checksum bool) (io.ReadCloser, backend.Info, error) {
 	const op = "open"
 	var opts minio.GetObjectOptions
 	if checksum {
@@ -85,20 +97,20 @@ func (s *Objects) get(ctx context.Context, name, bucket, key string, offset, len
 	if err != nil {
 		err = t.fail(op, name, Read, err)
 		cancel(nil)
-		return nil, backend.ObjectInfo{}, err
+		return nil, backend.Info{}, err
 	}
 	stream := &stream{body: body, ctx: ctx, cancel: cancel, stallTimer: stallTimer, name: name}
 	info := objectInfo(found, t.received)
 	if info.Size, err = s.position(stream, info, header.Get("Content-Range"), offset, length); err != nil {
 		_ = stream.Close() // the response is of no use
-		return nil, backend.ObjectInfo{}, err
+		return nil, backend.Info{}, err
 	}
 	return stream, info, nil
 }
 
 // position advances the body of a response to offset, and returns the size of the object. If the
 // server has ignored the range, the body continues to the end of the object.
-func (s *Objects) position(body *stream, info backend.ObjectInfo, contentRange string, offset, length int64) (size int64, err error) {
+func (s *Backend) position(body *stream, info backend.Info, contentRange string, offset, length int64) (size int64, err error) {
 	unusable := func(err error) error {
 		return &storage.Error{Op: "open", Name: body.name, Kind: storage.ErrUnavailable, Err: err}
 	}
@@ -112,7 +124,7 @@ func (s *Objects) position(body *stream, info backend.ObjectInfo, contentRange s
 		return size, nil
 	}
 	if size = info.Size; size < 0 { // a chunked response
-		now, err := s.Stat(body.ctx, body.name)
+		now, err := s.stat(body.ctx, body.name)
 		if err != nil {
 			return 0, err
 		}

@@ -11,6 +11,7 @@ import (
 	"godwit/storage"
 	"godwit/storage/backend/s3"
 	"godwit/storage/backend/s3/s3test"
+	"godwit/storage/storagetest"
 )
 
 // A reader gets exactly the rest of the object, or an error before its last byte.
@@ -47,7 +48,7 @@ func TestOpenReturnsTheRestOrFails(t *testing.T) {
 				fmt.Fprint(w, tc.body)
 			}))
 			defer server.Close()
-			body, info, err := openObjects(t, s3.Config{Endpoint: server.URL}).Open(t.Context(), "bucket/k", int64(tc.offset))
+			body, info, err := storagetest.Open(t.Context(), openObjects(t, s3.Config{Endpoint: server.URL}), "bucket/k", int64(tc.offset))
 			if err != nil || info.Size != int64(len(object)) {
 				t.Fatalf("size %d, %v", info.Size, err)
 			}
@@ -79,7 +80,7 @@ func TestIgnoredConditionCostsNoObject(t *testing.T) {
 			publish(t, store, "bucket/k")
 			var err error
 			if way == "single" {
-				_, err = store.Put(t.Context(), "bucket/k", []byte("late"), opts)
+				_, err = store.Put(t.Context(), storagetest.At("bucket/k"), []byte("late"), opts)
 			} else {
 				_, err = store.Complete(t.Context(), up, parts, opts)
 			}

@@ -27,9 +27,14 @@ const (
 // maxEmptyReads is how often a source may return nothing and no error.
 const maxEmptyReads = 100
 
-// OpenPart implements [storage.ObjectStore].
-func (s *Objects) OpenPart(ctx context.Context, up backend.Upload, number int, offset, size int64) (backend.PartSink, error) {
+// OpenPart implements [backend.PartWriter].
+func (s *Backend) OpenPart(ctx context.Context, up backend.Upload, number int, offset, size int64) (_ backend.PartSink, err error) {
 	const op = "open part"
+	defer backend.Convert(&err)
+	ctx, s, err = s.permit(ctx, backend.Stage, s.prefix+up.Name)
+	if err != nil {
+		return nil, err
+	}
 	if _, _, err := s.split(op, up.Name); err != nil {
 		return nil, err
 	}
@@ -44,14 +49,14 @@ func (s *Objects) OpenPart(ctx context.Context, up backend.Upload, number int, o
 	return &partWriter{store: s, up: up, number: number, offset: offset, buf: buf, crc: crc64nvme.New()}, nil
 }
 
-// ContinuePart implements [storage.ObjectStore]: parts are stored whole.
-func (s *Objects) ContinuePart(_ context.Context, up backend.Upload, _ backend.Part, _ int64) (backend.PartSink, error) {
-	return nil, &storage.Error{Op: "continue part", Name: up.Name, Kind: storage.ErrUnsupported}
+// ContinuePart implements [backend.PartWriter]: parts are stored whole.
+func (s *Backend) ContinuePart(_ context.Context, up backend.Upload, _ backend.Part, _ int64) (backend.PartSink, error) {
+	return nil, backend.StoreError(&storage.Error{Op: "continue part", Name: up.Name, Kind: storage.ErrUnsupported})
 }
 
 // partWriter buffers one part in memory of the pool.
 type partWriter struct {
-	store  *Objects
+	store  *Backend
 	up     backend.Upload
 	number int
 	offset int64
@@ -65,7 +70,7 @@ type partWriter struct {
 	stored backend.Part
 }
 
-// ReadFrom implements [storage.PartWriter]. The checksum is computed piece by
+// ReadFrom implements [backend.PartSink]. The checksum is computed piece by
 // piece, while the bytes are still in the processor's cache.
 func (w *partWriter) ReadFrom(r io.Reader) (int64, error) {
 	start, empty := w.n, 0
@@ -92,19 +97,20 @@ func (w *partWriter) ReadFrom(r io.Reader) (int64, error) {
 	return int64(w.n - start), nil
 }
 
-// Flush implements [storage.PartWriter].
+// Flush implements [backend.PartSink].
 func (w *partWriter) Flush() error { return nil }
 
-// Len implements [storage.PartWriter].
+// Len implements [backend.PartSink].
 func (w *partWriter) Len() int64 { return int64(w.n) }
 
-// Bytes implements [storage.PartWriter].
+// Bytes implements [backend.PartSink].
 func (w *partWriter) Bytes() []byte { return w.buf[:w.n] }
 
-// Commit implements [storage.PartWriter]. It retries the upload from the buffer. After an error the
+// Commit implements [backend.PartSink]. It retries the upload from the buffer. After an error the
 // writer still holds the part, and the caller may call Commit again, or Discard.
-func (w *partWriter) Commit(ctx context.Context) (backend.Part, error) {
+func (w *partWriter) Commit(ctx context.Context) (_ backend.Part, err error) {
 	const op = "put part"
+	defer backend.Convert(&err)
 	switch {
 	case w.stored.Number > 0:
 		return w.stored, nil
@@ -112,7 +118,7 @@ func (w *partWriter) Commit(ctx context.Context) (backend.Part, error) {
 		return backend.Part{}, invalid(op, w.up.Name, "part was discarded")
 	}
 	part := backend.Part{Number: w.number, Offset: w.offset, Size: int64(w.n), CRC64: w.crc.Sum64()}
-	err := retry(ctx, func() (err error) {
+	err = retry(ctx, func() (err error) {
 		part.ETag, err = w.store.putPart(ctx, w.up, w.number, w.buf[:w.n], part.CRC64)
 		return err
 	})
@@ -130,7 +136,7 @@ func (w *partWriter) Commit(ctx context.Context) (backend.Part, error) {
 	return part, nil
 }
 
-// Discard implements [storage.PartWriter].
+// Discard implements [backend.PartSink].
 func (w *partWriter) Discard() {
 	if w.closed {
 		return
@@ -141,7 +147,7 @@ func (w *partWriter) Discard() {
 }
 
 // putPart sends a part once. After it has returned, the transport no longer reads body.
-func (s *Objects) putPart(ctx context.Context, up backend.Upload, number int, body []byte, crc uint64) (string, error) {
+func (s *Backend) putPart(ctx context.Context, up backend.Upload, number int, body []byte, crc uint64) (string, error) {
 	const op = "put part"
 	bucket, key, err := s.split(op, up.Name)
 	if err != nil {

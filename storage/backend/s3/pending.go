@@ -11,7 +11,7 @@ import (
 	"godwit/storage/backend"
 )
 
-var _ backend.PendingLister = (*Objects)(nil)
+var _ backend.PendingLister = (*Backend)(nil)
 
 // splitPlace splits "bucket/prefix/"; the prefix may be empty.
 func splitPlace(op, place string) (bucket, prefix string, err error) {
@@ -25,8 +25,8 @@ func splitPlace(op, place string) (bucket, prefix string, err error) {
 	return bucket, prefix, nil
 }
 
-// Clock implements [storage.PendingLister].
-func (s *Objects) Clock(ctx context.Context, place string) (time.Time, error) {
+// Clock implements [backend.PendingLister].
+func (s *Backend) Clock(ctx context.Context, place string) (time.Time, error) {
 	bucket, _, err := splitPlace("clock", place)
 	if err != nil {
 		return time.Time{}, err
@@ -35,10 +35,10 @@ func (s *Objects) Clock(ctx context.Context, place string) (time.Time, error) {
 	return time.Now().Add(skew), err
 }
 
-// ListPending implements [storage.PendingLister]. The Changed time of an upload is the time when it
+// ListPending implements [backend.PendingLister]. The Changed time of an upload is the time when it
 // began; LastModified also considers its parts. Some servers (minio) list uploads only for a whole
 // key, and return nothing for a shorter prefix.
-func (s *Objects) ListPending(ctx context.Context, place string, visit func(backend.Pending) error) error {
+func (s *Backend) ListPending(ctx context.Context, place string, visit func(backend.Pending) error) error {
 	const op = "list uploads"
 	bucket, prefix, err := splitPlace(op, place)
 	if err != nil {
@@ -70,9 +70,9 @@ func (s *Objects) ListPending(ctx context.Context, place string, visit func(back
 	}
 }
 
-// LastModified implements [storage.PendingLister]. It returns when the newest part was stored, or
+// LastModified implements [backend.PendingLister]. It returns when the newest part was stored, or
 // the zero time for an upload without parts.
-func (s *Objects) LastModified(ctx context.Context, up backend.Upload) (time.Time, error) {
+func (s *Backend) LastModified(ctx context.Context, up backend.Upload) (time.Time, error) {
 	const op = "look at upload"
 	bucket, key, err := s.split(op, up.Name)
 	if err != nil {
@@ -101,8 +101,8 @@ func (s *Objects) LastModified(ctx context.Context, up backend.Upload) (time.Tim
 	}
 }
 
-// ListPublished implements [storage.PendingLister].
-func (s *Objects) ListPublished(ctx context.Context, place string, visit func(backend.Published) error) error {
+// ListPublished implements [backend.PendingLister].
+func (s *Backend) ListPublished(ctx context.Context, place string, visit func(backend.Published) error) error {
 	const op = "list"
 	bucket, prefix, err := splitPlace(op, place)
 	if err != nil {

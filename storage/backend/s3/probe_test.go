@@ -6,6 +6,7 @@ import (
 	"godwit/storage/backend/s3"
 	"godwit/storage/backend/s3/s3test"
 	"godwit/storage/probe"
+	"godwit/storage/storagetest"
 )
 
 func wantSafe(t *testing.T, report probe.Report) {
@@ -26,7 +27,7 @@ func TestProbeOnVersity(t *testing.T) {
 	cfg := s3.Config{Endpoint: v.Endpoint, Bucket: bucket}
 	rs := openRecords(t, cfg)
 	wantSafe(t, probe.RecordsQuick(t.Context(), rs, "state"))
-	wantSafe(t, probe.Parts(t.Context(), openObjects(t, cfg), bucket+"/probe"))
+	wantSafe(t, probe.Parts(t.Context(), openObjects(t, cfg), storagetest.At(bucket+"/probe")))
 	if left, err := rs.List(t.Context(), "", "", 10); err != nil || len(left) > 0 {
 		t.Errorf("left %q, %v", left, err)
 	}
@@ -47,7 +48,7 @@ func TestProbeFindsLyingServer(t *testing.T) {
 	}
 	f := s3test.NewFake(t)
 	f.Ignore("If-None-Match")
-	report := probe.Parts(t.Context(), openObjects(t, s3.Config{Endpoint: f.Endpoint}), "bucket/probe")
+	report := probe.Parts(t.Context(), openObjects(t, s3.Config{Endpoint: f.Endpoint}), storagetest.At("bucket/probe"))
 	if report.Safe {
 		t.Errorf("a server that replaces objects is called safe: %+v", report.Checks)
 	}
@@ -57,7 +58,7 @@ func TestProbeOnFake(t *testing.T) {
 	f := s3test.NewFake(t)
 	cfg := s3.Config{Endpoint: f.Endpoint, Bucket: "bucket"}
 	wantSafe(t, probe.Records(t.Context(), openRecords(t, cfg), ""))
-	wantSafe(t, probe.Parts(t.Context(), openObjects(t, cfg), "bucket/probe"))
+	wantSafe(t, probe.Parts(t.Context(), openObjects(t, cfg), storagetest.At("bucket/probe")))
 	if len(f.Objects()) != 0 || len(f.Uploads()) != 0 {
 		t.Errorf("left %d objects and %q", len(f.Objects()), f.Uploads())
 	}

@@ -13,29 +13,36 @@ import (
 
 	"godwit/storage"
 	"godwit/storage/backend"
+	"godwit/transfer/place"
 )
 
-// Put implements [storage.ObjectStore]. It needs one request instead of the four of a multipart
+// Put implements [backend.PartWriter]. It needs one request instead of the four of a multipart
 // upload.
-func (s *Objects) Put(ctx context.Context, name string, content []byte, opts backend.CompleteOptions) (backend.ObjectInfo, error) {
+func (s *Backend) Put(ctx context.Context, at backend.Location, content []byte, opts backend.CompleteOptions) (_ backend.Info, err error) {
 	const op = "put"
+	defer backend.Convert(&err)
+	ctx, s, err = s.permit(ctx, backend.Change, at.URL)
+	if err != nil {
+		return backend.Info{}, err
+	}
+	name := place.NameInStore(at.URL)
 	bucket, key, err := s.split(op, name)
 	switch {
 	case err != nil:
-		return backend.ObjectInfo{}, err
+		return backend.Info{}, err
 	case !isToken(opts.Token):
-		return backend.ObjectInfo{}, invalid(op, name, "token may hold only [A-Za-z0-9._-]")
+		return backend.Info{}, invalid(op, name, "token may hold only [A-Za-z0-9._-]")
 	case content == nil:
 		return s.confirm(ctx, name, opts, &storage.Error{Op: op, Name: name, Kind: storage.ErrNoUpload})
 	case int64(len(content)) != opts.Size || crc64nvme.Checksum(content) != opts.CRC64:
-		return backend.ObjectInfo{}, &storage.Error{Op: op, Name: name, Kind: storage.ErrCorrupt}
+		return backend.Info{}, &storage.Error{Op: op, Name: name, Kind: storage.ErrCorrupt}
 	}
 	if !opts.Replace {
 		if err := s.checkConditions(ctx, name, bucket, key); err != nil {
-			return backend.ObjectInfo{}, err
+			return backend.Info{}, err
 		}
 	}
-	var info backend.ObjectInfo
+	var info backend.Info
 	unknown := false // whether an attempt may have succeeded
 	err = retry(ctx, func() error {
 		var etag string
@@ -49,7 +56,7 @@ func (s *Objects) Put(ctx context.Context, name string, content []byte, opts bac
 			return err // whatever its token is, this call has not written that version
 		}
 		if err == nil {
-			info = backend.ObjectInfo{Size: opts.Size, ETag: etag, Token: opts.Token, CRC64: opts.CRC64, HasCRC64: true}
+			info = backend.Info{Size: opts.Size, Precision: time.Second, ETag: etag, Token: opts.Token, CRC64: opts.CRC64, HasCRC64: true}
 			return nil
 		}
 		info, err = s.confirm(ctx, name, opts, err)
@@ -66,7 +73,7 @@ func (s *Objects) Put(ctx context.Context, name string, content []byte, opts bac
 }
 
 // putObject sends an object in one request, with a checksum that the server knows.
-func (s *Objects) putObject(ctx context.Context, bucket, key string, content []byte, opts backend.CompleteOptions) (etag string, err error) {
+func (s *Backend) putObject(ctx context.Context, bucket, key string, content []byte, opts backend.CompleteOptions) (etag string, err error) {
 	send := func(checked bool) (string, error) {
 		return withMetadata(key, opts.Metadata, opts.Token, func(put minio.PutObjectOptions) (string, error) {
 			return s.sendObject(ctx, bucket, key, content, put, opts, checked)
@@ -85,7 +92,7 @@ func (s *Objects) putObject(ctx context.Context, bucket, key string, content []b
 // sendObject sends an object once. After it has returned, the transport no longer reads content.
 // Content-MD5 lets a bucket with Object Lock accept the object even if the server does not support
 // the other checksum.
-func (s *Objects) sendObject(ctx context.Context, bucket, key string, content []byte, put minio.PutObjectOptions, opts backend.CompleteOptions, checked bool) (etag string, err error) {
+func (s *Backend) sendObject(ctx context.Context, bucket, key string, content []byte, put minio.PutObjectOptions, opts backend.CompleteOptions, checked bool) (etag string, err error) {
 	name := bucket + "/" + key
 	put.DisableContentSha256 = true
 	kind := setCondition(&put, opts)

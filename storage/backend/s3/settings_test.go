@@ -13,6 +13,7 @@ import (
 	"godwit/storage/backend"
 	"godwit/storage/backend/s3"
 	"godwit/storage/backend/s3/s3test"
+	"godwit/storage/storagetest"
 )
 
 // setAWS sets the AWS variables and files of the test, and removes all others.
@@ -119,12 +120,12 @@ func TestCredentialsAreReadAgain(t *testing.T) {
 		}
 		return s3test.Fault{Status: http.StatusBadRequest, Code: "ExpiredToken"}
 	})
-	open := func() *s3.Objects {
+	open := func() *s3.Backend {
 		cfg, err := s3.Config{Endpoint: f.Endpoint, Pool: backend.NewBufferPool(poolBytes)}.WithEnvironment()
 		if err != nil {
 			t.Fatal(err)
 		}
-		store, err := s3.OpenObjects(cfg)
+		store, err := s3.New(cfg)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -142,7 +143,7 @@ func TestCredentialsAreReadAgain(t *testing.T) {
 		if err := os.WriteFile(file, []byte(content), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := open().Stat(t.Context(), "bucket/k"); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := open().Stat(t.Context(), storagetest.At("bucket/k")); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v does not say %q", err, want)
 		}
 	}
@@ -182,14 +183,14 @@ func TestMetadataServiceIsAskedForAWSOnly(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			store, err := s3.OpenObjects(cfg)
+			store, err := s3.New(cfg)
 			if err != nil {
 				t.Fatal(err)
 			}
 			if asked.Load() != 0 {
 				t.Error("asked before anything was wanted")
 			}
-			_, err = store.Stat(t.Context(), "bucket/k")
+			_, err = store.Stat(t.Context(), storagetest.At("bucket/k"))
 			wantKind(t, err, storage.ErrNotFound)
 			if got := asked.Load() > 0; got != tc.asked {
 				t.Errorf("asked: %v", got)
@@ -243,11 +244,11 @@ func TestRoles(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			store, err := s3.OpenObjects(cfg)
+			store, err := s3.New(cfg)
 			if err != nil {
 				t.Fatal(err)
 			}
-			_, err = store.Stat(t.Context(), "bucket/k")
+			_, err = store.Stat(t.Context(), storagetest.At("bucket/k"))
 			wantKind(t, err, storage.ErrNotFound)
 			if form.Load() != tc.want || session.Load() != "session" {
 				t.Errorf("asked for %q, sent session %q", form.Load(), session.Load())

@@ -13,6 +13,7 @@ import (
 	"godwit/storage/backend"
 	"godwit/storage/backend/s3"
 	"godwit/storage/backend/s3/s3test"
+	"godwit/storage/storagetest"
 )
 
 // certificateOf returns the certificate of a server in PEM form.
@@ -21,9 +22,9 @@ func certificateOf(server *httptest.Server) []byte {
 }
 
 // publish stores an object and reads it back.
-func publish(t *testing.T, store *s3.Objects, name string) {
+func publish(t *testing.T, store *s3.Backend, name string) {
 	t.Helper()
-	if _, err := store.Stat(t.Context(), name); storage.KindOf(err) != storage.ErrNotFound {
+	if _, err := store.Stat(t.Context(), storagetest.At(name)); storage.KindOf(err) != storage.ErrNotFound {
 		t.Fatal(err)
 	}
 	up, parts, opts := putParts(t, store, name, "ours", "hello")
@@ -68,7 +69,7 @@ func TestRefusedHeadIsExplained(t *testing.T) {
 	for code, permitted := range map[string]bool{"AccessDenied": false, "InvalidAccessKeyId": true} {
 		f := s3test.NewFake(t)
 		f.SetFaults(func(s3test.Call) s3test.Fault { return s3test.Fault{Status: 403, Code: code} })
-		_, err := openObjects(t, s3.Config{Endpoint: f.Endpoint}).Stat(t.Context(), "bucket/k")
+		_, err := openObjects(t, s3.Config{Endpoint: f.Endpoint}).Stat(t.Context(), storagetest.At("bucket/k"))
 		wantKind(t, err, storage.ErrDenied)
 		if !strings.Contains(err.Error(), code) || errors.Is(err, storage.ErrNotPermitted) == permitted {
 			t.Errorf("%s: %v", code, err)
@@ -80,7 +81,7 @@ func TestRefusedHeadIsExplained(t *testing.T) {
 func TestOddRegionIsNotBelieved(t *testing.T) {
 	f := s3test.NewFake(t)
 	f.SetFaults(always("HeadObject", 100, s3test.Fault{Status: 301, Raw: " ", Header: http.Header{"X-Amz-Bucket-Region": {"evil.example/"}}}))
-	if _, err := openObjects(t, s3.Config{Endpoint: f.Endpoint}).Stat(t.Context(), "bucket/k"); err == nil {
+	if _, err := openObjects(t, s3.Config{Endpoint: f.Endpoint}).Stat(t.Context(), storagetest.At("bucket/k")); err == nil {
 		t.Error("no error")
 	}
 }
@@ -95,7 +96,7 @@ func TestEndpointWithPath(t *testing.T) {
 		t.Errorf("%d objects", len(fake.Objects()))
 	}
 	cfg.RootCAs = nil
-	_, err := openObjects(t, cfg).Stat(t.Context(), "bucket/k")
+	_, err := openObjects(t, cfg).Stat(t.Context(), storagetest.At("bucket/k"))
 	wantKind(t, err, storage.ErrInvalid)
 	if !strings.Contains(err.Error(), "AWS_CA_BUNDLE") {
 		t.Errorf("no way out: %v", err)
@@ -114,7 +115,7 @@ func TestAddressing(t *testing.T) {
 				return &http.Response{StatusCode: http.StatusNotFound, Header: http.Header{}, Body: http.NoBody, Request: r}, nil
 			})
 		}})
-		_, err := store.Stat(t.Context(), "bucket/k")
+		_, err := store.Stat(t.Context(), storagetest.At("bucket/k"))
 		if wantKind(t, err, storage.ErrNotFound); got != want {
 			t.Errorf("%s: asked %s, want %s", addressing, got, want)
 		}
@@ -135,7 +136,7 @@ func TestHostsOfAWS(t *testing.T) {
 			return resp, nil
 		})
 	}
-	_, err := openObjects(t, s3.Config{Region: "moon-west-1", WrapTransport: answer}).Stat(t.Context(), "bucket/k")
+	_, err := openObjects(t, s3.Config{Region: "moon-west-1", WrapTransport: answer}).Stat(t.Context(), storagetest.At("bucket/k"))
 	wantKind(t, err, storage.ErrNotFound)
 	if asked[0] != "bucket.s3.dualstack.moon-west-1.amazonaws.com" || !slices.Contains(asked, "bucket.s3.dualstack.eu-west-1.amazonaws.com") {
 		t.Errorf("asked %q", asked)
@@ -152,9 +153,9 @@ func TestSites(t *testing.T) {
 	if _, err := there.Complete(t.Context(), up, parts, opts); err != nil {
 		t.Fatal(err)
 	}
-	if len(private.Objects()) != 1 || second.At(first.Site()) != there || second.At(second.Site()) != backend.ObjectStore(second) {
+	if len(private.Objects()) != 1 || second.At(first.Site()) != there || second.At(second.Site()) != backend.PartWriter(second) {
 		t.Error("it is not where it began")
 	}
-	_, err := second.At("ftp://canary").Stat(t.Context(), "bucket/k")
+	_, err := second.At("ftp://canary").Stat(t.Context(), storagetest.At("bucket/k"))
 	wantKind(t, err, storage.ErrInvalid)
 }

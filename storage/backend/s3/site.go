@@ -35,44 +35,44 @@ func (c Config) at(site string) (Config, error) {
 	return c.withDefaults(), nil
 }
 
-// Site implements [storage.Sited].
-func (s *Objects) Site() string { return s.cfg.Site() }
+// Site implements [backend.PartWriter].
+func (s *Backend) Site() string { return s.cfg.Site() }
 
-// At implements [storage.Sited].
-func (s *Objects) At(site string) backend.ObjectStore {
+// At returns the backend for a site. At itself never fails; only requests do.
+func (s *Backend) At(site string) *Backend {
 	if site == s.Site() {
 		return s
 	}
 	if known, ok := s.sites.Load(site); ok {
-		return known.(*Objects)
+		return known.(*Backend)
 	}
 	cfg, err := s.cfg.at(site)
-	var other *Objects
+	var other *Backend
 	if err == nil {
-		other, err = OpenObjects(cfg)
+		other, err = New(cfg)
 	}
 	if err != nil {
 		other = Unusable(s.pool, err)
 	}
 	known, _ := s.sites.LoadOrStore(site, other)
-	return known.(*Objects)
+	return known.(*Backend)
 }
 
 // Unusable returns a store whose requests all fail because of err, an error in the settings.
-func Unusable(pool *backend.BufferPool, err error) *Objects {
+func Unusable(pool *backend.BufferPool, err error) *Backend {
 	return failing(Config{Pool: pool}, fmt.Errorf("AWS_ENDPOINT_URL or another setting of AWS is wrong: %w", err))
 }
 
 // Failing returns a store whose requests all fail with err. The store reports the same site as s,
 // because a transfer records that site and may later use it with other credentials.
-func (s *Objects) Failing(err error) *Objects {
+func (s *Backend) Failing(err error) *Backend {
 	return failing(Config{Pool: s.pool, Endpoint: s.cfg.Endpoint, Region: s.cfg.Region, Addressing: s.cfg.Addressing}, err)
 }
 
-func failing(cfg Config, err error) *Objects {
+func failing(cfg Config, err error) *Backend {
 	cfg.Keys = Keys{ID: "none", Secret: "none"}
 	cfg.unusable = &storage.Error{Op: "open", Name: "s3 store", Kind: storage.ErrInvalid, Err: err}
-	objects, openErr := OpenObjects(cfg)
+	objects, openErr := New(cfg)
 	if openErr != nil {
 		panic(openErr) // the settings are the defaults, or those of an open store
 	}

@@ -19,15 +19,16 @@ import (
 	"godwit/storage/backend/backendtest"
 	s3backend "godwit/storage/backend/s3"
 	"godwit/storage/backend/s3/s3test"
+	"godwit/storage/storagetest"
 	"godwit/transfer/errcode"
 )
 
 // bucketFiles reaches the objects below bucket/root/ with a client of its own.
-type bucketFiles struct{ store *s3backend.Objects }
+type bucketFiles struct{ store *s3backend.Backend }
 
 func (b bucketFiles) Put(t *testing.T, name string, content []byte, _ time.Time) {
 	t.Helper()
-	_, err := b.store.Put(t.Context(), "bucket/root/"+name, append([]byte{}, content...), backend.CompleteOptions{
+	_, err := b.store.Put(t.Context(), storagetest.At("bucket/root/"+name), append([]byte{}, content...), backend.CompleteOptions{
 		Token: rand.Text(), Size: int64(len(content)), CRC64: crc64nvme.Checksum(content), Replace: true,
 	})
 	if err != nil {
@@ -37,7 +38,7 @@ func (b bucketFiles) Put(t *testing.T, name string, content []byte, _ time.Time)
 
 func (b bucketFiles) Get(t *testing.T, name string) ([]byte, bool) {
 	t.Helper()
-	body, _, err := b.store.Open(t.Context(), "bucket/root/"+name, 0)
+	body, _, err := storagetest.Open(t.Context(), b.store, "bucket/root/"+name, 0)
 	if storage.KindOf(err) == storage.ErrNotFound {
 		return nil, false
 	} else if err != nil {
@@ -52,8 +53,8 @@ func (b bucketFiles) Get(t *testing.T, name string) ([]byte, bool) {
 }
 
 func placeAt(t *testing.T, endpoint string) backendtest.Place {
-	open := func(endpoint string) *s3backend.Objects {
-		store, err := s3backend.OpenObjects(s3backend.Config{
+	open := func(endpoint string) *s3backend.Backend {
+		store, err := s3backend.New(s3backend.Config{
 			Endpoint: endpoint, Keys: s3backend.Keys{ID: s3test.AccessKey, Secret: s3test.SecretKey}, Pool: backend.NewBufferPool(64 << 20),
 		})
 		if err != nil {
@@ -63,7 +64,7 @@ func placeAt(t *testing.T, endpoint string) backendtest.Place {
 	}
 	relay := backendtest.NewRelay(t, strings.TrimPrefix(endpoint, "http://"))
 	return backendtest.Place{
-		Backend: s3backend.New(open("http://" + relay.Addr)), Root: backend.Location{URL: "s3://bucket/root/"},
+		Backend: open("http://" + relay.Addr), Root: backend.Location{URL: "s3://bucket/root/"},
 		Files: bucketFiles{open(endpoint)}, Relay: relay,
 	}
 }

@@ -11,6 +11,8 @@ import (
 
 	"godwit/storage"
 	"godwit/storage/backend"
+	"godwit/transfer/errcode"
+	"godwit/transfer/place"
 )
 
 // maxCopy is the size in bytes of the largest object that CopyObject accepts.
@@ -21,14 +23,27 @@ const headerStorageClass = "X-Amz-Storage-Class"
 // errNoCopy is the cause for an object that cannot be copied in one request.
 var errNoCopy = errors.New("the object is archived or too large for a copy")
 
-// SetModTime stores a modification time with one version of an object, by copying the object onto
-// itself. It returns the new ETag, or ErrMismatch if the object has another version.
+// SetModTime implements [backend.TimeSetter] with a copy of the object onto itself.
+func (s *Backend) SetModTime(ctx context.Context, at backend.Location, change backend.TimeChange) (etag string, err error) {
+	defer backend.Convert(&err)
+	ctx, s, err = s.permit(ctx, backend.Change, at.URL)
+	if err != nil {
+		return "", err
+	}
+	etag, err = s.copyWithTime(ctx, backend.CopySource{URL: at.URL, ETag: change.ETag}, change.ModTime, change.Header)
+	if storage.KindOf(err) == storage.ErrMismatch {
+		return "", errcode.Errorf(errcode.DestExists, "another writer has replaced the object")
+	}
+	return etag, err
+}
+
+// copyWithTime returns the new ETag, or ErrMismatch if the object has another version.
 //
 // The object keeps its token, headers, tags, storage class and encryption. A copy cannot inherit
 // the ACL and Object Lock, so they are taken from header, which has the user's headers for uploads.
-func (s *Objects) SetModTime(ctx context.Context, version backend.CopySource, modified time.Time, header http.Header) (etag string, err error) {
+func (s *Backend) copyWithTime(ctx context.Context, version backend.CopySource, modified time.Time, header http.Header) (etag string, err error) {
 	const op = "copy"
-	name := version.Name
+	name := place.NameInStore(version.URL)
 	info, stored, err := s.head(ctx, name)
 	switch {
 	case err != nil:
@@ -52,7 +67,7 @@ func (s *Objects) SetModTime(ctx context.Context, version backend.CopySource, mo
 }
 
 // head describes an object without its checksum, and also returns the header of the response.
-func (s *Objects) head(ctx context.Context, name string) (info backend.ObjectInfo, header http.Header, err error) {
+func (s *Backend) head(ctx context.Context, name string) (info backend.Info, header http.Header, err error) {
 	bucket, key, err := s.split("stat", name)
 	if err != nil {
 		return info, nil, err

@@ -28,13 +28,13 @@ func openRecords(t testing.TB, cfg s3.Config) *s3.Records {
 	return store
 }
 
-func openObjects(t testing.TB, cfg s3.Config) *s3.Objects {
+func openObjects(t testing.TB, cfg s3.Config) *s3.Backend {
 	t.Helper()
 	cfg.Keys = keys
 	if cfg.Pool == nil {
 		cfg.Pool = backend.NewBufferPool(poolBytes)
 	}
-	store, err := s3.OpenObjects(cfg)
+	store, err := s3.New(cfg)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -57,7 +57,12 @@ type Client struct {
 
 	config    Config
 	transport *network.Transport
+	guard     backend.Guard
+	*pool
+}
 
+// pool is what the results of [Client.Bind] share.
+type pool struct {
 	mu sync.Mutex // guards what follows
 	// idle holds the idle sessions, and links holds all connections. turns holds one semaphore for
 	// each address, which limits how many connections are being opened at a time.
@@ -77,21 +82,25 @@ type Client struct {
 func New(config Config) *Client {
 	c := &Client{
 		config: config, transport: network.NewTransport(config.Endpoint, "sftp"),
-		idle: map[account][]*session{}, links: map[account][]*link{}, turns: map[string]chan struct{}{},
-		retained: map[download][]*handle{},
+		pool: &pool{
+			idle:     map[account][]*session{},
+			links:    map[account][]*link{},
+			turns:    map[string]chan struct{}{},
+			retained: map[download][]*handle{},
+		},
 	}
 	c.Publisher = fileserver.Publisher{Protocol: outgoing.ProtocolSFTP, NewConn: c.newUploadConn}
 	return c
 }
 
-// Stat implements [backend.Backend].
-func (c *Client) Stat(ctx context.Context, at backend.Location) (backend.Info, error) {
-	return backend.StatByHead(ctx, c, at)
+// statFile implements [backend.Backend].
+func (c *Client) statFile(ctx context.Context, at backend.Location) (backend.Info, error) {
+	return backend.StatByHead(ctx, c.openRange, at)
 }
 
-// Open requests a range of a file. Errors are of type *errcode.Error. ctx also applies to reading
+// openRange requests a range of a file. Errors are of type *errcode.Error. ctx also applies to reading
 // the body, which the caller closes.
-func (c *Client) Open(ctx context.Context, req backend.Request) (*backend.Response, error) {
+func (c *Client) openRange(ctx context.Context, req backend.Request) (*backend.Response, error) {
 	u, err := url.Parse(req.URL)
 	if err != nil || !place.SchemeNamed(u.Scheme).SSH {
 		return nil, errcode.Errorf(errcode.URLInvalid, "this is not an sftp:// URL")

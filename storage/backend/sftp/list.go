@@ -30,8 +30,8 @@ const (
 	maxEmptyResponses = 100
 )
 
-// List implements [backend.Lister], on a connection of its own.
-func (c *Client) List(ctx context.Context, at backend.Location, opts backend.ListOptions) iter.Seq2[backend.Info, error] {
+// listFolder implements [backend.Lister], on a connection of its own.
+func (c *Client) listFolder(ctx context.Context, at backend.Location, opts backend.ListOptions) iter.Seq2[backend.Info, error] {
 	u, err := url.Parse(at.URL)
 	if err != nil {
 		return walk.Fail(errcode.Errorf(errcode.URLInvalid, "this is not an sftp:// URL"))
@@ -236,8 +236,8 @@ func (r *dirReader) complete(ctx context.Context, dir string, entry *dirEntry) e
 	return nil
 }
 
-// Remove implements [backend.Remover].
-func (c *Client) Remove(ctx context.Context, at backend.Location) error {
+// removeFile implements [backend.Remover].
+func (c *Client) removeFile(ctx context.Context, at backend.Location) error {
 	u, err := url.Parse(at.URL)
 	if err != nil {
 		return errcode.Errorf(errcode.URLInvalid, "this is not an sftp:// URL")
@@ -273,8 +273,8 @@ func (c *Client) Remove(ctx context.Context, at backend.Location) error {
 	return nil
 }
 
-// RemoveFolder implements [backend.FolderRemover].
-func (c *Client) RemoveFolder(ctx context.Context, at backend.Location) error {
+// removeFolder implements [backend.FolderRemover].
+func (c *Client) removeFolder(ctx context.Context, at backend.Location) error {
 	u, err := url.Parse(at.URL)
 	if err != nil {
 		return errcode.Errorf(errcode.URLInvalid, "this is not an sftp:// URL")

@@ -2,7 +2,7 @@ package sftp
 
 import (
 	"encoding/binary"
-	"slices"
+	"reflect"
 	"testing"
 	"time"
 
@@ -35,7 +35,7 @@ func TestParseNames(t *testing.T) {
 		{backend.Info{Path: "folder", Dir: true, Size: -1}, true},
 		{backend.Info{Path: "dark secret.txt", Size: -1}, false},
 	}
-	if err != nil || !slices.Equal(got, want) {
+	if err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v, %v", got, err)
 	}
 	for cut := range packet {

@@ -20,7 +20,7 @@ const (
 	sortMemory    = 4 << 20
 	minSortMemory = 256 << 10
 	// itemOverhead is the memory of an item without its strings.
-	itemOverhead = 320
+	itemOverhead = 480
 	// maxSpill bounds the temporary file of a sorter, in case a server never ends its listing.
 	maxSpill = 4 << 30
 )

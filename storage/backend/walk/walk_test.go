@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"iter"
 	"maps"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -23,15 +24,19 @@ import (
 func treeOf(files []string, reads *[]string) Tree {
 	return Tree{ReadDir: func(_ context.Context, dir string, add func(backend.Info) error) error {
 		*reads = append(*reads, dir)
-		entries := map[backend.Info]bool{}
+		type entry struct {
+			name  string
+			isDir bool
+		}
+		entries := map[entry]bool{}
 		for _, file := range files {
 			if rest, below := strings.CutPrefix(file, dir); below {
 				name, _, isDir := strings.Cut(rest, "/")
-				entries[backend.Info{Path: name, Dir: isDir}] = true
+				entries[entry{name, isDir}] = true
 			}
 		}
-		for entry := range maps.Keys(entries) {
-			if err := add(entry); err != nil {
+		for e := range maps.Keys(entries) {
+			if err := add(backend.Info{Path: e.name, Dir: e.isDir}); err != nil {
 				return err
 			}
 		}
@@ -176,7 +181,7 @@ func TestSorterSpills(t *testing.T) {
 	}
 	i := 0
 	for got, err := range s.sorted() {
-		if err != nil || got != entry(i) {
+		if err != nil || !reflect.DeepEqual(got, entry(i)) {
 			t.Fatalf("entry %d is %+v: %v", i, got, err)
 		}
 		i++

@@ -22,8 +22,6 @@ import (
 
 // Client is the backend of HTTP servers. It is safe for concurrent use.
 type Client struct {
-	// StreamWriter speaks the upload protocols.
-	backend.StreamWriter
 	// OneLogin means that a password that the server refuses for one folder is treated as refused
 	// for all its folders.
 	OneLogin bool
@@ -32,6 +30,9 @@ type Client struct {
 	FTP backend.Backend
 	// Cookies has the cookies that each chain of redirects begins with; nil for none.
 	Cookies *cookies.Jar
+	guard   backend.Guard
+	// uploads speaks the upload protocols.
+	uploads *httpupload.Client
 	routes  *network.Routes
 	config  network.Config
 	// rangeLength is boundedRange, except in tests.
@@ -40,20 +41,20 @@ type Client struct {
 
 // New returns a Client that reaches servers by these routes.
 func New(routes *network.Routes) *Client {
-	return &Client{StreamWriter: httpupload.New(routes), routes: routes, config: routes.Config(), rangeLength: boundedRange}
+	return &Client{uploads: httpupload.New(routes), routes: routes, config: routes.Config(), rangeLength: boundedRange}
 }
 
 // Close closes the idle connections.
 func (c *Client) Close() { c.routes.Close() }
 
-// Open requests a range of a source and returns a response that was checked against the request.
+// openFile requests a range of a source and returns a response that was checked against the request.
 // Errors are of type *errcode.Error, and wrap the error of ctx if ctx has ended. ctx also applies
 // to reading the body, which the caller closes.
 //
 // If a response does not identify its version, the request is repeated with If-Range, which makes
 // the server compare versions. Other requests omit If-Range, because some servers respond to it
 // with the whole content.
-func (c *Client) Open(ctx context.Context, req backend.Request) (*backend.Response, error) {
+func (c *Client) openFile(ctx context.Context, req backend.Request) (*backend.Response, error) {
 	return c.OpenObserved(ctx, req, nil)
 }
 

@@ -41,7 +41,7 @@ func TestListingTellsIndexesFromPagesAndFiles(t *testing.T) {
 	t.Cleanup(server.Close)
 	p := placeAt(t, server.Listener.Addr().String(), "")
 	backends := &backend.Resolver{}
-	backends.Register(backend.Fixed(p.Backend), "http")
+	backends.Register(backendtest.Unguarded(p.Backend), "http")
 	for path, want := range map[string]string{
 		"pub": "a mirrored/b moved/!list.failed", "v1.2": "!list.failed", "app": "!list.failed", "README": "README", "page.html": "page.html",
 	} {

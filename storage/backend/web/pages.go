@@ -33,7 +33,7 @@ func (c *Client) ReadPages(ctx context.Context, req backend.Request, read func(P
 	for page := (Page{Number: 1}); page.Number <= maxPages; page.Number++ {
 		seen[req.URL] = true
 		var err error
-		if page.Response, err = c.Open(ctx, req); err != nil {
+		if page.Response, err = c.openFile(ctx, req); err != nil {
 			return PageError(page.Number, backend.AsError(err))
 		}
 		next, err := page.consume(read)

@@ -9,17 +9,17 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Stat implements [backend.Backend]. It sends HEAD first, because some links are valid for only one
+// statFile implements [backend.Backend]. It sends HEAD first, because some links are valid for only one
 // GET. If the server refuses HEAD, as it does for a presigned URL, or reports no size, Stat sends GET
 // and discards the body.
-func (c *Client) Stat(ctx context.Context, at backend.Location) (backend.Info, error) {
-	info, err := backend.StatByHead(ctx, c, at)
+func (c *Client) statFile(ctx context.Context, at backend.Location) (backend.Info, error) {
+	info, err := backend.StatByHead(ctx, c.openFile, at)
 	if e, ok := errors.AsType[*errcode.Error](err); err == nil && info.Size > 0 || ok && e.Status == 0 {
 		return info, err
 	}
 	req := at.Request()
 	req.Method, req.Whole = http.MethodGet, true
-	r, err := c.Open(ctx, req)
+	r, err := c.openFile(ctx, req)
 	if err != nil {
 		return backend.Info{}, err
 	}

@@ -25,6 +25,7 @@ import (
 type Client struct {
 	fileserver.Publisher
 
+	guard  backend.Guard
 	web    *web.Client
 	sender *httpupload.Sender
 }
@@ -60,9 +61,9 @@ func httpURL(url string) string {
 	return place.BelowURL(scheme.Over+"://"+host+"/", place.DecodeEscapes(path))
 }
 
-// Stat implements [backend.Backend]. It sends HEAD, which returns the same validator as GET.
-func (c *Client) Stat(ctx context.Context, at backend.Location) (backend.Info, error) {
-	info, err := backend.StatByHead(ctx, c, at)
+// statFile implements [backend.Backend]. It sends HEAD, which returns the same validator as GET.
+func (c *Client) statFile(ctx context.Context, at backend.Location) (backend.Info, error) {
+	info, err := backend.StatByHead(ctx, c.openFile, at)
 	if err != nil || info.Size > 0 {
 		return info, err
 	}
@@ -75,8 +76,8 @@ func (c *Client) Stat(ctx context.Context, at backend.Location) (backend.Info, e
 	return info, nil
 }
 
-// Open implements [backend.Backend].
-func (c *Client) Open(ctx context.Context, req backend.Request) (*backend.Response, error) {
+// openFile implements [backend.Backend].
+func (c *Client) openFile(ctx context.Context, req backend.Request) (*backend.Response, error) {
 	at := backend.Location{URL: req.URL, Headers: req.Headers, Network: req.Network}
 	home := cmp.Or(req.Home, req.URL)
 	req.URL, req.Home = httpURL(req.URL), httpURL(home)
@@ -115,9 +116,9 @@ func (c *Client) isFolder(ctx context.Context, at backend.Location, home string)
 	return e == nil && info.Dir
 }
 
-// Remove implements [backend.Remover]. It checks the type first, because DELETE of a folder removes
+// removeFile implements [backend.Remover]. It checks the type first, because DELETE of a folder removes
 // everything in it.
-func (c *Client) Remove(ctx context.Context, at backend.Location) error {
+func (c *Client) removeFile(ctx context.Context, at backend.Location) error {
 	info, e := c.describe(ctx, at)
 	switch {
 	case isMissing(e):

@@ -81,9 +81,9 @@ func (c *Client) describeFor(ctx context.Context, at backend.Location, home stri
 	return first.info()
 }
 
-// List implements [backend.Lister]. It reads one folder at a time, because most servers refuse
+// listFolder implements [backend.Lister]. It reads one folder at a time, because most servers refuse
 // "Depth: infinity".
-func (c *Client) List(ctx context.Context, at backend.Location, opts backend.ListOptions) iter.Seq2[backend.Info, error] {
+func (c *Client) listFolder(ctx context.Context, at backend.Location, opts backend.ListOptions) iter.Seq2[backend.Info, error] {
 	top, e := place.ParseFolder(at.URL, "url")
 	if e != nil {
 		return walk.Fail(e)

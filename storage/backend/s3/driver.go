@@ -16,7 +16,7 @@ import (
 // DriverConfig specifies how a driver reaches the servers of accounts.
 type DriverConfig struct {
 	// Store has the settings of the service or the command.
-	Store *Objects
+	Store *Backend
 	// Remotes has the access keys of remotes.
 	Remotes backend.Remotes
 	// Personal means that the credentials and profiles of Store belong to the same user who
@@ -32,15 +32,14 @@ type DriverConfig struct {
 // falls back to those of the configured store.
 func Driver(cfg DriverConfig) backend.Driver {
 	d := &driver{cfg: cfg, accounts: map[accountKey]*Backend{}}
-	configured := New(cfg.Store)
-	return func(at backend.Location) (backend.Backend, error) {
-		switch {
-		case !at.Account.IsZero(), cfg.NoIdentity:
-			return d.account(at)
-		case at.Site != "":
-			return New(d.site(at.Site)), nil
-		}
-		return configured, nil
+	return func(at backend.Location, guard backend.Guard) (backend.Backend, error) {
+		ofRemote := func(r *remote.Remote) *Backend { return d.account(at, r) }
+		return &Backend{
+			server:   ofRemote(nil).server,
+			guard:    guard,
+			prefix:   place.SchemeOf(at.URL).Prefix(),
+			ofRemote: ofRemote,
+		}, nil
 	}
 }
 
@@ -63,38 +62,42 @@ type accountKey struct {
 	hasKeys bool
 }
 
-func (d *driver) site(site string) *Objects {
+func (d *driver) site(site string) *Backend {
 	if site == "" {
 		return d.cfg.Store
 	}
-	return d.cfg.Store.At(site).(*Objects)
+	return d.cfg.Store.At(site)
 }
 
-func (d *driver) account(at backend.Location) (backend.Backend, error) {
+// account returns the backend for the account of a location. The remote may be nil.
+func (d *driver) account(at backend.Location, r *remote.Remote) *Backend {
+	if at.Account.IsZero() && !d.cfg.NoIdentity {
+		return d.site(at.Site)
+	}
 	key := accountKey{account: at.Account}
 	if at.Account.S3.Endpoint == "" {
 		key.site = at.Site
 	}
-	if r := at.Remote; r != nil {
+	if r != nil {
 		key.account.S3, key.authorities, key.hasKeys = r.S3, r.Authorities, r.Secret.AccessKeyID != ""
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if known := d.accounts[key]; known != nil {
-		return known, nil
+		return known
 	}
 	if len(d.accounts) >= maxAccounts {
 		clear(d.accounts)
 	}
-	store, err := d.open(key, at.Remote)
+	store, err := d.open(key, r)
 	if err != nil {
 		store = d.cfg.Store.Failing(err)
 	}
-	d.accounts[key] = New(store)
-	return d.accounts[key], nil
+	d.accounts[key] = store
+	return store
 }
 
-func (d *driver) open(key accountKey, r *remote.Remote) (*Objects, error) {
+func (d *driver) open(key accountKey, r *remote.Remote) (*Backend, error) {
 	a := Account{S3: key.account.S3, Authorities: key.authorities}
 	if key.hasKeys {
 		a.Find = d.keysOf(r.Name, r.Recipient())

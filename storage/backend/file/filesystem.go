@@ -1,0 +1,236 @@
+package file
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"godwit/storage"
+	"godwit/storage/backend"
+	"godwit/storage/disk"
+	"godwit/transfer/place"
+)
+
+// step describes a call that works in the folder of one entry.
+type step struct {
+	op  string
+	use backend.Use
+	// create makes the folders above the entry.
+	create bool
+}
+
+// inFolder asks the guard, and then calls do in the folder of an entry.
+func (o *Backend) inFolder(ctx context.Context, s step, at backend.Location, do func(context.Context, *objectFolder) error) (err error) {
+	defer backend.Convert(&err)
+	ctx, err = o.guard.Permit(ctx, s.use, at.URL)
+	if err != nil {
+		return err
+	}
+	name := strings.TrimSuffix(place.NameInStore(at.URL), "/")
+	p, err := o.openNamed(ctx, s.op, name, s.create)
+	if err != nil {
+		return err
+	}
+	defer p.Close()
+	if err := do(ctx, p); err != nil {
+		return o.fail(s.op, name, err)
+	}
+	return nil
+}
+
+// ignoreMissing returns nil if the error means that a name or its folder does not exist.
+func ignoreMissing(err error) error {
+	if errors.Is(err, storage.ErrNotFound) || errors.Is(err, storage.ErrNotFolder) {
+		return nil
+	}
+	return err
+}
+
+// Lstat implements [backend.FileSystem].
+func (o *Backend) Lstat(ctx context.Context, at backend.Location) (entry backend.Info, err error) {
+	err = o.inFolder(ctx, step{op: "stat", use: backend.Read}, at, func(_ context.Context, p *objectFolder) error {
+		info, err := p.Lstat(p.base)
+		if err != nil {
+			return err
+		}
+		var target string
+		if info.Mode().Type() == fs.ModeSymlink {
+			target, err = p.Readlink(p.base)
+		}
+		entry = describeEntry(info, target)
+		return err
+	})
+	return entry, err
+}
+
+// MakeFolder implements [backend.FileSystem].
+func (o *Backend) MakeFolder(ctx context.Context, at backend.Location) error {
+	s := step{op: "create folder of", use: backend.Change, create: true}
+	return o.inFolder(ctx, s, at, func(context.Context, *objectFolder) error { return nil })
+}
+
+// SyncFolder implements [backend.FileSystem].
+func (o *Backend) SyncFolder(ctx context.Context, at backend.Location) error {
+	return o.inFolder(ctx, step{op: "sync", use: backend.Read}, at, func(_ context.Context, p *objectFolder) error {
+		return o.syncs.Sync(p.path)
+	})
+}
+
+// Chmod implements [backend.FileSystem].
+func (o *Backend) Chmod(ctx context.Context, at backend.Location, mode fs.FileMode) error {
+	return o.inFolder(ctx, step{op: "chmod", use: backend.Change}, at, func(_ context.Context, p *objectFolder) error {
+		f, err := p.openFile(p.base, os.O_RDONLY|nonBlock, 0)
+		if err != nil {
+			return err
+		}
+		return errors.Join(f.Chmod(mode.Perm()), f.Sync(), f.Close())
+	})
+}
+
+// Chtimes implements [backend.FileSystem].
+func (o *Backend) Chtimes(ctx context.Context, at backend.Location, modified time.Time) error {
+	return o.inFolder(ctx, step{op: "set time of", use: backend.Change}, at, func(_ context.Context, p *objectFolder) error {
+		return p.Chtimes(p.base, time.Time{}, modified)
+	})
+}
+
+// DiscardPut implements [backend.FileSystem].
+func (o *Backend) DiscardPut(ctx context.Context, at backend.Location, token string) error {
+	err := o.inFolder(ctx, step{op: "discard", use: backend.CleanUp}, at, func(_ context.Context, p *objectFolder) error {
+		return p.remove(partialName(p.base, token))
+	})
+	return ignoreMissing(err)
+}
+
+// PutLink implements [backend.FileSystem].
+func (o *Backend) PutLink(ctx context.Context, at backend.Location, target, token string, replace bool) error {
+	s := step{op: "link", use: backend.Change, create: true}
+	return o.inFolder(ctx, s, at, func(ctx context.Context, p *objectFolder) error {
+		if err := storage.CheckPrecondition(ctx); err != nil {
+			return err
+		}
+		err := p.Symlink(target, p.base)
+		if errors.Is(err, fs.ErrExist) {
+			if text, _ := p.Readlink(p.base); text == target { // anything but a link has no text
+				err = nil
+			} else if replace {
+				err = p.replaceWith(token, func(partial string) error { return p.Symlink(target, partial) })
+			}
+		}
+		if err != nil {
+			return err
+		}
+		return o.syncs.Sync(p.path)
+	})
+}
+
+// replaceWith calls create to make a file or link under a temporary name, and then renames it to
+// the name of the object.
+func (p *objectFolder) replaceWith(token string, create func(partial string) error) error {
+	partial := partialName(p.base, token)
+	err := p.remove(partial)
+	if err == nil {
+		err = create(partial)
+	}
+	if err == nil {
+		err = p.Rename(partial, p.base)
+	}
+	return errors.Join(err, p.remove(partial)) // a rename between two names of one file keeps both
+}
+
+// LinkTo implements [backend.FileSystem].
+func (o *Backend) LinkTo(ctx context.Context, at backend.Location, other backend.FileSystem, to backend.Location, token string) error {
+	const op = "back up"
+	impossible := disk.Invalid(op, place.NameInStore(to.URL),
+		"the backup folder must be on the file system of the destination, which must have hard links")
+	target, ok := other.(*Backend)
+	if !ok {
+		return backend.StoreError(impossible)
+	}
+	return o.inFolder(ctx, step{op: op, use: backend.Read}, at, func(ctx context.Context, from *objectFolder) error {
+		s := step{op: op, use: backend.Change, create: true}
+		return target.inFolder(ctx, s, to, func(ctx context.Context, p *objectFolder) error {
+			if err := storage.CheckPrecondition(ctx); err != nil {
+				return err
+			}
+			err := p.replaceWith(token, func(partial string) error {
+				return os.Link(filepath.Join(from.path, from.base), filepath.Join(p.path, partial))
+			})
+			if _, failed := errors.AsType[*os.LinkError](err); failed && disk.KindOf(err, "") == "" {
+				return impossible
+			}
+			if err != nil {
+				return err
+			}
+			return o.syncs.Sync(p.path)
+		})
+	})
+}
+
+// Unlink implements [backend.FileSystem].
+func (o *Backend) Unlink(ctx context.Context, at backend.Location) error {
+	const op = "delete"
+	err := o.inFolder(ctx, step{op: op, use: backend.Change}, at, func(ctx context.Context, p *objectFolder) error {
+		info, err := p.Lstat(p.base)
+		if err != nil {
+			return err
+		}
+		if info.IsDir() {
+			return notFile(op, place.NameInStore(at.URL))
+		}
+		if err := storage.CheckPrecondition(ctx); err != nil {
+			return err
+		}
+		if err := p.remove(p.base); err != nil {
+			return err
+		}
+		return o.syncs.Sync(p.path)
+	})
+	return ignoreMissing(err)
+}
+
+// RemoveFolder implements [backend.FolderRemover].
+func (o *Backend) RemoveFolder(ctx context.Context, at backend.Location) error {
+	const op = "remove folder"
+	return o.inFolder(ctx, step{op: op, use: backend.Change}, at, func(_ context.Context, p *objectFolder) error {
+		info, err := p.Lstat(p.base)
+		if err != nil {
+			return err
+		}
+		if !info.IsDir() {
+			return disk.Invalid(op, place.NameInStore(at.URL), "not a folder")
+		}
+		return p.Remove(p.base)
+	})
+}
+
+// CreateFolder implements [backend.FileSystem].
+func (o *Backend) CreateFolder(ctx context.Context, at backend.Location, mode fs.FileMode) error {
+	if _, err := os.Lstat(filepath.Clean(place.NameInStore(at.URL))); err == nil {
+		return nil
+	}
+	s := step{op: "create folder", use: backend.Change, create: true}
+	return o.inFolder(ctx, s, at, func(_ context.Context, p *objectFolder) error {
+		err := o.makeFolderWith(p.Root, p.base, mode.Perm())
+		if err != nil && !errors.Is(err, fs.ErrExist) {
+			return err
+		}
+		return o.syncs.Sync(p.path)
+	})
+}
+
+// ChmodFolder implements [backend.FileSystem].
+func (o *Backend) ChmodFolder(ctx context.Context, at backend.Location, mode fs.FileMode) error {
+	anyEntry := backend.At(strings.TrimSuffix(at.URL, "/") + "/x")
+	return o.inFolder(ctx, step{op: "chmod folder of", use: backend.Change}, anyEntry, func(_ context.Context, p *objectFolder) error {
+		info, err := p.handle.Stat()
+		if err != nil || info.Mode()&backend.FolderBits == mode {
+			return err
+		}
+		return errors.Join(p.handle.Chmod(info.Mode()&^backend.FolderBits|mode), p.handle.Sync())
+	})
+}

@@ -1,0 +1,186 @@
+package backend
+
+import (
+	"context"
+	"errors"
+	"io"
+	"iter"
+	"net/http"
+
+	"godwit/storage/backend/upload"
+	"godwit/transfer/errcode"
+	"godwit/transfer/place"
+	"godwit/transfer/remote"
+)
+
+// The calls of a backend whose login is in the headers and network settings of each call.
+
+// login returns headers and network settings with the login of a remote, which may be nil.
+func (g Guard) login(r *remote.Remote, headers []place.Header, n place.Network) ([]place.Header, place.Network) {
+	if r == nil {
+		return headers, n
+	}
+	if r.HasLogin() && !g.personal {
+		// Drop the caller's network settings. A caller could otherwise capture the secret by
+		// setting a proxy or a CA.
+		n = place.Network{FirstByteTimeout: n.FirstByteTimeout}
+	}
+	return r.Apply(headers, n)
+}
+
+// renewed reports whether the server refused a login that has since been replaced in the remote.
+func (g Guard) renewed(ctx context.Context, used *remote.Remote, err error) bool {
+	e, ok := errors.AsType[*errcode.Error](err)
+	if used == nil || !ok {
+		return false
+	}
+	if e.Code != errcode.Login && e.Status != http.StatusUnauthorized && e.Status != http.StatusForbidden {
+		return false
+	}
+	now, err := g.remotes.Current(ctx, used.Name)
+	return err == nil && (now.User != used.User || now.Secret != used.Secret)
+}
+
+// call makes an idempotent call, and repeats it once if the login was renewed in the meantime.
+func call[T any](ctx context.Context, g Guard, use Use, at Location, do func(context.Context, Location) (T, error)) (T, error) {
+	for repeated := false; ; repeated = true {
+		permitted, r, e := g.permit(ctx, use, at.URL)
+		if e != nil {
+			var none T
+			return none, e
+		}
+		own := at
+		own.Headers, own.Network = g.login(r, at.Headers, at.Network)
+		result, err := do(permitted, own)
+		if repeated || !g.renewed(ctx, r, err) {
+			return result, err
+		}
+	}
+}
+
+// Stat guards [Backend.Stat].
+func (g Guard) Stat(ctx context.Context, at Location, stat func(context.Context, Location) (Info, error)) (Info, error) {
+	return call(ctx, g, Read, at, stat)
+}
+
+// Pin guards [Pinner.Pin].
+func (g Guard) Pin(ctx context.Context, at Location, pin func(context.Context, Location) (string, error)) (string, error) {
+	return call(ctx, g, Read, at, pin)
+}
+
+// Open guards [Opener.Open]. A method other than GET and HEAD counts as writing.
+func (g Guard) Open(ctx context.Context, req Request, open OpenFunc) (*Response, error) {
+	use := Stage
+	if req.Method == "" || req.Method == http.MethodGet || req.Method == http.MethodHead {
+		use = Read
+	}
+	if g.account.Remote != "" {
+		req.Home = req.URL
+	}
+	at := Location{URL: req.URL, Headers: req.Headers, Network: req.Network}
+	return call(ctx, g, use, at, func(ctx context.Context, at Location) (*Response, error) {
+		req.Headers, req.Network = at.Headers, at.Network
+		return open(ctx, req)
+	})
+}
+
+// List guards [Lister.List]. With a renewed login, the listing continues after its last entry.
+func (g Guard) List(ctx context.Context, dir Location, opts ListOptions, list func(context.Context, Location, ListOptions) iter.Seq2[Info, error]) iter.Seq2[Info, error] {
+	return func(yield func(Info, error) bool) {
+		opts := opts
+		_, err := call(ctx, g, Read, dir, func(ctx context.Context, dir Location) (none struct{}, _ error) {
+			for info, err := range list(ctx, dir, opts) {
+				if err != nil && info.Path == "" {
+					return none, err
+				}
+				if !yield(info, err) {
+					break
+				}
+				opts.After = info.Path
+			}
+			return none, nil
+		})
+		if err != nil {
+			yield(Info{}, err)
+		}
+	}
+}
+
+// Remove guards [Remover.Remove] and [FolderRemover.RemoveFolder].
+func (g Guard) Remove(ctx context.Context, at Location, remove func(context.Context, Location) error) error {
+	_, err := call(ctx, g, Change, at, func(ctx context.Context, at Location) (struct{}, error) {
+		return struct{}{}, remove(ctx, at)
+	})
+	return err
+}
+
+// SetModTime guards [TimeSetter.SetModTime].
+func (g Guard) SetModTime(ctx context.Context, at Location, change TimeChange, set func(context.Context, Location, TimeChange) (string, error)) (string, error) {
+	return call(ctx, g, Change, at, func(ctx context.Context, at Location) (string, error) {
+		return set(ctx, at, change)
+	})
+}
+
+// step makes one call of an upload, with a copy of the upload. The call is not repeated here, because
+// the session may have advanced. If a refused login was renewed in the meantime, the failure is
+// temporary.
+func step[T any](ctx context.Context, g Guard, use Use, u *upload.Upload, do func(context.Context, *upload.Upload) (T, *upload.Failure)) (T, *upload.Failure) {
+	permitted, r, e := g.permit(ctx, use, u.URL)
+	if e != nil {
+		var none T
+		return none, &upload.Failure{Err: e}
+	}
+	own := *u
+	own.Headers, own.Network = g.login(r, u.Headers, u.Network)
+	result, f := do(permitted, &own)
+	if f != nil && f.Err != nil && g.renewed(ctx, r, f.Err) {
+		e := errcode.Errorf(errcode.RemoteRenewed, "remote %s has new credentials", r.Name)
+		f = &upload.Failure{Err: e, Unknown: f.Unknown, Sent: f.Sent}
+	}
+	return result, f
+}
+
+// Probe guards [StreamWriter.Probe].
+func (g Guard) Probe(ctx context.Context, u *upload.Upload, probe func(context.Context, *upload.Upload) (upload.Choice, *upload.Failure)) (upload.Choice, *upload.Failure) {
+	return step(ctx, g, Stage, u, probe)
+}
+
+// OpenSession guards [StreamWriter.OpenSession].
+func (g Guard) OpenSession(ctx context.Context, u *upload.Upload, open func(context.Context, *upload.Upload) (upload.Opened, *upload.Failure)) (upload.Opened, *upload.Failure) {
+	return step(ctx, g, Change, u, open)
+}
+
+// FindSession guards [StreamWriter.FindSession].
+func (g Guard) FindSession(ctx context.Context, u *upload.Upload, find func(context.Context, *upload.Upload) (upload.Found, *upload.Failure)) (upload.Found, *upload.Failure) {
+	return step(ctx, g, Stage, u, find)
+}
+
+// Send guards [StreamWriter.Send]. Servers do not refuse a stale owner, so the lease is checked again
+// whenever the content is opened for a request.
+func (g Guard) Send(ctx context.Context, u *upload.Upload, from int64, p upload.Progress, send func(context.Context, *upload.Upload, int64, upload.Progress) (*upload.Answer, *upload.Failure)) (*upload.Answer, *upload.Failure) {
+	return step(ctx, g, Change, u, func(permitted context.Context, own *upload.Upload) (*upload.Answer, *upload.Failure) {
+		if g.lease != nil {
+			own.Open = func(request context.Context, offset, length int64) (io.ReadCloser, error) {
+				if err := g.lease(ctx, "write", shownName(u.URL)); err != nil {
+					return nil, StoreError(err)
+				}
+				return u.Open(request, offset, length)
+			}
+		}
+		return send(permitted, own, from, p)
+	})
+}
+
+// Discard guards [StreamWriter.Discard].
+func (g Guard) Discard(ctx context.Context, u *upload.Upload, session string, discard func(context.Context, *upload.Upload, string) *errcode.Error) *errcode.Error {
+	_, f := step(ctx, g, CleanUp, u, func(ctx context.Context, u *upload.Upload) (none struct{}, _ *upload.Failure) {
+		if e := discard(ctx, u, session); e != nil {
+			return none, &upload.Failure{Err: e}
+		}
+		return none, nil
+	})
+	if f != nil {
+		return f.Err
+	}
+	return nil
+}

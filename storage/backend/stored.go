@@ -1,0 +1,145 @@
+package backend
+
+import (
+	"errors"
+	"io"
+	"io/fs"
+	"mime"
+	"net/http"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"godwit/storage"
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+	"godwit/transfer/place"
+)
+
+// What every PartWriter needs to implement Stat and Open.
+
+// StoredResponse returns the response to a request for a stored file. The stream begins at the offset
+// of the request, and is closed if the file does not have the requested version.
+func StoredResponse(req Request, info Info, stream io.ReadCloser) (*Response, error) {
+	r := responseFor(req, info)
+	otherSize := req.Offset > 0 && req.Size > 0 && req.Size != info.Size
+	if otherSize || !req.Validator.Same(r.Validator) {
+		_ = stream.Close()
+		return nil, errChanged()
+	}
+	r.Body = &storedBody{ReadCloser: stream, info: info, left: r.Length, growing: req.Growing}
+	return r, nil
+}
+
+// ReadError converts the error of describing a stored file, or of opening it at an offset.
+func ReadError(err error, offset int64) *errcode.Error {
+	var e *errcode.Error
+	switch kind := storage.KindOf(err); {
+	case kind == storage.ErrNotFound:
+		e = MissingSource(err)
+	case kind == storage.ErrInvalid && offset > 0: // the file has become shorter
+		e = errChanged()
+	default:
+		return StoreError(err)
+	}
+	e.Err = err
+	return e
+}
+
+func errChanged() *errcode.Error {
+	return errcode.Errorf(errcode.SourceChanged, "the source has changed since its first bytes were read")
+}
+
+// ValidatorOf returns the validator of a stored file.
+func ValidatorOf(info Info) content.Validator {
+	v := content.Validator{LastModified: info.ModTime.UTC().Format(http.TimeFormat), Date: time.Now().UTC()}
+	if info.ETag != "" { // an empty tag would make all versions equal
+		v.ETag = `"` + info.ETag + `"`
+	}
+	return v
+}
+
+// responseFor returns the response to a request, without its body.
+func responseFor(req Request, info Info) *Response {
+	v := ValidatorOf(info)
+	headers := []place.Header{{Name: "Last-Modified", Value: v.LastModified}}
+	if v.ETag != "" {
+		headers = slices.Insert(headers, 0, place.Header{Name: "Etag", Value: v.ETag})
+	}
+	r := &Response{
+		File: info,
+		// Although no HTTP server is involved, the released API reports status 200 and these
+		// headers for a file or object.
+		Shown:     content.Response{ActualURL: req.URL, StatusCode: http.StatusOK, Headers: headers},
+		Validator: v, Size: info.Size, Offset: req.Offset, Length: info.Size - req.Offset, Ranges: true, Exact: true,
+		ModTime: info.ModTime, ContentType: contentType(req, info), Attributes: info.Metadata,
+	}
+	if req.Length >= 0 {
+		r.Length = min(r.Length, req.Length)
+	}
+	return r
+}
+
+// contentType returns the media type that the user has set, or else the type that the store
+// reports, or else the type that the file name suggests.
+func contentType(req Request, info Info) string {
+	for _, h := range req.Headers {
+		if strings.EqualFold(h.Name, "Content-Type") {
+			return h.Value
+		}
+	}
+	if info.Metadata.ContentType != "" {
+		return info.Metadata.ContentType
+	}
+	return mime.TypeByExtension(path.Ext(place.NameInStore(req.URL)))
+}
+
+// storedBody reads a range of an object, and fails if the object changes meanwhile.
+type storedBody struct {
+	io.ReadCloser
+	info Info
+	left int64
+	// growing allows the file to be appended to while it is read.
+	growing bool
+}
+
+// Read implements io.Reader.
+func (b *storedBody) Read(p []byte) (int, error) {
+	if b.left == 0 {
+		return 0, io.EOF
+	}
+	n, err := b.ReadCloser.Read(p[:min(int64(len(p)), b.left)])
+	ended := errors.Is(err, io.EOF)
+	if b.changed() || ended && int64(n) < b.left {
+		return 0, errChanged()
+	}
+	b.left -= int64(n)
+	if err != nil && !ended {
+		return n, brokenRead(err)
+	}
+	return n, nil
+}
+
+// brokenRead returns the error for a read that has failed within the content. The result wraps no
+// *storage.Error, which the writer of the content would take for an outage of the destination.
+func brokenRead(err error) *errcode.Error {
+	e := *StoreError(err)
+	if cause, ok := errors.AsType[*storage.Error](err); ok {
+		e.Err = cause.Err
+	}
+	return &e
+}
+
+// changed reports whether a file was written to since it was opened.
+func (b *storedBody) changed() bool {
+	file, isFile := b.ReadCloser.(interface{ Stat() (fs.FileInfo, error) })
+	if !isFile {
+		return false
+	}
+	now, err := file.Stat()
+	if err == nil && b.growing {
+		return now.Size() < b.info.Size
+	}
+	return err == nil && (now.Size() != b.info.Size || !now.ModTime().Equal(b.info.ModTime))
+}
