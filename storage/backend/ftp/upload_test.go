@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"sync/atomic"
 	"testing"
 	"testing/iotest"
 	"time"
@@ -243,4 +244,22 @@ func TestUploadToServers(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestUploadToServerThatHangsUpAfterTransfer(t *testing.T) {
+	s := newSite(t)
+	s.content = s.content[:10]
+	var stored atomic.Bool
+	s.Refuse = func(command, _ string) string {
+		if stored.Swap(command == "STOR") {
+			return "421 timeout"
+		}
+		return ""
+	}
+	u := s.sending("ftp://"+s.Addr, "up")
+	s.begin(t, u, nil)
+	if code := s.finish(t, u); code != "" {
+		t.Errorf("got %q", code)
+	}
+	s.expect(t, "up", s.content)
 }

@@ -31,6 +31,9 @@ func (c *uploadConn) Write(name string, opts fileserver.WriteOptions) (fileserve
 	if w.begun && !c.upload.Outgoing.InPlace && codeOf(err) == codeFileBusy {
 		err = w.afterLateRefusal(err)
 	}
+	// The control connection was silent during the transfer, and the server may end it now. It goes
+	// back to the pool, where the next operation tests it.
+	c.release()
 	return fileserver.Written{Begun: w.begun, Appended: w.appends}, err
 }
 
