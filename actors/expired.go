@@ -58,6 +58,6 @@ func (s *System) isCompared(ctx context.Context, id string) bool {
 	if !toFile || t.Phase != transfer.PhaseCompleted || t.Spec.IfExists != request.IfExistsOverwrite {
 		return false
 	}
-	there, err := s.cfg.stores().Of(&t.Spec, t.Spec.Destination.URL()).Stat(ctx, backend.At(t.Spec.Destination.URL()))
+	there, err := s.cfg.stores().DestinationStore(&t.Spec).Stat(ctx, backend.At(t.Spec.Destination.URL()))
 	return err == nil && (there.Token == t.Gen.Token || there.ETag == t.Gen.Stored)
 }

@@ -338,7 +338,7 @@ func (c serverClient) Open(ctx context.Context, req backend.Request) (r *backend
 
 func (c serverClient) List(ctx context.Context, at backend.Location, opts backend.ListOptions) iter.Seq2[backend.Info, error] {
 	return walk.Tree{ReportsLinks: true, ReadDir: func(ctx context.Context, below string, add func(backend.Info) error) error {
-		return c.at(ctx, place.BelowURL(at.URL, below), func(folder string) error {
+		return c.at(ctx, place.BelowURL(at.URL(), below), func(folder string) error {
 			if f, exists := c.nodes[folder]; folder != "." && (!exists || f != nil) {
 				return errcode.Errorf(errcode.SourceMissing, "no such folder")
 			}
@@ -382,7 +382,7 @@ func (c serverClient) Send(ctx context.Context, u *upload.Upload, _ int64, _ upl
 func (c serverClient) Discard(context.Context, *upload.Upload, string) *errcode.Error { return nil }
 
 func (c serverClient) Remove(ctx context.Context, at backend.Location) error {
-	return c.at(ctx, at.URL, func(name string) error {
+	return c.at(ctx, at.URL(), func(name string) error {
 		if c.nodes[name] != nil {
 			delete(c.nodes, name)
 		}
@@ -391,7 +391,7 @@ func (c serverClient) Remove(ctx context.Context, at backend.Location) error {
 }
 
 func (c serverClient) RemoveFolder(ctx context.Context, at backend.Location) error {
-	return c.at(ctx, at.URL, func(name string) error {
+	return c.at(ctx, at.URL(), func(name string) error {
 		if c.nodes[name] == nil && len(c.children(name)) == 0 {
 			delete(c.nodes, name)
 		}

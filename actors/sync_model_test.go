@@ -446,7 +446,7 @@ func (c *modelCase) start(l *life) *actors.System {
 	backends.Register(c.local.Bind, "file")
 	from, to := c.from.backend(l), c.to.backend(l)
 	backends.Register(func(at backend.Location, _ backend.Guard) (backend.Backend, error) {
-		if strings.HasPrefix(at.URL, c.from.url()) {
+		if strings.HasPrefix(at.URL(), c.from.url()) {
 			return from, nil
 		}
 		return to, nil

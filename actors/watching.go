@@ -26,7 +26,7 @@ func (s *System) watching(cfg Config) watch.Config {
 		},
 		List: s.pages, Sealer: cfg.Sealer, Piece: s.sharer.piece,
 		Destination: func(ctx context.Context, spec *request.Spec) backend.PartWriter {
-			return cfg.stores().For(ctx).Of(spec, spec.Destination.URL())
+			return cfg.stores().For(ctx).DestinationStore(spec)
 		},
 	}
 	if cfg.Peers != nil {

@@ -15,6 +15,6 @@ func (n *Node) listPlace(ctx context.Context, at backend.Location, opts backend.
 	if n.callers != nil {
 		backends = n.callers.OfRequest(ctx)
 	}
-	opts.Skip = scope.rules.Hidden(at.URL)
+	opts.Skip = scope.rules.Hidden(at.URL())
 	return walk.Place(ctx, backends, at, opts)
 }

@@ -78,7 +78,7 @@ type boundStore struct {
 }
 
 func (s boundStore) Begin(ctx context.Context, at backend.Location, opts backend.BeginOptions) (backend.Upload, error) {
-	ctx, err := s.guard.Permit(ctx, backend.Change, at.URL)
+	ctx, err := s.guard.Permit(ctx, backend.Change, at.URL())
 	if err != nil {
 		return backend.Upload{}, err
 	}
@@ -94,7 +94,7 @@ func (s boundStore) Complete(ctx context.Context, up backend.Upload, parts []bac
 }
 
 func (s boundStore) Put(ctx context.Context, at backend.Location, content []byte, opts backend.CompleteOptions) (backend.Info, error) {
-	ctx, err := s.guard.Permit(ctx, backend.Change, at.URL)
+	ctx, err := s.guard.Permit(ctx, backend.Change, at.URL())
 	if err != nil {
 		return backend.Info{}, err
 	}

@@ -108,7 +108,7 @@ func (o *Objects) Site() string { return "" }
 
 // Stat implements [backend.PartWriter].
 func (o *Objects) Stat(_ context.Context, at backend.Location) (backend.Info, error) {
-	name := place.NameInStore(at.URL)
+	name := at.Name()
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	obj, ok := o.published[name]
@@ -123,7 +123,7 @@ func (o *Objects) Stat(_ context.Context, at backend.Location) (backend.Info, er
 // Begin implements [backend.PartWriter]. A fenced store gives each upload a unique id; other
 // stores derive the id from the token.
 func (o *Objects) Begin(_ context.Context, at backend.Location, opts backend.BeginOptions) (backend.Upload, error) {
-	name := place.NameInStore(at.URL)
+	name := at.Name()
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if opts.Retry {
@@ -253,7 +253,7 @@ func (o *Objects) Complete(_ context.Context, up backend.Upload, parts []backend
 
 // Put implements [backend.PartWriter].
 func (o *Objects) Put(_ context.Context, at backend.Location, content []byte, opts backend.CompleteOptions) (backend.Info, error) {
-	name := place.NameInStore(at.URL)
+	name := at.Name()
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	there, exists := o.published[name]
@@ -283,7 +283,7 @@ func (o *Objects) Abort(_ context.Context, up backend.Upload) error {
 
 // Remove implements [backend.PartWriter].
 func (o *Objects) Remove(_ context.Context, at backend.Location) error {
-	name := place.NameInStore(at.URL)
+	name := at.Name()
 	o.Unpublish(name)
 	return nil
 }

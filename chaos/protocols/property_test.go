@@ -201,7 +201,7 @@ type settledFiles struct {
 }
 
 func (f settledFiles) Stat(ctx context.Context, at backend.Location) (backend.Info, error) {
-	defer f.holdChange(place.NameInStore(at.URL))()
+	defer f.holdChange(at.Name())()
 	return f.Backend.Stat(ctx, at)
 }
 

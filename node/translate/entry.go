@@ -19,8 +19,8 @@ func ToLocation(m *pb.Endpoint, field string) (backend.Location, *errcode.Error)
 	if e != nil {
 		return backend.Location{}, e
 	}
-	at := backend.Location{URL: parsed.URL()}
-	if at.Account, e = ToAccount(m).Normalize(at.URL, field); e != nil {
+	at := backend.Location{End: place.End{Place: parsed}}
+	if at.Account, e = ToAccount(m).Normalize(at.URL(), field); e != nil {
 		return at, e
 	}
 	if at.Headers, at.Network, e = toConnection(m, field+"."); e != nil {

@@ -11,20 +11,12 @@ import (
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
+	"godwit/transfer/request"
 )
 
-// Location is a file or folder, together with the credentials and settings that are needed to
-// access it.
+// Location is an end as the node reaches it. Its URL is canonical.
 type Location struct {
-	// URL is canonical. It may carry a secret query.
-	URL string
-	// Headers are the user's headers. The login of an SFTP or FTP server is an Authorization
-	// header.
-	Headers []place.Header
-	// Network has the proxies, TLS and SSH settings for the server.
-	Network place.Network
-	// Account holds either the name of the location's remote or the location's S3 settings.
-	Account place.Account
+	place.End
 	// Site identifies the server, in the form of [PartWriter.Site]. If it is "", the server
 	// from the current settings is used.
 	Site string
@@ -33,13 +25,19 @@ type Location struct {
 	Admitted bool
 }
 
+// LocationOf returns the location of an end of a transfer, or of a sync with this template. The access rules
+// were checked when the request was accepted.
+func LocationOf(spec *request.Spec, end place.End) Location {
+	return Location{End: end, Site: spec.Site, Admitted: true}
+}
+
 // At returns the location of a URL that needs no headers or network settings, such as the URL of a
 // [PartWriter].
-func At(url string) Location { return Location{URL: url} }
+func At(url string) Location { return Location{End: place.EndAt(url)} }
 
 // Request returns a request for the whole content of any version.
 func (l Location) Request() Request {
-	return Request{URL: l.URL, Headers: l.Headers, Network: l.Network, Length: content.UnknownSize, Size: content.UnknownSize}
+	return Request{URL: l.URL(), Headers: l.Headers, Network: l.Network, Length: content.UnknownSize, Size: content.UnknownSize}
 }
 
 // Info describes a file or folder.

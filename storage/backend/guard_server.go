@@ -44,7 +44,7 @@ func (g Guard) renewed(ctx context.Context, used *remote.Remote, err error) bool
 // call makes an idempotent call, and repeats it once if the login was renewed in the meantime.
 func call[T any](ctx context.Context, g Guard, use Use, at Location, do func(context.Context, Location) (T, error)) (T, error) {
 	for repeated := false; ; repeated = true {
-		permitted, r, e := g.permit(ctx, use, at.URL)
+		permitted, r, e := g.permit(ctx, use, at.URL())
 		if e != nil {
 			var none T
 			return none, e
@@ -77,7 +77,7 @@ func (g Guard) Open(ctx context.Context, req Request, open OpenFunc) (*Response,
 	if g.account.Remote != "" {
 		req.Home = req.URL
 	}
-	at := Location{URL: req.URL, Headers: req.Headers, Network: req.Network}
+	at := req.Location()
 	return call(ctx, g, use, at, func(ctx context.Context, at Location) (*Response, error) {
 		req.Headers, req.Network = at.Headers, at.Network
 		return open(ctx, req)

@@ -56,6 +56,11 @@ type Request struct {
 	AcceptUnconfirmed bool
 }
 
+// Location returns the place of a request with its headers and network settings.
+func (r *Request) Location() Location {
+	return Location{End: place.End{Place: place.Of(r.URL), Headers: r.Headers, Network: r.Network}}
+}
+
 // DescribesOnly reports whether a request asks for no content. Only SFTP and FTP servers are asked
 // for a range of length 0.
 func (r *Request) DescribesOnly() bool { return r.Method == http.MethodHead || r.Length == 0 }

@@ -66,11 +66,11 @@ func (r *Resolver) WithLease(lease Lease) *Resolver {
 // the location. Unless at.Admitted is set, it also fails if Rules rejects the URL.
 func (r *Resolver) Resolve(at Location) (Backend, error) {
 	if r.Rules != nil && !at.Admitted {
-		if e := r.Rules(at.URL); e != nil {
+		if e := r.Rules(at.URL()); e != nil {
 			return nil, e
 		}
 	}
-	scheme, _, _ := strings.Cut(at.URL, "://")
+	scheme, _, _ := strings.Cut(at.URL(), "://")
 	driver := r.drivers[scheme]
 	if driver == nil {
 		return nil, errcode.Errorf(errcode.URLScheme, "this node has no store for %s:// URLs", scheme)

@@ -6,6 +6,7 @@ import (
 
 	"godwit/storage/backend"
 	"godwit/transfer/errcode"
+	"godwit/transfer/place"
 )
 
 type client struct {
@@ -32,11 +33,11 @@ func TestResolver(t *testing.T) {
 		want backend.Backend
 		code errcode.Code
 	}{
-		{at: backend.Location{URL: "https://origin.example/file://"}, want: web},
-		{at: backend.Location{URL: "file:///public"}, want: files},
-		{at: backend.Location{URL: "file:///private"}, code: errcode.PathDenied},
-		{at: backend.Location{URL: "file:///private", Admitted: true}, want: files},
-		{at: backend.Location{URL: "s3://bucket/key"}, code: errcode.URLScheme},
+		{at: backend.At("https://origin.example/file://"), want: web},
+		{at: backend.At("file:///public"), want: files},
+		{at: backend.At("file:///private"), code: errcode.PathDenied},
+		{at: backend.Location{End: place.EndAt("file:///private"), Admitted: true}, want: files},
+		{at: backend.At("s3://bucket/key"), code: errcode.URLScheme},
 	} {
 		got, err := r.Resolve(tc.at)
 		if got != tc.want || tc.want == nil && !errors.Is(err, &errcode.Error{Code: tc.code}) {

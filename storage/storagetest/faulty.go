@@ -66,11 +66,11 @@ func (o *faultyObjects) Limits() backend.Limits { return o.os.Limits() }
 func (o *faultyObjects) Site() string { return o.os.Site() }
 
 func (o *faultyObjects) Stat(ctx context.Context, at backend.Location) (backend.Info, error) {
-	return do(ctx, o.f, OpStat, place.NameInStore(at.URL), func() (backend.Info, error) { return o.os.Stat(ctx, at) }, nil)
+	return do(ctx, o.f, OpStat, at.Name(), func() (backend.Info, error) { return o.os.Stat(ctx, at) }, nil)
 }
 
 func (o *faultyObjects) Begin(ctx context.Context, at backend.Location, opts backend.BeginOptions) (backend.Upload, error) {
-	return do(ctx, o.f, OpBegin, place.NameInStore(at.URL), func() (backend.Upload, error) { return o.os.Begin(ctx, at, opts) }, nil)
+	return do(ctx, o.f, OpBegin, at.Name(), func() (backend.Upload, error) { return o.os.Begin(ctx, at, opts) }, nil)
 }
 
 func (o *faultyObjects) OpenPart(ctx context.Context, up backend.Upload, number int, offset, size int64) (backend.PartSink, error) {
@@ -107,7 +107,7 @@ func (o *faultyObjects) ReadBack(ctx context.Context, up backend.Upload, size in
 }
 
 func (o *faultyObjects) Put(ctx context.Context, at backend.Location, content []byte, opts backend.CompleteOptions) (backend.Info, error) {
-	return do(ctx, o.f, OpPut, place.NameInStore(at.URL), func() (backend.Info, error) {
+	return do(ctx, o.f, OpPut, at.Name(), func() (backend.Info, error) {
 		return o.os.Put(ctx, at, content, opts)
 	}, nil)
 }
@@ -123,7 +123,7 @@ func (o *faultyObjects) Abort(ctx context.Context, up backend.Upload) error {
 }
 
 func (o *faultyObjects) Remove(ctx context.Context, at backend.Location) error {
-	return act(ctx, o.f, OpRemove, place.NameInStore(at.URL), func() error { return o.os.Remove(ctx, at) })
+	return act(ctx, o.f, OpRemove, at.Name(), func() error { return o.os.Remove(ctx, at) })
 }
 
 func (o *faultyObjects) Open(ctx context.Context, req backend.Request) (*backend.Response, error) {

@@ -70,7 +70,7 @@ func TestPermsCoverFoldersAndUnchangedFiles(t *testing.T) {
 func TestNoLocalCopyIsMoreOpenThanItsSource(t *testing.T) {
 	p := newPair(t, "file", "file")
 	backup := p.to.beside("backup")
-	p.spec.BackupDir = backup.URL
+	p.spec.BackupDir = backup.URL()
 	p.from.put("adopted", "x")
 	p.to.clock = p.from.clock.Add(time.Minute)
 	p.to.put("adopted", "x")

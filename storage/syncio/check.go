@@ -22,17 +22,17 @@ func (m *Mirror) CheckDestination(ctx context.Context) *errcode.Error {
 	at := x.folder
 	for depth := 0; ; depth++ {
 		empty, err := x.isEmpty(ctx, at)
-		parent, hasParent := place.ParentURL(at.URL)
+		parent, hasParent := place.ParentURL(at.URL())
 		switch {
 		case empty && depth > 0:
 			return errcode.Errorf(errcode.DestUnmounted, "the destination has had files and is gone, and %s is empty, as if a disk were not mounted there; "+
-				"mount the disk, or create the destination folder to copy everything again", place.ShownLocation(at.URL))
+				"mount the disk, or create the destination folder to copy everything again", at.Shown())
 		case err != nil && depth == 0 && StopsRun(backend.AsError(err)):
 			return backend.AsError(err) // a refused login must not be repeated
 		case !isMissing(err), !hasParent:
 			return nil
 		}
-		at.URL = parent
+		at.Place = place.Of(parent)
 	}
 }
 

@@ -104,10 +104,10 @@ func (r remotes) Current(context.Context, string) (*remote.Remote, error) { retu
 
 func TestLocalRemoteIsALocalFolder(t *testing.T) {
 	p := newPair(t, "file", "file")
-	disk := &remote.Remote{Name: "disk", Root: strings.TrimSuffix(p.to.URL, "to/")}
+	disk := &remote.Remote{Name: "disk", Root: strings.TrimSuffix(p.to.URL(), "to/")}
 	p.backends.Remotes = remotes{disk}
 	p.spec.Template.Destination.Account.Remote = "disk"
-	p.spec.BackupDir = p.to.beside("backup").URL
+	p.spec.BackupDir = p.to.beside("backup").URL()
 	p.from.put("sub/a", "old")
 	p.run("sub/a=new")
 	p.from.put("sub/a", "newer")

@@ -86,7 +86,7 @@ func TestLeaseIsCheckedBeforeTheRemoval(t *testing.T) {
 		t.Run(destination, func(t *testing.T) {
 			p := changedPair(t, "file", destination)
 			p.from.remove("f")
-			p.spec.BackupDir = p.to.beside("backup").URL
+			p.spec.BackupDir = p.to.beside("backup").URL()
 			hooks := leaseWhile(func() bool { return p.to.beside("backup").files()["f"] == "" })
 			if err := p.Delete(t.Context(), p.plan(), hooks); !errors.Is(err, errNoLease) {
 				t.Errorf("got %v", err)

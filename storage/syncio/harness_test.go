@@ -106,30 +106,30 @@ func (w *world) side(scheme, name string) *side {
 	p := &side{world: w, folder: filepath.Join(top, name), clock: time.Now().Add(-time.Hour)}
 	switch scheme {
 	case "file":
-		p.URL = place.FileURL(top + "/")
+		p.Place = place.Of(place.FileURL(top + "/"))
 	case "s3":
-		p.URL, p.folder = "s3://bucket/", ""
+		p.Place, p.folder = place.Of("s3://bucket/"), ""
 	case "http":
-		p.URL = "http://" + w.serve(indexPages(top)) + "/"
+		p.Place = place.Of("http://" + w.serve(indexPages(top)) + "/")
 	case "webdav":
-		p.URL = "webdav://" + w.serve(&webdav.Handler{FileSystem: webdav.Dir(top), LockSystem: webdav.NewMemLS()}) + "/"
+		p.Place = place.Of("webdav://" + w.serve(&webdav.Handler{FileSystem: webdav.Dir(top), LockSystem: webdav.NewMemLS()}) + "/")
 	case "ftp":
-		p.URL, p.Headers = "ftp://"+ftptest.New(w.T, top).Addr+"/", backendtest.Login(ftptest.User, ftptest.Password)
+		p.Place, p.Headers = place.Of("ftp://"+ftptest.New(w.T, top).Addr+"/"), backendtest.Login(ftptest.User, ftptest.Password)
 	case "sftp":
 		server := sftptest.New(w.T, top, nil)
-		p.URL, p.Headers = "sftp://"+server.Addr+"/~/", backendtest.Login(sftptest.User, sftptest.Password)
+		p.Place, p.Headers = place.Of("sftp://"+server.Addr+"/~/"), backendtest.Login(sftptest.User, sftptest.Password)
 		p.Network = place.Network{HostKey: ssh.FingerprintSHA256(server.HostKey)}
 	default:
 		p.Location = realServer(w.T, scheme, top)
 	}
-	p.URL += name + "/"
+	p.Place = place.Of(p.URL() + name + "/")
 	return p
 }
 
 // beside returns another folder on the same server.
 func (p *side) beside(name string) *side {
 	other := *p
-	other.URL = p.URL[:strings.LastIndexByte(strings.TrimSuffix(p.URL, "/"), '/')+1] + name + "/"
+	other.Place = place.Of(p.URL()[:strings.LastIndexByte(strings.TrimSuffix(p.URL(), "/"), '/')+1] + name + "/")
 	if p.folder != "" {
 		other.folder = filepath.Join(filepath.Dir(p.folder), name)
 	}
@@ -139,7 +139,7 @@ func (p *side) beside(name string) *side {
 // put stores a file with a time that is older than that of the previous one.
 func (p *side) put(name, content string) {
 	if p.folder == "" {
-		placetest.PutObject(p.T, p.fake, place.NameInStore(p.URL)+name, []byte(content))
+		placetest.PutObject(p.T, p.fake, p.Location.Name()+name, []byte(content))
 		return
 	}
 	path := filepath.Join(p.folder, name)
@@ -154,7 +154,7 @@ func (p *side) remove(name string) {
 		must(p.T, os.Remove(filepath.Join(p.folder, name)))
 		return
 	}
-	p.fake.ServeHTTP(httptest.NewRecorder(), httptest.NewRequest(http.MethodDelete, "/"+place.NameInStore(p.URL)+name, nil))
+	p.fake.ServeHTTP(httptest.NewRecorder(), httptest.NewRequest(http.MethodDelete, "/"+p.Location.Name()+name, nil))
 }
 
 // files returns the content of all regular files, temporary files included.
@@ -162,7 +162,7 @@ func (p *side) files() map[string]string {
 	files := map[string]string{}
 	if p.folder == "" {
 		for name, content := range p.fake.Objects() {
-			if name, ok := strings.CutPrefix(name, place.NameInStore(p.URL)); ok {
+			if name, ok := strings.CutPrefix(name, p.Location.Name()); ok {
 				files[name] = string(content)
 			}
 		}
@@ -182,7 +182,7 @@ func (p *side) files() map[string]string {
 func (p *side) expect(want map[string]string) {
 	p.Helper()
 	if got := p.files(); !maps.Equal(got, want) {
-		p.Fatalf("%s has %.40q, want %.40q", p.URL, got, want)
+		p.Fatalf("%s has %.40q, want %.40q", p.URL(), got, want)
 	}
 }
 
@@ -201,9 +201,9 @@ func newPair(t *testing.T, source, destination string) *pair {
 	w := newWorld(t)
 	p := &pair{world: w, from: w.side(source, "from"), to: w.side(destination, "to")}
 	template := request.Spec{
-		Source:      place.End{Place: place.Of(p.from.URL), Headers: p.from.Headers, Network: p.from.Network},
-		Destination: place.End{Place: place.Of(p.to.URL), Headers: p.to.Headers, Network: p.to.Network},
-		Direction:   request.DirectionTo(place.Of(p.to.URL)),
+		Source:      place.End{Place: place.Of(p.from.URL()), Headers: p.from.Headers, Network: p.from.Network},
+		Destination: place.End{Place: place.Of(p.to.URL()), Headers: p.to.Headers, Network: p.to.Network},
+		Direction:   request.DirectionTo(place.Of(p.to.URL())),
 	}
 	template.Retries = request.DefaultRetries
 	p.spec = syncs.Spec{Name: "test", Template: template, Delete: syncs.DeleteOwn}

@@ -25,7 +25,7 @@ func (t *task) copyObject(ctx context.Context, from *end, etag string, to *end, 
 	opts.Metadata = source.Metadata
 	opts.NoCRC64 = true
 	opts.TrustServer = true
-	version := backend.CopySource{URL: from.at(t.Path).URL, ETag: etag}
+	version := backend.CopySource{URL: from.at(t.Path).URL(), ETag: etag}
 	copied, err := to.Backend.(backend.Copier).CopyFile(ctx, version, to.at(t.Path), opts)
 	if err == nil && source.HasCRC64 {
 		copied.CRC64, copied.HasCRC64 = source.CRC64, true

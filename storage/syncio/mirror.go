@@ -80,8 +80,8 @@ func New(backends *backend.Resolver, spec *syncs.Spec, rules *syncs.Rules) (*Mir
 		return nil, e
 	}
 	t := &spec.Template
-	from := backend.Location{URL: t.Source.URL(), Headers: t.Source.Headers, Network: t.Source.Network, Account: t.Source.Account, Site: t.Site, Admitted: true}
-	to := backend.Location{URL: t.Destination.URL(), Headers: t.Destination.Headers, Network: t.Destination.Network, Account: t.Destination.Account, Site: t.Site, Admitted: true}
+	from := backend.LocationOf(t, t.Source)
+	to := backend.LocationOf(t, t.Destination)
 	m := &Mirror{spec: spec, rules: rules, header: http.Header{}, systemMounts: systemMounts}
 	for _, h := range t.ObjectHeaders {
 		m.header.Add(h.Name, h.Value)
@@ -95,7 +95,7 @@ func New(backends *backend.Resolver, spec *syncs.Spec, rules *syncs.Rules) (*Mir
 		return nil, err
 	}
 	m.destination.inPlace = t.Outgoing.InPlace
-	if to.URL = spec.BackupDir; to.URL != "" {
+	if to.Place = place.Of(spec.BackupDir); to.URL() != "" {
 		if m.backup, err = newEnd(backends, to, false); err != nil {
 			return nil, err
 		}
@@ -108,11 +108,11 @@ func newEnd(backends *backend.Resolver, folder backend.Location, followLinks boo
 	if err != nil {
 		return nil, err
 	}
-	x := &end{Backend: b, folder: folder, scheme: place.SchemeOf(folder.URL), follow: followLinks}
+	x := &end{Backend: b, folder: folder, scheme: folder.Scheme(), follow: followLinks}
 	if _, lists := b.(backend.Lister); !lists {
 		return nil, errcode.Errorf(errcode.URLScheme, "%s:// URLs cannot be listed", x.scheme.Name)
 	}
-	x.hidden = hiddenIn(backends, folder.URL, followLinks)
+	x.hidden = hiddenIn(backends, folder.URL(), followLinks)
 	x.store, _ = b.(backend.PartWriter)
 	if files, ok := b.(backend.FileSystem); ok {
 		x.realPath = strings.TrimSuffix(realPath(x.name("")), "/")
@@ -129,12 +129,12 @@ func newEnd(backends *backend.Resolver, folder backend.Location, followLinks boo
 // at returns the location of a path.
 func (x *end) at(path string) backend.Location {
 	at := x.folder
-	at.URL = place.BelowURL(at.URL, path)
+	at.Place = at.Below(path)
 	return at
 }
 
 // name returns the name of a path in the store.
-func (x *end) name(path string) string { return place.NameInStore(x.folder.URL) + path }
+func (x *end) name(path string) string { return x.folder.Name() + path }
 
 // token returns the token for a path in this run. The token marks the file that the run writes, and
 // is part of the name of its temporary file. Paths that a destination treats as equal still get

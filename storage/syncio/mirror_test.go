@@ -62,11 +62,11 @@ func (p *pair) copyChangeDelete() {
 	}
 	p.to.remove("empty")
 	backup := p.to.beside("backup")
-	p.spec.BackupDir = backup.URL
+	p.spec.BackupDir = backup.URL()
 	p.run("empty=repaired", "sub/deep/gone=deleted", "z=changed")
 	p.to.expect(p.from.files())
 	backup.expect(map[string]string{"sub/deep/gone": "one", "z": "first"})
-	if _, err := os.Stat(filepath.Join(p.to.folder, "sub")); err == nil && !strings.HasPrefix(p.to.URL, "webdav") {
+	if _, err := os.Stat(filepath.Join(p.to.folder, "sub")); err == nil && !strings.HasPrefix(p.to.URL(), "webdav") {
 		t.Error("the emptied folder is still there")
 	}
 }
@@ -377,7 +377,7 @@ func TestStateOfTheNodeIsLeftAlone(t *testing.T) {
 	p.to.put("state/records", "node")
 	p.to.put("state/more", "node")
 	p.backends.Hidden = func(folder string) func(string) bool {
-		return func(path string) bool { return folder+path == p.from.URL+"key" || folder+path == p.to.URL+"state/" }
+		return func(path string) bool { return folder+path == p.from.URL()+"key" || folder+path == p.to.URL()+"state/" }
 	}
 	entries := p.plan()
 	if len(p.gaps) != 1 || p.gaps[0].Err.Code != errcode.PathDenied {

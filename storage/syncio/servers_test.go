@@ -38,9 +38,9 @@ func realServer(t *testing.T, server, folder string) backend.Location {
 	own := filepath.Join(t.TempDir(), "settings")
 	switch server {
 	case "nginx":
-		return backend.Location{URL: "http://" + backendtest.Nginx(t, folder) + "/"}
+		return backend.At("http://" + backendtest.Nginx(t, folder) + "/")
 	case "rclone webdav":
-		return backend.Location{URL: "webdav://" + backendtest.Rclone(t, "webdav", folder) + "/"}
+		return backend.At("webdav://" + backendtest.Rclone(t, "webdav", folder) + "/")
 	case "rclone sftp":
 		key := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
 		block, err := ssh.MarshalPrivateKey(key, "")
@@ -49,7 +49,11 @@ func realServer(t *testing.T, server, folder string) backend.Location {
 		public, err := ssh.NewPublicKey(key.Public())
 		must(t, err)
 		addr := backendtest.Rclone(t, "sftp", folder, "--user", "bob", "--pass", "sesame", "--key", own, "--authorized-keys", "")
-		return backend.Location{URL: "sftp://" + addr + "/", Headers: backendtest.Login("bob", "sesame"), Network: place.Network{HostKey: ssh.FingerprintSHA256(public)}}
+		return backend.Location{End: place.End{
+			Place:   place.Of("sftp://" + addr + "/"),
+			Headers: backendtest.Login("bob", "sesame"),
+			Network: place.Network{HostKey: ssh.FingerprintSHA256(public)},
+		}}
 	}
 	addr := backendtest.Serve(t, "vsftpd", func(port string) []string {
 		must(t, os.WriteFile(own, fmt.Appendf(nil, `listen=YES
@@ -70,5 +74,5 @@ anon_other_write_enable=YES
 `, port, folder, t.TempDir()), 0o600))
 		return []string{own}
 	})
-	return backend.Location{URL: "ftp://" + addr + "/"}
+	return backend.At("ftp://" + addr + "/")
 }

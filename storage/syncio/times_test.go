@@ -27,7 +27,7 @@ func (p *side) modTime(name string) int64 {
 		return info.ModTime().Unix()
 	}
 	w := httptest.NewRecorder()
-	p.fake.ServeHTTP(w, httptest.NewRequest(http.MethodHead, "/"+place.NameInStore(p.URL)+name, nil))
+	p.fake.ServeHTTP(w, httptest.NewRequest(http.MethodHead, "/"+p.Location.Name()+name, nil))
 	whole, _, _ := strings.Cut(w.Header().Get("X-Amz-Meta-Mtime"), ".")
 	seconds, _ := strconv.ParseInt(whole, 10, 64)
 	return seconds
@@ -45,7 +45,7 @@ func touchedPair(t *testing.T, destination string) *pair {
 func (p *pair) expectNoWork() {
 	p.Helper()
 	if e := p.plan()[0]; e.Action != syncs.NoAction {
-		p.Errorf("to %s: the next run has the action %v", p.to.URL, e.Action)
+		p.Errorf("to %s: the next run has the action %v", p.to.URL(), e.Action)
 	}
 }
 
@@ -161,7 +161,7 @@ func TestNewTimeIsFenced(t *testing.T) {
 func TestNewTimeReachesRemotes(t *testing.T) {
 	for _, destination := range []string{"ftp", "s3", "webdav"} {
 		p := newPair(t, "file", destination)
-		p.backends.Remotes = remotes{&remote.Remote{Name: "there", Root: strings.TrimSuffix(p.to.URL, "to/")}}
+		p.backends.Remotes = remotes{&remote.Remote{Name: "there", Root: strings.TrimSuffix(p.to.URL(), "to/")}}
 		p.spec.Template.Destination.Account.Remote = "there"
 		p.from.put("f", "one")
 		p.run("f=new")

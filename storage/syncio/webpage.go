@@ -19,8 +19,8 @@ func (t *task) refusePage(ctx context.Context, r *reader) error {
 		return nil
 	}
 	spec := &request.Spec{
-		Source:        place.End{Place: place.Of(t.source.at(t.Path).URL), Headers: t.source.folder.Headers},
-		Destination:   place.EndAt(t.destination.at(t.Path).URL),
+		Source:        place.End{Place: t.source.at(t.Path).Place, Headers: t.source.folder.Headers},
+		Destination:   place.EndAt(t.destination.at(t.Path).URL()),
 		ObjectHeaders: t.spec.Template.ObjectHeaders,
 		Declared:      t.spec.Checksums[t.Path],
 	}

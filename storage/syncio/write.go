@@ -75,12 +75,12 @@ func (x *end) written(ctx context.Context, path string) (content.Version, error)
 // token, so that a later attempt finds that file without a record.
 func (x *end) upload(name, token string) (*upload.Upload, error) {
 	at := x.at(name)
-	destination, err := url.Parse(at.URL)
+	destination, err := url.Parse(at.URL())
 	if err != nil {
 		return nil, errcode.Errorf(errcode.PathInvalid, "the path does not form a valid URL")
 	}
 	u := &upload.Upload{
-		URL: at.URL, Headers: at.Headers, Network: at.Network, Name: path.Base(name), Connections: 1,
+		URL: at.URL(), Headers: at.Headers, Network: at.Network, Name: path.Base(name), Connections: 1,
 		Outgoing: request.Outgoing{Name: name, InPlace: x.inPlace},
 	}
 	if !x.inPlace {

@@ -102,7 +102,7 @@ func AsDestination(info backend.Info) current.Destination {
 // readChecksums returns the CRC-64 of the destination and its digests in the algorithms of the
 // declared checksums. It returns nil if the destination cannot be read, or no longer has the ETag.
 func (in *Inspector) readChecksums(ctx context.Context, spec *request.Spec, etag string, declared []content.Checksum) []content.Checksum {
-	resp, err := in.Stores.For(ctx).Of(spec, spec.Destination.URL()).Open(ctx, backend.At(spec.Destination.URL()).Request())
+	resp, err := in.Stores.For(ctx).DestinationStore(spec).Open(ctx, backend.At(spec.Destination.URL()).Request())
 	if err != nil {
 		return nil
 	}
@@ -193,5 +193,5 @@ func (in *Inspector) describeSource(ctx context.Context, spec *request.Spec, req
 
 // result describes the object at the destination of a download.
 func (in *Inspector) result(ctx context.Context, d *request.Spec) (backend.Info, error) {
-	return in.Stores.For(ctx).Of(d, d.Destination.URL()).Stat(ctx, backend.At(d.Destination.URL()))
+	return in.Stores.For(ctx).DestinationStore(d).Stat(ctx, backend.At(d.Destination.URL()))
 }

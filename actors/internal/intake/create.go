@@ -117,7 +117,7 @@ func (in *Intake) checkUpload(ctx context.Context, t *transfer.State) error {
 // destination is the result of an identical earlier request, checkFree marks t as completed.
 func (in *Intake) checkFree(ctx context.Context, t *transfer.State) error {
 	spec := &t.Spec
-	there, err := in.Stores.For(ctx).Of(spec, spec.Destination.URL()).Stat(ctx, backend.At(spec.Destination.URL()))
+	there, err := in.Stores.For(ctx).DestinationStore(spec).Stat(ctx, backend.At(spec.Destination.URL()))
 	if places.IsFree(err) {
 		return nil
 	}

@@ -376,5 +376,5 @@ func (t *job) etag() string { return t.rec.ETag() }
 
 // store returns the destination's store; nil for an upload.
 func (t *job) store() backend.PartWriter {
-	return t.cfg.Stores.Of(&t.state.Spec, t.state.Spec.Destination.URL())
+	return t.cfg.Stores.DestinationStore(&t.state.Spec)
 }

@@ -27,7 +27,7 @@ type serverCopy struct {
 // backend is not a Copier.
 func (t *job) serverCopy() serverCopy {
 	spec := &t.state.Spec
-	b, _ := t.cfg.Stores.Backend(spec, spec.Destination.URL()) // without a backend nothing is copied
+	b, _ := t.cfg.Stores.Destination(spec) // without a backend nothing is copied
 	c := serverCopy{from: backend.CopySource{URL: spec.Source.URL(), ETag: strings.Trim(t.state.Gen.Validator.ETag, `"`)}}
 	c.Copier, _ = b.(backend.Copier)
 	return c

@@ -20,7 +20,7 @@ func (t *job) spoolRemover() func(context.Context) error {
 	if !t.cfg.Spool.Owns(spec) {
 		return nil
 	}
-	store := t.cfg.Stores.Of(spec, spec.Source.URL())
+	store := t.cfg.Stores.SourceStore(spec)
 	at := backend.At(spec.Source.URL())
 	if store == nil {
 		return nil

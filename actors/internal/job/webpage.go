@@ -91,11 +91,12 @@ func (p *pageCheck) previous(ctx context.Context) (webpage.Previous, error) {
 // previousOnServer describes the file that an upload replaces.
 func (p *pageCheck) previousOnServer(ctx context.Context) webpage.Previous {
 	unreadable := webpage.Previous{Exists: true, Unreadable: true}
-	server, err := p.cfg.Stores.Backend(p.upload, p.upload.Destination.URL())
+	server, err := p.cfg.Stores.Destination(p.upload)
 	if err != nil {
 		return unreadable
 	}
-	at := backend.Location{URL: p.spec.Destination.URL(), Headers: p.upload.Destination.Headers, Network: p.upload.Destination.Network}
+	at := backend.Location{End: p.upload.Destination}
+	at.Place = p.spec.Destination.Place
 	resp, err := server.Open(ctx, at.Request())
 	if errors.Is(err, &errcode.Error{Code: errcode.SourceMissing}) {
 		return webpage.Previous{}

@@ -9,32 +9,36 @@ import (
 	"godwit/transfer/request"
 )
 
-// locationOf returns the backend location for one of a transfer's URLs. The access rules were
-// already checked when the transfer got the URL. The source and the destination may have the same
-// URL on different servers; such a URL is treated as the destination.
-func locationOf(spec *request.Spec, url string) backend.Location {
-	at := backend.Location{URL: url, Headers: spec.Server().Headers, Network: spec.Server().Network, Site: spec.Site, Admitted: true}
-	if url == spec.Source.URL() && spec.BetweenServers() {
-		at.Headers, at.Network = spec.Source.Headers, spec.Source.Network
-	}
+// Destination returns the backend for the destination of a transfer.
+func (s Stores) Destination(spec *request.Spec) (backend.Backend, error) {
+	return s.forTransfer(spec).resolve(backend.LocationOf(spec, spec.Destination))
+}
+
+// DestinationStore returns the store for the destination of a transfer, nil if there is none. The store uses
+// the server where the transfer was created, regardless of the current settings.
+func (s Stores) DestinationStore(spec *request.Spec) backend.PartWriter {
+	return s.storeOf(spec, spec.Destination)
+}
+
+// SourceStore returns the store for the source of a transfer, nil if there is none.
+func (s Stores) SourceStore(spec *request.Spec) backend.PartWriter {
+	return s.storeOf(spec, spec.Source)
+}
+
+// Of returns the store for a further URL of a transfer, such as that of its body or its spool, nil if there
+// is none. Such a URL has no account unless it is also the destination or the source.
+func (s Stores) Of(spec *request.Spec, url string) backend.PartWriter {
 	switch url {
 	case spec.Destination.URL():
-		at.Account = spec.Destination.Account
+		return s.DestinationStore(spec)
 	case spec.Source.URL():
-		at.Account = spec.Source.Account
+		return s.SourceStore(spec)
 	}
-	return at
+	return s.storeOf(spec, place.EndAt(url))
 }
 
-// Backend returns the backend for a URL of a transfer.
-func (s Stores) Backend(spec *request.Spec, url string) (backend.Backend, error) {
-	return s.forTransfer(spec).resolve(locationOf(spec, url))
-}
-
-// Of returns the store for a URL of a transfer, nil if there is none. For S3 the store uses the
-// server where the transfer was created, regardless of the current settings.
-func (s Stores) Of(spec *request.Spec, url string) backend.PartWriter {
-	return s.forTransfer(spec).partsAt(locationOf(spec, url))
+func (s Stores) storeOf(spec *request.Spec, end place.End) backend.PartWriter {
+	return s.forTransfer(spec).partsAt(backend.LocationOf(spec, end))
 }
 
 // ForRemoval returns the store from which the unfinished result of a download is removed. A partial file
@@ -45,24 +49,17 @@ func (s Stores) ForRemoval(spec *request.Spec) backend.PartWriter {
 			return store
 		}
 	}
-	return s.Of(spec, spec.Destination.URL())
-}
-
-// SourceStore returns the store for the source of a transfer, nil if there is none.
-func (s Stores) SourceStore(spec *request.Spec) backend.PartWriter {
-	at := locationOf(spec, spec.Source.URL())
-	at.Account = spec.Source.Account
-	return s.forTransfer(spec).partsAt(at)
+	return s.DestinationStore(spec)
 }
 
 // At returns the store for a URL with the current settings, nil if there is none. The caller has
 // applied the access rules.
 func (s Stores) At(url string) backend.PartWriter {
-	return s.partsAt(backend.Location{URL: url, Admitted: true})
+	return s.partsAt(backend.Location{End: place.EndAt(url), Admitted: true})
 }
 
 func (s Stores) partsAt(at backend.Location) backend.PartWriter {
-	if at.URL == "" {
+	if at.URL() == "" {
 		return nil
 	}
 	b, _ := s.resolve(at) // without a backend there is no store
@@ -74,12 +71,12 @@ func (s Stores) partsAt(at backend.Location) backend.PartWriter {
 // other schemes. Only the source has the source's account.
 func (s Stores) Source(spec *request.Spec) backend.OpenFunc {
 	s = s.forTransfer(spec)
-	fixed := *spec // the caller's spec may change while requests run
+	source := backend.LocationOf(spec, spec.Source) // a copy: the caller's spec may change while requests run
 	return func(ctx context.Context, req backend.Request) (*backend.Response, error) {
-		at := locationOf(&fixed, req.URL)
-		at.Account = place.Account{}
-		if req.URL == fixed.Source.URL() {
-			at.Account = fixed.Source.Account
+		at := source
+		if req.URL != source.URL() {
+			at.Place = place.Of(req.URL)
+			at.Account = place.Account{}
 		}
 		b, err := s.resolve(at)
 		if err != nil {
@@ -91,8 +88,8 @@ func (s Stores) Source(spec *request.Spec) backend.OpenFunc {
 
 // UploadsOf returns the backend that sends an upload to a URL, with the account of its destination.
 func (s Stores) UploadsOf(spec *request.Spec, url string) (backend.StreamWriter, *errcode.Error) {
-	at := locationOf(spec, url)
-	at.Account = spec.Destination.Account
+	at := backend.LocationOf(spec, spec.Destination)
+	at.Place = place.Of(url)
 	b, err := s.forTransfer(spec).resolve(at)
 	if err != nil {
 		return nil, backend.AsError(err)

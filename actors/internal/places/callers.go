@@ -67,7 +67,7 @@ func (s Stores) forTransfer(spec *request.Spec) Stores {
 
 // resolve returns the backend for a location.
 func (s Stores) resolve(at backend.Location) (backend.Backend, error) {
-	if s.unscoped != nil && s.Spool != "" && strings.HasPrefix(at.URL, s.Spool) && at.Account.IsZero() {
+	if s.unscoped != nil && s.Spool != "" && strings.HasPrefix(at.URL(), s.Spool) && at.Account.IsZero() {
 		return s.unscoped.WithLease(s.Lease).Resolve(at)
 	}
 	return s.Backends.WithLease(s.Lease).Resolve(at)

@@ -84,7 +84,7 @@ func (w *syncWorker) step(ctx context.Context) *errcode.Error {
 // pin fixes the revision of a source that has revisions, for the whole run.
 func (w *syncWorker) pin(ctx context.Context) *errcode.Error {
 	t := &w.state.Spec.Template
-	at := backend.Location{URL: t.Source.URL(), Headers: t.Source.Headers, Network: t.Source.Network, Account: t.Source.Account, Site: t.Site, Admitted: true}
+	at := backend.LocationOf(t, t.Source)
 	source, _ := w.cfg.Stores.BackendsOf(t).Resolve(at) // the listing reports the error
 	pinner, pins := source.(backend.Pinner)
 	for failures := 1; pins && w.work.GetSource() == ""; failures++ {

@@ -65,7 +65,7 @@ func (s *source) readLeader(ctx context.Context, leader string) bool {
 		// The leader may continue while the state store is not available.
 		return err.Code.Class() == errcode.Transient && !s.isStuck(was)
 	}
-	store := s.cfg.Stores.Of(&state.Spec, state.Spec.Destination.URL())
+	store := s.cfg.Stores.DestinationStore(&state.Spec)
 	if store == nil || !s.isUseful(state, store) {
 		return false
 	}

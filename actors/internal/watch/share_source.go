@@ -85,7 +85,7 @@ func (h *Sharing) Source(s *transfer.State, origin backend.Opener, copies func(b
 	}
 	return &source{
 		Sharing: h, origin: origin, key: key, dropped: map[string]bool{}, onCopying: copies,
-		id: s.Spec.ID, since: s.Created, grows: !h.cfg.Stores.Of(&s.Spec, s.Spec.Destination.URL()).Limits().Buffered,
+		id: s.Spec.ID, since: s.Created, grows: !h.cfg.Stores.DestinationStore(&s.Spec).Limits().Buffered,
 	}
 }
 

@@ -8,7 +8,6 @@ import (
 
 	"godwit/storage/backend"
 	"godwit/storage/backend/walk"
-	"godwit/transfer/place"
 )
 
 // tree holds paths that are chosen so that their byte order differs both from a locale's order and
@@ -58,7 +57,7 @@ func (p Place) testLister(t *testing.T) {
 // checkPlaces lists URLs that may name a folder, a file or nothing.
 func (p Place) checkPlaces(t *testing.T) {
 	backends := &backend.Resolver{}
-	backends.Register(Unguarded(p.Backend), place.SchemeOf(p.Root.URL).Name)
+	backends.Register(Unguarded(p.Backend), p.Root.Scheme().Name)
 	for name, want := range map[string]string{
 		"list/b": "a", "list/a.b": "a.b", "list/a/b": "b",
 		"list/missing": "!source.not_found", "list/missing/": "!source.not_found", "lis": "!source.not_found",

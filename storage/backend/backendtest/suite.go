@@ -18,7 +18,6 @@ import (
 
 	"godwit/storage/backend"
 	"godwit/transfer/content"
-	"godwit/transfer/place"
 )
 
 // Place is a backend together with an empty folder on its server.
@@ -105,7 +104,7 @@ func noise(seed byte, size int) []byte {
 
 func (p Place) at(name string) backend.Location {
 	at := p.Root
-	at.URL = place.BelowURL(at.URL, name)
+	at.Place = at.Below(name)
 	return at
 }
 

@@ -18,7 +18,6 @@ import (
 	"godwit/storage/backend/upload"
 	"godwit/transfer/errcode"
 	"godwit/transfer/outgoing"
-	"godwit/transfer/place"
 )
 
 // testPartWriter checks that the backend reads the files that it has written. Package storagetest
@@ -66,7 +65,7 @@ type sending struct {
 func (p Place) sending(name string, content []byte) *sending {
 	at := p.at(name)
 	return &sending{p.Backend.(backend.StreamWriter), upload.Upload{
-		URL: at.URL, Headers: at.Headers, Network: at.Network, Method: http.MethodPut, Name: path.Base(name), Size: int64(len(content)),
+		URL: at.URL(), Headers: at.Headers, Network: at.Network, Method: http.MethodPut, Name: path.Base(name), Size: int64(len(content)),
 		Open: func(_ context.Context, offset, length int64) (io.ReadCloser, error) {
 			return io.NopCloser(bytes.NewReader(content[offset : offset+length])), nil
 		},
@@ -146,7 +145,7 @@ func (p Place) testStreamWriter(t *testing.T) {
 
 	const name = "stream/exists"
 	p.Files.Put(t, name, []byte("the old content"), longAgo)
-	if place.SchemeOf(p.Root.URL).ServesFiles() {
+	if p.Root.Scheme().ServesFiles() {
 		if e := p.sending(name, []byte("new")).attempt(t.Context()); e == nil || e.Code != errcode.DestExists {
 			t.Errorf("writing over a file without Replace: %v", e)
 		}

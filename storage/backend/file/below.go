@@ -9,13 +9,12 @@ import (
 
 	"godwit/storage"
 	"godwit/storage/backend"
-	"godwit/transfer/place"
 )
 
 // Below implements [backend.FileSystem].
 func (o *Backend) Below(top backend.Location) backend.FileSystem {
 	other := *o
-	other.top = filepath.Clean(place.NameInStore(top.URL))
+	other.top = filepath.Clean(top.Name())
 	other.folders = newFolders()
 	other.folders.keep = keptFolders
 	return &other

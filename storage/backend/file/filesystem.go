@@ -12,7 +12,6 @@ import (
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/disk"
-	"godwit/transfer/place"
 )
 
 // step describes a call that works in the folder of one entry.
@@ -26,11 +25,11 @@ type step struct {
 // inFolder asks the guard, and then calls do in the folder of an entry.
 func (o *Backend) inFolder(ctx context.Context, s step, at backend.Location, do func(context.Context, *objectFolder) error) (err error) {
 	defer backend.Convert(&err)
-	ctx, err = o.guard.Permit(ctx, s.use, at.URL)
+	ctx, err = o.guard.Permit(ctx, s.use, at.URL())
 	if err != nil {
 		return err
 	}
-	name := strings.TrimSuffix(place.NameInStore(at.URL), "/")
+	name := strings.TrimSuffix(at.Name(), "/")
 	p, err := o.openNamed(ctx, s.op, name, s.create)
 	if err != nil {
 		return err
@@ -145,7 +144,7 @@ func (p *objectFolder) replaceWith(token string, create func(partial string) err
 // LinkTo implements [backend.FileSystem].
 func (o *Backend) LinkTo(ctx context.Context, at backend.Location, other backend.FileSystem, to backend.Location, token string) error {
 	const op = "back up"
-	impossible := disk.Invalid(op, place.NameInStore(to.URL),
+	impossible := disk.Invalid(op, to.Name(),
 		"the backup folder must be on the file system of the destination, which must have hard links")
 	target, ok := other.(*Backend)
 	if !ok {
@@ -180,7 +179,7 @@ func (o *Backend) Unlink(ctx context.Context, at backend.Location) error {
 			return err
 		}
 		if info.IsDir() {
-			return notFile(op, place.NameInStore(at.URL))
+			return notFile(op, at.Name())
 		}
 		if err := storage.CheckPrecondition(ctx); err != nil {
 			return err
@@ -202,7 +201,7 @@ func (o *Backend) RemoveFolder(ctx context.Context, at backend.Location) error {
 			return err
 		}
 		if !info.IsDir() {
-			return disk.Invalid(op, place.NameInStore(at.URL), "not a folder")
+			return disk.Invalid(op, at.Name(), "not a folder")
 		}
 		return p.Remove(p.base)
 	})
@@ -210,7 +209,7 @@ func (o *Backend) RemoveFolder(ctx context.Context, at backend.Location) error {
 
 // CreateFolder implements [backend.FileSystem].
 func (o *Backend) CreateFolder(ctx context.Context, at backend.Location, mode fs.FileMode) error {
-	if _, err := os.Lstat(filepath.Clean(place.NameInStore(at.URL))); err == nil {
+	if _, err := os.Lstat(filepath.Clean(at.Name())); err == nil {
 		return nil
 	}
 	s := step{op: "create folder", use: backend.Change, create: true}
@@ -225,7 +224,7 @@ func (o *Backend) CreateFolder(ctx context.Context, at backend.Location, mode fs
 
 // ChmodFolder implements [backend.FileSystem].
 func (o *Backend) ChmodFolder(ctx context.Context, at backend.Location, mode fs.FileMode) error {
-	anyEntry := backend.At(strings.TrimSuffix(at.URL, "/") + "/x")
+	anyEntry := backend.At(strings.TrimSuffix(at.URL(), "/") + "/x")
 	return o.inFolder(ctx, step{op: "chmod folder of", use: backend.Change}, anyEntry, func(_ context.Context, p *objectFolder) error {
 		info, err := p.handle.Stat()
 		if err != nil || info.Mode()&backend.FolderBits == mode {

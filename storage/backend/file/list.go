@@ -14,7 +14,6 @@ import (
 	"godwit/storage/backend/walk"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
-	"godwit/transfer/place"
 )
 
 // List implements [backend.Lister].
@@ -23,7 +22,7 @@ func (o *Backend) List(ctx context.Context, at backend.Location, opts backend.Li
 }
 
 func (o *Backend) list(ctx context.Context, at backend.Location, opts backend.ListOptions) iter.Seq2[backend.Info, error] {
-	top := place.NameInStore(at.URL)
+	top := at.Name()
 	return walk.Tree{ReportsLinks: true, ReadDir: func(ctx context.Context, below string, add func(backend.Info) error) error {
 		folder := below
 		if opts.FollowLinks {

@@ -110,11 +110,11 @@ func (o *Backend) Limits() backend.Limits {
 func (o *Backend) Begin(ctx context.Context, at backend.Location, opts backend.BeginOptions) (_ backend.Upload, err error) {
 	const op = "begin"
 	defer backend.Convert(&err)
-	ctx, err = o.guard.Permit(ctx, backend.Change, at.URL)
+	ctx, err = o.guard.Permit(ctx, backend.Change, at.URL())
 	if err != nil {
 		return backend.Upload{}, err
 	}
-	name := place.NameInStore(at.URL)
+	name := at.Name()
 	p, err := o.openNamed(ctx, op, name, true)
 	if err != nil {
 		return backend.Upload{}, err
@@ -260,11 +260,11 @@ func (o *Backend) Abort(ctx context.Context, up backend.Upload) (err error) {
 func (o *Backend) Remove(ctx context.Context, at backend.Location) (err error) {
 	const op = "delete"
 	defer backend.Convert(&err)
-	ctx, err = o.guard.Permit(ctx, backend.Change, at.URL)
+	ctx, err = o.guard.Permit(ctx, backend.Change, at.URL())
 	if err != nil {
 		return err
 	}
-	name := place.NameInStore(at.URL)
+	name := at.Name()
 	p, err := o.openNamed(ctx, op, name, false)
 	switch storage.KindOf(err) {
 	case storage.ErrNotFound, storage.ErrNotFolder:

@@ -9,7 +9,6 @@ import (
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/disk"
-	"godwit/transfer/place"
 )
 
 // Put implements [backend.PartWriter]. The content is written to a partial file, which gets the
@@ -17,11 +16,11 @@ import (
 func (o *Backend) Put(ctx context.Context, at backend.Location, content []byte, opts backend.CompleteOptions) (_ backend.Info, err error) {
 	const op = "put"
 	defer backend.Convert(&err)
-	ctx, err = o.guard.Permit(ctx, backend.Change, at.URL)
+	ctx, err = o.guard.Permit(ctx, backend.Change, at.URL())
 	if err != nil {
 		return backend.Info{}, err
 	}
-	name := place.NameInStore(at.URL)
+	name := at.Name()
 	if err := checkToken(op, name, opts.Token); err != nil {
 		return backend.Info{}, err
 	}

@@ -21,10 +21,10 @@ import (
 // file, and ErrNotFolder if the name is below a regular file.
 func (o *Backend) Stat(ctx context.Context, at backend.Location) (backend.Info, error) {
 	const op = "stat"
-	if _, err := o.guard.Permit(ctx, backend.Read, at.URL); err != nil {
+	if _, err := o.guard.Permit(ctx, backend.Read, at.URL()); err != nil {
 		return backend.Info{}, err
 	}
-	name := place.NameInStore(at.URL)
+	name := at.Name()
 	if ctx.Err() == nil && checkName(op, name) == nil && o.isMissing(name) {
 		return backend.Info{}, backend.ReadError(o.fail(op, name, fs.ErrNotExist), 0)
 	}

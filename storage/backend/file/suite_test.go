@@ -19,7 +19,7 @@ func newPlace(t *testing.T) backendtest.Place {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return backendtest.Place{Backend: files, Root: backend.Location{URL: place.FileURL(folder) + "/"}, Files: backendtest.Folder(folder)}
+	return backendtest.Place{Backend: files, Root: backend.At(place.FileURL(folder) + "/"), Files: backendtest.Folder(folder)}
 }
 
 func TestSuite(t *testing.T) { backendtest.Run(t, newPlace(t)) }
@@ -27,7 +27,7 @@ func TestSuite(t *testing.T) { backendtest.Run(t, newPlace(t)) }
 func TestFileWrittenWhileItIsRead(t *testing.T) {
 	p := newPlace(t)
 	p.Files.Put(t, "f", []byte("old old"), time.Unix(1, 0))
-	r, err := p.Backend.Open(t.Context(), backend.Location{URL: p.Root.URL + "f"}.Request())
+	r, err := p.Backend.Open(t.Context(), backend.At(p.Root.URL()+"f").Request())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -20,7 +20,7 @@ import (
 
 // listFolder implements [backend.Lister] with MLSD, or with LIST where a server lacks MLSD.
 func (c *Client) listFolder(ctx context.Context, at backend.Location, opts backend.ListOptions) iter.Seq2[backend.Info, error] {
-	u, err := c.parse(at.URL)
+	u, err := c.parse(at.URL())
 	if err != nil {
 		return walk.Fail(err)
 	}

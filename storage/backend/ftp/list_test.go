@@ -11,6 +11,7 @@ import (
 	"godwit/storage/backend/backendtest"
 	"godwit/storage/backend/ftp"
 	"godwit/storage/backend/ftp/ftptest"
+	"godwit/transfer/place"
 )
 
 func TestListingsNeedTheirFinalReply(t *testing.T) {
@@ -58,7 +59,10 @@ func TestListingsNeedTheirFinalReply(t *testing.T) {
 func clientOf(t *testing.T, server *ftptest.Server, path string) (*ftp.Client, backend.Location) {
 	client := ftp.New(network.Config{Policy: network.ForegroundPolicy()})
 	t.Cleanup(client.Close)
-	return client, backend.Location{URL: "ftp://" + server.Addr + "/" + path, Headers: login(ftptest.User, ftptest.Password)}
+	return client, backend.Location{End: place.End{
+		Place:   place.Of("ftp://" + server.Addr + "/" + path),
+		Headers: login(ftptest.User, ftptest.Password),
+	}}
 }
 
 func TestListWhereMLSDIsOfferedButRefused(t *testing.T) {

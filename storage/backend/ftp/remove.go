@@ -14,11 +14,11 @@ import (
 
 // removeFile implements [backend.Remover].
 func (c *Client) removeFile(ctx context.Context, at backend.Location) error {
-	u, err := c.parse(at.URL)
+	u, err := c.parse(at.URL())
 	if err != nil {
 		return err
 	}
-	if place.NamesFolder(at.URL) {
+	if at.IsFolder() {
 		return errcode.Errorf(errcode.PathInvalid, "the URL names a folder")
 	}
 	on, err := c.command(ctx, c.accountFor(at.Request(), u), func(on *conn) error {
@@ -43,7 +43,7 @@ func (c *Client) removeFile(ctx context.Context, at backend.Location) error {
 
 // removeFolder implements [backend.FolderRemover].
 func (c *Client) removeFolder(ctx context.Context, at backend.Location) error {
-	u, err := c.parse(at.URL)
+	u, err := c.parse(at.URL())
 	if err != nil {
 		return err
 	}
@@ -61,15 +61,15 @@ func (c *Client) removeFolder(ctx context.Context, at backend.Location) error {
 // lacks reports whether a listing shows that a file does not exist. FTP uses the same reply for
 // missing and for protected files.
 func (c *Client) lacks(ctx context.Context, at backend.Location, name string) bool {
-	at.URL = at.URL[:strings.LastIndexByte(at.URL, '/')+1]
+	at.Place = place.Of(at.URL()[:strings.LastIndexByte(at.URL(), '/')+1])
 	other := func(path string) bool { return strings.TrimSuffix(path, "/") != name }
 	for _, err := range c.listFolder(ctx, at, backend.ListOptions{Skip: other}) {
 		if err == nil || backend.AsError(err).Code != errcode.SourceMissing {
 			return false
 		}
 		// The folder is missing or protected too, so look for the folder in its parent.
-		at.URL = strings.TrimSuffix(at.URL, "/")
-		u, err := c.parse(at.URL)
+		at.Place = place.Of(strings.TrimSuffix(at.URL(), "/"))
+		u, err := c.parse(at.URL())
 		return err == nil && strings.Trim(u.Path, "/") != "" && c.lacks(ctx, at, path.Base(u.Path))
 	}
 	return true

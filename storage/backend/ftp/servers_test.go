@@ -58,7 +58,11 @@ func TestServers(t *testing.T) {
 					t.Errorf("%d bytes of a part", len(got))
 				}
 			}
-			folder := backend.Location{URL: strings.TrimSuffix(req.URL, "a%20b%25.bin"), Headers: req.Headers, Network: req.Network}
+			folder := backend.Location{End: place.End{
+				Place:   place.Of(strings.TrimSuffix(req.URL, "a%20b%25.bin")),
+				Headers: req.Headers,
+				Network: req.Network,
+			}}
 			listed := backendtest.Paths(s.client.List(t.Context(), folder, backend.ListOptions{Recursive: true}))
 			if !slices.Contains(listed, "a b%.bin") || strings.Contains(strings.Join(listed, ""), "!") {
 				t.Errorf("the folder has %q", listed)

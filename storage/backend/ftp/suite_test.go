@@ -41,7 +41,7 @@ func TestSuite(t *testing.T) {
 			t.Parallel()
 			folder := t.TempDir()
 			relay := backendtest.NewRelay(t, start(t, folder))
-			root := backend.Location{URL: "ftp://" + relay.Addr + "/"}
+			root := backend.At("ftp://" + relay.Addr + "/")
 			if name != "vsftpd" {
 				root.Headers = login(ftptest.User, ftptest.Password)
 			}

@@ -12,7 +12,7 @@ import (
 
 // setModTime implements [backend.TimeSetter] with MFMT.
 func (c *Client) setModTime(ctx context.Context, at backend.Location, change backend.TimeChange) (etag string, err error) {
-	u, err := c.parse(at.URL)
+	u, err := c.parse(at.URL())
 	if err != nil {
 		return "", err
 	}

@@ -44,7 +44,7 @@ func TestNoLoginWithoutTrustedTLS(t *testing.T) {
 			}
 		})
 		client := ftp.New(network.Config{Policy: network.ForegroundPolicy()})
-		_, err = client.Stat(t.Context(), backend.Location{URL: "ftps://" + listener.Addr().String() + "/a"})
+		_, err = client.Stat(t.Context(), backend.At("ftps://"+listener.Addr().String()+"/a"))
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("after %s: got %v, want an error with %q", reply, err, want)
 		}

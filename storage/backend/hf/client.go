@@ -78,7 +78,7 @@ func (c *Client) openFile(ctx context.Context, req backend.Request) (*backend.Re
 
 // open requests a file at one revision.
 func (c *Client) open(ctx context.Context, req backend.Request, file place.RepoPath) (*backend.Response, *errcode.Error) {
-	at := backend.Location{URL: req.URL, Headers: req.Headers, Network: req.Network}
+	at := req.Location()
 	prefix := "/" + file.Type + "/"
 	if file.Type == "models" {
 		prefix = "/"
@@ -142,7 +142,7 @@ func (c *Client) identify(ctx context.Context, at backend.Location, file place.R
 	}
 	r.Size, r.Checksum, r.ModTime = size, sum, time.Time{}
 	r.Validator = content.Validator{ETag: `"` + sum.Digits + `"`, Date: r.Validator.Date, Resource: content.NotRedirected, Revision: commit}
-	r.Shown.ActualURL = place.RedactURL(at.URL)
+	r.Shown.ActualURL = place.RedactURL(at.URL())
 	return nil
 }
 
@@ -174,7 +174,7 @@ func (c *Client) request(at backend.Location, path string) (backend.Request, *er
 	if e != nil {
 		return backend.Request{}, e
 	}
-	at.URL = endpoint + path
+	at.Place = place.Of(endpoint + path)
 	if c.config.Token != "" && !slices.ContainsFunc(at.Headers, place.Header.IsAuthorization) {
 		if c.config.Shared {
 			// Drop the caller's headers and network settings. A caller could otherwise capture the

@@ -54,7 +54,7 @@ func read(t *testing.T, c *hf.Client, req backend.Request) (*backend.Response, [
 	return r, got
 }
 
-func at(url string) backend.Location { return backend.Location{URL: url} }
+func at(url string) backend.Location { return backend.At(url) }
 
 type committer struct{ *hftest.Hub }
 
@@ -217,10 +217,16 @@ func TestTokenOfServiceIsNotCombinedWithSettingsOfCallers(t *testing.T) {
 		t.Error("the caller's proxy was used")
 		return false
 	}})
-	file := backend.Location{URL: model + "/weights", Network: place.Network{Proxy: proxy.URL}}
+	file := backend.Location{End: place.End{
+		Place:   place.Of(model + "/weights"),
+		Network: place.Network{Proxy: proxy.URL},
+	}}
 	read(t, c, file.Request())
 
-	file = backend.Location{URL: file.URL, Headers: []place.Header{{Name: "Authorization", Value: "Bearer own"}}}
+	file = backend.Location{End: place.End{
+		Place:   file.Place,
+		Headers: []place.Header{{Name: "Authorization", Value: "Bearer own"}},
+	}}
 	if _, err := c.Stat(t.Context(), file); err == nil {
 		t.Error("the caller's token has no precedence")
 	}

@@ -32,7 +32,7 @@ const (
 
 // pinRevision implements [backend.Pinner].
 func (c *Client) pinRevision(ctx context.Context, at backend.Location) (string, error) {
-	p, e := place.ParseRepoPath(at.URL, "url")
+	p, e := place.ParseRepoPath(at.URL(), "url")
 	if e == nil {
 		p, e = c.pin(ctx, at, p)
 	}
@@ -66,7 +66,7 @@ func (c *Client) listFolder(ctx context.Context, at backend.Location, opts backe
 	opts.SortFirst = true
 	return walk.Keys(func(ctx context.Context, _ string) iter.Seq2[backend.Info, error] {
 		return func(yield func(backend.Info, error) bool) {
-			dir, e := place.ParseRepoPath(at.URL, "url")
+			dir, e := place.ParseRepoPath(at.URL(), "url")
 			if e == nil {
 				dir, e = c.pin(ctx, at, dir)
 			}

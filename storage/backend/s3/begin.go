@@ -14,7 +14,6 @@ import (
 
 	"godwit/storage"
 	"godwit/storage/backend"
-	"godwit/transfer/place"
 )
 
 // noChecksumPrefix is the prefix of the Upload.ID of an upload without a checksum algorithm. The
@@ -42,11 +41,11 @@ func uploadID(up backend.Upload) (id string, checked bool) {
 func (s *Backend) Begin(ctx context.Context, at backend.Location, opts backend.BeginOptions) (_ backend.Upload, err error) {
 	const op = "begin"
 	defer backend.Convert(&err)
-	ctx, s, err = s.permit(ctx, backend.Change, at.URL)
+	ctx, s, err = s.permit(ctx, backend.Change, at.URL())
 	if err != nil {
 		return backend.Upload{}, err
 	}
-	name := place.NameInStore(at.URL)
+	name := at.Name()
 	bucket, key, err := s.split(op, name)
 	switch {
 	case err != nil:

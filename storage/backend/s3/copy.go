@@ -31,11 +31,11 @@ var errNoETag = errors.New("the response has no ETag")
 func (s *Backend) CopyFile(ctx context.Context, from backend.CopySource, to backend.Location, opts backend.CompleteOptions) (_ backend.Info, err error) {
 	const op = "copy"
 	defer backend.Convert(&err)
-	ctx, s, err = s.permitCopy(ctx, from, to.URL)
+	ctx, s, err = s.permitCopy(ctx, from, to.URL())
 	if err != nil {
 		return backend.Info{}, err
 	}
-	name := place.NameInStore(to.URL)
+	name := to.Name()
 	if !isToken(opts.Token) {
 		return backend.Info{}, invalid(op, name, "token may hold only [A-Za-z0-9._-]")
 	}

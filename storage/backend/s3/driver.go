@@ -37,7 +37,7 @@ func Driver(cfg DriverConfig) backend.Driver {
 		return &Backend{
 			server:   ofRemote(nil).server,
 			guard:    guard,
-			prefix:   place.SchemeOf(at.URL).Prefix(),
+			prefix:   at.Scheme().Prefix(),
 			ofRemote: ofRemote,
 		}, nil
 	}

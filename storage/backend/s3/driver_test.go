@@ -18,7 +18,7 @@ func TestSiteDoesNotDependOnTheIdentity(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	b, err := s3backend.Driver(s3backend.DriverConfig{Store: store, NoIdentity: true})(backend.Location{URL: "s3://bucket/key"}, backend.Guard{})
+	b, err := s3backend.Driver(s3backend.DriverConfig{Store: store, NoIdentity: true})(backend.At("s3://bucket/key"), backend.Guard{})
 	if err != nil {
 		t.Fatal(err)
 	}

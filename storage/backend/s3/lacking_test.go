@@ -193,7 +193,7 @@ func TestAddedMetadataGivesWayToThatOfTheSource(t *testing.T) {
 			t.Fatal(c.size, err)
 		}
 		opts.NoCRC64 = true
-		from := backend.CopySource{URL: storagetest.At(prefix + "put").URL, ETag: put.ETag}
+		from := backend.CopySource{URL: storagetest.At(prefix + "put").URL(), ETag: put.ETag}
 		if _, err := store.CopyFile(ctx, from, storagetest.At(prefix+"copy"), opts); err != nil {
 			t.Fatal(c.size, err)
 		}

@@ -12,14 +12,13 @@ import (
 	"godwit/storage/backend/walk"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
-	"godwit/transfer/place"
 )
 
 // List implements [backend.Lister]. A folder is a prefix that ends in a slash. It exists if it is a
 // whole bucket or if a key begins with it; an empty object whose key ends in a slash marks a folder.
 func (s *Backend) List(ctx context.Context, at backend.Location, opts backend.ListOptions) iter.Seq2[backend.Info, error] {
 	var q KeyQuery
-	if q.Bucket, q.Prefix, _ = strings.Cut(place.NameInStore(at.URL), "/"); q.Prefix != "" && !strings.HasSuffix(q.Prefix, "/") {
+	if q.Bucket, q.Prefix, _ = strings.Cut(at.Name(), "/"); q.Prefix != "" && !strings.HasSuffix(q.Prefix, "/") {
 		q.Prefix += "/"
 	}
 	if !opts.Recursive {
@@ -27,7 +26,7 @@ func (s *Backend) List(ctx context.Context, at backend.Location, opts backend.Li
 	}
 	return walk.Keys(func(ctx context.Context, after string) iter.Seq2[backend.Info, error] {
 		return func(yield func(backend.Info, error) bool) {
-			ctx, s, err := s.permit(ctx, backend.Read, at.URL)
+			ctx, s, err := s.permit(ctx, backend.Read, at.URL())
 			if err == nil {
 				err = s.list(ctx, q, after, yield)
 			}

@@ -18,7 +18,6 @@ import (
 
 	"godwit/storage"
 	"godwit/storage/backend"
-	"godwit/transfer/place"
 	"godwit/transfer/remote"
 )
 
@@ -108,11 +107,11 @@ func (s *Backend) Limits() backend.Limits {
 
 // Stat implements [backend.Backend].
 func (s *Backend) Stat(ctx context.Context, at backend.Location) (backend.Info, error) {
-	ctx, s, err := s.permit(ctx, backend.Read, at.URL)
+	ctx, s, err := s.permit(ctx, backend.Read, at.URL())
 	if err != nil {
 		return backend.Info{}, err
 	}
-	info, err := s.stat(ctx, place.NameInStore(at.URL))
+	info, err := s.stat(ctx, at.Name())
 	if err != nil {
 		return backend.Info{}, backend.ReadError(err, 0)
 	}
@@ -153,11 +152,11 @@ func (s *Backend) withChecksum(describe func(wanted bool) error) error {
 // Remove implements [backend.Remover].
 func (s *Backend) Remove(ctx context.Context, at backend.Location) (err error) {
 	defer backend.Convert(&err)
-	ctx, s, err = s.permit(ctx, backend.Change, at.URL)
+	ctx, s, err = s.permit(ctx, backend.Change, at.URL())
 	if err != nil {
 		return err
 	}
-	name := place.NameInStore(at.URL)
+	name := at.Name()
 	bucket, key, err := s.split("delete", name)
 	if err != nil {
 		return err

@@ -13,7 +13,6 @@ import (
 
 	"godwit/storage"
 	"godwit/storage/backend"
-	"godwit/transfer/place"
 )
 
 // Put implements [backend.PartWriter]. It needs one request instead of the four of a multipart
@@ -21,11 +20,11 @@ import (
 func (s *Backend) Put(ctx context.Context, at backend.Location, content []byte, opts backend.CompleteOptions) (_ backend.Info, err error) {
 	const op = "put"
 	defer backend.Convert(&err)
-	ctx, s, err = s.permit(ctx, backend.Change, at.URL)
+	ctx, s, err = s.permit(ctx, backend.Change, at.URL())
 	if err != nil {
 		return backend.Info{}, err
 	}
-	name := place.NameInStore(at.URL)
+	name := at.Name()
 	bucket, key, err := s.split(op, name)
 	switch {
 	case err != nil:

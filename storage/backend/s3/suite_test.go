@@ -64,7 +64,7 @@ func placeAt(t *testing.T, endpoint string) backendtest.Place {
 	}
 	relay := backendtest.NewRelay(t, strings.TrimPrefix(endpoint, "http://"))
 	return backendtest.Place{
-		Backend: open("http://" + relay.Addr), Root: backend.Location{URL: "s3://bucket/root/"},
+		Backend: open("http://" + relay.Addr), Root: backend.At("s3://bucket/root/"),
 		Files: bucketFiles{open(endpoint)}, Relay: relay,
 	}
 }
@@ -106,7 +106,7 @@ func TestReadsNameTheEndOfTheirRange(t *testing.T) {
 		return s3test.Fault{}
 	})
 	for _, offset := range []int64{0, 4} {
-		req := backend.Location{URL: p.Root.URL + "f"}.Request()
+		req := backend.At(p.Root.URL() + "f").Request()
 		req.Offset, req.Length = offset, 3
 		r, err := p.Backend.Open(t.Context(), req)
 		if err != nil {
@@ -126,7 +126,7 @@ func TestMissingBucketDiffersFromMissingKey(t *testing.T) {
 	p := placeAt(t, server.Endpoint)
 	for code, want := range map[string]string{"NoSuchBucket": "the bucket does not exist", "NoSuchKey": "the source does not exist"} {
 		server.SetFaults(func(s3test.Call) s3test.Fault { return s3test.Fault{Status: http.StatusNotFound, Code: code} })
-		_, err := p.Backend.Open(t.Context(), backend.Location{URL: p.Root.URL + "f"}.Request())
+		_, err := p.Backend.Open(t.Context(), backend.At(p.Root.URL()+"f").Request())
 		if e := backend.AsError(err); e.Code != errcode.SourceMissing || e.Message != want {
 			t.Errorf("%s: got %v, want %q", code, e, want)
 		}

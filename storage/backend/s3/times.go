@@ -26,11 +26,11 @@ var errNoCopy = errors.New("the object is archived or too large for a copy")
 // SetModTime implements [backend.TimeSetter] with a copy of the object onto itself.
 func (s *Backend) SetModTime(ctx context.Context, at backend.Location, change backend.TimeChange) (etag string, err error) {
 	defer backend.Convert(&err)
-	ctx, s, err = s.permit(ctx, backend.Change, at.URL)
+	ctx, s, err = s.permit(ctx, backend.Change, at.URL())
 	if err != nil {
 		return "", err
 	}
-	etag, err = s.copyWithTime(ctx, backend.CopySource{URL: at.URL, ETag: change.ETag}, change.ModTime, change.Header)
+	etag, err = s.copyWithTime(ctx, backend.CopySource{URL: at.URL(), ETag: change.ETag}, change.ModTime, change.Header)
 	if storage.KindOf(err) == storage.ErrMismatch {
 		return "", errcode.Errorf(errcode.DestExists, "another writer has replaced the object")
 	}

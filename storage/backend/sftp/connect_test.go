@@ -73,7 +73,11 @@ func (c connection) try(t *testing.T, what, host string) {
 	}
 	client := sftp.New(c.config)
 	defer client.Close()
-	at := backend.Location{URL: "sftp://" + host + "/~/none", Network: c.network, Headers: login(sftptest.User, sftptest.Password)}
+	at := backend.Location{End: place.End{
+		Place:   place.Of("sftp://" + host + "/~/none"),
+		Network: c.network,
+		Headers: login(sftptest.User, sftptest.Password),
+	}}
 	if c.noPassword {
 		at.Headers = login(sftptest.User, "")
 	}

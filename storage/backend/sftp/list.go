@@ -32,7 +32,7 @@ const (
 
 // listFolder implements [backend.Lister], on a connection of its own.
 func (c *Client) listFolder(ctx context.Context, at backend.Location, opts backend.ListOptions) iter.Seq2[backend.Info, error] {
-	u, err := url.Parse(at.URL)
+	u, err := url.Parse(at.URL())
 	if err != nil {
 		return walk.Fail(errcode.Errorf(errcode.URLInvalid, "this is not an sftp:// URL"))
 	}
@@ -238,7 +238,7 @@ func (r *dirReader) complete(ctx context.Context, dir string, entry *dirEntry) e
 
 // removeFile implements [backend.Remover].
 func (c *Client) removeFile(ctx context.Context, at backend.Location) error {
-	u, err := url.Parse(at.URL)
+	u, err := url.Parse(at.URL())
 	if err != nil {
 		return errcode.Errorf(errcode.URLInvalid, "this is not an sftp:// URL")
 	}
@@ -275,7 +275,7 @@ func (c *Client) removeFile(ctx context.Context, at backend.Location) error {
 
 // removeFolder implements [backend.FolderRemover].
 func (c *Client) removeFolder(ctx context.Context, at backend.Location) error {
-	u, err := url.Parse(at.URL)
+	u, err := url.Parse(at.URL())
 	if err != nil {
 		return errcode.Errorf(errcode.URLInvalid, "this is not an sftp:// URL")
 	}

@@ -18,19 +18,29 @@ func TestSuite(t *testing.T) {
 	for name, start := range map[string]func(t *testing.T, folder string) (string, backend.Location){
 		"in process": func(t *testing.T, folder string) (string, backend.Location) {
 			s := sftptest.New(t, folder, nil)
-			return s.Addr, backend.Location{
-				URL: "/~/", Headers: login(sftptest.User, sftptest.Password), Network: place.Network{HostKey: ssh.FingerprintSHA256(s.HostKey)},
-			}
+			return s.Addr, backend.Location{End: place.End{
+				Place:   place.Of("/~/"),
+				Headers: login(sftptest.User, sftptest.Password),
+				Network: place.Network{HostKey: ssh.FingerprintSHA256(s.HostKey)},
+			}}
 		},
 		"OpenSSH": func(t *testing.T, folder string) (string, backend.Location) {
 			s := newOpenSSH(t)
-			return s.addr, backend.Location{URL: folder + "/", Headers: login(s.user, ""), Network: s.network}
+			return s.addr, backend.Location{End: place.End{
+				Place:   place.Of(folder + "/"),
+				Headers: login(s.user, ""),
+				Network: s.network,
+			}}
 		},
 		"rclone": func(t *testing.T, folder string) (string, backend.Location) {
 			keys := t.TempDir()
 			host := newKey(t, keys, "host")
 			addr := backendtest.Rclone(t, "sftp", folder, "--user", "bob", "--pass", "sesame", "--key", filepath.Join(keys, "host"), "--authorized-keys", "")
-			return addr, backend.Location{URL: "/", Headers: login("bob", "sesame"), Network: place.Network{HostKey: ssh.FingerprintSHA256(host.public)}}
+			return addr, backend.Location{End: place.End{
+				Place:   place.Of("/"),
+				Headers: login("bob", "sesame"),
+				Network: place.Network{HostKey: ssh.FingerprintSHA256(host.public)},
+			}}
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -38,7 +48,7 @@ func TestSuite(t *testing.T) {
 			folder := t.TempDir()
 			addr, root := start(t, folder)
 			relay := backendtest.NewRelay(t, addr)
-			root.URL = "sftp://" + relay.Addr + root.URL
+			root.Place = place.Of("sftp://" + relay.Addr + root.URL())
 			backendtest.Run(t, backendtest.Place{Backend: newClient(t, ""), Root: root, Files: backendtest.Folder(folder), Relay: relay})
 		})
 	}

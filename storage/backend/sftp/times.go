@@ -14,7 +14,7 @@ import (
 
 // setModTime implements [backend.TimeSetter] with SETSTAT.
 func (c *Client) setModTime(ctx context.Context, at backend.Location, change backend.TimeChange) (etag string, err error) {
-	u, err := url.Parse(at.URL)
+	u, err := url.Parse(at.URL())
 	if err != nil {
 		return "", errcode.Errorf(errcode.URLInvalid, "this is not an sftp:// URL")
 	}

@@ -17,12 +17,12 @@ import (
 // Place lists a folder as [backend.Lister] does. If the URL does not end in a slash and names a
 // file, the listing consists of that file.
 func Place(ctx context.Context, backends *backend.Resolver, at backend.Location, opts backend.ListOptions) iter.Seq2[backend.Info, error] {
-	where, e := place.ParseFolder(at.URL, "url")
+	where, e := place.ParseFolder(at.URL(), "url")
 	if e != nil {
 		return Fail(e)
 	}
 	folder := at
-	folder.URL = where.URL()
+	folder.Place = where
 	b, err := backends.Resolve(folder)
 	if err != nil {
 		return Fail(err)
@@ -35,7 +35,7 @@ func Place(ctx context.Context, backends *backend.Resolver, at backend.Location,
 		var failure error
 		begun := false
 		for entry, err := range lister.List(ctx, folder, opts) {
-			if !begun && entry.Path == "" && concernsFolder(err) && ctx.Err() == nil && !place.NamesFolder(at.URL) {
+			if !begun && entry.Path == "" && concernsFolder(err) && ctx.Err() == nil && !at.IsFolder() {
 				failure = err
 				break
 			}

@@ -42,7 +42,7 @@ func TestServerThatRefusesOpenRanges(t *testing.T) {
 	defer c.Close()
 	c.rangeLength = 4
 	for path, want := range map[string]string{"/stable": text[1:], "/linked": text[1:] + sum, "/changing": "1234!", "/unlabeled": "!"} {
-		req := backend.Location{URL: server.URL + path}.Request()
+		req := backend.At(server.URL + path).Request()
 		req.Offset = 1
 		var got []byte
 		r, err := c.Open(t.Context(), req)

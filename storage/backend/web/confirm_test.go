@@ -61,7 +61,7 @@ func TestEndWithoutCloseNotify(t *testing.T) {
 			client := placeAt(t, "127.0.0.1:1", "").Backend
 			for _, accept := range []bool{true, false} {
 				requests.Store(0)
-				req := backend.Location{URL: url, Network: place.Network{InsecureTLS: true}}.Request()
+				req := backend.Location{End: place.End{Place: place.Of(url), Network: place.Network{InsecureTLS: true}}}.Request()
 				req.Method = cmp.Or(tc.method, http.MethodGet)
 				req.AcceptUnconfirmed = accept
 				r, err := client.Open(t.Context(), req)

@@ -19,7 +19,7 @@ var acceptIndex = place.Header{Name: "Accept", Value: "application/json, text/ht
 
 // listFolder implements [backend.Lister] with the index pages that servers generate for folders.
 func (c *Client) listFolder(ctx context.Context, at backend.Location, opts backend.ListOptions) iter.Seq2[backend.Info, error] {
-	top, e := place.ParseFolder(at.URL, "url")
+	top, e := place.ParseFolder(at.URL(), "url")
 	if e != nil {
 		return walk.Fail(e)
 	}

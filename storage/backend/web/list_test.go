@@ -45,7 +45,7 @@ func TestListingTellsIndexesFromPagesAndFiles(t *testing.T) {
 	for path, want := range map[string]string{
 		"pub": "a mirrored/b moved/!list.failed", "v1.2": "!list.failed", "app": "!list.failed", "README": "README", "page.html": "page.html",
 	} {
-		listing := walk.Place(t.Context(), backends, backend.Location{URL: p.Root.URL + path}, backend.ListOptions{Recursive: true})
+		listing := walk.Place(t.Context(), backends, backend.At(p.Root.URL()+path), backend.ListOptions{Recursive: true})
 		if got := strings.Join(backendtest.Paths(listing), " "); got != want {
 			t.Errorf("%s: got %q, want %q", path, got, want)
 		}

@@ -21,7 +21,7 @@ func placeAt(t *testing.T, addr, folder string) backendtest.Place {
 	}
 	relay, client := backendtest.NewRelay(t, addr), web.New(routes)
 	t.Cleanup(client.Close)
-	return backendtest.Place{Backend: client, Root: backend.Location{URL: "http://" + relay.Addr + "/"}, Files: backendtest.Folder(folder), Relay: relay}
+	return backendtest.Place{Backend: client, Root: backend.At("http://" + relay.Addr + "/"), Files: backendtest.Folder(folder), Relay: relay}
 }
 
 // serveFolder is the file server of net/http with PUT. It refuses the given method.

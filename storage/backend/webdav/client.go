@@ -78,7 +78,7 @@ func (c *Client) statFile(ctx context.Context, at backend.Location) (backend.Inf
 
 // openFile implements [backend.Backend].
 func (c *Client) openFile(ctx context.Context, req backend.Request) (*backend.Response, error) {
-	at := backend.Location{URL: req.URL, Headers: req.Headers, Network: req.Network}
+	at := req.Location()
 	home := cmp.Or(req.Home, req.URL)
 	req.URL, req.Home = httpURL(req.URL), httpURL(home)
 	r, err := c.web.Open(ctx, req)
@@ -101,7 +101,7 @@ func (c *Client) openFile(ctx context.Context, req backend.Request) (*backend.Re
 		}
 	}
 	if r.Shown.ActualURL == place.RedactURL(req.URL) {
-		r.Shown.ActualURL = place.RedactURL(at.URL)
+		r.Shown.ActualURL = place.RedactURL(at.URL())
 	}
 	return r, nil
 }
@@ -148,7 +148,7 @@ func (c *Client) delete(ctx context.Context, at backend.Location) *errcode.Error
 
 // change sends a request that changes the resource at a URL.
 func (c *Client) change(ctx context.Context, at backend.Location, m httpupload.Message) (*httpupload.Reply, *upload.Failure) {
-	m.URL = httpURL(at.URL)
+	m.URL = httpURL(at.URL())
 	return c.sender.Deliver(ctx, &upload.Upload{URL: m.URL, Headers: at.Headers, Network: at.Network}, m)
 }
 

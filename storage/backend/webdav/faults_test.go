@@ -17,6 +17,7 @@ import (
 	"godwit/storage/backend/upload"
 	"godwit/storage/backend/webdav"
 	"godwit/transfer/errcode"
+	"godwit/transfer/place"
 )
 
 const newContent = "the new content"
@@ -31,7 +32,7 @@ func codeOf(err error) errcode.Code {
 // send uploads newContent, with one more attempt after a transient failure. It returns the code of the
 // last failure.
 func send(t *testing.T, c *webdav.Client, at backend.Location, replace bool) errcode.Code {
-	u := &upload.Upload{URL: at.URL, Headers: at.Headers, Size: int64(len(newContent)), Replace: replace}
+	u := &upload.Upload{URL: at.URL(), Headers: at.Headers, Size: int64(len(newContent)), Replace: replace}
 	u.Open = func(_ context.Context, offset, length int64) (io.ReadCloser, error) {
 		return io.NopCloser(strings.NewReader(newContent[offset : offset+length])), nil
 	}
@@ -130,7 +131,7 @@ func TestUploadFaults(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			folder := t.TempDir()
 			at := root(serve(t, folder, c.fault))
-			at.URL += "a/file"
+			at.Place = place.Of(at.URL() + "a/file")
 			code := send(t, newClient(t), at, c.replace)
 			if got, _ := os.ReadFile(filepath.Join(folder, "a/file")); code != c.code || string(got) != c.content {
 				t.Errorf("code %q and content %q, want %q and %q", code, got, c.code, c.content)

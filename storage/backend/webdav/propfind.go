@@ -26,7 +26,7 @@ const wantedProperties = `<?xml version="1.0" encoding="utf-8"?>
 // for which the location's credentials were given.
 func (c *Client) propfind(ctx context.Context, at backend.Location, home, depth string, each func(requested string, r *resource) error) error {
 	req := at.Request()
-	req.URL, req.Home, req.Method, req.Body = httpURL(at.URL), httpURL(home), "PROPFIND", []byte(wantedProperties)
+	req.URL, req.Home, req.Method, req.Body = httpURL(at.URL()), httpURL(home), "PROPFIND", []byte(wantedProperties)
 	own := []place.Header{{Name: "Depth", Value: depth}, {Name: "Content-Type", Value: "application/xml; charset=utf-8"}}
 	req.Headers = append(slices.DeleteFunc(slices.Clone(at.Headers), func(h place.Header) bool {
 		return slices.ContainsFunc(own, func(o place.Header) bool { return strings.EqualFold(o.Name, h.Name) })
@@ -62,7 +62,7 @@ func notWebDAV(status int) *errcode.Error {
 
 // describe returns the properties of a file or folder.
 func (c *Client) describe(ctx context.Context, at backend.Location) (backend.Info, *errcode.Error) {
-	return c.describeFor(ctx, at, at.URL)
+	return c.describeFor(ctx, at, at.URL())
 }
 
 // describeFor is like describe, but the location's credentials were given for the origin of the URL
@@ -84,14 +84,14 @@ func (c *Client) describeFor(ctx context.Context, at backend.Location, home stri
 // listFolder implements [backend.Lister]. It reads one folder at a time, because most servers refuse
 // "Depth: infinity".
 func (c *Client) listFolder(ctx context.Context, at backend.Location, opts backend.ListOptions) iter.Seq2[backend.Info, error] {
-	top, e := place.ParseFolder(at.URL, "url")
+	top, e := place.ParseFolder(at.URL(), "url")
 	if e != nil {
 		return walk.Fail(e)
 	}
 	return walk.Tree{ReadDir: func(ctx context.Context, dir string, add func(backend.Info) error) error {
 		folder := at
-		folder.URL = place.BelowURL(top.URL(), dir)
-		err := c.propfind(ctx, folder, folder.URL, "1", func(requested string, r *resource) error {
+		folder.Place = top.Below(dir)
+		err := c.propfind(ctx, folder, folder.URL(), "1", func(requested string, r *resource) error {
 			if !strings.HasSuffix(path.Clean(requested)+"/", "/"+dir) && dir != "" {
 				return errcode.Errorf(errcode.ListFailed, "the server redirects to another folder")
 			}

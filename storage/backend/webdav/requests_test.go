@@ -17,7 +17,7 @@ func TestRequestsOfUpload(t *testing.T) {
 		mu.Unlock()
 		server.ServeHTTP(w, r)
 	}))
-	at.URL += "file"
+	at.Place = at.Below("file")
 	code := send(t, newClient(t), at, false)
 	mu.Lock()
 	defer mu.Unlock()

@@ -16,6 +16,7 @@ import (
 	"godwit/storage/backend"
 	"godwit/storage/backend/backendtest"
 	"godwit/storage/backend/webdav"
+	"godwit/transfer/place"
 )
 
 func must(t *testing.T, err error) {
@@ -53,7 +54,10 @@ func serve(t *testing.T, folder string, handle fault) (addr string) {
 }
 
 func root(addr string) backend.Location {
-	return backend.Location{URL: "webdav://" + addr + "/dav/", Headers: backendtest.Login("ann", "sesame")}
+	return backend.Location{End: place.End{
+		Place:   place.Of("webdav://" + addr + "/dav/"),
+		Headers: backendtest.Login("ann", "sesame"),
+	}}
 }
 
 // serveApache serves a folder below /dav/ with mod_dav, as Debian installs it.

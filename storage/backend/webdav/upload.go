@@ -45,7 +45,7 @@ func (c *uploadConn) Traits() fileserver.Traits {
 // locate returns a location with the credentials and settings of the upload. The upload's URL may
 // point to a different server by now; the credentials for that server are not sent to the earlier one.
 func (c *uploadConn) locate(url string) backend.Location {
-	at := backend.Location{URL: url, Network: c.upload.Network}
+	at := backend.Location{End: place.End{Place: place.Of(url), Network: c.upload.Network}}
 	if place.OriginOf(url) == place.OriginOf(c.upload.URL) {
 		at.Headers = c.upload.Headers
 	}
