@@ -267,7 +267,7 @@ func (s *System) shardConfig(self ownership.Owner, registry *actor.PID) *shard.C
 			},
 		},
 		Entities: entities,
-		Groups: &groupactor.GroupsConfig{
+		Groups: &groupactor.Config{
 			Config:  entities,
 			Cluster: s.allNodes(),
 			Delivery: &groupactor.Deliverer{
@@ -280,7 +280,7 @@ func (s *System) shardConfig(self ownership.Owner, registry *actor.PID) *shard.C
 			Meter:   cfg.Meter,
 			Reached: cfg.Reached,
 		},
-		Syncs: &syncactor.SyncConfig{
+		Syncs: &syncactor.Config{
 			Config: &batchactor.Config{
 				Config:      entities,
 				Cluster:     s.allNodes(),
@@ -294,8 +294,8 @@ func (s *System) shardConfig(self ownership.Owner, registry *actor.PID) *shard.C
 				Transfers:   transfers,
 				Traffic:     cfg.Meter,
 			},
-			Place:     s.router.Place,
-			SyncMeter: cfg.SyncMeter,
+			Place: s.router.Place,
+			Meter: cfg.SyncMeter,
 		},
 		Warm:   &warmactor.WarmConfig{Config: entities, Cluster: s.allNodes(), Transfers: transfers, Warm: warmEngine{s}},
 		Claims: claims, Registry: registry, Pool: s.pool, ReadTimeout: cfg.CallTimeout,

@@ -74,7 +74,7 @@ type Config struct {
 	Meter    Meter
 	Logger   *slog.Logger
 	// SyncMeter may be nil.
-	SyncMeter syncactor.SyncMeter
+	SyncMeter syncactor.Meter
 	// Tracer creates spans for the work on transfers; nil for none. Its provider must use
 	// [SpanIDs].
 	Tracer trace.Tracer

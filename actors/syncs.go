@@ -74,7 +74,7 @@ func (s Syncs) check(spec *syncs.Spec) error {
 }
 
 func (s Syncs) call(ctx context.Context, name, op string, call *recordpb.SyncCall) (*syncs.State, error) {
-	return syncactor.AskSync(ctx, s.router, s.cfg.Sealer, name, op, call)
+	return syncactor.Ask(ctx, s.router, s.cfg.Sealer, name, op, call)
 }
 
 func (s Syncs) ask(ctx context.Context, name, op string) (*syncs.State, error) {

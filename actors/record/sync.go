@@ -44,13 +44,6 @@ func SyncWorkID(name string) string {
 
 const syncPrefix = "sync:"
 
-// SameSync reports whether two syncs have the same settings, whichever commands have created them.
-func SameSync(a, b *syncs.Spec) bool {
-	x, y := *a, *b
-	x.Template.Settings = y.Template.Settings
-	return proto.Equal(encodeSyncSpec(&x), encodeSyncSpec(&y))
-}
-
 func encodeSyncSpec(s *syncs.Spec) *recordpb.SyncSpec {
 	f := &s.Filter
 	b := &recordpb.SyncSpec{
@@ -97,11 +90,8 @@ func decodeSyncSpec(b *recordpb.SyncSpec) *syncs.Spec {
 	return s
 }
 
-// SealedSettings has the results of [SealSync] for a sync and for its preview.
-type SealedSettings struct{ Sync, Preview []byte }
-
 // EncodeSync returns the record body of a state.
-func EncodeSync(s *syncs.State, sealed SealedSettings) *recordpb.Sync {
+func EncodeSync(s *syncs.State, sealed syncs.Sealed) *recordpb.Sync {
 	b := &recordpb.Sync{Sealed: sealed.Sync, Draft: s.Draft}
 	b.Id, b.Created, b.Updated, b.Paused = s.Spec.Name, Timestamp(s.Created), Timestamp(s.Updated), s.Paused
 	b.Index, b.LastSuccess, b.NextRun = pages.TableProto(s.Index), Timestamp(s.LastSuccess), Timestamp(s.NextRun)

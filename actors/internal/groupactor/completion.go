@@ -31,7 +31,7 @@ const maxWaitingShown = 100
 // effects of package completion.
 type completionLogic struct {
 	*entity.Shell
-	cfg   *GroupsConfig
+	cfg   *Config
 	body  *recordpb.CompletionGroup
 	state completion.State
 	// exists means that the group has a record, or that its record is being created.

@@ -157,7 +157,7 @@ func (l *completionLogic) adopt(ctx actor.Context, ids []string) {
 
 // adopt adds a failed transfer to a different group and retries it. If an earlier owner of the
 // group has already retried the transfer, the retry fails, and the error is ignored.
-func (c *GroupsConfig) adopt(ctx context.Context, completionID, id string) *errcode.Error {
+func (c *Config) adopt(ctx context.Context, completionID, id string) *errcode.Error {
 	if err := c.command(ctx, id, transfer.Update{CompletionGroup: &completionID}); err != nil {
 		return err
 	}
@@ -181,7 +181,7 @@ func (l *completionLogic) shown() *clusterpb.CompletionState {
 }
 
 // command sends a command to a transfer, and retries until it is executed or refused.
-func (c *GroupsConfig) command(ctx context.Context, id string, ev transfer.Event) *errcode.Error {
+func (c *Config) command(ctx context.Context, id string, ev transfer.Event) *errcode.Error {
 	for {
 		_, err := c.Cluster.Request(ctx, &message.Command{ID: id, Event: ev})
 		if err == nil {

@@ -12,7 +12,7 @@ import (
 )
 
 // Config is the configuration that the groups and tasks of a node share.
-type GroupsConfig struct {
+type Config struct {
 	*entity.Config
 	Cluster Cluster
 	// Delivery makes the attempts of tasks.
@@ -38,21 +38,21 @@ type Meter interface {
 }
 
 // NewGroup returns the actor of a transfer group.
-func NewGroup(cfg *GroupsConfig, start entity.Start) actor.Actor {
+func NewGroup(cfg *Config, start entity.Start) actor.Actor {
 	l := &groupLogic{cfg: cfg}
 	l.Shell = entity.New(cfg.Config, start, l)
 	return l
 }
 
 // NewCompletion returns the actor of a completion group.
-func NewCompletion(cfg *GroupsConfig, start entity.Start) actor.Actor {
+func NewCompletion(cfg *Config, start entity.Start) actor.Actor {
 	l := &completionLogic{cfg: cfg}
 	l.Shell = entity.New(cfg.Config, start, l)
 	return l
 }
 
 // NewTask returns the actor of a task.
-func NewTask(cfg *GroupsConfig, start entity.Start) actor.Actor {
+func NewTask(cfg *Config, start entity.Start) actor.Actor {
 	l := &taskLogic{cfg: cfg}
 	l.Shell = entity.New(cfg.Config, start, l)
 	return l

@@ -29,7 +29,7 @@ const (
 // grants any turn.
 type groupLogic struct {
 	*entity.Shell
-	cfg    *GroupsConfig
+	cfg    *Config
 	body   *recordpb.Group
 	state  group.State
 	exists bool

@@ -23,7 +23,7 @@ import (
 // the actor.
 type taskLogic struct {
 	*entity.Shell
-	cfg    *GroupsConfig
+	cfg    *Config
 	body   *recordpb.Task
 	state  task.State
 	exists bool

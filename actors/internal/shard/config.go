@@ -21,8 +21,8 @@ type Config struct {
 	job.Config
 	// Entities is for all kinds of entities. Groups, Syncs and Warm add what one kind needs.
 	Entities *entity.Config
-	Groups   *groupactor.GroupsConfig
-	Syncs    *syncactor.SyncConfig
+	Groups   *groupactor.Config
+	Syncs    *syncactor.Config
 	Warm     *warmactor.WarmConfig
 	// Claims decides which records may be written.
 	Claims *ownership.Claims

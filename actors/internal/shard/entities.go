@@ -94,7 +94,7 @@ func (c *Config) newEntity(start entity.Start) actor.Actor {
 	case record.KindGroup:
 		return groupactor.NewGroup(c.Groups, start)
 	case record.KindSync:
-		return syncactor.NewSync(c.Syncs, start)
+		return syncactor.New(c.Syncs, start)
 	case record.KindBatch:
 		return batchactor.New(c.Syncs.Config, start)
 	case record.KindWarm:
@@ -237,7 +237,7 @@ func (s *shard) stopEntities(ctx actor.Context) {
 	for _, r := range s.entities {
 		r.schedule(ctx, time.Time{})
 		if r.at.Kind == record.KindSync {
-			s.cfg.Syncs.SyncMeter.SyncDeadline(r.at.ID, time.Time{}) // the next owner reports it
+			s.cfg.Syncs.Meter.SyncDeadline(r.at.ID, time.Time{}) // the next owner reports it
 		}
 		if r.pid != nil && !r.stopping {
 			r.poison(ctx)

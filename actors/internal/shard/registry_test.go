@@ -76,7 +76,7 @@ func inRegistryWith(t *testing.T, ended *index.Ended, test func(w *testFixture))
 						HasOtherOwner: func(context.Context, *record.Transfer) bool { return false },
 						Publish:       func(string, *record.Snapshot) {}, Links: admission.NewLinks(), Cordoned: func() bool { return false },
 					},
-					Entities: entities, Groups: &groupactor.GroupsConfig{Config: entities}, Claims: claims, Registry: parent, ReadTimeout: time.Second,
+					Entities: entities, Groups: &groupactor.Config{Config: entities}, Claims: claims, Registry: parent, ReadTimeout: time.Second,
 				}
 			},
 		})))

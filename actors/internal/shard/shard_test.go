@@ -120,7 +120,7 @@ func inShard(t *testing.T, test func(w *fixture)) {
 				Publish:       func(string, *record.Snapshot) {},
 			},
 			Entities: entities,
-			Groups:   &groupactor.GroupsConfig{Config: entities, Cluster: w.parent},
+			Groups:   &groupactor.Config{Config: entities, Cluster: w.parent},
 			Claims:   &ownership.Claims{Node: self.Node, Serves: func(o ownership.Owner) bool { return !w.alive(o.Node) }, Nodes: &ownership.Nodes{Records: w.records.Records, Prefix: "nodes/"}},
 			Registry: parent, ReadTimeout: time.Second, Index: w.parent,
 		}, 0)))

@@ -10,7 +10,7 @@ import (
 )
 
 // Ask sends a request to a sync and returns its state.
-func AskSync(ctx context.Context, through entity.Requester, sealer record.Sealer, name, op string, call *recordpb.SyncCall) (*syncs.State, error) {
+func Ask(ctx context.Context, through entity.Requester, sealer record.Sealer, name, op string, call *recordpb.SyncCall) (*syncs.State, error) {
 	res := &recordpb.Sync{}
 	if err := entity.Ask(ctx, through, record.Address{Kind: record.KindSync, ID: name}, op, call, res); err != nil || res.GetId() == "" {
 		return nil, err

@@ -1,3 +1,6 @@
-// Package syncactor has the actors of syncs and of their batches. A sync plans a run in pages, and
-// a batch executes one page. Package syncs makes the decisions.
+// Package syncactor has the actor of a sync. [syncs.Apply] makes the decisions; the actor (sync.go)
+// turns requests and results into its events, and executes its effects.
+//
+// A worker (worker.go) executes the calls of one job outside the actor: it reads and writes pages,
+// sends requests to batches, checks the ends of a run, and plans the run.
 package syncactor

@@ -1,0 +1,83 @@
+package syncactor
+
+import (
+	"context"
+	"strings"
+
+	"godwit/actors/record"
+	"godwit/internal/retry"
+	"godwit/storage/backend"
+	"godwit/storage/pages"
+	"godwit/transfer/errcode"
+	"godwit/transfer/syncs"
+)
+
+// stepContext returns the context for requests to the ends of a run. A run stops at its first refused
+// login, but tries a login again that was refused before its step began.
+func stepContext(ctx context.Context, pass *syncs.Pass) context.Context {
+	return backend.Retried(ctx, pass.Began)
+}
+
+func (w *worker) pinSource(ctx context.Context, pass *syncs.Pass) (syncs.Result, *errcode.Error) {
+	ctx = stepContext(ctx, pass)
+	t := &pass.Spec.Template
+	at := backend.LocationOf(t, t.Source)
+	source, _ := w.cfg.Stores.BackendsOf(t).Resolve(at) // the listing reports the error
+	pinner, ok := source.(backend.Pinner)
+	if !ok {
+		return syncs.SourcePinned{}, nil
+	}
+	for failures := 1; ; failures++ {
+		url, err := pinner.Pin(ctx, at)
+		if err == nil {
+			return syncs.SourcePinned{Source: url}, nil
+		}
+		failure := backend.AsError(err)
+		if !errcode.Retry(failure.Code.Class(), failures, t.Retries) || retry.Wait(ctx, failures, w.cfg.Random) != nil {
+			return nil, failure
+		}
+	}
+}
+
+func (w *worker) checkMounts(ctx context.Context, c *syncs.CheckMounts) (syncs.Result, *errcode.Error) {
+	m, err := w.cfg.OpenMirror(c.Spec, c.Rules())
+	if err != nil { // the planner and the batches report it, or wait
+		w.confirmMounts = func() *errcode.Error { return nil }
+		return syncs.MountsChecked{Mounts: c.Run.Mounts}, nil
+	}
+	sample := func(folder string) []syncs.Entry { return w.sampleIndex(ctx, c.Index, folder) }
+	known, gaps, failure := m.CheckMounts(c.Run.Mounts, sample)
+	mounted := m.Mounts()
+	w.confirmMounts = func() *errcode.Error { return m.CheckStillMounted(mounted) }
+	return syncs.MountsChecked{Mounts: known, Gaps: gaps}, failure
+}
+
+// sampleSize is how many files show whether a folder still has its content.
+const sampleSize = 100
+
+// sampleIndex returns the first files below a folder that an index has, as far as it can be read.
+func (w *worker) sampleIndex(ctx context.Context, index syncs.Table, folder string) (sample []syncs.Entry) {
+	for page, err := range w.pages.Pages(ctx, index, pages.Query{After: folder}) {
+		if err != nil {
+			break
+		}
+		for _, e := range page.Entries {
+			below := strings.HasPrefix(e.Path, folder)
+			if len(sample) == sampleSize || (!below && e.Path > folder) {
+				return sample
+			}
+			if below && e.Synced != nil {
+				sample = append(sample, e)
+			}
+		}
+	}
+	return sample
+}
+
+func (w *worker) finishFolders(ctx context.Context, pass *syncs.Pass) syncs.FoldersFinished {
+	m, err := w.cfg.OpenMirror(pass.Spec, pass.Rules())
+	if err != nil {
+		return syncs.FoldersFinished{Gaps: []syncs.Gap{{AtDestination: true, Err: record.AsError(err)}}}
+	}
+	return syncs.FoldersFinished{Gaps: m.FinishFolders(ctx, w.cfg.Guard)}
+}

@@ -1,0 +1,122 @@
+package syncactor
+
+import (
+	"context"
+	"slices"
+
+	"godwit/actors/record"
+	"godwit/storage/pages"
+	"godwit/transfer/errcode"
+	"godwit/transfer/syncs"
+)
+
+// usePages calls use until it succeeds, fails permanently, or ctx ends.
+func (w *worker) usePages(ctx context.Context, use func() error) *errcode.Error {
+	return w.cfg.UsePages(ctx, w.prefix, func(*pages.Store) error { return use() })
+}
+
+// tryPages is like usePages, but only logs a failure.
+func (w *worker) tryPages(ctx context.Context, problem string, use func() error) {
+	w.warn(ctx, problem, w.usePages(ctx, use))
+}
+
+func (w *worker) readRefs(ctx context.Context, c *syncs.ReadRefs) (syncs.Result, *errcode.Error) {
+	var refs []syncs.PageRef
+	err := w.usePages(ctx, func() error {
+		refs = nil
+		for ref, err := range w.pages.Refs(ctx, c.Table, pages.Query{After: c.After}) {
+			if err != nil {
+				return err
+			}
+			refs = append(refs, ref)
+			if len(refs) == c.Limit {
+				break
+			}
+		}
+		return nil
+	})
+	return syncs.RefsRead{Refs: refs}, err
+}
+
+func (w *worker) rearmPage(ctx context.Context, c *syncs.RearmPage) (syncs.Result, *errcode.Error) {
+	ref := c.Ref
+	err := w.usePages(ctx, func() error {
+		entries, err := w.pages.Get(ctx, c.Ref)
+		if err == nil && c.Rules().Rearm(entries, c.Run.Step) {
+			ref, err = w.pages.Put(ctx, c.Run.Number, entries)
+		}
+		return err
+	})
+	return syncs.PageRearmed{Ref: ref}, err
+}
+
+func (w *worker) appendPages(ctx context.Context, c *syncs.AppendPages) (syncs.Result, *errcode.Error) {
+	var table syncs.Table
+	err := w.usePages(ctx, func() (err error) {
+		table, err = w.pages.Append(ctx, c.Run, c.Table, c.Refs...)
+		return err
+	})
+	return syncs.PagesAppended{Table: table}, err
+}
+
+// addPage stores entries of a run, and returns the table extended by their page.
+func (w *worker) addPage(ctx context.Context, run int64, table syncs.Table, entries []syncs.Entry) (syncs.Table, error) {
+	ref, err := w.pages.Put(ctx, run, entries)
+	if err != nil {
+		return nil, err
+	}
+	return w.pages.Append(ctx, run, table, ref)
+}
+
+func (w *worker) completeIndex(ctx context.Context, c *syncs.CompleteIndex) (syncs.Result, *errcode.Error) {
+	var index syncs.Table
+	err := w.usePages(ctx, func() (err error) {
+		var rest []syncs.PageRef
+		for ref, err := range w.pages.Refs(ctx, c.Index, pages.Query{After: c.After}) {
+			if err == nil && len(rest) == 0 && c.After != "" {
+				ref, err = w.cutPage(ctx, c.Run, ref, c.After)
+			}
+			if err != nil {
+				return err
+			}
+			rest = append(rest, ref)
+		}
+		index, err = w.pages.Append(ctx, c.Run, c.Table, rest...)
+		return err
+	})
+	return syncs.IndexCompleted{Index: index}, err
+}
+
+// cutPage stores the entries of a page that follow a path, as a page of a run.
+func (w *worker) cutPage(ctx context.Context, run int64, ref syncs.PageRef, after string) (syncs.PageRef, error) {
+	entries, err := w.pages.Get(ctx, ref)
+	if err != nil {
+		return ref, err
+	}
+	entries = slices.DeleteFunc(entries, func(e syncs.Entry) bool { return e.Path <= after })
+	return w.pages.Put(ctx, run, entries)
+}
+
+// rewriteIndex omits the pages that it cannot read. Their files do not belong to the sync afterwards.
+func (w *worker) rewriteIndex(ctx context.Context, c *syncs.RewriteIndex) (result syncs.IndexRewritten) {
+	const problem = "a part of the index of the earlier source is lost"
+	lost := func(err error) { w.warn(ctx, problem, record.StoreError(err)) }
+	from := pages.Open(w.cfg.Pages, pages.Prefix(c.Of, c.Created))
+	w.tryPages(ctx, problem, func() error {
+		result = syncs.IndexRewritten{}
+		for entries, err := range from.Index(ctx, c.Index, "", lost) {
+			if err != nil {
+				return err
+			}
+			own := syncs.ForgetSource(entries)
+			longer, err := w.addPage(ctx, c.Run, result.Index, own)
+			if err != nil {
+				return err
+			}
+			result.Index = longer
+			result.Files += int64(len(own))
+		}
+		return nil
+	})
+	return result
+}

@@ -1,0 +1,113 @@
+package syncactor
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"godwit/actors/internal/batchactor"
+	"godwit/actors/internal/places"
+	"godwit/actors/record"
+	"godwit/internal/panics"
+	"godwit/storage/syncio"
+	"godwit/transfer/errcode"
+	"godwit/transfer/request"
+	"godwit/transfer/syncs"
+)
+
+// previewConnections is how many files a dry run compares at a time. It has no slot, so it uses few
+// connections.
+const previewConnections = 8
+
+// plan plans a run from its cursor, and reports each page when it is stored. It returns nil only if the
+// plan is complete.
+func (w *worker) plan(ctx context.Context, c *syncs.StartPlan, report func(any)) *errcode.Error {
+	ctx = stepContext(ctx, &c.Pass)
+	rules, after := c.Rules(), c.Run.Cursor.After
+	m, err := w.cfg.OpenMirror(c.Spec, rules)
+	if err != nil {
+		return record.AsError(err)
+	}
+	if after == "" {
+		if err := checkEnds(ctx, m, c.Index); err != nil {
+			return err
+		}
+	}
+	progress := syncs.PagePlanned{Plan: c.Plan, Table: c.Run.Table}
+	lost := func(err error) {
+		progress.IndexLost = true
+		w.warn(ctx, "a page of the index is lost; its files are compared as in a first run", record.StoreError(err))
+	}
+	pageBegan, paths := time.Now(), 0
+	input := syncs.Input{
+		Source:      m.ListSource(ctx, after),
+		Destination: m.ListDestination(ctx, after),
+		Hidden:      m.HidesSource,
+		Index:       w.pages.Index(ctx, c.Index, after, lost),
+		From:        c.Run.Cursor,
+		Due: func() bool {
+			paths++
+			_, nodes := w.cfg.Place("")
+			return syncs.PageIsDue(progress.Table.Len(), paths, time.Since(pageBegan), nodes)
+		},
+	}
+	for page, err := range syncs.Plan(rules, input) {
+		if ctx.Err() != nil { // the listings have ended early
+			break
+		}
+		if err != nil {
+			return record.AsError(err)
+		}
+		if err := page.RootError(syncio.StopsRun); err != nil {
+			return err
+		}
+		if c.Run.DryRun {
+			if err := w.compare(ctx, m, &c.Spec.Template, page.Entries); err != nil {
+				return err
+			}
+			progress.Predicted = syncs.Predict(page.Entries, c.Run.Number)
+		}
+		shorter := progress.Table
+		failure := w.usePages(ctx, func() (err error) {
+			progress.Table, err = w.addPage(ctx, c.Run.Number, shorter, page.Entries)
+			return err
+		})
+		if failure != nil {
+			return failure
+		}
+		progress.Cursor = page.Next
+		progress.Gaps = page.Gaps
+		report(progress)
+		pageBegan = time.Now()
+		paths = 0
+	}
+	if ctx.Err() != nil {
+		return record.AsError(context.Cause(ctx))
+	}
+	return nil
+}
+
+// checkEnds refuses to begin a run that would verify nothing, or fill the wrong disk.
+func checkEnds(ctx context.Context, m *syncio.Mirror, index syncs.Table) *errcode.Error {
+	if index.Counts().HasFiles() {
+		if err := m.CheckDestination(ctx); err != nil {
+			return err
+		}
+	}
+	return m.CheckChecksums(ctx)
+}
+
+// compare compares the files of a dry run as a real run does, within the same rate limits.
+func (w *worker) compare(ctx context.Context, m *syncio.Mirror, t *request.Spec, entries []syncs.Entry) *errcode.Error {
+	limit := batchactor.NewRunLimit(t, w.cfg.Links.Now)
+	path := w.cfg.Links.Path(places.Host(t.Server().URL()), t)
+	hooks := syncio.Hooks{Concurrency: min(m.Concurrency(), previewConnections)}
+	hooks.Transferred = func(ctx context.Context, n int) error {
+		return cmp.Or(limit.Wait(ctx, n), path.Wait(ctx, n))
+	}
+	if err := m.Preview(ctx, entries, hooks); err != nil {
+		panics.Raise(err)
+		return record.AsError(err)
+	}
+	return nil
+}

@@ -1,0 +1,144 @@
+package syncs
+
+import (
+	"slices"
+	"time"
+
+	"godwit/transfer/errcode"
+	"godwit/transfer/schedule"
+)
+
+// Context has the inputs of [Apply] besides the event.
+type Context struct {
+	// Now is in the time zone of schedules.
+	Now time.Time
+	// Random is a random number in [0, 1).
+	Random float64
+	// Place returns the node that has an id, "" for none, and the number of nodes that accept work,
+	// which is at least 1.
+	Place func(id string) (node string, nodes int)
+}
+
+// Apply decides what a sync does next. Given the sync and an event, it returns the new sync and the
+// effects to execute, in order. The given sync must not be used afterwards.
+//
+// An event only changes the state; Apply then starts or stops the one job that the state calls for.
+// A new owner therefore resumes with the same code that starts a run.
+//
+// A refused request changes nothing and has no effects. The code server.stopping means that the
+// request can succeed in a moment.
+func Apply(s Sync, ev Event, c Context) (Sync, []Effect, *errcode.Error) {
+	m := &machine{Sync: s, Context: c}
+	if err := m.handle(ev); err != nil {
+		return s, nil, err
+	}
+	if m.Exists() {
+		m.advance()
+	}
+	_, recovered := ev.(Recovered)
+	if m.persisted || recovered {
+		m.do(ReportDeadline{m.deadline(c.Now.Location())})
+	}
+	m.setAlarm()
+	return m.Sync, m.effects, nil
+}
+
+// machine is the state of one call of Apply.
+type machine struct {
+	Sync
+	Context
+	effects   []Effect
+	persisted bool
+}
+
+func (m *machine) do(e Effect) { m.effects = append(m.effects, e) }
+
+func (m *machine) persist() {
+	m.Updated = m.Now.UTC()
+	m.persisted = true
+	m.do(Persist{})
+}
+
+func (m *machine) handle(ev Event) *errcode.Error {
+	switch ev := ev.(type) {
+	case Recovered:
+		m.onRecovered(ev)
+	case Tick:
+		m.alarm = time.Time{}
+	case Forgotten:
+		m.Sync = Sync{Name: m.Name, OnDemand: m.OnDemand, plans: m.plans, alarm: m.alarm}
+	case PagePlanned:
+		m.onPagePlanned(ev)
+	case PlanEnded:
+		m.onPlanEnded(ev)
+	case BatchesDeleted:
+		deleted := func(id string) bool { return slices.Contains(ev.IDs, id) }
+		m.Work.Spent = slices.DeleteFunc(m.Work.Spent, deleted)
+	case BatchCalled:
+		return m.onBatchCalled(ev)
+	case Result:
+		m.onResult(ev)
+	default:
+		return m.onRequest(ev)
+	}
+	return nil
+}
+
+func (m *machine) onRecovered(ev Recovered) {
+	m.Interrupted = m.OnDemand && (ev.OtherProcess || m.Interrupted)
+	m.parked = m.Interrupted // the batches of an earlier process wait too
+	if m.OnDemand && ev.OtherProcess {
+		m.CancelPreview(m.Updated)
+	}
+}
+
+// advance does everything that the state and the time call for.
+func (m *machine) advance() {
+	m.checkSchedule()
+	for {
+		m.checkExpiry()
+		if m.startQueued() {
+			m.persist()
+		}
+		if !m.advanceJob() {
+			return
+		}
+	}
+}
+
+// checkSchedule queues a run that is due.
+func (m *machine) checkSchedule() {
+	if !m.reached(m.scheduled()) {
+		return
+	}
+	if m.Queued {
+		m.Dropped++
+	} else {
+		m.queue(m.Spec.DryRun)
+	}
+	m.NextRun = schedule.Next(m.Spec.Every, m.Spec.Cron, m.Now, m.Now)
+	m.persist()
+}
+
+// checkExpiry begins to remove a draft that has expired.
+func (m *machine) checkExpiry() {
+	if m.reached(m.Expires()) && !m.Work.Removing {
+		m.Work.Removing = true
+		m.persist()
+	}
+}
+
+// reached reports whether a time has come. The zero time never comes.
+func (m *machine) reached(at time.Time) bool { return !at.IsZero() && !at.After(m.Now) }
+
+// setAlarm requests a Tick for the next scheduled run or for the job, whichever is earlier.
+func (m *machine) setAlarm() {
+	at := m.scheduled()
+	if j := m.job; j != nil && !j.due.IsZero() && (at.IsZero() || j.due.Before(at)) {
+		at = j.due
+	}
+	if !at.Equal(m.alarm) {
+		m.alarm = at
+		m.do(Wake{at})
+	}
+}

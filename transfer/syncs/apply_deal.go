@@ -1,0 +1,405 @@
+package syncs
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"godwit/transfer/errcode"
+)
+
+const (
+	// batchesPerNode is how many batches of a run are active on each node. More than one is needed
+	// to keep the node busy, because starting and ending a batch takes several requests to the
+	// state store.
+	batchesPerNode = 3
+	// reservePerNode is how many extra batch ids per node one write of the sync's record reserves
+	// in advance.
+	reservePerNode = 6
+	// maxWindow limits the number of pages between the oldest unfinished batch and the newest
+	// batch.
+	maxWindow = 256
+	// pollInterval is how often batches are asked for their progress.
+	pollInterval = 250 * time.Millisecond
+	// checkpointInterval is how long progress may stay unrecorded.
+	checkpointInterval = 2 * time.Second
+)
+
+// dealer distributes the pages of a step to batches. It passes once over the run's table, gives each
+// page that has work to a batch, and appends the resulting pages, in order, to Work.Done. In an
+// abortJob it cancels the open batches and creates no others.
+//
+// It works in rounds: poll the batches, fill the window, retire its finished pages, and count. A
+// batch that gets its id in one round is recorded at the end of that round, and created in the next.
+type dealer struct {
+	// queue has the next page references from the table, and last is the last path in queue.
+	// position is how many references have been taken from queue, and taken is the sum of their
+	// counts.
+	queue    []PageRef
+	last     string
+	position int64
+	taken    Counts
+	// rearmed is the result of RearmPage for the first page in queue, or nil.
+	rearmed *PageRef
+	// window has the pages that were taken and are not yet in Work.Done.
+	window []*dealtPage
+	// spent has the ended batches that are deleted after the next checkpoint.
+	spent []string
+	// named means that this round has assigned a new batch id, and again that the next round begins
+	// without delay.
+	named, again bool
+}
+
+// dealtPage is a page with its batch.
+type dealtPage struct {
+	// ref refers to the page with the batch's plan until the batch ends, and to the page with its
+	// result afterwards.
+	ref PageRef
+	// batch is the id of the batch; "" if the batch has ended or the page has no work.
+	batch string
+	// status is nil until the batch is known to exist. err is why it has not responded.
+	status *BatchStatus
+	err    *errcode.Error
+}
+
+func (p *dealtPage) open() bool { return p.batch != "" }
+
+// finished returns the number of pages at the front of the window that have their results.
+func (d *dealer) finished() int {
+	if i := slices.IndexFunc(d.window, (*dealtPage).open); i >= 0 {
+		return i
+	}
+	return len(d.window)
+}
+
+func (m *machine) startDealing() {
+	m.job.dealer = &dealer{}
+	if !m.run().DryRun { // during a preview, the work belongs to another run
+		m.job.dealer.spent = slices.Clone(m.Work.Spent)
+	}
+	m.job.due = m.Now
+}
+
+// hurry begins the next round as soon as possible.
+func (m *machine) hurry() {
+	switch j := m.job; {
+	case j == nil || j.dealer == nil:
+	case j.calling:
+		j.dealer.again = true
+	default:
+		j.due = m.Now
+	}
+}
+
+// onBatchCalled tells a batch whether it is still needed, or notes that it has ended.
+func (m *machine) onBatchCalled(ev BatchCalled) *errcode.Error {
+	if !slices.Contains(m.Work.batchIDs(), ev.ID) {
+		return NotFound(m.Name)
+	}
+	if ev.Ended {
+		m.hurry()
+	}
+	return nil
+}
+
+// startRound creates, queries or cancels the open batches, except those that wait for their node.
+func (m *machine) startRound() {
+	d := m.job.dealer
+	d.named = false
+	d.again = false
+	if m.run().DryRun {
+		m.endRound()
+		return
+	}
+	var requests []BatchRequest
+	byNode := map[string]int{}
+	for _, p := range d.window {
+		if !p.open() {
+			continue
+		}
+		node, _ := m.Place(p.batch)
+		byNode[node]++
+		request := BatchRequest{ID: p.batch, Op: GetBatch, Plan: p.ref}
+		switch {
+		case m.job.kind == abortJob:
+			request.Op = CancelBatch
+		case p.status == nil && byNode[node] > batchesPerNode:
+			continue
+		case p.status == nil || p.status.Paused:
+			request.Op = CreateBatch
+		}
+		requests = append(requests, request)
+	}
+	if len(requests) == 0 {
+		m.fill()
+		return
+	}
+	m.call(PollBatches{m.pass(), requests})
+}
+
+// onBatchesPolled collects the results of batches. The run fails if a batch has given up.
+func (m *machine) onBatchesPolled(reports []BatchReport) {
+	d, aborting := m.job.dealer, m.job.kind == abortJob
+	var problem *errcode.Error
+	for _, r := range reports {
+		p := d.window[slices.IndexFunc(d.window, func(p *dealtPage) bool { return p.batch == r.ID })]
+		p.err = r.Err
+		if r.Err == nil {
+			p.status = r.Status
+		}
+		missing := r.Err == nil && r.Status == nil
+		broken := r.Err != nil && r.Err.Code == errcode.Quarantined
+		switch {
+		case r.Status != nil && r.Status.Result != nil:
+			m.endBatch(p, *r.Status.Result)
+			problem = cmp.Or(problem, r.Status.Err)
+		case aborting && (missing || broken):
+			m.endBatch(p, p.ref)
+		case broken:
+			problem = cmp.Or(problem, r.Err)
+		}
+	}
+	if problem != nil && !aborting {
+		m.fail(problem)
+		return
+	}
+	m.fill()
+}
+
+func (m *machine) endBatch(p *dealtPage, result PageRef) {
+	d := m.job.dealer
+	i := slices.IndexFunc(m.Work.Open, func(b OpenBatch) bool { return b.ID == p.batch })
+	m.Work.Open[i].Result = &result
+	m.Work.Spent = append(m.Work.Spent, p.batch)
+	d.spent = append(d.spent, p.batch)
+	d.again = true // the next round creates a batch that has waited
+	m.job.dirty = true
+	*p = dealtPage{ref: result}
+}
+
+// fill takes pages from the table while there is capacity for more batches. Pages to which an earlier
+// job has assigned a batch are taken regardless of capacity.
+func (m *machine) fill() {
+	d, run := m.job.dealer, m.run()
+	for d.position < run.Table.Len() {
+		if len(d.queue) == 0 {
+			m.call(ReadRefs{Table: run.Table, After: d.last, Limit: maxWindow})
+			return
+		}
+		if d.position >= m.Work.Done.Len() {
+			if m.windowIsFull() {
+				break
+			}
+			p := m.assign()
+			if p == nil {
+				m.call(RearmPage{m.pass(), d.queue[0]})
+				return
+			}
+			d.window = append(d.window, p)
+		}
+		d.taken.Add(d.queue[0].Counts)
+		d.queue = d.queue[1:]
+		d.rearmed = nil
+		d.position++
+	}
+	m.retire()
+}
+
+func (m *machine) onRefsRead(refs []PageRef) {
+	if len(refs) == 0 {
+		m.fail(errcode.Errorf(errcode.Internal, "the plan of the run ends early"))
+		return
+	}
+	m.job.dealer.queue = refs
+	m.job.dealer.last = refs[len(refs)-1].Last
+	m.fill()
+}
+
+// findOpen returns where the batch of the next page is, or belongs, in Work.Open.
+func (m *machine) findOpen() (i int, found bool) {
+	return slices.BinarySearchFunc(m.Work.Open, m.job.dealer.position, func(b OpenBatch, page int64) int {
+		return cmp.Compare(b.Page, page)
+	})
+}
+
+// needsBatch reports whether a page has work for the job.
+func (m *machine) needsBatch(ref PageRef) bool {
+	if m.job.kind == abortJob {
+		return false
+	}
+	switch m.run().Step {
+	case StepRetry:
+		return ref.Counts.Done[Failed].Files > 0
+	case StepDelete:
+		return ref.Counts.Deletable.Files > 0
+	case StepUnblock:
+		return ref.Counts.Blocked > 0
+	}
+	return ref.Counts.Pending.Files > 0
+}
+
+// windowIsFull reports whether the next page must wait. Extra batches are assigned in advance if the
+// record must be written anyway, and if enough pages remain to balance the nodes afterwards.
+func (m *machine) windowIsFull() bool {
+	d := m.job.dealer
+	if i, _ := m.findOpen(); i < len(m.Work.Open) {
+		return false
+	}
+	if len(d.window) >= maxWindow {
+		return true
+	}
+	if !m.needsBatch(d.queue[0]) {
+		return false
+	}
+	_, open, nodes := m.load()
+	remaining := m.run().Table.Len() - d.position
+	switch {
+	case m.job.spec.Template.HasOwnRate(): // each batch applies the whole limit
+		return open > 0
+	case d.named && remaining > int64(2*reservePerNode*nodes):
+		return open >= (batchesPerNode+reservePerNode)*nodes
+	}
+	return open >= batchesPerNode*nodes
+}
+
+// load returns the number of open batches on each node and on all, and the number of nodes.
+func (m *machine) load() (byNode map[string]int, open, nodes int) {
+	byNode = map[string]int{}
+	for _, p := range m.job.dealer.window {
+		if p.open() {
+			node, _ := m.Place(p.batch)
+			byNode[node]++
+			open++
+		}
+	}
+	_, nodes = m.Place("")
+	return byNode, open, nodes
+}
+
+// assign returns the next page with the batch that is recorded for it, or else with a new batch if it
+// has work. It returns nil if the page must be rearmed first.
+func (m *machine) assign() *dealtPage {
+	d := m.job.dealer
+	p := &dealtPage{ref: d.queue[0]}
+	i, recorded := m.findOpen()
+	if recorded {
+		if result := m.Work.Open[i].Result; result != nil {
+			return &dealtPage{ref: *result}
+		}
+		p.batch = m.Work.Open[i].ID
+	}
+	if !m.needsBatch(p.ref) {
+		return p
+	}
+	if step := m.run().Step; step == StepRetry || step == StepUnblock {
+		if d.rearmed == nil {
+			return nil
+		}
+		if !recorded && d.rearmed.Counts.Pending.Files == 0 {
+			return p
+		}
+		p.ref = *d.rearmed
+	}
+	if !recorded {
+		p.batch = m.newBatchID()
+		m.Work.Open = slices.Insert(m.Work.Open, i, OpenBatch{ID: p.batch, Page: d.position})
+		d.named = true
+	}
+	return p
+}
+
+// newBatchID returns an id whose shard belongs to the node with the fewest open batches of the run.
+func (m *machine) newBatchID() (best string) {
+	run := m.run()
+	byNode, _, nodes := m.load()
+	least := 0
+	for salt := range 8 * nodes {
+		id := m.deriveID("batch", run.Number, run.Step, m.job.dealer.position, salt)
+		node, _ := m.Place(id)
+		if best == "" || (node != "" && byNode[node] < least) {
+			best = id
+			least = byNode[node]
+		}
+	}
+	return best
+}
+
+// retire moves the finished pages at the front of the window to Work.Done.
+func (m *machine) retire() {
+	d := m.job.dealer
+	var refs []PageRef
+	for _, p := range d.window[:d.finished()] {
+		refs = append(refs, p.ref)
+	}
+	if len(refs) == 0 {
+		m.endRound()
+		return
+	}
+	m.call(AppendPages{Run: m.run().Number, Table: m.Work.Done, Refs: refs})
+}
+
+func (m *machine) onPagesAppended(done Table) {
+	d := m.job.dealer
+	d.window = d.window[d.finished():]
+	m.Work.Done = done
+	m.Work.Open = slices.DeleteFunc(m.Work.Open, func(b OpenBatch) bool { return b.Page < done.Len() })
+	m.endRound()
+}
+
+// endRound records new batches before they are created, and results before their batches are deleted.
+func (m *machine) endRound() {
+	j, d, run := m.job, m.job.dealer, m.run()
+	if !run.DryRun {
+		m.count()
+	}
+	if d.named || (j.dirty && m.Now.Sub(j.saved) >= checkpointInterval) {
+		m.persist()
+		j.saved = m.Now
+		j.dirty = false
+		if len(d.spent) > 0 {
+			m.do(DeleteBatches{d.spent})
+			d.spent = nil
+		}
+	}
+	remaining := !run.DryRun && d.position < run.Table.Len()
+	switch {
+	case len(d.window) == 0 && !remaining && (run.Planned || j.kind == abortJob):
+		m.onDealt()
+	case d.named, d.again, len(d.window) == 0 && remaining:
+		j.due = m.Now
+	default:
+		j.due = m.Now.Add(pollInterval)
+	}
+}
+
+// count sums up the finished pages, the window and the rest of the table, and finds why the run waits.
+func (m *machine) count() {
+	d, run := m.job.dealer, m.run()
+	run.Counts = run.Table.Counts()
+	run.Counts.Subtract(d.taken)
+	run.Counts.Add(m.Work.Done.Counts())
+	run.InFlight = 0
+	var working bool
+	var waiting string
+	var unreached *errcode.Error
+	for _, p := range d.window {
+		unreached = cmp.Or(p.err, unreached)
+		if p.status == nil {
+			run.Counts.Add(p.ref.Counts)
+			continue
+		}
+		run.Counts.Add(p.status.Counts)
+		run.InFlight += p.status.InFlight
+		waiting = cmp.Or(waiting, p.status.Reason)
+		working = working || p.status.Reason == ""
+	}
+	switch {
+	case unreached != nil:
+		run.Reason = "a batch is not reachable (a node of an earlier version must be upgraded or drained): " +
+			unreached.Message
+	case working || waiting == "":
+		run.Reason = m.job.planning.reason
+	default:
+		run.Reason = waiting
+	}
+}

@@ -1,0 +1,247 @@
+package syncs
+
+import (
+	"time"
+
+	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
+	"godwit/transfer/schedule"
+)
+
+// onRequest handles the request of a user.
+func (m *machine) onRequest(ev Event) *errcode.Error {
+	_, creates := ev.(Create)
+	_, removes := ev.(Remove)
+	switch {
+	case !m.Exists() && !creates:
+		return NotFound(m.Name)
+	case m.Work.Removing && removes:
+		return nil
+	case m.Work.Removing && m.Draft:
+		return m.refuse(errcode.ShuttingDown, "an earlier dry run is being deleted; try again")
+	case m.Work.Removing:
+		return m.refuse(errcode.State, "the sync is being deleted; try again")
+	}
+	if err := m.change(ev); err != nil {
+		return err
+	}
+	m.persist()
+	return nil
+}
+
+func (m *machine) refuse(code errcode.Code, why string) *errcode.Error {
+	return &errcode.Error{Code: code, Op: "change sync", Subject: m.Name, Message: why}
+}
+
+// change applies a request to the state.
+func (m *machine) change(ev Event) *errcode.Error {
+	switch ev := ev.(type) {
+	case Create:
+		return m.create(ev)
+	case Remove:
+		m.Work.Removing = true
+		return nil
+	case Cancel:
+		if m.Previewing() && (m.waits() || m.Draft) {
+			m.CancelPreview(m.Now.UTC())
+			return nil
+		}
+	}
+	if m.Draft {
+		return NotFound(m.Name)
+	}
+	switch ev := ev.(type) {
+	case RequestRun:
+		if ev.DryRun {
+			return m.preview(&m.Spec, m.Sealed.Sync, nil)
+		}
+		m.requestRun()
+	case Pause:
+		m.Paused = true
+	case Resume:
+		m.resume()
+	case Cancel:
+		m.Queued = false
+		m.Work.Followed = false
+		m.Work.Outdated = false
+		m.CancelPreview(m.Now.UTC())
+		m.SupersedePreview()
+		m.cancelRun()
+	case Approve:
+		return m.approve(ev.Run)
+	}
+	return nil
+}
+
+func (m *machine) create(ev Create) *errcode.Error {
+	if !m.Exists() {
+		m.State = State{Created: m.Now.UTC(), Draft: true}
+	}
+	spec := ev.Spec
+	changed := m.Draft || !sameSettings(spec, &m.Spec)
+	switch {
+	case m.Draft:
+		m.Spec = *spec
+		m.Sealed.Sync = ev.Sealed
+	case changed && !ev.Replace:
+		return m.refuse(errcode.IDConflict, "a sync with this name has other settings")
+	case !spec.SameDestination(&m.Spec):
+		return m.refuse(errcode.IDConflict,
+			"a sync with this name has another destination; remove it, or choose another name")
+	}
+	change, refusal := m.sourceChange(ev)
+	switch {
+	case refusal != nil:
+		return refusal
+	case m.asksForPreview(ev):
+		return m.preview(spec, ev.Sealed, change)
+	case change != nil:
+		m.SourceChange = change
+	}
+	if changed && !sameWork(spec, &m.Spec) {
+		m.dropWork()
+		m.Work.QueuedDryRun = spec.DryRun
+	}
+	m.Spec = *spec
+	m.Sealed.Sync = ev.Sealed
+	m.Draft = false
+	m.SupersedePreview()
+	if changed {
+		m.NextRun = schedule.Next(spec.Every, spec.Cron, m.Now, m.Now)
+	}
+	if ev.Run {
+		m.requestRun()
+	}
+	return nil
+}
+
+// sameSettings reports whether two syncs have the same settings, whichever commands have created
+// them.
+func sameSettings(a, b *Spec) bool {
+	x := *a
+	x.Template.Settings = b.Template.Settings
+	return x.Equal(b)
+}
+
+// sameWork reports whether a plan that was made with one spec is valid for the other.
+func sameWork(a, b *Spec) bool {
+	x := *a
+	x.Template = b.Template
+	x.Every = b.Every
+	x.Cron = b.Cron
+	x.Task = b.Task
+	x.Notifications = b.Notifications
+	return a.SameEnds(b) && a.Template.Site == b.Template.Site && x.Equal(b)
+}
+
+// sourceChange returns the change that new settings need, nil if the index fits their source.
+func (m *machine) sourceChange(ev Create) (*SourceChange, *errcode.Error) {
+	switch {
+	case ev.Takeover == nil && ev.Spec.SameEnds(&m.Spec):
+		return nil, nil
+	case m.SourceChange != nil && m.SourceChange.Predecessor != "": // the request is repeated
+		return nil, nil
+	case ev.Takeover == nil:
+		return m.NextSourceChange(), nil
+	case len(m.Index) > 0 || m.Active() != nil:
+		return nil, m.refuse(errcode.State, "another command has started this sync meanwhile; try again")
+	}
+	return ev.Takeover, nil
+}
+
+// dropWork gives up everything that was planned or requested with the present settings.
+func (m *machine) dropWork() {
+	m.cancelRun()
+	m.Requeue()
+	if last := m.Last(); last != nil && last.Status == StatusHeld {
+		last.Status = StatusCanceled
+		last.Reason = "the settings changed before the deletions were approved"
+	}
+}
+
+// asksForPreview reports whether a request with new settings asks for one dry run, and not for a
+// sync whose runs are all dry. A sync that copies never becomes such a sync.
+func (m *machine) asksForPreview(ev Create) bool {
+	if !ev.Spec.DryRun || !ev.Replace {
+		return false
+	}
+	copies := !m.Spec.DryRun
+	scheduled := ev.Spec.Every != 0 || ev.Spec.Cron != ""
+	return copies || (ev.Run && !scheduled)
+}
+
+// preview starts a dry run, or joins one that has the same settings. A sync has one job at a time,
+// so runs that are requested meanwhile wait for its end.
+func (m *machine) preview(spec *Spec, sealed []byte, change *SourceChange) *errcode.Error {
+	switch {
+	case m.wanted() == runJob:
+		return m.refuse(errcode.State,
+			"a run is in progress; wait for its end, or pause it: godwit sync pause "+namespace.Plain(m.Name))
+	case m.Previewing() && sameSettings(spec, &m.Preview.Spec):
+		m.Preview.Superseded = false
+	default:
+		m.StartPreview(spec, change, m.Now.UTC())
+		m.Sealed.Preview = sealed
+	}
+	return nil
+}
+
+// requestRun queues a run, and resumes the active one. The active run is not enough for the caller,
+// because it may have listed the source before the request.
+func (m *machine) requestRun() {
+	m.queue(m.Spec.DryRun)
+	m.resume()
+}
+
+func (m *machine) queue(dry bool) {
+	m.Queue()
+	m.Work.QueuedDryRun = dry
+}
+
+// resume lets runs proceed. An unfinished run is followed by one that lists the source again.
+func (m *machine) resume() {
+	active := m.Active()
+	if active != nil && m.Work.Ending == "" {
+		if !m.Queued {
+			m.queue(active.DryRun)
+		}
+		// A run that has never waited is still the right answer to the request that started it.
+		if m.waits() || m.Work.Approved {
+			m.Work.Outdated = true
+		}
+	}
+	if active != nil && m.Queued {
+		m.Work.Followed = true
+	}
+	m.Paused = false
+	m.Interrupted = false
+	m.SupersedePreview()
+	m.startQueued()
+}
+
+func (m *machine) cancelRun() {
+	if m.Active() != nil && m.Work.Ending == "" {
+		m.Work.Ending = StatusCanceled
+	}
+}
+
+// approve resumes a run that is waiting for approval of its deletions, and lets it execute them. A
+// nonzero number identifies the run.
+func (m *machine) approve(number int64) *errcode.Error {
+	last := m.Last()
+	switch {
+	case last != nil && number != 0 && number != last.Number:
+		return m.refuse(errcode.State, "the approval is not for the last run; review the deletions of the last run")
+	case last != nil && m.Work.Approved: // the request is repeated
+	case last == nil || last.Status != StatusHeld || m.Work.Announce:
+		return m.refuse(errcode.State, "no deletions wait for approval")
+	default:
+		last.Status = StatusRunning
+		last.Step = StepDelete
+		last.Finished = time.Time{}
+		last.Reason = ""
+		m.Work.Approved = true
+	}
+	m.resume()
+	return nil
+}

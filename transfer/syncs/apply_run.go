@@ -1,0 +1,319 @@
+package syncs
+
+import (
+	"slices"
+	"time"
+
+	"godwit/transfer"
+	"godwit/transfer/errcode"
+	"godwit/transfer/place"
+)
+
+const (
+	// maxPlanDelay is the longest wait before a listing is retried.
+	maxPlanDelay = 5 * time.Second
+	// nameCacheTime is how long a FUSE or SMB mount, here or behind a server, may still report a
+	// deleted file under another spelling.
+	nameCacheTime = 1200 * time.Millisecond
+)
+
+// startQueued begins the queued run if nothing blocks it, and reports whether it did.
+func (m *machine) startQueued() bool {
+	if !m.Queued || m.waits() || m.Active() != nil || m.job != nil || m.wanted() != noJob {
+		return false
+	}
+	run := Run{
+		Number:  m.QueuedRun,
+		DryRun:  m.Work.QueuedDryRun,
+		Status:  StatusRunning,
+		Step:    StepCopy,
+		Started: m.Now.UTC(),
+	}
+	m.SupersedePreview()
+	if last := m.Last(); last != nil {
+		// The report of a preview outlasts one run, so that its caller can still read it if that run
+		// has only waited for the preview.
+		if m.Preview != nil && m.Preview.Run.Number < last.Number {
+			m.Preview = nil
+		}
+		if m.Work.Followed && !last.DryRun && !run.DryRun {
+			run.Earlier = EarlierRun{Number: last.Number, Counts: last.Counts, Table: last.Table}
+			if m.Work.Outdated { // no task has told of its own earlier run either
+				run.Earlier.Counts = last.Total()
+			}
+		}
+		run.Mounts = last.Mounts
+		last.Mounts = nil
+		last.Table = nil
+		last.Gaps = nil
+		last.Earlier.Table = nil
+	} else if m.SourceChange != nil {
+		run.Mounts = m.SourceChange.Mounts
+	}
+	m.Runs = append([]Run{run}, m.Runs[:min(len(m.Runs), MaxRuns-1)]...)
+	m.Queued = false
+	m.Work = Work{}
+	return true
+}
+
+// takeRun gives the job the active run.
+func (m *machine) takeRun() {
+	spec := m.Spec
+	spec.MaxDelete.SourceChange = m.SourceChange
+	m.job.number = m.Last().Number
+	m.job.spec = &spec
+	m.job.index = m.Index
+	m.pin(m.Work.Source)
+}
+
+// run returns the run that the job executes.
+func (m *machine) run() *Run {
+	if m.job.kind == previewJob {
+		return &m.Preview.Run
+	}
+	return m.Last()
+}
+
+func (m *machine) pass() Pass { return Pass{Spec: m.job.spec, Run: *m.run(), Began: m.job.began} }
+
+// startStep begins or resumes a step. A step pins the source, checks the disks, executes the pages
+// while it plans them, and checks the disks again.
+func (m *machine) startStep(step Step) {
+	if run := m.run(); step != run.Step {
+		m.commitStep()
+		run.Step = step
+	}
+	m.job.began = m.Now
+	if m.job.pinned {
+		m.call(CheckMounts{m.pass(), m.job.index})
+	} else {
+		m.call(PinSource{m.pass()})
+	}
+}
+
+func (m *machine) onSourcePinned(source string) {
+	if m.job.kind != previewJob {
+		m.Work.Source = source
+	}
+	m.pin(source)
+	m.call(CheckMounts{m.pass(), m.job.index})
+}
+
+// pin fixes the revision of the source for the rest of the run, unless source is "".
+func (m *machine) pin(source string) {
+	if source == "" {
+		return
+	}
+	spec := *m.job.spec
+	spec.Template.Source.Place = place.Of(source)
+	m.job.spec = &spec
+	m.job.pinned = true
+}
+
+func (m *machine) onMountsChecked(r MountsChecked) {
+	run := m.run()
+	run.Mounts = r.Mounts
+	run.AddGaps(r.Gaps)
+	if !run.Planned {
+		m.startPlan()
+	}
+	m.startDealing()
+}
+
+// planning is the state of the planner, which works beside the calls of the job.
+type planning struct {
+	// plan is the number of the plan in progress, 0 for none.
+	plan int64
+	// failures counts the attempts that have failed since the cursor last moved. The next one begins
+	// with the first round after retryAt, and reason tells the user.
+	failures int
+	retryAt  time.Time
+	reason   string
+}
+
+func (m *machine) startPlan() {
+	m.plans++
+	m.job.planning.plan = m.plans
+	m.job.planning.retryAt = time.Time{}
+	m.do(StartPlan{Pass: m.pass(), Plan: m.plans, Index: m.job.index})
+}
+
+func (m *machine) isPlanning(plan int64) bool { return m.job != nil && m.job.planning.plan == plan }
+
+func (m *machine) onPagePlanned(ev PagePlanned) {
+	if !m.isPlanning(ev.Plan) {
+		return
+	}
+	j, run := m.job, m.run()
+	if ev.Cursor.After != run.Cursor.After {
+		j.dirty = true
+		j.planning.failures = 0
+	}
+	j.planning.reason = ""
+	run.Table = ev.Table
+	run.Cursor = ev.Cursor
+	run.AddGaps(ev.Gaps)
+	run.IndexLost = run.IndexLost || ev.IndexLost
+	run.Counts.Add(ev.Predicted)
+	m.hurry()
+}
+
+// onPlanEnded completes the plan, or after a temporary error resumes it at the cursor.
+func (m *machine) onPlanEnded(ev PlanEnded) {
+	if !m.isPlanning(ev.Plan) {
+		return
+	}
+	j := m.job
+	failures := j.planning.failures + 1
+	switch {
+	case ev.Err == nil:
+		j.planning = planning{}
+		m.run().Planned = true
+	case !errcode.Retry(ev.Err.Code.Class(), failures, j.spec.Template.Retries):
+		m.fail(ev.Err)
+		return
+	default:
+		j.planning = planning{
+			failures: failures,
+			retryAt:  m.Now.Add(min(transfer.Backoff(failures, m.Random), maxPlanDelay)),
+			reason:   "the listing will be retried: " + ev.Err.Error(),
+		}
+	}
+	m.hurry()
+}
+
+// onDealt is called when all pages of the step have their results.
+func (m *machine) onDealt() {
+	m.job.dealer = nil
+	run := m.run()
+	switch {
+	case m.job.kind != abortJob:
+		m.call(ConfirmMounts{})
+	case run.DryRun:
+		m.endRun(m.Work.Ending, "", m.Index)
+	case run.Planned:
+		m.commitStep()
+		m.endRun(m.Work.Ending, "", run.Table)
+	default: // the index keeps the earlier entries for the paths that the run has not reached
+		m.call(CompleteIndex{Run: run.Number, Table: m.Work.Done, Index: m.Index, After: run.Cursor.After})
+	}
+}
+
+// commitStep replaces the table of the run with the results of its step. The same event must begin
+// another step or end the run, or else the next owner would repeat the step on its own results.
+func (m *machine) commitStep() {
+	if run := m.run(); !run.DryRun {
+		run.Table = m.Work.Done
+		m.Work.Done = nil
+	}
+}
+
+// endStep begins the next step, or ends the run.
+func (m *machine) endStep() {
+	j, pass := m.job, m.pass()
+	j.next, j.status, j.reason = Next(j.spec, &pass.Run)
+	switch {
+	case j.next == StepUnblock && pass.Rules().Folders:
+		j.due = m.Now.Add(nameCacheTime)
+	case j.next != "":
+		m.startStep(j.next)
+	case j.kind == previewJob:
+		m.endPreview(j.status, j.reason, nil)
+	case pass.Run.DryRun:
+		m.endRun(j.status, j.reason, m.Index)
+	case j.spec.Perms:
+		m.call(FinishFolders{pass})
+	default:
+		m.onFoldersFinished(nil)
+	}
+}
+
+func (m *machine) onFoldersFinished(gaps []Gap) {
+	run, status := m.run(), m.job.status
+	run.AddGaps(gaps)
+	if len(gaps) > 0 && status == StatusSucceeded {
+		status = StatusIncomplete
+	}
+	m.commitStep()
+	m.endRun(status, m.job.reason, run.Table)
+}
+
+// fail ends the job after an error that affects its whole run.
+func (m *machine) fail(err *errcode.Error) {
+	switch m.job.kind {
+	case previewJob:
+		m.endPreview(StatusFailed, "", err)
+	case abortJob:
+		m.do(Warn{"the progress of an unfinished run is lost", err})
+		m.endRun(m.Work.Ending, "", m.Index)
+	case runJob: // an abortJob follows
+		m.Work.Ending = StatusFailed
+		m.Last().Err = err
+		m.persist()
+		m.endJob()
+	}
+}
+
+func (m *machine) endPreview(status Status, reason string, err *errcode.Error) {
+	run := &m.Preview.Run
+	run.Status = status
+	run.Reason = reason
+	run.Err = err
+	run.Finished = m.Now.UTC()
+	m.persist()
+	m.endJob()
+}
+
+// endRun records the end of the active run together with its index, and leaves the rest to a
+// wrapUpJob.
+func (m *machine) endRun(status Status, reason string, index Table) {
+	run := m.Last()
+	run.Status = status
+	run.Reason = reason
+	run.Finished = m.Now.UTC()
+	run.InFlight = 0
+	outdated := m.Work.Outdated && m.Queued
+	if m.Spec.Task != nil && !run.DryRun && !outdated {
+		run.TaskID = m.taskID(run, "task")
+	}
+	m.Index = index
+	if status == StatusSucceeded && !run.DryRun {
+		if m.Spec.Delete != "" && !m.SourceChange.Settling() { // no file of another source is left
+			m.SourceChange = nil
+		}
+		if !outdated {
+			m.LastSuccess = run.Finished
+		}
+	}
+	m.Work = Work{
+		Spent:        m.Work.batchIDs(),
+		Announce:     true,
+		QueuedDryRun: m.Work.QueuedDryRun,
+		Source:       m.Work.Source,
+		Followed:     m.Work.Followed,
+		Outdated:     outdated,
+	}
+	m.persist()
+	m.endJob()
+}
+
+// wrapUp returns the call that follows the end of a run.
+func (m *machine) wrapUp() WrapUp {
+	run := m.Last()
+	call := WrapUp{
+		Batches:         slices.Clone(m.Work.Spent),
+		RemoveTransfers: !run.DryRun && (run.Status == StatusSucceeded || run.Status == StatusCanceled),
+		Through:         run.Number,
+		Keep:            []Table{m.Index, run.Table, run.Earlier.Table},
+	}
+	if !run.DryRun && !m.Work.Outdated {
+		call.Tasks = m.tasks(run)
+	}
+	if run.Status == StatusHeld {
+		call.Through-- // the run writes more pages if it is approved
+	}
+	if m.Preview != nil {
+		call.Keep = append(call.Keep, m.Preview.Run.Table)
+	}
+	return call
+}

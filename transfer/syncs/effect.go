@@ -1,0 +1,202 @@
+package syncs
+
+import (
+	"time"
+
+	"godwit/transfer/errcode"
+	"godwit/transfer/task"
+)
+
+// Effect is an output of [Apply]: an action that the caller must execute, in order. Effects after a
+// Persist wait until the record is written, and are dropped if another owner has written it. An
+// effect shares no mutable data with the sync. After a crash, any effect may occur again.
+type Effect interface{ effect() }
+
+// Effects other than calls.
+type (
+	// Persist writes the record.
+	Persist struct{}
+	// Forget deletes the record. Answered by Forgotten.
+	Forget struct{}
+	// Wake requests a Tick at a time, in place of an earlier request. The zero time means never.
+	Wake struct{ At time.Time }
+	// EndJob interrupts the planner and the call in progress. The call must still be answered,
+	// with any result.
+	EndJob struct{}
+	// StartPlan plans a run from its cursor. Answered by PagePlanned for each page, and by
+	// PlanEnded.
+	StartPlan struct {
+		Pass
+		Plan  int64
+		Index Table
+	}
+	// DeleteBatches deletes batches in the background. Answered by BatchesDeleted.
+	DeleteBatches struct{ IDs []string }
+	// ReportDeadline reports the time after which the sync is overdue; zero for never.
+	ReportDeadline struct{ At time.Time }
+	// ReportEnd reports that a run has ended and its tasks exist.
+	ReportEnd struct {
+		Run    int64
+		DryRun bool
+		Status Status
+	}
+	// Warn logs a problem.
+	Warn struct {
+		Problem string
+		Err     *errcode.Error
+	}
+)
+
+// Pass describes the step of a run that an effect belongs to.
+type Pass struct {
+	// Spec has the source at its pinned revision.
+	Spec *Spec
+	Run  Run
+	// Began is when this owner began the step.
+	Began time.Time
+}
+
+// Rules returns the rules of the run.
+func (p *Pass) Rules() *Rules { return p.Spec.Rules(p.Run.Number, p.Run.Started) }
+
+// Call is an effect that is answered by exactly one [Result], which is CallFailed if it cannot be
+// executed. A sync has one call at a time.
+type Call interface {
+	Effect
+	call()
+}
+
+// The calls of a run.
+type (
+	// PinSource finds the present revision of the source. Answered by SourcePinned.
+	PinSource struct{ Pass }
+	// CheckMounts checks that the disks of earlier runs are mounted. Answered by MountsChecked.
+	CheckMounts struct {
+		Pass
+		Index Table
+	}
+	// ConfirmMounts fails if a disk was unmounted since CheckMounts. Answered by MountsConfirmed.
+	ConfirmMounts struct{}
+	// PollBatches sends one request to each batch. Answered by BatchesPolled.
+	PollBatches struct {
+		Pass
+		Requests []BatchRequest
+	}
+	// ReadRefs reads up to Limit references of a table after a path. Answered by RefsRead.
+	ReadRefs struct {
+		Table Table
+		After string
+		Limit int
+	}
+	// RearmPage applies [Rules.Rearm] to a page. Answered by PageRearmed.
+	RearmPage struct {
+		Pass
+		Ref PageRef
+	}
+	// AppendPages extends a table of a run. Answered by PagesAppended.
+	AppendPages struct {
+		Run   int64
+		Table Table
+		Refs  []PageRef
+	}
+	// FinishFolders sets the modes of the destination's folders. Answered by FoldersFinished.
+	FinishFolders struct{ Pass }
+	// CompleteIndex extends a table of a run by the entries of an index after a path. Answered by
+	// IndexCompleted.
+	CompleteIndex struct {
+		Run          int64
+		Table, Index Table
+		After        string
+	}
+	// RewriteIndex applies [ForgetSource] to the index of the sync with the name Of and the given
+	// time of creation, and stores the result as pages of a run. Answered by IndexRewritten.
+	RewriteIndex struct {
+		Run     int64
+		Index   Table
+		Of      string
+		Created time.Time
+		// RemoveTransfers first removes the transfers of the sync.
+		RemoveTransfers bool
+	}
+)
+
+// Calls that do what they can, and are answered by CallEnded.
+type (
+	// PauseBatches pauses batches.
+	PauseBatches struct{ IDs []string }
+	// RemovePreviews removes the pages of the runs between two numbers.
+	RemovePreviews struct{ After, Before int64 }
+	// RemovePredecessor deletes the sync whose index was taken over.
+	RemovePredecessor struct{ Name string }
+	// WrapUp creates the tasks of an ended run, and removes what the run no longer needs.
+	WrapUp struct {
+		Batches         []string
+		RemoveTransfers bool
+		Tasks           []task.State
+		// The pages of the runs up to Through are removed, except for those in Keep.
+		Through int64
+		Keep    []Table
+	}
+	// Purge removes the batches, the transfers and the pages of the sync.
+	Purge struct{ Batches []string }
+)
+
+// BatchRequest is a request to a batch.
+type BatchRequest struct {
+	ID string
+	Op BatchOp
+	// Plan is the page that the batch executes.
+	Plan PageRef
+}
+
+// BatchOp is the operation of a BatchRequest.
+type BatchOp uint8
+
+// The operations. Each returns the status of the batch.
+const (
+	GetBatch BatchOp = iota
+	// CreateBatch creates the batch, or resumes it.
+	CreateBatch
+	CancelBatch
+)
+
+func (Persist) effect()           {}
+func (Forget) effect()            {}
+func (Wake) effect()              {}
+func (EndJob) effect()            {}
+func (StartPlan) effect()         {}
+func (DeleteBatches) effect()     {}
+func (ReportDeadline) effect()    {}
+func (ReportEnd) effect()         {}
+func (Warn) effect()              {}
+func (PinSource) effect()         {}
+func (CheckMounts) effect()       {}
+func (ConfirmMounts) effect()     {}
+func (PollBatches) effect()       {}
+func (ReadRefs) effect()          {}
+func (RearmPage) effect()         {}
+func (AppendPages) effect()       {}
+func (FinishFolders) effect()     {}
+func (CompleteIndex) effect()     {}
+func (RewriteIndex) effect()      {}
+func (PauseBatches) effect()      {}
+func (RemovePreviews) effect()    {}
+func (RemovePredecessor) effect() {}
+func (WrapUp) effect()            {}
+func (Purge) effect()             {}
+
+func (PinSource) call()         {}
+func (CheckMounts) call()       {}
+func (ConfirmMounts) call()     {}
+func (PollBatches) call()       {}
+func (ReadRefs) call()          {}
+func (RearmPage) call()         {}
+func (AppendPages) call()       {}
+func (FinishFolders) call()     {}
+func (CompleteIndex) call()     {}
+func (RewriteIndex) call()      {}
+func (PauseBatches) call()      {}
+func (RemovePreviews) call()    {}
+func (RemovePredecessor) call() {}
+func (WrapUp) call()            {}
+func (Purge) call()             {}

@@ -1,0 +1,173 @@
+package syncs
+
+import "godwit/transfer/errcode"
+
+// Event is an input of [Apply]. Only the types in this package implement it.
+type Event interface{ event() }
+
+// Requests. Each may be repeated, and may be refused.
+type (
+	// Create creates the sync. If it exists, it must have the same settings, unless Replace is set.
+	// With Replace and Spec.DryRun, it may start a [Preview] instead.
+	Create struct {
+		Spec *Spec
+		// Sealed is Spec in encrypted form.
+		Sealed  []byte
+		Replace bool
+		// Run also requests a run.
+		Run bool
+		// Takeover is set if the sync takes over the index of another sync.
+		Takeover *SourceChange
+	}
+	// RequestRun queues a run and resumes the active one, or with DryRun starts a [Preview].
+	RequestRun struct{ DryRun bool }
+	// Pause stops the active run and the schedule.
+	Pause struct{}
+	// Resume ends a pause. An unfinished run is followed by a new one.
+	Resume struct{}
+	// Cancel ends the active run and drops the queued run. During a preview of a sync whose runs
+	// wait for a user, it ends only the preview.
+	Cancel struct{}
+	// Approve lets the last run execute the deletions that it has held back. Unless Run is 0, it
+	// must be the number of that run.
+	Approve struct{ Run int64 }
+	// Remove deletes the sync. It is complete when [Forget] has been executed.
+	Remove struct{}
+	// BatchCalled is a request of a batch, which is refused if the sync no longer needs that batch.
+	BatchCalled struct {
+		ID    string
+		Ended bool
+	}
+)
+
+// Reports.
+type (
+	// Recovered reports that the sync was loaded from its record. OtherProcess means that another
+	// process has written the record.
+	Recovered struct{ OtherProcess bool }
+	// Tick reports that the time of a [Wake] has come.
+	Tick struct{}
+	// Forgotten reports that the record is deleted.
+	Forgotten struct{}
+	// PagePlanned reports that the planner has stored a page.
+	PagePlanned struct {
+		// Plan is the number in StartPlan.
+		Plan int64
+		// Table has all pages of the run so far, and Cursor is the position after them.
+		Table  Table
+		Cursor Cursor
+		// Gaps and Predicted cover this page only. Predicted is set in a dry run.
+		Gaps      []Gap
+		Predicted Counts
+		IndexLost bool
+	}
+	// PlanEnded reports the end of the planner. Err is nil if the plan is complete.
+	PlanEnded struct {
+		Plan int64
+		Err  *errcode.Error
+	}
+	// BatchesDeleted reports the end of [DeleteBatches].
+	BatchesDeleted struct{ IDs []string }
+)
+
+// Result is the event that ends a [Call].
+type Result interface {
+	Event
+	result()
+}
+
+// The results.
+type (
+	// CallEnded is the result of a call that returns nothing.
+	CallEnded struct{}
+	// CallFailed is the result of a call that has failed permanently.
+	CallFailed struct{ Err *errcode.Error }
+	// SourcePinned has the source at its present revision; "" if it has no revisions.
+	SourcePinned struct{ Source string }
+	// MountsChecked has the new value of Run.Mounts, and a gap for each missing disk.
+	MountsChecked struct {
+		Mounts []string
+		Gaps   []Gap
+	}
+	// MountsConfirmed reports that no disk was unmounted during the step.
+	MountsConfirmed struct{}
+	// BatchesPolled has the response of each batch.
+	BatchesPolled struct{ Reports []BatchReport }
+	// RefsRead has the next references of a table.
+	RefsRead struct{ Refs []PageRef }
+	// PageRearmed has the page whose failed entries are pending again.
+	PageRearmed struct{ Ref PageRef }
+	// PagesAppended has the extended table.
+	PagesAppended struct{ Table Table }
+	// FoldersFinished has a gap for each folder whose mode could not be set.
+	FoldersFinished struct{ Gaps []Gap }
+	// IndexCompleted has the index that an unfinished run leaves.
+	IndexCompleted struct{ Index Table }
+	// IndexRewritten has an index without the versions of its source, and the number of its files.
+	IndexRewritten struct {
+		Index Table
+		Files int64
+	}
+)
+
+// BatchReport is the response of a batch. If both Status and Err are nil, the batch does not exist.
+type BatchReport struct {
+	ID     string
+	Status *BatchStatus
+	// Err is why the batch has not responded.
+	Err *errcode.Error
+}
+
+// BatchStatus is the progress of a batch.
+type BatchStatus struct {
+	// Counts covers the whole page. InFlight is the number of bytes of pending entries that have
+	// been copied.
+	Counts   Counts
+	InFlight int64
+	// Reason is why the batch waits; "" while it works.
+	Reason string
+	Paused bool
+	// Result is nil until the batch has ended. Err is then the error with which it has given up.
+	Result *PageRef
+	Err    *errcode.Error
+}
+
+func (Create) event()          {}
+func (RequestRun) event()      {}
+func (Pause) event()           {}
+func (Resume) event()          {}
+func (Cancel) event()          {}
+func (Approve) event()         {}
+func (Remove) event()          {}
+func (BatchCalled) event()     {}
+func (Recovered) event()       {}
+func (Tick) event()            {}
+func (Forgotten) event()       {}
+func (PagePlanned) event()     {}
+func (PlanEnded) event()       {}
+func (BatchesDeleted) event()  {}
+func (CallEnded) event()       {}
+func (CallFailed) event()      {}
+func (SourcePinned) event()    {}
+func (MountsChecked) event()   {}
+func (MountsConfirmed) event() {}
+func (BatchesPolled) event()   {}
+func (RefsRead) event()        {}
+func (PageRearmed) event()     {}
+func (PagesAppended) event()   {}
+func (FoldersFinished) event() {}
+func (IndexCompleted) event()  {}
+func (IndexRewritten) event()  {}
+
+func (CallEnded) result()       {}
+func (CallFailed) result()      {}
+func (SourcePinned) result()    {}
+func (MountsChecked) result()   {}
+func (MountsConfirmed) result() {}
+func (BatchesPolled) result()   {}
+func (RefsRead) result()        {}
+func (PageRearmed) result()     {}
+func (PagesAppended) result()   {}
+func (FoldersFinished) result() {}
+func (IndexCompleted) result()  {}
+func (IndexRewritten) result()  {}

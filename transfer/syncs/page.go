@@ -1,0 +1,52 @@
+package syncs
+
+import (
+	"time"
+
+	"godwit/transfer/errcode"
+)
+
+const (
+	// slowPage is the time after which a page with work is closed even if it is not full.
+	slowPage = 700 * time.Millisecond
+	// In a cluster, each of the first smallPages pages is closed after about smallPagePaths paths
+	// that need work, so that even a small sync has enough pages for all nodes.
+	smallPages     = 64
+	smallPagePaths = 100
+)
+
+// PageIsDue is the rule for [Input.Due]. The run has a number of earlier pages, and the current page
+// has an age and a number of paths since it first had work.
+func PageIsDue(earlier int64, paths int, age time.Duration, nodes int) bool {
+	// Vary the page lengths. Otherwise the batches of a node, which share its rate, would all end
+	// together.
+	length := smallPagePaths/2 + int(earlier)*37%smallPagePaths
+	if nodes > 1 && paths >= length && earlier < smallPages {
+		return true
+	}
+	return age >= slowPage*time.Duration(1+min(earlier, 10))
+}
+
+// RootError returns the error of a gap that ends the plan, or nil. That is a gap at the root of a
+// source of which nothing was listed, or at either root with an error for which stopsRun is true.
+func (p *Page) RootError(stopsRun func(*errcode.Error) bool) *errcode.Error {
+	for _, g := range p.Gaps {
+		missing := !g.AtDestination && p.Next.Listed.Source == 0
+		if g.Folder == "" && (missing || stopsRun(g.Err)) {
+			return g.Err
+		}
+	}
+	return nil
+}
+
+// Predict counts the entries of a dry run as if their actions had succeeded.
+func Predict(entries []Entry, run int64) (counts Counts) {
+	for _, e := range entries {
+		if e.Action != NoAction {
+			e.Action = NoAction
+			e.Synced = nil
+		}
+		counts.Count(&e, run)
+	}
+	return counts
+}

@@ -1,0 +1,145 @@
+package syncs
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
+	"godwit/transfer/schedule"
+)
+
+// Sync is a sync as its owner sees it. [Apply] changes it. State, Work and Sealed are recorded, and
+// may be written after any event. The state of a sync that does not exist is the zero value.
+type Sync struct {
+	State
+	Work   Work
+	Sealed Sealed
+
+	// Name is the name of the sync, even if it does not exist.
+	Name string
+	// OnDemand means that the node runs for one command. It starts no scheduled runs, and the runs
+	// of an earlier process wait until a user resumes them.
+	OnDemand bool
+
+	// job is the job in progress, or nil.
+	job *job
+	// parked means that the run waits for a user, and its batches have been paused.
+	parked bool
+	// plans counts the StartPlan effects.
+	plans int64
+	// alarm is the time of the last Wake effect, until its Tick arrives.
+	alarm time.Time
+}
+
+// Work is what the next owner of a sync needs to continue. Users do not see it.
+type Work struct {
+	// Open has the batches whose results are not in Done yet, in the order of their pages. A batch
+	// is recorded here before it is created.
+	Open []OpenBatch
+	// Spent has the ids of batches that have ended and must be deleted.
+	Spent []string
+	// Done has the leading pages of the run that the current step has finished.
+	Done Table
+	// Source is the source at the revision that the run has pinned; "" if it has no revisions.
+	Source string
+	// Ending is the status with which the run ends when its batches have stopped; "" if it proceeds.
+	Ending Status
+	// Announce means that the tasks that report the last run may still have to be created.
+	Announce bool
+	// Approved means that a user has approved the deletions of the active run.
+	Approved bool
+	// QueuedDryRun means that the queued run is a dry run.
+	QueuedDryRun bool
+	// Followed means that the queued run was requested while the last run was unfinished, and
+	// includes that run in its report.
+	Followed bool
+	// Outdated means that the last run has waited for a user. The queued run creates the tasks for
+	// both.
+	Outdated bool
+	// Removing means that the sync is being deleted.
+	Removing bool
+}
+
+// OpenBatch is a batch of the current step.
+type OpenBatch struct {
+	ID string
+	// Page is the position of the batch's page in the table of the run.
+	Page int64
+	// Result is nil until the batch has ended.
+	Result *PageRef
+}
+
+// batchIDs returns the batches that may exist.
+func (w *Work) batchIDs() []string {
+	ids := slices.Clone(w.Spent)
+	for _, b := range w.Open {
+		if b.Result == nil {
+			ids = append(ids, b.ID)
+		}
+	}
+	return ids
+}
+
+// Sealed has the encrypted settings of a sync and of its preview. This package only keeps them.
+type Sealed struct{ Sync, Preview []byte }
+
+// Exists reports whether the sync, or a draft of it, exists.
+func (s *Sync) Exists() bool { return !s.Created.IsZero() }
+
+// NotFound returns the error for a sync that does not exist.
+func NotFound(name string) *errcode.Error {
+	return &errcode.Error{
+		Code:    errcode.SyncNotFound,
+		Op:      "find sync",
+		Subject: name,
+		Message: "there is no sync named " + namespace.Plain(name),
+	}
+}
+
+// Shown returns the state that users see. A run is shown as ended only when its tasks exist.
+func (s *Sync) Shown() *State {
+	shown := s.State
+	shown.Runs = slices.Clone(s.Runs)
+	run := shown.Last()
+	switch {
+	case run == nil:
+	case s.Work.Announce:
+		run.Status = StatusRunning
+		run.Finished = time.Time{}
+	case !run.Status.Ended() && s.Work.Ending == "":
+		shown.ShowPause(run)
+	}
+	return &shown
+}
+
+// Idle reports whether the sync has nothing to do before the next request, or before until if that
+// is not zero.
+func (s *Sync) Idle() (idle bool, until time.Time) {
+	return s.job == nil, cmp.Or(s.Expires(), s.scheduled())
+}
+
+// waits reports whether runs wait for a user.
+func (s *Sync) waits() bool { return s.Paused || s.Interrupted }
+
+// scheduled returns when the schedule starts the next run, zero for never.
+func (s *Sync) scheduled() time.Time {
+	if s.OnDemand || s.Paused || s.Work.Removing {
+		return time.Time{}
+	}
+	return s.NextRun
+}
+
+// deadline returns when the sync becomes overdue, which is the time of the second scheduled run
+// after the last success. It returns zero if the sync runs only on request.
+func (s *Sync) deadline(zone *time.Location) time.Time {
+	if s.scheduled().IsZero() {
+		return time.Time{}
+	}
+	at := cmp.Or(s.LastSuccess, s.Created)
+	for range 2 {
+		at = schedule.Next(s.Spec.Every, s.Spec.Cron, at, at.In(zone))
+	}
+	return at
+}

@@ -1,0 +1,86 @@
+package syncs
+
+import (
+	"crypto/sha256"
+	"encoding/base32"
+	"encoding/json"
+	"fmt"
+	"strings"
+
+	"godwit/transfer/namespace"
+	"godwit/transfer/request"
+	"godwit/transfer/task"
+)
+
+// deriveID returns an id in the namespace of the sync. The id follows from the sync and from parts, so
+// that the next owner creates no duplicate.
+func (s *State) deriveID(prefix string, parts ...any) string {
+	parts = append([]any{s.Spec.Name, s.Created.UnixNano()}, parts...)
+	sum := sha256.Sum256(fmt.Appendln(nil, parts...))
+	hash := base32.StdEncoding.WithPadding(base32.NoPadding).EncodeToString(sum[:15])
+	return namespace.Qualify(namespace.Of(s.Spec.Name), prefix+"_"+strings.ToLower(hash))
+}
+
+// taskID returns the id of a task that reports the end of a run. A run that is held for approval ends
+// twice: once when it is held, and again after the approval.
+func (s *State) taskID(run *Run, purpose string) string {
+	return s.deriveID("sync", run.Number, run.Step, purpose)
+}
+
+// tasks returns the tasks that report the end of a run.
+func (s *State) tasks(run *Run) (tasks []task.State) {
+	total := run.Total()
+	counts := map[string]int64{"extra": run.Cursor.Findings.Extra, "verified": run.Counts.Verified}
+	var done int64
+	for o := New; o <= Failed; o++ {
+		counts[o.String()] = total.Done[o].Files
+		done += total.Done[o].Files
+	}
+	failed := total.Done[Failed].Files
+	ns, name := namespace.Split(s.Spec.Name)
+	notice := request.Notice{
+		ID:        name,
+		Status:    string(run.Status),
+		Error:     namespace.PlainText(ns, run.Reason),
+		Total:     int(done + run.Counts.Pending.Files),
+		Completed: int(done - failed),
+		Failed:    int(failed + run.GapCount),
+	}
+	if run.Err != nil {
+		notice.Error = string(run.Err.Code)
+	}
+	if s.Spec.Task != nil {
+		data, _ := json.Marshal(map[string]any{ // of strings and numbers
+			"name":            name,
+			"run":             run.Number,
+			"status":          run.Status,
+			"reason":          notice.Error,
+			"counts":          counts,
+			"unlistedFolders": run.GapCount,
+			"startTime":       run.Started,
+			"finishTime":      run.Finished,
+			"report":          "/godwit.v1.SyncService/ListSyncEntries",
+			"warnings":        append([]string{}, Warnings(&s.Spec, run)...),
+		})
+		t := *s.Spec.Task
+		t.Text = string(data)
+		t.Tag = name
+		tasks = append(tasks, task.State{ID: s.taskID(run, "task"), Spec: t})
+	}
+	for i, n := range s.Spec.Notifications {
+		template := n.Failure
+		if run.Status == StatusSucceeded {
+			template = n.Success
+		}
+		text, err := notice.Render(template)
+		if err != nil || text == "" {
+			continue
+		}
+		t := task.Spec{Kind: task.Notification, Text: text, Channel: n.Channel, Tag: n.Tag}
+		if n.TTL > 0 {
+			t.Expires = run.Finished.Add(n.TTL)
+		}
+		tasks = append(tasks, task.State{ID: s.taskID(run, fmt.Sprint("notification ", i)), Spec: t})
+	}
+	return tasks
+}
