@@ -217,6 +217,10 @@ func (m *machine) advance() {
 	case m.ended():
 	case m.waitsForResume() && !ending:
 		m.park()
+	case m.entries == nil && m.problem.givenUp && !m.parked:
+		m.park()
+	case m.entries == nil && m.problem.givenUp: // the plan cannot be read
+		m.end(m.Plan, m.problem.err)
 	case m.entries == nil:
 		m.step = readingPlan
 		m.do(ReadPlan{})
@@ -258,7 +262,7 @@ func (m *machine) onSyncAnswered(ev SyncAnswered) {
 func (m *machine) onPlanRead(ev PlanRead) {
 	m.step = noStep
 	if ev.Err != nil {
-		m.end(m.Plan, ev.Err)
+		m.problem = problem{err: ev.Err, givenUp: true}
 		return
 	}
 	m.restriction = ev.Restriction
@@ -311,7 +315,7 @@ func (m *machine) onProblem(err *errcode.Error) {
 	p.notBefore = m.Now.Add(max(backoff, min(err.RetryAfter, maxHostBusy)))
 }
 
-// park records the progress of a paused batch and pauses its transfers.
+// park records the progress of a batch that does not continue, and pauses its transfers.
 func (m *machine) park() {
 	if m.parked {
 		return
@@ -329,7 +333,8 @@ func (m *machine) writeResult() {
 		m.problem.err = nil
 	}
 	write := WriteResult{Discard: m.leftovers(), Entries: m.entries}
-	if m.Canceled || m.problem.err != nil {
+	// After a crash, a file may have ended without the transfer that is still running for it.
+	if m.Canceled || m.problem.err != nil || m.interrupted {
 		write.Pause = slices.Clone(m.Transfers)
 	}
 	m.step = writingResult

@@ -41,7 +41,7 @@ type State struct {
 	interrupted bool
 	// held means that an earlier process left the batch unfinished, and no command has resumed it.
 	held bool
-	// parked means that the transfers of the paused batch have been paused too.
+	// parked means that the transfers have been paused.
 	parked   bool
 	deleting bool
 

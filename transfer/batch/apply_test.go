@@ -1,0 +1,104 @@
+package batch
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"godwit/transfer/errcode"
+	"godwit/transfer/request"
+	"godwit/transfer/syncs"
+)
+
+// copyingBatch returns a batch with two retries that has begun to copy files.
+func copyingBatch(t *testing.T, files int) *simulation {
+	spec := syncs.Spec{Template: request.Spec{Retries: 2}}
+	w := newSimulation(t, spec, false, slices.Repeat([]syncs.Action{syncs.Copy}, files)...)
+	w.apply(Create{w.request})
+	w.endWrite()
+	w.endStep(nil)
+	w.grant()
+	return w
+}
+
+func TestSmallFileCausesNoEffect(t *testing.T) {
+	w := copyingBatch(t, 2)
+	index, e := w.takeSmall(0)
+	done := SmallDone{Index: index, Entry: w.settle(e, syncs.New)}
+	if _, effects, _ := Apply(w.state, done, Context{Now: w.now.Add(time.Hour)}); len(effects) > 0 {
+		t.Errorf("effects %v", effects)
+	}
+}
+
+func TestProgressIsRecordedEveryTenSeconds(t *testing.T) {
+	for seconds, want := range map[int]int{9: 3, 10: 4, 29: 5} {
+		w := copyingBatch(t, 40)
+		for range seconds {
+			w.finishSmall(0, syncs.New)
+			w.tick(time.Second, "")
+			if w.writing != nil {
+				w.endWrite()
+			}
+		}
+		w.drain()
+		w.wantGone()
+		if w.writes != want {
+			t.Errorf("%d writes for %d s of work, want %d", w.writes, seconds, want)
+		}
+	}
+}
+
+func TestProblemsOfTheRun(t *testing.T) {
+	const never = 20
+	for code, want := range map[errcode.Code]int{
+		errcode.Login:            1,
+		errcode.StatusRetry:      3,
+		errcode.Offline:          never,
+		errcode.StoreFull:        never,
+		errcode.StoreUnavailable: never,
+	} {
+		w := copyingBatch(t, 1)
+		attempts := 1
+		for ; attempts < never; attempts++ {
+			w.endSmall(errcode.Errorf(code, "trouble"))
+			if w.slot == "" {
+				break
+			}
+			w.grant()
+		}
+		if attempts != want {
+			t.Errorf("%s: %d attempts, want %d", code, attempts, want)
+		}
+	}
+}
+
+func TestRestrictionFreesTheSlot(t *testing.T) {
+	w := copyingBatch(t, 2)
+	w.tick(time.Second, "the link is closed")
+	w.drain()
+	if status := w.state.Status(0); w.slot != "" || status.Counts.Pending.Files != 2 || status.Reason != "the link is closed" {
+		t.Errorf("slot %q, status %+v", w.slot, status)
+	}
+}
+
+func TestBatchWithoutSyncDeletesItself(t *testing.T) {
+	w := copyingBatch(t, 1)
+	w.findLarge(0)
+	w.tick(orphanAfter-time.Second, "")
+	w.endWrite()
+	if w.ask {
+		t.Fatal("the batch asks its sync too early")
+	}
+	w.tick(time.Second, "")
+	if !w.ask {
+		t.Fatal("the batch does not ask its sync")
+	}
+	w.apply(SyncAnswered{Err: &errcode.Error{Code: errcode.SyncNotFound}})
+	if err := w.apply(Poll{}); err == nil || err.Code != errcode.Overloaded {
+		t.Errorf("during the deletion: %v", err)
+	}
+	w.drain()
+	if err := w.apply(Poll{}); err == nil || err.Code != NotFound || w.stored != nil {
+		t.Errorf("after the deletion: %v, record %v", err, w.stored)
+	}
+}
