@@ -65,7 +65,7 @@ type waking struct {
 
 // untilWake returns how long it is until a transfer must be woken; false for never.
 func (s *shard) untilWake(t *transferRow) (time.Duration, bool) {
-	if t.entry.WakeAt.IsZero() || t.otherOwner != nil || t.fault != nil {
+	if t.entry.WakeAt.IsZero() || !t.isUsable() {
 		return 0, false
 	}
 	return max(t.entry.WakeAt.Sub(s.cfg.Links.Now()), 0), true
@@ -128,7 +128,7 @@ func (s *shard) endWake(ctx actor.Context, t *transferRow) {
 // onLinksChanged wakes the transfers that wait for a link.
 func (s *shard) onLinksChanged(ctx actor.Context) {
 	for _, t := range s.transfers {
-		if t.entry.Waits && t.otherOwner == nil && t.fault == nil {
+		if t.entry.Waits && t.isUsable() {
 			s.scheduleWake(ctx, t) // the clock may be another one
 			s.wake(ctx, t)
 		}

@@ -1,7 +1,6 @@
 package shard
 
 import (
-	"fmt"
 	"log/slog"
 	"time"
 
@@ -12,22 +11,16 @@ import (
 	"godwit/actors/internal/groupactor"
 	"godwit/actors/internal/message"
 	"godwit/actors/internal/owner"
-	"godwit/actors/internal/ownership"
 	"godwit/actors/internal/syncactor"
 	"godwit/actors/internal/warmactor"
 	"godwit/actors/record"
-	"godwit/internal/panics"
-	"godwit/transfer"
-	"godwit/transfer/errcode"
 )
 
 // entityRow is a group or a task of the shard. Each gets an actor when the shard is loaded,
 // unless a summary says that it has ended.
 type entityRow struct {
-	child
+	row
 	at record.Address
-	// owner is another node that still owns the record; the actor waits until that owner has ended.
-	owner ownership.Owner
 	// absent means that the entity does not exist.
 	absent bool
 	// timer starts the entity's actor when the entity has something to do.
@@ -35,6 +28,8 @@ type entityRow struct {
 	// expiry is shared with the actor.
 	expiry record.Expiry
 }
+
+func (r *entityRow) id() string { return r.at.ID }
 
 type (
 	// entityDue starts the actor of a group or task that has something to do.
@@ -78,12 +73,12 @@ func (s *shard) findOrAdd(at record.Address) *entityRow {
 
 // start starts the actor of an entity.
 func (s *shard) start(ctx actor.Context, r *entityRow) {
-	if r.pid != nil || s.leaving || r.fault != nil {
+	if !s.mayStart(&r.row) {
 		return
 	}
 	cfg := s.cfg
 	start := entity.Start{At: r.at, Reports: ctx.Self(), Expiry: &r.expiry}
-	s.spawn(ctx, &r.child, string(r.at.Kind)+"-"+r.at.ID, func() actor.Actor { return cfg.newEntity(start) })
+	s.spawn(ctx, r, r.at.Kind, func() actor.Actor { return cfg.newEntity(start) })
 }
 
 // newEntity returns the actor for the kind of an entity.
@@ -108,29 +103,16 @@ func (s *shard) onEntityRequest(ctx actor.Context, msg *message.EntityRequest) {
 }
 
 func (s *shard) deliverEntity(ctx actor.Context, r *entityRow, msg any, sender *actor.PID) {
-	switch {
-	case r.stopping:
+	if r.stopping {
 		r.hold(msg, sender)
-		return
-	case r.fault != nil:
-		s.refuseEntity(ctx, sender, r.fault)
-		return
-	case r.owner != ownership.Nobody:
-		s.refuseEntity(ctx, sender, record.OwnedElsewhere(s.cfg.Alone, r.at.ID))
 		return
 	}
 	s.start(ctx, r)
-	if r.pid == nil {
-		s.refuseEntity(ctx, sender, record.NotHere(r.at.ID))
+	if r.pid == nil || !r.isUsable() {
+		owner.Refuse(ctx, sender, s.refusal(r))
 		return
 	}
 	r.send(ctx, msg, sender)
-}
-
-func (s *shard) refuseEntity(ctx actor.Context, sender *actor.PID, err *errcode.Error) {
-	if sender != nil {
-		ctx.Send(sender, &message.Result{Err: err})
-	}
 }
 
 // onEntityOwned makes an entity wait until the previous owner of its record has ended. Until then,
@@ -138,7 +120,7 @@ func (s *shard) refuseEntity(ctx actor.Context, sender *actor.PID, err *errcode.
 // record.
 func (s *shard) onEntityOwned(ctx actor.Context, msg *entity.Owned) {
 	if r := s.entities[msg.At]; r != nil && r.pid != nil {
-		r.owner = msg.Owner
+		r.otherOwner = &msg.Owner
 		s.checkOwnersLater(ctx)
 		s.cfg.Logger.Info("entity waits for its owner to end",
 			slog.String("entity", msg.At.String()), slog.String("owner", msg.Owner.Node))
@@ -177,7 +159,7 @@ func (s *shard) reloadLater(ctx actor.Context, at record.Address) {
 }
 
 func (s *shard) onEntityReload(ctx actor.Context, msg *entityReload) {
-	if r := s.entities[msg.at]; r != nil && r.pid != nil && !r.stopping {
+	if r := s.entities[msg.at]; r != nil && r.isActive() {
 		ctx.Send(r.pid, &entity.Reread{})
 	}
 }
@@ -194,41 +176,15 @@ func (s *shard) onEntityFaulty(ctx actor.Context, msg *entity.Faulty) {
 	r.poison(ctx)
 }
 
-// entityEnded handles the end of an actor. Held requests start another one.
-func (s *shard) entityEnded(ctx actor.Context, pid *actor.PID) bool {
-	for at, r := range s.entities {
-		if !r.is(pid) {
-			continue
-		}
-		r.pid, r.stopping, r.owner = nil, false, ownership.Nobody
-		waiting := r.release()
-		if r.absent && len(waiting) == 0 {
-			delete(s.entities, at)
-		}
-		for _, h := range waiting {
-			s.deliverEntity(ctx, r, h.Message, h.Sender)
-		}
-		return true
+// entityEnded handles the end of an entity's actor, and the requests that have waited for it.
+func (s *shard) entityEnded(ctx actor.Context, r *entityRow, waiting []message.Held) {
+	r.otherOwner = nil
+	if r.absent && len(waiting) == 0 {
+		delete(s.entities, r.at)
 	}
-	return false
-}
-
-// superviseEntity handles a panic. The actor restarts from its record after a growing delay, and is
-// abandoned after owner.CrashLimit crashes.
-func (s *shard) superviseEntity(sup actor.Supervisor, child *actor.PID, reason any) bool {
-	for _, r := range s.entities {
-		if !r.is(child) {
-			continue
-		}
-		if r.crashes++; r.crashes > owner.CrashLimit || s.leaving || r.stopping {
-			r.fault, r.stopping = record.Quarantined(r.at.ID, fmt.Errorf("%v", reason)), true
-			sup.StopChildren(child)
-			return true
-		}
-		time.AfterFunc(transfer.Backoff(r.crashes, s.cfg.Random()), panics.Guard(s.scope, func() { sup.RestartChildren(child) }))
-		return true
+	for _, h := range waiting {
+		s.deliverEntity(ctx, r, h.Message, h.Sender)
 	}
-	return false
 }
 
 // stopEntities stops all entities after their pending messages, which would otherwise get no
@@ -239,7 +195,7 @@ func (s *shard) stopEntities(ctx actor.Context) {
 		if r.at.Kind == record.KindSync {
 			s.cfg.Syncs.Meter.SyncDeadline(r.at.ID, time.Time{}) // the next owner reports it
 		}
-		if r.pid != nil && !r.stopping {
+		if r.isActive() {
 			r.poison(ctx)
 		}
 	}

@@ -171,7 +171,7 @@ func (s *shard) addRecord(ctx actor.Context, l listed) {
 	if _, ok := s.transfers[l.entry.ID]; ok || l.entry.Fault != nil && l.entry.Fault.Code == errcode.NotFound {
 		return
 	}
-	t := &transferRow{child: child{fault: l.entry.Fault}}
+	t := &transferRow{row: row{fault: l.entry.Fault}}
 	s.transfers[l.entry.ID] = t
 	if t.fault != nil {
 		s.cfg.Logger.Error("record set aside", slog.String("transfer", l.entry.ID), slog.Any("error", t.fault))
@@ -224,14 +224,9 @@ func (s *shard) checkOwnersLater(ctx actor.Context) {
 func (s *shard) onOwnersDue(ctx actor.Context) {
 	s.ownerCheckScheduled = false
 	owners := map[ownership.Owner]bool{}
-	for _, t := range s.transfers {
-		if t.otherOwner != nil {
-			owners[*t.otherOwner] = true
-		}
-	}
-	for _, r := range s.entities {
-		if r.owner != ownership.Nobody {
-			owners[r.owner] = true
+	for r := range s.rows {
+		if r.otherOwner != nil {
+			owners[*r.otherOwner] = true
 		}
 	}
 	if len(owners) == 0 || s.leaving {
@@ -253,8 +248,8 @@ func (s *shard) onOwnersEnded(ctx actor.Context, msg *ownersEnded) {
 	}
 	s.reread(ctx, ids)
 	for _, r := range s.entities {
-		if r.owner != ownership.Nobody && r.pid != nil && msg.owners[r.owner] {
-			r.owner = ownership.Nobody
+		if r.otherOwner != nil && r.pid != nil && msg.owners[*r.otherOwner] {
+			r.otherOwner = nil
 			ctx.Send(r.pid, &entity.Reread{})
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"godwit/actors/internal/message"
+	"godwit/actors/internal/owner"
 	"godwit/actors/record"
 	"godwit/transfer/errcode"
 )
@@ -34,7 +35,7 @@ func (m *lookedUp) failed() *errcode.Error {
 // meanwhile share the result.
 func (s *shard) lookUp(ctx actor.Context, id string, msg any, sender *actor.PID) {
 	if s.leaving {
-		s.refuseEntity(ctx, sender, record.NotHere(id))
+		owner.Refuse(ctx, sender, record.NotHere(id))
 		return
 	}
 	s.lookups[id] = append(s.lookups[id], message.Held{Message: msg, Sender: sender})
@@ -66,7 +67,7 @@ func (s *shard) onLookedUp(ctx actor.Context, msg *lookedUp) {
 	case known:
 		err = nil // it was created, or found, meanwhile
 	case err == nil:
-		t = &transferRow{child: child{fault: msg.record.entry.Fault}}
+		t = &transferRow{row: row{fault: msg.record.entry.Fault}}
 		s.transfers[msg.id] = t
 		s.applyRecord(ctx, t, msg.record)
 	}
@@ -78,7 +79,7 @@ func (s *shard) onLookedUp(ctx actor.Context, msg *lookedUp) {
 		case again && err.Code == errcode.NotFound:
 			s.create(ctx, create, h.Sender) // it was deleted meanwhile
 		default:
-			s.refuseEntity(ctx, h.Sender, err)
+			owner.Refuse(ctx, h.Sender, err)
 		}
 	}
 }
@@ -101,7 +102,7 @@ func (s *shard) handle(ctx actor.Context, t *transferRow, msg any, sender *actor
 func (s *shard) refuseLookups(ctx actor.Context) {
 	for id, waiting := range s.lookups {
 		for _, h := range waiting {
-			s.refuseEntity(ctx, h.Sender, record.NotHere(id))
+			owner.Refuse(ctx, h.Sender, record.NotHere(id))
 		}
 	}
 	clear(s.lookups)

@@ -145,7 +145,7 @@ func (s *shard) reportUnconfirmed(ctx actor.Context, t *transferRow, err *errcod
 		ctx.Send(t.creator.to, &message.Result{Err: &e})
 	}
 	for _, h := range t.release() {
-		s.refuseEntity(ctx, h.Sender, &e)
+		owner.Refuse(ctx, h.Sender, &e)
 	}
 	s.deliverHeld(ctx, t)
 }
@@ -190,10 +190,10 @@ func (s *shard) onMemberRejected(ctx actor.Context, msg *memberRejected) {
 	ctx.Send(t.creator.to, &message.Result{Err: t.creator.refused})
 	for _, h := range t.held {
 		if _, again := h.Message.(*message.Create); again {
-			s.refuseEntity(ctx, h.Sender, t.creator.refused)
+			owner.Refuse(ctx, h.Sender, t.creator.refused)
 			continue
 		}
-		s.refuseEntity(ctx, h.Sender, record.NotFound(msg.id))
+		owner.Refuse(ctx, h.Sender, record.NotFound(msg.id))
 	}
 	delete(s.transfers, msg.id)
 	s.maybeLeave(ctx)

@@ -10,6 +10,7 @@ import (
 	"godwit/actors/internal/index"
 	"godwit/actors/internal/job"
 	"godwit/actors/internal/message"
+	"godwit/actors/internal/owner"
 	"godwit/actors/record"
 	"godwit/internal/panics"
 	"godwit/storage"
@@ -29,7 +30,7 @@ func (s *shard) create(ctx actor.Context, msg *message.Create, sender *actor.PID
 		return
 	}
 	if s.leaving {
-		ctx.Send(sender, &message.Result{Err: s.refusal(&transferRow{entry: &index.Entry{ID: msg.ID}})})
+		owner.Refuse(ctx, sender, record.NotHere(msg.ID))
 		return
 	}
 	answer := &message.Result{Snapshot: &record.Snapshot{State: msg.State}, Created: true}
@@ -105,7 +106,7 @@ func (s *shard) onWritten(ctx actor.Context, msg *recordWritten) {
 	default:
 		s.notCreated(t)
 		for _, h := range waiting {
-			s.refuseEntity(ctx, h.Sender, record.StoreError(msg.err))
+			owner.Refuse(ctx, h.Sender, record.StoreError(msg.err))
 		}
 		return
 	}
@@ -165,7 +166,7 @@ func (s *shard) show(ctx actor.Context, t *transferRow, msg *message.Get, sender
 		t.followed.Store(&now)
 	}
 	switch {
-	case t.writing || t.pid != nil && !t.stopping && !t.restarting:
+	case t.writing || t.isActive() && !t.restarting:
 		s.deliver(ctx, t, msg, sender)
 	case t.fault != nil:
 		ctx.Send(sender, &message.Result{Snapshot: unusable(t)})
@@ -202,7 +203,7 @@ type endRead struct {
 // onEndRead responds with the ended transfer, unless its actor is still running. In that case the
 // actor gets the request, because the end must not be shown before the destination is free.
 func (s *shard) onEndRead(ctx actor.Context, msg *endRead) {
-	if t := s.transfers[msg.get.ID]; t != nil && t.pid != nil && !t.stopping && !t.restarting {
+	if t := s.transfers[msg.get.ID]; t != nil && t.isActive() && !t.restarting {
 		s.deliver(ctx, t, msg.get, ctx.Sender())
 		return
 	}

@@ -104,7 +104,7 @@ func (s *shard) expired(now time.Time, next *time.Time) []*transferRow {
 	var out []*transferRow
 	for _, t := range s.transfers {
 		switch e := t.entry; {
-		case e.Finished().IsZero() || t.otherOwner != nil || t.fault != nil || t.purged || t.unverified:
+		case e.Finished().IsZero() || !t.isUsable() || t.purged || t.unverified:
 		default:
 			due := t.due(now, s.cfg.Entities.Retention)
 			if due.Before(now) {
@@ -135,9 +135,7 @@ func (s *shard) forget(ctx actor.Context, t *transferRow, waiting []message.Held
 		case *message.Create:
 			s.create(ctx, msg, h.Sender)
 		default:
-			if h.Sender != nil {
-				ctx.Send(h.Sender, &message.Result{Err: record.NotFound(t.entry.ID)})
-			}
+			owner.Refuse(ctx, h.Sender, record.NotFound(t.entry.ID))
 		}
 	}
 }

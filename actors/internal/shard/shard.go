@@ -28,8 +28,9 @@ type shard struct {
 	// scope ends with the actor.
 	scope     *owner.Scope
 	transfers map[string]*transferRow
-	// entities are groups and tasks.
-	entities map[record.Address]*entityRow
+	entities  map[record.Address]*entityRow
+	// actors has the rows that have an actor, by the id of the actor.
+	actors map[string]anyRow
 	// lookups are requests for transfers whose records are being read, by id.
 	lookups map[string][]message.Held
 	// ownerCheckScheduled means that a check for ended owners is scheduled.
@@ -55,12 +56,9 @@ type shard struct {
 // transferRow is a transfer of the shard. There may be very many, so fields that few of them need
 // are behind pointers.
 type transferRow struct {
-	child
+	row
 	// entry is shared with the index, so it is replaced instead of modified; see edit.
 	entry *index.Entry
-	// otherOwner is the node that still owns the record although this node has the shard, or nil;
-	// see [ownership.Claims].
-	otherOwner *ownership.Owner
 	// created caches the record from its creation until an actor takes it, so that the record need
 	// not be read.
 	created *job.Created
@@ -96,6 +94,8 @@ type transferRow struct {
 	unverified bool
 }
 
+func (t *transferRow) id() string { return t.entry.ID }
+
 // edit returns a copy of the entry that may be changed until the index gets it.
 func (t *transferRow) edit() *index.Entry {
 	e := *t.entry
@@ -116,8 +116,13 @@ type creator struct {
 func New(cfg *Config, number int) actor.Producer {
 	return func() actor.Actor {
 		return &shard{
-			cfg: cfg, number: number, transfers: map[string]*transferRow{}, entities: map[record.Address]*entityRow{}, lookups: map[string][]message.Held{},
-			began: time.Now(),
+			cfg:       cfg,
+			number:    number,
+			transfers: map[string]*transferRow{},
+			entities:  map[record.Address]*entityRow{},
+			actors:    map[string]anyRow{},
+			lookups:   map[string][]message.Held{},
+			began:     time.Now(),
 		}
 	}
 }
@@ -198,7 +203,7 @@ func (s *shard) onStopping(ctx actor.Context) {
 	for _, r := range s.entities {
 		r.schedule(ctx, time.Time{})
 		for _, h := range r.held {
-			s.refuseEntity(ctx, h.Sender, record.NotHere(r.at.ID))
+			owner.Refuse(ctx, h.Sender, record.NotHere(r.at.ID))
 		}
 	}
 	s.refuseLookups(ctx)
@@ -211,14 +216,14 @@ func (s *shard) releaseAll(ctx actor.Context) {
 // activate starts the transfer's actor, and passes it the request, if any. A newly created record
 // is handed to the actor.
 func (s *shard) activate(ctx actor.Context, t *transferRow, request *message.Held) {
-	if t.pid != nil || s.leaving || t.otherOwner != nil || t.fault != nil {
+	if !s.mayStart(&t.row) {
 		return
 	}
 	t.restarting = false
 	cfg, id, self, began := &s.cfg.Config, t.entry.ID, ctx.Self(), s.began
 	interrupted := t.interrupted != nil
 	first, given, read := true, s.takeCachedRecord(t), t.takeRecent()
-	s.spawn(ctx, &t.child, "t-"+id, func() actor.Actor {
+	s.spawn(ctx, t, record.KindTransfer, func() actor.Actor {
 		start := job.Start{ID: id, Reports: self, Given: given, Read: read, Interrupted: interrupted, Gained: began, Recovered: !first, Followed: &t.followed, First: request}
 		first, given, read, request = false, nil, nil, nil
 		return job.New(cfg, start)
@@ -248,19 +253,7 @@ func (s *shard) refuse(ctx actor.Context, t *transferRow, msg any, sender *actor
 	if _, ok := msg.(*admission.Granted); ok {
 		ctx.Send(s.cfg.Admission, &admission.Release{ID: t.entry.ID})
 	}
-	if sender != nil {
-		ctx.Send(sender, &message.Result{Err: s.refusal(t)})
-	}
-}
-
-func (s *shard) refusal(t *transferRow) *errcode.Error {
-	switch {
-	case t.fault != nil:
-		return t.fault
-	case t.otherOwner != nil:
-		return record.OwnedElsewhere(s.cfg.Alone, t.entry.ID)
-	}
-	return record.NotHere(t.entry.ID)
+	owner.Refuse(ctx, sender, s.refusal(t))
 }
 
 func (s *shard) onRequest(ctx actor.Context, msg message.ForTransfer) {
@@ -274,7 +267,7 @@ func (s *shard) onRequest(ctx actor.Context, msg message.ForTransfer) {
 
 func (s *shard) onGranted(ctx actor.Context, msg *admission.Granted) {
 	t, ok := s.transfers[msg.ID]
-	if !ok || s.leaving || t.otherOwner != nil || t.fault != nil || t.entry.Group() != "" && !t.entry.Turn {
+	if !ok || s.leaving || !t.isUsable() || t.entry.Group() != "" && !t.entry.Turn {
 		ctx.Send(s.cfg.Admission, &admission.Release{ID: msg.ID})
 		return
 	}
@@ -284,7 +277,7 @@ func (s *shard) onGranted(ctx actor.Context, msg *admission.Granted) {
 // toRunning passes a message from admission to a transfer that has a slot.
 func (s *shard) toRunning(ctx actor.Context, id string, msg any) {
 	t, ok := s.transfers[id]
-	if ok && (t.pid != nil && !t.stopping || len(t.held) > 0) { // the grant may be held
+	if ok && (t.isActive() || len(t.held) > 0) { // the grant may be held
 		s.deliver(ctx, t, msg, nil)
 	}
 }
@@ -378,21 +371,14 @@ func (s *shard) onLost(ctx actor.Context, msg *job.Lost) {
 	s.cfg.Publish(msg.ID, unusable(t))
 }
 
-func (s *shard) onTerminated(ctx actor.Context, msg *actor.Terminated) {
-	if s.entityEnded(ctx, msg.Who) {
-		s.maybeLeave(ctx)
+// transferEnded handles the end of a transfer's actor, and the requests that have waited for it.
+func (s *shard) transferEnded(ctx actor.Context, t *transferRow, waiting []message.Held) {
+	t.retried = false
+	if t.purged {
+		s.forget(ctx, t, waiting)
 		return
 	}
-	if t := s.transferOf(msg.Who); t != nil {
-		t.pid, t.stopping, t.retried = nil, false, false
-		waiting := t.release()
-		if t.purged {
-			s.forget(ctx, t, waiting)
-			waiting = nil
-		}
-		for _, h := range waiting {
-			s.deliver(ctx, t, h.Message, h.Sender)
-		}
+	for _, h := range waiting {
+		s.deliver(ctx, t, h.Message, h.Sender)
 	}
-	s.maybeLeave(ctx)
 }

@@ -28,7 +28,7 @@ func (s *shard) stopTransfers(ctx actor.Context) {
 	s.postponedStop = nil
 	for _, id := range slices.Sorted(maps.Keys(s.transfers)) {
 		switch t := s.transfers[id]; {
-		case t.pid == nil || t.stopping:
+		case !t.isActive():
 		case t.restarting:
 			// A restarting actor has nothing to record, and would not receive the request for a
 			// long time.
@@ -61,15 +61,7 @@ func (s *shard) maybeLeave(ctx actor.Context) {
 		return
 	}
 	s.stopTransfers(ctx)
-	for _, t := range s.transfers {
-		if t.pid != nil || t.writing {
-			return
-		}
+	if len(s.actors) == 0 && !s.creates() {
+		ctx.Request(s.cfg.Registry, &empty{Shard: s.number})
 	}
-	for _, r := range s.entities {
-		if r.pid != nil {
-			return
-		}
-	}
-	ctx.Request(s.cfg.Registry, &empty{Shard: s.number})
 }

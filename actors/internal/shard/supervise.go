@@ -19,15 +19,37 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// HandleFailure handles a panic of a transfer's actor. The actor restarts from the record after a
-// growing delay, and is quarantined after owner.CrashLimit crashes. HandleFailure runs in the
-// shard's own mailbox.
+// HandleFailure handles a panic of a record's actor. The actor restarts from the record after a
+// growing delay, and is given up after owner.CrashLimit crashes. HandleFailure runs in the shard's
+// own mailbox.
 func (s *shard) HandleFailure(sys *actor.ActorSystem, sup actor.Supervisor, child *actor.PID, _ *actor.RestartStatistics, reason, _ any) {
-	if s.superviseEntity(sup, child, reason) {
+	switch r := s.actors[child.Id].(type) {
+	case *transferRow:
+		s.superviseTransfer(sys, sup, r, reason)
+	case *entityRow:
+		s.superviseEntity(sup, r, reason)
+	default:
+		sup.StopChildren(child)
+	}
+}
+
+func (s *shard) superviseEntity(sup actor.Supervisor, r *entityRow, reason any) {
+	child := r.pid
+	r.crashes++
+	if r.crashes > owner.CrashLimit || s.leaving || r.stopping {
+		r.fault = record.Quarantined(r.at.ID, fmt.Errorf("%v", reason))
+		r.stopping = true
+		sup.StopChildren(child)
 		return
 	}
-	t := s.transferOf(child)
-	if t == nil || t.stopping || s.leaving {
+	delay := transfer.Backoff(r.crashes, s.cfg.Random())
+	time.AfterFunc(delay, panics.Guard(s.scope, func() { sup.RestartChildren(child) }))
+}
+
+// superviseTransfer also frees the transfer's slot, and records a quarantine.
+func (s *shard) superviseTransfer(sys *actor.ActorSystem, sup actor.Supervisor, t *transferRow, reason any) {
+	child := t.pid
+	if t.stopping || s.leaving {
 		sup.StopChildren(child)
 		return
 	}
@@ -66,18 +88,9 @@ func (t *transferRow) countCrash(now time.Time) int {
 type restarted struct{ pid *actor.PID }
 
 func (s *shard) onRestarted(msg *restarted) {
-	if t := s.transferOf(msg.pid); t != nil {
+	if t, ok := s.actors[msg.pid.Id].(*transferRow); ok {
 		t.restarting = false
 	}
-}
-
-func (s *shard) transferOf(pid *actor.PID) *transferRow {
-	for _, t := range s.transfers {
-		if t.is(pid) {
-			return t
-		}
-	}
-	return nil
 }
 
 // quarantinedRecord is the result of recording a quarantine.

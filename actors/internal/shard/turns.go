@@ -68,7 +68,7 @@ func (s *shard) setTurn(t *transferRow, has bool) {
 // revokeTurn withdraws the request for a slot, or stops the transfer. It reports whether it stopped
 // the transfer.
 func (s *shard) revokeTurn(ctx actor.Context, t *transferRow) bool {
-	if t.pid == nil || t.stopping || !t.entry.WantsSlot {
+	if !t.isActive() || !t.entry.WantsSlot {
 		ctx.Send(s.cfg.Admission, &admission.Release{ID: t.entry.ID})
 		return false
 	}
