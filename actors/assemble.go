@@ -21,7 +21,6 @@ import (
 	"godwit/actors/internal/job"
 	"godwit/actors/internal/lists"
 	"godwit/actors/internal/local"
-	"godwit/actors/internal/message"
 	"godwit/actors/internal/owner"
 	"godwit/actors/internal/ownership"
 	"godwit/actors/internal/places"
@@ -34,17 +33,17 @@ import (
 	"godwit/internal/panics"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	recordpb "godwit/protos/godwit/record/v1"
-	"godwit/transfer/request"
 	"godwit/transfer/task"
 )
 
 // newSystem creates the parts of a node, each from those before it. The actors are not spawned yet.
 func newSystem(cfg Config) *System {
 	s := &System{
-		actors: local.New(cfg.Logger),
-		pool:   &owner.Pool{},
-		owners: &ownership.Directory{},
-		failed: make(chan error, 1),
+		actors:  local.New(cfg.Logger),
+		pool:    &owner.Pool{},
+		owners:  &ownership.Directory{},
+		readers: &fetch.Readers{},
+		failed:  make(chan error, 1),
 	}
 	throughput := &lists.Throughput{}
 	cfg.Meter = throughputMeter{cfg.Meter, throughput}
@@ -110,9 +109,31 @@ func newSystem(cfg Config) *System {
 		Spool:     s.spool,
 		ResultKey: cfg.ResultKey,
 	}
-	s.sharer = &sharer{cfg: &s.cfg, router: s.router, records: s.records, readers: &fetch.Readers{}}
-	s.sharer.sharing = watch.NewSharing(watch.SharingConfig{Lead: s.sharer.askLeader, Read: s.sharer.recorded, Checkpoint: cfg.checkpoint(), Stores: stores})
-	s.hub = watch.New(s.watching(cfg))
+	s.syncs = &syncactor.Requests{
+		Router:   s.router,
+		Lister:   s.lists,
+		Access:   rules,
+		Sealer:   cfg.Sealer,
+		Stores:   stores,
+		Pages:    cfg.Pages,
+		OnDemand: cfg.OnDemand,
+	}
+	s.hub = watch.New(watch.Config{
+		Node:    cfg.Node,
+		Alone:   cfg.Peers == nil,
+		Cluster: s.router,
+		Lister:  s.lists,
+		Stores:  stores,
+		Readers: s.readers,
+		Sealer:  cfg.Sealer,
+	})
+	s.sharing = watch.NewSharing(watch.SharingConfig{
+		Node:       cfg.Node,
+		Router:     s.router,
+		Records:    s.records,
+		Stores:     stores,
+		Checkpoint: cfg.checkpoint(),
+	})
 	s.nodes = &admin.Nodes{
 		Self:   cfg.Node,
 		Lease:  s.actors.Lease,
@@ -249,7 +270,7 @@ func (s *System) shardConfig(self ownership.Owner, registry *actor.PID) *shard.C
 		Config: job.Config{
 			Self: self, Started: time.Now(), Alone: alone, OnDemand: cfg.OnDemand, Checkpoint: cfg.checkpoint(),
 			Records: s.records, Stores: cfg.stores(), Memory: cfg.memory, Resolver: cfg.Resolver,
-			Meter: cfg.Meter, Logger: cfg.Logger, Tracer: cfg.Tracer, Random: cfg.Random, NewScope: newScope, Admission: s.actors.Slots.PID, Links: cfg.Links, Shortage: cfg.Shortage, Cordoned: s.router.Cordoned, Readers: s.sharer.readers,
+			Meter: cfg.Meter, Logger: cfg.Logger, Tracer: cfg.Tracer, Random: cfg.Random, NewScope: newScope, Admission: s.actors.Slots.PID, Links: cfg.Links, Shortage: cfg.Shortage, Cordoned: s.router.Cordoned, Readers: s.readers,
 			HasOtherOwner: func(ctx context.Context, rec *record.Transfer) bool { return isTheirs(ctx, claims, rec) },
 			AwaitLease:    func(ctx context.Context) error { return s.lease.Guard.Check(ctx, "transfer", "") },
 			Died: func(ctx context.Context, node, incarnation string) bool {
@@ -258,7 +279,7 @@ func (s *System) shardConfig(self ownership.Owner, registry *actor.PID) *shard.C
 				return ownership.Died(ctx, cfg.Records, node, incarnation)
 			},
 			Crashed: cfg.Crashed, Trials: make(chan struct{}, 1),
-			Share:    s.sharer.sharing.Source,
+			Share:    s.sharing.Source,
 			LastType: s.intake.LastType,
 			Syncing:  make(chan struct{}, cfg.maxSyncing()),
 			Publish:  s.hub.Publish, Spool: s.spool, DropTimeout: cfg.CallTimeout,
@@ -272,7 +293,8 @@ func (s *System) shardConfig(self ownership.Owner, registry *actor.PID) *shard.C
 			Cluster: s.allNodes(),
 			Delivery: &groupactor.Deliverer{
 				Node:    self.Node,
-				Cluster: ownWork{s},
+				Cluster: s.router,
+				Intake:  s.intake,
 				Records: s.records,
 				Actions: cfg.TaskActions,
 				Logger:  cfg.Logger,
@@ -311,17 +333,4 @@ func isTheirs(ctx context.Context, claims *ownership.Claims, rec *record.Transfe
 	}
 	state := rec.State()
 	return !(state.Phase.Terminal() && state.Settled()) && !claims.MayTake(ctx, writer)
-}
-
-// ownWork is the System for tasks, whose transfers no quota rejects.
-type ownWork struct{ *System }
-
-// Request implements [entity.Requester].
-func (o ownWork) Request(ctx context.Context, msg message.ForTransfer) (*message.Result, error) {
-	return o.router.Request(ctx, msg)
-}
-
-// Create is [System.Create] without the limit of waiting transfers.
-func (o ownWork) Create(ctx context.Context, spec request.Spec, start bool) (*record.Snapshot, bool, error) {
-	return o.intake.CreateAccepted(ctx, spec, start, false)
 }

@@ -11,7 +11,7 @@ import (
 // are included. The drafts that dry runs have left are in no list, so Owned removes them.
 func (s *System) Owned(ctx context.Context, ns string) (kinds []string, _ error) {
 	ctx = caller.WithNamespace(ctx, ns)
-	if err := s.Syncs().removeDrafts(ctx); err != nil {
+	if err := s.syncs.RemoveDrafts(ctx); err != nil {
 		return nil, err
 	}
 	entities := func(kind record.Kind) func() (int, error) {

@@ -42,9 +42,9 @@ func (s *System) Serve(ctx context.Context, from, kind string, body []byte) ([]b
 	case router.KindExplain:
 		return serve(ctx, body, s.explainer.Serve)
 	case router.KindPiece:
-		return serve(ctx, body, s.sharer.servePiece)
+		return serve(ctx, body, s.hub.ServePiece)
 	case router.KindLead:
-		return serve(ctx, body, s.sharer.serveLead)
+		return serve(ctx, body, s.sharing.ServeLead)
 	case router.KindTouch:
 		return serve(ctx, body, s.serveTouch)
 	case router.KindFollow:

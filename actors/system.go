@@ -8,6 +8,7 @@ import (
 	"godwit/actors/internal/admin"
 	"godwit/actors/internal/capacity"
 	"godwit/actors/internal/explain"
+	"godwit/actors/internal/fetch"
 	"godwit/actors/internal/groupactor"
 	"godwit/actors/internal/index"
 	"godwit/actors/internal/inspect"
@@ -20,6 +21,7 @@ import (
 	"godwit/actors/internal/places"
 	"godwit/actors/internal/router"
 	"godwit/actors/internal/shard"
+	"godwit/actors/internal/syncactor"
 	"godwit/actors/internal/watch"
 	"godwit/actors/record"
 	"godwit/internal/panics"
@@ -49,7 +51,9 @@ type System struct {
 	explainer *explain.Explainer
 	lists     *lists.Lister
 	hub       *watch.Hub
-	sharer    *sharer
+	sharing   *watch.Sharing
+	readers   *fetch.Readers
+	syncs     *syncactor.Requests
 	nodes     *admin.Nodes
 	balancer  *capacity.Balancer
 	links     *capacity.Links
@@ -109,6 +113,9 @@ func (s *System) await(ctx context.Context, to *local.Actor, request any) error 
 		return err
 	}
 }
+
+// Syncs returns the methods for syncs.
+func (s *System) Syncs() *Syncs { return s.syncs }
 
 // fail reports an error that stops the node. Only the first one is kept.
 func (s *System) fail(err error) {

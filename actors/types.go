@@ -14,6 +14,7 @@ import (
 	"godwit/actors/internal/ownership"
 	"godwit/actors/internal/places"
 	"godwit/actors/internal/router"
+	"godwit/actors/internal/syncactor"
 	"godwit/actors/internal/tracing"
 	"godwit/actors/internal/watch"
 	"godwit/cluster/placement"
@@ -30,7 +31,7 @@ type (
 	// Query selects transfers for List.
 	Query = index.Query
 	// Page is one page of a list.
-	Page = lists.Page
+	Page = index.Page
 	// Summary holds cluster-wide statistics for one namespace.
 	Summary = lists.Summary
 	// Inspected describes the content at the source of a download.
@@ -49,6 +50,8 @@ type (
 	Ended = index.Ended
 	// End describes the end of a transfer for the Meter.
 	End = job.End
+	// Syncs has the methods for the syncs of all nodes.
+	Syncs = syncactor.Requests
 	// Completion is a completion group as users see it.
 	Completion = groupactor.Completion
 	// Group is a transfer group as users see it.

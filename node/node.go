@@ -307,7 +307,8 @@ func (n *Node) runSystem(ctx context.Context) error {
 	case err != nil:
 		return err
 	}
-	n.engine.System, n.engine.syncs = system, system.Syncs()
+	n.engine.System = system
+	n.engine.syncs = *system.Syncs()
 	n.readiness.ready()
 	notify(daemon.SdNotifyReady)
 	n.cfg.Logger.InfoContext(ctx, "node is ready", slog.String("node", n.cfg.Name), slog.String("api", n.Addr()),

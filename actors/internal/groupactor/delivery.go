@@ -30,18 +30,18 @@ const maxEvent = 16 << 20
 type Deliverer struct {
 	// Node is the name of this node.
 	Node    string
-	Cluster TaskCluster
+	Cluster entity.Requester
+	Intake  Intake
 	Records *record.Store
 	Actions Actions
 	Logger  *slog.Logger
 }
 
-// TaskCluster sends requests to transfers, groups and tasks on all nodes.
-type TaskCluster interface {
-	entity.Requester
-	// Create records a new transfer, or returns the existing one with this id if the specs are the
-	// same.
-	Create(ctx context.Context, spec request.Spec, start bool) (found *record.Snapshot, created bool, err error)
+// Intake creates the transfers of tasks.
+type Intake interface {
+	// CreateAccepted records a new transfer, whatever the quota of waiting transfers, or returns the
+	// existing one with this id if the specs are the same.
+	CreateAccepted(ctx context.Context, spec request.Spec, start, replace bool) (_ *record.Snapshot, created bool, _ error)
 }
 
 // deliveryOutcome is the result of an attempt. Submitted has the transfers that the attempt
@@ -214,7 +214,7 @@ func (d *Deliverer) submitAll(ctx context.Context, t *task.State, out *deliveryO
 		}
 		spec = spec.In(namespace.Of(t.ID))
 		spec.Traceparent = m.Spec.Traceparent
-		if _, _, err := d.Cluster.Create(ctx, spec, true); err != nil {
+		if _, _, err := d.Intake.CreateAccepted(ctx, spec, true, false); err != nil {
 			return record.AsError(err)
 		}
 		out.Submitted = append(out.Submitted, spec.ID)

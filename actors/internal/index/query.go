@@ -90,3 +90,9 @@ func (s ShardSet) Missing() []int {
 	}
 	return out
 }
+
+// Page is one page of a list. Next is nil on the last one.
+type Page struct {
+	Transfers []*record.Snapshot
+	Next      *Cursor
+}

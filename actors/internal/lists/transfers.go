@@ -18,12 +18,6 @@ import (
 // stored records.
 const storeFallbackDelay = time.Second
 
-// Page is one page of a list. Next is nil on the last one.
-type Page struct {
-	Transfers []*record.Snapshot
-	Next      *index.Cursor
-}
-
 // part is the contribution of one or more nodes to a page.
 type part struct {
 	snapshots []*record.Snapshot
@@ -32,9 +26,9 @@ type part struct {
 }
 
 // List returns a page of transfers from all nodes. Limit must be at least 1.
-func (l *Lister) List(ctx context.Context, q index.Query) (page Page, err error) {
+func (l *Lister) List(ctx context.Context, q index.Query) (page index.Page, err error) {
 	if err := l.awaitRecords(ctx, q); err != nil {
-		return Page{}, err
+		return index.Page{}, err
 	}
 	began := time.Now()
 	err = l.withRetry(ctx, func(retryCtx context.Context) *errcode.Error {
@@ -63,11 +57,11 @@ func notListed() *errcode.Error {
 	return e
 }
 
-func pageOf(all part, q *index.Query) Page {
+func pageOf(all part, q *index.Query) index.Page {
 	index.Sort(all.snapshots, q)
 	// A transfer that moved meanwhile may be listed twice.
 	all.snapshots = slices.CompactFunc(all.snapshots, func(a, b *record.Snapshot) bool { return a.State.Spec.ID == b.State.Spec.ID })
-	page := Page{Transfers: all.snapshots}
+	page := index.Page{Transfers: all.snapshots}
 	if len(page.Transfers) > q.Limit {
 		page.Transfers, all.more = page.Transfers[:q.Limit], true
 	}

@@ -36,7 +36,7 @@ func (h *Hub) Describe(ctx context.Context, id string, pausedTimeout time.Durati
 			return Content{}, err
 		}
 		content := Content{
-			Tag: TagOf(&state.Gen), Size: state.Size(), Name: path.Base(state.Spec.Destination.Name()), Type: state.Response.ContentType(),
+			Tag: tagOf(&state.Gen), Size: state.Size(), Name: path.Base(state.Spec.Destination.Name()), Type: state.Response.ContentType(),
 		}
 		switch {
 		case state.Spec.Direction == request.Upload:
@@ -44,7 +44,7 @@ func (h *Hub) Describe(ctx context.Context, id string, pausedTimeout time.Durati
 			e.Message = "an upload has no content to read; read its source instead"
 			return content, e
 		case state.Phase == transfer.PhaseCompleted:
-			store := h.cfg.Destination(ctx, &state.Spec)
+			store := h.destination(ctx, &state.Spec)
 			info, err := store.Stat(ctx, backend.At(state.Spec.Destination.URL()))
 			if err != nil {
 				return content, backend.StoreError(err) // a missing result is not a missing source
@@ -59,9 +59,9 @@ func (h *Hub) Describe(ctx context.Context, id string, pausedTimeout time.Durati
 	}
 }
 
-// TagOf returns the tag of a generation. It is derived from the token of its object, which is
+// tagOf returns the tag of a generation. It is derived from the token of its object, which is
 // unique.
-func TagOf(g *transfer.Generation) string {
+func tagOf(g *transfer.Generation) string {
 	return fmt.Sprintf("%d-%x", g.Number, sha256.Sum256([]byte(g.Token)))[:34]
 }
 
@@ -75,7 +75,7 @@ func publishedTag(s *transfer.State, info backend.Info) string {
 		ours = (ours || info.Token == "" && info.Size == s.Gen.Plan.Size) && untouched
 	}
 	if ours {
-		return TagOf(&s.Gen)
+		return tagOf(&s.Gen)
 	}
 	return fmt.Sprintf("x-%x", sha256.Sum256([]byte(info.ETag)))[:34]
 }

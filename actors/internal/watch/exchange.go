@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"godwit/actors/internal/router"
 	"godwit/actors/record"
 	"godwit/cluster/placement"
 	"godwit/internal/panics"
@@ -66,8 +67,8 @@ func (h *Hub) poll(ctx context.Context, node placement.Member) {
 	for ctx.Err() == nil {
 		var fresh bool
 		err := panics.Call(ctx, func() error {
-			res, err := h.cfg.Ask(ctx, node, call)
-			if err != nil {
+			var res clusterpb.FollowResult
+			if err := h.cfg.Cluster.Call(ctx, node, router.KindFollow, call, &res); err != nil {
 				return err
 			}
 			for _, t := range res.GetTransfers() {

@@ -4,30 +4,42 @@ import (
 	"context"
 	"sync"
 
+	"google.golang.org/protobuf/proto"
+
+	"godwit/actors/internal/fetch"
+	"godwit/actors/internal/index"
+	"godwit/actors/internal/message"
+	"godwit/actors/internal/places"
 	"godwit/actors/record"
 	"godwit/cluster/placement"
-	clusterpb "godwit/protos/godwit/cluster/v1"
 	"godwit/storage/backend"
 	"godwit/transfer/request"
 )
 
-// Config is the configuration of a Hub. Its functions must be safe for concurrent use.
+// Config is the configuration of a Hub.
 type Config struct {
-	// Get reads a transfer on behalf of a client that follows it, and notifies the transfer's node
-	// that there is a client.
-	Get func(ctx context.Context, id string) (*record.Snapshot, error)
-	// GetUnlessQueued is like Get, but may return nil for a transfer that waits for its first slot.
-	GetUnlessQueued func(ctx context.Context, id string) (*record.Snapshot, error)
-	// List returns a function that reads all transfers, page by page. The last page is empty.
-	List func() func(ctx context.Context) ([]*record.Snapshot, error)
-	// Destination returns the store of a download's result.
-	Destination func(ctx context.Context, spec *request.Spec) backend.PartWriter
-	// Ask polls the Hub of another node; nil without a cluster.
-	Ask    func(ctx context.Context, to placement.Member, call *clusterpb.FollowCall) (*clusterpb.FollowResult, error)
-	Sealer record.Sealer
-	// Piece reads bytes of a download from the node that fetches it, and tells that node what to
-	// fetch next.
-	Piece func(ctx context.Context, node string, call *clusterpb.PieceCall) (*clusterpb.PieceResult, error)
+	// Node is the name of this node. Alone means that it has no peers.
+	Node    string
+	Alone   bool
+	Cluster Cluster
+	Lister  Lister
+	// Stores has the results of downloads.
+	Stores places.Stores
+	// Readers connects readers with the downloads that run on this node.
+	Readers *fetch.Readers
+	Sealer  record.Sealer
+}
+
+// Cluster reaches the transfers and the nodes of a cluster. A *router.Router implements it.
+type Cluster interface {
+	Snapshot(ctx context.Context, request message.ForTransfer) (*record.Snapshot, error)
+	Member(name string) (placement.Member, error)
+	Call(ctx context.Context, to placement.Member, kind string, req, res proto.Message) error
+}
+
+// Lister lists the transfers of all nodes.
+type Lister interface {
+	List(ctx context.Context, q index.Query) (index.Page, error)
 }
 
 // Hub delivers snapshots of transfers to watches. While there are watches, it polls the hubs of all
@@ -55,6 +67,17 @@ func New(cfg Config) *Hub {
 		cfg: cfg, own: own, all: &feed[*record.Snapshot]{}, followers: newFollowers(own, cfg.Sealer),
 		watches: map[*Watch]struct{}{}, pollers: map[string]context.CancelFunc{},
 	}
+}
+
+// get reads a transfer on behalf of a client that follows it, and notifies the transfer's node that
+// there is a client. With skipQueued it may return nil for a transfer that waits for its first slot.
+func (h *Hub) get(ctx context.Context, id string, skipQueued bool) (*record.Snapshot, error) {
+	return h.cfg.Cluster.Snapshot(ctx, &message.Get{ID: id, Attached: true, SkipQueued: skipQueued})
+}
+
+// destination returns the store of a download's result.
+func (h *Hub) destination(ctx context.Context, spec *request.Spec) backend.PartWriter {
+	return h.cfg.Stores.For(ctx).DestinationStore(spec)
 }
 
 // Publish publishes a snapshot of one of this node's transfers. It does not block.

@@ -10,12 +10,36 @@ import (
 	"testing/synctest"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
+	"godwit/actors/internal/message"
 	"godwit/actors/record"
 	"godwit/cluster/placement"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	"godwit/transfer"
 	"godwit/transfer/request"
 )
+
+// cluster reads transfers with get, and polls other nodes with follow, which is nil if there are none.
+type cluster struct {
+	Cluster
+	get    func(ctx context.Context, id string) (*record.Snapshot, error)
+	follow func(ctx context.Context, to placement.Member, call *clusterpb.FollowCall) (*clusterpb.FollowResult, error)
+}
+
+func newHub(c cluster) *Hub { return New(Config{Cluster: c, Alone: c.follow == nil}) }
+
+func (c cluster) Snapshot(ctx context.Context, request message.ForTransfer) (*record.Snapshot, error) {
+	return c.get(ctx, request.TransferID())
+}
+
+func (c cluster) Call(ctx context.Context, to placement.Member, _ string, req, res proto.Message) error {
+	result, err := c.follow(ctx, to, req.(*clusterpb.FollowCall))
+	if err == nil {
+		proto.Merge(res, result)
+	}
+	return err
+}
 
 // node is a node with a hub and some transfers.
 type node struct {
@@ -31,14 +55,14 @@ func pair(t *testing.T) (a, b *node) {
 	transfers := &sync.Map{}
 	a, b = &node{name: "a", transfers: transfers}, &node{name: "b", transfers: transfers}
 	for _, n := range []*node{a, b} {
-		n.hub = New(Config{
-			Get: func(_ context.Context, id string) (*record.Snapshot, error) {
+		n.hub = newHub(cluster{
+			get: func(_ context.Context, id string) (*record.Snapshot, error) {
 				if snap, ok := transfers.Load(id); ok {
 					return snap.(*record.Snapshot), nil
 				}
 				return nil, record.NotFound(id)
 			},
-			Ask: func(ctx context.Context, to placement.Member, call *clusterpb.FollowCall) (*clusterpb.FollowResult, error) {
+			follow: func(ctx context.Context, to placement.Member, call *clusterpb.FollowCall) (*clusterpb.FollowResult, error) {
 				other := map[string]*node{"a": a, "b": b}[to.Name]
 				if n.cut || other.cut {
 					return nil, errors.New("not reached")

@@ -23,7 +23,7 @@ func TestWatchMany(t *testing.T) {
 		snapshot := func(id string, sequence uint64, phase transfer.Phase) *record.Snapshot {
 			return &record.Snapshot{Sequence: sequence, State: transfer.State{Phase: phase, Spec: request.Spec{ID: id}}}
 		}
-		h := New(Config{Get: func(_ context.Context, id string) (*record.Snapshot, error) {
+		h := newHub(cluster{get: func(_ context.Context, id string) (*record.Snapshot, error) {
 			read.Add(1)
 			return snapshot(id, 1, transfer.PhaseQueued), nil
 		}})
@@ -68,12 +68,12 @@ func TestLongListInCluster(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const watches, each = 40, 100
 		var read atomic.Int64
-		h := New(Config{
-			Get: func(_ context.Context, id string) (*record.Snapshot, error) {
+		h := newHub(cluster{
+			get: func(_ context.Context, id string) (*record.Snapshot, error) {
 				read.Add(1)
 				return &record.Snapshot{State: transfer.State{Phase: transfer.PhaseQueued, Spec: request.Spec{ID: id}}}, nil
 			},
-			Ask: func(ctx context.Context, _ placement.Member, _ *clusterpb.FollowCall) (*clusterpb.FollowResult, error) {
+			follow: func(ctx context.Context, _ placement.Member, _ *clusterpb.FollowCall) (*clusterpb.FollowResult, error) {
 				<-ctx.Done()
 				return nil, ctx.Err()
 			},
@@ -117,13 +117,13 @@ func TestWatchEndsWithItsList(t *testing.T) {
 			return &record.Snapshot{State: transfer.State{Phase: transfer.PhaseCompleted, Finished: time.Now(), Spec: request.Spec{ID: id}}}
 		}
 		var read atomic.Int64
-		h := New(Config{
-			Get: func(_ context.Context, id string) (*record.Snapshot, error) {
+		h := newHub(cluster{
+			get: func(_ context.Context, id string) (*record.Snapshot, error) {
 				read.Add(1)
 				time.Sleep(delay)
 				return completed(id), nil
 			},
-			Ask: func(context.Context, placement.Member, *clusterpb.FollowCall) (*clusterpb.FollowResult, error) {
+			follow: func(context.Context, placement.Member, *clusterpb.FollowCall) (*clusterpb.FollowResult, error) {
 				panic("there are no other nodes")
 			},
 		})

@@ -28,7 +28,7 @@ func (r *stream) nextPiece() (bool, error) {
 		call.Ahead = min(max(inRow, minReadAhead), maxReadAhead)
 	}
 	r.asked = r.fetchedBy
-	res, err := r.hub.cfg.Piece(r.ctx, r.asked, call)
+	res, err := r.hub.piece(r.ctx, r.asked, call)
 	switch {
 	case r.ctx.Err() != nil:
 		return false, record.AsError(context.Cause(r.ctx))
@@ -50,6 +50,6 @@ func (r *stream) cancelReadAhead() {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.ctx), cancelTimeout)
 	panics.Go(ctx, func() {
 		defer cancel()
-		_, _ = r.hub.cfg.Piece(ctx, r.asked, &clusterpb.PieceCall{Id: r.id, Reader: r.name, Leaves: true}) // the read-ahead also expires
+		_, _ = r.hub.piece(ctx, r.asked, &clusterpb.PieceCall{Id: r.id, Reader: r.name, Leaves: true}) // the read-ahead also expires
 	})
 }

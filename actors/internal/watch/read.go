@@ -75,7 +75,7 @@ func changedContent(id string) *errcode.Error {
 }
 
 func (h *Hub) openResult(ctx context.Context, state *transfer.State, offset int64) (io.ReadCloser, backend.Info, error) {
-	store := h.cfg.Destination(ctx, &state.Spec)
+	store := h.destination(ctx, &state.Spec)
 	at := backend.At(state.Spec.Destination.URL())
 	req := at.Request()
 	req.Offset = offset
@@ -192,7 +192,7 @@ func (r *stream) openNext() error {
 		return r.openAnswer(s)
 	}
 	switch {
-	case r.Tag != "" && s.Gen.Token != "" && r.Tag != TagOf(&s.Gen) && s.Phase != transfer.PhaseCompleted:
+	case r.Tag != "" && s.Gen.Token != "" && r.Tag != tagOf(&s.Gen) && s.Phase != transfer.PhaseCompleted:
 		return changedContent(r.id)
 	case s.Phase == transfer.PhaseCompleted:
 		return r.openResult(s)
@@ -219,7 +219,7 @@ func (r *stream) next() (*transfer.State, error) {
 		return nil, record.AsError(context.Cause(ctx)) // not err, which may be another consequence of the end
 	}
 	if err == nil && snap.State.Waits() && snap.State.Spec.WhileAttached {
-		snap, err = r.hub.cfg.Get(ctx, r.id) // makes the transfer run for this reader
+		snap, err = r.hub.get(ctx, r.id, false) // makes the transfer run for this reader
 	}
 	if err != nil {
 		return nil, err
@@ -265,7 +265,7 @@ func (r *stream) openPartial(s *transfer.State) error {
 	if end <= r.Offset || s.Gen.Upload == (transfer.UploadRef{}) || s.Gen.Mixed {
 		return nil // the digest of joined answers must be checked first
 	}
-	store := r.hub.cfg.Destination(r.ctx, &s.Spec)
+	store := r.hub.destination(r.ctx, &s.Spec)
 	body, err := store.ReadBack(r.ctx, backend.Upload(s.Gen.Upload), end)
 	switch kind := storage.KindOf(err); {
 	case kind == storage.ErrUnsupported || kind == storage.ErrNoUpload:
@@ -273,11 +273,11 @@ func (r *stream) openPartial(s *transfer.State) error {
 	case err != nil:
 		return record.AsError(err)
 	}
-	if err := Skip(body, r.Offset); err != nil {
+	if err := skip(body, r.Offset); err != nil {
 		_ = body.Close()
 		return record.AsError(err)
 	}
-	r.Tag, r.body = TagOf(&s.Gen), body
+	r.Tag, r.body = tagOf(&s.Gen), body
 	return nil
 }
 
@@ -292,8 +292,8 @@ func storedUntil(l *parts.Ledger, offset int64) int64 {
 	return offset
 }
 
-// Skip moves to an offset of a stream, by seeking if possible.
-func Skip(r io.Reader, n int64) error {
+// skip moves to an offset of a stream, by seeking if possible.
+func skip(r io.Reader, n int64) error {
 	if s, ok := r.(io.Seeker); ok {
 		_, err := s.Seek(n, io.SeekStart)
 		return err
@@ -311,7 +311,7 @@ func (r *stream) openAnswer(s *transfer.State) error {
 	if !s.Phase.Terminal() {
 		return nil
 	}
-	snap, err := r.hub.cfg.Get(r.ctx, r.id)
+	snap, err := r.hub.get(r.ctx, r.id, false)
 	if err != nil {
 		return err
 	}

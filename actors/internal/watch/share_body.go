@@ -152,7 +152,7 @@ func (b *body) open(v *view, part parts.Part) (io.ReadCloser, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := Skip(content, part.Offset); err != nil {
+	if err := skip(content, part.Offset); err != nil {
 		return nil, errors.Join(err, content.Close())
 	}
 	return content, nil

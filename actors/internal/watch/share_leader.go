@@ -60,11 +60,12 @@ func sleep(ctx context.Context, d time.Duration) {
 // readLeader reads the leader's record; false if it cannot be used.
 func (s *source) readLeader(ctx context.Context, leader string) bool {
 	was := s.view.Load()
-	state, err := s.cfg.Read(ctx, leader)
+	rec, err := s.cfg.Records.Read(ctx, leader)
 	if err != nil {
 		// The leader may continue while the state store is not available.
 		return err.Code.Class() == errcode.Transient && !s.isStuck(was)
 	}
+	state := rec.State()
 	store := s.cfg.Stores.DestinationStore(&state.Spec)
 	if store == nil || !s.isUseful(state, store) {
 		return false

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"godwit/actors/internal/places"
+	"godwit/actors/internal/router"
+	"godwit/actors/record"
 	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
@@ -18,11 +20,12 @@ const probeBytes = 64 << 10
 
 // SharingConfig is the configuration of a Sharing.
 type SharingConfig struct {
-	// Lead returns the leader of a key, see [Leaders.Lead].
-	Lead func(ctx context.Context, key []byte, id, lost string) (string, error)
-	// Read reads the record of a transfer.
-	Read   func(ctx context.Context, id string) (*transfer.State, *errcode.Error)
-	Stores places.Stores
+	// Node is the name of this node.
+	Node   string
+	Router *router.Router
+	// Records has the progress of leaders.
+	Records *record.Store
+	Stores  places.Stores
 	// Checkpoint is the shortest time between two writes of progress to the record, for any
 	// destination.
 	Checkpoint time.Duration
@@ -33,8 +36,8 @@ const maxBuffers = 8
 
 // Sharing provides the sources of a node's transfers.
 type Sharing struct {
-	// Leaders are the leaders of the keys for which this node is responsible.
-	Leaders Leaders
+	// leaders are the leaders of the keys for which this node is responsible.
+	leaders leaders
 	cfg     SharingConfig
 	// buffers has an element for each buffer in use.
 	buffers chan struct{}
@@ -138,7 +141,7 @@ func (s *source) choose(ctx context.Context) (string, *backend.Response) {
 	if leader != "" {
 		return leader, answer
 	}
-	leader, err := s.cfg.Lead(ctx, s.key, s.id, last)
+	leader, err := s.askLeader(ctx, s.key, s.id, last)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if err != nil || s.dropped[leader] {

@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"godwit/actors/internal/index"
 	"godwit/actors/record"
 	"godwit/internal/caller"
 	"godwit/internal/panics"
@@ -78,18 +79,17 @@ func (h *Hub) Watch(ids []string) *Watch {
 		reread: make(chan struct{}, 1), seen: map[string]record.Moment{}, timer: time.NewTicker(rereadInterval), began: time.Now(), lastRead: time.Now(),
 	}
 	if w.all {
-		w.next = h.cfg.List()
+		w.next = h.pages()
 	} else {
 		w.unfinished = make(map[string]struct{}, len(ids))
 		for _, id := range ids {
 			w.unfinished[id] = struct{}{}
 		}
 	}
-	alone := h.cfg.Ask == nil
-	if w.all || alone {
+	if w.all || h.cfg.Alone {
 		w.timer.Stop()
 	}
-	if !alone { // without other nodes all changes are published here
+	if !h.cfg.Alone { // without other nodes all changes are published here
 		h.add(w)
 	}
 	return w
@@ -166,10 +166,6 @@ func (w *Watch) nextUnread(ctx context.Context) (*record.Snapshot, error) {
 
 // readAhead reads the next transfers in parallel, because each may need a request to the store.
 func (w *Watch) readAhead(ctx context.Context) {
-	get := w.hub.cfg.Get
-	if w.skipQueued {
-		get = w.hub.cfg.GetUnlessQueued
-	}
 	var ids []string
 	for ; len(w.unread) > 0 && len(ids) < parallelReads; w.unread = w.unread[1:] {
 		if id := w.unread[0]; !w.isPublished(id) {
@@ -180,7 +176,7 @@ func (w *Watch) readAhead(ctx context.Context) {
 	var reads errgroup.Group
 	for i, id := range ids {
 		reads.Go(panics.Func(ctx, func() error {
-			w.read[i].snap, w.read[i].err = get(ctx, id)
+			w.read[i].snap, w.read[i].err = w.hub.get(ctx, id, w.skipQueued)
 			return nil
 		}))
 	}
@@ -193,7 +189,7 @@ func (w *Watch) readAhead(ctx context.Context) {
 // is always read, so that its node learns of the follower.
 func (w *Watch) isPublished(id string) bool {
 	snap, ok := w.reader.peek(id)
-	if ok && w.hub.cfg.Ask != nil {
+	if ok && !w.hub.cfg.Alone {
 		return snap.State.Phase == transfer.PhaseCompleted && snap.State.Finished.After(w.began)
 	}
 	return ok && !snap.State.Spec.WhileAttached
@@ -209,7 +205,7 @@ func (w *Watch) rereadDue() bool {
 func (w *Watch) readAgain() {
 	w.lastRead, w.skipQueued = time.Now(), false
 	if w.all {
-		w.list, w.next = nil, w.hub.cfg.List()
+		w.list, w.next = nil, w.hub.pages()
 		return
 	}
 	w.unread = slices.Sorted(maps.Keys(w.unfinished))
@@ -260,4 +256,25 @@ func (w *Watch) Close() {
 	w.timer.Stop()
 	w.reader.Close()
 	w.hub.remove(w)
+}
+
+// watchedPage is how many transfers are read at a time for watchers of all transfers.
+const watchedPage = 100
+
+// pages returns a function that reads all transfers in the namespace of its context, page by page.
+// The last page is empty.
+func (h *Hub) pages() func(context.Context) ([]*record.Snapshot, error) {
+	next := &index.Cursor{}
+	return func(ctx context.Context) ([]*record.Snapshot, error) {
+		for next != nil {
+			page, err := h.cfg.Lister.List(ctx, index.Query{Namespace: caller.Namespace(ctx), After: *next, Limit: watchedPage})
+			if err != nil {
+				return nil, err
+			}
+			if next = page.Next; len(page.Transfers) > 0 {
+				return page.Transfers, nil
+			}
+		}
+		return nil, nil
+	}
 }

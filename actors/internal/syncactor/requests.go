@@ -1,4 +1,4 @@
-package actors
+package syncactor
 
 import (
 	"cmp"
@@ -6,41 +6,42 @@ import (
 	"iter"
 	"slices"
 
+	"godwit/actors/internal/access"
 	"godwit/actors/internal/entity"
 	"godwit/actors/internal/message"
-	"godwit/actors/internal/router"
-	"godwit/actors/internal/syncactor"
+	"godwit/actors/internal/places"
 	"godwit/actors/record"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage/pages"
 	"godwit/storage/syncio"
 	"godwit/transfer/errcode"
-	"godwit/transfer/namespace"
 	"godwit/transfer/syncs"
 )
 
-// Syncs provides access to the syncs of all nodes. It is safe for concurrent use. The states that
-// it returns contain secrets, and its errors are *errcode.Error.
-type Syncs struct {
-	cfg    *Config
-	router *router.Router
-	system entity.Lister
+// Requests has the requests for the syncs of all nodes. It is safe for concurrent use. The states
+// that it returns contain secrets, and its errors are *errcode.Error.
+type Requests struct {
+	Router entity.Requester
+	Lister entity.Lister
+	Access access.Namespaces
+	Sealer record.Sealer
+	Stores places.Stores
+	Pages  pages.Objects
+	// OnDemand is set if the node runs only for the duration of commands.
+	OnDemand bool
 }
-
-// Syncs returns the API for syncs.
-func (s *System) Syncs() Syncs { return Syncs{&s.cfg, s.router, s.lists} }
 
 // Create records a sync, whose spec must be normalized. If a sync of that name exists, it must have
 // the same settings, unless replace is set. If run is set, Create also requests a run, as
-// [Syncs.Run] does. With replace and spec.DryRun it starts a [syncs.Preview] and stores no settings; see
+// [Requests.Run] does. With replace and spec.DryRun it starts a [syncs.Preview] and stores no settings; see
 // CreateSyncRequest for the exceptions.
-func (s Syncs) Create(ctx context.Context, spec *syncs.Spec, replace, run bool) (*syncs.State, error) {
-	cfg, own := s.cfg, *spec
+func (s *Requests) Create(ctx context.Context, spec *syncs.Spec, replace, run bool) (*syncs.State, error) {
+	own := *spec
 	if err := s.check(spec); err != nil {
 		return nil, err
 	}
-	own.Template.Site = cfg.stores().For(ctx).SiteOf(&own.Template)
-	sealed, err := record.SealSync(&own, record.Address{Kind: record.KindSync, ID: own.Name}.Key(), cfg.Sealer)
+	own.Template.Site = s.Stores.For(ctx).SiteOf(&own.Template)
+	sealed, err := record.SealSync(&own, record.Address{Kind: record.KindSync, ID: own.Name}.Key(), s.Sealer)
 	if err != nil {
 		return nil, record.AsError(err)
 	}
@@ -53,80 +54,80 @@ func (s Syncs) Create(ctx context.Context, spec *syncs.Spec, replace, run bool) 
 }
 
 // check applies the access rules.
-func (s Syncs) check(spec *syncs.Spec) error {
-	access := s.cfg.rules(namespace.Of(spec.Name))
+func (s *Requests) check(spec *syncs.Spec) error {
+	rules := s.Access.Of(spec.Name)
 	file, err := spec.File("x", &syncs.Entry{Path: "x"})
 	if err != nil {
 		return err
 	}
-	if err := access.Check(&file); err != nil {
-		return cmp.Or(access.Check(&spec.Template), err) // name the folder instead of the example
+	if err := rules.Check(&file); err != nil {
+		return cmp.Or(rules.Check(&spec.Template), err) // name the folder instead of the example
 	}
-	if err := access.CheckTask(spec.Task); err != nil {
+	if err := rules.CheckTask(spec.Task); err != nil {
 		return err
 	}
 	if spec.BackupDir != "" {
-		if err := access.CheckURL(spec.BackupDir); err != nil {
+		if err := rules.CheckURL(spec.BackupDir); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (s Syncs) call(ctx context.Context, name, op string, call *recordpb.SyncCall) (*syncs.State, error) {
-	return syncactor.Ask(ctx, s.router, s.cfg.Sealer, name, op, call)
+func (s *Requests) call(ctx context.Context, name, op string, call *recordpb.SyncCall) (*syncs.State, error) {
+	return Ask(ctx, s.Router, s.Sealer, name, op, call)
 }
 
-func (s Syncs) ask(ctx context.Context, name, op string) (*syncs.State, error) {
+func (s *Requests) ask(ctx context.Context, name, op string) (*syncs.State, error) {
 	return s.call(ctx, name, op, &recordpb.SyncCall{})
 }
 
 // Get returns the current state of a sync.
-func (s Syncs) Get(ctx context.Context, name string) (*syncs.State, error) {
+func (s *Requests) Get(ctx context.Context, name string) (*syncs.State, error) {
 	return s.ask(ctx, name, message.OpGet)
 }
 
 // List returns the first syncs in the namespace of ctx after a name, and whether there are more.
 // Drafts are included.
-func (s Syncs) List(ctx context.Context, after string, limit int) ([]*syncs.State, bool, error) {
-	return entity.Page(ctx, s.system, record.KindSync, after, limit, errcode.SyncNotFound, s.Get)
+func (s *Requests) List(ctx context.Context, after string, limit int) ([]*syncs.State, bool, error) {
+	return entity.Page(ctx, s.Lister, record.KindSync, after, limit, errcode.SyncNotFound, s.Get)
 }
 
 // Run requests a run that lists the source after the call; see [syncs.State.Requested]. An unfinished
 // run is resumed and ends first. A dry run is a [syncs.Preview], and changes nothing else.
-func (s Syncs) Run(ctx context.Context, name string, dryRun bool) (*syncs.State, error) {
+func (s *Requests) Run(ctx context.Context, name string, dryRun bool) (*syncs.State, error) {
 	return s.call(ctx, name, message.OpRun, &recordpb.SyncCall{DryRun: dryRun})
 }
 
 // Pause stops the active run and the schedule until Resume.
-func (s Syncs) Pause(ctx context.Context, name string) (*syncs.State, error) {
+func (s *Requests) Pause(ctx context.Context, name string) (*syncs.State, error) {
 	return s.ask(ctx, name, message.OpPause)
 }
 
 // Resume ends a pause. An unfinished run is followed by a new one.
-func (s Syncs) Resume(ctx context.Context, name string) (*syncs.State, error) {
+func (s *Requests) Resume(ctx context.Context, name string) (*syncs.State, error) {
 	return s.ask(ctx, name, message.OpResume)
 }
 
 // Cancel ends the active run and drops a queued run.
-func (s Syncs) Cancel(ctx context.Context, name string) (*syncs.State, error) {
+func (s *Requests) Cancel(ctx context.Context, name string) (*syncs.State, error) {
 	return s.ask(ctx, name, message.OpCancel)
 }
 
 // Approve executes the deletions that the last run held back. Unless run is 0, it must be the
 // number of the last run. A new run follows.
-func (s Syncs) Approve(ctx context.Context, name string, run int64) (*syncs.State, error) {
+func (s *Requests) Approve(ctx context.Context, name string, run int64) (*syncs.State, error) {
 	return s.call(ctx, name, message.OpApprove, &recordpb.SyncCall{ApprovedRun: run})
 }
 
 // Delete removes a sync with its index. The files at the destination stay.
-func (s Syncs) Delete(ctx context.Context, name string) error {
+func (s *Requests) Delete(ctx context.Context, name string) error {
 	_, err := s.ask(ctx, name, message.OpDelete)
 	return err
 }
 
 // all returns the syncs and drafts in the namespace of ctx.
-func (s Syncs) all(ctx context.Context) (all []*syncs.State, _ error) {
+func (s *Requests) all(ctx context.Context) (all []*syncs.State, _ error) {
 	for after := ""; ; {
 		page, more, err := s.List(ctx, after, 100)
 		all = append(all, page...)
@@ -137,8 +138,8 @@ func (s Syncs) all(ctx context.Context) (all []*syncs.State, _ error) {
 	}
 }
 
-// removeDrafts removes the drafts in the namespace of ctx, unless it also has a sync.
-func (s Syncs) removeDrafts(ctx context.Context) error {
+// RemoveDrafts removes the drafts in the namespace of ctx, unless it also has a sync.
+func (s *Requests) RemoveDrafts(ctx context.Context) error {
 	all, err := s.all(ctx)
 	if err != nil || slices.ContainsFunc(all, func(state *syncs.State) bool { return !state.Draft }) {
 		return err
@@ -151,8 +152,8 @@ func (s Syncs) removeDrafts(ctx context.Context) error {
 	return nil
 }
 
-func (s Syncs) pagesOf(state *syncs.State) *pages.Store {
-	return pages.Open(s.cfg.Pages, pages.Prefix(state.Spec.Name, state.Created))
+func (s *Requests) pagesOf(state *syncs.State) *pages.Store {
+	return pages.Open(s.Pages, pages.Prefix(state.Spec.Name, state.Created))
 }
 
 // checkEnded refuses a run that does not exist or has not ended.
@@ -164,7 +165,7 @@ func checkEnded(name string, run *syncs.Run) error {
 }
 
 // entries calls read with the state of a sync, and yields the resulting entries.
-func (s Syncs) entries(ctx context.Context, name string, read func(*syncs.State) (iter.Seq2[[]syncs.Entry, error], error)) iter.Seq2[[]syncs.Entry, error] {
+func (s *Requests) entries(ctx context.Context, name string, read func(*syncs.State) (iter.Seq2[[]syncs.Entry, error], error)) iter.Seq2[[]syncs.Entry, error] {
 	return func(yield func([]syncs.Entry, error) bool) {
 		state, err := s.Get(ctx, name)
 		var all iter.Seq2[[]syncs.Entry, error]
@@ -192,7 +193,7 @@ func (s Syncs) entries(ctx context.Context, name string, read func(*syncs.State)
 
 // Report yields the entries of a run that have one of the outcomes, or all entries. See
 // [syncs.State.Reported] for the number.
-func (s Syncs) Report(ctx context.Context, name string, number int64, only []syncs.Outcome) iter.Seq2[[]syncs.Entry, error] {
+func (s *Requests) Report(ctx context.Context, name string, number int64, only []syncs.Outcome) iter.Seq2[[]syncs.Entry, error] {
 	return s.entries(ctx, name, func(state *syncs.State) (iter.Seq2[[]syncs.Entry, error], error) {
 		run := state.Reported(number)
 		if err := checkEnded(name, run); err != nil {
@@ -204,14 +205,14 @@ func (s Syncs) Report(ctx context.Context, name string, number int64, only []syn
 
 // Verify compares the destination of a sync with its index. If content is set, Verify also reads
 // the files.
-func (s Syncs) Verify(ctx context.Context, name string, content bool) iter.Seq2[[]syncs.Entry, error] {
+func (s *Requests) Verify(ctx context.Context, name string, content bool) iter.Seq2[[]syncs.Entry, error] {
 	return s.entries(ctx, name, func(state *syncs.State) (iter.Seq2[[]syncs.Entry, error], error) {
 		spec, run := &state.Spec, state.Last()
 		if err := checkEnded(name, run); err != nil {
 			return nil, err
 		}
 		rules := spec.Rules(run.Number, run.Started)
-		m, err := syncio.New(s.cfg.stores().For(ctx).BackendsOf(&spec.Template), spec, rules)
+		m, err := syncio.New(s.Stores.For(ctx).BackendsOf(&spec.Template), spec, rules)
 		if err != nil {
 			return nil, err
 		}
@@ -220,7 +221,7 @@ func (s Syncs) Verify(ctx context.Context, name string, content bool) iter.Seq2[
 }
 
 // Failures groups the failures of the last run by code.
-func (s Syncs) Failures(ctx context.Context, state *syncs.State) ([]syncs.Failure, error) {
+func (s *Requests) Failures(ctx context.Context, state *syncs.State) ([]syncs.Failure, error) {
 	run := state.Last()
 	return s.pagesOf(state).Failures(ctx, run.Number, run.Table, run.Gaps)
 }

@@ -1,4 +1,4 @@
-package actors
+package watch
 
 import (
 	"context"
@@ -7,7 +7,6 @@ import (
 
 	"godwit/actors/internal/fetch"
 	"godwit/actors/internal/router"
-	"godwit/actors/internal/watch"
 	"godwit/actors/record"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	"godwit/storage"
@@ -28,39 +27,39 @@ const (
 )
 
 // piece requests bytes of a download from the node that fetches it.
-func (sh *sharer) piece(ctx context.Context, node string, call *clusterpb.PieceCall) (*clusterpb.PieceResult, error) {
-	if node == sh.cfg.Node {
-		return sh.servePiece(ctx, call)
+func (h *Hub) piece(ctx context.Context, node string, call *clusterpb.PieceCall) (*clusterpb.PieceResult, error) {
+	if node == h.cfg.Node {
+		return h.ServePiece(ctx, call)
 	}
-	to, err := sh.router.Member(node)
+	to, err := h.cfg.Cluster.Member(node)
 	if err != nil {
 		return nil, err
 	}
 	res := &clusterpb.PieceResult{}
-	return res, sh.router.Call(ctx, to, router.KindPiece, call, res)
+	return res, h.cfg.Cluster.Call(ctx, to, router.KindPiece, call, res)
 }
 
-// servePiece handles a request for a piece of a download on this node.
-func (sh *sharer) servePiece(ctx context.Context, c *clusterpb.PieceCall) (*clusterpb.PieceResult, error) {
+// ServePiece handles a request for a piece of a download on this node.
+func (h *Hub) ServePiece(ctx context.Context, c *clusterpb.PieceCall) (*clusterpb.PieceResult, error) {
 	if c.GetLeaves() {
-		sh.readers.Leave(c.GetId(), c.GetReader())
+		h.cfg.Readers.Leave(c.GetId(), c.GetReader())
 		return &clusterpb.PieceResult{}, nil
 	}
 	wait, cancel := context.WithTimeout(ctx, pieceTimeout)
 	defer cancel()
 	request := fetch.ReadRequest{Reader: c.GetReader(), Offset: c.GetOffset(), Ahead: c.GetAhead()}
-	if data, gen := sh.readers.ReadDirect(wait, c.GetId(), request); gen != nil {
-		return &clusterpb.PieceResult{Tag: watch.TagOf(gen), Data: data}, nil
+	if data, gen := h.cfg.Readers.ReadDirect(wait, c.GetId(), request); gen != nil {
+		return &clusterpb.PieceResult{Tag: tagOf(gen), Data: data}, nil
 	}
-	end, gen := sh.readers.Await(wait, c.GetId(), request)
+	end, gen := h.cfg.Readers.Await(wait, c.GetId(), request)
 	if gen == nil {
 		return &clusterpb.PieceResult{Idle: true}, nil
 	}
-	res := &clusterpb.PieceResult{Tag: watch.TagOf(gen)}
+	res := &clusterpb.PieceResult{Tag: tagOf(gen)}
 	if end == 0 {
 		return res, nil
 	}
-	body, err := sh.cfg.stores().At(place.FileURL(gen.Upload.Name)).ReadBack(ctx, backend.Upload(gen.Upload), end)
+	body, err := h.cfg.Stores.At(place.FileURL(gen.Upload.Name)).ReadBack(ctx, backend.Upload(gen.Upload), end)
 	if storage.KindOf(err) == storage.ErrNoUpload {
 		return &clusterpb.PieceResult{Idle: true}, nil // it was published, or removed, just now
 	}
@@ -68,7 +67,7 @@ func (sh *sharer) servePiece(ctx context.Context, c *clusterpb.PieceCall) (*clus
 		return nil, record.AsError(err)
 	}
 	defer func() { _ = body.Close() }()
-	if err := watch.Skip(body, c.GetOffset()); err != nil {
+	if err := skip(body, c.GetOffset()); err != nil {
 		return nil, record.AsError(err)
 	}
 	res.Data = make([]byte, min(end-c.GetOffset(), pieceSize))

@@ -1,4 +1,4 @@
-package actors
+package syncactor
 
 import (
 	"context"
@@ -21,7 +21,7 @@ const (
 // takeover makes sure that only one sync deletes in a place. It returns nil if no other sync does, the
 // change if spec can take over from the one that does, and otherwise an error. A dry run is never
 // refused, and leaves the other sync as it is.
-func (s Syncs) takeover(ctx context.Context, spec *syncs.Spec, replace bool) (*syncs.SourceChange, error) {
+func (s *Requests) takeover(ctx context.Context, spec *syncs.Spec, replace bool) (*syncs.SourceChange, error) {
 	if spec.Delete == "" || (spec.DryRun && !replace) {
 		return nil, nil
 	}
@@ -37,7 +37,7 @@ func (s Syncs) takeover(ctx context.Context, spec *syncs.Spec, replace bool) (*s
 		busy := other.Active() != nil || other.Queued
 		// Without a server, a run is paused because its command was interrupted. The command with the
 		// new source is the one that comes next.
-		abandoned := s.cfg.OnDemand && (other.Interrupted || other.Paused)
+		abandoned := s.OnDemand && (other.Interrupted || other.Paused)
 		switch {
 		case slices.ContainsFunc(rivals, func(r *syncs.State) bool { return r.SourceChange.Settling() }):
 		case spec.DryRun && succeeds:
@@ -73,7 +73,7 @@ func errRival(other *syncs.State, format string) error {
 
 // rivals returns the sync with the name of spec, or nil, and the other syncs that delete at its
 // destination. A sync from which the former is taking over does not count.
-func (s Syncs) rivals(ctx context.Context, spec *syncs.Spec) (own *syncs.State, rivals []*syncs.State, _ error) {
+func (s *Requests) rivals(ctx context.Context, spec *syncs.Spec) (own *syncs.State, rivals []*syncs.State, _ error) {
 	all, err := s.all(ctx)
 	if err != nil {
 		return nil, nil, err
