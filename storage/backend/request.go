@@ -115,6 +115,9 @@ type Response struct {
 
 // Info describes the file that a response belongs to.
 func (r *Response) Info() Info {
+	if !r.File.ModTime.IsZero() {
+		return r.File
+	}
 	return Info{Size: r.Size, ModTime: r.ModTime, Precision: time.Second, ETag: r.Validator.ETag, Validator: r.Validator}
 }
 

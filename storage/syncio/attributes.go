@@ -102,7 +102,7 @@ func (t *task) refresh(ctx context.Context) error {
 	if !t.Synced.Destination.Same(t.Destination) || t.rules.Compare == syncs.CompareChecksum || t.rules.Unverified(&t.Entry) {
 		return t.verify(ctx)
 	}
-	object, err := t.source.store.Stat(ctx, t.source.at(t.Path))
+	object, err := t.source.Stat(ctx, t.source.at(t.Path))
 	if err != nil {
 		return t.sourceFailed(ctx, err)
 	}

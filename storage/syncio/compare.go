@@ -121,9 +121,9 @@ func (t *task) compare(ctx context.Context, knownCRC bool) error {
 		if err != nil {
 			return t.differs(err)
 		}
-		there, crc = recorded(t.Destination, r.version), r.crc.Sum64()
+		there, crc = recorded(t.Destination, r.version), r.crc
 	}
-	if crc != source.crc.Sum64() || there.Size >= 0 && there.Size != source.size {
+	if crc != source.crc || there.Size >= 0 && there.Size != source.version.Size {
 		t.rules.Differs(&t.Entry)
 		return nil
 	}
@@ -143,13 +143,13 @@ func (t *task) differs(err error) error {
 
 // confirm ends the entry successfully, once source and destination are both known to have the
 // content that was read.
-func (t *task) confirm(ctx context.Context, source, destination content.Version, read *reader) error {
+func (t *task) confirm(ctx context.Context, source, destination content.Version, read digest) error {
 	destination, err := t.keepAttributes(ctx, destination, t.source.timeOf(&source))
 	if err != nil {
 		return err
 	}
 	synced := t.rules.InSync(source, destination)
-	synced.CRC64, synced.HasCRC64 = read.crc.Sum64(), true
+	synced.CRC64, synced.HasCRC64 = read.crc, true
 	t.Succeed(t.Outcome, synced)
 	return nil
 }
@@ -158,30 +158,9 @@ func md5Of(v *content.Version) content.Checksum {
 	return content.Checksum{Algorithm: "md5", Digits: v.MD5()}
 }
 
-// readSource reads the source to its end, and checks a checksum unless that is the zero value.
-func (t *task) readSource(ctx context.Context, sum content.Checksum) (*reader, error) {
-	r, err := t.openSource(ctx)
-	return digest(r, err, sum)
-}
-
-// readDestination is readSource for the destination.
-func (t *task) readDestination(ctx context.Context, sum content.Checksum) (*reader, error) {
-	r, err := t.destination.open(ctx, t.Path, false)
-	return digest(r, err, sum)
-}
-
-func digest(r *reader, err error, sum content.Checksum) (*reader, error) {
-	if err != nil {
-		return nil, err
-	}
-	defer r.close()
-	r.expect(sum)
-	return r, r.drain()
-}
-
 // existing handles a destination file that was expected to be new but already exists. It returns
 // that file's version if its content equals the source's, and an error otherwise.
-func (t *task) existing(ctx context.Context, source *reader) (content.Version, error) {
+func (t *task) existing(ctx context.Context, source digest) (content.Version, error) {
 	if err := t.checkSpelling(ctx); err != nil {
 		return content.Version{}, err
 	}
@@ -189,7 +168,7 @@ func (t *task) existing(ctx context.Context, source *reader) (content.Version, e
 	switch {
 	case err != nil:
 		return content.Version{}, err
-	case r.size != source.size || r.crc.Sum64() != source.crc.Sum64():
+	case r.version.Size != source.version.Size || r.crc != source.crc:
 		return content.Version{}, errcode.Errorf(errcode.DestExists, "a file with other content has appeared at the destination since the listing; run the sync again")
 	}
 	return t.keepAttributes(ctx, r.version, time.Time{})

@@ -1,13 +1,12 @@
 package syncio
 
 import (
-	"bytes"
 	"context"
 	"errors"
-	"io"
 
 	"godwit/storage"
 	"godwit/storage/backend"
+	"godwit/storage/filecopy"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/syncs"
@@ -28,108 +27,42 @@ func (t *task) copy(ctx context.Context) error {
 	if copied, err := t.copyOnServer(ctx); copied || err != nil {
 		return err
 	}
-	r, err := t.openSource(ctx)
+	source, err := t.openSource(ctx)
 	if err != nil {
 		return t.sourceFailed(ctx, err)
 	}
-	small := 0 <= r.version.Size && r.version.Size <= syncs.LargeFile
-	var data []byte
-	if small {
-		data, err = t.hooks.Memory.Get(ctx, max(int(r.version.Size), 1)) // nil is no content
+	var file *filecopy.File
+	if source.Size <= syncs.LargeFile {
+		file, err = filecopy.Load(ctx, t.hooks.Memory, source.reader())
+		defer file.Release()
 	}
-	if !small || errors.Is(err, storage.ErrInvalid) {
-		r.close()
-		t.Source = new(recorded(t.Source, r.version))
+	source.close()
+	switch {
+	case source.Size > syncs.LargeFile, errors.Is(err, filecopy.ErrTooLarge):
+		t.Source = new(recorded(t.Source, source.version))
 		return t.prepareLarge(ctx)
-	}
-	if err == nil {
-		defer t.hooks.Memory.Put(data)
-		data = data[:r.version.Size]
-		err = r.readAll(data)
-	}
-	r.close()
-	if err != nil {
+	case err != nil:
 		return t.sourceFailed(ctx, err)
 	}
 	if t.destination.files != nil {
 		t.disconnect()
 	}
-	written, err := t.write(ctx, data, r)
-	if isExists(err) {
-		written, err = t.existing(ctx, r)
+	read := digest{version: source.version, crc: file.CRC64()}
+	written, err := t.write(ctx, file, source.Metadata())
+	if err != nil && backend.AsError(err).Code == errcode.DestExists {
+		written, err = t.existing(ctx, read)
 	}
 	if err == nil {
-		t.succeed(r, written)
+		t.succeed(read, written)
 	}
 	return t.explainObstacle(ctx, err)
 }
 
-func (t *task) write(ctx context.Context, data []byte, from *reader) (content.Version, error) {
-	if err := t.makeRoom(ctx); err != nil {
-		return content.Version{}, err
-	}
-	x, replace := t.destination, t.Destination != nil
-	if x.files != nil && !replace {
-		// Without extended attributes the store would take an equal file for the result of an earlier
-		// attempt, even if it has another spelling and is about to be deleted.
-		if there, _ := x.stat(ctx, t.Path); there != nil {
-			return content.Version{}, storageExists(x.name(t.Path))
-		}
-	}
-	if x.store != nil {
-		return t.put(ctx, data, from, replace)
-	}
-	err := x.send(ctx, t.Path, t.token(t.Path), from.size, from.metadata, replace, func(_ context.Context, offset, length int64) (io.ReadCloser, error) {
-		return io.NopCloser(bytes.NewReader(data[offset : offset+length])), nil
-	})
-	if err != nil {
-		return content.Version{}, err
-	}
-	return x.written(ctx, t.Path)
-}
-
 // succeed ends the entry successfully after its source was read to the end.
-func (t *task) succeed(source *reader, destination content.Version) {
+func (t *task) succeed(source digest, destination content.Version) {
 	synced := t.rules.InSync(recorded(t.Source, source.version), destination)
-	synced.CRC64, synced.HasCRC64 = source.crc.Sum64(), true
+	synced.CRC64, synced.HasCRC64 = source.crc, true
 	t.Succeed(t.Outcome, synced)
-}
-
-// makeRoom prepares the destination for a write. It calls the Guard hook, creates local folders, and
-// backs up the existing file, if backups are enabled. If a file is about to replace a local symbolic
-// link, it removes the link.
-func (t *task) makeRoom(ctx context.Context) error {
-	if err := t.guard(ctx); err != nil {
-		return err
-	}
-	if err := t.checkFolderSpelling(ctx); err != nil {
-		return err
-	}
-	if err := t.destination.prepareFolders(ctx, t.source, t.Path, t.rules.Perms); err != nil || t.Destination == nil {
-		return err
-	}
-	if t.Destination.Kind == content.Special {
-		return errcode.Errorf(errcode.DestExists, "the destination is a device, a pipe or a socket")
-	}
-	x := t.destination
-	if t.backup == nil && (x.files == nil || t.Destination.Kind != content.Link) {
-		return nil
-	}
-	now, err := x.stat(ctx, t.Path)
-	if err != nil || now == nil {
-		return err
-	}
-	// After an interruption, the destination may already be the new file. Do not back it up then,
-	// because that would overwrite the backup of the old file.
-	if t.backup != nil && (!t.doubt || matches(t.Destination, now) || now.Size != t.Source.Size) {
-		if err := t.backUp(ctx, now); err != nil {
-			return err
-		}
-	}
-	if x.files != nil && now.Kind == content.Link && t.Source.Kind != content.Link {
-		return x.files.Unlink(ctx, x.at(t.Path))
-	}
-	return nil
 }
 
 func (t *task) copyLink(ctx context.Context) error {
@@ -150,16 +83,19 @@ func (t *task) copyLink(ctx context.Context) error {
 // copyOnServer lets an S3 server copy the file, if both ends are on that server and the content
 // does not have to be read. After a refusal the content is copied as usual.
 func (t *task) copyOnServer(ctx context.Context) (copied bool, err error) {
-	_, ok := t.destination.Backend.(backend.Copier)
-	if !ok || !t.spec.Template.Source.SharesStore(t.spec.Template.Destination) || t.Source.ETag == "" ||
-		t.spec.Checksums[t.Path].Algorithm != "" || t.spec.Template.HasRateLimit() || t.noServerCopy.Load() || t.doubt {
+	template := &t.spec.Template
+	_, copies := t.destination.Backend.(backend.Copier)
+	possible := copies && template.Source.SharesStore(template.Destination) && t.Source.ETag != ""
+	mustRead := t.spec.Checksums[t.Path].Algorithm != "" || template.HasRateLimit()
+	if !possible || mustRead || t.noServerCopy.Load() || t.doubt {
 		return false, nil
 	}
 	if err := t.makeRoom(ctx); err != nil {
 		return false, err
 	}
-	opts := backend.CompleteOptions{Replace: t.Destination != nil, ReplaceETag: t.replacedETag(), Header: t.header}
-	info, err := t.copyObject(ctx, t.source, t.Source.ETag, t.destination, opts)
+	to := t.target()
+	to.Size = content.UnknownSize
+	info, err := filecopy.OnServer(ctx, t.source.file(t.Path, t.Source), to)
 	if err != nil || info.ETag == "" {
 		if errors.Is(err, storage.ErrUnsupported) || errors.Is(err, storage.ErrNotPermitted) {
 			t.noServerCopy.Store(true)
@@ -186,10 +122,13 @@ func (t *task) recover(ctx context.Context) error {
 	if err := t.guard(ctx); err != nil {
 		return err
 	}
-	if err := x.discard(ctx, t.Path, t.token(t.Path)); err != nil || x.store == nil || t.Action != syncs.Copy || t.Source.Kind != content.Regular {
+	if err := t.discard(ctx, t.Path); err != nil {
 		return err
 	}
-	info, err := x.store.Stat(ctx, x.at(t.Path))
+	if !x.scheme.IsStore() || t.Action != syncs.Copy || t.Source.Kind != content.Regular {
+		return nil
+	}
+	info, err := x.Stat(ctx, x.at(t.Path))
 	if err != nil || info.Token != t.token(t.Path) || t.Source.Size >= 0 && info.Size != t.Source.Size {
 		return nil //nolint:nilerr // copying reports the error
 	}

@@ -2,7 +2,6 @@ package syncio
 
 import (
 	"context"
-	"io"
 	"maps"
 	"path"
 	"slices"
@@ -48,7 +47,7 @@ func (p *page) removeIfEmpty(ctx context.Context, folder string) {
 	}
 	if x := p.destination; x.files != nil {
 		_ = x.files.RemoveFolder(ctx, x.at(folder))
-	} else if remover, ok := x.Backend.(backend.FolderRemover); ok && x.store == nil {
+	} else if remover, ok := x.Backend.(backend.FolderRemover); ok && !x.scheme.IsStore() {
 		// Some servers remove folders together with their content.
 		if empty, _ := x.isEmpty(ctx, x.at(folder+"/")); empty {
 			_ = remover.RemoveFolder(ctx, x.at(folder))
@@ -137,39 +136,4 @@ func (t *task) unchanged(now *content.Version) bool {
 		listed.Changed = now.Changed // an earlier attempt may have linked the file to its backup
 	}
 	return matches(&listed, now)
-}
-
-// backUp copies the destination, whose version is v, into the backup folder.
-func (t *task) backUp(ctx context.Context, v *content.Version) error {
-	x := t.destination
-	if x.files != nil {
-		if err := t.backup.prepareFolders(ctx, x, t.Path, false); err != nil {
-			return err
-		}
-		return x.files.LinkTo(ctx, x.at(t.Path), t.backup.files, t.backup.at(t.Path), t.token(t.Path))
-	}
-	if _, ok := x.Backend.(backend.Copier); ok {
-		_, err := t.copyObject(ctx, x, v.ETag, t.backup, backend.CompleteOptions{Replace: true, Header: placement(t.header)})
-		return err
-	}
-	if v.Size < 0 || t.Destination.Kind != content.Regular {
-		return errcode.Errorf(errcode.PathInvalid, "a link or a file of unknown size cannot be copied to the backup folder")
-	}
-	metadata, err := x.metadata(ctx, t.Path, v)
-	if err != nil {
-		return err
-	}
-	return t.backup.send(ctx, t.Path, t.token(t.Path), v.Size, metadata, true, func(ctx context.Context, offset, length int64) (io.ReadCloser, error) {
-		req := x.at(t.Path).Request()
-		req.Offset, req.Size = offset, v.Size
-		r, err := x.Open(ctx, req)
-		switch {
-		case err != nil:
-			return nil, err
-		case r.Offset != offset || r.Length < length:
-			_ = r.Body.Close() // the response is of no use
-			return nil, errChanged()
-		}
-		return r.Body, nil
-	})
 }

@@ -7,6 +7,7 @@ import (
 	"syscall"
 
 	"godwit/storage"
+	"godwit/storage/backend"
 	"godwit/transfer/errcode"
 )
 
@@ -14,6 +15,9 @@ import (
 // case for a temporary error and for a refused login or connection, which may be gone when the run
 // is resumed.
 func StopsRun(err *errcode.Error) bool { return err.Code.Retryable() || concernsAll(err) }
+
+// isRefused reports whether an error concerns only one file, and another attempt would not help.
+func isRefused(err error) bool { return !StopsRun(backend.AsError(err)) }
 
 // concernsAll reports whether every other file would fail in the same way.
 func concernsAll(e *errcode.Error) bool {

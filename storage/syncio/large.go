@@ -42,7 +42,7 @@ func (m *Mirror) Finish(ctx context.Context, e *syncs.Entry) error {
 		}
 		source := *t.Source
 		if !exact(&source) { // the caller has kept the listed version; the copy has the time of its source
-			if v, _ := t.source.stat(ctx, t.Path); v != nil && v.Size == written.Size && sameTime(v, &written) {
+			if v, _ := t.source.stat(ctx, t.Path); v != nil && v.Size == written.Size && v.SameTime(&written) {
 				source = *v
 				source.Seen = t.Source.Seen
 			}

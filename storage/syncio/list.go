@@ -21,7 +21,7 @@ const readAheadFiles = 2048
 // ends the listing, such as a missing source, is yielded as a File with an empty Path.
 func (m *Mirror) ListSource(ctx context.Context, after string) iter.Seq[syncs.File] {
 	return readAhead(ctx, func(ctx context.Context, yield func(syncs.File) bool) {
-		l := &lister{end: m.source, filter: &m.rules.Filter, after: after, yield: m.guardWrites(yield)}
+		l := &listing{end: m.source, filter: &m.rules.Filter, after: after, yield: m.guardWrites(yield)}
 		if err := l.list(ctx); err != nil {
 			yield(syncs.File{Err: err})
 		}
@@ -32,7 +32,7 @@ func (m *Mirror) ListSource(ctx context.Context, after string) iter.Seq[syncs.Fi
 // treated as empty.
 func (m *Mirror) ListDestination(ctx context.Context, after string) iter.Seq[syncs.File] {
 	return readAhead(ctx, func(ctx context.Context, yield func(syncs.File) bool) {
-		l := &lister{end: m.destination, filter: &m.rules.Filter, after: after, yield: yield}
+		l := &listing{end: m.destination, filter: &m.rules.Filter, after: after, yield: yield}
 		if err := l.list(ctx); err != nil && (l.begun || err.Code != errcode.SourceMissing) {
 			yield(syncs.File{Err: err})
 		}
@@ -68,8 +68,8 @@ func readAhead(ctx context.Context, list func(context.Context, func(syncs.File) 
 	}
 }
 
-// lister is the state of one listing.
-type lister struct {
+// listing is the state of one listing.
+type listing struct {
 	*end
 	filter *syncs.Selection
 	after  string
@@ -78,7 +78,7 @@ type lister struct {
 }
 
 // list runs the listing, and returns the error that ended it, if any.
-func (l *lister) list(ctx context.Context) *errcode.Error {
+func (l *listing) list(ctx context.Context) *errcode.Error {
 	opts := backend.ListOptions{Recursive: true, After: l.after, FollowLinks: l.follow}
 	opts.Skip = l.hidden
 	if len(l.filter.Include)+len(l.filter.Exclude)+len(l.filter.Files) > 0 {
@@ -86,7 +86,7 @@ func (l *lister) list(ctx context.Context) *errcode.Error {
 			return strings.HasSuffix(path, "/") && l.filter.SkipsFolder(path) || l.hidden != nil && l.hidden(path)
 		}
 	}
-	for info, err := range l.Backend.(backend.Lister).List(ctx, l.folder, opts) {
+	for info, err := range l.lister.List(ctx, l.folder, opts) {
 		f := syncs.File{Path: info.Path, Version: l.version(info)}
 		if err != nil {
 			switch e := backend.AsError(err); {
@@ -109,7 +109,7 @@ func (l *lister) list(ctx context.Context) *errcode.Error {
 
 // isEmpty reports whether a listing shows a folder to be empty.
 func (x *end) isEmpty(ctx context.Context, folder backend.Location) (bool, error) {
-	for info, err := range x.Backend.(backend.Lister).List(ctx, folder, backend.ListOptions{}) {
+	for info, err := range x.lister.List(ctx, folder, backend.ListOptions{}) {
 		if info.Path == "" {
 			return false, err
 		}
@@ -133,7 +133,7 @@ func (x *end) listOnly(ctx context.Context, paths []string) iter.Seq2[backend.In
 		}
 	}
 	return func(yield func(backend.Info, error) bool) {
-		for info, err := range x.Backend.(backend.Lister).List(ctx, x.folder, opts) {
+		for info, err := range x.lister.List(ctx, x.folder, opts) {
 			if info.Path > last || !yield(info, err) {
 				return
 			}

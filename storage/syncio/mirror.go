@@ -20,6 +20,8 @@ import (
 	"time"
 
 	"godwit/storage/backend"
+	"godwit/storage/filecopy"
+	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 	"godwit/transfer/syncs"
@@ -50,11 +52,12 @@ type Mirror struct {
 
 // end is one end of a sync: a folder together with its backend.
 type end struct {
+	// Backend follows no symbolic link below a local folder, unless follow is set.
 	backend.Backend
+	lister backend.Lister
 	folder backend.Location
 	scheme place.Scheme
-	// store is nil unless the folder is local or in S3. files is nil unless the folder is local.
-	store backend.PartWriter
+	// files is the same as Backend for a local folder, and nil otherwise.
 	files backend.FileSystem
 	// allFiles is like files, but also reaches the folder itself and the folders above it.
 	allFiles backend.FileSystem
@@ -108,12 +111,12 @@ func newEnd(backends *backend.Resolver, folder backend.Location, followLinks boo
 	if err != nil {
 		return nil, err
 	}
-	x := &end{Backend: b, folder: folder, scheme: folder.Scheme(), follow: followLinks}
-	if _, lists := b.(backend.Lister); !lists {
-		return nil, errcode.Errorf(errcode.URLScheme, "%s:// URLs cannot be listed", x.scheme.Name)
+	lister, lists := b.(backend.Lister)
+	if !lists {
+		return nil, errcode.Errorf(errcode.URLScheme, "%s:// URLs cannot be listed", folder.Scheme().Name)
 	}
+	x := &end{Backend: b, lister: lister, folder: folder, scheme: folder.Scheme(), follow: followLinks}
 	x.hidden = hiddenIn(backends, folder.URL(), followLinks)
-	x.store, _ = b.(backend.PartWriter)
 	if files, ok := b.(backend.FileSystem); ok {
 		x.realPath = strings.TrimSuffix(realPath(x.name("")), "/")
 		x.allFiles = files
@@ -121,7 +124,7 @@ func newEnd(backends *backend.Resolver, folder backend.Location, followLinks boo
 		if !followLinks {
 			x.files = files.Below(folder)
 		}
-		x.store = x.files
+		x.Backend = x.files
 	}
 	return x, nil
 }
@@ -131,6 +134,11 @@ func (x *end) at(path string) backend.Location {
 	at := x.folder
 	at.Place = at.Below(path)
 	return at
+}
+
+// file returns a version of a path as the source of a copy.
+func (x *end) file(path string, v *content.Version) filecopy.Source {
+	return filecopy.Source{Backend: x.Backend, At: x.at(path), Version: *v}
 }
 
 // name returns the name of a path in the store.

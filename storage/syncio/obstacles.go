@@ -74,7 +74,7 @@ func (t *task) clearsFolder(ctx context.Context, err error) bool {
 func (p *page) removeEmptyFolders(ctx context.Context, folder string) {
 	x := p.destination
 	var subfolders []string
-	for info, err := range x.Backend.(backend.Lister).List(ctx, x.at(folder+"/"), backend.ListOptions{}) {
+	for info, err := range x.lister.List(ctx, x.at(folder+"/"), backend.ListOptions{}) {
 		if err != nil || !info.Dir {
 			return
 		}
@@ -105,7 +105,7 @@ func (x *end) isFile(ctx context.Context, name string) (bool, error) {
 	}
 	parent, base := path.Split(name)
 	opts := backend.ListOptions{Skip: func(entry string) bool { return entry != base+"/" }}
-	for info, err := range x.Backend.(backend.Lister).List(ctx, x.at(parent), opts) {
+	for info, err := range x.lister.List(ctx, x.at(parent), opts) {
 		if err == nil && info.Path == base+"/" {
 			return false, nil
 		}

@@ -8,6 +8,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"godwit/internal/panics"
+	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/filecopy"
 	"godwit/transfer/content"
@@ -215,6 +216,12 @@ func (p *page) guard(ctx context.Context) error {
 		return nil
 	}
 	return stopping(p.hooks.Guard(ctx))
+}
+
+// fenced returns a context in which the backends call the Guard hook before each attempt to change
+// the destination.
+func (p *page) fenced(ctx context.Context) context.Context {
+	return storage.WithPrecondition(ctx, func() error { return p.guard(ctx) })
 }
 
 // apply executes actions until the entry has ended or is left to the caller.

@@ -27,7 +27,7 @@ func (t *task) recheck(ctx context.Context) error {
 		was.RecentDestination = false
 	case err != nil:
 		return t.differs(err)
-	case was.HasCRC64 && was.CRC64 != there.crc.Sum64():
+	case was.HasCRC64 && was.CRC64 != there.crc:
 		t.rules.Differs(&t.Entry)
 		if t.Action == syncs.Copy && was.Source.Same(t.Source) {
 			t.Outcome = syncs.Repaired
@@ -43,7 +43,7 @@ func (t *task) recheck(ctx context.Context) error {
 		return nil
 	}
 	if err == nil {
-		was.CRC64, was.HasCRC64 = there.crc.Sum64(), true
+		was.CRC64, was.HasCRC64 = there.crc, true
 	}
 	t.Synced = &was
 	return t.verify(ctx)

@@ -57,7 +57,7 @@ func (x *end) spellings(ctx context.Context, file string) (exact, other bool, er
 		}
 		return fold(path) != folded
 	}
-	for info, err := range x.Backend.(backend.Lister).List(ctx, x.folder, opts) {
+	for info, err := range x.lister.List(ctx, x.folder, opts) {
 		if err != nil {
 			return false, false, err
 		}
@@ -96,7 +96,7 @@ func (x *end) checkFolder(ctx context.Context, folder string) error {
 	folded := fold(name + "/")
 	opts := backend.ListOptions{Skip: func(entry string) bool { return fold(entry) != folded }}
 	var collision error
-	for info, err := range x.Backend.(backend.Lister).List(ctx, x.at(parent), opts) {
+	for info, err := range x.lister.List(ctx, x.at(parent), opts) {
 		switch {
 		case err != nil:
 			return err

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"io/fs"
-	"time"
 
 	"godwit/storage"
 	"godwit/storage/backend"
@@ -62,11 +61,6 @@ func isMissing(err error) bool {
 
 // exact reports whether a version changes whenever the content does.
 func exact(v *content.Version) bool { return v.Same(v) }
-
-// sameTime reports whether two versions have the same modification time, to the second.
-func sameTime(a, b *content.Version) bool {
-	return !a.ModTime.IsZero() && max(a.Precision, b.Precision) <= time.Second && a.ModTime.Unix() == b.ModTime.Unix()
-}
 
 // matches reports whether a file still has its listed version. If the listed version is not exact,
 // only the sizes can be compared.

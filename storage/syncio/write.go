@@ -3,60 +3,87 @@ package syncio
 import (
 	"context"
 	"errors"
-	"io"
-	"io/fs"
-	"net/url"
-	"path"
-	"time"
 
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/backend/fileserver"
-	"godwit/storage/backend/upload"
+	"godwit/storage/filecopy"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
-	"godwit/transfer/outgoing"
-	"godwit/transfer/request"
 	"godwit/transfer/syncs"
 )
 
-// isExists reports whether a write failed because its name already exists.
-func isExists(err error) bool {
-	return err != nil && backend.AsError(err).Code == errcode.DestExists
+// target returns the place of the entry's copy.
+func (t *task) target() filecopy.Target {
+	to := t.targetIn(t.destination, t.Path)
+	to.Header = t.header
+	to.ExactMode = t.spec.Perms
+	to.TrustServer = !t.doubt // the listing has shown that the name is free
+	if t.Destination != nil {
+		to.Replace = true
+		to.ReplaceETag = t.Destination.ETag
+	}
+	return to
 }
 
-// put publishes content in the store of the destination, and returns its version.
-func (t *task) put(ctx context.Context, data []byte, from *reader, replace bool) (content.Version, error) {
+// targetIn returns the place of a path in an end, with the token of this run.
+func (m *Mirror) targetIn(x *end, path string) filecopy.Target {
+	to := filecopy.Target{Backend: x.Backend, At: x.at(path), InPlace: x.inPlace}
+	to.Token = m.token(path)
+	return to
+}
+
+// write publishes a small file at the destination, and returns its version.
+func (t *task) write(ctx context.Context, file *filecopy.File, metadata content.Metadata) (content.Version, error) {
+	if err := t.makeRoom(ctx); err != nil {
+		return content.Version{}, err
+	}
 	x := t.destination
-	opts := backend.CompleteOptions{
-		Token: t.token(t.Path), Size: from.size, CRC64: from.crc.Sum64(), Replace: replace,
-		Metadata: from.metadata, Header: t.header, ExactMode: t.spec.Perms, ReplaceETag: t.replacedETag(),
-		TrustServer: !t.doubt, // the listing has shown that the name is free
-	}
-	if !replace && t.unconditional.Load() {
-		if there, err := x.stat(ctx, t.Path); err != nil {
-			return content.Version{}, err
-		} else if there != nil {
-			return content.Version{}, storageExists(x.name(t.Path))
+	exists := &storage.Error{Op: "put", Name: x.name(t.Path), Kind: storage.ErrExists}
+	to := t.target()
+	to.Metadata = metadata
+	if x.files != nil && !to.Replace {
+		// Without extended attributes the backend would take an equal file for the result of an earlier
+		// attempt, even if it has another spelling and is about to be deleted.
+		if there, _ := x.stat(ctx, t.Path); there != nil {
+			return content.Version{}, exists
 		}
-		opts.Replace = true
 	}
-	info, err := x.store.Put(ctx, x.at(t.Path), data, opts)
-	if errors.Is(err, storage.ErrUnsupported) && !opts.Replace && x.files == nil {
-		t.unconditional.Store(true)
-		return t.put(ctx, data, from, replace)
+	for {
+		if !to.Replace && t.unconditional.Load() {
+			there, err := x.stat(ctx, t.Path)
+			if err != nil {
+				return content.Version{}, err
+			}
+			if there != nil {
+				return content.Version{}, exists
+			}
+			to.Replace = true
+		}
+		info, err := filecopy.Publish(ctx, file, to)
+		switch {
+		case errors.Is(err, storage.ErrUnsupported) && !to.Replace && x.files == nil:
+			t.unconditional.Store(true)
+			continue
+		case storage.KindOf(err) == storage.ErrMismatch:
+			return content.Version{}, t.overtaken(ctx)
+		case err == nil && info.ETag == "":
+			return x.written(ctx, t.Path)
+		}
+		return x.version(info), err
 	}
-	if storage.KindOf(err) == storage.ErrMismatch {
-		return content.Version{}, t.overtaken(ctx)
-	}
-	if err == nil && info.ETag == "" {
-		return x.written(ctx, t.Path)
-	}
-	return x.version(info), err
 }
 
-func storageExists(name string) error {
-	return &storage.Error{Op: "put", Name: name, Kind: storage.ErrExists}
+// overtaken handles a write that was refused because another writer has changed the destination. It
+// returns a temporary error, and the next attempt replaces what the destination has now. A node whose
+// run was taken over makes no such attempt, because the Guard hook is called after this look.
+func (t *task) overtaken(ctx context.Context) error {
+	now, err := t.destination.stat(ctx, t.Path)
+	if err != nil {
+		return err
+	}
+	t.Destination = now
+	return errcode.Errorf(errcode.StatusRetry, "another writer keeps changing the object at the destination")
 }
 
 // written returns the version of a file that was just written.
@@ -71,64 +98,51 @@ func (x *end) written(ctx context.Context, path string) (content.Version, error)
 	return *v, nil
 }
 
-// upload returns an upload to a file server. The name of its temporary file is derived from the
-// token, so that a later attempt finds that file without a record.
-func (x *end) upload(name, token string) (*upload.Upload, error) {
-	at := x.at(name)
-	destination, err := url.Parse(at.URL())
-	if err != nil {
-		return nil, errcode.Errorf(errcode.PathInvalid, "the path does not form a valid URL")
-	}
-	u := &upload.Upload{
-		URL: at.URL(), Headers: at.Headers, Network: at.Network, Name: path.Base(name), Connections: 1,
-		Outgoing: request.Outgoing{Name: name, InPlace: x.inPlace},
-	}
-	if !x.inPlace {
-		u.Session.URL = fileserver.PartialURL(destination, token)
-	}
-	return u, nil
-}
-
-// send writes a file with the given size and metadata to a file server.
-func (x *end) send(ctx context.Context, name, token string, size int64, m content.Metadata, replace bool, open func(ctx context.Context, offset, length int64) (io.ReadCloser, error)) error {
-	u, err := x.upload(name, token)
-	if err != nil {
+// makeRoom prepares the destination for a write. It calls the Guard hook, creates local folders, and
+// backs up the existing file, if backups are enabled. If a file is about to replace a local symbolic
+// link, it removes the link.
+func (t *task) makeRoom(ctx context.Context) error {
+	if err := t.guard(ctx); err != nil {
 		return err
 	}
-	u.Size = size
-	u.Open = open
-	u.Replace = replace
-	u.Outgoing.SourcePin.Modified = m.ModTime
-	u.Mode = func() fs.FileMode { return fs.FileMode(m.Mode) }
-	progress := upload.Progress{Confirmed: func(int64, time.Time) {}, PartSent: func(outgoing.SessionPart) {}}
-	w := x.Backend.(backend.StreamWriter)
-	_, f := w.Send(ctx, u, 0, progress)
-	if f == nil {
-		return nil
-	}
-	if f.Err.Code != errcode.Login {
-		_ = w.Discard(ctx, u, u.Session.URL) // the next attempt removes the temporary file otherwise
-	}
-	return f.Err
-}
-
-// discard removes the temporary file that an interrupted write may have left.
-func (x *end) discard(ctx context.Context, name, token string) error {
-	if x.files != nil {
-		return x.files.DiscardPut(ctx, x.at(name), token)
-	}
-	w, streams := x.Backend.(backend.StreamWriter)
-	if !streams {
-		return nil
-	}
-	u, err := x.upload(name, token)
-	if err != nil {
+	if err := t.checkFolderSpelling(ctx); err != nil {
 		return err
 	}
-	if e := w.Discard(ctx, u, u.Session.URL); e != nil && StopsRun(e) {
-		return e
+	if err := t.destination.prepareFolders(ctx, t.source, t.Path, t.rules.Perms); err != nil || t.Destination == nil {
+		return err
+	}
+	if t.Destination.Kind == content.Special {
+		return errcode.Errorf(errcode.DestExists, "the destination is a device, a pipe or a socket")
+	}
+	x := t.destination
+	if t.backup == nil && (x.files == nil || t.Destination.Kind != content.Link) {
+		return nil
+	}
+	now, err := x.stat(ctx, t.Path)
+	if err != nil || now == nil {
+		return err
+	}
+	// After an interruption, the destination may already be the new file. Do not back it up then,
+	// because that would overwrite the backup of the old file.
+	if t.backup != nil && (!t.doubt || matches(t.Destination, now) || now.Size != t.Source.Size) {
+		if err := t.backUp(ctx, now); err != nil {
+			return err
+		}
+	}
+	if x.files != nil && now.Kind == content.Link && t.Source.Kind != content.Link {
+		return x.files.Unlink(ctx, x.at(t.Path))
 	}
 	return nil
+}
+
+// discard removes the temporary file that an interrupted write may have left. If a file server refuses
+// that, the file stays; listings ignore it.
+func (m *Mirror) discard(ctx context.Context, path string) error {
+	err := filecopy.Discard(ctx, m.targetIn(m.destination, path))
+	if err != nil && m.destination.files == nil && isRefused(err) {
+		return nil
+	}
+	return err
 }
 
 // Discard removes the temporary files of the pending entries, for a run that is canceled after a
@@ -138,7 +152,7 @@ func (m *Mirror) Discard(ctx context.Context, entries []syncs.Entry) error {
 		if entries[i].Action == syncs.NoAction {
 			continue
 		}
-		if err := m.destination.discard(ctx, entries[i].Path, m.token(entries[i].Path)); err != nil {
+		if err := m.discard(ctx, entries[i].Path); err != nil {
 			return backend.AsError(err)
 		}
 	}

@@ -41,6 +41,26 @@ const (
 	ListedOtherwise
 )
 
+// CompareListing reports what the listed version of a file says about the version in a response.
+// Encoded means that the response is compressed, so that its size is not that of the file.
+func CompareListing(listed, got *content.Version, encoded bool) Listing {
+	sized := got.Size >= 0 && !encoded
+	timed := listed.Conclusive() && !listed.ModTime.IsZero() && !got.ModTime.IsZero()
+	switch {
+	case listed.Size < 0:
+		return Listed
+	case sized && got.Size != listed.Size:
+		return ListedOtherwise
+	case timed && !listed.SameTime(got):
+		return Listed
+	case sized, listed.SameTime(got):
+		return ListedAlike
+	case got.ModTime.IsZero(): // a generated page has neither a size nor a time
+		return ListedOtherwise
+	}
+	return Listed
+}
+
 // Previous describes the last version of a download. The zero value means that there is none.
 type Previous struct {
 	// Exists means that there is a file that the download replaces or supersedes. Unreadable means

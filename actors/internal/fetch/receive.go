@@ -7,35 +7,55 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Receive reads the kept response, which has the whole content, into buf. It calls received to
-// count the bytes.
-func (r *Run) Receive(buf []byte, received func(n int64)) *errcode.Error {
+// Receive returns the first size bytes of the kept response, counted and limited like those of any
+// connection. It calls received to count the bytes. All errors are of type *errcode.Error.
+func (r *Run) Receive(size int64, received func(n int64)) (io.ReadCloser, error) {
 	resp := r.Take()
 	if resp == nil {
-		return errcode.Errorf(errcode.Reset, "the connection was closed")
+		return nil, errcode.Errorf(errcode.Reset, "the connection was closed")
 	}
-	defer func() { _ = resp.Body.Close() }()
 	r.Connected(1)
-	defer func() { r.flight.Store(0) }()
-	for n := 0; n < len(buf); {
-		r.AwaitSource(1)
-		got, err := resp.Body.Read(buf[n : n+r.step(len(buf)-n, false)])
-		r.AwaitSource(-1)
-		n += got
-		r.ever.Add(int64(got))
-		r.flight.Add(int64(got))
-		r.wire.Add(int64(got))
-		received(int64(got))
-		if waitErr := r.wait(got, false, nil); err == nil {
-			err = waitErr
-		}
-		switch {
-		case n == len(buf):
-		case errors.Is(err, io.EOF):
-			return errcode.Errorf(errcode.Reset, "the response ended before the end of the file")
-		case err != nil:
-			return asError(err)
-		}
+	return &receiver{run: r, body: resp.Body, left: size, received: received}, nil
+}
+
+// receiver is the result of [Run.Receive].
+type receiver struct {
+	run      *Run
+	body     io.ReadCloser
+	left     int64
+	received func(n int64)
+}
+
+// Read implements io.Reader.
+func (b *receiver) Read(p []byte) (int, error) {
+	if b.left == 0 {
+		return 0, io.EOF
 	}
-	return nil
+	r := b.run
+	r.AwaitSource(1)
+	n, err := b.body.Read(p[:r.step(int(min(int64(len(p)), b.left)), false)])
+	r.AwaitSource(-1)
+	b.left -= int64(n)
+	r.ever.Add(int64(n))
+	r.flight.Add(int64(n))
+	r.wire.Add(int64(n))
+	b.received(int64(n))
+	if waitErr := r.wait(n, false, nil); err == nil {
+		err = waitErr
+	}
+	switch {
+	case b.left == 0:
+		return n, io.EOF
+	case errors.Is(err, io.EOF):
+		return n, errcode.Errorf(errcode.Reset, "the response ended before the end of the file")
+	case err != nil:
+		return n, asError(err)
+	}
+	return n, nil
+}
+
+// Close implements io.Closer.
+func (b *receiver) Close() error {
+	b.run.flight.Store(0)
+	return b.body.Close()
 }

@@ -16,6 +16,7 @@ import (
 	"godwit/actors/record"
 	"godwit/storage"
 	"godwit/storage/backend"
+	"godwit/storage/filecopy"
 	"godwit/transfer"
 	"godwit/transfer/content"
 	"godwit/transfer/parts"
@@ -356,13 +357,13 @@ func (t *job) complete(ctx actor.Context, e transfer.Complete) {
 		parts[i] = backend.Part(p)
 		opts.CRC64 = backend.CombineCRC64(opts.CRC64, p.CRC64, p.Size)
 	}
-	mismatch, memory, at := t.state.CompareCRC64(opts.CRC64), t.memory, backend.At(t.state.Spec.Destination.URL())
+	mismatch, held, at := t.state.CompareCRC64(opts.CRC64), t.held, backend.At(t.state.Spec.Destination.URL())
 	t.runWork(ctx, func(c context.Context) transfer.Event {
 		if mismatch != nil {
 			return transfer.StoreFailed{Err: mismatch}
 		}
 		if e.Upload == (transfer.UploadRef{}) {
-			return put(c, memory, store, at, opts)
+			return put(c, held, filecopy.Target{Backend: store, At: at, CompleteOptions: opts})
 		}
 		info, err := store.Complete(c, backend.Upload(e.Upload), parts, opts)
 		if err != nil {

@@ -68,8 +68,8 @@ type job struct {
 	source backend.Opener
 	// copying means that the bytes are copied from another transfer.
 	copying bool
-	// memory has small content that is not published yet; it may be nil.
-	memory *fetch.Memory
+	// held has small content that is not published yet; it may be nil.
+	held *heldFile
 	// leaving means that the transfer is being released to its next owner.
 	leaving bool
 	// syncing means that the slot was released early, and the transfer is counted in
@@ -248,7 +248,7 @@ func (t *job) OnIdle(ctx actor.Context, lastSeen int) {
 // OnStop implements owner.Logic.
 func (t *job) OnStop(ctx actor.Context) {
 	t.run.Stop()
-	t.memory.Drop()
+	t.held.drop()
 	t.endSyncing()
 	t.Refuse(ctx, record.OutcomeUnknown(t.ID))
 	t.refusePurgers(ctx, record.OutcomeUnknown(t.ID))

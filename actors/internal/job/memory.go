@@ -2,15 +2,16 @@ package job
 
 import (
 	"context"
+	"errors"
+	"sync"
 
 	"github.com/asynkron/protoactor-go/actor"
-	"github.com/minio/crc64nvme"
 
 	"godwit/actors/internal/admission"
-	"godwit/actors/internal/fetch"
 	"godwit/actors/internal/places"
 	"godwit/storage"
 	"godwit/storage/backend"
+	"godwit/storage/filecopy"
 	"godwit/transfer"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
@@ -19,26 +20,32 @@ import (
 
 // receive fetches small content into memory.
 func (t *job) receive(ctx actor.Context) {
-	t.memory.Drop()
-	t.memory = &fetch.Memory{Pool: t.cfg.Memory.Share(t.ID)}
-	run, memory, size, digests := t.run, t.memory, t.state.Gen.Plan.Size, t.state.Digests()
+	t.held.drop()
+	t.held = &heldFile{}
+	run, held, memory := t.run, t.held, t.cfg.Memory.Share(t.ID)
+	size, digests := t.state.Gen.Plan.Size, t.state.Digests()
 	host := places.Host(t.state.SourceURL())
 	t.runWork(ctx, func(c context.Context) transfer.Event {
-		buf, err := memory.Pool.Get(c, int(size))
+		body, err := run.Receive(size, func(n int64) { t.cfg.Meter.Received(t.namespace(), host, n) })
+		if err != nil {
+			return transfer.FetchFailed{Err: backend.AsError(err)}
+		}
+		defer func() { _ = body.Close() }()
+		file, err := filecopy.Load(c, memory, filecopy.NewReader(body, size))
+		if e, fromSource := errors.AsType[*errcode.Error](err); fromSource {
+			return transfer.FetchFailed{Err: e}
+		}
 		if err != nil {
 			return storeFailed(err)
 		}
-		if err := run.Receive(buf, func(n int64) { t.cfg.Meter.Received(t.namespace(), host, n) }); err != nil {
-			memory.Pool.Put(buf)
-			return transfer.FetchFailed{Err: err}
-		}
-		ev := transfer.PartStored{Part: parts.Part{Number: 1, Size: size, CRC64: crc64nvme.Checksum(buf)}}
+		// The transfer compares the digests itself, because a mismatch may make it try a mirror.
+		ev := transfer.PartStored{Part: parts.Part{Number: 1, Size: size, CRC64: file.CRC64()}}
 		if len(digests) > 0 {
 			h := content.NewDigester(digests...)
-			_, _ = h.Write(buf) // never fails
+			_, _ = h.Write(file.Bytes()) // never fails
 			ev.Hashed, ev.HashedBytes = h.State(), size
 		}
-		memory.Keep(buf)
+		held.keep(file)
 		return ev
 	})
 }
@@ -68,20 +75,60 @@ func (t *job) endSyncing() bool {
 	return true
 }
 
-// put publishes the content that is in memory. If memory has no content, put can succeed only if an
-// earlier attempt has already published the content.
-func put(ctx context.Context, m *fetch.Memory, store backend.PartWriter, at backend.Location, opts backend.CompleteOptions) transfer.Event {
-	content := m.Take()
-	if content != nil {
-		defer m.Pool.Put(content)
-	}
-	info, err := store.Put(ctx, at, content, opts)
+// put publishes the file that is held. Without a file, put can succeed only if an earlier attempt has
+// already published it.
+func put(ctx context.Context, held *heldFile, to filecopy.Target) transfer.Event {
+	file := held.take()
+	defer file.Release()
+	info, err := filecopy.Publish(ctx, file, to)
 	if err != nil {
 		failed := storeFailed(err)
-		if content != nil && storage.KindOf(err) != storage.ErrUnknown && failed.Err.Code.Class() == errcode.Transient {
+		if file != nil && storage.KindOf(err) != storage.ErrUnknown && failed.Err.Code.Class() == errcode.Transient {
 			failed.UploadLost = true // it must be fetched again
 		}
 		return failed
 	}
-	return transfer.Published{CRC64: opts.CRC64, ETag: info.ETag}
+	return published(info, to.CompleteOptions)
+}
+
+// heldFile holds small content between the effects Fetch and Complete. A nil heldFile is empty.
+type heldFile struct {
+	mu      sync.Mutex // guards what follows
+	file    *filecopy.File
+	dropped bool
+}
+
+// keep holds a file until it is taken or dropped.
+func (h *heldFile) keep(file *filecopy.File) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.dropped {
+		file.Release()
+		return
+	}
+	h.file = file
+}
+
+// take returns the file, once, or nil. The caller must release it.
+func (h *heldFile) take() *filecopy.File {
+	if h == nil {
+		return nil
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	taken := h.file
+	h.file = nil
+	return taken
+}
+
+// drop releases the file, even if it arrives later.
+func (h *heldFile) drop() {
+	if h == nil {
+		return
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.file.Release()
+	h.file = nil
+	h.dropped = true
 }

@@ -1,8 +1,8 @@
 package job
 
 import (
-	"godwit/actors/record"
 	"godwit/storage"
+	"godwit/storage/backend"
 	"godwit/transfer"
 )
 
@@ -13,6 +13,6 @@ func storeFailed(err error) transfer.StoreFailed {
 		UploadLost: kind == storage.ErrNoUpload,
 		PartLost:   kind == storage.ErrPartLost,
 		Exists:     kind == storage.ErrExists,
-		Err:        record.StoreError(err),
+		Err:        backend.AsError(err),
 	}
 }

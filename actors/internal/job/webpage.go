@@ -1,23 +1,20 @@
 package job
 
 import (
-	"bytes"
 	"context"
 	"errors"
-	"io"
 
 	"godwit/actors/internal/fetch"
-	"godwit/actors/record"
 	"godwit/storage"
 	"godwit/storage/backend"
+	"godwit/storage/filecopy"
 	"godwit/transfer"
-	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
 	"godwit/transfer/webpage"
 )
 
-// pageCheck gathers the input of [webpage.Judge] for one request.
+// pageCheck tests the response to one request for a web page in place of the file.
 type pageCheck struct {
 	cfg *Config
 	run *fetch.Run
@@ -36,29 +33,24 @@ func (t *job) pageCheck(url string) *pageCheck {
 // judge adds the verdict on a response to the event that reports the response. It returns a
 // different event if no verdict is possible. The body still delivers all its bytes afterwards.
 func (p *pageCheck) judge(ctx context.Context, resp *backend.Response, opened transfer.Opened) transfer.Event {
-	encoding := resp.Validator.Encoding
-	if resp.Offset != 0 || resp.Stored || encoding != "" && encoding != "gzip" || !webpage.Applies(&p.spec, resp.ContentType) {
-		return opened
+	var storeErr error
+	check := filecopy.PageCheck{
+		Spec: &p.spec,
+		Previous: func(ctx context.Context) (previous webpage.Previous, err error) {
+			previous, storeErr = p.previous(ctx)
+			return previous, storeErr
+		},
 	}
 	p.run.AwaitSource(1)
-	head, err := peek(resp, encoding == "")
+	verdict, cause, err := check.Judge(ctx, resp)
 	p.run.AwaitSource(-1)
-	if err != nil {
-		return transfer.OpenFailed{Err: record.AsError(err)}
+	switch {
+	case storeErr != nil:
+		return storeFailed(storeErr)
+	case err != nil:
+		return transfer.OpenFailed{Err: backend.AsError(err)}
 	}
-	decode := func(head []byte) []byte { return head }
-	if encoding != "" {
-		decode = webpage.Inflate
-	}
-	response := webpage.Content{Type: resp.ContentType, Head: decode(head)}
-	if opened.Page, opened.PageErr = webpage.Judge(&p.spec, response, nil); opened.Page == webpage.NeedsPrevious {
-		previous, err := p.previous(ctx)
-		if err != nil {
-			return storeFailed(err)
-		}
-		previous.Head = decode(previous.Head)
-		opened.Page, opened.PageErr = webpage.Judge(&p.spec, response, &previous)
-	}
+	opened.Page, opened.PageErr = verdict, cause
 	return opened
 }
 
@@ -72,14 +64,12 @@ func (p *pageCheck) previous(ctx context.Context) (webpage.Previous, error) {
 		place = p.spec.Destination.URL()
 	}
 	if place != "" {
-		head, err := readHead(ctx, p.cfg.Stores.Of(&p.spec, place), place)
-		switch kind := storage.KindOf(err); {
-		case err == nil:
-			return webpage.Previous{Exists: true, Content: webpage.Content{Head: head}}, nil
-		case kind == storage.ErrDenied || errors.Is(err, storage.ErrNotPermitted):
-			return webpage.Previous{Exists: true, Unreadable: true}, nil
-		case kind != storage.ErrNotFound:
-			return webpage.Previous{}, err
+		previous, err := filecopy.ReadPrevious(ctx, p.cfg.Stores.Of(&p.spec, place), backend.At(place))
+		switch {
+		case storage.KindOf(err) == storage.ErrDenied, errors.Is(err, storage.ErrNotPermitted):
+			return previous, nil
+		case previous.Exists:
+			return previous, err
 		}
 	}
 	if p.cfg.LastType == nil {
@@ -90,74 +80,12 @@ func (p *pageCheck) previous(ctx context.Context) (webpage.Previous, error) {
 
 // previousOnServer describes the file that an upload replaces.
 func (p *pageCheck) previousOnServer(ctx context.Context) webpage.Previous {
-	unreadable := webpage.Previous{Exists: true, Unreadable: true}
 	server, err := p.cfg.Stores.Destination(p.upload)
 	if err != nil {
-		return unreadable
+		return webpage.Previous{Exists: true, Unreadable: true}
 	}
 	at := backend.Location{End: p.upload.Destination}
 	at.Place = p.spec.Destination.Place
-	resp, err := server.Open(ctx, at.Request())
-	if errors.Is(err, &errcode.Error{Code: errcode.SourceMissing}) {
-		return webpage.Previous{}
-	}
-	if err != nil {
-		return unreadable
-	}
-	defer func() { _ = resp.Body.Close() }()
-	head, err := io.ReadAll(io.LimitReader(resp.Body, webpage.HeadSize))
-	if err != nil {
-		return unreadable
-	}
-	return webpage.Previous{Exists: true, Content: webpage.Content{Head: head}}
-}
-
-func readHead(ctx context.Context, store backend.Opener, url string) ([]byte, error) {
-	req := backend.At(url).Request()
-	req.Length = webpage.HeadSize
-	resp, err := store.Open(ctx, req)
-	if err != nil {
-		return nil, err
-	}
-	defer func() { _ = resp.Body.Close() }()
-	head, err := io.ReadAll(resp.Body)
-	if err != nil {
-		return nil, &storage.Error{Op: "read", Name: place.NameInStore(url), Kind: storage.ErrUnavailable, Err: err}
-	}
-	return head, nil
-}
-
-// peek returns the first bytes of a body and puts them back. If plain is set, it stops reading once
-// [webpage.Settled] reports true, so that a slow stream is not delayed.
-func peek(resp *backend.Response, plain bool) ([]byte, error) {
-	head := make([]byte, 0, webpage.HeadSize)
-	var err error
-	for err == nil && len(head) < cap(head) && (!plain || !webpage.Settled(head)) {
-		var n int
-		n, err = resp.Body.Read(head[len(head):cap(head)])
-		head = head[:len(head)+n]
-	}
-	if err != nil && !errors.Is(err, io.EOF) && (!plain || !webpage.Settled(head)) {
-		return nil, err
-	}
-	resp.Body = &peeked{head: bytes.NewReader(head), err: err, ReadCloser: resp.Body}
-	return head, nil
-}
-
-// peeked is a body whose first bytes have been read; err is the error of that read, if any.
-type peeked struct {
-	io.ReadCloser
-	head *bytes.Reader
-	err  error
-}
-
-// Read implements io.Reader.
-func (b *peeked) Read(p []byte) (int, error) {
-	switch {
-	case b.head.Len() > 0:
-		return b.head.Read(p)
-	case b.err != nil:
-		return 0, b.err
-	}
-	return b.ReadCloser.Read(p)
+	previous, _ := filecopy.ReadPrevious(ctx, server, at) // the upload reports what is wrong with the server
+	return previous
 }

@@ -1,0 +1,116 @@
+package filecopy
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"io"
+
+	"godwit/storage/backend"
+	"godwit/transfer/errcode"
+	"godwit/transfer/request"
+	"godwit/transfer/webpage"
+)
+
+// PageCheck gathers the input of [webpage.Judge] for the response of a source.
+type PageCheck struct {
+	// Spec describes the copy. Its source is the URL of the request.
+	Spec *request.Spec
+	// Listing is what the listing of a folder says about the response, if the file was listed.
+	Listing webpage.Listing
+	// Previous describes the file that the copy would replace; see [ReadPrevious]. It is called only if
+	// the verdict depends on it.
+	Previous func(context.Context) (webpage.Previous, error)
+}
+
+// Judge decides whether a response is a web page in place of the file. The error cause goes with the
+// verdicts Warn and Refuse; err is an error of the body or of c.Previous. The body of the response
+// still delivers all its bytes afterwards.
+func (c PageCheck) Judge(ctx context.Context, resp *backend.Response) (verdict webpage.Verdict, cause *errcode.Error, err error) {
+	encoding := resp.Validator.Encoding
+	readable := encoding == "" || encoding == "gzip"
+	if !readable || resp.Offset != 0 || resp.Stored || !webpage.Applies(c.Spec, resp.ContentType) {
+		return webpage.Accept, nil, nil
+	}
+	head, err := peek(resp)
+	if err != nil {
+		return webpage.Accept, nil, err
+	}
+	response := webpage.Content{Type: resp.ContentType, Head: head, Listing: c.Listing}
+	verdict, cause = webpage.Judge(c.Spec, response, nil)
+	if verdict != webpage.NeedsPrevious {
+		return verdict, cause, nil
+	}
+	previous, err := c.Previous(ctx)
+	if err != nil {
+		return webpage.Accept, nil, err
+	}
+	if encoding != "" { // the previous response was stored as it was sent
+		previous.Head = webpage.Inflate(previous.Head)
+	}
+	verdict, cause = webpage.Judge(c.Spec, response, &previous)
+	return verdict, cause, nil
+}
+
+// ReadPrevious describes the file at a destination, which need not exist. If the file cannot be read,
+// the result says so, and the caller may ignore the error.
+func ReadPrevious(ctx context.Context, b backend.Backend, at backend.Location) (webpage.Previous, error) {
+	unreadable := webpage.Previous{Exists: true, Unreadable: true}
+	resp, err := b.Open(ctx, at.Request())
+	if errcode.IsMissing(err) {
+		return webpage.Previous{}, nil
+	}
+	if err != nil {
+		return unreadable, err
+	}
+	defer func() { _ = resp.Body.Close() }()
+	head, err := io.ReadAll(io.LimitReader(resp.Body, webpage.HeadSize))
+	if err != nil {
+		return unreadable, err
+	}
+	if resp.Validator.Encoding != "" {
+		head = webpage.Inflate(head)
+	}
+	return webpage.Previous{Exists: true, Content: webpage.Content{Head: head}}, nil
+}
+
+// peek returns the first bytes of a response, decompressed if they are encoded, and puts them back. It
+// stops reading once [webpage.Settled] reports true, so that a slow stream is not delayed.
+func peek(resp *backend.Response) ([]byte, error) {
+	encoded := resp.Validator.Encoding != ""
+	head := make([]byte, 0, webpage.HeadSize)
+	settled := false
+	var err error
+	for err == nil && len(head) < cap(head) && !settled {
+		var n int
+		n, err = resp.Body.Read(head[len(head):cap(head)])
+		head = head[:len(head)+n]
+		settled = !encoded && webpage.Settled(head)
+	}
+	if err != nil && !errors.Is(err, io.EOF) && !settled {
+		return nil, err
+	}
+	resp.Body = &peeked{ReadCloser: resp.Body, head: bytes.NewReader(head), err: err}
+	if encoded {
+		return webpage.Inflate(head), nil
+	}
+	return head, nil
+}
+
+// peeked is a body whose first bytes have been read; err is the error of that read, if any.
+type peeked struct {
+	io.ReadCloser
+	head *bytes.Reader
+	err  error
+}
+
+// Read implements io.Reader.
+func (b *peeked) Read(p []byte) (int, error) {
+	switch {
+	case b.head.Len() > 0:
+		return b.head.Read(p)
+	case b.err != nil:
+		return 0, b.err
+	}
+	return b.ReadCloser.Read(p)
+}

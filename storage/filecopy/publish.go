@@ -1,0 +1,116 @@
+package filecopy
+
+import (
+	"bytes"
+	"context"
+	"io"
+	"io/fs"
+	"net/url"
+	"time"
+
+	"godwit/storage/backend"
+	"godwit/storage/backend/fileserver"
+	"godwit/storage/backend/upload"
+	"godwit/transfer/errcode"
+	"godwit/transfer/outgoing"
+	"godwit/transfer/request"
+)
+
+// Target is the place of a copy, together with how the copy is published.
+type Target struct {
+	// Backend is a [backend.PartWriter], or the [backend.StreamWriter] of a file server.
+	Backend backend.Backend
+	At      backend.Location
+	// Of the options, a file server uses only Token, Size, Replace and Metadata. The name of its
+	// temporary file is derived from the token, so that a later attempt finds it without a record.
+	backend.CompleteOptions
+
+	// InPlace writes to a file server without a temporary file.
+	InPlace bool
+}
+
+// Publish writes a file, which gets its name only when it is whole. The size and the checksum of the
+// target are those of the file. The result is empty if the backend does not describe what it has written.
+//
+// With a nil file, Publish only confirms that an earlier call has succeeded; see [backend.PartWriter].
+func Publish(ctx context.Context, f *File, to Target) (backend.Info, error) {
+	var data []byte
+	if f != nil {
+		data = f.data
+		to.Size = int64(len(data))
+		to.CRC64 = f.crc
+	}
+	if store, ok := to.Backend.(backend.PartWriter); ok {
+		return store.Put(ctx, to.At, data, to.CompleteOptions)
+	}
+	if f == nil {
+		return backend.Info{}, errcode.Errorf(errcode.UploadLost, "a file server cannot confirm an earlier write")
+	}
+	return backend.Info{}, stream(ctx, to, func(_ context.Context, offset, length int64) (io.ReadCloser, error) {
+		return io.NopCloser(bytes.NewReader(data[offset : offset+length])), nil
+	})
+}
+
+// stream publishes content on a file server. The function open returns a range of the content.
+func stream(ctx context.Context, to Target, open func(ctx context.Context, offset, length int64) (io.ReadCloser, error)) error {
+	server, ok := to.Backend.(backend.StreamWriter)
+	if !ok {
+		return errcode.Errorf(errcode.StoreInvalid, "files cannot be copied to this kind of place")
+	}
+	u, err := to.upload()
+	if err != nil {
+		return err
+	}
+	u.Open = open
+	ignored := upload.Progress{Confirmed: func(int64, time.Time) {}, PartSent: func(outgoing.SessionPart) {}}
+	_, failure := server.Send(ctx, u, 0, ignored)
+	if failure == nil {
+		return nil
+	}
+	if failure.Err.Code != errcode.Login {
+		_ = server.Discard(ctx, u, u.Session.URL) // the next attempt removes the temporary file otherwise
+	}
+	return failure.Err
+}
+
+// Discard removes the temporary file that an interrupted write to a target may have left.
+func Discard(ctx context.Context, to Target) error {
+	switch b := to.Backend.(type) {
+	case backend.FileSystem:
+		return b.DiscardPut(ctx, to.At, to.Token)
+	case backend.StreamWriter:
+		u, err := to.upload()
+		if err != nil {
+			return err
+		}
+		if e := b.Discard(ctx, u, u.Session.URL); e != nil {
+			return e
+		}
+	}
+	return nil
+}
+
+// upload returns the upload to a file server, without its content.
+func (to *Target) upload() (*upload.Upload, error) {
+	destination, err := url.Parse(to.At.URL())
+	if err != nil {
+		return nil, errcode.Errorf(errcode.PathInvalid, "the path does not form a valid URL")
+	}
+	u := &upload.Upload{
+		URL:         to.At.URL(),
+		Headers:     to.At.Headers,
+		Network:     to.At.Network,
+		Size:        to.Size,
+		Replace:     to.Replace,
+		Mode:        func() fs.FileMode { return fs.FileMode(to.Metadata.Mode) },
+		Connections: 1,
+		Outgoing: request.Outgoing{
+			InPlace:   to.InPlace,
+			SourcePin: request.Pin{Modified: to.Metadata.ModTime},
+		},
+	}
+	if !to.InPlace {
+		u.Session.URL = fileserver.PartialURL(destination, to.Token)
+	}
+	return u, nil
+}

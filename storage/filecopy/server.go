@@ -1,0 +1,92 @@
+package filecopy
+
+import (
+	"context"
+	"io"
+	"net/http"
+
+	"godwit/storage"
+	"godwit/storage/backend"
+	"godwit/transfer/content"
+)
+
+// Source is one version of a file that is copied without being kept in memory.
+type Source struct {
+	Backend backend.Opener
+	At      backend.Location
+	Version content.Version
+}
+
+// OnServer lets the server of a target copy and publish one of its own files. It fails with
+// [storage.ErrUnsupported] unless the backend is a [backend.Copier] and the version has an ETag.
+//
+// If to.Size is unknown, the copy gets the size and the metadata of the source. If to.Check is set, an
+// earlier attempt may have made the copy, which then counts even if the source is gone.
+func OnServer(ctx context.Context, from Source, to Target) (backend.Info, error) {
+	to.NoCRC64 = true
+	if to.Check {
+		if info, err := Publish(ctx, nil, to); err == nil {
+			return info, nil
+		}
+	}
+	server, ok := to.Backend.(backend.Copier)
+	if !ok || from.Version.ETag == "" {
+		return backend.Info{}, &storage.Error{Op: "copy", Name: from.At.Name(), Kind: storage.ErrUnsupported}
+	}
+	var original backend.Info
+	if to.Size < 0 || to.Check { // a record does not keep all metadata
+		req := from.At.Request()
+		req.Length = 0
+		req.Validator.ETag = `"` + from.Version.ETag + `"`
+		resp, err := from.Backend.Open(ctx, req)
+		if err != nil {
+			return backend.Info{}, err
+		}
+		_ = resp.Body.Close() // it has no bytes
+		original = resp.File
+		to.Size = resp.Size
+		to.Metadata = resp.Metadata()
+	}
+	version := backend.CopySource{URL: from.At.URL(), ETag: from.Version.ETag}
+	copied, err := server.CopyFile(ctx, version, to.At, to.CompleteOptions)
+	if err == nil && original.HasCRC64 {
+		copied.CRC64, copied.HasCRC64 = original.CRC64, true
+	}
+	return copied, err
+}
+
+// Duplicate copies a file of a known size, with its metadata, to another name on the same server. A
+// file server cannot do that itself, so the content is read and sent back.
+func Duplicate(ctx context.Context, from Source, to Target) error {
+	if _, ok := to.Backend.(backend.Copier); ok {
+		to.Size = content.UnknownSize
+		_, err := OnServer(ctx, from, to)
+		return err
+	}
+	to.Size = from.Version.Size
+	to.Metadata = content.Metadata{ModTime: from.Version.ModTime}
+	if from.At.Scheme().SSH { // the other servers report no permissions
+		req := from.At.Request()
+		req.Method = http.MethodHead
+		resp, err := from.Backend.Open(ctx, req)
+		if err != nil {
+			return err
+		}
+		_ = resp.Body.Close() // the body is empty
+		to.Metadata = resp.Metadata()
+	}
+	return stream(ctx, to, func(ctx context.Context, offset, length int64) (io.ReadCloser, error) {
+		req := from.At.Request()
+		req.Offset = offset
+		req.Size = to.Size
+		resp, err := from.Backend.Open(ctx, req)
+		if err != nil {
+			return nil, err
+		}
+		if resp.Offset != offset || resp.Length < length {
+			_ = resp.Body.Close() // the response is of no use
+			return nil, errChanged()
+		}
+		return resp.Body, nil
+	})
+}
