@@ -13,10 +13,21 @@ import (
 	"godwit/storage/backend/web"
 	"godwit/storage/backend/webdav"
 	"godwit/transfer/errcode"
+	"godwit/transfer/place"
 )
 
 // SSH holds a user's ssh setup, or the SFTP settings of a service.
 type SSH = attach.SSH
+
+// registered has the drivers of [RegisterBackend] by scheme.
+var registered = map[string]backend.Driver{}
+
+// RegisterBackend adds a kind of place to the program: its row in the table of schemes, and the driver that
+// every node of this process uses for it. Call it only while the program is initialized.
+func RegisterBackend(scheme place.Scheme, driver backend.Driver) {
+	place.Register(scheme)
+	registered[scheme.Name] = driver
+}
 
 // newResolver returns a resolver with all backends, using the settings of the node, of a namespace
 // or of one command. files is nil if the node may not use any files.
@@ -36,6 +47,9 @@ func (n *Node) newResolver(rules auth.Rules, routes *network.Routes, ssh SSH, hu
 	r.RegisterClient(sftp.New(sftp.Config{
 		Endpoint: config, User: ssh.User, KnownHosts: ssh.KnownHosts, Keys: ssh.Keys, Agent: ssh.Agent, Personal: n.role.foreground,
 	}), "sftp")
+	for scheme, driver := range registered {
+		r.Register(driver, scheme)
+	}
 	return r
 }
 
