@@ -39,6 +39,8 @@ const (
 	// removed: the file is gone. notFound: the file is listed, but not found.
 	removed
 	notFound
+	// vanishes: the file is removed by the first request for it.
+	vanishes
 	forbidden
 	sendsPage
 	// cutsOnce breaks one connection within the content. cuts breaks each before the content.
@@ -200,6 +202,10 @@ func (p *trip) refusal() trouble {
 			return none
 		}
 		t = busy
+	}
+	if t == vanishes {
+		p.removeOnce.Do(p.remove)
+		t = notFound
 	}
 	switch t {
 	case notFound, forbidden, sendsPage, busy:

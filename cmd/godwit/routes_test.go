@@ -130,6 +130,15 @@ var faults = []fault{
 		name: "slow", backends: allServers, trouble: stalls,
 		want: outcome{"", "new"},
 	},
+	{
+		// A run reads the hub at one commit, from which nothing vanishes.
+		name: "vanished", backends: []string{"http", "index", "webdav", "sftp", "ftp", "s3"}, trouble: vanishes,
+		want:  outcome{errcode.SourceMissing, "old"},
+		codes: map[string]errcode.Code{"http": errcode.Status, "index": errcode.Status},
+		differences: []difference{
+			{commands: []string{"sync"}, want: outcome{"", "old"}, page: "sync.md", heading: "Missing files and disks"},
+		},
+	},
 }
 
 // route is one way of copying a file.

@@ -51,9 +51,10 @@ type trip struct {
 	later   atomic.Bool
 	trouble atomic.Int32
 	// struck reports that a request has met the trouble; busyUntil is when busyAtFirst ends.
-	struck    atomic.Bool
-	busyOnce  sync.Once
-	busyUntil time.Time
+	struck     atomic.Bool
+	busyOnce   sync.Once
+	busyUntil  time.Time
+	removeOnce sync.Once
 }
 
 func (w *routeWorld) trip(t *testing.T, f *fault, r route) *trip {

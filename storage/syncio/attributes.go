@@ -22,7 +22,7 @@ func (t *task) keepAttributes(ctx context.Context, v content.Version, modified t
 	}
 	mode := v.Mode
 	if t.rules.HasModes() {
-		source, err := t.source.Stat(ctx, t.source.at(t.Path))
+		source, err := t.source.backend.Stat(ctx, t.source.at(t.Path))
 		switch {
 		case err == nil:
 			mode = t.rules.Mode(uint32(source.Mode), v.Mode, t.Synced)
@@ -53,7 +53,7 @@ func (t *task) keepAttributes(ctx context.Context, v content.Version, modified t
 // file stays as it is. The index gets the new time of the source anyway, so no later run tries again.
 func (t *task) keepTimeOnServer(ctx context.Context, v content.Version, modified time.Time) (content.Version, error) {
 	x := t.destination
-	setter, ok := x.Backend.(backend.TimeSetter)
+	setter, ok := x.backend.(backend.TimeSetter)
 	if !ok || !t.rules.MayReplace() || !t.isNewTime(modified) {
 		return v, nil
 	}
@@ -102,7 +102,7 @@ func (t *task) refresh(ctx context.Context) error {
 	if !t.Synced.Destination.Same(t.Destination) || t.rules.Compare == syncs.CompareChecksum || t.rules.Unverified(&t.Entry) {
 		return t.verify(ctx)
 	}
-	object, err := t.source.Stat(ctx, t.source.at(t.Path))
+	object, err := t.source.backend.Stat(ctx, t.source.at(t.Path))
 	if err != nil {
 		return t.sourceFailed(ctx, err)
 	}

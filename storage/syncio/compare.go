@@ -13,7 +13,7 @@ import (
 func (t *task) statBoth(ctx context.Context) error {
 	source, destination := t.Source, t.Destination
 	if !exact(source) || source.ModTime.IsZero() {
-		info, err := t.source.Stat(ctx, t.source.at(t.Path))
+		info, err := t.source.backend.Stat(ctx, t.source.at(t.Path))
 		if err != nil {
 			return t.sourceFailed(ctx, err)
 		}

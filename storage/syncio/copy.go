@@ -84,7 +84,7 @@ func (t *task) copyLink(ctx context.Context) error {
 // does not have to be read. After a refusal the content is copied as usual.
 func (t *task) copyOnServer(ctx context.Context) (copied bool, err error) {
 	template := &t.spec.Template
-	_, copies := t.destination.Backend.(backend.Copier)
+	_, copies := t.destination.backend.(backend.Copier)
 	possible := copies && template.Source.SharesStore(template.Destination) && t.Source.ETag != ""
 	mustRead := t.spec.Checksums[t.Path].Algorithm != "" || template.HasRateLimit()
 	if !possible || mustRead || t.noServerCopy.Load() || t.doubt {
@@ -128,7 +128,7 @@ func (t *task) recover(ctx context.Context) error {
 	if !x.scheme.IsStore() || t.Action != syncs.Copy || t.Source.Kind != content.Regular {
 		return nil
 	}
-	info, err := x.Stat(ctx, x.at(t.Path))
+	info, err := x.backend.Stat(ctx, x.at(t.Path))
 	if err != nil || info.Token != t.token(t.Path) || t.Source.Size >= 0 && info.Size != t.Source.Size {
 		return nil //nolint:nilerr // copying reports the error
 	}

@@ -47,7 +47,7 @@ func (p *page) removeIfEmpty(ctx context.Context, folder string) {
 	}
 	if x := p.destination; x.files != nil {
 		_ = x.files.RemoveFolder(ctx, x.at(folder))
-	} else if remover, ok := x.Backend.(backend.FolderRemover); ok && !x.scheme.IsStore() {
+	} else if remover, ok := x.backend.(backend.FolderRemover); ok && !x.scheme.IsStore() {
 		// Some servers remove folders together with their content.
 		if empty, _ := x.isEmpty(ctx, x.at(folder+"/")); empty {
 			_ = remover.RemoveFolder(ctx, x.at(folder))
@@ -103,7 +103,7 @@ func (t *task) delete(ctx context.Context) error {
 		t.disconnect()
 		err = x.files.Unlink(ctx, x.at(t.Path))
 	} else {
-		err = x.Backend.(backend.Remover).Remove(ctx, x.at(t.Path))
+		err = x.backend.(backend.Remover).Remove(ctx, x.at(t.Path))
 	}
 	if err == nil {
 		t.Succeed(syncs.Deleted, nil)

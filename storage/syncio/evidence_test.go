@@ -43,7 +43,7 @@ func TestFilesDoNotVanishFromASourceThatBecameEmpty(t *testing.T) {
 			p.from.remove("b")
 			wantCode(t, p.Apply(t.Context(), entries, syncio.Hooks{}), errcode.SourceMissing)
 			missing := errcode.Errorf(errcode.SourceMissing, "no such file")
-			wantCode(t, p.FinishMissing(t.Context(), &entries[1], missing), errcode.SourceMissing)
+			wantCode(t, p.FinishFailed(t.Context(), &entries[1], missing), errcode.SourceMissing)
 		})
 	}
 }
@@ -64,7 +64,7 @@ func TestListedObjectThatIsNotSentHasNotVanished(t *testing.T) {
 	})
 	p.finish(entries, syncio.Hooks{}, "a=new", "gone=vanished", "unknown="+string(errcode.SourceMissing))
 	for i := 1; i < len(large); i++ {
-		must(t, p.FinishMissing(t.Context(), &large[i], errcode.Errorf(errcode.SourceMissing, "no such object")))
+		must(t, p.FinishFailed(t.Context(), &large[i], errcode.Errorf(errcode.SourceMissing, "no such object")))
 		if large[i].Outcome != entries[i].Outcome {
 			t.Errorf("%s is %s as a large file, and %s as a small one", large[i].Path, large[i].Outcome, entries[i].Outcome)
 		}

@@ -6,6 +6,7 @@ import (
 
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
+	"godwit/transfer/request"
 	"godwit/transfer/syncs"
 )
 
@@ -68,9 +69,19 @@ func (m *Mirror) FinishExisting(ctx context.Context, e *syncs.Entry) error {
 	})
 }
 
-// FinishMissing is like [Mirror.Finish], for a file whose transfer has not found its source.
-func (m *Mirror) FinishMissing(ctx context.Context, e *syncs.Entry, cause *errcode.Error) error {
-	return m.one(ctx, e, func(t *task, ctx context.Context) error { return t.sourceFailed(ctx, cause) })
+// FinishFailed is like [Mirror.Finish], for a transfer that has failed with an error that concerns only
+// its file. The entry gets the outcome that a small file would have.
+func (m *Mirror) FinishFailed(ctx context.Context, e *syncs.Entry, cause *errcode.Error) error {
+	// The status 404 may also come from the server that an upload writes to.
+	aboutSource := m.spec.Template.Direction == request.Download || cause.Op == errcode.OpReadSource
+	switch {
+	case cause.Code == errcode.DestExists:
+		return m.FinishExisting(ctx, e)
+	case cause.Code == errcode.SourceMissing, aboutSource && errcode.IsMissing(cause):
+		return m.one(ctx, e, func(t *task, ctx context.Context) error { return t.sourceFailed(ctx, cause) })
+	}
+	e.Fail(m.explainFailure(cause))
+	return nil
 }
 
 func (m *Mirror) one(ctx context.Context, e *syncs.Entry, action func(*task, context.Context) error) error {

@@ -52,12 +52,12 @@ type Mirror struct {
 
 // end is one end of a sync: a folder together with its backend.
 type end struct {
-	// Backend follows no symbolic link below a local folder, unless follow is set.
-	backend.Backend
-	lister backend.Lister
-	folder backend.Location
-	scheme place.Scheme
-	// files is the same as Backend for a local folder, and nil otherwise.
+	// backend follows no symbolic link below a local folder, unless follow is set.
+	backend backend.Backend
+	lister  backend.Lister
+	folder  backend.Location
+	scheme  place.Scheme
+	// files is the same as backend for a local folder, and nil otherwise.
 	files backend.FileSystem
 	// allFiles is like files, but also reaches the folder itself and the folders above it.
 	allFiles backend.FileSystem
@@ -115,7 +115,7 @@ func newEnd(backends *backend.Resolver, folder backend.Location, followLinks boo
 	if !lists {
 		return nil, errcode.Errorf(errcode.URLScheme, "%s:// URLs cannot be listed", folder.Scheme().Name)
 	}
-	x := &end{Backend: b, lister: lister, folder: folder, scheme: folder.Scheme(), follow: followLinks}
+	x := &end{backend: b, lister: lister, folder: folder, scheme: folder.Scheme(), follow: followLinks}
 	x.hidden = hiddenIn(backends, folder.URL(), followLinks)
 	if files, ok := b.(backend.FileSystem); ok {
 		x.realPath = strings.TrimSuffix(realPath(x.name("")), "/")
@@ -124,7 +124,7 @@ func newEnd(backends *backend.Resolver, folder backend.Location, followLinks boo
 		if !followLinks {
 			x.files = files.Below(folder)
 		}
-		x.Backend = x.files
+		x.backend = x.files
 	}
 	return x, nil
 }
@@ -138,7 +138,7 @@ func (x *end) at(path string) backend.Location {
 
 // file returns a version of a path as the source of a copy.
 func (x *end) file(path string, v *content.Version) filecopy.Source {
-	return filecopy.Source{Backend: x.Backend, At: x.at(path), Version: *v}
+	return filecopy.Source{Backend: x.backend, At: x.at(path), Version: *v}
 }
 
 // name returns the name of a path in the store.

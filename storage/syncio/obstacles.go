@@ -17,7 +17,7 @@ func (t *task) explainObstacle(ctx context.Context, err error) error {
 		return err
 	}
 	if e := backend.AsError(err); backend.IsPathTaken(e) {
-		return t.ExplainFailure(e)
+		return t.explainFailure(e)
 	}
 	if obstacle := t.obstacle(ctx); obstacle != nil {
 		return obstacle
@@ -25,9 +25,9 @@ func (t *task) explainObstacle(ctx context.Context, err error) error {
 	return err
 }
 
-// ExplainFailure returns the error for an entry whose write has failed with err. Most S3 servers let
+// explainFailure returns the error for an entry whose write has failed with err. Most S3 servers let
 // the objects "a" and "a/b" coexist, so only the response to a write shows that one is in the way.
-func (m *Mirror) ExplainFailure(err *errcode.Error) *errcode.Error {
+func (m *Mirror) explainFailure(err *errcode.Error) *errcode.Error {
 	if !backend.IsPathTaken(err) {
 		return err
 	}

@@ -35,7 +35,7 @@ func TestBucketOnAFileSystemReportsWhatIsInTheWay(t *testing.T) {
 		stored := backend.StoreError(&storage.Error{Op: "complete", Kind: storage.ErrInvalid, Err: &s3.ResponseError{Code: code}})
 		stored.Err = nil // the record of a transfer has no cause
 		var large syncs.Entry
-		large.Fail(p.ExplainFailure(stored))
+		must(t, p.FinishFailed(t.Context(), &large, stored))
 		if large.Blocked() != blocked {
 			t.Errorf("%s: a large file ends with %v", code, large.Err)
 		}

@@ -36,7 +36,7 @@ func (x *end) open(ctx context.Context, path string, whole bool) (*openFile, err
 	req := x.at(path).Request()
 	req.Whole = whole || x.growing || x.scheme.OverHTTP()
 	req.Growing = x.growing
-	resp, err := x.Open(ctx, req)
+	resp, err := x.backend.Open(ctx, req)
 	if err != nil {
 		return nil, err
 	}

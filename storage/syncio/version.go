@@ -49,7 +49,7 @@ func (x *end) stat(ctx context.Context, path string) (*content.Version, error) {
 // describe is like Stat, but does not follow a local symbolic link.
 func (x *end) describe(ctx context.Context, path string) (backend.Info, error) {
 	if x.files == nil {
-		return x.Stat(ctx, x.at(path))
+		return x.backend.Stat(ctx, x.at(path))
 	}
 	return x.files.Lstat(ctx, x.at(path))
 }

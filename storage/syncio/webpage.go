@@ -42,7 +42,7 @@ func (t *task) refuseLargePage(ctx context.Context) error {
 	}
 	req := t.source.at(t.Path).Request()
 	req.Length = webpage.HeadSize
-	resp, err := t.source.Open(ctx, req)
+	resp, err := t.source.backend.Open(ctx, req)
 	if err != nil {
 		return nil //nolint:nilerr // the transfer handles it, and the server may refuse only ranges
 	}
@@ -55,7 +55,7 @@ func (t *task) previous(ctx context.Context) (webpage.Previous, error) {
 	if t.Destination == nil || t.Destination.Kind != content.Regular {
 		return webpage.Previous{}, nil
 	}
-	previous, err := filecopy.ReadPrevious(ctx, t.destination.Backend, t.destination.at(t.Path))
+	previous, err := filecopy.ReadPrevious(ctx, t.destination.backend, t.destination.at(t.Path))
 	if err != nil && !isRefused(err) {
 		return previous, err
 	}

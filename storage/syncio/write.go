@@ -28,7 +28,7 @@ func (t *task) target() filecopy.Target {
 
 // targetIn returns the place of a path in an end, with the token of this run.
 func (m *Mirror) targetIn(x *end, path string) filecopy.Target {
-	to := filecopy.Target{Backend: x.Backend, At: x.at(path), InPlace: x.inPlace}
+	to := filecopy.Target{Backend: x.backend, At: x.at(path), InPlace: x.inPlace}
 	to.Token = m.token(path)
 	return to
 }

@@ -2,7 +2,6 @@ package batch
 
 import (
 	"slices"
-	"strings"
 	"time"
 
 	"godwit/transfer"
@@ -15,7 +14,7 @@ import (
 // This file interprets the state of the transfer of a large file.
 
 // IsDoubtful reports whether a transfer warns that it may not have saved the listed file: its end is
-// unconfirmed, or the server began to send a web page after the mirror had checked the file.
+// unconfirmed, or the server began to send a web page after the sync had checked the file.
 func IsDoubtful(end *transfer.State, listed *content.Version) bool {
 	switch warning := end.Gen.Warning; {
 	case warning == nil:
@@ -31,22 +30,21 @@ func IsDoubtful(end *transfer.State, listed *content.Version) bool {
 // version unless the transfer proves a change, because some servers format versions differently in
 // listings.
 func CopiedVersion(listed content.Version, end *transfer.State) *content.Version {
-	copied := content.Version{Size: end.Done(), ETag: end.Gen.Validator.ETag, Precision: time.Second}
-	copied.ModTime, _ = time.Parse(time.RFC1123, end.Gen.Validator.LastModified) // zero if unknown
-	if pin := end.Spec.Outgoing.SourcePin; end.Spec.Direction == request.Upload {
-		copied.ETag, copied.ModTime = pin.ETag, pin.Modified.Truncate(time.Second)
+	copied := end.Gen.Validator.Version(end.Done())
+	if end.Spec.Direction == request.Upload {
+		pin := end.Spec.Outgoing.SourcePin
+		copied.ETag = content.BareTag(pin.ETag)
+		copied.ModTime = pin.Modified.Truncate(time.Second)
 	}
-	listed.Seen, copied.Seen = end.Gen.Validator.Date, end.Gen.Validator.Date
-	changed := listed.Size >= 0 && listed.Size != copied.Size
-	switch {
-	case listed.ETag == "":
+	listed.Seen = copied.Seen
+	if listed.ETag == "" {
 		copied.ETag = ""
-		timed := !listed.ModTime.IsZero() && !copied.ModTime.IsZero() && listed.Precision <= time.Second
-		changed = changed || timed && listed.ModTime.Unix() != copied.ModTime.Unix()
-	case copied.ETag != "" && end.Spec.Source.Scheme().HasBuckets():
-		changed = changed || strings.Trim(listed.ETag, `"`) != strings.Trim(copied.ETag, `"`)
 	}
-	if changed {
+	evidence := copied
+	if listed.ETag != "" && !end.Spec.Source.Scheme().HasBuckets() {
+		evidence = content.Version{Size: copied.Size}
+	}
+	if listed.Compare(&evidence) == content.Unequal {
 		return &copied
 	}
 	return &listed

@@ -12,7 +12,6 @@ import (
 	"godwit/transfer"
 	"godwit/transfer/batch"
 	"godwit/transfer/errcode"
-	"godwit/transfer/request"
 	"godwit/transfer/syncs"
 )
 
@@ -62,12 +61,12 @@ func (c *largeCopy) run(ctx context.Context, m *syncio.Mirror) error {
 	case err != nil && (ctx.Err() != nil || syncio.StopsRun(record.AsError(err))):
 		return err
 	case err != nil:
-		return c.fail(ctx, m, record.AsError(err))
+		return m.FinishFailed(ctx, &c.Entry, record.AsError(err))
 	case end.Phase == transfer.PhaseFailed && m.ConcernsRun(ctx, end.Err):
 		c.exhausted = true
 		return end.Err
 	case end.Phase == transfer.PhaseFailed:
-		return c.fail(ctx, m, end.Err)
+		return m.FinishFailed(ctx, &c.Entry, end.Err)
 	case end.Phase == transfer.PhaseCompleted && batch.IsDoubtful(end, c.Entry.Source):
 		c.Entry.Fail(end.Gen.Warning)
 		return nil
@@ -87,19 +86,6 @@ func (c *largeCopy) run(ctx context.Context, m *syncio.Mirror) error {
 	}
 	if s := c.Entry.Synced; s != nil && c.Entry.Outcome != syncs.Failed && c.Entry.Outcome != syncs.Vanished {
 		s.CRC64, s.HasCRC64 = end.CRC64, end.HasCRC64
-	}
-	return nil
-}
-
-// fail sets the entry's outcome after an error that concerns only this file.
-func (c *largeCopy) fail(ctx context.Context, m *syncio.Mirror, err *errcode.Error) error {
-	switch {
-	case err.Code == errcode.DestExists:
-		return m.FinishExisting(ctx, &c.Entry)
-	case err.Code == errcode.SourceMissing, err.Status == 404 && c.spec.Template.Direction == request.Download:
-		return m.FinishMissing(ctx, &c.Entry, err)
-	default:
-		c.Entry.Fail(m.ExplainFailure(err))
 	}
 	return nil
 }

@@ -39,7 +39,7 @@ type Pinned struct {
 // changed, and with store.invalid without a store.
 func (p *Pinned) OpenRange(ctx context.Context, offset, length int64) (io.ReadCloser, error) {
 	if p.Store == nil {
-		return nil, &errcode.Error{Code: errcode.StoreInvalid, Op: "read source", Message: "this node has no store for " + p.What}
+		return nil, &errcode.Error{Code: errcode.StoreInvalid, Op: errcode.OpReadSource, Message: "this node has no store for " + p.What}
 	}
 	req := backend.At(p.URL).Request()
 	req.Offset = offset
@@ -91,7 +91,7 @@ func (p *Pinned) changed() *errcode.Error {
 }
 
 func (p *Pinned) markLost(why string) *errcode.Error {
-	e := &errcode.Error{Code: errcode.SourceChanged, Op: "read source", Message: p.What + " " + why}
+	e := &errcode.Error{Code: errcode.SourceChanged, Op: errcode.OpReadSource, Message: p.What + " " + why}
 	p.lost.Store(e)
 	return e
 }

@@ -37,7 +37,7 @@ type Remote struct {
 // destination.
 func SourceError(err error) *errcode.Error {
 	e := *backend.AsError(err)
-	e.Op, e.Message = "read source", "source: "+e.Message
+	e.Op, e.Message = errcode.OpReadSource, "source: "+e.Message
 	return &e
 }
 

@@ -160,7 +160,7 @@ func ContentError(err error) *errcode.Error {
 	if errors.As(err, &e) {
 		return e
 	}
-	return &errcode.Error{Code: errcode.StoreUnavailable, Op: "read source", Message: "the content cannot be read", Err: err}
+	return &errcode.Error{Code: errcode.StoreUnavailable, Op: errcode.OpReadSource, Message: "the content cannot be read", Err: err}
 }
 
 // Stopping returns the failure for an upload that must not begin another request.
