@@ -17,7 +17,7 @@ func (t *task) keepAttributes(ctx context.Context, v content.Version, modified t
 	switch {
 	case t.preview, v.Kind != content.Regular:
 		return v, nil
-	case x.files == nil:
+	case x.local == nil:
 		return t.keepTimeOnServer(ctx, v, modified)
 	}
 	mode := v.Mode
@@ -39,12 +39,12 @@ func (t *task) keepAttributes(ctx context.Context, v content.Version, modified t
 	}
 	// Some file systems have no modes, and only the owner of a file may change its mode or time.
 	if mode != v.Mode {
-		if err := x.files.Chmod(ctx, x.at(t.Path), fs.FileMode(mode)); err != nil && t.rules.Perms {
+		if err := x.local.Chmod(ctx, x.at(t.Path), fs.FileMode(mode)); err != nil && t.rules.Perms {
 			return v, err
 		}
 	}
 	if setTime {
-		_ = x.files.Chtimes(ctx, x.at(t.Path), modified)
+		_ = x.local.Chtimes(ctx, x.at(t.Path), modified)
 	}
 	return x.written(ctx, t.Path)
 }
@@ -95,7 +95,7 @@ func (t *task) isNewTime(modified time.Time) bool {
 // refresh executes the action Verify for an object that was stored again with the same content. A local
 // copy gets the object's modification time. Any other copy is replaced, to give it the new metadata.
 func (t *task) refresh(ctx context.Context) error {
-	if t.destination.files == nil {
+	if t.destination.local == nil {
 		t.rules.Differs(&t.Entry)
 		return nil
 	}

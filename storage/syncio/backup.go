@@ -14,11 +14,11 @@ import (
 // backUp copies the destination, whose version is v, into the backup folder.
 func (t *task) backUp(ctx context.Context, v *content.Version) error {
 	x := t.destination
-	if x.files != nil {
+	if x.local != nil {
 		if err := t.backup.prepareFolders(ctx, x, t.Path, false); err != nil {
 			return err
 		}
-		return x.files.LinkTo(ctx, x.at(t.Path), t.backup.files, t.backup.at(t.Path), t.token(t.Path))
+		return x.local.LinkTo(ctx, x.at(t.Path), t.backup.local, t.backup.at(t.Path), t.token(t.Path))
 	}
 	if v.Size < 0 || t.Destination.Kind != content.Regular {
 		return errcode.Errorf(errcode.PathInvalid, "a link or a file of unknown size cannot be copied to the backup folder")

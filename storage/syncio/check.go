@@ -14,8 +14,8 @@ import (
 // fails if the destination folder is gone and the nearest folder above it is empty, because a mount
 // point looks like that while its disk is not mounted. It works on servers too, and ignores what it
 // cannot list.
-func (m *Mirror) CheckDestination(ctx context.Context) *errcode.Error {
-	x := m.destination
+func (s *Syncer) CheckDestination(ctx context.Context) *errcode.Error {
+	x := s.destination
 	if x.scheme.HasBuckets() {
 		return nil
 	}
@@ -38,15 +38,15 @@ func (m *Mirror) CheckDestination(ctx context.Context) *errcode.Error {
 
 // CheckChecksums fails if checksums are declared and none of them is for a selected file of the source.
 // Such a run would verify nothing, usually because the paths are relative to another folder.
-func (m *Mirror) CheckChecksums(ctx context.Context) *errcode.Error {
-	all := slices.Sorted(maps.Keys(m.spec.Checksums))
+func (s *Syncer) CheckChecksums(ctx context.Context) *errcode.Error {
+	all := slices.Sorted(maps.Keys(s.spec.Checksums))
 	if len(all) == 0 {
 		return nil
 	}
 	example := all[0]
-	selected := slices.DeleteFunc(all, func(path string) bool { return !m.rules.Filter.SelectsPath(path) })
+	selected := slices.DeleteFunc(all, func(path string) bool { return !s.rules.Filter.SelectsPath(path) })
 	if len(selected) > 0 {
-		for info, err := range m.source.listOnly(ctx, selected) {
+		for info, err := range s.source.listOnly(ctx, selected) {
 			if info.Path == "" {
 				return backend.AsError(err)
 			}

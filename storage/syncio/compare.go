@@ -70,7 +70,7 @@ func (t *task) verify(ctx context.Context) error {
 	// destination is an error only if it differs.
 	mustKnow := thorough || !t.rules.MayReplace() || t.backup != nil
 	knownCRC := !thorough && was != nil && was.HasCRC64 && was.Destination.Same(t.Destination)
-	sourceIsLocal, destinationIsLocal := t.source.files != nil, t.destination.files != nil
+	sourceIsLocal, destinationIsLocal := t.source.local != nil, t.destination.local != nil
 	recent := was != nil && was.Recent // an ETag may look like an MD5 and be derived from the time
 	declared := t.spec.Checksums[t.Path]
 	sameSource := was != nil && was.Source.Same(t.Source)

@@ -44,7 +44,7 @@ func (t *task) copy(ctx context.Context) error {
 	case err != nil:
 		return t.sourceFailed(ctx, err)
 	}
-	if t.destination.files != nil {
+	if t.destination.local != nil {
 		t.disconnect()
 	}
 	read := digest{version: source.version, crc: file.CRC64()}
@@ -67,13 +67,13 @@ func (t *task) succeed(source digest, destination content.Version) {
 
 func (t *task) copyLink(ctx context.Context) error {
 	x := t.destination
-	if x.files == nil || t.Source.ETag == "" {
+	if x.local == nil || t.Source.ETag == "" {
 		return errcode.Errorf(errcode.PathInvalid, "links can be kept only between local folders")
 	}
 	if err := t.makeRoom(ctx); err != nil {
 		return err
 	}
-	if err := x.files.PutLink(ctx, x.at(t.Path), t.Source.ETag, t.token(t.Path), t.Destination != nil); err != nil {
+	if err := x.local.PutLink(ctx, x.at(t.Path), t.Source.ETag, t.token(t.Path), t.Destination != nil); err != nil {
 		return err
 	}
 	t.Succeed(t.Outcome, t.rules.InSync(*t.Source, *t.Source))
@@ -132,7 +132,7 @@ func (t *task) recover(ctx context.Context) error {
 	if err != nil || info.Token != t.token(t.Path) || t.Source.Size >= 0 && info.Size != t.Source.Size {
 		return nil //nolint:nilerr // copying reports the error
 	}
-	if x.files != nil {
+	if x.local != nil {
 		// Check the time too. If another program writes to a local file, the file keeps its token
 		// but gets a new modification time.
 		if !info.ModTime.Before(t.rules.Started) && !info.ModTime.Truncate(t.Source.Precision).Equal(t.Source.ModTime) {
@@ -141,7 +141,7 @@ func (t *task) recover(ctx context.Context) error {
 		if info.CRC64, err = t.VerifyContent(ctx, t.Path); err != nil {
 			return err
 		}
-		if err := x.files.SyncFolder(ctx, x.at(t.Path)); err != nil {
+		if err := x.local.SyncFolder(ctx, x.at(t.Path)); err != nil {
 			return err
 		}
 		info.HasCRC64 = true

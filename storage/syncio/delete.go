@@ -12,12 +12,12 @@ import (
 	"godwit/transfer/syncs"
 )
 
-// Delete executes the action Delete, as [Mirror.Apply] executes the other actions, and removes the
+// Delete executes the action Delete, as [Syncer.Apply] executes the other actions, and removes the
 // folders that become empty. A file is kept if it has changed at the destination since the listing.
 // An entry fails if the source turns out to have the file, because the listing was wrong or is out
 // of date.
-func (m *Mirror) Delete(ctx context.Context, entries []syncs.Entry, hooks Hooks) error {
-	p := m.newPage(entries, hooks)
+func (s *Syncer) Delete(ctx context.Context, entries []syncs.Entry, hooks Hooks) error {
+	p := s.newPage(entries, hooks)
 	if err := p.run(ctx, entries, func(e *syncs.Entry) bool { return e.Action == syncs.Delete }, (*task).delete); err != nil {
 		return err
 	}
@@ -40,13 +40,13 @@ func (m *Mirror) Delete(ctx context.Context, entries []syncs.Entry, hooks Hooks)
 // removeIfEmpty removes an empty folder that the source does not have. A folder that stays does no
 // harm, so errors are ignored.
 func (p *page) removeIfEmpty(ctx context.Context, folder string) {
-	if p.source.files != nil {
+	if p.source.local != nil {
 		if info, err := p.source.describe(ctx, folder); err == nil && info.Dir {
 			return
 		}
 	}
-	if x := p.destination; x.files != nil {
-		_ = x.files.RemoveFolder(ctx, x.at(folder))
+	if x := p.destination; x.local != nil {
+		_ = x.local.RemoveFolder(ctx, x.at(folder))
 	} else if remover, ok := x.backend.(backend.FolderRemover); ok && !x.scheme.IsStore() {
 		// Some servers remove folders together with their content.
 		if empty, _ := x.isEmpty(ctx, x.at(folder+"/")); empty {
@@ -77,7 +77,7 @@ func (t *task) delete(ctx context.Context) error {
 	case now == nil && t.Destination.Kind == content.Regular:
 		t.Succeed(syncs.Deleted, nil)
 		return nil
-	case now == nil, t.Destination.Kind == content.Link && x.files == nil: // a server describes the target of a link
+	case now == nil, t.Destination.Kind == content.Link && x.local == nil: // a server describes the target of a link
 		now = t.Destination
 	case !t.unchanged(now):
 		t.Succeed(syncs.Skipped, nil)
@@ -99,9 +99,9 @@ func (t *task) delete(ctx context.Context) error {
 			return err
 		}
 	}
-	if x.files != nil {
+	if x.local != nil {
 		t.disconnect()
-		err = x.files.Unlink(ctx, x.at(t.Path))
+		err = x.local.Unlink(ctx, x.at(t.Path))
 	} else {
 		err = x.backend.(backend.Remover).Remove(ctx, x.at(t.Path))
 	}

@@ -1,7 +1,7 @@
 package syncio
 
 // Token returns the token of a path in the run.
-func (m *Mirror) Token(path string) string { return m.token(path) }
+func (s *Syncer) Token(path string) string { return s.token(path) }
 
 // SetMounts replaces the mount points of the system.
-func (m *Mirror) SetMounts(points ...string) { m.systemMounts = func() []string { return points } }
+func (s *Syncer) SetMounts(points ...string) { s.systemMounts = func() []string { return points } }

@@ -33,9 +33,9 @@ func foldersOf(path string) iter.Seq[string] {
 // prepareFolders creates the folders above a path with the modes of the same folders in model, limited
 // by the umask, so that no file becomes reachable for more users than its original. With exact it also
 // sets the modes of existing folders, and ignores the umask. The owner always gets full access; see
-// [Mirror.FinishFolders]. Nothing is done unless both ends are local.
+// [Syncer.FinishFolders]. Nothing is done unless both ends are local.
 func (x *end) prepareFolders(ctx context.Context, model *end, path string, exact bool) error {
-	if x.files == nil || model.files == nil {
+	if x.local == nil || model.local == nil {
 		return nil
 	}
 	for folder := range foldersOf(path) {
@@ -51,15 +51,15 @@ func (x *end) prepareFolder(ctx context.Context, model *end, folder string, exac
 	if !found {
 		return nil
 	}
-	store := x.files
+	store := x.local
 	if folder == "" {
-		store = x.allFiles
+		store = x.wholeLocal
 	}
 	if err := store.CreateFolder(ctx, x.at(folder), mode|ownerAccess); err != nil {
 		return err
 	}
 	if exact {
-		_ = x.files.ChmodFolder(ctx, x.at(folder), mode|ownerAccess) // FinishFolders reports the error
+		_ = x.local.ChmodFolder(ctx, x.at(folder), mode|ownerAccess) // FinishFolders reports the error
 	}
 	return nil
 }
@@ -73,7 +73,7 @@ func (t *task) openFolders(ctx context.Context) {
 	x := t.destination
 	for folder := range foldersOf(t.Path) {
 		if mode, found := x.folderMode(folder); found && mode&ownerAccess != ownerAccess {
-			_ = x.files.ChmodFolder(ctx, x.at(folder), mode|ownerAccess) // the deletion reports the error
+			_ = x.local.ChmodFolder(ctx, x.at(folder), mode|ownerAccess) // the deletion reports the error
 		}
 	}
 }
@@ -89,19 +89,19 @@ func (x *end) folderMode(folder string) (mode fs.FileMode, found bool) {
 
 // FinishFolders gives the folders of the destination the modes of their sources, if the sync copies
 // permissions. It is called when no more files are written, and returns the folders that have failed.
-func (m *Mirror) FinishFolders(ctx context.Context, guard func(context.Context) error) (gaps []syncs.Gap) {
-	if !m.rules.Perms {
+func (s *Syncer) FinishFolders(ctx context.Context, guard func(context.Context) error) (gaps []syncs.Gap) {
+	if !s.rules.Perms {
 		return nil
 	}
-	x, p := m.destination, m.newPage(nil, Hooks{Guard: guard})
+	x, p := s.destination, s.newPage(nil, Hooks{Guard: guard})
 	var finish func(folder string)
 	finish = func(folder string) {
-		want, inSource := m.source.folderMode(folder)
+		want, inSource := s.source.folderMode(folder)
 		have, exists := x.folderMode(folder)
 		if !inSource || !exists || x.hiddenPart(folder) != "" || len(gaps) >= syncs.MaxGaps {
 			return
 		}
-		subfolders, err := m.subfolders(ctx, folder)
+		subfolders, err := s.subfolders(ctx, folder)
 		for _, below := range subfolders {
 			finish(below)
 		}
@@ -123,7 +123,7 @@ func (p *page) chmodFolder(ctx context.Context, folder string, mode fs.FileMode)
 	if err := p.guard(ctx); err != nil {
 		return err
 	}
-	err := p.destination.files.ChmodFolder(ctx, p.destination.at(folder), mode)
+	err := p.destination.local.ChmodFolder(ctx, p.destination.at(folder), mode)
 	if folder == "" && errors.Is(err, fs.ErrPermission) {
 		return nil
 	}
@@ -131,13 +131,13 @@ func (p *page) chmodFolder(ctx context.Context, folder string, mode fs.FileMode)
 }
 
 // subfolders returns the selected folders in a folder of a local destination.
-func (m *Mirror) subfolders(ctx context.Context, folder string) (folders []string, err error) {
-	x := m.destination
-	for info, err := range x.files.List(ctx, x.at(folder), backend.ListOptions{}) {
+func (s *Syncer) subfolders(ctx context.Context, folder string) (folders []string, err error) {
+	x := s.destination
+	for info, err := range x.local.List(ctx, x.at(folder), backend.ListOptions{}) {
 		if err != nil && info.Path == "" {
 			return folders, err
 		}
-		if path := folder + info.Path; err == nil && info.Dir && !m.rules.Filter.SkipsFolder(path) {
+		if path := folder + info.Path; err == nil && info.Dir && !s.rules.Filter.SkipsFolder(path) {
 			folders = append(folders, path)
 		}
 	}

@@ -189,7 +189,7 @@ func (p *side) expect(want map[string]string) {
 // pair is a sync with its index.
 type pair struct {
 	*world
-	*syncio.Mirror
+	*syncio.Syncer
 	from, to *side
 	spec     syncs.Spec
 	number   int64
@@ -216,7 +216,7 @@ func (p *pair) plan() (entries []syncs.Entry) {
 	p.number++
 	rules := p.spec.Rules(p.number, time.Now())
 	var err error
-	p.Mirror, err = syncio.New(p.backends, &p.spec, rules)
+	p.Syncer, err = syncio.New(p.backends, &p.spec, rules)
 	must(p.T, err)
 	p.gaps = nil
 	for page, err := range syncs.Plan(rules, syncs.Input{

@@ -21,23 +21,23 @@ func hiddenIn(backends *backend.Resolver, folder string, followLinks bool) func(
 	return nil
 }
 
-// HidesSource reports whether [Mirror.ListSource] omits a path because it belongs to the node or to
+// HidesSource reports whether [Syncer.ListSource] omits a path because it belongs to the node or to
 // another namespace.
-func (m *Mirror) HidesSource(path string) bool { return m.source.hiddenPart(path) != "" }
+func (s *Syncer) HidesSource(path string) bool { return s.source.hiddenPart(path) != "" }
 
 // guardWrites wraps yield to withhold the source files whose copies would be written among the
 // node's own files. In their place it yields a gap: an entry with an error for the protected path.
-func (m *Mirror) guardWrites(yield func(syncs.File) bool) func(syncs.File) bool {
+func (s *Syncer) guardWrites(yield func(syncs.File) bool) func(syncs.File) bool {
 	reported := ""
 	return func(f syncs.File) bool {
-		own := m.destination.hiddenPart(f.Path)
-		if own == "" && m.backup != nil {
-			own = m.backup.hiddenPart(f.Path)
+		own := s.destination.hiddenPart(f.Path)
+		if own == "" && s.backup != nil {
+			own = s.backup.hiddenPart(f.Path)
 		}
 		switch {
 		case own == "":
 			return yield(f)
-		case own == reported || !m.rules.Filter.SelectsPath(f.Path):
+		case own == reported || !s.rules.Filter.SelectsPath(f.Path):
 			return true
 		}
 		reported = own

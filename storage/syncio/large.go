@@ -24,16 +24,16 @@ func (t *task) prepareLarge(ctx context.Context) error {
 	if err := t.obstacle(ctx); err != nil {
 		return err
 	}
-	if err := t.makeRoom(ctx); err != nil || t.destination.files == nil {
+	if err := t.makeRoom(ctx); err != nil || t.destination.local == nil {
 		return err
 	}
-	return t.destination.files.MakeFolder(ctx, t.destination.at(t.Path))
+	return t.destination.local.MakeFolder(ctx, t.destination.at(t.Path))
 }
 
 // Finish ends an entry whose large file the caller has copied. A returned error concerns the whole
 // run, and leaves the entry pending.
-func (m *Mirror) Finish(ctx context.Context, e *syncs.Entry) error {
-	return m.one(ctx, e, func(t *task, ctx context.Context) error {
+func (s *Syncer) Finish(ctx context.Context, e *syncs.Entry) error {
+	return s.one(ctx, e, func(t *task, ctx context.Context) error {
 		written, err := t.destination.written(ctx, t.Path)
 		if err == nil {
 			written, err = t.keepAttributes(ctx, written, time.Time{})
@@ -53,10 +53,10 @@ func (m *Mirror) Finish(ctx context.Context, e *syncs.Entry) error {
 	})
 }
 
-// FinishExisting is like [Mirror.Finish], for a new file whose name already existed. The entry
+// FinishExisting is like [Syncer.Finish], for a new file whose name already existed. The entry
 // succeeds if both files have the same content.
-func (m *Mirror) FinishExisting(ctx context.Context, e *syncs.Entry) error {
-	return m.one(ctx, e, func(t *task, ctx context.Context) error {
+func (s *Syncer) FinishExisting(ctx context.Context, e *syncs.Entry) error {
+	return s.one(ctx, e, func(t *task, ctx context.Context) error {
 		r, err := t.readSource(ctx, content.Checksum{})
 		if err != nil {
 			return t.sourceFailed(ctx, err)
@@ -69,22 +69,22 @@ func (m *Mirror) FinishExisting(ctx context.Context, e *syncs.Entry) error {
 	})
 }
 
-// FinishFailed is like [Mirror.Finish], for a transfer that has failed with an error that concerns only
+// FinishFailed is like [Syncer.Finish], for a transfer that has failed with an error that concerns only
 // its file. The entry gets the outcome that a small file would have.
-func (m *Mirror) FinishFailed(ctx context.Context, e *syncs.Entry, cause *errcode.Error) error {
+func (s *Syncer) FinishFailed(ctx context.Context, e *syncs.Entry, cause *errcode.Error) error {
 	// The status 404 may also come from the server that an upload writes to.
-	aboutSource := m.spec.Template.Direction == request.Download || cause.Op == errcode.OpReadSource
+	aboutSource := s.spec.Template.Direction == request.Download || cause.Op == errcode.OpReadSource
 	switch {
 	case cause.Code == errcode.DestExists:
-		return m.FinishExisting(ctx, e)
+		return s.FinishExisting(ctx, e)
 	case cause.Code == errcode.SourceMissing, aboutSource && errcode.IsMissing(cause):
-		return m.one(ctx, e, func(t *task, ctx context.Context) error { return t.sourceFailed(ctx, cause) })
+		return s.one(ctx, e, func(t *task, ctx context.Context) error { return t.sourceFailed(ctx, cause) })
 	}
-	e.Fail(m.explainFailure(cause))
+	e.Fail(s.explainFailure(cause))
 	return nil
 }
 
-func (m *Mirror) one(ctx context.Context, e *syncs.Entry, action func(*task, context.Context) error) error {
-	t := &task{page: m.newPage([]syncs.Entry{*e}, Hooks{}), Entry: *e, result: e, listed: e.Source, listedDestination: e.Destination}
+func (s *Syncer) one(ctx context.Context, e *syncs.Entry, action func(*task, context.Context) error) error {
+	t := &task{page: s.newPage([]syncs.Entry{*e}, Hooks{}), Entry: *e, result: e, listed: e.Source, listedDestination: e.Destination}
 	return t.retry(ctx, []*task{t}, action)
 }

@@ -19,20 +19,20 @@ const readAheadFiles = 2048
 
 // ListSource yields the source's files whose paths sort after the argument after. An error that
 // ends the listing, such as a missing source, is yielded as a File with an empty Path.
-func (m *Mirror) ListSource(ctx context.Context, after string) iter.Seq[syncs.File] {
+func (s *Syncer) ListSource(ctx context.Context, after string) iter.Seq[syncs.File] {
 	return readAhead(ctx, func(ctx context.Context, yield func(syncs.File) bool) {
-		l := &listing{end: m.source, filter: &m.rules.Filter, after: after, yield: m.guardWrites(yield)}
+		l := &listing{end: s.source, filter: &s.rules.Filter, after: after, yield: s.guardWrites(yield)}
 		if err := l.list(ctx); err != nil {
 			yield(syncs.File{Err: err})
 		}
 	})
 }
 
-// ListDestination is like [Mirror.ListSource], but lists the destination. A missing destination is
+// ListDestination is like [Syncer.ListSource], but lists the destination. A missing destination is
 // treated as empty.
-func (m *Mirror) ListDestination(ctx context.Context, after string) iter.Seq[syncs.File] {
+func (s *Syncer) ListDestination(ctx context.Context, after string) iter.Seq[syncs.File] {
 	return readAhead(ctx, func(ctx context.Context, yield func(syncs.File) bool) {
-		l := &listing{end: m.destination, filter: &m.rules.Filter, after: after, yield: yield}
+		l := &listing{end: s.destination, filter: &s.rules.Filter, after: after, yield: yield}
 		if err := l.list(ctx); err != nil && (l.begun || err.Code != errcode.SourceMissing) {
 			yield(syncs.File{Err: err})
 		}

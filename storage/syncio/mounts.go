@@ -30,18 +30,18 @@ func systemMounts() (points []string) {
 // A known mount point that is not mounted counts as missing unless its files are still there. If it is
 // inside the source, it is a gap. Otherwise it is an error, because a run would fill the wrong disk or
 // delete what is on the missing one.
-func (m *Mirror) CheckMounts(known []string, sample func(folder string) []syncs.Entry) (mounts []string, gaps []syncs.Gap, err *errcode.Error) {
+func (s *Syncer) CheckMounts(known []string, sample func(folder string) []syncs.Entry) (mounts []string, gaps []syncs.Gap, err *errcode.Error) {
 	const forget = "remove the sync with 'godwit sync rm'"
-	mounts = m.Mounts()
+	mounts = s.Mounts()
 	for _, point := range known {
 		if slices.Contains(mounts, point) {
 			continue
 		}
-		if folder, concerns := m.mountIn(m.destination, point); concerns && m.destination.hasLost(folder, sample) {
+		if folder, concerns := s.mountIn(s.destination, point); concerns && s.destination.hasLost(folder, sample) {
 			return known, nil, errUnmounted(errcode.DestUnmounted, point, forget)
 		}
-		switch folder, concerns := m.mountIn(m.source, point); {
-		case !concerns || !m.source.hasLost(folder, sample):
+		switch folder, concerns := s.mountIn(s.source, point); {
+		case !concerns || !s.source.hasLost(folder, sample):
 		case folder == "":
 			return known, nil, errUnmounted(errcode.SourceMissing, point, forget)
 		default:
@@ -73,18 +73,18 @@ func errUnmounted(code errcode.Code, point, otherwise string) *errcode.Error {
 }
 
 // Mounts returns the mount points that hold the local folders of the sync, or are inside them.
-func (m *Mirror) Mounts() (mounts []string) {
-	if m.source.files == nil && m.destination.files == nil {
+func (s *Syncer) Mounts() (mounts []string) {
+	if s.source.local == nil && s.destination.local == nil {
 		return nil
 	}
-	for _, x := range []*end{m.source, m.destination} {
-		if x.files != nil {
+	for _, x := range []*end{s.source, s.destination} {
+		if x.local != nil {
 			_, _ = os.Stat(x.name("") + ".") // makes an automounter mount the folder
 		}
 	}
-	for _, point := range slices.Compact(slices.Sorted(slices.Values(m.systemMounts()))) {
-		_, inSource := m.mountIn(m.source, point)
-		_, inDestination := m.mountIn(m.destination, point)
+	for _, point := range slices.Compact(slices.Sorted(slices.Values(s.systemMounts()))) {
+		_, inSource := s.mountIn(s.source, point)
+		_, inDestination := s.mountIn(s.destination, point)
 		if point != "/" && (inSource || inDestination) && len(mounts) < maxMounts {
 			mounts = append(mounts, point)
 		}
@@ -94,17 +94,17 @@ func (m *Mirror) Mounts() (mounts []string) {
 
 // CheckStillMounted fails if one of the mount points, which this process has seen, held the source or
 // the destination and has been unmounted since.
-func (m *Mirror) CheckStillMounted(seen []string) *errcode.Error {
+func (s *Syncer) CheckStillMounted(seen []string) *errcode.Error {
 	if len(seen) == 0 {
 		return nil
 	}
-	mounts := m.Mounts()
+	mounts := s.Mounts()
 	for _, point := range seen {
 		switch {
 		case slices.Contains(mounts, point):
-		case m.destination.isBelow(point):
+		case s.destination.isBelow(point):
 			return errcode.Errorf(errcode.DestUnmounted, "the disk at %s was unmounted during the run", point)
-		case m.source.isBelow(point):
+		case s.source.isBelow(point):
 			return errcode.Errorf(errcode.SourceMissing, "the disk at %s was unmounted during the run", point)
 		}
 	}
@@ -113,15 +113,15 @@ func (m *Mirror) CheckStillMounted(seen []string) *errcode.Error {
 
 // mountIn reports whether a mount point concerns the selected files of an end. The result folder is its
 // path within the end, or "" if it holds the whole end.
-func (m *Mirror) mountIn(x *end, point string) (folder string, concerns bool) {
-	if x.files == nil || x.isBelow(point) {
-		return "", x.files != nil
+func (s *Syncer) mountIn(x *end, point string) (folder string, concerns bool) {
+	if x.local == nil || x.isBelow(point) {
+		return "", x.local != nil
 	}
 	folder, inside := strings.CutPrefix(point+"/", x.realPath+"/")
-	return folder, inside && !m.rules.Filter.SkipsFolder(folder)
+	return folder, inside && !s.rules.Filter.SkipsFolder(folder)
 }
 
 // isBelow reports whether the end is local, and is in or below a folder.
 func (x *end) isBelow(folder string) bool {
-	return x.files != nil && strings.HasPrefix(x.realPath+"/", folder+"/")
+	return x.local != nil && strings.HasPrefix(x.realPath+"/", folder+"/")
 }

@@ -27,18 +27,18 @@ func (t *task) explainObstacle(ctx context.Context, err error) error {
 
 // explainFailure returns the error for an entry whose write has failed with err. Most S3 servers let
 // the objects "a" and "a/b" coexist, so only the response to a write shows that one is in the way.
-func (m *Mirror) explainFailure(err *errcode.Error) *errcode.Error {
+func (s *Syncer) explainFailure(err *errcode.Error) *errcode.Error {
 	if !backend.IsPathTaken(err) {
 		return err
 	}
-	return m.inTheWay("a folder in place of this file, or a file in place of one of its folders", true)
+	return s.inTheWay("a folder in place of this file, or a file in place of one of its folders", true)
 }
 
 // inTheWay returns the error for a file whose place is taken by what. Deletable reports whether a
 // sync can delete such a thing.
-func (m *Mirror) inTheWay(what string, deletable bool) *errcode.Error {
+func (s *Syncer) inTheWay(what string, deletable bool) *errcode.Error {
 	remedy := "; remove it"
-	if deletable && m.rules.Delete == "" {
+	if deletable && s.rules.Delete == "" {
 		remedy += ", or let --delete do that"
 	}
 	return syncs.InTheWay(errcode.PathInvalid, "the destination has "+what+remedy)
@@ -115,7 +115,7 @@ func (x *end) isFile(ctx context.Context, name string) (bool, error) {
 
 // hasFolder reports whether a path can be listed. Some servers also list a file.
 func (x *end) hasFolder(ctx context.Context, path string) bool {
-	if x.files != nil {
+	if x.local != nil {
 		info, err := x.describe(ctx, path)
 		return err == nil && info.Dir
 	}

@@ -14,7 +14,7 @@ import (
 func checkApart(ends ...*end) error {
 	var folders []string
 	for _, x := range ends {
-		if x == nil || x.files == nil {
+		if x == nil || x.local == nil {
 			continue
 		}
 		folder := cmp.Or(x.realPath, "/")

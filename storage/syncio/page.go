@@ -19,7 +19,7 @@ import (
 // Hooks connect the work on a page to its caller. All fields are optional. An error of a hook stops
 // the page.
 type Hooks struct {
-	// Concurrency is how many entries use connections at a time; 0 means [Mirror.Concurrency]. The
+	// Concurrency is how many entries use connections at a time; 0 means [Syncer.Concurrency]. The
 	// same number of additional entries may wait for the disk.
 	Concurrency int
 	// Memory holds the content of small files. A file that it refuses is left to the caller, like a
@@ -36,13 +36,13 @@ type Hooks struct {
 	// Waiting is called before the page waits to retry entries, with one of them.
 	Waiting func(path string, err *errcode.Error)
 	// Done is called when entry number i has ended and its result is durable. Large is called instead
-	// for an entry that the caller must copy; see [Mirror.Finish]. These calls never overlap.
+	// for an entry that the caller must copy; see [Syncer.Finish]. These calls never overlap.
 	Done, Large func(i int, e syncs.Entry)
 }
 
 // page is the state of one call that processes entries.
 type page struct {
-	*Mirror
+	*Syncer
 	hooks Hooks
 	paths []string
 	slots chan struct{}
@@ -82,28 +82,28 @@ type task struct {
 
 // Apply executes the actions Copy, Stat and Verify, and changes the entries in place. A returned
 // error concerns the whole run, and the entries that have not ended are still pending.
-func (m *Mirror) Apply(ctx context.Context, entries []syncs.Entry, hooks Hooks) error {
+func (s *Syncer) Apply(ctx context.Context, entries []syncs.Entry, hooks Hooks) error {
 	pending := func(e *syncs.Entry) bool { return e.Action != syncs.NoAction && e.Action != syncs.Delete }
-	return m.newPage(entries, hooks).run(ctx, entries, pending, (*task).apply)
+	return s.newPage(entries, hooks).run(ctx, entries, pending, (*task).apply)
 }
 
-// Preview executes the actions Stat and Verify as [Mirror.Apply] does, and changes nothing at the
+// Preview executes the actions Stat and Verify as [Syncer.Apply] does, and changes nothing at the
 // destination. Afterwards the entries that a run would copy have the action Copy.
-func (m *Mirror) Preview(ctx context.Context, entries []syncs.Entry, hooks Hooks) error {
-	p := m.newPage(entries, hooks)
+func (s *Syncer) Preview(ctx context.Context, entries []syncs.Entry, hooks Hooks) error {
+	p := s.newPage(entries, hooks)
 	p.preview = true
 	undecided := func(e *syncs.Entry) bool { return e.Action == syncs.Stat || e.Action == syncs.Verify }
 	return p.run(ctx, entries, undecided, (*task).apply)
 }
 
-func (m *Mirror) newPage(entries []syncs.Entry, hooks Hooks) *page {
+func (s *Syncer) newPage(entries []syncs.Entry, hooks Hooks) *page {
 	if hooks.Concurrency <= 0 {
-		hooks.Concurrency = m.Concurrency()
+		hooks.Concurrency = s.Concurrency()
 	}
 	if hooks.Memory == nil {
 		hooks.Memory = backend.NewBufferPool(syncs.LargeFile)
 	}
-	p := &page{Mirror: m, hooks: hooks, slots: make(chan struct{}, hooks.Concurrency), paths: make([]string, len(entries))}
+	p := &page{Syncer: s, hooks: hooks, slots: make(chan struct{}, hooks.Concurrency), paths: make([]string, len(entries))}
 	for i := range entries {
 		p.paths[i] = entries[i].Path
 	}
@@ -148,7 +148,7 @@ func (p *page) round(ctx context.Context, tasks []*task, action func(*task, cont
 		p.loggedIn.Store(true)
 	}
 	workers := p.hooks.Concurrency
-	if p.destination.files != nil {
+	if p.destination.local != nil {
 		workers *= 2
 	}
 	// After an error in one entry the other entries still finish, so that they leave nothing

@@ -137,8 +137,8 @@ func (t *task) checkSize(f *openFile) error {
 }
 
 // VerifyContent reads a file of the destination and returns its CRC-64/NVME.
-func (m *Mirror) VerifyContent(ctx context.Context, path string) (uint64, error) {
-	f, err := m.destination.open(ctx, path, true)
+func (s *Syncer) VerifyContent(ctx context.Context, path string) (uint64, error) {
+	f, err := s.destination.open(ctx, path, true)
 	if err != nil {
 		return 0, backend.AsError(err)
 	}

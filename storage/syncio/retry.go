@@ -112,14 +112,14 @@ func (t *task) postpone(ctx context.Context, e *errcode.Error) error {
 
 // ConcernsRun reports whether the error with which a large file has failed, after all its retries,
 // would fail every other file too.
-func (m *Mirror) ConcernsRun(ctx context.Context, err *errcode.Error) bool {
-	return concernsAll(err) || (err.Code.Class() == errcode.Transient && m.isOutage(ctx))
+func (s *Syncer) ConcernsRun(ctx context.Context, err *errcode.Error) bool {
+	return concernsAll(err) || (err.Code.Class() == errcode.Transient && s.isOutage(ctx))
 }
 
 // isOutage reports whether entries fail because a server is unavailable, as opposed to a problem
 // with those files.
-func (m *Mirror) isOutage(ctx context.Context) bool {
-	for _, x := range []*end{m.source, m.destination} {
+func (s *Syncer) isOutage(ctx context.Context) bool {
+	for _, x := range []*end{s.source, s.destination} {
 		if _, err := x.stat(ctx, probeName); err != nil && StopsRun(backend.AsError(err)) {
 			return true
 		}

@@ -25,7 +25,7 @@ func (x *end) version(info backend.Info) content.Version {
 		v.ModTime, v.Precision = info.ModTime.UTC(), info.Precision
 	}
 	v.Seen = info.Validator.Date
-	if x.files != nil { // the ETag of a local file has its inode, which some file systems do not keep
+	if x.local != nil { // the ETag of a local file has its inode, which some file systems do not keep
 		v.Changed = info.Changed.UTC()
 		v.Mode = uint32(info.Mode.Perm())
 	} else {
@@ -48,10 +48,10 @@ func (x *end) stat(ctx context.Context, path string) (*content.Version, error) {
 
 // describe is like Stat, but does not follow a local symbolic link.
 func (x *end) describe(ctx context.Context, path string) (backend.Info, error) {
-	if x.files == nil {
+	if x.local == nil {
 		return x.backend.Stat(ctx, x.at(path))
 	}
-	return x.files.Lstat(ctx, x.at(path))
+	return x.local.Lstat(ctx, x.at(path))
 }
 
 // isMissing reports whether an error means that a file does not exist.

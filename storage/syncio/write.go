@@ -27,9 +27,9 @@ func (t *task) target() filecopy.Target {
 }
 
 // targetIn returns the place of a path in an end, with the token of this run.
-func (m *Mirror) targetIn(x *end, path string) filecopy.Target {
+func (s *Syncer) targetIn(x *end, path string) filecopy.Target {
 	to := filecopy.Target{Backend: x.backend, At: x.at(path), InPlace: x.inPlace}
-	to.Token = m.token(path)
+	to.Token = s.token(path)
 	return to
 }
 
@@ -42,7 +42,7 @@ func (t *task) write(ctx context.Context, file *filecopy.File, metadata content.
 	exists := &storage.Error{Op: "put", Name: x.name(t.Path), Kind: storage.ErrExists}
 	to := t.target()
 	to.Metadata = metadata
-	if x.files != nil && !to.Replace {
+	if x.local != nil && !to.Replace {
 		// Without extended attributes the backend would take an equal file for the result of an earlier
 		// attempt, even if it has another spelling and is about to be deleted.
 		if there, _ := x.stat(ctx, t.Path); there != nil {
@@ -62,7 +62,7 @@ func (t *task) write(ctx context.Context, file *filecopy.File, metadata content.
 		}
 		info, err := filecopy.Publish(ctx, file, to)
 		switch {
-		case errors.Is(err, storage.ErrUnsupported) && !to.Replace && x.files == nil:
+		case errors.Is(err, storage.ErrUnsupported) && !to.Replace && x.local == nil:
 			t.unconditional.Store(true)
 			continue
 		case storage.KindOf(err) == storage.ErrMismatch:
@@ -115,7 +115,7 @@ func (t *task) makeRoom(ctx context.Context) error {
 		return errcode.Errorf(errcode.DestExists, "the destination is a device, a pipe or a socket")
 	}
 	x := t.destination
-	if t.backup == nil && (x.files == nil || t.Destination.Kind != content.Link) {
+	if t.backup == nil && (x.local == nil || t.Destination.Kind != content.Link) {
 		return nil
 	}
 	now, err := x.stat(ctx, t.Path)
@@ -129,17 +129,17 @@ func (t *task) makeRoom(ctx context.Context) error {
 			return err
 		}
 	}
-	if x.files != nil && now.Kind == content.Link && t.Source.Kind != content.Link {
-		return x.files.Unlink(ctx, x.at(t.Path))
+	if x.local != nil && now.Kind == content.Link && t.Source.Kind != content.Link {
+		return x.local.Unlink(ctx, x.at(t.Path))
 	}
 	return nil
 }
 
 // discard removes the temporary file that an interrupted write may have left. If a file server refuses
 // that, the file stays; listings ignore it.
-func (m *Mirror) discard(ctx context.Context, path string) error {
-	err := filecopy.Discard(ctx, m.targetIn(m.destination, path))
-	if err != nil && m.destination.files == nil && isRefused(err) {
+func (s *Syncer) discard(ctx context.Context, path string) error {
+	err := filecopy.Discard(ctx, s.targetIn(s.destination, path))
+	if err != nil && s.destination.local == nil && isRefused(err) {
 		return nil
 	}
 	return err
@@ -147,12 +147,12 @@ func (m *Mirror) discard(ctx context.Context, path string) error {
 
 // Discard removes the temporary files of the pending entries, for a run that is canceled after a
 // crash.
-func (m *Mirror) Discard(ctx context.Context, entries []syncs.Entry) error {
+func (s *Syncer) Discard(ctx context.Context, entries []syncs.Entry) error {
 	for i := range entries {
 		if entries[i].Action == syncs.NoAction {
 			continue
 		}
-		if err := m.discard(ctx, entries[i].Path); err != nil {
+		if err := s.discard(ctx, entries[i].Path); err != nil {
 			return backend.AsError(err)
 		}
 	}

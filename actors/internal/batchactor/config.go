@@ -52,14 +52,14 @@ type TrafficMeter interface {
 	HostFailed(host string, wait time.Duration)
 }
 
-// OpenMirror connects the ends of a run.
-func (c *Config) OpenMirror(spec *syncs.Spec, rules *syncs.Rules) (*syncio.Mirror, error) {
-	m, err := syncio.New(c.Stores.BackendsOf(&spec.Template), spec, rules)
+// NewSyncer connects the ends of a run.
+func (c *Config) NewSyncer(spec *syncs.Spec, rules *syncs.Rules) (*syncio.Syncer, error) {
+	syncer, err := syncio.New(c.Stores.BackendsOf(&spec.Template), spec, rules)
 	if err != nil {
 		return nil, err
 	}
-	m.Backoff = func(failures int) time.Duration { return batch.FileBackoff(failures, c.Random()) }
-	return m, nil
+	syncer.Backoff = func(failures int) time.Duration { return batch.FileBackoff(failures, c.Random()) }
+	return syncer, nil
 }
 
 // Guard returns an error while other nodes may have taken over the syncs and batches of this node.

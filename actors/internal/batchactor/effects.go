@@ -130,7 +130,7 @@ func (l *logic) readPlan(ctx actor.Context) {
 func (l *logic) writeResult(ctx actor.Context, e batch.WriteResult) {
 	prefix := l.body.GetPages()
 	run := l.state.Run
-	open := l.mirrorOpener()
+	open := l.syncerOpener()
 	l.interrupt = l.start(ctx, func(c context.Context) batch.Event {
 		l.cfg.discard(c, open, e.Discard)
 		l.cfg.Transfers.Pause(c, e.Pause)
@@ -144,7 +144,7 @@ func (l *logic) writeResult(ctx actor.Context, e batch.WriteResult) {
 }
 
 func (l *logic) cleanUp(ctx actor.Context, e batch.CleanUp) {
-	open := l.mirrorOpener()
+	open := l.syncerOpener()
 	l.Go(ctx, func(c context.Context) any {
 		l.cfg.discard(c, open, e.Discard)
 		l.cfg.Transfers.Remove(c, e.Transfers, e.KeepPartial)
@@ -152,22 +152,22 @@ func (l *logic) cleanUp(ctx actor.Context, e batch.CleanUp) {
 	})
 }
 
-// mirrorOpener returns a function that goroutines call to reach the source and the destination.
-func (l *logic) mirrorOpener() func() (*syncio.Mirror, error) {
+// syncerOpener returns a function that goroutines call to reach the source and the destination.
+func (l *logic) syncerOpener() func() (*syncio.Syncer, error) {
 	spec := l.state.Spec
 	run := l.state.Run
 	started := record.FromTimestamp(l.body.GetStarted())
-	return func() (*syncio.Mirror, error) { return l.cfg.OpenMirror(spec, spec.Rules(run, started)) }
+	return func() (*syncio.Syncer, error) { return l.cfg.NewSyncer(spec, spec.Rules(run, started)) }
 }
 
 // discard removes the leftovers of interrupted attempts from the destination.
-func (c *Config) discard(ctx context.Context, open func() (*syncio.Mirror, error), entries []syncs.Entry) {
+func (c *Config) discard(ctx context.Context, open func() (*syncio.Syncer, error), entries []syncs.Entry) {
 	if len(entries) == 0 {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, entity.AskTimeout)
 	defer cancel()
-	if m, err := open(); err == nil && c.Guard(ctx) == nil {
-		_ = m.Discard(ctx, entries) // listings ignore a temporary file that stays
+	if syncer, err := open(); err == nil && c.Guard(ctx) == nil {
+		_ = syncer.Discard(ctx, entries) // listings ignore a temporary file that stays
 	}
 }

@@ -18,11 +18,11 @@ import (
 // copyLarge copies an entry with a transfer.
 func (l *logic) copyLarge(ctx actor.Context, e batch.CopyLarge) {
 	job := &largeCopy{CopyLarge: e, cfg: l.cfg, spec: l.state.Spec, report: l.Reporter(ctx)}
-	open := l.mirrorOpener()
+	open := l.syncerOpener()
 	l.stopLarge[e.Index] = l.start(ctx, func(c context.Context) batch.Event {
-		m, err := open()
+		syncer, err := open()
 		if err == nil {
-			err = job.run(c, m)
+			err = job.run(c, syncer)
 		}
 		panics.Raise(err)
 		ended := batch.LargeEnded{Index: e.Index, Entry: job.Entry, Exhausted: job.exhausted}
@@ -45,7 +45,7 @@ type largeCopy struct {
 
 // run copies the file and sets the entry's outcome, or returns an error that affects the whole sync
 // run.
-func (c *largeCopy) run(ctx context.Context, m *syncio.Mirror) error {
+func (c *largeCopy) run(ctx context.Context, syncer *syncio.Syncer) error {
 	spec, invalid := c.spec.File(c.Transfer, &c.Entry)
 	if invalid != nil {
 		c.Entry.Fail(invalid)
@@ -61,12 +61,12 @@ func (c *largeCopy) run(ctx context.Context, m *syncio.Mirror) error {
 	case err != nil && (ctx.Err() != nil || syncio.StopsRun(record.AsError(err))):
 		return err
 	case err != nil:
-		return m.FinishFailed(ctx, &c.Entry, record.AsError(err))
-	case end.Phase == transfer.PhaseFailed && m.ConcernsRun(ctx, end.Err):
+		return syncer.FinishFailed(ctx, &c.Entry, record.AsError(err))
+	case end.Phase == transfer.PhaseFailed && syncer.ConcernsRun(ctx, end.Err):
 		c.exhausted = true
 		return end.Err
 	case end.Phase == transfer.PhaseFailed:
-		return m.FinishFailed(ctx, &c.Entry, end.Err)
+		return syncer.FinishFailed(ctx, &c.Entry, end.Err)
 	case end.Phase == transfer.PhaseCompleted && batch.IsDoubtful(end, c.Entry.Source):
 		c.Entry.Fail(end.Gen.Warning)
 		return nil
@@ -78,10 +78,10 @@ func (c *largeCopy) run(ctx context.Context, m *syncio.Mirror) error {
 		return err
 	}
 	if end.Skipped {
-		return m.FinishExisting(ctx, &c.Entry)
+		return syncer.FinishExisting(ctx, &c.Entry)
 	}
 	c.Entry.Source = batch.CopiedVersion(*c.Entry.Source, end)
-	if err := m.Finish(ctx, &c.Entry); err != nil {
+	if err := syncer.Finish(ctx, &c.Entry); err != nil {
 		return err
 	}
 	if s := c.Entry.Synced; s != nil && c.Entry.Outcome != syncs.Failed && c.Entry.Outcome != syncs.Vanished {

@@ -35,16 +35,16 @@ func (l *logic) copySmall(ctx actor.Context, e batch.CopySmall) {
 			report(batch.SmallRetrying{Reason: fmt.Sprintf("retrying %q: %v", path, err)})
 		},
 	}
-	open := l.mirrorOpener()
+	open := l.syncerOpener()
 	deletes := l.state.Deletes
 	l.slot.stop = l.start(ctx, func(c context.Context) batch.Event {
-		m, err := open()
+		syncer, err := open()
 		switch {
 		case err != nil:
 		case deletes:
-			err = m.Delete(c, e.Entries, hooks)
+			err = syncer.Delete(c, e.Entries, hooks)
 		default:
-			err = m.Apply(c, e.Entries, hooks)
+			err = syncer.Apply(c, e.Entries, hooks)
 		}
 		panics.Raise(err)
 		if err == nil || c.Err() != nil {

@@ -40,15 +40,15 @@ func (w *worker) pinSource(ctx context.Context, pass *syncs.Pass) (syncs.Result,
 }
 
 func (w *worker) checkMounts(ctx context.Context, c *syncs.CheckMounts) (syncs.Result, *errcode.Error) {
-	m, err := w.cfg.OpenMirror(c.Spec, c.Rules())
+	syncer, err := w.cfg.NewSyncer(c.Spec, c.Rules())
 	if err != nil { // the planner and the batches report it, or wait
 		w.confirmMounts = func() *errcode.Error { return nil }
 		return syncs.MountsChecked{Mounts: c.Run.Mounts}, nil
 	}
 	sample := func(folder string) []syncs.Entry { return w.sampleIndex(ctx, c.Index, folder) }
-	known, gaps, failure := m.CheckMounts(c.Run.Mounts, sample)
-	mounted := m.Mounts()
-	w.confirmMounts = func() *errcode.Error { return m.CheckStillMounted(mounted) }
+	known, gaps, failure := syncer.CheckMounts(c.Run.Mounts, sample)
+	mounted := syncer.Mounts()
+	w.confirmMounts = func() *errcode.Error { return syncer.CheckStillMounted(mounted) }
 	return syncs.MountsChecked{Mounts: known, Gaps: gaps}, failure
 }
 
@@ -75,9 +75,9 @@ func (w *worker) sampleIndex(ctx context.Context, index syncs.Table, folder stri
 }
 
 func (w *worker) finishFolders(ctx context.Context, pass *syncs.Pass) syncs.FoldersFinished {
-	m, err := w.cfg.OpenMirror(pass.Spec, pass.Rules())
+	syncer, err := w.cfg.NewSyncer(pass.Spec, pass.Rules())
 	if err != nil {
 		return syncs.FoldersFinished{Gaps: []syncs.Gap{{AtDestination: true, Err: record.AsError(err)}}}
 	}
-	return syncs.FoldersFinished{Gaps: m.FinishFolders(ctx, w.cfg.Guard)}
+	return syncs.FoldersFinished{Gaps: syncer.FinishFolders(ctx, w.cfg.Guard)}
 }

@@ -24,12 +24,12 @@ const previewConnections = 8
 func (w *worker) plan(ctx context.Context, c *syncs.StartPlan, report func(any)) *errcode.Error {
 	ctx = stepContext(ctx, &c.Pass)
 	rules, after := c.Rules(), c.Run.Cursor.After
-	m, err := w.cfg.OpenMirror(c.Spec, rules)
+	syncer, err := w.cfg.NewSyncer(c.Spec, rules)
 	if err != nil {
 		return record.AsError(err)
 	}
 	if after == "" {
-		if err := checkEnds(ctx, m, c.Index); err != nil {
+		if err := checkEnds(ctx, syncer, c.Index); err != nil {
 			return err
 		}
 	}
@@ -40,9 +40,9 @@ func (w *worker) plan(ctx context.Context, c *syncs.StartPlan, report func(any))
 	}
 	pageBegan, paths := time.Now(), 0
 	input := syncs.Input{
-		Source:      m.ListSource(ctx, after),
-		Destination: m.ListDestination(ctx, after),
-		Hidden:      m.HidesSource,
+		Source:      syncer.ListSource(ctx, after),
+		Destination: syncer.ListDestination(ctx, after),
+		Hidden:      syncer.HidesSource,
 		Index:       w.pages.Index(ctx, c.Index, after, lost),
 		From:        c.Run.Cursor,
 		Due: func() bool {
@@ -62,7 +62,7 @@ func (w *worker) plan(ctx context.Context, c *syncs.StartPlan, report func(any))
 			return err
 		}
 		if c.Run.DryRun {
-			if err := w.compare(ctx, m, &c.Spec.Template, page.Entries); err != nil {
+			if err := w.compare(ctx, syncer, &c.Spec.Template, page.Entries); err != nil {
 				return err
 			}
 			progress.Predicted = syncs.Predict(page.Entries, c.Run.Number)
@@ -88,24 +88,24 @@ func (w *worker) plan(ctx context.Context, c *syncs.StartPlan, report func(any))
 }
 
 // checkEnds refuses to begin a run that would verify nothing, or fill the wrong disk.
-func checkEnds(ctx context.Context, m *syncio.Mirror, index syncs.Table) *errcode.Error {
+func checkEnds(ctx context.Context, syncer *syncio.Syncer, index syncs.Table) *errcode.Error {
 	if index.Counts().HasFiles() {
-		if err := m.CheckDestination(ctx); err != nil {
+		if err := syncer.CheckDestination(ctx); err != nil {
 			return err
 		}
 	}
-	return m.CheckChecksums(ctx)
+	return syncer.CheckChecksums(ctx)
 }
 
 // compare compares the files of a dry run as a real run does, within the same rate limits.
-func (w *worker) compare(ctx context.Context, m *syncio.Mirror, t *request.Spec, entries []syncs.Entry) *errcode.Error {
+func (w *worker) compare(ctx context.Context, syncer *syncio.Syncer, t *request.Spec, entries []syncs.Entry) *errcode.Error {
 	limit := batchactor.NewRunLimit(t, w.cfg.Links.Now)
 	path := w.cfg.Links.Path(places.Host(t.Server().URL()), t)
-	hooks := syncio.Hooks{Concurrency: min(m.Concurrency(), previewConnections)}
+	hooks := syncio.Hooks{Concurrency: min(syncer.Concurrency(), previewConnections)}
 	hooks.Transferred = func(ctx context.Context, n int) error {
 		return cmp.Or(limit.Wait(ctx, n), path.Wait(ctx, n))
 	}
-	if err := m.Preview(ctx, entries, hooks); err != nil {
+	if err := syncer.Preview(ctx, entries, hooks); err != nil {
 		panics.Raise(err)
 		return record.AsError(err)
 	}

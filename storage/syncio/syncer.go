@@ -1,9 +1,8 @@
-// Package syncio does the input and output of a sync, for every pair of backends. Package tree
-// makes the decisions.
+// Package syncio does the input and output of a sync, for every pair of backends. Package syncs
+// makes the decisions, and package filecopy copies each small file.
 //
-// [Mirror.ListSource] and [Mirror.ListDestination] feed the plan. [Mirror.Apply] and
-// [Mirror.Delete] execute the entries of one page. A small file is read into memory, checked, and
-// written in one step; a large file is left to the caller.
+// [Syncer.ListSource] and [Syncer.ListDestination] feed the plan. [Syncer.Apply] and
+// [Syncer.Delete] execute the entries of one page. A large file is left to the caller.
 //
 // An error that concerns one file fails its entry. An error that would fail every file stops the
 // page and leaves its entries pending; see [StopsRun].
@@ -30,10 +29,10 @@ import (
 // defaultConcurrency applies unless a scheme has a limit of its own.
 const defaultConcurrency = 32
 
-// Mirror connects the two ends of a sync for one run. It is safe for concurrent use.
-type Mirror struct {
+// Syncer connects the two ends of a sync for one run. It is safe for concurrent use.
+type Syncer struct {
 	// Backoff returns how long to wait after files have failed this many times in a row. If it is
-	// nil, they are retried at once. It must be set before the Mirror is used.
+	// nil, they are retried at once. It must be set before the Syncer is used.
 	Backoff func(failures int) time.Duration
 
 	spec                *syncs.Spec
@@ -57,10 +56,9 @@ type end struct {
 	lister  backend.Lister
 	folder  backend.Location
 	scheme  place.Scheme
-	// files is the same as backend for a local folder, and nil otherwise.
-	files backend.FileSystem
-	// allFiles is like files, but also reaches the folder itself and the folders above it.
-	allFiles backend.FileSystem
+	// local is the same as backend for a local folder, and nil otherwise. wholeLocal also reaches the
+	// folder itself and the folders above it.
+	local, wholeLocal backend.FileSystem
 	// realPath is the path of a local folder without links, and without a final slash.
 	realPath string
 	// follow lists the targets of symbolic links in place of the links.
@@ -76,34 +74,34 @@ type end struct {
 	hidden func(path string) bool
 }
 
-// New returns the Mirror for a run of a normalized spec, whose URLs have passed the access rules. New
+// New returns the Syncer for a run of a normalized spec, whose URLs have passed the access rules. New
 // sends no request, and refuses local folders that overlap.
-func New(backends *backend.Resolver, spec *syncs.Spec, rules *syncs.Rules) (*Mirror, error) {
+func New(backends *backend.Resolver, spec *syncs.Spec, rules *syncs.Rules) (*Syncer, error) {
 	if e := rules.Filter.Err(); e != nil {
 		return nil, e
 	}
 	t := &spec.Template
 	from := backend.LocationOf(t, t.Source)
 	to := backend.LocationOf(t, t.Destination)
-	m := &Mirror{spec: spec, rules: rules, header: http.Header{}, systemMounts: systemMounts}
+	s := &Syncer{spec: spec, rules: rules, header: http.Header{}, systemMounts: systemMounts}
 	for _, h := range t.ObjectHeaders {
-		m.header.Add(h.Name, h.Value)
+		s.header.Add(h.Name, h.Value)
 	}
 	var err error
-	if m.source, err = newEnd(backends, from, rules.Links == syncs.LinksFollow); err != nil {
+	if s.source, err = newEnd(backends, from, rules.Links == syncs.LinksFollow); err != nil {
 		return nil, err
 	}
-	m.source.growing = t.MayGrow(t.Source.URL())
-	if m.destination, err = newEnd(backends, to, false); err != nil {
+	s.source.growing = t.MayGrow(t.Source.URL())
+	if s.destination, err = newEnd(backends, to, false); err != nil {
 		return nil, err
 	}
-	m.destination.inPlace = t.Outgoing.InPlace
+	s.destination.inPlace = t.Outgoing.InPlace
 	if to.Place = place.Of(spec.BackupDir); to.URL() != "" {
-		if m.backup, err = newEnd(backends, to, false); err != nil {
+		if s.backup, err = newEnd(backends, to, false); err != nil {
 			return nil, err
 		}
 	}
-	return m, checkApart(m.source, m.destination, m.backup)
+	return s, checkApart(s.source, s.destination, s.backup)
 }
 
 func newEnd(backends *backend.Resolver, folder backend.Location, followLinks bool) (*end, error) {
@@ -119,12 +117,12 @@ func newEnd(backends *backend.Resolver, folder backend.Location, followLinks boo
 	x.hidden = hiddenIn(backends, folder.URL(), followLinks)
 	if files, ok := b.(backend.FileSystem); ok {
 		x.realPath = strings.TrimSuffix(realPath(x.name("")), "/")
-		x.allFiles = files
-		x.files = files
+		x.wholeLocal = files
+		x.local = files
 		if !followLinks {
-			x.files = files.Below(folder)
+			x.local = files.Below(folder)
 		}
-		x.backend = x.files
+		x.backend = x.local
 	}
 	return x, nil
 }
@@ -147,12 +145,12 @@ func (x *end) name(path string) string { return x.folder.Name() + path }
 // token returns the token for a path in this run. The token marks the file that the run writes, and
 // is part of the name of its temporary file. Paths that a destination treats as equal still get
 // different tokens, so that they never share a temporary file.
-func (m *Mirror) token(path string) string {
-	sum := sha256.Sum256(fmt.Appendf(nil, "%s\x00%d\x00%d\x00%s", m.spec.Name, m.rules.Run, m.rules.Started.Unix(), path))
+func (s *Syncer) token(path string) string {
+	sum := sha256.Sum256(fmt.Appendf(nil, "%s\x00%d\x00%d\x00%s", s.spec.Name, s.rules.Run, s.rules.Started.Unix(), path))
 	return hex.EncodeToString(sum[:8])
 }
 
 // Concurrency returns the default number of files that are copied at a time.
-func (m *Mirror) Concurrency() int {
-	return min(cmp.Or(m.source.scheme.Connections, defaultConcurrency), cmp.Or(m.destination.scheme.Connections, defaultConcurrency))
+func (s *Syncer) Concurrency() int {
+	return min(cmp.Or(s.source.scheme.Connections, defaultConcurrency), cmp.Or(s.destination.scheme.Connections, defaultConcurrency))
 }
