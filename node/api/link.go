@@ -3,87 +3,48 @@ package api
 import (
 	"cmp"
 	"context"
-	"crypto/hmac"
-	"crypto/sha256"
-	"encoding/base64"
-	"fmt"
-	"net/http"
-	"net/url"
-	"strconv"
-	"strings"
 	"time"
+	"unicode/utf8"
 
 	"connectrpc.com/connect"
-	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"godwit/internal/caller"
-	"godwit/node/gate"
+	"godwit/node/auth"
+	"godwit/node/translate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
-	"godwit/transfer/namespace"
 )
 
-// Lifetimes of a link to content. Media players send a new request at every seek, so the default is
-// longer than any film.
-const (
-	usualLink   = 24 * time.Hour
-	longestLink = 7 * 24 * time.Hour
-)
+// longestOpening is the maximum time for which a network link can be opened.
+const longestOpening = 31 * 24 * time.Hour
 
-func (s *service) LinkContent(ctx context.Context, req *connect.Request[pb.LinkContentRequest]) (*connect.Response[pb.LinkContentResponse], error) {
-	ttl := req.Msg.GetTtl().AsDuration()
-	if req.Msg.Ttl == nil {
-		ttl = usualLink
+func (s *service) ListLinks(context.Context, *connect.Request[pb.ListLinksRequest]) (*connect.Response[pb.ListLinksResponse], error) {
+	out := &pb.ListLinksResponse{}
+	for _, l := range s.cluster.Links() {
+		out.Links = append(out.Links, translate.ToLink(l))
 	}
-	id, e := transferID(ctx, req.Msg.GetId())
+	return connect.NewResponse(out), nil
+}
+
+func (s *service) OpenLink(ctx context.Context, req *connect.Request[pb.OpenLinkRequest]) (*connect.Response[pb.Link], error) {
+	d, by := req.Msg.GetDuration().AsDuration(), req.Msg.GetBy()
+	var e *errcode.Error
+	switch {
+	case d < 0 || d > longestOpening:
+		e = &errcode.Error{Code: errcode.Duration, Field: "duration", Message: "a link is opened for 31 days at most"}
+	case len(by) > maxReason || !utf8.ValidString(by):
+		e = &errcode.Error{Code: errcode.TooLarge, Field: "by", Message: "the name of the requester has at most 1024 bytes"}
+	}
 	if e != nil {
 		return nil, e
 	}
-	if ttl < time.Second || ttl > longestLink {
-		return nil, &errcode.Error{Code: errcode.Duration, Field: "ttl", Message: "a link works for 1 second to 7 days"}
+	if name := caller.Name(ctx); name != "" && by != "" {
+		by = name + " (" + by + ")"
 	}
-	snap, err := s.engine.Get(ctx, id)
+	by = cmp.Or(by, caller.Name(ctx), auth.Anonymous)
+	opened, err := s.cluster.OpenLink(ctx, req.Msg.GetName(), d, by)
 	if err != nil {
 		return nil, err
 	}
-	expires := time.Now().Add(ttl).Truncate(time.Second)
-	query := url.Values{"expires": {strconv.FormatInt(expires.Unix(), 10)}}
-	query.Set("signature", s.signature(id, snap.State.Created, query.Get("expires")))
-	if ns := caller.Namespace(ctx); ns != namespace.Default {
-		query.Set("namespace", ns)
-	}
-	return connect.NewResponse(&pb.LinkContentResponse{
-		Path: strings.Replace(ContentPath, "{id}", url.PathEscape(req.Msg.GetId()), 1) + "?" + query.Encode(), ExpireTime: timestamppb.New(expires),
-	}), nil
-}
-
-// signature returns the signature of a link to the content of one transfer, given by its qualified
-// id. The link is not valid for a later transfer with the same id.
-func (s *service) signature(id string, created time.Time, expires string) string {
-	m := hmac.New(sha256.New, s.pages.key)
-	fmt.Fprintf(m, "link to content\n%s\n%d\n%s", id, created.UnixNano(), expires)
-	return base64.RawURLEncoding.EncodeToString(m.Sum(nil))
-}
-
-// signed passes requests with a valid signature to the handler content, and requests without a
-// signature to next.
-func (s *service) signed(content, next http.Handler) http.Handler {
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		query := r.URL.Query()
-		if !query.Has("signature") {
-			next.ServeHTTP(w, r)
-			return
-		}
-		ns := cmp.Or(query.Get("namespace"), namespace.Default)
-		id, expires := namespace.Qualify(ns, r.PathValue("id")), query.Get("expires")
-		snap, err := s.engine.Get(r.Context(), id)
-		until, _ := strconv.ParseInt(expires, 10, 64) // 0 has passed
-		valid := err == nil && namespace.CheckName(ns) == nil &&
-			hmac.Equal([]byte(query.Get("signature")), []byte(s.signature(id, snap.State.Created, expires)))
-		if !valid || time.Now().Unix() >= until {
-			gate.Refuse(w, r, http.StatusForbidden, errcode.Errorf(errcode.Auth, "this link is invalid or has expired; create a new link"))
-			return
-		}
-		content.ServeHTTP(w, r.WithContext(caller.WithNamespace(r.Context(), ns)))
-	})
+	return connect.NewResponse(translate.ToLink(opened)), nil
 }

@@ -1,4 +1,4 @@
-package actors
+package record_test
 
 import (
 	"context"
