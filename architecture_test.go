@@ -10,6 +10,7 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"go/types"
 	"io"
 	"os"
 	"os/exec"
@@ -150,6 +151,52 @@ func TestMayImport(t *testing.T) {
 	} {
 		if got := mayImport(tc.from, tc.to); got != tc.allowed {
 			t.Errorf("%s may import %s: %v", tc.from, tc.to, got)
+		}
+	}
+}
+
+// concrete matches the packages of one kind of place.
+var concrete = regexp.MustCompile(`^godwit/storage/backend/(file|s3|web|webdav|hf|sftp|ftp|fileserver)(/|$)`)
+
+// TestOnlyNodeKnowsBackends checks that all other code reaches files through the contract.
+func TestOnlyNodeKnowsBackends(t *testing.T) {
+	for _, p := range packages(t) {
+		if under(p.path(), "node") || under(p.path(), "storage/backend") || supports.MatchString(p.path()) {
+			continue
+		}
+		for _, imported := range p.Imports {
+			if concrete.MatchString(imported) {
+				t.Errorf("%s imports %s; use an interface of package backend", p.path(), imported)
+			}
+		}
+	}
+}
+
+// TestNothingWrapsABackend looks for types outside storage/backend that are backends, because they
+// embed one or have its method Stat. Such a type would hide the optional interfaces of a real backend.
+func TestNothingWrapsABackend(t *testing.T) {
+	isOneOf := func(typ ast.Expr, names ...string) bool { return slices.Contains(names, types.ExprString(typ)) }
+	for _, p := range packages(t) {
+		if under(p.path(), "storage/backend") || supports.MatchString(p.path()) {
+			continue
+		}
+		for name, file := range parse(t, p) {
+			ast.Inspect(file, func(n ast.Node) bool {
+				switch n := n.(type) {
+				case *ast.StructType:
+					for _, f := range n.Fields.List {
+						if f.Names == nil && isOneOf(f.Type, "backend.Backend", "backend.PartWriter", "backend.StreamWriter", "backend.FileSystem") {
+							t.Errorf("%s: a struct embeds %s", name, types.ExprString(f.Type))
+						}
+					}
+				case *ast.FuncDecl:
+					params := n.Type.Params.List
+					if n.Recv != nil && n.Name.Name == "Stat" && len(params) == 2 && isOneOf(params[1].Type, "backend.Location") {
+						t.Errorf("%s: %s is a backend", name, types.ExprString(n.Recv.List[0].Type))
+					}
+				}
+				return true
+			})
 		}
 	}
 }

@@ -64,7 +64,7 @@ type Config struct {
 	// Callers provides separate backends for each command-line invocation that shares this node,
 	// overriding Backends. It is nil if the node is a service.
 	Callers places.Callers
-	// guard is set by Start.
+	// lease is set by Start.
 	lease backend.Lease
 	// memory shares Buffers among the jobs that copy small files.
 	memory *admission.Memory

@@ -23,6 +23,8 @@ import (
 // Place is a backend together with an empty folder on its server.
 type Place struct {
 	Backend backend.Backend
+	// Driver binds the backend to a guard. It may be nil if the backend has a method Bind.
+	Driver backend.Driver
 	// Root is the folder. Its URL ends in a slash.
 	Root backend.Location
 	// Files accesses the same folder without the backend.
@@ -65,9 +67,12 @@ func Run(t *testing.T, p Place) {
 	if _, ok := p.Backend.(backend.Lister); ok && !p.NoListing {
 		t.Run("Lister", p.testLister)
 	}
+	t.Run("Guard", p.testGuard)
+	t.Run("RenewedLogin", p.testRenewedLogin)
 	if p.ReadOnly {
 		return
 	}
+	t.Run("LeaseLostDuringWrite", p.testLeaseLostDuringWrite)
 	if _, ok := p.Backend.(backend.PartWriter); ok {
 		t.Run("PartWriter", p.testPartWriter)
 	}

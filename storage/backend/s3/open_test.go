@@ -1,6 +1,7 @@
 package s3_test
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -12,6 +13,7 @@ import (
 	"godwit/storage/backend/s3"
 	"godwit/storage/backend/s3/s3test"
 	"godwit/storage/storagetest"
+	"godwit/transfer/errcode"
 )
 
 // A reader gets exactly the rest of the object, or an error before its last byte.
@@ -55,7 +57,9 @@ func TestOpenReturnsTheRestOrFails(t *testing.T) {
 			defer body.Close()
 			got, err := io.ReadAll(body)
 			if tc.fails {
-				wantKind(t, err, storage.ErrUnavailable)
+				if !errors.Is(err, &errcode.Error{Code: errcode.StoreUnavailable}) {
+					t.Errorf("got %v, want store.unavailable", err)
+				}
 				if len(got) >= len(object)-tc.offset {
 					t.Errorf("got %q, which looks complete", got)
 				}

@@ -63,9 +63,12 @@ func placeAt(t *testing.T, endpoint string) backendtest.Place {
 		return store
 	}
 	relay := backendtest.NewRelay(t, strings.TrimPrefix(endpoint, "http://"))
+	store := open("http://" + relay.Addr)
 	return backendtest.Place{
-		Backend: open("http://" + relay.Addr), Root: backend.At("s3://bucket/root/"),
-		Files: bucketFiles{open(endpoint)}, Relay: relay,
+		Backend: store,
+		Driver:  s3backend.Driver(s3backend.DriverConfig{Store: store}),
+		Root:    backend.At("s3://bucket/root/"),
+		Files:   bucketFiles{open(endpoint)}, Relay: relay,
 	}
 }
 
