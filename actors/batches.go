@@ -4,7 +4,6 @@ import (
 	"context"
 	"strings"
 
-	"godwit/actors/internal/places"
 	"godwit/actors/record"
 	"godwit/transfer/link"
 	"godwit/transfer/namespace"
@@ -21,7 +20,7 @@ func (c *Config) restriction(t *request.Spec) string {
 	if d := link.DecideOwn(t, c.Links.Now()); d.Pause != "" {
 		return d.Message
 	}
-	if d := c.Links.Decide(places.Host(t.Server().URL()), t); d.Pause != "" {
+	if d := c.Links.Decide(t.Server().Host(), t); d.Pause != "" {
 		return d.Message
 	}
 	return ""

@@ -8,7 +8,6 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"godwit/actors/internal/admission"
-	"godwit/actors/internal/places"
 	"godwit/transfer/batch"
 	"godwit/transfer/request"
 )
@@ -72,7 +71,7 @@ func (s *slot) disconnect() {
 }
 
 // host returns the host whose connections and links the batch uses.
-func (l *logic) host() string { return places.Host(l.state.Spec.Template.Server().URL()) }
+func (l *logic) host() string { return l.state.Spec.Template.Server().Host() }
 
 func (l *logic) requestSlot(ctx actor.Context, e batch.RequestSlot) {
 	l.slot = &slot{connections: make(chan struct{}, maxConnections), surrendered: make(chan struct{})}

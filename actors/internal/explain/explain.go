@@ -9,11 +9,11 @@ import (
 	"godwit/actors/internal/admission"
 	"godwit/actors/internal/groupactor"
 	"godwit/actors/internal/message"
-	"godwit/actors/internal/places"
 	"godwit/actors/internal/router"
 	"godwit/actors/record"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	"godwit/transfer"
+	"godwit/transfer/place"
 )
 
 // Explainer collects the reasons from a transfer's shard, from admission and from the transfer's
@@ -61,7 +61,7 @@ func (e *Explainer) here(ctx context.Context, id string) *message.Result {
 			waiting = e.whyNoTurn(ctx, state)
 		}
 	}
-	now := progress{BottleneckReport: res.Performance, Host: places.Host(res.Snapshot.State.SourceURL()), InFlight: res.Snapshot.InFlight}
+	now := progress{BottleneckReport: res.Performance, Host: place.Of(res.Snapshot.State.SourceURL()).Host(), InFlight: res.Snapshot.InFlight}
 	return &message.Result{Snapshot: res.Snapshot, Reasons: reasons(&res.Snapshot.State, waiting, now)}
 }
 

@@ -5,7 +5,6 @@ import (
 	"unique"
 
 	"godwit/actors/internal/message"
-	"godwit/actors/internal/places"
 	"godwit/actors/record"
 	"godwit/transfer"
 	"godwit/transfer/content"
@@ -69,7 +68,7 @@ func EntryOf(s *transfer.State) Entry {
 	return Entry{
 		ID: s.Spec.ID,
 		common: unique.Make(common{
-			Kind: Kind{s.Phase.Status(), s.Spec.Direction, namespace.Of(s.Spec.ID)}, priority: s.Spec.Priority, host: places.Host(s.Spec.Server().URL()),
+			Kind: Kind{s.Phase.Status(), s.Spec.Direction, namespace.Of(s.Spec.ID)}, priority: s.Spec.Priority, host: s.Spec.Server().Host(),
 			group: s.Spec.Group, completionGroup: s.Spec.CompletionGroup, attention: attentionOf(s), labels: request.LabelText(s.Spec.Labels),
 			untouched: s.Attempts == 0 && s.Started.IsZero() && !s.Spec.WhileAttached,
 		}),

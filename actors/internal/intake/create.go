@@ -87,7 +87,7 @@ func (in *Intake) checkDownload(ctx context.Context, t *transfer.State) error {
 	spec := &t.Spec
 	if in.Stores.At(spec.Destination.URL()) == nil {
 		return &errcode.Error{
-			Code: errcode.URLScheme, Field: "destination.url", Message: "this node has no store for " + places.Scheme(spec.Destination.URL()) + ":// destinations",
+			Code: errcode.URLScheme, Field: "destination.url", Message: "this node has no store for " + spec.Destination.Scheme().Name + ":// destinations",
 		}
 	}
 	if err := in.Spool.PinBody(ctx, spec); err != nil {

@@ -8,7 +8,6 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"godwit/actors/internal/fetch"
-	"godwit/actors/internal/places"
 	"godwit/actors/internal/send"
 	"godwit/actors/record"
 	"godwit/storage"
@@ -110,7 +109,7 @@ func (r *spoolReader) Read(p []byte) (int, error) {
 
 // received returns a function that counts bytes from the source.
 func (t *job) received() func(n int64) {
-	host := places.Host(t.state.Spec.Source.URL())
+	host := t.state.Spec.Source.Host()
 	return func(n int64) { t.cfg.Meter.Received(t.namespace(), host, n) }
 }
 

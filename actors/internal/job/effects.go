@@ -20,6 +20,7 @@ import (
 	"godwit/transfer"
 	"godwit/transfer/content"
 	"godwit/transfer/parts"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -82,7 +83,7 @@ func (t *job) queue(ctx actor.Context, e transfer.Queue) {
 		return
 	}
 	ctx.Send(t.cfg.Admission, &admission.Request{
-		ID: t.ID, ReplyTo: t.Reports, Host: places.Host(t.state.Spec.Server().URL()),
+		ID: t.ID, ReplyTo: t.Reports, Host: t.state.Spec.Server().Host(),
 		Priority: t.state.Spec.Priority, Rank: request.Rank(t.state.Spec.Priority, t.state.Created), Started: hasRun(&t.state), NotBefore: e.NotBefore,
 	})
 }
@@ -384,7 +385,7 @@ func (t *job) fetch(ctx actor.Context) {
 		return
 	}
 	run, report := t.run, t.Reporter(ctx)
-	state, host := &t.state, places.Host(t.state.SourceURL())
+	state, host := &t.state, place.Of(t.state.SourceURL()).Host()
 	gen, req := state.Gen, RequestFor(state, state.SourceURL(), 0, content.UnknownSize)
 	gen.Ledger = state.Gen.Ledger.Clone()
 	cfg := fetch.Config{

@@ -8,7 +8,6 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"godwit/actors/internal/admission"
-	"godwit/actors/internal/places"
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/filecopy"
@@ -16,6 +15,7 @@ import (
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/parts"
+	"godwit/transfer/place"
 )
 
 // receive fetches small content into memory.
@@ -24,7 +24,7 @@ func (t *job) receive(ctx actor.Context) {
 	t.held = &heldFile{}
 	run, held, memory := t.run, t.held, t.cfg.Memory.Share(t.ID)
 	size, digests := t.state.Gen.Plan.Size, t.state.Digests()
-	host := places.Host(t.state.SourceURL())
+	host := place.Of(t.state.SourceURL()).Host()
 	t.runWork(ctx, func(c context.Context) transfer.Event {
 		body, err := run.Receive(size, func(n int64) { t.cfg.Meter.Received(t.namespace(), host, n) })
 		if err != nil {

@@ -12,7 +12,6 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"godwit/actors/internal/fetch"
-	"godwit/actors/internal/places"
 	"godwit/actors/internal/send"
 	"godwit/storage/backend"
 	"godwit/storage/backend/upload"
@@ -103,7 +102,7 @@ func (t *job) withSender(ctx actor.Context, server backend.StreamWriter, work fu
 }
 
 func (t *job) content(run *fetch.Run) *send.Content {
-	spec, host := &t.state.Spec, places.Host(t.state.SourceURL())
+	spec, host := &t.state.Spec, place.Of(t.state.SourceURL()).Host()
 	sourceOf := func(s request.Segment) send.Source {
 		if spec.BetweenServers() {
 			return t.copySource(run)

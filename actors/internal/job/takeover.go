@@ -6,11 +6,11 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"godwit/actors/internal/admission"
-	"godwit/actors/internal/places"
 	"godwit/internal/panics"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
+	"godwit/transfer/place"
 )
 
 // Consequences of an event for the meter, and for other transfers from the same host.
@@ -53,7 +53,7 @@ func (t *job) reportBusyHost(ctx actor.Context, ev transfer.Event) {
 	if err == nil {
 		return
 	}
-	host, wait := places.Host(t.state.SourceURL()), min(err.RetryAfter, maxHostBusy)
+	host, wait := place.Of(t.state.SourceURL()).Host(), min(err.RetryAfter, maxHostBusy)
 	t.cfg.Meter.HostFailed(host, wait)
 	if wait > 0 {
 		ctx.Send(t.cfg.Admission, &admission.HostBusy{Host: host, Until: time.Now().Add(wait)})

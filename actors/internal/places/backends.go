@@ -96,12 +96,7 @@ func (s Stores) UploadsOf(spec *request.Spec, url string) (backend.StreamWriter,
 	}
 	w, ok := b.(backend.StreamWriter)
 	if !ok {
-		return nil, errcode.Errorf(errcode.UploadProtocol, "this node sends no uploads to %s:// URLs", Scheme(url))
+		return nil, errcode.Errorf(errcode.UploadProtocol, "this node sends no uploads to %s:// URLs", place.SchemeOf(url).Name)
 	}
 	return w, nil
-}
-
-// noStoreFor returns the error for a source without a store.
-func noStoreFor(source string) *errcode.Error {
-	return errcode.Errorf(errcode.URLScheme, "this node has no store for %s:// sources", Scheme(source))
 }

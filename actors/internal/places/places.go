@@ -28,25 +28,6 @@ type Stores struct {
 	Lease backend.Lease
 }
 
-// Scheme returns the scheme of a URL, which selects the store.
-func Scheme(destination string) string {
-	scheme, _, _ := strings.Cut(destination, "://")
-	return scheme
-}
-
-// Name returns the name of an object within its store.
-func Name(destination string) string { return place.NameInStore(destination) }
-
-// Host returns the host of a canonical URL, including any port. It returns "" if the URL has no
-// host.
-func Host(source string) string {
-	_, rest, _ := strings.Cut(source, "://")
-	if end := strings.IndexAny(rest, "/?#"); end >= 0 {
-		rest = rest[:end]
-	}
-	return rest[strings.LastIndexByte(rest, '@')+1:]
-}
-
 // Traits returns the properties of a store that the state of a download needs.
 func Traits(store backend.PartWriter) transfer.Traits {
 	l := store.Limits()

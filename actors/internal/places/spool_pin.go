@@ -15,6 +15,7 @@ import (
 	"godwit/storage/backend"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -170,4 +171,9 @@ func (s *Spool) Owns(spec *request.Spec) bool {
 	name, below := strings.CutPrefix(spec.Source.URL(), s.Folder)
 	return spec.Outgoing.Spooled && s.Folder != "" && below &&
 		name != "" && !strings.Contains(name, "/") && namespace.Of(name) == namespace.Of(spec.ID)
+}
+
+// noStoreFor returns the error for a source without a store.
+func noStoreFor(source string) *errcode.Error {
+	return errcode.Errorf(errcode.URLScheme, "this node has no store for %s:// sources", place.SchemeOf(source).Name)
 }

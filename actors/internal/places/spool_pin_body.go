@@ -8,6 +8,7 @@ import (
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/transfer/errcode"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -22,7 +23,7 @@ func (s *Spool) PinBody(ctx context.Context, spec *request.Spec) error {
 	if store == nil {
 		return &errcode.Error{
 			Code: errcode.URLScheme, Op: "create transfer", Field: "bodySource",
-			Message: "this node has no store for " + Scheme(spec.BodySource) + ":// bodies",
+			Message: "this node has no store for " + place.SchemeOf(spec.BodySource).Name + ":// bodies",
 		}
 	}
 	info, err := store.Stat(ctx, backend.At(spec.BodySource))

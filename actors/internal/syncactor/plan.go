@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"godwit/actors/internal/batchactor"
-	"godwit/actors/internal/places"
 	"godwit/actors/record"
 	"godwit/internal/panics"
 	"godwit/storage/syncio"

@@ -16,11 +16,11 @@ import (
 	"go.opentelemetry.io/otel/codes"
 	"go.opentelemetry.io/otel/trace"
 
-	"godwit/actors/internal/places"
 	"godwit/actors/record"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -151,7 +151,7 @@ func errorType(err *errcode.Error) attribute.KeyValue {
 
 // server returns the attributes that describe the server, without secrets.
 func server(state *transfer.State) []attribute.KeyValue {
-	address := places.Host(state.SourceURL())
+	address := place.Of(state.SourceURL()).Host()
 	host, port, err := net.SplitHostPort(address)
 	if err != nil {
 		return []attribute.KeyValue{attribute.String("server.address", address)}
