@@ -23,9 +23,9 @@ import (
 	"godwit/actors/internal/local"
 	"godwit/actors/internal/owner"
 	"godwit/actors/internal/ownership"
-	"godwit/actors/internal/places"
 	"godwit/actors/internal/router"
 	"godwit/actors/internal/shard"
+	"godwit/actors/internal/spool"
 	"godwit/actors/internal/syncactor"
 	"godwit/actors/internal/warmactor"
 	"godwit/actors/internal/watch"
@@ -91,7 +91,7 @@ func newSystem(cfg Config) *System {
 	s.Requests = groupactor.NewRequests(s.allNodes(), cfg.Sealer, rules.CheckTask, cfg.RouteTimeout)
 	s.inspector = &inspect.Inspector{Stores: stores, Access: rules}
 	s.explainer = &explain.Explainer{Node: cfg.Node, Slots: s.actors.Slots, Router: s.router, Groups: s.Requests}
-	s.spool = &places.Spool{
+	s.spool = &spool.Spool{
 		Stores:      stores,
 		Folder:      cfg.SpoolURL,
 		Find:        s.router.Get,

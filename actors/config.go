@@ -12,9 +12,9 @@ import (
 
 	"godwit/actors/internal/access"
 	"godwit/actors/internal/admission"
+	"godwit/actors/internal/ends"
 	"godwit/actors/internal/job"
 	"godwit/actors/internal/ownership"
-	"godwit/actors/internal/places"
 	"godwit/actors/internal/syncactor"
 	"godwit/actors/record"
 	"godwit/storage"
@@ -63,7 +63,7 @@ type Config struct {
 	Scopes Scopes
 	// Callers provides separate backends for each command-line invocation that shares this node,
 	// overriding Backends. It is nil if the node is a service.
-	Callers places.Callers
+	Callers ends.Callers
 	// lease is set by Start.
 	lease backend.Lease
 	// memory shares Buffers among the jobs that copy small files.
@@ -247,8 +247,8 @@ func (c *Config) recordStore() *record.Store {
 }
 
 // stores returns the stores of transfers.
-func (c *Config) stores() places.Stores {
-	stores := places.Stores{Backends: c.Backends, Callers: c.Callers, Spool: c.SpoolURL, Lease: c.lease}
+func (c *Config) stores() ends.Stores {
+	stores := ends.Stores{Backends: c.Backends, Callers: c.Callers, Spool: c.SpoolURL, Lease: c.lease}
 	if c.Scopes != nil {
 		stores.Scoped = c.Scopes.Backends
 	}

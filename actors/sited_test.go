@@ -6,7 +6,7 @@ import (
 
 	"godwit/actors"
 	"godwit/actors/actorstest"
-	"godwit/actors/internal/places"
+	"godwit/actors/internal/ends"
 	"godwit/storage/backend"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
@@ -30,7 +30,7 @@ func TestSameCommandWithOtherSettings(t *testing.T) {
 		const private, other = "http://private?", "http://other?"
 		node := func(site string) *actors.System {
 			b.config = func(c *actors.Config) {
-				store := places.Stores{Backends: c.Backends}.At("file:///")
+				store := ends.Stores{Backends: c.Backends}.At("file:///")
 				actorstest.UseStore(c.Backends, "file", server{store, site, map[string]backend.PartWriter{private: store, other: store}})
 			}
 			return b.node()

@@ -18,9 +18,9 @@ import (
 	"godwit/actors/internal/message"
 	"godwit/actors/internal/owner"
 	"godwit/actors/internal/ownership"
-	"godwit/actors/internal/places"
 	"godwit/actors/internal/router"
 	"godwit/actors/internal/shard"
+	"godwit/actors/internal/spool"
 	"godwit/actors/internal/syncactor"
 	"godwit/actors/internal/watch"
 	"godwit/actors/record"
@@ -46,7 +46,7 @@ type System struct {
 
 	router    *router.Router
 	intake    *intake.Intake
-	spool     *places.Spool
+	spool     *spool.Spool
 	inspector *inspect.Inspector
 	explainer *explain.Explainer
 	lists     *lists.Lister

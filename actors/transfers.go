@@ -36,7 +36,7 @@ func (s *System) FindResult(ctx context.Context, spec request.Spec, adopt bool) 
 
 // Spool stores content for an upload, and returns its URL and its length in bytes. If a transfer
 // has this URL as its source and is marked as spooled, the content is removed when the transfer
-// completes, is canceled or is deleted. See [places.Spool.Keep].
+// completes, is canceled or is deleted. See [spool.Spool.Keep].
 func (s *System) Spool(ctx context.Context, r io.Reader) (url string, size int64, err error) {
 	return s.spool.Keep(ctx, r)
 }

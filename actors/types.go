@@ -6,13 +6,13 @@ import (
 	"godwit/actors/internal/access"
 	"godwit/actors/internal/admin"
 	"godwit/actors/internal/admission"
+	"godwit/actors/internal/ends"
 	"godwit/actors/internal/groupactor"
 	"godwit/actors/internal/index"
 	"godwit/actors/internal/inspect"
 	"godwit/actors/internal/job"
 	"godwit/actors/internal/lists"
 	"godwit/actors/internal/ownership"
-	"godwit/actors/internal/places"
 	"godwit/actors/internal/router"
 	"godwit/actors/internal/syncactor"
 	"godwit/actors/internal/tracing"
@@ -69,7 +69,7 @@ type (
 	// LinkStatus is the state of a network link.
 	LinkStatus = admission.LinkStatus
 	// Stores finds the backends for the URLs of a transfer.
-	Stores = places.Stores
+	Stores = ends.Stores
 	// Content describes the result of a transfer for readers.
 	Content = watch.Content
 	// ReadOptions select a range of a result.
@@ -134,8 +134,8 @@ func NormalizeTraceparent(header string) string { return tracing.Normalize(heade
 
 // Uses reports whether has returns true for the scheme of a URL that the transfer reads from or
 // writes to.
-func Uses(spec *request.Spec, has func(place.Scheme) bool) bool { return places.Uses(spec, has) }
+func Uses(spec *request.Spec, has func(place.Scheme) bool) bool { return ends.Uses(spec, has) }
 
 // IsOtherServer reports whether the settings name a different S3 server than the one where a
 // transfer began.
-func IsOtherServer(begun, wanted string) bool { return places.IsOtherServer(begun, wanted) }
+func IsOtherServer(begun, wanted string) bool { return ends.IsOtherServer(begun, wanted) }

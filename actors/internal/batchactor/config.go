@@ -12,8 +12,8 @@ import (
 
 	"godwit/actors/internal/admission"
 	"godwit/actors/internal/children"
+	"godwit/actors/internal/ends"
 	"godwit/actors/internal/entity"
-	"godwit/actors/internal/places"
 	"godwit/actors/record"
 	"godwit/internal/retry"
 	"godwit/storage/pages"
@@ -32,7 +32,7 @@ type Config struct {
 	// them.
 	OnDemand bool
 	// Stores has the backends of syncs, and Pages their pages.
-	Stores places.Stores
+	Stores ends.Stores
 	Pages  pages.Objects
 	// Admission is the actor that grants slots.
 	Admission *actor.PID

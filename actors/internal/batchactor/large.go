@@ -5,7 +5,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"godwit/actors/internal/places"
+	"godwit/actors/internal/ends"
 	"godwit/actors/record"
 	"godwit/internal/panics"
 	"godwit/storage/syncio"
@@ -53,7 +53,7 @@ func (c *largeCopy) run(ctx context.Context, syncer *syncio.Syncer) error {
 	}
 	spec.RateLimit, spec.RateSchedule = c.spec.Template.RateLimit, c.spec.Template.RateSchedule
 	// The checks of the new transfer use the backends of the command that runs the sync.
-	end, err := c.cfg.Transfers.Run(places.OnBehalfOf(ctx, &spec), &spec, c.Begun, func(snap *record.Snapshot) {
+	end, err := c.cfg.Transfers.Run(ends.OnBehalfOf(ctx, &spec), &spec, c.Begun, func(snap *record.Snapshot) {
 		done := snap.State.Done() + snap.InFlight
 		c.report(batch.LargeProgress{Index: c.Index, Done: done, Reason: batch.WaitReason(&snap.State)})
 	})

@@ -11,8 +11,8 @@ import (
 	"github.com/minio/crc64nvme"
 
 	"godwit/actors/internal/access"
+	"godwit/actors/internal/ends"
 	"godwit/actors/internal/job"
-	"godwit/actors/internal/places"
 	"godwit/actors/record"
 	"godwit/storage"
 	"godwit/storage/backend"
@@ -26,7 +26,7 @@ import (
 
 // Inspector is safe for concurrent use.
 type Inspector struct {
-	Stores places.Stores
+	Stores ends.Stores
 	Access access.Namespaces
 }
 

@@ -5,11 +5,12 @@ import (
 	"context"
 
 	"godwit/actors/internal/access"
+	"godwit/actors/internal/ends"
 	"godwit/actors/internal/groupactor"
 	"godwit/actors/internal/inspect"
 	"godwit/actors/internal/lists"
-	"godwit/actors/internal/places"
 	"godwit/actors/internal/router"
+	"godwit/actors/internal/spool"
 	"godwit/actors/record"
 	"godwit/storage/backend"
 	"godwit/transfer"
@@ -27,8 +28,8 @@ type Intake struct {
 	Inspector *inspect.Inspector
 	Access    access.Namespaces
 	Quota     *Quota
-	Stores    places.Stores
-	Spool     *places.Spool
+	Stores    ends.Stores
+	Spool     *spool.Spool
 	// ResultKey is a secret with which the nodes recognize the results of their transfers.
 	ResultKey []byte
 }
@@ -118,7 +119,7 @@ func (in *Intake) checkUpload(ctx context.Context, t *transfer.State) error {
 func (in *Intake) checkFree(ctx context.Context, t *transfer.State) error {
 	spec := &t.Spec
 	there, err := in.Stores.For(ctx).DestinationStore(spec).Stat(ctx, backend.At(spec.Destination.URL()))
-	if places.IsFree(err) {
+	if ends.IsFree(err) {
 		return nil
 	}
 	// Look up the transfer last, because it may have been created and have ended a moment ago.

@@ -5,8 +5,8 @@ import (
 	"context"
 	"time"
 
+	"godwit/actors/internal/ends"
 	"godwit/actors/internal/message"
-	"godwit/actors/internal/places"
 	"godwit/transfer"
 	"godwit/transfer/request"
 )
@@ -18,7 +18,7 @@ func (in *Intake) siteOf(ctx context.Context, spec *request.Spec) string {
 	if site == "" {
 		return ""
 	}
-	if snap, err := in.Router.Get(ctx, spec.ID); err == nil && !places.IsOtherServer(snap.State.Spec.Site, site) {
+	if snap, err := in.Router.Get(ctx, spec.ID); err == nil && !ends.IsOtherServer(snap.State.Spec.Site, site) {
 		return cmp.Or(snap.State.Spec.Site, site)
 	}
 	return site

@@ -9,10 +9,11 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"godwit/actors/internal/admission"
+	"godwit/actors/internal/ends"
 	"godwit/actors/internal/fetch"
 	"godwit/actors/internal/owner"
 	"godwit/actors/internal/ownership"
-	"godwit/actors/internal/places"
+	"godwit/actors/internal/spool"
 	"godwit/actors/record"
 	"godwit/storage/backend"
 	"godwit/transfer"
@@ -34,7 +35,7 @@ type Config struct {
 	// destination.
 	Checkpoint time.Duration
 	Records    *record.Store
-	Stores     places.Stores
+	Stores     ends.Stores
 	// Memory holds small files.
 	Memory *admission.Memory
 	// Resolver may be nil.
@@ -83,7 +84,7 @@ type Config struct {
 	// CreateTask records a task if there is none with its id.
 	CreateTask func(ctx context.Context, state *task.State) error
 	// Spool has the sources that were written for one transfer only.
-	Spool *places.Spool
+	Spool *spool.Spool
 	// DropTimeout is the timeout for removing a spooled source.
 	DropTimeout time.Duration
 }

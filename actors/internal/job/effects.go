@@ -11,8 +11,8 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"godwit/actors/internal/admission"
+	"godwit/actors/internal/ends"
 	"godwit/actors/internal/fetch"
-	"godwit/actors/internal/places"
 	"godwit/actors/record"
 	"godwit/storage"
 	"godwit/storage/backend"
@@ -266,7 +266,7 @@ func (t *job) checkDestination(ctx actor.Context) {
 		switch _, err := store.Stat(c, at); {
 		case err == nil:
 			return transfer.DestinationExists{}
-		case places.IsFree(err):
+		case ends.IsFree(err):
 			return transfer.DestinationFree{}
 		default:
 			return storeFailed(err)

@@ -10,10 +10,10 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"godwit/actors/internal/admission"
+	"godwit/actors/internal/ends"
 	"godwit/actors/internal/fetch"
 	"godwit/actors/internal/message"
 	"godwit/actors/internal/owner"
-	"godwit/actors/internal/places"
 	"godwit/actors/internal/tracing"
 	"godwit/actors/record"
 	recordpb "godwit/protos/godwit/record/v1"
@@ -274,7 +274,7 @@ func (t *job) onLoaded(ctx actor.Context, msg *recordLoaded) {
 	record.UseMonotonicClock(&t.state, time.Now())
 	t.recorded = t.state.Phase
 	if store := t.store(); store != nil {
-		t.state.Traits = places.Traits(store)
+		t.state.Traits = ends.Traits(store)
 	}
 	t.state.Traits.Checkpoint = max(t.state.Traits.Checkpoint, t.cfg.Checkpoint)
 	t.epoch = t.rec.Envelope.Epoch

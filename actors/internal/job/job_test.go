@@ -15,11 +15,12 @@ import (
 
 	"godwit/actors/actorstest"
 	"godwit/actors/internal/admission"
+	"godwit/actors/internal/ends"
 	"godwit/actors/internal/fetch"
 	"godwit/actors/internal/message"
 	"godwit/actors/internal/owner"
 	"godwit/actors/internal/ownership"
-	"godwit/actors/internal/places"
+	"godwit/actors/internal/spool"
 	"godwit/actors/record"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage/backend"
@@ -88,8 +89,8 @@ func run(t *testing.T, source *actorstest.Source, m *meter, spec request.Spec) [
 	defer system.Shutdown()
 	parent := &shard{given: &Created{Record: rec, Snapshot: rec.Snapshot()}, cfg: &Config{
 		Self: ownership.Owner{Node: "n", Incarnation: "1"}, Started: time.Now(), Alone: true, Records: store,
-		Stores: places.Stores{Backends: actorstest.Backends(source, map[string]backend.PartWriter{"file": objects})},
-		Spool:  &places.Spool{}, Meter: m, Logger: logger, Random: store.Random, Readers: &fetch.Readers{},
+		Stores: ends.Stores{Backends: actorstest.Backends(source, map[string]backend.PartWriter{"file": objects})},
+		Spool:  &spool.Spool{}, Meter: m, Logger: logger, Random: store.Random, Readers: &fetch.Readers{},
 		HasOtherOwner: func(context.Context, *record.Transfer) bool { return false },
 		NewScope:      func() *owner.Scope { return owner.NewScope(t.Context()) },
 		Publish:       func(string, *record.Snapshot) {},

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"godwit/actors/actorstest"
-	"godwit/actors/internal/places"
+	"godwit/actors/internal/ends"
 	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/place"
@@ -21,7 +21,7 @@ func TestRecordWithoutSiteIsWarnedOf(t *testing.T) {
 		var log bytes.Buffer
 		a := &job{cfg: &Config{
 			Meter: noMeter{}, Logger: slog.New(slog.NewTextHandler(&log, nil)),
-			Stores: places.Stores{Backends: actorstest.Backends(nil, map[string]backend.PartWriter{"s3": atSite{site: "http://here?"}})},
+			Stores: ends.Stores{Backends: actorstest.Backends(nil, map[string]backend.PartWriter{"s3": atSite{site: "http://here?"}})},
 		}}
 		a.state = transfer.State{Phase: transfer.PhaseRunning, Spec: request.Spec{Destination: place.EndAt("s3://b/k"), Site: site}}
 		a.logChange(&transfer.State{Phase: transfer.PhaseQueued})

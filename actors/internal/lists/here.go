@@ -6,9 +6,9 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"godwit/actors/internal/ends"
 	"godwit/actors/internal/index"
 	"godwit/actors/internal/message"
-	"godwit/actors/internal/places"
 	"godwit/actors/internal/shard"
 	"godwit/actors/record"
 	"godwit/internal/panics"
@@ -108,7 +108,7 @@ func (l *Lister) recorded(ctx context.Context, e *index.Entry) *record.Snapshot 
 // matchesSpec checks the conditions of q that need the transfer's spec, because an index entry
 // lacks the fields for them.
 func (l *Lister) matchesSpec(ctx context.Context, q *index.Query, spec *request.Spec) bool {
-	return q.Destination == "" || !places.IsOtherServer(spec.Site, l.cfg.Stores.For(ctx).SiteOf(spec))
+	return q.Destination == "" || !ends.IsOtherServer(spec.Site, l.cfg.Stores.For(ctx).SiteOf(spec))
 }
 
 // ServeList handles a request from another node.

@@ -7,9 +7,9 @@ import (
 	"golang.org/x/sync/errgroup"
 	"google.golang.org/protobuf/proto"
 
+	"godwit/actors/internal/ends"
 	"godwit/actors/internal/index"
 	"godwit/actors/internal/message"
-	"godwit/actors/internal/places"
 	"godwit/actors/internal/shard"
 	"godwit/actors/record"
 	"godwit/cluster/placement"
@@ -29,7 +29,7 @@ type Config struct {
 	Summarized bool
 	// ReadsLazily is set if the node reads the records of ended transfers only when it needs them.
 	ReadsLazily bool
-	Stores      places.Stores
+	Stores      ends.Stores
 	Throughput  *Throughput
 	// Timeout is how long a list waits for transfers that move between nodes.
 	Timeout time.Duration

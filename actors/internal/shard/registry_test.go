@@ -13,6 +13,7 @@ import (
 
 	"godwit/actors/actorstest"
 	"godwit/actors/internal/admission"
+	"godwit/actors/internal/ends"
 	"godwit/actors/internal/entity"
 	"godwit/actors/internal/groupactor"
 	"godwit/actors/internal/index"
@@ -20,7 +21,6 @@ import (
 	"godwit/actors/internal/message"
 	"godwit/actors/internal/owner"
 	"godwit/actors/internal/ownership"
-	"godwit/actors/internal/places"
 	"godwit/actors/record"
 	"godwit/cluster/placement"
 	recordpb "godwit/protos/godwit/record/v1"
@@ -72,7 +72,7 @@ func inRegistryWith(t *testing.T, ended *index.Ended, test func(w *testFixture))
 				return &Config{
 					Config: job.Config{
 						Self: self, Alone: true, Started: time.Now(), Records: w.records, Logger: quiet, Random: w.records.Random, NewScope: newScope, Admission: nobody,
-						Stores:        places.Stores{Backends: actorstest.Backends(nil, nil)},
+						Stores:        ends.Stores{Backends: actorstest.Backends(nil, nil)},
 						HasOtherOwner: func(context.Context, *record.Transfer) bool { return false },
 						Publish:       func(string, *record.Snapshot) {}, Links: admission.NewLinks(), Cordoned: func() bool { return false },
 					},

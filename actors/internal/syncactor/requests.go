@@ -7,9 +7,9 @@ import (
 	"slices"
 
 	"godwit/actors/internal/access"
+	"godwit/actors/internal/ends"
 	"godwit/actors/internal/entity"
 	"godwit/actors/internal/message"
-	"godwit/actors/internal/places"
 	"godwit/actors/record"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage/pages"
@@ -25,7 +25,7 @@ type Requests struct {
 	Lister entity.Lister
 	Access access.Namespaces
 	Sealer record.Sealer
-	Stores places.Stores
+	Stores ends.Stores
 	Pages  pages.Objects
 	// OnDemand is set if the node runs only for the duration of commands.
 	OnDemand bool

@@ -6,10 +6,10 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"godwit/actors/internal/ends"
 	"godwit/actors/internal/fetch"
 	"godwit/actors/internal/index"
 	"godwit/actors/internal/message"
-	"godwit/actors/internal/places"
 	"godwit/actors/record"
 	"godwit/cluster/placement"
 	"godwit/storage/backend"
@@ -24,7 +24,7 @@ type Config struct {
 	Cluster Cluster
 	Lister  Lister
 	// Stores has the results of downloads.
-	Stores places.Stores
+	Stores ends.Stores
 	// Readers connects readers with the downloads that run on this node.
 	Readers *fetch.Readers
 	Sealer  record.Sealer

@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"godwit/actors/internal/places"
+	"godwit/actors/internal/ends"
 	"godwit/actors/internal/router"
 	"godwit/actors/record"
 	"godwit/storage/backend"
@@ -25,7 +25,7 @@ type SharingConfig struct {
 	Router *router.Router
 	// Records has the progress of leaders.
 	Records *record.Store
-	Stores  places.Stores
+	Stores  ends.Stores
 	// Checkpoint is the shortest time between two writes of progress to the record, for any
 	// destination.
 	Checkpoint time.Duration

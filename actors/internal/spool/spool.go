@@ -1,4 +1,6 @@
-package places
+// Package spool stores content that has no other place, and records the versions of a new
+// transfer's sources, so that every attempt on every node sends the same bytes.
+package spool
 
 import (
 	"context"
@@ -9,6 +11,7 @@ import (
 
 	"github.com/oklog/ulid/v2"
 
+	"godwit/actors/internal/ends"
 	"godwit/actors/record"
 	"godwit/internal/caller"
 	"godwit/storage"
@@ -21,7 +24,7 @@ import (
 // Spool stores content for uploads, and checks the sources of new transfers. It is safe for
 // concurrent use.
 type Spool struct {
-	Stores Stores
+	Stores ends.Stores
 	// Folder is the URL of the folder for spooled content, with a slash at its end; "" if this
 	// node stores none.
 	Folder string
@@ -72,7 +75,7 @@ func (s *Spool) write(ctx context.Context, store backend.PartWriter, url, token 
 
 // spoolParts stores the content of r in parts and computes its size and checksum.
 func spoolParts(ctx context.Context, store backend.PartWriter, up backend.Upload, r io.Reader, sum *backend.CompleteOptions) ([]backend.Part, error) {
-	plan, planErr := parts.MakePlan(content.UnknownSize, 0, Traits(store).Limits)
+	plan, planErr := parts.MakePlan(content.UnknownSize, 0, ends.Traits(store).Limits)
 	if planErr != nil {
 		return nil, planErr
 	}
