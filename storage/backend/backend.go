@@ -61,7 +61,7 @@ type Info struct {
 	ETag string
 
 	// Validator identifies this version of the file, and can be passed to Open to request that
-	// version. Only Stat sets it.
+	// version. Listings and writes do not set it.
 	Validator content.Validator
 	// Changed is the time of the last change of any kind, including a rename, and Mode holds the
 	// permissions. A listing has them only for local files.

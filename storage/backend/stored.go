@@ -63,6 +63,7 @@ func ValidatorOf(info Info) content.Validator {
 // responseFor returns the response to a request, without its body.
 func responseFor(req Request, info Info) *Response {
 	v := ValidatorOf(info)
+	info.Validator = v
 	headers := []place.Header{{Name: "Last-Modified", Value: v.LastModified}}
 	if v.ETag != "" {
 		headers = slices.Insert(headers, 0, place.Header{Name: "Etag", Value: v.ETag})

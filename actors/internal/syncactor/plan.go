@@ -99,7 +99,7 @@ func checkEnds(ctx context.Context, syncer *syncio.Syncer, index syncs.Table) *e
 // compare compares the files of a dry run as a real run does, within the same rate limits.
 func (w *worker) compare(ctx context.Context, syncer *syncio.Syncer, t *request.Spec, entries []syncs.Entry) *errcode.Error {
 	limit := batchactor.NewRunLimit(t, w.cfg.Links.Now)
-	path := w.cfg.Links.Path(places.Host(t.Server().URL()), t)
+	path := w.cfg.Links.Path(t.Server().Host(), t)
 	hooks := syncio.Hooks{Concurrency: min(syncer.Concurrency(), previewConnections)}
 	hooks.Transferred = func(ctx context.Context, n int) error {
 		return cmp.Or(limit.Wait(ctx, n), path.Wait(ctx, n))

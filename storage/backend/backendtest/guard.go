@@ -235,7 +235,9 @@ func (p Place) testGuard(t *testing.T) {
 				t.Errorf("%s: %s: got an error of type %T", tc.name, c.name, err)
 			}
 		}
-		p.expectFile(t, name, old)
+		if !p.ReadOnly {
+			p.expectFile(t, name, old)
+		}
 	}
 }
 
