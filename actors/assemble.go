@@ -118,6 +118,7 @@ func newSystem(cfg Config) *System {
 		Pages:    cfg.Pages,
 		OnDemand: cfg.OnDemand,
 	}
+	s.warm = &warmactor.Requests{Router: s.router, Records: s.records, Access: rules}
 	s.hub = watch.New(watch.Config{
 		Node:    cfg.Node,
 		Alone:   cfg.Peers == nil,
@@ -215,7 +216,11 @@ func (s *System) leaseConfig(cfg *Config, guard *ownership.Guard) ownership.Leas
 // admissionConfig returns the configuration of admission.
 func (s *System) admissionConfig() admission.Config {
 	return admission.Config{
-		Node: s.cfg.Node, Slots: s.cfg.Slots, HostConnections: s.cfg.HostConnections, Namespaces: s.cfg.Namespaces, Balancing: s.balancer.Balancing(),
+		Node:            s.cfg.Node,
+		Slots:           s.cfg.Slots,
+		HostConnections: s.cfg.HostConnections,
+		Namespaces:      s.cfg.Namespaces,
+		Balancing:       s.balancer.Balancing(),
 		Ask: func(ctx context.Context, to Member, call *clusterpb.HostLimitCall) (*clusterpb.HostLimitResult, error) {
 			res := &clusterpb.HostLimitResult{}
 			return res, s.router.Call(ctx, to, router.KindLink, call, res)
@@ -247,11 +252,13 @@ func (s *System) registryConfig() *shard.RegistryConfig {
 // shardConfig returns the configuration for the shards of an incarnation, and for their transfers,
 // groups and tasks.
 func (s *System) shardConfig(self ownership.Owner, registry *actor.PID) *shard.Config {
-	cfg, alone := &s.cfg, s.cfg.Peers == nil
+	cfg := &s.cfg
+	alone := cfg.Peers == nil
 	claims := &ownership.Claims{Node: self.Node, Alone: alone, Nodes: s.leases, Serves: s.router.Serves}
 	newScope := func() *owner.Scope {
 		next := ownership.NewScope(self.Incarnation)
-		next.Context, next.Pool = panics.WithLogger(next.Context, cfg.Logger), s.pool
+		next.Context = panics.WithLogger(next.Context, cfg.Logger)
+		next.Pool = s.pool
 		return next
 	}
 	entities := &entity.Config{
@@ -268,21 +275,35 @@ func (s *System) shardConfig(self ownership.Owner, registry *actor.PID) *shard.C
 	transfers := &children.Transfers{Engine: childEngine{s}, Logger: cfg.Logger, Random: cfg.Random}
 	return &shard.Config{
 		Config: job.Config{
-			Self: self, Started: time.Now(), Alone: alone, OnDemand: cfg.OnDemand, Checkpoint: cfg.checkpoint(),
-			Records: s.records, Stores: cfg.stores(), Memory: cfg.memory, Resolver: cfg.Resolver,
-			Meter: cfg.Meter, Logger: cfg.Logger, Tracer: cfg.Tracer, Random: cfg.Random, NewScope: newScope, Admission: s.actors.Slots.PID, Links: cfg.Links, Shortage: cfg.Shortage, Cordoned: s.router.Cordoned, Readers: s.readers,
-			HasOtherOwner: func(ctx context.Context, rec *record.Transfer) bool { return isTheirs(ctx, claims, rec) },
-			AwaitLease:    func(ctx context.Context) error { return s.lease.Guard.Check(ctx, "transfer", "") },
-			Died: func(ctx context.Context, node, incarnation string) bool {
-				ctx, cancel := context.WithTimeout(ctx, cfg.CallTimeout)
-				defer cancel()
-				return ownership.Died(ctx, cfg.Records, node, incarnation)
-			},
-			Crashed: cfg.Crashed, Trials: make(chan struct{}, 1),
-			Share:    s.sharing.Source,
-			LastType: s.intake.LastType,
-			Syncing:  make(chan struct{}, cfg.maxSyncing()),
-			Publish:  s.hub.Publish, Spool: s.spool, DropTimeout: cfg.CallTimeout,
+			Self:        self,
+			Started:     time.Now(),
+			Alone:       alone,
+			OnDemand:    cfg.OnDemand,
+			Checkpoint:  cfg.checkpoint(),
+			Records:     s.records,
+			Claims:      claims,
+			Stores:      cfg.stores(),
+			Memory:      cfg.memory,
+			Resolver:    cfg.Resolver,
+			Meter:       cfg.Meter,
+			Logger:      cfg.Logger,
+			Tracer:      cfg.Tracer,
+			Random:      cfg.Random,
+			NewScope:    newScope,
+			Admission:   s.actors.Slots.PID,
+			Links:       cfg.Links,
+			Shortage:    cfg.Shortage,
+			Cordoned:    s.router.Cordoned,
+			Readers:     s.readers,
+			Crashed:     cfg.Crashed,
+			Trials:      make(chan struct{}, 1),
+			Syncing:     make(chan struct{}, cfg.maxSyncing()),
+			Share:       s.sharing.Source,
+			LastType:    s.intake.LastType,
+			Publish:     s.hub.Publish,
+			Spool:       s.spool,
+			CallTimeout: cfg.CallTimeout,
+			AwaitLease:  func(ctx context.Context) error { return s.lease.Guard.Check(ctx, "transfer", "") },
 			CreateTask: func(ctx context.Context, state *task.State) error {
 				return groupactor.CreateTask(ctx, s.router, cfg.Sealer, state)
 			},
@@ -319,18 +340,8 @@ func (s *System) shardConfig(self ownership.Owner, registry *actor.PID) *shard.C
 			Place: s.router.Place,
 			Meter: cfg.SyncMeter,
 		},
-		Warm:   &warmactor.WarmConfig{Config: entities, Cluster: s.allNodes(), Transfers: transfers, Warm: warmEngine{s}},
-		Claims: claims, Registry: registry, Pool: s.pool, ReadTimeout: cfg.CallTimeout,
+		Warm:     &warmactor.WarmConfig{Config: entities, Cluster: s.allNodes(), Transfers: transfers, Warm: warmEngine{s}},
+		Registry: registry,
+		Pool:     s.pool,
 	}
-}
-
-// isTheirs reports whether a transfer still belongs to another owner. Ended transfers need no
-// owner until they change.
-func isTheirs(ctx context.Context, claims *ownership.Claims, rec *record.Transfer) bool {
-	writer := claims.Writer(rec.Envelope)
-	if writer == ownership.Nobody {
-		return false
-	}
-	state := rec.State()
-	return !(state.Phase.Terminal() && state.Settled()) && !claims.MayTake(ctx, writer)
 }

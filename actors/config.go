@@ -20,6 +20,7 @@ import (
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/pages"
+	"godwit/transfer/link"
 	"godwit/transfer/namespace"
 	"godwit/transfer/request"
 )
@@ -262,6 +263,22 @@ func (c *Config) retention() record.Retention {
 		return record.Retention{Period: c.Retention, Overdue: 0}
 	}
 	return record.Retention{Period: c.Retention, Overdue: record.OverdueGrace}
+}
+
+// restriction returns why files of a sync with this template must not be copied now, "" if they may.
+func (c *Config) restriction(t *request.Spec) string {
+	if c.Shortage != nil {
+		if why := c.Shortage(t); why != "" {
+			return why
+		}
+	}
+	if d := link.DecideOwn(t, c.Links.Now()); d.Pause != "" {
+		return d.Message
+	}
+	if d := c.Links.Decide(t.Server().Host(), t); d.Pause != "" {
+		return d.Message
+	}
+	return ""
 }
 
 // maxSyncing returns how many small files may wait for the disk without a slot. It returns 0 if the

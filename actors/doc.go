@@ -1,13 +1,24 @@
-// Package actors is the entry point to the transfers, groups and tasks that run on a node. Each
-// responsibility has its own package below internal; [System] combines them and serves the API and
-// other nodes. This is its tree of actors:
+// Package actors is the entry point to the transfers, syncs, groups and tasks that run on a node.
+// [System] only combines the packages below internal (assemble.go), and its methods delegate to them:
+//
+//	intake    checks new transfers and commands; inspect compares destinations with sources
+//	router    sends a request to the node that owns its shard
+//	lists     lists and counts across all nodes
+//	watch     follows transfers and reads their results
+//	explain   says why a transfer does not run
+//	admin     drains and cordons nodes; capacity balances work and shares links among them
+//
+// These packages are called from any goroutine. Through package local they ask the tree of actors:
 //
 //	shards               package shard: the shards of this node
 //	└─ s<hhh>.<n>        package shard: one shard, with actors for its active records
 //	   ├─ t-<id>.<n>     package job: one transfer, with the effects of its state
-//	   ├─ g-<id>.<n>     package sets: one completion group, which counts its members and decides once
+//	   ├─ g-<id>.<n>     package groupactor: one completion group, which counts its members and decides once
 //	   ├─ q-<id>.<n>     one transfer group, which gives turns
-//	   └─ k-<id>.<n>     one task, which is retried until it succeeds
+//	   ├─ k-<id>.<n>     one task, which is retried until it succeeds
+//	   ├─ s-<id>.<n>     package syncactor: one sync, which plans its runs
+//	   ├─ b-<id>.<n>     package batchactor: one batch of the files of a run
+//	   └─ warm-<id>.<n>  package warmactor: one warm set
 //	slots                package admission: which transfers run
 //	lease                package ownership: renews the lease of this node
 //

@@ -46,7 +46,7 @@ func (s *System) Serve(ctx context.Context, from, kind string, body []byte) ([]b
 	case router.KindLead:
 		return serve(ctx, body, s.sharing.ServeLead)
 	case router.KindTouch:
-		return serve(ctx, body, s.serveTouch)
+		return serve(ctx, body, s.warm.ServeTouch)
 	case router.KindFollow:
 		return serve(ctx, body, func(ctx context.Context, c *clusterpb.FollowCall) (*clusterpb.FollowResult, error) {
 			return s.hub.Serve(ctx, from, c), nil

@@ -22,6 +22,7 @@ import (
 	"godwit/actors/internal/shard"
 	"godwit/actors/internal/spool"
 	"godwit/actors/internal/syncactor"
+	"godwit/actors/internal/warmactor"
 	"godwit/actors/internal/watch"
 	"godwit/actors/record"
 	"godwit/internal/panics"
@@ -54,6 +55,7 @@ type System struct {
 	sharing   *watch.Sharing
 	readers   *fetch.Readers
 	syncs     *syncactor.Requests
+	warm      *warmactor.Requests
 	nodes     *admin.Nodes
 	balancer  *capacity.Balancer
 	links     *capacity.Links
@@ -133,7 +135,7 @@ func (s *System) Failed() <-chan error { return s.failed }
 // owner can resume them immediately. The lease is released last.
 func (s *System) Stop(ctx context.Context) error {
 	if s.cfg.Brief {
-		s.deleteExpired(ctx)
+		shard.DeleteExpired(ctx, s.actors.Registry, s.router, s.cfg.stores(), s.cfg.Retention)
 	}
 	s.flushSummaries(ctx)
 	s.router.StopRetrying()

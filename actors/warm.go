@@ -1,154 +1,32 @@
 package actors
 
 import (
-	"cmp"
 	"context"
-	"errors"
-	"strings"
 
-	"google.golang.org/protobuf/proto"
-
-	"godwit/actors/internal/entity"
-	"godwit/actors/internal/message"
-	"godwit/actors/record"
-	"godwit/internal/caller"
-	clusterpb "godwit/protos/godwit/cluster/v1"
-	recordpb "godwit/protos/godwit/record/v1"
-	"godwit/storage/backend"
-	"godwit/transfer/content"
-	"godwit/transfer/current"
-	"godwit/transfer/errcode"
-	"godwit/transfer/namespace"
-	"godwit/transfer/place"
-	"godwit/transfer/request"
 	"godwit/transfer/warm"
 )
 
-// maxWarmSets is the maximum number of warm sets in a namespace.
-const maxWarmSets = 100
-
-var errNoWarmSet = &errcode.Error{Code: errcode.WarmNotFound}
-
-// CreateWarmSet creates a warm set in the namespace of ctx, or returns the existing set if it has
-// the same settings. The name in spec is not qualified with the namespace. If replace is set, an
-// existing set takes the new settings.
-//
-// The argument secret is a fallback for signing webhook deliveries. It applies if neither spec nor
-// the existing set has a webhook secret, and the result used reports whether it did.
-func (s *System) CreateWarmSet(ctx context.Context, spec warm.Spec, replace bool, secret string) (state warm.State, used bool, err error) {
-	spec, e := warm.Normalize(spec)
-	if e != nil {
-		return state, false, e
-	}
-	spec.Name = caller.Qualify(ctx, spec.Name)
-	if err := s.admitWarmSet(ctx, &spec); err != nil {
-		return state, false, err
-	}
-	change, err := record.SealWarmSetChange(spec, secret, s.cfg.Sealer)
-	if err != nil {
-		return state, false, err
-	}
-	op := message.OpCreate
-	if replace {
-		op = message.OpChange
-	}
-	state, err = s.askWarmSet(ctx, spec.Name, op, change)
-	return state, state.Spec.Group.Task != nil && secret != "" && state.Spec.Group.Task.Secret == secret, err
-}
-
-// admitWarmSet applies the access rules and the quota. Concurrent calls may exceed the quota.
-func (s *System) admitWarmSet(ctx context.Context, spec *warm.Spec) error {
-	example := spec.Download
-	example.Destination.Place = place.Of(example.Destination.URL() + "x")
-	if e := s.intake.Access.Of(spec.Name).Check(&example); e != nil {
-		e = cmp.Or(s.intake.Access.Of(spec.Name).Check(&spec.Download), e) // name the folder instead of the example
-		e.Field = "download." + e.Field
-		return e
-	}
-	if e := s.intake.Access.Of(spec.Name).CheckTask(spec.Group.Task); e != nil {
-		e.Field = "completionGroup." + e.Field
-		return e
-	}
-	if _, err := s.WarmSet(ctx, spec.Name); !errors.Is(err, errNoWarmSet) {
-		return err
-	}
-	names, err := s.records.WarmSets(ctx, namespace.Of(spec.Name), "", maxWarmSets)
-	if err == nil && len(names) == maxWarmSets {
-		return &errcode.Error{Code: errcode.Quota, Op: "create warm set", Subject: spec.Name, Field: "name", Message: "there are 100 warm sets already; remove some"}
-	}
-	return err
-}
-
-func warmAddress(name string) record.Address { return record.Address{Kind: record.KindWarm, ID: name} }
-
-func (s *System) askWarmSet(ctx context.Context, name, op string, call proto.Message) (warm.State, error) {
-	var body recordpb.WarmSet
-	if err := entity.Ask(ctx, s.router, warmAddress(name), op, call, &body); err != nil {
-		return warm.State{}, err
-	}
-	return record.OpenWarmSet(&body, name, &recordpb.WarmState{}, s.cfg.Sealer)
+// CreateWarmSet creates a warm set in the namespace of ctx; see [warmactor.Requests.Create].
+func (s *System) CreateWarmSet(ctx context.Context, spec warm.Spec, replace bool, secret string) (_ warm.State, used bool, _ error) {
+	return s.warm.Create(ctx, spec, replace, secret)
 }
 
 // WarmSet returns a warm set as it is recorded.
 func (s *System) WarmSet(ctx context.Context, name string) (warm.State, error) {
-	return s.records.WarmSet(ctx, name)
+	return s.warm.Get(ctx, name)
 }
 
 // WarmSets lists the warm sets in the namespace of ctx by name.
-func (s *System) WarmSets(ctx context.Context, after string, limit int) (found []warm.State, more bool, err error) {
-	names, err := s.records.WarmSets(ctx, caller.Namespace(ctx), after, limit)
-	if err != nil {
-		return nil, false, err
-	}
-	for _, name := range names {
-		if state, err := s.WarmSet(ctx, name); err == nil {
-			found = append(found, state)
-		} else if !errors.Is(err, errNoWarmSet) {
-			return nil, false, err
-		}
-	}
-	return found, len(names) == limit, nil
+func (s *System) WarmSets(ctx context.Context, after string, limit int) (_ []warm.State, more bool, _ error) {
+	return s.warm.List(ctx, after, limit)
 }
 
-// RunWarmSet begins a run, or joins the current one; see [warm.State.MayBegin].
+// RunWarmSet begins a run, or joins the current one.
 func (s *System) RunWarmSet(ctx context.Context, name string) (warm.State, error) {
-	return s.askWarmSet(ctx, name, message.OpRun, &clusterpb.Empty{})
+	return s.warm.Run(ctx, name)
 }
 
 // DeleteWarmSet cancels the downloads of a warm set and deletes its record.
 func (s *System) DeleteWarmSet(ctx context.Context, name string) error {
-	if _, err := s.WarmSet(ctx, name); err != nil {
-		return err
-	}
-	err := entity.Ask(ctx, s.router, warmAddress(name), message.OpDelete, &clusterpb.Empty{}, nil)
-	if errors.Is(err, errNoWarmSet) { // the request was repeated
-		return nil
-	}
-	return err
-}
-
-// serveTouch handles a notification that a node of an earlier release has changed a warm set.
-func (s *System) serveTouch(ctx context.Context, c *clusterpb.GetCall) (*clusterpb.Empty, error) {
-	name := strings.TrimPrefix(c.GetId(), record.WarmPrefix)
-	return &clusterpb.Empty{}, entity.Ask(ctx, s.router, warmAddress(name), message.OpResume, &clusterpb.Empty{}, nil)
-}
-
-// warmEngine implements warmactor.WarmEngine.
-type warmEngine struct{ *System }
-
-func (w warmEngine) ReadSource(ctx context.Context, spec request.Spec, limit int64) ([]byte, int64, error) {
-	found, err := w.Inspect(ctx, spec, content.Validator{}, limit)
-	return found.Content, found.Size, err
-}
-
-func (w warmEngine) IsCurrent(ctx context.Context, spec request.Spec, remembered *current.Remembered) (bool, *current.Source, error) {
-	c, err := w.inspector.Compare(ctx, spec, remembered, current.Policy{TrustHidden: true})
-	return c.Unchanged, c.Source, err
-}
-
-func (w warmEngine) RemoveResult(ctx context.Context, d *request.Spec) error {
-	if err := w.cfg.stores().For(ctx).DestinationStore(d).Remove(ctx, backend.At(d.Destination.URL())); err != nil {
-		return record.StoreError(err)
-	}
-	return nil
+	return s.warm.Delete(ctx, name)
 }

@@ -11,7 +11,7 @@ import (
 // limits maps each row of docs/limits.md to the folder and name of the constant that defines the
 // limit.
 var limits = map[string]string{
-	"warm sets":                     "actors.maxWarmSets",
+	"warm sets":                     "actors/internal/warmactor.maxWarmSets",
 	"URLs of a set (`--max-items`)": "transfer/warm.defaultItems",
 	"`--max-items` at most":         "transfer/warm.MaxItems",
 	"`--keep` at most":              "transfer/warm.MaxKeep",

@@ -5,7 +5,7 @@ import (
 	"context"
 	"errors"
 	"io"
-	"net/http"
+	"net/http" //nolint:depguard // only for constants; no request is made here
 	"slices"
 
 	"github.com/minio/crc64nvme"

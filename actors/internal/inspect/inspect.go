@@ -3,7 +3,7 @@ package inspect
 import (
 	"context"
 	"io"
-	"net/http"
+	"net/http" //nolint:depguard // only for constants; no request is made here
 
 	"godwit/actors/internal/job"
 	"godwit/actors/record"

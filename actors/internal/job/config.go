@@ -45,14 +45,12 @@ type Config struct {
 	// Tracer creates spans for the work on transfers; nil for none.
 	Tracer trace.Tracer
 	Random func() float64
-	// HasOtherOwner reports whether a transfer still belongs to another owner.
-	HasOtherOwner func(ctx context.Context, rec *record.Transfer) bool
+	// Claims decides which records may be written.
+	Claims *ownership.Claims
 	// AwaitLease blocks until the node holds its lease, and fails if this incarnation has ended. It
 	// may be nil.
 	AwaitLease func(ctx context.Context) error
-	// Died reports whether an incarnation that has ended may have crashed. If OnDemand is set, only
-	// the incarnation named by Crashed is considered to have crashed.
-	Died    func(ctx context.Context, node, incarnation string) bool
+	// Crashed is the only incarnation that is considered to have crashed if OnDemand is set.
 	Crashed string
 	// Trials is a semaphore with capacity 1. A transfer that is suspected of crashing nodes holds
 	// it during its trial run; see trial.go.
@@ -85,8 +83,9 @@ type Config struct {
 	CreateTask func(ctx context.Context, state *task.State) error
 	// Spool has the sources that were written for one transfer only.
 	Spool *spool.Spool
-	// DropTimeout is the timeout for removing a spooled source.
-	DropTimeout time.Duration
+	// CallTimeout is the timeout of store requests that are not retried, such as removing a spooled
+	// source or reading the record of an unknown transfer.
+	CallTimeout time.Duration
 }
 
 // Meter counts bytes and events of transfers. Implementations must be safe for concurrent use and

@@ -2,7 +2,6 @@ package job
 
 import (
 	"bytes"
-	"context"
 	"log/slog"
 	"slices"
 	"strings"
@@ -91,11 +90,11 @@ func run(t *testing.T, source *actorstest.Source, m *meter, spec request.Spec) [
 		Self: ownership.Owner{Node: "n", Incarnation: "1"}, Started: time.Now(), Alone: true, Records: store,
 		Stores: ends.Stores{Backends: actorstest.Backends(source, map[string]backend.PartWriter{"file": objects})},
 		Spool:  &spool.Spool{}, Meter: m, Logger: logger, Random: store.Random, Readers: &fetch.Readers{},
-		HasOtherOwner: func(context.Context, *record.Transfer) bool { return false },
-		NewScope:      func() *owner.Scope { return owner.NewScope(t.Context()) },
-		Publish:       func(string, *record.Snapshot) {},
-		Cordoned:      func() bool { return false },
-		Links:         admission.NewLinks(),
+		Claims:   &ownership.Claims{Serves: func(ownership.Owner) bool { return true }},
+		NewScope: func() *owner.Scope { return owner.NewScope(t.Context()) },
+		Publish:  func(string, *record.Snapshot) {},
+		Cordoned: func() bool { return false },
+		Links:    admission.NewLinks(),
 	}}
 	pid := system.Root.Spawn(actor.PropsFromProducer(func() actor.Actor { return parent }))
 	<-time.After(time.Minute)

@@ -41,7 +41,7 @@ func (t *job) dropSource() func(context.Context) {
 		if remove == nil {
 			return
 		}
-		c, cancel := context.WithTimeout(c, t.cfg.DropTimeout)
+		c, cancel := context.WithTimeout(c, t.cfg.CallTimeout)
 		defer cancel()
 		if err := remove(c); err != nil {
 			t.cfg.Logger.WarnContext(c, "spooled source not removed yet", slog.String("transfer", t.ID), slog.Any("error", err))

@@ -1,11 +1,14 @@
 package job
 
 import (
+	"context"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
 	"godwit/actors/internal/admission"
+	"godwit/actors/internal/ownership"
+	"godwit/actors/record"
 	"godwit/internal/panics"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/transfer"
@@ -102,4 +105,16 @@ func (t *job) countTakeover(ev transfer.Event) {
 		t.cfg.Meter.Takeover(string(t.takeoverReason), time.Since(since))
 		t.takeoverReason = ""
 	}
+}
+
+// HasOtherOwner reports whether a transfer still belongs to another owner. Ended transfers need no
+// owner until they change.
+func (c *Config) HasOtherOwner(ctx context.Context, rec *record.Transfer) bool {
+	writer := c.Claims.Writer(rec.Envelope)
+	if writer == ownership.Nobody {
+		return false
+	}
+	state := rec.State()
+	ended := state.Phase.Terminal() && state.Settled()
+	return !ended && !c.Claims.MayTake(ctx, writer)
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"godwit/actors/internal/ownership"
 	"godwit/actors/record"
 	"godwit/internal/retry"
 	"godwit/transfer"
@@ -40,7 +41,9 @@ func (c *Config) ownerDied(ctx context.Context, rec *record.Transfer) bool {
 	case rec.Body.GetSuspicion().GetDeaths() == 0:
 		return true // a first death has no consequence, and is not worth a read of the lease
 	default:
-		return c.Died(ctx, owner.GetNode(), owner.GetIncarnation())
+		ctx, cancel := context.WithTimeout(ctx, c.CallTimeout)
+		defer cancel()
+		return ownership.Died(ctx, c.Records.Records, owner.GetNode(), owner.GetIncarnation())
 	}
 }
 

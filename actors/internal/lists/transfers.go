@@ -3,6 +3,7 @@ package lists
 import (
 	"context"
 	"slices"
+	"strings"
 	"time"
 
 	"godwit/actors/internal/index"
@@ -106,4 +107,28 @@ func (l *Lister) listAt(ctx context.Context, to placement.Member, q index.Query)
 		}
 	}
 	return out, nil
+}
+
+// prefixPage is how many transfers WithPrefix lists at a time.
+const prefixPage = 500
+
+// WithPrefix returns the qualified ids of all transfers that begin with a prefix. With an error, it
+// returns those that it has found so far.
+func (l *Lister) WithPrefix(ctx context.Context, prefix string) (ids []string, _ error) {
+	q := index.Query{Namespace: namespace.Of(prefix), Search: namespace.Plain(prefix), Brief: true, Limit: prefixPage}
+	for {
+		page, err := l.List(ctx, q)
+		if err != nil {
+			return ids, err
+		}
+		for _, snap := range page.Transfers {
+			if id := snap.State.Spec.ID; strings.HasPrefix(id, prefix) {
+				ids = append(ids, id)
+			}
+		}
+		if page.Next == nil {
+			return ids, nil
+		}
+		q.After = *page.Next
+	}
 }

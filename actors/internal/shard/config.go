@@ -1,8 +1,6 @@
 package shard
 
 import (
-	"time"
-
 	"github.com/asynkron/protoactor-go/actor"
 
 	"godwit/actors/internal/entity"
@@ -10,7 +8,6 @@ import (
 	"godwit/actors/internal/index"
 	"godwit/actors/internal/job"
 	"godwit/actors/internal/owner"
-	"godwit/actors/internal/ownership"
 	"godwit/actors/internal/syncactor"
 	"godwit/actors/internal/warmactor"
 )
@@ -24,8 +21,6 @@ type Config struct {
 	Groups   *groupactor.Config
 	Syncs    *syncactor.Config
 	Warm     *warmactor.WarmConfig
-	// Claims decides which records may be written.
-	Claims *ownership.Claims
 	// Registry is the actor that shards report to.
 	Registry *actor.PID
 	// Pool runs the actors.
@@ -37,8 +32,6 @@ type Config struct {
 	// Verifying is a semaphore that limits how many shards may read the records of unverified
 	// summaries at the same time.
 	Verifying chan struct{}
-	// ReadTimeout is the timeout for reading the record of an unknown transfer.
-	ReadTimeout time.Duration
 }
 
 // Index has the transfers of all shards. It is safe for concurrent use.

@@ -47,7 +47,7 @@ func (s *shard) lookUp(ctx actor.Context, id string, msg any, sender *actor.PID)
 
 // readOnce reads a record without retries, because the caller can repeat its request.
 func (s *shard) readOnce(ctx context.Context, id string) listed {
-	ctx, cancel := context.WithTimeout(ctx, s.cfg.ReadTimeout)
+	ctx, cancel := context.WithTimeout(ctx, s.cfg.CallTimeout)
 	defer cancel()
 	return s.listRecord(ctx, id, func() (*record.Transfer, *errcode.Error) { return s.cfg.Records.Read(ctx, id) })
 }

@@ -1,7 +1,6 @@
 package shard
 
 import (
-	"context"
 	"errors"
 	"log/slog"
 	"slices"
@@ -72,11 +71,11 @@ func inRegistryWith(t *testing.T, ended *index.Ended, test func(w *testFixture))
 				return &Config{
 					Config: job.Config{
 						Self: self, Alone: true, Started: time.Now(), Records: w.records, Logger: quiet, Random: w.records.Random, NewScope: newScope, Admission: nobody,
-						Stores:        ends.Stores{Backends: actorstest.Backends(nil, nil)},
-						HasOtherOwner: func(context.Context, *record.Transfer) bool { return false },
-						Publish:       func(string, *record.Snapshot) {}, Links: admission.NewLinks(), Cordoned: func() bool { return false },
+						Stores: ends.Stores{Backends: actorstest.Backends(nil, nil)},
+						Claims: claims, CallTimeout: time.Second,
+						Publish: func(string, *record.Snapshot) {}, Links: admission.NewLinks(), Cordoned: func() bool { return false },
 					},
-					Entities: entities, Groups: &groupactor.Config{Config: entities}, Claims: claims, Registry: parent, ReadTimeout: time.Second,
+					Entities: entities, Groups: &groupactor.Config{Config: entities}, Registry: parent,
 				}
 			},
 		})))

@@ -116,13 +116,13 @@ func inShard(t *testing.T, test func(w *fixture)) {
 		w.shard = w.system.Root.Spawn(actor.PropsFromProducer(New(&Config{
 			Config: job.Config{
 				Self: self, Started: time.Now(), Records: w.records, Logger: quiet, Random: w.records.Random, NewScope: newScope, Admission: parent,
-				HasOtherOwner: func(_ context.Context, r *record.Transfer) bool { return w.alive(r.Envelope.GetOwner().GetNode()) },
-				Publish:       func(string, *record.Snapshot) {},
+				Claims:      &ownership.Claims{Node: self.Node, Serves: func(o ownership.Owner) bool { return !w.alive(o.Node) }, Nodes: &ownership.Nodes{Records: w.records.Records, Prefix: "nodes/"}},
+				CallTimeout: time.Second,
+				Publish:     func(string, *record.Snapshot) {},
 			},
 			Entities: entities,
 			Groups:   &groupactor.Config{Config: entities, Cluster: w.parent},
-			Claims:   &ownership.Claims{Node: self.Node, Serves: func(o ownership.Owner) bool { return !w.alive(o.Node) }, Nodes: &ownership.Nodes{Records: w.records.Records, Prefix: "nodes/"}},
-			Registry: parent, ReadTimeout: time.Second, Index: w.parent,
+			Registry: parent, Index: w.parent,
 		}, 0)))
 		defer func() {
 			_ = w.system.Root.StopFuture(w.shard).Wait()

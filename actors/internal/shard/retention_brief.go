@@ -1,4 +1,4 @@
-package actors
+package shard
 
 import (
 	"context"
@@ -6,8 +6,9 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"godwit/actors/internal/ends"
 	"godwit/actors/internal/message"
-	"godwit/actors/internal/shard"
+	"godwit/actors/internal/router"
 	"godwit/internal/panics"
 	"godwit/storage/backend"
 	"godwit/transfer"
@@ -24,19 +25,21 @@ const enoughExpired = 64
 // deleteTimeout bounds the wait for a slow store.
 const deleteTimeout = time.Second
 
-func (s *System) deleteExpired(ctx context.Context) {
+// DeleteExpired deletes some transfers of a registry that ended more than retention ago.
+func DeleteExpired(ctx context.Context, registry message.Asker, rt *router.Router, stores ends.Stores, retention time.Duration) {
 	ctx, cancel := context.WithTimeout(ctx, deleteTimeout)
 	defer cancel()
-	ended := time.Now().Add(-s.cfg.Retention)
-	found, _ := s.actors.Registry.Ask(ctx, &shard.FindExpired{AtLeast: enoughExpired})
+	ended := time.Now().Add(-retention)
+	found, _ := registry.Ask(ctx, &FindExpired{AtLeast: enoughExpired})
 	ids, _ := found.([]string)
 	var all errgroup.Group
 	for _, id := range ids {
 		all.Go(panics.Func(ctx, func() error {
-			if !s.isCompared(ctx, id) {
-				// Errors are not reported, because the next command retries.
-				_, _ = s.router.Request(ctx, &message.Command{ID: id, Event: transfer.Purge{EndedBefore: ended}})
+			if snap, err := rt.Get(ctx, id); err == nil && isCompared(ctx, stores, &snap.State) {
+				return nil
 			}
+			// Errors are not reported, because the next command retries.
+			_, _ = rt.Command(ctx, id, transfer.Purge{EndedBefore: ended}, "")
 			return nil
 		}))
 	}
@@ -48,16 +51,11 @@ func (s *System) deleteExpired(ctx context.Context) {
 // has changed. Only the record holds the downloaded version, so without the record the file would
 // be fetched again. Results in S3 are not checked, because the current command may be unrelated to
 // S3.
-func (s *System) isCompared(ctx context.Context, id string) bool {
-	snap, err := s.Get(ctx, id)
-	if err != nil {
-		return false
-	}
-	t := &snap.State
+func isCompared(ctx context.Context, stores ends.Stores, t *transfer.State) bool {
 	toFile := t.Spec.Direction == request.Download && t.Spec.Destination.Scheme().IsLocal()
 	if !toFile || t.Phase != transfer.PhaseCompleted || t.Spec.IfExists != request.IfExistsOverwrite {
 		return false
 	}
-	there, err := s.cfg.stores().DestinationStore(&t.Spec).Stat(ctx, backend.At(t.Spec.Destination.URL()))
+	there, err := stores.DestinationStore(&t.Spec).Stat(ctx, backend.At(t.Spec.Destination.URL()))
 	return err == nil && (there.Token == t.Gen.Token || there.ETag == t.Gen.Stored)
 }

@@ -1,0 +1,47 @@
+package actors
+
+import (
+	"context"
+
+	"godwit/actors/record"
+	"godwit/storage/backend"
+	"godwit/transfer/content"
+	"godwit/transfer/current"
+	"godwit/transfer/request"
+)
+
+// Batches and warm sets create, follow and compare transfers from below the shards. They cannot import
+// the packages that do so, which import the shards, and reach them through these types.
+
+// childEngine implements [children.Engine].
+type childEngine struct{ *System }
+
+// Start implements [children.Engine].
+func (l childEngine) Start(ctx context.Context, spec request.Spec, replace bool) (*record.Snapshot, bool, error) {
+	return l.intake.CreateAccepted(ctx, spec, true, replace)
+}
+
+// WithPrefix implements [children.Engine].
+func (l childEngine) WithPrefix(ctx context.Context, prefix string) ([]string, error) {
+	return l.lists.WithPrefix(ctx, prefix)
+}
+
+// warmEngine implements warmactor.WarmEngine.
+type warmEngine struct{ *System }
+
+func (w warmEngine) ReadSource(ctx context.Context, spec request.Spec, limit int64) ([]byte, int64, error) {
+	found, err := w.Inspect(ctx, spec, content.Validator{}, limit)
+	return found.Content, found.Size, err
+}
+
+func (w warmEngine) IsCurrent(ctx context.Context, spec request.Spec, remembered *current.Remembered) (bool, *current.Source, error) {
+	c, err := w.inspector.Compare(ctx, spec, remembered, current.Policy{TrustHidden: true})
+	return c.Unchanged, c.Source, err
+}
+
+func (w warmEngine) RemoveResult(ctx context.Context, d *request.Spec) error {
+	if err := w.cfg.stores().For(ctx).DestinationStore(d).Remove(ctx, backend.At(d.Destination.URL())); err != nil {
+		return record.StoreError(err)
+	}
+	return nil
+}
