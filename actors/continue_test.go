@@ -39,7 +39,7 @@ func TestContinueWithOneResponse(t *testing.T) {
 				}
 				b.objects.Publish("/results/a", file)
 				sys := b.node()
-				b.create(sys, b.spec("a", func(s *request.Spec) { s.ContinueFrom = s.Destination.URL() }), true)
+				b.create(sys, b.spec("a", func(s *request.Spec) { s.ContinueFrom = s.Destination.Place }), true)
 				if tt.damaged == 0 && len(file) <= len(whole) {
 					b.completed(sys, "a")
 					if got := b.meter.count("received"); !tt.answer.Whole && got != len(whole)-len(file)+64<<10 {

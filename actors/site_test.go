@@ -29,7 +29,7 @@ func TestStoreIsThatOfTheRecord(t *testing.T) {
 		"download": {request.Spec{Source: place.EndAt("http://o/f"), Destination: place.EndAt("s3://b/k")}, "http://here?"},
 		"upload":   {request.Spec{Source: place.EndAt("s3://b/k"), Destination: place.EndAt("http://o/f")}, "http://here?"},
 		"form": {request.Spec{Destination: place.EndAt("http://o/f"), Outgoing: request.Outgoing{
-			Form: request.Form{Parts: []request.FormPart{{Source: "s3://b/k"}}},
+			Form: request.Form{Parts: []request.FormPart{{Source: place.Of("s3://b/k")}}},
 		}}, "http://here?"},
 	} {
 		if got := cfg.stores().SiteOf(&tc.spec); got != tc.site {

@@ -26,7 +26,7 @@ func form(s *request.Spec) {
 	s.Outgoing.IdempotencyKey = "k"
 	s.Outgoing.Form = request.Form{Subtype: "form-data", Parts: []request.FormPart{
 		{Name: "title", Text: "A title"},
-		{Name: "file", FileName: "a.bin", Source: sourceAt, Headers: []place.Header{{Name: "Content-Type", Value: "application/x-test"}}},
+		{Name: "file", FileName: "a.bin", Source: place.Of(sourceAt), Headers: []place.Header{{Name: "Content-Type", Value: "application/x-test"}}},
 		{Name: "end", Text: "over"},
 	}}
 }
@@ -52,7 +52,7 @@ func TestUploadCreate(t *testing.T) {
 			"no store": {func(s *request.Spec) { s.Source.Place = place.Of("s3://bucket/a") }, errcode.URLScheme, "source"},
 			"missing in a form": {func(s *request.Spec) {
 				form(s)
-				s.Outgoing.Form.Parts[1].Source = "file:///sources/b"
+				s.Outgoing.Form.Parts[1].Source = place.Of("file:///sources/b")
 			}, errcode.SourceMissing, "form.parts"},
 			"too long":    {func(s *request.Spec) { s.Size = size - 1 }, errcode.SizeExceeded, "size"},
 			"too short":   {func(s *request.Spec) { s.Size = size + 1 }, errcode.SizeShort, "size"},

@@ -251,8 +251,8 @@ func (m *machine) request(whole bool) {
 	if whole {
 		offset = 0
 	}
-	m.addAttempt(Attempt{Time: m.c.Now, URL: place.RedactURL(m.SourceURL()), Node: m.c.Node, Offset: offset, Whole: whole})
-	m.do(Open{URL: m.SourceURL(), Offset: offset, Whole: whole})
+	m.addAttempt(Attempt{Time: m.c.Now, URL: place.RedactURL(m.Server().URL()), Node: m.c.Node, Offset: offset, Whole: whole})
+	m.do(Open{URL: m.Server().URL(), Offset: offset, Whole: whole})
 }
 
 // addAttempt adds a request to the history. It copies the history, because snapshots share it.

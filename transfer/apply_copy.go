@@ -36,7 +36,7 @@ func (m *machine) prepareSource() {
 
 // openSource requests the source from its first byte. If whole is true, the request has no range.
 func (m *machine) openSource(whole bool) {
-	whole = whole || m.Spec.MayGrow(m.Spec.Source.URL()) || m.fallback(FallbackWhole) != nil
+	whole = whole || m.Spec.MayGrow(m.Spec.Source.Place) || m.fallback(FallbackWhole) != nil
 	m.addAttempt(Attempt{Time: m.c.Now, URL: place.RedactURL(m.Spec.Source.URL()), Node: m.c.Node, Whole: whole})
 	m.do(Open{URL: m.Spec.Source.URL(), Whole: whole})
 }

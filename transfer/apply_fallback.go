@@ -76,7 +76,7 @@ func (s *State) SourceScheme() place.Scheme {
 	if v := s.Gen.Validator; v.FromFileServer() {
 		return place.SchemeOf(v.Resource)
 	}
-	return place.SchemeOf(s.SourceURL())
+	return s.Server().Scheme()
 }
 
 // MaxConnections returns the limit for connections to the source in use, 0 for automatic.
@@ -111,7 +111,7 @@ func (m *machine) asksWhole() bool {
 	if m.wantOffset() > 0 {
 		return false
 	}
-	return m.Spec.MayGrow(m.SourceURL()) || m.fallback(FallbackWhole) != nil || m.Failures > 0 && m.Failures%2 == 0 && m.Err != nil && m.Err.Status >= http.StatusBadRequest
+	return m.Spec.MayGrow(m.Server()) || m.fallback(FallbackWhole) != nil || m.Failures > 0 && m.Failures%2 == 0 && m.Err != nil && m.Err.Status >= http.StatusBadRequest
 }
 
 // askedWhole reports whether the last request had no range.
@@ -174,7 +174,7 @@ func (m *machine) hasFailedTooOften() bool {
 // a range. A source that has refused a range request is treated as not supporting ranges, whatever
 // the response claims.
 func (m *machine) answeredWhole(ev *Opened) {
-	ev.Ranges = ev.Ranges && !m.Spec.MayGrow(m.SourceURL())
+	ev.Ranges = ev.Ranges && !m.Spec.MayGrow(m.Server())
 	if !m.askedWhole() || m.fallback(FallbackWhole) != nil || m.Err == nil {
 		ev.Ranges = ev.Ranges && m.fallback(FallbackWhole) == nil
 		return

@@ -67,7 +67,7 @@ func TestMirrorsWithWrongContentAreDropped(t *testing.T) {
 		sources := strings.Fields(tt.sources)
 		s := &State{
 			Phase: PhaseQueued, Traits: Traits{Limits: parts.Limits{MinPart: 1, MaxPart: 1 << 30, MaxParts: 100}, ReadBack: true},
-			Spec: request.Spec{Source: place.EndAt("http://h/a"), Mirrors: slices.Repeat([]string{"http://m/a"}, len(sources)-1), Size: 10, SHA256: "good", Retries: 2},
+			Spec: request.Spec{Source: place.EndAt("http://h/a"), Mirrors: slices.Repeat([]place.Place{place.Of("http://m/a")}, len(sources)-1), Size: 10, SHA256: "good", Retries: 2},
 		}
 		asked := fetchFrom(t, s, sources)
 		var got errcode.Code
@@ -97,7 +97,7 @@ func TestMirrorsWithWrongContentAreDropped(t *testing.T) {
 func halfFrom(validator content.Validator) *State {
 	s := &State{
 		Phase: PhaseRunning, SourceIndex: 1, Traits: Traits{Limits: parts.Limits{MinPart: 1, MaxPart: 1 << 30, MaxParts: 100}, ReadBack: true},
-		Spec: request.Spec{Source: place.EndAt("http://h/a"), Mirrors: []string{"http://m/a"}, Size: -1, SHA256: "good", Retries: 10},
+		Spec: request.Spec{Source: place.EndAt("http://h/a"), Mirrors: []place.Place{place.Of("http://m/a")}, Size: -1, SHA256: "good", Retries: 10},
 		Gen:  Generation{Number: 1, Resumable: true, Validator: validator, Plan: parts.Plan{Size: 20, PartSize: 10}, Upload: UploadRef{Name: "a", ID: "u"}},
 	}
 	s.Gen.Ledger.Add(parts.Part{Number: 1, Size: 10})

@@ -41,7 +41,7 @@ func newSimulation(t *rapid.T) *simulation {
 		spec.Notifications = []request.Notification{{Channel: request.ChannelLog, Success: "{id}"}}
 	}
 	if w.flip("mirror") {
-		spec.Mirrors = []string{"http://m/x"}
+		spec.Mirrors = []place.Place{place.Of("http://m/x")}
 	}
 	switch rapid.IntRange(0, 3).Draw(t, "declared") {
 	case 2:

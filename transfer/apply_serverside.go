@@ -33,7 +33,7 @@ func (s *State) WantsServerSide() bool {
 func (s *State) allowsServerSide() bool {
 	spec := &s.Spec
 	return spec.Source.SharesStore(spec.Destination) &&
-		!s.wantsSHA256() && !spec.RandomAccess && !spec.HasRateLimit() && spec.ContinueFrom == ""
+		!s.wantsSHA256() && !spec.RandomAccess && !spec.HasRateLimit() && spec.ContinueFrom.IsZero()
 }
 
 func (m *machine) onCopyFailed(ev CopyFailed) {

@@ -135,7 +135,7 @@ func (h *history) begin(w words) {
 		spec.SHA256 = h.digest
 	}
 	if w.has("mirror") {
-		spec.Mirrors = []string{"http://mirror/x"}
+		spec.Mirrors = []place.Place{place.Of("http://mirror/x")}
 	}
 	if n := w.number(h.t, "recoverable", 0); n > 0 {
 		spec.Recoverable = []int{int(n)}

@@ -9,6 +9,7 @@ import (
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/parts"
+	"godwit/transfer/place"
 )
 
 func TestBackoffStaysInItsBounds(t *testing.T) {
@@ -66,7 +67,7 @@ func TestStoreFailuresLeaveTriesForTheSource(t *testing.T) {
 	for _, code := range storeOutages {
 		for _, failed := range []Event{OpenFailed{Err: reset}, FetchFailed{Err: reset}} {
 			s := State{Phase: PhaseRunning, Gen: Generation{Number: 1}}
-			s.Spec.Retries, s.Spec.Mirrors = 2, []string{"http://mirror/f"}
+			s.Spec.Retries, s.Spec.Mirrors = 2, []place.Place{place.Of("http://mirror/f")}
 			for range 101 {
 				s, _, _ = Apply(s, StoreFailed{Err: errcode.Errorf(code, "no luck")}, Context{})
 				s.Phase = PhaseRunning

@@ -280,20 +280,17 @@ func (s *State) LastRanOn(node string) bool {
 	return n > 0 && s.History[n-1].Node == node
 }
 
-// SourceURL returns the URL of the server in use.
-func (s *State) SourceURL() string {
-	if s.Spec.Direction == request.Upload {
-		return s.Spec.Destination.URL()
-	}
+// Server returns the place of [request.Spec.Server], or the mirror that is in use instead.
+func (s *State) Server() place.Place {
 	if i := s.SourceIndex - 1; i >= 0 && i < len(s.Spec.Mirrors) {
 		return s.Spec.Mirrors[i]
 	}
-	return s.Spec.Source.URL()
+	return s.Spec.Server().Place
 }
 
 // UsesFirstBytes reports whether the partial download at Spec.ContinueFrom may be used. It may not
 // be used once the content has changed or has had a wrong checksum.
-func (s *State) UsesFirstBytes() bool { return s.Spec.ContinueFrom != "" && s.Changes == 0 }
+func (s *State) UsesFirstBytes() bool { return !s.Spec.ContinueFrom.IsZero() && s.Changes == 0 }
 
 // SendURL returns the URL for the requests of an upload. If the destination is a folder, the URL is
 // below that folder.

@@ -5,7 +5,6 @@ import (
 
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
-	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -38,7 +37,7 @@ func (s *State) HashesOnTheFly() bool { return !s.Traits.ReadBack && len(s.Diges
 // number of connections.
 func (m *machine) comparable(sum content.Checksum) bool {
 	single := !m.Gen.Resumable || m.Gen.Plan.Count() == 1 || m.wantsSHA256()
-	return m.Traits.ReadBack || single || sum.Algorithm == content.CRC64 || place.SchemeOf(m.SourceURL()).Hashes
+	return m.Traits.ReadBack || single || sum.Algorithm == content.CRC64 || m.Server().Scheme().Hashes
 }
 
 // compare returns an error if a digest differs from the declared one or, if none is declared, from

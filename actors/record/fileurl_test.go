@@ -17,7 +17,7 @@ func TestFileURLsOfRecordsAreLiteral(t *testing.T) {
 		&recordpb.Secret{Source: literal, Outgoing: &recordpb.Outgoing{FormParts: []*recordpb.FormPart{{Source: literal}}}})
 	version := decodeWarmVersion(&recordpb.WarmVersion{Destination: literal})
 	for i, url := range []string{
-		spec.Source.URL(), spec.Destination.URL(), spec.BodySource, spec.ContinueFrom, spec.Previous, spec.Outgoing.Form.Parts[0].Source, version.Destination,
+		spec.Source.URL(), spec.Destination.URL(), spec.BodySource.URL(), spec.ContinueFrom.URL(), spec.Previous.URL(), spec.Outgoing.Form.Parts[0].Source.URL(), version.Destination,
 	} {
 		if got, _ := place.FilePath(url); got != path {
 			t.Errorf("URL %d is read as the file %q", i, got)

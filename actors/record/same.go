@@ -35,8 +35,11 @@ func SameSpec(a, b *request.Spec) bool {
 
 // usesFileServer reports whether a transfer names an SFTP or FTP server.
 func usesFileServer(s *request.Spec) bool {
-	hasOwnProxy := place.Where(func(s place.Scheme) bool { return s.Proxy == place.FTPProxy || s.Proxy == place.SFTPProxy })
-	return hasOwnProxy(s.Server().URL()) || slices.ContainsFunc(s.Mirrors, hasOwnProxy)
+	hasOwnProxy := func(p place.Place) bool {
+		proxy := p.Scheme().Proxy
+		return proxy == place.FTPProxy || proxy == place.SFTPProxy
+	}
+	return hasOwnProxy(s.Server().Place) || slices.ContainsFunc(s.Mirrors, hasOwnProxy)
 }
 
 // needsAnyPair reports whether an upload needs record format 4, because earlier versions do not

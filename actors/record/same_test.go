@@ -18,7 +18,7 @@ func TestFileServerProxyCountsForFileServersOnly(t *testing.T) {
 	}{
 		"http":   {request.Spec{Source: place.EndAt("https://h/f")}, false},
 		"ftp":    {request.Spec{Source: place.EndAt("ftp://h/f")}, true},
-		"mirror": {request.Spec{Source: place.EndAt("https://h/f"), Mirrors: []string{"sftp://h/f"}}, true},
+		"mirror": {request.Spec{Source: place.EndAt("https://h/f"), Mirrors: []place.Place{place.Of("sftp://h/f")}}, true},
 		"upload": {request.Spec{Direction: request.Upload, Source: place.EndAt("file:///f"), Destination: place.EndAt("sftp://h/f")}, true},
 	} {
 		proxied := tc.spec

@@ -3,7 +3,6 @@ package record
 import (
 	"cmp"
 	"maps"
-	"slices"
 	"strings"
 	"time"
 
@@ -86,9 +85,9 @@ func encodeSpec(b *recordpb.Spec, s *request.Spec) *recordpb.Spec {
 	}
 	b.Labels = maps.Clone(s.Labels)
 	b.ShownSource = place.Literal(shownURL(s.Source.URL()))
-	b.BodySource, b.BodyPin = place.Literal(s.BodySource), encodePin(s.BodyPin)
-	b.ContinueFrom, b.Site = place.Literal(s.ContinueFrom), s.Site
-	b.Previous = place.Literal(s.Previous)
+	b.BodySource, b.BodyPin = place.Literal(s.BodySource.URL()), encodePin(s.BodyPin)
+	b.ContinueFrom, b.Site = place.Literal(s.ContinueFrom.URL()), s.Site
+	b.Previous = place.Literal(s.Previous.URL())
 	b.SourceAccount, b.DestinationAccount = encodeAccount(s.Source.Account), encodeAccount(s.Destination.Account)
 	b.LocalSettings, b.IdentitySettings = s.Settings.Local, s.Settings.Identity
 	b.AttentionTtlMs = s.AttentionTTL.Milliseconds()
@@ -212,7 +211,7 @@ func decodeState(b *recordpb.Transfer, secret *recordpb.Secret) *transfer.State 
 func decodeSpec(b *recordpb.Spec, secret *recordpb.Secret) request.Spec {
 	s := request.Spec{
 		Direction: request.Direction(b.GetDirection()),
-		Mirrors:   slices.Clone(secret.GetMirrors()),
+		Mirrors:   place.OfAll(secret.GetMirrors()),
 		Body:      secret.GetBody(),
 		Method:    b.GetMethod(),
 		SHA256:    b.GetSha256(), WantSHA256: b.GetWantSha256(),
@@ -221,10 +220,10 @@ func decodeSpec(b *recordpb.Spec, secret *recordpb.Secret) request.Spec {
 		RateLimit: b.GetRateLimit(), Retries: int(b.GetRetries()),
 		Labels:        maps.Clone(b.GetLabels()),
 		Resolver:      request.Webhook{URL: secret.GetResolverUrl(), Secret: secret.GetResolverSecret()},
-		BodySource:    place.FromLiteral(b.GetBodySource()),
+		BodySource:    place.Of(place.FromLiteral(b.GetBodySource())),
 		BodyPin:       decodePin(b.GetBodyPin()),
-		ContinueFrom:  place.FromLiteral(b.GetContinueFrom()),
-		Previous:      place.FromLiteral(b.GetPrevious()),
+		ContinueFrom:  place.Of(place.FromLiteral(b.GetContinueFrom())),
+		Previous:      place.Of(place.FromLiteral(b.GetPrevious())),
 		Site:          b.GetSite(),
 		Settings:      request.Fingerprint{Local: b.GetLocalSettings(), Identity: b.GetIdentitySettings()},
 		ObjectHeaders: decodeHeaders(secret.GetObjectHeaders()),

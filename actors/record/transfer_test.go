@@ -74,7 +74,7 @@ var anySpec = rapid.Custom(func(t *rapid.T) request.Spec {
 			Place:   place.Of(anyWord.Draw(t, "source")),
 			Headers: anyHeaders.Draw(t, "headers"),
 		},
-		Mirrors: rapid.SliceOfN(anyWord, 0, 3).Draw(t, "mirrors"), Destination: place.EndAt(anyWord.Draw(t, "destination")),
+		Mirrors: place.OfAll(rapid.SliceOfN(anyWord, 0, 3).Draw(t, "mirrors")), Destination: place.EndAt(anyWord.Draw(t, "destination")),
 		Method: anyWord.Draw(t, "method"), Body: rapid.SliceOfN(rapid.Byte(), 0, 20).Draw(t, "body"),
 		SHA256: anyWord.Draw(t, "sha256"), WantSHA256: rapid.Bool().Draw(t, "want"), Size: anySize.Draw(t, "size"),
 		IfExists: request.IfExistsSkip, Priority: request.PriorityHigh, Cost: request.CostAlways,
@@ -83,8 +83,8 @@ var anySpec = rapid.Custom(func(t *rapid.T) request.Spec {
 		Labels: rapid.MapOfN(anyWord, anyWord, 0, 3).Draw(t, "labels"),
 		Group:  anyWord.Draw(t, "group"), CompletionGroup: anyWord.Draw(t, "completion group"),
 		Resolver:     request.Webhook{URL: anyWord.Draw(t, "resolver"), Secret: anyWord.Draw(t, "resolver secret")},
-		BodySource:   anyWord.Draw(t, "body source"),
-		ContinueFrom: anyWord.Draw(t, "continue from"),
+		BodySource:   place.Of(anyWord.Draw(t, "body source")),
+		ContinueFrom: place.Of(anyWord.Draw(t, "continue from")),
 		Settings:     request.Fingerprint{Local: anyWord.Draw(t, "local"), Identity: anyWord.Draw(t, "identity")},
 		Site:         anyWord.Draw(t, "site"), ObjectHeaders: anyHeaders.Draw(t, "object headers"),
 		BodyPin:      request.Pin{ETag: anyWord.Draw(t, "pin"), Size: rapid.Int64().Draw(t, "pin size"), Modified: anyTime.Draw(t, "pin time")},
@@ -222,7 +222,7 @@ func TestRecordsHideSecrets(t *testing.T) {
 			Place:   place.Of("https://user:canary1@h/p?token=canary2"),
 			Headers: []place.Header{{Name: "Authorization", Value: "canary4"}},
 			Network: place.Network{Proxy: "http://canary6", Key: "canary7"},
-		}, Mirrors: []string{"https://m/?canary3"},
+		}, Mirrors: []place.Place{place.Of("https://m/?canary3")},
 		Body: []byte("canary5"), Size: content.UnknownSize,
 	}}
 	raw, _, err := NewTransfer("a").Encode(&state, &recordpb.Owner{Node: "n1"}, 1, testSealer{})

@@ -33,7 +33,7 @@ func secretOf(s *transfer.State) *recordpb.Secret {
 // secretOfSpec returns the part of a spec that may have credentials.
 func secretOfSpec(s *request.Spec) *recordpb.Secret {
 	out := &recordpb.Secret{
-		Source: place.Literal(s.Source.URL()), Mirrors: s.Mirrors, Headers: encodeHeaders(s.Server().Headers), Body: s.Body,
+		Source: place.Literal(s.Source.URL()), Mirrors: place.URLs(s.Mirrors), Headers: encodeHeaders(s.Server().Headers), Body: s.Body,
 		ResolverUrl: s.Resolver.URL, ResolverSecret: s.Resolver.Secret, Network: encodeNetwork(s.Server().Network),
 		ObjectHeaders: encodeHeaders(s.ObjectHeaders),
 	}
@@ -101,7 +101,7 @@ func encodeOutgoing(o *request.Outgoing) *recordpb.Outgoing {
 	for _, p := range o.Form.Parts {
 		out.FormParts = append(out.FormParts, &recordpb.FormPart{
 			Name: p.Name, FileName: p.FileName, Headers: encodeHeaders(p.Headers), Text: p.Text,
-			Source: place.Literal(p.Source), Pin: encodePin(p.Pin),
+			Source: place.Literal(p.Source.URL()), Pin: encodePin(p.Pin),
 		})
 	}
 	return out
@@ -120,7 +120,7 @@ func decodeOutgoing(b *recordpb.Outgoing) request.Outgoing {
 	for _, p := range b.GetFormParts() {
 		out.Form.Parts = append(out.Form.Parts, request.FormPart{
 			Name: p.Name, FileName: p.FileName, Headers: decodeHeaders(p.Headers), Text: p.Text,
-			Source: place.FromLiteral(p.Source), Pin: decodePin(p.Pin),
+			Source: place.Of(place.FromLiteral(p.Source)), Pin: decodePin(p.Pin),
 		})
 	}
 	return out

@@ -258,7 +258,7 @@ func drawSending(t *rapid.T, s *transfer.State) {
 	}
 	if rapid.Bool().Draw(t, "form") {
 		s.Spec.Outgoing.Form = request.Form{Subtype: "mixed", Boundary: anyWord.Draw(t, "boundary"), Parts: []request.FormPart{
-			{Name: anyWord.Draw(t, "part"), Headers: anyHeaders.Draw(t, "part headers"), Source: anyWord.Draw(t, "part source")},
+			{Name: anyWord.Draw(t, "part"), Headers: anyHeaders.Draw(t, "part headers"), Source: place.Of(anyWord.Draw(t, "part source"))},
 		}}
 	}
 	s.Session = outgoing.Session{

@@ -197,7 +197,7 @@ func EncodeSnapshot(s *Snapshot, sealer Sealer, answer bool) *clusterpb.Snapshot
 		out.Transfer.Sealed, _ = sealSecret(shownSecret(&state, answer), state.Spec.ID, sealer)
 	}
 	for _, m := range state.Spec.Mirrors {
-		out.Mirrors = append(out.Mirrors, place.RedactURL(m))
+		out.Mirrors = append(out.Mirrors, place.RedactURL(m.URL()))
 	}
 	for _, r := range ranges {
 		out.Ranges = append(out.Ranges, &clusterpb.Range{Offset: r.Offset, Length: r.Length})

@@ -61,7 +61,12 @@ func TestNewObjectStore(t *testing.T) {
 
 	t.Run("contract", func(t *testing.T) {
 		b, _ := theVault.Bind(backend.Location{}, backend.Guard{})
-		backendtest.Run(t, backendtest.Place{Backend: b, Root: backend.At("vault://contract/root/"), Files: vaultFolder("contract/root/")})
+		backendtest.Run(t, backendtest.Place{
+			Backend: b,
+			Driver:  theVault.Bind,
+			Root:    backend.At("vault://contract/root/"),
+			Files:   vaultFolder("contract/root/"),
+		})
 	})
 
 	// The files travel from each station to the next. Arg names the folder in a command, and url is where it is.

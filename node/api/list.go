@@ -63,7 +63,7 @@ func (s *service) query(ctx context.Context, req *pb.ListTransfersRequest) (acto
 		q.Direction = request.Direction(d.String())
 	}
 	if req.GetDestination() != "" {
-		place, e := place.ParseLocation(req.GetDestination(), "destination")
+		place, e := place.ParseStored(req.GetDestination(), "destination")
 		if e != nil {
 			return q, e
 		}

@@ -103,7 +103,7 @@ func usesSSH(spec *request.Spec) bool {
 
 // uses reports whether has is true for the scheme of any of a transfer's URLs or mirrors.
 func uses(spec *request.Spec, has func(place.Scheme) bool) bool {
-	return actors.Uses(spec, has) || slices.ContainsFunc(spec.Mirrors, place.Where(has))
+	return actors.Uses(spec, has) || slices.ContainsFunc(spec.Mirrors, func(p place.Place) bool { return has(p.Scheme()) })
 }
 
 func hash(values ...any) string {

@@ -66,13 +66,13 @@ func (r Rules) Check(spec *request.Spec) *errcode.Error {
 	if e := r.checkOrigin(spec); e != nil {
 		return e
 	}
-	if e := r.checkFar("mirrors.url", spec.Mirrors...); e != nil {
+	if e := r.checkFar("mirrors.url", place.URLs(spec.Mirrors)...); e != nil {
 		return e
 	}
-	if e := r.checkNear(spec.BodySource, "bodySource"); e != nil {
+	if e := r.checkNear(spec.BodySource.URL(), "bodySource"); e != nil {
 		return e
 	}
-	if e := r.checkNear(spec.ContinueFrom, "continueFrom"); e != nil {
+	if e := r.checkNear(spec.ContinueFrom.URL(), "continueFrom"); e != nil {
 		return e
 	}
 	return r.checkNear(spec.Destination.URL(), "destination.url")
@@ -90,7 +90,7 @@ func (r Rules) checkUpload(spec *request.Spec) *errcode.Error {
 		}
 	}
 	for _, part := range spec.Outgoing.Form.Parts {
-		if e := r.checkNear(part.Source, "upload.form"); e != nil {
+		if e := r.checkNear(part.Source.URL(), "upload.form"); e != nil {
 			return e
 		}
 	}

@@ -14,14 +14,15 @@ import (
 
 // CheckRemote checks a normalized remote. Each use of the remote is checked again.
 func (r Rules) CheckRemote(m *remote.Remote) *errcode.Error {
+	root := place.End{Place: place.Of(m.Root), Account: place.Account{S3: m.S3}}
 	e := r.CheckAccount(m.Account(), "")
 	switch {
 	case e != nil:
-	case r.restricted != "" && m.Secret.AccessKeyID == "" && usesNodeIdentity(m.Root, place.Account{S3: m.S3}):
+	case r.restricted != "" && m.Secret.AccessKeyID == "" && usesNodeIdentity(root):
 		e = place.NoIdentity("secret")
-	case !place.SchemeOf(m.Root).IsStore():
+	case !root.Scheme().IsStore():
 		e = r.checkFar("url", m.Root)
-	case !place.Of(m.Root).IsAllBuckets():
+	case !root.IsAllBuckets():
 		if e = r.checkNear(place.BelowURL(m.Root, "file"), "url"); e != nil {
 			e = cmp.Or(r.checkNear(m.Root, "url"), e) // name the folder instead of the example
 		}

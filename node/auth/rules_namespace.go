@@ -55,25 +55,26 @@ func (r Rules) checkIdentity(spec *request.Spec) *errcode.Error {
 	switch {
 	case r.restricted == "":
 		return nil
-	case !spec.Outgoing.Spooled && usesNodeIdentity(spec.Source.URL(), spec.Source.Account):
+	case !spec.Outgoing.Spooled && usesNodeIdentity(spec.Source):
 		return place.NoIdentity("source.url")
-	case usesNodeIdentity(spec.Destination.URL(), spec.Destination.Account):
+	case usesNodeIdentity(spec.Destination):
 		return place.NoIdentity("destination.url")
-	case usesNodeIdentity(spec.BodySource, place.Account{}):
+	case usesNodeIdentity(place.End{Place: spec.BodySource}):
 		return place.NoIdentity("bodySource")
-	case spec.ContinueFrom != spec.Destination.URL() && usesNodeIdentity(spec.ContinueFrom, place.Account{}):
+	case spec.ContinueFrom != spec.Destination.Place && usesNodeIdentity(place.End{Place: spec.ContinueFrom}):
 		return place.NoIdentity("continueFrom")
 	}
 	for _, part := range spec.Outgoing.Form.Parts {
-		if usesNodeIdentity(part.Source, place.Account{}) {
+		if usesNodeIdentity(place.End{Place: part.Source}) {
 			return place.NoIdentity("upload.form")
 		}
 	}
 	return nil
 }
 
-// usesNodeIdentity reports whether a service would sign the requests for a URL with its own
+// usesNodeIdentity reports whether a service would sign the requests for an end with its own
 // credentials. Remotes are not checked here, but when they are changed and when they are used.
-func usesNodeIdentity(url string, a place.Account) bool {
-	return place.SchemeOf(url).HasBuckets() && a.Remote == "" && a.S3.Endpoint == "" && !a.S3.Unsigned
+func usesNodeIdentity(e place.End) bool {
+	a := e.Account
+	return e.Scheme().HasBuckets() && a.Remote == "" && a.S3.Endpoint == "" && !a.S3.Unsigned
 }

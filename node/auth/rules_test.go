@@ -36,11 +36,11 @@ func TestAdmissionOfUploads(t *testing.T) {
 		"part":          {server, upload(func(s *request.Spec) { s.Outgoing.Presigned.PartURLs = []string{"http://10.0.0.1/"} }), errcode.Egress, "upload.presigned"},
 		"form": {server, upload(func(s *request.Spec) {
 			s.Source.Place = place.Place{}
-			s.Outgoing.Form.Parts = []request.FormPart{{Source: "file:///srv/a"}, {Text: "x"}}
+			s.Outgoing.Form.Parts = []request.FormPart{{Source: place.Of("file:///srv/a")}, {Text: "x"}}
 		}), "", ""},
 		"part of a form": {server, upload(func(s *request.Spec) {
 			s.Source.Place = place.Place{}
-			s.Outgoing.Form.Parts = []request.FormPart{{Source: "file:///etc/a"}}
+			s.Outgoing.Form.Parts = []request.FormPart{{Source: place.Of("file:///etc/a")}}
 		}), errcode.PathDenied, "upload.form"},
 		"spooled":     {server, upload(func(s *request.Spec) { s.Source.Place, s.Outgoing.Spooled = place.Of("file:///state/spool/x"), true }), "", ""},
 		"not spooled": {server, upload(func(s *request.Spec) { s.Outgoing.Spooled = true }), errcode.PathDenied, "source.url"},

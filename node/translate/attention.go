@@ -18,11 +18,11 @@ func fillAfter(m *pb.Transfer, st *transfer.State) {
 	m.AttentionTtl = span(spec.AttentionTTL)
 	m.AttentionDeadline = moment(st.AttentionDeadline)
 	m.AttemptHistory = attempts(namespace.Of(spec.ID), st.History)
-	if spec.BodySource != "" {
-		m.BodySource = &pb.Endpoint{Url: place.RedactURL(spec.BodySource)}
+	if !spec.BodySource.IsZero() {
+		m.BodySource = &pb.Endpoint{Url: place.RedactURL(spec.BodySource.URL())}
 	}
-	if spec.ContinueFrom != "" {
-		m.ContinueFrom = &pb.Endpoint{Url: spec.ContinueFrom}
+	if !spec.ContinueFrom.IsZero() {
+		m.ContinueFrom = &pb.Endpoint{Url: spec.ContinueFrom.URL()}
 	}
 	if spec.Resolver.URL != "" {
 		m.Resolver = &pb.Webhook{Url: place.RedactWebhook(spec.Resolver.URL)}

@@ -93,8 +93,8 @@ func fillOptional(m *pb.Transfer, snap *record.Snapshot) {
 		m.PauseReasons = append(m.PauseReasons,
 			enumValue[pb.Transfer_PauseReason](pb.Transfer_PauseReason_value, string(reason)))
 	}
-	for _, url := range spec.Mirrors {
-		m.Mirrors = append(m.Mirrors, &pb.Endpoint{Url: place.RedactURL(url)})
+	for _, mirror := range spec.Mirrors {
+		m.Mirrors = append(m.Mirrors, &pb.Endpoint{Url: place.RedactURL(mirror.URL())})
 	}
 	for _, status := range spec.Recoverable {
 		m.RecoverableStatuses = append(m.RecoverableStatuses, int32(status))

@@ -42,7 +42,7 @@ func full() *record.Snapshot {
 			Source: place.End{
 				Place:   place.Of("https://example.com/f?token=CANARY"),
 				Headers: []place.Header{{Name: "Authorization", Value: "CANARY"}},
-			}, Mirrors: []string{"https://m.example/f?CANARY"},
+			}, Mirrors: []place.Place{place.Of("https://m.example/f?CANARY")},
 			Destination: place.EndAt("s3://bucket/key"),
 			Body:        []byte("CANARY"), SHA256: "00", WantSHA256: true, Size: 3 << 20, IfExists: request.IfExistsSkip,
 			Priority: request.PriorityDefault, Cost: request.CostDefault, PartSize: 1 << 20, Connections: 4,
@@ -89,7 +89,7 @@ func fullUpload() *record.Snapshot {
 				Protocol: outgoing.ProtocolAuto, Spooled: true, IdempotencyKey: "key", RepeatUnsafe: true, DigestHeaders: true, Expect: true,
 				Form: request.Form{Subtype: "form-data", Boundary: "b", Parts: []request.FormPart{
 					{Name: "text", Text: "CANARY", Headers: []place.Header{{Name: "X-Secret", Value: "CANARY"}}},
-					{Name: "file", FileName: "f.bin", Source: "file:///srv/f", Pin: request.Pin{Size: 3 << 20}},
+					{Name: "file", FileName: "f.bin", Source: place.Of("file:///srv/f"), Pin: request.Pin{Size: 3 << 20}},
 				}},
 				Presigned: request.Presigned{
 					PartURLs: []string{"https://s3.example/p?CANARY"}, CompleteURL: "https://s3.example/c?CANARY",
@@ -304,7 +304,7 @@ func TestUploadRoundTrip(t *testing.T) {
 	if got := spec.Outgoing.Presigned; !reflect.DeepEqual(got, want) {
 		t.Errorf("presigned: %v", got)
 	}
-	if p := spec.Outgoing.Form.Parts; len(p) != 2 || p[0].Text != "CANARY" || len(p[0].Headers) != 1 || p[1].Source != "file:///srv/f" {
+	if p := spec.Outgoing.Form.Parts; len(p) != 2 || p[0].Text != "CANARY" || len(p[0].Headers) != 1 || p[1].Source.URL() != "file:///srv/f" {
 		t.Errorf("parts: %v", p)
 	}
 	out := ToMessage(&record.Snapshot{State: transfer.State{Spec: spec}})

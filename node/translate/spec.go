@@ -53,8 +53,8 @@ func ToSpec(m *pb.Transfer) (request.Spec, *errcode.Error) {
 		Labels:        m.GetLabels(),
 		Resolver:      request.Webhook{URL: m.GetResolver().GetUrl(), Secret: m.GetResolver().GetSecret()},
 		AttentionTTL:  m.GetAttentionTtl().AsDuration(),
-		BodySource:    m.GetBodySource().GetUrl(),
-		ContinueFrom:  m.GetContinueFrom().GetUrl(),
+		BodySource:    place.Of(m.GetBodySource().GetUrl()),
+		ContinueFrom:  place.Of(m.GetContinueFrom().GetUrl()),
 		Outgoing:      toOutgoing(m.GetUpload()),
 	}
 	plainOptions.Decode(&spec, m)
@@ -68,7 +68,7 @@ func ToSpec(m *pb.Transfer) (request.Spec, *errcode.Error) {
 		spec.Retries = int(m.GetRetries())
 	}
 	for _, mirror := range m.GetMirrors() {
-		spec.Mirrors = append(spec.Mirrors, mirror.GetUrl())
+		spec.Mirrors = append(spec.Mirrors, place.Of(mirror.GetUrl()))
 	}
 	for _, status := range m.GetRecoverableStatuses() {
 		spec.Recoverable = append(spec.Recoverable, int(status))

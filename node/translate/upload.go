@@ -7,6 +7,7 @@ import (
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 	"godwit/transfer/outgoing"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -57,7 +58,7 @@ func toForm(m *pb.Form) request.Form {
 	for _, part := range m.GetParts() {
 		form.Parts = append(form.Parts, request.FormPart{
 			Name: part.GetName(), FileName: part.GetFileName(), Headers: toHeaders(part.GetHeaders()),
-			Text: part.GetText(), Source: part.GetSource().GetUrl(),
+			Text: part.GetText(), Source: place.Of(part.GetSource().GetUrl()),
 		})
 	}
 	return form
@@ -104,7 +105,7 @@ func fromForm(f *request.Form) *pb.Form {
 	}
 	out := &pb.Form{Subtype: f.Subtype, Boundary: f.Boundary}
 	for _, p := range f.Parts {
-		out.Parts = append(out.Parts, &pb.FormPart{Name: p.Name, FileName: p.FileName, Source: end(p.Source), SourceTime: moment(p.Pin.Modified)})
+		out.Parts = append(out.Parts, &pb.FormPart{Name: p.Name, FileName: p.FileName, Source: end(p.Source.URL()), SourceTime: moment(p.Pin.Modified)})
 	}
 	return out
 }

@@ -201,9 +201,9 @@ func newPair(t *testing.T, source, destination string) *pair {
 	w := newWorld(t)
 	p := &pair{world: w, from: w.side(source, "from"), to: w.side(destination, "to")}
 	template := request.Spec{
-		Source:      place.End{Place: place.Of(p.from.URL()), Headers: p.from.Headers, Network: p.from.Network},
-		Destination: place.End{Place: place.Of(p.to.URL()), Headers: p.to.Headers, Network: p.to.Network},
-		Direction:   request.DirectionTo(place.Of(p.to.URL())),
+		Source:      p.from.End,
+		Destination: p.to.End,
+		Direction:   request.DirectionTo(p.to.Place),
 	}
 	template.Retries = request.DefaultRetries
 	p.spec = syncs.Spec{Name: "test", Template: template, Delete: syncs.DeleteOwn}

@@ -91,7 +91,7 @@ func New(backends *backend.Resolver, spec *syncs.Spec, rules *syncs.Rules) (*Syn
 	if s.source, err = newEnd(backends, from, rules.Links == syncs.LinksFollow); err != nil {
 		return nil, err
 	}
-	s.source.growing = t.MayGrow(t.Source.URL())
+	s.source.growing = t.MayGrow(t.Source.Place)
 	if s.destination, err = newEnd(backends, to, false); err != nil {
 		return nil, err
 	}

@@ -96,7 +96,7 @@ func NamesFolder(url string) bool {
 // ParseSource is [Parse] for a file that can be read, with any scheme.
 func ParseSource(raw, field string) (Place, *errcode.Error) {
 	if SchemeOf(raw).IsStore() {
-		return ParseLocation(raw, field)
+		return ParseStored(raw, field)
 	}
 	url, err := NormalizeRemote(raw, field)
 	if err != nil && err.Code == errcode.URLScheme {

@@ -38,6 +38,25 @@ func Of(url string) Place {
 	return p
 }
 
+// OfAll is [Of] for several URLs.
+func OfAll(urls []string) (places []Place) {
+	for _, url := range urls {
+		places = append(places, Of(url))
+	}
+	return places
+}
+
+// URLs returns the URLs of places.
+func URLs(places []Place) (urls []string) {
+	for _, p := range places {
+		urls = append(urls, p.url)
+	}
+	return urls
+}
+
+// IsZero reports whether p is no place.
+func (p Place) IsZero() bool { return p.url == "" }
+
 // URL returns the URL, which is canonical if the place comes from [Parse].
 func (p Place) URL() string { return p.url }
 

@@ -85,10 +85,10 @@ func S3Name(url string) (string, bool) {
 	return "", false
 }
 
-// ParseLocation is [Parse] for one local file or one object: file:///absolute/path or
+// ParseStored is [Parse] for one local file or one object: file:///absolute/path or
 // s3://bucket/key. Errors carry dest.invalid or one of path.escape, path.invalid, bucket.invalid,
 // key.invalid and key.reserved.
-func ParseLocation(raw, field string) (Place, *errcode.Error) {
+func ParseStored(raw, field string) (Place, *errcode.Error) {
 	if !SchemeOf(raw).IsStore() {
 		return Place{}, errcode.Invalid(errcode.DestInvalid, field, "the location must be file:///absolute/path or s3://bucket/key")
 	}

@@ -11,7 +11,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-func TestParseLocation(t *testing.T) {
+func TestParseStored(t *testing.T) {
 	deep := strings.Repeat("/a", 256)
 	for _, tc := range []struct {
 		in, want string
@@ -87,7 +87,7 @@ func TestParseLocation(t *testing.T) {
 		{in: "s3://bucket/100%/x", want: "s3://bucket/100%/x"},
 	} {
 		t.Run(chars.Cut(tc.in, 40), func(t *testing.T) {
-			got, err := ParseLocation(tc.in, "destination")
+			got, err := ParseStored(tc.in, "destination")
 			if tc.code == "" {
 				if err != nil || got.URL() != tc.want {
 					t.Fatalf("got %q (%v), want %q", got.URL(), err, tc.want)
@@ -106,14 +106,14 @@ func TestParseLocation(t *testing.T) {
 
 func TestLocationName(t *testing.T) {
 	for in, want := range map[string]string{"file:///a/b": "/a/b", "s3://bucket/a/b": "bucket/a/b"} {
-		got, err := ParseLocation(in, "destination")
+		got, err := ParseStored(in, "destination")
 		if err != nil || got.Name() != want {
 			t.Errorf("%s: %q (%v), want %q", in, got.Name(), err, want)
 		}
 	}
 }
 
-func FuzzParseLocation(f *testing.F) {
+func FuzzParseStored(f *testing.F) {
 	for _, s := range []string{
 		"file:///a/b", "file:///a/../b", "s3://bucket/key", "s3://b/_godwit/x", `file://C:\x`, "file:///a//./b/.",
 		"s3://bucket/%25255fgodwit/", "file:///CON.txt", "file:///\x00", "s3://1.2.3.4/k", "http://h/",
@@ -121,14 +121,14 @@ func FuzzParseLocation(f *testing.F) {
 		f.Add(s)
 	}
 	f.Fuzz(func(t *testing.T, raw string) {
-		got, err := ParseLocation(raw, "destination")
+		got, err := ParseStored(raw, "destination")
 		if err != nil {
 			if err.Code.Class() != errcode.Refused || !utf8.ValidString(err.Error()) {
 				t.Fatalf("%q: %+v", raw, err)
 			}
 			return
 		}
-		if again, err := ParseLocation(got.URL(), "destination"); err != nil || again != got {
+		if again, err := ParseStored(got.URL(), "destination"); err != nil || again != got {
 			t.Fatalf("%q becomes %q, which becomes %q (%v)", raw, got.URL(), again.URL(), err)
 		}
 		if got.Host() == "" && (!path.IsAbs(got.Path()) || path.Clean(got.Path()) != got.Path() || !filepath.IsLocal(got.Path()[1:])) {
@@ -200,7 +200,7 @@ func FuzzRemoteName(f *testing.F) {
 		if !filepath.IsLocal(name) || strings.ContainsFunc(name, separator) || strings.HasPrefix(name, ".") || len(name) > maxName {
 			t.Fatalf("%q gives %q", segment, name)
 		}
-		if got, err := ParseLocation(BelowURL("file:///d/", name), "destination"); err != nil || got.Path() != "/d/"+name {
+		if got, err := ParseStored(BelowURL("file:///d/", name), "destination"); err != nil || got.Path() != "/d/"+name {
 			t.Fatalf("%q gives %q, which is refused: %v", segment, name, err)
 		}
 	})

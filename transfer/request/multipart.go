@@ -1,19 +1,23 @@
 package request
 
-import "strings"
+import (
+	"strings"
+
+	"godwit/transfer/place"
+)
 
 // Segment is a part of an upload's content: a text, or a stored source.
 type Segment struct {
 	Text []byte
 	// Source is a file:// or s3:// URL, or "" for Text. Pin is the version that the source must
 	// have.
-	Source string
+	Source place.Place
 	Pin    Pin
 }
 
 // Size returns the segment's length in bytes.
 func (s Segment) Size() int64 {
-	if s.Source == "" {
+	if s.Source.IsZero() {
 		return int64(len(s.Text))
 	}
 	return s.Pin.Size
@@ -24,7 +28,7 @@ func (s *Spec) Content() []Segment {
 	if len(s.Outgoing.Form.Parts) > 0 {
 		return s.Outgoing.Form.segments()
 	}
-	return []Segment{{Source: s.Source.URL(), Pin: s.Outgoing.SourcePin}}
+	return []Segment{{Source: s.Source.Place, Pin: s.Outgoing.SourcePin}}
 }
 
 // ContentSize returns the length of an upload's content in bytes.
@@ -54,7 +58,7 @@ func (f *Form) segments() (out []Segment) {
 		}
 		text.WriteString("--" + f.Boundary + "\r\n")
 		p.writeHeader(&text, f.Subtype)
-		if p.Source == "" {
+		if p.Source.IsZero() {
 			text.WriteString(p.Text)
 			continue
 		}

@@ -69,8 +69,8 @@ type FormPart struct {
 	// Headers are further headers, Content-Type among them.
 	Headers []place.Header
 	Text    string
-	// Source is a file:// or s3:// URL. Pin is the version that the source must have.
-	Source string
+	// Source is a file or an object. Pin is the version that the source must have.
+	Source place.Place
 	Pin    Pin
 }
 

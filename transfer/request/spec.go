@@ -60,9 +60,9 @@ type Spec struct {
 	Direction Direction
 	// Source is what is read. The source of a form is no place.
 	Source place.End
-	// Mirrors are further URLs of the same content, tried in order. They are reached with the network
+	// Mirrors are further places of the same content, tried in order. They are reached with the network
 	// settings of Source.
-	Mirrors []string
+	Mirrors []place.Place
 	// Destination is a local file or an object for a download, and is on a server for an upload. Only the
 	// end that [Spec.Server] returns has headers and network settings, unless [Spec.BetweenServers].
 	Destination place.End
@@ -70,12 +70,12 @@ type Spec struct {
 	// for a form and for outgoing.ProtocolPost.
 	Method string
 	Body   []byte
-	// ContinueFrom is the file:// or s3:// URL of a partial download made by another program, or
-	// "". It may be the destination, which the finished download then replaces.
-	ContinueFrom string
-	// Previous is the location of the version that the result supersedes, if that is not the
-	// destination; "" for none. Warm sets that keep several versions set it.
-	Previous string
+	// ContinueFrom is a file or object with a partial download made by another program, if any. It may be
+	// the destination, which the finished download then replaces.
+	ContinueFrom place.Place
+	// Previous is the version that the result supersedes, if that is not the destination. Warm sets that
+	// keep several versions set it.
+	Previous place.Place
 	// Site identifies the server of the transfer's S3 locations, in the form that the store uses.
 	// It is "" if there are none, and in records of earlier versions.
 	Site string
@@ -136,9 +136,9 @@ type Spec struct {
 	Resolver Webhook
 	// AttentionTTL is how long a transfer waits for attention before it fails.
 	AttentionTTL time.Duration
-	// BodySource is the file:// or s3:// URL of the request body, as an alternative to Body.
+	// BodySource is a file or object with the request body, as an alternative to Body.
 	// BodyPin is the version that it must have.
-	BodySource    string
+	BodySource    place.Place
 	BodyPin       Pin
 	Notifications []Notification
 	// Outgoing has the options that apply only to uploads.
@@ -192,13 +192,22 @@ func (s *Spec) Server() *place.End {
 	return &s.Source
 }
 
-// MayGrow reports whether the file at a source URL may grow while it is read.
-func (s *Spec) MayGrow(source string) bool { return s.IgnoreSize && !place.SchemeOf(source).Immutable }
+// Places returns what a transfer writes and reads, except its mirrors. Some of the places may be zero.
+func (s *Spec) Places() []place.Place {
+	places := []place.Place{s.Destination.Place, s.Source.Place, s.BodySource, s.ContinueFrom}
+	for _, part := range s.Outgoing.Form.Parts {
+		places = append(places, part.Source)
+	}
+	return places
+}
+
+// MayGrow reports whether a source may grow while it is read.
+func (s *Spec) MayGrow(source place.Place) bool { return s.IgnoreSize && !source.Scheme().Immutable }
 
 // ContinuesDestination reports whether the download continues from a partial file at its own
 // destination. That file is replaced only if it is the beginning of the content.
 func (s *Spec) ContinuesDestination() bool {
-	return s.IfExists == IfExistsFail && s.ContinueFrom != "" && s.ContinueFrom == s.Destination.URL()
+	return s.IfExists == IfExistsFail && !s.ContinueFrom.IsZero() && s.ContinueFrom == s.Destination.Place
 }
 
 // Replaces reports whether the result may replace an existing object.

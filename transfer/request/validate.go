@@ -89,21 +89,22 @@ func normalizeEnds(s *Spec) *errcode.Error {
 	if err != nil {
 		return err
 	}
-	near, err := place.ParseLocation(s.Destination.URL(), "destination")
+	near, err := place.ParseStored(s.Destination.URL(), "destination")
 	if err != nil {
 		return err
 	}
 	s.Source.Place = from
 	s.Destination.Place = near
-	if len(s.Mirrors) > MaxMirrors || len(strings.Join(s.Mirrors, "")) > maxMirrorBytes {
+	mirrors := place.URLs(s.Mirrors)
+	if len(mirrors) > MaxMirrors || len(strings.Join(mirrors, "")) > maxMirrorBytes {
 		return errcode.Invalid(errcode.URLInvalid, "mirrors", "a download has at most %d mirrors, with %d bytes of URLs", MaxMirrors, maxMirrorBytes)
 	}
-	s.Mirrors = slices.Clone(s.Mirrors)
-	for i, mirror := range s.Mirrors {
-		if s.Mirrors[i], err = place.NormalizeRemote(mirror, "mirrors"); err != nil {
+	for i, mirror := range mirrors {
+		if mirrors[i], err = place.NormalizeRemote(mirror, "mirrors"); err != nil {
 			return err
 		}
 	}
+	s.Mirrors = place.OfAll(mirrors)
 	return nil
 }
 
@@ -145,7 +146,7 @@ func normalizeRequest(s *Spec) *errcode.Error {
 }
 
 func checkBody(s *Spec) *errcode.Error {
-	if s.BodySource != "" {
+	if !s.BodySource.IsZero() {
 		if err := checkBodySource(s); err != nil {
 			return err
 		}
@@ -189,7 +190,7 @@ func checkNumbers(s *Spec) *errcode.Error {
 		return errcode.Invalid(errcode.Rate, "rate_limit", "the rate must be 0 or at least %d bytes per second, not %d", LeastRate, s.RateLimit)
 	case s.RateLimit != 0 && s.RateSchedule != "":
 		return errcode.Invalid(errcode.Rate, "rate_limit", "give a rate or a schedule, not both")
-	case s.IgnoreSize && (s.RandomAccess || s.ContinueFrom != ""):
+	case s.IgnoreSize && (s.RandomAccess || !s.ContinueFrom.IsZero()):
 		return errcode.Invalid(errcode.Field, "ignoreSize", "--ignore-size reads a file from its start, so it excludes --continue and --random-access")
 	case s.RandomAccess && s.Direction == Upload:
 		return errcode.Invalid(errcode.Field, "randomAccess", "only a download can be read while it runs")

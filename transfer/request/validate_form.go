@@ -80,7 +80,7 @@ func (p *FormPart) normalize(f *Form, number int) *errcode.Error {
 		return errcode.Invalid(errcode.Form, formField, "the name of part %d is too long, is not UTF-8 or contains a control character", number)
 	case !validPartName(p.FileName) || strings.ContainsAny(p.FileName, `/\`):
 		return errcode.Invalid(errcode.Form, formField, "the file name of part %d is too long, is not UTF-8 or contains a slash or a control character", number)
-	case p.Source != "" && p.Text != "":
+	case !p.Source.IsZero() && p.Text != "":
 		return errcode.Invalid(errcode.Form, formField, "part %d has a text and a source", number)
 	case f.Boundary != "" && strings.Contains(p.Text, f.Boundary):
 		return errcode.Invalid(errcode.Form, formField, "the boundary occurs in the text of part %d", number)
@@ -88,11 +88,11 @@ func (p *FormPart) normalize(f *Form, number int) *errcode.Error {
 	if err := p.normalizeHeaders(number); err != nil {
 		return err
 	}
-	if p.Source == "" {
+	if p.Source.IsZero() {
 		return nil
 	}
-	location, err := place.ParseLocation(p.Source, formField)
-	p.Source = location.URL()
+	parsed, err := place.ParseStored(p.Source.URL(), formField)
+	p.Source = parsed
 	return err
 }
 

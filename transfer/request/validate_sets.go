@@ -53,21 +53,21 @@ func checkBodySource(s *Spec) *errcode.Error {
 	default:
 		return errcode.Invalid(errcode.Body, "bodySource", "a body needs the method POST, PUT or PATCH")
 	}
-	location, err := place.ParseLocation(s.BodySource, "bodySource")
-	s.BodySource = location.URL()
+	parsed, err := place.ParseStored(s.BodySource.URL(), "bodySource")
+	s.BodySource = parsed
 	return err
 }
 
 // checkContinueFrom brings Spec.ContinueFrom into canonical form.
 func checkContinueFrom(s *Spec) *errcode.Error {
-	if s.ContinueFrom == "" {
+	if s.ContinueFrom.IsZero() {
 		return nil
 	}
 	if s.Method != "GET" {
 		return errcode.Invalid(errcode.Field, "continueFrom", "only a download with GET can resume a partial file of another program")
 	}
-	location, err := place.ParseLocation(s.ContinueFrom, "continueFrom")
-	s.ContinueFrom = location.URL()
+	parsed, err := place.ParseStored(s.ContinueFrom.URL(), "continueFrom")
+	s.ContinueFrom = parsed
 	return err
 }
 

@@ -22,7 +22,7 @@ func goodSpec() Spec {
 
 func TestNormalizeFillsDefaults(t *testing.T) {
 	in := goodSpec()
-	in.Source.Place, in.Mirrors = place.Of("HTTP://H:80"), []string{"https://M:443/x#y"}
+	in.Source.Place, in.Mirrors = place.Of("HTTP://H:80"), []place.Place{place.Of("https://M:443/x#y")}
 	in.Server().Headers = []place.Header{{Name: "x-token", Value: " \tv "}}
 	in.SHA256 = "sha256:" + strings.Repeat("AB", 32)
 	in.Recoverable = []int{503, 401, 503}
@@ -34,14 +34,14 @@ func TestNormalizeFillsDefaults(t *testing.T) {
 	want := goodSpec()
 	want.Direction, want.Method = Download, "GET"
 	want.IfExists, want.Priority, want.Cost = IfExistsFail, PriorityDefault, CostDefault
-	want.Source.Place, want.Mirrors = place.Of("http://h/"), []string{"https://m/x"}
+	want.Source.Place, want.Mirrors = place.Of("http://h/"), []place.Place{place.Of("https://m/x")}
 	want.Server().Headers = []place.Header{{Name: "X-Token", Value: "v"}}
 	want.SHA256 = strings.Repeat("ab", 32)
 	want.Recoverable = []int{401, 503}
 	if !reflect.DeepEqual(got, want) {
 		t.Fatalf("got  %+v\nwant %+v", got, want)
 	}
-	if !reflect.DeepEqual(in, before) || in.Mirrors[0] != "https://M:443/x#y" || in.Server().Headers[0].Name != "x-token" || in.Recoverable[0] != 503 {
+	if !reflect.DeepEqual(in, before) || in.Mirrors[0].URL() != "https://M:443/x#y" || in.Server().Headers[0].Name != "x-token" || in.Recoverable[0] != 503 {
 		t.Fatalf("the argument was changed: %+v", in)
 	}
 	if again, err := Normalize(got); err != nil || !reflect.DeepEqual(again, got) {
@@ -83,9 +83,11 @@ func TestNormalizeRefuses(t *testing.T) {
 		code   errcode.Code
 	}{
 		{func(s *Spec) { s.Source.Place = place.Place{} }, "source", errcode.URLEmpty},
-		{func(s *Spec) { s.Mirrors = []string{"http://u:" + canary + "@h/"} }, "mirrors", errcode.URLUserinfo},
-		{func(s *Spec) { s.Mirrors = slices.Repeat([]string{"http://h/"}, MaxMirrors+1) }, "mirrors", errcode.URLInvalid},
-		{func(s *Spec) { s.Mirrors = slices.Repeat([]string{"http://h/" + strings.Repeat("a", 8000)}, 17) }, "mirrors", errcode.URLInvalid},
+		{func(s *Spec) { s.Mirrors = []place.Place{place.Of("http://u:" + canary + "@h/")} }, "mirrors", errcode.URLUserinfo},
+		{func(s *Spec) { s.Mirrors = slices.Repeat([]place.Place{place.Of("http://h/")}, MaxMirrors+1) }, "mirrors", errcode.URLInvalid},
+		{func(s *Spec) {
+			s.Mirrors = slices.Repeat([]place.Place{place.Of("http://h/" + strings.Repeat("a", 8000))}, 17)
+		}, "mirrors", errcode.URLInvalid},
 		{func(s *Spec) { s.RateLimit, s.RateSchedule = 1<<20, "08:00,1M" }, "rate_limit", errcode.Rate},
 		{func(s *Spec) { s.Server().Headers = []place.Header{{Name: "X", Value: canary + "\r\nY: z"}} }, "headers", errcode.HeaderValue},
 		{func(s *Spec) { s.Server().Headers = []place.Header{{Name: "X", Value: canary + "\x00"}} }, "headers", errcode.HeaderValue},

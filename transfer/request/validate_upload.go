@@ -79,11 +79,11 @@ func refuseDownloadFields(s *Spec) *errcode.Error {
 		return errcode.Invalid(errcode.Field, "mirrors", "an upload has one destination and no mirrors")
 	case len(s.Body) > 0:
 		return errcode.Invalid(errcode.Body, "body", "the body of an upload is its source or its form")
-	case s.ContinueFrom != "":
+	case !s.ContinueFrom.IsZero():
 		return errcode.Invalid(errcode.Field, "continueFrom", "only a download can resume a partial file of another program")
 	case len(s.ObjectHeaders) > 0:
 		return errcode.Invalid(errcode.Field, "objectHeaders", "object headers apply only to a download to S3; use request headers")
-	case s.BodySource != "":
+	case !s.BodySource.IsZero():
 		return errcode.Invalid(errcode.Body, "bodySource", "the body of an upload is its source or its form")
 	}
 	return nil

@@ -23,7 +23,7 @@ func goodUpload() Spec {
 func goodForm() Spec {
 	s := goodUpload()
 	s.Source.Place = place.Place{}
-	s.Outgoing.Form.Parts = []FormPart{{Name: "a", Text: "1"}, {Name: "f", FileName: "x.bin", Source: "file:///d//x"}}
+	s.Outgoing.Form.Parts = []FormPart{{Name: "a", Text: "1"}, {Name: "f", FileName: "x.bin", Source: place.Of("file:///d//x")}}
 	return s
 }
 
@@ -56,9 +56,9 @@ func TestNormalizeUploadRefuses(t *testing.T) {
 		{"source and form", goodForm, func(s *Spec) { s.Source.Place = place.Of("file:///d/x") }, "source", errcode.Form},
 		{"skip", goodUpload, func(s *Spec) { s.IfExists = IfExistsSkip }, "if_exists", errcode.Field},
 		{"overwrite", goodUpload, func(s *Spec) { s.IfExists = IfExistsOverwrite }, "if_exists", errcode.Field},
-		{"mirrors", goodUpload, func(s *Spec) { s.Mirrors = []string{"http://h/"} }, "mirrors", errcode.Field},
+		{"mirrors", goodUpload, func(s *Spec) { s.Mirrors = []place.Place{place.Of("http://h/")} }, "mirrors", errcode.Field},
 		{"body", goodUpload, func(s *Spec) { s.Body = []byte(canary) }, "body", errcode.Body},
-		{"body source", goodUpload, func(s *Spec) { s.BodySource = "file:///d/x" }, "bodySource", errcode.Body},
+		{"body source", goodUpload, func(s *Spec) { s.BodySource = place.Of("file:///d/x") }, "bodySource", errcode.Body},
 		{"protocol", goodUpload, func(s *Spec) { s.Outgoing.Protocol = "ftp" }, "upload.protocol", errcode.Enum},
 		{"get", goodUpload, func(s *Spec) { s.Method = "GET" }, "method", errcode.Method},
 		{"head", goodUpload, func(s *Spec) { s.Method = "HEAD" }, "method", errcode.Method},
@@ -81,7 +81,7 @@ func TestNormalizeUploadRefuses(t *testing.T) {
 		{"file name with a slash", goodForm, func(s *Spec) { s.Outgoing.Form.Parts[1].FileName = "a/b" }, formField, errcode.Form},
 		{"file name with a backslash", goodForm, func(s *Spec) { s.Outgoing.Form.Parts[1].FileName = `a\b` }, formField, errcode.Form},
 		{"text and source", goodForm, func(s *Spec) { s.Outgoing.Form.Parts[1].Text = canary }, formField, errcode.Form},
-		{"source climbs", goodForm, func(s *Spec) { s.Outgoing.Form.Parts[1].Source = "file:///d/../x" }, formField, errcode.PathEscape},
+		{"source climbs", goodForm, func(s *Spec) { s.Outgoing.Form.Parts[1].Source = place.Of("file:///d/../x") }, formField, errcode.PathEscape},
 		{"part header", goodForm, func(s *Spec) { s.Outgoing.Form.Parts[0].Headers = []place.Header{{Name: "X", Value: canary + "\n"}} }, formField, errcode.Form},
 		{"part length", goodForm, func(s *Spec) {
 			s.Outgoing.Form.Parts[0].Headers = []place.Header{{Name: "Content-Length", Value: "1"}}
@@ -204,13 +204,13 @@ func TestNormalizeUploadLeavesItsArgument(t *testing.T) {
 	if err != nil || err2 != nil {
 		t.Fatal(err, err2)
 	}
-	if p := f.Outgoing.Form.Parts; p[0].Headers[0] != (place.Header{Name: "X-A", Value: "v"}) || p[1].Source != "file:///d/x" || f.Outgoing.Form.Subtype != formData {
+	if p := f.Outgoing.Form.Parts; p[0].Headers[0] != (place.Header{Name: "X-A", Value: "v"}) || p[1].Source.URL() != "file:///d/x" || f.Outgoing.Form.Subtype != formData {
 		t.Errorf("%+v", f.Outgoing.Form)
 	}
 	if p := s.Outgoing.Presigned; p.PartURLs[0] != "http://h/1" || p.CompleteURL != "http://h/c" || p.AbortURL != "" {
 		t.Errorf("%+v", p)
 	}
-	if form.Outgoing.Form.Parts[0].Headers[0].Name != "x-a" || form.Outgoing.Form.Parts[1].Source != "file:///d//x" || signed.Outgoing.Presigned.PartURLs[0] != "http://H/1" {
+	if form.Outgoing.Form.Parts[0].Headers[0].Name != "x-a" || form.Outgoing.Form.Parts[1].Source.URL() != "file:///d//x" || signed.Outgoing.Presigned.PartURLs[0] != "http://H/1" {
 		t.Error("the argument was changed")
 	}
 }

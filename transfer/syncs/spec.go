@@ -186,8 +186,8 @@ func normalizeTemplate(t *request.Spec) *errcode.Error {
 		return errcode.Invalid(errcode.URLScheme, "source", "%s:// has no folders that can be listed", source.Scheme().Name)
 	case !writable(destination.Scheme()):
 		return errcode.Invalid(errcode.DestInvalid, "destination", "the destination of a sync is a path or begins with %s", place.Prefixes(writable))
-	case t.ID != "" || len(t.Mirrors) > 0 || t.HasChecksum() || t.WantSHA256 || t.Size > 0 || t.ContinueFrom != "" || t.RandomAccess || t.WhileAttached ||
-		t.Group != "" || t.CompletionGroup != "" || !t.Start.IsZero() || len(t.Body) > 0 || t.BodySource != "" || t.Method != "" ||
+	case t.ID != "" || len(t.Mirrors) > 0 || t.HasChecksum() || t.WantSHA256 || t.Size > 0 || !t.ContinueFrom.IsZero() || t.RandomAccess || t.WhileAttached ||
+		t.Group != "" || t.CompletionGroup != "" || !t.Start.IsZero() || len(t.Body) > 0 || !t.BodySource.IsZero() || t.Method != "" ||
 		t.IfExists != "" || len(t.Recoverable) > 0 || t.Resolver.URL != "" || len(t.Notifications) > 0 ||
 		!reflect.DeepEqual(t.Outgoing, request.Outgoing{InPlace: t.Outgoing.InPlace}):
 		return errcode.Invalid(errcode.Field, "", "the template of a sync has only source, destination, their headers and network settings, "+

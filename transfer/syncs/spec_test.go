@@ -56,7 +56,7 @@ func TestSpecRefusals(t *testing.T) {
 		"web destination":       {func(s *syncs.Spec) { s.Template.Destination.Place = place.Of("https://example.com/") }, errcode.DestInvalid},
 		"backup in destination": {func(s *syncs.Spec) { s.BackupDir = "file:///ab/old" }, errcode.DestInvalid},
 		"backup elsewhere":      {func(s *syncs.Spec) { s.BackupDir = "s3://data/old" }, errcode.DestInvalid},
-		"mirrors":               {func(s *syncs.Spec) { s.Template.Mirrors = []string{"https://example.com/"} }, errcode.Field},
+		"mirrors":               {func(s *syncs.Spec) { s.Template.Mirrors = []place.Place{place.Of("https://example.com/")} }, errcode.Field},
 		"perms in a bucket":     {func(s *syncs.Spec) { s.Perms, s.Template.Destination.Place = true, place.Of("s3://data/") }, errcode.Field},
 		"limit without delete":  {func(s *syncs.Spec) { s.MaxDelete.Off = true }, errcode.Field},
 		"escaping path":         {func(s *syncs.Spec) { s.Filter.Files = []string{"../x"} }, errcode.PathEscape},

@@ -56,12 +56,12 @@ func Expand(template request.Spec, v Vars) (request.Spec, *errcode.Error) {
 	e := expander{values: v.values()}
 	out := template
 	out.ID = SubmitID(v.Task, v.ID)
-	out.Source.Place = place.Of(e.expandURL(template.Source.URL(), "submit.transfer.source"))
-	out.Destination.Place = place.Of(e.expandURL(template.Destination.URL(), "submit.transfer.destination"))
+	out.Source.Place = e.expandPlace(template.Source.Place, "submit.transfer.source")
+	out.Destination.Place = e.expandPlace(template.Destination.Place, "submit.transfer.destination")
 	out.Group = e.expandText(template.Group, "submit.transfer.group")
 	out.Mirrors = slices.Clone(template.Mirrors)
 	for i, mirror := range template.Mirrors {
-		out.Mirrors[i] = e.expandURL(mirror, "submit.transfer.mirrors")
+		out.Mirrors[i] = e.expandPlace(mirror, "submit.transfer.mirrors")
 	}
 	out.Labels = maps.Clone(template.Labels)
 	for _, key := range slices.Sorted(maps.Keys(template.Labels)) {
@@ -88,13 +88,14 @@ type expander struct {
 
 func (e *expander) expandText(text, field string) string { return e.expand(text, field, e.values) }
 
-// expandURL replaces the variables in a source or a destination.
-func (e *expander) expandURL(text, field string) string {
-	if !place.SchemeOf(text).HasHost() {
-		if place.SchemeOf(text).IsLocal() {
-			return place.FromLiteral(e.expand(place.Literal(text), field, e.values))
-		}
-		return e.expand(text, field, e.values)
+// expandPlace replaces the variables in a source or a destination.
+func (e *expander) expandPlace(template place.Place, field string) place.Place {
+	text := template.URL()
+	switch scheme := template.Scheme(); {
+	case scheme.IsLocal():
+		return place.Of(place.FromLiteral(e.expand(place.Literal(text), field, e.values)))
+	case !scheme.HasHost():
+		return place.Of(e.expand(text, field, e.values))
 	}
 	_, authority, _ := strings.Cut(text, "://")
 	if i := strings.IndexAny(authority, "/?#"); i >= 0 {
@@ -108,7 +109,7 @@ func (e *expander) expandURL(text, field string) string {
 	for name, value := range e.values {
 		encoded[name] = percentEncode(value)
 	}
-	return e.expand(text, field, encoded)
+	return place.Of(e.expand(text, field, encoded))
 }
 
 func (e *expander) expand(text, field string, values map[string]string) string {

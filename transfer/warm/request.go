@@ -21,13 +21,13 @@ const Label = "warm-set"
 func (s *State) Request(i *Item) (request.Spec, *errcode.Error) {
 	d := s.Spec.Download
 	d.Source = d.Source.MovedTo(place.Of(i.URL))
-	d.Mirrors = slices.Clone(i.Mirrors)
+	d.Mirrors = place.OfAll(i.Mirrors)
 	d.Destination.Place = s.destination(i)
 	ns, run := namespace.Split(s.Run)
 	d.ID = run + "-" + request.DeriveID(i.Name, "")[1:17]
 	d.CompletionGroup = run
 	if latest := i.Latest(); latest != nil && latest.Destination != d.Destination.URL() {
-		d.Previous = latest.Destination
+		d.Previous = place.Of(latest.Destination)
 	}
 	d.Labels = maps.Clone(d.Labels)
 	if d.Labels == nil {
@@ -51,7 +51,7 @@ func (s *State) Request(i *Item) (request.Spec, *errcode.Error) {
 	if d.Source.Scheme().IsLocal() && s.Spec.Download.Source.Scheme().IsRemote() {
 		return d.In(ns), invalid(errcode.URLScheme, "source", "a list on a server must not name local files")
 	}
-	d.Source.Headers = s.headers(i.URL)
+	d.Source.Headers = s.headers(d.Source.Place)
 	if slices.ContainsFunc(i.Headers, place.Header.IsAuthorization) { // the item's login takes precedence
 		d.Source.Headers = slices.DeleteFunc(slices.Clone(d.Source.Headers), place.Header.IsAuthorization)
 	}
@@ -72,10 +72,10 @@ func (s *State) destination(i *Item) place.Place {
 
 // headers returns the set's headers for a URL. Credentials are sent only to the server that has the
 // list. Stores get no headers, and non-HTTP servers get only a login.
-func (s *State) headers(source string) []place.Header {
-	scheme := place.SchemeOf(source)
+func (s *State) headers(source place.Place) []place.Header {
+	scheme := source.Scheme()
 	home, err := url.Parse(s.Spec.Download.Source.URL())
-	there, err2 := url.Parse(source)
+	there, err2 := url.Parse(source.URL())
 	trusted := s.Spec.Download.Source.URL() == "" || err == nil && err2 == nil && home.Scheme == there.Scheme && home.Host == there.Host
 	return slices.DeleteFunc(slices.Clone(s.Spec.Download.Source.Headers), func(h place.Header) bool {
 		applies := scheme.OverHTTP() || scheme.HasHost() && h.IsAuthorization() && strings.HasPrefix(h.Value, "Basic ")

@@ -42,7 +42,7 @@ func TestNormalizeRefuses(t *testing.T) {
 		"max_bytes":            func(s *Spec) { s.MaxBytes = -1 },
 		"keep":                 func(s *Spec) { s.Keep = MaxKeep + 1 },
 		"manifest":             func(s *Spec) { s.List = []byte("http://h/a") },
-		"download":             func(s *Spec) { s.Download.Mirrors = []string{"http://h/a"} },
+		"download":             func(s *Spec) { s.Download.Mirrors = []place.Place{place.Of("http://h/a")} },
 		"download.source":      func(s *Spec) { s.Download.Source.Place = place.Of("gopher://h/") },
 		"download.destination": func(s *Spec) { s.Download.Destination.Place = place.Of("srv") },
 	} {

@@ -91,13 +91,5 @@ func (s Stores) LacksCredentials(spec *request.Spec) bool {
 // Uses reports whether a transfer reads from or writes to a place with a capability. Mirrors do not
 // count.
 func Uses(spec *request.Spec, has func(place.Scheme) bool) bool {
-	return slices.ContainsFunc(urlsOf(spec), place.Where(has))
-}
-
-func urlsOf(spec *request.Spec) []string {
-	urls := []string{spec.Destination.URL(), spec.Source.URL(), spec.BodySource, spec.ContinueFrom}
-	for _, part := range spec.Outgoing.Form.Parts {
-		urls = append(urls, part.Source)
-	}
-	return urls
+	return slices.ContainsFunc(spec.Places(), func(p place.Place) bool { return has(p.Scheme()) })
 }

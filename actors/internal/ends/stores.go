@@ -46,8 +46,8 @@ func (s Stores) SiteOf(spec *request.Spec) string {
 	if spec.Destination.Account.HasOwnServer() {
 		others.Destination.Place = place.Place{}
 	}
-	for _, place := range urlsOf(&others) {
-		if store := s.At(place); store != nil && store.Site() != "" {
+	for _, p := range others.Places() {
+		if store := s.At(p.URL()); store != nil && store.Site() != "" {
 			return store.Site()
 		}
 	}

@@ -13,7 +13,6 @@ import (
 	"godwit/actors/record"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	"godwit/transfer"
-	"godwit/transfer/place"
 )
 
 // Explainer collects the reasons from a transfer's shard, from admission and from the transfer's
@@ -61,7 +60,7 @@ func (e *Explainer) here(ctx context.Context, id string) *message.Result {
 			waiting = e.whyNoTurn(ctx, state)
 		}
 	}
-	now := progress{BottleneckReport: res.Performance, Host: place.Of(res.Snapshot.State.SourceURL()).Host(), InFlight: res.Snapshot.InFlight}
+	now := progress{BottleneckReport: res.Performance, Host: res.Snapshot.State.Server().Host(), InFlight: res.Snapshot.InFlight}
 	return &message.Result{Snapshot: res.Snapshot, Reasons: reasons(&res.Snapshot.State, waiting, now)}
 }
 

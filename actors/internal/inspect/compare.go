@@ -135,7 +135,7 @@ func (in *Inspector) readChecksums(ctx context.Context, spec *request.Spec, etag
 // none does, it returns the error of the source, not of a mirror.
 func (in *Inspector) askSources(ctx context.Context, spec *request.Spec, suffices func(*current.Source) bool) (Comparison, error) {
 	var first error
-	for _, url := range slices.Concat([]string{spec.Source.URL()}, spec.Mirrors) {
+	for _, url := range slices.Concat([]string{spec.Source.URL()}, place.URLs(spec.Mirrors)) {
 		c, err := in.askSource(ctx, spec, url, suffices)
 		if err == nil {
 			return c, nil

@@ -47,7 +47,7 @@ func requestHash(token string) string {
 // of an earlier transfer with the same request.
 func (in *Intake) findResult(ctx context.Context, t *transfer.State, there backend.Info) bool {
 	hash := requestHash(t.Nonce)
-	if hash == "" || hash != requestHash(there.Token) || t.Spec.BodySource != "" {
+	if hash == "" || hash != requestHash(there.Token) || !t.Spec.BodySource.IsZero() {
 		return false
 	}
 	if !t.Spec.Source.Scheme().IsStore() {
@@ -93,7 +93,7 @@ func (in *Intake) FindResult(ctx context.Context, spec request.Spec, adopt bool)
 		// as adopted.
 		remembered.Adopted = remembered.Adopted && last.State.Spec.IfExists != request.IfExistsFail
 	}
-	if spec.BodySource != "" || last != nil && !transfer.SameRequest(&last.State.Spec, &spec) {
+	if !spec.BodySource.IsZero() || last != nil && !transfer.SameRequest(&last.State.Spec, &spec) {
 		return nil, nil
 	}
 	c, err := in.Inspector.CompareWith(ctx, &t.Spec, there, remembered, current.Policy{Adopt: adopt})

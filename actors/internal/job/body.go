@@ -15,7 +15,7 @@ type storedBody struct{ *send.Pinned }
 
 // storedBody returns the stored body, empty if there is none.
 func (t *job) storedBody() storedBody {
-	source := t.state.Spec.BodySource
+	source := t.state.Spec.BodySource.URL()
 	if source == "" {
 		return storedBody{}
 	}

@@ -23,11 +23,11 @@ type firstBytes struct {
 func (t *job) firstBytes() firstBytes {
 	spec := &t.state.Spec
 	t.source = t.cfg.Stores.Source(spec)
-	store := t.cfg.Stores.Of(spec, spec.ContinueFrom)
+	store := t.cfg.Stores.Of(spec, spec.ContinueFrom.URL())
 	if !t.state.UsesFirstBytes() || store == nil {
 		return firstBytes{}
 	}
-	p := &fetch.Prefixed{Source: t.source, Store: store, URL: spec.ContinueFrom, HasChecksum: spec.HasChecksum(), Owned: spec.ContinuesDestination()}
+	p := &fetch.Prefixed{Source: t.source, Store: store, URL: spec.ContinueFrom.URL(), HasChecksum: spec.HasChecksum(), Owned: spec.ContinuesDestination()}
 	t.source = p
 	return firstBytes{Prefixed: p, log: t.cfg.Logger.With(slog.String("transfer", t.ID))}
 }

@@ -27,7 +27,7 @@ func (t *job) sourceRequest() backend.Request {
 	spec := &t.state.Spec
 	return backend.Request{
 		URL: spec.Source.URL(), Method: http.MethodGet, Headers: spec.Source.Headers, Network: spec.Source.Network,
-		Length: content.UnknownSize, Size: content.UnknownSize, Unprotected: spec.SHA256 != "", Growing: spec.MayGrow(spec.Source.URL()),
+		Length: content.UnknownSize, Size: content.UnknownSize, Unprotected: spec.SHA256 != "", Growing: spec.MayGrow(spec.Source.Place),
 		AcceptUnconfirmed: true,
 	}
 }

@@ -237,7 +237,7 @@ func (t *job) open(ctx actor.Context, e transfer.Open) {
 // checkSource asks whether the source still has the version of the stored bytes.
 func (t *job) checkSource(ctx actor.Context) {
 	run, source := t.run, t.cfg.Stores.Source(&t.state.Spec)
-	req := RequestFor(&t.state, t.state.SourceURL(), 0, 0)
+	req := RequestFor(&t.state, t.state.Server().URL(), 0, 0)
 	req.Size, req.Validator = t.state.Gen.Plan.Size, t.state.Gen.Validator
 	t.runWork(ctx, func(c context.Context) transfer.Event {
 		resp, err := run.Open(c, source, req)
@@ -254,7 +254,7 @@ func (t *job) checkSource(ctx actor.Context) {
 func RequestFor(s *transfer.State, url string, offset, length int64) backend.Request {
 	return backend.Request{
 		URL: url, Method: s.Spec.Method, Headers: s.Spec.Server().Headers, Home: s.Spec.Source.URL(), Network: s.Spec.Server().Network, Body: s.Spec.Body,
-		Offset: offset, Length: length, Size: content.UnknownSize, Unprotected: s.Spec.SHA256 != "", Growing: s.Spec.MayGrow(url),
+		Offset: offset, Length: length, Size: content.UnknownSize, Unprotected: s.Spec.SHA256 != "", Growing: s.Spec.MayGrow(place.Of(url)),
 		AcceptUnconfirmed: true,
 	}
 }
@@ -385,8 +385,8 @@ func (t *job) fetch(ctx actor.Context) {
 		return
 	}
 	run, report := t.run, t.Reporter(ctx)
-	state, host := &t.state, place.Of(t.state.SourceURL()).Host()
-	gen, req := state.Gen, RequestFor(state, state.SourceURL(), 0, content.UnknownSize)
+	state, host := &t.state, t.state.Server().Host()
+	gen, req := state.Gen, RequestFor(state, state.Server().URL(), 0, content.UnknownSize)
 	gen.Ledger = state.Gen.Ledger.Clone()
 	cfg := fetch.Config{
 		Gen: gen,

@@ -21,7 +21,6 @@ import (
 	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
-	"godwit/transfer/place"
 )
 
 // publishInterval is how often the progress of a running transfer is published.
@@ -288,7 +287,7 @@ func (t *job) onLoaded(ctx actor.Context, msg *recordLoaded) {
 			t.takeoverReason = takeoverFrom(owner, t.cfg.Self.Node)
 			t.cfg.Logger.Info("transfer claimed", slog.String("transfer", t.ID), slog.Uint64("epoch", t.epoch),
 				slog.String("from", owner.GetNode()), slog.String("reason", string(t.takeoverReason)),
-				slog.String("host", place.Of(t.state.SourceURL()).Host()), slog.Int64("bytes", t.state.Done()))
+				slog.String("host", t.state.Server().Host()), slog.Int64("bytes", t.state.Done()))
 		}
 		held := t.cfg.OnDemand && !mine
 		t.spans.TakeOver(t.rec, &t.state, held)

@@ -7,12 +7,11 @@ import (
 
 	"godwit/transfer"
 	"godwit/transfer/link"
-	"godwit/transfer/place"
 )
 
 // useLinks sets the network path for the next request.
 func (t *job) useLinks() {
-	t.path = t.cfg.Links.Path(place.Of(t.state.SourceURL()).Host(), &t.state.Spec)
+	t.path = t.cfg.Links.Path(t.state.Server().Host(), &t.state.Spec)
 	t.run.Through(t.path)
 }
 
@@ -58,7 +57,7 @@ func (c *Config) decide(s *transfer.State) link.Decision {
 	if own := link.DecideOwn(spec, now); own.Pause != "" {
 		return own
 	}
-	return c.Links.Decide(place.Of(s.SourceURL()).Host(), spec)
+	return c.Links.Decide(s.Server().Host(), spec)
 }
 
 // PauseIfMustWait pauses a new transfer that may not run yet, so that it is recorded only once and

@@ -8,7 +8,6 @@ import (
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
-	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -41,7 +40,7 @@ func (t *job) logChange(before *transfer.State) {
 	default:
 		return
 	}
-	attrs := []slog.Attr{slog.String("transfer", t.ID), slog.String("host", place.Of(s.SourceURL()).Host()), slog.Int64("bytes", s.Done())}
+	attrs := []slog.Attr{slog.String("transfer", t.ID), slog.String("host", s.Server().Host()), slog.Int64("bytes", s.Done())}
 	if s.Phase == transfer.PhaseRunning {
 		attrs = append(attrs, slog.Float64("queue_seconds", t.sinceQueued().Seconds()))
 	}
@@ -86,7 +85,7 @@ type End struct {
 
 // EndOf returns the End for a terminal state; done is the number of bytes stored before.
 func EndOf(s *transfer.State, done int64) End {
-	end := End{ID: s.Spec.ID, Phase: s.Phase, Direction: s.Spec.Direction, Host: place.Of(s.SourceURL()).Host(), Bytes: done, Err: s.Err}
+	end := End{ID: s.Spec.ID, Phase: s.Phase, Direction: s.Spec.Direction, Host: s.Server().Host(), Bytes: done, Err: s.Err}
 	if s.Phase == transfer.PhaseCompleted {
 		end.Bytes = s.Done()
 	}

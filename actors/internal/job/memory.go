@@ -15,7 +15,6 @@ import (
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/parts"
-	"godwit/transfer/place"
 )
 
 // receive fetches small content into memory.
@@ -24,7 +23,7 @@ func (t *job) receive(ctx actor.Context) {
 	t.held = &heldFile{}
 	run, held, memory := t.run, t.held, t.cfg.Memory.Share(t.ID)
 	size, digests := t.state.Gen.Plan.Size, t.state.Digests()
-	host := place.Of(t.state.SourceURL()).Host()
+	host := t.state.Server().Host()
 	t.runWork(ctx, func(c context.Context) transfer.Event {
 		body, err := run.Receive(size, func(n int64) { t.cfg.Meter.Received(t.namespace(), host, n) })
 		if err != nil {

@@ -72,7 +72,7 @@ func (t *job) usefulConnections() int {
 func (t *job) resumable() bool {
 	s := &t.state
 	return s.Phase == transfer.PhaseRunning && !t.uploads() && s.Gen.Resumable && s.Gen.Upload != (transfer.UploadRef{}) &&
-		(s.Spec.Method == "" || s.Spec.Method == "GET") && len(s.Fallbacks) == 0 && !mayExpire(s.SourceURL()) &&
+		(s.Spec.Method == "" || s.Spec.Method == "GET") && len(s.Fallbacks) == 0 && !mayExpire(s.Server().URL()) &&
 		!s.Spec.RandomAccess && !t.copying && t.trial == nil
 }
 

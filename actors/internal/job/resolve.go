@@ -74,7 +74,7 @@ func questionID(s *transfer.State) string {
 }
 
 func questionOf(s *transfer.State, id string) webhook.Event {
-	data := questionData{ID: namespace.Plain(s.Spec.ID), Source: place.RedactURL(s.SourceURL()), Deadline: s.AttentionDeadline.UTC()}
+	data := questionData{ID: namespace.Plain(s.Spec.ID), Source: place.RedactURL(s.Server().URL()), Deadline: s.AttentionDeadline.UTC()}
 	if s.Err != nil {
 		data.Status, data.Code = s.Err.Status, string(s.Err.Code)
 	}

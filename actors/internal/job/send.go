@@ -102,13 +102,13 @@ func (t *job) withSender(ctx actor.Context, server backend.StreamWriter, work fu
 }
 
 func (t *job) content(run *fetch.Run) *send.Content {
-	spec, host := &t.state.Spec, place.Of(t.state.SourceURL()).Host()
+	spec, host := &t.state.Spec, t.state.Server().Host()
 	sourceOf := func(s request.Segment) send.Source {
 		if spec.BetweenServers() {
 			return t.copySource(run)
 		}
 		return &send.Pinned{
-			Store: t.cfg.Stores.Of(spec, s.Source), URL: s.Source, Pin: s.Pin, What: "the source",
+			Store: t.cfg.Stores.Of(spec, s.Source.URL()), URL: s.Source.URL(), Pin: s.Pin, What: "the source",
 			Growing: spec.MayGrow(s.Source),
 		}
 	}

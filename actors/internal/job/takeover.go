@@ -13,7 +13,6 @@ import (
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
-	"godwit/transfer/place"
 )
 
 // Consequences of an event for the meter, and for other transfers from the same host.
@@ -56,7 +55,7 @@ func (t *job) reportBusyHost(ctx actor.Context, ev transfer.Event) {
 	if err == nil {
 		return
 	}
-	host, wait := place.Of(t.state.SourceURL()).Host(), min(err.RetryAfter, maxHostBusy)
+	host, wait := t.state.Server().Host(), min(err.RetryAfter, maxHostBusy)
 	t.cfg.Meter.HostFailed(host, wait)
 	if wait > 0 {
 		ctx.Send(t.cfg.Admission, &admission.HostBusy{Host: host, Until: time.Now().Add(wait)})

@@ -59,7 +59,7 @@ func (p *pageCheck) previous(ctx context.Context) (webpage.Previous, error) {
 	if p.upload != nil {
 		return p.previousOnServer(ctx), nil
 	}
-	place := p.spec.Previous
+	place := p.spec.Previous.URL()
 	if place == "" && p.spec.Replaces() {
 		place = p.spec.Destination.URL()
 	}

@@ -60,11 +60,11 @@ func NewContent(run *fetch.Run, segments []request.Segment, sourceOf func(reques
 	c := &Content{run: run, onSent: counted, pieceSize: pieceSize}
 	for _, s := range segments {
 		size := s.Size()
-		if size == 0 && s.Source == "" {
+		if size == 0 && s.Source.IsZero() {
 			continue
 		}
 		at := segment{offset: c.size, size: size, text: s.Text}
-		if s.Source != "" {
+		if !s.Source.IsZero() {
 			at.source = sourceOf(s)
 		}
 		if remote, ok := at.source.(*Remote); ok {

@@ -43,7 +43,7 @@ func TestFileChangesWhileItIsRead(t *testing.T) {
 				t.Fatal(err)
 			}
 			store := files{info: backend.Info{Size: 8, ModTime: made}}
-			content := NewContent(fetch.NewRun(t.Context()), []request.Segment{{Source: path, Pin: PinOf(store.info)}},
+			content := NewContent(fetch.NewRun(t.Context()), []request.Segment{{Source: place.Of(path), Pin: PinOf(store.info)}},
 				storedIn(store), func(int64) {})
 			r, err := content.Open(t.Context(), 0, 8)
 			if err != nil {

@@ -24,6 +24,7 @@ import (
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 	"godwit/transfer/outgoing"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -53,7 +54,7 @@ func newRig(t *testing.T, protocol outgoing.Protocol) *rig {
 	r.objects.Publish("/source", source)
 	r.objects.Publish("/empty", nil)
 	r.form = []request.Segment{
-		{Text: []byte("before")}, {Source: "/source", Pin: r.pin("/source")}, {Source: "/empty", Pin: r.pin("/empty")}, {Text: []byte("after")},
+		{Text: []byte("before")}, {Source: place.Of("/source"), Pin: r.pin("/source")}, {Source: place.Of("/empty"), Pin: r.pin("/empty")}, {Text: []byte("after")},
 	}
 	r.want = append(append([]byte("before"), source...), "after"...)
 	r.upload = upload.Upload{URL: "https://far.example/a", Session: outgoing.Session{Protocol: protocol, PartSize: chunk}}
@@ -71,7 +72,7 @@ func (r *rig) pin(name string) request.Pin {
 // storedIn returns the sources of segments that are in a store.
 func storedIn(store backend.Opener) func(request.Segment) Source {
 	return func(s request.Segment) Source {
-		return &Pinned{Store: store, URL: "file://" + s.Source, Pin: s.Pin, What: "the source"}
+		return &Pinned{Store: store, URL: "file://" + s.Source.URL(), Pin: s.Pin, What: "the source"}
 	}
 }
 

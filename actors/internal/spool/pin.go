@@ -84,8 +84,8 @@ func (s *Spool) pinSources(ctx context.Context, spec *request.Spec) (err *errcod
 	}
 	o.Form.Parts = append([]request.FormPart(nil), o.Form.Parts...)
 	for i := range o.Form.Parts {
-		if p := &o.Form.Parts[i]; p.Source != "" {
-			if p.Pin, err = pin(ctx, s.Stores.For(ctx).Of(spec, p.Source), p.Source, "form.parts"); err != nil {
+		if p := &o.Form.Parts[i]; !p.Source.IsZero() {
+			if p.Pin, err = pin(ctx, s.Stores.For(ctx).Of(spec, p.Source.URL()), p.Source.URL(), "form.parts"); err != nil {
 				return err
 			}
 		}

@@ -8,7 +8,6 @@ import (
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/transfer/errcode"
-	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -16,17 +15,17 @@ import (
 // the same body. If the transfer exists already, its recorded version is used, and the body need
 // not exist any more.
 func (s *Spool) PinBody(ctx context.Context, spec *request.Spec) error {
-	if spec.BodySource == "" {
+	if spec.BodySource.IsZero() {
 		return nil
 	}
-	store := s.Stores.For(ctx).Of(spec, spec.BodySource)
+	store := s.Stores.For(ctx).Of(spec, spec.BodySource.URL())
 	if store == nil {
 		return &errcode.Error{
 			Code: errcode.URLScheme, Op: "create transfer", Field: "bodySource",
-			Message: "this node has no store for " + place.SchemeOf(spec.BodySource).Name + ":// bodies",
+			Message: "this node has no store for " + spec.BodySource.Scheme().Name + ":// bodies",
 		}
 	}
-	info, err := store.Stat(ctx, backend.At(spec.BodySource))
+	info, err := store.Stat(ctx, backend.At(spec.BodySource.URL()))
 	if err == nil {
 		spec.BodyPin = send.PinOf(info)
 		return nil

@@ -20,7 +20,6 @@ import (
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
-	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -151,7 +150,7 @@ func errorType(err *errcode.Error) attribute.KeyValue {
 
 // server returns the attributes that describe the server, without secrets.
 func server(state *transfer.State) []attribute.KeyValue {
-	address := place.Of(state.SourceURL()).Host()
+	address := state.Server().Host()
 	host, port, err := net.SplitHostPort(address)
 	if err != nil {
 		return []attribute.KeyValue{attribute.String("server.address", address)}

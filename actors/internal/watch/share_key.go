@@ -21,11 +21,11 @@ const maxChanges = 1
 func keyOf(s *transfer.State) []byte {
 	spec := &s.Spec
 	switch {
-	case spec.NoShare, spec.IgnoreSize, spec.HasRateLimit(), spec.RandomAccess, spec.ContinueFrom != "", s.SourceIndex > 0, s.Changes > maxChanges:
+	case spec.NoShare, spec.IgnoreSize, spec.HasRateLimit(), spec.RandomAccess, !spec.ContinueFrom.IsZero(), s.SourceIndex > 0, s.Changes > maxChanges:
 		return nil
 	case !spec.Source.Scheme().OverHTTP():
 		return nil
-	case spec.Method != "" && spec.Method != http.MethodGet, len(spec.Body) > 0, spec.BodySource != "":
+	case spec.Method != "" && spec.Method != http.MethodGet, len(spec.Body) > 0, !spec.BodySource.IsZero():
 		return nil
 	case !spec.Source.Account.IsZero(), spec.Source.Network.Certificate != "", slices.ContainsFunc(spec.Source.Headers, isPrivate):
 		return nil

@@ -59,7 +59,7 @@ func FuzzResolve(f *testing.F) {
 		if !strings.HasPrefix(got, "file://") && !strings.HasPrefix(got, "s3://") {
 			t.Fatalf("resolve(%q, %q) = %q", dest, url, got)
 		}
-		if l, e := place.ParseLocation(got, "destination"); e == nil && l.Path() == "" {
+		if l, e := place.ParseStored(got, "destination"); e == nil && l.Path() == "" {
 			t.Fatalf("resolve(%q, %q) = %q has no name", dest, url, got)
 		}
 	})

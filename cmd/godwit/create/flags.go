@@ -240,7 +240,7 @@ func setID(t *pb.Transfer) error {
 	if e != nil {
 		return e
 	}
-	destination, e := place.ParseLocation(t.GetDestination().GetUrl(), "destination")
+	destination, e := place.ParseStored(t.GetDestination().GetUrl(), "destination")
 	if e != nil {
 		return e
 	}

@@ -49,7 +49,7 @@ func (p Place) guarded(t *testing.T) *guarded {
 	g.set(&remote.Remote{Name: "r", Root: p.Root.URL()}, -1)
 	g.Root.Account.Remote = "r"
 	backends := backend.Resolver{Remotes: g, Personal: true}
-	backends.Register(driver, place.SchemeOf(p.Root.URL()).Name)
+	backends.Register(driver, p.Root.Scheme().Name)
 	var err error
 	g.Backend, err = backends.WithLease(g.lease).Resolve(g.Root)
 	must(t, err)
