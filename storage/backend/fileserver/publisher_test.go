@@ -208,6 +208,14 @@ func TestCheck(t *testing.T) {
 			after:   files{partName: source[:9]},
 			sent:    10,
 		}, {
+			name:    "no size, and bytes are added",
+			only:    "webdav",
+			unsized: true,
+			faults:  faults{"write": then(store(partName, source+"x"))},
+			code:    errcode.SessionLost,
+			after:   files{partName: source + "x"},
+			sent:    10,
+		}, {
 			name:   "the server takes the temporary file",
 			faults: faults{"write": then(take(partName))},
 			code:   errcode.MaybeDuplicate,
