@@ -454,6 +454,24 @@ func TestSyncedBytesAreKept(t *testing.T) {
 	}
 }
 
+// A resumed attempt has completed the file, and has ended before it saw that the server had replaced
+// the earlier bytes with zeros.
+func TestCompleteFileIsCheckedAfterInterruption(t *testing.T) {
+	large := strings.Repeat(source, 110_000) // more than is compared at the end
+	for _, traits := range []fileserver.Traits{likeSFTP, likeFTP} {
+		s := newServer(traits, files{partName: "\x00" + large[1:]})
+		u := newUpload()
+		u.Size = int64(len(large))
+		u.Session.Synced = u.Size
+		u.Open = func(_ context.Context, offset, length int64) (io.ReadCloser, error) {
+			return io.NopCloser(strings.NewReader(large[offset : offset+length])), nil
+		}
+		if code := s.run(t.Context(), u); code != errcode.SessionLost {
+			t.Errorf("code %q after %q", code, s.log)
+		}
+	}
+}
+
 // Each operation costs at least one round trip.
 func TestOperationsOfNewFile(t *testing.T) {
 	want := []string{"write part", "lookup part", "attributes part", "lookup f", "rename part f"}

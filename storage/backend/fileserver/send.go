@@ -175,10 +175,11 @@ func (a *attempt) check(from int64, written Written, closed Entry) error {
 	switch {
 	case doubt:
 		return a.verify(trusted, u.Size, true)
-	case from == 0, !written.Begun, traits.Conforms:
+	case from == 0, traits.Conforms:
 		return nil
 	}
-	// Some servers resume by replacing the file with one that has zeros before the offset.
+	// Some servers resume by replacing the file with one that has zeros before the offset. That
+	// may also have happened in an earlier attempt, which ended before this check.
 	if err := a.verify(0, min(from, headSize), false); err != nil {
 		return err
 	}
