@@ -4,24 +4,18 @@ import (
 	"context"
 	"testing"
 
-	"godwit/actors"
-	"godwit/actors/actorstest"
 	"godwit/storage/backend"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
-// named is a store that identifies its owner.
-type named struct {
-	backend.PartWriter
-	name string
-}
-
-func storesOf(name string) *backend.Resolver {
-	return actorstest.Backends(nil, map[string]backend.PartWriter{"file": named{name: name}})
-}
-
 func TestWhoseSettingsATransferGets(t *testing.T) {
+	users := map[*backend.Resolver]string{}
+	storesOf := func(user string) *backend.Resolver {
+		stores := &backend.Resolver{}
+		users[stores] = user
+		return stores
+	}
 	r := NewRegistry(func(s Settings, _ Secrets) (*backend.Resolver, error) {
 		return storesOf(s.SSH.User), nil
 	}, storesOf("nobody"))
@@ -37,7 +31,7 @@ func TestWhoseSettingsATransferGets(t *testing.T) {
 	want := func(when, name string) {
 		t.Helper()
 		stores, found := r.OfTransfer(spec)
-		if got := (actors.Stores{Backends: stores}).At("file:///").(named).name; got != name || found != (name != "nobody") {
+		if got := users[stores]; got != name || found != (name != "nobody") {
 			t.Errorf("%s: %s, %v, want %s", when, got, found, name)
 		}
 	}
