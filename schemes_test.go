@@ -42,7 +42,7 @@ var notPlaces = map[string]string{
 	"transfer/apply_mirrors.go concernsSource":             "the first part of an error code",
 }
 
-// TestSchemesAreComparedInOneTable: code asks place.SchemeOf what a place can do, so that a new
+// TestSchemesAreComparedInOneTable: code asks a place.Scheme what a place can do, so that a new
 // protocol needs one row in the table.
 func TestSchemesAreComparedInOneTable(t *testing.T) {
 	used := map[string]bool{}
@@ -58,7 +58,7 @@ func TestSchemesAreComparedInOneTable(t *testing.T) {
 		for _, c := range schemeComparisons(t, path, nil) {
 			key := filepath.ToSlash(path) + " " + c.function
 			if used[key] = true; notPlaces[key] == "" {
-				t.Errorf("%s: %s compares a scheme; ask place.SchemeOf for a capability", c.position, c.function)
+				t.Errorf("%s: %s compares a scheme; ask its place.Scheme for a capability", c.position, c.function)
 			}
 		}
 		return nil
@@ -79,6 +79,7 @@ func TestSchemeComparisonsAreFound(t *testing.T) {
 		`_ = "https" != name`:                              true,
 		`_ = u.Scheme == s3Name`:                           true,
 		`_ = place.SchemeOf(a).Name == other`:              true,
+		`_ = spec.Source.Scheme().Name == other`:           true,
 		`switch name { case "x", "ftpes": }`:               true,
 		`_ = strings.HasPrefix(url, "sftp:")`:              true,
 		`_, _ = strings.CutPrefix(url, "file://")`:         true,
@@ -171,7 +172,8 @@ func (s schemeNames) isScheme(e ast.Expr) bool {
 	case *ast.SelectorExpr:
 		if call, ok := e.X.(*ast.CallExpr); ok && e.Sel.Name == "Name" {
 			_, name := qualifiedName(call.Fun)
-			return name == "SchemeOf" || name == "SchemeNamed"
+			method, _ := call.Fun.(*ast.SelectorExpr)
+			return name == "SchemeOf" || name == "SchemeNamed" || (method != nil && method.Sel.Name == "Scheme")
 		}
 	}
 	return false

@@ -225,7 +225,7 @@ func (*vault) Limits() backend.Limits {
 func (*vault) Site() string { return "" }
 
 func (v *vault) Begin(ctx context.Context, at backend.Location, opts backend.BeginOptions) (backend.Upload, error) {
-	done, err := v.request(ctx, backend.Stage, at.Name())
+	done, err := v.request(ctx, backend.Change, at.Name())
 	if err != nil {
 		return backend.Upload{}, err
 	}

@@ -279,7 +279,7 @@ func normalizeBackupDir(s *Spec) *errcode.Error {
 	}
 	source, destination := s.Template.Source.Place, s.Template.Destination.Place
 	switch {
-	case backup.Scheme().Name != destination.Scheme().Name || backup.Host() != destination.Host():
+	case backup.Scheme() != destination.Scheme() || backup.Host() != destination.Host():
 		return errcode.Invalid(errcode.DestInvalid, "backup_dir", "the backup folder must be on the server, or in the bucket, of the destination")
 	case overlap(backup, destination), overlap(backup, source):
 		return errcode.Invalid(errcode.DestInvalid, "backup_dir", "the backup folder overlaps the source or the destination; choose a folder beside them")
