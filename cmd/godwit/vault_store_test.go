@@ -117,9 +117,12 @@ var (
 
 // request asks the guard and logs in. Unless it fails, the caller has the server to itself until it calls done.
 func (v *vault) request(ctx context.Context, use backend.Use, name string) (done func(), err error) {
-	_, remote, err := v.guard.PermitWithRemote(ctx, use, vaultScheme.Prefix()+name)
+	ctx, remote, err := v.guard.PermitWithRemote(ctx, use, vaultScheme.Prefix()+name)
 	if err != nil {
 		return nil, err
+	}
+	if err := storage.CheckPrecondition(ctx); err != nil { // a store that retries checks before each attempt
+		return nil, backend.StoreError(err)
 	}
 	if strings.HasPrefix(name, vaultPrivate+"/") && (remote == nil || remote.Secret.SecretAccessKey != vaultSecret) {
 		return nil, vaultError(name, storage.ErrDenied)
@@ -325,10 +328,13 @@ func (v *vault) Abort(ctx context.Context, up backend.Upload) error {
 }
 
 // copySource returns the source of a server-side copy.
-func (v *vault) copySource(ctx context.Context, from backend.CopySource) (vaultObject, error) {
-	v.server.mu.Lock()
+func (v *vault) copySource(ctx context.Context, from backend.CopySource, to string) (vaultObject, error) {
+	done, err := v.request(ctx, backend.Change, to)
+	if err != nil {
+		return vaultObject{}, err
+	}
 	v.server.copied = append(v.server.copied, from.URL)
-	v.server.mu.Unlock()
+	done()
 	name := place.NameInStore(from.URL)
 	o, err := v.get(ctx, name, 0)
 	if err == nil && o.info.ETag != from.ETag {
@@ -338,7 +344,7 @@ func (v *vault) copySource(ctx context.Context, from backend.CopySource) (vaultO
 }
 
 func (v *vault) CopyFile(ctx context.Context, from backend.CopySource, to backend.Location, opts backend.CompleteOptions) (backend.Info, error) {
-	o, err := v.copySource(ctx, from)
+	o, err := v.copySource(ctx, from, to.Name())
 	if err != nil {
 		return backend.Info{}, err
 	}
@@ -348,7 +354,7 @@ func (v *vault) CopyFile(ctx context.Context, from backend.CopySource, to backen
 }
 
 func (v *vault) CopyPart(ctx context.Context, from backend.CopySource, up backend.Upload, part backend.Part) (string, error) {
-	o, err := v.copySource(ctx, from)
+	o, err := v.copySource(ctx, from, up.Name)
 	if err != nil {
 		return "", err
 	}

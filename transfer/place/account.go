@@ -77,6 +77,8 @@ func (a Account) Normalize(url, field string) (Account, *errcode.Error) {
 // maxSetting is the length limit of a region or a profile name in bytes.
 const maxSetting = 64
 
+// Normalize checks the settings for a canonical URL and returns their canonical form. Field is named in
+// errors.
 func (s S3) Normalize(url, field string) (S3, *errcode.Error) {
 	if s.Addressing == "auto" {
 		s.Addressing = ""
