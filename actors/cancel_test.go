@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"godwit/actors/actorstest"
-	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/storagetest"
 	"godwit/transfer"
@@ -37,7 +36,7 @@ func TestCancelWhilePublishing(t *testing.T) {
 					case c.Op != storagetest.OpComplete && c.Op != storagetest.OpPut:
 						return storagetest.Fault{}
 					case test.fails:
-						return storagetest.Fault{Delay: time.Minute, Kind: storage.ErrPartLost}
+						return storagetest.Fault{Delay: time.Minute, Kind: backend.ErrPartLost}
 					}
 					return storagetest.Fault{Delay: time.Minute}
 				}

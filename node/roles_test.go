@@ -110,17 +110,17 @@ func documentedRoles(t *testing.T) map[string][]string {
 	return allowed
 }
 
-// probe is a request to a route, with nothing in it that could take effect. Without a media type it is a GET.
-type probe struct{ route, path, media, body string }
+// routeCall is a request to a route, with nothing in it that could take effect. Without a media type it is a GET.
+type routeCall struct{ route, path, media, body string }
 
 // allProbes returns a request for each method of the API, each action of BulkTransfers and each GET route.
-func allProbes() (probes []probe, methods []string) {
+func allProbes() (probes []routeCall, methods []string) {
 	protoregistry.GlobalFiles.RangeFilesByPackage("godwit.v1", func(file protoreflect.FileDescriptor) bool {
 		for i := range file.Services().Len() {
 			service := file.Services().Get(i)
 			for j := range service.Methods().Len() {
 				m := service.Methods().Get(j)
-				p := probe{string(m.Name()), "/" + string(service.FullName()) + "/" + string(m.Name()), "application/json", "{}"}
+				p := routeCall{string(m.Name()), "/" + string(service.FullName()) + "/" + string(m.Name()), "application/json", "{}"}
 				if p.route == "WatchTransfers" {
 					p.body = `{"ids":["-"]}` // a watch of all transfers would not end
 				}
@@ -134,15 +134,15 @@ func allProbes() (probes []probe, methods []string) {
 	})
 	for action, number := range pb.BulkTransfersRequest_Action_value {
 		if number != 0 {
-			probes = append(probes, probe{action, "/godwit.v1.TransferService/BulkTransfers", "application/json", `{"action":"` + action + `"}`})
+			probes = append(probes, routeCall{action, "/godwit.v1.TransferService/BulkTransfers", "application/json", `{"action":"` + action + `"}`})
 		}
 	}
 	for _, route := range rest.Routes() {
-		p := probe{route: filepath.Base(route.Procedure), path: strings.NewReplacer("{id}", "x", "{name}", "-").Replace(route.Path)}
-		probes = append(probes, p, probe{route: p.route, path: p.path + "?watch=1"})
+		p := routeCall{route: filepath.Base(route.Procedure), path: strings.NewReplacer("{id}", "x", "{name}", "-").Replace(route.Path)}
+		probes = append(probes, p, routeCall{route: p.route, path: p.path + "?watch=1"})
 	}
 	for _, path := range []string{"/metrics", "/openapi.yaml", "/v1/transfers/x/content"} {
-		probes = append(probes, probe{route: path, path: path})
+		probes = append(probes, routeCall{route: path, path: path})
 	}
 	return probes, methods
 }
@@ -150,7 +150,7 @@ func allProbes() (probes []probe, methods []string) {
 var refusalCode = regexp.MustCompile(`"code": *"(auth\.\w+|namespace\.not_found|request\.path)`)
 
 // refusal returns the code with which the guard refuses a probe, or "".
-func (p probe) refusal(t *testing.T, n *Node, token, namespace string) string {
+func (p routeCall) refusal(t *testing.T, n *Node, token, namespace string) string {
 	t.Helper()
 	method := http.MethodPost
 	if p.media == "" {

@@ -11,7 +11,8 @@ type Kind string
 
 func (k Kind) Error() string { return string(k) }
 
-// Kinds of errors. The methods of [RecordStore] and [backend.PartWriter] name those that they return.
+// Kinds of errors. The methods of [RecordStore] name those that they return. The errors of folders and
+// of S3 have them as their cause.
 const (
 	// ErrNotFound means that the key or object definitely does not exist.
 	ErrNotFound Kind = "not found"
@@ -33,10 +34,6 @@ const (
 	ErrDenied Kind = "access denied"
 	// ErrFull means that no space or quota is left.
 	ErrFull Kind = "no space left"
-	// ErrNoUpload means that the upload does not exist, or no longer exists.
-	ErrNoUpload Kind = "no such upload"
-	// ErrPartLost means that an expected part is missing or has different content.
-	ErrPartLost Kind = "part lost"
 	// ErrCorrupt means that the bytes read back differ from the bytes written.
 	ErrCorrupt Kind = "corrupt"
 	// ErrInvalid means that the store does not accept the name, key or size.
@@ -48,28 +45,6 @@ const (
 	// ErrUnsupported means that the store does not support the operation.
 	ErrUnsupported Kind = "not supported"
 )
-
-// Causes of ErrInvalid in a file system.
-var (
-	// ErrOutside means that the name, or a link in its path, leads out of the allowed folders.
-	ErrOutside = errors.New("outside of every allowed folder")
-	// ErrNotFile means that the name belongs to a folder, a pipe or a device.
-	ErrNotFile = errors.New("not a regular file")
-)
-
-// ErrPathTaken is a cause of ErrInvalid on an S3 server that stores objects as files: the name is
-// that of a folder, or one of its folders is an object.
-var ErrPathTaken = errors.New("a folder or a file is in the way")
-
-// ErrNotPermitted is a cause of ErrDenied: the credentials are valid but lack a permission. S3
-// also reports it for missing objects to callers that may not list their bucket.
-var ErrNotPermitted = errors.New("these credentials may not do that")
-
-// ErrBusy is a cause of ErrUnavailable: the server has responded, but cannot serve the request now.
-var ErrBusy = errors.New("the server is busy")
-
-// ErrNoBucket is a cause of ErrNotFound: the server reports that the whole bucket is missing.
-var ErrNoBucket = errors.New("the bucket does not exist")
 
 // Error is how every store reports a failure.
 type Error struct {

@@ -147,7 +147,7 @@ func (o *Objects) ListParts(_ context.Context, up backend.Upload) ([]backend.Par
 	defer o.mu.Unlock()
 	u, ok := o.uploads[up.ID]
 	if !ok {
-		return nil, fail("list parts", up.Name, storage.ErrNoUpload)
+		return nil, fail("list parts", up.Name, backend.ErrNoUpload)
 	}
 	var out []backend.Part
 	for _, n := range slices.Sorted(maps.Keys(u.parts)) {
@@ -168,7 +168,7 @@ func (o *Objects) ReadBack(_ context.Context, up backend.Upload, size int64) (io
 	case o.limits.Buffered:
 		return nil, fail("read back", up.Name, storage.ErrUnsupported)
 	case !ok:
-		return nil, fail("read back", up.Name, storage.ErrNoUpload)
+		return nil, fail("read back", up.Name, backend.ErrNoUpload)
 	}
 	return struct {
 		*io.SectionReader
@@ -231,13 +231,13 @@ func (o *Objects) Complete(_ context.Context, up backend.Upload, parts []backend
 	u, ok := o.uploads[up.ID]
 	switch {
 	case !ok:
-		return backend.Info{}, fail("complete", up.Name, storage.ErrNoUpload)
+		return backend.Info{}, fail("complete", up.Name, backend.ErrNoUpload)
 	case exists && !opts.Replace:
 		return backend.Info{}, fail("complete", up.Name, storage.ErrExists)
 	}
 	for _, p := range parts {
 		if u.parts[p.Number].Part != p {
-			return backend.Info{}, fail("complete", up.Name, storage.ErrPartLost)
+			return backend.Info{}, fail("complete", up.Name, backend.ErrPartLost)
 		}
 	}
 	data := u.join()
@@ -261,7 +261,7 @@ func (o *Objects) Put(_ context.Context, at backend.Location, content []byte, op
 	case exists && there.info.Token == opts.Token:
 		return there.info, nil
 	case content == nil:
-		return backend.Info{}, fail("put", name, storage.ErrNoUpload)
+		return backend.Info{}, fail("put", name, backend.ErrNoUpload)
 	case exists && !opts.Replace:
 		return backend.Info{}, fail("put", name, storage.ErrExists)
 	case int64(len(content)) != opts.Size || crc64nvme.Checksum(content) != opts.CRC64:

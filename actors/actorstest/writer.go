@@ -18,7 +18,7 @@ func (o *Objects) OpenPart(_ context.Context, up backend.Upload, number int, off
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if _, ok := o.uploads[up.ID]; !ok {
-		return nil, fail("open part", up.Name, storage.ErrNoUpload)
+		return nil, fail("open part", up.Name, backend.ErrNoUpload)
 	}
 	return &writer{objects: o, up: up, number: number, offset: offset, size: size}, nil
 }
@@ -32,9 +32,9 @@ func (o *Objects) ContinuePart(_ context.Context, up backend.Upload, beginning b
 	case o.limits.Buffered:
 		return nil, fail("continue part", up.Name, storage.ErrUnsupported)
 	case !ok:
-		return nil, fail("continue part", up.Name, storage.ErrNoUpload)
+		return nil, fail("continue part", up.Name, backend.ErrNoUpload)
 	case u.parts[beginning.Number].Part != beginning:
-		return nil, fail("continue part", up.Name, storage.ErrPartLost)
+		return nil, fail("continue part", up.Name, backend.ErrPartLost)
 	}
 	data := slices.Clone(u.parts[beginning.Number].data)
 	return &writer{objects: o, up: up, number: beginning.Number, offset: beginning.Offset, size: size, data: data}, nil
@@ -93,7 +93,7 @@ func (w *writer) Commit(ctx context.Context) (backend.Part, error) {
 	defer w.objects.mu.Unlock()
 	u, ok := w.objects.uploads[w.up.ID]
 	if !ok {
-		return backend.Part{}, fail("commit part", w.up.Name, storage.ErrNoUpload)
+		return backend.Part{}, fail("commit part", w.up.Name, backend.ErrNoUpload)
 	}
 	if w.Len() == w.size {
 		w.objects.commits++

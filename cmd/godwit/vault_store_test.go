@@ -75,7 +75,7 @@ func (s *vaultServer) publish(name string, data []byte, opts backend.CompleteOpt
 	case exists && opts.Token != "" && there.info.Token == opts.Token:
 		return there.info, nil
 	case data == nil:
-		return backend.Info{}, vaultError(name, storage.ErrNoUpload)
+		return backend.Info{}, vaultError(name, backend.ErrNoUpload)
 	case exists && !opts.Replace:
 		return backend.Info{}, vaultError(name, storage.ErrExists)
 	case opts.ReplaceETag != "" && opts.ReplaceETag != there.info.ETag:
@@ -246,7 +246,7 @@ func (v *vault) upload(ctx context.Context, use backend.Use, up backend.Upload) 
 	u = v.server.uploads[up.ID]
 	if u == nil {
 		done()
-		return nil, nil, vaultError(up.Name, storage.ErrNoUpload)
+		return nil, nil, vaultError(up.Name, backend.ErrNoUpload)
 	}
 	return u, done, nil
 }
@@ -305,7 +305,7 @@ func (v *vault) Complete(ctx context.Context, up backend.Upload, parts []backend
 	data := []byte{}
 	for _, part := range parts {
 		if u.parts[part.Number].ETag != part.ETag {
-			return backend.Info{}, vaultError(up.Name, storage.ErrPartLost)
+			return backend.Info{}, vaultError(up.Name, backend.ErrPartLost)
 		}
 		data = append(data, u.data[part.Number]...)
 	}

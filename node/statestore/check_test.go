@@ -10,7 +10,6 @@ import (
 	"time"
 
 	recordpb "godwit/protos/godwit/record/v1"
-	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/backend/file"
 	"godwit/storage/backend/s3"
@@ -179,7 +178,7 @@ func (p *testObjects) publish(t *testing.T, name string) {
 func (p *testObjects) has(t *testing.T, up backend.Upload) bool {
 	t.Helper()
 	_, err := p.store.LastModified(t.Context(), up)
-	if err != nil && !errors.Is(err, storage.ErrNoUpload) {
+	if err != nil && !errors.Is(err, backend.ErrNoUpload) {
 		t.Fatal(err)
 	}
 	return err == nil

@@ -274,7 +274,7 @@ func (c *checker) isOld(ctx context.Context, scheme string, p backend.Pending) (
 		return false, err
 	}
 	touched, err := store.LastModified(ctx, p.Upload)
-	if errors.Is(err, storage.ErrNoUpload) {
+	if errors.Is(err, backend.ErrNoUpload) {
 		return false, nil
 	}
 	if touched.Before(p.Changed) {

@@ -39,18 +39,18 @@ func StoreError(err error) *errcode.Error {
 	case storage.ErrInvalid, storage.ErrUnsupported, storage.ErrNotFound:
 		e.Code = errcode.StoreInvalid
 		switch {
-		case errors.Is(err, storage.ErrOutside):
+		case errors.Is(err, ErrOutside):
 			e.Code, e.Message = errcode.PathDenied, "a symbolic link in "+se.Name+" leads outside the allowed folders; use the real path"
-		case errors.Is(err, storage.ErrPathTaken):
+		case errors.Is(err, ErrPathTaken):
 			e.Op = opPathTaken
-		case errors.Is(err, storage.ErrNotFile):
+		case errors.Is(err, ErrNotFile):
 			e.Code, e.Message = errcode.PathInvalid, se.Name+" is not a regular file, but a folder, a symbolic link, a pipe or a device"
 		}
 	case storage.ErrExists:
 		e.Code = errcode.DestExists
 	case storage.ErrCorrupt:
 		e.Code = errcode.StoreCorrupt
-	case storage.ErrNoUpload, storage.ErrPartLost:
+	case ErrNoUpload, ErrPartLost:
 		e.Code = errcode.UploadLost
 	}
 	return e
@@ -64,11 +64,11 @@ func Convert(err *error) {
 	}
 }
 
-// opPathTaken is the operation of an error whose cause is [storage.ErrPathTaken]. Unlike the cause,
+// opPathTaken is the operation of an error whose cause is [ErrPathTaken]. Unlike the cause,
 // it is stored with a failed transfer.
 const opPathTaken = "take path"
 
-// IsPathTaken reports whether an error comes from [storage.ErrPathTaken].
+// IsPathTaken reports whether an error comes from [ErrPathTaken].
 func IsPathTaken(e *errcode.Error) bool { return e.Op == opPathTaken }
 
 // storeMessage describes an error of a store without the internal name of the operation, and a system
@@ -88,7 +88,7 @@ func storeMessage(e *storage.Error) string {
 
 // MissingSource returns the error for a source that its store did not find.
 func MissingSource(err error) *errcode.Error {
-	if errors.Is(err, storage.ErrNoBucket) {
+	if errors.Is(err, ErrNoBucket) {
 		return errcode.Errorf(errcode.SourceMissing, "the bucket does not exist")
 	}
 	return errcode.Errorf(errcode.SourceMissing, "the source does not exist")

@@ -27,7 +27,8 @@ type Published struct {
 
 // PendingLister lists unfinished uploads and published objects. The argument place of its methods
 // names a folder: "bucket/", "bucket/prefix/" or an absolute path. ListPending is recursive,
-// ListPublished is not.
+// ListPublished is not. It serves the check of the state store, which opens its backends itself, so
+// its own methods ask no guard and return a *storage.Error.
 type PendingLister interface {
 	PartWriter
 	// Clock is the store's time.

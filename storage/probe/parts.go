@@ -131,7 +131,7 @@ func (p *objectProbe) damaged(ctx context.Context) finding {
 	b.parts[0].ETag = "0123456789abcdef0123456789abcdef"
 	b.opts.Replace = true
 	_, err = p.store.Complete(ctx, b.up, b.parts, b.opts)
-	if f, ok := expectRefused(err, storage.ErrPartLost, storage.ErrInvalid); !ok {
+	if f, ok := expectRefused(err, backend.ErrPartLost, storage.ErrInvalid); !ok {
 		return f
 	}
 	return passed("a part that is not the recorded one was refused")
@@ -146,7 +146,7 @@ func (p *objectProbe) abort(ctx context.Context) finding {
 		}
 	}
 	last := p.uploads[len(p.uploads)-1]
-	if _, err := p.store.ListParts(ctx, last); !errors.Is(err, storage.ErrNoUpload) {
+	if _, err := p.store.ListParts(ctx, last); !errors.Is(err, backend.ErrNoUpload) {
 		return failed("an aborted upload still has parts")
 	}
 	return passed("aborted uploads are gone")

@@ -238,12 +238,12 @@ func objectNoUpload(t *testing.T, f ObjectFixture) {
 	b.storeAll(t)
 	b.abort(t)
 	_, err := f.Store.ListParts(t.Context(), b.up)
-	wantKind(t, err, storage.ErrNoUpload)
+	wantKind(t, err, backend.ErrNoUpload)
 	_, err = f.Store.Complete(t.Context(), b.up, b.parts, b.options())
-	wantKind(t, err, storage.ErrNoUpload)
-	wantKind(t, b.tryStore(t, 0), storage.ErrNoUpload)
+	wantKind(t, err, backend.ErrNoUpload)
+	wantKind(t, b.tryStore(t, 0), backend.ErrNoUpload)
 	if _, err = f.Store.ReadBack(t.Context(), b.up, 1); storage.KindOf(err) != storage.ErrUnsupported {
-		wantKind(t, err, storage.ErrNoUpload)
+		wantKind(t, err, backend.ErrNoUpload)
 	}
 	wantNoLeftovers(t, f)
 
@@ -254,7 +254,7 @@ func objectNoUpload(t *testing.T, f ObjectFixture) {
 	other.storeAll(t)
 	other.complete(t)
 	_, err = f.Store.Complete(t.Context(), b.up, b.parts, b.options())
-	wantKind(t, err, storage.ErrNoUpload)
+	wantKind(t, err, backend.ErrNoUpload)
 	other.wantPublished(t)
 }
 

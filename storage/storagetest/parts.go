@@ -235,7 +235,7 @@ func objectDamaged(t *testing.T, f ObjectFixture) {
 	opts := b.options()
 	opts.Check = true
 	_, err := f.Second.Complete(t.Context(), b.up, b.parts, opts)
-	wantKind(t, err, storage.ErrPartLost)
+	wantKind(t, err, backend.ErrPartLost)
 	b.store(t, 1)
 	wantParts(t, must(f.Second.ListParts(t.Context(), b.up))(t), b.parts)
 	if _, err := f.Second.Complete(t.Context(), b.up, b.parts, opts); err != nil {

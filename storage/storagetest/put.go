@@ -21,7 +21,7 @@ func objectPut(t *testing.T, f ObjectFixture) {
 	opts := b.options()
 	opts.Metadata.ModTime = modTime()
 	_, err := f.Store.Put(t.Context(), At(b.up.Name), nil, opts)
-	wantKind(t, err, storage.ErrNoUpload)
+	wantKind(t, err, backend.ErrNoUpload)
 	for _, store := range []backend.PartWriter{f.Store, f.Store, f.Second} {
 		info := must(b.put(t, store, opts))(t)
 		if info.Size != b.size() {
@@ -45,7 +45,7 @@ func objectPutExists(t *testing.T, f ObjectFixture) {
 	_, err := b.put(t, f.Store, b.options())
 	wantKind(t, err, storage.ErrExists)
 	_, err = f.Store.Put(t.Context(), At(b.up.Name), nil, b.options())
-	wantKind(t, err, storage.ErrNoUpload)
+	wantKind(t, err, backend.ErrNoUpload)
 	old.wantPublished(t)
 	wantNoLeftovers(t, f)
 	opts := b.options()

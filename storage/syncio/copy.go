@@ -97,7 +97,7 @@ func (t *task) copyOnServer(ctx context.Context) (copied bool, err error) {
 	to.Size = content.UnknownSize
 	info, err := filecopy.OnServer(ctx, t.source.file(t.Path, t.Source), to)
 	if err != nil || info.ETag == "" {
-		if errors.Is(err, storage.ErrUnsupported) || errors.Is(err, storage.ErrNotPermitted) {
+		if errors.Is(err, storage.ErrUnsupported) || errors.Is(err, backend.ErrNotPermitted) {
 			t.noServerCopy.Store(true)
 		}
 		t.doubt = true

@@ -65,5 +65,5 @@ func IsOtherServer(begun, wanted string) bool {
 // lack of permission: a store that does not reveal whether the object exists will also refuse to
 // replace it.
 func IsFree(err error) bool {
-	return storage.KindOf(err) == storage.ErrNotFound || errors.Is(err, storage.ErrNotPermitted)
+	return storage.KindOf(err) == storage.ErrNotFound || errors.Is(err, backend.ErrNotPermitted)
 }

@@ -14,7 +14,6 @@ import (
 	"godwit/actors/internal/ends"
 	"godwit/actors/internal/job"
 	"godwit/actors/record"
-	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/content"
@@ -84,7 +83,7 @@ func (in *Inspector) Destination(ctx context.Context, spec *request.Spec) (there
 		return there, false
 	}
 	info, err := in.result(ctx, spec)
-	if errors.Is(err, storage.ErrNotPermitted) {
+	if errors.Is(err, backend.ErrNotPermitted) {
 		return current.Destination{Hidden: true}, true
 	}
 	return AsDestination(info), err == nil

@@ -143,7 +143,7 @@ func (t *job) syncParts(ctx actor.Context) func(context.Context) {
 	store, report := t.store(), t.Reporter(ctx)
 	return func(c context.Context) {
 		err := store.Sync(c, backend.Upload(up))
-		if kind := storage.KindOf(err); kind == storage.ErrPartLost || kind == storage.ErrFull {
+		if kind := storage.KindOf(err); kind == backend.ErrPartLost || kind == storage.ErrFull {
 			report(&eventReported{event: storeFailed(err)})
 		}
 	}
@@ -307,7 +307,7 @@ func (t *job) listParts(ctx actor.Context, e transfer.ListParts) {
 	store, recorded := t.store(), t.state.Gen.Ledger.Parts()
 	t.runWork(ctx, func(c context.Context) transfer.Event {
 		found, err := store.ListParts(c, backend.Upload(e.Upload))
-		if errors.Is(err, storage.ErrNotPermitted) {
+		if errors.Is(err, backend.ErrNotPermitted) {
 			// The store checks the parts when they are published.
 			return transfer.PartsFound{Parts: recorded}
 		}

@@ -8,7 +8,6 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"godwit/actors/record"
-	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
@@ -52,7 +51,7 @@ func (t *job) abort(e transfer.Remove) func(context.Context) *errcode.Error {
 	store := t.cfg.Stores.ForRemoval(&t.state.Spec)
 	return func(c context.Context) *errcode.Error {
 		err := store.Abort(c, backend.Upload(e.Upload))
-		if errors.Is(err, storage.ErrNotPermitted) || errors.Is(err, &errcode.Error{Code: errcode.Egress}) {
+		if errors.Is(err, backend.ErrNotPermitted) || errors.Is(err, &errcode.Error{Code: errcode.Egress}) {
 			t.cfg.Logger.WarnContext(c, "an unfinished upload stays: its removal is not permitted", slog.String("transfer", t.ID), slog.Any("error", err))
 			return nil
 		}

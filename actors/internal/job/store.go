@@ -10,8 +10,8 @@ import (
 func storeFailed(err error) transfer.StoreFailed {
 	kind := storage.KindOf(err)
 	return transfer.StoreFailed{
-		UploadLost: kind == storage.ErrNoUpload,
-		PartLost:   kind == storage.ErrPartLost,
+		UploadLost: kind == backend.ErrNoUpload,
+		PartLost:   kind == backend.ErrPartLost,
 		Exists:     kind == storage.ErrExists,
 		Err:        backend.AsError(err),
 	}

@@ -66,7 +66,7 @@ func (p *pageCheck) previous(ctx context.Context) (webpage.Previous, error) {
 	if place != "" {
 		previous, err := filecopy.ReadPrevious(ctx, p.cfg.Stores.Of(&p.spec, place), backend.At(place))
 		switch {
-		case storage.KindOf(err) == storage.ErrDenied, errors.Is(err, storage.ErrNotPermitted):
+		case storage.KindOf(err) == storage.ErrDenied, errors.Is(err, backend.ErrNotPermitted):
 			return previous, nil
 		case previous.Exists:
 			return previous, err

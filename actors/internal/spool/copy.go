@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"godwit/actors/internal/send"
-	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/namespace"
@@ -66,7 +65,7 @@ func (c *Copy) Remove(ctx context.Context) error {
 	if err == nil {
 		err = c.store.Abort(ctx, up)
 	}
-	if err != nil && !errors.Is(err, storage.ErrNotPermitted) {
+	if err != nil && !errors.Is(err, backend.ErrNotPermitted) {
 		return err
 	}
 	return c.store.Remove(ctx, at)

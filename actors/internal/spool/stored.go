@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"godwit/storage"
+	"godwit/storage/backend"
 	"godwit/transfer/request"
 )
 
@@ -19,7 +19,7 @@ func (s *Spool) CheckStored(ctx context.Context, spec *request.Spec) error {
 	if err == nil {
 		_, err = s.pinSource(ctx, spec)
 	}
-	if err != nil && errors.Is(err, storage.ErrBusy) {
+	if err != nil && errors.Is(err, backend.ErrBusy) {
 		err = nil // the transfer retries
 	}
 	if err == nil {

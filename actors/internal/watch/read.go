@@ -268,7 +268,7 @@ func (r *stream) openPartial(s *transfer.State) error {
 	store := r.hub.destination(r.ctx, &s.Spec)
 	body, err := store.ReadBack(r.ctx, backend.Upload(s.Gen.Upload), end)
 	switch kind := storage.KindOf(err); {
-	case kind == storage.ErrUnsupported || kind == storage.ErrNoUpload:
+	case kind == storage.ErrUnsupported || kind == backend.ErrNoUpload:
 		return nil // it is read after publishing
 	case err != nil:
 		return record.AsError(err)

@@ -25,13 +25,13 @@ func (o *Backend) Below(top backend.Location) backend.FileSystem {
 const keptFolders = 32
 
 // errLink is the cause for a path through a link.
-var errLink = &storage.Error{Op: "open", Name: "folder", Kind: storage.ErrInvalid, Err: storage.ErrNotFile}
+var errLink = &storage.Error{Op: "open", Name: "folder", Kind: storage.ErrInvalid, Err: backend.ErrNotFile}
 
 // openBelow opens a folder below o.top, name by name.
 func (o *Backend) openBelow(path string, create bool) (*os.Root, error) {
 	rest, err := filepath.Rel(o.top, path)
 	if err != nil || !filepath.IsLocal(rest) {
-		return nil, storage.ErrOutside
+		return nil, backend.ErrOutside
 	}
 	root, err := o.openFollowing(o.top, create)
 	at := o.top

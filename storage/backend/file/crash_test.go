@@ -106,7 +106,7 @@ func die(t *testing.T, o *Backend, up backend.Upload, parts []backend.Part, opts
 // Without extended attributes an object is considered ours if and only if its size and checksum
 // match.
 func TestOursWithoutAttributes(t *testing.T) {
-	for content, want := range map[string]storage.Kind{"the content": "", "The content": storage.ErrNoUpload, "shorter": storage.ErrNoUpload} {
+	for content, want := range map[string]storage.Kind{"the content": "", "The content": backend.ErrNoUpload, "shorter": backend.ErrNoUpload} {
 		o, err := New(Config{})
 		if err != nil {
 			t.Fatal(err)
@@ -143,13 +143,13 @@ func TestFailedSyncForgetsParts(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer partial.Close()
-	if err := o.discardParts(p, partial, "sync", up, errors.New("the disk is dying")); !errors.Is(err, storage.ErrPartLost) {
+	if err := o.discardParts(p, partial, "sync", up, errors.New("the disk is dying")); !errors.Is(err, backend.ErrPartLost) {
 		t.Fatal(err)
 	}
 	if left, err := o.ListParts(t.Context(), up); err != nil || len(left) > 0 {
 		t.Fatalf("%+v, %v", left, err)
 	}
-	if _, err := o.Complete(t.Context(), up, parts, opts); !errors.Is(err, storage.ErrPartLost) {
+	if _, err := o.Complete(t.Context(), up, parts, opts); !errors.Is(err, backend.ErrPartLost) {
 		t.Fatal(err)
 	}
 }
@@ -227,7 +227,7 @@ func TestDurablePartsAreNotReadAgain(t *testing.T) {
 		t.Errorf("what is written here counts unread on another machine: %q", label)
 	}
 	opts := backend.CompleteOptions{Token: "t", Size: 10, CRC64: backend.CombineCRC64(parts[0].CRC64, parts[1].CRC64, 5), Check: true}
-	if _, err := o.Complete(t.Context(), up, parts[:2], opts); !errors.Is(err, storage.ErrPartLost) {
+	if _, err := o.Complete(t.Context(), up, parts[:2], opts); !errors.Is(err, backend.ErrPartLost) {
 		t.Error(err)
 	}
 	if listed, err := o.ListParts(t.Context(), up); err != nil || len(listed) > 0 {
@@ -302,5 +302,5 @@ func TestChangedResultIsNotConfirmed(t *testing.T) {
 	if err := os.WriteFile(name, []byte("The content"), 0o600); err != nil { // it keeps its attributes
 		t.Fatal(err)
 	}
-	confirm("changed", storage.ErrNoUpload)
+	confirm("changed", backend.ErrNoUpload)
 }

@@ -57,8 +57,8 @@ func describeEntry(info fs.FileInfo, target string) backend.Info {
 	entry := backend.Info{Path: info.Name(), Size: content.UnknownSize, ModTime: info.ModTime(), Precision: time.Nanosecond}
 	switch info.Mode().Type() {
 	case 0:
-		entry.Size, entry.ETag = info.Size(), ETag(info)
-		entry.Changed, entry.Mode = Changed(info), info.Mode().Perm()
+		entry.Size, entry.ETag = info.Size(), etagOf(info)
+		entry.Changed, entry.Mode = changeTime(info), info.Mode().Perm()
 	case fs.ModeDir:
 		entry.Dir = true
 	case fs.ModeSymlink:
@@ -79,7 +79,7 @@ func (o *Backend) readDir(ctx context.Context, top, below string, visit func(inf
 	const op = "list"
 	name := filepath.Join(top, below)
 	if o.isExcluded(name) {
-		return o.fail(op, name, storage.ErrOutside)
+		return o.fail(op, name, backend.ErrOutside)
 	}
 	outer, err := o.openPath(filepath.Clean(top), false)
 	if err != nil {

@@ -87,5 +87,5 @@ func checkToken(op, name, token string) error {
 
 // notFile returns the error for a name that belongs to a folder, a pipe or a device.
 func notFile(op, name string) error {
-	return &storage.Error{Op: op, Name: name, Kind: storage.ErrInvalid, Err: storage.ErrNotFile}
+	return &storage.Error{Op: op, Name: name, Kind: storage.ErrInvalid, Err: backend.ErrNotFile}
 }

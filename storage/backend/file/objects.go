@@ -226,7 +226,7 @@ func (o *Backend) syncParts(p *objectFolder, partial *os.File, id string) error 
 // write as clean, so a second sync would succeed without having written them.
 func (o *Backend) discardParts(p *objectFolder, partial *os.File, op string, up backend.Upload, err error) error {
 	err = errors.Join(err, o.forgetParts(p, partial, up.ID))
-	return disk.Error(op, up.Name, storage.ErrPartLost, err)
+	return disk.Error(op, up.Name, backend.ErrPartLost, err)
 }
 
 // Abort implements [backend.PartWriter].
@@ -238,7 +238,7 @@ func (o *Backend) Abort(ctx context.Context, up backend.Upload) (err error) {
 		return err
 	}
 	p, err := o.openUpload(ctx, op, up)
-	if errors.Is(err, storage.ErrNoUpload) {
+	if errors.Is(err, backend.ErrNoUpload) {
 		return nil
 	}
 	if err != nil {
@@ -301,7 +301,7 @@ func (o *Backend) openNamed(ctx context.Context, op, name string, create bool) (
 		return nil, err
 	}
 	if o.isExcluded(name) {
-		return nil, o.fail(op, name, storage.ErrOutside)
+		return nil, o.fail(op, name, backend.ErrOutside)
 	}
 	p, err := o.open(name, create)
 	if err != nil {
@@ -326,7 +326,7 @@ func (o *Backend) openUpload(ctx context.Context, op string, up backend.Upload) 
 func noUpload(op string, up backend.Upload, err error) error {
 	switch disk.KindOf(err, "") {
 	case storage.ErrNotFound, storage.ErrNotFolder:
-		return &storage.Error{Op: op, Name: up.Name, Kind: storage.ErrNoUpload}
+		return &storage.Error{Op: op, Name: up.Name, Kind: backend.ErrNoUpload}
 	}
 	return disk.Error(op, up.Name, storage.ErrUnavailable, err)
 }
@@ -336,8 +336,8 @@ func (o *Backend) fail(op, name string, err error) error {
 	if errors.Is(err, fs.ErrExist) {
 		return &storage.Error{Op: op, Name: name, Kind: storage.ErrExists, Err: err}
 	}
-	if errors.Is(err, storage.ErrOutside) || isEscape(err) {
-		return &storage.Error{Op: op, Name: name, Kind: storage.ErrInvalid, Err: storage.ErrOutside}
+	if errors.Is(err, backend.ErrOutside) || isEscape(err) {
+		return &storage.Error{Op: op, Name: name, Kind: storage.ErrInvalid, Err: backend.ErrOutside}
 	}
 	return disk.Error(op, name, storage.ErrUnavailable, err)
 }

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"godwit/storage"
+	"godwit/storage/backend"
 )
 
 // objectFolder is the folder of an object, opened for one operation, so that all steps affect the
@@ -118,7 +118,7 @@ func (o *Backend) openTop(folder string) (top *os.Root, rest string, err error) 
 	if o.roots != nil {
 		root := o.rootOf(folder)
 		if root == "" {
-			return nil, "", storage.ErrOutside
+			return nil, "", backend.ErrOutside
 		}
 		top, err = os.OpenRoot(root + folderSuffix)
 		if err != nil {

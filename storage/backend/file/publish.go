@@ -93,7 +93,7 @@ func (c *completion) checkCompleted(ctx context.Context) error {
 			return nil
 		}
 	}
-	return &storage.Error{Op: c.op, Name: c.up.Name, Kind: storage.ErrNoUpload}
+	return &storage.Error{Op: c.op, Name: c.up.Name, Kind: backend.ErrNoUpload}
 }
 
 // isOurs reports whether the published file is the result of this upload. It compares the token, if
@@ -180,7 +180,7 @@ func (c *completion) check(ctx context.Context, parts []backend.Part) error {
 			err = errors.Join(err, c.o.addEntry(c.objectFolder, c.file, c.up.ID, backend.Part{Number: part.Number, Offset: part.Offset}))
 		}
 	}
-	return &storage.Error{Op: c.op, Name: c.up.Name, Kind: storage.ErrPartLost, Err: err}
+	return &storage.Error{Op: c.op, Name: c.up.Name, Kind: backend.ErrPartLost, Err: err}
 }
 
 // trim truncates the file to the size of the object. The file may be longer because of reserved
@@ -188,7 +188,7 @@ func (c *completion) check(ctx context.Context, parts []backend.Part) error {
 func (c *completion) trim(size int64) error {
 	if size < c.opts.Size {
 		return &storage.Error{
-			Op: c.op, Name: c.up.Name, Kind: storage.ErrPartLost,
+			Op: c.op, Name: c.up.Name, Kind: backend.ErrPartLost,
 			Err: errors.New("the partial file is too short"),
 		}
 	}

@@ -79,7 +79,7 @@ func (c *completion) removeOwnPartial() {
 // confirm succeeds if an earlier Put has published the object.
 func (c *completion) confirm(ctx context.Context, hasContent bool) error {
 	err := c.checkCompleted(ctx)
-	if hasContent && errors.Is(err, storage.ErrNoUpload) {
+	if hasContent && errors.Is(err, backend.ErrNoUpload) {
 		return &storage.Error{Op: c.op, Name: c.up.Name, Kind: storage.ErrExists}
 	}
 	if err != nil {

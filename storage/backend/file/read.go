@@ -118,15 +118,15 @@ func (o *Backend) openTarget(path string) (*os.File, error) {
 	return p.OpenFile(p.base, os.O_RDONLY|nonBlock, 0)
 }
 
-// ETag returns the version of a file. It contains the inode and the time of the last change, so
+// etagOf returns the version of a file. It contains the inode and the time of the last change, so
 // that changes by other programs are noticed even if they reset the modification time.
-func ETag(info fs.FileInfo) string {
+func etagOf(info fs.FileInfo) string {
 	inode, changed := identity(info)
 	return fmt.Sprintf("%x-%x-%x-%x", inode, info.Size(), info.ModTime().UnixNano(), changed)
 }
 
-// Changed returns the time of the last change of a file, of any kind.
-func Changed(info fs.FileInfo) time.Time {
+// changeTime returns the time of the last change of a file, of any kind.
+func changeTime(info fs.FileInfo) time.Time {
 	_, changed := identity(info)
 	return time.Unix(0, changed)
 }
@@ -141,9 +141,9 @@ func (o *Backend) describe(f *os.File, info fs.FileInfo) backend.Info {
 		Size:      info.Size(),
 		ModTime:   info.ModTime(),
 		Precision: time.Nanosecond,
-		Changed:   Changed(info),
+		Changed:   changeTime(info),
 		Mode:      info.Mode().Perm(),
-		ETag:      ETag(info),
+		ETag:      etagOf(info),
 		Token:     token,
 		Metadata:  content.Metadata{ModTime: info.ModTime(), Mode: uint32(info.Mode().Perm()), HasMode: true},
 	}
@@ -169,7 +169,7 @@ func (o *Backend) ReadBack(ctx context.Context, up backend.Upload, size int64) (
 	}
 	info, err := f.Stat()
 	if err == nil && (size < 0 || size > info.Size()) {
-		err = &storage.Error{Op: op, Name: up.Name, Kind: storage.ErrPartLost, Err: errors.New("the partial file is too short")}
+		err = &storage.Error{Op: op, Name: up.Name, Kind: backend.ErrPartLost, Err: errors.New("the partial file is too short")}
 	}
 	if err != nil {
 		_ = f.Close()

@@ -160,7 +160,7 @@ func checkParts(op, name string, parts, journal []backend.Part, opts backend.Com
 	var sum contentSum
 	for _, part := range parts {
 		if !stored[part] || part.Offset != sum.size {
-			return nil, &storage.Error{Op: op, Name: name, Kind: storage.ErrPartLost}
+			return nil, &storage.Error{Op: op, Name: name, Kind: backend.ErrPartLost}
 		}
 		if newest[part.Number] != part {
 			unverified = append(unverified, part)

@@ -95,7 +95,7 @@ func (s *Backend) checkConditions(ctx context.Context, name, bucket, key string)
 	ctx, t := newExchange(ctx, bucket)
 	parts := []minio.CompletePart{{PartNumber: 1, ETag: "none"}}
 	if _, err := s.core.CompleteMultipartUpload(ctx, bucket, key, "none", parts, put); err != nil {
-		switch err := t.fail("begin", name, Read, err); storage.KindOf(err) {
+		switch err := t.fail("begin", name, kindRead, err); storage.KindOf(err) {
 		case storage.ErrUnsupported:
 			return withConditionHint(err)
 		case storage.ErrUnavailable:
@@ -153,7 +153,7 @@ func (s *Backend) createUpload(ctx context.Context, name, bucket, key string, pu
 	id, err := s.core.NewMultipartUpload(ctx, bucket, key, put)
 	switch {
 	case err != nil:
-		return "", t.fail(op, name, Write, err)
+		return "", t.fail(op, name, kindWrite, err)
 	case id == "":
 		return "", &storage.Error{
 			Op: op, Name: name, Kind: storage.ErrUnknown,
@@ -180,7 +180,7 @@ func (s *Backend) abortLeftovers(ctx context.Context, name, bucket, key string, 
 	for _, id := range found {
 		up := backend.Upload{Name: name, ID: id}
 		empty, err := s.isEmpty(ctx, name, bucket, key, id)
-		if err != nil && !errors.Is(err, storage.ErrNoUpload) {
+		if err != nil && !errors.Is(err, backend.ErrNoUpload) {
 			return err
 		}
 		if !empty {
@@ -249,7 +249,7 @@ func (s *Backend) retryRead(ctx context.Context, op, name string, send func(cont
 		defer cancel()
 		ctx, t := newExchange(ctx, name)
 		if err := send(ctx, t); err != nil {
-			return t.fail(op, name, Read, err)
+			return t.fail(op, name, kindRead, err)
 		}
 		return nil
 	})
@@ -277,8 +277,8 @@ func (s *Backend) Abort(ctx context.Context, up backend.Upload) (err error) {
 		if err == nil {
 			return nil
 		}
-		err = t.fail(op, up.Name, Write, err)
-		if errors.Is(err, storage.ErrNoUpload) || errors.Is(err, storage.ErrNotFound) {
+		err = t.fail(op, up.Name, kindWrite, err)
+		if errors.Is(err, backend.ErrNoUpload) || errors.Is(err, storage.ErrNotFound) {
 			return nil
 		}
 		return err

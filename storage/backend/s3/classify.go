@@ -8,22 +8,23 @@ import (
 	"github.com/minio/minio-go/v7"
 
 	"godwit/storage"
+	"godwit/storage/backend"
 	"godwit/storage/backend/s3/aws"
 )
 
-// RequestKind describes what a failed request may have changed.
-type RequestKind int
+// requestKind describes what a failed request may have changed.
+type requestKind int
 
 // The kinds of requests.
 const (
-	Read   RequestKind = iota // changes nothing
-	Write                     // may have happened although it failed
-	Create                    // a write under If-None-Match: *
-	Swap                      // a write under If-Match
+	kindRead   requestKind = iota // changes nothing
+	kindWrite                     // may have happened although it failed
+	kindCreate                    // a write under If-None-Match: *
+	kindSwap                      // a write under If-Match
 )
 
-// Reply describes the response to a failed request.
-type Reply struct {
+// failedReply describes the response to a failed request.
+type failedReply struct {
 	// Status is the HTTP status, or 0 if there was no response. It may be 200, because some calls
 	// report failure in the body.
 	Status int
@@ -33,14 +34,14 @@ type Reply struct {
 	Sent bool
 }
 
-// Classify returns the kind of error for a failed request. A specific S3 code takes precedence,
+// classify returns the kind of error for a failed request. A specific S3 code takes precedence,
 // because proxies and 200 responses with an error body make the status alone unreliable (S3 API
 // reference, "Error responses").
 //
 // A write is ErrUnavailable only if it certainly was not executed: the request was never sent, or
 // the server reported throttling. Any other 5xx may come from a proxy that timed out, or from a
 // write that reached only part of a quorum.
-func Classify(n RequestKind, r Reply) storage.Kind {
+func classify(n requestKind, r failedReply) storage.Kind {
 	if kind, ok := codeKinds[r.Code]; ok {
 		return kind
 	}
@@ -52,7 +53,7 @@ func Classify(n RequestKind, r Reply) storage.Kind {
 	}
 	switch r.Status {
 	case http.StatusPreconditionFailed:
-		if n == Create {
+		if n == kindCreate {
 			return storage.ErrExists
 		}
 		return storage.ErrMismatch
@@ -72,7 +73,7 @@ func Classify(n RequestKind, r Reply) storage.Kind {
 	if r.Status >= 400 && r.Status < 500 && r.Status != http.StatusRequestTimeout && r.Status != statusClientGone && !transientCodes[r.Code] {
 		return storage.ErrInvalid
 	}
-	if r.Sent && n != Read {
+	if r.Sent && n != kindRead {
 		return storage.ErrUnknown
 	}
 	return storage.ErrUnavailable
@@ -85,18 +86,18 @@ const statusClientGone = 499
 // responds with 400 RequestTimeout when the connection stalls.
 var transientCodes = map[string]bool{"RequestTimeout": true, "RequestError": true, "InternalError": true, "SlowDownWrite": true}
 
-// pathTakenCodes are the codes of versitygw and MinIO for [storage.ErrPathTaken].
+// pathTakenCodes are the codes of versitygw and MinIO for [backend.ErrPathTaken].
 var pathTakenCodes = map[string]bool{
 	"ExistingObjectIsDirectory": true, "ObjectParentIsFile": true, "XMinioObjectExistsAsDirectory": true, "XMinioParentIsObject": true,
 }
 
 // codeKinds are the S3 codes that mean one thing whatever the status.
 var codeKinds = map[string]storage.Kind{
-	minio.NoSuchUpload: storage.ErrNoUpload,
-	"InvalidPart":      storage.ErrPartLost,
+	minio.NoSuchUpload: backend.ErrNoUpload,
+	"InvalidPart":      backend.ErrPartLost,
 	// No part is ever planned below the minimum size, so this code means that a delayed, truncated
 	// write has replaced a complete part.
-	"EntityTooSmall":                 storage.ErrPartLost,
+	"EntityTooSmall":                 backend.ErrPartLost,
 	"InvalidPartOrder":               storage.ErrInvalid,
 	"EntityTooLarge":                 storage.ErrInvalid,
 	"KeyTooLongError":                storage.ErrInvalid,
@@ -104,9 +105,9 @@ var codeKinds = map[string]storage.Kind{
 	"BadDigest":                      storage.ErrCorrupt,
 	"XAmzContentSHA256Mismatch":      storage.ErrCorrupt,
 	"XAmzContentChecksumMismatch":    storage.ErrCorrupt,
-	CodeConditionConflict:            storage.ErrConflict,
+	codeConditionConflict:            storage.ErrConflict,
 	"OperationAborted":               storage.ErrConflict,
-	CodeAccessDenied:                 storage.ErrDenied,
+	codeAccessDenied:                 storage.ErrDenied,
 	"SignatureDoesNotMatch":          storage.ErrDenied,
 	"InvalidAccessKeyId":             storage.ErrDenied,
 	aws.CodeExpired:                  storage.ErrDenied,
@@ -132,14 +133,14 @@ const keyServicePrefix = "KMS."
 
 // Codes that callers look for.
 const (
-	CodeAccessDenied = "AccessDenied"
+	codeAccessDenied = "AccessDenied"
 	CodeNoBucket     = minio.NoSuchBucket
 	codeClockSkew    = "RequestTimeTooSkewed"
-	// CodeMetadataTooLarge means that the user metadata exceeds the server's limit.
-	CodeMetadataTooLarge = "MetadataTooLarge"
-	// CodeConditionConflict means that an upload was refused permanently, so its parts must be sent
+	// codeMetadataTooLarge means that the user metadata exceeds the server's limit.
+	codeMetadataTooLarge = "MetadataTooLarge"
+	// codeConditionConflict means that an upload was refused permanently, so its parts must be sent
 	// again (S3 API reference, CompleteMultipartUpload, If-None-Match).
-	CodeConditionConflict = "ConditionalRequestConflict"
+	codeConditionConflict = "ConditionalRequestConflict"
 )
 
 // ResponseError is the cause of an error that the server returned. It holds the code but not the
@@ -158,14 +159,14 @@ type ResponseError struct {
 // defines.
 func (e *ResponseError) Is(target error) bool {
 	switch target { //nolint:errorlint // Is compares the target itself
-	case storage.ErrNotPermitted:
-		return e.Code == CodeAccessDenied
-	case storage.ErrNoBucket:
+	case backend.ErrNotPermitted:
+		return e.Code == codeAccessDenied
+	case backend.ErrNoBucket:
 		return e.Code == CodeNoBucket
-	case storage.ErrPathTaken:
+	case backend.ErrPathTaken:
 		return pathTakenCodes[e.Code]
-	case storage.ErrBusy:
-		return Classify(Read, Reply{Status: e.Status, Code: e.Code}) == storage.ErrUnavailable
+	case backend.ErrBusy:
+		return classify(kindRead, failedReply{Status: e.Status, Code: e.Code}) == storage.ErrUnavailable
 	}
 	return false
 }

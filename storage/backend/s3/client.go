@@ -71,7 +71,7 @@ func clockSkew(ctx context.Context, core *minio.Core, bucket string) (time.Durat
 		return skew, nil
 	}
 	if err != nil {
-		return 0, t.fail(op, bucket, Read, err)
+		return 0, t.fail(op, bucket, kindRead, err)
 	}
 	return 0, &storage.Error{Op: op, Name: bucket, Kind: storage.ErrUnsupported}
 }

@@ -47,7 +47,7 @@ func (s *Backend) Complete(ctx context.Context, up backend.Upload, parts []backe
 		case errors.Is(err, storage.ErrExists) && len(parts) > 0:
 			// If the upload is gone, report that instead of ErrExists, as the server itself would.
 			id, _ := uploadID(up)
-			if _, listErr := s.isEmpty(ctx, up.Name, bucket, key, id); errors.Is(listErr, storage.ErrNoUpload) {
+			if _, listErr := s.isEmpty(ctx, up.Name, bucket, key, id); errors.Is(listErr, backend.ErrNoUpload) {
 				err = listErr
 			}
 		case err != nil:
@@ -66,8 +66,8 @@ func (s *Backend) Complete(ctx context.Context, up backend.Upload, parts []backe
 			break
 		}
 	}
-	if answer := new(ResponseError); errors.As(err, &answer) && answer.Code == CodeConditionConflict && len(parts) > 0 {
-		err = &storage.Error{Op: op, Name: up.Name, Kind: storage.ErrNoUpload, Err: answer}
+	if answer := new(ResponseError); errors.As(err, &answer) && answer.Code == codeConditionConflict && len(parts) > 0 {
+		err = &storage.Error{Op: op, Name: up.Name, Kind: backend.ErrNoUpload, Err: answer}
 	}
 	if err == nil && len(parts) == 0 {
 		err = s.Abort(ctx, up) // the upload was not needed
@@ -83,7 +83,7 @@ func (s *Backend) Complete(ctx context.Context, up backend.Upload, parts []backe
 }
 
 // errOnFolder is the cause for a Complete that has failed in every attempt; see mayBeOnFolder.
-var errOnFolder = fmt.Errorf("%w: the server keeps failing, and has a folder of this name", storage.ErrPathTaken)
+var errOnFolder = fmt.Errorf("%w: the server keeps failing, and has a folder of this name", backend.ErrPathTaken)
 
 // mayBeOnFolder reports whether a Complete may have failed with err because its key is a folder.
 // versitygw responds with InternalError in that case, which would be retried without end.
@@ -92,7 +92,7 @@ func (s *Backend) mayBeOnFolder(ctx context.Context, bucket, key string, err err
 	if !ok || answer.Code != "InternalError" || aws.IsAWS(s.cfg.Endpoint) {
 		return false
 	}
-	for _, err := range s.Keys(ctx, KeyQuery{Bucket: bucket, Prefix: key + "/", Delimiter: "/"}) {
+	for _, err := range s.keys(ctx, keyQuery{Bucket: bucket, Prefix: key + "/", Delimiter: "/"}) {
 		return err == nil
 	}
 	return false
@@ -109,7 +109,7 @@ func (s *Backend) checkAbsent(ctx context.Context, op, name string, opts backend
 	switch {
 	case err == nil:
 		return &storage.Error{Op: op, Name: name, Kind: storage.ErrExists}
-	case errors.Is(err, storage.ErrNotFound), errors.Is(err, storage.ErrNotPermitted):
+	case errors.Is(err, storage.ErrNotFound), errors.Is(err, backend.ErrNotPermitted):
 		return nil
 	}
 	return err
@@ -168,7 +168,7 @@ func (s *Backend) assemble(ctx context.Context, up backend.Upload, bucket, key s
 	ctx, t := newExchange(ctx, bucket)
 	t.answer = new(bytes.Buffer)
 	if _, err := s.core.CompleteMultipartUpload(ctx, bucket, key, id, list, put); err != nil && !describesObject(t.answer.Bytes()) {
-		return uploadGone(t.fail("complete", up.Name, Create, err))
+		return uploadGone(t.fail("complete", up.Name, kindCreate, err))
 	}
 	return nil
 }
@@ -211,7 +211,7 @@ func (s *Backend) confirm(ctx context.Context, name string, opts backend.Complet
 func completeOutcome(opts backend.CompleteOptions, err error, info backend.Info, statErr error) (storage.Kind, error) {
 	absent := errors.Is(statErr, storage.ErrNotFound)
 	switch {
-	case errors.Is(statErr, storage.ErrNotPermitted):
+	case errors.Is(statErr, backend.ErrNotPermitted):
 		// Without the permission to read the object, the response alone decides.
 		return storage.KindOf(err), err
 	case statErr == nil && isOwn(info, opts, err == nil):
@@ -220,7 +220,7 @@ func completeOutcome(opts backend.CompleteOptions, err error, info backend.Info,
 		}
 		return "", nil
 	case statErr == nil && err == nil:
-		return storage.ErrNoUpload, errors.New("another object is there")
+		return backend.ErrNoUpload, errors.New("another object is there")
 	case statErr != nil && (err == nil || !absent):
 		return storage.ErrUnknown, statErr
 	case absent && errors.Is(err, storage.ErrExists):
@@ -233,7 +233,7 @@ func completeOutcome(opts backend.CompleteOptions, err error, info backend.Info,
 // isUncertain reports whether the request may have succeeded in spite of the error.
 func isUncertain(err error) bool {
 	switch storage.KindOf(err) {
-	case storage.ErrExists, storage.ErrMismatch, storage.ErrConflict, storage.ErrNoUpload, storage.ErrUnknown:
+	case storage.ErrExists, storage.ErrMismatch, storage.ErrConflict, backend.ErrNoUpload, storage.ErrUnknown:
 		return true
 	}
 	return false

@@ -94,7 +94,7 @@ func TestCompleteFaults(t *testing.T) {
 // sent again.
 func TestCompleteConflictStays(t *testing.T) {
 	for code, want := range map[string]storage.Kind{
-		"ConditionalRequestConflict": storage.ErrNoUpload, "OperationAborted": storage.ErrConflict,
+		"ConditionalRequestConflict": backend.ErrNoUpload, "OperationAborted": storage.ErrConflict,
 	} {
 		f := s3test.NewFake(t)
 		os := openObjects(t, s3.Config{Endpoint: f.Endpoint})
@@ -357,7 +357,7 @@ func TestCompleteOnAFolder(t *testing.T) {
 		}
 		return s3test.Fault{}
 	})
-	if err := complete("bucket/d"); storage.KindOf(err) != storage.ErrInvalid || !errors.Is(err, storage.ErrPathTaken) {
+	if err := complete("bucket/d"); storage.KindOf(err) != storage.ErrInvalid || !errors.Is(err, backend.ErrPathTaken) {
 		t.Errorf("on a folder: %v", err)
 	}
 	if err := complete("bucket/other"); storage.KindOf(err) != storage.ErrUnknown {
@@ -381,7 +381,7 @@ func TestPartOfAnAbortedUploadWithoutAResponse(t *testing.T) {
 	os := openObjects(t, s3.Config{Endpoint: f.Endpoint})
 	up, _, _ := putParts(t, os, "bucket/a", "ours", "hello")
 	f.SetFaults(func(c s3test.Call) s3test.Fault { return s3test.Fault{Drop: c.Op == "UploadPart"} })
-	for _, want := range []storage.Kind{storage.ErrUnknown, storage.ErrNoUpload} {
+	for _, want := range []storage.Kind{storage.ErrUnknown, backend.ErrNoUpload} {
 		w, err := os.OpenPart(t.Context(), up, 1, 0, 1)
 		if err == nil {
 			_, err = w.ReadFrom(strings.NewReader("x"))

@@ -6,7 +6,7 @@
 // one request, and builds large ones by multipart upload. A repeated part is harmless, so this
 // package retries parts and reads; each attempt reads from the buffer, never from the source.
 //
-// One pure function, [Classify], turns every failure into a [storage.Error], based on the
+// One pure function, [classify], turns every failure into a [storage.Error], based on the
 // status, the S3 code and whether the request was sent. Errors omit server messages, because some
 // servers echo request content in them.
 //

@@ -91,7 +91,7 @@ func (d *driver) account(at backend.Location, r *remote.Remote) *Backend {
 	}
 	store, err := d.open(key, r)
 	if err != nil {
-		store = d.cfg.Store.Failing(err)
+		store = d.cfg.Store.failingWith(err)
 	}
 	d.accounts[key] = store
 	return store

@@ -17,9 +17,9 @@ import (
 
 // fail converts an error from minio-go into a storage error. err must not be wrapped, because
 // minio.ToErrorResponse does not unwrap errors.
-func (t *exchange) fail(op, name string, n RequestKind, err error) error {
+func (t *exchange) fail(op, name string, n requestKind, err error) error {
 	resp := minio.ToErrorResponse(err)
-	r := Reply{Status: resp.StatusCode, Code: resp.Code, Sent: t.wasSent()}
+	r := failedReply{Status: resp.StatusCode, Code: resp.Code, Sent: t.wasSent()}
 	if resp.StatusCode == 0 && resp.Code == "" {
 		cause := t.cause(err)
 		if withheld, ok := errors.AsType[*withheldError](cause); ok {
@@ -38,9 +38,9 @@ func (t *exchange) fail(op, name string, n RequestKind, err error) error {
 		if wrong := configError(cause); wrong != nil {
 			return &storage.Error{Op: op, Name: name, Kind: storage.ErrInvalid, Err: wrong}
 		}
-		return &storage.Error{Op: op, Name: name, Kind: Classify(n, r), Err: cause}
+		return &storage.Error{Op: op, Name: name, Kind: classify(n, r), Err: cause}
 	}
-	kind := Classify(n, r)
+	kind := classify(n, r)
 	if t.awaitRenewal && strings.HasPrefix(resp.Code, aws.CodeExpired) {
 		kind = storage.ErrUnavailable
 	}

@@ -24,7 +24,7 @@ func TestFailSaysNothingSecret(t *testing.T) {
 		minio.ErrorResponse{StatusCode: 403, Code: "SignatureDoesNotMatch", Message: "StringToSign canary"},
 		minio.ErrorResponse{StatusCode: 500, Code: "500\n" + strings.Repeat("x", 500), RequestID: "id\x1b[31m"},
 	} {
-		text := x.fail("put", "b/k", Write, err).Error()
+		text := x.fail("put", "b/k", kindWrite, err).Error()
 		if strings.Contains(text, "canary") || strings.ContainsAny(text, "\n\x1b") || len(text) > 300 {
 			t.Errorf("error says %q", text)
 		}
@@ -33,7 +33,7 @@ func TestFailSaysNothingSecret(t *testing.T) {
 
 func TestClockSkewIsNamed(t *testing.T) {
 	_, x := newExchange(context.Background(), "bucket")
-	err := x.fail("put", "k", Write, minio.ErrorResponse{StatusCode: 403, Code: "RequestTimeTooSkewed"})
+	err := x.fail("put", "k", kindWrite, minio.ErrorResponse{StatusCode: 403, Code: "RequestTimeTooSkewed"})
 	if !errors.Is(err, storage.ErrDenied) || !strings.Contains(err.Error(), "clock") {
 		t.Errorf("got %v", err)
 	}
@@ -56,7 +56,7 @@ func TestCompleteOutcome(t *testing.T) {
 	other := backend.Info{Token: "theirs", Size: 10}
 	kind := func(k storage.Kind) error { return &storage.Error{Op: "x", Kind: k} }
 	absent := kind(storage.ErrNotFound)
-	hidden := &storage.Error{Kind: storage.ErrDenied, Err: &ResponseError{Status: 403, Code: CodeAccessDenied}}
+	hidden := &storage.Error{Kind: storage.ErrDenied, Err: &ResponseError{Status: 403, Code: codeAccessDenied}}
 	for name, test := range map[string]struct {
 		err     error
 		info    backend.Info
@@ -66,7 +66,7 @@ func TestCompleteOutcome(t *testing.T) {
 		"done":                        {nil, ours, nil, ""},
 		"done, nobody can look":       {nil, backend.Info{}, kind(storage.ErrUnavailable), storage.ErrUnknown},
 		"done, not there yet":         {nil, backend.Info{}, absent, storage.ErrUnknown},
-		"done, but another's":         {nil, other, nil, storage.ErrNoUpload},
+		"done, but another's":         {nil, other, nil, backend.ErrNoUpload},
 		"done, may not look":          {nil, backend.Info{}, hidden, ""},
 		"412, may not look":           {kind(storage.ErrExists), backend.Info{}, hidden, storage.ErrExists},
 		"reply lost, ours":            {kind(storage.ErrUnknown), ours, nil, ""},
@@ -76,9 +76,9 @@ func TestCompleteOutcome(t *testing.T) {
 		"412, another's":              {kind(storage.ErrExists), other, nil, storage.ErrExists},
 		"412, gone again":             {kind(storage.ErrExists), backend.Info{}, absent, storage.ErrConflict},
 		"412, nobody can look":        {kind(storage.ErrExists), backend.Info{}, kind(storage.ErrUnavailable), storage.ErrUnknown},
-		"no upload, ours":             {kind(storage.ErrNoUpload), ours, nil, ""},
-		"no upload, nothing":          {kind(storage.ErrNoUpload), backend.Info{}, absent, storage.ErrNoUpload},
-		"no upload, another's":        {kind(storage.ErrNoUpload), other, nil, storage.ErrNoUpload},
+		"no upload, ours":             {kind(backend.ErrNoUpload), ours, nil, ""},
+		"no upload, nothing":          {kind(backend.ErrNoUpload), backend.Info{}, absent, backend.ErrNoUpload},
+		"no upload, another's":        {kind(backend.ErrNoUpload), other, nil, backend.ErrNoUpload},
 		"409, nothing":                {kind(storage.ErrConflict), backend.Info{}, absent, storage.ErrConflict},
 		"ours, but of another size":   {nil, backend.Info{Token: "ours", Size: 9}, nil, storage.ErrCorrupt},
 		"ours, but of other content":  {nil, backend.Info{Token: "ours", Size: 10, CRC64: 8, HasCRC64: true}, nil, storage.ErrCorrupt},

@@ -42,15 +42,15 @@ func (e *withheldError) Unwrap() error { return e.error }
 var errOtherVersion = errors.New("the object was replaced or deleted by another writer")
 
 // setCondition makes a write conditional on what it may replace, and returns the kind of the write.
-func setCondition(put *minio.PutObjectOptions, opts backend.CompleteOptions) RequestKind {
+func setCondition(put *minio.PutObjectOptions, opts backend.CompleteOptions) requestKind {
 	switch {
 	case !opts.Replace:
 		put.SetMatchETagExcept("*")
 	case opts.ReplaceETag != "":
 		put.SetMatchETag(opts.ReplaceETag)
-		return Swap
+		return kindSwap
 	}
-	return Create
+	return kindCreate
 }
 
 // replaceVersion calls write, which sends one request of the operation op. If the server cannot
@@ -64,7 +64,7 @@ func (s *Backend) replaceVersion(ctx context.Context, op, name string, opts back
 	}
 	etag, err = write(opts)
 	// AWS refuses the condition to those who may not read the object.
-	refused := errors.Is(err, storage.ErrUnsupported) || errors.Is(err, storage.ErrInvalid) || errors.Is(err, storage.ErrNotPermitted)
+	refused := errors.Is(err, storage.ErrUnsupported) || errors.Is(err, storage.ErrInvalid) || errors.Is(err, backend.ErrNotPermitted)
 	// Some servers fail the condition for the right version too.
 	failed := errors.Is(err, storage.ErrMismatch) || errors.Is(err, storage.ErrNotFound)
 	if !refused && !failed {
@@ -74,7 +74,7 @@ func (s *Backend) replaceVersion(ctx context.Context, op, name string, opts back
 	switch there, statErr := s.stat(ctx, name); {
 	case errors.Is(statErr, storage.ErrNotFound):
 		return "", otherVersion
-	case errors.Is(statErr, storage.ErrNotPermitted):
+	case errors.Is(statErr, backend.ErrNotPermitted):
 		if failed {
 			return "", otherVersion
 		}

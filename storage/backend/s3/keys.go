@@ -26,9 +26,9 @@ const (
 	maxEmptyPages = 10_000
 )
 
-// ErrBadListing is a cause of storage.ErrInvalid: the responses of a server do not add up to a complete
+// errBadListing is a cause of storage.ErrInvalid: the responses of a server do not add up to a complete
 // listing.
-var ErrBadListing = errors.New("the server's listing cannot be used")
+var errBadListing = errors.New("the server's listing cannot be used")
 
 // Key is an object or a common prefix in a listing.
 type Key struct {
@@ -42,13 +42,13 @@ type Key struct {
 	ETag    string
 }
 
-// KeyQuery selects the keys of a listing, as the parameters of ListObjectsV2 do.
-type KeyQuery struct {
+// keyQuery selects the keys of a listing, as the parameters of ListObjectsV2 do.
+type keyQuery struct {
 	Bucket, Prefix, Delimiter, After string
 }
 
-// Keys yields the keys of a bucket in the order of the server. An error ends the sequence.
-func (s *Backend) Keys(ctx context.Context, q KeyQuery) iter.Seq2[Key, error] {
+// keys yields the keys of a bucket in the order of the server. An error ends the sequence.
+func (s *Backend) keys(ctx context.Context, q keyQuery) iter.Seq2[Key, error] {
 	return func(yield func(Key, error) bool) {
 		if err := s.pageThrough(ctx, q, yield); err != nil {
 			yield(Key{}, err)
@@ -56,7 +56,7 @@ func (s *Backend) Keys(ctx context.Context, q KeyQuery) iter.Seq2[Key, error] {
 	}
 }
 
-func (s *Backend) pageThrough(ctx context.Context, q KeyQuery, yield func(Key, error) bool) error {
+func (s *Backend) pageThrough(ctx context.Context, q keyQuery, yield func(Key, error) bool) error {
 	if err := ValidateBucket(q.Bucket); err != nil {
 		return err
 	}
@@ -95,7 +95,7 @@ func (s *Backend) pageThrough(ctx context.Context, q KeyQuery, yield func(Key, e
 }
 
 // keyPage requests a page of a listing. Its keys are not decoded yet.
-func (s *Backend) keyPage(ctx context.Context, q KeyQuery, query url.Values) (keyPage, error) {
+func (s *Backend) keyPage(ctx context.Context, q keyQuery, query url.Values) (keyPage, error) {
 	var body string
 	err := s.retryRead(ctx, opList, q.name(), func(ctx context.Context, t *exchange) (err error) {
 		// Avoid the listing functions of minio-go, which treat any XML or HTML as an empty
@@ -118,7 +118,7 @@ func (s *Backend) keyPage(ctx context.Context, q KeyQuery, query url.Values) (ke
 // firstKey returns the first key with a prefix, as the server writes it. It returns "" if there is
 // none, or if the server refuses the prefix.
 func (s *Backend) firstKey(ctx context.Context, bucket, prefix string) (string, error) {
-	q := KeyQuery{Bucket: bucket, Prefix: prefix}
+	q := keyQuery{Bucket: bucket, Prefix: prefix}
 	query := q.values()
 	query.Set("max-keys", "1")
 	page, err := s.keyPage(ctx, q, query)
@@ -131,13 +131,13 @@ func (s *Backend) firstKey(ctx context.Context, bucket, prefix string) (string, 
 	return page.keys[0].Name, nil
 }
 
-func (q KeyQuery) name() string { return q.Bucket + "/" + q.Prefix }
+func (q keyQuery) name() string { return q.Bucket + "/" + q.Prefix }
 
-func (q KeyQuery) bad(err error) error {
-	return &storage.Error{Op: opList, Name: q.name(), Kind: storage.ErrInvalid, Err: fmt.Errorf("%w: %w", ErrBadListing, err)}
+func (q keyQuery) bad(err error) error {
+	return &storage.Error{Op: opList, Name: q.name(), Kind: storage.ErrInvalid, Err: fmt.Errorf("%w: %w", errBadListing, err)}
 }
 
-func (q KeyQuery) values() url.Values {
+func (q keyQuery) values() url.Values {
 	query := url.Values{"list-type": {"2"}, "encoding-type": {"url"}, "max-keys": {strconv.Itoa(maxPage)}}
 	for name, value := range map[string]string{"prefix": q.Prefix, "delimiter": q.Delimiter, "start-after": q.After} {
 		if value != "" {

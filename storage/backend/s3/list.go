@@ -17,7 +17,7 @@ import (
 // List implements [backend.Lister]. A folder is a prefix that ends in a slash. It exists if it is a
 // whole bucket or if a key begins with it; an empty object whose key ends in a slash marks a folder.
 func (s *Backend) List(ctx context.Context, at backend.Location, opts backend.ListOptions) iter.Seq2[backend.Info, error] {
-	var q KeyQuery
+	var q keyQuery
 	if q.Bucket, q.Prefix, _ = strings.Cut(at.Name(), "/"); q.Prefix != "" && !strings.HasSuffix(q.Prefix, "/") {
 		q.Prefix += "/"
 	}
@@ -37,13 +37,13 @@ func (s *Backend) List(ctx context.Context, at backend.Location, opts backend.Li
 	}).List(ctx, opts)
 }
 
-func (s *Backend) list(ctx context.Context, all KeyQuery, after string, yield func(backend.Info, error) bool) error {
+func (s *Backend) list(ctx context.Context, all keyQuery, after string, yield func(backend.Info, error) bool) error {
 	q := all
 	if after != "" {
 		q.After = strings.ToValidUTF8(q.Prefix+after, "\x01") // which sorts before the bytes that it replaces
 	}
 	exists := q.Prefix == ""
-	for key, err := range s.Keys(ctx, q) {
+	for key, err := range s.keys(ctx, q) {
 		if err != nil {
 			return listError(err)
 		}
@@ -56,14 +56,14 @@ func (s *Backend) list(ctx context.Context, all KeyQuery, after string, yield fu
 		return nil
 	}
 	if after != "" {
-		for _, err := range s.Keys(ctx, all) {
+		for _, err := range s.keys(ctx, all) {
 			return listError(err)
 		}
 	}
 	return errcode.Errorf(errcode.SourceMissing, "there is no such object, and no key has this prefix")
 }
 
-func entry(key Key, q KeyQuery) backend.Info {
+func entry(key Key, q keyQuery) backend.Info {
 	path := strings.TrimPrefix(key.Name, q.Prefix)
 	if folder, _, nested := strings.Cut(path, "/"); nested && q.Delimiter != "" {
 		return backend.Info{Path: folder + "/", Dir: true, Size: content.UnknownSize}
@@ -81,7 +81,7 @@ func listError(err error) error {
 	switch e, ok := errors.AsType[*storage.Error](err); {
 	case err == nil:
 		return nil
-	case ok && errors.Is(e.Err, ErrBadListing):
+	case ok && errors.Is(e.Err, errBadListing):
 		return errcode.Errorf(errcode.ListFailed, "%v", e.Err)
 	case storage.KindOf(err) == storage.ErrNotFound:
 		return errcode.Errorf(errcode.SourceMissing, "the bucket does not exist")

@@ -56,7 +56,7 @@ func (s *Backend) ListParts(ctx context.Context, up backend.Upload) (_ []backend
 func uploadGone(err error) error {
 	var e *storage.Error
 	if errors.As(err, &e) && e.Kind == storage.ErrNotFound {
-		e.Kind = storage.ErrNoUpload
+		e.Kind = backend.ErrNoUpload
 	}
 	return err
 }

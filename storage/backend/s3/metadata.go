@@ -122,7 +122,7 @@ func withMetadata(name string, m content.Metadata, token string, send func(minio
 
 func isTooLarge(err error) bool {
 	answer, ok := errors.AsType[*ResponseError](err)
-	return ok && answer.Code == CodeMetadataTooLarge
+	return ok && answer.Code == codeMetadataTooLarge
 }
 
 // crowdsOut reports whether user metadata may leave no room for a token. Some servers count the prefix

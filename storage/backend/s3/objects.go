@@ -169,7 +169,7 @@ func (s *Backend) Remove(ctx context.Context, at backend.Location) (err error) {
 		if err == nil || minio.ToErrorResponse(err).Code == minio.NoSuchKey {
 			return nil
 		}
-		return t.fail("delete", name, Write, err)
+		return t.fail("delete", name, kindWrite, err)
 	})
 }
 

@@ -95,7 +95,7 @@ func (s *Backend) get(ctx context.Context, name, bucket, key string, offset, len
 	body, found, header, err := s.core.GetObject(ctx, bucket, key, opts)
 	stallTimer.Stop()
 	if err != nil {
-		err = t.fail(op, name, Read, err)
+		err = t.fail(op, name, kindRead, err)
 		cancel(nil)
 		return nil, backend.Info{}, err
 	}

@@ -124,7 +124,7 @@ func (w *partWriter) Commit(ctx context.Context) (_ backend.Part, err error) {
 	})
 	if storage.KindOf(err) == storage.ErrUnknown {
 		// A server that refuses a part may close the connection before its response can be read.
-		if _, listErr := w.store.ListParts(ctx, w.up); errors.Is(listErr, storage.ErrNoUpload) {
+		if _, listErr := w.store.ListParts(ctx, w.up); errors.Is(listErr, backend.ErrNoUpload) {
 			err = listErr
 		}
 	}
@@ -169,7 +169,7 @@ func (s *Backend) putPart(ctx context.Context, up backend.Upload, number int, bo
 	defer t.wait()
 	stored, err := s.core.PutObjectPart(ctx, bucket, key, id, number, bytes.NewReader(body), int64(len(body)), opts)
 	if err != nil {
-		return "", t.fail(op, up.Name, Write, err)
+		return "", t.fail(op, up.Name, kindWrite, err)
 	}
 	if got, ok := decodeCRC(stored.ChecksumCRC64NVME); ok && got != crc {
 		return "", &storage.Error{

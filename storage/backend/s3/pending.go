@@ -114,7 +114,7 @@ func (s *Backend) ListPublished(ctx context.Context, place string, visit func(ba
 	for obj := range s.core.ListObjectsIter(ctx, bucket, minio.ListObjectsOptions{Prefix: prefix, MaxKeys: maxPage}) {
 		switch {
 		case obj.Err != nil:
-			return t.fail(op, place, Read, obj.Err)
+			return t.fail(op, place, kindRead, obj.Err)
 		case strings.HasSuffix(obj.Key, "/"):
 			continue // a subfolder
 		}

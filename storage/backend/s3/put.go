@@ -32,7 +32,7 @@ func (s *Backend) Put(ctx context.Context, at backend.Location, content []byte, 
 	case !isToken(opts.Token):
 		return backend.Info{}, invalid(op, name, "token may hold only [A-Za-z0-9._-]")
 	case content == nil:
-		return s.confirm(ctx, name, opts, &storage.Error{Op: op, Name: name, Kind: storage.ErrNoUpload})
+		return s.confirm(ctx, name, opts, &storage.Error{Op: op, Name: name, Kind: backend.ErrNoUpload})
 	case int64(len(content)) != opts.Size || crc64nvme.Checksum(content) != opts.CRC64:
 		return backend.Info{}, &storage.Error{Op: op, Name: name, Kind: storage.ErrCorrupt}
 	}

@@ -64,7 +64,7 @@ func OpenRecords(cfg Config) (*Records, error) {
 func (s *Records) Create(ctx context.Context, key string, body []byte) (storage.Version, error) {
 	var opts minio.PutObjectOptions
 	opts.SetMatchETagExcept("*")
-	return s.put(ctx, "create", key, body, Create, opts)
+	return s.put(ctx, "create", key, body, kindCreate, opts)
 }
 
 // CompareAndSwap implements [storage.RecordStore].
@@ -74,11 +74,11 @@ func (s *Records) CompareAndSwap(ctx context.Context, key string, body []byte, o
 	}
 	var opts minio.PutObjectOptions
 	opts.SetMatchETag(string(old))
-	return s.put(ctx, "swap", key, body, Swap, opts)
+	return s.put(ctx, "swap", key, body, kindSwap, opts)
 }
 
 // put sends one conditional PUT.
-func (s *Records) put(ctx context.Context, op, key string, body []byte, n RequestKind, opts minio.PutObjectOptions) (storage.Version, error) {
+func (s *Records) put(ctx context.Context, op, key string, body []byte, n requestKind, opts minio.PutObjectOptions) (storage.Version, error) {
 	if err := checkRecord(op, key, body); err != nil {
 		return "", err
 	}
@@ -114,7 +114,7 @@ func (s *Records) Get(ctx context.Context, key string) (storage.Record, error) {
 	ctx, t := newExchange(ctx, s.bucket)
 	rc, info, _, err := s.core.GetObject(ctx, s.bucket, s.prefix+key, minio.GetObjectOptions{})
 	if err != nil {
-		return storage.Record{}, s.fail(t, op, key, Read, err)
+		return storage.Record{}, s.fail(t, op, key, kindRead, err)
 	}
 	defer rc.Close() //nolint:errcheck // nothing depends on it once the body is read
 	body, err := io.ReadAll(io.LimitReader(rc, storage.MaxRecordSize+1))
@@ -151,7 +151,7 @@ func (s *Records) ListVersions(ctx context.Context, prefix, startAfter string, l
 	var keys []storage.Listed
 	for obj := range s.core.ListObjectsIter(ctx, s.bucket, opts) {
 		if obj.Err != nil {
-			return nil, s.fail(t, op, prefix, Read, obj.Err)
+			return nil, s.fail(t, op, prefix, kindRead, obj.Err)
 		}
 		keys = append(keys, storage.Listed{Key: strings.TrimPrefix(obj.Key, s.prefix), Version: storage.Version(obj.ETag)})
 		if len(keys) == limit {
@@ -181,7 +181,7 @@ func (s *Records) Delete(ctx context.Context, key string, old storage.Version) e
 	if err == nil || minio.ToErrorResponse(err).Code == minio.NoSuchKey {
 		return nil
 	}
-	return s.fail(t, op, key, Swap, err)
+	return s.fail(t, op, key, kindSwap, err)
 }
 
 // ClockSkew returns the store's clock minus this machine's, to about half a
@@ -191,7 +191,7 @@ func (s *Records) ClockSkew(ctx context.Context) (time.Duration, error) {
 }
 
 // fail converts errors that have a different meaning for records than for objects.
-func (s *Records) fail(t *exchange, op, key string, n RequestKind, err error) error {
+func (s *Records) fail(t *exchange, op, key string, n requestKind, err error) error {
 	out := t.fail(op, key, n, err)
 	var e *storage.Error
 	if !errors.As(out, &e) {

@@ -71,7 +71,7 @@ func TestRefusedHeadIsExplained(t *testing.T) {
 		f.SetFaults(func(s3test.Call) s3test.Fault { return s3test.Fault{Status: 403, Code: code} })
 		_, err := openObjects(t, s3.Config{Endpoint: f.Endpoint}).Stat(t.Context(), storagetest.At("bucket/k"))
 		wantKind(t, err, storage.ErrDenied)
-		if !strings.Contains(err.Error(), code) || errors.Is(err, storage.ErrNotPermitted) == permitted {
+		if !strings.Contains(err.Error(), code) || errors.Is(err, backend.ErrNotPermitted) == permitted {
 			t.Errorf("%s: %v", code, err)
 		}
 	}

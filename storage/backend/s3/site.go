@@ -63,9 +63,9 @@ func Unusable(pool *backend.BufferPool, err error) *Backend {
 	return failing(Config{Pool: pool}, fmt.Errorf("AWS_ENDPOINT_URL or another setting of AWS is wrong: %w", err))
 }
 
-// Failing returns a store whose requests all fail with err. The store reports the same site as s,
+// failingWith returns a store whose requests all fail with err. The store reports the same site as s,
 // because a transfer records that site and may later use it with other credentials.
-func (s *Backend) Failing(err error) *Backend {
+func (s *Backend) failingWith(err error) *Backend {
 	return failing(Config{Pool: s.pool, Endpoint: s.cfg.Endpoint, Region: s.cfg.Region, Addressing: s.cfg.Addressing}, err)
 }
 

@@ -1,0 +1,37 @@
+package backend
+
+import (
+	"errors"
+
+	"godwit/storage"
+)
+
+// Kinds of errors that only a [PartWriter] has, besides those of package storage.
+const (
+	// ErrNoUpload means that the upload does not exist, or no longer exists.
+	ErrNoUpload storage.Kind = "no such upload"
+	// ErrPartLost means that an expected part is missing or has different content.
+	ErrPartLost storage.Kind = "part lost"
+)
+
+// Causes of storage.ErrInvalid in a file system.
+var (
+	// ErrOutside means that the name, or a link in its path, leads out of the allowed folders.
+	ErrOutside = errors.New("outside of every allowed folder")
+	// ErrNotFile means that the name belongs to a folder, a pipe or a device.
+	ErrNotFile = errors.New("not a regular file")
+)
+
+// ErrPathTaken is a cause of storage.ErrInvalid on an S3 server that stores objects as files: the name is
+// that of a folder, or one of its folders is an object.
+var ErrPathTaken = errors.New("a folder or a file is in the way")
+
+// ErrNotPermitted is a cause of storage.ErrDenied: the credentials are valid but lack a permission. S3
+// also reports it for missing objects to callers that may not list their bucket.
+var ErrNotPermitted = errors.New("these credentials may not do that")
+
+// ErrBusy is a cause of storage.ErrUnavailable: the server has responded, but cannot serve the request now.
+var ErrBusy = errors.New("the server is busy")
+
+// ErrNoBucket is a cause of storage.ErrNotFound: the server reports that the whole bucket is missing.
+var ErrNoBucket = errors.New("the bucket does not exist")
