@@ -50,19 +50,26 @@ func (v Validator) Comparable(w Validator) bool {
 // other cases the dates must also agree. A value that only one validator has is not a difference.
 // [Validator.Strong] decides whether responses may be combined at all.
 func (v Validator) Same(w Validator) bool {
-	otherTag := v.ETag != "" && w.ETag != "" && opaque(v.ETag) != opaque(w.ETag)
-	return !otherTag && !v.Contradicts(w)
+	switch {
+	case v.Contradicts(w):
+		return false
+	case v.ETag != "" && w.ETag != "":
+		return opaque(v.ETag) == opaque(w.ETag)
+	}
+	return !v.otherDate(w)
 }
 
-// Contradicts reports whether two responses differ in what a [Version] does not tell: they come from
-// different resources, have different encodings, or have different dates and no strong entity tags.
+// Contradicts reports whether two responses differ in what a [Version] does not tell: in their
+// resources, in their encodings, or in the dates that go with weak entity tags.
 func (v Validator) Contradicts(w Validator) bool {
-	switch {
-	case v.OtherResource(w), v.Encoding != w.Encoding && !v.Empty() && !w.Empty():
-		return true
-	case strongTag(v.ETag) && strongTag(w.ETag):
-		return false
-	}
+	otherEncoding := v.Encoding != w.Encoding && !v.Empty() && !w.Empty()
+	tagged := v.ETag != "" && w.ETag != ""
+	weak := tagged && (!strongTag(v.ETag) || !strongTag(w.ETag))
+	return v.OtherResource(w) || otherEncoding || (weak && v.otherDate(w))
+}
+
+// otherDate reports whether both responses have a date, and the dates differ.
+func (v Validator) otherDate(w Validator) bool {
 	return v.LastModified != "" && w.LastModified != "" && !sameDate(v.LastModified, w.LastModified)
 }
 
@@ -89,11 +96,10 @@ func (v Validator) OtherResource(w Validator) bool {
 // The last case need not mean new content. Servers that share a host name may tag the same content
 // differently, or redirect to changing mirrors. Some servers generate a new tag for every response.
 func (v Validator) Change(w Validator) errcode.Code {
-	sameDates := v.LastModified == "" || w.LastModified == "" || sameDate(v.LastModified, w.LastModified)
 	switch {
 	case v.Same(w):
 		return ""
-	case sameDates && (v.ETag != "" && w.ETag != "" || v.Encoding != w.Encoding || v.OtherResource(w)):
+	case !v.otherDate(w) && ((v.ETag != "" && w.ETag != "") || v.Encoding != w.Encoding || v.OtherResource(w)):
 		return errcode.OtherCopy
 	}
 	return errcode.SourceChanged

@@ -38,17 +38,26 @@ func (q *acquirer) sentCurrentVersion(ctx context.Context, done, want *pb.Transf
 		}
 		return false, err
 	}
-	if overwrites(want) && !wasSettled(scheme, done, now) {
+	was := sentVersion(done, now)
+	if overwrites(want) && !was.Settled(scheme) {
 		return false, nil
 	}
-	return now.GetUnchanged() && (now.Size == nil || now.GetSize() == done.GetProgress().GetBytesTotal()), nil
+	sized := content.Version{Size: content.UnknownSize} // the node has compared all but the size
+	if now.Size != nil {
+		sized.Size = now.GetSize()
+	}
+	return now.GetUnchanged() && was.Compare(&sized) != content.Unequal, nil
 }
 
-// wasSettled reports whether the version that an upload has sent identifies a single content. The
-// current response of the source shows whether its clock is behind.
-func wasSettled(scheme place.Scheme, done *pb.Transfer, now *pb.InspectSourceResponse) bool {
+// sentVersion returns the version of the source that an upload has sent. The current response of the
+// source shows whether its clock is behind.
+func sentVersion(done *pb.Transfer, now *pb.InspectSourceResponse) content.Version {
 	upload := done.GetUpload()
-	sent := content.Version{ETag: upload.GetSourceEtag(), Seen: done.GetCreateTime().AsTime()}
+	sent := content.Version{
+		Size: done.GetProgress().GetBytesTotal(),
+		ETag: upload.GetSourceEtag(),
+		Seen: done.GetCreateTime().AsTime(),
+	}
 	if upload.GetSourceTime() != nil {
 		sent.ModTime = upload.GetSourceTime().AsTime()
 	}
@@ -57,5 +66,5 @@ func wasSettled(scheme place.Scheme, done *pb.Transfer, now *pb.InspectSourceRes
 			sent.Seen = sent.Seen.Add(min(time.Until(date), 0))
 		}
 	}
-	return sent.Settled(scheme)
+	return sent
 }
