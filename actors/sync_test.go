@@ -16,7 +16,6 @@ import (
 	"godwit/storage/backend"
 	"godwit/storage/storagetest"
 	"godwit/transfer/errcode"
-	"godwit/transfer/place"
 	"godwit/transfer/syncs"
 )
 
@@ -34,11 +33,6 @@ func (f *batchFixture) mustSync(state *syncs.State, err error) *syncs.State {
 		f.Fatal(err)
 	}
 	return state
-}
-
-func (f *batchFixture) state(sys *actors.System) *syncs.State {
-	f.Helper()
-	return f.mustSync(sys.Syncs().Get(f.Context(), "s"))
 }
 
 // awaitRun waits until the last run has ended with a status.
@@ -130,132 +124,6 @@ func TestSyncSurvivesCrashAtEveryWrite(t *testing.T) {
 	}
 }
 
-func TestSyncHoldsDeletionsUntilApproved(t *testing.T) {
-	inBubble(t, 1, func(b *bubble) {
-		f := newBatchFixture(b, 0)
-		f.write(f.to, "extra", 3, 10)
-		sys := b.node()
-		f.runSync(sys, syncs.StatusHeld)
-		if names, _ := os.ReadDir(f.to); len(names) != 3 {
-			b.Fatalf("the destination has %v before the approval", names)
-		}
-		settle(time.Minute)
-		sys.Abandon()
-		sys = b.node()
-		f.write(f.from, "since the run", 1, 10)
-		f.mustSync(sys.Syncs().Approve(b.Context(), "s", 0))
-		f.awaitRun(sys, syncs.StatusSucceeded)
-		if run := f.state(sys).Numbered(1); run.Counts.Done[syncs.Deleted].Files != 3 {
-			b.Errorf("counts %+v", run.Counts)
-		}
-		f.wantEqualFolders()
-	})
-}
-
-// An approval applies to one run only, because a later run may delete files that the user has not
-// reviewed.
-func TestSyncDoesNotApproveDeletionsOfAnotherRun(t *testing.T) {
-	inBubble(t, 1, func(b *bubble) {
-		f := newBatchFixture(b, 0)
-		f.write(f.to, "extra", 3, 10)
-		sys := b.node()
-		reviewed := f.runSync(sys, syncs.StatusHeld).Number
-		f.write(f.to, "more", 2, 10)
-		last := f.runSync(sys, syncs.StatusHeld).Number
-		_, err := sys.Syncs().Approve(b.Context(), "s", reviewed)
-		settle(time.Minute)
-		if names, _ := os.ReadDir(f.to); err == nil || len(names) != 5 {
-			b.Errorf("the destination has %v; approval: %v", names, err)
-		}
-		f.mustSync(sys.Syncs().Approve(b.Context(), "s", last))
-		f.awaitRun(sys, syncs.StatusSucceeded)
-		f.wantEqualFolders()
-	})
-}
-
-// An approval of deletions is valid only for the settings that its run had.
-func TestSyncDoesNotApproveDeletionsOfOtherSettings(t *testing.T) {
-	inBubble(t, 1, func(b *bubble) {
-		f := newBatchFixture(b, 0)
-		f.write(f.to, "extra", 3, 10)
-		sys := b.node()
-		f.runSync(sys, syncs.StatusHeld)
-		f.settings.Filter.Exclude = []string{"extra*"}
-		f.mustSync(sys.Syncs().Create(b.Context(), &f.settings, true, false))
-		_, err := sys.Syncs().Approve(b.Context(), "s", 0)
-		settle(time.Minute)
-		if names, _ := os.ReadDir(f.to); err == nil || len(names) != 3 {
-			b.Errorf("the destination has %v; approval: %v", names, err)
-		}
-	})
-}
-
-func TestSyncWithMissingSourceDeletesNothing(t *testing.T) {
-	inBubble(t, 1, func(b *bubble) {
-		f := newBatchFixture(b, 0)
-		f.settings.MaxDelete.Off = true
-		f.write(f.from, "f", 3, 10)
-		sys := b.node()
-		f.runSync(sys, syncs.StatusSucceeded)
-		if err := os.RemoveAll(f.from); err != nil {
-			b.Fatal(err)
-		}
-		if run := f.runSync(sys, syncs.StatusFailed); run.Err == nil || run.Err.Code != errcode.SourceMissing {
-			b.Errorf("error %v", run.Err)
-		}
-		names, _ := os.ReadDir(f.to)
-		if index := f.mustSync(sys.Syncs().Get(b.Context(), "s")).Index; len(names) != 3 || index.Last() != "f002" {
-			b.Errorf("the destination has %v, the index %+v", names, index)
-		}
-	})
-}
-
-func TestSyncDryRunChangesNothing(t *testing.T) {
-	inBubble(t, 1, func(b *bubble) {
-		f := newBatchFixture(b, 0)
-		f.settings.DryRun = true
-		f.write(f.from, "f", 2, 10)
-		f.write(f.from, "same-size", 1, 10)
-		f.write(f.to, "extra", 1, 10)
-		old := filepath.Join(f.to, "same-size000")
-		if os.WriteFile(old, []byte("0123456789"), 0o644) != nil || os.Chtimes(old, time.Unix(1, 0), time.Unix(1, 0)) != nil {
-			b.Fatal("cannot write", old)
-		}
-		sys := b.node()
-		if c := f.preview(sys, f.settings).Counts; c.Done[syncs.New].Files != 2 || c.Done[syncs.Changed].Files != 1 || c.Done[syncs.Deleted].Files != 1 {
-			b.Errorf("counts %+v", c)
-		}
-		names, _ := os.ReadDir(f.to)
-		if state := f.mustSync(sys.Syncs().Get(b.Context(), "s")); len(names) != 2 || len(state.Index) > 0 || !state.LastSuccess.IsZero() {
-			b.Errorf("the destination has %v, the sync is %+v", names, state)
-		}
-	})
-}
-
-func TestSyncPausesAndKeepsWhatACanceledRunCopied(t *testing.T) {
-	inBubble(t, 1, func(b *bubble) {
-		f := newBatchFixture(b, 1024)
-		b.config = func(c *actors.Config) { c.Backends, c.HostConnections, c.Slots = f.backends, 1, 1 }
-		f.write(f.from, "f", 60, 1000)
-		sys := b.node()
-		f.mustSync(f.startSync(sys))
-		settle(20 * time.Second)
-		f.mustSync(sys.Syncs().Pause(b.Context(), "s"))
-		settle(5 * time.Second)
-		before := f.published()
-		if settle(5 * time.Minute); before == 0 || before == 60 || f.published() != before {
-			b.Fatalf("%d files at the pause, %d later", before, f.published())
-		}
-		f.mustSync(sys.Syncs().Cancel(b.Context(), "s"))
-		copied := f.awaitRun(sys, syncs.StatusCanceled).Counts.Done[syncs.New].Files
-		if c := f.runSync(sys, syncs.StatusSucceeded).Counts; copied == 0 || c.Done[syncs.Unchanged].Files != copied {
-			b.Errorf("the canceled run copied %d files; the next has %+v", copied, c)
-		}
-		f.wantEqualFolders()
-		f.wantNoTrace(sys)
-	})
-}
-
 // published counts the files at the destination that are not temporary.
 func (f *batchFixture) published() (n int) {
 	names, _ := os.ReadDir(f.to)
@@ -283,44 +151,10 @@ func TestSyncOfKilledCommandWaitsForTheCommand(t *testing.T) {
 		}
 		f.write(f.from, "since the kill", 1, 10)
 		own := f.runSync(sys, syncs.StatusSucceeded)
-		if first := f.state(sys).Numbered(1); first.Counts.Done[syncs.New].Files != 20 || own.Number != 2 {
+		if first := f.mustSync(sys.Syncs().Get(b.Context(), "s")).Numbered(1); first.Counts.Done[syncs.New].Files != 20 || own.Number != 2 {
 			b.Errorf("the first run has %+v, and the last run is %d; want the first to resume, and one to follow", first.Counts, own.Number)
 		}
 		f.wantEqualFolders()
-	})
-}
-
-func TestSyncScheduleQueuesOneRunAndDropsOthers(t *testing.T) {
-	inBubble(t, 1, func(b *bubble) {
-		f := newBatchFixture(b, 1024)
-		f.settings.Every = time.Minute
-		f.write(f.from, "f", 1, 210<<10)
-		sys := b.node()
-		f.mustSync(f.startSync(sys))
-		settle(190 * time.Second)
-		if s := f.mustSync(sys.Syncs().Get(b.Context(), "s")); len(s.Runs) != 1 || !s.Queued || s.Dropped != 2 {
-			b.Errorf("%d runs, queued %v, dropped %d; want 1, true, 2", len(s.Runs), s.Queued, s.Dropped)
-		}
-		f.write(f.from, "f", 1, 10)
-		settle(5 * time.Minute)
-		if s := f.mustSync(sys.Syncs().Get(b.Context(), "s")); len(s.Runs) < 5 || time.Since(s.LastSuccess) > 61*time.Second {
-			b.Errorf("%d runs, the last success at %v", len(s.Runs), s.LastSuccess)
-		}
-	})
-}
-
-func TestSyncRefusesSecondSyncThatDeletes(t *testing.T) {
-	inBubble(t, 1, func(b *bubble) {
-		f := newBatchFixture(b, 0)
-		sys := b.node()
-		f.mustSync(sys.Syncs().Create(b.Context(), &f.settings, false, false))
-		other := f.settings
-		other.Name, other.Template.Destination.Place = "other", place.Of(other.Template.Destination.URL()+"below/")
-		if _, err := sys.Syncs().Create(b.Context(), &other, false, false); err == nil {
-			b.Error("a second sync that deletes was created")
-		}
-		other.Delete = ""
-		f.mustSync(sys.Syncs().Create(b.Context(), &other, false, false))
 	})
 }
 
@@ -344,22 +178,6 @@ func TestSyncContinuesOnAnotherNode(t *testing.T) {
 		if _, err := c.any(0).Syncs().Get(c.Context(), "s"); err == nil || record.AsError(err).Code != errcode.SyncNotFound {
 			c.Errorf("after the deletion: %v", err)
 		}
-	})
-}
-
-func TestSyncDryRunLeavesAnActiveRunAlone(t *testing.T) {
-	inBubble(t, 1, func(b *bubble) {
-		f := newBatchFixture(b, 1024)
-		f.write(f.from, "f", 10, 1000)
-		sys := b.node()
-		f.mustSync(f.startSync(sys))
-		settle(2 * time.Second)
-		f.settings.DryRun = true
-		if _, err := f.startSync(sys); err == nil {
-			b.Error("the dry run was not refused")
-		}
-		f.awaitRun(sys, syncs.StatusSucceeded)
-		f.wantEqualFolders()
 	})
 }
 

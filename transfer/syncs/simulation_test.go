@@ -479,10 +479,8 @@ func (w *simulation) createTasks(tasks []task.State) {
 			w.t.Fatalf("a task is created for %+v", run)
 		}
 		at := end{run.Number, run.Step}
-		for other, id := range w.ends {
-			if other == at && id != t.ID {
-				w.t.Fatalf("%+v has two tasks", at)
-			}
+		if id := w.ends[at]; id != "" && id != t.ID && t.Spec.Kind != task.Notification {
+			w.t.Fatalf("%+v has two tasks", at)
 		}
 		w.tasks[t.ID] = t.Spec
 	}

@@ -14,11 +14,13 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"godwit/actors/actorstest"
+	"godwit/actors/internal/admission"
 	"godwit/actors/internal/entity"
 	"godwit/actors/internal/message"
 	"godwit/actors/internal/owner"
 	"godwit/actors/internal/ownership"
 	"godwit/actors/record"
+	"godwit/cluster/placement"
 	"godwit/internal/retry"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
@@ -77,7 +79,7 @@ func NewHost(t *testing.T, records storage.RecordStore, incarnation string) *Hos
 		Random:     store.Random,
 		OtherOwner: func(context.Context, *recordpb.Envelope) ownership.Owner { return ownership.Nobody },
 		NewScope:   func() *owner.Scope { return owner.NewScope(h.ctx) },
-		Lists:      h.Spawn(func() actor.Actor { return actor.ReceiveFunc(h.receive) }),
+		Lists:      h.spawn(func() actor.Actor { return actor.ReceiveFunc(h.receive) }),
 	}
 	t.Cleanup(func() {
 		h.Kill()
@@ -92,8 +94,18 @@ func Settle(d time.Duration) {
 	synctest.Wait()
 }
 
-// Spawn starts another actor, which ends with the host.
-func (h *Host) Spawn(producer actor.Producer) *actor.PID {
+// Admission starts the actor that grants slots, with a limit for the slots and for the connections to
+// one host.
+func (h *Host) Admission(limit int) *actor.PID {
+	self := h.Config.Self
+	pid := h.spawn(admission.NewSlots(admission.Config{Node: self.Node, Slots: limit, HostConnections: limit}))
+	member := placement.Member{Name: self.Node, Incarnation: self.Incarnation, State: placement.Alive}
+	h.system.Root.Send(pid, &placement.Topology{Version: 1, Members: []placement.Member{member}})
+	return pid
+}
+
+// spawn starts an actor that ends with the host.
+func (h *Host) spawn(producer actor.Producer) *actor.PID {
 	pid := h.system.Root.Spawn(actor.PropsFromProducer(producer, actor.WithSupervisor(failOnCrash{h.t})))
 	h.pids = append(h.pids, pid)
 	return pid

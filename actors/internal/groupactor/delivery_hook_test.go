@@ -1,4 +1,4 @@
-package actors_test
+package groupactor_test
 
 import (
 	"bytes"
@@ -12,7 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"godwit/actors"
+	"godwit/actors/internal/entity/entitytest"
+	"godwit/actors/internal/groupactor"
 	"godwit/actors/record"
 	"godwit/internal/webhook"
 	"godwit/transfer/completion"
@@ -40,35 +41,36 @@ func TestWebhookForms(t *testing.T) {
 		"headers, and time": {task.Hook{Headers: []place.Header{{Name: "Authorization", Value: "Bearer x"}}, Timeout: time.Minute}, nil, []string{webhook.EventContentType}, 2},
 	} {
 		t.Run(name, func(t *testing.T) {
-			inNodes(t, 1, 1, func(c *testCluster, r *receiver) {
-				r.answer = func(n int) (webhook.Answer, error) {
+			inBubble(t, func(f *fixture) {
+				f.start()
+				f.answer = func(n int) (webhook.Answer, error) {
 					if n <= len(tc.refuses) {
 						status := tc.refuses[n-1]
 						return webhook.Answer{Status: status}, &errcode.Error{Code: errcode.WebhookStatus, Status: status}
 					}
 					return webhook.Answer{Status: 200}, nil
 				}
-				c.fired("g", 2, func(s *completion.Spec) { s.Task.Hook = tc.hook })
-				c.wantCompletion("g", completion.PhaseDone)
-				if got := c.wantTask(c.taskOf("g"), task.PhaseSucceeded, time.Minute); got.Attempts != 1 || got.Err != nil {
-					c.Errorf("%+v", got)
+				f.fired("g", 2, func(s *completion.Spec) { s.Task.Hook = tc.hook })
+				f.wantCompletion("g", completion.PhaseDone)
+				if got := f.wantTask(f.taskOf("g"), task.PhaseSucceeded, time.Minute); got.Attempts != 1 || got.Err != nil {
+					f.Errorf("%+v", got)
 				}
 				var types []string
-				for _, d := range r.deliveries {
+				for _, d := range f.deliveries {
 					types = append(types, d.ContentType)
 				}
-				last := r.deliveries[len(r.deliveries)-1]
+				last := f.deliveries[len(f.deliveries)-1]
 				if !slices.Equal(types, tc.types) || last.Timeout != tc.hook.Timeout || len(last.Headers) < len(tc.hook.Headers) {
-					c.Errorf("sent as %v, the last %+v", types, last)
+					f.Errorf("sent as %v, the last %+v", types, last)
 				}
 				if tc.members < 0 {
 					if !strings.HasPrefix(string(last.Body), `{"Completion":"g"`) || last.Headers[0].Name != "ce-specversion" {
-						c.Errorf("%+v", last)
+						f.Errorf("%+v", last)
 					}
-				} else if got := r.last(); got.Total != 2 || len(got.Members) != tc.members {
-					c.Errorf("told %+v", got)
+				} else if got := f.last(); got.Total != 2 || len(got.Members) != tc.members {
+					f.Errorf("told %+v", got)
 				}
-			}, rareRenewals)
+			})
 		})
 	}
 }
@@ -76,21 +78,16 @@ func TestWebhookForms(t *testing.T) {
 // TestLargeEvent checks that the rendering of members stops once they no longer fit into the event.
 func TestLargeEvent(t *testing.T) {
 	var rendered atomic.Int64
-	inCluster(t, 1, 0, func(c *testCluster) {
-		r := c.withReceiver()
-		configure := c.config
-		c.config = func(cfg *actors.Config) {
-			configure(cfg)
-			cfg.TaskActions.Member = func(*record.Snapshot) ([]byte, error) {
-				rendered.Add(1)
-				return make([]byte, 9<<20), nil
-			}
+	inBubble(t, func(f *fixture) {
+		f.actions.Member = func(*record.Snapshot) ([]byte, error) {
+			rendered.Add(1)
+			return make([]byte, 9<<20), nil
 		}
-		c.start("n1")
-		c.fired("g", 5)
-		c.wantCompletion("g", completion.PhaseDone)
-		if got := r.last(); got.Total != 5 || len(got.Members) != 0 || rendered.Load() != 2 {
-			c.Errorf("%d of %d members were sent, %d rendered", len(got.Members), got.Total, rendered.Load())
+		f.start()
+		f.fired("g", 5)
+		f.wantCompletion("g", completion.PhaseDone)
+		if got := f.last(); got.Total != 5 || len(got.Members) != 0 || rendered.Load() != 2 {
+			f.Errorf("%d of %d members were sent, %d rendered", len(got.Members), got.Total, rendered.Load())
 		}
 	})
 }
@@ -108,35 +105,33 @@ func TestLargeInput(t *testing.T) {
 		"with a fault": {read: 2 * members * size, failAt: 5, want: "ended"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			inCluster(t, 1, 0, func(c *testCluster) {
+			inBubble(t, func(f *fixture) {
 				var rendered atomic.Int64
-				c.config = func(cfg *actors.Config) {
-					cfg.TaskActions.Member = func(m *record.Snapshot) ([]byte, error) {
-						if rendered.Add(1) == tt.failAt {
-							return nil, errors.New("broken")
-						}
-						return fmt.Appendf(nil, `"%s%s"`, m.State.Spec.ID, strings.Repeat(" ", size)), nil
+				f.actions.Member = func(m *record.Snapshot) ([]byte, error) {
+					if rendered.Add(1) == tt.failAt {
+						return nil, errors.New("broken")
 					}
-					cfg.TaskActions.Finished = func(_ string, _ time.Time, _ *actors.Completion, members [][]byte) (webhook.Event, error) {
-						return webhook.Event{Data: fmt.Appendf(nil, "[%s]", bytes.Join(members, []byte(",")))}, nil
-					}
-					cfg.TaskActions.Run = func(ctx context.Context, _ string, stdin io.Reader, _ string, _ int) actors.CommandResult {
-						if n := rendered.Load(); n > 3 {
-							c.Errorf("%d members were rendered before any was read", n)
-						}
-						var input unpadded
-						if _, _ = io.CopyN(&input, stdin, tt.read); ctx.Err() != nil {
-							return actors.CommandResult{Output: "ended"}
-						}
-						return actors.CommandResult{HasExit: true, Output: string(input)}
-					}
+					return fmt.Appendf(nil, `"%s%s"`, m.State.Spec.ID, strings.Repeat(" ", size)), nil
 				}
-				c.start("n1")
-				c.fired("g", members, func(s *completion.Spec) { s.Task = &task.Spec{Kind: task.Exec, Command: "index"} })
-				settle(2 * time.Second)
-				got := c.getTask(c.taskOf("g")).History
+				f.actions.Finished = func(_ string, _ time.Time, _ *groupactor.Completion, members [][]byte) (webhook.Event, error) {
+					return webhook.Event{Data: fmt.Appendf(nil, "[%s]", bytes.Join(members, []byte(",")))}, nil
+				}
+				f.actions.Run = func(ctx context.Context, _ string, stdin io.Reader, _ string, _ int) groupactor.CommandResult {
+					if n := rendered.Load(); n > 3 {
+						f.Errorf("%d members were rendered before any was read", n)
+					}
+					var input unpadded
+					if _, _ = io.CopyN(&input, stdin, tt.read); ctx.Err() != nil {
+						return groupactor.CommandResult{Output: "ended"}
+					}
+					return groupactor.CommandResult{HasExit: true, Output: string(input)}
+				}
+				f.start()
+				f.fired("g", members, func(s *completion.Spec) { s.Task = &task.Spec{Kind: task.Exec, Command: "index"} })
+				entitytest.Settle(2 * time.Second)
+				got := f.getTask(f.taskOf("g")).History
 				if len(got) != 1 || !strings.HasSuffix(got[0].Output, tt.want) || (got[0].Err != nil) != (tt.failAt > 0) {
-					c.Errorf("%+v", got)
+					f.Errorf("%+v", got)
 				}
 			})
 		})
@@ -154,39 +149,40 @@ func (u *unpadded) Write(p []byte) (int, error) {
 
 // TestTaskChanged changes a task's receiver, abandons the task, and deletes it.
 func TestTaskChanged(t *testing.T) {
-	inThreeNodes(t, 1, func(c *testCluster, r *receiver) {
-		r.answer = func(int) (webhook.Answer, error) {
-			if d := r.deliveries[len(r.deliveries)-1]; d.URL == "https://right.example/" && len(d.Headers) == 1 && d.Secret != "" {
+	inBubble(t, func(f *fixture) {
+		f.start()
+		f.answer = func(int) (webhook.Answer, error) {
+			if d := f.deliveries[len(f.deliveries)-1]; d.URL == "https://right.example/" && len(d.Headers) == 1 && d.Secret != "" {
 				return webhook.Answer{Status: 200}, nil
 			}
 			return webhook.Answer{Status: 404}, &errcode.Error{Code: errcode.WebhookStatus, Status: 404}
 		}
-		c.fired("g", 1)
-		settle(time.Hour)
-		id := c.taskOf("g")
-		if err := c.any(0).DeleteTask(c.Context(), id); codeOf(err) != errcode.State {
-			c.Errorf("deleted while it goes on: %v", err)
+		f.fired("g", 1)
+		entitytest.Settle(time.Hour)
+		id := f.taskOf("g")
+		if err := f.requests.DeleteTask(f.Context(), id); !errcode.Has(err, errcode.State) {
+			f.Errorf("deleted while it goes on: %v", err)
 		}
-		if got, err := c.any(1).CancelTask(c.Context(), "task_g"); err != nil || got.State.Err.Code != errcode.TaskCanceled {
-			c.Errorf("%+v, %v", got, err)
+		if got, err := f.requests.CancelTask(f.Context(), "task_g"); err != nil || got.State.Err.Code != errcode.TaskCanceled {
+			f.Errorf("%+v, %v", got, err)
 		}
-		c.wantCompletion("g", completion.PhaseFailed)
+		f.wantCompletion("g", completion.PhaseFailed)
 		for _, by := range []task.Spec{
 			{Kind: task.Webhook, URL: "https://right.example/"},
 			{Kind: task.Webhook, Hook: task.Hook{Headers: []place.Header{{Name: "Authorization", Value: "Bearer x"}}}},
 		} {
-			if _, err := c.any(2).UpdateTask(c.Context(), "task_g", by); err != nil {
-				c.Fatal(err)
+			if _, err := f.requests.UpdateTask(f.Context(), "task_g", by); err != nil {
+				f.Fatal(err)
 			}
-			settle(time.Second)
+			entitytest.Settle(time.Second)
 		}
-		c.wantTask(id, task.PhaseSucceeded, time.Minute)
-		if err := c.any(0).DeleteTask(c.Context(), "task_g"); err != nil {
-			c.Error(err)
+		f.wantTask(id, task.PhaseSucceeded, time.Minute)
+		if err := f.requests.DeleteTask(f.Context(), "task_g"); err != nil {
+			f.Error(err)
 		}
-		if _, err := c.any(0).Task(c.Context(), id); codeOf(err) != errcode.TaskNotFound {
-			c.Errorf("%v", err)
+		if _, err := f.requests.Task(f.Context(), id); !errcode.Has(err, errcode.TaskNotFound) {
+			f.Errorf("%v", err)
 		}
-		c.wantCompletion("g", completion.PhaseDone)
+		f.wantCompletion("g", completion.PhaseDone)
 	})
 }

@@ -1,0 +1,163 @@
+package syncs_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"godwit/transfer/errcode"
+	"godwit/transfer/request"
+	"godwit/transfer/syncs"
+)
+
+// start creates the sync and requests a run.
+func (w *simulation) start(spec syncs.Spec) {
+	if err := w.apply(syncs.Create{Spec: &spec, Replace: true, Run: true}); err != nil {
+		w.t.Fatalf("%v", err)
+	}
+}
+
+// until lets things happen until a condition holds.
+func (w *simulation) until(done func() bool) {
+	for steps := 0; !done(); steps++ {
+		if !w.step() || steps == 50_000 {
+			w.t.Fatalf("the condition never holds: %+v", w.sync.Last())
+		}
+	}
+}
+
+func (w *simulation) wantLast(status syncs.Status) *syncs.Run {
+	w.settle()
+	run := w.record.Last()
+	if run.Status != status {
+		w.t.Fatalf("the run is %+v, want %s", run, status)
+	}
+	return run
+}
+
+// An owner of another release may have created the task already.
+func TestTaskKeepsItsID(t *testing.T) {
+	w := newSimulation(t, page{copies: 1})
+	spec := settings()
+	spec.Notifications = []request.Notification{
+		{Channel: "ops", Success: "{id}: {completed} of {total}", TTL: time.Hour},
+		{Channel: "ops", Failure: "bad"},
+	}
+	w.start(spec)
+	run := w.wantLast(syncs.StatusSucceeded)
+	if run.TaskID != "sync_zbghuosposhlgei5mpsfbkdy" || !strings.Contains(w.tasks[run.TaskID].Text, `"status":"COMPLETED"`) {
+		t.Errorf("the task %s is %+v", run.TaskID, w.tasks[run.TaskID])
+	}
+	delete(w.tasks, run.TaskID)
+	if len(w.tasks) != 1 {
+		t.Fatalf("the notifications are %+v", w.tasks)
+	}
+	for _, notice := range w.tasks {
+		if notice.Text != "s: 2 of 2" || !notice.Expires.Equal(run.Finished.Add(time.Hour)) {
+			t.Errorf("the notification is %+v", notice)
+		}
+	}
+}
+
+func TestHeldRunHasATaskAndItsApprovalAnother(t *testing.T) {
+	w := newSimulation(t, page{deletions: maxDeletions + 1})
+	w.start(settings())
+	w.wantLast(syncs.StatusHeld)
+	if err := w.apply(syncs.Approve{Run: 2}); err == nil {
+		t.Error("the approval of another run was accepted")
+	}
+	w.list = func() []page { return []page{{}} }
+	w.apply(syncs.Approve{Run: 1})
+	run := w.wantLast(syncs.StatusSucceeded)
+	if run.Number != 2 || run.Total().Done[syncs.Deleted].Files != maxDeletions+1 || len(w.tasks) != 2 {
+		t.Errorf("%d tasks after %+v", len(w.tasks), run)
+	}
+}
+
+func TestBatchesAreLimited(t *testing.T) {
+	for name, c := range map[string]struct {
+		nodes int
+		rate  int64
+		want  int
+	}{
+		"one node":    {nodes: 1, want: 3},
+		"three nodes": {nodes: 3, want: 9},
+		"rate limit":  {nodes: 3, rate: 1000, want: 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newSimulation(t, slices.Repeat([]page{{copies: 1}}, 60)...)
+			w.nodes = c.nodes
+			spec := settings()
+			spec.Template.RateLimit = c.rate
+			w.start(spec)
+			most := 0
+			for w.step() {
+				working := 0
+				for _, b := range w.batches {
+					if b.status.Result == nil {
+						working++
+					}
+				}
+				most = max(most, working)
+			}
+			if run := w.wantLast(syncs.StatusSucceeded); most != c.want || run.Counts.Done[syncs.New].Files != 60 {
+				t.Errorf("%d batches at a time, want %d; the counts are %+v", most, c.want, run.Counts)
+			}
+		})
+	}
+}
+
+func TestListingIsRetriedFromItsCursor(t *testing.T) {
+	w := newSimulation(t, page{}, page{}, page{})
+	w.start(settings())
+	fail := func() {
+		plan := w.planner.Plan
+		w.planner = nil
+		w.apply(syncs.PlanEnded{Plan: plan, Err: errcode.Errorf(errcode.Overloaded, "busy")})
+	}
+	for pages := 1; pages <= 2; pages++ { // progress gives the listing its retries back
+		w.until(func() bool { return w.planner != nil && len(w.planner.Run.Table) == pages })
+		fail()
+		w.until(func() bool { return strings.Contains(w.sync.Last().Reason, "will be retried") })
+		w.until(func() bool { return w.planner != nil })
+		if w.planner.Run.Cursor.After != w.sync.Last().Table.Last() {
+			t.Fatalf("the listing resumes after %q", w.planner.Run.Cursor.After)
+		}
+	}
+	fail()
+	if run := w.wantLast(syncs.StatusFailed); run.Err.Code != errcode.Overloaded || w.record.Index.Len() != 2 {
+		t.Errorf("the run is %+v, and the index has %d pages", run, w.record.Index.Len())
+	}
+}
+
+func TestRunKeepsItsRevisionAfterACrash(t *testing.T) {
+	const pinned = "file:///revision/"
+	w := newSimulation(t, page{copies: 1})
+	w.start(settings())
+	w.until(func() bool { return w.call != nil })
+	w.call = nil
+	w.apply(syncs.SourcePinned{Source: pinned})
+	w.until(func() bool { return len(w.batches) > 0 })
+	w.crash()
+	w.until(func() bool { return w.call != nil })
+	if check, ok := w.call.(syncs.CheckMounts); !ok || check.Spec.Template.Source.URL() != pinned {
+		t.Errorf("the next owner begins with %+v", w.call)
+	}
+}
+
+func TestTakeoverRecordsTheIndexBeforeItRemovesThePredecessor(t *testing.T) {
+	w := newSimulation(t, page{})
+	spec := settings()
+	index := syncs.Table{{Name: "old", Last: "z", Pages: 1}}
+	takeover := &syncs.SourceChange{Pending: true, Predecessor: "earlier", Index: index}
+	w.apply(syncs.Create{Spec: &spec, Replace: true, Run: true, Takeover: takeover})
+	w.until(func() bool { return w.call == syncs.RemovePredecessor{Name: "earlier"} })
+	if w.record.Index.Last() != "z" || w.record.SourceChange.Pending || len(w.record.Runs) > 0 {
+		t.Errorf("the record has %+v", w.record.State)
+	}
+	w.wantLast(syncs.StatusSucceeded)
+	if w.record.SourceChange != nil {
+		t.Errorf("the change is not over: %+v", w.record.SourceChange)
+	}
+}
