@@ -33,6 +33,7 @@ func randomHistory(t *rapid.T) *simulation {
 		for range random.IntN(1 << random.IntN(9)) {
 			w.step()
 			w.checkShown()
+			w.checkPaused()
 		}
 		w.disturb(kind)
 	}
@@ -115,19 +116,24 @@ func (w *simulation) checkShown() {
 	}
 }
 
+// checkPaused checks that no batch works for a sync that has come to rest.
+func (w *simulation) checkPaused() {
+	if idle, _ := w.sync.Idle(); !idle {
+		return
+	}
+	for _, b := range w.batches {
+		if b.status.Result == nil && !b.status.Paused {
+			w.t.Fatalf("a batch works while its sync is idle")
+		}
+	}
+}
+
 // The simulation checks each effect of the history: see its methods whose names begin with check.
 func TestRunsEndAfterAnyHistory(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		w := randomHistory(t)
 		w.settle()
-		if w.sync.Paused || w.sync.Interrupted {
-			for _, b := range w.batches {
-				if b.status.Result == nil && !b.status.Paused {
-					t.Fatal("a batch works while its sync waits for a user")
-				}
-			}
-		}
-		w.list = func() []page { return []page{{copies: 1}, {deletions: 1}} }
+		w.list = func() []page { return []page{{copies: 1}, {}} }
 		w.disturb("create")
 		w.settle()
 		run := w.record.Last()
@@ -152,8 +158,9 @@ func TestCancelEndsAnyRun(t *testing.T) {
 		w.disturb("cancel")
 		w.disturb("cancel") // the first may have ended only a preview
 		w.settle()
-		if w.record.Active() != nil || w.record.Queued || w.record.Previewing() || len(w.batches) > 0 {
-			t.Fatalf("the sync is %+v, and %d batches are left", w.record.State, len(w.batches))
+		if s := &w.sync; s.Active() != nil || s.Queued || s.Previewing() || len(w.batches) > 0 {
+			t.Fatalf("%d batches are left; active: %v, queued: %v, previewing: %v",
+				len(w.batches), s.Active() != nil, s.Queued, s.Previewing())
 		}
 	})
 }

@@ -170,7 +170,7 @@ func (w *simulation) step() bool {
 	add(w.call != nil, w.answer)
 	add(w.planner != nil, w.plan)
 	add(len(w.deleting) > 0, w.deleteInBackground)
-	add(len(w.late) > 0, func() {
+	add(len(w.late) > 0 && w.planner != nil, func() { // when it can be mistaken for a report of this planner
 		w.apply(w.late[0])
 		w.late = w.late[1:]
 	})

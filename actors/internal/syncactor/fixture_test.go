@@ -21,7 +21,6 @@ import (
 	"godwit/actors/internal/entity"
 	"godwit/actors/internal/entity/entitytest"
 	"godwit/actors/internal/groupactor"
-	"godwit/actors/internal/places"
 	"godwit/actors/internal/syncactor"
 	"godwit/actors/record"
 	"godwit/storage/backend"
