@@ -18,6 +18,7 @@ import (
 	"godwit/actors/internal/admission"
 	"godwit/actors/internal/batchactor"
 	"godwit/actors/internal/children"
+	"godwit/actors/internal/ends"
 	"godwit/actors/internal/entity"
 	"godwit/actors/internal/entity/entitytest"
 	"godwit/actors/internal/groupactor"
@@ -88,7 +89,7 @@ func (f *fixture) start() {
 	f.lives++
 	records := (&storagetest.Faults{Hook: f.hook}).Records(f.records)
 	host := entitytest.NewHost(f.T, records, fmt.Sprint("life-", f.lives))
-	stores := places.Stores{Backends: f.backends}
+	stores := ends.Stores{Backends: f.backends}
 	batches := &batchactor.Config{
 		Config:      host.Config,
 		Cluster:     host,
