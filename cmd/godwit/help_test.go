@@ -58,7 +58,7 @@ func TestHelpOfEveryCommand(t *testing.T) {
 		short, all := helpOf(t, cmd, "--help", 200), helpOf(t, cmd, "--help-all", 200)
 		checkWidth(t, short+all, 100)
 		if n := strings.Count(short, "\n"); n > 50 {
-			t.Errorf("%s --help has %d lines, want at most 50: list its common flags in cli/help_layout.go", cmd.CommandPath(), n)
+			t.Errorf("%s --help has %d lines, want at most 50: choose its common flags", cmd.CommandPath(), n)
 		}
 		inShort, inAll := flagsIn(short), flagsIn(all)
 		cmd.Flags().VisitAll(func(f *pflag.Flag) {

@@ -46,7 +46,7 @@ interruption or a crash, run the same command again to resume.`,
 		}
 		return cmd.Help()
 	}
-	cli.InstallHelp(root, func() int { return a.Columns(a.Stdout) })
+	a.InstallHelp(root)
 	root.SetIn(a.Stdin)
 	root.SetOut(a.Stdout)
 	root.SetErr(a.Stderr)

@@ -6,8 +6,6 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 	"google.golang.org/protobuf/proto"
 
 	"godwit/client"
@@ -24,32 +22,15 @@ import (
 // for S3. Remotes are recognized only after [Places.Connect]. Places is not safe for concurrent
 // use.
 type Places struct {
-	endpoint, profile, payer string
-	unsigned                 bool
-
-	flags *pflag.FlagSet
+	// Endpoint, Profile, Payer and Unsigned are the values of the flags for S3 without a remote.
+	Endpoint, Profile, Payer string
+	Unsigned                 bool
 
 	get func(name string) (*pb.Remote, error)
 	// known has the result of each lookup, nil for a name that no remote has.
 	known map[string]*pb.Remote
 	// supported reports that the node is known to support remotes and S3 settings.
 	supported bool
-}
-
-// AddFlags adds the flags for S3 without a remote.
-func (p *Places) AddFlags(cmd *cobra.Command) {
-	fs := cmd.Flags()
-	p.flags = fs
-	fs.StringVar(&p.endpoint, "source-endpoint-url", "", "`URL` of the source S3 server (default: from the AWS settings)")
-	fs.StringVar(&p.profile, "source-profile", "", "AWS `profile` with the credentials and the endpoint of the S3 source")
-	fs.BoolVar(&p.unsigned, "no-sign-request", false, "access S3 anonymously: the source if it is in S3, otherwise the destination")
-	cli.AddWord(cmd, &p.payer, "request-payer", "", "accept the charges of a Requester Pays bucket", "requester")
-}
-
-// NamesServer reports whether the command line, not a variable, selects an S3 server for the source.
-func (p *Places) NamesServer() (found bool) {
-	p.flags.Visit(func(f *pflag.Flag) { found = found || f.Name == "source-endpoint-url" || f.Name == "source-profile" })
-	return found
 }
 
 // Connect lets p look remotes up. The session is opened only if a place may name a remote. The caller
@@ -168,8 +149,8 @@ func TakesFlags(m *pb.Endpoint) bool {
 
 // ApplyFlags adds the flags for S3 to a source and a destination, each of which may be nil.
 func (p *Places) ApplyFlags(source, destination *pb.Endpoint) error {
-	from := place.S3{Endpoint: p.endpoint, Profile: p.profile, Unsigned: p.unsigned, RequesterPays: p.payer != ""}
-	to := place.S3{Unsigned: p.unsigned && !TakesFlags(source), RequesterPays: from.RequesterPays}
+	from := place.S3{Endpoint: p.Endpoint, Profile: p.Profile, Unsigned: p.Unsigned, RequesterPays: p.Payer != ""}
+	to := place.S3{Unsigned: p.Unsigned && !TakesFlags(source), RequesterPays: from.RequesterPays}
 	from.RequesterPays = from.RequesterPays && !(from.Unsigned && TakesFlags(destination)) // then only the destination is paid for
 	if err := p.apply(source, from, "source"); err != nil {
 		return err

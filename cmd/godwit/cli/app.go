@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/spf13/cobra"
 	"golang.org/x/term"
 )
 
@@ -52,6 +53,8 @@ type App struct {
 
 	// files has a function for each path that ReadOnce was called with.
 	files sync.Map
+	// layouts has the layouts that SetHelpLayout was called with.
+	layouts map[*cobra.Command]HelpLayout
 }
 
 // ReadOnce returns the content of a file. Only the first call for a path reads the file, because it

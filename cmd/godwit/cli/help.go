@@ -18,12 +18,11 @@ const (
 	shortExamples = 3
 )
 
-// InstallHelp adds the help and the flags --help and --help-all to all commands below root. columns
-// returns the width of the terminal, or 0 if there is none.
+// InstallHelp adds the help and the flags --help and --help-all to all commands below root.
 //
 // The texts come from the commands. The first paragraph of Long and the first three examples belong
 // on the short page, so they must stand alone.
-func InstallHelp(root *cobra.Command, columns func() int) {
+func (a *App) InstallHelp(root *cobra.Command) {
 	flags, all := root.PersistentFlags(), false
 	wanted := flags.BoolP("help", "h", false, "show the common flags")
 	flags.BoolFunc("help-all", "show all flags and examples", func(string) error {
@@ -34,8 +33,12 @@ func InstallHelp(root *cobra.Command, columns func() int) {
 		if cmd.Name() == "help" { // godwit help get --help-all
 			cmd, _, _ = root.Find(cmd.Flags().Args())
 		}
-		width := min(max(cmp.Or(columns(), maxWidth), minWidth), maxWidth)
-		fmt.Fprint(cmd.OutOrStdout(), pageOf(cmd, all).text(width))
+		width := min(max(cmp.Or(a.Columns(a.Stdout), maxWidth), minWidth), maxWidth)
+		layout, found := a.layouts[cmd]
+		if !found {
+			layout = defaultLayout
+		}
+		fmt.Fprint(cmd.OutOrStdout(), pageOf(cmd, layout, all).text(width))
 	})
 }
 
@@ -57,8 +60,7 @@ type helpRow struct{ name, description string }
 
 // pageOf returns the help page of a command: the complete page if all is set, and otherwise the
 // short page.
-func pageOf(cmd *cobra.Command, all bool) helpPage {
-	l := layoutOf(cmd)
+func pageOf(cmd *cobra.Command, l HelpLayout, all bool) helpPage {
 	p := helpPage{
 		paragraphs: strings.Split(cmp.Or(cmd.Long, cmd.Short+"."), "\n\n"),
 		usage:      usageOf(cmd),
@@ -78,7 +80,7 @@ func pageOf(cmd *cobra.Command, all bool) helpPage {
 	short := p
 	short.examples = p.examples[:min(len(p.examples), shortExamples)]
 	short.flags = l.sections(cmd, l.isCommon)
-	if l.common != "" || short.lines() > maxLines-2 { // the footer may need two more lines
+	if len(l.Common) > 0 || short.lines() > maxLines-2 { // the footer may need two more lines
 		short.paragraphs = p.paragraphs[:1]
 	}
 	if short.text(maxWidth) != p.text(maxWidth) {
@@ -106,7 +108,7 @@ func examplesOf(cmd *cobra.Command) (examples []string) {
 }
 
 func commandSections(cmd *cobra.Command) []helpSection {
-	groups := helpGroups{{title: "Commands"}}
+	groups := helpGroups{{Title: "Commands"}}
 	if !cmd.HasParent() {
 		groups = commandGroups
 	}
@@ -120,7 +122,7 @@ func commandSections(cmd *cobra.Command) []helpSection {
 }
 
 // sections returns the flags of a command that pass a filter, in groups.
-func (l helpLayout) sections(cmd *cobra.Command, shown func(*pflag.Flag) bool) []helpSection {
+func (l HelpLayout) sections(cmd *cobra.Command, shown func(*pflag.Flag) bool) []helpSection {
 	rows := map[string]helpRow{}
 	add := func(f *pflag.Flag) {
 		if !f.Hidden && !strings.HasPrefix(f.Name, "help") && shown(f) {
@@ -129,7 +131,7 @@ func (l helpLayout) sections(cmd *cobra.Command, shown func(*pflag.Flag) bool) [
 	}
 	cmd.LocalFlags().VisitAll(add)
 	cmd.InheritedFlags().VisitAll(add)
-	return l.groups.sort(rows)
+	return helpGroups(l.Groups).sort(rows)
 }
 
 func flagRow(f *pflag.Flag) helpRow {

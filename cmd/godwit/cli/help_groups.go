@@ -8,12 +8,12 @@ import (
 	"strings"
 )
 
-// helpGroup is a title in the help, with the names of the flags or commands under it, in order and
+// HelpGroup is a title in the help, with the names of the flags or commands under it, in order and
 // separated by spaces. A name with * is a pattern, which matches only names that no group lists. A
 // group without names gets all remaining names.
-type helpGroup struct{ title, names string }
+type HelpGroup struct{ Title, Names string }
 
-type helpGroups []helpGroup
+type helpGroups []HelpGroup
 
 // sort puts rows into sections by their names, and omits empty sections.
 func (all helpGroups) sort(rows map[string]helpRow) []helpSection {
@@ -26,7 +26,7 @@ func (all helpGroups) sort(rows map[string]helpRow) []helpSection {
 	})
 	for _, name := range names {
 		i, _ := all.find(name)
-		sections[i] = helpSection{all[i].title, append(sections[i].rows, rows[name])}
+		sections[i] = helpSection{all[i].Title, append(sections[i].rows, rows[name])}
 	}
 	return slices.DeleteFunc(sections, func(s helpSection) bool { return s.rows == nil })
 }
@@ -40,10 +40,10 @@ func (all helpGroups) find(name string) (index, position int) {
 	}
 	for _, matches := range []func(string) bool{exact, byPattern} {
 		for i, g := range all {
-			if position := slices.IndexFunc(strings.Fields(g.names), matches); position >= 0 {
+			if position := slices.IndexFunc(strings.Fields(g.Names), matches); position >= 0 {
 				return i, position
 			}
 		}
 	}
-	return slices.IndexFunc(all, func(g helpGroup) bool { return g.names == "" }), 0
+	return slices.IndexFunc(all, func(g HelpGroup) bool { return g.Names == "" }), 0
 }

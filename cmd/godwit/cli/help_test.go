@@ -13,14 +13,18 @@ func TestFlagsThatNoGroupLists(t *testing.T) {
 	for _, name := range []string{"user", "proxy-user", "colour"} {
 		cmd.Flags().Bool(name, false, "text")
 	}
+	layout := HelpLayout{
+		Groups: []HelpGroup{{"Login and TLS", "user"}, {"Network", "*proxy*"}, {"Other flags", ""}},
+		Common: []string{"user"},
+	}
 	var got []string
-	for _, s := range pageOf(cmd, true).flags {
+	for _, s := range pageOf(cmd, layout, true).flags {
 		got = append(got, s.title+":"+strings.TrimSpace(s.rows[0].name))
 	}
 	if want := "Login and TLS:--user, Network:--proxy-user, Other flags:--colour"; strings.Join(got, ", ") != want {
 		t.Errorf("got %q, want %s", got, want)
 	}
-	if short := pageOf(cmd, false).flags; len(short) != 1 {
+	if short := pageOf(cmd, layout, false).flags; len(short) != 1 {
 		t.Errorf("the short page has %v, want only --user", short)
 	}
 }

@@ -19,16 +19,12 @@ func ParseDuration(s string) (time.Duration, error) {
 	return d, err
 }
 
-// DurationVar is like [pflag.FlagSet.DurationVar], but the flag also accepts days and weeks.
-func DurationVar(fs *pflag.FlagSet, value *time.Duration, name string, preset time.Duration, usage string) {
-	*value = preset
-	fs.Var(durationFlag{value: value}, name, usage)
-}
+// DurationValue returns the value of a flag that holds a duration, which may have days and weeks.
+func DurationValue(value *time.Duration) pflag.Value { return durationFlag{value: value} }
 
-// TimeoutVar is like [DurationVar], but a number without a unit means seconds, as in curl and wget.
-func TimeoutVar(fs *pflag.FlagSet, value *time.Duration, name string, preset time.Duration, usage string) {
-	*value = preset
-	fs.Var(durationFlag{value: value, bareSeconds: true}, name, usage)
+// TimeoutValue is like [DurationValue], but a number without a unit means seconds, as in curl and wget.
+func TimeoutValue(value *time.Duration) pflag.Value {
+	return durationFlag{value: value, bareSeconds: true}
 }
 
 type durationFlag struct {

@@ -23,8 +23,8 @@ func TestParseDuration(t *testing.T) {
 func TestOnlyTimeoutsMayOmitTheUnit(t *testing.T) {
 	var timeout, retention time.Duration
 	fs := pflag.NewFlagSet("", pflag.ContinueOnError)
-	TimeoutVar(fs, &timeout, "timeout", 0, "")
-	DurationVar(fs, &retention, "retention", 0, "")
+	fs.Var(TimeoutValue(&timeout), "timeout", "")
+	fs.Var(DurationValue(&retention), "retention", "")
 	if err := fs.Parse([]string{"--timeout=2.5", "--retention=2d"}); err != nil || timeout != 2500*time.Millisecond || retention != 48*time.Hour {
 		t.Errorf("timeout %v, retention %v: %v", timeout, retention, err)
 	}

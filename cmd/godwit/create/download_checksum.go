@@ -16,23 +16,23 @@ import (
 )
 
 // resolveChecksum reads --checksum, which is a digest or names a file of checksums.
-func (g *getCommand) resolveChecksum() error {
-	text := g.spec.checksum
+func (c *command) resolveChecksum() error {
+	text := c.checksumText
 	if text == "" {
 		return nil
 	}
 	sum, invalid := content.ReadChecksum(text)
 	if invalid == nil {
-		g.checksum = content.Checksums{sum}
+		c.checksum = content.Checksums{sum}
 		return nil
 	}
 	if _, err := os.Stat(text); err != nil && !isSource(text) {
 		return invalid
 	}
-	if g.sums != "" {
+	if c.sums != "" {
 		return cli.Usagef("give the checksums once: with --checksum or with --checksum-file")
 	}
-	g.sums = text
+	c.sums = text
 	return nil
 }
 
@@ -46,11 +46,11 @@ func shownDocument(at string) string {
 
 // requireChecksumFile adds the checksums of --checksum-file to the required checksums of the
 // downloads.
-func (g *getCommand) requireChecksumFile(ctx context.Context, s *session.Session, all []*downloadRequest) error {
-	if g.sums == "" || len(all) == 0 {
+func (c *command) requireChecksumFile(ctx context.Context, s *session.Session, all []*file) error {
+	if c.sums == "" || len(all) == 0 {
 		return nil
 	}
-	saved, err := g.document(ctx, s, g.sums, all[0].transfer)
+	saved, err := c.document(ctx, s, c.sums, all[0].transfer)
 	if err != nil {
 		return err
 	}
@@ -58,36 +58,36 @@ func (g *getCommand) requireChecksumFile(ctx context.Context, s *session.Session
 	if err != nil {
 		return cli.Unreadable("--checksum-file", err)
 	}
-	for _, o := range all {
-		sums, e := file.Find(o.transfer.GetSource().GetUrl(), place.Literal(o.transfer.GetDestination().GetUrl()))
+	for _, f := range all {
+		sums, e := file.Find(f.transfer.GetSource().GetUrl(), place.Literal(f.transfer.GetDestination().GetUrl()))
 		switch {
 		case e != nil:
 			return e
 		case len(sums) > 0:
-			o.required = append(slices.Clone(o.required), sums.Strongest())
-			o.listed = slices.Concat(o.listed, sums)
-		case len(o.required) > 0 || len(o.entry.Checksums) > 0 && !o.fromMetalink:
-			g.warn("the checksum file has no entry for some downloads; these are verified against their own checksums only")
+			f.required = append(slices.Clone(f.required), sums.Strongest())
+			f.listed = slices.Concat(f.listed, sums)
+		case len(f.required) > 0 || len(f.entry.Checksums) > 0 && !f.fromMetalink:
+			c.warn("the checksum file has no entry for some downloads; these are verified against their own checksums only")
 		default:
-			return &cli.Error{Code: string(errcode.Checksum), Message: shownDocument(g.sums) + " has no entry for " + o.name()}
+			return &cli.Error{Code: string(errcode.Checksum), Message: shownDocument(c.sums) + " has no entry for " + f.name()}
 		}
 	}
 	return nil
 }
 
 // name returns the name of the result for messages.
-func (o *downloadRequest) name() string {
-	return cli.Printable(path.Base(place.NameInStore(o.transfer.GetDestination().GetUrl())))
+func (f *file) name() string {
+	return cli.Printable(path.Base(place.NameInStore(f.transfer.GetDestination().GetUrl())))
 }
 
 // declareChecksums sets the expected checksums of a download: all that the user required, and the
 // strongest of those from lists and documents. A transfer can have at most a SHA-256 and one other
 // checksum.
-func (g *getCommand) declareChecksums(o *downloadRequest) error {
-	all, conflict := content.Checksums{}.Add(slices.Concat(o.required, o.listed)...)
+func (c *command) declareChecksums(f *file) error {
+	all, conflict := content.Checksums{}.Add(slices.Concat(f.required, f.listed)...)
 	if conflict != nil {
 		return &cli.Error{
-			Code: string(conflict.Code), Message: fmt.Sprintf("%s: %s; nothing was downloaded", o.name(), conflict.Message),
+			Code: string(conflict.Code), Message: fmt.Sprintf("%s: %s; nothing was downloaded", f.name(), conflict.Message),
 			Advice: "Check that the checksum and the list or Metalink are for the same version of the file.",
 		}
 	}
@@ -95,21 +95,21 @@ func (g *getCommand) declareChecksums(o *downloadRequest) error {
 	fits := func(sum content.Checksum) bool {
 		return sum.Algorithm == "sha256" || !slices.ContainsFunc(declared, func(d content.Checksum) bool { return d != sum && d.Algorithm != "sha256" })
 	}
-	for _, sum := range o.required {
+	for _, sum := range f.required {
 		if !fits(sum) {
-			return cli.Usagef("%s: two checksums can be checked only if one is a SHA-256; give the stronger one alone", o.name())
+			return cli.Usagef("%s: two checksums can be checked only if one is a SHA-256; give the stronger one alone", f.name())
 		}
 		declared = append(declared, sum)
 	}
 	if i := slices.IndexFunc(all, fits); i >= 0 {
 		declared = append(declared, all[i])
 		if i > 0 && !slices.ContainsFunc(declared, func(d content.Checksum) bool { return d.Algorithm == "sha256" }) {
-			g.warn("the %s of the list is not checked, because the command line gives the %s", all[0].Algorithm, all[i].Algorithm)
+			c.warn("the %s of the list is not checked, because the command line gives the %s", all[0].Algorithm, all[i].Algorithm)
 		}
 	}
 	for _, sum := range declared {
-		if err := declareChecksum(o.transfer, sum.String()); err != nil {
-			return cli.WithLocation(err, o.name())
+		if err := declareChecksum(f.transfer, sum.String()); err != nil {
+			return cli.WithLocation(err, f.name())
 		}
 	}
 	return nil

@@ -22,41 +22,33 @@ const (
 )
 
 // inspectSources requests from servers the information that the command line lacks: file names, and
-// the content of lists, Metalinks and checksum files.
-func (g *getCommand) inspectSources(ctx context.Context, s *session.Session, all []*downloadRequest) ([]*downloadRequest, error) {
-	var err error
-	if g.isStoredList() {
-		if all, err = g.fetchList(ctx, s); err != nil {
-			return nil, err
-		}
-	}
-	if all, err = g.followMetalinks(ctx, s, all); err != nil {
-		return nil, err
-	}
+// the content of checksum files.
+func (c *command) inspectSources(ctx context.Context, s *session.Session, all []*file) ([]*file, error) {
 	var work errgroup.Group
 	work.SetLimit(maxInspections)
-	if g.InOrder {
+	if c.InOrder {
 		work.SetLimit(1)
 	}
-	for _, o := range all {
-		if o.nameless {
-			work.Go(func() error { return g.rename(ctx, s, o) })
+	for _, f := range all {
+		if f.nameless {
+			work.Go(func() error { return c.rename(ctx, s, f) })
 		}
 	}
 	if err := work.Wait(); err != nil {
 		return nil, err
 	}
-	if err := g.separateNameless(all); err != nil {
+	if err := c.separateNameless(all); err != nil {
 		return nil, err
 	}
-	if all, err = g.distinct(all); err != nil {
+	all, err := c.distinct(all)
+	if err != nil {
 		return nil, err
 	}
-	if err := g.requireChecksumFile(ctx, s, all); err != nil {
+	if err := c.requireChecksumFile(ctx, s, all); err != nil {
 		return nil, err
 	}
-	for _, o := range all {
-		if err := g.declareChecksums(o); err != nil {
+	for _, f := range all {
+		if err := c.declareChecksums(f); err != nil {
 			return nil, err
 		}
 	}
@@ -65,11 +57,11 @@ func (g *getCommand) inspectSources(ctx context.Context, s *session.Session, all
 
 // rename gives a download the file name that its server reports. If the request fails, the transfer
 // reports the error.
-func (g *getCommand) rename(ctx context.Context, s *session.Session, o *downloadRequest) error {
-	t, asked := o.transfer, proto.CloneOf(o.transfer)
+func (c *command) rename(ctx context.Context, s *session.Session, f *file) error {
+	t, asked := f.transfer, proto.CloneOf(f.transfer)
 	// Send the checksums too, because a redirect from https to http is allowed only with a
 	// checksum.
-	for _, sum := range slices.Concat(o.required, o.listed) {
+	for _, sum := range slices.Concat(f.required, f.listed) {
 		asked.Checksums, asked.Digest = nil, ""
 		if err := declareChecksum(asked, sum.String()); err != nil {
 			return err
@@ -79,14 +71,14 @@ func (g *getCommand) rename(ctx context.Context, s *session.Session, o *download
 	if err != nil || found.GetFileName() == "" {
 		return ctx.Err()
 	}
-	return g.setName(t, found.GetFileName())
+	return c.setName(t, found.GetFileName())
 }
 
 // document reads a small file, or fetches it with the options of the template.
-func (g *getCommand) document(ctx context.Context, s *session.Session, at string, template *pb.Transfer) ([]byte, error) {
-	from, err := g.spec.places.Locate(at)
+func (c *command) document(ctx context.Context, s *session.Session, at string, template *pb.Transfer) ([]byte, error) {
+	from, err := c.places.Locate(at)
 	if err == nil {
-		err = g.spec.places.ApplyFlags(from, nil)
+		err = c.places.ApplyFlags(from, nil)
 	}
 	if err != nil {
 		return nil, err
@@ -97,7 +89,7 @@ func (g *getCommand) document(ctx context.Context, s *session.Session, at string
 	template, original := proto.CloneOf(template), template.GetSource().GetUrl()
 	bare, userinfo := place.CutLogin(from.GetUrl())
 	from.Url, template.Source = bare, from
-	g.spec.network.dropCredentials(template, original)
+	c.dropCredentials(template, original)
 	template.Headers = login.Add(template.GetHeaders(), userinfo)
 	template.Method, template.Body, template.BodySource, template.Mirrors, template.ExpectedSize = "", nil, nil, nil, nil
 	found, err := s.InspectSource(ctx, template, &pb.InspectSourceRequest{ReadBytes: maxDocument})
@@ -105,16 +97,4 @@ func (g *getCommand) document(ctx context.Context, s *session.Session, at string
 		return nil, cli.Usagef("%s has %s or more; download it first, and name the file", cli.Printable(place.FileName(at)), cli.HumanBytes(maxDocument))
 	}
 	return found.GetContent(), err
-}
-
-// dropCredentials removes the credentials meant for the server of a document, such as a list or a
-// Metalink, from a download that the document names.
-func (g *getCommand) dropCredentials(o *downloadRequest, document string) {
-	if place, err := g.spec.places.Resolve(document); err == nil {
-		document = place.GetUrl()
-	}
-	bare, _ := place.CutLogin(document)
-	g.spec.network.dropCredentials(o.transfer, bare)
-	_, userinfo := place.CutLogin(o.entry.URL)
-	o.transfer.Headers = login.Add(o.transfer.GetHeaders(), userinfo)
 }

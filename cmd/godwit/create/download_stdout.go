@@ -3,6 +3,7 @@ package create
 import (
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 
@@ -12,14 +13,27 @@ import (
 	"godwit/transfer/request"
 )
 
+// redirect returns "-" for any name of standard output, and other destinations unchanged.
+func (c *command) redirect(dest string) string {
+	switch dest {
+	case os.DevNull:
+		c.App.Stdout = io.Discard
+		fallthrough
+	case standardStream, "/dev/stdout":
+		c.toStdout = true
+		return standardStream
+	}
+	return dest
+}
+
 // stdoutFile returns the file for content that goes to standard output. The file is kept until all
 // content is written, so that a repeated command need not fetch it again. Identical commands that
 // run concurrently get separate files, because each removes its file at the end.
-func (g *getCommand) stdoutFile(url string) (string, error) {
-	if len(g.Target.Servers) > 0 {
+func (c *command) stdoutFile(url string) (string, error) {
+	if !c.local() {
 		return "", cli.Usagef("with --server the result stays there: give a DEST, and read it with 'godwit transfer cat ID'")
 	}
-	dir, err := g.Target.DataFolder(g.App.Lookup)
+	dir, err := c.Target.DataFolder(c.App.Lookup)
 	if err != nil {
 		return "", err
 	}
@@ -27,15 +41,15 @@ func (g *getCommand) stdoutFile(url string) (string, error) {
 	if err != nil {
 		return "", cli.Usagef("the data folder cannot be used: %s; name another one with --data-dir", cli.Printable(err.Error()))
 	}
-	g.stdoutLock = lock
+	c.stdoutLock = lock
 	return file, nil
 }
 
 // unlockStdout lets other commands use the file.
-func (g *getCommand) unlockStdout() {
-	if g.stdoutLock != nil {
-		_ = os.Remove(g.stdoutLock.Name()) // one that remains is empty and does no harm
-		_ = g.stdoutLock.Close()
+func (c *command) unlockStdout() {
+	if c.stdoutLock != nil {
+		_ = os.Remove(c.stdoutLock.Name()) // one that remains is empty and does no harm
+		_ = c.stdoutLock.Close()
 	}
 }
 

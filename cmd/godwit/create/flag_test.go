@@ -5,28 +5,54 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"godwit/cmd/godwit/cli"
-	"godwit/cmd/godwit/progress"
-	"godwit/cmd/godwit/submit"
 	pb "godwit/protos/godwit/v1"
 )
 
-func TestEveryFlagHasAScope(t *testing.T) {
-	known := map[string]bool{}
-	for _, cmd := range []*cobra.Command{NewGet(&cli.App{}), NewPut(&cli.App{})} {
-		cmd.Flags().VisitAll(func(f *pflag.Flag) {
-			known[f.Name] = true
-			if _, found := flagScopes[f.Name]; !found {
-				t.Errorf("%s --%s is not in flagScopes: add the conditions under which it has an effect", cmd.Name(), f.Name)
+func TestEveryFlagHasOneRow(t *testing.T) {
+	for k := getCmd; k <= lsCmd; k <<= 1 {
+		c := parse(t, k)
+		rows := map[string]int{}
+		for _, group := range c.flagTable() {
+			for _, f := range group.flags {
+				if f.in == 0 || f.common&^f.in != 0 {
+					t.Errorf("--%s is in the commands %b, and common in %b", f.name, f.in, f.common)
+				}
+				if f.in&k != 0 {
+					rows[f.name]++
+				}
 			}
+		}
+		c.flagSet.VisitAll(func(f *pflag.Flag) {
+			if rows[f.Name] != 1 {
+				t.Errorf("command %b has %d rows for --%s", k, rows[f.Name], f.Name)
+			}
+			delete(rows, f.Name)
 		})
+		if len(rows) > 0 {
+			t.Errorf("command %b does not have the flags %v", k, rows)
+		}
 	}
-	for name := range flagScopes {
-		if !known[name] {
-			t.Errorf("flagScopes has --%s, which no command has", name)
+}
+
+func TestFlagsOfAnotherRoute(t *testing.T) {
+	for _, c := range []struct {
+		kind     kind
+		flag     string
+		accepted route
+	}{
+		{cpCmd, "--mirror=x", downloads},
+		{cpCmd, "--expect", uploads},
+		{cpCmd, "--id=x", singleFiles},
+		{getCmd, "--if-newer", downloads | folders},
+		{getCmd, "--quiet", singleFiles | folders},
+	} {
+		for _, r := range []route{downloads, uploads, folders} {
+			if err := parse(t, c.kind, c.flag).checkRoute(r); (err == nil) != (c.accepted&r != 0) {
+				t.Errorf("%s on route %b: %v", c.flag, r, err)
+			}
 		}
 	}
 }
@@ -71,20 +97,18 @@ func TestFlagsWithoutEffect(t *testing.T) {
 		{"--part-size=8M", []use{upload("https://h/a", "put")}, warned},
 	} {
 		var stderr strings.Builder
-		job := &submit.Job{App: &cli.App{Stderr: &stderr}, Quiet: progress.Verbosity{Quiet: strings.HasSuffix(c.args, "-q")}}
-		flags := NewGet(job.App).Flags()
+		k := getCmd
 		if c.uses[0].uploads() {
-			flags = NewPut(job.App).Flags()
+			k = putCmd
 		}
-		if err := flags.Parse(strings.Fields(c.args)); err != nil {
-			t.Fatal(err)
-		}
+		cmd := parse(t, k, strings.Fields(c.args)...)
+		cmd.App.Stderr = &stderr
 		// A variable that does not apply is no reason for a warning.
-		if err := cli.FromEnvironment(flags, func(name string) (string, bool) { return "key.pem", name == "GODWIT_TLS_KEY" }); err != nil {
+		if err := cli.FromEnvironment(cmd.flagSet, func(name string) (string, bool) { return "key.pem", name == "GODWIT_TLS_KEY" }); err != nil {
 			t.Fatal(err)
 		}
 		got := silent
-		if err := checkScopes(job, flags, c.uses); err != nil {
+		if err := cmd.checkEffects(c.uses); err != nil {
 			got = refused
 		} else if stderr.Len() > 0 {
 			got = warned

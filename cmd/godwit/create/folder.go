@@ -1,11 +1,13 @@
 package create
 
 import (
+	"cmp"
+	"context"
 	"path"
 	"strings"
 
-	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/durationpb"
 
 	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/login"
@@ -13,92 +15,106 @@ import (
 	"godwit/transfer/place"
 )
 
-// syncFlags are the flags that say which files a sync selects and what it does with them.
-type syncFlags struct {
-	include, exclude, excludeFrom, filesFrom []string
-	minSize, maxSize                         cli.Bytes
-	minAge, maxAge                           cli.Duration
-
-	compare, ifExists, links     string
-	delete, maxDelete, backupDir string
-	perms, dryRun, inPlace       bool
-	webhook, secretFile, exec    string
-	notify                       []string
-}
-
-func (f *syncFlags) add(cmd *cobra.Command) {
-	fs := cmd.Flags()
-	fs.StringArrayVar(&f.include, "include", nil, "copy only paths that match this `pattern`, such as '*.csv' (repeatable)")
-	fs.StringArrayVar(&f.exclude, "exclude", nil, "skip paths that match this `pattern`, even if included (repeatable)")
-	fs.StringArrayVar(&f.excludeFrom, "exclude-from", nil, "read exclude patterns from this `file`, one per line (repeatable)")
-	fs.StringArrayVar(&f.filesFrom, "files-from", nil, "copy only the paths listed in this `file`, one per line (repeatable)")
-	fs.Var(&f.minSize, "min-size", "skip files smaller than this")
-	fs.Var(&f.maxSize, "max-size", "skip files larger than this, such as 2G")
-	fs.Var(&f.minAge, "min-age", "skip files modified less than this long ago, such as 10m")
-	fs.Var(&f.maxAge, "max-age", "skip files modified more than this long ago, such as 7d")
-	cli.AddWord(cmd, &f.compare, "compare", "", "how to detect changes (default version)", "version", "checksum", "size")
-	addIfExists(cmd, &f.ifExists, "what to do with a different file at DST (default overwrite)")
-	cli.AddWord(cmd, &f.delete, "delete", "", "delete synced files that are gone from SRC; with =all, any extra file", "own", "all")
-	fs.Lookup("delete").NoOptDefVal = "own"
-	fs.StringVar(&f.maxDelete, "max-delete", "", "wait for approval if a run would delete more than `N|P%|off` files (default 10% if more than 100 files)")
-	fs.StringVar(&f.backupDir, "backup-dir", "", "move replaced and deleted files to this `folder` outside DST")
-	cli.AddWord(cmd, &f.links, "links", "", "what to do with symbolic links (default skip)", "skip", "keep", "follow")
-	fs.BoolVar(&f.perms, "perms", false, "copy permission bits between local folders")
-	fs.BoolVar(&f.inPlace, "inplace", false, "write directly to the final names, for SFTP and FTP servers that refuse renames")
-	fs.BoolVar(&f.dryRun, "dry-run", false, "list what a run would do, and change nothing")
-	fs.StringVar(&f.webhook, "webhook", "", "call this `URL` at the end of each run")
-	fs.StringVar(&f.secretFile, "webhook-secret-file", "", "`file` with the secret that signs webhook requests, whsec_… (default: a new secret)")
-	fs.StringVar(&f.exec, "exec", "", "after each run, run the command with this `NAME` in the server's configuration")
-	fs.StringArrayVar(&f.notify, "notify", nil, "send a `message` at the end of each run: 'CHANNEL:SUCCESS|FAILURE' (repeatable)")
-}
-
-// message converts the flags to a Sync message. The name, the template, the backup folder and the
-// checksums are left unset.
-func (f *syncFlags) message(given *pflag.FlagSet) (m *pb.Sync, err error) {
-	m = &pb.Sync{
-		Compare: cli.Enum[pb.Sync_Compare](pb.Sync_Compare_value, f.compare), IfExists: existsPolicy(f.ifExists),
-		Delete: cli.Enum[pb.Sync_Delete](pb.Sync_Delete_value, f.delete), MaxDelete: f.maxDelete,
-		Links: cli.Enum[pb.Sync_Links](pb.Sync_Links_value, f.links), Perms: f.perms, DryRun: f.dryRun,
-		Exec: f.exec,
-	}
+// syncRequest makes the request that copies one folder into another. It opens the session only for a
+// remote or a checksum file.
+func (c *command) syncRequest(ctx context.Context, source, destination string) (m *pb.Sync, err error) {
 	switch {
-	case given.Changed("backup-dir") && f.backupDir == "":
+	case c.flagSet.Changed("backup-dir") && c.backupDir == "":
 		return nil, cli.Usagef("--backup-dir is empty, so no file would be kept")
-	case given.Changed("max-size") && f.maxSize == 0:
+	case c.flagSet.Changed("max-size") && c.maxSize == 0:
 		return nil, cli.Usagef("--max-size must be at least 1")
-	case f.maxDelete != "" && f.delete == "":
+	case c.sync.GetMaxDelete() != "" && c.delete == "":
 		return nil, cli.Usagef("--max-delete needs --delete")
 	}
-	if m.Filter, err = f.filter(); err != nil {
+	m = proto.CloneOf(&c.sync)
+	m.IfExists = existsPolicy(c.ifExists)
+	m.Compare = cli.Enum[pb.Sync_Compare](pb.Sync_Compare_value, c.compare)
+	m.Delete = cli.Enum[pb.Sync_Delete](pb.Sync_Delete_value, c.delete)
+	m.Links = cli.Enum[pb.Sync_Links](pb.Sync_Links_value, c.links)
+	if m.Filter, err = c.filter(); err != nil {
 		return nil, err
 	}
-	if m.Notifications, err = cli.ParseNotifications(f.notify); err != nil {
+	if m.Notifications, err = cli.ParseNotifications(c.notifyRun); err != nil {
 		return nil, err
 	}
-	m.Webhook, err = f.hook()
-	return m, err
+	if m.Webhook, err = c.hook(); err != nil {
+		return nil, err
+	}
+	if err := c.checkPatterns(m.GetFilter(), source); err != nil {
+		return nil, err
+	}
+
+	from, err := c.locateFolder(source, "SRC")
+	if err != nil {
+		return nil, err
+	}
+	to, err := c.locateFolder(destination, "DST")
+	if err != nil {
+		return nil, err
+	}
+	if err := cmp.Or(c.checkSide(&c.source, from), c.checkSide(&c.destination, to)); err != nil {
+		return nil, err
+	}
+	if m.Template, err = c.request(folders, &file{from: from, to: to}); err != nil {
+		return nil, err
+	}
+	ends := &pb.Transfer{Source: m.GetTemplate().GetSource(), Destination: m.GetTemplate().GetDestination()}
+	if to.Scheme().HasHost() {
+		ends.Direction = pb.Transfer_UPLOAD
+	}
+	if err := c.checkEffects([]use{{Transfer: ends, folder: true}}); err != nil {
+		return nil, err
+	}
+
+	if c.upload.GetInplace() {
+		if !to.Scheme().InPlace {
+			return nil, cli.Usagef("--inplace needs a DST on an SFTP or FTP server")
+		}
+		m.Template.Direction = pb.Transfer_UPLOAD
+		m.Template.Upload = &pb.Upload{Inplace: true}
+	}
+	if c.backupDir != "" {
+		backup, err := c.locateFolder(c.backupDir, "--backup-dir")
+		if err != nil {
+			return nil, err
+		}
+		if backup.remote != to.remote {
+			return nil, cli.Usagef("--backup-dir and DST must both be in the same remote, or in none")
+		}
+		m.BackupDir, _ = place.CutLogin(backup.URL())
+	}
+	if c.flagSet.Changed("checksum-file") {
+		s, err := c.Target.Session(ctx, c.App)
+		if err != nil {
+			return nil, err
+		}
+		if m.Checksums, err = c.checksums(ctx, s, m.GetTemplate().GetSource()); err != nil {
+			return nil, err
+		}
+	}
+	return m, nil
 }
 
-func (f *syncFlags) filter() (*pb.SyncFilter, error) {
+func (c *command) filter() (*pb.SyncFilter, error) {
 	m := &pb.SyncFilter{
-		Include: f.include, Exclude: f.exclude, MinSize: int64(f.minSize), MaxSize: int64(f.maxSize),
-		MinAge: optionalDuration(f.minAge), MaxAge: optionalDuration(f.maxAge),
+		Include: c.include, Exclude: c.exclude, MinSize: int64(c.minSize), MaxSize: int64(c.maxSize),
+		MinAge: optionalDuration(c.minAge), MaxAge: optionalDuration(c.maxAge),
 	}
-	for _, name := range f.excludeFrom {
+	for _, name := range c.excludeFrom {
 		text, err := cli.File{Flag: "--exclude-from", Name: name}.Text()
 		if err != nil {
 			return nil, err
 		}
 		m.Exclude = append(m.Exclude, listedPatterns(text)...)
 	}
-	for _, name := range f.filesFrom {
+	for _, name := range c.filesFrom {
 		text, err := cli.File{Flag: "--files-from", Name: name}.Text()
 		if err != nil {
 			return nil, err
 		}
 		m.Files = append(m.Files, listedPaths(text)...)
 	}
-	if len(f.filesFrom) > 0 && len(m.GetFiles()) == 0 {
+	if len(c.filesFrom) > 0 && len(m.GetFiles()) == 0 {
 		return nil, cli.Usagef("--files-from: the list has no paths")
 	}
 	return m, nil
@@ -114,33 +130,26 @@ func listedPaths(text string) (paths []string) {
 	return paths
 }
 
-func (f *syncFlags) hook() (hook *pb.Webhook, err error) {
-	if f.webhook == "" {
-		if f.secretFile != "" {
+func (c *command) hook() (hook *pb.Webhook, err error) {
+	if c.webhook == "" {
+		if c.webhookSecret != "" {
 			return nil, cli.Usagef("--webhook-secret-file needs --webhook")
 		}
 		return nil, nil
 	}
-	bare, userinfo := place.CutLogin(f.webhook)
+	bare, userinfo := place.CutLogin(c.webhook)
 	hook = &pb.Webhook{Url: bare, Headers: login.Add(nil, userinfo)}
-	if f.secretFile != "" {
-		if hook.Secret, err = cli.ReadSecret("--webhook-secret-file", f.secretFile); err == nil && hook.GetSecret() == "" {
+	if c.webhookSecret != "" {
+		if hook.Secret, err = cli.ReadSecret("--webhook-secret-file", c.webhookSecret); err == nil && hook.GetSecret() == "" {
 			err = cli.Usagef("--webhook-secret-file: the file is empty")
 		}
 	}
 	return hook, err
 }
 
-// syncScopes returns the conditions of a sync flag. Flags for the connection and the command have
-// the same conditions as in get.
-func syncScopes(flag string) []condition {
-	switch flag {
-	case "if-exists", "checksum-file":
+func optionalDuration(d cli.Duration) *durationpb.Duration {
+	if d == 0 {
 		return nil
-	case "notify":
-		return []condition{{withServer.holds, withServer.otherwise, true}}
-	case "header":
-		return []condition{{notInStore.holds, notInStore.otherwise, true}}
 	}
-	return flagScopes[flag]
+	return durationpb.New(d.Value())
 }

@@ -23,12 +23,9 @@ const maxProbedFiles = 10_000
 
 // checksums reads --checksum-file, and returns the checksums by their paths below the source. The
 // login of the source is used only for the source's server.
-func (c *syncCommand) checksums(ctx context.Context, s *session.Session, source *pb.Endpoint) (map[string]string, error) {
-	if !c.get.spec.set.Changed("checksum-file") {
-		return nil, nil
-	}
+func (c *command) checksums(ctx context.Context, s *session.Session, source *pb.Endpoint) (map[string]string, error) {
 	template := &pb.Transfer{Source: &pb.Endpoint{Url: source.GetUrl()}, Headers: source.GetHeaders(), Network: source.GetNetwork()}
-	saved, err := c.get.document(ctx, s, c.get.sums, template)
+	saved, err := c.document(ctx, s, c.sums, template)
 	if err != nil {
 		return nil, err
 	}

@@ -32,17 +32,17 @@ func listedPatterns(text string) (patterns []string) {
 
 // checkPatterns refuses invalid patterns, which a node of an earlier version would accept, and warns
 // of doubtful ones. The argument source is SRC as it was typed.
-func (c *syncCommand) checkPatterns(m *pb.SyncFilter, source string) error {
+func (c *command) checkPatterns(m *pb.SyncFilter, source string) error {
 	selection := syncs.Filter{Include: m.GetInclude(), Exclude: m.GetExclude()}.Compile()
 	if e := selection.Err(); e != nil {
 		return e
 	}
 	warnings := append(selection.Warnings(), sourceWarnings(slices.Concat(m.GetInclude(), m.GetExclude()), source)...)
 	for _, warning := range warnings[:min(len(warnings), maxPatternWarnings)] {
-		c.get.App.Warn(cli.Printable(warning))
+		c.App.Warn(cli.Printable(warning))
 	}
 	if more := len(warnings) - maxPatternWarnings; more > 0 {
-		c.get.App.Warn("there are warnings about " + cli.Counted(more, "more pattern", "more patterns"))
+		c.App.Warn("there are warnings about " + cli.Counted(more, "more pattern", "more patterns"))
 	}
 	return nil
 }

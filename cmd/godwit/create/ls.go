@@ -19,18 +19,8 @@ import (
 	"godwit/transfer/place"
 )
 
-// lsCommand is one invocation of ls.
-type lsCommand struct {
-	target  session.Target
-	network networkFlags
-	places  address.Places
-	headers []string
-	request pb.ListEntriesRequest
-}
-
 // NewLs makes the command that lists a folder.
 func NewLs(a *cli.App) *cobra.Command {
-	l := &lsCommand{}
 	cmd := &cobra.Command{
 		Use:   "ls PLACE",
 		Short: "List the files in a folder, in a bucket or on a server",
@@ -54,76 +44,69 @@ if some folders could not be read.`,
 			}
 			return cli.Arguments(1, 1)(cmd, args)
 		},
-		RunE: func(cmd *cobra.Command, args []string) error { return l.run(cmd.Context(), a, args[0]) },
 	}
-	fs := cmd.Flags()
-	fs.BoolVarP(&l.request.Recursive, "recursive", "r", false, "list the files in all subfolders, and omit the folders")
-	fs.StringVar(&l.request.After, "after", "", "start after this `path`, to resume a listing")
-	fs.BoolVar(&l.request.SortFirst, "sort-first", false, "read the whole listing before printing, for S3 servers that do not sort")
-	fs.StringArrayVarP(&l.headers, "header", "H", nil, "add a request header `'Name: value'` (repeatable)")
-	l.network.add(cmd)
-	l.places.AddFlags(cmd)
-	l.target.Add(cmd)
-	a.AddOutput(cmd)
+	newCommand(a, lsCmd, cmd, (*command).ls)
 	return cmd
 }
 
-func (l *lsCommand) run(ctx context.Context, a *cli.App, arg string) error {
-	defer l.places.Connect(ctx, a, &l.target)()
-	at, err := l.locate(l.network.expandHost(a, &l.target, &l.places, arg))
+func (c *command) ls(ctx context.Context, args []string) error {
+	folder, err := c.locateListing(c.expandHost(args[0]))
 	if err != nil {
 		return err
 	}
-	url := at.GetUrl()
-	if !utf8.ValidString(url + l.request.GetAfter()) {
+	at := folder.endpoint()
+	namesServer := func(f flag) bool { return f.name == "source-endpoint-url" || f.name == "source-profile" }
+	if !address.TakesFlags(at) && slices.ContainsFunc(c.typedFlags(), namesServer) {
+		return cli.Usagef("--source-endpoint-url and --source-profile need an s3:// URL; a remote has its own settings")
+	}
+	if err := c.places.ApplyFlags(at, nil); err != nil {
+		return err
+	}
+	if !utf8.ValidString(folder.URL() + c.after) {
 		return cli.Usagef("PLACE and --after must be valid UTF-8")
 	}
-	if err := l.network.load(a, &l.target); err != nil {
+	server, err := c.loadServer(&c.source, c.both)
+	if err != nil {
 		return err
 	}
-	t := &pb.Transfer{Source: at}
-	if t.Headers, err = cli.ParseHeaders(l.headers); err != nil {
+	headers, network, err := server.connect(at, nil, nil)
+	if err != nil {
 		return err
 	}
-	if err := l.network.apply(t); err != nil {
-		return err
+	if folder.Scheme().HasHost() {
+		at.Headers = headers
+		at.Network = network
 	}
-	l.request.Place = t.GetSource()
-	if place.SchemeOf(url).HasHost() {
-		l.request.Place.Headers, l.request.Place.Network = t.GetHeaders(), t.GetNetwork()
-	}
-	return l.target.With(ctx, a, func(s *session.Session) error {
-		err := a.PrintEntries(s.Entries(ctx, &l.request))
-		aboutPlace := []errcode.Code{errcode.SourceMissing, errcode.NotFolder, errcode.ListDenied, errcode.ListFailed, errcode.Status}
-		if slices.Contains(aboutPlace, errcode.Code(client.CodeOf(err))) {
-			return cli.WithLocation(err, cli.ShownPlace(place.ShownLocation(url)))
+	listing := &pb.ListEntriesRequest{Place: at, Recursive: c.recursive, After: c.after, SortFirst: c.sortFirst}
+	return c.Target.With(ctx, c.App, func(s *session.Session) error {
+		err := c.App.PrintEntries(s.Entries(ctx, listing))
+		switch errcode.Code(client.CodeOf(err)) {
+		case errcode.SourceMissing, errcode.NotFolder, errcode.ListDenied, errcode.ListFailed, errcode.Status:
+			return cli.WithLocation(err, cli.ShownPlace(place.ShownLocation(folder.URL())))
 		}
 		return err
 	})
 }
 
-// locate returns the endpoint for PLACE.
-func (l *lsCommand) locate(arg string) (*pb.Endpoint, error) {
-	at, err := l.places.Resolve(arg)
+// locateListing returns the end for PLACE, which as in get may be a web address without a scheme.
+func (c *command) locateListing(arg string) (end, error) {
+	e, err := c.resolve(arg)
 	switch {
 	case err != nil:
-		return nil, err
-	case place.Of(at.GetUrl()).IsAllBuckets():
-		return nil, cli.Usagef("buckets cannot be listed; name one: godwit ls %sBUCKET", cli.Printable(arg))
-	case at.GetRemote() == "":
-		if at.Url, err = placeURL(arg); err != nil {
-			return nil, err
+		return end{}, err
+	case e.IsAllBuckets():
+		return end{}, cli.Usagef("buckets cannot be listed; name one: godwit ls %sBUCKET", cli.Printable(arg))
+	case e.remote == "":
+		url, err := placeURL(arg)
+		if err != nil {
+			return end{}, err
 		}
+		e = endAt(url)
 	}
-	if place.SchemeOf(at.GetUrl()).IsLocal() { // HOST:PORT is the address of a web server
-		if err := l.places.Check(arg); err != nil {
-			return nil, err
-		}
+	if e.Scheme().IsLocal() { // HOST:PORT is the address of a web server
+		return e, c.places.Check(arg)
 	}
-	if !address.TakesFlags(at) && l.places.NamesServer() {
-		return nil, cli.Usagef("--source-endpoint-url and --source-profile need an s3:// URL; a remote has its own settings")
-	}
-	return at, l.places.ApplyFlags(at, nil)
+	return e, nil
 }
 
 // placeURL returns the URL for a path, or for an address as get accepts it.

@@ -10,11 +10,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/spf13/cobra"
 	"google.golang.org/protobuf/proto"
 
 	"godwit/cmd/godwit/cli"
-	"godwit/cmd/godwit/submit"
 	pb "godwit/protos/godwit/v1"
 )
 
@@ -69,21 +67,14 @@ func TestParsePart(t *testing.T) {
 }
 
 // parsePut parses a command line of put without executing it.
-func parsePut(t *testing.T, args ...string) (*pb.Transfer, *putCommand, error) {
+func parsePut(t *testing.T, args ...string) (*pb.Transfer, *file, error) {
 	t.Helper()
-	a := &cli.App{Stdin: strings.NewReader(""), Stdout: io.Discard, Stderr: io.Discard, Lookup: func(string) (string, bool) { return "", false }}
-	cmd := &cobra.Command{Use: "put"}
-	p := &putCommand{Job: submit.Job{App: a}}
-	p.spec.add(cmd)
-	p.Add(cmd)
-	if err := cmd.Flags().Parse(args); err != nil {
-		t.Fatal(err)
-	}
-	all, err := p.requests(cmd.Flags().Args())
+	c := parse(t, putCmd, args...)
+	all, err := c.uploadsOf(c.flagSet.Args())
 	if err != nil {
-		return nil, p, err
+		return nil, nil, err
 	}
-	return all[0], p, nil
+	return all[0].transfer, all[0], nil
 }
 
 func TestPutRequest(t *testing.T) {
@@ -122,8 +113,8 @@ func TestPutRequest(t *testing.T) {
 	if got, _, err = parsePut(t, "missing.bin", "http://h/x", "--server", "http://s"); err != nil || got.GetSource().GetUrl() != "file://"+folder+"/missing.bin" {
 		t.Errorf("%v (%v)", got, err)
 	}
-	got, p, err := parsePut(t, "-", "http://h/x")
-	if err != nil || !p.FromStdin || got.GetId() != "" || got.GetSource() != nil {
+	got, f, err := parsePut(t, "-", "http://h/x")
+	if err != nil || !f.from.isStream() || got.GetId() != "" || got.GetSource() != nil {
 		t.Errorf("standard input: %v (%v)", got, err)
 	}
 }
@@ -210,6 +201,17 @@ func TestSpoolReader(t *testing.T) {
 		k.clearLine()
 		if got := out.String(); got != tc.want {
 			t.Errorf("%+v: %q", tc, got)
+		}
+	}
+}
+
+func TestEndsThatAreNoPlaces(t *testing.T) {
+	for _, text := range []string{"", "-"} {
+		if _, err := parse(t, getCmd).localRequests([]string{text}); err == nil {
+			t.Errorf("get accepts the source %q", text)
+		}
+		if _, _, err := parsePut(t, "s3://bucket/a", text); err == nil {
+			t.Errorf("put accepts the destination %q", text)
 		}
 	}
 }

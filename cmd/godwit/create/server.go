@@ -7,32 +7,67 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"time"
 
-	"github.com/spf13/cobra"
 	"golang.org/x/net/http/httpproxy"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/login"
-	"godwit/cmd/godwit/session"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/place"
 )
 
-// networkFlags are the proxy, the credentials and the certificates for the server of a URL.
-type networkFlags struct {
-	proxy, noProxy            string
-	savedCookies              string
-	user, cookieFile          string
+// serverFlags are the flags that can be given for both ends together, and for each end alone.
+type serverFlags struct {
+	user, proxy               string
 	caFile, certFile, keyFile string
-	insecure, proxyInsecure   bool
 	hostKey                   string
-	firstByte                 time.Duration
-	sshFlags                  login.SSHFlags
+	insecure                  bool
+}
 
-	// network is set by load; nil if no option was given.
+// side has the flags that are for the source only, or for the destination only.
+type side struct {
+	// prefix is the prefix of the flag names. noun is the word for this end in messages.
+	prefix, noun string
+	serverFlags
+	headers []string
+}
+
+// over returns the shared flags, overridden by those of f.
+func (f serverFlags) over(shared serverFlags) serverFlags {
+	f.user = cmp.Or(f.user, shared.user)
+	f.proxy = cmp.Or(f.proxy, shared.proxy)
+	f.caFile = cmp.Or(f.caFile, shared.caFile)
+	f.hostKey = cmp.Or(f.hostKey, shared.hostKey)
+	f.insecure = f.insecure || shared.insecure
+	if f.certFile == "" && f.keyFile == "" {
+		f.certFile = shared.certFile
+		f.keyFile = shared.keyFile
+	}
+	return f
+}
+
+// withKeyFor returns the flags without the key, if that is of the wrong kind for an end. A key with an
+// X.509 certificate is for TLS, and any other key is for SSH.
+func (f serverFlags) withKeyFor(e end) serverFlags {
+	if e.Scheme().SSH != f.hasSSHKey() {
+		f.certFile = ""
+		f.keyFile = ""
+	}
+	return f
+}
+
+// hasSSHKey reports whether --key is for SSH and not for TLS.
+func (f serverFlags) hasSSHKey() bool {
+	return f.keyFile != "" && (f.certFile == "" || login.IsSSHCertificate(f.certFile))
+}
+
+// server has the login and the settings for the servers at one end of a command.
+type server struct {
+	serverFlags
+	headers []string
+	// network is nil if no option was given.
 	network *pb.Network
 	ssh     *login.SSHSettings
 	netrc   login.Netrc
@@ -41,76 +76,86 @@ type networkFlags struct {
 	askPassword func() (string, error)
 }
 
-func (f *networkFlags) add(cmd *cobra.Command) {
-	fs := cmd.Flags()
-	f.addSSH(fs)
-	fs.StringVarP(&f.proxy, "proxy", "x", "", "use the proxy at this `URL`: http://, https:// or socks5://, with an optional USER:PASSWORD@ (default: from http_proxy, https_proxy, ftp_proxy, sftp_proxy or all_proxy)")
-	fs.BoolVar(&f.proxyInsecure, "proxy-insecure", false, "do not verify the certificate of an https:// proxy; anyone on the network path can read the proxy password")
-	fs.StringVar(&f.noProxy, "no-proxy", "", "comma-separated `hosts`, domains and networks to reach without a proxy; * for all (default: from no_proxy)")
-	fs.StringVarP(&f.user, "user", "u", "", "log in as `USER:PASSWORD` (default: from the URL or ~/.netrc)")
-	fs.StringVar(&f.cookieFile, "load-cookies", "", "read cookies from this `file`, as written by curl -c or wget --save-cookies")
-	fs.StringVar(&f.caFile, "cacert", "", "trust the CA certificates in this PEM `file`, in addition to the system's")
-	fs.StringVar(&f.certFile, "cert", "", "PEM `file` with a client certificate for the file server, or an SSH certificate for --key")
-	cli.TimeoutVar(fs, &f.firstByte, "first-byte-timeout", 0, "how long to wait for the first byte of a response, such as 2h (default 15m)")
-	fs.StringVar(&f.keyFile, "key", "", "private key `file` for SFTP or for --cert; for SFTP, a public key selects that key from ssh-agent (default: the keys that ssh uses, or the --cert file)")
-	fs.StringVar(&f.hostKey, "host-key", "", "expected `fingerprint` of the SFTP host key, SHA256:… (default: from ~/.ssh/known_hosts)")
-	fs.BoolVarP(&f.insecure, "insecure-tls", "k", false, "do not verify the file server's certificate; anyone on the network path can read and change the data")
+// serverKey has the arguments of loadServer. The two ends never share a server, so that a password
+// which the user types for one is not sent to the other.
+type serverKey struct {
+	side   *side
+	shared serverFlags
 }
 
-// load reads files and the environment. A godwit server gets only the settings on the command line,
-// not the proxies and passwords of this user's environment.
-func (f *networkFlags) load(a *cli.App, t *session.Target) (err error) {
-	n := &pb.Network{Proxy: f.proxy, NoProxy: f.noProxy, InsecureTls: f.insecure, ProxyInsecure: f.proxyInsecure, HostKey: f.hostKey}
-	if f.firstByte != 0 {
-		n.FirstByteTimeout = durationpb.New(f.firstByte)
+// loadServer reads the files and the environment for one end, once. A godwit server gets only the
+// settings on the command line, not the proxies and passwords of this user's environment.
+func (c *command) loadServer(own *side, shared serverFlags) (s *server, err error) {
+	key := serverKey{own, shared}
+	if s := c.servers[key]; s != nil {
+		return s, nil
 	}
-	if len(t.Servers) == 0 {
+	a := c.App
+	s = &server{serverFlags: own.over(shared), headers: slices.Concat(c.headers, own.headers), ssh: &c.ssh}
+	n := &pb.Network{
+		Proxy:         s.proxy,
+		NoProxy:       c.noProxy,
+		InsecureTls:   s.insecure,
+		ProxyInsecure: c.proxyInsecure,
+		HostKey:       s.hostKey,
+	}
+	if c.firstByte != 0 {
+		n.FirstByteTimeout = durationpb.New(c.firstByte)
+	}
+	if c.local() {
 		fromProxyVariables(n, a.Lookup)
-		f.netrc = login.ReadNetrc(a)
+		c.netrc = login.ReadNetrc(a)
+		s.netrc = c.netrc
 		// Without --server, --tls-ca can only be meant for the server of the URL.
-		f.caFile = cmp.Or(f.caFile, t.CAFile)
-		if t.CertFile != "" {
+		s.caFile = cmp.Or(s.caFile, c.Target.CAFile)
+		if c.Target.CertFile != "" {
 			fmt.Fprintln(a.Stderr, "godwit: --tls-cert has no effect without --server; for the file server, use --cert")
 		}
 	}
-	if f.insecure {
-		fmt.Fprintln(a.Stderr, "godwit: WARNING: --insecure-tls disables certificate verification: anyone on the network path can read and change everything")
+	if s.insecure {
+		fmt.Fprintln(a.Stderr, "godwit: WARNING: --insecure-tls disables certificate verification: "+
+			"anyone on the network path can read and change everything")
 	}
-	if f.proxyInsecure {
-		fmt.Fprintln(a.Stderr, "godwit: WARNING: --proxy-insecure does not verify the proxy: anyone on the network path can read its password")
+	if c.proxyInsecure {
+		fmt.Fprintln(a.Stderr, "godwit: WARNING: --proxy-insecure does not verify the proxy: "+
+			"anyone on the network path can read its password")
 	}
-	if err := f.loadCookies(a, t); err != nil {
-		return err
+	if err := c.loadCookies(); err != nil {
+		return nil, err
 	}
-	if n.CaCertificates, err = cli.ReadAuthorities("--cacert", f.caFile); err != nil {
-		return err
+	s.cookies = c.Target.Cookies
+	if n.CaCertificates, err = cli.ReadAuthorities("--cacert", s.caFile); err != nil {
+		return nil, err
 	}
-	if ssh := f.sshSettings(a, t); f.hasSSHKey() {
-		if n.ClientKey, err = ssh.Key(f.keyFile, f.certFile); err != nil {
-			return err
-		}
-	} else if n.ClientCertificate, n.ClientKey, err = cli.ReadKeyPair("--cert", f.certFile, "--key", cmp.Or(f.keyFile, f.certFile)); err != nil {
-		return err
+	if s.hasSSHKey() {
+		n.ClientKey, err = c.ssh.Key(s.keyFile, s.certFile)
+	} else {
+		keyFile := cmp.Or(s.keyFile, s.certFile)
+		n.ClientCertificate, n.ClientKey, err = cli.ReadKeyPair("--cert", s.certFile, "--key", keyFile)
+	}
+	if err != nil {
+		return nil, err
 	}
 	if !proto.Equal(n, &pb.Network{}) {
-		f.network = n
+		s.network = n
 	}
-	if f.user != "" && !f.hasSSHKey() {
-		f.askPassword = sync.OnceValues(func() (string, error) { return login.Ask(a, "Password of "+f.user) })
+	if s.user != "" && !s.hasSSHKey() {
+		s.askPassword = sync.OnceValues(func() (string, error) { return login.Ask(a, "Password of "+s.user) })
 	}
-	return nil
+	c.servers[key] = s
+	return s, nil
 }
 
-// loadCookies loads the cookies of the command, which both ends of a copy share.
-func (f *networkFlags) loadCookies(a *cli.App, t *session.Target) error {
-	if f.cookies = t.Cookies; f.cookies != nil {
+// loadCookies loads the cookies of the command, which both ends share.
+func (c *command) loadCookies() error {
+	if c.Target.Cookies != nil {
 		return nil
 	}
-	f.cookies = &login.Cookies{Shared: f.savedCookies != ""}
-	if t.Cookies = f.cookies; f.cookieFile == "" || login.IsNewJar(f.cookieFile, f.savedCookies) {
+	c.Target.Cookies = &login.Cookies{Shared: c.savedCookies != ""}
+	if c.cookieFile == "" || login.IsNewJar(c.cookieFile, c.savedCookies) {
 		return nil
 	}
-	return f.cookies.Load("--load-cookies", f.cookieFile, a.Warn)
+	return c.Target.Cookies.Load("--load-cookies", c.cookieFile, c.App.Warn)
 }
 
 // fromProxyVariables reads the usual environment variables, in lower and upper case.
@@ -133,45 +178,49 @@ func fromProxyVariables(n *pb.Network, lookup func(string) (string, bool)) {
 	}
 }
 
-// apply adds the network options to a transfer. Credentials become a header, which is stored as a
-// secret. --user takes precedence over credentials in the URL and in the .netrc file.
-func (f *networkFlags) apply(t *pb.Transfer) error {
-	t.Network = f.network
-	remote := t.GetSource()
-	if t.GetDirection() == pb.Transfer_UPLOAD {
-		remote = t.GetDestination()
-	}
-	bare, userinfo := place.CutLogin(remote.GetUrl())
-	remote.Url = bare
-	credentials, err := f.loginFor(bare, userinfo)
+// connect returns the headers and the network settings for an endpoint and its mirrors. It removes the
+// credentials from the endpoint's URL: they become a header, which is stored as a secret. --user takes
+// precedence over credentials in the URL and in the .netrc file.
+func (s *server) connect(
+	at *pb.Endpoint, moreHeaders []string, mirrors []*pb.Endpoint,
+) ([]*pb.Header, *pb.Network, error) {
+	headers, err := cli.ParseHeaders(slices.Concat(s.headers, moreHeaders))
 	if err != nil {
-		return err
+		return nil, nil, err
 	}
-	t.Headers = f.cookies.Add(login.Add(t.GetHeaders(), credentials), bare)
-	return f.applySSH(t, remote)
+	bare, userinfo := place.CutLogin(at.GetUrl())
+	at.Url = bare
+	credentials, err := s.loginFor(bare, userinfo)
+	if err != nil {
+		return nil, nil, err
+	}
+	headers = s.cookies.Add(login.Add(headers, credentials), bare)
+	network, err := s.withSSH(at, mirrors, headers)
+	return headers, network, err
 }
 
 // loginFor returns NAME:PASSWORD for a URL, or "". Any part that --user and the URL omit comes from
 // the netrc file, or else from the terminal.
-func (f *networkFlags) loginFor(bare, userinfo string) (string, error) {
-	given := cmp.Or(f.user, strings.TrimSuffix(userinfo, ":"))
+func (s *server) loginFor(bare, userinfo string) (string, error) {
+	given := cmp.Or(s.user, strings.TrimSuffix(userinfo, ":"))
 	u, err := url.Parse(bare)
-	if scheme := place.SchemeOf(bare); err != nil || !scheme.HasHost() || scheme.Repositories || strings.Contains(given, ":") {
-		return cmp.Or(f.user, userinfo), nil
+	scheme := place.SchemeOf(bare)
+	if err != nil || !scheme.HasHost() || scheme.Repositories || strings.Contains(given, ":") {
+		return cmp.Or(s.user, userinfo), nil
 	}
 	if given == "" {
-		return f.netrc.Login(u.Hostname(), true), nil
+		return s.netrc.Login(u.Hostname(), true), nil
 	}
-	password := f.netrc.Password(u.Hostname(), given)
-	if password == "" && f.askPassword != nil {
-		password, err = f.askPassword()
+	password := s.netrc.Password(u.Hostname(), given)
+	if password == "" && s.askPassword != nil {
+		password, err = s.askPassword()
 	}
 	return given + ":" + password, err
 }
 
 // dropCredentials removes the credentials from a download whose URL came from a document, if that
 // URL names a different server from the original URL, for which the credentials were given.
-func (f *networkFlags) dropCredentials(t *pb.Transfer, original string) {
+func (c *command) dropCredentials(t *pb.Transfer, original string) {
 	from, err := url.Parse(original)
 	to, err2 := url.Parse(t.GetSource().GetUrl())
 	if err != nil || err2 != nil || from.Scheme == to.Scheme && from.Host == to.Host {
@@ -180,5 +229,5 @@ func (f *networkFlags) dropCredentials(t *pb.Transfer, original string) {
 	others := slices.DeleteFunc(slices.Clone(t.GetHeaders()), func(h *pb.Header) bool {
 		return place.IsCredential(h.GetName()) || strings.EqualFold(h.GetName(), "Host")
 	})
-	t.Headers = f.cookies.Add(login.Add(others, f.netrc.Login(to.Hostname(), false)), to.String())
+	t.Headers = c.Target.Cookies.Add(login.Add(others, c.netrc.Login(to.Hostname(), false)), to.String())
 }

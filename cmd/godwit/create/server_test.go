@@ -1,7 +1,6 @@
 package create
 
 import (
-	"bytes"
 	"os"
 	"path/filepath"
 	"strings"
@@ -9,8 +8,6 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"godwit/cmd/godwit/cli"
-	"godwit/cmd/godwit/session"
 	pb "godwit/protos/godwit/v1"
 )
 
@@ -18,40 +15,48 @@ func TestLoginBecomesAHeader(t *testing.T) {
 	const netrc = "machine h login n password p"
 	typed := func() (string, error) { return "t", nil }
 	for name, tc := range map[string]struct {
-		flags         networkFlags
+		server        server
 		url, header   string
 		wantURL, want string
 	}{
-		"flag":         {networkFlags{user: "bob:a:b", netrc: netrc}, "http://x:y@h/p", "", "http://h/p", "Basic Ym9iOmE6Yg=="},
-		"URL":          {networkFlags{netrc: netrc}, "http://bob:p%40s@s@h/p@q", "", "http://h/p@q", "Basic Ym9iOnBAc0Bz"},
-		"name":         {networkFlags{}, "https://bob@h?q=a@b", "", "https://h?q=a@b", "Basic Ym9iOg=="},
-		"netrc":        {networkFlags{netrc: netrc}, "http://h:81/p", "", "http://h:81/p", "Basic bjpw"},
-		"name in URL":  {networkFlags{netrc: "machine h login a password b " + netrc}, "http://n@h/p", "", "http://h/p", "Basic bjpw"},
-		"name in flag": {networkFlags{user: "n", netrc: netrc}, "http://h/p", "", "http://h/p", "Basic bjpw"},
-		"other name":   {networkFlags{user: "bob", netrc: netrc}, "http://h/p", "", "http://h/p", "Basic Ym9iOg=="},
-		"prompt":       {networkFlags{user: "bob", netrc: netrc, askPassword: typed}, "http://h/p", "", "http://h/p", "Basic Ym9iOnQ="},
-		"no prompt":    {networkFlags{user: "n", netrc: netrc, askPassword: typed}, "http://h/p", "", "http://h/p", "Basic bjpw"},
-		"header":       {networkFlags{user: "bob:b"}, "http://h/p", "Bearer x", "http://h/p", "Bearer x"},
-		"stranger":     {networkFlags{netrc: netrc}, "http://other/p", "", "http://other/p", ""},
+		"flag":         {server{serverFlags: serverFlags{user: "bob:a:b"}, netrc: netrc}, "http://x:y@h/p", "", "http://h/p", "Basic Ym9iOmE6Yg=="},
+		"URL":          {server{netrc: netrc}, "http://bob:p%40s@s@h/p@q", "", "http://h/p@q", "Basic Ym9iOnBAc0Bz"},
+		"name":         {server{}, "https://bob@h?q=a@b", "", "https://h?q=a@b", "Basic Ym9iOg=="},
+		"netrc":        {server{netrc: netrc}, "http://h:81/p", "", "http://h:81/p", "Basic bjpw"},
+		"name in URL":  {server{netrc: "machine h login a password b " + netrc}, "http://n@h/p", "", "http://h/p", "Basic bjpw"},
+		"name in flag": {server{serverFlags: serverFlags{user: "n"}, netrc: netrc}, "http://h/p", "", "http://h/p", "Basic bjpw"},
+		"other name":   {server{serverFlags: serverFlags{user: "bob"}, netrc: netrc}, "http://h/p", "", "http://h/p", "Basic Ym9iOg=="},
+		"prompt":       {server{serverFlags: serverFlags{user: "bob"}, netrc: netrc, askPassword: typed}, "http://h/p", "", "http://h/p", "Basic Ym9iOnQ="},
+		"no prompt":    {server{serverFlags: serverFlags{user: "n"}, netrc: netrc, askPassword: typed}, "http://h/p", "", "http://h/p", "Basic bjpw"},
+		"header":       {server{serverFlags: serverFlags{user: "bob:b"}}, "http://h/p", "Bearer x", "http://h/p", "Bearer x"},
+		"stranger":     {server{netrc: netrc}, "http://other/p", "", "http://other/p", ""},
 	} {
-		for _, direction := range []pb.Transfer_Direction{pb.Transfer_DOWNLOAD, pb.Transfer_UPLOAD} {
-			remote, near := &pb.Endpoint{Url: tc.url}, &pb.Endpoint{Url: "file:///x"}
-			m := &pb.Transfer{Direction: direction, Source: remote, Destination: near}
-			if direction == pb.Transfer_UPLOAD {
-				m.Source, m.Destination = near, remote
+		for _, r := range []route{downloads, uploads} {
+			c := parse(t, cpCmd)
+			f := &file{from: endAt(tc.url), to: endAt("file:///x")}
+			own := &c.source
+			if r == uploads {
+				f.from, f.to = f.to, f.from
+				own = &c.destination
 			}
 			if tc.header != "" {
-				m.Headers = []*pb.Header{{Name: "authorization", Value: tc.header}}
+				tc.server.headers = []string{"authorization: " + tc.header}
 			}
-			if err := tc.flags.apply(m); err != nil {
+			c.servers[serverKey{side: own}] = &tc.server
+			m, err := c.request(r, f)
+			if err != nil {
 				t.Fatal(err)
+			}
+			remote := m.GetSource()
+			if r == uploads {
+				remote = m.GetDestination()
 			}
 			var values []string
 			for _, h := range m.GetHeaders() {
 				values = append(values, h.GetValue())
 			}
 			if got := strings.Join(values, "|"); got != tc.want || remote.GetUrl() != tc.wantURL {
-				t.Errorf("%s, %s: %q to %s", name, direction, got, remote.GetUrl())
+				t.Errorf("%s, route %d: %q to %s", name, r, got, remote.GetUrl())
 			}
 		}
 	}
@@ -59,13 +64,14 @@ func TestLoginBecomesAHeader(t *testing.T) {
 
 // A document may name other servers, which must not get the credentials for the document's server.
 func TestCredentialsStayWithTheirServer(t *testing.T) {
-	f := networkFlags{netrc: "machine other login n password p default login d password d"}
+	c := parse(t, getCmd)
+	c.netrc = "machine other login n password p default login d password d"
 	for url, want := range map[string]string{
 		"https://h/b": "Authorization=secret Accept=a", "https://third/b": "Accept=a", "http://h/b": "Accept=a",
 		"https://other/b": "Accept=a Authorization=Basic bjpw",
 	} {
 		m := &pb.Transfer{Source: &pb.Endpoint{Url: url}, Headers: []*pb.Header{{Name: "Authorization", Value: "secret"}, {Name: "Accept", Value: "a"}}}
-		f.dropCredentials(m, "https://h/a")
+		c.dropCredentials(m, "https://h/a")
 		var got []string
 		for _, h := range m.GetHeaders() {
 			got = append(got, h.GetName()+"="+h.GetValue())
@@ -100,13 +106,31 @@ func TestNetworkOfServersIsTheirs(t *testing.T) {
 		"on server":        {[]string{"http://s"}, "", nil},
 		"on server, named": {[]string{"http://s"}, "named", &pb.Network{Proxy: "named"}},
 	} {
-		f := networkFlags{proxy: tc.proxy}
-		a := &cli.App{Stdin: strings.NewReader(""), Stderr: &bytes.Buffer{}, Lookup: os.LookupEnv}
-		if err := f.load(a, &session.Target{Servers: tc.servers}); err != nil {
+		c := parse(t, getCmd)
+		c.App.Lookup = os.LookupEnv
+		c.Target.Servers = tc.servers
+		f, err := c.loadServer(&c.source, serverFlags{proxy: tc.proxy})
+		if err != nil {
 			t.Fatal(err)
 		}
 		if !proto.Equal(f.network, tc.want) || (f.netrc != "") != (tc.servers == nil) {
 			t.Errorf("%s: %v, netrc %q", name, f.network, f.netrc)
 		}
+	}
+}
+
+// The password that a user types for one end must not be sent to the other.
+func TestEndsShareNoServer(t *testing.T) {
+	c := parse(t, cpCmd, "--source-user", "bob", "--dest-user", "bob")
+	load := func(own *side) *server {
+		s, err := c.loadServer(own, c.both)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return s
+	}
+	source := load(&c.source)
+	if source != load(&c.source) || source == load(&c.destination) {
+		t.Error("each end must have one server of its own")
 	}
 }

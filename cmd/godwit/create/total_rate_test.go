@@ -3,21 +3,16 @@ package create
 import (
 	"testing"
 
-	"github.com/spf13/cobra"
-
 	pb "godwit/protos/godwit/v1"
 )
 
 func TestARepeatedCommandSharesItsTotalRate(t *testing.T) {
 	transferOf := func(args ...string) *pb.Transfer {
-		var f specFlags
-		cmd := &cobra.Command{}
-		f.add(cmd, "")
-		cmd.Flags().StringP("input-file", "i", "", "")
-		if err := cmd.ParseFlags(args); err != nil {
-			return nil
+		m, err := parse(t, getCmd, args...).request(folders, &file{})
+		if err != nil {
+			t.Fatal(err)
 		}
-		return f.common()
+		return m
 	}
 	first := transferOf("--total-rate", "08:00,1M 19:00,off", "-i", "list", "out/")
 	if first.GetTotalRate() != "08:00,1M 19:00,off" || first.GetTotalRateKey() == "" {
@@ -29,7 +24,7 @@ func TestARepeatedCommandSharesItsTotalRate(t *testing.T) {
 	if other := transferOf("--total-rate", "1M", "-i", "other", "out/"); other.GetTotalRateKey() == first.GetTotalRateKey() {
 		t.Error("another list has the same key")
 	}
-	if transferOf("out/").GetTotalRateKey() != "" || transferOf("--total-rate", "fast") != nil {
+	if transferOf("out/").GetTotalRateKey() != "" || parse(t, getCmd).flagSet.Set("total-rate", "fast") == nil {
 		t.Error("a command without a valid rate has a total rate")
 	}
 }

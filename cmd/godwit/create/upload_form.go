@@ -16,13 +16,13 @@ import (
 const maxTextFile = 1 << 20
 
 // makeForm reads the parts of a form, in their order.
-func (f *uploadFlags) makeForm(stdin io.Reader, local bool) (*pb.Form, error) {
+func (c *command) makeForm() (*pb.Form, error) {
 	form := &pb.Form{}
-	if f.related {
+	if c.related {
 		form.Subtype = "related"
 	}
-	for i, text := range f.form {
-		part, err := parsePart(text, stdin, local)
+	for i, text := range c.form {
+		part, err := parsePart(text, c.App.Stdin, c.local())
 		if err != nil {
 			return nil, cli.WithLocation(err, fmt.Sprintf("part %d of the form", i+1))
 		}
@@ -108,7 +108,7 @@ func cutOptions(s string, isPath bool) (value string, options map[string]string,
 // storedPart sets the source of a part to a file or an object, and gives the part the name of that
 // source.
 func storedPart(part *pb.FormPart, source string, local bool) error {
-	if source == "" || source == fromStdin {
+	if source == "" || source == standardStream {
 		return cli.Usagef("a path is missing; standard input can be read as text, with name=<-")
 	}
 	url, err := sourceURL(source, local)

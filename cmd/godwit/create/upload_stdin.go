@@ -13,19 +13,19 @@ import (
 )
 
 // spool uploads standard input to the server's spool.
-func (p *putCommand) spool(ctx context.Context, s *session.Session, t *pb.Transfer) error {
-	k := &spoolReader{r: contextReader{ctx: ctx, r: p.App.Stdin}, w: io.Discard, now: time.Now, lastPrint: time.Now()}
-	if terminal := cli.IsTerminal(p.App.Stderr); !p.Quiet.Quiet && !p.Quiet.NoProgress {
-		k.w, k.inPlace = p.App.Stderr, terminal
-		if cli.IsTerminal(p.App.Stdin) {
-			fmt.Fprintln(p.App.Stderr, "Reading standard input; Ctrl-D ends it.")
+func (c *command) spool(ctx context.Context, s *session.Session, t *pb.Transfer) error {
+	k := &spoolReader{r: contextReader{ctx: ctx, r: c.App.Stdin}, w: io.Discard, now: time.Now, lastPrint: time.Now()}
+	if terminal := cli.IsTerminal(c.App.Stderr); !c.Quiet.Quiet && !c.Quiet.NoProgress {
+		k.w, k.inPlace = c.App.Stderr, terminal
+		if cli.IsTerminal(c.App.Stdin) {
+			fmt.Fprintln(c.App.Stderr, "Reading standard input; Ctrl-D ends it.")
 		}
 	}
 	url, _, err := s.Spool(ctx, k)
 	k.clearLine()
 	if err != nil {
-		if cli.StoppedWaiting(err) && !p.Quiet.Quiet && p.App.Format != cli.JSON {
-			fmt.Fprintln(p.App.Stderr, "Nothing was sent: standard input had not ended.")
+		if cli.StoppedWaiting(err) && !c.Quiet.Quiet && c.App.Format != cli.JSON {
+			fmt.Fprintln(c.App.Stderr, "Nothing was sent: standard input had not ended.")
 		}
 		return err
 	}

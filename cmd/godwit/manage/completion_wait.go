@@ -40,7 +40,7 @@ and 10 if --timeout expired first.`,
 			return c.target.With(ctx, a, func(s *session.Session) error { return c.run(ctx, s, args[0]) })
 		},
 	}
-	cli.TimeoutVar(cmd.Flags(), &c.timeout, "timeout", 0, "stop waiting after this time, such as 10m, with exit code 10; the group continues")
+	cmd.Flags().Var(cli.TimeoutValue(&c.timeout), "timeout", "stop waiting after this time, such as 10m, with exit code 10; the group continues")
 	c.target.Add(cmd)
 	c.quiet.Add(cmd.Flags())
 	a.AddOutput(cmd)

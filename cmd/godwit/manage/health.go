@@ -42,7 +42,8 @@ stopping. Use this command as the health check of a container.`,
 		},
 	}
 	t.AddServers(cmd)
-	cli.TimeoutVar(cmd.Flags(), &timeout, "timeout", healthTimeout, "how long to wait for each response")
+	timeout = healthTimeout
+	cmd.Flags().Var(cli.TimeoutValue(&timeout), "timeout", "how long to wait for each response")
 	a.AddOutput(cmd)
 	return cmd
 }

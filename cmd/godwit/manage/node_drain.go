@@ -43,7 +43,7 @@ If you interrupt this command, the drain continues.`,
 		},
 		ValidArgsFunction: completeNodes(a, &d.target),
 	}
-	cli.TimeoutVar(cmd.Flags(), &d.timeout, "timeout", 0, "stop waiting after this time, such as 10m, with exit code 10; the drain continues")
+	cmd.Flags().Var(cli.TimeoutValue(&d.timeout), "timeout", "stop waiting after this time, such as 10m, with exit code 10; the drain continues")
 	d.target.AddServers(cmd)
 	d.quiet.Add(cmd.Flags())
 	a.AddOutput(cmd)

@@ -51,7 +51,7 @@ func SyncCommands(a *cli.App) []*cobra.Command {
 // start makes the run proceed, so that the command must keep it going if there is no server.
 func followingSync(a *cli.App, cmd *cobra.Command, works bool, start func(*session.Session, context.Context, string) (*pb.Sync, error)) *cobra.Command {
 	j := &submit.Job{App: a}
-	j.AddWaiting(cmd)
+	j.AddFlags(cmd)
 	cmd.Args = cli.Arguments(1, 1)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		err := j.RunWithTimeout(cmd.Context(), func(ctx context.Context) error {

@@ -40,7 +40,7 @@ while you watch them.`,
 			return w.target.With(ctx, a, func(s *session.Session) error { return w.run(ctx, s, ids) })
 		},
 	}
-	cli.TimeoutVar(cmd.Flags(), &w.timeout, "timeout", 0, "stop watching after this time, such as 10m, with exit code 10")
+	cmd.Flags().Var(cli.TimeoutValue(&w.timeout), "timeout", "stop watching after this time, such as 10m, with exit code 10")
 	w.target.Add(cmd)
 	w.quiet.Add(cmd.Flags())
 	a.AddOutput(cmd)

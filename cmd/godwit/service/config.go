@@ -25,14 +25,17 @@ func (n *nodeFlags) add(cmd *cobra.Command) {
 	fs.StringVar(&c.Advertise, "advertise", "", "`host` at which other nodes reach this node (default: the listen address)")
 	fs.StringSliceVar(&c.Join, "join", nil, "join the nodes at these gossip addresses, `host:port,…`; one reachable node is enough")
 	fs.StringVar(&c.GossipKeyFile, "gossip-key-file", "", "`file` with the 32-byte key that encrypts gossip, the same on all nodes")
-	cli.DurationVar(fs, &c.GossipProbeInterval, "gossip-probe-interval", config.DefaultGossipProbeInterval, "how often gossip probes another node")
-	cli.DurationVar(fs, &c.GossipProbeTimeout, "gossip-probe-timeout", config.DefaultGossipProbeTimeout, "how long a node may take to respond to a probe before it is suspected")
+	c.GossipProbeInterval = config.DefaultGossipProbeInterval
+	fs.Var(cli.DurationValue(&c.GossipProbeInterval), "gossip-probe-interval", "how often gossip probes another node")
+	c.GossipProbeTimeout = config.DefaultGossipProbeTimeout
+	fs.Var(cli.DurationValue(&c.GossipProbeTimeout), "gossip-probe-timeout", "how long a node may take to respond to a probe before it is suspected")
 	fs.IntVar(&c.GossipSuspicion, "gossip-suspicion", config.DefaultGossipSuspicion, "number of probe intervals after which a suspected node counts as dead")
 	fs.IntVar(&c.Slots, "slots", config.DefaultSlots, "maximum number of concurrent transfers")
 	fs.StringVar(&c.LimitRate, "limit-rate", "", "maximum total `rate` in bytes per second, such as 10M, 1M:10M (up:down) or the schedule \"08:00,1M 19:00,off\"")
 	fs.Var((*cli.Bytes)(&c.MinFreeDisk), "min-free-disk", "pause downloads to a disk that has less free space than this, such as 10G")
 	fs.Var((*cli.Bytes)(&c.MinFreeMemory), "min-free-memory", "pause all transfers while the machine has less free memory than this, such as 512M")
-	cli.DurationVar(fs, &c.Retention, "retention", config.DefaultRetention, "how long to keep the record of a finished transfer")
+	c.Retention = config.DefaultRetention
+	fs.Var(cli.DurationValue(&c.Retention), "retention", "how long to keep the record of a finished transfer")
 	fs.Var((*cli.Bytes)(&c.MemoryBudget), "memory-budget", "memory for transfer buffers")
 	fs.StringArrayVar(&c.EgressAllow, "egress-allow", nil, "allow connections to this non-public network, in `CIDR` notation (repeatable)")
 	fs.StringVar(&c.Proxy, "proxy", "", "use the proxy at this `URL` for downloads, uploads and webhooks: http://, https:// or socks5://, with an optional USER:PASSWORD@")

@@ -39,6 +39,7 @@ state store, and the destinations. The check writes small test records and objec
 	flags.add(cmd)
 	cmd.Flags().StringArrayVar(&buckets, "bucket", nil, "also check this `bucket` as a destination (repeatable)")
 	a.AddOutput(cmd)
+	a.SetHelpLayout(cmd, nodeLayout("config data-dir file-root state-store bucket output"))
 	return cmd
 }
 

@@ -54,8 +54,8 @@ func (j *Job) Many(ctx context.Context, s *session.Session, all []*pb.Transfer) 
 	started := time.Now()
 	d := progress.NewDisplay(j.App, j.Quiet, len(outcomes))
 	b := &batch{
-		s: s, d: d, q: acquirer{s: s, note: d.Note, start: !j.noStart, derivedID: true, onlyNewer: j.OnlyNewer, continueFile: j.ContinueFile},
-		wait: !j.detach && !j.noStart, maxListed: len(outcomes),
+		s: s, d: d, q: acquirer{s: s, note: d.Note, start: !j.NoStart, derivedID: true, onlyNewer: j.OnlyNewer, continueFile: j.ContinueFile},
+		wait: !j.detach && !j.NoStart, maxListed: len(outcomes),
 	}
 	if j.InOrder {
 		b.runInOrder(ctx, outcomes)
@@ -235,7 +235,7 @@ func (j *Job) report(ctx context.Context, s *session.Session, all []*outcome, el
 	}
 	err := j.App.Print(list, func(w io.Writer) {
 		switch {
-		case j.detach || j.noStart:
+		case j.detach || j.NoStart:
 			for _, t := range list.GetTransfers() {
 				fmt.Fprintln(w, cli.Printable(t.GetId()))
 			}

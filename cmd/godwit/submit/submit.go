@@ -32,6 +32,8 @@ type Job struct {
 	// ContinueFile makes a download resume from a file that another program has left at the
 	// destination.
 	ContinueFile bool
+	// NoStart means that transfers are created and not started.
+	NoStart bool
 	// InOrder means that each transfer of a batch starts only when the previous one has ended.
 	InOrder bool
 	// Revise, if not nil, is called for each failed transfer of a batch after all transfers have
@@ -41,24 +43,17 @@ type Job struct {
 	Hint func(*pb.Transfer) string
 
 	detach  bool
-	noStart bool
 	timeout time.Duration
-}
-
-// Add adds the flags.
-func (j *Job) Add(cmd *cobra.Command) {
-	cmd.Flags().BoolVar(&j.noStart, "no-start", false, "create the transfer without starting it")
-	j.AddWaiting(cmd)
 }
 
 // Detached reports whether the command does not wait.
 func (j *Job) Detached() bool { return j.detach }
 
-// AddWaiting is like Add, but omits --no-start. It is for commands whose work always starts.
-func (j *Job) AddWaiting(cmd *cobra.Command) {
+// AddFlags adds the flags that say where the work runs, and how the command waits for it.
+func (j *Job) AddFlags(cmd *cobra.Command) {
 	fs := cmd.Flags()
 	fs.BoolVar(&j.detach, "detach", false, "submit the work to --server and exit without waiting")
-	cli.TimeoutVar(fs, &j.timeout, "timeout", 0, "stop waiting after this time, such as 10m, with exit code 10; run the command again to resume")
+	fs.Var(cli.TimeoutValue(&j.timeout), "timeout", "stop waiting after this time, such as 10m, with exit code 10; run the command again to resume")
 	j.Target.Add(cmd)
 	j.Quiet.Add(fs)
 	j.App.AddOutput(cmd)
@@ -76,7 +71,7 @@ func (j *Job) RunWithTimeout(ctx context.Context, work func(context.Context) err
 
 // One runs a single transfer to its end.
 func (j *Job) One(ctx context.Context, s *session.Session, want *pb.Transfer) error {
-	q := acquirer{s: s, note: j.note, start: !j.noStart, derivedID: !j.CustomID, onlyNewer: j.OnlyNewer, continueFile: j.ContinueFile}
+	q := acquirer{s: s, note: j.note, start: !j.NoStart, derivedID: !j.CustomID, onlyNewer: j.OnlyNewer, continueFile: j.ContinueFile}
 	started := time.Now()
 	found, err := q.acquire(ctx, want)
 	if err != nil {
@@ -89,7 +84,7 @@ func (j *Job) One(ctx context.Context, s *session.Session, want *pb.Transfer) er
 	if found.done {
 		return j.alreadyDone(found)
 	}
-	if j.detach || j.noStart {
+	if j.detach || j.NoStart {
 		return j.printID(found.t)
 	}
 	d := progress.NewDisplay(j.App, j.Quiet, 1)
@@ -121,7 +116,7 @@ func (j *Job) alreadyDone(found acquired) error {
 	if found.unchanged {
 		why = "unchanged on the server"
 	}
-	if j.detach || j.noStart {
+	if j.detach || j.NoStart {
 		return j.printID(t)
 	}
 	j.printWarnings(progress.Name(t), t)

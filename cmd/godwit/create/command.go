@@ -1,0 +1,171 @@
+package create
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"godwit/cmd/godwit/address"
+	"godwit/cmd/godwit/cli"
+	"godwit/cmd/godwit/login"
+	"godwit/cmd/godwit/submit"
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/content"
+	"godwit/transfer/request"
+)
+
+// kind is a command, or a set of commands.
+type kind uint8
+
+const (
+	getCmd kind = 1 << iota
+	putCmd
+	cpCmd
+	syncCmd
+	createCmd // sync create
+	lsCmd
+
+	fileCmds = getCmd | putCmd | cpCmd
+	syncCmds = syncCmd | createCmd
+	allCmds  = fileCmds | syncCmds | lsCmd
+)
+
+// route is a way of copying, or a set of them.
+type route uint8
+
+const (
+	// downloads go to a folder or a bucket.
+	downloads route = 1 << iota
+	// uploads go to a server. So does standard input, and whatever put sends.
+	uploads
+	// folders are copied by a sync.
+	folders
+
+	singleFiles = downloads | uploads
+)
+
+// command is one invocation of a command of this package.
+type command struct {
+	submit.Job
+	options
+	// flagSet has the flags of the command, and rows their rows of the table, by name.
+	flagSet *pflag.FlagSet
+	rows    map[string]flag
+
+	// servers and netrc are what loadServer has loaded.
+	servers map[serverKey]*server
+	netrc   login.Netrc
+	// body is the content of --body, and checksum the digest of --checksum for downloads.
+	body     []byte
+	checksum content.Checksums
+	// toStdout reports that the download goes to standard output. stdoutLock prevents other commands
+	// from using its file.
+	toStdout   bool
+	stdoutLock *os.File
+	// folderGiven reports that folder is the argument after a list, not the value of --directory-prefix.
+	folderGiven bool
+	// warned has the warnings printed so far.
+	warned map[string]bool
+}
+
+// options has the values of the flags; see flagTable for their meaning.
+type options struct {
+	// These messages have the values that go into a request as they are.
+	transfer pb.Transfer
+	upload   pb.Upload
+	sync     pb.Sync
+
+	// The ends and their servers.
+	places                   address.Places
+	source, destination      side
+	both                     serverFlags
+	headers                  []string
+	noProxy                  string
+	proxyInsecure            bool
+	firstByte                time.Duration
+	cookieFile, savedCookies string
+	ssh                      login.SSHSettings
+
+	// All routes.
+	ifExists, priority, cost string
+	limitRate                cli.Rate
+	totalRate                totalRate
+	retries                  int32
+	start                    cli.StartTime
+	labels                   []string
+	sums                     string
+
+	// Single files.
+	input, checksumText      string
+	partSize                 cli.Bytes
+	notify                   []string
+	resolver, resolverSecret string
+	attentionTTL             time.Duration
+
+	// Downloads. out is relative to folder.
+	out, folder, base  string
+	partial, bodyFile  string
+	mirrors, s3Headers []string
+	contentDisposition bool
+
+	// Uploads.
+	form      []string
+	related   bool
+	presigned string
+
+	// Folders.
+	recursive              bool
+	include, exclude       []string
+	excludeFrom, filesFrom []string
+	minSize, maxSize       cli.Bytes
+	minAge, maxAge         cli.Duration
+	compare, links         string
+	delete, backupDir      string
+	webhook, webhookSecret string
+	notifyRun              []string
+	every                  cli.Duration
+	cron                   string
+	replace                bool
+
+	// Listings.
+	after     string
+	sortFirst bool
+}
+
+// newCommand gives cmd the flags of its kind, and makes it call run.
+func newCommand(a *cli.App, k kind, cmd *cobra.Command, run func(*command, context.Context, []string) error) *command {
+	c := &command{
+		Job:     submit.Job{App: a},
+		servers: map[serverKey]*server{},
+		warned:  map[string]bool{},
+	}
+	c.source = side{prefix: "source-", noun: "source"}
+	c.destination = side{prefix: "dest-", noun: "destination"}
+	c.retries = request.DefaultRetries
+	c.addFlags(k, cmd)
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		c.CustomID = c.transfer.GetId() != ""
+		c.ssh.App = a
+		c.ssh.Personal = c.local()
+		return c.RunWithTimeout(cmd.Context(), func(ctx context.Context) error {
+			defer c.places.Connect(ctx, a, &c.Target)()
+			return run(c, ctx, args)
+		})
+	}
+	return c
+}
+
+// local reports whether the command does the work itself, so that paths are those of this machine.
+func (c *command) local() bool { return len(c.Target.Servers) == 0 }
+
+// warn prints a warning once. Warnings concern skipped checks, so --quiet does not hide them.
+func (c *command) warn(format string, args ...any) {
+	if text := fmt.Sprintf(format, args...); !c.warned[text] {
+		c.warned[text] = true
+		c.App.Warn(text)
+	}
+}

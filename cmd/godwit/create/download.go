@@ -1,0 +1,149 @@
+package create
+
+import (
+	"cmp"
+	"slices"
+
+	"godwit/cmd/godwit/address"
+	"godwit/cmd/godwit/cli"
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/place"
+	"godwit/transfer/request"
+)
+
+// maxBody is the number of bytes read from a --body file. It is one more than the API accepts, so
+// that the API rejects a larger file.
+const maxBody = 1<<20 + 1
+
+// loadDownloadFlags checks the flags that depend on each other, and reads what all downloads share.
+func (c *command) loadDownloadFlags() (err error) {
+	if err := c.resolveIfExists(); err != nil {
+		return err
+	}
+	if c.input == standardStream && c.bodyFile == standardStream {
+		return cli.Usagef("standard input can be the list or the body, not both")
+	}
+	if c.bodyFile != "" && !place.SchemeOf(c.bodyFile).IsStore() {
+		c.body, err = cli.File{Flag: "--body", Name: c.bodyFile, Stdin: c.App.Stdin}.Head(maxBody)
+		if err != nil {
+			return err
+		}
+	}
+	return c.resolveChecksum()
+}
+
+// prepareDownload makes the request of a download. If the destination is a folder or standard output,
+// it chooses the file. Relative paths start at the given folder.
+func (c *command) prepareDownload(f *file, folder address.Folder) error {
+	if f.to.isStream() {
+		path, err := c.stdoutFile(f.from.typed)
+		if err != nil {
+			return err
+		}
+		f.to = endAt(path)
+	}
+	dest := f.to.URL()
+	url, err := folder.Resolve(dest, f.from.URL())
+	if err != nil {
+		return err
+	}
+	f.named = !folder.TakesName(dest)
+	switch {
+	case f.named:
+	case f.keepsName:
+		name, err := f.from.fileName()
+		if err != nil {
+			return err
+		}
+		if url, err = folder.ResolveAs(dest, name); err != nil {
+			return err
+		}
+	default:
+		f.nameless = c.asksServerForName(f.from)
+		f.askedName = f.nameless
+	}
+	f.to = f.to.at(url)
+	f.required = slices.Clone(c.checksum)
+	f.listed = f.entry.Checksums
+	f.transfer, err = c.request(downloads, f)
+	return c.places.Advise(err, f.from.typed)
+}
+
+// completeDownload adds to a request what only downloads have.
+func (c *command) completeDownload(t *pb.Transfer, f *file) (err error) {
+	if c.bodyFile != "" {
+		t.Method = cmp.Or(t.GetMethod(), "POST")
+		t.Body = c.body
+		if place.SchemeOf(c.bodyFile).IsStore() {
+			t.BodySource = &pb.Endpoint{Url: c.bodyFile}
+		}
+	}
+	if f.entry.Size > 0 {
+		t.ExpectedSize = &f.entry.Size
+	}
+	if t.ObjectHeaders, err = cli.ParseHeaders(c.s3Headers); err != nil {
+		return err
+	}
+	return setDownloadID(t)
+}
+
+// setDownloadID derives the id from the normalized source and destination, so that a repeated command finds
+// the same transfer. An id that is already set is kept.
+func setDownloadID(t *pb.Transfer) error {
+	source, e := place.ParseSource(t.GetSource().GetUrl(), "source")
+	if e != nil {
+		return e
+	}
+	destination, e := place.ParseStored(t.GetDestination().GetUrl(), "destination")
+	if e != nil {
+		return e
+	}
+	if t.GetId() == "" {
+		t.Id = request.DeriveID(address.Identity(source.URL(), t.GetSource()), address.Identity(destination.URL(), t.GetDestination()))
+	}
+	return nil
+}
+
+// distinct merges repeated entries, and rejects different entries with the same destination.
+func (c *command) distinct(all []*file) ([]*file, error) {
+	writers := map[string]*file{}
+	var kept []*file
+	for _, f := range all {
+		to := f.transfer.GetDestination().GetUrl()
+		key := address.Identity(to, f.transfer.GetDestination())
+		if f.nameless { // its destination is not final
+			key += "\n" + f.transfer.GetId()
+		}
+		switch first := writers[key]; {
+		case first == nil:
+			writers[key] = f
+			kept = append(kept, f)
+		case first.transfer.GetId() != f.transfer.GetId():
+			what, how := "lines", "add a tab and another name to one of the lines"
+			if c.input == "" {
+				what, how = "URLs", "get them one by one, with a DEST"
+			}
+			return nil, cli.Usagef("%s %d and %d have the same destination %s; %s", what, first.entry.Line, f.entry.Line, cli.ShownPlace(to), how)
+		default:
+			if err := c.merge(first, f); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return kept, nil
+}
+
+// merge adds the checks of a repeated entry to the first one.
+func (c *command) merge(first, again *file) error {
+	first.required, first.listed = slices.Concat(first.required, again.required), slices.Concat(first.listed, again.listed)
+	if size := again.transfer.ExpectedSize; size != nil {
+		if own := first.transfer.GetExpectedSize(); own > 0 && own != *size {
+			return cli.Usagef("lines %d and %d have different sizes for %s", first.entry.Line, again.entry.Line, first.name())
+		}
+		first.transfer.ExpectedSize = size
+	}
+	if a, b := first.entry, again.entry; len(b.Mirrors) > 0 && !slices.Equal(a.Mirrors, b.Mirrors) || len(b.Headers) > 0 && !slices.Equal(a.Headers, b.Headers) {
+		c.warn("a download is listed more than once; only the mirrors and headers of its first line are used")
+	}
+	return nil
+}

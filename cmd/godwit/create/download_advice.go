@@ -1,0 +1,70 @@
+package create
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"godwit/cmd/godwit/cli"
+	"godwit/cmd/godwit/session"
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+	"godwit/transfer/place"
+)
+
+// adviceTimeout bounds a listing that only serves to advise the user.
+const adviceTimeout = 3 * time.Second
+
+// warnOfIndex warns if a download has saved the index page of a folder under a name that does not
+// suggest a web page.
+func (c *command) warnOfIndex(ctx context.Context, s *session.Session, t *pb.Transfer) {
+	if !place.SchemeOf(t.GetSource().GetUrl()).TakesHTTPOptions() || path.Ext(t.GetDestination().GetUrl()) == ".html" ||
+		cmp.Or(t.GetMethod(), http.MethodGet) != http.MethodGet || c.Detached() {
+		return
+	}
+	done, err := s.Get(ctx, t.GetId())
+	isPage := slices.ContainsFunc(done.GetResponse().GetHeaders(), func(h *pb.Header) bool {
+		return strings.EqualFold(h.GetName(), "Content-Type") && content.IsPage(h.GetValue())
+	})
+	if err != nil || !isPage || !strings.HasSuffix(done.GetResponse().GetActualUrl(), "/") {
+		return
+	}
+	if listsFiles(ctx, s, t) {
+		c.warn("this is the index page of a folder; to download the files in the folder, use get -r")
+	}
+}
+
+// adviseOfFolder adds advice to the error of a download whose source is a folder. S3 and FTP servers
+// report a folder as a missing file.
+func adviseOfFolder(ctx context.Context, s *session.Session, t *pb.Transfer, err error) error {
+	scheme := place.SchemeOf(t.GetSource().GetUrl())
+	if (scheme.HasBuckets() || scheme.ReadsUnchecked() && !scheme.SSH) && cli.Describe(err).GetCode() == string(errcode.SourceMissing) && listsFiles(ctx, s, t) {
+		return cli.WithAdvice(err, "The URL names a folder; download its files with get -r.")
+	}
+	return err
+}
+
+// listsFiles reports whether the source of a download is a folder with entries.
+func listsFiles(ctx context.Context, s *session.Session, t *pb.Transfer) bool {
+	place, e := place.ParseFolder(t.GetSource().GetUrl(), "url")
+	if e != nil {
+		return false
+	}
+	folder := proto.CloneOf(t.GetSource())
+	if folder.Url = place.URL(); place.Scheme().HasHost() {
+		folder.Headers, folder.Network = t.GetHeaders(), t.GetNetwork()
+	}
+	ctx, cancel := context.WithTimeout(ctx, adviceTimeout)
+	defer cancel()
+	for _, err := range s.Entries(ctx, &pb.ListEntriesRequest{Place: folder}) {
+		return err == nil
+	}
+	return false
+}

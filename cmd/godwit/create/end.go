@@ -1,0 +1,205 @@
+package create
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"unicode/utf8"
+
+	"google.golang.org/protobuf/proto"
+
+	"godwit/cmd/godwit/address"
+	"godwit/cmd/godwit/cli"
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/chars"
+	"godwit/transfer/errcode"
+	"godwit/transfer/place"
+)
+
+// standardStream stands for standard input or standard output in place of an end.
+const standardStream = "-"
+
+// end is the source or the destination of a copy. The zero end is the source of a form.
+type end struct {
+	// Place has no scheme for a path as it was typed. locateFolder, storedSource and prepareDownload
+	// convert such a path to a URL.
+	place.Place
+	// typed is the text from which the end was resolved; for a remote that is NAME:PATH.
+	typed string
+	// remote is the name of the remote that has the place, and s3 are the settings of that remote.
+	remote string
+	s3     *pb.S3Settings
+}
+
+// endAt returns the end with a URL or a path that names no remote.
+func endAt(url string) end { return end{Place: place.Of(url), typed: url} }
+
+// at returns the end with another URL in the same remote.
+func (e end) at(url string) end {
+	e.Place = place.Of(url)
+	return e
+}
+
+// isStream reports whether the end is standard input or standard output.
+func (e end) isStream() bool { return e.URL() == standardStream }
+
+// endpoint returns a new message for the end.
+func (e end) endpoint() *pb.Endpoint {
+	return &pb.Endpoint{Url: e.URL(), Remote: e.remote, S3: proto.CloneOf(e.s3)}
+}
+
+// resolve returns the end for a URL, a path or REMOTE:PATH. It takes the text as it is.
+func (c *command) resolve(text string) (end, error) {
+	m, err := c.places.Resolve(text)
+	if err != nil {
+		return end{}, err
+	}
+	e := endAt(text).at(m.GetUrl())
+	e.remote = m.GetRemote()
+	e.s3 = m.GetS3()
+	return e, nil
+}
+
+// resolveChecked is like resolve, but refuses a path that looks like a mistyped remote.
+func (c *command) resolveChecked(text string) (end, error) {
+	if err := c.places.Check(text); err != nil {
+		return end{}, err
+	}
+	return c.resolve(text)
+}
+
+// locate returns the end for an argument: a URL, a path, REMOTE:PATH, or an address in the syntax of
+// scp. A relative path such as example.com/a is never a web address.
+func (c *command) locate(arg string) (end, error) {
+	e, err := c.resolveChecked(c.expandHost(arg))
+	if err != nil || e.remote != "" {
+		return e, err
+	}
+	url := address.CompleteExact(e.URL())
+	if e.Scheme().Known() || place.SchemeOf(url).SSH {
+		return endAt(url), nil
+	}
+	return e, nil
+}
+
+// locateFolder is like locate for a folder, whose path it makes absolute. The name of the argument is
+// for errors.
+func (c *command) locateFolder(arg, name string) (end, error) {
+	if url := address.Complete(arg); strings.Contains(arg, "://") || place.SchemeOf(url).SSH {
+		arg = strings.TrimSpace(arg) // pasted with the URL
+	}
+	e, err := c.locate(arg)
+	switch {
+	case err != nil || strings.Contains(e.URL(), "://"):
+		return e, err
+	case arg == "" || e.isStream():
+		return end{}, cli.Usagef("%s must be a folder; the current folder is written as a dot", name)
+	}
+	path, err := filepath.Abs(arg)
+	if err != nil {
+		return end{}, cli.Unreadable("the current folder", err)
+	}
+	return endAt(place.FileURL(path)), nil
+}
+
+// expandHost converts HOST:PATH to a URL if the SSH configuration names the host and no remote or
+// file has that name. Otherwise it returns arg unchanged.
+func (c *command) expandHost(arg string) string {
+	host, path, ok := strings.Cut(arg, ":")
+	if !ok || host == "" || strings.ContainsAny(host, "/@ ") || strings.HasPrefix(path, "//") {
+		return arg
+	}
+	if port, _, _ := strings.Cut(path, "/"); port != "" && strings.Trim(port, "0123456789") == "" {
+		return arg // the address of a web server
+	}
+	if _, err := os.Lstat(arg); err == nil || !c.ssh.Names(host) || c.places.Names(arg) {
+		return arg
+	}
+	if !strings.HasPrefix(path, "/") {
+		path = "/~/" + strings.TrimPrefix(path, "~/")
+	}
+	return "sftp://" + host + path
+}
+
+// storedSource returns a source in a folder or a bucket with its URL; see sourceURL.
+func (c *command) storedSource(e end) (end, error) {
+	url, err := sourceURL(e.URL(), c.local())
+	if e.remote == "" {
+		return endAt(url), err
+	}
+	return e.at(url), err
+}
+
+// sourceURL converts a source to a URL; relative paths start at the current folder. If local is
+// set, it checks that the file can be read.
+func sourceURL(source string, local bool) (string, error) {
+	path, isFile := place.FilePath(source)
+	switch {
+	case isFile:
+	case place.SchemeOf(source).IsStore():
+		return source, nil
+	case strings.Contains(source, "://"):
+		return "", cli.Usagef("a source is a path, file:///path or s3://bucket/key; godwit cp copies from a server")
+	default:
+		abs, err := filepath.Abs(source)
+		if err != nil {
+			return "", &cli.Error{Code: cli.CodeUnreadable, Message: "the current folder cannot be found", Err: err}
+		}
+		if path = abs; strings.HasSuffix(source, "/") {
+			path += "/"
+		}
+	}
+	if local {
+		if err := checkSource(path); err != nil {
+			return "", err
+		}
+	}
+	return place.FileURL(path), nil
+}
+
+func checkSource(path string) error {
+	info, err := os.Stat(path)
+	switch {
+	case err != nil && os.IsNotExist(err):
+		return &cli.Error{Code: string(errcode.SourceMissing), Message: "there is no file " + path, Err: err}
+	case err != nil:
+		return cli.Unreadable("SRC", err)
+	case info.IsDir():
+		return &cli.Error{
+			Code: string(errcode.PathInvalid), Message: path + " is a folder",
+			Advice: "End the URL with a slash to send each file of the folder, or send one archive: tar c FOLDER | godwit put - URL.",
+		}
+	case !info.Mode().IsRegular():
+		return &cli.Error{
+			Code: string(errcode.PathInvalid), Message: path + " is not a regular file", Advice: "Pipe it: godwit put - URL.",
+		}
+	}
+	f, err := os.Open(path)
+	if err != nil {
+		return &cli.Error{
+			Code: string(errcode.StoreDenied), Message: path + " cannot be read: " + cli.Reason(err),
+			Advice: "Check the permissions of the file.", Err: err,
+		}
+	}
+	return f.Close()
+}
+
+// fileName returns the exact name that a source has in a folder. Only a file of a web server gets a
+// name that is derived from its URL.
+func (e end) fileName() (string, error) {
+	url, _ := place.CutLogin(e.URL())
+	at, invalid := place.Parse(url, "source")
+	switch {
+	case invalid != nil:
+		return "", invalid
+	case at.IsFolder():
+		return "", cli.Usagef("the source has no file name; name the file in DST")
+	case e.Scheme().TakesHTTPOptions():
+		return place.FileName(url), nil
+	}
+	name := at.Path()[strings.LastIndexByte(at.Path(), '/')+1:]
+	if name == "" || name == "." || name == ".." || !utf8.ValidString(name) || strings.ContainsFunc(name, chars.Unprintable) {
+		return "", cli.Usagef("the name of the source is not safe as a file name; name the file in DST")
+	}
+	return name, nil
+}

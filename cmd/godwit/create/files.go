@@ -1,0 +1,78 @@
+package create
+
+import (
+	"context"
+
+	"godwit/cmd/godwit/session"
+	"godwit/internal/manifest"
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/content"
+)
+
+// file is one copy that a command asks for.
+type file struct {
+	from, to end
+	// transfer is the request, once it is made.
+	transfer *pb.Transfer
+
+	// uploadName is the name of an upload, if the destination is a folder.
+	uploadName string
+
+	// entry has what a list says about a download. On the command line, its Line is the position among
+	// the URLs.
+	entry manifest.Entry
+	// required are the checksums that the user has given, all of which are checked. listed are the
+	// checksums from lists and documents, of which the strongest is checked.
+	required, listed []content.Checksum
+	// keepsName reports that in a folder the file has the exact name of its source.
+	keepsName bool
+	// named reports that the destination has an explicit name. nameless reports that the server has
+	// yet to supply the name. askedName reports that the name is left to the server, and stays set
+	// after the server has supplied it.
+	named, nameless, askedName bool
+	// absolute reports that the destination does not depend on --directory-prefix.
+	absolute     bool
+	fromMetalink bool
+}
+
+// copyFiles creates the transfers of downloads or uploads, and works on them.
+func (c *command) copyFiles(ctx context.Context, s *session.Session, r route, all []*file) (err error) {
+	if r == downloads {
+		if all, err = c.inspectSources(ctx, s, all); err != nil {
+			return err
+		}
+		if err := c.continueFrom(all); err != nil {
+			return err
+		}
+		c.Hint = nameHint(all)
+	}
+	transfers := make([]*pb.Transfer, len(all))
+	uses := make([]use, len(all))
+	for i, f := range all {
+		transfers[i] = f.transfer
+		uses[i] = use{Transfer: f.transfer, stdout: c.toStdout, absolute: f.absolute, named: f.named}
+	}
+	if err := c.checkEffects(uses); err != nil {
+		return err
+	}
+
+	switch {
+	case c.toStdout:
+		return c.ToStdout(ctx, s, transfers[0])
+	case len(all) != 1, r == downloads && c.input != "":
+		return c.Many(ctx, s, transfers)
+	case r == downloads:
+		if err := c.One(ctx, s, transfers[0]); err != nil {
+			return adviseOfFolder(ctx, s, transfers[0], err)
+		}
+		c.warnOfIndex(ctx, s, transfers[0])
+		return nil
+	}
+	if all[0].from.isStream() {
+		c.FromStdin = true
+		if err := c.spool(ctx, s, transfers[0]); err != nil {
+			return err
+		}
+	}
+	return c.adviseLocalFile(all[0].from, c.One(ctx, s, transfers[0]))
+}

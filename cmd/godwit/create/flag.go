@@ -1,0 +1,194 @@
+package create
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"godwit/cmd/godwit/cli"
+)
+
+// flagGroup is a group of flags in the help.
+type flagGroup struct {
+	title string
+	flags []flag
+}
+
+// flag is a row of the table of flags.
+type flag struct {
+	name, short string
+	// value is a [pflag.Value], or points to the field that the flag sets. It is nil for a flag that
+	// the commands of other packages have too, and that addFlags gets from the flag's owner.
+	value any
+	// words are the allowed values, if there is a choice. bare is the value of the flag without "=".
+	words []string
+	bare  string
+
+	// in are the commands that have the flag, and common those that show it in their short help.
+	in, common kind
+	// on are the routes to which the flag applies; 0 means all. See checkRoute.
+	on route
+	// side is set if the flag is for the server of one end, which with sshOnly must be an SFTP
+	// server. See checkSide.
+	side    *side
+	sshOnly bool
+	// needs are the conditions under which the flag has an effect; see checkEffects. A flag without
+	// conditions either always has an effect, or is refused by the command or the node if it has none.
+	needs []condition
+
+	usage string
+}
+
+// addFlags defines the flags of a kind of command, and their places in its help.
+func (c *command) addFlags(k kind, cmd *cobra.Command) {
+	c.flagSet = cmd.Flags()
+	c.rows = map[string]flag{}
+	var layout cli.HelpLayout
+	for _, group := range c.flagTable() {
+		var names []string
+		for _, f := range group.flags {
+			if f.in&k == 0 {
+				continue
+			}
+			f.define(cmd)
+			c.rows[f.name] = f
+			names = append(names, f.name)
+			if f.common&k != 0 {
+				layout.Common = append(layout.Common, f.name)
+			}
+		}
+		if len(names) > 0 {
+			layout.Groups = append(layout.Groups, cli.HelpGroup{Title: group.title, Names: strings.Join(names, " ")})
+		}
+	}
+	c.App.SetHelpLayout(cmd, layout)
+
+	if c.has("start-at") {
+		c.start.Add(c.flagSet)
+	}
+	if c.has("detach") {
+		c.AddFlags(cmd)
+	} else {
+		c.Target.Add(cmd)
+		c.App.AddOutput(cmd)
+	}
+}
+
+// define adds the flag to a command. The default is the value that its field has now.
+func (f flag) define(cmd *cobra.Command) {
+	fs := cmd.Flags()
+	switch field := f.value.(type) {
+	case nil:
+	case pflag.Value:
+		fs.VarP(field, f.name, f.short, f.usage)
+	case *bool:
+		fs.BoolVarP(field, f.name, f.short, *field, f.usage)
+	case *int32:
+		fs.Int32VarP(field, f.name, f.short, *field, f.usage)
+	case *[]int32:
+		fs.Int32SliceVarP(field, f.name, f.short, nil, f.usage)
+		fs.Lookup(f.name).DefValue = "" // not "[]"
+	case *[]string:
+		fs.StringArrayVarP(field, f.name, f.short, nil, f.usage)
+	case *string:
+		if f.words == nil {
+			fs.StringVarP(field, f.name, f.short, *field, f.usage)
+			break
+		}
+		cli.AddWord(cmd, field, f.name, f.short, f.usage, f.words...)
+		fs.Lookup(f.name).NoOptDefVal = f.bare
+	default:
+		panic("no flag for the type of --" + f.name)
+	}
+}
+
+// has reports whether the command has a flag.
+func (c *command) has(name string) bool {
+	_, found := c.rows[name]
+	return found
+}
+
+// typedFlags returns the rows of the flags on the command line, in the order of their names.
+func (c *command) typedFlags() (rows []flag) {
+	c.flagSet.Visit(func(f *pflag.Flag) { rows = append(rows, c.rows[f.Name]) })
+	return rows
+}
+
+// givenFlags is like typedFlags, but includes the flags that environment variables have set.
+func (c *command) givenFlags() (rows []flag) {
+	c.flagSet.VisitAll(func(f *pflag.Flag) {
+		if f.Changed {
+			rows = append(rows, c.rows[f.Name])
+		}
+	})
+	return rows
+}
+
+// checkRoute refuses a flag that does not apply to the route that the arguments have chosen.
+func (c *command) checkRoute(r route) error {
+	flags := c.givenFlags()
+	if r == folders { // a variable for single files must not keep get from downloading folders
+		flags = c.typedFlags()
+	}
+	for _, f := range flags {
+		switch {
+		case f.on == 0 || f.on&r != 0:
+		case r == downloads:
+			return cli.Usagef("--%s needs a destination on a server", f.name)
+		case r == uploads:
+			return cli.Usagef("--%s needs a destination in a folder or in S3, "+
+				"and a source other than standard input", f.name)
+		default:
+			return cli.Usagef("--%s applies to single files, not to -r; "+
+				"'godwit sync' has more options for folders", f.name)
+		}
+	}
+	return nil
+}
+
+// checkSide refuses a flag for one end that has no effect on that end.
+func (c *command) checkSide(s *side, at end) error {
+	for _, f := range c.givenFlags() {
+		switch {
+		case f.side != s:
+		case !at.Scheme().HasHost():
+			return cli.Usagef("--%s needs a %s on a server", f.name, s.noun)
+		case f.sshOnly && !at.Scheme().SSH:
+			return cli.Usagef("--%s needs a %s on an SFTP server", f.name, s.noun)
+		}
+	}
+	return nil
+}
+
+// checkEffects warns about each flag that has no effect on any transfer of the command. If the flag's
+// effect is essential, it returns an error instead. Values from environment variables cause
+// neither, because a variable is a default for many commands.
+func (c *command) checkEffects(all []use) error {
+	if len(all) == 0 {
+		return nil
+	}
+	for i := range all {
+		all[i].flags = c.flagSet
+		all[i].server = !c.local()
+	}
+	for _, f := range c.typedFlags() {
+		if on, isSwitch := f.value.(*bool); isSwitch && !*on {
+			continue
+		}
+		for _, need := range f.needs {
+			if slices.ContainsFunc(all, need.holds) {
+				continue
+			}
+			if need.essential {
+				return cli.Usagef("--%s has no effect %s", f.name, need.otherwise)
+			}
+			if !c.Quiet.Quiet {
+				c.App.Warn("--" + f.name + " has no effect " + need.otherwise)
+			}
+			break
+		}
+	}
+	return nil
+}
