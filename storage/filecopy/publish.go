@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"godwit/storage/backend"
-	"godwit/storage/backend/fileserver"
 	"godwit/storage/backend/upload"
 	"godwit/transfer/errcode"
 	"godwit/transfer/outgoing"
@@ -110,7 +109,7 @@ func (to *Target) upload() (*upload.Upload, error) {
 		},
 	}
 	if !to.InPlace {
-		u.Session.URL = fileserver.PartialURL(destination, to.Token)
+		u.Session.URL = upload.PartialURL(destination, to.Token)
 	}
 	return u, nil
 }

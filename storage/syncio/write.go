@@ -6,7 +6,7 @@ import (
 
 	"godwit/storage"
 	"godwit/storage/backend"
-	"godwit/storage/backend/fileserver"
+	"godwit/storage/backend/upload"
 	"godwit/storage/filecopy"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
@@ -93,7 +93,7 @@ func (x *end) written(ctx context.Context, path string) (content.Version, error)
 	case err != nil:
 		return content.Version{}, err
 	case v == nil:
-		return content.Version{}, fileserver.Vanished()
+		return content.Version{}, upload.Vanished()
 	}
 	return *v, nil
 }

@@ -12,13 +12,6 @@ func Exists() error {
 	return errcode.Errorf(errcode.DestExists, "the server has a file of that name")
 }
 
-// Vanished returns the error for a complete file that can no longer be found under either its
-// temporary or its final name.
-func Vanished() error {
-	return errcode.Errorf(errcode.MaybeDuplicate,
-		"the complete file was sent and is not on the server any more; the server may have processed it")
-}
-
 func errFolder() error {
 	return errcode.Errorf(errcode.Status, "there is a folder of that name; end the URL with a slash to put the file into it")
 }

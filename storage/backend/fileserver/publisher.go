@@ -62,7 +62,7 @@ func (p Publisher) openSession(ctx context.Context, u *upload.Upload) (upload.Op
 		return upload.Opened{}, f
 	}
 	token := strings.ToLower(rand.Text()[:12])
-	return upload.Opened{Session: outgoing.Session{URL: PartialURL(destination, token)}}, nil
+	return upload.Opened{Session: outgoing.Session{URL: upload.PartialURL(destination, token)}}, nil
 }
 
 // FindSession returns how many bytes on the server can be trusted.

@@ -87,7 +87,7 @@ func (a *attempt) checkNotTaken(refusal error) error {
 // replaceInSteps replaces the destination on a server whose renames do not. It moves the old file
 // aside, and moves it back if the server refuses the new one.
 func (a *attempt) replaceInSteps() error {
-	backup := backupName(a.partial)
+	backup := upload.BackupName(a.partial)
 	if err := a.conn.Rename(a.destination, backup, OverwriteNever); err != nil {
 		return err
 	}
@@ -109,6 +109,6 @@ func (a *attempt) replaceInSteps() error {
 // complete whether or not that works.
 func (a *attempt) removeBackup() {
 	if a.upload.Replace && !a.conn.Traits().Overwrites {
-		_ = a.remove(backupName(a.partial))
+		_ = a.remove(upload.BackupName(a.partial))
 	}
 }

@@ -81,7 +81,7 @@ func (a *attempt) findRenamed() (upload.Found, error) {
 		return upload.Found{}, err
 	}
 	if !there.Exists && a.wasClosed() && !a.upload.Outgoing.RepeatUnsafe {
-		return upload.Found{}, Vanished()
+		return upload.Found{}, upload.Vanished()
 	}
 	renamed, err := a.isRenamed(there)
 	if err != nil {

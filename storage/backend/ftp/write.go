@@ -6,6 +6,7 @@ import (
 	"crypto/tls"
 	"io"
 	"path"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -135,8 +136,8 @@ func (w *writer) store(content io.Reader) (refused bool, err error) {
 		}
 		data, err := w.openData(command, w.name, offset)
 		if err != nil {
-			code := codeOf(err)
-			refused = isRefusal(err) && code != codeNoDataConnection && code != codeNoSpace && code != codeStorageAllocation
+			otherCauses := []int{codeNoDataConnection, codeNoSpace, codeStorageAllocation}
+			refused = isRefusal(err) && !slices.Contains(otherCauses, codeOf(err))
 			return err
 		}
 		w.begun = true

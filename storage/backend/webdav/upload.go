@@ -71,7 +71,8 @@ func (c *uploadConn) Lookup(url string) (fileserver.Entry, error) {
 		return fileserver.Entry{}, e
 	}
 	shown := content.Response{ActualURL: place.RedactURL(url), StatusCode: e.Status}
-	return fileserver.Entry{}, requestError{&upload.Failure{Err: upload.SendError(e, nil), Answer: &upload.Answer{Shown: shown}}}
+	f := &upload.Failure{Err: upload.SendError(e, nil), Answer: &upload.Answer{Shown: shown}}
+	return fileserver.Entry{}, requestError{f}
 }
 
 // Read reads a whole file. Without resuming, there is no other range to compare.

@@ -1,10 +1,12 @@
-package fileserver
+package upload
 
 import (
 	"net/url"
 	"path"
 	"strings"
 	"unicode/utf8"
+
+	"godwit/transfer/errcode"
 )
 
 const (
@@ -16,8 +18,8 @@ const (
 	maxName = 255
 )
 
-// PartialURL returns the URL of a temporary file beside a destination. A short token distinguishes
-// it from those of other uploads.
+// PartialURL returns the URL of a temporary file beside a destination, which is the session of an
+// upload to a file server. A short token distinguishes it from those of other uploads.
 func PartialURL(destination *url.URL, token string) string {
 	folder, name := path.Split(destination.Path)
 	end := "." + token + partSuffix
@@ -29,6 +31,13 @@ func PartialURL(destination *url.URL, token string) string {
 	return partial.String()
 }
 
-// backupName returns the name to which a destination is moved while the temporary file partial
+// BackupName returns the name to which a destination is moved while the temporary file partial
 // replaces it.
-func backupName(partial string) string { return strings.TrimSuffix(partial, partSuffix) + oldSuffix }
+func BackupName(partial string) string { return strings.TrimSuffix(partial, partSuffix) + oldSuffix }
+
+// Vanished returns the error for a complete file that can no longer be found under either its
+// temporary or its final name.
+func Vanished() error {
+	return errcode.Errorf(errcode.MaybeDuplicate,
+		"the complete file was sent and is not on the server any more; the server may have processed it")
+}
