@@ -166,7 +166,7 @@ func sameTask(a, b *task.Spec) bool {
 	if a == nil || b == nil {
 		return a == b
 	}
-	if WithoutSecret(a) {
+	if a.LacksSecret() {
 		given := *a
 		given.Secret = b.Secret
 		a = &given
@@ -187,7 +187,3 @@ func openTaskSpec(kind, target string) *task.Spec {
 	}
 	return t
 }
-
-// WithoutSecret reports whether t is a webhook task without a secret. When specs are compared, such
-// a task matches any secret.
-func WithoutSecret(t *task.Spec) bool { return t != nil && t.Kind == task.Webhook && t.Secret == "" }

@@ -14,7 +14,6 @@ import (
 	"godwit/storage"
 	"godwit/transfer/completion"
 	"godwit/transfer/content"
-	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
 	"godwit/transfer/place"
 	"godwit/transfer/warm"
@@ -28,7 +27,7 @@ func (w *Store) WarmSet(ctx context.Context, name string) (warm.State, error) {
 	rec, err := w.Records.Get(ctx, WarmPrefix+name)
 	switch {
 	case storage.KindOf(err) == storage.ErrNotFound:
-		return warm.State{}, WarmSetNotFound(name)
+		return warm.State{}, warm.NotFound(name)
 	case err != nil:
 		return warm.State{}, StoreError(err)
 	}
@@ -66,11 +65,6 @@ func (w *Store) ListWarmKeys(ctx context.Context) func(shard int) []string {
 		<-done
 		return byShard[shard]
 	}
-}
-
-// WarmSetNotFound returns the error for a name that no warm set has.
-func WarmSetNotFound(name string) *errcode.Error {
-	return &errcode.Error{Code: errcode.WarmNotFound, Op: "find warm set", Subject: name, Message: "there is no warm set named " + namespace.Plain(name)}
 }
 
 // OpenWarmSet decodes a warm set. It also stores the decoded message in the argument into,

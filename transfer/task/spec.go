@@ -15,6 +15,10 @@ import (
 // maxText is the maximum length of a notification in bytes, with variables filled in.
 const maxText = 4 << 10
 
+// LacksSecret reports whether s, which may be nil, is a webhook task without a secret. When specs are
+// compared, such a task matches any secret.
+func (s *Spec) LacksSecret() bool { return s != nil && s.Kind == Webhook && s.Secret == "" }
+
 // Normalize checks a Spec and returns it in its canonical form, in which the fields for other kinds
 // are empty. The error names the field, never a secret value. The variables in Text have already
 // been expanded (see request.Notice), so braces have no special meaning.

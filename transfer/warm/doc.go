@@ -7,5 +7,7 @@
 //	Begin ── the list is read, sources are checked ── Fetching ── all downloads have ended ── End
 //	  └────────────── the list cannot be read: Fail, the items stay
 //
-// The package never reads a clock or a list itself.
+// [Apply] decides each step, and never reads a clock or a list itself. Each download is added to the
+// record before it is created, and stays there until it ends. Each old version stays in the record
+// until it is removed. The next owner therefore finds everything that a crash leaves behind.
 package warm

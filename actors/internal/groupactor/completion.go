@@ -206,13 +206,13 @@ func (l *completionLogic) create(r *message.EntityRequest, to *actor.PID) *errco
 	asked, err := record.DecodeCompletion(&c, l.cfg.Records.Sealer)
 	again := l.exists && r.Op == message.OpCreateAgain
 	replaces := again && l.state.Phase.Ended()
-	if old := l.state.Spec.Task; replaces && record.WithoutSecret(asked.Spec.Task) && old != nil && old.URL == asked.Spec.Task.URL {
+	if old := l.state.Spec.Task; replaces && asked.Spec.Task.LacksSecret() && old != nil && old.URL == asked.Spec.Task.URL {
 		asked.Spec.Task.Secret = old.Secret
 	}
 	switch {
 	case err != nil:
 		return record.Quarantined(l.At.ID, err)
-	case (!l.exists || replaces) && record.WithoutSecret(asked.Spec.Task):
+	case (!l.exists || replaces) && asked.Spec.Task.LacksSecret():
 		return completionNotFound(l.At.ID)
 	case replaces:
 	case again && l.state.Phase != completion.PhaseOpen:

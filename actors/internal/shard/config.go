@@ -20,7 +20,7 @@ type Config struct {
 	Entities *entity.Config
 	Groups   *groupactor.Config
 	Syncs    *syncactor.Config
-	Warm     *warmactor.WarmConfig
+	Warm     *warmactor.Config
 	// Registry is the actor that shards report to.
 	Registry *actor.PID
 	// Pool runs the actors.

@@ -93,7 +93,7 @@ func (c *Config) newEntity(start entity.Start) actor.Actor {
 	case record.KindBatch:
 		return batchactor.New(c.Syncs.Config, start)
 	case record.KindWarm:
-		return warmactor.NewWarm(c.Warm, start)
+		return warmactor.New(c.Warm, start)
 	}
 	return groupactor.NewTask(c.Groups, start)
 }

@@ -17,67 +17,35 @@ import (
 	"godwit/internal/panics"
 	"godwit/internal/retry"
 	"godwit/transfer"
-	"godwit/transfer/completion"
 	"godwit/transfer/current"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
 	"godwit/transfer/place"
-	"godwit/transfer/request"
 	"godwit/transfer/warm"
 )
 
 const (
-	// warmParallel is how many items of one host are checked, or downloads created, at a time.
-	warmParallel = 32
-	// warmHosts is how many hosts are checked at a time.
-	warmHosts = 16
-	// warmTries is the number of attempts for a list that does not respond, and for an item of a
+	// parallelItems is how many items of one host are checked, or other requests are sent, at a time.
+	parallelItems = 32
+	// parallelHosts is how many hosts are checked at a time.
+	parallelHosts = 16
+	// fewTries is the number of attempts for a list that does not respond, and for an item of a
 	// host on which another item has used up its retries.
-	warmTries = 3
+	fewTries = 3
 )
 
-// Engine is the part of the engine that warm sets need.
-type WarmEngine interface {
-	CreateCompletionAgain(ctx context.Context, spec completion.Spec) (groupactor.Completion, bool, error)
-	EnableCompletion(ctx context.Context, id string) (groupactor.Completion, error)
-	DeleteCompletion(ctx context.Context, id string) error
-	// ReadSource returns up to limit bytes of a download's source, and its size.
-	ReadSource(ctx context.Context, spec request.Spec, limit int64) (content []byte, size int64, err error)
-	// IsCurrent reports whether the destination of a download has the content of its source. The
-	// returned source is nil if the source was not queried.
-	IsCurrent(ctx context.Context, spec request.Spec, remembered *current.Remembered) (bool, *current.Source, error)
-	// RemoveResult deletes the destination of a download.
-	RemoveResult(ctx context.Context, spec *request.Spec) error
-}
-
-// warmWork implements the work of a warm set's goroutines. It shares no state with the actor.
-type warmWork struct {
-	*WarmConfig
+// work implements the work of a warm set's goroutines. It shares no state with the actor.
+type work struct {
+	*Config
 	spec warm.Spec
 	log  *slog.Logger
 }
 
-// warmDownload is the download of an item, if the item has changed.
-type warmDownload struct {
-	item    int
-	request request.Spec
-	// size is the size of the content in bytes, or content.UnknownSize.
-	size int64
-	// latest is the newest version of the item, or nil.
-	latest *warm.Version
-}
-
-// warmGroup is the completion group of a run; id is "" for none.
-type warmGroup struct {
-	id         string
-	hasMembers bool
-}
-
 // try repeats a request to a source a few times.
-func (w *warmWork) try(ctx context.Context, do func() error) error {
+func (w *work) try(ctx context.Context, do func() error) error {
 	for failures := 1; ; failures++ {
 		err := do()
-		if err == nil || !errcode.Retry(record.AsError(err).Code.Class(), failures, warmTries-1) {
+		if err == nil || !errcode.Retry(record.AsError(err).Code.Class(), failures, fewTries-1) {
 			return err
 		}
 		if retry.Wait(ctx, failures, w.Random) != nil {
@@ -88,7 +56,7 @@ func (w *warmWork) try(ctx context.Context, do func() error) error {
 
 // tryItem repeats a request for an item as often as its download would. The items of a host share
 // down, so that a host that stays unavailable does not cost all retries for each of them.
-func (w *warmWork) tryItem(ctx context.Context, down *atomic.Bool, do func() error) error {
+func (w *work) tryItem(ctx context.Context, down *atomic.Bool, do func() error) error {
 	for failures := 1; ; failures++ {
 		err := do()
 		switch {
@@ -97,19 +65,19 @@ func (w *warmWork) tryItem(ctx context.Context, down *atomic.Bool, do func() err
 		case !errcode.Retry(record.AsError(err).Code.Class(), failures, w.spec.Download.Retries):
 			down.Store(true)
 			return err
-		case down.Load() && failures >= warmTries, retry.Wait(ctx, failures, w.Random) != nil:
+		case down.Load() && failures >= fewTries, retry.Wait(ctx, failures, w.Random) != nil:
 			return err
 		}
 	}
 }
 
 // list reads the list of the set.
-func (w *warmWork) list(ctx context.Context) (_ []warm.ListEntry, warnings []string, _ *errcode.Error) {
+func (w *work) list(ctx context.Context) (_ []warm.ListEntry, warnings []string, _ *errcode.Error) {
 	text := w.spec.List
 	if source := w.spec.Download; source.Source.URL() != "" {
 		source.ID, source.Destination.Place = w.spec.Name, place.Place{}
 		err := w.try(ctx, func() (err error) {
-			text, _, err = w.Warm.ReadSource(ctx, source, warm.MaxList+1)
+			text, _, err = w.Engine.ReadSource(ctx, source, warm.MaxList+1)
 			return err
 		})
 		if err != nil {
@@ -164,36 +132,36 @@ func listEntry(e manifest.Entry) warm.ListEntry {
 
 // checkAll reports for each item whether it has changed. A host that does not respond delays only
 // its own items.
-func (w *warmWork) checkAll(check *warmCheck, items []warmDownload, report func(any)) {
-	byHost := map[string][]warmDownload{}
-	for _, d := range items {
+func (w *work) checkAll(ctx context.Context, e warm.CheckItems, report func(any)) {
+	byHost := map[string][]warm.Download{}
+	for _, d := range e.Downloads {
 		host := ""
-		if u, err := url.Parse(d.request.Source.URL()); err == nil {
+		if u, err := url.Parse(d.Request.Source.URL()); err == nil {
 			host = u.Host
 		}
 		byHost[host] = append(byHost[host], d)
 	}
-	panics.ForEach(check.ctx, warmHosts, slices.Collect(maps.Values(byHost)), func(_ int, items []warmDownload) {
+	panics.ForEach(ctx, parallelHosts, slices.Collect(maps.Values(byHost)), func(_ int, items []warm.Download) {
 		var down atomic.Bool
-		panics.ForEach(check.ctx, warmParallel, items, func(_ int, d warmDownload) {
-			if check.ctx.Err() == nil {
-				msg := &warmChecked{check: check, warmDownload: d}
-				msg.outcome, msg.err = w.check(check.ctx, &msg.warmDownload, &down)
-				report(msg)
+		panics.ForEach(ctx, parallelItems, items, func(_ int, d warm.Download) {
+			if ctx.Err() == nil {
+				checked := warm.ItemChecked{Check: e.Check, Download: d}
+				checked.Outcome, checked.Err = w.check(ctx, &checked.Download, &down)
+				report(checked)
 			}
 		})
 	})
 }
 
 // check returns the outcome for an item, or "" if it must be downloaded. It sets the size.
-func (w *warmWork) check(ctx context.Context, d *warmDownload, down *atomic.Bool) (warm.Outcome, *errcode.Error) {
-	spec := d.request
-	if d.latest != nil {
+func (w *work) check(ctx context.Context, d *warm.Download, down *atomic.Bool) (warm.Outcome, *errcode.Error) {
+	spec := d.Request
+	if d.Latest != nil {
 		var unchanged bool
 		var source *current.Source
-		spec.Destination.Place = place.Of(d.latest.Destination)
+		spec.Destination.Place = place.Of(d.Latest.Destination)
 		err := w.tryItem(ctx, down, func() (err error) {
-			unchanged, source, err = w.Warm.IsCurrent(ctx, spec, d.latest.Remembered())
+			unchanged, source, err = w.Engine.IsCurrent(ctx, spec, d.Latest.Remembered())
 			return err
 		})
 		switch {
@@ -202,16 +170,16 @@ func (w *warmWork) check(ctx context.Context, d *warmDownload, down *atomic.Bool
 		case unchanged:
 			return warm.Unchanged, nil
 		case source != nil:
-			d.size = source.Size
+			d.Size = source.Size
 			return "", nil
 		}
 	}
-	if w.spec.MaxBytes > 0 && d.size < 0 {
+	if w.spec.MaxBytes > 0 && d.Size < 0 {
 		spec.Method = "HEAD"
 		_ = w.try(ctx, func() error { // the download will report the error
-			_, size, err := w.Warm.ReadSource(ctx, spec, 0)
+			_, size, err := w.Engine.ReadSource(ctx, spec, 0)
 			if err == nil {
-				d.size = size
+				d.Size = size
 			}
 			return err
 		})
@@ -220,44 +188,38 @@ func (w *warmWork) check(ctx context.Context, d *warmDownload, down *atomic.Bool
 }
 
 // create creates the completion group of a run and downloads; see [children.Transfers.Create].
-func (w *warmWork) create(ctx, wanted context.Context, run string, downloads []warmDownload) *warmCreated {
+func (w *work) create(ctx, wanted context.Context, e warm.CreateDownloads) warm.Created {
 	group := w.spec.Group
-	group.ID = run
+	group.ID = e.Run
 	err := w.Transfers.Repeat(wanted, func() error {
-		_, _, err := w.Warm.CreateCompletionAgain(ctx, group)
+		_, _, err := w.Engine.CreateCompletionAgain(ctx, group)
 		return err
 	})
-	specs := make([]request.Spec, len(downloads))
-	for i, d := range downloads {
-		specs[i] = d.request
+	created := warm.Created{Refused: map[string]*errcode.Error{}}
+	for _, spec := range e.Requests {
+		created.Transfers = append(created.Transfers, spec.ID)
 	}
-	out := &warmCreated{refused: map[string]*errcode.Error{}}
 	switch {
 	case err == nil, errcode.Has(err, errcode.IDConflict): // an earlier release has begun the run
-		out.refused = w.Transfers.Create(ctx, wanted, specs)
+		created.Refused = w.Transfers.Create(ctx, wanted, e.Requests)
 	case record.AsError(err).Code.Class() != errcode.Transient:
-		for _, spec := range specs {
-			out.refused[spec.ID] = record.AsError(err)
+		for _, id := range created.Transfers {
+			created.Refused[id] = record.AsError(err)
 		}
 	}
-	for _, spec := range specs {
-		if out.refused[spec.ID] == nil {
-			out.transfers = append(out.transfers, spec.ID) // if it does not exist, follow reports that
-		}
-	}
-	return out
+	return created
 }
 
 // closeGroup enables the completion group of a run, or deletes it if it is empty.
-func (w *warmWork) closeGroup(ctx context.Context, group warmGroup) (err error) {
-	if group.id == "" {
+func (w *work) closeGroup(ctx context.Context, group warm.Group) (err error) {
+	if group.ID == "" {
 		return nil
 	}
-	if !group.hasMembers {
-		err = w.Warm.DeleteCompletion(ctx, group.id)
+	if !group.HasMembers {
+		err = w.Engine.DeleteCompletion(ctx, group.ID)
 	}
-	if group.hasMembers || errcode.Has(err, errcode.State) {
-		_, err = w.Warm.EnableCompletion(ctx, group.id)
+	if group.HasMembers || errcode.Has(err, errcode.State) {
+		_, err = w.Engine.EnableCompletion(ctx, group.ID)
 	}
 	if errcode.Has(err, errcode.CompletionNotFound) || errcode.Has(err, errcode.State) {
 		return nil
@@ -265,10 +227,18 @@ func (w *warmWork) closeGroup(ctx context.Context, group warmGroup) (err error) 
 	return err
 }
 
+// find returns the downloads that are missing, and adds the others to their completion group.
+func (w *work) find(ctx context.Context, e warm.FindDownloads) warm.Found {
+	missing := w.Transfers.Missing(ctx, e.Transfers)
+	existing := slices.DeleteFunc(e.Transfers, func(id string) bool { return slices.Contains(missing, id) })
+	w.join(ctx, e.Run, existing)
+	return warm.Found{Missing: missing}
+}
+
 // join adds the downloads of a run to its completion group, in case their creation was
 // interrupted. It waits for the group's response, because an enabled group would refuse them.
-func (w *warmWork) join(ctx context.Context, run string, transfers []string) {
-	panics.ForEach(ctx, warmParallel, transfers, func(_ int, id string) {
+func (w *work) join(ctx context.Context, run string, transfers []string) {
+	panics.ForEach(ctx, parallelItems, transfers, func(_ int, id string) {
 		if !strings.HasPrefix(id, run+"-") {
 			return
 		}
@@ -282,17 +252,31 @@ func (w *warmWork) join(ctx context.Context, run string, transfers []string) {
 }
 
 // cancel cancels downloads, and returns the states of those that exist.
-func (w *warmWork) cancel(ctx context.Context, transfers []string, reason string) ([]*transfer.State, error) {
+func (w *work) cancel(ctx context.Context, transfers []string, reason string) ([]*transfer.State, error) {
 	return w.Transfers.Cancel(ctx, transfers, transfer.Cancel{By: "warm set " + namespace.Plain(w.spec.Name), Reason: reason})
 }
 
+// stop cancels the downloads of a run and closes their group.
+func (w *work) stop(ctx context.Context, e warm.Stop) ([]*transfer.State, error) {
+	ends, err := w.cancel(ctx, e.Transfers, "the set was changed or removed")
+	if err == nil {
+		err = w.closeGroup(ctx, e.Group)
+	}
+	for _, end := range ends {
+		if e.Discard && end.Phase == transfer.PhaseCompleted {
+			w.remove(ctx, []string{end.Spec.Destination.URL()})
+		}
+	}
+	return ends, err
+}
+
 // remove deletes versions, and returns those that are gone.
-func (w *warmWork) remove(ctx context.Context, destinations []string) (removed []string) {
+func (w *work) remove(ctx context.Context, destinations []string) (removed []string) {
 	errs := make([]error, len(destinations))
-	panics.ForEach(ctx, warmParallel, destinations, func(i int, destination string) {
+	panics.ForEach(ctx, parallelItems, destinations, func(i int, destination string) {
 		spec := w.spec.Download
 		spec.ID, spec.Destination.Place = w.spec.Name, place.Of(destination)
-		errs[i] = w.Warm.RemoveResult(ctx, &spec)
+		errs[i] = w.Engine.RemoveResult(ctx, &spec)
 	})
 	for i, err := range errs {
 		if err == nil {

@@ -27,8 +27,8 @@ func (c *startingCluster) Request(_ context.Context, r message.ForTransfer) (*me
 func TestRecoveredDownloadWaitsForItsGroup(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cluster := &startingCluster{refusals: 3}
-		work := warmWork{WarmConfig: &WarmConfig{Cluster: cluster, Transfers: &children.Transfers{Random: func() float64 { return 0.5 }}}}
-		work.join(t.Context(), "run", []string{"run-a"})
+		w := work{Config: &Config{Cluster: cluster, Transfers: &children.Transfers{Random: func() float64 { return 0.5 }}}}
+		w.join(t.Context(), "run", []string{"run-a"})
 		if cluster.accepted != 1 {
 			t.Errorf("the download has joined its group %d times", cluster.accepted)
 		}

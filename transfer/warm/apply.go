@@ -1,0 +1,258 @@
+package warm
+
+import (
+	"slices"
+	"time"
+
+	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
+)
+
+// failureRoom is how many bytes of a record are reserved for recording that a run has failed.
+const failureRoom = 1024
+
+// Set is the state of a warm set at its owner. A Set that has only a Name does not exist.
+type Set struct {
+	Name string
+	State
+	// committed is the state of the last Persist or of the record; nil if the set does not exist.
+	committed *State
+	// check is the part of the run that finds downloads; nil when that is over. checks counts these
+	// parts.
+	check  *check
+	checks int
+	// collecting means that there are results that the next checkpoint records.
+	collecting bool
+	// finishing is the run for which runFinished is on its way, or "".
+	finishing string
+	// stopping means that the downloads are being canceled. Requests are held until that is done.
+	stopping bool
+}
+
+// Exists reports whether the set has been created.
+func (s *Set) Exists() bool { return s.committed != nil }
+
+// Idle reports whether the set needs no events before the next request, or before until if that is
+// not zero. An idle set may be dropped from memory and recovered from its record.
+func (s *Set) Idle() (idle bool, until time.Time) {
+	return !s.busy() && !s.stopping && !s.collecting, s.Next
+}
+
+// busy reports whether a run or a download is still unfinished.
+func (s *Set) busy() bool { return s.Running || len(s.Pending()) > 0 }
+
+// NotFound returns the error for a name that no warm set has.
+func NotFound(name string) *errcode.Error {
+	return &errcode.Error{
+		Code:    errcode.WarmNotFound,
+		Op:      "find warm set",
+		Subject: name,
+		Message: "there is no warm set named " + namespace.Plain(name),
+	}
+}
+
+// Apply decides what a set does next. Given the set and an event, it returns the new set and the
+// effects to execute. The given set must not be used afterwards. Only requests are refused.
+func Apply(s Set, ev Event, c Context) (Set, []Effect, *errcode.Error) {
+	m := &machine{Set: s, Context: c}
+	var err *errcode.Error
+	switch ev := ev.(type) {
+	case Configure, RunNow, Delete, Overwritten:
+		err = m.onRequest(ev)
+	case Recovered:
+		m.onRecovered(ev)
+	case checkFinished:
+		m.onCheckFinished(ev)
+	case runFinished:
+		m.onRunFinished(ev)
+	case stopBegun:
+		m.do(Stop{Transfers: ev.transfers, Group: m.group(), Discard: ev.discard})
+	case stopFinished:
+		m.stopping = false
+		m.do(Then{Tick{}})
+		m.do(Release{})
+	default:
+		m.onReport(ev)
+		m.advance()
+	}
+	return m.Set, m.effects, err
+}
+
+// machine is the state of one call of Apply.
+type machine struct {
+	Set
+	Context
+	effects []Effect
+}
+
+func (m *machine) do(e Effect) { m.effects = append(m.effects, e) }
+
+// clone returns a copy that later changes of the state do not affect.
+func (s *State) clone() *State {
+	c := *s
+	c.Items = slices.Clone(s.Items)
+	c.Obsolete = slices.Clone(s.Obsolete)
+	return &c
+}
+
+// persist writes the state, unless that would leave fewer than room bytes free in the record.
+func (m *machine) persist(room int) bool {
+	if !m.Fits(&m.State, room) {
+		return false
+	}
+	m.committed = m.clone()
+	m.do(Persist{m.committed})
+	return true
+}
+
+// commit writes the state. If the state does not fit into a record, commit fails the run and returns
+// false.
+func (m *machine) commit() bool {
+	if m.persist(failureRoom) {
+		return true
+	}
+	m.State = *m.committed.clone()
+	m.stop(true)
+	m.Err = tooLarge()
+	return false
+}
+
+func tooLarge() *errcode.Error {
+	return &errcode.Error{
+		Code:    errcode.TooLarge,
+		Op:      "write warm set",
+		Message: "the URLs of the warm set exceed the size limit of a record; use fewer items",
+	}
+}
+
+func (m *machine) onRequest(ev Event) *errcode.Error {
+	if m.stopping {
+		m.do(Hold{})
+		return nil
+	}
+	switch ev := ev.(type) {
+	case Configure:
+		return m.onConfigure(ev)
+	case Overwritten:
+		m.do(Respond{})
+		m.do(Reload{})
+	case RunNow:
+		if !m.Exists() {
+			return NotFound(m.Name)
+		}
+		if m.MayBegin(m.Now) {
+			m.begin()
+		}
+		m.do(Respond{})
+	case Delete:
+		if !m.Exists() {
+			return NotFound(m.Name)
+		}
+		if m.busy() {
+			m.stopForRequest()
+			return nil
+		}
+		m.removeObsolete()
+		m.Set = Set{Name: m.Name, checks: m.checks}
+		m.do(Remove{})
+		m.do(Respond{})
+	}
+	return nil
+}
+
+func (m *machine) onConfigure(ev Configure) *errcode.Error {
+	switch {
+	case m.Exists() && ev.Same:
+		m.do(Respond{})
+		m.do(Then{Tick{}})
+		return nil
+	case m.Exists() && !ev.Replace:
+		return &errcode.Error{
+			Code:    errcode.IDConflict,
+			Op:      "create warm set",
+			Subject: ev.Spec.Name,
+			Field:   "name",
+			Message: "there is a warm set of this name with other settings; replace them, or choose another name",
+		}
+	case m.busy():
+		m.stopForRequest()
+		return nil
+	}
+	if t := ev.Spec.Group.Task; t.LacksSecret() {
+		t.Secret = m.WebhookSecret(t.URL, ev.Secret)
+	}
+	before := m.State
+	m.State.Configure(ev.Spec, m.Now)
+	if !m.persist(failureRoom) {
+		m.State = before
+		return tooLarge()
+	}
+	// The same write records the settings and the run, so that a caller can wait for its end.
+	m.do(Respond{})
+	m.begin()
+	return nil
+}
+
+// stopForRequest ends the run and its downloads, and then handles the request again.
+func (m *machine) stopForRequest() {
+	m.do(Hold{})
+	m.stop(false)
+	m.Err = nil
+}
+
+// stop cancels the downloads, after those that are being created. With discard, versions that have
+// arrived are removed too.
+func (m *machine) stop(discard bool) {
+	m.endCheck()
+	if !m.stopping {
+		m.stopping = true
+		m.do(Then{stopBegun{transfers: m.Pending(), discard: discard && m.Spec.Keep > 1}})
+	}
+}
+
+// onStopped records the end of a run that was stopped.
+func (m *machine) onStopped(ev Stopped) {
+	cause := m.Err
+	if cause == nil {
+		for _, end := range ev.Ends {
+			m.recordResult(end.Spec.ID, end)
+		}
+	} else {
+		m.do(LogRun{Err: cause})
+	}
+	m.Abandon(cause, m.Now)
+	if !m.persist(0) { // the results do not fit
+		m.State = *m.committed.clone()
+		m.Abandon(cause, m.Now)
+		m.persist(0) // without any room left, the record stays as it is
+	}
+	m.removeObsolete()
+	m.do(Then{stopFinished{}})
+}
+
+func (m *machine) onReport(ev Event) {
+	switch ev := ev.(type) {
+	case Found:
+		m.onFound(ev)
+	case ListRead:
+		m.onListRead(ev)
+	case UnlistedCanceled:
+		m.onUnlistedCanceled(ev)
+	case ItemChecked:
+		m.onItemChecked(ev)
+	case Created:
+		m.onCreated(ev)
+	case Ended:
+		if !m.stopping && m.recordResult(ev.Transfer, ev.End) {
+			m.checkpointSoon()
+		}
+	case CheckpointDue:
+		m.onCheckpoint()
+	case Stopped:
+		m.onStopped(ev)
+	case VersionsRemoved:
+		if m.Removed(ev.Destinations) {
+			m.commit()
+		}
+	}
+}

@@ -1,0 +1,166 @@
+package warm
+
+import (
+	"time"
+
+	"godwit/transfer/errcode"
+	"godwit/transfer/request"
+)
+
+// patience is how long unfinished checks may delay the next run once it is due. It is measured from
+// the last result of a check.
+const patience = 10 * time.Second
+
+// check is the first part of a run: it reads the list, checks the sources, and creates downloads.
+type check struct {
+	// list waits here while the downloads that are no longer on it are canceled.
+	list ListRead
+	// open counts the items that are being checked. progress is the time of the last result, zero
+	// while the list is read.
+	open     int
+	progress time.Time
+	// found has the downloads that are still to be created. admitted has the sizes of the downloads
+	// that were already accepted, by item index.
+	found    []Download
+	admitted map[int]int64
+}
+
+func (m *machine) beginCheck() {
+	m.checks++
+	m.check = &check{admitted: map[int]int64{}}
+	m.do(BeginCheck{})
+	if m.commit() {
+		m.do(ReadList{m.checks})
+	}
+}
+
+func (m *machine) endCheck() {
+	if m.check != nil {
+		m.check = nil
+		m.do(EndCheck{})
+	}
+}
+
+// isChecking reports whether the check with this number is still wanted.
+func (m *machine) isChecking(number int) bool { return m.check != nil && m.checks == number }
+
+// onListRead cancels the downloads that are no longer on the list. The items stay until that is
+// done, so that the record names each download until it has ended.
+func (m *machine) onListRead(ev ListRead) {
+	if !m.isChecking(ev.Check) {
+		return
+	}
+	if ev.Err != nil {
+		m.failCheck(ev.Err)
+		return
+	}
+	if unlisted := m.clone().SetList(ev.List, m.Identify); len(unlisted) > 0 {
+		m.check.list = ev
+		m.do(CancelUnlisted{Check: ev.Check, Transfers: unlisted})
+		return
+	}
+	m.checkItems(ev)
+}
+
+func (m *machine) onUnlistedCanceled(ev UnlistedCanceled) {
+	switch {
+	case !m.isChecking(ev.Check):
+	case ev.Err != nil:
+		m.failCheck(ev.Err)
+	default:
+		m.checkItems(m.check.list)
+	}
+}
+
+func (m *machine) failCheck(err *errcode.Error) {
+	m.do(LogRun{Err: err})
+	m.endCheck()
+	m.do(CloseGroup{m.group()})
+	m.Fail(err, m.Now)
+	m.commit()
+}
+
+// checkItems replaces the items with those of the list, and checks those that have no download.
+func (m *machine) checkItems(list ListRead) {
+	m.SetList(list.List, m.Identify)
+	m.ListWarnings = list.Warnings
+	var candidates []Download
+	for i := range m.Items {
+		item := &m.Items[i]
+		if item.Outcome != "" || item.Transfer != "" {
+			continue
+		}
+		spec, e := m.Request(item)
+		if e != nil {
+			item.fail(e)
+			continue
+		}
+		candidates = append(candidates, Download{Item: i, Request: spec, Size: spec.Size, Latest: item.Latest()})
+	}
+	m.check.open = len(candidates)
+	m.check.progress = m.Now
+	if len(candidates) == 0 {
+		m.startDownloads()
+		return
+	}
+	m.do(CheckItems{Check: m.checks, Downloads: candidates})
+}
+
+func (m *machine) onItemChecked(ev ItemChecked) {
+	if !m.isChecking(ev.Check) {
+		return
+	}
+	item := &m.Items[ev.Download.Item]
+	item.Outcome = ev.Outcome
+	item.Err = ev.Err
+	if ev.Outcome == "" {
+		m.check.found = append(m.check.found, ev.Download)
+	}
+	m.check.progress = m.Now
+	m.check.open--
+	if m.check.open == 0 {
+		m.startDownloads()
+	} else {
+		m.checkpointSoon()
+	}
+}
+
+// startDownloads records the downloads that were found, and then creates them.
+func (m *machine) startDownloads() {
+	c := m.check
+	sizes := map[int]int64{}
+	for _, d := range c.found {
+		sizes[d.Item] = d.Size
+	}
+	m.ApplyMaxBytes(sizes, c.admitted)
+	var requests []request.Spec
+	for _, d := range c.found {
+		if item := &m.Items[d.Item]; item.Outcome == "" {
+			item.Transfer = d.Request.ID
+			c.admitted[d.Item] = d.Size
+			requests = append(requests, d.Request)
+		}
+	}
+	c.found = nil
+	if len(requests) > 0 {
+		if !m.commit() {
+			return
+		}
+		m.do(CreateDownloads{Run: m.Run, Requests: requests})
+	}
+	if c.open == 0 {
+		m.do(Then{checkFinished{m.checks}})
+	}
+}
+
+// onCheckFinished ends the first part of a run, once all its downloads have been created.
+func (m *machine) onCheckFinished(ev checkFinished) {
+	if !m.isChecking(ev.check) {
+		return
+	}
+	m.endCheck()
+	m.Fetching = true
+	if len(m.Pending()) == 0 || m.commit() {
+		m.do(CloseGroup{m.group()})
+	}
+}
