@@ -13,7 +13,9 @@ type Effect interface{ effect() }
 // Ordered effects. Each waits until the earlier ones are done or answered, including those of earlier
 // events. They are dropped if another owner has written the record.
 type (
-	// Persist writes the record. The write may store the State of a later Persist instead.
+	// Persist writes the record. The write may store the State of a later Persist instead, unless an
+	// effect that needs a response is between them: the record must not name a new run before the
+	// group of the previous run is closed.
 	Persist struct{ State *State }
 	// Remove removes the record.
 	Remove struct{}

@@ -27,6 +27,10 @@ type logic struct {
 	set warm.Set
 	// body is the stored form of the last Persist; nil if the set does not exist.
 	body *recordpb.WarmSet
+	// lastWrite is the queued write that a Persist may share, or nil. writing is the body of the write
+	// in progress.
+	lastWrite *write
+	writing   *recordpb.WarmSet
 	// message preserves unknown fields written by later versions.
 	message *recordpb.WarmState
 	// check is the context of the last BeginCheck, and endCheck cancels it.
@@ -84,6 +88,7 @@ func (l *logic) Restore(ctx actor.Context, body []byte) error {
 	l.set = warm.Set{Name: l.At.ID}
 	l.message = &recordpb.WarmState{}
 	l.body = nil
+	l.lastWrite = nil
 	if body == nil {
 		return nil
 	}
@@ -100,7 +105,7 @@ func (l *logic) Restore(ctx actor.Context, body []byte) error {
 }
 
 // Encode implements entity.Logic.
-func (l *logic) Encode() (proto.Message, error) { return l.body, nil }
+func (l *logic) Encode() (proto.Message, error) { return l.writing, nil }
 
 // Idle implements entity.Logic.
 func (l *logic) Idle() (bool, time.Time) { return l.set.Idle() }

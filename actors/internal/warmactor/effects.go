@@ -3,6 +3,7 @@ package warmactor
 import (
 	"context"
 	"log/slog"
+	"slices"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -11,6 +12,7 @@ import (
 	"godwit/actors/internal/entity"
 	"godwit/actors/internal/message"
 	"godwit/actors/record"
+	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/transfer"
 	"godwit/transfer/warm"
 )
@@ -22,16 +24,34 @@ type (
 	background struct{ do func(context.Context) any }
 )
 
+// write is a queued write of the record.
+type write struct{ body *recordpb.WarmSet }
+
+// queueWrite queues a write of the body. It shares the last queued write, unless a step is between.
+func (l *logic) queueWrite() {
+	if l.lastWrite == nil {
+		l.lastWrite = &write{}
+		l.Queue(l.lastWrite)
+	}
+	l.lastWrite.body = l.body
+}
+
+func (l *logic) queueStep(do func(context.Context) any) {
+	l.lastWrite = nil
+	l.Queue(&step{do})
+}
+
 // dispatch executes an immediate effect, or queues an ordered one.
 func (l *logic) dispatch(ctx actor.Context, effect warm.Effect, w *work, request message.Held) {
 	check := l.check
 	switch e := effect.(type) {
 	case warm.Persist:
 		l.body = l.seal(e.State)
-		l.Queue(entity.Save{})
+		l.queueWrite()
 	case warm.Remove:
 		l.Stopped(ctx)
 		l.body = nil
+		l.lastWrite = nil
 		l.Queue(entity.Forget{})
 	case warm.Respond:
 		body := l.body
@@ -39,7 +59,7 @@ func (l *logic) dispatch(ctx actor.Context, effect warm.Effect, w *work, request
 	case warm.Then, warm.Reload:
 		l.Queue(e)
 	case warm.FindDownloads:
-		l.Queue(&step{func(c context.Context) any { return w.find(c, e) }})
+		l.queueStep(func(c context.Context) any { return w.find(c, e) })
 	case warm.ReadList:
 		l.Queue(&background{func(context.Context) any {
 			read := warm.ListRead{Check: e.Check}
@@ -47,27 +67,27 @@ func (l *logic) dispatch(ctx actor.Context, effect warm.Effect, w *work, request
 			return read
 		}})
 	case warm.CreateDownloads:
-		l.Queue(&step{func(c context.Context) any { return w.create(c, check, e) }})
+		l.queueStep(func(c context.Context) any { return w.create(c, check, e) })
 	case warm.CloseGroup:
-		l.Queue(&step{func(c context.Context) any {
+		l.queueStep(func(c context.Context) any {
 			err := w.Transfers.Repeat(c, func() error { return w.closeGroup(c, e.Group) })
 			if err != nil && c.Err() == nil {
 				w.log.WarnContext(c, "the completion group of a warm set was not enabled", slog.Any("error", err))
 			}
 			return warm.Tick{}
-		}})
+		})
 	case warm.RemoveVersions:
-		l.Queue(&step{func(c context.Context) any {
+		l.queueStep(func(c context.Context) any {
 			return warm.VersionsRemoved{Destinations: w.remove(c, e.Destinations)}
-		}})
+		})
 	case warm.Stop:
-		l.Queue(&step{func(c context.Context) any {
+		l.queueStep(func(c context.Context) any {
 			ends, err := w.stop(c, e)
 			if err != nil {
 				return stopFailed{err}
 			}
 			return warm.Stopped{Ends: ends}
-		}})
+		})
 
 	case warm.Hold:
 		l.Hold(request)
@@ -113,6 +133,12 @@ func (l *logic) dispatch(ctx actor.Context, effect warm.Effect, w *work, request
 // Perform implements entity.Logic.
 func (l *logic) Perform(ctx actor.Context, effect any) {
 	switch e := effect.(type) {
+	case *write:
+		if e == l.lastWrite {
+			l.lastWrite = nil
+		}
+		l.writing = e.body
+		l.Pending = slices.Insert(l.Pending, 0, any(entity.Save{}))
 	case *step:
 		l.Await(ctx, e.do)
 	case *background:
