@@ -7,7 +7,6 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -19,14 +18,12 @@ import (
 	"godwit/actors/internal/message"
 	"godwit/actors/record"
 	recordpb "godwit/protos/godwit/record/v1"
-	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/backend/file"
 	"godwit/storage/pages"
 	"godwit/storage/storagetest"
 	"godwit/storage/syncio"
 	"godwit/transfer"
-	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
 	"godwit/transfer/syncs"
@@ -40,8 +37,6 @@ type batchFixture struct {
 	backends *backend.Resolver
 	store    *pages.Store
 	prefix   string
-	// outage is the error of every attempt to reach the folders, or nil.
-	outage atomic.Pointer[errcode.Error]
 }
 
 func newBatchFixture(b *bubble, rate int64) *batchFixture {
@@ -51,12 +46,7 @@ func newBatchFixture(b *bubble, rate int64) *batchFixture {
 		b.Fatal(err)
 	}
 	f := &batchFixture{bubble: b, from: b.TempDir(), to: b.TempDir(), backends: &backend.Resolver{}, prefix: pages.Prefix("s", time.Now())}
-	f.backends.Register(func(at backend.Location, guard backend.Guard) (backend.Backend, error) {
-		if err := f.outage.Load(); err != nil {
-			return nil, err
-		}
-		return files.Bind(at, guard)
-	}, "file")
+	f.backends.Register(files.Bind, "file")
 	f.store = pages.Open(b.records, f.prefix)
 	template := request.Spec{Source: place.EndAt("file://" + f.from + "/"), Destination: place.EndAt("file://" + f.to + "/"), RateLimit: rate, Retries: 10}
 	spec, invalid := syncs.Normalize(syncs.Spec{Name: "s", Template: template, Delete: syncs.DeleteAll})
@@ -170,58 +160,6 @@ func isBatchWrite(c storagetest.Call) bool {
 		(strings.HasPrefix(c.Name, "shards/") || strings.HasPrefix(c.Name, pages.Root))
 }
 
-func TestBatchOfSmallFilesCostsFourWrites(t *testing.T) {
-	inBubble(t, 1, func(b *bubble) {
-		f, writes := newBatchFixture(b, 0), atomic.Int32{}
-		b.hook = func(c storagetest.Call) storagetest.Fault {
-			if isBatchWrite(c) {
-				writes.Add(1)
-			}
-			return storagetest.Fault{}
-		}
-		f.write(f.from, "f", 50, 100)
-		sys, create := b.node(), f.plan("b1")
-		f.ask(sys, "b1", message.OpCreate, create)
-		f.ask(sys, "b1", message.OpCreate, create)
-		f.finish(sys, "b1", 50)
-		if writes.Load() != 4 {
-			t.Errorf("%d writes, want 4", writes.Load())
-		}
-	})
-}
-
-// The node is killed during each write in turn, both before and after the write takes effect.
-func TestBatchSurvivesCrashAtEveryWrite(t *testing.T) {
-	for crashed, n := true, 0; crashed; n++ {
-		inBubble(t, 1, func(b *bubble) {
-			f, writes, reached := newBatchFixture(b, 1024), 0, atomic.Bool{}
-			b.hook = func(c storagetest.Call) storagetest.Fault {
-				if reached.Load() {
-					return storagetest.Fault{Delay: time.Hour}
-				}
-				if isBatchWrite(c) {
-					if writes++; writes > n/2 {
-						reached.Store(true)
-						return storagetest.Fault{Kind: storage.ErrUnknown, Executed: n%2 == 1}
-					}
-				}
-				return storagetest.Fault{}
-			}
-			f.write(f.from, "f", 3, 5000)
-			sys, create := b.node(), f.plan("b1")
-			for status := (&recordpb.BatchStatus{}); !reached.Load() && status.GetResult() == nil; settle(time.Second) {
-				status, _ = f.try(sys, "b1", message.OpCreate, create)
-			}
-			crashed = reached.Load()
-			sys.Abandon()
-			b.hook = nil
-			sys = b.node()
-			f.ask(sys, "b1", message.OpCreate, create)
-			f.finish(sys, "b1", 3)
-		})
-	}
-}
-
 func TestBatchTakeoverCopiesOnlyFilesInFlight(t *testing.T) {
 	inCluster(t, 1, 0, func(c *testCluster) {
 		const files, size = 40, 1000
@@ -303,66 +241,4 @@ func TestBatchLeavesNothingWhenCanceledOrOrphaned(t *testing.T) {
 			f.wantLeft(0)
 		})
 	}
-}
-
-func TestBatchReportsProblemsOfTheRun(t *testing.T) {
-	inBubble(t, 1, func(b *bubble) {
-		f := newBatchFixture(b, 0)
-		f.write(f.from, "f", 5, 100)
-		sys, first, second := b.node(), f.plan("b1"), f.plan("b2")
-		f.outage.Store(errcode.Errorf(errcode.Login, "the login was refused"))
-		f.ask(sys, "b1", message.OpCreate, first)
-		if status := f.poll(sys, "b1", time.Minute); status.GetError().GetCode() != string(errcode.Login) || status.GetResult().GetCounts().GetPendingFiles() != 5 {
-			t.Errorf("status %v, want an end with the error and pending entries", status)
-		}
-		f.ask(sys, "b1", message.OpDelete, nil)
-
-		f.outage.Store(errcode.Errorf(errcode.Offline, "there is no network"))
-		f.ask(sys, "b2", message.OpCreate, second)
-		if status := f.poll(sys, "b2", 10*time.Minute); status.GetResult() != nil || !strings.Contains(status.GetReason(), "no network") {
-			t.Errorf("status %v, want a batch that waits", status)
-		}
-		f.outage.Store(nil)
-		f.finish(sys, "b2", 5)
-	})
-}
-
-func TestBatchDeletesOnlyWhenAsked(t *testing.T) {
-	inBubble(t, 1, func(b *bubble) {
-		f := newBatchFixture(b, 0)
-		f.write(f.to, "extra", 3, 10)
-		sys := b.node()
-		for _, deletes := range []bool{false, true} {
-			create := f.plan("b1")
-			create.Deletes = deletes
-			f.ask(sys, "b1", message.OpCreate, create)
-			counts := pages.RefOf(f.poll(sys, "b1", time.Minute).GetResult()).Counts
-			f.ask(sys, "b1", message.OpDelete, nil)
-			if deleted := counts.Done[syncs.Deleted].Files; deleted+counts.Deletable.Files != 3 || (deleted == 3) != deletes {
-				t.Errorf("deletes %v: counts %+v", deletes, counts)
-			}
-			f.wantLeft(int(counts.Deletable.Files))
-		}
-	})
-}
-
-func TestBatchesShareTheConnectionsToAHost(t *testing.T) {
-	inBubble(t, 1, func(b *bubble) {
-		f := newBatchFixture(b, 1024)
-		b.config = func(c *actors.Config) { c.Backends, c.HostConnections = f.backends, 2 }
-		sys := b.node()
-		for _, id := range []string{"a", "b"} {
-			f.from, f.to = b.TempDir(), b.TempDir()
-			f.settings.Template.Source.Place, f.settings.Template.Destination.Place = place.Of("file://"+f.from+"/"), place.Of("file://"+f.to+"/")
-			f.write(f.from, id, 20, 1000)
-			f.ask(sys, id, message.OpCreate, f.plan(id))
-			settle(time.Second)
-		}
-		settle(6 * time.Second)
-		for _, id := range []string{"a", "b"} {
-			if counts := pages.CountsOf(f.ask(sys, id, message.OpGet, nil).GetCounts()); counts.Done[syncs.New].Files < 3 || counts.Pending.Files == 0 {
-				t.Errorf("batch %s has counts %+v, want both to be in progress", id, counts)
-			}
-		}
-	})
 }

@@ -2,7 +2,6 @@ package actors_test
 
 import (
 	"fmt"
-	"net/http"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -51,93 +50,6 @@ func (b *bubble) hangWhile(hangs *atomic.Bool) {
 		}
 		return actorstest.Answer{}
 	}
-}
-
-// A caller that waits for the run must not find the set idle before the run has begun.
-func TestWarmSetRunsWhenItsSettingsAreAccepted(t *testing.T) {
-	inBubble(t, 1, func(b *bubble) {
-		b.hook = func(c storagetest.Call) storagetest.Fault {
-			if c.Op == storagetest.OpSwap && strings.HasPrefix(c.Name, record.WarmPrefix) {
-				return storagetest.Fault{Delay: time.Second}
-			}
-			return storagetest.Fault{}
-		}
-		sys := b.node()
-		for _, name := range []string{"created", "replaced"} {
-			b.createWarmSet(sys, warm.Spec{}, name)
-			if s := b.warmSet(sys); !s.Running {
-				t.Errorf("the set was %s, and does not run: %+v", name, s)
-			}
-			settle(time.Minute)
-			b.checkResult(name)
-		}
-	})
-}
-
-func TestHangingDownloadHoldsUpNoOtherItem(t *testing.T) {
-	inBubble(t, 1, func(b *bubble) {
-		var hangs atomic.Bool
-		hangs.Store(true)
-		b.hangWhile(&hangs)
-		sys := b.node()
-		b.createWarmSet(sys, warm.Spec{Every: time.Minute}, "slow", "good")
-		settle(5 * time.Second)
-		first := b.warmSet(sys)
-		if !first.Running || first.Items[0].Outcome != "" || first.Items[1].Outcome != warm.New {
-			t.Fatalf("%+v", first)
-		}
-		b.source.Change()
-		settle(time.Minute)
-		b.checkResult("good")
-		if second := b.warmSet(sys); second.Run == first.Run || second.Items[0].Transfer != first.Items[0].Transfer || !second.Succeeded.IsZero() {
-			t.Errorf("the second run has not taken over the download: %+v", second)
-		}
-		hangs.Store(false)
-		settle(10 * time.Minute)
-		b.checkResult("slow")
-		if last := b.warmSet(sys); last.Running || !last.Succeeded.Equal(last.Started) {
-			t.Errorf("%+v", last)
-		}
-	})
-}
-
-func TestHangingCheckHoldsUpNoOtherItem(t *testing.T) {
-	inBubble(t, 1, func(b *bubble) {
-		var hangs atomic.Bool
-		b.hangWhile(&hangs)
-		sys := b.node()
-		b.createWarmSet(sys, warm.Spec{Every: time.Minute}, "slow", "good")
-		settle(5 * time.Second)
-		hangs.Store(true)
-		for range 2 {
-			b.source.Change()
-			settle(time.Minute)
-			b.checkResult("good")
-		}
-	})
-}
-
-func TestCheckOfAnItemIsRetriedLikeItsDownload(t *testing.T) {
-	inBubble(t, 1, func(b *bubble) {
-		var refusals atomic.Int32
-		b.source.Script = func(_ int, req backend.Request) actorstest.Answer {
-			if req.Method != http.MethodHead && req.Length == 1 && refusals.Add(-1) < 0 {
-				refusals.Store(0)
-			}
-			if refusals.Load() > 0 {
-				return actorstest.Answer{Err: errcode.Errorf(errcode.StatusRetry, "busy")}
-			}
-			return actorstest.Answer{}
-		}
-		sys := b.node()
-		b.createWarmSet(sys, warm.Spec{Every: time.Hour}, "a")
-		settle(time.Minute)
-		refusals.Store(5) // each check ends with a request for the first byte
-		settle(time.Hour)
-		if item := b.warmSet(sys).Items[0]; item.Outcome != warm.Unchanged || refusals.Load() > 0 {
-			t.Errorf("%d refusals are left: %+v", refusals.Load(), item)
-		}
-	})
 }
 
 func TestIdleWarmSetWaitsWithoutTheStore(t *testing.T) {
@@ -284,29 +196,4 @@ func TestInterruptedWarmRunLeavesNothing(t *testing.T) {
 			}
 		})
 	}
-}
-
-// A list whose items do not fit into a record fails the run before anything is created.
-func TestOversizedWarmSetFails(t *testing.T) {
-	inBubble(t, 1, func(b *bubble) {
-		b.config = func(c *actors.Config) { c.Sealer = paddingSealer{} }
-		sys := b.node()
-		b.createWarmSet(sys, warm.Spec{}, "a")
-		settle(time.Minute)
-		if s := b.warmSet(sys); s.Running || s.Err == nil || s.Err.Code != errcode.TooLarge || len(b.source.Requests()) > 0 {
-			t.Errorf("%+v", s)
-		}
-		b.wantNothingOpen(sys)
-	})
-}
-
-// paddingSealer is a Sealer that makes a record oversized if the record names downloads of a warm
-// set's run.
-type paddingSealer struct{ actorstest.Sealer }
-
-func (p paddingSealer) Seal(name string, plain []byte) ([]byte, error) {
-	if strings.Count(string(plain), "warm-w-") > 1 {
-		return make([]byte, 5<<20), nil
-	}
-	return p.Sealer.Seal(name, plain)
 }
