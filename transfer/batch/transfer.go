@@ -13,9 +13,21 @@ import (
 
 // This file interprets the state of the transfer of a large file.
 
-// IsDoubtful reports whether a transfer warns that it may not have saved the listed file: its end is
+// CheckResult returns why a transfer that has ended without failing does not count as a copy of the
+// listed file, or nil.
+func CheckResult(end *transfer.State, listed *content.Version) *errcode.Error {
+	switch {
+	case end.Phase == transfer.PhaseCanceled:
+		return errcode.Errorf(errcode.State, "the transfer %s was canceled; run the sync again to copy the file", end.Spec.ID)
+	case isDoubtful(end, listed):
+		return end.Gen.Warning
+	}
+	return nil
+}
+
+// isDoubtful reports whether a transfer warns that it may not have saved the listed file: its end is
 // unconfirmed, or the server began to send a web page after the sync had checked the file.
-func IsDoubtful(end *transfer.State, listed *content.Version) bool {
+func isDoubtful(end *transfer.State, listed *content.Version) bool {
 	switch warning := end.Gen.Warning; {
 	case warning == nil:
 		return false

@@ -6,7 +6,9 @@ import (
 
 	"godwit/transfer"
 	"godwit/transfer/content"
+	"godwit/transfer/errcode"
 	"godwit/transfer/place"
+	"godwit/transfer/syncs"
 )
 
 func TestCopiedVersion(t *testing.T) {
@@ -29,6 +31,35 @@ func TestCopiedVersion(t *testing.T) {
 		end.Spec.Source.Place, end.Gen.Validator, end.Gen.Plan.Size = place.Of(tc.source), tc.copied, 9
 		if got := CopiedVersion(tc.listed, end); (*got != tc.listed) != tc.changed || got.Size != 9 {
 			t.Errorf("%s: version %+v, want changed = %v", tc.name, got, tc.changed)
+		}
+	}
+}
+
+func TestCheckResult(t *testing.T) {
+	const large = syncs.LargeFile + 1
+	for _, tc := range []struct {
+		name          string
+		phase         transfer.Phase
+		warning, want errcode.Code
+		copied        int64
+	}{
+		{"completed", transfer.PhaseCompleted, "", "", large},
+		{"canceled", transfer.PhaseCanceled, "", errcode.State, 0},
+		{"unconfirmed end", transfer.PhaseCompleted, errcode.Protocol, errcode.Protocol, large},
+		{"web page in place of the file", transfer.PhaseCompleted, errcode.WebPage, errcode.WebPage, 900},
+		{"file that is a web page", transfer.PhaseCompleted, errcode.WebPage, "", large},
+	} {
+		end := &transfer.State{Phase: tc.phase}
+		end.Gen.Plan.Size = tc.copied
+		if tc.warning != "" {
+			end.Gen.Warning = &errcode.Error{Code: tc.warning}
+		}
+		var got errcode.Code
+		if err := CheckResult(end, &content.Version{Size: large}); err != nil {
+			got = err.Code
+		}
+		if got != tc.want {
+			t.Errorf("%s: code %q, want %q", tc.name, got, tc.want)
 		}
 	}
 }

@@ -11,7 +11,6 @@ import (
 	"godwit/storage/syncio"
 	"godwit/transfer"
 	"godwit/transfer/batch"
-	"godwit/transfer/errcode"
 	"godwit/transfer/syncs"
 )
 
@@ -67,11 +66,9 @@ func (c *largeCopy) run(ctx context.Context, syncer *syncio.Syncer) error {
 		return end.Err
 	case end.Phase == transfer.PhaseFailed:
 		return syncer.FinishFailed(ctx, &c.Entry, end.Err)
-	case end.Phase == transfer.PhaseCompleted && batch.IsDoubtful(end, c.Entry.Source):
-		c.Entry.Fail(end.Gen.Warning)
-		return nil
-	case end.Phase == transfer.PhaseCanceled:
-		c.Entry.Fail(errcode.Errorf(errcode.State, "the transfer %s was canceled; run the sync again to copy the file", c.Transfer))
+	}
+	if unusable := batch.CheckResult(end, c.Entry.Source); unusable != nil {
+		c.Entry.Fail(unusable)
 		return nil
 	}
 	if err := c.cfg.Guard(ctx); err != nil {
