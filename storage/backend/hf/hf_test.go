@@ -69,7 +69,7 @@ func (committer) Get(t *testing.T, _ string) ([]byte, bool) {
 
 func TestSuite(t *testing.T) {
 	hub, c := start(t, hftest.Token, hftest.Faults{Private: true})
-	backendtest.Run(t, backendtest.Place{Backend: c, Root: at("hf://datasets/" + hftest.Dataset + "@refs/pr/1/"), Files: committer{hub}, Commits: true})
+	backendtest.Run(t, backendtest.Place{Backend: c, Root: at("hf://datasets/" + hftest.Dataset + "@refs/pr/1/"), Files: committer{hub}, Commits: true, ReadOnly: true})
 }
 
 func TestEveryFileHasTheListedHash(t *testing.T) {
