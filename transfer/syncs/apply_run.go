@@ -150,11 +150,16 @@ func (m *machine) onPagePlanned(ev PagePlanned) {
 		j.planning.failures = 0
 	}
 	j.planning.reason = ""
+	if run.DryRun {
+		run.Counts.Add(ev.Predicted)
+	} else { // so that the totals are complete as soon as the run is planned
+		run.Counts.Add(ev.Table.Counts())
+		run.Counts.Subtract(run.Table.Counts())
+	}
 	run.Table = ev.Table
 	run.Cursor = ev.Cursor
 	run.AddGaps(ev.Gaps)
 	run.IndexLost = run.IndexLost || ev.IndexLost
-	run.Counts.Add(ev.Predicted)
 	m.hurry()
 }
 

@@ -161,3 +161,15 @@ func TestTakeoverRecordsTheIndexBeforeItRemovesThePredecessor(t *testing.T) {
 		t.Errorf("the change is not over: %+v", w.record.SourceChange)
 	}
 }
+
+func TestTotalsAreKnownWhenThePlanEnds(t *testing.T) {
+	w := newSimulation(t, page{copies: 1}, page{copies: 2})
+	w.start(settings())
+	w.until(func() bool { return w.planner != nil })
+	for w.planner != nil {
+		w.plan()
+	}
+	if run := w.sync.Last(); !run.Planned || run.Counts.Pending.Files != 3 {
+		t.Errorf("the run is %+v", run)
+	}
+}
