@@ -93,7 +93,11 @@ func (m *machine) onRequest(ev Event) *errcode.Error {
 	create, creates := ev.(Create)
 	switch {
 	case m.deleting && !deletes:
-		return &errcode.Error{Code: errcode.Overloaded, Op: "reach batch", Message: "the batch is being deleted; try again"}
+		return &errcode.Error{
+			Code:    errcode.Overloaded,
+			Op:      "reach batch",
+			Message: "the batch is being deleted; try again",
+		}
 	case m.Exists():
 	case deletes:
 		return nil

@@ -18,7 +18,8 @@ import (
 func CheckResult(end *transfer.State, listed *content.Version) *errcode.Error {
 	switch {
 	case end.Phase == transfer.PhaseCanceled:
-		return errcode.Errorf(errcode.State, "the transfer %s was canceled; run the sync again to copy the file", end.Spec.ID)
+		return errcode.Errorf(errcode.State,
+			"the transfer %s was canceled; run the sync again to copy the file", end.Spec.ID)
 	case isDoubtful(end, listed):
 		return end.Gen.Warning
 	}

@@ -39,7 +39,7 @@ func (s *Set) Idle() (idle bool, until time.Time) {
 }
 
 // busy reports whether a run or a download is still unfinished.
-func (s *Set) busy() bool { return s.Running || len(s.Pending()) > 0 }
+func (s *Set) busy() bool { return s.Running || len(s.pending()) > 0 }
 
 // NotFound returns the error for a name that no warm set has.
 func NotFound(name string) *errcode.Error {
@@ -140,7 +140,7 @@ func (m *machine) onRequest(ev Event) *errcode.Error {
 		if !m.Exists() {
 			return NotFound(m.Name)
 		}
-		if m.MayBegin(m.Now) {
+		if m.mayBegin(m.Now) {
 			m.begin()
 		}
 		m.do(Respond{})
@@ -179,10 +179,10 @@ func (m *machine) onConfigure(ev Configure) *errcode.Error {
 		return nil
 	}
 	if t := ev.Spec.Group.Task; t.LacksSecret() {
-		t.Secret = m.WebhookSecret(t.URL, ev.Secret)
+		t.Secret = m.webhookSecret(t.URL, ev.Secret)
 	}
 	before := m.State
-	m.State.Configure(ev.Spec, m.Now)
+	m.configure(ev.Spec, m.Now)
 	if !m.persist(failureRoom) {
 		m.State = before
 		return tooLarge()
@@ -206,7 +206,7 @@ func (m *machine) stop(discard bool) {
 	m.endCheck()
 	if !m.stopping {
 		m.stopping = true
-		m.do(Then{stopBegun{transfers: m.Pending(), discard: discard && m.Spec.Keep > 1}})
+		m.do(Then{stopBegun{transfers: m.pending(), discard: discard && m.Spec.Keep > 1}})
 	}
 }
 
@@ -220,10 +220,10 @@ func (m *machine) onStopped(ev Stopped) {
 	} else {
 		m.do(LogRun{Err: cause})
 	}
-	m.Abandon(cause, m.Now)
+	m.abandonRun(cause, m.Now)
 	if !m.persist(0) { // the results do not fit
 		m.State = *m.committed.clone()
-		m.Abandon(cause, m.Now)
+		m.abandonRun(cause, m.Now)
 		m.persist(0) // without any room left, the record stays as it is
 	}
 	m.removeObsolete()
@@ -251,7 +251,7 @@ func (m *machine) onReport(ev Event) {
 	case Stopped:
 		m.onStopped(ev)
 	case VersionsRemoved:
-		if m.Removed(ev.Destinations) {
+		if m.forgetObsolete(ev.Destinations) {
 			m.commit()
 		}
 	}

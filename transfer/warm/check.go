@@ -54,7 +54,7 @@ func (m *machine) onListRead(ev ListRead) {
 		m.failCheck(ev.Err)
 		return
 	}
-	if unlisted := m.clone().SetList(ev.List, m.Identify); len(unlisted) > 0 {
+	if unlisted := m.clone().setList(ev.List, m.Identify); len(unlisted) > 0 {
 		m.check.list = ev
 		m.do(CancelUnlisted{Check: ev.Check, Transfers: unlisted})
 		return
@@ -76,13 +76,13 @@ func (m *machine) failCheck(err *errcode.Error) {
 	m.do(LogRun{Err: err})
 	m.endCheck()
 	m.do(CloseGroup{m.group()})
-	m.Fail(err, m.Now)
+	m.failRun(err, m.Now)
 	m.commit()
 }
 
 // checkItems replaces the items with those of the list, and checks those that have no download.
 func (m *machine) checkItems(list ListRead) {
-	m.SetList(list.List, m.Identify)
+	m.setList(list.List, m.Identify)
 	m.ListWarnings = list.Warnings
 	var candidates []Download
 	for i := range m.Items {
@@ -132,7 +132,7 @@ func (m *machine) startDownloads() {
 	for _, d := range c.found {
 		sizes[d.Item] = d.Size
 	}
-	m.ApplyMaxBytes(sizes, c.admitted)
+	m.applyMaxBytes(sizes, c.admitted)
 	var requests []request.Spec
 	for _, d := range c.found {
 		if item := &m.Items[d.Item]; item.Outcome == "" {
@@ -160,7 +160,7 @@ func (m *machine) onCheckFinished(ev checkFinished) {
 	}
 	m.endCheck()
 	m.Fetching = true
-	if len(m.Pending()) == 0 || m.commit() {
+	if len(m.pending()) == 0 || m.commit() {
 		m.do(CloseGroup{m.group()})
 	}
 }

@@ -194,7 +194,7 @@ func (w *simulation) running() []string {
 // checkDownloadsAreRecorded checks that the next owner would find each download that has not ended.
 func (w *simulation) checkDownloadsAreRecorded() {
 	for _, id := range w.running() {
-		if w.stored == nil || w.stored.Awaiting(id) == nil {
+		if w.stored == nil || w.stored.awaiting(id) == nil {
 			w.t.Fatalf("the record does not name the download %s", id)
 		}
 	}

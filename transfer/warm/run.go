@@ -17,7 +17,7 @@ func (m *machine) advance() {
 	if !m.Exists() || m.stopping {
 		return
 	}
-	if m.Fetching && len(m.Pending()) == 0 {
+	if m.Fetching && len(m.pending()) == 0 {
 		if m.finishing != m.Run && (len(m.Obsolete) == 0 || m.commit()) {
 			m.removeObsolete()
 			m.finishing = m.Run
@@ -50,7 +50,7 @@ func (m *machine) begin() {
 		m.endCheck()
 		m.do(CloseGroup{m.group()})
 	}
-	m.Begin(m.Now)
+	m.beginRun(m.Now)
 	m.beginCheck()
 }
 
@@ -59,7 +59,7 @@ func (m *machine) onRecovered(ev Recovered) {
 	m.Set = Set{Name: m.Name, State: ev.State, committed: ev.State.clone()}
 	find := FindDownloads{Run: m.Run}
 	if m.Running && !m.Fetching {
-		find.Transfers = m.Pending()
+		find.Transfers = m.pending()
 	}
 	m.do(find)
 }
@@ -69,8 +69,8 @@ func (m *machine) onFound(ev Found) {
 	if m.stopping {
 		return
 	}
-	m.Recover(ev.Missing, m.Now)
-	m.follow(m.Pending())
+	m.recoverRun(ev.Missing, m.Now)
+	m.follow(m.pending())
 	m.removeObsolete()
 	switch {
 	case m.Fetching:
@@ -84,12 +84,12 @@ func (m *machine) group() Group {
 	if !m.Running {
 		return Group{}
 	}
-	return Group{ID: m.Run, HasMembers: slices.ContainsFunc(m.Items, m.InRun)}
+	return Group{ID: m.Run, HasMembers: slices.ContainsFunc(m.Items, m.inRun)}
 }
 
 func (m *machine) onCreated(ev Created) {
 	for id, e := range ev.Refused {
-		m.Refuse(id, e)
+		m.refuse(id, e)
 	}
 	m.follow(slices.DeleteFunc(ev.Transfers, func(id string) bool { return ev.Refused[id] != nil }))
 }
@@ -102,7 +102,7 @@ func (m *machine) follow(transfers []string) {
 
 // recordResult notes how a download has ended, and reports whether an item was waiting for it.
 func (m *machine) recordResult(id string, end *transfer.State) bool {
-	item := m.Awaiting(id)
+	item := m.awaiting(id)
 	switch {
 	case item == nil:
 		return false
@@ -112,12 +112,12 @@ func (m *machine) recordResult(id string, end *transfer.State) bool {
 		item.fail(end.Err)
 	case end.Phase != transfer.PhaseCompleted:
 		item.fail(errcode.Errorf(errcode.State, "its download was canceled"))
-		m.Discard(item, end.Spec.Destination.URL())
+		m.discard(item, end.Spec.Destination.URL())
 	default:
 		if end.Gen.Warning != nil {
 			m.do(LogWarning{Transfer: id, Warning: end.Gen.Warning})
 		}
-		m.AddVersion(item, Version{
+		m.addVersion(item, Version{
 			Destination: end.Spec.Destination.URL(),
 			Requested:   m.Identify(item.URL),
 			Validator:   end.Gen.Validator,
@@ -170,7 +170,7 @@ func (m *machine) onRunFinished(ev runFinished) {
 		return
 	}
 	m.collecting = false
-	m.End(m.Now)
+	m.endRun(m.Now)
 	if !m.commit() {
 		return
 	}

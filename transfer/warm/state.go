@@ -124,8 +124,8 @@ type State struct {
 	Obsolete []string
 }
 
-// Configure applies settings to a new or idle set. The next run is due immediately.
-func (s *State) Configure(spec Spec, now time.Time) {
+// configure applies settings to a new or idle set. The next run is due immediately.
+func (s *State) configure(spec Spec, now time.Time) {
 	if s.Created.IsZero() {
 		s.Created = now.UTC()
 	}
@@ -135,24 +135,24 @@ func (s *State) Configure(spec Spec, now time.Time) {
 	s.Spec, s.Next = spec, now.UTC()
 }
 
-// WebhookSecret returns the secret that the set has for a webhook, or else fallback.
-func (s *State) WebhookSecret(url, fallback string) string {
+// webhookSecret returns the secret that the set has for a webhook, or else fallback.
+func (s *State) webhookSecret(url, fallback string) string {
 	if t := s.Spec.Group.Task; t != nil && t.URL == url {
 		return t.Secret
 	}
 	return fallback
 }
 
-// MayBegin reports whether a user's request starts a new run. If it does not, the request joins the
+// mayBegin reports whether a user's request starts a new run. If it does not, the request joins the
 // current run.
-func (s *State) MayBegin(now time.Time) bool {
+func (s *State) mayBegin(now time.Time) bool {
 	return !s.Running || s.Fetching && now.Sub(s.Started) >= joinWindow
 }
 
-// Begin starts a run, even if downloads of the previous run have not ended. Each run of a set has
+// beginRun starts a run, even if downloads of the previous run have not ended. Each run of a set has
 // its own id. In this and the following methods, the time zone of now is the default for cron
 // expressions.
-func (s *State) Begin(now time.Time) {
+func (s *State) beginRun(now time.Time) {
 	started := now.UTC().Truncate(time.Second)
 	if !started.After(s.Started) {
 		started = s.Started.Add(time.Second)
@@ -166,11 +166,11 @@ func (s *State) plan(now time.Time) {
 	s.Next = schedule.Next(s.Spec.Every, s.Spec.Cron, s.Started, now).UTC()
 }
 
-// Recover prepares a recorded state for a new owner. Missing lists the downloads that were recorded
+// recoverRun prepares a recorded state for a new owner. Missing lists the downloads that were recorded
 // but never created.
-func (s *State) Recover(missing []string, now time.Time) {
+func (s *State) recoverRun(missing []string, now time.Time) {
 	for _, id := range missing {
-		if item := s.Awaiting(id); item != nil {
+		if item := s.awaiting(id); item != nil {
 			item.Transfer = ""
 		}
 	}
@@ -179,9 +179,9 @@ func (s *State) Recover(missing []string, now time.Time) {
 	}
 }
 
-// Fail ends a run that cannot continue. The items stay as they are. A set with a schedule tries
+// failRun ends a run that cannot continue. The items stay as they are. A set with a schedule tries
 // again soon.
-func (s *State) Fail(e *errcode.Error, now time.Time) {
+func (s *State) failRun(e *errcode.Error, now time.Time) {
 	s.Running, s.Fetching, s.Ended, s.Err = false, false, now.UTC(), e
 	s.plan(now)
 	if soon := s.Ended.Add(retryDelay); s.Next.After(soon) {
@@ -189,21 +189,21 @@ func (s *State) Fail(e *errcode.Error, now time.Time) {
 	}
 }
 
-// Abandon ends a run whose downloads were canceled. The cause may be nil.
-func (s *State) Abandon(cause *errcode.Error, now time.Time) {
+// abandonRun ends a run whose downloads were canceled. The cause may be nil.
+func (s *State) abandonRun(cause *errcode.Error, now time.Time) {
 	for i := range s.Items {
 		if item := &s.Items[i]; item.Outcome == "" {
 			item.Outcome, item.Transfer = Failed, ""
 		}
 	}
-	s.Fail(cause, now)
+	s.failRun(cause, now)
 	if cause != nil && !s.Next.IsZero() { // even the start of the run may not have been recorded
 		s.Next = s.Ended.Add(retryDelay)
 	}
 }
 
-// End ends a run.
-func (s *State) End(now time.Time) {
+// endRun ends a run.
+func (s *State) endRun(now time.Time) {
 	s.Running, s.Fetching, s.Ended, s.Err = false, false, now.UTC(), nil
 	if !slices.ContainsFunc(s.Items, func(i Item) bool { return i.Outcome == Failed }) {
 		s.Succeeded = s.Started
@@ -212,8 +212,8 @@ func (s *State) End(now time.Time) {
 
 func (i *Item) pending() bool { return i.Outcome == "" && i.Transfer != "" }
 
-// Pending returns the ids of the downloads that have not ended.
-func (s *State) Pending() (transfers []string) {
+// pending returns the ids of the downloads that have not ended.
+func (s *State) pending() (transfers []string) {
 	for i := range s.Items {
 		if item := &s.Items[i]; item.pending() {
 			transfers = append(transfers, item.Transfer)
@@ -222,8 +222,8 @@ func (s *State) Pending() (transfers []string) {
 	return transfers
 }
 
-// Awaiting returns the item that waits for a download, or nil.
-func (s *State) Awaiting(transfer string) *Item {
+// awaiting returns the item that waits for a download, or nil.
+func (s *State) awaiting(transfer string) *Item {
 	for i := range s.Items {
 		if item := &s.Items[i]; item.pending() && item.Transfer == transfer {
 			return item
@@ -232,23 +232,23 @@ func (s *State) Awaiting(transfer string) *Item {
 	return nil
 }
 
-// Refuse notes that a download could not be created.
-func (s *State) Refuse(transfer string, e *errcode.Error) {
-	if item := s.Awaiting(transfer); item != nil {
+// refuse notes that a download could not be created.
+func (s *State) refuse(transfer string, e *errcode.Error) {
+	if item := s.awaiting(transfer); item != nil {
 		item.Transfer = ""
 		item.fail(e)
 	}
 }
 
-// InRun reports whether the current run has created a download for an item.
-func (s *State) InRun(i Item) bool { return strings.HasPrefix(i.Transfer, s.Run+"-") }
+// inRun reports whether the current run has created a download for an item.
+func (s *State) inRun(i Item) bool { return strings.HasPrefix(i.Transfer, s.Run+"-") }
 
-// SetList replaces the items with the entries of a list, and returns the unfinished downloads that
+// setList replaces the items with the entries of a list, and returns the unfinished downloads that
 // must be canceled. Items that are still in the list keep their versions, and keep their download
 // if it is unfinished or belongs to this run. The function identify returns the identity of a URL,
 // ignoring any signature.
-func (s *State) SetList(list []ListEntry, identify func(url string) string) (unwanted []string) {
-	known, before := map[string]*Item{}, s.Pending()
+func (s *State) setList(list []ListEntry, identify func(url string) string) (unwanted []string) {
+	known, before := map[string]*Item{}, s.pending()
 	for i := range slices.Backward(s.Items) { // of two with one name, the first counts
 		known[itemKey(&s.Items[i].ListEntry)] = &s.Items[i]
 	}
@@ -262,7 +262,7 @@ func (s *State) SetList(list []ListEntry, identify func(url string) string) (unw
 			item.fail(&errcode.Error{Code: errcode.DestBusy, Message: "another URL of the list has the same name; give this URL another name"})
 		} else if old != nil {
 			item.Versions = old.Versions
-			if (old.pending() || s.InRun(*old)) && old.Checksum == one.Checksum && identify(old.URL) == identify(one.URL) {
+			if (old.pending() || s.inRun(*old)) && old.Checksum == one.Checksum && identify(old.URL) == identify(one.URL) {
 				item.Outcome, item.Err, item.Transfer = old.Outcome, old.Err, old.Transfer
 			}
 		}
@@ -277,10 +277,10 @@ func (s *State) SetList(list []ListEntry, identify func(url string) string) (unw
 // time.
 func itemKey(l *ListEntry) string { return place.ShownLocation(l.URL) + "\x00" + l.Name }
 
-// ApplyMaxBytes skips downloads that would make the set exceed MaxBytes. Both maps are keyed by the
+// applyMaxBytes skips downloads that would make the set exceed MaxBytes. Both maps are keyed by the
 // index of the item. The map sizes holds the new sizes of the items to be downloaded; unknown sizes
 // count as 0. The map admitted holds the sizes of the downloads that this run has already started.
-func (s *State) ApplyMaxBytes(sizes, admitted map[int]int64) {
+func (s *State) applyMaxBytes(sizes, admitted map[int]int64) {
 	if s.Spec.MaxBytes == 0 {
 		return
 	}
@@ -305,8 +305,8 @@ func (s *State) ApplyMaxBytes(sizes, admitted map[int]int64) {
 	}
 }
 
-// AddVersion adds a new version. Versions that are no longer kept become obsolete.
-func (s *State) AddVersion(i *Item, v Version) {
+// addVersion adds a new version. Versions that are no longer kept become obsolete.
+func (s *State) addVersion(i *Item, v Version) {
 	i.Outcome, i.Err = New, nil
 	i.Versions = slices.DeleteFunc(slices.Clone(i.Versions), func(old Version) bool { return old.Destination == v.Destination })
 	i.Versions = append(i.Versions, v)
@@ -317,18 +317,18 @@ func (s *State) AddVersion(i *Item, v Version) {
 	s.Obsolete = s.Obsolete[max(0, len(s.Obsolete)-maxVersions):]
 }
 
-// Discard marks the destination of a canceled download as obsolete, because a node may have
-// published the file just before it crashed. Discard does nothing if the set keeps only one version
+// discard marks the destination of a canceled download as obsolete, because a node may have
+// published the file just before it crashed. It does nothing if the set keeps only one version
 // of each item, or if the destination belongs to a kept version.
-func (s *State) Discard(i *Item, destination string) {
+func (s *State) discard(i *Item, destination string) {
 	if s.Spec.Keep > 1 && !slices.ContainsFunc(i.Versions, func(v Version) bool { return v.Destination == destination }) {
 		s.Obsolete = append(s.Obsolete, destination)
 	}
 }
 
-// Removed forgets the obsolete versions at the given destinations, and reports whether there were
+// forgetObsolete forgets the obsolete versions at the given destinations, and reports whether there were
 // any.
-func (s *State) Removed(destinations []string) bool {
+func (s *State) forgetObsolete(destinations []string) bool {
 	before, sorted := len(s.Obsolete), slices.Sorted(slices.Values(destinations))
 	s.Obsolete = slices.DeleteFunc(s.Obsolete, func(destination string) bool {
 		_, found := slices.BinarySearch(sorted, destination)

@@ -29,7 +29,7 @@ func startedState(t *testing.T, change func(*Spec)) *State {
 		t.Fatal(e)
 	}
 	state := &State{Spec: s}
-	state.Begin(noon)
+	state.beginRun(noon)
 	return state
 }
 
@@ -69,7 +69,7 @@ func TestNormalizeAccepts(t *testing.T) {
 
 func TestTake(t *testing.T) {
 	s := startedState(t, func(s *Spec) { s.MaxItems = 5 })
-	s.SetList([]ListEntry{
+	s.setList([]ListEntry{
 		{URL: "http://h/a?sig=1"}, {URL: "http://h/b", Name: "sub/../x.iso"}, {URL: "http://h/c", Name: "/etc/"}, {URL: "http://m/a"}, {URL: "http://m/A"}, {URL: "http://h/e"},
 	}, withoutQuery)
 	var names []string
@@ -81,13 +81,13 @@ func TestTake(t *testing.T) {
 	}
 	// A new signature does not change an item, but a different path does.
 	s.Items[0].Versions = []Version{{Destination: "file:///srv/w/a"}}
-	s.SetList([]ListEntry{{URL: "http://h/a?sig=2"}, {URL: "http://h/new/a", Name: "a2"}}, withoutQuery)
+	s.setList([]ListEntry{{URL: "http://h/a?sig=2"}, {URL: "http://h/new/a", Name: "a2"}}, withoutQuery)
 	if s.Items[0].Latest() == nil || s.Items[1].Latest() != nil || s.Omitted != 0 {
 		t.Errorf("%+v", s.Items)
 	}
 	// A second item of the same name takes no versions from the first.
 	for range 2 {
-		s.SetList([]ListEntry{{URL: "http://h/a?id=1"}, {URL: "http://h/a?id=2"}}, withoutQuery)
+		s.setList([]ListEntry{{URL: "http://h/a?id=1"}, {URL: "http://h/a?id=2"}}, withoutQuery)
 	}
 	if s.Items[0].Latest() == nil || s.Items[1].Outcome != Failed {
 		t.Errorf("%+v", s.Items)
@@ -98,7 +98,7 @@ func TestRequest(t *testing.T) {
 	secret := []place.Header{{Name: "Authorization", Value: "sesame"}, {Name: "Accept", Value: "k"}}
 	s := startedState(t, func(s *Spec) { s.Download.Server().Headers = secret })
 	sum := fmt.Sprintf("%064d", 0)
-	s.SetList([]ListEntry{{URL: "https://lists.example/a", Checksum: "sha256:" + sum, Size: 7}, {URL: "https://cdn.example/b"}, {URL: "file:///etc/passwd", Name: "p"}, {URL: "http://h/c", Checksum: "crc:1"}}, withoutQuery)
+	s.setList([]ListEntry{{URL: "https://lists.example/a", Checksum: "sha256:" + sum, Size: 7}, {URL: "https://cdn.example/b"}, {URL: "file:///etc/passwd", Name: "p"}, {URL: "http://h/c", Checksum: "crc:1"}}, withoutQuery)
 	home, e := s.Request(&s.Items[0])
 	if e != nil || home.Destination.URL() != "file:///srv/w/a" || len(home.Server().Headers) != 2 || home.SHA256 != sum || home.Size != 7 || home.CompletionGroup != s.Run || home.Labels[Label] != "w" {
 		t.Errorf("%+v, %v", home, e)
@@ -122,7 +122,7 @@ func TestRequestsOfAllSchemes(t *testing.T) {
 		s.Download.Source.Place, s.List = place.Place{}, []byte("sent with the set")
 		s.Download.Server().Headers = []place.Header{place.LoginHeader("ann:sesame"), {Name: "Accept", Value: "k"}}
 	})
-	s.SetList([]ListEntry{{URL: "s3://bucket/a%20b"}, {URL: "file:///srv/c"}, {URL: "sftp://h/d", Headers: []place.Header{own}}}, withoutQuery)
+	s.setList([]ListEntry{{URL: "s3://bucket/a%20b"}, {URL: "file:///srv/c"}, {URL: "sftp://h/d", Headers: []place.Header{own}}}, withoutQuery)
 	for i, want := range []struct {
 		destination string
 		headers     []place.Header
@@ -135,15 +135,15 @@ func TestRequestsOfAllSchemes(t *testing.T) {
 
 func TestVersions(t *testing.T) {
 	s := startedState(t, func(s *Spec) { s.Keep = 2 })
-	s.SetList([]ListEntry{{URL: "http://h/a", Name: "sub/a"}}, withoutQuery)
+	s.setList([]ListEntry{{URL: "http://h/a", Name: "sub/a"}}, withoutQuery)
 	for range 3 {
 		request, e := s.Request(&s.Items[0])
 		if e != nil {
 			t.Fatal(e)
 		}
-		s.AddVersion(&s.Items[0], Version{Destination: request.Destination.URL()})
-		s.End(noon)
-		s.Begin(noon) // in the same second
+		s.addVersion(&s.Items[0], Version{Destination: request.Destination.URL()})
+		s.endRun(noon)
+		s.beginRun(noon) // in the same second
 	}
 	if want := []string{"file:///srv/w/sub/20260102-120000-a"}; !reflect.DeepEqual(s.Obsolete, want) || s.Items[0].Latest().Destination != "file:///srv/w/sub/20260102-120002-a" {
 		t.Errorf("dropped %q, kept %+v", s.Obsolete, s.Items[0].Versions)
@@ -152,9 +152,9 @@ func TestVersions(t *testing.T) {
 
 func TestBound(t *testing.T) {
 	s := startedState(t, func(s *Spec) { s.MaxBytes = 10 })
-	s.SetList([]ListEntry{{URL: "http://h/a"}, {URL: "http://h/b"}, {URL: "http://h/c"}, {URL: "http://h/d"}}, withoutQuery)
+	s.setList([]ListEntry{{URL: "http://h/a"}, {URL: "http://h/b"}, {URL: "http://h/c"}, {URL: "http://h/d"}}, withoutQuery)
 	s.Items[0].Outcome, s.Items[0].Versions = Unchanged, []Version{{Size: 6}}
-	s.ApplyMaxBytes(map[int]int64{1: 5, 2: content.UnknownSize, 3: 4}, nil)
+	s.applyMaxBytes(map[int]int64{1: 5, 2: content.UnknownSize, 3: 4}, nil)
 	for i, want := range []Outcome{Unchanged, Skipped, "", ""} {
 		if got := s.Items[i].Outcome; got != want {
 			t.Errorf("item %d is %q, not %q", i, got, want)
@@ -166,8 +166,8 @@ func withoutQuery(url string) string { return strings.Split(url, "?")[0] }
 
 func TestAdmittedDownloadsCountFirst(t *testing.T) {
 	s := startedState(t, func(s *Spec) { s.MaxBytes = 10 })
-	s.SetList([]ListEntry{{URL: "http://h/late"}, {URL: "http://h/early"}}, withoutQuery)
-	s.ApplyMaxBytes(map[int]int64{0: 5}, map[int]int64{1: 6})
+	s.setList([]ListEntry{{URL: "http://h/late"}, {URL: "http://h/early"}}, withoutQuery)
+	s.applyMaxBytes(map[int]int64{0: 5}, map[int]int64{1: 6})
 	if s.Items[0].Outcome != Skipped || s.Items[1].Outcome != "" {
 		t.Errorf("%+v", s.Items)
 	}
@@ -175,15 +175,15 @@ func TestAdmittedDownloadsCountFirst(t *testing.T) {
 
 func TestNextRunTakesOverDownloads(t *testing.T) {
 	s := startedState(t, func(s *Spec) { s.Every = time.Minute })
-	s.SetList([]ListEntry{{URL: "http://h/same?sig=1"}, {URL: "http://h/changed"}, {URL: "http://h/gone"}, {URL: "http://h/uncreated"}}, withoutQuery)
+	s.setList([]ListEntry{{URL: "http://h/same?sig=1"}, {URL: "http://h/changed"}, {URL: "http://h/gone"}, {URL: "http://h/uncreated"}}, withoutQuery)
 	for i := range s.Items {
 		s.Items[i].Transfer = s.Items[i].Name
 	}
-	s.Recover([]string{"uncreated"}, noon)
-	s.Begin(s.Next)
-	unwanted := s.SetList([]ListEntry{{URL: "http://h/same?sig=2"}, {URL: "http://h/changed", Checksum: "md5:0"}, {URL: "http://h/uncreated"}}, withoutQuery)
-	if !slices.Equal(unwanted, []string{"changed", "gone"}) || !slices.Equal(s.Pending(), []string{"same"}) || !s.Next.Equal(noon.Add(2*time.Minute)) {
-		t.Errorf("unwanted %q, pending %q, next run at %v", unwanted, s.Pending(), s.Next)
+	s.recoverRun([]string{"uncreated"}, noon)
+	s.beginRun(s.Next)
+	unwanted := s.setList([]ListEntry{{URL: "http://h/same?sig=2"}, {URL: "http://h/changed", Checksum: "md5:0"}, {URL: "http://h/uncreated"}}, withoutQuery)
+	if !slices.Equal(unwanted, []string{"changed", "gone"}) || !slices.Equal(s.pending(), []string{"same"}) || !s.Next.Equal(noon.Add(2*time.Minute)) {
+		t.Errorf("unwanted %q, pending %q, next run at %v", unwanted, s.pending(), s.Next)
 	}
 }
 
@@ -191,7 +191,7 @@ func TestNextRunTakesOverDownloads(t *testing.T) {
 func TestReusedNameIsNotObsolete(t *testing.T) {
 	s := startedState(t, func(*Spec) {})
 	s.Obsolete = []string{"file:///srv/w/a", "file:///srv/w/20260101-000000-a"}
-	s.SetList([]ListEntry{{URL: "http://h/a"}}, withoutQuery)
+	s.setList([]ListEntry{{URL: "http://h/a"}}, withoutQuery)
 	if !slices.Equal(s.Obsolete, []string{"file:///srv/w/20260101-000000-a"}) {
 		t.Errorf("%q", s.Obsolete)
 	}
@@ -200,7 +200,7 @@ func TestReusedNameIsNotObsolete(t *testing.T) {
 func TestAbandonedRunIsNotRepeatedAtOnce(t *testing.T) {
 	s := startedState(t, func(s *Spec) { s.Every = time.Minute })
 	now := noon.Add(time.Hour)
-	if s.Abandon(invalid(errcode.TooLarge, "", "too large"), now); s.Running || !s.Next.After(now) {
+	if s.abandonRun(invalid(errcode.TooLarge, "", "too large"), now); s.Running || !s.Next.After(now) {
 		t.Errorf("running %v, next run at %v", s.Running, s.Next)
 	}
 }

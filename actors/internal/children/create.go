@@ -41,7 +41,9 @@ func (t *Transfers) Create(ctx, wanted context.Context, specs []request.Spec) (r
 // The argument begun means that the parent may already have started the transfer. Without begun, a
 // completed or canceled transfer is left over from another parent and proves nothing about the
 // destination, so it is replaced.
-func (t *Transfers) Run(ctx context.Context, spec *request.Spec, begun bool, changed func(*record.Snapshot)) (*transfer.State, error) {
+func (t *Transfers) Run(
+	ctx context.Context, spec *request.Spec, begun bool, changed func(*record.Snapshot),
+) (*transfer.State, error) {
 	run := func() (*transfer.State, error) {
 		if err := t.start(ctx, spec, begun); err != nil {
 			return nil, err

@@ -77,7 +77,8 @@ func (t *Transfers) Remove(ctx context.Context, ids []string, keepPartial bool) 
 func (t *Transfers) RemoveAll(ctx context.Context, prefix string) {
 	ids, err := t.Engine.WithPrefix(ctx, prefix)
 	if err != nil && ctx.Err() == nil {
-		t.Logger.WarnContext(ctx, "the transfers of a sync were not listed", slog.String("prefix", prefix), slog.Any("error", err))
+		t.Logger.WarnContext(ctx, "the transfers of a sync were not listed",
+			slog.String("prefix", prefix), slog.Any("error", err))
 	}
 	t.Remove(ctx, ids, false)
 }

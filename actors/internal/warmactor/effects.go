@@ -126,7 +126,8 @@ func (l *logic) dispatch(ctx actor.Context, effect warm.Effect, w *work, request
 	case warm.LogRun:
 		l.logRun(e)
 	case warm.LogWarning:
-		l.log.Warn("a download of a warm set has a warning", slog.String("transfer", e.Transfer), slog.Any("warning", e.Warning))
+		l.log.Warn("a download of a warm set has a warning",
+			slog.String("transfer", e.Transfer), slog.Any("warning", e.Warning))
 	}
 }
 

@@ -114,7 +114,7 @@ func (s *Requests) List(ctx context.Context, after string, limit int) (found []w
 	return found, len(names) == limit, nil
 }
 
-// Run begins a run, or joins the current one; see [warm.State.MayBegin].
+// Run begins a run, or joins the current one unless that has been fetching for a minute.
 func (s *Requests) Run(ctx context.Context, name string) (warm.State, error) {
 	return s.ask(ctx, name, message.OpRun, &clusterpb.Empty{})
 }

@@ -253,7 +253,8 @@ func (w *work) join(ctx context.Context, run string, transfers []string) {
 
 // cancel cancels downloads, and returns the states of those that exist.
 func (w *work) cancel(ctx context.Context, transfers []string, reason string) ([]*transfer.State, error) {
-	return w.Transfers.Cancel(ctx, transfers, transfer.Cancel{By: "warm set " + namespace.Plain(w.spec.Name), Reason: reason})
+	why := transfer.Cancel{By: "warm set " + namespace.Plain(w.spec.Name), Reason: reason}
+	return w.Transfers.Cancel(ctx, transfers, why)
 }
 
 // stop cancels the downloads of a run and closes their group.
