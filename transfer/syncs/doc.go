@@ -8,4 +8,8 @@
 // The resulting entries are divided into pages. Each page that has actions is executed by one
 // batch, which replaces the actions with their outcomes. The page then becomes part of the run's
 // report and of the index for the next run.
+//
+// [Apply] decides everything else about a [Sync]: requests (apply_requests.go), the one job that the
+// state calls for (apply_jobs.go), the steps of a run (apply_run.go), and how pages are dealt to
+// batches (apply_deal.go).
 package syncs

@@ -71,10 +71,9 @@ func (c *Config) Guard(ctx context.Context) error {
 }
 
 // UsePages calls use until it succeeds, fails permanently, or ctx ends.
-func (c *Config) UsePages(ctx context.Context, prefix string, use func(*pages.Store) error) *errcode.Error {
-	store := pages.Open(c.Pages, prefix)
+func (c *Config) UsePages(ctx context.Context, use func() error) *errcode.Error {
 	for failures := 1; ; failures++ {
-		err := use(store)
+		err := use()
 		if err == nil {
 			return nil
 		}

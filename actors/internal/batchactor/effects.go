@@ -119,8 +119,8 @@ func (l *logic) readPlan(ctx actor.Context) {
 	plan := l.state.Plan
 	l.interrupt = l.start(ctx, func(c context.Context) batch.Event {
 		var read batch.PlanRead
-		read.Err = l.cfg.UsePages(c, prefix, func(s *pages.Store) (err error) {
-			read.Entries, err = s.Get(c, plan)
+		read.Err = l.cfg.UsePages(c, func() (err error) {
+			read.Entries, err = pages.Open(l.cfg.Pages, prefix).Get(c, plan)
 			return err
 		})
 		return read
@@ -135,8 +135,8 @@ func (l *logic) writeResult(ctx actor.Context, e batch.WriteResult) {
 		l.cfg.discard(c, open, e.Discard)
 		l.cfg.Transfers.Pause(c, e.Pause)
 		var written batch.ResultWritten
-		written.Err = l.cfg.UsePages(c, prefix, func(s *pages.Store) (err error) {
-			written.Page, err = s.Put(c, run, e.Entries)
+		written.Err = l.cfg.UsePages(c, func() (err error) {
+			written.Page, err = pages.Open(l.cfg.Pages, prefix).Put(c, run, e.Entries)
 			return err
 		})
 		return written

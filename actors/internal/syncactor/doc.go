@@ -3,4 +3,6 @@
 //
 // A worker (worker.go) executes the calls of one job outside the actor: it reads and writes pages,
 // sends requests to batches, checks the ends of a run, and plans the run.
+//
+// [Requests] sends requests to the syncs of all nodes.
 package syncactor

@@ -10,19 +10,14 @@ import (
 	"godwit/transfer/syncs"
 )
 
-// usePages calls use until it succeeds, fails permanently, or ctx ends.
-func (w *worker) usePages(ctx context.Context, use func() error) *errcode.Error {
-	return w.cfg.UsePages(ctx, w.prefix, func(*pages.Store) error { return use() })
-}
-
-// tryPages is like usePages, but only logs a failure.
+// tryPages is like UsePages, but only logs a failure.
 func (w *worker) tryPages(ctx context.Context, problem string, use func() error) {
-	w.warn(ctx, problem, w.usePages(ctx, use))
+	w.warn(ctx, problem, w.cfg.UsePages(ctx, use))
 }
 
 func (w *worker) readRefs(ctx context.Context, c *syncs.ReadRefs) (syncs.Result, *errcode.Error) {
 	var refs []syncs.PageRef
-	err := w.usePages(ctx, func() error {
+	err := w.cfg.UsePages(ctx, func() error {
 		refs = nil
 		for ref, err := range w.pages.Refs(ctx, c.Table, pages.Query{After: c.After}) {
 			if err != nil {
@@ -40,7 +35,7 @@ func (w *worker) readRefs(ctx context.Context, c *syncs.ReadRefs) (syncs.Result,
 
 func (w *worker) rearmPage(ctx context.Context, c *syncs.RearmPage) (syncs.Result, *errcode.Error) {
 	ref := c.Ref
-	err := w.usePages(ctx, func() error {
+	err := w.cfg.UsePages(ctx, func() error {
 		entries, err := w.pages.Get(ctx, c.Ref)
 		if err == nil && c.Rules().Rearm(entries, c.Run.Step) {
 			ref, err = w.pages.Put(ctx, c.Run.Number, entries)
@@ -52,7 +47,7 @@ func (w *worker) rearmPage(ctx context.Context, c *syncs.RearmPage) (syncs.Resul
 
 func (w *worker) appendPages(ctx context.Context, c *syncs.AppendPages) (syncs.Result, *errcode.Error) {
 	var table syncs.Table
-	err := w.usePages(ctx, func() (err error) {
+	err := w.cfg.UsePages(ctx, func() (err error) {
 		table, err = w.pages.Append(ctx, c.Run, c.Table, c.Refs...)
 		return err
 	})
@@ -70,7 +65,7 @@ func (w *worker) addPage(ctx context.Context, run int64, table syncs.Table, entr
 
 func (w *worker) completeIndex(ctx context.Context, c *syncs.CompleteIndex) (syncs.Result, *errcode.Error) {
 	var index syncs.Table
-	err := w.usePages(ctx, func() (err error) {
+	err := w.cfg.UsePages(ctx, func() (err error) {
 		var rest []syncs.PageRef
 		for ref, err := range w.pages.Refs(ctx, c.Index, pages.Query{After: c.After}) {
 			if err == nil && len(rest) == 0 && c.After != "" {

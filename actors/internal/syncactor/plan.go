@@ -67,7 +67,7 @@ func (w *worker) plan(ctx context.Context, c *syncs.StartPlan, report func(any))
 			progress.Predicted = syncs.Predict(page.Entries, c.Run.Number)
 		}
 		shorter := progress.Table
-		failure := w.usePages(ctx, func() (err error) {
+		failure := w.cfg.UsePages(ctx, func() (err error) {
 			progress.Table, err = w.addPage(ctx, c.Run.Number, shorter, page.Entries)
 			return err
 		})

@@ -75,7 +75,16 @@ func (s *Requests) check(spec *syncs.Spec) error {
 }
 
 func (s *Requests) call(ctx context.Context, name, op string, call *recordpb.SyncCall) (*syncs.State, error) {
-	return Ask(ctx, s.Router, s.Sealer, name, op, call)
+	res := &recordpb.Sync{}
+	err := entity.Ask(ctx, s.Router, record.Address{Kind: record.KindSync, ID: name}, op, call, res)
+	if err != nil || res.GetId() == "" {
+		return nil, err
+	}
+	state, err := record.DecodeSync(res, s.Sealer)
+	if err != nil {
+		return nil, record.Quarantined(name, err)
+	}
+	return state, nil
 }
 
 func (s *Requests) ask(ctx context.Context, name, op string) (*syncs.State, error) {

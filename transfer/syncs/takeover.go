@@ -1,0 +1,84 @@
+package syncs
+
+import (
+	"slices"
+
+	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
+)
+
+// Takeover says how a new sync comes to be the only one that deletes at its destination. The zero
+// value means that it can be created as it is.
+type Takeover struct {
+	// Change is set if the sync takes over the index of another one.
+	Change *SourceChange
+	// Busy is the name of a sync that must become idle before the decision is made again, or "".
+	// Cancel means that its run must be canceled for that.
+	Busy   string
+	Cancel bool
+}
+
+// MayHaveRivals reports whether [DecideTakeover] depends on the other syncs.
+func (s *Spec) MayHaveRivals(replace bool) bool { return s.Delete != "" && (replace || !s.DryRun) }
+
+// DecideTakeover decides about a request to create a sync, given all syncs of its namespace. It
+// refuses a sync that would delete in the same place as another one, unless it can take over from that
+// one. A dry run is never refused, and leaves the other sync as it is. See [Sync] for onDemand.
+func DecideTakeover(spec *Spec, replace bool, all []*State, onDemand bool) (Takeover, *errcode.Error) {
+	own, rivals := rivalsOf(spec, all)
+	if !spec.MayHaveRivals(replace) || len(rivals) == 0 {
+		return Takeover{}, nil
+	}
+	other := rivals[0]
+	fresh := own == nil || (len(own.Index) == 0 && own.Active() == nil)
+	succeeds := replace && fresh && len(rivals) == 1 && spec.Succeeds(&other.Spec)
+	busy := other.Active() != nil || other.Queued
+	// Without a server, a run is paused because its command was interrupted. The command with the new
+	// source is the one that comes next.
+	abandoned := onDemand && (other.Interrupted || other.Paused)
+	switch {
+	case slices.ContainsFunc(rivals, func(r *State) bool { return r.SourceChange.Settling() }):
+		return Takeover{Busy: other.Spec.Name}, nil
+	case spec.DryRun && succeeds:
+		return Takeover{Change: other.Handover()}, nil
+	case spec.DryRun:
+		return Takeover{}, nil
+	case !succeeds:
+		return Takeover{}, errRival(other.Spec.Name, "; omit --delete, remove that sync with 'godwit sync rm %[1]s', "+
+			"or give it the new source with 'godwit sync create %[1]s SRC DST --delete --replace'")
+	case !busy && (abandoned || !other.Paused):
+		return Takeover{Change: other.Handover()}, nil
+	case !abandoned:
+		return Takeover{}, errRival(other.Spec.Name,
+			", and is running or paused; wait for its end, or remove it with 'godwit sync rm %[1]s'")
+	}
+	return Takeover{Busy: other.Spec.Name, Cancel: true}, nil
+}
+
+// StillBusy returns the refusal for a caller that gives up waiting.
+func (t Takeover) StillBusy() *errcode.Error {
+	return errRival(t.Busy, ", and is still busy; try again")
+}
+
+// errRival returns the refusal because of another sync. The rest of the message may refer to its name
+// as %[1]s.
+func errRival(name, rest string) *errcode.Error {
+	return errcode.Errorf(errcode.State, "sync %[1]s deletes at this destination too"+rest, namespace.Plain(name))
+}
+
+// rivalsOf returns the sync with the name of spec, or nil, and the other syncs that delete at its
+// destination. A sync from which the former is taking over does not count.
+func rivalsOf(spec *Spec, all []*State) (own *State, rivals []*State) {
+	for _, other := range all {
+		switch o := &other.Spec; {
+		case o.Name == spec.Name:
+			own = other
+		case o.Delete != "" && !o.DryRun && spec.SharesDestination(o):
+			rivals = append(rivals, other)
+		}
+	}
+	if own != nil && own.SourceChange != nil {
+		rivals = slices.DeleteFunc(rivals, func(r *State) bool { return r.Spec.Name == own.SourceChange.Predecessor })
+	}
+	return own, rivals
+}
