@@ -46,7 +46,8 @@ func TestTaskKeepsItsID(t *testing.T) {
 	}
 	w.start(spec)
 	run := w.wantLast(syncs.StatusSucceeded)
-	if run.TaskID != "sync_zbghuosposhlgei5mpsfbkdy" || !strings.Contains(w.tasks[run.TaskID].Text, `"status":"COMPLETED"`) {
+	report := w.tasks[run.TaskID].Text
+	if run.TaskID != "sync_zbghuosposhlgei5mpsfbkdy" || !strings.Contains(report, `"status":"COMPLETED"`) {
 		t.Errorf("the task %s is %+v", run.TaskID, w.tasks[run.TaskID])
 	}
 	delete(w.tasks, run.TaskID)

@@ -198,7 +198,8 @@ func TestPreviewChangesNothing(t *testing.T) {
 		if run := w.sync.Previewed(); run == nil || !run.Status.Ended() {
 			t.Fatalf("the preview is %+v", run)
 		}
-		if now := withoutPreview(); !reflect.DeepEqual(before, now) || len(w.tasks) != tasks || len(w.batches) != batches {
+		now := withoutPreview()
+		if !reflect.DeepEqual(before, now) || len(w.tasks) != tasks || len(w.batches) != batches {
 			t.Fatalf("the sync was\n%+v\nand is\n%+v", before, now)
 		}
 	})

@@ -432,7 +432,9 @@ func (w *simulation) poll(c *syncs.PollBatches) (result syncs.BatchesPolled) {
 }
 
 func (w *simulation) awaitsResult(id string) bool {
-	return slices.ContainsFunc(w.record.Work.Open, func(b syncs.OpenBatch) bool { return b.ID == id && b.Result == nil })
+	return slices.ContainsFunc(w.record.Work.Open, func(b syncs.OpenBatch) bool {
+		return b.ID == id && b.Result == nil
+	})
 }
 
 func (w *simulation) checkNewBatch(pass *syncs.Pass, r *syncs.BatchRequest) {

@@ -148,7 +148,11 @@ func (unmetered) TaskDelivery(string) {}
 
 func (f *fixture) completion(id string, change ...func(*completion.Spec)) {
 	f.Helper()
-	hook := &task.Spec{Kind: task.Webhook, URL: "https://receiver.example/done", Secret: "whsec_" + strings.Repeat("A", 32)}
+	hook := &task.Spec{
+		Kind:   task.Webhook,
+		URL:    "https://receiver.example/done",
+		Secret: "whsec_" + strings.Repeat("A", 32),
+	}
 	spec := completion.Spec{ID: id, Policy: completion.AllFinished, Task: hook}
 	for _, apply := range change {
 		apply(&spec)

@@ -52,7 +52,9 @@ func (w *worker) pollBatch(
 func batchAt(id string) record.Address { return record.Address{Kind: record.KindBatch, ID: id} }
 
 // askBatch sends one request to a batch. It returns nil and no error if the batch does not exist.
-func (c *Config) askBatch(ctx context.Context, id, op string, req *recordpb.Batch) (*syncs.BatchStatus, *errcode.Error) {
+func (c *Config) askBatch(
+	ctx context.Context, id, op string, req *recordpb.Batch,
+) (*syncs.BatchStatus, *errcode.Error) {
 	ctx, cancel := context.WithTimeout(ctx, entity.AskTimeout)
 	defer cancel()
 	res := &recordpb.BatchStatus{}

@@ -236,7 +236,8 @@ func (f *fixture) write(folder, prefix string, files, size int) {
 	f.Helper()
 	for i := range files {
 		name := fmt.Sprintf("%s%03d", prefix, i)
-		if err := os.WriteFile(filepath.Join(folder, name), bytes.Repeat([]byte(name), size/len(name)+1)[:size], 0o644); err != nil {
+		content := bytes.Repeat([]byte(name), size/len(name)+1)[:size]
+		if err := os.WriteFile(filepath.Join(folder, name), content, 0o644); err != nil {
 			f.Fatal(err)
 		}
 	}

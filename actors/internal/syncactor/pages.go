@@ -55,7 +55,9 @@ func (w *worker) appendPages(ctx context.Context, c *syncs.AppendPages) (syncs.R
 }
 
 // addPage stores entries of a run, and returns the table extended by their page.
-func (w *worker) addPage(ctx context.Context, run int64, table syncs.Table, entries []syncs.Entry) (syncs.Table, error) {
+func (w *worker) addPage(
+	ctx context.Context, run int64, table syncs.Table, entries []syncs.Entry,
+) (syncs.Table, error) {
 	ref, err := w.pages.Put(ctx, run, entries)
 	if err != nil {
 		return nil, err

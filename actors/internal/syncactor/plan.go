@@ -97,7 +97,9 @@ func checkEnds(ctx context.Context, syncer *syncio.Syncer, index syncs.Table) *e
 }
 
 // compare compares the files of a dry run as a real run does, within the same rate limits.
-func (w *worker) compare(ctx context.Context, syncer *syncio.Syncer, t *request.Spec, entries []syncs.Entry) *errcode.Error {
+func (w *worker) compare(
+	ctx context.Context, syncer *syncio.Syncer, t *request.Spec, entries []syncs.Entry,
+) *errcode.Error {
 	limit := batchactor.NewRunLimit(t, w.cfg.Links.Now)
 	path := w.cfg.Links.Path(t.Server().Host(), t)
 	hooks := syncio.Hooks{Concurrency: min(syncer.Concurrency(), previewConnections)}

@@ -69,7 +69,8 @@ func NewHost(t *testing.T, records storage.RecordStore, incarnation string) *Hos
 	store.Records = records
 	h := &Host{t: t, rows: map[record.Address]*row{}}
 	h.ctx, h.kill = context.WithCancel(t.Context())
-	h.system = actor.NewActorSystem(actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger { return store.Logger }))
+	logger := func(*actor.ActorSystem) *slog.Logger { return store.Logger }
+	h.system = actor.NewActorSystem(actor.WithLoggerFactory(logger))
 	h.Config = &entity.Config{
 		Self:       ownership.Owner{Node: "n1", Incarnation: incarnation},
 		Alone:      true,
