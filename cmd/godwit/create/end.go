@@ -82,16 +82,17 @@ func (c *command) locate(arg string) (end, error) {
 	return e, nil
 }
 
-// locateFolder is like locate for a folder, whose path it makes absolute. The name of the argument is
-// for errors.
+// locateFolder is like locate for a folder, whose path it makes absolute. Spaces around a URL are
+// removed. The name of the argument is for errors.
 func (c *command) locateFolder(arg, name string) (end, error) {
-	if url := address.Complete(arg); strings.Contains(arg, "://") || place.SchemeOf(url).SSH {
-		arg = strings.TrimSpace(arg) // pasted with the URL
-	}
-	e, err := c.locate(arg)
-	switch {
-	case err != nil || strings.Contains(e.URL(), "://"):
+	e, err := c.resolveChecked(c.expandHost(arg))
+	if err != nil || e.remote != "" {
 		return e, err
+	}
+	url := address.Complete(e.URL())
+	switch {
+	case strings.Contains(e.URL(), "://") || place.SchemeOf(url).SSH:
+		return endAt(url), nil
 	case arg == "" || e.isStream():
 		return end{}, cli.Usagef("%s must be a folder; the current folder is written as a dot", name)
 	}
