@@ -17,7 +17,7 @@ import (
 )
 
 func TestLoadReturnsOnlyWholeContent(t *testing.T) {
-	const md5 = "900150983cd24fb0d6963f7d28e17f72" // of "abc"
+	md5 := content.Checksum{Algorithm: "md5", Digits: "900150983cd24fb0d6963f7d28e17f72"} // of "abc"
 	crc := crc64nvme.Checksum([]byte("abc"))
 	cut := &errcode.Error{Code: errcode.Reset, Err: io.EOF}
 	for name, c := range map[string]struct {
@@ -30,9 +30,9 @@ func TestLoadReturnsOnlyWholeContent(t *testing.T) {
 	}{
 		"whole":                {body: "abc", size: 3},
 		"empty":                {},
-		"right MD5":            {body: "abc", size: 3, sum: content.Checksum{Algorithm: "md5", Digits: md5}},
+		"right MD5":            {body: "abc", size: 3, sum: md5},
 		"right CRC":            {body: "abc", size: 3, sum: content.CRC64Checksum(crc)},
-		"wrong MD5":            {body: "abd", size: 3, sum: content.Checksum{Algorithm: "md5", Digits: md5}, want: errcode.Mismatch},
+		"wrong MD5":            {body: "abd", size: 3, sum: md5, want: errcode.Mismatch},
 		"wrong CRC":            {body: "abd", size: 3, sum: content.CRC64Checksum(crc), want: errcode.Mismatch},
 		"shorter":              {body: "ab", size: 3, want: errcode.SourceChanged},
 		"longer":               {body: "abcd", size: 3, want: errcode.SourceChanged},
@@ -55,8 +55,10 @@ func TestLoadReturnsOnlyWholeContent(t *testing.T) {
 				}
 			case err != nil:
 				t.Error(err)
-			case file.Bytes() == nil, string(file.Bytes()) != c.body, file.CRC64() != crc64nvme.Checksum([]byte(c.body)):
-				t.Errorf("got %#v with the checksum %x", file.Bytes(), file.CRC64())
+			case file.Bytes() == nil, string(file.Bytes()) != c.body:
+				t.Errorf("got %#v", file.Bytes())
+			case file.CRC64() != crc64nvme.Checksum([]byte(c.body)):
+				t.Errorf("got the checksum %x", file.CRC64())
 			}
 			file.Release()
 			file.Release()

@@ -23,33 +23,39 @@ type PageCheck struct {
 	Previous func(context.Context) (webpage.Previous, error)
 }
 
-// Judge decides whether a response is a web page in place of the file. The error cause goes with the
-// verdicts Warn and Refuse; err is an error of the body or of c.Previous. The body of the response
-// still delivers all its bytes afterwards.
-func (c PageCheck) Judge(ctx context.Context, resp *backend.Response) (verdict webpage.Verdict, cause *errcode.Error, err error) {
+// Judgment is the result of [webpage.Judge]. The zero value accepts a response.
+type Judgment struct {
+	Verdict webpage.Verdict
+	// Cause is nil unless the verdict is Warn or Refuse.
+	Cause *errcode.Error
+}
+
+// Judge decides whether a response is a web page in place of the file. It returns the errors of the
+// body and of c.Previous. The body still delivers all its bytes afterwards.
+func (c PageCheck) Judge(ctx context.Context, resp *backend.Response) (Judgment, error) {
 	encoding := resp.Validator.Encoding
 	readable := encoding == "" || encoding == "gzip"
 	if !readable || resp.Offset != 0 || resp.Stored || !webpage.Applies(c.Spec, resp.ContentType) {
-		return webpage.Accept, nil, nil
+		return Judgment{}, nil
 	}
 	head, err := peek(resp)
 	if err != nil {
-		return webpage.Accept, nil, err
+		return Judgment{}, err
 	}
 	response := webpage.Content{Type: resp.ContentType, Head: head, Listing: c.Listing}
-	verdict, cause = webpage.Judge(c.Spec, response, nil)
+	verdict, cause := webpage.Judge(c.Spec, response, nil)
 	if verdict != webpage.NeedsPrevious {
-		return verdict, cause, nil
+		return Judgment{Verdict: verdict, Cause: cause}, nil
 	}
 	previous, err := c.Previous(ctx)
 	if err != nil {
-		return webpage.Accept, nil, err
+		return Judgment{}, err
 	}
 	if encoding != "" { // the previous response was stored as it was sent
 		previous.Head = webpage.Inflate(previous.Head)
 	}
 	verdict, cause = webpage.Judge(c.Spec, response, &previous)
-	return verdict, cause, nil
+	return Judgment{Verdict: verdict, Cause: cause}, nil
 }
 
 // ReadPrevious describes the file at a destination, which need not exist. If the file cannot be read,

@@ -50,8 +50,11 @@ func Publish(ctx context.Context, f *File, to Target) (backend.Info, error) {
 	})
 }
 
-// stream publishes content on a file server. The function open returns a range of the content.
-func stream(ctx context.Context, to Target, open func(ctx context.Context, offset, length int64) (io.ReadCloser, error)) error {
+// openRange returns a range of the content that is sent.
+type openRange func(ctx context.Context, offset, length int64) (io.ReadCloser, error)
+
+// stream publishes content on a file server.
+func stream(ctx context.Context, to Target, open openRange) error {
 	server, ok := to.Backend.(backend.StreamWriter)
 	if !ok {
 		return errcode.Errorf(errcode.StoreInvalid, "files cannot be copied to this kind of place")

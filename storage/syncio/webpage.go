@@ -27,9 +27,9 @@ func (t *task) refusePage(ctx context.Context, resp *backend.Response) error {
 		Listing:  webpage.CompareListing(t.listed, &got, resp.Validator.Encoding != ""),
 		Previous: t.previous,
 	}
-	verdict, cause, err := check.Judge(ctx, resp)
-	if verdict == webpage.Refuse {
-		return cause
+	page, err := check.Judge(ctx, resp)
+	if page.Verdict == webpage.Refuse {
+		return page.Cause
 	}
 	return err
 }

@@ -90,8 +90,11 @@ func (v *Version) Conclusive() bool {
 
 // SameTime reports whether two precise modification times are equal at the coarser of their precisions.
 func (v *Version) SameTime(o *Version) bool {
+	if !v.hasPreciseTime() || !o.hasPreciseTime() {
+		return false
+	}
 	precision := max(v.Precision, o.Precision)
-	return v.hasPreciseTime() && o.hasPreciseTime() && v.ModTime.Truncate(precision).Equal(o.ModTime.Truncate(precision))
+	return v.ModTime.Truncate(precision).Equal(o.ModTime.Truncate(precision))
 }
 
 func (v *Version) hasPreciseTime() bool { return !v.ModTime.IsZero() && v.Precision <= time.Second }

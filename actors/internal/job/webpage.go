@@ -42,7 +42,7 @@ func (p *pageCheck) judge(ctx context.Context, resp *backend.Response, opened tr
 		},
 	}
 	p.run.AwaitSource(1)
-	verdict, cause, err := check.Judge(ctx, resp)
+	page, err := check.Judge(ctx, resp)
 	p.run.AwaitSource(-1)
 	switch {
 	case storeErr != nil:
@@ -50,7 +50,7 @@ func (p *pageCheck) judge(ctx context.Context, resp *backend.Response, opened tr
 	case err != nil:
 		return transfer.OpenFailed{Err: backend.AsError(err)}
 	}
-	opened.Page, opened.PageErr = verdict, cause
+	opened.Page, opened.PageErr = page.Verdict, page.Cause
 	return opened
 }
 
