@@ -98,6 +98,9 @@ func (e Entry) unknown() bool { return !e.Exists && !e.Missing }
 type WriteOptions struct {
 	// Offset is where writing begins, both in the content and in the file.
 	Offset int64
+	// Content is the content of an in-place upload from Offset on, if the publisher has opened it
+	// already. If it is nil, Write opens the content.
+	Content io.Reader
 	// Exclusive asks the server to refuse a file that exists.
 	Exclusive bool
 	// KeepMode means that the file has permissions from before the upload, which it keeps.

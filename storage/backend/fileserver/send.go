@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"io"
 	"time"
 
 	"godwit/storage/backend/upload"
@@ -95,6 +96,16 @@ func (a *attempt) sendInPlace(from int64, progress upload.Progress) (err error) 
 // earlier attempt to be the beginning of the source.
 func (a *attempt) writeInPlace(from int64, compared bool, progress upload.Progress) (Written, error) {
 	u := a.upload
+	// Opening the source may take long, and a file that appears after the check may be overwritten.
+	var source io.Reader
+	if from == 0 {
+		opened, err := u.Open(a.ctx, 0, u.Size)
+		if err != nil {
+			return Written{}, err
+		}
+		defer opened.Close() //nolint:errcheck // it was only read
+		source = opened
+	}
 	there, err := a.checkDestination()
 	own := compared || (u.Session.Exposed && there.Size == 0)
 	if err != nil && (!own || !errcode.Has(err, errcode.DestExists)) {
@@ -105,6 +116,7 @@ func (a *attempt) writeInPlace(from int64, compared bool, progress upload.Progre
 	}
 	opts := WriteOptions{
 		Offset:    from,
+		Content:   source,
 		Exclusive: !own && !u.Replace && a.conn.Traits().CreatesExclusively,
 		KeepMode:  u.Replace && !there.Missing,
 		Progress:  progress,

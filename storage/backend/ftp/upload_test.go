@@ -263,3 +263,23 @@ func TestUploadToServerThatHangsUpAfterTransfer(t *testing.T) {
 	}
 	s.expect(t, "up", s.content)
 }
+
+// FTP cannot create a file exclusively, and opening a source on another server may take long.
+func TestInPlaceKeepsFileThatAppearsWhileSourceOpens(t *testing.T) {
+	s := newSite(t)
+	u := s.sending("ftp://"+s.Addr, "up")
+	u.Outgoing.InPlace = true
+	s.begin(t, u, nil)
+	open := u.Open
+	u.Open = func(ctx context.Context, offset, length int64) (io.ReadCloser, error) {
+		write(t, s.file("up"), []byte("theirs"))
+		return open(ctx, offset, length)
+	}
+	_, f := s.client.Send(t.Context(), u, 0, upload.Progress{Confirmed: func(int64, time.Time) {}})
+	if f == nil || f.Err.Code != errcode.DestExists || f.Unknown {
+		t.Errorf("failure %+v, want %s", f, errcode.DestExists)
+	}
+	if got, err := os.ReadFile(s.file("up")); string(got) != "theirs" {
+		t.Errorf("the other file was replaced by %d bytes: %v", len(got), err)
+	}
+}

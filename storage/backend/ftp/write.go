@@ -28,7 +28,7 @@ func (c *uploadConn) Write(name string, opts fileserver.WriteOptions) (fileserve
 		return fileserver.Written{}, nil
 	}
 	w := &writer{uploadConn: c, name: name, from: opts.Offset, progress: opts.Progress}
-	err := w.write()
+	err := w.write(opts.Content)
 	if w.begun && !c.upload.Outgoing.InPlace && codeOf(err) == codeFileBusy {
 		err = w.afterLateRefusal(err)
 	}
@@ -52,14 +52,17 @@ type writer struct {
 	begun bool
 }
 
-// write writes the content. If the server refuses the file, it tries once more: with APPE for a
-// resumed file, and with the folders that it needs for a new one.
-func (w *writer) write() error {
-	content, err := w.upload.Open(w.ctx, w.from, w.upload.Size-w.from)
-	if err != nil {
-		return err
+// write writes the content, which it opens if it is nil. If the server refuses the file, it tries
+// once more: with APPE for a resumed file, and with the folders that it needs for a new one.
+func (w *writer) write(content io.Reader) error {
+	if content == nil {
+		opened, err := w.upload.Open(w.ctx, w.from, w.upload.Size-w.from)
+		if err != nil {
+			return err
+		}
+		defer opened.Close() //nolint:errcheck // it was only read
+		content = opened
 	}
-	defer content.Close() //nolint:errcheck // it was only read
 
 	refused, err := w.store(content)
 	folder := path.Dir(w.name)
@@ -103,7 +106,7 @@ func (w *writer) afterLateRefusal(refusal error) error {
 		return err
 	}
 	w.begun = false
-	return w.write()
+	return w.write(nil)
 }
 
 // makeFolders creates a folder and its parents. A refusal is no error: the folder may exist.

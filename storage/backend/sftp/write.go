@@ -29,15 +29,19 @@ const (
 
 func (c *uploadConn) Write(name string, opts fileserver.WriteOptions) (fileserver.Written, error) {
 	u := c.upload
-	begin := opts.Offset
-	if begin == u.Size {
-		begin = 0 // nothing is read, but the permissions of the source are needed
+	content := opts.Content
+	if content == nil {
+		begin := opts.Offset
+		if begin == u.Size {
+			begin = 0 // nothing is read, but the permissions of the source are needed
+		}
+		opened, err := u.Open(c.ctx, begin, u.Size-opts.Offset)
+		if err != nil {
+			return fileserver.Written{}, err
+		}
+		defer opened.Close() //nolint:errcheck // it was only read
+		content = opened
 	}
-	content, err := u.Open(c.ctx, begin, u.Size-opts.Offset)
-	if err != nil {
-		return fileserver.Written{}, err
-	}
-	defer content.Close() //nolint:errcheck // it was only read
 	if c.spoiled {
 		c.release() // an earlier Write has left its file open
 	}
@@ -64,7 +68,7 @@ func (c *uploadConn) Write(name string, opts fileserver.WriteOptions) (fileserve
 		more:         make(chan *stream),
 	}
 	c.writer = w
-	err = c.call(openTimeout, func(*session) error { return w.run(content) })
+	err := c.call(openTimeout, func(*session) error { return w.run(content) })
 	begun := w.begun.Load()
 	if err != nil {
 		// The file is not closed after an error, because many servers treat a closed file as complete.
