@@ -16,8 +16,8 @@ const maxID = 128
 // is created. It has only letters, digits, hyphens and underscores.
 func TaskID(group, run string) string { return derive("task_", withRun(group, run)) }
 
-// NotificationID returns the id of the task for one of a group's notifications.
-func NotificationID(group, run string, index int) string {
+// notificationID returns the id of the task for one of a group's notifications.
+func notificationID(group, run string, index int) string {
 	return derive("note"+strconv.Itoa(index)+"_", withRun(group, run))
 }
 

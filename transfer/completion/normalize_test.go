@@ -136,8 +136,8 @@ func TestDerivedIDs(t *testing.T) {
 		for _, end := range []string{"a", "b"} {
 			group := strings.Repeat("a", n-1) + end
 			ids := []string{
-				TaskID(group, ""), NotificationID(group, "", 0), NotificationID(group, "", 7),
-				TaskID(group, "1"), TaskID(group, "2"), NotificationID(group, "2", 0),
+				TaskID(group, ""), notificationID(group, "", 0), notificationID(group, "", 7),
+				TaskID(group, "1"), TaskID(group, "2"), notificationID(group, "2", 0),
 			}
 			spec := Spec{ID: group}
 			for range 30 {

@@ -25,7 +25,7 @@ func (m *machine) notifications() []Effect {
 		}
 		// A text that was never validated is not sent.
 		if text, err := notice.Render(template); err == nil && text != "" {
-			out = append(out, Notify{Index: i, ID: NotificationID(m.Spec.ID, m.Run, i), Spec: m.notification(n, text)})
+			out = append(out, Notify{Index: i, ID: notificationID(m.Spec.ID, m.Run, i), Spec: m.notification(n, text)})
 		}
 	}
 	return out

@@ -338,7 +338,7 @@ func (w *simulation) finish() {
 	if fired := s.Spec.Task != nil && w.tasks[TaskID("g", "")] == 1; fired != (s.TaskID != "") {
 		w.t.Fatalf("%s with task %q, and %v", s.Phase, s.TaskID, w.tasks)
 	}
-	if len(s.Spec.Notifications) > 0 && w.tasks[NotificationID("g", "", 0)] != 1 {
+	if len(s.Spec.Notifications) > 0 && w.tasks[notificationID("g", "", 0)] != 1 {
 		w.t.Fatal("the notification task is missing")
 	}
 }

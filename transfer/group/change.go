@@ -86,7 +86,7 @@ func ApplyChange(s State, m *Members, c Change, now time.Time) (State, *errcode.
 	if c.Move == nil {
 		return changed, nil
 	}
-	moved, err := ApplyMove(changed, m, *c.Move, now)
+	moved, err := applyMove(changed, m, *c.Move, now)
 	if err != nil {
 		return s, err
 	}

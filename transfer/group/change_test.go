@@ -75,20 +75,20 @@ func TestPlacesAreBounded(t *testing.T) {
 	}
 	s := New(Spec{Name: "q"}, now)
 	for _, i := range []int{1, n / 2, n - 1} {
-		moved, err := ApplyMove(s, m, Move{ID: fmt.Sprintf("m%06d", i), Where: PlayFromHere}, now)
+		moved, err := applyMove(s, m, Move{ID: fmt.Sprintf("m%06d", i), Where: PlayFromHere}, now)
 		if err != nil || len(moved.Places) > maxPlaces {
 			t.Fatalf("member %d: %d places, %v", i, len(moved.Places), err)
 		}
 		m.sorted = false
 	}
-	moved, err := ApplyMove(s, m, Move{ID: fmt.Sprintf("m%06d", n/2), Where: PlayFromHere}, now)
+	moved, err := applyMove(s, m, Move{ID: fmt.Sprintf("m%06d", n/2), Where: PlayFromHere}, now)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err = ApplyMove(moved, m, Move{ID: fmt.Sprintf("m%06d", n/2+1), Where: First}, now); err == nil || err.Code != errcode.Members {
+	if _, err = applyMove(moved, m, Move{ID: fmt.Sprintf("m%06d", n/2+1), Where: First}, now); err == nil || err.Code != errcode.Members {
 		t.Fatalf("more places than a record holds: %v", err)
 	}
-	if _, err = ApplyMove(moved, m, Move{ID: fmt.Sprintf("m%06d", n/4), Where: Last}, now); err != nil {
+	if _, err = applyMove(moved, m, Move{ID: fmt.Sprintf("m%06d", n/4), Where: Last}, now); err != nil {
 		t.Fatalf("one that has a place cannot be moved: %v", err)
 	}
 }

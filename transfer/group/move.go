@@ -17,11 +17,11 @@ const maxPlaces = 50_000
 // moved between them.
 const frontGap = int64(time.Second)
 
-// ApplyMove moves a member. m must contain all members of the group: any transfer that is not in m
+// applyMove moves a member. m must contain all members of the group: any transfer that is not in m
 // is assumed to have ended, and its recorded place is dropped. ApplyMove fails with
 // transfer.not_found if the member is not in the group. It fails with members.invalid if Other is
 // not in the group or is the member itself, or if too many members were moved.
-func ApplyMove(s State, m *Members, mv Move, now time.Time) (State, *errcode.Error) {
+func applyMove(s State, m *Members, mv Move, now time.Time) (State, *errcode.Error) {
 	moved, member := m.byID[mv.ID]
 	if !member {
 		return s, refuse(errcode.NotFound, mv.ID, "no member of the group has this id, or it has ended")

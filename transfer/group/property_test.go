@@ -177,7 +177,7 @@ func (q *randomGroup) move(id string) {
 		}
 		want = slices.Insert(want, to, id)
 	}
-	state, err := ApplyMove(q.state, q.members, mv, q.now)
+	state, err := applyMove(q.state, q.members, mv, q.now)
 	if err != nil {
 		q.t.Fatalf("%+v: %v", mv, err)
 	}

@@ -44,7 +44,7 @@ func NormalizeNotifications(list []Notification) ([]Notification, *errcode.Error
 	}
 	var out []Notification
 	for _, n := range list {
-		n, err := NormalizeNotification(n)
+		n, err := normalizeNotification(n)
 		if err != nil {
 			return nil, err
 		}
@@ -53,10 +53,10 @@ func NormalizeNotifications(list []Notification) ([]Notification, *errcode.Error
 	return out, nil
 }
 
-// NormalizeNotification checks a notification. Whether a node knows its channel
+// normalizeNotification checks a notification. Whether a node knows its channel
 // is not checked here. It fails with channel.unknown, template.invalid or
 // duration.invalid.
-func NormalizeNotification(n Notification) (Notification, *errcode.Error) {
+func normalizeNotification(n Notification) (Notification, *errcode.Error) {
 	if err := CheckID(n.Channel); err != nil {
 		return Notification{}, errcode.Invalid(errcode.Channel, "notifications.channel", "a channel is log or a name of the nodes' configuration")
 	}

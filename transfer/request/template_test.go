@@ -97,7 +97,7 @@ func TestNormalizeWebhook(t *testing.T) {
 
 func TestNormalizeNotification(t *testing.T) {
 	good := Notification{Channel: "log", Success: "{id} {status}: {completed}/{total}", Failure: "{error} {failed} {canceled}", Tag: "a", TTL: time.Hour}
-	if got, err := NormalizeNotification(good); err != nil || got != good {
+	if got, err := normalizeNotification(good); err != nil || got != good {
 		t.Errorf("%v, %v", got, err)
 	}
 	for name, tt := range map[string]struct {
@@ -118,7 +118,7 @@ func TestNormalizeNotification(t *testing.T) {
 	} {
 		n := good
 		tt.change(&n)
-		if _, err := NormalizeNotification(n); err == nil || err.Code != tt.code {
+		if _, err := normalizeNotification(n); err == nil || err.Code != tt.code {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

@@ -145,7 +145,7 @@ func TestExpand(t *testing.T) {
 		got.Destination.URL() != "s3://results/g/m.1-a b&c.bin" || got.Labels["task"] != "t1" {
 		t.Errorf("%+v", got)
 	}
-	if got.ID != SubmitID("t1", "m.1") || got.ID == SubmitID("t1", "m.2") || got.ID == SubmitID("t2", "m.1") || request.CheckID(got.ID) != nil {
+	if got.ID != submitID("t1", "m.1") || got.ID == submitID("t1", "m.2") || got.ID == submitID("t2", "m.1") || request.CheckID(got.ID) != nil {
 		t.Errorf("id %s", got.ID)
 	}
 	if template().Labels["task"] != "{task}" {

@@ -55,7 +55,7 @@ func (v Vars) values() map[string]string {
 func Expand(template request.Spec, v Vars) (request.Spec, *errcode.Error) {
 	e := expander{values: v.values()}
 	out := template
-	out.ID = SubmitID(v.Task, v.ID)
+	out.ID = submitID(v.Task, v.ID)
 	out.Source.Place = e.expandPlace(template.Source.Place, "submit.transfer.source")
 	out.Destination.Place = e.expandPlace(template.Destination.Place, "submit.transfer.destination")
 	out.Group = e.expandText(template.Group, "submit.transfer.group")
@@ -73,9 +73,9 @@ func Expand(template request.Spec, v Vars) (request.Spec, *errcode.Error) {
 	return request.Normalize(out)
 }
 
-// SubmitID returns the id of the transfer that a task creates for a member. It is the same on
+// submitID returns the id of the transfer that a task creates for a member. It is the same on
 // every node and in every attempt.
-func SubmitID(task, member string) string {
+func submitID(task, member string) string {
 	sum := sha256.Sum256([]byte(task + "\x00" + member))
 	return "s" + strings.ToLower(base32.StdEncoding.WithPadding(base32.NoPadding).EncodeToString(sum[:16]))
 }

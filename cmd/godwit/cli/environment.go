@@ -33,7 +33,7 @@ func FromEnvironment(flags *pflag.FlagSet, lookup func(string) (string, bool)) e
 			}
 		}
 		if err := AssignFlag(f, values); err != nil {
-			failed = Usagef("%s: %s", EnvVariable(f.Name), ValueErrorText(err))
+			failed = Usagef("%s: %s", EnvVariable(f.Name), valueErrorText(err))
 		}
 	})
 	return failed
@@ -59,9 +59,9 @@ func AssignFlag(f *pflag.Flag, values []string) error {
 	return nil
 }
 
-// ValueErrorText describes a value that cannot be parsed, without the names of Go functions that errors
+// valueErrorText describes a value that cannot be parsed, without the names of Go functions that errors
 // of strconv contain.
-func ValueErrorText(err error) string {
+func valueErrorText(err error) string {
 	var number *strconv.NumError
 	switch {
 	case !errors.As(err, &number):

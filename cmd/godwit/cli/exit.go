@@ -153,7 +153,7 @@ func (a *App) ReportError(err error) int {
 		return 0
 	}
 	m := Describe(err)
-	m.Message = MaskArguments(m.GetMessage(), a.Args)
+	m.Message = maskArguments(m.GetMessage(), a.Args)
 	if a.Format == JSON || asksForJSON(a.Args, a.Lookup) {
 		fmt.Fprintln(a.Stderr, CompactJSON(m))
 	} else {

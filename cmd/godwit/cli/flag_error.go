@@ -42,7 +42,7 @@ func FlagError(cmd *cobra.Command, err error) error {
 	message, advice := err.Error(), fmt.Sprintf("see '%s --help-all'", cmd.CommandPath())
 	if invalid, ok := errors.AsType[*pflag.InvalidValueError](err); ok {
 		name := invalid.GetFlag().Name
-		message = fmt.Sprintf("--%s: %s", name, ValueErrorText(invalid.Unwrap()))
+		message = fmt.Sprintf("--%s: %s", name, valueErrorText(invalid.Unwrap()))
 		if !strings.Contains(message, strconv.Quote(invalid.GetValue())) {
 			message = fmt.Sprintf("--%s %q: %s", name, invalid.GetValue(), invalid.Unwrap())
 		}

@@ -49,9 +49,9 @@ func flagValue(arg string) string {
 // secretInURL matches a URL with a password or a query, also if its scheme is missing.
 var secretInURL = regexp.MustCompile(`^[^/]*://([^/@]*:.*@|.*\?)|^[^/@\s]*:[^/]*@|^[^/\s]+/.*\?.*=`)
 
-// MaskArguments removes passwords and queries from the arguments that a message repeats. A user may
+// maskArguments removes passwords and queries from the arguments that a message repeats. A user may
 // mistakenly put a URL anywhere, even in place of a command, a file or a number.
-func MaskArguments(message string, args []string) string {
+func maskArguments(message string, args []string) string {
 	for _, arg := range args {
 		value := flagValue(arg)
 		if !secretInURL.MatchString(value) || place.SchemeOf(value).IsStore() {

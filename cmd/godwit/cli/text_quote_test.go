@@ -64,7 +64,7 @@ func TestMaskArguments(t *testing.T) {
 		"s3://bucket/what?x=1":     "s3://bucket/what?x=1",
 		"dir/what?.txt":            "dir/what?.txt",
 	} {
-		got := MaskArguments(fmt.Sprintf("%s, %[1]q", arg), []string{"get", "--input-file=" + arg})
+		got := maskArguments(fmt.Sprintf("%s, %[1]q", arg), []string{"get", "--input-file=" + arg})
 		if want := fmt.Sprintf("%s, %[1]q", want); got != want {
 			t.Errorf("%s, want %s", got, want)
 		}

@@ -55,9 +55,9 @@ type view struct {
 	meter meter
 }
 
-// NewBars returns a display for a terminal that is columns wide; 0 means an unknown width. Expected
+// newBars returns a display for a terminal that is columns wide; 0 means an unknown width. Expected
 // is the number of transfers, or 0 if unknown.
-func NewBars(w io.Writer, columns, expected int) *Bars {
+func newBars(w io.Writer, columns, expected int) *Bars {
 	l := layoutFor(cmp.Or(columns, 80))
 	s := &Bars{
 		w: w, drawn: map[string]*bar{}, sum: newTally(expected), layout: l,

@@ -29,8 +29,8 @@ func NewDisplay(a *cli.App, q Verbosity, expected int) Display {
 	case q.NoProgress:
 		return &Silent{Notes: a.Stderr, Errors: a.Stderr}
 	case cli.IsTerminal(a.Stderr):
-		return NewBars(a.Stderr, a.Columns(a.Stderr), expected)
+		return newBars(a.Stderr, a.Columns(a.Stderr), expected)
 	default:
-		return NewLines(a.Stderr, expected, LineInterval, time.Now)
+		return newLines(a.Stderr, expected, LineInterval, time.Now)
 	}
 }

@@ -121,7 +121,7 @@ func TestReasonOmitsTheHTTPCodeForSFTP(t *testing.T) {
 func TestLines(t *testing.T) {
 	var out bytes.Buffer
 	now := time.Unix(0, 0)
-	l := NewLines(&out, 1, 5*time.Second, func() time.Time { return now })
+	l := newLines(&out, 1, 5*time.Second, func() time.Time { return now })
 	show := func(after time.Duration, status pb.Transfer_Status, done int64, code string) {
 		now = now.Add(after)
 		size := int64(1 << 20)
@@ -156,7 +156,7 @@ done
 func TestLinesOfMany(t *testing.T) {
 	var out bytes.Buffer
 	now := time.Unix(0, 0)
-	l := NewLines(&out, 100, 5*time.Second, func() time.Time { return now })
+	l := newLines(&out, 100, 5*time.Second, func() time.Time { return now })
 	for _, id := range []string{"a", "b", "c"} {
 		now = now.Add(3 * time.Second)
 		l.Show(&pb.Transfer{Id: id, Status: pb.Transfer_COMPLETED, Progress: &pb.Progress{BytesDone: 1024}})
@@ -186,7 +186,7 @@ func TestAnswerDue(t *testing.T) {
 		{running(pb.Transfer_DOWNLOAD, 5, 5), false},
 	} {
 		var out strings.Builder
-		NewLines(&out, 1, time.Second, time.Now).Show(tc.t)
+		newLines(&out, 1, time.Second, time.Now).Show(tc.t)
 		v := view{t: tc.t}
 		for where, text := range map[string]string{"line": out.String(), "bar": v.right(layoutFor(80))} {
 			if strings.Contains(text, words) != tc.want {

@@ -191,7 +191,7 @@ func (s *Backend) ClockSkew(ctx context.Context, bucket string) (time.Duration, 
 
 // split splits an object name, and refuses names in the state store.
 func (s *Backend) split(op, name string) (bucket, key string, err error) {
-	bucket, key, err = SplitName(name)
+	bucket, key, err = splitName(name)
 	if err != nil {
 		return "", "", err
 	}

@@ -44,10 +44,10 @@ func ValidateBucket(bucket string) error {
 	return nil
 }
 
-// ValidateKey checks an object key: 1 to [MaxKey] bytes of UTF-8 without control characters.
+// validateKey checks an object key: 1 to [MaxKey] bytes of UTF-8 without control characters.
 // Everything else is literal: "/x", "a//b" and "../x" are ordinary keys, which the server may or
 // may not accept.
-func ValidateKey(key string) error {
+func validateKey(key string) error {
 	switch {
 	case strings.TrimSpace(key) == "":
 		return invalid("validate", "key", "is empty")
@@ -61,8 +61,8 @@ func ValidateKey(key string) error {
 	return nil
 }
 
-// SplitName splits an object name "bucket/key" and validates both halves.
-func SplitName(name string) (bucket, key string, err error) {
+// splitName splits an object name "bucket/key" and validates both halves.
+func splitName(name string) (bucket, key string, err error) {
 	bucket, key, ok := strings.Cut(name, "/")
 	if !ok {
 		return "", "", invalid("validate", "object", "must be bucket/key")
@@ -70,7 +70,7 @@ func SplitName(name string) (bucket, key string, err error) {
 	if err := ValidateBucket(bucket); err != nil {
 		return "", "", err
 	}
-	return bucket, key, ValidateKey(key)
+	return bucket, key, validateKey(key)
 }
 
 // validatePrefix checks the folder that holds a store's records. The folder must follow the rules

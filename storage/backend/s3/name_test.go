@@ -30,7 +30,7 @@ func TestValidateKey(t *testing.T) {
 	for _, good := range []string{
 		"k", "/x", "a//b", "../x", ".", "a/", "a b", "a%2eb", "é/ü", strings.Repeat("k", MaxKey), "*?\\\"'", "_godwit",
 	} {
-		if err := ValidateKey(good); err != nil {
+		if err := validateKey(good); err != nil {
 			t.Errorf("%q: %v", good, err)
 		}
 	}
@@ -38,7 +38,7 @@ func TestValidateKey(t *testing.T) {
 		"", " ", strings.Repeat("k", MaxKey+1), strings.Repeat("é", 513), "a\x00b", "a\nb", "a\x1bb", "a\x7fb",
 		"\xff", "a\xc3", "a\u0085b", "a\u2028b", "a\ufffeb",
 	} {
-		if err := ValidateKey(bad); !errors.Is(err, storage.ErrInvalid) {
+		if err := validateKey(bad); !errors.Is(err, storage.ErrInvalid) {
 			t.Errorf("%q: got %v, want %v", bad, err, storage.ErrInvalid)
 		}
 	}
@@ -49,7 +49,7 @@ func FuzzSplitName(f *testing.F) {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, name string) {
-		bucket, key, err := SplitName(name)
+		bucket, key, err := splitName(name)
 		if err != nil {
 			if !errors.Is(err, storage.ErrInvalid) {
 				t.Fatalf("%q: %v", name, err)

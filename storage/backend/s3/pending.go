@@ -19,7 +19,7 @@ func splitPlace(op, place string) (bucket, prefix string, err error) {
 	if err := ValidateBucket(bucket); err != nil {
 		return "", "", err
 	}
-	if prefix != "" && ValidateKey(prefix) != nil {
+	if prefix != "" && validateKey(prefix) != nil {
 		return "", "", invalid(op, place, "is not a folder in a bucket")
 	}
 	return bucket, prefix, nil
