@@ -114,7 +114,7 @@ func mayImport(from, to string) bool {
 	}
 	return slices.ContainsFunc(layers[folder], func(pattern string) bool {
 		root, rest := path.Dir(pattern), path.Base(pattern)
-		return to == pattern || rest == "..." && under(to, root) || rest == "*" && strings.HasPrefix(to, root+"/")
+		return to == pattern || (rest == "..." && under(to, root)) || (rest == "*" && strings.HasPrefix(to, root+"/"))
 	})
 }
 
@@ -248,7 +248,7 @@ func TestTransferIsPure(t *testing.T) {
 		}
 		for _, imported := range p.Imports {
 			thirdParty := strings.Contains(strings.SplitN(imported, "/", 2)[0], ".")
-			if thirdParty && !slices.Contains(purely, imported) || slices.Contains(acts, imported) {
+			if (thirdParty && !slices.Contains(purely, imported)) || slices.Contains(acts, imported) {
 				t.Errorf("%s imports %s", p.path(), imported)
 			}
 		}

@@ -507,7 +507,7 @@ func TestClusterWatchFollows(t *testing.T) {
 			if err != nil {
 				break
 			}
-			if snap.Epoch < last.Epoch || snap.Epoch == last.Epoch && snap.OnWire < last.OnWire {
+			if snap.Epoch < last.Epoch || (snap.Epoch == last.Epoch && snap.OnWire < last.OnWire) {
 				c.Errorf("epoch %d with %d bytes comes after epoch %d with %d", snap.Epoch, snap.OnWire, last.Epoch, last.OnWire)
 			}
 			last = snap

@@ -388,7 +388,7 @@ func TestCompletionKilledAtEachPoint(t *testing.T) {
 					c.start(name)
 				}
 				c.cut.set(func(from, to string) bool {
-					return deaths[from] != nil && deaths[from].Load() || deaths[to] != nil && deaths[to].Load()
+					return (deaths[from] != nil && deaths[from].Load()) || (deaths[to] != nil && deaths[to].Load())
 				})
 				c.completion("g")
 				for i := range 9 {

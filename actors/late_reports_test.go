@@ -71,7 +71,7 @@ func TestListsShowAnsweredCommands(t *testing.T) {
 			for _, snap := range page.Transfers {
 				listed = append(listed, snap.State.Phase.Status())
 			}
-			if len(listed) != min(len(step.want), 1) || len(listed) == 1 && !slices.Contains(step.want, listed[0]) {
+			if len(listed) != min(len(step.want), 1) || (len(listed) == 1 && !slices.Contains(step.want, listed[0])) {
 				b.Errorf("%T was answered, and the list shows %v", step.event, listed)
 			}
 		}

@@ -36,7 +36,7 @@ func TestLeaseNotRenewable(t *testing.T) {
 			if watched.Load() && away.Load() && c.Op != storagetest.OpGet {
 				b.Errorf("%s %s while the lease was late", c.Op, c.Name)
 			}
-			if watched.Load() && (c.Op == storagetest.OpList || c.Name == actors.TransferKey("a") && c.Op == storagetest.OpGet) {
+			if watched.Load() && (c.Op == storagetest.OpList || (c.Name == actors.TransferKey("a") && c.Op == storagetest.OpGet)) {
 				b.Errorf("%s %s after the lease was late", c.Op, c.Name)
 			}
 			return storagetest.Fault{}

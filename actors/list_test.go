@@ -38,7 +38,7 @@ func TestPagesWhileThingsChange(t *testing.T) {
 			if err != nil {
 				b.Fatal(err)
 			}
-			if len(page.Transfers) > 7 || len(page.Transfers) < 7 && page.Next != nil {
+			if len(page.Transfers) > 7 || (len(page.Transfers) < 7 && page.Next != nil) {
 				b.Errorf("a page of %d", len(page.Transfers))
 			}
 			for _, snap := range page.Transfers {

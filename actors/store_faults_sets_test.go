@@ -42,7 +42,7 @@ func runSetsWithFault(t *testing.T, k int, fault *storagetest.Fault) (more bool)
 		count := c.hook
 		c.hook = func(call storagetest.Call) storagetest.Fault {
 			count(call)
-			if !strings.HasPrefix(call.Name, "shards/") && !strings.HasPrefix(call.Name, "members/") || call.Op == storagetest.OpList {
+			if (!strings.HasPrefix(call.Name, "shards/") && !strings.HasPrefix(call.Name, "members/")) || call.Op == storagetest.OpList {
 				return storagetest.Fault{}
 			}
 			r.mu.Lock()

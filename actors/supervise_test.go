@@ -279,7 +279,7 @@ func TestPanicOfShardWorkFailsOneRequest(t *testing.T) {
 	inBubble(t, 4, func(b *bubble) {
 		var broken atomic.Bool
 		b.hook = func(c storagetest.Call) storagetest.Fault {
-			if broken.Load() && (c.Name == actors.TransferKey("a") || c.Op == storagetest.OpCreate && c.Name == actors.TransferKey("b")) {
+			if broken.Load() && (c.Name == actors.TransferKey("a") || (c.Op == storagetest.OpCreate && c.Name == actors.TransferKey("b"))) {
 				_ = firstPanic()
 			}
 			return storagetest.Fault{}

@@ -41,7 +41,7 @@ func (f *batchFixture) awaitRun(sys *actors.System, want syncs.Status) *syncs.Ru
 	for end := time.Now().Add(10 * time.Minute); ; settle(time.Second) {
 		state := f.mustSync(sys.Syncs().Get(f.Context(), "s"))
 		run := state.Last()
-		if run != nil && run.Status.Ended() && !state.Queued || time.Now().After(end) {
+		if (run != nil && run.Status.Ended() && !state.Queued) || time.Now().After(end) {
 			if run == nil || run.Status != want {
 				f.Fatalf("the run is %+v, want %s", run, want)
 			}

@@ -119,7 +119,7 @@ func TestUploadsOfALostNode(t *testing.T) {
 			if !completed {
 				c.code(snap.State.Err, errcode.MaybeDuplicate)
 			}
-			if arrived > 1 || completed && arrived != 1 {
+			if arrived > 1 || (completed && arrived != 1) {
 				c.Errorf("%s is %s and arrived %d times", id, snap.State.Phase, arrived)
 			}
 		}

@@ -108,6 +108,6 @@ func fields(list string) []string {
 // wants reports whether a name is selected. With exact, whole names are compared.
 func wants(selected []string, name string, exact bool) bool {
 	return len(selected) == 0 || slices.ContainsFunc(selected, func(s string) bool {
-		return s == name || !exact && strings.Contains(name, s)
+		return s == name || (!exact && strings.Contains(name, s))
 	})
 }

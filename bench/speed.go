@@ -122,7 +122,7 @@ func (r row) bytes() int64 { return r.size * int64(max(r.count, 1)) }
 // it is known.
 func compareSpeed(ctx context.Context, o options, s *stage, w io.Writer) error {
 	for _, r := range rows() {
-		if !wants(o.rows, r.name, true) || r.onRequest && len(o.rows) == 0 {
+		if !wants(o.rows, r.name, true) || (r.onRequest && len(o.rows) == 0) {
 			continue
 		}
 		r = r.scaled(o.scale)
@@ -153,7 +153,7 @@ type result struct {
 // run measures every tool in every round. The order rotates by one each round, so that no tool
 // always has the same predecessor.
 func (r row) run(ctx context.Context, o options, s *stage) ([]*result, error) {
-	if r.target != nil && r.target(s) == nil || r.origin != nil && r.origin(s) == nil {
+	if (r.target != nil && r.target(s) == nil) || (r.origin != nil && r.origin(s) == nil) {
 		return []*result{{tool: "all", missing: "versitygw"}}, nil
 	}
 	if r.base(s) == "" {

@@ -350,7 +350,7 @@ func (row badInput) overJSON(t *testing.T, s *server, api godwitv1connect.Transf
 // overCommands runs the row on the command line, against the server and against the command's own
 // node.
 func (row badInput) overCommands(t *testing.T, s *server, env []string) {
-	if row.only == "api" || row.only != "cli" && row.fields != "" && row.args == nil {
+	if row.only == "api" || (row.only != "cli" && row.fields != "" && row.args == nil) {
 		return
 	}
 	source, dest := row.ends(s)

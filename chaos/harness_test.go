@@ -293,7 +293,7 @@ func records(t testing.TB, data string) []string {
 	found := map[string]bool{}
 	for _, path := range files(t, data) {
 		text, err := os.ReadFile(path)
-		if info, statErr := os.Lstat(path); statErr == nil && !info.Mode().IsRegular() || os.IsNotExist(err) {
+		if info, statErr := os.Lstat(path); (statErr == nil && !info.Mode().IsRegular()) || os.IsNotExist(err) {
 			continue // a socket, or gone
 		}
 		if err != nil {
@@ -343,7 +343,7 @@ func matches(t testing.TB, path string, content interface{ Verify(io.Reader) err
 func plain(t testing.TB, text string) {
 	t.Helper()
 	for _, r := range text {
-		if r < ' ' && r != '\n' || r == 0x7f || '\u202a' <= r && r <= '\u202e' || '\u2066' <= r && r <= '\u2069' {
+		if (r < ' ' && r != '\n') || r == 0x7f || ('\u202a' <= r && r <= '\u202e') || ('\u2066' <= r && r <= '\u2069') {
 			t.Errorf("unescaped %q in %.300q", r, text)
 			return
 		}

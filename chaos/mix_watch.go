@@ -297,7 +297,7 @@ func (l *mixLoad) await(ctx context.Context) {
 		}
 		for _, j := range l.all() {
 			j.mu.Lock()
-			paused := !j.final && (j.last == pb.Transfer_PAUSED || j.last == pb.Transfer_IDLE && j.completion == "")
+			paused := !j.final && (j.last == pb.Transfer_PAUSED || (j.last == pb.Transfer_IDLE && j.completion == ""))
 			j.mu.Unlock()
 			if paused {
 				_, _ = say(ctx, l, history.Call{Op: "resume", ID: j.id}, func(ctx context.Context, n *nodes.Node) (*pb.Transfer, error) {

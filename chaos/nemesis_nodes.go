@@ -195,7 +195,7 @@ func strikeOperate(verb string) func(*mix, *mathrand.Rand) *strike {
 
 func strikeJoin(m *mix, dice *mathrand.Rand) *strike {
 	hold, leaves := m.lasts(dice, 5, 15), dice.IntN(2) == 0
-	if !m.room() || m.guest != nil && m.isHeld(m.guest) {
+	if !m.room() || (m.guest != nil && m.isHeld(m.guest)) {
 		return nil
 	}
 	if m.guest == nil {

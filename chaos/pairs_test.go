@@ -94,7 +94,7 @@ func TestEveryPairSurvivesAKill(t *testing.T) {
 			t.Errorf("%s: %d other bytes have arrived", p.name, len(got))
 		}
 		done, err := other.Get(ctx, p.name)
-		if history := done.GetAttemptHistory(); err != nil || p.resumes() && history[len(history)-1].GetOffset() == 0 {
+		if history := done.GetAttemptHistory(); err != nil || (p.resumes() && history[len(history)-1].GetOffset() == 0) {
 			t.Errorf("%s was not resumed: %v, %v", p.name, history, err)
 		}
 	}

@@ -39,7 +39,7 @@ func TestStoresThatDeny(t *testing.T) {
 			t.Parallel()
 			fake := s3test.NewFake(t)
 			fake.SetFaults(func(call s3test.Call) s3test.Fault {
-				if c.op == "" || call.Op == c.op && strings.HasPrefix(call.Name, "results/") {
+				if c.op == "" || (call.Op == c.op && strings.HasPrefix(call.Name, "results/")) {
 					return c.fault
 				}
 				return s3test.Fault{}

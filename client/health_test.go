@@ -44,7 +44,7 @@ func TestHealthAsksEveryServer(t *testing.T) {
 		if h.Err != nil {
 			code, message = h.Err.Code, h.Err.Message
 		}
-		if h.Server != want[i].server || code != want[i].code || want[i].message != "" && message != want[i].message {
+		if h.Server != want[i].server || code != want[i].code || (want[i].message != "" && message != want[i].message) {
 			t.Errorf("server %d: %q says %q, %q; want %q, %q", i, h.Server, code, message, want[i].code, want[i].message)
 		}
 	}

@@ -50,7 +50,7 @@ func TestSpoolRepeatsOnlyWhatItHas(t *testing.T) {
 			return &pb.SpoolSourceResponse{Url: "u", Size: int64(len(got))}, nil
 		}
 		_, n, err := connectTo(t, serve(t, f)).Spool(t.Context(), strings.NewReader(strings.Repeat("x", size)))
-		if calls == 2 && (err != nil || n != int64(size)) || calls == 1 && client.CodeOf(err) != "server.stopping" || f.callCount("spool") != calls {
+		if (calls == 2 && (err != nil || n != int64(size))) || (calls == 1 && client.CodeOf(err) != "server.stopping") || f.callCount("spool") != calls {
 			t.Errorf("%d bytes: %d (%v) in %d calls", size, n, err, f.callCount("spool"))
 		}
 	}

@@ -47,7 +47,7 @@ func (w *logWriter) Write(line []byte) (int, error) {
 	}
 	text = strings.TrimPrefix(text, "memberlist: ")
 	ctx := context.Background()
-	if isNoise(text) || !w.log.Enabled(ctx, level) || level > slog.LevelDebug && !w.often.allow(logKey(text)) {
+	if isNoise(text) || !w.log.Enabled(ctx, level) || (level > slog.LevelDebug && !w.often.allow(logKey(text))) {
 		return len(line), nil
 	}
 	w.log.LogAttrs(ctx, level, "gossip", slog.String("detail", text))

@@ -116,7 +116,7 @@ func (w *watcher) wait() { w.wg.Wait() }
 func (w *watcher) setState(key connKey, s connState) {
 	w.mu.Lock()
 	before := w.seen[key]
-	if w.watched[key] == nil || before == s || before == refused && s == unreachable {
+	if w.watched[key] == nil || before == s || (before == refused && s == unreachable) {
 		w.mu.Unlock()
 		return
 	}

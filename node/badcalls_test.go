@@ -48,7 +48,7 @@ func TestStrictCalls(t *testing.T) {
 			`{"id":"a","id":"b"}`, strings.Repeat("[", 100_000), strings.Repeat(`{"id":`, 100_000), `{/**/}`,
 		} {
 			// A method without an id rejects it as an unknown field.
-			if got := b.ask(method, body); got.status != http.StatusBadRequest || got.code() != errcode.JSON && got.code() != errcode.ID {
+			if got := b.ask(method, body); got.status != http.StatusBadRequest || (got.code() != errcode.JSON && got.code() != errcode.ID) {
 				t.Errorf("%s %.40q: %d %s", method, body, got.status, got.body)
 			}
 		}
@@ -75,7 +75,7 @@ func TestStrictCalls(t *testing.T) {
 			}
 		}
 		for _, odd := range []string{"/" + path, "/.." + path, "/x/.." + path, "/x/%2e%2e" + path, "/x/..%2f" + path[1:], path + "/../" + "x"} {
-			if got := b.send("POST", odd, `{}`); got.status == http.StatusOK || got.code() != "" && got.code() != errcode.Path {
+			if got := b.send("POST", odd, `{}`); got.status == http.StatusOK || (got.code() != "" && got.code() != errcode.Path) {
 				t.Errorf("%s was routed: %d %s", odd, got.status, got.body)
 			}
 		}

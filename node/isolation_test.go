@@ -296,7 +296,7 @@ func (m team) take(method protoreflect.MethodDescriptor, request, want string) {
 		switch {
 		case code != "not_found" && strings.Contains(response, want):
 			return
-		case code != "" || !strings.HasPrefix(name, "Get") && !strings.HasPrefix(name, "List") && name != "ExplainTransfer":
+		case code != "" || (!strings.HasPrefix(name, "Get") && !strings.HasPrefix(name, "List") && name != "ExplainTransfer"):
 			m.Fatalf("%s %s in %s: want %s in %.3000s", name, request, m.name, want, response)
 		}
 		if deadline, _ := m.ctx.Deadline(); time.Until(deadline) < 30*time.Second {
@@ -311,7 +311,7 @@ func (m team) findNothing(method protoreflect.MethodDescriptor, target target, r
 	m.Helper()
 	code, response := m.call(method, request)
 	m.wantOwn(string(method.Name()), response)
-	if target == names && code != "not_found" || target == lists && (code != "" || strings.Contains(response, unwanted)) {
+	if (target == names && code != "not_found") || (target == lists && (code != "" || strings.Contains(response, unwanted))) {
 		m.Errorf("%s %s without records: %s", method.Name(), request, response)
 	}
 }

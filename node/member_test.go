@@ -191,7 +191,7 @@ func TestCompareNodes(t *testing.T) {
 	} {
 		err := compare("n2", ours, tc.res)
 		var ce *config.Error
-		if tc.key == "" && err != nil || tc.key != "" && (!errors.As(err, &ce) || ce.Key != tc.key) {
+		if (tc.key == "" && err != nil) || (tc.key != "" && (!errors.As(err, &ce) || ce.Key != tc.key)) {
 			t.Errorf("%s: %v, want %q", name, err, tc.key)
 		}
 	}

@@ -294,7 +294,7 @@ func TestMalformedHTTPIsRefused(t *testing.T) {
 		"TRACE":               {"TRACE /livez HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n", "404"},
 	} {
 		line, closed := raw(t, n, tt.request)
-		if line != "" && !strings.Contains(line, " "+tt.status+" ") || !closed {
+		if (line != "" && !strings.Contains(line, " "+tt.status+" ")) || !closed {
 			t.Errorf("%s: %q, closed %v", name, line, closed)
 		}
 	}

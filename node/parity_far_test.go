@@ -179,7 +179,7 @@ func (s *tusServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		s.got = nil
 		w.Header().Set("Location", fmt.Sprint("/files/", s.uploads))
 		w.WriteHeader(http.StatusCreated)
-	case gone || r.Header.Get("Upload-Offset") != strconv.Itoa(len(s.got)) && r.Method == http.MethodPatch:
+	case gone || (r.Header.Get("Upload-Offset") != strconv.Itoa(len(s.got)) && r.Method == http.MethodPatch):
 		w.WriteHeader(http.StatusNotFound)
 	case r.Method == http.MethodHead:
 		w.Header().Set("Upload-Offset", strconv.Itoa(len(s.got)))

@@ -98,7 +98,7 @@ func parityStoredBody(t *testing.T) {
 		t.Errorf("failed with %s", got)
 	}
 	for _, r := range o.Requests() {
-		if r.Path != "/same" && len(r.Body) > 0 || r.Path == "/same" && string(r.Body) != "body of same" {
+		if (r.Path != "/same" && len(r.Body) > 0) || (r.Path == "/same" && string(r.Body) != "body of same") {
 			t.Errorf("%s was sent %q", r.Path, r.Body)
 		}
 	}

@@ -406,7 +406,7 @@ func (m *machine) keepsBytes(err *errcode.Error) bool {
 func (m *machine) canContinue() bool {
 	if m.uploads() {
 		// Always keep a presigned upload: the user started it, so godwit cannot start it again.
-		return m.Session.Protocol == outgoing.ProtocolS3 || m.Session.Exposed || m.Session.Protocol.Resumes() && m.Session.Bytes() > 0
+		return m.Session.Protocol == outgoing.ProtocolS3 || m.Session.Exposed || (m.Session.Protocol.Resumes() && m.Session.Bytes() > 0)
 	}
 	return m.Gen.Resumable && m.Gen.Ledger.Bytes() > 0
 }

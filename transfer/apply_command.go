@@ -64,7 +64,7 @@ func (s *State) held() bool {
 // HasLeftovers reports whether an ended transfer may still have data at its destination that must
 // be removed together with the transfer.
 func (s *State) HasLeftovers() bool {
-	return len(s.Garbage) > 0 || s.Phase != PhaseCompleted && (s.MaybeBegun || s.Gen.Upload != UploadRef{} || s.Session.URL != "")
+	return len(s.Garbage) > 0 || (s.Phase != PhaseCompleted && (s.MaybeBegun || s.Gen.Upload != UploadRef{} || s.Session.URL != ""))
 }
 
 // addPause adds a reason, and reports whether it is new.

@@ -48,7 +48,7 @@ func (m *machine) openedWhole() bool {
 }
 
 func (m *machine) onSourceOpenFailed(err *errcode.Error) {
-	refused := err.Code == errcode.Range || err.Status != 0 && err.Code.Class() == errcode.Permanent
+	refused := err.Code == errcode.Range || (err.Status != 0 && err.Code.Class() == errcode.Permanent)
 	switch {
 	case refused && !m.openedWhole():
 		m.openSource(true) // some servers refuse only ranges
@@ -71,7 +71,7 @@ func (m *machine) onSourceOpened(ev Opened) {
 		m.end(PhaseFailed, err)
 		return
 	}
-	streamed := ev.Size == 0 || ev.Size > 0 && ev.Ranges && ev.Validator.Strong() && !m.openedWhole()
+	streamed := ev.Size == 0 || (ev.Size > 0 && ev.Ranges && ev.Validator.Strong() && !m.openedWhole())
 	m.Gen = Generation{Number: max(m.Gen.Number, 1), Validator: ev.Validator, Warning: ev.PageErr, Resumable: streamed}
 	m.Gen.Metadata = m.keptMetadata(&ev)
 	if !streamed || ev.Checksum.Algorithm == content.CRC64 || m.Spec.Source.Scheme().Hashes {

@@ -111,20 +111,20 @@ func (m *machine) asksWhole() bool {
 	if m.wantOffset() > 0 {
 		return false
 	}
-	return m.Spec.MayGrow(m.Server()) || m.fallback(FallbackWhole) != nil || m.Failures > 0 && m.Failures%2 == 0 && m.Err != nil && m.Err.Status >= http.StatusBadRequest
+	return m.Spec.MayGrow(m.Server()) || m.fallback(FallbackWhole) != nil || (m.Failures > 0 && m.Failures%2 == 0 && m.Err != nil && m.Err.Status >= http.StatusBadRequest)
 }
 
 // askedWhole reports whether the last request had no range.
 func (m *machine) askedWhole() bool {
 	last := len(m.History) - 1
-	return last >= 0 && m.History[last].Whole || m.Spec.Method != "" && m.Spec.Method != http.MethodGet
+	return (last >= 0 && m.History[last].Whole) || (m.Spec.Method != "" && m.Spec.Method != http.MethodGet)
 }
 
 // LoginRefused returns the time of the last request whose login the server refused, or zero. It
 // also returns zero while that request is merely being repeated without a range.
 func (s *State) LoginRefused() time.Time {
 	for i, a := range slices.Backward(s.History) {
-		if a.Err == nil || a.Err.Code != errcode.Login && a.Err.Status != http.StatusUnauthorized {
+		if a.Err == nil || (a.Err.Code != errcode.Login && a.Err.Status != http.StatusUnauthorized) {
 			continue
 		}
 		if i == len(s.History)-2 && !a.Whole && s.History[i+1].Whole {
@@ -180,7 +180,7 @@ func (m *machine) answeredWhole(ev *Opened) {
 		return
 	}
 	refused := m.Err.Status >= http.StatusBadRequest
-	if m.Err.Code == errcode.Range || refused && (m.Err.Code.Class() == errcode.Permanent || !ev.Ranges) {
+	if m.Err.Code == errcode.Range || (refused && (m.Err.Code.Class() == errcode.Permanent || !ev.Ranges)) {
 		ev.Ranges = false
 		m.fallBack(FallbackWhole, 0, m.Err)
 	}

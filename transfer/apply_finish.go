@@ -48,7 +48,7 @@ func (m *machine) verified(ev Digested) {
 // mismatched handles content with a wrong checksum. If the bytes may come from different versions,
 // the transfer restarts. Otherwise the transfer stops using the source.
 func (m *machine) mismatched(err *errcode.Error) {
-	if !m.Gen.Mixed && !m.Gen.Copied && !m.UsesFirstBytes() || m.Changes >= errcode.MaxRestarts {
+	if (!m.Gen.Mixed && !m.Gen.Copied && !m.UsesFirstBytes()) || m.Changes >= errcode.MaxRestarts {
 		if m.Gen.Source != sourceReplaced {
 			m.SourceIndex = m.Gen.Source
 		}
@@ -153,7 +153,7 @@ func (m *machine) onFetchFailed(ev FetchFailed) {
 	if !m.running() {
 		return
 	}
-	again := ev.Err.Code == errcode.RangeIgnored || ev.Err.Code.Class() == errcode.Permanent && m.mayRetryRefusal(ev.Err)
+	again := ev.Err.Code == errcode.RangeIgnored || (ev.Err.Code.Class() == errcode.Permanent && m.mayRetryRefusal(ev.Err))
 	switch {
 	case ev.Active > 0:
 		m.fewerConnections(ev)

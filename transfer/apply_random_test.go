@@ -25,7 +25,7 @@ func TestRandomAccess(t *testing.T) {
 	} {
 		running := State{Spec: request.Spec{Direction: request.Download, Size: content.UnknownSize, RandomAccess: true}, Phase: PhaseRunning, Traits: Traits{Limits: parts.Limits{PreferredPart: 4}}}
 		s, _, err := Apply(running, tc.opened, Context{Now: time.Unix(1, 0)})
-		if err != nil || s.Phase == PhaseFailed != (tc.code != "") || tc.code != "" && s.Err.Code != tc.code {
+		if err != nil || s.Phase == PhaseFailed != (tc.code != "") || (tc.code != "" && s.Err.Code != tc.code) {
 			t.Errorf("%s: %s, %v, %v", name, s.Phase, s.Err, err)
 		}
 	}

@@ -20,11 +20,11 @@ func TestPresignedKeepsURLsForParts(t *testing.T) {
 		"http://h/y": "", "http://h/y?n={part}": "http://h/y?n={part}", "http://h/y?n=%7Bpart%7D": "http://h/y?n={part}",
 	} {
 		s, _, err := Apply(paused, Update{Source: &url}, c)
-		if refused := err != nil && err.Code == errcode.Presigned; refused != (want == "") || !refused && s.Spec.Destination.URL() != want {
+		if refused := err != nil && err.Code == errcode.Presigned; refused != (want == "") || (!refused && s.Spec.Destination.URL() != want) {
 			t.Errorf("update to %s: %v, %s", url, err, s.Spec.Destination.URL())
 		}
 		s, _, _ = Apply(paused, Resolved{Found: true, Source: &url}, c)
-		if goesOn := s.Phase == PhaseQueued; goesOn != (want != "") || goesOn && s.Spec.Destination.URL() != want {
+		if goesOn := s.Phase == PhaseQueued; goesOn != (want != "") || (goesOn && s.Spec.Destination.URL() != want) {
 			t.Errorf("resolved to %s: %s, %s", url, s.Phase, s.Spec.Destination.URL())
 		}
 	}

@@ -142,9 +142,9 @@ func (m *machine) onOpened(ev Opened) {
 		return
 	}
 	switch {
-	case !m.hasPlan() || m.Gen.Upload == (UploadRef{}) && ev.Offset == 0:
+	case !m.hasPlan() || (m.Gen.Upload == (UploadRef{}) && ev.Offset == 0):
 		m.newGeneration(ev)
-	case !m.Gen.Validator.Same(ev.Validator) || ev.Size >= 0 && ev.Size != m.Gen.Plan.Size:
+	case !m.Gen.Validator.Same(ev.Validator) || (ev.Size >= 0 && ev.Size != m.Gen.Plan.Size):
 		m.onOtherContent(ev)
 	case m.isUnprovenCopy(&ev):
 		m.onUnprovenCopy()
@@ -164,7 +164,7 @@ func (m *machine) checkPage(ev *Opened) *errcode.Error {
 	case ev.Page == webpage.Refuse:
 		return ev.PageErr
 	case m.Gen.Ledger.Bytes() > 0 && (unexpected || newType) && !isFile,
-		unexpected && (newType && m.Restarts > 0 || len(m.Spec.Mirrors) > 0):
+		unexpected && ((newType && m.Restarts > 0) || len(m.Spec.Mirrors) > 0):
 		return content.PageError(ev.Response.StatusCode)
 	}
 	return nil
@@ -190,7 +190,7 @@ func (m *machine) onSameContent(ev Opened) {
 		if m.Gen.Source == sourceReplaced {
 			m.Gen.Source = m.SourceIndex
 		}
-		if ev.Offset > 0 && !ev.Validator.Strong() || m.Gen.Source != m.SourceIndex {
+		if (ev.Offset > 0 && !ev.Validator.Strong()) || m.Gen.Source != m.SourceIndex {
 			m.Gen.Mixed = true // nothing says that it is the same version
 		}
 		if ev.Offset == 0 {

@@ -204,7 +204,7 @@ func (m *machine) onConfirmed(ev Confirmed) {
 		interval = sendCheckpoint
 	}
 	due := m.c.Now.Sub(m.Persisted) >= interval
-	if due || m.closedOnServer() || !m.Session.Protocol.HasSession() && unrecorded >= maxUnrecorded {
+	if due || m.closedOnServer() || (!m.Session.Protocol.HasSession() && unrecorded >= maxUnrecorded) {
 		m.persist()
 	}
 }
@@ -252,7 +252,7 @@ func (m *machine) onSendFailed(ev SendFailed) {
 		m.MaybeDuplicate = true
 	}
 	m.noteExposure()
-	asks := m.Session.Protocol.HasSession() && m.Session.URL != "" || m.Session.Protocol == outgoing.ProtocolRange
+	asks := (m.Session.Protocol.HasSession() && m.Session.URL != "") || m.Session.Protocol == outgoing.ProtocolRange
 	switch {
 	case m.inDoubt():
 		m.end(PhaseFailed, m.maybeDuplicate(ev.Err))
@@ -355,7 +355,7 @@ func (m *machine) redirectSending(url string) {
 	s := &m.Session
 	origin := place.OriginOf(url) != place.OriginOf(m.Spec.Destination.URL())
 	path := place.RedactURL(url) != place.RedactURL(m.Spec.Destination.URL())
-	if origin && s.Protocol != outgoing.ProtocolS3 || path && (s.Protocol == outgoing.ProtocolRange || place.SchemeOf(url).ServesFiles()) {
+	if (origin && s.Protocol != outgoing.ProtocolS3) || (path && (s.Protocol == outgoing.ProtocolRange || place.SchemeOf(url).ServesFiles())) {
 		m.dropSession()
 	}
 	if m.Spec.Outgoing.InPlace && path {

@@ -20,7 +20,7 @@ func TestTargetsAreNotCutShort(t *testing.T) {
 		"http://h/f?name=a.pdf": true, "http://h/f?http://x/a.pdf": true, "http://h/f?x.eyJhbGciOi": true, "http://h/a.pdf": true,
 	} {
 		spec, err := request.Normalize(request.Spec{ID: "a", Direction: request.Upload, Source: place.EndAt("file:///d/x"), Destination: place.EndAt(url), Size: content.UnknownSize})
-		if (err == nil) != good || err == nil && spec.Destination.URL() != url {
+		if (err == nil) != good || (err == nil && spec.Destination.URL() != url) {
 			t.Errorf("%s: %v, %s", url, err, spec.Destination.URL())
 		}
 		upload := State{Spec: request.Spec{Direction: request.Upload, Destination: place.EndAt("http://h/")}, Phase: PhasePaused, Pauses: []PauseReason{PauseRecoverableError}, Resolving: true}

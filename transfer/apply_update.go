@@ -12,7 +12,7 @@ import (
 )
 
 func (m *machine) onUpdate(ev Update) *errcode.Error {
-	if m.Phase.Terminal() && m.Phase != PhaseFailed && !ev.onlyJoins() || m.Purging {
+	if (m.Phase.Terminal() && m.Phase != PhaseFailed && !ev.onlyJoins()) || m.Purging {
 		return m.conflict("change", "it has ended")
 	}
 	if ev.changesRequest() && m.active() {
@@ -156,7 +156,7 @@ func (m *machine) onReplace(spec request.Spec, nonce string) *errcode.Error {
 	switch {
 	case spec.Direction != m.Spec.Direction:
 		return m.conflict("replace", "a download cannot become an upload, nor the reverse")
-	case m.Phase.Terminal() && m.Phase != PhaseFailed || m.Purging:
+	case (m.Phase.Terminal() && m.Phase != PhaseFailed) || m.Purging:
 		return m.conflict("replace", "it has ended")
 	case !spec.Destination.Account.SameServer(m.Spec.Destination.Account):
 		return m.conflict("replace", "its destination is at another S3 server")
@@ -186,7 +186,7 @@ func (m *machine) replaceDownload(spec request.Spec, nonce string) {
 		m.Fallbacks = slices.DeleteFunc(slices.Clone(m.Fallbacks), isDrop)
 	}
 	// The headers of an S3 object are fixed once it is begun, so new headers require starting over.
-	if !sameFile(&old, &spec) || !slices.Equal(spec.ObjectHeaders, old.ObjectHeaders) || m.Gen.ServerSide && !m.allowsServerSide() {
+	if !sameFile(&old, &spec) || !slices.Equal(spec.ObjectHeaders, old.ObjectHeaders) || (m.Gen.ServerSide && !m.allowsServerSide()) {
 		m.dropGeneration()
 	}
 	if !slices.Equal(digests, m.Digests()) {

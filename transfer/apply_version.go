@@ -26,7 +26,7 @@ func (m *machine) provesVersion(ev Opened) bool {
 // last unless the parts were read in order. Second, a server-side copy may ignore the condition on
 // the version.
 func (m *machine) allStored(inOrder bool) {
-	if m.Gen.ServerSide || !inOrder && m.SourceScheme().ReadsUnchecked() && m.Gen.Resumable && m.Gen.Plan.Count() > 1 && !m.Spec.HasChecksum() {
+	if m.Gen.ServerSide || (!inOrder && m.SourceScheme().ReadsUnchecked() && m.Gen.Resumable && m.Gen.Plan.Count() > 1 && !m.Spec.HasChecksum()) {
 		m.do(CheckSource{})
 		return
 	}

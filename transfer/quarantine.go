@@ -91,7 +91,7 @@ func (m *machine) handleWithSuspicion(ev Event) *errcode.Error {
 	wasActive := m.active()
 	err := m.handle(ev)
 	// An attempt that ends, even with an error, has not crashed its node.
-	if m.Suspicion.Deaths > 0 && (m.movedBytes() > m.Suspicion.Bytes || wasActive && !m.active()) {
+	if m.Suspicion.Deaths > 0 && (m.movedBytes() > m.Suspicion.Bytes || (wasActive && !m.active())) {
 		m.clearSuspicion()
 	}
 	return err
@@ -141,7 +141,7 @@ func (m *machine) quarantine(err *errcode.Error) {
 		return
 	}
 	// A download may have begun an object that is not recorded.
-	m.MaybeBegun = m.MaybeBegun || !m.uploads() && m.Gen.Upload == (UploadRef{})
+	m.MaybeBegun = m.MaybeBegun || (!m.uploads() && m.Gen.Upload == (UploadRef{}))
 	// If a user retries the transfer, it starts again with its first trial.
 	m.Suspicion.Deaths, m.Suspicion.OnTrial = min(m.Suspicion.Deaths, suspectAfter), false
 	m.end(PhaseFailed, err)

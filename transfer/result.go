@@ -23,7 +23,7 @@ func (s *State) FindResult(there current.Destination, response content.Response,
 // Remembered describes the result of a completed download. It returns nil if the transfer has
 // kept an existing destination without asking the source.
 func (s *State) Remembered() *current.Remembered {
-	if s.Phase != PhaseCompleted || s.Skipped && (s.Gen.Stored == "" || s.Gen.Validator.Empty()) {
+	if s.Phase != PhaseCompleted || (s.Skipped && (s.Gen.Stored == "" || s.Gen.Validator.Empty())) {
 		return nil
 	}
 	r := &current.Remembered{

@@ -296,7 +296,7 @@ func (s *State) UsesFirstBytes() bool { return !s.Spec.ContinueFrom.IsZero() && 
 // below that folder.
 func (s *State) SendURL() string {
 	name, to := s.Spec.Outgoing.Name, s.Spec.Destination.URL()
-	if p := s.Session.Protocol; name == "" || p != outgoing.ProtocolPut && p != outgoing.ProtocolRange && !p.WritesFiles() {
+	if p := s.Session.Protocol; name == "" || (p != outgoing.ProtocolPut && p != outgoing.ProtocolRange && !p.WritesFiles()) {
 		return to
 	}
 	return place.BelowURL(to, name)

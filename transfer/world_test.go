@@ -257,7 +257,7 @@ func (w *simulation) checkRemoval(e Remove) {
 	if slices.Contains(w.running, Effect(Fetch{})) && w.fetching == e.Upload {
 		w.t.Fatalf("upload %v is removed while parts are written to it", e.Upload)
 	}
-	if w.record.Gen.Upload == e.Upload || w.record.Session.URL != "" && w.record.Session.URL == e.Upload.ID || !slices.Contains(w.record.Garbage, e.Upload) {
+	if w.record.Gen.Upload == e.Upload || (w.record.Session.URL != "" && w.record.Session.URL == e.Upload.ID) || !slices.Contains(w.record.Garbage, e.Upload) {
 		w.t.Fatalf("upload %v is removed but not recorded as garbage", e.Upload)
 	}
 }

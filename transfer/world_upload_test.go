@@ -103,7 +103,7 @@ func (w *simulation) checkSending(ev Event, before *State) {
 	if after.Session.Bytes() < before.Session.Bytes() && !after.Phase.Terminal() && after.Restarts == before.Restarts {
 		w.t.Fatalf("%T: from %d bytes to %d without a restart", ev, before.Session.Bytes(), after.Session.Bytes())
 	}
-	if after.Restarts < before.Restarts || before.MaybeDuplicate && !after.MaybeDuplicate {
+	if after.Restarts < before.Restarts || (before.MaybeDuplicate && !after.MaybeDuplicate) {
 		w.t.Fatalf("%T: restarts %d to %d, duplicate %v to %v", ev, before.Restarts, after.Restarts, before.MaybeDuplicate, after.MaybeDuplicate)
 	}
 	if _, answered := ev.(Answered); !answered && after.Phase == PhaseCompleted && before.Phase != PhaseCompleted {
@@ -343,9 +343,9 @@ func (w *simulation) checkUpload() {
 func (w *simulation) checkSessions() {
 	var left []string
 	for url, n := range w.far.sessions {
-		kept := w.state.Phase == PhaseFailed && url == w.state.Session.URL || w.state.Phase == PhaseCompleted && w.far.concatenates
+		kept := (w.state.Phase == PhaseFailed && url == w.state.Session.URL) || (w.state.Phase == PhaseCompleted && w.far.concatenates)
 		for _, p := range w.state.Session.Parts {
-			kept = kept || w.state.Phase == PhaseFailed && url == p.Ref
+			kept = kept || (w.state.Phase == PhaseFailed && url == p.Ref)
 		}
 		if url != "" && w.far.known[url] && n < sentBytes && !kept {
 			left = append(left, url)

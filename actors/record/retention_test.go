@@ -69,10 +69,10 @@ func TestSteady(t *testing.T) {
 		{5 * 365 * 24 * time.Hour, 5 * 365 * 24 * time.Hour, 0},
 	} {
 		at := now.Add(tc.in).Round(0)
-		if got := monotonic(at, now); !got.Equal(at) || tc.in > 0 && !strings.Contains(got.String(), " m=") {
+		if got := monotonic(at, now); !got.Equal(at) || (tc.in > 0 && !strings.Contains(got.String(), " m=")) {
 			t.Errorf("%v: %v, want %v by the monotonic clock", tc.in, got, at)
 		}
-		if got := MonotonicWait(at, now); tc.wait == 0 && !got.IsZero() || tc.wait != 0 && !got.Equal(at) {
+		if got := MonotonicWait(at, now); (tc.wait == 0 && !got.IsZero()) || (tc.wait != 0 && !got.Equal(at)) {
 			t.Errorf("%v: waits until %v", tc.in, got)
 		}
 	}

@@ -46,7 +46,7 @@ func usesFileServer(s *request.Spec) bool {
 // support its source, destination or checksum for uploads.
 func needsAnyPair(s *request.Spec) bool {
 	to := s.Destination.Scheme()
-	return s.Direction == request.Upload && (s.BetweenServers() || to.ServesFiles() && !to.SSH || s.Declared.Algorithm != "")
+	return s.Direction == request.Upload && (s.BetweenServers() || (to.ServesFiles() && !to.SSH) || s.Declared.Algorithm != "")
 }
 
 // needsSSHSettings reports whether versions before format 4 would ignore some settings for SSH. They

@@ -201,7 +201,7 @@ func (r *Transfer) Encode(s *transfer.State, owner *recordpb.Owner, epoch uint64
 	if needsFileServerProxy(&s.Spec) { // the proxy is sealed, so the body does not show it
 		format = max(format, formatFileServers)
 	}
-	if needsAnyPair(&s.Spec) || needsSSHSettings(&s.Spec.Server().Network) || s.Gen.ServerSide && s.Phase != transfer.PhaseCompleted {
+	if needsAnyPair(&s.Spec) || needsSSHSettings(&s.Spec.Server().Network) || (s.Gen.ServerSide && s.Phase != transfer.PhaseCompleted) {
 		format = NewestFormat
 	}
 	return r.enclose(r.Body, format, owner, epoch)

@@ -52,7 +52,7 @@ func (v *view) acceptedTransfers() map[string]*accepted {
 	for _, e := range v.Transfers {
 		t := e.Transfer
 		a := all[t.ID]
-		if a == nil || a.shown != nil && a.shown.Final && !t.Final {
+		if a == nil || (a.shown != nil && a.shown.Final && !t.Final) {
 			continue
 		}
 		a.shown = t
@@ -118,7 +118,7 @@ func (v *view) judgeable() iter.Seq2[string, *accepted] {
 	return func(yield func(string, *accepted) bool) {
 		for _, id := range slices.Sorted(maps.Keys(v.accepted)) {
 			a := v.accepted[id]
-			if a.canceled || a.shown == nil || a.deleted && a.ended == 0 {
+			if a.canceled || a.shown == nil || (a.deleted && a.ended == 0) {
 				continue
 			}
 			if !yield(id, a) {

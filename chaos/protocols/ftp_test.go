@@ -31,7 +31,7 @@ var ftpDown = subject{
 	name: "ftp-down",
 	draw: func(r *rand.Rand) faults {
 		f := drawFaults(r, drawSize(r), []string{"SIZE", "MDTM", "REST", "EPSV"})
-		sized := f.SizeLie == truthful && f.Refuse != "SIZE" || f.announces() && f.SizeLie != smaller && f.SizeLie != larger
+		sized := (f.SizeLie == truthful && f.Refuse != "SIZE") || (f.announces() && f.SizeLie != smaller && f.SizeLie != larger)
 		if f.Variant%ftpCuts == ftpConfirmedCut && (!sized || f.changes()) {
 			f.Variant-- // only the true size reveals such a cut
 		}
@@ -44,7 +44,7 @@ var ftpDown = subject{
 	mustComplete: func(f *faults) bool {
 		// If the server overstates the size and refuses REST, a complete file is indistinguishable
 		// from a truncated one. For an empty file, that is so even with REST.
-		unsure := f.SizeLie == larger && (f.Refuse == "REST" || f.Size == 0 || f.changes() && f.NewSize == 0)
+		unsure := f.SizeLie == larger && (f.Refuse == "REST" || f.Size == 0 || (f.changes() && f.NewSize == 0))
 		return !unsure && fileServerMustComplete(f)
 	},
 	start: func(w *world, cfg *actors.Config) func(*scenario, *request.Spec) {

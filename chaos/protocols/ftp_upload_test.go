@@ -30,7 +30,7 @@ var ftpUp = subject{
 		return f
 	},
 	mustComplete: func(f *faults) bool {
-		return !f.changes() && f.SizeLie == truthful && f.Refuse != "RNFR" && (f.Refuse == "" && !f.ignoresRestart() || len(f.Cuts) == 0)
+		return !f.changes() && f.SizeLie == truthful && f.Refuse != "RNFR" && ((f.Refuse == "" && !f.ignoresRestart()) || len(f.Cuts) == 0)
 	},
 	start: func(w *world, cfg *actors.Config) func(*scenario, *request.Spec) {
 		address := w.listen(func(c net.Conn) { (&ftpSession{world: w, control: textproto.NewConn(c), stores: true}).serve() })

@@ -184,7 +184,7 @@ func receive(r *http.Request, s *scenario, file *storedFile) {
 		got, err := r.Body.Read(block)
 		n, cut := s.move(int64(len(file.data)), int64(got))
 		file.data = append(file.data, block[:n]...)
-		if cut || err != nil && err != io.EOF {
+		if cut || (err != nil && err != io.EOF) {
 			panic(http.ErrAbortHandler)
 		}
 		if err != nil {

@@ -163,7 +163,7 @@ func (p subject) play(w *world, sys *actors.System, s *scenario, address func(*s
 	if p.upload {
 		got, exists = w.result(s)
 	}
-	whole := bytes.Equal(got, s.versions[0]) || s.current() == 1 && !s.Checksum && bytes.Equal(got, s.versions[1])
+	whole := bytes.Equal(got, s.versions[0]) || (s.current() == 1 && !s.Checksum && bytes.Equal(got, s.versions[1]))
 	completed = state.Phase == transfer.PhaseCompleted
 	switch {
 	case completed && (!exists || !whole):

@@ -320,7 +320,7 @@ func (x *sftpSession) openStored(s *scenario, h *sftpHandle, file *storedFile, f
 	switch {
 	case file == nil && flags&openCreate == 0:
 		return status(fxNoSuchFile)
-	case file != nil && (flags&openExclusive != 0 || flags&openWrite != 0 && s.refuses("reopen")):
+	case file != nil && (flags&openExclusive != 0 || (flags&openWrite != 0 && s.refuses("reopen"))):
 		return status(fxFailure)
 	case file == nil || flags&openTruncate != 0:
 		file = &storedFile{}

@@ -56,7 +56,7 @@ func (p *Proxy) serve(node string, w http.ResponseWriter, r *http.Request) {
 
 // unasked reports whether a rule fails a call before it reaches the server.
 func unasked(r *Rule) bool {
-	return r.Do == Drop || (r.Do == Refuse || r.Do == Hang) && !r.After
+	return r.Do == Drop || ((r.Do == Refuse || r.Do == Hang) && !r.After)
 }
 
 // tell sends the response to the client, unless the rule withholds it.

@@ -126,7 +126,7 @@ func (o *Origin) strike(id string, s *served) Fault {
 		return ""
 	}
 	o.number++
-	if o.number%o.every != 0 || OnceOnly[o.fault] && s.spent[o.fault] {
+	if o.number%o.every != 0 || (OnceOnly[o.fault] && s.spent[o.fault]) {
 		return ""
 	}
 	s.spent[o.fault] = true

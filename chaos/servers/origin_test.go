@@ -16,7 +16,7 @@ func TestRangeOf(t *testing.T) {
 		{"bytes=5-4", 5, 4, false},
 	} {
 		first, last, ok := rangeOf(tc.text, 100)
-		if ok != tc.ok || ok && (first != tc.first || last != tc.last) {
+		if ok != tc.ok || (ok && (first != tc.first || last != tc.last)) {
 			t.Errorf("%s: %d to %d, %v", tc.text, first, last, ok)
 		}
 	}

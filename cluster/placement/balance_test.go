@@ -118,7 +118,7 @@ func randomModel(r *rand.Rand, jobsPerShard int) model {
 	c, shard, limits := model{}, 0, r.IntN(3)
 	for i := range 2 + r.IntN(6) {
 		n := &node{slots: 1 + r.IntN(8), closed: r.IntN(12) == 0}
-		if limits == 1 || limits == 2 && r.IntN(2) == 0 {
+		if limits == 1 || (limits == 2 && r.IntN(2) == 0) {
 			n.rate = 1 + r.Int64N(3)
 		}
 		for range r.IntN(3) * r.IntN(8) {
@@ -151,7 +151,7 @@ func TestBalanceConverges(t *testing.T) {
 			for to, b := range c {
 				giver, _ := a.load()
 				taker, _ := b.load()
-				stuck := giver.Waiting > 0 && taker.Free() > 0 || giver.WaitingHigh > 0 && taker.Preemptible > 0
+				stuck := (giver.Waiting > 0 && taker.Free() > 0) || (giver.WaitingHigh > 0 && taker.Preemptible > 0)
 				if stuck && jobsPerShard == 1 && !b.closed {
 					t.Fatalf("seed %d: %s stays at %+v beside %s at %+v", seed, from, giver, to, taker)
 				}

@@ -77,7 +77,7 @@ func Roomiest(loads map[string]Load, added map[string]int) string {
 			continue
 		}
 		demand := float64(l.Running+l.Waiting+added[name]+1) / float64(l.Slots)
-		if best == "" || demand < least || demand == least && name < best {
+		if best == "" || demand < least || (demand == least && name < best) {
 			best, least = name, demand
 		}
 	}

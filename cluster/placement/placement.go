@@ -101,7 +101,7 @@ func best(contenders []contender, key []byte) string {
 	var buffer [128]byte
 	for _, c := range contenders {
 		drawn := c.weight / -math.Log(uniform(xxhash.Sum64(append(append(buffer[:0], c.hashed...), key...))))
-		if drawn > highest || drawn == highest && c.name < owner {
+		if drawn > highest || (drawn == highest && c.name < owner) {
 			owner, highest = c.name, drawn
 		}
 	}

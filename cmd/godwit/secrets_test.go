@@ -198,7 +198,7 @@ func (r *secretRun) lines(script string) {
 		line = strings.TrimSpace(line)
 		command, needsService := strings.CutPrefix(line, "service ")
 		command, needsNone := strings.CutPrefix(command, "alone ")
-		if line == "" || line[0] == '#' || needsService && r.server == "" || needsNone && r.server != "" {
+		if line == "" || line[0] == '#' || (needsService && r.server == "") || (needsNone && r.server != "") {
 			continue
 		}
 		command, fails := strings.CutPrefix(command, "! ")

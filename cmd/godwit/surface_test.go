@@ -184,7 +184,7 @@ func funcSurface(d *ast.FuncDecl) []string {
 	if d.Recv != nil {
 		receiver = types.ExprString(d.Recv.List[0].Type)
 	}
-	if !d.Name.IsExported() || receiver != "" && !ast.IsExported(strings.TrimLeft(receiver, "*")) {
+	if !d.Name.IsExported() || (receiver != "" && !ast.IsExported(strings.TrimLeft(receiver, "*"))) {
 		return nil
 	}
 	return []string{fmt.Sprintf("client func (%s) %s(%s) (%s)", receiver, d.Name.Name, typesOf(d.Type.Params), typesOf(d.Type.Results))}

@@ -111,7 +111,7 @@ func TestParityPageNamesTheAPI(t *testing.T) {
 		for _, m := range quoted.FindAllStringSubmatch(cells[1], -1) {
 			for _, word := range strings.Fields(m[1]) {
 				flag := strings.HasPrefix(word, "--")
-				if !flag && !strings.HasPrefix(m[1], "godwit ") || word == "godwit" || !flag && strings.ToLower(word) != word || strings.Contains(word, ":") {
+				if (!flag && !strings.HasPrefix(m[1], "godwit ")) || word == "godwit" || (!flag && strings.ToLower(word) != word) || strings.Contains(word, ":") {
 					continue
 				}
 				if word = strings.TrimPrefix(word, "--"); !strings.Contains(commands, `"`+word+`"`) && !strings.Contains(commands, `"`+word+" ") {

@@ -66,7 +66,7 @@ func LooksLikeDigest(value string) bool {
 		// A prefix without ":" or "=" is not enough, because a file may be called "md5-test" or
 		// "sha256 notes".
 		explicit := strings.ContainsAny(value[:len(value)-len(digits)], ":=")
-		return explicit || len(digits) >= 22 && strings.Trim(digits, alphanumeric+"+/=") == ""
+		return explicit || (len(digits) >= 22 && strings.Trim(digits, alphanumeric+"+/=") == "")
 	}
 	if base64Algorithm(value) != "" {
 		return true
@@ -80,7 +80,7 @@ func LooksLikeDigest(value string) bool {
 			mistyped++
 		}
 	}
-	return mistyped == 0 || mistyped <= 2 && algorithmsBySize[len(value)/2] != ""
+	return mistyped == 0 || (mistyped <= 2 && algorithmsBySize[len(value)/2] != "")
 }
 
 // isBlobName reports whether a value has the form "sha256-HEX", which content-addressed stores use
@@ -161,7 +161,7 @@ func (b *builder) addDigest(e *Entry, f field) error {
 
 // warnIfDigest warns about an unused field that looks like a digest by its name or its value.
 func (b *builder) warnIfDigest(f field) {
-	if f.role == roleDigest && !isMissing(f.value) || LooksLikeDigest(f.value) {
+	if (f.role == roleDigest && !isMissing(f.value)) || LooksLikeDigest(f.value) {
 		b.warn("%s looks like a checksum, but is not checked; the checksum of a file belongs in that file's field \"checksum\"", f)
 	}
 }

@@ -83,7 +83,7 @@ func (b *builder) add(n int, fields []field) error {
 // columns such as "fastq_ftp" and "fastq_md5" are all empty.
 func hasNoFiles(fields []field) bool {
 	return slices.ContainsFunc(fields, func(f field) bool { return f.role == roleURL }) && !slices.ContainsFunc(fields, func(f field) bool {
-		return f.member || f.isPlainURL() || strings.Contains(f.value, "/") && !isMissing(f.value) || f.role != roleOther && !isMissing(f.value)
+		return f.member || f.isPlainURL() || (strings.Contains(f.value, "/") && !isMissing(f.value)) || (f.role != roleOther && !isMissing(f.value))
 	})
 }
 
@@ -154,7 +154,7 @@ func (b *builder) findSources(fields []field) []int {
 	if !slices.ContainsFunc(fields, func(f field) bool { return f.isPlainURL() && f.value == "" }) {
 		for i, f := range fields {
 			named := f.role == roleURL && (isSource(f.value) || isHostPath(f))
-			if named || !f.member && (f.role == roleOther || f.role == roleDest) && onServer(f.value) {
+			if named || (!f.member && (f.role == roleOther || f.role == roleDest) && onServer(f.value)) {
 				found = append(found, i)
 			}
 		}

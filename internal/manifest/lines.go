@@ -147,10 +147,10 @@ func (p *lineParser) heading(text string) bool {
 func (p *lineParser) namesColumns(cells []string) bool {
 	return slices.ContainsFunc(cells, func(cell string) bool {
 		name := p.nameOf(cell)
-		if strings.ContainsAny(cell, "/.") || name.role != roleURL && name.role != roleDigest {
+		if strings.ContainsAny(cell, "/.") || (name.role != roleURL && name.role != roleDigest) {
 			return false
 		}
-		return name.role == roleURL && name.subject == "" || len(cells) > 1 && !strings.ContainsAny(cells[0], "/.")
+		return (name.role == roleURL && name.subject == "") || (len(cells) > 1 && !strings.ContainsAny(cells[0], "/."))
 	})
 }
 

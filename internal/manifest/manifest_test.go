@@ -67,7 +67,7 @@ func TestParseAsPeopleSaveLists(t *testing.T) {
 			t.Errorf("%s: %+v, %v", name, got, err)
 			continue
 		}
-		if named := strings.Contains(text, "a.bin"); named && (got[0].Dest != "a.bin" || got[1].Dest != "b.bin") || !named && got[0].Dest != "" {
+		if named := strings.Contains(text, "a.bin"); (named && (got[0].Dest != "a.bin" || got[1].Dest != "b.bin")) || (!named && got[0].Dest != "") {
 			t.Errorf("%s: destinations of %+v", name, got)
 		}
 	}

@@ -75,7 +75,7 @@ func splitWords(label string) string {
 		switch {
 		case !unicode.IsLetter(r) && !unicode.IsDigit(r):
 			r = ' '
-		case unicode.IsUpper(r) && (unicode.IsLower(previous) || unicode.IsDigit(previous) && r != 'B'): // BLAKE2B
+		case unicode.IsUpper(r) && (unicode.IsLower(previous) || (unicode.IsDigit(previous) && r != 'B')): // BLAKE2B
 			b.WriteByte(' ')
 		}
 		b.WriteRune(unicode.ToLower(r))

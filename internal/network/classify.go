@@ -139,17 +139,17 @@ func certificateError(err error, peer string) *errcode.Error {
 // isPlainHTTP reports whether a server has replied to a TLS handshake with an HTTP response.
 func isPlainHTTP(err error) bool {
 	header, ok := errors.AsType[tls.RecordHeaderError](err)
-	return ok && string(header.RecordHeader[:]) == "HTTP/" || errors.Is(err, http.ErrSchemeMismatch)
+	return (ok && string(header.RecordHeader[:]) == "HTTP/") || errors.Is(err, http.ErrSchemeMismatch)
 }
 
 func isTimeout(err error) bool {
 	var t net.Error
-	return errors.Is(err, context.DeadlineExceeded) || errors.As(err, &t) && t.Timeout()
+	return errors.Is(err, context.DeadlineExceeded) || (errors.As(err, &t) && t.Timeout())
 }
 
 func isConnect(err error) bool {
 	var op *net.OpError
-	return errors.As(err, &op) && (op.Op == "dial" || op.Op == "socks connect" || op.Op == "proxyconnect") ||
+	return (errors.As(err, &op) && (op.Op == "dial" || op.Op == "socks connect" || op.Op == "proxyconnect")) ||
 		errors.Is(err, syscall.ECONNREFUSED)
 }
 

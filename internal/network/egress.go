@@ -117,7 +117,7 @@ func (p Policy) allowed(a netip.Addr, exactly bool) bool {
 
 func (p Policy) own(a netip.Addr, port uint16) bool {
 	return slices.ContainsFunc(p.self, func(s netip.AddrPort) bool {
-		return s.Port() == port && (effective(s.Addr()) == a || s.Addr().IsUnspecified() && isOwnAddress(a))
+		return s.Port() == port && (effective(s.Addr()) == a || (s.Addr().IsUnspecified() && isOwnAddress(a)))
 	})
 }
 

@@ -31,7 +31,7 @@ func (s *loginServer) connect(ctx context.Context, t *testing.T, n int, password
 				time.Sleep(time.Second)
 				return result
 			})
-			if (err == nil) != (result == nil) || err != nil && err.Error() != result.Error() {
+			if (err == nil) != (result == nil) || (err != nil && err.Error() != result.Error()) {
 				t.Errorf("got %v, want %v", err, result)
 			}
 		})

@@ -67,7 +67,7 @@ func proxyOf(n place.Network, u *url.URL) (*url.URL, *errcode.Error) {
 	used, err := judge.ProxyFunc()(u)
 	// An explicit proxy for all URLs also applies to this machine. A proxy from the environment
 	// never does.
-	if err != nil || used == nil && (n.Proxy == "" || !isLocal(u.Hostname()) || excluded(n.NoProxy, u.Hostname())) {
+	if err != nil || (used == nil && (n.Proxy == "" || !isLocal(u.Hostname()) || excluded(n.NoProxy, u.Hostname()))) {
 		return nil, nil
 	}
 	return parseProxy(raw)
@@ -75,7 +75,7 @@ func proxyOf(n place.Network, u *url.URL) (*url.URL, *errcode.Error) {
 
 func isLocal(host string) bool {
 	a, err := netip.ParseAddr(host)
-	return host == "localhost" || err == nil && a.Unmap().IsLoopback()
+	return host == "localhost" || (err == nil && a.Unmap().IsLoopback())
 }
 
 // excluded reports whether noProxy names exactly this host, or all hosts.

@@ -61,7 +61,7 @@ func TestReadAheadFollowsTheBacklog(t *testing.T) {
 			}
 			total += n
 		}
-		if calls != want || available < minBulkRead && large > 0 {
+		if calls != want || (available < minBulkRead && large > 0) {
 			t.Errorf("%d bytes available at a time: %d reads, %d of them buffered; want %d reads", available, calls, large, want)
 		}
 	}

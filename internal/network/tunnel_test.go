@@ -92,7 +92,7 @@ func TestTLSSettingsOfProxyAndServerAreSeparate(t *testing.T) {
 			configured.Proxy, n.Proxy = n.Proxy, ""
 		}
 		for way, err := range reachAll(t, configured, n, secure, plain) {
-			if tc.want != (err == nil) || err != nil && !strings.Contains(err.Error(), "the proxy's certificate") {
+			if tc.want != (err == nil) || (err != nil && !strings.Contains(err.Error(), "the proxy's certificate")) {
 				t.Errorf("%s, %s: %v", name, way, err)
 			}
 		}

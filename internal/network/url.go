@@ -69,7 +69,7 @@ func resolveLocation(base *url.URL, location string, allowed func(place.Scheme) 
 	}
 	raw := escapeTarget(location)
 	ref, err := parseURL(raw)
-	if err != nil || ref.User != nil || ref.Opaque != "" && allowed(place.SchemeNamed(ref.Scheme)) {
+	if err != nil || ref.User != nil || (ref.Opaque != "" && allowed(place.SchemeNamed(ref.Scheme))) {
 		return nil, errcode.Errorf(errcode.RedirectBad, "the redirect's target is not a URL")
 	}
 	if ref.Scheme == "" {

@@ -32,7 +32,7 @@ func escapePath(raw string) string {
 // pathStart returns the index at which the path begins, after any scheme and authority.
 func pathStart(raw string) int {
 	scheme, rest, found := strings.Cut(raw, "//")
-	if !found || scheme != "" && !strings.HasSuffix(scheme, ":") || strings.ContainsAny(scheme, "/?#") {
+	if !found || (scheme != "" && !strings.HasSuffix(scheme, ":")) || strings.ContainsAny(scheme, "/?#") {
 		return 0
 	}
 	if i := strings.IndexAny(rest, "/?#"); i >= 0 {
@@ -54,7 +54,7 @@ func escapeTarget(raw string) string {
 	for i := start; i < len(raw); i++ {
 		c := raw[i]
 		path = path && c != '?' && c != '#'
-		if c == ' ' || c == '\\' || c >= 0x80 || path && c == '%' && !escapeAt(raw, i) {
+		if c == ' ' || c == '\\' || c >= 0x80 || (path && c == '%' && !escapeAt(raw, i)) {
 			fmt.Fprintf(&out, "%%%02X", c)
 		} else {
 			out.WriteByte(c)

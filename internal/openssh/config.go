@@ -167,7 +167,7 @@ func (c *Config) include(patterns string, system bool) (files [][]line, err erro
 			return nil, fmt.Errorf("include %s: %w", pattern, err)
 		}
 		for _, name := range names {
-			if info, err := os.Stat(name); errors.Is(err, fs.ErrNotExist) || err == nil && info.IsDir() {
+			if info, err := os.Stat(name); errors.Is(err, fs.ErrNotExist) || (err == nil && info.IsDir()) {
 				continue
 			}
 			lines, err := c.read(name, system)

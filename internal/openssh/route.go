@@ -39,7 +39,7 @@ func (h *Host) Address() string { return net.JoinHostPort(h.Name, cmp.Or(h.Port,
 
 // NamesFiles reports whether the settings refer to files of the machine.
 func (h *Host) NamesFiles() bool {
-	return h.Agent != "" && h.Agent != NoAgent || len(h.IdentityFiles)+len(h.CertificateFiles)+len(h.KnownHostsFiles) > 0
+	return (h.Agent != "" && h.Agent != NoAgent) || len(h.IdentityFiles)+len(h.CertificateFiles)+len(h.KnownHostsFiles) > 0
 }
 
 // Route is the way to a server.

@@ -195,7 +195,7 @@ func TestWebhooksNeedHTTPS(t *testing.T) {
 			return []netip.Addr{netip.MustParseAddr("127.0.0.1")}, nil
 		}})
 		_, err := w.Deliver(t.Context(), delivery(tt.url))
-		if codeOf(err) != tt.code || err != nil && strings.Contains(err.Error(), "pw") {
+		if codeOf(err) != tt.code || (err != nil && strings.Contains(err.Error(), "pw")) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -401,7 +401,7 @@ func FuzzParseResolution(f *testing.F) {
 	f.Add([]byte(`{"headers": []}`))
 	f.Fuzz(func(t *testing.T, body []byte) {
 		r, err := parseResolution(body)
-		if err != nil && r.Found || r.Found != (r.URL != nil || r.Headers != nil) {
+		if (err != nil && r.Found) || r.Found != (r.URL != nil || r.Headers != nil) {
 			t.Fatalf("%+v, %v", r, err)
 		}
 		if r.URL != nil {

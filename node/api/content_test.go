@@ -71,7 +71,7 @@ func TestContentRanges(t *testing.T) {
 				t.Errorf("the tag is %s", resp.Header.Get("ETag"))
 			}
 			head, body, err := a.get(t, a.Client(), http.MethodHead, "/v1/transfers/t1/content", tc.header...)
-			if err != nil || len(body) > 0 || head.StatusCode != tc.status || head.StatusCode < 300 && head.Header.Get("Content-Length") != tc.length {
+			if err != nil || len(body) > 0 || head.StatusCode != tc.status || (head.StatusCode < 300 && head.Header.Get("Content-Length") != tc.length) {
 				t.Errorf("HEAD: status %d, %v: %v", head.StatusCode, head.Header, err)
 			}
 		})

@@ -134,8 +134,8 @@ func (f *fakeEngine) List(_ context.Context, q actors.Query) (actors.Page, error
 	for _, s := range f.snaps {
 		after := actors.Cursor{Key: s.State.Created.UnixNano(), ID: s.State.Spec.ID}.Compare(q.After) > 0
 		acknowledged := q.Unacknowledged && !s.State.Acknowledged.IsZero()
-		other := q.Group != "" && q.Group != s.State.Spec.Group || q.CompletionGroup != "" && q.CompletionGroup != s.State.Spec.CompletionGroup
-		other = other || len(q.Destinations) > 0 && !slices.Contains(q.Destinations, s.State.Spec.Destination.URL())
+		other := (q.Group != "" && q.Group != s.State.Spec.Group) || (q.CompletionGroup != "" && q.CompletionGroup != s.State.Spec.CompletionGroup)
+		other = other || (len(q.Destinations) > 0 && !slices.Contains(q.Destinations, s.State.Spec.Destination.URL()))
 		if after && !acknowledged && !other && (len(q.Statuses) == 0 || slices.Contains(q.Statuses, s.State.Phase.Status())) {
 			all = append(all, s)
 		}

@@ -100,7 +100,7 @@ func order(req *pb.ListTransfersRequest) (by actors.Order, descending bool, _ *e
 	name, descending := strings.CutSuffix(strings.TrimSpace(req.GetOrderBy()), " desc")
 	by, known := orders[strings.ToLower(strings.ReplaceAll(strings.TrimSpace(name), "_", ""))]
 	switch {
-	case !known || name == "" && descending:
+	case !known || (name == "" && descending):
 		return by, false, &errcode.Error{Code: errcode.Filter, Field: "orderBy", Message: `must be create_time, finish_time, size or id, followed by " desc" for the reverse order`}
 	case req.GetNewestFirst() && name != "":
 		return by, false, &errcode.Error{Code: errcode.Filter, Field: "newestFirst", Message: `cannot be combined with orderBy; use orderBy "create_time desc"`}

@@ -54,7 +54,7 @@ func (e engine) create(ctx context.Context, spec *request.Spec, replace bool, do
 	first := !e.registry.hasOtherWorker(c, spec.ID)
 	if !first {
 		there, err := e.Get(ctx, spec.ID)
-		first = err != nil || replace && !isActive(there) && !c.namesOtherServer(&there.State.Spec)
+		first = err != nil || (replace && !isActive(there) && !c.namesOtherServer(&there.State.Spec))
 	}
 	added := first && e.registry.assign(c, spec.ID, true)
 	err := do()
@@ -91,7 +91,7 @@ func (e engine) Command(ctx context.Context, id string, ev transfer.Event, etag 
 	case !c.isStranger(&there.State.Spec):
 		_, start := ev.(transfer.Start) // it leaves a paused transfer as it is
 		e.registry.assign(c, id, runs && !isActive(there) && (!start || there.State.Phase == transfer.PhaseIdle))
-	case runs || deletes && there.State.HasLeftovers():
+	case runs || (deletes && there.State.HasLeftovers()):
 		return nil, &errcode.Error{
 			Code: errcode.State, Subject: id,
 			Message: "the transfer belongs to another S3 server than the AWS settings of this command; use the settings that it was created with",

@@ -129,7 +129,7 @@ func (r *Registry) assign(c *caller, id string, first bool) (added bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	added = !slices.Contains(r.workers[id], c)
-	workers := slices.DeleteFunc(r.workers[id], func(w *caller) bool { return !r.isAttached(w) || first && w == c })
+	workers := slices.DeleteFunc(r.workers[id], func(w *caller) bool { return !r.isAttached(w) || (first && w == c) })
 	switch {
 	case first:
 		workers = slices.Insert(workers, 0, c)

@@ -208,7 +208,7 @@ func (r *Registry) notOlder(ctx context.Context, limit time.Duration) (*Snapshot
 		return s, nil
 	}
 	f, failing := r.startRefresh()
-	if age < limit || failing && age < outageAge {
+	if age < limit || (failing && age < outageAge) {
 		return s, nil
 	}
 	var impatient <-chan time.Time
@@ -232,7 +232,7 @@ func (r *Registry) notOlder(ctx context.Context, limit time.Duration) (*Snapshot
 func (r *Registry) Lookup(name string) (namespace.Settings, bool) {
 	s := r.current.Load()
 	settings, found := s.Lookup(name)
-	if age := time.Since(s.read); !s.read.IsZero() && (age >= settingsAge || !found && age >= minInterval) {
+	if age := time.Since(s.read); !s.read.IsZero() && (age >= settingsAge || (!found && age >= minInterval)) {
 		r.startRefresh()
 	}
 	return settings, found

@@ -76,7 +76,7 @@ func TestNodesKnowEachOtherByCertificate(t *testing.T) {
 		client := peers.NewClient("n2", tc.config)
 		_, err := client.Call(t.Context(), listener.Addr().String(), "1", "kind", nil)
 		client.Close()
-		if (err == nil) != tc.answered || err != nil && !errors.Is(err, peers.ErrNotCarriedOut) {
+		if (err == nil) != tc.answered || (err != nil && !errors.Is(err, peers.ErrNotCarriedOut)) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

@@ -135,7 +135,7 @@ func (b *Budget) read(key string) (link.Budget, error) {
 		return out, Errorf(key+".bytes", "is required: the size of the budget, such as 500G")
 	case out.Period != link.Day && out.Period != link.Month:
 		return out, Errorf(key+".every", "use day or month")
-	case b.From < 0 || b.From > 31 || b.From > 0 && out.Period == link.Day:
+	case b.From < 0 || b.From > 31 || (b.From > 0 && out.Period == link.Day):
 		return out, Errorf(key+".from", "must be the day on which months begin, 1 to 31")
 	case b.Reserve != "" && (err != nil || percent < 0 || percent > 100):
 		return out, Errorf(key+".reserve", "must be a percentage such as 10%%")

@@ -128,7 +128,7 @@ func TestSeveralGrants(t *testing.T) {
 		{"", "TeamService/GetCaller", ""},
 	} {
 		_, err := g.decide(t.Context(), who, []string{tc.ns}, tc.route)
-		if (err == nil) != (tc.want == "") || err != nil && !errors.Is(err, &errcode.Error{Code: tc.want}) {
+		if (err == nil) != (tc.want == "") || (err != nil && !errors.Is(err, &errcode.Error{Code: tc.want})) {
 			t.Errorf("%+v: %v", tc, err)
 		}
 	}

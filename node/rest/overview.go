@@ -61,7 +61,7 @@ func (o *overview) poll(ctx context.Context, send func(string, proto.Message) er
 		}
 	}
 	same := maps.Equal(before.GetTransfers(), o.summary.GetTransfers()) && maps.Equal(before.GetAttentionCodes(), o.summary.GetAttentionCodes())
-	if o.list == nil || same && !slices.ContainsFunc(o.page.GetTransfers(), isRunning) && time.Since(o.read) < listInterval {
+	if o.list == nil || (same && !slices.ContainsFunc(o.page.GetTransfers(), isRunning) && time.Since(o.read) < listInterval) {
 		return nil
 	}
 	return o.pollPage(ctx, send)

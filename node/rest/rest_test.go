@@ -39,7 +39,7 @@ func TestRequestBody(t *testing.T) {
 			t.Fatal(err)
 		}
 		body, e := requestBody(godwitv1connect.TransferServiceListTransfersProcedure, params)
-		if e != nil && !strings.Contains(e.Message, want) || e == nil && string(body) != want {
+		if (e != nil && !strings.Contains(e.Message, want)) || (e == nil && string(body) != want) {
 			t.Errorf("%s: %s, %v, want %s", query, body, e, want)
 		}
 	}

@@ -49,7 +49,7 @@ func TestShortages(t *testing.T) {
 			synctest.Wait()
 			for destination, want := range map[string]string{"file:///a/f": tt.file, "file:///b/f": tt.s3, "s3://b/k": tt.s3} {
 				why := s.Why(&request.Spec{Direction: request.Download, Destination: place.EndAt(destination)})
-				if !strings.Contains(why, want) || want == "" && why != "" {
+				if !strings.Contains(why, want) || (want == "" && why != "") {
 					t.Errorf("%v of disk, %v of memory: %s waits for %q, want %q", tt.disk, tt.memory, destination, why, want)
 				}
 			}

@@ -193,7 +193,7 @@ func TestStartWaitsForTheStore(t *testing.T) {
 					return storagetest.Fault{}
 				})
 				err := Await(t.Context(), slog.New(slog.DiscardHandler), func() error { return CheckReliable(t.Context(), c) })
-				if tc.want == "" && (err != nil || time.Since(back) > 10*time.Second) || tc.want != "" && !errors.Is(err, &errcode.Error{Code: tc.want}) {
+				if (tc.want == "" && (err != nil || time.Since(back) > 10*time.Second)) || (tc.want != "" && !errors.Is(err, &errcode.Error{Code: tc.want})) {
 					t.Errorf("%v, %v after the outage", err, time.Since(back))
 				}
 			})

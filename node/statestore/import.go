@@ -231,7 +231,7 @@ func create(ctx context.Context, records storage.RecordStore, key string, body [
 			return version, nil
 		case kind == storage.ErrExists:
 			return "", fmt.Errorf("%w: another process has written %s", ErrInUse, key)
-		case n == maxTries || kind != storage.ErrConflict && kind != storage.ErrUnknown && kind != storage.ErrUnavailable:
+		case n == maxTries || (kind != storage.ErrConflict && kind != storage.ErrUnknown && kind != storage.ErrUnavailable):
 			return "", fmt.Errorf("write record %s: %w", key, err)
 		}
 	}

@@ -198,7 +198,7 @@ func (c *checker) remove(ctx context.Context, s candidate) (bool, error) {
 	if s.published != nil {
 		at := backend.At(place.BelowURL(s.scheme+"://", s.published.Name))
 		info, err := store.Stat(ctx, at)
-		if errors.Is(err, storage.ErrNotFound) || err == nil && !info.ModTime.Equal(s.published.Changed) && info.ModTime.After(s.published.Changed.Add(time.Second)) {
+		if errors.Is(err, storage.ErrNotFound) || (err == nil && !info.ModTime.Equal(s.published.Changed) && info.ModTime.After(s.published.Changed.Add(time.Second))) {
 			return false, nil
 		}
 		if err == nil {

@@ -30,7 +30,7 @@ func (c *checker) checkPages(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if !readable || s != nil && pagePrefix(s) == owner.Prefix {
+		if !readable || (s != nil && pagePrefix(s) == owner.Prefix) {
 			continue
 		}
 		f := Finding{Severity: SeverityWarning, Subject: owner.Prefix, Detail: "pages of a sync that no longer exists"}

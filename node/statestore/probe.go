@@ -83,7 +83,7 @@ func Await(ctx context.Context, log *slog.Logger, step func() error) error {
 // isTemporary reports whether an error of the state store may end without a change of settings.
 func isTemporary(err error) bool {
 	var response *s3.ResponseError
-	if errors.As(err, &response) && response.Code == s3.CodeNoBucket || storage.KindOf(err) == storage.ErrGone {
+	if (errors.As(err, &response) && response.Code == s3.CodeNoBucket) || storage.KindOf(err) == storage.ErrGone {
 		return false
 	}
 	return errors.Is(err, &errcode.Error{Code: errcode.StoreUnavailable})

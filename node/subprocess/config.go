@@ -168,10 +168,10 @@ func checkEnv(env map[string]string) *ConfigError {
 }
 
 func isVariableName(name string) bool {
-	if name == "" || '0' <= name[0] && name[0] <= '9' {
+	if name == "" || ('0' <= name[0] && name[0] <= '9') {
 		return false
 	}
 	return !strings.ContainsFunc(name, func(r rune) bool {
-		return r != '_' && !('a' <= r && r <= 'z' || 'A' <= r && r <= 'Z' || '0' <= r && r <= '9')
+		return r != '_' && !(('a' <= r && r <= 'z') || ('A' <= r && r <= 'Z') || ('0' <= r && r <= '9'))
 	})
 }

@@ -31,7 +31,7 @@ func fromEnvironment() (traceSettings, error) {
 	if disabled || endpoint == "" {
 		return s, nil
 	}
-	if u, err := url.Parse(endpoint); err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" {
+	if u, err := url.Parse(endpoint); err != nil || (u.Scheme != "http" && u.Scheme != "https") || u.Host == "" {
 		return s, errors.New("OTEL_EXPORTER_OTLP_ENDPOINT must be a URL such as http://localhost:4318")
 	}
 	if forTraces("PROTOCOL") == "grpc" {

@@ -80,7 +80,7 @@ func TestEnvironment(t *testing.T) {
 			if len(got) > 0 {
 				path = (<-got).URL.Path
 			}
-			if path != tc.path || !strings.Contains(log, tc.log) || tc.log == "" && log != "" || strings.Contains(log, "SECRET") {
+			if path != tc.path || !strings.Contains(log, tc.log) || (tc.log == "" && log != "") || strings.Contains(log, "SECRET") {
 				t.Errorf("sent to %q, log %q", path, log)
 			}
 		})

@@ -230,7 +230,7 @@ func TestBytesTotal(t *testing.T) {
 			Gen:  transfer.Generation{Plan: tt.plan},
 		}}
 		got := progress(&snap).BytesTotal
-		if (got == nil) != (tt.want == nil) || got != nil && *got != *tt.want {
+		if (got == nil) != (tt.want == nil) || (got != nil && *got != *tt.want) {
 			t.Errorf("%s: %v, want %v", name, got, tt.want)
 		}
 	}

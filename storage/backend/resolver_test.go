@@ -40,7 +40,7 @@ func TestResolver(t *testing.T) {
 		{at: backend.At("s3://bucket/key"), code: errcode.URLScheme},
 	} {
 		got, err := r.Resolve(tc.at)
-		if got != tc.want || tc.want == nil && !errors.Is(err, &errcode.Error{Code: tc.code}) {
+		if got != tc.want || (tc.want == nil && !errors.Is(err, &errcode.Error{Code: tc.code})) {
 			t.Errorf("Resolve(%+v) = %v, %v", tc.at, got, err)
 		}
 	}

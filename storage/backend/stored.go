@@ -112,7 +112,7 @@ func (b *storedBody) Read(p []byte) (int, error) {
 	}
 	n, err := b.ReadCloser.Read(p[:min(int64(len(p)), b.left)])
 	ended := errors.Is(err, io.EOF)
-	if b.changed() || ended && int64(n) < b.left {
+	if b.changed() || (ended && int64(n) < b.left) {
 		return 0, errChanged()
 	}
 	b.left -= int64(n)

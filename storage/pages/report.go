@@ -32,7 +32,7 @@ func (s *Store) Report(ctx context.Context, run int64, table syncs.Table, gaps [
 				return true
 			}
 		}
-		return c.Pending.Files > 0 || c.Deletable.Files > 0 && wanted(syncs.Deleted)
+		return c.Pending.Files > 0 || (c.Deletable.Files > 0 && wanted(syncs.Deleted))
 	}
 	return func(yield func([]syncs.Entry, error) bool) {
 		for _, gap := range gaps {

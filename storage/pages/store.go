@@ -119,7 +119,7 @@ func (s *Store) write(ctx context.Context, run int64, page *recordpb.Page) (name
 		if err == nil || storage.KindOf(err) == storage.ErrExists {
 			return name, nil
 		}
-		if kind := storage.KindOf(err); kind != storage.ErrUnknown && kind != storage.ErrConflict || ctx.Err() != nil {
+		if kind := storage.KindOf(err); (kind != storage.ErrUnknown && kind != storage.ErrConflict) || ctx.Err() != nil {
 			break
 		}
 	}

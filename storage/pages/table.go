@@ -59,7 +59,7 @@ type Query struct {
 func (s *Store) Refs(ctx context.Context, table syncs.Table, q Query) iter.Seq2[syncs.PageRef, error] {
 	return func(yield func(syncs.PageRef, error) bool) {
 		s.walk(ctx, table, q, func(ref syncs.PageRef, err error) bool {
-			return ref.Pages > 1 && err == nil || yield(ref, err)
+			return (ref.Pages > 1 && err == nil) || yield(ref, err)
 		})
 	}
 }
@@ -67,7 +67,7 @@ func (s *Store) Refs(ctx context.Context, table syncs.Table, q Query) iter.Seq2[
 // walk visits the selected references of all levels until visit returns false.
 func (s *Store) walk(ctx context.Context, table syncs.Table, q Query, visit func(syncs.PageRef, error) bool) bool {
 	for _, ref := range table {
-		if q.After != "" && ref.Last <= q.After || q.Where != nil && !q.Where(ref.Counts) {
+		if (q.After != "" && ref.Last <= q.After) || (q.Where != nil && !q.Where(ref.Counts)) {
 			continue
 		}
 		var below syncs.Table

@@ -66,7 +66,7 @@ func TestFailedSync(t *testing.T) {
 		}
 		// The write with the unknown outcome is either stored or not, permanently.
 		rec, err := writer.Get(t.Context(), "before")
-		if err != nil || string(rec.Body) != "1" && string(rec.Body) != "2" {
+		if err != nil || (string(rec.Body) != "1" && string(rec.Body) != "2") {
 			t.Errorf("before holds %q, %v", rec.Body, err)
 		}
 		wantBody(t, l, "after", "x")
@@ -214,7 +214,7 @@ func TestShortAppend(t *testing.T) {
 		end := int64(0)
 		for i, o := range ops[:3] {
 			end += int64(entryFixed + 1 + len(bodies[i]))
-			if whole := end <= int64(room); whole != (o.err == nil) || !whole && !errors.Is(o.err, storage.ErrFull) {
+			if whole := end <= int64(room); whole != (o.err == nil) || (!whole && !errors.Is(o.err, storage.ErrFull)) {
 				t.Errorf("room %d: %s: %v", room, o.key, o.err)
 			}
 		}

@@ -88,7 +88,7 @@ func (s *scanner) bytes(off int64, n int) ([]byte, error) {
 // at reads the log at off.
 func (s *scanner) at(off int64) (scanned, error) {
 	e, whole, err := s.entry(off)
-	if err != nil || whole || e.kind == foundNothing && e.head.kind != 0 {
+	if err != nil || whole || (e.kind == foundNothing && e.head.kind != 0) {
 		return e, err
 	}
 	foot, ok, err := s.footerOf(off)

@@ -123,7 +123,7 @@ func (t *task) compare(ctx context.Context, knownCRC bool) error {
 		}
 		there, crc = recorded(t.Destination, r.version), r.crc
 	}
-	if crc != source.crc || there.Size >= 0 && there.Size != source.version.Size {
+	if crc != source.crc || (there.Size >= 0 && there.Size != source.version.Size) {
 		t.rules.Differs(&t.Entry)
 		return nil
 	}
@@ -134,7 +134,7 @@ func (t *task) compare(ctx context.Context, knownCRC bool) error {
 // different checksum, differs treats the files as different, chooses the entry's next action and
 // returns nil. It returns any other error.
 func (t *task) differs(err error) error {
-	if e, ok := err.(*errcode.Error); isMissing(err) || ok && e.Code == errcode.Mismatch { //nolint:errorlint // a reader returns it
+	if e, ok := err.(*errcode.Error); isMissing(err) || (ok && e.Code == errcode.Mismatch) { //nolint:errorlint // a reader returns it
 		t.rules.Differs(&t.Entry)
 		return nil
 	}

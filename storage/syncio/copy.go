@@ -129,7 +129,7 @@ func (t *task) recover(ctx context.Context) error {
 		return nil
 	}
 	info, err := x.backend.Stat(ctx, x.at(t.Path))
-	if err != nil || info.Token != t.token(t.Path) || t.Source.Size >= 0 && info.Size != t.Source.Size {
+	if err != nil || info.Token != t.token(t.Path) || (t.Source.Size >= 0 && info.Size != t.Source.Size) {
 		return nil //nolint:nilerr // copying reports the error
 	}
 	if x.local != nil {

@@ -25,7 +25,7 @@ func concernsAll(e *errcode.Error) bool {
 		errcode.RemoteNotFound, errcode.RemoteOutside, errcode.RemoteReadOnly, errcode.RemoteSecret, errcode.HubDenied, errcode.HubNotFound:
 		return true
 	case errcode.StoreDenied: // the credentials are refused, not only the access to one file
-		return errors.Is(e, syscall.EROFS) || !errors.Is(e, backend.ErrNotPermitted) && !errors.Is(e, fs.ErrPermission)
+		return errors.Is(e, syscall.EROFS) || (!errors.Is(e, backend.ErrNotPermitted) && !errors.Is(e, fs.ErrPermission))
 	}
 	return e.Status == http.StatusUnauthorized || e.Status == http.StatusTooManyRequests || e.Status == http.StatusInsufficientStorage
 }

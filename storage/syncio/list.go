@@ -83,7 +83,7 @@ func (l *listing) list(ctx context.Context) *errcode.Error {
 	opts.Skip = l.hidden
 	if len(l.filter.Include)+len(l.filter.Exclude)+len(l.filter.Files) > 0 {
 		opts.Skip = func(path string) bool {
-			return strings.HasSuffix(path, "/") && l.filter.SkipsFolder(path) || l.hidden != nil && l.hidden(path)
+			return (strings.HasSuffix(path, "/") && l.filter.SkipsFolder(path)) || (l.hidden != nil && l.hidden(path))
 		}
 	}
 	for info, err := range l.lister.List(ctx, l.folder, opts) {

@@ -74,7 +74,7 @@ func matches(listed, now *content.Version) bool {
 // recorded returns the version to record for a file that was listed and then read. The listed version
 // has precedence if both agree, because the next listing will repeat it.
 func recorded(listed *content.Version, read content.Version) content.Version {
-	if listed.Same(&read) || exact(listed) && !exact(&read) && listed.Size == read.Size {
+	if listed.Same(&read) || (exact(listed) && !exact(&read) && listed.Size == read.Size) {
 		v := *listed
 		v.Seen = read.Seen
 		return v

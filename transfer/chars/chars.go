@@ -14,13 +14,13 @@ func Unprintable(r rune) bool { return unicode.IsControl(r) || bidiControl(r) }
 
 func bidiControl(r rune) bool {
 	return r == 0x061C || r == 0x200E || r == 0x200F ||
-		0x202A <= r && r <= 0x202E || 0x2066 <= r && r <= 0x2069
+		(0x202A <= r && r <= 0x202E) || (0x2066 <= r && r <= 0x2069)
 }
 
 // Only reports whether s contains only ASCII letters, ASCII digits and the characters in extra.
 func Only(s, extra string) bool {
 	return !strings.ContainsFunc(s, func(r rune) bool {
-		return !('a' <= r && r <= 'z' || 'A' <= r && r <= 'Z' || '0' <= r && r <= '9' ||
+		return !(('a' <= r && r <= 'z') || ('A' <= r && r <= 'Z') || ('0' <= r && r <= '9') ||
 			strings.ContainsRune(extra, r))
 	})
 }

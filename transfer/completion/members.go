@@ -15,7 +15,7 @@ func (m *machine) undecided() bool {
 
 // membersMatter reports whether the group still tracks its members.
 func (m *machine) membersMatter() bool {
-	return m.Phase == PhaseOpen || m.Phase == PhaseEnabled && m.memory.decision == nil
+	return m.Phase == PhaseOpen || (m.Phase == PhaseEnabled && m.memory.decision == nil)
 }
 
 func (m *machine) ended() int { return m.Completed + m.Failed + m.Canceled }
@@ -92,7 +92,7 @@ func (m *machine) counter(phase transfer.Phase) *int {
 // for a failed member, because only failed members can be retried.
 func (m *machine) onEnded(ev Ended) {
 	phase, member := m.Members[ev.ID]
-	if !member || !m.membersMatter() || !ev.Phase.Terminal() || phase.Terminal() && phase != transfer.PhaseFailed {
+	if !member || !m.membersMatter() || !ev.Phase.Terminal() || (phase.Terminal() && phase != transfer.PhaseFailed) {
 		return
 	}
 	m.setPhase(ev.ID, ev.Phase)

@@ -319,7 +319,7 @@ func (w *simulation) finish() {
 			break
 		}
 		for id, phase := range w.members {
-			if phase == transfer.PhaseRunning || phase == transfer.PhaseIdle && !w.state.Spec.StartOnEnable {
+			if phase == transfer.PhaseRunning || (phase == transfer.PhaseIdle && !w.state.Spec.StartOnEnable) {
 				w.members[id] = transfer.PhaseCompleted
 			}
 		}

@@ -20,7 +20,7 @@ func TestParseChecksum(t *testing.T) {
 		"47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU=": "",
 	} {
 		got, err := ParseChecksum(in)
-		if got != want || (err == nil) != (want != "") || err != nil && err.Code != errcode.Checksum {
+		if got != want || (err == nil) != (want != "") || (err != nil && err.Code != errcode.Checksum) {
 			t.Errorf("%q: got %q (%v)", in, got, err)
 		}
 	}

@@ -42,7 +42,7 @@ func (v Validator) Empty() bool { return v.ETag == "" && v.LastModified == "" }
 
 // Comparable reports whether both validators have an entity tag, or both have a date.
 func (v Validator) Comparable(w Validator) bool {
-	return v.ETag != "" && w.ETag != "" || v.LastModified != "" && w.LastModified != ""
+	return (v.ETag != "" && w.ETag != "") || (v.LastModified != "" && w.LastModified != "")
 }
 
 // Same reports whether responses with these validators may have the same version of the content.

@@ -102,7 +102,7 @@ func (q *randomGroup) plan() {
 			q.t.Fatalf("%s has no turn to be taken", id)
 		}
 	}
-	if kept := turns - len(revoke); kept > limit || q.state.Paused && kept > 0 {
+	if kept := turns - len(revoke); kept > limit || (q.state.Paused && kept > 0) {
 		q.t.Fatalf("%d keep their turn, the limit is %d, paused %v", kept, limit, q.state.Paused)
 	}
 	if q.state.Spec.StrictOrder {
@@ -146,7 +146,7 @@ func (q *randomGroup) checkOrder(limit int) {
 	free := limit - len(q.members.turns)
 	for _, id := range q.members.Order(q.state, q.members.Len()) {
 		m, _ := q.members.Get(id)
-		runnable := m.Status == Waiting || m.Status == Running || m.Status == Delayed && !m.NotBefore.After(q.now)
+		runnable := m.Status == Waiting || m.Status == Running || (m.Status == Delayed && !m.NotBefore.After(q.now))
 		switch {
 		case m.Turn:
 		case runnable && free > 0:

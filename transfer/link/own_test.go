@@ -10,7 +10,7 @@ func TestCheckSchedule(t *testing.T) {
 		"": "", "08:00,1M 19:00,off": "", "1M:off": "", "Mon-08:00,0 Mon-09:00,1K": "",
 		"00:00,0": "no time", "08:00,1M:0": "no time", "08:00,10B": "at least", "08:00": "no rate", strings.Repeat(" ", 9000): "at most",
 	} {
-		if e := CheckSchedule(schedule); (e == nil) != (want == "") || e != nil && !strings.Contains(e.Message, want) {
+		if e := CheckSchedule(schedule); (e == nil) != (want == "") || (e != nil && !strings.Contains(e.Message, want)) {
 			t.Errorf("%.30q: %v, want %q", schedule, e, want)
 		}
 	}

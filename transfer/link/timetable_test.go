@@ -90,7 +90,7 @@ func TestTimetableOpens(t *testing.T) {
 		{"00:00,0", "2026-01-01 08:00 CET", ""},
 	} {
 		got := mustTimetable(t, tt.table).NextOpen(mustTime(t, tt.now), request.Download)
-		if tt.want == "" && !got.IsZero() || tt.want != "" && !got.Equal(mustTime(t, tt.want)) {
+		if (tt.want == "" && !got.IsZero()) || (tt.want != "" && !got.Equal(mustTime(t, tt.want))) {
 			t.Errorf("%q at %s opens at %s, want %s", tt.table, tt.now, got, tt.want)
 		}
 	}

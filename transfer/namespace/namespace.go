@@ -43,7 +43,7 @@ func Qualify(ns, id string) string {
 	if ns == "" {
 		ns = Default
 	}
-	if id == "" || ns == Default && !strings.HasPrefix(id, marker) {
+	if id == "" || (ns == Default && !strings.HasPrefix(id, marker)) {
 		return id
 	}
 	return marker + ns + separator + id

@@ -34,7 +34,7 @@ func (c *connections) next(t *rapid.T, worker int) {
 	if busy {
 		t.Fatalf("worker %d got a second run", worker)
 	}
-	if first > last || c.inOrder && first != last {
+	if first > last || (c.inOrder && first != last) {
 		t.Fatalf("run %d to %d", first, last)
 	}
 	c.take(t, worker, first)

@@ -109,12 +109,12 @@ func compareLedger(t *rapid.T, plan Plan, ledger *Ledger, model, begun map[int]P
 		}
 	}
 	complete := len(model) == plan.Count()
-	if n, ok := ledger.FirstMissing(plan); ok == complete || ok && n != missing || ledger.Complete(plan) != complete {
+	if n, ok := ledger.FirstMissing(plan); ok == complete || (ok && n != missing) || ledger.Complete(plan) != complete {
 		t.Fatalf("first missing %d %v, complete %v; want %d", n, ok, ledger.Complete(plan), missing)
 	}
 	seen := make([]bool, plan.Size)
 	for i, r := range ledger.Ranges() {
-		if r.Length <= 0 || i > 0 && seen[r.Offset-1] {
+		if r.Length <= 0 || (i > 0 && seen[r.Offset-1]) {
 			t.Fatalf("ranges are not merged: %v", ledger.Ranges())
 		}
 		for k := range r.Length {

@@ -92,7 +92,7 @@ func TestPlanCoversContentOnce(t *testing.T) {
 			}
 			return
 		}
-		if plan.Count() > limits.MaxParts || wanted != 0 && plan.PartSize != wanted {
+		if plan.Count() > limits.MaxParts || (wanted != 0 && plan.PartSize != wanted) {
 			t.Fatalf("%d parts of %d bytes, wanted %d", plan.Count(), plan.PartSize, wanted)
 		}
 		checkCover(t, plan)

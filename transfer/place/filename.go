@@ -108,5 +108,5 @@ func Nameless(rawURL string) bool {
 	if found {
 		return slices.Contains(programs, extension)
 	}
-	return slices.Contains(generic, stem) || strings.Contains(rawURL, "?") && !SchemeOf(rawURL).ServesFiles()
+	return slices.Contains(generic, stem) || (strings.Contains(rawURL, "?") && !SchemeOf(rawURL).ServesFiles())
 }

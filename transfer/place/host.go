@@ -127,7 +127,7 @@ func validLabel(label string) bool {
 		return false
 	}
 	return !strings.ContainsFunc(label, func(r rune) bool {
-		return !('a' <= r && r <= 'z' || '0' <= r && r <= '9' || r == '-' || r == '_')
+		return !(('a' <= r && r <= 'z') || ('0' <= r && r <= '9') || r == '-' || r == '_')
 	})
 }
 

@@ -27,7 +27,7 @@ func RedactURL(raw string) string {
 	// A password may contain characters that end the authority of a URL, such as "/". The authority
 	// is then cut inside the password, and has no valid port.
 	host, port, ok := splitPort(authority)
-	if _, number := portNumber(port); !ok || host == "" || port != "" && !number {
+	if _, number := portNumber(port); !ok || host == "" || (port != "" && !number) {
 		return scheme + "://" + redacted
 	}
 	if i := strings.IndexAny(target, "?#"); i >= 0 {

@@ -234,7 +234,7 @@ func (s Scheme) ReadsUnchecked() bool { return s.HasHost() && !s.OverHTTP() }
 
 // IsRedirectTarget reports whether a web server may redirect a download to this scheme. Web and FTP
 // servers are allowed; schemes that use the user's keys are not.
-func (s Scheme) IsRedirectTarget() bool { return s.Kind == Web || s.ReadsUnchecked() && !s.SSH }
+func (s Scheme) IsRedirectTarget() bool { return s.Kind == Web || (s.ReadsUnchecked() && !s.SSH) }
 
 // UsesOwnIdentity reports whether access depends on an identity of the process: its credentials for
 // object stores, or its SSH keys.

@@ -189,7 +189,7 @@ func KeyUnder(key, prefix string) bool {
 func ObjectUnder(name, folder string) bool {
 	bucket, key, _ := strings.Cut(name, "/")
 	folderBucket, prefix, _ := strings.Cut(folder, "/")
-	return KeyUnder(name, folder) || strings.EqualFold(bucket, folderBucket) && KeyUnder(key, prefix)
+	return KeyUnder(name, folder) || (strings.EqualFold(bucket, folderBucket) && KeyUnder(key, prefix))
 }
 
 // DecodeEscapes decodes the valid percent escapes of s and leaves other percent signs as they are.

@@ -191,7 +191,7 @@ func FuzzRedactURL(f *testing.F) {
 	f.Fuzz(func(t *testing.T, scheme, user, password, host, rest string) {
 		// If the canary appears in the output, it can only have come from the password.
 		const canary = "CANARY"
-		if strings.Contains(scheme+user+host+rest, canary) || !chars.Only(host, ".") || scheme == "file" || scheme != "http" && scheme != "https" {
+		if strings.Contains(scheme+user+host+rest, canary) || !chars.Only(host, ".") || scheme == "file" || (scheme != "http" && scheme != "https") {
 			return
 		}
 		secret := strings.Map(func(r rune) rune {

@@ -75,7 +75,7 @@ func isReadable(part string) bool {
 	}
 	words := camelWord.FindAllString(part, -1)
 	for _, word := range words {
-		if len(word) > maxWord || len(words) > 1 && !strings.ContainsAny(word, "aeiouyAEIOUY") {
+		if len(word) > maxWord || (len(words) > 1 && !strings.ContainsAny(word, "aeiouyAEIOUY")) {
 			return false
 		}
 	}

@@ -141,7 +141,7 @@ func (r *Remote) checkLogin() *errcode.Error {
 		field, problem = "user", "a user name has no colon, and does not apply to S3, local folders and tokens"
 	case r.HostKey != "" && !scheme.SSH:
 		field, problem = "hostKey", "a host key applies to sftp:// URLs only"
-	case r.Authorities != "" && (scheme.SSH || scheme.IsStore() && r.S3.Endpoint == ""):
+	case r.Authorities != "" && (scheme.SSH || (scheme.IsStore() && r.S3.Endpoint == "")):
 		field, problem = "caCertificates", "CA certificates apply to servers with TLS only; S3 needs an endpoint for them"
 	default:
 		return nil

@@ -25,10 +25,10 @@ func checkFileServer(s *Spec) *errcode.Error {
 	if s.Direction == Upload {
 		method = http.MethodPut
 	}
-	if s.Method != "" && s.Method != method || len(s.Body) > 0 || !s.BodySource.IsZero() {
+	if (s.Method != "" && s.Method != method) || len(s.Body) > 0 || !s.BodySource.IsZero() {
 		return errcode.Invalid(errcode.Method, "method", "methods and bodies apply only to http:// and https:// URLs")
 	}
-	if _, _, ok := place.BasicLogin(s.Server().Headers); onlyLogin && (len(s.Server().Headers) > 1 || len(s.Server().Headers) == 1 && !ok) {
+	if _, _, ok := place.BasicLogin(s.Server().Headers); onlyLogin && (len(s.Server().Headers) > 1 || (len(s.Server().Headers) == 1 && !ok)) {
 		return errcode.Invalid(errcode.Field, "headers", "SFTP and FTP accept no headers except a login (Authorization: Basic)")
 	}
 	if s.Direction == Upload {

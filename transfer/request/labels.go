@@ -24,5 +24,5 @@ func LabelText(labels map[string]string) string {
 // HasLabel reports whether a [LabelText] has a label. A missing label is equivalent to a label with
 // an empty value.
 func HasLabel(text, key, value string) bool {
-	return strings.Contains(text, "\n"+key+"="+value+"\n") || value == "" && !strings.Contains(text, "\n"+key+"=")
+	return strings.Contains(text, "\n"+key+"="+value+"\n") || (value == "" && !strings.Contains(text, "\n"+key+"="))
 }

@@ -51,7 +51,7 @@ func TestNormalizeWhatComesAfter(t *testing.T) {
 		s := Spec{ID: "t", Source: place.EndAt("http://h/"), Destination: place.EndAt("file:///f"), Size: content.UnknownSize}
 		tt.change(&s)
 		got, err := Normalize(s)
-		if err == nil && tt.code != "" || err != nil && (err.Code != tt.code || err.Field != tt.field) {
+		if (err == nil && tt.code != "") || (err != nil && (err.Code != tt.code || err.Field != tt.field)) {
 			t.Errorf("%s: %v", name, err)
 		}
 		if err != nil {

@@ -99,7 +99,7 @@ func normalizeProtocol(s *Spec) *errcode.Error {
 	form := len(o.Form.Parts) > 0
 	if s.Method == "" {
 		s.Method = http.MethodPut
-		if o.Protocol == outgoing.ProtocolPost || form && o.Protocol == outgoing.ProtocolAuto {
+		if o.Protocol == outgoing.ProtocolPost || (form && o.Protocol == outgoing.ProtocolAuto) {
 			s.Method = http.MethodPost
 		}
 	}

@@ -252,7 +252,7 @@ func TestCheckPresigned(t *testing.T) {
 		s.PartSize, s.Outgoing.SourcePin.Size = tc.part, tc.size
 		s.Outgoing.Presigned.PartURLs = slices.Repeat([]string{"http://h/"}, tc.urls)
 		err := CheckPresigned(&s)
-		if (err == nil) != tc.ok || err != nil && err.Code != errcode.Presigned {
+		if (err == nil) != tc.ok || (err != nil && err.Code != errcode.Presigned) {
 			t.Errorf("%d bytes in parts of %d at %d URLs: %v", tc.size, tc.part, tc.urls, err)
 		}
 	}

@@ -110,14 +110,14 @@ func matchesAny(patterns []pattern, path string) bool {
 
 // needsVersion reports whether the limits need a size or time that v lacks.
 func (f *Filter) needsVersion(v *content.Version) bool {
-	return v.Size < 0 && (f.MinSize > 0 || f.MaxSize > 0) || (v.ModTime.IsZero() || v.Precision > time.Second) && (f.MinAge > 0 || f.MaxAge > 0)
+	return (v.Size < 0 && (f.MinSize > 0 || f.MaxSize > 0)) || ((v.ModTime.IsZero() || v.Precision > time.Second) && (f.MinAge > 0 || f.MaxAge > 0))
 }
 
 // selectsVersion applies the limits. An unknown size or time passes.
 func (f *Filter) selectsVersion(v *content.Version, now time.Time) bool {
-	if v.Size >= 0 && (v.Size < f.MinSize || f.MaxSize > 0 && v.Size > f.MaxSize) {
+	if v.Size >= 0 && (v.Size < f.MinSize || (f.MaxSize > 0 && v.Size > f.MaxSize)) {
 		return false
 	}
 	age := now.Sub(v.ModTime)
-	return v.ModTime.IsZero() || (f.MinAge == 0 || age >= f.MinAge) && (f.MaxAge == 0 || age <= f.MaxAge)
+	return v.ModTime.IsZero() || ((f.MinAge == 0 || age >= f.MinAge) && (f.MaxAge == 0 || age <= f.MaxAge))
 }

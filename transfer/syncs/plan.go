@@ -102,7 +102,7 @@ func Plan(rules *Rules, in Input) iter.Seq2[*Page, error] {
 				return
 			}
 			endsOldPage := p.step(path)
-			if (p.full(endsOldPage) || in.Due != nil && p.page.Counts.Pending.Files > 0 && in.Due()) && !yield(p.cut(), nil) {
+			if (p.full(endsOldPage) || (in.Due != nil && p.page.Counts.Pending.Files > 0 && in.Due())) && !yield(p.cut(), nil) {
 				return
 			}
 		}

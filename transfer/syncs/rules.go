@@ -181,10 +181,10 @@ func (e *Entry) ignore() {
 // decideExtra decides for a path that the source does not have.
 func (r *Rules) decideExtra(e *Entry) {
 	d := e.Destination
-	if d == nil || e.Synced != nil && d.Conclusive() && !e.Synced.Destination.Same(d) {
+	if d == nil || (e.Synced != nil && d.Conclusive() && !e.Synced.Destination.Same(d)) {
 		e.Synced = nil // the file is gone, or somebody else has written it
 	}
-	deletable := r.Delete == DeleteAll || r.Delete == DeleteOwn && e.Synced != nil
+	deletable := r.Delete == DeleteAll || (r.Delete == DeleteOwn && e.Synced != nil)
 	if d == nil || !deletable || d.Kind == content.Special || !r.Filter.selectsVersion(e.original(), r.Started) || CheckPath(e.Path, false) != nil {
 		e.ignore()
 		return
@@ -222,7 +222,7 @@ func (r *Rules) decide(e *Entry, exact bool) {
 		e.Fail(err)
 		return
 	}
-	coarse := r.Filter.needsVersion(s) || (d != nil || e.Synced != nil) && !s.Conclusive() || d != nil && !d.Conclusive()
+	coarse := r.Filter.needsVersion(s) || ((d != nil || e.Synced != nil) && !s.Conclusive()) || (d != nil && !d.Conclusive())
 	switch {
 	case coarse && !exact:
 		e.Action, e.Outcome = Stat, Changed
@@ -264,7 +264,7 @@ func (e *Entry) reopen(action Action, source, destination *content.Version, was 
 
 // skips reports whether a source is of a kind that the sync does not copy.
 func (r *Rules) skips(v *content.Version) bool {
-	return v.Kind == content.Special || v.Kind == content.Link && r.Links != LinksKeep
+	return v.Kind == content.Special || (v.Kind == content.Link && r.Links != LinksKeep)
 }
 
 // breaks reports whether a source is a link that should be followed and cannot be.

@@ -76,9 +76,9 @@ func (s *State) headers(source place.Place) []place.Header {
 	scheme := source.Scheme()
 	home, err := url.Parse(s.Spec.Download.Source.URL())
 	there, err2 := url.Parse(source.URL())
-	trusted := s.Spec.Download.Source.URL() == "" || err == nil && err2 == nil && home.Scheme == there.Scheme && home.Host == there.Host
+	trusted := s.Spec.Download.Source.URL() == "" || (err == nil && err2 == nil && home.Scheme == there.Scheme && home.Host == there.Host)
 	return slices.DeleteFunc(slices.Clone(s.Spec.Download.Source.Headers), func(h place.Header) bool {
-		applies := scheme.OverHTTP() || scheme.HasHost() && h.IsAuthorization() && strings.HasPrefix(h.Value, "Basic ")
-		return !applies || !trusted && (place.IsCredential(h.Name) || strings.EqualFold(h.Name, "Host"))
+		applies := scheme.OverHTTP() || (scheme.HasHost() && h.IsAuthorization() && strings.HasPrefix(h.Value, "Basic "))
+		return !applies || (!trusted && (place.IsCredential(h.Name) || strings.EqualFold(h.Name, "Host")))
 	})
 }

@@ -146,7 +146,7 @@ func (s *State) webhookSecret(url, fallback string) string {
 // mayBegin reports whether a user's request starts a new run. If it does not, the request joins the
 // current run.
 func (s *State) mayBegin(now time.Time) bool {
-	return !s.Running || s.Fetching && now.Sub(s.Started) >= joinWindow
+	return !s.Running || (s.Fetching && now.Sub(s.Started) >= joinWindow)
 }
 
 // beginRun starts a run, even if downloads of the previous run have not ended. Each run of a set has

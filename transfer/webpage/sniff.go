@@ -74,7 +74,7 @@ func isHTML(head []byte, labeled bool) bool {
 	case xml:
 		return name == "html"
 	}
-	return strings.Contains(documentTags, " "+name+" ") || labeled && strings.Contains(otherTags, " "+name+" ")
+	return strings.Contains(documentTags, " "+name+" ") || (labeled && strings.Contains(otherTags, " "+name+" "))
 }
 
 // isBinary reports whether content has control characters that text does not have.

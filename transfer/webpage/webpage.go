@@ -140,7 +140,7 @@ func objection(spec *request.Spec, labeled bool, previous *Previous) string {
 	sourceName := place.FileName(spec.Source.URL())
 	sourceIsPage := nameKind(sourceName) == kindHTML
 	for _, name := range []string{path.Base(spec.Destination.URL()), sourceName} {
-		if k := nameKind(name); k == kindBinary || k == kindText && labeled && !sourceIsPage {
+		if k := nameKind(name); k == kindBinary || (k == kindText && labeled && !sourceIsPage) {
 			return fmt.Sprintf("the name %q is not that of a web page", name)
 		}
 	}

@@ -69,7 +69,7 @@ func TestJudge(t *testing.T) {
 		}
 		response := Content{Type: cmp.Or(c.contentType, "text/html; charset=utf-8"), Head: []byte(cmp.Or(c.body, page))}
 		got, err := Judge(spec, response, &c.previous)
-		if got != c.want || (err == nil) != (got == Accept) || err != nil && (err.Code != errcode.WebPage || !strings.Contains(err.Message, "HTML")) {
+		if got != c.want || (err == nil) != (got == Accept) || (err != nil && (err.Code != errcode.WebPage || !strings.Contains(err.Message, "HTML"))) {
 			t.Errorf("%s: verdict %d, %v; want %d", c.name, got, err, c.want)
 		}
 	}

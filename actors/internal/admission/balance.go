@@ -134,7 +134,7 @@ func (s *slots) balance(ctx actor.Context, now time.Time) {
 // slots. Moving connections from one node to another takes three renewals.
 func (s *slots) hurryLeases(ctx actor.Context, loads map[string]placement.Load) {
 	for _, l := range loads {
-		if len(loads) > 1 && (l.Moving || l.Waiting > 0 && l.Free() > 0) {
+		if len(loads) > 1 && (l.Moving || (l.Waiting > 0 && l.Free() > 0)) {
 			s.renew(ctx)
 			return
 		}
@@ -224,7 +224,7 @@ func (b *balancer) mayMove(w placement.Work, now time.Time) bool {
 		return false
 	}
 	st := b.borrowed[w.Shard]
-	return st == nil || now.Sub(st.arrived) >= minStayRunning || w.Running == 0 && now.Sub(st.arrived) >= minStay
+	return st == nil || now.Sub(st.arrived) >= minStayRunning || (w.Running == 0 && now.Sub(st.arrived) >= minStay)
 }
 
 // returns lists the moves that give idle borrowed shards back to the nodes that the hash proposes.

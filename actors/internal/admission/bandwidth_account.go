@@ -75,7 +75,7 @@ func (a *bandwidthAccount) adjustment(b link.Budget, start time.Time, used int64
 	switch {
 	case last, a.reserved > 0 && time.Since(a.lastUse) > idleTimeout:
 		return -a.reserved
-	case a.reserved > 0 && a.reserved >= a.reservation/2 || a.lastUse.IsZero() || a.reserved == 0 && time.Since(a.lastUse) > idleTimeout:
+	case (a.reserved > 0 && a.reserved >= a.reservation/2) || a.lastUse.IsZero() || (a.reserved == 0 && time.Since(a.lastUse) > idleTimeout):
 		return 0
 	}
 	a.adaptReservation(b.Bytes - used)

@@ -14,7 +14,7 @@ const askTimeout = time.Second
 
 // mustAsk reports whether to wait for the answer of a host's coordinator.
 func (s *scheduler) mustAsk(host string, now time.Time) bool {
-	if l, ok := s.leases[host]; !s.clustered || ok && l.expires.After(now) {
+	if l, ok := s.leases[host]; !s.clustered || (ok && l.expires.After(now)) {
 		return false
 	}
 	since, ok := s.asked[host]
@@ -105,7 +105,7 @@ func (s *scheduler) addWaiting(out *[]demand, host string, now time.Time) {
 func (s *scheduler) returnLease(out *[]demand, host string, now time.Time) {
 	_, leased := s.leases[host]
 	_, asked := s.asked[host]
-	if !leased && !asked || s.perHost[host] > 0 || s.queued[host] > 0 {
+	if (!leased && !asked) || s.perHost[host] > 0 || s.queued[host] > 0 {
 		return
 	}
 	*out = append(*out, s.demand(host, now))

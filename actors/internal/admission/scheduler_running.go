@@ -24,7 +24,7 @@ func (s *scheduler) hasSlot() bool {
 // mayUseSlot reports whether a job for a host may use the slot that hasSlot has found. No host ever
 // has more jobs than the node has slots.
 func (s *scheduler) mayUseSlot(host string) bool {
-	return len(s.running) < s.slots || s.perHost[host] < s.slots && s.pending[host] < maxPending
+	return len(s.running) < s.slots || (s.perHost[host] < s.slots && s.pending[host] < maxPending)
 }
 
 // markSilent lends the slots of jobs that have waited too long for a response.

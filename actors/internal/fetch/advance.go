@@ -46,7 +46,7 @@ func (s *session) working() int {
 func (s *session) reply(m advance, next int, ok bool) {
 	_, hasReadAhead := s.nextReadAhead()
 	isRest := m.worker.wanted.Load() < 0
-	tooMany := isRest && (s.working() > s.target() || hasReadAhead && s.working() > 1 && !s.isReadAhead(next))
+	tooMany := isRest && (s.working() > s.target() || (hasReadAhead && s.working() > 1 && !s.isReadAhead(next)))
 	if ok && (s.ended || s.run.finishing.Load() || m.worker.retired.Load() || tooMany || s.isOffered(next)) {
 		s.dispatcher.Release(m.worker.id)
 		ok = false

@@ -89,7 +89,7 @@ func (s *session) maxWorkers() int { return s.withinShare(min(s.connectionLimit,
 
 // spareWorkers returns how many extra workers may exist temporarily.
 func (s *session) spareWorkers() int {
-	if share := int(s.run.share.Load()); s.Connections > 0 || s.tuner.Max() < s.connectionLimit || share > 0 && share < s.connectionLimit+spareConnections {
+	if share := int(s.run.share.Load()); s.Connections > 0 || s.tuner.Max() < s.connectionLimit || (share > 0 && share < s.connectionLimit+spareConnections) {
 		return 0
 	}
 	return spareConnections
@@ -140,7 +140,7 @@ func (s *session) adjust() {
 		// buffers.
 		return
 	}
-	if s.ended || s.total >= 0 || s.run.ctx.Err() != nil || s.run.finishing.Load() || time.Now().Before(s.coolUntil) && len(s.workers) > 0 {
+	if s.ended || s.total >= 0 || s.run.ctx.Err() != nil || s.run.finishing.Load() || (time.Now().Before(s.coolUntil) && len(s.workers) > 0) {
 		return
 	}
 	for len(s.workers) < s.target() && s.startNext() {

@@ -69,7 +69,7 @@ func (s *session) offers(f Follower, part int) bool {
 // awaitLeader waits for the next bytes if they are to be copied and are not available yet.
 func (w *worker) awaitLeader() bool {
 	f := w.follows()
-	if f == nil || w.resp != nil && w.left != 0 && !w.resp.Stored {
+	if f == nil || (w.resp != nil && w.left != 0 && !w.resp.Stored) {
 		return true
 	}
 	offset, _ := w.Gen.Plan.Part(w.part)

@@ -77,7 +77,7 @@ func (p *Prefixed) Confirm(ctx context.Context, req backend.Request) (bool, erro
 		return false, err
 	}
 	p.size, p.answer = info.Size, *answer
-	p.single = !answer.Ranges || answer.Size < 0 || !answer.Validator.Strong() && !p.HasChecksum
+	p.single = !answer.Ranges || answer.Size < 0 || (!answer.Validator.Strong() && !p.HasChecksum)
 	return true, nil
 }
 
@@ -158,7 +158,7 @@ func (o *overlapped) Read(p []byte) (n int, err error) {
 	n, err = o.source.Read(p[:min(int64(len(p)), o.end-o.at)])
 	o.ours = slices.Grow(o.ours[:0], n)[:n]
 	_, unreadable := io.ReadFull(o.stored, o.ours)
-	if unreadable != nil || !bytes.Equal(o.ours, p[:n]) || err == io.EOF && o.at+int64(n) < o.end { //nolint:errorlint // a wrapped EOF is a broken connection
+	if unreadable != nil || !bytes.Equal(o.ours, p[:n]) || (err == io.EOF && o.at+int64(n) < o.end) { //nolint:errorlint // a wrapped EOF is a broken connection
 		return 0, errNotTheBeginning()
 	}
 	return n, err

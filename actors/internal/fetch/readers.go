@@ -225,7 +225,7 @@ func (s *session) fetchFrom(offset int64) {
 		s.stopNewest()
 	}
 	switch {
-	case s.ended || !s.Gen.Resumable || offset >= s.Gen.Plan.Size || s.run.ctx.Err() != nil || s.run.finishing.Load() || time.Now().Before(s.coolUntil) && len(s.workers) > 0:
+	case s.ended || !s.Gen.Resumable || offset >= s.Gen.Plan.Size || s.run.ctx.Err() != nil || s.run.finishing.Load() || (time.Now().Before(s.coolUntil) && len(s.workers) > 0):
 		return
 	case len(s.workers) >= s.maxWorkers()+s.spareWorkers():
 		return
@@ -285,7 +285,7 @@ func (s *session) nextReadAhead() (part int, ok bool) {
 		}
 		first, last := s.partOf(r.Offset), min(s.partOf(r.Offset+r.Ahead), s.Gen.Plan.Count())
 		busy := s.dispatcher.Busy(first, last)
-		if 2*busy > last-first || ok && busy >= fewest {
+		if 2*busy > last-first || (ok && busy >= fewest) {
 			continue // it is served well, or better than another one
 		}
 		if n, missing := s.dispatcher.Missing(first, last); missing {

@@ -17,7 +17,7 @@ const startSize = 512
 
 // readStart reads the start of the content if it is stored already.
 func (s *session) readStart(ctx context.Context) {
-	if !s.Gen.Resumable || s.buffered || !s.Gen.Ledger.Has(1) && s.Gen.Ledger.Beginning(1).Size < startSize {
+	if !s.Gen.Resumable || s.buffered || (!s.Gen.Ledger.Has(1) && s.Gen.Ledger.Beginning(1).Size < startSize) {
 		return
 	}
 	body, err := s.Store.ReadBack(ctx, backend.Upload(s.Gen.Upload), startSize)

@@ -136,7 +136,7 @@ func (w *worker) fetchPart() (more bool, err *errcode.Error, storeErr error) {
 	if ended {
 		w.messages <- streamEnded{size: offset + pw.Len(), reported: w.resp.ReportedSize, warning: w.resp.Warning}
 	}
-	whole := pw.Len() == size || ended && pw.Len() > 0
+	whole := pw.Len() == size || (ended && pw.Len() > 0)
 	switch {
 	case storeErr != nil, !whole && (w.buffered || w.unstored == 0):
 		w.drop(pw)
@@ -335,7 +335,7 @@ func (w *worker) isDue() bool {
 	}
 	_, size := w.Gen.Plan.Part(w.part)
 	enough := max(minStored, size/maxSteps)
-	return w.run.finishing.Load() || w.retired.Load() || w.tail == 0 && w.unstored >= enough && time.Since(w.stepBegan) >= storeInterval
+	return w.run.finishing.Load() || w.retired.Load() || (w.tail == 0 && w.unstored >= enough && time.Since(w.stepBegan) >= storeInterval)
 }
 
 // meteredReader counts and limits the bytes of a response.

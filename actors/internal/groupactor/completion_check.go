@@ -21,7 +21,7 @@ import (
 // retried. A node's response is not proof that a member has ended; only the record is
 // authoritative.
 func (l *completionLogic) checkMembers(ctx actor.Context) {
-	if l.checking || l.state.Phase != completion.PhaseEnabled && l.state.Phase != completion.PhaseOpen {
+	if l.checking || (l.state.Phase != completion.PhaseEnabled && l.state.Phase != completion.PhaseOpen) {
 		return
 	}
 	l.checking = true

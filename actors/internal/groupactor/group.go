@@ -117,7 +117,7 @@ func (l *groupLogic) Encode() (proto.Message, error) {
 // Idle reports whether the actor may stop. The actor of a group with members keeps running to grant
 // turns.
 func (l *groupLogic) Idle() (bool, time.Time) {
-	return !l.exists || l.complete && l.members.Len() == 0 && len(l.waitingReplies) == 0 && !l.counting, time.Time{}
+	return !l.exists || (l.complete && l.members.Len() == 0 && len(l.waitingReplies) == 0 && !l.counting), time.Time{}
 }
 
 func (l *groupLogic) HandleRequest(ctx actor.Context, r *message.EntityRequest, to *actor.PID) *errcode.Error {

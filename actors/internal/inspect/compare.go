@@ -157,7 +157,7 @@ func (in *Inspector) askSource(ctx context.Context, spec *request.Spec, url stri
 	head := req
 	head.Method = http.MethodHead
 	c, err := in.describeSource(ctx, spec, head)
-	if !place.SchemeOf(url).OverHTTP() || err == nil && tellsSize(c.Source) && suffices(c.Source) {
+	if !place.SchemeOf(url).OverHTTP() || (err == nil && tellsSize(c.Source) && suffices(c.Source)) {
 		return c, err
 	}
 	firstByte := req
@@ -173,7 +173,7 @@ func (in *Inspector) askSource(ctx context.Context, spec *request.Spec, url stri
 // tellsSize reports whether a response to HEAD has a positive size, or no size but an entity tag. A
 // size of 0 is not trusted, because some servers report the length of the empty HEAD response.
 func tellsSize(source *current.Source) bool {
-	return source.Size > 0 || source.Size < 0 && source.Validator.ETag != ""
+	return source.Size > 0 || (source.Size < 0 && source.Validator.ETag != "")
 }
 
 // describeSource makes one request and discards its body.

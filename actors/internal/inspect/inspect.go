@@ -40,7 +40,7 @@ func (in *Inspector) Inspect(ctx context.Context, spec request.Spec, known conte
 		head := spec
 		head.Method = http.MethodHead
 		found, err := in.inspect(ctx, head, known, 0)
-		if err == nil && (found.Unchanged || found.Name != "" || !known.Empty() && !found.Validator.Empty()) {
+		if err == nil && (found.Unchanged || found.Name != "" || (!known.Empty() && !found.Validator.Empty())) {
 			return found, nil
 		}
 	}

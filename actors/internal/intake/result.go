@@ -93,7 +93,7 @@ func (in *Intake) FindResult(ctx context.Context, spec request.Spec, adopt bool)
 		// as adopted.
 		remembered.Adopted = remembered.Adopted && last.State.Spec.IfExists != request.IfExistsFail
 	}
-	if !spec.BodySource.IsZero() || last != nil && !transfer.SameRequest(&last.State.Spec, &spec) {
+	if !spec.BodySource.IsZero() || (last != nil && !transfer.SameRequest(&last.State.Spec, &spec)) {
 		return nil, nil
 	}
 	c, err := in.Inspector.CompareWith(ctx, &t.Spec, there, remembered, current.Policy{Adopt: adopt})
@@ -108,7 +108,7 @@ func (in *Intake) FindResult(ctx context.Context, spec request.Spec, adopt bool)
 	}
 	t.FindResult(there, c.Response, c.Source.Validator)
 	res, err := in.Router.Request(ctx, msg)
-	if errors.Is(err, &errcode.Error{Code: errcode.IDConflict}) || err == nil && !res.Created {
+	if errors.Is(err, &errcode.Error{Code: errcode.IDConflict}) || (err == nil && !res.Created) {
 		return nil, nil
 	} else if err != nil {
 		return nil, err

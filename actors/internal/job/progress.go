@@ -51,7 +51,7 @@ func (t *job) reportProgress(ctx actor.Context, responded bool) {
 			return time.Duration(min(float64(bytes)*perByte, math.MaxInt32) * float64(time.Second))
 		}
 		// On average, the parts in flight are half complete.
-		p.Resumable = s.Traits.ReadBack || s.Gen.Ledger.Count() > 0 && timeFor(2*t.run.InFlight()) <= maxPartTime
+		p.Resumable = s.Traits.ReadBack || (s.Gen.Ledger.Count() > 0 && timeFor(2*t.run.InFlight()) <= maxPartTime)
 		p.Left, p.Connections = timeFor(p.Remaining), t.usefulConnections()
 	}
 	ctx.Send(t.cfg.Admission, p)

@@ -162,5 +162,5 @@ func (t *job) discard(e transfer.Remove) func(context.Context) *errcode.Error {
 
 // hasRun reports whether a transfer had a slot before and has made progress.
 func hasRun(s *transfer.State) bool {
-	return s.Gen.Number > 0 || s.Session.Protocol != "" && s.Attempts > 0
+	return s.Gen.Number > 0 || (s.Session.Protocol != "" && s.Attempts > 0)
 }

@@ -81,7 +81,7 @@ func (t *job) publishRecorded(ctx actor.Context) {
 	if ended {
 		t.beforeEnd = nil
 	}
-	if ended || !t.state.Phase.Terminal() && t.state.Settled() || t.changed() {
+	if ended || (!t.state.Phase.Terminal() && t.state.Settled()) || t.changed() {
 		t.publish(ctx)
 	}
 }

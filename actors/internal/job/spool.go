@@ -33,7 +33,7 @@ func (t *job) spoolRemover() func(context.Context) error {
 // removed with the transfer.
 func (t *job) dropSource() func(context.Context) {
 	phase := t.state.Phase
-	if phase != transfer.PhaseCompleted && phase != transfer.PhaseCanceled || phase == t.recorded {
+	if (phase != transfer.PhaseCompleted && phase != transfer.PhaseCanceled) || phase == t.recorded {
 		return func(context.Context) {}
 	}
 	remove := t.spoolRemover()

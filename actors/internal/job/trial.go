@@ -95,7 +95,7 @@ func (t *job) onTrialSurvived(ctx actor.Context, msg *trialSurvived) {
 
 // reviewTrial ends a trial, or the wait for a trial, if the state no longer needs it.
 func (t *job) reviewTrial() {
-	if _, needed := t.state.NextTrial(); t.trial == nil || t.state.Suspicion.OnTrial || needed && !t.trial.begun {
+	if _, needed := t.state.NextTrial(); t.trial == nil || t.state.Suspicion.OnTrial || (needed && !t.trial.begun) {
 		return
 	}
 	// End the trial only after the pending writes. If the next suspect crashes the node, this

@@ -99,7 +99,7 @@ func (l *Lister) recorded(ctx context.Context, e *index.Entry) *record.Snapshot 
 		return nil
 	}
 	snap := rec.Snapshot()
-	if snap.State.Phase != e.Phase() || !e.Terminal() && snap.Node != l.cfg.Node {
+	if snap.State.Phase != e.Phase() || (!e.Terminal() && snap.Node != l.cfg.Node) {
 		return nil
 	}
 	return snap

@@ -31,10 +31,10 @@ func (c *Claims) Writer(written *recordpb.Envelope) Owner {
 
 // MayTake reports whether the owner of the shard may overwrite records of a writer.
 func (c *Claims) MayTake(ctx context.Context, writer Owner) bool {
-	if writer == Nobody || !c.Alone && (c.Serves(writer) || c.Nodes.usesOwners(writer)) {
+	if writer == Nobody || (!c.Alone && (c.Serves(writer) || c.Nodes.usesOwners(writer))) {
 		return true
 	}
-	return c.Nodes.checkEnded(ctx, writer) || !c.Alone && c.Nodes.usesOwners(writer)
+	return c.Nodes.checkEnded(ctx, writer) || (!c.Alone && c.Nodes.usesOwners(writer))
 }
 
 // OtherOwner returns the writer that still owns a record, or Nobody if this node may write it.

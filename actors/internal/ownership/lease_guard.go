@@ -155,7 +155,7 @@ func (g *Guard) try(ctx context.Context) (changed <-chan struct{}, err error) {
 	began, bound := ctx.Value(incarnationKey{}).(string)
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.incarnation == "" || bound && began != g.incarnation {
+	if g.incarnation == "" || (bound && began != g.incarnation) {
 		return nil, errFenced
 	}
 	if g.use(); g.renewed && elapsed(g.used, g.due) < g.Limit {

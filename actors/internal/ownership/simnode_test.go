@@ -61,7 +61,7 @@ func (p *simNode) restart() {
 }
 
 func (p *simNode) holdsLease() bool {
-	return p.now.Sub(p.renewed) < leaseTimeout || p.idle && p.broken == idleWork
+	return p.now.Sub(p.renewed) < leaseTimeout || (p.idle && p.broken == idleWork)
 }
 
 // mayWork reports whether the guard allows a write.
@@ -184,7 +184,7 @@ func (p *simNode) applyTable() {
 
 // reaches reports whether gossip shows another node as alive.
 func (p *simNode) reaches(i int) bool {
-	return i == p.number || !p.nodes[i].dead && (!p.blind[i] || !p.now.Before(p.blindTo))
+	return i == p.number || (!p.nodes[i].dead && (!p.blind[i] || !p.now.Before(p.blindTo)))
 }
 
 // doubts reports whether the lease of an owner is examined. A pause is always noticed, which is the
@@ -206,7 +206,7 @@ func (p *simNode) readLeases() {
 func (p *simNode) evidence(o Owner) evidence {
 	other := p.nodes[o.Node[0]-'0']
 	e := evidence{Known: p.read, Late: p.late}
-	e.Refused = other.dead && other.lives%2 == 0 || p.scenario == rejectingFirewall && !p.reaches(other.number) && !other.dead
+	e.Refused = (other.dead && other.lives%2 == 0) || (p.scenario == rejectingFirewall && !p.reaches(other.number) && !other.dead)
 	switch p.broken {
 	case earlyLease:
 		e.Known = time.Time{}
@@ -263,7 +263,7 @@ func (p *simNode) ended(o Owner) bool {
 		expired := seen.readAt.Sub(seen.unchangedSince) >= seen.Lease.GetTimeout().AsDuration()*3/2
 		return seen.Lease.GetReleased() || e.Refused || expired
 	}
-	return verdict == Ended || verdict == revoke && p.broken == noRevocation
+	return verdict == Ended || (verdict == revoke && p.broken == noRevocation)
 }
 
 func (p *simNode) writeTable() {
@@ -285,7 +285,7 @@ func (p *simNode) work() {
 		stored := &p.records[shard]
 		switch {
 		case !p.mayWork(shard) || !p.mayWrite():
-		case !claimed || claim.version != stored.version && p.broken != blindPublish:
+		case !claimed || (claim.version != stored.version && p.broken != blindPublish):
 			p.claimed[shard] = *stored
 		case claim.next < p.published[shard]:
 			p.violate("%v publishes transfer %d of shard %d again", p.self, claim.next, shard)

@@ -106,7 +106,7 @@ func (h *heldShards) apply(t Table, yields func(shard int) bool) Orders {
 	out := Orders{Number: h.orders}
 	for n, row := range t {
 		w, before := &h.states[n], h.states[n]
-		give := yields(n) || row.Next != Nobody && row.Next != h.self
+		give := yields(n) || (row.Next != Nobody && row.Next != h.self)
 		switch {
 		case row.Owner != h.self:
 			if *w != idle {
@@ -155,7 +155,7 @@ func (h *heldShards) planRow(row *Row, n int, v *view) {
 	case row.Owner == h.self:
 		h.planOwn(row, n, v)
 	case row.Owner == Nobody || v.Ended(row.Owner):
-		if wanted || row.Next == h.self && !yields {
+		if wanted || (row.Next == h.self && !yields) {
 			*row = Row{Owner: h.self}
 		} else if heir, ok := v.Heirs[v.Proposed[n]]; ok && heir != h.self && row.Owner != Nobody && row.Next == Nobody {
 			*row = Row{Owner: heir}

@@ -15,7 +15,7 @@ import (
 func (k *Keeper) view(ctx context.Context, t *placement.Topology) (v *view, doubts bool) {
 	self := t.Member(k.cfg.Self.Node)
 	retains := self != nil && t.Retains(self)
-	leaving := self == nil || self.Draining || self.Cordoned && !retains || self.State == placement.Draining
+	leaving := self == nil || self.Draining || (self.Cordoned && !retains) || self.State == placement.Draining
 	v = &view{
 		Proposed: placement.Table(t.Members, k.cfg.Shards),
 		// A cordoned node acquires free shards, but requests none from others.

@@ -148,12 +148,12 @@ func (r *rawReader) next() error {
 	r.close()
 	for r.index < len(r.content.segments) {
 		s := &r.content.segments[r.index]
-		if s.offset+s.size > r.at || s.size == 0 && s.offset >= r.at {
+		if s.offset+s.size > r.at || (s.size == 0 && s.offset >= r.at) {
 			break
 		}
 		r.index++
 	}
-	if r.index == len(r.content.segments) || r.at == r.end && r.end > 0 {
+	if r.index == len(r.content.segments) || (r.at == r.end && r.end > 0) {
 		return nil
 	}
 	s := &r.content.segments[r.index]

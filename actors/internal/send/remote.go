@@ -83,7 +83,7 @@ func (s *Remote) open(ctx context.Context, offset, length int64) (*backend.Respo
 		err = errcode.Errorf(errcode.SourceChanged, "the content has changed since its first bytes were read")
 	case change != "":
 		err = errcode.Errorf(change, "the response has a different ETag or encoding than the first response")
-	case resp.Offset != offset || offset == 0 && resp.Validator.Empty():
+	case resp.Offset != offset || (offset == 0 && resp.Validator.Empty()):
 		err = errcode.Errorf(errcode.RangeIgnored, "the server does not send the requested range of the recorded version")
 	default:
 		return resp, nil
@@ -103,7 +103,7 @@ func (s *Remote) recheck(ctx context.Context, end int64) error {
 	if place.SchemeOf(s.Request.URL).ReadsUnchecked() || s.Request.Validator.FromFileServer() {
 		length = 0
 	}
-	if length == 0 && last || length > 0 && (!last || end < minRechecked) {
+	if (length == 0 && last) || (length > 0 && (!last || end < minRechecked)) {
 		return nil
 	}
 	resp, err := s.open(ctx, end-1, length)
@@ -114,7 +114,7 @@ func (s *Remote) recheck(ctx context.Context, end int64) error {
 	}
 	// If Last-Modified is unchanged, a different ETag only means that a different server behind the
 	// same host name has responded.
-	if code := backend.AsError(err).Code; code == errcode.SourceChanged || code == errcode.OtherCopy && s.Request.Validator.LastModified == "" {
+	if code := backend.AsError(err).Code; code == errcode.SourceChanged || (code == errcode.OtherCopy && s.Request.Validator.LastModified == "") {
 		return err
 	}
 	return nil

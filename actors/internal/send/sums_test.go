@@ -34,7 +34,7 @@ func TestSums(t *testing.T) {
 			at, crc := from, uint64(0)
 			for _, p := range s.cover(from, to) {
 				sum := crc64nvme.Checksum(content[p.offset:p.end()])
-				if p.offset != at || p.size <= 0 || !p.gap && p.crc != sum {
+				if p.offset != at || p.size <= 0 || (!p.gap && p.crc != sum) {
 					t.Fatalf("from %d to %d: %+v at %d", from, to, p, at)
 				}
 				crc, at = backend.CombineCRC64(crc, sum, p.size), p.end()

@@ -108,7 +108,7 @@ func (s *shard) wakeNext(ctx actor.Context) {
 		w.queue[0] = nil
 		w.queue, t.wakeQueued = w.queue[1:], false
 		// The transfer may have changed or been removed while it was queued.
-		if wait, ok := s.untilWake(t); s.transfers[t.entry.ID] == t && (t.entry.Waits || ok && wait == 0) {
+		if wait, ok := s.untilWake(t); s.transfers[t.entry.ID] == t && (t.entry.Waits || (ok && wait == 0)) {
 			w.current = t
 			w.timeout.set(ctx, wakeTimeout, &wakeTimedOut{t})
 			s.deliver(ctx, t, &job.WakeUp{}, nil)

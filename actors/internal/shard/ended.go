@@ -93,7 +93,7 @@ func (s *shard) onVerified(ctx actor.Context, msg *recordsVerified) {
 // transfer again.
 func (s *shard) dropUnverified(l listed) bool {
 	t, fault := s.transfers[l.entry.ID], l.entry.Fault
-	if t == nil || !t.unverified || fault != nil && fault.Code != errcode.NotFound && fault.Code != errcode.Quarantined {
+	if t == nil || !t.unverified || (fault != nil && fault.Code != errcode.NotFound && fault.Code != errcode.Quarantined) {
 		return false
 	}
 	delete(s.transfers, l.entry.ID)

@@ -143,7 +143,7 @@ func (s *shard) listRecord(ctx context.Context, id string, read func() (*record.
 	if l.entry.Terminal() && !l.entry.NeedsCleanup {
 		l.endedVersion = rec.Version
 	}
-	if l.entry.Runs() || l.entry.WantsSlot && state.Done() > 0 && rec.Envelope.GetOwner().GetReleased() {
+	if l.entry.Runs() || (l.entry.WantsSlot && state.Done() > 0 && rec.Envelope.GetOwner().GetReleased()) {
 		l.interrupted = &recentRecord{rec: rec, read: time.Now()}
 	}
 	l.mayResume = !s.cfg.OnDemand && s.cfg.MayResume(state)
@@ -168,7 +168,7 @@ func (s *shard) onListed(ctx actor.Context, msg *recordsListed) {
 
 // addRecord adds a transfer from its record, unless it is known or was deleted meanwhile.
 func (s *shard) addRecord(ctx actor.Context, l listed) {
-	if _, ok := s.transfers[l.entry.ID]; ok || l.entry.Fault != nil && l.entry.Fault.Code == errcode.NotFound {
+	if _, ok := s.transfers[l.entry.ID]; ok || (l.entry.Fault != nil && l.entry.Fault.Code == errcode.NotFound) {
 		return
 	}
 	t := &transferRow{row: row{fault: l.entry.Fault}}

@@ -28,7 +28,7 @@ func (s *shard) mayMove(resumable []string) Movable {
 		}
 	}
 	for id, t := range s.transfers {
-		if t.writing || t.pid != nil && t.entry.Phase() != transfer.PhaseQueued && !slices.Contains(resumable, id) {
+		if t.writing || (t.pid != nil && t.entry.Phase() != transfer.PhaseQueued && !slices.Contains(resumable, id)) {
 			return false
 		}
 	}

@@ -166,7 +166,7 @@ func (s *shard) show(ctx actor.Context, t *transferRow, msg *message.Get, sender
 		t.followed.Store(&now)
 	}
 	switch {
-	case t.writing || t.isActive() && !t.restarting:
+	case t.writing || (t.isActive() && !t.restarting):
 		s.deliver(ctx, t, msg, sender)
 	case t.fault != nil:
 		ctx.Send(sender, &message.Result{Snapshot: unusable(t)})

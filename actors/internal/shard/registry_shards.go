@@ -139,7 +139,7 @@ func (r *registry) endLoading(n int, run *shardRow) {
 
 func (r *registry) onShardLoaded(ctx actor.Context, msg *Loaded) {
 	run := r.shards[msg.Shard]
-	if run == nil || run.state != shardLoading && !run.readsRest || run.state > shardReady || !run.isRunBy(ctx.Sender()) {
+	if run == nil || (run.state != shardLoading && !run.readsRest) || run.state > shardReady || !run.isRunBy(ctx.Sender()) {
 		return
 	}
 	r.endLoading(msg.Shard, run)

@@ -267,7 +267,7 @@ func (s *shard) onRequest(ctx actor.Context, msg message.ForTransfer) {
 
 func (s *shard) onGranted(ctx actor.Context, msg *admission.Granted) {
 	t, ok := s.transfers[msg.ID]
-	if !ok || s.leaving || !t.isUsable() || t.entry.Group() != "" && !t.entry.Turn {
+	if !ok || s.leaving || !t.isUsable() || (t.entry.Group() != "" && !t.entry.Turn) {
 		ctx.Send(s.cfg.Admission, &admission.Release{ID: msg.ID})
 		return
 	}
@@ -320,7 +320,7 @@ func (s *shard) reportToSets(ctx actor.Context, before *index.Entry, t *transfer
 	if ended && t.entry.CompletionGroup() != "" {
 		s.cfg.Groups.Reached(groupactor.PointMemberRecorded)
 	}
-	if t.entry.CompletionGroup() != "" && (ended || revived && before.CompletionGroup() == t.entry.CompletionGroup()) {
+	if t.entry.CompletionGroup() != "" && (ended || (revived && before.CompletionGroup() == t.entry.CompletionGroup())) {
 		s.reportToCompletion(t.entry.CompletionGroup(), t.entry.ID, t.entry.Phase())
 	}
 	if before.Group() != t.entry.Group() && before.Group() != "" {

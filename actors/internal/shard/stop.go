@@ -22,7 +22,7 @@ func (s *shard) onStopAll(ctx actor.Context, msg *message.StopAll) {
 // not stopping, the transfers keep running until that write is done.
 func (s *shard) stopTransfers(ctx actor.Context) {
 	msg := s.postponedStop
-	if msg == nil || msg.NodeStays && s.creates() {
+	if msg == nil || (msg.NodeStays && s.creates()) {
 		return
 	}
 	s.postponedStop = nil

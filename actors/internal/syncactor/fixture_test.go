@@ -172,7 +172,7 @@ func (f *fixture) awaitRun(want syncs.Status) *syncs.Run {
 	for end := time.Now().Add(10 * time.Minute); ; entitytest.Settle(time.Second) {
 		state := f.mustSync(f.syncs.Get(f.Context(), "s"))
 		run := state.Last()
-		if run != nil && run.Status.Ended() && !state.Queued || time.Now().After(end) {
+		if (run != nil && run.Status.Ended() && !state.Queued) || time.Now().After(end) {
 			if run == nil || run.Status != want {
 				f.Fatalf("the run is %+v, want %s", run, want)
 			}

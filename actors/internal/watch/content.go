@@ -72,7 +72,7 @@ func publishedTag(s *transfer.State, info backend.Info) string {
 	if s.Spec.Destination.Scheme().IsLocal() {
 		// Files can be changed in place, and some file systems keep no token.
 		untouched := !info.ModTime.After(s.Finished) || info.ModTime.Equal(s.ResultMetadata().ModTime)
-		ours = (ours || info.Token == "" && info.Size == s.Gen.Plan.Size) && untouched
+		ours = (ours || (info.Token == "" && info.Size == s.Gen.Plan.Size)) && untouched
 	}
 	if ours {
 		return tagOf(&s.Gen)

@@ -316,7 +316,7 @@ func (r *stream) openAnswer(s *transfer.State) error {
 		return err
 	}
 	s = &snap.State
-	answered := s.Phase == transfer.PhaseCompleted || s.Phase == transfer.PhaseFailed && s.Response.StatusCode != 0
+	answered := s.Phase == transfer.PhaseCompleted || (s.Phase == transfer.PhaseFailed && s.Response.StatusCode != 0)
 	switch {
 	case !answered:
 		return noResult(s)

@@ -28,7 +28,7 @@ func (v *view) part(at int64) (parts.Part, bool) {
 		return parts.Part{}, false
 	}
 	part := v.parts[i]
-	return part, v.completed() || part.Offset+part.Size < v.Gen.Plan.Size && !v.store.Limits().Buffered
+	return part, v.completed() || (part.Offset+part.Size < v.Gen.Plan.Size && !v.store.Limits().Buffered)
 }
 
 func (v *view) completed() bool { return v.Phase == transfer.PhaseCompleted }

@@ -31,7 +31,7 @@ func TestEntriesAreHarmlessOnATerminal(t *testing.T) {
 			t.Errorf("%s: exit code %d", format, exit)
 		}
 		text := out.String()
-		if strings.ContainsAny(text, "\x1b\u009b\u202e\x7f") || bytes.IndexByte(out.Bytes(), 0x9b) >= 0 || format != YAML && strings.Count(text, "\n") != 3 {
+		if strings.ContainsAny(text, "\x1b\u009b\u202e\x7f") || bytes.IndexByte(out.Bytes(), 0x9b) >= 0 || (format != YAML && strings.Count(text, "\n") != 3) {
 			t.Errorf("%s: %q", format, text)
 		}
 	}

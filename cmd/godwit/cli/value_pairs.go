@@ -52,7 +52,7 @@ func ParseNotifications(lines []string) ([]*pb.Notification, error) {
 		channel, texts, found := strings.Cut(line, ":")
 		success, failed, _ := strings.Cut(texts, "|")
 		success, failed = strings.TrimSpace(success), strings.TrimSpace(failed)
-		if !found || channel == "" || success == "" && failed == "" {
+		if !found || channel == "" || (success == "" && failed == "") {
 			return nil, Usagef("a notification is written 'CHANNEL:SUCCESS|FAILURE' with at least one text, not %q", line)
 		}
 		out = append(out, &pb.Notification{Channel: strings.TrimSpace(channel), Success: success, Failure: failed})

@@ -45,7 +45,7 @@ func (c *command) warnOfIndex(ctx context.Context, s *session.Session, t *pb.Tra
 // report a folder as a missing file.
 func adviseOfFolder(ctx context.Context, s *session.Session, t *pb.Transfer, err error) error {
 	scheme := place.SchemeOf(t.GetSource().GetUrl())
-	if (scheme.HasBuckets() || scheme.ReadsUnchecked() && !scheme.SSH) && cli.Describe(err).GetCode() == string(errcode.SourceMissing) && listsFiles(ctx, s, t) {
+	if (scheme.HasBuckets() || (scheme.ReadsUnchecked() && !scheme.SSH)) && cli.Describe(err).GetCode() == string(errcode.SourceMissing) && listsFiles(ctx, s, t) {
 		return cli.WithAdvice(err, "The URL names a folder; download its files with get -r.")
 	}
 	return err

@@ -66,7 +66,7 @@ func (c *command) requireChecksumFile(ctx context.Context, s *session.Session, a
 		case len(sums) > 0:
 			f.required = append(slices.Clone(f.required), sums.Strongest())
 			f.listed = slices.Concat(f.listed, sums)
-		case len(f.required) > 0 || len(f.entry.Checksums) > 0 && !f.fromMetalink:
+		case len(f.required) > 0 || (len(f.entry.Checksums) > 0 && !f.fromMetalink):
 			c.warn("the checksum file has no entry for some downloads; these are verified against their own checksums only")
 		default:
 			return &cli.Error{Code: string(errcode.Checksum), Message: shownDocument(c.sums) + " has no entry for " + f.name()}

@@ -218,7 +218,7 @@ func (u use) uploads() bool { return u.GetDirection() == pb.Transfer_UPLOAD }
 func (u use) uses(has func(place.Scheme) bool) bool {
 	matches := place.Where(has)
 	if u.uploads() {
-		return u.sendsTo(has) || place.SchemeOf(u.GetSource().GetUrl()).HasHost() && matches(u.GetSource().GetUrl())
+		return u.sendsTo(has) || (place.SchemeOf(u.GetSource().GetUrl()).HasHost() && matches(u.GetSource().GetUrl()))
 	}
 	return matches(u.GetSource().GetUrl()) || slices.ContainsFunc(u.GetMirrors(), func(m *pb.Endpoint) bool { return matches(m.GetUrl()) })
 }

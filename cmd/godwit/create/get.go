@@ -150,7 +150,7 @@ func (c *command) localRequests(args []string) ([]*file, error) {
 // NAME.metalink.
 func endsWithDestination(args []string) bool {
 	last := args[len(args)-1]
-	isMetalinkSource := strings.EqualFold(path.Ext(last), ".meta4") || isMetalink(last) && isLocalMetalink(args[0])
+	isMetalinkSource := strings.EqualFold(path.Ext(last), ".meta4") || (isMetalink(last) && isLocalMetalink(args[0]))
 	return !place.SchemeOf(last).HasHost() && !isMetalinkSource
 }
 
@@ -167,7 +167,7 @@ func (c *command) entries(args []string) ([]manifest.Entry, error) {
 			return nil, err
 		case at.GetRemote() != "":
 			args[i] = at.GetUrl() // its entry keeps NAME:PATH
-		case place.SchemeOf(arg).HasHost() || i == 0 && !slices.ContainsFunc(args, place.Where(place.Scheme.HasHost)):
+		case place.SchemeOf(arg).HasHost() || (i == 0 && !slices.ContainsFunc(args, place.Where(place.Scheme.HasHost))):
 			args[i] = address.Complete(arg)
 			typed[i] = args[i]
 		}

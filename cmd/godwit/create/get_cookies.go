@@ -37,7 +37,7 @@ func (c *command) withCookies(run func() error) error {
 // cookies from the start, because a server may store the selected file in its session.
 func (c *command) carryCookies(want *pb.Transfer, failed *pb.Error) bool {
 	hasLogin := slices.ContainsFunc(want.GetHeaders(), func(h *pb.Header) bool { return place.Header{Name: h.GetName()}.IsAuthorization() })
-	if hasLogin || want.GetMethod() != "" && want.GetMethod() != http.MethodGet ||
+	if hasLogin || (want.GetMethod() != "" && want.GetMethod() != http.MethodGet) ||
 		!slices.Contains([]string{"BAD_REQUEST", "UNAUTHORIZED", "FORBIDDEN"}, failed.GetWebErrorStatus()) {
 		return false
 	}

@@ -116,7 +116,7 @@ func (c *command) expands(ctx context.Context, s *session.Session, w *address.Wi
 	named := &pb.Transfer{Source: withoutLogin(folder), Headers: folder.GetHeaders(), Network: folder.GetNetwork()}
 	named.Source.Url = place.BelowURL(strings.TrimSuffix(folder.GetUrl(), "/")+"/", strings.TrimSuffix(w.Name, "/"))
 	found, err := s.InspectSource(ctx, named, &pb.InspectSourceRequest{})
-	if code := errcode.Code(client.CodeOf(err)); err == nil && found.Size != nil || err != nil && code != errcode.SourceMissing && code != errcode.Status {
+	if code := errcode.Code(client.CodeOf(err)); (err == nil && found.Size != nil) || (err != nil && code != errcode.SourceMissing && code != errcode.Status) {
 		return false
 	}
 	filter := w.Filter(c.recursive).Compile()
@@ -134,7 +134,7 @@ func (c *command) expands(ctx context.Context, s *session.Session, w *address.Wi
 		if selected && entry.GetLink() {
 			c.warn("%s is skipped: it is a symbolic link; download it by its own URL", cli.Printable(name))
 		}
-		if matched = matched || selected && !entry.GetLink(); matched && !toEnd && name > w.Name+"/" {
+		if matched = matched || (selected && !entry.GetLink()); matched && !toEnd && name > w.Name+"/" {
 			break
 		}
 	}

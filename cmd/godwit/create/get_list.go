@@ -24,7 +24,7 @@ const maxUnpackedList = 256 << 20
 // readList returns the downloads of a local input file, and none if the list is on a server.
 func (c *command) readList(args []string) ([]*file, error) {
 	switch {
-	case len(args) > 1 || len(args) == 1 && (place.SchemeOf(args[0]).HasHost() || args[0] == "-"):
+	case len(args) > 1 || (len(args) == 1 && (place.SchemeOf(args[0]).HasHost() || args[0] == "-")):
 		return nil, cli.Usagef("with --input-file only a folder may follow: godwit get -i FILE [FOLDER]")
 	case c.transfer.GetId() != "" || c.out != "":
 		return nil, cli.Usagef("--id and --out name one download; they cannot be combined with --input-file")

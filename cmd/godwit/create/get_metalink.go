@@ -68,7 +68,7 @@ func (c *command) followMetalinks(ctx context.Context, s *session.Session, all [
 // name, or if the Metalink is in a store (a folder or S3).
 func (c *command) followMetalink(ctx context.Context, s *session.Session, f *file) ([]*file, error) {
 	url, to := f.transfer.GetSource().GetUrl(), f.transfer.GetDestination().GetUrl()
-	if !isMetalink(url) || c.toStdout || f.named && isMetalink(to) || place.SchemeOf(url).IsStore() {
+	if !isMetalink(url) || c.toStdout || (f.named && isMetalink(to)) || place.SchemeOf(url).IsStore() {
 		return []*file{f}, nil
 	}
 	saved, err := c.document(ctx, s, c.places.Short(f.transfer.GetSource()), f.transfer)

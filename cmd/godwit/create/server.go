@@ -223,7 +223,7 @@ func (s *server) loginFor(bare, userinfo string) (string, error) {
 func (c *command) dropCredentials(t *pb.Transfer, original string) {
 	from, err := url.Parse(original)
 	to, err2 := url.Parse(t.GetSource().GetUrl())
-	if err != nil || err2 != nil || from.Scheme == to.Scheme && from.Host == to.Host {
+	if err != nil || err2 != nil || (from.Scheme == to.Scheme && from.Host == to.Host) {
 		return
 	}
 	others := slices.DeleteFunc(slices.Clone(t.GetHeaders()), func(h *pb.Header) bool {

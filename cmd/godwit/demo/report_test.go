@@ -57,7 +57,7 @@ func TestDemoPromises(t *testing.T) {
 		// There are no files, so each completed download also has a wrong checksum.
 		r := p.report()
 		problems := slices.DeleteFunc(r.Problems, func(s string) bool { return strings.HasSuffix(s, "the SHA-256 differs from that of the source") })
-		if want == "" && len(problems) > 0 || !strings.Contains(strings.Join(problems, "\n"), want) || r.OK {
+		if (want == "" && len(problems) > 0) || !strings.Contains(strings.Join(problems, "\n"), want) || r.OK {
 			t.Errorf("want %q, got %q", want, problems)
 		}
 	}

@@ -227,7 +227,7 @@ func (s *SSHSettings) hasUsableKey(h openssh.Host, files []string) bool {
 		text, _ := openssh.ReadKeyFile(file)
 		keys := openssh.ParseKeys(text)
 		return len(keys) > 0 && keys[0].Signer != nil
-	}) || !h.IdentitiesOnly && len(s.agentKeys(h.Agent)) > 0
+	}) || (!h.IdentitiesOnly && len(s.agentKeys(h.Agent)) > 0)
 }
 
 // unlockFile returns nil if the key needs no passphrase or if no passphrase is available.

@@ -34,7 +34,7 @@ func TestParseTransferTemplate(t *testing.T) {
 		strings.Repeat("[", 100000): false,
 	} {
 		_, err := parseTransfer([]byte(text))
-		if (err == nil) != good || err != nil && strings.Contains(err.Error(), "CANARY") {
+		if (err == nil) != good || (err != nil && strings.Contains(err.Error(), "CANARY")) {
 			t.Errorf("%.40q: %v", text, err)
 		}
 	}

@@ -91,7 +91,7 @@ func (c rcloneConfig) convert(out *importedRemote) {
 	switch _, taken := c.sections[name]; {
 	case err != nil:
 		out.notes = []string{err.Error()}
-	case place.CheckRemoteName(name) != nil || taken && name != out.section:
+	case place.CheckRemoteName(name) != nil || (taken && name != out.section):
 		out.notes = []string{"the name of a remote has only letters, digits, hyphens and underscores; rename the section"}
 	default:
 		if s.remote.Name = name; name != out.section {

@@ -103,7 +103,7 @@ func FuzzParseRclone(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		found, _ := parseRclone(text, noFiles)
 		for _, one := range found {
-			if one.remote == nil && len(one.notes) == 0 || one.remote != nil && place.CheckRemoteName(one.remote.GetName()) != nil {
+			if (one.remote == nil && len(one.notes) == 0) || (one.remote != nil && place.CheckRemoteName(one.remote.GetName()) != nil) {
 				t.Errorf("section %q is neither a remote nor skipped with a reason", one.section)
 			}
 		}
@@ -127,7 +127,7 @@ func TestParseSecret(t *testing.T) {
 		{"sftp", "", "-----BEGIN CANARY-----", "", nil},
 	} {
 		user, got, err := parseSecret(tc.text, place.SchemeNamed(tc.scheme), tc.user)
-		if tc.want == nil && (err == nil || strings.Contains(err.Error(), "CANARY")) || tc.want != nil && (user != tc.wantUser || !proto.Equal(got, tc.want)) {
+		if (tc.want == nil && (err == nil || strings.Contains(err.Error(), "CANARY"))) || (tc.want != nil && (user != tc.wantUser || !proto.Equal(got, tc.want))) {
 			t.Errorf("%q: %q, %v, %v", tc.text, user, got, err)
 		}
 	}

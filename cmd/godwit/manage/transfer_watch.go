@@ -118,7 +118,7 @@ func (w *watchCommand) follow(ctx context.Context, s *session.Session, ids []str
 // unattended reports whether no command, including this command, works on a transfer.
 func (w *watchCommand) unattended(s *session.Session, t *pb.Transfer) bool {
 	paused := slices.Contains(t.GetPauseReasons(), pb.Transfer_APPLICATION)
-	return session.Unattended(t) || paused && !w.resume && s.Embedded()
+	return session.Unattended(t) || (paused && !w.resume && s.Embedded())
 }
 
 // checkUnattended returns an error if none of the unfinished transfers has a command working on it,

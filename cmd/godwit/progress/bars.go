@@ -112,7 +112,7 @@ func (s *Bars) update(t *pb.Transfer) string {
 // bar.
 func (s *Bars) draw(t *pb.Transfer) *bar {
 	several := s.total != nil
-	if client.Terminal(t.GetStatus()) || several && (len(s.drawn) >= maxBars || t.GetStatus() != pb.Transfer_RUNNING) {
+	if client.Terminal(t.GetStatus()) || (several && (len(s.drawn) >= maxBars || t.GetStatus() != pb.Transfer_RUNNING)) {
 		return nil
 	}
 	b := &bar{}

@@ -15,7 +15,7 @@ func TestRepairAdvice(t *testing.T) {
 		pb.Transfer_SYSTEM_POLICY:     "",
 	} {
 		got := repairAdvice(&pb.Transfer{Id: "a", PauseReasons: []pb.Transfer_PauseReason{reason}})
-		if !strings.Contains(got, want) || want == "" && got != "" {
+		if !strings.Contains(got, want) || (want == "" && got != "") {
 			t.Errorf("%s: %q", reason, got)
 		}
 	}

@@ -102,7 +102,7 @@ func parseFields(lines string) ([]field, error) {
 	return fields, nil
 }
 
-func isControl(r rune) bool { return r < ' ' && r != '\t' || r == 0x7f }
+func isControl(r rune) bool { return (r < ' ' && r != '\t') || r == 0x7f }
 
 // withoutControls replaces each control character, and each fold with its indentation, by a space.
 // Bytes that are not UTF-8 are kept.

@@ -113,7 +113,7 @@ func (p Place) checkCutListings(t *testing.T, want []string) {
 			got = append(got, info.Path)
 		}
 		p.Relay.CutAfter(-1)
-		if len(got) > len(want) || !slices.Equal(got, want[:len(got)]) || failure == nil && len(got) < len(want) {
+		if len(got) > len(want) || !slices.Equal(got, want[:len(got)]) || (failure == nil && len(got) < len(want)) {
 			t.Errorf("cut after %d bytes: %q, %v", budget, got, failure)
 		}
 	}

@@ -42,7 +42,7 @@ func (p Place) testStat(t *testing.T) {
 		p.Files.Put(t, name, want, longAgo)
 		info := p.stat(t, name)
 		if info.Size != int64(size) || info.Dir || info.Precision <= 0 || info.ModTime.IsZero() != (p.NoVersions || p.Commits) ||
-			keepsTimes && !p.NoVersions && !info.ModTime.Equal(longAgo) {
+			(keepsTimes && !p.NoVersions && !info.ModTime.Equal(longAgo)) {
 			t.Errorf("Stat(%q) = %+v", name, info)
 		}
 		r, got, err := p.read(t, p.at(name).Request())
@@ -129,10 +129,10 @@ func (p Place) testChanged(t *testing.T) {
 		} else if err == nil {
 			// An HTTP server may send the whole new version; the response must then identify the
 			// new version.
-			if second.Offset != 0 || second.Size == r.Size && second.Validator.Same(r.Validator) {
+			if second.Offset != 0 || (second.Size == r.Size && second.Validator.Same(r.Validator)) {
 				t.Errorf("%s: %d bytes of the new version were delivered as a range of the old one", name, len(got))
 			}
-		} else if code := coded(t, err).Code; len(got) > 0 || code != errcode.SourceChanged && code != errcode.OtherCopy && code != errcode.Range {
+		} else if code := coded(t, err).Code; len(got) > 0 || (code != errcode.SourceChanged && code != errcode.OtherCopy && code != errcode.Range) {
 			t.Errorf("%s: %d bytes, %v", name, len(got), err)
 		}
 	}

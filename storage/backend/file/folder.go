@@ -96,7 +96,7 @@ func (s *folders) add(path string, f *folder) {
 func (s *folders) release(path string, f *folder) {
 	s.mu.Lock()
 	f.users--
-	if f.users == 0 && (len(f.uploads) > 0 || s.open[path] == f && len(s.open) <= s.keep) {
+	if f.users == 0 && (len(f.uploads) > 0 || (s.open[path] == f && len(s.open) <= s.keep)) {
 		if !f.closeScheduled {
 			f.closeScheduled = true
 			time.AfterFunc(folderIdleTimeout, panics.Guard(context.Background(), func() { s.closeUnused(path, f) }))

@@ -155,7 +155,7 @@ func (o *Backend) ListPublished(_ context.Context, place string, visit func(back
 	}
 	for _, entry := range entries {
 		info, err := entry.Info()
-		if errors.Is(err, fs.ErrNotExist) || err == nil && (!info.Mode().IsRegular() || strings.HasPrefix(entry.Name(), ".")) {
+		if errors.Is(err, fs.ErrNotExist) || (err == nil && (!info.Mode().IsRegular() || strings.HasPrefix(entry.Name(), "."))) {
 			continue
 		}
 		if err != nil {

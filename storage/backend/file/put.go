@@ -46,7 +46,7 @@ func (c *completion) put(ctx context.Context, content []byte) error {
 		return c.o.fail(c.op, c.up.Name, err)
 	case existing != nil && !existing.Mode().IsRegular():
 		return notFile(c.op, c.up.Name)
-	case content == nil || existing != nil && !c.opts.Replace:
+	case content == nil || (existing != nil && !c.opts.Replace):
 		return c.confirm(ctx, content != nil)
 	}
 	f := &wholeFile{completion: c, ctx: ctx}

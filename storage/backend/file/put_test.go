@@ -90,7 +90,7 @@ func TestPutsShareSyncs(t *testing.T) {
 		for _, name := range []string{"a", "b", "bad", "c"} {
 			puts.Go(func() {
 				_, err := o.Put(t.Context(), storagetest.At(filepath.Join(folder, name)), content, opts)
-				if name == "bad" && (!errors.Is(err, broken) || storage.KindOf(err) != storage.ErrUnavailable) || name != "bad" && err != nil {
+				if (name == "bad" && (!errors.Is(err, broken) || storage.KindOf(err) != storage.ErrUnavailable)) || (name != "bad" && err != nil) {
 					t.Errorf("%s: %v", name, err)
 				}
 			})

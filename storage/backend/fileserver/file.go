@@ -41,13 +41,13 @@ func (f File) Answer(req backend.Request) (*backend.Response, *errcode.Error) {
 	if e := backend.CheckVersion(req.Validator, r.Validator); e != nil {
 		return nil, e
 	}
-	if backend.LacksVersion(req.Validator, r.Validator) || req.Size >= 0 && f.Size < 0 {
+	if backend.LacksVersion(req.Validator, r.Validator) || (req.Size >= 0 && f.Size < 0) {
 		return nil, errcode.Errorf(errcode.Range, "the server does not report the size and the modification time that it reported before")
 	}
-	if f.Size >= 0 && (req.Size >= 0 && req.Size != f.Size || req.Offset > f.Size) {
+	if f.Size >= 0 && ((req.Size >= 0 && req.Size != f.Size) || req.Offset > f.Size) {
 		return nil, backend.Changed("its size differs")
 	}
-	if f.Size < 0 || req.Whole && !req.DescribesOnly() {
+	if f.Size < 0 || (req.Whole && !req.DescribesOnly()) {
 		r.Size, r.Offset, r.Length, r.Ranges = content.UnknownSize, 0, content.UnknownSize, false
 	} else if req.Length >= 0 {
 		r.Length = min(r.Length, req.Length)

@@ -153,7 +153,7 @@ func (b *fileBody) checkUnchanged() error {
 	if b.growing && now.Size >= b.file.Size {
 		return nil
 	}
-	if b.file.Size >= 0 && now.Size != b.file.Size || !b.file.Modified.IsZero() && !now.Modified.Equal(b.file.Modified) {
+	if (b.file.Size >= 0 && now.Size != b.file.Size) || (!b.file.Modified.IsZero() && !now.Modified.Equal(b.file.Modified)) {
 		return errcode.Errorf(errcode.SourceChanged, "the file changed while it was read")
 	}
 	return nil

@@ -85,7 +85,7 @@ func TestRemoveTellsProtectedFromMissingFiles(t *testing.T) {
 	backendtest.Folder(folder).Put(t, "closed/f", nil, time.Now())
 	server := ftptest.New(t, folder)
 	server.Refuse = func(command, argument string) string {
-		if command == "DELE" || command == "CWD" && strings.HasPrefix(argument, "closed") {
+		if command == "DELE" || (command == "CWD" && strings.HasPrefix(argument, "closed")) {
 			return "550 no"
 		}
 		return ""

@@ -189,7 +189,7 @@ func isBusy(r *reply) bool {
 // loginFailed returns the error for a reply to USER or PASS.
 func (c *conn) loginFailed(err error) error {
 	r, ok := errors.AsType[*reply](err)
-	if !ok || isBusy(r) || r.class() == transientFailure && r.code != codeInvalidLogin {
+	if !ok || isBusy(r) || (r.class() == transientFailure && r.code != codeInvalidLogin) {
 		return c.setupFailed(err, "")
 	}
 	hint := ""

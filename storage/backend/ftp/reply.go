@@ -111,7 +111,7 @@ func readReply(in *bufio.Reader) (*reply, error) {
 // cutCode splits a line of a reply. The code is 0 if the line has none; last reports whether the line
 // can end a reply.
 func cutCode(line string) (code int, last bool, text string) {
-	if len(line) < 3 || len(line) > 3 && line[3] != ' ' && line[3] != '-' {
+	if len(line) < 3 || (len(line) > 3 && line[3] != ' ' && line[3] != '-') {
 		return 0, false, line
 	}
 	code, err := strconv.Atoi(line[:3])

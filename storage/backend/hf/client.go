@@ -69,7 +69,7 @@ func (c *Client) openFile(ctx context.Context, req backend.Request) (*backend.Re
 	if e != nil {
 		return nil, e
 	}
-	if want := req.Validator.ETag; want != "" && want != r.Validator.ETag || req.Size >= 0 && req.Size != r.Size {
+	if want := req.Validator.ETag; (want != "" && want != r.Validator.ETag) || (req.Size >= 0 && req.Size != r.Size) {
 		_ = r.Body.Close() // the content is not wanted
 		return nil, backend.Changed("the hub has another hash for it")
 	}

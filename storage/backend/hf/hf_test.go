@@ -87,7 +87,7 @@ func TestEveryFileHasTheListedHash(t *testing.T) {
 			_, _ = d.Write(got)
 			sum, other := d.Sums()
 			intact := bytes.Equal(got, files[info.Path])
-			if info.ETag != r.Validator.ETag || (sum+other == r.Checksum.Digits) != intact || !intact && !faults.Damaged {
+			if info.ETag != r.Validator.ETag || (sum+other == r.Checksum.Digits) != intact || (!intact && !faults.Damaged) {
 				t.Errorf("%+v: %+v has %s and the content %s", faults, info, r.Checksum, sum+other)
 			}
 		}

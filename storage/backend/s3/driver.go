@@ -106,7 +106,7 @@ func (d *driver) open(key accountKey, r *remote.Remote) (*Backend, error) {
 		if a.Profile != "" {
 			return nil, place.NoProfiles("")
 		}
-		a.Dial, a.Unsigned = d.cfg.Dial, a.Unsigned || a.Endpoint != "" && !key.hasKeys
+		a.Dial, a.Unsigned = d.cfg.Dial, a.Unsigned || (a.Endpoint != "" && !key.hasKeys)
 	}
 	if d.cfg.NoIdentity && !a.Unsigned && !key.hasKeys {
 		return nil, place.NoIdentity("")

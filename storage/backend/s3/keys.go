@@ -181,7 +181,7 @@ func parseKeyPage(body string) (keyPage, error) {
 		}
 		CommonPrefixes []struct{ Prefix string }
 	}
-	if err := xml.NewDecoder(strings.NewReader(body)).Decode(&doc); err != nil || doc.IsTruncated == nil && doc.XMLName.Local != "ListBucketResult" {
+	if err := xml.NewDecoder(strings.NewReader(body)).Decode(&doc); err != nil || (doc.IsTruncated == nil && doc.XMLName.Local != "ListBucketResult") {
 		return keyPage{}, errors.New("the response is not a list of objects")
 	}
 	page := keyPage{token: doc.NextContinuationToken, truncated: cmp.Or(doc.NextContinuationToken, doc.NextMarker) != ""}

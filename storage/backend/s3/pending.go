@@ -63,7 +63,7 @@ func (s *Backend) ListPending(ctx context.Context, place string, visit func(back
 				return err
 			}
 		}
-		if !page.IsTruncated || page.NextKeyMarker == keyMarker && page.NextUploadIDMarker == idMarker {
+		if !page.IsTruncated || (page.NextKeyMarker == keyMarker && page.NextUploadIDMarker == idMarker) {
 			return nil
 		}
 		keyMarker, idMarker = page.NextKeyMarker, page.NextUploadIDMarker

@@ -66,7 +66,7 @@ func (b *body) Read(p []byte) (int, error) {
 // been delivered.
 func (b *body) advance() error {
 	b.release()
-	for len(b.pending) < b.session.depth() && (b.next < b.horizon || b.next == b.horizon && b.toEnd) {
+	for len(b.pending) < b.session.depth() && (b.next < b.horizon || (b.next == b.horizon && b.toEnd)) {
 		b.request()
 	}
 	if len(b.pending) == 0 {

@@ -152,7 +152,7 @@ func (r *dirReader) request(ctx context.Context, kind byte, argument string, wan
 		if in, err = r.exchange(appendString(binary.BigEndian.AppendUint32([]byte{kind}, r.id), argument)); err != nil {
 			return err
 		}
-		if id := uint32(0); !in.ReadUint8(&got) || !in.ReadUint32(&id) || id != r.id || got != want && got != packetStatus {
+		if id := uint32(0); !in.ReadUint8(&got) || !in.ReadUint32(&id) || id != r.id || (got != want && got != packetStatus) {
 			return malformed()
 		}
 		return nil

@@ -96,7 +96,7 @@ func parseAttributes(in *cryptobyte.String) (entry dirEntry, ok bool) {
 		(flags&attrSize == 0 || in.ReadUint64(&size)) &&
 		(flags&attrOwner == 0 || in.Skip(8)) &&
 		(flags&attrPermissions == 0 || in.ReadUint32(&mode)) &&
-		(flags&attrTimes == 0 || in.Skip(4) && in.ReadUint32(&modified)) &&
+		(flags&attrTimes == 0 || (in.Skip(4) && in.ReadUint32(&modified))) &&
 		(flags&attrExtended == 0 || in.ReadUint32(&extensions))
 	for ; ok && extensions > 0; extensions-- {
 		var ignored string

@@ -50,7 +50,7 @@ func FuzzParseNames(f *testing.F) {
 	f.Fuzz(func(t *testing.T, packet []byte) {
 		entries, _ := parseNames(packet)
 		for _, entry := range entries {
-			if entry.Path == ".." || entry.Size < -1 || entry.Dir && entry.Link {
+			if entry.Path == ".." || entry.Size < -1 || (entry.Dir && entry.Link) {
 				t.Errorf("got %+v", entry)
 			}
 		}

@@ -57,7 +57,7 @@ func (b *inbox) send() errcode.Code {
 		if f == nil {
 			return ""
 		}
-		if n == 5 || f.Err.Code.Class() != errcode.Transient && f.Err.Code != errcode.SessionLost {
+		if n == 5 || (f.Err.Code.Class() != errcode.Transient && f.Err.Code != errcode.SessionLost) {
 			b.t.Log(f.Err)
 			return f.Err.Code
 		}
@@ -335,7 +335,7 @@ func TestUploadReplacesWithPlainRename(t *testing.T) {
 		write(t, b.file("f"), []byte("old"))
 		b.Intercept(func(r sftptest.Request, serve func()) sftptest.Status {
 			_, err := os.Stat(b.file("f"))
-			if r.Type == "posix-rename" || r.Type == "rename" && strings.HasSuffix(r.Path, "-part") && (err == nil || !works) {
+			if r.Type == "posix-rename" || (r.Type == "rename" && strings.HasSuffix(r.Path, "-part") && (err == nil || !works)) {
 				return sftptest.Failure
 			}
 			serve()

@@ -84,7 +84,7 @@ func (s *sending) once(t *testing.T) (f *upload.Failure) {
 		Confirmed: func(offset int64, _ time.Time) { s.Session.Offset = max(s.Session.Offset, offset) },
 		Synced:    func(offset int64) { s.Session.Offset, s.Session.Synced = max(s.Session.Offset, offset), offset },
 	})
-	s.Session.Exposed = s.Session.Exposed || f != nil && f.Unknown
+	s.Session.Exposed = s.Session.Exposed || (f != nil && f.Unknown)
 	return f
 }
 

@@ -270,7 +270,7 @@ func (w *writer) fill(content io.Reader) error {
 		ending := w.upload.Ending() && !w.inPlace()
 		// Sync early, because unsynced bytes must be read back when the upload resumes. On a link
 		// that breaks often, this keeps the read-back short and avoids repeating it.
-		early := w.syncs && (w.synced < w.Offset || w.synced == 0 && next >= window && w.upload.Size > 2*window)
+		early := w.syncs && (w.synced < w.Offset || (w.synced == 0 && next >= window && w.upload.Size > 2*window))
 		if started := time.Now(); ending || early || started.After(due) {
 			if err := w.checkpoint(); err != nil {
 				return err
@@ -300,7 +300,7 @@ func (w *writer) fill(content io.Reader) error {
 // await handles the responses to pending writes as they arrive, until the number of pending writes
 // is no greater than the argument most.
 func (w *writer) await(most int) error {
-	for len(w.pending) > most || len(w.pending) > 0 && len(w.pending[0].done) > 0 {
+	for len(w.pending) > most || (len(w.pending) > 0 && len(w.pending[0].done) > 0) {
 		p := w.pending[0]
 		w.pending = w.pending[1:]
 		if err := <-p.done; err != nil {

@@ -32,7 +32,7 @@ func unsafeName() error {
 
 // hidden reports whether an entry is omitted from a listing.
 func hidden(entry backend.Info, opts backend.ListOptions) bool {
-	return !entry.Dir && temporary(path.Base(entry.Path)) || opts.Skip != nil && opts.Skip(entry.Path)
+	return (!entry.Dir && temporary(path.Base(entry.Path))) || (opts.Skip != nil && opts.Skip(entry.Path))
 }
 
 // temporary reports whether a name belongs to one of godwit's temporary files, which are written

@@ -139,7 +139,7 @@ func judgePart(req *backend.Request, a *answer, cr contentRange) (*backend.Respo
 // error, not a change.
 func checkTotal(req *backend.Request, cr contentRange) *errcode.Error {
 	total := max(cr.Total, cr.Last+1)
-	if req.Size < 0 || total == req.Size || cr.Total < 0 && total < req.Size {
+	if req.Size < 0 || total == req.Size || (cr.Total < 0 && total < req.Size) {
 		return nil
 	}
 	text := fmt.Sprintf("it has %d bytes, not %d", total, req.Size)

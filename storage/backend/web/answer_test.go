@@ -77,7 +77,7 @@ func TestJudgingParts(t *testing.T) {
 		req, a := part()
 		tc.change(&req, &a)
 		r, e := judge(&req, &a)
-		if (e == nil) != (tc.want == "") || e != nil && e.Code != tc.want {
+		if (e == nil) != (tc.want == "") || (e != nil && e.Code != tc.want) {
 			t.Errorf("%s: %v, want %q", name, e, tc.want)
 		}
 		if e == nil && (r.Offset != 10 || r.Size != 100 || !r.Ranges || r.Length < 1 || r.Length > 10) {
@@ -106,8 +106,8 @@ func TestAcceptedAnswersFitTheRequest(t *testing.T) {
 		switch {
 		case a.status == 200 && r.Offset == 0 && r.Length == a.length:
 		case a.status == 206 && r.Offset == 0 && r.Length == r.Size && span.whole() && r.Length == span.Total:
-		case r.Offset != req.Offset || r.Length <= 0 || req.Length > 0 && r.Length > req.Length ||
-			req.Size >= 0 && r.Size != req.Size || r.Size >= 0 && r.Offset+r.Length > r.Size:
+		case r.Offset != req.Offset || r.Length <= 0 || (req.Length > 0 && r.Length > req.Length) ||
+			(req.Size >= 0 && r.Size != req.Size) || (r.Size >= 0 && r.Offset+r.Length > r.Size):
 			t.Fatalf("%+v for %+v", r, req)
 		}
 	})

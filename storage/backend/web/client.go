@@ -116,7 +116,7 @@ func begin(req *backend.Request) (hop, *errcode.Error) {
 	if req.Method == "" {
 		req.Method = http.MethodGet
 	}
-	if req.Offset < 0 || req.Length == 0 && !req.Validator.FromFileServer() || req.Length < content.UnknownSize {
+	if req.Offset < 0 || (req.Length == 0 && !req.Validator.FromFileServer()) || req.Length < content.UnknownSize {
 		return hop{}, &errcode.Error{
 			Code: errcode.Internal, Op: "open", Subject: u.Host,
 			Message: "an impossible range was asked for",

@@ -117,7 +117,7 @@ func TestCertificates(t *testing.T) {
 	} {
 		req := first(asks.URL + "/f")
 		req.Network = tc.network
-		if _, data, err := fetch(t, c, req); (err == nil) != tc.want || tc.want && string(data) != "content" {
+		if _, data, err := fetch(t, c, req); (err == nil) != tc.want || (tc.want && string(data) != "content") {
 			t.Errorf("%s: %q, %v", name, data, err)
 		}
 	}

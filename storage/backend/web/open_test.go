@@ -123,7 +123,7 @@ func TestPartsWithoutValidatorAreAskedForAgain(t *testing.T) {
 		req := first(o.URL("/f"))
 		req.Offset, req.Length, req.Size, req.Validator = 10, 20, 100, tc.v
 		_, data, err := fetch(t, newClient(t, o), req)
-		if (err != nil) != (name == "weak") || err == nil && string(data) != "hello" {
+		if (err != nil) != (name == "weak") || (err == nil && string(data) != "hello") {
 			t.Errorf("%s: %q, %v", name, data, err)
 		}
 		var got []string
@@ -291,7 +291,7 @@ func TestPlainRequests(t *testing.T) {
 		o.Raw("/f", tc.answer)
 		req := first(o.URL("/f"))
 		req.Whole = true
-		if _, data, err := fetch(t, newClient(t, o), req); code(err) != tc.want || err == nil && string(data) != "hello" {
+		if _, data, err := fetch(t, newClient(t, o), req); code(err) != tc.want || (err == nil && string(data) != "hello") {
 			t.Errorf("%s: %q, %v", name, data, err)
 		}
 		if h := o.Requests()[0].Header; h.Get("Range") != "" || h.Get("Accept-Encoding") != "" || h.Get("Accept") != "*/*" {
@@ -397,7 +397,7 @@ func TestBrokenMessages(t *testing.T) {
 			o := webtest.New(t, webtest.Options{})
 			o.Raw("/f", tc.answer)
 			_, data, err := fetch(t, newClient(t, o), first(o.URL("/f")))
-			if code(err) != tc.want || err == nil && string(data) != "hello" {
+			if code(err) != tc.want || (err == nil && string(data) != "hello") {
 				t.Errorf("%q, %v, want %q", data, err, tc.want)
 			}
 			if err != nil && strings.Contains(err.Error(), "secret") {

@@ -32,7 +32,7 @@ func TestParseContentRange(t *testing.T) {
 		"":                               nil,
 	} {
 		got, ok := parseContentRange(s)
-		if ok != (want != nil) || ok && got != *want {
+		if ok != (want != nil) || (ok && got != *want) {
 			t.Errorf("%q: %+v %v", s, got, ok)
 		}
 	}
@@ -53,7 +53,7 @@ func FuzzParseContentRange(f *testing.F) {
 			}
 			return
 		}
-		if r.Last < r.First || r.Total >= 0 && r.Last >= r.Total || r.Last-r.First+1 <= 0 {
+		if r.Last < r.First || (r.Total >= 0 && r.Last >= r.Total) || r.Last-r.First+1 <= 0 {
 			t.Fatalf("%q: %+v", s, r)
 		}
 	})

@@ -62,8 +62,8 @@ func (h hop) next(status int, locations []string) (hop, *errcode.Error) {
 	if login != "" || !network.SameOrigin(h.url, target) {
 		n.login = login
 	}
-	if status == http.StatusSeeOther && n.method != http.MethodHead ||
-		n.method == http.MethodPost && (status == http.StatusMovedPermanently || status == http.StatusFound) {
+	if (status == http.StatusSeeOther && n.method != http.MethodHead) ||
+		(n.method == http.MethodPost && (status == http.StatusMovedPermanently || status == http.StatusFound)) {
 		n.method, n.body, n.size = http.MethodGet, nil, 0
 	}
 	if n.body != nil && !n.trusted {
@@ -76,7 +76,7 @@ func (h hop) next(status int, locations []string) (hop, *errcode.Error) {
 // redirect, or the login that the user has stored for a different host.
 func (c *Client) loginFor(h *hop) (name, password string, ok bool) {
 	name, password, ok = strings.Cut(h.login, ":")
-	if c.config.Login == nil || password != "" || !ok && h.trusted {
+	if c.config.Login == nil || password != "" || (!ok && h.trusted) {
 		return name, password, ok
 	}
 	if stored, secret, found := c.config.Login(h.url.Hostname()); found && (!ok || stored == name) {

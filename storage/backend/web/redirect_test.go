@@ -401,7 +401,7 @@ func FuzzRedirect(f *testing.F) {
 		if e != nil {
 			return
 		}
-		if n.url.Scheme != "https" && n.url.Scheme != "ftps" || n.url.Host == "" || n.url.User != nil || len(n.url.String()) > 8<<10 {
+		if (n.url.Scheme != "https" && n.url.Scheme != "ftps") || n.url.Host == "" || n.url.User != nil || len(n.url.String()) > 8<<10 {
 			t.Fatalf("%q: %v", location, n.url)
 		}
 		if n.trusted != (n.url.Host == "h.example" && n.url.Scheme == "https") {

@@ -327,7 +327,7 @@ func TestSocksIsJudged(t *testing.T) {
 				t.Errorf("%v, want %s", err, c.code)
 			}
 			asked, conns := s.seen()
-			if !slices.Equal(asked, c.asked) || c.asked == nil && conns > 0 {
+			if !slices.Equal(asked, c.asked) || (c.asked == nil && conns > 0) {
 				t.Errorf("asked for %q on %d connections, want %q", asked, conns, c.asked)
 			}
 		})

@@ -75,7 +75,7 @@ func TestVerifyNamesWhatIsWrong(t *testing.T) {
 		"empty":   {nil, "size is not"},
 	} {
 		err := c.Verify(bytes.NewReader(tc.data))
-		if (err == nil) != (tc.want == "") || err != nil && !strings.Contains(err.Error(), tc.want) {
+		if (err == nil) != (tc.want == "") || (err != nil && !strings.Contains(err.Error(), tc.want)) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -137,7 +137,7 @@ func TestOriginCutsWhereItWasTold(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			o := New(t, Options{Size: 10_000, Behavior: b})
 			data, err := io.ReadAll(get(t, o).Body)
-			if err == nil || len(data) == 10_000 && b.CutTimes > 0 {
+			if err == nil || (len(data) == 10_000 && b.CutTimes > 0) {
 				t.Errorf("%d bytes, %v", len(data), err)
 			}
 			if b.Cut == CutClose && len(data) != 5000 {
@@ -206,7 +206,7 @@ func TestOriginRefusesAndRecovers(t *testing.T) {
 	o := New(t, Options{Size: 10, Behavior: Behavior{Status: 429, StatusTimes: 2, RetryAfter: "7"}})
 	for want := range 3 {
 		resp := get(t, o)
-		if (resp.StatusCode == 429) != (want < 2) || want < 2 && resp.Header.Get("Retry-After") != "7" {
+		if (resp.StatusCode == 429) != (want < 2) || (want < 2 && resp.Header.Get("Retry-After") != "7") {
 			t.Errorf("answer %d: %v", want, resp.Status)
 		}
 	}

@@ -62,7 +62,7 @@ func (s *Sink) strike(method, path string) SinkFault {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, f := range s.faults {
-		if f.Method != "" && f.Method != method || f.Path != "" && f.Path != path || f.Times == 0 {
+		if (f.Method != "" && f.Method != method) || (f.Path != "" && f.Path != path) || f.Times == 0 {
 			continue
 		}
 		if f.Skip > 0 {

@@ -16,7 +16,7 @@ func (s *Sink) serve(w http.ResponseWriter, r *http.Request) {
 	})
 	s.mu.Unlock()
 	t := &taking{s: s, w: w, r: r, path: r.URL.Path, fault: s.strike(r.Method, r.URL.Path)}
-	if t.fault.Kind == FaultStatus && r.ContentLength == 0 || t.fault.Kind == FaultEarly && t.fault.At == 0 {
+	if (t.fault.Kind == FaultStatus && r.ContentLength == 0) || (t.fault.Kind == FaultEarly && t.fault.At == 0) {
 		t.fault.reply(w)
 		return
 	}

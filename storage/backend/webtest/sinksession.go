@@ -80,7 +80,7 @@ func (t *taking) session(id string) {
 		return
 	}
 	first, last, total, ok := sentRange(t.r.Header.Get("Content-Range"))
-	if !ok || first >= 0 && last+1 != total && (last+1-first)%(256<<10) != 0 {
+	if !ok || (first >= 0 && last+1 != total && (last+1-first)%(256<<10) != 0) {
 		t.done(http.StatusBadRequest)
 		return
 	}
@@ -173,7 +173,7 @@ func (t *taking) complete(id string, u *multipart) {
 	for i, p := range list.Part {
 		data, ok := u.parts[p.PartNumber]
 		sum := md5.Sum(data)
-		if !ok || p.ETag != fmt.Sprintf(`"%x"`, sum) || i > 0 && list.Part[i-1].PartNumber >= p.PartNumber {
+		if !ok || p.ETag != fmt.Sprintf(`"%x"`, sum) || (i > 0 && list.Part[i-1].PartNumber >= p.PartNumber) {
 			t.s.mu.Unlock()
 			t.s3Error(http.StatusBadRequest, "InvalidPart")
 			return

@@ -75,7 +75,7 @@ func (t *Transport) Send(req *http.Request, bucket string, changed bool) (*http.
 // and requests have been refused for a while.
 func (t *Transport) needsCredentials(req *http.Request, resp *http.Response, code string) bool {
 	if req.Header.Get("Authorization") != "" || resp.StatusCode != http.StatusForbidden {
-		return strings.HasPrefix(code, CodeExpired) || t.Renewable && (code == "InvalidAccessKeyId" || code == "SignatureDoesNotMatch")
+		return strings.HasPrefix(code, CodeExpired) || (t.Renewable && (code == "InvalidAccessKeyId" || code == "SignatureDoesNotMatch"))
 	}
 	now := time.Now()
 	t.firstRefused.CompareAndSwap(nil, &now)

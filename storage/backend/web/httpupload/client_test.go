@@ -398,7 +398,7 @@ func TestUploadThroughAProxyThatWantsAPassword(t *testing.T) {
 		d, _ := newUpload(outgoing.ProtocolPut, "http://name.invalid/f", 10)
 		d.Network.Proxy = strings.Replace(proxy.URL, "://", "://"+userinfo, 1)
 		_, f := c.Send(t.Context(), d, 0, upload.Progress{})
-		if want == "" && f != nil || want != "" && (f == nil || f.Err.Code != want || f.Unknown) {
+		if (want == "" && f != nil) || (want != "" && (f == nil || f.Err.Code != want || f.Unknown)) {
 			t.Errorf("%q: %+v", userinfo, f)
 		}
 	}

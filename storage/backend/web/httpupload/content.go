@@ -43,7 +43,7 @@ func (s *sending) Read(p []byte) (int, error) {
 	n, err := s.body.Read(p)
 	s.left -= int64(n)
 	switch {
-	case err == nil || errors.Is(err, io.EOF) && s.left == 0:
+	case err == nil || (errors.Is(err, io.EOF) && s.left == 0):
 		return n, nil
 	case errors.Is(err, io.EOF):
 		err = errcode.Errorf(errcode.SourceChanged, "the content ended %d bytes early", s.left)

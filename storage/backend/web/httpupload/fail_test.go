@@ -68,7 +68,7 @@ func TestEarlyRefusalIsReported(t *testing.T) {
 				for range 5 {
 					d, s := newUpload(outgoing.ProtocolPut, sink.URL("/f"), size)
 					_, f := send(t, c, d, s, 0, &noted{})
-					if f == nil || f.Err.Status != status || f.Unknown || at > 0 && !f.Sent || string(f.Answer.Body) != "no" {
+					if f == nil || f.Err.Status != status || f.Unknown || (at > 0 && !f.Sent) || string(f.Answer.Body) != "no" {
 						t.Fatalf("%d at %d: %+v", status, at, f)
 					}
 					if read := s.read.Load(); read >= size {
@@ -284,7 +284,7 @@ func TestSlowAnswersToUploads(t *testing.T) {
 			})
 			d, s := newUpload(outgoing.ProtocolPost, "http://h.example/f", 1000)
 			d.Network.FirstByteTimeout = tc.most
-			if _, f := send(t, c, d, s, 0, &noted{}); failureCode(f) != tc.want || f != nil && !f.Unknown {
+			if _, f := send(t, c, d, s, 0, &noted{}); failureCode(f) != tc.want || (f != nil && !f.Unknown) {
 				t.Errorf("%+v: %+v", tc, f)
 			}
 		})

@@ -48,7 +48,7 @@ func TestIETFCreationIsAnnounced(t *testing.T) {
 		}})
 		u := newIETFSender(t, s, 5000)
 		session, f := u.c.OpenSession(t.Context(), &u.d)
-		if announced && (f != nil || !strings.HasSuffix(session.URL, "/u1")) || !announced && (f == nil || !f.Unknown) {
+		if (announced && (f != nil || !strings.HasSuffix(session.URL, "/u1"))) || (!announced && (f == nil || !f.Unknown)) {
 			t.Errorf("announced: %v, %+v %+v", announced, session, f)
 		}
 	}
@@ -273,7 +273,7 @@ func TestUploadLimit(t *testing.T) {
 		if value == "" { // an empty dictionary says nothing
 			want = &uploadLimit{no, no, no, no, no}
 		}
-		if ok != (want != nil) || ok && got != *want || !ok && got != noLimit() {
+		if ok != (want != nil) || (ok && got != *want) || (!ok && got != noLimit()) {
 			t.Errorf("%q: %+v %v", value, got, ok)
 		}
 	}
@@ -290,7 +290,7 @@ func FuzzUploadFields(f *testing.F) {
 		h := http.Header{"Upload-Limit": {s}, "Upload-Offset": {s}, "Upload-Complete": {s}}
 		limit, ok := limitOf(h)
 		for _, n := range []int64{limit.maxSize, limit.minSize, limit.maxAppend, limit.minAppend, limit.maxAge} {
-			if n < 0 && n != content.UnknownSize || !ok && n != content.UnknownSize {
+			if (n < 0 && n != content.UnknownSize) || (!ok && n != content.UnknownSize) {
 				t.Errorf("%+v %v", limit, ok)
 			}
 		}

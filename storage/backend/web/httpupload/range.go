@@ -43,7 +43,7 @@ func (ranged) find(ctx context.Context, c *Client, d *upload.Upload) (upload.Fou
 
 // lengthOf returns the length that a response to HEAD reports.
 func lengthOf(r *Reply) (int64, bool) {
-	if r.Status != http.StatusOK && r.Status != http.StatusNoContent || r.Header.Get("Content-Encoding") != "" {
+	if (r.Status != http.StatusOK && r.Status != http.StatusNoContent) || r.Header.Get("Content-Encoding") != "" {
 		return 0, false
 	}
 	return network.ParseNumber(strings.TrimSpace(r.Header.Get("Content-Length")))

@@ -190,7 +190,7 @@ func TestResumableUploadOfAnySize(t *testing.T) {
 					if s.Received() != size {
 						t.Errorf("%d bytes were sent of %d", s.Received(), size)
 					}
-					if n := len(u.confirmed); n > 0 && u.confirmed[n-1] != size || n == 0 && size > 0 {
+					if n := len(u.confirmed); (n > 0 && u.confirmed[n-1] != size) || (n == 0 && size > 0) {
 						t.Errorf("confirmed: %v", u.confirmed)
 					}
 					if left := time.Until(u.d.Session.Expires); left < 50*time.Minute || left > time.Hour {
@@ -469,7 +469,7 @@ func TestResumableUploadIsDiscarded(t *testing.T) {
 				f.Status, f.StatusTimes, f.Method = status, 1, http.MethodDelete
 			})
 			e := u.c.Discard(t.Context(), &u.d, session.URL)
-			if (e == nil) != (want == "") || e != nil && e.Code != want {
+			if (e == nil) != (want == "") || (e != nil && e.Code != want) {
 				t.Errorf("%d: %v", status, e)
 			}
 		}

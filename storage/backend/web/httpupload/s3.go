@@ -56,7 +56,7 @@ func checkS3Parts(d *upload.Upload) *errcode.Error {
 		return errcode.Errorf(errcode.Internal, "the upload has no part size")
 	}
 	count := max(1, (d.Size+size-1)/size)
-	if urls := len(d.Outgoing.Presigned.PartURLs); urls > 0 && int64(urls) < count || count > request.MaxPresigned {
+	if urls := len(d.Outgoing.Presigned.PartURLs); (urls > 0 && int64(urls) < count) || count > request.MaxPresigned {
 		return errcode.Errorf(errcode.Presigned, "the content has %d parts of %d bytes, there are URLs for %d", count, size, urls)
 	}
 	return nil

@@ -151,7 +151,7 @@ func TestCompletionThatIsNotKnown(t *testing.T) {
 		tc.prepare(sink, d)
 		before := sink.Received("/o")
 		a, f := send(t, c, d, s, 0, &noted{})
-		if failureCode(f) != tc.want || f != nil && f.Unknown != tc.unknown || f == nil && a.Shown.StatusCode != 200 {
+		if failureCode(f) != tc.want || (f != nil && f.Unknown != tc.unknown) || (f == nil && a.Shown.StatusCode != 200) {
 			t.Errorf("%s: %+v", name, f)
 		}
 		if f != nil && f.Err.Code == errcode.Status && f.Err.Status != 404 {

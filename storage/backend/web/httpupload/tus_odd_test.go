@@ -55,7 +55,7 @@ func TestTusPartsPutTogetherAreJudged(t *testing.T) {
 					},
 				}}
 				answer, f := c.Send(t.Context(), d, 0, upload.Progress{})
-				if failureCode(f) != tc.want || f == nil && answer.Shown.ActualURL != "http://h.example/made" {
+				if failureCode(f) != tc.want || (f == nil && answer.Shown.ActualURL != "http://h.example/made") {
 					t.Errorf("%+v %+v", answer, f)
 				}
 				if got := <-asked; got != "final;/1?a=b /2" {
@@ -102,7 +102,7 @@ func TestTusWithNothingLeftToSend(t *testing.T) {
 		o.Handle("/u", tc.answer)
 		d := &upload.Upload{URL: o.URL("/in"), Size: 1000, Session: outgoing.Session{Protocol: outgoing.ProtocolTus, URL: o.URL("/u")}}
 		answer, f := newClient(t, o).Send(t.Context(), d, 1000, upload.Progress{})
-		if (f == nil) != (tc.want == "") || f != nil && f.Err.Code != tc.want || f == nil && answer.Shown.StatusCode != 200 {
+		if (f == nil) != (tc.want == "") || (f != nil && f.Err.Code != tc.want) || (f == nil && answer.Shown.StatusCode != 200) {
 			t.Errorf("%s: %+v %+v", name, answer, f)
 		}
 	}
