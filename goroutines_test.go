@@ -43,7 +43,8 @@ func TestGoroutinesAreSupervised(t *testing.T) {
 			}
 			for _, start := range bareStarts(t, path, nil) {
 				key := filepath.ToSlash(path) + " " + start.function
-				if used[key] = true; unsupervised[key] == "" {
+				used[key] = true
+				if unsupervised[key] == "" {
 					t.Errorf("%s: %s starts a goroutine without package panics", start.position, start.function)
 				}
 			}

@@ -57,7 +57,8 @@ func TestSchemesAreComparedInOneTable(t *testing.T) {
 		}
 		for _, c := range schemeComparisons(t, path, nil) {
 			key := filepath.ToSlash(path) + " " + c.function
-			if used[key] = true; notPlaces[key] == "" {
+			used[key] = true
+			if notPlaces[key] == "" {
 				t.Errorf("%s: %s compares a scheme; ask its place.Scheme for a capability", c.position, c.function)
 			}
 		}

@@ -76,7 +76,8 @@ func inBalanced(t *testing.T, slots int, old string, test func(c *balanced)) {
 						return storagetest.Fault{}
 					}}).Records(cfg.Records)
 				}
-				if cfg.Slots = slots; name != old {
+				cfg.Slots = slots
+				if name != old {
 					cfg.Gossip = gossip{c, name}
 				}
 			}

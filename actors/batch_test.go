@@ -182,7 +182,8 @@ func TestBatchTakeoverCopiesOnlyFilesInFlight(t *testing.T) {
 		}
 		c.kill(envelope.GetOwner().GetNode(), true)
 		before := c.meter.count("received")
-		if settle(2 * time.Second); c.meter.count("received") == before {
+		settle(2 * time.Second)
+		if c.meter.count("received") == before {
 			t.Error("the batch has not resumed within 2 s")
 		}
 		f.finish(c.any(0), "b1", files)

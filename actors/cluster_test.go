@@ -291,7 +291,8 @@ func TestClusterKilledOwner(t *testing.T) {
 		for i, id := range ids {
 			c.completed(c.any(i), id)
 		}
-		if got, most := c.meter.count("received"), (12*8+2*mine)*partSize; got > most {
+		got, most := c.meter.count("received"), (12*8+2*mine)*partSize
+		if got > most {
 			c.Errorf("received %d bytes, at most %d are explained by %d transfers of a killed node", got, most, mine)
 		}
 		if left := c.objects.Uploads(); len(left) > 0 {

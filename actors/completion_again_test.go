@@ -58,7 +58,8 @@ func TestCompletionEveryNight(t *testing.T) {
 			for id := range r.last().Members {
 				members = append(members, id)
 			}
-			if slices.Sort(members); !slices.Equal(members, want) {
+			slices.Sort(members)
+			if !slices.Equal(members, want) {
 				t.Errorf("night %d: told of %v, want %v", night, members, want)
 			}
 			if got := c.getTask("task_nightly"); got.ID != c.taskOf("nightly") {
@@ -83,7 +84,8 @@ func TestCompletionAgainTooEarly(t *testing.T) {
 		c.code(err, errcode.State)
 		c.wantCompletion("g", completion.PhaseDone)
 		_, _, err = c.any(0).Create(c.Context(), c.spec("late", inGroup("g")), true)
-		if c.code(err, errcode.CompletionEnabled); !strings.Contains(err.Error(), "--again") {
+		c.code(err, errcode.CompletionEnabled)
+		if !strings.Contains(err.Error(), "--again") {
 			t.Errorf("it does not say how to go on: %v", err)
 		}
 		// A deleted transfer is in no group.

@@ -74,7 +74,8 @@ func TestGroupTurnLost(t *testing.T) {
 					if kind != "turn" {
 						return
 					}
-					if turns++; turns == strike+1 {
+					turns++
+					if turns == strike+1 {
 						c.cut.set(func(from, _ string) bool { return from == to })
 						struck <- to
 					}
@@ -117,7 +118,8 @@ func TestGroupPauseMessages(t *testing.T) {
 		})
 		c.change("q", group.Change{Paused: new(true)})
 		settle(time.Second)
-		if n, running := asked.Load(), c.running(ids); n > 3*members || len(running) > 0 {
+		n, running := asked.Load(), c.running(ids)
+		if n > 3*members || len(running) > 0 {
 			t.Errorf("%d requests to %d members, and %v run", n, members, running)
 		}
 		for _, id := range ids[members-30:] {

@@ -43,7 +43,8 @@ func TestDownloadRunsUntilItsShardCanLeave(t *testing.T) {
 		others.Go(func() {
 			for range 12 {
 				before := c.meter.count("received")
-				if pass(2 * time.Second); c.meter.count("received") == before {
+				pass(2 * time.Second)
+				if c.meter.count("received") == before {
 					c.Errorf("the download stands still at %v", time.Now())
 					return
 				}

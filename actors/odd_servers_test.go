@@ -74,7 +74,8 @@ func fetchFromOddServers(t *testing.T, w *world, servers []oddServer) {
 		defer server.Close()
 		spec := w.spec(fmt.Sprint("s", i))
 		spec.Source.Place, spec.Server().Headers = place.Of(server.URL+"/f"), s.headers
-		if spec.Retries = 5; w.scheme == "file" {
+		spec.Retries = 5
+		if w.scheme == "file" {
 			spec.PartSize = 64 << 10
 		}
 		if s.checksum {
@@ -131,7 +132,8 @@ func asked(r *http.Request) (first, last int, ok bool) {
 		return 0, len(oddContent) - 1, false
 	}
 	first, _ = strconv.Atoi(from)
-	if last, _ = strconv.Atoi(to); to == "" {
+	last, _ = strconv.Atoi(to)
+	if to == "" {
 		last = len(oddContent) - 1
 	}
 	return first, last, true

@@ -77,7 +77,8 @@ func TestUploadResumesWithOtherOptions(t *testing.T) {
 		}
 		resumed := time.Now()
 		b.command(sys, "a", transfer.Resume{})
-		if b.sent(sys, far, "a"); time.Since(resumed) > time.Second || far.Read() > 10*chunk {
+		b.sent(sys, far, "a")
+		if time.Since(resumed) > time.Second || far.Read() > 10*chunk {
 			b.Errorf("the rest took %v, and the server got %d bytes", time.Since(resumed), far.Read())
 		}
 	})

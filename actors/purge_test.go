@@ -185,7 +185,8 @@ func TestUnreadAreDeleted(t *testing.T) {
 		if err != nil {
 			b.Fatal(err)
 		}
-		if ended.Update(key, stored.Body); !ended.Has(key) {
+		ended.Update(key, stored.Body)
+		if !ended.Has(key) {
 			b.Fatal("it has not ended")
 		}
 		b.node()

@@ -204,7 +204,8 @@ func TestOrderlyEndsAreNoDeaths(t *testing.T) {
 			b.revoke()
 			settle(3 * time.Second)
 		}
-		if s, claims := b.suspicion("a"), b.get(sys, "a").Epoch-epoch; s.Deaths > 1 || claims != 4 {
+		s, claims := b.suspicion("a"), b.get(sys, "a").Epoch-epoch
+		if s.Deaths > 1 || claims != 4 {
 			b.Errorf("after %d lost leases: %+v", claims, s)
 		}
 	})

@@ -125,7 +125,8 @@ func TestShareChecksums(t *testing.T) {
 				sys := b.node()
 				right := b.digest()
 				b.share(sys, 4, func(s *request.Spec) {
-					if s.SHA256 = right; s.ID == wrong {
+					s.SHA256 = right
+					if s.ID == wrong {
 						s.SHA256 = strings.Repeat("0", 64)
 					}
 				})

@@ -138,7 +138,8 @@ func runWithKill(t *testing.T, test faultTest, k int) bool {
 		if c.Op == storagetest.OpList || c.Name == "nodes/n1" || c.Name == "cluster" {
 			return storagetest.Fault{}
 		}
-		if armed++; armed < k {
+		armed++
+		if armed < k {
 			return storagetest.Fault{}
 		}
 		if armed == k {

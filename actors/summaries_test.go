@@ -102,7 +102,8 @@ func TestStartReadsNoEndedRecords(t *testing.T) {
 		}
 		sys := b.node()
 		b.completeAll(sys, ids)
-		if w, p := counts.writes.Load(), counts.pageWrites.Load(); w != 3*endedCount || p > endedCount/maxUnsummarized {
+		w, p := counts.writes.Load(), counts.pageWrites.Load()
+		if w != 3*endedCount || p > endedCount/maxUnsummarized {
 			b.Errorf("%d writes of records and %d of summaries for %d transfers", w, p, endedCount)
 		}
 		if err := sys.Stop(b.Context()); err != nil {
@@ -111,7 +112,8 @@ func TestStartReadsNoEndedRecords(t *testing.T) {
 		counts.reads.Store(0)
 		sys = b.node()
 		b.wantCompleted(sys, endedCount, true)
-		if settle(time.Minute); counts.reads.Load() >= maxUnsummarized {
+		settle(time.Minute)
+		if counts.reads.Load() >= maxUnsummarized {
 			b.Errorf("%d of %d ended records were read", counts.reads.Load(), endedCount)
 		}
 		for _, id := range ids {
@@ -162,7 +164,8 @@ func TestOutdatedSummaries(t *testing.T) {
 
 				b.source.Script = nil
 				b.config = func(c *actors.Config) {
-					if remoteRecords(c); !versions {
+					remoteRecords(c)
+					if !versions {
 						c.Records = withoutVersions{c.Records}
 					}
 				}
@@ -198,7 +201,8 @@ func TestDamagedSummaries(t *testing.T) {
 			counts.reads.Store(0)
 			sys = b.node()
 			b.wantCompleted(sys, endedCount, true)
-			if settle(time.Minute); counts.reads.Load() < want || counts.reads.Load() >= want+maxUnsummarized {
+			settle(time.Minute)
+			if counts.reads.Load() < want || counts.reads.Load() >= want+maxUnsummarized {
 				b.Errorf("%d records were read, want %d", counts.reads.Load(), want)
 			}
 		}
@@ -273,7 +277,8 @@ func TestListOfLostNodeUsesSummaries(t *testing.T) {
 				got = append(got, snap.State.Spec.ID)
 			}
 		}
-		if slices.Sort(ids); !slices.Equal(got, ids) {
+		slices.Sort(ids)
+		if !slices.Equal(got, ids) {
 			c.Errorf("listed %v, want %v", got, ids)
 		}
 	})
@@ -289,7 +294,8 @@ func TestProgressWritesToRemoteStore(t *testing.T) {
 		b.create(sys, b.spec("a", oneConnection), true)
 		settle(5 * time.Second)
 		counts.writes.Store(0)
-		if settle(100 * time.Second); counts.writes.Load() < 9 || counts.writes.Load() > 10 {
+		settle(100 * time.Second)
+		if counts.writes.Load() < 9 || counts.writes.Load() > 10 {
 			b.Errorf("%d writes in 100 s", counts.writes.Load())
 		}
 		b.completed(sys, "a")

@@ -390,7 +390,8 @@ func (c *modelCase) hasClash(trees ...files) bool {
 				if c.ignoresCase() {
 					key = strings.ToLower(key)
 				}
-				if spelled[key] = cmp.Or(spelled[key], name); spelled[key] != name {
+				spelled[key] = cmp.Or(spelled[key], name)
+				if spelled[key] != name {
 					return true
 				}
 			}

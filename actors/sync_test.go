@@ -94,7 +94,8 @@ func TestSyncSurvivesCrashAtEveryWrite(t *testing.T) {
 					return storagetest.Fault{Delay: time.Hour}
 				}
 				if isBatchWrite(c) {
-					if writes++; writes > n/2 {
+					writes++
+					if writes > n/2 {
 						b.Logf("crash %d at %s %s", n, c.Op, c.Name)
 						reached.Store(true)
 						return storagetest.Fault{Kind: storage.ErrUnknown, Executed: n%2 == 1}
@@ -146,7 +147,8 @@ func TestSyncOfKilledCommandWaitsForTheCommand(t *testing.T) {
 		sys.Abandon()
 		sys = b.node()
 		before := f.published()
-		if settle(5 * time.Minute); before == 20 || f.published() != before {
+		settle(5 * time.Minute)
+		if before == 20 || f.published() != before {
 			b.Fatalf("%d files at the start of an unrelated command, %d later", before, f.published())
 		}
 		f.write(f.from, "since the kill", 1, 10)
@@ -202,16 +204,19 @@ func TestSyncIsOverdueWhenItsRunsFail(t *testing.T) {
 		f.settings.Every = time.Minute
 		sys := b.node()
 		f.runSync(sys, syncs.StatusSucceeded)
-		if settle(150 * time.Second); m.succeeded.Load() != 3 || !m.deadline.Load().After(time.Now()) {
+		settle(150 * time.Second)
+		if m.succeeded.Load() != 3 || !m.deadline.Load().After(time.Now()) {
 			b.Errorf("%d runs have succeeded, the deadline is %v", m.succeeded.Load(), m.deadline.Load())
 		}
 		if err := os.Remove(f.from); err != nil {
 			b.Fatal(err)
 		}
-		if settle(2 * time.Minute); m.deadline.Load().IsZero() || m.deadline.Load().After(time.Now()) {
+		settle(2 * time.Minute)
+		if m.deadline.Load().IsZero() || m.deadline.Load().After(time.Now()) {
 			b.Errorf("the deadline is %v at %v", m.deadline.Load(), time.Now())
 		}
-		if f.wantNoTrace(sys); !m.deadline.Load().IsZero() {
+		f.wantNoTrace(sys)
+		if !m.deadline.Load().IsZero() {
 			b.Error("a deleted sync has a deadline")
 		}
 	})

@@ -45,7 +45,8 @@ func (b *bubble) uploadWithFault(far *actorstest.UploadServer, spec request.Spec
 		if c.Op == storagetest.OpList || c.Name == "nodes/n1" || c.Name == "cluster" {
 			return storagetest.Fault{}
 		}
-		if armed++; armed == k {
+		armed++
+		if armed == k {
 			b.Logf("call %d: %s %s", k, c.Op, c.Name)
 			return fault
 		}

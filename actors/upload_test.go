@@ -227,7 +227,8 @@ func TestUploadCancel(t *testing.T) {
 		discards := 0
 		far.Script = func(c actorstest.ServerCall) actorstest.ServerFault {
 			if c.Op == actorstest.OpDiscard {
-				if discards++; discards < 3 {
+				discards++
+				if discards < 3 {
 					return actorstest.ServerFault{Err: errcode.Errorf(errcode.Connect, "refused")}
 				}
 			}

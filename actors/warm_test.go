@@ -188,7 +188,8 @@ func TestInterruptedWarmRunLeavesNothing(t *testing.T) {
 			files := b.objects.Published("/results/")
 			if remove {
 				_, err := sys.WarmSet(b.Context(), "w")
-				if b.code(err, errcode.WarmNotFound); len(files) != 2 {
+				b.code(err, errcode.WarmNotFound)
+				if len(files) != 2 {
 					b.Errorf("crash %d: two versions should stay: %q", n/2, files)
 				}
 			} else if s := b.warmSet(sys); !s.Succeeded.Equal(s.Started) || len(s.Obsolete) > 0 || len(files) != 3 {

@@ -207,7 +207,8 @@ func outcomes(rs []revival) string {
 	times := map[string]int{}
 	var order []string
 	for _, r := range rs {
-		if times[r.outcome]++; !slices.Contains(order, r.outcome) {
+		times[r.outcome]++
+		if !slices.Contains(order, r.outcome) {
 			order = append(order, r.outcome)
 		}
 	}

@@ -250,7 +250,8 @@ func (s *server) until(id string, enough func(*pb.Transfer) bool) *pb.Transfer {
 		if err != nil {
 			s.t.Fatalf("watch %s: %v\nlast: %v\n%s", id, err, last, s.Stderr())
 		}
-		if last = t; enough(t) {
+		last = t
+		if enough(t) {
 			break
 		}
 	}

@@ -243,7 +243,8 @@ func choose(dice *mathrand.Rand, table []Nemesis) Nemesis {
 	}
 	at := dice.IntN(sum)
 	for _, n := range table {
-		if at -= n.Weight; at < 0 {
+		at -= n.Weight
+		if at < 0 {
 			return n
 		}
 	}

@@ -110,7 +110,8 @@ func (m *mix) take(dice *mathrand.Rand) *nodes.Node {
 			free = append(free, n)
 		}
 	}
-	if at := dice.IntN(1 << 20); len(free) > 1 || (len(free) == 1 && m.opts.Nodes == 1) {
+	at := dice.IntN(1 << 20)
+	if len(free) > 1 || (len(free) == 1 && m.opts.Nodes == 1) {
 		n := free[at%len(free)]
 		m.held[n] = true
 		return n

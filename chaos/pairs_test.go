@@ -68,7 +68,8 @@ func TestEveryPairSurvivesAKill(t *testing.T) {
 		moving.Go(func() error { return p.moveHalf(until, victim, size, files) })
 	}
 	err := moving.Wait()
-	if victim.Kill(); err != nil {
+	victim.Kill()
+	if err != nil {
 		t.Fatalf("%v\n%s", err, c.Tails())
 	}
 	for _, p := range pairs {

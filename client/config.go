@@ -82,7 +82,8 @@ func (c Config) withDefaults() Config {
 		c.HTTPClient = newHTTPClient(c.TLS, c.connectTimeout())
 	}
 	c.HTTPClient = traced{next: c.HTTPClient}
-	if token := c.Token; c.TokenFunc == nil {
+	token := c.Token
+	if c.TokenFunc == nil {
 		c.TokenFunc = func(context.Context) (string, error) { return token, nil }
 	}
 	c.HTTPClient = identified{next: c.HTTPClient, token: c.TokenFunc, namespace: c.Namespace}

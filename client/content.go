@@ -45,7 +45,8 @@ func (c *Client) Content(ctx context.Context, id string) (*Content, error) {
 		resp, failure := b.request(retry.next(), http.MethodHead, 0, 0)
 		if failure == nil {
 			_ = resp.Body.Close()
-			if b.size = resp.ContentLength; b.size < 0 {
+			b.size = resp.ContentLength
+			if b.size < 0 {
 				return nil, &Error{Op: opContent, ID: id, Code: CodeInvalid, Message: "the source does not say how long it is: use Read"}
 			}
 			b.etag = resp.Header.Get("ETag")

@@ -40,7 +40,8 @@ type shortAnswer struct {
 
 func (a *shortAnswer) Write(p []byte) (int, error) {
 	n, _ := a.ResponseWriter.Write(p[:min(len(p), a.left)])
-	if a.left -= n; a.left == 0 {
+	a.left -= n
+	if a.left == 0 {
 		_ = http.NewResponseController(a.ResponseWriter).Flush()
 		panic(http.ErrAbortHandler)
 	}

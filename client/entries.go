@@ -66,7 +66,8 @@ func (l *entryStream) receive(ctx context.Context) error {
 				continue
 			}
 			l.retry.ok()
-			if l.last = max(l.last, path); l.last == entry.GetPath() {
+			l.last = max(l.last, path)
+			if l.last == entry.GetPath() {
 				l.req.After = l.last
 			}
 			if !l.yield(entry, nil) {

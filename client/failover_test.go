@@ -66,7 +66,8 @@ func TestCallsGoRoundAFewTimes(t *testing.T) {
 	if _, err := c.Create(t.Context(), &pb.Transfer{Id: "a"}, true); client.CodeOf(err) != client.CodeUnreachable {
 		t.Errorf("Create: %v", err)
 	}
-	if a, b := first.callCount("create"), second.callCount("create"); a != b || a < 2 || a > 5 {
+	a, b := first.callCount("create"), second.callCount("create")
+	if a != b || a < 2 || a > 5 {
 		t.Errorf("%d and %d tries", a, b)
 	}
 }

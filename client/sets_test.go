@@ -255,7 +255,8 @@ func TestListsOfSets(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if names += g.GetName(); g.GetName() == "c" {
+		names += g.GetName()
+		if g.GetName() == "c" {
 			break
 		}
 	}
@@ -270,7 +271,8 @@ func TestListsOfSets(t *testing.T) {
 	s.fail = func(string) error { return refusal(connect.CodeInvalidArgument, "page.token", "no", false) }
 	n := 0
 	for _, err := range c.Tasks(t.Context()) {
-		if n++; client.CodeOf(err) != "page.token" || n > 1 {
+		n++
+		if client.CodeOf(err) != "page.token" || n > 1 {
 			t.Errorf("tasks: %v", err)
 		}
 	}
@@ -297,7 +299,8 @@ func TestWaitCompletionGroup(t *testing.T) {
 	s := &fakeSets{becomes: []pb.CompletionGroup_Status{pb.CompletionGroup_OPEN, pb.CompletionGroup_TRIGGERED, pb.CompletionGroup_FAILED}}
 	calls := 0
 	s.fail = func(string) error {
-		if calls++; calls == 2 {
+		calls++
+		if calls == 2 {
 			return abortConnection()
 		}
 		return nil

@@ -29,7 +29,8 @@ func (c *Client) Spool(ctx context.Context, r io.Reader) (url string, size int64
 			return res.GetUrl(), res.GetSize(), nil
 		}
 		failure := toError(ctx, err)
-		if src.ended = beginning; src.pastFirst || src.err != nil || !canRetry(failure, false) {
+		src.ended = beginning
+		if src.pastFirst || src.err != nil || !canRetry(failure, false) {
 			return "", 0, failure
 		}
 		if round := retry.fail(failure); !round {

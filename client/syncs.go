@@ -127,7 +127,8 @@ func (c *Client) syncEntries(ctx context.Context, op operation, req proto.Messag
 		for retry, started := newReconnect(c), false; ; {
 			_, err := receive(ctx, retry.next(), req, func(m *pb.ListSyncEntriesResponse) bool {
 				for _, entry := range m.GetEntries() {
-					if started = true; !yield(entry, nil) {
+					started = true
+					if !yield(entry, nil) {
 						return false
 					}
 				}

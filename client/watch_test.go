@@ -97,7 +97,8 @@ func TestWatchAsksOnlyForWhatIsLeft(t *testing.T) {
 		}
 		n++
 	}
-	if first, second, third := <-streams, <-streams, <-streams; n != 3 || len(first) != 3 ||
+	first, second, third := <-streams, <-streams, <-streams
+	if n != 3 || len(first) != 3 ||
 		!slices.Equal(second, []string{"b", "c"}) || !slices.Equal(third, []string{"c"}) {
 		t.Errorf("got %d, asked for %v %v %v", n, first, second, third)
 	}

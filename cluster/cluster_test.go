@@ -67,7 +67,8 @@ func TestTopologiesAreValues(t *testing.T) {
 		w.within(convergence, "n5 is dead", func() bool { return nodes[0].member("n5").Gone })
 		time.Sleep(time.Minute)
 		history := nodes[0].history()
-		if got := view(history[0]); history[0].Version != 1 {
+		got := view(history[0])
+		if history[0].Version != 1 {
 			t.Errorf("the first topology is %s, version %d", got, history[0].Version)
 		}
 		for i, topology := range history {

@@ -47,7 +47,8 @@ func TestLogLevels(t *testing.T) {
 		var levels []string
 		for _, line := range written(tc.level, lines) {
 			level, text, _ := strings.Cut(strings.TrimPrefix(line, "level="), " ")
-			if levels = append(levels, level); strings.Contains(text, "[") || strings.Contains(text, "memberlist") {
+			levels = append(levels, level)
+			if strings.Contains(text, "[") || strings.Contains(text, "memberlist") {
 				t.Errorf("the text is %s", text)
 			}
 		}

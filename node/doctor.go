@@ -70,7 +70,8 @@ type DoctorConfig struct {
 func Doctor(ctx context.Context, cfg DoctorConfig) Report {
 	d := &doctor{ctx: ctx}
 	full, err := cfg.Validate()
-	if d.note("configuration", "values", err, "all values are valid"); err != nil {
+	d.note("configuration", "values", err, "all values are valid")
+	if err != nil {
 		return d.report
 	}
 	state, err := config.ParseStateStore(full.StateStore)

@@ -117,7 +117,8 @@ func TestDoctorFindsWhatServeRefuses(t *testing.T) {
 			t.Fatal(err)
 		}
 		d := &doctor{ctx: t.Context()}
-		if d.machine(full); d.report.Safe() {
+		d.machine(full)
+		if d.report.Safe() {
 			t.Errorf("%s: the doctor finds nothing", name)
 		}
 		if n, err := New(cfg); err == nil {

@@ -359,7 +359,8 @@ func (m team) wantOwnLists() {
 	m.Helper()
 	for _, path := range []string{"/v1/transfers", "/v1/transfers/t", "/v1/completions"} {
 		_, response := m.send(http.MethodGet, path, "", nil)
-		if m.wantOwn(path, response); !strings.Contains(response, "of-"+m.name) {
+		m.wantOwn(path, response)
+		if !strings.Contains(response, "of-"+m.name) {
 			m.Errorf("%s in %s: %s", path, m.name, response)
 		}
 	}

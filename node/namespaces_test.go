@@ -246,7 +246,8 @@ func TestS3IdentityOfTheNodeBelongsToTheDefaultNamespace(t *testing.T) {
 	server.wantKeys(t, "ml node")
 	p.add(between("holder", "file://"+p.file("a"), "s3://data/busy"))
 	_, err = ml.c.Create(p.ctx, between("second", source, "lake:busy"), false)
-	if ml.refused(err, "dest.busy"); strings.Contains(err.Error(), "holder") {
+	ml.refused(err, "dest.busy")
+	if strings.Contains(err.Error(), "holder") {
 		t.Errorf("the refusal names a foreign transfer: %v", err)
 	}
 }

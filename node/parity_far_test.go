@@ -190,7 +190,8 @@ func (s *tusServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 }
 
 func (s *tusServer) patch(w http.ResponseWriter, r *http.Request, body []byte) {
-	if s.patches++; s.patches == 2 {
+	s.patches++
+	if s.patches == 2 {
 		select {
 		case <-s.forget:
 		case <-r.Context().Done():

@@ -172,7 +172,8 @@ func (p *parity) until(id, what string, is func(*pb.Transfer) bool) *pb.Transfer
 		if err != nil {
 			p.Fatalf("%s is not %s: %v; last seen %v", id, what, err, last)
 		}
-		if last = t; is(t) {
+		last = t
+		if is(t) {
 			return t
 		}
 	}

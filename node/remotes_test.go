@@ -154,10 +154,13 @@ func TestNewPasswordIsUsedAfterARefusal(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if _, given, _ := r.BasicAuth(); given != password.Load() {
 			w.WriteHeader(http.StatusUnauthorized)
-		} else if body, _ := io.ReadAll(r.Body); r.Method == http.MethodPut {
-			received.Store(string(body))
 		} else {
-			_, _ = io.WriteString(w, "content")
+			body, _ := io.ReadAll(r.Body)
+			if r.Method == http.MethodPut {
+				received.Store(string(body))
+			} else {
+				_, _ = io.WriteString(w, "content")
+			}
 		}
 	}))
 	defer server.Close()

@@ -13,7 +13,8 @@ func TestConnectionsToFileServers(t *testing.T) {
 		if got := s.MaxConnections(); got != want {
 			t.Errorf("%s: %d", from, got)
 		}
-		if s.Spec.Connections = 12; s.MaxConnections() != 12 {
+		s.Spec.Connections = 12
+		if s.MaxConnections() != 12 {
 			t.Errorf("%s: the user's choice does not count", from)
 		}
 	}

@@ -55,7 +55,8 @@ func (m *machine) switchSource(err *errcode.Error) {
 // only after every mirror has been tried, because a long list may begin with many mirrors that are
 // down.
 func (m *machine) retrySources(err *errcode.Error) {
-	if m.noteProgress(); m.Failures == 0 && m.followingSource() > m.SourceIndex {
+	m.noteProgress()
+	if m.Failures == 0 && m.followingSource() > m.SourceIndex {
 		m.switchSource(err)
 		return
 	}

@@ -86,7 +86,8 @@ func TestMirrorsWithWrongContentAreDropped(t *testing.T) {
 		// The damaged source now has the correct content.
 		sources[slices.Index(sources, "damaged")] = "good"
 		_, _ = s.Apply(Retry{}, Context{})
-		if fetchFrom(t, s, sources); s.Phase != PhaseCompleted {
+		fetchFrom(t, s, sources)
+		if s.Phase != PhaseCompleted {
 			t.Errorf("%s: the retry ends with %v", tt.sources, s.Err)
 		}
 	}
@@ -119,7 +120,8 @@ func TestMirrorWithoutRangesReplacesALostSource(t *testing.T) {
 	for refusals, kept := range []int64{10, 0} {
 		s := halfFrom(content.Validator{ETag: `"1"`})
 		s.SourcesTried = refusals
-		if _, _ = s.Apply(Opened{Size: 20, Validator: content.Validator{ETag: `"2"`}}, Context{}); s.Gen.Ledger.Bytes() != kept {
+		_, _ = s.Apply(Opened{Size: 20, Validator: content.Validator{ETag: `"2"`}}, Context{})
+		if s.Gen.Ledger.Bytes() != kept {
 			t.Errorf("after %d refusals %d bytes are kept", refusals, s.Gen.Ledger.Bytes())
 		}
 	}
@@ -155,7 +157,8 @@ func pageOf(size int64, verdict webpage.Verdict) Opened {
 func TestMirrorReplacesAPage(t *testing.T) {
 	s := halfFrom(content.Validator{})
 	s.Spec.SHA256, s.Gen, s.SourceIndex = "", Generation{}, 0
-	if _, _ = s.Apply(pageOf(5, webpage.Warn), Context{}); s.SourceIndex != 1 || s.Phase != PhaseRunning {
+	_, _ = s.Apply(pageOf(5, webpage.Warn), Context{})
+	if s.SourceIndex != 1 || s.Phase != PhaseRunning {
 		t.Errorf("the download is %s at source %d", s.Phase, s.SourceIndex)
 	}
 }
@@ -178,7 +181,8 @@ func TestPageNeverReplacesTheFirstBytes(t *testing.T) {
 		}
 		for run := range 2 {
 			s.Phase = PhaseRunning
-			if _, _ = s.Apply(tt.page, Context{}); s.Phase != PhaseFailed || s.Gen.Ledger.Bytes() != tt.stored {
+			_, _ = s.Apply(tt.page, Context{})
+			if s.Phase != PhaseFailed || s.Gen.Ledger.Bytes() != tt.stored {
 				t.Errorf("%s: run %d is %s with %d bytes", name, run, s.Phase, s.Gen.Ledger.Bytes())
 			}
 		}

@@ -65,7 +65,8 @@ func TestUploadInPlaceAsksAfterUnknownOutcome(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			u := newSFTPUpload(t, true)
-			if u.expect(tc.next, append(tc.events, Granted{})...); len(u.Garbage) > 0 {
+			u.expect(tc.next, append(tc.events, Granted{})...)
+			if len(u.Garbage) > 0 {
 				t.Errorf("%v is to be removed", u.Garbage)
 			}
 		})
@@ -75,7 +76,8 @@ func TestUploadInPlaceAsksAfterUnknownOutcome(t *testing.T) {
 func TestUploadInPlaceSaysThatItWasRepeated(t *testing.T) {
 	u := newSFTPUpload(t, true)
 	u.Spec.Outgoing.RepeatUnsafe = true
-	if u.expect(Send{}, Recovered{}, Granted{}, SessionFound{}); !u.MaybeDuplicate {
+	u.expect(Send{}, Recovered{}, Granted{}, SessionFound{})
+	if !u.MaybeDuplicate {
 		t.Error("MaybeDuplicate is not set")
 	}
 }
@@ -86,7 +88,8 @@ func TestSyncedOffset(t *testing.T) {
 	if s := u.Session; s.Offset != 10 || s.Synced != 3 {
 		t.Errorf("%+v", s)
 	}
-	if u.expect(Remove{Upload: UploadRef{Name: "sftp", ID: u.Session.URL}}, SendFailed{Err: errcode.Errorf(errcode.UploadRename, "no")}); u.Session.Synced != 0 {
+	u.expect(Remove{Upload: UploadRef{Name: "sftp", ID: u.Session.URL}}, SendFailed{Err: errcode.Errorf(errcode.UploadRename, "no")})
+	if u.Session.Synced != 0 {
 		t.Errorf("%+v", u.Session)
 	}
 }

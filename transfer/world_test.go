@@ -108,7 +108,8 @@ func (w *simulation) apply(ev Event) {
 	if err != nil && (len(effects) > 0 || state.Phase != before.Phase) {
 		w.t.Fatalf("%T was refused (%v) but had effects %v", ev, err, effects)
 	}
-	if w.state = state; w.far != nil && err == nil {
+	w.state = state
+	if w.far != nil && err == nil {
 		w.checkSending(ev, &before)
 	}
 	for _, e := range effects {
@@ -225,7 +226,8 @@ func (w *simulation) step() bool {
 func (w *simulation) start(e Effect) {
 	switch e := e.(type) {
 	case Persist:
-		if w.record = copyState(w.state); w.far != nil {
+		w.record = copyState(w.state)
+		if w.far != nil {
 			w.far.learn(&w.record)
 		}
 	case Delete:
@@ -527,7 +529,8 @@ func (w *simulation) fetch(e Fetch) {
 	w.apply(ev)
 	if w.rarely(5, "it is reported twice") {
 		before := w.state.Gen.Ledger.Bytes()
-		if w.apply(ev); w.state.Gen.Ledger.Bytes() > before {
+		w.apply(ev)
+		if w.state.Gen.Ledger.Bytes() > before {
 			w.t.Fatal("a part counts twice")
 		}
 	}

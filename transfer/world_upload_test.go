@@ -351,7 +351,8 @@ func (w *simulation) checkSessions() {
 			left = append(left, url)
 		}
 	}
-	if slices.Sort(left); len(left) > 0 {
+	slices.Sort(left)
+	if len(left) > 0 {
 		w.t.Fatalf("%s, and %v is left", w.state.Phase, left)
 	}
 }

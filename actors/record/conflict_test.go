@@ -16,7 +16,8 @@ type conflicting struct {
 }
 
 func (c *conflicting) conflict() error {
-	if c.writes++; c.writes%2 == 1 {
+	c.writes++
+	if c.writes%2 == 1 {
 		return &storage.Error{Op: "write", Kind: storage.ErrConflict}
 	}
 	return nil

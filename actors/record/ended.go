@@ -64,7 +64,8 @@ func (w *Store) updateEnded(ctx context.Context, page int, shards map[uint32][]b
 		return err
 	}
 	for n, data := range shards {
-		if m.Shards[n] = data; data == nil {
+		m.Shards[n] = data
+		if data == nil {
 			delete(m.Shards, n)
 		}
 	}

@@ -46,7 +46,8 @@ func encodeState(b *recordpb.Transfer, s *transfer.State) {
 		b.Crc64 = proto.Uint64(s.CRC64)
 	}
 	b.Skipped, b.InPlace = s.Skipped, s.Spec.Outgoing.InPlace
-	if b.Garbage = nil; s.Spec.Direction != request.Upload {
+	b.Garbage = nil
+	if s.Spec.Direction != request.Upload {
 		b.Garbage = encodeUploads(s.Garbage)
 	}
 	b.SessionsLost, b.MaybeDuplicate, b.AnswerSize = int32(s.SessionsLost), s.MaybeDuplicate, nil
@@ -70,7 +71,8 @@ func encodeSpec(b *recordpb.Spec, s *request.Spec) *recordpb.Spec {
 		b = &recordpb.Spec{}
 	}
 	b.Direction, b.Destination, b.Method = string(s.Direction), place.Literal(s.Destination.URL()), s.Method
-	if b.ShownDestination = ""; s.Direction == request.Upload {
+	b.ShownDestination = ""
+	if s.Direction == request.Upload {
 		b.Destination, b.ShownDestination = "", shownURL(s.Destination.URL())
 	}
 	b.Sha256, b.WantSha256 = s.SHA256, s.WantSHA256

@@ -41,7 +41,8 @@ func EncodePublicTask(b *recordpb.Task, s *task.State) {
 		b.History[i] = &recordpb.TaskAttempt{
 			Start: Timestamp(a.Start), End: Timestamp(a.End), Node: a.Node, Status: int32(a.Status), Output: a.Output, Error: EncodeError(a.Err),
 		}
-		if exit := int32(a.Exit); a.HasExit {
+		exit := int32(a.Exit)
+		if a.HasExit {
 			b.History[i].ExitCode = &exit
 		}
 	}

@@ -186,7 +186,8 @@ func TestStateRoundTrip(t *testing.T) {
 				t.Fatal(err)
 			}
 			got := *read.State()
-			if a, b := show(got), show(state); a != b {
+			a, b := show(got), show(state)
+			if a != b {
 				t.Fatalf("read back\n%s\nwritten\n%s", a, b)
 			}
 			if !SameSpec(&got.Spec, &state.Spec) {

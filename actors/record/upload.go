@@ -195,7 +195,8 @@ func shownSecret(s *transfer.State, answer bool) *recordpb.Secret {
 	for _, url := range []*string{&o.CompleteUrl, &o.AbortUrl, &o.ObjectUrl, &at.Url} {
 		*url = shownURL(*url)
 	}
-	if at.Parts = nil; len(s.Session.Parts) > 0 {
+	at.Parts = nil
+	if len(s.Session.Parts) > 0 {
 		at.Parts = []*recordpb.SessionPart{{Number: 1, Size: s.Session.Bytes() - s.Session.Offset}}
 	}
 	if answer {

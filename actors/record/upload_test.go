@@ -242,7 +242,8 @@ func TestFormatOfUploadInPlace(t *testing.T) {
 	for inPlace, want := range map[bool]uint32{false: Format, true: formatFileServers} {
 		state := transfer.State{Spec: request.Spec{ID: "a", Direction: request.Upload, Outgoing: request.Outgoing{InPlace: inPlace}}}
 		var body recordpb.Transfer
-		if encodeState(&body, &state); formatOf(&body) != want {
+		encodeState(&body, &state)
+		if formatOf(&body) != want {
 			t.Errorf("in place %v: format %d", inPlace, formatOf(&body))
 		}
 	}

@@ -156,7 +156,8 @@ func decodeWarm(m *recordpb.WarmState) warm.State {
 		Succeeded: FromTimestamp(m.GetSucceeded()), Next: FromTimestamp(m.GetNext()), ListWarnings: m.GetListWarnings(),
 		Obsolete: slices.Clone(m.GetObsolete()),
 	}
-	if s.Spec.Group.Task = nil; m.GetTask() != nil {
+	s.Spec.Group.Task = nil
+	if m.GetTask() != nil {
 		s.Spec.Group.Task = decodeTaskSpec(m.GetTask())
 	}
 	for _, in := range m.GetItems() {

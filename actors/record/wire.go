@@ -162,7 +162,8 @@ func updateEvent(id string, u *clusterpb.Update, sealer Sealer) (transfer.Event,
 		network := decodeNetwork(secret.GetNetwork())
 		ev.Network = &network
 	}
-	switch headers := decodeHeaders(secret.GetHeaders()); {
+	headers := decodeHeaders(secret.GetHeaders())
+	switch {
 	case u.GetHasHeaders():
 		ev.Headers = &headers
 	case u.GetSetHeaders():

@@ -90,7 +90,8 @@ func (h *History) live() {
 		if len(all) == 0 {
 			continue
 		}
-		switch last := &all[len(all)-1]; e.Process.Step {
+		last := &all[len(all)-1]
+		switch e.Process.Step {
 		case StepReady:
 			last.Ready = e.At
 		case StepEnd:

@@ -193,7 +193,8 @@ func (f *ftpSession) retrieve(s *scenario) {
 	for {
 		block, cut := s.read(opened, at, 16<<10)
 		_, err := data.Write(block)
-		if at += int64(len(block)); err != nil {
+		at += int64(len(block))
+		if err != nil {
 			status = 426
 		} else if cut {
 			status = [ftpCuts]int{ftpAborted: 426, ftpLocalError: 451, ftpConfirmedCut: status}[s.Variant%ftpCuts]

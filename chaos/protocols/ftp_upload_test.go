@@ -110,7 +110,8 @@ func (f *ftpSession) receive(s *scenario, name string, appends bool) {
 		s.mu.Lock()
 		file.writeAt(block[:passed], at)
 		s.mu.Unlock()
-		if at += int(passed); cut {
+		at += int(passed)
+		if cut {
 			status = [ftpCuts]int{ftpAborted: 426, ftpLocalError: 451, ftpConfirmedCut: status}[s.Variant%ftpCuts]
 		}
 		if cut || err != nil {

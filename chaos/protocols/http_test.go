@@ -118,7 +118,8 @@ func serveRange(rw http.ResponseWriter, r *http.Request, s *scenario, version, t
 	for at := first; r.Method != http.MethodHead; {
 		block, cut := s.read(version, at, min(16<<10, last+1-at))
 		_, err := rw.Write(block)
-		if at += int64(len(block)); cut || err != nil {
+		at += int64(len(block))
+		if cut || err != nil {
 			_ = http.NewResponseController(rw).Flush()
 			panic(http.ErrAbortHandler)
 		}

@@ -123,7 +123,8 @@ func serveS3(rw http.ResponseWriter, r *http.Request, s *scenario, store http.Ha
 		}
 	}
 	got := httptest.NewRecorder()
-	if store.ServeHTTP(got, r); cut {
+	store.ServeHTTP(got, r)
+	if cut {
 		panic(http.ErrAbortHandler)
 	}
 	for name, values := range got.Header() {

@@ -156,7 +156,8 @@ func (s *scenario) move(from, n int64) (passed int64, cut bool) {
 		n, cut = s.cuts[i]-from, true
 		s.cuts = slices.Delete(s.cuts, i, i+1)
 	}
-	if s.moved += n; s.changes() && s.version == 0 && s.moved >= s.ChangeAfter {
+	s.moved += n
+	if s.changes() && s.version == 0 && s.moved >= s.ChangeAfter {
 		s.version = 1
 		if s.onChange != nil {
 			s.onChange()

@@ -134,7 +134,8 @@ func (r *Receiver) take(req *http.Request, body []byte) *history.Delivery {
 	}
 	h.attempts++
 	d.Attempt = h.attempts
-	if r.number++; r.fault != "" && r.number%r.every == 0 {
+	r.number++
+	if r.fault != "" && r.number%r.every == 0 {
 		d.Reply = string(r.fault)
 	}
 	var e event

@@ -142,7 +142,8 @@ func TestBalanceConverges(t *testing.T) {
 		c, moved := randomModel(rand.New(rand.NewPCG(seed, 0)), jobsPerShard), map[int]int{}
 		for round, moves := 0, c.round(t); len(moves) > 0; round, moves = round+1, c.round(t) {
 			for _, m := range moves {
-				if moved[m.Shard]++; moved[m.Shard] > 4 || round > 15 {
+				moved[m.Shard]++
+				if moved[m.Shard] > 4 || round > 15 {
 					t.Fatalf("seed %d: shard %d makes move %d in round %d", seed, m.Shard, moved[m.Shard], round)
 				}
 			}

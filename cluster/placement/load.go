@@ -57,7 +57,8 @@ func (w Work) lasts(d time.Duration) bool { return w.Running == 0 || w.Left >= d
 func Offers(work []Work) (offers [measureCount]Offer) {
 	for i, m := range measures {
 		for _, w := range work {
-			if weight, o := m.weight(w), &offers[i]; weight > 0 {
+			weight, o := m.weight(w), &offers[i]
+			if weight > 0 {
 				if o.Total == 0 || weight < o.Smallest {
 					o.Smallest = weight
 				}

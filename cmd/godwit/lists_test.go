@@ -66,7 +66,8 @@ func listSite(dir string) http.HandlerFunc {
 func expandFiles(env *testscript.Env) error {
 	entries, err := os.ReadDir(env.WorkDir)
 	for _, entry := range entries {
-		if name := filepath.Join(env.WorkDir, entry.Name()); err == nil && !entry.IsDir() {
+		name := filepath.Join(env.WorkDir, entry.Name())
+		if err == nil && !entry.IsDir() {
 			var text []byte
 			if text, err = os.ReadFile(name); err == nil {
 				err = os.WriteFile(name, []byte(os.Expand(string(text), env.Getenv)), 0o600)

@@ -209,7 +209,8 @@ func TestCopiesAreNotMoreOpenThanTheirSources(t *testing.T) {
 		for _, name := range slices.Sorted(maps.Keys(modes)) {
 			w.succeeds(t, append([]string{"cp", source + name, copied + "/", "--if-exists=overwrite"}, flags...)...)
 			want := modes[name] &^ file.Umask()
-			if a, b := statCopy(t, synced, name).Mode(), statCopy(t, copied, name).Mode(); a != want || b != want {
+			a, b := statCopy(t, synced, name).Mode(), statCopy(t, copied, name).Mode()
+			if a != want || b != want {
 				t.Errorf("%s%s: sync gives %v and cp %v, want %v", source, name, a, b, want)
 			}
 		}

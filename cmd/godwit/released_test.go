@@ -282,7 +282,8 @@ func (r *released) checkResumed(names ...string) {
 	defer r.server.mu.Unlock()
 	for _, name := range names {
 		// Each response begins by reading 512 bytes, to detect the type of the content.
-		if served, again := r.server.served[name], r.server.again[name]; served == 0 || again >= 1<<20 {
+		served, again := r.server.served[name], r.server.again[name]
+		if served == 0 || again >= 1<<20 {
 			r.Errorf("%d bytes of %s were fetched, %d of them again, not the rest", served, name, again)
 		}
 	}

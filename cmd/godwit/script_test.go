@@ -145,7 +145,8 @@ type background struct {
 // stop ends the server and returns its error.
 func (b *background) stop() error {
 	b.once.Do(func() {
-		if b.err = b.cmd.Process.Signal(syscall.SIGTERM); b.err == nil {
+		b.err = b.cmd.Process.Signal(syscall.SIGTERM)
+		if b.err == nil {
 			b.err = b.cmd.Wait()
 		}
 	})

@@ -164,7 +164,8 @@ func (s *scriptSets) CreateCompletionGroup(_ context.Context, r *connect.Request
 	g.Status, g.Members = pb.CompletionGroup_OPEN, &pb.CompletionMembers{}
 	answer := proto.CloneOf(g)
 	if hook := answer.GetWebhook(); hook != nil {
-		if g.Webhook.Secret = ""; hook.GetSecret() == "" {
+		g.Webhook.Secret = ""
+		if hook.GetSecret() == "" {
 			hook.Secret = "whsec_sesame"
 		} else {
 			hook.Secret = ""

@@ -131,7 +131,8 @@ func TestFileThatGrows(t *testing.T) {
 	}
 	defer log.Close()
 	server.Intercept(func(r sftptest.Request, serve func()) sftptest.Status {
-		if serve(); r.Type == "fstat" || r.Type == "open" {
+		serve()
+		if r.Type == "fstat" || r.Type == "open" {
 			_, _ = log.WriteString("more\n") // the commands without --ignore-size show that this works
 		}
 		return sftptest.OK

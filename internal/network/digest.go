@@ -64,7 +64,8 @@ type digestLogin struct {
 
 // Credentials returns the value of Authorization or Proxy-Authorization for the next attempt.
 func (l *digestLogin) Credentials(cache *digestCache, r digestRequest) string {
-	if l.cache, l.request = cache, r; l.repeats == 0 {
+	l.cache, l.request = cache, r
+	if l.repeats == 0 {
 		l.nonce = cache.get(r)
 	}
 	if l.nonce == nil {

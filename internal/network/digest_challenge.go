@@ -30,7 +30,8 @@ func parseChallenges(values []string) []challenge {
 				continue
 			}
 			var value string
-			if value, rest = cutValue(strings.TrimLeft(after, " \t")); len(all) > 0 {
+			value, rest = cutValue(strings.TrimLeft(after, " \t"))
+			if len(all) > 0 {
 				all[len(all)-1].params[strings.ToLower(word)] = value
 			}
 		}

@@ -176,7 +176,8 @@ func (s *loginState) refusalFor(folder string, after time.Time) *errcode.Error {
 		if time.Since(r.at) >= refusalMemory || !r.began.After(after) {
 			continue
 		}
-		if count++; count == maxRefusedFolders || r.folder == folder {
+		count++
+		if count == maxRefusedFolders || r.folder == folder {
 			return &r.err
 		}
 	}

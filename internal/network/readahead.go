@@ -41,7 +41,8 @@ func (a *readAhead) read(conn io.Reader, p []byte) (int, error) {
 		a.backlog, a.unread, a.err = n == readAheadSize, a.buffer[:n], err
 	}
 	n := copy(p, a.unread)
-	if a.unread = a.unread[n:]; len(a.unread) > 0 {
+	a.unread = a.unread[n:]
+	if len(a.unread) > 0 {
 		return n, nil
 	}
 	readAheadBuffers.Put(a.buffer)

@@ -48,7 +48,8 @@ func TestReadAheadFollowsTheBacklog(t *testing.T) {
 		calls, large := 0, 0
 		source := io.LimitReader(rand.NewChaCha8([32]byte{}), size)
 		conn := readerFunc(func(p []byte) (int, error) {
-			if calls++; len(p) > minBulkRead {
+			calls++
+			if len(p) > minBulkRead {
 				large++
 			}
 			return source.Read(p[:min(len(p), available)])

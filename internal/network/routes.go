@@ -151,7 +151,8 @@ func (t *Route) SetHost(r *http.Request, headers []place.Header) {
 		if h.Name != "Host" {
 			continue
 		}
-		if r.Host = h.Value; t.forwards && !place.SchemeNamed(r.URL.Scheme).TLS {
+		r.Host = h.Value
+		if t.forwards && !place.SchemeNamed(r.URL.Scheme).TLS {
 			r.URL.Opaque = "//" + r.URL.Host + r.URL.EscapedPath()
 		}
 	}

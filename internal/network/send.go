@@ -50,7 +50,8 @@ func (t *Route) Send(x *Exchange, transport *http.Transport, r *http.Request, au
 	case http.StatusUnauthorized:
 		auth.Repeat = auth.server.Refused(response.Header.Values("Www-Authenticate"))
 	case http.StatusProxyAuthRequired:
-		if auth.Repeat = auth.proxy.Refused(response.Header.Values("Proxy-Authenticate")); !auth.Repeat {
+		auth.Repeat = auth.proxy.Refused(response.Header.Values("Proxy-Authenticate"))
+		if !auth.Repeat {
 			_ = response.Body.Close()
 			return nil, errProxyAuth(response.Header)
 		}

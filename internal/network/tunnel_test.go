@@ -58,12 +58,14 @@ func reachAll(t *testing.T, configured, n place.Network, servers ...string) map[
 			x := NewExchange(t.Context(), u.Host, route.Proxy)
 			defer x.Cancel(nil)
 			response, err := route.Send(x, transport, (&http.Request{URL: u, Header: http.Header{}}).WithContext(x.Context), &Auth{})
-			if results[u.Scheme+" "+name] = err; err == nil {
+			results[u.Scheme+" "+name] = err
+			if err == nil {
 				_ = response.Body.Close()
 			}
 		}
 		conn, err := NewTransport(config, "sftp").Dial(t.Context(), n, u.Host)
-		if results["tunnel"] = err; err == nil {
+		results["tunnel"] = err
+		if err == nil {
 			_ = conn.Close()
 		}
 	}

@@ -84,7 +84,8 @@ func LoadConfig(env Environment, file string, options []string) (*Config, error)
 
 // read reads a file of the user, or one of the system. The latter may be missing or unreadable.
 func (c *Config) read(file string, system bool) ([]line, error) {
-	if c.files++; c.files > maxFiles {
+	c.files++
+	if c.files > maxFiles {
 		return nil, fmt.Errorf("more than %d files are included; %s may include itself", maxFiles, file)
 	}
 	text, err := os.ReadFile(file)

@@ -171,7 +171,8 @@ var variable = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(
 // path expands the name of a file, and makes it absolute.
 func (s *search) path(name string, h *Host) string {
 	env := s.config.env
-	if name = s.config.expandHome(s.expand(name, h)); env == nil {
+	name = s.config.expandHome(s.expand(name, h))
+	if env == nil {
 		return name
 	}
 	name = variable().ReplaceAllStringFunc(name, func(reference string) string {

@@ -22,10 +22,12 @@ func TestFieldsAreCopiedBothWays(t *testing.T) {
 		t.Errorf("encoded %v, want %v", message, want)
 	}
 	got := options{Untagged: "kept"}
-	if mapping.Decode(&got, message); got != (options{"a", 7, true, "kept"}) {
+	mapping.Decode(&got, message)
+	if got != (options{"a", 7, true, "kept"}) {
 		t.Errorf("decoded %+v", got)
 	}
-	if mapping.Decode(&got, nil); got != (options{Untagged: "kept"}) {
+	mapping.Decode(&got, nil)
+	if got != (options{Untagged: "kept"}) {
 		t.Errorf("decoded nil as %+v", got)
 	}
 }

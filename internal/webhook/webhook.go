@@ -190,7 +190,8 @@ func (w *Client) send(ctx context.Context, u *url.URL, d Delivery, auth *network
 		x.Cancel(nil)
 		return nil, nil, err
 	}
-	if x.Response = resp; auth.Repeat {
+	x.Response = resp
+	if auth.Repeat {
 		x.Discard()
 		return w.send(ctx, u, d, auth)
 	}

@@ -287,7 +287,8 @@ func TestListPages(t *testing.T) {
 		for _, m := range page.Msg.GetTransfers() {
 			ids = append(ids, m.GetId())
 		}
-		if req.PageToken = page.Msg.GetNextPageToken(); req.PageToken == "" {
+		req.PageToken = page.Msg.GetNextPageToken()
+		if req.PageToken == "" {
 			break
 		}
 	}

@@ -88,7 +88,8 @@ func (r *bulkRun) selected(ctx context.Context) error {
 			q.Descending, q.After = true, actors.Cursor{Key: began.UnixNano() + 1}
 		}
 	}
-	if q.Statuses = fitting(q.Statuses, r.job.Statuses); len(q.Statuses) == 0 {
+	q.Statuses = fitting(q.Statuses, r.job.Statuses)
+	if len(q.Statuses) == 0 {
 		return nil
 	}
 	for {

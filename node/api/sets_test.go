@@ -300,7 +300,8 @@ func TestListsOfSets(t *testing.T) {
 			for _, m := range page.Msg.GetTasks() {
 				ids = append(ids, m.GetId())
 			}
-			if req.PageToken = page.Msg.GetNextPageToken(); req.PageToken == "" {
+			req.PageToken = page.Msg.GetNextPageToken()
+			if req.PageToken == "" {
 				break
 			}
 		}

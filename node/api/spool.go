@@ -63,7 +63,8 @@ func (r *spooled) Read(p []byte) (int, error) {
 
 func (r *spooled) take(data []byte) {
 	r.rest = data
-	if r.size += int64(len(data)); r.size > maxSpooled {
+	r.size += int64(len(data))
+	if r.size > maxSpooled {
 		r.err = errcode.Errorf(errcode.TooLarge, "at most %d bytes are spooled at a time", int64(maxSpooled))
 	}
 }

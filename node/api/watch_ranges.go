@@ -39,7 +39,8 @@ func without(ranges, others []*pb.Range) []*pb.Range {
 			if other > from {
 				out = append(out, &pb.Range{Offset: from, Length: other - from})
 			}
-			if from = max(from, otherEnd); otherEnd > end {
+			from = max(from, otherEnd)
+			if otherEnd > end {
 				break // it covers some of the next range too
 			}
 			others = others[1:]

@@ -143,7 +143,8 @@ func (r *Registry) assign(c *caller, id string, first bool) (added bool) {
 func (r *Registry) unassign(c *caller, id string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.workers[id] = slices.DeleteFunc(r.workers[id], func(w *caller) bool { return w == c }); len(r.workers[id]) == 0 {
+	r.workers[id] = slices.DeleteFunc(r.workers[id], func(w *caller) bool { return w == c })
+	if len(r.workers[id]) == 0 {
 		delete(r.workers, id)
 	}
 }

@@ -69,7 +69,8 @@ func (l *Log) swap(file *os.File) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	old := l.file
-	if l.file = file; old == nil {
+	l.file = file
+	if old == nil {
 		return nil
 	}
 	return old.Close()

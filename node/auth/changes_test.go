@@ -87,7 +87,8 @@ func TestTwoNodesCannotGiveAwayTheSameRoot(t *testing.T) {
 			})
 		}
 		both.Wait()
-		if slices.Sort(codes); !slices.Equal(codes, []errcode.Code{"", errcode.NamespaceInvalid}) {
+		slices.Sort(codes)
+		if !slices.Equal(codes, []errcode.Code{"", errcode.NamespaceInvalid}) {
 			t.Errorf("results: %q", codes)
 		}
 	})

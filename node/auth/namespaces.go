@@ -73,7 +73,8 @@ func (r *Registry) CreateNamespace(ctx context.Context, wanted *pb.Namespace) (*
 	}
 	err := r.change(ctx, func(m *recordpb.Teams) error {
 		if existing, err := findNamespace(m, n.GetName()); err == nil {
-			if n.Created = existing.GetCreated(); !proto.Equal(n, existing) {
+			n.Created = existing.GetCreated()
+			if !proto.Equal(n, existing) {
 				return errcode.Errorf(errcode.NamespaceExists, "namespace %s exists with other settings", n.GetName())
 			}
 			return nil

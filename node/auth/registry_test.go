@@ -106,7 +106,8 @@ func TestCallsDoNotWaitForTheStoreWhileTheCopyIsInUse(t *testing.T) {
 		for range 60 {
 			time.Sleep(time.Second)
 			began := time.Now()
-			if must(r.Current(t.Context())); time.Since(began) > 0 {
+			must(r.Current(t.Context()))
+			if time.Since(began) > 0 {
 				t.Fatalf("a call waited %s", time.Since(began))
 			}
 		}

@@ -311,7 +311,8 @@ func leftovers(t *testing.T, p *testObjects) {
 	unreadable := recordKey(kindTransfer, "unreadable")
 	w.raw(unreadable, []byte{0xff})
 	cfg.Repair, cfg.Unclaimed = true, true
-	if check(t, cfg); !p.has(t, orphan) || !p.has(t, stranger) {
+	check(t, cfg)
+	if !p.has(t, orphan) || !p.has(t, stranger) {
 		t.Error("something was deleted although a record that may name it cannot be read")
 	}
 	rec, _ := w.records.Get(t.Context(), unreadable)
@@ -319,11 +320,13 @@ func leftovers(t *testing.T, p *testObjects) {
 		t.Fatal(err)
 	}
 	cfg.Unclaimed = false
-	if check(t, cfg); p.has(t, orphan) || p.has(t, partial) || !p.has(t, stranger) {
+	check(t, cfg)
+	if p.has(t, orphan) || p.has(t, partial) || !p.has(t, stranger) {
 		t.Error("repairing deletes what is ours and nothing else")
 	}
 	cfg.Unclaimed = true
-	if check(t, cfg); p.has(t, stranger) {
+	check(t, cfg)
+	if p.has(t, stranger) {
 		t.Error("what is unclaimed was not deleted")
 	}
 	for what, up := range kept {
@@ -368,14 +371,16 @@ func TestANodeGoesOnMeanwhile(t *testing.T) {
 	cfg.Objects["file"] = &hookStore{p.store, func() {
 		w.put(kindTransfer, "a", download("a", "RUNNING", "file://"+p.results+"/a", up))
 	}}
-	if check(t, cfg); !p.has(t, up) {
+	check(t, cfg)
+	if !p.has(t, up) {
 		t.Error("the upload of a live transfer was deleted")
 	}
 	// An upload that changes after it was listed stays too.
 	other := p.beginUpload(t, p.results+"/b", "nonce.1")
 	p.age()
 	cfg.Objects["file"] = &hookStore{p.store, func() { p.touch(t, other) }}
-	if check(t, cfg); !p.has(t, other) {
+	check(t, cfg)
+	if !p.has(t, other) {
 		t.Error("an upload was deleted although it grows")
 	}
 }

@@ -81,7 +81,8 @@ func TestClientFollowsThrottling(t *testing.T) {
 		if took := createAll(t.Context(), c, "recovered", 100); took > latency {
 			t.Errorf("100 writes took %v after the throttling has ended", took)
 		}
-		if time.Sleep(congestionMemory); c.Congested() {
+		time.Sleep(congestionMemory)
+		if c.Congested() {
 			t.Error("a backlog is reported after its end")
 		}
 	})
@@ -101,7 +102,8 @@ func TestHandoverPassesNormalRequests(t *testing.T) {
 			synctest.Wait()
 		}
 		l.release()
-		if synctest.Wait(); order != "hnhnhn" {
+		synctest.Wait()
+		if order != "hnhnhn" {
 			t.Errorf("the order is %s, want hnhnhn", order)
 		}
 	})

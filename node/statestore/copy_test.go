@@ -280,7 +280,8 @@ type failingStore struct {
 }
 
 func (f failingStore) Create(ctx context.Context, key string, body []byte) (storage.Version, error) {
-	if *f.left--; *f.left == 0 {
+	*f.left--
+	if *f.left == 0 {
 		return "", &storage.Error{Op: "create", Name: key, Kind: storage.ErrDenied}
 	}
 	return f.RecordStore.Create(ctx, key, body)
@@ -318,7 +319,8 @@ type failingDeleteStore struct {
 }
 
 func (u failingDeleteStore) Delete(ctx context.Context, key string, old storage.Version) error {
-	if *u.left--; *u.left == 0 {
+	*u.left--
+	if *u.left == 0 {
 		return &storage.Error{Op: "delete", Name: key, Kind: storage.ErrDenied}
 	}
 	return u.RecordStore.Delete(ctx, key, old)

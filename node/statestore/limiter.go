@@ -45,7 +45,8 @@ func (q *queue) len() int { return q.waiting.Len() + q.handovers.Len() }
 // pop removes the next request from a queue that is not empty.
 func (q *queue) pop() chan int {
 	from := &q.waiting
-	if q.handoverLast = q.handovers.Len() > 0 && (!q.handoverLast || from.Len() == 0); q.handoverLast {
+	q.handoverLast = q.handovers.Len() > 0 && (!q.handoverLast || from.Len() == 0)
+	if q.handoverLast {
 		from = &q.handovers
 	}
 	return from.Remove(from.Front()).(chan int)

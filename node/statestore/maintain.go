@@ -96,7 +96,8 @@ func Check(ctx context.Context, cfg config.Config, buckets []string, repair, unc
 		// The key in the data folder is only a guess, because a store in a different folder may use
 		// a different key.
 		guess := &guessedKey{sealer: sealer}
-		if check.Sealer = guess; cfg.SecretsKeyFile != "" || (at.Dir == filepath.Join(cfg.DataDir, config.StateFolder) && sealer != nil) {
+		check.Sealer = guess
+		if cfg.SecretsKeyFile != "" || (at.Dir == filepath.Join(cfg.DataDir, config.StateFolder) && sealer != nil) {
 			check.Sealer = sealer
 		}
 		if err := addPlaces(&check, cfg, at, buckets); err != nil {

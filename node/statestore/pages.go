@@ -36,7 +36,8 @@ func (c *checker) checkPages(ctx context.Context) error {
 		f := Finding{Severity: SeverityWarning, Subject: owner.Prefix, Detail: "pages of a sync that no longer exists"}
 		if c.Repair {
 			err := pages.Open(c.Pages, owner.Prefix).Remove(ctx)
-			if f.Removed = err == nil; err != nil {
+			f.Removed = err == nil
+			if err != nil {
 				f.Detail += "; they cannot be deleted: " + err.Error()
 			}
 		}

@@ -30,7 +30,8 @@ func TestDiskSpaceOfAFileSystemThatHangs(t *testing.T) {
 			d.Collect(out)
 			return len(out)
 		}
-		if first, second := count(), count(); first != 1 || second != 1 || calls.Load() != 1 {
+		first, second := count(), count()
+		if first != 1 || second != 1 || calls.Load() != 1 {
 			t.Errorf("%d and %d folders, %d calls", first, second, calls.Load())
 		}
 		close(hangs)

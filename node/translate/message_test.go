@@ -239,7 +239,8 @@ func TestBytesTotal(t *testing.T) {
 func TestBytesOnWireNeverFall(t *testing.T) {
 	running := record.Snapshot{OnWire: 9, State: transfer.State{OnWire: 5}}
 	atRest := record.Snapshot{State: transfer.State{OnWire: 9}}
-	if a, b := progress(&running).GetBytesOnWire(), progress(&atRest).GetBytesOnWire(); a != 9 || b != 9 {
+	a, b := progress(&running).GetBytesOnWire(), progress(&atRest).GetBytesOnWire()
+	if a != 9 || b != 9 {
 		t.Fatalf("running %d, at rest %d, want 9", a, b)
 	}
 }

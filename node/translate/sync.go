@@ -140,7 +140,8 @@ func SyncField(e *errcode.Error) *errcode.Error {
 		return fieldOf(e, (*pb.Sync)(nil), "sync", nil)
 	}
 	inner := *e
-	if inner.Field = field; field == "" {
+	inner.Field = field
+	if field == "" {
 		inner.Field = "sync.template"
 		return &inner
 	}

@@ -137,7 +137,8 @@ func syncSettings(spec *syncs.Spec) *pb.Sync {
 		m.MaxDelete = fmt.Sprintf("%g%%", *limit.Percent)
 	}
 	if t := spec.Task; t != nil {
-		if m.Exec = t.Command; t.URL != "" {
+		m.Exec = t.Command
+		if t.URL != "" {
 			m.Webhook = &pb.Webhook{Url: place.RedactWebhook(t.URL)}
 		}
 	}

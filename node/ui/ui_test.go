@@ -67,7 +67,8 @@ func TestEachScreenLoadsFastOverASlowLink(t *testing.T) {
 		for _, size := range sizes {
 			total += size
 		}
-		if t.Logf("%s loads %d bytes", screen, total); total > maxFirstLoad {
+		t.Logf("%s loads %d bytes", screen, total)
+		if total > maxFirstLoad {
 			t.Errorf("%s loads more than %d bytes", screen, maxFirstLoad)
 		}
 		maps.Copy(used, sizes)

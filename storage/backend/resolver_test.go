@@ -44,7 +44,8 @@ func TestResolver(t *testing.T) {
 			t.Errorf("Resolve(%+v) = %v, %v", tc.at, got, err)
 		}
 	}
-	if r.Close(); web.closed != 1 || files.closed != 0 {
+	r.Close()
+	if web.closed != 1 || files.closed != 0 {
 		t.Errorf("Close closed the client %d times and the other backend %d times", web.closed, files.closed)
 	}
 }

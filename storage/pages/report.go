@@ -47,7 +47,8 @@ func (s *Store) Report(ctx context.Context, run int64, table syncs.Table, gaps [
 			}
 			selected := page.Entries[:0]
 			for _, e := range page.Entries {
-				if e.Outcome = e.OutcomeIn(run); wanted(e.Outcome) {
+				e.Outcome = e.OutcomeIn(run)
+				if wanted(e.Outcome) {
 					selected = append(selected, e)
 				}
 			}
@@ -72,7 +73,8 @@ func (s *Store) Failures(ctx context.Context, run int64, table syncs.Table, gaps
 				failures = syncs.AddFailure(failures, e.Path, e.Err)
 			}
 		}
-		if read++; read == len(gaps)+maxFailurePages {
+		read++
+		if read == len(gaps)+maxFailurePages {
 			break
 		}
 	}

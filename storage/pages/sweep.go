@@ -88,7 +88,8 @@ func list(ctx context.Context, objects Objects, prefix string) iter.Seq2[storage
 				return
 			}
 			for _, object := range listed {
-				if after = object.Key; !yield(object, nil) {
+				after = object.Key
+				if !yield(object, nil) {
 					return
 				}
 			}

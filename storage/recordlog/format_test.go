@@ -136,7 +136,8 @@ func FuzzScan(f *testing.F) {
 
 // Versions order by sequence and differ by random bytes.
 func TestVersions(t *testing.T) {
-	if a, b := version(1, 9), version(2, 0); a >= b || a == version(1, 8) || len(a) != 32 {
+	a, b := version(1, 9), version(2, 0)
+	if a >= b || a == version(1, 8) || len(a) != 32 {
 		t.Fatalf("%q, %q", a, b)
 	}
 	if got := string(version(1, 2)); got != "00000000000000010000000000000002" {

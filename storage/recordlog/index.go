@@ -105,7 +105,8 @@ func (k *index) remove(key string) (old location, ok bool) {
 	}
 	old = k.blocks[block][at]
 	k.len--
-	if k.blocks[block] = slices.Delete(k.blocks[block], at, at+1); len(k.blocks[block]) == 0 {
+	k.blocks[block] = slices.Delete(k.blocks[block], at, at+1)
+	if len(k.blocks[block]) == 0 {
 		k.blocks = slices.Delete(k.blocks, block, block+1)
 	}
 	return old, true

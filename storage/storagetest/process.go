@@ -58,7 +58,8 @@ func KillAfter(t *testing.T, cmd *exec.Cmd, acks int) (last string) {
 	for seen := 0; lines.Scan(); {
 		if ack, ok := strings.CutPrefix(lines.Text(), "ack "); ok {
 			last = ack
-			if seen++; seen == acks {
+			seen++
+			if seen == acks {
 				if err := cmd.Process.Kill(); err != nil {
 					t.Fatal(err)
 				}

@@ -91,7 +91,8 @@ func TestNewTimeIsCopied(t *testing.T) {
 	p.from.put("a", "x")
 	p.run()
 	info, err := os.Stat(filepath.Join(p.to.folder, "a"))
-	if must(t, err); !info.ModTime().Equal(p.from.clock) {
+	must(t, err)
+	if !info.ModTime().Equal(p.from.clock) {
 		t.Errorf("the copy has the time %v, want %v", info.ModTime(), p.from.clock)
 	}
 	p.finish(p.plan(), noReads)
@@ -149,7 +150,8 @@ func TestChecksumsCoverFilesThatAreAlreadyThere(t *testing.T) {
 			t.Errorf("%v: %d files are verified; %v", ends, verified(), err)
 		}
 		delete(p.spec.Checksums, "bad")
-		if p.finish(p.plan(), noReads); verified() != 1 {
+		p.finish(p.plan(), noReads)
+		if verified() != 1 {
 			t.Errorf("%v: %d files are verified in a later run", ends, verified())
 		}
 

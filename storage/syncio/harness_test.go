@@ -247,7 +247,8 @@ func (p *pair) finish(entries []syncs.Entry, hooks syncio.Hooks, want ...string)
 			got = append(got, e.Path+"="+outcome.String())
 		}
 	}
-	if p.index = entries; !slices.Equal(got, want) || len(p.gaps) > 0 {
+	p.index = entries
+	if !slices.Equal(got, want) || len(p.gaps) > 0 {
 		p.Fatalf("run %d: got %q with gaps %v, want %q", p.number, got, p.gaps, want)
 	}
 }

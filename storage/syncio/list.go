@@ -100,7 +100,8 @@ func (l *listing) list(ctx context.Context) *errcode.Error {
 				f = syncs.File{Path: f.Path + "/", Err: e}
 			}
 		}
-		if l.begun = true; !l.yield(f) {
+		l.begun = true
+		if !l.yield(f) {
 			break
 		}
 	}

@@ -96,7 +96,8 @@ func New(backends *backend.Resolver, spec *syncs.Spec, rules *syncs.Rules) (*Syn
 		return nil, err
 	}
 	s.destination.inPlace = t.Outgoing.InPlace
-	if to.Place = place.Of(spec.BackupDir); to.URL() != "" {
+	to.Place = place.Of(spec.BackupDir)
+	if to.URL() != "" {
 		if s.backup, err = newEnd(backends, to, false); err != nil {
 			return nil, err
 		}

@@ -120,7 +120,8 @@ func TestChangesAfterTheListing(t *testing.T) {
 
 func TestMissingSource(t *testing.T) {
 	p := newPair(t, "file", "file")
-	if p.plan(); len(p.gaps) != 1 || p.gaps[0].AtDestination || p.gaps[0].Err.Code != errcode.SourceMissing {
+	p.plan()
+	if len(p.gaps) != 1 || p.gaps[0].AtDestination || p.gaps[0].Err.Code != errcode.SourceMissing {
 		t.Fatalf("gaps: %v", p.gaps)
 	}
 	p.from.put("a", "x")
@@ -214,7 +215,8 @@ func TestTimesAndPermissions(t *testing.T) {
 		must(t, os.Chmod(filepath.Join(p.from.folder, "a"), mode))
 		p.run([]string{"a=new"}[i:]...)
 		info, err := os.Stat(filepath.Join(p.to.folder, "a"))
-		if must(t, err); info.Mode() != mode.Perm() || !info.ModTime().Equal(p.from.clock) {
+		must(t, err)
+		if info.Mode() != mode.Perm() || !info.ModTime().Equal(p.from.clock) {
 			t.Errorf("mode %v, time %v", info.Mode(), info.ModTime())
 		}
 	}
@@ -256,7 +258,8 @@ func TestOneRequestForEachFile(t *testing.T) {
 		entries := p.plan()
 		var requests atomic.Int32
 		p.fake.SetFaults(func(s3test.Call) s3test.Fault { requests.Add(1); return s3test.Fault{} })
-		if p.finish(entries, syncio.Hooks{}, "a=new", "b=new"); requests.Load() != 2 {
+		p.finish(entries, syncio.Hooks{}, "a=new", "b=new")
+		if requests.Load() != 2 {
 			t.Errorf("%v: %d requests for 2 files", ends, requests.Load())
 		}
 	}
@@ -271,7 +274,8 @@ func TestLargeFile(t *testing.T) {
 	p.finish(entries, syncio.Hooks{Large: func(int, syncs.Entry) { calls++ }}, "large=pending")
 	p.to.put("large", "")
 	must(t, os.Truncate(filepath.Join(p.to.folder, "large"), syncs.LargeFile+1))
-	if must(t, p.Finish(t.Context(), &entries[0])); calls != 1 || entries[0].Action != syncs.NoAction {
+	must(t, p.Finish(t.Context(), &entries[0]))
+	if calls != 1 || entries[0].Action != syncs.NoAction {
 		t.Fatalf("%d calls, %+v", calls, entries[0])
 	}
 	p.finish(p.plan(), noReads)
@@ -322,7 +326,8 @@ func TestGuardStopsAllChanges(t *testing.T) {
 	p.from.put("new", "x")
 	entries, refusal := p.plan(), errors.New("no lease")
 	hooks := syncio.Hooks{Guard: func(context.Context) error { return refusal }}
-	if a, d := p.Apply(t.Context(), entries, hooks), p.Delete(t.Context(), entries, hooks); !errors.Is(a, refusal) || !errors.Is(d, refusal) {
+	a, d := p.Apply(t.Context(), entries, hooks), p.Delete(t.Context(), entries, hooks)
+	if !errors.Is(a, refusal) || !errors.Is(d, refusal) {
 		t.Errorf("%v, %v", a, d)
 	}
 	p.to.expect(map[string]string{"old": "x"})
@@ -354,7 +359,8 @@ func TestSeededFaults(t *testing.T) {
 			defer cancel()
 			done := 0
 			err := p.Apply(ctx, slices.Clone(entries), syncio.Hooks{Concurrency: 3, Done: func(int, syncs.Entry) {
-				if done++; done == 4 {
+				done++
+				if done == 4 {
 					cancel()
 				}
 			}})

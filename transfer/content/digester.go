@@ -131,7 +131,8 @@ func (d *Digester) Restore(state []byte) bool {
 // computed is "".
 func (d *Digester) Sums() (sum, other string) {
 	for i, h := range d.hashes {
-		if digits := hex.EncodeToString(h.Sum(nil)); d.names[i] == "sha256" {
+		digits := hex.EncodeToString(h.Sum(nil))
+		if d.names[i] == "sha256" {
 			sum = digits
 		} else {
 			other = digits

@@ -95,7 +95,8 @@ func (d *Dispatcher) TakeFrom(worker, part int) bool {
 	for i, r := range d.free {
 		if r.first <= part && part <= r.last {
 			d.taken[worker] = run{part, r.last}
-			if d.free[i].last = part - 1; d.free[i].len() == 0 {
+			d.free[i].last = part - 1
+			if d.free[i].len() == 0 {
 				d.free = slices.Delete(d.free, i, i+1)
 			}
 			return true
@@ -219,7 +220,8 @@ func (d *Dispatcher) pick() (run, bool) {
 	}
 	if d.inOrder && !d.endless {
 		r := run{d.free[0].first, d.free[0].first}
-		if d.free[0].first++; d.free[0].len() == 0 {
+		d.free[0].first++
+		if d.free[0].len() == 0 {
 			d.free = slices.Delete(d.free, 0, 1)
 		}
 		return r, true

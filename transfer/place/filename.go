@@ -87,7 +87,8 @@ func shorten(name string) string {
 	if dot < 0 {
 		return chars.Cut(name, maxName)
 	}
-	if inner := strings.LastIndexByte(tail[:dot], '.'); strings.HasSuffix(tail[:dot], ".tar") {
+	inner := strings.LastIndexByte(tail[:dot], '.')
+	if strings.HasSuffix(tail[:dot], ".tar") {
 		dot = inner
 	}
 	return chars.Cut(name, maxName-len(tail[dot:])) + tail[dot:]

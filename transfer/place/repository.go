@@ -78,7 +78,8 @@ func (p RepoPath) String() string {
 	if reserved := slices.Contains(repoTypes, org) || slices.Contains(repoTypes, org+"s") || org == "buckets" || org == "kernels"; reserved || p.Type != repoTypes[0] {
 		root += p.Type + "/"
 	}
-	if root += p.ID; p.Revision != "" {
+	root += p.ID
+	if p.Revision != "" {
 		root += "@" + url.PathEscape(p.Revision)
 	}
 	return BelowURL(root+"/", p.Path)

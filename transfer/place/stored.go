@@ -49,7 +49,8 @@ func escapeLocal(path string) string {
 	}
 	var out strings.Builder
 	for i := range len(path) {
-		if out.WriteByte(path[i]); isEscape(path[i:]) {
+		out.WriteByte(path[i])
+		if isEscape(path[i:]) {
 			out.WriteString("25")
 		}
 	}

@@ -175,7 +175,8 @@ func normalizeAllowedHosts(s *Spec) *errcode.Error {
 		if err != nil {
 			return err
 		}
-		if s.Outgoing.AllowedHosts[i] = place.OriginOf(url); url != place.OriginOf(url)+"/" {
+		s.Outgoing.AllowedHosts[i] = place.OriginOf(url)
+		if url != place.OriginOf(url)+"/" {
 			return errcode.Invalid(errcode.URLInvalid, field, "a server is written https://HOST or https://HOST:PORT, without a path")
 		}
 	}

@@ -132,7 +132,8 @@ func TestOutcomes(t *testing.T) {
 	w := newWorld()
 	step := func(want string) {
 		t.Helper()
-		if w.run(t); w.outcomes() != want {
+		w.run(t)
+		if w.outcomes() != want {
 			t.Fatalf("run %d:\n got %s\nwant %s", w.rules.Run, w.outcomes(), want)
 		}
 	}
@@ -175,7 +176,8 @@ func TestRecentSourceIsComparedAgain(t *testing.T) {
 	w.run(t)
 	w.source["a"] = file{"two", w.rules.Started}
 	w.rules.Started = w.rules.Started.Add(time.Hour)
-	if w.run(t); w.destination["a"].content != "two" {
+	w.run(t)
+	if w.destination["a"].content != "two" {
 		t.Error("a change with the same size and time was missed")
 	}
 	if page := w.plan(t)[0]; page.Counts.Pending.Files != 0 {
@@ -196,7 +198,8 @@ func TestCoarseListingNeedsStat(t *testing.T) {
 			t.Fatalf("action %d", e.Action)
 		}
 		e.Source = &tc.stat
-		if rules.DecideExactly(&e); e.Action != tc.want {
+		rules.DecideExactly(&e)
+		if e.Action != tc.want {
 			t.Errorf("%+v: action %d, want %d", tc.stat, e.Action, tc.want)
 		}
 	}
@@ -248,7 +251,8 @@ func spoiler(r *rand.Rand) func([]File) []File {
 			return files
 		}
 		i := r.IntN(len(files) - 1)
-		switch folder := files[i].Path[:2]; kind {
+		folder := files[i].Path[:2]
+		switch kind {
 		case 0:
 			rest := slices.DeleteFunc(slices.Clone(files[i:]), func(f File) bool { return strings.HasPrefix(f.Path, folder) })
 			return slices.Concat(files[:i], []File{{Path: folder, Err: failure}}, rest)
@@ -272,11 +276,13 @@ func TestRandomRuns(t *testing.T) {
 		for run := range 8 {
 			for n := range 12 {
 				path := fmt.Sprintf("%c/%d", 'a'+r.IntN(3), r.IntN(6))
-				if w.source[path] = (file{fmt.Sprint(r.IntN(20)), epoch.Add(-time.Duration(run*100+n) * time.Second)}); r.IntN(3) == 0 {
+				w.source[path] = file{fmt.Sprint(r.IntN(20)), epoch.Add(-time.Duration(run*100+n) * time.Second)}
+				if r.IntN(3) == 0 {
 					delete(w.source, path)
 				}
 			}
-			if w.spoil, w.restartEvery = nil, 0; r.IntN(2) == 0 && run < 7 {
+			w.spoil, w.restartEvery = nil, 0
+			if r.IntN(2) == 0 && run < 7 {
 				w.spoil = spoiler(r)
 			} else {
 				w.restartEvery = r.IntN(3)
@@ -303,7 +309,8 @@ func TestFilteredFilesAreNotDeleted(t *testing.T) {
 	w.rules.Delete, w.rules.Filter.MaxSize = DeleteAll, 3
 	w.source["a"] = file{"one", epoch}
 	w.destination = map[string]file{"large": {"three", epoch}, "small": {"two", epoch}}
-	if w.run(t); w.outcomes() != "a:new small:deleted" {
+	w.run(t)
+	if w.outcomes() != "a:new small:deleted" {
 		t.Error(w.outcomes())
 	}
 }
@@ -325,7 +332,8 @@ func TestFileOfAnUnfinishedRunIsNotAdoptedByItsTime(t *testing.T) {
 	w.index = [][]Entry{w.plan(t)[0].Entries}
 	w.destination["a"] = w.source["a"]
 	w.source["a"] = file{"two", epoch}
-	if w.run(t); w.destination["a"].content != "two" {
+	w.run(t)
+	if w.destination["a"].content != "two" {
 		t.Error(w.outcomes())
 	}
 }

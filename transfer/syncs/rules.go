@@ -93,7 +93,8 @@ func (r *Rules) Decide(path string, source, destination *content.Version, last *
 	case !r.Filter.SelectsPath(path):
 		e.ignore()
 	case source == nil:
-		if r.decideExtra(&e); e.Outcome == Ignored && len(r.Filter.Files) > 0 {
+		r.decideExtra(&e)
+		if e.Outcome == Ignored && len(r.Filter.Files) > 0 {
 			e.repeat(Vanished) // the user has listed the path
 		}
 	default:

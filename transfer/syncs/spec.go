@@ -314,7 +314,8 @@ func normalizeLists(s *Spec) *errcode.Error {
 		}
 		sums[path], size = sum, size+len(path)+len(sum.Digits)
 	}
-	if s.Checksums = sums; size > maxListed {
+	s.Checksums = sums
+	if size > maxListed {
 		return errcode.Invalid(errcode.TooLarge, "filter", "patterns, paths and checksums have %d bytes together, more than the limit of 1 MiB; split the sync by subfolder", size)
 	}
 	selection := s.Selection()

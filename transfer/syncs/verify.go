@@ -63,7 +63,8 @@ func (e *Entry) audit(found *content.Version, read bool) {
 
 // VerifyCRC64 ends the action Verify of an entry from [Audit] with the checksum of the destination.
 func (e *Entry) VerifyCRC64(crc uint64) {
-	if e.Action = NoAction; crc != e.Synced.CRC64 {
+	e.Action = NoAction
+	if crc != e.Synced.CRC64 {
 		e.Fail(errcode.Errorf(errcode.DestChanged, "the content has changed: its CRC-64/NVME is %016x, not %016x", crc, e.Synced.CRC64))
 	}
 }

@@ -207,7 +207,8 @@ func FuzzExpand(f *testing.F) {
 		if err1 != nil || err2 != nil || !place.SchemeOf(source).HasHost() {
 			return
 		}
-		if n, m := strings.Count(before.EscapedPath(), "/"), strings.Count(after.EscapedPath(), "/"); before.Path != "" && n != m {
+		n, m := strings.Count(before.EscapedPath(), "/"), strings.Count(after.EscapedPath(), "/")
+		if before.Path != "" && n != m {
 			t.Errorf("%q became %q", source, got.Source.URL())
 		}
 	})

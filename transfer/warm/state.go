@@ -258,7 +258,8 @@ func (s *State) setList(list []ListEntry, identify func(url string) string) (unw
 	for _, one := range list[:len(list)-s.Omitted] {
 		one.Name = place.SafePath(one.Name, one.URL)
 		item := Item{ListEntry: one}
-		if old := known[itemKey(&one)]; names[one.Name] {
+		old := known[itemKey(&one)]
+		if names[one.Name] {
 			item.fail(&errcode.Error{Code: errcode.DestBusy, Message: "another URL of the list has the same name; give this URL another name"})
 		} else if old != nil {
 			item.Versions = old.Versions

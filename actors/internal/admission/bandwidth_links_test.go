@@ -105,7 +105,8 @@ func TestWaitEnds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := NewLinks()
 		path := l.Path("a.example", &request.Spec{Direction: request.Upload})
-		if n, err := path.ChunkSize(mib), path.Wait(t.Context(), mib); n != mib || err != nil {
+		n, err := path.ChunkSize(mib), path.Wait(t.Context(), mib)
+		if n != mib || err != nil {
 			t.Errorf("without a link: %d, %v", n, err)
 		}
 		l.Set(LinksConfig{Node: newLink(t, "", "00:00,0")})

@@ -25,7 +25,8 @@ func (q *queue) push(e *waiter) {
 
 func (q *queue) remove(e *waiter) {
 	jobs := q.of[e.tenant]
-	if jobs.remove(e); jobs.Len() == 0 {
+	jobs.remove(e)
+	if jobs.Len() == 0 {
 		delete(q.of, e.tenant)
 	}
 	q.size--

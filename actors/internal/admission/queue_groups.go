@@ -52,7 +52,8 @@ func (u *usage) add(p path, n int) {
 
 // addCount changes a counter in a map that has no zeros.
 func addCount[K comparable](counts map[K]int, key K, n int) {
-	if counts[key] += n; counts[key] == 0 {
+	counts[key] += n
+	if counts[key] == 0 {
 		delete(counts, key)
 	}
 }

@@ -350,7 +350,8 @@ func Delayed(until time.Time) string {
 // before orders waiters by rank. Jobs that were started before come first, because they hold
 // storage.
 func (w *waiter) before(o *waiter) bool {
-	if a, b := w.rank(), o.rank(); !a.Equal(b) {
+	a, b := w.rank(), o.rank()
+	if !a.Equal(b) {
 		return a.Before(b)
 	}
 	return w.request.ID < o.request.ID

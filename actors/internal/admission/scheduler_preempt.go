@@ -172,7 +172,8 @@ func (s *scheduler) slotShortfalls(now time.Time) (out []shortfall) {
 	}
 	divide(len(s.running), claims)
 	for _, c := range claims {
-		if t := s.tenants[c.name]; c.below() {
+		t := s.tenants[c.name]
+		if c.below() {
 			next := s.waiting.of[t].next(false)
 			if s.busy[next.request.Host].After(now) {
 				continue

@@ -61,7 +61,8 @@ func (s *scheduler) join(id string) *tenant {
 
 // leave counts a job that was removed.
 func (s *scheduler) leave(t *tenant) {
-	if t.jobs--; t.jobs == 0 {
+	t.jobs--
+	if t.jobs == 0 {
 		s.returnQuota(t)
 		delete(s.tenants, t.name)
 	}
@@ -81,7 +82,8 @@ func (s *scheduler) serve(t *tenant) {
 			least = min(least, other.recent/float64(other.weight))
 		}
 	}
-	if t.served = true; !math.IsInf(least, 1) {
+	t.served = true
+	if !math.IsInf(least, 1) {
 		t.recent = least * float64(t.weight)
 	}
 }
@@ -115,7 +117,8 @@ func (t *tenant) countQueued(e *waiter, n int) {
 func (t *tenant) countHost(host string, add hostUse) {
 	use := t.hosts[host]
 	use = hostUse{use.jobs + add.jobs, use.open + add.open, use.wanted + add.wanted, use.queued + add.queued}
-	if t.hosts[host] = use; use == (hostUse{}) {
+	t.hosts[host] = use
+	if use == (hostUse{}) {
 		delete(t.hosts, host)
 	}
 }

@@ -80,7 +80,8 @@ func (s *simulation) run(d time.Duration) {
 		for _, id := range slices.Sorted(maps.Keys(s.running)) {
 			job := s.jobs[id]
 			s.seconds[namespace.Of(id)] += tickInterval.Seconds()
-			if job.duration -= tickInterval; job.duration <= 0 {
+			job.duration -= tickInterval
+			if job.duration <= 0 {
 				s.remove(id)
 				s.settle()
 				continue
@@ -205,7 +206,8 @@ func TestAJobWithManyConnectionsGetsTheShareOfItsNamespace(t *testing.T) {
 		s.run(time.Second)
 		s.submit("b", 2, simulatedJob{host: "h", duration: 10 * time.Hour, connections: 100})
 		s.run(reclaimAfter + 10*time.Second)
-		if a, b := s.tenants["a"].hosts["h"].open, s.tenants["b"].hosts["h"].open; a != 10 || b != 20 {
+		a, b := s.tenants["a"].hosts["h"].open, s.tenants["b"].hosts["h"].open
+		if a != 10 || b != 20 {
 			t.Errorf("beside %s jobs: the connections are divided %d:%d, want 10:20", name, a, b)
 		}
 	}

@@ -49,7 +49,8 @@ func TestBatchSurvivesCrashAtEveryWrite(t *testing.T) {
 					return storagetest.Fault{Delay: time.Hour}
 				}
 				if isBatchWrite(c) {
-					if writes++; writes > n/2 {
+					writes++
+					if writes > n/2 {
 						reached.Store(true)
 						return storagetest.Fault{Kind: storage.ErrUnknown, Executed: n%2 == 1}
 					}

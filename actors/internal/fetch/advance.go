@@ -61,7 +61,8 @@ func (s *session) reply(m advance, next int, ok bool) {
 // measure notes how long a worker took for the part that it has finished.
 func (s *session) measure(w *worker) {
 	took := time.Since(w.partBegan)
-	if w.partBegan = time.Now(); w.begun {
+	w.partBegan = time.Now()
+	if w.begun {
 		s.pace.Later(took)
 	} else {
 		s.pace.First(took)

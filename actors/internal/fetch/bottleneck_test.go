@@ -47,7 +47,8 @@ func TestRecent(t *testing.T) {
 		if off := got.PerSecond - w.PerSecond; max(off, -off) > 100 {
 			t.Errorf("%d bytes per second, want %d", got.PerSecond, w.PerSecond)
 		}
-		if got.PerSecond = w.PerSecond; got != w {
+		got.PerSecond = w.PerSecond
+		if got != w {
 			t.Errorf("%+v, want %+v", got, w)
 		}
 	}

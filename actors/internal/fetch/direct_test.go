@@ -115,7 +115,8 @@ func TestReadDirectFails(t *testing.T) {
 		go r.fetch()
 		<-time.After(time.Second)
 		began := time.Now()
-		if r.readDirect(t, 700*partSize, 2*partSize); time.Since(began) < 5*time.Second || time.Since(began) > 9*time.Second {
+		r.readDirect(t, 700*partSize, 2*partSize)
+		if time.Since(began) < 5*time.Second || time.Since(began) > 9*time.Second {
 			t.Errorf("it took %v", time.Since(began))
 		}
 		r.run.Stop()

@@ -336,7 +336,8 @@ func TestPanicsReachTheOwner(t *testing.T) {
 					calls := 0
 					hooked := &storagetest.Faults{Hook: func(c storagetest.Call) storagetest.Fault {
 						if c.Op == f.op {
-							if calls++; calls == 9 {
+							calls++
+							if calls == 9 {
 								panic("a bug")
 							}
 						}
@@ -415,7 +416,8 @@ func TestInterruptionsCostNoBytes(t *testing.T) {
 				for !r.cfg.Gen.Ledger.Complete(r.cfg.Gen.Plan) {
 					go r.fetch()
 					<-time.After(3333 * time.Millisecond)
-					if lost, most := r.source.Served()-r.kept(t), int64(connections)*rate*6/10; lost > most {
+					lost, most := r.source.Served()-r.kept(t), int64(connections)*rate*6/10
+					if lost > most {
 						t.Errorf("a kill would cost %d bytes, want at most %d", lost, most)
 					}
 					r.again()

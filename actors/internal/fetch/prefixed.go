@@ -146,7 +146,8 @@ type overlapped struct {
 // Read implements io.Reader.
 func (o *overlapped) Read(p []byte) (n int, err error) {
 	defer func() { o.at += int64(n) }()
-	switch o.response.Stored = o.at < o.start; {
+	o.response.Stored = o.at < o.start
+	switch {
 	case o.response.Stored:
 		if n, err = io.ReadFull(o.stored, p[:min(int64(len(p)), o.start-o.at)]); err != nil {
 			return 0, errNotTheBeginning()

@@ -137,7 +137,8 @@ func TestReadersShare(t *testing.T) {
 			}
 			seeks <- sum / 10
 		}()
-		if all, first := <-row, <-seeks; all > 20*partSize*time.Second/testRate*3/2 || first > 2*latency {
+		all, first := <-row, <-seeks
+		if all > 20*partSize*time.Second/testRate*3/2 || first > 2*latency {
 			t.Errorf("20 parts in a row took %v, the first byte after a seek %v", all, first)
 		}
 		r.run.Stop()

@@ -40,7 +40,8 @@ func (b *receiver) Read(p []byte) (int, error) {
 	r.flight.Add(int64(n))
 	r.wire.Add(int64(n))
 	b.received(int64(n))
-	if waitErr := r.wait(n, false, nil); err == nil {
+	waitErr := r.wait(n, false, nil)
+	if err == nil {
 		err = waitErr
 	}
 	switch {

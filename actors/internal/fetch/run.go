@@ -89,7 +89,8 @@ func (r *Run) Begin() (done func()) {
 func (r *Run) end() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.working--; r.working == 0 && r.idle != nil {
+	r.working--
+	if r.working == 0 && r.idle != nil {
 		close(r.idle)
 		r.idle = nil
 	}

@@ -80,12 +80,14 @@ func (w *worker) work() {
 	defer func() { w.messages <- end }()
 	defer w.closeAnswer()
 	defer func() { end.cause = panics.Recovered(recover()) }()
-	if end.err = w.checkStart(w.resp); end.err != nil {
+	end.err = w.checkStart(w.resp)
+	if end.err != nil {
 		return
 	}
 	if w.tail > 0 {
 		more, err, storeErr := w.fetchTail()
-		if end.err, end.storeErr = err, storeErr; !more {
+		end.err, end.storeErr = err, storeErr
+		if !more {
 			return
 		}
 	}

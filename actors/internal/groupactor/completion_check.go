@@ -27,7 +27,8 @@ func (l *completionLogic) checkMembers(ctx actor.Context) {
 	l.checking = true
 	open, failed := map[string]bool{}, map[string]bool{}
 	for id, phase := range l.state.Members {
-		if failed[id] = phase == transfer.PhaseFailed; !phase.Terminal() {
+		failed[id] = phase == transfer.PhaseFailed
+		if !phase.Terminal() {
 			open[id] = true
 		}
 	}

@@ -121,7 +121,8 @@ func TestLargeInput(t *testing.T) {
 						f.Errorf("%d members were rendered before any was read", n)
 					}
 					var input unpadded
-					if _, _ = io.CopyN(&input, stdin, tt.read); ctx.Err() != nil {
+					_, _ = io.CopyN(&input, stdin, tt.read)
+					if ctx.Err() != nil {
 						return groupactor.CommandResult{Output: "ended"}
 					}
 					return groupactor.CommandResult{HasExit: true, Output: string(input)}

@@ -62,7 +62,8 @@ func (r *report) count(member *transfer.State) {
 	case transfer.PhaseCanceled:
 		r.group.Canceled++
 	}
-	if r.counted++; r.counted == 1 {
+	r.counted++
+	if r.counted == 1 {
 		r.trace = member.Spec.Traceparent
 	} else if !tracing.Same(r.trace, member.Spec.Traceparent) {
 		r.trace = ""
@@ -87,7 +88,8 @@ func (d *Deliverer) report(ctx context.Context, t *task.State, limit int) (*repo
 			return renderError(err)
 		}
 		r.members = append(r.members, rendered)
-		if r.size += len(rendered); r.size > limit {
+		r.size += len(rendered)
+		if r.size > limit {
 			r.members = nil
 		}
 		return nil

@@ -98,7 +98,8 @@ func (s *Requests) RetryCompletion(ctx context.Context, id string) (Completion, 
 	op := message.OpCreateAgain
 	last, err := s.Completion(ctx, completion.RetryID(parent.Spec))
 	if err == nil && !last.State.Created.Before(parent.Created) {
-		if op = message.OpCreate; len(failed) == 0 || len(failed) < int(parent.Failed) {
+		op = message.OpCreate
+		if len(failed) == 0 || len(failed) < int(parent.Failed) {
 			return last, nil // it has been retried already
 		}
 	}

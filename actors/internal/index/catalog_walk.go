@@ -53,7 +53,8 @@ func first[E CatalogEntry](runs []*run[E], descending bool) *run[E] {
 
 func (r *run[E]) next() {
 	last := r.ahead[0]
-	if r.ahead = r.ahead[1:]; len(r.ahead) == 0 {
+	r.ahead = r.ahead[1:]
+	if len(r.ahead) == 0 {
 		r.read(&last)
 	}
 }

@@ -54,7 +54,8 @@ func TestEnded(t *testing.T) {
 			if ended.Has(key) != c.want || len(to) == 1 != c.want || ended.Finished(key).Equal(finished) != c.want {
 				t.Errorf("ended is %v, to its destination %v, at %v", ended.Has(key), to, ended.Finished(key))
 			}
-			if ended.Update(key, nil); ended.Len() > 0 {
+			ended.Update(key, nil)
+			if ended.Len() > 0 {
 				t.Error("it is there although it was deleted")
 			}
 		})

@@ -122,7 +122,8 @@ func (x *Index) count(e *Entry, by int32) {
 	if key.code == "" {
 		return
 	}
-	if x.attention[key] += by; x.attention[key] == 0 {
+	x.attention[key] += by
+	if x.attention[key] == 0 {
 		delete(x.attention, key)
 	}
 }

@@ -225,7 +225,8 @@ func (x *Summaries) seal(shards map[int][]Summary) (map[uint32][]byte, error) {
 	w, _ := flate.NewWriter(nil, flate.BestSpeed) // the level is valid
 	out := map[uint32][]byte{}
 	for n, summaries := range shards {
-		if out[uint32(n)] = nil; len(summaries) == 0 {
+		out[uint32(n)] = nil
+		if len(summaries) == 0 {
 			continue
 		}
 		data, err := compressSummaries(w, summaries, maxShardBytes)

@@ -62,7 +62,8 @@ func TestFiltersDoNotScan(t *testing.T) {
 	for n := range 21 { // some may share the bucket of the group
 		visited = append(visited, len(candidates(x, &Query{Group: "all", Labels: map[string]string{"job": fmt.Sprint(n)}})))
 	}
-	if slices.Sort(visited); visited[len(visited)/2] > 50 {
+	slices.Sort(visited)
+	if visited[len(visited)/2] > 50 {
 		t.Errorf("entries visited for one match: %v", visited)
 	}
 }

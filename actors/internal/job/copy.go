@@ -101,7 +101,8 @@ func (r *spoolReader) Read(p []byte) (int, error) {
 	n, err := r.body.Read(p[:r.run.ChunkSize(len(p))])
 	r.run.AwaitSource(-1)
 	r.received(int64(n))
-	if waitErr := r.run.Sent(n); err == nil {
+	waitErr := r.run.Sent(n)
+	if err == nil {
 		err = waitErr
 	}
 	return n, err

@@ -349,7 +349,8 @@ func (t *job) complete(ctx actor.Context, e transfer.Complete) {
 	store := t.store()
 	opts := backend.CompleteOptions{Token: e.Token, Size: e.Size, Replace: e.Replace, Check: e.Check, Header: objectHeader(&t.state.Spec)}
 	opts.Metadata = t.state.ResultMetadata()
-	if opts.NoCRC64 = t.state.Gen.ServerSide; opts.NoCRC64 && e.Upload == (transfer.UploadRef{}) {
+	opts.NoCRC64 = t.state.Gen.ServerSide
+	if opts.NoCRC64 && e.Upload == (transfer.UploadRef{}) {
 		t.copyFile(ctx, opts)
 		return
 	}

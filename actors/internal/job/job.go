@@ -187,7 +187,8 @@ func (t *job) Load(ctx actor.Context) {
 		return
 	}
 	rec, priority := t.Read, storage.PriorityNormal
-	if t.Read = nil; t.Interrupted {
+	t.Read = nil
+	if t.Interrupted {
 		priority = storage.PriorityHandover
 	}
 	t.Go(ctx, func(c context.Context) any {

@@ -72,7 +72,8 @@ func (l *Lister) getAll(ctx context.Context, entries []*index.Entry) ([]*record.
 	for range min(parallelReads, len(entries)) {
 		group.Go(panics.Func(ctx, func() error {
 			for i := next.Add(1) - 1; i < int64(len(entries)); i = next.Add(1) - 1 {
-				if out[i] = l.recorded(ctx, entries[i]); out[i] != nil {
+				out[i] = l.recorded(ctx, entries[i])
+				if out[i] != nil {
 					continue
 				}
 				switch res := l.get(ctx, entries[i].ID); {

@@ -44,7 +44,8 @@ func (*Pool) Throughput() int { return 300 }
 func (p *Pool) run(work func()) {
 	next := make(chan func(), 1)
 	for ; work != nil; work = <-next {
-		if work(); !p.push(next) {
+		work()
+		if !p.push(next) {
 			return
 		}
 	}

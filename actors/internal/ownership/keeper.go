@@ -222,7 +222,8 @@ func (k *Keeper) retryAfter(ctx context.Context, op string, err error) time.Dura
 	k.updates.mu.Unlock()
 	switch storage.KindOf(err) {
 	case storage.ErrMismatch, storage.ErrExists, storage.ErrConflict, storage.ErrUnknown:
-		if k.conflicts++; k.conflicts%maxConflicts != 0 {
+		k.conflicts++
+		if k.conflicts%maxConflicts != 0 {
 			return 0
 		}
 		return conflictBackoff

@@ -158,7 +158,8 @@ func (g *Guard) try(ctx context.Context) (changed <-chan struct{}, err error) {
 	if g.incarnation == "" || (bound && began != g.incarnation) {
 		return nil, errFenced
 	}
-	if g.use(); g.renewed && elapsed(g.used, g.due) < g.Limit {
+	g.use()
+	if g.renewed && elapsed(g.used, g.due) < g.Limit {
 		return nil, nil
 	}
 	if g.changed == nil {

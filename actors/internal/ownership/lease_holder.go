@@ -304,7 +304,8 @@ func (h *holder) onWritten(ctx actor.Context, msg *written) {
 	if msg.renewal != h.renewal {
 		return
 	}
-	if msg.renewal.open--; msg.err == nil || msg.renewal.open == 0 {
+	msg.renewal.open--
+	if msg.err == nil || msg.renewal.open == 0 {
 		h.endRenewal()
 	}
 	var revoked *revokedError

@@ -81,7 +81,8 @@ func (p *simNode) step() {
 		p.restart()
 	}
 	if !p.idle && p.now.Sub(p.due) >= leaseTimeout {
-		if p.late = p.now; p.old && !p.renewed.IsZero() {
+		p.late = p.now
+		if p.old && !p.renewed.IsZero() {
 			p.restart()
 		}
 	}
@@ -138,7 +139,8 @@ func (p *simNode) renew() {
 	lease := &recordpb.Lease{
 		Node: p.self.Node, Incarnation: p.self.Incarnation, Renewals: stored.GetRenewals() + 1, Idle: p.idle, PortRefused: p.portRefused,
 	}
-	switch SetTimeout(lease, leaseTimeout); {
+	SetTimeout(lease, leaseTimeout)
+	switch {
 	case p.old:
 		lease.Timeout, lease.Expiry = durationpb.New(leaseTimeout), nil
 	case p.broken == honestTimeout:
@@ -163,7 +165,8 @@ func (p *simNode) yields(int) bool { return p.leaving() }
 func (p *simNode) readTable() {
 	p.table, p.version, p.read = p.simulation.table, p.simulation.version, p.now
 	p.applyTable()
-	if p.copies = append(p.copies, p.table); p.broken == staleTable && len(p.copies) > 5 && p.rand.IntN(20) == 0 {
+	p.copies = append(p.copies, p.table)
+	if p.broken == staleTable && len(p.copies) > 5 && p.rand.IntN(20) == 0 {
 		p.table = p.copies[len(p.copies)-5]
 		p.applyTable()
 	}

@@ -29,7 +29,8 @@ func (k *Keeper) view(ctx context.Context, t *placement.Topology) (v *view, doub
 			if _, known := ended[o]; known {
 				continue
 			}
-			if ended[o] = false; !isAlive(t, o) {
+			ended[o] = false
+			if !isAlive(t, o) {
 				doubted = append(doubted, o)
 			}
 		}

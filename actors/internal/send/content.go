@@ -242,7 +242,8 @@ func (r *reader) Read(p []byte) (int, error) {
 			r.addSum()
 		}
 		if verify := r.content.verify; verify != nil && r.raw.at == r.content.size {
-			if r.failed = verify(r.raw.ctx); r.failed != nil {
+			r.failed = verify(r.raw.ctx)
+			if r.failed != nil {
 				return 0, r.failed
 			}
 		}

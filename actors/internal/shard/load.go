@@ -64,7 +64,8 @@ type recentRecord struct {
 // its actor a read during a takeover. If the record has changed since, the actor's claim fails.
 func (t *transferRow) takeRecent() *record.Transfer {
 	recent := t.interrupted
-	if t.interrupted = nil; recent == nil || time.Since(recent.read) > rereadDelay {
+	t.interrupted = nil
+	if recent == nil || time.Since(recent.read) > rereadDelay {
 		return nil
 	}
 	return recent.rec

@@ -163,7 +163,8 @@ func (s *shard) deliverHeld(ctx actor.Context, t *transferRow) {
 func (s *shard) rejectMember(ctx actor.Context, t *transferRow, why *errcode.Error) {
 	if t.creator == nil {
 		var ev transfer.Event = transfer.Cancel{By: "godwit", Reason: "its completion group was enabled before it was accepted"}
-		if none := ""; t.adding || why.Code == errcode.CompletionNotFound {
+		none := ""
+		if t.adding || why.Code == errcode.CompletionNotFound {
 			ev = transfer.Update{CompletionGroup: &none}
 		}
 		t.edit().Joined, t.adding = true, false

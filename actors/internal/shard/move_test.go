@@ -8,7 +8,8 @@ func TestShardStaysWhileARecordIsCreated(t *testing.T) {
 	if s.mayMove(nil) {
 		t.Error("the shard may move during the write")
 	}
-	if row.writing = false; !s.mayMove(nil) {
+	row.writing = false
+	if !s.mayMove(nil) {
 		t.Error("the shard may not move after the write")
 	}
 }

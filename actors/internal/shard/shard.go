@@ -241,7 +241,8 @@ func (s *shard) deliver(ctx actor.Context, t *transferRow, msg any, sender *acto
 		t.send(ctx, msg, sender)
 		return
 	}
-	if s.activate(ctx, t, &message.Held{Message: msg, Sender: sender}); t.pid == nil {
+	s.activate(ctx, t, &message.Held{Message: msg, Sender: sender})
+	if t.pid == nil {
 		t.retried = false
 		s.refuse(ctx, t, msg, sender)
 	}

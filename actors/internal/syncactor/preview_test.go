@@ -108,7 +108,8 @@ func TestSyncPreviewKeepsDeletionsThatWaitForApproval(t *testing.T) {
 		other.Filter.Include = []string{"extra000"}
 		f.preview(other)
 		dry := f.preview(other).Number
-		if waiting, predicted := f.reported(0, syncs.Deleted), f.reported(dry, syncs.Deleted); len(waiting) != 3 || len(predicted) != 1 {
+		waiting, predicted := f.reported(0, syncs.Deleted), f.reported(dry, syncs.Deleted)
+		if len(waiting) != 3 || len(predicted) != 1 {
 			f.Errorf("the report has %q, that of the dry run %q", waiting, predicted)
 		}
 		if keys, err := f.records.List(f.Context(), "pages/", "", 10); len(keys) != 2 {

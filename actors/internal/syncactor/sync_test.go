@@ -120,7 +120,8 @@ func TestSyncPausesAndKeepsWhatACanceledRunCopied(t *testing.T) {
 		f.mustSync(f.syncs.Pause(f.Context(), "s"))
 		entitytest.Settle(5 * time.Second)
 		before := f.published()
-		if entitytest.Settle(5 * time.Minute); before == 0 || before == 60 || f.published() != before {
+		entitytest.Settle(5 * time.Minute)
+		if before == 0 || before == 60 || f.published() != before {
 			f.Fatalf("%d files at the pause, %d later", before, f.published())
 		}
 		f.mustSync(f.syncs.Cancel(f.Context(), "s"))

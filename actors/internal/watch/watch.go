@@ -157,7 +157,8 @@ func (w *Watch) nextUnread(ctx context.Context) (*record.Snapshot, error) {
 			continue
 		}
 		next := w.read[0]
-		if w.read = w.read[1:]; next.snap != nil || next.err != nil {
+		w.read = w.read[1:]
+		if next.snap != nil || next.err != nil {
 			return next.snap, next.err
 		}
 	}
@@ -218,7 +219,8 @@ func (w *Watch) nextListed(ctx context.Context) (*record.Snapshot, bool, error) 
 		if err != nil {
 			return nil, false, err
 		}
-		if w.list = page; len(page) == 0 {
+		w.list = page
+		if len(page) == 0 {
 			w.next = nil
 		}
 	}
@@ -271,7 +273,8 @@ func (h *Hub) pages() func(context.Context) ([]*record.Snapshot, error) {
 			if err != nil {
 				return nil, err
 			}
-			if next = page.Next; len(page.Transfers) > 0 {
+			next = page.Next
+			if len(page.Transfers) > 0 {
 				return page.Transfers, nil
 			}
 		}

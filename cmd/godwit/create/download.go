@@ -142,7 +142,8 @@ func (c *command) merge(first, again *file) error {
 		}
 		first.transfer.ExpectedSize = size
 	}
-	if a, b := first.entry, again.entry; (len(b.Mirrors) > 0 && !slices.Equal(a.Mirrors, b.Mirrors)) || (len(b.Headers) > 0 && !slices.Equal(a.Headers, b.Headers)) {
+	a, b := first.entry, again.entry
+	if (len(b.Mirrors) > 0 && !slices.Equal(a.Mirrors, b.Mirrors)) || (len(b.Headers) > 0 && !slices.Equal(a.Headers, b.Headers)) {
 		c.warn("a download is listed more than once; only the mirrors and headers of its first line are used")
 	}
 	return nil

@@ -58,7 +58,8 @@ func listsFiles(ctx context.Context, s *session.Session, t *pb.Transfer) bool {
 		return false
 	}
 	folder := proto.CloneOf(t.GetSource())
-	if folder.Url = place.URL(); place.Scheme().HasHost() {
+	folder.Url = place.URL()
+	if place.Scheme().HasHost() {
 		folder.Headers, folder.Network = t.GetHeaders(), t.GetNetwork()
 	}
 	ctx, cancel := context.WithTimeout(ctx, adviceTimeout)

@@ -146,7 +146,8 @@ func sourceURL(source string, local bool) (string, error) {
 		if err != nil {
 			return "", &cli.Error{Code: cli.CodeUnreadable, Message: "the current folder cannot be found", Err: err}
 		}
-		if path = abs; strings.HasSuffix(source, "/") {
+		path = abs
+		if strings.HasSuffix(source, "/") {
 			path += "/"
 		}
 	}

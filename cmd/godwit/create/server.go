@@ -169,7 +169,8 @@ func fromProxyVariables(n *pb.Network, lookup func(string) (string, bool)) {
 		upper, _ := lookup(strings.ToUpper(name))
 		return cmp.Or(lower, upper)
 	}
-	if all := variable("all_proxy"); n.GetProxy() == "" {
+	all := variable("all_proxy")
+	if n.GetProxy() == "" {
 		n.HttpProxy, n.HttpsProxy = cmp.Or(env.HTTPProxy, all), cmp.Or(env.HTTPSProxy, all)
 		n.FtpProxy, n.SftpProxy = cmp.Or(variable("ftp_proxy"), all), cmp.Or(variable("sftp_proxy"), all)
 	}

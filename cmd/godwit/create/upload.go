@@ -85,7 +85,8 @@ func (c *command) completeUpload(t *pb.Transfer, f *file) (err error) {
 // downloadToStore turns an upload to a bucket or a folder into a download: the node fetches the source
 // into its store. Options that only uploads have stay in the request, so that the node refuses them.
 func downloadToStore(t *pb.Transfer, f *file) error {
-	if url := t.GetDestination().GetUrl(); f.to.IsFolder() {
+	url := t.GetDestination().GetUrl()
+	if f.to.IsFolder() {
 		if f.uploadName == "" {
 			return cli.Usagef("give the object a name: s3://bucket/key")
 		}

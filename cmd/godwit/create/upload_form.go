@@ -98,7 +98,8 @@ func cutOptions(s string, isPath bool) (value string, options map[string]string,
 		if _, twice := options[key]; twice {
 			return "", nil, cli.Usagef("%s is given twice", key)
 		}
-		if options[key] = strings.Trim(option, `"`); options[key] == "" {
+		options[key] = strings.Trim(option, `"`)
+		if options[key] == "" {
 			return "", nil, cli.Usagef("%s is empty", key)
 		}
 		s = s[:at]

@@ -15,7 +15,8 @@ import (
 // spool uploads standard input to the server's spool.
 func (c *command) spool(ctx context.Context, s *session.Session, t *pb.Transfer) error {
 	k := &spoolReader{r: contextReader{ctx: ctx, r: c.App.Stdin}, w: io.Discard, now: time.Now, lastPrint: time.Now()}
-	if terminal := cli.IsTerminal(c.App.Stderr); !c.Quiet.Quiet && !c.Quiet.NoProgress {
+	terminal := cli.IsTerminal(c.App.Stderr)
+	if !c.Quiet.Quiet && !c.Quiet.NoProgress {
 		k.w, k.inPlace = c.App.Stderr, terminal
 		if cli.IsTerminal(c.App.Stdin) {
 			fmt.Fprintln(c.App.Stderr, "Reading standard input; Ctrl-D ends it.")

@@ -191,7 +191,8 @@ func (p *demoRun) kill() {
 func (p *demoRun) busiest() (*process, map[string][]*download) {
 	has := map[string][]*download{}
 	for _, d := range p.downloads {
-		if node := d.last.GetOwner().GetNode(); !client.Terminal(d.last.GetStatus()) {
+		node := d.last.GetOwner().GetNode()
+		if !client.Terminal(d.last.GetStatus()) {
 			has[node] = append(has[node], d)
 		}
 	}

@@ -22,7 +22,8 @@ func (n Netrc) entries() []netrcEntry {
 			continue
 		}
 		word, rest = cutNetrcWord(rest)
-		switch entry := &all[len(all)-1]; strings.ToLower(word) {
+		entry := &all[len(all)-1]
+		switch strings.ToLower(word) {
 		case "machine":
 			word, rest = cutNetrcValue(rest)
 			all = append(all, netrcEntry{machine: word})

@@ -65,7 +65,8 @@ func (s *SSHSettings) load() (err error) {
 		env.SystemFile = systemConfig
 	}
 	file := s.ConfigFile
-	if usual := filepath.Join(env.Home, ".ssh", "config"); file == "" && s.Personal && env.Home != "" {
+	usual := filepath.Join(env.Home, ".ssh", "config")
+	if file == "" && s.Personal && env.Home != "" {
 		if _, err := os.Stat(usual); err == nil {
 			file = usual
 		}

@@ -37,7 +37,8 @@ func newBindingCreate(a *cli.App) *cobra.Command {
 	cmd.Flags().StringVar(&b.Subject, "subject", "", "`pattern` for the subject of the token; * matches any text")
 	cmd.Flags().StringVar(&b.Group, "group", "", "`name` of a group that the token must list")
 	return new(session.Target).ClusterCommand(a, cmd, func(ctx context.Context, s *session.Session, _ []string) error {
-		switch b.Role = *role; {
+		b.Role = *role
+		switch {
 		case b.GetIssuer() == "":
 			return cli.Usagef("--issuer is missing; name an issuer in the configuration of the server")
 		case b.GetRole() == "":

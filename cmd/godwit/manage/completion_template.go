@@ -59,7 +59,8 @@ func fillMessage(m protoreflect.Message, node *yaml.Node, parent string) error {
 		if field == nil {
 			field = fields.ByTextName(key.Value)
 		}
-		switch name := parent + cli.Printable(key.Value); {
+		name := parent + cli.Printable(key.Value)
+		switch {
 		case field == nil:
 			return fmt.Errorf("line %d: there is no field %s", key.Line, name)
 		case m.Has(field):

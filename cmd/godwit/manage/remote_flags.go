@@ -105,7 +105,8 @@ func setURL(r *pb.Remote, at string) error {
 		url = place.FileURL(path)
 	}
 	user, password, _ := strings.Cut(userinfo, ":")
-	if r.Url, r.User = url, cmp.Or(r.GetUser(), user); password != "" {
+	r.Url, r.User = url, cmp.Or(r.GetUser(), user)
+	if password != "" {
 		r.Secret = &pb.RemoteSecret{Password: password}
 	}
 	return nil

@@ -60,7 +60,8 @@ func readKeyFile(name string) (string, error) {
 func createRemotes(ctx context.Context, a *cli.App, s *session.Session, found []importedRemote) error {
 	outcomes, failed := make([]importOutcome, len(found)), 0
 	for i, one := range found {
-		if outcomes[i] = (importOutcome{Section: one.section, Status: "skipped", Notes: one.notes}); one.remote == nil {
+		outcomes[i] = importOutcome{Section: one.section, Status: "skipped", Notes: one.notes}
+		if one.remote == nil {
 			continue
 		}
 		_, err := s.CreateRemote(ctx, one.remote)

@@ -94,7 +94,8 @@ func (c rcloneConfig) convert(out *importedRemote) {
 	case place.CheckRemoteName(name) != nil || (taken && name != out.section):
 		out.notes = []string{"the name of a remote has only letters, digits, hyphens and underscores; rename the section"}
 	default:
-		if s.remote.Name = name; name != out.section {
+		s.remote.Name = name
+		if name != out.section {
 			s.notes = append(s.notes, "named "+name)
 		}
 		out.remote, out.notes = s.remote, s.notes
@@ -295,7 +296,8 @@ func checkPrivateKey(key string) error {
 
 func (s *rcloneSection) ftp() {
 	s.refuse("socks_proxy", "http_proxy")
-	switch implicit, explicit := s.takeBool("tls"), s.takeBool("explicit_tls"); {
+	implicit, explicit := s.takeBool("tls"), s.takeBool("explicit_tls")
+	switch {
 	case implicit:
 		s.remote.Url = "ftps://" + s.server("") + "/"
 	case explicit:
@@ -312,7 +314,8 @@ func (s *rcloneSection) web() {
 		s.skip("the section has no http:// or https:// URL")
 	}
 	user, password, _ := strings.Cut(userinfo, ":")
-	if s.remote.Url, s.remote.User = strings.TrimSuffix(url, "/")+"/", user; password != "" {
+	s.remote.Url, s.remote.User = strings.TrimSuffix(url, "/")+"/", user
+	if password != "" {
 		s.remote.Secret = &pb.RemoteSecret{Password: password}
 	}
 }

@@ -36,7 +36,8 @@ func newSyncReport(a *cli.App) *cobra.Command {
 	}, func(ctx context.Context, s *session.Session, name string) error {
 		outcomes := make([]pb.SyncEntry_Outcome, len(only))
 		for i, word := range only {
-			if outcomes[i] = cli.Enum[pb.SyncEntry_Outcome](pb.SyncEntry_Outcome_value, word); outcomes[i] == 0 {
+			outcomes[i] = cli.Enum[pb.SyncEntry_Outcome](pb.SyncEntry_Outcome_value, word)
+			if outcomes[i] == 0 {
 				return cli.Usagef("--only: %q is not one of %s", word, outcomeWords)
 			}
 		}
@@ -63,7 +64,8 @@ changed. The source is not used. The exit code is 7 if a file differs; the next 
 				case pb.SyncEntry_SKIPPED:
 					unread++
 				default:
-					if differ++; !yield(entry, err) {
+					differ++
+					if !yield(entry, err) {
 						return
 					}
 				}

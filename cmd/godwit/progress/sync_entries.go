@@ -26,7 +26,8 @@ func PrintSyncEntries(a *cli.App, entries iter.Seq2[*pb.SyncEntry, error]) error
 			default:
 				err = write(header + entryLine(a.Format, entry))
 			}
-			if header = ""; err != nil {
+			header = ""
+			if err != nil {
 				return err
 			}
 		}

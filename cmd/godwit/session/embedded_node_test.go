@@ -70,7 +70,8 @@ func TestEmbeddedNodeJoinsAgain(t *testing.T) {
 		}
 		return who
 	}
-	if a, b := ask(), ask(); a != "first" || b != "first" {
+	a, b := ask(), ask()
+	if a != "first" || b != "first" {
 		t.Errorf("asked %s, then %s", a, b)
 	}
 	close(first.closed)

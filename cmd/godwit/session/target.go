@@ -138,7 +138,8 @@ func (t *Target) With(ctx context.Context, a *cli.App, do func(*Session) error) 
 	}
 	err = do(s)
 	t.opened = nil
-	if leaveErr := s.leave(); err == nil {
+	leaveErr := s.leave()
+	if err == nil {
 		err = leaveErr
 	}
 	return err

@@ -212,7 +212,8 @@ func listUploads(s *session.Session, ctx context.Context, most int) (map[string]
 		if err != nil {
 			return nil, err
 		}
-		if n++; n > most {
+		n++
+		if n > most {
 			return nil, nil
 		}
 		base, _, _ := strings.Cut(t.GetId(), "-") // derived ids have no other hyphen

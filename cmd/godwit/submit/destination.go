@@ -84,7 +84,8 @@ func listDownloads(s *session.Session, ctx context.Context, most int) (lastDownl
 		if err != nil {
 			return nil, err
 		}
-		if n++; n > most {
+		n++
+		if n > most {
 			return nil, nil
 		}
 		found.add(t)

@@ -265,7 +265,8 @@ func (f syncFollower) outcome(m *pb.Sync) error {
 // syncError returns the error that has stopped a run as a whole.
 func syncError(m *pb.Sync) error {
 	e := &cli.Error{Code: m.GetError().GetCode(), Message: m.GetError().GetMessage()}
-	switch source, _ := progress.SyncEnds(m); errcode.Code(e.Code) {
+	source, _ := progress.SyncEnds(m)
+	switch errcode.Code(e.Code) {
 	case errcode.SourceMissing:
 		e.Message = source + ": " + e.Message
 	case errcode.NotFolder:

@@ -34,7 +34,8 @@ func TestCookiesAreChosenForEachURL(t *testing.T) {
 		"http://192.0.2.1/f":                  "address=1",
 		"http://198.51.2.1/f":                 "",
 	} {
-		if got, again := set.Header(at(to), ""), reloaded.Header(at(to), ""); got != want || again != want {
+		got, again := set.Header(at(to), ""), reloaded.Header(at(to), "")
+		if got != want || again != want {
 			t.Errorf("%s gets %q, from the file %q, want %q", to, got, again, want)
 		}
 	}
@@ -46,7 +47,8 @@ func TestChainsShareCookiesOnlyOnRequest(t *testing.T) {
 		j.Load("h FALSE / FALSE 0 a file")
 		chain := j.ForChain()
 		chain.Store(u, []string{"a=server", "b=1"})
-		if own, other := chain.Header(u, ""), j.ForChain().Header(u, ""); own != "a=server; b=1" || other != want {
+		own, other := chain.Header(u, ""), j.ForChain().Header(u, "")
+		if own != "a=server; b=1" || other != want {
 			t.Errorf("shared %v: %q, and %q in another chain", shared, own, other)
 		}
 	}

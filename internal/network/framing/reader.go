@@ -206,7 +206,8 @@ func (r *Reader) readChunkStart() error {
 		return invalid("the size of a chunk is not a hexadecimal number below 2^63")
 	}
 	out = append(strconv.AppendUint(out, size, 16), "\r\n"...)
-	if r.left, r.next = int64(size), nextChunk; size == 0 {
+	r.left, r.next = int64(size), nextChunk
+	if size == 0 {
 		if _, err := r.readLines("trailer"); err != nil {
 			return err
 		}
@@ -218,7 +219,8 @@ func (r *Reader) readChunkStart() error {
 
 // emit sets the bytes that Read delivers next. Their memory is reused unless it is unusually large.
 func (r *Reader) emit(out []byte) {
-	if r.rewritten = out; cap(out) <= maxChunkLine {
+	r.rewritten = out
+	if cap(out) <= maxChunkLine {
 		r.buffer = out
 	}
 }

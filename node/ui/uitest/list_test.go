@@ -48,7 +48,8 @@ func TestManyTransfers(t *testing.T) {
 		if m.Name != "TaskDuration" {
 			continue
 		}
-		if t.Logf("the page took %.3f s of processor time until it showed data", m.Value); m.Value > firstPaint.Seconds() {
+		t.Logf("the page took %.3f s of processor time until it showed data", m.Value)
+		if m.Value > firstPaint.Seconds() {
 			t.Errorf("that is more than %v", firstPaint)
 		}
 	}
@@ -147,7 +148,8 @@ func TestHostileNames(t *testing.T) {
 	p.until(`document.querySelectorAll('tbody tr').length === 3`)
 	noMarkup := func() {
 		t.Helper()
-		if p.fits(); value[int](p, `document.images.length`) > 0 {
+		p.fits()
+		if value[int](p, `document.images.length`) > 0 {
 			t.Error("markup became an element")
 		}
 	}

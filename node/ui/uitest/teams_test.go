@@ -73,7 +73,8 @@ func TestSignInAndSwitchTheNamespace(t *testing.T) {
 	p.press("Cancel model.bin")
 	p.press("Cancel permanently")
 	p.shows(".badge", "Canceled")
-	if mine, other := ml.get(t, "one").GetStatus(), s.get(t, "one").GetStatus(); mine != pb.Transfer_CANCELED || other != pb.Transfer_IDLE {
+	mine, other := ml.get(t, "one").GetStatus(), s.get(t, "one").GetStatus()
+	if mine != pb.Transfer_CANCELED || other != pb.Transfer_IDLE {
 		t.Errorf("the transfer of ml is %v, that of default %v", mine, other)
 	}
 	p.pressAndLoad("Sign out")

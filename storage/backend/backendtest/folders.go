@@ -107,7 +107,8 @@ func (p Place) checkCutListings(t *testing.T, want []string) {
 		var failure error
 		p.Relay.CutAfter(budget)
 		for info, err := range p.Backend.(backend.Lister).List(t.Context(), p.at("list/"), backend.ListOptions{Recursive: true}) {
-			if failure = err; err != nil {
+			failure = err
+			if err != nil {
 				break
 			}
 			got = append(got, info.Path)

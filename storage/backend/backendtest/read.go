@@ -201,7 +201,8 @@ func (p Place) testCutReads(t *testing.T) {
 		if !bytes.HasPrefix(want[offset:], got) {
 			t.Fatalf("cut after %d bytes: the %d bytes at %d are wrong", budget, len(got), offset)
 		}
-		if offset += int64(len(got)); err == nil && offset != size {
+		offset += int64(len(got))
+		if err == nil && offset != size {
 			t.Fatalf("cut after %d bytes: the body ends at %d without an error", budget, offset)
 		}
 		if err == nil {

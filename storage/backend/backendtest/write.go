@@ -109,7 +109,8 @@ func (s *sending) attempt(ctx context.Context) *errcode.Error {
 		confirm := func(offset int64, synced bool) {
 			mu.Lock()
 			defer mu.Unlock()
-			if s.Session.Offset = max(s.Session.Offset, offset); synced {
+			s.Session.Offset = max(s.Session.Offset, offset)
+			if synced {
 				s.Session.Synced = max(s.Session.Synced, offset)
 			}
 		}

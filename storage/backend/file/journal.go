@@ -106,7 +106,8 @@ func (p *objectFolder) appendJournal(id string, part backend.Part, flag int) err
 		return err
 	}
 	_, err = f.Write(encodeEntry(part))
-	if closeErr := f.Close(); err == nil {
+	closeErr := f.Close()
+	if err == nil {
 		err = closeErr
 	}
 	return err

@@ -29,7 +29,8 @@ func (p *objectFolder) Close() error {
 // synced. Otherwise a missing folder results in fs.ErrNotExist.
 func (o *Backend) open(name string, create bool) (*objectFolder, error) {
 	p := &objectFolder{folders: o.folders, path: filepath.Dir(name), base: filepath.Base(name)}
-	if p.folder = o.folders.acquire(p.path); p.folder != nil {
+	p.folder = o.folders.acquire(p.path)
+	if p.folder != nil {
 		return p, nil
 	}
 	open := o.openFollowing

@@ -257,7 +257,8 @@ func TestModesAreNotWidened(t *testing.T) {
 			if _, err := objects.Complete(t.Context(), up, nil, backend.CompleteOptions{Token: "t", Replace: true}); err != nil {
 				t.Fatal(err)
 			}
-			if result, folder := modeOf(t, name), modeOf(t, filepath.Dir(name)); while != c.while || result != c.result || folder != c.folder {
+			result, folder := modeOf(t, name), modeOf(t, filepath.Dir(name))
+			if while != c.while || result != c.result || folder != c.folder {
 				t.Errorf("%o while it grew, then %o in a folder of %o; want %o, %o, %o", while, result, folder, c.while, c.result, c.folder)
 			}
 		})

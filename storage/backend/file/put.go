@@ -51,7 +51,8 @@ func (c *completion) put(ctx context.Context, content []byte) error {
 	}
 	f := &wholeFile{completion: c, ctx: ctx}
 	var folderErr error
-	if f.fail(c.writeWhole(content, c.mode(existing))); f.err == nil {
+	f.fail(c.writeWhole(content, c.mode(existing)))
+	if f.err == nil {
 		folderErr = c.o.syncs.Commit(c.path, f)
 	}
 	if f.err != nil {

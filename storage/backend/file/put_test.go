@@ -79,7 +79,8 @@ func TestPutsShareSyncs(t *testing.T) {
 		broken, proceed, folderSyncs := errors.New("broken"), make(chan struct{}), 0
 		o.syncs.sync = func(string) error { folderSyncs++; return nil }
 		o.syncs.syncFile = func(f *os.File) error {
-			if <-proceed; filepath.Base(f.Name()) == partialName("bad", "tok") {
+			<-proceed
+			if filepath.Base(f.Name()) == partialName("bad", "tok") {
 				return broken
 			}
 			return nil

@@ -55,7 +55,8 @@ func (b *body) describe() (info fileserver.File, refusal, err error) {
 		folder = strings.TrimSuffix(folder, "/")
 	}
 	if err := b.conn.enter(folder); err != nil {
-		if b.conn.leave(); isRefusal(err) && !b.conn.away {
+		b.conn.leave()
+		if isRefusal(err) && !b.conn.away {
 			return info, refusal, nil // the path may still work
 		}
 		return info, refusal, err
@@ -83,7 +84,8 @@ func (b *body) begin(req backend.Request, restart bool) (*backend.Response, erro
 	if e != nil {
 		return nil, e
 	}
-	if b.info = info; req.DescribesOnly() {
+	b.info = info
+	if req.DescribesOnly() {
 		return r, nil
 	}
 	if !restart && r.Offset > 0 {
@@ -96,7 +98,8 @@ func (b *body) begin(req backend.Request, restart bool) (*backend.Response, erro
 		}
 		return nil, err
 	}
-	if b.expected = info.Size; info.Size <= 0 {
+	b.expected = info.Size
+	if info.Size <= 0 {
 		b.expected = b.data.accepted.announced()
 	}
 	return r, nil

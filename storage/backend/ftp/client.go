@@ -100,7 +100,8 @@ func (c *Client) openBody(ctx context.Context, req backend.Request) (*body, *bac
 	}
 	if errors.Is(err, network.ErrNoTunnel) && c.Gateway != nil && !place.SchemeNamed(u.Scheme).TLS {
 		name, password, ok := c.transports[u.Scheme].Login(cmp.Or(req.Home, req.URL), req.Headers, u)
-		if req.Headers = nil; ok && name != "" {
+		req.Headers = nil
+		if ok && name != "" {
 			req.Headers = []place.Header{place.LoginHeader(name + ":" + password)}
 		}
 		r, err = c.Gateway(ctx, req, network.Describe(soon, err, u.Host))

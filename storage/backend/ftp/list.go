@@ -74,7 +74,8 @@ func (l *lister) readDir(ctx context.Context, dir string, add func(backend.Info)
 func (l *lister) list(ctx context.Context, on *conn, add func(backend.Info) error) error {
 	if on.features.offers("MLST") && !l.noMLSD {
 		lines, err := l.transfer(ctx, on, "MLSD", "", parseMLSD, add)
-		if l.noMLSD = lines == 0 && isUnknownCommand(err); !l.noMLSD {
+		l.noMLSD = lines == 0 && isUnknownCommand(err)
+		if !l.noMLSD {
 			return err
 		}
 	}
@@ -95,7 +96,8 @@ func (l *lister) transfer(ctx context.Context, on *conn, command, argument strin
 	patience := cmp.Or(l.account.network.FirstByteTimeout, openTimeout)
 	done := on.withinTime(ctx, patience)
 	data, err := on.transfer(command, argument, 0)
-	if done(); err != nil {
+	done()
+	if err != nil {
 		return 0, err
 	}
 	data.interruptWith(ctx)

@@ -74,7 +74,8 @@ func (c *Client) connectBy(ctx context.Context, to account, explicit bool) (*con
 	on := &conn{account: to, transport: transport, quirks: c.quirksOf(to), wire: wire, out: wire, in: bufio.NewReader(wire)}
 	done := on.within(ctx)
 	err = on.logIn(explicit)
-	if done(); err == nil && on.lost {
+	done()
+	if err == nil && on.lost {
 		err = ctx.Err()
 	}
 	if err != nil {

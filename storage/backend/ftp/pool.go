@@ -31,10 +31,12 @@ func (c *Client) command(ctx context.Context, to account, run func(*conn) error)
 		if err != nil {
 			on.leave()
 		}
-		if done(); err == nil {
+		done()
+		if err == nil {
 			return on, nil
 		}
-		if c.give(on); !stale || ctx.Err() != nil {
+		c.give(on)
+		if !stale || ctx.Err() != nil {
 			return nil, err
 		}
 	}

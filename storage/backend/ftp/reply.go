@@ -85,16 +85,19 @@ func readReply(in *bufio.Reader) (*reply, error) {
 	r, line := &reply{}, []byte(nil)
 	for size := 0; ; {
 		fragment, err := in.ReadSlice('\n')
-		if size += len(fragment); size > maxReply {
+		size += len(fragment)
+		if size > maxReply {
 			return nil, errcode.Errorf(errcode.Status, "a reply of the FTP server is longer than %d bytes", maxReply)
 		}
-		if line = append(line, fragment...); errors.Is(err, bufio.ErrBufferFull) {
+		line = append(line, fragment...)
+		if errors.Is(err, bufio.ErrBufferFull) {
 			continue
 		} else if err != nil {
 			return nil, err
 		}
 		code, last, text := cutCode(strings.TrimRight(string(line), "\r\n"))
-		switch line = line[:0]; {
+		line = line[:0]
+		switch {
 		case r.code == 0 && code == 0 && (strings.HasPrefix(text, "SSH-") || strings.HasPrefix(text, "HTTP/")):
 			return nil, errcode.Errorf(errcode.Status, "the server does not speak FTP on this port; it sends %.40q", text)
 		case r.code == 0 && code == 0:
@@ -102,7 +105,8 @@ func readReply(in *bufio.Reader) (*reply, error) {
 		case r.code == 0:
 			r.code = code
 		}
-		if r.lines = append(r.lines, text); last && code/100 == r.class() {
+		r.lines = append(r.lines, text)
+		if last && code/100 == r.class() {
 			return r, nil
 		}
 	}

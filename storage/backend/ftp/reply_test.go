@@ -56,7 +56,8 @@ func TestValuesOfReplies(t *testing.T) {
 	if got := line("191000102030405").modified(); !got.IsZero() {
 		t.Errorf("the year 19100 is %v", got)
 	}
-	if size, wrapped := line("12 bytes").size(), line("-5").size(); size != 12 || wrapped >= 0 {
+	size, wrapped := line("12 bytes").size(), line("-5").size()
+	if size != 12 || wrapped >= 0 {
 		t.Errorf("the sizes are %d and %d", size, wrapped)
 	}
 	if got := line("Opening a (1 bytes).bin (600 bytes).").announced(); got != 600 {

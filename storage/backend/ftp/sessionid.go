@@ -146,7 +146,8 @@ type sessionIDSource struct {
 
 // Read implements io.Reader.
 func (s *sessionIDSource) Read(p []byte) (int, error) {
-	if s.reads++; s.reads == 2 && len(p) == len(s.id) {
+	s.reads++
+	if s.reads == 2 && len(p) == len(s.id) {
 		return copy(p, s.id), nil
 	}
 	return rand.Read(p)

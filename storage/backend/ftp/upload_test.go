@@ -41,7 +41,8 @@ func (s *site) begin(t *testing.T, u *upload.Upload, stored []byte) {
 		t.Fatal(f.Err)
 	}
 	u.Session, u.Session.Exposed = opened.Session, u.Outgoing.InPlace && stored != nil
-	if partial, _ := url.Parse(cmp.Or(opened.URL, u.URL)); stored != nil {
+	partial, _ := url.Parse(cmp.Or(opened.URL, u.URL))
+	if stored != nil {
 		write(t, s.file(partial.Path), stored)
 	}
 }
@@ -102,7 +103,8 @@ func TestUploadResumes(t *testing.T) {
 			s := newSite(t)
 			s.Refuse = refusing("502 unknown", c.refused...)
 			u, stored := s.sending("ftp://"+s.Addr, "up"), slices.Clone(s.content[:half])
-			if u.Outgoing.InPlace = c.inPlace; c.damaged {
+			u.Outgoing.InPlace = c.inPlace
+			if c.damaged {
 				stored[half-1]++
 			}
 			s.begin(t, u, stored)
@@ -225,7 +227,8 @@ func TestUploadToServers(t *testing.T) {
 			}
 			send := func(path string, size int, stored []byte) errcode.Code {
 				u := s.sending("ftps://"+base, path)
-				if u.Network, u.Size, u.Replace = network, int64(size), true; name == "vsftpd" {
+				u.Network, u.Size, u.Replace = network, int64(size), true
+				if name == "vsftpd" {
 					u.Headers = nil // anonymous
 				}
 				s.begin(t, u, stored)

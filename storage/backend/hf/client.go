@@ -130,7 +130,8 @@ func (c *Client) identify(ctx context.Context, at backend.Location, file place.R
 		if e != nil {
 			return e
 		}
-		if size, sum = listed.Size, checksumOf(listed.ETag, listed.Size); sum.Digits == "" {
+		size, sum = listed.Size, checksumOf(listed.ETag, listed.Size)
+		if sum.Digits == "" {
 			return notHub("the file has no hash")
 		}
 	}

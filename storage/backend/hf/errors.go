@@ -17,7 +17,8 @@ func explain(refusal *errcode.Error, header http.Header, p place.RepoPath, hasTo
 	set := func(code errcode.Code, format string, args ...any) {
 		e.Code, e.Message = code, fmt.Sprintf(format, args...)
 	}
-	switch code, message := header.Get("X-Error-Code"), header.Get("X-Error-Message"); {
+	code, message := header.Get("X-Error-Code"), header.Get("X-Error-Message")
+	switch {
 	case e.Status == http.StatusTooManyRequests && hasToken:
 		e.Message = "the rate limit of the hub is reached"
 	case e.Status == http.StatusTooManyRequests:

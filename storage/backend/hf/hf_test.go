@@ -77,7 +77,8 @@ func TestEveryFileHasTheListedHash(t *testing.T) {
 		_, c := start(t, "", faults)
 		count := 0
 		for info, err := range c.List(t.Context(), at(model), backend.ListOptions{Recursive: true}) {
-			if count++; err != nil {
+			count++
+			if err != nil {
 				t.Fatal(err)
 			}
 			req := at(model + "/" + info.Path).Request()

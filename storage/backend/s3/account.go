@@ -75,7 +75,8 @@ func (c *Config) useProfile(name string) error {
 	c.Endpoint, c.Region, c.Addressing = p.Endpoint, p.Region, Addressing(p.Addressing)
 	if p.CABundle != "" {
 		bundle, err := os.ReadFile(p.CABundle)
-		if c.RootCAs = x509.NewCertPool(); err != nil || !c.RootCAs.AppendCertsFromPEM(bundle) {
+		c.RootCAs = x509.NewCertPool()
+		if err != nil || !c.RootCAs.AppendCertsFromPEM(bundle) {
 			return fmt.Errorf("the ca_bundle of profile %q has no readable certificate", name)
 		}
 	}

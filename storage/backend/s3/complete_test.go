@@ -244,7 +244,8 @@ func TestCommitFailsThenSucceeds(t *testing.T) {
 	if _, err := w.Commit(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if w.Discard(); pool.InUse() != 0 {
+	w.Discard()
+	if pool.InUse() != 0 {
 		t.Errorf("%d bytes are still lent", pool.InUse())
 	}
 }

@@ -77,7 +77,8 @@ func (s *Backend) pageThrough(ctx context.Context, q keyQuery, yield func(Key, e
 		}
 		last := ""
 		for _, key := range page.keys {
-			if last, empty = key.Name, -1; !yield(key, nil) {
+			last, empty = key.Name, -1
+			if !yield(key, nil) {
 				return nil
 			}
 		}

@@ -118,7 +118,8 @@ func (s *Backend) position(body *stream, info backend.Info, contentRange string,
 		if size, err = rangeTotal(contentRange, offset); err != nil {
 			return 0, unusable(err)
 		}
-		if body.left = size - offset; length > 0 {
+		body.left = size - offset
+		if length > 0 {
 			body.left = min(body.left, length)
 		}
 		return size, nil

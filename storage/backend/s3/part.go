@@ -89,7 +89,8 @@ func (w *partWriter) ReadFrom(r io.Reader) (int64, error) {
 		case n > 0:
 			empty = 0
 		default:
-			if empty++; empty == maxEmptyReads {
+			empty++
+			if empty == maxEmptyReads {
 				return int64(w.n - start), io.ErrNoProgress
 			}
 		}

@@ -116,7 +116,8 @@ func TestAddressing(t *testing.T) {
 			})
 		}})
 		_, err := store.Stat(t.Context(), storagetest.At("bucket/k"))
-		if wantKind(t, err, storage.ErrNotFound); got != want {
+		wantKind(t, err, storage.ErrNotFound)
+		if got != want {
 			t.Errorf("%s: asked %s, want %s", addressing, got, want)
 		}
 	}

@@ -239,7 +239,8 @@ func (rt exchangeTransport) RoundTrip(req *http.Request) (*http.Response, error)
 		}
 		req.GetBody = func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(body)), nil }
 	}
-	switch t.unsigned = ""; {
+	t.unsigned = ""
+	switch {
 	case rt.unsigned:
 		t.unsigned = "the request was not signed; a remote with an access key signs its requests"
 	case req.Header.Get("Authorization") == "":

@@ -58,7 +58,8 @@ func (h *hop) algorithms() (*ssh.ClientConfig, error) {
 		{cipherKind, h.Ciphers, &config.Ciphers},
 		{macKind, h.MACs, &config.MACs},
 	} {
-		if *list.offer = list.kind.offer(list.setting); len(*list.offer) == 0 {
+		*list.offer = list.kind.offer(list.setting)
+		if len(*list.offer) == 0 {
 			return nil, errcode.Errorf(errcode.SSHAlgorithm, "%s=%.200s leaves no algorithm that godwit implements; it has %s",
 				list.kind.keyword, list.setting, strings.Join(union(list.kind.defaults, list.kind.old), ", "))
 		}

@@ -81,7 +81,8 @@ func (b *body) advance() error {
 	}
 	b.pending = b.pending[1:]
 	b.block, b.rest = r.block, (*r.block)[:r.size]
-	if b.at += int64(r.size); b.at > b.horizon {
+	b.at += int64(r.size)
+	if b.at > b.horizon {
 		b.horizon = math.MaxInt64 // the reported size was too small
 	}
 	switch {

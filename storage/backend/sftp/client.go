@@ -139,7 +139,8 @@ func (c *Client) inSession(ctx context.Context, to account, request func(*sessio
 			c.give(s)
 			return nil, err
 		}
-		if c.end(s); !kept || !isLost(err) {
+		c.end(s)
+		if !kept || !isLost(err) {
 			return nil, err
 		}
 	}

@@ -96,7 +96,8 @@ func (c *Client) route(to account) (hops []hop, err error) {
 		if host.NamesFiles() && !c.config.Personal {
 			return nil, errcode.Errorf(errcode.Network, "on a service the SSH configuration must not name files; use --key and --host-key")
 		}
-		if host.User = cmp.Or(host.User, c.config.User, route.Hosts[last].User); host.User == "" {
+		host.User = cmp.Or(host.User, c.config.User, route.Hosts[last].User)
+		if host.User == "" {
 			return nil, errcode.Errorf(errcode.Login, "SFTP needs a user name: sftp://NAME@HOST/PATH")
 		}
 		hops = append(hops, hop{Host: host, account: to, jump: i < last})

@@ -154,7 +154,8 @@ func TestHostCertificates(t *testing.T) {
 		"revoked CA":             {valid, trusted + "@revoked * " + ca.shown, "revoked"},
 	} {
 		s := sftptest.New(t, t.TempDir(), nil, func(c *ssh.ServerConfig) {
-			if c.AddHostKey(host); tc.certificate != nil {
+			c.AddHostKey(host)
+			if tc.certificate != nil {
 				c.AddHostKey(checked(ssh.NewCertSigner(tc.certificate, host)))
 			}
 		})
@@ -215,7 +216,8 @@ func TestAgentWithManyKeys(t *testing.T) {
 	plain := connection{config: sftp.Config{Personal: true, Agent: serveAgent(t, keys)}, network: pinOf(s, ""), noPassword: true}
 	c := plain
 	c.code, c.says = errcode.Login, []string{"too many authentication failures", "--key KEY.pub"}
-	if c.try(t, "no hint", s.Addr); s.Accepted.Load() != 1 {
+	c.try(t, "no hint", s.Addr)
+	if s.Accepted.Load() != 1 {
 		t.Errorf("%d connections", s.Accepted.Load())
 	}
 	c = plain
@@ -252,7 +254,8 @@ func TestJumpHosts(t *testing.T) {
 		return n
 	}
 	connection{config: service, network: route(first.Addr+","+second.Addr, "127.0.0.1")}.try(t, "two jump hosts", "box")
-	if a, b := first.Forwarded.Load(), second.Forwarded.Load(); a != 1 || b != 1 {
+	a, b := first.Forwarded.Load(), second.Forwarded.Load()
+	if a != 1 || b != 1 {
 		t.Errorf("%d and %d connections were forwarded", a, b)
 	}
 	// The test servers forward to 127.0.0.1 only.

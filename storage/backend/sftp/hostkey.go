@@ -61,7 +61,8 @@ func (c *Client) newVerifier(h hop, algorithms []string) (v *verifier, err error
 			others = append(others, algorithm)
 		}
 	}
-	if v.algorithms = slices.Concat(certificates, first, others); len(v.algorithms) == 0 {
+	v.algorithms = slices.Concat(certificates, first, others)
+	if len(v.algorithms) == 0 {
 		v.algorithms = algorithms
 	}
 	return v, nil

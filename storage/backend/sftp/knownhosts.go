@@ -55,7 +55,8 @@ func readKnownHosts(files []string, h hop) (*knownHosts, error) {
 				k.hasAuthority = true
 				continue
 			}
-			if k.types = append(k.types, key.Key.Type()); i == 0 {
+			k.types = append(k.types, key.Key.Type())
+			if i == 0 {
 				k.keys = append(k.keys, key)
 			}
 		}

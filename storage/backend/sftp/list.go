@@ -267,7 +267,8 @@ func (c *Client) removeFile(ctx context.Context, at backend.Location) error {
 	case err != nil:
 		return network.Describe(ctx, fileserver.ConnectionLost(err), u.Host)
 	}
-	if c.give(s); isDir {
+	c.give(s)
+	if isDir {
 		return errcode.Errorf(errcode.PathInvalid, "the path is a folder")
 	}
 	return nil

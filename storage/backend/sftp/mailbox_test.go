@@ -32,7 +32,8 @@ func TestServerRemovesFileWhenItIsClosed(t *testing.T) {
 	s := newSite(t)
 	closed := make(chan struct{})
 	s.Intercept(func(r sftptest.Request, serve func()) sftptest.Status {
-		if serve(); r.Type == "close" && os.Remove(s.path) == nil {
+		serve()
+		if r.Type == "close" && os.Remove(s.path) == nil {
 			close(closed)
 		}
 		return sftptest.OK

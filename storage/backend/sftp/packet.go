@@ -79,7 +79,8 @@ func parseNames(in cryptobyte.String) ([]dirEntry, error) {
 		if !ok {
 			return nil, malformed()
 		}
-		if entry.Path = name; !entry.typed && long != name && len(long) > len("drwxrwxrwx") {
+		entry.Path = name
+		if !entry.typed && long != name && len(long) > len("drwxrwxrwx") {
 			entry.setType(map[byte]uint32{'-': modeRegular, 'd': modeDir, 'l': modeLink}[long[0]])
 		}
 		if name != "." && name != ".." {
@@ -103,7 +104,8 @@ func parseAttributes(in *cryptobyte.String) (entry dirEntry, ok bool) {
 		ok = readString(in, &ignored)
 		ok = ok && readString(in, &ignored)
 	}
-	if entry.Size = content.UnknownSize; flags&attrSize != 0 && int64(size) >= 0 {
+	entry.Size = content.UnknownSize
+	if flags&attrSize != 0 && int64(size) >= 0 {
 		entry.Size = int64(size)
 	}
 	if modified > 0 {
@@ -114,7 +116,8 @@ func parseAttributes(in *cryptobyte.String) (entry dirEntry, ok bool) {
 }
 
 func (e *dirEntry) setType(kind uint32) {
-	if e.typed = kind != 0; e.typed && kind != modeRegular {
+	e.typed = kind != 0
+	if e.typed && kind != modeRegular {
 		e.Dir, e.Link, e.Special = kind == modeDir, kind == modeLink, kind != modeDir && kind != modeLink
 		e.Size = content.UnknownSize
 	}

@@ -163,13 +163,15 @@ func (c *Client) begin(ctx context.Context, l *link) (*session, error) {
 			return &errcode.Error{Code: errcode.StatusRetry, Message: "the server lets the user in, but offers no SFTP"}
 		}
 		s.requests = newSequencer(requests)
-		if s.sftp, err = sftp.NewClientPipe(answers, s.requests); ctx.Err() != nil {
+		s.sftp, err = sftp.NewClientPipe(answers, s.requests)
+		if ctx.Err() != nil {
 			_ = s.channel.Close() // nobody waits for it any more
 		}
 		if err != nil {
 			return err
 		}
-		if s.openSSH = isOpenSSH(l.client, s.sftp); s.openSSH {
+		s.openSSH = isOpenSSH(l.client, s.sftp)
+		if s.openSSH {
 			s.block = largeBlock
 		}
 		return sftp.MaxPacketUnchecked(s.block)(s.sftp)
@@ -258,7 +260,8 @@ func (c *Client) forget(s *session) bool {
 	if i < 0 {
 		return false
 	}
-	if c.idle[to] = slices.Delete(c.idle[to], i, i+1); len(c.idle[to]) == 0 {
+	c.idle[to] = slices.Delete(c.idle[to], i, i+1)
+	if len(c.idle[to]) == 0 {
 		delete(c.idle, to)
 	}
 	return true

@@ -310,7 +310,8 @@ func TestUploadWithRefusedRequests(t *testing.T) {
 				b.refuse(status, strings.Fields(tc.refused)...)
 				try := func(code errcode.Code, before []byte, replace bool) {
 					t.Helper()
-					if _ = os.Remove(b.file("f")); before != nil {
+					_ = os.Remove(b.file("f"))
+					if before != nil {
 						write(t, b.file("f"), before)
 					}
 					b.Session, b.Replace = upload.Upload{}.Session, replace
@@ -390,7 +391,8 @@ func TestUploadToServerThatTakesFiles(t *testing.T) {
 			t.Errorf("with a temporary file: %+v", f)
 		}
 		b.Session, b.Outgoing.InPlace = upload.Upload{}.Session, true
-		if b.want("", nil); len(taken()) != 2 || !bytes.Equal(taken()["f"], b.content) {
+		b.want("", nil)
+		if len(taken()) != 2 || !bytes.Equal(taken()["f"], b.content) {
 			t.Errorf("the server took %q", taken())
 		}
 	}
@@ -425,7 +427,8 @@ func TestUploadWithUnknownOutcome(t *testing.T) {
 				tc.then(b)
 			}
 			b.read.Store(0)
-			if b.want(tc.code, tc.there); b.read.Load() != tc.resent {
+			b.want(tc.code, tc.there)
+			if b.read.Load() != tc.resent {
 				t.Errorf("%d bytes were sent again, want %d", b.read.Load(), tc.resent)
 			}
 		})
@@ -440,7 +443,8 @@ func TestUploadInPlaceOfChangedSource(t *testing.T) {
 		return io.NopCloser(io.MultiReader(bytes.NewReader(b.content[:50<<10]), changed)), nil
 	}
 	taken := b.takeOnClose()
-	if b.want(errcode.SourceChanged, nil); len(taken()) > 0 {
+	b.want(errcode.SourceChanged, nil)
+	if len(taken()) > 0 {
 		t.Error("the partial file was closed")
 	}
 }

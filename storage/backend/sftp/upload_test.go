@@ -127,7 +127,8 @@ func TestUploadGoesOn(t *testing.T) {
 	s.CutAfter.Store(5 << 20)
 	breaks := 0
 	for up.once(t) != nil {
-		if breaks++; breaks > 20 {
+		breaks++
+		if breaks > 20 {
 			t.Fatal("it never arrives")
 		}
 		growing, _ := filepath.Glob(filepath.Join(filepath.Dir(s.path), ".up*"))

@@ -39,7 +39,8 @@ func Place(ctx context.Context, backends *backend.Resolver, at backend.Location,
 				failure = err
 				break
 			}
-			if begun = true; !yield(entry, err) {
+			begun = true
+			if !yield(entry, err) {
 				return
 			}
 		}

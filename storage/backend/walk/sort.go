@@ -52,7 +52,8 @@ type span struct {
 
 func (s *sorter) add(entry item) error {
 	s.items = append(s.items, entry)
-	if s.held += itemOverhead + len(entry.Path) + len(entry.ETag) + len(entry.Target); s.held > s.limit {
+	s.held += itemOverhead + len(entry.Path) + len(entry.ETag) + len(entry.Target)
+	if s.held > s.limit {
 		return s.spill()
 	}
 	return nil

@@ -213,7 +213,8 @@ func (w *walker) readOnce(ctx context.Context, dir string, keep func(item) bool)
 		text = fmt.Appendf(text[:0], "%s/%t/%d/%d", info.Path, info.Dir, info.Size, info.ModTime.Unix())
 		f.count, f.sum = f.count+1, f.sum+xxhash.Sum64(text)
 		entry := item{Info: info, Unsafe: !safeName(info.Path)}
-		if entry.Path = dir + info.Path; info.Dir {
+		entry.Path = dir + info.Path
+		if info.Dir {
 			entry.Path, entry.Size = entry.Path+"/", unknownSize
 		}
 		if !keep(entry) {

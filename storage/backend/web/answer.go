@@ -128,7 +128,8 @@ func judgePart(req *backend.Request, a *answer, cr contentRange) (*backend.Respo
 		return nil, badRange("the response does not state the size of the file")
 	}
 	r.Offset, r.Length, r.Ranges = cr.First, cr.length(), true
-	if r.Size = cr.Total; r.Size < 0 {
+	r.Size = cr.Total
+	if r.Size < 0 {
 		r.Size = req.Size
 	}
 	return r, nil

@@ -79,7 +79,8 @@ func (s *rangeSeries) next() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	_ = s.body.Close() // it was read to its end
-	if s.body = r.Body; r.Offset != s.offset {
+	s.body = r.Body
+	if r.Offset != s.offset {
 		return errcode.Errorf(errcode.RangeIgnored, "the server ignores the range request and sends the whole file")
 	}
 	return nil

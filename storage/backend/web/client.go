@@ -275,7 +275,8 @@ func (c *Client) accept(req *backend.Request, h *hop, x *network.Exchange, resou
 	}
 	r.Shown = network.ShownResponse(h.url, x.Response.StatusCode, header)
 	r.NextLink = network.NextLink(header)
-	if r.Checksum = checksumOf(header, r); h.linked.Digits != "" && r.Validator.Encoding == "" {
+	r.Checksum = checksumOf(header, r)
+	if h.linked.Digits != "" && r.Validator.Encoding == "" {
 		r.Checksum = h.linked
 	}
 	config := c.config

@@ -60,7 +60,8 @@ func TestUnreachableIsNamed(t *testing.T) {
 		"": "the server " + at, closed.URL: "the proxy " + at, "socks5://" + at: "the proxy " + at,
 	} {
 		req := first(closed.URL + "/f")
-		if req.Network.Proxy = proxy; proxy != "" {
+		req.Network.Proxy = proxy
+		if proxy != "" {
 			req.URL = "https://name.invalid/f"
 		}
 		if _, _, err := fetch(t, newClient(t, nil), req); code(err) != errcode.Connect || !strings.Contains(err.Error(), want+" cannot be reached") {

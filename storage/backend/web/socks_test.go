@@ -356,7 +356,8 @@ func TestSocksThatDoesNotAnswer(t *testing.T) {
 		if code(err) != errcode.Timeout {
 			t.Error(err)
 		}
-		if took, limit := time.Since(began), 30*time.Second; took > limit {
+		took, limit := time.Since(began), 30*time.Second
+		if took > limit {
 			t.Errorf("it took %v, %v are allowed", took, limit)
 		}
 	})

@@ -60,7 +60,8 @@ func TestIdleConnectionsDoNotBlockASmallServer(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			c, _ := smallServer(t, workers, 10*time.Millisecond)
 			start := time.Now()
-			if fetchAtOnce(t, c, 8); time.Since(start) > 2*time.Second {
+			fetchAtOnce(t, c, 8)
+			if time.Since(start) > 2*time.Second {
 				t.Errorf("%d workers: %v", workers, time.Since(start))
 			}
 		})

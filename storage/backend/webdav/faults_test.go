@@ -39,7 +39,8 @@ func send(t *testing.T, c *webdav.Client, at backend.Location, replace bool) err
 	// The confirmation is dropped, as in a crash before it is recorded.
 	progress := upload.Progress{Confirmed: func(int64, time.Time) {}}
 	opened, f := c.OpenSession(t.Context(), u)
-	if u.Session = opened.Session; f == nil {
+	u.Session = opened.Session
+	if f == nil {
 		_, f = c.Send(t.Context(), u, 0, progress)
 	}
 	if f != nil && f.Err.Code.Class() == errcode.Transient {
@@ -200,7 +201,8 @@ func TestListingsOfOtherServers(t *testing.T) {
 		})
 		var got []string
 		for info, err := range newClient(t).List(t.Context(), root(addr), backend.ListOptions{}) {
-			if got = append(got, info.Path); err != nil {
+			got = append(got, info.Path)
+			if err != nil {
 				got[len(got)-1] = string(codeOf(err))
 			}
 		}

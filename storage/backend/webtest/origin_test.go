@@ -259,7 +259,8 @@ func TestOriginTellsWhenAPathWasAskedFor(t *testing.T) {
 	if at, err := o.AwaitRequest(ctx, "/g", before); !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("%v %v", at, err)
 	}
-	if n, other := o.PathBytes("/f"), o.PathBytes("/g"); n < 1000 || other != 0 {
+	n, other := o.PathBytes("/f"), o.PathBytes("/g")
+	if n < 1000 || other != 0 {
 		t.Errorf("%d and %d bytes", n, other)
 	}
 }

@@ -37,7 +37,8 @@ func FreePorts(count int) int {
 	}
 	held := ports.held.Addr().(*net.TCPAddr).Port
 	for free := 0; free < count; {
-		if ports.next++; ports.next >= held+rangeSize {
+		ports.next++
+		if ports.next >= held+rangeSize {
 			ports.next, free = held+1, 0
 		}
 		if isFree(local(ports.next)) {

@@ -61,7 +61,8 @@ func TestSinkTakesWhole(t *testing.T) {
 		if r := do(t, s, "HEAD", "/f", nil); r.StatusCode != 200 || r.ContentLength != c.Size {
 			t.Errorf("%s, %d bytes", r.Status, r.ContentLength)
 		}
-		if a, b := status(t, s, "DELETE", "/f", nil), status(t, s, "GET", "/f", nil); a != 204 || b != 404 {
+		a, b := status(t, s, "DELETE", "/f", nil), status(t, s, "GET", "/f", nil)
+		if a != 204 || b != 404 {
 			t.Errorf("%d, then %d", a, b)
 		}
 	}
@@ -126,7 +127,8 @@ func TestSinkHasSessions(t *testing.T) {
 	if o, _ := s.Object("/f"); o.Size != int64(total) || o.Writes != 1 {
 		t.Errorf("%d bytes, made %d times", o.Size, o.Writes)
 	}
-	if a, b := status(t, s, "DELETE", at, nil), status(t, s, "PUT", at, nil); a != 499 || b != 499 {
+	a, b := status(t, s, "DELETE", at, nil), status(t, s, "PUT", at, nil)
+	if a != 499 || b != 499 {
 		t.Errorf("canceled: %d, %d", a, b)
 	}
 	s.Forget()

@@ -150,7 +150,8 @@ func (v *visit) serve() {
 			v.user = argument
 			v.say("331 password")
 		case command == "PASS":
-			if v.in = v.user == User && argument == Password; v.in {
+			v.in = v.user == User && argument == Password
+			if v.in {
 				v.say("230 in")
 			} else {
 				v.say("530 no")

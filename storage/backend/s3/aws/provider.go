@@ -52,7 +52,8 @@ func (p *provider) Retrieve() (credentials.Value, error) {
 		return credentials.Value{}, err
 	}
 	// After a failed renewal the previous credentials serve until they expire.
-	if p.renewAt = p.last.Expires; !p.renewAt.IsZero() {
+	p.renewAt = p.last.Expires
+	if !p.renewAt.IsZero() {
 		p.renewAt = p.renewAt.Add(-min(renewAhead, time.Until(p.renewAt)/2))
 	}
 	if p.last.ID == "" {

@@ -72,7 +72,8 @@ func (p *htmlPage) parse(r io.Reader) error {
 		kind := in.Next()
 		read += len(in.Raw())
 		var err error
-		switch token := in.Token(); kind {
+		token := in.Token()
+		switch kind {
 		case html.ErrorToken:
 			return p.end(in.Err())
 		case html.StartTagToken, html.SelfClosingTagToken:
@@ -329,7 +330,8 @@ func (p *htmlPage) emit(l *link) error {
 			entry.Size = size
 		}
 	}
-	if p.count++; entry.Dir {
+	p.count++
+	if entry.Dir {
 		entry.Size = content.UnknownSize
 	}
 	return p.add(entry)

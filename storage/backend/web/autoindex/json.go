@@ -98,7 +98,8 @@ func (e jsonEntry) info() (backend.Info, bool) {
 	default:
 		return entry, false
 	}
-	if entry.Precision = time.Second; e.Size != nil && *e.Size >= 0 && !entry.Dir && !entry.Special {
+	entry.Precision = time.Second
+	if e.Size != nil && *e.Size >= 0 && !entry.Dir && !entry.Special {
 		entry.Size = *e.Size
 	}
 	return entry, entry.Path != ""

@@ -313,7 +313,8 @@ func TestRedirectsOfUploads(t *testing.T) {
 				})
 				before := tc.sink.Count("POST", "/there")
 				d, s := newUpload(outgoing.ProtocolPost, tc.sink.URL("/from"+secretQuery), 100_000)
-				if d.Outgoing.RepeatUnsafe = i == 0; i > 0 {
+				d.Outgoing.RepeatUnsafe = i == 0
+				if i > 0 {
 					d.Outgoing.IdempotencyKey = "key"
 				}
 				_, f := send(t, sinkClient(t, tc.sink), d, s, 0, &noted{})

@@ -232,7 +232,8 @@ func (m *Message) setHeaders(r *http.Request, d *upload.Upload, trusted bool, ag
 	for name, values := range m.Header {
 		r.Header[name] = values
 	}
-	if _, given := r.Header["Content-Type"]; m.Body == nil {
+	_, given := r.Header["Content-Type"]
+	if m.Body == nil {
 		r.Header.Del("Content-Type")
 	} else if !given && m.ContentType != "" {
 		r.Header.Set("Content-Type", m.ContentType)

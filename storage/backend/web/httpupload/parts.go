@@ -67,7 +67,8 @@ func (p *parts) start(ctx context.Context, sent func(outgoing.SessionPart)) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for len(p.missing) > 0 && p.failure == nil {
-		if p.count(1); p.active > p.workers() {
+		p.count(1)
+		if p.active > p.workers() {
 			p.count(-1)
 			return
 		}

@@ -36,7 +36,8 @@ func resume(t testing.TB, c *Client, d *upload.Upload, s *source) (*upload.Answe
 		}
 		found, f := c.FindSession(t.Context(), d)
 		for range 10 {
-			if checkFailure(t, f); f != nil {
+			checkFailure(t, f)
+			if f != nil {
 				found, f = c.FindSession(t.Context(), d)
 			}
 		}
@@ -306,7 +307,8 @@ func TestSessionsElsewhereAreRefused(t *testing.T) {
 		if failureCode(f) != want || session.URL != "" {
 			t.Errorf("%q: %+v %+v", location, session, f)
 		}
-		if d.Session.URL = "https://elsewhere.example/s"; want == "" {
+		d.Session.URL = "https://elsewhere.example/s"
+		if want == "" {
 			continue
 		}
 		if _, f = sinkClient(t, sink).FindSession(t.Context(), d); failureCode(f) != errcode.RedirectBody {

@@ -226,7 +226,8 @@ func TestResumableUploadGoesOnAfterCuts(t *testing.T) {
 			for done := false; !done; {
 				s.Set(func(f *resumabletest.Faults) { f.CutAfter, f.CutTimes = random.Int64N(u.d.PartSize)+1, 1 })
 				answer, f := u.once(t.Context())
-				if done = answer != nil; f != nil {
+				done = answer != nil
+				if f != nil {
 					cuts++
 					if f.Err.Code.Class() != errcode.Transient || f.Lost {
 						t.Fatal(f.Err)

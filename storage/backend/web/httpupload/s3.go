@@ -75,7 +75,8 @@ func (presigned) sendPart(ctx context.Context, c *Client, d *upload.Upload, part
 	if !r.OK() {
 		return refusedByS3(r)
 	}
-	if part.Ref = r.Header.Get("Etag"); part.Ref == "" {
+	part.Ref = r.Header.Get("Etag")
+	if part.Ref == "" {
 		return r.Failed(errcode.UploadProtocol, "the response to a part has no ETag")
 	}
 	return nil

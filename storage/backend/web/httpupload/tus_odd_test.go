@@ -73,7 +73,8 @@ func TestTusPartsArePutTogetherLater(t *testing.T) {
 		o.Handle("/in", interim{status: 201, header: locationHeader("/made")})
 		looks := 0
 		o.Handle("/made", http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-			if looks++; looks > 1 {
+			looks++
+			if looks > 1 {
 				w.Header().Set("Upload-Offset", "2000")
 				w.WriteHeader(status)
 			}

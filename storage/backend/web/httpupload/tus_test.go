@@ -213,7 +213,8 @@ func TestTusPartsAreOfUse(t *testing.T) {
 		if (&tusServer{}).partSize(d) != 0 {
 			t.Errorf("%s: without concatenation", name)
 		}
-		if d.MostConnections = func() int { return 1 }; server.partSize(d) != 0 {
+		d.MostConnections = func() int { return 1 }
+		if server.partSize(d) != 0 {
 			t.Errorf("%s: to a host that has room for one", name)
 		}
 	}

@@ -58,7 +58,8 @@ func TestTusServerTakesWhatIsRight(t *testing.T) {
 	if !stored.Complete || stored.SHA256 != "2cf24dba5fb0a30e26e83b2ac5b9e29e1b161e5c1fa7425e73043362938b9824" {
 		t.Errorf("%+v", stored)
 	}
-	if ask(t, "DELETE", at, "", version...); ask(t, "HEAD", at, "", version...).StatusCode != 404 {
+	ask(t, "DELETE", at, "", version...)
+	if ask(t, "HEAD", at, "", version...).StatusCode != 404 {
 		t.Error("it was not removed")
 	}
 	if v := s.Violations(); len(v) > 0 || s.Received() != 8 {
