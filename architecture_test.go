@@ -113,7 +113,8 @@ func mayImport(from, to string) bool {
 		return true
 	}
 	return slices.ContainsFunc(layers[folder], func(pattern string) bool {
-		root, rest := path.Dir(pattern), path.Base(pattern)
+		root := path.Dir(pattern)
+		rest := path.Base(pattern)
 		return to == pattern || (rest == "..." && under(to, root)) || (rest == "*" && strings.HasPrefix(to, root+"/"))
 	})
 }

@@ -85,7 +85,8 @@ func TestClusterWhileAttached(t *testing.T) {
 		c.create(c.any(0), c.spec("a", whileAttached, oneConnection), true)
 		settle(time.Minute)
 		c.waitsForClient(c.any(0), "a")
-		owner, at := c.get(c.any(0), "a").Node, ""
+		owner := c.get(c.any(0), "a").Node
+		at := ""
 		for name := range c.systems {
 			if name != owner {
 				at = name

@@ -53,7 +53,8 @@ func newBatchFixture(b *bubble, rate int64) *batchFixture {
 	if invalid != nil {
 		b.Fatal(invalid)
 	}
-	f.settings, b.config = spec, func(c *actors.Config) { c.Backends = f.backends }
+	f.settings = spec
+	b.config = func(c *actors.Config) { c.Backends = f.backends }
 	return f
 }
 
@@ -164,7 +165,10 @@ func TestBatchTakeoverCopiesOnlyFilesInFlight(t *testing.T) {
 	inCluster(t, 1, 0, func(c *testCluster) {
 		const files, size = 40, 1000
 		f := newBatchFixture(c.bubble, 2*size)
-		c.config = func(cfg *actors.Config) { cfg.Backends, cfg.HostConnections = f.backends, 2 }
+		c.config = func(cfg *actors.Config) {
+			cfg.Backends = f.backends
+			cfg.HostConnections = 2
+		}
 		f.write(f.from, "f", files, size)
 		c.start("n1")
 		c.start("n2")
@@ -196,10 +200,15 @@ func TestBatchTakeoverCopiesOnlyFilesInFlight(t *testing.T) {
 func TestBatchResumesLargeFileAfterRestart(t *testing.T) {
 	inBubble(t, 1, func(b *bubble) {
 		const size = syncs.LargeFile + 1
-		f, id := newBatchFixture(b, 1<<20), syncs.TransferID("s", "large000")
-		b.config = func(c *actors.Config) { c.Backends, c.OnDemand = f.backends, true }
+		f := newBatchFixture(b, 1<<20)
+		id := syncs.TransferID("s", "large000")
+		b.config = func(c *actors.Config) {
+			c.Backends = f.backends
+			c.OnDemand = true
+		}
 		f.write(f.from, "large", 1, size)
-		sys, create := b.node(), f.plan("b1")
+		sys := b.node()
+		create := f.plan("b1")
 		f.ask(sys, "b1", message.OpCreate, create)
 		if status := f.poll(sys, "b1", 6*time.Second); status.GetInFlight() < 4<<20 || status.GetInFlight() > 8<<20 {
 			t.Errorf("status after 6 s at 1 MiB/s: %v", status)

@@ -17,7 +17,10 @@ import (
 
 const bodyPlace = "file:///bodies/query"
 
-func withBody(s *request.Spec) { s.Method, s.BodySource = http.MethodPost, place.Of(bodyPlace) }
+func withBody(s *request.Spec) {
+	s.Method = http.MethodPost
+	s.BodySource = place.Of(bodyPlace)
+}
 
 // sends makes the source append each request body to bodies. The argument refused is the number of
 // initial requests that fail with status 503.
@@ -93,7 +96,10 @@ func TestBodyThatIsMissing(t *testing.T) {
 		sys := b.node()
 		_, _, err := sys.Create(b.Context(), b.spec("a", withBody), false)
 		b.code(err, errcode.Body)
-		_, _, err = sys.Create(b.Context(), b.spec("a", func(s *request.Spec) { s.Method, s.BodySource = "PUT", place.Of("s3://bucket/key") }), false)
+		_, _, err = sys.Create(b.Context(), b.spec("a", func(s *request.Spec) {
+			s.Method = "PUT"
+			s.BodySource = place.Of("s3://bucket/key")
+		}), false)
 		b.code(err, errcode.URLScheme)
 		b.objects.Publish("/bodies/query", []byte("x"))
 		b.create(sys, b.spec("a", withBody), false)

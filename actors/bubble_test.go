@@ -67,7 +67,9 @@ func fileLimits() backend.Limits {
 
 func s3Limits() backend.Limits {
 	l := fileLimits()
-	l.Buffered, l.Fenced, l.Checkpoint = true, true, 10*time.Second
+	l.Buffered = true
+	l.Fenced = true
+	l.Checkpoint = 10 * time.Second
 	return l
 }
 
@@ -84,7 +86,8 @@ func (b *bubble) node() *actors.System {
 // rareRenewals makes a node renew its lease every few minutes: in tests over days, renewals would
 // need most of the CPU time.
 func rareRenewals(c *actors.Config) {
-	c.LeaseRenewal, c.LeaseTimeout = 10*time.Minute, time.Hour
+	c.LeaseRenewal = 10 * time.Minute
+	c.LeaseTimeout = time.Hour
 }
 
 func (b *bubble) tryNode(ctx context.Context) (*actors.System, error) {

@@ -75,10 +75,14 @@ type peers struct {
 func (n peers) Call(ctx context.Context, to actors.Member, kind string, body []byte) ([]byte, error) {
 	c := n.cluster
 	c.mu.Lock()
-	target, member := c.systems[to.Name], c.members[to.Name]
+	target := c.systems[to.Name]
+	member := c.members[to.Name]
 	c.calls[kind]++
-	cut, refuse, arrives := c.cut.get(), c.refused.get(), c.arrives.get()
-	lost, refused := cut != nil && cut(n.name, to.Name), refuse != nil && refuse(to.Name, kind)
+	cut := c.cut.get()
+	refuse := c.refused.get()
+	arrives := c.arrives.get()
+	lost := cut != nil && cut(n.name, to.Name)
+	refused := refuse != nil && refuse(to.Name, kind)
 	c.mu.Unlock()
 	switch {
 	case lost:
@@ -120,7 +124,9 @@ func (c *testCluster) launch(name string) *actors.System {
 		if old != nil {
 			old(cfg)
 		}
-		cfg.Node, cfg.Peers, cfg.Incarnation = name, peers{c, name}, name+"/"+cfg.Incarnation
+		cfg.Node = name
+		cfg.Peers = peers{c, name}
+		cfg.Incarnation = name + "/" + cfg.Incarnation
 		cfg.OnSelfChanged = func(self ownership.Self) { c.became(name, self) }
 		cfg.HandoverGrace = 2 * time.Second
 	}
@@ -180,7 +186,8 @@ func (c *testCluster) crashUnnoticed(name string, proof bool) {
 	c.mu.Lock()
 	sys := c.systems[name]
 	delete(c.systems, name)
-	c.members[name].State, c.members[name].Gone = actors.MemberDead, proof
+	c.members[name].State = actors.MemberDead
+	c.members[name].Gone = proof
 	c.mu.Unlock()
 	sys.Abandon()
 }
@@ -291,7 +298,8 @@ func TestClusterKilledOwner(t *testing.T) {
 		for i, id := range ids {
 			c.completed(c.any(i), id)
 		}
-		got, most := c.meter.count("received"), (12*8+2*mine)*partSize
+		got := c.meter.count("received")
+		most := (12*8 + 2*mine) * partSize
 		if got > most {
 			c.Errorf("received %d bytes, at most %d are explained by %d transfers of a killed node", got, most, mine)
 		}
@@ -501,7 +509,8 @@ func TestClusterWatchFollows(t *testing.T) {
 		}
 		watch := at.Watch([]string{"w"})
 		defer watch.Close()
-		nodes, killed := []string{}, false
+		nodes := []string{}
+		killed := false
 		last := &record.Snapshot{}
 		for {
 			snap, err := watch.Next(c.Context())
@@ -638,7 +647,10 @@ func TestClusterCordoned(t *testing.T) {
 // host.
 func TestClusterHostLimit(t *testing.T) {
 	inCluster(t, 8, 0, func(c *testCluster) {
-		c.config = func(cfg *actors.Config) { cfg.HostConnections, cfg.Slots = 6, 32 }
+		c.config = func(cfg *actors.Config) {
+			cfg.HostConnections = 6
+			cfg.Slots = 32
+		}
 		for i := range 3 {
 			c.start(fmt.Sprintf("n%d", i+1))
 		}
@@ -657,7 +669,10 @@ func TestClusterHostLimit(t *testing.T) {
 // need not wait for its leases to expire.
 func TestClusterHostLimitOfTheDead(t *testing.T) {
 	inCluster(t, 8, 0, func(c *testCluster) {
-		c.config = func(cfg *actors.Config) { cfg.HostConnections, cfg.Slots = 4, 32 }
+		c.config = func(cfg *actors.Config) {
+			cfg.HostConnections = 4
+			cfg.Slots = 32
+		}
 		for i := range 3 {
 			c.start(fmt.Sprintf("n%d", i+1))
 		}

@@ -324,7 +324,8 @@ func TestDestinationFreeAtTheEnd(t *testing.T) {
 		for i := range 100 {
 			id := fmt.Sprint("t", i)
 			b.create(sys, b.spec(id, func(s *request.Spec) {
-				s.Destination.Place, s.IfExists = place.Of(dest("shared")), request.IfExistsOverwrite
+				s.Destination.Place = place.Of(dest("shared"))
+				s.IfExists = request.IfExistsOverwrite
 			}), true)
 			b.await(sys, id)
 		}
@@ -336,9 +337,11 @@ func TestDestinationFreeAtTheEnd(t *testing.T) {
 func TestDestinationOfAnotherNode(t *testing.T) {
 	inCluster(t, 1, 2, func(c *testCluster) {
 		same := func(s *request.Spec) {
-			s.Destination.Place, s.IfExists = place.Of(dest("shared")), request.IfExistsOverwrite
+			s.Destination.Place = place.Of(dest("shared"))
+			s.IfExists = request.IfExistsOverwrite
 		}
-		wrong, here := 0, 0
+		wrong := 0
+		here := 0
 		for i := range 20 {
 			id := fmt.Sprint("t", i)
 			if err := c.systems["n1"].CreateLocally(c.Context(), c.spec(id, same)); err != nil {

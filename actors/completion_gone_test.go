@@ -29,7 +29,8 @@ func TestCompletionStaysDeleted(t *testing.T) {
 				c.completion("g")
 				c.create(c.any(0), c.spec("t"), false)
 				stall.Store(true)
-				deleted, asked := make(chan error, 1), make(chan error, 1)
+				deleted := make(chan error, 1)
+				asked := make(chan error, 1)
 				go func() { deleted <- c.any(0).DeleteCompletion(c.Context(), "g") }()
 				settle(100 * time.Millisecond)
 				go func() {

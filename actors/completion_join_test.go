@@ -80,11 +80,13 @@ func (c *testCluster) older(id string) {
 			c.Fatal(err)
 		}
 	}
-	g.Members, g.SealedMembers = nil, false
+	g.Members = nil
+	g.SealedMembers = false
 	if env.Body, err = proto.Marshal(&g); err != nil {
 		c.Fatal(err)
 	}
-	env.Format, env.Checksum = 1, xxhash.Sum64(env.Body)
+	env.Format = 1
+	env.Checksum = xxhash.Sum64(env.Body)
 	raw, err := proto.Marshal(env)
 	if err == nil {
 		_, err = c.records.CompareAndSwap(c.Context(), key, raw, rec.Version)
@@ -99,7 +101,8 @@ func (c *testCluster) older(id string) {
 func TestCompletionOfAnOlderVersion(t *testing.T) {
 	inCluster(t, 1, 0, func(c *testCluster) {
 		c.withReceiver()
-		count, lists := c.hook, 0
+		count := c.hook
+		lists := 0
 		var mu sync.Mutex
 		c.hook = func(call storagetest.Call) storagetest.Fault {
 			mu.Lock()

@@ -360,10 +360,12 @@ func TestCompletionKilledAtEachPoint(t *testing.T) {
 		t.Run(point, func(t *testing.T) {
 			inCluster(t, 2, 0, func(c *testCluster) {
 				r := c.withReceiver()
-				deaths, anybody := map[string]*atomic.Bool{}, &atomic.Bool{}
+				deaths := map[string]*atomic.Bool{}
+				anybody := &atomic.Bool{}
 				dying := make(chan string, 1)
 				for i := range 3 {
-					name, dead := fmt.Sprintf("n%d", i+1), &atomic.Bool{}
+					name := fmt.Sprintf("n%d", i+1)
+					dead := &atomic.Bool{}
 					deaths[name] = dead
 					c.config = func(cfg *actors.Config) {
 						cfg.TaskActions = r.outlets()

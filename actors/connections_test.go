@@ -65,7 +65,8 @@ func TestDelayedHoldNoConnections(t *testing.T) {
 			settle(time.Second)
 		}
 		// The transfer's node holds the connection again, for another transfer.
-		at, other := c.get(c.any(0), "t000").Node, ""
+		at := c.get(c.any(0), "t000").Node
+		other := ""
 		for i := 1; other != at; i++ {
 			id := fmt.Sprintf("t%03d", i)
 			c.create(c.any(i), c.spec(id, oneConnection), true)

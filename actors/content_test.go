@@ -160,14 +160,19 @@ func testRandomAccess(t *testing.T, limits backend.Limits) {
 			return actorstest.Answer{Delay: 50 * time.Millisecond, Rate: 4 * partSize}
 		}
 		sys := b.node()
-		b.create(sys, b.spec("a", func(s *request.Spec) { s.Connections, s.RandomAccess = 2, true }), true)
+		b.create(sys, b.spec("a", func(s *request.Spec) {
+			s.Connections = 2
+			s.RandomAccess = true
+		}), true)
 		settle(2 * time.Second)
 		for _, offset := range []int64{63*partSize + 11, 40 * partSize, 7} {
 			body, err := sys.Read(b.Context(), "a", watch.ReadOptions{Offset: offset})
 			if err != nil {
 				b.Fatal(err)
 			}
-			began, got, want := time.Now(), make([]byte, 1000), make([]byte, 1000)
+			began := time.Now()
+			got := make([]byte, 1000)
+			want := make([]byte, 1000)
 			if _, err := io.ReadFull(body, got); err != nil {
 				b.Fatal(err)
 			}
@@ -223,7 +228,10 @@ func TestContentChangesUnderReader(t *testing.T) {
 					return actorstest.Answer{Delay: 50 * time.Millisecond, Rate: partSize}
 				}
 				sys := b.node()
-				b.create(sys, b.spec("a", func(s *request.Spec) { s.Connections, s.RandomAccess = 2, true }), true)
+				b.create(sys, b.spec("a", func(s *request.Spec) {
+					s.Connections = 2
+					s.RandomAccess = true
+				}), true)
 				settle(2 * time.Second)
 				old := b.describe(sys)
 				b.source.Change()
@@ -258,7 +266,10 @@ func testClusterRandomAccess(t *testing.T, limits backend.Limits) {
 		c.source.Script = func(int, backend.Request) actorstest.Answer {
 			return actorstest.Answer{Delay: 50 * time.Millisecond, Rate: 4 * partSize}
 		}
-		c.create(c.any(0), c.spec("a", func(s *request.Spec) { s.Connections, s.RandomAccess = 1, true }), true)
+		c.create(c.any(0), c.spec("a", func(s *request.Spec) {
+			s.Connections = 1
+			s.RandomAccess = true
+		}), true)
 		settle(2 * time.Second)
 		owner := c.get(c.any(0), "a").Node
 		other := c.systems["n1"]
@@ -272,7 +283,8 @@ func testClusterRandomAccess(t *testing.T, limits backend.Limits) {
 				c.Fatal(err)
 			}
 			defer func() { _ = body.Close() }()
-			got, want := make([]byte, 1000), make([]byte, 1000)
+			got := make([]byte, 1000)
+			want := make([]byte, 1000)
 			if _, err := io.ReadFull(body, got); err != nil || time.Since(began) > most {
 				c.Fatalf("bytes from %d after %v: %v", offset, time.Since(began), err)
 			}

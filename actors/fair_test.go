@@ -53,7 +53,10 @@ func inShared(t *testing.T, nodes, connections int, duration time.Duration, test
 		c.source.Script = func(int, backend.Request) actorstest.Answer {
 			return actorstest.Answer{Rate: int64(parts * partSize / duration.Seconds())}
 		}
-		c.config = func(cfg *actors.Config) { cfg.Namespaces, cfg.HostConnections = &c.settings, connections }
+		c.config = func(cfg *actors.Config) {
+			cfg.Namespaces = &c.settings
+			cfg.HostConnections = connections
+		}
 		for i := range nodes {
 			c.start(fmt.Sprint("n", i+1))
 		}
@@ -238,7 +241,8 @@ func TestTotalRateHoldsInACluster(t *testing.T) {
 		for _, key := range []string{"one", "other"} {
 			for _, node := range []string{"n1", "n1", "n2", "n3"} {
 				spec := c.next("a", node)
-				spec.TotalRate, spec.TotalRateKey = "64K", key
+				spec.TotalRate = "64K"
+				spec.TotalRateKey = key
 				ids = append(ids, c.create(c.any(0), spec, true).State.Spec.ID)
 			}
 		}
@@ -259,7 +263,8 @@ func TestTotalRateHoldsInACluster(t *testing.T) {
 func TestScheduleOfTotalRatePausesTransfers(t *testing.T) {
 	inBubble(t, 2, func(b *bubble) {
 		b.config = rareRenewals
-		sys, now := b.node(), time.Now().Local()
+		sys := b.node()
+		now := time.Now().Local()
 		schedule := now.Format("15:04") + ",0 " + now.Add(time.Hour).Format("15:04") + ",off"
 		b.create(sys, b.spec("a", func(s *request.Spec) { s.TotalRate = schedule }), true)
 		settle(59 * time.Minute)

@@ -15,7 +15,10 @@ import (
 )
 
 func ofGroup(name string) func(*request.Spec) {
-	return func(s *request.Spec) { s.Group, s.Connections = name, 1 }
+	return func(s *request.Spec) {
+		s.Group = name
+		s.Connections = 1
+	}
 }
 
 func (c *testCluster) group(spec group.Spec) {
@@ -261,7 +264,8 @@ func TestGroupPaused(t *testing.T) {
 		c.group(group.Spec{Name: "q", Limit: 2})
 		ids := c.queueUp(4, ofGroup("q"))
 		settle(1500 * time.Millisecond)
-		yes, no := true, false
+		yes := true
+		no := false
 		c.explains(ids[3], "runs 2 at a time")
 		c.change("q", group.Change{Paused: &yes})
 		settle(2 * time.Second)
@@ -324,7 +328,8 @@ func TestGroupLeft(t *testing.T) {
 		c.group(group.Spec{Name: "p", Behavior: group.Serialized})
 		ids := c.queueUp(4, ofGroup("q"))
 		settle(1500 * time.Millisecond)
-		none, other := "", "p"
+		none := ""
+		other := "p"
 		c.command(c.any(0), ids[2], transfer.Update{Group: &none})
 		c.command(c.any(1), ids[3], transfer.Update{Group: &other})
 		settle(2 * time.Second)

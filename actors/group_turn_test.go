@@ -33,7 +33,8 @@ func TestGroupPassesConnections(t *testing.T) {
 // group's periodic recount of its members.
 func TestGroupCountsSoon(t *testing.T) {
 	for i := range 9 {
-		killed, blind := fmt.Sprintf("n%d", i/3+1), fmt.Sprintf("n%d", i%3+1)
+		killed := fmt.Sprintf("n%d", i/3+1)
+		blind := fmt.Sprintf("n%d", i%3+1)
 		if killed == blind {
 			continue
 		}
@@ -66,7 +67,8 @@ func TestGroupTurnLost(t *testing.T) {
 				c.slow()
 				c.group(group.Spec{Name: "q", Behavior: group.Serialized})
 				ids := c.queueUp(12, ofGroup("q"))
-				turns, struck := 0, make(chan string, 1)
+				turns := 0
+				struck := make(chan string, 1)
 				c.mu.Lock()
 				c.arrives.set(func(to, kind string) {
 					c.mu.Lock()
@@ -118,7 +120,8 @@ func TestGroupPauseMessages(t *testing.T) {
 		})
 		c.change("q", group.Change{Paused: new(true)})
 		settle(time.Second)
-		n, running := asked.Load(), c.running(ids)
+		n := asked.Load()
+		running := c.running(ids)
 		if n > 3*members || len(running) > 0 {
 			t.Errorf("%d requests to %d members, and %v run", n, members, running)
 		}

@@ -84,7 +84,8 @@ func TestListsShowAnsweredCommands(t *testing.T) {
 func TestDestinationFreeAfterRead(t *testing.T) {
 	inBubble(t, 1, func(b *bubble) {
 		same := func(s *request.Spec) {
-			s.Destination.Place, s.IfExists = place.Of(dest("shared")), request.IfExistsOverwrite
+			s.Destination.Place = place.Of(dest("shared"))
+			s.IfExists = request.IfExistsOverwrite
 		}
 		ended := make(chan struct{})
 		var first atomic.Bool

@@ -22,7 +22,8 @@ func (c *testCluster) startWith(hook func(storagetest.Call) storagetest.Fault, n
 // misjudge makes the other nodes believe that a living node is dead.
 func (c *testCluster) misjudge(name string, refused bool) {
 	c.mu.Lock()
-	c.members[name].State, c.members[name].Gone = actors.MemberDead, refused
+	c.members[name].State = actors.MemberDead
+	c.members[name].Gone = refused
 	c.mu.Unlock()
 	c.announceTopologyExceptTo(name)
 }

@@ -42,7 +42,10 @@ func (b *bubble) setLink(links *admission.Links, l link.Link, timetable string) 
 	if err != nil {
 		b.Fatal(err)
 	}
-	l.Name, l.Timetable, l.Location, l.Rates = "lte", table, time.UTC, link.Rates{Down: link.Unlimited, Up: link.Unlimited}
+	l.Name = "lte"
+	l.Timetable = table
+	l.Location = time.UTC
+	l.Rates = link.Rates{Down: link.Unlimited, Up: link.Unlimited}
 	links.Set(admission.LinksConfig{Links: []*link.Link{&l}})
 }
 
@@ -231,9 +234,11 @@ func TestClockJumps(t *testing.T) {
 				inBubble(t, 1, func(b *bubble) { // from midnight
 					var ahead atomic.Int64
 					b.clock = func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }
-					timetable, start := "00:00,0 02:00,off", time.Time{}
+					timetable := "00:00,0 02:00,off"
+					start := time.Time{}
 					if id == "start" {
-						timetable, start = "", time.Now().Add(2*time.Hour)
+						timetable = ""
+						start = time.Now().Add(2 * time.Hour)
 					}
 					b.withLink(link.Link{}, timetable)
 					sys := b.node()
@@ -296,7 +301,8 @@ func shareALink(t *testing.T, killed string) {
 		b.config = func(with func(*actors.Config)) func(*actors.Config) {
 			return func(c *actors.Config) {
 				with(c)
-				c.LeaseRenewal, c.LeaseTimeout = 0, 0
+				c.LeaseRenewal = 0
+				c.LeaseTimeout = 0
 			}
 		}(b.config)
 		c := &testCluster{bubble: b, systems: map[string]*actors.System{}, members: map[string]*actors.Member{}, calls: map[string]int{}}

@@ -64,7 +64,8 @@ func TestListByDestination(t *testing.T) {
 	inBubble(t, 1, func(b *bubble) {
 		sys := b.node()
 		here := func(s *request.Spec) {
-			s.Destination.Place, s.IfExists = place.Of(dest("here")), request.IfExistsOverwrite
+			s.Destination.Place = place.Of(dest("here"))
+			s.IfExists = request.IfExistsOverwrite
 		}
 		want := func(ids ...string) {
 			b.Helper()
@@ -222,7 +223,8 @@ func TestWatchShowsProgress(t *testing.T) {
 			if !snap.State.Phase.Terminal() && snap.OnWire < wire {
 				b.Errorf("received bytes fell from %d to %d", wire, snap.OnWire)
 			}
-			done, wire = snap.State.Done(), snap.OnWire
+			done = snap.State.Done()
+			wire = snap.OnWire
 		}
 		if done != 8*partSize || looks < 20 || looks > 80 {
 			b.Errorf("%d looks, %d bytes at the end", looks, done)

@@ -36,7 +36,8 @@ func TestPartsAreListedBeforeTheyAreSynced(t *testing.T) {
 		second := b.node()
 		settle(5 * time.Second)
 		mu.Lock()
-		listed, synced := slices.Index(calls, storagetest.OpListParts), slices.Index(calls, storagetest.OpSync)
+		listed := slices.Index(calls, storagetest.OpListParts)
+		synced := slices.Index(calls, storagetest.OpSync)
 		mu.Unlock()
 		if listed < 0 || synced < listed {
 			b.Errorf("parts were listed by call %d, and synced by call %d", listed, synced)

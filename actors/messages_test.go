@@ -49,7 +49,8 @@ func (l *messageLog) Handle(ctx context.Context, r slog.Record) error {
 func (l *messageLog) take() (sum int, counts map[string]int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	counts, l.counts = l.counts, map[string]int{}
+	counts = l.counts
+	l.counts = map[string]int{}
 	for _, n := range counts {
 		sum += n
 	}

@@ -13,7 +13,8 @@ import (
 
 func TestListsOfAClusterStayInTheirNamespace(t *testing.T) {
 	inShared(t, 3, 32, 12*time.Second, func(c *sharedCluster) {
-		transfers, groups := map[string][]string{"b": nil}, map[string][]string{}
+		transfers := map[string][]string{"b": nil}
+		groups := map[string][]string{}
 		for _, ns := range []string{namespace.Default, "a"} {
 			for _, node := range []string{"n1", "n2", "n3"} {
 				transfers[ns] = append(transfers[ns], c.submit(ns, node, 2)...)

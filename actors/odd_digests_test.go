@@ -22,7 +22,8 @@ func oddDigests() []oddServer {
 	const differs = "mismatch: the server reports"
 	wrong := md5.Sum([]byte("something else"))
 	right := md5.Sum(oddContent)
-	wrongMD5, rightMD5 := base64.StdEncoding.EncodeToString(wrong[:]), base64.StdEncoding.EncodeToString(right[:])
+	wrongMD5 := base64.StdEncoding.EncodeToString(wrong[:])
+	rightMD5 := base64.StdEncoding.EncodeToString(right[:])
 	crc := base64.StdEncoding.EncodeToString(binary.BigEndian.AppendUint64(nil, crc64nvme.Checksum(oddContent)))
 	// ranged serves byte ranges. once sends the whole content in one response. endless omits the
 	// content length.

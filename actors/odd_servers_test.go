@@ -73,7 +73,8 @@ func fetchFromOddServers(t *testing.T, w *world, servers []oddServer) {
 		server.Start()
 		defer server.Close()
 		spec := w.spec(fmt.Sprint("s", i))
-		spec.Source.Place, spec.Server().Headers = place.Of(server.URL+"/f"), s.headers
+		spec.Source.Place = place.Of(server.URL + "/f")
+		spec.Server().Headers = s.headers
 		spec.Retries = 5
 		if w.scheme == "file" {
 			spec.PartSize = 64 << 10

@@ -65,7 +65,8 @@ func TestUploadResumesWithOtherOptions(t *testing.T) {
 		b.create(sys, uploadSpec("a", func(s *request.Spec) { s.RateLimit = chunk }), true)
 		settle(4 * time.Second)
 		faster := uploadSpec("a", func(s *request.Spec) {
-			s.Retries, s.Server().Headers = 3, []place.Header{{Name: "Authorization", Value: "Bearer renewed"}}
+			s.Retries = 3
+			s.Server().Headers = []place.Header{{Name: "Authorization", Value: "Bearer renewed"}}
 		})
 		_, err := sys.Replace(b.Context(), faster, true)
 		b.code(err, errcode.State)

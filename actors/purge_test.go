@@ -170,7 +170,10 @@ func TestUnreadAreDeleted(t *testing.T) {
 		ended := &actors.Ended{}
 		b.config = func(c *actors.Config) {
 			rareRenewals(c)
-			c.Retention, c.Brief, c.OnDemand, c.Ended = time.Hour, true, true, ended
+			c.Retention = time.Hour
+			c.Brief = true
+			c.OnDemand = true
+			c.Ended = ended
 		}
 		sys := b.node()
 		b.create(sys, b.spec("a"), false)
@@ -205,7 +208,10 @@ func TestStopDeletesExpired(t *testing.T) {
 		ended := &actors.Ended{}
 		b.config = func(c *actors.Config) {
 			rareRenewals(c)
-			c.Retention, c.Brief, c.OnDemand, c.Ended = time.Hour, true, true, ended
+			c.Retention = time.Hour
+			c.Brief = true
+			c.OnDemand = true
+			c.Ended = ended
 		}
 		stored := func(id string) bool {
 			rec, err := b.records.Get(b.Context(), record.TransferKey(id))
@@ -282,7 +288,9 @@ func TestUnreadAreCounted(t *testing.T) {
 		}
 		ended.Update(key, stored.Body)
 		b.config = func(c *actors.Config) {
-			c.OnDemand, c.Ended, c.Records = true, ended, slowReads{c.Records}
+			c.OnDemand = true
+			c.Ended = ended
+			c.Records = slowReads{c.Records}
 			c.LeaseTimeout = time.Hour
 		}
 		sys = b.node()

@@ -204,7 +204,8 @@ func TestOrderlyEndsAreNoDeaths(t *testing.T) {
 			b.revoke()
 			settle(3 * time.Second)
 		}
-		s, claims := b.suspicion("a"), b.get(sys, "a").Epoch-epoch
+		s := b.suspicion("a")
+		claims := b.get(sys, "a").Epoch - epoch
 		if s.Deaths > 1 || claims != 4 {
 			b.Errorf("after %d lost leases: %+v", claims, s)
 		}
@@ -226,9 +227,11 @@ func TestSuspectsTakeTurns(t *testing.T) {
 		b.create(sys, b.spec("a"), true)
 		b.create(sys, b.spec("b"), true)
 		sys = b.makeSuspects(sys)
-		first, second := "a", "b"
+		first := "a"
+		second := "b"
 		if b.suspicion("b").OnTrial {
-			first, second = "b", "a"
+			first = "b"
+			second = "a"
 		}
 		snap, reasons, err := sys.Explain(b.Context(), second)
 		if err != nil || snap.State.Phase != transfer.PhaseQueued || !strings.Contains(strings.Join(reasons, " "), "one at a time") {

@@ -205,7 +205,8 @@ func TestFencedByARecord(t *testing.T) {
 		settle(1500 * time.Millisecond)
 		b.keepLease("n2", "x")
 		b.rewrite("a", envelope(func(env *recordpb.Envelope, _ *recordpb.Transfer) {
-			env.Owner, env.Epoch = &recordpb.Owner{Node: "n2", Incarnation: "x"}, env.Epoch+1
+			env.Owner = &recordpb.Owner{Node: "n2", Incarnation: "x"}
+			env.Epoch++
 		}))
 		taken, _ := b.records.Get(b.Context(), actors.TransferKey("a"))
 		uploads := b.objects.Uploads()

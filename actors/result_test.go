@@ -29,8 +29,11 @@ func TestFindResult(t *testing.T) {
 		between func(*bubble)
 		other   bool
 	}{
-		"the same":               {},
-		"with other options":     {second: func(s *request.Spec) { s.Priority, s.Retries = request.PriorityHigh, 9 }},
+		"the same": {},
+		"with other options": {second: func(s *request.Spec) {
+			s.Priority = request.PriorityHigh
+			s.Retries = 9
+		}},
 		"another URL":            {second: func(s *request.Spec) { s.Source.Place = place.Of(s.Source.URL() + "?v=2") }, other: true},
 		"another form":           {second: header("Accept", "text/csv"), other: true},
 		"another token":          {first: header("Authorization", "Bearer a"), second: header("Authorization", "Bearer b")},
@@ -46,7 +49,8 @@ func TestFindResult(t *testing.T) {
 				b.objects.Publish("/sources/a", make([]byte, 9))
 				b.config = func(c *actors.Config) {
 					rareRenewals(c)
-					c.Retention, c.ResultKey = time.Hour, []byte("key")
+					c.Retention = time.Hour
+					c.ResultKey = []byte("key")
 				}
 				if c.id == "" {
 					c.id = "a"

@@ -31,7 +31,10 @@ func (b *bubble) share(sys *actors.System, n int, change ...func(*request.Spec))
 
 func (b *bubble) sharedSpec(id string, change ...func(*request.Spec)) request.Spec {
 	b.Helper()
-	return b.spec(id, append(change, func(s *request.Spec) { s.Source.Place, s.Connections = place.Of("https://origin.example/shared"), 1 })...)
+	return b.spec(id, append(change, func(s *request.Spec) {
+		s.Source.Place = place.Of("https://origin.example/shared")
+		s.Connections = 1
+	})...)
 }
 
 func limitedRate(int, backend.Request) actorstest.Answer {
@@ -42,7 +45,8 @@ func limitedRate(int, backend.Request) actorstest.Answer {
 // most two parts for each of n transfers.
 func (b *bubble) served(times, n int64) {
 	b.Helper()
-	size, served := b.source.Content().Size, b.source.Served()
+	size := b.source.Content().Size
+	served := b.source.Served()
 	if served < times*size || served > times*size+2*n*partSize {
 		b.Errorf("the source has served %d bytes to %d transfers, its content has %d", served, n, size)
 	}

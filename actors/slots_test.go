@@ -159,7 +159,8 @@ func TestWatchSkipsQueued(t *testing.T) {
 		}
 		b.create(sys, b.spec("attached", func(s *request.Spec) { s.WhileAttached = true }), true)
 		settle(3 * time.Second)
-		w, began := sys.Watch([]string{"attached", "ended", "queued", "running"}), time.Now()
+		w := sys.Watch([]string{"attached", "ended", "queued", "running"})
+		began := time.Now()
 		defer w.Close()
 		w.SkipQueued()
 		var first, ended []string

@@ -38,7 +38,8 @@ func ptr[T any](v T) *T { return &v }
 // node. It returns false if there are fewer than k calls.
 func runSetsWithFault(t *testing.T, k int, fault *storagetest.Fault) (more bool) {
 	inNodes(t, 2, 0, func(c *testCluster, r *receiver) {
-		calls, dead := 0, make(chan struct{}, 1)
+		calls := 0
+		dead := make(chan struct{}, 1)
 		count := c.hook
 		c.hook = func(call storagetest.Call) storagetest.Fault {
 			count(call)

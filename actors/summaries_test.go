@@ -94,7 +94,8 @@ func (b *bubble) wantCompleted(sys *actors.System, n int, complete bool) {
 
 func TestStartReadsNoEndedRecords(t *testing.T) {
 	inBubble(t, 1, func(b *bubble) {
-		counts, ids := countRequests(b), idsOnPage(endedCount)
+		counts := countRequests(b)
+		ids := idsOnPage(endedCount)
 		b.config = func(c *actors.Config) {
 			remoteRecords(c)
 			rareRenewals(c)
@@ -102,7 +103,8 @@ func TestStartReadsNoEndedRecords(t *testing.T) {
 		}
 		sys := b.node()
 		b.completeAll(sys, ids)
-		w, p := counts.writes.Load(), counts.pageWrites.Load()
+		w := counts.writes.Load()
+		p := counts.pageWrites.Load()
 		if w != 3*endedCount || p > endedCount/maxUnsummarized {
 			b.Errorf("%d writes of records and %d of summaries for %d transfers", w, p, endedCount)
 		}
@@ -138,8 +140,11 @@ func TestOutdatedSummaries(t *testing.T) {
 	for _, versions := range []bool{true, false} {
 		t.Run(fmt.Sprint("versions listed ", versions), func(t *testing.T) {
 			inBubble(t, 2, func(b *bubble) {
-				counts, ids := countRequests(b), idsOnPage(endedCount+1)
-				failed, reused, deleted := ids[0], ids[1], ids[2]
+				counts := countRequests(b)
+				ids := idsOnPage(endedCount + 1)
+				failed := ids[0]
+				reused := ids[1]
+				deleted := ids[2]
 				b.config = remoteRecords
 				sys := b.node()
 				b.source.Script = func(int, backend.Request) actorstest.Answer {
@@ -214,7 +219,8 @@ func TestDamagedSummaries(t *testing.T) {
 func TestTakeoverReadsNoEndedRecords(t *testing.T) {
 	inCluster(t, 1, 0, func(c *testCluster) {
 		c.withReceiver()
-		with, counts := c.config, countRequests(c.bubble)
+		with := c.config
+		counts := countRequests(c.bubble)
 		c.config = func(cfg *actors.Config) {
 			with(cfg)
 			remoteRecords(cfg)
@@ -256,7 +262,8 @@ func TestTakeoverReadsNoEndedRecords(t *testing.T) {
 // TestListOfLostNodeUsesSummaries pages through transfers for which no node responds.
 func TestListOfLostNodeUsesSummaries(t *testing.T) {
 	inCluster(t, 1, 0, func(c *testCluster) {
-		counts, ids := countRequests(c.bubble), idsOnPage(2*endedCount)
+		counts := countRequests(c.bubble)
+		ids := idsOnPage(2 * endedCount)
 		c.config = remoteRecords
 		c.start("n1")
 		c.completeAll(c.any(0), ids)

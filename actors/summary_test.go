@@ -67,8 +67,10 @@ func TestListAfterUpdate(t *testing.T) {
 		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
 		sys := b.node()
 		b.create(sys, b.spec("a", func(s *request.Spec) { s.Connections = 1 }), true)
-		source, replaced := "https://elsewhere.example/b", b.spec("a", func(s *request.Spec) {
-			s.Source.Place, s.Labels = place.Of("https://third.example/c"), map[string]string{"k": "v"}
+		source := "https://elsewhere.example/b"
+		replaced := b.spec("a", func(s *request.Spec) {
+			s.Source.Place = place.Of("https://third.example/c")
+			s.Labels = map[string]string{"k": "v"}
 		})
 		for _, step := range []struct {
 			event transfer.Event
@@ -127,7 +129,8 @@ func TestSummary(t *testing.T) {
 		c.create(c.any(0), c.spec("runs", func(s *request.Spec) { s.Connections = 1 }), true)
 		c.create(c.any(1), c.spec("gone"), true)
 		c.create(c.any(1), c.spec("waits", func(s *request.Spec) {
-			s.Source.Place, s.Recoverable = place.Of("https://origin.example/also-gone"), []int{404}
+			s.Source.Place = place.Of("https://origin.example/also-gone")
+			s.Recoverable = []int{404}
 		}), true)
 		settle(6 * time.Second)
 		got, err := c.any(2).Summary(c.Context())

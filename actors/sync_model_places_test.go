@@ -126,7 +126,8 @@ func (p bucketPlace) backend(l *life) backend.Backend {
 			body, _ = io.ReadAll(r.Body)
 			_ = r.Body.Close()
 		}
-		w, received := httptest.NewRecorder(), r.Clone(r.Context())
+		w := httptest.NewRecorder()
+		received := r.Clone(r.Context())
 		received.Body = io.NopCloser(bytes.NewReader(body))
 		err := l.step(r.Context(), func() error {
 			if name, ok := strings.CutPrefix(r.URL.Path, "/bucket-from/"); ok && p.faults.refuses(name) {

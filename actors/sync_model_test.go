@@ -54,7 +54,8 @@ var modelPatterns = map[string]func(path string) bool{
 // model returns the files that the destination has after a successful command, and those of them that
 // may be missing.
 func model(o modelOptions, source, destination files, owners map[string]authorship) (want files, optional map[string]bool) {
-	want, optional = files{}, map[string]bool{}
+	want = files{}
+	optional = map[string]bool{}
 	excluded := modelPatterns[o.exclude]
 	for path, content := range destination {
 		_, inSource := source[path]
@@ -247,7 +248,8 @@ func (c *modelCase) existing(p modelPlace) string {
 }
 
 func (c *modelCase) changeSource() {
-	all, path := c.from.files(), c.existing(c.from)
+	all := c.from.files()
+	path := c.existing(c.from)
 	switch c.random.IntN(7) {
 	case 0, 1:
 		c.from.put(c.path(), c.content())
@@ -291,10 +293,13 @@ func (c *modelCase) changeDestination() {
 
 // chooseFaults lets the source fail in one way, or not at all.
 func (c *modelCase) chooseFaults(none bool) {
-	f, path := c.faults, c.existing(c.from)
+	f := c.faults
+	path := c.existing(c.from)
 	f.set(func() {
-		f.failures, f.refused = 0, ""
-		f.unmounts, f.unmounted = false, false
+		f.failures = 0
+		f.refused = ""
+		f.unmounts = false
+		f.unmounted = false
 		switch kind := c.random.IntN(12); {
 		case none:
 		case kind < 2:
@@ -312,7 +317,8 @@ func (c *modelCase) chooseFaults(none bool) {
 
 // command runs one command, and compares its result with the model. The last one has no faults.
 func (c *modelCase) command(last bool) {
-	source, before := c.from.files(), c.to.files()
+	source := c.from.files()
+	before := c.to.files()
 	dry := !last && c.chance(8)
 	steps := int64(1 << 60)
 	if !last && c.chance(3) {
@@ -327,7 +333,8 @@ func (c *modelCase) command(last bool) {
 
 	want, optional := model(c.options, source, before, c.owners)
 	if dry {
-		want, optional = before, nil
+		want = before
+		optional = nil
 	}
 	for path := range before {
 		if _, exists := after[path]; !exists && want[path] != "" && !optional[path] {
@@ -386,7 +393,8 @@ func (c *modelCase) hasClash(trees ...files) bool {
 				if end < len(path) && path[end] != '/' {
 					continue
 				}
-				key, name := path[:end], path[:min(end+1, len(path))]
+				key := path[:end]
+				name := path[:min(end+1, len(path))]
 				if c.ignoresCase() {
 					key = strings.ToLower(key)
 				}
@@ -445,7 +453,8 @@ func (c *modelCase) execute(dry bool, steps int64) syncs.Run {
 func (c *modelCase) start(l *life) *actors.System {
 	backends := &backend.Resolver{}
 	backends.Register(c.local.Bind, "file")
-	from, to := c.from.backend(l), c.to.backend(l)
+	from := c.from.backend(l)
+	to := c.to.backend(l)
 	backends.Register(func(at backend.Location, _ backend.Guard) (backend.Backend, error) {
 		if strings.HasPrefix(at.URL(), c.from.url()) {
 			return from, nil

@@ -88,7 +88,9 @@ func (f *batchFixture) wantNoTrace(sys *actors.System) {
 func TestSyncSurvivesCrashAtEveryWrite(t *testing.T) {
 	for crashed, n := true, 0; crashed && !t.Failed(); n++ {
 		inBubble(t, 1, func(b *bubble) {
-			f, writes, reached := newBatchFixture(b, 0), 0, atomic.Bool{}
+			f := newBatchFixture(b, 0)
+			writes := 0
+			reached := atomic.Bool{}
 			b.hook = func(c storagetest.Call) storagetest.Fault {
 				if reached.Load() {
 					return storagetest.Fault{Delay: time.Hour}
@@ -139,7 +141,10 @@ func (f *batchFixture) published() (n int) {
 func TestSyncOfKilledCommandWaitsForTheCommand(t *testing.T) {
 	inBubble(t, 1, func(b *bubble) {
 		f := newBatchFixture(b, 1024)
-		b.config = func(c *actors.Config) { c.Backends, c.OnDemand = f.backends, true }
+		b.config = func(c *actors.Config) {
+			c.Backends = f.backends
+			c.OnDemand = true
+		}
 		f.write(f.from, "f", 20, 1000)
 		sys := b.node()
 		f.mustSync(f.startSync(sys))
@@ -199,8 +204,12 @@ func (m *syncMeter) SyncEnded(status syncs.Status) {
 
 func TestSyncIsOverdueWhenItsRunsFail(t *testing.T) {
 	inBubble(t, 1, func(b *bubble) {
-		f, m := newBatchFixture(b, 0), &syncMeter{}
-		b.config = func(c *actors.Config) { c.Backends, c.SyncMeter = f.backends, m }
+		f := newBatchFixture(b, 0)
+		m := &syncMeter{}
+		b.config = func(c *actors.Config) {
+			c.Backends = f.backends
+			c.SyncMeter = m
+		}
 		f.settings.Every = time.Minute
 		sys := b.node()
 		f.runSync(sys, syncs.StatusSucceeded)
@@ -244,7 +253,8 @@ func TestSyncExplainsThatItCannotReachABatch(t *testing.T) {
 
 func TestSlowSyncDoesNotBlockOtherSyncs(t *testing.T) {
 	inBubble(t, 1, func(b *bubble) {
-		quick, slow := newBatchFixture(b, 0), newBatchFixture(b, 1024)
+		quick := newBatchFixture(b, 0)
+		slow := newBatchFixture(b, 1024)
 		buffers := backend.NewBufferPool(4 << 20)
 		b.config = func(c *actors.Config) {
 			c.Backends = slow.backends

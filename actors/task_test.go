@@ -114,7 +114,8 @@ func TestTaskKinds(t *testing.T) {
 		}
 
 		template := c.spec("template", func(s *request.Spec) {
-			s.Source.Place, s.Destination.Place = place.Of("https://origin.example/{name}"), place.Of("file:///copies/{group}/{name}")
+			s.Source.Place = place.Of("https://origin.example/{name}")
+			s.Destination.Place = place.Of("file:///copies/{group}/{name}")
 		})
 		c.fired("submit", 3, func(s *completion.Spec) { s.Task = &task.Spec{Kind: task.Submit, Template: &template} })
 		c.wantCompletion("submit", completion.PhaseDone)
@@ -152,7 +153,8 @@ func TestCompletionTimes(t *testing.T) {
 		c.slow()
 		began := time.Now()
 		c.completion("g", func(s *completion.Spec) {
-			s.AutoEnableAfter, s.Deadline = 5*time.Second, began.Add(20*time.Second)
+			s.AutoEnableAfter = 5 * time.Second
+			s.Deadline = began.Add(20 * time.Second)
 		})
 		c.createMany(3, inGroup("g"), oneConnection)
 		settle(4 * time.Second)

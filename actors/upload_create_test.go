@@ -22,7 +22,8 @@ import (
 
 // form sends the source as a form field between two text fields.
 func form(s *request.Spec) {
-	s.Source.Place, s.Method = place.Place{}, "POST"
+	s.Source.Place = place.Place{}
+	s.Method = "POST"
 	s.Outgoing.IdempotencyKey = "k"
 	s.Outgoing.Form = request.Form{Subtype: "form-data", Parts: []request.FormPart{
 		{Name: "title", Text: "A title"},
@@ -57,7 +58,10 @@ func TestUploadCreate(t *testing.T) {
 			"too long":    {func(s *request.Spec) { s.Size = size - 1 }, errcode.SizeExceeded, "size"},
 			"too short":   {func(s *request.Spec) { s.Size = size + 1 }, errcode.SizeShort, "size"},
 			"not spooled": {func(s *request.Spec) { s.Outgoing.Spooled = true }, errcode.PathDenied, "upload.spooled"},
-			"below spool": {func(s *request.Spec) { s.Outgoing.Spooled, s.Source.Place = true, place.Of("file:///spool/x/y") }, errcode.PathDenied, "upload.spooled"},
+			"below spool": {func(s *request.Spec) {
+				s.Outgoing.Spooled = true
+				s.Source.Place = place.Of("file:///spool/x/y")
+			}, errcode.PathDenied, "upload.spooled"},
 			"too few URLs": {func(s *request.Spec) {
 				presigned(s)
 				s.Outgoing.Presigned.PartURLs = []string{"https://far.example/1"}
@@ -111,7 +115,10 @@ func TestFormIsTheSameEachTime(t *testing.T) {
 		}
 		sys := b.node()
 		// Without an idempotency key, the server records each repetition.
-		spec := uploadSpec("a", form, func(s *request.Spec) { s.Outgoing.IdempotencyKey, s.Outgoing.RepeatUnsafe = "", true })
+		spec := uploadSpec("a", form, func(s *request.Spec) {
+			s.Outgoing.IdempotencyKey = ""
+			s.Outgoing.RepeatUnsafe = true
+		})
 		b.create(sys, spec, true)
 		settle(time.Second)
 		sys.Abandon()
@@ -145,7 +152,10 @@ func TestSpool(t *testing.T) {
 				b.Fatalf("%s, %d bytes, %v", url, n, err)
 			}
 			name := strings.TrimPrefix(url, "file://")
-			b.create(sys, uploadSpec("a", func(s *request.Spec) { s.Source.Place, s.Outgoing.Spooled = place.Of(url), true }), true)
+			b.create(sys, uploadSpec("a", func(s *request.Spec) {
+				s.Source.Place = place.Of(url)
+				s.Outgoing.Spooled = true
+			}), true)
 			b.create(sys, uploadSpec("b", putAs("b")), true)
 			if snap := b.await(sys, "a"); snap.State.Phase != transfer.PhaseCompleted || !bytes.Equal(far.Arrived(farURL)[0], content) {
 				b.Errorf("%d bytes: %s, %v", size, snap.State.Phase, snap.State.Err)
@@ -173,7 +183,9 @@ func TestSpoolKeepsWhatHasFailed(t *testing.T) {
 			b.Fatal(err)
 		}
 		b.create(sys, uploadSpec("a", func(s *request.Spec) {
-			s.Source.Place, s.Outgoing.Spooled, s.SHA256 = place.Of(url), true, strings.Repeat("0", 64)
+			s.Source.Place = place.Of(url)
+			s.Outgoing.Spooled = true
+			s.SHA256 = strings.Repeat("0", 64)
 		}), true)
 		b.await(sys, "a")
 		b.want(sys, "a", transfer.PhaseFailed)
@@ -236,7 +248,10 @@ func TestSpooledSourceIsRemoved(t *testing.T) {
 		if err != nil {
 			b.Fatal(err)
 		}
-		b.create(sys, uploadSpec("a", func(s *request.Spec) { s.Source.Place, s.Outgoing.Spooled = place.Of(url), true }), true)
+		b.create(sys, uploadSpec("a", func(s *request.Spec) {
+			s.Source.Place = place.Of(url)
+			s.Outgoing.Spooled = true
+		}), true)
 		b.await(sys, "a")
 		go func() { _, _ = sys.Command(b.Context(), "a", transfer.Purge{}, "") }()
 		settle(time.Minute)

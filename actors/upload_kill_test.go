@@ -97,7 +97,8 @@ func (b *bubble) killUpload(far *actorstest.UploadServer, spec request.Spec, whe
 	settle(5 * time.Second)
 	sys.Abandon()
 	settle(time.Second)
-	b.hook, far.Script = nil, nil
+	b.hook = nil
+	far.Script = nil
 	killed := b.meter.count("killed") > 0
 	sys = b.node()
 	if _, _, err := sys.Create(b.Context(), spec, true); err != nil {
@@ -115,7 +116,8 @@ func (b *bubble) killUpload(far *actorstest.UploadServer, spec request.Spec, whe
 func (b *bubble) killAt(far *actorstest.UploadServer, where string, k int) {
 	never := make(chan struct{})
 	var mu sync.Mutex // guards what follows: store and server are called from anywhere
-	dead, calls := false, 0
+	dead := false
+	calls := 0
 	reach := func(counts bool) (was, is bool) {
 		mu.Lock()
 		defer mu.Unlock()

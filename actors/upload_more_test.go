@@ -91,7 +91,8 @@ func TestUploadResolver(t *testing.T) {
 // requests.
 func TestUploadRetryAfter(t *testing.T) {
 	inUpload(t, outgoing.ProtocolPut, 1, func(b *bubble, far *actorstest.UploadServer) {
-		began, early := time.Now(), 0
+		began := time.Now()
+		early := 0
 		far.Script = func(c actorstest.ServerCall) actorstest.ServerFault {
 			if c.Index == 2 {
 				return actorstest.ServerFault{Err: &errcode.Error{
@@ -131,7 +132,8 @@ func TestTurnDoesNotCutAPost(t *testing.T) {
 				c.group(group.Spec{Name: "q", Behavior: group.Serialized})
 				c.create(c.any(0), uploadSpec("a", test.change, putAs("a"), ofGroup("q")), true)
 				settle(2500 * time.Millisecond)
-				paused, going := true, false
+				paused := true
+				going := false
 				c.change("q", group.Change{Paused: &paused})
 				settle(time.Second)
 				c.want(c.any(0), "a", test.during)

@@ -45,7 +45,10 @@ func TestOffline(t *testing.T) {
 				}
 				b.config = rareRenewals
 				sys := b.node()
-				b.create(sys, b.spec("a", func(s *request.Spec) { s.Retries, s.Connections = 1, 1 }), true)
+				b.create(sys, b.spec("a", func(s *request.Spec) {
+					s.Retries = 1
+					s.Connections = 1
+				}), true)
 				settle(24 * time.Hour)
 				snap := b.want(sys, "a", transfer.PhasePaused)
 				if !slices.Equal(snap.State.Pauses, []transfer.PauseReason{transfer.PauseNoNetwork}) || snap.State.Failures > 1 {
@@ -102,7 +105,10 @@ func TestAttentionExpires(t *testing.T) {
 		b.source.Script = func(int, backend.Request) actorstest.Answer { return refusing(errcode.Status, 403) }
 		b.config = rareRenewals
 		sys := b.node()
-		b.create(sys, b.spec("a", func(s *request.Spec) { s.Recoverable, s.AttentionTTL = []int{403}, 24*time.Hour }), true)
+		b.create(sys, b.spec("a", func(s *request.Spec) {
+			s.Recoverable = []int{403}
+			s.AttentionTTL = 24 * time.Hour
+		}), true)
 		settle(23 * time.Hour)
 		b.want(sys, "a", transfer.PhasePaused)
 		_, reasons, err := sys.Explain(b.Context(), "a")
@@ -133,7 +139,8 @@ func (r *fakeResolver) Resolve(_ context.Context, question webhook.Delivery) (we
 	if question.Secret != "whsec_c2VjcmV0IHNlY3JldCBzZWNyZXQgc2VjcmV0" {
 		return webhook.Resolution{}, errors.New("not signed as it should be")
 	}
-	r.ids, r.bodies = append(r.ids, question.ID), append(r.bodies, string(question.Body))
+	r.ids = append(r.ids, question.ID)
+	r.bodies = append(r.bodies, string(question.Body))
 	return r.answer(len(r.ids))
 }
 
@@ -147,7 +154,9 @@ func (r *fakeResolver) asked() (ids, bodies []string) {
 // help, and it is not called in a tight loop.
 func TestResolver(t *testing.T) {
 	inBubble(t, 4, func(b *bubble) {
-		fresh, stale, bad := "https://origin.example/a?token=SECRET", "https://origin.example/stale", "ftp://nowhere/"
+		fresh := "https://origin.example/a?token=SECRET"
+		stale := "https://origin.example/stale"
+		bad := "ftp://nowhere/"
 		headers := []place.Header{{Name: "x-key", Value: "1"}}
 		resolver := &fakeResolver{answer: func(n int) (webhook.Resolution, error) {
 			switch n {
@@ -174,7 +183,8 @@ func TestResolver(t *testing.T) {
 		}
 		sys := b.node()
 		b.create(sys, b.spec("a", func(s *request.Spec) {
-			s.Recoverable, s.Connections = []int{403}, 1
+			s.Recoverable = []int{403}
+			s.Connections = 1
 			s.Resolver = request.Webhook{URL: "https://resolver.example/", Secret: "whsec_c2VjcmV0IHNlY3JldCBzZWNyZXQgc2VjcmV0"}
 		}), true)
 		settle(30 * time.Second)
@@ -213,7 +223,10 @@ func TestHistoryOfAttempts(t *testing.T) {
 			return actorstest.Answer{}
 		}
 		sys := b.node()
-		b.create(sys, b.spec("a", func(s *request.Spec) { s.Source.Place, s.Retries = place.Of("https://origin.example/a?SECRET"), 50 }), true)
+		b.create(sys, b.spec("a", func(s *request.Spec) {
+			s.Source.Place = place.Of("https://origin.example/a?SECRET")
+			s.Retries = 50
+		}), true)
 		snap := b.completed(sys, "a")
 		history := snap.State.History
 		if len(history) != 16 || history[15].Status != 206 || history[15].Err != nil || history[14].Status != 503 {
@@ -238,7 +251,8 @@ func TestManyDueAtOnce(t *testing.T) {
 				return storagetest.Fault{Delay: 10 * time.Millisecond}
 			}}).Records(c.Records)
 		}
-		sys, start := b.node(), time.Now().Add(time.Minute)
+		sys := b.node()
+		start := time.Now().Add(time.Minute)
 		var ids []string
 		for i := 0; len(ids) < many; i++ {
 			if id := fmt.Sprint("t", i); actors.ShardOf(id) == 0 {

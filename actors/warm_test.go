@@ -24,7 +24,8 @@ import (
 // createWarmSet creates the set "w" of some files of the source.
 func (b *bubble) createWarmSet(sys *actors.System, spec warm.Spec, names ...string) {
 	b.Helper()
-	spec.Name, spec.Download = "w", request.Spec{Destination: place.EndAt(dest("")), Size: content.UnknownSize, Retries: 5}
+	spec.Name = "w"
+	spec.Download = request.Spec{Destination: place.EndAt(dest("")), Size: content.UnknownSize, Retries: 5}
 	for _, name := range names {
 		spec.List = fmt.Appendf(spec.List, "https://%[1]s.example/%[1]s\n", name)
 	}
@@ -55,7 +56,8 @@ func (b *bubble) hangWhile(hangs *atomic.Bool) {
 func TestIdleWarmSetWaitsWithoutTheStore(t *testing.T) {
 	inBubble(t, 1, func(b *bubble) {
 		var calls atomic.Int64
-		b.config, b.hook = rareRenewals, func(c storagetest.Call) storagetest.Fault {
+		b.config = rareRenewals
+		b.hook = func(c storagetest.Call) storagetest.Fault {
 			if strings.HasPrefix(c.Name, record.WarmPrefix) {
 				calls.Add(1)
 			}

@@ -79,9 +79,11 @@ func newWorld(t *testing.T, scheme string, size int64) *world {
 func (w *world) node(faults *storagetest.Faults) *actors.System {
 	w.t.Helper()
 	w.lives++
-	records, objects := w.records, w.objects
+	records := w.records
+	objects := w.objects
 	if faults != nil {
-		records, objects = faults.Records(records), faults.Objects(objects)
+		records = faults.Records(records)
+		objects = faults.Objects(objects)
 	}
 	stores := map[string]backend.PartWriter{w.scheme: objects}
 	if w.files != nil {

@@ -72,7 +72,10 @@ func (c *counter) stop() { c.server.Close() } //nolint:errcheck // the run is ov
 func (c *counter) reset(goal int64) <-chan struct{} {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.current.Generation, c.served, c.goal, c.reached = before, 0, goal, make(chan struct{})
+	c.current.Generation = before
+	c.served = 0
+	c.goal = goal
+	c.reached = make(chan struct{})
 	return c.reached
 }
 

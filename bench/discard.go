@@ -161,7 +161,8 @@ func (d *discard) publish(w http.ResponseWriter, r *http.Request, o stored, done
 		refuse(w, http.StatusPreconditionFailed, "PreconditionFailed")
 		return
 	}
-	o.etag, o.landed = `"`+d.next("object")+`"`, time.Now()
+	o.etag = `"` + d.next("object") + `"`
+	o.landed = time.Now()
 	d.objects[r.URL.Path] = o
 	w.Header().Set("ETag", o.etag)
 	if done != nil {

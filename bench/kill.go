@@ -98,7 +98,8 @@ func reviveAll(ctx context.Context, o options, s *stage, origin *counter, t tool
 // it again.
 func revive(ctx context.Context, o options, s *stage, origin *counter, t tool, change bool) (revival, error) {
 	j := job{base: "http://" + origin.addr + "/", name: "file.bin", out: s.path("out"), state: s.path("state"), cert: s.cert.certFile}
-	j.url, j.dest = j.base+j.name, filepath.Join(j.out, j.name)
+	j.url = j.base + j.name
+	j.dest = filepath.Join(j.out, j.name)
 	for _, dir := range []string{j.out, j.state} {
 		if err := errors.Join(os.RemoveAll(dir), os.MkdirAll(dir, 0o755)); err != nil {
 			return revival{}, fmt.Errorf("make a place for a run: %w", err)
@@ -165,7 +166,9 @@ func judge(exit error, path string, want uint64, size int64) (string, error) {
 
 // compare describes the content of a result. Only the content of generation want is correct.
 func compare(f io.Reader, want uint64, size int64) (string, error) {
-	right, other, total := 0, 0, int64(0)
+	right := 0
+	other := 0
+	total := int64(0)
 	for block := make([]byte, webtest.BlockSize); ; {
 		n, err := io.ReadFull(f, block)
 		total += int64(n)

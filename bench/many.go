@@ -57,7 +57,8 @@ func measureMany(ctx context.Context, o options, s *stage, w io.Writer) error {
 		{"one node is killed, and the others take over its transfers", func() error { return c.kill(manyNodes - 1) }},
 		{"all nodes stop and start again", func() error { c.stop(); return c.start(ctx) }},
 	} {
-		began, before := time.Now(), c.cpu()
+		began := time.Now()
+		before := c.cpu()
 		err := step.do()
 		if err == nil && len(t.rows) > 0 {
 			err = c.await(ctx, o.transfers)

@@ -59,7 +59,8 @@ func (c command) prepare(ctx context.Context, output io.Writer) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, c.argv[0], c.argv[1:]...)
 	cmd.Env = cloudtest.Environ(os.Environ(), c.env...)
 	cmd.Dir = c.dir
-	cmd.Stdout, cmd.Stderr = output, output
+	cmd.Stdout = output
+	cmd.Stderr = output
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return killGroup(cmd) }
 	return cmd

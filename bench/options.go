@@ -67,7 +67,8 @@ func parseOptions(args []string, stderr io.Writer) (options, error) {
 	if fs.NArg() > 0 {
 		return options{}, fmt.Errorf("there are no arguments, only flags: %q", fs.Arg(0))
 	}
-	o.rows, o.tools = fields(rows), fields(tools)
+	o.rows = fields(rows)
+	o.tools = fields(tools)
 	return o, o.validate()
 }
 

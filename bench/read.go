@@ -50,7 +50,9 @@ func compareReads(ctx context.Context, o options, s *stage, w io.Writer) error {
 	}
 	defer r.server.stop()
 
-	direct, missing, stored := &seekTimes{}, &seekTimes{}, &seekTimes{}
+	direct := &seekTimes{}
+	missing := &seekTimes{}
+	stored := &seekTimes{}
 	for range seeks {
 		err = errors.Join(err, r.seek(ctx, r.source, direct))
 	}
@@ -204,7 +206,8 @@ func (r *reading) seekThrough(ctx context.Context, url string, n int, times *see
 			return err
 		}
 		if once.first[0] >= readDelay {
-			times.first, times.all = append(times.first, once.first...), append(times.all, once.all...)
+			times.first = append(times.first, once.first...)
+			times.all = append(times.all, once.all...)
 		}
 	}
 	return nil
@@ -224,7 +227,8 @@ func (r *reading) seek(ctx context.Context, url string, times *seekTimes) error 
 		return err
 	}
 	defer resp.Body.Close()
-	got, want := make([]byte, seekLength), make([]byte, seekLength)
+	got := make([]byte, seekLength)
+	want := make([]byte, seekLength)
 	if _, err := io.ReadFull(resp.Body, got[:1]); err != nil || resp.StatusCode != http.StatusPartialContent {
 		return fmt.Errorf("read at %d: %s: %w", offset, resp.Status, err)
 	}

@@ -102,7 +102,8 @@ func room(delivered int64) int64 { return min(firstWindow+delivered, fullWindow)
 
 // oneWay copies from src to dst with a delay of half a round trip.
 func (r *relay) oneWay(dst, src net.Conn) {
-	packets, arrived := make(chan packet, 1024), make(chan struct{}, 1)
+	packets := make(chan packet, 1024)
+	arrived := make(chan struct{}, 1)
 	var delivered atomic.Int64
 	go func() {
 		defer close(packets)

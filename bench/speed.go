@@ -174,7 +174,8 @@ func (r row) run(ctx context.Context, o options, s *stage) ([]*result, error) {
 	var results []*result
 	for _, t := range r.tools() {
 		if wants(o.tools, t.name, false) {
-			tools, results = append(tools, t), append(results, &result{tool: t.name, missing: s.programs.lacks(t.needs)})
+			tools = append(tools, t)
+			results = append(results, &result{tool: t.name, missing: s.programs.lacks(t.needs)})
 		}
 	}
 	for round := range o.rounds {
@@ -216,13 +217,16 @@ func (r row) stageFiles(s *stage) (job, error) {
 		j.target = r.target(s)
 	}
 	if r.count == 0 {
-		j.url, j.dest, j.source = j.base+j.name, filepath.Join(j.out, j.name), filepath.Join(s.files, j.name)
+		j.url = j.base + j.name
+		j.dest = filepath.Join(j.out, j.name)
+		j.source = filepath.Join(s.files, j.name)
 		if r.sparse {
 			return j, makeSparseFile(j.source, r.size)
 		}
 		return j, makeFile(j.source, j.content)
 	}
-	j.name, j.source = r.name+"/", filepath.Join(s.files, r.name)
+	j.name = r.name + "/"
+	j.source = filepath.Join(s.files, r.name)
 	if err := os.Mkdir(j.source, 0o755); err != nil {
 		return job{}, fmt.Errorf("make test files: %w", err)
 	}
@@ -306,9 +310,11 @@ func (r row) cells(res *result) []string {
 	if r.hasSmallFiles() {
 		rate = float64(r.count) / max(m.wall.Seconds(), 1e-9)
 	}
-	wall, cpu := fmt.Sprintf("%.2f", m.wall.Seconds()), fmt.Sprintf("%.2f", cpuPerGigabyte(m.cpu, r.bytes()))
+	wall := fmt.Sprintf("%.2f", m.wall.Seconds())
+	cpu := fmt.Sprintf("%.2f", cpuPerGigabyte(m.cpu, r.bytes()))
 	if r.isSmall() {
-		wall, cpu = fmt.Sprintf("%.3f", m.wall.Seconds()), fmt.Sprintf("%.3f", m.cpu.Seconds())
+		wall = fmt.Sprintf("%.3f", m.wall.Seconds())
+		cpu = fmt.Sprintf("%.3f", m.cpu.Seconds())
 	}
 	cells := []string{
 		res.tool, wall, fmt.Sprintf("%.0f", rate), cpu, fmt.Sprintf("%.0f", float64(m.rss)/float64(mib)), fmt.Sprint(len(res.samples)),

@@ -38,7 +38,8 @@ func newStage(ctx context.Context, o options, log io.Writer) (*stage, error) {
 	if err != nil {
 		return s, fmt.Errorf("make the work folder: %w", err)
 	}
-	s.dir, s.files = dir, filepath.Join(dir, "files")
+	s.dir = dir
+	s.files = filepath.Join(dir, "files")
 	s.closers = append(s.closers, func() { s.remove(o.keep) })
 	for _, sub := range []string{s.files, s.path("logs"), s.path("versity")} {
 		if err := os.Mkdir(sub, 0o755); err != nil {

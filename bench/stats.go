@@ -28,7 +28,9 @@ func medianSample(samples []sample) sample {
 	var walls, cpus []time.Duration
 	var rss, relayed []int64
 	for _, s := range samples {
-		walls, cpus, rss = append(walls, s.wall), append(cpus, s.cpu), append(rss, s.rss)
+		walls = append(walls, s.wall)
+		cpus = append(cpus, s.cpu)
+		rss = append(rss, s.rss)
 		relayed = append(relayed, s.relayed)
 	}
 	return sample{wall: median(walls, halfway), cpu: median(cpus, halfway), rss: median(rss, halfway), relayed: median(relayed, halfway)}

@@ -300,7 +300,8 @@ func (row badInput) ends(s *server) (source, dest string) {
 		}
 		return given
 	}
-	source, dest = pick(row.source, goodSource), pick(row.dest, "/f")
+	source = pick(row.source, goodSource)
+	dest = pick(row.dest, "/f")
 	if strings.HasPrefix(dest, "/") {
 		dest = "file://" + s.files + dest
 	}

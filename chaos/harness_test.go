@@ -39,7 +39,8 @@ func (r result) failure() (code, field string) {
 	for line := range strings.Lines(r.stderr) {
 		var e struct{ Code, Field string }
 		if json.Unmarshal([]byte(line), &e) == nil && e.Code != "" {
-			code, field = e.Code, e.Field
+			code = e.Code
+			field = e.Field
 		}
 	}
 	return code, field

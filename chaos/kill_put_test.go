@@ -24,7 +24,8 @@ func TestKillPutToS3(t *testing.T) {
 			continue
 		}
 		t.Run(fmt.Sprint(percent, " percent"), func(t *testing.T) {
-			fake, file := s3test.NewFake(t), filepath.Join(t.TempDir(), "big")
+			fake := s3test.NewFake(t)
+			file := filepath.Join(t.TempDir(), "big")
 			whole, err := io.ReadAll(content.Reader(0))
 			if err != nil {
 				t.Fatal(err)

@@ -34,28 +34,42 @@ func TestMirrors(t *testing.T) {
 	}
 	// dies stops an origin when half of its content has been served.
 	dies := func(o *webtest.Origin) {
-		o.Set(func(b *webtest.Behavior) { b.CutAt, b.CutTimes = contentSize/2, webtest.Always })
+		o.Set(func(b *webtest.Behavior) {
+			b.CutAt = contentSize / 2
+			b.CutTimes = webtest.Always
+		})
 		o.When(contentSize/2, func() {
-			o.Set(func(b *webtest.Behavior) { b.Status, b.StatusTimes = 503, webtest.Always })
+			o.Set(func(b *webtest.Behavior) {
+				b.Status = 503
+				b.StatusTimes = webtest.Always
+			})
 		})
 	}
 	for kind, make := range destinations {
 		t.Run("first is dead/"+kind, func(t *testing.T) {
 			t.Parallel()
-			second, dest := origin(t, 1), make(t)
+			second := origin(t, 1)
+			dest := make(t)
 			judge(t, fetch(t, dest, deadURL(t), "--mirror", second.URL("/f")), "")
 			dest.holds(t, second.Content())
 		})
 		t.Run("first refuses/"+kind, func(t *testing.T) {
 			t.Parallel()
-			first, second, dest := origin(t, 1), origin(t, 1), make(t)
-			first.Set(func(b *webtest.Behavior) { b.Status, b.StatusTimes = 404, webtest.Always })
+			first := origin(t, 1)
+			second := origin(t, 1)
+			dest := make(t)
+			first.Set(func(b *webtest.Behavior) {
+				b.Status = 404
+				b.StatusTimes = webtest.Always
+			})
 			judge(t, fetch(t, dest, first.URL("/f"), "--mirror", second.URL("/f")), "")
 			dest.holds(t, second.Content())
 		})
 		t.Run("first dies/"+kind, func(t *testing.T) {
 			t.Parallel()
-			first, second, dest := origin(t, 1), origin(t, 1), make(t)
+			first := origin(t, 1)
+			second := origin(t, 1)
+			dest := make(t)
 			dies(first)
 			judge(t, fetch(t, dest, first.URL("/f"), "--mirror", second.URL("/f")), "")
 			dest.holds(t, second.Content())
@@ -65,7 +79,9 @@ func TestMirrors(t *testing.T) {
 		})
 		t.Run("first dies and the mirror has other content/"+kind, func(t *testing.T) {
 			t.Parallel()
-			first, second, dest := origin(t, 1), origin(t, 2), make(t)
+			first := origin(t, 1)
+			second := origin(t, 2)
+			dest := make(t)
 			dies(first)
 			got := fetch(t, dest, first.URL("/f"), "--mirror", second.URL("/f"), "--retries", "2")
 			if got.code == 0 { // nothing was stored yet, so all of it is the mirror's
@@ -79,7 +95,9 @@ func TestMirrors(t *testing.T) {
 		})
 		t.Run("other tag and the right digest/"+kind, func(t *testing.T) {
 			t.Parallel()
-			first, second, dest := origin(t, 1), origin(t, 1), make(t)
+			first := origin(t, 1)
+			second := origin(t, 1)
+			dest := make(t)
 			first.Set(func(b *webtest.Behavior) { b.ETag = webtest.ETagWeak })
 			dies(first)
 			judge(t, fetch(t, dest, first.URL("/f"), "--mirror", second.URL("/f"), "--checksum", "sha256:"+second.SHA256()), "")
@@ -90,7 +108,9 @@ func TestMirrors(t *testing.T) {
 		})
 		t.Run("other content and the digest of the first/"+kind, func(t *testing.T) {
 			t.Parallel()
-			first, second, dest := origin(t, 1), origin(t, 2), make(t)
+			first := origin(t, 1)
+			second := origin(t, 2)
+			dest := make(t)
 			dies(first)
 			got := fetch(t, dest, first.URL("/f"), "--mirror", second.URL("/f"), "--retries", "4", "--checksum", "sha256:"+first.SHA256())
 			judge(t, got, "checksum.mismatch")
@@ -153,7 +173,9 @@ func TestDeniedNetwork(t *testing.T) {
 		t.Fatal(err)
 	}
 	upload := download("upload", "", "")
-	upload.Direction, upload.Source.Url, upload.Destination.Url = pb.Transfer_UPLOAD, "file://"+source, denied.URL("/f")
+	upload.Direction = pb.Transfer_UPLOAD
+	upload.Source.Url = "file://" + source
+	upload.Destination.Url = denied.URL("/f")
 	for _, transfer := range []*pb.Transfer{
 		download("download", denied.URL("/f"), s.file("f")),
 		download("redirect", allowed.URL("/moved"), s.file("g")),

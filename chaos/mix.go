@@ -199,7 +199,8 @@ func (m *mix) strikes(ctx context.Context) error {
 		if since := time.Since(m.began); since > calm-quietFor {
 			going.Wait()
 			m.opts.Logf("a quiet phase, %d faults so far", m.total())
-			pause, calm = quietFor, time.Since(m.began)+quietEvery
+			pause = quietFor
+			calm = time.Since(m.began) + quietEvery
 		}
 		if nodes.Idle(lasting, pause) != nil {
 			going.Wait()
@@ -287,7 +288,8 @@ func (m *mix) perform(ctx, lasting context.Context, s *strike) {
 	} else {
 		struck = union(struck, m.load.open())
 	}
-	e.End, e.Fault.Struck = m.rec.Now(), struck
+	e.End = m.rec.Now()
+	e.Fault.Struck = struck
 	m.rec.Add(e)
 	m.mu.Lock()
 	for _, n := range s.nodes {

@@ -46,7 +46,8 @@ func (m *mix) judge() (MixReport, error) {
 	if err != nil {
 		return r, err
 	}
-	r.Verdicts, r.Measures = check.Judge(h), check.Measures(h)
+	r.Verdicts = check.Judge(h)
+	r.Measures = check.Measures(h)
 	return r, nil
 }
 

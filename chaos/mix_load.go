@@ -171,7 +171,8 @@ func (l *mixLoad) run(ctx context.Context) {
 
 // another makes one more transfer, or a set of them.
 func (l *mixLoad) another(ctx context.Context) {
-	what, at := l.m.opts.Scenario.Load, l.dice.IntN(100)
+	what := l.m.opts.Scenario.Load
+	at := l.dice.IntN(100)
 	switch {
 	case what != "":
 	case at < 10:
@@ -247,7 +248,8 @@ func (l *mixLoad) submit(ctx context.Context, j *mixJob) {
 	})
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	j.known, j.gone = err == nil, err != nil
+	j.known = err == nil
+	j.gone = err != nil
 }
 
 // request returns the API message that creates a transfer.
@@ -286,7 +288,8 @@ func say[T any](ctx context.Context, l *mixLoad, call history.Call, ask func(con
 			if t, ok := any(answer).(*pb.Transfer); ok && err == nil {
 				c.Status = t.GetStatus().String()
 			}
-			e.End, e.Call = l.m.rec.Now(), &c
+			e.End = l.m.rec.Now()
+			e.Call = &c
 			l.m.rec.Add(e)
 			if c.Outcome != history.Unknown || c.Code == "transfer.not_found" {
 				return answer, err
@@ -324,7 +327,8 @@ func (l *mixLoad) completion(ctx context.Context) {
 		jobs = append(jobs, l.job([]purpose{mixDownload, mixDownload, mixDownload, mixCondemned}[l.dice.IntN(4)]))
 	}
 	for _, j := range jobs {
-		j.completion, j.idle = s.id, l.dice.IntN(3) == 0
+		j.completion = s.id
+		j.idle = l.dice.IntN(3) == 0
 		s.members = append(s.members, j.id)
 	}
 	l.mu.Lock()
@@ -371,7 +375,9 @@ func (l *mixLoad) meddle(ctx context.Context) {
 	if len(ids) == 0 {
 		return
 	}
-	id, at, wait := ids[l.ops.IntN(len(ids))], l.ops.IntN(100), time.Duration(l.ops.IntN(4000))*time.Millisecond
+	id := ids[l.ops.IntN(len(ids))]
+	at := l.ops.IntN(100)
+	wait := time.Duration(l.ops.IntN(4000)) * time.Millisecond
 	op := func(name string, do func(*nodes.Node, context.Context) (*pb.Transfer, error)) {
 		_, _ = say(ctx, l, history.Call{Op: name, ID: id}, func(ctx context.Context, n *nodes.Node) (*pb.Transfer, error) { return do(n, ctx) })
 	}

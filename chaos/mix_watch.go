@@ -66,7 +66,10 @@ func (l *mixLoad) saw(ctx context.Context, j *mixJob, t *pb.Transfer) {
 	j.mu.Lock()
 	changed := shown != j.shown
 	final := j.final
-	j.shown, j.last, j.known, j.gone = shown, t.GetStatus(), true, false
+	j.shown = shown
+	j.last = t.GetStatus()
+	j.known = true
+	j.gone = false
 	j.mu.Unlock()
 	if final {
 		return
@@ -260,10 +263,12 @@ func (l *mixLoad) sawSet(ctx context.Context, s *mixSet, g *pb.CompletionGroup) 
 	ended := client.CompletionEnded(g.GetStatus())
 	l.mu.Lock()
 	was := s.shown
-	s.shown, s.ended = shown, ended
+	s.shown = shown
+	s.ended = ended
 	l.mu.Unlock()
 	if shown.Status != was.Status || shown.Task != was.Task || shown.TaskStatus != was.TaskStatus || shown.Attempts != was.Attempts {
-		shown.Members, shown.Final = s.members, ended
+		shown.Members = s.members
+		shown.Final = ended
 		l.m.rec.Add(history.Event{Group: &shown})
 	}
 	if shown.Task == "" || ended {

@@ -59,7 +59,8 @@ var linkNemeses = []Nemesis{
 // receives a random number in roll.
 func lasting(from, to float64, begin func(ctx context.Context, m *mix, n *nodes.Node, roll int) (undo, error)) func(*mix, *mathrand.Rand) *strike {
 	return func(m *mix, dice *mathrand.Rand) *strike {
-		hold, roll := m.lasts(dice, from, to), dice.IntN(1<<20)
+		hold := m.lasts(dice, from, to)
+		roll := dice.IntN(1 << 20)
 		if !m.room() {
 			return nil
 		}
@@ -194,7 +195,8 @@ func strikeOperate(verb string) func(*mix, *mathrand.Rand) *strike {
 }
 
 func strikeJoin(m *mix, dice *mathrand.Rand) *strike {
-	hold, leaves := m.lasts(dice, 5, 15), dice.IntN(2) == 0
+	hold := m.lasts(dice, 5, 15)
+	leaves := dice.IntN(2) == 0
 	if !m.room() || (m.guest != nil && m.isHeld(m.guest)) {
 		return nil
 	}

@@ -66,7 +66,8 @@ var sideNemeses = []Nemesis{
 
 func strikeOrigin(f servers.Fault) func(*mix, *mathrand.Rand) *strike {
 	return func(m *mix, dice *mathrand.Rand) *strike {
-		every, hold := 1+dice.IntN(3), m.lasts(dice, 2, 8)
+		every := 1 + dice.IntN(3)
+		hold := m.lasts(dice, 2, 8)
 		if !m.origin.Begin(f, every) {
 			return nil // one fault of it at a time
 		}
@@ -82,8 +83,10 @@ func strikeOrigin(f servers.Fault) func(*mix, *mathrand.Rand) *strike {
 }
 
 func strikeFar(m *mix, dice *mathrand.Rand) *strike {
-	kind, at := []webtest.SinkFaultKind{webtest.FaultCut, webtest.FaultLost}[dice.IntN(2)], dice.Int64N(2*mib)
-	times, hold := 1+dice.IntN(4), m.lasts(dice, 2, 8)
+	kind := []webtest.SinkFaultKind{webtest.FaultCut, webtest.FaultLost}[dice.IntN(2)]
+	at := dice.Int64N(2 * mib)
+	times := 1 + dice.IntN(4)
+	hold := m.lasts(dice, 2, 8)
 	return &strike{side: true, hold: hold, detail: fmt.Sprintf("%d requests", times), begin: func(context.Context) (undo, error) {
 		m.far.Fault(webtest.SinkFault{Kind: kind, Method: "PUT", At: at, Times: times})
 		return func(context.Context) error { m.far.Heal(); return nil }, nil
@@ -92,7 +95,8 @@ func strikeFar(m *mix, dice *mathrand.Rand) *strike {
 
 func strikeHooks(fault servers.Reply) func(*mix, *mathrand.Rand) *strike {
 	return func(m *mix, dice *mathrand.Rand) *strike {
-		every, hold := 1+dice.IntN(2), m.lasts(dice, 3, 12)
+		every := 1 + dice.IntN(2)
+		hold := m.lasts(dice, 3, 12)
 		return &strike{
 			side: true, hold: hold, detail: fmt.Sprintf("one of %d for %.1f s", every, hold.Seconds()),
 			begin: func(context.Context) (undo, error) {

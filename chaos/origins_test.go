@@ -79,7 +79,8 @@ func originCases() []originCase {
 	}
 	random := rand.New(rand.NewPCG(4711, 1))
 	for i := range 12 {
-		at, mode := random.Int64N(contentSize), webtest.CutMode(i%2)
+		at := random.Int64N(contentSize)
+		mode := webtest.CutMode(i % 2)
 		cases = append(cases, originCase{
 			name:     fmt.Sprintf("cut %d at %d", mode, at),
 			behavior: b{CutAt: at, CutTimes: 1 + i%3, Cut: mode, Ranges: webtest.RangeMode(i / 3 % 2)},

@@ -45,7 +45,9 @@ func TestEveryPairSurvivesAKill(t *testing.T) {
 	defer cancel()
 	t.Setenv("GODWIT_SLOTS", "64")
 	c, fake := threeNodes(ctx, t)
-	content, other, victim := make([]byte, size), c.Nodes()[0], c.Nodes()[1]
+	content := make([]byte, size)
+	other := c.Nodes()[0]
+	victim := c.Nodes()[1]
 	for _, n := range []*nodes.Node{other, c.Nodes()[2]} { // so that one node has all transfers
 		if _, err := n.Terminate(ctx); err != nil {
 			t.Fatal(err)

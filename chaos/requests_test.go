@@ -218,7 +218,10 @@ func TestIdempotence(t *testing.T) {
 	matches(t, s.file("one"), o.Content())
 	expect("", "CreateTransfer", create("one", "/f", "one"))
 	expect("state.conflict", "PauseTransfer", `{"id":"one"}`)
-	o.Set(func(b *webtest.Behavior) { b.Status, b.StatusTimes = 404, webtest.Always })
+	o.Set(func(b *webtest.Behavior) {
+		b.Status = 404
+		b.StatusTimes = webtest.Always
+	})
 	expect("", "CreateTransfer", create("bad", "/f", "bad"))
 	s.ended("bad")
 	expect("state.conflict", "ResumeTransfer", `{"id":"bad"}`)
@@ -265,7 +268,8 @@ func TestBadPlaces(t *testing.T) {
 		if client.CodeOf(err) != c.fail {
 			t.Errorf("%s: %v, want %s", c.name, err, c.fail)
 		}
-		want.Id, want.IfExists = fmt.Sprintf("overwrite%d", i), pb.ExistsPolicy_OVERWRITE
+		want.Id = fmt.Sprintf("overwrite%d", i)
+		want.IfExists = pb.ExistsPolicy_OVERWRITE
 		s.create(want)
 		if last := s.ended(want.GetId()); last.GetError().GetCode() != c.overwrite {
 			t.Errorf("%s: %v, want %s", c.name, last, c.overwrite)
@@ -331,7 +335,8 @@ func TestBadAnswers(t *testing.T) {
 				o.Raw("/"+id, c.raw)
 			}
 			want := download(id, o.URL("/"+id), s.file(id))
-			want.ExpectedSize, want.Retries = c.size, &retries
+			want.ExpectedSize = c.size
+			want.Retries = &retries
 			s.create(want)
 			last := s.ended(id)
 			if got := last.GetError().GetCode(); got != c.code || (last.GetStatus() == pb.Transfer_COMPLETED) != (c.code == "") {

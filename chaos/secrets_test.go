@@ -51,7 +51,8 @@ func TestSecrets(t *testing.T) {
 	s.create(secret("done", "/f", "file://"+s.file("done")))
 	s.create(secret("s3", "/f", "s3://results/f"))
 	moved := secret("moved", "/moved", "file://"+s.file("moved"))
-	moved.Method, moved.Body = "GET", nil
+	moved.Method = "GET"
+	moved.Body = nil
 	s.create(moved)
 	for _, id := range []string{"done", "s3", "moved"} {
 		if last := s.ended(id); last.GetStatus() != pb.Transfer_COMPLETED {
@@ -72,7 +73,9 @@ func TestSecrets(t *testing.T) {
 
 	// After a kill in the middle of the transfer, the record must still have the secrets.
 	killed := secret("killed", "/f", "file://"+s.file("killed"))
-	killed.Method, killed.Body, killed.Mirrors = "GET", nil, nil
+	killed.Method = "GET"
+	killed.Body = nil
+	killed.Mirrors = nil
 	o.ResetLedger()
 	s.create(killed)
 	if err := o.WaitServed(t.Context(), contentSize/4); err != nil {
@@ -164,7 +167,8 @@ func TestWrongSecretsKey(t *testing.T) {
 	if err := p.AwaitStdout(ctx, "\n"); err != nil {
 		t.Fatal(err)
 	}
-	s.Process, s.url = p, strings.TrimSpace(p.Stdout())
+	s.Process = p
+	s.url = strings.TrimSpace(p.Stdout())
 	_, answer := s.call("StartTransfer", `{"id":"sealed"}`)
 	_, shown := s.call("GetTransfer", `{"id":"sealed"}`)
 	if !strings.Contains(answer+shown, "key") {

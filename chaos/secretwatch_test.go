@@ -33,7 +33,8 @@ func TestSecretsOfWatches(t *testing.T) {
 			{Name: "X-Api-Key", Value: placed("apikey")},
 		}
 		if id == "posted" {
-			want.Method, want.Body = "POST", []byte(placed("body"))
+			want.Method = "POST"
+			want.Body = []byte(placed("body"))
 		}
 		if _, err := s.Create(t.Context(), want, false); err != nil {
 			t.Fatal(err)

@@ -93,7 +93,8 @@ func overlayWith(t *testing.T, name string) string {
 		t.Fatal(err)
 	}
 	folder := t.TempDir()
-	changed, overlay := filepath.Join(folder, "changed.go"), filepath.Join(folder, "overlay.json")
+	changed := filepath.Join(folder, "changed.go")
+	overlay := filepath.Join(folder, "overlay.json")
 	replace, err := json.Marshal(map[string]any{"Replace": map[string]string{filepath.Join(root, file): changed}})
 	if err != nil {
 		t.Fatal(err)

@@ -47,10 +47,12 @@ func TestStoresThatDeny(t *testing.T) {
 			s := serve(t, reachS3(fake))
 			want := &pb.Transfer{Id: "t", Source: &pb.Endpoint{Url: o.URL("/f")}, Destination: &pb.Endpoint{Url: "s3://results/api"}}
 			_, err := s.Create(t.Context(), want, true)
-			code, message := client.CodeOf(err), ""
+			code := client.CodeOf(err)
+			message := ""
 			if err == nil {
 				last := s.ended("t")
-				code, message = last.GetError().GetCode(), last.GetError().GetMessage()
+				code = last.GetError().GetCode()
+				message = last.GetError().GetMessage()
 				if last.GetAttempts() != 1 {
 					t.Errorf("it was tried %d times", last.GetAttempts())
 				}

@@ -128,7 +128,8 @@ func TestSyncOutlivesItsNodes(t *testing.T) {
 				break
 			}
 		}
-		victims, late := c.Live()[:2], command.Ended()
+		victims := c.Live()[:2]
+		late := command.Ended()
 		for _, n := range victims {
 			n.Kill()
 		}

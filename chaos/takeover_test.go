@@ -107,7 +107,8 @@ func TestAnotherNodeGoesOnWithFiles(t *testing.T) {
 	c, state := threeNodes(ctx, t)
 	content := make([]byte, size)
 	_, _ = rand.NewChaCha8([32]byte{7}).Read(content)
-	files, far := nodes.Files(filepath.Dir(c.Nodes()[0].Log)), t.TempDir()
+	files := nodes.Files(filepath.Dir(c.Nodes()[0].Log))
+	far := t.TempDir()
 	for _, name := range []string{filepath.Join(far, "f"), filepath.Join(files, "f")} {
 		hourAgo := time.Now().Add(-time.Hour)
 		if err := os.WriteFile(name, content, 0o600); err != nil {
@@ -116,7 +117,9 @@ func TestAnotherNodeGoesOnWithFiles(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	from, to, plain := sftptest.New(t, far, nil), sftptest.New(t, far, nil), ftptest.New(t, far)
+	from := sftptest.New(t, far, nil)
+	to := sftptest.New(t, far, nil)
+	plain := ftptest.New(t, far)
 	all := []struct {
 		name, source, dest string // what is moved has its id as its name
 		key                ssh.PublicKey

@@ -41,7 +41,9 @@ func (r *reconnect) ok() {
 
 // reset forgets earlier failures, because the server in use has responded.
 func (r *reconnect) reset() {
-	r.first, r.tries, r.lastAnswer = r.at, 0, time.Now()
+	r.first = r.at
+	r.tries = 0
+	r.lastAnswer = time.Now()
 	clear(r.failed)
 }
 

@@ -114,7 +114,8 @@ func waitFor[T any](ctx context.Context, c *Client, op operation, read func() (*
 		found, err := read()
 		switch {
 		case err == nil:
-			last, answered = found, time.Now()
+			last = found
+			answered = time.Now()
 			if ended(found) {
 				return last, nil
 			}

@@ -19,7 +19,8 @@ import (
 )
 
 func TestAnErrorNamesAllServers(t *testing.T) {
-	gone, bad := unusedURL(t), httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+	gone := unusedURL(t)
+	bad := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.WriteHeader(http.StatusBadGateway)
 	}))
 	defer bad.Close()
@@ -61,12 +62,14 @@ func TestCallsGoRoundAFewTimes(t *testing.T) {
 	broken := func() *fakeServer {
 		return &fakeServer{create: func(*pb.CreateTransferRequest) (*pb.Transfer, error) { return nil, abortConnection() }}
 	}
-	first, second := broken(), broken()
+	first := broken()
+	second := broken()
 	c := connectTo(t, serve(t, first), unusedURL(t), serve(t, second))
 	if _, err := c.Create(t.Context(), &pb.Transfer{Id: "a"}, true); client.CodeOf(err) != client.CodeUnreachable {
 		t.Errorf("Create: %v", err)
 	}
-	a, b := first.callCount("create"), second.callCount("create")
+	a := first.callCount("create")
+	b := second.callCount("create")
 	if a != b || a < 2 || a > 5 {
 		t.Errorf("%d and %d tries", a, b)
 	}

@@ -23,7 +23,8 @@ type finalStates struct{ recent, older map[string]finalState }
 
 // add stores the final state of a transfer, and reports whether it is new.
 func (e *finalStates) add(t *pb.Transfer) bool {
-	id, now := t.GetId(), finalState{status: t.GetStatus()}
+	id := t.GetId()
+	now := finalState{status: t.GetStatus()}
 	if t.GetFinishTime() != nil {
 		now.at = t.GetFinishTime().AsTime()
 	}
@@ -35,7 +36,8 @@ func (e *finalStates) add(t *pb.Transfer) bool {
 		return false
 	}
 	if e.recent == nil || len(e.recent) >= maxFinalStates {
-		e.recent, e.older = make(map[string]finalState), e.recent
+		e.older = e.recent
+		e.recent = make(map[string]finalState)
 	}
 	e.recent[id] = now
 	return true

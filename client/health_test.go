@@ -40,9 +40,11 @@ func TestHealthAsksEveryServer(t *testing.T) {
 		t.Fatal(err)
 	}
 	for i, h := range c.Health(t.Context()) {
-		code, message := "", ""
+		code := ""
+		message := ""
 		if h.Err != nil {
-			code, message = h.Err.Code, h.Err.Message
+			code = h.Err.Code
+			message = h.Err.Message
 		}
 		if h.Server != want[i].server || code != want[i].code || (want[i].message != "" && message != want[i].message) {
 			t.Errorf("server %d: %q says %q, %q; want %q, %q", i, h.Server, code, message, want[i].code, want[i].message)

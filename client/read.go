@@ -67,7 +67,8 @@ func (r *reader) receive() *Error {
 		if err != nil {
 			return r.failure(err)
 		}
-		r.stream, r.verified = s, false
+		r.stream = s
+		r.verified = false
 	}
 	if r.stream.Receive() {
 		piece := r.stream.Msg().Message.(*pb.ReadTransferResponse).GetData()
@@ -100,7 +101,8 @@ func (r *reader) verifyContent() *Error {
 	if r.restarts != unknownRestarts && r.restarts != now {
 		return restartedError(r.id)
 	}
-	r.restarts, r.verified = now, true
+	r.restarts = now
+	r.verified = true
 	return nil
 }
 

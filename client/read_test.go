@@ -34,7 +34,8 @@ func newReadServer(restarts int32) *fakeServer {
 }
 
 func TestReadGoesOnWhereItBroke(t *testing.T) {
-	first, second := newReadServer(1), newReadServer(1)
+	first := newReadServer(1)
+	second := newReadServer(1)
 	r := connectTo(t, unusedURL(t), serve(t, first), serve(t, second)).Read(t.Context(), "a", 5)
 	defer r.Close()
 	got, err := io.ReadAll(r)

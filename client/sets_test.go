@@ -103,7 +103,8 @@ func (s *fakeSets) GetCompletionGroup(_ context.Context, r *connect.Request[pb.G
 	g := &pb.CompletionGroup{Id: r.Msg.GetId()}
 	s.mu.Lock()
 	if len(s.becomes) > 0 {
-		g.Status, s.becomes = s.becomes[0], s.becomes[1:]
+		g.Status = s.becomes[0]
+		s.becomes = s.becomes[1:]
 	}
 	s.mu.Unlock()
 	return recordCall(s, "get completion group", g)
@@ -236,7 +237,9 @@ func TestSetsDoneOnce(t *testing.T) {
 	for name, do := range map[string]func(*client.Client) error{
 		"retry completion group": retry, "redeliver task": redeliver, "update group": update,
 	} {
-		broken, stopping, s := &fakeSets{fail: func(string) error { return abortConnection() }}, &fakeSets{}, &fakeSets{}
+		broken := &fakeSets{fail: func(string) error { return abortConnection() }}
+		stopping := &fakeSets{}
+		s := &fakeSets{}
 		stopping.fail = func(string) error { return refusal(connect.CodeUnavailable, "server.stopping", "bye", true) }
 		if err := do(connectTo(t, broken.serve(t), s.serve(t))); client.CodeOf(err) != client.CodeUnreachable || len(s.recordedCalls()) != 0 {
 			t.Errorf("%s: %v, then %v", name, err, s.recordedCalls())

@@ -76,7 +76,8 @@ func spool(ctx context.Context, s *server, first []byte, src *spoolSource) (*pb.
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	stream := s.method(&pb.SpoolSourceRequest{}).CallClientStream(ctx)
-	piece, buffer := first, make([]byte, len(first))
+	piece := first
+	buffer := make([]byte, len(first))
 	for {
 		if err := stream.Send(&message{&pb.SpoolSourceRequest{Data: piece}}); err != nil || src.ended {
 			break // the response has the reason

@@ -77,7 +77,8 @@ func SyncActive(s *pb.Sync) bool {
 // error ends the sequence; the outcome of the run is not an error.
 func (c *Client) WatchSync(ctx context.Context, name string, run int32) iter.Seq2[*pb.Sync, error] {
 	return func(yield func(*pb.Sync, error) bool) {
-		req, retry := &pb.WatchSyncRequest{Name: name, Run: run}, newReconnect(c)
+		req := &pb.WatchSyncRequest{Name: name, Run: run}
+		retry := newReconnect(c)
 		for {
 			done, err := receive(ctx, retry.next(), req, func(s *pb.Sync) bool {
 				retry.ok()

@@ -97,7 +97,9 @@ func TestWatchAsksOnlyForWhatIsLeft(t *testing.T) {
 		}
 		n++
 	}
-	first, second, third := <-streams, <-streams, <-streams
+	first := <-streams
+	second := <-streams
+	third := <-streams
 	if n != 3 || len(first) != 3 ||
 		!slices.Equal(second, []string{"b", "c"}) || !slices.Equal(third, []string{"c"}) {
 		t.Errorf("got %d, asked for %v %v %v", n, first, second, third)

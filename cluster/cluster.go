@@ -74,7 +74,8 @@ func Start(cfg Config) (*Cluster, error) {
 }
 
 func build(cfg Config) *Cluster {
-	lives, passing := newInstanceTable(), new(gate)
+	lives := newInstanceTable()
+	passing := new(gate)
 	logger := slog.New(gatedHandler{cfg.Logger.Handler(), passing})
 	c := &Cluster{
 		cfg: cfg, log: logger, passing: passing, id: newID(cfg.Name), instances: lives,

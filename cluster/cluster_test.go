@@ -199,7 +199,8 @@ func TestWhatANodeSaysChanges(t *testing.T) {
 	inBubble(t, 9, func(t *testing.T, w *world) {
 		nodes := together(w, 5)
 		meta := nodes[2].meta
-		meta.Draining, meta.Weight = true, 3
+		meta.Draining = true
+		meta.Weight = 3
 		if err := nodes[2].Update(meta); err != nil {
 			t.Fatal(err)
 		}
@@ -207,7 +208,9 @@ func TestWhatANodeSaysChanges(t *testing.T) {
 		if got := nodes[0].member("n3"); !got.Draining || got.Weight != 3 {
 			t.Errorf("n1 sees %+v", got)
 		}
-		meta.Draining, meta.Cordoned, meta.Held = false, true, true
+		meta.Draining = false
+		meta.Cordoned = true
+		meta.Held = true
 		if err := nodes[2].Update(meta); err != nil {
 			t.Fatal(err)
 		}
@@ -222,7 +225,8 @@ func TestNodeComesBackWithANewEpoch(t *testing.T) {
 	inBubble(t, 10, func(t *testing.T, w *world) {
 		nodes := together(w, 5)
 		meta := nodes[2].meta
-		meta.Incarnation, meta.Epoch = "n3.2", 2
+		meta.Incarnation = "n3.2"
+		meta.Epoch = 2
 		if err := nodes[2].Update(meta); err != nil {
 			t.Fatal(err)
 		}
@@ -330,7 +334,8 @@ func TestEndingTwice(t *testing.T) {
 // TestUpdateWhileLeaving: a callback that updates does not keep Leave waiting.
 func TestUpdateWhileLeaving(t *testing.T) {
 	inBubble(t, 14, func(t *testing.T, w *world) {
-		started, late := make(chan *process, 1), make(chan error, 1)
+		started := make(chan *process, 1)
+		late := make(chan error, 1)
 		var once sync.Once
 		n1 := w.start("n1", 1, func(c *cluster.Config) {
 			c.OnTopology = func(cluster.Topology) {

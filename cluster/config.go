@@ -136,16 +136,25 @@ func (c Config) memberlist(ctx context.Context, id string, g *gossip) (*memberli
 	} else if net.ParseIP(out.BindAddr).IsUnspecified() && c.Transport == nil {
 		return nil, errors.New("gossip address: listening on all addresses needs one to advertise")
 	}
-	out.Label, out.SecretKey = c.Label, c.Key
-	out.ProbeInterval, out.ProbeTimeout = c.ProbeInterval, c.ProbeTimeout
-	out.SuspicionMult, out.SuspicionMaxTimeoutMult = c.SuspicionMult, suspicionMaxMult
-	out.GossipInterval, out.PushPullInterval = c.GossipInterval, c.PushPullInterval
-	out.TCPTimeout, out.AwarenessMaxMultiplier = streamTimeout, 2
+	out.Label = c.Label
+	out.SecretKey = c.Key
+	out.ProbeInterval = c.ProbeInterval
+	out.ProbeTimeout = c.ProbeTimeout
+	out.SuspicionMult = c.SuspicionMult
+	out.SuspicionMaxTimeoutMult = suspicionMaxMult
+	out.GossipInterval = c.GossipInterval
+	out.PushPullInterval = c.PushPullInterval
+	out.TCPTimeout = streamTimeout
+	out.AwarenessMaxMultiplier = 2
 	out.RetransmitMult = retransmitMult
 	// Packets hold a few hundred bytes, and compressing them costs more than all other work
 	// together.
 	out.EnableCompression = false
-	out.Delegate, out.Events, out.Merge, out.Alive, out.Ping = g, g, g, g, g
+	out.Delegate = g
+	out.Events = g
+	out.Merge = g
+	out.Alive = g
+	out.Ping = g
 	out.Logger = log.New(&logWriter{log: g.log, often: g.often}, "", 0)
 	out.Transport = c.Transport
 	return out, nil

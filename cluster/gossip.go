@@ -116,7 +116,8 @@ func (g *gossip) NotifyMerge(peers []*memberlist.Node) error {
 // check returns an error if a node does not belong to this cluster, and nil otherwise. It also logs
 // the error, at a limited rate.
 func (g *gossip) check(n *memberlist.Node) *ForeignError {
-	node, addr := nameOf(n.Name), n.Address()
+	node := nameOf(n.Name)
+	addr := n.Address()
 	theirs, _, err := decodeMeta(n.Meta)
 	foreign := g.ours.differs(theirs, node, addr)
 	if err != nil {

@@ -89,7 +89,8 @@ func (l *instanceTable) end(id string, how gossipState) {
 	if !ok || known.gossip <= how {
 		return
 	}
-	known.gossip, known.since = how, time.Now()
+	known.gossip = how
+	known.since = time.Now()
 	l.instances[id] = known
 	if how == gossipLeft {
 		delete(l.peers, known.addr())

@@ -53,7 +53,8 @@ func (s *seed) resolve(ctx context.Context) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	s.addrs, s.resolved = nil, time.Now()
+	s.addrs = nil
+	s.resolved = time.Now()
 	for _, ip := range ips {
 		s.addrs = append(s.addrs, net.JoinHostPort(ip, port))
 	}

@@ -39,10 +39,12 @@ var logLevels = map[string]slog.Level{
 
 // Write logs one line and never fails.
 func (w *logWriter) Write(line []byte) (int, error) {
-	text, level := strings.TrimSpace(string(line)), slog.LevelWarn
+	text := strings.TrimSpace(string(line))
+	level := slog.LevelWarn
 	for prefix, l := range logLevels {
 		if rest, ok := strings.CutPrefix(text, prefix); ok {
-			text, level = rest, l
+			text = rest
+			level = l
 		}
 	}
 	text = strings.TrimPrefix(text, "memberlist: ")

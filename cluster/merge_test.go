@@ -29,7 +29,8 @@ func drains(l *instance)   { l.meta.Draining = true }
 func joins(l *instance)    { l.joining = true }
 
 func (l instance) called(id, incarnation string) instance {
-	l.id, l.meta.Incarnation = id, incarnation
+	l.id = id
+	l.meta.Incarnation = incarnation
 	return l
 }
 
@@ -100,8 +101,10 @@ func TestWhichLifeCounts(t *testing.T) {
 func TestNewIncarnationIsAlive(t *testing.T) {
 	before := someInstance("n1", 1)
 	seen := map[connKey]connState{before.key(): refused}
-	again, moved := before, before
-	again.meta.Incarnation, again.meta.Epoch = "n1.2", 2
+	again := before
+	moved := before
+	again.meta.Incarnation = "n1.2"
+	again.meta.Epoch = 2
 	moved.meta.RemoteAddr = "10.0.0.1:9481"
 	for _, l := range []instance{again, moved, someInstance("n1", 2)} {
 		if got := members([]instance{l}, seen)[0]; got.State != StateAlive || got.Gone {

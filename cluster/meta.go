@@ -69,11 +69,17 @@ func (m Meta) differs(theirs Meta, node, addr string) *ForeignError {
 	foreign := &ForeignError{Node: node, Addr: addr}
 	switch {
 	case theirs.ClusterID != m.ClusterID:
-		foreign.Field, foreign.Theirs, foreign.Ours = FieldClusterID, theirs.ClusterID, m.ClusterID
+		foreign.Field = FieldClusterID
+		foreign.Theirs = theirs.ClusterID
+		foreign.Ours = m.ClusterID
 	case theirs.Shards != m.Shards:
-		foreign.Field, foreign.Theirs, foreign.Ours = FieldShards, fmt.Sprint(theirs.Shards), fmt.Sprint(m.Shards)
+		foreign.Field = FieldShards
+		foreign.Theirs = fmt.Sprint(theirs.Shards)
+		foreign.Ours = fmt.Sprint(m.Shards)
 	case theirs.Protocol != m.Protocol:
-		foreign.Field, foreign.Theirs, foreign.Ours = FieldProtocol, fmt.Sprint(theirs.Protocol), fmt.Sprint(m.Protocol)
+		foreign.Field = FieldProtocol
+		foreign.Theirs = fmt.Sprint(theirs.Protocol)
+		foreign.Ours = fmt.Sprint(m.Protocol)
 	default:
 		return nil
 	}

@@ -24,7 +24,9 @@ func onSockets(t *testing.T, name string, seeds []string, change ...func(*cluste
 		Name: name, BindAddr: "127.0.0.1:0", Seeds: seeds, Meta: identity, Logger: slog.New(slog.NewTextHandler(t.Output(), nil)),
 		OnTopology: func(t cluster.Topology) { topologies <- t },
 	}
-	cfg.Meta.Incarnation, cfg.Meta.Epoch, cfg.Meta.RemoteAddr = name+".1", 1, listener.Addr().String()
+	cfg.Meta.Incarnation = name + ".1"
+	cfg.Meta.Epoch = 1
+	cfg.Meta.RemoteAddr = listener.Addr().String()
 	for _, c := range change {
 		c(&cfg)
 	}
@@ -168,9 +170,12 @@ func TestOnSocketsByNameAndLeave(t *testing.T) {
 func TestOnSocketsRefusals(t *testing.T) {
 	n1, _, _ := onSockets(t, "n1", nil, secured(strings.Repeat("k", 32)))
 	for name, change := range map[string]func(*cluster.Config){
-		"another key":   secured(strings.Repeat("x", 32)),
-		"no key":        func(*cluster.Config) {},
-		"another label": func(c *cluster.Config) { c.Label, c.Key = "x", []byte(strings.Repeat("k", 32)) },
+		"another key": secured(strings.Repeat("x", 32)),
+		"no key":      func(*cluster.Config) {},
+		"another label": func(c *cluster.Config) {
+			c.Label = "x"
+			c.Key = []byte(strings.Repeat("k", 32))
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			cfg := cluster.Config{Name: "n2", BindAddr: "127.0.0.1:0", Seeds: []string{seedOf(n1)}, Meta: identity}

@@ -119,7 +119,10 @@ func TestWhoCannotBeUnderstoodIsRefused(t *testing.T) {
 		{"no key", secured(one), func(*cluster.Config) {}},
 		{"a key that others lack", func(*cluster.Config) {}, secured(one)},
 		{"another label", func(*cluster.Config) {}, func(c *cluster.Config) { c.Label = "other" }},
-		{"another label and a key", secured(one), func(c *cluster.Config) { c.Label, c.Key = "other", []byte(one) }},
+		{"another label and a key", secured(one), func(c *cluster.Config) {
+			c.Label = "other"
+			c.Key = []byte(one)
+		}},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			inBubble(t, 22, func(t *testing.T, w *world) {

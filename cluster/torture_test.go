@@ -78,7 +78,8 @@ func (s *script) step() {
 		s.network.Resume(p.host)
 	case what == 8:
 		s.epochs[p.name]++
-		p.meta.Epoch, p.meta.Incarnation = s.epochs[p.name], fmt.Sprintf("%s.%d", p.name, s.epochs[p.name])
+		p.meta.Epoch = s.epochs[p.name]
+		p.meta.Incarnation = fmt.Sprintf("%s.%d", p.name, s.epochs[p.name])
 		p.meta.Draining = !p.meta.Draining
 		if err := p.Update(p.meta); err != nil {
 			s.t.Error(err)

@@ -121,7 +121,8 @@ func (t *netTransport) StreamCh() <-chan net.Conn { return t.streams }
 // FinalAdvertiseAddr implements memberlist.Transport.
 func (t *netTransport) FinalAdvertiseAddr(ip string, port int) (net.IP, int, error) {
 	if ip == "" {
-		ip, port = t.tcp.Addr().(*net.TCPAddr).IP.String(), t.port()
+		ip = t.tcp.Addr().(*net.TCPAddr).IP.String()
+		port = t.port()
 	}
 	addr, err := netip.ParseAddr(ip)
 	return addr.Unmap().AsSlice(), port, err

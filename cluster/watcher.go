@@ -73,7 +73,8 @@ func (w *watcher) watch(ctx context.Context, lives []instance) {
 		if l.meta.RemoteAddr == "" {
 			continue
 		}
-		key, dead := l.key(), l.gossip == gossipDead
+		key := l.key()
+		dead := l.gossip == gossipDead
 		wanted[key] = true
 		if known := w.watched[key]; known != nil {
 			if dead && !known.dead {
@@ -128,7 +129,8 @@ func (w *watcher) setState(key connKey, s connState) {
 // watchInstance watches one instance until ctx ends.
 func (w *watcher) watchInstance(ctx context.Context, l instance) {
 	var waits backoff
-	refusals, met := 0, false
+	refusals := 0
+	met := false
 	for ctx.Err() == nil {
 		conn, err := w.connect(ctx, l.meta.RemoteAddr)
 		switch {

@@ -249,8 +249,11 @@ func TestWitnessWatchesWhoCounts(t *testing.T) {
 		ctx, stop := context.WithCancel(t.Context())
 		f := &far{err: errRefused}
 		w := newWatcher(f.dial, f.isSame, func() {})
-		old, renewed, mute := someInstance("n1", 1), someInstance("n1", 1), someInstance("n2", 1)
-		renewed.meta.Incarnation, mute.meta.RemoteAddr = "n1.2", ""
+		old := someInstance("n1", 1)
+		renewed := someInstance("n1", 1)
+		mute := someInstance("n2", 1)
+		renewed.meta.Incarnation = "n1.2"
+		mute.meta.RemoteAddr = ""
 		w.watch(ctx, []instance{old, mute})
 		time.Sleep(time.Second)
 		if seen := w.states(); len(seen) != 1 || seen[old.key()] != unreachable {

@@ -90,8 +90,10 @@ func (w *world) try(name string, epoch uint64, change ...func(*cluster.Config)) 
 	name, host, _ := strings.Cut(name, "/")
 	host = "10.0.0." + cmp.Or(host, strings.TrimLeft(name, "n"))
 	p := &process{name: name, host: host, log: new(lines), meta: identity}
-	p.meta.Incarnation, p.meta.Epoch = fmt.Sprintf("%s.%d", name, epoch), epoch
-	p.meta.APIAddr, p.meta.RemoteAddr = host+":7480", host+":7481"
+	p.meta.Incarnation = fmt.Sprintf("%s.%d", name, epoch)
+	p.meta.Epoch = epoch
+	p.meta.APIAddr = host + ":7480"
+	p.meta.RemoteAddr = host + ":7481"
 	cfg := cluster.Config{
 		Name: name, BindAddr: host + ":7482", Meta: p.meta, Seeds: []string{"10.0.0.1:7482", "10.0.0.2:7482"},
 		Logger: slog.New(slog.NewTextHandler(p.log, nil)), Dial: w.network.Dialer(host), OnTopology: p.note,

@@ -25,7 +25,8 @@ func settings(t *testing.T, path string) []string {
 
 // Users get the same image with and without a registry.
 func TestDockerfilesAgree(t *testing.T) {
-	built, packed := settings(t, "Dockerfile"), settings(t, "local.Dockerfile")
+	built := settings(t, "Dockerfile")
+	packed := settings(t, "local.Dockerfile")
 	if !slices.Equal(built, packed) || len(built) < 8 {
 		t.Errorf("Dockerfile says       %q\nlocal.Dockerfile says %q", built, packed)
 	}
@@ -34,7 +35,8 @@ func TestDockerfilesAgree(t *testing.T) {
 // Both binaries are built by the same Go command, and the builder's Go version is at least the one
 // that the module requires.
 func TestDockerfileBuildsAsTheScriptDoes(t *testing.T) {
-	dockerfile, script := string(read(t, "Dockerfile")), string(read(t, "image.sh"))
+	dockerfile := string(read(t, "Dockerfile"))
+	script := string(read(t, "image.sh"))
 	for _, part := range []string{"CGO_ENABLED=0", "-trimpath", `-ldflags "-s -w -X main.version=$`, "./cmd/godwit", "etc/passwd", "ca-certificates.crt"} {
 		if !strings.Contains(dockerfile, part) || !strings.Contains(script, part) {
 			t.Errorf("one of Dockerfile and image.sh lacks %s", part)

@@ -16,7 +16,9 @@ import (
 // refusesEverywhere checks that a place is refused in every field that can name a file or object.
 func (p *parity) refusesEverywhere(place, server, code string) {
 	p.Helper()
-	there, web, file := &pb.Endpoint{Url: place}, &pb.Endpoint{Url: server}, &pb.Endpoint{Url: "file://" + p.file("copy")}
+	there := &pb.Endpoint{Url: place}
+	web := &pb.Endpoint{Url: server}
+	file := &pb.Endpoint{Url: "file://" + p.file("copy")}
 	form := &pb.Upload{Form: &pb.Form{Parts: []*pb.FormPart{{Name: "f", Source: there}}}}
 	for field, want := range map[string]*pb.Transfer{
 		"destination":      {Source: web, Destination: there},
@@ -133,7 +135,8 @@ func TestRulesApplyAfterExpansion(t *testing.T) {
 
 func TestRulesApplyToChangedURLs(t *testing.T) {
 	p, denied := newParityWithDenied(t)
-	o, elsewhere := newOrigin(t), "http://"+denied+"/f"
+	o := newOrigin(t)
+	elsewhere := "http://" + denied + "/f"
 	p.add(p.spec("idle", o.URL("/f")))
 	_, err := p.c.Update(p.ctx, &pb.UpdateTransferRequest{Id: "idle", Url: &elsewhere})
 	p.refused(err, "egress.denied")

@@ -38,8 +38,11 @@ func (n *Node) newResolver(rules auth.Rules, routes *network.Routes, ssh SSH, hu
 		r.Register(files.Bind, "file")
 	}
 	r.Register(s3backend.Driver(n.s3Config(rules.Namespace(), config, objects)), "s3")
-	webClient, ftpClient := web.New(routes), ftp.New(config)
-	webClient.FTP, webClient.Cookies, ftpClient.Gateway = ftpClient, config.Cookies, webClient.OpenByGateway
+	webClient := web.New(routes)
+	ftpClient := ftp.New(config)
+	webClient.FTP = ftpClient
+	webClient.Cookies = config.Cookies
+	ftpClient.Gateway = webClient.OpenByGateway
 	r.RegisterClient(webClient, "http", "https")
 	r.RegisterClient(webdav.New(routes), "webdav", "webdavs")
 	r.RegisterClient(hf.New(routes, hub), "hf")

@@ -101,7 +101,8 @@ func zipped(t *testing.T, text string) string {
 
 // TestListsOfAllKinds requests nonexistent pages from each list.
 func TestListsOfAllKinds(t *testing.T) {
-	b, other := startBad(t, nil), startBad(t, nil)
+	b := startBad(t, nil)
+	other := startBad(t, nil)
 	lists := []string{"TransferService/ListTransfers", "GroupService/ListGroups", "CompletionService/ListCompletionGroups", "TaskService/ListTasks"}
 	for _, n := range []*badNode{b, other} {
 		for i := range 3 {

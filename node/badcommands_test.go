@@ -64,7 +64,8 @@ func TestCommandsThatAreNotConfigured(t *testing.T) {
 
 func TestSwappedProgram(t *testing.T) {
 	mark := filepath.Join(t.TempDir(), "mark")
-	file, link := program(t, "echo good"), filepath.Join(t.TempDir(), "link")
+	file := program(t, "echo good")
+	link := filepath.Join(t.TempDir(), "link")
 	if err := os.Symlink(program(t, "echo good"), link); err != nil {
 		t.Fatal(err)
 	}

@@ -35,7 +35,8 @@ func startFromFile(t *testing.T, content string) *badNode {
 		if err != nil {
 			t.Fatal(err)
 		}
-		loaded.FileRoots, loaded.EgressAllow = c.FileRoots, c.EgressAllow
+		loaded.FileRoots = c.FileRoots
+		loaded.EgressAllow = c.EgressAllow
 		*c = loaded
 	})
 }

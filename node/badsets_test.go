@@ -309,7 +309,10 @@ func TestCommandsThatDoNotFit(t *testing.T) {
 	}
 	start("done")
 	ended("done", "COMPLETED")
-	b.origin.Set(func(o *webtest.Behavior) { o.Status, o.StatusTimes = http.StatusForbidden, webtest.Always })
+	b.origin.Set(func(o *webtest.Behavior) {
+		o.Status = http.StatusForbidden
+		o.StatusTimes = webtest.Always
+	})
 	start("failed")
 	ended("failed", "FAILED")
 	for _, id := range []string{"done", "failed"} {

@@ -55,7 +55,8 @@ func (n *Node) openCallers() error {
 // openCaller is the [attach.Opener] of a foreground node.
 func (n *Node) openCaller(settings attach.Settings, secrets attach.Secrets) (*backend.Resolver, error) {
 	config := n.routes.Config()
-	config.RootCAs, config.Login = settings.Trust.Roots(), secrets.Login
+	config.RootCAs = settings.Trust.Roots()
+	config.Login = secrets.Login
 	config.Cookies = settings.Cookies.Jar()
 	routes, err := network.New(config)
 	if err != nil {

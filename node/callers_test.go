@@ -130,9 +130,12 @@ func (s *keyedStore) wantKeys(t *testing.T, want string) {
 }
 
 func TestCommandsUseTheirOwnServerAndKeys(t *testing.T) {
-	dir, one, two := t.TempDir(), newKeyedStore(t, nil), newKeyedStore(t, nil)
+	dir := t.TempDir()
+	one := newKeyedStore(t, nil)
+	two := newKeyedStore(t, nil)
 	origin := webtest.New(t, webtest.Options{Seed: 3, Size: 1 << 10})
-	host, guest := startCommand(t, dir, "host", one.settings()), startCommand(t, dir, "guest", two.settings())
+	host := startCommand(t, dir, "host", one.settings())
+	guest := startCommand(t, dir, "guest", two.settings())
 	wantCompleted(t, host.get("a", origin.URL("/f"), "s3://bucket/key"))
 	if err := guest.create("a", origin.URL("/f"), "s3://bucket/key"); err == nil {
 		t.Error("a transfer to another server counts as the same")
@@ -186,7 +189,8 @@ func TestCommandsUseTheirOwnUmaskLoginAndCAs(t *testing.T) {
 	defer private.Close()
 	front := httptest.NewServer(http.RedirectHandler(private.URL, http.StatusFound))
 	defer front.Close()
-	dir, out := t.TempDir(), t.TempDir()
+	dir := t.TempDir()
+	out := t.TempDir()
 	trust := attach.Trust{File: filepath.Join(out, "ca.pem"), Folders: []string{t.TempDir()}}
 	if err := os.WriteFile(trust.File, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: private.Certificate().Raw}), 0o600); err != nil {
 		t.Fatal(err)

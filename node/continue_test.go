@@ -43,7 +43,8 @@ func TestContinueFrom(t *testing.T) {
 				t.Fatal(err)
 			}
 			dir := t.TempDir()
-			path, partial := filepath.Join(dir, "f"), filepath.Join(dir, "f.part")
+			path := filepath.Join(dir, "f")
+			partial := filepath.Join(dir, "f.part")
 			if c.there {
 				partial = path
 			}

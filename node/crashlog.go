@@ -23,7 +23,8 @@ const (
 // crash can be distinguished from a kill. It returns the incarnation that crashed last, or "". The
 // caller must hold the lock of the data dir until it has called stopRecordingCrashes.
 func (n *Node) recordCrashes(incarnation string) (crashed string) {
-	current, last := filepath.Join(n.cfg.DataDir, crashFile), filepath.Join(n.cfg.DataDir, lastCrashFile)
+	current := filepath.Join(n.cfg.DataDir, crashFile)
+	last := filepath.Join(n.cfg.DataDir, lastCrashFile)
 	var err error
 	if crashedIncarnation(current) != "" {
 		err = os.Rename(current, last)

@@ -38,7 +38,8 @@ func TestRepeatedDeathsOfCommands(t *testing.T) {
 				}
 			}))
 			t.Cleanup(origin.Close)
-			dir, dest := t.TempDir(), filepath.Join(t.TempDir(), "f")
+			dir := t.TempDir()
+			dest := filepath.Join(t.TempDir(), "f")
 			for life := range tc.deaths {
 				host := startHost(t, dir)
 				client := attached(mustAttach(t, dir))

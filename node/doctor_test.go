@@ -23,7 +23,8 @@ func find(t *testing.T, r Report, area, check string) Finding {
 }
 
 func TestDoctorOnAGoodConfiguration(t *testing.T) {
-	data, root := t.TempDir(), t.TempDir()
+	data := t.TempDir()
+	root := t.TempDir()
 	if err := os.Chmod(data, 0o700); err != nil {
 		t.Fatal(err)
 	}
@@ -87,7 +88,9 @@ func TestDoctorSaysOnceThatAStoreDoesNotAnswer(t *testing.T) {
 
 // free makes a configuration listen on free ports.
 func free(c config.Config) config.Config {
-	c.APIAddr, c.RemoteAddr, c.GossipAddr = "127.0.0.1:0", "127.0.0.1:0", "127.0.0.1:0"
+	c.APIAddr = "127.0.0.1:0"
+	c.RemoteAddr = "127.0.0.1:0"
+	c.GossipAddr = "127.0.0.1:0"
 	return c
 }
 
@@ -107,8 +110,11 @@ func TestDoctorFindsWhatServeRefuses(t *testing.T) {
 		"secrets key": func(c *config.Config) { c.SecretsKeyFile = bad },
 		"gossip key":  func(c *config.Config) { c.GossipKeyFile = bad },
 		"tokens":      func(c *config.Config) { c.APITokenFile = bad },
-		"certificate": func(c *config.Config) { c.TLSCert, c.TLSKey = bad, bad },
-		"address":     func(c *config.Config) { c.APIAddr = taken.Addr().String() },
+		"certificate": func(c *config.Config) {
+			c.TLSCert = bad
+			c.TLSKey = bad
+		},
+		"address": func(c *config.Config) { c.APIAddr = taken.Addr().String() },
 	} {
 		cfg := free(config.Config{DataDir: filepath.Join(dir, "new")})
 		change(&cfg)

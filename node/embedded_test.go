@@ -100,7 +100,8 @@ func TestOneNodeForAllOnADataDir(t *testing.T) {
 
 func TestTheNextTakesOver(t *testing.T) {
 	origin := webtest.New(t, webtest.Options{Seed: 3, Size: 48 << 20, Behavior: webtest.Behavior{Rate: 4 << 20}})
-	dir, dest := t.TempDir(), filepath.Join(t.TempDir(), "f")
+	dir := t.TempDir()
+	dest := filepath.Join(t.TempDir(), "f")
 	first := mustAttach(t, dir)
 	second := mustAttach(t, dir)
 	_, err := attached(second).CreateTransfer(t.Context(), connect.NewRequest(&pb.CreateTransferRequest{

@@ -30,7 +30,8 @@ func attributes(folder string) feature {
 	}
 	defer func() { _ = errors.Join(f.Close(), os.Remove(f.Name())) }()
 	if unix.Fsetxattr(int(f.Fd()), "user.godwit.probe", []byte("1"), 0) == nil {
-		out.there, out.detail = true, "extended attributes work"
+		out.there = true
+		out.detail = "extended attributes work"
 	}
 	return out
 }

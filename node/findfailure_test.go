@@ -44,7 +44,8 @@ func logged(t *testing.T, log, id string) []map[string]any {
 func TestFindFailedTransfer(t *testing.T) {
 	origin := webtest.New(t, webtest.Options{Seed: 1, Size: 1 << 10})
 	gone := webtest.New(t, webtest.Options{Seed: 1, Size: 1, Behavior: webtest.Behavior{Status: 404, StatusTimes: webtest.Always}})
-	exported, root := startCollector(t), t.TempDir()
+	exported := startCollector(t)
+	root := t.TempDir()
 	var log logBuffer
 	n := startNode(t, config.Config{
 		FileRoots: []string{root}, EgressAllow: []string{"127.0.0.0/8"},

@@ -94,7 +94,8 @@ func TestHTTP2Floods(t *testing.T) {
 		{"ping", 4_000_000, func(f *flooder, _ int) error { return f.WritePing(false, [8]byte{}) }, true},
 	} {
 		t.Run(flood.name, func(t *testing.T) {
-			goroutines, heap := runtime.NumGoroutine(), heapInUse()
+			goroutines := runtime.NumGoroutine()
+			heap := heapInUse()
 			conn, err := net.Dial("tcp", n.Addr())
 			if err != nil {
 				t.Fatal(err)

@@ -29,7 +29,8 @@ func (t *inProcess) RoundTrip(r *http.Request) (*http.Response, error) {
 	}
 	defer r.Body.Close()
 	got := r.Clone(r.Context())
-	got.RequestURI, got.Host = r.URL.RequestURI(), r.URL.Host
+	got.RequestURI = r.URL.RequestURI()
+	got.Host = r.URL.Host
 	answer := &recorder{header: http.Header{}}
 	t.handler.ServeHTTP(answer, got)
 	if err := r.Context().Err(); err != nil {

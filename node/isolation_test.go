@@ -235,13 +235,15 @@ var isolationSteps = []isolationStep{
 // names. A fourth namespace has no records, and must find none.
 func TestNothingLeaksBetweenNamespaces(t *testing.T) {
 	p := newParity(t)
-	origin, events := webtest.New(t, webtest.Options{Seed: 1, Size: 1000}), &sync.Map{}
+	origin := webtest.New(t, webtest.Options{Seed: 1, Size: 1000})
+	events := &sync.Map{}
 	receiver := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
 		events.Store(event{r.URL.Path, r.Header.Get("Webhook-Id"), string(body)}, true)
 	}))
 	defer receiver.Close()
-	teams, empty := []team{p.team("default"), p.team("ml", "127.0.0.1/32"), p.team("web", "127.0.0.1/32")}, p.team("empty", "127.0.0.1/32")
+	teams := []team{p.team("default"), p.team("ml", "127.0.0.1/32"), p.team("web", "127.0.0.1/32")}
+	empty := p.team("empty", "127.0.0.1/32")
 	for _, m := range teams {
 		m.local("list", origin.URL("/file")+"\n")
 		if err := os.Mkdir(m.file("tree"), 0o700); err != nil {
@@ -253,7 +255,8 @@ func TestNothingLeaksBetweenNamespaces(t *testing.T) {
 	if err := os.Truncate(teams[1].file("tree/second"), syncs.LargeFile+1); err != nil { // it becomes a transfer
 		t.Fatal(err)
 	}
-	methods, untested := scopedMethods(), scopedMethods()
+	methods := scopedMethods()
+	untested := scopedMethods()
 	for _, step := range isolationSteps {
 		delete(untested, step.method)
 		fill := func(m team) (request, want string) {

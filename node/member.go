@@ -177,7 +177,8 @@ func (m *member) meta() cluster.Meta {
 // join joins the cluster and verifies that the node belongs to it. The node has no lease yet, so a
 // refusal here disturbs no other node.
 func (m *member) join(ctx context.Context, clusterID string, self actors.Self) error {
-	m.clusterID, m.self = clusterID, self
+	m.clusterID = clusterID
+	m.self = self
 	cfg := &m.node.cfg
 	var err error
 	m.gossip, err = cluster.Start(cluster.Config{

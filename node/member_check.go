@@ -106,7 +106,8 @@ func compare(node string, hello *clusterpb.Hello, res *clusterpb.HelloResult) er
 	if !res.GetSameKey() {
 		return config.Errorf("secrets-key-file", "node %s has another secrets key: give all nodes the same file", node)
 	}
-	ours, theirs := cleaned(hello.GetRoots()), cleaned(res.GetRoots())
+	ours := cleaned(hello.GetRoots())
+	theirs := cleaned(res.GetRoots())
 	for _, root := range ours {
 		if !slices.Contains(theirs, root) {
 			return config.Errorf("file-root", "node %s does not have %s: give all nodes the same folders", node, root)

@@ -86,7 +86,8 @@ func TestNodesFormACluster(t *testing.T) {
 		})
 	}
 	for i, id := range []string{"a", "b", "c", "d", "e", "f"} {
-		at, other := rpc(first), rpc(second)
+		at := rpc(first)
+		other := rpc(second)
 		if i%2 == 1 {
 			at, other = other, at
 		}
@@ -119,7 +120,10 @@ func TestNodesSpeakInSecret(t *testing.T) {
 	cert, key := writeCertificate(t, t.TempDir())
 	secret := func(name string, join ...string) config.Config {
 		cfg := p.config(name, join...)
-		cfg.TLSCert, cfg.TLSKey, cfg.TLSCA, cfg.GossipKeyFile = cert, key, cert, p.key
+		cfg.TLSCert = cert
+		cfg.TLSKey = key
+		cfg.TLSCA = cert
+		cfg.GossipKeyFile = p.key
 		return cfg
 	}
 	first := startNode(t, secret("n1"))
@@ -159,7 +163,10 @@ func TestForeignersAreRefused(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			cfg := p.config("n2", seed)
-			cfg.DataDir, cfg.APIAddr, cfg.RemoteAddr, cfg.GossipAddr = t.TempDir(), "127.0.0.1:0", "127.0.0.1:0", "127.0.0.1:0"
+			cfg.DataDir = t.TempDir()
+			cfg.APIAddr = "127.0.0.1:0"
+			cfg.RemoteAddr = "127.0.0.1:0"
+			cfg.GossipAddr = "127.0.0.1:0"
 			cfg.Logger = testLogger(t)
 			tc.change(&cfg)
 			n, err := New(cfg)

@@ -47,7 +47,8 @@ func (p *parity) synced(s *pb.Sync) (last *pb.Sync) {
 
 func TestFilesOfANamespaceAreItsOwn(t *testing.T) {
 	p := newParity(t)
-	ml, web := p.team("ml"), p.team("web")
+	ml := p.team("ml")
+	web := p.team("web")
 	secret := ml.local("secret", "content")
 	links := map[string]string{p.file("to-file"): "of-ml/secret", p.file("to-folder"): "of-ml", web.file("link"): "../of-ml/secret"}
 	for link, target := range links {
@@ -136,7 +137,8 @@ func TestSyncKeepsItsCopyOfAFolderThatANamespaceGets(t *testing.T) {
 
 func TestRefusalsNameTheFolderThatWasGiven(t *testing.T) {
 	p := newParity(t)
-	ml, folder := p.team("ml"), p.file("other")+"/"
+	ml := p.team("ml")
+	folder := p.file("other") + "/"
 	_, ofSync := ml.c.CreateSync(p.ctx, &pb.CreateSyncRequest{Sync: &pb.Sync{Template: between("", "file://"+ml.root, "file://"+folder)}})
 	_, ofRemote := ml.c.CreateRemote(p.ctx, &pb.Remote{Name: "other", Url: "file://" + folder})
 	for _, err := range []error{ofSync, ofRemote} {
@@ -165,13 +167,15 @@ func TestTransferWaitsWhileItsNamespaceDoesNotAllowIt(t *testing.T) {
 
 func TestTransferCanBeRemovedAfterItsNamespaceLostThePlace(t *testing.T) {
 	p := newParity(t)
-	origin, lake := webtest.New(t, webtest.Options{Seed: 1, Size: 64 << 20}), newKeyedStore(t, nil)
+	origin := webtest.New(t, webtest.Options{Seed: 1, Size: 64 << 20})
+	lake := newKeyedStore(t, nil)
 	turnOn(origin, "/f", parityPart)
 	ml := p.team("ml", "127.0.0.1/32")
 	ml.remote(s3Remote("lake", lake))
 	ml.create(ml.spec("file", origin.URL("/f")))
 	object := between("object", origin.URL("/f"), "lake:a")
-	object.NoShare, object.Connections = true, 1
+	object.NoShare = true
+	object.Connections = 1
 	ml.create(object)
 	ml.stored("file", 1)
 	p.eventually("an upload has begun", func() bool { return len(lake.Uploads()) > 0 })
@@ -191,7 +195,8 @@ func TestTransferCanBeRemovedAfterItsNamespaceLostThePlace(t *testing.T) {
 
 func TestNetworksOfANamespaceAreItsOwn(t *testing.T) {
 	p := newParity(t)
-	origin, receiver := webtest.New(t, webtest.Options{Seed: 1, Size: 1000}), newHook(t, accept)
+	origin := webtest.New(t, webtest.Options{Seed: 1, Size: 1000})
+	receiver := newHook(t, accept)
 	ml := p.team("ml", "127.0.0.1/32")
 	must(ml.c.CreateCompletionGroup(p.ctx, &pb.CompletionGroup{Id: "c", Webhook: &pb.Webhook{Url: receiver.URL}}))(p)
 	must(p.c.UpdateNamespace(p.ctx, &pb.Namespace{Name: "ml"}, "egress_allow"))(p)
@@ -253,14 +258,18 @@ func TestS3IdentityOfTheNodeBelongsToTheDefaultNamespace(t *testing.T) {
 }
 
 func TestSpooledContentStaysInItsNamespace(t *testing.T) {
-	state, lake := s3test.NewFake(t), newKeyedStore(t, nil)
+	state := s3test.NewFake(t)
+	lake := newKeyedStore(t, nil)
 	t.Setenv("AWS_ACCESS_KEY_ID", "node")
 	t.Setenv("AWS_SECRET_ACCESS_KEY", s3test.SecretKey)
 	p := newParityAlone(t, func(c *config.Config) { c.StateStore = "s3://state/godwit?endpoint=" + state.Endpoint })
-	ml, web := p.team("ml", "127.0.0.1/32"), p.team("web", "127.0.0.1/32")
+	ml := p.team("ml", "127.0.0.1/32")
+	web := p.team("web", "127.0.0.1/32")
 	url, _, err := ml.c.Spool(p.ctx, strings.NewReader("content"))
 	spooled := between("t", must(url, err)(p), "s3://data/a")
-	spooled.Direction, spooled.Upload, spooled.Destination.S3 = pb.Transfer_UPLOAD, &pb.Upload{Spooled: true}, &pb.S3Settings{Endpoint: lake.Endpoint}
+	spooled.Direction = pb.Transfer_UPLOAD
+	spooled.Upload = &pb.Upload{Spooled: true}
+	spooled.Destination.S3 = &pb.S3Settings{Endpoint: lake.Endpoint}
 	p.refuses(spooled, "path.denied")
 	web.refuses(spooled, "path.denied")
 	ml.copies(spooled)
@@ -271,7 +280,8 @@ func TestSpooledContentStaysInItsNamespace(t *testing.T) {
 
 func TestLinksAndPageTokensStayInTheirNamespace(t *testing.T) {
 	p := newParity(t)
-	ml, web := p.team("ml"), p.team("web")
+	ml := p.team("ml")
+	web := p.team("web")
 	ml.copies(between("t", ml.local("a", "content"), "file://"+ml.file("t")))
 	web.copies(between("t", web.local("a", "other"), "file://"+web.file("t")))
 
@@ -302,7 +312,8 @@ func TestMadeSecretsDifferBetweenNamespaces(t *testing.T) {
 	origin := webtest.New(t, webtest.Options{Seed: 1, Size: 1000})
 	secrets := map[string]bool{}
 	for _, m := range []team{p.team("default"), p.team("ml", "127.0.0.1/32")} {
-		download, hook := m.spec("t", origin.URL("/f")), &pb.Webhook{Url: origin.URL("/hook")}
+		download := m.spec("t", origin.URL("/f"))
+		hook := &pb.Webhook{Url: origin.URL("/hook")}
 		download.Resolver = hook
 		sync := &pb.Sync{Name: "s", Template: between("", "file://"+m.file("a"), "file://"+m.file("b")), Webhook: hook}
 		secrets[m.add(download).GetResolver().GetSecret()] = true
@@ -326,7 +337,8 @@ func TestExportAndImportKeepNamespaces(t *testing.T) {
 	p.stop()
 
 	var exported bytes.Buffer
-	from, dir := must(recordlog.Open(p.state))(p), t.TempDir()
+	from := must(recordlog.Open(p.state))(p)
+	dir := t.TempDir()
 	if report := must(statestore.CheckRecords(p.ctx, statestore.CheckConfig{Records: from, Pages: pages.Folder(p.state)}))(p); len(report.Findings) > 0 {
 		t.Errorf("the check has found %+v", report.Findings)
 	}

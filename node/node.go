@@ -226,9 +226,11 @@ func (n *Node) openSource() error {
 	var ssh SSH
 	var hub hf.Config
 	if !n.role.foreground {
-		ssh, hub = n.serviceSSH(), serviceHub()
+		ssh = n.serviceSSH()
+		hub = serviceHub()
 	}
-	n.routes, n.backends = routes, n.newResolver(n.access, routes, ssh, hub, n.objects, n.fileStore)
+	n.routes = routes
+	n.backends = n.newResolver(n.access, routes, ssh, hub, n.objects, n.fileStore)
 	webhooks, err := webhook.New(config)
 	n.scopes = &scopes{node: n, whole: &scope{rules: n.access, backends: n.backends, webhooks: webhooks}, byName: map[string]*scope{}}
 	return err
@@ -366,8 +368,11 @@ func (n *Node) startSystem(ctx context.Context) (*actors.System, error) {
 		return n.startActors(ctx, cfg)
 	}
 	cfg.HandoverGrace = handoverGrace
-	cfg.Peers, cfg.OnSelfChanged, cfg.RemoteAddr = n.member, n.member.became, n.member.remoteAddr
-	cfg.Gossip, cfg.Constrained = n.member, n.shortages.Any
+	cfg.Peers = n.member
+	cfg.OnSelfChanged = n.member.became
+	cfg.RemoteAddr = n.member.remoteAddr
+	cfg.Gossip = n.member
+	cfg.Constrained = n.shortages.Any
 	if client, remote := records.(*statestore.Client); remote {
 		cfg.Congested = client.Congested
 	}

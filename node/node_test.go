@@ -43,7 +43,8 @@ func startNode(t *testing.T, cfg config.Config) *Node {
 		cfg.APIAddr = "127.0.0.1:0"
 	}
 	if cfg.GossipAddr == "" {
-		cfg.RemoteAddr, cfg.GossipAddr = "127.0.0.1:0", "127.0.0.1:0"
+		cfg.RemoteAddr = "127.0.0.1:0"
+		cfg.GossipAddr = "127.0.0.1:0"
 	}
 	cfg.Name = cmp.Or(cfg.Name, "n1")
 	if cfg.Logger == nil {
@@ -339,7 +340,8 @@ func writeCertificate(t *testing.T, dir string) (cert, key string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	cert, key = filepath.Join(dir, "cert.pem"), filepath.Join(dir, "key.pem")
+	cert = filepath.Join(dir, "cert.pem")
+	key = filepath.Join(dir, "key.pem")
 	for path, block := range map[string]*pem.Block{cert: {Type: "CERTIFICATE", Bytes: der}, key: {Type: "PRIVATE KEY", Bytes: pkcs8}} {
 		if err := os.WriteFile(path, pem.EncodeToMemory(block), 0o600); err != nil {
 			t.Fatal(err)
@@ -441,7 +443,8 @@ func TestTLSAndTokens(t *testing.T) {
 
 func TestStopLeavesNothingOwned(t *testing.T) {
 	origin := webtest.New(t, webtest.Options{Seed: 2, Size: 64 << 20, Behavior: webtest.Behavior{Rate: 4 << 20}})
-	root, data := t.TempDir(), t.TempDir()
+	root := t.TempDir()
+	data := t.TempDir()
 	cfg := config.Config{
 		DataDir: data, FileRoots: []string{root}, EgressAllow: []string{"127.0.0.0/8"}, APIAddr: "127.0.0.1:0", RemoteAddr: "127.0.0.1:0", GossipAddr: "127.0.0.1:0",
 		Name: "n1", Logger: testLogger(t),

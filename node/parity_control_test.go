@@ -110,9 +110,11 @@ func parityCancel(t *testing.T) {
 		if got.GetStatus() != want {
 			t.Errorf("canceled when %v it is %v", was, got.GetStatus())
 		}
-		by, why := "", ""
+		by := ""
+		why := ""
 		if want == pb.Transfer_CANCELED {
-			by, why = "api", "no longer wanted"
+			by = "api"
+			why = "no longer wanted"
 		}
 		if got.GetCanceledBy() != by || got.GetCancelReason() != why {
 			t.Errorf("canceled by %q because %q", got.GetCanceledBy(), got.GetCancelReason())
@@ -203,9 +205,16 @@ func parityPriority(t *testing.T) {
 
 func parityRetry(t *testing.T) {
 	const half = 8 * parityPart
-	o := newOrigin(t, func(b *webtest.Behavior) { b.CutAt, b.CutTimes, b.Cut = half, 1, webtest.CutClose })
+	o := newOrigin(t, func(b *webtest.Behavior) {
+		b.CutAt = half
+		b.CutTimes = 1
+		b.Cut = webtest.CutClose
+	})
 	o.When(half, func() {
-		o.Set(func(b *webtest.Behavior) { b.Status, b.StatusTimes = http.StatusNotFound, webtest.Always })
+		o.Set(func(b *webtest.Behavior) {
+			b.Status = http.StatusNotFound
+			b.StatusTimes = webtest.Always
+		})
 	})
 	p := newParity(t)
 	p.create(p.spec("t", o.URL("/f")))
@@ -223,7 +232,11 @@ func parityRetry(t *testing.T) {
 
 func parityPurge(t *testing.T) {
 	const half = 8 * parityPart
-	o := newOrigin(t, func(b *webtest.Behavior) { b.CutAt, b.CutTimes, b.Cut = half, 1, webtest.CutClose })
+	o := newOrigin(t, func(b *webtest.Behavior) {
+		b.CutAt = half
+		b.CutTimes = 1
+		b.Cut = webtest.CutClose
+	})
 	tap := turnOn(o, "/f", 300<<10)
 	p := newParity(t)
 	p.create(p.spec("t", o.URL("/f")))
@@ -254,7 +267,10 @@ func parityPurge(t *testing.T) {
 	p.create(p.spec("again", o.URL("/f"))) // nothing of it is in the way
 
 	o.When(half, func() {
-		o.Set(func(b *webtest.Behavior) { b.Status, b.StatusTimes = http.StatusNotFound, webtest.Always })
+		o.Set(func(b *webtest.Behavior) {
+			b.Status = http.StatusNotFound
+			b.StatusTimes = webtest.Always
+		})
 	})
 	p.create(p.spec("failed", o.URL("/other")))
 	p.status("failed", pb.Transfer_FAILED)

@@ -217,7 +217,8 @@ func parityRegroup(t *testing.T) {
 
 	p.set("c", newHook(t, accept))
 	p.add(p.spec("later", o.URL("/later")))
-	set, bad := "c", "no.dots"
+	set := "c"
+	bad := "no.dots"
 	got := must(p.c.Update(p.ctx, &pb.UpdateTransferRequest{Id: "later", CompletionGroup: &set}))(p)
 	if got.GetCompletionGroup() != "c" {
 		t.Errorf("in completion group %q", got.GetCompletionGroup())

@@ -38,7 +38,10 @@ var parityObservation = []parityLine{
 // Content of unknown length from a server without ranges restarts with each connection.
 func parityProgress(t *testing.T) {
 	o := newOrigin(t, func(b *webtest.Behavior) {
-		b.Ranges, b.Length, b.StallAt, b.StallTimes = webtest.RangesOff, webtest.LengthNone, 8*parityPart, 1
+		b.Ranges = webtest.RangesOff
+		b.Length = webtest.LengthNone
+		b.StallAt = 8 * parityPart
+		b.StallTimes = 1
 	})
 	p := newParity(t)
 	p.create(p.spec("t", o.URL("/f")))
@@ -51,7 +54,10 @@ func parityProgress(t *testing.T) {
 	}
 	again := func(stallAt int64) {
 		must(p.c.Pause(p.ctx, "t"))(p)
-		o.Set(func(b *webtest.Behavior) { b.StallAt, b.StallTimes = stallAt, 1 })
+		o.Set(func(b *webtest.Behavior) {
+			b.StallAt = stallAt
+			b.StallTimes = 1
+		})
 		must(p.c.Resume(p.ctx, "t"))(p)
 	}
 	again(2 * parityPart)
@@ -226,7 +232,8 @@ func parityAttention(t *testing.T) {
 	o := expired(t)
 	p := newParity(t)
 	spec := p.spec("t", o.URL("/expired"))
-	spec.RecoverableStatuses, spec.AttentionTtl = []int32{403}, durationpb.New(2*time.Hour)
+	spec.RecoverableStatuses = []int32{403}
+	spec.AttentionTtl = durationpb.New(2 * time.Hour)
 	p.create(spec)
 	paused := p.status("t", pb.Transfer_PAUSED)
 	if got := paused.GetAttentionDeadline().AsTime().Sub(paused.GetUpdateTime().AsTime()); got != 2*time.Hour {
@@ -268,7 +275,8 @@ func parityListing(t *testing.T) {
 	put.Method = http.MethodPut
 	p.add(put)
 	post := p.spec("post", o.URL("/f"))
-	post.Method, post.Group = http.MethodPost, "g"
+	post.Method = http.MethodPost
+	post.Group = "g"
 	p.add(post)
 	paused := p.spec("paused", o.URL("/expired"))
 	paused.RecoverableStatuses = []int32{403}
@@ -279,7 +287,8 @@ func parityListing(t *testing.T) {
 	must(p.c.CreateCompletionGroup(p.ctx, &pb.CompletionGroup{Id: "set"}))(p)
 	must(p.c.CreateGroup(p.ctx, &pb.Group{Name: "g"}))(p)
 
-	before, asked := p.records(), len(o.Requests())
+	before := p.records()
+	asked := len(o.Requests())
 	n := 0
 	for tr, err := range p.c.List(p.ctx, nil) {
 		must(tr, err)(p)
@@ -313,7 +322,8 @@ func parityLabels(t *testing.T) {
 	for _, library := range []string{"a", "b"} {
 		for i := range 3 {
 			spec := p.spec(fmt.Sprint(library, i), o.URL("/f"))
-			spec.Labels, spec.Group = map[string]string{"library": library}, fmt.Sprint("g", i)
+			spec.Labels = map[string]string{"library": library}
+			spec.Group = fmt.Sprint("g", i)
 			p.add(spec)
 		}
 	}

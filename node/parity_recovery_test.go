@@ -42,7 +42,10 @@ func parityRestart(t *testing.T) {
 
 func parityNoRanges(t *testing.T) {
 	o := newOrigin(t, func(b *webtest.Behavior) {
-		b.Ranges, b.CutAt, b.CutTimes, b.Cut = webtest.RangesOff, 8*parityPart, 1, webtest.CutClose
+		b.Ranges = webtest.RangesOff
+		b.CutAt = 8 * parityPart
+		b.CutTimes = 1
+		b.Cut = webtest.CutClose
 	})
 	p := newParity(t)
 	p.create(p.spec("t", o.URL("/f")))
@@ -108,13 +111,15 @@ func parityRetries(t *testing.T) {
 func paritySize(t *testing.T) {
 	o := newOrigin(t)
 	endless := newOrigin(t, func(b *webtest.Behavior) {
-		b.Ranges, b.Length = webtest.RangesOff, webtest.LengthNone
+		b.Ranges = webtest.RangesOff
+		b.Length = webtest.LengthNone
 	})
 	p := newParity(t)
 	size := int64(3 * parityPart)
 	for id, url := range map[string]string{"announced": o.URL("/f"), "not announced": endless.URL("/f")} {
 		spec := p.spec("", url)
-		spec.Destination.Url, spec.ExpectedSize = "file://"+p.file(id), &size
+		spec.Destination.Url = "file://" + p.file(id)
+		spec.ExpectedSize = &size
 		got := p.status(p.create(spec).GetId(), pb.Transfer_FAILED)
 		if got.GetError().GetCode() != "size.exceeded" || got.GetAttempts() != 1 {
 			t.Errorf("%s: %v after %d attempts", id, got.GetError(), got.GetAttempts())

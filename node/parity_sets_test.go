@@ -72,7 +72,8 @@ func (p *parity) tasks() (all []*pb.Task) {
 }
 
 func parityUnarmed(t *testing.T) {
-	o, h := newOrigin(t), newHook(t, accept)
+	o := newOrigin(t)
+	h := newHook(t, accept)
 	p := newParity(t)
 	p.set("s", h)
 	p.member("a", o.URL("/f"))
@@ -91,7 +92,8 @@ func parityUnarmed(t *testing.T) {
 }
 
 func parityLate(t *testing.T) {
-	o, h := newOrigin(t), newHook(t, accept)
+	o := newOrigin(t)
+	h := newHook(t, accept)
 	tap := turnOn(o, "/held", 300<<10)
 	p := newParity(t)
 	p.set("s", h)
@@ -113,12 +115,14 @@ func parityLate(t *testing.T) {
 }
 
 func parityEnableTwice(t *testing.T) {
-	o, h := newOrigin(t), newHook(t, accept)
+	o := newOrigin(t)
+	h := newHook(t, accept)
 	tap := turnOn(o, "/held", 300<<10)
 	p := newParity(t)
 	p.set("s", h)
 	p.member("a", o.URL("/held"))
-	first, second := p.enable("s"), p.enable("s")
+	first := p.enable("s")
+	second := p.enable("s")
 	if !first.GetEnabled() || !first.GetEnableTime().AsTime().Equal(second.GetEnableTime().AsTime()) {
 		t.Errorf("first %v, second %v", first, second)
 	}
@@ -131,7 +135,8 @@ func parityEnableTwice(t *testing.T) {
 }
 
 func parityFires(t *testing.T) {
-	o, h := newOrigin(t), newHook(t, accept)
+	o := newOrigin(t)
+	h := newHook(t, accept)
 	turnOn(o, "/held", 300<<10)
 	o.Handle("/none", http.NotFoundHandler())
 	p := newParity(t)
@@ -164,7 +169,8 @@ func parityFires(t *testing.T) {
 }
 
 func parityEnableLast(t *testing.T) {
-	o, h := newOrigin(t), newHook(t, accept)
+	o := newOrigin(t)
+	h := newHook(t, accept)
 	p := newParity(t)
 	p.set("s", h)
 	p.member("a", o.URL("/f"))
@@ -189,7 +195,8 @@ func parityEmpty(t *testing.T) {
 }
 
 func parityPayload(t *testing.T) {
-	o, h := newOrigin(t), newHook(t, accept)
+	o := newOrigin(t)
+	h := newHook(t, accept)
 	o.Handle("/none", http.NotFoundHandler())
 	p := newParity(t)
 	p.set("s", h)
@@ -229,7 +236,8 @@ func parityPayload(t *testing.T) {
 // If a program dies between creating a set and enabling it, the set is still there after the
 // program restarts, and also after the node restarts.
 func parityFound(t *testing.T) {
-	o, h := newOrigin(t), newHook(t, accept)
+	o := newOrigin(t)
+	h := newHook(t, accept)
 	tap := turnOn(o, "/held", 300<<10)
 	p := newParity(t)
 	p.set("s", h)
@@ -283,8 +291,12 @@ func parityRedelivery(t *testing.T) {
 }
 
 func parityRetrySet(t *testing.T) {
-	o, h := newOrigin(t), newHook(t, accept)
-	sick := newOrigin(t, func(b *webtest.Behavior) { b.Status, b.StatusTimes = http.StatusNotFound, 2 }) // a part and the whole
+	o := newOrigin(t)
+	h := newHook(t, accept)
+	sick := newOrigin(t, func(b *webtest.Behavior) {
+		b.Status = http.StatusNotFound
+		b.StatusTimes = 2
+	}) // a part and the whole
 	p := newParity(t)
 	p.set("s", h)
 	p.member("ok", o.URL("/f"))
@@ -307,7 +319,8 @@ func parityRetrySet(t *testing.T) {
 }
 
 func parityNotifications(t *testing.T) {
-	o, h := newOrigin(t), newHook(t, accept)
+	o := newOrigin(t)
+	h := newHook(t, accept)
 	o.Handle("/none", http.NotFoundHandler())
 	p := newParity(t, channel(t, h))
 	for id, path := range map[string]string{"good": "/f", "bad": "/none"} {
@@ -361,7 +374,8 @@ func told(t *testing.T, h *hook) (texts []string) {
 }
 
 func parityNotices(t *testing.T) {
-	o, h := expired(t), newHook(t, accept)
+	o := expired(t)
+	h := newHook(t, accept)
 	o.Handle("/none", http.NotFoundHandler())
 	p := newParity(t, channel(t, h))
 	for id, path := range map[string]string{"good": "/f", "bad": "/none", "stuck": "/expired"} {

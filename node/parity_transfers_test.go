@@ -45,7 +45,8 @@ func parityDestinations(t *testing.T) {
 	p := newParityAlone(t, func(c *config.Config) { c.StateStore = "s3://state/cluster?endpoint=" + fake.Endpoint })
 	p.create(p.spec("file", o.URL("/f")))
 	object := p.spec("object", o.URL("/f"))
-	object.Destination.Url, object.PartSize = "s3://bucket/key", 0
+	object.Destination.Url = "s3://bucket/key"
+	object.PartSize = 0
 	p.create(object)
 	p.completed("file", o)
 	p.status("object", pb.Transfer_COMPLETED)
@@ -58,10 +59,14 @@ func parityDestinations(t *testing.T) {
 
 // The request body that the server needs is sent again with a retry.
 func parityInlineBody(t *testing.T) {
-	o := newOrigin(t, func(b *webtest.Behavior) { b.Status, b.StatusTimes = http.StatusServiceUnavailable, 1 })
+	o := newOrigin(t, func(b *webtest.Behavior) {
+		b.Status = http.StatusServiceUnavailable
+		b.StatusTimes = 1
+	})
 	p := newParity(t)
 	spec := p.spec("t", o.URL("/form"))
-	spec.Method, spec.Body = http.MethodPost, []byte("answer=42")
+	spec.Method = http.MethodPost
+	spec.Body = []byte("answer=42")
 	p.create(spec)
 	p.completed("t", o)
 	requests := o.Requests()
@@ -84,7 +89,8 @@ func parityStoredBody(t *testing.T) {
 			t.Fatal(err)
 		}
 		spec := p.spec(id, o.URL("/"+id))
-		spec.Method, spec.BodySource = http.MethodPost, &pb.Endpoint{Url: "file://" + body}
+		spec.Method = http.MethodPost
+		spec.BodySource = &pb.Endpoint{Url: "file://" + body}
 		p.add(spec)
 	}
 	if err := os.WriteFile(p.file("changed.body"), []byte("not what it was at creation"), 0o600); err != nil {
@@ -201,7 +207,10 @@ func parityResponse(t *testing.T) {
 }
 
 func parityHistory(t *testing.T) {
-	o := newOrigin(t, func(b *webtest.Behavior) { b.Status, b.StatusTimes = http.StatusServiceUnavailable, 1 })
+	o := newOrigin(t, func(b *webtest.Behavior) {
+		b.Status = http.StatusServiceUnavailable
+		b.StatusTimes = 1
+	})
 	p := newParity(t)
 	p.create(p.spec("t", o.URL("/f?token=CANARY")))
 	got := p.completed("t", o)

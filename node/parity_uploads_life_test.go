@@ -20,7 +20,8 @@ import (
 func killed(t *testing.T, f *farSide, upload *pb.Upload) *pb.Transfer {
 	t.Helper()
 	t.Parallel()
-	dir, source := t.TempDir(), filepath.Join(t.TempDir(), "f")
+	dir := t.TempDir()
+	source := filepath.Join(t.TempDir(), "f")
 	if err := os.WriteFile(source, contentOf("t1"), 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -84,7 +85,9 @@ func parityUploadKey(t *testing.T) {
 }
 
 func parityUploadSet(t *testing.T) {
-	f, o, h := newFarSide(t), newOrigin(t), newHook(t, accept)
+	f := newFarSide(t)
+	o := newOrigin(t)
+	h := newHook(t, accept)
 	f.answers["/none"] = func(_ int, w http.ResponseWriter) { w.WriteHeader(http.StatusNotFound) }
 	p := newParity(t)
 	p.set("s", h)
@@ -119,7 +122,8 @@ func parityUploadSet(t *testing.T) {
 }
 
 func parityUploadGroup(t *testing.T) {
-	f, o := newFarSide(t), newOrigin(t)
+	f := newFarSide(t)
+	o := newOrigin(t)
 	p := newParity(t)
 	must(p.c.CreateGroup(p.ctx, &pb.Group{Name: "q", Behavior: pb.Group_SERIALIZED}))(p)
 	ids := []string{"first", "download", "last"}
@@ -183,7 +187,8 @@ func parityUploadCancel(t *testing.T) {
 }
 
 func parityUploadRedirect(t *testing.T) {
-	f, other := newFarSide(t), newFarSide(t)
+	f := newFarSide(t)
+	other := newFarSide(t)
 	f.answers["/away"] = func(_ int, w http.ResponseWriter) {
 		w.Header().Set("Location", other.URL+"/f")
 		w.WriteHeader(http.StatusTemporaryRedirect)
@@ -210,7 +215,8 @@ func parityUploadProgress(t *testing.T) {
 	s := newTusServer(t)
 	p := newParity(t)
 	spec := p.upload("t", s.URL+"/files")
-	spec.Upload.Protocol, spec.PartSize = "tus", parityPart
+	spec.Upload.Protocol = "tus"
+	spec.PartSize = parityPart
 	p.create(spec)
 	before := p.stored("t", parityPart).GetProgress()
 	close(s.forget)

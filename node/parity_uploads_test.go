@@ -71,7 +71,8 @@ func parityUploadStream(t *testing.T) {
 	}
 	kept := must(stream.CloseAndReceive())(p).Msg
 	spec := p.upload("t", f.URL+"/f")
-	spec.Source.Url, spec.Upload.Spooled = kept.GetUrl(), true
+	spec.Source.Url = kept.GetUrl()
+	spec.Upload.Spooled = true
 	p.create(spec)
 	p.status("t", pb.Transfer_COMPLETED)
 	if r := f.requests(); kept.GetSize() != int64(len(contentOf("t"))) || len(r) != 1 || !bytes.Equal(r[0].body, contentOf("t")) {
@@ -90,7 +91,8 @@ func formParts(t *testing.T, r sentRequest) (subtype, boundary string, parts map
 	if err != nil {
 		t.Fatal(err)
 	}
-	parts, bodies = map[string]*multipart.Part{}, map[string]string{}
+	parts = map[string]*multipart.Part{}
+	bodies = map[string]string{}
 	for reader := multipart.NewReader(bytes.NewReader(r.body), params["boundary"]); ; {
 		part, err := reader.NextPart()
 		if errors.Is(err, io.EOF) {
@@ -104,7 +106,8 @@ func formParts(t *testing.T, r sentRequest) (subtype, boundary string, parts map
 			t.Fatal(err)
 		}
 		name := part.FormName() + part.Header.Get("Content-Id")
-		parts[name], bodies[name] = part, string(body)
+		parts[name] = part
+		bodies[name] = string(body)
 	}
 }
 
@@ -160,7 +163,8 @@ func parityUploadVerbs(t *testing.T) {
 	f := newFarSide(t)
 	p := newParity(t)
 	report := p.upload("report", f.URL+"/report")
-	report.Method, report.Upload = "REPORT", nil
+	report.Method = "REPORT"
+	report.Upload = nil
 	form := p.upload("form", f.URL+"/form")
 	form.Upload = &pb.Upload{Form: &pb.Form{Parts: []*pb.FormPart{{Name: "a", Text: "b"}}}}
 	form.Source = nil
@@ -269,7 +273,8 @@ func parityUploadResolver(t *testing.T) {
 	})
 	p := newParity(t)
 	spec := p.upload("t", f.URL+"/expired")
-	spec.RecoverableStatuses, spec.Resolver = []int32{403}, &pb.Webhook{Url: resolver.URL, Secret: paritySecret}
+	spec.RecoverableStatuses = []int32{403}
+	spec.Resolver = &pb.Webhook{Url: resolver.URL, Secret: paritySecret}
 	p.create(spec)
 	p.status("t", pb.Transfer_COMPLETED)
 	r := f.requests()
@@ -279,7 +284,8 @@ func parityUploadResolver(t *testing.T) {
 }
 
 func parityUploadListing(t *testing.T) {
-	f, o := newFarSide(t), newOrigin(t)
+	f := newFarSide(t)
+	o := newOrigin(t)
 	p := newParity(t)
 	p.add(p.upload("put", f.URL+"/f"))
 	p.add(p.post("post", f.URL+"/f", ""))

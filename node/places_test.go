@@ -33,7 +33,8 @@ func (p *parity) lists(url string, want ...string) {
 
 func TestListingsObeyTheFileRoots(t *testing.T) {
 	p := newParity(t, func(c *config.Config) { c.FileRoots = append(c.FileRoots, c.DataDir) })
-	data, outside := p.cfg.DataDir, t.TempDir()
+	data := p.cfg.DataDir
+	outside := t.TempDir()
 	for _, err := range []error{
 		os.WriteFile(filepath.Join(outside, "f"), nil, 0o600), os.WriteFile(filepath.Join(p.root, "f"), nil, 0o600),
 		os.Symlink(outside, filepath.Join(p.root, "out")), os.Symlink("state", filepath.Join(data, "link")), os.Symlink(".", filepath.Join(data, "self")),

@@ -30,7 +30,8 @@ func (n *Node) s3Config(ns string, reach network.Config, objects *s3backend.Back
 // remotes checks that the secret of each remote can be read, and that a service with this
 // configuration may use the remote. No server is contacted.
 func (d *doctor) remotes(cfg config.Config, state config.StateStore, records storage.RecordStore) {
-	n, store := &Node{cfg: cfg, state: state}, &record.Store{Records: records}
+	n := &Node{cfg: cfg, state: state}
+	store := &record.Store{Records: records}
 	key, err := secret.FindKey(cfg.SecretsKeyFile, cfg.DataDir)
 	if key == nil && err == nil {
 		key = make([]byte, secret.KeySize) // opens nothing, like the key that a node would make

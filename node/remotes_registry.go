@@ -101,7 +101,8 @@ func (g *remoteRegistry) find(ctx context.Context, name string, after time.Time)
 	r, err := g.Records.Remote(read, name)
 	switch {
 	case err == nil:
-		e.remote, e.read = &r, began
+		e.remote = &r
+		e.read = began
 	case ctx.Err() != nil:
 		return nil, err
 	case e.remote != nil && errors.Is(err, &errcode.Error{Code: errcode.StoreUnavailable}):
@@ -147,7 +148,8 @@ func (g *remoteRegistry) Create(ctx context.Context, wanted remote.Remote) (remo
 	}
 	r, err := g.change(ctx, wanted.Name, func(r *remote.Remote) error {
 		same := wanted
-		same.Created, same.Updated = r.Created, r.Updated
+		same.Created = r.Created
+		same.Updated = r.Updated
 		switch {
 		case *r == same:
 			return errSameRemote
@@ -172,7 +174,8 @@ func (g *remoteRegistry) Update(ctx context.Context, name string, set func(*remo
 		if r.Name == "" {
 			return remote.NotFound(name)
 		}
-		recipient, hadSecret := r.Recipient(), r.SecretErr != nil || r.Secret != remote.Secret{}
+		recipient := r.Recipient()
+		hadSecret := r.SecretErr != nil || r.Secret != remote.Secret{}
 		set(r)
 		var e *errcode.Error
 		switch *r, e = g.normalize(ctx, *r); {

@@ -83,7 +83,8 @@ func (p *parity) refuses(t *pb.Transfer, code string) {
 
 func TestSameURLAtTwoServers(t *testing.T) {
 	p := newParity(t)
-	one, two := newKeyedStore(t, nil), newKeyedStore(t, nil)
+	one := newKeyedStore(t, nil)
+	two := newKeyedStore(t, nil)
 	p.remote(s3Remote("one", one))
 	p.remote(s3Remote("two", two))
 	p.add(between("idle", p.local("b", "other"), "two:b"))
@@ -197,7 +198,8 @@ func TestLoginOfARemoteStaysBelowItsRoot(t *testing.T) {
 	p.remote(&pb.Remote{Name: "web", Url: server.URL + "/pub/", ReadOnly: true, Secret: &pb.RemoteSecret{Token: "CANARY"}})
 	get := func(id, url string, change func(*pb.Transfer)) *pb.Transfer {
 		want := between(id, url, "file://"+p.file(id))
-		want.Source.Remote, want.Retries = "web", new(int32)
+		want.Source.Remote = "web"
+		want.Retries = new(int32)
 		change(want)
 		return want
 	}
@@ -220,7 +222,8 @@ func TestLoginOfARemoteStaysBelowItsRoot(t *testing.T) {
 }
 
 func TestRemoteOverSFTP(t *testing.T) {
-	p, dir := newParity(t), t.TempDir()
+	p := newParity(t)
+	dir := t.TempDir()
 	server := sftptest.New(t, dir, nil)
 	box := &pb.Remote{
 		Name: "box", Url: "sftp://" + server.Addr + "/~/", HostKey: ssh.FingerprintSHA256(server.HostKey),
@@ -255,7 +258,8 @@ func (p *parity) wantContent(path, want string) {
 }
 
 func TestServiceKeepsItsS3IdentityAndState(t *testing.T) {
-	own, other := newKeyedStore(t, nil), newKeyedStore(t, nil)
+	own := newKeyedStore(t, nil)
+	other := newKeyedStore(t, nil)
 	t.Setenv("AWS_ACCESS_KEY_ID", "node")
 	t.Setenv("AWS_SECRET_ACCESS_KEY", "secret")
 	p := newParityAlone(t, func(c *config.Config) { c.StateStore = "s3://state/godwit?endpoint=" + own.Endpoint })
@@ -314,7 +318,8 @@ func TestEndpointsPassTheEgressRules(t *testing.T) {
 
 func TestChangingARemoteThatIsInUse(t *testing.T) {
 	p := newParity(t)
-	server, other := newKeyedStore(t, nil), newKeyedStore(t, nil)
+	server := newKeyedStore(t, nil)
+	other := newKeyedStore(t, nil)
 	p.remote(s3Remote("lake", server))
 	p.add(between("t", p.local("a", "content"), "lake:a"))
 	err := p.c.DeleteRemote(p.ctx, "lake", false)
@@ -359,7 +364,8 @@ func TestRemotesSurviveExportAndANewSecretsKey(t *testing.T) {
 	p.remote(s3Remote("lake", server))
 	p.stop()
 	var exported bytes.Buffer
-	from, dir := must(recordlog.Open(p.state))(p), t.TempDir()
+	from := must(recordlog.Open(p.state))(p)
+	dir := t.TempDir()
 	must(statestore.ExportRecords(p.ctx, from, "test", &exported))(p)
 	to := must(recordlog.Open(dir))(p)
 	must(statestore.ImportRecords(p.ctx, to, bytes.NewReader(exported.Bytes()), statestore.ImportConfig{}))(p)

@@ -97,7 +97,8 @@ func documentedRoles(t *testing.T) map[string][]string {
 		line, _, _ := strings.Cut(rest, "\n")
 		return strings.Split(strings.ReplaceAll(line, " ", ""), "|")
 	}
-	roles, allowed := row("allowed"), map[string][]string{}
+	roles := row("allowed")
+	allowed := map[string][]string{}
 	for beginning, routes := range routesOfRows {
 		for i, cell := range row(beginning) {
 			for route := range strings.FieldsSeq(routes) {
@@ -125,9 +126,11 @@ func allProbes() (probes []routeCall, methods []string) {
 					p.body = `{"ids":["-"]}` // a watch of all transfers would not end
 				}
 				if m.IsStreamingClient() || m.IsStreamingServer() {
-					p.media, p.body = "application/connect+json", string([]byte{0, 0, 0, 0, byte(len(p.body))})+p.body
+					p.media = "application/connect+json"
+					p.body = string([]byte{0, 0, 0, 0, byte(len(p.body))}) + p.body
 				}
-				probes, methods = append(probes, p), append(methods, string(service.Name())+"/"+p.route)
+				probes = append(probes, p)
+				methods = append(methods, string(service.Name())+"/"+p.route)
 			}
 		}
 		return true
@@ -189,11 +192,13 @@ func (p routeCall) refusal(t *testing.T, n *Node, token, namespace string) strin
 func TestEveryRouteForEveryRoleAndNamespace(t *testing.T) {
 	n := startNode(t, withRootToken(t, config.Config{}))
 	addNamespaces(t, n, &pb.Namespace{Name: "own"}, &pb.Namespace{Name: "foreign"})
-	tokens, ofNamespace := map[string]string{"root": rootToken, "nobody": ""}, []string{"viewer", "writer", "admin"}
+	tokens := map[string]string{"root": rootToken, "nobody": ""}
+	ofNamespace := []string{"viewer", "writer", "admin"}
 	for _, role := range ofNamespace {
 		tokens[role] = issueToken(t, n, "own", role)
 	}
-	tokens["monitor"], tokens["operator"] = issueToken(t, n, "", "monitor"), issueToken(t, n, "", "operator")
+	tokens["monitor"] = issueToken(t, n, "", "monitor")
+	tokens["operator"] = issueToken(t, n, "", "operator")
 	allowed := documentedRoles(t)
 	probes, methods := allProbes()
 	for _, p := range probes {

@@ -78,13 +78,16 @@ func (s *scopes) of(ns string) *scope {
 // open creates a scope. Only the default namespace gets the credentials of the node.
 func (s *scopes) open(ns string, g grant) *scope {
 	n := s.node
-	config, hub := n.networkConfig(), serviceHub()
+	config := n.networkConfig()
+	hub := serviceHub()
 	made := &scope{grant: g, rules: s.whole.rules}
 	if ns == namespace.Default {
 		made.rules.Foreign = g.foreign
 	} else {
 		made.rules = made.rules.Restrict(namespace.Settings{Name: ns, Roots: g.roots, EgressAllow: g.networks, Commands: g.commands})
-		config.Policy, config.Network.Proxy, hub.Token = made.rules.Policy, withoutLogin(config.Network.Proxy), ""
+		config.Policy = made.rules.Policy
+		config.Network.Proxy = withoutLogin(config.Network.Proxy)
+		hub.Token = ""
 	}
 	routes, err := network.New(config)
 	if err == nil {

@@ -51,7 +51,8 @@ func (n *Node) openAPI() error {
 		Logger:        n.cfg.Logger,
 	}
 	if n.role.foreground {
-		cfg.Engine, cfg.Syncs = n.callers.Engine(n.engine), n.callers.Syncs(cfg.Syncs)
+		cfg.Engine = n.callers.Engine(n.engine)
+		cfg.Syncs = n.callers.Syncs(cfg.Syncs)
 	} else {
 		cfg.Warm = n.engine
 		if !n.cfg.NoUI {

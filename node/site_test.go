@@ -14,7 +14,8 @@ import (
 // A transfer to S3 resumes at the server where it was created, regardless of the settings of a
 // later process.
 func TestTransferStaysAtItsServer(t *testing.T) {
-	private, other := s3test.NewFake(t), s3test.NewFake(t)
+	private := s3test.NewFake(t)
+	other := s3test.NewFake(t)
 	origin := webtest.New(t, webtest.Options{Seed: 3, Size: 1 << 10})
 	cfg := config.Config{DataDir: t.TempDir(), EgressAllow: []string{"127.0.0.0/8"}}
 	t.Setenv("AWS_ACCESS_KEY_ID", s3test.AccessKey)

@@ -32,11 +32,13 @@ func TestTakeoverOfFileServers(t *testing.T) {
 	if err := os.Chtimes(name, hourAgo, hourAgo); err != nil {
 		t.Fatal(err)
 	}
-	secure, plain := sftptest.New(t, served, nil), ftptest.New(t, served)
+	secure := sftptest.New(t, served, nil)
+	plain := ftptest.New(t, served)
 	login := base64.StdEncoding.EncodeToString([]byte(sftptest.User + ":" + sftptest.Password))
 	for protocol, url := range map[string]string{"sftp": "sftp://" + secure.Addr + "/~/f", "ftp": "ftp://" + plain.Addr + "/f"} {
 		t.Run(protocol, func(t *testing.T) {
-			dir, dest := t.TempDir(), filepath.Join(t.TempDir(), "f")
+			dir := t.TempDir()
+			dest := filepath.Join(t.TempDir(), "f")
 			other := startHost(t, dir)
 			ours := mustAttach(t, dir)
 			_, err := attached(ours).CreateTransfer(t.Context(), connect.NewRequest(&pb.CreateTransferRequest{Transfer: &pb.Transfer{

@@ -39,7 +39,8 @@ func startHost(t *testing.T, dir string) *exec.Cmd {
 func TestTakeoverFromAKilledProcess(t *testing.T) {
 	const size = 96 << 20
 	origin := webtest.New(t, webtest.Options{Seed: 4, Size: size, Behavior: webtest.Behavior{Rate: 16 << 20}})
-	dir, dest := t.TempDir(), filepath.Join(t.TempDir(), "f")
+	dir := t.TempDir()
+	dest := filepath.Join(t.TempDir(), "f")
 	other := startHost(t, dir)
 	ours := mustAttach(t, dir)
 	_, err := attached(ours).CreateTransfer(t.Context(), connect.NewRequest(&pb.CreateTransferRequest{

@@ -80,7 +80,8 @@ func TestAWatchContinuesWithTheNextToken(t *testing.T) {
 	t.Parallel()
 	folder := t.TempDir()
 	n := startNode(t, withRootToken(t, config.Config{FileRoots: []string{folder}, EgressAllow: []string{"127.0.0.1"}}))
-	root, tokens := clientAs(t, n, rootToken, ""), []string{issueToken(t, n, "", "viewer"), issueToken(t, n, "", "writer")}
+	root := clientAs(t, n, rootToken, "")
+	tokens := []string{issueToken(t, n, "", "viewer"), issueToken(t, n, "", "writer")}
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	if _, err := root.Create(ctx, idleTransfer("a", folder), false); err != nil {
@@ -129,13 +130,16 @@ func readAudit(t *testing.T, path string) (lines []auditLine, text string) {
 }
 
 func TestAuditLogAndNamesOfCallers(t *testing.T) {
-	root, log := t.TempDir(), filepath.Join(t.TempDir(), "audit")
+	root := t.TempDir()
+	log := filepath.Join(t.TempDir(), "audit")
 	var admin, operator string
 	t.Run("calls", func(t *testing.T) { // the log is complete when the node has stopped
 		n := startNode(t, withRootToken(t, config.Config{FileRoots: []string{root}, EgressAllow: []string{"127.0.0.1"}, AuditLog: log}))
 		addNamespaces(t, n, &pb.Namespace{Name: "ml", Roots: []string{root + "/ml"}, EgressAllow: []string{"127.0.0.1"}})
-		admin, operator = issueToken(t, n, "ml", "admin"), issueToken(t, n, "", "operator")
-		team, ctx := clientAs(t, n, admin, ""), t.Context()
+		admin = issueToken(t, n, "ml", "admin")
+		operator = issueToken(t, n, "", "operator")
+		team := clientAs(t, n, admin, "")
+		ctx := t.Context()
 		for _, c := range []*client.Client{team, clientAs(t, n, rootToken, "ml")} { // a colleague may repeat the request
 			if created, err := c.Create(ctx, idleTransfer("a", root+"/ml"), false); created.GetCreatedBy() != "ml/admin" {
 				t.Errorf("created by %q, %v", created.GetCreatedBy(), err)

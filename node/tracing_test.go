@@ -57,7 +57,8 @@ func TestTraceOverATakeover(t *testing.T) {
 	const size, trace, caller = 8 << 20, "0af7651916cd43dd8448eb211c80319c", "b7ad6b7169203331"
 	exported := startCollector(t)
 	origin := webtest.New(t, webtest.Options{Seed: 5, Size: size, Behavior: webtest.Behavior{StallAt: size - 1, StallTimes: webtest.Always}})
-	dir, dest := t.TempDir(), filepath.Join(t.TempDir(), "f")
+	dir := t.TempDir()
+	dest := filepath.Join(t.TempDir(), "f")
 	other := startHost(t, dir)
 	ours := mustAttach(t, dir)
 	req := connect.NewRequest(&pb.CreateTransferRequest{Transfer: &pb.Transfer{
@@ -77,7 +78,8 @@ func TestTraceOverATakeover(t *testing.T) {
 	if got := goOn(t, dir); got.GetStatus() != pb.Transfer_COMPLETED {
 		t.Fatalf("%v", got)
 	}
-	first, second := <-exported, <-exported
+	first := <-exported
+	second := <-exported
 	parent := func(s *tracepb.Span) string {
 		return hex.EncodeToString(s.GetTraceId()) + "-" + hex.EncodeToString(s.GetParentSpanId())
 	}

@@ -78,7 +78,8 @@ func (s *shelf) change(with func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	with()
-	s.requests, s.bytes = 0, 0
+	s.requests = 0
+	s.bytes = 0
 }
 
 func (s *shelf) counts() (requests, bytes int) {
@@ -157,7 +158,10 @@ func TestWarmSet(t *testing.T) {
 		t.Errorf("the download is %v", low)
 	}
 
-	s.change(func() { s.files["b"], s.files["c"] = "2", "three" })
+	s.change(func() {
+		s.files["b"] = "2"
+		s.files["c"] = "three"
+	})
 	wantOutcomes(t, p.runAgain(), "a:UNCHANGED b:NEW c:NEW")
 	p.wantFile("b", "2")
 
@@ -370,11 +374,13 @@ func TestWarmSetRefuses(t *testing.T) {
 // A new version may have an earlier date, and a web page is not a new version.
 func TestWarmSetComparesVersions(t *testing.T) {
 	var mu sync.Mutex
-	content, modified := "first", time.Now().Add(-time.Hour)
+	content := "first"
+	modified := time.Now().Add(-time.Hour)
 	publish := func(next string) {
 		mu.Lock()
 		defer mu.Unlock()
-		content, modified = next, modified.Add(-time.Hour)
+		content = next
+		modified = modified.Add(-time.Hour)
 	}
 	origin := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		mu.Lock()

@@ -28,9 +28,11 @@ func ValidPrefix(prefix string) bool {
 	if prefix == "" {
 		return true
 	}
-	folder, last := "", prefix
+	folder := ""
+	last := prefix
 	if i := strings.LastIndexByte(prefix, '/'); i >= 0 {
-		folder, last = prefix[:i], prefix[i+1:]
+		folder = prefix[:i]
+		last = prefix[i+1:]
 		if !ValidKey(folder) {
 			return false
 		}

@@ -11,7 +11,8 @@ import (
 // TestSettle checks the result of Settle for every outcome of a conditional write, both when the
 // write's error is accurate and when it is misleading.
 func TestSettle(t *testing.T) {
-	ours, theirs := []byte("ours"), []byte("theirs")
+	ours := []byte("ours")
+	theirs := []byte("theirs")
 	for _, test := range []struct {
 		name string
 		// present is the current body of the key, or nil. swap reports whether the write named the

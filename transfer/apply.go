@@ -190,7 +190,8 @@ func (m *machine) onBodyLost(ev BodyLost) {
 func (m *machine) do(e Effect) { m.effects = append(m.effects, e) }
 
 func (m *machine) persist() {
-	m.Persisted, m.PersistedBytes = m.c.Now, m.movedBytes()
+	m.Persisted = m.c.Now
+	m.PersistedBytes = m.movedBytes()
 	m.do(Persist{})
 }
 
@@ -222,7 +223,8 @@ func (m *machine) queue(notBefore time.Time) {
 		}
 	}
 	m.stopWaiting()
-	m.Phase, m.NotBefore = PhaseQueued, notBefore
+	m.Phase = PhaseQueued
+	m.NotBefore = notBefore
 	m.persist()
 	m.do(Queue{NotBefore: notBefore})
 }
@@ -265,7 +267,8 @@ func (m *machine) addAttempt(a Attempt) {
 func (m *machine) recordAttempt(status int, err *errcode.Error) {
 	if n := len(m.History); n > 0 {
 		m.History = slices.Clone(m.History)
-		m.History[n-1].Status, m.History[n-1].Err = status, err
+		m.History[n-1].Status = status
+		m.History[n-1].Err = err
 	}
 }
 
@@ -327,9 +330,11 @@ func (m *machine) addGarbage() {
 		return
 	}
 	m.Garbage = append(m.Garbage, m.Gen.Upload)
-	m.Gen.Upload, m.Gen.Token = UploadRef{}, ""
+	m.Gen.Upload = UploadRef{}
+	m.Gen.Token = ""
 	m.Gen.Ledger = parts.Ledger{}
-	m.Gen.Hashed, m.Gen.HashedBytes = nil, 0
+	m.Gen.Hashed = nil
+	m.Gen.HashedBytes = 0
 }
 
 // releaseUploads marks all uploads for removal and returns them.
@@ -349,9 +354,12 @@ func (m *machine) removeAll(garbage []UploadRef) {
 // record first, and removed afterwards.
 func (m *machine) end(p Phase, err *errcode.Error) {
 	m.halt()
-	m.Phase, m.Err, m.Finished = p, m.withDroppedSources(err), m.c.Now
+	m.Phase = p
+	m.Err = m.withDroppedSources(err)
+	m.Finished = m.c.Now
 	m.stopWaiting()
-	m.Pauses, m.CancelWanted = nil, false
+	m.Pauses = nil
+	m.CancelWanted = false
 	m.clearAttention()
 	if (p != PhaseCompleted || m.Skipped) && !m.keepsBytes(err) {
 		m.addGarbage()

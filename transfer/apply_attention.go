@@ -65,7 +65,9 @@ func (m *machine) askForAttention(err *errcode.Error) {
 
 // clearAttention resets the wait for attention.
 func (m *machine) clearAttention() {
-	m.AttentionDeadline, m.Resolves, m.Resolving = time.Time{}, 0, false
+	m.AttentionDeadline = time.Time{}
+	m.Resolves = 0
+	m.Resolving = false
 }
 
 func (m *machine) onWoken() {

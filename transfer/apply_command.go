@@ -92,7 +92,9 @@ func (m *machine) onResume() *errcode.Error {
 	case m.Phase != PhasePaused:
 		return nil
 	}
-	m.Failures, m.Outages, m.SourcesTried = 0, 0, 0
+	m.Failures = 0
+	m.Outages = 0
+	m.SourcesTried = 0
 	m.clearAttention()
 	m.stopWaiting() // it is told again if it must
 	if !slices.Contains(m.Pauses, PauseApplication) && !m.held() {
@@ -109,7 +111,9 @@ func (m *machine) onCancel(ev Cancel) *errcode.Error {
 		// The result may already be published, so the transfer is canceled only if publishing has
 		// certainly failed.
 		if !m.CancelWanted {
-			m.CancelWanted, m.CanceledBy, m.CancelReason = true, ev.By, ev.Reason
+			m.CancelWanted = true
+			m.CanceledBy = ev.By
+			m.CancelReason = ev.Reason
 			m.persist()
 		}
 		return nil
@@ -123,7 +127,8 @@ func (m *machine) onCancel(ev Cancel) *errcode.Error {
 		}
 		return nil
 	}
-	m.CanceledBy, m.CancelReason = ev.By, ev.Reason
+	m.CanceledBy = ev.By
+	m.CancelReason = ev.Reason
 	m.end(PhaseCanceled, nil)
 	return nil
 }
@@ -134,17 +139,24 @@ func (m *machine) onRetry() *errcode.Error {
 		if m.Purging {
 			return m.conflict("retry", "it is being deleted")
 		}
-		m.Acknowledged, m.Announced = time.Time{}, false
+		m.Acknowledged = time.Time{}
+		m.Announced = false
 		m.clearAttention()
-		m.Failures, m.Outages, m.SourcesTried, m.Changes, m.SessionsLost = 0, 0, 0, 0, 0
+		m.Failures = 0
+		m.Outages = 0
+		m.SourcesTried = 0
+		m.Changes = 0
+		m.SessionsLost = 0
 		if m.Spec.Retries == 0 && m.Gen.Source != sourceReplaced && m.Err != nil && refusesParts(m.Err) {
 			m.Failures = 1 // without retries, the next start decides whether stored bytes are of use
 		}
 		m.retrySource()
 		m.Fallbacks = slices.DeleteFunc(slices.Clone(m.Fallbacks), isDrop) // a mirror may have caught up
 		m.Session.Sent = false                                             // whoever retries it has looked
-		m.Answer, m.AnswerSize = nil, 0
-		m.Started, m.Finished = time.Time{}, time.Time{}
+		m.Answer = nil
+		m.AnswerSize = 0
+		m.Started = time.Time{}
+		m.Finished = time.Time{}
 		// A search for a lost upload may be running.
 		m.do(Halt{})
 		m.queue(time.Time{})

@@ -155,7 +155,8 @@ func (m *machine) onSourceLost(err *errcode.Error) {
 // mayStartOver reports whether the upload can start over with different content, which must
 // completely replace the bytes already sent.
 func (m *machine) mayStartOver() bool {
-	s, o := &m.Session, &m.Spec.Outgoing
+	s := &m.Session
+	o := &m.Spec.Outgoing
 	switch {
 	case m.AwaitsSource():
 		return true
@@ -169,7 +170,9 @@ func (m *machine) mayStartOver() bool {
 func (m *machine) forgetSource() {
 	m.Gen = Generation{Number: m.Gen.Number + 1}
 	m.Spec.Outgoing.SourcePin = request.Pin{}
-	m.SHA256, m.CRC64, m.HasCRC64 = "", 0, false
+	m.SHA256 = ""
+	m.CRC64 = 0
+	m.HasCRC64 = false
 }
 
 // retrySource makes the retry of a copy open the source again if its content was the cause of the

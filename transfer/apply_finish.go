@@ -94,15 +94,20 @@ func (m *machine) onPublished(ev Published) {
 	if m.Phase != PhaseCompleting {
 		return
 	}
-	m.CRC64, m.HasCRC64, m.Gen.Stored = ev.CRC64, !ev.NoCRC64, ev.ETag
+	m.CRC64 = ev.CRC64
+	m.HasCRC64 = !ev.NoCRC64
+	m.Gen.Stored = ev.ETag
 	if m.Gen.Upload == (UploadRef{}) {
 		m.Begins++ // the token is used
 		m.MaybeBegun = false
 	}
 	m.Gen.Upload = UploadRef{}
 	m.Gen.Hashed = nil
-	m.Failures, m.Outages = 0, 0
-	m.CancelWanted, m.CanceledBy, m.CancelReason = false, "", ""
+	m.Failures = 0
+	m.Outages = 0
+	m.CancelWanted = false
+	m.CanceledBy = ""
+	m.CancelReason = ""
 	m.end(PhaseCompleted, nil)
 }
 
@@ -242,7 +247,9 @@ func (m *machine) retriesExhausted(budget int) bool {
 // noteProgress resets the failure count once more bytes have been moved than ever before.
 func (m *machine) noteProgress() {
 	if done := m.movedBytes(); done > m.HighWater {
-		m.HighWater, m.Failures, m.Outages = done, 0, 0
+		m.HighWater = done
+		m.Failures = 0
+		m.Outages = 0
 	}
 }
 

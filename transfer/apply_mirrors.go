@@ -75,7 +75,9 @@ func (m *machine) dropSource(err *errcode.Error, discard bool) {
 	if discard {
 		m.do(Halt{})
 		m.dropGeneration()
-		m.Failures, m.HighWater, m.SourcesTried = 0, 0, 0
+		m.Failures = 0
+		m.HighWater = 0
+		m.SourcesTried = 0
 	}
 	m.switchSource(err)
 }
@@ -120,7 +122,8 @@ func (m *machine) withDroppedSources(err *errcode.Error) *errcode.Error {
 	told := *err
 	told.Message += fmt.Sprintf(" (%d of the %d sources had been dropped for wrong content)", m.sourceCount()-m.usableSources(), m.sourceCount())
 	if m.Spec.HasChecksum() && concernsSource(err.Code) {
-		told.Code, told.Status = errcode.Mismatch, 0
+		told.Code = errcode.Mismatch
+		told.Status = 0
 	}
 	return &told
 }

@@ -128,7 +128,8 @@ func TestMirrorWithoutRangesReplacesALostSource(t *testing.T) {
 }
 
 func TestMirrorMustProveItsVersion(t *testing.T) {
-	tag, date := content.Validator{ETag: `"1"`}, content.Validator{LastModified: "Mon, 01 Jan 2024 00:00:00 GMT"}
+	tag := content.Validator{ETag: `"1"`}
+	date := content.Validator{LastModified: "Mon, 01 Jan 2024 00:00:00 GMT"}
 	for name, tt := range map[string]struct {
 		first, mirror content.Validator
 		refusals      int
@@ -141,7 +142,8 @@ func TestMirrorMustProveItsVersion(t *testing.T) {
 		"first source is off": {first: tag, mirror: date, kept: 10},
 	} {
 		s := halfFrom(tt.first)
-		s.Spec.SHA256, s.SourcesTried = "", tt.refusals
+		s.Spec.SHA256 = ""
+		s.SourcesTried = tt.refusals
 		effects, _ := s.Apply(Opened{Size: 20, Offset: 10, Ranges: true, Validator: tt.mirror}, Context{})
 		joins := slices.ContainsFunc(effects, func(e Effect) bool { _, ok := e.(Fetch); return ok })
 		if joins != tt.joins || s.Gen.Ledger.Bytes() != tt.kept || s.Phase.Terminal() {
@@ -156,7 +158,9 @@ func pageOf(size int64, verdict webpage.Verdict) Opened {
 
 func TestMirrorReplacesAPage(t *testing.T) {
 	s := halfFrom(content.Validator{})
-	s.Spec.SHA256, s.Gen, s.SourceIndex = "", Generation{}, 0
+	s.Spec.SHA256 = ""
+	s.Gen = Generation{}
+	s.SourceIndex = 0
 	_, _ = s.Apply(pageOf(5, webpage.Warn), Context{})
 	if s.SourceIndex != 1 || s.Phase != PhaseRunning {
 		t.Errorf("the download is %s at source %d", s.Phase, s.SourceIndex)
@@ -173,11 +177,15 @@ func TestPageNeverReplacesTheFirstBytes(t *testing.T) {
 		"after a restart":  {pageOf(5, webpage.Warn), 0},
 	} {
 		s := halfFrom(content.Validator{ETag: `"1"`})
-		s.Spec.SHA256, s.Spec.Mirrors, s.SourceIndex, s.Gen.Ledger = "", nil, 0, parts.Ledger{}
+		s.Spec.SHA256 = ""
+		s.Spec.Mirrors = nil
+		s.SourceIndex = 0
+		s.Gen.Ledger = parts.Ledger{}
 		if tt.stored > 0 {
 			s.Gen.Ledger.AddBeginning(parts.Part{Number: 1, Size: tt.stored})
 		} else {
-			s.Gen, s.Restarts = Generation{}, 1
+			s.Gen = Generation{}
+			s.Restarts = 1
 		}
 		for run := range 2 {
 			s.Phase = PhaseRunning

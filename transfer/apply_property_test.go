@@ -29,7 +29,8 @@ func newSimulation(t *rapid.T) *simulation {
 		IfExists: rapid.SampledFrom([]request.IfExists{request.IfExistsFail, request.IfExistsOverwrite, request.IfExistsSkip}).Draw(t, "if exists"),
 	}
 	if w.flip("something is there") {
-		w.store.published, w.store.content = foreign, []byte("foreign")
+		w.store.published = foreign
+		w.store.content = []byte("foreign")
 	}
 	if w.flip("recoverable") {
 		spec.Recoverable = []int{403}

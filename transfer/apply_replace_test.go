@@ -31,13 +31,20 @@ func TestReplaceKeepsWhatMayBeGoneOnWith(t *testing.T) {
 		"another host":   {func(s *request.Spec) { s.Source.Place = place.Of("http://b/pub/f.iso") }, true},
 		"another token":  {func(s *request.Spec) { s.Server().Headers = []place.Header{{Name: "Authorization", Value: "new"}} }, true},
 		// Servers derive entity tags from time and length, which two files can share.
-		"another name":                 {func(s *request.Spec) { s.Source.Place = place.Of("http://a/g.iso") }, false},
-		"another name with a checksum": {func(s *request.Spec) { s.Source.Place, s.SHA256 = place.Of("http://a/g.iso"), "00" }, true},
-		"another request":              {func(s *request.Spec) { s.Method, s.Body = "POST", []byte("q") }, false},
+		"another name": {func(s *request.Spec) { s.Source.Place = place.Of("http://a/g.iso") }, false},
+		"another name with a checksum": {func(s *request.Spec) {
+			s.Source.Place = place.Of("http://a/g.iso")
+			s.SHA256 = "00"
+		}, true},
+		"another request": {func(s *request.Spec) {
+			s.Method = "POST"
+			s.Body = []byte("q")
+		}, false},
 	} {
 		s := stoppedDownload()
 		spec := s.Spec
-		spec.ID, spec.Destination.Place = "y", place.Of("file:///elsewhere")
+		spec.ID = "y"
+		spec.Destination.Place = place.Of("file:///elsewhere")
 		tc.change(&spec)
 		s, _, err := Apply(s, Replace{Spec: spec}, Context{})
 		if err != nil || s.Spec.ID != "x" || s.Spec.Destination.URL() != "file:///f.iso" || s.Spec.Source.Place != spec.Source.Place || s.Phase != PhasePaused {
@@ -78,8 +85,10 @@ func TestReplaceKeepsDigestsOfTheSameAlgorithms(t *testing.T) {
 		"another is declared":              {content.Checksum{Algorithm: "sha512", Digits: "00"}, 0},
 	} {
 		s := stoppedDownload()
-		s.Spec.WantSHA256, s.Gen.ServerChecksum = true, content.Checksum{Algorithm: "md5", Digits: "00"}
-		s.Gen.Hashed, s.Gen.HashedBytes = content.NewDigester(s.Digests()...).State(), 10
+		s.Spec.WantSHA256 = true
+		s.Gen.ServerChecksum = content.Checksum{Algorithm: "md5", Digits: "00"}
+		s.Gen.Hashed = content.NewDigester(s.Digests()...).State()
+		s.Gen.HashedBytes = 10
 		spec := s.Spec
 		spec.Declared = tc.declared
 		if s, _, err := Apply(s, Replace{Spec: spec}, Context{}); err != nil || s.Gen.HashedBytes != tc.want {

@@ -22,7 +22,8 @@ func (m *machine) onRecovered(ev Recovered) {
 	switch waits := m.Phase == PhaseQueued; {
 	case ev.Hold && (waits || m.Phase == PhaseRunning || m.Phase == PhaseVerifying):
 		m.addPause(PauseSystemPolicy)
-		m.Phase, m.NotBefore = PhasePaused, time.Time{}
+		m.Phase = PhasePaused
+		m.NotBefore = time.Time{}
 		m.persist()
 	case waits:
 		// Queue the transfer again, because the previous owner may have given up its place in the
@@ -70,7 +71,9 @@ func (m *machine) onGranted() {
 		m.do(Release{})
 		return
 	}
-	m.Phase, m.NotBefore, m.Persisted = PhaseRunning, time.Time{}, m.c.Now
+	m.Phase = PhaseRunning
+	m.NotBefore = time.Time{}
+	m.Persisted = m.c.Now
 	if m.Started.IsZero() {
 		m.Started = m.c.Now
 	}
@@ -157,7 +160,8 @@ func (m *machine) onOpened(ev Opened) {
 // content. That is the case if the page would replace a good file or the stored bytes, or if this
 // source or a mirror is known to have the real file.
 func (m *machine) checkPage(ev *Opened) *errcode.Error {
-	unexpected, newType := ev.Page == webpage.Warn && m.Gen.Warning == nil, ev.Response.Page() && !m.Response.Page()
+	unexpected := ev.Page == webpage.Warn && m.Gen.Warning == nil
+	newType := ev.Response.Page() && !m.Response.Page()
 	// A server may send the real file with the Content-Type of a web page.
 	isFile := ev.Size >= 0 && ev.Size == m.Gen.Plan.Size && (m.Spec.HasChecksum() || m.Gen.Validator.Same(ev.Validator))
 	switch {
@@ -220,7 +224,9 @@ func (m *machine) onOtherContent(ev Opened) {
 		// Different sources can have different validators for the same content. Combining their
 		// bytes is safe because the declared digest will be checked, provided that no bytes that
 		// were already hashed are fetched again.
-		m.Gen.Validator, m.Gen.Source, m.Gen.Mixed = ev.Validator, m.SourceIndex, true
+		m.Gen.Validator = ev.Validator
+		m.Gen.Source = m.SourceIndex
+		m.Gen.Mixed = true
 		m.Gen.Metadata = m.keptMetadata(&ev)
 		m.fetchOrBegin()
 	case mirror && !m.leavesFirstSource():
@@ -382,7 +388,8 @@ func (m *machine) onPartsFound(ev PartsFound) {
 		}
 		found.Add(p)
 	}
-	m.Gen.Ledger, m.Gen.Found = found, found.Bytes() > 0
+	m.Gen.Ledger = found
+	m.Gen.Found = found.Bytes() > 0
 	if found.Complete(m.Gen.Plan) {
 		m.allStored(false)
 		return
@@ -398,7 +405,8 @@ func (m *machine) onPartStored(ev PartStored) {
 	// An earlier digest did not cover these bytes.
 	m.SHA256 = ""
 	if ev.HashedBytes > m.Gen.HashedBytes {
-		m.Gen.Hashed, m.Gen.HashedBytes = ev.Hashed, ev.HashedBytes
+		m.Gen.Hashed = ev.Hashed
+		m.Gen.HashedBytes = ev.HashedBytes
 	}
 	if m.Gen.Plan.Size >= 0 && m.Gen.Ledger.Complete(m.Gen.Plan) {
 		m.do(Halt{})

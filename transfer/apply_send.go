@@ -75,7 +75,8 @@ func (m *machine) sendNext() {
 // sent again.
 func (m *machine) noteExposure() {
 	if s := &m.Session; m.Spec.Outgoing.InPlace && s.Sent {
-		s.Exposed, s.Sent = true, false
+		s.Exposed = true
+		s.Sent = false
 	}
 }
 
@@ -110,7 +111,8 @@ func (m *machine) maybeDuplicate(cause *errcode.Error) *errcode.Error {
 	e := errcode.Errorf(errcode.MaybeDuplicate, "the server may have processed the request, which is not safe to repeat")
 	if cause != nil {
 		e.Message += ": " + cause.Message
-		e.Status, e.Err = cause.Status, cause
+		e.Status = cause.Status
+		e.Err = cause
 	}
 	return e
 }
@@ -132,7 +134,8 @@ func (m *machine) onContentDigested(ev Digested) {
 	}
 	m.SHA256 = ev.SHA256
 	if m.Spec.BetweenServers() {
-		m.CRC64, m.HasCRC64 = ev.CRC64, true
+		m.CRC64 = ev.CRC64
+		m.HasCRC64 = true
 	}
 	m.sendNext()
 }
@@ -142,9 +145,11 @@ func (m *machine) onSessionOpened(ev SessionOpened) {
 	if !m.running() {
 		return
 	}
-	protocol, reason := m.Session.Protocol, m.Session.Reason
+	protocol := m.Session.Protocol
+	reason := m.Session.Reason
 	m.Session = ev.Session
-	m.Session.Protocol, m.Session.Reason = protocol, reason
+	m.Session.Protocol = protocol
+	m.Session.Reason = reason
 	if m.AwaitsSource() {
 		m.openSource(false)
 		return
@@ -193,7 +198,8 @@ func (m *machine) onConfirmed(ev Confirmed) {
 	if ev.Offset <= m.Session.Offset {
 		return
 	}
-	m.Session.Offset, m.Session.CRC64 = ev.Offset, ev.CRC64
+	m.Session.Offset = ev.Offset
+	m.Session.CRC64 = ev.CRC64
 	if !ev.Expires.IsZero() {
 		m.Session.Expires = ev.Expires
 	}
@@ -227,9 +233,13 @@ func (m *machine) onAnswered(ev Answered) {
 		return
 	}
 	m.recordAttempt(ev.Response.StatusCode, nil)
-	m.Response, m.Answer, m.AnswerSize = ev.Response, ev.Body, ev.BodySize
-	m.CRC64, m.HasCRC64 = ev.CRC64, true
-	m.Failures, m.Outages = 0, 0
+	m.Response = ev.Response
+	m.Answer = ev.Body
+	m.AnswerSize = ev.BodySize
+	m.CRC64 = ev.CRC64
+	m.HasCRC64 = true
+	m.Failures = 0
+	m.Outages = 0
 	// The uploaded object belongs to the user from now on.
 	m.choose(m.Session.Protocol, m.Session.Reason)
 	m.end(PhaseCompleted, nil)
@@ -242,7 +252,9 @@ func (m *machine) onSendFailed(ev SendFailed) {
 	}
 	m.recordAttempt(ev.Err.Status, ev.Err)
 	if ev.Response.StatusCode != 0 {
-		m.Response, m.Answer, m.AnswerSize = ev.Response, ev.Body, ev.BodySize
+		m.Response = ev.Response
+		m.Answer = ev.Body
+		m.AnswerSize = ev.BodySize
 	}
 	switch {
 	case !ev.Unknown:
@@ -328,9 +340,11 @@ func (m *machine) dropSession() []UploadRef {
 		m.Restarts++
 	}
 	m.HighWater = 0
-	sent, exposed := m.Session.Sent, m.Session.Exposed
+	sent := m.Session.Sent
+	exposed := m.Session.Exposed
 	left := m.releaseSession("")
-	m.Session.Sent, m.Session.Exposed = sent, exposed
+	m.Session.Sent = sent
+	m.Session.Exposed = exposed
 	return left
 }
 
@@ -360,10 +374,12 @@ func (m *machine) redirectSending(url string) {
 	}
 	if m.Spec.Outgoing.InPlace && path {
 		m.dropSession()
-		s.Sent, s.Exposed = false, false
+		s.Sent = false
+		s.Exposed = false
 	}
 	if origin && m.Spec.Outgoing.Protocol == outgoing.ProtocolAuto {
-		s.Protocol, s.Reason = "", ""
+		s.Protocol = ""
+		s.Reason = ""
 	}
 	m.Spec.Destination = m.Spec.Destination.MovedTo(place.Of(m.Spec.TargetURL(url)))
 	m.SourcesTried = 0

@@ -43,8 +43,10 @@ func TestTargetsAreNotCutShort(t *testing.T) {
 func TestNewURLsOfEveryScheme(t *testing.T) {
 	download := request.Spec{Direction: request.Download, Source: place.EndAt("http://h/a"), Destination: place.EndAt("file:///d/a")}
 	upload := request.Spec{Direction: request.Upload, Source: place.EndAt("file:///d/a"), Destination: place.EndAt("http://h/a")}
-	withHeader, spooled := download, download
-	withHeader.Server().Headers, spooled.Outgoing.Spooled = []place.Header{{Name: "Accept", Value: "x"}}, true
+	withHeader := download
+	spooled := download
+	withHeader.Server().Headers = []place.Header{{Name: "Accept", Value: "x"}}
+	spooled.Outgoing.Spooled = true
 	for _, c := range []struct {
 		spec      request.Spec
 		url, want string // want is "" for a refusal

@@ -40,10 +40,12 @@ func (m *machine) onUpdate(ev Update) *errcode.Error {
 		m.Spec.Cost = *ev.Cost
 	}
 	if ev.RateLimit != nil {
-		m.Spec.RateLimit, m.Spec.RateSchedule = *ev.RateLimit, ""
+		m.Spec.RateLimit = *ev.RateLimit
+		m.Spec.RateSchedule = ""
 	}
 	if ev.RateSchedule != "" {
-		m.Spec.RateLimit, m.Spec.RateSchedule = 0, ev.RateSchedule
+		m.Spec.RateLimit = 0
+		m.Spec.RateSchedule = ev.RateSchedule
 	}
 	if ev.Start != nil {
 		m.Spec.Start = *ev.Start
@@ -143,7 +145,8 @@ func (m *machine) replaceSource(url string) {
 }
 
 func (m *machine) sourcesReplaced() {
-	m.SourceIndex, m.SourcesTried = 0, 0
+	m.SourceIndex = 0
+	m.SourcesTried = 0
 	m.Fallbacks = nil
 	if m.hasPlan() {
 		m.Gen.Source = sourceReplaced
@@ -176,8 +179,11 @@ func (m *machine) onReplace(spec request.Spec, nonce string) *errcode.Error {
 }
 
 func (m *machine) replaceDownload(spec request.Spec, nonce string) {
-	old, digests := m.Spec, m.Digests()
-	spec.ID, spec.Destination.Place, spec.Site = old.ID, old.Destination.Place, old.Site
+	old := m.Spec
+	digests := m.Digests()
+	spec.ID = old.ID
+	spec.Destination.Place = old.Destination.Place
+	spec.Site = old.Site
 	m.Spec = spec
 	if spec.Source.Place != old.Source.Place || !slices.Equal(spec.Mirrors, old.Mirrors) {
 		m.sourcesReplaced()
@@ -190,7 +196,8 @@ func (m *machine) replaceDownload(spec request.Spec, nonce string) {
 		m.dropGeneration()
 	}
 	if !slices.Equal(digests, m.Digests()) {
-		m.Gen.Hashed, m.Gen.HashedBytes = nil, 0
+		m.Gen.Hashed = nil
+		m.Gen.HashedBytes = 0
 	}
 	if !m.MaybeBegun { // else the upload is found by the old one
 		m.Nonce = nonce

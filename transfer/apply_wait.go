@@ -37,7 +37,8 @@ func (m *machine) onMustWait(ev MustWait) {
 	}
 	m.stopWaiting()
 	m.addPause(ev.Pause)
-	m.WaitUntil, m.WaitReason = ev.Until, ev.Reason
+	m.WaitUntil = ev.Until
+	m.WaitReason = ev.Reason
 	m.pause()
 }
 
@@ -53,5 +54,6 @@ func (m *machine) stopWaiting() {
 	if m.WaitReason != "" {
 		m.Pauses = slices.DeleteFunc(slices.Clone(m.Pauses), func(r PauseReason) bool { return r == PauseCostedNetwork || r == PauseSystemPolicy })
 	}
-	m.WaitUntil, m.WaitReason = time.Time{}, ""
+	m.WaitUntil = time.Time{}
+	m.WaitReason = ""
 }

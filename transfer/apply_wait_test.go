@@ -49,7 +49,8 @@ func TestMustWaitOn(t *testing.T) {
 		}
 		return effects
 	}
-	soon, later := now.Add(time.Hour), now.Add(2*time.Hour)
+	soon := now.Add(time.Hour)
+	later := now.Add(2 * time.Hour)
 	apply(MustWait{PauseCostedNetwork, soon, "a"}, soon, PauseCostedNetwork)
 	if effects := apply(MustWait{PauseCostedNetwork, soon, "a"}, soon, PauseCostedNetwork); len(effects) > 0 {
 		t.Errorf("nothing has changed: %v", effects)

@@ -53,7 +53,8 @@ func TestHistories(t *testing.T) {
 }
 
 func firstDifference(got, want string) string {
-	g, w := strings.Split(got, "\n"), strings.Split(want, "\n")
+	g := strings.Split(got, "\n")
+	w := strings.Split(want, "\n")
 	for i := range g {
 		if i >= len(w) || g[i] != w[i] {
 			return fmt.Sprintf("line %d\n got: %s\nwant: %s", i+1, g[i], strings.Join(w[min(i, len(w)):min(i+1, len(w))], ""))
@@ -242,7 +243,8 @@ func parseUpdate(w words) Update {
 		}
 		return nil
 	}
-	ev.SetHeaders, ev.AppendHeaders = header("set"), header("append")
+	ev.SetHeaders = header("set")
+	ev.AppendHeaders = header("append")
 	if name, ok := w.named["remove"]; ok {
 		ev.RemoveHeaders = []string{name}
 	}

@@ -17,7 +17,10 @@ import (
 // the protocol, "key" adds an idempotency key, "unsafe" sets RepeatUnsafe, and "content" is the
 // size in bytes.
 func asUpload(w words, p outgoing.Protocol, spec *request.Spec, t *testing.T) {
-	spec.Direction, spec.Source.Place, spec.Destination.Place, spec.PartSize = request.Upload, place.Of("file:///d/x"), place.Of("http://far/x?secret"), 0
+	spec.Direction = request.Upload
+	spec.Source.Place = place.Of("file:///d/x")
+	spec.Destination.Place = place.Of("http://far/x?secret")
+	spec.PartSize = 0
 	spec.Outgoing = request.Outgoing{Protocol: p, SourcePin: request.Pin{Size: w.number(t, "content", 30)}, RepeatUnsafe: w.has("unsafe")}
 	if w.named["method"] == "" {
 		spec.Method = "PUT"
@@ -66,7 +69,8 @@ func (h *history) reportSending(w words) Event {
 	case "send-failed":
 		ev := SendFailed{Err: h.failure(w), Unknown: w.has("unknown"), Lost: w.has("lost"), Sent: w.has("sent"), Response: answer}
 		if answer.StatusCode != 0 {
-			ev.Body, ev.BodySize = []byte("no"), 2
+			ev.Body = []byte("no")
+			ev.BodySize = 2
 		}
 		return ev
 	}

@@ -110,7 +110,8 @@ func (m *machine) countDeath(died bool) {
 	if died && m.Phase == PhaseFailed && m.Err != nil && m.Err.Code == errcode.Quarantined {
 		// Skip the cleanup. It may crash nodes as the transfer did, which is worse than leaving
 		// data behind.
-		m.Garbage, m.MaybeBegun = nil, false
+		m.Garbage = nil
+		m.MaybeBegun = false
 	}
 }
 
@@ -118,7 +119,8 @@ func (m *machine) countDeath(died bool) {
 // the transfer a suspect.
 func (m *machine) clearSuspicion() {
 	urgent := m.Suspicion.Deaths+1 >= suspectAfter
-	m.Suspicion.Deaths, m.Suspicion.OnTrial = 0, false
+	m.Suspicion.Deaths = 0
+	m.Suspicion.OnTrial = false
 	if urgent && !slices.Contains(m.effects, Effect(Persist{})) {
 		m.persist()
 	}
@@ -143,6 +145,7 @@ func (m *machine) quarantine(err *errcode.Error) {
 	// A download may have begun an object that is not recorded.
 	m.MaybeBegun = m.MaybeBegun || (!m.uploads() && m.Gen.Upload == (UploadRef{}))
 	// If a user retries the transfer, it starts again with its first trial.
-	m.Suspicion.Deaths, m.Suspicion.OnTrial = min(m.Suspicion.Deaths, suspectAfter), false
+	m.Suspicion.Deaths = min(m.Suspicion.Deaths, suspectAfter)
+	m.Suspicion.OnTrial = false
 	m.end(PhaseFailed, err)
 }

@@ -12,8 +12,12 @@ import (
 // destination although no record describes it. The arguments response and validator describe the
 // source; they are empty if the source was not queried. No notifications are sent.
 func (s *State) FindResult(there current.Destination, response content.Response, validator content.Validator) {
-	s.Phase, s.Queued, s.Finished = PhaseCompleted, time.Time{}, s.Created
-	s.Skipped, s.Announced, s.Response = true, true, response
+	s.Phase = PhaseCompleted
+	s.Queued = time.Time{}
+	s.Finished = s.Created
+	s.Skipped = true
+	s.Announced = true
+	s.Response = response
 	s.Gen = Generation{
 		Validator: validator, Token: there.Token, Stored: there.ETag,
 		Plan: parts.Plan{Size: there.Size, PartSize: max(there.Size, 1)},

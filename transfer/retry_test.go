@@ -43,7 +43,8 @@ var storeOutages = []errcode.Code{errcode.StoreFull, errcode.StoreUnavailable}
 func TestWaitsForStoreOverNight(t *testing.T) {
 	for _, code := range storeOutages {
 		start := time.Unix(0, 0)
-		s, now := State{Phase: PhaseRunning, Gen: Generation{Number: 1}}, start
+		s := State{Phase: PhaseRunning, Gen: Generation{Number: 1}}
+		now := start
 		s.Spec.Size = content.UnknownSize
 		s.Traits.Limits = parts.Limits{MinPart: 1, MaxPart: 1 << 30, PreferredPart: 1 << 20, MaxParts: 10_000}
 		for now.Sub(start) < 12*time.Hour {
@@ -67,7 +68,8 @@ func TestStoreFailuresLeaveTriesForTheSource(t *testing.T) {
 	for _, code := range storeOutages {
 		for _, failed := range []Event{OpenFailed{Err: reset}, FetchFailed{Err: reset}} {
 			s := State{Phase: PhaseRunning, Gen: Generation{Number: 1}}
-			s.Spec.Retries, s.Spec.Mirrors = 2, []place.Place{place.Of("http://mirror/f")}
+			s.Spec.Retries = 2
+			s.Spec.Mirrors = []place.Place{place.Of("http://mirror/f")}
 			for range 101 {
 				s, _, _ = Apply(s, StoreFailed{Err: errcode.Errorf(code, "no luck")}, Context{})
 				s.Phase = PhaseRunning

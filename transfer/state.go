@@ -295,7 +295,8 @@ func (s *State) UsesFirstBytes() bool { return !s.Spec.ContinueFrom.IsZero() && 
 // SendURL returns the URL for the requests of an upload. If the destination is a folder, the URL is
 // below that folder.
 func (s *State) SendURL() string {
-	name, to := s.Spec.Outgoing.Name, s.Spec.Destination.URL()
+	name := s.Spec.Outgoing.Name
+	to := s.Spec.Destination.URL()
 	if p := s.Session.Protocol; name == "" || (p != outgoing.ProtocolPut && p != outgoing.ProtocolRange && !p.WritesFiles()) {
 		return to
 	}

@@ -157,7 +157,10 @@ func (w *simulation) crash() {
 		}
 	}
 	w.t.Logf("--- killed")
-	w.todo, w.running, w.timers, w.memory = nil, nil, nil, nil
+	w.todo = nil
+	w.running = nil
+	w.timers = nil
+	w.memory = nil
 	w.state = copyState(w.record)
 	w.wanted = w.state.Phase == PhaseQueued
 	w.apply(Recovered{})
@@ -175,7 +178,9 @@ func (w *simulation) rest() {
 		}
 	}
 	w.t.Logf("--- at rest")
-	w.running, w.timers, w.memory = nil, nil, nil
+	w.running = nil
+	w.timers = nil
+	w.memory = nil
 	w.state = copyState(w.record)
 }
 
@@ -184,7 +189,10 @@ func copyState(s State) State {
 	s.Gen.Ledger = s.Gen.Ledger.Clone()
 	s.Garbage = slices.Clone(s.Garbage)
 	s.Pauses = slices.Clone(s.Pauses)
-	s.Persisted, s.PersistedBytes, s.Resolving, s.Announcing = time.Time{}, 0, false, false
+	s.Persisted = time.Time{}
+	s.PersistedBytes = 0
+	s.Resolving = false
+	s.Announcing = false
 	return s
 }
 
@@ -463,7 +471,8 @@ func (w *simulation) complete(e Complete) Event {
 	if want := w.state.Spec.SHA256; want != "" && want != hexSum(content) {
 		w.t.Fatalf("content with another digest would be published: %s", content)
 	}
-	w.store.published, w.store.content = e.Token, content
+	w.store.published = e.Token
+	w.store.content = content
 	delete(w.store.uploads, e.Upload)
 	return Published{}
 }
@@ -593,7 +602,8 @@ func (w *simulation) storePart(up *upload, plan parts.Plan, n, version int) Even
 	if int64(len(up.parts[n].bytes)) < begun {
 		return StoreFailed{PartLost: true, Err: errcode.Errorf(errcode.StoreCorrupt, "part")}
 	}
-	whole, length := size, int64(len(content))
+	whole := size
+	length := int64(len(content))
 	if w.state.Traits.ReadBack && size > begun+1 && length > offset+begun && w.flip("not all of it") {
 		size = begun + 1
 	}

@@ -226,7 +226,8 @@ func (f *uploadServer) forget(w *simulation) {
 
 // sendSome sends more bytes, fails, or ends.
 func (w *simulation) sendSome(e Send) {
-	f, s := w.far, &w.state.Session
+	f := w.far
+	s := &w.state.Session
 	n, ok := f.sessions[s.URL]
 	if f.concatenates {
 		w.sendPart(e)
@@ -270,7 +271,8 @@ func (w *simulation) sendSome(e Send) {
 
 // sendPart sends one more part as a separate upload, or concatenates all parts.
 func (w *simulation) sendPart(e Send) {
-	f, s := w.far, &w.state.Session
+	f := w.far
+	s := &w.state.Session
 	for _, p := range s.Parts {
 		if _, ok := f.sessions[p.Ref]; !ok {
 			w.apply(SendFailed{Lost: true, Err: errcode.Errorf(errcode.SessionLost, "send")})

@@ -38,7 +38,9 @@ func Records() *record.Store {
 
 // Transfer returns a new, normalized download in the given phase.
 func Transfer(spec request.Spec, phase transfer.Phase) transfer.State {
-	spec.Direction, spec.Size, spec.Retries = request.Download, content.UnknownSize, 5
+	spec.Direction = request.Download
+	spec.Size = content.UnknownSize
+	spec.Retries = 5
 	if spec.Source.URL() == "" {
 		spec.Source.Place = place.Of("https://origin.example/" + spec.ID)
 	}

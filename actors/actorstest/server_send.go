@@ -31,7 +31,8 @@ func (f *UploadServer) take(ctx context.Context, u *upload.Upload, fault ServerF
 	body, err := u.Open(ctx, from, size)
 	if err != nil {
 		fail := contentUnreadable(err)
-		fail.Unknown, fail.Sent = false, false
+		fail.Unknown = false
+		fail.Sent = false
 		return fail
 	}
 	defer func() { _ = body.Close() }()

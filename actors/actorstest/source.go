@@ -141,7 +141,8 @@ func (s *Source) respond(ctx context.Context, req backend.Request, a Answer, c w
 		Body: &body{ctx: ctx, source: s, answer: a, content: c, at: offset, end: offset + length},
 	}
 	if a.NoSize {
-		resp.Size, resp.Length = content.UnknownSize, content.UnknownSize
+		resp.Size = content.UnknownSize
+		resp.Length = content.UnknownSize
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()

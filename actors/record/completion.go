@@ -35,24 +35,39 @@ func EncodeCompletion(b *recordpb.CompletionGroup, s *completion.State, sealer S
 // EncodePublicCompletion is EncodeCompletion without secrets.
 func EncodePublicCompletion(b *recordpb.CompletionGroup, s *completion.State) {
 	spec := &s.Spec
-	b.Id, b.Phase, b.Policy, b.Quorum = spec.ID, string(s.Phase), string(spec.Policy), int32(spec.Quorum)
-	b.Deadline, b.AutoEnable, b.StartOnEnable = Timestamp(spec.Deadline), Timestamp(s.AutoEnable), spec.StartOnEnable
+	b.Id = spec.ID
+	b.Phase = string(s.Phase)
+	b.Policy = string(spec.Policy)
+	b.Quorum = int32(spec.Quorum)
+	b.Deadline = Timestamp(spec.Deadline)
+	b.AutoEnable = Timestamp(s.AutoEnable)
+	b.StartOnEnable = spec.StartOnEnable
 	b.AutoEnableAfterMs = spec.AutoEnableAfter.Milliseconds()
-	b.Labels, b.Parent = maps.Clone(spec.Labels), spec.Parent
+	b.Labels = maps.Clone(spec.Labels)
+	b.Parent = spec.Parent
 	b.Adopting = slices.Clone(s.Adopting)
 	b.Notifications = encodeNotifications(spec.Notifications)
-	b.Completed, b.Failed, b.Canceled = int32(s.Completed), int32(s.Failed), int32(s.Canceled)
-	b.Task, b.Run = s.TaskID, s.Run
+	b.Completed = int32(s.Completed)
+	b.Failed = int32(s.Failed)
+	b.Canceled = int32(s.Canceled)
+	b.Task = s.TaskID
+	b.Run = s.Run
 	if t := spec.Task; t != nil {
-		b.TaskKind, b.TaskTarget = string(t.Kind), t.Target()
+		b.TaskKind = string(t.Kind)
+		b.TaskTarget = t.Target()
 	}
-	b.Created, b.Enabled, b.Finished = Timestamp(s.Created), Timestamp(s.Enabled), Timestamp(s.Finished)
+	b.Created = Timestamp(s.Created)
+	b.Enabled = Timestamp(s.Enabled)
+	b.Finished = Timestamp(s.Finished)
 	b.Error = EncodeError(s.Err)
 }
 
 // EncodeMembers writes the members of a closed group, sorted.
 func EncodeMembers(b *recordpb.CompletionGroup, s *completion.State) {
-	b.Members, b.MemberPages, b.Unsuccessful, b.SealedMembers = slices.Sorted(maps.Keys(s.Members)), nil, nil, true
+	b.Members = slices.Sorted(maps.Keys(s.Members))
+	b.MemberPages = nil
+	b.Unsuccessful = nil
+	b.SealedMembers = true
 	for _, id := range s.Unsuccessful {
 		if i, found := slices.BinarySearch(b.Members, id); found {
 			b.Unsuccessful = append(b.Unsuccessful, uint32(i))
@@ -105,7 +120,8 @@ func DecodePublicCompletion(b *recordpb.CompletionGroup) completion.State {
 
 // SameCompletion reports whether two specs are the same.
 func SameCompletion(a, b *completion.Spec) bool {
-	x, y := &recordpb.CompletionGroup{}, &recordpb.CompletionGroup{}
+	x := &recordpb.CompletionGroup{}
+	y := &recordpb.CompletionGroup{}
 	EncodePublicCompletion(x, &completion.State{Spec: *a})
 	EncodePublicCompletion(y, &completion.State{Spec: *b})
 	return proto.Equal(x, y) && sameTask(a.Task, b.Task)
@@ -141,7 +157,8 @@ func encodeTaskSpec(t *task.Spec) *recordpb.TaskSpec {
 		Headers: encodeHeaders(t.Headers), Format: string(t.Format), Summary: t.Summary, TimeoutMs: t.Timeout.Milliseconds(),
 	}
 	if t.Template != nil {
-		out.Template, out.TemplateSecret = encodeSpec(nil, t.Template), secretOfSpec(t.Template)
+		out.Template = encodeSpec(nil, t.Template)
+		out.TemplateSecret = secretOfSpec(t.Template)
 	}
 	return out
 }

@@ -55,9 +55,11 @@ func TestLargestCompletionGroup(t *testing.T) {
 // Earlier versions stored the path of a webhook in the clear. It goes away with the next write.
 func TestPathOfAWebhookIsSealed(t *testing.T) {
 	spec := task.Spec{Kind: task.Webhook, URL: "https://h/hooks/my-private-words"}
-	group, delivery := &recordpb.CompletionGroup{}, &recordpb.Task{}
+	group := &recordpb.CompletionGroup{}
+	delivery := &recordpb.Task{}
 	for range 2 {
-		group.TaskTarget, delivery.Target = spec.URL, spec.URL
+		group.TaskTarget = spec.URL
+		delivery.Target = spec.URL
 		err := errors.Join(
 			EncodeCompletion(group, &completion.State{Spec: completion.Spec{ID: "g", Task: &spec}}, openSealer{}),
 			EncodeTask(delivery, &task.State{ID: "t", Spec: spec}, openSealer{}),

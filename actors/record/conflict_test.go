@@ -41,7 +41,8 @@ func TestRemotesAreWrittenAgainAfterAConflict(t *testing.T) {
 	store := actorstest.Records()
 	store.Records = &conflicting{RecordStore: store.Records}
 	_, err := store.ChangeRemote(t.Context(), "r", func(r *remote.Remote) error {
-		r.Name, r.Root = "r", "https://origin.example/"
+		r.Name = "r"
+		r.Root = "https://origin.example/"
 		return nil
 	})
 	if err != nil {

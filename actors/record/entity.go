@@ -34,7 +34,8 @@ func (w *Store) readEntityOnce(ctx context.Context, at Address) (*Entity, *errco
 		return nil, readError(r.Key, err)
 	}
 	if at.Kind == KindWarm {
-		r.Body, r.Version = rec.Body, rec.Version
+		r.Body = rec.Body
+		r.Version = rec.Version
 		return r, nil
 	}
 	if r.Body, err = r.open(rec); err != nil {

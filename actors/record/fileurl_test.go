@@ -24,7 +24,8 @@ func TestFileURLsOfRecordsAreLiteral(t *testing.T) {
 		}
 	}
 	spec.Outgoing.Spooled = true
-	m, secret := encodeSpec(nil, &spec), secretOfSpec(&spec)
+	m := encodeSpec(nil, &spec)
+	secret := secretOfSpec(&spec)
 	for i, url := range []string{
 		secret.GetSource(), m.GetShownSource(), m.GetDestination(), m.GetBodySource(), m.GetContinueFrom(), m.GetPrevious(),
 		secret.GetOutgoing().GetFormParts()[0].GetSource(), encodeWarmVersion(&version).GetDestination(),
@@ -45,7 +46,8 @@ func TestRecordsKeepURLsThatAreNowRefused(t *testing.T) {
 		if spec.Source.Scheme() != place.SchemeOf(url) {
 			t.Errorf("%s is read with the scheme %q", url, spec.Source.Scheme().Name)
 		}
-		source, destination := secretOfSpec(&spec).GetSource(), encodeSpec(nil, &spec).GetDestination()
+		source := secretOfSpec(&spec).GetSource()
+		destination := encodeSpec(nil, &spec).GetDestination()
 		if source != url || destination != url {
 			t.Errorf("%s is written as %s and %s", url, source, destination)
 		}

@@ -11,10 +11,16 @@ import (
 
 // EncodeGroup writes a state to a record body. Fields that this version does not know are kept.
 func EncodeGroup(b *recordpb.Group, s *group.State) {
-	b.Name, b.Behavior, b.Limit, b.StrictOrder = s.Spec.Name, string(s.Spec.Behavior), int32(s.Spec.Limit), s.Spec.StrictOrder
-	b.Labels, b.Paused, b.Places = maps.Clone(s.Spec.Labels), s.Paused, maps.Clone(s.Places)
+	b.Name = s.Spec.Name
+	b.Behavior = string(s.Spec.Behavior)
+	b.Limit = int32(s.Spec.Limit)
+	b.StrictOrder = s.Spec.StrictOrder
+	b.Labels = maps.Clone(s.Spec.Labels)
+	b.Paused = s.Paused
+	b.Places = maps.Clone(s.Places)
 	b.Timetable = s.Spec.Timetable
-	b.Created, b.Updated = Timestamp(s.Created), Timestamp(s.Updated)
+	b.Created = Timestamp(s.Created)
+	b.Updated = Timestamp(s.Updated)
 }
 
 // DecodeGroup is the inverse of EncodeGroup.
@@ -31,7 +37,8 @@ func DecodeGroup(b *recordpb.Group) group.State {
 
 // SameGroup reports whether two specs are the same.
 func SameGroup(a, b *group.Spec) bool {
-	x, y := &recordpb.Group{}, &recordpb.Group{}
+	x := &recordpb.Group{}
+	y := &recordpb.Group{}
 	EncodeGroup(x, &group.State{Spec: *a})
 	EncodeGroup(y, &group.State{Spec: *b})
 	return proto.Equal(x, y)

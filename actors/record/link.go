@@ -63,7 +63,9 @@ func decodeLink(m *recordpb.Link) link.Shared {
 
 // encodeLink writes s into m. Fields of m that were written by later versions are preserved.
 func encodeLink(m *recordpb.Link, s link.Shared) {
-	m.WriteId, m.Usage, m.Openings = newWriteID(), nil, nil
+	m.WriteId = newWriteID()
+	m.Usage = nil
+	m.Openings = nil
 	for _, u := range s.Usage {
 		m.Usage = append(m.Usage, &recordpb.LinkUsage{Start: Timestamp(u.Start), Bytes: u.Bytes})
 	}

@@ -133,9 +133,15 @@ func (w *Store) decodeRemote(m *recordpb.Remote) remote.Remote {
 func (w *Store) encodeRemote(m *recordpb.Remote, name string, r *remote.Remote) ([]byte, error) {
 	account := r.Account()
 	account.Remote = name
-	m.WriteId, m.Root, m.Account, m.ReadOnly = newWriteID(), r.Root, encodeAccount(account), r.ReadOnly
-	m.User, m.HostKey, m.Authorities = r.User, r.HostKey, r.Authorities
-	m.Created, m.Updated = Timestamp(r.Created), Timestamp(r.Updated)
+	m.WriteId = newWriteID()
+	m.Root = r.Root
+	m.Account = encodeAccount(account)
+	m.ReadOnly = r.ReadOnly
+	m.User = r.User
+	m.HostKey = r.HostKey
+	m.Authorities = r.Authorities
+	m.Created = Timestamp(r.Created)
+	m.Updated = Timestamp(r.Updated)
 	switch s := r.Secret; {
 	case r.SecretErr != nil:
 	case s == remote.Secret{}:

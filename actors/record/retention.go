@@ -32,7 +32,8 @@ type Expiry struct {
 // first seen, and later changes of the wall clock do not affect it.
 func (e *Expiry) At(finished, now time.Time, k Retention) time.Time {
 	if e.due.IsZero() || !e.finished.Equal(finished) {
-		e.finished, e.due = finished, expiryFrom(finished, now, k)
+		e.finished = finished
+		e.due = expiryFrom(finished, now, k)
 	}
 	return e.due
 }

@@ -35,7 +35,8 @@ func TestShelf(t *testing.T) {
 // because they exit before any later deadline.
 func TestBriefNodesDeleteWhatIsOverdue(t *testing.T) {
 	const week = 7 * 24 * time.Hour
-	kept, now := Retention{Period: week}, time.Now()
+	kept := Retention{Period: week}
+	now := time.Now()
 	if due := expiryFrom(now.Add(-week-time.Second), now, kept); due.After(now) {
 		t.Errorf("kept for %v more", due.Sub(now))
 	}
@@ -47,7 +48,8 @@ func TestBriefNodesDeleteWhatIsOverdue(t *testing.T) {
 func TestShelfIsDecidedOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var s Expiry
-		began, hour := time.Now(), Retention{Period: time.Hour}
+		began := time.Now()
+		hour := Retention{Period: time.Hour}
 		due := s.At(began, began, hour)
 		time.Sleep(2 * time.Hour)
 		if again := s.At(began, time.Now(), hour); !again.Equal(due) || again.After(time.Now()) {

@@ -17,7 +17,10 @@ import (
 // does not affect the result.
 func SameSpec(a, b *request.Spec) bool {
 	there := *b
-	there.Site, there.Start, there.Traceparent, there.NoShare = a.Site, a.Start, a.Traceparent, a.NoShare
+	there.Site = a.Site
+	there.Start = a.Start
+	there.Traceparent = a.Traceparent
+	there.NoShare = a.NoShare
 	there.CreatedBy = a.CreatedBy // a colleague may repeat the request
 	there.Previous = a.Previous   // earlier versions do not set it
 	if !usesFileServer(a) {
@@ -26,7 +29,8 @@ func SameSpec(a, b *request.Spec) bool {
 		there.Server().Network.FTPProxy = a.Server().Network.FTPProxy
 		there.Server().Network.SFTPProxy = a.Server().Network.SFTPProxy
 	}
-	there.Settings, there.TotalRateKey = a.Settings, a.TotalRateKey
+	there.Settings = a.Settings
+	there.TotalRateKey = a.TotalRateKey
 	if a.BetweenServers() {
 		there.Outgoing.SourcePin = a.Outgoing.SourcePin // it is set when the source is opened
 	}

@@ -22,7 +22,8 @@ func TestFileServerProxyCountsForFileServersOnly(t *testing.T) {
 		"upload": {request.Spec{Direction: request.Upload, Source: place.EndAt("file:///f"), Destination: place.EndAt("sftp://h/f")}, true},
 	} {
 		proxied := tc.spec
-		proxied.Server().Network.FTPProxy, proxied.Server().Network.SFTPProxy = "p", "p"
+		proxied.Server().Network.FTPProxy = "p"
+		proxied.Server().Network.SFTPProxy = "p"
 		_, env, err := NewTransfer("a").Encode(&transfer.State{Spec: proxied}, &recordpb.Owner{Node: "n1"}, 1, testSealer{})
 		if err != nil {
 			t.Fatal(err)

@@ -29,7 +29,8 @@ func CheckSize(spec *request.Spec) *errcode.Error {
 	}
 	e := &errcode.Error{Code: errcode.Form, Op: "create transfer", Subject: spec.ID, Field: "upload.form"}
 	if len(spec.Outgoing.Presigned.PartURLs) > 0 {
-		e.Code, e.Field = errcode.Presigned, "upload.presigned"
+		e.Code = errcode.Presigned
+		e.Field = "upload.presigned"
 	}
 	e.Message = fmt.Sprintf("the transfer would need a record of %d bytes, which may have %d", need, storage.MaxRecordSize)
 	return e

@@ -30,70 +30,103 @@ func encodeState(b *recordpb.Transfer, s *transfer.State) {
 	for _, p := range s.Pauses {
 		b.Pauses = append(b.Pauses, string(p))
 	}
-	b.Nonce, b.Spool = s.Nonce, s.Spool
+	b.Nonce = s.Nonce
+	b.Spool = s.Spool
 	b.Generation = encodeGeneration(b.Generation, &s.Gen)
-	b.Begins, b.MaybeBegun = int32(s.Begins), s.MaybeBegun
-	b.SourceIndex, b.SourcesTried = int32(s.SourceIndex), int32(s.SourcesTried)
-	b.Restarts, b.Changes = int32(s.Restarts), int32(s.Changes)
-	b.Attempts, b.Failures, b.HighWater = int32(s.Attempts), int32(s.Failures), s.HighWater
+	b.Begins = int32(s.Begins)
+	b.MaybeBegun = s.MaybeBegun
+	b.SourceIndex = int32(s.SourceIndex)
+	b.SourcesTried = int32(s.SourcesTried)
+	b.Restarts = int32(s.Restarts)
+	b.Changes = int32(s.Changes)
+	b.Attempts = int32(s.Attempts)
+	b.Failures = int32(s.Failures)
+	b.HighWater = s.HighWater
 	b.NotBefore = Timestamp(s.NotBefore)
 	b.Response = &recordpb.Response{
 		ActualUrl: s.Response.ActualURL, StatusCode: int32(s.Response.StatusCode), Headers: encodeHeaders(s.Response.Headers),
 	}
 	b.Error = EncodeError(s.Err)
-	b.Sha256, b.Crc64 = s.SHA256, nil
+	b.Sha256 = s.SHA256
+	b.Crc64 = nil
 	if s.HasCRC64 {
 		b.Crc64 = proto.Uint64(s.CRC64)
 	}
-	b.Skipped, b.InPlace = s.Skipped, s.Spec.Outgoing.InPlace
+	b.Skipped = s.Skipped
+	b.InPlace = s.Spec.Outgoing.InPlace
 	b.Garbage = nil
 	if s.Spec.Direction != request.Upload {
 		b.Garbage = encodeUploads(s.Garbage)
 	}
-	b.SessionsLost, b.MaybeDuplicate, b.AnswerSize = int32(s.SessionsLost), s.MaybeDuplicate, nil
+	b.SessionsLost = int32(s.SessionsLost)
+	b.MaybeDuplicate = s.MaybeDuplicate
+	b.AnswerSize = nil
 	if s.Spec.Direction == request.Upload {
 		b.AnswerSize = sizeOf(s.AnswerSize)
 	}
-	b.CanceledBy, b.CancelReason = s.CanceledBy, s.CancelReason
+	b.CanceledBy = s.CanceledBy
+	b.CancelReason = s.CancelReason
 	b.OnWire = s.OnWire
-	b.Acknowledged, b.Purging = Timestamp(s.Acknowledged), s.Purging
+	b.Acknowledged = Timestamp(s.Acknowledged)
+	b.Purging = s.Purging
 	b.CancelWanted = s.CancelWanted
-	b.History, b.Fallbacks = encodeHistory(s.History), encodeFallbacks(s.Fallbacks)
-	b.Told, b.Suspicion = s.Announced, encodeSuspicion(s.Suspicion)
-	b.WaitReason, b.WaitUntil = s.WaitReason, Timestamp(s.WaitUntil)
-	b.Outages, b.Resolves, b.AttentionDeadline = int32(s.Outages), int32(s.Resolves), Timestamp(s.AttentionDeadline)
-	b.Created, b.Updated, b.Finished = Timestamp(s.Created), Timestamp(s.Updated), Timestamp(s.Finished)
-	b.Queued, b.Started = Timestamp(s.Queued), Timestamp(s.Started)
+	b.History = encodeHistory(s.History)
+	b.Fallbacks = encodeFallbacks(s.Fallbacks)
+	b.Told = s.Announced
+	b.Suspicion = encodeSuspicion(s.Suspicion)
+	b.WaitReason = s.WaitReason
+	b.WaitUntil = Timestamp(s.WaitUntil)
+	b.Outages = int32(s.Outages)
+	b.Resolves = int32(s.Resolves)
+	b.AttentionDeadline = Timestamp(s.AttentionDeadline)
+	b.Created = Timestamp(s.Created)
+	b.Updated = Timestamp(s.Updated)
+	b.Finished = Timestamp(s.Finished)
+	b.Queued = Timestamp(s.Queued)
+	b.Started = Timestamp(s.Started)
 }
 
 func encodeSpec(b *recordpb.Spec, s *request.Spec) *recordpb.Spec {
 	if b == nil {
 		b = &recordpb.Spec{}
 	}
-	b.Direction, b.Destination, b.Method = string(s.Direction), place.Literal(s.Destination.URL()), s.Method
+	b.Direction = string(s.Direction)
+	b.Destination = place.Literal(s.Destination.URL())
+	b.Method = s.Method
 	b.ShownDestination = ""
 	if s.Direction == request.Upload {
-		b.Destination, b.ShownDestination = "", shownURL(s.Destination.URL())
+		b.Destination = ""
+		b.ShownDestination = shownURL(s.Destination.URL())
 	}
-	b.Sha256, b.WantSha256 = s.SHA256, s.WantSHA256
+	b.Sha256 = s.SHA256
+	b.WantSha256 = s.WantSHA256
 	plainOptions.Encode(b, s)
 	b.DeclaredChecksum = s.Declared.String()
 	b.Size = sizeOf(s.Size)
-	b.IfExists, b.Priority, b.Cost = string(s.IfExists), string(s.Priority), string(s.Cost)
-	b.RateLimit, b.Retries = s.RateLimit, int32(s.Retries)
+	b.IfExists = string(s.IfExists)
+	b.Priority = string(s.Priority)
+	b.Cost = string(s.Cost)
+	b.RateLimit = s.RateLimit
+	b.Retries = int32(s.Retries)
 	b.Recoverable = b.Recoverable[:0]
 	for _, r := range s.Recoverable {
 		b.Recoverable = append(b.Recoverable, int32(r))
 	}
 	b.Labels = maps.Clone(s.Labels)
 	b.ShownSource = place.Literal(shownURL(s.Source.URL()))
-	b.BodySource, b.BodyPin = place.Literal(s.BodySource.URL()), encodePin(s.BodyPin)
-	b.ContinueFrom, b.Site = place.Literal(s.ContinueFrom.URL()), s.Site
+	b.BodySource = place.Literal(s.BodySource.URL())
+	b.BodyPin = encodePin(s.BodyPin)
+	b.ContinueFrom = place.Literal(s.ContinueFrom.URL())
+	b.Site = s.Site
 	b.Previous = place.Literal(s.Previous.URL())
-	b.SourceAccount, b.DestinationAccount = encodeAccount(s.Source.Account), encodeAccount(s.Destination.Account)
-	b.LocalSettings, b.IdentitySettings = s.Settings.Local, s.Settings.Identity
+	b.SourceAccount = encodeAccount(s.Source.Account)
+	b.DestinationAccount = encodeAccount(s.Destination.Account)
+	b.LocalSettings = s.Settings.Local
+	b.IdentitySettings = s.Settings.Identity
 	b.AttentionTtlMs = s.AttentionTTL.Milliseconds()
-	b.Notifications, b.StartTime, b.Traceparent = encodeNotifications(s.Notifications), Timestamp(s.Start), s.Traceparent
+	b.Notifications = encodeNotifications(s.Notifications)
+	b.StartTime = Timestamp(s.Start)
+	b.Traceparent = s.Traceparent
 	b.CreatedBy = s.CreatedBy
 	return b
 }
@@ -135,16 +168,31 @@ func encodeGeneration(b *recordpb.Generation, g *transfer.Generation) *recordpb.
 	if b == nil {
 		b = &recordpb.Generation{}
 	}
-	b.Number, b.Source = int32(g.Number), int32(g.Source)
-	b.Etag, b.LastModified, b.Date = g.Validator.ETag, g.Validator.LastModified, Timestamp(g.Validator.Date)
-	b.Size, b.PartSize, b.Growing = sizeOf(g.Plan.Size), g.Plan.PartSize, g.Plan.Growing
-	b.Encoding, b.Resource, b.Revision = g.Validator.Encoding, g.Validator.Resource, g.Validator.Revision
-	b.Resumable, b.Mixed, b.Copied, b.Token = g.Resumable, g.Mixed, g.Copied, g.Token
+	b.Number = int32(g.Number)
+	b.Source = int32(g.Source)
+	b.Etag = g.Validator.ETag
+	b.LastModified = g.Validator.LastModified
+	b.Date = Timestamp(g.Validator.Date)
+	b.Size = sizeOf(g.Plan.Size)
+	b.PartSize = g.Plan.PartSize
+	b.Growing = g.Plan.Growing
+	b.Encoding = g.Validator.Encoding
+	b.Resource = g.Validator.Resource
+	b.Revision = g.Validator.Revision
+	b.Resumable = g.Resumable
+	b.Mixed = g.Mixed
+	b.Copied = g.Copied
+	b.Token = g.Token
 	b.ServerSide = g.ServerSide
 	b.Upload = &recordpb.Upload{Name: g.Upload.Name, Id: g.Upload.ID}
-	b.Parts, b.Begun = encodeParts(g.Ledger.Parts()), encodeParts(g.Ledger.Beginnings())
-	b.Hashed, b.HashedBytes, b.ServerChecksum = g.Hashed, g.HashedBytes, g.ServerChecksum.String()
-	b.Stored, b.Warning, b.SpoolPin = g.Stored, EncodeError(g.Warning), encodePin(g.SpoolPin)
+	b.Parts = encodeParts(g.Ledger.Parts())
+	b.Begun = encodeParts(g.Ledger.Beginnings())
+	b.Hashed = g.Hashed
+	b.HashedBytes = g.HashedBytes
+	b.ServerChecksum = g.ServerChecksum.String()
+	b.Stored = g.Stored
+	b.Warning = EncodeError(g.Warning)
+	b.SpoolPin = encodePin(g.SpoolPin)
 	return b
 }
 
@@ -200,7 +248,8 @@ func decodeState(b *recordpb.Transfer, secret *recordpb.Secret) *transfer.State 
 		Created: FromTimestamp(b.Created), Updated: FromTimestamp(b.Updated), Finished: FromTimestamp(b.Finished),
 		Queued: FromTimestamp(b.Queued), Started: FromTimestamp(b.Started),
 	}
-	s.Spec.ID, s.Suspicion = b.Id, decodeSuspicion(b.Suspicion)
+	s.Spec.ID = b.Id
+	s.Suspicion = decodeSuspicion(b.Suspicion)
 	for _, p := range b.Pauses {
 		s.Pauses = append(s.Pauses, transfer.PauseReason(p))
 	}

@@ -99,7 +99,8 @@ func (w *Store) List(ctx context.Context, prefix, after string) ([]string, error
 
 // WriteOnce is Write without retries.
 func (w *Store) WriteOnce(ctx context.Context, key string, old storage.Version, body []byte) (storage.Version, error) {
-	op, began := "update", time.Now()
+	op := "update"
+	began := time.Now()
 	var version storage.Version
 	var err error
 	if old == "" {

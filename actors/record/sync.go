@@ -93,9 +93,15 @@ func decodeSyncSpec(b *recordpb.SyncSpec) *syncs.Spec {
 // EncodeSync returns the record body of a state.
 func EncodeSync(s *syncs.State, sealed syncs.Sealed) *recordpb.Sync {
 	b := &recordpb.Sync{Sealed: sealed.Sync, Draft: s.Draft}
-	b.Id, b.Created, b.Updated, b.Paused = s.Spec.Name, Timestamp(s.Created), Timestamp(s.Updated), s.Paused
-	b.Index, b.LastSuccess, b.NextRun = pages.TableProto(s.Index), Timestamp(s.LastSuccess), Timestamp(s.NextRun)
-	b.Queued, b.Dropped = s.Queued, s.Dropped
+	b.Id = s.Spec.Name
+	b.Created = Timestamp(s.Created)
+	b.Updated = Timestamp(s.Updated)
+	b.Paused = s.Paused
+	b.Index = pages.TableProto(s.Index)
+	b.LastSuccess = Timestamp(s.LastSuccess)
+	b.NextRun = Timestamp(s.NextRun)
+	b.Queued = s.Queued
+	b.Dropped = s.Dropped
 	b.QueuedRun = s.QueuedRun
 	b.Interrupted = s.Interrupted
 	b.Runs = make([]*recordpb.SyncRun, len(s.Runs))

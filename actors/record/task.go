@@ -33,9 +33,14 @@ func storedTarget(t *task.Spec) string {
 
 // EncodePublicTask is EncodeTask without secrets.
 func EncodePublicTask(b *recordpb.Task, s *task.State) {
-	b.Id, b.Phase, b.Kind, b.Target = s.ID, string(s.Phase), string(s.Spec.Kind), s.Spec.Target()
-	b.CompletionGroup, b.Transfer = s.CompletionGroup, s.Transfer
-	b.Attempts, b.Planned = int32(s.Attempts), int32(s.Planned)
+	b.Id = s.ID
+	b.Phase = string(s.Phase)
+	b.Kind = string(s.Spec.Kind)
+	b.Target = s.Spec.Target()
+	b.CompletionGroup = s.CompletionGroup
+	b.Transfer = s.Transfer
+	b.Attempts = int32(s.Attempts)
+	b.Planned = int32(s.Planned)
 	b.History = make([]*recordpb.TaskAttempt, len(s.History))
 	for i, a := range s.History {
 		b.History[i] = &recordpb.TaskAttempt{
@@ -47,7 +52,9 @@ func EncodePublicTask(b *recordpb.Task, s *task.State) {
 		}
 	}
 	b.NotBefore = Timestamp(s.NotBefore)
-	b.Created, b.Updated, b.Finished = Timestamp(s.Created), Timestamp(s.Updated), Timestamp(s.Finished)
+	b.Created = Timestamp(s.Created)
+	b.Updated = Timestamp(s.Updated)
+	b.Finished = Timestamp(s.Finished)
 	b.Error = EncodeError(s.Err)
 	b.Submitted = slices.Clone(s.Submitted)
 }

@@ -19,7 +19,8 @@ const TeamsKey = "teams"
 
 // DecodeTeams decodes the record of teams. It fails with store.corrupt if the record is damaged.
 func DecodeTeams(stored []byte) (*recordpb.Teams, error) {
-	envelope, m := &recordpb.TeamsEnvelope{}, &recordpb.Teams{}
+	envelope := &recordpb.TeamsEnvelope{}
+	m := &recordpb.Teams{}
 	err := proto.Unmarshal(stored, envelope)
 	sum := sha256.Sum256(envelope.GetBody())
 	if err != nil || !bytes.Equal(sum[:], envelope.GetChecksum()) || proto.Unmarshal(envelope.GetBody(), m) != nil {

@@ -128,7 +128,8 @@ func (r *stored) enclose(m proto.Message, format uint32, owner *recordpb.Owner, 
 
 // Wrote sets version and envelope after a successful write.
 func (r *stored) Wrote(env *recordpb.Envelope, v storage.Version) {
-	r.Envelope, r.Version = env, v
+	r.Envelope = env
+	r.Version = v
 	r.Envelope.Body = nil
 }
 
@@ -219,7 +220,9 @@ func (r *Transfer) Snapshot() *Snapshot {
 
 // Identify sets the fields of a snapshot that identify the owner and the record's last write.
 func (r *Transfer) Identify(snap *Snapshot) {
-	snap.Node, snap.Epoch, snap.Sequence = r.Envelope.GetOwner().GetNode(), r.Envelope.GetEpoch(), r.Envelope.GetSequence()
+	snap.Node = r.Envelope.GetOwner().GetNode()
+	snap.Epoch = r.Envelope.GetEpoch()
+	snap.Sequence = r.Envelope.GetSequence()
 	snap.ETag = r.ETag()
 }
 

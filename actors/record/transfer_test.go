@@ -154,7 +154,8 @@ var anyState = rapid.Custom(func(t *rapid.T) transfer.State {
 		Queued: anyTime.Draw(t, "queued"), Started: anyTime.Draw(t, "started"),
 	}
 	if rapid.Bool().Draw(t, "has crc") {
-		s.CRC64, s.HasCRC64 = rapid.Uint64().Draw(t, "crc"), true
+		s.CRC64 = rapid.Uint64().Draw(t, "crc")
+		s.HasCRC64 = true
 	}
 	if rapid.Bool().Draw(t, "has error") {
 		s.Err = &errcode.Error{
@@ -186,7 +187,8 @@ func TestStateRoundTrip(t *testing.T) {
 				t.Fatal(err)
 			}
 			got := *read.State()
-			a, b := show(got), show(state)
+			a := show(got)
+			b := show(state)
 			if a != b {
 				t.Fatalf("read back\n%s\nwritten\n%s", a, b)
 			}

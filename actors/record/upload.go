@@ -26,7 +26,8 @@ func secretOf(s *transfer.State) *recordpb.Secret {
 	if !isZero(s.Session) {
 		out.Session = encodeSession(&s.Session)
 	}
-	out.Answer, out.Garbage = s.Answer, encodeUploads(s.Garbage)
+	out.Answer = s.Answer
+	out.Garbage = encodeUploads(s.Garbage)
 	return out
 }
 
@@ -170,12 +171,16 @@ func decodeUploads(list []*recordpb.Upload) (out []transfer.UploadRef) {
 
 // decodeSending decodes the fields of uploads.
 func decodeSending(s *transfer.State, b *recordpb.Transfer, secret *recordpb.Secret) {
-	s.SessionsLost, s.MaybeDuplicate, s.Spool = int(b.GetSessionsLost()), b.GetMaybeDuplicate(), b.GetSpool()
+	s.SessionsLost = int(b.GetSessionsLost())
+	s.MaybeDuplicate = b.GetMaybeDuplicate()
+	s.Spool = b.GetSpool()
 	if s.Spec.Direction != request.Upload {
 		return
 	}
 	s.AnswerSize = fromSize(b.AnswerSize)
-	s.Session, s.Answer, s.Garbage = decodeSession(secret.GetSession()), secret.GetAnswer(), decodeUploads(secret.GetGarbage())
+	s.Session = decodeSession(secret.GetSession())
+	s.Answer = secret.GetAnswer()
+	s.Garbage = decodeUploads(secret.GetGarbage())
 }
 
 // ShownDestination returns the destination without secrets.
@@ -190,7 +195,8 @@ func ShownDestination(s *request.Spec) string {
 // without their queries and, if answer is set, the server's response.
 func shownSecret(s *transfer.State, answer bool) *recordpb.Secret {
 	out := &recordpb.Secret{Outgoing: encodeOutgoing(&s.Spec.Outgoing), Session: encodeSession(&s.Session)}
-	o, at := out.Outgoing, out.Session
+	o := out.Outgoing
+	at := out.Session
 	o.PartUrls = nil
 	for _, url := range []*string{&o.CompleteUrl, &o.AbortUrl, &o.ObjectUrl, &at.Url} {
 		*url = shownURL(*url)

@@ -70,14 +70,22 @@ func fullState(d request.Direction) transfer.State {
 	n := 0
 	full(reflect.ValueOf(&s).Elem(), &n)
 	s.Spec.Direction = d
-	s.Traits, s.Resolving, s.Announcing = transfer.Traits{}, false, false
-	s.Persisted, s.PersistedBytes, s.Gen.Found = time.Time{}, 0, false
-	s.Err.Err, s.Err.Op = nil, "op"
+	s.Traits = transfer.Traits{}
+	s.Resolving = false
+	s.Announcing = false
+	s.Persisted = time.Time{}
+	s.PersistedBytes = 0
+	s.Gen.Found = false
+	s.Err.Err = nil
+	s.Err.Op = "op"
 	for i := range s.History {
 		s.History[i].Err.Err = nil
 	}
 	if d == request.Download {
-		s.Spec.Outgoing, s.Session, s.Answer, s.AnswerSize = request.Outgoing{}, outgoing.Session{}, nil, 0
+		s.Spec.Outgoing = request.Outgoing{}
+		s.Session = outgoing.Session{}
+		s.Answer = nil
+		s.AnswerSize = 0
 		s.Spec.Destination.Headers = nil // a store takes neither
 		s.Spec.Destination.Network = place.Network{}
 	}
@@ -103,7 +111,8 @@ func TestEveryFieldIsRecorded(t *testing.T) {
 		if !reflect.DeepEqual(got.Spec, state.Spec) {
 			t.Errorf("%s: read back\n%+v\nwritten\n%+v", d, got.Spec, state.Spec)
 		}
-		a, b := strings.Split(showDeep(got), "\n"), strings.Split(showDeep(state), "\n")
+		a := strings.Split(showDeep(got), "\n")
+		b := strings.Split(showDeep(state), "\n")
 		for i := range b {
 			if a[i] != b[i] {
 				t.Errorf("%s: read back\n%s\nwritten\n%s", d, a[i], b[i])
@@ -121,7 +130,8 @@ func showDeep(s transfer.State) string {
 		fmt.Fprintf(&out, "%+v\n", a)
 	}
 	fmt.Fprintf(&out, "error: %+v\n", *s.Err)
-	s.History, s.Err = nil, nil
+	s.History = nil
+	s.Err = nil
 	return out.String() + show(s)
 }
 
@@ -269,6 +279,8 @@ func drawSending(t *rapid.T, s *transfer.State) {
 	for n := range rapid.IntRange(0, 3).Draw(t, "session parts") {
 		s.Session.Parts = append(s.Session.Parts, outgoing.SessionPart{Number: n + 1, Ref: anyWord.Draw(t, "ref"), CRC64: rapid.Uint64().Draw(t, "part crc")})
 	}
-	s.SessionsLost, s.MaybeDuplicate = anyInt.Draw(t, "lost"), rapid.Bool().Draw(t, "duplicate")
-	s.Answer, s.AnswerSize = rapid.SliceOfN(rapid.Byte(), 0, 20).Draw(t, "answer"), anySize.Draw(t, "answer size")
+	s.SessionsLost = anyInt.Draw(t, "lost")
+	s.MaybeDuplicate = rapid.Bool().Draw(t, "duplicate")
+	s.Answer = rapid.SliceOfN(rapid.Byte(), 0, 20).Draw(t, "answer")
+	s.AnswerSize = anySize.Draw(t, "answer size")
 }

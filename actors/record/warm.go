@@ -47,14 +47,16 @@ func (w *Store) WarmSets(ctx context.Context, ns, after string, limit int) ([]st
 // waits for the listing and returns the keys that belong to a shard. The keys are incomplete only
 // if ctx has ended.
 func (w *Store) ListWarmKeys(ctx context.Context) func(shard int) []string {
-	byShard, done := map[int][]string{}, make(chan struct{})
+	byShard := map[int][]string{}
+	done := make(chan struct{})
 	panics.Go(ctx, func() {
 		defer close(done)
 		for after := ""; ; {
 			keys, err := w.List(ctx, WarmPrefix, after)
 			for _, key := range keys {
 				n := ShardOf(IDOfKey(key))
-				byShard[n], after = append(byShard[n], key), key
+				byShard[n] = append(byShard[n], key)
+				after = key
 			}
 			if err != nil || len(keys) < ListPage {
 				return
@@ -119,18 +121,32 @@ func OpenWarmSetChange(c *recordpb.WarmSetChange, name string, sealer Sealer) (s
 }
 
 func encodeWarm(m *recordpb.WarmState, s *warm.State) {
-	m.Download, m.DownloadSecret = encodeSpec(m.Download, &s.Spec.Download), secretOfSpec(&s.Spec.Download)
-	m.List, m.Group, m.Task = s.Spec.List, &recordpb.CompletionGroup{}, nil
+	m.Download = encodeSpec(m.Download, &s.Spec.Download)
+	m.DownloadSecret = secretOfSpec(&s.Spec.Download)
+	m.List = s.Spec.List
+	m.Group = &recordpb.CompletionGroup{}
+	m.Task = nil
 	EncodePublicCompletion(m.Group, &completion.State{Spec: s.Spec.Group})
 	if s.Spec.Group.Task != nil {
 		m.Task = encodeTaskSpec(s.Spec.Group.Task)
 	}
-	m.EveryMs, m.Cron = s.Spec.Every.Milliseconds(), s.Spec.Cron
-	m.MaxItems, m.MaxBytes, m.Keep = int32(s.Spec.MaxItems), s.Spec.MaxBytes, int32(s.Spec.Keep)
-	m.Run, m.Running, m.Fetching, m.LeftOut, m.Error = s.Run, s.Running, s.Fetching, int32(s.Omitted), EncodeError(s.Err)
-	m.Created, m.Started, m.Ended = Timestamp(s.Created), Timestamp(s.Started), Timestamp(s.Ended)
-	m.ListWarnings, m.Obsolete = s.ListWarnings, slices.Clone(s.Obsolete)
-	m.Succeeded, m.Next = Timestamp(s.Succeeded), Timestamp(s.Next)
+	m.EveryMs = s.Spec.Every.Milliseconds()
+	m.Cron = s.Spec.Cron
+	m.MaxItems = int32(s.Spec.MaxItems)
+	m.MaxBytes = s.Spec.MaxBytes
+	m.Keep = int32(s.Spec.Keep)
+	m.Run = s.Run
+	m.Running = s.Running
+	m.Fetching = s.Fetching
+	m.LeftOut = int32(s.Omitted)
+	m.Error = EncodeError(s.Err)
+	m.Created = Timestamp(s.Created)
+	m.Started = Timestamp(s.Started)
+	m.Ended = Timestamp(s.Ended)
+	m.ListWarnings = s.ListWarnings
+	m.Obsolete = slices.Clone(s.Obsolete)
+	m.Succeeded = Timestamp(s.Succeeded)
+	m.Next = Timestamp(s.Next)
 	m.Items = make([]*recordpb.WarmItem, len(s.Items))
 	for i := range s.Items {
 		item := &s.Items[i]
@@ -198,7 +214,8 @@ func decodeWarmVersion(m *recordpb.WarmVersion) warm.Version {
 // SameWarmSet reports whether two specs are equivalent. A webhook without a secret matches a
 // webhook with any secret.
 func SameWarmSet(a, b *warm.Spec) bool {
-	x, y := &recordpb.WarmState{}, &recordpb.WarmState{}
+	x := &recordpb.WarmState{}
+	y := &recordpb.WarmState{}
 	plain := [2]warm.Spec{*a, *b}
 	for i := range plain {
 		plain[i].Group.Task = nil

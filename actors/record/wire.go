@@ -184,7 +184,8 @@ func updateEvent(id string, u *clusterpb.Update, sealer Sealer) (transfer.Event,
 func EncodeSnapshot(s *Snapshot, sealer Sealer, answer bool) *clusterpb.Snapshot {
 	state := s.State
 	ranges := state.Gen.Ledger.Ranges()
-	state.Gen.Ledger, state.Gen.Hashed = parts.Ledger{}, nil
+	state.Gen.Ledger = parts.Ledger{}
+	state.Gen.Hashed = nil
 	out := &clusterpb.Snapshot{
 		Transfer: &recordpb.Transfer{}, Source: place.Literal(shownURL(state.Spec.Source.URL())),
 		Node: s.Node, Epoch: s.Epoch, Sequence: s.Sequence, Etag: s.ETag, InFlight: s.InFlight, OnWire: s.OnWire,
@@ -214,7 +215,9 @@ func DecodeSnapshot(w *clusterpb.Snapshot, sealer Sealer) *Snapshot {
 			secret = opened
 		}
 	}
-	secret.Source, secret.Mirrors, secret.ResolverUrl = w.GetSource(), w.GetMirrors(), w.GetResolver()
+	secret.Source = w.GetSource()
+	secret.Mirrors = w.GetMirrors()
+	secret.ResolverUrl = w.GetResolver()
 	out := &Snapshot{
 		State: *decodeState(w.GetTransfer(), secret),
 		Node:  w.GetNode(), Epoch: w.GetEpoch(), Sequence: w.GetSequence(), ETag: w.GetEtag(), InFlight: w.GetInFlight(), OnWire: w.GetOnWire(),

@@ -18,8 +18,14 @@ import (
 // TestCommandsTravel checks that a command sent between nodes is decoded unchanged, and that no
 // secret is readable in transit.
 func TestCommandsTravel(t *testing.T) {
-	at, yes, group, cost := time.Unix(1, 2).UTC(), true, "g", request.CostAlways
-	rate, low, source, all := int64(7), request.PriorityLow, "https://h/SECRET", []place.Header{{Name: "X", Value: "SECRET"}}
+	at := time.Unix(1, 2).UTC()
+	yes := true
+	group := "g"
+	cost := request.CostAlways
+	rate := int64(7)
+	low := request.PriorityLow
+	source := "https://h/SECRET"
+	all := []place.Header{{Name: "X", Value: "SECRET"}}
 	events := []transfer.Event{
 		transfer.Start{},
 		transfer.Pause{},

@@ -134,7 +134,8 @@ var code = regexp.MustCompile(`^[a-z][a-z0-9_]*(\.[a-z0-9_]+)+$`)
 // errorsHaveCodes checks promise S8: each error has a stable code that names its cause.
 func errorsHaveCodes(v *view) Result {
 	var r Result
-	calls, failed := 0, 0
+	calls := 0
+	failed := 0
 	for _, e := range v.Calls {
 		c := e.Call
 		if c.Outcome != history.Refused {

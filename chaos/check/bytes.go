@@ -26,7 +26,8 @@ func bytesRight(v *view) Result {
 	var r Result
 	judged := 0
 	for _, id := range slices.Sorted(maps.Keys(v.accepted)) {
-		a, e := v.accepted[id], looks[id]
+		a := v.accepted[id]
+		e := looks[id]
 		if e == nil || a.shown == nil || a.shown.Status != "COMPLETED" {
 			continue
 		}

@@ -12,7 +12,8 @@ import (
 // Helpers for writing histories in these tests. Times are in seconds.
 
 func at(s float64, e history.Event) history.Event {
-	e.At, e.End = time.Duration(s*float64(time.Second)), time.Duration((s+0.1)*float64(time.Second))
+	e.At = time.Duration(s * float64(time.Second))
+	e.End = time.Duration((s + 0.1) * float64(time.Second))
 	e.Node = "a"
 	return e
 }
@@ -30,7 +31,9 @@ func shown(s float64, id, status, code string) history.Event {
 }
 
 func look(s float64, l history.Look) history.Event {
-	l.ID, l.There, l.Final = "t", true, true
+	l.ID = "t"
+	l.There = true
+	l.Final = true
 	return at(s, history.Event{Look: &l})
 }
 

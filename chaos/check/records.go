@@ -115,7 +115,8 @@ func (v *view) takeovers(node string, at time.Duration) (took []float64) {
 		if next < 1 {
 			continue
 		}
-		last, claim := writes[next-1].Store, writes[next]
+		last := writes[next-1].Store
+		claim := writes[next]
 		if last.Owner == node && last.Phase == "RUNNING" && !last.Released && claim.Store.Epoch > last.Epoch {
 			took = append(took, (claim.End - at).Seconds())
 		}

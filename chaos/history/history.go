@@ -95,7 +95,10 @@ func (h *History) live() {
 		case StepReady:
 			last.Ready = e.At
 		case StepEnd:
-			last.End, last.Ended, last.Code, last.Wanted = e.At, true, e.Process.Code, e.Process.Wanted
+			last.End = e.At
+			last.Ended = true
+			last.Code = e.Process.Code
+			last.Wanted = e.Process.Wanted
 		}
 	}
 }

@@ -113,7 +113,8 @@ func (c *Cluster) Add() (*Node, error) {
 		return nil, err
 	}
 	state, env := c.opts.Store(number)
-	n.state, n.env = state, append([]string{"HOME=" + c.opts.Folder, "XDG_DATA_HOME=" + c.opts.Folder}, env...)
+	n.state = state
+	n.env = append([]string{"HOME=" + c.opts.Folder, "XDG_DATA_HOME=" + c.opts.Folder}, env...)
 	if n.Client, err = client.New(client.Config{Servers: []string{n.URL()}, CallTimeout: 10 * time.Second}); err != nil {
 		return nil, err
 	}

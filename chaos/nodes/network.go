@@ -82,7 +82,8 @@ func (n *Network) build(ctx context.Context) error {
 		"ip link set " + n.name + " up",
 	}
 	for i := 1; i <= n.nodes; i++ {
-		ns, port := n.namespace(i), fmt.Sprintf("port%d", i)
+		ns := n.namespace(i)
+		port := fmt.Sprintf("port%d", i)
 		lines = append(lines,
 			"ip netns add "+ns,
 			"ip -n "+ns+" link add uplink type veth peer name "+port+" netns "+n.hub(),

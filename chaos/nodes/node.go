@@ -110,7 +110,9 @@ func (n *Node) launch() error {
 	if err != nil {
 		return fmt.Errorf("start %s: %w", n.Name, err)
 	}
-	n.proc, n.paused, n.wanted = proc, false, false
+	n.proc = proc
+	n.paused = false
+	n.wanted = false
 	n.rec.Add(history.Event{Node: n.Name, Life: n.lives, Process: &history.Process{Step: history.StepStart}})
 	go n.recordEnd(proc, n.lives)
 	return nil

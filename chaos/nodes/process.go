@@ -79,14 +79,16 @@ func (o *output) String() string {
 // the command is killed when this process ends for any reason.
 func Start(bin string, args, env []string) (*Process, error) {
 	p := &Process{cmd: exec.Command(bin, args...), done: make(chan struct{})}
-	p.cmd.Stdout, p.cmd.Stderr = &p.stdout, &p.stderr
+	p.cmd.Stdout = &p.stdout
+	p.cmd.Stderr = &p.stderr
 	return p, p.start(env)
 }
 
 // StartTo is like Start, but writes the output to a file instead of collecting it.
 func StartTo(file *os.File, bin string, args, env []string) (*Process, error) {
 	p := &Process{cmd: exec.Command(bin, args...), done: make(chan struct{})}
-	p.cmd.Stdout, p.cmd.Stderr = file, file
+	p.cmd.Stdout = file
+	p.cmd.Stderr = file
 	return p, p.start(env)
 }
 

@@ -26,7 +26,9 @@ func BuildCommit(ctx context.Context, folder, commit string) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("find commit %s: %w", commit, ErrNoHistory)
 	}
-	source, archive, bin := filepath.Join(folder, commit), filepath.Join(folder, commit+".tar"), filepath.Join(folder, "godwit-"+commit)
+	source := filepath.Join(folder, commit)
+	archive := filepath.Join(folder, commit+".tar")
+	bin := filepath.Join(folder, "godwit-"+commit)
 	if err := os.MkdirAll(source, 0o700); err != nil {
 		return "", fmt.Errorf("build commit %s: %w", commit, err)
 	}

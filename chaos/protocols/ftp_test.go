@@ -182,7 +182,9 @@ func (f *ftpSession) passive(command string) {
 }
 
 func (f *ftpSession) retrieve(s *scenario) {
-	at, opened, data := f.offset, s.current(), f.data
+	at := f.offset
+	opened := s.current()
+	data := f.data
 	f.offset = 0
 	if s.announces() {
 		f.reply("150 sending (%d bytes)", len(s.versions[opened]))

@@ -103,7 +103,8 @@ func (f *ftpSession) receive(s *scenario, name string, appends bool) {
 	s.mu.Unlock()
 	f.offset = 0
 	f.reply("150 receiving")
-	status, block := 226, make([]byte, 16<<10)
+	status := 226
+	block := make([]byte, 16<<10)
 	for at := len(kept); ; {
 		n, err := f.data.Read(block)
 		passed, cut := s.move(int64(at), int64(n))

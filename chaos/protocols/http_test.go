@@ -37,7 +37,8 @@ var httpDown = subject{
 	start: func(w *world, cfg *actors.Config) func(*scenario, *request.Spec) {
 		var signatures atomic.Int64
 		url := w.serveHTTP(func(rw http.ResponseWriter, r *http.Request, s *scenario) {
-			version, tagged := s.current(), s.current()
+			version := s.current()
+			tagged := s.current()
 			if s.redirects() {
 				number, found := strings.CutPrefix(r.URL.Path, "/"+s.name+"/v")
 				if !found {
@@ -46,7 +47,8 @@ var httpDown = subject{
 					http.Redirect(rw, r, fmt.Sprintf("/%s/v%d/file%s?signature=%d", s.name, version, name, signatures.Add(1)), http.StatusFound)
 					return
 				}
-				version, tagged = int(number[0]-'0'), 0
+				version = int(number[0] - '0')
+				tagged = 0
 			}
 			serveRange(rw, r, s, version, tagged)
 		})
@@ -82,7 +84,8 @@ func (w *world) serveHTTP(handle func(http.ResponseWriter, *http.Request, *scena
 // serveRange responds with the content of the given version of the source, but with the ETag and
 // Last-Modified of the version tagged.
 func serveRange(rw http.ResponseWriter, r *http.Request, s *scenario, version, tagged int) {
-	size, header := int64(len(s.versions[version])), rw.Header()
+	size := int64(len(s.versions[version]))
+	header := rw.Header()
 	if !s.refuses("validators") {
 		if s.sendsETag() {
 			header.Set("ETag", fmt.Sprintf(`"%d"`, tagged))
@@ -91,20 +94,24 @@ func serveRange(rw http.ResponseWriter, r *http.Request, s *scenario, version, t
 			header.Set("Last-Modified", modified.UTC().Format(http.TimeFormat))
 		}
 	}
-	first, last, status := int64(0), size-1, http.StatusOK
+	first := int64(0)
+	last := size - 1
+	status := http.StatusOK
 	condition := r.Header.Get("If-Range")
 	holds := condition == "" || condition == header.Get("ETag") || condition == header.Get("Last-Modified")
 	if n, _ := fmt.Sscanf(r.Header.Get("Range"), "bytes=%d-%d", &first, &last); n > 0 && s.refuses("Range") {
 		rw.WriteHeader([]int{http.StatusBadRequest, http.StatusRequestedRangeNotSatisfiable, http.StatusNotImplemented}[s.Variant/20])
 		return
 	} else if n == 0 || !holds || s.refuses("Range ignored") || size == 0 {
-		first, last = 0, size-1
+		first = 0
+		last = size - 1
 	} else if first >= size {
 		header.Set("Content-Range", fmt.Sprint("bytes */", size))
 		rw.WriteHeader(http.StatusRequestedRangeNotSatisfiable)
 		return
 	} else {
-		last, status = min(last, size-1), http.StatusPartialContent
+		last = min(last, size-1)
+		status = http.StatusPartialContent
 		header.Set("Content-Range", fmt.Sprintf("bytes %d-%d/%s", first, last, reportedTotal(s, first, size)))
 	}
 	header.Set("Content-Type", "application/octet-stream")
@@ -170,7 +177,8 @@ var httpUp = subject{
 		cfg.Backends.Register(web.New(routes).Bind, "http", "https")
 		w.result = func(s *scenario) ([]byte, bool) { return s.uploaded(s.name) }
 		return func(s *scenario, spec *request.Spec) {
-			spec.Destination.Place, spec.Outgoing.Protocol = place.Of(url+"/"+s.name), outgoing.ProtocolPut
+			spec.Destination.Place = place.Of(url + "/" + s.name)
+			spec.Outgoing.Protocol = outgoing.ProtocolPut
 			if s.speaksTus() {
 				spec.Outgoing.Protocol = outgoing.ProtocolTus
 			}

@@ -142,12 +142,14 @@ func (p subject) play(w *world, sys *actors.System, s *scenario, address func(*s
 		spec.SHA256 = hex.EncodeToString(sum[:])
 	}
 	if p.upload {
-		spec.Direction, spec.Source.Place = request.Upload, place.Of("file://"+local)
+		spec.Direction = request.Upload
+		spec.Source.Place = place.Of("file://" + local)
 		if err := writeSource(s, local); err != nil {
 			return false, err
 		}
 	} else {
-		spec.Destination.Place, spec.PartSize = place.Of("file://"+local), partSize
+		spec.Destination.Place = place.Of("file://" + local)
+		spec.PartSize = partSize
 	}
 	address(s, &spec)
 	state, err := transferOnce(w.Context(), sys, spec)

@@ -84,7 +84,8 @@ var s3Up = subject{
 		store := s3test.NewServer()
 		useS3(w, cfg, w.serveHTTP(func(rw http.ResponseWriter, r *http.Request, s *scenario) { serveS3(rw, r, s, store) }))
 		w.result = func(s *scenario) ([]byte, bool) {
-			got, url := httptest.NewRecorder(), "/"+s.name+"/object"
+			got := httptest.NewRecorder()
+			url := "/" + s.name + "/object"
 			store.ServeHTTP(got, httptest.NewRequest(http.MethodGet, url, nil))
 			store.ServeHTTP(httptest.NewRecorder(), httptest.NewRequest(http.MethodDelete, url, nil))
 			return got.Body.Bytes(), got.Code == http.StatusOK
@@ -98,7 +99,8 @@ var listedSize = regexp.MustCompile(`<Size>\d+</Size>`)
 
 // serveS3 passes a request on to the store. A cut loses the request, or only its response.
 func serveS3(rw http.ResponseWriter, r *http.Request, s *scenario, store http.Handler) {
-	operation, query := r.Method, r.URL.Query()
+	operation := r.Method
+	query := r.URL.Query()
 	if r.Method == http.MethodGet && query.Has("uploadId") {
 		operation = "ListParts"
 	} else if r.Method == http.MethodGet && query.Has("uploads") {

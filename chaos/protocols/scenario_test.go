@@ -85,10 +85,13 @@ func drawFaults(r *rand.Rand, size int64, optional []string) faults {
 		f.TimeLie = pick(r, absent, recent, future, unstable)
 	}
 	if r.IntN(3) == 0 {
-		f.ChangeAfter, f.NewSize, f.InPlace = offset(r, f.Size), pick(r, f.Size, f.Size, drawSize(r)), r.IntN(2) == 0
+		f.ChangeAfter = offset(r, f.Size)
+		f.NewSize = pick(r, f.Size, f.Size, drawSize(r))
+		f.InPlace = r.IntN(2) == 0
 	}
 	if r.IntN(3) == 0 {
-		f.Refuse, f.RefuseNth = pick(r, optional...), pick(r, 0, 0, 1, 2, 3)
+		f.Refuse = pick(r, optional...)
+		f.RefuseNth = pick(r, 0, 0, 1, 2, 3)
 	}
 	return f
 }
@@ -153,7 +156,8 @@ func (s *scenario) move(from, n int64) (passed int64, cut bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if i := slices.IndexFunc(s.cuts, func(at int64) bool { return from <= at && at <= from+n }); i >= 0 {
-		n, cut = s.cuts[i]-from, true
+		n = s.cuts[i] - from
+		cut = true
 		s.cuts = slices.Delete(s.cuts, i, i+1)
 	}
 	s.moved += n

@@ -177,7 +177,9 @@ func (x *sftpSession) serve() {
 		if _, err := io.ReadFull(x.channel, packet); err != nil {
 			return
 		}
-		kind, id := packet.take(1)[0], packet.take(4) // the version, in the first packet
+		// the version, in the first packet
+		kind := packet.take(1)[0]
+		id := packet.take(4)
 		reply := sftpReply{kind: fxpVersion, body: ssh.Marshal(struct{ Name, Version string }{"posix-rename@openssh.com", "1"})}
 		if kind != fxpInit {
 			reply = x.handle(kind, packet)
@@ -256,13 +258,16 @@ func (x *sftpSession) deliver(s *scenario, name string, h *sftpHandle, packet fi
 }
 
 func attributes(s *scenario, size, version int) sftpReply {
-	flags, body := uint32(attrMode), []byte(nil)
+	flags := uint32(attrMode)
+	body := []byte(nil)
 	if reported := s.reportedSize(size); reported >= 0 {
-		flags, body = flags|attrSize, binary.BigEndian.AppendUint64(body, uint64(reported))
+		flags = flags | attrSize
+		body = binary.BigEndian.AppendUint64(body, uint64(reported))
 	}
 	body = binary.BigEndian.AppendUint32(body, 0o100644)
 	if modified := s.reportedTime(version); !modified.IsZero() {
-		flags, body = flags|attrTimes, binary.BigEndian.AppendUint64(body, uint64(modified.Unix())<<32|uint64(modified.Unix()))
+		flags = flags | attrTimes
+		body = binary.BigEndian.AppendUint64(body, uint64(modified.Unix())<<32|uint64(modified.Unix()))
 	}
 	return sftpReply{kind: fxpAttrs, body: append(binary.BigEndian.AppendUint32(nil, flags), body...)}
 }

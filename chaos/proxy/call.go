@@ -36,7 +36,8 @@ func (p *Proxy) read(node string, r *http.Request) *call {
 	name := bucket + "/" + key
 	c.seen.Key = name
 	if below, ok := strings.CutPrefix(name, p.opts.State+"/"); ok && p.opts.State != "" {
-		c.seen.Key, c.seen.Record = below, true
+		c.seen.Key = below
+		c.seen.Record = true
 	}
 	c.seen.Upload = q.Get("uploadId")
 	c.seen.Part, _ = strconv.Atoi(q.Get("partNumber"))
@@ -87,8 +88,10 @@ func (c *call) note(body []byte) {
 	if len(body) == 0 || proto.Unmarshal(body, &e) != nil || e.GetFormat() == 0 || xxhash.Sum64(e.GetBody()) != e.GetChecksum() {
 		return
 	}
-	c.seen.Epoch, c.seen.Released = e.GetEpoch(), e.GetOwner().GetReleased()
-	c.seen.Owner, c.seen.Incarnation = e.GetOwner().GetNode(), e.GetOwner().GetIncarnation()
+	c.seen.Epoch = e.GetEpoch()
+	c.seen.Released = e.GetOwner().GetReleased()
+	c.seen.Owner = e.GetOwner().GetNode()
+	c.seen.Incarnation = e.GetOwner().GetIncarnation()
 	var t recordv1.Transfer
 	if strings.Contains(c.seen.Key, "/t/") && proto.Unmarshal(e.GetBody(), &t) == nil {
 		c.seen.Phase = t.GetPhase()

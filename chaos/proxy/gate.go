@@ -140,7 +140,8 @@ func (g *gate) set(how Cut) error {
 func (g *gate) pass() {
 	for {
 		g.mu.Lock()
-		silent, healed := g.how == Silent, g.healed
+		silent := g.how == Silent
+		healed := g.healed
 		g.mu.Unlock()
 		if !silent {
 			return

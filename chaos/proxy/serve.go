@@ -172,7 +172,8 @@ func (p *Proxy) forward(c *call, rule *Rule) (answer, error) {
 func (p *Proxy) ask(r *http.Request, body io.Reader) (answer, error) {
 	ctx, cancel := context.WithTimeout(p.ctx, serverPatience)
 	u := *r.URL
-	u.Scheme, u.Host = p.server.Scheme, p.server.Host
+	u.Scheme = p.server.Scheme
+	u.Host = p.server.Host
 	out := (&http.Request{
 		Method: r.Method, URL: &u, Host: r.Host, Header: r.Header.Clone(), ContentLength: r.ContentLength,
 	}).WithContext(ctx)

@@ -105,7 +105,10 @@ func (o *Origin) Begin(f Fault, every int) bool {
 	if o.fault != "" {
 		return false
 	}
-	o.fault, o.every, o.number, o.hits = f, every, 0, nil
+	o.fault = f
+	o.every = every
+	o.number = 0
+	o.hits = nil
 	return true
 }
 
@@ -166,11 +169,14 @@ func (o *Origin) answer(w http.ResponseWriter, r *http.Request, s *served, e *hi
 	o.mu.Lock()
 	c := s.Content
 	o.mu.Unlock()
-	tag, h := fmt.Sprintf(`"%x-%d"`, c.Seed, c.Generation), w.Header()
+	tag := fmt.Sprintf(`"%x-%d"`, c.Seed, c.Generation)
+	h := w.Header()
 	h.Set("ETag", tag)
 	h.Set("Content-Type", "application/octet-stream")
 	e.Generation = int(c.Generation)
-	first, last, partial := int64(0), c.Size-1, false
+	first := int64(0)
+	last := c.Size - 1
+	partial := false
 	if asked := r.Header.Get("Range"); asked != "" && !s.whole && fault != Whole && cmp.Or(r.Header.Get("If-Range"), tag) == tag {
 		var ok bool
 		if first, last, ok = rangeOf(asked, c.Size); !ok {
@@ -184,7 +190,8 @@ func (o *Origin) answer(w http.ResponseWriter, r *http.Request, s *served, e *hi
 	if fault == Wrong && partial && first < last {
 		first++
 	}
-	e.Status, e.Offset = http.StatusOK, first
+	e.Status = http.StatusOK
+	e.Offset = first
 	if partial {
 		e.Status = http.StatusPartialContent
 		h.Set("Content-Range", fmt.Sprintf("bytes %d-%d/%d", first, last, c.Size))

@@ -98,7 +98,9 @@ func (r *Receiver) Expect(group string) {
 func (r *Receiver) Set(fault Reply, every int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.fault, r.every, r.number = fault, every, 0
+	r.fault = fault
+	r.every = every
+	r.number = 0
 }
 
 // ServeHTTP implements [http.Handler].
@@ -109,7 +111,8 @@ func (r *Receiver) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 		return // cut off; nothing was taken
 	}
 	d := r.take(req, body)
-	e.End, e.Delivery = r.rec.Now(), d
+	e.End = r.rec.Now()
+	e.Delivery = d
 	r.rec.Add(e)
 	switch Reply(d.Reply) {
 	case Taken:
@@ -129,7 +132,8 @@ func (r *Receiver) take(req *http.Request, body []byte) *history.Delivery {
 	d := &history.Delivery{Group: group, Webhook: req.Header.Get("webhook-id"), Reply: string(Taken), Members: map[string]string{}}
 	h := r.hooks[group]
 	if h == nil {
-		d.Reply, d.Wrong = string(Refused), "no group has this hook"
+		d.Reply = string(Refused)
+		d.Wrong = "no group has this hook"
 		return d
 	}
 	h.attempts++

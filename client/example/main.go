@@ -13,7 +13,9 @@ import (
 )
 
 func main() {
-	server, source, destination := os.Args[1], os.Args[2], os.Args[3]
+	server := os.Args[1]
+	source := os.Args[2]
+	destination := os.Args[3]
 	c, err := client.New(client.Config{Servers: []string{server}})
 	if err != nil {
 		log.Fatal(err)

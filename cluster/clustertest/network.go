@@ -245,7 +245,8 @@ func (n *Network) connect(host, addr string) (net.Conn, error) {
 	default:
 		return nil, &net.OpError{Op: "dial", Net: "tcp", Err: os.ErrDeadlineExceeded}
 	}
-	n.conns[near], n.conns[far] = true, true
+	n.conns[near] = true
+	n.conns[far] = true
 	return near, nil
 }
 

@@ -170,14 +170,22 @@ func (p *planner) plan(work []Work) (moves []Move, planned bool) {
 			from.surplus = 0
 			continue
 		}
-		weight, jobs := from.offer.Smallest, 1
+		weight := from.offer.Smallest
+		jobs := 1
 		if from.name == p.self {
-			weight, jobs = p.weight(work[at]), work[at].jobs()
+			weight = p.weight(work[at])
+			jobs = work[at].jobs()
 			moves = append(moves, Move{Shard: work[at].Shard, To: to.name})
 			work = slices.Delete(work, at, at+1)
 		}
-		from.surplus, from.atLeast, from.offer.Total, from.takes = from.surplus-weight, from.atLeast-weight, from.offer.Total-weight, false
-		to.shortfall, to.atMost, to.room, to.surplus = to.shortfall-weight, to.atMost+weight, to.room-jobs, 0
+		from.surplus -= weight
+		from.atLeast -= weight
+		from.offer.Total -= weight
+		from.takes = false
+		to.shortfall -= weight
+		to.atMost += weight
+		to.room -= jobs
+		to.surplus = 0
 		planned = true
 		n++
 	}

@@ -66,12 +66,16 @@ func (n *node) load() (placement.Load, []placement.Work) {
 	work := map[int]placement.Work{}
 	for _, j := range n.jobs {
 		w := work[j.shard]
-		w.Shard, w.Left, w.Remaining, l.Remaining = j.shard, time.Hour, w.Remaining+j.bytes, l.Remaining+j.bytes
+		w.Shard = j.shard
+		w.Left = time.Hour
+		w.Remaining += j.bytes
+		l.Remaining += j.bytes
 		switch {
 		case j.running:
 			w.Running++
 		case j.high:
-			w.Waiting, w.WaitingHigh = w.Waiting+1, w.WaitingHigh+1
+			w.Waiting++
+			w.WaitingHigh++
 		default:
 			w.Waiting++
 		}
@@ -91,20 +95,23 @@ func (n *node) load() (placement.Load, []placement.Work) {
 func (c model) round(t *testing.T) (all []placement.Move) {
 	t.Helper()
 	names := slices.Sorted(maps.Keys(c))
-	loads, work := map[string]placement.Load{}, map[string][]placement.Work{}
+	loads := map[string]placement.Load{}
+	work := map[string][]placement.Work{}
 	for name, n := range c {
 		n.admit()
 		loads[name], work[name] = n.load()
 	}
 	for _, name := range names {
 		for _, m := range placement.Balance(name, loads, work[name]) {
-			from, to := c[name], c[m.To]
+			from := c[name]
+			to := c[m.To]
 			if to == from || to.closed || !slices.ContainsFunc(work[name], func(w placement.Work) bool { return w.Shard == m.Shard }) {
 				t.Fatalf("%s makes the move %+v with the loads %+v", name, m, loads)
 			}
 			from.jobs = slices.DeleteFunc(from.jobs, func(j *job) bool {
 				if j.shard == m.Shard {
-					j.running, to.jobs = false, append(to.jobs, j)
+					to.jobs = append(to.jobs, j)
+					j.running = false
 				}
 				return j.shard == m.Shard
 			})
@@ -115,7 +122,9 @@ func (c model) round(t *testing.T) (all []placement.Move) {
 }
 
 func randomModel(r *rand.Rand, jobsPerShard int) model {
-	c, shard, limits := model{}, 0, r.IntN(3)
+	c := model{}
+	shard := 0
+	limits := r.IntN(3)
 	for i := range 2 + r.IntN(6) {
 		n := &node{slots: 1 + r.IntN(8), closed: r.IntN(12) == 0}
 		if limits == 1 || (limits == 2 && r.IntN(2) == 0) {
@@ -139,7 +148,8 @@ func randomModel(r *rand.Rand, jobsPerShard int) model {
 func TestBalanceConverges(t *testing.T) {
 	for seed := range seedtest.Seeds(600) {
 		jobsPerShard := 1 + int(seed%3)
-		c, moved := randomModel(rand.New(rand.NewPCG(seed, 0)), jobsPerShard), map[int]int{}
+		c := randomModel(rand.New(rand.NewPCG(seed, 0)), jobsPerShard)
+		moved := map[int]int{}
 		for round, moves := 0, c.round(t); len(moves) > 0; round, moves = round+1, c.round(t) {
 			for _, m := range moves {
 				moved[m.Shard]++

@@ -57,7 +57,8 @@ func (w Work) lasts(d time.Duration) bool { return w.Running == 0 || w.Left >= d
 func Offers(work []Work) (offers [measureCount]Offer) {
 	for i, m := range measures {
 		for _, w := range work {
-			weight, o := m.weight(w), &offers[i]
+			weight := m.weight(w)
+			o := &offers[i]
 			if weight > 0 {
 				if o.Total == 0 || weight < o.Smallest {
 					o.Smallest = weight
@@ -72,14 +73,16 @@ func Offers(work []Work) (offers [measureCount]Offer) {
 // Roomiest returns the node whose slots are least in demand, or "" if no node accepts work. added
 // has the jobs that were placed on each node and may not be part of its load yet.
 func Roomiest(loads map[string]Load, added map[string]int) string {
-	best, least := "", 0.0
+	best := ""
+	least := 0.0
 	for name, l := range loads {
 		if l.Closed || l.Slots <= 0 {
 			continue
 		}
 		demand := float64(l.Running+l.Waiting+added[name]+1) / float64(l.Slots)
 		if best == "" || demand < least || (demand == least && name < best) {
-			best, least = name, demand
+			best = name
+			least = demand
 		}
 	}
 	return best

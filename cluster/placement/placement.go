@@ -97,12 +97,14 @@ func contend(members []Member, domain string) []contender {
 // key, so a member that joins or leaves moves only the keys that it gains or had. The smaller name
 // wins a tie.
 func best(contenders []contender, key []byte) string {
-	owner, highest := "", math.Inf(-1)
+	owner := ""
+	highest := math.Inf(-1)
 	var buffer [128]byte
 	for _, c := range contenders {
 		drawn := c.weight / -math.Log(uniform(xxhash.Sum64(append(append(buffer[:0], c.hashed...), key...))))
 		if drawn > highest || (drawn == highest && c.name < owner) {
-			owner, highest = c.name, drawn
+			owner = c.name
+			highest = drawn
 		}
 	}
 	return owner

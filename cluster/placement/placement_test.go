@@ -79,7 +79,8 @@ func TestBalanceByWeight(t *testing.T) {
 func TestWeightOfZeroCountsAsOne(t *testing.T) {
 	candidates := nodes(4)
 	want := placement.Table(candidates, shards)
-	candidates[0].Weight, candidates[1].Weight = 0, -7
+	candidates[0].Weight = 0
+	candidates[1].Weight = -7
 	if got := placement.Table(candidates, shards); !slices.Equal(got, want) {
 		t.Error("weights of 0 and less change the table")
 	}

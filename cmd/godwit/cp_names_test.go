@@ -9,7 +9,8 @@ import (
 
 func TestCopyIntoAFolderKeepsTheName(t *testing.T) {
 	w := newCopyWorld(t)
-	folder, bucket := w.destination(t, "file"), w.destination(t, "s3")
+	folder := w.destination(t, "file")
+	bucket := w.destination(t, "s3")
 	for _, from := range placetest.Sources(t, t.TempDir()) {
 		names := []string{"." + from.Kind + `\s `}
 		switch from.Kind {

@@ -12,7 +12,8 @@ import (
 func TestRepeatedCopyAsksTheFileServer(t *testing.T) {
 	for _, kind := range []string{"sftp", "ftp", "webdav"} {
 		t.Run(kind, func(t *testing.T) {
-			w, hourAgo := newCopyWorld(t), time.Now().Add(-time.Hour)
+			w := newCopyWorld(t)
+			hourAgo := time.Now().Add(-time.Hour)
 			to := w.destination(t, kind)
 			write := func(folder, content string, modified time.Time) string {
 				path := filepath.Join(folder, "x y")
@@ -24,7 +25,8 @@ func TestRepeatedCopyAsksTheFileServer(t *testing.T) {
 				}
 				return path
 			}
-			a, b := write(t.TempDir(), "A", hourAgo), write(t.TempDir(), "B", hourAgo)
+			a := write(t.TempDir(), "A", hourAgo)
+			b := write(t.TempDir(), "B", hourAgo)
 			cp := func(want string, args ...string) string {
 				t.Helper()
 				out := w.cp(t, 0, slices.Concat(args, to.Flags)...)

@@ -69,7 +69,8 @@ func noise(seed byte, size int) []byte {
 func md5Flag(content []byte) string { return fmt.Sprintf("--checksum=md5:%x", md5.Sum(content)) }
 
 func TestCopyEveryPair(t *testing.T) {
-	w, content := newCopyWorld(t), noise(1, 300_000)
+	w := newCopyWorld(t)
+	content := noise(1, 300_000)
 	destinations := placetest.Destinations(t, t.TempDir(), w.s3)
 	for _, from := range placetest.Sources(t, t.TempDir()) {
 		name := "from-" + from.Kind
@@ -130,7 +131,8 @@ func TestCopyOfChangingSourceIsNeverMixed(t *testing.T) {
 		"rewritten during a response":   func(w http.ResponseWriter, newer []byte) { _, _ = w.Write(newer[len(newer)/2:]) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			w, v := newCopyWorld(t), &versioned{versions: [][]byte{noise(1, 600_000), noise(2, 600_000)}}
+			w := newCopyWorld(t)
+			v := &versioned{versions: [][]byte{noise(1, 600_000), noise(2, 600_000)}}
 			v.before = func(w http.ResponseWriter, _ *http.Request, n int32) bool {
 				if n == 1 {
 					sendStart(w, v.versions[0])
@@ -149,7 +151,8 @@ func TestCopyOfChangingSourceIsNeverMixed(t *testing.T) {
 }
 
 func TestCopyVerifiesTheBytesThatItSends(t *testing.T) {
-	w, v := newCopyWorld(t), &versioned{versions: [][]byte{noise(1, 100_000), noise(2, 100_000)}}
+	w := newCopyWorld(t)
+	v := &versioned{versions: [][]byte{noise(1, 100_000), noise(2, 100_000)}}
 	v.before = func(w http.ResponseWriter, _ *http.Request, n int32) bool {
 		w.Header().Set("Etag", `"the same"`)
 		v.current.Store(min(n-1, 1))
@@ -163,7 +166,8 @@ func TestCopyVerifiesTheBytesThatItSends(t *testing.T) {
 }
 
 func TestRepeatedCopyAsksTheSource(t *testing.T) {
-	w, v := newCopyWorld(t), &versioned{versions: [][]byte{[]byte("first"), []byte("other")}}
+	w := newCopyWorld(t)
+	v := &versioned{versions: [][]byte{[]byte("first"), []byte("other")}}
 	to := w.destination(t, "ftp")
 	args := []string{v.start(t), to.URL}
 	w.cp(t, 0, args...)
@@ -181,7 +185,8 @@ func TestRepeatedCopyAsksTheSource(t *testing.T) {
 func TestCopySpoolsOnlyWhatItMust(t *testing.T) {
 	content := noise(1, 600_000)
 	for _, streamed := range []bool{true, false} {
-		w, v := newCopyWorld(t), &versioned{versions: [][]byte{content}}
+		w := newCopyWorld(t)
+		v := &versioned{versions: [][]byte{content}}
 		v.before = func(w http.ResponseWriter, _ *http.Request, _ int32) bool {
 			if !streamed {
 				_, _ = w.Write(content) // without a length and without ranges
@@ -218,7 +223,8 @@ func TestCopyKeepsHeadersWithTheirEnd(t *testing.T) {
 		t.Cleanup(server.Close)
 		return server.URL + "/f?sig=" + own
 	}
-	from, to := end("reader", "writer"), end("writer", "reader")
+	from := end("reader", "writer")
+	to := end("writer", "reader")
 	w.cp(t, 0, from, to, "--source-user=reader:x", "--dest-user=writer:x", "--source-header=X-Trace: reader", "--dest-header=X-Trace: writer")
 	for _, ambiguous := range []string{"--user=reader:x", "--header=X-Trace: reader"} {
 		if out := w.cp(t, 2, from, to, ambiguous); !strings.Contains(out, "--source-user") {
@@ -228,7 +234,8 @@ func TestCopyKeepsHeadersWithTheirEnd(t *testing.T) {
 }
 
 func TestCopyRefuses(t *testing.T) {
-	w, folder := newCopyWorld(t), t.TempDir()
+	w := newCopyWorld(t)
+	folder := t.TempDir()
 	const server = "ftp://127.0.0.1:1/"
 	for want, args := range map[string][]string{
 		"is a folder":                             {folder, server},
@@ -247,7 +254,8 @@ func TestCopyRefuses(t *testing.T) {
 }
 
 func TestServerCopiesInsideS3(t *testing.T) {
-	small, large := noise(1, 1000), noise(2, 5<<20+1)
+	small := noise(1, 1000)
+	large := noise(2, 5<<20+1)
 	refuse := func(call s3test.Call) s3test.Fault {
 		if strings.Contains(call.Op, "Copy") {
 			return s3test.Fault{Status: http.StatusNotImplemented, Code: "NotImplemented"}

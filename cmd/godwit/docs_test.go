@@ -30,7 +30,8 @@ func TestPagesShowCommandsThatExist(t *testing.T) {
 		}
 		pages = append(pages, found...)
 	}
-	root, shown := newRoot(&cli.App{}), 0
+	root := newRoot(&cli.App{})
+	shown := 0
 	for _, page := range pages {
 		content, err := os.ReadFile(page)
 		if err != nil {
@@ -78,7 +79,8 @@ func wrongCommand(root *cobra.Command, words []string) string {
 		if err != nil || next == cmd {
 			return "there is no command " + words[0]
 		}
-		cmd, words = next, words[1:]
+		cmd = next
+		words = words[1:]
 	}
 	cmd.InitDefaultHelpFlag()
 	for _, word := range words {

@@ -81,7 +81,8 @@ func TestGetKeepsOnlyTheCurrentVersion(t *testing.T) {
 	t.Setenv("GODWIT_DATA_DIR", t.TempDir())
 	web := httptest.NewServer(http.FileServer(http.Dir(root))) // it honors If-Modified-Since
 	defer web.Close()
-	sftp, server := sftptest.New(t, root, nil), serveHere(t, root)
+	sftp := sftptest.New(t, root, nil)
+	server := serveHere(t, root)
 	for name, args := range map[string][]string{
 		"http": {web.URL + "/http", "--if-newer"},
 		"ftp":  {"ftp://bob:sesame@" + ftptest.New(t, root).Addr + "/ftp", "--if-exists", "overwrite", "--server", server},
@@ -89,7 +90,8 @@ func TestGetKeepsOnlyTheCurrentVersion(t *testing.T) {
 		"file": {"file://" + root + "/file", "--if-newer", "--server", server},
 	} {
 		t.Run(name, func(t *testing.T) {
-			source, old := filepath.Join(root, name), time.Now().Add(-time.Hour)
+			source := filepath.Join(root, name)
+			old := time.Now().Add(-time.Hour)
 			n := nightly{t, source + ".copy", args}
 			writeDated(t, source, "first", old)
 			n.expect("first download", "first", false)

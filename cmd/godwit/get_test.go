@@ -49,7 +49,8 @@ func TestGetTakesTheNameFromTheServer(t *testing.T) {
 func TestGetIfNewerThroughLink(t *testing.T) {
 	t.Chdir(t.TempDir())
 	t.Setenv("GODWIT_DATA_DIR", t.TempDir())
-	content, target := "first", filepath.Join(t.TempDir(), "target.bin")
+	content := "first"
+	target := filepath.Join(t.TempDir(), "target.bin")
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		http.ServeContent(w, r, "", time.Unix(1e9, 0), strings.NewReader(content))
 	}))
@@ -70,7 +71,8 @@ func TestGetIfNewerThroughLink(t *testing.T) {
 func TestGetIfNewer(t *testing.T) {
 	t.Chdir(t.TempDir())
 	t.Setenv("GODWIT_DATA_DIR", t.TempDir())
-	modified, gets := time.Now().Add(-time.Hour), 0
+	modified := time.Now().Add(-time.Hour)
+	gets := 0
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Method == http.MethodGet {
 			gets++

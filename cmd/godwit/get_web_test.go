@@ -91,7 +91,8 @@ func TestGetCarriesCookies(t *testing.T) {
 func TestGetFollowsRedirectsWithLogins(t *testing.T) {
 	dir := t.TempDir()
 	content := strings.Repeat("0123456789abcde\n", 1<<20)
-	file, old := filepath.Join(dir, "big.txt"), time.Now().Add(-time.Hour)
+	file := filepath.Join(dir, "big.txt")
+	old := time.Now().Add(-time.Hour)
 	mustWrite(t, file, content)
 	if err := os.Chtimes(file, old, old); err != nil {
 		t.Fatal(err)

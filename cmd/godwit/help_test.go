@@ -55,12 +55,14 @@ func flagsIn(page string) map[string]bool {
 
 func TestHelpOfEveryCommand(t *testing.T) {
 	forEachCommand(newRoot(&cli.App{}), func(cmd *cobra.Command) {
-		short, all := helpOf(t, cmd, "--help", 200), helpOf(t, cmd, "--help-all", 200)
+		short := helpOf(t, cmd, "--help", 200)
+		all := helpOf(t, cmd, "--help-all", 200)
 		checkWidth(t, short+all, 100)
 		if n := strings.Count(short, "\n"); n > 50 {
 			t.Errorf("%s --help has %d lines, want at most 50: choose its common flags", cmd.CommandPath(), n)
 		}
-		inShort, inAll := flagsIn(short), flagsIn(all)
+		inShort := flagsIn(short)
+		inAll := flagsIn(all)
 		cmd.Flags().VisitAll(func(f *pflag.Flag) {
 			if !f.Hidden && !strings.HasPrefix(f.Name, "help") && !inAll[f.Name] {
 				t.Errorf("%s --help-all lacks --%s", cmd.CommandPath(), f.Name)

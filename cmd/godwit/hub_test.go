@@ -24,7 +24,8 @@ func TestFolders(t *testing.T) {
 			},
 		},
 		Setup: func(env *testscript.Env) error {
-			hub, site := hftest.New(t), httptest.NewServer(http.FileServer(http.Dir(env.WorkDir)))
+			hub := hftest.New(t)
+			site := httptest.NewServer(http.FileServer(http.Dir(env.WorkDir)))
 			hub.Commit(map[string][]byte{"config.json": []byte("first\n"), "sub/weights.bin": bytes.Repeat([]byte("w"), 300_000)})
 			env.Defer(site.Close)
 			env.Values[hubKey{}] = hub

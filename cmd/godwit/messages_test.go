@@ -38,7 +38,8 @@ func outputOf(t *testing.T, dir string, args ...string) string {
 }
 
 func TestErrorsNameTheirSubjectAndAdviseOnce(t *testing.T) {
-	url, dir := statusServer(t), t.TempDir()
+	url := statusServer(t)
+	dir := t.TempDir()
 	for name, content := range map[string]string{"mine": "mine", "SUMS": strings.Repeat("0", 64) + "  b\n" + strings.Repeat("1", 64) + "  c\n"} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600); err != nil {
 			t.Fatal(err)
@@ -63,7 +64,8 @@ func TestErrorsNameTheirSubjectAndAdviseOnce(t *testing.T) {
 }
 
 func TestListSummarySaysWhatWasDownloaded(t *testing.T) {
-	url, dir := statusServer(t), t.TempDir()
+	url := statusServer(t)
+	dir := t.TempDir()
 	list := filepath.Join(dir, "list")
 	for _, c := range []struct{ names, want string }{
 		{"a b", `^2/2 files, 16 B: 2 downloaded, 0 kept  \S+ \(.*/s\)\n$`},

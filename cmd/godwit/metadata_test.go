@@ -157,7 +157,9 @@ func TestModificationTimesTravel(t *testing.T) {
 	for name, size := range fileSizes {
 		writeSource(t, filepath.Join(from, name), size, 0o644, modified)
 	}
-	direct, throughS3, single := t.TempDir(), t.TempDir(), t.TempDir()
+	direct := t.TempDir()
+	throughS3 := t.TempDir()
+	single := t.TempDir()
 	server := w.destination(t, "sftp")
 	w.succeeds(t, "sync", from, direct)
 	w.succeeds(t, "sync", from, "s3://first/")
@@ -201,7 +203,8 @@ func TestCopiesAreNotMoreOpenThanTheirSources(t *testing.T) {
 		writeSource(t, filepath.Join(server.Folder, name), 100, mode, time.Unix(1e9, 0))
 	}
 	for source, flags := range map[string][]string{server.Folder + "/": nil, server.URL: asSource(server.Flags)} {
-		synced, copied := t.TempDir(), t.TempDir()
+		synced := t.TempDir()
+		copied := t.TempDir()
 		for _, folder := range []string{synced, copied} {
 			writeSource(t, filepath.Join(folder, "600"), 1, 0o666, time.Unix(1, 0))
 		}
@@ -209,7 +212,8 @@ func TestCopiesAreNotMoreOpenThanTheirSources(t *testing.T) {
 		for _, name := range slices.Sorted(maps.Keys(modes)) {
 			w.succeeds(t, append([]string{"cp", source + name, copied + "/", "--if-exists=overwrite"}, flags...)...)
 			want := modes[name] &^ file.Umask()
-			a, b := statCopy(t, synced, name).Mode(), statCopy(t, copied, name).Mode()
+			a := statCopy(t, synced, name).Mode()
+			b := statCopy(t, copied, name).Mode()
 			if a != want || b != want {
 				t.Errorf("%s%s: sync gives %v and cp %v, want %v", source, name, a, b, want)
 			}

@@ -24,7 +24,8 @@ func TestFileServersThroughTheProxyOfTheEnvironment(t *testing.T) {
 		return "bob:sesame@" + strings.Replace(addr, "127.0.0.1", "files.invalid", 1)
 	}
 	sftpServer := sftptest.New(t, served, nil)
-	ftpURL, sftpURL := "ftp://"+named(ftptest.New(t, served).Addr), "sftp://"+named(sftpServer.Addr)+"/~"
+	ftpURL := "ftp://" + named(ftptest.New(t, served).Addr)
+	sftpURL := "sftp://" + named(sftpServer.Addr) + "/~"
 	hostKey := "--host-key=" + ssh.FingerprintSHA256(sftpServer.HostKey)
 	for _, tc := range []struct {
 		variable    string

@@ -235,9 +235,12 @@ func (r *released) writeService() {
 	done.CompletionGroup = "ended"
 	secret := download("secret", "secret")
 	secret.Headers = []*pb.Header{{Name: "Authorization", Value: releasedToken}}
-	first, second := download("first", "first"), download("second", "second")
-	first.Group, first.CompletionGroup = "queue", "open"
-	second.Group, second.CompletionGroup = "queue", "open"
+	first := download("first", "first")
+	second := download("second", "second")
+	first.Group = "queue"
+	first.CompletionGroup = "open"
+	second.Group = "queue"
+	second.CompletionGroup = "open"
 	upload := &pb.Transfer{
 		Id: "upload", Direction: pb.Transfer_UPLOAD, Upload: &pb.Upload{Protocol: "tus"},
 		Source: &pb.Endpoint{Url: here + "files/source"}, Destination: &pb.Endpoint{Url: "http://" + releasedAddr + "/tus/"},
@@ -282,7 +285,8 @@ func (r *released) checkResumed(names ...string) {
 	defer r.server.mu.Unlock()
 	for _, name := range names {
 		// Each response begins by reading 512 bytes, to detect the type of the content.
-		served, again := r.server.served[name], r.server.again[name]
+		served := r.server.served[name]
+		again := r.server.again[name]
 		if served == 0 || again >= 1<<20 {
 			r.Errorf("%d bytes of %s were fetched, %d of them again, not the rest", served, name, again)
 		}

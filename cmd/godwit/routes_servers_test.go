@@ -75,7 +75,8 @@ type routeWorld struct {
 func newRouteWorld(t *testing.T) *routeWorld {
 	newCopyWorld(t)
 	w := &routeWorld{s3: s3test.NewServer(), hub: hftest.New(t), home: os.Getenv("HOME")}
-	w.oldVersion, w.newVersion = noise(1, syncs.LargeFile+1), noise(2, syncs.LargeFile+1)
+	w.oldVersion = noise(1, syncs.LargeFile+1)
+	w.newVersion = noise(2, syncs.LargeFile+1)
 	t.Setenv("AWS_ENDPOINT_URL", "http://"+w.serve(t, w.s3))
 	t.Setenv("HF_ENDPOINT", "http://"+w.serve(t, hubAndCDN(t, w.hub)))
 	t.Setenv("HF_TOKEN", "")

@@ -151,7 +151,8 @@ type route struct {
 }
 
 func (r route) String() string {
-	size, naming := "small", "url"
+	size := "small"
+	naming := "url"
 	if r.size > syncs.LargeFile {
 		size = "large"
 	}

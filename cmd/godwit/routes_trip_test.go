@@ -60,7 +60,8 @@ type trip struct {
 func (w *routeWorld) trip(t *testing.T, f *fault, r route) *trip {
 	root := t.TempDir()
 	p := &trip{T: t, routeWorld: w, route: r, fault: f, name: fmt.Sprint("trip", w.serial.Add(1)), data: t.TempDir()}
-	p.top, p.to = filepath.Join(root, "from"), filepath.Join(root, "to")
+	p.top = filepath.Join(root, "from")
+	p.to = filepath.Join(root, "to")
 	p.must(os.MkdirAll(filepath.Join(p.top, p.name), 0o700))
 	p.must(os.Mkdir(p.to, 0o700))
 	w.trips.Store(p.name, p)
@@ -117,7 +118,8 @@ var printedCode = regexp.MustCompile(`"code": ?"([a-z_]+\.[a-z_]+)"|\[([a-z_]+\.
 
 // copy runs the command of the route once.
 func (p *trip) copy() (outcome, string) {
-	from, to := p.source+routeFile, p.target+routeFile
+	from := p.source + routeFile
+	to := p.target + routeFile
 	options := []string{"-o", "json"}
 	if p.fault.retries > 0 {
 		options = append(options, "--retries", strconv.Itoa(p.fault.retries))

@@ -45,7 +45,8 @@ func TestScript(t *testing.T) {
 // TestScriptS3 adds two real S3 stores. The buckets of the first are folders in $BUCKETS. The
 // second is at $OTHER_ENDPOINT, with its buckets in $OTHER_BUCKETS.
 func TestScriptS3(t *testing.T) {
-	store, other := s3test.StartVersity(t), s3test.StartVersity(t)
+	store := s3test.StartVersity(t)
+	other := s3test.StartVersity(t)
 	store.Bucket(t, "results")
 	other.Bucket(t, "results")
 	runScripts(t, "testdata/s3", 32<<20, map[string]string{

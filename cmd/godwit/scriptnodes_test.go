@@ -52,7 +52,8 @@ func (s *scriptNodes) DrainNode(ctx context.Context, r *connect.Request[pb.Drain
 	answer, err := s.change(r.Msg.GetName(), func(n *pb.Node) {
 		n.State = pb.Node_DRAINING
 		if n.GetName() == "n1" {
-			n.Shards, n.Transfers = 0, &pb.NodeTransfers{}
+			n.Shards = 0
+			n.Transfers = &pb.NodeTransfers{}
 		}
 	})
 	if err != nil || r.Msg.GetName() == "n1" {
@@ -69,7 +70,10 @@ func (s *scriptNodes) CordonNode(_ context.Context, r *connect.Request[pb.Cordon
 }
 
 func (s *scriptNodes) UncordonNode(_ context.Context, r *connect.Request[pb.UncordonNodeRequest]) (*connect.Response[pb.Node], error) {
-	return s.change(r.Msg.GetName(), func(n *pb.Node) { n.Cordoned, n.State = nil, pb.Node_ALIVE })
+	return s.change(r.Msg.GetName(), func(n *pb.Node) {
+		n.Cordoned = nil
+		n.State = pb.Node_ALIVE
+	})
 }
 
 func (s *scriptNodes) change(name string, with func(*pb.Node)) (*connect.Response[pb.Node], error) {

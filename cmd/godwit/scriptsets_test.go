@@ -161,7 +161,8 @@ func (s *scriptSets) CreateCompletionGroup(_ context.Context, r *connect.Request
 	s.mu.Lock()
 	s.completions = slices.DeleteFunc(s.completions, func(old *pb.CompletionGroup) bool { return old.GetId() == g.GetId() })
 	s.mu.Unlock()
-	g.Status, g.Members = pb.CompletionGroup_OPEN, &pb.CompletionMembers{}
+	g.Status = pb.CompletionGroup_OPEN
+	g.Members = &pb.CompletionMembers{}
 	answer := proto.CloneOf(g)
 	if hook := answer.GetWebhook(); hook != nil {
 		g.Webhook.Secret = ""
@@ -198,7 +199,10 @@ func (s *scriptSets) AddTransfers(_ context.Context, r *connect.Request[pb.AddTr
 }
 
 func (s *scriptSets) EnableCompletionGroup(_ context.Context, r *connect.Request[pb.EnableCompletionGroupRequest]) (*connect.Response[pb.CompletionGroup], error) {
-	return s.completion(r.Msg.GetId(), func(g *pb.CompletionGroup) { g.Enabled, g.Status = true, pb.CompletionGroup_ENABLED })
+	return s.completion(r.Msg.GetId(), func(g *pb.CompletionGroup) {
+		g.Enabled = true
+		g.Status = pb.CompletionGroup_ENABLED
+	})
 }
 
 func (s *scriptSets) RetryCompletionGroup(_ context.Context, r *connect.Request[pb.RetryCompletionGroupRequest]) (*connect.Response[pb.CompletionGroup], error) {
@@ -228,12 +232,17 @@ func (s *scriptSets) ListTasks(_ context.Context, r *connect.Request[pb.ListTask
 }
 
 func (s *scriptSets) RedeliverTask(_ context.Context, r *connect.Request[pb.RedeliverTaskRequest]) (*connect.Response[pb.Task], error) {
-	return s.task(r.Msg.GetId(), func(t *pb.Task) { t.Status, t.Error = pb.Task_PENDING, nil })
+	return s.task(r.Msg.GetId(), func(t *pb.Task) {
+		t.Status = pb.Task_PENDING
+		t.Error = nil
+	})
 }
 
 func (s *scriptSets) UpdateTask(_ context.Context, r *connect.Request[pb.UpdateTaskRequest]) (*connect.Response[pb.Task], error) {
 	return s.task(r.Msg.GetId(), func(t *pb.Task) {
-		t.Status, t.Error, t.Target = pb.Task_PENDING, nil, fmt.Sprint(r.Msg.GetWebhook().GetUrl(), r.Msg.GetWebhook().GetHeaders())
+		t.Status = pb.Task_PENDING
+		t.Error = nil
+		t.Target = fmt.Sprint(r.Msg.GetWebhook().GetUrl(), r.Msg.GetWebhook().GetHeaders())
 	})
 }
 

@@ -256,7 +256,8 @@ func (r *secretRun) withFlags(args []string) []string {
 	flags := map[string]string{"output": r.format, "log-level": "debug", "data-dir": r.data}
 	if r.server != "" && cmd.Flag("server") != nil {
 		delete(flags, "data-dir")
-		flags["server"], flags["api-token-file"] = r.server, filepath.Join(r.in, "token")
+		flags["server"] = r.server
+		flags["api-token-file"] = filepath.Join(r.in, "token")
 	}
 	args = slices.Clone(args)
 	for name, value := range flags {

@@ -46,7 +46,9 @@ func newSecretWorld(t *testing.T) *secretWorld {
 	w := &secretWorld{}
 	w.forms = append(formsOf(secretMarker), formsOf(sftptest.Password)...)
 	w.forms = append(w.forms, formsOf(sftptest.User+":"+sftptest.Password)...)
-	web, down, home := httptest.NewServer(w), httptest.NewServer(nil), t.TempDir()
+	web := httptest.NewServer(w)
+	down := httptest.NewServer(nil)
+	home := t.TempDir()
 	t.Cleanup(web.Close)
 	down.Close()
 	netrc := filepath.Join(home, "netrc")

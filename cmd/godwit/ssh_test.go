@@ -59,7 +59,8 @@ func TestSSHConfiguration(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	jump, server := sftptest.New(t, t.TempDir(), allowed), sftptest.New(t, h.dir, allowed)
+	jump := sftptest.New(t, t.TempDir(), allowed)
+	server := sftptest.New(t, h.dir, allowed)
 	host, port, _ := net.SplitHostPort(server.Addr)
 	h.write(".ssh/known_hosts", jump.KnownHost()+server.KnownHost())
 	h.write(".ssh/plain", string(pem.EncodeToMemory(plain)))
@@ -122,7 +123,8 @@ func TestSyncToRestrictedServer(t *testing.T) {
 // TestFileThatGrows appends to the source whenever the server opens or describes a file.
 func TestFileThatGrows(t *testing.T) {
 	h := newSSHHome(t)
-	server, start := sftptest.New(t, h.dir, nil), strings.Repeat("line\n", 1000)
+	server := sftptest.New(t, h.dir, nil)
+	start := strings.Repeat("line\n", 1000)
 	h.write(".ssh/known_hosts", server.KnownHost())
 	h.write("logs/a", start)
 	log, err := os.OpenFile("logs/a", os.O_WRONLY|os.O_APPEND, 0)

@@ -107,7 +107,8 @@ func TestNewObjectStore(t *testing.T) {
 	}
 
 	t.Run("later runs", func(t *testing.T) {
-		source, destination := vaultFolder("later/"), vaultFolder("private/top/later/")
+		source := vaultFolder("later/")
+		destination := vaultFolder("private/top/later/")
 		for _, name := range []string{"changes", "goes", "stays"} {
 			source.Put(t, name, []byte("old"), time.Time{})
 		}

@@ -31,7 +31,8 @@ func TestWebDAVRoundTrip(t *testing.T) {
 	if err := os.WriteFile(name, []byte("content"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	folder, back := "webdav://"+server.Listener.Addr().String()+"/new/", t.TempDir()
+	folder := "webdav://" + server.Listener.Addr().String() + "/new/"
+	back := t.TempDir()
 	for _, c := range []struct {
 		args   []string
 		exit   int

@@ -31,7 +31,8 @@ func helm(t *testing.T, args ...string) (stdout, stderr string, err error) {
 	home := t.TempDir()
 	cmd.Env = append(os.Environ(), "HELM_CACHE_HOME="+home, "HELM_CONFIG_HOME="+home, "HELM_DATA_HOME="+home)
 	var out, trouble bytes.Buffer
-	cmd.Stdout, cmd.Stderr = &out, &trouble
+	cmd.Stdout = &out
+	cmd.Stderr = &trouble
 	err = cmd.Run()
 	return out.String(), trouble.String(), err
 }

@@ -122,7 +122,8 @@ func TestLimitsAreThoseOfTheCode(t *testing.T) {
 			continue
 		}
 		cells := strings.Split(line, " | ")
-		what, value := strings.TrimPrefix(cells[0], "| "), cells[1]
+		what := strings.TrimPrefix(cells[0], "| ")
+		value := cells[1]
 		documented[what] = true
 		place, known := limits[what]
 		if !known {
@@ -153,7 +154,8 @@ var promise = regexp.MustCompile(`\{"(\w+)", "([^"]+)", \w+\}`)
 // TestPromisesAreThoseOfTheChecks compares the promises in docs/chaos.md with
 // those that chaos/check judges.
 func TestPromisesAreThoseOfTheChecks(t *testing.T) {
-	page, rows := read(t, filepath.Join(root, "docs/chaos.md")), 0
+	page := read(t, filepath.Join(root, "docs/chaos.md"))
+	rows := 0
 	for _, m := range promise.FindAllStringSubmatch(read(t, filepath.Join(root, "chaos/check/all.go")), -1) {
 		rows++
 		if row := "| " + m[1] + " | " + m[2] + " |"; !strings.Contains(page, row) {

@@ -37,7 +37,8 @@ func ParseChecksumFile(saved []byte) (ChecksumFile, error) {
 	if err != nil {
 		return ChecksumFile{}, err
 	}
-	file, section := ChecksumFile{byName: map[string][]checksumLine{}}, ""
+	file := ChecksumFile{byName: map[string][]checksumLine{}}
+	section := ""
 	for line := range strings.Lines(string(text)) {
 		switch line = strings.TrimFunc(line, isBlank); {
 		case strings.HasPrefix(line, "#"):
@@ -65,14 +66,17 @@ func (f ChecksumFile) addManifestLine(words []string) {
 // addLine adds a line with one checksum. algorithm is the algorithm of the line's section, or "".
 func (f ChecksumFile) addLine(line, algorithm string) {
 	line, escaped := strings.CutPrefix(line, `\`)
-	digits, name := line, ""
+	digits := line
+	name := ""
 	if parts := taggedLine().FindStringSubmatch(line); parts != nil {
 		if algorithm, _ = cutAlgorithm(splitWords(parts[1])); algorithm == "" {
 			return
 		}
-		digits, name = parts[3], parts[2]
+		digits = parts[3]
+		name = parts[2]
 	} else if i := strings.IndexFunc(line, isBlank); i >= 0 {
-		digits, name = line[:i], strings.TrimPrefix(strings.TrimFunc(line[i:], isBlank), "*")
+		digits = line[:i]
+		name = strings.TrimPrefix(strings.TrimFunc(line[i:], isBlank), "*")
 		if words := strings.Fields(line); len(words) == 2 && strings.Contains(digits, ".") && strings.Trim(name, hexDigits) == "" {
 			digits, name = name, strings.TrimSuffix(digits, ":") // the name comes first
 		}
@@ -99,7 +103,8 @@ func (f ChecksumFile) add(sum content.Checksum, name string) {
 // ByPath returns the strongest checksum of each path. It fails with checksum.mismatch if two lines
 // contradict each other.
 func (f ChecksumFile) ByPath() (map[string]content.Checksum, *errcode.Error) {
-	all, strongest := map[string]content.Checksums{}, map[string]content.Checksum{}
+	all := map[string]content.Checksums{}
+	strongest := map[string]content.Checksum{}
 	for name, lines := range f.byName {
 		if name == "" {
 			continue
@@ -109,7 +114,8 @@ func (f ChecksumFile) ByPath() (map[string]content.Checksum, *errcode.Error) {
 			if e != nil {
 				return nil, errcode.Errorf(e.Code, "%.200q: %s", line.path, e.Message)
 			}
-			all[line.path], strongest[line.path] = sums, sums.Strongest()
+			all[line.path] = sums
+			strongest[line.path] = sums.Strongest()
 		}
 	}
 	return strongest, nil
@@ -141,7 +147,8 @@ func bestMatch(lines []checksumLine, wanted string) (content.Checksums, *errcode
 	most := -1
 	for _, line := range lines {
 		if score := matchPaths(line.path, wanted); score > most {
-			best, most = []content.Checksum{line.sum}, score
+			best = []content.Checksum{line.sum}
+			most = score
 		} else if score == most {
 			best = append(best, line.sum)
 		}
@@ -156,9 +163,12 @@ func bestMatch(lines []checksumLine, wanted string) (content.Checksums, *errcode
 // matchPaths scores 2 for each trailing segment that two paths share, plus 1 if the whole listed
 // path matches.
 func matchPaths(listed, wanted string) (score int) {
-	a, b := strings.Split(strings.TrimPrefix(listed, "/"), "/"), strings.Split(wanted, "/")
+	a := strings.Split(strings.TrimPrefix(listed, "/"), "/")
+	b := strings.Split(wanted, "/")
 	for len(a) > 0 && len(b) > 0 && a[len(a)-1] == b[len(b)-1] {
-		a, b, score = a[:len(a)-1], b[:len(b)-1], score+2
+		a = a[:len(a)-1]
+		b = b[:len(b)-1]
+		score += 2
 	}
 	if len(a) == 0 {
 		score++

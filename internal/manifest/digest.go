@@ -96,7 +96,8 @@ var errUnsupported = errors.New("the algorithm must be sha256, sha512, sha384, s
 // readDigest reads one digest. algorithm comes from the name of the field, or is "".
 func readDigest(algorithm, value string) (content.Checksum, error) {
 	if own, digits := cutPrefix(value); own != "" {
-		algorithm, value = own, digits
+		algorithm = own
+		value = digits
 	}
 	if algorithm == "" {
 		algorithm = base64Algorithm(value)

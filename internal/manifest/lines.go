@@ -137,7 +137,9 @@ func (p *lineParser) heading(text string) bool {
 	var best []string
 	for _, separator := range separators {
 		if cells := splitCells(text, separator); len(cells) > len(best) && p.namesColumns(cells) {
-			p.separator, p.columns, best = separator, cells, cells
+			p.separator = separator
+			p.columns = cells
+			best = cells
 		}
 	}
 	return best != nil
@@ -159,7 +161,9 @@ func splitCells(text string, separator rune) []string {
 	cells := strings.Split(text, string(separator))
 	if strings.Contains(text, `"`) {
 		r := csv.NewReader(strings.NewReader(text))
-		r.Comma, r.LazyQuotes, r.TrimLeadingSpace = separator, true, separator != '\t'
+		r.Comma = separator
+		r.LazyQuotes = true
+		r.TrimLeadingSpace = separator != '\t'
 		if quoted, err := r.Read(); err == nil {
 			cells = quoted
 		}
@@ -211,7 +215,8 @@ func (p *lineParser) fields(cells []string) []field {
 		f := field{value: cell, column: i + 1}
 		switch {
 		case i < len(p.columns):
-			f.label, f.fieldName = p.columns[i], p.nameOf(p.columns[i])
+			f.label = p.columns[i]
+			f.fieldName = p.nameOf(p.columns[i])
 		case onServer(cell):
 			f.role = roleMirror
 		case isBlobName(cell):

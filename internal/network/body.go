@@ -95,7 +95,8 @@ func (b *body) tooSlow() error {
 		return nil
 	}
 	slow := b.got < b.leastBytes
-	b.waited, b.got = 0, 0
+	b.waited = 0
+	b.got = 0
 	if !slow {
 		return nil
 	}
@@ -125,11 +126,13 @@ func (b *body) explain(err error) error {
 		return io.EOF
 	case b.left > 0 && (errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF)):
 		e := errcode.Errorf(errcode.Reset, "the response ended %d bytes early", b.left)
-		e.Op, e.Subject = "read", b.host
+		e.Op = "read"
+		e.Subject = b.host
 		return e
 	}
 	e := b.x.Explain(err)
-	e.Op, e.Subject = "read", b.host
+	e.Op = "read"
+	e.Subject = b.host
 	return e
 }
 

@@ -64,7 +64,8 @@ type digestLogin struct {
 
 // Credentials returns the value of Authorization or Proxy-Authorization for the next attempt.
 func (l *digestLogin) Credentials(cache *digestCache, r digestRequest) string {
-	l.cache, l.request = cache, r
+	l.cache = cache
+	l.request = r
 	if l.repeats == 0 {
 		l.nonce = cache.get(r)
 	}
@@ -93,7 +94,8 @@ func (l *digestLogin) Refused(values []string) (repeat bool) {
 		repeat = l.nonce != nil && l.repeats == 0 && slices.ContainsFunc(challenges, func(c challenge) bool { return c.scheme == "basic" })
 	}
 	if repeat {
-		l.nonce, l.answered = best, best != nil
+		l.nonce = best
+		l.answered = best != nil
 		l.repeats++
 		l.cache.put(l.request, best)
 	}

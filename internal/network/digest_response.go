@@ -66,8 +66,11 @@ func (n *nonce) hash(parts ...string) string {
 
 // respond returns the credentials for a request (RFC 7616, section 3.4).
 func (n *nonce) respond(r digestRequest, cnonce string) string {
-	realm, value, count := n.params["realm"], n.params["nonce"], fmt.Sprintf("%08x", n.uses.Add(1))
-	secret, target := n.hash(r.User, realm, r.Password), n.hash(r.Method, r.Target)
+	realm := n.params["realm"]
+	value := n.params["nonce"]
+	count := fmt.Sprintf("%08x", n.uses.Add(1))
+	secret := n.hash(r.User, realm, r.Password)
+	target := n.hash(r.Method, r.Target)
 	if n.session {
 		secret = n.hash(secret, value, cnonce)
 	}

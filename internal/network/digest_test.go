@@ -81,7 +81,8 @@ func FuzzChallenge(f *testing.F) {
 	f.Add(`Digest realm="a\"", nonce=b==, qop="auth", Basic realm=x`, "bob\r\n")
 	f.Fuzz(func(t *testing.T, value, user string) {
 		var l digestLogin
-		cache, r := &digestCache{}, digestRequest{User: user, Target: "/"}
+		cache := &digestCache{}
+		r := digestRequest{User: user, Target: "/"}
 		l.Credentials(cache, r)
 		if !httpguts.ValidHeaderFieldValue(value) || !l.Refused([]string{value}) {
 			return

@@ -133,11 +133,14 @@ func (l *Logins) begin(ctx context.Context, account any, folder string, wait tim
 		s := l.stateOf(key)
 		now := time.Now()
 		a := &LoginAttempt{logins: l, state: s, folder: folder, began: now}
-		e, trial, left := s.refusalFor(folder, failed), s.trial, s.trialEnd.Sub(now)
+		e := s.refusalFor(folder, failed)
+		trial := s.trial
+		left := s.trialEnd.Sub(now)
 		free := s.isAccepted() || trial == nil || left <= 0
 		if e == nil && trial == nil && !s.isAccepted() {
 			a.trial = make(chan struct{})
-			s.trial, s.trialEnd = a.trial, now.Add(wait)
+			s.trial = a.trial
+			s.trialEnd = now.Add(wait)
 		}
 		l.mu.Unlock()
 		if e != nil {
@@ -193,7 +196,10 @@ func (a *LoginAttempt) update(change func(*loginState)) {
 }
 
 func (a *LoginAttempt) accepted() {
-	a.update(func(s *loginState) { s.acceptedAt, s.refusals = time.Now(), nil })
+	a.update(func(s *loginState) {
+		s.acceptedAt = time.Now()
+		s.refusals = nil
+	})
 }
 
 func (a *LoginAttempt) refused(e *errcode.Error) {
@@ -224,7 +230,8 @@ func (a *LoginAttempt) End() {
 	a.update(func(s *loginState) {
 		if a.trial != nil {
 			close(a.trial)
-			a.trial, s.trial = nil, nil
+			a.trial = nil
+			s.trial = nil
 		}
 	})
 }

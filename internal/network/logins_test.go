@@ -42,7 +42,9 @@ func (s *loginServer) connect(ctx context.Context, t *testing.T, n int, password
 
 func TestRefusedLoginIsNotRepeated(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s, ctx, refused := &loginServer{}, t.Context(), errcode.Errorf(errcode.Login, "no")
+		s := &loginServer{}
+		ctx := t.Context()
+		refused := errcode.Errorf(errcode.Login, "no")
 		expect := func(what string, got, want int32) {
 			t.Helper()
 			if got != want {

@@ -41,7 +41,8 @@ func (d *dialer) race(ctx context.Context, network string, targets []netip.AddrP
 					})
 					results <- dialed{conn, err}
 				})
-				started, running = started+1, running+1
+				started++
+				running++
 				delay.Reset(fallbackDelay)
 			}
 		case r := <-results:

@@ -38,7 +38,9 @@ func (a *readAhead) read(conn io.Reader, p []byte) (int, error) {
 		}
 		a.buffer = readAheadBuffers.Get().(*[readAheadSize]byte)
 		n, err := conn.Read(a.buffer[:])
-		a.backlog, a.unread, a.err = n == readAheadSize, a.buffer[:n], err
+		a.backlog = n == readAheadSize
+		a.unread = a.buffer[:n]
+		a.err = err
 	}
 	n := copy(p, a.unread)
 	a.unread = a.unread[n:]
@@ -46,6 +48,7 @@ func (a *readAhead) read(conn io.Reader, p []byte) (int, error) {
 		return n, nil
 	}
 	readAheadBuffers.Put(a.buffer)
-	a.buffer, a.unread = nil, nil
+	a.buffer = nil
+	a.unread = nil
 	return n, a.err
 }

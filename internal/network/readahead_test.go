@@ -45,7 +45,8 @@ func TestReadAheadFollowsTheBacklog(t *testing.T) {
 	const size = 100 * readAheadSize
 	for available, want := range map[int]int{size: 101, 1000: (size + 999) / 1000} {
 		var ahead readAhead
-		calls, large := 0, 0
+		calls := 0
+		large := 0
 		source := io.LimitReader(rand.NewChaCha8([32]byte{}), size)
 		conn := readerFunc(func(p []byte) (int, error) {
 			calls++

@@ -37,7 +37,8 @@ func RetryAfter(h http.Header, now time.Time, most time.Duration) time.Duration 
 // `RateLimit: "api";r=0;t=55` are renewed (draft-ietf-httpapi-ratelimit-headers), limited to most.
 func rateLimitReset(h http.Header, most time.Duration) (wait time.Duration) {
 	for quota := range strings.SplitSeq(strings.Join(h.Values("Ratelimit"), ","), ",") {
-		exhausted, seconds := false, int64(0)
+		exhausted := false
+		seconds := int64(0)
 		for parameter := range strings.SplitSeq(strings.ReplaceAll(quota, " ", ""), ";") {
 			exhausted = exhausted || parameter == "r=0"
 			if value, ok := strings.CutPrefix(parameter, "t="); ok {

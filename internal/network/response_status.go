@@ -44,7 +44,8 @@ func StatusError(status int, h http.Header, now time.Time) *errcode.Error {
 		e.Message += ": it requires authentication with " + what + ", which godwit does not support"
 	}
 	if IsTemporaryStatus(status) {
-		e.Code, e.RetryAfter = errcode.StatusRetry, RetryAfter(h, now, maxRetryAfter)
+		e.Code = errcode.StatusRetry
+		e.RetryAfter = RetryAfter(h, now, maxRetryAfter)
 	}
 	return e
 }

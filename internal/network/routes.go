@@ -87,7 +87,8 @@ func (c Config) routeTo(n place.Network, u *url.URL) (routeKey, *errcode.Error) 
 		// Use the operator's proxy settings. A request must not turn off certificate verification
 		// for a proxy that receives the operator's password.
 		noProxy := n.NoProxy
-		n, r.proxyInsecure = c.Network, c.Network.ProxyInsecure
+		n = c.Network
+		r.proxyInsecure = c.Network.ProxyInsecure
 		n.NoProxy = noProxy
 	}
 	proxy, e := proxyOf(n, u)
@@ -198,7 +199,8 @@ func (c Config) route(r routeKey, turns *turns) (*Route, *errcode.Error) {
 	t := &Route{Sources: c.transport(d, c.HTTP2), Uploads: c.transport(d, false), Fresh: c.transport(d, false), proxy: d.proxy}
 	t.Fresh.MaxIdleConnsPerHost = -1
 	if d.proxy != nil {
-		t.Proxy, t.forwards = d.proxy.url.Host, d.proxy.forwards()
+		t.Proxy = d.proxy.url.Host
+		t.forwards = d.proxy.forwards()
 	}
 	return t, nil
 }

@@ -74,7 +74,8 @@ func TestIdleConnectionsAreBounded(t *testing.T) {
 	for host := range maxIdle + 1 {
 		connects(host)
 	}
-	last, first := connects(maxIdle), connects(0)
+	last := connects(maxIdle)
+	first := connects(0)
 	if last || !first {
 		t.Errorf("a new connection to the last host: %v, to the first: %v", last, first)
 	}

@@ -25,7 +25,9 @@ func (t *Route) Send(x *Exchange, transport *http.Transport, r *http.Request, au
 		login.Target += "?" + r.URL.RawQuery
 	}
 	if user, password, ok := r.BasicAuth(); ok {
-		login.Server, login.User, login.Password = r.URL.Scheme+"://"+r.URL.Host, user, password
+		login.Server = r.URL.Scheme + "://" + r.URL.Host
+		login.User = user
+		login.Password = password
 		r.Header.Set("Authorization", auth.server.Credentials(&t.nonces, login))
 	}
 	if t.forwards && !place.SchemeNamed(r.URL.Scheme).TLS {

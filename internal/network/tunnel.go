@@ -53,7 +53,8 @@ func (p *proxyDialer) forwards() bool { return p.url.Scheme != "socks5" }
 // authorize adds the login for the proxy, if there is one, to a request.
 func (p *proxyDialer) authorize(r *http.Request, request digestRequest, login *digestLogin) {
 	if user := p.url.User; user != nil {
-		request.Server, request.User = p.url.Host, user.Username()
+		request.Server = p.url.Host
+		request.User = user.Username()
 		request.Password, _ = user.Password()
 		r.Header.Set("Proxy-Authorization", login.Credentials(&p.nonces, request))
 	}
@@ -145,7 +146,9 @@ func (p *proxyDialer) requestTunnel(ctx context.Context, conn net.Conn, address 
 	}
 	p.authorize(request, digestRequest{Method: http.MethodConnect, Target: address}, login)
 	stop := context.AfterFunc(ctx, panics.Guard(ctx, func() { _ = conn.Close() }))
-	status, header, err := 0, http.Header(nil), request.Write(conn)
+	status := 0
+	header := http.Header(nil)
+	err := request.Write(conn)
 	if err == nil {
 		status, header, err = readTunnelResponse(conn)
 	}

@@ -73,7 +73,8 @@ func reachAll(t *testing.T, configured, n place.Network, servers ...string) map[
 }
 
 func TestTLSSettingsOfProxyAndServerAreSeparate(t *testing.T) {
-	secure, plain := webtest.New(t, webtest.Options{TLS: true}).URL("/f"), webtest.New(t, webtest.Options{}).URL("/f")
+	secure := webtest.New(t, webtest.Options{TLS: true}).URL("/f")
+	plain := webtest.New(t, webtest.Options{}).URL("/f")
 	certificate, key := clientCertificate(t)
 	for name, tc := range map[string]struct{ ca, proxyInsecure, ofNode, want bool }{
 		"-k":                            {},
@@ -91,7 +92,8 @@ func TestTLSSettingsOfProxyAndServerAreSeparate(t *testing.T) {
 			n.Authorities = proxy.CA
 		}
 		if tc.ofNode {
-			configured.Proxy, n.Proxy = n.Proxy, ""
+			configured.Proxy = n.Proxy
+			n.Proxy = ""
 		}
 		for way, err := range reachAll(t, configured, n, secure, plain) {
 			if tc.want != (err == nil) || (err != nil && !strings.Contains(err.Error(), "the proxy's certificate")) {

@@ -101,13 +101,16 @@ func (p *dialState) scheduleCheck() {
 func (p *dialState) connected(conn io.Closer) {
 	p.turns.mu.Lock()
 	defer p.turns.mu.Unlock()
-	p.conn, p.idle, p.since = conn, true, time.Now()
+	p.conn = conn
+	p.idle = true
+	p.since = time.Now()
 }
 
 func (p *dialState) requested() {
 	p.turns.mu.Lock()
 	defer p.turns.mu.Unlock()
-	p.idle, p.since = false, time.Now()
+	p.idle = false
+	p.since = time.Now()
 	if !p.served.Load() {
 		p.scheduleCheck()
 	}
@@ -119,7 +122,8 @@ func (p *dialState) received(complete bool) {
 	if complete {
 		p.turns.mu.Lock()
 		defer p.turns.mu.Unlock()
-		p.idle, p.since = true, time.Now()
+		p.idle = true
+		p.since = time.Now()
 	}
 }
 

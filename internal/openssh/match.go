@@ -59,7 +59,8 @@ func (s *search) run(options []line) (err error) {
 }
 
 func (s *search) walk(lines []line) {
-	active, unknown := true, ""
+	active := true
+	unknown := ""
 	for _, l := range lines {
 		addsUp, supported := keywords[l.keyword]
 		switch {

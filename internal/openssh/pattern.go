@@ -26,18 +26,21 @@ func matchesAny(patterns []string, name string) bool {
 func matchesPattern(pattern, name string) bool {
 	var p, n int
 	// After a mismatch the last "*" takes one more byte.
-	star, taken := -1, 0
+	star := -1
+	taken := 0
 	for n < len(name) {
 		switch {
 		case p < len(pattern) && pattern[p] == '*':
-			star, taken = p, n
+			star = p
+			taken = n
 			p++
 		case p < len(pattern) && (pattern[p] == '?' || pattern[p] == name[n]):
 			p++
 			n++
 		case star >= 0:
 			taken++
-			p, n = star+1, taken
+			p = star + 1
+			n = taken
 		default:
 			return false
 		}

@@ -142,7 +142,8 @@ func (s *search) host() (Host, error) {
 	if port, err := strconv.ParseUint(h.Port, 10, 16); h.Port != "" && (err != nil || port == 0) {
 		return h, fmt.Errorf("%q is not a port", h.Port)
 	}
-	h.IdentityFiles, h.CertificateFiles = s.paths("identityfile", &h), s.paths("certificatefile", &h)
+	h.IdentityFiles = s.paths("identityfile", &h)
+	h.CertificateFiles = s.paths("certificatefile", &h)
 	h.KnownHostsFiles = s.paths("userknownhostsfile", &h)
 	switch agent := s.value("identityagent"); {
 	case agent == "", agent == "SSH_AUTH_SOCK":

@@ -48,7 +48,8 @@ func New[S any, M proto.Message]() Mapping[S, M] {
 
 // Encode copies the tagged fields of s to m.
 func (p Mapping[S, M]) Encode(m M, s *S) {
-	to, from := m.ProtoReflect(), reflect.ValueOf(s).Elem()
+	to := m.ProtoReflect()
+	from := reflect.ValueOf(s).Elem()
 	for _, f := range p.pairs {
 		switch value := from.Field(f.index); value.Kind() {
 		case reflect.Bool:
@@ -65,7 +66,8 @@ func (p Mapping[S, M]) Encode(m M, s *S) {
 
 // Decode copies the fields of m, which may be nil, to the tagged fields of s.
 func (p Mapping[S, M]) Decode(s *S, m M) {
-	to, from := reflect.ValueOf(s).Elem(), m.ProtoReflect()
+	to := reflect.ValueOf(s).Elem()
+	from := m.ProtoReflect()
 	for _, f := range p.pairs {
 		switch value := to.Field(f.index); value.Kind() {
 		case reflect.Bool:

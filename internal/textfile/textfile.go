@@ -66,7 +66,8 @@ func utf16(content []byte) (unicode.Endianness, bool) {
 	if len(content) < 2 {
 		return unicode.LittleEndian, false
 	}
-	first, second := content[0], content[1]
+	first := content[0]
+	second := content[1]
 	switch {
 	case first == 0xff && second == 0xfe, first != 0 && second == 0:
 		return unicode.LittleEndian, true

@@ -36,7 +36,8 @@ func wide(text string, low, high int) string {
 	var out strings.Builder
 	for _, r := range text {
 		pair := [2]byte{}
-		pair[low], pair[high] = byte(r), 0
+		pair[low] = byte(r)
+		pair[high] = 0
 		out.Write(pair[:])
 	}
 	return out.String()

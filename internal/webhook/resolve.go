@@ -90,7 +90,8 @@ func parseResolution(body []byte) (Resolution, *errcode.Error) {
 		if err != nil {
 			return Resolution{}, err
 		}
-		r.URL, r.Found = &canonical, true
+		r.URL = &canonical
+		r.Found = true
 	}
 	if in.Headers != nil {
 		headers := make([]place.Header, len(*in.Headers))
@@ -101,7 +102,8 @@ func parseResolution(body []byte) (Resolution, *errcode.Error) {
 		if err != nil {
 			return Resolution{}, err
 		}
-		r.Headers, r.Found = &normal, true
+		r.Headers = &normal
+		r.Found = true
 	}
 	return r, nil
 }

@@ -51,7 +51,10 @@ func TestVerify(t *testing.T) {
 			*secret = "whsec_AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA"
 		}, ErrSignature},
 	} {
-		h, body, now, secret := http.Header{}, body, now, goodSecret
+		h := http.Header{}
+		body := body
+		now := now
+		secret := goodSecret
 		if err := sign(h, secret, "a", body, now); err != nil {
 			t.Fatal(err)
 		}
@@ -66,7 +69,8 @@ func TestVerify(t *testing.T) {
 }
 
 func TestMessageIDsHaveNoDots(t *testing.T) {
-	a, b := messageID("a.b"), messageID("a_b")
+	a := messageID("a.b")
+	b := messageID("a_b")
 	if strings.Contains(a, ".") || a == b || b != "a_b" || a == messageID("a.c") || a != messageID("a.b") {
 		t.Errorf("%s, %s", a, b)
 	}
@@ -86,7 +90,9 @@ func TestEvent(t *testing.T) {
 	if string(body) != want {
 		t.Errorf("%s", body)
 	}
-	e.Cluster, e.Subject, e.Data = "", `a"b`, nil
+	e.Cluster = ""
+	e.Subject = `a"b`
+	e.Data = nil
 	body, err = e.Marshal()
 	var back map[string]any
 	if err != nil || json.Unmarshal(body, &back) != nil || back["source"] != "godwit" || back["subject"] != `a"b` || back["data"] != nil {

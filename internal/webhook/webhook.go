@@ -126,7 +126,8 @@ func (w *Client) post(ctx context.Context, d Delivery) (reply, *errcode.Error) {
 	case err != nil:
 		r.cut = x.Explain(err)
 	case len(r.Body) > maxAnswer:
-		r.Body, r.cut = r.Body[:maxAnswer], errLongAnswer
+		r.Body = r.Body[:maxAnswer]
+		r.cut = errLongAnswer
 	}
 	if r.Status/100 == 2 {
 		return r, nil

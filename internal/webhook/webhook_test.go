@@ -121,7 +121,8 @@ func TestDeliverJudgesTheStatus(t *testing.T) {
 // target.
 func TestWebhookMoved(t *testing.T) {
 	other := receiver(t, webtest.Options{}, func(http.ResponseWriter, *http.Request) { t.Error("it went to another host") })
-	location, status := "", 0
+	location := ""
+	status := 0
 	o := receiver(t, webtest.Options{}, func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Location", location)
 		w.WriteHeader(status)
@@ -152,7 +153,8 @@ func TestWebhookMoved(t *testing.T) {
 		"another scheme":    {301, "ftp://h/", "301 Moved Permanently"},
 		"not a redirection": {304, "/hook/", "304 Not Modified"},
 	} {
-		location, status = tt.location, tt.status
+		location = tt.location
+		status = tt.status
 		d := delivery(o.URL("/hook"))
 		d.Headers = []place.Header{{Name: "Authorization", Value: "Bearer x"}}
 		a, err := w.Deliver(t.Context(), d)
@@ -327,7 +329,8 @@ func TestDeliverIsCanceled(t *testing.T) {
 }
 
 func TestResolve(t *testing.T) {
-	status, answer := 200, ""
+	status := 200
+	answer := ""
 	o := receiver(t, webtest.Options{}, nil)
 	o.Handle("/hook", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if err := Verify(goodSecret, r.Header, lastBody(o), time.Now()); err != nil {
@@ -349,7 +352,8 @@ func TestResolve(t *testing.T) {
 		t.Errorf("%+v, %v", r, err)
 	}
 	for _, none := range []int{204, 404} {
-		status, answer = none, ""
+		status = none
+		answer = ""
 		if r, err := resolve(); err != nil || r.Found {
 			t.Errorf("%d: %+v, %v", none, r, err)
 		}
@@ -360,7 +364,8 @@ func TestResolve(t *testing.T) {
 			t.Errorf("%d: %+v, %v", bad, r, err)
 		}
 	}
-	status, answer = 200, `{"url": "https://h/secret"}`+strings.Repeat(" ", maxAnswer)
+	status = 200
+	answer = `{"url": "https://h/secret"}` + strings.Repeat(" ", maxAnswer)
 	if r, err := resolve(); codeOf(err) != errcode.WebhookStatus || r.Found || strings.Contains(err.Error(), "secret") {
 		t.Errorf("%+v, %v", r, err)
 	}

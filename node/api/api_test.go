@@ -309,7 +309,8 @@ func TestSummary(t *testing.T) {
 }
 
 func TestPageTokensAreAuthenticated(t *testing.T) {
-	p, foreign := pageTokens{key: []byte("ours")}, pageTokens{key: []byte("theirs")}
+	p := pageTokens{key: []byte("ours")}
+	foreign := pageTokens{key: []byte("theirs")}
 	cursor := actors.Cursor{Key: fakeEpoch.UnixNano(), ID: "t1"}
 	req := &pb.ListTransfersRequest{Statuses: []pb.Transfer_Status{pb.Transfer_FAILED}}
 	token := p.encode(cursor, req)

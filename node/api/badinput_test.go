@@ -189,10 +189,13 @@ func TestBadInput(t *testing.T) {
 	a := startAPI(t, nil)
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
-			contentType, body := "application/json", row.body
+			contentType := "application/json"
+			body := row.body
 			want := row.code.Info().HTTP
 			if row.method == "WatchTransfers" || row.method == "ReadTransfer" {
-				contentType, body, want = "application/connect+json", envelope(row.body), http.StatusOK
+				contentType = "application/connect+json"
+				body = envelope(row.body)
+				want = http.StatusOK
 			}
 			status, answer := a.post(t, row.method, body, "Content-Type", contentType)
 			if strings.Contains(answer, "CANARY") {
@@ -252,9 +255,11 @@ func TestMediaTypes(t *testing.T) {
 		"gzip in a frame": {"\x01" + envelope(`{}`)[1:], []string{"Content-Type", "application/connect+json"}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			method, want := "ListTransfers", http.StatusUnsupportedMediaType
+			method := "ListTransfers"
+			want := http.StatusUnsupportedMediaType
 			if name == "gzip in a frame" {
-				method, want = "WatchTransfers", http.StatusOK
+				method = "WatchTransfers"
+				want = http.StatusOK
 			}
 			status, body := a.post(t, method, row.body, row.header...)
 			if status != want || !strings.Contains(body, string(errcode.MediaType)) {

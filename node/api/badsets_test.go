@@ -138,7 +138,10 @@ func TestBadSets(t *testing.T) {
 }
 
 func TestNodeWithoutCommandsAndChannels(t *testing.T) {
-	a := startAPI(t, func(c *Config) { c.Commands, c.Channels = nil, nil })
+	a := startAPI(t, func(c *Config) {
+		c.Commands = nil
+		c.Channels = nil
+	})
 	status, body := a.post(t, "CompletionService/CreateCompletionGroup", `{"completionGroup":{"exec":"notify"}}`)
 	wantFailure(t, status, body, 403, errcode.Command, "completionGroup.exec")
 	status, body = a.post(t, "CompletionService/CreateCompletionGroup", `{"completionGroup":{"notifications":[{"channel":"ops"}]}}`)

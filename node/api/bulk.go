@@ -68,7 +68,8 @@ func (s *service) job(ctx context.Context, req *pb.BulkTransfersRequest) (job bu
 		return job, nil
 	}
 	filter := proto.CloneOf(req.GetFilter())
-	filter.PageSize, filter.PageToken = 0, ""
+	filter.PageSize = 0
+	filter.PageToken = ""
 	job.Query, err = s.query(ctx, filter)
 	if req.GetAction() == pb.BulkTransfersRequest_ACKNOWLEDGE {
 		job.Query.Unacknowledged = true

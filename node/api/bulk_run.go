@@ -79,13 +79,17 @@ type bulkRun struct {
 func (r *bulkRun) selected(ctx context.Context) error {
 	began := time.Now()
 	q := r.job.Query
-	q.Limit, q.Brief, q.Order, q.Descending = page, true, 0, false
+	q.Limit = page
+	q.Brief = true
+	q.Order = 0
+	q.Descending = false
 	switch r.job.Event.(type) {
 	case transfer.Pause, transfer.Cancel:
 		// Change the newest first. Otherwise queued transfers would start in place of the stopped
 		// transfers.
 		if !r.job.DryRun {
-			q.Descending, q.After = true, actors.Cursor{Key: began.UnixNano() + 1}
+			q.Descending = true
+			q.After = actors.Cursor{Key: began.UnixNano() + 1}
 		}
 	}
 	q.Statuses = fitting(q.Statuses, r.job.Statuses)

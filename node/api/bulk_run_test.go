@@ -35,7 +35,8 @@ func (s *fakeBulk) List(_ context.Context, q actors.Query) (actors.Page, error) 
 		if q.Compare(at, q.After) <= 0 || !slices.Contains(q.Statuses, state.Phase.Status()) {
 			continue
 		}
-		page.Transfers, page.Next = append(page.Transfers, &record.Snapshot{State: state}), &at
+		page.Transfers = append(page.Transfers, &record.Snapshot{State: state})
+		page.Next = &at
 		if len(page.Transfers) == 3 {
 			return page, nil
 		}
@@ -94,7 +95,8 @@ func TestRun(t *testing.T) {
 				s.states = append(s.states, transfer.State{Spec: request.Spec{ID: fmt.Sprint("t", i)}, Phase: phase, Created: time.Unix(int64(i/2), 0)})
 			}
 			s.states = append(s.states, transfer.State{Spec: request.Spec{ID: "done"}, Phase: transfer.PhaseCompleted, Created: time.Unix(9, 0)})
-			test.job.Event, test.job.Statuses = transfer.Cancel{}, []string{"IDLE", "QUEUED"}
+			test.job.Event = transfer.Cancel{}
+			test.job.Statuses = []string{"IDLE", "QUEUED"}
 			test.job.DryRun = true
 			dry, err := runBulk(t.Context(), s, test.job)
 			if err != nil || dry.Matched != test.matched || dry.Changed != 0 || len(dry.IDs) != test.matched || len(s.states) != 10 {

@@ -71,7 +71,11 @@ func (f *fakeCluster) Drain(ctx context.Context, name string) (actors.NodeStatus
 	f.began <- name
 	select {
 	case <-f.drained:
-		return f.change(name, func(n *actors.NodeStatus) { n.Shards, n.Running, n.Queued = 0, 0, 0 })
+		return f.change(name, func(n *actors.NodeStatus) {
+			n.Shards = 0
+			n.Running = 0
+			n.Queued = 0
+		})
 	case <-ctx.Done():
 		f.gaveUp <- context.Cause(ctx)
 		return actors.NodeStatus{}, ctx.Err()

@@ -49,7 +49,8 @@ func (s *service) CreateCompletionGroup(ctx context.Context, req *connect.Reques
 // createCompletion creates a completion group. On entry, *made is the secret that was generated for
 // the group's webhook, or "". *made is cleared if the group keeps a different secret.
 func (s *service) createCompletion(ctx context.Context, spec completion.Spec, made *string, again bool) (actors.Completion, bool, error) {
-	create, unsigned := s.sets.CreateCompletion, spec
+	create := s.sets.CreateCompletion
+	unsigned := spec
 	if again {
 		create = s.sets.CreateCompletionAgain
 	}

@@ -75,7 +75,8 @@ func (s *service) signed(content, next http.Handler) http.Handler {
 			return
 		}
 		ns := cmp.Or(query.Get("namespace"), namespace.Default)
-		id, expires := namespace.Qualify(ns, r.PathValue("id")), query.Get("expires")
+		id := namespace.Qualify(ns, r.PathValue("id"))
+		expires := query.Get("expires")
 		snap, err := s.engine.Get(r.Context(), id)
 		until, _ := strconv.ParseInt(expires, 10, 64) // 0 has passed
 		valid := err == nil && namespace.CheckName(ns) == nil &&

@@ -89,7 +89,8 @@ func (b *contentBody) close() {
 	if b.stream != nil {
 		_ = b.stream.Close()
 	}
-	b.stream, b.ahead = nil, nil
+	b.stream = nil
+	b.ahead = nil
 }
 
 // Read implements [io.Reader].

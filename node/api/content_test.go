@@ -114,7 +114,8 @@ func TestContentErrors(t *testing.T) {
 	wantFailure(t, resp.StatusCode, string(body), http.StatusBadRequest, errcode.ID, "id")
 
 	// Content whose first byte cannot be read gives an error, not a partial response.
-	a.engine.result, a.engine.breaks = nil, errcode.Errorf(errcode.Paused, "it is paused")
+	a.engine.result = nil
+	a.engine.breaks = errcode.Errorf(errcode.Paused, "it is paused")
 	resp, body, _ = a.get(t, a.Client(), http.MethodGet, "/v1/transfers/t1/content")
 	wantFailure(t, resp.StatusCode, string(body), http.StatusConflict, errcode.Paused, "")
 	if resp.Header.Get("ETag") != "" || resp.Header.Get("Accept-Ranges") != "" {
@@ -157,7 +158,8 @@ func TestLinks(t *testing.T) {
 		t.Fatal(err)
 	}
 	a := startAPI(t, func(c *Config) { c.Tokens = tokens })
-	a.engine.result, a.engine.content = []byte("0123456789"), actors.Content{Tag: "1-ab", Size: 10, Name: "f"}
+	a.engine.result = []byte("0123456789")
+	a.engine.content = actors.Content{Tag: "1-ab", Size: 10, Name: "f"}
 	token := []string{"Authorization", "Bearer a token of sixteen or more"}
 	for _, id := range []string{"t1", "t2"} {
 		if status, body := a.post(t, "CreateTransfer", strings.Replace(goodTransfer, `"t1"`, `"`+id+`"`, 1), token...); status != http.StatusOK {

@@ -79,7 +79,8 @@ func refused(ctx context.Context, e *errcode.Error) *pb.CreateTransferResult {
 
 // allWanted validates all transfers. Each invalid transfer gets a result with its error.
 func (s *service) allWanted(ctx context.Context, asked []*pb.Transfer, header http.Header) ([]*wanted, []*pb.CreateTransferResult) {
-	all, results := make([]*wanted, len(asked)), make([]*pb.CreateTransferResult, len(asked))
+	all := make([]*wanted, len(asked))
+	results := make([]*pb.CreateTransferResult, len(asked))
 	for i, t := range asked {
 		var e *errcode.Error
 		if all[i], e = s.wanted(ctx, t, header); e != nil {

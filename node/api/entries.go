@@ -50,14 +50,16 @@ func (s *service) ListEntries(ctx context.Context, req *connect.Request[pb.ListE
 
 // batchOf returns first together with the entries that arrive soon after it.
 func batchOf(first *pb.Entry, more <-chan *pb.Entry) []*pb.Entry {
-	batch, delay := []*pb.Entry{first}, time.After(maxBatchDelay)
+	batch := []*pb.Entry{first}
+	delay := time.After(maxBatchDelay)
 	for size := 0; len(batch) < maxBatchEntries && size < maxBatchBytes; {
 		select {
 		case entry, open := <-more:
 			if !open {
 				return batch
 			}
-			batch, size = append(batch, entry), size+len(entry.GetPath())+len(entry.GetTarget())
+			batch = append(batch, entry)
+			size = size + len(entry.GetPath()) + len(entry.GetTarget())
 		case <-delay:
 			return batch
 		}

@@ -222,7 +222,8 @@ func (f *fakeSets) RedeliverTask(ctx context.Context, id string) (actors.Task, e
 
 func (f *fakeSets) UpdateTask(ctx context.Context, id string, spec task.Spec) (actors.Task, error) {
 	t, err := f.Task(ctx, id)
-	t.State.Spec.URL, t.State.Spec.Hook = spec.URL, spec.Hook
+	t.State.Spec.URL = spec.URL
+	t.State.Spec.Hook = spec.Hook
 	return t, err
 }
 

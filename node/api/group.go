@@ -69,7 +69,8 @@ func (s *service) MoveTransfer(ctx context.Context, req *connect.Request[pb.Move
 	if e != nil {
 		return nil, e
 	}
-	move.ID, move.Other = caller.Qualify(ctx, move.ID), caller.Qualify(ctx, move.Other)
+	move.ID = caller.Qualify(ctx, move.ID)
+	move.Other = caller.Qualify(ctx, move.Other)
 	return s.changeGroup(ctx, req.Msg.GetName(), group.Change{Move: &move}, "")
 }
 

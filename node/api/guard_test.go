@@ -73,8 +73,10 @@ func withTokens(t *testing.T) func(*Config) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		c.Tokens, c.LoopbackHosts = tokens, false
-		c.Metrics, c.Page = http.HandlerFunc(serveLive), ui.Handler()
+		c.Tokens = tokens
+		c.LoopbackHosts = false
+		c.Metrics = http.HandlerFunc(serveLive)
+		c.Page = ui.Handler()
 	}
 }
 

@@ -26,7 +26,8 @@ func (s *service) InspectSource(ctx context.Context, req *connect.Request[pb.Ins
 	asked := proto.CloneOf(req.Msg.GetTransfer())
 	if asked != nil {
 		// Only a real transfer needs an id and a destination, so placeholders suffice.
-		asked.Id, asked.Destination = "inspected", &pb.Endpoint{Url: "file:///inspected"}
+		asked.Id = "inspected"
+		asked.Destination = &pb.Endpoint{Url: "file:///inspected"}
 		asked.ObjectHeaders = nil // they belong to the destination
 	}
 	if e := s.resolveRemotes(ctx, asked, "transfer."); e != nil {

@@ -51,10 +51,12 @@ func (i interceptor) WrapStreamingClient(next connect.StreamingClientFunc) conne
 }
 
 func (i interceptor) ended(ctx context.Context, spec connect.Spec, began time.Time, err error) error {
-	method, code := path.Base(spec.Procedure), ""
+	method := path.Base(spec.Procedure)
+	code := ""
 	if err != nil {
 		failure := i.failure(ctx, method, err)
-		code, err = failure.Code().String(), failure
+		code = failure.Code().String()
+		err = failure
 	}
 	i.called(method, code, time.Since(began))
 	return err

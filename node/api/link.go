@@ -27,7 +27,8 @@ func (s *service) ListLinks(context.Context, *connect.Request[pb.ListLinksReques
 }
 
 func (s *service) OpenLink(ctx context.Context, req *connect.Request[pb.OpenLinkRequest]) (*connect.Response[pb.Link], error) {
-	d, by := req.Msg.GetDuration().AsDuration(), req.Msg.GetBy()
+	d := req.Msg.GetDuration().AsDuration()
+	by := req.Msg.GetBy()
 	var e *errcode.Error
 	switch {
 	case d < 0 || d > longestOpening:

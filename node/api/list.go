@@ -73,7 +73,9 @@ func (s *service) query(ctx context.Context, req *pb.ListTransfersRequest) (acto
 		}
 		q.Destination = account.Qualify(place.URL())
 	}
-	q.NeedsAttention, q.AttentionCode, q.Search = req.GetNeedsAttention(), req.GetAttentionCode(), searchText(req.GetSearch())
+	q.NeedsAttention = req.GetNeedsAttention()
+	q.AttentionCode = req.GetAttentionCode()
+	q.Search = searchText(req.GetSearch())
 	if q.Order, q.Descending, e = order(req); e != nil {
 		return q, e
 	}

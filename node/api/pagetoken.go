@@ -98,7 +98,8 @@ func (p pageTokens) open(req listRequest) ([]byte, *errcode.Error) {
 	if err != nil || len(raw) <= macSize || base64.RawURLEncoding.EncodeToString(raw) != token {
 		return nil, badToken()
 	}
-	place, mac := raw[:len(raw)-macSize], raw[len(raw)-macSize:]
+	place := raw[:len(raw)-macSize]
+	mac := raw[len(raw)-macSize:]
 	if !hmac.Equal(mac, p.mac(place, req)) {
 		return nil, badToken()
 	}

@@ -85,7 +85,8 @@ var variables = strings.NewReplacer("%7B", "{", "%7D", "}")
 
 // resolveTemplate is resolveRemotes for the template of a task, whose paths may have variables.
 func (s *service) resolveTemplate(ctx context.Context, t *pb.Transfer) *errcode.Error {
-	source, destination := t.GetSource().GetUrl(), t.GetDestination().GetUrl()
+	source := t.GetSource().GetUrl()
+	destination := t.GetDestination().GetUrl()
 	e := s.resolveRemotes(ctx, t, "completionGroup.submit.transfer.")
 	if t.GetSource().GetUrl() != source {
 		t.Source.Url = variables.Replace(t.Source.Url)
@@ -101,7 +102,8 @@ func (s *service) resolveTemplate(ctx context.Context, t *pb.Transfer) *errcode.
 func (s *service) resolveRemote(ctx context.Context, m *pb.Endpoint, write bool, field string) (*pb.Endpoint, *errcode.Error) {
 	name, _, short := remote.Cut(m.GetUrl())
 	if m.GetRemote() != "" {
-		name, short = m.GetRemote(), false
+		name = m.GetRemote()
+		short = false
 	} else if !short {
 		return m, nil
 	}

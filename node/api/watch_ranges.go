@@ -10,7 +10,8 @@ type changes map[string]*pb.Progress
 // since returns the ranges stored since a transfer was last seen, and whether the transfer has
 // restarted in the meantime. Ended transfers are forgotten.
 func (c changes) since(t *pb.Transfer) (added []*pb.Range, restarted bool) {
-	before, now := c[t.GetId()], t.GetProgress()
+	before := c[t.GetId()]
+	now := t.GetProgress()
 	switch t.GetStatus() {
 	case pb.Transfer_COMPLETED, pb.Transfer_CANCELED, pb.Transfer_FAILED:
 		delete(c, t.GetId())
@@ -30,9 +31,11 @@ func (c changes) since(t *pb.Transfer) (added []*pb.Range, restarted bool) {
 func without(ranges, others []*pb.Range) []*pb.Range {
 	var out []*pb.Range
 	for _, r := range ranges {
-		from, end := r.GetOffset(), r.GetOffset()+r.GetLength()
+		from := r.GetOffset()
+		end := r.GetOffset() + r.GetLength()
 		for len(others) > 0 && from < end {
-			other, otherEnd := others[0].GetOffset(), others[0].GetOffset()+others[0].GetLength()
+			other := others[0].GetOffset()
+			otherEnd := others[0].GetOffset() + others[0].GetLength()
 			if other >= end {
 				break
 			}

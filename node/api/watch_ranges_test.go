@@ -36,7 +36,8 @@ func rangesOf(set []bool) (out []*pb.Range) {
 func TestAddedRanges(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		set := rapid.SliceOfN(rapid.Bool(), 64, 64)
-		now, before := set.Draw(t, "now"), set.Draw(t, "before")
+		now := set.Draw(t, "now")
+		before := set.Draw(t, "before")
 		want := make([]bool, 64)
 		for i := range want {
 			want[i] = now[i] && !before[i]

@@ -119,7 +119,8 @@ func (c *remote) ask(ctx context.Context, q query) (reply, error) {
 	replied := make(chan reply, 1)
 	c.mu.Lock()
 	c.sent++
-	q.Number, c.waiting[c.sent] = c.sent, replied
+	q.Number = c.sent
+	c.waiting[c.sent] = replied
 	err := c.out.Encode(q)
 	c.mu.Unlock()
 	defer c.deliver(reply{Number: q.Number}) // removes the entry if no reply has
@@ -194,7 +195,8 @@ func (c Cookies) store(q query) {
 // Introduce sends the settings of this process over an upgraded connection. It returns the value of
 // [Header], and a function that replies to the node's queries until the connection ends.
 func Introduce(conn io.ReadWriter, settings Settings, secrets Secrets) (id string, serve func(context.Context), err error) {
-	in, out := json.NewDecoder(conn), json.NewEncoder(conn)
+	in := json.NewDecoder(conn)
+	out := json.NewEncoder(conn)
 	var w welcome
 	if err = out.Encode(settings); err == nil {
 		err = in.Decode(&w)

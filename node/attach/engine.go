@@ -73,7 +73,9 @@ const OtherVersion = "another version of godwit is using the data folder, so thi
 
 // Command implements [api.Engine].
 func (e engine) Command(ctx context.Context, id string, ev transfer.Event, etag string) (*record.Snapshot, error) {
-	c, runs, deletes := callerOf(ctx), false, false
+	c := callerOf(ctx)
+	runs := false
+	deletes := false
 	switch ev.(type) {
 	case transfer.Start, transfer.Resume, transfer.Retry:
 		runs = true

@@ -52,7 +52,8 @@ func (t Trust) Roots() *x509.CertPool {
 		pem, err := os.ReadFile(path)
 		return err == nil && pool.AppendCertsFromPEM(pem)
 	}
-	bundles, folders := systemBundles, systemFolders
+	bundles := systemBundles
+	folders := systemFolders
 	if t.File != "" {
 		bundles = []string{t.File}
 	}

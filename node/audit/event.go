@@ -82,12 +82,19 @@ func (e *Event) finish() line {
 
 // SetCaller records the caller of the request.
 func (e *Event) SetCaller(name, role, namespace string) {
-	e.update(func(l *line) { l.Caller, l.Role, l.Namespace = shorten(name), role, shorten(namespace) })
+	e.update(func(l *line) {
+		l.Caller = shorten(name)
+		l.Role = role
+		l.Namespace = shorten(namespace)
+	})
 }
 
 // SetAction records what the request asks for. The kind may be empty.
 func (e *Event) SetAction(action string, kind Kind) {
-	e.update(func(l *line) { l.Action, l.Kind = action, kind })
+	e.update(func(l *line) {
+		l.Action = action
+		l.Kind = kind
+	})
 }
 
 // AddTarget records the id or name of a record.
@@ -102,7 +109,8 @@ func (e *Event) Fail(err error) {
 			l.Result = "aborted"
 			return
 		}
-		l.Result, l.Cause = string(known.Code), shorten(known.Message)
+		l.Result = string(known.Code)
+		l.Cause = shorten(known.Message)
 		if known.Code == errcode.AuthExpired && l.Kind != "" {
 			return // the call was allowed, and has read or changed something until now
 		}

@@ -56,7 +56,8 @@ func (r *Registry) CreateBinding(ctx context.Context, ns string, wanted *pb.Bind
 		case len(m.GetBindings()) >= maxBindings:
 			return errcode.Errorf(errcode.Quota, "a cluster has at most %d bindings", maxBindings)
 		default:
-			stored, m.Bindings = b, append(m.Bindings, b)
+			stored = b
+			m.Bindings = append(m.Bindings, b)
 		}
 		return nil
 	})

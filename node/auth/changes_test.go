@@ -22,7 +22,8 @@ import (
 )
 
 func TestCreateNamespace(t *testing.T) {
-	root, outside := t.TempDir(), t.TempDir()
+	root := t.TempDir()
+	outside := t.TempDir()
 	r := open(t, storagetest.NewMemory(), root)
 	in := func(paths ...string) []string { return []string{filepath.Join(root, filepath.Join(paths...))} }
 	must(r.CreateNamespace(t.Context(), &pb.Namespace{Name: "ml", Roots: in("teams/ml"), EgressAllow: []string{"10.1.2.3/16"}}))
@@ -150,7 +151,8 @@ func TestCreateAndRevokeToken(t *testing.T) {
 				t.Errorf("%+v: %v", tc, err)
 			}
 		}
-		admin, root := Scope{Namespace: "default"}, Scope{Namespace: "default", Cluster: true}
+		admin := Scope{Namespace: "default"}
+		root := Scope{Namespace: "default", Cluster: true}
 		if err := r.RevokeToken(t.Context(), admin, "ci"); codeOf(err) != errcode.TokenNotFound || len(must(r.Current(t.Context())).Tokens(admin)) > 0 {
 			t.Errorf("an admin of default reaches the token of the cluster or of ml: %v", err)
 		}

@@ -80,11 +80,14 @@ func TestDiscoveryWithACAAndAToken(t *testing.T) {
 }
 
 func TestKeysAreReplacedButNotFetchedForEveryToken(t *testing.T) {
-	first, second, third := newSigner(1), newSigner(2), newSigner(3)
+	first := newSigner(1)
+	second := newSigner(2)
+	third := newSigner(3)
 	file := write(t, first.keys())
 	synctest.Test(t, func(t *testing.T) {
 		set := newSet(config.Issuer{URL: "k8s", KeysFile: file})
-		published, fetches := first.keys(), 0
+		published := first.keys()
+		fetches := 0
 		set.issuers[0].keys.read = func(context.Context) ([]byte, error) {
 			fetches++
 			return published, nil

@@ -144,7 +144,8 @@ func TestOutageOfTheStore(t *testing.T) {
 				return storagetest.Fault{}
 			}}
 			r := open(t, faults.Records(storagetest.NewMemory()))
-			secret, began := newToken(t, r, "default", "ci"), time.Now()
+			secret := newToken(t, r, "default", "ci")
+			began := time.Now()
 			down.Store(true)
 			var waited time.Duration
 			for time.Since(began) < 5*time.Minute-time.Second {

@@ -167,7 +167,8 @@ func (r Rules) checkNear(at, field string) *errcode.Error {
 	path, isFile := place.FilePath(at)
 	shown := path
 	if !isFile {
-		denied.Code, shown = errcode.KeyReserved, at
+		denied.Code = errcode.KeyReserved
+		shown = at
 	}
 	resolved := path
 	if isFile && !r.namesOnly {
@@ -204,7 +205,8 @@ func (r Rules) outside(path string) string {
 // isPrivate reports whether a path without links is a private path or is below one. A root inside a
 // private folder is an exception that the operator has made.
 func (r Rules) isPrivate(path string) bool {
-	private, root := isOneOf(r.Private), isOneOf(r.Roots)
+	private := isOneOf(r.Private)
+	root := isOneOf(r.Roots)
 	for at := path; ; at = filepath.Dir(at) {
 		info, err := os.Stat(at)
 		switch {

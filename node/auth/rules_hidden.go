@@ -24,7 +24,8 @@ func (r Rules) Hidden(folderURL string) func(path string) bool {
 	}
 	// A listing does not follow symbolic links, so it can reach a private file only by the file's
 	// real path.
-	top, hidden := existingPart(folder.Path()), map[string]bool{}
+	top := existingPart(folder.Path())
+	hidden := map[string]bool{}
 	spool, _ := place.FilePath(r.Spool)
 	for _, private := range slices.Concat([]string{spool}, r.Private, r.Foreign) {
 		if path, ok := realPathBelow(top, private); ok {

@@ -14,7 +14,9 @@ import (
 // Roots outside the node's roots are omitted.
 func (r Rules) Restrict(s namespace.Settings) Rules {
 	r.Roots = slices.DeleteFunc(slices.Clone(s.Roots), func(root string) bool { return !isBelow(r.Roots, root+"/") })
-	r.Policy, r.restricted, r.commands = r.Policy.Allowing(s.EgressAllow), s.Name, s.Commands
+	r.Policy = r.Policy.Allowing(s.EgressAllow)
+	r.restricted = s.Name
+	r.commands = s.Commands
 	return r
 }
 

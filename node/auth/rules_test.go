@@ -42,15 +42,20 @@ func TestAdmissionOfUploads(t *testing.T) {
 			s.Source.Place = place.Place{}
 			s.Outgoing.Form.Parts = []request.FormPart{{Source: place.Of("file:///etc/a")}}
 		}), errcode.PathDenied, "upload.form"},
-		"spooled":     {server, upload(func(s *request.Spec) { s.Source.Place, s.Outgoing.Spooled = place.Of("file:///state/spool/x"), true }), "", ""},
+		"spooled": {server, upload(func(s *request.Spec) {
+			s.Source.Place = place.Of("file:///state/spool/x")
+			s.Outgoing.Spooled = true
+		}), "", ""},
 		"not spooled": {server, upload(func(s *request.Spec) { s.Outgoing.Spooled = true }), errcode.PathDenied, "source.url"},
 		"no spool":    {Rules{Personal: true}, upload(func(s *request.Spec) { s.Outgoing.Spooled = true }), errcode.PathDenied, "source.url"},
 		"of somebody": {person, upload(func(s *request.Spec) { s.Source.Place = place.Of("file:///state/spool/x") }), errcode.PathDenied, "source.url"},
 		"spooled in S3": {inS3, upload(func(s *request.Spec) {
-			s.Source.Place, s.Outgoing.Spooled = place.Of("s3://state/cluster-spool/x"), true
+			s.Source.Place = place.Of("s3://state/cluster-spool/x")
+			s.Outgoing.Spooled = true
 		}), "", ""},
 		"elsewhere in S3": {inS3, upload(func(s *request.Spec) {
-			s.Source.Place, s.Outgoing.Spooled = place.Of("s3://other/cluster-spool/x"), true
+			s.Source.Place = place.Of("s3://other/cluster-spool/x")
+			s.Outgoing.Spooled = true
 		}), errcode.PathDenied, "source.url"},
 		"fetched file":    {server, request.Spec{Source: place.EndAt("file:///etc/passwd"), Destination: place.EndAt("s3://bucket/k")}, errcode.PathDenied, "source.url"},
 		"fetched spool":   {person, request.Spec{Source: place.EndAt("file:///state/spool/x"), Destination: place.EndAt("s3://bucket/k")}, errcode.PathDenied, "source.url"},

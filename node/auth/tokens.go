@@ -49,7 +49,8 @@ func (r *Registry) CreateToken(ctx context.Context, ns, creator string, req *pb.
 	if err != nil {
 		return nil, err
 	}
-	secret, now := TokenPrefix+rand.Text(), time.Now()
+	secret := TokenPrefix + rand.Text()
+	now := time.Now()
 	token := &recordpb.Token{
 		Name: req.GetName(), Namespace: grant.Namespace, Role: string(grant.Role), CreatedBy: creator, Created: timestamppb.New(now), Hash: hash(secret),
 	}

@@ -29,7 +29,8 @@ func peerConfigOf(t *testing.T, made secret.Bundle, cert, key string) *tls.Confi
 
 // TestNodesKnowEachOtherByCertificate calls a node as other nodes would.
 func TestNodesKnowEachOtherByCertificate(t *testing.T) {
-	ours, theirs := t.TempDir()+"/ours", t.TempDir()+"/theirs"
+	ours := t.TempDir() + "/ours"
+	theirs := t.TempDir() + "/theirs"
 	configs := map[string]*tls.Config{}
 	for _, dir := range []string{ours, theirs} {
 		if _, err := secret.InitAuthority(dir); err != nil {
@@ -68,7 +69,10 @@ func TestNodesKnowEachOtherByCertificate(t *testing.T) {
 		"another authority":         {configs[theirs], false},
 		"a foreign certificate":     {with(func(c *tls.Config) { c.GetClientCertificate = configs[theirs].GetClientCertificate }), false},
 		"a node of their authority": {with(func(c *tls.Config) { c.RootCAs = configs[theirs].RootCAs }), false},
-		"an older version":          {with(func(c *tls.Config) { c.MinVersion, c.MaxVersion = tls.VersionTLS12, tls.VersionTLS12 }), false},
+		"an older version": {with(func(c *tls.Config) {
+			c.MinVersion = tls.VersionTLS12
+			c.MaxVersion = tls.VersionTLS12
+		}), false},
 		"no certificate": {with(func(c *tls.Config) {
 			c.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return new(tls.Certificate), nil }
 		}), false},

@@ -323,7 +323,8 @@ func ParsePrefixes(texts []string) ([]netip.Prefix, error) {
 	for _, text := range texts {
 		prefix, err := netip.ParsePrefix(text)
 		if addr, addrErr := netip.ParseAddr(text); addrErr == nil {
-			prefix, err = netip.PrefixFrom(addr, addr.BitLen()), nil
+			prefix = netip.PrefixFrom(addr, addr.BitLen())
+			err = nil
 		}
 		if err != nil {
 			return nil, Errorf("egress-allow", "must be networks such as 10.0.0.0/8 or addresses")

@@ -63,7 +63,8 @@ func readStruct(prefix string, node *yaml.Node, into reflect.Value) error {
 	}
 	fields := configFields(into)
 	for i := 0; i+1 < len(node.Content); i += 2 {
-		name, value := node.Content[i].Value, node.Content[i+1]
+		name := node.Content[i].Value
+		value := node.Content[i+1]
 		key := strings.ReplaceAll(name, "_", "-")
 		field, known := fields[key]
 		if !known {

@@ -41,7 +41,8 @@ func (c *Config) checkIssuers() error {
 	c.Issuers = maps.Clone(c.Issuers)
 	names := map[string]string{}
 	for _, name := range slices.Sorted(maps.Keys(c.Issuers)) {
-		issuer, key := c.Issuers[name], "issuers."+name
+		issuer := c.Issuers[name]
+		key := "issuers." + name
 		switch {
 		case request.CheckID(name) != nil:
 			return Errorf(key, "a name has only letters, digits, dots, hyphens and underscores")
@@ -57,7 +58,8 @@ func (c *Config) checkIssuers() error {
 			return Errorf(key+".keys-file", "replaces discovery, so ca-file and token-file have no effect")
 		}
 		issuer.GroupsClaim = cmp.Or(issuer.GroupsClaim, "groups")
-		names[issuer.URL], c.Issuers[name] = name, issuer
+		names[issuer.URL] = name
+		c.Issuers[name] = issuer
 	}
 	return nil
 }

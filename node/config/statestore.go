@@ -67,7 +67,8 @@ func (s StateStore) Pages(records storage.RecordStore) pages.Objects {
 // or else from the AWS command line's configuration.
 func (s StateStore) ObjectConfig(pool *backend.BufferPool) (s3.Config, error) {
 	cfg := s.S3
-	cfg.Pool, cfg.Reserved = pool, s.HoldsObject
+	cfg.Pool = pool
+	cfg.Reserved = s.HoldsObject
 	return cfg.WithEnvironment()
 }
 

@@ -50,7 +50,8 @@ func (c *Config) checkChannels() error {
 	}
 	c.Channels = maps.Clone(c.Channels)
 	for _, name := range slices.Sorted(maps.Keys(c.Channels)) {
-		channel, key := c.Channels[name], "channels."+name
+		channel := c.Channels[name]
+		key := "channels." + name
 		if request.CheckID(name) != nil || name == request.ChannelLog {
 			return Errorf(key, "a name is letters, digits, dots, hyphens and underscores, and not log, which every node has")
 		}

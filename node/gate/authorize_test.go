@@ -55,7 +55,8 @@ func TestStreamsEndAtANodeThatWasNotTold(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			store := storagetest.NewMemory()
 			slow := &storagetest.Faults{Hook: storagetest.FailOps(storagetest.Fault{Delay: time.Second}, storagetest.OpGet)}
-			first, second := newGuard(t, store), newGuard(t, slow.Records(store))
+			first := newGuard(t, store)
+			second := newGuard(t, slow.Records(store))
 			token, err := first.Teams.CreateToken(t.Context(), "default", "root", &pb.CreateTokenRequest{Name: "ci", Role: "viewer"})
 			if err != nil {
 				t.Fatal(err)

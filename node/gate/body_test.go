@@ -12,7 +12,8 @@ import (
 // read to its end. Only then does the server wait for the client to read the error.
 func TestPatientLeavesTheServersRequest(t *testing.T) {
 	r := httptest.NewRequest(http.MethodPost, "/", strings.NewReader("content"))
-	body, seen := r.Body, ""
+	body := r.Body
+	seen := ""
 	patient(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		b, _ := io.ReadAll(r.Body)
 		seen = string(b)

@@ -77,7 +77,8 @@ func (g Guard) decide(ctx context.Context, who auth.Identity, named []string, ro
 	}
 	for _, r := range roles {
 		if slices.ContainsFunc(who.Grants, func(g auth.Grant) bool { return g.Role == r.role && holdsIn(g, s.Namespace) }) {
-			s.Role, s.rights = r.role, s.rights|r.rights
+			s.Role = r.role
+			s.rights = s.rights | r.rights
 		}
 	}
 	return s, s.check(route)

@@ -236,13 +236,17 @@ func checkValue(t *testing.T, got schema, fd protoreflect.FieldDescriptor) {
 	case protoreflect.BoolKind:
 		want.Type = "boolean"
 	case protoreflect.BytesKind:
-		want.Type, want.Format = "string", "byte"
+		want.Type = "string"
+		want.Format = "byte"
 	case protoreflect.Int32Kind:
-		want.Type, want.Format = "integer", "int32"
+		want.Type = "integer"
+		want.Format = "int32"
 	case protoreflect.Int64Kind:
-		want.Type, want.Format = "string", "int64"
+		want.Type = "string"
+		want.Format = "int64"
 	case protoreflect.DoubleKind:
-		want.Type, want.Format = "number", "double"
+		want.Type = "number"
+		want.Format = "double"
 	case protoreflect.EnumKind:
 		want.Type = "string"
 		values := fd.Enum().Values()

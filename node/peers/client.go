@@ -69,7 +69,8 @@ func NewClient(name string, config *tls.Config) *Client {
 		DisableCompression:    true,
 	}}
 	if config != nil {
-		c.scheme, c.transport.TLSClientConfig = "https://", config.Clone()
+		c.scheme = "https://"
+		c.transport.TLSClientConfig = config.Clone()
 	}
 	return c
 }

@@ -98,7 +98,8 @@ func all(t *testing.T, n int, f func(int) error) {
 }
 
 func TestNodesAskEachOther(t *testing.T) {
-	a, b := start(t, "a", echo), start(t, "b", echo)
+	a := start(t, "a", echo)
+	b := start(t, "b", echo)
 	for range 3 {
 		answers(t, a, b, "hello", "a kind: hello")
 		answers(t, b, a, "", "b kind: ")
@@ -110,15 +111,20 @@ func TestNodesAskEachOther(t *testing.T) {
 }
 
 func TestManyRequestsAtOnce(t *testing.T) {
-	a, b := start(t, "a", echo), start(t, "b", echo)
+	a := start(t, "a", echo)
+	b := start(t, "b", echo)
 	// Open the connections first. Otherwise each request would open its own.
 	answers(t, a, b, "", "a kind: ")
 	answers(t, b, a, "", "b kind: ")
 	padding := strings.Repeat("x", 8000)
 	all(t, maxRequests, func(i int) error {
-		from, to, name := a, b, "a"
+		from := a
+		to := b
+		name := "a"
 		if i%2 == 1 {
-			from, to, name = b, a, "b"
+			from = b
+			to = a
+			name = "b"
 		}
 		body := fmt.Sprint(i, padding)
 		got, err := from.ask(t.Context(), to, "kind", body)
@@ -167,7 +173,8 @@ func TestErrorsOfTheHandler(t *testing.T) {
 }
 
 func TestIncarnations(t *testing.T) {
-	a, b := start(t, "a", echo), start(t, "b", echo)
+	a := start(t, "a", echo)
+	b := start(t, "b", echo)
 	answers(t, a, b, "", "a kind: ")
 	b.SetIncarnation("b-2")
 	refused(t, a, b, "not the incarnation")
@@ -176,7 +183,8 @@ func TestIncarnations(t *testing.T) {
 }
 
 func TestRequestsInProgressAreBounded(t *testing.T) {
-	begun, finish := make(chan struct{}), make(chan struct{})
+	begun := make(chan struct{})
+	finish := make(chan struct{})
 	a := start(t, "a", echo)
 	b := start(t, "b", func(context.Context, string, string, []byte) ([]byte, error) {
 		begun <- struct{}{}
@@ -208,7 +216,8 @@ func TestRequestsInProgressAreBounded(t *testing.T) {
 func TestCallerGivesUp(t *testing.T) {
 	// The buffers have capacity for every call, because several calls may reach the handler after
 	// their deadline.
-	begun, ended := make(chan struct{}, 64), make(chan error, 64)
+	begun := make(chan struct{}, 64)
+	ended := make(chan error, 64)
 	a := start(t, "a", echo)
 	b := start(t, "b", func(ctx context.Context, _, _ string, _ []byte) ([]byte, error) {
 		if _, ok := ctx.Deadline(); !ok {

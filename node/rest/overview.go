@@ -77,7 +77,8 @@ func (o *overview) pollPage(ctx context.Context, send func(string, proto.Message
 		return err
 	}
 	before := o.page
-	o.page, o.read = res.Msg, time.Now()
+	o.page = res.Msg
+	o.read = time.Now()
 	same := func(a, b *pb.Transfer) bool { return a.GetId() == b.GetId() }
 	if before == nil || before.GetNextPageToken() != o.page.GetNextPageToken() || !slices.EqualFunc(before.GetTransfers(), o.page.GetTransfers(), same) {
 		return send("page", o.page)

@@ -19,9 +19,13 @@ import (
 // rpcRequest converts a GET request to the corresponding call of the API.
 func rpcRequest(r *http.Request, procedure string, body []byte) *http.Request {
 	call := r.Clone(r.Context())
-	call.Method, call.URL.Path, call.URL.RawPath, call.URL.RawQuery = http.MethodPost, procedure, "", ""
+	call.Method = http.MethodPost
+	call.URL.Path = procedure
+	call.URL.RawPath = ""
+	call.URL.RawQuery = ""
 	call.Header.Set("Content-Type", "application/json")
-	call.Body, call.ContentLength = io.NopCloser(bytes.NewReader(body)), int64(len(body))
+	call.Body = io.NopCloser(bytes.NewReader(body))
+	call.ContentLength = int64(len(body))
 	return call
 }
 

@@ -94,7 +94,8 @@ func (s *fakeTransfers) change(do func()) {
 // have changed.
 func TestOverview(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		one, two := &pb.Transfer{Id: "one", Status: pb.Transfer_IDLE}, &pb.Transfer{Id: "two", Status: pb.Transfer_IDLE}
+		one := &pb.Transfer{Id: "one", Status: pb.Transfer_IDLE}
+		two := &pb.Transfer{Id: "two", Status: pb.Transfer_IDLE}
 		s := &fakeTransfers{summary: &pb.Summary{Transfers: map[string]int32{"IDLE": 2}}, page: []*pb.Transfer{one, two}}
 		var sent []string
 		ended := make(chan error)
@@ -116,7 +117,8 @@ func TestOverview(t *testing.T) {
 				if !slices.Equal(sent, want) || s.lists != lists {
 					t.Errorf("sent %v after %d lists, want %v after %d", sent, s.lists, want, lists)
 				}
-				sent, s.lists = nil, 0
+				sent = nil
+				s.lists = 0
 			})
 		}
 		pass(time.Second/2, 1, "summary", "page")
@@ -128,7 +130,10 @@ func TestOverview(t *testing.T) {
 		pass(time.Second, 1, "summary", "transfer two")
 		s.change(func() { two.Progress = &pb.Progress{BytesDone: 5} })
 		pass(2*time.Second, 2, "transfer two")
-		s.change(func() { two.Status, one.Labels = pb.Transfer_IDLE, map[string]string{"a": "b"} })
+		s.change(func() {
+			two.Status = pb.Transfer_IDLE
+			one.Labels = map[string]string{"a": "b"}
+		})
 		pass(time.Second, 1, "transfer one", "transfer two")
 		s.change(func() { s.page = s.page[:1] })
 		pass(9*time.Second, 0)

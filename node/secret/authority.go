@@ -74,7 +74,8 @@ func loadAuthority(dir string) (*authority, error) {
 }
 
 func readAuthority(dir string) (*authority, error) {
-	certPath, keyPath := filepath.Join(dir, AuthorityCert), filepath.Join(dir, authorityKey)
+	certPath := filepath.Join(dir, AuthorityCert)
+	keyPath := filepath.Join(dir, authorityKey)
 	certPEM, err := os.ReadFile(certPath)
 	if err != nil {
 		return nil, err

@@ -54,7 +54,8 @@ func NewSealer(key []byte) (*Sealer, error) {
 		failures = append(failures, err)
 		return derived
 	}
-	sealing, id := derive("godwit record secrets", KeySize), derive("godwit key id", keyIDSize)
+	sealing := derive("godwit record secrets", KeySize)
+	id := derive("godwit key id", keyIDSize)
 	s := &Sealer{PageTokenKey: derive("godwit page tokens", KeySize), ResultKey: derive("godwit results", KeySize)}
 	if err := errors.Join(failures...); err != nil {
 		return nil, fmt.Errorf("derive keys: %w", err)
@@ -87,7 +88,8 @@ func (s *Sealer) Open(name string, sealed []byte) ([]byte, error) {
 	if sealed[0] != sealVersion {
 		return nil, sealError(name, "its format is unknown to this version")
 	}
-	header, rest := sealed[:sealHeader], sealed[sealHeader:]
+	header := sealed[:sealHeader]
+	rest := sealed[sealHeader:]
 	if !s.UsesKey(sealed) {
 		return nil, sealError(name, fmt.Sprintf(
 			"it was sealed with another key (id %x, ours is %x): start the node with the secrets key file it had before", header[1:], s.id))

@@ -226,14 +226,17 @@ func (u undatedStore) LastModified(context.Context, backend.Upload) (time.Time, 
 // TestUploadsWithoutADateAreLeftAlone checks that uploads of unknown age are not deleted, because
 // they may be new.
 func TestUploadsWithoutADateAreLeftAlone(t *testing.T) {
-	p, w := s3Objects(t), newTestStore(t)
+	p := s3Objects(t)
+	w := newTestStore(t)
 	up, err := p.store.Begin(t.Context(), storagetest.At(p.results+"/a"), backend.BeginOptions{Token: "new"})
 	if err != nil {
 		t.Fatal(err)
 	}
 	w.put(kindTransfer, "a", download("a", "COMPLETED", "s3://"+p.results+"/a", backend.Upload{}))
 	cfg := p.config(w)
-	cfg.Objects, cfg.Repair, cfg.Unclaimed = map[string]backend.PendingLister{"s3": undatedStore{p.store}}, true, true
+	cfg.Objects = map[string]backend.PendingLister{"s3": undatedStore{p.store}}
+	cfg.Repair = true
+	cfg.Unclaimed = true
 	if r := check(t, cfg); len(r.Findings) > 0 || !p.has(t, up) {
 		t.Errorf("%+v", r)
 	}
@@ -299,18 +302,21 @@ func leftovers(t *testing.T, p *testObjects) {
 	})
 
 	cfg := p.config(w)
-	cfg.Repair, cfg.Unclaimed = true, true
+	cfg.Repair = true
+	cfg.Unclaimed = true
 	if r := check(t, cfg); len(r.Findings) > 0 {
 		t.Fatalf("what is new is not left behind: %+v", r.Findings)
 	}
 	p.age()
-	cfg.Repair, cfg.Unclaimed = false, false
+	cfg.Repair = false
+	cfg.Unclaimed = false
 	if r := check(t, cfg); len(r.Findings) != 4 || r.Damaged() || !p.has(t, orphan) || !p.has(t, partial) {
 		t.Errorf("looking: %+v", r.Findings)
 	}
 	unreadable := recordKey(kindTransfer, "unreadable")
 	w.raw(unreadable, []byte{0xff})
-	cfg.Repair, cfg.Unclaimed = true, true
+	cfg.Repair = true
+	cfg.Unclaimed = true
 	check(t, cfg)
 	if !p.has(t, orphan) || !p.has(t, stranger) {
 		t.Error("something was deleted although a record that may name it cannot be read")
@@ -367,7 +373,8 @@ func TestANodeGoesOnMeanwhile(t *testing.T) {
 	up := p.beginUpload(t, p.results+"/a", "nonce.1")
 	p.age()
 	cfg := p.config(w)
-	cfg.Repair, cfg.Unclaimed = true, true
+	cfg.Repair = true
+	cfg.Unclaimed = true
 	cfg.Objects["file"] = &hookStore{p.store, func() {
 		w.put(kindTransfer, "a", download("a", "RUNNING", "file://"+p.results+"/a", up))
 	}}

@@ -44,7 +44,9 @@ func (c *Client) Congested() bool { return c.slots.congested() }
 // are used up. The request keeps its slot between attempts, which slows the node down further while
 // the store throttles.
 func send[R any](ctx context.Context, c *Client, op, key string, request func() (R, error)) (result R, err error) {
-	priority, round, longest := storage.PriorityOf(ctx), 0, maxLeaseBackoff
+	priority := storage.PriorityOf(ctx)
+	round := 0
+	longest := maxLeaseBackoff
 	if priority != storage.PriorityLease {
 		if round, err = c.slots.acquire(ctx, priority); err != nil {
 			return result, &storage.Error{Op: op, Name: key, Kind: storage.ErrUnavailable, Err: err}

@@ -90,7 +90,8 @@ func TestClientFollowsThrottling(t *testing.T) {
 
 func TestHandoverPassesNormalRequests(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l, order := &limiter{limit: 1, active: 1}, ""
+		l := &limiter{limit: 1, active: 1}
+		order := ""
 		for _, name := range "nnnhhh" {
 			p := map[rune]storage.Priority{'n': storage.PriorityNormal, 'h': storage.PriorityHandover}[name]
 			go func() {

@@ -57,7 +57,8 @@ func TestCopyComesBack(t *testing.T) {
 		if err := importInto(t, target, text, false); err != nil {
 			t.Fatalf("seed %d: %v", seed, err)
 		}
-		before, after := content(t, w.records), content(t, target)
+		before := content(t, w.records)
+		after := content(t, target)
 		delete(before, actors.LeasePrefix+"n1")
 		delete(before, probePrefix+"x")
 		if len(after) != len(before) || summary.Records != int64(len(before)) {
@@ -80,14 +81,18 @@ func compareRestored(t *testing.T, key string, old, restored []byte) {
 		}
 		return
 	}
-	a, b := &recordpb.Envelope{}, &recordpb.Envelope{}
+	a := &recordpb.Envelope{}
+	b := &recordpb.Envelope{}
 	if proto.Unmarshal(old, a) != nil || proto.Unmarshal(restored, b) != nil {
 		t.Fatalf("%s is not readable", key)
 	}
 	if b.Epoch <= a.Epoch || b.Sequence <= a.Sequence || !b.Owner.Released || bytes.Equal(a.WriteId, b.WriteId) {
 		t.Errorf("%s: %v became %v", key, a, b)
 	}
-	b.Epoch, b.Sequence, b.WriteId, b.Owner = a.Epoch, a.Sequence, a.WriteId, a.Owner
+	b.Epoch = a.Epoch
+	b.Sequence = a.Sequence
+	b.WriteId = a.WriteId
+	b.Owner = a.Owner
 	if !proto.Equal(a, b) || !bytes.Equal(a.ProtoReflect().GetUnknown(), b.ProtoReflect().GetUnknown()) {
 		t.Errorf("%s: %v became %v", key, a, b)
 	}
@@ -294,7 +299,8 @@ func TestInterruptedImports(t *testing.T) {
 	w.put(kindTransfer, "a", &recordpb.Transfer{Id: "a"})
 	text, _ := export(t, w.records)
 	for k := range 2 {
-		target, left := storagetest.NewMemory(), k+1
+		target := storagetest.NewMemory()
+		left := k + 1
 		if err := importInto(t, failingStore{target, &left}, text, false); storage.KindOf(err) != storage.ErrDenied {
 			t.Fatalf("write %d: %v", k, err)
 		}
@@ -333,7 +339,8 @@ func TestInterruptedReplacements(t *testing.T) {
 	w.put(kindTransfer, "a", &recordpb.Transfer{Id: "a"})
 	text, _ := export(t, w.records)
 	for k := range 3 {
-		used, left := newTestStore(t), k+1
+		used := newTestStore(t)
+		left := k + 1
 		for _, id := range []string{"b", "c", "d"} {
 			used.put(kindTransfer, id, &recordpb.Transfer{Id: id})
 		}

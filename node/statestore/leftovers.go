@@ -231,7 +231,8 @@ func (c *checker) candidates(ctx context.Context) ([]candidate, error) {
 }
 
 func (c *checker) candidatesIn(ctx context.Context, at string) ([]candidate, error) {
-	scheme, folder := place.SchemeOf(at).Name, place.NameInStore(at)
+	scheme := place.SchemeOf(at).Name
+	folder := place.NameInStore(at)
 	store := c.Objects[scheme]
 	if store == nil {
 		return nil, nil

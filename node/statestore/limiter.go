@@ -54,7 +54,8 @@ func (q *queue) pop() chan int {
 
 // acquire waits for a slot, and returns the round to pass to release.
 func (l *limiter) acquire(ctx context.Context, p storage.Priority) (round int, err error) {
-	granted, waiting := make(chan int, 1), &l.queues[storage.PriorityNormal].handovers
+	granted := make(chan int, 1)
+	waiting := &l.queues[storage.PriorityNormal].handovers
 	if p != storage.PriorityHandover {
 		waiting = &l.queues[p].waiting
 	}

@@ -49,7 +49,8 @@ func (c *checker) checkPages(ctx context.Context) error {
 // checkIndex reads the index of a sync, and reports lost pages unless a run has replaced the index
 // meanwhile.
 func (c *checker) checkIndex(ctx context.Context, s *recordpb.Sync) error {
-	index, lost := pages.TableOf(s.GetIndex()), int64(0)
+	index := pages.TableOf(s.GetIndex())
+	lost := int64(0)
 	for page, err := range pages.Open(c.Pages, pagePrefix(s)).Pages(ctx, index, pages.Query{}) {
 		if pages.IsLost(err) {
 			lost += page.Ref.Pages

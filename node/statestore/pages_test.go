@@ -12,7 +12,9 @@ import (
 )
 
 func TestPagesOfSyncs(t *testing.T) {
-	ctx, w, created := t.Context(), newTestStore(t), time.Unix(100, 0)
+	ctx := t.Context()
+	w := newTestStore(t)
+	created := time.Unix(100, 0)
 	write := func(name string, created time.Time) (*pages.Store, syncs.PageRef) {
 		s := pages.Open(w.records, pages.Prefix(name, created))
 		ref, err := s.Put(ctx, 1, []syncs.Entry{{Path: "a"}})

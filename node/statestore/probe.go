@@ -58,7 +58,8 @@ func CheckReliable(ctx context.Context, records storage.RecordStore) error {
 	if len(broken) > 0 {
 		return &errcode.Error{Code: errcode.StoreUnsafe, Op: "probe", Subject: "state store", Message: strings.Join(broken, "; ")}
 	}
-	failure.Op, failure.Subject = "probe", "state store"
+	failure.Op = "probe"
+	failure.Subject = "state store"
 	return failure
 }
 

@@ -305,7 +305,8 @@ func TestSwappedLinkIsNotFollowed(t *testing.T) {
 
 func TestNewRefuses(t *testing.T) {
 	good := script(t, "")
-	open, plain := script(t, ""), script(t, "")
+	open := script(t, "")
+	plain := script(t, "")
 	if err := errors.Join(os.Chmod(open, 0o702), os.Chmod(plain, 0o600)); err != nil {
 		t.Fatal(err)
 	}

@@ -131,7 +131,8 @@ func (r *Result) setExit(name string, state any) {
 	status, ok := state.(syscall.WaitStatus)
 	switch {
 	case ok && status.Exited():
-		r.Exit, r.HasExit = status.ExitStatus(), true
+		r.Exit = status.ExitStatus()
+		r.HasExit = true
 		if r.Exit != 0 {
 			r.Err = failure(errcode.ExecFailed, name, fmt.Sprintf("the command exited with code %d", r.Exit))
 		}

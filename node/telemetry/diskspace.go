@@ -49,7 +49,8 @@ func (d *diskSpace) Collect(out chan<- prometheus.Metric) {
 		bytes  float64
 		err    error
 	}
-	answers, wanted := make(chan answer, len(d.folders)), 0
+	answers := make(chan answer, len(d.folders))
+	wanted := 0
 	for i, folder := range d.folders {
 		if !d.asked[i].CompareAndSwap(false, true) {
 			continue

@@ -14,7 +14,8 @@ import (
 func TestDiskSpaceOfAFileSystemThatHangs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d := newDiskSpace([]string{"/good", "/hangs", "/gone", "/good/"})
-		hangs, calls := make(chan struct{}), atomic.Int32{}
+		hangs := make(chan struct{})
+		calls := atomic.Int32{}
 		d.free = func(folder string) (float64, error) {
 			switch folder {
 			case "/hangs":
@@ -30,7 +31,8 @@ func TestDiskSpaceOfAFileSystemThatHangs(t *testing.T) {
 			d.Collect(out)
 			return len(out)
 		}
-		first, second := count(), count()
+		first := count()
+		second := count()
 		if first != 1 || second != 1 || calls.Load() != 1 {
 			t.Errorf("%d and %d folders, %d calls", first, second, calls.Load())
 		}

@@ -60,7 +60,8 @@ func (h *hostMetrics) failed(host string, wait time.Duration) {
 	label := h.label(host, 1)
 	h.errors.WithLabelValues(label).Inc()
 	now := time.Now()
-	from, until := now, now.Add(wait)
+	from := now
+	until := now.Add(wait)
 	if busy := h.busy[label]; busy.After(from) {
 		from = busy
 	}

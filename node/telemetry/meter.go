@@ -63,7 +63,9 @@ func NewMeter(version string) *Meter {
 	m.queued = m.histogram("godwit_queue_seconds", "Time that a transfer waited for a slot, by priority.", longTimes, "priority")
 	m.took = m.histogram("godwit_transfer_seconds", "Time from the first slot of a transfer until it was completed, by direction.", longTimes, "direction")
 	m.bytes = m.counter("godwit_transfer_bytes_total", "Bytes moved between server and storage.", "direction")
-	m.hosts, m.syncs, m.namespaces = newHostMetrics(m), newSyncMetrics(m), newNamespaceMetrics(m)
+	m.hosts = newHostMetrics(m)
+	m.syncs = newSyncMetrics(m)
+	m.namespaces = newNamespaceMetrics(m)
 	m.refetched = m.counter("godwit_refetched_bytes_total", "Bytes that had to be fetched again, by reason.", "reason")
 	m.takeovers = m.counter("godwit_takeovers_total", "Transfers taken over from another owner, by reason.", "reason")
 	m.takeover = m.histogram("godwit_takeover_seconds", "Time until a transfer that was taken over ran again.",

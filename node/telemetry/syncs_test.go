@@ -7,7 +7,8 @@ import (
 
 func TestOverdueSyncs(t *testing.T) {
 	m := NewMeter("test")
-	past, future := time.Now().Add(-time.Hour), time.Now().Add(time.Hour)
+	past := time.Now().Add(-time.Hour)
+	future := time.Now().Add(time.Hour)
 	for _, name := range []string{"late", "succeeded", "removed"} {
 		m.SyncDeadline(name, past)
 	}

@@ -141,7 +141,8 @@ func CompletionField(e *errcode.Error) *errcode.Error {
 // ToCompletion returns the API message for a completion group. It omits the secret of the webhook
 // and redacts URLs.
 func ToCompletion(c actors.Completion) *pb.CompletionGroup {
-	st, spec := &c.State, &c.State.Spec
+	st := &c.State
+	spec := &c.State.Spec
 	m := &pb.CompletionGroup{
 		Id:      namespace.Plain(spec.ID),
 		Enabled: st.Phase != completion.PhaseOpen,

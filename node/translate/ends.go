@@ -27,10 +27,15 @@ func readEnds(m *pb.Transfer, spec *request.Spec) (e *errcode.Error) {
 	if e := refuseConnections(m); e != nil {
 		return e
 	}
-	spec.Source.Account, spec.Destination.Account = ToAccount(m.GetSource()), ToAccount(m.GetDestination())
-	server, serverField, other, otherField := m.GetSource(), "source", m.GetDestination(), "destination"
+	spec.Source.Account = ToAccount(m.GetSource())
+	spec.Destination.Account = ToAccount(m.GetDestination())
+	server := m.GetSource()
+	serverField := "source"
+	other := m.GetDestination()
+	otherField := "destination"
 	if spec.Direction == request.Upload {
-		server, serverField, other, otherField = other, otherField, server, serverField
+		server, other = other, server
+		serverField, otherField = otherField, serverField
 	}
 	switch {
 	case spec.BetweenServers() && hasConnection(m):

@@ -45,7 +45,8 @@ func ToGroupChange(m *pb.UpdateGroupRequest) (group.Change, *errcode.Error) {
 	}
 	if m.Limit != nil {
 		limit := int(m.GetLimit())
-		like.Limit, change.Limit = limit, &limit
+		like.Limit = limit
+		change.Limit = &limit
 	}
 	if _, e := group.Normalize(like); e != nil {
 		return group.Change{}, e

@@ -18,7 +18,8 @@ import (
 // ToMessage returns the API message for a transfer. It omits request headers and the body, and
 // redacts URLs.
 func ToMessage(snap *record.Snapshot) *pb.Transfer {
-	st, spec := &snap.State, &snap.State.Spec
+	st := &snap.State
+	spec := &snap.State.Spec
 	m := &pb.Transfer{
 		Id:          namespace.Plain(spec.ID),
 		Direction:   enumValue[pb.Transfer_Direction](pb.Transfer_Direction_value, string(spec.Direction)),
@@ -59,11 +60,14 @@ func end(url string) *pb.Endpoint {
 
 // fillOptional sets the optional fields that have a value.
 func fillOptional(m *pb.Transfer, snap *record.Snapshot) {
-	st, spec := &snap.State, &snap.State.Spec
+	st := &snap.State
+	spec := &snap.State.Spec
 	plainOptions.Encode(m, spec)
 	ns := namespace.Of(spec.ID)
-	m.Group, m.CompletionGroup = namespace.Plain(spec.Group), namespace.Plain(spec.CompletionGroup)
-	m.CanceledBy, m.CancelReason = namespace.PlainText(ns, st.CanceledBy), namespace.PlainText(ns, st.CancelReason)
+	m.Group = namespace.Plain(spec.Group)
+	m.CompletionGroup = namespace.Plain(spec.CompletionGroup)
+	m.CanceledBy = namespace.PlainText(ns, st.CanceledBy)
+	m.CancelReason = namespace.PlainText(ns, st.CancelReason)
 	m.Upload = fromUpload(st)
 	fillAfter(m, st)
 	m.AcknowledgeTime = moment(st.Acknowledged)
@@ -78,7 +82,8 @@ func fillOptional(m *pb.Transfer, snap *record.Snapshot) {
 	if snap.Node != "" {
 		m.Owner = &pb.Owner{Node: snap.Node, Epoch: int64(snap.Epoch)}
 	}
-	m.WaitReason, m.StartTime = namespace.PlainText(ns, st.WaitReason), moment(spec.Start)
+	m.WaitReason = namespace.PlainText(ns, st.WaitReason)
+	m.StartTime = moment(spec.Start)
 	m.Warnings = warnings(st.Gen.Warning)
 	if st.Err != nil {
 		m.Error = ErrorIn(ns, st.Err)

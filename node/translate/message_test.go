@@ -239,7 +239,8 @@ func TestBytesTotal(t *testing.T) {
 func TestBytesOnWireNeverFall(t *testing.T) {
 	running := record.Snapshot{OnWire: 9, State: transfer.State{OnWire: 5}}
 	atRest := record.Snapshot{State: transfer.State{OnWire: 9}}
-	a, b := progress(&running).GetBytesOnWire(), progress(&atRest).GetBytesOnWire()
+	a := progress(&running).GetBytesOnWire()
+	b := progress(&atRest).GetBytesOnWire()
 	if a != 9 || b != 9 {
 		t.Fatalf("running %d, at rest %d, want 9", a, b)
 	}
@@ -276,8 +277,10 @@ func TestSpecRoundTrip(t *testing.T) {
 			t.Fatal(e)
 		}
 		out := ToMessage(&record.Snapshot{State: transfer.State{Spec: spec}})
-		in.Direction, in.Method = pb.Transfer_DOWNLOAD, http.MethodGet
-		out.Progress, out.Status = nil, 0
+		in.Direction = pb.Transfer_DOWNLOAD
+		in.Method = http.MethodGet
+		out.Progress = nil
+		out.Status = 0
 		if !proto.Equal(in, out) {
 			t.Fatalf("in  %v\nout %v", in, out)
 		}
@@ -309,7 +312,9 @@ func TestUploadRoundTrip(t *testing.T) {
 		t.Errorf("parts: %v", p)
 	}
 	out := ToMessage(&record.Snapshot{State: transfer.State{Spec: spec}})
-	in.Upload.Presigned, in.Upload.Form.Parts[0].Text, in.Upload.Form.Parts[0].Headers = nil, "", nil
+	in.Upload.Presigned = nil
+	in.Upload.Form.Parts[0].Text = ""
+	in.Upload.Form.Parts[0].Headers = nil
 	if !proto.Equal(in.GetUpload(), out.GetUpload()) || out.GetDestination().GetUrl() != "https://example.com/u" {
 		t.Errorf("in  %v\nout %v", in, out)
 	}

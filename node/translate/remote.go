@@ -24,7 +24,8 @@ func toS3(m *pb.S3Settings) place.S3 {
 // WithAccount sets the account of an endpoint, which may be nil, and returns the endpoint.
 func WithAccount(m *pb.Endpoint, a place.Account) *pb.Endpoint {
 	if m != nil {
-		m.Remote, m.S3 = a.Remote, fromS3(a.S3)
+		m.Remote = a.Remote
+		m.S3 = fromS3(a.S3)
 	}
 	return m
 }

@@ -110,7 +110,8 @@ const maxTotalRate = 4096
 // checkTotalRate validates the total rate and its key. request.Normalize cannot do that, because
 // package link imports package request.
 func checkTotalRate(m *pb.Transfer) *errcode.Error {
-	rate, key := m.GetTotalRate(), m.GetTotalRateKey()
+	rate := m.GetTotalRate()
+	key := m.GetTotalRateKey()
 	switch {
 	case key != "" && (rate == "" || request.CheckID(key) != nil):
 		return errcode.Invalid(errcode.Rate, "transfer.totalRateKey", "totalRateKey needs totalRate, and has the form of an id")

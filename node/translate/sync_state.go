@@ -24,7 +24,8 @@ var syncStatuses = map[syncs.Status]pb.Sync_Status{
 // ToSync returns the message for a sync and one of its runs, which is nil before the first run. The
 // message has no secrets.
 func ToSync(s *syncs.State, run *syncs.Run) *pb.Sync {
-	m, ns := syncSettings(s.SpecOf(run)), namespace.Of(s.Spec.Name)
+	m := syncSettings(s.SpecOf(run))
+	ns := namespace.Of(s.Spec.Name)
 	m.OnlyDryRuns = s.Spec.DryRun && !s.Draft
 	if s.SourceChange != nil {
 		m.Predecessor = namespace.Plain(s.SourceChange.Predecessor)
@@ -32,14 +33,25 @@ func ToSync(s *syncs.State, run *syncs.Run) *pb.Sync {
 	if preview := s.Previewed(); preview != nil {
 		m.PreviewRun = int32(preview.Number)
 	}
-	m.CreateTime, m.SuccessTime, m.NextRunTime = moment(s.Created), moment(s.LastSuccess), moment(s.NextRun)
-	m.Status, m.Paused, m.Node, m.Counts = pb.Sync_IDLE, s.Paused, s.Node, &pb.SyncCounts{}
+	m.CreateTime = moment(s.Created)
+	m.SuccessTime = moment(s.LastSuccess)
+	m.NextRunTime = moment(s.NextRun)
+	m.Status = pb.Sync_IDLE
+	m.Paused = s.Paused
+	m.Node = s.Node
+	m.Counts = &pb.SyncCounts{}
 	if run == nil {
 		return m
 	}
-	m.Status, m.Run, m.DryRun = syncStatuses[run.Status], int32(run.Number), m.GetDryRun() || run.DryRun
-	m.RunTime, m.FinishTime, m.Task, m.Reason = moment(run.Started), moment(run.Finished), namespace.Plain(run.TaskID), validText(namespace.PlainText(ns, run.Reason))
-	m.PendingDeletions, m.UnlistedFolders = int32(run.Counts.Deletable.Files), int32(run.GapCount)
+	m.DryRun = m.GetDryRun() || run.DryRun
+	m.Status = syncStatuses[run.Status]
+	m.Run = int32(run.Number)
+	m.RunTime = moment(run.Started)
+	m.FinishTime = moment(run.Finished)
+	m.Task = namespace.Plain(run.TaskID)
+	m.Reason = validText(namespace.PlainText(ns, run.Reason))
+	m.PendingDeletions = int32(run.Counts.Deletable.Files)
+	m.UnlistedFolders = int32(run.GapCount)
 	m.IndexLost = run.IndexLost
 	for _, warning := range syncs.Warnings(s.SpecOf(run), run) {
 		m.Warnings = append(m.Warnings, validText(warning))
@@ -49,7 +61,8 @@ func ToSync(s *syncs.State, run *syncs.Run) *pb.Sync {
 	}
 	whole := *run
 	whole.Counts = run.Total()
-	m.Counts, m.Progress = syncCounts(&whole), syncProgress(&whole)
+	m.Counts = syncCounts(&whole)
+	m.Progress = syncProgress(&whole)
 	if run.Err != nil {
 		m.Error = entryError(ns, run.Err)
 	}
@@ -107,7 +120,8 @@ func syncProgress(run *syncs.Run) *pb.SyncProgress {
 		p.BytesCopied += run.Counts.Done[outcome].Bytes
 	}
 	p.FilesDone += int32(run.Counts.Done[syncs.Failed].Files)
-	p.FilesTotal, p.BytesTotal = p.GetFilesDone()+int32(run.Counts.Pending.Files), p.GetBytesCopied()+run.Counts.Pending.Bytes
+	p.FilesTotal = p.GetFilesDone() + int32(run.Counts.Pending.Files)
+	p.BytesTotal = p.GetBytesCopied() + run.Counts.Pending.Bytes
 	p.BytesDone = p.GetBytesCopied() + run.InFlight
 	p.BytesTotal = max(p.GetBytesTotal(), p.GetBytesDone()) // some listings have no sizes
 	return p

@@ -105,7 +105,9 @@ func toWarmItem(ns string, i *warm.Item) *pb.WarmItem {
 		m.Error = ErrorIn(ns, i.Err)
 	}
 	if latest := i.Latest(); latest != nil {
-		m.Destination, m.Size, m.Time = latest.Destination, latest.Size, moment(latest.Time)
+		m.Destination = latest.Destination
+		m.Size = latest.Size
+		m.Time = moment(latest.Time)
 		m.Warnings = warnings(latest.Warning)
 		for _, older := range slices.Backward(i.Versions[:len(i.Versions)-1]) {
 			m.Older = append(m.Older, older.Destination)

@@ -78,9 +78,11 @@ func Handler() http.Handler {
 			http.NotFound(w, r)
 			return
 		}
-		content, tag := f.plain, f.digest
+		content := f.plain
+		tag := f.digest
 		if acceptsGzip(r) {
-			content, tag = f.gzipped, tag+"-gzip"
+			content = f.gzipped
+			tag += "-gzip"
 			header.Set("Content-Encoding", "gzip")
 		}
 		header.Set("ETag", `"`+tag+`"`)

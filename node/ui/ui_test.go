@@ -61,7 +61,9 @@ func load(t *testing.T, name string, sizes map[string]int) {
 func TestEachScreenLoadsFastOverASlowLink(t *testing.T) {
 	used := map[string]int{}
 	for _, match := range screenModule.FindAllStringSubmatch(string(files()["app.js"].plain), -1) {
-		screen, sizes, total := path.Clean(match[1]), map[string]int{}, 0
+		screen := path.Clean(match[1])
+		sizes := map[string]int{}
+		total := 0
 		load(t, "index.html", sizes)
 		load(t, screen, sizes)
 		for _, size := range sizes {

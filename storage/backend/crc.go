@@ -15,7 +15,8 @@ const (
 // Appending len2 bytes multiplies the first CRC by x^(8*len2) modulo the polynomial, as in zlib's
 // crc32_combine.
 func CombineCRC64(crc1, crc2 uint64, len2 int64) uint64 {
-	shift, square := crcOne, crcByte
+	shift := crcOne
+	square := crcByte
 	for n := len2; n > 0; n >>= 1 {
 		if n&1 != 0 {
 			shift = crcMultiply(square, shift)

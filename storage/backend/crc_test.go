@@ -36,7 +36,9 @@ func TestCombineCRC64(t *testing.T) {
 // Combining is associative, also for lengths that are too large to be hashed in a test.
 func TestCombineCRC64IsAssociative(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		a, b, c := rapid.Uint64().Draw(t, "a"), rapid.Uint64().Draw(t, "b"), rapid.Uint64().Draw(t, "c")
+		a := rapid.Uint64().Draw(t, "a")
+		b := rapid.Uint64().Draw(t, "b")
+		c := rapid.Uint64().Draw(t, "c")
 		lenB := rapid.Int64Range(0, 1<<45).Draw(t, "lenB")
 		lenC := rapid.Int64Range(0, 1<<45).Draw(t, "lenC")
 		left := backend.CombineCRC64(backend.CombineCRC64(a, b, lenB), c, lenC)

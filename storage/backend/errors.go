@@ -25,26 +25,31 @@ func StoreError(err error) *errcode.Error {
 		e.Err = err
 		return e
 	}
-	e.Op, e.Subject = se.Op, se.Name
+	e.Op = se.Op
+	e.Subject = se.Name
 	e.Message = storeMessage(se)
 	switch se.Kind {
 	case storage.ErrDenied:
 		e.Code = errcode.StoreDenied
 	case storage.ErrFull:
-		e.Code, e.Message = errcode.StoreFull, "no space left for "+se.Name
+		e.Code = errcode.StoreFull
+		e.Message = "no space left for " + se.Name
 	case storage.ErrGone:
 		e.Message = "the data folder, which holds all records, was removed while it was in use"
 	case storage.ErrNotFolder:
-		e.Code, e.Message = errcode.PathInvalid, "a component of "+se.Name+" is not a folder"
+		e.Code = errcode.PathInvalid
+		e.Message = "a component of " + se.Name + " is not a folder"
 	case storage.ErrInvalid, storage.ErrUnsupported, storage.ErrNotFound:
 		e.Code = errcode.StoreInvalid
 		switch {
 		case errors.Is(err, ErrOutside):
-			e.Code, e.Message = errcode.PathDenied, "a symbolic link in "+se.Name+" leads outside the allowed folders; use the real path"
+			e.Code = errcode.PathDenied
+			e.Message = "a symbolic link in " + se.Name + " leads outside the allowed folders; use the real path"
 		case errors.Is(err, ErrPathTaken):
 			e.Op = opPathTaken
 		case errors.Is(err, ErrNotFile):
-			e.Code, e.Message = errcode.PathInvalid, se.Name+" is not a regular file, but a folder, a symbolic link, a pipe or a device"
+			e.Code = errcode.PathInvalid
+			e.Message = se.Name + " is not a regular file, but a folder, a symbolic link, a pipe or a device"
 		}
 	case storage.ErrExists:
 		e.Code = errcode.DestExists

@@ -79,7 +79,8 @@ func (g Guard) Open(ctx context.Context, req Request, open OpenFunc) (*Response,
 	}
 	at := req.Location()
 	return call(ctx, g, use, at, func(ctx context.Context, at Location) (*Response, error) {
-		req.Headers, req.Network = at.Headers, at.Network
+		req.Headers = at.Headers
+		req.Network = at.Network
 		return open(ctx, req)
 	})
 }

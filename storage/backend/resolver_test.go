@@ -19,7 +19,8 @@ func (c *client) Bind(backend.Location, backend.Guard) (backend.Backend, error) 
 func (c *client) Close() { c.closed++ }
 
 func TestResolver(t *testing.T) {
-	web, files := &client{}, &client{}
+	web := &client{}
+	files := &client{}
 	r := &backend.Resolver{Rules: func(url string) *errcode.Error {
 		if url == "file:///private" {
 			return errcode.Errorf(errcode.PathDenied, "denied")

@@ -50,7 +50,8 @@ func OnServer(ctx context.Context, from Source, to Target) (backend.Info, error)
 	version := backend.CopySource{URL: from.At.URL(), ETag: from.Version.ETag}
 	copied, err := server.CopyFile(ctx, version, to.At, to.CompleteOptions)
 	if err == nil && original.HasCRC64 {
-		copied.CRC64, copied.HasCRC64 = original.CRC64, true
+		copied.CRC64 = original.CRC64
+		copied.HasCRC64 = true
 	}
 	return copied, err
 }

@@ -54,14 +54,17 @@ func EntriesProto(entries []syncs.Entry) *recordpb.Page {
 			Source: versionProto(e.Source), Destination: versionProto(e.Destination), Error: errorProto(e.Err),
 		}
 		if s := e.Synced; s != nil {
-			p.SyncedSource, p.SyncedDestination, p.Recent = versionProto(&s.Source), versionProto(&s.Destination), s.Recent
+			p.SyncedSource = versionProto(&s.Source)
+			p.SyncedDestination = versionProto(&s.Destination)
+			p.Recent = s.Recent
 			p.RecentDestination = s.RecentDestination
 			p.Verified = s.Verified
 			if s.HasCRC64 {
 				p.Crc64 = &s.CRC64
 			}
 		}
-		page.Entries[i], previous = p, e.Path
+		page.Entries[i] = p
+		previous = e.Path
 	}
 	return page
 }

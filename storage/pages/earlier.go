@@ -82,15 +82,18 @@ func merge(earlier, later iter.Seq2[[]syncs.Entry, error]) iter.Seq2[syncs.Entry
 				a = a[1:]
 				continue
 			case len(b) == 0, len(a) > 0 && a[0].Path < b[0].Path:
-				e, a = a[0], a[1:]
+				e = a[0]
+				a = a[1:]
 			case len(a) == 0, b[0].Path < a[0].Path:
-				e, b = b[0], b[1:]
+				e = b[0]
+				b = b[1:]
 			default:
 				e = b[0]
 				if e.Outcome == syncs.Unchanged && e.Action == syncs.NoAction {
 					e = a[0]
 				}
-				a, b = a[1:], b[1:]
+				a = a[1:]
+				b = b[1:]
 			}
 			if !yield(e, nil) {
 				return

@@ -45,7 +45,8 @@ func (f Folder) Create(ctx context.Context, key string, body []byte) (storage.Ve
 // writeFile writes a temporary file and renames it. The temporary name begins with the page's name,
 // so that a sweep removes what a crash has left.
 func writeFile(name string, body []byte) error {
-	folder, pattern := filepath.Dir(name), filepath.Base(name)+".*.tmp"
+	folder := filepath.Dir(name)
+	pattern := filepath.Base(name) + ".*.tmp"
 	file, err := os.CreateTemp(folder, pattern)
 	if errors.Is(err, fs.ErrNotExist) {
 		if err = makeFolder(folder); err == nil {

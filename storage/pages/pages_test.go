@@ -206,7 +206,8 @@ func TestWriteWithUnknownOutcome(t *testing.T) {
 }
 
 func TestIndexSkipsOnlyLostPages(t *testing.T) {
-	ctx, folder := t.Context(), t.TempDir()
+	ctx := t.Context()
+	folder := t.TempDir()
 	s := Open(Folder(folder), Prefix("test", epoch))
 	table := tableOf(ctx, s, 1, many(4, 1)...)
 	file := func(i int) string { return filepath.Join(folder, s.prefix, table[i].Name) }

@@ -38,7 +38,8 @@ func CountsProto(c syncs.Counts) *recordpb.Counts {
 		VerifiedFiles: c.Verified, BlockedFiles: c.Blocked,
 	}
 	for _, done := range c.Done {
-		p.DoneFiles, p.DoneBytes = append(p.DoneFiles, done.Files), append(p.DoneBytes, done.Bytes)
+		p.DoneFiles = append(p.DoneFiles, done.Files)
+		p.DoneBytes = append(p.DoneBytes, done.Bytes)
 	}
 	return p
 }

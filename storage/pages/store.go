@@ -161,7 +161,8 @@ func (s *Store) remember(name string) {
 func (s *Store) forget() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.known, s.knownIn = nil, 0
+	s.known = nil
+	s.knownIn = 0
 }
 
 func (s *Store) findKnown(run int64, suffix string) string {

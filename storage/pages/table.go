@@ -118,7 +118,8 @@ func (s *Store) Pages(ctx context.Context, table syncs.Table, q Query) iter.Seq2
 		}()
 		yieldFirst := func() bool {
 			r := queue[0]
-			queue[0], queue = nil, queue[1:]
+			queue[0] = nil
+			queue = queue[1:]
 			err := <-r.done
 			return yield(r.page, err)
 		}

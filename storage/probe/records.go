@@ -108,7 +108,8 @@ func expectRefused(err error, kinds ...storage.Kind) (finding, bool) {
 }
 
 func (p *recordProbe) createTwice(ctx context.Context) finding {
-	key, first := p.key(), p.body()
+	key := p.key()
+	first := p.body()
 	version, err := p.write(ctx, key, first, "")
 	if err != nil {
 		return unknown(err)
@@ -124,7 +125,8 @@ func (p *recordProbe) createTwice(ctx context.Context) finding {
 }
 
 func (p *recordProbe) staleSwap(ctx context.Context) finding {
-	key, second := p.key(), p.body()
+	key := p.key()
+	second := p.body()
 	v1, err := p.write(ctx, key, p.body(), "")
 	if err != nil {
 		return unknown(err)
@@ -164,7 +166,8 @@ func (p *recordProbe) missingSwap(ctx context.Context) finding {
 }
 
 func (p *recordProbe) readAfterWrite(ctx context.Context) finding {
-	key, body := p.key(), p.body()
+	key := p.key()
+	body := p.body()
 	version, err := p.write(ctx, key, body, "")
 	if err != nil {
 		return unknown(err)
@@ -231,10 +234,12 @@ func (p *recordProbe) race(ctx context.Context, key string, old storage.Version)
 	}
 	close(start)
 	wg.Wait()
-	winners, last := 0, 0
+	winners := 0
+	last := 0
 	for i, err := range errs {
 		if err == nil {
-			winners, last = winners+1, i
+			winners++
+			last = i
 		}
 	}
 	switch {

@@ -37,7 +37,9 @@ type compaction struct {
 // compactIfDue starts a compaction if obsolete entries take up more of the log than current ones.
 func (l *Log) compactIfDue() {
 	l.mu.RLock()
-	garbage, live, gap := l.view.garbage(), l.view.live, l.view.damage.gap
+	garbage := l.view.garbage()
+	live := l.view.live
+	gap := l.view.damage.gap
 	l.mu.RUnlock()
 	if gap || garbage <= max(l.minGarbage, live, l.retryAt.Load()) || !l.compacting.CompareAndSwap(false, true) {
 		return
@@ -55,7 +57,8 @@ func (l *Log) compactIfDue() {
 // compact replaces the log while other writers continue.
 func (l *Log) compact() error {
 	l.mu.RLock()
-	old, end := l.view.retain(), l.view.end
+	old := l.view.retain()
+	end := l.view.end
 	l.mu.RUnlock()
 	defer old.release()
 	c, err := l.newCompaction(old)
@@ -199,7 +202,8 @@ func (c *compaction) addDamage(key string, hash, seq uint64) {
 	h := entryHeader{kind: entryDamaged, seq: seq}
 	start := len(c.buf)
 	c.buf = appendEntry(c.buf, c.next.header.marks, h, key, binary.LittleEndian.AppendUint64(nil, hash))
-	h.keyLen, h.bodyLen = len(key), 8
+	h.keyLen = len(key)
+	h.bodyLen = 8
 	c.next.add(scanned{kind: foundEntry, off: c.next.end, size: int64(len(c.buf) - start), seq: seq, head: h, key: key, hash: hash})
 }
 
@@ -305,10 +309,13 @@ func (c *compaction) finish() error {
 // publish syncs the new file and renames it to the log. A damaged log is kept under another name,
 // because parts of it may be recoverable. The lock is held.
 func (c *compaction) publish() error {
-	l, v := c.l, c.next
+	l := c.l
+	v := c.next
 	v.seq = max(v.seq, c.old.seq)
-	v.durable, v.deleted = v.seq, c.old.deleted
-	v.header.base, v.header.length = v.seq, v.end
+	v.durable = v.seq
+	v.deleted = c.old.deleted
+	v.header.base = v.seq
+	v.header.length = v.end
 	if _, err := l.sys.writeAt(v.f, v.header.encode(), 0); err != nil {
 		return err
 	}

@@ -29,7 +29,8 @@ func small(t *testing.T, root string) (want map[string]string, path string) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		want[key], versions[key] = body, version
+		want[key] = body
+		versions[key] = version
 	}
 	for _, key := range []string{"b/1", "c"} {
 		body := "the second body of " + key

@@ -43,7 +43,8 @@ func wantBody(t testing.TB, l *Log, key, body string) {
 func TestFailedSync(t *testing.T) {
 	for _, who := range []string{"the same", "another"} {
 		root := t.TempDir()
-		l, other := openLog(t, root), openLog(t, root)
+		l := openLog(t, root)
+		other := openLog(t, root)
 		before := create(t, l, "before", "1")
 		failed := false
 		l.sys.sync = func(f *os.File) error {
@@ -127,7 +128,8 @@ func TestFailedSyncOfTheFolder(t *testing.T) {
 // must not be used until the folder has been synced.
 func TestForeignLogIsBelievedOnceTheFolderIsSynced(t *testing.T) {
 	root := t.TempDir()
-	l, other := openLog(t, root), openLog(t, root)
+	l := openLog(t, root)
+	other := openLog(t, root)
 	version := create(t, l, "k", "1")
 	other.sys.syncDir = func(string) error { return syscall.EIO }
 	wantBody(t, other, "k", "1")
@@ -150,8 +152,10 @@ func TestForeignLogIsBelievedOnceTheFolderIsSynced(t *testing.T) {
 // A reader in the same process does not get a record before it is synced.
 func TestReadsWaitForTheSync(t *testing.T) {
 	root := t.TempDir()
-	l, other := openLog(t, root), openLog(t, root)
-	syncing, finish := make(chan struct{}), make(chan struct{})
+	l := openLog(t, root)
+	other := openLog(t, root)
+	syncing := make(chan struct{})
+	finish := make(chan struct{})
 	var once sync.Once
 	l.sys.sync = func(f *os.File) error {
 		once.Do(func() {
@@ -235,7 +239,8 @@ func TestShortAppend(t *testing.T) {
 		if l.view.live != liveOf(l) {
 			t.Errorf("room %d: %d live bytes", room, l.view.live)
 		}
-		_, _ = l.Close(), other.Close()
+		_ = l.Close()
+		_ = other.Close()
 	}
 }
 
@@ -251,7 +256,8 @@ func liveOf(l *Log) (live int64) {
 // Failed appends revert all changes of the index: replaced, deleted and created keys.
 func TestFailedAppendChangesNothing(t *testing.T) {
 	l := openLog(t, t.TempDir())
-	a, b := create(t, l, "a", "1"), create(t, l, "b", "1")
+	a := create(t, l, "a", "1")
+	b := create(t, l, "b", "1")
 	live := l.view.live
 	l.sys.writeAt = func(*os.File, []byte, int64) (int, error) { return 0, syscall.ENOSPC }
 	_, swapped := l.CompareAndSwap(t.Context(), "a", []byte("2"), a)
@@ -282,7 +288,8 @@ func TestFailedAppendChangesNothing(t *testing.T) {
 // store is opened, not before.
 func TestCompactionsExcludeEachOther(t *testing.T) {
 	root := t.TempDir()
-	l, other := openLog(t, root), openLog(t, root)
+	l := openLog(t, root)
+	other := openLog(t, root)
 	version := create(t, l, "k", "1")
 	c, err := l.newCompaction(l.view)
 	if err != nil {
@@ -312,8 +319,10 @@ func TestCompactionsExcludeEachOther(t *testing.T) {
 // Writes during a compaction are in the new log.
 func TestWritesDuringACompaction(t *testing.T) {
 	root := t.TempDir()
-	l, other := openLog(t, root), openLog(t, root)
-	first, gone := create(t, l, "k", "1"), create(t, l, "gone", "1")
+	l := openLog(t, root)
+	other := openLog(t, root)
+	first := create(t, l, "k", "1")
+	gone := create(t, l, "gone", "1")
 	l.sys.step = func(step string) {
 		if step != "copied" {
 			return

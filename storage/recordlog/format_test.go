@@ -136,7 +136,8 @@ func FuzzScan(f *testing.F) {
 
 // Versions order by sequence and differ by random bytes.
 func TestVersions(t *testing.T) {
-	a, b := version(1, 9), version(2, 0)
+	a := version(1, 9)
+	b := version(2, 0)
 	if a >= b || a == version(1, 8) || len(a) != 32 {
 		t.Fatalf("%q, %q", a, b)
 	}
@@ -148,9 +149,11 @@ func TestVersions(t *testing.T) {
 // TestDecide covers all results of decide.
 func TestDecide(t *testing.T) {
 	there := state{location: location{seq: 5, random: 6}, present: true}
-	damaged, hidden := there, state{kind: storage.ErrCorrupt}
+	damaged := there
+	hidden := state{kind: storage.ErrCorrupt}
 	damaged.kind = storage.ErrCorrupt
-	right, wrong := version(5, 6), version(5, 7)
+	right := version(5, 6)
+	wrong := version(5, 7)
 	for _, test := range []struct {
 		kind  opKind
 		st    state

@@ -33,7 +33,8 @@ func TestIndexIsASortedMap(t *testing.T) {
 				delete(model, name)
 			},
 			"list": func(t *rapid.T) {
-				prefix, after := rapid.StringMatching(`[a-c/]{0,2}`).Draw(t, "prefix"), rapid.StringMatching(`[a-c/]{0,3}`).Draw(t, "after")
+				prefix := rapid.StringMatching(`[a-c/]{0,2}`).Draw(t, "prefix")
+				after := rapid.StringMatching(`[a-c/]{0,3}`).Draw(t, "after")
 				limit := rapid.IntRange(1, 50).Draw(t, "limit")
 				var want []string
 				for _, name := range slices.Sorted(maps.Keys(model)) {

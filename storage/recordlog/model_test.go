@@ -74,7 +74,8 @@ func (m *modelled) body() []byte {
 func key(t *rapid.T) string { return rapid.StringMatching(`[ab](/[cd])?`).Draw(t, "key") }
 
 func (m *modelled) create(t *rapid.T) {
-	key, body := key(t), m.body()
+	key := key(t)
+	body := m.body()
 	version, err := m.any(t).Create(t.Context(), key, body)
 	if _, there := m.want[key]; there {
 		wantKind(t, err, storage.ErrExists)
@@ -84,7 +85,8 @@ func (m *modelled) create(t *rapid.T) {
 }
 
 func (m *modelled) swap(t *rapid.T) {
-	key, body := key(t), m.body()
+	key := key(t)
+	body := m.body()
 	old := m.want[key]
 	stale := rapid.IntRange(0, 4).Draw(t, "stale") == 0
 	if stale {

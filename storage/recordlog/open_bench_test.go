@@ -20,7 +20,8 @@ func fillLog(b *testing.B, l *Log, n int) ([]string, []storage.Version) {
 	b.Helper()
 	l.sys.sync = func(*os.File) error { return nil }
 	body := []byte(strings.Repeat("x", 600))
-	keys, versions := make([]string, n), make([]storage.Version, n)
+	keys := make([]string, n)
+	versions := make([]storage.Version, n)
 	const atOnce = 1000
 	for start := 0; start < n; start += atOnce {
 		ops := make([]*op, 0, atOnce)

@@ -82,7 +82,8 @@ func countTogether(t *testing.T, role string) {
 	cmds := make([]*exec.Cmd, processes)
 	for i := range cmds {
 		cmds[i] = storagetest.Process(role, root)
-		cmds[i].Stdout, cmds[i].Stderr = &outputs[i], &outputs[i]
+		cmds[i].Stdout = &outputs[i]
+		cmds[i].Stderr = &outputs[i]
 		if err := cmds[i].Start(); err != nil {
 			t.Fatal(err)
 		}

@@ -114,7 +114,8 @@ const batchBytes = 4 << 20
 func (q *queue) nextBatch() []*op {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	n, size := 0, 0
+	n := 0
+	size := 0
 	for n < len(q.waiting) && size < batchBytes {
 		size += len(q.waiting[n].body)
 		n++

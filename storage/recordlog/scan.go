@@ -76,7 +76,8 @@ func (s *scanner) bytes(off int64, n int) ([]byte, error) {
 	if cap(s.buf) < want {
 		s.buf = make([]byte, want)
 	}
-	s.buf, s.bufAt = s.buf[:want], off
+	s.buf = s.buf[:want]
+	s.bufAt = off
 	got, err := s.f.ReadAt(s.buf, off)
 	s.buf = s.buf[:got]
 	if err != nil && !errors.Is(err, io.EOF) {
@@ -128,7 +129,8 @@ func (s *scanner) entry(off int64) (e scanned, whole bool, err error) {
 	if len(b) < h.size() {
 		return scanned{off: off, head: h}, false, nil
 	}
-	key, body := b[entryHead:need], b[need:need+h.bodyLen]
+	key := b[entryHead:need]
+	body := b[need : need+h.bodyLen]
 	e = scanned{kind: foundEntry, off: off, size: int64(h.size()), seq: h.seq, head: h, key: string(key), raw: b}
 	e.hash = hashKey(e.key)
 	switch {

@@ -100,7 +100,8 @@ func OpenAndVisit(root string, visit func(key string, body []byte)) (*Log, error
 		}
 		return nil, disk.Error("open records", root, storage.ErrUnavailable, err)
 	}
-	l.visit, l.view.visit = nil, nil
+	l.visit = nil
+	l.view.visit = nil
 	return l, nil
 }
 
@@ -237,7 +238,9 @@ func (l *Log) lookup(key string) (state, []byte, error) {
 	}
 	body, err := v.read(st.location)
 	if errors.Is(err, errBadEntry) {
-		st.kind, st.cause, err = storage.ErrCorrupt, err, nil
+		st.kind = storage.ErrCorrupt
+		st.cause = err
+		err = nil
 	}
 	return st, body, err
 }

@@ -146,7 +146,10 @@ func (v *view) advance(size int64, noted uint64) error {
 		v.add(e)
 	}
 	if v.durable > v.seq || v.end < v.header.length {
-		v.damage.gap, v.damage.gapSeq, v.damage.tail, v.damage.inFile = true, v.seq, true, true
+		v.damage.gap = true
+		v.damage.gapSeq = v.seq
+		v.damage.tail = true
+		v.damage.inFile = true
 	}
 	return nil
 }
@@ -182,7 +185,9 @@ func (v *view) add(e scanned) {
 		v.damage.inFile = true
 		v.damage.addKey(e.hash, e.seq)
 	case foundGap:
-		v.damage.gap, v.damage.gapSeq, v.damage.inFile = true, v.seq, true
+		v.damage.gap = true
+		v.damage.gapSeq = v.seq
+		v.damage.inFile = true
 	}
 	if e.kind != foundGap {
 		v.seq = max(v.seq, e.seq)
@@ -243,7 +248,8 @@ func (v *view) lookup(key string) state {
 		st.seq = v.deleted
 	}
 	if s.damaged || v.damage.mayHide(key, s.seq) {
-		st.kind, st.cause = storage.ErrCorrupt, errBadEntry
+		st.kind = storage.ErrCorrupt
+		st.cause = errBadEntry
 		if v.damage.tail {
 			st.cause = errShortLog
 		}

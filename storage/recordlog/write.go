@@ -277,7 +277,8 @@ func (a *appender) entry(o *op) {
 		o.version = version(s.seq, s.random)
 	}
 	a.undo = append(a.undo, u)
-	o.seq, o.wrote = v.seq, true
+	o.seq = v.seq
+	o.wrote = true
 }
 
 // write appends the entries with one system call. After a short write, the complete entries are
@@ -302,7 +303,9 @@ func (a *appender) write(sys systemCalls) {
 	}
 	for _, o := range a.batch {
 		if o.seq > v.seq {
-			o.version, o.wrote, o.seq = "", false, 0
+			o.version = ""
+			o.wrote = false
+			o.seq = 0
 			o.err = disk.Error(o.name, o.key, storage.ErrUnavailable, err)
 		}
 	}
@@ -336,7 +339,8 @@ func (l *Log) makeDurable(batch []*op) {
 		return
 	}
 	l.mu.RLock()
-	v, upto := l.view.retain(), l.view.seq
+	v := l.view.retain()
+	upto := l.view.seq
 	l.mu.RUnlock()
 	defer v.release()
 	err := l.sync(v, upto)
@@ -347,7 +351,8 @@ func (l *Log) makeDurable(batch []*op) {
 		switch {
 		case o.seq <= l.durable.Load():
 		case o.wrote:
-			o.version, o.err = "", &storage.Error{Op: o.name, Name: o.key, Kind: storage.ErrUnknown, Err: err}
+			o.version = ""
+			o.err = &storage.Error{Op: o.name, Name: o.key, Kind: storage.ErrUnknown, Err: err}
 		default:
 			o.err = &storage.Error{Op: o.name, Name: o.key, Kind: storage.ErrUnavailable, Err: err}
 		}

@@ -43,7 +43,8 @@ func objectCompleteElsewhere(t *testing.T, f ObjectFixture) {
 		b := begin(t, f, 2)
 		b.storeAll(t)
 		opts := b.options()
-		opts.Replace, opts.Metadata.ModTime = replace, modTime()
+		opts.Replace = replace
+		opts.Metadata.ModTime = modTime()
 		first := must(f.Store.Complete(t.Context(), b.up, b.parts, opts))(t)
 		again := must(f.Second.Complete(t.Context(), b.up, b.parts, opts))(t)
 		if again.ETag != first.ETag || again.Size != first.Size || !again.ModTime.Equal(first.ModTime) {
@@ -100,7 +101,10 @@ func objectWrongFacts(t *testing.T, f ObjectFixture) {
 		"checksum": func(o *backend.CompleteOptions) { o.CRC64 ^= 1 },
 		"longer":   func(o *backend.CompleteOptions) { o.Size++ },
 		"shorter":  func(o *backend.CompleteOptions) { o.Size-- },
-		"nothing":  func(o *backend.CompleteOptions) { o.Size, o.CRC64 = 0, 0 },
+		"nothing": func(o *backend.CompleteOptions) {
+			o.Size = 0
+			o.CRC64 = 0
+		},
 	} {
 		opts := b.options()
 		change(&opts)
@@ -121,7 +125,9 @@ func objectPartMissing(t *testing.T, f ObjectFixture) {
 	b.store(t, 0)
 	b.store(t, 1)
 	fabricated := b.parts[1]
-	fabricated.Number, fabricated.Offset, fabricated.Size = 3, b.offset(2), int64(len(b.content[2]))
+	fabricated.Number = 3
+	fabricated.Offset = b.offset(2)
+	fabricated.Size = int64(len(b.content[2]))
 	opts := b.options()
 	parts := append(b.parts[:2:2], fabricated)
 	opts.CRC64 = wholeCRC(parts)
@@ -146,7 +152,8 @@ func wholeCRC(parts []backend.Part) uint64 {
 func objectPartStale(t *testing.T, f ObjectFixture) {
 	b := begin(t, f, 2)
 	b.storeAll(t)
-	stale, opts := append([]backend.Part(nil), b.parts...), b.options()
+	stale := append([]backend.Part(nil), b.parts...)
+	opts := b.options()
 	b.content[0] = pattern(len(b.content[0]))
 	b.store(t, 0)
 	_, err := f.Store.Complete(t.Context(), b.up, stale, opts)

@@ -40,7 +40,8 @@ func objectPartAgain(t *testing.T, f ObjectFixture) {
 func objectPartContinued(t *testing.T, f ObjectFixture) {
 	b := begin(t, f, 2)
 	b.store(t, 1)
-	part, whole := backend.Part{Number: 1}, b.content[0]
+	part := backend.Part{Number: 1}
+	whole := b.content[0]
 	size := int64(len(whole))
 	if f.Store.Limits().Buffered {
 		_, err := f.Store.ContinuePart(t.Context(), b.up, part, size)

@@ -11,7 +11,8 @@ import (
 
 // statBoth executes the action Stat.
 func (t *task) statBoth(ctx context.Context) error {
-	source, destination := t.Source, t.Destination
+	source := t.Source
+	destination := t.Destination
 	if !exact(source) || source.ModTime.IsZero() {
 		info, err := t.source.backend.Stat(ctx, t.source.at(t.Path))
 		if err != nil {
@@ -30,7 +31,8 @@ func (t *task) statBoth(ctx context.Context) error {
 			}
 		}
 	}
-	t.Source, t.Destination = source, destination
+	t.Source = source
+	t.Destination = destination
 	return t.decideExactly(ctx)
 }
 
@@ -43,7 +45,8 @@ func (t *task) decideExactly(ctx context.Context) error {
 	if inSync && unrecorded && t.Source.Kind == content.Regular {
 		// An earlier attempt or a canceled run may have written the file, from content that has changed
 		// within the same second.
-		t.Action, t.Outcome = syncs.Verify, syncs.Adopted
+		t.Action = syncs.Verify
+		t.Outcome = syncs.Adopted
 		return nil
 	}
 	if inSync && t.rules.HasModes() {
@@ -65,12 +68,14 @@ func (t *task) decideExactly(ctx context.Context) error {
 // verify executes the action Verify. It uses the cheapest available way to prove that source and
 // destination are equal. If that would cost as much as a copy, the files are treated as different.
 func (t *task) verify(ctx context.Context) error {
-	was, thorough := t.Synced, t.rules.Compare == syncs.CompareChecksum
+	was := t.Synced
+	thorough := t.rules.Compare == syncs.CompareChecksum
 	// If the destination must not be replaced, the files have to be compared, because an existing
 	// destination is an error only if it differs.
 	mustKnow := thorough || !t.rules.MayReplace() || t.backup != nil
 	knownCRC := !thorough && was != nil && was.HasCRC64 && was.Destination.Same(t.Destination)
-	sourceIsLocal, destinationIsLocal := t.source.local != nil, t.destination.local != nil
+	sourceIsLocal := t.source.local != nil
+	destinationIsLocal := t.destination.local != nil
 	recent := was != nil && was.Recent // an ETag may look like an MD5 and be derived from the time
 	declared := t.spec.Checksums[t.Path]
 	sameSource := was != nil && was.Source.Same(t.Source)
@@ -121,7 +126,8 @@ func (t *task) compare(ctx context.Context, knownCRC bool) error {
 		if err != nil {
 			return t.differs(err)
 		}
-		there, crc = recorded(t.Destination, r.version), r.crc
+		there = recorded(t.Destination, r.version)
+		crc = r.crc
 	}
 	if crc != source.crc || (there.Size >= 0 && there.Size != source.version.Size) {
 		t.rules.Differs(&t.Entry)
@@ -149,7 +155,8 @@ func (t *task) confirm(ctx context.Context, source, destination content.Version,
 		return err
 	}
 	synced := t.rules.InSync(source, destination)
-	synced.CRC64, synced.HasCRC64 = read.crc, true
+	synced.CRC64 = read.crc
+	synced.HasCRC64 = true
 	t.Succeed(t.Outcome, synced)
 	return nil
 }

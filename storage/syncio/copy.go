@@ -61,7 +61,8 @@ func (t *task) copy(ctx context.Context) error {
 // succeed ends the entry successfully after its source was read to the end.
 func (t *task) succeed(source digest, destination content.Version) {
 	synced := t.rules.InSync(recorded(t.Source, source.version), destination)
-	synced.CRC64, synced.HasCRC64 = source.crc, true
+	synced.CRC64 = source.crc
+	synced.HasCRC64 = true
 	t.Succeed(t.Outcome, synced)
 }
 
@@ -111,7 +112,8 @@ func (t *task) copyOnServer(ctx context.Context) (copied bool, err error) {
 // describes holds the listed version of the source, or a later one.
 func (t *task) succeedUnread(info backend.Info) {
 	synced := t.rules.InSync(*t.Source, t.destination.version(info))
-	synced.CRC64, synced.HasCRC64 = info.CRC64, info.HasCRC64
+	synced.CRC64 = info.CRC64
+	synced.HasCRC64 = info.HasCRC64
 	t.Succeed(t.Outcome, synced)
 }
 

@@ -93,7 +93,8 @@ func (s *Syncer) FinishFolders(ctx context.Context, guard func(context.Context) 
 	if !s.rules.Perms {
 		return nil
 	}
-	x, p := s.destination, s.newPage(nil, Hooks{Guard: guard})
+	x := s.destination
+	p := s.newPage(nil, Hooks{Guard: guard})
 	var finish func(folder string)
 	finish = func(folder string) {
 		want, inSource := s.source.folderMode(folder)

@@ -108,16 +108,19 @@ func (w *world) side(scheme, name string) *side {
 	case "file":
 		p.Place = place.Of(place.FileURL(top + "/"))
 	case "s3":
-		p.Place, p.folder = place.Of("s3://bucket/"), ""
+		p.Place = place.Of("s3://bucket/")
+		p.folder = ""
 	case "http":
 		p.Place = place.Of("http://" + w.serve(indexPages(top)) + "/")
 	case "webdav":
 		p.Place = place.Of("webdav://" + w.serve(&webdav.Handler{FileSystem: webdav.Dir(top), LockSystem: webdav.NewMemLS()}) + "/")
 	case "ftp":
-		p.Place, p.Headers = place.Of("ftp://"+ftptest.New(w.T, top).Addr+"/"), backendtest.Login(ftptest.User, ftptest.Password)
+		p.Place = place.Of("ftp://" + ftptest.New(w.T, top).Addr + "/")
+		p.Headers = backendtest.Login(ftptest.User, ftptest.Password)
 	case "sftp":
 		server := sftptest.New(w.T, top, nil)
-		p.Place, p.Headers = place.Of("sftp://"+server.Addr+"/~/"), backendtest.Login(sftptest.User, sftptest.Password)
+		p.Place = place.Of("sftp://" + server.Addr + "/~/")
+		p.Headers = backendtest.Login(sftptest.User, sftptest.Password)
 		p.Network = place.Network{HostKey: ssh.FingerprintSHA256(server.HostKey)}
 	default:
 		p.Location = realServer(w.T, scheme, top)
@@ -224,7 +227,8 @@ func (p *pair) plan() (entries []syncs.Entry) {
 		Index: func(yield func([]syncs.Entry, error) bool) { yield(p.index, nil) },
 	}) {
 		must(p.T, err)
-		entries, p.gaps = append(entries, page.Entries...), append(p.gaps, page.Gaps...)
+		entries = append(entries, page.Entries...)
+		p.gaps = append(p.gaps, page.Gaps...)
 	}
 	return entries
 }

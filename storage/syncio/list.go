@@ -122,7 +122,8 @@ func (x *end) isEmpty(ctx context.Context, folder backend.Location) (bool, error
 // listOnly lists the files among the sorted paths, and the entries whose names are folders of those
 // paths. It yields an error with a path for a folder that cannot be read.
 func (x *end) listOnly(ctx context.Context, paths []string) iter.Seq2[backend.Info, error] {
-	first, last := paths[0], paths[len(paths)-1]
+	first := paths[0]
+	last := paths[len(paths)-1]
 	opts := backend.ListOptions{Recursive: true, FollowLinks: x.follow}
 	if x.scheme.HasBuckets() { // a bucket cannot skip keys, but can begin at one
 		_, size := utf8.DecodeLastRuneInString(first)

@@ -59,7 +59,8 @@ func (x *end) hasLost(folder string, sample func(folder string) []syncs.Entry) b
 	if _, exists := x.folderMode(folder); !exists && folder != "" {
 		return false
 	}
-	entries, missing := sample(folder), 0
+	entries := sample(folder)
+	missing := 0
 	for _, e := range entries {
 		if _, err := os.Lstat(x.name(e.Path)); err != nil {
 			missing++

@@ -125,7 +125,8 @@ func (t *task) readDestination(ctx context.Context, sum content.Checksum) (diges
 // checkSize refuses a web server's response that has the version of the listed file, but another
 // size. A file that has merely changed since the listing has another time or ETag, and is accepted.
 func (t *task) checkSize(f *openFile) error {
-	listed, got := t.Source, &f.version
+	listed := t.Source
+	got := &f.version
 	encoded := f.Validator.Encoding != ""
 	if !t.source.scheme.OverHTTP() || encoded || listed.Size < 0 || got.Size < 0 || listed.Size == got.Size {
 		return nil

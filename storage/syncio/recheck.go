@@ -43,7 +43,8 @@ func (t *task) recheck(ctx context.Context) error {
 		return nil
 	}
 	if err == nil {
-		was.CRC64, was.HasCRC64 = there.crc, true
+		was.CRC64 = there.crc
+		was.HasCRC64 = true
 	}
 	t.Synced = &was
 	return t.verify(ctx)

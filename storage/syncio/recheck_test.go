@@ -46,7 +46,8 @@ func (s *coarseServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 // write stores the file "a" at the server's time.
 func (s *coarseServer) write(t *testing.T, content string) {
-	path, now := filepath.Join(s.top, "a"), time.Unix(s.now.Load(), 0)
+	path := filepath.Join(s.top, "a")
+	now := time.Unix(s.now.Load(), 0)
 	must(t, os.WriteFile(path, []byte(content), 0o600))
 	must(t, os.Chtimes(path, now, now))
 }
@@ -97,7 +98,8 @@ func TestSourceRewrittenWithinTheSecond(t *testing.T) {
 func TestDestinationRewrittenWithinTheSecond(t *testing.T) {
 	coarseServers(t, func(t *testing.T, s *coarseServer) {
 		p := newPair(t, "s3", "webdav")
-		p.spec.Template.Destination.Place, p.to.folder = place.Of("webdav://"+p.serve(s)+"/"), s.top
+		p.spec.Template.Destination.Place = place.Of("webdav://" + p.serve(s) + "/")
+		p.to.folder = s.top
 		p.from.put("a", "one")
 		p.run("a=new")
 		s.write(t, "two")

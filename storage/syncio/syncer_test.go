@@ -270,7 +270,8 @@ func TestLargeFile(t *testing.T) {
 	p.from.put("large", "")
 	must(t, os.Truncate(filepath.Join(p.from.folder, "large"), syncs.LargeFile+1))
 	must(t, os.Chtimes(filepath.Join(p.from.folder, "large"), p.from.clock, p.from.clock))
-	entries, calls := p.plan(), 0
+	entries := p.plan()
+	calls := 0
 	p.finish(entries, syncio.Hooks{Large: func(int, syncs.Entry) { calls++ }}, "large=pending")
 	p.to.put("large", "")
 	must(t, os.Truncate(filepath.Join(p.to.folder, "large"), syncs.LargeFile+1))
@@ -324,9 +325,11 @@ func TestGuardStopsAllChanges(t *testing.T) {
 	p.run("old=new")
 	p.from.remove("old")
 	p.from.put("new", "x")
-	entries, refusal := p.plan(), errors.New("no lease")
+	entries := p.plan()
+	refusal := errors.New("no lease")
 	hooks := syncio.Hooks{Guard: func(context.Context) error { return refusal }}
-	a, d := p.Apply(t.Context(), entries, hooks), p.Delete(t.Context(), entries, hooks)
+	a := p.Apply(t.Context(), entries, hooks)
+	d := p.Delete(t.Context(), entries, hooks)
 	if !errors.Is(a, refusal) || !errors.Is(d, refusal) {
 		t.Errorf("%v, %v", a, d)
 	}
@@ -344,7 +347,9 @@ func TestSeededFaults(t *testing.T) {
 				p.from.put(fmt.Sprintf("f%02d", i), strings.Repeat(fmt.Sprint(i), 1000))
 				want = append(want, fmt.Sprintf("f%02d=new", i))
 			}
-			entries, random, seen := p.plan(), rand.New(rand.NewPCG(uint64(seed), 1)), map[string]bool{}
+			entries := p.plan()
+			random := rand.New(rand.NewPCG(uint64(seed), 1))
+			seen := map[string]bool{}
 			var mu sync.Mutex
 			p.fake.SetFaults(func(c s3test.Call) s3test.Fault {
 				mu.Lock()

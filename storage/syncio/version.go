@@ -22,7 +22,8 @@ func (x *end) version(info backend.Info) content.Version {
 	}
 	v := content.Version{Size: info.Size}
 	if !info.ModTime.IsZero() {
-		v.ModTime, v.Precision = info.ModTime.UTC(), info.Precision
+		v.ModTime = info.ModTime.UTC()
+		v.Precision = info.Precision
 	}
 	v.Seen = info.Validator.Date
 	if x.local != nil { // the ETag of a local file has its inode, which some file systems do not keep

@@ -340,7 +340,8 @@ func (w *simulation) settle(e syncs.Entry, outcome syncs.Outcome) syncs.Entry {
 
 // takeSmall removes entry number i from the running attempt.
 func (w *simulation) takeSmall(i int) (index int, e syncs.Entry) {
-	index, e = w.small.Indexes[i], w.small.Entries[i]
+	index = w.small.Indexes[i]
+	e = w.small.Entries[i]
 	w.small.Indexes = slices.Delete(w.small.Indexes, i, i+1)
 	w.small.Entries = slices.Delete(w.small.Entries, i, i+1)
 	return index, e

@@ -28,7 +28,9 @@ func TestCopiedVersion(t *testing.T) {
 		{"tag in another format", "https://host.example/a", content.Version{Size: 9, ETag: "x"}, content.Validator{ETag: `W/"x-gzip"`}, false},
 	} {
 		end := &transfer.State{Phase: transfer.PhaseCompleted}
-		end.Spec.Source.Place, end.Gen.Validator, end.Gen.Plan.Size = place.Of(tc.source), tc.copied, 9
+		end.Spec.Source.Place = place.Of(tc.source)
+		end.Gen.Validator = tc.copied
+		end.Gen.Plan.Size = 9
 		if got := CopiedVersion(tc.listed, end); (*got != tc.listed) != tc.changed || got.Size != 9 {
 			t.Errorf("%s: version %+v, want changed = %v", tc.name, got, tc.changed)
 		}

@@ -112,7 +112,9 @@ func (m *machine) onEnable() {
 
 // enable closes the group: it accepts no more members.
 func (m *machine) enable() {
-	m.Phase, m.Enabled, m.Adopting = PhaseEnabled, m.now, nil
+	m.Phase = PhaseEnabled
+	m.Enabled = m.now
+	m.Adopting = nil
 	m.memory.adopting = nil
 	m.do(Persist{})
 	m.awaitMembers()
@@ -158,7 +160,9 @@ func (m *machine) refuse(code errcode.Code, command, why string) *errcode.Error 
 func (m *machine) onRecovered() {
 	m.memory = memory{cancelAt: m.now.Add(cancelDelay)}
 	if m.Phase == PhaseOpen || m.Phase == PhaseEnabled {
-		m.Completed, m.Failed, m.Canceled = 0, 0, 0
+		m.Completed = 0
+		m.Failed = 0
+		m.Canceled = 0
 		m.Members = maps.Clone(m.Members)
 		for id := range m.Members {
 			m.Members[id] = ""

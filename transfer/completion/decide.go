@@ -12,7 +12,8 @@ func (m *machine) decide() {
 	if !m.undecided() {
 		return
 	}
-	total, all := len(m.Members), m.ended() == len(m.Members)
+	total := len(m.Members)
+	all := m.ended() == len(m.Members)
 	switch m.Spec.Policy {
 	case Quorum:
 		switch {
@@ -71,7 +72,8 @@ func (m *machine) recordDecision() {
 	if len(m.memory.uncreated) > 0 {
 		return
 	}
-	m.Phase, m.Err = m.outcome(), m.memory.decision.err
+	m.Phase = m.outcome()
+	m.Err = m.memory.decision.err
 	if m.Phase == PhaseTriggered {
 		m.TaskID = TaskID(m.Spec.ID, m.Run)
 	}
@@ -79,7 +81,9 @@ func (m *machine) recordDecision() {
 		m.Finished = m.now
 	}
 	ended := m.memory.taskEnded
-	m.memory.decision, m.memory.uncreated, m.memory.taskEnded = nil, nil, false
+	m.memory.decision = nil
+	m.memory.uncreated = nil
+	m.memory.taskEnded = false
 	m.memory.lastCheck = m.now
 	m.do(Persist{})
 	if ended && m.Phase == PhaseTriggered {
@@ -107,9 +111,11 @@ func (m *machine) onTaskEnded(ev TaskEnded) {
 		m.memory.taskEnded = true
 		return
 	case m.Phase == PhaseTriggered && !ev.Succeeded:
-		m.Phase, m.Err = PhaseFailed, ev.Err
+		m.Phase = PhaseFailed
+		m.Err = ev.Err
 	case m.Phase == PhaseTriggered, m.Phase == PhaseFailed && m.TaskID != "" && ev.Succeeded:
-		m.Phase, m.Err = PhaseDone, nil
+		m.Phase = PhaseDone
+		m.Err = nil
 	default:
 		return
 	}

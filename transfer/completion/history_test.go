@@ -100,7 +100,8 @@ func (h *history) begin(words []string) {
 				Channel: "log", Success: "{id}_{status}_{completed}/{total}", Failure: "{status}_{failed}_failed_{canceled}_canceled", TTL: time.Hour,
 			})
 		case "adopt":
-			spec.Parent, adopt = "p", strings.Split(value, ",")
+			spec.Parent = "p"
+			adopt = strings.Split(value, ",")
 		default:
 			h.t.Fatalf("no setting is called %q", key)
 		}
@@ -136,7 +137,8 @@ func (h *history) event(words []string) {
 	case "kill-unread":
 		// The members are not in the group's own record.
 		h.state = reload(h.record)
-		h.state.Members, h.state.MembersUnread = map[string]transfer.Phase{}, true
+		h.state.Members = map[string]transfer.Phase{}
+		h.state.MembersUnread = true
 		h.apply(Recovered{})
 	default:
 		h.apply(h.parse(words[0], words[1:]))
@@ -246,8 +248,10 @@ func (h *history) summary() string {
 // reload returns the state that a new owner loads from the record.
 func reload(s State) State {
 	r := s
-	r.memory, r.Members = memory{}, make(map[string]transfer.Phase, len(s.Members))
-	r.Adopting, r.Unsuccessful = slices.Clone(s.Adopting), slices.Clone(s.Unsuccessful)
+	r.memory = memory{}
+	r.Members = make(map[string]transfer.Phase, len(s.Members))
+	r.Adopting = slices.Clone(s.Adopting)
+	r.Unsuccessful = slices.Clone(s.Unsuccessful)
 	for id := range s.Members {
 		if _, adopting := slices.BinarySearch(s.Adopting, id); !adopting {
 			r.Members[id] = ""

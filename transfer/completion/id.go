@@ -55,7 +55,8 @@ func RetryID(parent Spec) string {
 	number := 0
 	if i := strings.LastIndex(base, retrySuffix); i > 0 && parent.Parent != "" {
 		if n, err := strconv.Atoi(base[i+len(retrySuffix):]); err == nil {
-			base, number = base[:i], n
+			base = base[:i]
+			number = n
 		}
 	}
 	// Room for a million retries.

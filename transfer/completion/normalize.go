@@ -43,7 +43,8 @@ func Normalize(s Spec, now time.Time) (Spec, *errcode.Error) {
 	if err != nil {
 		return Spec{}, err
 	}
-	s.Notifications, s.Labels = notifications, maps.Clone(s.Labels)
+	s.Notifications = notifications
+	s.Labels = maps.Clone(s.Labels)
 	if !s.Deadline.IsZero() {
 		s.Deadline = s.Deadline.Round(0).UTC()
 	}

@@ -25,18 +25,30 @@ func TestNormalize(t *testing.T) {
 		code   errcode.Code
 		field  string
 	}{
-		"plain":               {func(*Spec) {}, "", ""},
-		"no id":               {func(s *Spec) { s.ID = "" }, errcode.ID, "id"},
-		"dot in the id":       {func(s *Spec) { s.ID = "a.b" }, errcode.ID, "id"},
-		"hyphen before":       {func(s *Spec) { s.ID = "-a" }, errcode.ID, "id"},
-		"longest id":          {func(s *Spec) { s.ID = strings.Repeat("a", 128) }, "", ""},
-		"id too long":         {func(s *Spec) { s.ID = strings.Repeat("a", 129) }, errcode.ID, "id"},
-		"unknown policy":      {func(s *Spec) { s.Policy = "SOME" }, errcode.Policy, "policy"},
-		"quorum":              {func(s *Spec) { s.Policy, s.Quorum = Quorum, 1 }, "", ""},
-		"greatest quorum":     {func(s *Spec) { s.Policy, s.Quorum = Quorum, MaxMembers }, "", ""},
-		"quorum too great":    {func(s *Spec) { s.Policy, s.Quorum = Quorum, MaxMembers+1 }, errcode.Policy, "quorum"},
-		"no quorum":           {func(s *Spec) { s.Policy = Quorum }, errcode.Policy, "quorum"},
-		"negative quorum":     {func(s *Spec) { s.Policy, s.Quorum = Quorum, -1 }, errcode.Policy, "quorum"},
+		"plain":          {func(*Spec) {}, "", ""},
+		"no id":          {func(s *Spec) { s.ID = "" }, errcode.ID, "id"},
+		"dot in the id":  {func(s *Spec) { s.ID = "a.b" }, errcode.ID, "id"},
+		"hyphen before":  {func(s *Spec) { s.ID = "-a" }, errcode.ID, "id"},
+		"longest id":     {func(s *Spec) { s.ID = strings.Repeat("a", 128) }, "", ""},
+		"id too long":    {func(s *Spec) { s.ID = strings.Repeat("a", 129) }, errcode.ID, "id"},
+		"unknown policy": {func(s *Spec) { s.Policy = "SOME" }, errcode.Policy, "policy"},
+		"quorum": {func(s *Spec) {
+			s.Policy = Quorum
+			s.Quorum = 1
+		}, "", ""},
+		"greatest quorum": {func(s *Spec) {
+			s.Policy = Quorum
+			s.Quorum = MaxMembers
+		}, "", ""},
+		"quorum too great": {func(s *Spec) {
+			s.Policy = Quorum
+			s.Quorum = MaxMembers + 1
+		}, errcode.Policy, "quorum"},
+		"no quorum": {func(s *Spec) { s.Policy = Quorum }, errcode.Policy, "quorum"},
+		"negative quorum": {func(s *Spec) {
+			s.Policy = Quorum
+			s.Quorum = -1
+		}, errcode.Policy, "quorum"},
 		"quorum for nothing":  {func(s *Spec) { s.Quorum = 1 }, errcode.Policy, "quorum"},
 		"deadline":            {func(s *Spec) { s.Deadline = now.Add(1) }, "", ""},
 		"deadline now":        {func(s *Spec) { s.Deadline = now }, errcode.Duration, "deadline"},
@@ -97,14 +109,29 @@ func TestRetrySpec(t *testing.T) {
 		id     string
 		quorum int
 	}{
-		"plain":             {ended(func(*State) {}), []string{"a", "b"}, "", "g-r1", 0},
-		"a retry":           {ended(func(s *State) { s.Spec.ID, s.Spec.Parent = "g-r9", "g-r8" }), []string{"a"}, "", "g-r10", 0},
-		"looks like one":    {ended(func(s *State) { s.Spec.ID = "job-r7" }), []string{"a"}, "", "job-r7-r1", 0},
-		"marked otherwise":  {ended(func(s *State) { s.Spec.ID, s.Spec.Parent = "g-rx", "g" }), []string{"a"}, "", "g-rx-r1", 0},
-		"failed":            {ended(func(s *State) { s.Phase = PhaseFailed }), []string{"a"}, "", "g-r1", 0},
-		"quorum missed":     {ended(func(s *State) { s.Spec.Policy, s.Spec.Quorum = Quorum, 2 }), []string{"a", "b"}, "", "g-r1", 1},
-		"quorum far away":   {ended(func(s *State) { s.Spec.Policy, s.Spec.Quorum = Quorum, 9 }), []string{"a", "b"}, "", "g-r1", 2},
-		"quorum met":        {ended(func(s *State) { s.Spec.Policy, s.Spec.Quorum = Quorum, 1 }), []string{"a"}, "", "g-r1", 1},
+		"plain": {ended(func(*State) {}), []string{"a", "b"}, "", "g-r1", 0},
+		"a retry": {ended(func(s *State) {
+			s.Spec.ID = "g-r9"
+			s.Spec.Parent = "g-r8"
+		}), []string{"a"}, "", "g-r10", 0},
+		"looks like one": {ended(func(s *State) { s.Spec.ID = "job-r7" }), []string{"a"}, "", "job-r7-r1", 0},
+		"marked otherwise": {ended(func(s *State) {
+			s.Spec.ID = "g-rx"
+			s.Spec.Parent = "g"
+		}), []string{"a"}, "", "g-rx-r1", 0},
+		"failed": {ended(func(s *State) { s.Phase = PhaseFailed }), []string{"a"}, "", "g-r1", 0},
+		"quorum missed": {ended(func(s *State) {
+			s.Spec.Policy = Quorum
+			s.Spec.Quorum = 2
+		}), []string{"a", "b"}, "", "g-r1", 1},
+		"quorum far away": {ended(func(s *State) {
+			s.Spec.Policy = Quorum
+			s.Spec.Quorum = 9
+		}), []string{"a", "b"}, "", "g-r1", 2},
+		"quorum met": {ended(func(s *State) {
+			s.Spec.Policy = Quorum
+			s.Spec.Quorum = 1
+		}), []string{"a"}, "", "g-r1", 1},
 		"not ended":         {ended(func(s *State) { s.Phase = PhaseTriggered }), []string{"a"}, errcode.State, "", 0},
 		"nothing failed":    {ended(func(*State) {}), nil, errcode.State, "", 0},
 		"not of its number": {ended(func(*State) {}), []string{"x"}, errcode.Members, "", 0},
@@ -141,7 +168,9 @@ func TestDerivedIDs(t *testing.T) {
 			}
 			spec := Spec{ID: group}
 			for range 30 {
-				spec.ID, spec.Parent = RetryID(spec), spec.ID
+				retry := RetryID(spec)
+				spec.Parent = spec.ID
+				spec.ID = retry
 				ids = append(ids, spec.ID)
 			}
 			if !strings.HasSuffix(spec.ID, "-r30") {

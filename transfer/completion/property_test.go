@@ -67,7 +67,8 @@ func newSimulation(t *rapid.T) *simulation {
 		w.record.MembersUnread = true
 		for i := range rapid.IntRange(0, 6).Draw(t, "elsewhere") {
 			id := fmt.Sprintf("m%d", i)
-			w.members[id], w.acknowledged[id] = transfer.PhaseRunning, true
+			w.members[id] = transfer.PhaseRunning
+			w.acknowledged[id] = true
 			w.elsewhere = append(w.elsewhere, id)
 		}
 		w.crash()
@@ -187,7 +188,8 @@ func (w *simulation) write(r State) {
 	if r.MembersUnread {
 		w.t.Fatal("fired before its members were known")
 	}
-	completed, ended := 0, 0
+	completed := 0
+	ended := 0
 	for id := range r.Members {
 		if phase, there := w.members[id]; phase == transfer.PhaseCompleted {
 			completed++
@@ -235,7 +237,8 @@ func (w *simulation) randomEvent() {
 	case 4:
 		for _, other := range w.shuffled() {
 			if w.members[other] == transfer.PhaseFailed {
-				id, phase = other, transfer.PhaseFailed
+				id = other
+				phase = transfer.PhaseFailed
 			}
 		}
 		// An undecided group must be told of the retry; enabling a group checks failed members
@@ -289,7 +292,9 @@ func (w *simulation) crash() {
 	for range rapid.IntRange(0, 3).Draw(w.t, "before") {
 		w.step()
 	}
-	w.pending, w.answers, w.wake = nil, nil, time.Time{}
+	w.pending = nil
+	w.answers = nil
+	w.wake = time.Time{}
 	w.state = reload(w.record)
 	w.apply(Recovered{})
 }
@@ -347,7 +352,8 @@ func (w *simulation) finish() {
 func TestWritesAreFew(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		w := newSimulation(t)
-		w.state.Spec.Policy, w.state.Spec.Quorum = AllFinished, 0
+		w.state.Spec.Policy = AllFinished
+		w.state.Spec.Quorum = 0
 		n := rapid.IntRange(0, 2000).Draw(t, "members")
 		for i := range n {
 			id := fmt.Sprintf("m%d", i)

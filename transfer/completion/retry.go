@@ -27,7 +27,9 @@ func RetrySpec(parent State, failed []string, now time.Time) (Spec, *errcode.Err
 		}
 	}
 	spec := parent.Spec
-	spec.ID, spec.Parent, spec.AutoEnableAfter = RetryID(parent.Spec), parent.Spec.ID, 0
+	spec.ID = RetryID(parent.Spec)
+	spec.Parent = parent.Spec.ID
+	spec.AutoEnableAfter = 0
 	if !spec.Deadline.After(now) {
 		spec.Deadline = time.Time{}
 	}

@@ -67,7 +67,9 @@ func TestReadChecksumSpellings(t *testing.T) {
 }
 
 func TestChecksumsAdd(t *testing.T) {
-	md5, sha256, sha384 := Checksum{"md5", "01"}, Checksum{"sha256", "02"}, Checksum{"sha384", "03"}
+	md5 := Checksum{"md5", "01"}
+	sha256 := Checksum{"sha256", "02"}
+	sha384 := Checksum{"sha384", "03"}
 	got, err := Checksums{}.Add(md5, sha384, sha256, md5)
 	if err != nil || !slices.Equal(got, Checksums{sha384, sha256, md5}) || got.Strongest() != sha384 {
 		t.Fatalf("%v, %v", got, err)

@@ -39,7 +39,8 @@ func TestCompareVersions(t *testing.T) {
 		"link and file":             {Version{Kind: Link, ETag: "a"}, Version{ETag: "a"}, Unequal},
 		"same link":                 {Version{Kind: Link, ETag: "a"}, Version{Kind: Link, ETag: "a"}, Equal},
 	} {
-		got, back := c.a.Compare(&c.b), c.b.Compare(&c.a)
+		got := c.a.Compare(&c.b)
+		back := c.b.Compare(&c.a)
 		if got != c.want || back != c.want {
 			t.Errorf("%s: got %d and %d, want %d", name, got, back, c.want)
 		}

@@ -42,11 +42,16 @@ func unchangedFacts() *facts {
 
 // labels gives both versions the same entity tag and date.
 func (f *facts) labels(etag, modified string) {
-	f.source.Validator.ETag, f.source.Validator.LastModified = etag, modified
-	f.remembered.Validator.ETag, f.remembered.Validator.LastModified = etag, modified
+	f.source.Validator.ETag = etag
+	f.source.Validator.LastModified = modified
+	f.remembered.Validator.ETag = etag
+	f.remembered.Validator.LastModified = modified
 }
 
-func (f *facts) forget() { f.remembered, f.policy.Adopt = nil, true }
+func (f *facts) forget() {
+	f.remembered = nil
+	f.policy.Adopt = true
+}
 
 func TestCompare(t *testing.T) {
 	md5 := func(digits string) []content.Checksum { return []content.Checksum{{Algorithm: "md5", Digits: digits}} }
@@ -70,7 +75,8 @@ func TestCompare(t *testing.T) {
 		{"fresh date, strong tag", func(f *facts) { f.labels(`"x"`, date(0)) }, Unproven},
 		{"fresh date, tag of a store", func(f *facts) {
 			f.labels(`"x"`, date(0))
-			f.source.Requested, f.remembered.Requested = "s3://b/a", "s3://b/a"
+			f.source.Requested = "s3://b/a"
+			f.remembered.Requested = "s3://b/a"
 		}, Unchanged},
 		{"date of each response, strong tag", func(f *facts) {
 			f.labels(`"x"`, date(0))
@@ -86,23 +92,53 @@ func TestCompare(t *testing.T) {
 		{"same tag, other size", func(f *facts) { f.labels(`"x"`, ""); f.source.Size = 11 }, Different},
 		{"other resource", func(f *facts) { f.source.Validator.Resource = "https://example.com/a?1f" }, Different},
 		{"resource not recorded", func(f *facts) { f.remembered.Validator.Resource = "" }, Unchanged},
-		{"other final URL", func(f *facts) { f.remembered.Validator.Resource, f.source.URL = "", "https://example.com/b" }, Different},
+		{"other final URL", func(f *facts) {
+			f.remembered.Validator.Resource = ""
+			f.source.URL = "https://example.com/b"
+		}, Different},
 		{"other request", func(f *facts) { f.source.Requested += "?2e" }, Different},
 
-		{"cut", func(f *facts) { f.destination.Size, f.source = 5, nil }, Different},
+		{"cut", func(f *facts) {
+			f.destination.Size = 5
+			f.source = nil
+		}, Different},
 		{"touched", func(f *facts) { f.destination.ETag = "other" }, NeedsChecksums},
-		{"touched, same bytes", func(f *facts) { f.destination.ETag, f.destination.Checksums = "other", crc(1) }, Unchanged},
-		{"edited", func(f *facts) { f.destination.ETag, f.destination.Checksums = "other", crc(2) }, Different},
-		{"touched, no CRC recorded", func(f *facts) { f.destination.ETag, f.remembered.Checksums = "other", nil }, Unproven},
+		{"touched, same bytes", func(f *facts) {
+			f.destination.ETag = "other"
+			f.destination.Checksums = crc(1)
+		}, Unchanged},
+		{"edited", func(f *facts) {
+			f.destination.ETag = "other"
+			f.destination.Checksums = crc(2)
+		}, Different},
+		{"touched, no CRC recorded", func(f *facts) {
+			f.destination.ETag = "other"
+			f.remembered.Checksums = nil
+		}, Unproven},
 		{"earlier record", func(f *facts) { f.remembered.Stored = "" }, Unchanged},
-		{"earlier record, touched", func(f *facts) { f.remembered.Stored, f.destination.Changed = "", fetchTime.Add(1) }, NeedsChecksums},
-		{"earlier record, replaced", func(f *facts) { f.remembered.Stored, f.destination.Token = "", "" }, NeedsChecksums},
+		{"earlier record, touched", func(f *facts) {
+			f.remembered.Stored = ""
+			f.destination.Changed = fetchTime.Add(1)
+		}, NeedsChecksums},
+		{"earlier record, replaced", func(f *facts) {
+			f.remembered.Stored = ""
+			f.destination.Token = ""
+		}, NeedsChecksums},
 		{"hidden", func(f *facts) { f.destination = Destination{Hidden: true} }, Unproven},
-		{"hidden and trusted", func(f *facts) { f.destination, f.policy.TrustHidden = Destination{Hidden: true}, true }, Unchanged},
+		{"hidden and trusted", func(f *facts) {
+			f.destination = Destination{Hidden: true}
+			f.policy.TrustHidden = true
+		}, Unchanged},
 
 		{"new checksum", func(f *facts) { f.policy.Checksums = md5("1") }, NeedsChecksums},
-		{"verified checksum", func(f *facts) { f.policy.Checksums, f.remembered.Checksums = md5("1"), md5("1") }, Unchanged},
-		{"other checksum", func(f *facts) { f.policy.Checksums, f.remembered.Checksums = md5("1"), md5("2") }, Different},
+		{"verified checksum", func(f *facts) {
+			f.policy.Checksums = md5("1")
+			f.remembered.Checksums = md5("1")
+		}, Unchanged},
+		{"other checksum", func(f *facts) {
+			f.policy.Checksums = md5("1")
+			f.remembered.Checksums = md5("2")
+		}, Different},
 
 		{"no record", func(f *facts) { f.remembered = nil }, Unproven},
 		{"adopted before", func(f *facts) { f.remembered.Adopted = true }, Unproven},
@@ -112,7 +148,11 @@ func TestCompare(t *testing.T) {
 		{"adopt without date", func(f *facts) { f.labels(`"x"`, ""); f.forget() }, Unproven},
 		{"adopt older file", func(f *facts) { f.labels("", date(-time.Second)); f.forget() }, Different},
 		{"adopt after rollback in a store", func(f *facts) { f.forget(); f.source.Changed = fetchTime.Add(time.Second) }, Different},
-		{"adopt wrong checksum", func(f *facts) { f.forget(); f.policy.Checksums, f.destination.Checksums = md5("1"), md5("2") }, Different},
+		{"adopt wrong checksum", func(f *facts) {
+			f.forget()
+			f.policy.Checksums = md5("1")
+			f.destination.Checksums = md5("2")
+		}, Different},
 	} {
 		f := unchangedFacts()
 		c.change(f)

@@ -72,6 +72,7 @@ func (c Class) String() string {
 // Invalid returns the error for an invalid field.
 func Invalid(code Code, field, format string, args ...any) *Error {
 	e := Errorf(code, format, args...)
-	e.Op, e.Field = "validate", field
+	e.Op = "validate"
+	e.Field = field
 	return e
 }

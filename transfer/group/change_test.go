@@ -54,7 +54,8 @@ func TestARefusedChangeChangesNothing(t *testing.T) {
 	m := NewMembers()
 	m.Put(Member{ID: "a", Created: now})
 	before := New(Spec{Name: "q", Behavior: Parallel}, now)
-	limit, paused := 3, true
+	limit := 3
+	paused := true
 	got, err := ApplyChange(before, m, Change{Limit: &limit, Paused: &paused, Move: &Move{ID: "x", Where: First}}, now.Add(1))
 	if err == nil || got.Spec.Limit != 0 || got.Paused || !got.Updated.Equal(now) {
 		t.Fatalf("%+v, %v", got, err)

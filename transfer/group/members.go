@@ -70,12 +70,14 @@ func (m *Members) Put(member Member) {
 	switch {
 	case !known:
 		e = &entry{}
-		m.byID[member.ID], m.unranked[member.ID] = e, e
+		m.byID[member.ID] = e
+		m.unranked[member.ID] = e
 	case e.Priority != member.Priority || !e.Created.Equal(member.Created):
 		m.removeFromOrder(e)
 		m.unranked[member.ID] = e
 	}
-	e.Member, e.losesTurn = member, e.losesTurn && member.Turn
+	e.Member = member
+	e.losesTurn = e.losesTurn && member.Turn
 	include(m.turns, e, member.Turn)
 	include(m.delayed, e, member.Status == Delayed)
 }
@@ -171,7 +173,8 @@ func (m *Members) sort(s State) {
 		e.rank = s.rank(e)
 	}
 	slices.SortFunc(m.order, byRank)
-	m.sorted, m.unranked = true, map[string]*entry{}
+	m.sorted = true
+	m.unranked = map[string]*entry{}
 }
 
 func (s State) rank(e *entry) int64 {

@@ -38,7 +38,8 @@ func applyMove(s State, m *Members, mv Move, now time.Time) (State, *errcode.Err
 	if len(places) > maxPlaces {
 		return s, refuse(errcode.Members, mv.ID, "too many members were moved")
 	}
-	s.Places, s.Updated = places, now
+	s.Places = places
+	s.Updated = now
 	m.sorted = false
 	m.sort(s)
 	if mv.Where == First || mv.Where == PlayFromHere {
@@ -116,9 +117,11 @@ func ranksBetween(order []*entry, from, to int) []int64 {
 	var start, step int64
 	switch {
 	case from == 0:
-		start, step = order[to].rank-n*frontGap, frontGap
+		start = order[to].rank - n*frontGap
+		step = frontGap
 	case to == len(order):
-		start, step = order[from-1].rank+1, 1
+		start = order[from-1].rank + 1
+		step = 1
 	default:
 		step = max(1, (order[to].rank-order[from-1].rank)/(n+1))
 		start = order[from-1].rank + step

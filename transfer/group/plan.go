@@ -70,7 +70,8 @@ func (p *planner) fill(order []*entry) {
 			continue
 		case e.Turn:
 			// The member was due to lose its turn, but a turn is still free for it.
-			e.losesTurn, p.kept[e] = false, true
+			e.losesTurn = false
+			p.kept[e] = true
 		case p.runnable(e):
 			p.grant = append(p.grant, e.ID)
 		}

@@ -75,7 +75,8 @@ func (q *randomGroup) randomEvent() {
 	case 5:
 		q.move(id)
 	case 6:
-		limit, paused := rapid.IntRange(0, 4).Draw(q.t, "new limit"), rapid.Bool().Draw(q.t, "paused")
+		limit := rapid.IntRange(0, 4).Draw(q.t, "new limit")
+		paused := rapid.Bool().Draw(q.t, "paused")
 		if state, err := ApplyChange(q.state, q.members, Change{Limit: &limit, Paused: &paused}, q.now); err == nil {
 			q.state = state
 		}

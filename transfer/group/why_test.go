@@ -17,7 +17,10 @@ func TestWhyWaiting(t *testing.T) {
 		{func(s *State) { s.Spec.Timetable = "22:00,off 06:00,0" }, 0, noon.Add(10 * time.Hour).UTC().Format(time.RFC3339)},
 		{func(s *State) { s.Spec.Behavior = Serialized }, 1, "runs 1 at a time"},
 		{func(s *State) { s.Spec.Limit = 3 }, 3, "runs 3 at a time"},
-		{func(s *State) { s.Spec.Limit, s.Spec.StrictOrder = 3, true }, 2, "strict order"},
+		{func(s *State) {
+			s.Spec.Limit = 3
+			s.Spec.StrictOrder = true
+		}, 2, "strict order"},
 		{func(s *State) { s.Spec.Limit = 3 }, 2, "its turn in the transfer group q"},
 	} {
 		s := State{Spec: Spec{Name: "q", Behavior: Parallel}}

@@ -15,7 +15,8 @@ func TestWindow(t *testing.T) {
 		t.Fatal(err)
 	}
 	noon := time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)
-	s, m := New(spec, noon), NewMembers()
+	s := New(spec, noon)
+	m := NewMembers()
 	m.Put(Member{ID: "a", Created: noon, Status: Waiting})
 	if grant, _ := Plan(s, m, noon); len(grant) > 0 {
 		t.Errorf("%v run at noon", grant)

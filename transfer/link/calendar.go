@@ -7,8 +7,10 @@ import "time"
 func clockTime(place *time.Location, year int, month time.Month, day, minute int) time.Time {
 	const aDay = 24 * time.Hour
 	shown := time.Date(year, month, day, 0, minute, 0, 0, time.UTC)
-	before, after := offset(place, shown.Add(-aDay)), offset(place, shown.Add(aDay))
-	first, second := shown.Add(-before).In(place), shown.Add(-after).In(place)
+	before := offset(place, shown.Add(-aDay))
+	after := offset(place, shown.Add(aDay))
+	first := shown.Add(-before).In(place)
+	second := shown.Add(-after).In(place)
 	switch {
 	case offset(place, first) == before:
 		return first

@@ -138,7 +138,8 @@ func Find(links []*Link, host string) *Link {
 	best := -1
 	for _, l := range links {
 		if n := l.matches(strings.ToLower(host)); n > best {
-			found, best = l, n
+			found = l
+			best = n
 		}
 	}
 	return found

@@ -57,7 +57,8 @@ func TestPeriodsMeet(t *testing.T) {
 
 // TestUsage sets the clock forward by a year and back.
 func TestUsage(t *testing.T) {
-	today, later := mustTime(t, "2026-01-01 00:00 CET"), mustTime(t, "2027-01-01 00:00 CET")
+	today := mustTime(t, "2026-01-01 00:00 CET")
+	later := mustTime(t, "2027-01-01 00:00 CET")
 	var u Usage
 	u = u.Add(today, 5).Add(later, 1).Add(today, 2)
 	if u.Bytes(today) != 7 || u.Bytes(later) != 1 {
@@ -84,7 +85,10 @@ func TestDecide(t *testing.T) {
 		change(&l)
 		return &l
 	}
-	free := with(func(l *Link) { l.Class, l.Budget = Free, Budget{} })
+	free := with(func(l *Link) {
+		l.Class = Free
+		l.Budget = Budget{}
+	})
 	expensive := with(func(l *Link) { l.Class = Expensive })
 	closed := with(func(l *Link) { l.Timetable = mustTimetable(t, "06:00,0 20:00,off") })
 	noon := mustTime(t, "2026-04-16 12:00 CEST") // in the middle of the month

@@ -71,7 +71,8 @@ func DecideOwn(spec *request.Spec, now time.Time) Decision {
 	if spec.RateSchedule == "" {
 		return Decision{}
 	}
-	table, now := scheduleOf(spec), now.Local()
+	table := scheduleOf(spec)
+	now = now.Local()
 	if table.At(now).Of(spec.Direction) > 0 {
 		return Decision{}
 	}

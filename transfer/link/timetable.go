@@ -99,7 +99,8 @@ func parseTime(text string) (days []time.Weekday, minute int, err error) {
 	if err != nil {
 		return nil, 0, fmt.Errorf("%q is not a time; write 08:00, Mon-08:00 or Mon-Fri-08:00", text)
 	}
-	first, last := time.Sunday, time.Saturday
+	first := time.Sunday
+	last := time.Saturday
 	if i >= 0 {
 		from, to, isRange := strings.Cut(text[:i], "-")
 		if !isRange {

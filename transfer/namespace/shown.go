@@ -32,6 +32,7 @@ func PlainError(ns string, e *errcode.Error) *errcode.Error {
 		return e
 	}
 	plain := *e
-	plain.Subject, plain.Message = PlainText(ns, e.Subject), PlainText(ns, e.Message)
+	plain.Subject = PlainText(ns, e.Subject)
+	plain.Message = PlainText(ns, e.Message)
 	return &plain
 }

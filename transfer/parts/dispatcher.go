@@ -104,7 +104,8 @@ func (d *Dispatcher) TakeFrom(worker, part int) bool {
 	}
 	for other, r := range d.taken {
 		if r.first < part && part <= r.last {
-			d.taken[other], d.taken[worker] = run{r.first, part - 1}, run{part, r.last}
+			d.taken[other] = run{r.first, part - 1}
+			d.taken[worker] = run{part, r.last}
 			return true
 		}
 	}
@@ -124,7 +125,9 @@ func (d *Dispatcher) Missing(first, last int) (part int, ok bool) {
 	for _, r := range d.taken {
 		from := max(r.first, first)
 		if n := min(r.last, last) - from + 1; n > longest {
-			longest, part, ok = n, from+(n+1)/2, true
+			longest = n
+			part = from + (n+1)/2
+			ok = true
 		}
 	}
 	return part, ok
@@ -243,10 +246,12 @@ func (d *Dispatcher) steal(least func(other int) int) (run, bool) {
 	if d.endless {
 		return run{}, false
 	}
-	victim, longest := 0, 1
+	victim := 0
+	longest := 1
 	for _, worker := range slices.Sorted(maps.Keys(d.taken)) {
 		if n := d.taken[worker].len(); n > longest && n/2 >= least(worker) {
-			victim, longest = worker, n
+			victim = worker
+			longest = n
 		}
 	}
 	if longest == 1 {

@@ -22,7 +22,8 @@ func TestLedgerAgainstModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		plan := Plan{Size: rapid.Int64Range(0, 400).Draw(t, "size"), PartSize: 10}
 		var ledger Ledger
-		model, begun := map[int]Part{}, map[int]Part{}
+		model := map[int]Part{}
+		begun := map[int]Part{}
 		number := rapid.IntRange(1, max(plan.Count(), 1))
 		t.Repeat(map[string]func(*rapid.T){
 			"add": func(t *rapid.T) {

@@ -82,7 +82,8 @@ func MakePlan(size, wanted int64, l Limits) (Plan, *errcode.Error) {
 }
 
 func partBounds(l Limits) (minPart, maxPart int64) {
-	minPart, maxPart = max(l.MinPart, 1), l.MaxPart
+	minPart = max(l.MinPart, 1)
+	maxPart = l.MaxPart
 	if maxPart <= 0 || maxPart > maxPlannedPart {
 		maxPart = maxPlannedPart
 	}
@@ -134,7 +135,8 @@ func (p Plan) Count() int {
 	if !p.Growing {
 		return int((p.Size-1)/p.PartSize + 1)
 	}
-	count, left := 0, p.Size
+	count := 0
+	left := p.Size
 	for band := 0; ; band++ {
 		size := p.bandSize(band)
 		n := (left-1)/size + 1
@@ -170,7 +172,8 @@ func (p Plan) place(n int) (offset, size int64) {
 	if !p.Growing && p.Size != content.UnknownSize {
 		return p.steps(int64(n-1), p.PartSize), p.PartSize
 	}
-	bands, rest := (n-1)/growAfter, (n-1)%growAfter
+	bands := (n - 1) / growAfter
+	rest := (n - 1) % growAfter
 	for band := range bands {
 		offset += growAfter * p.bandSize(band)
 	}

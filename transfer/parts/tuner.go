@@ -100,7 +100,8 @@ func (t *Tuner) Sample(elapsed time.Duration, bytes int64) {
 		return
 	}
 	rate := float64(t.bytes) / t.elapsed.Seconds()
-	t.elapsed, t.bytes = 0, 0
+	t.elapsed = 0
+	t.bytes = 0
 	first := !t.settled
 	t.settled = true
 	if t.from > 0 {
@@ -135,8 +136,10 @@ func (t *Tuner) step() {
 	if t.target >= t.max || t.clock < t.until || t.brought == 0 {
 		return
 	}
-	t.from, t.base = t.target, t.mean()
-	t.best, t.rose = t.base, t.clock
+	t.from = t.target
+	t.base = t.mean()
+	t.best = t.base
+	t.rose = t.clock
 	switch {
 	case t.careful:
 		t.setTarget(t.target + 1)
@@ -161,10 +164,13 @@ func (t *Tuner) evaluate(rate float64, first bool) {
 	growth := rate/t.base - 1
 	switch {
 	case growth >= tunerClear*ideal, !first && growth >= tunerGain*ideal:
-		t.from, t.trial, t.hold = 0, tunerTrial, tunerHold
+		t.from = 0
+		t.trial = tunerTrial
+		t.hold = tunerHold
 		t.step()
 	case rate >= tunerRise*t.best:
-		t.best, t.rose = rate, t.clock
+		t.best = rate
+		t.rose = t.clock
 	case t.clock-t.rose >= t.trial:
 		t.setTarget(t.justified())
 		t.from = 0
@@ -189,6 +195,8 @@ func (t *Tuner) wait(d time.Duration) {
 func (t *Tuner) setTarget(n int) {
 	t.target = n
 	t.settled = false
-	t.elapsed, t.bytes = 0, 0
-	t.age, t.brought = 0, 0
+	t.elapsed = 0
+	t.bytes = 0
+	t.age = 0
+	t.brought = 0
 }

@@ -45,12 +45,14 @@ func NormalizeHeaders(in []Header) ([]Header, *errcode.Error) {
 		return nil, errcode.Invalid(errcode.HeaderCount, "headers", "the limit is %d headers, not %d", maxHeaders, len(in))
 	}
 	out := slices.Clone(in)
-	total, single := 0, map[string]bool{}
+	total := 0
+	single := map[string]bool{}
 	for i, h := range out {
 		if err := CheckHeaderName(h.Name); err != nil {
 			return nil, err
 		}
-		name, value := textproto.CanonicalMIMEHeaderKey(h.Name), strings.Trim(h.Value, " \t")
+		name := textproto.CanonicalMIMEHeaderKey(h.Name)
+		value := strings.Trim(h.Value, " \t")
 		if err := checkHeaderValue(name, value); err != nil {
 			return nil, err
 		}

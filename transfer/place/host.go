@@ -47,7 +47,8 @@ func splitPort(authority string) (host, port string, ok bool) {
 		if end < 0 {
 			return "", "", false
 		}
-		host, rest := authority[:end+1], authority[end+1:]
+		host := authority[:end+1]
+		rest := authority[end+1:]
 		return host, strings.TrimPrefix(rest, ":"), rest == "" || rest[0] == ':'
 	}
 	host, port, _ = strings.Cut(authority, ":")
@@ -175,9 +176,11 @@ func ipv4Number(s string) (uint64, bool) {
 	base := 10
 	switch {
 	case len(s) >= 2 && s[0] == '0' && (s[1] == 'x' || s[1] == 'X'):
-		s, base = s[2:], 16
+		s = s[2:]
+		base = 16
 	case len(s) >= 2 && s[0] == '0':
-		s, base = s[1:], 8
+		s = s[1:]
+		base = 8
 	}
 	if s == "" {
 		// "0x" alone is zero.

@@ -49,7 +49,8 @@ func cutQuery(url string) (path, query string) {
 // ParentURL returns the URL of the folder above a folder, with the folder's query. It returns false for
 // the root of a server or of the file system.
 func ParentURL(folder string) (parent string, ok bool) {
-	path, query := folder, ""
+	path := folder
+	query := ""
 	if !SchemeOf(folder).IsLocal() {
 		path, query = cutQuery(folder)
 	}

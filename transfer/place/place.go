@@ -97,7 +97,8 @@ func (p Place) IsAllBuckets() bool { return p.Scheme().HasBuckets() && p.Name() 
 
 // Contains reports whether other is the folder p or is below it, however the two are reached.
 func (p Place) Contains(other Place) bool {
-	a, b := p.Scheme(), other.Scheme()
+	a := p.Scheme()
+	b := other.Scheme()
 	sameProtocol := a.Name == b.Name || (a.OverHTTP() && a.Over == b.Over)
 	return sameProtocol && p.host == other.host && strings.HasPrefix(other.path, p.path)
 }

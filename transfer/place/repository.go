@@ -38,7 +38,8 @@ func ParseRepoPath(raw, field string) (RepoPath, *errcode.Error) {
 	p := RepoPath{Type: repoTypes[0]}
 	switch first, after, _ := strings.Cut(rest, "/"); {
 	case slices.Contains(repoTypes, first):
-		p.Type, rest = first, after
+		p.Type = first
+		rest = after
 	case slices.Contains(repoTypes, first+"s"):
 		return RepoPath{}, errcode.Invalid(errcode.URLInvalid, field, "the type of a repository is plural: write %s%ss/ORG/NAME", hubPrefix, first)
 	case first == "buckets", first == "kernels":
@@ -51,7 +52,9 @@ func ParseRepoPath(raw, field string) (RepoPath, *errcode.Error) {
 	if !validEscapes(rest) {
 		return RepoPath{}, errcode.Invalid(errcode.URLInvalid, field, "the path has a %% without two hexadecimal digits after it; write %%25 for a percent sign")
 	}
-	p.ID, p.Revision, p.Path = m[1], DecodeEscapes(m[2]), DecodeEscapes(m[3])
+	p.ID = m[1]
+	p.Revision = DecodeEscapes(m[2])
+	p.Path = DecodeEscapes(m[3])
 	switch {
 	case strings.ContainsFunc(p.Revision+p.Path, chars.Unprintable):
 		return RepoPath{}, errcode.Invalid(errcode.URLInvalid, field, "the path contains a control character")

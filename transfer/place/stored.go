@@ -128,7 +128,8 @@ func normalizeLocal(raw, field string) (string, *errcode.Error) {
 // escapes, wildcards or variables.
 func normalizeObject(raw, field string) (string, *errcode.Error) {
 	p := Of(raw)
-	bucket, key := p.host, p.path
+	bucket := p.host
+	key := p.path
 	if !p.scheme.S3 && (bucket == "" || len(bucket) > maxName || !chars.Only(bucket, "._-") || !chars.Only(bucket[:1], "")) {
 		return "", errcode.Invalid(errcode.Bucket, field,
 			"a bucket name is 1 to %d letters, digits, dots, hyphens and underscores, the first a letter or a digit", maxName)

@@ -112,20 +112,27 @@ func normalizeRoot(root string) (string, *errcode.Error) {
 
 // checkLogin refuses credentials that do not fit the kind of server.
 func (r *Remote) checkLogin() *errcode.Error {
-	s, kinds, needs := r.Secret, []string{KindPassword, KindToken}, "a password or a token"
+	s := r.Secret
+	kinds := []string{KindPassword, KindToken}
+	needs := "a password or a token"
 	scheme := place.SchemeOf(r.Root)
 	switch {
 	case scheme.HasBuckets():
-		kinds, needs = []string{KindAccessKey}, "an access key"
+		kinds = []string{KindAccessKey}
+		needs = "an access key"
 	case scheme.IsLocal():
-		kinds, needs = nil, "no secret"
+		kinds = nil
+		needs = "no secret"
 	case scheme.SSH:
-		kinds, needs = []string{KindPassword, KindPrivateKey}, "a password or a private key"
+		kinds = []string{KindPassword, KindPrivateKey}
+		needs = "a password or a private key"
 	case !scheme.OverHTTP():
-		kinds, needs = []string{KindPassword}, "a password"
+		kinds = []string{KindPassword}
+		needs = "a password"
 	}
 	line := r.User + s.AccessKeyID + s.SecretAccessKey + s.SessionToken + s.Password + s.Token
-	field, problem := "secret", ""
+	field := "secret"
+	problem := ""
 	switch kind := s.Kind(); {
 	case kind != "" && !slices.Contains(kinds, kind):
 		problem = "this kind of place takes " + needs
@@ -136,13 +143,17 @@ func (r *Remote) checkLogin() *errcode.Error {
 	case kind == KindAccessKey && (r.S3.Profile != "" || r.S3.Unsigned):
 		problem = "a remote with an access key has no profile, and signs its requests"
 	case kind == KindPassword && r.User == "":
-		field, problem = "user", "a password needs a user name"
+		field = "user"
+		problem = "a password needs a user name"
 	case r.User != "" && (scheme.IsStore() || kind == KindToken || strings.Contains(r.User, ":")):
-		field, problem = "user", "a user name has no colon, and does not apply to S3, local folders and tokens"
+		field = "user"
+		problem = "a user name has no colon, and does not apply to S3, local folders and tokens"
 	case r.HostKey != "" && !scheme.SSH:
-		field, problem = "hostKey", "a host key applies to sftp:// URLs only"
+		field = "hostKey"
+		problem = "a host key applies to sftp:// URLs only"
 	case r.Authorities != "" && (scheme.SSH || (scheme.IsStore() && r.S3.Endpoint == "")):
-		field, problem = "caCertificates", "CA certificates apply to servers with TLS only; S3 needs an endpoint for them"
+		field = "caCertificates"
+		problem = "CA certificates apply to servers with TLS only; S3 needs an endpoint for them"
 	default:
 		return nil
 	}
@@ -194,13 +205,17 @@ func (r *Remote) Allow(a place.Account, url string, write bool) *errcode.Error {
 	e := &errcode.Error{Op: "use remote", Subject: r.Name}
 	switch {
 	case r.SecretErr != nil:
-		e.Code, e.Message = errcode.RemoteSecret, r.SecretErr.Message
+		e.Code = errcode.RemoteSecret
+		e.Message = r.SecretErr.Message
 	case !a.SameServer(r.Account()):
-		e.Code, e.Message = errcode.RemoteOutside, "remote "+r.Name+" is at another S3 server than when the transfer was created"
+		e.Code = errcode.RemoteOutside
+		e.Message = "remote " + r.Name + " is at another S3 server than when the transfer was created"
 	case !r.Contains(url):
-		e.Code, e.Message = errcode.RemoteOutside, "the URL is not below "+place.ShownLocation(r.Root)+", the root of remote "+r.Name
+		e.Code = errcode.RemoteOutside
+		e.Message = "the URL is not below " + place.ShownLocation(r.Root) + ", the root of remote " + r.Name
 	case write && r.ReadOnly:
-		e.Code, e.Message = errcode.RemoteReadOnly, "remote "+r.Name+" is read-only"
+		e.Code = errcode.RemoteReadOnly
+		e.Message = "remote " + r.Name + " is read-only"
 	default:
 		return nil
 	}
@@ -220,7 +235,8 @@ func (r *Remote) Apply(headers []place.Header, n place.Network) ([]place.Header,
 		n.Authorities = r.Authorities
 	}
 	if r.Secret.PrivateKey != "" {
-		n.Certificate, n.Key = "", r.Secret.PrivateKey
+		n.Certificate = ""
+		n.Key = r.Secret.PrivateKey
 	}
 	login := place.Header{Name: "Authorization"}
 	switch {

@@ -22,8 +22,10 @@ func (s *Spec) SetDirection(d Direction) {
 	if before.Scheme().HasHost() || after.HasConnection() {
 		return
 	}
-	after.Headers, before.Headers = before.Headers, nil
-	after.Network, before.Network = before.Network, place.Network{}
+	after.Headers = before.Headers
+	before.Headers = nil
+	after.Network = before.Network
+	before.Network = place.Network{}
 }
 
 // BetweenServers reports whether a transfer reads from one server and writes to another, so that

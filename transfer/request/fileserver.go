@@ -40,7 +40,10 @@ func checkFileServer(s *Spec) *errcode.Error {
 // checkFileTarget is the part of checkFileServer that applies only to uploads.
 func checkFileTarget(s *Spec) *errcode.Error {
 	o := s.Outgoing
-	o.SourcePin, o.Name, o.InPlace, o.RepeatUnsafe = Pin{}, "", false, false
+	o.SourcePin = Pin{}
+	o.Name = ""
+	o.InPlace = false
+	o.RepeatUnsafe = false
 	switch {
 	case o.needsHTTP():
 		return errcode.Invalid(errcode.Field, "upload", "protocols, forms and idempotency keys apply only to uploads to http:// and https:// URLs")

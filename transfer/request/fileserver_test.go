@@ -16,10 +16,16 @@ func TestFileServerTakesNoRequest(t *testing.T) {
 	}
 	for name, change := range map[string]func(*Spec){
 		"method": func(s *Spec) { s.Method = "POST" },
-		"body":   func(s *Spec) { s.Method, s.Body = "POST", []byte("x") },
+		"body": func(s *Spec) {
+			s.Method = "POST"
+			s.Body = []byte("x")
+		},
 		"header": func(s *Spec) { s.Server().Headers = []place.Header{{Name: "Accept", Value: "x"}} },
 		"bearer": func(s *Spec) { s.Server().Headers = []place.Header{{Name: "Authorization", Value: "Bearer x"}} },
-		"key":    func(s *Spec) { s.Source.Place, s.Server().Network.Key = place.Of("https://h/a"), "key" },
+		"key": func(s *Spec) {
+			s.Source.Place = place.Of("https://h/a")
+			s.Server().Network.Key = "key"
+		},
 	} {
 		bad := good
 		change(&bad)
@@ -40,7 +46,10 @@ func TestUploadToFileServer(t *testing.T) {
 		return err
 	}
 	for to, change := range map[string]func(*Spec){
-		"sftp://h/a":   func(s *Spec) { s.IfExists, s.Server().Network.Key = IfExistsSkip, "key" },
+		"sftp://h/a": func(s *Spec) {
+			s.IfExists = IfExistsSkip
+			s.Server().Network.Key = "key"
+		},
 		"sftp://h/~/b": func(s *Spec) { s.Method = "PUT" },
 		"sftp://h/b/":  func(s *Spec) { s.Outgoing.Name = "c/d" },
 		"ftp://h/a":    func(s *Spec) { s.Outgoing.InPlace = true },
@@ -55,11 +64,15 @@ func TestUploadToFileServer(t *testing.T) {
 		"method":   func(s *Spec) { s.Method = "POST" },
 		"protocol": func(s *Spec) { s.Outgoing.Protocol = outgoing.ProtocolTus },
 		"its own":  func(s *Spec) { s.Outgoing.Protocol = outgoing.ProtocolSFTP },
-		"form":     func(s *Spec) { s.Source.Place, s.Outgoing.Form.Parts = place.Place{}, []FormPart{{Name: "a"}} },
-		"key":      func(s *Spec) { s.Outgoing.IdempotencyKey = "k" },
-		"header":   func(s *Spec) { s.Server().Headers = []place.Header{{Name: "Accept", Value: "x"}} },
+		"form": func(s *Spec) {
+			s.Source.Place = place.Place{}
+			s.Outgoing.Form.Parts = []FormPart{{Name: "a"}}
+		},
+		"key":    func(s *Spec) { s.Outgoing.IdempotencyKey = "k" },
+		"header": func(s *Spec) { s.Server().Headers = []place.Header{{Name: "Accept", Value: "x"}} },
 		"web": func(s *Spec) {
-			s.Destination.Place, s.IfExists = place.Of("http://h/a"), IfExistsSkip
+			s.Destination.Place = place.Of("http://h/a")
+			s.IfExists = IfExistsSkip
 		},
 	} {
 		if upload("sftp://h/a", change) == nil {

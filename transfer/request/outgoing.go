@@ -83,9 +83,11 @@ func (s *Spec) PresignedPartSize() int64 {
 	if s.PartSize > 0 {
 		return s.PartSize
 	}
-	urls, least := int64(len(s.Outgoing.Presigned.PartURLs)), int64(leastS3Part)
+	urls := int64(len(s.Outgoing.Presigned.PartURLs))
+	least := int64(leastS3Part)
 	if urls == 0 {
-		urls, least = MaxPresigned, leastPresigned
+		urls = MaxPresigned
+		least = leastPresigned
 	}
 	return max(least, (s.ContentSize()+urls-1)/urls)
 }

@@ -18,7 +18,8 @@ func CheckReplacement(s Spec, url string) *errcode.Error {
 	case s.Outgoing.Spooled:
 		return errcode.Invalid(errcode.Field, "url", "the source is spooled content, which cannot be replaced; create a new transfer")
 	default:
-		s.Source.Place, s.Mirrors = place.Of(url), nil
+		s.Source.Place = place.Of(url)
+		s.Mirrors = nil
 	}
 	steps := []func(*Spec) *errcode.Error{normalizeAccounts}
 	if !scheme.TakesHTTPOptions() { // a web server takes all options of the other kinds

@@ -12,14 +12,25 @@ import (
 // that the server receives.
 func (s *Spec) WithOptionsOf(o *Spec) Spec {
 	out := *s
-	out.RateLimit, out.RateSchedule, out.Connections = o.RateLimit, o.RateSchedule, o.Connections
-	out.TotalRate, out.TotalRateKey = o.TotalRate, o.TotalRateKey
-	out.Priority, out.Cost, out.Start, out.WhileAttached = o.Priority, o.Cost, o.Start, o.WhileAttached
-	out.Retries, out.Recoverable, out.Resolver, out.AttentionTTL = o.Retries, o.Recoverable, o.Resolver, o.AttentionTTL
-	out.Labels, out.Notifications = o.Labels, o.Notifications
+	out.RateLimit = o.RateLimit
+	out.RateSchedule = o.RateSchedule
+	out.Connections = o.Connections
+	out.TotalRate = o.TotalRate
+	out.TotalRateKey = o.TotalRateKey
+	out.Priority = o.Priority
+	out.Cost = o.Cost
+	out.Start = o.Start
+	out.WhileAttached = o.WhileAttached
+	out.Retries = o.Retries
+	out.Recoverable = o.Recoverable
+	out.Resolver = o.Resolver
+	out.AttentionTTL = o.AttentionTTL
+	out.Labels = o.Labels
+	out.Notifications = o.Notifications
 	out.Source.Network = o.Source.Network
 	out.Destination.Network = o.Destination.Network
-	out.IfExists, out.Outgoing.RepeatUnsafe = o.IfExists, o.Outgoing.RepeatUnsafe
+	out.IfExists = o.IfExists
+	out.Outgoing.RepeatUnsafe = o.Outgoing.RepeatUnsafe
 	if differInCredentialsOnly(s.Destination.Headers, o.Destination.Headers) {
 		out.Destination.Headers = o.Destination.Headers
 	}

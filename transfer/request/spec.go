@@ -152,7 +152,9 @@ type Spec struct {
 
 // In returns a copy of the normalized spec s with its ids qualified with the namespace ns.
 func (s Spec) In(ns string) Spec {
-	s.ID, s.Group, s.CompletionGroup = namespace.Qualify(ns, s.ID), namespace.Qualify(ns, s.Group), namespace.Qualify(ns, s.CompletionGroup)
+	s.ID = namespace.Qualify(ns, s.ID)
+	s.Group = namespace.Qualify(ns, s.Group)
+	s.CompletionGroup = namespace.Qualify(ns, s.CompletionGroup)
 	return s
 }
 

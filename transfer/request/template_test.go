@@ -104,9 +104,12 @@ func TestNormalizeNotification(t *testing.T) {
 		change func(*Notification)
 		code   errcode.Code
 	}{
-		"no channel":       {func(n *Notification) { n.Channel = "" }, errcode.Channel},
-		"bad channel":      {func(n *Notification) { n.Channel = "../x" }, errcode.Channel},
-		"no text":          {func(n *Notification) { n.Success, n.Failure = "", "" }, errcode.Template},
+		"no channel":  {func(n *Notification) { n.Channel = "" }, errcode.Channel},
+		"bad channel": {func(n *Notification) { n.Channel = "../x" }, errcode.Channel},
+		"no text": {func(n *Notification) {
+			n.Success = ""
+			n.Failure = ""
+		}, errcode.Template},
 		"unknown variable": {func(n *Notification) { n.Failure = "{secret}" }, errcode.Template},
 		"a program":        {func(n *Notification) { n.Success = "{{.Secrets}}" }, errcode.Template},
 		"two lines":        {func(n *Notification) { n.Success = "a\nb" }, errcode.Template},

@@ -27,16 +27,29 @@ func TestNormalizeWhatComesAfter(t *testing.T) {
 		code   errcode.Code
 		field  string
 	}{
-		"group":                  {func(s *Spec) { s.Group = "a.b-c" }, "", ""},
-		"bad group":              {func(s *Spec) { s.Group = "../x" }, errcode.ID, "group"},
-		"completion group":       {func(s *Spec) { s.CompletionGroup = "nightly-7" }, "", ""},
-		"completion with a dot":  {func(s *Spec) { s.CompletionGroup = "a.b" }, errcode.ID, "completionGroup"},
-		"bad completion group":   {func(s *Spec) { s.CompletionGroup = "-" }, errcode.ID, "completionGroup"},
-		"body of a POST":         {func(s *Spec) { s.Method, s.BodySource = "POST", place.Of("s3://bucket/key") }, "", ""},
-		"body of a GET":          {func(s *Spec) { s.BodySource = place.Of("file:///f") }, errcode.Body, "bodySource"},
-		"two bodies":             {func(s *Spec) { s.Method, s.BodySource, s.Body = "PUT", place.Of("file:///f"), []byte("b") }, errcode.Body, "bodySource"},
-		"body of our records":    {func(s *Spec) { s.Method, s.BodySource = "PUT", place.Of("s3://bucket/_godwit/x") }, errcode.KeyReserved, "bodySource"},
-		"body over http":         {func(s *Spec) { s.Method, s.BodySource = "PUT", place.Of("http://h/x") }, errcode.DestInvalid, "bodySource"},
+		"group":                 {func(s *Spec) { s.Group = "a.b-c" }, "", ""},
+		"bad group":             {func(s *Spec) { s.Group = "../x" }, errcode.ID, "group"},
+		"completion group":      {func(s *Spec) { s.CompletionGroup = "nightly-7" }, "", ""},
+		"completion with a dot": {func(s *Spec) { s.CompletionGroup = "a.b" }, errcode.ID, "completionGroup"},
+		"bad completion group":  {func(s *Spec) { s.CompletionGroup = "-" }, errcode.ID, "completionGroup"},
+		"body of a POST": {func(s *Spec) {
+			s.Method = "POST"
+			s.BodySource = place.Of("s3://bucket/key")
+		}, "", ""},
+		"body of a GET": {func(s *Spec) { s.BodySource = place.Of("file:///f") }, errcode.Body, "bodySource"},
+		"two bodies": {func(s *Spec) {
+			s.Method = "PUT"
+			s.BodySource = place.Of("file:///f")
+			s.Body = []byte("b")
+		}, errcode.Body, "bodySource"},
+		"body of our records": {func(s *Spec) {
+			s.Method = "PUT"
+			s.BodySource = place.Of("s3://bucket/_godwit/x")
+		}, errcode.KeyReserved, "bodySource"},
+		"body over http": {func(s *Spec) {
+			s.Method = "PUT"
+			s.BodySource = place.Of("http://h/x")
+		}, errcode.DestInvalid, "bodySource"},
 		"attention":              {func(s *Spec) { s.AttentionTTL = time.Minute }, "", ""},
 		"short attention":        {func(s *Spec) { s.AttentionTTL = time.Second }, errcode.Duration, "attentionTtl"},
 		"long attention":         {func(s *Spec) { s.AttentionTTL = 91 * 24 * time.Hour }, errcode.Duration, "attentionTtl"},

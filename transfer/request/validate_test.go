@@ -22,7 +22,8 @@ func goodSpec() Spec {
 
 func TestNormalizeFillsDefaults(t *testing.T) {
 	in := goodSpec()
-	in.Source.Place, in.Mirrors = place.Of("HTTP://H:80"), []place.Place{place.Of("https://M:443/x#y")}
+	in.Source.Place = place.Of("HTTP://H:80")
+	in.Mirrors = []place.Place{place.Of("https://M:443/x#y")}
 	in.Server().Headers = []place.Header{{Name: "x-token", Value: " \tv "}}
 	in.SHA256 = "sha256:" + strings.Repeat("AB", 32)
 	in.Recoverable = []int{503, 401, 503}
@@ -32,9 +33,13 @@ func TestNormalizeFillsDefaults(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := goodSpec()
-	want.Direction, want.Method = Download, "GET"
-	want.IfExists, want.Priority, want.Cost = IfExistsFail, PriorityDefault, CostDefault
-	want.Source.Place, want.Mirrors = place.Of("http://h/"), []place.Place{place.Of("https://m/x")}
+	want.Direction = Download
+	want.Method = "GET"
+	want.IfExists = IfExistsFail
+	want.Priority = PriorityDefault
+	want.Cost = CostDefault
+	want.Source.Place = place.Of("http://h/")
+	want.Mirrors = []place.Place{place.Of("https://m/x")}
 	want.Server().Headers = []place.Header{{Name: "X-Token", Value: "v"}}
 	want.SHA256 = strings.Repeat("ab", 32)
 	want.Recoverable = []int{401, 503}
@@ -51,7 +56,9 @@ func TestNormalizeFillsDefaults(t *testing.T) {
 
 func TestNormalizeUpload(t *testing.T) {
 	in := goodSpec()
-	in.Direction, in.Source.Place, in.Destination.Place = Upload, place.Of("file:///d//x"), place.Of("HTTP://h:80/x")
+	in.Direction = Upload
+	in.Source.Place = place.Of("file:///d//x")
+	in.Destination.Place = place.Of("HTTP://h:80/x")
 	got, err := Normalize(in)
 	if err != nil || got.Source.URL() != "file:///d/x" || got.Destination.URL() != "http://h/x" || got.Method != "PUT" {
 		t.Fatalf("%+v (%v)", got, err)
@@ -88,7 +95,10 @@ func TestNormalizeRefuses(t *testing.T) {
 		{func(s *Spec) {
 			s.Mirrors = slices.Repeat([]place.Place{place.Of("http://h/" + strings.Repeat("a", 8000))}, 17)
 		}, "mirrors", errcode.URLInvalid},
-		{func(s *Spec) { s.RateLimit, s.RateSchedule = 1<<20, "08:00,1M" }, "rate_limit", errcode.Rate},
+		{func(s *Spec) {
+			s.RateLimit = 1 << 20
+			s.RateSchedule = "08:00,1M"
+		}, "rate_limit", errcode.Rate},
 		{func(s *Spec) { s.Server().Headers = []place.Header{{Name: "X", Value: canary + "\r\nY: z"}} }, "headers", errcode.HeaderValue},
 		{func(s *Spec) { s.Server().Headers = []place.Header{{Name: "X", Value: canary + "\x00"}} }, "headers", errcode.HeaderValue},
 		{func(s *Spec) { s.Server().Headers = []place.Header{{Name: "X", Value: canary + "\xff"}} }, "headers", errcode.HeaderValue},
@@ -112,7 +122,10 @@ func TestNormalizeRefuses(t *testing.T) {
 		{func(s *Spec) { s.Size = -2 }, "size", errcode.SizeInvalid},
 		{func(s *Spec) { s.PartSize = 1 }, "part_size", errcode.PartSize},
 		{func(s *Spec) { s.PartSize = -1 }, "part_size", errcode.PartSize},
-		{func(s *Spec) { s.PartSize, s.Destination.Place = 5<<20-1, place.Of("s3://bucket/k") }, "part_size", errcode.PartSize},
+		{func(s *Spec) {
+			s.PartSize = 5<<20 - 1
+			s.Destination.Place = place.Of("s3://bucket/k")
+		}, "part_size", errcode.PartSize},
 		{func(s *Spec) { s.PartSize = 5<<30 + 1 }, "part_size", errcode.PartSize},
 		{func(s *Spec) { s.Connections = -1 }, "connections", errcode.Connections},
 		{func(s *Spec) { s.Connections = 65 }, "connections", errcode.Connections},
@@ -138,7 +151,10 @@ func TestNormalizeRefuses(t *testing.T) {
 		{func(s *Spec) { s.Method = "HEAD" }, "method", errcode.Method},
 		{func(s *Spec) { s.Method = "connect" }, "method", errcode.Method},
 		{func(s *Spec) { s.Body = []byte(canary) }, "body", errcode.Body},
-		{func(s *Spec) { s.Method, s.Body = "POST", make([]byte, 1<<20+1) }, "body", errcode.Body},
+		{func(s *Spec) {
+			s.Method = "POST"
+			s.Body = make([]byte, 1<<20+1)
+		}, "body", errcode.Body},
 		{func(s *Spec) { s.Direction = "SIDEWAYS" }, "direction", errcode.Enum},
 		{func(s *Spec) { s.IfExists = "ASK" }, "if_exists", errcode.Enum},
 		{func(s *Spec) { s.Priority = "URGENT" }, "priority", errcode.Enum},
@@ -164,13 +180,31 @@ func TestNormalizeRefuses(t *testing.T) {
 func TestNormalizeAccepts(t *testing.T) {
 	for name, change := range map[string]func(*Spec){
 		"limits": func(s *Spec) {
-			s.Server().Headers, s.Connections, s.Retries, s.RateLimit = repeatHeaders(100), 64, 1000, 1024
-			s.Labels, s.PartSize, s.Recoverable = labels(32), 4096, []int{400, 599}
+			s.Server().Headers = repeatHeaders(100)
+			s.Connections = 64
+			s.Retries = 1000
+			s.RateLimit = 1024
+			s.Labels = labels(32)
+			s.PartSize = 4096
+			s.Recoverable = []int{400, 599}
 		},
-		"zero":      func(s *Spec) { s.Size, s.Connections, s.Retries = 0, 0, 0 },
-		"post":      func(s *Spec) { s.Method, s.Body = "POST", make([]byte, 1<<20) },
-		"own verb":  func(s *Spec) { s.Method, s.Body = "REPORT", []byte("x") },
-		"s3":        func(s *Spec) { s.Destination.Place, s.PartSize = place.Of("s3://bucket/k"), 5<<20 },
+		"zero": func(s *Spec) {
+			s.Size = 0
+			s.Connections = 0
+			s.Retries = 0
+		},
+		"post": func(s *Spec) {
+			s.Method = "POST"
+			s.Body = make([]byte, 1<<20)
+		},
+		"own verb": func(s *Spec) {
+			s.Method = "REPORT"
+			s.Body = []byte("x")
+		},
+		"s3": func(s *Spec) {
+			s.Destination.Place = place.Of("s3://bucket/k")
+			s.PartSize = 5 << 20
+		},
 		"label key": func(s *Spec) { s.Labels = map[string]string{"a.b/C_d-9": "ü"} },
 		"tab":       func(s *Spec) { s.Server().Headers = []place.Header{{Name: "X", Value: "a\tb"}} },
 		"as curl": func(s *Spec) {

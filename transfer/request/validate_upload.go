@@ -241,7 +241,8 @@ func CheckPresigned(s *Spec) *errcode.Error {
 	if s.Outgoing.Protocol != outgoing.ProtocolS3 {
 		return nil
 	}
-	size, part := s.ContentSize(), s.PresignedPartSize()
+	size := s.ContentSize()
+	part := s.PresignedPartSize()
 	urls := int64(len(s.Outgoing.Presigned.PartURLs))
 	if urls == 0 {
 		urls = MaxPresigned

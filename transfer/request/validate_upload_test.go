@@ -47,9 +47,13 @@ func TestNormalizeUploadRefuses(t *testing.T) {
 		{"source is the destination", goodUpload, func(s *Spec) { s.Source.Place = s.Destination.Place }, "destination", errcode.DestInvalid},
 		{"headers for a stored source", goodUpload, func(s *Spec) { s.Source.Headers = []place.Header{{Name: "A", Value: canary}} }, "source", errcode.Field},
 		{"header for a source on a file server", goodUpload, func(s *Spec) {
-			s.Source.Place, s.Source.Headers = place.Of("ftp://h/a"), []place.Header{{Name: "A", Value: canary}}
+			s.Source.Place = place.Of("ftp://h/a")
+			s.Source.Headers = []place.Header{{Name: "A", Value: canary}}
 		}, "source.headers", errcode.Field},
-		{"resolver for two servers", goodUpload, func(s *Spec) { s.Source.Place, s.Resolver.URL = place.Of("ftp://h/a"), "http://h/"+canary }, "resolver", errcode.Field},
+		{"resolver for two servers", goodUpload, func(s *Spec) {
+			s.Source.Place = place.Of("ftp://h/a")
+			s.Resolver.URL = "http://h/" + canary
+		}, "resolver", errcode.Field},
 		{"destination is a file", goodUpload, func(s *Spec) { s.Destination.Place = place.Of("file:///d/x") }, "destination", errcode.URLScheme},
 		{"allowed host with a path", goodUpload, func(s *Spec) { s.Outgoing.AllowedHosts = []string{"https://h/x"} }, "upload.allowedHosts", errcode.URLInvalid},
 		{"allowed host is none", goodUpload, func(s *Spec) { s.Outgoing.AllowedHosts = []string{"a b"} }, "upload.allowedHosts", errcode.URLInvalid},
@@ -62,7 +66,10 @@ func TestNormalizeUploadRefuses(t *testing.T) {
 		{"protocol", goodUpload, func(s *Spec) { s.Outgoing.Protocol = "ftp" }, "upload.protocol", errcode.Enum},
 		{"get", goodUpload, func(s *Spec) { s.Method = "GET" }, "method", errcode.Method},
 		{"head", goodUpload, func(s *Spec) { s.Method = "HEAD" }, "method", errcode.Method},
-		{"put with POST", goodUpload, func(s *Spec) { s.Method, s.Outgoing.Protocol = "POST", outgoing.ProtocolPut }, "method", errcode.Method},
+		{"put with POST", goodUpload, func(s *Spec) {
+			s.Method = "POST"
+			s.Outgoing.Protocol = outgoing.ProtocolPut
+		}, "method", errcode.Method},
 		{"form by tus", goodForm, func(s *Spec) { s.Outgoing.Protocol = outgoing.ProtocolTus }, "upload.protocol", errcode.Form},
 		{"form by ranges", goodForm, func(s *Spec) { s.Outgoing.Protocol = outgoing.ProtocolRange }, "upload.protocol", errcode.Form},
 		{"subtype", goodForm, func(s *Spec) { s.Outgoing.Form.Subtype = "alternative" }, formField, errcode.Form},
@@ -71,7 +78,8 @@ func TestNormalizeUploadRefuses(t *testing.T) {
 		{"boundary ends in space", goodForm, func(s *Spec) { s.Outgoing.Form.Boundary = "b " }, formField, errcode.Form},
 		{"boundary with a quote", goodForm, func(s *Spec) { s.Outgoing.Form.Boundary = `b"` }, formField, errcode.Form},
 		{"boundary in a text", goodForm, func(s *Spec) {
-			s.Outgoing.Form.Boundary, s.Outgoing.Form.Parts[0].Text = "bbb", canary+"--bbb"
+			s.Outgoing.Form.Boundary = "bbb"
+			s.Outgoing.Form.Parts[0].Text = canary + "--bbb"
 		}, formField, errcode.Form},
 		{"parts", goodForm, func(s *Spec) { s.Outgoing.Form.Parts = slices.Repeat(s.Outgoing.Form.Parts, 501) }, formField, errcode.Form},
 		{"no name", goodForm, func(s *Spec) { s.Outgoing.Form.Parts[0].Name = "" }, formField, errcode.Form},
@@ -105,7 +113,10 @@ func TestNormalizeUploadRefuses(t *testing.T) {
 		{"key outside ASCII", goodUpload, func(s *Spec) { s.Outgoing.IdempotencyKey = canary + "é" }, "upload.idempotencyKey", errcode.KeyHeader},
 		{"part size", goodUpload, func(s *Spec) { s.PartSize = 4095 }, "part_size", errcode.PartSize},
 		{"part size for signed URLs", goodPresigned, func(s *Spec) { s.PartSize = 5<<20 - 1 }, "part_size", errcode.PartSize},
-		{"part size of gcs", goodUpload, func(s *Spec) { s.Outgoing.Protocol, s.PartSize = outgoing.ProtocolGCS, 256<<10+4 }, "part_size", errcode.PartSize},
+		{"part size of gcs", goodUpload, func(s *Spec) {
+			s.Outgoing.Protocol = outgoing.ProtocolGCS
+			s.PartSize = 256<<10 + 4
+		}, "part_size", errcode.PartSize},
 		{"signed URLs for put", goodPresigned, func(s *Spec) { s.Outgoing.Protocol = outgoing.ProtocolPut }, "upload.presigned", errcode.Presigned},
 		{"no complete URL", goodPresigned, func(s *Spec) { s.Outgoing.Presigned.CompleteURL = "" }, "upload.presigned", errcode.Presigned},
 		{"no part URLs", goodPresigned, func(s *Spec) { s.Outgoing.Presigned.PartURLs = nil }, "upload.presigned", errcode.Presigned},
@@ -155,7 +166,8 @@ func TestUploadProtocolAndMethod(t *testing.T) {
 		if tc.form {
 			in = goodForm()
 		}
-		in.Outgoing.Protocol, in.Method = tc.protocol, tc.method
+		in.Outgoing.Protocol = tc.protocol
+		in.Method = tc.method
 		got, err := Normalize(in)
 		if err != nil || got.Outgoing.Protocol != tc.want || got.Method != tc.wantMethod {
 			t.Errorf("%q with %q (form: %v): %q with %q (%v)", tc.protocol, tc.method, tc.form, got.Outgoing.Protocol, got.Method, err)
@@ -179,9 +191,15 @@ func TestNormalizeUploadAccepts(t *testing.T) {
 		"content type": func(s *Spec) {
 			s.Server().Headers = []place.Header{{Name: "Content-Type", Value: "text/plain"}, {Name: "Content-Encoding", Value: "gzip"}, {Name: "Upload-Metadata", Value: "a YQ=="}}
 		},
-		"s3 source": func(s *Spec) { s.Source.Place, s.PartSize = place.Of("s3://bucket/k"), 4096 },
-		"signed":    func(s *Spec) { *s = goodPresigned() },
-		"gcs":       func(s *Spec) { s.Outgoing.Protocol, s.PartSize = outgoing.ProtocolGCS, 512<<10 },
+		"s3 source": func(s *Spec) {
+			s.Source.Place = place.Of("s3://bucket/k")
+			s.PartSize = 4096
+		},
+		"signed": func(s *Spec) { *s = goodPresigned() },
+		"gcs": func(s *Spec) {
+			s.Outgoing.Protocol = outgoing.ProtocolGCS
+			s.PartSize = 512 << 10
+		},
 	} {
 		in := goodUpload()
 		change(&in)
@@ -197,7 +215,8 @@ func TestNormalizeUploadAccepts(t *testing.T) {
 }
 
 func TestNormalizeUploadLeavesItsArgument(t *testing.T) {
-	form, signed := goodForm(), goodPresigned()
+	form := goodForm()
+	signed := goodPresigned()
 	form.Outgoing.Form.Parts[0].Headers = []place.Header{{Name: "x-a", Value: " v "}}
 	f, err := Normalize(form)
 	s, err2 := Normalize(signed)
@@ -218,7 +237,8 @@ func TestNormalizeUploadLeavesItsArgument(t *testing.T) {
 func TestPartURL(t *testing.T) {
 	for _, destination := range []string{"http://h/x?n={part}", "http://h/x?n=%7Bpart%7D", "http://h/x?n=%7bpart%7d"} {
 		s := goodPresigned()
-		s.Destination.Place, s.Outgoing.Presigned.PartURLs = place.Of(destination), nil
+		s.Destination.Place = place.Of(destination)
+		s.Outgoing.Presigned.PartURLs = nil
 		got, err := Normalize(s)
 		if err != nil || got.Destination.URL() != "http://h/x?n={part}" || got.Outgoing.Presigned.PartURL(got.Destination.URL(), 17) != "http://h/x?n=17" {
 			t.Errorf("%s: %s, part 17 at %s (%v)", destination, got.Destination.URL(), got.Outgoing.Presigned.PartURL(got.Destination.URL(), 17), err)
@@ -249,7 +269,8 @@ func TestCheckPresigned(t *testing.T) {
 		{10000*5<<20 + 1, 0, 0, true},
 	} {
 		s := goodPresigned()
-		s.PartSize, s.Outgoing.SourcePin.Size = tc.part, tc.size
+		s.PartSize = tc.part
+		s.Outgoing.SourcePin.Size = tc.size
 		s.Outgoing.Presigned.PartURLs = slices.Repeat([]string{"http://h/"}, tc.urls)
 		err := CheckPresigned(&s)
 		if (err == nil) != tc.ok || (err != nil && err.Code != errcode.Presigned) {

@@ -52,7 +52,8 @@ func sundayAsZero(field string) string {
 		if hasStep {
 			step, _ = strconv.Atoi(stepText)
 		}
-		first, last := weekday(from), weekday(to)
+		first := weekday(from)
+		last := weekday(to)
 		if first > 0 && strings.EqualFold(to, "sun") {
 			last = 7
 		}
@@ -104,7 +105,8 @@ func clockAt(t time.Time, zone *time.Location) time.Time {
 // past it.
 func firstReached(reading time.Time, zone *time.Location) time.Time {
 	withOffsetOf := func(t time.Time) time.Time { return reading.Add(t.Sub(clockAt(t, zone))) }
-	early, late := withOffsetOf(reading.AddDate(0, 0, -1)), withOffsetOf(reading.AddDate(0, 0, 1))
+	early := withOffsetOf(reading.AddDate(0, 0, -1))
+	late := withOffsetOf(reading.AddDate(0, 0, 1))
 	for _, t := range []time.Time{early, late} {
 		if clockAt(t, zone).Equal(reading) {
 			return t

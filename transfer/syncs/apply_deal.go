@@ -139,7 +139,8 @@ func (m *machine) startRound() {
 
 // onBatchesPolled collects the results of batches. The run fails if a batch has given up.
 func (m *machine) onBatchesPolled(reports []BatchReport) {
-	d, aborting := m.job.dealer, m.job.kind == abortJob
+	d := m.job.dealer
+	aborting := m.job.kind == abortJob
 	var problem *errcode.Error
 	for _, r := range reports {
 		p := d.window[slices.IndexFunc(d.window, func(p *dealtPage) bool { return p.batch == r.ID })]
@@ -180,7 +181,8 @@ func (m *machine) endBatch(p *dealtPage, result PageRef) {
 // fill takes pages from the table while there is capacity for more batches. Pages to which an earlier
 // job has assigned a batch are taken regardless of capacity.
 func (m *machine) fill() {
-	d, run := m.job.dealer, m.run()
+	d := m.job.dealer
+	run := m.run()
 	for d.position < run.Table.Len() {
 		if len(d.queue) == 0 {
 			m.call(ReadRefs{Table: run.Table, After: d.last, Limit: maxWindow})
@@ -348,7 +350,9 @@ func (m *machine) onPagesAppended(done Table) {
 
 // endRound records new batches before they are created, and results before their batches are deleted.
 func (m *machine) endRound() {
-	j, d, run := m.job, m.job.dealer, m.run()
+	j := m.job
+	d := m.job.dealer
+	run := m.run()
 	if !run.DryRun {
 		m.count()
 	}
@@ -374,7 +378,8 @@ func (m *machine) endRound() {
 
 // count sums up the finished pages, the window and the rest of the table, and finds why the run waits.
 func (m *machine) count() {
-	d, run := m.job.dealer, m.run()
+	d := m.job.dealer
+	run := m.run()
 	run.Counts = run.Table.Counts()
 	run.Counts.Subtract(d.taken)
 	run.Counts.Add(m.Work.Done.Counts())

@@ -78,7 +78,8 @@ func (s *Sync) wanted() jobKind {
 
 // advanceJob starts, continues or ends the job, and reports whether it did.
 func (m *machine) advanceJob() bool {
-	j, wanted := m.job, m.wanted()
+	j := m.job
+	wanted := m.wanted()
 	switch {
 	case j == nil && wanted == noJob:
 		return false

@@ -144,7 +144,8 @@ func (m *machine) onPagePlanned(ev PagePlanned) {
 	if !m.isPlanning(ev.Plan) {
 		return
 	}
-	j, run := m.job, m.run()
+	j := m.job
+	run := m.run()
 	if ev.Cursor.After != run.Cursor.After {
 		j.dirty = true
 		j.planning.failures = 0
@@ -215,7 +216,8 @@ func (m *machine) commitStep() {
 
 // endStep begins the next step, or ends the run.
 func (m *machine) endStep() {
-	j, pass := m.job, m.pass()
+	j := m.job
+	pass := m.pass()
 	j.next, j.status, j.reason = Next(j.spec, &pass.Run)
 	switch {
 	case j.next == StepUnblock && pass.Rules().Folders:
@@ -234,7 +236,8 @@ func (m *machine) endStep() {
 }
 
 func (m *machine) onFoldersFinished(gaps []Gap) {
-	run, status := m.run(), m.job.status
+	run := m.run()
+	status := m.job.status
 	run.AddGaps(gaps)
 	if len(gaps) > 0 && status == StatusSucceeded {
 		status = StatusIncomplete

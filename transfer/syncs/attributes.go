@@ -33,7 +33,8 @@ func (r *Rules) StoredAgain(e *Entry) bool {
 	if !r.SourceScheme.HasBuckets() || !r.MayReplace() || e.Synced == nil {
 		return false
 	}
-	was, now := &e.Synced.Source, e.Source
+	was := &e.Synced.Source
+	now := e.Source
 	return was.Same(now) && !was.ModTime.IsZero() && now.ModTime.Sub(was.ModTime) >= time.Second
 }
 

@@ -130,7 +130,9 @@ func IsInTheWay(err error) bool {
 // Clone returns a copy that shares no versions with the entry.
 func (e *Entry) Clone() Entry {
 	c := *e
-	c.Synced, c.Source, c.Destination = clone(e.Synced), clone(e.Source), clone(e.Destination)
+	c.Synced = clone(e.Synced)
+	c.Source = clone(e.Source)
+	c.Destination = clone(e.Destination)
 	return c
 }
 
@@ -174,22 +176,35 @@ func (e *Entry) textSize() int {
 // Succeed ends the pending action. Synced is nil for the outcome Deleted.
 func (e *Entry) Succeed(outcome Outcome, synced *Synced) {
 	if synced != nil {
-		e.Source, e.Destination = nil, nil
+		e.Source = nil
+		e.Destination = nil
 	}
-	e.Action, e.Outcome, e.Synced = NoAction, outcome, synced
+	e.Action = NoAction
+	e.Outcome = outcome
+	e.Synced = synced
 }
 
 // Vanish ends the pending action for a source that no longer exists.
-func (e *Entry) Vanish() { e.Action, e.Outcome = NoAction, Vanished }
+func (e *Entry) Vanish() {
+	e.Action = NoAction
+	e.Outcome = Vanished
+}
 
 // Fail ends the pending action. The entry keeps Synced, so that the next run finds the same
 // difference.
-func (e *Entry) Fail(err *errcode.Error) { e.Action, e.Outcome, e.Err = NoAction, Failed, err }
+func (e *Entry) Fail(err *errcode.Error) {
+	e.Action = NoAction
+	e.Outcome = Failed
+	e.Err = err
+}
 
 // Amount is a number of files and their size.
 type Amount struct{ Files, Bytes int64 }
 
-func (a *Amount) add(b Amount) { a.Files, a.Bytes = a.Files+b.Files, a.Bytes+b.Bytes }
+func (a *Amount) add(b Amount) {
+	a.Files += b.Files
+	a.Bytes += b.Bytes
+}
 
 // Counts sums up entries.
 type Counts struct {

@@ -22,7 +22,8 @@ func Warnings(spec *Spec, run *Run) (warnings []string) {
 		return nil
 	}
 	add := func(format string, args ...any) { warnings = append(warnings, fmt.Sprintf(format, args...)) }
-	found, listed := run.Cursor.Findings, run.Cursor.Listed
+	found := run.Cursor.Findings
+	listed := run.Cursor.Listed
 	if run.IndexLost {
 		add("a part of the index was missing or damaged, so those files were compared as in a first run")
 	}

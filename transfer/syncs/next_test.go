@@ -56,7 +56,8 @@ func TestWarnings(t *testing.T) {
 	expect(0, "the destination was empty")
 	w.rules.Checksums = map[string]content.Checksum{"a": {}, "b": {}}
 	expect(0, `lacks 1 file that the checksum file lists, such as "b"`)
-	w.rules.Checksums, w.rules.Delete = nil, ""
+	w.rules.Checksums = nil
+	w.rules.Delete = ""
 	clear(w.source)
 	expect(1, "the source has no selected files")
 }

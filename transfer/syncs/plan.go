@@ -142,11 +142,13 @@ func (p *planner) err() error {
 // declared checksums.
 func (p *planner) nextPath() (path string, found bool) {
 	if len(p.index.rest) > 0 {
-		path, found = p.index.rest[0].Path, true
+		path = p.index.rest[0].Path
+		found = true
 	}
 	for _, f := range []*File{p.source.head, p.destination.head} {
 		if f != nil && (!found || f.Path < path) {
-			path, found = f.Path, true
+			path = f.Path
+			found = true
 		}
 	}
 	for _, list := range [][]string{p.rules.Filter.Files, p.sums} {
@@ -155,7 +157,8 @@ func (p *planner) nextPath() (path string, found bool) {
 			next++
 		}
 		if next < len(list) && (!found || list[next] < path) {
-			path, found = list[next], true
+			path = list[next]
+			found = true
 		}
 	}
 	return path, found
@@ -188,7 +191,8 @@ func (p *planner) step(path string) bool {
 	e, keep := p.rules.Decide(path, source, destination, last)
 	if e.Action == Delete && p.hidden != nil && p.hidden(path) {
 		e.ignore()
-		e.Action, keep = NoAction, e.Synced != nil
+		e.Action = NoAction
+		keep = e.Synced != nil
 	}
 	if selected && source == nil && destination != nil && e.Action != Delete {
 		p.at.Findings.Extra++
@@ -307,6 +311,9 @@ func (p *planner) full(endsOldPage bool) bool {
 func (p *planner) cut() *Page {
 	page := p.page
 	page.Next = p.at.clone()
-	p.page, p.smallBytes, p.largeFiles, p.text = &Page{}, 0, 0, 0
+	p.page = &Page{}
+	p.smallBytes = 0
+	p.largeFiles = 0
+	p.text = 0
 	return page
 }

@@ -72,7 +72,8 @@ func (w *world) plan(t *testing.T) (pages []*Page) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			pages, from = append(pages, page), page.Next
+			pages = append(pages, page)
+			from = page.Next
 			if interrupted = w.restartEvery > 0 && len(page.Entries) > 0 && len(pages)%w.restartEvery == 0; interrupted {
 				break
 			}
@@ -96,7 +97,8 @@ func (w *world) execute(e *Entry) {
 // run returns the counts of a run, the verdict on its deletions and whether its listings were complete.
 func (w *world) run(t *testing.T) (counts Counts, verdict Verdict, complete bool) {
 	w.rules.Run++
-	pages, complete := w.plan(t), true
+	pages := w.plan(t)
+	complete = true
 	w.index = nil
 	for _, page := range pages {
 		complete = complete && len(page.Gaps) == 0
@@ -166,7 +168,8 @@ func TestOutcomes(t *testing.T) {
 	step("a:skipped a.txt:unchanged wrong:unchanged")
 	w.rules.IfExists = request.IfExistsFail
 	step("a:failed a.txt:unchanged wrong:unchanged")
-	w.rules.IfExists, w.rules.Filter.MaxSize = "", 3
+	w.rules.IfExists = ""
+	w.rules.Filter.MaxSize = 3
 	step("a:ignored a.txt:unchanged wrong:unchanged")
 }
 
@@ -187,7 +190,8 @@ func TestRecentSourceIsComparedAgain(t *testing.T) {
 
 func TestCoarseListingNeedsStat(t *testing.T) {
 	rules := Rules{Run: 2, Started: epoch.Add(time.Hour)}
-	exact, local := content.Version{Size: 3, ETag: `"v1"`}, file{"one", epoch}.version()
+	exact := content.Version{Size: 3, ETag: `"v1"`}
+	local := file{"one", epoch}.version()
 	last := &Entry{Path: "a", Synced: rules.InSync(exact, local), Outcome: New, Run: 1}
 	for _, tc := range []struct {
 		stat content.Version
@@ -245,7 +249,8 @@ func TestDeletionLimits(t *testing.T) {
 // spoiler returns a function that makes a listing fail in a folder, fail permanently, repeat itself
 // or lose its order.
 func spoiler(r *rand.Rand) func([]File) []File {
-	failure, kind := errcode.Errorf(errcode.ListFailed, "refused"), r.IntN(4)
+	failure := errcode.Errorf(errcode.ListFailed, "refused")
+	kind := r.IntN(4)
 	return func(files []File) []File {
 		if len(files) < 2 {
 			return files
@@ -270,8 +275,10 @@ func spoiler(r *rand.Rand) func([]File) []File {
 // It also checks that source and destination are equal after a run with complete listings.
 func TestRandomRuns(t *testing.T) {
 	for seed := range seedtest.Seeds(200) {
-		r, w := rand.New(rand.NewPCG(seed, 0)), newWorld()
-		w.rules.Delete, w.limit.Off = DeleteOwn, true
+		r := rand.New(rand.NewPCG(seed, 0))
+		w := newWorld()
+		w.rules.Delete = DeleteOwn
+		w.limit.Off = true
 		w.destination["b/foreign"] = file{"theirs", epoch}
 		for run := range 8 {
 			for n := range 12 {
@@ -281,7 +288,8 @@ func TestRandomRuns(t *testing.T) {
 					delete(w.source, path)
 				}
 			}
-			w.spoil, w.restartEvery = nil, 0
+			w.spoil = nil
+			w.restartEvery = 0
 			if r.IntN(2) == 0 && run < 7 {
 				w.spoil = spoiler(r)
 			} else {
@@ -306,7 +314,8 @@ func TestRandomRuns(t *testing.T) {
 
 func TestFilteredFilesAreNotDeleted(t *testing.T) {
 	w := newWorld()
-	w.rules.Delete, w.rules.Filter.MaxSize = DeleteAll, 3
+	w.rules.Delete = DeleteAll
+	w.rules.Filter.MaxSize = 3
 	w.source["a"] = file{"one", epoch}
 	w.destination = map[string]file{"large": {"three", epoch}, "small": {"two", epoch}}
 	w.run(t)

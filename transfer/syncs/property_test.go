@@ -183,7 +183,9 @@ func TestPreviewChangesNothing(t *testing.T) {
 			s.Work.Spent = append([]string{}, s.Work.Spent...)
 			return s
 		}
-		before, tasks, batches := withoutPreview(), len(w.tasks), len(w.batches)
+		before := withoutPreview()
+		tasks := len(w.tasks)
+		batches := len(w.batches)
 		if err := w.apply(w.previewRequest()); err != nil {
 			t.Fatal(err)
 		}

@@ -144,7 +144,8 @@ func (r *Rules) Differs(e *Entry) {
 // InSync returns the Synced record for a source and a destination that have the same content.
 func (r *Rules) InSync(source, destination content.Version) *Synced {
 	synced := &Synced{Source: source, Destination: destination}
-	synced.Source.Seen, synced.Destination.Seen = time.Time{}, time.Time{}
+	synced.Source.Seen = time.Time{}
+	synced.Destination.Seen = time.Time{}
 	if source.Kind != content.Regular {
 		return synced
 	}
@@ -172,7 +173,11 @@ func (r *Rules) seen(v *content.Version) time.Time {
 
 // repeat gives the entry an outcome that is not tied to a run number, so that its page need not be
 // written again while the outcome stays the same.
-func (e *Entry) repeat(outcome Outcome) { e.Outcome, e.Run, e.Destination = outcome, 0, nil }
+func (e *Entry) repeat(outcome Outcome) {
+	e.Outcome = outcome
+	e.Run = 0
+	e.Destination = nil
+}
 
 func (e *Entry) ignore() {
 	e.Source = nil
@@ -190,7 +195,8 @@ func (r *Rules) decideExtra(e *Entry) {
 		e.ignore()
 		return
 	}
-	e.Action, e.Outcome = Delete, Deleted
+	e.Action = Delete
+	e.Outcome = Deleted
 }
 
 // original returns the version of the destination with the modification time that its source had, if
@@ -206,7 +212,9 @@ func (e *Entry) original() *content.Version {
 // decide decides for a path that the source has. Exact means that no more precise versions are
 // available.
 func (r *Rules) decide(e *Entry, exact bool) {
-	s, d, was := e.Source, e.Destination, e.Synced
+	s := e.Source
+	d := e.Destination
+	was := e.Synced
 	switch {
 	case r.breaks(s) && d != nil && was != nil && was.Source.Kind == content.Regular:
 		e.Fail(errBrokenLink())
@@ -226,16 +234,20 @@ func (r *Rules) decide(e *Entry, exact bool) {
 	coarse := r.Filter.needsVersion(s) || ((d != nil || e.Synced != nil) && !s.Conclusive()) || (d != nil && !d.Conclusive())
 	switch {
 	case coarse && !exact:
-		e.Action, e.Outcome = Stat, Changed
+		e.Action = Stat
+		e.Outcome = Changed
 		if d == nil {
 			e.Outcome = New
 		}
 	case d == nil && e.Synced == nil:
-		e.Action, e.Outcome = Copy, New
+		e.Action = Copy
+		e.Outcome = New
 	case d == nil && e.Synced.Source.Same(s):
-		e.Action, e.Outcome = Copy, Repaired
+		e.Action = Copy
+		e.Outcome = Repaired
 	case d == nil:
-		e.Action, e.Outcome = Copy, Changed
+		e.Action = Copy
+		e.Outcome = Changed
 	case e.Synced == nil:
 		r.decideUnknown(e)
 	default:
@@ -287,7 +299,8 @@ func mayBeEqual(s, d *content.Version) bool {
 
 // decideUnknown decides for a destination that the sync has not written.
 func (r *Rules) decideUnknown(e *Entry) {
-	s, d := e.Source, e.Destination
+	s := e.Source
+	d := e.Destination
 	switch sized := s.Size >= 0 && d.Size >= 0; {
 	case r.IfExists == request.IfExistsSkip, !mayBeEqual(s, d):
 		r.replace(e, Changed)
@@ -296,7 +309,8 @@ func (r *Rules) decideUnknown(e *Entry) {
 	case sized && r.Compare != CompareChecksum && provesEqual(s, d):
 		e.Succeed(Adopted, r.InSync(*s, *d))
 	default:
-		e.Action, e.Outcome = Verify, Adopted
+		e.Action = Verify
+		e.Outcome = Adopted
 	}
 }
 
@@ -311,8 +325,11 @@ func provesEqual(s, d *content.Version) bool {
 
 // decideKnown decides for a destination that was in sync.
 func (r *Rules) decideKnown(e *Entry) {
-	s, d, was := e.Source, e.Destination, e.Synced
-	sameSource, sameDestination := was.Source.Same(s), was.Destination.Same(d)
+	s := e.Source
+	d := e.Destination
+	was := e.Synced
+	sameSource := was.Source.Same(s)
+	sameDestination := was.Destination.Same(d)
 	trusted := !was.Recent && !was.RecentDestination && r.Compare != CompareChecksum && !r.StoredAgain(e)
 	switch {
 	case sameSource && sameDestination && (s.Kind == content.Link || trusted):
@@ -324,7 +341,8 @@ func (r *Rules) decideKnown(e *Entry) {
 	case r.Compare == CompareSize && s.Size >= 0 && d.Size >= 0 && (sameDestination || r.fingerprint(e.Path) == 0):
 		e.Succeed(Unchanged, was) // Synced stays, so that another comparison finds the change
 	default:
-		e.Action, e.Outcome = Verify, Unchanged
+		e.Action = Verify
+		e.Outcome = Unchanged
 	}
 }
 
@@ -336,7 +354,8 @@ func (r *Rules) replace(e *Entry, outcome Outcome) {
 	case request.IfExistsFail:
 		e.Fail(errcode.Errorf(errcode.DestExists, "the destination exists and differs from the source"))
 	default:
-		e.Action, e.Outcome = Copy, outcome
+		e.Action = Copy
+		e.Outcome = outcome
 	}
 }
 

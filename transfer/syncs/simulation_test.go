@@ -261,7 +261,8 @@ func (w *simulation) checkRecord() {
 	if run.Status != syncs.StatusSucceeded {
 		return
 	}
-	facts, left := w.runs[run.Number], run.Table.Counts()
+	facts := w.runs[run.Number]
+	left := run.Table.Counts()
 	var deletions int64
 	for _, p := range facts.pages {
 		deletions += p.deletions
@@ -279,7 +280,8 @@ func (f *runFacts) complete() bool {
 // plan lets the planner store a page, fail, or end.
 func (w *simulation) plan() {
 	p := w.planner
-	facts, n := w.runs[p.Run.Number], len(p.Run.Table)
+	facts := w.runs[p.Run.Number]
+	n := len(p.Run.Table)
 	ended := syncs.PlanEnded{Plan: p.Plan}
 	switch fault := w.choose(40); {
 	case fault == 39:
@@ -447,7 +449,8 @@ func (w *simulation) checkNewBatch(pass *syncs.Pass, r *syncs.BatchRequest) {
 	if pass.Run.Step != syncs.StepDelete {
 		return
 	}
-	facts, counts := w.runs[pass.Run.Number], pass.Run.Table.Counts()
+	facts := w.runs[pass.Run.Number]
+	counts := pass.Run.Table.Counts()
 	switch {
 	case !facts.complete():
 		w.t.Fatalf("deletions follow an incomplete listing: %+v", facts)

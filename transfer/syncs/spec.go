@@ -101,7 +101,8 @@ func (s *Spec) Equal(o *Spec) bool { return reflect.DeepEqual(s, o) }
 
 // Rules returns the rules for the run with the given number and start time.
 func (s *Spec) Rules(run int64, started time.Time) *Rules {
-	source, destination := s.Template.Source.Scheme(), s.Template.Destination.Scheme()
+	source := s.Template.Source.Scheme()
+	destination := s.Template.Destination.Scheme()
 	return &Rules{
 		Filter:            s.Selection(),
 		Compare:           s.Compare,
@@ -123,7 +124,10 @@ func (s *Spec) Rules(run int64, started time.Time) *Rules {
 // file only if the entry has a destination. It has no rate limit.
 func (s *Spec) File(id string, e *Entry) (request.Spec, *errcode.Error) {
 	f := below(s.Template, e.Path)
-	f.ID, f.RateLimit, f.RateSchedule, f.IfExists = namespace.Plain(id), 0, "", request.IfExistsFail
+	f.ID = namespace.Plain(id)
+	f.RateLimit = 0
+	f.RateSchedule = ""
+	f.IfExists = request.IfExistsFail
 	f.RemoteTime = f.Direction == request.Download
 	if e.Destination != nil {
 		f.IfExists = request.IfExistsOverwrite
@@ -193,7 +197,9 @@ func normalizeTemplate(t *request.Spec) *errcode.Error {
 		return errcode.Invalid(errcode.Field, "", "the template of a sync has only source, destination, their headers and network settings, "+
 			"objectHeaders, priority, costPolicy, limitRate, limitRateSchedule, totalRate, connections, partSize, ignoreSize, upload.inplace, retries and labels")
 	}
-	t.Source.Place, t.Destination.Place, t.Size = source, destination, content.UnknownSize
+	t.Source.Place = source
+	t.Destination.Place = destination
+	t.Size = content.UnknownSize
 	t.SetDirection(request.DirectionTo(destination))
 	if t.Source.Account, e = t.Source.Account.Normalize(t.Source.URL(), "source"); e != nil {
 		return e
@@ -212,13 +218,15 @@ func normalizeTemplate(t *request.Spec) *errcode.Error {
 	t.Source.Headers = example.Source.Headers
 	t.Destination.Headers = example.Destination.Headers
 	t.ObjectHeaders = example.ObjectHeaders
-	t.Priority, t.Cost = example.Priority, example.Cost
+	t.Priority = example.Priority
+	t.Cost = example.Cost
 	return nil
 }
 
 // SharesDestination reports whether the destination of one normalized spec contains that of the other.
 func (s *Spec) SharesDestination(o *Spec) bool {
-	a, b := &s.Template.Destination, &o.Template.Destination
+	a := &s.Template.Destination
+	b := &o.Template.Destination
 	return a.Account.S3.Endpoint == b.Account.S3.Endpoint && overlap(a.Place, b.Place)
 }
 
@@ -229,7 +237,8 @@ func overlap(a, b place.Place) bool { return a.Contains(b) || b.Contains(a) }
 // prefix that contains the source's prefix. Different S3 endpoints do not rule this out, because
 // they may be names of one server.
 func mayDeleteSource(s *Spec) bool {
-	source, destination := s.Template.Source.Place, s.Template.Destination.Place
+	source := s.Template.Source.Place
+	destination := s.Template.Destination.Place
 	return s.Delete == DeleteAll && destination.Contains(source) && source.Path() != destination.Path()
 }
 
@@ -237,7 +246,8 @@ func normalizeModes(s *Spec) *errcode.Error {
 	if mayDeleteSource(s) {
 		return errcode.Invalid(errcode.DestInvalid, "delete", "if both endpoints are one server, the destination contains the source; use --delete without =all")
 	}
-	s.Compare, s.IfExists = cmp.Or(s.Compare, CompareVersion), cmp.Or(s.IfExists, request.IfExistsOverwrite)
+	s.Compare = cmp.Or(s.Compare, CompareVersion)
+	s.IfExists = cmp.Or(s.IfExists, request.IfExistsOverwrite)
 	local := s.Template.Source.Scheme().IsLocal()
 	bothLocal := local && s.Template.Destination.Scheme().IsLocal()
 	switch {
@@ -277,7 +287,8 @@ func normalizeBackupDir(s *Spec) *errcode.Error {
 	if e != nil {
 		return e
 	}
-	source, destination := s.Template.Source.Place, s.Template.Destination.Place
+	source := s.Template.Source.Place
+	destination := s.Template.Destination.Place
 	switch {
 	case backup.Scheme() != destination.Scheme() || backup.Host() != destination.Host():
 		return errcode.Invalid(errcode.DestInvalid, "backup_dir", "the backup folder must be on the server, or in the bucket, of the destination")
@@ -312,7 +323,8 @@ func normalizeLists(s *Spec) *errcode.Error {
 		if e = cmp.Or(CheckPath(path, false), e); e != nil {
 			return errcode.Invalid(e.Code, "checksums", "%.80q: %s", path, e.Message)
 		}
-		sums[path], size = sum, size+len(path)+len(sum.Digits)
+		sums[path] = sum
+		size = size + len(path) + len(sum.Digits)
 	}
 	s.Checksums = sums
 	if size > maxListed {

@@ -50,17 +50,22 @@ func TestSpecRefusals(t *testing.T) {
 		"destination in source": {func(s *syncs.Spec) { s.Template.Destination.Place = place.Of("file:///a/b") }, errcode.DestInvalid},
 		"source in destination": {func(s *syncs.Spec) { s.Template.Destination.Place = place.Of("file:///") }, errcode.DestInvalid},
 		"source at another name of the server": {func(s *syncs.Spec) {
-			s.Template.Source.Place, s.Template.Destination.Place, s.Delete = place.Of("s3://data/q/in/"), place.Of("s3://data/q/"), syncs.DeleteAll
+			s.Template.Source.Place = place.Of("s3://data/q/in/")
+			s.Template.Destination.Place = place.Of("s3://data/q/")
+			s.Delete = syncs.DeleteAll
 			s.Template.Source.Account.S3.Endpoint = "http://127.0.0.1:1"
 		}, errcode.DestInvalid},
 		"web destination":       {func(s *syncs.Spec) { s.Template.Destination.Place = place.Of("https://example.com/") }, errcode.DestInvalid},
 		"backup in destination": {func(s *syncs.Spec) { s.BackupDir = "file:///ab/old" }, errcode.DestInvalid},
 		"backup elsewhere":      {func(s *syncs.Spec) { s.BackupDir = "s3://data/old" }, errcode.DestInvalid},
 		"mirrors":               {func(s *syncs.Spec) { s.Template.Mirrors = []place.Place{place.Of("https://example.com/")} }, errcode.Field},
-		"perms in a bucket":     {func(s *syncs.Spec) { s.Perms, s.Template.Destination.Place = true, place.Of("s3://data/") }, errcode.Field},
-		"limit without delete":  {func(s *syncs.Spec) { s.MaxDelete.Off = true }, errcode.Field},
-		"escaping path":         {func(s *syncs.Spec) { s.Filter.Files = []string{"../x"} }, errcode.PathEscape},
-		"name":                  {func(s *syncs.Spec) { s.Name = "a/b" }, errcode.ID},
+		"perms in a bucket": {func(s *syncs.Spec) {
+			s.Perms = true
+			s.Template.Destination.Place = place.Of("s3://data/")
+		}, errcode.Field},
+		"limit without delete": {func(s *syncs.Spec) { s.MaxDelete.Off = true }, errcode.Field},
+		"escaping path":        {func(s *syncs.Spec) { s.Filter.Files = []string{"../x"} }, errcode.PathEscape},
+		"name":                 {func(s *syncs.Spec) { s.Name = "a/b" }, errcode.ID},
 	} {
 		s := *normalized(t, between("file:///a", "file:///ab"))
 		tc.change(&s)

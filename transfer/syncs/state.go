@@ -222,8 +222,10 @@ func (s *State) queued() *Run {
 func (s *State) ShowPause(run *Run) {
 	switch {
 	case s.Paused:
-		run.Status, run.Reason = StatusPaused, "the sync is paused"
+		run.Status = StatusPaused
+		run.Reason = "the sync is paused"
 	case s.Interrupted:
-		run.Status, run.Reason = StatusPaused, "the command was interrupted; run it again to resume"
+		run.Status = StatusPaused
+		run.Reason = "the command was interrupted; run it again to resume"
 	}
 }

@@ -56,7 +56,8 @@ func (l *listing) advance() {
 			f = File{Err: errcode.Errorf(errcode.ListUnsorted, "the listing is not sorted or repeats itself: %.200q follows %.200q", f.Path, l.last)}
 		}
 		if f.Err == nil {
-			l.head, l.last = &f, f.Path
+			l.head = &f
+			l.last = f.Path
 			return
 		}
 		l.gaps = append(l.gaps, f.Path)
@@ -119,7 +120,8 @@ func (x *index) take(path string) (e *Entry, endsPage bool) {
 	if len(x.rest) == 0 || x.rest[0].Path != path {
 		return nil, false
 	}
-	e, x.rest = &x.rest[0], x.rest[1:]
+	e = &x.rest[0]
+	x.rest = x.rest[1:]
 	endsPage = len(x.rest) == 0
 	x.fill()
 	return e, endsPage

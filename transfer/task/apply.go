@@ -93,7 +93,8 @@ func (m *machine) onDue() {
 }
 
 func (m *machine) begin() {
-	m.Phase, m.NotBefore = PhaseRunning, time.Time{}
+	m.Phase = PhaseRunning
+	m.NotBefore = time.Time{}
 	m.Attempts++
 	m.Planned++
 	if m.Spec.Kind.recordsStart() {
@@ -133,7 +134,8 @@ func (m *machine) failed(a Attempt) {
 		m.end(PhaseDeadLetter, a.Err)
 		return
 	}
-	m.Phase, m.Err = PhasePending, a.Err
+	m.Phase = PhasePending
+	m.Err = a.Err
 	m.NotBefore = m.c.Now.Add(backoff(m.Planned, a.Err.RetryAfter, m.c.Random))
 	if m.expired(m.NotBefore) {
 		m.end(PhaseDeadLetter, a.Err)
@@ -178,8 +180,11 @@ func (m *machine) onRedeliver() {
 
 // restartPlan starts a new plan, that is, a new series of attempts.
 func (m *machine) restartPlan() {
-	m.Phase, m.Planned = PhasePending, 0
-	m.Err, m.NotBefore, m.Finished = nil, time.Time{}, time.Time{}
+	m.Phase = PhasePending
+	m.Planned = 0
+	m.Err = nil
+	m.NotBefore = time.Time{}
+	m.Finished = time.Time{}
 	if m.Spec.Kind.recordsStart() {
 		m.begin()
 		return
@@ -222,7 +227,9 @@ func (m *machine) onCancel() {
 }
 
 func (m *machine) end(p Phase, err *errcode.Error) {
-	m.Phase, m.Err, m.Finished = p, err, m.c.Now
+	m.Phase = p
+	m.Err = err
+	m.Finished = m.c.Now
 	m.NotBefore = time.Time{}
 	m.persist()
 	m.do(Report{})

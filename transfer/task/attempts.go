@@ -22,7 +22,8 @@ func (m *machine) recordOutcome(a Attempt) {
 	}
 	if n := len(m.History); n > 0 && m.History[n-1].End.IsZero() {
 		begun := m.History[n-1]
-		a.Start, a.Node = begun.Start, begun.Node
+		a.Start = begun.Start
+		a.Node = begun.Node
 		m.History = m.History[:n-1]
 	}
 	m.append(a)

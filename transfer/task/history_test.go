@@ -84,7 +84,8 @@ func (h *history) begin(args []string) {
 }
 
 func copyState(s State) State {
-	s.History, s.Submitted = slices.Clone(s.History), slices.Clone(s.Submitted)
+	s.History = slices.Clone(s.History)
+	s.Submitted = slices.Clone(s.Submitted)
 	return s
 }
 

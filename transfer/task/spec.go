@@ -28,7 +28,8 @@ func Normalize(s Spec) (Spec, *errcode.Error) {
 	case Webhook:
 		hook, err := request.NormalizeWebhook(request.Webhook{URL: s.URL, Secret: s.Secret}, "webhook")
 		if err == nil {
-			n.URL, n.Secret = hook.URL, hook.Secret
+			n.URL = hook.URL
+			n.Secret = hook.Secret
 			n.Hook, err = normalizeHook(s.Hook)
 		}
 		return n, err
@@ -39,7 +40,10 @@ func Normalize(s Spec) (Spec, *errcode.Error) {
 		n.Template = s.Template
 		return n, checkTemplate(s.Template)
 	case Notification:
-		n.Text, n.Channel, n.Tag, n.Expires = s.Text, s.Channel, s.Tag, s.Expires
+		n.Text = s.Text
+		n.Channel = s.Channel
+		n.Tag = s.Tag
+		n.Expires = s.Expires
 		return n, checkNotification(s)
 	}
 	return n, invalid(errcode.Enum, "kind", "the kind of a task must be WEBHOOK, EXEC, SUBMIT or NOTIFICATION")
@@ -89,8 +93,10 @@ func NormalizeUpdate(s Spec) (Spec, *errcode.Error) {
 // with returns a copy of s in which the fields that are set in by, the Spec of an Update, replace
 // those of s.
 func (s Spec) with(by Spec) Spec {
-	s.URL, s.Secret = cmp.Or(by.URL, s.URL), cmp.Or(by.Secret, s.Secret)
-	s.Format, s.Timeout = cmp.Or(by.Format, s.Format), cmp.Or(by.Timeout, s.Timeout)
+	s.URL = cmp.Or(by.URL, s.URL)
+	s.Secret = cmp.Or(by.Secret, s.Secret)
+	s.Format = cmp.Or(by.Format, s.Format)
+	s.Timeout = cmp.Or(by.Timeout, s.Timeout)
 	s.Summary = by.Summary || s.Summary
 	if len(by.Headers) > 0 {
 		s.Headers = by.Headers
@@ -116,7 +122,8 @@ func checkName(name, field string, code errcode.Code) *errcode.Error {
 
 func invalid(code errcode.Code, field, format string, args ...any) *errcode.Error {
 	e := errcode.Errorf(code, format, args...)
-	e.Op, e.Field = "validate", field
+	e.Op = "validate"
+	e.Field = field
 	return e
 }
 

@@ -44,7 +44,8 @@ func TestNormalizeUpdate(t *testing.T) {
 func TestNormalize(t *testing.T) {
 	later := time.Unix(1_800_000_000, 0)
 	full := func(s Spec) Spec { // sets a field of another kind
-		s.Tag, s.Expires = "t", later
+		s.Tag = "t"
+		s.Expires = later
 		return s
 	}
 	for name, tt := range map[string]struct{ in, want Spec }{
@@ -207,7 +208,8 @@ func FuzzExpand(f *testing.F) {
 		if err1 != nil || err2 != nil || !place.SchemeOf(source).HasHost() {
 			return
 		}
-		n, m := strings.Count(before.EscapedPath(), "/"), strings.Count(after.EscapedPath(), "/")
+		n := strings.Count(before.EscapedPath(), "/")
+		m := strings.Count(after.EscapedPath(), "/")
 		if before.Path != "" && n != m {
 			t.Errorf("%q became %q", source, got.Source.URL())
 		}

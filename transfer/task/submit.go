@@ -30,7 +30,8 @@ func VarsOf(member, destination, group, task string) Vars {
 // lastSegment returns the last segment of a destination's path, decoded unless the result would have
 // a slash.
 func lastSegment(destination string) string {
-	path, scheme := place.Literal(destination), place.SchemeOf(destination)
+	path := place.Literal(destination)
+	scheme := place.SchemeOf(destination)
 	if scheme.TakesHTTPOptions() {
 		path, _, _ = strings.Cut(path, "?")
 	}

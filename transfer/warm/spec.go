@@ -103,7 +103,9 @@ func normalizeDownload(s *Spec) *errcode.Error {
 	if source == "" {
 		d.Source.Place = place.Of("https://localhost/")
 	}
-	d.ID, d.IfExists, d.Destination.Place = GroupID(s.Name), request.IfExistsOverwrite, place.Of(d.Destination.URL()+templateName)
+	d.ID = GroupID(s.Name)
+	d.IfExists = request.IfExistsOverwrite
+	d.Destination.Place = place.Of(d.Destination.URL() + templateName)
 	d, e := request.Normalize(d)
 	if e != nil {
 		named := *e

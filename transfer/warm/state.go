@@ -100,7 +100,10 @@ func (i *Item) Latest() *Version {
 	return &i.Versions[len(i.Versions)-1]
 }
 
-func (i *Item) fail(e *errcode.Error) { i.Outcome, i.Err = Failed, e }
+func (i *Item) fail(e *errcode.Error) {
+	i.Outcome = Failed
+	i.Err = e
+}
 
 // State is the state of a set.
 type State struct {
@@ -130,9 +133,12 @@ func (s *State) configure(spec Spec, now time.Time) {
 		s.Created = now.UTC()
 	}
 	if s.Spec.Download.Destination.Place != spec.Download.Destination.Place {
-		s.Items, s.Obsolete = nil, nil // the new destination has none of the versions
+		// the new destination has none of the versions
+		s.Items = nil
+		s.Obsolete = nil
 	}
-	s.Spec, s.Next = spec, now.UTC()
+	s.Spec = spec
+	s.Next = now.UTC()
 }
 
 // webhookSecret returns the secret that the set has for a webhook, or else fallback.
@@ -157,7 +163,9 @@ func (s *State) beginRun(now time.Time) {
 	if !started.After(s.Started) {
 		started = s.Started.Add(time.Second)
 	}
-	s.Running, s.Fetching, s.Started = true, false, started
+	s.Running = true
+	s.Fetching = false
+	s.Started = started
 	s.Run = GroupID(s.Spec.Name) + "-" + started.Format(stampLayout)
 	s.plan(now)
 }
@@ -182,7 +190,10 @@ func (s *State) recoverRun(missing []string, now time.Time) {
 // failRun ends a run that cannot continue. The items stay as they are. A set with a schedule tries
 // again soon.
 func (s *State) failRun(e *errcode.Error, now time.Time) {
-	s.Running, s.Fetching, s.Ended, s.Err = false, false, now.UTC(), e
+	s.Running = false
+	s.Fetching = false
+	s.Ended = now.UTC()
+	s.Err = e
 	s.plan(now)
 	if soon := s.Ended.Add(retryDelay); s.Next.After(soon) {
 		s.Next = soon
@@ -193,7 +204,8 @@ func (s *State) failRun(e *errcode.Error, now time.Time) {
 func (s *State) abandonRun(cause *errcode.Error, now time.Time) {
 	for i := range s.Items {
 		if item := &s.Items[i]; item.Outcome == "" {
-			item.Outcome, item.Transfer = Failed, ""
+			item.Outcome = Failed
+			item.Transfer = ""
 		}
 	}
 	s.failRun(cause, now)
@@ -204,7 +216,10 @@ func (s *State) abandonRun(cause *errcode.Error, now time.Time) {
 
 // endRun ends a run.
 func (s *State) endRun(now time.Time) {
-	s.Running, s.Fetching, s.Ended, s.Err = false, false, now.UTC(), nil
+	s.Running = false
+	s.Fetching = false
+	s.Ended = now.UTC()
+	s.Err = nil
 	if !slices.ContainsFunc(s.Items, func(i Item) bool { return i.Outcome == Failed }) {
 		s.Succeeded = s.Started
 	}
@@ -248,13 +263,16 @@ func (s *State) inRun(i Item) bool { return strings.HasPrefix(i.Transfer, s.Run+
 // if it is unfinished or belongs to this run. The function identify returns the identity of a URL,
 // ignoring any signature.
 func (s *State) setList(list []ListEntry, identify func(url string) string) (unwanted []string) {
-	known, before := map[string]*Item{}, s.pending()
+	known := map[string]*Item{}
+	before := s.pending()
 	for i := range slices.Backward(s.Items) { // of two with one name, the first counts
 		known[itemKey(&s.Items[i].ListEntry)] = &s.Items[i]
 	}
 	s.Omitted = max(0, len(list)-s.Spec.MaxItems)
 	s.Items = make([]Item, 0, len(list)-s.Omitted)
-	names, kept, targets := map[string]bool{}, map[string]bool{}, map[string]bool{}
+	names := map[string]bool{}
+	kept := map[string]bool{}
+	targets := map[string]bool{}
 	for _, one := range list[:len(list)-s.Omitted] {
 		one.Name = place.SafePath(one.Name, one.URL)
 		item := Item{ListEntry: one}
@@ -264,10 +282,14 @@ func (s *State) setList(list []ListEntry, identify func(url string) string) (unw
 		} else if old != nil {
 			item.Versions = old.Versions
 			if (old.pending() || s.inRun(*old)) && old.Checksum == one.Checksum && identify(old.URL) == identify(one.URL) {
-				item.Outcome, item.Err, item.Transfer = old.Outcome, old.Err, old.Transfer
+				item.Outcome = old.Outcome
+				item.Err = old.Err
+				item.Transfer = old.Transfer
 			}
 		}
-		names[one.Name], kept[item.Transfer], targets[s.destination(&item).URL()] = true, true, true
+		names[one.Name] = true
+		kept[item.Transfer] = true
+		targets[s.destination(&item).URL()] = true
 		s.Items = append(s.Items, item)
 	}
 	s.Obsolete = slices.DeleteFunc(s.Obsolete, func(destination string) bool { return targets[destination] })
@@ -301,14 +323,16 @@ func (s *State) applyMaxBytes(sizes, admitted map[int]int64) {
 		if sum+max(0, size) <= s.Spec.MaxBytes {
 			sum += max(0, size)
 		} else if fetched {
-			item.Outcome, item.Err = Skipped, &errcode.Error{Code: errcode.Quota, Message: "the set would exceed its size limit; raise --max-bytes"}
+			item.Outcome = Skipped
+			item.Err = &errcode.Error{Code: errcode.Quota, Message: "the set would exceed its size limit; raise --max-bytes"}
 		}
 	}
 }
 
 // addVersion adds a new version. Versions that are no longer kept become obsolete.
 func (s *State) addVersion(i *Item, v Version) {
-	i.Outcome, i.Err = New, nil
+	i.Outcome = New
+	i.Err = nil
 	i.Versions = slices.DeleteFunc(slices.Clone(i.Versions), func(old Version) bool { return old.Destination == v.Destination })
 	i.Versions = append(i.Versions, v)
 	for len(i.Versions) > s.Spec.Keep {
@@ -330,7 +354,8 @@ func (s *State) discard(i *Item, destination string) {
 // forgetObsolete forgets the obsolete versions at the given destinations, and reports whether there were
 // any.
 func (s *State) forgetObsolete(destinations []string) bool {
-	before, sorted := len(s.Obsolete), slices.Sorted(slices.Values(destinations))
+	before := len(s.Obsolete)
+	sorted := slices.Sorted(slices.Values(destinations))
 	s.Obsolete = slices.DeleteFunc(s.Obsolete, func(destination string) bool {
 		_, found := slices.BinarySearch(sorted, destination)
 		return found

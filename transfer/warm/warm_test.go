@@ -35,9 +35,12 @@ func startedState(t *testing.T, change func(*Spec)) *State {
 
 func TestNormalizeRefuses(t *testing.T) {
 	for field, change := range map[string]func(*Spec){
-		"name":                 func(s *Spec) { s.Name = "a.b" },
-		"every":                func(s *Spec) { s.Every = time.Second },
-		"cron":                 func(s *Spec) { s.Every, s.Cron = time.Hour, "0 3 * * *" },
+		"name":  func(s *Spec) { s.Name = "a.b" },
+		"every": func(s *Spec) { s.Every = time.Second },
+		"cron": func(s *Spec) {
+			s.Every = time.Hour
+			s.Cron = "0 3 * * *"
+		},
 		"max_items":            func(s *Spec) { s.MaxItems = MaxItems + 1 },
 		"max_bytes":            func(s *Spec) { s.MaxBytes = -1 },
 		"keep":                 func(s *Spec) { s.Keep = MaxKeep + 1 },
@@ -50,19 +53,26 @@ func TestNormalizeRefuses(t *testing.T) {
 			t.Errorf("%s: %v", field, e)
 		}
 	}
-	if _, e := Normalize(spec(func(s *Spec) { s.Keep, s.MaxItems = 25, 1000 })); e == nil {
+	if _, e := Normalize(spec(func(s *Spec) {
+		s.Keep = 25
+		s.MaxItems = 1000
+	})); e == nil {
 		t.Error("25000 versions are accepted")
 	}
 }
 
 func TestNormalizeAccepts(t *testing.T) {
 	s, e := Normalize(spec(func(s *Spec) {
-		s.Download.Source.Place, s.Download.Destination.Place = place.Of("s3://lists/today"), place.Of("s3://results")
+		s.Download.Source.Place = place.Of("s3://lists/today")
+		s.Download.Destination.Place = place.Of("s3://results")
 	}))
 	if e != nil || s.Download.Destination.URL() != "s3://results/" || s.Download.Source.URL() != "s3://lists/today" || s.MaxItems != defaultItems || s.Keep != 1 {
 		t.Errorf("%+v, %v", s, e)
 	}
-	if s, e = Normalize(spec(func(s *Spec) { s.Download.Source.Place, s.List = place.Place{}, []byte("http://h/a") })); e != nil || s.Download.Source.URL() != "" {
+	if s, e = Normalize(spec(func(s *Spec) {
+		s.Download.Source.Place = place.Place{}
+		s.List = []byte("http://h/a")
+	})); e != nil || s.Download.Source.URL() != "" {
 		t.Errorf("%+v, %v", s, e)
 	}
 }
@@ -119,7 +129,8 @@ func TestRequest(t *testing.T) {
 func TestRequestsOfAllSchemes(t *testing.T) {
 	own := place.LoginHeader("bob:secret")
 	s := startedState(t, func(s *Spec) {
-		s.Download.Source.Place, s.List = place.Place{}, []byte("sent with the set")
+		s.Download.Source.Place = place.Place{}
+		s.List = []byte("sent with the set")
 		s.Download.Server().Headers = []place.Header{place.LoginHeader("ann:sesame"), {Name: "Accept", Value: "k"}}
 	})
 	s.setList([]ListEntry{{URL: "s3://bucket/a%20b"}, {URL: "file:///srv/c"}, {URL: "sftp://h/d", Headers: []place.Header{own}}}, withoutQuery)
@@ -153,7 +164,8 @@ func TestVersions(t *testing.T) {
 func TestBound(t *testing.T) {
 	s := startedState(t, func(s *Spec) { s.MaxBytes = 10 })
 	s.setList([]ListEntry{{URL: "http://h/a"}, {URL: "http://h/b"}, {URL: "http://h/c"}, {URL: "http://h/d"}}, withoutQuery)
-	s.Items[0].Outcome, s.Items[0].Versions = Unchanged, []Version{{Size: 6}}
+	s.Items[0].Outcome = Unchanged
+	s.Items[0].Versions = []Version{{Size: 6}}
 	s.applyMaxBytes(map[int]int64{1: 5, 2: content.UnknownSize, 3: 4}, nil)
 	for i, want := range []Outcome{Unchanged, Skipped, "", ""} {
 		if got := s.Items[i].Outcome; got != want {

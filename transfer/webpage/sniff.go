@@ -42,7 +42,8 @@ func Inflate(head []byte) []byte {
 	if err != nil {
 		return head
 	}
-	inflated, size := make([]byte, HeadSize), 0
+	inflated := make([]byte, HeadSize)
+	size := 0
 	for err == nil && size < len(inflated) { // the stream is cut, so it ends with an error
 		var n int
 		n, err = r.Read(inflated[size:])

@@ -120,12 +120,15 @@ func Judge(spec *request.Spec, response Content, previous *Previous) (Verdict, *
 	if reason == "" {
 		return Accept, nil
 	}
-	verdict, outcome := Warn, "the page was saved"
+	verdict := Warn
+	outcome := "the page was saved"
 	switch {
 	case previous.Exists && (previous.Unreadable || len(previous.Head) > 0):
-		verdict, outcome = Refuse, "the existing file was kept"
+		verdict = Refuse
+		outcome = "the existing file was kept"
 	case response.Listing != Unlisted:
-		verdict, outcome = Refuse, "the page was not saved"
+		verdict = Refuse
+		outcome = "the page was not saved"
 	}
 	return verdict, errcode.Errorf(errcode.WebPage, "the server sent an HTML page, but %s; %s. "+
 		"The link may have expired or need a login; if you want the page, send the header 'Accept: text/html'", reason, outcome)

@@ -77,7 +77,8 @@ func (a *Nodes) fillStatus(ctx context.Context, n *NodeStatus) {
 	}
 	if st, err := a.Lister.Status(ctx, n.Member, ""); err == nil {
 		n.Shards = int(st.GetShards())
-		n.Running, n.Queued = int(st.GetTransfers()[string(transfer.PhaseRunning)]), int(st.GetTransfers()[string(transfer.PhaseQueued)])
+		n.Running = int(st.GetTransfers()[string(transfer.PhaseRunning)])
+		n.Queued = int(st.GetTransfers()[string(transfer.PhaseQueued)])
 	}
 }
 

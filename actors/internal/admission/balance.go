@@ -106,14 +106,17 @@ func (b *balancer) active(now time.Time) bool {
 
 // balance reports the load of this node, and gives shards away if that is worthwhile.
 func (s *slots) balance(ctx actor.Context, now time.Time) {
-	b, table := s.balancer, s.cfg.Balancing.Owners()
+	b := s.balancer
+	table := s.cfg.Balancing.Owners()
 	running := s.scheduler.runningByShard()
 	calm := s.followOwners(table, running, now)
 	load, work := s.scheduler.load(now, func(w placement.Work) bool { return calm && b.mayMove(w, now) })
 	copy(b.freed[1:], b.freed[:])
-	b.freed[0], s.scheduler.freed = s.scheduler.freed, freedSlots{}
+	b.freed[0] = s.scheduler.freed
+	s.scheduler.freed = freedSlots{}
 	for _, f := range b.freed {
-		load.Turnover, load.TurnoverHigh = load.Turnover+f.other, load.TurnoverHigh+f.high
+		load.Turnover += f.other
+		load.TurnoverHigh += f.high
 	}
 	load.Rate, load.Closed = s.cfg.Balancing.Capacity()
 	load.Moving = now.Before(b.movingUntil)
@@ -122,7 +125,8 @@ func (s *slots) balance(ctx actor.Context, now time.Time) {
 	s.hurryLeases(ctx, loads)
 	moves := b.decide(s.cfg.Node, load, loads, work)
 	if len(moves) > 0 {
-		load.Moving, b.movingUntil = true, now.Add(settleTime)
+		load.Moving = true
+		b.movingUntil = now.Add(settleTime)
 	} else if calm {
 		moves = s.returns(now)
 	}
@@ -170,7 +174,8 @@ func (b *balancer) decide(self string, own placement.Load, loads map[string]plac
 // peerLoads returns the loads of the nodes that may receive work. It returns nil while any of them
 // reports no load, because a node of an earlier version would take the shards back.
 func (s *slots) peerLoads() map[string]placement.Load {
-	reported, loads := s.cfg.Balancing.Gossip.Loads(), map[string]placement.Load{}
+	reported := s.cfg.Balancing.Gossip.Loads()
+	loads := map[string]placement.Load{}
 	for _, m := range placement.Eligible(s.coordinator.topology.Members) {
 		l, ok := reported[m.Name]
 		switch {
@@ -236,7 +241,8 @@ func (s *slots) returns(now time.Time) (moves []placement.Move) {
 		_, refused := s.balancer.refused[shard]
 		home := s.coordinator.topology.Member(s.proposed[shard])
 		if idle := now.Sub(st.used); idle >= returnAfter/2 && !leaving && !refused && home != nil && home.Name != s.cfg.Node && home.State == placement.Alive {
-			moves, due = append(moves, placement.Move{Shard: shard, To: home.Name}), due || idle >= returnAfter
+			moves = append(moves, placement.Move{Shard: shard, To: home.Name})
+			due = due || idle >= returnAfter
 		}
 	}
 	if !due {

@@ -70,7 +70,8 @@ func (a *bandwidthAccount) adjustment(b link.Budget, start time.Time, used int64
 	defer a.mu.Unlock()
 	if !a.periodStart.Equal(start) {
 		// The remaining reservation belongs to a period that has ended.
-		a.periodStart, a.reserved = start, min(a.reserved, 0)
+		a.periodStart = start
+		a.reserved = min(a.reserved, 0)
 	}
 	switch {
 	case last, a.reserved > 0 && time.Since(a.lastUse) > idleTimeout:
@@ -89,7 +90,8 @@ func (a *bandwidthAccount) update(n int64, shared link.Shared) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	changed := !a.shared.OpenUntil().Equal(shared.OpenUntil())
-	a.reserved, a.shared = a.reserved+n, shared
+	a.reserved += n
+	a.shared = shared
 	if n > 0 {
 		a.reservedAt = time.Now()
 	}

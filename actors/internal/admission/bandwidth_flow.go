@@ -76,7 +76,8 @@ func (p *linkState) rateAt(now time.Time, d request.Direction) int64 {
 	if age := now.Sub(f.checked); age >= recheckInterval || age < 0 {
 		_, open := p.account.usage()
 		clock := p.now()
-		f.rate, f.checked = p.RatesAt(clock, open.After(clock)).Of(d), now
+		f.rate = p.RatesAt(clock, open.After(clock)).Of(d)
+		f.checked = now
 	}
 	return f.rate
 }

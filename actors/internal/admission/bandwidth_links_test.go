@@ -28,7 +28,8 @@ func newLink(t testing.TB, name, timetable string, hosts ...string) *link.Link {
 
 // move moves as many bytes as allowed until ctx ends, and counts them.
 func move(ctx context.Context, l *Links, host string, d request.Direction) *atomic.Int64 {
-	moved, path := &atomic.Int64{}, l.Path(host, &request.Spec{Direction: d})
+	moved := &atomic.Int64{}
+	path := l.Path(host, &request.Spec{Direction: d})
 	go func() {
 		for ctx.Err() == nil {
 			n := path.ChunkSize(mib)
@@ -59,13 +60,15 @@ func TestLinksAreShared(t *testing.T) {
 		defer stop()
 		l := NewLinks()
 		l.Set(LinksConfig{Node: newLink(t, "", "off:20M"), Links: []*link.Link{newLink(t, "lte", "1M:5M", "a.example")}})
-		first, second := move(ctx, l, "a.example:8080", request.Download), move(ctx, l, "a.example", request.Download)
+		first := move(ctx, l, "a.example:8080", request.Download)
+		second := move(ctx, l, "a.example", request.Download)
 		up := move(ctx, l, "a.example", request.Upload)
 		time.Sleep(10 * time.Second)
 		near(t, "down the link", first.Load()+second.Load(), 50*mib)
 		near(t, "up the link", up.Load(), 10*mib)
 		others := first.Load() + second.Load()
-		third, fourth := move(ctx, l, "b.example", request.Download), move(ctx, l, "[::1]:80", request.Download)
+		third := move(ctx, l, "b.example", request.Download)
+		fourth := move(ctx, l, "[::1]:80", request.Download)
 		time.Sleep(10 * time.Second)
 		near(t, "to the node", first.Load()+second.Load()-others+third.Load()+fourth.Load(), 200*mib)
 	})
@@ -105,7 +108,8 @@ func TestWaitEnds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := NewLinks()
 		path := l.Path("a.example", &request.Spec{Direction: request.Upload})
-		n, err := path.ChunkSize(mib), path.Wait(t.Context(), mib)
+		n := path.ChunkSize(mib)
+		err := path.Wait(t.Context(), mib)
 		if n != mib || err != nil {
 			t.Errorf("without a link: %d, %v", n, err)
 		}

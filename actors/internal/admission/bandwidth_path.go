@@ -53,7 +53,8 @@ func (p *Path) Wait(ctx context.Context, n int) error {
 		}
 	}
 	for links == p.links.current.Load() && !p.finishing.Load() {
-		wait, now := time.Duration(0), time.Now()
+		wait := time.Duration(0)
+		now := time.Now()
 		for _, pipe := range pipes {
 			wait = max(wait, p.links.wait(pipe, now, p.direction))
 		}
@@ -69,10 +70,12 @@ func (p *Path) Wait(ctx context.Context, n int) error {
 
 // Slowest returns the name of the link with the lowest rate; "" is the limit of the node itself.
 func (p *Path) Slowest() string {
-	name, least := "", link.Unlimited
+	name := ""
+	least := link.Unlimited
 	for _, pipe := range p.through(p.links.current.Load()) {
 		if rate := pipe.rateAt(time.Now(), p.direction); rate <= least {
-			name, least = pipe.Name, rate
+			name = pipe.Name
+			least = rate
 		}
 	}
 	return name

@@ -72,7 +72,8 @@ func (l *Links) Grant(ctx context.Context, name string, d request.Direction, n i
 func (p *linkState) waitShared(now time.Time, d request.Direction, rate int64, s *LinkSharing, nodes int) time.Duration {
 	f := p.limiter(d)
 	f.mu.Lock()
-	alone, block := now.Before(f.fallbackUntil), max(minChunk, rate/10)
+	alone := now.Before(f.fallbackUntil)
+	block := max(minChunk, rate/10)
 	if !alone && !f.requesting && f.tokens < float64(block)/2 {
 		f.requesting = true
 		panics.Go(context.Background(), func() { p.ask(s, d, block) })
@@ -95,7 +96,8 @@ func (p *linkState) ask(s *LinkSharing, d request.Direction, n int64) {
 	f := p.limiter(d)
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.requesting, f.at = false, time.Now()
+	f.requesting = false
+	f.at = time.Now()
 	if err != nil {
 		f.fallbackUntil = f.at.Add(fallbackTime)
 		return

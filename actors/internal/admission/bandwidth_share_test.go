@@ -82,9 +82,11 @@ func TestNodesShareALink(t *testing.T) {
 					sums = append(sums, moved[0].Load()+moved[1].Load()+moved[2].Load())
 					time.Sleep(100 * time.Millisecond)
 				}
-				least, most := int64(1<<62), int64(0)
+				least := int64(1 << 62)
+				most := int64(0)
 				for i := 100; i < len(sums); i++ {
-					least, most = min(least, sums[i]-sums[i-100]), max(most, sums[i]-sums[i-100])
+					least = min(least, sums[i]-sums[i-100])
+					most = max(most, sums[i]-sums[i-100])
 				}
 				t.Logf("%.2f to %.2f", float64(least)/rate/10, float64(most)/rate/10)
 				// The total may exceed the rate for these reasons. Until both nodes have noticed

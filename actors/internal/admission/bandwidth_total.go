@@ -51,7 +51,8 @@ func (l *Links) total(name string) *linkState {
 	if !IsTotalRate(name) {
 		return nil
 	}
-	t, now := &l.totals, time.Now()
+	t := &l.totals
+	now := time.Now()
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if now.Sub(t.swept) > totalKept {

@@ -37,7 +37,8 @@ func divide(total int, claims []claim) (spare float64) {
 	for i := range claims {
 		c := &claims[i]
 		c.share = min(float64(c.demand), spare*float64(c.weight)/float64(weights))
-		spare, weights = max(0, spare-c.share), weights-c.weight
+		spare = max(0, spare-c.share)
+		weights -= c.weight
 	}
 	return spare
 }

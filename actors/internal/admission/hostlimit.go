@@ -49,7 +49,9 @@ func (l *hostLimit) lease(node string, d demand, limit, nodes int, now time.Time
 		use = &nodeUse{}
 		l.nodes[node] = use
 	}
-	use.jobs, use.claims, use.expires = d.jobs, d.claims, now.Add(leaseTTL)
+	use.jobs = d.jobs
+	use.claims = d.claims
+	use.expires = now.Add(leaseTTL)
 	if d.claims == nil {
 		use.claims = []claim{{name: namespace.Default, weight: 1, demand: d.jobs, inUse: min(d.jobs, d.connections)}}
 	}
@@ -85,7 +87,8 @@ func (l *hostLimit) claims() (sums []claim) {
 			if i := indexOf(sums, c.name); i < 0 {
 				sums = append(sums, c)
 			} else {
-				sums[i].demand, sums[i].inUse = sums[i].demand+c.demand, sums[i].inUse+c.inUse
+				sums[i].demand += c.demand
+				sums[i].inUse += c.inUse
 			}
 		}
 	}
@@ -95,7 +98,8 @@ func (l *hostLimit) claims() (sums []claim) {
 // weightedShare divides limit among the namespaces, and the part of each namespace among the nodes in
 // proportion to their demands. It returns the node's share, and the value for lease.surplus.
 func (l *hostLimit) weightedShare(node string, limit int, claims []claim) (connections int, surplus []string) {
-	claimed, share := float64(limit)-divide(limit, claims), 0.0
+	claimed := float64(limit) - divide(limit, claims)
+	share := 0.0
 	for _, own := range l.nodes[node].claims {
 		all := claims[indexOf(claims, own.name)]
 		share += all.share * float64(own.demand) / float64(all.demand)
@@ -125,7 +129,8 @@ func (l *hostLimit) quotaShare(node string, quota, nodes int, now time.Time) int
 		return l.nodes[node].jobs + (quota-total)/nodes // so that new jobs start without a request
 	}
 	names := slices.Sorted(maps.Keys(l.nodes))
-	shares, left := map[string]int{}, quota
+	shares := map[string]int{}
+	left := quota
 	if rest := quota - len(names); rest >= 0 {
 		for _, name := range names {
 			shares[name] = 1 + rest*(l.nodes[name].jobs-1)/(total-len(names))

@@ -74,21 +74,27 @@ type contender struct {
 // numbers, so the leftover slot goes to the namespace with the lowest recent usage: with weights of
 // 2 and 1, five slots are divided 3:2 at some times and 4:1 at others.
 func (q *queue) choose(state func(*tenant) (inUse int, eligible bool)) *tenant {
-	contenders, total, weights := make([]contender, 0, 8), 1, 0
+	contenders := make([]contender, 0, 8)
+	total := 1
+	weights := 0
 	for t := range q.of {
 		if inUse, eligible := state(t); eligible {
-			contenders, total, weights = append(contenders, contender{tenant: t, inUse: inUse}), total+inUse, weights+t.weight
+			contenders = append(contenders, contender{tenant: t, inUse: inUse})
+			total += inUse
+			weights += t.weight
 		}
 	}
 	var best contender
 	for _, c := range contenders {
 		share := float64(total) * float64(c.weight) / float64(weights)
-		c.lacks, c.load = lacksNothing, float64(c.inUse)/float64(c.weight)
+		c.lacks = lacksNothing
+		c.load = float64(c.inUse) / float64(c.weight)
 		switch {
 		case c.inUse < whole(share), c.inUse == 0 && (!c.served || c.overdue):
 			c.lacks = lacksWhole
 		case float64(c.inUse) < share:
-			c.lacks, c.load = lacksFraction, c.recent/float64(c.weight)
+			c.lacks = lacksFraction
+			c.load = c.recent / float64(c.weight)
 		}
 		if best.tenant == nil || q.before(c, best) {
 			best = c

@@ -215,7 +215,8 @@ func (h *branches) Less(i, j int) bool { return (*h)[i].before((*h)[j]) }
 func (h *branches) Swap(i, j int) {
 	all := *h
 	all[i], all[j] = all[j], all[i]
-	all[i].index, all[j].index = i, j
+	all[i].index = i
+	all[j].index = j
 }
 
 func (h *branches) Push(x any) {
@@ -225,7 +226,8 @@ func (h *branches) Push(x any) {
 }
 
 func (h *branches) Pop() any {
-	all, last := *h, len(*h)-1
+	all := *h
+	last := len(*h) - 1
 	b := all[last]
 	all[last] = nil
 	*h = all[:last]

@@ -24,7 +24,8 @@ func addMany(s *scheduler, n int, group, host string, priority request.Priority,
 
 func wantAdmitted(t *testing.T, s *scheduler, now time.Time, want map[string]int) []Request {
 	t.Helper()
-	admitted, got := s.admit(now), map[string]int{}
+	admitted := s.admit(now)
+	got := map[string]int{}
 	for _, r := range admitted {
 		got[r.Group+"/"+r.Host]++
 	}

@@ -97,7 +97,8 @@ func (s *slots) onAnswered(ctx actor.Context, msg *answered) {
 }
 
 func (s *slots) take(ctx actor.Context, leases []lease) bool {
-	now, refused := time.Now(), false
+	now := time.Now()
+	refused := false
 	for _, l := range leases {
 		refused = s.scheduler.refused(l) || refused
 		s.scheduler.leased(l, now)

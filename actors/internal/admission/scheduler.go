@@ -350,7 +350,8 @@ func Delayed(until time.Time) string {
 // before orders waiters by rank. Jobs that were started before come first, because they hold
 // storage.
 func (w *waiter) before(o *waiter) bool {
-	a, b := w.rank(), o.rank()
+	a := w.rank()
+	b := o.rank()
 	if !a.Equal(b) {
 		return a.Before(b)
 	}
@@ -381,12 +382,14 @@ func (h *waiters) Less(i, j int) bool { return h.before(h.all[i], h.all[j]) }
 
 func (h *waiters) Swap(i, j int) {
 	h.all[i], h.all[j] = h.all[j], h.all[i]
-	h.all[i].index, h.all[j].index = i, j
+	h.all[i].index = i
+	h.all[j].index = j
 }
 
 func (h *waiters) Push(x any) {
 	e := x.(*waiter)
-	e.in, e.index = h, len(h.all)
+	e.in = h
+	e.index = len(h.all)
 	h.all = append(h.all, e)
 }
 

@@ -19,7 +19,8 @@ func (s *scheduler) mustAsk(host string, now time.Time) bool {
 	}
 	since, ok := s.asked[host]
 	if !ok {
-		s.asked[host], s.toAsk = now, append(s.toAsk, host)
+		s.asked[host] = now
+		s.toAsk = append(s.toAsk, host)
 		return true
 	}
 	return now.Sub(since) < askTimeout
@@ -137,6 +138,8 @@ func (s *scheduler) takeUrgent(now time.Time) []demand {
 	for _, host := range s.unneeded {
 		s.returnLease(&out, host, now)
 	}
-	s.toAsk, s.unneeded, s.quotaDemands = nil, nil, nil
+	s.toAsk = nil
+	s.unneeded = nil
+	s.quotaDemands = nil
 	return out
 }

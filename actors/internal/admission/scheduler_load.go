@@ -23,15 +23,20 @@ const (
 // true for it.
 func (s *scheduler) load(now time.Time, mayMove func(placement.Work) bool) (placement.Load, []placement.Work) {
 	l := placement.Load{Slots: s.slots, Running: len(s.running)}
-	work, pinned := map[int]placement.Work{}, map[int]bool{}
+	work := map[int]placement.Work{}
+	pinned := map[int]bool{}
 	for _, t := range s.tenants {
 		if t.capped() {
 			continue // its jobs would not run on another node either
 		}
 		for shard, n := range t.queuedIn {
-			w, high, bytes := work[shard], t.queuedHighIn[shard], int64(n)*s.meanSize
+			w := work[shard]
+			high := t.queuedHighIn[shard]
+			bytes := int64(n) * s.meanSize
 			work[shard] = placement.Work{Shard: shard, Waiting: w.Waiting + n, WaitingHigh: w.WaitingHigh + high, Remaining: w.Remaining + bytes}
-			l.Waiting, l.WaitingHigh, l.Remaining = l.Waiting+n, l.WaitingHigh+high, l.Remaining+bytes
+			l.Waiting += n
+			l.WaitingHigh += high
+			l.Remaining += bytes
 		}
 	}
 	for _, g := range s.running {
@@ -50,8 +55,11 @@ func (s *scheduler) load(now time.Time, mayMove func(placement.Work) bool) (plac
 		if w.Running == 0 || g.progress.Left < w.Left {
 			w.Left = g.progress.Left
 		}
-		w.Shard, w.Running, w.Remaining = g.shard, w.Running+1, w.Remaining+remaining
-		work[g.shard], pinned[g.shard] = w, pinned[g.shard] || !g.progress.Resumable
+		w.Shard = g.shard
+		w.Running++
+		w.Remaining += remaining
+		work[g.shard] = w
+		pinned[g.shard] = pinned[g.shard] || !g.progress.Resumable
 	}
 	maps.DeleteFunc(work, func(shard int, w placement.Work) bool { return pinned[shard] || s.held[shard] != nil || !mayMove(w) })
 	movable := slices.Collect(maps.Values(work))

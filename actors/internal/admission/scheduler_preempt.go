@@ -42,7 +42,9 @@ func (s *scheduler) victim(now time.Time, matches func(*grant) bool) []*grant {
 	if best == nil {
 		return nil
 	}
-	best.progress.Resumable, best.preempted = false, now // Resumable until its next report
+	// Resumable until its next report
+	best.progress.Resumable = false
+	best.preempted = now
 	return []*grant{best}
 }
 

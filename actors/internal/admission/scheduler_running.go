@@ -62,5 +62,6 @@ func (s *scheduler) endPending(g *grant) {
 	if g.silent {
 		s.silent--
 	}
-	g.responded, g.silent = true, false
+	g.responded = true
+	g.silent = false
 }

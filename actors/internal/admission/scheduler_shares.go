@@ -40,7 +40,8 @@ func (s *scheduler) setIdle(id string, idle bool) {
 		g.idle = true
 		return
 	}
-	g.idle, g.announced = false, &ConnectionsChanged{}
+	g.idle = false
+	g.announced = &ConnectionsChanged{}
 	s.countHost(g, 1)
 	s.setOpen(g, 1)
 	s.toAsk = append(s.toAsk, g.Host)
@@ -89,7 +90,8 @@ func (s *scheduler) freeSlots() int { return max(0, s.slots-len(s.running)+s.sil
 // part of the connections is divided among its running jobs and its jobs that wait only for a
 // connection.
 func (s *scheduler) share(t *tenant, host string, now time.Time) int {
-	jobs, part := t.hosts[host].jobs, s.usable(host, now)
+	jobs := t.hosts[host].jobs
+	part := s.usable(host, now)
 	if q := s.blocked[host]; q != nil {
 		jobs += min(q.of[t].Len(), s.freeSlots(), t.room())
 	}
@@ -109,7 +111,8 @@ func (s *scheduler) contested(t *tenant, host string) bool {
 // divided by weight, because jobs must try more connections to learn whether they help.
 func (s *scheduler) partOf(t *tenant, host string, connections int) int {
 	claims := s.hostClaims(host, func(t *tenant) int { return min(t.hosts[host].queued, s.freeSlots()) })
-	spare, weights := divide(connections, claims), 0
+	spare := divide(connections, claims)
+	weights := 0
 	for _, c := range claims {
 		weights += c.weight
 	}

@@ -40,11 +40,15 @@ func TestSchedulerOrder(t *testing.T) {
 	a := newScheduler(10, 10)
 	a.add(newRequest("young", func(w *Request) { w.Rank = at(5) }))
 	a.add(newRequest("last", func(w *Request) { w.Rank = at(500) }))
-	a.add(newRequest("begun", func(w *Request) { w.Rank, w.Started = at(600), true }))
+	a.add(newRequest("begun", func(w *Request) {
+		w.Rank = at(600)
+		w.Started = true
+	}))
 	a.add(newRequest("b"))
 	a.add(newRequest("a"))
 	a.add(newRequest("first", func(w *Request) { w.Rank = at(-500) }))
-	got, want := idsOf(a.admit(at(10))), []string{"begun", "first", "a", "b", "young", "last"}
+	got := idsOf(a.admit(at(10)))
+	want := []string{"begun", "first", "a", "b", "young", "last"}
 	if !slices.Equal(got, want) {
 		t.Errorf("admitted %v, want %v", got, want)
 	}
@@ -151,7 +155,10 @@ func TestSchedulerPassesAConnectionOn(t *testing.T) {
 // connection, a job of another host takes or frees a slot, and so changes which group is next.
 func TestSchedulerReordersBlockedJobs(t *testing.T) {
 	job := func(id, group, host string) Request {
-		return newRequest(id, func(w *Request) { w.Group, w.Host = group, host })
+		return newRequest(id, func(w *Request) {
+			w.Group = group
+			w.Host = host
+		})
 	}
 	t.Run("taken", func(t *testing.T) {
 		a := newScheduler(3, 1)
@@ -289,7 +296,8 @@ func TestSchedulerProperties(t *testing.T) {
 				delete(m.waiting, id)
 			},
 			"hold": func(t *rapid.T) {
-				h, until := host.Draw(t, "host"), at(now+rapid.IntRange(0, 6).Draw(t, "for"))
+				h := host.Draw(t, "host")
+				until := at(now + rapid.IntRange(0, 6).Draw(t, "for"))
 				a.setBusy(h, until)
 				if until.After(m.holds[h]) {
 					m.holds[h] = until
@@ -354,7 +362,8 @@ func latest(a, b time.Time) time.Time {
 // checkShares checks that every job may open a connection, and that all together keep the limit of
 // the host. Connections may be left free for jobs that run after the host was busy.
 func checkShares(t *rapid.T, a *scheduler, m *model, now time.Time, slots, hostConnections int) {
-	running, held := map[string]int{}, map[string]int{}
+	running := map[string]int{}
+	held := map[string]int{}
 	for _, w := range m.running {
 		running[w.Host]++
 	}

@@ -156,7 +156,8 @@ func NewSlots(cfg Config) actor.Producer {
 // reset forgets all jobs.
 func (s *slots) reset() {
 	s.scheduler = newScheduler(s.cfg.Slots, s.coordinator.staticShare())
-	s.scheduler.clustered, s.scheduler.nodes = s.coordinator.clustered(), s.coordinator.nodes()
+	s.scheduler.clustered = s.coordinator.clustered()
+	s.scheduler.nodes = s.coordinator.nodes()
 	if s.cfg.Namespaces != nil {
 		s.scheduler.namespaces = s.cfg.Namespaces
 	}
@@ -235,7 +236,8 @@ func (s *slots) onReleaseAll(ctx actor.Context, msg *ReleaseAll) {
 
 func (s *slots) onTopology(ctx actor.Context, topology *placement.Topology) {
 	s.coordinator.setTopology(topology)
-	s.scheduler.hostConnections, s.scheduler.clustered = s.coordinator.staticShare(), s.coordinator.clustered()
+	s.scheduler.hostConnections = s.coordinator.staticShare()
+	s.scheduler.clustered = s.coordinator.clustered()
 	s.scheduler.nodes = s.coordinator.nodes()
 	s.renewFast(ctx, rebalanceTime)
 	s.renew(ctx)
@@ -272,7 +274,8 @@ func (s *slots) scheduleTick(ctx actor.Context) {
 	case s.tickSoon:
 	case busy || s.balancer.active(time.Now()):
 		stop(&s.tick)
-		s.tick, s.tickSoon = owner.SendLater(ctx, tickInterval, &tickDue{}), true
+		s.tick = owner.SendLater(ctx, tickInterval, &tickDue{})
+		s.tickSoon = true
 	case s.tick == nil && s.cfg.Balancing != nil && s.coordinator.clustered():
 		s.tick = owner.SendLater(ctx, idleInterval, &tickDue{})
 	}

@@ -46,7 +46,8 @@ func (s *scheduler) applyQuota(t *tenant, maxRunning int, now time.Time) {
 	if maxRunning <= 0 || !s.clustered || t.running+t.queued == 0 {
 		s.returnQuota(t)
 	} else if t.asked.IsZero() {
-		t.asked, s.quotaDemands = now, append(s.quotaDemands, t.demand(now))
+		t.asked = now
+		s.quotaDemands = append(s.quotaDemands, t.demand(now))
 	}
 	switch {
 	case maxRunning <= 0:
@@ -99,7 +100,8 @@ func (s *scheduler) leasedQuota(name string, slots int, now time.Time) {
 // returnQuota gives up the lease of a namespace, if there is one.
 func (s *scheduler) returnQuota(t *tenant) {
 	if !t.asked.IsZero() {
-		t.asked, t.lease = time.Time{}, hostLease{}
+		t.asked = time.Time{}
+		t.lease = hostLease{}
 		s.quotaDemands = append(s.quotaDemands, demand{host: quotaKey(t.name)})
 	}
 }

@@ -48,7 +48,8 @@ func simulate(slots, hostConnections int, settings ...namespace.Settings) *simul
 
 func (s *simulation) submit(ns string, n int, job simulatedJob) {
 	for range n {
-		id, own := namespace.Qualify(ns, fmt.Sprint(len(s.jobs))), job
+		id := namespace.Qualify(ns, fmt.Sprint(len(s.jobs)))
+		own := job
 		own.duration = job.duration/2 + time.Duration(s.random.Int64N(int64(job.duration)))
 		s.jobs[id] = &own
 		s.request(id)
@@ -206,7 +207,8 @@ func TestAJobWithManyConnectionsGetsTheShareOfItsNamespace(t *testing.T) {
 		s.run(time.Second)
 		s.submit("b", 2, simulatedJob{host: "h", duration: 10 * time.Hour, connections: 100})
 		s.run(reclaimAfter + 10*time.Second)
-		a, b := s.tenants["a"].hosts["h"].open, s.tenants["b"].hosts["h"].open
+		a := s.tenants["a"].hosts["h"].open
+		b := s.tenants["b"].hosts["h"].open
 		if a != 10 || b != 20 {
 			t.Errorf("beside %s jobs: the connections are divided %d:%d, want 10:20", name, a, b)
 		}
@@ -276,7 +278,8 @@ func TestNamespaceProperties(t *testing.T) {
 			"release": func(t *rapid.T) { s.remove(id.Draw(t, "id")) },
 			"set": func(t *rapid.T) {
 				one := &settings[rapid.IntRange(0, 2).Draw(t, "namespace")]
-				one.Weight, one.MaxRunning = rapid.IntRange(0, 3).Draw(t, "weight"), rapid.IntRange(0, 2).Draw(t, "quota")
+				one.Weight = rapid.IntRange(0, 3).Draw(t, "weight")
+				one.MaxRunning = rapid.IntRange(0, 2).Draw(t, "quota")
 			},
 			"admit": func(t *rapid.T) {
 				for _, r := range s.admit(epoch) {
@@ -303,17 +306,23 @@ func TestNamespaceProperties(t *testing.T) {
 // TestQuotaShares checks that a quota is divided without a remainder, and that every node gets a turn.
 func TestQuotaShares(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		quota, jobs := rapid.IntRange(1, 40).Draw(t, "quota"), rapid.SliceOfN(rapid.IntRange(1, 30), 1, 5).Draw(t, "jobs")
-		l, total := newHostLimit(epoch), 0
+		quota := rapid.IntRange(1, 40).Draw(t, "quota")
+		jobs := rapid.SliceOfN(rapid.IntRange(1, 30), 1, 5).Draw(t, "jobs")
+		l := newHostLimit(epoch)
+		total := 0
 		for i, n := range jobs {
-			l.nodes[strings.Repeat("n", i+1)], total = &nodeUse{jobs: n}, total+n
+			l.nodes[strings.Repeat("n", i+1)] = &nodeUse{jobs: n}
+			total += n
 		}
 		served := map[string]bool{}
 		for turn := range jobs {
-			leased, used := 0, 0
+			leased := 0
+			used := 0
 			for name, use := range l.nodes {
 				share := l.quotaShare(name, quota, 5, epoch.Add(time.Duration(turn)*quotaTurn))
-				leased, used, served[name] = leased+share, used+min(share, use.jobs), served[name] || share > 0
+				leased += share
+				used += min(share, use.jobs)
+				served[name] = served[name] || share > 0
 			}
 			if leased > quota || used != min(quota, total) {
 				t.Fatalf("%d slots are leased and %d used", leased, used)

@@ -119,8 +119,10 @@ func TestBatchesShareTheConnectionsToAHost(t *testing.T) {
 		f.connections = 2
 		f.start()
 		for _, id := range []string{"a", "b"} {
-			f.from, f.to = f.TempDir(), f.TempDir()
-			f.settings.Template.Source.Place, f.settings.Template.Destination.Place = place.Of("file://"+f.from+"/"), place.Of("file://"+f.to+"/")
+			f.from = f.TempDir()
+			f.to = f.TempDir()
+			f.settings.Template.Source.Place = place.Of("file://" + f.from + "/")
+			f.settings.Template.Destination.Place = place.Of("file://" + f.to + "/")
 			f.write(f.from, id, 20, 1000)
 			f.ask(id, message.OpCreate, f.plan(id))
 			entitytest.Settle(time.Second)

@@ -50,7 +50,8 @@ func (c *largeCopy) run(ctx context.Context, syncer *syncio.Syncer) error {
 		c.Entry.Fail(invalid)
 		return nil
 	}
-	spec.RateLimit, spec.RateSchedule = c.spec.Template.RateLimit, c.spec.Template.RateSchedule
+	spec.RateLimit = c.spec.Template.RateLimit
+	spec.RateSchedule = c.spec.Template.RateSchedule
 	// The checks of the new transfer use the backends of the command that runs the sync.
 	end, err := c.cfg.Transfers.Run(ends.OnBehalfOf(ctx, &spec), &spec, c.Begun, func(snap *record.Snapshot) {
 		done := snap.State.Done() + snap.InFlight
@@ -82,7 +83,8 @@ func (c *largeCopy) run(ctx context.Context, syncer *syncio.Syncer) error {
 		return err
 	}
 	if s := c.Entry.Synced; s != nil && c.Entry.Outcome != syncs.Failed && c.Entry.Outcome != syncs.Vanished {
-		s.CRC64, s.HasCRC64 = end.CRC64, end.HasCRC64
+		s.CRC64 = end.CRC64
+		s.HasCRC64 = end.HasCRC64
 	}
 	return nil
 }

@@ -69,7 +69,8 @@ func (b *Balancer) giveShards(ctx context.Context, gifts []admission.Gift) (refu
 	deadline := time.Now().Add(giveTimeout)
 	ctx, cancel := context.WithDeadline(ctx, deadline)
 	defer cancel()
-	recipients, counts := map[int]ownership.Owner{}, map[string]int{}
+	recipients := map[int]ownership.Owner{}
+	counts := map[string]int{}
 	for _, g := range gifts {
 		movable, err := message.Ask[shard.Movable](ctx, b.Registry, &shard.MayMove{Shard: g.Shard, Resumable: g.Running})
 		if err != nil || !bool(movable) || b.storeLags() {

@@ -48,7 +48,8 @@ func (s Stores) For(ctx context.Context) Stores {
 		return s.forTransfer(spec)
 	}
 	if s.Callers != nil {
-		s.Backends, s.Callers = s.Callers.OfRequest(ctx), nil
+		s.Backends = s.Callers.OfRequest(ctx)
+		s.Callers = nil
 	}
 	return s
 }
@@ -60,7 +61,9 @@ func (s Stores) forTransfer(spec *request.Spec) Stores {
 		s.Callers = nil
 	}
 	if s.Scoped != nil {
-		s.Backends, s.unscoped, s.Scoped = s.Scoped(namespace.Of(spec.ID)), s.Backends, nil
+		s.unscoped = s.Backends
+		s.Backends = s.Scoped(namespace.Of(spec.ID))
+		s.Scoped = nil
 	}
 	return s
 }

@@ -213,7 +213,8 @@ func (e *Shell) save(ctx actor.Context) {
 	if err != nil {
 		panic(err)
 	}
-	key, version := e.Record.Key, e.Record.Version
+	key := e.Record.Key
+	version := e.Record.Version
 	e.Await(ctx, func(c context.Context) any {
 		ver, err := e.cfg.Records.Write(c, key, version, raw)
 		return &recordSaved{env: env, ver: ver, err: err}
@@ -238,7 +239,8 @@ func (e *Shell) onSaved(ctx actor.Context, msg *recordSaved) {
 
 // forget deletes the record. Later requests find no entity.
 func (e *Shell) forget(ctx actor.Context) {
-	key, version := e.Record.Key, e.Record.Version
+	key := e.Record.Key
+	version := e.Record.Version
 	e.Await(ctx, func(c context.Context) any {
 		err := e.cfg.Records.Delete(c, key, version)
 		return &recordSaved{env: &recordpb.Envelope{}, err: err}

@@ -23,7 +23,8 @@ type progress struct {
 
 // sentences describes the speed of the transfer and the limiting factor.
 func (r progress) sentences(s *transfer.State) []string {
-	upload, status := s.Spec.Direction == request.Upload, "the transfer is running"
+	upload := s.Spec.Direction == request.Upload
+	status := "the transfer is running"
 	if upload {
 		status = sending(s)
 	}

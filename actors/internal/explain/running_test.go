@@ -21,7 +21,8 @@ func running(r progress, change func(*request.Spec)) string {
 	if change != nil {
 		change(&s.Spec)
 	}
-	r.Host, r.PerSecond = "h", 1<<20
+	r.Host = "h"
+	r.PerSecond = 1 << 20
 	return strings.Join(reasons(s, "", r), "\n")
 }
 

@@ -8,7 +8,8 @@ func (s *session) onAdvance(m advance) {
 	s.measure(m.worker)
 	next, ok := s.dispatcher.Advance(m.worker.id, m.part)
 	if other := s.workers[s.dispatcher.Holder(m.part+1)]; !ok && m.more && other != nil && !other.answered {
-		s.held, s.heldSince = append(s.held, m), time.Now()
+		s.held = append(s.held, m)
+		s.heldSince = time.Now()
 		return
 	}
 	s.reply(m, next, ok)

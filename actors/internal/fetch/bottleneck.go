@@ -99,13 +99,15 @@ func (r *RecentSamples) Report(most int, upload bool) BottleneckReport {
 // findBottleneck returns the bottleneck of a transfer whose connections had the wait times w. full
 // means that the transfer has reached its connection limit.
 func findBottleneck(w waits, full, upload bool) Bottleneck {
-	limit, longest := LimitUnknown, 0.0
+	limit := LimitUnknown
+	longest := 0.0
 	for _, candidate := range []struct {
 		Bottleneck
 		waited float64
 	}{{Rate, w.Rate}, {Link, w.Link}, {Source, w.Source}, {Destination, w.Destination}} {
 		if candidate.waited > longest {
-			limit, longest = candidate.Bottleneck, candidate.waited
+			limit = candidate.Bottleneck
+			longest = candidate.waited
 		}
 	}
 	far := Source

@@ -37,7 +37,8 @@ func TestRecent(t *testing.T) {
 	look := func(times int, s waitSample, perSecond int64) {
 		for range times {
 			at = at.Add(200 * time.Millisecond)
-			s.At, s.Bytes = at, r.last.Bytes+perSecond/5
+			s.At = at
+			s.Bytes = r.last.Bytes + perSecond/5
 			r.add(s)
 		}
 	}

@@ -153,7 +153,8 @@ func (r *directReader) read(ctx context.Context, s *session, w ReadRequest) []by
 			case !ok: // all that was asked for has come
 				r.chunks = nil
 			case c.err != nil:
-				r.chunks, r.notBefore = nil, time.Now().Add(max(retryDelay, c.err.RetryAfter))
+				r.chunks = nil
+				r.notBefore = time.Now().Add(max(retryDelay, c.err.RetryAfter))
 				return nil
 			default:
 				r.next += int64(len(c.data))
@@ -175,7 +176,9 @@ func (r *directReader) ask(s *session, w ReadRequest) bool {
 	}
 	ctx, stop := context.WithCancel(r.ctx)
 	chunks := make(chan chunk, chunksAhead)
-	r.chunks, r.next, r.stop = chunks, w.Offset, stop
+	r.chunks = chunks
+	r.next = w.Offset
+	r.stop = stop
 	length := min(max(w.Ahead, minRequest), s.Gen.Plan.Size-w.Offset)
 	return s.direct.begin(ctx, func() {
 		defer stop()

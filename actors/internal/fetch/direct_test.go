@@ -17,7 +17,9 @@ import (
 // hidden returns a rig whose store cannot be read back.
 func hidden(parts int) *rig {
 	r := newRig(parts, true)
-	r.cfg.Readers, r.cfg.ID, r.cfg.Serving = &Readers{}, "a", func() {}
+	r.cfg.Readers = &Readers{}
+	r.cfg.ID = "a"
+	r.cfg.Serving = func() {}
 	r.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Delay: latency, Rate: testRate} }
 	return r
 }

@@ -54,7 +54,8 @@ func (d *distant) connect() (window int64, wait time.Duration) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if last := len(d.idle) - 1; last >= 0 {
-		window, d.idle = d.idle[last], d.idle[:last]
+		window = d.idle[last]
+		d.idle = d.idle[:last]
 		return window, d.roundTrip
 	}
 	d.opened++

@@ -148,7 +148,8 @@ func draw(t *rapid.T) func(int, backend.Request) actorstest.Answer {
 		case 1:
 			a.Cut = rapid.Int64Range(1, 4*partSize).Draw(t, "cut")
 		case 2:
-			a.Cut, a.Stall = rapid.Int64Range(1, 4*partSize).Draw(t, "cut"), time.Minute
+			a.Cut = rapid.Int64Range(1, 4*partSize).Draw(t, "cut")
+			a.Stall = time.Minute
 		case 3:
 			a.Length = rapid.Int64Range(1, 3*partSize).Draw(t, "length")
 		case 4:
@@ -273,7 +274,8 @@ func TestShareFallsWithinAPart(t *testing.T) {
 		r.run.Share(4, nil)
 		go r.fetch()
 		<-time.After(10 * time.Second)
-		began, closed := time.Now(), make(chan int, 1)
+		began := time.Now()
+		closed := make(chan int, 1)
 		r.run.Share(3, func() {
 			now, _ := r.source.Active()
 			closed <- now
@@ -416,7 +418,8 @@ func TestInterruptionsCostNoBytes(t *testing.T) {
 				for !r.cfg.Gen.Ledger.Complete(r.cfg.Gen.Plan) {
 					go r.fetch()
 					<-time.After(3333 * time.Millisecond)
-					lost, most := r.source.Served()-r.kept(t), int64(connections)*rate*6/10
+					lost := r.source.Served() - r.kept(t)
+					most := int64(connections) * rate * 6 / 10
 					if lost > most {
 						t.Errorf("a kill would cost %d bytes, want at most %d", lost, most)
 					}

@@ -45,7 +45,9 @@ func (p *Prefixed) Confirm(ctx context.Context, req backend.Request) (bool, erro
 		return err == nil || storage.KindOf(err) == storage.ErrNotFound, nil
 	}
 	length := min(info.Size, comparedBytes)
-	req.Whole, req.Offset, req.Length = false, info.Size-length, length
+	req.Whole = false
+	req.Offset = info.Size - length
+	req.Length = length
 	answer, err := p.Source.Open(ctx, req)
 	if errors.Is(err, &errcode.Error{Code: errcode.Range}) {
 		return false, nil // the content is shorter
@@ -59,7 +61,8 @@ func (p *Prefixed) Confirm(ctx context.Context, req backend.Request) (bool, erro
 	}
 	if answer.Offset != req.Offset { // all bytes come again, and are compared then
 		if p.Owned {
-			p.size, p.single = info.Size, true
+			p.size = info.Size
+			p.single = true
 		}
 		return p.Owned, nil
 	}
@@ -76,7 +79,8 @@ func (p *Prefixed) Confirm(ctx context.Context, req backend.Request) (bool, erro
 	if err != nil || !bytes.Equal(ours, theirs) {
 		return false, err
 	}
-	p.size, p.answer = info.Size, *answer
+	p.size = info.Size
+	p.answer = *answer
 	p.single = !answer.Ranges || answer.Size < 0 || (!answer.Validator.Strong() && !p.HasChecksum)
 	return true, nil
 }
@@ -106,7 +110,9 @@ func (p *Prefixed) Open(ctx context.Context, req backend.Request) (*backend.Resp
 		return nil, err
 	}
 	answer := p.answer
-	answer.Stored, answer.Offset, answer.Length = true, req.Offset, p.size-req.Offset
+	answer.Stored = true
+	answer.Offset = req.Offset
+	answer.Length = p.size - req.Offset
 	if req.Length >= 0 {
 		answer.Length = min(answer.Length, req.Length)
 	}
@@ -119,7 +125,9 @@ func (p *Prefixed) Open(ctx context.Context, req backend.Request) (*backend.Resp
 
 // openSingle returns the whole content: the stored bytes, and a response that overlaps their end.
 func (p *Prefixed) openSingle(ctx context.Context, req backend.Request) (*backend.Response, error) {
-	req.Whole, req.Offset, req.Length = false, max(0, p.size-comparedBytes), content.UnknownSize
+	req.Whole = false
+	req.Offset = max(0, p.size-comparedBytes)
+	req.Length = content.UnknownSize
 	answer, err := p.Source.Open(ctx, req)
 	if err != nil {
 		return nil, err
@@ -130,7 +138,10 @@ func (p *Prefixed) openSingle(ctx context.Context, req backend.Request) (*backen
 		return nil, err
 	}
 	answer.Body = &overlapped{response: answer, source: answer.Body, stored: stored, start: answer.Offset, end: p.size}
-	answer.Stored, answer.Offset, answer.Length, answer.Ranges = true, 0, answer.Size, false
+	answer.Stored = true
+	answer.Offset = 0
+	answer.Length = answer.Size
+	answer.Ranges = false
 	return answer, nil
 }
 

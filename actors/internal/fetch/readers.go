@@ -147,7 +147,8 @@ func (s *session) serveReaders() {
 		}
 		if end := s.readable(r.Offset); end > r.Offset {
 			r.found <- end
-			r.found, r.asked = nil, time.Now()
+			r.found = nil
+			r.asked = time.Now()
 		} else if !s.isComing(r.Offset) {
 			s.fetchFrom(r.Offset)
 		}
@@ -230,7 +231,8 @@ func (s *session) fetchFrom(offset int64) {
 	case len(s.workers) >= s.maxWorkers()+s.spareWorkers():
 		return
 	}
-	id, n := s.lastWorker+1, s.partOf(offset)
+	id := s.lastWorker + 1
+	n := s.partOf(offset)
 	from, _ := s.Gen.Plan.Part(n)
 	if from+s.Gen.Ledger.Beginning(n).Size == offset && s.dispatcher.TakeFrom(id, n) {
 		s.start(id, n, s.dispatcher.Last(id), nil)
@@ -283,13 +285,16 @@ func (s *session) nextReadAhead() (part int, ok bool) {
 		if r.Ahead == 0 {
 			continue
 		}
-		first, last := s.partOf(r.Offset), min(s.partOf(r.Offset+r.Ahead), s.Gen.Plan.Count())
+		first := s.partOf(r.Offset)
+		last := min(s.partOf(r.Offset+r.Ahead), s.Gen.Plan.Count())
 		busy := s.dispatcher.Busy(first, last)
 		if 2*busy > last-first || (ok && busy >= fewest) {
 			continue // it is served well, or better than another one
 		}
 		if n, missing := s.dispatcher.Missing(first, last); missing {
-			part, fewest, ok = n, busy, true
+			part = n
+			fewest = busy
+			ok = true
 		}
 	}
 	return part, ok

@@ -26,7 +26,9 @@ const (
 // readable is a rig whose download can be read while it runs.
 func readable(parts int) *rig {
 	r := newRig(parts, false)
-	r.cfg.Readers, r.cfg.ID, r.cfg.Serving = &Readers{}, "a", func() {}
+	r.cfg.Readers = &Readers{}
+	r.cfg.ID = "a"
+	r.cfg.Serving = func() {}
 	r.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Delay: latency, Rate: testRate} }
 	return r
 }
@@ -49,7 +51,8 @@ func (r *rig) read(t *testing.T, reader string, offset, size, ahead int64) (firs
 		if err != nil {
 			t.Fatal(err)
 		}
-		got, want := make([]byte, upto-offset), make([]byte, upto-offset)
+		got := make([]byte, upto-offset)
+		want := make([]byte, upto-offset)
 		if _, err := body.(io.ReaderAt).ReadAt(got, offset); err != nil {
 			t.Fatal(err)
 		}
@@ -124,7 +127,8 @@ func TestReadersShare(t *testing.T) {
 		r.cfg.Connections = 4
 		go r.fetch()
 		<-time.After(2 * time.Second)
-		row, seeks := make(chan time.Duration, 1), make(chan time.Duration, 1)
+		row := make(chan time.Duration, 1)
+		seeks := make(chan time.Duration, 1)
 		go func() {
 			_, all := r.read(t, "row", 1000*partSize+7, 20*partSize, 32*partSize)
 			row <- all
@@ -137,7 +141,8 @@ func TestReadersShare(t *testing.T) {
 			}
 			seeks <- sum / 10
 		}()
-		all, first := <-row, <-seeks
+		all := <-row
+		first := <-seeks
 		if all > 20*partSize*time.Second/testRate*3/2 || first > 2*latency {
 			t.Errorf("20 parts in a row took %v, the first byte after a seek %v", all, first)
 		}

@@ -245,7 +245,8 @@ func (s *session) loop() {
 			if recent := s.run.Sample(); !recent.isLimited() { // else the rate says nothing of the source
 				s.tuner.Sample(now.Sub(last), total-seen)
 			}
-			last, seen = now, total
+			last = now
+			seen = total
 			if len(s.held) > 0 && !s.MayOpenOnce && now.Sub(s.heldSince) > maxHold {
 				s.release(true)
 			}
@@ -274,7 +275,8 @@ func (s *session) handle(m message) {
 	case finished:
 		s.onFinished(m)
 	case streamEnded:
-		s.total, s.reported = m.size, m.reported
+		s.total = m.size
+		s.reported = m.reported
 		s.warning = m.warning
 	case readRequested:
 		s.onReadRequest(m)

@@ -45,7 +45,8 @@ func (s *session) checkStart(resp *backend.Response) *errcode.Error {
 	if resp == nil || resp.Exact || !s.Gen.Resumable {
 		return nil
 	}
-	body, head := resp.Body, make([]byte, startSize)
+	body := resp.Body
+	head := make([]byte, startSize)
 	s.run.AwaitSource(1)
 	n, err := io.ReadFull(body, head)
 	s.run.AwaitSource(-1)

@@ -26,7 +26,8 @@ func TestChangeBeforeTheFirstPart(t *testing.T) {
 		}
 		time.AfterFunc(900*time.Millisecond, r.source.Change)
 		r.fetch()
-		requests, events := r.source.Requests(), r.take()
+		requests := r.source.Requests()
+		events := r.take()
 		if last := requests[len(requests)-1]; len(requests) < 3 || last.Offset != 0 {
 			t.Fatalf("the last of %d requests was for byte %d, want 0", len(requests), last.Offset)
 		}

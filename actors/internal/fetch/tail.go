@@ -19,7 +19,8 @@ func (w *worker) fetchTail() (more bool, err *errcode.Error, storeErr error) {
 	if storeErr != nil {
 		return false, nil, storeErr
 	}
-	w.unstored, w.stepBegan = 0, time.Now()
+	w.unstored = 0
+	w.stepBegan = time.Now()
 	_, err, storeErr = w.fillSafely(pw, w.tail, end-w.tail)
 	if storeErr == nil {
 		storeErr = w.flush(pw, w.tail)
@@ -29,7 +30,8 @@ func (w *worker) fetchTail() (more bool, err *errcode.Error, storeErr error) {
 	w.Refetched("seek", w.unstored)
 	pw.Discard()
 	w.messages <- tailFetched{w}
-	w.part, w.tail = w.part+1, 0
+	w.part++
+	w.tail = 0
 	return whole && w.part <= w.last, err, storeErr
 }
 

@@ -68,7 +68,9 @@ func newWorker(s *session, id int, work assignment, resp *backend.Response) *wor
 }
 
 func (w *worker) use(resp *backend.Response) {
-	w.resp, w.left, w.gained = resp, 0, 0
+	w.resp = resp
+	w.left = 0
+	w.gained = 0
 	if resp != nil {
 		w.left = resp.Length
 	}
@@ -86,7 +88,8 @@ func (w *worker) work() {
 	}
 	if w.tail > 0 {
 		more, err, storeErr := w.fetchTail()
-		end.err, end.storeErr = err, storeErr
+		end.err = err
+		end.storeErr = storeErr
 		if !more {
 			return
 		}
@@ -94,7 +97,8 @@ func (w *worker) work() {
 	for {
 		more, err, storeErr := w.fetchPart()
 		if err != nil || storeErr != nil || !more {
-			end.err, end.storeErr = err, storeErr
+			end.err = err
+			end.storeErr = storeErr
 			return
 		}
 	}
@@ -132,7 +136,8 @@ func (w *worker) fetchPart() (more bool, err *errcode.Error, storeErr error) {
 		<-w.tokens
 		return false, nil, storeErr
 	}
-	w.unstored, w.stepBegan = 0, time.Now()
+	w.unstored = 0
+	w.stepBegan = time.Now()
 	w.at.Store(offset + pw.Len())
 	ended, err, storeErr := w.fillSafely(pw, offset, size)
 	if ended {
@@ -254,7 +259,8 @@ func (w *worker) open(offset int64) *errcode.Error {
 // openAt requests length bytes from offset on, of the content that the session fetches.
 func (s *session) openAt(ctx context.Context, offset, length int64) (*backend.Response, *errcode.Error) {
 	req := s.Request(offset, length)
-	req.Size, req.Validator = s.Gen.Plan.Size, s.Gen.Validator
+	req.Size = s.Gen.Plan.Size
+	req.Validator = s.Gen.Validator
 	resp, err := s.run.Open(ctx, s.Source, req)
 	if err != nil {
 		return nil, asError(err)

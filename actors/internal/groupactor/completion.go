@@ -66,7 +66,8 @@ type (
 func (l *completionLogic) Restore(ctx actor.Context, body []byte) error {
 	entity.StopTimers(l.timer, l.checkTimer)
 	l.checking = false // what an earlier instance counts is not reported any more
-	l.body, l.exists = &recordpb.CompletionGroup{}, body != nil
+	l.body = &recordpb.CompletionGroup{}
+	l.exists = body != nil
 	if !l.exists {
 		l.state = completion.State{}
 		return nil
@@ -78,7 +79,8 @@ func (l *completionLogic) Restore(ctx actor.Context, body []byte) error {
 	if err != nil {
 		return err
 	}
-	l.state, l.recorded = state, state.Phase
+	l.state = state
+	l.recorded = state.Phase
 	l.joined = &joinedMembers{pages: l.body.GetMemberPages(), recent: l.body.GetMembers(), inMarkers: !l.body.GetSealedMembers()}
 	l.report(completion.Recovered{})
 	if l.state.Phase.Ended() && time.Now().After(l.ExpiresAt(l.state.Finished)) {
@@ -89,7 +91,9 @@ func (l *completionLogic) Restore(ctx actor.Context, body []byte) error {
 
 func (l *completionLogic) Encode() (proto.Message, error) {
 	if l.state.Phase == completion.PhaseOpen || l.state.MembersUnread {
-		l.body.Members, l.body.MemberPages, l.body.SealedMembers = l.joined.recent, l.joined.pages, !l.joined.inMarkers
+		l.body.Members = l.joined.recent
+		l.body.MemberPages = l.joined.pages
+		l.body.SealedMembers = !l.joined.inMarkers
 	} else {
 		record.EncodeMembers(l.body, &l.state)
 	}
@@ -227,7 +231,10 @@ func (l *completionLogic) create(r *message.EntityRequest, to *actor.PID) *errco
 	state.Run = record.NewNonce()
 	entity.StopTimers(l.timer, l.checkTimer)
 	l.checking = false
-	l.state, l.exists, l.body, l.joined = state, true, &recordpb.CompletionGroup{}, &joinedMembers{}
+	l.state = state
+	l.exists = true
+	l.body = &recordpb.CompletionGroup{}
+	l.joined = &joinedMembers{}
 	l.Queue(removePages{})
 	l.queueEffects(effects)
 	l.Answer(to, func() proto.Message {

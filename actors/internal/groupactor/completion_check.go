@@ -25,7 +25,8 @@ func (l *completionLogic) checkMembers(ctx actor.Context) {
 		return
 	}
 	l.checking = true
-	open, failed := map[string]bool{}, map[string]bool{}
+	open := map[string]bool{}
+	failed := map[string]bool{}
 	for id, phase := range l.state.Members {
 		failed[id] = phase == transfer.PhaseFailed
 		if !phase.Terminal() {

@@ -137,7 +137,8 @@ func (l *completionLogic) askTask(ctx actor.Context, id string) {
 // adopt moves failed members to this group from its parent, the group that it retries, and retries
 // those members.
 func (l *completionLogic) adopt(ctx actor.Context, ids []string) {
-	report, id := l.Reporter(ctx), l.At.ID
+	report := l.Reporter(ctx)
+	id := l.At.ID
 	l.Go(ctx, func(c context.Context) any {
 		panics.ForEach(c, entity.ParallelRequests, ids, func(_ int, member string) {
 			var ev completion.Event = completion.Adopted{ID: member}

@@ -41,7 +41,8 @@ type (
 
 // savePage writes the recent members to a page; pending effects wait.
 func (l *completionLogic) savePage(ctx actor.Context) {
-	joined, ids := l.joined, l.joined.recent
+	joined := l.joined
+	ids := l.joined.recent
 	if l.state.Phase != completion.PhaseOpen || len(ids) < pageMembers {
 		return
 	}
@@ -61,7 +62,8 @@ func (l *completionLogic) onPageSaved(msg *pageSaved) {
 
 // readMembers reads the members that are not in the group's own record.
 func (l *completionLogic) readMembers(ctx actor.Context) {
-	pages, inMarkers := l.joined.pages, l.joined.inMarkers
+	pages := l.joined.pages
+	inMarkers := l.joined.inMarkers
 	l.Go(ctx, func(c context.Context) any {
 		if inMarkers {
 			ids, err := l.cfg.Records.ReadMarkers(c, l.At.ID)
@@ -80,7 +82,8 @@ func (l *completionLogic) readMembers(ctx actor.Context) {
 
 func (l *completionLogic) onMembersRead(msg *membersRead) {
 	if l.joined.inMarkers {
-		l.joined.recent, l.joined.inMarkers = msg.ids, false
+		l.joined.recent = msg.ids
+		l.joined.inMarkers = false
 	}
 	l.report(completion.MembersRead{IDs: msg.ids})
 }

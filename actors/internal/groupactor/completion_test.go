@@ -19,10 +19,16 @@ func TestCompletionPolicies(t *testing.T) {
 	}{
 		"all succeeded":     {func(s *completion.Spec) { s.Policy = completion.AllSucceeded }, 3, 0, completion.PhaseDone, 1},
 		"not all succeeded": {func(s *completion.Spec) { s.Policy = completion.AllSucceeded }, 3, 1, completion.PhaseFailed, 0},
-		"quorum":            {func(s *completion.Spec) { s.Policy, s.Quorum = completion.Quorum, 2 }, 2, 2, completion.PhaseDone, 1},
-		"no quorum":         {func(s *completion.Spec) { s.Policy, s.Quorum = completion.Quorum, 3 }, 2, 2, completion.PhaseFailed, 0},
-		"empty":             {func(*completion.Spec) {}, 0, 0, completion.PhaseDone, 1},
-		"all failed":        {func(*completion.Spec) {}, 0, 2, completion.PhaseDone, 1},
+		"quorum": {func(s *completion.Spec) {
+			s.Policy = completion.Quorum
+			s.Quorum = 2
+		}, 2, 2, completion.PhaseDone, 1},
+		"no quorum": {func(s *completion.Spec) {
+			s.Policy = completion.Quorum
+			s.Quorum = 3
+		}, 2, 2, completion.PhaseFailed, 0},
+		"empty":      {func(*completion.Spec) {}, 0, 0, completion.PhaseDone, 1},
+		"all failed": {func(*completion.Spec) {}, 0, 2, completion.PhaseDone, 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inBubble(t, func(f *fixture) {

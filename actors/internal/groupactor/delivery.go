@@ -94,7 +94,8 @@ func (d *Deliverer) sendWebhook(ctx context.Context, t *task.State, out *deliver
 	hook.Headers = tracing.Carry(hook.Headers, r.trace)
 	hook.Summary = hook.Summary || r.size > maxEvent
 	for how, again := hook, true; again; how, again = how.Fallback(out.Attempt.Status) {
-		event, err := webhook.Event{}, error(nil)
+		event := webhook.Event{}
+		err := error(nil)
 		if !how.Summary {
 			event, err = d.Actions.Finished(t.ID, t.Created, r.group, r.members)
 			how.Summary = len(event.Data) > maxEvent
@@ -123,20 +124,24 @@ func (d *Deliverer) send(ctx context.Context, to request.Webhook, how task.Hook,
 	delivery := webhook.Delivery{URL: to.URL, Secret: to.Secret, ID: namespace.Plain(event.ID), Headers: how.Headers, Timeout: how.Timeout}
 	if how.Format == task.Binary {
 		delivery.Headers = append(event.Headers(), delivery.Headers...)
-		delivery.ContentType, delivery.Body = webhook.JSONContentType, event.Data
+		delivery.ContentType = webhook.JSONContentType
+		delivery.Body = event.Data
 	} else {
 		body, err := event.Marshal()
 		if err != nil {
 			out.Attempt.Err = record.AsError(err)
 			return
 		}
-		delivery.ContentType, delivery.Body = webhook.EventContentType, body
+		delivery.ContentType = webhook.EventContentType
+		delivery.Body = body
 	}
 	if how.Format == task.JSON {
 		delivery.ContentType = webhook.JSONContentType
 	}
 	answer, err := d.Actions.Deliver(ctx, delivery)
-	out.Attempt.Status, out.Attempt.Output, out.Attempt.Err = answer.Status, string(answer.Body), nil
+	out.Attempt.Status = answer.Status
+	out.Attempt.Output = string(answer.Body)
+	out.Attempt.Err = nil
 	if err != nil {
 		out.Attempt.Err = record.AsError(err)
 	}
@@ -151,7 +156,10 @@ func (d *Deliverer) runCommand(ctx context.Context, t *task.State, out *delivery
 	}
 	run := func(ctx context.Context, stdin io.Reader) {
 		ran := d.Actions.Run(ctx, t.Spec.Command, stdin, t.ID, out.Number)
-		out.Attempt.Exit, out.Attempt.HasExit, out.Attempt.Output, out.Attempt.Err = ran.Exit, ran.HasExit, ran.Output, ran.Err
+		out.Attempt.Exit = ran.Exit
+		out.Attempt.HasExit = ran.HasExit
+		out.Attempt.Output = ran.Output
+		out.Attempt.Err = ran.Err
 	}
 	if t.OfSync() {
 		event, err := d.Actions.Notice(t.ID, t.Created, t)
@@ -169,7 +177,8 @@ func (d *Deliverer) runCommand(ctx context.Context, t *task.State, out *delivery
 		return
 	}
 	// A number that occurs nowhere else in the event serves as a placeholder for the members.
-	members, marker := r.members, fmt.Append(nil, rand.Uint64()|1<<63)
+	members := r.members
+	marker := fmt.Append(nil, rand.Uint64()|1<<63)
 	if r.size > maxEvent {
 		members = [][]byte{marker}
 	}
@@ -230,7 +239,8 @@ func (d *Deliverer) sendNotice(ctx context.Context, t *task.State, out *delivery
 			slog.String("completion_group", t.CompletionGroup), slog.String("transfer", t.Transfer))
 		return
 	}
-	to, ok := request.Webhook{}, false
+	to := request.Webhook{}
+	ok := false
 	if find := d.Actions.Channel; find != nil {
 		to, ok = find(t.Spec.Channel)
 	}

@@ -45,7 +45,8 @@ type CommandResult struct {
 // must not act. Each action calls busy when it starts, and calls the returned function when it
 // ends.
 func (o Actions) Guarded(check func(ctx context.Context, op, name string) error, busy func() (done func())) Actions {
-	deliver, run := o.Deliver, o.Run
+	deliver := o.Deliver
+	run := o.Run
 	if deliver != nil {
 		o.Deliver = func(ctx context.Context, d webhook.Delivery) (webhook.Answer, error) {
 			defer busy()()

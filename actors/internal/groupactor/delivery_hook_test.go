@@ -143,7 +143,8 @@ func TestLargeInput(t *testing.T) {
 type unpadded []byte
 
 func (u *unpadded) Write(p []byte) (int, error) {
-	first, last := bytes.IndexByte(p, ' '), bytes.LastIndexByte(p, ' ')
+	first := bytes.IndexByte(p, ' ')
+	last := bytes.LastIndexByte(p, ' ')
 	*u = append(append(*u, p[:max(first, 0)]...), p[last+1:]...)
 	return len(p), nil
 }

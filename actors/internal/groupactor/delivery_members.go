@@ -45,9 +45,16 @@ type report struct {
 // newReport returns a report of the group as it was when it fired, so that every delivery has the
 // same content.
 func newReport(c *Completion, taskID string) *report {
-	c.State.Phase, c.State.TaskID, c.State.Finished, c.State.Err, c.ETag = completion.PhaseTriggered, taskID, time.Time{}, nil, ""
+	c.State.Phase = completion.PhaseTriggered
+	c.State.TaskID = taskID
+	c.State.Finished = time.Time{}
+	c.State.Err = nil
+	c.ETag = ""
 	c.Task = &Task{State: task.State{ID: taskID, Phase: task.PhaseRunning}}
-	c.Completed, c.Failed, c.Canceled, c.WaitingOn = 0, 0, 0, nil
+	c.Completed = 0
+	c.Failed = 0
+	c.Canceled = 0
+	c.WaitingOn = nil
 	return &report{group: c}
 }
 

@@ -95,7 +95,8 @@ func (f *fixture) start() {
 	}}
 	f.lives++
 	f.host = entitytest.NewHost(f.T, faults.Records(f.store.Records), fmt.Sprint("life-", f.lives))
-	node, shared := cluster{f.host}, f.host.Config
+	node := cluster{f.host}
+	shared := f.host.Config
 	cfg := &groupactor.Config{
 		Config:  shared,
 		Cluster: node,

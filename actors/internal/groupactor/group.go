@@ -93,9 +93,14 @@ type (
 )
 
 func (l *groupLogic) Restore(ctx actor.Context, body []byte) error {
-	l.body, l.exists = &recordpb.Group{}, body != nil
-	l.members, l.reports, l.revoking = group.NewMembers(), map[string]memberReport{}, map[string]bool{}
-	l.complete, l.counting, l.planScheduled = false, false, false
+	l.body = &recordpb.Group{}
+	l.exists = body != nil
+	l.members = group.NewMembers()
+	l.reports = map[string]memberReport{}
+	l.revoking = map[string]bool{}
+	l.complete = false
+	l.counting = false
+	l.planScheduled = false
 	entity.StopTimers(l.timer)
 	l.timer = nil
 	if !l.exists {
@@ -167,7 +172,9 @@ func (l *groupLogic) create(ctx actor.Context, r *message.EntityRequest, to *act
 
 // begin creates the group.
 func (l *groupLogic) begin(ctx actor.Context, spec group.Spec) {
-	l.state, l.exists, l.body = group.New(spec, time.Now().UTC()), true, &recordpb.Group{}
+	l.state = group.New(spec, time.Now().UTC())
+	l.exists = true
+	l.body = &recordpb.Group{}
 	l.Queue(entity.Save{})
 	l.count(ctx)
 }
@@ -192,7 +199,8 @@ func (l *groupLogic) onMemberReport(ctx actor.Context, r *message.EntityRequest,
 		return nil
 	}
 	now := l.newReport(m.GetId())
-	now.source, now.sequence = m.GetSource(), m.GetSequence()
+	now.source = m.GetSource()
+	now.sequence = m.GetSequence()
 	now.granted = last.granted && !m.GetTurn()
 	l.put(message.DecodeMember(m), now)
 	if _, member := l.members.Get(m.GetId()); member && now.granted && last.source != m.GetSource() {
@@ -256,7 +264,8 @@ func groupMember(m *message.Member) group.Member {
 		}
 	default:
 		// The member may be running on a node that cannot be reached.
-		out.Status, out.Turn = group.Running, true
+		out.Status = group.Running
+		out.Turn = true
 	}
 	return out
 }

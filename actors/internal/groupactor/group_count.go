@@ -43,7 +43,8 @@ func (l *groupLogic) countLater(ctx actor.Context, after time.Duration) {
 	if l.timer != nil && !due.Before(l.due) {
 		return
 	}
-	l.timer, l.due = l.Reschedule(ctx, l.timer, after, &recount{}), due
+	l.timer = l.Reschedule(ctx, l.timer, after, &recount{})
+	l.due = due
 }
 
 func (l *groupLogic) Stopped(ctx actor.Context) {

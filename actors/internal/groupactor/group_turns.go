@@ -59,7 +59,8 @@ func (l *groupLogic) updateTurns(ctx actor.Context) {
 		m.Turn = true
 		l.members.Put(m)
 		h := l.newReport(id)
-		h.granted, h.confirmed = true, false
+		h.granted = true
+		h.confirmed = false
 		l.reports[id] = h
 	}
 	// Skip members that were already asked. Otherwise each member's response would repeat the
@@ -83,7 +84,8 @@ func (l *groupLogic) sendTurns(ctx actor.Context, ids []string, granted bool) {
 	if len(ids) == 0 {
 		return
 	}
-	name, report := l.At.ID, l.Reporter(ctx)
+	name := l.At.ID
+	report := l.Reporter(ctx)
 	l.Go(ctx, func(c context.Context) any {
 		panics.ForEach(c, entity.ParallelRequests, ids, func(_ int, id string) {
 			c, cancel := context.WithTimeout(c, entity.AskTimeout)

@@ -19,7 +19,8 @@ func (l *groupLogic) shown() *clusterpb.GroupState {
 	body.Places = nil
 	out := &clusterpb.GroupState{Group: body, Etag: l.ETag(), Total: int32(l.members.Len())}
 	counts := l.members.Count()
-	out.Running, out.Paused = int32(counts[group.Running]), int32(counts[group.Paused])
+	out.Running = int32(counts[group.Running])
+	out.Paused = int32(counts[group.Paused])
 	out.Queued = int32(counts[group.Waiting] + counts[group.Delayed])
 	out.Order = l.members.Order(l.state, maxOrderShown)
 	return out

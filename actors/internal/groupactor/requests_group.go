@@ -64,7 +64,9 @@ func (s *Requests) checkQuota(ctx context.Context, name string) error {
 	}
 	if len(ids) >= maxGroups {
 		e := errcode.Errorf(errcode.Quota, "there are %d transfer groups already; remove some", maxGroups)
-		e.Op, e.Subject, e.Field = "create group", name, "name"
+		e.Op = "create group"
+		e.Subject = name
+		e.Field = "name"
 		return e
 	}
 	return nil

@@ -19,7 +19,8 @@ const overloadedDelay = 400 * time.Millisecond
 
 // Join adds a transfer to a completion group.
 func Join(ctx context.Context, through entity.Requester, completion, id string) *errcode.Error {
-	to, call := record.Address{Kind: record.KindCompletion, ID: completion}, &clusterpb.MemberCall{Id: id}
+	to := record.Address{Kind: record.KindCompletion, ID: completion}
+	call := &clusterpb.MemberCall{Id: id}
 	for {
 		err := entity.Ask(ctx, through, to, message.OpJoin, call, nil)
 		if err == nil {

@@ -38,7 +38,8 @@ type (
 
 func (l *taskLogic) Restore(ctx actor.Context, body []byte) error {
 	entity.StopTimers(l.timer)
-	l.body, l.exists = &recordpb.Task{}, body != nil
+	l.body = &recordpb.Task{}
+	l.exists = body != nil
 	if !l.exists {
 		return nil
 	}
@@ -155,8 +156,10 @@ func (l *taskLogic) create(r *message.EntityRequest, to *actor.PID) *errcode.Err
 		return record.Quarantined(l.At.ID, err)
 	}
 	l.state = task.New(l.At.ID, state.Spec, time.Now().UTC())
-	l.state.CompletionGroup, l.state.Transfer = state.CompletionGroup, state.Transfer
-	l.exists, l.body = true, &recordpb.Task{}
+	l.state.CompletionGroup = state.CompletionGroup
+	l.state.Transfer = state.Transfer
+	l.exists = true
+	l.body = &recordpb.Task{}
 	l.Queue(entity.Save{})
 	l.Answer(to, nil)
 	l.Queue(taskDue{})

@@ -20,10 +20,13 @@ func TestEnded(t *testing.T) {
 		change func(*transfer.State)
 		want   bool
 	}{
-		"completed":           {func(*transfer.State) {}, true},
-		"failed":              {func(s *transfer.State) { s.Phase = transfer.PhaseFailed }, true},
-		"canceled":            {func(s *transfer.State) { s.Phase = transfer.PhaseCanceled }, true},
-		"retried":             {func(s *transfer.State) { s.Phase, s.Finished = transfer.PhaseQueued, time.Time{} }, false},
+		"completed": {func(*transfer.State) {}, true},
+		"failed":    {func(s *transfer.State) { s.Phase = transfer.PhaseFailed }, true},
+		"canceled":  {func(s *transfer.State) { s.Phase = transfer.PhaseCanceled }, true},
+		"retried": {func(s *transfer.State) {
+			s.Phase = transfer.PhaseQueued
+			s.Finished = time.Time{}
+		}, false},
 		"an upload":           {func(s *transfer.State) { s.Spec.Direction = request.Upload }, false},
 		"in a group":          {func(s *transfer.State) { s.Spec.Group = "g" }, false},
 		"in a completion":     {func(s *transfer.State) { s.Spec.CompletionGroup = "g" }, false},

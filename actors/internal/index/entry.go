@@ -171,16 +171,20 @@ func (e *Entry) Requeue() {
 func (e *Entry) Pause() {
 	if e.WantsSlot {
 		e.SetPhase(transfer.PhasePaused)
-		e.WantsSlot, e.Turn = false, false
+		e.WantsSlot = false
+		e.Turn = false
 	}
-	e.WakeAt, e.AwaitsClient = time.Time{}, false
+	e.WakeAt = time.Time{}
+	e.AwaitsClient = false
 }
 
 // Fail marks a transfer as failed and in need of a user's attention.
 func (e *Entry) Fail(why errcode.Code) {
 	c := e.common.Value()
-	c.Status, c.attention = transfer.PhaseFailed.Status(), why
-	e.common, e.WantsSlot = unique.Make(c), false
+	c.Status = transfer.PhaseFailed.Status()
+	c.attention = why
+	e.common = unique.Make(c)
+	e.WantsSlot = false
 }
 
 // FaultyEntry returns the entry for a transfer with an invalid record.

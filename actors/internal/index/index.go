@@ -229,7 +229,8 @@ func (x *Index) SomeRunning(limit int) []string {
 func (x *Index) Counts(ns string) (transfers, attention map[string]int32) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	transfers, attention = map[string]int32{}, map[string]int32{}
+	transfers = map[string]int32{}
+	attention = map[string]int32{}
 	for _, k := range x.ordered.Kinds() {
 		if ns == "" || ns == k.Namespace {
 			transfers[k.Status] += int32(x.ordered.count(k))

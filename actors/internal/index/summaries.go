@@ -203,9 +203,13 @@ func (x *Summaries) takeChanged(page int, prune bool) map[int][]Summary {
 	defer x.mu.Unlock()
 	first := page * record.PageShards
 	shards := x.shards[first : first+record.PageShards]
-	total, unwritten, outdated := 0, 0, false
+	total := 0
+	unwritten := 0
+	outdated := false
 	for _, s := range shards {
-		total, unwritten, outdated = total+len(s.all), unwritten+s.unwritten, outdated || s.outdated
+		total += len(s.all)
+		unwritten += s.unwritten
+		outdated = outdated || s.outdated
 	}
 	if unwritten < max(minUnwritten, total/unwrittenShare) && !(prune && outdated) {
 		return nil
@@ -214,7 +218,8 @@ func (x *Summaries) takeChanged(page int, prune bool) map[int][]Summary {
 	for i := range shards {
 		if s := &shards[i]; s.unwritten > 0 || s.outdated {
 			changed[first+i] = slices.Collect(maps.Values(s.all))
-			s.unwritten, s.outdated = 0, false
+			s.unwritten = 0
+			s.outdated = false
 		}
 	}
 	return changed

@@ -86,10 +86,20 @@ func (s *Summary) encode() *recordpb.EndedRecord {
 	m := &recordpb.EndedRecord{Kind: string(s.At.Kind), Id: s.At.ID, Version: s.version, Finished: s.finished}
 	if e := s.Entry; e != nil {
 		c := e.common.Value()
-		m.Status, m.Direction, m.Priority, m.Host = c.Status, string(c.Direction), string(c.priority), c.host
-		m.Group, m.CompletionGroup, m.Attention, m.Labels = c.group, c.completionGroup, string(c.attention), c.labels
-		m.Created, m.Size, m.Destination, m.Urls = e.created, e.size, e.Destination, e.urls
-		m.Acknowledged, m.Joined = e.acknowledged, e.Joined
+		m.Status = c.Status
+		m.Direction = string(c.Direction)
+		m.Priority = string(c.priority)
+		m.Host = c.host
+		m.Group = c.group
+		m.CompletionGroup = c.completionGroup
+		m.Attention = string(c.attention)
+		m.Labels = c.labels
+		m.Created = e.created
+		m.Size = e.size
+		m.Destination = e.Destination
+		m.Urls = e.urls
+		m.Acknowledged = e.acknowledged
+		m.Joined = e.Joined
 	}
 	return m
 }

@@ -16,7 +16,8 @@ import (
 func TestFilters(t *testing.T) {
 	random := rand.New(rand.NewPCG(seedtest.Seed(), 2))
 	oneOf := func(values ...string) string { return values[random.IntN(len(values))] }
-	x, all := NewIndex(nil), make([]*Entry, 500)
+	x := NewIndex(nil)
+	all := make([]*Entry, 500)
 	for range 3000 {
 		n := random.IntN(len(all))
 		all[n] = new(EntryOf(&transfer.State{

@@ -105,13 +105,15 @@ func (in *Inspector) readChecksums(ctx context.Context, spec *request.Spec, etag
 	if err != nil {
 		return nil
 	}
-	body, info := resp.Body, resp.File
+	body := resp.Body
+	info := resp.File
 	defer func() { _ = body.Close() }()
 	var algorithms []string
 	for _, c := range declared {
 		algorithms = append(algorithms, c.Algorithm)
 	}
-	crc, digester := crc64nvme.New(), content.NewDigester(algorithms...)
+	crc := crc64nvme.New()
+	digester := content.NewDigester(algorithms...)
 	for both := io.MultiWriter(crc, digester); err == nil && info.ETag == etag && ctx.Err() == nil; {
 		_, err = io.CopyN(both, body, backend.StreamBuffer)
 	}

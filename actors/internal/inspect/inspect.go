@@ -69,7 +69,8 @@ func (in *Inspector) inspect(ctx context.Context, spec request.Spec, known conte
 // isKnown reports whether resp has the version that known identifies by entity tag and date. The
 // caller's copy is assumed to be intact, and the time when it was fetched is unknown.
 func isKnown(known content.Validator, resp *backend.Response) bool {
-	known.Date, known.Encoding = resp.Validator.Date, resp.Validator.Encoding
+	known.Date = resp.Validator.Date
+	known.Encoding = resp.Validator.Encoding
 	source := &current.Source{Validator: resp.Validator, Size: resp.Size}
 	remembered := &current.Remembered{Source: current.Source{Validator: known, Size: content.UnknownSize}}
 	return current.Compare(source, current.Destination{Hidden: true}, remembered, current.Policy{TrustHidden: true}) == current.Unchanged

@@ -83,7 +83,8 @@ func (q *Quota) reserve(ctx context.Context, id string) (done func(), err error)
 	q.Meter.QuotaExceeded(ns)
 	e := errcode.Errorf(errcode.Quota,
 		"the namespace %s has reached its limit of waiting transfers (--max-queued %d); try again when some have started", ns, settings.MaxQueued)
-	e.Op, e.Subject = "create transfer", namespace.Plain(id)
+	e.Op = "create transfer"
+	e.Subject = namespace.Plain(id)
 	return nil, e
 }
 
@@ -128,10 +129,12 @@ func (b *backlog) done() {
 // estimate recounts the waiting transfers. Transfers that are created meanwhile may be counted
 // twice.
 func (b *backlog) estimate(count func() (int, error)) error {
-	began, inProgress := time.Now(), int(b.inProgress.Load())
+	began := time.Now()
+	inProgress := int(b.inProgress.Load())
 	n, err := count()
 	if err == nil {
-		b.waiting, b.counted = n+inProgress, began
+		b.waiting = n + inProgress
+		b.counted = began
 	}
 	return err
 }

@@ -29,9 +29,14 @@ func (in *Intake) NewRequest(spec request.Spec, start bool) *message.Create {
 	now := time.Now().UTC()
 	msg := &message.Create{ID: spec.ID}
 	t := &msg.State
-	t.Spec, t.Nonce, t.Phase, t.Created, t.Updated = spec, in.newNonce(&spec), transfer.PhaseIdle, now, now
+	t.Spec = spec
+	t.Nonce = in.newNonce(&spec)
+	t.Phase = transfer.PhaseIdle
+	t.Created = now
+	t.Updated = now
 	if start {
-		t.Phase, t.Queued = transfer.PhaseQueued, now
+		t.Phase = transfer.PhaseQueued
+		t.Queued = now
 	}
 	return msg
 }

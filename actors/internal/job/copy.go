@@ -34,8 +34,11 @@ func (t *job) sourceRequest() backend.Request {
 
 // openSource opens the source. The run keeps the response for the first reader of the content.
 func (t *job) openSource(ctx actor.Context, e transfer.Open) {
-	run, source, spool := t.run, t.cfg.Stores.Source(&t.state.Spec), t.cfg.Spool.URLFor(&t.state)
-	req, page := t.sourceRequest(), t.pageCheck(e.URL)
+	run := t.run
+	source := t.cfg.Stores.Source(&t.state.Spec)
+	spool := t.cfg.Spool.URLFor(&t.state)
+	req := t.sourceRequest()
+	page := t.pageCheck(e.URL)
 	req.Whole = e.Whole
 	if spec := t.state.Spec; spec.Replaces() && spec.Destination.Scheme().ServesFiles() {
 		page.upload = &spec
@@ -60,7 +63,9 @@ func (t *job) openSource(ctx actor.Context, e transfer.Open) {
 
 // spoolSource stores the body of the response that the run has kept.
 func (t *job) spoolSource(ctx actor.Context) {
-	run, spooled, received := t.run, t.cfg.Spool.CopyOf(&t.state), t.received()
+	run := t.run
+	spooled := t.cfg.Spool.CopyOf(&t.state)
+	received := t.received()
 	t.runWork(ctx, func(c context.Context) transfer.Event {
 		resp := run.Take()
 		if resp == nil {
@@ -125,6 +130,7 @@ func (t *job) copySource(run *fetch.Run) send.Source {
 		}
 	}
 	req := t.sourceRequest()
-	req.Size, req.Validator = s.Spec.ContentSize(), s.Gen.Validator
+	req.Size = s.Spec.ContentSize()
+	req.Validator = s.Gen.Validator
 	return &send.Remote{Backend: t.cfg.Stores.Source(&s.Spec), Request: req, Run: run, Received: t.received()}
 }

@@ -99,8 +99,11 @@ func (t *job) persist(ctx actor.Context, releasing bool) {
 	if err != nil {
 		panic(err)
 	}
-	key, version, phase := t.rec.Key, t.rec.Version, t.state.Phase
-	syncParts, dropSource := t.syncParts(ctx), t.dropSource()
+	key := t.rec.Key
+	version := t.rec.Version
+	phase := t.state.Phase
+	syncParts := t.syncParts(ctx)
+	dropSource := t.dropSource()
 	priority := t.writePriority(releasing)
 	t.Await(ctx, func(c context.Context) any {
 		syncParts(c)
@@ -140,7 +143,8 @@ func (t *job) syncParts(ctx actor.Context) func(context.Context) {
 	if !t.partsKnown || t.state.Phase.Terminal() || t.state.Phase == transfer.PhaseCompleting || up == (transfer.UploadRef{}) || t.state.Gen.Ledger.Bytes() == 0 {
 		return func(context.Context) {}
 	}
-	store, report := t.store(), t.Reporter(ctx)
+	store := t.store()
+	report := t.Reporter(ctx)
 	return func(c context.Context) {
 		err := store.Sync(c, backend.Upload(up))
 		if kind := storage.KindOf(err); kind == backend.ErrPartLost || kind == storage.ErrFull {
@@ -188,7 +192,8 @@ func (t *job) workContext() context.Context {
 
 // runWork runs I/O whose result is an event of the current run.
 func (t *job) runWork(ctx actor.Context, work func(context.Context) transfer.Event) {
-	run, workContext := t.run, t.workContext()
+	run := t.run
+	workContext := t.workContext()
 	done := run.Begin()
 	t.Go(ctx, func(context.Context) any {
 		defer done()
@@ -211,7 +216,9 @@ func (t *job) open(ctx actor.Context, e transfer.Open) {
 	if e.Offset > 0 && !t.state.Spec.HasChecksum() { // else the digest decides whether the answer belongs to what is stored
 		req.Validator = t.state.Gen.Validator
 	}
-	body, first, page := t.storedBody(), t.firstBytes(), t.pageCheck(e.URL)
+	body := t.storedBody()
+	first := t.firstBytes()
+	page := t.pageCheck(e.URL)
 	source := t.share(ctx)
 	t.runWork(ctx, func(c context.Context) transfer.Event {
 		body.sendWith(c, &req)
@@ -236,9 +243,11 @@ func (t *job) open(ctx actor.Context, e transfer.Open) {
 
 // checkSource asks whether the source still has the version of the stored bytes.
 func (t *job) checkSource(ctx actor.Context) {
-	run, source := t.run, t.cfg.Stores.Source(&t.state.Spec)
+	run := t.run
+	source := t.cfg.Stores.Source(&t.state.Spec)
 	req := RequestFor(&t.state, t.state.Server().URL(), 0, 0)
-	req.Size, req.Validator = t.state.Gen.Plan.Size, t.state.Gen.Validator
+	req.Size = t.state.Gen.Plan.Size
+	req.Validator = t.state.Gen.Validator
 	t.runWork(ctx, func(c context.Context) transfer.Event {
 		resp, err := run.Open(c, source, req)
 		if err == nil {
@@ -283,7 +292,8 @@ func (t *job) begin(ctx actor.Context, e transfer.Begin) {
 	}
 	do := t.runWork
 	if t.state.Phase.Terminal() { // it is looked for, to be removed
-		do, store = t.cleanUp, t.cfg.Stores.ForRemoval(&t.state.Spec)
+		do = t.cleanUp
+		store = t.cfg.Stores.ForRemoval(&t.state.Spec)
 	}
 	do(ctx, func(c context.Context) transfer.Event {
 		up, err := store.Begin(c, at, opts)
@@ -304,7 +314,8 @@ func objectHeader(spec *request.Spec) http.Header {
 }
 
 func (t *job) listParts(ctx actor.Context, e transfer.ListParts) {
-	store, recorded := t.store(), t.state.Gen.Ledger.Parts()
+	store := t.store()
+	recorded := t.state.Gen.Ledger.Parts()
 	t.runWork(ctx, func(c context.Context) transfer.Event {
 		found, err := store.ListParts(c, backend.Upload(e.Upload))
 		if errors.Is(err, backend.ErrNotPermitted) {
@@ -323,7 +334,9 @@ func (t *job) listParts(ctx actor.Context, e transfer.ListParts) {
 }
 
 func (t *job) digest(ctx actor.Context, e transfer.Digest) {
-	store, size, digests := t.store(), t.state.Gen.Plan.Size, t.state.Digests()
+	store := t.store()
+	size := t.state.Gen.Plan.Size
+	digests := t.state.Digests()
 	t.runWork(ctx, func(c context.Context) transfer.Event {
 		body, err := store.ReadBack(c, backend.Upload(e.Upload), size)
 		if err != nil {
@@ -359,7 +372,9 @@ func (t *job) complete(ctx actor.Context, e transfer.Complete) {
 		parts[i] = backend.Part(p)
 		opts.CRC64 = backend.CombineCRC64(opts.CRC64, p.CRC64, p.Size)
 	}
-	mismatch, held, at := t.state.CompareCRC64(opts.CRC64), t.held, backend.At(t.state.Spec.Destination.URL())
+	mismatch := t.state.CompareCRC64(opts.CRC64)
+	held := t.held
+	at := backend.At(t.state.Spec.Destination.URL())
 	t.runWork(ctx, func(c context.Context) transfer.Event {
 		if mismatch != nil {
 			return transfer.StoreFailed{Err: mismatch}
@@ -385,15 +400,19 @@ func (t *job) fetch(ctx actor.Context) {
 		t.receive(ctx)
 		return
 	}
-	run, report := t.run, t.Reporter(ctx)
-	state, host := &t.state, t.state.Server().Host()
-	gen, req := state.Gen, RequestFor(state, state.Server().URL(), 0, content.UnknownSize)
+	run := t.run
+	report := t.Reporter(ctx)
+	state := &t.state
+	host := t.state.Server().Host()
+	gen := state.Gen
+	req := RequestFor(state, state.Server().URL(), 0, content.UnknownSize)
 	gen.Ledger = state.Gen.Ledger.Clone()
 	cfg := fetch.Config{
 		Gen: gen,
 		Request: func(offset, length int64) backend.Request {
 			part := req
-			part.Offset, part.Length = offset, length
+			part.Offset = offset
+			part.Length = length
 			return part
 		},
 		Source: t.source, Store: t.store(),
@@ -407,7 +426,8 @@ func (t *job) fetch(ctx actor.Context) {
 		Refetched:   t.cfg.Meter.Refetched,
 	}
 	if state.Spec.RandomAccess {
-		cfg.Readers, cfg.ID = t.cfg.Readers, t.ID
+		cfg.Readers = t.cfg.Readers
+		cfg.ID = t.ID
 		cfg.Serving = func() { report(&readable{}) }
 	}
 	done := run.Begin()

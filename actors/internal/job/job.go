@@ -186,7 +186,8 @@ func (t *job) Load(ctx actor.Context) {
 		t.onLoaded(ctx, &recordLoaded{rec: given.Record, state: &given.Snapshot.State})
 		return
 	}
-	rec, priority := t.Read, storage.PriorityNormal
+	rec := t.Read
+	priority := storage.PriorityNormal
 	t.Read = nil
 	if t.Interrupted {
 		priority = storage.PriorityHandover
@@ -335,12 +336,14 @@ func endsWithRun(e any) bool {
 // apply applies an event. It is the only place where the state changes.
 func (t *job) apply(ctx actor.Context, ev transfer.Event) *errcode.Error {
 	c := transfer.Context{Now: time.Now(), Random: t.cfg.Random(), Node: t.cfg.Self.Node, OnWire: t.run.TakeOnWire()}
-	stored, restarts := t.state.Gen.Ledger.Bytes(), t.state.Restarts
+	stored := t.state.Gen.Ledger.Bytes()
+	restarts := t.state.Restarts
 	if t.previous == nil {
 		t.previous = &transfer.State{}
 	}
 	*t.previous = t.state
-	state, before := &t.state, t.previous
+	state := &t.state
+	before := t.previous
 	effects, err := state.Apply(ev, c)
 	if state.Phase.Terminal() && !before.Phase.Terminal() {
 		t.keepVisible()

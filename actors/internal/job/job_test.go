@@ -140,7 +140,8 @@ func TestLogTellsWhatBecameOfATransfer(t *testing.T) {
 // TestMeterHearsOfHostsThatThrottle: the first response asks for a pause.
 func TestMeterHearsOfHostsThatThrottle(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		source, m := actorstest.NewSource(2*partSize), &meter{}
+		source := actorstest.NewSource(2 * partSize)
+		m := &meter{}
 		source.Script = func(request int, _ backend.Request) actorstest.Answer {
 			if request == 1 {
 				return actorstest.Answer{Err: &errcode.Error{Code: errcode.StatusRetry, Status: 429, RetryAfter: 10 * time.Second}}

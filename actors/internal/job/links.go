@@ -40,7 +40,8 @@ func (t *job) decide() link.Decision {
 
 // decide returns whether a transfer may run on this node.
 func (c *Config) decide(s *transfer.State) link.Decision {
-	spec, now := &s.Spec, c.Links.Now()
+	spec := &s.Spec
+	now := c.Links.Now()
 	if c.Shortage != nil {
 		if why := c.Shortage(spec); why != "" {
 			return link.Decision{Pause: transfer.PauseSystemPolicy, Message: why}

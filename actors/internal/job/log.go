@@ -98,12 +98,14 @@ func EndOf(s *transfer.State, done int64) End {
 // ReportEnd logs and counts a recorded end.
 func (c *Config) ReportEnd(e End) {
 	c.Meter.Ended(e)
-	level, message := slog.LevelInfo, "transfer completed"
+	level := slog.LevelInfo
+	message := "transfer completed"
 	switch e.Phase {
 	case transfer.PhaseCanceled:
 		message = "transfer canceled"
 	case transfer.PhaseFailed:
-		level, message = slog.LevelWarn, "transfer failed"
+		level = slog.LevelWarn
+		message = "transfer failed"
 	}
 	if !c.Logger.Enabled(context.Background(), level) {
 		return

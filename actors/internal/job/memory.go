@@ -21,8 +21,11 @@ import (
 func (t *job) receive(ctx actor.Context) {
 	t.held.drop()
 	t.held = &heldFile{}
-	run, held, memory := t.run, t.held, t.cfg.Memory.Share(t.ID)
-	size, digests := t.state.Gen.Plan.Size, t.state.Digests()
+	run := t.run
+	held := t.held
+	memory := t.cfg.Memory.Share(t.ID)
+	size := t.state.Gen.Plan.Size
+	digests := t.state.Digests()
 	host := t.state.Server().Host()
 	t.runWork(ctx, func(c context.Context) transfer.Event {
 		body, err := run.Receive(size, func(n int64) { t.cfg.Meter.Received(t.namespace(), host, n) })
@@ -42,7 +45,8 @@ func (t *job) receive(ctx actor.Context) {
 		if len(digests) > 0 {
 			h := content.NewDigester(digests...)
 			_, _ = h.Write(file.Bytes()) // never fails
-			ev.Hashed, ev.HashedBytes = h.State(), size
+			ev.Hashed = h.State()
+			ev.HashedBytes = size
 		}
 		held.keep(file)
 		return ev

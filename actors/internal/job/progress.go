@@ -34,7 +34,8 @@ type firstResponse struct {
 // reportProgress tells admission how a transfer with a slot is doing, once its server has responded
 // or accepted bytes.
 func (t *job) reportProgress(ctx actor.Context, responded bool) {
-	s, now := &t.state, time.Now()
+	s := &t.state
+	now := time.Now()
 	if s.Phase.Status() != string(transfer.PhaseRunning) || t.syncing {
 		return
 	}
@@ -52,7 +53,8 @@ func (t *job) reportProgress(ctx actor.Context, responded bool) {
 		}
 		// On average, the parts in flight are half complete.
 		p.Resumable = s.Traits.ReadBack || (s.Gen.Ledger.Count() > 0 && timeFor(2*t.run.InFlight()) <= maxPartTime)
-		p.Left, p.Connections = timeFor(p.Remaining), t.usefulConnections()
+		p.Left = timeFor(p.Remaining)
+		p.Connections = t.usefulConnections()
 	}
 	ctx.Send(t.cfg.Admission, p)
 }

@@ -25,7 +25,9 @@ type (
 
 // removeRecord deletes the record, as the last effect of a transfer.
 func (t *job) removeRecord(ctx actor.Context) {
-	key, version, remove := t.rec.Key, t.rec.Version, t.spoolRemover()
+	key := t.rec.Key
+	version := t.rec.Version
+	remove := t.spoolRemover()
 	t.Await(ctx, func(c context.Context) any {
 		err := t.removeSpooled(c, remove)
 		if err == nil {

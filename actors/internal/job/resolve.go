@@ -47,7 +47,8 @@ func (t *job) resolve(ctx actor.Context) {
 	if err != nil {
 		panic(err) // its data is JSON
 	}
-	resolver, spec := t.cfg.Resolver, &t.state.Spec
+	resolver := t.cfg.Resolver
+	spec := &t.state.Spec
 	question := webhook.Delivery{
 		URL: spec.Resolver.URL, Secret: spec.Resolver.Secret, ID: namespace.Plain(id), Headers: tracing.Carry(nil, spec.Traceparent), Body: body,
 	}
@@ -76,7 +77,8 @@ func questionID(s *transfer.State) string {
 func questionOf(s *transfer.State, id string) webhook.Event {
 	data := questionData{ID: namespace.Plain(s.Spec.ID), Source: place.RedactURL(s.Server().URL()), Deadline: s.AttentionDeadline.UTC()}
 	if s.Err != nil {
-		data.Status, data.Code = s.Err.Status, string(s.Err.Code)
+		data.Status = s.Err.Status
+		data.Code = string(s.Err.Code)
 	}
 	raw, err := json.Marshal(data)
 	if err != nil {

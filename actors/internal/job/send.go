@@ -84,7 +84,8 @@ func (t *job) withSender(ctx actor.Context, server backend.StreamWriter, work fu
 		t.unsentRun = t.run
 		return
 	}
-	run, reporter := t.run, t.Reporter(ctx)
+	run := t.run
+	reporter := t.Reporter(ctx)
 	report := func(ev transfer.Event) { reporter(&eventReported{run: run, event: ev}) }
 	sender := send.NewSender(server, run, t.content(run), t.upload(), report)
 	if sum, known := t.state.ExpectedCRC64(); known {
@@ -102,7 +103,8 @@ func (t *job) withSender(ctx actor.Context, server backend.StreamWriter, work fu
 }
 
 func (t *job) content(run *fetch.Run) *send.Content {
-	spec, host := &t.state.Spec, t.state.Server().Host()
+	spec := &t.state.Spec
+	host := t.state.Server().Host()
 	sourceOf := func(s request.Segment) send.Source {
 		if spec.BetweenServers() {
 			return t.copySource(run)

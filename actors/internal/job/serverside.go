@@ -31,7 +31,9 @@ func (t *job) describeSource(ctx actor.Context, e transfer.Open) bool {
 	if !t.state.WantsServerSide() || (t.copier() == nil && !t.state.Gen.ServerSide) {
 		return false
 	}
-	run, source, req := t.run, t.cfg.Stores.Source(&t.state.Spec), RequestFor(&t.state, e.URL, 0, 0)
+	run := t.run
+	source := t.cfg.Stores.Source(&t.state.Spec)
+	req := RequestFor(&t.state, e.URL, 0, 0)
 	t.runWork(ctx, func(c context.Context) transfer.Event {
 		resp, err := run.Open(c, source, req)
 		if err != nil {
@@ -50,9 +52,12 @@ func (t *job) describeSource(ctx actor.Context, e transfer.Open) bool {
 
 // copyParts has the server copy the missing parts.
 func (t *job) copyParts(ctx actor.Context) {
-	run, reporter, server := t.run, t.Reporter(ctx), t.copier()
+	run := t.run
+	reporter := t.Reporter(ctx)
+	server := t.copier()
 	from := backend.CopySource{URL: t.state.Spec.Source.URL(), ETag: content.BareTag(t.state.Gen.Validator.ETag)}
-	gen, connections := t.state.Gen, t.state.MaxConnections()
+	gen := t.state.Gen
+	connections := t.state.MaxConnections()
 	gen.Ledger = gen.Ledger.Clone()
 	report := func(ev transfer.Event) { reporter(&eventReported{run: run, event: ev}) }
 	copyPart := func(c context.Context, part backend.Part) (string, error) {

@@ -24,7 +24,8 @@ func (t *job) share(ctx actor.Context) backend.Opener {
 		t.copying = false
 		ctx.Send(t.cfg.Admission, &admission.NeedsHost{ID: t.ID, Needs: true})
 	}
-	run, report := t.run, t.Reporter(ctx)
+	run := t.run
+	report := t.Reporter(ctx)
 	t.source = t.cfg.Share(&t.state, t.source, func(copies bool) {
 		report(&copyingChanged{run: run, copies: copies})
 	})

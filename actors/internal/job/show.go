@@ -37,7 +37,8 @@ func (t *job) visibleState() *transfer.State {
 
 // keepVisible preserves the state from before the transfer ended, until the end is recorded.
 func (t *job) keepVisible() {
-	t.beforeEnd, t.previous = t.previous, nil
+	t.beforeEnd = t.previous
+	t.previous = nil
 	if t.reported == (outline{}) {
 		t.reported = outlineOf(t.beforeEnd) // as the record says
 	}

@@ -55,7 +55,8 @@ func (t *job) reportBusyHost(ctx actor.Context, ev transfer.Event) {
 	if err == nil {
 		return
 	}
-	host, wait := t.state.Server().Host(), min(err.RetryAfter, maxHostBusy)
+	host := t.state.Server().Host()
+	wait := min(err.RetryAfter, maxHostBusy)
 	t.cfg.Meter.HostFailed(host, wait)
 	if wait > 0 {
 		ctx.Send(t.cfg.Admission, &admission.HostBusy{Host: host, Until: time.Now().Add(wait)})

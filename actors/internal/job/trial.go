@@ -58,7 +58,8 @@ func (t *job) awaitTrial(ctx actor.Context) bool {
 		delay = 0 // the crashes are proven
 	}
 	c, end := context.WithCancel(t.Scope)
-	next, report := &trial{end: end}, t.Reporter(ctx)
+	next := &trial{end: end}
+	report := t.Reporter(ctx)
 	t.trial = next
 	t.Go(ctx, func(context.Context) any {
 		if retry.Sleep(c, delay) != nil {

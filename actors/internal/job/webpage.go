@@ -50,7 +50,8 @@ func (p *pageCheck) judge(ctx context.Context, resp *backend.Response, opened tr
 	case err != nil:
 		return transfer.OpenFailed{Err: backend.AsError(err)}
 	}
-	opened.Page, opened.PageErr = page.Verdict, page.Cause
+	opened.Page = page.Verdict
+	opened.PageErr = page.Cause
 	return opened
 }
 

@@ -135,7 +135,8 @@ func TestListFromRecords(t *testing.T) {
 			t.Fatal(err)
 		}
 		var mu sync.Mutex
-		atOnce, most := map[time.Time]int{}, 0
+		atOnce := map[time.Time]int{}
+		most := 0
 		records.Records = (&storagetest.Faults{Hook: func(storagetest.Call) storagetest.Fault {
 			mu.Lock()
 			defer mu.Unlock()
@@ -171,7 +172,8 @@ func TestListWithoutStore(t *testing.T) {
 					}
 					return storagetest.Fault{}
 				}}).Records(records.Records)
-				c, began := newCluster(0), time.Now()
+				c := newCluster(0)
+				began := time.Now()
 				c.silent = true
 				_, err := c.lists(records).List(t.Context(), index.Query{Limit: 1})
 				if !errors.Is(err, &errcode.Error{Code: errcode.StoreUnavailable}) {

@@ -85,7 +85,8 @@ func (l *Lister) storedIDs(ctx context.Context, shards []int, q *index.Query) (i
 	if l.cfg.Summarized {
 		summaries = index.NewSummaries(l.cfg.Records)
 	}
-	contentsOf, listings := summaries.Read(ctx, shards), make(chan map[int][]storage.Listed)
+	contentsOf := summaries.Read(ctx, shards)
+	listings := make(chan map[int][]storage.Listed)
 	listed := panics.Start(ctx, func() error {
 		defer close(listings)
 		l.cfg.Records.EachShard(ctx, shards, func(found map[int][]storage.Listed) { listings <- found })
@@ -127,7 +128,8 @@ func (l *Lister) readStored(ctx context.Context, id string) (snap *record.Snapsh
 			err = record.Quarantined(id, fmt.Errorf("%v", cause))
 		}
 		if err != nil && err.Code == errcode.Quarantined {
-			snap, err = record.Unusable(id, err), nil
+			snap = record.Unusable(id, err)
+			err = nil
 			snap.State.Spec.Direction = request.Download
 		}
 	}()

@@ -59,7 +59,8 @@ func (l *Lister) Summary(ctx context.Context) (Summary, error) {
 
 func sum(results []*clusterpb.StatusResult) Summary {
 	out := Summary{Transfers: map[string]int{}, Attention: map[string]int{}}
-	shards, unverified := 0, false
+	shards := 0
+	unverified := false
 	for _, r := range results {
 		shards += int(r.GetShards())
 		unverified = unverified || r.GetUnverified()

@@ -54,7 +54,8 @@ func (l *Lister) List(ctx context.Context, q index.Query) (page index.Page, err 
 // notListed returns the error for transfers for which no node responds.
 func notListed() *errcode.Error {
 	e := record.NotHere("")
-	e.Op, e.Message = "list transfers", "some transfers are being handed to another node, or their nodes are starting or stopping; try again in a moment"
+	e.Op = "list transfers"
+	e.Message = "some transfers are being handed to another node, or their nodes are starting or stopping; try again in a moment"
 	return e
 }
 
@@ -64,7 +65,8 @@ func pageOf(all part, q *index.Query) index.Page {
 	all.snapshots = slices.CompactFunc(all.snapshots, func(a, b *record.Snapshot) bool { return a.State.Spec.ID == b.State.Spec.ID })
 	page := index.Page{Transfers: all.snapshots}
 	if len(page.Transfers) > q.Limit {
-		page.Transfers, all.more = page.Transfers[:q.Limit], true
+		page.Transfers = page.Transfers[:q.Limit]
+		all.more = true
 	}
 	if n := len(page.Transfers); n > 0 && all.more {
 		last := index.CursorOf(&page.Transfers[n-1].State, q.Order)

@@ -105,7 +105,9 @@ func (a *Actor) Reload(ctx actor.Context) {
 		a.Scope.Stop()
 	}
 	a.Scope = supervised(ctx, a.newScope())
-	a.owns, a.awaiting, a.Pending = false, false, nil
+	a.owns = false
+	a.awaiting = false
+	a.Pending = nil
 	a.logic.Load(ctx)
 }
 
@@ -113,7 +115,9 @@ func (a *Actor) Reload(ctx actor.Context) {
 // they start. A panic ends the scope before any caller sees the panic's error, so the actor never
 // mistakes that error for the result of its work.
 func supervised(ctx actor.Context, s *Scope) *Scope {
-	self, root, log := ctx.Self(), ctx.ActorSystem().Root, ctx.ActorSystem().Logger()
+	self := ctx.Self()
+	root := ctx.ActorSystem().Root
+	log := ctx.ActorSystem().Logger()
 	s.Context = panics.WithSupervisor(s.Context, func(e *panics.Error) {
 		e.Log(log, "actor panicked", slog.String("actor", self.Id)) // here, because the actor may have ended
 		s.Stop()
@@ -163,7 +167,8 @@ func (a *Actor) Refuse(ctx actor.Context, err *errcode.Error) {
 			Refuse(ctx, r.To, err)
 		}
 	}
-	a.held, a.Pending = nil, nil
+	a.held = nil
+	a.Pending = nil
 }
 
 // Refuse responds to a request with an error, if the request has a sender.
@@ -230,7 +235,9 @@ func (a *Actor) Await(ctx actor.Context, work func(context.Context) any) {
 }
 
 func (a *Actor) run(ctx actor.Context, work func(context.Context) any, awaited bool) {
-	self, root, current := ctx.Self(), ctx.ActorSystem().Root, a.Scope
+	self := ctx.Self()
+	root := ctx.ActorSystem().Root
+	current := a.Scope
 	current.Pool.Schedule(panics.Guard(current, func() {
 		if msg := work(current); msg != nil {
 			root.Send(self, &workResult{scope: current, msg: msg, awaited: awaited})
@@ -240,7 +247,9 @@ func (a *Actor) run(ctx actor.Context, work func(context.Context) any, awaited b
 
 // Reporter returns a function that passes results from a goroutine to the logic.
 func (a *Actor) Reporter(ctx actor.Context) func(msg any) {
-	self, root, current := ctx.Self(), ctx.ActorSystem().Root, a.Scope
+	self := ctx.Self()
+	root := ctx.ActorSystem().Root
+	current := a.Scope
 	return func(msg any) { root.Send(self, &workResult{scope: current, msg: msg}) }
 }
 

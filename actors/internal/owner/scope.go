@@ -28,7 +28,8 @@ func NewScope(parent context.Context) *Scope {
 // Go runs work in a goroutine and sends the result to the actor, unless the result is nil or the
 // scope has ended. If work panics, the actor receives the *panics.Error and crashes.
 func (s *Scope) Go(ctx actor.Context, work func(context.Context) any) {
-	self, root := ctx.Self(), ctx.ActorSystem().Root
+	self := ctx.Self()
+	root := ctx.ActorSystem().Root
 	s.Pool.Schedule(func() {
 		var msg any
 		if err := panics.Call(s, func() error { msg = work(s); return nil }); err != nil {
@@ -42,6 +43,7 @@ func (s *Scope) Go(ctx actor.Context, work func(context.Context) any) {
 
 // SendLater sends msg to the current actor after a delay, unless the timer is stopped first.
 func SendLater(ctx actor.Context, after time.Duration, msg any) *time.Timer {
-	self, root := ctx.Self(), ctx.ActorSystem().Root
+	self := ctx.Self()
+	root := ctx.ActorSystem().Root
 	return time.AfterFunc(after, panics.Guard(context.Background(), func() { root.Send(self, msg) }))
 }

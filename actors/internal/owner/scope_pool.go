@@ -22,7 +22,8 @@ func (p *Pool) Close() {
 	for _, next := range p.idle {
 		close(next)
 	}
-	p.idle, p.closed = nil, true
+	p.idle = nil
+	p.closed = true
 }
 
 // Schedule runs work immediately on an idle goroutine of the pool. If there is none, or the pool is
@@ -67,7 +68,8 @@ func (p *Pool) pop() (next chan func()) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if last := len(p.idle) - 1; last >= 0 {
-		next, p.idle = p.idle[last], p.idle[:last]
+		next = p.idle[last]
+		p.idle = p.idle[:last]
 	}
 	return next
 }

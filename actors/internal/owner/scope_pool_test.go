@@ -21,7 +21,8 @@ func TestPool(t *testing.T) {
 				})
 			}
 			synctest.Wait()
-			n, idle := started.Swap(0), len(p.idle)
+			n := started.Swap(0)
+			idle := len(p.idle)
 			if n != 2*maxIdle || idle != 0 {
 				t.Fatalf("round %d: %d started, %d goroutines idle", round, n, idle)
 			}

@@ -131,13 +131,15 @@ func (w *simulation) violate(format string, args ...any) {
 
 // inject applies a fault.
 func (w *simulation) inject(f fault) {
-	p, until := w.nodes[f.Node], w.now.Add(f.For)
+	p := w.nodes[f.Node]
+	until := w.now.Add(f.For)
 	if w.scenario == storeOutages && f.Kind != faultNoWork && f.Kind != faultWritesRefused {
 		f.Kind = faultWrongSuspicion
 	}
 	switch f.Kind {
 	case faultCrash:
-		p.dead, p.pausedTo = true, until
+		p.dead = true
+		p.pausedTo = until
 	case faultPause:
 		p.pausedTo = until
 	case faultStoreLost:

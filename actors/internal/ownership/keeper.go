@@ -105,7 +105,10 @@ func NewKeeper(cfg Config) *Keeper {
 
 // SetTopology sets the members of the cluster. No shard is acquired before the first call.
 func (k *Keeper) SetTopology(t placement.Topology) {
-	k.update(func(n *updates) { n.topology, n.topologyChanged = &t, true })
+	k.update(func(n *updates) {
+		n.topology = &t
+		n.topologyChanged = true
+	})
 }
 
 // tableChanged makes the Keeper read the table again.
@@ -173,7 +176,8 @@ func (k *Keeper) reconcile(ctx context.Context) time.Duration {
 		}
 		return idleReadInterval
 	}
-	k.settled, k.unsettled = false, time.Now()
+	k.settled = false
+	k.unsettled = time.Now()
 	view, doubts := k.view(ctx, topology)
 	doubts = k.addGifts(view, topology) || doubts
 	k.applyTable(view)
@@ -208,9 +212,12 @@ func (k *Keeper) takeUpdates() (topology *placement.Topology, changed bool) {
 	for _, f := range k.updates.finished {
 		k.shards.finished(f.shard, f.number)
 	}
-	topology, changed = k.updates.topology, k.updates.tableChanged
+	topology = k.updates.topology
+	changed = k.updates.tableChanged
 	k.settled = k.settled && !k.updates.topologyChanged && len(k.updates.finished)+len(k.updates.gifts) == 0
-	k.updates.finished, k.updates.tableChanged, k.updates.topologyChanged = nil, false, false
+	k.updates.finished = nil
+	k.updates.tableChanged = false
+	k.updates.topologyChanged = false
 	return topology, changed
 }
 
@@ -241,7 +248,9 @@ func (k *Keeper) readTable(ctx context.Context) error {
 	switch {
 	case storage.KindOf(err) == storage.ErrNotFound:
 		// The store is new or was written by an older version, so all shards are free.
-		k.table, k.record, k.version = make(Table, k.cfg.Shards), nil, ""
+		k.table = make(Table, k.cfg.Shards)
+		k.record = nil
+		k.version = ""
 	case err != nil:
 		return err
 	case rec.Version != k.version || k.table == nil:
@@ -249,7 +258,9 @@ func (k *Keeper) readTable(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		k.table, k.record, k.version = t, record, rec.Version
+		k.table = t
+		k.record = record
+		k.version = rec.Version
 		k.cfg.Changed(t)
 	}
 	k.read = time.Now()
@@ -267,7 +278,9 @@ func (k *Keeper) writeTable(ctx context.Context, plan Table) error {
 	if err != nil {
 		return err
 	}
-	k.table, k.record, k.version = plan, record, version
+	k.table = plan
+	k.record = record
+	k.version = version
 	k.cfg.Changed(plan)
 	return nil
 }

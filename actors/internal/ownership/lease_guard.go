@@ -48,7 +48,10 @@ type Guard struct {
 func (g *Guard) start(incarnation string, onWake func()) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.incarnation, g.due, g.used, g.onWake = incarnation, instantNow(), instantNow(), onWake
+	g.incarnation = incarnation
+	g.due = instantNow()
+	g.used = instantNow()
+	g.onWake = onWake
 }
 
 // allow permits the actions of an incarnation after a successful renewal that started at began.
@@ -58,7 +61,10 @@ func (g *Guard) allow(began instant, incarnation string) {
 	if g.isLate() {
 		g.wasLate = time.Now()
 	}
-	g.incarnation, g.due, g.renewed, g.idle = incarnation, began, true, false
+	g.incarnation = incarnation
+	g.due = began
+	g.renewed = true
+	g.idle = false
 	g.notify()
 }
 
@@ -66,7 +72,10 @@ func (g *Guard) allow(began instant, incarnation string) {
 func (g *Guard) fence() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.incarnation, g.renewed, g.idle, g.used = "", false, false, instantNow()
+	g.incarnation = ""
+	g.renewed = false
+	g.idle = false
+	g.used = instantNow()
 	g.notify()
 }
 
@@ -76,7 +85,8 @@ func (g *Guard) rest(after time.Duration) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.renewed && g.busy == 0 && !g.isLate() && elapsed(instantNow(), g.used) >= after {
-		g.renewed, g.idle = false, true
+		g.renewed = false
+		g.idle = true
 	}
 	return g.idle
 }
@@ -117,7 +127,8 @@ func (g *Guard) Wake() {
 func (g *Guard) use() {
 	g.used = instantNow()
 	if g.idle {
-		g.idle, g.due = false, g.used
+		g.idle = false
+		g.due = g.used
 		g.onWake()
 	}
 }

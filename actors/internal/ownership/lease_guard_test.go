@@ -13,7 +13,8 @@ func TestGuardKnowsIncarnations(t *testing.T) {
 	g := &Guard{Limit: time.Minute}
 	refused := func(ctx context.Context) bool { return g.Check(ctx, "deliver", "task") != nil }
 	g.allow(instantNow(), "1")
-	earlier, later := withIncarnation(t.Context(), "1"), withIncarnation(t.Context(), "2")
+	earlier := withIncarnation(t.Context(), "1")
+	later := withIncarnation(t.Context(), "2")
 	if refused(earlier) || !refused(later) || refused(t.Context()) {
 		t.Error("not only its own incarnation acts")
 	}
@@ -37,11 +38,13 @@ func checkLater(ctx context.Context, g *Guard) <-chan error {
 
 func TestLateLeaseSuspends(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		g, work := &Guard{Limit: time.Minute}, withIncarnation(t.Context(), "1")
+		g := &Guard{Limit: time.Minute}
+		work := withIncarnation(t.Context(), "1")
 		first := instantNow()
 		g.allow(first, "1")
 		time.Sleep(g.Limit)
-		result, external := checkLater(work, g), checkLater(t.Context(), g)
+		result := checkLater(work, g)
+		external := checkLater(t.Context(), g)
 		time.Sleep(time.Hour)
 		g.allow(first, "1") // a renewal whose response took an hour
 		synctest.Wait()
@@ -63,7 +66,8 @@ func TestLateLeaseSuspends(t *testing.T) {
 
 func TestIdleLeaseIsRenewedBeforeAnAction(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		g, wakes := &Guard{Limit: time.Minute}, 0
+		g := &Guard{Limit: time.Minute}
+		wakes := 0
 		g.start("1", func() { wakes++ })
 		g.allow(instantNow(), "1")
 		done := g.Busy()

@@ -164,7 +164,8 @@ func (h *holder) Receive(ctx actor.Context) {
 func (h *holder) onStarted(ctx actor.Context) {
 	h.scope = owner.NewScope(storage.WithPriority(context.Background(), storage.PriorityLease))
 	h.renewed = instantNow()
-	self, root := ctx.Self(), ctx.ActorSystem().Root
+	self := ctx.Self()
+	root := ctx.ActorSystem().Root
 	h.cfg.Guard.start(h.next.GetIncarnation(), func() { root.Send(self, &woken{}) })
 	h.renew(ctx)
 	h.schedule(ctx)
@@ -212,7 +213,8 @@ func (h *holder) onTick(ctx actor.Context) {
 // poll reads the node's idle lease to detect changes. Another node that suspects this node of
 // having ended changes the lease, and then revokes it unless this node renews it.
 func (h *holder) poll(ctx actor.Context) {
-	node, expected := h.next.GetNode(), h.version
+	node := h.next.GetNode()
+	expected := h.version
 	h.scope.Go(ctx, func(c context.Context) any {
 		c, cancel := context.WithTimeout(c, h.cfg.Timeout)
 		defer cancel()
@@ -245,7 +247,8 @@ func (h *holder) fence(ctx actor.Context) {
 	if h.lease != nil {
 		fenced := h.lease.GetFenced()
 		h.next.Fenced = append(slices.Clone(fenced[max(0, len(fenced)+1-maxFenced):]), h.lease.GetIncarnation())
-		h.next.Incarnation, h.next.Epoch = newIncarnation(), h.lease.GetEpoch()+1
+		h.next.Incarnation = newIncarnation()
+		h.next.Epoch = h.lease.GetEpoch() + 1
 		h.endRenewal()
 	}
 }
@@ -273,7 +276,8 @@ func (h *holder) renew(ctx actor.Context) {
 	case r == nil:
 		ctx.Request(h.worker, &ReportRunning{})
 		h.next.Renewals++
-		h.next.Released, h.next.Running = h.releasing, h.running.IDs
+		h.next.Released = h.releasing
+		h.next.Running = h.running.IDs
 		h.next.Idle = !h.releasing && !h.running.Busy && h.cfg.Guard.rest(idleRenewals*h.cfg.Renewal)
 		h.renewal = &renewal{scope: owner.NewScope(h.scope), lease: proto.CloneOf(h.next), last: h.lease, version: h.version, began: now}
 	case r.version == "" || elapsed(now, r.tried) < retryRenewal:
@@ -313,7 +317,8 @@ func (h *holder) onWritten(ctx actor.Context, msg *written) {
 	case msg.err == nil:
 		h.full = false
 		// Other nodes may have read the lease as early as the start of the renewal.
-		h.version, h.renewed = msg.version, msg.renewal.began
+		h.version = msg.version
+		h.renewed = msg.renewal.began
 		h.onRenewed(ctx, msg)
 		h.schedule(ctx)
 	case errors.As(msg.err, &revoked):
@@ -341,7 +346,8 @@ func (h *holder) onWritten(ctx actor.Context, msg *written) {
 func (h *holder) onRevoked(ctx actor.Context, e *revokedError) {
 	h.cfg.Logger.Warn("node was unreachable or could not renew its lease, which is now revoked",
 		slog.String("revoked_by", e.lease.GetRevokedBy()), slog.Bool("port_refused", e.lease.GetPortRefused()))
-	h.lease, h.version = e.lease, e.version
+	h.lease = e.lease
+	h.version = e.version
 	h.next.PortRefused = e.lease.GetPortRefused()
 	h.fence(ctx)
 	h.renew(ctx)
@@ -351,11 +357,14 @@ func (h *holder) onRevoked(ctx actor.Context, e *revokedError) {
 // onRenewed handles a successful renewal: it starts the new incarnation of a fenced node, or
 // releases the lease if that was requested meanwhile.
 func (h *holder) onRenewed(ctx actor.Context, msg *written) {
-	lease, first := msg.lease, h.lease == nil
+	lease := msg.lease
+	first := h.lease == nil
 	h.lease = lease
 	if first {
 		h.uncleanStart = msg.crashed
-		h.next.Epoch, h.next.Draining, h.next.Cordoned = lease.GetEpoch(), lease.GetDraining(), lease.GetCordoned()
+		h.next.Epoch = lease.GetEpoch()
+		h.next.Draining = lease.GetDraining()
+		h.next.Cordoned = lease.GetCordoned()
 	}
 	switch {
 	case lease.GetReleased():
@@ -404,11 +413,13 @@ func (h *holder) reportSelf(lease *recordpb.Lease) {
 
 // onSetRole reports the new role immediately; the next renewal writes it to the lease.
 func (h *holder) onSetRole(ctx actor.Context, msg *SetRole) {
-	h.next.Draining, h.next.Cordoned = msg.Role.Draining, msg.Role.Cordoned
+	h.next.Draining = msg.Role.Draining
+	h.next.Cordoned = msg.Role.Cordoned
 	h.uncleanStart = false
 	if h.lease != nil {
 		now := proto.CloneOf(h.lease)
-		now.Draining, now.Cordoned = msg.Role.Draining, msg.Role.Cordoned
+		now.Draining = msg.Role.Draining
+		now.Cordoned = msg.Role.Cordoned
 		h.reportSelf(now)
 	}
 	h.cfg.Guard.Wake() // renewals repeat the write if it fails

@@ -89,7 +89,8 @@ func (cfg *LeaseConfig) inherit(ctx context.Context, lease *recordpb.Lease) (v s
 	}
 	var before recordpb.Lease
 	if proto.Unmarshal(rec.Body, &before) == nil {
-		lease.Draining, lease.Cordoned = before.GetDraining(), before.GetCordoned()
+		lease.Draining = before.GetDraining()
+		lease.Cordoned = before.GetCordoned()
 	}
 	lease.Epoch = before.GetEpoch() + 1
 	return rec.Version, !releasedByOwner(&before), nil

@@ -22,7 +22,8 @@ const (
 // SetTimeout sets the Timeout and Expiry of a lease. timeout is how long the lease's node keeps
 // working without a renewal.
 func SetTimeout(lease *recordpb.Lease, timeout time.Duration) {
-	lease.Timeout, lease.Expiry = durationpb.New(neverExpires), durationpb.New(timeout*3/2)
+	lease.Timeout = durationpb.New(neverExpires)
+	lease.Expiry = durationpb.New(timeout * 3 / 2)
 }
 
 // expiry returns how long a lease must be without a renewal before it may be revoked. By then its
@@ -54,7 +55,9 @@ type observedLease struct {
 // observe adds a lease that was read between began and ended. The time without a renewal restarts
 // at zero after a gap in the observation, and when an idle lease is woken.
 func (l leases) observe(node string, now observedLease, began, ended time.Time) {
-	now.unchangedSince, now.readAt, now.readEnd = ended, began, ended
+	now.unchangedSince = ended
+	now.readAt = began
+	now.readEnd = ended
 	last := l[node]
 	if last != nil && last.sameRenewal(&now) && !last.Lease.GetIdle() && began.Sub(last.readEnd) < expiry(now.Lease)/2 {
 		now.unchangedSince = last.unchangedSince
@@ -135,6 +138,8 @@ func Woken(lease *recordpb.Lease) *recordpb.Lease {
 func Revoked(lease *recordpb.Lease, o Owner, by string, refused bool) *recordpb.Lease {
 	revoked := &recordpb.Lease{Node: o.Node, Incarnation: o.Incarnation}
 	proto.Merge(revoked, lease)
-	revoked.Released, revoked.RevokedBy, revoked.PortRefused = true, by, refused || lease.GetPortRefused()
+	revoked.Released = true
+	revoked.RevokedBy = by
+	revoked.PortRefused = refused || lease.GetPortRefused()
 	return revoked
 }

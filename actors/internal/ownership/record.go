@@ -29,7 +29,8 @@ func encode(t Table, last *recordpb.Owners) ([]byte, *recordpb.Owners, error) {
 		return at
 	}
 	for n, row := range t {
-		rec.Owner, rec.Next = append(rec.Owner, position(row.Owner)), append(rec.Next, position(row.Next))
+		rec.Owner = append(rec.Owner, position(row.Owner))
+		rec.Next = append(rec.Next, position(row.Next))
 		if row.Lent {
 			rec.Lent = append(rec.Lent, uint32(n))
 		}
@@ -56,7 +57,8 @@ func decode(body []byte, shards int) (Table, *recordpb.Owners, error) {
 	}
 	t := make(Table, shards)
 	for n := range t {
-		owner, next := int(rec.GetOwner()[n]), int(rec.GetNext()[n])
+		owner := int(rec.GetOwner()[n])
+		next := int(rec.GetNext()[n])
 		if owner >= len(owners) || next >= len(owners) {
 			return nil, nil, fmt.Errorf("the record %q names a node that it does not have", Key)
 		}

@@ -55,9 +55,16 @@ type simNode struct {
 func (p *simNode) restart() {
 	p.lives++
 	p.self = Owner{strconv.Itoa(p.number), strconv.Itoa(p.lives)}
-	p.held, p.finishing, p.claimed = newHeldShards(p.self, historyShards), map[int]finish{}, map[int]transferRecord{}
-	p.renewed, p.due, p.idle, p.idleWritten = time.Time{}, p.now, false, false
-	p.phase, p.seen, p.copies = 0, leases{}, nil
+	p.held = newHeldShards(p.self, historyShards)
+	p.finishing = map[int]finish{}
+	p.claimed = map[int]transferRecord{}
+	p.renewed = time.Time{}
+	p.due = p.now
+	p.idle = false
+	p.idleWritten = false
+	p.phase = 0
+	p.seen = leases{}
+	p.copies = nil
 }
 
 func (p *simNode) holdsLease() bool {
@@ -77,7 +84,9 @@ func (p *simNode) replyLost() bool { return p.rand.IntN(40) == 0 }
 // step makes one request to the store and handles the response.
 func (p *simNode) step() {
 	if p.dead {
-		p.dead, p.portRefused, p.misjudged = false, false, Nobody
+		p.dead = false
+		p.portRefused = false
+		p.misjudged = Nobody
 		p.restart()
 	}
 	if !p.idle && p.now.Sub(p.due) >= leaseTimeout {
@@ -114,13 +123,18 @@ func (p *simNode) step() {
 // keepLease renews the lease or reads an idle one, and reports whether it has written.
 func (p *simNode) keepLease() bool {
 	if p.idleWritten && p.now.Sub(p.polled) >= idlePoll && p.broken != deafWhileIdle {
-		p.polled, p.poked = p.now, p.leases[p.number].version != p.leaseVersion
+		p.polled = p.now
+		p.poked = p.leases[p.number].version != p.leaseVersion
 	}
 	switch rests := !p.old && !p.poked && p.now.Before(p.noWorkTo) && !p.now.Before(p.blindTo); {
 	case p.idle && !rests:
-		p.idle, p.idleWritten, p.due = false, false, p.now
+		p.idle = false
+		p.idleWritten = false
+		p.due = p.now
 	case !p.idle && rests && !p.renewed.IsZero() && p.now.Sub(p.renewed) >= renewEvery:
-		p.idle, p.renewed, p.seen = true, time.Time{}, leases{}
+		p.idle = true
+		p.renewed = time.Time{}
+		p.seen = leases{}
 	}
 	if p.idleWritten || p.now.Sub(p.renewed) < renewEvery || !p.mayWrite() {
 		return false
@@ -142,7 +156,8 @@ func (p *simNode) renew() {
 	SetTimeout(lease, leaseTimeout)
 	switch {
 	case p.old:
-		lease.Timeout, lease.Expiry = durationpb.New(leaseTimeout), nil
+		lease.Timeout = durationpb.New(leaseTimeout)
+		lease.Expiry = nil
 	case p.broken == honestTimeout:
 		lease.Timeout = durationpb.New(leaseTimeout)
 	case p.broken == shortExpiry:
@@ -152,9 +167,13 @@ func (p *simNode) renew() {
 	switch {
 	case p.replyLost():
 	case p.idle:
-		p.idleWritten, p.leaseVersion, p.polled = true, stored.version, p.now
+		p.idleWritten = true
+		p.leaseVersion = stored.version
+		p.polled = p.now
 	default:
-		p.renewed, p.due, p.poked = p.now, p.now, false
+		p.renewed = p.now
+		p.due = p.now
+		p.poked = false
 	}
 }
 
@@ -163,7 +182,9 @@ func (p *simNode) leaving() bool { return p.now.Before(p.left) }
 func (p *simNode) yields(int) bool { return p.leaving() }
 
 func (p *simNode) readTable() {
-	p.table, p.version, p.read = p.simulation.table, p.simulation.version, p.now
+	p.table = p.simulation.table
+	p.version = p.simulation.version
+	p.read = p.now
 	p.applyTable()
 	p.copies = append(p.copies, p.table)
 	if p.broken == staleTable && len(p.copies) > 5 && p.rand.IntN(20) == 0 {
@@ -222,7 +243,8 @@ func (p *simNode) evidence(o Owner) evidence {
 // writeLeases wakes and revokes the leases of doubted nodes.
 func (p *simNode) writeLeases() {
 	for i, other := range p.nodes {
-		seen, stored := p.seen[other.self.Node], &p.leases[i]
+		seen := p.seen[other.self.Node]
+		stored := &p.leases[i]
 		if p.old || seen == nil || !p.mayWrite() {
 			continue
 		}
@@ -260,7 +282,8 @@ func (p *simNode) ended(o Owner) bool {
 	if !p.doubts(o) {
 		return false
 	}
-	e, seen := p.evidence(o), p.seen[o.Node]
+	e := p.evidence(o)
+	seen := p.seen[o.Node]
 	verdict := p.seen.judge(o, e)
 	if p.old && seen != nil && seen.Lease.GetIncarnation() == o.Incarnation {
 		expired := seen.readAt.Sub(seen.unchangedSince) >= seen.Lease.GetTimeout().AsDuration()*3/2
@@ -274,9 +297,11 @@ func (p *simNode) writeTable() {
 	if !changed || !p.holdsLease() || !p.mayWrite() || p.version != p.simulation.version {
 		return
 	}
-	p.simulation.table, p.simulation.version = plan, p.version+1
+	p.simulation.table = plan
+	p.simulation.version = p.version + 1
 	if !p.replyLost() {
-		p.table, p.version = plan, p.simulation.version
+		p.table = plan
+		p.version = p.simulation.version
 		p.applyTable()
 	}
 }
@@ -294,13 +319,15 @@ func (p *simNode) work() {
 			p.violate("%v publishes transfer %d of shard %d again", p.self, claim.next, shard)
 		default:
 			*stored = transferRecord{stored.version + 1, claim.next + 1}
-			p.claimed[shard], p.published[shard] = *stored, stored.next
+			p.claimed[shard] = *stored
+			p.published[shard] = stored.next
 		}
 	}
 }
 
 func (p *simNode) view() *view {
-	proposed, best := make([]string, historyShards), make([]int, historyShards)
+	proposed := make([]string, historyShards)
+	best := make([]int, historyShards)
 	members := map[string]Owner{}
 	for i, other := range p.nodes {
 		if !p.reaches(i) || other.leaving() {
@@ -309,7 +336,8 @@ func (p *simNode) view() *view {
 		members[other.self.Node] = other.self
 		for n := range proposed {
 			if score := (i*7+n*5)%11 + 1; score > best[n] {
-				proposed[n], best[n] = other.self.Node, score
+				proposed[n] = other.self.Node
+				best[n] = score
 			}
 		}
 	}

@@ -105,7 +105,8 @@ func (h *heldShards) apply(t Table, yields func(shard int) bool) Orders {
 	h.orders++
 	out := Orders{Number: h.orders}
 	for n, row := range t {
-		w, before := &h.states[n], h.states[n]
+		w := &h.states[n]
+		before := h.states[n]
 		give := yields(n) || (row.Next != Nobody && row.Next != h.self)
 		switch {
 		case row.Owner != h.self:

@@ -55,7 +55,8 @@ func (rt *Router) ServeEntity(ctx context.Context, c *clusterpb.EntityCall) (*cl
 	res := rt.Local(ctx, &message.EntityRequest{At: at, Op: c.GetOp(), Body: c.GetBody()})
 	out := &clusterpb.EntityResult{Body: res.Body, Holder: res.Holder}
 	if res.Err != nil {
-		out.Error, out.Elsewhere = record.EncodeError(res.Err), errors.Is(res.Err, record.ErrNotHere)
+		out.Error = record.EncodeError(res.Err)
+		out.Elsewhere = errors.Is(res.Err, record.ErrNotHere)
 	}
 	return out, nil
 }

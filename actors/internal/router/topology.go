@@ -107,7 +107,8 @@ func (rt *Router) Place(id string) (node string, nodes int) {
 // owner returns the member that has the shard of a transfer, or an error that wraps
 // record.ErrNotHere.
 func (rt *Router) owner(id string) (placement.Member, *errcode.Error) {
-	r, shard := rt.routes.Load(), record.ShardOf(id)
+	r := rt.routes.Load()
+	shard := record.ShardOf(id)
 	if r == nil {
 		return placement.Member{}, record.NotHere(id)
 	}

@@ -24,7 +24,8 @@ func (rt *Router) remote(ctx context.Context, to placement.Member, msg message.F
 	}
 	switch msg := msg.(type) {
 	case *message.Create:
-		call, kind := &clusterpb.CreateCall{Replace: msg.Replace}, KindCreate
+		call := &clusterpb.CreateCall{Replace: msg.Replace}
+		kind := KindCreate
 		if spec := &msg.State.Spec; spec.HasAccount() || spec.RateSchedule != "" || spec.TotalRate != "" || spec.IgnoreSize {
 			kind = KindCreateWithAccount
 		}

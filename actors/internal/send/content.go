@@ -68,7 +68,9 @@ func NewContent(run *fetch.Run, segments []request.Segment, sourceOf func(reques
 			at.source = sourceOf(s)
 		}
 		if remote, ok := at.source.(*Remote); ok {
-			c.remote, c.pieceSize = remote, 1 // reading again would cost a request
+			// reading again would cost a request
+			c.remote = remote
+			c.pieceSize = 1
 		}
 		c.segments = append(c.segments, at)
 		c.size += size
@@ -237,7 +239,8 @@ func (r *reader) Read(p []byte) (int, error) {
 	n, err := r.raw.Read(p[:r.content.run.ChunkSize(len(p))])
 	r.content.run.AwaitSource(-1)
 	if n > 0 {
-		r.crc, r.size = crc64nvme.Update(r.crc, p[:n]), r.size+int64(n)
+		r.crc = crc64nvme.Update(r.crc, p[:n])
+		r.size += int64(n)
 		if r.size >= r.content.pieceSize || r.raw.at == r.raw.end {
 			r.addSum()
 		}
@@ -285,7 +288,9 @@ func (r *reader) addSum() {
 	r.content.mu.Lock()
 	r.content.sums.add(piece{offset: r.at, size: r.size, crc: r.crc})
 	r.content.mu.Unlock()
-	r.at, r.size, r.crc = r.at+r.size, 0, 0
+	r.at += r.size
+	r.size = 0
+	r.crc = 0
 }
 
 // Close implements io.Closer. It records the checksum of the current piece.

@@ -36,7 +36,8 @@ func TestFileChangesWhileItIsRead(t *testing.T) {
 		"removed":   {os.Remove, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			path, made := filepath.Join(t.TempDir(), "f"), time.Unix(1e9, 0)
+			path := filepath.Join(t.TempDir(), "f")
+			made := time.Unix(1e9, 0)
 			if err := os.WriteFile(path, []byte("abcdefgh"), 0o600); err != nil {
 				t.Fatal(err)
 			} else if err := os.Chtimes(path, made, made); err != nil {

@@ -37,7 +37,8 @@ type Remote struct {
 // destination.
 func SourceError(err error) *errcode.Error {
 	e := *backend.AsError(err)
-	e.Op, e.Message = errcode.OpReadSource, "source: "+e.Message
+	e.Op = errcode.OpReadSource
+	e.Message = "source: " + e.Message
 	return &e
 }
 
@@ -73,7 +74,8 @@ func (s *Remote) OpenRange(ctx context.Context, offset, length int64) (io.ReadCl
 // open requests a range of the recorded version.
 func (s *Remote) open(ctx context.Context, offset, length int64) (*backend.Response, error) {
 	req := s.Request
-	req.Offset, req.Length = offset, length
+	req.Offset = offset
+	req.Length = length
 	resp, err := s.Backend.Open(ctx, req)
 	if err != nil {
 		return nil, err
@@ -99,7 +101,8 @@ func (s *Remote) open(ctx context.Context, offset, length int64) (*backend.Respo
 // check that themselves at the end of a file, and HTTP servers at the start of each response. A
 // refusal of the request, as for a single-use link, does not invalidate the bytes.
 func (s *Remote) recheck(ctx context.Context, end int64) error {
-	last, length := end == s.Request.Size, int64(1)
+	last := end == s.Request.Size
+	length := int64(1)
 	if place.SchemeOf(s.Request.URL).ReadsUnchecked() || s.Request.Validator.FromFileServer() {
 		length = 0
 	}
@@ -152,7 +155,8 @@ func (r *remoteRange) Read(p []byte) (n int, err error) {
 			return 0, io.EOF
 		}
 		if n, err = r.read(p[:min(int64(len(p)), r.end-r.at)]); err != nil {
-			n, r.err = 0, r.source.fail(r.ctx, err)
+			n = 0
+			r.err = r.source.fail(r.ctx, err)
 		}
 	}
 	return n, r.err

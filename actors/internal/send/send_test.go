@@ -87,7 +87,8 @@ func (r *rig) do(work func(*Sender, context.Context) transfer.Event) transfer.Ev
 		r.events = append(r.events, ev)
 		switch ev := ev.(type) {
 		case transfer.Confirmed:
-			r.upload.Session.Offset, r.upload.Session.CRC64 = ev.Offset, ev.CRC64
+			r.upload.Session.Offset = ev.Offset
+			r.upload.Session.CRC64 = ev.CRC64
 		case transfer.PartSent:
 			r.upload.Session.Parts = append(r.upload.Session.Parts, ev.Part)
 		}

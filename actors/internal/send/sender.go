@@ -48,7 +48,9 @@ type Sender struct {
 // and Mode unless the caller has set it. report receives events while requests run, and must not
 // block for long.
 func NewSender(far backend.StreamWriter, run *fetch.Run, content *Content, upload upload.Upload, report func(transfer.Event)) *Sender {
-	upload.Open, upload.Finishing, upload.Size = content.Open, run.Finishing, content.Size()
+	upload.Open = content.Open
+	upload.Finishing = run.Finishing
+	upload.Size = content.Size()
 	upload.OpenQuietly = content.openQuietly
 	if upload.Mode == nil && !upload.Outgoing.Spooled {
 		upload.Mode = content.mode
@@ -119,7 +121,8 @@ func (s *Sender) Digest(ctx context.Context, algorithms []string) transfer.Event
 	if !slices.Contains(algorithms, "sha256") {
 		algorithms = append([]string{"sha256"}, algorithms...)
 	}
-	digester, crc := content.NewDigester(algorithms...), crc64nvme.New()
+	digester := content.NewDigester(algorithms...)
+	crc := crc64nvme.New()
 	sinks := []io.Writer{digester, crc}
 	if s.content.remote != nil {
 		sinks = append(sinks, limiter{s.run})
@@ -191,7 +194,9 @@ func (s *Sender) failed(ctx context.Context, f *upload.Failure) transfer.Event {
 		ev.Err = cmp.Or(from.failure.Load(), f.Err) // a writer may report a failed source as a lost connection
 	}
 	if a := f.Answer; a != nil {
-		ev.Response, ev.Body, ev.BodySize = a.Shown, a.Body, a.Size
+		ev.Response = a.Shown
+		ev.Body = a.Body
+		ev.BodySize = a.Size
 	}
 	return ev
 }
@@ -239,7 +244,8 @@ func (s *Sender) partSent(ctx context.Context, p outgoing.SessionPart) {
 func withPart(parts []outgoing.SessionPart, p outgoing.SessionPart) []outgoing.SessionPart {
 	out := make([]outgoing.SessionPart, 0, len(parts)+1)
 	for len(parts) > 0 && parts[0].Number < p.Number {
-		out, parts = append(out, parts[0]), parts[1:]
+		out = append(out, parts[0])
+		parts = parts[1:]
 	}
 	return append(append(out, p), parts...)
 }
@@ -261,7 +267,8 @@ func (s *Sender) answered(ctx context.Context, a *upload.Answer) transfer.Event 
 func (s *Sender) checksum(ctx context.Context) (uint64, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	at, crc := s.session.Offset, s.session.CRC64
+	at := s.session.Offset
+	crc := s.session.CRC64
 	for _, p := range s.session.Parts {
 		if p.Offset < at {
 			continue
@@ -271,7 +278,8 @@ func (s *Sender) checksum(ctx context.Context) (uint64, error) {
 			return 0, err
 		}
 		crc = backend.CombineCRC64(crc, gap, p.Offset-at)
-		crc, at = backend.CombineCRC64(crc, p.CRC64, p.Size), p.Offset+p.Size
+		crc = backend.CombineCRC64(crc, p.CRC64, p.Size)
+		at = p.Offset + p.Size
 	}
 	rest, err := s.content.crc64(ctx, at, s.content.Size()-at)
 	return backend.CombineCRC64(crc, rest, s.content.Size()-at), err

@@ -31,13 +31,15 @@ func TestSums(t *testing.T) {
 				s.forget(span("forgotten"))
 			}
 			from, to = span("covered")
-			at, crc := from, uint64(0)
+			at := from
+			crc := uint64(0)
 			for _, p := range s.cover(from, to) {
 				sum := crc64nvme.Checksum(content[p.offset:p.end()])
 				if p.offset != at || p.size <= 0 || (!p.gap && p.crc != sum) {
 					t.Fatalf("from %d to %d: %+v at %d", from, to, p, at)
 				}
-				crc, at = backend.CombineCRC64(crc, sum, p.size), p.end()
+				crc = backend.CombineCRC64(crc, sum, p.size)
+				at = p.end()
 			}
 			if at != to || crc != crc64nvme.Checksum(content[from:to]) {
 				t.Fatalf("covered up to %d of %d", at, to)

@@ -50,7 +50,8 @@ func (a *alarm) stop() {
 func (a *alarm) set(ctx actor.Context, wait time.Duration, msg any) {
 	if at := time.Now().Add(wait); a.timer == nil || at.Before(a.at) {
 		a.stop()
-		a.timer, a.at = owner.SendLater(ctx, wait, msg), at
+		a.timer = owner.SendLater(ctx, wait, msg)
+		a.at = at
 	}
 }
 
@@ -106,7 +107,8 @@ func (s *shard) wakeNext(ctx actor.Context) {
 	for w := &s.waking; w.current == nil && len(w.queue) > 0 && !s.leaving; {
 		t := w.queue[0]
 		w.queue[0] = nil
-		w.queue, t.wakeQueued = w.queue[1:], false
+		w.queue = w.queue[1:]
+		t.wakeQueued = false
 		// The transfer may have changed or been removed while it was queued.
 		if wait, ok := s.untilWake(t); s.transfers[t.entry.ID] == t && (t.entry.Waits || (ok && wait == 0)) {
 			w.current = t

@@ -92,7 +92,8 @@ func (s *shard) onVerified(ctx actor.Context, msg *recordsVerified) {
 // reports whether it removed the transfer. Unless the record was deleted, the caller adds the
 // transfer again.
 func (s *shard) dropUnverified(l listed) bool {
-	t, fault := s.transfers[l.entry.ID], l.entry.Fault
+	t := s.transfers[l.entry.ID]
+	fault := l.entry.Fault
 	if t == nil || !t.unverified || (fault != nil && fault.Code != errcode.NotFound && fault.Code != errcode.Quarantined) {
 		return false
 	}

@@ -184,7 +184,8 @@ func (s *shard) addRecord(ctx actor.Context, l listed) {
 // it belongs to this node.
 func (s *shard) applyRecord(ctx actor.Context, t *transferRow, l listed) {
 	e := l.entry
-	t.entry, t.otherOwner = &e, l.owner
+	t.entry = &e
+	t.otherOwner = l.owner
 	if t.otherOwner != nil {
 		s.checkOwnersLater(ctx)
 	} else {
@@ -278,7 +279,9 @@ func (s *shard) onRead(ctx actor.Context, msg *recordsRead) {
 		case t.pid != nil: // it is looked at again
 		case l.entry.Fault != nil:
 			e := l.entry
-			t.fault, t.otherOwner, t.entry = e.Fault, nil, &e
+			t.fault = e.Fault
+			t.otherOwner = nil
+			t.entry = &e
 			s.cfg.Index.Put(t.entry)
 		default:
 			s.applyRecord(ctx, t, l)
@@ -289,7 +292,8 @@ func (s *shard) onRead(ctx actor.Context, msg *recordsRead) {
 
 // publish publishes the end of a transfer that another node had.
 func (s *shard) publish(t *transferRow) {
-	id, ours := t.entry.ID, t.otherOwner == nil
+	id := t.entry.ID
+	ours := t.otherOwner == nil
 	if !t.entry.Terminal() {
 		return
 	}

@@ -60,8 +60,10 @@ func (s *shard) join(ctx actor.Context, t *transferRow) {
 		return
 	}
 	t.joining = true
-	id, completion := t.entry.ID, t.entry.CompletionGroup()
-	self, root := ctx.Self(), ctx.ActorSystem().Root
+	id := t.entry.ID
+	completion := t.entry.CompletionGroup()
+	self := ctx.Self()
+	root := ctx.ActorSystem().Root
 	panics.Go(s.scope, func() {
 		c, cancel := context.WithTimeout(s.scope, entity.AskTimeout)
 		defer cancel()
@@ -151,7 +153,8 @@ func (s *shard) reportUnconfirmed(ctx actor.Context, t *transferRow, err *errcod
 }
 
 func (s *shard) deliverHeld(ctx actor.Context, t *transferRow) {
-	t.creator, t.writing = nil, false
+	t.creator = nil
+	t.writing = false
 	for _, h := range t.release() {
 		s.deliver(ctx, t, h.Message, h.Sender)
 	}
@@ -167,13 +170,15 @@ func (s *shard) rejectMember(ctx actor.Context, t *transferRow, why *errcode.Err
 		if t.adding || why.Code == errcode.CompletionNotFound {
 			ev = transfer.Update{CompletionGroup: &none}
 		}
-		t.edit().Joined, t.adding = true, false
+		t.edit().Joined = true
+		t.adding = false
 		s.deliverHeld(ctx, t)
 		s.deliver(ctx, t, &message.Command{ID: t.entry.ID, Event: ev}, nil)
 		return
 	}
 	t.creator.refused = why
-	id, rec := t.entry.ID, t.creator.rec
+	id := t.entry.ID
+	rec := t.creator.rec
 	s.scope.Go(ctx, func(c context.Context) any {
 		if err := s.cfg.Records.Delete(c, rec.Key, rec.Version); err != nil {
 			s.cfg.Logger.WarnContext(c, "record not removed", slog.String("transfer", id), slog.Any("error", err))

@@ -84,7 +84,8 @@ func (s *shard) onWritten(ctx actor.Context, msg *recordWritten) {
 		s.createdMember(ctx, t, msg)
 		return
 	}
-	t.writing, t.held = false, nil
+	t.writing = false
+	t.held = nil
 	defer s.maybeLeave(ctx)
 	switch {
 	case msg.err == nil:
@@ -177,7 +178,11 @@ func (s *shard) show(ctx actor.Context, t *transferRow, msg *message.Get, sender
 	case t.created != nil:
 		ctx.Send(sender, &message.Result{Snapshot: t.created.Snapshot, WhyQueued: t.whyQueued()})
 	default:
-		root, self, ours, why, ended := ctx.ActorSystem().Root, ctx.Self(), t.otherOwner == nil, t.whyQueued(), t.entry.Terminal()
+		root := ctx.ActorSystem().Root
+		self := ctx.Self()
+		ours := t.otherOwner == nil
+		why := t.whyQueued()
+		ended := t.entry.Terminal()
 		panics.Go(s.scope, func() {
 			res := s.snapshotOf(s.scope, id, ours)
 			res.WhyQueued = why
@@ -248,6 +253,7 @@ func (s *shard) readSnapshot(ctx context.Context, id string, ours bool) *message
 // unusable returns the snapshot of a transfer with an invalid record.
 func unusable(t *transferRow) *record.Snapshot {
 	snap := record.Unusable(t.entry.ID, t.fault)
-	snap.State.Spec.Direction, snap.State.Created = t.entry.Kind().Direction, t.entry.Created()
+	snap.State.Spec.Direction = t.entry.Kind().Direction
+	snap.State.Created = t.entry.Created()
 	return snap
 }

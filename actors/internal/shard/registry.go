@@ -97,8 +97,12 @@ func (r *registry) reset() {
 		r.lists.Stop()
 	}
 	r.lists = ownership.NewScope(r.self.Incarnation)
-	r.shards, r.loading, r.permits = map[int]*shardRow{}, nil, 0
-	r.urgent, r.complete, r.loaded = map[int]bool{}, false, false
+	r.shards = map[int]*shardRow{}
+	r.loading = nil
+	r.permits = 0
+	r.urgent = map[int]bool{}
+	r.complete = false
+	r.loaded = false
 	r.index = index.NewIndex(r.cfg.Meter)
 }
 
@@ -108,7 +112,8 @@ func (r *registry) configure(ctx actor.Context) {
 	r.shardConfig.Index = r.index
 	if r.cfg.Summarize {
 		summaries := index.NewSummaries(r.cfg.Records)
-		r.summaries, r.shardConfig.Summaries = summaries, summaries
+		r.summaries = summaries
+		r.shardConfig.Summaries = summaries
 		r.shardConfig.Verifying = make(chan struct{}, parallelVerifications)
 		r.lists.Go(ctx, func(c context.Context) any {
 			summaries.Run(c)
@@ -297,6 +302,7 @@ func (r *registry) actorOf(ctx actor.Context, n int, run *shardRow) *actor.PID {
 	if err != nil {
 		panic(err) // names are never used twice
 	}
-	run.pid, run.entities = pid, map[record.Address]struct{}{}
+	run.pid = pid
+	run.entities = map[record.Address]struct{}{}
 	return pid
 }

@@ -32,8 +32,12 @@ func (r *registry) listKeys(ctx actor.Context, shards []int) {
 	}
 	slices.Sort(shards)
 	r.listings++
-	current, number, self, root := r.lists, r.listings, ctx.Self(), ctx.ActorSystem().Root
-	each, summaries := r.cfg.Records.EachShard, r.summaries
+	current := r.lists
+	number := r.listings
+	self := ctx.Self()
+	root := ctx.ActorSystem().Root
+	each := r.cfg.Records.EachShard
+	summaries := r.summaries
 	if r.listsByFolder(len(shards)) {
 		each = r.cfg.Records.EachFolder
 		later := slices.DeleteFunc(slices.Clone(shards), func(n int) bool { return r.urgent[n] })
@@ -84,7 +88,9 @@ func (r *registry) onKeysListed(ctx actor.Context, msg *keysListed) {
 		case len(keys)+len(found.Ended) == 0:
 			run.state = shardReady
 		default:
-			run.state, run.keys, run.ended = shardLoading, keys, found.Ended
+			run.state = shardLoading
+			run.keys = keys
+			run.ended = found.Ended
 			r.loading = append(r.loading, n)
 		}
 	}

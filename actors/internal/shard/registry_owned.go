@@ -43,7 +43,8 @@ func (r *registry) updateOwnership(ctx actor.Context) {
 		}
 		return
 	case r.keeper == nil:
-		r.keeper, r.keeping = r.newKeeper(ctx), ownership.NewScope(r.self.Incarnation)
+		r.keeper = r.newKeeper(ctx)
+		r.keeping = ownership.NewScope(r.self.Incarnation)
 		r.cfg.Owners.SetKeeper(r.keeper)
 		keeper := r.keeper
 		r.keeping.Go(ctx, func(c context.Context) any {
@@ -55,7 +56,8 @@ func (r *registry) updateOwnership(ctx actor.Context) {
 }
 
 func (r *registry) newKeeper(ctx actor.Context) (k *ownership.Keeper) {
-	self, root := ctx.Self(), ctx.ActorSystem().Root
+	self := ctx.Self()
+	root := ctx.ActorSystem().Root
 	k = ownership.NewKeeper(ownership.Config{
 		Self: r.self, Shards: record.Shards,
 		Records: r.cfg.Records.Records, Nodes: r.cfg.Nodes, Logger: r.cfg.Logger,
@@ -88,7 +90,8 @@ func (r *registry) applyOrders(ctx actor.Context, o *ownership.Orders) {
 	var done []int
 	for _, n := range o.Finish {
 		if run := r.shards[n]; run != nil {
-			run.finish, run.restart = o.Number, false
+			run.finish = o.Number
+			run.restart = false
 			r.releaseShard(ctx, n)
 		} else {
 			done = append(done, n)
@@ -124,7 +127,9 @@ func (r *registry) stopShard(ctx actor.Context, n int) {
 		return
 	}
 	r.endLoading(n, run)
-	run.finish, run.restart, run.state = 0, false, shardEnding
+	run.finish = 0
+	run.restart = false
+	run.state = shardEnding
 	if run.pid == nil {
 		r.ended(ctx, n, run)
 		return
@@ -152,7 +157,9 @@ func (r *registry) prioritizeInterrupted(ctx actor.Context, before *placement.To
 		if now := r.topology.Member(old.Name); now != nil && now.Serves() && now.Incarnation == old.Incarnation {
 			continue
 		}
-		store, self, root := r.cfg.Records.Records, ctx.Self(), ctx.ActorSystem().Root
+		store := r.cfg.Records.Records
+		self := ctx.Self()
+		root := ctx.ActorSystem().Root
 		panics.Go(context.Background(), func() {
 			c, cancel := context.WithTimeout(context.Background(), leaseTimeout)
 			defer cancel()

@@ -108,7 +108,9 @@ func (r *registry) onMembers(ctx actor.Context, msg *Members) {
 	if msg.Of.Kind == record.KindGroup {
 		q = &index.Query{Group: msg.Of.ID}
 	}
-	q.Namespace, q.Order, q.After = namespace.Of(msg.Of.ID), index.ByID, index.Cursor{ID: msg.After}
+	q.Namespace = namespace.Of(msg.Of.ID)
+	q.Order = index.ByID
+	q.After = index.Cursor{ID: msg.After}
 	out := &FoundMembers{Shards: r.loadedShards()}
 	r.index.Each(q, func(e *index.Entry) bool {
 		if e.Matches(q) && r.isLoaded(record.ShardOf(e.ID)) {

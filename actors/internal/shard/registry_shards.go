@@ -119,7 +119,8 @@ func (r *registry) permit(ctx actor.Context, n int) {
 	run.permitted = true
 	r.permits++
 	ctx.Send(r.actorOf(ctx, n, run), &load{Keys: run.keys, Ended: run.ended})
-	run.keys, run.ended = nil, nil
+	run.keys = nil
+	run.ended = nil
 }
 
 // endLoading removes a shard from the queue, or takes its permit back.
@@ -143,7 +144,9 @@ func (r *registry) onShardLoaded(ctx actor.Context, msg *Loaded) {
 		return
 	}
 	r.endLoading(msg.Shard, run)
-	run.state, run.readsRest, run.unverified = shardReady, false, msg.Unverified
+	run.state = shardReady
+	run.readsRest = false
+	run.unverified = msg.Unverified
 	r.load(ctx)
 	if len(r.loading)+r.permits == 0 {
 		r.releaseHeld(ctx)

@@ -86,7 +86,9 @@ func (r *registry) readUnread(ctx actor.Context, shards []int) (reading bool) {
 			continue
 		}
 		if run.state == shardReady && run.unread != nil {
-			run.keys, run.unread, run.readsRest = run.unread, nil, true
+			run.keys = run.unread
+			run.unread = nil
+			run.readsRest = true
 			r.loading = append(r.loading, n)
 		}
 		reading = reading || run.readsRest

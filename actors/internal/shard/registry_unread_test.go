@@ -36,7 +36,8 @@ func TestUnread(t *testing.T) {
 	same := "file:///results/same"
 	list := func(q index.Query) func(w *testFixture) []string {
 		return func(w *testFixture) (ids []string) {
-			q.Limit, q.Order = 100, index.ByID
+			q.Limit = 100
+			q.Order = index.ByID
 			for _, e := range w.ask(&List{Query: q}).(*Listed).Entries {
 				ids = append(ids, e.ID)
 			}

@@ -220,12 +220,20 @@ func (s *shard) activate(ctx actor.Context, t *transferRow, request *message.Hel
 		return
 	}
 	t.restarting = false
-	cfg, id, self, began := &s.cfg.Config, t.entry.ID, ctx.Self(), s.began
+	cfg := &s.cfg.Config
+	id := t.entry.ID
+	self := ctx.Self()
+	began := s.began
 	interrupted := t.interrupted != nil
-	first, given, read := true, s.takeCachedRecord(t), t.takeRecent()
+	first := true
+	given := s.takeCachedRecord(t)
+	read := t.takeRecent()
 	s.spawn(ctx, t, record.KindTransfer, func() actor.Actor {
 		start := job.Start{ID: id, Reports: self, Given: given, Read: read, Interrupted: interrupted, Gained: began, Recovered: !first, Followed: &t.followed, First: request}
-		first, given, read, request = false, nil, nil, nil
+		first = false
+		given = nil
+		read = nil
+		request = nil
 		return job.New(cfg, start)
 	})
 }
@@ -288,7 +296,8 @@ func (s *shard) onChanged(ctx actor.Context, msg *job.Changed) {
 	if !ok {
 		return
 	}
-	before, now := t.entry, index.EntryOf(msg.State)
+	before := t.entry
+	now := index.EntryOf(msg.State)
 	t.entry = &now
 	if before.Terminal() {
 		s.forgetSummary(before.ID)
@@ -298,7 +307,8 @@ func (s *shard) onChanged(ctx actor.Context, msg *job.Changed) {
 	case before.CompletionGroup() == t.entry.CompletionGroup():
 		t.entry.Joined = t.entry.Joined || before.Joined
 	case t.entry.CompletionGroup() != "":
-		t.entry.Joined, t.adding = false, true
+		t.entry.Joined = false
+		t.adding = true
 	}
 	// A running transfer that moves to a different group keeps its turn, and so keeps running,
 	// until the new group revokes the turn.
@@ -317,7 +327,8 @@ func (s *shard) onChanged(ctx actor.Context, msg *job.Changed) {
 
 // reportToSets reports changes of a transfer to its groups.
 func (s *shard) reportToSets(ctx actor.Context, before *index.Entry, t *transferRow) {
-	ended, revived := t.entry.Terminal() && !before.Terminal(), before.Terminal() && !t.entry.Terminal()
+	ended := t.entry.Terminal() && !before.Terminal()
+	revived := before.Terminal() && !t.entry.Terminal()
 	if ended && t.entry.CompletionGroup() != "" {
 		s.cfg.Groups.Reached(groupactor.PointMemberRecorded)
 	}

@@ -51,7 +51,8 @@ func (a *parent) take() reports {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	out := a.reports
-	out.entries, a.slots = maps.Clone(a.entries), nil
+	out.entries = maps.Clone(a.entries)
+	a.slots = nil
 	slices.Sort(out.slots)
 	return out
 }

@@ -12,7 +12,8 @@ import (
 
 // onStopAll stops the shard gracefully.
 func (s *shard) onStopAll(ctx actor.Context, msg *message.StopAll) {
-	s.leaving, s.postponedStop = true, msg
+	s.leaving = true
+	s.postponedStop = msg
 	s.stopEntities(ctx)
 	s.maybeLeave(ctx)
 }

@@ -106,7 +106,8 @@ func (s *shard) quarantine(sys *actor.ActorSystem, t *transferRow, reason any) {
 	t.fault = record.Quarantined(id, fmt.Errorf("%v", reason))
 	t.edit().Fail(t.fault.Code)
 	s.cfg.Index.Put(t.entry)
-	fault, self := t.fault, s.self
+	fault := t.fault
+	self := s.self
 	panics.Go(s.scope, func() {
 		snap, err := s.recordFault(s.scope, id, fault)
 		sys.Root.Send(self, &quarantinedRecord{id: id, snapshot: snap, err: err})
@@ -140,7 +141,9 @@ func (s *shard) onQuarantined(msg *quarantinedRecord) {
 	}
 	e := index.EntryOf(&msg.snapshot.State)
 	e.NeedsCleanup = false
-	t.fault, t.crashes, t.entry = nil, 0, &e
+	t.fault = nil
+	t.crashes = 0
+	t.entry = &e
 	s.cfg.Index.Put(t.entry)
 	s.cfg.Publish(msg.id, msg.snapshot)
 }

@@ -83,7 +83,8 @@ func (s *shard) onTurnWanted(ctx actor.Context, msg *job.TurnWanted) {
 		return
 	}
 	e := t.edit()
-	e.NotBefore, e.Started = msg.NotBefore, msg.Started
+	e.NotBefore = msg.NotBefore
+	e.Started = msg.Started
 	if t.entry.Runs() && !t.entry.Turn {
 		// The transfer began publishing its result before it needed a turn. Publishing continues,
 		// and the group counts the transfer as a running member.
@@ -128,7 +129,8 @@ func (s *shard) reportMember(ctx actor.Context, t *transferRow, e *index.Entry) 
 	s.reports++
 	member := e.Member()
 	call := message.EncodeMember(&member)
-	call.Source, call.Sequence = s.cfg.Self.Incarnation+" "+ctx.Self().Id, s.reports
+	call.Source = s.cfg.Self.Incarnation + " " + ctx.Self().Id
+	call.Sequence = s.reports
 	to := record.Address{Kind: record.KindGroup, ID: e.Group()}
 	c, cancel := context.WithTimeout(s.scope, entity.AskTimeout)
 	panics.Go(s.scope, func() {

@@ -48,7 +48,8 @@ func (s *Spool) CheckUpload(ctx context.Context, spec *request.Spec) *errcode.Er
 
 // sameSources reports whether two uploads have the same sources.
 func sameSources(a, b *request.Spec) bool {
-	x, y := a.Outgoing.Form, b.Outgoing.Form
+	x := a.Outgoing.Form
+	y := b.Outgoing.Form
 	if a.Direction != b.Direction || a.Source.Place != b.Source.Place || len(x.Parts) != len(y.Parts) {
 		return false
 	}
@@ -101,7 +102,8 @@ func (s *Spool) pinSource(ctx context.Context, spec *request.Spec) (request.Pin,
 func pin(ctx context.Context, store backend.PartWriter, source, field string) (request.Pin, *errcode.Error) {
 	if store == nil {
 		e := noStoreFor(source)
-		e.Op, e.Field = createOp, field
+		e.Op = createOp
+		e.Field = field
 		return request.Pin{}, e
 	}
 	// The source is opened, so that missing permissions are found at once.
@@ -113,10 +115,12 @@ func pin(ctx context.Context, store backend.PartWriter, source, field string) (r
 		return send.PinOf(resp.File), nil
 	}
 	e := *record.AsError(err)
-	e.Op, e.Field = createOp, field
+	e.Op = createOp
+	e.Field = field
 	switch storage.KindOf(err) {
 	case storage.ErrNotFound, storage.ErrNotFolder:
-		e.Code, e.Message = errcode.SourceMissing, backend.MissingSource(err).Message
+		e.Message = backend.MissingSource(err).Message
+		e.Code = errcode.SourceMissing
 	}
 	return request.Pin{}, &e
 }
@@ -128,10 +132,12 @@ func checkContent(spec *request.Spec) *errcode.Error {
 	e := &errcode.Error{Op: createOp, Subject: spec.ID, Field: "size"}
 	switch {
 	case spec.Size >= 0 && size > spec.Size:
-		e.Code, e.Message = errcode.SizeExceeded, fmt.Sprintf("the content has %d bytes, but %d were expected", size, spec.Size)
+		e.Code = errcode.SizeExceeded
+		e.Message = fmt.Sprintf("the content has %d bytes, but %d were expected", size, spec.Size)
 		return e
 	case spec.Size >= 0 && size < spec.Size:
-		e.Code, e.Message = errcode.SizeShort, fmt.Sprintf("the content has %d bytes, but %d were expected", size, spec.Size)
+		e.Code = errcode.SizeShort
+		e.Message = fmt.Sprintf("the content has %d bytes, but %d were expected", size, spec.Size)
 		return e
 	}
 	return record.CheckSize(spec)

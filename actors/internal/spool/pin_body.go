@@ -35,9 +35,11 @@ func (s *Spool) PinBody(ctx context.Context, spec *request.Spec) error {
 		return nil
 	}
 	e := record.AsError(err)
-	e.Op, e.Field = "create transfer", "bodySource"
+	e.Op = "create transfer"
+	e.Field = "bodySource"
 	if storage.KindOf(err) == storage.ErrNotFound {
-		e.Code, e.Message = errcode.Body, "the file with the request body does not exist"
+		e.Code = errcode.Body
+		e.Message = "the file with the request body does not exist"
 	}
 	return e
 }

@@ -22,7 +22,8 @@ const previewConnections = 8
 // plan is complete.
 func (w *worker) plan(ctx context.Context, c *syncs.StartPlan, report func(any)) *errcode.Error {
 	ctx = stepContext(ctx, &c.Pass)
-	rules, after := c.Rules(), c.Run.Cursor.After
+	rules := c.Rules()
+	after := c.Run.Cursor.After
 	syncer, err := w.cfg.NewSyncer(c.Spec, rules)
 	if err != nil {
 		return record.AsError(err)
@@ -37,7 +38,8 @@ func (w *worker) plan(ctx context.Context, c *syncs.StartPlan, report func(any))
 		progress.IndexLost = true
 		w.warn(ctx, "a page of the index is lost; its files are compared as in a first run", record.StoreError(err))
 	}
-	pageBegan, paths := time.Now(), 0
+	pageBegan := time.Now()
+	paths := 0
 	input := syncs.Input{
 		Source:      syncer.ListSource(ctx, after),
 		Destination: syncer.ListDestination(ctx, after),

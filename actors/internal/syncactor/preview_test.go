@@ -76,7 +76,8 @@ func TestSyncPreviewLeavesTheSyncAsItIs(t *testing.T) {
 				prepare(f)
 				entitytest.Settle(2 * time.Minute)
 				f.write(f.from, "later", 1, 10)
-				before, files := f.withoutPreview(), f.published()
+				before := f.withoutPreview()
+				files := f.published()
 				other := f.settings
 				other.Filter.Include = []string{"later*"}
 				other.Every = 0
@@ -108,7 +109,8 @@ func TestSyncPreviewKeepsDeletionsThatWaitForApproval(t *testing.T) {
 		other.Filter.Include = []string{"extra000"}
 		f.preview(other)
 		dry := f.preview(other).Number
-		waiting, predicted := f.reported(0, syncs.Deleted), f.reported(dry, syncs.Deleted)
+		waiting := f.reported(0, syncs.Deleted)
+		predicted := f.reported(dry, syncs.Deleted)
 		if len(waiting) != 3 || len(predicted) != 1 {
 			f.Errorf("the report has %q, that of the dry run %q", waiting, predicted)
 		}

@@ -216,7 +216,8 @@ func (s *Requests) Report(ctx context.Context, name string, number int64, only [
 // the files.
 func (s *Requests) Verify(ctx context.Context, name string, content bool) iter.Seq2[[]syncs.Entry, error] {
 	return s.entries(ctx, name, func(state *syncs.State) (iter.Seq2[[]syncs.Entry, error], error) {
-		spec, run := &state.Spec, state.Last()
+		spec := &state.Spec
+		run := state.Last()
 		if err := checkEnded(name, run); err != nil {
 			return nil, err
 		}

@@ -67,7 +67,8 @@ func TestSyncKeepsItsFilesWhenTheSourceChanges(t *testing.T) {
 
 func TestSyncsThatFillOneFolderDoNotDeleteEachOthersFiles(t *testing.T) {
 	inBubble(t, func(f *fixture) {
-		photos, music := f.TempDir(), f.TempDir()
+		photos := f.TempDir()
+		music := f.TempDir()
 		f.write(photos, "photo", 9, 10)
 		f.write(music, "song", 1, 10)
 		f.start()

@@ -158,7 +158,8 @@ func TestSyncRefusesSecondSyncThatDeletes(t *testing.T) {
 		f.start()
 		f.mustSync(f.syncs.Create(f.Context(), &f.settings, false, false))
 		other := f.settings
-		other.Name, other.Template.Destination.Place = "other", place.Of(other.Template.Destination.URL()+"below/")
+		other.Name = "other"
+		other.Template.Destination.Place = place.Of(other.Template.Destination.URL() + "below/")
 		if _, err := f.syncs.Create(f.Context(), &other, false, false); err == nil {
 			f.Error("a second sync that deletes was created")
 		}

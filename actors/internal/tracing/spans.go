@@ -67,7 +67,9 @@ func (s *Spans) Follow(rec *record.Transfer, before, now *transfer.State) (began
 	case string(transfer.PhaseQueued): // it goes on here, or is released
 	default:
 		if open {
-			end, state, done := time.Now(), *now, max(before.Done(), now.Done())
+			end := time.Now()
+			state := *now
+			done := max(before.Done(), now.Done())
 			s.export = func() { s.end(last, &state, done, end) }
 			closeSpan(rec)
 		}

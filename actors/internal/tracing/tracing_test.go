@@ -40,7 +40,8 @@ func newWorld(t *testing.T, caller string) *world {
 // become changes the phase and records the change.
 func (w *world) become(phase transfer.Phase, err *errcode.Error) {
 	before := w.state
-	w.state.Phase, w.state.Err = phase, err
+	w.state.Phase = phase
+	w.state.Err = err
 	w.spans.Follow(w.rec, &before, &w.state)
 	w.spans.Recorded()
 }
@@ -123,7 +124,8 @@ func TestSpansAreLinked(t *testing.T) {
 			if len(spans) != 2 {
 				t.Fatalf("%d spans", len(spans))
 			}
-			first, second := spans[0], spans[1]
+			first := spans[0]
+			second := spans[1]
 			if first.SpanContext.TraceID() != second.SpanContext.TraceID() || first.Status.Code != tc.status || second.Status.Code != codes.Unset {
 				t.Errorf("%+v\n%+v", first, second)
 			}

@@ -75,7 +75,8 @@ func (w *work) tryItem(ctx context.Context, down *atomic.Bool, do func() error) 
 func (w *work) list(ctx context.Context) (_ []warm.ListEntry, warnings []string, _ *errcode.Error) {
 	text := w.spec.List
 	if source := w.spec.Download; source.Source.URL() != "" {
-		source.ID, source.Destination.Place = w.spec.Name, place.Place{}
+		source.ID = w.spec.Name
+		source.Destination.Place = place.Place{}
 		err := w.try(ctx, func() (err error) {
 			text, _, err = w.Engine.ReadSource(ctx, source, warm.MaxList+1)
 			return err
@@ -276,7 +277,8 @@ func (w *work) remove(ctx context.Context, destinations []string) (removed []str
 	errs := make([]error, len(destinations))
 	panics.ForEach(ctx, parallelItems, destinations, func(i int, destination string) {
 		spec := w.spec.Download
-		spec.ID, spec.Destination.Place = w.spec.Name, place.Of(destination)
+		spec.ID = w.spec.Name
+		spec.Destination.Place = place.Of(destination)
 		errs[i] = w.Engine.RemoveResult(ctx, &spec)
 	})
 	for i, err := range errs {

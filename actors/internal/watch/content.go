@@ -49,7 +49,8 @@ func (h *Hub) Describe(ctx context.Context, id string, pausedTimeout time.Durati
 			if err != nil {
 				return content, backend.StoreError(err) // a missing result is not a missing source
 			}
-			content.Tag, content.Size = publishedTag(state, info), info.Size
+			content.Tag = publishedTag(state, info)
+			content.Size = info.Size
 			return content, nil
 		case state.Phase.Terminal():
 			return content, noResult(state)

@@ -63,7 +63,8 @@ func (h *Hub) rereadAll() {
 
 // poll publishes the changes of another node until ctx ends.
 func (h *Hub) poll(ctx context.Context, node placement.Member) {
-	call, missed := &clusterpb.FollowCall{Reader: rand.Text()}, false
+	call := &clusterpb.FollowCall{Reader: rand.Text()}
+	missed := false
 	for ctx.Err() == nil {
 		var fresh bool
 		err := panics.Call(ctx, func() error {
@@ -149,7 +150,8 @@ func (f *followers) begin(key string) (r *follower, fresh bool) {
 	if r = f.all[key]; r == nil {
 		r = &follower{reader: f.own.subscribe()}
 		r.expiry = time.AfterFunc(followerExpiry, panics.Guard(context.Background(), func() { f.expire(key) }))
-		f.all[key], fresh = r, true
+		f.all[key] = r
+		fresh = true
 	}
 	if r.busy {
 		return nil, false

@@ -84,7 +84,8 @@ func TestNextWaits(t *testing.T) {
 func TestClosedReaders(t *testing.T) {
 	var f feed[int]
 	f.publish("k", 1) // no reader: the value is dropped
-	closed, open := f.subscribe(), f.subscribe()
+	closed := f.subscribe()
+	open := f.subscribe()
 	closed.Close()
 	closed.Close()
 	f.publish("k", 2)

@@ -53,7 +53,8 @@ type node struct {
 // pair returns two nodes that poll each other.
 func pair(t *testing.T) (a, b *node) {
 	transfers := &sync.Map{}
-	a, b = &node{name: "a", transfers: transfers}, &node{name: "b", transfers: transfers}
+	a = &node{name: "a", transfers: transfers}
+	b = &node{name: "b", transfers: transfers}
 	for _, n := range []*node{a, b} {
 		n.hub = newHub(cluster{
 			get: func(_ context.Context, id string) (*record.Snapshot, error) {
@@ -87,7 +88,8 @@ func (n *node) write(id string, sequence uint64, phase transfer.Phase) {
 // follow returns the phases that a watcher receives until the transfer has ended, and how long that
 // took.
 func (n *node) follow(t *testing.T, id string) (phases []transfer.Phase, took time.Duration) {
-	w, began := n.hub.Watch([]string{id}), time.Now()
+	w := n.hub.Watch([]string{id})
+	began := time.Now()
 	defer w.Close()
 	for {
 		snap, err := w.Next(t.Context())

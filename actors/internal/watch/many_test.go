@@ -138,7 +138,8 @@ func TestWatchEndsWithItsList(t *testing.T) {
 		for _, id := range ids[:count/2] {
 			h.Publish(id, completed(id))
 		}
-		began, seen := time.Now(), map[string]bool{}
+		began := time.Now()
+		seen := map[string]bool{}
 		for snap, err := w.Next(t.Context()); err == nil; snap, err = w.Next(t.Context()) {
 			seen[snap.State.Spec.ID] = true
 		}

@@ -37,7 +37,8 @@ func (r *stream) nextPiece() (bool, error) {
 	case r.Tag != "" && r.Tag != res.GetTag():
 		return false, changedContent(r.id)
 	case len(res.GetData()) > 0:
-		r.Tag, r.body = res.GetTag(), io.NopCloser(bytes.NewReader(res.GetData()))
+		r.Tag = res.GetTag()
+		r.body = io.NopCloser(bytes.NewReader(res.GetData()))
 	}
 	return true, nil
 }

@@ -225,7 +225,8 @@ func (r *stream) next() (*transfer.State, error) {
 		return nil, err
 	}
 	if snap.State.Spec.RandomAccess && snap.State.Phase == transfer.PhaseRunning && !snap.State.Gen.Mixed {
-		r.fetchedBy, r.size = snap.Node, snap.State.Size()
+		r.fetchedBy = snap.Node
+		r.size = snap.State.Size()
 	}
 	switch snap.State.Phase {
 	case transfer.PhasePaused, transfer.PhaseIdle:
@@ -255,7 +256,8 @@ func (r *stream) openResult(s *transfer.State) error {
 		_ = body.Close()
 		return changedContent(r.id)
 	}
-	r.body, r.last = body, true
+	r.body = body
+	r.last = true
 	return nil
 }
 
@@ -277,7 +279,8 @@ func (r *stream) openPartial(s *transfer.State) error {
 		_ = body.Close()
 		return record.AsError(err)
 	}
-	r.Tag, r.body = tagOf(&s.Gen), body
+	r.Tag = tagOf(&s.Gen)
+	r.body = body
 	return nil
 }
 
@@ -323,6 +326,7 @@ func (r *stream) openAnswer(s *transfer.State) error {
 	case r.Offset < 0 || r.Offset > int64(len(s.Answer)):
 		return beyondEnd(s, int64(len(s.Answer)))
 	}
-	r.body, r.last = io.NopCloser(bytes.NewReader(s.Answer[r.Offset:])), true
+	r.body = io.NopCloser(bytes.NewReader(s.Answer[r.Offset:]))
+	r.last = true
 	return nil
 }

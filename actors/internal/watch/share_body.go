@@ -73,7 +73,9 @@ func (b *body) acquire() bool {
 
 func (b *body) release() {
 	if b.hasBuffer {
-		b.buffer, b.ready, b.hasBuffer = nil, nil, false
+		b.buffer = nil
+		b.ready = nil
+		b.hasBuffer = false
 		<-b.source.buffers
 	}
 }
@@ -111,7 +113,8 @@ func (b *body) read(v *view, part parts.Part) bool {
 		if err != nil {
 			return false
 		}
-		b.content, b.offset = content, part.Offset
+		b.content = content
+		b.offset = part.Offset
 	}
 	if int64(cap(b.buffer)) < part.Size {
 		b.buffer = make([]byte, part.Size)

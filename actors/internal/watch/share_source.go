@@ -125,7 +125,10 @@ func (s *source) Open(ctx context.Context, req backend.Request) (*backend.Respon
 	}
 	s.reportCopying(true)
 	found := *answer
-	found.Stored, found.Exact, found.Offset, found.Length = true, true, req.Offset, found.Size-req.Offset
+	found.Stored = true
+	found.Exact = true
+	found.Offset = req.Offset
+	found.Length = found.Size - req.Offset
 	if req.Length >= 0 {
 		found.Length = min(found.Length, req.Length)
 	}
@@ -221,7 +224,8 @@ func (s *source) dropLeader(leader string) {
 	defer s.mu.Unlock()
 	s.dropped[leader] = true
 	if s.leader == leader {
-		s.leader, s.lastDropped = "", leader
+		s.leader = ""
+		s.lastDropped = leader
 		s.view.Store(nil)
 	}
 }

@@ -204,9 +204,11 @@ func (w *Watch) rereadDue() bool {
 
 // readAgain starts to read all watched transfers again, except terminal ones.
 func (w *Watch) readAgain() {
-	w.lastRead, w.skipQueued = time.Now(), false
+	w.lastRead = time.Now()
+	w.skipQueued = false
 	if w.all {
-		w.list, w.next = nil, w.hub.pages()
+		w.next = w.hub.pages()
+		w.list = nil
 		return
 	}
 	w.unread = slices.Sorted(maps.Keys(w.unfinished))
@@ -235,7 +237,8 @@ func (w *Watch) nextListed(ctx context.Context) (*record.Snapshot, bool, error) 
 // accept records a snapshot, and reports whether it is at least as new as the last delivered
 // snapshot.
 func (w *Watch) accept(snap *record.Snapshot) bool {
-	id, now := snap.State.Spec.ID, snap.Moment()
+	id := snap.State.Spec.ID
+	now := snap.Moment()
 	if last, ok := w.seen[id]; ok && now.Before(last) {
 		return false
 	}

@@ -42,7 +42,8 @@ func CutWildcard(url string) *Wildcard {
 	case !scheme.ServesFiles():
 		return nil
 	}
-	w.Name, w.pattern = place.DecodeEscapes(w.Name), place.DecodeEscapes(escapedWildcards.Replace(w.pattern))
+	w.Name = place.DecodeEscapes(w.Name)
+	w.pattern = place.DecodeEscapes(escapedWildcards.Replace(w.pattern))
 	return w
 }
 

@@ -95,7 +95,9 @@ func (a *App) writeEntry(out *lineBuffer, entry *pb.Entry) error {
 	if a.Format == JSON || a.Format == YAML {
 		return a.WriteItem(out.write, entry)
 	}
-	size, modified, link := "-", "-", ""
+	size := "-"
+	modified := "-"
+	link := ""
 	if entry.Size != nil {
 		size = strconv.FormatInt(entry.GetSize(), 10)
 	}

@@ -39,7 +39,8 @@ var foreignFlags = []struct{ names, flag, advice string }{
 
 // FlagError returns the error for flags that cannot be parsed, with one piece of advice.
 func FlagError(cmd *cobra.Command, err error) error {
-	message, advice := err.Error(), fmt.Sprintf("see '%s --help-all'", cmd.CommandPath())
+	message := err.Error()
+	advice := fmt.Sprintf("see '%s --help-all'", cmd.CommandPath())
 	if invalid, ok := errors.AsType[*pflag.InvalidValueError](err); ok {
 		name := invalid.GetFlag().Name
 		message = fmt.Sprintf("--%s: %s", name, valueErrorText(invalid.Unwrap()))

@@ -23,10 +23,12 @@ const (
 // The texts come from the commands. The first paragraph of Long and the first three examples belong
 // on the short page, so they must stand alone.
 func (a *App) InstallHelp(root *cobra.Command) {
-	flags, all := root.PersistentFlags(), false
+	flags := root.PersistentFlags()
+	all := false
 	wanted := flags.BoolP("help", "h", false, "show the common flags")
 	flags.BoolFunc("help-all", "show all flags and examples", func(string) error {
-		*wanted, all = true, true
+		*wanted = true
+		all = true
 		return nil
 	})
 	root.SetHelpFunc(func(cmd *cobra.Command, _ []string) {

@@ -10,7 +10,8 @@ func HumanBytes(n int64) string {
 	if n < 1024 {
 		return fmt.Sprintf("%d B", n)
 	}
-	value, unit := float64(n), -1
+	value := float64(n)
+	unit := -1
 	for value >= 1023.95 && unit < len(units)-1 {
 		value /= 1024
 		unit++

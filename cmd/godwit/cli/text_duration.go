@@ -8,8 +8,10 @@ import (
 // ShortDuration has two units at most: 12s, 1m50s, 3h20m, 4d6h.
 func ShortDuration(d time.Duration) string {
 	d = d.Round(time.Second)
-	days, hours := d/(24*time.Hour), d%(24*time.Hour)/time.Hour
-	minutes, seconds := d%time.Hour/time.Minute, d%time.Minute/time.Second
+	days := d / (24 * time.Hour)
+	hours := d % (24 * time.Hour) / time.Hour
+	minutes := d % time.Hour / time.Minute
+	seconds := d % time.Minute / time.Second
 	switch {
 	case days > 0:
 		return fmt.Sprintf("%dd%dh", days, hours)

@@ -51,7 +51,8 @@ func ParseNotifications(lines []string) ([]*pb.Notification, error) {
 	for _, line := range lines {
 		channel, texts, found := strings.Cut(line, ":")
 		success, failed, _ := strings.Cut(texts, "|")
-		success, failed = strings.TrimSpace(success), strings.TrimSpace(failed)
+		success = strings.TrimSpace(success)
+		failed = strings.TrimSpace(failed)
 		if !found || channel == "" || (success == "" && failed == "") {
 			return nil, Usagef("a notification is written 'CHANNEL:SUCCESS|FAILURE' with at least one text, not %q", line)
 		}

@@ -119,9 +119,11 @@ func (c *command) distinct(all []*file) ([]*file, error) {
 			writers[key] = f
 			kept = append(kept, f)
 		case first.transfer.GetId() != f.transfer.GetId():
-			what, how := "lines", "add a tab and another name to one of the lines"
+			what := "lines"
+			how := "add a tab and another name to one of the lines"
 			if c.input == "" {
-				what, how = "URLs", "get them one by one, with a DEST"
+				what = "URLs"
+				how = "get them one by one, with a DEST"
 			}
 			return nil, cli.Usagef("%s %d and %d have the same destination %s; %s", what, first.entry.Line, f.entry.Line, cli.ShownPlace(to), how)
 		default:
@@ -135,14 +137,16 @@ func (c *command) distinct(all []*file) ([]*file, error) {
 
 // merge adds the checks of a repeated entry to the first one.
 func (c *command) merge(first, again *file) error {
-	first.required, first.listed = slices.Concat(first.required, again.required), slices.Concat(first.listed, again.listed)
+	first.required = slices.Concat(first.required, again.required)
+	first.listed = slices.Concat(first.listed, again.listed)
 	if size := again.transfer.ExpectedSize; size != nil {
 		if own := first.transfer.GetExpectedSize(); own > 0 && own != *size {
 			return cli.Usagef("lines %d and %d have different sizes for %s", first.entry.Line, again.entry.Line, first.name())
 		}
 		first.transfer.ExpectedSize = size
 	}
-	a, b := first.entry, again.entry
+	a := first.entry
+	b := again.entry
 	if (len(b.Mirrors) > 0 && !slices.Equal(a.Mirrors, b.Mirrors)) || (len(b.Headers) > 0 && !slices.Equal(a.Headers, b.Headers)) {
 		c.warn("a download is listed more than once; only the mirrors and headers of its first line are used")
 	}

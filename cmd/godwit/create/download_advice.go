@@ -60,7 +60,8 @@ func listsFiles(ctx context.Context, s *session.Session, t *pb.Transfer) bool {
 	folder := proto.CloneOf(t.GetSource())
 	folder.Url = place.URL()
 	if place.Scheme().HasHost() {
-		folder.Headers, folder.Network = t.GetHeaders(), t.GetNetwork()
+		folder.Headers = t.GetHeaders()
+		folder.Network = t.GetNetwork()
 	}
 	ctx, cancel := context.WithTimeout(ctx, adviceTimeout)
 	defer cancel()

@@ -58,11 +58,13 @@ func (c *command) inspectSources(ctx context.Context, s *session.Session, all []
 // rename gives a download the file name that its server reports. If the request fails, the transfer
 // reports the error.
 func (c *command) rename(ctx context.Context, s *session.Session, f *file) error {
-	t, asked := f.transfer, proto.CloneOf(f.transfer)
+	t := f.transfer
+	asked := proto.CloneOf(f.transfer)
 	// Send the checksums too, because a redirect from https to http is allowed only with a
 	// checksum.
 	for _, sum := range slices.Concat(f.required, f.listed) {
-		asked.Checksums, asked.Digest = nil, ""
+		asked.Checksums = nil
+		asked.Digest = ""
 		if err := declareChecksum(asked, sum.String()); err != nil {
 			return err
 		}
@@ -86,12 +88,18 @@ func (c *command) document(ctx context.Context, s *session.Session, at string, t
 	if !isSource(from.GetUrl()) {
 		return cli.File{Flag: at, Name: at}.Bytes()
 	}
-	template, original := proto.CloneOf(template), template.GetSource().GetUrl()
+	original := template.GetSource().GetUrl()
+	template = proto.CloneOf(template)
 	bare, userinfo := place.CutLogin(from.GetUrl())
-	from.Url, template.Source = bare, from
+	template.Source = from
+	from.Url = bare
 	c.dropCredentials(template, original)
 	template.Headers = login.Add(template.GetHeaders(), userinfo)
-	template.Method, template.Body, template.BodySource, template.Mirrors, template.ExpectedSize = "", nil, nil, nil, nil
+	template.Method = ""
+	template.Body = nil
+	template.BodySource = nil
+	template.Mirrors = nil
+	template.ExpectedSize = nil
 	found, err := s.InspectSource(ctx, template, &pb.InspectSourceRequest{ReadBytes: maxDocument})
 	if len(found.GetContent()) >= maxDocument {
 		return nil, cli.Usagef("%s has %s or more; download it first, and name the file", cli.Printable(place.FileName(at)), cli.HumanBytes(maxDocument))

@@ -40,7 +40,8 @@ func colliding(all []*file) []*file {
 	destination := func(f *file) string {
 		return address.Identity(f.transfer.GetDestination().GetUrl(), f.transfer.GetDestination())
 	}
-	firstID, contested := map[string]string{}, map[string]bool{}
+	firstID := map[string]string{}
+	contested := map[string]bool{}
 	for _, f := range all {
 		if key := destination(f); firstID[key] == "" {
 			firstID[key] = f.transfer.GetId()
@@ -59,7 +60,8 @@ func colliding(all []*file) []*file {
 func askOnCollision(all []*file) []*file {
 	for _, f := range colliding(all) {
 		if !f.named && path.Ext(f.name()) == "" && f.from.Scheme().TakesHTTPOptions() {
-			f.nameless, f.askedName = true, true
+			f.nameless = true
+			f.askedName = true
 		}
 	}
 	return all
@@ -78,7 +80,8 @@ func (c *command) separateNameless(all []*file) error {
 		}
 		name := f.name()
 		c.warn("several URLs would be saved as %s, so a hash of the URL is added to each name", name)
-		stem, extension := name, ""
+		stem := name
+		extension := ""
 		if dot := strings.LastIndexByte(name, '.'); dot > 0 && len(name)-dot <= len(".parquet") {
 			stem = strings.TrimSuffix(name[:dot], ".tar")
 			extension = name[len(stem):]
@@ -106,7 +109,8 @@ func nameHint(all []*file) func(*pb.Transfer) string {
 		for _, h := range t.GetResponse().GetHeaders() {
 			response.Headers = append(response.Headers, place.Header{Name: h.GetName(), Value: h.GetValue()})
 		}
-		f, offered := byDestination[t.GetDestination().GetUrl()], content.AnswerName(response, "")
+		f := byDestination[t.GetDestination().GetUrl()]
+		offered := content.AnswerName(response, "")
 		if f == nil || offered == "" || offered == f.name() {
 			return ""
 		}

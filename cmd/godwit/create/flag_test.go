@@ -65,7 +65,10 @@ func TestFlagsWithoutEffect(t *testing.T) {
 	upload := func(destination, protocol string) use {
 		return use{Transfer: &pb.Transfer{Direction: pb.Transfer_UPLOAD, Destination: &pb.Endpoint{Url: destination}, Upload: &pb.Upload{Protocol: protocol}}}
 	}
-	web, sftp, ftp, s3 := download("https://h/a", ""), download("sftp://h/a", ""), download("ftp://h/a", ""), download("s3://b/a", "")
+	web := download("https://h/a", "")
+	sftp := download("sftp://h/a", "")
+	ftp := download("ftp://h/a", "")
+	s3 := download("s3://b/a", "")
 	stdout := use{Transfer: web.Transfer, stdout: true}
 	for _, c := range []struct {
 		args string

@@ -157,7 +157,8 @@ func endsWithDestination(args []string) bool {
 // entries returns an entry for each URL or Metalink of the command line.
 func (c *command) entries(args []string) ([]manifest.Entry, error) {
 	if place.SchemeOf(c.out).HasHost() { // curl's -O, which has no value
-		args, c.out = append([]string{c.out}, args...), ""
+		args = append([]string{c.out}, args...)
+		c.out = ""
 	}
 	typed := slices.Clone(args)
 	for i, arg := range args {
@@ -177,7 +178,8 @@ func (c *command) entries(args []string) ([]manifest.Entry, error) {
 		if dest != "" {
 			return nil, cli.Usagef("give the destination once: as DEST or with --out")
 		}
-		dest, args = typed[n-1], args[:n-1]
+		dest = typed[n-1]
+		args = args[:n-1]
 	}
 	dest = c.redirect(dest)
 	forOne := c.transfer.GetId() != "" || c.out != "" || c.toStdout || len(c.checksum) > 0 || len(c.mirrors) > 0

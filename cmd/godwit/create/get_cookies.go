@@ -11,7 +11,8 @@ import (
 
 // withCookies runs the downloads of a command, and saves the cookies even if the downloads fail.
 func (c *command) withCookies(run func() error) error {
-	file, cookies := c.savedCookies, c.Target.Cookies
+	file := c.savedCookies
+	cookies := c.Target.Cookies
 	switch {
 	case file == "":
 		c.Revise = c.carryCookies

@@ -160,7 +160,8 @@ func (c *command) runSync(ctx context.Context, s *session.Session, source, dir s
 	if err != nil {
 		return err
 	}
-	from, to := want.GetTemplate().GetSource(), want.GetTemplate().GetDestination()
+	from := want.GetTemplate().GetSource()
+	to := want.GetTemplate().GetDestination()
 	if w != nil {
 		filter := w.Filter(c.recursive)
 		want.Filter = &pb.SyncFilter{Include: filter.Include, Exclude: filter.Exclude}

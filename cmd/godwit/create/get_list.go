@@ -34,7 +34,8 @@ func (c *command) readList(args []string) ([]*file, error) {
 		return nil, cli.Usagef("a mirror applies to a single download; write it into the input file, after a tab")
 	}
 	if len(args) == 1 {
-		c.folder, c.folderGiven = args[0], true
+		c.folder = args[0]
+		c.folderGiven = true
 	}
 	if c.isStoredList() {
 		return nil, nil
@@ -92,7 +93,8 @@ func (c *command) fetchList(ctx context.Context, s *session.Session) ([]*file, e
 			return nil, cli.Usagef("line %d of the list has no URL of a server; relative URLs need --base", e.Line)
 		}
 		if e.Dest != "" || e.Dir != "" {
-			e.Dest, e.Dir = c.plainName(place.SafePath(e.Dir+"/"+e.Dest, e.URL)), ""
+			e.Dest = c.plainName(place.SafePath(e.Dir+"/"+e.Dest, e.URL))
+			e.Dir = ""
 		}
 	}
 	all, err := c.listRequests(list)

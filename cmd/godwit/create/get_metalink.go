@@ -67,7 +67,8 @@ func (c *command) followMetalinks(ctx context.Context, s *session.Session, all [
 // itself if the Metalink goes to standard output, if the user has given the destination a Metalink
 // name, or if the Metalink is in a store (a folder or S3).
 func (c *command) followMetalink(ctx context.Context, s *session.Session, f *file) ([]*file, error) {
-	url, to := f.transfer.GetSource().GetUrl(), f.transfer.GetDestination().GetUrl()
+	url := f.transfer.GetSource().GetUrl()
+	to := f.transfer.GetDestination().GetUrl()
 	if !isMetalink(url) || c.toStdout || (f.named && isMetalink(to)) || place.SchemeOf(url).IsStore() {
 		return []*file{f}, nil
 	}
@@ -125,7 +126,9 @@ func (c *command) metalinkFiles(saved []byte, outer manifest.Entry) ([]manifest.
 			return nil, cli.Usagef("line %d declares %d bytes, but its Metalink declares %d", outer.Line, outer.Size, e.Size)
 		}
 		mirrors := slices.Concat(own, e.Mirrors)
-		e.Line, e.Headers, e.Size = outer.Line, outer.Headers, max(e.Size, outer.Size)
+		e.Line = outer.Line
+		e.Headers = outer.Headers
+		e.Size = max(e.Size, outer.Size)
 		e.Mirrors = mirrors[:min(len(mirrors), max(len(own), request.MaxMirrors))]
 	}
 	return files, nil
@@ -137,7 +140,8 @@ func (c *command) metalinkRequests(files []manifest.Entry, outer manifest.Entry)
 	for _, f := range all {
 		f.fromMetalink = true
 		if len(outer.Checksums) > 0 {
-			f.required, f.listed = append(f.required, outer.Checksums.Strongest()), slices.Concat(f.listed, outer.Checksums)
+			f.required = append(f.required, outer.Checksums.Strongest())
+			f.listed = slices.Concat(f.listed, outer.Checksums)
 		}
 	}
 	return all, err

@@ -130,7 +130,8 @@ func (c *command) uploadsOf(args []string) ([]*file, error) {
 
 // splitArgs splits the arguments into sources and a URL; a form has no sources.
 func (c *command) splitArgs(args []string) (sources []string, url string, err error) {
-	form, last := len(c.form) > 0, len(args)-1
+	form := len(c.form) > 0
+	last := len(args) - 1
 	switch {
 	case form && (last > 0 || c.input != ""):
 		return nil, "", cli.Usagef("with --form there is no SRC: godwit put --form … URL")

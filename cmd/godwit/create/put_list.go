@@ -70,7 +70,8 @@ func (c *command) readSources() ([]uploadSource, error) {
 // expand returns the source itself or, for a local folder, the files below it. The file names begin
 // with the folder's name, unless the folder was given with a trailing slash.
 func (c *command) expand(s uploadSource) ([]uploadSource, error) {
-	if _, below, _ := remote.Cut(s.source); c.places.Names(s.source) {
+	if c.places.Names(s.source) {
+		_, below, _ := remote.Cut(s.source)
 		return []uploadSource{{s.source, cmp.Or(s.name, path.Base(below))}}, nil
 	}
 	at, isURL := place.FilePath(s.source)

@@ -76,9 +76,11 @@ func (c *command) connectEnds(t *pb.Transfer, r route, f *file) error {
 
 	if r != folders && !twoServers {
 		// The settings of the only server are those of the transfer, where all versions look for them.
-		s, at := &c.source, t.GetSource()
+		s := &c.source
+		at := t.GetSource()
 		if r == uploads {
-			s, at = &c.destination, t.GetDestination()
+			s = &c.destination
+			at = t.GetDestination()
 		}
 		server, err := c.loadServer(s, c.both)
 		if err != nil {
@@ -140,7 +142,8 @@ func declareChecksum(t *pb.Transfer, text string) error {
 		t.Checksums.Sha512 = &sum.Digits
 	case "sha384":
 		// Set Digest too, so that a server that does not know the Sha384 field refuses the request.
-		t.Checksums.Sha384, t.Digest = &sum.Digits, sum.Algorithm
+		t.Checksums.Sha384 = &sum.Digits
+		t.Digest = sum.Algorithm
 	case "sha1":
 		t.Checksums.Sha1 = &sum.Digits
 	case "md5":

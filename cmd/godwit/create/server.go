@@ -171,8 +171,10 @@ func fromProxyVariables(n *pb.Network, lookup func(string) (string, bool)) {
 	}
 	all := variable("all_proxy")
 	if n.GetProxy() == "" {
-		n.HttpProxy, n.HttpsProxy = cmp.Or(env.HTTPProxy, all), cmp.Or(env.HTTPSProxy, all)
-		n.FtpProxy, n.SftpProxy = cmp.Or(variable("ftp_proxy"), all), cmp.Or(variable("sftp_proxy"), all)
+		n.HttpProxy = cmp.Or(env.HTTPProxy, all)
+		n.HttpsProxy = cmp.Or(env.HTTPSProxy, all)
+		n.FtpProxy = cmp.Or(variable("ftp_proxy"), all)
+		n.SftpProxy = cmp.Or(variable("sftp_proxy"), all)
 	}
 	if cmp.Or(n.GetProxy(), n.GetHttpProxy(), n.GetHttpsProxy(), n.GetFtpProxy(), n.GetSftpProxy()) != "" {
 		n.NoProxy = cmp.Or(n.GetNoProxy(), env.NoProxy)

@@ -25,7 +25,9 @@ func (s *server) withSSH(at *pb.Endpoint, mirrors []*pb.Endpoint, headers []*pb.
 		hosts = append(hosts, u.Hostname())
 		target := login.SSHTarget{URL: u, Mirror: i > 0}
 		if i == 0 {
-			target.User, target.HasKey, target.HasPassword = user, s.keyFile != "", password != "" || endpoint.GetRemote() != ""
+			target.User = user
+			target.HasKey = s.keyFile != ""
+			target.HasPassword = password != "" || endpoint.GetRemote() != ""
 		}
 		config, keys, err := s.ssh.Resolve(target)
 		if err != nil {

@@ -51,5 +51,6 @@ func (r *totalRate) apply(t *pb.Transfer, flags *pflag.FlagSet) {
 		sum := sha256.Sum256(fmt.Appendf(nil, "%q", identity))
 		r.key = fmt.Sprintf("%x", sum[:3])
 	}
-	t.TotalRate, t.TotalRateKey = r.text, r.key
+	t.TotalRate = r.text
+	t.TotalRateKey = r.key
 }

@@ -84,7 +84,8 @@ func cutOptions(s string, isPath bool) (value string, options map[string]string,
 		if end < 0 {
 			return "", nil, cli.Usagef("a quote is not closed")
 		}
-		value, s = s[1:1+end], s[2+end:]
+		value = s[1 : 1+end]
+		s = s[2+end:]
 		if s != "" && !strings.HasPrefix(s, ";type=") && !strings.HasPrefix(s, ";filename=") {
 			return "", nil, cli.Usagef("after the path only ;type= and ;filename= may follow")
 		}
@@ -116,7 +117,8 @@ func storedPart(part *pb.FormPart, source string, local bool) error {
 	if err != nil {
 		return err
 	}
-	part.Source, part.FileName = &pb.Endpoint{Url: url}, path.Base(place.Literal(url))
+	part.Source = &pb.Endpoint{Url: url}
+	part.FileName = path.Base(place.Literal(url))
 	return nil
 }
 

@@ -17,7 +17,8 @@ func (c *command) spool(ctx context.Context, s *session.Session, t *pb.Transfer)
 	k := &spoolReader{r: contextReader{ctx: ctx, r: c.App.Stdin}, w: io.Discard, now: time.Now, lastPrint: time.Now()}
 	terminal := cli.IsTerminal(c.App.Stderr)
 	if !c.Quiet.Quiet && !c.Quiet.NoProgress {
-		k.w, k.inPlace = c.App.Stderr, terminal
+		k.w = c.App.Stderr
+		k.inPlace = terminal
 		if cli.IsTerminal(c.App.Stdin) {
 			fmt.Fprintln(c.App.Stderr, "Reading standard input; Ctrl-D ends it.")
 		}
@@ -30,7 +31,8 @@ func (c *command) spool(ctx context.Context, s *session.Session, t *pb.Transfer)
 		}
 		return err
 	}
-	t.Source, t.Upload.Spooled = &pb.Endpoint{Url: url}, true
+	t.Source = &pb.Endpoint{Url: url}
+	t.Upload.Spooled = true
 	return nil
 }
 
@@ -51,13 +53,16 @@ type spoolReader struct {
 func (k *spoolReader) Read(p []byte) (int, error) {
 	n, err := k.r.Read(p)
 	k.n += int64(n)
-	every, end := progress.LineInterval, "\n"
+	every := progress.LineInterval
+	end := "\n"
 	if k.inPlace {
-		every, end = progress.BarInterval, "\r"
+		every = progress.BarInterval
+		end = "\r"
 	}
 	if now := k.now(); now.Sub(k.lastPrint) >= every {
 		fmt.Fprintf(k.w, "standard input: %10s buffered; the upload starts at the end of the input%s", cli.HumanBytes(k.n), end)
-		k.lastPrint, k.printed = now, true
+		k.lastPrint = now
+		k.printed = true
 	}
 	return n, err
 }

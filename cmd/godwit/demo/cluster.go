@@ -123,7 +123,8 @@ func (p *demoRun) waitUntilBalanced(ctx context.Context) error {
 			return context.Cause(ctx)
 		}
 		nodes, _ := p.api.Nodes(ctx) // after an error there are none, and the loop repeats the call
-		before, now = now, shardDistribution(nodes, p.nodes)
+		before = now
+		now = shardDistribution(nodes, p.nodes)
 	}
 	return nil
 }

@@ -177,7 +177,8 @@ func (p *demoRun) halfway() bool {
 // kill ends the node that has most of the downloads.
 func (p *demoRun) kill() {
 	busiest, has := p.busiest()
-	p.killed, p.killedAt = busiest.name, time.Now()
+	p.killed = busiest.name
+	p.killedAt = time.Now()
 	busiest.kill()
 	for _, d := range has[p.killed] {
 		d.orphaned = true

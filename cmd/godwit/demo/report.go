@@ -60,10 +60,13 @@ func (p *demoRun) report() outcome {
 			Restarts: d.last.GetProgress().GetRestarts(), Epochs: len(d.owners), RefetchedBytes: max(d.sent.Load()-d.size, 0), download: d,
 		}
 		r.Transfers = append(r.Transfers, t)
-		maxRefetch, epochs := int64(maxWaste), 1
+		maxRefetch := int64(maxWaste)
+		epochs := 1
 		if d.orphaned {
 			// The parts in flight are lost, and another node continues.
-			interrupted, maxRefetch, epochs = true, maxRefetch+connections*p.partSize(), max(2, t.Epochs)
+			interrupted = true
+			maxRefetch += connections * p.partSize()
+			epochs = max(2, t.Epochs)
 			r.TakeoverSeconds = max(r.TakeoverSeconds, float64(d.resumed.Sub(p.killedAt).Milliseconds())/1000)
 		}
 		expect(t.Status == "COMPLETED", "%s: the download ended as %s %s", d.name, t.Status, progress.Reason(d.last))
@@ -103,7 +106,9 @@ func (p *demoRun) write(w io.Writer, r outcome, colored bool) {
 	}
 	t := &cli.TextTable{}
 	t.Add("FILE", "STATUS", "SIZE", "SHA-256", "NODES", "EPOCHS", "FETCHED TWICE")
-	orphans, refetched, all := 0, int64(0), p.totalSize()
+	orphans := 0
+	refetched := int64(0)
+	all := p.totalSize()
 	for _, d := range r.Transfers {
 		sum := "different"
 		if d.SHA256Match {

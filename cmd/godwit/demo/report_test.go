@@ -29,8 +29,11 @@ func finishedDemo(t *testing.T) *demoRun {
 		f.sent.Store(f.size)
 		return &download{servedFile: f, last: &pb.Transfer{Id: id, Status: pb.Transfer_COMPLETED}}
 	}
-	first, second := made("demo-1", "file-1.bin"), made("demo-2", "file-2.bin")
-	first.orphaned, first.owners, first.resumed = true, []string{"n1", "n3"}, p.killedAt.Add(1235*time.Millisecond)
+	first := made("demo-1", "file-1.bin")
+	second := made("demo-2", "file-2.bin")
+	first.orphaned = true
+	first.owners = []string{"n1", "n3"}
+	first.resumed = p.killedAt.Add(1235 * time.Millisecond)
 	first.sent.Store(66 * mebibyte)
 	second.owners = []string{"n2"}
 	p.downloads = []*download{first, second}
@@ -74,7 +77,8 @@ func TestDemoReport(t *testing.T) {
 	if !strings.Contains(failed.String(), cli.Red("Wrong: file-1.bin: the SHA-256 differs from that of the source")) || strings.Contains(failed.String(), "resumed") {
 		t.Errorf("got %s", failed.String())
 	}
-	r.OK, r.Problems = true, nil
+	r.OK = true
+	r.Problems = nil
 	doc, err := json.Marshal(r)
 	want := `{"ok":true,"nodes":3,"killedNode":"n1","transfers":[` +
 		`{"id":"demo-1","status":"COMPLETED","sha256Match":true,"restarts":0,"epochs":2,"refetchedBytes":2097152},` +

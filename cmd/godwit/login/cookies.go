@@ -50,7 +50,8 @@ func (c *Cookies) Load(flag, file string, warn func(string)) error {
 	if err != nil {
 		return err
 	}
-	c.warn, c.reported = func(warning string) { warn(flag + ": " + warning) }, map[string]bool{}
+	c.warn = func(warning string) { warn(flag + ": " + warning) }
+	c.reported = map[string]bool{}
 	c.current.Load(text)
 	switch count, invalid := c.loaded.Load(text); {
 	case len(invalid) > 0 && count == 0:

@@ -23,7 +23,8 @@ func TestCookies(t *testing.T) {
 		t.Fatal(err)
 	}
 	var warnings []string
-	c, warn := &Cookies{}, func(text string) { warnings = append(warnings, text) }
+	c := &Cookies{}
+	warn := func(text string) { warnings = append(warnings, text) }
 	if err := c.Load("--load-cookies", file, warn); err != nil {
 		t.Fatal(err)
 	}

@@ -32,7 +32,8 @@ func newBindingCreate(a *cli.App) *cobra.Command {
 ` + rolesHelp,
 		Example: bindingExample + "\n  godwit binding create --issuer sso --group sre --role operator",
 	}
-	role, b := addRole(cmd), &pb.Binding{}
+	role := addRole(cmd)
+	b := &pb.Binding{}
 	cmd.Flags().StringVar(&b.Issuer, "issuer", "", "`name` of an issuer in the configuration of the server")
 	cmd.Flags().StringVar(&b.Subject, "subject", "", "`pattern` for the subject of the token; * matches any text")
 	cmd.Flags().StringVar(&b.Group, "group", "", "`name` of a group that the token must list")

@@ -46,7 +46,8 @@ func taskText(g *pb.CompletionGroup) string {
 
 // completionStatusLine is the state of a completion group in one line.
 func completionStatusLine(g *pb.CompletionGroup) string {
-	m, task := g.GetMembers(), taskState(g)
+	m := g.GetMembers()
+	task := taskState(g)
 	if task != "" {
 		task = "task " + task
 	}

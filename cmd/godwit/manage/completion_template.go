@@ -53,7 +53,8 @@ func fillMessage(m protoreflect.Message, node *yaml.Node, parent string) error {
 		return fmt.Errorf("line %d: %s must have fields of its own", node.Line, strings.TrimSuffix(parent, "."))
 	}
 	for i := 0; i+1 < len(node.Content); i += 2 {
-		key, value := node.Content[i], node.Content[i+1]
+		key := node.Content[i]
+		value := node.Content[i+1]
 		fields := m.Descriptor().Fields()
 		field := fields.ByJSONName(key.Value)
 		if field == nil {

@@ -126,7 +126,8 @@ func newGroupSet(a *cli.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			change.Name, change.Etag = args[0], etag
+			change.Name = args[0]
+			change.Etag = etag
 			return t.With(cmd.Context(), a, func(s *session.Session) error {
 				changed, err := s.UpdateGroup(cmd.Context(), change)
 				if err != nil {

@@ -68,7 +68,8 @@ func health(ctx context.Context, a *cli.App, s *session.Session, timeout time.Du
 	for i, h := range found {
 		rows[i] = serverHealth{Server: h.Server, Ready: h.Err == nil}
 		if h.Err != nil {
-			rows[i].Code, rows[i].Reason = h.Err.Code, h.Err.Message
+			rows[i].Code = h.Err.Code
+			rows[i].Reason = h.Err.Message
 		}
 		if errors.Is(bounded.Err(), context.DeadlineExceeded) && rows[i].Code == client.CodeUnreachable {
 			rows[i].Reason = "the server did not respond within " + timeout.String()

@@ -90,13 +90,19 @@ func linkTable(w io.Writer, links []*pb.Link) {
 	tb := &cli.TextTable{}
 	tb.Add("NAME", "CLASS", "DOWN", "UP", "USED", "BUDGET", "RENEWED", "PRICE", "OPEN UNTIL", "BY")
 	for _, l := range links {
-		used, budget, renewed := "-", "-", "-"
+		used := "-"
+		budget := "-"
+		renewed := "-"
 		if b := l.GetBudget(); b != nil {
-			used, budget, renewed = cli.HumanBytes(b.GetUsedBytes()), cli.HumanBytes(b.GetBytes()), cli.Stamp(b.GetEndTime())
+			used = cli.HumanBytes(b.GetUsedBytes())
+			budget = cli.HumanBytes(b.GetBytes())
+			renewed = cli.Stamp(b.GetEndTime())
 		}
-		until, by := "-", "-"
+		until := "-"
+		by := "-"
 		if o := l.GetOpenings(); len(o) > 0 && o[0].GetEndTime().AsTime().After(time.Now()) {
-			until, by = cli.Stamp(o[0].GetEndTime()), cli.Printable(o[0].GetBy())
+			until = cli.Stamp(o[0].GetEndTime())
+			by = cli.Printable(o[0].GetBy())
 		}
 		tb.Add(l.GetName(), l.GetClass(), linkRate(l.DownRate), linkRate(l.UpRate), used, budget, renewed, linkPrice(l), until, by)
 	}

@@ -41,7 +41,8 @@ var namespaceFlags = [][2]string{
 
 // addNamespaceFlags adds the flags of the settings, and returns a function that reads them.
 func addNamespaceFlags(cmd *cobra.Command) func(name string) (*pb.Namespace, error) {
-	fs, n := cmd.Flags(), &pb.Namespace{}
+	fs := cmd.Flags()
+	n := &pb.Namespace{}
 	fs.StringArrayVar(&n.Roots, "root", nil, "absolute path of a `folder` for the namespace's files, within a --file-root of the server (repeatable)")
 	fs.StringArrayVar(&n.EgressAllow, "egress-allow", nil, "allow connections to this private network, in `CIDR` form (repeatable)")
 	fs.StringArrayVar(&n.Commands, "command", nil, "allow tasks to run the server's command of this `name` (repeatable)")

@@ -105,7 +105,8 @@ func setURL(r *pb.Remote, at string) error {
 		url = place.FileURL(path)
 	}
 	user, password, _ := strings.Cut(userinfo, ":")
-	r.Url, r.User = url, cmp.Or(r.GetUser(), user)
+	r.User = cmp.Or(r.GetUser(), user)
+	r.Url = url
 	if password != "" {
 		r.Secret = &pb.RemoteSecret{Password: password}
 	}

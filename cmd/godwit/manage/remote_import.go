@@ -58,7 +58,8 @@ func readKeyFile(name string) (string, error) {
 }
 
 func createRemotes(ctx context.Context, a *cli.App, s *session.Session, found []importedRemote) error {
-	outcomes, failed := make([]importOutcome, len(found)), 0
+	outcomes := make([]importOutcome, len(found))
+	failed := 0
 	for i, one := range found {
 		outcomes[i] = importOutcome{Section: one.section, Status: "skipped", Notes: one.notes}
 		if one.remote == nil {
@@ -67,11 +68,13 @@ func createRemotes(ctx context.Context, a *cli.App, s *session.Session, found []
 		_, err := s.CreateRemote(ctx, one.remote)
 		switch code := client.CodeOf(err); {
 		case err == nil:
-			outcomes[i].Name, outcomes[i].Status = one.remote.GetName(), "imported"
+			outcomes[i].Name = one.remote.GetName()
+			outcomes[i].Status = "imported"
 		case code == client.CodeUnreachable, code == client.CodeAuth, code == client.CodeInterrupted:
 			return err
 		default:
-			outcomes[i].Status, outcomes[i].Notes = "failed", []string{cli.Describe(err).GetMessage() + " [" + code + "]"}
+			outcomes[i].Status = "failed"
+			outcomes[i].Notes = []string{cli.Describe(err).GetMessage() + " [" + code + "]"}
 			failed++
 		}
 	}

@@ -55,7 +55,8 @@ func parseRclone(text string, readFile func(name string) (string, error)) ([]imp
 			name := strings.TrimSpace(line[1 : len(line)-1])
 			if options = c.sections[name]; options == nil {
 				options = map[string]string{}
-				c.sections[name], all = options, append(all, importedRemote{section: name})
+				c.sections[name] = options
+				all = append(all, importedRemote{section: name})
 			}
 		case isOption && options != nil:
 			options[strings.TrimSpace(key)] = unquote(strings.TrimSpace(value))
@@ -98,7 +99,8 @@ func (c rcloneConfig) convert(out *importedRemote) {
 		if name != out.section {
 			s.notes = append(s.notes, "named "+name)
 		}
-		out.remote, out.notes = s.remote, s.notes
+		out.remote = s.remote
+		out.notes = s.notes
 	}
 }
 
@@ -128,7 +130,8 @@ func (c rcloneConfig) section(name string, aliases int) (*rcloneSection, error) 
 	case "webdav":
 		s.webdav()
 	case "local":
-		s.remote.Url, s.notes = place.FileURL("/"), []string{"paths begin at /, not at the current folder"}
+		s.remote.Url = place.FileURL("/")
+		s.notes = []string{"paths begin at /, not at the current folder"}
 	case "alias":
 		return c.alias(s.take("remote"), aliases+1)
 	case "":
@@ -211,10 +214,12 @@ func (s *rcloneSection) s3() {
 	s.remote.Url = "s3://"
 	s.remote.S3 = settings
 	secret := &pb.RemoteSecret{AccessKeyId: s.take("access_key_id"), SecretAccessKey: s.take("secret_access_key"), SessionToken: s.take("session_token")}
-	fromEnvironment, provider := s.takeBool("env_auth"), s.take("provider")
+	fromEnvironment := s.takeBool("env_auth")
+	provider := s.take("provider")
 	switch {
 	case secret.GetAccessKeyId()+secret.GetSecretAccessKey() != "":
-		s.remote.Secret, fromEnvironment = secret, false
+		s.remote.Secret = secret
+		fromEnvironment = false
 	case fromEnvironment:
 		settings.Profile = s.take("profile")
 		s.notes = append(s.notes, "the credentials are those of the AWS settings")
@@ -246,7 +251,8 @@ func (s *rcloneSection) s3() {
 
 // server returns the host of a section with its port, or else with a default port, which may be "".
 func (s *rcloneSection) server(defaultPort string) string {
-	host, port := strings.Trim(s.take("host"), "[]"), cmp.Or(s.take("port"), defaultPort)
+	host := strings.Trim(s.take("host"), "[]")
+	port := cmp.Or(s.take("port"), defaultPort)
 	if host == "" {
 		s.skip("the section has no host")
 	}
@@ -296,7 +302,8 @@ func checkPrivateKey(key string) error {
 
 func (s *rcloneSection) ftp() {
 	s.refuse("socks_proxy", "http_proxy")
-	implicit, explicit := s.takeBool("tls"), s.takeBool("explicit_tls")
+	implicit := s.takeBool("tls")
+	explicit := s.takeBool("explicit_tls")
 	switch {
 	case implicit:
 		s.remote.Url = "ftps://" + s.server("") + "/"
@@ -314,7 +321,8 @@ func (s *rcloneSection) web() {
 		s.skip("the section has no http:// or https:// URL")
 	}
 	user, password, _ := strings.Cut(userinfo, ":")
-	s.remote.Url, s.remote.User = strings.TrimSuffix(url, "/")+"/", user
+	s.remote.Url = strings.TrimSuffix(url, "/") + "/"
+	s.remote.User = user
 	if password != "" {
 		s.remote.Secret = &pb.RemoteSecret{Password: password}
 	}
@@ -330,7 +338,8 @@ func (s *rcloneSection) webdav() {
 	s.remote.Url = map[bool]string{false: "webdav://", true: "webdavs://"}[place.SchemeOf(s.remote.GetUrl()).TLS] + rest
 	s.login()
 	if token := s.take("bearer_token"); token != "" {
-		s.remote.User, s.remote.Secret = "", &pb.RemoteSecret{Token: token}
+		s.remote.User = ""
+		s.remote.Secret = &pb.RemoteSecret{Token: token}
 	}
 }
 

@@ -41,7 +41,8 @@ func TestRcloneSections(t *testing.T) {
 		t.Fatal(err)
 	}
 	key := string(pem.EncodeToMemory(block))
-	login, accessKey := &pb.RemoteSecret{Password: password}, &pb.RemoteSecret{AccessKeyId: "id", SecretAccessKey: "CANARY"}
+	login := &pb.RemoteSecret{Password: password}
+	accessKey := &pb.RemoteSecret{AccessKeyId: "id", SecretAccessKey: "CANARY"}
 	for _, tc := range []struct {
 		options, note string
 		want          *pb.Remote

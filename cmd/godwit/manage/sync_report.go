@@ -55,7 +55,9 @@ func newSyncVerify(a *cli.App) *cobra.Command {
 changed. The source is not used. The exit code is 7 if a file differs; the next run repairs it.`,
 		Example: "  godwit sync verify nightly --content",
 	}, func(ctx context.Context, s *session.Session, name string) error {
-		checked, differ, unread := 0, 0, 0
+		checked := 0
+		differ := 0
+		unread := 0
 		err := progress.PrintSyncEntries(a, func(yield func(*pb.SyncEntry, error) bool) {
 			for entry, err := range s.VerifySync(ctx, name, content) {
 				checked++

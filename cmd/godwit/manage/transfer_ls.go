@@ -86,7 +86,8 @@ func (f *transferLsFlags) filter() (*pb.ListTransfersRequest, error) {
 	if f.limit < 0 {
 		return nil, cli.Usagef("--limit must not be negative; 0 lists all")
 	}
-	filter.PageSize, filter.NewestFirst = session.PageSize, f.newestFirst
+	filter.PageSize = session.PageSize
+	filter.NewestFirst = f.newestFirst
 	if f.limit > 0 {
 		filter.PageSize = int32(min(f.limit, session.PageSize))
 	}

@@ -27,9 +27,13 @@ func TestTablesAreHarmlessAndAligned(t *testing.T) {
 	a := &cli.App{Lookup: func(string) (string, bool) { return "", false }}
 	var b bytes.Buffer
 	other := sampleTransfer()
-	other.Id, other.Status, other.Progress = "a-longer-id", pb.Transfer_PAUSED, &pb.Progress{BytesDone: 5}
+	other.Id = "a-longer-id"
+	other.Status = pb.Transfer_PAUSED
+	other.Progress = &pb.Progress{BytesDone: 5}
 	other.PauseReasons = []pb.Transfer_PauseReason{pb.Transfer_APPLICATION, pb.Transfer_NO_NETWORK}
-	other.Direction, other.Source, other.Destination = pb.Transfer_UPLOAD, other.GetDestination(), &pb.Endpoint{Url: "https://far/y"}
+	other.Source = other.GetDestination()
+	other.Direction = pb.Transfer_UPLOAD
+	other.Destination = &pb.Endpoint{Url: "https://far/y"}
 	transferTable(a, &b, []*pb.Transfer{sampleTransfer(), other}, time.Unix(1100, 0))
 	want := `ID           STATUS                        PROGRESS  SIZE     NODE  AGE    DIRECTION  URL
 t1           running                       50%       2.0 KiB  n1    1m40s  download   https://h/x

@@ -90,7 +90,8 @@ func (f *transferSetFlags) request(given *pflag.FlagSet) (*pb.UpdateTransferRequ
 		r.Url = &f.url
 	}
 	if given.Changed("limit-rate") {
-		r.LimitRate, r.LimitRateSchedule = &f.limitRate.Bytes, f.limitRate.Schedule
+		r.LimitRate = &f.limitRate.Bytes
+		r.LimitRateSchedule = f.limitRate.Schedule
 	}
 	if given.Changed("while-attached") {
 		r.WhileAttached = &f.whileAttached
@@ -109,7 +110,8 @@ func (f *transferSetFlags) request(given *pflag.FlagSet) (*pb.UpdateTransferRequ
 	if r.AppendHeaders, err = cli.ParseHeaders(f.append); err != nil {
 		return nil, err
 	}
-	r.RemoveHeaders, r.ReplaceHeaders = f.remove, f.replace
+	r.RemoveHeaders = f.remove
+	r.ReplaceHeaders = f.replace
 	if proto.Equal(r, &pb.UpdateTransferRequest{Etag: f.etag}) {
 		return nil, cli.Usagef("nothing to change; pass --url, -H, --priority, --cost-policy, --limit-rate, --start-at, --while-attached, --group or --completion-group")
 	}

@@ -199,7 +199,9 @@ func (f *warmFlags) request(name string) (*pb.WarmSet, error) {
 	}
 	if place.SchemeOf(from.GetUrl()).IsRemote() || from.GetRemote() != "" {
 		bare, userinfo := place.CutLogin(from.GetUrl())
-		from.Url, download.Source, download.Headers = bare, from, login.Add(download.GetHeaders(), userinfo)
+		download.Headers = login.Add(download.GetHeaders(), userinfo)
+		download.Source = from
+		from.Url = bare
 	} else if set.Manifest, err = readWarmList(f.manifest); err != nil {
 		return nil, err
 	}

@@ -81,7 +81,8 @@ func warmDetails(a *cli.App, w io.Writer, s *pb.WarmSet) {
 	tb := a.NewTable(w, 0, cli.Palette{"new": cli.Green, "failed": cli.Red, "skipped": cli.Yellow})
 	tb.Add("OUTCOME", "SIZE", "URL", "DESTINATION", "WHY")
 	for _, item := range s.GetItems() {
-		outcome, size := "pending", "-"
+		outcome := "pending"
+		size := "-"
 		if item.GetOutcome() != 0 {
 			outcome = cli.Lowered(item.GetOutcome())
 		}

@@ -51,7 +51,9 @@ func (v *view) left(l layout) string {
 }
 
 func (v *view) right(l layout) string {
-	amount, node, room := "", "", l.amount+l.pace+l.node
+	amount := ""
+	node := ""
+	room := l.amount + l.pace + l.node
 	if l.amount > 0 {
 		amount = fmt.Sprintf(" %-*s", l.amount-1, Amount(v.t))
 	}

@@ -79,7 +79,9 @@ func (l *Lines) showOne(t *pb.Transfer) {
 	if !changed && !due {
 		return
 	}
-	s.at, s.status, s.error = now, t.GetStatus(), t.GetError().GetCode()
+	s.at = now
+	s.status = t.GetStatus()
+	s.error = t.GetError().GetCode()
 	if l.single && client.Terminal(t.GetStatus()) {
 		return // the command itself prints the result of its transfer
 	}
@@ -91,7 +93,8 @@ func (l *Lines) showOne(t *pb.Transfer) {
 }
 
 func (l *Lines) progress(t *pb.Transfer, m *meter) {
-	pace, node := answerDue(t), t.GetOwner().GetNode()
+	pace := answerDue(t)
+	node := t.GetOwner().GetNode()
 	if pace == "" && m.known {
 		pace = cli.JoinParts(rateText(m), etaText(m, Total(t)))
 	}

@@ -38,8 +38,10 @@ func (m *meter) observe(now time.Time, position int64) {
 		weight := math.Exp(-passed.Seconds() / smoothing.Seconds())
 		sample = weight*m.rate + (1-weight)*sample
 	}
-	m.rate, m.known = sample, true
-	m.at, m.position = now, position
+	m.rate = sample
+	m.known = true
+	m.at = now
+	m.position = position
 }
 
 // follow adds samples of a transfer only while it runs: waiting must not lower the rate.

@@ -69,7 +69,8 @@ func TestTallyCountsEachTransferOnce(t *testing.T) {
 }
 
 func TestTallyEstimatesTotalAndTimeLeft(t *testing.T) {
-	s, size := newTally(4), int64(4000)
+	s := newTally(4)
+	size := int64(4000)
 	var m meter
 	take := func(second int64, tr *pb.Transfer) string {
 		s.update(tr)

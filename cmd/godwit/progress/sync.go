@@ -41,7 +41,8 @@ func (s *Sync) Show(m *pb.Sync, now time.Time) {
 	case s.width > 0 && passed >= BarInterval:
 		line := []rune(s.line(m))
 		fmt.Fprintf(s.w, "\r%s\x1b[K", string(line[:min(len(line), s.width-1)]))
-		s.last, s.drawn = now, true
+		s.last = now
+		s.drawn = true
 	case s.width == 0 && passed >= LineInterval:
 		fmt.Fprintln(s.w, s.line(m))
 		s.last = now
@@ -56,7 +57,8 @@ func (s *Sync) Close() {
 }
 
 func (s *Sync) line(m *pb.Sync) string {
-	p, pace := m.GetProgress(), ""
+	p := m.GetProgress()
+	pace := ""
 	switch {
 	case m.GetStatus() == pb.Sync_PAUSED:
 		pace = "paused"

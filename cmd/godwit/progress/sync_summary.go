@@ -27,7 +27,8 @@ func OtherSyncCounts(c *pb.SyncCounts) string {
 
 // SyncSummary is the last line of a run.
 func SyncSummary(m *pb.Sync) string {
-	line, copied := cli.Printable(m.GetName())+": "+SyncCounts(m.GetCounts()), cli.HumanBytes(m.GetProgress().GetBytesCopied())
+	line := cli.Printable(m.GetName()) + ": " + SyncCounts(m.GetCounts())
+	copied := cli.HumanBytes(m.GetProgress().GetBytesCopied())
 	switch {
 	case m.GetDryRun():
 		return line + "; dry run, " + copied + " would be copied"

@@ -30,14 +30,17 @@ func shareOf(t *pb.Transfer) share {
 	s := share{position: Position(t), sized: 1, size: Total(t)}
 	switch {
 	case t.GetStatus() == pb.Transfer_COMPLETED:
-		s.completed, s.size = 1, s.position
+		s.completed = 1
+		s.size = s.position
 	case client.Terminal(t.GetStatus()):
-		s.failed, s.size = 1, s.position
+		s.failed = 1
+		s.size = s.position
 	case s.size >= 0:
 	case t.ExpectedSize != nil:
 		s.size = t.GetExpectedSize()
 	default:
-		s.sized, s.size = 0, 0
+		s.sized = 0
+		s.size = 0
 	}
 	return s
 }
@@ -69,11 +72,14 @@ func (s *tally) update(t *pb.Transfer) {
 // the tilde indicates.
 func (s *tally) text(m *meter) string {
 	files := max(s.expected, len(s.shares))
-	amount, eta := cli.HumanBytes(s.sum.position), ""
+	amount := cli.HumanBytes(s.sum.position)
+	eta := ""
 	if samples := s.sum.sized - s.sum.failed; samples > 0 {
-		total, about := s.sum.size, ""
+		total := s.sum.size
+		about := ""
 		if unknown := files - s.sum.sized; unknown > 0 {
-			total, about = total+s.sum.size/int64(samples)*int64(unknown), "~"
+			total += s.sum.size / int64(samples) * int64(unknown)
+			about = "~"
 		}
 		total = max(total, s.sum.position)
 		amount += "/" + about + cli.HumanBytes(total)

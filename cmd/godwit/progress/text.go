@@ -115,7 +115,8 @@ func pauseText(t *pb.Transfer, reason pb.Transfer_PauseReason) string {
 // CodeMisleads reports whether the error of a transfer has an HTTP error code although the transfer
 // uses SFTP or FTP, which share these codes.
 func CodeMisleads(t *pb.Transfer) bool {
-	source, destination := place.SchemeOf(t.GetSource().GetUrl()), place.SchemeOf(t.GetDestination().GetUrl())
+	source := place.SchemeOf(t.GetSource().GetUrl())
+	destination := place.SchemeOf(t.GetDestination().GetUrl())
 	return strings.HasPrefix(t.GetError().GetCode(), "http.") &&
 		(source.HasHost() || destination.HasHost()) && !source.OverHTTP() && !destination.OverHTTP()
 }

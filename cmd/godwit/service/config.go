@@ -16,7 +16,8 @@ type nodeFlags struct {
 
 func (n *nodeFlags) add(cmd *cobra.Command) {
 	n.addStores(cmd)
-	fs, c := cmd.Flags(), &n.cfg
+	fs := cmd.Flags()
+	c := &n.cfg
 	c.MemoryBudget = config.DefaultMemoryBudget
 	fs.StringVar(&c.Name, "name", "", "stable `name` of the node (default: the host name)")
 	fs.StringVar(&c.APIAddr, "api-addr", config.DefaultAPIAddr, "listen for API requests on this `host:port`")
@@ -52,7 +53,8 @@ func (n *nodeFlags) add(cmd *cobra.Command) {
 
 // addStores adds the flags that specify where state and results are stored.
 func (n *nodeFlags) addStores(cmd *cobra.Command) {
-	fs, c := cmd.Flags(), &n.cfg
+	fs := cmd.Flags()
+	c := &n.cfg
 	fs.StringVar(&n.file, "config", "", "read settings from this YAML `file`, whose keys are the flag names")
 	fs.StringVar(&c.DataDir, "data-dir", "", "`folder` for this node's data (default "+config.ShownDataDir+")")
 	fs.StringVar(&c.StateStore, "state-store", "", "`URL` of the state store, dir:///path or s3://bucket/prefix?endpoint=… (default: in the data folder)")

@@ -34,7 +34,9 @@ func TestEveryKeyWorksEverywhere(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		cfg.Logger, cfg.File, cfg.Reload = nil, "", nil
+		cfg.Logger = nil
+		cfg.File = ""
+		cfg.Reload = nil
 		return cfg
 	}
 	samples := map[string]string{
@@ -62,7 +64,8 @@ func TestEveryKeyWorksEverywhere(t *testing.T) {
 		if err := os.WriteFile(file, []byte(f.Name+": "+value+"\n"), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		byFlag, byVariable := configured(args, nil), configured(nil, map[string]string{cli.EnvVariable(f.Name): value})
+		byFlag := configured(args, nil)
+		byVariable := configured(nil, map[string]string{cli.EnvVariable(f.Name): value})
 		byFile := configured(nil, map[string]string{"GODWIT_CONFIG": file})
 		if reflect.DeepEqual(byFlag, configured(nil, nil)) {
 			t.Errorf("--%s changes nothing", f.Name)

@@ -74,7 +74,8 @@ func writeCheck(a *cli.App, w io.Writer, r statestore.Report) {
 		tb.Add("", "SIZE", "SUBJECT", "DETAIL")
 	}
 	for _, f := range r.Findings {
-		size, detail := "", f.Detail
+		size := ""
+		detail := f.Detail
 		if f.Size > 0 {
 			size = cli.HumanBytes(f.Size)
 		}

@@ -44,7 +44,8 @@ func (s *fakeAttachment) Closed() <-chan struct{}     { return s.closed }
 func (s *fakeAttachment) Close(context.Context) error { s.left = true; return s.failure }
 
 func TestEmbeddedNodeJoinsAgain(t *testing.T) {
-	first, second := newFakeAttachment(t, "first"), newFakeAttachment(t, "second")
+	first := newFakeAttachment(t, "first")
+	second := newFakeAttachment(t, "second")
 	queue := []*fakeAttachment{first, second}
 	m := &embeddedNode{join: func(context.Context) (attachment, error) {
 		if len(queue) == 0 {
@@ -70,7 +71,8 @@ func TestEmbeddedNodeJoinsAgain(t *testing.T) {
 		}
 		return who
 	}
-	a, b := ask(), ask()
+	a := ask()
+	b := ask()
 	if a != "first" || b != "first" {
 		t.Errorf("asked %s, then %s", a, b)
 	}
@@ -88,7 +90,8 @@ func TestEmbeddedNodeJoinsAgain(t *testing.T) {
 
 // A failed node in this process is not restarted, and the command returns the node's error.
 func TestEmbeddedNodeEndsWithItsNode(t *testing.T) {
-	only, joined := newFakeAttachment(t, "only"), 0
+	only := newFakeAttachment(t, "only")
+	joined := 0
 	m := &embeddedNode{join: func(context.Context) (attachment, error) { joined++; return only, nil }}
 	if _, err := m.current(t.Context()); err != nil {
 		t.Fatal(err)

@@ -150,7 +150,8 @@ func (q *acquirer) acquire(ctx context.Context, want *pb.Transfer) (acquired, er
 		return found, err
 	}
 	want = proto.CloneOf(want)
-	base, first := want.GetId(), 1
+	base := want.GetId()
+	first := 1
 	if q.derivedID {
 		last, err := q.lastInSeries(ctx, base)
 		if err != nil {
@@ -207,7 +208,8 @@ func (q *acquirer) lastInSeries(ctx context.Context, base string) (int, error) {
 // file. It returns nil if there are more uploads than the argument most allows, because separate
 // calls are then cheaper.
 func listUploads(s *session.Session, ctx context.Context, most int) (map[string]int, error) {
-	newest, n := map[string]int{}, 0
+	newest := map[string]int{}
+	n := 0
 	for t, err := range s.List(ctx, &pb.ListTransfersRequest{Direction: pb.Transfer_UPLOAD, PageSize: int32(min(most+1, session.PageSize))}) {
 		if err != nil {
 			return nil, err

@@ -122,7 +122,9 @@ func TestAcquireMany(t *testing.T) {
 		return &pb.Transfer{Id: id, Destination: &pb.Endpoint{Url: "file:///there/" + id[:1]}, Status: pb.Transfer_PAUSED}
 	}
 	complete := to("a")
-	complete.Status, complete.Labels, complete.Progress = pb.Transfer_COMPLETED, map[string]string{"result": "there"}, &pb.Progress{BytesDone: 10}
+	complete.Status = pb.Transfer_COMPLETED
+	complete.Labels = map[string]string{"result": "there"}
+	complete.Progress = &pb.Progress{BytesDone: 10}
 	s := &apitest.Transfers{ByID: map[string]*pb.Transfer{"a": complete}}
 	_, handler := godwitv1connect.NewTransferServiceHandler(s)
 	server := httptest.NewServer(handler)

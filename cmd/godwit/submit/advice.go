@@ -38,7 +38,8 @@ func (j *Job) explain(t *pb.Transfer, err error) error {
 // subjectOf returns the source or the destination of a transfer, whichever an error concerns, or ""
 // if the error concerns neither or may concern both.
 func subjectOf(t *pb.Transfer, e *pb.Error) string {
-	source, destination := shownPlace(t.GetSource()), shownPlace(t.GetDestination())
+	source := shownPlace(t.GetSource())
+	destination := shownPlace(t.GetDestination())
 	area, _, _ := strings.Cut(e.GetCode(), ".")
 	upload := t.GetDirection() == pb.Transfer_UPLOAD
 	switch {

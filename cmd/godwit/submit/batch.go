@@ -88,7 +88,9 @@ func (b *batch) runInOrder(ctx context.Context, all []*outcome) {
 // revise calls change for each failed transfer. If change modifies the request, revise runs the
 // transfer again. Transfers are rerun one at a time.
 func (b *batch) revise(ctx context.Context, all []*outcome, change func(*pb.Transfer, *pb.Error) bool) {
-	b.listed, b.q.last = true, nil // the list is out of date
+	// the list is out of date
+	b.listed = true
+	b.q.last = nil
 	for i, o := range all {
 		if change != nil && ctx.Err() == nil && o.err == nil && o.last.GetError() != nil && change(o.want, o.last.GetError()) {
 			*o = outcome{want: o.want}
@@ -133,7 +135,10 @@ func (b *batch) submit(ctx context.Context, chunk []*outcome) {
 	for _, o := range left {
 		g.Go(func() error {
 			found, err := b.q.acquire(ctx, o.want)
-			o.last, o.done, o.err, o.resumedAt = found.t, found.done, err, progress.Position(found.t)
+			o.last = found.t
+			o.done = found.done
+			o.err = err
+			o.resumedAt = progress.Position(found.t)
 			if found.t != nil {
 				b.d.Show(found.t)
 			}
@@ -163,7 +168,8 @@ func (b *batch) createNew(ctx context.Context, chunk []*outcome) {
 	results, _ := b.s.CreateMany(ctx, req)
 	for i, r := range results {
 		if t := r.GetTransfer(); t != nil && !client.Terminal(t.GetStatus()) && (session.Unattended(t) || liveStep(t, b.q.start) == stepFollow) {
-			asked[i].last, asked[i].resumedAt = t, progress.Position(t)
+			asked[i].last = t
+			asked[i].resumedAt = progress.Position(t)
 			b.d.Show(t)
 		}
 	}

@@ -16,7 +16,8 @@ import (
 // sent. Only sources in S3 or on a server are checked. It reports true for any other source, and
 // for an object that is gone.
 func (q *acquirer) sentCurrentVersion(ctx context.Context, done, want *pb.Transfer) (bool, error) {
-	scheme, upload := place.SchemeOf(want.GetSource().GetUrl()), done.GetUpload()
+	scheme := place.SchemeOf(want.GetSource().GetUrl())
+	upload := done.GetUpload()
 	switch {
 	case done.GetDirection() != pb.Transfer_UPLOAD || !scheme.IsRemote() || upload.GetSpooled():
 		return true, nil

@@ -79,7 +79,8 @@ func (d lastDownloads) add(t *pb.Transfer) {
 // listDownloads lists all downloads, which saves a call for each destination. It returns nil if the
 // number of downloads exceeds the limit most, because separate calls are then cheaper.
 func listDownloads(s *session.Session, ctx context.Context, most int) (lastDownloads, error) {
-	found, n := lastDownloads{}, 0
+	found := lastDownloads{}
+	n := 0
 	for t, err := range s.List(ctx, &pb.ListTransfersRequest{Direction: pb.Transfer_DOWNLOAD, PageSize: int32(min(most+1, session.PageSize))}) {
 		if err != nil {
 			return nil, err

@@ -20,7 +20,9 @@ import (
 // followOne shows a transfer until it has ended, and returns its last state. The error comes from
 // the watch, not from the transfer.
 func followOne(ctx context.Context, s *session.Session, found acquired, d progress.Display) (*pb.Transfer, error) {
-	t, restarts, why := found.t, found.restarts, ""
+	t := found.t
+	restarts := found.restarts
+	why := ""
 	d.Show(t)
 	for next, err := range s.WatchAndResume(ctx, t.GetId()) {
 		if err != nil {

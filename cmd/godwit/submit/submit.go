@@ -112,7 +112,8 @@ func (j *Job) note(line string) {
 }
 
 func (j *Job) alreadyDone(found acquired) error {
-	t, why := found.t, "already complete"
+	t := found.t
+	why := "already complete"
 	if found.unchanged {
 		why = "unchanged on the server"
 	}

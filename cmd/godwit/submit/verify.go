@@ -55,7 +55,8 @@ func verifyChecksums(ctx context.Context, s *session.Session, t, want *pb.Transf
 	if t.GetDirection() == pb.Transfer_UPLOAD {
 		return nil
 	}
-	path, checked := localFile(s, want), digestsOf(t.GetChecksums())
+	path := localFile(s, want)
+	checked := digestsOf(t.GetChecksums())
 	for algorithm, declared := range digestsOf(want.GetChecksums()) {
 		if declared == "" {
 			continue

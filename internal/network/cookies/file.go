@@ -39,7 +39,8 @@ func (j *Jar) Load(file string) (count int, invalid []int) {
 			invalid = append(invalid, number)
 			continue
 		}
-		c.httpOnly, c.path = c.httpOnly || httpOnly, cmp.Or(c.path, "/")
+		c.httpOnly = c.httpOnly || httpOnly
+		c.path = cmp.Or(c.path, "/")
 		j.put(c, math.MaxInt, math.MaxInt)
 		j.loaded[c.pair()] = true
 		count++

@@ -79,7 +79,8 @@ func (j *Jar) Store(u *url.URL, setCookie []string) {
 	now := time.Now()
 	j.mu.Lock()
 	if j.borrowed {
-		j.byDomain, j.borrowed = maps.Clone(j.byDomain), false
+		j.byDomain = maps.Clone(j.byDomain)
+		j.borrowed = false
 		for domain, all := range j.byDomain {
 			j.byDomain[domain] = slices.Clone(all)
 		}
@@ -136,7 +137,8 @@ func (j *Jar) Header(u *url.URL, given string) string {
 			pairs = append(pairs, pair)
 		}
 	}
-	now, size := time.Now(), len(strings.Join(pairs, "; "))
+	now := time.Now()
+	size := len(strings.Join(pairs, "; "))
 	found := slices.DeleteFunc(j.matching(u), func(c cookie) bool { return c.expired(now) })
 	for _, c := range found {
 		size += len("; ") + len(c.pair())
@@ -169,7 +171,8 @@ func (j *Jar) Names(u *url.URL) (valid, expired []string) {
 // matching returns the cookies for a URL, those with longer paths first.
 func (j *Jar) matching(u *url.URL) []cookie {
 	var found []cookie
-	host, path := hostOf(u), cmp.Or(u.EscapedPath(), "/")
+	host := hostOf(u)
+	path := cmp.Or(u.EscapedPath(), "/")
 	for domain, more := host, true; more; {
 		for _, c := range j.byDomain[domain] {
 			if (domain == host || c.subdomains) && (!c.secure || isSecure(u)) && pathMatches(c.path, path) {

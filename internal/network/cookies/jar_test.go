@@ -34,7 +34,8 @@ func TestCookiesAreChosenForEachURL(t *testing.T) {
 		"http://192.0.2.1/f":                  "address=1",
 		"http://198.51.2.1/f":                 "",
 	} {
-		got, again := set.Header(at(to), ""), reloaded.Header(at(to), "")
+		got := set.Header(at(to), "")
+		again := reloaded.Header(at(to), "")
 		if got != want || again != want {
 			t.Errorf("%s gets %q, from the file %q, want %q", to, got, again, want)
 		}
@@ -43,11 +44,13 @@ func TestCookiesAreChosenForEachURL(t *testing.T) {
 
 func TestChainsShareCookiesOnlyOnRequest(t *testing.T) {
 	for shared, want := range map[bool]string{false: "a=file", true: "a=server; b=1"} {
-		j, u := Jar{Shared: shared}, at("http://h/")
+		j := Jar{Shared: shared}
+		u := at("http://h/")
 		j.Load("h FALSE / FALSE 0 a file")
 		chain := j.ForChain()
 		chain.Store(u, []string{"a=server", "b=1"})
-		own, other := chain.Header(u, ""), j.ForChain().Header(u, "")
+		own := chain.Header(u, "")
+		other := j.ForChain().Header(u, "")
 		if own != "a=server; b=1" || other != want {
 			t.Errorf("shared %v: %q, and %q in another chain", shared, own, other)
 		}

@@ -84,7 +84,8 @@ func (c *cookie) bind(u *url.URL) bool {
 	case c.secure && !isSecure(u):
 		return false
 	case c.domain == "", c.domain == host && (isAddress(host) || suffix == host):
-		c.domain, c.subdomains = host, false
+		c.domain = host
+		c.subdomains = false
 		return true
 	}
 	return !isAddress(host) && suffix != c.domain && (c.domain == host || strings.HasSuffix(host, "."+c.domain))

@@ -58,9 +58,11 @@ func parseHeader(lines []byte) (responseHeader, error) {
 }
 
 func (h *responseHeader) parseStatus(line string) error {
-	version, rest := line, ""
+	version := line
+	rest := ""
 	if i := strings.IndexAny(line, " \t"); i >= 0 {
-		version, rest = strings.ToUpper(line[:i]), strings.TrimLeft(line[i:], " \t")
+		version = strings.ToUpper(line[:i])
+		rest = strings.TrimLeft(line[i:], " \t")
 	}
 	code := rest[:len(rest)-len(strings.TrimLeft(rest, "0123456789"))]
 	if len(code) != 3 || code[0] == '0' {
@@ -86,7 +88,8 @@ func parseFields(lines string) ([]field, error) {
 			end += strings.IndexByte(lines[end:], '\n') + 1
 		}
 		name, value, found := strings.Cut(lines[:end-1], ":")
-		lines, name = lines[end:], strings.Trim(name, " \t")
+		lines = lines[end:]
+		name = strings.Trim(name, " \t")
 		switch {
 		case !found && name == "":
 			continue

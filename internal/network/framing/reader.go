@@ -206,12 +206,14 @@ func (r *Reader) readChunkStart() error {
 		return invalid("the size of a chunk is not a hexadecimal number below 2^63")
 	}
 	out = append(strconv.AppendUint(out, size, 16), "\r\n"...)
-	r.left, r.next = int64(size), nextChunk
+	r.left = int64(size)
+	r.next = nextChunk
 	if size == 0 {
 		if _, err := r.readLines("trailer"); err != nil {
 			return err
 		}
-		out, r.next = append(out, "\r\n"...), header
+		out = append(out, "\r\n"...)
+		r.next = header
 	}
 	r.emit(out)
 	return nil

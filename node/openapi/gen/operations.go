@@ -15,9 +15,11 @@ var (
 
 // postOperation describes a method in the Connect protocol.
 func postOperation(method protoreflect.MethodDescriptor) object {
-	media, response := "application/json", "The response."
+	media := "application/json"
+	response := "The response."
 	if method.IsStreamingClient() || method.IsStreamingServer() {
-		media, response = "application/connect+json", "The messages of the stream, one envelope each."
+		media = "application/connect+json"
+		response = "The messages of the stream, one envelope each."
 	}
 	return described(object{
 		"operationId": method.Name(),
@@ -40,7 +42,8 @@ func getOperation(route rest.Route, method protoreflect.MethodDescriptor) object
 	parameters := parametersOf(route.Path, method.Input().Fields())
 	if route.Watch != "" {
 		description += " With watch, the route sends " + route.Watch + "."
-		content["application/x-ndjson"], content["text/event-stream"] = text, text
+		content["application/x-ndjson"] = text
+		content["text/event-stream"] = text
 		parameters = append(parameters, object{"$ref": "#/components/parameters/watch"})
 	}
 	operation := object{
@@ -89,7 +92,8 @@ func parametersOf(path string, fields protoreflect.FieldDescriptors) []object {
 			parameter["schema"] = schema
 		}
 		if strings.Contains(path, "{"+field.JSONName()+"}") {
-			parameter["in"], parameter["required"] = "path", true
+			parameter["in"] = "path"
+			parameter["required"] = true
 		}
 		parameters = append(parameters, parameter)
 	}

@@ -59,7 +59,8 @@ func (b *chromium) start(t *testing.T) {
 			chromedp.DisableGPU, chromedp.Flag("disable-features", unusedFeatures), chromedp.Flag("disable-site-isolation-trials", true))
 		allocator, stop := chromedp.NewExecAllocator(context.Background(), options...)
 		ctx, closeTab := chromedp.NewContext(allocator)
-		b.ctx, b.stop = ctx, func() { closeTab(); stop() }
+		b.ctx = ctx
+		b.stop = func() { closeTab(); stop() }
 		b.err = chromedp.Do(ctx)
 	})
 	if b.err != nil {

@@ -15,7 +15,8 @@ import (
 func newCluster(t *testing.T) [2]*server {
 	t.Helper()
 	dir := t.TempDir()
-	files, key := filepath.Join(dir, "files"), filepath.Join(dir, "key")
+	files := filepath.Join(dir, "files")
+	key := filepath.Join(dir, "key")
 	check(t, os.WriteFile(key, []byte(rand.Text() + rand.Text())[:32], 0o600))
 	check(t, os.Mkdir(files, 0o700))
 	settings := []string{"state-store: dir://" + filepath.Join(dir, "state"), "secrets-key-file: " + key, "file-root: " + files}
@@ -23,7 +24,8 @@ func newCluster(t *testing.T) [2]*server {
 	nodes, err := first.Nodes(t.Context())
 	check(t, err)
 	second := newServer(t, "n2", append(settings, "join: "+nodes[0].GetGossipAddr())...)
-	first.files, second.files = files, files
+	first.files = files
+	second.files = files
 	return [2]*server{first, second}
 }
 

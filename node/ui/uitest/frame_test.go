@@ -37,7 +37,8 @@ func TestServerGoneAndBack(t *testing.T) {
 // A hidden page costs its node nothing.
 func TestHiddenPageEndsItsStream(t *testing.T) {
 	t.Parallel()
-	s, name := sharedServer(t), unique("hidden")
+	s := sharedServer(t)
+	name := unique("hidden")
 	p := visit(t, s, "#/transfers?search="+name)
 	p.shows("main", "Nothing matches")
 	p.do(evaluate(`

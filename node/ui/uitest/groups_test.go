@@ -20,7 +20,8 @@ func TestRedeliver(t *testing.T) {
 		}
 		calls <- struct{}{}
 	}))
-	s, id := sharedServer(t), unique("nightly")
+	s := sharedServer(t)
+	id := unique("nightly")
 	_, err := s.CreateCompletionGroup(t.Context(), &pb.CompletionGroup{Id: id, Webhook: &pb.Webhook{Url: origin.URL("/hook")}})
 	check(t, err)
 	s.download(t, id, origin.URL("/one"), id)
@@ -42,7 +43,8 @@ func TestRedeliver(t *testing.T) {
 
 func TestOrderOfAGroup(t *testing.T) {
 	t.Parallel()
-	s, name := sharedServer(t), unique("images")
+	s := sharedServer(t)
+	name := unique("images")
 	_, err := s.CreateGroup(t.Context(), &pb.Group{Name: name, Behavior: pb.Group_SERIALIZED})
 	check(t, err)
 	_, err = s.PauseGroup(t.Context(), name)

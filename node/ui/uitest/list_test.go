@@ -60,7 +60,9 @@ func TestManyTransfers(t *testing.T) {
 // how many there are.
 func TestPagesAndAllMatches(t *testing.T) {
 	t.Parallel()
-	s, prefix, other := sharedServer(t), unique("part"), unique("other")
+	s := sharedServer(t)
+	prefix := unique("part")
+	other := unique("other")
 	s.idleMany(t, prefix, 120)
 	s.idle(t, other, other)
 	p := visit(t, s, "#/transfers?search="+prefix)
@@ -82,7 +84,8 @@ func TestPagesAndAllMatches(t *testing.T) {
 
 func TestCancelSeveral(t *testing.T) {
 	t.Parallel()
-	s, prefix := sharedServer(t), unique("several")
+	s := sharedServer(t)
+	prefix := unique("several")
 	s.idleMany(t, prefix, 3)
 	p := visit(t, s, "#/transfers?search="+prefix)
 	p.press("Select " + prefix + "-0")
@@ -137,7 +140,8 @@ func TestFindTransfers(t *testing.T) {
 func TestHostileNames(t *testing.T) {
 	t.Parallel()
 	const markup = `<img src=x onerror=alert(1)>`
-	s, prefix := sharedServer(t), unique("hostile")
+	s := sharedServer(t)
+	prefix := unique("hostile")
 	names := map[string]string{prefix + "-markup": markup, prefix + "-turned": url.PathEscape("\u202egnp.exe"), prefix + "-long": strings.Repeat("W", 250)}
 	for id, name := range names {
 		s.idle(t, id, prefix+"/"+name)

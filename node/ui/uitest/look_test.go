@@ -36,7 +36,8 @@ func newFullServer(t *testing.T) *server {
 	_, err = s.CreateCompletionGroup(t.Context(), &pb.CompletionGroup{Id: "nightly"})
 	check(t, err)
 	running := s.transfer("running", origin.URL("/ubuntu.iso"), "ubuntu-26.04-server.iso")
-	running.Group, running.CompletionGroup = "images", "nightly"
+	running.Group = "images"
+	running.CompletionGroup = "nightly"
 	_, err = s.Create(t.Context(), running, true)
 	check(t, err)
 	s.download(t, "paused", origin.URL("/weights.safetensors"), "weights.safetensors")

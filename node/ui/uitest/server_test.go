@@ -98,7 +98,8 @@ func sharedServer(t *testing.T) *server {
 		check(t, err)
 		s := configure(t, dir, "n1")
 		s.start(t)
-		shared.dir, shared.server = dir, s
+		shared.dir = dir
+		shared.server = s
 	})
 	if shared.server == nil {
 		t.Fatal("the shared node has not started")
@@ -142,7 +143,8 @@ func (s *server) start(t *testing.T) {
 	check(t, err)
 	defer func() { _ = logged.Close() }() // the process has its own
 	process := exec.Command(os.Args[0])   //nolint:noctx // it ends by kill
-	process.Env, process.Stderr = cloudtest.Environ(os.Environ(), configEnv+"="+s.config), logged
+	process.Env = cloudtest.Environ(os.Environ(), configEnv+"="+s.config)
+	process.Stderr = logged
 	out, err := process.StdoutPipe()
 	check(t, err)
 	_, err = process.StdinPipe() // stays open until Wait

@@ -18,7 +18,8 @@ import (
 func folderServer(t *testing.T, released <-chan struct{}, names ...string) *pb.Endpoint {
 	t.Helper()
 	folder := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		name, status := path.Base(r.URL.Path), 0
+		name := path.Base(r.URL.Path)
+		status := 0
 		if name == "/" {
 			w.Header().Set("Content-Type", "text/html")
 			page := "<html><title>Index of /</title><body><pre>"
@@ -80,7 +81,9 @@ func (s *server) holdDeletions(t *testing.T, name string, extra ...string) {
 
 func TestControlTheRunsOfASync(t *testing.T) {
 	t.Parallel()
-	s, name, released := sharedServer(t), unique("sync"), make(chan struct{})
+	s := sharedServer(t)
+	name := unique("sync")
+	released := make(chan struct{})
 	s.createSync(t, &pb.Sync{Name: name}, folderServer(t, released, "slow"))
 	p := visit(t, s, "#/syncs")
 	p.rowShows(name, "Not run yet")
@@ -120,7 +123,8 @@ func TestControlTheRunsOfASync(t *testing.T) {
 
 func TestFailedFilesOfASyncByCause(t *testing.T) {
 	t.Parallel()
-	s, name := sharedServer(t), unique("failing")
+	s := sharedServer(t)
+	name := unique("failing")
 	s.write(t, name+"/to/blocked/file") // a folder where the source has a file
 	s.createSync(t, &pb.Sync{Name: name}, folderServer(t, nil, "403-a", "403-b", "blocked", "good"))
 	failures := s.runSync(t, name).GetFailures()
@@ -142,7 +146,8 @@ func TestFailedFilesOfASyncByCause(t *testing.T) {
 // The user approves the deletions that the page has listed, and no others.
 func TestApproveTheDeletionsOfASync(t *testing.T) {
 	t.Parallel()
-	s, name := sharedServer(t), unique("mirror")
+	s := sharedServer(t)
+	name := unique("mirror")
 	s.holdDeletions(t, name, "old/a", "old/b")
 	p := visit(t, s, "#/syncs")
 	p.press("Review the deletions of " + name)
@@ -173,7 +178,8 @@ func TestApproveTheDeletionsOfASync(t *testing.T) {
 // A long list of deletions arrives in many pieces. The page shows its beginning, and says so.
 func TestLongListOfDeletions(t *testing.T) {
 	t.Parallel()
-	s, name := sharedServer(t), unique("long")
+	s := sharedServer(t)
+	name := unique("long")
 	extra := make([]string, 501)
 	for n := range extra {
 		extra[n] = fmt.Sprintf("%s-%03d", strings.Repeat("ü", 100), n)

@@ -73,7 +73,8 @@ func TestSignInAndSwitchTheNamespace(t *testing.T) {
 	p.press("Cancel model.bin")
 	p.press("Cancel permanently")
 	p.shows(".badge", "Canceled")
-	mine, other := ml.get(t, "one").GetStatus(), s.get(t, "one").GetStatus()
+	mine := ml.get(t, "one").GetStatus()
+	other := s.get(t, "one").GetStatus()
 	if mine != pb.Transfer_CANCELED || other != pb.Transfer_IDLE {
 		t.Errorf("the transfer of ml is %v, that of default %v", mine, other)
 	}

@@ -34,7 +34,8 @@ func verify(t *testing.T, origin *webtest.Origin, file string) {
 func TestAddAndWatchToTheEnd(t *testing.T) {
 	t.Parallel()
 	origin, release := stalling(t)
-	s, name := sharedServer(t), unique("film")
+	s := sharedServer(t)
+	name := unique("film")
 	p := visit(t, s, "#/transfers?search="+name)
 	p.press("Add")
 	p.fill("urls", origin.URL("/"+name))
@@ -72,7 +73,8 @@ func TestAddSaysWhatIsWrong(t *testing.T) {
 func TestFailureIsExplainedAndRetried(t *testing.T) {
 	t.Parallel()
 	origin := webtest.New(t, webtest.Options{Seed: 1, Size: 1, Behavior: webtest.Behavior{Status: 404, StatusTimes: webtest.Always}})
-	s, id := sharedServer(t), unique("gone")
+	s := sharedServer(t)
+	id := unique("gone")
 	s.download(t, id, origin.URL("/gone"), id)
 	p := visit(t, s, "#/transfers?status=FAILED&search="+id)
 	p.rowShows(id, "Failed")
@@ -92,7 +94,8 @@ func TestEditTheURLOfAFailedTransfer(t *testing.T) {
 	t.Parallel()
 	origin := webtest.New(t, webtest.Options{Seed: 1, Size: 1000})
 	origin.Handle("/old", http.NotFoundHandler())
-	s, id := sharedServer(t), unique("moved")
+	s := sharedServer(t)
+	id := unique("moved")
 	s.download(t, id, origin.URL("/old"), id)
 	p := visit(t, s, "#/transfers/"+id)
 	p.shows(".badge", "Failed")
@@ -119,9 +122,11 @@ func TestEditTheHeadersOfAPausedTransfer(t *testing.T) {
 			w.WriteHeader(http.StatusForbidden)
 		}
 	}))
-	s, id := sharedServer(t), unique("private")
+	s := sharedServer(t)
+	id := unique("private")
 	wanted := s.transfer(id, origin.URL("/private"), id)
-	wanted.RecoverableStatuses, wanted.LimitRate = []int32{http.StatusForbidden}, 1_234_567
+	wanted.RecoverableStatuses = []int32{http.StatusForbidden}
+	wanted.LimitRate = 1_234_567
 	wanted.Headers = []*pb.Header{{Name: "X-Key", Value: "old"}, {Name: "X-Kept", Value: "yes"}, {Name: "X-Removed", Value: "yes"}}
 	_, err := s.Create(t.Context(), wanted, true)
 	check(t, err)
@@ -143,7 +148,8 @@ func TestEditTheHeadersOfAPausedTransfer(t *testing.T) {
 func TestEditTheRateOfARunningTransfer(t *testing.T) {
 	t.Parallel()
 	origin := webtest.New(t, webtest.Options{Seed: 1, Size: 4 << 20})
-	s, id := sharedServer(t), unique("slow")
+	s := sharedServer(t)
+	id := unique("slow")
 	wanted := s.transfer(id, origin.URL("/slow"), id)
 	wanted.LimitRate = 10 << 10
 	_, err := s.Create(t.Context(), wanted, true)
@@ -163,7 +169,9 @@ func TestEditTheRateOfARunningTransfer(t *testing.T) {
 func TestDownloadACompletedFile(t *testing.T) {
 	t.Parallel()
 	origin := webtest.New(t, webtest.Options{Seed: 1, Size: 300_000})
-	s, name, folder := sharedServer(t), unique("report")+".bin", t.TempDir()
+	s := sharedServer(t)
+	name := unique("report") + ".bin"
+	folder := t.TempDir()
 	s.download(t, name, origin.URL("/report"), name)
 	p := visit(t, behindProxy(t, s), "#/transfers?search="+name)
 	p.do(command(cdpbrowser.SetDownloadBehavior, cdpbrowser.SetDownloadBehaviorParams{

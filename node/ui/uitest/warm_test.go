@@ -29,7 +29,8 @@ func (s *server) createWarmSet(t *testing.T, name string) *pb.WarmSet {
 
 func TestWarmSet(t *testing.T) {
 	t.Parallel()
-	s, name := sharedServer(t), unique("models")
+	s := sharedServer(t)
+	name := unique("models")
 	set := s.createWarmSet(t, name)
 	failed := slices.IndexFunc(set.GetItems(), func(item *pb.WarmItem) bool { return item.GetError() != nil })
 	if failed < 0 {

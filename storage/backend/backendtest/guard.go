@@ -245,7 +245,8 @@ func (p Place) testGuard(t *testing.T) {
 func (p Place) testLeaseLostDuringWrite(t *testing.T) {
 	const name = "fenced"
 	ctx := t.Context()
-	old, content := []byte("old"), []byte("new")
+	old := []byte("old")
+	content := []byte("new")
 	p.Files.Put(t, name, old, longAgo)
 	g := p.guarded(t)
 	expectFenced := func(op string, err error) {

@@ -38,7 +38,8 @@ func isMissing(e *errcode.Error) bool {
 func (p Place) testStat(t *testing.T) {
 	_, keepsTimes := p.Files.(Folder)
 	for _, size := range sizes {
-		name, want := fmt.Sprint("stat/", size), noise(1, size)
+		name := fmt.Sprint("stat/", size)
+		want := noise(1, size)
 		p.Files.Put(t, name, want, longAgo)
 		info := p.stat(t, name)
 		if info.Size != int64(size) || info.Dir || info.Precision <= 0 || info.ModTime.IsZero() != (p.NoVersions || p.Commits) ||
@@ -69,11 +70,14 @@ func (p Place) testMissing(t *testing.T) {
 
 func (p Place) testRanges(t *testing.T) {
 	for _, size := range []int64{5000, 600_001} {
-		name, want := fmt.Sprint("ranges/", size), noise(2, int(size))
+		name := fmt.Sprint("ranges/", size)
+		want := noise(2, int(size))
 		p.Files.Put(t, name, want, longAgo)
 		info := p.stat(t, name)
 		for _, c := range [][2]int64{{0, 1}, {0, size}, {1, size - 2}, {size - 1, 1}, {size / 2, size}, {size / 3, content.UnknownSize}} {
-			offset, length, end := c[0], c[1], size
+			offset := c[0]
+			length := c[1]
+			end := size
 			if length >= 0 {
 				end = min(size, offset+length)
 			}
@@ -144,7 +148,8 @@ func (p Place) testGrowing(t *testing.T) {
 	want := noise(6, size+1000)
 	p.Files.Put(t, name, want[:size], longAgo)
 	req := p.at(name).Request()
-	req.Whole, req.Growing = true, true
+	req.Whole = true
+	req.Growing = true
 	r, err := p.Backend.Open(t.Context(), req)
 	must(t, err)
 	defer func() { _ = r.Body.Close() }()
@@ -187,7 +192,9 @@ func (p Place) testCutReads(t *testing.T) {
 	const name, size = "cut/read", 400_000
 	want := noise(5, size)
 	p.Files.Put(t, name, want, longAgo)
-	info, random, cuts := p.stat(t, name), rand.New(rand.NewPCG(1, 1)), 0
+	info := p.stat(t, name)
+	random := rand.New(rand.NewPCG(1, 1))
+	cuts := 0
 	for n := range cutCases {
 		offset := random.Int64N(size) * int64(n%2)
 		budget := []int64{random.Int64N(600), random.Int64N(size - offset), size - offset - 1, size - offset + random.Int64N(600)}[n/2%4]

@@ -88,7 +88,8 @@ func (r *Relay) relay(client net.Conn, addr string) {
 	}
 	defer func() { _ = server.Close() }()
 	r.mu.Lock()
-	r.conns[client], r.conns[server] = true, true
+	r.conns[client] = true
+	r.conns[server] = true
 	closed := r.closed
 	r.mu.Unlock()
 	if closed {
@@ -130,7 +131,8 @@ func (r *Relay) pass(to, from net.Conn) {
 func (r *Relay) disarm() (cut bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	cut, r.budget = r.budget < 0, -1
+	cut = r.budget < 0
+	r.budget = -1
 	return cut
 }
 

@@ -34,7 +34,8 @@ func Serve(t *testing.T, program string, args func(port string) []string) (addr 
 	log, err := os.Create(filepath.Join(t.TempDir(), "log"))
 	must(t, err)
 	defer func() { _ = log.Close() }()
-	cmd.Stdout, cmd.Stderr = log, log
+	cmd.Stdout = log
+	cmd.Stderr = log
 	must(t, cmd.Start())
 	ended := make(chan struct{})
 	go func() {

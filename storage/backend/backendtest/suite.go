@@ -116,7 +116,10 @@ func (p Place) at(name string) backend.Location {
 // rangeOf requests a range of the version that info describes.
 func (p Place) rangeOf(name string, info backend.Info, offset, length int64) backend.Request {
 	req := p.at(name).Request()
-	req.Offset, req.Length, req.Validator, req.Size = offset, length, info.Validator, info.Size
+	req.Offset = offset
+	req.Length = length
+	req.Validator = info.Validator
+	req.Size = info.Size
 	return req
 }
 

@@ -23,9 +23,11 @@ import (
 // testPartWriter checks that the backend reads the files that it has written. Package storagetest
 // has the full contract of the store.
 func (p Place) testPartWriter(t *testing.T) {
-	ctx, store := t.Context(), p.Backend.(backend.PartWriter)
+	ctx := t.Context()
+	store := p.Backend.(backend.PartWriter)
 	for i, name := range oddNames {
-		name, want := "parts/"+name, noise(6, i)
+		name := "parts/" + name
+		want := noise(6, i)
 		options := backend.CompleteOptions{Token: "put", Size: int64(i), CRC64: crc64nvme.Checksum(want)}
 		_, err := store.Put(ctx, p.at(name), want, options)
 		must(t, err)
@@ -179,7 +181,9 @@ func (p Place) testDiscard(t *testing.T) {
 // afterwards, and whole once the upload was resumed.
 func (p Place) testCutWrites(t *testing.T) {
 	const size = 400_000
-	want, random, failures := noise(10, size), rand.New(rand.NewPCG(1, 2)), 0
+	want := noise(10, size)
+	random := rand.New(rand.NewPCG(1, 2))
+	failures := 0
 	for n := range cutCases {
 		name := fmt.Sprint("cut/write ", n)
 		s := p.sending(name, want)

@@ -27,7 +27,8 @@ func BenchmarkObject(b *testing.B) {
 
 // BenchmarkSmallObjects publishes objects of 64 KiB, 16 at a time.
 func BenchmarkSmallObjects(b *testing.B) {
-	objects, folder := openObjects(b), b.TempDir()
+	objects := openObjects(b)
+	folder := b.TempDir()
 	b.ResetTimer()
 	storagetest.InParallel(b, 16, b.N, func(_, i int) error {
 		buildObject(b, objects, filepath.Join(folder, fmt.Sprint(i)), 64<<10, 1)

@@ -124,7 +124,8 @@ func (s *dirSync) join(dir string, files []newFile) (round, before *syncRound, j
 	}
 	before = queue.last
 	round = &syncRound{files: files, done: make(chan struct{})}
-	queue.open, queue.last = round, round
+	queue.open = round
+	queue.last = round
 	return round, before, false
 }
 

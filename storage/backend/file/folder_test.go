@@ -26,7 +26,8 @@ func TestFoldersAreShared(t *testing.T) {
 			t.Cleanup(func() { _ = p.Close() })
 			return p
 		}
-		first, second := open(), open()
+		first := open()
+		second := open()
 		if first.folder != second.folder {
 			t.Error("two operations opened one folder twice")
 		}
@@ -84,7 +85,8 @@ func TestFoldersAreClosed(t *testing.T) {
 		if !isClosed(first) {
 			t.Error("still open after its last use")
 		}
-		begun, completed := open(), open()
+		begun := open()
+		completed := open()
 		for _, p := range []*objectFolder{begun, completed} {
 			p.uploadBegun("upload")
 		}

@@ -17,7 +17,8 @@ import (
 // While one sync runs, all later callers share the next one, which begins after their calls.
 func TestDirSyncMerges(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		started, finish := make(chan string), make(chan error)
+		started := make(chan string)
+		finish := make(chan error)
 		syncs := newDirSync()
 		syncs.sync = func(dir string) error {
 			started <- dir
@@ -131,7 +132,8 @@ func FuzzDecodeJournal(f *testing.F) {
 func TestPartialNames(t *testing.T) {
 	name := rapid.StringMatching(`[a-zü. ]{1,250}`)
 	rapid.Check(t, func(t *rapid.T) {
-		base, token := name.Draw(t, "base"), rapid.StringMatching(`[A-Za-z0-9-]{1,128}`).Draw(t, "token")
+		base := name.Draw(t, "base")
+		token := rapid.StringMatching(`[A-Za-z0-9-]{1,128}`).Draw(t, "token")
 		id := partialName(base, token)
 		if len(journalName(id)) > maxName || len(id) > maxName || id[0] != '.' {
 			t.Fatalf("%q (%d bytes)", id, len(id))

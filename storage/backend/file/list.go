@@ -57,12 +57,15 @@ func describeEntry(info fs.FileInfo, target string) backend.Info {
 	entry := backend.Info{Path: info.Name(), Size: content.UnknownSize, ModTime: info.ModTime(), Precision: time.Nanosecond}
 	switch info.Mode().Type() {
 	case 0:
-		entry.Size, entry.ETag = info.Size(), etagOf(info)
-		entry.Changed, entry.Mode = changeTime(info), info.Mode().Perm()
+		entry.Size = info.Size()
+		entry.ETag = etagOf(info)
+		entry.Changed = changeTime(info)
+		entry.Mode = info.Mode().Perm()
 	case fs.ModeDir:
 		entry.Dir = true
 	case fs.ModeSymlink:
-		entry.Link, entry.Target = true, target
+		entry.Link = true
+		entry.Target = target
 	default:
 		entry.Special = true
 	}

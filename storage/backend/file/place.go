@@ -78,10 +78,12 @@ func (o *Backend) resolveLinks(path string) (target string, inside bool) {
 
 // realPath resolves the symbolic links in the part of a path that exists.
 func realPath(path string) (string, error) {
-	existing, missing := path, ""
+	existing := path
+	missing := ""
 	target, err := filepath.EvalSymlinks(existing)
 	for errors.Is(err, fs.ErrNotExist) && existing != filepath.Dir(existing) {
-		existing, missing = filepath.Dir(existing), filepath.Join(filepath.Base(existing), missing)
+		missing = filepath.Join(filepath.Base(existing), missing)
+		existing = filepath.Dir(existing)
 		target, err = filepath.EvalSymlinks(existing)
 	}
 	return filepath.Join(target, missing), err

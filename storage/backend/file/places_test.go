@@ -45,14 +45,17 @@ func put(t *testing.T, objects backend.PartWriter, name, content string, opts ba
 	if err != nil {
 		return err
 	}
-	opts.Token, opts.Size, opts.CRC64 = "token", part.Size, crc64nvme.Checksum([]byte(content))
+	opts.Token = "token"
+	opts.Size = part.Size
+	opts.CRC64 = crc64nvme.Checksum([]byte(content))
 	_, err = objects.Complete(t.Context(), up, []backend.Part{part}, opts)
 	return err
 }
 
 // Neither paths nor links lead out of a root.
 func TestNothingEscapesFromARoot(t *testing.T) {
-	root, outside := t.TempDir(), t.TempDir()
+	root := t.TempDir()
+	outside := t.TempDir()
 	secret := filepath.Join(outside, "secret")
 	writeFile(t, secret, "secret")
 	link(t, outside, filepath.Join(root, "absolute"))
@@ -94,14 +97,16 @@ func TestNothingEscapesFromARoot(t *testing.T) {
 // Links within a root are followed, whether they are relative or absolute, and also if the root
 // itself is a link.
 func TestLinksInsideARoot(t *testing.T) {
-	folder, root := t.TempDir(), filepath.Join(t.TempDir(), "root")
+	folder := t.TempDir()
+	root := filepath.Join(t.TempDir(), "root")
 	link(t, folder, root)
 	if err := errors.Join(os.Mkdir(filepath.Join(root, "real"), 0o755), os.Mkdir(filepath.Join(root, "links"), 0o755)); err != nil {
 		t.Fatal(err)
 	}
 	objects := openObjects(t, root)
 	for name, target := range map[string]string{"relative": "../real", "absolute": root + "/real", "resolved": folder + "/real"} {
-		toFolder, toFile := filepath.Join(root, "links", name), filepath.Join(root, "links", name+".txt")
+		toFolder := filepath.Join(root, "links", name)
+		toFile := filepath.Join(root, "links", name+".txt")
 		link(t, target, toFolder)
 		if err := put(t, objects, filepath.Join(toFolder, name, "file"), name, backend.CompleteOptions{}); err != nil {
 			t.Fatal(err)
@@ -118,7 +123,8 @@ func TestLinksInsideARoot(t *testing.T) {
 
 // Without roots all links are followed.
 func TestUnconfinedFollowsLinksToFolders(t *testing.T) {
-	folder, far := t.TempDir(), t.TempDir()
+	folder := t.TempDir()
+	far := t.TempDir()
 	link(t, far, filepath.Join(folder, "far"))
 	if err := put(t, openObjects(t), filepath.Join(folder, "far/new/file"), "x", backend.CompleteOptions{}); err != nil {
 		t.Fatal(err)
@@ -257,7 +263,8 @@ func TestModesAreNotWidened(t *testing.T) {
 			if _, err := objects.Complete(t.Context(), up, nil, backend.CompleteOptions{Token: "t", Replace: true}); err != nil {
 				t.Fatal(err)
 			}
-			result, folder := modeOf(t, name), modeOf(t, filepath.Dir(name))
+			result := modeOf(t, name)
+			folder := modeOf(t, filepath.Dir(name))
 			if while != c.while || result != c.result || folder != c.folder {
 				t.Errorf("%o while it grew, then %o in a folder of %o; want %o, %o, %o", while, result, folder, c.while, c.result, c.folder)
 			}

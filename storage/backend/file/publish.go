@@ -343,6 +343,7 @@ func (c *completion) describe() (backend.Info, error) {
 		return backend.Info{}, disk.Error(c.op, c.up.Name, storage.ErrUnknown, err)
 	}
 	info := c.o.describe(c.file, stat)
-	info.CRC64, info.HasCRC64 = c.opts.CRC64, true
+	info.CRC64 = c.opts.CRC64
+	info.HasCRC64 = true
 	return info, nil
 }

@@ -26,7 +26,8 @@ func TestConfirmedPutIsDurable(t *testing.T) {
 	broken := errors.New("broken")
 	var syncErr error
 	o.syncs.sync = func(string) error { return syncErr }
-	content, name := []byte("the content"), filepath.Join(t.TempDir(), "file")
+	content := []byte("the content")
+	name := filepath.Join(t.TempDir(), "file")
 	opts := backend.CompleteOptions{Token: "tok", Size: int64(len(content)), CRC64: crc64nvme.Checksum(content)}
 
 	syncErr = broken
@@ -48,7 +49,8 @@ func TestConfirmedPutLeavesOneName(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	content, folder := []byte("the content"), t.TempDir()
+	content := []byte("the content")
+	folder := t.TempDir()
 	name := filepath.Join(folder, "file")
 	opts := backend.CompleteOptions{Token: "tok", Size: int64(len(content)), CRC64: crc64nvme.Checksum(content)}
 	if _, err := o.Put(t.Context(), storagetest.At(name), content, opts); err != nil {
@@ -76,7 +78,9 @@ func TestPutsShareSyncs(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		broken, proceed, folderSyncs := errors.New("broken"), make(chan struct{}), 0
+		broken := errors.New("broken")
+		proceed := make(chan struct{})
+		folderSyncs := 0
 		o.syncs.sync = func(string) error { folderSyncs++; return nil }
 		o.syncs.syncFile = func(f *os.File) error {
 			<-proceed

@@ -27,7 +27,8 @@ func TestRenames(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		first, second := rename(f, "first", "name"), rename(f, "second", "name")
+		first := rename(f, "first", "name")
+		second := rename(f, "second", "name")
 		if isUnsupported(first) {
 			continue
 		}

@@ -23,7 +23,8 @@ import (
 func TestNothingEscapesWhileFoldersAreSwapped(t *testing.T) {
 	for _, rest := range []string{"swapped/file", "swapped/deeper/file"} {
 		t.Run(rest, func(t *testing.T) {
-			root, outside := t.TempDir(), t.TempDir()
+			root := t.TempDir()
+			outside := t.TempDir()
 			secret := filepath.Join(outside, strings.TrimPrefix(rest, "swapped/"))
 			for _, folder := range []string{filepath.Dir(secret), filepath.Dir(filepath.Join(root, rest))} {
 				if err := os.MkdirAll(folder, 0o755); err != nil {
@@ -100,7 +101,8 @@ func race(t *testing.T, objects *file.Backend, name, token string) (done int) {
 func swapForEver(t *testing.T, a, b string) (swaps *atomic.Int64, stop func()) {
 	t.Helper()
 	swaps = new(atomic.Int64)
-	stopping, stopped := make(chan struct{}), make(chan struct{})
+	stopping := make(chan struct{})
+	stopped := make(chan struct{})
 	go func() {
 		defer close(stopped)
 		for {

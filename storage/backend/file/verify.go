@@ -59,7 +59,8 @@ func (o *Backend) ListParts(ctx context.Context, up backend.Upload) (_ []backend
 // correctJournal appends a corrected entry for each part whose newest entry does not match the
 // file. The wrong entries cannot be left, because the next sync marks all entries as durable.
 func (o *Backend) correctJournal(p *objectFolder, f *os.File, id string, journal, intact []backend.Part) error {
-	newest, found := map[int]backend.Part{}, map[int]backend.Part{}
+	newest := map[int]backend.Part{}
+	found := map[int]backend.Part{}
 	for _, part := range journal {
 		newest[part.Number] = part
 	}
@@ -155,7 +156,8 @@ func checkParts(op, name string, parts, journal []backend.Part, opts backend.Com
 	stored := make(map[backend.Part]bool, len(journal))
 	newest := make(map[int]backend.Part, len(journal))
 	for _, part := range journal {
-		stored[part], newest[part.Number] = true, part
+		stored[part] = true
+		newest[part.Number] = part
 	}
 	var sum contentSum
 	for _, part := range parts {

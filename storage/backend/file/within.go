@@ -11,7 +11,9 @@ import (
 // allowed. All paths must be absolute and clean.
 func (o *Backend) Within(roots, excluded []string) *Backend {
 	other := *o
-	other.roots, other.excluded, other.folders = append([]string{}, roots...), slices.Clone(excluded), newFolders()
+	other.roots = append([]string{}, roots...)
+	other.excluded = slices.Clone(excluded)
+	other.folders = newFolders()
 	for _, folder := range excluded {
 		if resolved, err := realPath(folder); err == nil && resolved != folder {
 			other.excluded = append(other.excluded, resolved)

@@ -162,7 +162,8 @@ func (w *partWriter) Commit(ctx context.Context) (_ backend.Part, err error) {
 	if w.length >= minWriteback {
 		startWriteback(w.file, w.offset, w.length)
 	}
-	w.part, w.committed = part, true
+	w.part = part
+	w.committed = true
 	w.release()
 	return part, nil
 }
@@ -175,7 +176,8 @@ func (w *partWriter) release() {
 		return
 	}
 	w.o.buffers.Put(w.buf)
-	w.buf, w.buffered = nil, 0
+	w.buf = nil
+	w.buffered = 0
 	_ = w.file.Close()
 	_ = w.p.Close()
 }

@@ -48,7 +48,10 @@ func (f File) Answer(req backend.Request) (*backend.Response, *errcode.Error) {
 		return nil, backend.Changed("its size differs")
 	}
 	if f.Size < 0 || (req.Whole && !req.DescribesOnly()) {
-		r.Size, r.Offset, r.Length, r.Ranges = content.UnknownSize, 0, content.UnknownSize, false
+		r.Size = content.UnknownSize
+		r.Offset = 0
+		r.Length = content.UnknownSize
+		r.Ranges = false
 	} else if req.Length >= 0 {
 		r.Length = min(r.Length, req.Length)
 	}

@@ -47,7 +47,8 @@ func (f File) Deliver(ctx context.Context, t *network.Transport, host string, re
 	length := r.Length
 	r.ReportedSize = f.Size
 	if small || length == content.UnknownSize {
-		b.end, length = content.UnknownSize, content.UnknownSize
+		b.end = content.UnknownSize
+		length = content.UnknownSize
 	}
 	r.Body = t.Watch(ctx, host, length, b)
 	if !small {
@@ -66,10 +67,14 @@ func readAhead(ctx context.Context, host string, r *backend.Response) *errcode.E
 	case err == nil && n <= smallFile:
 		_ = rest.Close() // the content is complete
 		r.Ranges = r.Ranges && n == r.Size
-		r.Size, r.Length, r.Body = n, n, io.NopCloser(&head)
+		r.Size = n
+		r.Length = n
+		r.Body = io.NopCloser(&head)
 		return nil
 	case err == nil:
-		r.Size, r.Length, r.Ranges = content.UnknownSize, content.UnknownSize, false
+		r.Size = content.UnknownSize
+		r.Length = content.UnknownSize
+		r.Ranges = false
 	case n >= r.Size:
 		_ = rest.Close()
 		return network.Describe(ctx, err, host)

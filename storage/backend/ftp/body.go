@@ -89,9 +89,12 @@ func (b *body) begin(req backend.Request, restart bool) (*backend.Response, erro
 		return r, nil
 	}
 	if !restart && r.Offset > 0 {
-		r.Offset, r.Length, r.Ranges = 0, info.Size, false
+		r.Offset = 0
+		r.Length = info.Size
+		r.Ranges = false
 	}
-	b.from, b.at = r.Offset, r.Offset
+	b.from = r.Offset
+	b.at = r.Offset
 	if b.data, err = b.conn.transfer("RETR", b.path, r.Offset); err != nil {
 		if b.undescribed != nil && codeOf(err) == codePageTypeUnknown { // "rclone serve ftp" has this code for a missing file
 			return nil, errMissing(err)

@@ -64,7 +64,10 @@ func (s *site) all() backend.Request {
 // part returns a request for a range of the version that a response describes.
 func (s *site) part(of *backend.Response) backend.Request {
 	req := s.all()
-	req.Offset, req.Length, req.Size, req.Validator = 1<<20+5, 1<<20, of.Size, of.Validator
+	req.Offset = 1<<20 + 5
+	req.Length = 1 << 20
+	req.Size = of.Size
+	req.Validator = of.Validator
 	return req
 }
 
@@ -135,7 +138,8 @@ func TestServerWithoutRanges(t *testing.T) {
 func TestRefusedDescriptionIsUnknown(t *testing.T) {
 	s := newSite(t)
 	req := s.all()
-	req.URL, req.Method = req.URL+".other", "HEAD"
+	req.URL += ".other"
+	req.Method = "HEAD"
 	if r, _ := s.open(t, req); r.Size != content.UnknownSize || !r.Validator.Empty() {
 		t.Errorf("the response is %+v", r)
 	}

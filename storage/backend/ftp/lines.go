@@ -20,7 +20,8 @@ var noEntry = backend.Info{Path: "."}
 // parseMLSD parses a line of facts and a name (RFC 3659, section 7.2).
 func parseMLSD(line string, _ time.Time) (backend.Info, bool) {
 	facts, name := splitFacts(line)
-	entry, kind := backend.Info{Path: name, Size: content.UnknownSize}, ""
+	entry := backend.Info{Path: name, Size: content.UnknownSize}
+	kind := ""
 	for fact := range strings.SplitSeq(facts, ";") {
 		switch key, value, _ := strings.Cut(fact, "="); strings.ToLower(key) {
 		case "type":
@@ -29,7 +30,8 @@ func parseMLSD(line string, _ time.Time) (backend.Info, bool) {
 			entry.Size = parseSize(value)
 		case "modify":
 			if modified, err := time.Parse(timeLayout, value); err == nil {
-				entry.ModTime, entry.Precision = modified.Truncate(time.Second), time.Second
+				entry.ModTime = modified.Truncate(time.Second)
+				entry.Precision = time.Second
 			}
 		}
 	}
@@ -42,7 +44,8 @@ func parseMLSD(line string, _ time.Time) (backend.Info, bool) {
 	case kind == "dir":
 		entry.Dir = true
 	case kind == "os.unix=slink", kind == "os.unix=symlink":
-		entry.Link, entry.Target = true, target
+		entry.Link = true
+		entry.Target = target
 	case strings.HasPrefix(kind, "os."):
 		entry.Special = true
 	default:
@@ -102,7 +105,8 @@ func parseLIST(line string, now time.Time) (backend.Info, bool) {
 		for _, date := range []string{"01-02-06 ", "01-02-2006 ", time.DateOnly + " "} {
 			for _, clock := range []string{"3:04PM", "15:04"} {
 				if modified, err := time.Parse(date+clock, m[1]+" "+strings.ReplaceAll(m[2], " ", "")); err == nil {
-					entry.ModTime, entry.Precision = modified, time.Minute
+					entry.ModTime = modified
+					entry.Precision = time.Minute
 				}
 			}
 		}

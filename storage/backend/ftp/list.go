@@ -139,7 +139,8 @@ const maxLine = 16 << 10
 // readLines parses a listing, and returns the number of its lines with an entry, which may be "."
 // or "..".
 func readLines(r io.Reader, parse lineParser, add func(backend.Info) error) (lines int, err error) {
-	in, now := bufio.NewReaderSize(r, maxLine), time.Now().UTC()
+	in := bufio.NewReaderSize(r, maxLine)
+	now := time.Now().UTC()
 	for {
 		raw, err := in.ReadSlice('\n')
 		switch {

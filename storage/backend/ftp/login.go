@@ -45,7 +45,8 @@ func (c *Client) accountFor(req backend.Request, u *url.URL) account {
 		user: anonymousUser, password: anonymousPassword, network: req.Network,
 	}
 	if name, password, ok := c.transports[u.Scheme].Login(cmp.Or(req.Home, req.URL), req.Headers, u); ok && name != "" {
-		to.user, to.password = name, password
+		to.user = name
+		to.password = password
 	}
 	return to
 }

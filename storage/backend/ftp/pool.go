@@ -17,7 +17,8 @@ func (c *Client) command(ctx context.Context, to account, run func(*conn) error)
 	ctx, cancel := context.WithTimeout(ctx, cmp.Or(to.network.FirstByteTimeout, openTimeout))
 	defer cancel()
 	for {
-		on, err := c.take(to), error(nil)
+		on := c.take(to)
+		err := error(nil)
 		kept := on != nil
 		if !kept {
 			if on, err = c.connect(ctx, to); err != nil {

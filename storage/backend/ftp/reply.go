@@ -82,7 +82,8 @@ func isPermanent(err error) bool { return codeOf(err)/100 == permanentFailure }
 // readReply reads the next reply. Like curl, it skips lines without a code before a reply, and lets
 // a different code of the same class end a multiline reply.
 func readReply(in *bufio.Reader) (*reply, error) {
-	r, line := &reply{}, []byte(nil)
+	r := &reply{}
+	line := []byte(nil)
 	for size := 0; ; {
 		fragment, err := in.ReadSlice('\n')
 		size += len(fragment)

@@ -56,7 +56,8 @@ func TestValuesOfReplies(t *testing.T) {
 	if got := line("191000102030405").modified(); !got.IsZero() {
 		t.Errorf("the year 19100 is %v", got)
 	}
-	size, wrapped := line("12 bytes").size(), line("-5").size()
+	size := line("12 bytes").size()
+	wrapped := line("-5").size()
 	if size != 12 || wrapped >= 0 {
 		t.Errorf("the sizes are %d and %d", size, wrapped)
 	}
@@ -73,7 +74,9 @@ func FuzzReply(f *testing.F) {
 		if err != nil {
 			return
 		}
-		_, _, _ = r.folder(), r.modified(), r.offers("MDTM")
+		_ = r.folder()
+		_ = r.modified()
+		_ = r.offers("MDTM")
 		if r.class() < preliminary || r.class() > permanentFailure || r.port() > 65535 || r.size() < -1 || r.announced() < -1 || strings.ContainsAny(r.Error(), "\r\n") {
 			t.Errorf("%q is read as %+v", text, *r)
 		}

@@ -52,7 +52,10 @@ func TestServers(t *testing.T) {
 			if !bytes.Equal(got, s.content) || !first.Validator.Strong() {
 				t.Errorf("%d bytes, %+v", len(got), first.Validator)
 			}
-			req.Offset, req.Length, req.Size, req.Validator = 1<<20, 1<<20, first.Size, first.Validator
+			req.Offset = 1 << 20
+			req.Length = 1 << 20
+			req.Size = first.Size
+			req.Validator = first.Validator
 			for range 2 {
 				if _, got = s.open(t, req); !bytes.Equal(got, s.content[1<<20:2<<20]) {
 					t.Errorf("%d bytes of a part", len(got))

@@ -67,7 +67,9 @@ func (h *handshakeRecord) resumeByID(base *tls.Config, state tls.ConnectionState
 		cache := &lastSession{}
 		cache.Store(session)
 		config := base.Clone()
-		config.MaxVersion, config.ClientSessionCache, config.Rand = state.Version, cache, &sessionIDSource{id: id}
+		config.MaxVersion = state.Version
+		config.ClientSessionCache = cache
+		config.Rand = &sessionIDSource{id: id}
 		return config
 	}
 }

@@ -22,7 +22,9 @@ func (c *conn) startTLS() error {
 	if err := secured.HandshakeContext(c.ctx); err != nil {
 		return err
 	}
-	c.out, c.in = secured, bufio.NewReader(secured) // what was sent in the clear is dropped
+	// what was sent in the clear is dropped
+	c.out = secured
+	c.in = bufio.NewReader(secured)
 	c.dataTLS = func() *tls.Config { return config }
 	if state := secured.ConnectionState(); state.Version < tls.VersionTLS13 && tickets.Load() == nil {
 		if resume := record.resumeByID(config, state); resume != nil {

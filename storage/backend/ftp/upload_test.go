@@ -40,7 +40,8 @@ func (s *site) begin(t *testing.T, u *upload.Upload, stored []byte) {
 	if f != nil {
 		t.Fatal(f.Err)
 	}
-	u.Session, u.Session.Exposed = opened.Session, u.Outgoing.InPlace && stored != nil
+	u.Session.Exposed = u.Outgoing.InPlace && stored != nil
+	u.Session = opened.Session
 	partial, _ := url.Parse(cmp.Or(opened.URL, u.URL))
 	if stored != nil {
 		write(t, s.file(partial.Path), stored)
@@ -102,7 +103,8 @@ func TestUploadResumes(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := newSite(t)
 			s.Refuse = refusing("502 unknown", c.refused...)
-			u, stored := s.sending("ftp://"+s.Addr, "up"), slices.Clone(s.content[:half])
+			u := s.sending("ftp://"+s.Addr, "up")
+			stored := slices.Clone(s.content[:half])
 			u.Outgoing.InPlace = c.inPlace
 			if c.damaged {
 				stored[half-1]++
@@ -217,7 +219,8 @@ func TestUploadToServers(t *testing.T) {
 			t.Parallel()
 			s := newSite(t)
 			dir := filepath.Dir(s.path)
-			network, pem := place.Network{Authorities: newCertificate(t, dir)}, filepath.Join(dir, "tls.pem")
+			network := place.Network{Authorities: newCertificate(t, dir)}
+			pem := filepath.Join(dir, "tls.pem")
 			var base string
 			if name == "vsftpd" {
 				base = vsftpd(t, dir, "write_enable=YES\nanon_upload_enable=YES\nanon_mkdir_write_enable=YES\nanon_other_write_enable=YES\n"+
@@ -227,7 +230,9 @@ func TestUploadToServers(t *testing.T) {
 			}
 			send := func(path string, size int, stored []byte) errcode.Code {
 				u := s.sending("ftps://"+base, path)
-				u.Network, u.Size, u.Replace = network, int64(size), true
+				u.Network = network
+				u.Size = int64(size)
+				u.Replace = true
 				if name == "vsftpd" {
 					u.Headers = nil // anonymous
 				}

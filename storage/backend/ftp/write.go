@@ -129,9 +129,11 @@ func (c *uploadConn) makeFolders(name string) error {
 // store sends one command that writes the file, and the content if the server accepts the command.
 // refused means that the server has refused the command for a reason that may lie with the file.
 func (w *writer) store(content io.Reader) (refused bool, err error) {
-	command, offset := "STOR", w.from
+	command := "STOR"
+	offset := w.from
 	if w.appends {
-		command, offset = "APPE", 0
+		command = "APPE"
+		offset = 0
 	}
 	err = w.call(func() error {
 		if e := upload.MayChange(w.ctx); e != nil {

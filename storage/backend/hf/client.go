@@ -87,14 +87,21 @@ func (c *Client) open(ctx context.Context, req backend.Request, file place.RepoP
 	if e != nil {
 		return nil, e
 	}
-	get.Offset, get.Length, get.Whole, get.Unprotected = req.Offset, req.Length, req.Whole, req.Unprotected
+	get.Offset = req.Offset
+	get.Length = req.Length
+	get.Whole = req.Whole
+	get.Unprotected = req.Unprotected
 	describes := req.DescribesOnly()
 	if describes { // a CDN may refuse HEAD
-		get.Offset, get.Length, get.Whole = 0, 1, false
+		get.Offset = 0
+		get.Length = 1
+		get.Whole = false
 	}
 	r, header, e := c.send(ctx, get, file)
 	if e != nil && e.Status == http.StatusBadRequest && get.Whole { // the CDN sends very large files only in ranges
-		get.Offset, get.Length, get.Whole = 0, content.UnknownSize, false
+		get.Offset = 0
+		get.Length = content.UnknownSize
+		get.Whole = false
 		r, header, e = c.send(ctx, get, file)
 	}
 	if e != nil {
@@ -105,7 +112,8 @@ func (c *Client) open(ctx context.Context, req backend.Request, file place.RepoP
 	}
 	if e = c.identify(ctx, at, file, r, header); e != nil || describes {
 		_ = r.Body.Close() // the content is not wanted
-		r.Body, r.Length = http.NoBody, 0
+		r.Body = http.NoBody
+		r.Length = 0
 	}
 	if e != nil {
 		return nil, e
@@ -130,7 +138,8 @@ func (c *Client) identify(ctx context.Context, at backend.Location, file place.R
 		if e != nil {
 			return e
 		}
-		size, sum = listed.Size, checksumOf(listed.ETag, listed.Size)
+		size = listed.Size
+		sum = checksumOf(listed.ETag, listed.Size)
 		if sum.Digits == "" {
 			return notHub("the file has no hash")
 		}
@@ -141,7 +150,9 @@ func (c *Client) identify(ctx context.Context, at backend.Location, file place.R
 	if r.Size < 0 {
 		r.Length = content.UnknownSize
 	}
-	r.Size, r.Checksum, r.ModTime = size, sum, time.Time{}
+	r.Size = size
+	r.Checksum = sum
+	r.ModTime = time.Time{}
 	r.Validator = content.Validator{ETag: `"` + sum.Digits + `"`, Date: r.Validator.Date, Resource: content.NotRedirected, Revision: commit}
 	r.Shown.ActualURL = place.RedactURL(at.URL())
 	return nil
@@ -180,7 +191,8 @@ func (c *Client) request(at backend.Location, path string) (backend.Request, *er
 		if c.config.Shared {
 			// Drop the caller's headers and network settings. A caller could otherwise capture the
 			// token by setting a proxy, a CA or a Host header.
-			at.Headers, at.Network = nil, place.Network{FirstByteTimeout: at.Network.FirstByteTimeout}
+			at.Headers = nil
+			at.Network = place.Network{FirstByteTimeout: at.Network.FirstByteTimeout}
 		}
 		at.Headers = append(slices.Clip(at.Headers), place.Header{Name: "Authorization", Value: "Bearer " + c.config.Token})
 	}
@@ -191,7 +203,8 @@ func (c *Client) request(at backend.Location, path string) (backend.Request, *er
 // send makes a request about a repository. It also returns the headers of the hub's own responses;
 // later responses take precedence.
 func (c *Client) send(ctx context.Context, req backend.Request, about place.RepoPath) (*backend.Response, http.Header, *errcode.Error) {
-	all, lastStatus := http.Header{}, 0
+	all := http.Header{}
+	lastStatus := 0
 	r, err := c.web.OpenObserved(ctx, req, func(status int, header http.Header) {
 		for name, values := range header {
 			all[name] = values

@@ -15,9 +15,11 @@ import (
 func explain(refusal *errcode.Error, header http.Header, p place.RepoPath, hasToken bool) *errcode.Error {
 	e := *refusal
 	set := func(code errcode.Code, format string, args ...any) {
-		e.Code, e.Message = code, fmt.Sprintf(format, args...)
+		e.Code = code
+		e.Message = fmt.Sprintf(format, args...)
 	}
-	code, message := header.Get("X-Error-Code"), header.Get("X-Error-Message")
+	code := header.Get("X-Error-Code")
+	message := header.Get("X-Error-Message")
 	switch {
 	case e.Status == http.StatusTooManyRequests && hasToken:
 		e.Message = "the rate limit of the hub is reached"

@@ -163,7 +163,8 @@ func TestResumeAfterHistoryWasRewritten(t *testing.T) {
 	hub, c := start(t, "", hftest.Faults{})
 	req := at(model + "/weights").Request()
 	r, _ := read(t, c, req)
-	req.Validator, req.Offset = r.Validator, 4000
+	req.Validator = r.Validator
+	req.Offset = 4000
 	hub.Commit(nil)
 	hub.Squash()
 	if _, got := read(t, c, req); len(got) != 1000 {

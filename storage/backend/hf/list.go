@@ -112,7 +112,8 @@ func (t *treeEntry) info(prefix string) (backend.Info, *errcode.Error) {
 	case t.Type != typeFile || t.Size == nil || *t.Size < 0:
 		return backend.Info{}, errcode.Errorf(errcode.ListFailed, "the hub lists %q without a known type and size", name)
 	}
-	info, hash := backend.Info{Path: name, Size: *t.Size}, t.OID
+	info := backend.Info{Path: name, Size: *t.Size}
+	hash := t.OID
 	if t.LFS != nil {
 		hash = t.LFS.OID // masked in a gated repository without access
 	}
@@ -125,9 +126,12 @@ func (t *treeEntry) info(prefix string) (backend.Info, *errcode.Error) {
 // readTree calls the function each for every entry of a folder, in the hub's order, until the
 // function returns false.
 func (c *Client) readTree(ctx context.Context, at backend.Location, dir place.RepoPath, recursive bool, each func(backend.Info) bool) *errcode.Error {
-	route, prefix, query := "/tree/"+revisionOf(dir), "", "recursive=false"
+	route := "/tree/" + revisionOf(dir)
+	prefix := ""
+	query := "recursive=false"
 	if folder := strings.TrimSuffix(dir.Path, "/"); folder != "" {
-		route, prefix = route+"/"+escape(folder), folder+"/"
+		route = route + "/" + escape(folder)
+		prefix = folder + "/"
 	}
 	if recursive {
 		query = "recursive=true"
@@ -179,7 +183,8 @@ func (c *Client) isFolder(ctx context.Context, at backend.Location, p place.Repo
 
 // lookUp finds a file in the listing of its folder.
 func (c *Client) lookUp(ctx context.Context, at backend.Location, file place.RepoPath) (found backend.Info, e *errcode.Error) {
-	dir, name := file, ""
+	dir := file
+	name := ""
 	dir.Path, name = path.Split(file.Path)
 	e = c.readTree(ctx, at, dir, false, func(info backend.Info) bool {
 		if info.Path == name {

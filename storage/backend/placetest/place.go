@@ -43,7 +43,8 @@ type Place struct {
 // own server.
 func Sources(t *testing.T, folder string) []Place {
 	t.Helper()
-	web, fake := inFolder(t, "http", t.TempDir()), s3test.NewFake(t)
+	web := inFolder(t, "http", t.TempDir())
+	fake := s3test.NewFake(t)
 	web.URL = serve(t, "http", "reader", http.FileServer(http.Dir(web.Folder)))
 	bucket := Place{Kind: "s3", URL: "s3://from/", Flags: []string{"--source-endpoint-url", fake.Endpoint}}
 	bucket.Put = func(name string, content []byte) { PutObject(t, fake, "from/"+name, content) }
@@ -68,7 +69,10 @@ func Destinations(t *testing.T, folder string, fake *s3test.Fake) []Place {
 // flags begin with the argument end.
 func fileServers(t *testing.T, folder, end string) []Place {
 	t.Helper()
-	local, secure, plain, dav := inFolder(t, "file", folder), inFolder(t, "sftp", t.TempDir()), inFolder(t, "ftp", t.TempDir()), inFolder(t, "webdav", t.TempDir())
+	local := inFolder(t, "file", folder)
+	secure := inFolder(t, "sftp", t.TempDir())
+	plain := inFolder(t, "ftp", t.TempDir())
+	dav := inFolder(t, "webdav", t.TempDir())
 	local.URL = place.FileURL(folder + "/")
 	server := sftptest.New(t, secure.Folder, nil)
 	secure.URL = "sftp://" + sftptest.User + ":" + sftptest.Password + "@" + server.Addr + "/~/"
@@ -84,7 +88,8 @@ func inFolder(t *testing.T, kind, folder string) Place {
 	return Place{
 		Kind: kind, Folder: folder,
 		Put: func(name string, content []byte) {
-			path, hourAgo := filepath.Join(folder, name), time.Now().Add(-time.Hour)
+			path := filepath.Join(folder, name)
+			hourAgo := time.Now().Add(-time.Hour)
 			check(t, os.WriteFile(path, content, 0o600))
 			check(t, os.Chtimes(path, hourAgo, hourAgo))
 		},

@@ -30,11 +30,14 @@ type Account struct {
 // unusable because of its own settings, the result is usable if the account has its own endpoint
 // and credentials.
 func (s *Backend) As(a Account) (*Backend, error) {
-	cfg, ownIdentity := s.cfg, a.Find != nil || a.Unsigned
+	cfg := s.cfg
+	ownIdentity := a.Find != nil || a.Unsigned
 	if cfg.unusable != nil && (a.Endpoint == "" || !ownIdentity) {
 		return s, nil
 	}
-	cfg.unusable, cfg.requesterPays, cfg.unsigned = nil, a.RequesterPays, a.Unsigned
+	cfg.unusable = nil
+	cfg.requesterPays = a.RequesterPays
+	cfg.unsigned = a.Unsigned
 	cfg.AwaitRenewal = cfg.AwaitRenewal && !ownIdentity && a.Profile == ""
 	if a.Profile != "" {
 		if err := cfg.useProfile(a.Profile); err != nil {
@@ -44,15 +47,19 @@ func (s *Backend) As(a Account) (*Backend, error) {
 	if a.Endpoint != "" {
 		cfg.useEndpoint(a.Endpoint, a.Dial)
 		if ownIdentity {
-			cfg.Region, cfg.Addressing = "", AddressAuto
+			cfg.Region = ""
+			cfg.Addressing = AddressAuto
 		}
 	}
-	cfg.Region, cfg.Addressing = cmp.Or(a.Region, cfg.Region), cmp.Or(Addressing(a.Addressing), cfg.Addressing)
+	cfg.Region = cmp.Or(a.Region, cfg.Region)
+	cfg.Addressing = cmp.Or(Addressing(a.Addressing), cfg.Addressing)
 	switch {
 	case a.Unsigned:
-		cfg.Keys, cfg.find = Keys{}, func(context.Context, aws.Server) (aws.Credentials, error) { return aws.Credentials{}, nil }
+		cfg.Keys = Keys{}
+		cfg.find = func(context.Context, aws.Server) (aws.Credentials, error) { return aws.Credentials{}, nil }
 	case a.Find != nil:
-		cfg.Keys, cfg.find = Keys{}, a.Find
+		cfg.Keys = Keys{}
+		cfg.find = a.Find
 	}
 	if a.Authorities != "" {
 		cfg.RootCAs = withAuthorities(cfg.RootCAs, a.Authorities)
@@ -63,7 +70,8 @@ func (s *Backend) As(a Account) (*Backend, error) {
 // useProfile replaces server and credentials by those of a profile in the AWS files.
 func (c *Config) useProfile(name string) error {
 	if c.profiles == nil { // the AWS files are those of a command that is not running
-		c.Keys, c.find = Keys{}, func(context.Context, aws.Server) (aws.Credentials, error) {
+		c.Keys = Keys{}
+		c.find = func(context.Context, aws.Server) (aws.Credentials, error) {
 			return aws.Credentials{}, &aws.CredentialsError{Message: "no running command has the profile of this transfer; run its command again", Temporary: true}
 		}
 		return nil
@@ -72,7 +80,9 @@ func (c *Config) useProfile(name string) error {
 	if !found {
 		return fmt.Errorf("there is no profile %q in the AWS files", name)
 	}
-	c.Endpoint, c.Region, c.Addressing = p.Endpoint, p.Region, Addressing(p.Addressing)
+	c.Endpoint = p.Endpoint
+	c.Region = p.Region
+	c.Addressing = Addressing(p.Addressing)
 	if p.CABundle != "" {
 		bundle, err := os.ReadFile(p.CABundle)
 		c.RootCAs = x509.NewCertPool()
@@ -81,7 +91,8 @@ func (c *Config) useProfile(name string) error {
 		}
 	}
 	find := c.find
-	c.Keys, c.find = Keys{}, func(ctx context.Context, server aws.Server) (aws.Credentials, error) {
+	c.Keys = Keys{}
+	c.find = func(ctx context.Context, server aws.Server) (aws.Credentials, error) {
 		server.Profile = name
 		return find(ctx, server)
 	}
@@ -92,7 +103,8 @@ func (c *Config) useProfile(name string) error {
 // different address may lead to the same server. Names are also checked with the endpoint's path
 // prepended, because that path may begin with the bucket.
 func (c *Config) useEndpoint(endpoint string, dial func(context.Context, string) (net.Conn, error)) {
-	c.Endpoint, c.dial = endpoint, dial
+	c.Endpoint = endpoint
+	c.dial = dial
 	if u, err := url.Parse(endpoint); err == nil && c.Reserved != nil {
 		reserved := c.Reserved
 		c.Reserved = func(name string) bool { return reserved(name) || reserved(path.Join("/", u.Path, name)[1:]) }

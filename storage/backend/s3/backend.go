@@ -213,7 +213,8 @@ func objectInfo(o minio.ObjectInfo, header http.Header) backend.Info {
 	// A composite checksum ("…-3") covers the parts' checksums, not the bytes.
 	info.CRC64, info.HasCRC64 = decodeCRC(o.ChecksumCRC64NVME)
 	if o.ChecksumMode != "" && !strings.EqualFold(o.ChecksumMode, "FULL_OBJECT") {
-		info.CRC64, info.HasCRC64 = 0, false
+		info.CRC64 = 0
+		info.HasCRC64 = false
 	}
 	return info
 }

@@ -198,7 +198,8 @@ func (s *Backend) abortLeftovers(ctx context.Context, name, bucket, key string, 
 // lists nothing for a shorter one.
 func (s *Backend) recentUploads(ctx context.Context, name, bucket, key string, since time.Time) ([]string, error) {
 	var ids []string
-	keyMarker, idMarker := "", ""
+	keyMarker := ""
+	idMarker := ""
 	for range maxUploadPages {
 		var page minio.ListMultipartUploadsResult
 		var after time.Time
@@ -218,7 +219,8 @@ func (s *Backend) recentUploads(ctx context.Context, name, bucket, key string, s
 		if !page.IsTruncated || page.NextKeyMarker > key {
 			break
 		}
-		keyMarker, idMarker = page.NextKeyMarker, page.NextUploadIDMarker
+		keyMarker = page.NextKeyMarker
+		idMarker = page.NextUploadIDMarker
 	}
 	return ids, nil
 }

@@ -108,7 +108,9 @@ func (c Config) WithSettings(settings aws.Settings, find aws.Finder) (Config, er
 	c.Endpoint = cmp.Or(c.Endpoint, settings.Endpoint)
 	c.Region = cmp.Or(c.Region, settings.Region)
 	c.Addressing = cmp.Or(c.Addressing, Addressing(settings.Addressing))
-	c.proxy, c.find, c.profiles = settings.Proxy, find, settings.Profiles
+	c.proxy = settings.Proxy
+	c.find = find
+	c.profiles = settings.Profiles
 	if c.RootCAs == nil && settings.CABundle != nil {
 		c.RootCAs = x509.NewCertPool()
 		if !c.RootCAs.AppendCertsFromPEM(settings.CABundle) {

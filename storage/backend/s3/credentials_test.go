@@ -53,13 +53,15 @@ func (c *cloud) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		service = "sso"
 		body = fmt.Sprintf(`{"roleCredentials":{"accessKeyId":"sso","secretAccessKey":"s","sessionToken":"t","expiration":%d}}`, expires.UnixMilli())
 	case r.URL.Path == "/container":
-		service, body = "container", fmt.Sprintf(keys, "container")
+		service = "container"
+		body = fmt.Sprintf(keys, "container")
 	case r.URL.Path == "/latest/api/token":
 		w.Header().Set("X-Aws-Ec2-Metadata-Token-Ttl-Seconds", "300")
 		fmt.Fprint(w, "token")
 		return
 	case strings.HasSuffix(r.URL.Path, "/security-credentials/"):
-		service, body = "metadata", "machine"
+		service = "metadata"
+		body = "machine"
 	default:
 		fmt.Fprintf(w, keys, "machine")
 		return

@@ -79,7 +79,9 @@ func (d *driver) account(at backend.Location, r *remote.Remote) *Backend {
 		key.site = at.Site
 	}
 	if r != nil {
-		key.account.S3, key.authorities, key.hasKeys = r.S3, r.Authorities, r.Secret.AccessKeyID != ""
+		key.account.S3 = r.S3
+		key.authorities = r.Authorities
+		key.hasKeys = r.Secret.AccessKeyID != ""
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -106,7 +108,8 @@ func (d *driver) open(key accountKey, r *remote.Remote) (*Backend, error) {
 		if a.Profile != "" {
 			return nil, place.NoProfiles("")
 		}
-		a.Dial, a.Unsigned = d.cfg.Dial, a.Unsigned || (a.Endpoint != "" && !key.hasKeys)
+		a.Dial = d.cfg.Dial
+		a.Unsigned = a.Unsigned || (a.Endpoint != "" && !key.hasKeys)
 	}
 	if d.cfg.NoIdentity && !a.Unsigned && !key.hasKeys {
 		return nil, place.NoIdentity("")

@@ -77,7 +77,8 @@ func (s *Backend) pageThrough(ctx context.Context, q keyQuery, yield func(Key, e
 		}
 		last := ""
 		for _, key := range page.keys {
-			last, empty = key.Name, -1
+			last = key.Name
+			empty = -1
 			if !yield(key, nil) {
 				return nil
 			}

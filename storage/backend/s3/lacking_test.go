@@ -179,7 +179,9 @@ func TestAddedMetadataGivesWayToThatOfTheSource(t *testing.T) {
 	f := s3test.NewFake(t)
 	f.SetFaults(limitMetadata)
 	store := openObjects(t, s3.Config{Endpoint: f.Endpoint})
-	ctx, data, modified := t.Context(), []byte("hello"), time.Unix(1_000_000_000, 0)
+	ctx := t.Context()
+	data := []byte("hello")
+	modified := time.Unix(1_000_000_000, 0)
 	for _, c := range []struct {
 		size              int
 		hasTime, hasToken bool

@@ -81,7 +81,9 @@ func assignOffsets(parts []backend.Part, equal int64) []backend.Part {
 	if equal == 0 {
 		equal = equalSize(parts)
 	}
-	placed, next, end := parts[:0], 1, int64(0)
+	placed := parts[:0]
+	next := 1
+	end := int64(0)
 	for _, p := range parts {
 		switch {
 		case p.Number == next:
@@ -92,7 +94,8 @@ func assignOffsets(parts []backend.Part, equal int64) []backend.Part {
 			continue
 		}
 		placed = append(placed, p)
-		next, end = p.Number+1, p.Offset+p.Size
+		next = p.Number + 1
+		end = p.Offset + p.Size
 	}
 	return placed
 }

@@ -73,7 +73,8 @@ type partWriter struct {
 // ReadFrom implements [backend.PartSink]. The checksum is computed piece by
 // piece, while the bytes are still in the processor's cache.
 func (w *partWriter) ReadFrom(r io.Reader) (int64, error) {
-	start, empty := w.n, 0
+	start := w.n
+	empty := 0
 	for w.n < len(w.buf) {
 		n, err := r.Read(w.buf[w.n:])
 		if n < 0 || n > len(w.buf)-w.n {
@@ -144,7 +145,8 @@ func (w *partWriter) Discard() {
 	}
 	w.closed = true
 	w.store.pool.Put(w.buf)
-	w.buf, w.n = nil, 0
+	w.buf = nil
+	w.n = 0
 }
 
 // putPart sends a part once. After it has returned, the transport no longer reads body.

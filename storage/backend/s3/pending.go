@@ -66,7 +66,8 @@ func (s *Backend) ListPending(ctx context.Context, place string, visit func(back
 		if !page.IsTruncated || (page.NextKeyMarker == keyMarker && page.NextUploadIDMarker == idMarker) {
 			return nil
 		}
-		keyMarker, idMarker = page.NextKeyMarker, page.NextUploadIDMarker
+		keyMarker = page.NextKeyMarker
+		idMarker = page.NextUploadIDMarker
 	}
 }
 

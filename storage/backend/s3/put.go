@@ -106,7 +106,8 @@ func (s *Backend) sendObject(ctx context.Context, bucket, key string, content []
 	ctx, cancel := context.WithTimeout(ctx, partTimeout+time.Duration(len(content)/slowestRate)*time.Second)
 	defer cancel()
 	ctx, t := newExchange(ctx, bucket)
-	t.header, t.body = opts.Header, content
+	t.header = opts.Header
+	t.body = content
 	defer t.wait()
 	stored, err := s.core.PutObject(ctx, bucket, key, bytes.NewReader(content), int64(len(content)), md5Sum, "", put)
 	if err != nil {

@@ -212,7 +212,8 @@ func TestRoles(t *testing.T) {
 	}))
 	defer sts.Close()
 	folder := t.TempDir()
-	token, bundle := filepath.Join(folder, "token"), filepath.Join(folder, "ca.pem")
+	token := filepath.Join(folder, "token")
+	bundle := filepath.Join(folder, "ca.pem")
 	for path, content := range map[string][]byte{token: []byte("jwt"), bundle: certificateOf(sts)} {
 		if err := os.WriteFile(path, content, 0o600); err != nil {
 			t.Fatal(err)

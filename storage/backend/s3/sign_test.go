@@ -146,7 +146,8 @@ func TestHostsOfAWS(t *testing.T) {
 
 // An upload resumes on the server where it began, even if the settings name a different server.
 func TestSites(t *testing.T) {
-	private, other := s3test.NewFake(t), s3test.NewFake(t)
+	private := s3test.NewFake(t)
+	other := s3test.NewFake(t)
 	first := openObjects(t, s3.Config{Endpoint: private.Endpoint, Region: "eu-west-1", Addressing: s3.AddressPath})
 	second := openObjects(t, s3.Config{Endpoint: other.Endpoint})
 	up, parts, opts := putParts(t, first, "bucket/k", "ours", "hello")

@@ -28,7 +28,9 @@ func (c Config) Site() string {
 // at returns a copy of c for the server of a site.
 func (c Config) at(site string) (Config, error) {
 	endpoint, query, _ := strings.Cut(site, "?")
-	c.Endpoint, c.Region, c.Addressing = endpoint, "", AddressAuto
+	c.Endpoint = endpoint
+	c.Region = ""
+	c.Addressing = AddressAuto
 	if err := c.query(query); err != nil {
 		return c, err
 	}

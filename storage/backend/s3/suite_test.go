@@ -110,7 +110,8 @@ func TestReadsNameTheEndOfTheirRange(t *testing.T) {
 	})
 	for _, offset := range []int64{0, 4} {
 		req := backend.At(p.Root.URL() + "f").Request()
-		req.Offset, req.Length = offset, 3
+		req.Offset = offset
+		req.Length = 3
 		r, err := p.Backend.Open(t.Context(), req)
 		if err != nil {
 			t.Fatal(err)

@@ -193,7 +193,8 @@ func (t *exchange) recordResponse(start time.Time, resp *http.Response, err erro
 	}
 	if date, dateErr := http.ParseTime(resp.Header.Get("Date")); dateErr == nil {
 		now := time.Now()
-		t.serverDate, t.skew = date, date.Sub(start.Add(now.Sub(start)/2))
+		t.serverDate = date
+		t.skew = date.Sub(start.Add(now.Sub(start) / 2))
 	}
 }
 

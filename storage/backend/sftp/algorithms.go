@@ -95,7 +95,8 @@ func explainAlgorithms(err error) error {
 	if !ok {
 		return err
 	}
-	name, advice := failed.What, "godwit implements none of the server's algorithms"
+	name := failed.What
+	advice := "godwit implements none of the server's algorithms"
 	for _, k := range []algorithmKind{hostKeyKind, keyExchangeKind, cipherKind, macKind} {
 		if !strings.HasSuffix(failed.What, k.name) {
 			continue

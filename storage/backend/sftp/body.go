@@ -80,7 +80,8 @@ func (b *body) advance() error {
 		return context.Canceled
 	}
 	b.pending = b.pending[1:]
-	b.block, b.rest = r.block, (*r.block)[:r.size]
+	b.block = r.block
+	b.rest = (*r.block)[:r.size]
 	b.at += int64(r.size)
 	if b.at > b.horizon {
 		b.horizon = math.MaxInt64 // the reported size was too small
@@ -120,7 +121,8 @@ func (b *body) confirmEarlyEnd() error {
 // request sends the request for the next block. Servers that are backed by an object store need the
 // requests to arrive in order.
 func (b *body) request() {
-	from, size := b.next, int64(b.session.block)
+	from := b.next
+	size := int64(b.session.block)
 	if from < b.horizon {
 		size = min(size, b.horizon-from)
 	}

@@ -116,7 +116,10 @@ func TestOpenReadsRanges(t *testing.T) {
 		t.Errorf("the answer is %+v", first)
 	}
 	part := s.all()
-	part.Offset, part.Length, part.Size, part.Validator = 1<<20+5, 1<<20, first.Size, first.Validator
+	part.Offset = 1<<20 + 5
+	part.Length = 1 << 20
+	part.Size = first.Size
+	part.Validator = first.Validator
 	second, err := s.client.Open(t.Context(), part)
 	if err != nil {
 		t.Fatal(err)
@@ -162,7 +165,8 @@ func TestOpenNoticesChange(t *testing.T) {
 		t.Errorf("a file that grows while it is read: %v", err)
 	}
 	again := s.all()
-	again.Size, again.Validator = r.Size, r.Validator
+	again.Size = r.Size
+	again.Validator = r.Validator
 	if _, err := s.client.Open(t.Context(), again); codeOf(t, err) != errcode.SourceChanged {
 		t.Errorf("another size: %v", err)
 	}

@@ -29,7 +29,8 @@ type account struct {
 func (c *Client) accountFor(req backend.Request, u *url.URL) account {
 	to := account{host: u.Hostname(), port: u.Port(), network: req.Network}
 	if name, password, ok := c.transport.Login(cmp.Or(req.Home, req.URL), req.Headers, u); ok && name != "" {
-		to.user, to.password = name, password
+		to.user = name
+		to.password = password
 	}
 	return to
 }
@@ -133,7 +134,9 @@ func (c *Client) connectHop(ctx context.Context, h hop, via *connection) (*ssh.C
 	if err != nil {
 		return nil, err
 	}
-	config.User, config.Auth, config.HostKeyCallback = h.User, login.methods(), verifier.verify
+	config.User = h.User
+	config.Auth = login.methods()
+	config.HostKeyCallback = verifier.verify
 	for {
 		config.HostKeyAlgorithms = slices.Clone(verifier.algorithms)
 		client, err := c.handshake(ctx, h, via, config)

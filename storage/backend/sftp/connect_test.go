@@ -134,7 +134,9 @@ func TestPinnedKeyOfAnyType(t *testing.T) {
 }
 
 func TestHostCertificates(t *testing.T) {
-	ca, other, host := newIdentity(nil), newIdentity(nil), newIdentity(nil)
+	ca := newIdentity(nil)
+	other := newIdentity(nil)
+	host := newIdentity(nil)
 	trusted := "@cert-authority 127.0.0.* " + ca.shown
 	valid := ca.certify(host, ssh.HostCert, "127.0.0.1", ssh.CertTimeInfinity)
 	for name, tc := range map[string]struct {
@@ -161,14 +163,16 @@ func TestHostCertificates(t *testing.T) {
 		})
 		c := connection{config: sftp.Config{Personal: true, KnownHosts: []string{write(t, filepath.Join(t.TempDir(), "known"), []byte(tc.known))}}}
 		if tc.says != "" {
-			c.code, c.says = errcode.HostKey, []string{tc.says}
+			c.code = errcode.HostKey
+			c.says = []string{tc.says}
 		}
 		c.try(t, name, s.Addr)
 	}
 }
 
 func TestUserCertificates(t *testing.T) {
-	ca, own := newIdentity(nil), newIdentity(nil)
+	ca := newIdentity(nil)
+	own := newIdentity(nil)
 	checker := &ssh.CertChecker{IsUserAuthority: func(key ssh.PublicKey) bool { return string(ssh.MarshalAuthorizedKey(key)) == ca.shown }}
 	s := sftptest.New(t, t.TempDir(), nil, func(c *ssh.ServerConfig) { c.PublicKeyCallback = checker.Authenticate })
 	certificate := ssh.MarshalAuthorizedKey(ca.certify(own, ssh.UserCert, sftptest.User, ssh.CertTimeInfinity))
@@ -179,7 +183,8 @@ func TestUserCertificates(t *testing.T) {
 	c.network.Key = own.text + string(certificate)
 	c.try(t, "in the request", s.Addr)
 	c.network.Key = own.text + string(ssh.MarshalAuthorizedKey(ca.certify(own, ssh.UserCert, sftptest.User, 1)))
-	c.code, c.says = errcode.Login, []string{"expired"}
+	c.code = errcode.Login
+	c.says = []string{"expired"}
 	c.try(t, "expired", s.Addr)
 }
 
@@ -215,7 +220,8 @@ func TestAgentWithManyKeys(t *testing.T) {
 	file := write(t, filepath.Join(t.TempDir(), "id.pub"), []byte(right.shown))
 	plain := connection{config: sftp.Config{Personal: true, Agent: serveAgent(t, keys)}, network: pinOf(s, ""), noPassword: true}
 	c := plain
-	c.code, c.says = errcode.Login, []string{"too many authentication failures", "--key KEY.pub"}
+	c.code = errcode.Login
+	c.says = []string{"too many authentication failures", "--key KEY.pub"}
 	c.try(t, "no hint", s.Addr)
 	if s.Accepted.Load() != 1 {
 		t.Errorf("%d connections", s.Accepted.Load())
@@ -232,7 +238,8 @@ func TestAgentWithManyKeys(t *testing.T) {
 	c = plain
 	c.config.Agent = serveAgent(t, keys[7:])
 	c.try(t, "few keys", s.Addr)
-	c.network.SSHConfig, c.code = "IdentitiesOnly yes", errcode.Login
+	c.network.SSHConfig = "IdentitiesOnly yes"
+	c.code = errcode.Login
 	c.try(t, "IdentitiesOnly", s.Addr)
 }
 
@@ -244,7 +251,8 @@ func TestJumpHosts(t *testing.T) {
 			return nil, errors.New("refused")
 		}
 	}
-	first, second := sftptest.New(t, t.TempDir(), key.PublicKey(), noPassword), sftptest.New(t, t.TempDir(), key.PublicKey(), noPassword)
+	first := sftptest.New(t, t.TempDir(), key.PublicKey(), noPassword)
+	second := sftptest.New(t, t.TempDir(), key.PublicKey(), noPassword)
 	s := sftptest.New(t, t.TempDir(), nil)
 	known := []string{write(t, filepath.Join(t.TempDir(), "known"), []byte(first.KnownHost()+second.KnownHost()))}
 	service := sftp.Config{KnownHosts: known, Endpoint: network.Config{Policy: network.ServerPolicy([]netip.Prefix{netip.MustParsePrefix("127.0.0.1/32")}, nil)}}
@@ -254,7 +262,8 @@ func TestJumpHosts(t *testing.T) {
 		return n
 	}
 	connection{config: service, network: route(first.Addr+","+second.Addr, "127.0.0.1")}.try(t, "two jump hosts", "box")
-	a, b := first.Forwarded.Load(), second.Forwarded.Load()
+	a := first.Forwarded.Load()
+	b := second.Forwarded.Load()
 	if a != 1 || b != 1 {
 		t.Errorf("%d and %d connections were forwarded", a, b)
 	}

@@ -127,7 +127,8 @@ func (c *Client) rememberPinnedType(server, keyType string) {
 func (v *verifier) explain(err error) (again bool, _ error) {
 	_, exhausted := errors.AsType[*ssh.AlgorithmNegotiationError](err)
 	if errors.Is(err, errNotPinned) {
-		before, last := len(v.algorithms), v.refused[len(v.refused)-1].Type()
+		before := len(v.algorithms)
+		last := v.refused[len(v.refused)-1].Type()
 		v.algorithms = slices.DeleteFunc(v.algorithms, func(algorithm string) bool { return keyTypeOf(algorithm) == last })
 		if 0 < len(v.algorithms) && len(v.algorithms) < before {
 			return true, nil

@@ -116,7 +116,8 @@ func (r *keyring) addKey(key namedKey, all []namedKey, agent []ssh.Signer) {
 		if !openssh.SameKey(other.Public, key.Public) {
 			continue
 		}
-		signer, locked = cmp.Or(other.Signer, signer), locked || other.Locked
+		signer = cmp.Or(other.Signer, signer)
+		locked = locked || other.Locked
 		if certificate := openssh.Certificate(other.Public); certificate != nil {
 			certificates = append(certificates, certificate)
 		}

@@ -98,7 +98,8 @@ func (k *knownHosts) verify(key ssh.PublicKey) error {
 // certificate from a known CA, invalid is the reason why the certificate was rejected; otherwise
 // invalid is nil.
 func (k *knownHosts) refusal(key ssh.PublicKey, certified bool, invalid error) error {
-	fingerprint, problem := ssh.FingerprintSHA256(key), "the server's host key is not known"
+	fingerprint := ssh.FingerprintSHA256(key)
+	problem := "the server's host key is not known"
 	switch {
 	case invalid != nil:
 		return errcode.Errorf(errcode.HostKey, "the server's host certificate is not valid: %.300s", strings.TrimPrefix(invalid.Error(), "ssh: "))

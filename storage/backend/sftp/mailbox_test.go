@@ -43,7 +43,9 @@ func TestServerRemovesFileWhenItIsClosed(t *testing.T) {
 	var got bytes.Buffer
 	for got.Len() < len(s.content) {
 		req := s.all()
-		req.Offset, req.Length, req.Retain = int64(got.Len()), 1<<20, true
+		req.Offset = int64(got.Len())
+		req.Length = 1 << 20
+		req.Retain = true
 		r, err := s.client.Open(download, req)
 		if err != nil {
 			t.Fatalf("at byte %d: %v", got.Len(), err)

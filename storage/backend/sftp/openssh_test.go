@@ -44,7 +44,8 @@ func newOpenSSH(t *testing.T) *openSSH {
 		t.Fatal(err)
 	}
 	dir := t.TempDir()
-	host, own := newKey(t, dir, "host"), newKey(t, dir, "own")
+	host := newKey(t, dir, "host")
+	own := newKey(t, dir, "own")
 	write(t, filepath.Join(dir, "allowed"), ssh.MarshalAuthorizedKey(own.public))
 	config := fmt.Sprintf("HostKey %s\nAuthorizedKeysFile %s\nPidFile none\nStrictModes no\nSubsystem sftp internal-sftp\n",
 		filepath.Join(dir, "host"), filepath.Join(dir, "allowed"))
@@ -71,7 +72,8 @@ func TestOpenSSH(t *testing.T) {
 			t.Errorf("%d bytes", len(got))
 		}
 	}
-	req.Offset, req.Length = 1<<20, 2<<20
+	req.Offset = 1 << 20
+	req.Length = 2 << 20
 	if got := readAll(t, c, req); len(got) != 2<<20 {
 		t.Errorf("%d bytes of a part", len(got))
 	}
@@ -84,7 +86,8 @@ func TestUploadToOpenSSH(t *testing.T) {
 	sent := make([]byte, 20<<20+3)
 	_, _ = rand.NewChaCha8([32]byte{}).Read(sent)
 	up := newSending(newClient(t, ""), "sftp://"+s.addr+path, sent)
-	up.Headers, up.Network = login(s.user, ""), s.network
+	up.Headers = login(s.user, "")
+	up.Network = s.network
 	var streams atomic.Int32
 	up.Connected = func(n int) { streams.Store(max(streams.Load(), int32(n))) }
 	var cut sync.Once
@@ -105,7 +108,8 @@ func TestUploadToOpenSSH(t *testing.T) {
 		t.Errorf("%d streams were used at a time", streams.Load())
 	}
 	again := newSending(up.client, up.URL, sent[:10])
-	again.Headers, again.Network = up.Headers, up.Network
+	again.Headers = up.Headers
+	again.Network = up.Network
 	if f := again.once(t); f == nil || f.Err.Code != errcode.DestExists {
 		t.Errorf("it exists: %+v", f)
 	}
@@ -182,7 +186,8 @@ func serveEach(t *testing.T, program string, args ...string) *inetd {
 			s.open = append(s.open, c.(*net.TCPConn))
 			s.mu.Unlock()
 			cmd := exec.CommandContext(t.Context(), program, args...)
-			cmd.Stdin, cmd.Stdout = f, f
+			cmd.Stdin = f
+			cmd.Stdout = f
 			if err := cmd.Start(); err == nil {
 				go func() { _ = cmd.Wait() }()
 			}

@@ -109,7 +109,8 @@ func parseAttributes(in *cryptobyte.String) (entry dirEntry, ok bool) {
 		entry.Size = int64(size)
 	}
 	if modified > 0 {
-		entry.ModTime, entry.Precision = time.Unix(int64(modified), 0), time.Second
+		entry.ModTime = time.Unix(int64(modified), 0)
+		entry.Precision = time.Second
 	}
 	entry.setType(mode & modeType)
 	return entry, ok
@@ -118,7 +119,9 @@ func parseAttributes(in *cryptobyte.String) (entry dirEntry, ok bool) {
 func (e *dirEntry) setType(kind uint32) {
 	e.typed = kind != 0
 	if e.typed && kind != modeRegular {
-		e.Dir, e.Link, e.Special = kind == modeDir, kind == modeLink, kind != modeDir && kind != modeLink
+		e.Dir = kind == modeDir
+		e.Link = kind == modeLink
+		e.Special = kind != modeDir && kind != modeLink
 		e.Size = content.UnknownSize
 	}
 }

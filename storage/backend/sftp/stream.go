@@ -59,7 +59,8 @@ func (q *sequencer) start(call func() error) <-chan error {
 	case <-q.begun:
 	default:
 	}
-	done, ended := make(chan error, 1), make(chan struct{})
+	done := make(chan error, 1)
+	ended := make(chan struct{})
 	go func() {
 		done <- call()
 		close(ended)

@@ -205,7 +205,8 @@ func (c *uploadConn) Rename(from, to string, overwrite fileserver.Overwrite) err
 		if !posix || overwrite == fileserver.OverwriteNever {
 			return s.sftp.Rename(from, to)
 		}
-		first, second := s.sftp.Rename, s.sftp.PosixRename
+		first := s.sftp.Rename
+		second := s.sftp.PosixRename
 		if overwrite == fileserver.OverwriteExisting {
 			first, second = second, first
 		}

@@ -246,7 +246,8 @@ func TestUploadResumes(t *testing.T) {
 	}
 	unreadable := func(b *inbox) { b.refuse(sftptest.Denied, "read") }
 	released := func(b *inbox) { // such a record has an offset, but nothing is known to be synced
-		b.Session.Offset, b.Session.Synced = cut, 0
+		b.Session.Offset = cut
+		b.Session.Synced = 0
 		zero(b)
 	}
 	for name, tc := range map[string]struct {
@@ -314,7 +315,8 @@ func TestUploadWithRefusedRequests(t *testing.T) {
 					if before != nil {
 						write(t, b.file("f"), before)
 					}
-					b.Session, b.Replace = upload.Upload{}.Session, replace
+					b.Session = upload.Upload{}.Session
+					b.Replace = replace
 					if code == "" {
 						before = b.content
 					}
@@ -390,7 +392,8 @@ func TestUploadToServerThatTakesFiles(t *testing.T) {
 		if f == nil || f.Err.Code != errcode.MaybeDuplicate || !strings.Contains(f.Err.Message, "--inplace") {
 			t.Errorf("with a temporary file: %+v", f)
 		}
-		b.Session, b.Outgoing.InPlace = upload.Upload{}.Session, true
+		b.Session = upload.Upload{}.Session
+		b.Outgoing.InPlace = true
 		b.want("", nil)
 		if len(taken()) != 2 || !bytes.Equal(taken()["f"], b.content) {
 			t.Errorf("the server took %q", taken())

@@ -82,7 +82,10 @@ func (s *sending) once(t *testing.T) (f *upload.Failure) {
 	d := s.Upload
 	_, f = s.client.Send(t.Context(), &d, found.Offset, upload.Progress{
 		Confirmed: func(offset int64, _ time.Time) { s.Session.Offset = max(s.Session.Offset, offset) },
-		Synced:    func(offset int64) { s.Session.Offset, s.Session.Synced = max(s.Session.Offset, offset), offset },
+		Synced: func(offset int64) {
+			s.Session.Offset = max(s.Session.Offset, offset)
+			s.Session.Synced = offset
+		},
 	})
 	s.Session.Exposed = s.Session.Exposed || (f != nil && f.Unknown)
 	return f

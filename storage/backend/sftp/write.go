@@ -364,7 +364,8 @@ func (w *writer) sync() error {
 		return nil
 	}
 	status, ok := errors.AsType[*sftp.StatusError](err)
-	w.syncs, w.syncFailed = false, ok && status.FxCode() == sftp.ErrSSHFxFailure
+	w.syncs = false
+	w.syncFailed = ok && status.FxCode() == sftp.ErrSSHFxFailure
 	return optional(err)
 }
 

@@ -76,7 +76,8 @@ func (k Keys) stream(ctx context.Context, after string, emit func(backend.Info) 
 		first = nil
 		return true
 	}
-	last, count := "", 0
+	last := ""
+	count := 0
 	for entry, err := range k(ctx, after) {
 		switch {
 		case err != nil:
@@ -88,7 +89,9 @@ func (k Keys) stream(ctx context.Context, after string, emit func(backend.Info) 
 		case entry.Path < last:
 			return errcode.Errorf(errcode.ListUnsorted, "the server lists %q after %q", entry.Path, last)
 		}
-		last, count, first = entry.Path, count+1, append(first, entry)
+		last = entry.Path
+		count++
+		first = append(first, entry)
 		if count >= lookahead && !flush() {
 			return nil
 		}

@@ -59,7 +59,8 @@ func Place(ctx context.Context, backends *backend.Resolver, at backend.Location,
 // statFile describes the file at a URL that could not be listed as a folder. The argument failure
 // is the listing's error, which statFile returns if there is no such file.
 func statFile(ctx context.Context, backends *backend.Resolver, at backend.Location, place place.Place, failure error) (backend.Info, error) {
-	name, code := path.Base(place.Path()), backend.AsError(failure).Code
+	name := path.Base(place.Path())
+	code := backend.AsError(failure).Code
 	if !slices.Contains(refusalsOfFiles, code) || !safeName(name) {
 		return backend.Info{}, failure
 	}

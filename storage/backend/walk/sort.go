@@ -88,7 +88,9 @@ func (s *sorter) spill() error {
 		return spillError(err)
 	}
 	s.runs = append(s.runs, span{s.end, end - s.end, len(s.items)})
-	s.end, s.items, s.held = end, s.items[:0], 0
+	s.end = end
+	s.items = s.items[:0]
+	s.held = 0
 	return nil
 }
 
@@ -167,7 +169,8 @@ func (r *runReader) next() (bool, error) {
 	if r.left == 0 {
 		return false, nil
 	}
-	r.left, r.head = r.left-1, item{}
+	r.left--
+	r.head = item{}
 	if err := r.decoder.Decode(&r.head); err != nil {
 		return false, spillError(err)
 	}

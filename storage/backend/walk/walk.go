@@ -211,11 +211,13 @@ func (w *walker) readOnce(ctx context.Context, dir string, keep func(item) bool)
 			return errcode.Errorf(errcode.ListFailed, "the server reports an entry without a name")
 		}
 		text = fmt.Appendf(text[:0], "%s/%t/%d/%d", info.Path, info.Dir, info.Size, info.ModTime.Unix())
-		f.count, f.sum = f.count+1, f.sum+xxhash.Sum64(text)
+		f.count++
+		f.sum += xxhash.Sum64(text)
 		entry := item{Info: info, Unsafe: !safeName(info.Path)}
 		entry.Path = dir + info.Path
 		if info.Dir {
-			entry.Path, entry.Size = entry.Path+"/", unknownSize
+			entry.Path += "/"
+			entry.Size = unknownSize
 		}
 		if !keep(entry) {
 			return nil

@@ -83,7 +83,8 @@ func rangeOf(a *answer) (*contentRange, *errcode.Error) {
 // to use it.
 func judgeWhole(req *backend.Request, a *answer) (*backend.Response, *errcode.Error) {
 	r := response(a)
-	r.Size, r.Length = a.length, a.length
+	r.Size = a.length
+	r.Length = a.length
 	// Some servers respond to a range that covers the whole content as if no range had been
 	// requested, so rely on Accept-Ranges. Only GET supports ranges (RFC 9110, section 14.2),
 	// whatever the response claims.
@@ -127,7 +128,9 @@ func judgePart(req *backend.Request, a *answer, cr contentRange) (*backend.Respo
 		// Without the total size, it is unknown whether more bytes follow this range.
 		return nil, badRange("the response does not state the size of the file")
 	}
-	r.Offset, r.Length, r.Ranges = cr.First, cr.length(), true
+	r.Offset = cr.First
+	r.Length = cr.length()
+	r.Ranges = true
 	r.Size = cr.Total
 	if r.Size < 0 {
 		r.Size = req.Size

@@ -27,7 +27,10 @@ func BenchmarkRead(b *testing.B) {
 				b.Run(fmt.Sprintf("%s/buffer=%dK/read=%dK", mode.name, buffer>>10, read>>10), func(b *testing.B) {
 					o := webtest.New(b, webtest.Options{Size: size, TLS: mode.tls, HTTP2: mode.http2})
 					o.Handle("/zero", zeros(size))
-					c := newClient(b, o, func(c *network.Config) { c.HTTP2, c.ReadBuffer = mode.http2, buffer })
+					c := newClient(b, o, func(c *network.Config) {
+						c.HTTP2 = mode.http2
+						c.ReadBuffer = buffer
+					})
 					p := make([]byte, read)
 					b.SetBytes(size)
 					b.ReportAllocs()

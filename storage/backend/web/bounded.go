@@ -35,7 +35,9 @@ func (c *Client) openBounded(ctx context.Context, req backend.Request, first hop
 		_ = r.Body.Close() // the content is not wanted
 		return nil
 	}
-	req.Validator, req.Size, first.observe = r.Validator, r.Size, nil
+	req.Validator = r.Validator
+	req.Size = r.Size
+	first.observe = nil
 	ctx, cancel := context.WithCancel(ctx)
 	r.Body = &rangeSeries{body: r.Body, cancel: cancel, offset: r.Offset, size: r.Size, open: func(offset int64) (*backend.Response, *errcode.Error) {
 		req.Offset = offset

@@ -13,10 +13,14 @@ import (
 )
 
 func TestChecksumsThatServersSend(t *testing.T) {
-	sha, md := sha256.Sum256([]byte("x")), md5.Sum([]byte("x"))
-	sha64, md64 := base64.StdEncoding.EncodeToString(sha[:]), base64.StdEncoding.EncodeToString(md[:])
-	wantSHA, wantMD5 := "sha256:"+hex.EncodeToString(sha[:]), "md5:"+hex.EncodeToString(md[:])
-	whole, part := &backend.Response{Size: 9, Length: 9}, &backend.Response{Size: 9, Length: 5}
+	sha := sha256.Sum256([]byte("x"))
+	md := md5.Sum([]byte("x"))
+	sha64 := base64.StdEncoding.EncodeToString(sha[:])
+	md64 := base64.StdEncoding.EncodeToString(md[:])
+	wantSHA := "sha256:" + hex.EncodeToString(sha[:])
+	wantMD5 := "md5:" + hex.EncodeToString(md[:])
+	whole := &backend.Response{Size: 9, Length: 9}
+	part := &backend.Response{Size: 9, Length: 5}
 	unknown := &backend.Response{Size: content.UnknownSize, Length: content.UnknownSize}
 	for name, tc := range map[string]struct {
 		header http.Header

@@ -65,7 +65,8 @@ func (c *Client) OpenObserved(ctx context.Context, req backend.Request, observe 
 	if e != nil {
 		return nil, e
 	}
-	first.observe, first.cookies = observe, c.Cookies.ForChain()
+	first.observe = observe
+	first.cookies = c.Cookies.ForChain()
 	r, e := c.followOnce(ctx, &req, first)
 	if e != nil && refusesOpenRange(&req, e) {
 		if r := c.openBounded(ctx, req, first); r != nil {
@@ -206,7 +207,8 @@ func (c *Client) sendOnce(ctx context.Context, req *backend.Request, h *hop, aut
 			x.Cancel(nil)
 			return nil, err
 		}
-		r.GetBody, r.ContentLength = h.body, h.size
+		r.GetBody = h.body
+		r.ContentLength = h.size
 	}
 	c.setHeaders(r, req, h)
 	if h.trusted {
@@ -283,7 +285,8 @@ func (c *Client) accept(req *backend.Request, h *hop, x *network.Exchange, resou
 	if !r.Ranges || !r.Validator.Strong() {
 		// Be more tolerant of a slow response, because the download could not be resumed if the
 		// response were aborted.
-		config.StallTimeout, config.MinRate = max(config.StallTimeout, c.patience(req)), -1
+		config.StallTimeout = max(config.StallTimeout, c.patience(req))
+		config.MinRate = -1
 	}
 	r.Body = x.Body(r.Length, config)
 	return r, nil

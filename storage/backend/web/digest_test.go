@@ -34,8 +34,11 @@ var echo = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 
 func TestDigestLogin(t *testing.T) {
 	server, requests := counted(t, webtest.DigestLogin("bob", "a:b", false, echo))
-	c, req := newClient(t, nil), first(server.URL+"/a%20b?q=1")
-	req.Method, req.Body, req.Headers = http.MethodPost, []byte("body"), []place.Header{place.LoginHeader("bob:a:b")}
+	c := newClient(t, nil)
+	req := first(server.URL + "/a%20b?q=1")
+	req.Method = http.MethodPost
+	req.Body = []byte("body")
+	req.Headers = []place.Header{place.LoginHeader("bob:a:b")}
 	for _, want := range []int32{2, 3} {
 		if _, data, err := fetch(t, c, req); err != nil || string(data) != "got body" || requests.Load() != want {
 			t.Errorf("%q, %v after %d requests", data, err, requests.Load())
@@ -71,7 +74,8 @@ func TestDigestLoginAtAProxy(t *testing.T) {
 		{"https://127.0.0.1:1/f", "gate:wrong", string(errcode.ProxyAuth)},
 	} {
 		req := first(tc.url)
-		req.Headers, req.Network.Proxy = []place.Header{place.LoginHeader("bob:pw")}, tc.login+"@"+proxy.Listener.Addr().String()
+		req.Headers = []place.Header{place.LoginHeader("bob:pw")}
+		req.Network.Proxy = tc.login + "@" + proxy.Listener.Addr().String()
 		_, got, err := fetch(t, newClient(t, nil), req)
 		if err != nil {
 			got = []byte(string(code(err)) + err.Error())

@@ -18,7 +18,8 @@ import (
 func TestNamesAreJudgedWhenDialled(t *testing.T) {
 	o := webtest.New(t, webtest.Options{Size: 10})
 	port := o.Addr()[strings.LastIndexByte(o.Addr(), ':'):]
-	loopback, public := netip.MustParseAddr("127.0.0.1"), netip.MustParseAddr("8.8.8.8")
+	loopback := netip.MustParseAddr("127.0.0.1")
+	public := netip.MustParseAddr("8.8.8.8")
 	for name, tc := range map[string]struct {
 		addrs []netip.Addr
 		allow []netip.Prefix
@@ -130,8 +131,14 @@ func TestProxyIsUsedAndJudged(t *testing.T) {
 		"literal target": {network.ServerPolicy(webtest.Prefixes("127.0.0.1/32"), nil), "http://10.0.0.1/f", errcode.Egress},
 		"tunnel":         {network.ForegroundPolicy(), "https://name.example/f", errcode.ProxyAuth},
 	} {
-		proxy.Set(func(b *webtest.Behavior) { b.Status, b.StatusTimes = 407, map[bool]int{true: 1}[name == "tunnel"] })
-		c := newClient(t, nil, func(c *network.Config) { c.Policy, c.Network.Proxy = tc.policy, u.String() })
+		proxy.Set(func(b *webtest.Behavior) {
+			b.Status = 407
+			b.StatusTimes = map[bool]int{true: 1}[name == "tunnel"]
+		})
+		c := newClient(t, nil, func(c *network.Config) {
+			c.Policy = tc.policy
+			c.Network.Proxy = u.String()
+		})
 		if _, _, err := fetch(t, c, first(tc.target)); code(err) != tc.want {
 			t.Errorf("%s: %v", name, err)
 		}
@@ -139,7 +146,8 @@ func TestProxyIsUsedAndJudged(t *testing.T) {
 	// Behind a proxy, only the code that follows redirects can check where a redirect leads.
 	proxy.Redirect("/r", 302, "http://169.254.169.254/latest")
 	c := newClient(t, nil, func(c *network.Config) {
-		c.Policy, c.Network.Proxy = network.ServerPolicy(webtest.Prefixes("127.0.0.1/32"), nil), u.String()
+		c.Policy = network.ServerPolicy(webtest.Prefixes("127.0.0.1/32"), nil)
+		c.Network.Proxy = u.String()
 	})
 	if _, _, err := fetch(t, c, first("http://name.example/r")); code(err) != errcode.Egress {
 		t.Errorf("redirect behind a proxy: %v", err)

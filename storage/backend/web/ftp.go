@@ -30,7 +30,10 @@ func (c *Client) openFTP(ctx context.Context, req backend.Request, h hop, resour
 		e.Op = "open"
 		return nil, e
 	}
-	req.URL, req.Home, req.Method, req.Headers = h.url.String(), "", h.method, nil
+	req.URL = h.url.String()
+	req.Home = ""
+	req.Method = h.method
+	req.Headers = nil
 	if h.login != "" {
 		req.Headers = []place.Header{place.LoginHeader(h.login)}
 	}
@@ -58,7 +61,8 @@ func (c *Client) OpenByGateway(ctx context.Context, req backend.Request, noTunne
 	if req.DescribesOnly() {
 		h.method = http.MethodHead
 	}
-	req.Whole, req.Offset = true, 0
+	req.Whole = true
+	req.Offset = 0
 	x, err := c.send(ctx, &req, &h)
 	if err != nil {
 		return nil, noTunnel
@@ -71,11 +75,14 @@ func (c *Client) OpenByGateway(ctx context.Context, req backend.Request, noTunne
 	r, e := c.accept(&req, &h, x, "")
 	if e == nil && h.method == http.MethodHead {
 		_ = r.Body.Close() // it is empty
-		r.Length, r.Body = 0, http.NoBody
+		r.Length = 0
+		r.Body = http.NoBody
 	}
 	switch {
 	case e == nil:
-		r.Ranges, r.ReportedSize, r.Shown.StatusCode = false, r.Size, 0
+		r.Ranges = false
+		r.ReportedSize = r.Size
+		r.Shown.StatusCode = 0
 		return r, nil
 	case slices.Contains([]int{http.StatusBadRequest, http.StatusForbidden, http.StatusMethodNotAllowed, http.StatusNotImplemented}, e.Status):
 		return nil, noTunnel

@@ -28,7 +28,8 @@ func (c *Client) listFolder(ctx context.Context, at backend.Location, opts backe
 	}
 	return walk.Tree{ReadDir: func(ctx context.Context, dir string, add func(backend.Info) error) error {
 		req := at.Request()
-		req.URL, req.Whole = place.BelowURL(top.URL(), dir), true
+		req.URL = place.BelowURL(top.URL(), dir)
+		req.Whole = true
 		return c.readIndex(ctx, req, dir, add)
 	}}.List(ctx, opts)
 }

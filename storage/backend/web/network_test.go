@@ -25,7 +25,8 @@ import (
 
 // The proxy of a request takes precedence over the proxy of the client.
 func TestProxyOfTheRequest(t *testing.T) {
-	ours, theirs := webtest.New(t, webtest.Options{Size: 10}), webtest.New(t, webtest.Options{Size: 20})
+	ours := webtest.New(t, webtest.Options{Size: 10})
+	theirs := webtest.New(t, webtest.Options{Size: 20})
 	c := newClient(t, nil, func(c *network.Config) { c.Network = place.Network{Proxy: ours.URL(""), NoProxy: "direct.invalid"} })
 	req := first("http://name.invalid/f")
 	if _, data, err := fetch(t, c, req); err != nil || len(data) != 10 {
@@ -43,10 +44,14 @@ func TestProxyOfTheRequest(t *testing.T) {
 // A Host header that names a different host does not make the proxy connect to that host.
 func TestHostHeaderThroughAProxy(t *testing.T) {
 	var asked, named string
-	proxy := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { asked, named = r.RequestURI, r.Host }))
+	proxy := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		asked = r.RequestURI
+		named = r.Host
+	}))
 	t.Cleanup(proxy.Close)
 	req := first("http://name.invalid/a%2Fb?c=d")
-	req.Network.Proxy, req.Headers = proxy.URL, []place.Header{{Name: "Host", Value: "other.invalid"}}
+	req.Network.Proxy = proxy.URL
+	req.Headers = []place.Header{{Name: "Host", Value: "other.invalid"}}
 	if _, _, err := fetch(t, newClient(t, nil), req); err != nil || asked != "http://name.invalid/a%2Fb?c=d" {
 		t.Errorf("the proxy was asked for %s at %s: %v", asked, named, err)
 	}

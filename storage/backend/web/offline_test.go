@@ -16,7 +16,8 @@ import (
 // TestNoNetwork distinguishes a missing network from a server that does not respond, and from a
 // single address family without a route.
 func TestNoNetwork(t *testing.T) {
-	v4, v6 := netip.MustParseAddr("8.8.8.8"), netip.MustParseAddr("2001:4860:4860::8888")
+	v4 := netip.MustParseAddr("8.8.8.8")
+	v6 := netip.MustParseAddr("2001:4860:4860::8888")
 	for name, tc := range map[string]struct {
 		errs map[netip.Addr]syscall.Errno
 		want errcode.Code

@@ -78,7 +78,8 @@ func TestFirstRequestTellsEverything(t *testing.T) {
 		"http": {}, "https": {TLS: true}, "http/2": {TLS: true, HTTP2: true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			opts.Seed, opts.Size = 3, testSize
+			opts.Seed = 3
+			opts.Size = testSize
 			o := webtest.New(t, opts)
 			c := newClient(t, o, func(c *network.Config) { c.HTTP2 = opts.HTTP2 })
 			r, data, err := fetch(t, c, first(o.URL("/dir/file?token=secret")))
@@ -121,7 +122,10 @@ func TestPartsWithoutValidatorAreAskedForAgain(t *testing.T) {
 		o := webtest.New(t, webtest.Options{Size: testSize})
 		o.Raw("/f", "HTTP/1.1 206 Partial Content\r\nContent-Range: bytes 10-14/100\r\nContent-Length: 5\r\n\r\nhello")
 		req := first(o.URL("/f"))
-		req.Offset, req.Length, req.Size, req.Validator = 10, 20, 100, tc.v
+		req.Offset = 10
+		req.Length = 20
+		req.Size = 100
+		req.Validator = tc.v
 		_, data, err := fetch(t, newClient(t, o), req)
 		if (err != nil) != (name == "weak") || (err == nil && string(data) != "hello") {
 			t.Errorf("%s: %q, %v", name, data, err)
@@ -193,7 +197,10 @@ func TestWrongAnswersAreNeverDelivered(t *testing.T) {
 				t.Fatal(err)
 			}
 			req := first(o.URL("/f"))
-			req.Offset, req.Length, req.Size, req.Validator = 5000, 10_000, r.Size, r.Validator
+			req.Offset = 5000
+			req.Length = 10_000
+			req.Size = r.Size
+			req.Validator = r.Validator
 			if tc.do != nil {
 				tc.do(o)
 			}
@@ -313,7 +320,9 @@ func TestWholeAnswerToAnOffsetIsLeftToTheCaller(t *testing.T) {
 		}
 		o.Set(func(b *webtest.Behavior) { b.Ranges = webtest.RangesOff })
 		req := first(o.URL("/f"))
-		req.Offset, req.Validator, req.Size = 5000, r.Validator, r.Size
+		req.Offset = 5000
+		req.Validator = r.Validator
+		req.Size = r.Size
 		again, data, err := fetch(t, c, req)
 		if err != nil {
 			t.Fatal(err)
@@ -336,7 +345,8 @@ func TestChangedContentAtByteZeroIsAnError(t *testing.T) {
 	}
 	o.Change()
 	req := first(o.URL("/f"))
-	req.Validator, req.Size = r.Validator, r.Size
+	req.Validator = r.Validator
+	req.Size = r.Size
 	if _, _, err := fetch(t, c, req); code(err) != errcode.SourceChanged {
 		t.Error(err)
 	}
@@ -469,7 +479,9 @@ func TestImpossibleRequests(t *testing.T) {
 func TestOtherMethodsHaveNoRanges(t *testing.T) {
 	o := webtest.New(t, webtest.Options{Size: testSize})
 	req := first(o.URL("/f"))
-	req.Method, req.Body, req.Offset = http.MethodPost, []byte("query"), 5000
+	req.Method = http.MethodPost
+	req.Body = []byte("query")
+	req.Offset = 5000
 	r, data, err := fetch(t, newClient(t, o), req)
 	if err != nil || r.Offset != 0 || len(data) != testSize {
 		t.Fatalf("%v %+v", err, r)
@@ -603,7 +615,8 @@ func TestConcurrentPartsMakeTheWhole(t *testing.T) {
 	for i := range parts {
 		all.Go(func() {
 			req := first(o.URL("/f"))
-			req.Offset, req.Length = int64(i)*testSize, testSize
+			req.Offset = int64(i) * testSize
+			req.Length = testSize
 			r, data, err := fetch(t, c, req)
 			if err != nil || r.Length != testSize {
 				t.Errorf("part %d: %v", i, err)

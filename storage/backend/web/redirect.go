@@ -58,13 +58,16 @@ func (h hop) next(status int, locations []string) (hop, *errcode.Error) {
 			place.RedactURL(target.String()))
 	}
 	n := h
-	n.url, n.trusted = target, h.trusted && network.SameOrigin(h.url, target)
+	n.trusted = h.trusted && network.SameOrigin(h.url, target)
+	n.url = target
 	if login != "" || !network.SameOrigin(h.url, target) {
 		n.login = login
 	}
 	if (status == http.StatusSeeOther && n.method != http.MethodHead) ||
 		(n.method == http.MethodPost && (status == http.StatusMovedPermanently || status == http.StatusFound)) {
-		n.method, n.body, n.size = http.MethodGet, nil, 0
+		n.method = http.MethodGet
+		n.body = nil
+		n.size = 0
 	}
 	if n.body != nil && !n.trusted {
 		return hop{}, errcode.Errorf(errcode.RedirectBody, "the request's body would go to another origin")

@@ -204,7 +204,9 @@ func TestExpiredTargetIsReplaced(t *testing.T) {
 	}
 	o.Redirect("/f", 302, "/signed?sig=2")
 	req := first(o.URL("/f"))
-	req.Offset, req.Validator, req.Size = 5000, r.Validator, r.Size
+	req.Offset = 5000
+	req.Validator = r.Validator
+	req.Size = r.Size
 	part, data, err := fetch(t, c, req)
 	if err != nil {
 		t.Fatal(err)
@@ -424,7 +426,8 @@ func TestBodyFromElsewhere(t *testing.T) {
 	o := webtest.New(t, webtest.Options{Size: 10})
 	opened := 0
 	req := first(o.URL("/f"))
-	req.Method, req.BodySize = http.MethodPost, 5
+	req.Method = http.MethodPost
+	req.BodySize = 5
 	req.OpenBody = func() (io.ReadCloser, error) {
 		opened++
 		return io.NopCloser(strings.NewReader("hello")), nil

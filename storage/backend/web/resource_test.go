@@ -58,7 +58,9 @@ func TestVersionHoldsForOneResource(t *testing.T) {
 			}
 			first.Body.Close()
 			target.Store(tc.second)
-			req.Offset, req.Size, req.Validator = 8, first.Size, first.Validator
+			req.Offset = 8
+			req.Size = first.Size
+			req.Validator = first.Validator
 			second, err := New(routes).Open(t.Context(), req)
 			if tc.want == "" {
 				if !errors.Is(err, &errcode.Error{Code: errcode.OtherCopy}) {

@@ -184,13 +184,15 @@ func readTarget(r io.Reader) (string, error) {
 			return "", err
 		}
 		addr, _ := netip.AddrFromSlice(raw)
-		kind, host = "address", addr.String()
+		kind = "address"
+		host = addr.String()
 	case 3:
 		name, err := readString(r)
 		if err != nil {
 			return "", err
 		}
-		kind, host = "name", string(name)
+		kind = "name"
+		host = string(name)
 	default:
 		return "", fmt.Errorf("address type %d", head[3])
 	}
@@ -322,7 +324,10 @@ func TestSocksIsJudged(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := startSocks(t, &socks{origin: o.Addr()})
-			client := newClient(t, nil, nobody(t), func(config *network.Config) { config.Policy, config.Network.Proxy = c.policy, s.url(nil).String() })
+			client := newClient(t, nil, nobody(t), func(config *network.Config) {
+				config.Policy = c.policy
+				config.Network.Proxy = s.url(nil).String()
+			})
 			if _, _, err := fetch(t, client, first(c.target)); code(err) != c.code {
 				t.Errorf("%v, want %s", err, c.code)
 			}
@@ -356,7 +361,8 @@ func TestSocksThatDoesNotAnswer(t *testing.T) {
 		if code(err) != errcode.Timeout {
 			t.Error(err)
 		}
-		took, limit := time.Since(began), 30*time.Second
+		took := time.Since(began)
+		limit := 30 * time.Second
 		if took > limit {
 			t.Errorf("it took %v, %v are allowed", took, limit)
 		}

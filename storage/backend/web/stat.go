@@ -18,7 +18,8 @@ func (c *Client) statFile(ctx context.Context, at backend.Location) (backend.Inf
 		return info, err
 	}
 	req := at.Request()
-	req.Method, req.Whole = http.MethodGet, true
+	req.Method = http.MethodGet
+	req.Whole = true
 	r, err := c.openFile(ctx, req)
 	if err != nil {
 		return backend.Info{}, err

@@ -19,7 +19,8 @@ func placeAt(t *testing.T, addr, folder string) backendtest.Place {
 	if err != nil {
 		t.Fatal(err)
 	}
-	relay, client := backendtest.NewRelay(t, addr), web.New(routes)
+	relay := backendtest.NewRelay(t, addr)
+	client := web.New(routes)
 	t.Cleanup(client.Close)
 	return backendtest.Place{Backend: client, Root: backend.At("http://" + relay.Addr + "/"), Files: backendtest.Folder(folder), Relay: relay}
 }

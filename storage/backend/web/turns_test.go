@@ -19,7 +19,8 @@ import (
 // each until the client closes it. The counter counts the opened connections.
 func smallServer(t *testing.T, workers int, delay time.Duration) (*Client, *atomic.Int32) {
 	t.Helper()
-	busy, opened := make(chan struct{}, workers), new(atomic.Int32)
+	busy := make(chan struct{}, workers)
+	opened := new(atomic.Int32)
 	serve := func(conn net.Conn) {
 		defer conn.Close()
 		busy <- struct{}{}

@@ -19,7 +19,10 @@ import (
 func pipeClient(t *testing.T, serve func(net.Conn, *http.Request), change ...func(*network.Config)) *Client {
 	t.Helper()
 	lookup, dial := webtest.Pipe(t, serve)
-	return newClient(t, nil, append([]func(*network.Config){func(c *network.Config) { c.Lookup, c.Dial = lookup, dial }}, change...)...)
+	return newClient(t, nil, append([]func(*network.Config){func(c *network.Config) {
+		c.Lookup = lookup
+		c.Dial = dial
+	}}, change...)...)
 }
 
 const wholeHeader = "HTTP/1.1 200 OK\r\nAccept-Ranges: bytes\r\nETag: \"v\"\r\nContent-Length: 100000\r\n\r\n"
@@ -127,7 +130,9 @@ func TestHeaderMustComeInTime(t *testing.T) {
 				}
 				for most, want := range map[time.Duration]time.Duration{0: time.Minute, 5 * time.Second: 5 * time.Second, time.Hour: time.Minute} {
 					part := first("http://h.example/f")
-					part.Offset, part.Length, part.Network.FirstByteTimeout = 1, 5, most
+					part.Offset = 1
+					part.Length = 5
+					part.Network.FirstByteTimeout = most
 					start := time.Now()
 					if _, err := c.Open(t.Context(), part); code(err) != errcode.Timeout || time.Since(start) != want {
 						t.Errorf("a part: %v after %v, want %v", err, time.Since(start), want)

@@ -40,7 +40,8 @@ var (
 // New returns a Client that reaches servers by these routes.
 func New(routes *network.Routes) *Client {
 	c := &Client{web: web.New(routes), sender: httpupload.NewSender(routes)}
-	c.web.OneLogin, c.sender.OneLogin = true, true
+	c.web.OneLogin = true
+	c.sender.OneLogin = true
 	c.Publisher = fileserver.Publisher{Protocol: protocol, NewConn: c.newUploadConn}
 	return c
 }
@@ -80,7 +81,8 @@ func (c *Client) statFile(ctx context.Context, at backend.Location) (backend.Inf
 func (c *Client) openFile(ctx context.Context, req backend.Request) (*backend.Response, error) {
 	at := req.Location()
 	home := cmp.Or(req.Home, req.URL)
-	req.URL, req.Home = httpURL(req.URL), httpURL(home)
+	req.URL = httpURL(req.URL)
+	req.Home = httpURL(home)
 	r, err := c.web.Open(ctx, req)
 	if err != nil {
 		e := web.FileError(err)

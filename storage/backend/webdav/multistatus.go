@@ -118,7 +118,8 @@ func (r *resource) split() (parent, name string) {
 // instead of properties, info returns that status as an error.
 func (r *resource) info() (backend.Info, *errcode.Error) {
 	info := backend.Info{Dir: strings.HasSuffix(r.href(), "/"), Size: content.UnknownSize, Precision: time.Second}
-	status, described := statusOf(r.Status), len(r.Propstats) == 0
+	status := statusOf(r.Status)
+	described := len(r.Propstats) == 0
 	for _, p := range r.Propstats {
 		if statusOf(p.Status) == http.StatusInsufficientStorage {
 			status = http.StatusInsufficientStorage

@@ -26,7 +26,10 @@ const wantedProperties = `<?xml version="1.0" encoding="utf-8"?>
 // for which the location's credentials were given.
 func (c *Client) propfind(ctx context.Context, at backend.Location, home, depth string, each func(requested string, r *resource) error) error {
 	req := at.Request()
-	req.URL, req.Home, req.Method, req.Body = httpURL(at.URL()), httpURL(home), "PROPFIND", []byte(wantedProperties)
+	req.URL = httpURL(at.URL())
+	req.Home = httpURL(home)
+	req.Method = "PROPFIND"
+	req.Body = []byte(wantedProperties)
 	own := []place.Header{{Name: "Depth", Value: depth}, {Name: "Content-Type", Value: "application/xml; charset=utf-8"}}
 	req.Headers = append(slices.DeleteFunc(slices.Clone(at.Headers), func(h place.Header) bool {
 		return slices.ContainsFunc(own, func(o place.Header) bool { return strings.EqualFold(o.Name, h.Name) })

@@ -46,7 +46,8 @@ func certificate(mode CertMode) (tls.Certificate, *x509.Certificate, error) {
 	case CertExpired:
 		t.NotAfter = now.Add(-24 * time.Hour)
 	case CertWrongHost:
-		t.DNSNames, t.IPAddresses = []string{"elsewhere.example"}, nil
+		t.DNSNames = []string{"elsewhere.example"}
+		t.IPAddresses = nil
 	}
 	der, err := x509.CreateCertificate(rand.Reader, t, t, key.Public(), key)
 	if err != nil {

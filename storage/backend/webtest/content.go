@@ -29,7 +29,8 @@ func (c Content) ReadAt(p []byte, off int64) (int, error) {
 	}
 	var err error
 	if rest := c.Size - off; int64(len(p)) > rest {
-		p, err = p[:rest], io.EOF
+		p = p[:rest]
+		err = io.EOF
 	}
 	for done := 0; done < len(p); {
 		at := off + int64(done)

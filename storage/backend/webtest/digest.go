@@ -13,9 +13,13 @@ var digestParam = regexp.MustCompile(`(\w+)=(?:"([^"]*)"|([^\s,]+))`)
 // DigestLogin forwards the requests that authenticate with Digest and SHA-256, and refuses all
 // others. With asProxy it sends a proxy's challenge.
 func DigestLogin(user, password string, asProxy bool, next http.Handler) http.Handler {
-	ask, answer, status := "WWW-Authenticate", "Authorization", http.StatusUnauthorized
+	ask := "WWW-Authenticate"
+	answer := "Authorization"
+	status := http.StatusUnauthorized
 	if asProxy {
-		ask, answer, status = "Proxy-Authenticate", "Proxy-Authorization", http.StatusProxyAuthRequired
+		ask = "Proxy-Authenticate"
+		answer = "Proxy-Authorization"
+		status = http.StatusProxyAuthRequired
 	}
 	sum := func(parts ...string) string {
 		return fmt.Sprintf("%x", sha256.Sum256([]byte(strings.Join(parts, ":"))))

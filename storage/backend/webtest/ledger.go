@@ -67,7 +67,8 @@ func (l *ledger) tell() {
 func (l *ledger) wait(ctx context.Context, come func() bool) error {
 	for {
 		l.mu.Lock()
-		done, changed := come(), l.changed
+		done := come()
+		changed := l.changed
 		l.mu.Unlock()
 		if done {
 			return nil
@@ -224,7 +225,9 @@ func (o *Origin) ResetLedger() {
 	l := o.ledger
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.served, l.requests, l.total = nil, nil, 0
+	l.served = nil
+	l.requests = nil
+	l.total = 0
 }
 
 // Connections returns how many connections were accepted, and the peak number of open connections.

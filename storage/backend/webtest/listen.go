@@ -41,13 +41,16 @@ func (f *Server) Listen(server *http.Server, opts Options) error {
 	server.ReadHeaderTimeout = time.Minute
 	server.Protocols = new(http.Protocols)
 	server.Protocols.SetHTTP1(true)
-	f.server, f.scheme, f.closed = server, "http", make(chan struct{})
+	f.server = server
+	f.scheme = "http"
+	f.closed = make(chan struct{})
 	if opts.TLS {
 		cert, leaf, err := certificate(opts.Cert)
 		if err != nil {
 			return err
 		}
-		f.scheme, f.roots = "https", x509.NewCertPool()
+		f.scheme = "https"
+		f.roots = x509.NewCertPool()
 		f.roots.AddCert(leaf)
 		server.TLSConfig = &tls.Config{Certificates: []tls.Certificate{cert}, MinVersion: tls.VersionTLS12}
 		server.Protocols.SetHTTP2(opts.HTTP2)

@@ -86,7 +86,8 @@ func TestOriginServesWholeAndRanges(t *testing.T) {
 		"http": {}, "https": {TLS: true}, "http/2": {TLS: true, HTTP2: true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			opts.Seed, opts.Size = 1, 100_000
+			opts.Seed = 1
+			opts.Size = 100_000
 			o := New(t, opts)
 			resp := get(t, o)
 			if resp.StatusCode != 200 || resp.ContentLength != 100_000 || resp.ProtoMajor == 2 != opts.HTTP2 {
@@ -259,7 +260,8 @@ func TestOriginTellsWhenAPathWasAskedFor(t *testing.T) {
 	if at, err := o.AwaitRequest(ctx, "/g", before); !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("%v %v", at, err)
 	}
-	n, other := o.PathBytes("/f"), o.PathBytes("/g")
+	n := o.PathBytes("/f")
+	other := o.PathBytes("/g")
 	if n < 1000 || other != 0 {
 		t.Errorf("%d and %d bytes", n, other)
 	}

@@ -39,7 +39,8 @@ func FreePorts(count int) int {
 	for free := 0; free < count; {
 		ports.next++
 		if ports.next >= held+rangeSize {
-			ports.next, free = held+1, 0
+			ports.next = held + 1
+			free = 0
 		}
 		if isFree(local(ports.next)) {
 			free++

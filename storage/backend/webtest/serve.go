@@ -126,7 +126,8 @@ func lastModified(mode ModifiedMode, c Content, now time.Time) string {
 // content200or206 responds with the content, honoring Range and If-Range.
 func (a *answer) content200or206() {
 	h := a.w.Header()
-	tag, modified := etag(a.b.ETag, a.content), lastModified(a.b.Modified, a.content, time.Now())
+	tag := etag(a.b.ETag, a.content)
+	modified := lastModified(a.b.Modified, a.content, time.Now())
 	if tag != "" {
 		h.Set("ETag", tag)
 	}
@@ -160,7 +161,8 @@ func (a *answer) content200or206() {
 
 // partial responds to a request for a single range.
 func (a *answer) partial(asked string) {
-	h, size := a.w.Header(), a.content.Size
+	h := a.w.Header()
+	size := a.content.Size
 	first, last, ok := parseRange(asked, size)
 	if !ok || a.b.Ranges == RangesRefused {
 		h.Set("Content-Range", fmt.Sprintf("bytes */%d", size))

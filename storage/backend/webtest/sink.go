@@ -93,7 +93,8 @@ func (s *Sink) Received(path string) int64 {
 func (s *Sink) WaitReceived(ctx context.Context, path string, n int64) error {
 	for {
 		s.mu.Lock()
-		got, changed := s.received[path], s.changed
+		got := s.received[path]
+		changed := s.changed
 		s.mu.Unlock()
 		if got >= n {
 			return nil

@@ -61,7 +61,8 @@ func TestSinkTakesWhole(t *testing.T) {
 		if r := do(t, s, "HEAD", "/f", nil); r.StatusCode != 200 || r.ContentLength != c.Size {
 			t.Errorf("%s, %d bytes", r.Status, r.ContentLength)
 		}
-		a, b := status(t, s, "DELETE", "/f", nil), status(t, s, "GET", "/f", nil)
+		a := status(t, s, "DELETE", "/f", nil)
+		b := status(t, s, "GET", "/f", nil)
 		if a != 204 || b != 404 {
 			t.Errorf("%d, then %d", a, b)
 		}
@@ -127,7 +128,8 @@ func TestSinkHasSessions(t *testing.T) {
 	if o, _ := s.Object("/f"); o.Size != int64(total) || o.Writes != 1 {
 		t.Errorf("%d bytes, made %d times", o.Size, o.Writes)
 	}
-	a, b := status(t, s, "DELETE", at, nil), status(t, s, "PUT", at, nil)
+	a := status(t, s, "DELETE", at, nil)
+	b := status(t, s, "PUT", at, nil)
 	if a != 499 || b != 499 {
 		t.Errorf("canceled: %d, %d", a, b)
 	}

@@ -103,7 +103,8 @@ type taking struct {
 // content passes the request's content to write, and applies the request's fault. It returns false
 // if a response was sent or the request has ended in another way.
 func (t *taking) content(write func([]byte)) bool {
-	read, buf := int64(0), make([]byte, 64<<10)
+	read := int64(0)
+	buf := make([]byte, 64<<10)
 	for {
 		p := buf
 		switch t.fault.Kind {

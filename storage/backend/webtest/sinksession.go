@@ -168,7 +168,8 @@ func (t *taking) complete(id string, u *multipart) {
 		t.fault.reply(t.w)
 		return
 	}
-	o, sums := newStored(""), md5.New()
+	o := newStored("")
+	sums := md5.New()
 	t.s.mu.Lock()
 	for i, p := range list.Part {
 		data, ok := u.parts[p.PartNumber]

@@ -75,7 +75,8 @@ func New(t testing.TB) *Hub {
 	}))
 	t.Cleanup(hub.Close)
 	t.Cleanup(cdn.Close)
-	h.URL, h.cdn = hub.URL, cdn.URL
+	h.URL = hub.URL
+	h.cdn = cdn.URL
 	return h
 }
 
@@ -93,7 +94,8 @@ func (h *Hub) Commit(files map[string][]byte) string {
 	all := map[string][]byte{}
 	maps.Copy(all, h.commits[h.head])
 	for name, content := range files {
-		all[name], h.blobs[hashOf(content)] = content, content
+		all[name] = content
+		h.blobs[hashOf(content)] = content
 	}
 	h.head = fmt.Sprintf("%x", sha1.Sum([]byte(h.head)))
 	h.commits[h.head] = all
@@ -152,7 +154,8 @@ func refuse(w http.ResponseWriter, status int, code string) {
 }
 
 func (h *Hub) serveHub(w http.ResponseWriter, r *http.Request) {
-	f, m := h.currentFaults(), route.FindStringSubmatch(r.URL.EscapedPath())
+	f := h.currentFaults()
+	m := route.FindStringSubmatch(r.URL.EscapedPath())
 	if f.Before != nil && f.Before(w, r) {
 		return
 	}
@@ -160,7 +163,9 @@ func (h *Hub) serveHub(w http.ResponseWriter, r *http.Request) {
 		http.NotFound(w, r)
 		return
 	}
-	repo, action, login := strings.TrimPrefix(m[1]+m[3], "models/"), m[2]+m[4], r.Header.Get("Authorization")
+	repo := strings.TrimPrefix(m[1]+m[3], "models/")
+	action := m[2] + m[4]
+	login := r.Header.Get("Authorization")
 	revision, _ := url.PathUnescape(m[5])
 	path, _ := url.PathUnescape(m[6])
 	commit, files := h.at(revision)
@@ -231,15 +236,18 @@ func (h *Hub) serveContent(w http.ResponseWriter, r *http.Request, content []byt
 
 // serveTree responds with a page of a listing, in which folders come first.
 func (h *Hub) serveTree(w http.ResponseWriter, r *http.Request, files map[string][]byte, dir string) {
-	query, prefix := r.URL.Query(), strings.TrimPrefix(dir+"/", "/")
-	recursive, found := strings.EqualFold(query.Get("recursive"), "true"), map[string]map[string]any{}
+	query := r.URL.Query()
+	prefix := strings.TrimPrefix(dir+"/", "/")
+	recursive := strings.EqualFold(query.Get("recursive"), "true")
+	found := map[string]map[string]any{}
 	for path, content := range files {
 		if !strings.HasPrefix(path, prefix) {
 			continue
 		}
 		found[path] = map[string]any{"type": "file", "path": path, "size": len(content), "oid": gitHash(content)}
 		if len(content) >= LFSSize {
-			found[path]["oid"], found[path]["lfs"] = gitHash([]byte("pointer")), map[string]any{"oid": hashOf(content), "size": len(content), "pointerSize": 134}
+			found[path]["oid"] = gitHash([]byte("pointer"))
+			found[path]["lfs"] = map[string]any{"oid": hashOf(content), "size": len(content), "pointerSize": 134}
 		}
 		for i := len(prefix); i < len(path); i++ {
 			if path[i] == '/' {

@@ -128,7 +128,8 @@ func loadProfile(name string) (p profile, err error) {
 
 // named returns another profile of the same files. It has no sections if it does not exist.
 func (p profile) named(name string) profile {
-	p.name, p.sections = name, nil
+	p.name = name
+	p.sections = nil
 	if section, err := p.credentials.GetSection(name); err == nil {
 		p.sections = append(p.sections, section)
 	}

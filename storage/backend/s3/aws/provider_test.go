@@ -10,7 +10,8 @@ import (
 
 func TestCredentialsServeUntilTheyExpire(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		calls, found := 0, Credentials{ID: "id", Secret: "s", Expires: time.Now().Add(time.Hour)}
+		calls := 0
+		found := Credentials{ID: "id", Secret: "s", Expires: time.Now().Add(time.Hour)}
 		cache := NewCache(func(context.Context, Server) (Credentials, error) {
 			calls++
 			return found, nil

@@ -56,6 +56,8 @@ func (f *Fake) readCopySource(req *request) *failure {
 		req.body = o.body[first : last+1]
 	}
 	sum := md5.Sum(req.body)
-	req.size, req.crc, req.etag = int64(len(req.body)), crc64nvme.Checksum(req.body), hex.EncodeToString(sum[:])
+	req.size = int64(len(req.body))
+	req.crc = crc64nvme.Checksum(req.body)
+	req.etag = hex.EncodeToString(sum[:])
 	return nil
 }

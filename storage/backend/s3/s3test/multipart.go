@@ -91,7 +91,8 @@ func (f *Fake) listParts(req *request) (answer, *failure) {
 			continue
 		}
 		if len(page.Part) == limit {
-			page.IsTruncated, page.NextPartNumberMarker = true, page.Part[limit-1].PartNumber
+			page.IsTruncated = true
+			page.NextPartNumberMarker = page.Part[limit-1].PartNumber
 			break
 		}
 		p := u.parts[number]

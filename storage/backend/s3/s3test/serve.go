@@ -136,7 +136,8 @@ func (f *Fake) send(w http.ResponseWriter, req *request, a answer, extra http.He
 func (f *Fake) fault(req *request) Fault {
 	f.mu.Lock()
 	f.calls[req.op]++
-	n, faults := f.calls[req.op], f.faults
+	n := f.calls[req.op]
+	faults := f.faults
 	f.mu.Unlock()
 	if faults == nil {
 		return Fault{}

@@ -32,7 +32,9 @@ func (f *Fake) store(req *request) (*object, *failure) {
 		o.etag = f.nextID("etag")
 		return o, nil
 	}
-	o.body, o.crc, o.etag = req.body, req.crc, req.etag
+	o.body = req.body
+	o.crc = req.crc
+	o.etag = req.etag
 	if want := req.Header.Get(headerCRC); want != "" && want != encodeCRC(o.crc) {
 		return nil, &failure{http.StatusBadRequest, "BadDigest"}
 	}
@@ -68,12 +70,14 @@ func (f *Fake) getObject(req *request) (answer, *failure) {
 		a.header.Set("X-Amz-Checksum-Type", "FULL_OBJECT")
 	}
 	if from, ok := strings.CutPrefix(f.condition(req, "Range"), "bytes="); ok {
-		offset, last := int64(0), o.size-1
+		offset := int64(0)
+		last := o.size - 1
 		if n, _ := fmt.Sscanf(from, "%d-%d", &offset, &last); n == 0 || offset >= o.size {
 			return answer{}, &failure{http.StatusRequestedRangeNotSatisfiable, "InvalidRange"}
 		}
 		last = min(last, o.size-1)
-		a.status, a.body = http.StatusPartialContent, o.body[offset:last+1]
+		a.status = http.StatusPartialContent
+		a.body = o.body[offset : last+1]
 		a.header.Set("Content-Range", fmt.Sprintf("bytes %d-%d/%d", offset, last, o.size))
 	}
 	a.header.Set("Content-Length", strconv.Itoa(len(a.body)))
@@ -113,7 +117,8 @@ func (f *Fake) listObjects(req *request) (answer, *failure) {
 			continue
 		}
 		if len(page.Contents) == limit {
-			page.IsTruncated, page.NextContinuationToken = true, page.Contents[limit-1].Key
+			page.IsTruncated = true
+			page.NextContinuationToken = page.Contents[limit-1].Key
 			break
 		}
 		o := f.objects[name]

@@ -106,7 +106,8 @@ func (v *Versity) start(program string) error {
 	v.exited = make(chan struct{})
 	v.cmd.Env = append(os.Environ(), "ROOT_ACCESS_KEY="+AccessKey, "ROOT_SECRET_KEY="+SecretKey)
 	var output strings.Builder
-	v.cmd.Stdout, v.cmd.Stderr = &output, &output
+	v.cmd.Stdout = &output
+	v.cmd.Stderr = &output
 	if err := v.cmd.Start(); err != nil {
 		return fmt.Errorf("start versitygw: %w", err)
 	}

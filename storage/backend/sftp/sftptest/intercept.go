@@ -122,10 +122,12 @@ func parse(packet []byte, handles map[string]Request) Request {
 	case "open":
 		r.Writes = len(rest) >= 4 && binary.BigEndian.Uint32(rest)&flagWrite != 0
 	case "close", "read", "write", "fstat", "fsetstat", "readdir", "fsync":
-		r.Path, r.Writes = handles[first].Path, handles[first].Writes
+		r.Path = handles[first].Path
+		r.Writes = handles[first].Writes
 	}
 	if r.Type == "write" && len(rest) >= 12 {
-		r.Offset, r.Data = int64(binary.BigEndian.Uint64(rest)), rest[12:]
+		r.Offset = int64(binary.BigEndian.Uint64(rest))
+		r.Data = rest[12:]
 	}
 	return r
 }

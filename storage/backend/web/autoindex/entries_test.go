@@ -26,7 +26,8 @@ func outcome(page string) string {
 func TestNoEntryIsDroppedSilently(t *testing.T) {
 	row := func(href, text string) string { return `<tr><td><a href="` + href + `">` + text + "</a></td></tr>" }
 	table := func(rows ...string) string { return "<table>" + strings.Join(rows, "") + "</table>" }
-	up, a := row("../", "Parent Directory"), row("a", "a")
+	up := row("../", "Parent Directory")
+	a := row("a", "a")
 	for body, want := range map[string]string{
 		// Entries outside of lists.
 		`<p><a href="../">Up</a></p><p><a href="a">a</a></p><div><a href="b/">Open</a></div>`: "a b",

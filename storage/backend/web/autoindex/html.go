@@ -151,7 +151,8 @@ func (p *htmlPage) startTag(tag html.Token) error {
 			p.lists = append(p.lists, &list{})
 		}
 		if attribute(tag, "aria-describedby") == "summary" {
-			p.isIndex, p.isCaddy = true, true
+			p.isIndex = true
+			p.isCaddy = true
 		}
 		return p.endRow()
 	case atom.Tr, atom.Li, atom.Br:
@@ -175,7 +176,8 @@ func describe(entry *backend.Info, tag html.Token) {
 	}
 	for _, layout := range []string{time.RFC3339, "2006-01-02 15:04:05 -0700 MST"} {
 		if modified, err := time.Parse(layout, strings.TrimSpace(attribute(tag, "datetime"))); err == nil && modified.Unix() > 0 {
-			entry.ModTime, entry.Precision = modified.Truncate(time.Second), time.Second
+			entry.ModTime = modified.Truncate(time.Second)
+			entry.Precision = time.Second
 		}
 	}
 }
@@ -323,7 +325,8 @@ func (p *htmlPage) emit(l *link) error {
 	if m := columns().FindStringSubmatch(strings.ReplaceAll(l.details, "\u00a0", " ")); m != nil && entry.ModTime.IsZero() {
 		for _, layout := range []string{"02-Jan-2006 15:04", "2006-01-02 15:04", "2006-Jan-02 15:04"} {
 			if modified, err := time.Parse(layout, m[1]); err == nil {
-				entry.ModTime, entry.Precision = modified, time.Minute
+				entry.ModTime = modified
+				entry.Precision = time.Minute
 			}
 		}
 		if size, err := strconv.ParseInt(m[2], 10, 64); err == nil && m[3] == "" {

@@ -88,13 +88,16 @@ func (e jsonEntry) info() (backend.Info, bool) {
 		if err != nil {
 			return entry, false
 		}
-		entry.Path, entry.Dir, entry.ModTime = strings.TrimSuffix(name, "/"), *e.IsDir, e.ModTime.Truncate(time.Second)
+		entry.Path = strings.TrimSuffix(name, "/")
+		entry.Dir = *e.IsDir
+		entry.ModTime = e.ModTime.Truncate(time.Second)
 	case e.Type == "file", e.Type == "directory", e.Type == "other":
 		var err error
 		if entry.ModTime, err = http.ParseTime(e.MTime); err != nil {
 			return entry, false
 		}
-		entry.Dir, entry.Special = e.Type == "directory", e.Type == "other"
+		entry.Dir = e.Type == "directory"
+		entry.Special = e.Type == "other"
 	default:
 		return entry, false
 	}

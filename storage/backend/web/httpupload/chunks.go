@@ -85,6 +85,7 @@ func (s *chunker) check(at, n int64, got chunkResult) *upload.Failure {
 	default:
 		return nil
 	}
-	e.Op, e.Status = "send", got.Answer.Shown.StatusCode
+	e.Op = "send"
+	e.Status = got.Answer.Shown.StatusCode
 	return &upload.Failure{Err: e, Sent: n > 0, Answer: got.Answer}
 }

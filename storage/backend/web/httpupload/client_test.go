@@ -155,7 +155,10 @@ func newClient(t testing.TB, o *webtest.Origin, change ...func(*network.Config))
 func pipeClient(t *testing.T, serve func(net.Conn, *http.Request), change ...func(*network.Config)) *Client {
 	t.Helper()
 	lookup, dial := webtest.Pipe(t, serve)
-	return newClient(t, nil, append([]func(*network.Config){func(c *network.Config) { c.Lookup, c.Dial = lookup, dial }}, change...)...)
+	return newClient(t, nil, append([]func(*network.Config){func(c *network.Config) {
+		c.Lookup = lookup
+		c.Dial = dial
+	}}, change...)...)
 }
 
 // sinkClient reaches a sink.
@@ -202,7 +205,8 @@ func TestHeadersOfUploads(t *testing.T) {
 	sink := webtest.NewSink(t, webtest.SinkOptions{})
 	d, s := newUpload(outgoing.ProtocolPost, sink.URL("/h"), 1000)
 	d.SHA256 = s.content.SHA256()
-	d.Outgoing.DigestHeaders, d.Outgoing.IdempotencyKey = true, `"key-1"`
+	d.Outgoing.DigestHeaders = true
+	d.Outgoing.IdempotencyKey = `"key-1"`
 	d.Headers = append(d.Headers, place.Header{Name: "Content-Type", Value: "text/csv"})
 	if _, f := send(t, sinkClient(t, sink), d, s, 0, &noted{}); f != nil {
 		t.Fatal(f.Err)

@@ -202,7 +202,8 @@ func TestCutAnywhereIsUnknown(t *testing.T) {
 
 // shortStall sets time-outs that a test can wait for.
 func shortStall(c *network.Config) {
-	c.StallTimeout, c.HeaderTimeout = time.Second/2, time.Second/2
+	c.StallTimeout = time.Second / 2
+	c.HeaderTimeout = time.Second / 2
 }
 
 func TestLostAndLateAnswers(t *testing.T) {
@@ -214,7 +215,8 @@ func TestLostAndLateAnswers(t *testing.T) {
 		for _, tls := range []bool{false, true} {
 			sink := webtest.NewSink(t, webtest.SinkOptions{TLS: tls})
 			sink.Fault(webtest.SinkFault{Kind: kind})
-			size, change := int64(100_000), shortStall
+			size := int64(100_000)
+			change := shortStall
 			switch kind {
 			case webtest.FaultStall:
 				size = 20 << 20 // more than sockets hold
@@ -362,7 +364,8 @@ func TestContentThatFails(t *testing.T) {
 	} {
 		sink := webtest.NewSink(t, webtest.SinkOptions{})
 		d, s := newUpload(outgoing.ProtocolPost, sink.URL("/f"), 1_000_000)
-		s.failAt, s.err = tc.failAt, tc.err
+		s.failAt = tc.failAt
+		s.err = tc.err
 		_, f := send(t, sinkClient(t, sink), d, s, 0, &noted{})
 		if failureCode(f) != tc.want || f.Unknown != (tc.failAt >= 0) || f.Sent != (tc.failAt > 0) {
 			t.Errorf("%s: %+v", name, f)

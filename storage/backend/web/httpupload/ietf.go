@@ -64,7 +64,8 @@ func (s *resumption) informed(status int, h http.Header) {
 		s.locations = append([]string(nil), l...)
 	}
 	if limit, ok := limitOf(h); ok {
-		s.limit, s.limited = limit, true
+		s.limit = limit
+		s.limited = true
 	}
 }
 
@@ -121,7 +122,8 @@ func answerIfAny(r *Reply) *upload.Answer {
 // opened returns the result of a creation request. Even if the response is lost or is a server
 // error, the upload exists if an informational response announced it.
 func (s *resumption) opened(d *upload.Upload, r *Reply, f *upload.Failure, offset func(url string) (int64, *upload.Failure)) (upload.Opened, *upload.Failure) {
-	from, locations := d.URL, s.locations
+	from := d.URL
+	locations := s.locations
 	if f == nil {
 		from = r.URL.String()
 	}

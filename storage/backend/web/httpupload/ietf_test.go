@@ -23,7 +23,8 @@ func newIETFSender(t testing.TB, s *resumabletest.Server, size int64) *sender {
 func TestIETFCreation(t *testing.T) {
 	s := resumabletest.NewIETF(t, resumabletest.Options{})
 	u := newIETFSender(t, s, 5000)
-	u.d.Outgoing.DigestHeaders, u.d.SHA256 = true, u.content.SHA256()
+	u.d.Outgoing.DigestHeaders = true
+	u.d.SHA256 = u.content.SHA256()
 	answer := u.mustRun(t, s, 1)
 	stored := s.Uploads()[0]
 	if stored.ContentType != "video/x-test" || stored.Metadata != "inline; filename*=utf-8''n%C3%A4me.bin" {

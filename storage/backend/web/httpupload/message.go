@@ -84,7 +84,8 @@ func (c *Sender) Deliver(ctx context.Context, d *upload.Upload, m Message) (*Rep
 // follow sends a request and follows its redirects.
 func (c *Sender) follow(ctx context.Context, d *upload.Upload, m Message, home, first *url.URL) (*Reply, *upload.Failure) {
 	var e *errcode.Error
-	sent, target := false, first
+	sent := false
+	target := first
 	for redirects := 0; ; redirects++ {
 		var auth network.Auth
 		r, f := c.once(ctx, d, m, home, target, &auth)
@@ -182,7 +183,8 @@ func (c *Sender) once(ctx context.Context, d *upload.Upload, m Message, home, ta
 	r.read(x, c.config.StallTimeout)
 	_ = resp.Body.Close()
 	read, left, _ := s.state()
-	r.sent, r.Left = read > 0, left
+	r.sent = read > 0
+	r.Left = left
 	return r, nil
 }
 
@@ -209,8 +211,10 @@ func (m *Message) request(ctx context.Context, d *upload.Upload, home, target *u
 	if s.body, err = m.Body(); err != nil {
 		return nil, nil, upload.ContentError(err)
 	}
-	s.size, s.left = m.Size, m.Size
-	r.Body, r.ContentLength = s, m.Size
+	s.size = m.Size
+	s.left = m.Size
+	r.Body = s
+	r.ContentLength = m.Size
 	if m.Expect {
 		r.Header.Set("Expect", "100-continue")
 	}

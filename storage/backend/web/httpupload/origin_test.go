@@ -18,7 +18,9 @@ import (
 func proxied(t *testing.T, s *resumabletest.Server, name, folder string) *httptest.Server {
 	t.Helper()
 	proxy := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		r.URL.Scheme, r.URL.Host, r.URL.Path = "http", s.Addr(), strings.TrimPrefix(r.URL.Path, folder)
+		r.URL.Scheme = "http"
+		r.URL.Host = s.Addr()
+		r.URL.Path = strings.TrimPrefix(r.URL.Path, folder)
 		r.RequestURI = ""
 		answer, err := http.DefaultTransport.RoundTrip(r)
 		if err != nil {

@@ -119,7 +119,8 @@ func (p *parts) next() (part outgoing.SessionPart, ok bool) {
 	case p.d.Ending():
 		p.failure = upload.Stopping()
 	default:
-		part, p.missing = p.missing[0], p.missing[1:]
+		part = p.missing[0]
+		p.missing = p.missing[1:]
 		return part, true
 	}
 	p.count(-1)

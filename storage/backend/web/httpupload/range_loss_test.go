@@ -61,7 +61,8 @@ func TestSessionWithBytesThatWereNotSent(t *testing.T) {
 	}))
 	defer server.Close()
 	d, s := newUpload(outgoing.ProtocolGCS, server.URL, 3*gcsUnit)
-	d.Session.URL, d.PartSize = server.URL, gcsUnit
+	d.Session.URL = server.URL
+	d.PartSize = gcsUnit
 	n := &noted{}
 	if _, f := send(t, newClient(t, nil), d, s, 0, n); failureCode(f) != errcode.UploadProtocol || len(n.offsets) > 0 {
 		t.Errorf("%+v, confirmed %v", f, n.offsets)

@@ -58,9 +58,11 @@ func TestRangesDeliverInChunks(t *testing.T) {
 		sink := webtest.NewSink(t, opts)
 		for _, size := range []int64{0, 1, 100_000, 100_001, 250_000} {
 			d, s := newUpload(outgoing.ProtocolRange, sink.URL("/f"+secretQuery), size)
-			d.PartSize, d.Outgoing.IdempotencyKey = 100_000, "key"
+			d.PartSize = 100_000
+			d.Outgoing.IdempotencyKey = "key"
 			n := &noted{}
-			before, received := sink.Count("PUT", "/f"), sink.Received("/f")
+			before := sink.Count("PUT", "/f")
+			received := sink.Received("/f")
 			if _, f := send(t, sinkClient(t, sink), d, s, 0, n); f != nil {
 				t.Fatalf("%d: %+v", size, f)
 			}
@@ -205,8 +207,8 @@ func openSession(t testing.TB, c *Client, d *upload.Upload) {
 	if f != nil {
 		t.Fatalf("%+v", f)
 	}
-	opened.Session.Protocol, d.Session = d.Session.Protocol, opened.Session
-	d.Session.Protocol = opened.Session.Protocol
+	opened.Session.Protocol = d.Session.Protocol
+	d.Session = opened.Session
 }
 
 func TestSessionsDeliver(t *testing.T) {

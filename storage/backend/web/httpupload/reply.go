@@ -90,7 +90,9 @@ func (r *Reply) Refused() *upload.Failure {
 	case http.StatusRequestEntityTooLarge:
 		e.Code = errcode.UploadTooLarge
 	case http.StatusInsufficientStorage, http.StatusRequestedRangeNotSatisfiable:
-		e.Code, e.Message, e.RetryAfter = errcode.Status, network.StatusText(r.Status), 0
+		e.Code = errcode.Status
+		e.Message = network.StatusText(r.Status)
+		e.RetryAfter = 0
 	}
 	f := &upload.Failure{Err: upload.SendError(e, r.URL), Sent: r.sent, Answer: r.Answer()}
 	switch r.Status {
@@ -111,7 +113,9 @@ func (r *Reply) read(x *network.Exchange, stall time.Duration) {
 	watch := time.AfterFunc(stall, panics.Guard(x.Context, func() { x.Cancel(network.ErrStall) }))
 	defer watch.Stop()
 	body, err := io.ReadAll(io.LimitReader(&touching{x.Response.Body, watch, stall}, MaxAnswer+1))
-	r.Body, r.size, r.Broken = body, x.Response.ContentLength, err != nil
+	r.Body = body
+	r.size = x.Response.ContentLength
+	r.Broken = err != nil
 	switch {
 	case len(body) > MaxAnswer:
 		r.Body = body[:MaxAnswer]

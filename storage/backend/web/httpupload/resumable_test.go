@@ -164,7 +164,8 @@ func (u *sender) mustRun(t testing.TB, s *resumabletest.Server, tries int) *uplo
 
 func (u *sender) check(t testing.TB, s *resumabletest.Server) {
 	t.Helper()
-	want, whole := u.content.SHA256(), 0
+	want := u.content.SHA256()
+	whole := 0
 	for _, stored := range s.Uploads() {
 		if !stored.Partial && stored.Complete && stored.SHA256 == want {
 			whole++
@@ -185,7 +186,8 @@ func TestResumableUploadOfAnySize(t *testing.T) {
 				t.Run(fmt.Sprint(size, digests), func(t *testing.T) {
 					s := p.serve(t, resumabletest.Options{Expires: time.Hour, Dir: t.TempDir()})
 					u := newSender(t, p.protocol, s, size)
-					u.d.Outgoing.DigestHeaders, u.d.SHA256 = digests, u.content.SHA256()
+					u.d.Outgoing.DigestHeaders = digests
+					u.d.SHA256 = u.content.SHA256()
 					u.mustRun(t, s, 1)
 					if s.Received() != size {
 						t.Errorf("%d bytes were sent of %d", s.Received(), size)
@@ -207,7 +209,10 @@ func TestResumableUploadOverTLS(t *testing.T) {
 		for _, http2 := range []bool{false, true} {
 			s := p.serve(t, resumabletest.Options{TLS: true, HTTP2: http2})
 			u := newSender(t, p.protocol, s, 2<<20)
-			u.c = newClient(t, nil, func(c *network.Config) { c.RootCAs, c.HTTP2 = s.RootCAs(), http2 })
+			u.c = newClient(t, nil, func(c *network.Config) {
+				c.RootCAs = s.RootCAs()
+				c.HTTP2 = http2
+			})
 			u.mustRun(t, s, 1)
 		}
 	})
@@ -224,7 +229,10 @@ func TestResumableUploadGoesOnAfterCuts(t *testing.T) {
 			u.d.PartSize = random.Int64N(1<<20) + 64<<10
 			cuts := 0
 			for done := false; !done; {
-				s.Set(func(f *resumabletest.Faults) { f.CutAfter, f.CutTimes = random.Int64N(u.d.PartSize)+1, 1 })
+				s.Set(func(f *resumabletest.Faults) {
+					f.CutAfter = random.Int64N(u.d.PartSize) + 1
+					f.CutTimes = 1
+				})
 				answer, f := u.once(t.Context())
 				done = answer != nil
 				if f != nil {
@@ -268,7 +276,10 @@ func TestResumableUploadIsForgotten(t *testing.T) {
 		for _, status := range []int{http.StatusNotFound, http.StatusGone} {
 			s := p.serve(t, resumabletest.Options{})
 			u := newSender(t, p.protocol, s, 3<<20)
-			s.Set(func(f *resumabletest.Faults) { f.CutAfter, f.CutTimes = 500_000, 1 })
+			s.Set(func(f *resumabletest.Faults) {
+				f.CutAfter = 500_000
+				f.CutTimes = 1
+			})
 			if _, f := u.once(t.Context()); f == nil || f.Lost {
 				t.Fatal("the cut was not noticed", f)
 			}
@@ -467,7 +478,9 @@ func TestResumableUploadIsDiscarded(t *testing.T) {
 		}
 		for status, want := range map[int]errcode.Code{405: "", 501: "", 500: errcode.StatusRetry, 403: errcode.Status} {
 			s.Set(func(f *resumabletest.Faults) {
-				f.Status, f.StatusTimes, f.Method = status, 1, http.MethodDelete
+				f.Status = status
+				f.StatusTimes = 1
+				f.Method = http.MethodDelete
 			})
 			e := u.c.Discard(t.Context(), &u.d, session.URL)
 			if (e == nil) != (want == "") || (e != nil && e.Code != want) {

@@ -61,7 +61,8 @@ func TestPresignedElsewhere(t *testing.T) {
 		d.Outgoing.Presigned.PartURLs = append(d.Outgoing.Presigned.PartURLs,
 			sink.URL("/o?uploadId="+id+"&partNumber="+strconv.Itoa(n+1)))
 	}
-	d.URL, d.Outgoing.IdempotencyKey = "http://127.0.0.1:1/o", "key"
+	d.URL = "http://127.0.0.1:1/o"
+	d.Outgoing.IdempotencyKey = "key"
 	if _, f := send(t, sinkClient(t, sink), d, s, 0, &noted{}); f != nil {
 		t.Fatalf("%+v", f)
 	}
@@ -288,7 +289,8 @@ func TestCompletionOfAnotherServer(t *testing.T) {
 	front.Handle("/complete", http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte("<html>welcome")) }))
 	for url, want := range map[string]errcode.Code{"": "", sink.URL("/other"): errcode.UploadProtocol} {
 		d, s, _ := presign(sink, 1000, 1000)
-		d.Outgoing.Presigned.CompleteURL, d.Outgoing.Presigned.ObjectURL = front.URL("/complete"), url
+		d.Outgoing.Presigned.CompleteURL = front.URL("/complete")
+		d.Outgoing.Presigned.ObjectURL = url
 		if _, f := send(t, sinkClient(t, sink), d, s, 0, &noted{}); failureCode(f) != want {
 			t.Errorf("object at %q: %+v", url, f)
 		}
@@ -298,7 +300,8 @@ func TestCompletionOfAnotherServer(t *testing.T) {
 		t.Fatal(f.Err)
 	}
 	again, s, _ := presign(sink, 1000, 1000)
-	again.Outgoing.Presigned.CompleteURL, again.Outgoing.Presigned.ObjectURL = front.URL("/complete"), sink.URL("/o")
+	again.Outgoing.Presigned.CompleteURL = front.URL("/complete")
+	again.Outgoing.Presigned.ObjectURL = sink.URL("/o")
 	if a, f := send(t, sinkClient(t, sink), again, s, 0, &noted{}); f != nil || string(a.Body) != "<html>welcome" {
 		t.Errorf("%+v", f)
 	}
@@ -308,7 +311,8 @@ func TestETagsOfParts(t *testing.T) {
 	part := func(s string) outgoing.SessionPart {
 		return outgoing.SessionPart{Ref: fmt.Sprintf(`"%x"`, md5.Sum([]byte(s)))}
 	}
-	a, b := md5.Sum([]byte("a")), md5.Sum([]byte("b"))
+	a := md5.Sum([]byte("a"))
+	b := md5.Sum([]byte("b"))
 	both := fmt.Sprintf(`"%x-2"`, md5.Sum(append(a[:], b[:]...)))
 	for _, tc := range []struct {
 		etag  string

@@ -92,7 +92,8 @@ func failedLate(r *Reply, code string) *upload.Failure {
 	}, r.URL)}
 	switch code {
 	case "InternalError", "SlowDown", "ServiceUnavailable", "OperationAborted", "RequestTimeout", "":
-		f.Err.Code, f.Unknown = errcode.StatusRetry, true
+		f.Err.Code = errcode.StatusRetry
+		f.Unknown = true
 	}
 	return f
 }
@@ -107,7 +108,8 @@ func (p presigned) forgotten(ctx context.Context, c *Client, d *upload.Upload, p
 	case d.Outgoing.Presigned.ObjectURL != "":
 		return p.object(ctx, c, d, parts, gone)
 	case !sent:
-		e.Code, gone.Unknown = errcode.MaybeDuplicate, true
+		e.Code = errcode.MaybeDuplicate
+		gone.Unknown = true
 		e.Message = "the server does not know the multipart upload any more, so it may or may not have been completed"
 	}
 	return nil, gone

@@ -35,7 +35,8 @@ func TestNginxTakesWhole(t *testing.T) {
 func TestNginxTakesNothingOfWhatBreaks(t *testing.T) {
 	base, files := startNginx(t)
 	d, s := newUpload(outgoing.ProtocolPut, base+"/f", 20<<20)
-	s.failAt, s.err = 10<<20, errcode.Errorf(errcode.SourceChanged, "it is another")
+	s.failAt = 10 << 20
+	s.err = errcode.Errorf(errcode.SourceChanged, "it is another")
 	if _, f := send(t, newClient(t, nil), d, s, 0, &noted{}); failureCode(f) != errcode.SourceChanged || !f.Unknown {
 		t.Errorf("%+v", f)
 	}
@@ -89,13 +90,15 @@ func presignS3(t *testing.T, s s3Signer, key string, size int64) (*upload.Upload
 	}
 	id := url.Values{"uploadId": {begun.UploadId}}
 	d, content := newUpload(outgoing.ProtocolS3, s.sign(http.MethodPut, key, nil), size)
-	d.Headers, d.Session.PartSize = nil, s3Part
+	d.Headers = nil
+	d.Session.PartSize = s3Part
 	p := &d.Outgoing.Presigned
 	for n := range max(1, (size+s3Part-1)/s3Part) {
 		p.PartURLs = append(p.PartURLs, s.sign(http.MethodPut, key,
 			url.Values{"uploadId": id["uploadId"], "partNumber": {strconv.FormatInt(n+1, 10)}}))
 	}
-	p.CompleteURL, p.AbortURL = s.sign(http.MethodPost, key, id), s.sign(http.MethodDelete, key, id)
+	p.CompleteURL = s.sign(http.MethodPost, key, id)
+	p.AbortURL = s.sign(http.MethodDelete, key, id)
 	p.ObjectURL = s.sign(http.MethodHead, key, nil)
 	return d, content
 }

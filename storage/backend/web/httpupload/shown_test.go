@@ -22,7 +22,8 @@ func TestSessionsAreNotShown(t *testing.T) {
 	u.d.Session = session.Session
 	u.d.Session.Protocol = outgoing.ProtocolTus
 	s.Set(func(f *resumabletest.Faults) {
-		f.Status, f.StatusTimes = http.StatusForbidden, webtest.Always
+		f.Status = http.StatusForbidden
+		f.StatusTimes = webtest.Always
 	})
 	_, find := u.c.FindSession(t.Context(), &u.d)
 	_, send := u.c.Send(t.Context(), &u.d, 0, u.progress())
@@ -42,7 +43,8 @@ func TestDiscardsAtAnotherOrigin(t *testing.T) {
 	if f != nil {
 		t.Fatal(f.Err)
 	}
-	u.d.URL, u.d.Headers = "http://another.example/files/", []place.Header{{Name: "Authorization", Value: "Bearer S3CRET"}}
+	u.d.URL = "http://another.example/files/"
+	u.d.Headers = []place.Header{{Name: "Authorization", Value: "Bearer S3CRET"}}
 	if e := u.c.Discard(t.Context(), &u.d, session.URL); e != nil || len(s.Uploads()) > 0 {
 		t.Errorf("%v, %d are left", e, len(s.Uploads()))
 	}

@@ -25,7 +25,8 @@ func startServer(t *testing.T, addr string, env []string, program string, args .
 	cmd := exec.Command(program, args...)
 	cmd.Env = append(os.Environ(), env...)
 	var output strings.Builder
-	cmd.Stdout, cmd.Stderr = &output, &output
+	cmd.Stdout = &output
+	cmd.Stderr = &output
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
@@ -108,7 +109,8 @@ func startNginx(t *testing.T) (url, files string) {
 	if modules, err := exec.Command(nginx, "-V").CombinedOutput(); err != nil || !strings.Contains(string(modules), "http_dav_module") {
 		webtest.Missing(t, "nginx was built without its DAV module")
 	}
-	dir, addr := t.TempDir(), webtest.FreeAddress()
+	dir := t.TempDir()
+	addr := webtest.FreeAddress()
 	files = filepath.Join(dir, "files")
 	if err := os.MkdirAll(filepath.Join(files, "small"), 0o755); err != nil {
 		t.Fatal(err)
@@ -133,7 +135,8 @@ const (
 func startVersity(t *testing.T) (s s3Signer, dir string) {
 	t.Helper()
 	versity := program(t, "versitygw", "versitygw is not installed: go install github.com/versity/versitygw/cmd/versitygw@v1.8.0")
-	dir, addr := t.TempDir(), webtest.FreeAddress()
+	dir = t.TempDir()
+	addr := webtest.FreeAddress()
 	if err := os.Mkdir(filepath.Join(dir, "bucket"), 0o755); err != nil {
 		t.Fatal(err)
 	}
@@ -146,7 +149,8 @@ func startVersity(t *testing.T) (s s3Signer, dir string) {
 func (s s3Signer) sign(method, key string, query url.Values) string {
 	u, _ := url.Parse(s.endpoint + "/" + s.bucket + "/" + key)
 	now := time.Now().UTC()
-	day, stamp := now.Format("20060102"), now.Format("20060102T150405Z")
+	day := now.Format("20060102")
+	stamp := now.Format("20060102T150405Z")
 	scope := day + "/us-east-1/s3/aws4_request"
 	all := url.Values{}
 	for name, values := range query {

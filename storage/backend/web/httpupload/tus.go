@@ -117,7 +117,8 @@ func (tus) open(ctx context.Context, c *Client, d *upload.Upload) (upload.Opened
 	}
 	session := outgoing.Session{Checksum: server.checksum(d)}
 	if size := server.partSize(d); size > 0 {
-		session.Concatenate, session.PartSize = true, size
+		session.Concatenate = true
+		session.PartSize = size
 		return upload.Opened{Session: session}, nil
 	}
 	var f *upload.Failure

@@ -39,7 +39,8 @@ func TestTusPartsPutTogetherAreJudged(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				asked := make(chan string, 1)
 				c := pipeClient(t, func(far net.Conn, r *http.Request) {
-					w, answer := httptest.NewRecorder(), tc.head
+					w := httptest.NewRecorder()
+					answer := tc.head
 					if r.URL.Path == "/in" {
 						asked <- r.Header.Get("Upload-Concat")
 						answer = tc.made

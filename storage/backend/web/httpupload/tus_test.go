@@ -31,9 +31,12 @@ func TestTusMetadata(t *testing.T) {
 		change func(*upload.Upload)
 		want   string
 	}{
-		"both":         {func(*upload.Upload) {}, "filename " + encode("näme.bin") + ",filetype " + encode("video/x-test")},
-		"no name":      {func(d *upload.Upload) { d.Name = "" }, "filetype " + encode("video/x-test")},
-		"nothing":      {func(d *upload.Upload) { d.Name, d.ContentType = "", "" }, ""},
+		"both":    {func(*upload.Upload) {}, "filename " + encode("näme.bin") + ",filetype " + encode("video/x-test")},
+		"no name": {func(d *upload.Upload) { d.Name = "" }, "filetype " + encode("video/x-test")},
+		"nothing": {func(d *upload.Upload) {
+			d.Name = ""
+			d.ContentType = ""
+		}, ""},
 		"another type": {func(d *upload.Upload) { d.Headers = []place.Header{{Name: "Content-Type", Value: "a/b"}} }, "filename " + encode("näme.bin") + ",filetype " + encode("a/b")},
 		"the user's": {func(d *upload.Upload) {
 			d.Headers = []place.Header{{Name: "Upload-Metadata", Value: "mine " + encode("x")}}
@@ -271,7 +274,10 @@ func TestTusPartsWhenTheLastReplyIsLost(t *testing.T) {
 		u.d.Session = session.Session
 		created := 0
 		u.mustSendParts(t)
-		s.Set(func(f *resumabletest.Faults) { f.LoseMethod, f.LoseReplies = http.MethodPost, 1 })
+		s.Set(func(f *resumabletest.Faults) {
+			f.LoseMethod = http.MethodPost
+			f.LoseReplies = 1
+		})
 		if _, f := u.once(t.Context()); f == nil || !f.Unknown || f.Lost {
 			t.Fatalf("%+v", f)
 		}

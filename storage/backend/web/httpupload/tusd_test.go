@@ -34,7 +34,8 @@ func startTusd(t *testing.T) (url, dir string) {
 	t.Helper()
 	dir = t.TempDir()
 	locks := filelocker.New(dir)
-	locks.HolderPollInterval, locks.AcquirerPollInterval = 50*time.Millisecond, 20*time.Millisecond
+	locks.HolderPollInterval = 50 * time.Millisecond
+	locks.AcquirerPollInterval = 20 * time.Millisecond
 	stores := handler.NewStoreComposer()
 	filestore.New(dir).UseIn(stores)
 	locks.UseIn(stores)

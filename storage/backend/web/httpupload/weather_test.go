@@ -15,17 +15,41 @@ import (
 
 // weather lists functions that each inject one fault.
 var weather = []func(f *resumabletest.Faults, n int64){
-	func(f *resumabletest.Faults, n int64) { f.CutAfter, f.CutTimes = n, 1 },
-	func(f *resumabletest.Faults, n int64) { f.CutAfter, f.CutTimes = n/8+1, 3 },
-	func(f *resumabletest.Faults, _ int64) { f.LoseMethod, f.LoseReplies = http.MethodPatch, 1 },
-	func(f *resumabletest.Faults, _ int64) { f.LoseMethod, f.LoseReplies = http.MethodPost, 1 },
-	func(f *resumabletest.Faults, _ int64) { f.LoseMethod, f.LoseReplies = http.MethodHead, 1 },
 	func(f *resumabletest.Faults, n int64) {
-		f.Status, f.StatusTimes, f.StatusAfter, f.Method = []int{429, 500, 502, 503}[n%4], 1, int(n%5), ""
+		f.CutAfter = n
+		f.CutTimes = 1
+	},
+	func(f *resumabletest.Faults, n int64) {
+		f.CutAfter = n/8 + 1
+		f.CutTimes = 3
+	},
+	func(f *resumabletest.Faults, _ int64) {
+		f.LoseMethod = http.MethodPatch
+		f.LoseReplies = 1
+	},
+	func(f *resumabletest.Faults, _ int64) {
+		f.LoseMethod = http.MethodPost
+		f.LoseReplies = 1
+	},
+	func(f *resumabletest.Faults, _ int64) {
+		f.LoseMethod = http.MethodHead
+		f.LoseReplies = 1
+	},
+	func(f *resumabletest.Faults, n int64) {
+		f.Status = []int{429, 500, 502, 503}[n%4]
+		f.StatusTimes = 1
+		f.StatusAfter = int(n % 5)
+		f.Method = ""
 	},
 	func(f *resumabletest.Faults, n int64) { f.Locked = int(n % 3) },
-	func(f *resumabletest.Faults, n int64) { f.KeepLess, f.KeepTimes = n/3+1, 2 },
-	func(f *resumabletest.Faults, n int64) { f.Lie, f.LieTimes = -n, 1 },
+	func(f *resumabletest.Faults, n int64) {
+		f.KeepLess = n/3 + 1
+		f.KeepTimes = 2
+	},
+	func(f *resumabletest.Faults, n int64) {
+		f.Lie = -n
+		f.LieTimes = 1
+	},
 	func(f *resumabletest.Faults, _ int64) { f.ForgetParts = true },
 	func(f *resumabletest.Faults, _ int64) { f.NoInterim = !f.NoInterim },
 }

@@ -113,7 +113,8 @@ func (t *ietfServer) create(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	u.busy.Lock()
-	u.media, u.metadata = r.Header.Get("Content-Type"), r.Header.Get("Content-Disposition")
+	u.media = r.Header.Get("Content-Type")
+	u.metadata = r.Header.Get("Content-Disposition")
 	u.reprDigest = r.Header.Get("Repr-Digest")
 	u.busy.Unlock()
 	w.Header().Set("Location", u.location())
@@ -221,7 +222,8 @@ func problem(w http.ResponseWriter, status int, name string) {
 
 // append stores the request body and responds.
 func (t *ietfServer) append(w http.ResponseWriter, r *http.Request, u *upload, complete bool) {
-	before, last := u.offset, u.offset
+	before := u.offset
+	last := u.offset
 	digest := r.Header.Get("Content-Digest")
 	// A damaged or truncated body is discarded if it has a digest, because it cannot be verified.
 	kept := digest == ""
@@ -265,7 +267,8 @@ func field(r io.Reader) string {
 func (t *ietfServer) answer(w http.ResponseWriter, r *http.Request, u *upload, complete bool) {
 	t.mu.Lock()
 	u.complete = u.complete || complete
-	result, silent := t.faults.ResultStatus, t.faults.NoComplete
+	result := t.faults.ResultStatus
+	silent := t.faults.NoComplete
 	t.mu.Unlock()
 	t.loses(r.Method)
 	if !silent {

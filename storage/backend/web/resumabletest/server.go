@@ -143,7 +143,8 @@ func (s *Server) Close() {
 	s.connections.Wait()
 	s.mu.Lock()
 	order := s.order
-	s.uploads, s.order = map[string]*upload{}, nil
+	s.uploads = map[string]*upload{}
+	s.order = nil
 	s.mu.Unlock()
 	for _, u := range order {
 		u.busy.Lock()

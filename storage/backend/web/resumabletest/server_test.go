@@ -186,7 +186,8 @@ func TestResumableServerEndsOldRequests(t *testing.T) {
 		t.Fatal(err)
 	}
 	body := halting{strings.NewReader("hello"), make(chan struct{})}
-	r.Body, r.ContentLength = io.NopCloser(body), 100
+	r.Body = io.NopCloser(body)
+	r.ContentLength = 100
 	r.Header = http.Header{"Tus-Resumable": {"1.0.0"}, "Upload-Offset": {"0"}, "Content-Type": {"application/offset+octet-stream"}}
 	transport := &http.Transport{DisableKeepAlives: true}
 	ended := make(chan error)

@@ -147,12 +147,15 @@ func (t *tusServer) create(w http.ResponseWriter, r *http.Request, length int64,
 		return
 	}
 	u.busy.Lock()
-	u.concat, u.final, u.metadata = r.Header.Get("Upload-Concat"), final, r.Header.Get("Upload-Metadata")
+	u.concat = r.Header.Get("Upload-Concat")
+	u.final = final
+	u.metadata = r.Header.Get("Upload-Metadata")
 	for _, p := range joined {
 		u.copyOf(p)
 	}
 	t.mu.Lock() // parts looks at it
-	u.partial, u.complete = u.concat == "partial", u.offset == u.length
+	u.partial = u.concat == "partial"
+	u.complete = u.offset == u.length
 	t.mu.Unlock()
 	u.busy.Unlock()
 	t.loses(http.MethodPost)
