@@ -340,7 +340,12 @@ func (s *System) shardConfig(self ownership.Owner, registry *actor.PID) *shard.C
 			Place: s.router.Place,
 			Meter: cfg.SyncMeter,
 		},
-		Warm:     &warmactor.Config{Config: entities, Cluster: s.allNodes(), Transfers: transfers, Engine: warmEngine{s}},
+		Warm: &warmactor.Config{
+			Config:    entities,
+			Cluster:   s.allNodes(),
+			Transfers: transfers,
+			Engine:    warmEngine{s},
+		},
 		Registry: registry,
 		Pool:     s.pool,
 	}

@@ -54,12 +54,15 @@ func startCounter(ctx context.Context, size, bytesPerSecond int64) (*counter, er
 		return nil, fmt.Errorf("start the counting origin: %w", err)
 	}
 	c := &counter{
-		addr: l.Addr().String(), size: size, current: webtest.Content{Generation: before, Size: size},
-		limit: rate.NewLimiter(rate.Limit(bytesPerSecond), burst),
+		addr:    l.Addr().String(),
+		size:    size,
+		current: webtest.Content{Generation: before, Size: size},
+		limit:   rate.NewLimiter(rate.Limit(bytesPerSecond), burst),
 	}
 	c.server = &http.Server{
-		Handler: c, ReadHeaderTimeout: time.Minute,
-		BaseContext: func(net.Listener) context.Context { return ctx },
+		Handler:           c,
+		ReadHeaderTimeout: time.Minute,
+		BaseContext:       func(net.Listener) context.Context { return ctx },
 	}
 	go c.server.Serve(l) //nolint:errcheck // it ends by Close
 	return c, nil

@@ -30,7 +30,11 @@ func startSSH(ctx context.Context, program, dir string, rtt time.Duration) (*ssh
 	if err != nil {
 		return nil, fmt.Errorf("find out who we are: %w", err)
 	}
-	s := &sshServer{user: us.Username, key: filepath.Join(dir, "ssh-key"), knownHosts: filepath.Join(dir, "known-hosts")}
+	s := &sshServer{
+		user:       us.Username,
+		key:        filepath.Join(dir, "ssh-key"),
+		knownHosts: filepath.Join(dir, "known-hosts"),
+	}
 	hostKey := filepath.Join(dir, "ssh-host-key")
 	for _, file := range []string{s.key, hostKey} {
 		if output, err := exec.CommandContext(ctx, "ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", file).CombinedOutput(); err != nil {
@@ -142,7 +146,11 @@ func (s *stage) startFileServers(ctx context.Context, o options) (err error) {
 func fileServerRows() []row {
 	return []row{
 		{
-			name: "sftp", title: "One file from a distant SFTP server", size: gib, tools: sftpTools, server: "sshd",
+			name:   "sftp",
+			title:  "One file from a distant SFTP server",
+			size:   gib,
+			tools:  sftpTools,
+			server: "sshd",
 			base: func(s *stage) string {
 				if s.ssh == nil {
 					return ""
@@ -151,8 +159,11 @@ func fileServerRows() []row {
 			},
 		},
 		{
-			name: "ftp", title: "One file from an FTP server", size: gib, server: "vsftpd",
-			tools: func() []tool { return fileTools()[:2] }, // godwit and curl
+			name:   "ftp",
+			title:  "One file from an FTP server",
+			size:   gib,
+			server: "vsftpd",
+			tools:  func() []tool { return fileTools()[:2] }, // godwit and curl
 			base: func(s *stage) string {
 				if s.ftp == nil {
 					return ""

@@ -97,7 +97,13 @@ func reviveAll(ctx context.Context, o options, s *stage, origin *counter, t tool
 // revive starts a tool, kills it when the origin has served half, and starts
 // it again.
 func revive(ctx context.Context, o options, s *stage, origin *counter, t tool, change bool) (revival, error) {
-	j := job{base: "http://" + origin.addr + "/", name: "file.bin", out: s.path("out"), state: s.path("state"), cert: s.cert.certFile}
+	j := job{
+		base:  "http://" + origin.addr + "/",
+		name:  "file.bin",
+		out:   s.path("out"),
+		state: s.path("state"),
+		cert:  s.cert.certFile,
+	}
 	j.url = j.base + j.name
 	j.dest = filepath.Join(j.out, j.name)
 	for _, dir := range []string{j.out, j.state} {

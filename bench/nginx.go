@@ -68,8 +68,14 @@ func startNginx(ctx context.Context, program, dir, files string, cert certificat
 	}
 	var config bytes.Buffer
 	err := nginxConfig.Execute(&config, nginxSettings{
-		Dir: dir, Files: files, Plain: n.plain, TLS: n.tls, Capped: n.capped,
-		Cert: cert.certFile, Key: cert.keyFile, Rate: cappedRate,
+		Dir:    dir,
+		Files:  files,
+		Plain:  n.plain,
+		TLS:    n.tls,
+		Capped: n.capped,
+		Cert:   cert.certFile,
+		Key:    cert.keyFile,
+		Rate:   cappedRate,
 	})
 	if err != nil {
 		return nil, fmt.Errorf("configure nginx: %w", err)

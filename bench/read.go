@@ -100,8 +100,12 @@ func startReading(ctx context.Context, s *stage, origin *counter) (*reading, err
 		}
 	}
 	r := &reading{
-		origin: origin, godwit: s.programs["godwit"], api: "http://" + free[0], files: s.files,
-		source: "http://" + origin.addr + "/f", size: origin.size,
+		origin: origin,
+		godwit: s.programs["godwit"],
+		api:    "http://" + free[0],
+		files:  s.files,
+		source: "http://" + origin.addr + "/f",
+		size:   origin.size,
 	}
 	var err error
 	r.server, err = startServer(ctx, "godwit", free[0], s.path("logs"), command{argv: []string{

@@ -33,7 +33,12 @@ func medianSample(samples []sample) sample {
 		rss = append(rss, s.rss)
 		relayed = append(relayed, s.relayed)
 	}
-	return sample{wall: median(walls, halfway), cpu: median(cpus, halfway), rss: median(rss, halfway), relayed: median(relayed, halfway)}
+	return sample{
+		wall:    median(walls, halfway),
+		cpu:     median(cpus, halfway),
+		rss:     median(rss, halfway),
+		relayed: median(relayed, halfway),
+	}
 }
 
 func halfway[T ~int64](a, b T) T { return a + (b-a)/2 }

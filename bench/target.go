@@ -39,7 +39,8 @@ func startDiscard(ctx context.Context, logs string) (*s3Target, error) {
 		return nil, err
 	}
 	s, err := startServer(ctx, "discard", addr, logs, command{
-		argv: []string{self, "-" + serveDiscardFlag}, env: []string{discardAddrVariable + "=" + addr},
+		argv: []string{self, "-" + serveDiscardFlag},
+		env:  []string{discardAddrVariable + "=" + addr},
 	})
 	if err != nil {
 		return nil, err

@@ -8,7 +8,11 @@ import (
 // syncRows copy a folder of many small files.
 func syncRows() []row {
 	return []row{{
-		name: "sync", title: "A prefix of versitygw synced to disk, durably", size: 4 * kib, count: 20_000, tools: syncTools,
+		name:   "sync",
+		title:  "A prefix of versitygw synced to disk, durably",
+		size:   4 * kib,
+		count:  20_000,
+		tools:  syncTools,
 		base:   func(*stage) string { return "s3://" + bucket + "/" },
 		origin: func(s *stage) *s3Target { return s.versity },
 	}}
@@ -33,6 +37,9 @@ func (r row) upload(ctx context.Context, s *stage, j job) error {
 	if err := os.MkdirAll(j.state, 0o755); err != nil {
 		return err
 	}
-	_, err := measure(ctx, command{argv: []string{s.programs["godwit"], "sync", "-q", "--data-dir", j.state, j.source, j.base + j.name}, env: environment(j)})
+	_, err := measure(ctx, command{
+		argv: []string{s.programs["godwit"], "sync", "-q", "--data-dir", j.state, j.source, j.base + j.name},
+		env:  environment(j),
+	})
 	return err
 }

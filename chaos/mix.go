@@ -262,7 +262,10 @@ func (m *mix) perform(ctx, lasting context.Context, s *strike) {
 	m.mu.Lock()
 	m.active += overlaps
 	m.mu.Unlock()
-	e := history.Event{At: m.rec.Now(), Fault: &history.Fault{Kind: s.kind, Detail: s.detail, Graceful: s.graceful, Afresh: s.afresh}}
+	e := history.Event{
+		At:    m.rec.Now(),
+		Fault: &history.Fault{Kind: s.kind, Detail: s.detail, Graceful: s.graceful, Afresh: s.afresh},
+	}
 	for _, n := range s.nodes {
 		e.Fault.Nodes = append(e.Fault.Nodes, n.Name)
 	}

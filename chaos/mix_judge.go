@@ -31,15 +31,25 @@ type MixReport struct {
 // judge checks the recorded history against the promises.
 func (m *mix) judge() (MixReport, error) {
 	r := MixReport{
-		Options: m.opts, Took: time.Since(m.began), Transfers: m.load.sum, Verified: m.load.verified, Bytes: m.load.bytes,
-		Ended: map[string]int{}, Groups: len(m.load.sets), Faults: m.faults, Kills: m.kills,
+		Options:   m.opts,
+		Took:      time.Since(m.began),
+		Transfers: m.load.sum,
+		Verified:  m.load.verified,
+		Bytes:     m.load.bytes,
+		Ended:     map[string]int{},
+		Groups:    len(m.load.sets),
+		Faults:    m.faults,
+		Kills:     m.kills,
 	}
 	for status, n := range m.load.ended {
 		r.Ended[status.String()] += n
 	}
 	for _, n := range m.c.Nodes() {
 		for _, line := range n.Complaints() {
-			m.rec.Add(history.Event{Node: n.Name, Finding: &history.Finding{Text: fmt.Sprintf("it complains: %.500s", line)}})
+			m.rec.Add(history.Event{
+				Node:    n.Name,
+				Finding: &history.Finding{Text: fmt.Sprintf("it complains: %.500s", line)},
+			})
 		}
 	}
 	h, err := m.rec.Close()

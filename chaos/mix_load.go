@@ -110,9 +110,13 @@ type mixSet struct {
 
 func newMixLoad(m *mix) *mixLoad {
 	return &mixLoad{
-		m:    m,
-		dice: mathrand.New(mathrand.NewPCG(m.opts.Seed, 11)), ops: mathrand.New(mathrand.NewPCG(m.opts.Seed, 12)),
-		jobs: map[string]*mixJob{}, sets: map[string]*mixSet{}, ended: map[pb.Transfer_Status]int{}, slots: make(chan struct{}, submitters),
+		m:        m,
+		dice:     mathrand.New(mathrand.NewPCG(m.opts.Seed, 11)),
+		ops:      mathrand.New(mathrand.NewPCG(m.opts.Seed, 12)),
+		jobs:     map[string]*mixJob{},
+		sets:     map[string]*mixSet{},
+		ended:    map[pb.Transfer_Status]int{},
+		slots:    make(chan struct{}, submitters),
 		stopping: make(chan struct{}),
 	}
 }
@@ -242,7 +246,12 @@ func (l *mixLoad) submit(ctx context.Context, j *mixJob) {
 		size = -1
 	}
 	_, err := say(ctx, l, history.Call{
-		Op: "create", ID: j.id, Group: j.group, Size: size, Expect: j.expect, Whole: j.whole,
+		Op:     "create",
+		ID:     j.id,
+		Group:  j.group,
+		Size:   size,
+		Expect: j.expect,
+		Whole:  j.whole,
 	}, func(ctx context.Context, n *nodes.Node) (*pb.Transfer, error) {
 		return n.Create(ctx, l.request(j), !j.idle)
 	})
@@ -256,7 +265,12 @@ func (l *mixLoad) submit(ctx context.Context, j *mixJob) {
 func (l *mixLoad) request(j *mixJob) *pb.Transfer {
 	retries := int32(1000) // faults are not to be a reason to give up
 	t := &pb.Transfer{
-		Id: j.id, PartSize: mixPart, Connections: mixConnections, Group: j.group, CompletionGroup: j.completion, Retries: &retries,
+		Id:              j.id,
+		PartSize:        mixPart,
+		Connections:     mixConnections,
+		Group:           j.group,
+		CompletionGroup: j.completion,
+		Retries:         &retries,
 	}
 	if j.purpose == mixUpload {
 		l.m.far.describe(j, t)

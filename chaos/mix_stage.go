@@ -28,8 +28,14 @@ func (m *mix) prepare(ctx context.Context) error {
 	}
 	var err error
 	m.rec, err = history.Create(filepath.Join(m.opts.Folder, "history.jsonl"), history.Run{
-		Scenario: m.opts.Scenario.Name, Seed: m.opts.Seed, Nodes: m.opts.Nodes, Store: m.opts.Store,
-		Waste: mixWaste, PartSize: mixPart, Memory: mixMemory, Serialized: oneByOne,
+		Scenario:   m.opts.Scenario.Name,
+		Seed:       m.opts.Seed,
+		Nodes:      m.opts.Nodes,
+		Store:      m.opts.Store,
+		Waste:      mixWaste,
+		PartSize:   mixPart,
+		Memory:     mixMemory,
+		Serialized: oneByOne,
 	})
 	if err != nil {
 		return err
@@ -44,8 +50,14 @@ func (m *mix) prepare(ctx context.Context) error {
 	starting, cancel := context.WithTimeout(ctx, nodes.StartPatience)
 	defer cancel()
 	m.c, err = nodes.New(starting, nodes.Options{
-		Binary: cmp.Or(m.opts.OldBinary, m.opts.Binary), Folder: m.opts.Folder, Nodes: m.opts.Nodes, Store: store, Seed: m.opts.Seed,
-		Driver: m.opts.Driver, Recorder: m.rec, Logf: m.opts.Logf,
+		Binary:   cmp.Or(m.opts.OldBinary, m.opts.Binary),
+		Folder:   m.opts.Folder,
+		Nodes:    m.opts.Nodes,
+		Store:    store,
+		Seed:     m.opts.Seed,
+		Driver:   m.opts.Driver,
+		Recorder: m.rec,
+		Logf:     m.opts.Logf,
 	})
 	if m.c != nil {
 		m.closers = append(m.closers, m.c.Close)

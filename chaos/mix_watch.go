@@ -86,9 +86,13 @@ func (l *mixLoad) saw(ctx context.Context, j *mixJob, t *pb.Transfer) {
 // shownTransfer is what the API shows of a transfer.
 func shownTransfer(t *pb.Transfer) history.Transfer {
 	return history.Transfer{
-		ID: t.GetId(), Status: t.GetStatus().String(), Owner: t.GetOwner().GetNode(), Epoch: uint64(t.GetOwner().GetEpoch()),
-		Generation: uint64(t.GetProgress().GetGeneration()), Done: t.GetProgress().GetBytesDone(),
-		Code: t.GetError().GetCode(),
+		ID:         t.GetId(),
+		Status:     t.GetStatus().String(),
+		Owner:      t.GetOwner().GetNode(),
+		Epoch:      uint64(t.GetOwner().GetEpoch()),
+		Generation: uint64(t.GetProgress().GetGeneration()),
+		Done:       t.GetProgress().GetBytesDone(),
+		Code:       t.GetError().GetCode(),
 	}
 }
 
@@ -257,8 +261,11 @@ func (l *mixLoad) lookAtSets(ctx context.Context) {
 
 func (l *mixLoad) sawSet(ctx context.Context, s *mixSet, g *pb.CompletionGroup) {
 	shown := history.Group{
-		ID: s.id, Status: g.GetStatus().String(), Task: g.GetTask().GetId(),
-		TaskStatus: g.GetTask().GetStatus().String(), Attempts: int(g.GetTask().GetAttempts()),
+		ID:         s.id,
+		Status:     g.GetStatus().String(),
+		Task:       g.GetTask().GetId(),
+		TaskStatus: g.GetTask().GetStatus().String(),
+		Attempts:   int(g.GetTask().GetAttempts()),
 	}
 	ended := client.CompletionEnded(g.GetStatus())
 	l.mu.Lock()

@@ -170,7 +170,10 @@ func (m *mix) terminate(ctx context.Context, n *nodes.Node) error {
 		m.opts.Logf("%s does not end in good order: %.300v", n.Name, err)
 		m.kill(n)
 	} else if code != 0 {
-		m.rec.Add(history.Event{Node: n.Name, Finding: &history.Finding{Text: fmt.Sprintf("it was asked to end and did with exit code %d", code)}})
+		m.rec.Add(history.Event{
+			Node:    n.Name,
+			Finding: &history.Finding{Text: fmt.Sprintf("it was asked to end and did with exit code %d", code)},
+		})
 	}
 	return nil
 }

@@ -16,42 +16,111 @@ import (
 // processNemeses strike processes.
 var processNemeses = []Nemesis{
 	{Kind: "kill", About: "kill -9 a node, and start it again", Weight: 30, Strike: strikeKill(false)},
-	{Kind: "kill.fresh", About: "the same, with an empty data folder, as on another machine", Weight: 6, Strike: strikeKill(true)},
-	{Kind: history.FaultMachine, About: "a machine disappears with its node: nothing answers at its address", Needs: needLinks | needMany, Weight: 2, Strike: lasting(14, 20, unplug)},
-	{Kind: "kill.all", About: "kill -9 all nodes at once, and start them in random order", Weight: 3, Strike: strikeKillAll},
-	{Kind: "kill.call", About: "a node dies at a call to the store: the first, the second and so on, done or not", Needs: needObjects, Weight: 16, Strike: strikeCall},
-	{Kind: "stop", About: "stop a process for 1 s to 20 s, and let it go on", Weight: 10, Strike: lasting(1, 20, func(_ context.Context, _ *mix, n *nodes.Node, _ int) (undo, error) {
-		return func(ctx context.Context) error {
-			if err := n.Continue(); err != nil {
-				return err
-			}
-			if err := n.AwaitReady(ctx); err != nil && !n.Process().Ended() {
-				return err
-			}
-			return nil
-		}, n.Pause()
-	})},
+	{
+		Kind:   "kill.fresh",
+		About:  "the same, with an empty data folder, as on another machine",
+		Weight: 6,
+		Strike: strikeKill(true),
+	},
+	{
+		Kind:   history.FaultMachine,
+		About:  "a machine disappears with its node: nothing answers at its address",
+		Needs:  needLinks | needMany,
+		Weight: 2,
+		Strike: lasting(14, 20, unplug),
+	},
+	{
+		Kind:   "kill.all",
+		About:  "kill -9 all nodes at once, and start them in random order",
+		Weight: 3,
+		Strike: strikeKillAll,
+	},
+	{
+		Kind:   "kill.call",
+		About:  "a node dies at a call to the store: the first, the second and so on, done or not",
+		Needs:  needObjects,
+		Weight: 16,
+		Strike: strikeCall,
+	},
+	{
+		Kind:   "stop",
+		About:  "stop a process for 1 s to 20 s, and let it go on",
+		Weight: 10,
+		Strike: lasting(1, 20, func(_ context.Context, _ *mix, n *nodes.Node, _ int) (undo, error) {
+			return func(ctx context.Context) error {
+				if err := n.Continue(); err != nil {
+					return err
+				}
+				if err := n.AwaitReady(ctx); err != nil && !n.Process().Ended() {
+					return err
+				}
+				return nil
+			}, n.Pause()
+		}),
+	},
 	{Kind: "restart", About: "end a node in good order, and start it again", Weight: 4, Strike: strikeRestart},
-	{Kind: "drain", About: "drain a node by command, and take it back", Needs: needMany, Weight: 3, Strike: strikeOperate("drain")},
-	{Kind: "drain.cordon", About: "keep new work off a node for a while", Needs: needMany, Weight: 2, Strike: strikeOperate("cordon")},
+	{
+		Kind:   "drain",
+		About:  "drain a node by command, and take it back",
+		Needs:  needMany,
+		Weight: 3,
+		Strike: strikeOperate("drain"),
+	},
+	{
+		Kind:   "drain.cordon",
+		About:  "keep new work off a node for a while",
+		Needs:  needMany,
+		Weight: 2,
+		Strike: strikeOperate("cordon"),
+	},
 	{Kind: "join", About: "one more node joins, and leaves again or is killed", Weight: 3, Strike: strikeJoin},
 }
 
 // linkNemeses disturb the network between nodes, and between nodes and the store.
 var linkNemeses = []Nemesis{
-	{Kind: "cut.full", About: "cut a node, or half of them, off from all others", Needs: needLinks | needMany, Weight: 6, Strike: strikeCut(false)},
-	{Kind: "cut.oneway", About: "make the others deaf to a node, which hears them", Needs: needLinks | needMany, Weight: 4, Strike: strikeCut(true)},
-	{Kind: "cut.partial", About: "cut two nodes off from each other while all others see both", Needs: needLinks | needMany, Weight: 4, Strike: lasting(2, 20, func(ctx context.Context, m *mix, n *nodes.Node, roll int) (undo, error) {
-		others := slices.DeleteFunc(m.c.Nodes(), func(o *nodes.Node) bool { return o == n || o == m.guest })
-		other := others[roll%len(others)]
-		return m.cut(ctx, [][2]int{{n.Number, other.Number}, {other.Number, n.Number}})
-	})},
-	{Kind: "cut.store", About: "cut a node off from the store: nothing passes, or connections are refused", Needs: needObjects, Weight: 6, Strike: lasting(1, 18, func(_ context.Context, m *mix, n *nodes.Node, roll int) (undo, error) {
-		return func(context.Context) error { return m.proxy.Cut(n.Name, proxy.Open) }, m.proxy.Cut(n.Name, []proxy.Cut{proxy.Silent, proxy.Refused}[roll%2])
-	})},
-	{Kind: "link.lossy", About: "lose 1, 5, 20 or 50 percent of what arrives at a node", Needs: needLinks, Weight: 5, Strike: lasting(3, 20, func(ctx context.Context, m *mix, n *nodes.Node, roll int) (undo, error) {
-		return m.links.Lose(ctx, []int{1, 5, 20, 50}[roll%4], n.Number)
-	})},
+	{
+		Kind:   "cut.full",
+		About:  "cut a node, or half of them, off from all others",
+		Needs:  needLinks | needMany,
+		Weight: 6,
+		Strike: strikeCut(false),
+	},
+	{
+		Kind:   "cut.oneway",
+		About:  "make the others deaf to a node, which hears them",
+		Needs:  needLinks | needMany,
+		Weight: 4,
+		Strike: strikeCut(true),
+	},
+	{
+		Kind:   "cut.partial",
+		About:  "cut two nodes off from each other while all others see both",
+		Needs:  needLinks | needMany,
+		Weight: 4,
+		Strike: lasting(2, 20, func(ctx context.Context, m *mix, n *nodes.Node, roll int) (undo, error) {
+			others := slices.DeleteFunc(m.c.Nodes(), func(o *nodes.Node) bool { return o == n || o == m.guest })
+			other := others[roll%len(others)]
+			return m.cut(ctx, [][2]int{{n.Number, other.Number}, {other.Number, n.Number}})
+		}),
+	},
+	{
+		Kind:   "cut.store",
+		About:  "cut a node off from the store: nothing passes, or connections are refused",
+		Needs:  needObjects,
+		Weight: 6,
+		Strike: lasting(1, 18, func(_ context.Context, m *mix, n *nodes.Node, roll int) (undo, error) {
+			return func(context.Context) error { return m.proxy.Cut(n.Name, proxy.Open) }, m.proxy.Cut(n.Name, []proxy.Cut{proxy.Silent, proxy.Refused}[roll%2])
+		}),
+	},
+	{
+		Kind:   "link.lossy",
+		About:  "lose 1, 5, 20 or 50 percent of what arrives at a node",
+		Needs:  needLinks,
+		Weight: 5,
+		Strike: lasting(3, 20, func(ctx context.Context, m *mix, n *nodes.Node, roll int) (undo, error) {
+			return m.links.Lose(ctx, []int{1, 5, 20, 50}[roll%4], n.Number)
+		}),
+	},
 }
 
 // lasting returns a Strike function for a fault that affects one node and may overlap other faults.
@@ -69,8 +138,10 @@ func lasting(from, to float64, begin func(ctx context.Context, m *mix, n *nodes.
 			return nil
 		}
 		return &strike{
-			nodes: []*nodes.Node{n}, hold: hold, detail: fmt.Sprintf("for %.1f s", hold.Seconds()),
-			begin: func(ctx context.Context) (undo, error) { return begin(ctx, m, n, roll) },
+			nodes:  []*nodes.Node{n},
+			hold:   hold,
+			detail: fmt.Sprintf("for %.1f s", hold.Seconds()),
+			begin:  func(ctx context.Context) (undo, error) { return begin(ctx, m, n, roll) },
 		}
 	}
 }
@@ -87,7 +158,9 @@ func strikeKill(fresh bool) func(*mix, *mathrand.Rand) *strike {
 			return nil
 		}
 		return &strike{
-			nodes: []*nodes.Node{n}, hold: hold, detail: fmt.Sprintf("for %.1f s", hold.Seconds()),
+			nodes:  []*nodes.Node{n},
+			hold:   hold,
+			detail: fmt.Sprintf("for %.1f s", hold.Seconds()),
 			begin: func(context.Context) (undo, error) {
 				m.kill(n)
 				return func(ctx context.Context) error { return m.revive(ctx, n, fresh) }, nil
@@ -114,17 +187,21 @@ func strikeKillAll(m *mix, dice *mathrand.Rand) *strike {
 		return nil
 	}
 	dice.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
-	return &strike{nodes: all, hold: hold, begin: func(ctx context.Context) (undo, error) {
-		err := m.c.Each(ctx, all, func(n *nodes.Node, _ context.Context) error { m.kill(n); return nil })
-		return func(ctx context.Context) error {
-			return m.c.Each(ctx, all, func(n *nodes.Node, ctx context.Context) error {
-				// Stagger the starts, but run them concurrently, because a node may wait for
-				// another node before it is ready.
-				_ = nodes.Idle(ctx, time.Duration(slices.Index(all, n))*200*time.Millisecond)
-				return m.revive(ctx, n, false)
-			})
-		}, err
-	}}
+	return &strike{
+		nodes: all,
+		hold:  hold,
+		begin: func(ctx context.Context) (undo, error) {
+			err := m.c.Each(ctx, all, func(n *nodes.Node, _ context.Context) error { m.kill(n); return nil })
+			return func(ctx context.Context) error {
+				return m.c.Each(ctx, all, func(n *nodes.Node, ctx context.Context) error {
+					// Stagger the starts, but run them concurrently, because a node may wait for
+					// another node before it is ready.
+					_ = nodes.Idle(ctx, time.Duration(slices.Index(all, n))*200*time.Millisecond)
+					return m.revive(ctx, n, false)
+				})
+			}, err
+		},
+	}
 }
 
 // killAtCallWithin is how long to wait for a node to make the store call at which it is to be
@@ -145,7 +222,8 @@ func strikeCall(m *mix, dice *mathrand.Rand) *strike {
 	m.calls = m.calls%mostCalls + 1
 	call := m.calls
 	return &strike{
-		nodes: []*nodes.Node{n}, detail: fmt.Sprintf("%s at call %d", do, call),
+		nodes:  []*nodes.Node{n},
+		detail: fmt.Sprintf("%s at call %d", do, call),
 		begin: func(ctx context.Context) (undo, error) {
 			died := make(chan struct{})
 			end := m.disturb(proxy.Rule{Node: n.Name, Nth: call, Do: do, Then: func() { m.kill(n); close(died) }})
@@ -165,9 +243,14 @@ func strikeRestart(m *mix, dice *mathrand.Rand) *strike {
 	if n == nil {
 		return nil
 	}
-	return &strike{nodes: []*nodes.Node{n}, hold: hold, graceful: true, begin: func(ctx context.Context) (undo, error) {
-		return func(ctx context.Context) error { return m.revive(ctx, n, false) }, m.terminate(ctx, n)
-	}}
+	return &strike{
+		nodes:    []*nodes.Node{n},
+		hold:     hold,
+		graceful: true,
+		begin: func(ctx context.Context) (undo, error) {
+			return func(ctx context.Context) error { return m.revive(ctx, n, false) }, m.terminate(ctx, n)
+		},
+	}
 }
 
 // strikeOperate drains or cordons a node by command.
@@ -212,15 +295,20 @@ func strikeJoin(m *mix, dice *mathrand.Rand) *strike {
 	m.mu.Lock()
 	m.held[n] = true
 	m.mu.Unlock()
-	return &strike{nodes: []*nodes.Node{n}, hold: hold, mayEnd: true, begin: func(ctx context.Context) (undo, error) {
-		return func(ctx context.Context) error {
-			if leaves {
-				return m.terminate(ctx, n)
-			}
-			m.kill(n)
-			return nil
-		}, m.revive(ctx, n, true)
-	}}
+	return &strike{
+		nodes:  []*nodes.Node{n},
+		hold:   hold,
+		mayEnd: true,
+		begin: func(ctx context.Context) (undo, error) {
+			return func(ctx context.Context) error {
+				if leaves {
+					return m.terminate(ctx, n)
+				}
+				m.kill(n)
+				return nil
+			}, m.revive(ctx, n, true)
+		},
+	}
 }
 
 func strikeCut(oneWay bool) func(*mix, *mathrand.Rand) *strike {

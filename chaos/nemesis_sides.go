@@ -13,23 +13,158 @@ import (
 
 // storeNemeses make the store respond incorrectly, late or not at all.
 var storeNemeses = []Nemesis{
-	{Kind: "store.unavailable", About: "a storm of 503, 500 or 429", Needs: needObjects, Weight: 5, Strike: strikeStore(proxy.Rule{Do: proxy.Refuse, Chance: 0.4})},
-	{Kind: "store.before", About: "connections end before anything is done", Needs: needObjects, Weight: 5, Strike: strikeStore(proxy.Rule{Do: proxy.Drop, Chance: 0.15})},
-	{Kind: "store.lost", About: "what is asked for is done, and the answer is lost", Needs: needObjects, Weight: 9, Strike: strikeStore(proxy.Rule{Do: proxy.Lose, Chance: 0.15})},
-	{Kind: "store.after", About: "what is asked for is done, and told as a 500", Needs: needObjects, Weight: 4, Strike: strikeStore(proxy.Rule{Do: proxy.Refuse, After: true, Status: 500, Chance: 0.15})},
-	{Kind: "store.hang", About: "calls are done and not answered", Needs: needObjects, Weight: 4, Strike: strikeStore(proxy.Rule{Do: proxy.Hang, After: true, Chance: 0.15})},
-	{Kind: "store.conflict", About: "conditional writes are answered with 409", Needs: needState, Weight: 4, Strike: strikeStore(proxy.Rule{Ops: []string{"put"}, Scope: proxy.State, Do: proxy.Refuse, Status: 409, Chance: 0.3})},
-	{Kind: "store.lostrace", About: "conditional writes are answered with 412 although nobody else wrote", Needs: needState, Weight: 2, Strike: strikeStore(proxy.Rule{Ops: []string{"put"}, Scope: proxy.State, Do: proxy.Refuse, Status: 412, Chance: 0.05})},
-	{Kind: "store.duplicate", About: "writes of records arrive again after later ones", Needs: needState, Weight: 4, Strike: strikeStore(proxy.Rule{Ops: []string{"put"}, Scope: proxy.State, Do: proxy.Duplicate, Chance: 0.3})},
-	{Kind: "store.expire", About: "uploads are gone when their next part comes", Needs: needObjects, Weight: 3, Strike: strikeStore(proxy.Rule{Ops: []string{"upload.part"}, Do: proxy.Refuse, Status: 404, Code: "NoSuchUpload", Chance: 0.05})},
-	{Kind: "store.complete", About: "a publication is answered with 200 and an error in the body", Needs: needObjects, Weight: 4, Strike: strikeStore(proxy.Rule{Ops: []string{"upload.complete"}, Do: proxy.Refuse, Status: 200, After: true, Chance: 0.5})},
-	{Kind: "store.truncate", About: "answers end in the middle of their body", Needs: needObjects, Weight: 3, Strike: strikeStore(proxy.Rule{Do: proxy.Truncate, Chance: 0.2})},
-	{Kind: "store.slow", About: "calls take a second longer", Needs: needObjects, Weight: 4, Strike: strikeStore(proxy.Rule{Delay: proxy.Delay{Min: time.Second}})},
-	{Kind: "store.tails", About: "one call in fifty takes 1 to 6 s longer", Needs: needState, Weight: 5, Strike: strikeStoreFor(5, 20, proxy.Rule{Scope: proxy.State, Chance: 0.02, Delay: proxy.Delay{Min: time.Second, Max: 6 * time.Second}})},
-	{Kind: "store.throttle", About: "calls above 20 per second get 503 SlowDown", Needs: needState, Weight: 5, Strike: strikeStoreFor(5, 20, proxy.Rule{Scope: proxy.State, Do: proxy.Refuse, Limit: 20})},
-	{Kind: "store.outage", About: "all calls of all nodes get 503 for up to 30 s", Needs: needState, Weight: 3, Strike: strikeStoreFor(2, 30, proxy.Rule{Scope: proxy.State, Do: proxy.Refuse, Code: "ServiceUnavailable"})},
-	{Kind: "store.silent", About: "no call of any node gets a response for up to 30 s", Needs: needState, Weight: 2, Strike: strikeStoreFor(2, 30, proxy.Rule{Scope: proxy.State, Do: proxy.Hang})},
-	{Kind: "store.keys", About: "the keys for the state store have expired", Needs: needState, Weight: 4, Strike: strikeStoreFor(1, 10, proxy.Rule{Scope: proxy.State, Do: proxy.Refuse, Status: 400, Code: "ExpiredToken"})},
+	{
+		Kind:   "store.unavailable",
+		About:  "a storm of 503, 500 or 429",
+		Needs:  needObjects,
+		Weight: 5,
+		Strike: strikeStore(proxy.Rule{Do: proxy.Refuse, Chance: 0.4}),
+	},
+	{
+		Kind:   "store.before",
+		About:  "connections end before anything is done",
+		Needs:  needObjects,
+		Weight: 5,
+		Strike: strikeStore(proxy.Rule{Do: proxy.Drop, Chance: 0.15}),
+	},
+	{
+		Kind:   "store.lost",
+		About:  "what is asked for is done, and the answer is lost",
+		Needs:  needObjects,
+		Weight: 9,
+		Strike: strikeStore(proxy.Rule{Do: proxy.Lose, Chance: 0.15}),
+	},
+	{
+		Kind:   "store.after",
+		About:  "what is asked for is done, and told as a 500",
+		Needs:  needObjects,
+		Weight: 4,
+		Strike: strikeStore(proxy.Rule{Do: proxy.Refuse, After: true, Status: 500, Chance: 0.15}),
+	},
+	{
+		Kind:   "store.hang",
+		About:  "calls are done and not answered",
+		Needs:  needObjects,
+		Weight: 4,
+		Strike: strikeStore(proxy.Rule{Do: proxy.Hang, After: true, Chance: 0.15}),
+	},
+	{
+		Kind:   "store.conflict",
+		About:  "conditional writes are answered with 409",
+		Needs:  needState,
+		Weight: 4,
+		Strike: strikeStore(proxy.Rule{
+			Ops:    []string{"put"},
+			Scope:  proxy.State,
+			Do:     proxy.Refuse,
+			Status: 409,
+			Chance: 0.3,
+		}),
+	},
+	{
+		Kind:   "store.lostrace",
+		About:  "conditional writes are answered with 412 although nobody else wrote",
+		Needs:  needState,
+		Weight: 2,
+		Strike: strikeStore(proxy.Rule{
+			Ops:    []string{"put"},
+			Scope:  proxy.State,
+			Do:     proxy.Refuse,
+			Status: 412,
+			Chance: 0.05,
+		}),
+	},
+	{
+		Kind:   "store.duplicate",
+		About:  "writes of records arrive again after later ones",
+		Needs:  needState,
+		Weight: 4,
+		Strike: strikeStore(proxy.Rule{Ops: []string{"put"}, Scope: proxy.State, Do: proxy.Duplicate, Chance: 0.3}),
+	},
+	{
+		Kind:   "store.expire",
+		About:  "uploads are gone when their next part comes",
+		Needs:  needObjects,
+		Weight: 3,
+		Strike: strikeStore(proxy.Rule{
+			Ops:    []string{"upload.part"},
+			Do:     proxy.Refuse,
+			Status: 404,
+			Code:   "NoSuchUpload",
+			Chance: 0.05,
+		}),
+	},
+	{
+		Kind:   "store.complete",
+		About:  "a publication is answered with 200 and an error in the body",
+		Needs:  needObjects,
+		Weight: 4,
+		Strike: strikeStore(proxy.Rule{
+			Ops:    []string{"upload.complete"},
+			Do:     proxy.Refuse,
+			Status: 200,
+			After:  true,
+			Chance: 0.5,
+		}),
+	},
+	{
+		Kind:   "store.truncate",
+		About:  "answers end in the middle of their body",
+		Needs:  needObjects,
+		Weight: 3,
+		Strike: strikeStore(proxy.Rule{Do: proxy.Truncate, Chance: 0.2}),
+	},
+	{
+		Kind:   "store.slow",
+		About:  "calls take a second longer",
+		Needs:  needObjects,
+		Weight: 4,
+		Strike: strikeStore(proxy.Rule{Delay: proxy.Delay{Min: time.Second}}),
+	},
+	{
+		Kind:   "store.tails",
+		About:  "one call in fifty takes 1 to 6 s longer",
+		Needs:  needState,
+		Weight: 5,
+		Strike: strikeStoreFor(5, 20, proxy.Rule{
+			Scope:  proxy.State,
+			Chance: 0.02,
+			Delay:  proxy.Delay{Min: time.Second, Max: 6 * time.Second},
+		}),
+	},
+	{
+		Kind:   "store.throttle",
+		About:  "calls above 20 per second get 503 SlowDown",
+		Needs:  needState,
+		Weight: 5,
+		Strike: strikeStoreFor(5, 20, proxy.Rule{Scope: proxy.State, Do: proxy.Refuse, Limit: 20}),
+	},
+	{
+		Kind:   "store.outage",
+		About:  "all calls of all nodes get 503 for up to 30 s",
+		Needs:  needState,
+		Weight: 3,
+		Strike: strikeStoreFor(2, 30, proxy.Rule{Scope: proxy.State, Do: proxy.Refuse, Code: "ServiceUnavailable"}),
+	},
+	{
+		Kind:   "store.silent",
+		About:  "no call of any node gets a response for up to 30 s",
+		Needs:  needState,
+		Weight: 2,
+		Strike: strikeStoreFor(2, 30, proxy.Rule{Scope: proxy.State, Do: proxy.Hang}),
+	},
+	{
+		Kind:   "store.keys",
+		About:  "the keys for the state store have expired",
+		Needs:  needState,
+		Weight: 4,
+		Strike: strikeStoreFor(1, 10, proxy.Rule{
+			Scope:  proxy.State,
+			Do:     proxy.Refuse,
+			Status: 400,
+			Code:   "ExpiredToken",
+		}),
+	},
 }
 
 func strikeStore(rule proxy.Rule) func(*mix, *mathrand.Rand) *strike {
@@ -45,23 +180,65 @@ func strikeStoreFor(from, to float64, rule proxy.Rule) func(*mix, *mathrand.Rand
 			return nil
 		}
 		return &strike{
-			hold: hold, detail: fmt.Sprintf("for %.1f s", hold.Seconds()), afresh: rule.Status == 404,
-			begin: func(context.Context) (undo, error) { return m.disturb(rule), nil },
+			hold:   hold,
+			detail: fmt.Sprintf("for %.1f s", hold.Seconds()),
+			afresh: rule.Status == 404,
+			begin:  func(context.Context) (undo, error) { return m.disturb(rule), nil },
 		}
 	}
 }
 
 // sideNemeses inject faults into origins, the upload server and webhook receivers.
 var sideNemeses = []Nemesis{
-	{Kind: "origin.reset", About: "the origin ends connections in the middle of bodies", Weight: 4, Strike: strikeOrigin(servers.Reset)},
-	{Kind: "origin.change", About: "the content changes in the middle of a body, and its ETag", Weight: 3, Strike: strikeOrigin(servers.Change)},
+	{
+		Kind:   "origin.reset",
+		About:  "the origin ends connections in the middle of bodies",
+		Weight: 4,
+		Strike: strikeOrigin(servers.Reset),
+	},
+	{
+		Kind:   "origin.change",
+		About:  "the content changes in the middle of a body, and its ETag",
+		Weight: 3,
+		Strike: strikeOrigin(servers.Change),
+	},
 	{Kind: "origin.whole", About: "the origin ignores Range", Weight: 2, Strike: strikeOrigin(servers.Whole)},
-	{Kind: "origin.busy", About: "the origin answers 503 with Retry-After", Weight: 3, Strike: strikeOrigin(servers.Busy)},
-	{Kind: "origin.wrong", About: "the origin sends another range than it was asked for", Weight: 2, Strike: strikeOrigin(servers.Wrong)},
-	{Kind: "origin.stall", About: "the origin stops in the middle of bodies", Weight: 2, Strike: strikeOrigin(servers.Stall)},
-	{Kind: "far.cut", About: "the server of uploads resets connections, or takes everything and resets them", Weight: 3, Strike: strikeFar},
-	{Kind: "receiver.refused", About: "webhooks are answered with 503", Weight: 3, Strike: strikeHooks(servers.Refused)},
-	{Kind: "receiver.dropped", About: "webhooks are taken, and the connection is closed without an answer", Weight: 3, Strike: strikeHooks(servers.Dropped)},
+	{
+		Kind:   "origin.busy",
+		About:  "the origin answers 503 with Retry-After",
+		Weight: 3,
+		Strike: strikeOrigin(servers.Busy),
+	},
+	{
+		Kind:   "origin.wrong",
+		About:  "the origin sends another range than it was asked for",
+		Weight: 2,
+		Strike: strikeOrigin(servers.Wrong),
+	},
+	{
+		Kind:   "origin.stall",
+		About:  "the origin stops in the middle of bodies",
+		Weight: 2,
+		Strike: strikeOrigin(servers.Stall),
+	},
+	{
+		Kind:   "far.cut",
+		About:  "the server of uploads resets connections, or takes everything and resets them",
+		Weight: 3,
+		Strike: strikeFar,
+	},
+	{
+		Kind:   "receiver.refused",
+		About:  "webhooks are answered with 503",
+		Weight: 3,
+		Strike: strikeHooks(servers.Refused),
+	},
+	{
+		Kind:   "receiver.dropped",
+		About:  "webhooks are taken, and the connection is closed without an answer",
+		Weight: 3,
+		Strike: strikeHooks(servers.Dropped),
+	},
 }
 
 func strikeOrigin(f servers.Fault) func(*mix, *mathrand.Rand) *strike {
@@ -73,7 +250,10 @@ func strikeOrigin(f servers.Fault) func(*mix, *mathrand.Rand) *strike {
 		}
 		var hits []string
 		return &strike{
-			side: true, hold: hold, detail: fmt.Sprintf("one of %d answers for %.1f s", every, hold.Seconds()), afresh: servers.OnceOnly[f],
+			side:   true,
+			hold:   hold,
+			detail: fmt.Sprintf("one of %d answers for %.1f s", every, hold.Seconds()),
+			afresh: servers.OnceOnly[f],
 			begin: func(context.Context) (undo, error) {
 				return func(context.Context) error { hits = m.origin.End(); return nil }, nil
 			},
@@ -87,10 +267,15 @@ func strikeFar(m *mix, dice *mathrand.Rand) *strike {
 	at := dice.Int64N(2 * mib)
 	times := 1 + dice.IntN(4)
 	hold := m.lasts(dice, 2, 8)
-	return &strike{side: true, hold: hold, detail: fmt.Sprintf("%d requests", times), begin: func(context.Context) (undo, error) {
-		m.far.Fault(webtest.SinkFault{Kind: kind, Method: "PUT", At: at, Times: times})
-		return func(context.Context) error { m.far.Heal(); return nil }, nil
-	}}
+	return &strike{
+		side:   true,
+		hold:   hold,
+		detail: fmt.Sprintf("%d requests", times),
+		begin: func(context.Context) (undo, error) {
+			m.far.Fault(webtest.SinkFault{Kind: kind, Method: "PUT", At: at, Times: times})
+			return func(context.Context) error { m.far.Heal(); return nil }, nil
+		},
+	}
 }
 
 func strikeHooks(fault servers.Reply) func(*mix, *mathrand.Rand) *strike {
@@ -98,7 +283,9 @@ func strikeHooks(fault servers.Reply) func(*mix, *mathrand.Rand) *strike {
 		every := 1 + dice.IntN(2)
 		hold := m.lasts(dice, 3, 12)
 		return &strike{
-			side: true, hold: hold, detail: fmt.Sprintf("one of %d for %.1f s", every, hold.Seconds()),
+			side:   true,
+			hold:   hold,
+			detail: fmt.Sprintf("one of %d for %.1f s", every, hold.Seconds()),
 			begin: func(context.Context) (undo, error) {
 				m.hooks.Set(fault, every)
 				return func(context.Context) error { m.hooks.Set(servers.Taken, 1); return nil }, nil

@@ -12,7 +12,13 @@ import (
 const faultUpgrade = "upgrade"
 
 var upgradeNemeses = []Nemesis{
-	{Kind: faultUpgrade, About: "restart one node after another with the new version, and then with the old one again", Needs: needOld, Weight: 90, Strike: strikeUpgrade},
+	{
+		Kind:   faultUpgrade,
+		About:  "restart one node after another with the new version, and then with the old one again",
+		Needs:  needOld,
+		Weight: 90,
+		Strike: strikeUpgrade,
+	},
 }
 
 // strikeUpgrade takes the next step of a rolling upgrade. When all nodes run the same version, it
@@ -40,7 +46,12 @@ func strikeUpgrade(m *mix, dice *mathrand.Rand) *strike {
 	if m.rollingOut == m.opts.OldBinary {
 		detail = "to the old version"
 	}
-	return &strike{nodes: []*nodes.Node{n}, detail: detail, graceful: true, begin: func(ctx context.Context) (undo, error) {
-		return func(ctx context.Context) error { return m.revive(ctx, n, false) }, m.terminate(ctx, n)
-	}}
+	return &strike{
+		nodes:    []*nodes.Node{n},
+		detail:   detail,
+		graceful: true,
+		begin: func(ctx context.Context) (undo, error) {
+			return func(ctx context.Context) error { return m.revive(ctx, n, false) }, m.terminate(ctx, n)
+		},
+	}
 }

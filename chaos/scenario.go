@@ -23,21 +23,61 @@ type Scenario struct {
 var Scenarios = []Scenario{
 	{Name: "mix", About: "every fault, under a load of everything"},
 	{Name: "kill", About: "kill -9 one node after another, and start it again", Kinds: []string{"kill"}},
-	{Name: "machine", About: "have one machine after another disappear, and come back", Kinds: []string{history.FaultMachine}},
-	{Name: "pause", About: "stop a node for a while, as a machine that hangs, and let it go on", Kinds: []string{"stop"}},
-	{Name: "drain", About: "drain, restart, add and remove nodes", Kinds: []string{"drain", "restart", "join"}},
-	{Name: "partition", About: "cut nodes off from each other, both ways or one, and from the store", Kinds: []string{"cut", "link"}},
-	{Name: "store", About: "have the store lose, refuse, throttle, delay and repeat calls, and be away", Kinds: []string{"store", "cut.store"}},
 	{
-		Name: "outage", About: "have the state store throttle, be slow, be away and refuse expired keys, and kill nodes meanwhile",
+		Name:  "machine",
+		About: "have one machine after another disappear, and come back",
+		Kinds: []string{history.FaultMachine},
+	},
+	{
+		Name:  "pause",
+		About: "stop a node for a while, as a machine that hangs, and let it go on",
+		Kinds: []string{"stop"},
+	},
+	{Name: "drain", About: "drain, restart, add and remove nodes", Kinds: []string{"drain", "restart", "join"}},
+	{
+		Name:  "partition",
+		About: "cut nodes off from each other, both ways or one, and from the store",
+		Kinds: []string{"cut", "link"},
+	},
+	{
+		Name:  "store",
+		About: "have the store lose, refuse, throttle, delay and repeat calls, and be away",
+		Kinds: []string{"store", "cut.store"},
+	},
+	{
+		Name:  "outage",
+		About: "have the state store throttle, be slow, be away and refuse expired keys, and kill nodes meanwhile",
 		Kinds: []string{"store.tails", "store.throttle", "store.outage", "store.silent", "store.keys", "kill.fresh"},
 	},
-	{Name: "far", About: "have origins, receivers of uploads and of webhooks misbehave", Kinds: []string{"origin", "far", "receiver"}},
+	{
+		Name:  "far",
+		About: "have origins, receivers of uploads and of webhooks misbehave",
+		Kinds: []string{"origin", "far", "receiver"},
+	},
 	{Name: "upload", About: "kill nodes that send uploads", Kinds: []string{"kill", "far"}, Load: mixUpload},
-	{Name: "group", About: "kill nodes under transfer groups, one of which runs its members one by one", Kinds: []string{"kill"}, Load: mixGrouped},
-	{Name: "complete", About: "kill nodes under completion groups, whose webhooks fail", Kinds: []string{"kill", "receiver"}, Load: mixCompletion},
-	{Name: faultUpgrade, About: "upgrade from the last release one node after another, go back, and kill nodes meanwhile", Kinds: []string{faultUpgrade, "kill"}},
-	{Name: "torture", About: "kill a single node at one call to the store after the other, done or not", Kinds: []string{"kill.call"}, Nodes: 1},
+	{
+		Name:  "group",
+		About: "kill nodes under transfer groups, one of which runs its members one by one",
+		Kinds: []string{"kill"},
+		Load:  mixGrouped,
+	},
+	{
+		Name:  "complete",
+		About: "kill nodes under completion groups, whose webhooks fail",
+		Kinds: []string{"kill", "receiver"},
+		Load:  mixCompletion,
+	},
+	{
+		Name:  faultUpgrade,
+		About: "upgrade from the last release one node after another, go back, and kill nodes meanwhile",
+		Kinds: []string{faultUpgrade, "kill"},
+	},
+	{
+		Name:  "torture",
+		About: "kill a single node at one call to the store after the other, done or not",
+		Kinds: []string{"kill.call"},
+		Nodes: 1,
+	},
 }
 
 // FindScenario returns the scenario of that name.

@@ -23,7 +23,12 @@ type reconnect struct {
 }
 
 func newReconnect(c *Client) *reconnect {
-	return &reconnect{c: c, lastAnswer: time.Now(), first: int(c.preferred.Load()), failed: make(failures, len(c.servers))}
+	return &reconnect{
+		c:          c,
+		lastAnswer: time.Now(),
+		first:      int(c.preferred.Load()),
+		failed:     make(failures, len(c.servers)),
+	}
 }
 
 // next returns the server to try: first the server that responded last, then the following server

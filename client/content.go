@@ -47,7 +47,12 @@ func (c *Client) Content(ctx context.Context, id string) (*Content, error) {
 			_ = resp.Body.Close()
 			b.size = resp.ContentLength
 			if b.size < 0 {
-				return nil, &Error{Op: opContent, ID: id, Code: CodeInvalid, Message: "the source does not say how long it is: use Read"}
+				return nil, &Error{
+					Op:      opContent,
+					ID:      id,
+					Code:    CodeInvalid,
+					Message: "the source does not say how long it is: use Read",
+				}
 			}
 			b.etag = resp.Header.Get("ETag")
 			return b, nil
@@ -193,7 +198,13 @@ func (b *Content) request(s *server, method string, from, to int64) (*http.Respo
 		resp, failure := b.request(s, http.MethodGet, 0, 1)
 		if failure == nil {
 			_ = resp.Body.Close()
-			failure = &Error{Op: opContent, ID: b.id, Code: CodeUnreachable, Message: "the server was not ready", Retryable: true}
+			failure = &Error{
+				Op:        opContent,
+				ID:        b.id,
+				Code:      CodeUnreachable,
+				Message:   "the server was not ready",
+				Retryable: true,
+			}
 		}
 		return nil, failure
 	}
@@ -212,7 +223,11 @@ func (b *Content) readError(resp *http.Response) *Error {
 	err := json.NewDecoder(io.LimitReader(resp.Body, maxMessage)).Decode(&answer)
 	if err != nil || len(answer.Details) == 0 || answer.Details[0].Debug == nil {
 		return &Error{
-			Op: opContent, ID: b.id, Code: CodeIncompatible, Message: "the server responded with " + resp.Status, Err: errors.Join(err),
+			Op:      opContent,
+			ID:      b.id,
+			Code:    CodeIncompatible,
+			Message: "the server responded with " + resp.Status,
+			Err:     errors.Join(err),
 		}
 	}
 	return fromMessage(opContent, b.id, answer.Details[0].Debug)

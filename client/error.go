@@ -118,7 +118,14 @@ func Terminal(s pb.Transfer_Status) bool {
 }
 
 func fromMessage(op, id string, m *pb.Error) *Error {
-	e := &Error{Op: op, ID: id, Code: m.GetCode(), Field: m.GetField(), Message: m.GetMessage(), Retryable: m.GetRetryable()}
+	e := &Error{
+		Op:        op,
+		ID:        id,
+		Code:      m.GetCode(),
+		Field:     m.GetField(),
+		Message:   m.GetMessage(),
+		Retryable: m.GetRetryable(),
+	}
 	if e.Code == "" {
 		e.Code = CodeInternal
 	}

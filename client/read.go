@@ -16,7 +16,15 @@ import (
 // *[Error].
 func (c *Client) Read(ctx context.Context, id string, offset int64) io.ReadCloser {
 	ctx, cancel := context.WithCancel(ctx)
-	return &reader{c: c, ctx: ctx, cancel: cancel, id: id, offset: offset, restarts: unknownRestarts, retry: newReconnect(c)}
+	return &reader{
+		c:        c,
+		ctx:      ctx,
+		cancel:   cancel,
+		id:       id,
+		offset:   offset,
+		restarts: unknownRestarts,
+		retry:    newReconnect(c),
+	}
 }
 
 // unknownRestarts is the value of reader.restarts until something has been read.
@@ -120,7 +128,12 @@ func (r *reader) failure(err error) *Error {
 }
 
 func restartedError(id string) *Error {
-	return &Error{Op: "read transfer", ID: id, Code: codeSourceChanged, Message: "the transfer started over while it was being read"}
+	return &Error{
+		Op:      "read transfer",
+		ID:      id,
+		Code:    codeSourceChanged,
+		Message: "the transfer started over while it was being read",
+	}
 }
 
 func (r *reader) closeStream() {

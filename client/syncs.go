@@ -88,7 +88,12 @@ func (c *Client) WatchSync(ctx context.Context, name string, run int32) iter.Seq
 			if done {
 				return
 			}
-			failure := &Error{Op: "watch sync", Code: CodeUnreachable, Message: "the server ended the stream", Retryable: true}
+			failure := &Error{
+				Op:        "watch sync",
+				Code:      CodeUnreachable,
+				Message:   "the server ended the stream",
+				Retryable: true,
+			}
 			if err != nil {
 				failure = translate(ctx, "watch sync", name, err)
 			}

@@ -140,7 +140,11 @@ func (c *Client) Delete(ctx context.Context, id string) error {
 // timeout. A repeated request continues with the remaining transfers. With the retry action, the
 // request is sent to another server only if the first server was not reached.
 func (c *Client) Bulk(ctx context.Context, req *pb.BulkTransfersRequest) (*pb.BulkTransfersResponse, error) {
-	op := operation{name: "change transfers", noTimeout: true, nonIdempotent: req.GetAction() == pb.BulkTransfersRequest_RETRY}
+	op := operation{
+		name:          "change transfers",
+		noTimeout:     true,
+		nonIdempotent: req.GetAction() == pb.BulkTransfersRequest_RETRY,
+	}
 	return call[*pb.BulkTransfersResponse](ctx, c, op, req)
 }
 
@@ -148,7 +152,11 @@ func (c *Client) Bulk(ctx context.Context, req *pb.BulkTransfersRequest) (*pb.Bu
 // version of the transfer. A request that has an etag or appends headers is not idempotent, so it
 // is sent to another server only if the first server was not reached.
 func (c *Client) Update(ctx context.Context, req *pb.UpdateTransferRequest) (*pb.Transfer, error) {
-	op := operation{name: "update transfer", id: req.GetId(), nonIdempotent: req.GetEtag() != "" || len(req.GetAppendHeaders()) > 0}
+	op := operation{
+		name:          "update transfer",
+		id:            req.GetId(),
+		nonIdempotent: req.GetEtag() != "" || len(req.GetAppendHeaders()) > 0,
+	}
 	return call[*pb.Transfer](ctx, c, op, req)
 }
 

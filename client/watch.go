@@ -27,7 +27,12 @@ func (c *Client) WatchQueued(ctx context.Context, ids ...string) iter.Seq2[*pb.T
 
 func (c *Client) watch(ctx context.Context, ids []string, skipQueued bool) iter.Seq2[*pb.Transfer, error] {
 	return func(yield func(*pb.Transfer, error) bool) {
-		w := &watch{all: len(ids) == 0, pending: make(map[string]bool, len(ids)), skipQueued: skipQueued, retry: newReconnect(c)}
+		w := &watch{
+			all:        len(ids) == 0,
+			pending:    make(map[string]bool, len(ids)),
+			skipQueued: skipQueued,
+			retry:      newReconnect(c),
+		}
 		for _, id := range ids {
 			w.pending[id] = true
 		}
@@ -81,7 +86,12 @@ func (w *watch) stream(ctx context.Context, ids []string, yield func(*pb.Transfe
 	if !w.all && len(w.pending) == 0 {
 		return nil, true
 	}
-	return &Error{Op: "watch transfers", Code: CodeUnreachable, Message: "the server ended the stream", Retryable: true}, true
+	return &Error{
+		Op:        "watch transfers",
+		Code:      CodeUnreachable,
+		Message:   "the server ended the stream",
+		Retryable: true,
+	}, true
 }
 
 // update stores a state, and reports whether it is new. A non-final state follows a final state

@@ -78,9 +78,13 @@ func build(cfg Config) *Cluster {
 	passing := new(gate)
 	logger := slog.New(gatedHandler{cfg.Logger.Handler(), passing})
 	c := &Cluster{
-		cfg: cfg, log: logger, passing: passing, id: newID(cfg.Name), instances: lives,
-		gossip: &gossip{instances: lives, ours: cfg.Meta, log: logger, often: new(limiter)},
-		failed: make(chan error, 1),
+		cfg:       cfg,
+		log:       logger,
+		passing:   passing,
+		id:        newID(cfg.Name),
+		instances: lives,
+		gossip:    &gossip{instances: lives, ours: cfg.Meta, log: logger, often: new(limiter)},
+		failed:    make(chan error, 1),
 	}
 	for _, addr := range cfg.Seeds {
 		c.seeds = append(c.seeds, seed{configured: addr})

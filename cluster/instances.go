@@ -65,8 +65,14 @@ func (l *instanceTable) alive(id string, ip net.IP, port uint16, meta Meta, join
 	}
 	now := time.Now()
 	fresh := instance{
-		id: id, name: nameOf(id), meta: meta, joining: joining,
-		gossip: gossipAlive, since: now, ip: slices.Clone(ip), port: port,
+		id:      id,
+		name:    nameOf(id),
+		meta:    meta,
+		joining: joining,
+		gossip:  gossipAlive,
+		since:   now,
+		ip:      slices.Clone(ip),
+		port:    port,
 	}
 	if ok && known.gossip == gossipAlive {
 		fresh.since = known.since

@@ -124,10 +124,20 @@ func (g *gossip) NotifyPingComplete(_ *memberlist.Node, _ time.Duration, payload
 
 func encodeLoad(id string, l reportedLoad) *clusterv1.Load {
 	wire := &clusterv1.Load{
-		Sender: id, Sequence: l.sequence,
-		Slots: int64(l.Slots), Running: int64(l.Running), Waiting: int64(l.Waiting), WaitingHigh: int64(l.WaitingHigh),
-		Steady: int64(l.Steady), Preemptible: int64(l.Preemptible), Turnover: int64(l.Turnover), TurnoverHigh: int64(l.TurnoverHigh),
-		Remaining: l.Remaining, Rate: l.Rate, Closed: l.Closed, Moving: l.Moving,
+		Sender:       id,
+		Sequence:     l.sequence,
+		Slots:        int64(l.Slots),
+		Running:      int64(l.Running),
+		Waiting:      int64(l.Waiting),
+		WaitingHigh:  int64(l.WaitingHigh),
+		Steady:       int64(l.Steady),
+		Preemptible:  int64(l.Preemptible),
+		Turnover:     int64(l.Turnover),
+		TurnoverHigh: int64(l.TurnoverHigh),
+		Remaining:    l.Remaining,
+		Rate:         l.Rate,
+		Closed:       l.Closed,
+		Moving:       l.Moving,
 	}
 	for _, o := range l.Offers {
 		wire.Offers = append(wire.Offers, &clusterv1.Load_Offer{Total: o.Total, Smallest: o.Smallest})
@@ -138,10 +148,18 @@ func encodeLoad(id string, l reportedLoad) *clusterv1.Load {
 func decodeLoad(wire *clusterv1.Load) placement.Load {
 	count := func(n int64) int { return int(min(max(n, 0), math.MaxInt32)) }
 	l := placement.Load{
-		Slots: count(wire.GetSlots()), Running: count(wire.GetRunning()), Waiting: count(wire.GetWaiting()), WaitingHigh: count(wire.GetWaitingHigh()),
-		Steady: count(wire.GetSteady()), Preemptible: count(wire.GetPreemptible()),
-		Turnover: count(wire.GetTurnover()), TurnoverHigh: count(wire.GetTurnoverHigh()),
-		Remaining: max(0, wire.GetRemaining()), Rate: max(0, wire.GetRate()), Closed: wire.GetClosed(), Moving: wire.GetMoving(),
+		Slots:        count(wire.GetSlots()),
+		Running:      count(wire.GetRunning()),
+		Waiting:      count(wire.GetWaiting()),
+		WaitingHigh:  count(wire.GetWaitingHigh()),
+		Steady:       count(wire.GetSteady()),
+		Preemptible:  count(wire.GetPreemptible()),
+		Turnover:     count(wire.GetTurnover()),
+		TurnoverHigh: count(wire.GetTurnoverHigh()),
+		Remaining:    max(0, wire.GetRemaining()),
+		Rate:         max(0, wire.GetRate()),
+		Closed:       wire.GetClosed(),
+		Moving:       wire.GetMoving(),
 	}
 	for i, o := range wire.GetOffers()[:min(len(wire.GetOffers()), len(l.Offers))] {
 		l.Offers[i] = placement.Offer{Total: o.GetTotal(), Smallest: o.GetSmallest()}

@@ -33,11 +33,19 @@ type Meta struct {
 // not a member yet.
 func (m Meta) encode(joining bool) ([]byte, error) {
 	body, err := proto.Marshal(&clusterv1.Meta{
-		Incarnation: m.Incarnation, Epoch: m.Epoch,
-		ApiAddr: m.APIAddr, RemoteAddr: m.RemoteAddr,
-		Version: m.Version, Weight: uint32(min(max(m.Weight, 0), math.MaxInt32)),
-		Draining: m.Draining, Cordoned: m.Cordoned, Held: m.Held, Joining: joining,
-		ClusterId: m.ClusterID, Shards: m.Shards, Protocol: m.Protocol,
+		Incarnation: m.Incarnation,
+		Epoch:       m.Epoch,
+		ApiAddr:     m.APIAddr,
+		RemoteAddr:  m.RemoteAddr,
+		Version:     m.Version,
+		Weight:      uint32(min(max(m.Weight, 0), math.MaxInt32)),
+		Draining:    m.Draining,
+		Cordoned:    m.Cordoned,
+		Held:        m.Held,
+		Joining:     joining,
+		ClusterId:   m.ClusterID,
+		Shards:      m.Shards,
+		Protocol:    m.Protocol,
 	})
 	if err != nil {
 		return nil, fmt.Errorf("encode what the node says of itself: %w", err)
@@ -55,11 +63,18 @@ func decodeMeta(body []byte) (m Meta, joining bool, err error) {
 		return Meta{}, false, fmt.Errorf("read what a node says of itself: %w", err)
 	}
 	return Meta{
-		Incarnation: wire.GetIncarnation(), Epoch: wire.GetEpoch(),
-		APIAddr: wire.GetApiAddr(), RemoteAddr: wire.GetRemoteAddr(),
-		Version: wire.GetVersion(), Weight: int(min(wire.GetWeight(), math.MaxInt32)),
-		Draining: wire.GetDraining(), Cordoned: wire.GetCordoned(), Held: wire.GetHeld(),
-		ClusterID: wire.GetClusterId(), Shards: wire.GetShards(), Protocol: wire.GetProtocol(),
+		Incarnation: wire.GetIncarnation(),
+		Epoch:       wire.GetEpoch(),
+		APIAddr:     wire.GetApiAddr(),
+		RemoteAddr:  wire.GetRemoteAddr(),
+		Version:     wire.GetVersion(),
+		Weight:      int(min(wire.GetWeight(), math.MaxInt32)),
+		Draining:    wire.GetDraining(),
+		Cordoned:    wire.GetCordoned(),
+		Held:        wire.GetHeld(),
+		ClusterID:   wire.GetClusterId(),
+		Shards:      wire.GetShards(),
+		Protocol:    wire.GetProtocol(),
 	}, wire.GetJoining(), nil
 }
 

@@ -97,7 +97,11 @@ func (t *netTransport) receive() {
 			t.failed(err)
 			continue
 		}
-		packet := &memberlist.Packet{Buf: bytes.Clone(buffer[:n]), From: net.UDPAddrFromAddrPort(from), Timestamp: time.Now()}
+		packet := &memberlist.Packet{
+			Buf:       bytes.Clone(buffer[:n]),
+			From:      net.UDPAddrFromAddrPort(from),
+			Timestamp: time.Now(),
+		}
 		select {
 		case t.packets <- packet:
 		case <-t.ctx.Done():

@@ -56,9 +56,11 @@ type watchedConn struct {
 
 func newWatcher(dial dialFunc, sameInstance func(instance) bool, changed func()) *watcher {
 	return &watcher{
-		dial: dial, sameInstance: sameInstance, changed: changed,
-		watched: make(map[connKey]*watchedConn),
-		seen:    make(map[connKey]connState),
+		dial:         dial,
+		sameInstance: sameInstance,
+		changed:      changed,
+		watched:      make(map[connKey]*watchedConn),
+		seen:         make(map[connKey]connState),
 	}
 }
 

@@ -33,7 +33,12 @@ func RegisterBackend(scheme place.Scheme, driver backend.Driver) {
 // or of one command. files is nil if the node may not use any files.
 func (n *Node) newResolver(rules auth.Rules, routes *network.Routes, ssh SSH, hub hf.Config, objects *s3backend.Backend, files *file.Backend) *backend.Resolver {
 	config := routes.Config()
-	r := &backend.Resolver{Rules: urlRules(rules), Hidden: rules.Hidden, Remotes: n.remotes.In(rules.Namespace()), Personal: n.role.foreground}
+	r := &backend.Resolver{
+		Rules:    urlRules(rules),
+		Hidden:   rules.Hidden,
+		Remotes:  n.remotes.In(rules.Namespace()),
+		Personal: n.role.foreground,
+	}
 	if files != nil {
 		r.Register(files.Bind, "file")
 	}
@@ -48,7 +53,12 @@ func (n *Node) newResolver(rules auth.Rules, routes *network.Routes, ssh SSH, hu
 	r.RegisterClient(hf.New(routes, hub), "hf")
 	r.RegisterClient(ftpClient, "ftp", "ftps")
 	r.RegisterClient(sftp.New(sftp.Config{
-		Endpoint: config, User: ssh.User, KnownHosts: ssh.KnownHosts, Keys: ssh.Keys, Agent: ssh.Agent, Personal: n.role.foreground,
+		Endpoint:   config,
+		User:       ssh.User,
+		KnownHosts: ssh.KnownHosts,
+		Keys:       ssh.Keys,
+		Agent:      ssh.Agent,
+		Personal:   n.role.foreground,
 	}), "sftp")
 	for scheme, driver := range registered {
 		r.Register(driver, scheme)

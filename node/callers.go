@@ -27,8 +27,12 @@ type Cookies = attach.Cookies
 // ownSettings returns the settings and the secrets of the command in this process.
 func (cfg *EmbedConfig) ownSettings() (attach.Settings, attach.Secrets) {
 	s := attach.Settings{
-		SSH:   SSH{User: cfg.SSH.User, Agent: attach.Absolute(cfg.SSH.Agent)},
-		Netrc: attach.Absolute(cfg.Netrc), Trust: attach.OwnTrust(), Umask: file.Umask(), Hub: hf.FromEnvironment(), Cookies: cfg.Cookies,
+		SSH:     SSH{User: cfg.SSH.User, Agent: attach.Absolute(cfg.SSH.Agent)},
+		Netrc:   attach.Absolute(cfg.Netrc),
+		Trust:   attach.OwnTrust(),
+		Umask:   file.Umask(),
+		Hub:     hf.FromEnvironment(),
+		Cookies: cfg.Cookies,
 	}
 	for _, path := range cfg.SSH.KnownHosts {
 		s.SSH.KnownHosts = append(s.SSH.KnownHosts, attach.Absolute(path))
@@ -83,7 +87,10 @@ func (n *Node) openCaller(settings attach.Settings, secrets attach.Secrets) (*ba
 // waits for its command.
 func openWaitingS3(pool *backend.BufferPool) (*s3.Backend, error) {
 	cfg, err := s3.Config{Pool: pool}.WithSettings(aws.Settings{}, func(context.Context, aws.Server) (aws.Credentials, error) {
-		return aws.Credentials{}, &aws.CredentialsError{Message: "no running command has the settings of this transfer; run its command again", Temporary: true}
+		return aws.Credentials{}, &aws.CredentialsError{
+			Message:   "no running command has the settings of this transfer; run its command again",
+			Temporary: true,
+		}
 	})
 	if err != nil {
 		return nil, err

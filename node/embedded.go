@@ -84,14 +84,22 @@ func Attach(ctx context.Context, cfg EmbedConfig) (*Attachment, error) {
 
 func attachWith(ctx context.Context, cfg EmbedConfig, settings attach.Settings, secrets attach.Secrets) (*Attachment, error) {
 	full, err := config.Config{
-		Name: embeddedName, DataDir: cfg.DataDir, Version: cfg.Version, Logger: cfg.Logger,
-		Slots: cfg.Slots, MemoryBudget: cfg.MemoryBudget,
+		Name:         embeddedName,
+		DataDir:      cfg.DataDir,
+		Version:      cfg.Version,
+		Logger:       cfg.Logger,
+		Slots:        cfg.Slots,
+		MemoryBudget: cfg.MemoryBudget,
 	}.Validate()
 	if err != nil {
 		return nil, err
 	}
 	if err := os.MkdirAll(full.DataDir, 0o700); err != nil {
-		return nil, &config.Error{Key: "data-dir", Message: "cannot be created; choose another folder with --data-dir", Err: err}
+		return nil, &config.Error{
+			Key:     "data-dir",
+			Message: "cannot be created; choose another folder with --data-dir",
+			Err:     err,
+		}
 	}
 	socket, err := socketPath(full.DataDir)
 	if err != nil {
@@ -138,7 +146,11 @@ func host(ctx context.Context, cfg config.Config, settings attach.Settings, secr
 	// The node outlives this call; Close stops it.
 	runCtx, stop := context.WithCancel(context.WithoutCancel(ctx))
 	a := &Attachment{closed: make(chan struct{}), stop: stop, hosting: true}
-	a.client = &http.Client{Transport: asCaller{&inProcess{Transport: socketTransport(socket), handler: n.server.Handler, ended: a.closed}, id}}
+	a.client = &http.Client{Transport: asCaller{&inProcess{
+		Transport: socketTransport(socket),
+		handler:   n.server.Handler,
+		ended:     a.closed,
+	}, id}}
 	go func() {
 		defer close(a.closed)
 		defer detach()

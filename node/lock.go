@@ -21,7 +21,11 @@ const serveLock = "serve.lock"
 // lease on the node's name is the only protection.
 func lockDataDir(dir string) (io.Closer, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return nil, &config.Error{Key: "data-dir", Message: "cannot be created; choose another folder with --data-dir", Err: err}
+		return nil, &config.Error{
+			Key:     "data-dir",
+			Message: "cannot be created; choose another folder with --data-dir",
+			Err:     err,
+		}
 	}
 	lock, err := tryLock(filepath.Join(dir, serveLock))
 	switch {

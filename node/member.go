@@ -86,8 +86,11 @@ func (n *Node) openMember(incarnation string) (*member, error) {
 		return nil, listenError("remote-addr", err)
 	}
 	m := &member{
-		node: n, client: peers.NewClient(n.cfg.Name, config), remoteAddr: n.cfg.AdvertisedAddr(withPort(n.cfg.RemoteAddr, listener)),
-		announce: make(chan struct{}, 1), done: make(chan struct{}),
+		node:       n,
+		client:     peers.NewClient(n.cfg.Name, config),
+		remoteAddr: n.cfg.AdvertisedAddr(withPort(n.cfg.RemoteAddr, listener)),
+		announce:   make(chan struct{}, 1),
+		done:       make(chan struct{}),
 	}
 	m.server = peers.Serve(listener, config, incarnation, m.handle, n.cfg.Logger)
 	return m, nil
@@ -167,10 +170,18 @@ func (m *member) meta() cluster.Meta {
 	defer m.mu.Unlock()
 	cfg := &m.node.cfg
 	return cluster.Meta{
-		Incarnation: m.self.Incarnation, Epoch: m.self.Epoch, Version: cfg.Version, Weight: 1,
-		APIAddr: cfg.AdvertisedAddr(m.node.Addr()), RemoteAddr: m.remoteAddr,
-		Draining: m.self.Role.Draining || m.leaving, Cordoned: m.self.Role.Cordoned, Held: m.held || !m.admitted,
-		ClusterID: m.clusterID, Shards: record.Shards, Protocol: wireVersion,
+		Incarnation: m.self.Incarnation,
+		Epoch:       m.self.Epoch,
+		Version:     cfg.Version,
+		Weight:      1,
+		APIAddr:     cfg.AdvertisedAddr(m.node.Addr()),
+		RemoteAddr:  m.remoteAddr,
+		Draining:    m.self.Role.Draining || m.leaving,
+		Cordoned:    m.self.Role.Cordoned,
+		Held:        m.held || !m.admitted,
+		ClusterID:   m.clusterID,
+		Shards:      record.Shards,
+		Protocol:    wireVersion,
 	}
 }
 
@@ -182,9 +193,17 @@ func (m *member) join(ctx context.Context, clusterID string, self actors.Self) e
 	cfg := &m.node.cfg
 	var err error
 	m.gossip, err = cluster.Start(cluster.Config{
-		Name: cfg.Name, BindAddr: cfg.GossipAddr, AdvertiseAddr: cfg.AdvertisedAddr(cfg.GossipAddr), Seeds: cfg.Join,
-		Key: m.node.gossipKey, Meta: m.meta(), Logger: cfg.Logger.With(slog.String("component", "cluster")),
-		OnTopology: m.onTopology, ProbeInterval: cfg.GossipProbeInterval, ProbeTimeout: cfg.GossipProbeTimeout, SuspicionMult: cfg.GossipSuspicion,
+		Name:          cfg.Name,
+		BindAddr:      cfg.GossipAddr,
+		AdvertiseAddr: cfg.AdvertisedAddr(cfg.GossipAddr),
+		Seeds:         cfg.Join,
+		Key:           m.node.gossipKey,
+		Meta:          m.meta(),
+		Logger:        cfg.Logger.With(slog.String("component", "cluster")),
+		OnTopology:    m.onTopology,
+		ProbeInterval: cfg.GossipProbeInterval,
+		ProbeTimeout:  cfg.GossipProbeTimeout,
+		SuspicionMult: cfg.GossipSuspicion,
 	})
 	var listenErr *cluster.ListenError
 	switch {
@@ -200,7 +219,11 @@ func (m *member) join(ctx context.Context, clusterID string, self actors.Self) e
 
 // listenError returns the error for an address on which the node cannot listen.
 func listenError(key string, err error) *config.Error {
-	return &config.Error{Key: key, Message: "cannot be listened on; if another process uses the address, stop it or choose another --" + key, Err: err}
+	return &config.Error{
+		Key:     key,
+		Message: "cannot be listened on; if another process uses the address, stop it or choose another --" + key,
+		Err:     err,
+	}
 }
 
 // joinError names the setting in which a node conflicts with its cluster.
@@ -302,7 +325,12 @@ func (m *member) missed() bool {
 
 // onTopology passes a new topology on.
 func (m *member) onTopology(t cluster.Topology) {
-	counts := map[cluster.State]int{cluster.StateAlive: 0, cluster.StateDraining: 0, cluster.StateSuspect: 0, cluster.StateDead: 0}
+	counts := map[cluster.State]int{
+		cluster.StateAlive:    0,
+		cluster.StateDraining: 0,
+		cluster.StateSuspect:  0,
+		cluster.StateDead:     0,
+	}
 	for _, one := range t.Members {
 		counts[one.State]++
 	}

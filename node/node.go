@@ -134,8 +134,13 @@ func New(cfg config.Config) (*Node, error) {
 // newNode creates a node from a validated configuration.
 func newNode(cfg config.Config, r role) (*Node, error) {
 	n := &Node{
-		cfg: cfg, role: r, readiness: newReadiness(), closing: make(chan struct{}),
-		metrics: telemetry.NewMeter(cfg.Version), links: actors.NewLinks(), namespaces: namespace.Fixed{},
+		cfg:        cfg,
+		role:       r,
+		readiness:  newReadiness(),
+		closing:    make(chan struct{}),
+		metrics:    telemetry.NewMeter(cfg.Version),
+		links:      actors.NewLinks(),
+		namespaces: namespace.Fixed{},
 	}
 	limits, err := cfg.Limits()
 	if err != nil {
@@ -188,7 +193,10 @@ func (n *Node) openCredentials() (err error) {
 // openAccess sets the access rules. Self are the addresses at which the node listens.
 func (n *Node) openAccess(self []netip.AddrPort) error {
 	n.access = auth.Rules{
-		Policy: network.ForegroundPolicy(), Personal: n.role.foreground, Roots: n.cfg.FileRoots, Spool: n.state.Spool(),
+		Policy:       network.ForegroundPolicy(),
+		Personal:     n.role.foreground,
+		Roots:        n.cfg.FileRoots,
+		Spool:        n.state.Spool(),
 		HoldsRecords: n.state.HoldsObject,
 		Private: []string{
 			n.state.Dir, filepath.Join(n.cfg.DataDir, secret.KeyFile),
@@ -232,7 +240,11 @@ func (n *Node) openSource() error {
 	n.routes = routes
 	n.backends = n.newResolver(n.access, routes, ssh, hub, n.objects, n.fileStore)
 	webhooks, err := webhook.New(config)
-	n.scopes = &scopes{node: n, whole: &scope{rules: n.access, backends: n.backends, webhooks: webhooks}, byName: map[string]*scope{}}
+	n.scopes = &scopes{
+		node:   n,
+		whole:  &scope{rules: n.access, backends: n.backends, webhooks: webhooks},
+		byName: map[string]*scope{},
+	}
 	return err
 }
 
@@ -339,17 +351,46 @@ func (n *Node) startSystem(ctx context.Context) (*actors.System, error) {
 		return nil, statestore.OpenError(err)
 	}
 	n.records = records
-	n.remotes.Records = &record.Store{Records: records, Sealer: n.sealer, Meter: n.metrics, Random: rand.Float64, Logger: n.cfg.Logger}
+	n.remotes.Records = &record.Store{
+		Records: records,
+		Sealer:  n.sealer,
+		Meter:   n.metrics,
+		Random:  rand.Float64,
+		Logger:  n.cfg.Logger,
+	}
 	clusterID, err := n.checkRecords(ctx)
 	if err != nil {
 		return nil, err
 	}
 	cfg := actors.Config{
-		Node: n.cfg.Name, Incarnation: ulid.Make().String(), Version: n.cfg.Version,
-		Records: records, Pages: n.state.Pages(records), RemoteRecords: n.state.Dir == "", Backends: n.backends, Buffers: n.buffers, Resolver: n.scopes,
-		Sealer: n.sealer, Meter: n.metrics, SyncMeter: n.metrics, Logger: n.cfg.Logger, Tracer: n.traces.Tracer(), Slots: n.cfg.Slots, Links: n.links, Shortage: n.whyWait, Retention: n.cfg.Retention, Brief: n.role.foreground, OnDemand: n.role.foreground, Ended: &n.ended, ResultKey: n.sealer.ResultKey,
-		TaskActions: n.taskActions.forTasks(clusterID, n.apiURL()), SpoolURL: n.state.Spool(), Access: n.access, Namespaces: n.namespaces,
-		APIAddr: n.cfg.AdvertisedAddr(n.Addr()), GossipAddr: n.cfg.AdvertisedAddr(n.cfg.GossipAddr),
+		Node:          n.cfg.Name,
+		Incarnation:   ulid.Make().String(),
+		Version:       n.cfg.Version,
+		Records:       records,
+		Pages:         n.state.Pages(records),
+		RemoteRecords: n.state.Dir == "",
+		Backends:      n.backends,
+		Buffers:       n.buffers,
+		Resolver:      n.scopes,
+		Sealer:        n.sealer,
+		Meter:         n.metrics,
+		SyncMeter:     n.metrics,
+		Logger:        n.cfg.Logger,
+		Tracer:        n.traces.Tracer(),
+		Slots:         n.cfg.Slots,
+		Links:         n.links,
+		Shortage:      n.whyWait,
+		Retention:     n.cfg.Retention,
+		Brief:         n.role.foreground,
+		OnDemand:      n.role.foreground,
+		Ended:         &n.ended,
+		ResultKey:     n.sealer.ResultKey,
+		TaskActions:   n.taskActions.forTasks(clusterID, n.apiURL()),
+		SpoolURL:      n.state.Spool(),
+		Access:        n.access,
+		Namespaces:    n.namespaces,
+		APIAddr:       n.cfg.AdvertisedAddr(n.Addr()),
+		GossipAddr:    n.cfg.AdvertisedAddr(n.cfg.GossipAddr),
 	}
 	if n.state.Dir != "" {
 		cfg.Pages = pages.Folder(n.state.Dir)

@@ -20,7 +20,10 @@ import (
 func (n *Node) s3Config(ns string, reach network.Config, objects *s3backend.Backend) s3backend.DriverConfig {
 	transport := network.NewTransport(reach, "https")
 	return s3backend.DriverConfig{
-		Store: objects, Remotes: n.remotes.In(ns), Personal: n.role.foreground, NoIdentity: ns != namespace.Default,
+		Store:      objects,
+		Remotes:    n.remotes.In(ns),
+		Personal:   n.role.foreground,
+		NoIdentity: ns != namespace.Default,
 		Dial: func(ctx context.Context, address string) (net.Conn, error) {
 			return transport.Dial(ctx, place.Network{}, address)
 		},

@@ -154,7 +154,12 @@ func (g *remoteRegistry) Create(ctx context.Context, wanted remote.Remote) (remo
 		case *r == same:
 			return errSameRemote
 		case r.Name != "":
-			return &errcode.Error{Code: errcode.RemoteExists, Op: "create remote", Subject: r.Name, Message: "remote " + r.Name + " exists with other settings"}
+			return &errcode.Error{
+				Code:    errcode.RemoteExists,
+				Op:      "create remote",
+				Subject: r.Name,
+				Message: "remote " + r.Name + " exists with other settings",
+			}
 		}
 		*r = wanted
 		r.Created = time.Now().UTC()
@@ -250,7 +255,9 @@ func (g *remoteRegistry) checkUnused(ctx context.Context, name string) error {
 		switch {
 		case len(users) > 0:
 			return &errcode.Error{
-				Code: errcode.RemoteInUse, Op: "remove remote", Subject: name,
+				Code:    errcode.RemoteInUse,
+				Op:      "remove remote",
+				Subject: name,
 				Message: fmt.Sprintf("unfinished transfers use remote %s: %s", name, strings.Join(users, ", ")),
 			}
 		case page.Next == nil:

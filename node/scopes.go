@@ -84,7 +84,12 @@ func (s *scopes) open(ns string, g grant) *scope {
 	if ns == namespace.Default {
 		made.rules.Foreign = g.foreign
 	} else {
-		made.rules = made.rules.Restrict(namespace.Settings{Name: ns, Roots: g.roots, EgressAllow: g.networks, Commands: g.commands})
+		made.rules = made.rules.Restrict(namespace.Settings{
+			Name:        ns,
+			Roots:       g.roots,
+			EgressAllow: g.networks,
+			Commands:    g.commands,
+		})
 		config.Policy = made.rules.Policy
 		config.Network.Proxy = withoutLogin(config.Network.Proxy)
 		hub.Token = ""

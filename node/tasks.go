@@ -44,7 +44,12 @@ func (o *taskActions) hasChannel(name string) bool {
 func (o *taskActions) forTasks(cluster, address string) actors.TaskActions {
 	finished := func(id string, at time.Time, c *actors.Completion, data []byte, err error) (webhook.Event, error) {
 		return webhook.Event{
-			Type: webhook.EventCompletionFinished, ID: id, Cluster: cluster, Subject: c.State.Spec.ID, Time: at, Data: data,
+			Type:    webhook.EventCompletionFinished,
+			ID:      id,
+			Cluster: cluster,
+			Subject: c.State.Spec.ID,
+			Time:    at,
+			Data:    data,
 		}, err
 	}
 	return actors.TaskActions{
@@ -65,7 +70,14 @@ func (o *taskActions) forTasks(cluster, address string) actors.TaskActions {
 		},
 		Notice: func(id string, at time.Time, t *task.State) (webhook.Event, error) {
 			if t.OfSync() {
-				return webhook.Event{Type: webhook.EventSyncFinished, ID: id, Cluster: cluster, Subject: t.Spec.Tag, Time: at, Data: []byte(t.Spec.Text)}, nil
+				return webhook.Event{
+					Type:    webhook.EventSyncFinished,
+					ID:      id,
+					Cluster: cluster,
+					Subject: t.Spec.Tag,
+					Time:    at,
+					Data:    []byte(t.Spec.Text),
+				}, nil
 			}
 			return notice(id, cluster, at, t)
 		},
@@ -89,12 +101,22 @@ func notice(id, cluster string, at time.Time, t *task.State) (webhook.Event, err
 		Expires         *time.Time `json:"expires,omitempty"`
 		CompletionGroup string     `json:"completionGroup,omitempty"`
 		Transfer        string     `json:"transfer,omitempty"`
-	}{Text: t.Spec.Text, Tag: t.Spec.Tag, CompletionGroup: namespace.Plain(t.CompletionGroup), Transfer: namespace.Plain(t.Transfer)}
+	}{
+		Text:            t.Spec.Text,
+		Tag:             t.Spec.Tag,
+		CompletionGroup: namespace.Plain(t.CompletionGroup),
+		Transfer:        namespace.Plain(t.Transfer),
+	}
 	if !t.Spec.Expires.IsZero() {
 		data.Expires = &t.Spec.Expires
 	}
 	raw, err := json.Marshal(data)
 	return webhook.Event{
-		Type: webhook.EventNotification, ID: id, Cluster: cluster, Subject: cmp.Or(t.CompletionGroup, t.Transfer), Time: at, Data: raw,
+		Type:    webhook.EventNotification,
+		ID:      id,
+		Cluster: cluster,
+		Subject: cmp.Or(t.CompletionGroup, t.Transfer),
+		Time:    at,
+		Data:    raw,
 	}, err
 }

@@ -41,7 +41,9 @@ func (n *Node) openTeams() (err error) {
 
 func teamsConfig(cfg config.Config, issuers auth.Issuers) auth.RegistryConfig {
 	return auth.RegistryConfig{
-		Roots: cfg.FileRoots, HasIssuer: issuers.Has, Logger: cfg.Logger,
+		Roots:     cfg.FileRoots,
+		HasIssuer: issuers.Has,
+		Logger:    cfg.Logger,
 		HasCommand: func(name string) bool {
 			_, found := cfg.Commands[name]
 			return found

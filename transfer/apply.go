@@ -253,7 +253,13 @@ func (m *machine) request(whole bool) {
 	if whole {
 		offset = 0
 	}
-	m.addAttempt(Attempt{Time: m.c.Now, URL: place.RedactURL(m.Server().URL()), Node: m.c.Node, Offset: offset, Whole: whole})
+	m.addAttempt(Attempt{
+		Time:   m.c.Now,
+		URL:    place.RedactURL(m.Server().URL()),
+		Node:   m.c.Node,
+		Offset: offset,
+		Whole:  whole,
+	})
 	m.do(Open{URL: m.Server().URL(), Offset: offset, Whole: whole})
 }
 

@@ -10,7 +10,9 @@ import (
 // conflict returns the error for a command that does not fit the phase.
 func (m *machine) conflict(command, why string) *errcode.Error {
 	return &errcode.Error{
-		Code: errcode.State, Op: command, Subject: m.Spec.ID,
+		Code:    errcode.State,
+		Op:      command,
+		Subject: m.Spec.ID,
 		Message: "cannot " + command + " a transfer that is " + m.Phase.Status() + ": " + why,
 	}
 }

@@ -91,7 +91,12 @@ func (s *State) MaxConnections() int {
 // fallBack records a fallback for the source in use, and replaces an earlier one of the same kind.
 func (m *machine) fallBack(kind FallbackKind, connections int, why *errcode.Error) {
 	others := slices.DeleteFunc(slices.Clone(m.Fallbacks), func(f Fallback) bool { return f.Kind == kind && f.Source == m.SourceIndex })
-	m.Fallbacks = append(others, Fallback{Kind: kind, Source: m.SourceIndex, Connections: connections, Reason: why.Message})
+	m.Fallbacks = append(others, Fallback{
+		Kind:        kind,
+		Source:      m.SourceIndex,
+		Connections: connections,
+		Reason:      why.Message,
+	})
 }
 
 // fewerConnections handles the failure of one connection while others still work. The transfer

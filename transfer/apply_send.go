@@ -34,7 +34,12 @@ func (m *machine) uploads() bool { return m.Spec.Direction == request.Upload }
 func (m *machine) beginSending() {
 	m.Attempts++
 	if !m.AwaitsSource() || m.Spec.Destination.Scheme().ServesFiles() {
-		m.addAttempt(Attempt{Time: m.c.Now, URL: place.RedactURL(m.Spec.Destination.URL()), Node: m.c.Node, Offset: m.Session.Offset})
+		m.addAttempt(Attempt{
+			Time:   m.c.Now,
+			URL:    place.RedactURL(m.Spec.Destination.URL()),
+			Node:   m.c.Node,
+			Offset: m.Session.Offset,
+		})
 	}
 	m.sendNext()
 }

@@ -19,8 +19,10 @@ func (s *State) FindResult(there current.Destination, response content.Response,
 	s.Announced = true
 	s.Response = response
 	s.Gen = Generation{
-		Validator: validator, Token: there.Token, Stored: there.ETag,
-		Plan: parts.Plan{Size: there.Size, PartSize: max(there.Size, 1)},
+		Validator: validator,
+		Token:     there.Token,
+		Stored:    there.ETag,
+		Plan:      parts.Plan{Size: there.Size, PartSize: max(there.Size, 1)},
 	}
 }
 
@@ -31,8 +33,11 @@ func (s *State) Remembered() *current.Remembered {
 		return nil
 	}
 	r := &current.Remembered{
-		Source: current.Source{Validator: s.Gen.Validator, URL: s.Response.ActualURL, Size: s.Done()},
-		Stored: s.Gen.Stored, Token: s.Gen.Token, Finished: s.Finished, Adopted: s.Skipped,
+		Source:   current.Source{Validator: s.Gen.Validator, URL: s.Response.ActualURL, Size: s.Done()},
+		Stored:   s.Gen.Stored,
+		Token:    s.Gen.Token,
+		Finished: s.Finished,
+		Adopted:  s.Skipped,
 	}
 	if s.HasCRC64 {
 		r.Checksums = append(r.Checksums, content.CRC64Checksum(s.CRC64))

@@ -66,7 +66,12 @@ func (o *Objects) Publish(name string, data []byte) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	now := time.Now()
-	info := backend.Info{Size: int64(len(data)), ModTime: now, Changed: now, ETag: fmt.Sprintf("%08x", crc32.ChecksumIEEE(data))}
+	info := backend.Info{
+		Size:    int64(len(data)),
+		ModTime: now,
+		Changed: now,
+		ETag:    fmt.Sprintf("%08x", crc32.ChecksumIEEE(data)),
+	}
 	o.published[name] = object{info: info, data: data}
 }
 
@@ -245,7 +250,14 @@ func (o *Objects) Complete(_ context.Context, up backend.Upload, parts []backend
 		return backend.Info{}, fail("complete", up.Name, storage.ErrCorrupt)
 	}
 	now := time.Now()
-	info := backend.Info{Size: opts.Size, ModTime: now, Changed: now, Token: opts.Token, CRC64: opts.CRC64, HasCRC64: true}
+	info := backend.Info{
+		Size:     opts.Size,
+		ModTime:  now,
+		Changed:  now,
+		Token:    opts.Token,
+		CRC64:    opts.CRC64,
+		HasCRC64: true,
+	}
 	o.published[up.Name] = object{info: info, data: data}
 	delete(o.uploads, up.ID)
 	return info, nil
@@ -268,7 +280,14 @@ func (o *Objects) Put(_ context.Context, at backend.Location, content []byte, op
 		return backend.Info{}, fail("put", name, storage.ErrCorrupt)
 	}
 	now := time.Now()
-	info := backend.Info{Size: opts.Size, ModTime: now, Changed: now, Token: opts.Token, CRC64: opts.CRC64, HasCRC64: true}
+	info := backend.Info{
+		Size:     opts.Size,
+		ModTime:  now,
+		Changed:  now,
+		Token:    opts.Token,
+		CRC64:    opts.CRC64,
+		HasCRC64: true,
+	}
 	o.published[name] = object{info: info, data: slices.Clone(content)}
 	return info, nil
 }

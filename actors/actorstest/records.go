@@ -31,8 +31,11 @@ func (uncounted) StateWrite(string, string, time.Duration) {}
 // Records returns an empty store of records in memory.
 func Records() *record.Store {
 	return &record.Store{
-		Records: storagetest.NewMemory(), Sealer: Sealer{}, Meter: uncounted{},
-		Random: func() float64 { return 0.5 }, Logger: slog.New(slog.DiscardHandler),
+		Records: storagetest.NewMemory(),
+		Sealer:  Sealer{},
+		Meter:   uncounted{},
+		Random:  func() float64 { return 0.5 },
+		Logger:  slog.New(slog.DiscardHandler),
 	}
 }
 

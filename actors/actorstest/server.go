@@ -90,8 +90,12 @@ type serverSession struct {
 // NewUploadServer returns a server for a protocol and a chunk size in bytes.
 func NewUploadServer(speaks outgoing.Protocol, chunk int64) *UploadServer {
 	return &UploadServer{
-		Speaks: speaks, Chunk: chunk, Answer: "taken",
-		sessions: map[string]*serverSession{}, arrived: map[string][][]byte{}, keys: map[string]bool{},
+		Speaks:   speaks,
+		Chunk:    chunk,
+		Answer:   "taken",
+		sessions: map[string]*serverSession{},
+		arrived:  map[string][][]byte{},
+		keys:     map[string]bool{},
 	}
 }
 
@@ -249,7 +253,8 @@ func (f *UploadServer) Discard(ctx context.Context, u *upload.Upload, url string
 func (f *UploadServer) answer(u *upload.Upload) *upload.Answer {
 	return &upload.Answer{
 		Shown: content.Response{ActualURL: place.RedactURL(u.URL), StatusCode: 201},
-		Body:  []byte(f.Answer), Size: int64(len(f.Answer)),
+		Body:  []byte(f.Answer),
+		Size:  int64(len(f.Answer)),
 	}
 }
 

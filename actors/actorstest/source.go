@@ -137,8 +137,12 @@ func (s *Source) respond(ctx context.Context, req backend.Request, a Answer, c w
 	}
 	resp := &backend.Response{
 		Shown:     content.Response{ActualURL: place.RedactURL(req.URL), StatusCode: 206},
-		Validator: content.Validator{ETag: tag}, Size: c.Size, Offset: offset, Length: length, Ranges: !a.NoRanges,
-		Body: &body{ctx: ctx, source: s, answer: a, content: c, at: offset, end: offset + length},
+		Validator: content.Validator{ETag: tag},
+		Size:      c.Size,
+		Offset:    offset,
+		Length:    length,
+		Ranges:    !a.NoRanges,
+		Body:      &body{ctx: ctx, source: s, answer: a, content: c, at: offset, end: offset + length},
 	}
 	if a.NoSize {
 		resp.Size = content.UnknownSize

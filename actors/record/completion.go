@@ -92,17 +92,30 @@ func DecodeCompletion(b *recordpb.CompletionGroup, sealer Sealer) (completion.St
 func DecodePublicCompletion(b *recordpb.CompletionGroup) completion.State {
 	s := completion.State{
 		Spec: completion.Spec{
-			ID: b.GetId(), Policy: completion.Policy(b.GetPolicy()), Quorum: int(b.GetQuorum()), Deadline: FromTimestamp(b.GetDeadline()),
+			ID:              b.GetId(),
+			Policy:          completion.Policy(b.GetPolicy()),
+			Quorum:          int(b.GetQuorum()),
+			Deadline:        FromTimestamp(b.GetDeadline()),
 			AutoEnableAfter: time.Duration(b.GetAutoEnableAfterMs()) * time.Millisecond,
-			StartOnEnable:   b.GetStartOnEnable(), Labels: maps.Clone(b.GetLabels()), Parent: b.GetParent(),
-			Notifications: decodeNotifications(b.GetNotifications()),
+			StartOnEnable:   b.GetStartOnEnable(),
+			Labels:          maps.Clone(b.GetLabels()),
+			Parent:          b.GetParent(),
+			Notifications:   decodeNotifications(b.GetNotifications()),
 		},
-		Phase: completion.Phase(b.GetPhase()), AutoEnable: FromTimestamp(b.GetAutoEnable()), Adopting: slices.Clone(b.GetAdopting()),
-		Members: make(map[string]transfer.Phase, len(b.GetMembers())), MembersUnread: !b.GetSealedMembers() || len(b.GetMemberPages()) > 0,
-		Completed: int(b.GetCompleted()), Failed: int(b.GetFailed()), Canceled: int(b.GetCanceled()),
-		TaskID: b.GetTask(), Run: b.GetRun(),
-		Created: FromTimestamp(b.GetCreated()), Enabled: FromTimestamp(b.GetEnabled()), Finished: FromTimestamp(b.GetFinished()),
-		Err: DecodeError(b.GetError()),
+		Phase:         completion.Phase(b.GetPhase()),
+		AutoEnable:    FromTimestamp(b.GetAutoEnable()),
+		Adopting:      slices.Clone(b.GetAdopting()),
+		Members:       make(map[string]transfer.Phase, len(b.GetMembers())),
+		MembersUnread: !b.GetSealedMembers() || len(b.GetMemberPages()) > 0,
+		Completed:     int(b.GetCompleted()),
+		Failed:        int(b.GetFailed()),
+		Canceled:      int(b.GetCanceled()),
+		TaskID:        b.GetTask(),
+		Run:           b.GetRun(),
+		Created:       FromTimestamp(b.GetCreated()),
+		Enabled:       FromTimestamp(b.GetEnabled()),
+		Finished:      FromTimestamp(b.GetFinished()),
+		Err:           DecodeError(b.GetError()),
 	}
 	for _, id := range b.GetMembers() {
 		s.Members[id] = ""
@@ -152,9 +165,18 @@ func OpenTask(sealed []byte, key string, sealer Sealer) (*task.Spec, error) {
 
 func encodeTaskSpec(t *task.Spec) *recordpb.TaskSpec {
 	out := &recordpb.TaskSpec{
-		Kind: string(t.Kind), Url: t.URL, Secret: t.Secret, Command: t.Command,
-		Text: t.Text, Channel: t.Channel, Tag: t.Tag, Expires: Timestamp(t.Expires),
-		Headers: encodeHeaders(t.Headers), Format: string(t.Format), Summary: t.Summary, TimeoutMs: t.Timeout.Milliseconds(),
+		Kind:      string(t.Kind),
+		Url:       t.URL,
+		Secret:    t.Secret,
+		Command:   t.Command,
+		Text:      t.Text,
+		Channel:   t.Channel,
+		Tag:       t.Tag,
+		Expires:   Timestamp(t.Expires),
+		Headers:   encodeHeaders(t.Headers),
+		Format:    string(t.Format),
+		Summary:   t.Summary,
+		TimeoutMs: t.Timeout.Milliseconds(),
 	}
 	if t.Template != nil {
 		out.Template = encodeSpec(nil, t.Template)
@@ -165,10 +187,18 @@ func encodeTaskSpec(t *task.Spec) *recordpb.TaskSpec {
 
 func decodeTaskSpec(b *recordpb.TaskSpec) *task.Spec {
 	out := &task.Spec{
-		Kind: task.Kind(b.GetKind()), URL: b.GetUrl(), Secret: b.GetSecret(), Command: b.GetCommand(),
-		Text: b.GetText(), Channel: b.GetChannel(), Tag: b.GetTag(), Expires: FromTimestamp(b.GetExpires()),
+		Kind:    task.Kind(b.GetKind()),
+		URL:     b.GetUrl(),
+		Secret:  b.GetSecret(),
+		Command: b.GetCommand(),
+		Text:    b.GetText(),
+		Channel: b.GetChannel(),
+		Tag:     b.GetTag(),
+		Expires: FromTimestamp(b.GetExpires()),
 		Hook: task.Hook{
-			Headers: decodeHeaders(b.GetHeaders()), Format: task.Format(b.GetFormat()), Summary: b.GetSummary(),
+			Headers: decodeHeaders(b.GetHeaders()),
+			Format:  task.Format(b.GetFormat()),
+			Summary: b.GetSummary(),
 			Timeout: time.Duration(b.GetTimeoutMs()) * time.Millisecond,
 		},
 	}

@@ -10,12 +10,22 @@ import (
 
 // NotFound is the error for a transfer that does not exist.
 func NotFound(id string) *errcode.Error {
-	return &errcode.Error{Code: errcode.NotFound, Op: "find transfer", Subject: id, Message: "there is no transfer with the ID " + namespace.Plain(id)}
+	return &errcode.Error{
+		Code:    errcode.NotFound,
+		Op:      "find transfer",
+		Subject: id,
+		Message: "there is no transfer with the ID " + namespace.Plain(id),
+	}
 }
 
 // NotOwner is the error for a transfer that another node owns.
 func NotOwner(id string) *errcode.Error {
-	return &errcode.Error{Code: errcode.NotOwner, Op: "run transfer", Subject: id, Message: "another node owns this transfer now"}
+	return &errcode.Error{
+		Code:    errcode.NotOwner,
+		Op:      "run transfer",
+		Subject: id,
+		Message: "another node owns this transfer now",
+	}
 }
 
 // ErrNotHere means that the request was not executed, because the transfer is on another node or
@@ -28,7 +38,10 @@ var ErrOutcomeUnknown = errors.New("outcome not known")
 // NotHere is the error for a transfer that this node does not have at the moment.
 func NotHere(id string) *errcode.Error {
 	return &errcode.Error{
-		Code: errcode.ShuttingDown, Op: "reach transfer", Subject: id, Err: ErrNotHere,
+		Code:    errcode.ShuttingDown,
+		Op:      "reach transfer",
+		Subject: id,
+		Err:     ErrNotHere,
 		Message: "the transfer is moving to another node, or its node is starting or stopping; try again in a moment",
 	}
 }
@@ -44,23 +57,44 @@ func OwnedElsewhere(alone bool, id string) *errcode.Error {
 
 // OutcomeUnknown is the error for a request whose actor stopped before completing it.
 func OutcomeUnknown(id string) *errcode.Error {
-	return &errcode.Error{Code: errcode.ShuttingDown, Op: "reach transfer", Subject: id, Err: ErrOutcomeUnknown, Message: "the transfer was interrupted; the outcome of the request is unknown, so check the current state"}
+	return &errcode.Error{
+		Code:    errcode.ShuttingDown,
+		Op:      "reach transfer",
+		Subject: id,
+		Err:     ErrOutcomeUnknown,
+		Message: "the transfer was interrupted; the outcome of the request is unknown, so check the current state",
+	}
 }
 
 // StaleETag is the error for a change with an old ETag.
 func StaleETag(id string) *errcode.Error {
-	return &errcode.Error{Code: errcode.Stale, Op: "change transfer", Subject: id, Field: "etag", Message: "the transfer has changed since this etag was read; read it again"}
+	return &errcode.Error{
+		Code:    errcode.Stale,
+		Op:      "change transfer",
+		Subject: id,
+		Field:   "etag",
+		Message: "the transfer has changed since this etag was read; read it again",
+	}
 }
 
 // IDConflict is the error for a new transfer whose id is in use.
 func IDConflict(id string) *errcode.Error {
-	return &errcode.Error{Code: errcode.IDConflict, Op: "create transfer", Subject: id, Field: "id", Message: "there is another transfer with this ID and different settings"}
+	return &errcode.Error{
+		Code:    errcode.IDConflict,
+		Op:      "create transfer",
+		Subject: id,
+		Field:   "id",
+		Message: "there is another transfer with this ID and different settings",
+	}
 }
 
 // Quarantined is the error for an invalid record.
 func Quarantined(id string, cause error) *errcode.Error {
 	return &errcode.Error{
-		Code: errcode.Quarantined, Op: "run transfer", Subject: id, Err: cause,
+		Code:    errcode.Quarantined,
+		Op:      "run transfer",
+		Subject: id,
+		Err:     cause,
 		Message: "this transfer was set aside because of an internal fault: " + cause.Error(),
 	}
 }

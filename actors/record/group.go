@@ -27,11 +27,17 @@ func EncodeGroup(b *recordpb.Group, s *group.State) {
 func DecodeGroup(b *recordpb.Group) group.State {
 	return group.State{
 		Spec: group.Spec{
-			Name: b.GetName(), Behavior: group.Behavior(b.GetBehavior()), Limit: int(b.GetLimit()),
-			StrictOrder: b.GetStrictOrder(), Timetable: b.GetTimetable(), Labels: maps.Clone(b.GetLabels()),
+			Name:        b.GetName(),
+			Behavior:    group.Behavior(b.GetBehavior()),
+			Limit:       int(b.GetLimit()),
+			StrictOrder: b.GetStrictOrder(),
+			Timetable:   b.GetTimetable(),
+			Labels:      maps.Clone(b.GetLabels()),
 		},
-		Paused: b.GetPaused(), Places: maps.Clone(b.GetPlaces()),
-		Created: FromTimestamp(b.GetCreated()), Updated: FromTimestamp(b.GetUpdated()),
+		Paused:  b.GetPaused(),
+		Places:  maps.Clone(b.GetPlaces()),
+		Created: FromTimestamp(b.GetCreated()),
+		Updated: FromTimestamp(b.GetUpdated()),
 	}
 }
 

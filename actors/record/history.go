@@ -12,7 +12,11 @@ func encodeNotifications(list []request.Notification) []*recordpb.Notification {
 	out := make([]*recordpb.Notification, len(list))
 	for i, n := range list {
 		out[i] = &recordpb.Notification{
-			Channel: n.Channel, Success: n.Success, Failure: n.Failure, Tag: n.Tag, TtlMs: n.TTL.Milliseconds(),
+			Channel: n.Channel,
+			Success: n.Success,
+			Failure: n.Failure,
+			Tag:     n.Tag,
+			TtlMs:   n.TTL.Milliseconds(),
 		}
 	}
 	return out
@@ -22,8 +26,11 @@ func decodeNotifications(list []*recordpb.Notification) []request.Notification {
 	var out []request.Notification
 	for _, n := range list {
 		out = append(out, request.Notification{
-			Channel: n.Channel, Success: n.Success, Failure: n.Failure, Tag: n.Tag,
-			TTL: time.Duration(n.TtlMs) * time.Millisecond,
+			Channel: n.Channel,
+			Success: n.Success,
+			Failure: n.Failure,
+			Tag:     n.Tag,
+			TTL:     time.Duration(n.TtlMs) * time.Millisecond,
 		})
 	}
 	return out
@@ -33,8 +40,13 @@ func encodeHistory(list []transfer.Attempt) []*recordpb.Attempt {
 	out := make([]*recordpb.Attempt, len(list))
 	for i, a := range list {
 		out[i] = &recordpb.Attempt{
-			Time: Timestamp(a.Time), Url: a.URL, Status: int32(a.Status), Offset: a.Offset, Error: EncodeError(a.Err), Node: a.Node,
-			Whole: a.Whole,
+			Time:   Timestamp(a.Time),
+			Url:    a.URL,
+			Status: int32(a.Status),
+			Offset: a.Offset,
+			Error:  EncodeError(a.Err),
+			Node:   a.Node,
+			Whole:  a.Whole,
 		}
 	}
 	return out
@@ -44,8 +56,13 @@ func decodeHistory(list []*recordpb.Attempt) []transfer.Attempt {
 	var out []transfer.Attempt
 	for _, a := range list {
 		out = append(out, transfer.Attempt{
-			Time: FromTimestamp(a.Time), URL: a.Url, Status: int(a.Status), Offset: a.Offset, Err: DecodeError(a.Error), Node: a.Node,
-			Whole: a.Whole,
+			Time:   FromTimestamp(a.Time),
+			URL:    a.Url,
+			Status: int(a.Status),
+			Offset: a.Offset,
+			Err:    DecodeError(a.Error),
+			Node:   a.Node,
+			Whole:  a.Whole,
 		})
 	}
 	return out
@@ -54,7 +71,12 @@ func decodeHistory(list []*recordpb.Attempt) []transfer.Attempt {
 func encodeFallbacks(list []transfer.Fallback) []*recordpb.Fallback {
 	out := make([]*recordpb.Fallback, len(list))
 	for i, f := range list {
-		out[i] = &recordpb.Fallback{Kind: string(f.Kind), Source: int32(f.Source), Connections: int32(f.Connections), Reason: f.Reason}
+		out[i] = &recordpb.Fallback{
+			Kind:        string(f.Kind),
+			Source:      int32(f.Source),
+			Connections: int32(f.Connections),
+			Reason:      f.Reason,
+		}
 	}
 	return out
 }
@@ -63,7 +85,10 @@ func decodeFallbacks(list []*recordpb.Fallback) []transfer.Fallback {
 	var out []transfer.Fallback
 	for _, f := range list {
 		out = append(out, transfer.Fallback{
-			Kind: transfer.FallbackKind(f.Kind), Source: int(f.Source), Connections: int(f.Connections), Reason: f.Reason,
+			Kind:        transfer.FallbackKind(f.Kind),
+			Source:      int(f.Source),
+			Connections: int(f.Connections),
+			Reason:      f.Reason,
 		})
 	}
 	return out
@@ -77,5 +102,10 @@ func encodePin(p request.Pin) *recordpb.Pin {
 }
 
 func decodePin(p *recordpb.Pin) request.Pin {
-	return request.Pin{ETag: p.GetEtag(), Size: p.GetSize(), Modified: FromTimestamp(p.GetModified()), Original: FromTimestamp(p.GetOriginal())}
+	return request.Pin{
+		ETag:     p.GetEtag(),
+		Size:     p.GetSize(),
+		Modified: FromTimestamp(p.GetModified()),
+		Original: FromTimestamp(p.GetOriginal()),
+	}
 }

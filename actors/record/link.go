@@ -56,7 +56,11 @@ func decodeLink(m *recordpb.Link) link.Shared {
 		s.Usage = append(s.Usage, link.PeriodUsage{Start: FromTimestamp(u.Start), Bytes: u.Bytes})
 	}
 	for _, o := range m.GetOpenings() {
-		s.Openings = append(s.Openings, link.Opening{At: FromTimestamp(o.Time), Until: FromTimestamp(o.Until), By: o.By})
+		s.Openings = append(s.Openings, link.Opening{
+			At:    FromTimestamp(o.Time),
+			Until: FromTimestamp(o.Until),
+			By:    o.By,
+		})
 	}
 	return s
 }
@@ -70,6 +74,10 @@ func encodeLink(m *recordpb.Link, s link.Shared) {
 		m.Usage = append(m.Usage, &recordpb.LinkUsage{Start: Timestamp(u.Start), Bytes: u.Bytes})
 	}
 	for _, o := range s.Openings {
-		m.Openings = append(m.Openings, &recordpb.LinkOpening{Time: Timestamp(o.At), Until: Timestamp(o.Until), By: o.By})
+		m.Openings = append(m.Openings, &recordpb.LinkOpening{
+			Time:  Timestamp(o.At),
+			Until: Timestamp(o.Until),
+			By:    o.By,
+		})
 	}
 }

@@ -105,9 +105,15 @@ func (w *Store) readRemote(ctx context.Context, name string) (*recordpb.Remote, 
 func (w *Store) decodeRemote(m *recordpb.Remote) remote.Remote {
 	account := decodeAccount(m.GetAccount())
 	r := remote.Remote{
-		Name: namespace.Plain(account.Remote), Root: m.GetRoot(), S3: account.S3, ReadOnly: m.GetReadOnly(),
-		User: m.GetUser(), HostKey: m.GetHostKey(), Authorities: m.GetAuthorities(),
-		Created: FromTimestamp(m.GetCreated()), Updated: FromTimestamp(m.GetUpdated()),
+		Name:        namespace.Plain(account.Remote),
+		Root:        m.GetRoot(),
+		S3:          account.S3,
+		ReadOnly:    m.GetReadOnly(),
+		User:        m.GetUser(),
+		HostKey:     m.GetHostKey(),
+		Authorities: m.GetAuthorities(),
+		Created:     FromTimestamp(m.GetCreated()),
+		Updated:     FromTimestamp(m.GetUpdated()),
 	}
 	if len(m.GetSealed()) == 0 {
 		return r
@@ -121,8 +127,12 @@ func (w *Store) decodeRemote(m *recordpb.Remote) remote.Remote {
 		r.SecretErr = errcode.Errorf(errcode.RemoteSecret, "the secret of remote %s was given for another server", r.Name)
 	default:
 		r.Secret = remote.Secret{
-			AccessKeyID: s.GetAccessKeyId(), SecretAccessKey: s.GetSecretAccessKey(), SessionToken: s.GetSessionToken(),
-			Password: s.GetPassword(), Token: s.GetToken(), PrivateKey: s.GetPrivateKey(),
+			AccessKeyID:     s.GetAccessKeyId(),
+			SecretAccessKey: s.GetSecretAccessKey(),
+			SessionToken:    s.GetSessionToken(),
+			Password:        s.GetPassword(),
+			Token:           s.GetToken(),
+			PrivateKey:      s.GetPrivateKey(),
 		}
 	}
 	return r
@@ -148,8 +158,13 @@ func (w *Store) encodeRemote(m *recordpb.Remote, name string, r *remote.Remote) 
 		m.Sealed = nil
 	default:
 		plain, err := proto.Marshal(&recordpb.RemoteSecret{
-			Recipient: r.Recipient(), AccessKeyId: s.AccessKeyID, SecretAccessKey: s.SecretAccessKey, SessionToken: s.SessionToken,
-			Password: s.Password, Token: s.Token, PrivateKey: s.PrivateKey,
+			Recipient:       r.Recipient(),
+			AccessKeyId:     s.AccessKeyID,
+			SecretAccessKey: s.SecretAccessKey,
+			SessionToken:    s.SessionToken,
+			Password:        s.Password,
+			Token:           s.Token,
+			PrivateKey:      s.PrivateKey,
 		})
 		if err != nil {
 			return nil, err
@@ -167,16 +182,28 @@ func encodeAccount(a place.Account) *recordpb.Account {
 		return nil
 	}
 	return &recordpb.Account{
-		Remote: a.Remote, Endpoint: a.S3.Endpoint, Region: a.S3.Region, Addressing: a.S3.Addressing,
-		Profile: a.S3.Profile, Unsigned: a.S3.Unsigned, RequesterPays: a.S3.RequesterPays,
+		Remote:        a.Remote,
+		Endpoint:      a.S3.Endpoint,
+		Region:        a.S3.Region,
+		Addressing:    a.S3.Addressing,
+		Profile:       a.S3.Profile,
+		Unsigned:      a.S3.Unsigned,
+		RequesterPays: a.S3.RequesterPays,
 	}
 }
 
 func decodeAccount(m *recordpb.Account) place.Account {
-	return place.Account{Remote: m.GetRemote(), S3: place.S3{
-		Endpoint: m.GetEndpoint(), Region: m.GetRegion(), Addressing: m.GetAddressing(),
-		Profile: m.GetProfile(), Unsigned: m.GetUnsigned(), RequesterPays: m.GetRequesterPays(),
-	}}
+	return place.Account{
+		Remote: m.GetRemote(),
+		S3: place.S3{
+			Endpoint:      m.GetEndpoint(),
+			Region:        m.GetRegion(),
+			Addressing:    m.GetAddressing(),
+			Profile:       m.GetProfile(),
+			Unsigned:      m.GetUnsigned(),
+			RequesterPays: m.GetRequesterPays(),
+		},
+	}
 }
 
 // hasAccount reports whether a spec has an account. Older versions would use their own server and

@@ -43,5 +43,9 @@ func (m Moment) Before(o Moment) bool {
 
 // Unusable returns the snapshot for a transfer with an invalid record.
 func Unusable(id string, why *errcode.Error) *Snapshot {
-	return &Snapshot{State: transfer.State{Spec: request.Spec{ID: id, Size: content.UnknownSize}, Phase: transfer.PhaseFailed, Err: why}}
+	return &Snapshot{State: transfer.State{
+		Spec:  request.Spec{ID: id, Size: content.UnknownSize},
+		Phase: transfer.PhaseFailed,
+		Err:   why,
+	}}
 }

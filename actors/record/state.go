@@ -44,7 +44,9 @@ func encodeState(b *recordpb.Transfer, s *transfer.State) {
 	b.HighWater = s.HighWater
 	b.NotBefore = Timestamp(s.NotBefore)
 	b.Response = &recordpb.Response{
-		ActualUrl: s.Response.ActualURL, StatusCode: int32(s.Response.StatusCode), Headers: encodeHeaders(s.Response.Headers),
+		ActualUrl:  s.Response.ActualURL,
+		StatusCode: int32(s.Response.StatusCode),
+		Headers:    encodeHeaders(s.Response.Headers),
 	}
 	b.Error = EncodeError(s.Err)
 	b.Sha256 = s.SHA256
@@ -218,35 +220,62 @@ func EncodeError(e *errcode.Error) *recordpb.Error {
 		return nil
 	}
 	return &recordpb.Error{
-		Code: string(e.Code), Op: e.Op, Subject: e.Subject, Field: e.Field, Message: e.Message,
-		Status: int32(e.Status), RetryAfterMs: e.RetryAfter.Milliseconds(),
+		Code:         string(e.Code),
+		Op:           e.Op,
+		Subject:      e.Subject,
+		Field:        e.Field,
+		Message:      e.Message,
+		Status:       int32(e.Status),
+		RetryAfterMs: e.RetryAfter.Milliseconds(),
 	}
 }
 
 // decodeState is the inverse of encodeState, except for Traits.
 func decodeState(b *recordpb.Transfer, secret *recordpb.Secret) *transfer.State {
 	s := &transfer.State{
-		Spec:  decodeSpec(b.GetSpec(), secret),
-		Phase: transfer.Phase(b.Phase), Nonce: b.Nonce,
-		Gen:    decodeGeneration(b.GetGeneration()),
-		Begins: int(b.Begins), MaybeBegun: b.MaybeBegun,
-		SourceIndex: int(b.SourceIndex), SourcesTried: int(b.SourcesTried),
-		Restarts: int(b.Restarts), Changes: int(b.Changes),
-		Attempts: int(b.Attempts), Failures: int(b.Failures), HighWater: b.HighWater,
-		NotBefore: FromTimestamp(b.NotBefore),
+		Spec:         decodeSpec(b.GetSpec(), secret),
+		Phase:        transfer.Phase(b.Phase),
+		Nonce:        b.Nonce,
+		Gen:          decodeGeneration(b.GetGeneration()),
+		Begins:       int(b.Begins),
+		MaybeBegun:   b.MaybeBegun,
+		SourceIndex:  int(b.SourceIndex),
+		SourcesTried: int(b.SourcesTried),
+		Restarts:     int(b.Restarts),
+		Changes:      int(b.Changes),
+		Attempts:     int(b.Attempts),
+		Failures:     int(b.Failures),
+		HighWater:    b.HighWater,
+		NotBefore:    FromTimestamp(b.NotBefore),
 		Response: content.Response{
-			ActualURL: b.GetResponse().GetActualUrl(), StatusCode: int(b.GetResponse().GetStatusCode()),
-			Headers: decodeHeaders(b.GetResponse().GetHeaders()),
+			ActualURL:  b.GetResponse().GetActualUrl(),
+			StatusCode: int(b.GetResponse().GetStatusCode()),
+			Headers:    decodeHeaders(b.GetResponse().GetHeaders()),
 		},
-		Err:    DecodeError(b.Error),
-		SHA256: b.Sha256, CRC64: b.GetCrc64(), HasCRC64: b.Crc64 != nil,
-		Skipped: b.Skipped, CanceledBy: b.CanceledBy, CancelReason: b.CancelReason, OnWire: b.OnWire,
-		Acknowledged: FromTimestamp(b.Acknowledged), Purging: b.Purging, CancelWanted: b.CancelWanted,
-		History: decodeHistory(b.History), Fallbacks: decodeFallbacks(b.Fallbacks), Outages: int(b.Outages),
-		WaitReason: b.WaitReason, WaitUntil: FromTimestamp(b.WaitUntil),
-		Announced: b.Told, Resolves: int(b.Resolves), AttentionDeadline: FromTimestamp(b.AttentionDeadline),
-		Created: FromTimestamp(b.Created), Updated: FromTimestamp(b.Updated), Finished: FromTimestamp(b.Finished),
-		Queued: FromTimestamp(b.Queued), Started: FromTimestamp(b.Started),
+		Err:               DecodeError(b.Error),
+		SHA256:            b.Sha256,
+		CRC64:             b.GetCrc64(),
+		HasCRC64:          b.Crc64 != nil,
+		Skipped:           b.Skipped,
+		CanceledBy:        b.CanceledBy,
+		CancelReason:      b.CancelReason,
+		OnWire:            b.OnWire,
+		Acknowledged:      FromTimestamp(b.Acknowledged),
+		Purging:           b.Purging,
+		CancelWanted:      b.CancelWanted,
+		History:           decodeHistory(b.History),
+		Fallbacks:         decodeFallbacks(b.Fallbacks),
+		Outages:           int(b.Outages),
+		WaitReason:        b.WaitReason,
+		WaitUntil:         FromTimestamp(b.WaitUntil),
+		Announced:         b.Told,
+		Resolves:          int(b.Resolves),
+		AttentionDeadline: FromTimestamp(b.AttentionDeadline),
+		Created:           FromTimestamp(b.Created),
+		Updated:           FromTimestamp(b.Updated),
+		Finished:          FromTimestamp(b.Finished),
+		Queued:            FromTimestamp(b.Queued),
+		Started:           FromTimestamp(b.Started),
 	}
 	s.Spec.ID = b.Id
 	s.Suspicion = decodeSuspicion(b.Suspicion)
@@ -261,14 +290,18 @@ func decodeState(b *recordpb.Transfer, secret *recordpb.Secret) *transfer.State 
 
 func decodeSpec(b *recordpb.Spec, secret *recordpb.Secret) request.Spec {
 	s := request.Spec{
-		Direction: request.Direction(b.GetDirection()),
-		Mirrors:   place.OfAll(secret.GetMirrors()),
-		Body:      secret.GetBody(),
-		Method:    b.GetMethod(),
-		SHA256:    b.GetSha256(), WantSHA256: b.GetWantSha256(),
-		Size:     content.UnknownSize,
-		IfExists: request.IfExists(b.GetIfExists()), Priority: request.Priority(b.GetPriority()), Cost: request.CostPolicy(b.GetCost()),
-		RateLimit: b.GetRateLimit(), Retries: int(b.GetRetries()),
+		Direction:     request.Direction(b.GetDirection()),
+		Mirrors:       place.OfAll(secret.GetMirrors()),
+		Body:          secret.GetBody(),
+		Method:        b.GetMethod(),
+		SHA256:        b.GetSha256(),
+		WantSHA256:    b.GetWantSha256(),
+		Size:          content.UnknownSize,
+		IfExists:      request.IfExists(b.GetIfExists()),
+		Priority:      request.Priority(b.GetPriority()),
+		Cost:          request.CostPolicy(b.GetCost()),
+		RateLimit:     b.GetRateLimit(),
+		Retries:       int(b.GetRetries()),
 		Labels:        maps.Clone(b.GetLabels()),
 		Resolver:      request.Webhook{URL: secret.GetResolverUrl(), Secret: secret.GetResolverSecret()},
 		BodySource:    place.Of(place.FromLiteral(b.GetBodySource())),
@@ -324,13 +357,29 @@ func decodeGeneration(b *recordpb.Generation) transfer.Generation {
 		return transfer.Generation{}
 	}
 	g := transfer.Generation{
-		Number: int(b.Number), Source: int(b.Source),
-		Validator: content.Validator{ETag: b.Etag, LastModified: b.LastModified, Encoding: b.Encoding, Date: FromTimestamp(b.Date), Resource: b.Resource, Revision: b.Revision},
-		Plan:      parts.Plan{PartSize: b.PartSize, Growing: b.Growing},
-		Resumable: b.Resumable, Mixed: b.Mixed, Copied: b.Copied, ServerSide: b.ServerSide, Token: b.Token,
-		Upload: transfer.UploadRef{Name: b.GetUpload().GetName(), ID: b.GetUpload().GetId()},
-		Hashed: b.Hashed, HashedBytes: b.HashedBytes, ServerChecksum: decodeChecksum(b.ServerChecksum),
-		Stored: b.Stored, Warning: DecodeError(b.Warning), SpoolPin: decodePin(b.SpoolPin),
+		Number: int(b.Number),
+		Source: int(b.Source),
+		Validator: content.Validator{
+			ETag:         b.Etag,
+			LastModified: b.LastModified,
+			Encoding:     b.Encoding,
+			Date:         FromTimestamp(b.Date),
+			Resource:     b.Resource,
+			Revision:     b.Revision,
+		},
+		Plan:           parts.Plan{PartSize: b.PartSize, Growing: b.Growing},
+		Resumable:      b.Resumable,
+		Mixed:          b.Mixed,
+		Copied:         b.Copied,
+		ServerSide:     b.ServerSide,
+		Token:          b.Token,
+		Upload:         transfer.UploadRef{Name: b.GetUpload().GetName(), ID: b.GetUpload().GetId()},
+		Hashed:         b.Hashed,
+		HashedBytes:    b.HashedBytes,
+		ServerChecksum: decodeChecksum(b.ServerChecksum),
+		Stored:         b.Stored,
+		Warning:        DecodeError(b.Warning),
+		SpoolPin:       decodePin(b.SpoolPin),
 	}
 	if b.PartSize > 0 {
 		g.Plan.Size = fromSize(b.Size)
@@ -368,7 +417,12 @@ func DecodeError(e *recordpb.Error) *errcode.Error {
 		return nil
 	}
 	return &errcode.Error{
-		Code: errcode.Code(e.Code), Op: e.Op, Subject: e.Subject, Field: e.Field, Message: e.Message,
-		Status: int(e.Status), RetryAfter: time.Duration(e.RetryAfterMs) * time.Millisecond,
+		Code:       errcode.Code(e.Code),
+		Op:         e.Op,
+		Subject:    e.Subject,
+		Field:      e.Field,
+		Message:    e.Message,
+		Status:     int(e.Status),
+		RetryAfter: time.Duration(e.RetryAfterMs) * time.Millisecond,
 	}
 }

@@ -47,13 +47,30 @@ const syncPrefix = "sync:"
 func encodeSyncSpec(s *syncs.Spec) *recordpb.SyncSpec {
 	f := &s.Filter
 	b := &recordpb.SyncSpec{
-		Name: s.Name, Template: encodeSpec(nil, &s.Template), TemplateSecret: secretOfSpec(&s.Template),
-		Include: f.Include, Exclude: f.Exclude, Files: f.Files,
-		MinSize: f.MinSize, MaxSize: f.MaxSize, MinAgeNs: int64(f.MinAge), MaxAgeNs: int64(f.MaxAge),
-		Compare: string(s.Compare), IfExists: string(s.IfExists), Delete: string(s.Delete),
-		MaxDeleteFiles: s.MaxDelete.Files, MaxDeletePercent: s.MaxDelete.Percent, MaxDeleteOff: s.MaxDelete.Off,
-		BackupDir: s.BackupDir, Links: string(s.Links), Perms: s.Perms, DryRun: s.DryRun, Checksums: map[string]string{},
-		EveryNs: int64(s.Every), Cron: s.Cron, Notifications: encodeNotifications(s.Notifications),
+		Name:             s.Name,
+		Template:         encodeSpec(nil, &s.Template),
+		TemplateSecret:   secretOfSpec(&s.Template),
+		Include:          f.Include,
+		Exclude:          f.Exclude,
+		Files:            f.Files,
+		MinSize:          f.MinSize,
+		MaxSize:          f.MaxSize,
+		MinAgeNs:         int64(f.MinAge),
+		MaxAgeNs:         int64(f.MaxAge),
+		Compare:          string(s.Compare),
+		IfExists:         string(s.IfExists),
+		Delete:           string(s.Delete),
+		MaxDeleteFiles:   s.MaxDelete.Files,
+		MaxDeletePercent: s.MaxDelete.Percent,
+		MaxDeleteOff:     s.MaxDelete.Off,
+		BackupDir:        s.BackupDir,
+		Links:            string(s.Links),
+		Perms:            s.Perms,
+		DryRun:           s.DryRun,
+		Checksums:        map[string]string{},
+		EveryNs:          int64(s.Every),
+		Cron:             s.Cron,
+		Notifications:    encodeNotifications(s.Notifications),
 	}
 	for path, sum := range s.Checksums {
 		b.Checksums[path] = sum.String()
@@ -66,15 +83,27 @@ func encodeSyncSpec(s *syncs.Spec) *recordpb.SyncSpec {
 
 func decodeSyncSpec(b *recordpb.SyncSpec) *syncs.Spec {
 	s := &syncs.Spec{
-		Name: b.GetName(), Template: decodeSpec(b.GetTemplate(), b.GetTemplateSecret()),
+		Name:     b.GetName(),
+		Template: decodeSpec(b.GetTemplate(), b.GetTemplateSecret()),
 		Filter: syncs.Filter{
-			Include: b.GetInclude(), Exclude: b.GetExclude(), Files: b.GetFiles(),
-			MinSize: b.GetMinSize(), MaxSize: b.GetMaxSize(), MinAge: time.Duration(b.GetMinAgeNs()), MaxAge: time.Duration(b.GetMaxAgeNs()),
+			Include: b.GetInclude(),
+			Exclude: b.GetExclude(),
+			Files:   b.GetFiles(),
+			MinSize: b.GetMinSize(),
+			MaxSize: b.GetMaxSize(),
+			MinAge:  time.Duration(b.GetMinAgeNs()),
+			MaxAge:  time.Duration(b.GetMaxAgeNs()),
 		},
-		Compare: syncs.Comparison(b.GetCompare()), IfExists: request.IfExists(b.GetIfExists()), Delete: syncs.DeleteMode(b.GetDelete()),
-		MaxDelete: syncs.MaxDelete{Files: b.MaxDeleteFiles, Percent: b.MaxDeletePercent, Off: b.GetMaxDeleteOff()},
-		BackupDir: b.GetBackupDir(), Links: syncs.LinkMode(b.GetLinks()), Perms: b.GetPerms(), DryRun: b.GetDryRun(),
-		Every: time.Duration(b.GetEveryNs()), Cron: b.GetCron(),
+		Compare:       syncs.Comparison(b.GetCompare()),
+		IfExists:      request.IfExists(b.GetIfExists()),
+		Delete:        syncs.DeleteMode(b.GetDelete()),
+		MaxDelete:     syncs.MaxDelete{Files: b.MaxDeleteFiles, Percent: b.MaxDeletePercent, Off: b.GetMaxDeleteOff()},
+		BackupDir:     b.GetBackupDir(),
+		Links:         syncs.LinkMode(b.GetLinks()),
+		Perms:         b.GetPerms(),
+		DryRun:        b.GetDryRun(),
+		Every:         time.Duration(b.GetEveryNs()),
+		Cron:          b.GetCron(),
 		Notifications: decodeNotifications(b.GetNotifications()),
 	}
 	s.Template.ID = SyncWorkID(s.Name)
@@ -128,9 +157,16 @@ func DecodeSync(b *recordpb.Sync, sealer Sealer) (*syncs.State, error) {
 		return nil, err
 	}
 	s := &syncs.State{
-		Spec: *spec, Created: FromTimestamp(b.GetCreated()), Updated: FromTimestamp(b.GetUpdated()), Paused: b.GetPaused(),
-		Index: pages.TableOf(b.GetIndex()), LastSuccess: FromTimestamp(b.GetLastSuccess()), NextRun: FromTimestamp(b.GetNextRun()),
-		Dropped: b.GetDropped(), Node: b.GetNode(), Interrupted: b.GetInterrupted(),
+		Spec:        *spec,
+		Created:     FromTimestamp(b.GetCreated()),
+		Updated:     FromTimestamp(b.GetUpdated()),
+		Paused:      b.GetPaused(),
+		Index:       pages.TableOf(b.GetIndex()),
+		LastSuccess: FromTimestamp(b.GetLastSuccess()),
+		NextRun:     FromTimestamp(b.GetNextRun()),
+		Dropped:     b.GetDropped(),
+		Node:        b.GetNode(),
+		Interrupted: b.GetInterrupted(),
 	}
 	for _, r := range b.GetRuns() {
 		s.Runs = append(s.Runs, decodeRun(r))
@@ -195,34 +231,74 @@ func DecodeSourceChange(b *recordpb.SyncSourceChange) *syncs.SourceChange {
 
 func encodeRun(r *syncs.Run) *recordpb.SyncRun {
 	b := &recordpb.SyncRun{
-		Number: r.Number, DryRun: r.DryRun, Status: string(r.Status), Step: string(r.Step),
-		Started: Timestamp(r.Started), Finished: Timestamp(r.Finished),
-		Cursor: encodeCursor(&r.Cursor), Mounts: encodePaths(r.Mounts),
-		Planned: r.Planned, Counts: pages.CountsProto(r.Counts), InFlight: r.InFlight, GapCount: r.GapCount, IndexLost: r.IndexLost,
-		Reason: r.Reason, Error: EncodeError(r.Err), Table: pages.TableProto(r.Table), Task: r.TaskID,
+		Number:    r.Number,
+		DryRun:    r.DryRun,
+		Status:    string(r.Status),
+		Step:      string(r.Step),
+		Started:   Timestamp(r.Started),
+		Finished:  Timestamp(r.Finished),
+		Cursor:    encodeCursor(&r.Cursor),
+		Mounts:    encodePaths(r.Mounts),
+		Planned:   r.Planned,
+		Counts:    pages.CountsProto(r.Counts),
+		InFlight:  r.InFlight,
+		GapCount:  r.GapCount,
+		IndexLost: r.IndexLost,
+		Reason:    r.Reason,
+		Error:     EncodeError(r.Err),
+		Table:     pages.TableProto(r.Table),
+		Task:      r.TaskID,
 	}
 	if e := &r.Earlier; e.Number != 0 {
-		b.Earlier = &recordpb.SyncRun{Number: e.Number, Counts: pages.CountsProto(e.Counts), Table: pages.TableProto(e.Table)}
+		b.Earlier = &recordpb.SyncRun{
+			Number: e.Number,
+			Counts: pages.CountsProto(e.Counts),
+			Table:  pages.TableProto(e.Table),
+		}
 	}
 	for _, g := range r.Gaps {
-		b.Gaps = append(b.Gaps, &recordpb.SyncGap{Folder: []byte(g.Folder), AtDestination: g.AtDestination, Error: EncodeError(g.Err)})
+		b.Gaps = append(b.Gaps, &recordpb.SyncGap{
+			Folder:        []byte(g.Folder),
+			AtDestination: g.AtDestination,
+			Error:         EncodeError(g.Err),
+		})
 	}
 	return b
 }
 
 func decodeRun(b *recordpb.SyncRun) syncs.Run {
 	r := syncs.Run{
-		Number: b.GetNumber(), DryRun: b.GetDryRun(), Status: syncs.Status(b.GetStatus()), Step: syncs.Step(b.GetStep()),
-		Started: FromTimestamp(b.GetStarted()), Finished: FromTimestamp(b.GetFinished()),
-		Cursor: decodeCursor(b.GetCursor()), Mounts: decodePaths(b.GetMounts()),
-		Planned: b.GetPlanned(), Counts: pages.CountsOf(b.GetCounts()), InFlight: b.GetInFlight(), GapCount: b.GetGapCount(), IndexLost: b.GetIndexLost(),
-		Reason: b.GetReason(), Err: DecodeError(b.GetError()), Table: pages.TableOf(b.GetTable()), TaskID: b.GetTask(),
+		Number:    b.GetNumber(),
+		DryRun:    b.GetDryRun(),
+		Status:    syncs.Status(b.GetStatus()),
+		Step:      syncs.Step(b.GetStep()),
+		Started:   FromTimestamp(b.GetStarted()),
+		Finished:  FromTimestamp(b.GetFinished()),
+		Cursor:    decodeCursor(b.GetCursor()),
+		Mounts:    decodePaths(b.GetMounts()),
+		Planned:   b.GetPlanned(),
+		Counts:    pages.CountsOf(b.GetCounts()),
+		InFlight:  b.GetInFlight(),
+		GapCount:  b.GetGapCount(),
+		IndexLost: b.GetIndexLost(),
+		Reason:    b.GetReason(),
+		Err:       DecodeError(b.GetError()),
+		Table:     pages.TableOf(b.GetTable()),
+		TaskID:    b.GetTask(),
 	}
 	if e := b.GetEarlier(); e != nil {
-		r.Earlier = syncs.EarlierRun{Number: e.GetNumber(), Counts: pages.CountsOf(e.GetCounts()), Table: pages.TableOf(e.GetTable())}
+		r.Earlier = syncs.EarlierRun{
+			Number: e.GetNumber(),
+			Counts: pages.CountsOf(e.GetCounts()),
+			Table:  pages.TableOf(e.GetTable()),
+		}
 	}
 	for _, g := range b.GetGaps() {
-		r.Gaps = append(r.Gaps, syncs.Gap{Folder: string(g.GetFolder()), AtDestination: g.GetAtDestination(), Err: DecodeError(g.GetError())})
+		r.Gaps = append(r.Gaps, syncs.Gap{
+			Folder:        string(g.GetFolder()),
+			AtDestination: g.GetAtDestination(),
+			Err:           DecodeError(g.GetError()),
+		})
 	}
 	return r
 }

@@ -44,7 +44,12 @@ func EncodePublicTask(b *recordpb.Task, s *task.State) {
 	b.History = make([]*recordpb.TaskAttempt, len(s.History))
 	for i, a := range s.History {
 		b.History[i] = &recordpb.TaskAttempt{
-			Start: Timestamp(a.Start), End: Timestamp(a.End), Node: a.Node, Status: int32(a.Status), Output: a.Output, Error: EncodeError(a.Err),
+			Start:  Timestamp(a.Start),
+			End:    Timestamp(a.End),
+			Node:   a.Node,
+			Status: int32(a.Status),
+			Output: a.Output,
+			Error:  EncodeError(a.Err),
 		}
 		exit := int32(a.Exit)
 		if a.HasExit {
@@ -73,16 +78,30 @@ func DecodeTask(b *recordpb.Task, sealer Sealer) (task.State, error) {
 // DecodePublicTask is the inverse of EncodePublicTask.
 func DecodePublicTask(b *recordpb.Task) task.State {
 	s := task.State{
-		ID: b.GetId(), Spec: *openTaskSpec(b.GetKind(), b.GetTarget()), Phase: task.Phase(b.GetPhase()),
-		CompletionGroup: b.GetCompletionGroup(), Transfer: b.GetTransfer(),
-		Attempts: int(b.GetAttempts()), Planned: int(b.GetPlanned()),
-		NotBefore: FromTimestamp(b.GetNotBefore()), Created: FromTimestamp(b.GetCreated()), Updated: FromTimestamp(b.GetUpdated()), Finished: FromTimestamp(b.GetFinished()),
-		Err: DecodeError(b.GetError()), Submitted: slices.Clone(b.GetSubmitted()),
+		ID:              b.GetId(),
+		Spec:            *openTaskSpec(b.GetKind(), b.GetTarget()),
+		Phase:           task.Phase(b.GetPhase()),
+		CompletionGroup: b.GetCompletionGroup(),
+		Transfer:        b.GetTransfer(),
+		Attempts:        int(b.GetAttempts()),
+		Planned:         int(b.GetPlanned()),
+		NotBefore:       FromTimestamp(b.GetNotBefore()),
+		Created:         FromTimestamp(b.GetCreated()),
+		Updated:         FromTimestamp(b.GetUpdated()),
+		Finished:        FromTimestamp(b.GetFinished()),
+		Err:             DecodeError(b.GetError()),
+		Submitted:       slices.Clone(b.GetSubmitted()),
 	}
 	for _, a := range b.GetHistory() {
 		s.History = append(s.History, task.Attempt{
-			Start: FromTimestamp(a.GetStart()), End: FromTimestamp(a.GetEnd()), Node: a.GetNode(), Status: int(a.GetStatus()),
-			Exit: int(a.GetExitCode()), HasExit: a.ExitCode != nil, Output: a.GetOutput(), Err: DecodeError(a.GetError()),
+			Start:   FromTimestamp(a.GetStart()),
+			End:     FromTimestamp(a.GetEnd()),
+			Node:    a.GetNode(),
+			Status:  int(a.GetStatus()),
+			Exit:    int(a.GetExitCode()),
+			HasExit: a.ExitCode != nil,
+			Output:  a.GetOutput(),
+			Err:     DecodeError(a.GetError()),
 		})
 	}
 	return s

@@ -34,9 +34,14 @@ func secretOf(s *transfer.State) *recordpb.Secret {
 // secretOfSpec returns the part of a spec that may have credentials.
 func secretOfSpec(s *request.Spec) *recordpb.Secret {
 	out := &recordpb.Secret{
-		Source: place.Literal(s.Source.URL()), Mirrors: place.URLs(s.Mirrors), Headers: encodeHeaders(s.Server().Headers), Body: s.Body,
-		ResolverUrl: s.Resolver.URL, ResolverSecret: s.Resolver.Secret, Network: encodeNetwork(s.Server().Network),
-		ObjectHeaders: encodeHeaders(s.ObjectHeaders),
+		Source:         place.Literal(s.Source.URL()),
+		Mirrors:        place.URLs(s.Mirrors),
+		Headers:        encodeHeaders(s.Server().Headers),
+		Body:           s.Body,
+		ResolverUrl:    s.Resolver.URL,
+		ResolverSecret: s.Resolver.Secret,
+		Network:        encodeNetwork(s.Server().Network),
+		ObjectHeaders:  encodeHeaders(s.ObjectHeaders),
 	}
 	if s.Direction == request.Upload {
 		out.Destination = s.Destination.URL()
@@ -55,19 +60,39 @@ func encodeNetwork(n place.Network) *recordpb.Network {
 		return nil
 	}
 	return &recordpb.Network{
-		Proxy: n.Proxy, HttpProxy: n.HTTPProxy, HttpsProxy: n.HTTPSProxy, NoProxy: n.NoProxy,
-		Authorities: n.Authorities, Certificate: n.Certificate, Key: n.Key, InsecureTls: n.InsecureTLS,
-		FirstByteTimeoutMs: n.FirstByteTimeout.Milliseconds(), HostKey: n.HostKey, SshConfig: n.SSHConfig,
-		FtpProxy: n.FTPProxy, SftpProxy: n.SFTPProxy, ProxyInsecure: n.ProxyInsecure,
+		Proxy:              n.Proxy,
+		HttpProxy:          n.HTTPProxy,
+		HttpsProxy:         n.HTTPSProxy,
+		NoProxy:            n.NoProxy,
+		Authorities:        n.Authorities,
+		Certificate:        n.Certificate,
+		Key:                n.Key,
+		InsecureTls:        n.InsecureTLS,
+		FirstByteTimeoutMs: n.FirstByteTimeout.Milliseconds(),
+		HostKey:            n.HostKey,
+		SshConfig:          n.SSHConfig,
+		FtpProxy:           n.FTPProxy,
+		SftpProxy:          n.SFTPProxy,
+		ProxyInsecure:      n.ProxyInsecure,
 	}
 }
 
 func decodeNetwork(n *recordpb.Network) place.Network {
 	return place.Network{
-		Proxy: n.GetProxy(), HTTPProxy: n.GetHttpProxy(), HTTPSProxy: n.GetHttpsProxy(), NoProxy: n.GetNoProxy(),
-		Authorities: n.GetAuthorities(), Certificate: n.GetCertificate(), Key: n.GetKey(), InsecureTLS: n.GetInsecureTls(),
-		FirstByteTimeout: time.Duration(n.GetFirstByteTimeoutMs()) * time.Millisecond, HostKey: n.GetHostKey(), SSHConfig: n.GetSshConfig(),
-		FTPProxy: n.GetFtpProxy(), SFTPProxy: n.GetSftpProxy(), ProxyInsecure: n.GetProxyInsecure(),
+		Proxy:            n.GetProxy(),
+		HTTPProxy:        n.GetHttpProxy(),
+		HTTPSProxy:       n.GetHttpsProxy(),
+		NoProxy:          n.GetNoProxy(),
+		Authorities:      n.GetAuthorities(),
+		Certificate:      n.GetCertificate(),
+		Key:              n.GetKey(),
+		InsecureTLS:      n.GetInsecureTls(),
+		FirstByteTimeout: time.Duration(n.GetFirstByteTimeoutMs()) * time.Millisecond,
+		HostKey:          n.GetHostKey(),
+		SSHConfig:        n.GetSshConfig(),
+		FTPProxy:         n.GetFtpProxy(),
+		SFTPProxy:        n.GetSftpProxy(),
+		ProxyInsecure:    n.GetProxyInsecure(),
 	}
 }
 
@@ -92,17 +117,31 @@ func isZero(s outgoing.Session) bool {
 
 func encodeOutgoing(o *request.Outgoing) *recordpb.Outgoing {
 	out := &recordpb.Outgoing{
-		Protocol: string(o.Protocol), SourcePin: encodePin(o.SourcePin), Spooled: o.Spooled,
-		FormSubtype: o.Form.Subtype, FormBoundary: o.Form.Boundary,
-		IdempotencyKey: o.IdempotencyKey, RepeatUnsafe: o.RepeatUnsafe, DigestHeaders: o.DigestHeaders, Expect: o.Expect,
-		PartUrls: o.Presigned.PartURLs, CompleteUrl: o.Presigned.CompleteURL,
-		AbortUrl: o.Presigned.AbortURL, ObjectUrl: o.Presigned.ObjectURL, Name: o.Name, AllowedHosts: o.AllowedHosts,
-		InPlace: o.InPlace,
+		Protocol:       string(o.Protocol),
+		SourcePin:      encodePin(o.SourcePin),
+		Spooled:        o.Spooled,
+		FormSubtype:    o.Form.Subtype,
+		FormBoundary:   o.Form.Boundary,
+		IdempotencyKey: o.IdempotencyKey,
+		RepeatUnsafe:   o.RepeatUnsafe,
+		DigestHeaders:  o.DigestHeaders,
+		Expect:         o.Expect,
+		PartUrls:       o.Presigned.PartURLs,
+		CompleteUrl:    o.Presigned.CompleteURL,
+		AbortUrl:       o.Presigned.AbortURL,
+		ObjectUrl:      o.Presigned.ObjectURL,
+		Name:           o.Name,
+		AllowedHosts:   o.AllowedHosts,
+		InPlace:        o.InPlace,
 	}
 	for _, p := range o.Form.Parts {
 		out.FormParts = append(out.FormParts, &recordpb.FormPart{
-			Name: p.Name, FileName: p.FileName, Headers: encodeHeaders(p.Headers), Text: p.Text,
-			Source: place.Literal(p.Source.URL()), Pin: encodePin(p.Pin),
+			Name:     p.Name,
+			FileName: p.FileName,
+			Headers:  encodeHeaders(p.Headers),
+			Text:     p.Text,
+			Source:   place.Literal(p.Source.URL()),
+			Pin:      encodePin(p.Pin),
 		})
 	}
 	return out
@@ -110,18 +149,32 @@ func encodeOutgoing(o *request.Outgoing) *recordpb.Outgoing {
 
 func decodeOutgoing(b *recordpb.Outgoing) request.Outgoing {
 	out := request.Outgoing{
-		Protocol: outgoing.Protocol(b.GetProtocol()), SourcePin: decodePin(b.GetSourcePin()), Spooled: b.GetSpooled(), Name: b.GetName(),
+		Protocol:       outgoing.Protocol(b.GetProtocol()),
+		SourcePin:      decodePin(b.GetSourcePin()),
+		Spooled:        b.GetSpooled(),
+		Name:           b.GetName(),
 		Form:           request.Form{Subtype: b.GetFormSubtype(), Boundary: b.GetFormBoundary()},
-		IdempotencyKey: b.GetIdempotencyKey(), RepeatUnsafe: b.GetRepeatUnsafe(), DigestHeaders: b.GetDigestHeaders(), Expect: b.GetExpect(),
-		AllowedHosts: slices.Clone(b.GetAllowedHosts()), InPlace: b.GetInPlace(),
+		IdempotencyKey: b.GetIdempotencyKey(),
+		RepeatUnsafe:   b.GetRepeatUnsafe(),
+		DigestHeaders:  b.GetDigestHeaders(),
+		Expect:         b.GetExpect(),
+		AllowedHosts:   slices.Clone(b.GetAllowedHosts()),
+		InPlace:        b.GetInPlace(),
 		Presigned: request.Presigned{
-			PartURLs: slices.Clone(b.GetPartUrls()), CompleteURL: b.GetCompleteUrl(), AbortURL: b.GetAbortUrl(), ObjectURL: b.GetObjectUrl(),
+			PartURLs:    slices.Clone(b.GetPartUrls()),
+			CompleteURL: b.GetCompleteUrl(),
+			AbortURL:    b.GetAbortUrl(),
+			ObjectURL:   b.GetObjectUrl(),
 		},
 	}
 	for _, p := range b.GetFormParts() {
 		out.Form.Parts = append(out.Form.Parts, request.FormPart{
-			Name: p.Name, FileName: p.FileName, Headers: decodeHeaders(p.Headers), Text: p.Text,
-			Source: place.Of(place.FromLiteral(p.Source)), Pin: decodePin(p.Pin),
+			Name:     p.Name,
+			FileName: p.FileName,
+			Headers:  decodeHeaders(p.Headers),
+			Text:     p.Text,
+			Source:   place.Of(place.FromLiteral(p.Source)),
+			Pin:      decodePin(p.Pin),
 		})
 	}
 	return out
@@ -129,13 +182,28 @@ func decodeOutgoing(b *recordpb.Outgoing) request.Outgoing {
 
 func encodeSession(s *outgoing.Session) *recordpb.Session {
 	out := &recordpb.Session{
-		Protocol: string(s.Protocol), Reason: s.Reason, Url: s.URL, Offset: s.Offset, Crc64: s.CRC64,
-		PartSize: s.PartSize, Concatenate: s.Concatenate, MinAppend: s.MinAppend, MaxAppend: s.MaxAppend,
-		Checksum: s.Checksum, Expires: Timestamp(s.Expires), Sent: s.Sent, Synced: s.Synced, Exposed: s.Exposed,
+		Protocol:    string(s.Protocol),
+		Reason:      s.Reason,
+		Url:         s.URL,
+		Offset:      s.Offset,
+		Crc64:       s.CRC64,
+		PartSize:    s.PartSize,
+		Concatenate: s.Concatenate,
+		MinAppend:   s.MinAppend,
+		MaxAppend:   s.MaxAppend,
+		Checksum:    s.Checksum,
+		Expires:     Timestamp(s.Expires),
+		Sent:        s.Sent,
+		Synced:      s.Synced,
+		Exposed:     s.Exposed,
 	}
 	for _, p := range s.Parts {
 		out.Parts = append(out.Parts, &recordpb.SessionPart{
-			Number: int32(p.Number), Offset: p.Offset, Size: p.Size, Ref: p.Ref, Crc64: p.CRC64,
+			Number: int32(p.Number),
+			Offset: p.Offset,
+			Size:   p.Size,
+			Ref:    p.Ref,
+			Crc64:  p.CRC64,
 		})
 	}
 	return out
@@ -143,13 +211,28 @@ func encodeSession(s *outgoing.Session) *recordpb.Session {
 
 func decodeSession(b *recordpb.Session) outgoing.Session {
 	out := outgoing.Session{
-		Protocol: outgoing.Protocol(b.GetProtocol()), Reason: b.GetReason(), URL: b.GetUrl(), Offset: b.GetOffset(), CRC64: b.GetCrc64(),
-		PartSize: b.GetPartSize(), Concatenate: b.GetConcatenate(), MinAppend: b.GetMinAppend(), MaxAppend: b.GetMaxAppend(),
-		Checksum: b.GetChecksum(), Expires: FromTimestamp(b.GetExpires()), Sent: b.GetSent(), Synced: b.GetSynced(), Exposed: b.GetExposed(),
+		Protocol:    outgoing.Protocol(b.GetProtocol()),
+		Reason:      b.GetReason(),
+		URL:         b.GetUrl(),
+		Offset:      b.GetOffset(),
+		CRC64:       b.GetCrc64(),
+		PartSize:    b.GetPartSize(),
+		Concatenate: b.GetConcatenate(),
+		MinAppend:   b.GetMinAppend(),
+		MaxAppend:   b.GetMaxAppend(),
+		Checksum:    b.GetChecksum(),
+		Expires:     FromTimestamp(b.GetExpires()),
+		Sent:        b.GetSent(),
+		Synced:      b.GetSynced(),
+		Exposed:     b.GetExposed(),
 	}
 	for _, p := range b.GetParts() {
 		out.Parts = append(out.Parts, outgoing.SessionPart{
-			Number: int(p.Number), Offset: p.Offset, Size: p.Size, Ref: p.Ref, CRC64: p.Crc64,
+			Number: int(p.Number),
+			Offset: p.Offset,
+			Size:   p.Size,
+			Ref:    p.Ref,
+			CRC64:  p.Crc64,
 		})
 	}
 	return out

@@ -151,7 +151,12 @@ func encodeWarm(m *recordpb.WarmState, s *warm.State) {
 	for i := range s.Items {
 		item := &s.Items[i]
 		out := &recordpb.WarmItem{
-			Url: item.URL, Name: item.Name, Checksum: item.Checksum, Outcome: string(item.Outcome), Error: EncodeError(item.Err), Transfer: item.Transfer,
+			Url:      item.URL,
+			Name:     item.Name,
+			Checksum: item.Checksum,
+			Outcome:  string(item.Outcome),
+			Error:    EncodeError(item.Err),
+			Transfer: item.Transfer,
 		}
 		for _, v := range item.Versions {
 			out.Versions = append(out.Versions, encodeWarmVersion(&v))
@@ -163,14 +168,27 @@ func encodeWarm(m *recordpb.WarmState, s *warm.State) {
 func decodeWarm(m *recordpb.WarmState) warm.State {
 	s := warm.State{
 		Spec: warm.Spec{
-			Download: decodeSpec(m.GetDownload(), m.GetDownloadSecret()), List: m.GetList(), Group: DecodePublicCompletion(m.GetGroup()).Spec,
-			Every: time.Duration(m.GetEveryMs()) * time.Millisecond, Cron: m.GetCron(),
-			MaxItems: int(m.GetMaxItems()), MaxBytes: m.GetMaxBytes(), Keep: int(m.GetKeep()),
+			Download: decodeSpec(m.GetDownload(), m.GetDownloadSecret()),
+			List:     m.GetList(),
+			Group:    DecodePublicCompletion(m.GetGroup()).Spec,
+			Every:    time.Duration(m.GetEveryMs()) * time.Millisecond,
+			Cron:     m.GetCron(),
+			MaxItems: int(m.GetMaxItems()),
+			MaxBytes: m.GetMaxBytes(),
+			Keep:     int(m.GetKeep()),
 		},
-		Run: m.GetRun(), Running: m.GetRunning(), Fetching: m.GetFetching(), Omitted: int(m.GetLeftOut()), Err: DecodeError(m.GetError()),
-		Created: FromTimestamp(m.GetCreated()), Started: FromTimestamp(m.GetStarted()), Ended: FromTimestamp(m.GetEnded()),
-		Succeeded: FromTimestamp(m.GetSucceeded()), Next: FromTimestamp(m.GetNext()), ListWarnings: m.GetListWarnings(),
-		Obsolete: slices.Clone(m.GetObsolete()),
+		Run:          m.GetRun(),
+		Running:      m.GetRunning(),
+		Fetching:     m.GetFetching(),
+		Omitted:      int(m.GetLeftOut()),
+		Err:          DecodeError(m.GetError()),
+		Created:      FromTimestamp(m.GetCreated()),
+		Started:      FromTimestamp(m.GetStarted()),
+		Ended:        FromTimestamp(m.GetEnded()),
+		Succeeded:    FromTimestamp(m.GetSucceeded()),
+		Next:         FromTimestamp(m.GetNext()),
+		ListWarnings: m.GetListWarnings(),
+		Obsolete:     slices.Clone(m.GetObsolete()),
 	}
 	s.Spec.Group.Task = nil
 	if m.GetTask() != nil {
@@ -179,7 +197,9 @@ func decodeWarm(m *recordpb.WarmState) warm.State {
 	for _, in := range m.GetItems() {
 		item := warm.Item{
 			ListEntry: warm.ListEntry{URL: in.GetUrl(), Name: in.GetName(), Checksum: in.GetChecksum()},
-			Outcome:   warm.Outcome(in.GetOutcome()), Err: DecodeError(in.GetError()), Transfer: in.GetTransfer(),
+			Outcome:   warm.Outcome(in.GetOutcome()),
+			Err:       DecodeError(in.GetError()),
+			Transfer:  in.GetTransfer(),
 		}
 		for _, v := range in.GetVersions() {
 			item.Versions = append(item.Versions, decodeWarmVersion(v))
@@ -191,9 +211,18 @@ func decodeWarm(m *recordpb.WarmState) warm.State {
 
 func encodeWarmVersion(v *warm.Version) *recordpb.WarmVersion {
 	m := &recordpb.WarmVersion{
-		Destination: place.Literal(v.Destination), Size: v.Size, Checksum: v.Checksum, Stored: v.Stored, Time: Timestamp(v.Time),
-		Etag: v.Validator.ETag, LastModified: v.Validator.LastModified, Date: Timestamp(v.Validator.Date),
-		Encoding: v.Validator.Encoding, Resource: v.Validator.Resource, Requested: v.Requested, Warning: EncodeError(v.Warning),
+		Destination:  place.Literal(v.Destination),
+		Size:         v.Size,
+		Checksum:     v.Checksum,
+		Stored:       v.Stored,
+		Time:         Timestamp(v.Time),
+		Etag:         v.Validator.ETag,
+		LastModified: v.Validator.LastModified,
+		Date:         Timestamp(v.Validator.Date),
+		Encoding:     v.Validator.Encoding,
+		Resource:     v.Validator.Resource,
+		Requested:    v.Requested,
+		Warning:      EncodeError(v.Warning),
 	}
 	if v.HasCRC64 {
 		m.Crc64 = new(v.CRC64)
@@ -203,11 +232,22 @@ func encodeWarmVersion(v *warm.Version) *recordpb.WarmVersion {
 
 func decodeWarmVersion(m *recordpb.WarmVersion) warm.Version {
 	return warm.Version{
-		Destination: place.FromLiteral(m.GetDestination()), Size: m.GetSize(), Checksum: m.GetChecksum(), Stored: m.GetStored(), Time: FromTimestamp(m.GetTime()),
+		Destination: place.FromLiteral(m.GetDestination()),
+		Size:        m.GetSize(),
+		Checksum:    m.GetChecksum(),
+		Stored:      m.GetStored(),
+		Time:        FromTimestamp(m.GetTime()),
 		Validator: content.Validator{
-			ETag: m.GetEtag(), LastModified: m.GetLastModified(), Date: FromTimestamp(m.GetDate()), Encoding: m.GetEncoding(), Resource: m.GetResource(),
+			ETag:         m.GetEtag(),
+			LastModified: m.GetLastModified(),
+			Date:         FromTimestamp(m.GetDate()),
+			Encoding:     m.GetEncoding(),
+			Resource:     m.GetResource(),
 		},
-		CRC64: m.GetCrc64(), HasCRC64: m.Crc64 != nil, Requested: m.GetRequested(), Warning: DecodeError(m.GetWarning()),
+		CRC64:     m.GetCrc64(),
+		HasCRC64:  m.Crc64 != nil,
+		Requested: m.GetRequested(),
+		Warning:   DecodeError(m.GetWarning()),
 	}
 }
 

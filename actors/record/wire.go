@@ -91,11 +91,19 @@ func EncodeCommand(id, etag string, ev transfer.Event, sealer Sealer) (*clusterp
 
 func wireUpdate(id string, ev *transfer.Update, sealer Sealer) (*clusterpb.Update, error) {
 	u := &clusterpb.Update{
-		HasSource: ev.Source != nil, HasHeaders: ev.Headers != nil,
-		SetHeaders: len(ev.SetHeaders) > 0, AppendHeaders: len(ev.AppendHeaders) > 0, RemoveHeaders: ev.RemoveHeaders,
-		HasNetwork: ev.Network != nil,
-		Priority:   (*string)(ev.Priority), Cost: (*string)(ev.Cost), RateLimit: ev.RateLimit, RateSchedule: ev.RateSchedule,
-		Group: ev.Group, CompletionGroup: ev.CompletionGroup, WhileAttached: ev.WhileAttached,
+		HasSource:       ev.Source != nil,
+		HasHeaders:      ev.Headers != nil,
+		SetHeaders:      len(ev.SetHeaders) > 0,
+		AppendHeaders:   len(ev.AppendHeaders) > 0,
+		RemoveHeaders:   ev.RemoveHeaders,
+		HasNetwork:      ev.Network != nil,
+		Priority:        (*string)(ev.Priority),
+		Cost:            (*string)(ev.Cost),
+		RateLimit:       ev.RateLimit,
+		RateSchedule:    ev.RateSchedule,
+		Group:           ev.Group,
+		CompletionGroup: ev.CompletionGroup,
+		WhileAttached:   ev.WhileAttached,
 	}
 	if ev.Start != nil {
 		u.StartTime = timestamppb.New(*ev.Start)
@@ -147,9 +155,14 @@ func updateEvent(id string, u *clusterpb.Update, sealer Sealer) (transfer.Event,
 		return nil, err
 	}
 	ev := transfer.Update{
-		Priority: (*request.Priority)(u.Priority), Cost: (*request.CostPolicy)(u.Cost), RateLimit: u.RateLimit, RateSchedule: u.GetRateSchedule(),
-		Group: u.Group, CompletionGroup: u.CompletionGroup, WhileAttached: u.WhileAttached,
-		RemoveHeaders: u.GetRemoveHeaders(),
+		Priority:        (*request.Priority)(u.Priority),
+		Cost:            (*request.CostPolicy)(u.Cost),
+		RateLimit:       u.RateLimit,
+		RateSchedule:    u.GetRateSchedule(),
+		Group:           u.Group,
+		CompletionGroup: u.CompletionGroup,
+		WhileAttached:   u.WhileAttached,
+		RemoveHeaders:   u.GetRemoveHeaders(),
 	}
 	if u.GetStartTime() != nil {
 		start := u.GetStartTime().AsTime()
@@ -187,8 +200,14 @@ func EncodeSnapshot(s *Snapshot, sealer Sealer, answer bool) *clusterpb.Snapshot
 	state.Gen.Ledger = parts.Ledger{}
 	state.Gen.Hashed = nil
 	out := &clusterpb.Snapshot{
-		Transfer: &recordpb.Transfer{}, Source: place.Literal(shownURL(state.Spec.Source.URL())),
-		Node: s.Node, Epoch: s.Epoch, Sequence: s.Sequence, Etag: s.ETag, InFlight: s.InFlight, OnWire: s.OnWire,
+		Transfer: &recordpb.Transfer{},
+		Source:   place.Literal(shownURL(state.Spec.Source.URL())),
+		Node:     s.Node,
+		Epoch:    s.Epoch,
+		Sequence: s.Sequence,
+		Etag:     s.ETag,
+		InFlight: s.InFlight,
+		OnWire:   s.OnWire,
 	}
 	if url := state.Spec.Resolver.URL; url != "" {
 		out.Resolver = place.RedactWebhook(url)
@@ -219,8 +238,13 @@ func DecodeSnapshot(w *clusterpb.Snapshot, sealer Sealer) *Snapshot {
 	secret.Mirrors = w.GetMirrors()
 	secret.ResolverUrl = w.GetResolver()
 	out := &Snapshot{
-		State: *decodeState(w.GetTransfer(), secret),
-		Node:  w.GetNode(), Epoch: w.GetEpoch(), Sequence: w.GetSequence(), ETag: w.GetEtag(), InFlight: w.GetInFlight(), OnWire: w.GetOnWire(),
+		State:    *decodeState(w.GetTransfer(), secret),
+		Node:     w.GetNode(),
+		Epoch:    w.GetEpoch(),
+		Sequence: w.GetSequence(),
+		ETag:     w.GetEtag(),
+		InFlight: w.GetInFlight(),
+		OnWire:   w.GetOnWire(),
 	}
 	for i, r := range w.GetRanges() {
 		out.State.Gen.Ledger.Add(parts.Part{Number: i + 1, Offset: r.GetOffset(), Size: r.GetLength()})

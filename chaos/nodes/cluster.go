@@ -105,8 +105,13 @@ func (c *Cluster) Add() (*Node, error) {
 	number := len(c.nodes) + 1
 	name := fmt.Sprintf("n%d", number)
 	n := &Node{
-		Name: name, Number: number, folder: c.opts.Folder, driver: c.opts.Driver, binary: c.opts.Binary,
-		rec: c.opts.Recorder, Log: filepath.Join(c.opts.Folder, name+".log"),
+		Name:   name,
+		Number: number,
+		folder: c.opts.Folder,
+		driver: c.opts.Driver,
+		binary: c.opts.Binary,
+		rec:    c.opts.Recorder,
+		Log:    filepath.Join(c.opts.Folder, name+".log"),
 	}
 	var err error
 	if n.API, n.Remote, n.Gossip, err = c.opts.Driver.Addresses(number); err != nil {

@@ -127,7 +127,11 @@ func (n *Node) recordEnd(proc Running, life int) {
 	n.mu.Lock()
 	wanted := n.proc != proc || n.wanted || n.excused
 	n.mu.Unlock()
-	n.rec.Add(history.Event{Node: n.Name, Life: life, Process: &history.Process{Step: history.StepEnd, Code: code, Wanted: wanted}})
+	n.rec.Add(history.Event{
+		Node:    n.Name,
+		Life:    life,
+		Process: &history.Process{Step: history.StepEnd, Code: code, Wanted: wanted},
+	})
 }
 
 // Binary returns the program that the node runs from its next start on.

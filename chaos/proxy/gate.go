@@ -36,8 +36,11 @@ type gate struct {
 // newGate opens an address on a host.
 func newGate(host string, serve http.HandlerFunc) (*gate, error) {
 	g := &gate{
-		how: Open, conns: map[*conn]bool{}, incoming: make(chan net.Conn), closed: make(chan struct{}),
-		server: &http.Server{Handler: serve, ReadHeaderTimeout: headerPatience, ErrorLog: log.New(io.Discard, "", 0)},
+		how:      Open,
+		conns:    map[*conn]bool{},
+		incoming: make(chan net.Conn),
+		closed:   make(chan struct{}),
+		server:   &http.Server{Handler: serve, ReadHeaderTimeout: headerPatience, ErrorLog: log.New(io.Discard, "", 0)},
 	}
 	g.addr = net.JoinHostPort(host, strconv.Itoa(webtest.FreePorts(1)))
 	var err error

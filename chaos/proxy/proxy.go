@@ -75,12 +75,14 @@ func New(opts Options) (*Proxy, error) {
 		opts.Record = func(history.Event) {}
 	}
 	p := &Proxy{
-		opts: opts, server: server,
+		opts:   opts,
+		server: server,
 		// Allow as many connections as the nodes have, because waiting for a connection would be an
 		// unintended fault.
 		transport: &http.Transport{DisableCompression: true, MaxIdleConnsPerHost: 256},
 		dice:      rand.New(rand.NewPCG(opts.Seed, 0)),
-		gates:     map[string]*gate{}, kept: map[string][]copied{},
+		gates:     map[string]*gate{},
+		kept:      map[string][]copied{},
 	}
 	p.ctx, p.cancel = context.WithCancel(context.Background())
 	return p, nil

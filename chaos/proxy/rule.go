@@ -100,7 +100,10 @@ func (l *live) strikes(c *call, chance float64) bool {
 
 // codes has S3's error code for each status, for refusals without a Code.
 var codes = map[int]string{
-	409: "ConditionalRequestConflict", 412: "PreconditionFailed", 429: "TooManyRequests", 503: "SlowDown",
+	409: "ConditionalRequestConflict",
+	412: "PreconditionFailed",
+	429: "TooManyRequests",
+	503: "SlowDown",
 }
 
 // refusal returns the status and the code with which a rule responds.

@@ -175,7 +175,11 @@ func (p *Proxy) ask(r *http.Request, body io.Reader) (answer, error) {
 	u.Scheme = p.server.Scheme
 	u.Host = p.server.Host
 	out := (&http.Request{
-		Method: r.Method, URL: &u, Host: r.Host, Header: r.Header.Clone(), ContentLength: r.ContentLength,
+		Method:        r.Method,
+		URL:           &u,
+		Host:          r.Host,
+		Header:        r.Header.Clone(),
+		ContentLength: r.ContentLength,
 	}).WithContext(ctx)
 	out.Header.Del("Connection")
 	if _, named := out.Header["User-Agent"]; !named {

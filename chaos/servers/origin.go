@@ -73,7 +73,10 @@ func StartOrigin(host string, rate int64, rec *history.Recorder) (*Origin, error
 		return nil, fmt.Errorf("start an origin: %w", err)
 	}
 	o := &Origin{
-		rec: rec, rate: rate, addr: l.Addr().String(), contents: map[string]*served{},
+		rec:      rec,
+		rate:     rate,
+		addr:     l.Addr().String(),
+		contents: map[string]*served{},
 	}
 	o.Server = &http.Server{Handler: o, ReadHeaderTimeout: time.Minute, ErrorLog: log.New(io.Discard, "", 0)}
 	go func() { _ = o.Server.Serve(l) }() // ends with Close, and says no more than that

@@ -129,7 +129,12 @@ func (r *Receiver) take(req *http.Request, body []byte) *history.Delivery {
 	group := strings.TrimPrefix(req.URL.Path, "/")
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	d := &history.Delivery{Group: group, Webhook: req.Header.Get("webhook-id"), Reply: string(Taken), Members: map[string]string{}}
+	d := &history.Delivery{
+		Group:   group,
+		Webhook: req.Header.Get("webhook-id"),
+		Reply:   string(Taken),
+		Members: map[string]string{},
+	}
 	h := r.hooks[group]
 	if h == nil {
 		d.Reply = string(Refused)

@@ -27,8 +27,14 @@ func newPair(n *Network, from, to string) (near, far *conn) {
 	back := &stream{network: n, from: hostOf(to), to: hostOf(from), changed: make(chan struct{})}
 	end := func(local, peer string, in, out *stream) *conn {
 		return &conn{
-			network: n, host: hostOf(local), in: in, out: out, closed: make(chan struct{}),
-			local: address{"tcp", local}, peer: address{"tcp", peer}, deadline: newDeadline(),
+			network:  n,
+			host:     hostOf(local),
+			in:       in,
+			out:      out,
+			closed:   make(chan struct{}),
+			local:    address{"tcp", local},
+			peer:     address{"tcp", peer},
+			deadline: newDeadline(),
 		}
 	}
 	return end(from, to, back, there), end(to, from, there, back)

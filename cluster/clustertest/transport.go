@@ -32,7 +32,9 @@ func (n *Network) Transport(addr string) (*Transport, error) {
 		return nil, fmt.Errorf("listen %s: %w", addr, err)
 	}
 	t := &Transport{
-		network: n, addr: parsed, dial: n.Dialer(parsed.Addr().String()),
+		network: n,
+		addr:    parsed,
+		dial:    n.Dialer(parsed.Addr().String()),
 		packets: make(chan *memberlist.Packet, backlog),
 	}
 	if t.port, err = n.open(addr, t.receive); err != nil {

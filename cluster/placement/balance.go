@@ -75,19 +75,28 @@ var measures = [measureCount]measure{
 		weight: func(w Work) int64 { return when(w.lasts(minLeft), w.Remaining) },
 		side: func(l Load, limited bool) side {
 			return side{
-				surplus: when(limited, l.Remaining), shortfall: when(limited, unbounded),
-				atLeast: l.Remaining, atMost: l.Remaining, capacity: max(1, l.Rate), needsSlots: true,
+				surplus:    when(limited, l.Remaining),
+				shortfall:  when(limited, unbounded),
+				atLeast:    l.Remaining,
+				atMost:     l.Remaining,
+				capacity:   max(1, l.Rate),
+				needsSlots: true,
 			}
 		},
-		minGain: 0.2, relativeGain: 0.02,
+		minGain:      0.2,
+		relativeGain: 0.02,
 	},
 	// One node runs more long jobs than another node that has no rate limit.
 	{
 		weight: func(w Work) int64 { return when(w.Waiting == 0 && w.lasts(minLeftToSpread), int64(w.Running)) },
 		side: func(l Load, _ bool) side {
 			return side{
-				surplus: int64(l.Steady), shortfall: when(l.Rate == 0, unbounded),
-				atLeast: int64(l.Steady), atMost: int64(l.Running + l.Waiting), capacity: 1, needsSlots: true,
+				surplus:    int64(l.Steady),
+				shortfall:  when(l.Rate == 0, unbounded),
+				atLeast:    int64(l.Steady),
+				atMost:     int64(l.Running + l.Waiting),
+				capacity:   1,
+				needsSlots: true,
 			}
 		},
 		relativeGain: 0.19,
@@ -111,8 +120,12 @@ func when(condition bool, n int64) int64 {
 func queueSide(l Load, length, turnover int) side {
 	stuck := int64(length - turnover)
 	return side{
-		surplus: when(l.Free() == 0, stuck), shortfall: int64(-length),
-		atLeast: stuck, atMost: int64(length), capacity: 1, refill: int64(refill * turnover),
+		surplus:   when(l.Free() == 0, stuck),
+		shortfall: int64(-length),
+		atLeast:   stuck,
+		atMost:    int64(length),
+		capacity:  1,
+		refill:    int64(refill * turnover),
 	}
 }
 

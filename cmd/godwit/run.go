@@ -14,7 +14,14 @@ import (
 // run is the whole program: it returns the exit code.
 func run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 	cli.SilenceLibraries()
-	a := &cli.App{Stdin: stdin, Stdout: stdout, Stderr: stderr, Lookup: os.LookupEnv, Args: args, Version: thisBuild().Version}
+	a := &cli.App{
+		Stdin:   stdin,
+		Stdout:  stdout,
+		Stderr:  stderr,
+		Lookup:  os.LookupEnv,
+		Args:    args,
+		Version: thisBuild().Version,
+	}
 	ctx, stop := untilSignal(ctx)
 	defer stop()
 	root := newRoot(a)

@@ -30,7 +30,11 @@ func (b build) String() string { return fmt.Sprintf("godwit %s, %s, %s", b.Versi
 // thisBuild returns the build information that the Go tool recorded: the tag or commit of the
 // repository, or of this module if it is a dependency of another module.
 func thisBuild() build {
-	b := build{Version: cmp.Or(version, "unknown"), Go: runtime.Version(), Platform: runtime.GOOS + "/" + runtime.GOARCH}
+	b := build{
+		Version:  cmp.Or(version, "unknown"),
+		Go:       runtime.Version(),
+		Platform: runtime.GOOS + "/" + runtime.GOARCH,
+	}
 	info, ok := debug.ReadBuildInfo()
 	if !ok {
 		return b

@@ -164,7 +164,13 @@ func (b *builder) flatten(fields []field, path string, value any, objects *int) 
 			}
 		default:
 			text := strings.TrimFunc(fmt.Sprint(v), isBlank)
-			fields = append(fields, field{fieldName: b.nameOf(path), label: path, value: text, member: true, object: object})
+			fields = append(fields, field{
+				fieldName: b.nameOf(path),
+				label:     path,
+				value:     text,
+				member:    true,
+				object:    object,
+			})
 		}
 	}
 	members, _ := value.(map[string]any)

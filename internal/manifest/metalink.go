@@ -68,7 +68,13 @@ func (b *builder) parseMetalink(text []byte) error {
 		if len(urls) == 0 {
 			return fmt.Errorf("the Metalink has no HTTP or FTP URL for %q", f.Name)
 		}
-		e := Entry{Line: i + 1, URL: urls[0], Mirrors: urls[1:], Size: max(0, f.Size), Dest: place.SafePath(f.Name, urls[0])}
+		e := Entry{
+			Line:    i + 1,
+			URL:     urls[0],
+			Mirrors: urls[1:],
+			Size:    max(0, f.Size),
+			Dest:    place.SafePath(f.Name, urls[0]),
+		}
 		if err := b.addHashes(&e, &f); err != nil {
 			return locate(err, "file", i+1)
 		}
@@ -112,7 +118,12 @@ func (b *builder) addHashes(e *Entry, f *metalinkFile) error {
 			unused = append(unused, fmt.Sprintf("the hash of type %.40q", h.Type))
 			continue
 		}
-		digest := field{fieldName: fieldName{algorithm: algorithm}, label: h.Type, value: strings.TrimSpace(h.Value), member: true}
+		digest := field{
+			fieldName: fieldName{algorithm: algorithm},
+			label:     h.Type,
+			value:     strings.TrimSpace(h.Value),
+			member:    true,
+		}
 		if err := b.addDigest(e, digest); err != nil {
 			return err
 		}

@@ -42,8 +42,12 @@ type body struct {
 // Body returns the body of the response, which has length bytes. The body may be an [OpenEnded].
 func (x *Exchange) Body(length int64, c Config) io.ReadCloser {
 	b := &body{
-		x: x, host: x.host, rc: x.Response.Body, left: length,
-		stallAfter: c.StallTimeout, window: c.RateWindow,
+		x:          x,
+		host:       x.host,
+		rc:         x.Response.Body,
+		left:       length,
+		stallAfter: c.StallTimeout,
+		window:     c.RateWindow,
 	}
 	if c.MinRate > 0 {
 		b.leastBytes = int64(float64(c.MinRate) * c.RateWindow.Seconds())
@@ -151,7 +155,13 @@ func (b *body) Close() error {
 	b.stall.Stop()
 	if b.err == nil {
 		b.x.drain(b.left)
-		b.err = &errcode.Error{Code: errcode.Internal, Op: "read", Subject: b.host, Message: "the body is closed", Err: errClosed}
+		b.err = &errcode.Error{
+			Code:    errcode.Internal,
+			Op:      "read",
+			Subject: b.host,
+			Message: "the body is closed",
+			Err:     errClosed,
+		}
 	}
 	// The bytes were delivered or abandoned, so an error from Close is irrelevant.
 	_ = b.rc.Close()

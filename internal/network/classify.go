@@ -94,7 +94,11 @@ func canceled(cause error, peer string) *errcode.Error {
 	case errors.Is(cause, ErrStall):
 		return &errcode.Error{Code: errcode.Stall, Message: peer + " has stopped sending data", Err: cause}
 	case errors.Is(cause, ErrNoAnswer):
-		return &errcode.Error{Code: errcode.Timeout, Message: peer + " did not respond in time; raise --first-byte-timeout", Err: cause}
+		return &errcode.Error{
+			Code:    errcode.Timeout,
+			Message: peer + " did not respond in time; raise --first-byte-timeout",
+			Err:     cause,
+		}
 	case errors.Is(cause, context.DeadlineExceeded):
 		return &errcode.Error{Code: errcode.Timeout, Message: "the request timed out", Err: cause}
 	}

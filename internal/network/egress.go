@@ -171,7 +171,9 @@ func (p Policy) CheckWebhook(raw string) error {
 	}
 	if len(p.allow) == 0 {
 		return &errcode.Error{
-			Code: errcode.URLScheme, Op: "check", Subject: u.Host,
+			Code:    errcode.URLScheme,
+			Op:      "check",
+			Subject: u.Host,
 			Message: "the webhook at " + u.Host + " needs https, unless the operator allows its address with --egress-allow",
 		}
 	}

@@ -67,8 +67,13 @@ ff00::/8           multicast
 
 func blocks(table string) []classified {
 	classes := map[string]addressClass{
-		"unspecified": classUnspecified, "loopback": classLoopback, "private": classPrivate,
-		"linklocal": classLinkLocal, "multicast": classMulticast, "reserved": classReserved, "metadata": classMetadata,
+		"unspecified": classUnspecified,
+		"loopback":    classLoopback,
+		"private":     classPrivate,
+		"linklocal":   classLinkLocal,
+		"multicast":   classMulticast,
+		"reserved":    classReserved,
+		"metadata":    classMetadata,
 	}
 	var all []classified
 	for line := range strings.Lines(table) {

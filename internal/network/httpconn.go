@@ -77,7 +77,11 @@ func (d *httpDialer) secure(ctx context.Context, network, address string) (*tls.
 }
 
 func (d *httpDialer) wrap(conn net.Conn, place *dialState) *httpConn {
-	c := &httpConn{Conn: conn, place: place, responses: framing.NewReader(conn, d.config.ReadBuffer, int(d.config.MaxHeaderBytes))}
+	c := &httpConn{
+		Conn:      conn,
+		place:     place,
+		responses: framing.NewReader(conn, d.config.ReadBuffer, int(d.config.MaxHeaderBytes)),
+	}
 	place.connected(c)
 	return c
 }

@@ -81,7 +81,13 @@ func Check(n place.Network) *errcode.Error {
 
 // routeTo returns the key of the route for a URL.
 func (c Config) routeTo(n place.Network, u *url.URL) (routeKey, *errcode.Error) {
-	r := routeKey{authorities: n.Authorities, certificate: n.Certificate, key: n.Key, insecure: n.InsecureTLS, proxyInsecure: n.ProxyInsecure}
+	r := routeKey{
+		authorities:   n.Authorities,
+		certificate:   n.Certificate,
+		key:           n.Key,
+		insecure:      n.InsecureTLS,
+		proxyInsecure: n.ProxyInsecure,
+	}
 	n.NoProxy = cmp.Or(n.NoProxy, c.Network.NoProxy)
 	if proxySetting(n, u.Scheme) == "" {
 		// Use the operator's proxy settings. A request must not turn off certificate verification
@@ -196,7 +202,12 @@ func (c Config) route(r routeKey, turns *turns) (*Route, *errcode.Error) {
 	}
 	// Uploads never use HTTP/2, because the connection could then not detect that the server has
 	// stopped reading.
-	t := &Route{Sources: c.transport(d, c.HTTP2), Uploads: c.transport(d, false), Fresh: c.transport(d, false), proxy: d.proxy}
+	t := &Route{
+		Sources: c.transport(d, c.HTTP2),
+		Uploads: c.transport(d, false),
+		Fresh:   c.transport(d, false),
+		proxy:   d.proxy,
+	}
 	t.Fresh.MaxIdleConnsPerHost = -1
 	if d.proxy != nil {
 		t.Proxy = d.proxy.url.Host

@@ -103,7 +103,10 @@ func (t *Transport) dialRoute(ctx context.Context, r routeKey, address string, p
 // TLS returns the TLS configuration for connections to a host.
 func (t *Transport) TLS(n place.Network, host string) (*tls.Config, error) {
 	config, e := tlsConfig(t.config.RootCAs, routeKey{
-		authorities: n.Authorities, certificate: n.Certificate, key: n.Key, insecure: n.InsecureTLS,
+		authorities: n.Authorities,
+		certificate: n.Certificate,
+		key:         n.Key,
+		insecure:    n.InsecureTLS,
 	})
 	if e != nil {
 		return nil, e

@@ -141,7 +141,9 @@ func (p *proxyDialer) requestSocks(ctx context.Context, conn net.Conn, address s
 // requestTunnel asks an HTTP proxy for a connection to host:port (RFC 9110, section 9.3.6).
 func (p *proxyDialer) requestTunnel(ctx context.Context, conn net.Conn, address string, login *digestLogin) error {
 	request := &http.Request{
-		Method: http.MethodConnect, URL: &url.URL{Opaque: address}, Host: address,
+		Method: http.MethodConnect,
+		URL:    &url.URL{Opaque: address},
+		Host:   address,
 		Header: http.Header{"User-Agent": {p.config.UserAgent}},
 	}
 	p.authorize(request, digestRequest{Method: http.MethodConnect, Target: address}, login)

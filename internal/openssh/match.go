@@ -9,11 +9,25 @@ import (
 // keywords holds the supported directives. The value is true if repeated lines of a directive
 // accumulate, and false if only the first line applies.
 var keywords = map[string]bool{
-	"hostname": false, "port": false, "user": false, "proxyjump": false, "proxycommand": false,
-	"identityfile": true, "certificatefile": true, "identitiesonly": false, "identityagent": false,
-	"userknownhostsfile": false, "hostkeyalias": false,
-	"ciphers": false, "kexalgorithms": false, "macs": false, "hostkeyalgorithms": false,
-	"canonicalizehostname": false, "canonicaldomains": false, "canonicalizemaxdots": false, "canonicalizefallbacklocal": false,
+	"hostname":                  false,
+	"port":                      false,
+	"user":                      false,
+	"proxyjump":                 false,
+	"proxycommand":              false,
+	"identityfile":              true,
+	"certificatefile":           true,
+	"identitiesonly":            false,
+	"identityagent":             false,
+	"userknownhostsfile":        false,
+	"hostkeyalias":              false,
+	"ciphers":                   false,
+	"kexalgorithms":             false,
+	"macs":                      false,
+	"hostkeyalgorithms":         false,
+	"canonicalizehostname":      false,
+	"canonicaldomains":          false,
+	"canonicalizemaxdots":       false,
+	"canonicalizefallbacklocal": false,
 }
 
 // selectsServer reports whether a directive of the system's file is used. The others name programs and

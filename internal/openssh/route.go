@@ -134,10 +134,15 @@ func parseJump(text string) (Host, error) {
 
 func (s *search) host() (Host, error) {
 	h := Host{
-		Name: s.finalName, Port: cmp.Or(s.asked.Port, s.value("port")), User: cmp.Or(s.asked.User, s.value("user")),
-		KeyAlias: strings.ToLower(s.value("hostkeyalias")), Ciphers: s.value("ciphers"), KeyExchanges: s.value("kexalgorithms"),
-		MACs: s.value("macs"), HostKeyAlgorithms: s.value("hostkeyalgorithms"),
-		IdentitiesOnly: s.isOn("identitiesonly"),
+		Name:              s.finalName,
+		Port:              cmp.Or(s.asked.Port, s.value("port")),
+		User:              cmp.Or(s.asked.User, s.value("user")),
+		KeyAlias:          strings.ToLower(s.value("hostkeyalias")),
+		Ciphers:           s.value("ciphers"),
+		KeyExchanges:      s.value("kexalgorithms"),
+		MACs:              s.value("macs"),
+		HostKeyAlgorithms: s.value("hostkeyalgorithms"),
+		IdentitiesOnly:    s.isOn("identitiesonly"),
 	}
 	if port, err := strconv.ParseUint(h.Port, 10, 16); h.Port != "" && (err != nil || port == 0) {
 		return h, fmt.Errorf("%q is not a port", h.Port)

@@ -22,8 +22,10 @@ type pair struct {
 }
 
 var kinds = map[reflect.Kind]protoreflect.Kind{
-	reflect.Bool: protoreflect.BoolKind, reflect.String: protoreflect.StringKind,
-	reflect.Int: protoreflect.Int32Kind, reflect.Int64: protoreflect.Int64Kind,
+	reflect.Bool:   protoreflect.BoolKind,
+	reflect.String: protoreflect.StringKind,
+	reflect.Int:    protoreflect.Int32Kind,
+	reflect.Int64:  protoreflect.Int64Kind,
 }
 
 // New returns the mapping between S and M. It panics unless M has a singular field of the same

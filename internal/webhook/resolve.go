@@ -61,7 +61,10 @@ func (w *Client) Resolve(ctx context.Context, question Delivery) (Resolution, er
 
 func badResolution(u *url.URL, status int, why string) *errcode.Error {
 	return &errcode.Error{
-		Code: errcode.WebhookStatus, Op: "resolve", Subject: u.Host, Status: status,
+		Code:    errcode.WebhookStatus,
+		Op:      "resolve",
+		Subject: u.Host,
+		Status:  status,
 		Message: "the resolver's response is invalid: " + why,
 	}
 }

@@ -202,8 +202,12 @@ func (w *Client) send(ctx context.Context, u *url.URL, d Delivery, auth *network
 // refused returns the error for a response that is not 2xx.
 func refused(a Answer, u *url.URL) *errcode.Error {
 	e := &errcode.Error{
-		Code: errcode.WebhookStatus, Op: "deliver", Subject: u.Host, Status: a.Status, RetryAfter: a.RetryAfter,
-		Message: strings.TrimSpace(fmt.Sprintf("the receiver responded with %d %s", a.Status, http.StatusText(a.Status))),
+		Code:       errcode.WebhookStatus,
+		Op:         "deliver",
+		Subject:    u.Host,
+		Status:     a.Status,
+		RetryAfter: a.RetryAfter,
+		Message:    strings.TrimSpace(fmt.Sprintf("the receiver responded with %d %s", a.Status, http.StatusText(a.Status))),
 	}
 	switch {
 	case a.Status == http.StatusGone:

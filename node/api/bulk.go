@@ -16,13 +16,22 @@ import (
 
 // bulkActions maps each action to its event and the statuses to which the event applies.
 var bulkActions = map[pb.BulkTransfersRequest_Action]bulkJob{
-	pb.BulkTransfersRequest_START:       {Event: transfer.Start{}, Statuses: []string{"IDLE"}},
-	pb.BulkTransfersRequest_PAUSE:       {Event: transfer.Pause{}, Statuses: []string{"QUEUED", "RUNNING"}},
-	pb.BulkTransfersRequest_RESUME:      {Event: transfer.Resume{}, Statuses: []string{"PAUSED"}},
-	pb.BulkTransfersRequest_CANCEL:      {Event: transfer.Cancel{}, Statuses: []string{"IDLE", "QUEUED", "RUNNING", "PAUSED"}},
-	pb.BulkTransfersRequest_RETRY:       {Event: transfer.Retry{}, Statuses: []string{"FAILED"}},
-	pb.BulkTransfersRequest_ACKNOWLEDGE: {Event: transfer.Acknowledge{}, Statuses: []string{"COMPLETED", "CANCELED", "FAILED"}},
-	pb.BulkTransfersRequest_DELETE:      {Event: transfer.Purge{}, Statuses: []string{"COMPLETED", "CANCELED", "FAILED"}},
+	pb.BulkTransfersRequest_START:  {Event: transfer.Start{}, Statuses: []string{"IDLE"}},
+	pb.BulkTransfersRequest_PAUSE:  {Event: transfer.Pause{}, Statuses: []string{"QUEUED", "RUNNING"}},
+	pb.BulkTransfersRequest_RESUME: {Event: transfer.Resume{}, Statuses: []string{"PAUSED"}},
+	pb.BulkTransfersRequest_CANCEL: {
+		Event:    transfer.Cancel{},
+		Statuses: []string{"IDLE", "QUEUED", "RUNNING", "PAUSED"},
+	},
+	pb.BulkTransfersRequest_RETRY: {Event: transfer.Retry{}, Statuses: []string{"FAILED"}},
+	pb.BulkTransfersRequest_ACKNOWLEDGE: {
+		Event:    transfer.Acknowledge{},
+		Statuses: []string{"COMPLETED", "CANCELED", "FAILED"},
+	},
+	pb.BulkTransfersRequest_DELETE: {
+		Event:    transfer.Purge{},
+		Statuses: []string{"COMPLETED", "CANCELED", "FAILED"},
+	},
 }
 
 func (s *service) BulkTransfers(ctx context.Context, req *connect.Request[pb.BulkTransfersRequest]) (*connect.Response[pb.BulkTransfersResponse], error) {
@@ -36,7 +45,12 @@ func (s *service) BulkTransfers(ctx context.Context, req *connect.Request[pb.Bul
 	if err != nil {
 		return nil, stopped(ctx, err)
 	}
-	out := &pb.BulkTransfersResponse{Matched: int32(done.Matched), Ids: namespace.PlainAll(done.IDs), Changed: int32(done.Changed), Refused: map[string]*pb.Error{}}
+	out := &pb.BulkTransfersResponse{
+		Matched: int32(done.Matched),
+		Ids:     namespace.PlainAll(done.IDs),
+		Changed: int32(done.Changed),
+		Refused: map[string]*pb.Error{},
+	}
 	for id, e := range done.Refused {
 		out.Refused[namespace.Plain(id)] = translate.ErrorIn(caller.Namespace(ctx), e)
 	}
@@ -50,7 +64,11 @@ func (s *service) job(ctx context.Context, req *pb.BulkTransfersRequest) (job bu
 	case !known:
 		return job, &errcode.Error{Code: errcode.Enum, Field: "action", Message: "the action is missing"}
 	case (req.GetFilter() == nil) == (len(req.GetIds()) == 0):
-		return job, &errcode.Error{Code: errcode.Filter, Field: "filter", Message: "select transfers either by ids or by a filter; the filter {} selects all"}
+		return job, &errcode.Error{
+			Code:    errcode.Filter,
+			Field:   "filter",
+			Message: "select transfers either by ids or by a filter; the filter {} selects all",
+		}
 	case req.GetReason() != "" && req.GetAction() != pb.BulkTransfersRequest_CANCEL:
 		return job, &errcode.Error{Code: errcode.Field, Field: "reason", Message: "only a cancel has a reason"}
 	case req.GetAction() == pb.BulkTransfersRequest_CANCEL:

@@ -74,7 +74,8 @@ func checkNodeName(name string) *errcode.Error {
 		return nil
 	}
 	return &errcode.Error{
-		Code: errcode.ID, Field: "name",
+		Code:    errcode.ID,
+		Field:   "name",
 		Message: "a node's name is letters, digits, dots, hyphens and underscores, the first a letter or a digit",
 	}
 }
@@ -91,7 +92,10 @@ func (s *service) member(ctx context.Context, name string) (actors.NodeStatus, e
 		}
 	}
 	return actors.NodeStatus{}, &errcode.Error{
-		Code: errcode.NodeNotFound, Op: "find node", Subject: name, Message: "there is no node named " + name,
+		Code:    errcode.NodeNotFound,
+		Op:      "find node",
+		Subject: name,
+		Message: "there is no node named " + name,
 	}
 }
 

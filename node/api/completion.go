@@ -108,7 +108,11 @@ func (s *service) AddTransfers(ctx context.Context, req *connect.Request[pb.AddT
 // added checks and qualifies the ids of members.
 func added(ctx context.Context, ids []string) ([]string, *errcode.Error) {
 	if len(ids) == 0 || len(ids) > maxAdded {
-		return nil, &errcode.Error{Code: errcode.Members, Field: "transfers", Message: "1 to 10000 transfers are added at a time"}
+		return nil, &errcode.Error{
+			Code:    errcode.Members,
+			Field:   "transfers",
+			Message: "1 to 10000 transfers are added at a time",
+		}
 	}
 	members, e := transferIDs(ctx, ids)
 	if e != nil {

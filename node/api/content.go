@@ -46,7 +46,11 @@ func (s *service) serveContent(w http.ResponseWriter, r *http.Request) {
 func (s *service) describe(ctx context.Context, r *http.Request, id string) (c actors.Content, timeout time.Duration, err error) {
 	if wait := r.URL.Query().Get("wait"); wait != "" {
 		if timeout, err = time.ParseDuration(wait); err != nil || timeout < 0 || timeout > maxTimeout {
-			return c, 0, &errcode.Error{Code: errcode.Duration, Field: "wait", Message: "wait 0s to 10m for a transfer that is paused"}
+			return c, 0, &errcode.Error{
+				Code:    errcode.Duration,
+				Field:   "wait",
+				Message: "wait 0s to 10m for a transfer that is paused",
+			}
 		}
 	}
 	c, err = s.engine.Describe(ctx, id, timeout)

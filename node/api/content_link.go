@@ -53,7 +53,8 @@ func (s *service) LinkContent(ctx context.Context, req *connect.Request[pb.LinkC
 		query.Set("namespace", ns)
 	}
 	return connect.NewResponse(&pb.LinkContentResponse{
-		Path: strings.Replace(ContentPath, "{id}", url.PathEscape(req.Msg.GetId()), 1) + "?" + query.Encode(), ExpireTime: timestamppb.New(expires),
+		Path:       strings.Replace(ContentPath, "{id}", url.PathEscape(req.Msg.GetId()), 1) + "?" + query.Encode(),
+		ExpireTime: timestamppb.New(expires),
 	}), nil
 }
 

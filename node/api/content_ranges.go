@@ -149,7 +149,11 @@ func (a *contentWriter) WriteHeader(status int) {
 	parts := strings.HasPrefix(a.Header().Get("Content-Type"), "multipart/") // each begins elsewhere
 	switch {
 	case status == http.StatusRequestedRangeNotSatisfiable:
-		err = &errcode.Error{Code: errcode.Offset, Field: "Range", Message: fmt.Sprintf("the content has %d bytes", a.body.size)}
+		err = &errcode.Error{
+			Code:    errcode.Offset,
+			Field:   "Range",
+			Message: fmt.Sprintf("the content has %d bytes", a.body.size),
+		}
 	case status < http.StatusMultipleChoices && !a.head && !parts && a.body.size != 0:
 		err = a.body.wait()
 	}

@@ -32,7 +32,9 @@ func (s *service) CreateTransfers(ctx context.Context, req *connect.Request[pb.C
 	asked := req.Msg.GetTransfers()
 	if len(asked) > maxCreated {
 		return nil, &errcode.Error{
-			Code: errcode.TooLarge, Field: "transfers", Message: fmt.Sprintf("one call creates at most %d transfers", maxCreated),
+			Code:    errcode.TooLarge,
+			Field:   "transfers",
+			Message: fmt.Sprintf("one call creates at most %d transfers", maxCreated),
 		}
 	}
 	all, results := s.allWanted(ctx, asked, req.Header())
@@ -126,7 +128,9 @@ func (s *service) refuseKnown(ctx context.Context, all []*wanted, results []*pb.
 		// A repeated call finds the transfers that it created before.
 		if other := slices.IndexFunc(others, func(id string) bool { return id != w.ID }); other >= 0 {
 			results[i] = refused(ctx, &errcode.Error{
-				Code: errcode.DestBusy, Field: "transfer.destination.url", Message: "transfer " + others[other] + " writes to this destination, or has done so",
+				Code:    errcode.DestBusy,
+				Field:   "transfer.destination.url",
+				Message: "transfer " + others[other] + " writes to this destination, or has done so",
 			})
 		}
 	}

@@ -83,9 +83,17 @@ func New(cfg Config) http.Handler {
 		cfg.Called = func(string, string, time.Duration) {}
 	}
 	svc := &service{
-		engine: cfg.Engine, cluster: cfg.Cluster, sets: cfg.Sets, spooler: cfg.Spooler, places: cfg.Places, remotes: cfg.Remotes, pages: pageTokens{key: cfg.PageKey},
-		names: translate.Names{Commands: cfg.Commands, Channels: cfg.Channels}, traces: cfg.Traces,
-		closing: cfg.Closing, log: cfg.Logger,
+		engine:  cfg.Engine,
+		cluster: cfg.Cluster,
+		sets:    cfg.Sets,
+		spooler: cfg.Spooler,
+		places:  cfg.Places,
+		remotes: cfg.Remotes,
+		pages:   pageTokens{key: cfg.PageKey},
+		names:   translate.Names{Commands: cfg.Commands, Channels: cfg.Channels},
+		traces:  cfg.Traces,
+		closing: cfg.Closing,
+		log:     cfg.Logger,
 	}
 	guard := gate.Guard{Tokens: cfg.Tokens, Teams: cfg.Teams, Issuers: cfg.Issuers}
 	guarded := gate.RequireCertificate(cfg.Certificates, guard.Authenticate(routes(cfg, svc, guard)))

@@ -21,7 +21,11 @@ const maxInspected = 4 << 20
 func (s *service) InspectSource(ctx context.Context, req *connect.Request[pb.InspectSourceRequest]) (*connect.Response[pb.InspectSourceResponse], error) {
 	read := req.Msg.GetReadBytes()
 	if read < 0 || read > maxInspected {
-		return nil, &errcode.Error{Code: errcode.SizeInvalid, Field: "readBytes", Message: "the number of bytes to read must be 0 to 4 MiB"}
+		return nil, &errcode.Error{
+			Code:    errcode.SizeInvalid,
+			Field:   "readBytes",
+			Message: "the number of bytes to read must be 0 to 4 MiB",
+		}
 	}
 	asked := proto.CloneOf(req.Msg.GetTransfer())
 	if asked != nil {
@@ -35,7 +39,11 @@ func (s *service) InspectSource(ctx context.Context, req *connect.Request[pb.Ins
 	}
 	spec, e := translate.ToSpec(asked)
 	if e == nil && spec.Direction != request.Download {
-		e = &errcode.Error{Code: errcode.Enum, Field: "transfer.direction", Message: "only the source of a download can be inspected"}
+		e = &errcode.Error{
+			Code:    errcode.Enum,
+			Field:   "transfer.direction",
+			Message: "only the source of a download can be inspected",
+		}
 	}
 	if e == nil {
 		spec, e = request.Normalize(spec)
@@ -48,9 +56,12 @@ func (s *service) InspectSource(ctx context.Context, req *connect.Request[pb.Ins
 		return nil, err
 	}
 	out := &pb.InspectSourceResponse{
-		Response: &pb.Response{ActualUrl: found.Response.ActualURL, StatusCode: int32(found.Response.StatusCode)},
-		FileName: found.Name, Etag: found.Validator.ETag, LastModified: found.Validator.LastModified,
-		Unchanged: found.Unchanged, Content: found.Content,
+		Response:     &pb.Response{ActualUrl: found.Response.ActualURL, StatusCode: int32(found.Response.StatusCode)},
+		FileName:     found.Name,
+		Etag:         found.Validator.ETag,
+		LastModified: found.Validator.LastModified,
+		Unchanged:    found.Unchanged,
+		Content:      found.Content,
 	}
 	for _, h := range found.Response.Headers {
 		out.Response.Headers = append(out.Response.Headers, &pb.Header{Name: h.Name, Value: h.Value})
@@ -67,7 +78,11 @@ func (s *service) FindResult(ctx context.Context, req *connect.Request[pb.FindRe
 		return nil, e
 	}
 	if w.Direction != request.Download {
-		return nil, &errcode.Error{Code: errcode.Enum, Field: "transfer.direction", Message: "only a download has a result to compare"}
+		return nil, &errcode.Error{
+			Code:    errcode.Enum,
+			Field:   "transfer.direction",
+			Message: "only a download has a result to compare",
+		}
 	}
 	snap, err := s.engine.FindResult(ctx, w.Spec, req.Msg.GetAdopt())
 	if errors.As(err, &e) {

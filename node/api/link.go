@@ -34,7 +34,11 @@ func (s *service) OpenLink(ctx context.Context, req *connect.Request[pb.OpenLink
 	case d < 0 || d > longestOpening:
 		e = &errcode.Error{Code: errcode.Duration, Field: "duration", Message: "a link is opened for 31 days at most"}
 	case len(by) > maxReason || !utf8.ValidString(by):
-		e = &errcode.Error{Code: errcode.TooLarge, Field: "by", Message: "the name of the requester has at most 1024 bytes"}
+		e = &errcode.Error{
+			Code:    errcode.TooLarge,
+			Field:   "by",
+			Message: "the name of the requester has at most 1024 bytes",
+		}
 	}
 	if e != nil {
 		return nil, e

@@ -47,8 +47,12 @@ func (s *service) query(ctx context.Context, req *pb.ListTransfersRequest) (acto
 		return actors.Query{}, e
 	}
 	q := actors.Query{
-		Namespace: caller.Namespace(ctx), Labels: req.GetLabels(), Limit: limit,
-		Group: caller.Qualify(ctx, req.GetGroup()), CompletionGroup: caller.Qualify(ctx, req.GetCompletionGroup()), Unacknowledged: req.GetUnacknowledged(),
+		Namespace:       caller.Namespace(ctx),
+		Labels:          req.GetLabels(),
+		Limit:           limit,
+		Group:           caller.Qualify(ctx, req.GetGroup()),
+		CompletionGroup: caller.Qualify(ctx, req.GetCompletionGroup()),
+		Unacknowledged:  req.GetUnacknowledged(),
 	}
 	for _, status := range req.GetStatuses() {
 		if !translate.Named(status) {
@@ -94,7 +98,11 @@ func searchText(text string) string {
 
 // orders maps field names, as in JSON but ignoring case, to sort orders.
 var orders = map[string]actors.Order{
-	"": actors.ByCreation, "createtime": actors.ByCreation, "finishtime": actors.ByEnd, "size": actors.BySize, "id": actors.ByID,
+	"":           actors.ByCreation,
+	"createtime": actors.ByCreation,
+	"finishtime": actors.ByEnd,
+	"size":       actors.BySize,
+	"id":         actors.ByID,
 }
 
 // order returns the sort order that a request specifies.
@@ -103,9 +111,17 @@ func order(req *pb.ListTransfersRequest) (by actors.Order, descending bool, _ *e
 	by, known := orders[strings.ToLower(strings.ReplaceAll(strings.TrimSpace(name), "_", ""))]
 	switch {
 	case !known || (name == "" && descending):
-		return by, false, &errcode.Error{Code: errcode.Filter, Field: "orderBy", Message: `must be create_time, finish_time, size or id, followed by " desc" for the reverse order`}
+		return by, false, &errcode.Error{
+			Code:    errcode.Filter,
+			Field:   "orderBy",
+			Message: `must be create_time, finish_time, size or id, followed by " desc" for the reverse order`,
+		}
 	case req.GetNewestFirst() && name != "":
-		return by, false, &errcode.Error{Code: errcode.Filter, Field: "newestFirst", Message: `cannot be combined with orderBy; use orderBy "create_time desc"`}
+		return by, false, &errcode.Error{
+			Code:    errcode.Filter,
+			Field:   "newestFirst",
+			Message: `cannot be combined with orderBy; use orderBy "create_time desc"`,
+		}
 	}
 	return by, descending || req.GetNewestFirst(), nil
 }

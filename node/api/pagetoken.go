@@ -108,7 +108,8 @@ func (p pageTokens) open(req listRequest) ([]byte, *errcode.Error) {
 
 func badToken() *errcode.Error {
 	return &errcode.Error{
-		Code: errcode.PageToken, Field: "pageToken",
+		Code:    errcode.PageToken,
+		Field:   "pageToken",
 		Message: "the page token does not belong to this list; start again without a token",
 	}
 }

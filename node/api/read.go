@@ -24,11 +24,15 @@ func (s *service) ReadTransfer(ctx context.Context, req *connect.Request[pb.Read
 	}
 	if req.Msg.GetOffset() < 0 {
 		return &errcode.Error{
-			Code: errcode.SizeInvalid, Field: "offset",
+			Code:    errcode.SizeInvalid,
+			Field:   "offset",
 			Message: "an offset is 0 or more bytes",
 		}
 	}
-	body, err := s.engine.Read(ctx, id, actors.ReadOptions{Offset: req.Msg.GetOffset(), PausedTimeout: actors.NoTimeout})
+	body, err := s.engine.Read(ctx, id, actors.ReadOptions{
+		Offset:        req.Msg.GetOffset(),
+		PausedTimeout: actors.NoTimeout,
+	})
 	if err != nil {
 		return err
 	}

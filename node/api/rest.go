@@ -15,7 +15,9 @@ import (
 // calls.
 func (s *service) plain(calls http.Handler, guard gate.Guard) http.Handler {
 	gets := rest.New(rest.Config{
-		Calls: calls, Transfers: s, Failure: s.failure,
+		Calls:     calls,
+		Transfers: s,
+		Failure:   s.failure,
 		Authorize: func(procedure string, next http.Handler) http.Handler {
 			return guard.Authorize(gate.RouteOf(procedure), next)
 		},

@@ -57,7 +57,10 @@ func (s *service) ExplainTransfer(ctx context.Context, req *connect.Request[pb.E
 	if err != nil {
 		return nil, err
 	}
-	return connect.NewResponse(&pb.ExplainTransferResponse{Transfer: translate.ToMessage(snap), Reasons: plainTexts(ctx, reasons)}), nil
+	return connect.NewResponse(&pb.ExplainTransferResponse{
+		Transfer: translate.ToMessage(snap),
+		Reasons:  plainTexts(ctx, reasons),
+	}), nil
 }
 
 // command implements all calls that apply an event to one transfer.

@@ -14,8 +14,11 @@ func (s *service) GetSummary(ctx context.Context, _ *connect.Request[pb.GetSumma
 		return nil, err
 	}
 	out := &pb.Summary{
-		Transfers: map[string]int32{}, AttentionCodes: map[string]int32{},
-		DownloadRate: found.Received, UploadRate: found.Sent, Incomplete: !found.Complete,
+		Transfers:      map[string]int32{},
+		AttentionCodes: map[string]int32{},
+		DownloadRate:   found.Received,
+		UploadRate:     found.Sent,
+		Incomplete:     !found.Complete,
 	}
 	for n, status := range pb.Transfer_Status_name {
 		if n != int32(pb.Transfer_STATUS_UNSPECIFIED) {

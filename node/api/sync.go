@@ -144,7 +144,10 @@ func (s syncService) ExplainSync(ctx context.Context, req *connect.Request[pb.Ex
 		return nil, err
 	}
 	run := state.Current()
-	return connect.NewResponse(&pb.ExplainSyncResponse{Sync: s.detailed(ctx, state, run), Reasons: plainTexts(ctx, translate.SyncReasons(state, run))}), nil
+	return connect.NewResponse(&pb.ExplainSyncResponse{
+		Sync:    s.detailed(ctx, state, run),
+		Reasons: plainTexts(ctx, translate.SyncReasons(state, run)),
+	}), nil
 }
 
 func (s syncService) ListSyncs(ctx context.Context, req *connect.Request[pb.ListSyncsRequest]) (*connect.Response[pb.ListSyncsResponse], error) {

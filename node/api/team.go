@@ -39,7 +39,12 @@ func (t teamService) GetCaller(ctx context.Context, _ *connect.Request[pb.GetCal
 	}
 	s := gate.SessionOf(ctx)
 	return connect.NewResponse(&pb.Caller{
-		Name: s.Name, Role: string(s.Role), Namespace: s.Namespace, Namespaces: selectable(s, snapshot), Methods: s.Methods(), ExpireTime: record.Timestamp(s.Expires),
+		Name:       s.Name,
+		Role:       string(s.Role),
+		Namespace:  s.Namespace,
+		Namespaces: selectable(s, snapshot),
+		Methods:    s.Methods(),
+		ExpireTime: record.Timestamp(s.Expires),
 	}), nil
 }
 

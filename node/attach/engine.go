@@ -95,7 +95,8 @@ func (e engine) Command(ctx context.Context, id string, ev transfer.Event, etag 
 		e.registry.assign(c, id, runs && !isActive(there) && (!start || there.State.Phase == transfer.PhaseIdle))
 	case runs || (deletes && there.State.HasLeftovers()):
 		return nil, &errcode.Error{
-			Code: errcode.State, Subject: id,
+			Code:    errcode.State,
+			Subject: id,
 			Message: "the transfer belongs to another S3 server than the AWS settings of this command; use the settings that it was created with",
 		}
 	}

@@ -82,7 +82,13 @@ func (l *Log) Handler(next http.Handler) http.Handler {
 		return next
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		e := &Event{line: line{Time: time.Now().UTC(), Node: l.node, From: r.RemoteAddr, Action: shorten(r.URL.Path), Result: "ok"}}
+		e := &Event{line: line{
+			Time:   time.Now().UTC(),
+			Node:   l.node,
+			From:   r.RemoteAddr,
+			Action: shorten(r.URL.Path),
+			Result: "ok",
+		}}
 		defer func() { // also when the handler aborts the connection with a panic
 			if line := e.finish(); line.Kind != "" {
 				l.write(r.Context(), line)

@@ -42,7 +42,12 @@ func (r *Registry) CreateBinding(ctx context.Context, ns string, wanted *pb.Bind
 		return nil, errcode.Invalid(errcode.BindingInvalid, "subject", "a subject or a group has at most %d bytes and no control characters", maxClaim)
 	}
 	b := &recordpb.Binding{
-		Namespace: grant.Namespace, Role: string(grant.Role), Issuer: wanted.GetIssuer(), Subject: wanted.GetSubject(), Group: wanted.GetGroup(), Created: timestamppb.Now(),
+		Namespace: grant.Namespace,
+		Role:      string(grant.Role),
+		Issuer:    wanted.GetIssuer(),
+		Subject:   wanted.GetSubject(),
+		Group:     wanted.GetGroup(),
+		Created:   timestamppb.Now(),
 	}
 	b.Id = hex.EncodeToString(hash(fmt.Sprintf("%q", []string{b.Namespace, b.Role, b.Issuer, b.Subject, b.Group}))[:bindingIDBytes])
 	var stored *recordpb.Binding
@@ -92,6 +97,12 @@ func (s *Snapshot) Bindings(scope Scope) []*pb.Binding {
 
 func showBinding(b *recordpb.Binding) *pb.Binding {
 	return &pb.Binding{
-		Id: b.GetId(), Namespace: b.GetNamespace(), Issuer: b.GetIssuer(), Subject: b.GetSubject(), Group: b.GetGroup(), Role: b.GetRole(), CreateTime: b.GetCreated(),
+		Id:         b.GetId(),
+		Namespace:  b.GetNamespace(),
+		Issuer:     b.GetIssuer(),
+		Subject:    b.GetSubject(),
+		Group:      b.GetGroup(),
+		Role:       b.GetRole(),
+		CreateTime: b.GetCreated(),
 	}
 }

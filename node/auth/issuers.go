@@ -60,7 +60,10 @@ func NewIssuers(configured map[string]config.Issuer, log *slog.Logger) (Issuers,
 		if err != nil {
 			return Issuers{}, &config.Error{Key: "issuers." + name, Message: "cannot be used", Err: err}
 		}
-		verifier := oidc.NewVerifier(cfg.URL, keys, &oidc.Config{ClientID: cfg.Audience, SupportedSigningAlgs: accepted})
+		verifier := oidc.NewVerifier(cfg.URL, keys, &oidc.Config{
+			ClientID:             cfg.Audience,
+			SupportedSigningAlgs: accepted,
+		})
 		s.issuers = append(s.issuers, &issuer{name, cfg, keys, verifier})
 	}
 	return s, nil
@@ -103,7 +106,12 @@ func (s Issuers) Verify(ctx context.Context, raw string) (Claims, error) {
 	if token.Subject == "" || len(token.Subject) > maxSubject || token.Claims(&claims) != nil {
 		return Claims{}, refusedToken("its subject must have 1 to %d bytes", maxSubject)
 	}
-	return Claims{Issuer: i.name, Subject: token.Subject, Groups: groupsOf(claims[i.cfg.GroupsClaim]), Expires: token.Expiry}, nil
+	return Claims{
+		Issuer:  i.name,
+		Subject: token.Subject,
+		Groups:  groupsOf(claims[i.cfg.GroupsClaim]),
+		Expires: token.Expiry,
+	}, nil
 }
 
 // issuerOf returns the issuer that a token claims to come from.

@@ -206,7 +206,13 @@ func (s *Snapshot) Names() []string {
 
 func showNamespace(n *recordpb.Namespace) *pb.Namespace {
 	return &pb.Namespace{
-		Name: n.GetName(), Roots: n.GetRoots(), EgressAllow: n.GetEgressAllow(), Commands: n.GetCommands(),
-		Weight: n.GetWeight(), MaxRunning: n.GetMaxRunning(), MaxQueued: n.GetMaxQueued(), CreateTime: n.GetCreated(),
+		Name:        n.GetName(),
+		Roots:       n.GetRoots(),
+		EgressAllow: n.GetEgressAllow(),
+		Commands:    n.GetCommands(),
+		Weight:      n.GetWeight(),
+		MaxRunning:  n.GetMaxRunning(),
+		MaxQueued:   n.GetMaxQueued(),
+		CreateTime:  n.GetCreated(),
 	}
 }

@@ -131,7 +131,9 @@ func (r Rules) checkRead(spec *request.Spec) *errcode.Error {
 		// Accept only sources that really are in the spool, because a spooled source is deleted
 		// with its transfer.
 		return &errcode.Error{
-			Code: errcode.PathDenied, Op: "create transfer", Field: "source.url",
+			Code:    errcode.PathDenied,
+			Op:      "create transfer",
+			Field:   "source.url",
 			Message: "only what was spooled here is a spooled source",
 		}
 	}

@@ -46,7 +46,11 @@ func (r Rules) CheckAccount(a place.Account, parent string) *errcode.Error {
 	}
 	if err, refused := errors.AsType[*errcode.Error](r.Policy.CheckURL(a.S3.Endpoint)); refused {
 		return &errcode.Error{
-			Code: errcode.Egress, Op: "create transfer", Field: parent + "s3.endpoint", Subject: a.S3.Endpoint, Err: err,
+			Code:    errcode.Egress,
+			Op:      "create transfer",
+			Field:   parent + "s3.endpoint",
+			Subject: a.S3.Endpoint,
+			Err:     err,
 			Message: err.Message,
 		}
 	}

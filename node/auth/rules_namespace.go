@@ -40,7 +40,11 @@ func (r Rules) CheckCommand(name string) *errcode.Error {
 		return nil
 	}
 	return &errcode.Error{
-		Code: errcode.Command, Op: "run", Subject: name, Field: "exec", Message: "the namespace " + r.restricted + " may not run the command " + name,
+		Code:    errcode.Command,
+		Op:      "run",
+		Subject: name,
+		Field:   "exec",
+		Message: "the namespace " + r.restricted + " may not run the command " + name,
 	}
 }
 

@@ -38,8 +38,12 @@ func newSnapshot(m *recordpb.Teams, read time.Time) *Snapshot {
 
 func settingsOf(n *recordpb.Namespace) namespace.Settings {
 	s := namespace.Settings{
-		Name: n.GetName(), Roots: n.GetRoots(), Commands: n.GetCommands(),
-		Weight: int(n.GetWeight()), MaxRunning: int(n.GetMaxRunning()), MaxQueued: int(n.GetMaxQueued()),
+		Name:       n.GetName(),
+		Roots:      n.GetRoots(),
+		Commands:   n.GetCommands(),
+		Weight:     int(n.GetWeight()),
+		MaxRunning: int(n.GetMaxRunning()),
+		MaxQueued:  int(n.GetMaxQueued()),
 	}
 	for _, text := range n.GetEgressAllow() {
 		if prefix, err := netip.ParsePrefix(text); err == nil { // it was checked before it was stored
@@ -69,7 +73,11 @@ func (s *Snapshot) Token(secret string) (Identity, bool) {
 	if t.GetNamespace() != "" {
 		name = t.GetNamespace() + "/" + name
 	}
-	return Identity{Name: name, Grants: []Grant{{t.GetNamespace(), Role(t.GetRole())}}, Expires: record.FromTimestamp(t.GetExpires())}, true
+	return Identity{
+		Name:    name,
+		Grants:  []Grant{{t.GetNamespace(), Role(t.GetRole())}},
+		Expires: record.FromTimestamp(t.GetExpires()),
+	}, true
 }
 
 // hash returns the hash of a token. It needs neither salt nor stretching, because tokens are

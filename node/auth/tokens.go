@@ -52,7 +52,12 @@ func (r *Registry) CreateToken(ctx context.Context, ns, creator string, req *pb.
 	secret := TokenPrefix + rand.Text()
 	now := time.Now()
 	token := &recordpb.Token{
-		Name: req.GetName(), Namespace: grant.Namespace, Role: string(grant.Role), CreatedBy: creator, Created: timestamppb.New(now), Hash: hash(secret),
+		Name:      req.GetName(),
+		Namespace: grant.Namespace,
+		Role:      string(grant.Role),
+		CreatedBy: creator,
+		Created:   timestamppb.New(now),
+		Hash:      hash(secret),
 	}
 	if ttl := req.GetTtl(); ttl != nil {
 		if !ttl.IsValid() || ttl.AsDuration() < time.Second {
@@ -124,6 +129,11 @@ func (s *Snapshot) Tokens(scope Scope) []*pb.Token {
 
 func showToken(t *recordpb.Token) *pb.Token {
 	return &pb.Token{
-		Name: t.GetName(), Namespace: t.GetNamespace(), Role: t.GetRole(), CreatedBy: t.GetCreatedBy(), CreateTime: t.GetCreated(), ExpireTime: t.GetExpires(),
+		Name:       t.GetName(),
+		Namespace:  t.GetNamespace(),
+		Role:       t.GetRole(),
+		CreatedBy:  t.GetCreatedBy(),
+		CreateTime: t.GetCreated(),
+		ExpireTime: t.GetExpires(),
 	}
 }

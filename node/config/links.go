@@ -53,7 +53,12 @@ func (c *Config) Limits() (actors.LinksConfig, error) {
 		if err != nil {
 			return out, Errorf("limit-rate", "%s", err)
 		}
-		out.Node = &link.Link{Timetable: table, Rates: link.Rates{Down: link.Unlimited, Up: link.Unlimited}, Location: time.Local, Class: link.Free}
+		out.Node = &link.Link{
+			Timetable: table,
+			Rates:     link.Rates{Down: link.Unlimited, Up: link.Unlimited},
+			Location:  time.Local,
+			Class:     link.Free,
+		}
 	}
 	hosts := map[string]string{}
 	for _, name := range slices.Sorted(maps.Keys(c.Links)) {
@@ -78,7 +83,12 @@ func (c *Config) Limits() (actors.LinksConfig, error) {
 }
 
 func (l *Link) read(key, name string) (*link.Link, error) {
-	out := &link.Link{Name: name, Location: time.Local, Class: link.Class(l.Class), Rates: link.Rates{Down: link.Unlimited, Up: link.Unlimited}}
+	out := &link.Link{
+		Name:     name,
+		Location: time.Local,
+		Class:    link.Class(l.Class),
+		Rates:    link.Rates{Down: link.Unlimited, Up: link.Unlimited},
+	}
 	if request.CheckID(name) != nil {
 		return nil, Errorf(key, "a name is letters, digits, dots, hyphens and underscores")
 	}

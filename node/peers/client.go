@@ -59,15 +59,19 @@ type Client struct {
 // NewClient returns a client for the node with the given name. If config is nil, connections are
 // not encrypted.
 func NewClient(name string, config *tls.Config) *Client {
-	c := &Client{name: name, scheme: "http://", transport: &http.Transport{
-		Protocols:             onlyHTTP2(),
-		HTTP2:                 &http.HTTP2Config{SendPingTimeout: pingAfter, PingTimeout: pingTimeout},
-		DialContext:           (&net.Dialer{Timeout: dialTimeout}).DialContext,
-		TLSHandshakeTimeout:   dialTimeout,
-		ExpectContinueTimeout: 2 * maxWait, // after it the body would be sent unasked
-		IdleConnTimeout:       idleTimeout,
-		DisableCompression:    true,
-	}}
+	c := &Client{
+		name:   name,
+		scheme: "http://",
+		transport: &http.Transport{
+			Protocols:             onlyHTTP2(),
+			HTTP2:                 &http.HTTP2Config{SendPingTimeout: pingAfter, PingTimeout: pingTimeout},
+			DialContext:           (&net.Dialer{Timeout: dialTimeout}).DialContext,
+			TLSHandshakeTimeout:   dialTimeout,
+			ExpectContinueTimeout: 2 * maxWait, // after it the body would be sent unasked
+			IdleConnTimeout:       idleTimeout,
+			DisableCompression:    true,
+		},
+	}
 	if config != nil {
 		c.scheme = "https://"
 		c.transport.TLSClientConfig = config.Clone()

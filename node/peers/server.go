@@ -46,9 +46,13 @@ func Serve(listener net.Listener, config *tls.Config, incarnation string, handle
 	s := &Server{handler: handler, log: log, slots: make(chan struct{}, maxRequests), served: make(chan struct{})}
 	s.SetIncarnation(incarnation)
 	s.server = &http.Server{
-		Handler:           http.HandlerFunc(s.serve),
-		Protocols:         onlyHTTP2(),
-		HTTP2:             &http.HTTP2Config{MaxConcurrentStreams: maxRequests, SendPingTimeout: pingAfter, PingTimeout: pingTimeout},
+		Handler:   http.HandlerFunc(s.serve),
+		Protocols: onlyHTTP2(),
+		HTTP2: &http.HTTP2Config{
+			MaxConcurrentStreams: maxRequests,
+			SendPingTimeout:      pingAfter,
+			PingTimeout:          pingTimeout,
+		},
 		ReadHeaderTimeout: openingTimeout,
 		MaxHeaderBytes:    maxHeader,
 		ErrorLog:          slog.NewLogLogger(log.Handler(), slog.LevelDebug),

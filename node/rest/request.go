@@ -95,7 +95,11 @@ func parseValue(field protoreflect.FieldDescriptor, texts []string) (any, *errco
 		for _, text := range texts {
 			key, value, found := strings.Cut(text, "=")
 			if !found {
-				return nil, &errcode.Error{Code: errcode.Filter, Field: field.JSONName(), Message: "must be key=value; the = between them may be written %3D"}
+				return nil, &errcode.Error{
+					Code:    errcode.Filter,
+					Field:   field.JSONName(),
+					Message: "must be key=value; the = between them may be written %3D",
+				}
 			}
 			entries[key] = value
 		}

@@ -93,7 +93,10 @@ func (s *stream) write(message []byte) error {
 func (s *stream) send(text string) error {
 	if !s.begun {
 		s.begun = true
-		s.w.Header().Set("Content-Type", map[format]string{formatLines: "application/x-ndjson", formatEvents: "text/event-stream"}[s.format])
+		s.w.Header().Set("Content-Type", map[format]string{
+			formatLines:  "application/x-ndjson",
+			formatEvents: "text/event-stream",
+		}[s.format])
 		s.w.Header().Set("X-Accel-Buffering", "no") // nginx would buffer the stream
 	}
 	// The error is ignored, because only tests have connections without deadlines.

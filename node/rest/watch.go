@@ -104,6 +104,8 @@ func (g get) source(r *http.Request, body []byte) (source, *errcode.Error) {
 		return (&overview{transfers: g.Transfers}).follow, nil
 	}
 	return nil, &errcode.Error{
-		Code: errcode.Filter, Field: watchParam, Message: "only /v1/transfers, /v1/transfers/{id} and /v1/summary can be watched",
+		Code:    errcode.Filter,
+		Field:   watchParam,
+		Message: "only /v1/transfers, /v1/transfers/{id} and /v1/summary can be watched",
 	}
 }

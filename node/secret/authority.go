@@ -44,10 +44,13 @@ func newAuthority(now time.Time) (*authority, []byte, error) {
 	}
 	template := &x509.Certificate{
 		// The random text distinguishes the CAs of different folders.
-		Subject:   pkix.Name{Organization: []string{"godwit"}, CommonName: "godwit CA " + rand.Text()[:8]},
-		NotBefore: now.Add(-clockSkew), NotAfter: now.Add(authorityDays * day),
-		KeyUsage: x509.KeyUsageCertSign | x509.KeyUsageCRLSign,
-		IsCA:     true, BasicConstraintsValid: true, MaxPathLenZero: true,
+		Subject:               pkix.Name{Organization: []string{"godwit"}, CommonName: "godwit CA " + rand.Text()[:8]},
+		NotBefore:             now.Add(-clockSkew),
+		NotAfter:              now.Add(authorityDays * day),
+		KeyUsage:              x509.KeyUsageCertSign | x509.KeyUsageCRLSign,
+		IsCA:                  true,
+		BasicConstraintsValid: true,
+		MaxPathLenZero:        true,
 	}
 	der, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
 	if err != nil {
@@ -117,10 +120,12 @@ func (a *authority) sign(subject subject, now time.Time) (certPEM, keyPEM []byte
 		return nil, nil, until, fmt.Errorf("generate a key for %s: %w", subject.name, err)
 	}
 	template := &x509.Certificate{
-		Subject:   pkix.Name{Organization: []string{"godwit"}, CommonName: subject.name},
-		NotBefore: now.Add(-clockSkew), NotAfter: until,
-		KeyUsage: x509.KeyUsageDigitalSignature, BasicConstraintsValid: true,
-		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth},
+		Subject:               pkix.Name{Organization: []string{"godwit"}, CommonName: subject.name},
+		NotBefore:             now.Add(-clockSkew),
+		NotAfter:              until,
+		KeyUsage:              x509.KeyUsageDigitalSignature,
+		BasicConstraintsValid: true,
+		ExtKeyUsage:           []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth},
 	}
 	if len(subject.hosts) > 0 {
 		// Nodes call each other: each is a server and a client.

@@ -119,7 +119,9 @@ func (s *Sealer) GoString() string { return "[sealer]" }
 
 func sealError(name, message string) *errcode.Error {
 	return &errcode.Error{
-		Code: errcode.StoreCorrupt, Op: "open secret", Subject: name,
+		Code:    errcode.StoreCorrupt,
+		Op:      "open secret",
+		Subject: name,
 		Message: "the secret cannot be read: " + message,
 	}
 }

@@ -37,8 +37,12 @@ type shortage struct {
 // shortages change.
 func New(cfg config.Config, changed func()) *Watcher {
 	return &Watcher{
-		leastDisk: cfg.MinFreeDisk, leastMemory: cfg.MinFreeMemory, folders: cfg.FileRoots,
-		disk: FreeSpace, memory: freeMemory, changed: changed,
+		leastDisk:   cfg.MinFreeDisk,
+		leastMemory: cfg.MinFreeMemory,
+		folders:     cfg.FileRoots,
+		disk:        FreeSpace,
+		memory:      freeMemory,
+		changed:     changed,
 	}
 }
 

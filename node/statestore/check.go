@@ -90,7 +90,12 @@ type checker struct {
 }
 
 var kindNames = map[string]string{
-	kindTransfer: "transfers", kindCompletion: "completionGroups", kindGroup: "groups", kindTask: "tasks", kindLease: "nodes", kindSync: "syncs",
+	kindTransfer:   "transfers",
+	kindCompletion: "completionGroups",
+	kindGroup:      "groups",
+	kindTask:       "tasks",
+	kindLease:      "nodes",
+	kindSync:       "syncs",
 }
 
 // CheckRecords reads all records and searches for leftovers of transfers. Nodes may run meanwhile.
@@ -121,7 +126,11 @@ func CheckRecords(ctx context.Context, cfg CheckConfig) (Report, error) {
 }
 
 func (c *checker) addFinding(severity Severity, subject, format string, args ...any) {
-	c.report.Findings = append(c.report.Findings, Finding{Severity: severity, Subject: subject, Detail: fmt.Sprintf(format, args...)})
+	c.report.Findings = append(c.report.Findings, Finding{
+		Severity: severity,
+		Subject:  subject,
+		Detail:   fmt.Sprintf(format, args...),
+	})
 }
 
 // checkRecord checks one record, and stores which buckets and other records it refers to.

@@ -28,7 +28,12 @@ func ExportRecords(ctx context.Context, records storage.RecordStore, version str
 	if err != nil {
 		return Summary{}, err
 	}
-	header := Header{Format: copyFormat, ClusterID: cluster.GetId(), Time: time.Now().UTC().Truncate(time.Second), Version: version}
+	header := Header{
+		Format:    copyFormat,
+		ClusterID: cluster.GetId(),
+		Time:      time.Now().UTC().Truncate(time.Second),
+		Version:   version,
+	}
 	c, err := newCopyWriter(w, header)
 	if err != nil {
 		return Summary{}, err

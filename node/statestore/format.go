@@ -99,7 +99,13 @@ func newCopyWriter(w io.Writer, h Header) (*copyWriter, error) {
 }
 
 func (c *copyWriter) entry(name string, body []byte) error {
-	err := c.tar.WriteHeader(&tar.Header{Typeflag: tar.TypeReg, Name: name, Size: int64(len(body)), Mode: 0o600, ModTime: c.at})
+	err := c.tar.WriteHeader(&tar.Header{
+		Typeflag: tar.TypeReg,
+		Name:     name,
+		Size:     int64(len(body)),
+		Mode:     0o600,
+		ModTime:  c.at,
+	})
 	if err == nil {
 		_, err = c.tar.Write(body)
 	}

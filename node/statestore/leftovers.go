@@ -50,7 +50,12 @@ func claimKey(scheme, name, id string) string {
 
 // readClaims reads the records of all transfers.
 func readClaims(ctx context.Context, records storage.RecordStore) (*claims, error) {
-	c := &claims{uploads: map[string]bool{}, sources: map[string]bool{}, open: map[string]bool{}, ended: map[string]bool{}}
+	c := &claims{
+		uploads: map[string]bool{},
+		sources: map[string]bool{},
+		open:    map[string]bool{},
+		ended:   map[string]bool{},
+	}
 	transfers := func(key string) bool { return parseKey(key).kind == kindTransfer }
 	return c, eachRecord(ctx, records, shardsPrefix, transfers, func(one stored) error {
 		m, wrong := checkStored(one.Key, one.Body)

@@ -14,7 +14,12 @@ const maxConcurrency = 256
 
 // turns holds, for each priority, how many times a waiting request is passed over before it is
 // served. A long backlog therefore slows lower priorities down without starving them.
-var turns = [...]int{storage.PriorityNormal: 0, storage.PriorityCreate: 1, storage.PriorityProgress: 3, storage.PriorityBackground: 15}
+var turns = [...]int{
+	storage.PriorityNormal:     0,
+	storage.PriorityCreate:     1,
+	storage.PriorityProgress:   3,
+	storage.PriorityBackground: 15,
+}
 
 // limiter limits the concurrent requests to a store. The limit is halved when the store throttles,
 // and grows by one for each round of requests that succeed, like the congestion window of TCP.

@@ -88,7 +88,13 @@ func Import(ctx context.Context, cfg config.Config, r io.ReadSeeker, replace boo
 // [CheckRecords].
 func Check(ctx context.Context, cfg config.Config, buckets []string, repair, unclaimed bool) (out Report, err error) {
 	err = withRecords(cfg, false, func(cfg config.Config, at config.StateStore, records storage.RecordStore) error {
-		check := CheckConfig{Records: records, Pages: at.Pages(records), Spool: at.Spool(), Repair: repair, Unclaimed: unclaimed}
+		check := CheckConfig{
+			Records:   records,
+			Pages:     at.Pages(records),
+			Spool:     at.Spool(),
+			Repair:    repair,
+			Unclaimed: unclaimed,
+		}
 		sealer, err := sealerIfAny(cfg)
 		if err != nil {
 			return err
@@ -106,8 +112,9 @@ func Check(ctx context.Context, cfg config.Config, buckets []string, repair, unc
 		out, err = CheckRecords(ctx, check)
 		if guess.unread > 0 {
 			out.Findings = append(out.Findings, Finding{
-				Severity: SeverityWarning, Subject: "secrets",
-				Detail: fmt.Sprintf("those of %d records were not checked, their key is not here: name it with --secrets-key-file", guess.unread),
+				Severity: SeverityWarning,
+				Subject:  "secrets",
+				Detail:   fmt.Sprintf("those of %d records were not checked, their key is not here: name it with --secrets-key-file", guess.unread),
 			})
 		}
 		return err

@@ -26,7 +26,11 @@ func CheckReadable(ctx context.Context, records storage.RecordStore) error {
 	_, err := records.Get(ctx, ProbePrefix+"/none")
 	if lost := new(storage.Error); errors.As(err, &lost) && lost.Kind == storage.ErrCorrupt {
 		return &errcode.Error{
-			Code: errcode.StoreCorrupt, Op: "read", Subject: "state store", Message: cmp.Or(lost.Err, err).Error(), Err: err,
+			Code:    errcode.StoreCorrupt,
+			Op:      "read",
+			Subject: "state store",
+			Message: cmp.Or(lost.Err, err).Error(),
+			Err:     err,
 		}
 	}
 	return nil
@@ -56,7 +60,12 @@ func CheckReliable(ctx context.Context, records storage.RecordStore) error {
 		}
 	}
 	if len(broken) > 0 {
-		return &errcode.Error{Code: errcode.StoreUnsafe, Op: "probe", Subject: "state store", Message: strings.Join(broken, "; ")}
+		return &errcode.Error{
+			Code:    errcode.StoreUnsafe,
+			Op:      "probe",
+			Subject: "state store",
+			Message: strings.Join(broken, "; "),
+		}
 	}
 	failure.Op = "probe"
 	failure.Subject = "state store"

@@ -96,8 +96,13 @@ func (p prepared) command(req Request, out *tail) *exec.Cmd {
 		env = append(env, "GODWIT_TASK_NAMESPACE="+ns)
 	}
 	return &exec.Cmd{
-		Path: p.path, Args: p.argv, Dir: "/", Env: env,
-		Stdin: req.Input, Stdout: out, Stderr: out,
+		Path:        p.path,
+		Args:        p.argv,
+		Dir:         "/",
+		Env:         env,
+		Stdin:       req.Input,
+		Stdout:      out,
+		Stderr:      out,
 		SysProcAttr: attributes(),
 	}
 }

@@ -34,8 +34,10 @@ func newDiskSpace(folders []string) *diskSpace {
 	slices.Sort(clean)
 	clean = slices.Compact(clean)
 	return &diskSpace{
-		desc: prometheus.NewDesc("godwit_disk_free_bytes", "Room that is left in the data folder and the file roots.", []string{"folder"}, nil),
-		free: shortage.FreeSpace, folders: clean, asked: make([]atomic.Bool, len(clean)),
+		desc:    prometheus.NewDesc("godwit_disk_free_bytes", "Room that is left in the data folder and the file roots.", []string{"folder"}, nil),
+		free:    shortage.FreeSpace,
+		folders: clean,
+		asked:   make([]atomic.Bool, len(clean)),
 	}
 }
 

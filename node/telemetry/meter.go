@@ -108,7 +108,8 @@ func (m *Meter) Use(slots int, buffers *backend.BufferPool, folders []string) {
 	m.gauge("godwit_slots", "Transfers that may run at a time.").WithLabelValues().Set(float64(slots))
 	m.gauge("godwit_memory_budget_bytes", "Memory for parts on their way.").WithLabelValues().Set(float64(buffers.Budget()))
 	m.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-		Name: "godwit_memory_in_use_bytes", Help: "Memory of parts on their way.",
+		Name: "godwit_memory_in_use_bytes",
+		Help: "Memory of parts on their way.",
 	}, func() float64 { return float64(buffers.InUse()) }))
 }
 

@@ -22,7 +22,8 @@ func newSyncMetrics(m *Meter) *syncMetrics {
 		s.runs.WithLabelValues(string(status))
 	}
 	m.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-		Name: "godwit_syncs_overdue", Help: "Scheduled syncs that were due twice since their last success.",
+		Name: "godwit_syncs_overdue",
+		Help: "Scheduled syncs that were due twice since their last success.",
 	}, s.overdue))
 	return s
 }

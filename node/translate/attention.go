@@ -32,7 +32,13 @@ func fillAfter(m *pb.Transfer, st *transfer.State) {
 func attempts(ns string, in []transfer.Attempt) []*pb.Attempt {
 	var out []*pb.Attempt
 	for _, a := range in {
-		m := &pb.Attempt{Time: moment(a.Time), Url: place.RedactURL(a.URL), StatusCode: int32(a.Status), Offset: a.Offset, Node: a.Node}
+		m := &pb.Attempt{
+			Time:       moment(a.Time),
+			Url:        place.RedactURL(a.URL),
+			StatusCode: int32(a.Status),
+			Offset:     a.Offset,
+			Node:       a.Node,
+		}
 		if a.Err != nil {
 			m.Error = ErrorIn(ns, a.Err)
 		}

@@ -30,8 +30,10 @@ func (n Names) ToCompletionSpec(m *pb.CompletionGroup) (spec completion.Spec, ma
 		return spec, "", e
 	}
 	spec = completion.Spec{
-		ID: m.GetId(), Policy: completion.Policy(Word(m.GetPolicy(), string(completion.AllFinished))),
-		Quorum: int(m.GetQuorum()), Labels: m.GetLabels(),
+		ID:            m.GetId(),
+		Policy:        completion.Policy(Word(m.GetPolicy(), string(completion.AllFinished))),
+		Quorum:        int(m.GetQuorum()),
+		Labels:        m.GetLabels(),
 		StartOnEnable: m.StartOnEnable == nil || m.GetStartOnEnable(),
 	}
 	if spec.ID == "" {
@@ -73,7 +75,8 @@ func (n Names) toTaskSpec(m *pb.CompletionGroup, group string) (*task.Spec, stri
 	case m.GetExec() != "":
 		if n.Commands == nil || !n.Commands(m.GetExec()) {
 			return nil, "", &errcode.Error{
-				Code: errcode.Command, Field: "completionGroup.exec",
+				Code:    errcode.Command,
+				Field:   "completionGroup.exec",
 				Message: "the node's configuration has no such command",
 			}
 		}
@@ -117,7 +120,8 @@ func oneTask(m *pb.CompletionGroup) *errcode.Error {
 		return nil
 	}
 	return &errcode.Error{
-		Code: errcode.Field, Field: "completionGroup." + field,
+		Code:    errcode.Field,
+		Field:   "completionGroup." + field,
 		Message: "a group has one task: webhook, exec or submit",
 	}
 }
@@ -148,7 +152,10 @@ func ToCompletion(c actors.Completion) *pb.CompletionGroup {
 		Enabled: st.Phase != completion.PhaseOpen,
 		Status:  enumValue[pb.CompletionGroup_Status](pb.CompletionGroup_Status_value, string(st.Phase)),
 		Members: &pb.CompletionMembers{
-			Total: int32(c.Total), Completed: int32(c.Completed), Failed: int32(c.Failed), Canceled: int32(c.Canceled),
+			Total:     int32(c.Total),
+			Completed: int32(c.Completed),
+			Failed:    int32(c.Failed),
+			Canceled:  int32(c.Canceled),
 			WaitingOn: namespace.PlainAll(c.WaitingOn),
 		},
 		Policy:          enumValue[pb.CompletionGroup_Policy](pb.CompletionGroup_Policy_value, string(spec.Policy)),
@@ -169,7 +176,9 @@ func ToCompletion(c actors.Completion) *pb.CompletionGroup {
 	}
 	if c.Task != nil {
 		m.Task = &pb.TaskSummary{
-			Id: namespace.Plain(c.Task.State.ID), Status: taskStatus(c.Task.State.Phase), Attempts: int32(c.Task.State.Attempts),
+			Id:       namespace.Plain(c.Task.State.ID),
+			Status:   taskStatus(c.Task.State.Phase),
+			Attempts: int32(c.Task.State.Attempts),
 		}
 	}
 	showTask(m, spec.Task)

@@ -18,7 +18,8 @@ func refuseOutputOnly(m proto.Message, parent string, names ...protoreflect.Name
 	for _, name := range names {
 		if fd := msg.Descriptor().Fields().ByName(name); msg.Has(fd) {
 			return &errcode.Error{
-				Code: errcode.Field, Field: parent + "." + fd.JSONName(),
+				Code:    errcode.Field,
+				Field:   parent + "." + fd.JSONName(),
 				Message: "only the server sets this field",
 			}
 		}
@@ -75,8 +76,11 @@ func ErrorMessage(e *errcode.Error) *pb.Error {
 		message = e.Error()
 	}
 	return &pb.Error{
-		Code: string(e.Code), Field: e.Field, Message: message,
-		Retryable: e.Code.Retryable(), WebErrorStatus: e.WebErrorStatus(),
+		Code:           string(e.Code),
+		Field:          e.Field,
+		Message:        message,
+		Retryable:      e.Code.Retryable(),
+		WebErrorStatus: e.WebErrorStatus(),
 	}
 }
 

@@ -21,8 +21,12 @@ func ToGroupSpec(m *pb.Group) (group.Spec, *errcode.Error) {
 		return group.Spec{}, e
 	}
 	spec, e := group.Normalize(group.Spec{
-		Name: m.GetName(), Behavior: group.Behavior(Word(m.GetBehavior(), string(group.Parallel))),
-		Limit: int(m.GetLimit()), StrictOrder: m.GetStrictOrder(), Timetable: m.GetTimetable(), Labels: m.GetLabels(),
+		Name:        m.GetName(),
+		Behavior:    group.Behavior(Word(m.GetBehavior(), string(group.Parallel))),
+		Limit:       int(m.GetLimit()),
+		StrictOrder: m.GetStrictOrder(),
+		Timetable:   m.GetTimetable(),
+		Labels:      m.GetLabels(),
 	})
 	return spec, GroupField(e)
 }
@@ -63,15 +67,25 @@ func ToMove(m *pb.MoveTransferRequest) (group.Move, *errcode.Error) {
 	switch {
 	case !Named(m.GetWhere()):
 		return move, &errcode.Error{
-			Code: errcode.Enum, Field: "where", Message: "the position must be FIRST, LAST, BEFORE, AFTER or PLAY_FROM_HERE",
+			Code:    errcode.Enum,
+			Field:   "where",
+			Message: "the position must be FIRST, LAST, BEFORE, AFTER or PLAY_FROM_HERE",
 		}
 	case move.Where != group.Before && move.Where != group.After:
 		if move.Other != "" {
-			return move, &errcode.Error{Code: errcode.Field, Field: "other", Message: "another member can be named only with BEFORE and AFTER"}
+			return move, &errcode.Error{
+				Code:    errcode.Field,
+				Field:   "other",
+				Message: "another member can be named only with BEFORE and AFTER",
+			}
 		}
 		return move, nil
 	case move.Other == move.ID:
-		return move, &errcode.Error{Code: errcode.Members, Field: "other", Message: "a member cannot be moved before or after itself"}
+		return move, &errcode.Error{
+			Code:    errcode.Members,
+			Field:   "other",
+			Message: "a member cannot be moved before or after itself",
+		}
 	}
 	e := request.CheckID(move.Other)
 	if e != nil {
@@ -95,8 +109,11 @@ func ToGroup(g actors.Group) *pb.Group {
 		UpdateTime:  moment(g.State.Updated),
 		Etag:        g.ETag,
 		Members: &pb.GroupMembers{
-			Total: int32(g.Total), Running: int32(g.Running), Queued: int32(g.Queued), Paused: int32(g.Paused),
-			Order: namespace.PlainAll(g.Order),
+			Total:   int32(g.Total),
+			Running: int32(g.Running),
+			Queued:  int32(g.Queued),
+			Paused:  int32(g.Paused),
+			Order:   namespace.PlainAll(g.Order),
 		},
 	}
 }

@@ -20,7 +20,12 @@ func ToNode(n actors.NodeStatus) *pb.Node {
 		Version:    n.Version,
 	}
 	if l := n.Load; l != nil {
-		m.Load = &pb.NodeLoad{Slots: int32(l.Slots), FreeSlots: int32(l.Free()), Waiting: int32(l.Waiting), WaitingHigh: int32(l.WaitingHigh)}
+		m.Load = &pb.NodeLoad{
+			Slots:       int32(l.Slots),
+			FreeSlots:   int32(l.Free()),
+			Waiting:     int32(l.Waiting),
+			WaitingHigh: int32(l.WaitingHigh),
+		}
 	}
 	if n.Cordoned {
 		m.Cordoned = &n.Cordoned
@@ -30,9 +35,21 @@ func ToNode(n actors.NodeStatus) *pb.Node {
 
 // ToLink returns the API message for a network link.
 func ToLink(l actors.LinkStatus) *pb.Link {
-	m := &pb.Link{Name: l.Name, Class: string(l.Class), Hosts: l.Hosts, Price: l.Price, DownRate: limit(l.Now.Down), UpRate: limit(l.Now.Up)}
+	m := &pb.Link{
+		Name:     l.Name,
+		Class:    string(l.Class),
+		Hosts:    l.Hosts,
+		Price:    l.Price,
+		DownRate: limit(l.Now.Down),
+		UpRate:   limit(l.Now.Up),
+	}
 	if l.Budget.Limited() {
-		m.Budget = &pb.LinkBudget{Bytes: l.Budget.Bytes, UsedBytes: l.Used, StartTime: moment(l.Start), EndTime: moment(l.End)}
+		m.Budget = &pb.LinkBudget{
+			Bytes:     l.Budget.Bytes,
+			UsedBytes: l.Used,
+			StartTime: moment(l.Start),
+			EndTime:   moment(l.End),
+		}
 	}
 	for _, o := range l.Openings {
 		m.Openings = append(m.Openings, &pb.LinkOpening{Time: moment(o.At), EndTime: moment(o.Until), By: o.By})

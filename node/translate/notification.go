@@ -29,7 +29,8 @@ func (n Names) ToNotifications(in []*pb.Notification, parent string) ([]request.
 		path := fmt.Sprintf("%s[%d]", parent, i)
 		if channel := m.GetChannel(); channel != logChannel && (n.Channels == nil || !n.Channels(channel)) {
 			return nil, &errcode.Error{
-				Code: errcode.Channel, Field: path + ".channel",
+				Code:    errcode.Channel,
+				Field:   path + ".channel",
 				Message: "the node's configuration has no such channel; the channel log always exists",
 			}
 		}
@@ -38,7 +39,11 @@ func (n Names) ToNotifications(in []*pb.Notification, parent string) ([]request.
 			return nil, e
 		}
 		out = append(out, request.Notification{
-			Channel: m.GetChannel(), Success: m.GetSuccess(), Failure: m.GetFailure(), Tag: m.GetTag(), TTL: ttl,
+			Channel: m.GetChannel(),
+			Success: m.GetSuccess(),
+			Failure: m.GetFailure(),
+			Tag:     m.GetTag(),
+			TTL:     ttl,
 		})
 	}
 	return out, nil
@@ -49,7 +54,11 @@ func fromNotifications(in []request.Notification) []*pb.Notification {
 	var out []*pb.Notification
 	for _, n := range in {
 		out = append(out, &pb.Notification{
-			Channel: n.Channel, Success: n.Success, Failure: n.Failure, Tag: n.Tag, Ttl: span(n.TTL),
+			Channel: n.Channel,
+			Success: n.Success,
+			Failure: n.Failure,
+			Tag:     n.Tag,
+			Ttl:     span(n.TTL),
 		})
 	}
 	return out

@@ -16,8 +16,12 @@ func ToAccount(m *pb.Endpoint) place.Account {
 
 func toS3(m *pb.S3Settings) place.S3 {
 	return place.S3{
-		Endpoint: m.GetEndpoint(), Region: m.GetRegion(), Addressing: m.GetAddressing(),
-		Profile: m.GetProfile(), Unsigned: m.GetUnsigned(), RequesterPays: m.GetRequesterPays(),
+		Endpoint:      m.GetEndpoint(),
+		Region:        m.GetRegion(),
+		Addressing:    m.GetAddressing(),
+		Profile:       m.GetProfile(),
+		Unsigned:      m.GetUnsigned(),
+		RequesterPays: m.GetRequesterPays(),
 	}
 }
 
@@ -35,7 +39,12 @@ func fromS3(s place.S3) *pb.S3Settings {
 		return nil
 	}
 	return &pb.S3Settings{
-		Endpoint: s.Endpoint, Region: s.Region, Addressing: s.Addressing, Profile: s.Profile, Unsigned: s.Unsigned, RequesterPays: s.RequesterPays,
+		Endpoint:      s.Endpoint,
+		Region:        s.Region,
+		Addressing:    s.Addressing,
+		Profile:       s.Profile,
+		Unsigned:      s.Unsigned,
+		RequesterPays: s.RequesterPays,
 	}
 }
 
@@ -46,11 +55,20 @@ func ToRemote(m *pb.Remote) (remote.Remote, *errcode.Error) {
 	}
 	s := m.GetSecret()
 	return remote.Remote{
-		Name: m.GetName(), Root: m.GetUrl(), S3: toS3(m.GetS3()), ReadOnly: m.GetReadOnly(),
-		User: m.GetUser(), HostKey: m.GetHostKey(), Authorities: m.GetCaCertificates(),
+		Name:        m.GetName(),
+		Root:        m.GetUrl(),
+		S3:          toS3(m.GetS3()),
+		ReadOnly:    m.GetReadOnly(),
+		User:        m.GetUser(),
+		HostKey:     m.GetHostKey(),
+		Authorities: m.GetCaCertificates(),
 		Secret: remote.Secret{
-			AccessKeyID: s.GetAccessKeyId(), SecretAccessKey: s.GetSecretAccessKey(), SessionToken: s.GetSessionToken(),
-			Password: s.GetPassword(), Token: s.GetToken(), PrivateKey: s.GetPrivateKey(),
+			AccessKeyID:     s.GetAccessKeyId(),
+			SecretAccessKey: s.GetSecretAccessKey(),
+			SessionToken:    s.GetSessionToken(),
+			Password:        s.GetPassword(),
+			Token:           s.GetToken(),
+			PrivateKey:      s.GetPrivateKey(),
 		},
 	}, refuseOutputOnly(m, "remote", "secret_kind", "error", "create_time", "update_time")
 }
@@ -58,8 +76,16 @@ func ToRemote(m *pb.Remote) (remote.Remote, *errcode.Error) {
 // FromRemote returns the API message for a remote, without its secret.
 func FromRemote(r remote.Remote) *pb.Remote {
 	m := &pb.Remote{
-		Name: r.Name, Url: r.Root, S3: fromS3(r.S3), ReadOnly: r.ReadOnly, User: r.User, HostKey: r.HostKey, CaCertificates: r.Authorities,
-		SecretKind: r.Secret.Kind(), CreateTime: moment(r.Created), UpdateTime: moment(r.Updated),
+		Name:           r.Name,
+		Url:            r.Root,
+		S3:             fromS3(r.S3),
+		ReadOnly:       r.ReadOnly,
+		User:           r.User,
+		HostKey:        r.HostKey,
+		CaCertificates: r.Authorities,
+		SecretKind:     r.Secret.Kind(),
+		CreateTime:     moment(r.Created),
+		UpdateTime:     moment(r.Updated),
 	}
 	if r.SecretErr != nil {
 		m.Error = ErrorMessage(r.SecretErr)

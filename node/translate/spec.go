@@ -89,7 +89,11 @@ func expressible(m *pb.Transfer) *errcode.Error {
 	case m.GetChecksums().GetCrc64Nvme() != "":
 		return unsupported("checksums.crc64nvme", "the expected checksum must be a SHA-256, SHA-512, SHA-384, SHA-1 or MD5")
 	case declaredTwice(m.GetChecksums()):
-		return &errcode.Error{Code: errcode.Checksum, Field: "transfer.checksums", Message: "pass only one of SHA-512, SHA-384, SHA-1 and MD5"}
+		return &errcode.Error{
+			Code:    errcode.Checksum,
+			Field:   "transfer.checksums",
+			Message: "pass only one of SHA-512, SHA-384, SHA-1 and MD5",
+		}
 	case ofTasksOnly(m.GetResolver()):
 		return unsupported("resolver", "a resolver has only the fields url and secret")
 	case m.GetDigest() != "" && m.GetDigest() != "sha256" && (m.GetDigest() != "sha384" || m.GetChecksums().GetSha384() == ""):
@@ -145,10 +149,20 @@ func toHeaders(in []*pb.Header) []place.Header {
 
 func toNetwork(n *pb.Network) (place.Network, *errcode.Error) {
 	asked := place.Network{
-		Proxy: n.GetProxy(), HTTPProxy: n.GetHttpProxy(), HTTPSProxy: n.GetHttpsProxy(), NoProxy: n.GetNoProxy(),
-		Authorities: n.GetCaCertificates(), Certificate: n.GetClientCertificate(), Key: n.GetClientKey(), InsecureTLS: n.GetInsecureTls(),
-		FirstByteTimeout: n.GetFirstByteTimeout().AsDuration(), HostKey: n.GetHostKey(), SSHConfig: n.GetSshConfig(),
-		FTPProxy: n.GetFtpProxy(), SFTPProxy: n.GetSftpProxy(), ProxyInsecure: n.GetProxyInsecure(),
+		Proxy:            n.GetProxy(),
+		HTTPProxy:        n.GetHttpProxy(),
+		HTTPSProxy:       n.GetHttpsProxy(),
+		NoProxy:          n.GetNoProxy(),
+		Authorities:      n.GetCaCertificates(),
+		Certificate:      n.GetClientCertificate(),
+		Key:              n.GetClientKey(),
+		InsecureTLS:      n.GetInsecureTls(),
+		FirstByteTimeout: n.GetFirstByteTimeout().AsDuration(),
+		HostKey:          n.GetHostKey(),
+		SSHConfig:        n.GetSshConfig(),
+		FTPProxy:         n.GetFtpProxy(),
+		SFTPProxy:        n.GetSftpProxy(),
+		ProxyInsecure:    n.GetProxyInsecure(),
 	}
 	checked := asked
 	if checked.Certificate == "" {
@@ -160,11 +174,18 @@ func toNetwork(n *pb.Network) (place.Network, *errcode.Error) {
 // specFields are the JSON paths, below the transfer, of the fields that request.Normalize names
 // differently.
 var specFields = map[string]string{
-	"source": "source.url", "destination": "destination.url", "mirrors": "mirrors.url",
-	"checksum": "checksums.sha256", "size": "expectedSize", "part_size": "partSize",
-	"rate_limit": "limitRate", "recoverable": "recoverableStatuses",
-	"bodySource": "bodySource.url", "if_exists": "ifExists", "cost_policy": "costPolicy",
-	"form.parts": "upload.form.parts.source.url",
+	"source":      "source.url",
+	"destination": "destination.url",
+	"mirrors":     "mirrors.url",
+	"checksum":    "checksums.sha256",
+	"size":        "expectedSize",
+	"part_size":   "partSize",
+	"rate_limit":  "limitRate",
+	"recoverable": "recoverableStatuses",
+	"bodySource":  "bodySource.url",
+	"if_exists":   "ifExists",
+	"cost_policy": "costPolicy",
+	"form.parts":  "upload.form.parts.source.url",
 }
 
 // WithField renames the field of an error from its name in a spec to its name in a message.

@@ -28,9 +28,14 @@ func (n Names) ToSyncSpec(m *pb.Sync, secretOf func(name string) string) (spec s
 		return spec, "", e
 	}
 	spec = syncs.Spec{
-		Name: m.GetName(), Compare: syncs.Comparison(Word(m.GetCompare(), "")), IfExists: request.IfExists(Word(m.GetIfExists(), "")),
-		Delete: syncs.DeleteMode(Word(m.GetDelete(), "")), BackupDir: m.GetBackupDir(), Perms: m.GetPerms(), DryRun: m.GetDryRun(),
-		Cron: m.GetCron(),
+		Name:      m.GetName(),
+		Compare:   syncs.Comparison(Word(m.GetCompare(), "")),
+		IfExists:  request.IfExists(Word(m.GetIfExists(), "")),
+		Delete:    syncs.DeleteMode(Word(m.GetDelete(), "")),
+		BackupDir: m.GetBackupDir(),
+		Perms:     m.GetPerms(),
+		DryRun:    m.GetDryRun(),
+		Cron:      m.GetCron(),
 	}
 	if m.GetLinks() != pb.Sync_SKIP {
 		spec.Links = syncs.LinkMode(Word(m.GetLinks(), ""))
@@ -72,7 +77,13 @@ func readSyncTemplate(m *pb.Sync, spec *syncs.Spec) (e *errcode.Error) {
 
 func readSyncFilter(m *pb.Sync, spec *syncs.Spec) (e *errcode.Error) {
 	f := m.GetFilter()
-	spec.Filter = syncs.Filter{Include: f.GetInclude(), Exclude: f.GetExclude(), Files: f.GetFiles(), MinSize: f.GetMinSize(), MaxSize: f.GetMaxSize()}
+	spec.Filter = syncs.Filter{
+		Include: f.GetInclude(),
+		Exclude: f.GetExclude(),
+		Files:   f.GetFiles(),
+		MinSize: f.GetMinSize(),
+		MaxSize: f.GetMaxSize(),
+	}
 	if spec.Filter.MinAge, e = toDuration(f.GetMinAge(), "sync.filter.minAge"); e != nil {
 		return e
 	}

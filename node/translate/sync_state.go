@@ -16,9 +16,13 @@ import (
 )
 
 var syncStatuses = map[syncs.Status]pb.Sync_Status{
-	syncs.StatusRunning: pb.Sync_RUNNING, syncs.StatusPaused: pb.Sync_PAUSED, syncs.StatusSucceeded: pb.Sync_COMPLETED,
-	syncs.StatusHeld: pb.Sync_NEEDS_APPROVAL, syncs.StatusIncomplete: pb.Sync_INCOMPLETE, syncs.StatusFailed: pb.Sync_FAILED,
-	syncs.StatusCanceled: pb.Sync_CANCELED,
+	syncs.StatusRunning:    pb.Sync_RUNNING,
+	syncs.StatusPaused:     pb.Sync_PAUSED,
+	syncs.StatusSucceeded:  pb.Sync_COMPLETED,
+	syncs.StatusHeld:       pb.Sync_NEEDS_APPROVAL,
+	syncs.StatusIncomplete: pb.Sync_INCOMPLETE,
+	syncs.StatusFailed:     pb.Sync_FAILED,
+	syncs.StatusCanceled:   pb.Sync_CANCELED,
 }
 
 // ToSync returns the message for a sync and one of its runs, which is nil before the first run. The
@@ -75,9 +79,14 @@ func ToSyncRuns(ns string, runs []syncs.Run) []*pb.SyncRun {
 	for i := range runs {
 		run := &runs[i]
 		all[i] = &pb.SyncRun{
-			Run: int32(run.Number), Status: syncStatuses[run.Status], DryRun: run.DryRun,
-			RunTime: moment(run.Started), FinishTime: moment(run.Finished),
-			Counts: syncCounts(run), BytesCopied: syncProgress(run).GetBytesCopied(), Reason: validText(namespace.PlainText(ns, run.Reason)),
+			Run:         int32(run.Number),
+			Status:      syncStatuses[run.Status],
+			DryRun:      run.DryRun,
+			RunTime:     moment(run.Started),
+			FinishTime:  moment(run.Finished),
+			Counts:      syncCounts(run),
+			BytesCopied: syncProgress(run).GetBytesCopied(),
+			Reason:      validText(namespace.PlainText(ns, run.Reason)),
 		}
 		if run.Err != nil {
 			all[i].Error = entryError(ns, run.Err)
@@ -89,9 +98,17 @@ func ToSyncRuns(ns string, runs []syncs.Run) []*pb.SyncRun {
 func syncCounts(run *syncs.Run) *pb.SyncCounts {
 	files := func(o syncs.Outcome) int32 { return int32(run.Counts.Done[o].Files) }
 	return &pb.SyncCounts{
-		New: files(syncs.New), Changed: files(syncs.Changed), Repaired: files(syncs.Repaired), Adopted: files(syncs.Adopted),
-		Unchanged: files(syncs.Unchanged), Deleted: files(syncs.Deleted), Skipped: files(syncs.Skipped), Vanished: files(syncs.Vanished),
-		Failed: files(syncs.Failed), Extra: int32(run.Cursor.Findings.Extra), Verified: int32(run.Counts.Verified),
+		New:       files(syncs.New),
+		Changed:   files(syncs.Changed),
+		Repaired:  files(syncs.Repaired),
+		Adopted:   files(syncs.Adopted),
+		Unchanged: files(syncs.Unchanged),
+		Deleted:   files(syncs.Deleted),
+		Skipped:   files(syncs.Skipped),
+		Vanished:  files(syncs.Vanished),
+		Failed:    files(syncs.Failed),
+		Extra:     int32(run.Cursor.Findings.Extra),
+		Verified:  int32(run.Counts.Verified),
 	}
 }
 
@@ -130,15 +147,25 @@ func syncProgress(run *syncs.Run) *pb.SyncProgress {
 func syncSettings(spec *syncs.Spec) *pb.Sync {
 	f := &spec.Filter
 	m := &pb.Sync{
-		Name: namespace.Plain(spec.Name), Template: fromTemplate(&spec.Template),
+		Name:     namespace.Plain(spec.Name),
+		Template: fromTemplate(&spec.Template),
 		Filter: &pb.SyncFilter{
-			Include: f.Include, Exclude: f.Exclude, MinSize: f.MinSize, MaxSize: f.MaxSize, MinAge: span(f.MinAge), MaxAge: span(f.MaxAge),
+			Include: f.Include,
+			Exclude: f.Exclude,
+			MinSize: f.MinSize,
+			MaxSize: f.MaxSize,
+			MinAge:  span(f.MinAge),
+			MaxAge:  span(f.MaxAge),
 		},
-		Compare:   enumValue[pb.Sync_Compare](pb.Sync_Compare_value, string(spec.Compare)),
-		IfExists:  enumValue[pb.ExistsPolicy_IfExists](pb.ExistsPolicy_IfExists_value, string(spec.IfExists)),
-		Delete:    pb.Sync_Delete(pb.Sync_Delete_value[string(spec.Delete)]),
-		Links:     max(pb.Sync_Links(pb.Sync_Links_value[string(spec.Links)]), pb.Sync_SKIP),
-		BackupDir: spec.BackupDir, Perms: spec.Perms, DryRun: spec.DryRun, Every: span(spec.Every), Cron: spec.Cron,
+		Compare:       enumValue[pb.Sync_Compare](pb.Sync_Compare_value, string(spec.Compare)),
+		IfExists:      enumValue[pb.ExistsPolicy_IfExists](pb.ExistsPolicy_IfExists_value, string(spec.IfExists)),
+		Delete:        pb.Sync_Delete(pb.Sync_Delete_value[string(spec.Delete)]),
+		Links:         max(pb.Sync_Links(pb.Sync_Links_value[string(spec.Links)]), pb.Sync_SKIP),
+		BackupDir:     spec.BackupDir,
+		Perms:         spec.Perms,
+		DryRun:        spec.DryRun,
+		Every:         span(spec.Every),
+		Cron:          spec.Cron,
 		Notifications: fromNotifications(spec.Notifications),
 	}
 	m.Template.Id = ""
@@ -163,7 +190,9 @@ func syncSettings(spec *syncs.Spec) *pb.Sync {
 // reported run.
 func ToSyncEntry(ns string, e *syncs.Entry) *pb.SyncEntry {
 	m := &pb.SyncEntry{
-		Path: entryPath(e.Path), Size: e.Size(), Pending: e.Action != syncs.NoAction,
+		Path:    entryPath(e.Path),
+		Size:    e.Size(),
+		Pending: e.Action != syncs.NoAction,
 		Outcome: pb.SyncEntry_Outcome(pb.SyncEntry_Outcome_value[strings.ToUpper(e.Outcome.String())]),
 	}
 	source := e.Source

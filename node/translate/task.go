@@ -39,8 +39,11 @@ func ToTask(t actors.Task) *pb.Task {
 
 func toAttempt(ns string, a task.Attempt) *pb.TaskAttempt {
 	m := &pb.TaskAttempt{
-		StartTime: moment(a.Start), EndTime: moment(a.End), Node: a.Node,
-		StatusCode: int32(a.Status), Output: a.Output,
+		StartTime:  moment(a.Start),
+		EndTime:    moment(a.End),
+		Node:       a.Node,
+		StatusCode: int32(a.Status),
+		Output:     a.Output,
 	}
 	if a.HasExit {
 		code := int32(a.Exit)

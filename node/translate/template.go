@@ -25,12 +25,14 @@ func toTemplate(m *pb.Transfer, group string) (*request.Spec, *errcode.Error) {
 		return nil, Missing(strings.TrimSuffix(templateParent, "."))
 	case m.GetId() != "":
 		return nil, &errcode.Error{
-			Code: errcode.Template, Field: templateParent + "id",
+			Code:    errcode.Template,
+			Field:   templateParent + "id",
 			Message: "the ids of new transfers follow from task and member",
 		}
 	case joins == group || strings.Contains(joins, "{group}"):
 		return nil, &errcode.Error{
-			Code: errcode.Members, Field: templateParent + "completionGroup",
+			Code:    errcode.Members,
+			Field:   templateParent + "completionGroup",
 			Message: "a group cannot wait for the transfers that it starts",
 		}
 	}

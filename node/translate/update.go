@@ -15,7 +15,13 @@ import (
 
 // ToUpdate reads the requested changes of a transfer.
 func ToUpdate(m *pb.UpdateTransferRequest) (transfer.Update, *errcode.Error) {
-	ev := transfer.Update{Source: m.Url, RateLimit: m.LimitRate, RateSchedule: m.GetLimitRateSchedule(), WhileAttached: m.WhileAttached, Group: m.Group}
+	ev := transfer.Update{
+		Source:        m.Url,
+		RateLimit:     m.LimitRate,
+		RateSchedule:  m.GetLimitRateSchedule(),
+		WhileAttached: m.WhileAttached,
+		Group:         m.Group,
+	}
 	if m.GetGroup() != "" {
 		if e := request.CheckGroupName(m.GetGroup(), "group"); e != nil {
 			return ev, e
@@ -75,7 +81,12 @@ func headerChange(m *pb.UpdateTransferRequest, ev transfer.Update) (transfer.Upd
 
 // normalUpdate checks the new values like the values of a new transfer.
 func normalUpdate(ev transfer.Update) (transfer.Update, *errcode.Error) {
-	like := request.Spec{ID: "update", Source: place.EndAt("http://localhost/"), Destination: place.EndAt("file:///update"), Size: content.UnknownSize}
+	like := request.Spec{
+		ID:          "update",
+		Source:      place.EndAt("http://localhost/"),
+		Destination: place.EndAt("file:///update"),
+		Size:        content.UnknownSize,
+	}
 	if ev.Source != nil {
 		url, e := place.NormalizeReplacement(*ev.Source, "url")
 		if e != nil {

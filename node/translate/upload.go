@@ -57,8 +57,11 @@ func toForm(m *pb.Form) request.Form {
 	form := request.Form{Subtype: m.GetSubtype(), Boundary: m.GetBoundary()}
 	for _, part := range m.GetParts() {
 		form.Parts = append(form.Parts, request.FormPart{
-			Name: part.GetName(), FileName: part.GetFileName(), Headers: toHeaders(part.GetHeaders()),
-			Text: part.GetText(), Source: place.Of(part.GetSource().GetUrl()),
+			Name:     part.GetName(),
+			FileName: part.GetFileName(),
+			Headers:  toHeaders(part.GetHeaders()),
+			Text:     part.GetText(),
+			Source:   place.Of(part.GetSource().GetUrl()),
 		})
 	}
 	return form
@@ -105,7 +108,12 @@ func fromForm(f *request.Form) *pb.Form {
 	}
 	out := &pb.Form{Subtype: f.Subtype, Boundary: f.Boundary}
 	for _, p := range f.Parts {
-		out.Parts = append(out.Parts, &pb.FormPart{Name: p.Name, FileName: p.FileName, Source: end(p.Source.URL()), SourceTime: moment(p.Pin.Modified)})
+		out.Parts = append(out.Parts, &pb.FormPart{
+			Name:       p.Name,
+			FileName:   p.FileName,
+			Source:     end(p.Source.URL()),
+			SourceTime: moment(p.Pin.Modified),
+		})
 	}
 	return out
 }

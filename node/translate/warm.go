@@ -25,7 +25,14 @@ func (n Names) ToWarmSpec(m *pb.WarmSet) (spec warm.Spec, e *errcode.Error) {
 	if e := CheckWarmName(m.GetName()); e != nil {
 		return spec, WarmField(e)
 	}
-	spec = warm.Spec{Name: m.GetName(), List: m.GetManifest(), Cron: m.GetCron(), MaxItems: int(m.GetMaxItems()), MaxBytes: m.GetMaxBytes(), Keep: int(m.GetKeep())}
+	spec = warm.Spec{
+		Name:     m.GetName(),
+		List:     m.GetManifest(),
+		Cron:     m.GetCron(),
+		MaxItems: int(m.GetMaxItems()),
+		MaxBytes: m.GetMaxBytes(),
+		Keep:     int(m.GetKeep()),
+	}
 	if spec.Every, e = toDuration(m.GetEvery(), "warmSet.every"); e != nil {
 		return spec, e
 	}
@@ -43,7 +50,11 @@ func (n Names) ToWarmSpec(m *pb.WarmSet) (spec warm.Spec, e *errcode.Error) {
 		group = &pb.CompletionGroup{}
 	}
 	if group.GetId() != "" || group.GetDeadline() != nil || group.GetAutoEnableAfter() != nil {
-		return spec, &errcode.Error{Code: errcode.Field, Field: "warmSet.completionGroup", Message: "each run has a group of its own: id, deadline and autoEnableAfter cannot be given"}
+		return spec, &errcode.Error{
+			Code:    errcode.Field,
+			Field:   "warmSet.completionGroup",
+			Message: "each run has a group of its own: id, deadline and autoEnableAfter cannot be given",
+		}
 	}
 	group.Id = warm.GroupID(spec.Name)
 	made := ""
@@ -79,10 +90,22 @@ func WarmField(e *errcode.Error) *errcode.Error {
 func ToWarmSet(s warm.State) *pb.WarmSet {
 	ns, name := namespace.Split(s.Spec.Name)
 	m := &pb.WarmSet{
-		Name: name, Cron: s.Spec.Cron, MaxItems: int32(s.Spec.MaxItems), MaxBytes: s.Spec.MaxBytes, Keep: int32(s.Spec.Keep),
-		Download: fromTemplate(&s.Spec.Download), CompletionGroup: &pb.CompletionGroup{Notifications: fromNotifications(s.Spec.Group.Notifications)},
-		Running: s.Running, Run: namespace.Plain(s.Run), CreateTime: moment(s.Created), RunTime: moment(s.Started), SuccessTime: moment(s.Succeeded), NextRunTime: moment(s.Next),
-		LeftOut: int32(s.Omitted), ListWarnings: s.ListWarnings, Counts: map[string]int32{},
+		Name:            name,
+		Cron:            s.Spec.Cron,
+		MaxItems:        int32(s.Spec.MaxItems),
+		MaxBytes:        s.Spec.MaxBytes,
+		Keep:            int32(s.Spec.Keep),
+		Download:        fromTemplate(&s.Spec.Download),
+		CompletionGroup: &pb.CompletionGroup{Notifications: fromNotifications(s.Spec.Group.Notifications)},
+		Running:         s.Running,
+		Run:             namespace.Plain(s.Run),
+		CreateTime:      moment(s.Created),
+		RunTime:         moment(s.Started),
+		SuccessTime:     moment(s.Succeeded),
+		NextRunTime:     moment(s.Next),
+		LeftOut:         int32(s.Omitted),
+		ListWarnings:    s.ListWarnings,
+		Counts:          map[string]int32{},
 	}
 	if s.Spec.Every > 0 {
 		m.Every = durationpb.New(s.Spec.Every)
@@ -100,7 +123,11 @@ func ToWarmSet(s warm.State) *pb.WarmSet {
 }
 
 func toWarmItem(ns string, i *warm.Item) *pb.WarmItem {
-	m := &pb.WarmItem{Url: place.ShownLocation(i.URL), Outcome: enumValue[pb.WarmItem_Outcome](pb.WarmItem_Outcome_value, string(i.Outcome)), Transfer: namespace.Plain(i.Transfer)}
+	m := &pb.WarmItem{
+		Url:      place.ShownLocation(i.URL),
+		Outcome:  enumValue[pb.WarmItem_Outcome](pb.WarmItem_Outcome_value, string(i.Outcome)),
+		Transfer: namespace.Plain(i.Transfer),
+	}
 	if i.Err != nil {
 		m.Error = ErrorIn(ns, i.Err)
 	}

@@ -37,7 +37,13 @@ func At(url string) Location { return Location{End: place.EndAt(url)} }
 
 // Request returns a request for the whole content of any version.
 func (l Location) Request() Request {
-	return Request{URL: l.URL(), Headers: l.Headers, Network: l.Network, Length: content.UnknownSize, Size: content.UnknownSize}
+	return Request{
+		URL:     l.URL(),
+		Headers: l.Headers,
+		Network: l.Network,
+		Length:  content.UnknownSize,
+		Size:    content.UnknownSize,
+	}
 }
 
 // Info describes a file or folder.

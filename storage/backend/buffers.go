@@ -52,8 +52,10 @@ func (p *BufferPool) InUse() int64 {
 func (p *BufferPool) Get(ctx context.Context, n int) ([]byte, error) {
 	if n < 0 || int64(n) > p.budget {
 		return nil, &storage.Error{
-			Op: "get buffer", Name: fmt.Sprint(n), Kind: storage.ErrInvalid,
-			Err: fmt.Errorf("the budget is %d bytes", p.budget),
+			Op:   "get buffer",
+			Name: fmt.Sprint(n),
+			Kind: storage.ErrInvalid,
+			Err:  fmt.Errorf("the budget is %d bytes", p.budget),
 		}
 	}
 	if n == 0 {

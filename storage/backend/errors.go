@@ -104,7 +104,11 @@ var ErrFolder = errors.New("is a folder")
 
 // IsFolder returns the error for reading a folder as a file.
 func IsFolder() *errcode.Error {
-	return &errcode.Error{Code: errcode.Status, Message: "the URL names a folder; name a file in it, or download all its files with get -r", Err: ErrFolder}
+	return &errcode.Error{
+		Code:    errcode.Status,
+		Message: "the URL names a folder; name a file in it, or download all its files with get -r",
+		Err:     ErrFolder,
+	}
 }
 
 // AsError returns err as an error with a code.

@@ -118,7 +118,13 @@ func (r *Response) Info() Info {
 	if !r.File.ModTime.IsZero() {
 		return r.File
 	}
-	return Info{Size: r.Size, ModTime: r.ModTime, Precision: time.Second, ETag: r.Validator.ETag, Validator: r.Validator}
+	return Info{
+		Size:      r.Size,
+		ModTime:   r.ModTime,
+		Precision: time.Second,
+		ETag:      r.Validator.ETag,
+		Validator: r.Validator,
+	}
 }
 
 // Metadata returns what a copy of the file keeps.

@@ -72,9 +72,16 @@ func responseFor(req Request, info Info) *Response {
 		File: info,
 		// Although no HTTP server is involved, the released API reports status 200 and these
 		// headers for a file or object.
-		Shown:     content.Response{ActualURL: req.URL, StatusCode: http.StatusOK, Headers: headers},
-		Validator: v, Size: info.Size, Offset: req.Offset, Length: info.Size - req.Offset, Ranges: true, Exact: true,
-		ModTime: info.ModTime, ContentType: contentType(req, info), Attributes: info.Metadata,
+		Shown:       content.Response{ActualURL: req.URL, StatusCode: http.StatusOK, Headers: headers},
+		Validator:   v,
+		Size:        info.Size,
+		Offset:      req.Offset,
+		Length:      info.Size - req.Offset,
+		Ranges:      true,
+		Exact:       true,
+		ModTime:     info.ModTime,
+		ContentType: contentType(req, info),
+		Attributes:  info.Metadata,
 	}
 	if req.Length >= 0 {
 		r.Length = min(r.Length, req.Length)

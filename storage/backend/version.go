@@ -22,7 +22,10 @@ func CheckVersion(want, got content.Validator) *errcode.Error {
 		if want.OtherResource(got) {
 			return &errcode.Error{Code: errcode.OtherCopy, Message: "the server redirects to another URL than before"}
 		}
-		return &errcode.Error{Code: errcode.OtherCopy, Message: "the response has a different ETag or encoding than the first response"}
+		return &errcode.Error{
+			Code:    errcode.OtherCopy,
+			Message: "the response has a different ETag or encoding than the first response",
+		}
 	}
 	return Changed("its ETag or modification time differs")
 }

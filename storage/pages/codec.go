@@ -50,8 +50,14 @@ func EntriesProto(entries []syncs.Entry) *recordpb.Page {
 			shared++
 		}
 		p := &recordpb.PageEntry{
-			Shared: uint32(shared), Suffix: []byte(e.Path[shared:]), Action: uint32(e.Action), Outcome: uint32(e.Outcome), Run: e.Run,
-			Source: versionProto(e.Source), Destination: versionProto(e.Destination), Error: errorProto(e.Err),
+			Shared:      uint32(shared),
+			Suffix:      []byte(e.Path[shared:]),
+			Action:      uint32(e.Action),
+			Outcome:     uint32(e.Outcome),
+			Run:         e.Run,
+			Source:      versionProto(e.Source),
+			Destination: versionProto(e.Destination),
+			Error:       errorProto(e.Err),
 		}
 		if s := e.Synced; s != nil {
 			p.SyncedSource = versionProto(&s.Source)
@@ -80,13 +86,22 @@ func EntriesOf(page *recordpb.Page) ([]syncs.Entry, error) {
 		}
 		e := &entries[i]
 		*e = syncs.Entry{
-			Path: previous[:p.GetShared()] + string(p.GetSuffix()), Action: syncs.Action(p.GetAction()), Outcome: syncs.Outcome(p.GetOutcome()), Run: p.GetRun(),
-			Source: optionalVersionOf(p.GetSource()), Destination: optionalVersionOf(p.GetDestination()), Err: errorOf(p.GetError()),
+			Path:        previous[:p.GetShared()] + string(p.GetSuffix()),
+			Action:      syncs.Action(p.GetAction()),
+			Outcome:     syncs.Outcome(p.GetOutcome()),
+			Run:         p.GetRun(),
+			Source:      optionalVersionOf(p.GetSource()),
+			Destination: optionalVersionOf(p.GetDestination()),
+			Err:         errorOf(p.GetError()),
 		}
 		if p.GetSyncedSource() != nil {
 			e.Synced = &syncs.Synced{
-				Source: versionOf(p.GetSyncedSource()), Destination: versionOf(p.GetSyncedDestination()),
-				CRC64: p.GetCrc64(), HasCRC64: p.Crc64 != nil, Recent: p.GetRecent(), Verified: p.GetVerified(),
+				Source:            versionOf(p.GetSyncedSource()),
+				Destination:       versionOf(p.GetSyncedDestination()),
+				CRC64:             p.GetCrc64(),
+				HasCRC64:          p.Crc64 != nil,
+				Recent:            p.GetRecent(),
+				Verified:          p.GetVerified(),
 				RecentDestination: p.GetRecentDestination(),
 			}
 		}
@@ -108,7 +123,13 @@ func versionProto(v *content.Version) *recordpb.FileVersion {
 	if v == nil {
 		return nil
 	}
-	p := &recordpb.FileVersion{Kind: uint32(v.Kind), Size: v.Size, PrecisionNanos: int64(v.Precision), Etag: []byte(v.ETag), Mode: v.Mode}
+	p := &recordpb.FileVersion{
+		Kind:           uint32(v.Kind),
+		Size:           v.Size,
+		PrecisionNanos: int64(v.Precision),
+		Etag:           []byte(v.ETag),
+		Mode:           v.Mode,
+	}
 	p.ModifiedSeconds, p.ModifiedNanos = timeProto(v.ModTime)
 	p.ChangedSeconds, p.ChangedNanos = timeProto(v.Changed)
 	return p
@@ -116,9 +137,13 @@ func versionProto(v *content.Version) *recordpb.FileVersion {
 
 func versionOf(p *recordpb.FileVersion) content.Version {
 	return content.Version{
-		Kind: content.Kind(min(p.GetKind(), uint32(content.Special))), Size: p.GetSize(), Precision: time.Duration(p.GetPrecisionNanos()), ETag: string(p.GetEtag()),
-		ModTime: timeOf(p.ModifiedSeconds, p.GetModifiedNanos()), Changed: timeOf(p.ChangedSeconds, p.GetChangedNanos()),
-		Mode: p.GetMode(),
+		Kind:      content.Kind(min(p.GetKind(), uint32(content.Special))),
+		Size:      p.GetSize(),
+		Precision: time.Duration(p.GetPrecisionNanos()),
+		ETag:      string(p.GetEtag()),
+		ModTime:   timeOf(p.ModifiedSeconds, p.GetModifiedNanos()),
+		Changed:   timeOf(p.ChangedSeconds, p.GetChangedNanos()),
+		Mode:      p.GetMode(),
 	}
 }
 
@@ -149,8 +174,13 @@ func errorProto(e *errcode.Error) *recordpb.PageError {
 		return nil
 	}
 	return &recordpb.PageError{
-		Code: []byte(e.Code), Op: []byte(e.Op), Subject: shorten(e.Subject), Field: []byte(e.Field), Message: shorten(e.Message),
-		Status: int32(e.Status), RetryAfterNanos: int64(e.RetryAfter),
+		Code:            []byte(e.Code),
+		Op:              []byte(e.Op),
+		Subject:         shorten(e.Subject),
+		Field:           []byte(e.Field),
+		Message:         shorten(e.Message),
+		Status:          int32(e.Status),
+		RetryAfterNanos: int64(e.RetryAfter),
 	}
 }
 
@@ -159,8 +189,13 @@ func errorOf(p *recordpb.PageError) *errcode.Error {
 		return nil
 	}
 	return &errcode.Error{
-		Code: errcode.Code(p.GetCode()), Op: string(p.GetOp()), Subject: string(p.GetSubject()), Field: string(p.GetField()), Message: string(p.GetMessage()),
-		Status: int(p.GetStatus()), RetryAfter: time.Duration(p.GetRetryAfterNanos()),
+		Code:       errcode.Code(p.GetCode()),
+		Op:         string(p.GetOp()),
+		Subject:    string(p.GetSubject()),
+		Field:      string(p.GetField()),
+		Message:    string(p.GetMessage()),
+		Status:     int(p.GetStatus()),
+		RetryAfter: time.Duration(p.GetRetryAfterNanos()),
 	}
 }
 

@@ -12,7 +12,12 @@ func RefProto(ref syncs.PageRef) *recordpb.PageRef {
 
 // RefOf is the inverse of [RefProto]. It returns the zero value for nil.
 func RefOf(p *recordpb.PageRef) syncs.PageRef {
-	return syncs.PageRef{Name: p.GetName(), Last: string(p.GetLast()), Pages: p.GetPages(), Counts: CountsOf(p.GetCounts())}
+	return syncs.PageRef{
+		Name:   p.GetName(),
+		Last:   string(p.GetLast()),
+		Pages:  p.GetPages(),
+		Counts: CountsOf(p.GetCounts()),
+	}
 }
 
 // TableProto returns the stored form of a table.
@@ -34,8 +39,12 @@ func TableOf(refs []*recordpb.PageRef) (table syncs.Table) {
 // CountsProto returns the stored form of counts.
 func CountsProto(c syncs.Counts) *recordpb.Counts {
 	p := &recordpb.Counts{
-		PendingFiles: c.Pending.Files, PendingBytes: c.Pending.Bytes, DeletableFiles: c.Deletable.Files, DeletableBytes: c.Deletable.Bytes,
-		VerifiedFiles: c.Verified, BlockedFiles: c.Blocked,
+		PendingFiles:   c.Pending.Files,
+		PendingBytes:   c.Pending.Bytes,
+		DeletableFiles: c.Deletable.Files,
+		DeletableBytes: c.Deletable.Bytes,
+		VerifiedFiles:  c.Verified,
+		BlockedFiles:   c.Blocked,
 	}
 	for _, done := range c.Done {
 		p.DoneFiles = append(p.DoneFiles, done.Files)

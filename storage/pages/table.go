@@ -39,7 +39,12 @@ func (s *Store) Append(ctx context.Context, run int64, table syncs.Table, refs .
 			if err != nil {
 				return nil, err
 			}
-			table = append(table[:start], syncs.PageRef{Name: name, Last: full.Last(), Pages: full.Len(), Counts: full.Counts()})
+			table = append(table[:start], syncs.PageRef{
+				Name:   name,
+				Last:   full.Last(),
+				Pages:  full.Len(),
+				Counts: full.Counts(),
+			})
 		}
 	}
 	return table, nil

@@ -56,7 +56,11 @@ type testUpload struct {
 // build begins an object and stores its only part.
 func (p *objectProbe) build(ctx context.Context) (testUpload, error) {
 	body := []byte("probe " + rand.Text())
-	b := testUpload{opts: backend.CompleteOptions{Token: "probe-" + rand.Text(), Size: int64(len(body)), CRC64: crc64nvme.Checksum(body)}}
+	b := testUpload{opts: backend.CompleteOptions{
+		Token: "probe-" + rand.Text(),
+		Size:  int64(len(body)),
+		CRC64: crc64nvme.Checksum(body),
+	}}
 	var err error
 	b.up, err = p.store.Begin(ctx, p.at, backend.BeginOptions{Token: b.opts.Token, Size: b.opts.Size})
 	if err != nil {

@@ -204,7 +204,15 @@ func (c *compaction) addDamage(key string, hash, seq uint64) {
 	c.buf = appendEntry(c.buf, c.next.header.marks, h, key, binary.LittleEndian.AppendUint64(nil, hash))
 	h.keyLen = len(key)
 	h.bodyLen = 8
-	c.next.add(scanned{kind: foundEntry, off: c.next.end, size: int64(len(c.buf) - start), seq: seq, head: h, key: key, hash: hash})
+	c.next.add(scanned{
+		kind: foundEntry,
+		off:  c.next.end,
+		size: int64(len(c.buf) - start),
+		seq:  seq,
+		head: h,
+		key:  key,
+		hash: hash,
+	})
 }
 
 // isLive reports whether e is the newest entry of its key. Newly found damage is an error, because

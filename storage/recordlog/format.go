@@ -214,7 +214,11 @@ func decodeFooter(b []byte, m logMarks) (footer, bool) {
 	if size < entryFixed || size > maxEntrySize {
 		return footer{}, false
 	}
-	return footer{hash: binary.LittleEndian.Uint64(b[8:]), seq: binary.LittleEndian.Uint64(b[16:]), size: int(size)}, true
+	return footer{
+		hash: binary.LittleEndian.Uint64(b[8:]),
+		seq:  binary.LittleEndian.Uint64(b[16:]),
+		size: int(size),
+	}, true
 }
 
 // hashKey returns the hash of a key by which entries name it.

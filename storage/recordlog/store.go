@@ -111,8 +111,10 @@ func (l *Log) open() error {
 	}
 	if name := networkFileSystem(l.root); name != "" {
 		return &storage.Error{
-			Op: "lock", Name: l.root, Kind: storage.ErrUnsupported,
-			Err: errors.New("records cannot be kept on " + name + ", whose locks and renames cannot be relied upon"),
+			Op:   "lock",
+			Name: l.root,
+			Kind: storage.ErrUnsupported,
+			Err:  errors.New("records cannot be kept on " + name + ", whose locks and renames cannot be relied upon"),
 		}
 	}
 	var err error
@@ -148,8 +150,10 @@ func (l *Log) create() error {
 	}
 	if durable, _ := l.notes.read(); durable > 0 {
 		return &storage.Error{
-			Op: "open log", Name: l.root, Kind: storage.ErrCorrupt,
-			Err: errors.New("the log of records is gone, although records have been written here"),
+			Op:   "open log",
+			Name: l.root,
+			Kind: storage.ErrCorrupt,
+			Err:  errors.New("the log of records is gone, although records have been written here"),
 		}
 	}
 	next := l.path + nextSuffix

@@ -180,7 +180,14 @@ func (v *view) add(e scanned) {
 		v.apply(e)
 	case foundBadBody:
 		v.damage.inFile = true
-		v.put(location{key: e.key, offset: e.off, size: uint32(e.size), damaged: true, seq: e.seq, random: e.head.random})
+		v.put(location{
+			key:     e.key,
+			offset:  e.off,
+			size:    uint32(e.size),
+			damaged: true,
+			seq:     e.seq,
+			random:  e.head.random,
+		})
 	case foundBadHead:
 		v.damage.inFile = true
 		v.damage.addKey(e.hash, e.seq)
@@ -210,7 +217,14 @@ func (v *view) apply(e scanned) {
 			v.damage.addKey(e.hash, e.seq)
 			return
 		}
-		v.put(location{key: e.key, offset: e.off, size: uint32(e.size), damaged: true, seq: e.seq, random: e.head.random})
+		v.put(location{
+			key:     e.key,
+			offset:  e.off,
+			size:    uint32(e.size),
+			damaged: true,
+			seq:     e.seq,
+			random:  e.head.random,
+		})
 	}
 }
 

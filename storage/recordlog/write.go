@@ -272,7 +272,13 @@ func (a *appender) entry(o *op) {
 	if o.kind == opDelete {
 		u.old, u.replaced = v.remove(o.key, v.seq)
 	} else {
-		s := location{key: o.key, offset: off, size: uint32(v.end + int64(len(a.buf)) - off), seq: v.seq, random: h.random}
+		s := location{
+			key:    o.key,
+			offset: off,
+			size:   uint32(v.end + int64(len(a.buf)) - off),
+			seq:    v.seq,
+			random: h.random,
+		}
 		u.old, u.replaced = v.put(s)
 		o.version = version(s.seq, s.random)
 	}

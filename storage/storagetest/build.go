@@ -48,7 +48,9 @@ func (b *testUpload) begin(t *testing.T) {
 	t.Helper()
 	name := b.up.Name
 	b.up = must(b.f.Store.Begin(t.Context(), At(name), backend.BeginOptions{
-		Token: b.token, Size: b.size(), Metadata: content.Metadata{ContentType: "application/x-test"},
+		Token:    b.token,
+		Size:     b.size(),
+		Metadata: content.Metadata{ContentType: "application/x-test"},
 	}))(t)
 	if b.up.Name != name || b.up.ID == "" {
 		t.Fatalf("began %q as %+v", name, b.up)
@@ -96,8 +98,11 @@ func (b *testUpload) tryStore(t *testing.T, n int) error {
 		return err
 	}
 	want := backend.Part{
-		Number: n + 1, Offset: b.offset(n), Size: size, ETag: part.ETag,
-		CRC64: crc64nvme.Checksum([]byte(b.content[n])),
+		Number: n + 1,
+		Offset: b.offset(n),
+		Size:   size,
+		ETag:   part.ETag,
+		CRC64:  crc64nvme.Checksum([]byte(b.content[n])),
 	}
 	if part != want || part.ETag == "" {
 		t.Fatalf("committed %+v, want %+v", part, want)

@@ -128,8 +128,10 @@ func (m *Memory) Delete(ctx context.Context, key string, old storage.Version) er
 func checkWrite(ctx context.Context, op, key string, body []byte) error {
 	if len(body) > storage.MaxRecordSize {
 		return &storage.Error{
-			Op: op, Name: key, Kind: storage.ErrInvalid,
-			Err: errors.New("the body is too large"),
+			Op:   op,
+			Name: key,
+			Kind: storage.ErrInvalid,
+			Err:  errors.New("the body is too large"),
 		}
 	}
 	return checkKey(ctx, op, key)

@@ -134,7 +134,10 @@ func objectBeginAgain(t *testing.T, f ObjectFixture) {
 	// that is needed to store any.
 	for _, store := range []backend.PartWriter{f.Store, f.Second} {
 		b.up = must(store.Begin(t.Context(), At(b.up.Name), backend.BeginOptions{
-			Token: b.token, Size: b.size(), Retry: true, Since: since,
+			Token: b.token,
+			Size:  b.size(),
+			Retry: true,
+			Since: since,
 		}))(t)
 	}
 	b.parts = nil
@@ -146,7 +149,10 @@ func objectBeginAgain(t *testing.T, f ObjectFixture) {
 	// Retry without an earlier begin is a plain begin.
 	fresh := newTestUpload(f, f.NewName(t), 1)
 	fresh.up = must(f.Store.Begin(t.Context(), At(fresh.up.Name), backend.BeginOptions{
-		Token: fresh.token, Size: fresh.size(), Retry: true, Since: since,
+		Token: fresh.token,
+		Size:  fresh.size(),
+		Retry: true,
+		Since: since,
 	}))(t)
 	fresh.storeAll(t)
 	fresh.complete(t)
@@ -164,7 +170,10 @@ func objectTwoAttempts(t *testing.T, f ObjectFixture) {
 	second.storeAll(t)
 	third := newTestUpload(f, first.up.Name, 1)
 	third.up = must(f.Store.Begin(t.Context(), At(first.up.Name), backend.BeginOptions{
-		Token: third.token, Size: third.size(), Retry: true, Since: time.Now(),
+		Token: third.token,
+		Size:  third.size(),
+		Retry: true,
+		Since: time.Now(),
 	}))(t)
 	first.store(t, 1)
 	wantParts(t, must(f.Store.ListParts(t.Context(), first.up))(t), first.parts)

@@ -265,7 +265,8 @@ func objectReadBack(t *testing.T, f ObjectFixture) {
 func objectUnknownSize(t *testing.T, f ObjectFixture) {
 	b := newTestUpload(f, f.NewName(t), 3)
 	b.up = must(f.Store.Begin(t.Context(), At(b.up.Name), backend.BeginOptions{
-		Token: b.token, Size: backend.UnknownSize,
+		Token: b.token,
+		Size:  backend.UnknownSize,
 	}))(t)
 	b.store(t, 0)
 	b.store(t, 1)

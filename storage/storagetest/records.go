@@ -113,7 +113,10 @@ func recordBodies(t *testing.T, rs storage.RecordStore) {
 	ctx := t.Context()
 	largest := bytes.Repeat([]byte("0123456789abcdef"), storage.MaxRecordSize/16)
 	for name, body := range map[string][]byte{
-		"empty": {}, "zeros": make([]byte, 4097), "lines": []byte("\r\n\x00\xff"), "largest": largest,
+		"empty":   {},
+		"zeros":   make([]byte, 4097),
+		"lines":   []byte("\r\n\x00\xff"),
+		"largest": largest,
 	} {
 		version := must(rs.Create(ctx, name, body))(t)
 		wantRecord(t, rs, name, string(body), version)
@@ -184,7 +187,10 @@ func recordListVersions(t *testing.T, rs storage.RecordStore) {
 	var all []storage.Listed
 	for _, key := range []string{"a/1", "b/1", "b/2", "b/3", "c/1"} {
 		first := must(rs.Create(t.Context(), key, []byte(key)))(t)
-		all = append(all, storage.Listed{Key: key, Version: must(rs.CompareAndSwap(t.Context(), key, []byte(key+" changed"), first))(t)})
+		all = append(all, storage.Listed{
+			Key:     key,
+			Version: must(rs.CompareAndSwap(t.Context(), key, []byte(key+" changed"), first))(t),
+		})
 	}
 	if got := must(rs.ListVersions(t.Context(), "b/", "", 10))(t); !slices.Equal(got, all[1:4]) {
 		t.Errorf("listed %v, want %v", got, all[1:4])
@@ -213,9 +219,16 @@ func recordListPrefix(t *testing.T, rs storage.RecordStore) {
 		must(rs.Create(t.Context(), key, []byte(key)))(t)
 	}
 	for prefix, want := range map[string][]string{
-		"": {"ab/1", "ab/2", "abc", "abd/x/1", "b"}, "ab": {"ab/1", "ab/2", "abc", "abd/x/1"},
-		"ab/": {"ab/1", "ab/2"}, "abd/": {"abd/x/1"}, "abd/x/1": {"abd/x/1"}, "abd/x/1/": nil,
-		"abc": {"abc"}, "b/": nil, "zzz/": nil, "none/at/all": nil,
+		"":            {"ab/1", "ab/2", "abc", "abd/x/1", "b"},
+		"ab":          {"ab/1", "ab/2", "abc", "abd/x/1"},
+		"ab/":         {"ab/1", "ab/2"},
+		"abd/":        {"abd/x/1"},
+		"abd/x/1":     {"abd/x/1"},
+		"abd/x/1/":    nil,
+		"abc":         {"abc"},
+		"b/":          nil,
+		"zzz/":        nil,
+		"none/at/all": nil,
 	} {
 		wantKeys(t, must(rs.List(t.Context(), prefix, "", 100))(t), want)
 	}
@@ -239,7 +252,10 @@ func recordEndedContext(t *testing.T, rs storage.RecordStore) {
 	_, get := rs.Get(ctx, "k")
 	_, list := rs.List(ctx, "", "", 10)
 	for op, err := range map[string]error{
-		"create": create, "swap": swap, "get": get, "list": list,
+		"create": create,
+		"swap":   swap,
+		"get":    get,
+		"list":   list,
 		"delete": rs.Delete(ctx, "k", version),
 	} {
 		var e *storage.Error

@@ -66,7 +66,11 @@ func (t *task) keepTimeOnServer(ctx context.Context, v content.Version, modified
 	if err := t.guard(ctx); err != nil {
 		return v, err
 	}
-	etag, err := setter.SetModTime(ctx, x.at(t.Path), backend.TimeChange{ModTime: modified, ETag: v.ETag, Header: t.header})
+	etag, err := setter.SetModTime(ctx, x.at(t.Path), backend.TimeChange{
+		ModTime: modified,
+		ETag:    v.ETag,
+		Header:  t.header,
+	})
 	switch {
 	case err != nil && StopsRun(backend.AsError(err)):
 		return v, err

@@ -41,7 +41,10 @@ func (s *Syncer) guardWrites(yield func(syncs.File) bool) func(syncs.File) bool 
 			return true
 		}
 		reported = own
-		return yield(syncs.File{Path: own, Err: errcode.Errorf(errcode.PathDenied, "this path of the destination has the state or the keys of godwit, or belongs to another namespace; exclude the path")})
+		return yield(syncs.File{
+			Path: own,
+			Err:  errcode.Errorf(errcode.PathDenied, "this path of the destination has the state or the keys of godwit, or belongs to another namespace; exclude the path"),
+		})
 	}
 }
 

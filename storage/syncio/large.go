@@ -85,6 +85,12 @@ func (s *Syncer) FinishFailed(ctx context.Context, e *syncs.Entry, cause *errcod
 }
 
 func (s *Syncer) one(ctx context.Context, e *syncs.Entry, action func(*task, context.Context) error) error {
-	t := &task{page: s.newPage([]syncs.Entry{*e}, Hooks{}), Entry: *e, result: e, listed: e.Source, listedDestination: e.Destination}
+	t := &task{
+		page:              s.newPage([]syncs.Entry{*e}, Hooks{}),
+		Entry:             *e,
+		result:            e,
+		listed:            e.Source,
+		listedDestination: e.Destination,
+	}
 	return t.retry(ctx, []*task{t}, action)
 }

@@ -63,7 +63,11 @@ func readAhead(ctx context.Context, list func(context.Context, func(syncs.File) 
 			}
 		}
 		if err := <-done; err != nil {
-			yield(syncs.File{Err: &errcode.Error{Code: errcode.ListFailed, Message: "the listing was interrupted", Err: err}})
+			yield(syncs.File{Err: &errcode.Error{
+				Code:    errcode.ListFailed,
+				Message: "the listing was interrupted",
+				Err:     err,
+			}})
 		}
 	}
 }

@@ -45,7 +45,10 @@ func (s *Syncer) CheckMounts(known []string, sample func(folder string) []syncs.
 		case folder == "":
 			return known, nil, errUnmounted(errcode.SourceMissing, point, forget)
 		default:
-			gaps = append(gaps, syncs.Gap{Folder: folder, Err: errUnmounted(errcode.ListFailed, point, "remove or exclude that folder")})
+			gaps = append(gaps, syncs.Gap{
+				Folder: folder,
+				Err:    errUnmounted(errcode.ListFailed, point, "remove or exclude that folder"),
+			})
 			mounts = append(mounts, point)
 		}
 	}

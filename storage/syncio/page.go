@@ -103,7 +103,12 @@ func (s *Syncer) newPage(entries []syncs.Entry, hooks Hooks) *page {
 	if hooks.Memory == nil {
 		hooks.Memory = backend.NewBufferPool(syncs.LargeFile)
 	}
-	p := &page{Syncer: s, hooks: hooks, slots: make(chan struct{}, hooks.Concurrency), paths: make([]string, len(entries))}
+	p := &page{
+		Syncer: s,
+		hooks:  hooks,
+		slots:  make(chan struct{}, hooks.Concurrency),
+		paths:  make([]string, len(entries)),
+	}
 	for i := range entries {
 		p.paths[i] = entries[i].Path
 	}
@@ -114,7 +119,15 @@ func (p *page) run(ctx context.Context, entries []syncs.Entry, selects func(*syn
 	var tasks []*task
 	for i := range entries {
 		if e := &entries[i]; selects(e) {
-			tasks = append(tasks, &task{page: p, Entry: *e, result: e, index: i, listed: e.Source, listedDestination: e.Destination, doubt: p.hooks.Resumed})
+			tasks = append(tasks, &task{
+				page:              p,
+				Entry:             *e,
+				result:            e,
+				index:             i,
+				listed:            e.Source,
+				listedDestination: e.Destination,
+				doubt:             p.hooks.Resumed,
+			})
 		}
 	}
 	return p.retry(ctx, tasks, action)

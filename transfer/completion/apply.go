@@ -29,10 +29,15 @@ const (
 // group that retries another group, adopt lists the members to take over from that parent group.
 // The new group enables itself once it has taken them over; see RetrySpec.
 func New(spec Spec, now time.Time, adopt ...string) (State, []Effect) {
-	m := &machine{now: now, State: State{
-		Spec: spec, Phase: PhaseOpen, Created: now,
-		Members: map[string]transfer.Phase{},
-	}}
+	m := &machine{
+		now: now,
+		State: State{
+			Spec:    spec,
+			Phase:   PhaseOpen,
+			Created: now,
+			Members: map[string]transfer.Phase{},
+		},
+	}
 	if spec.AutoEnableAfter > 0 {
 		m.AutoEnable = now.Add(spec.AutoEnableAfter)
 	}
@@ -150,7 +155,9 @@ func (m *machine) onDelete() *errcode.Error {
 
 func (m *machine) refuse(code errcode.Code, command, why string) *errcode.Error {
 	return &errcode.Error{
-		Code: code, Op: command, Subject: m.Spec.ID,
+		Code:    code,
+		Op:      command,
+		Subject: m.Spec.ID,
 		Message: "cannot " + command + " a completion group that is " + string(m.Phase) + ": " + why,
 	}
 }

@@ -11,8 +11,12 @@ func (m *machine) notifications() []Effect {
 	err := m.memory.decision.err
 	success := err == nil && (m.Spec.Policy == Quorum || m.Completed == len(m.Members))
 	notice := request.Notice{
-		ID: m.Spec.ID, Status: string(m.outcome()), Total: len(m.Members),
-		Completed: m.Completed, Failed: m.Failed, Canceled: m.Canceled,
+		ID:        m.Spec.ID,
+		Status:    string(m.outcome()),
+		Total:     len(m.Members),
+		Completed: m.Completed,
+		Failed:    m.Failed,
+		Canceled:  m.Canceled,
 	}
 	if err != nil {
 		notice.Error = string(err.Code)

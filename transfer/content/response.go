@@ -43,7 +43,8 @@ func IsPage(contentType string) bool {
 // PageError returns the error for a web page in place of the content.
 func PageError(status int) *errcode.Error {
 	return &errcode.Error{
-		Code: errcode.Status, Status: status,
+		Code:    errcode.Status,
+		Status:  status,
 		Message: "the server sent a web page instead of the file: the link may have expired or need a login",
 	}
 }

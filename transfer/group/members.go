@@ -61,7 +61,12 @@ type Members struct {
 
 // NewMembers makes an empty set.
 func NewMembers() *Members {
-	return &Members{byID: map[string]*entry{}, unranked: map[string]*entry{}, turns: map[string]*entry{}, delayed: map[string]*entry{}}
+	return &Members{
+		byID:     map[string]*entry{},
+		unranked: map[string]*entry{},
+		turns:    map[string]*entry{},
+		delayed:  map[string]*entry{},
+	}
 }
 
 // Put adds or replaces a member.

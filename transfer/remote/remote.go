@@ -74,7 +74,12 @@ func Cut(text string) (name, path string, ok bool) {
 
 // NotFound returns the error for a name that no remote has.
 func NotFound(name string) *errcode.Error {
-	return &errcode.Error{Code: errcode.RemoteNotFound, Op: "find remote", Subject: name, Message: "there is no remote named " + name}
+	return &errcode.Error{
+		Code:    errcode.RemoteNotFound,
+		Op:      "find remote",
+		Subject: name,
+		Message: "there is no remote named " + name,
+	}
 }
 
 // Normalize checks a remote and returns its canonical form. Errors never repeat a secret.

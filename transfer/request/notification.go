@@ -96,8 +96,12 @@ func (n Notice) Render(text string) (string, *errcode.Error) {
 
 func (n Notice) values() map[string]string {
 	return map[string]string{
-		"id": namespace.Plain(n.ID), "status": n.Status, "error": n.Error,
-		"total": strconv.Itoa(n.Total), "completed": strconv.Itoa(n.Completed),
-		"failed": strconv.Itoa(n.Failed), "canceled": strconv.Itoa(n.Canceled),
+		"id":        namespace.Plain(n.ID),
+		"status":    n.Status,
+		"error":     n.Error,
+		"total":     strconv.Itoa(n.Total),
+		"completed": strconv.Itoa(n.Completed),
+		"failed":    strconv.Itoa(n.Failed),
+		"canceled":  strconv.Itoa(n.Canceled),
 	}
 }

@@ -200,7 +200,10 @@ func (m *machine) restartPlan() {
 func (m *machine) onUpdate(by Spec) *errcode.Error {
 	if m.Spec.Kind != Webhook {
 		return &errcode.Error{
-			Code: errcode.State, Op: "change task", Subject: m.ID, Message: "only a webhook can be changed, and this task has none",
+			Code:    errcode.State,
+			Op:      "change task",
+			Subject: m.ID,
+			Message: "only a webhook can be changed, and this task has none",
 		}
 	}
 	m.Spec = m.Spec.with(by)
@@ -246,7 +249,9 @@ func (m *machine) expiredError() *errcode.Error {
 		return m.Err
 	}
 	return &errcode.Error{
-		Code: errcode.Timeout, Op: "send", Subject: m.Spec.Channel,
+		Code:    errcode.Timeout,
+		Op:      "send",
+		Subject: m.Spec.Channel,
 		Message: "the notification expired before it could be sent",
 	}
 }

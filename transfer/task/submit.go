@@ -23,7 +23,11 @@ type Vars struct{ ID, Name, Destination, Group, Task string }
 // canonical destination. The variables have plain ids.
 func VarsOf(member, destination, group, task string) Vars {
 	return Vars{
-		ID: namespace.Plain(member), Name: lastSegment(destination), Destination: destination, Group: namespace.Plain(group), Task: namespace.Plain(task),
+		ID:          namespace.Plain(member),
+		Name:        lastSegment(destination),
+		Destination: destination,
+		Group:       namespace.Plain(group),
+		Task:        namespace.Plain(task),
 	}
 }
 

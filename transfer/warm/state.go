@@ -79,7 +79,10 @@ type Version struct {
 
 // Remembered describes the download of a version.
 func (v *Version) Remembered() *current.Remembered {
-	r := &current.Remembered{Source: current.Source{Validator: v.Validator, Requested: v.Requested, Size: v.Size}, Stored: v.Stored}
+	r := &current.Remembered{
+		Source: current.Source{Validator: v.Validator, Requested: v.Requested, Size: v.Size},
+		Stored: v.Stored,
+	}
 	if r.Validator.Date.IsZero() {
 		r.Validator.Date = v.Time // records of earlier versions have only the start of the run
 	}
@@ -278,7 +281,10 @@ func (s *State) setList(list []ListEntry, identify func(url string) string) (unw
 		item := Item{ListEntry: one}
 		old := known[itemKey(&one)]
 		if names[one.Name] {
-			item.fail(&errcode.Error{Code: errcode.DestBusy, Message: "another URL of the list has the same name; give this URL another name"})
+			item.fail(&errcode.Error{
+				Code:    errcode.DestBusy,
+				Message: "another URL of the list has the same name; give this URL another name",
+			})
 		} else if old != nil {
 			item.Versions = old.Versions
 			if (old.pending() || s.inRun(*old)) && old.Checksum == one.Checksum && identify(old.URL) == identify(one.URL) {
@@ -324,7 +330,10 @@ func (s *State) applyMaxBytes(sizes, admitted map[int]int64) {
 			sum += max(0, size)
 		} else if fetched {
 			item.Outcome = Skipped
-			item.Err = &errcode.Error{Code: errcode.Quota, Message: "the set would exceed its size limit; raise --max-bytes"}
+			item.Err = &errcode.Error{
+				Code:    errcode.Quota,
+				Message: "the set would exceed its size limit; raise --max-bytes",
+			}
 		}
 	}
 }

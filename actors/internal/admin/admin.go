@@ -115,7 +115,10 @@ func (a *Nodes) Drain(ctx context.Context, name string) (NodeStatus, error) {
 		}
 		if err := retry.Sleep(ctx, drainPoll); err != nil {
 			return n, &errcode.Error{
-				Code: errcode.ShuttingDown, Op: "drain", Subject: name, Err: err,
+				Code:    errcode.ShuttingDown,
+				Op:      "drain",
+				Subject: name,
+				Err:     err,
 				Message: "the node is still draining; repeat the request",
 			}
 		}
@@ -142,7 +145,9 @@ func (a *Nodes) assign(ctx context.Context, name string, role ownership.Role) er
 		return err
 	case a.Router.Alone():
 		return &errcode.Error{
-			Code: errcode.State, Op: "change node", Subject: name,
+			Code:    errcode.State,
+			Op:      "change node",
+			Subject: name,
 			Message: "this is the only node, so no other node can take its work",
 		}
 	case m.Name == a.Self:
@@ -159,7 +164,11 @@ func (a *Nodes) assign(ctx context.Context, name string, role ownership.Role) er
 
 func nodeUnreachable(name string, err error) *errcode.Error {
 	return &errcode.Error{
-		Code: errcode.NodeUnreachable, Op: "reach node", Subject: name, Field: "name", Err: err,
+		Code:    errcode.NodeUnreachable,
+		Op:      "reach node",
+		Subject: name,
+		Field:   "name",
+		Err:     err,
 		Message: "node " + name + " does not respond",
 	}
 }

@@ -96,7 +96,12 @@ type balancer struct {
 type stay struct{ arrived, used time.Time }
 
 func newBalancer() *balancer {
-	return &balancer{leaving: map[int]time.Time{}, borrowed: map[int]*stay{}, refused: map[int]time.Time{}, placed: map[string]int{}}
+	return &balancer{
+		leaving:  map[int]time.Time{},
+		borrowed: map[int]*stay{},
+		refused:  map[int]time.Time{},
+		placed:   map[string]int{},
+	}
 }
 
 // active reports whether the balancer needs the next tick soon.
@@ -259,7 +264,11 @@ func (s *slots) give(ctx actor.Context, moves []placement.Move, running map[int]
 	gifts := make([]Gift, len(moves))
 	for i, m := range moves {
 		to := s.coordinator.topology.Member(m.To)
-		gifts[i] = Gift{Shard: m.Shard, To: ownership.Owner{Node: to.Name, Incarnation: to.Incarnation}, Running: running[m.Shard]}
+		gifts[i] = Gift{
+			Shard:   m.Shard,
+			To:      ownership.Owner{Node: to.Name, Incarnation: to.Incarnation},
+			Running: running[m.Shard],
+		}
 		s.balancer.leaving[m.Shard] = now.Add(moveTimeout)
 		s.scheduler.hold(m.Shard)
 	}

@@ -34,7 +34,11 @@ func (p *linkState) status(now time.Time) LinkStatus {
 	usage, open := p.account.usage()
 	start, end := p.Budget.Bounds(now.In(p.Location))
 	return LinkStatus{
-		Link: p.Link, Now: p.RatesAt(now, open.After(now)),
-		Used: usage.Bytes(start), Start: start, End: end, Openings: p.account.openings(),
+		Link:     p.Link,
+		Now:      p.RatesAt(now, open.After(now)),
+		Used:     usage.Bytes(start),
+		Start:    start,
+		End:      end,
+		Openings: p.account.openings(),
 	}
 }

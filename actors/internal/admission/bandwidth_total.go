@@ -66,7 +66,13 @@ func (l *Links) total(name string) *linkState {
 		if err != nil {
 			return nil // the API refuses such a rate
 		}
-		one := &link.Link{Name: name, Timetable: table, Rates: link.Rates{Down: link.Unlimited, Up: link.Unlimited}, Location: time.Local, Class: link.Free}
+		one := &link.Link{
+			Name:      name,
+			Timetable: table,
+			Rates:     link.Rates{Down: link.Unlimited, Up: link.Unlimited},
+			Location:  time.Local,
+			Class:     link.Free,
+		}
 		r = &totalRate{linkState: &linkState{Link: one, account: &bandwidthAccount{}, now: l.Now}}
 		t.byName[name] = r
 	}
@@ -84,7 +90,11 @@ func (l *Links) decideTotal(spec *request.Spec) link.Decision {
 	if total.Timetable.At(now).Of(spec.Direction) > 0 {
 		return link.Decision{}
 	}
-	d := link.Decision{Pause: transfer.PauseSystemPolicy, Until: total.Timetable.NextOpen(now, spec.Direction), Message: "the schedule of --total-rate is 0"}
+	d := link.Decision{
+		Pause:   transfer.PauseSystemPolicy,
+		Until:   total.Timetable.NextOpen(now, spec.Direction),
+		Message: "the schedule of --total-rate is 0",
+	}
 	if !d.Until.IsZero() {
 		d.Message += " until " + link.FormatTime(now, d.Until)
 	}

@@ -13,11 +13,18 @@ func encodeDemands(demands []demand) *clusterpb.HostLimitCall {
 	out := &clusterpb.HostLimitCall{}
 	for _, d := range demands {
 		wire := &clusterpb.HostDemand{
-			Host: d.host, Transfers: int32(d.jobs), Running: int32(d.connections), BusyUntil: timestamppb.New(d.busy), Quota: int64(d.quota),
+			Host:      d.host,
+			Transfers: int32(d.jobs),
+			Running:   int32(d.connections),
+			BusyUntil: timestamppb.New(d.busy),
+			Quota:     int64(d.quota),
 		}
 		for _, c := range d.claims {
 			wire.Claims = append(wire.Claims, &clusterpb.HostDemand_Claim{
-				Namespace: c.name, Weight: int64(c.weight), Demand: int64(c.demand), InUse: int64(c.inUse),
+				Namespace: c.name,
+				Weight:    int64(c.weight),
+				Demand:    int64(c.demand),
+				InUse:     int64(c.inUse),
 			})
 		}
 		out.Demands = append(out.Demands, wire)
@@ -29,11 +36,18 @@ func decodeDemands(c *clusterpb.HostLimitCall) []demand {
 	var out []demand
 	for _, d := range c.GetDemands()[:min(len(c.GetDemands()), maxDemands)] {
 		next := demand{
-			host: d.GetHost(), jobs: int(d.GetTransfers()), connections: int(d.GetRunning()), busy: d.GetBusyUntil().AsTime(), quota: int(d.GetQuota()),
+			host:        d.GetHost(),
+			jobs:        int(d.GetTransfers()),
+			connections: int(d.GetRunning()),
+			busy:        d.GetBusyUntil().AsTime(),
+			quota:       int(d.GetQuota()),
 		}
 		for _, c := range d.GetClaims() {
 			next.claims = append(next.claims, claim{
-				name: c.GetNamespace(), weight: max(1, int(c.GetWeight())), demand: max(1, int(c.GetDemand())), inUse: int(c.GetInUse()),
+				name:   c.GetNamespace(),
+				weight: max(1, int(c.GetWeight())),
+				demand: max(1, int(c.GetDemand())),
+				inUse:  int(c.GetInUse()),
 			})
 		}
 		out = append(out, next)
@@ -45,7 +59,10 @@ func encodeLeases(leases []lease) *clusterpb.HostLimitResult {
 	out := &clusterpb.HostLimitResult{}
 	for _, l := range leases {
 		out.Leases = append(out.Leases, &clusterpb.HostLease{
-			Host: l.host, Connections: int32(l.connections), BusyUntil: timestamppb.New(l.busy), Surplus: l.surplus,
+			Host:        l.host,
+			Connections: int32(l.connections),
+			BusyUntil:   timestamppb.New(l.busy),
+			Surplus:     l.surplus,
 		})
 	}
 	return out

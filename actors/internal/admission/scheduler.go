@@ -91,12 +91,26 @@ type hostLease struct {
 
 func newScheduler(slots, hostConnections int) *scheduler {
 	return &scheduler{
-		slots: slots, hostConnections: hostConnections, nodes: 1, namespaces: namespace.Fixed{}, tenants: map[string]*tenant{},
-		byID: map[string]*waiter{}, running: map[string]*grant{}, busy: map[string]time.Time{},
-		perHost: map[string]int{}, queued: map[string]int{}, connections: map[string]int{},
-		queuedIn: map[int]int{}, pending: map[string]int{}, overdrawn: map[string]bool{},
-		leases: map[string]hostLease{}, asked: map[string]time.Time{},
-		waiting: newQueue(), blocked: map[string]*queue{}, delayed: &waiters{before: byTime}, held: map[int]*waiters{},
+		slots:           slots,
+		hostConnections: hostConnections,
+		nodes:           1,
+		namespaces:      namespace.Fixed{},
+		tenants:         map[string]*tenant{},
+		byID:            map[string]*waiter{},
+		running:         map[string]*grant{},
+		busy:            map[string]time.Time{},
+		perHost:         map[string]int{},
+		queued:          map[string]int{},
+		connections:     map[string]int{},
+		queuedIn:        map[int]int{},
+		pending:         map[string]int{},
+		overdrawn:       map[string]bool{},
+		leases:          map[string]hostLease{},
+		asked:           map[string]time.Time{},
+		waiting:         newQueue(),
+		blocked:         map[string]*queue{},
+		delayed:         &waiters{before: byTime},
+		held:            map[int]*waiters{},
 	}
 }
 
@@ -299,7 +313,14 @@ func (s *scheduler) start(e *waiter, now time.Time) {
 	delete(s.byID, e.request.ID)
 	delete(s.busy, e.request.Host)
 	s.countQueued(e, -1)
-	g := &grant{Request: e.request, tenant: e.tenant, shard: e.shard, since: now, announced: &ConnectionsChanged{}, wanted: 1}
+	g := &grant{
+		Request:   e.request,
+		tenant:    e.tenant,
+		shard:     e.shard,
+		since:     now,
+		announced: &ConnectionsChanged{},
+		wanted:    1,
+	}
 	s.running[g.ID] = g
 	s.countHost(g, 1)
 	s.pending[g.Host]++

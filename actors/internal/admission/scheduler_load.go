@@ -33,7 +33,12 @@ func (s *scheduler) load(now time.Time, mayMove func(placement.Work) bool) (plac
 			w := work[shard]
 			high := t.queuedHighIn[shard]
 			bytes := int64(n) * s.meanSize
-			work[shard] = placement.Work{Shard: shard, Waiting: w.Waiting + n, WaitingHigh: w.WaitingHigh + high, Remaining: w.Remaining + bytes}
+			work[shard] = placement.Work{
+				Shard:       shard,
+				Waiting:     w.Waiting + n,
+				WaitingHigh: w.WaitingHigh + high,
+				Remaining:   w.Remaining + bytes,
+			}
 			l.Waiting += n
 			l.WaitingHigh += high
 			l.Remaining += bytes

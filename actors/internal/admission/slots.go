@@ -145,7 +145,8 @@ type (
 func NewSlots(cfg Config) actor.Producer {
 	return func() actor.Actor {
 		s := &slots{
-			cfg: cfg, requested: map[string]map[string]demand{},
+			cfg:         cfg,
+			requested:   map[string]map[string]demand{},
 			coordinator: &coordinator{hostConnections: cfg.HostConnections, limits: map[string]*hostLimit{}},
 		}
 		s.reset()

@@ -50,8 +50,12 @@ func (s *scheduler) join(id string) *tenant {
 	t := s.tenants[name]
 	if t == nil {
 		t = &tenant{
-			name: name, weight: 1, queuedIn: map[int]int{}, queuedHighIn: map[int]int{},
-			usage: usage{slots: map[account]int{}}, hosts: map[string]hostUse{},
+			name:         name,
+			weight:       1,
+			queuedIn:     map[int]int{},
+			queuedHighIn: map[int]int{},
+			usage:        usage{slots: map[account]int{}},
+			hosts:        map[string]hostUse{},
 		}
 		s.tenants[name] = t
 	}

@@ -24,7 +24,12 @@ type RunLimit struct {
 
 // NewRunLimit returns the limit of a sync. The function now returns the time of day for its schedule.
 func NewRunLimit(template *request.Spec, now func() time.Time) *RunLimit {
-	l := &RunLimit{template: template, now: now, limiter: rate.NewLimiter(rate.Inf, minRateBurst), review: rate.Sometimes{Interval: time.Second}}
+	l := &RunLimit{
+		template: template,
+		now:      now,
+		limiter:  rate.NewLimiter(rate.Inf, minRateBurst),
+		review:   rate.Sometimes{Interval: time.Second},
+	}
 	l.update()
 	l.limiter.AllowN(time.Now(), int(l.limiter.Tokens())) // or each batch would add a burst to the run's rate
 	return l

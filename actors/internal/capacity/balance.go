@@ -49,7 +49,9 @@ func (b *Balancer) Balancing() *admission.Balancing {
 		return nil
 	}
 	return &admission.Balancing{
-		Gossip: b.Gossip, Owners: b.Owners.Table, Give: b.giveShards,
+		Gossip: b.Gossip,
+		Owners: b.Owners.Table,
+		Give:   b.giveShards,
 		Capacity: func() (int64, bool) {
 			rate, closed := b.Links.NodeRate()
 			return rate, closed || b.storeLags() || (b.Constrained != nil && b.Constrained())

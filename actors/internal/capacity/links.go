@@ -90,7 +90,10 @@ func (l *Links) Open(ctx context.Context, name string, d time.Duration, by strin
 	named := func(s admission.LinkStatus) bool { return s.Name == name }
 	if !slices.ContainsFunc(l.Limits.List(), named) {
 		return admission.LinkStatus{}, &errcode.Error{
-			Code: errcode.LinkNotFound, Op: "open link", Subject: name, Message: "the node's configuration has no link named " + name,
+			Code:    errcode.LinkNotFound,
+			Op:      "open link",
+			Subject: name,
+			Message: "the node's configuration has no link named " + name,
 		}
 	}
 	now := l.Limits.Now().UTC()

@@ -32,8 +32,16 @@ type Stores struct {
 func Traits(store backend.PartWriter) transfer.Traits {
 	l := store.Limits()
 	return transfer.Traits{
-		Limits:    parts.Limits{MinPart: l.MinPart, MaxPart: l.MaxPart, PreferredPart: l.Preferred, MaxParts: l.MaxParts},
-		Derivable: !l.Fenced, ReadBack: !l.Buffered, MaxPut: l.MaxPut, Checkpoint: l.Checkpoint,
+		Limits: parts.Limits{
+			MinPart:       l.MinPart,
+			MaxPart:       l.MaxPart,
+			PreferredPart: l.Preferred,
+			MaxParts:      l.MaxParts,
+		},
+		Derivable:  !l.Fenced,
+		ReadBack:   !l.Buffered,
+		MaxPut:     l.MaxPut,
+		Checkpoint: l.Checkpoint,
 	}
 }
 

@@ -171,7 +171,13 @@ func (e *Shell) OnResult(ctx actor.Context, msg any) {
 // OnIdle implements owner.Logic.
 func (e *Shell) OnIdle(ctx actor.Context, lastSeen int) {
 	if idle, until := e.logic.Idle(); idle {
-		ctx.Request(e.Reports, &Idle{At: e.At, LastSeen: lastSeen, Absent: e.Record.Version == "", Until: until, Version: e.Record.Version})
+		ctx.Request(e.Reports, &Idle{
+			At:       e.At,
+			LastSeen: lastSeen,
+			Absent:   e.Record.Version == "",
+			Until:    until,
+			Version:  e.Record.Version,
+		})
 	}
 }
 
@@ -184,16 +190,19 @@ func (e *Shell) OnStop(ctx actor.Context) {
 // Answer responds to a request after all pending effects, with the result of show or, if that is
 // nil, with success.
 func (e *Shell) Answer(to *actor.PID, show func() proto.Message) {
-	e.Queue(owner.Reply{To: to, Make: func() *message.Result {
-		if show == nil {
-			return &message.Result{}
-		}
-		body, err := proto.Marshal(show())
-		if err != nil {
-			panic(err)
-		}
-		return &message.Result{Body: body}
-	}})
+	e.Queue(owner.Reply{
+		To: to,
+		Make: func() *message.Result {
+			if show == nil {
+				return &message.Result{}
+			}
+			body, err := proto.Marshal(show())
+			if err != nil {
+				panic(err)
+			}
+			return &message.Result{Body: body}
+		},
+	})
 }
 
 // save writes the record with the current state. This one write covers all queued writes, up to a

@@ -60,7 +60,11 @@ func (e *Explainer) here(ctx context.Context, id string) *message.Result {
 			waiting = e.whyNoTurn(ctx, state)
 		}
 	}
-	now := progress{BottleneckReport: res.Performance, Host: res.Snapshot.State.Server().Host(), InFlight: res.Snapshot.InFlight}
+	now := progress{
+		BottleneckReport: res.Performance,
+		Host:             res.Snapshot.State.Server().Host(),
+		InFlight:         res.Snapshot.InFlight,
+	}
 	return &message.Result{Snapshot: res.Snapshot, Reasons: reasons(&res.Snapshot.State, waiting, now)}
 }
 

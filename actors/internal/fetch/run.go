@@ -72,7 +72,12 @@ const restShare = 8
 // NewRun returns a run that ends with the parent context at the latest.
 func NewRun(parent context.Context) *Run {
 	ctx, cancel := context.WithCancel(parent)
-	return &Run{ctx: ctx, cancel: cancel, limiter: rate.NewLimiter(rate.Inf, minBurst), limiterTurn: make(chan struct{}, 1)}
+	return &Run{
+		ctx:         ctx,
+		cancel:      cancel,
+		limiter:     rate.NewLimiter(rate.Inf, minBurst),
+		limiterTurn: make(chan struct{}, 1),
+	}
 }
 
 // Context returns the context of the run.

@@ -26,8 +26,11 @@ func (r *Run) Open(ctx context.Context, source backend.Opener, req backend.Reque
 // Sample records what the connections wait for, and returns the recent samples.
 func (r *Run) Sample() RecentSamples {
 	s := waitSample{
-		At: time.Now(), Bytes: r.total(),
-		Source: int(r.atSource.Load()), Rate: int(r.atLimiter.Load()), Link: int(r.onPath.Load()),
+		At:     time.Now(),
+		Bytes:  r.total(),
+		Source: int(r.atSource.Load()),
+		Rate:   int(r.atLimiter.Load()),
+		Link:   int(r.onPath.Load()),
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -183,9 +183,17 @@ type assignment struct {
 // stopped.
 func Fetch(run *Run, cfg Config) {
 	s := &session{
-		Config: cfg, run: run, messages: make(chan message), workers: map[int]*worker{}, total: content.UnknownSize,
-		buffered: cfg.Store.Limits().Buffered,
-		readers:  map[string]*reader{}, tails: map[int]int64{}, began: time.Now(), totalBefore: run.total(), done: make(chan struct{}),
+		Config:      cfg,
+		run:         run,
+		messages:    make(chan message),
+		workers:     map[int]*worker{},
+		total:       content.UnknownSize,
+		buffered:    cfg.Store.Limits().Buffered,
+		readers:     map[string]*reader{},
+		tails:       map[int]int64{},
+		began:       time.Now(),
+		totalBefore: run.total(),
+		done:        make(chan struct{}),
 	}
 	s.Gen.Ledger = cfg.Gen.Ledger.Clone()
 	held := inFlight / max(cfg.Gen.Plan.PartSize, 1)
@@ -310,7 +318,12 @@ func (s *session) onCommitted(m committed) {
 		s.Report(transfer.PartGrown{Part: parts.Part(m.part)})
 	default:
 		s.Gen.Ledger.Add(parts.Part(m.part))
-		s.Report(transfer.PartStored{Part: parts.Part(m.part), Hashed: m.hashed, HashedBytes: m.hashedSize, InOrder: s.inOrder})
+		s.Report(transfer.PartStored{
+			Part:        parts.Part(m.part),
+			Hashed:      m.hashed,
+			HashedBytes: m.hashedSize,
+			InOrder:     s.inOrder,
+		})
 	}
 }
 

@@ -59,7 +59,15 @@ type worker struct {
 }
 
 func newWorker(s *session, id int, work assignment, resp *backend.Response) *worker {
-	w := &worker{session: s, id: id, assignment: work, next: make(chan assignment, 1), urgent: make(chan struct{}, 1), answered: resp != nil, partBegan: time.Now()}
+	w := &worker{
+		session:    s,
+		id:         id,
+		assignment: work,
+		next:       make(chan assignment, 1),
+		urgent:     make(chan struct{}, 1),
+		answered:   resp != nil,
+		partBegan:  time.Now(),
+	}
 	w.use(resp)
 	from, _ := s.Gen.Plan.Part(work.part)
 	w.at.Store(max(from+work.beginning.Size, work.tail))

@@ -81,7 +81,11 @@ func (l *completionLogic) Restore(ctx actor.Context, body []byte) error {
 	}
 	l.state = state
 	l.recorded = state.Phase
-	l.joined = &joinedMembers{pages: l.body.GetMemberPages(), recent: l.body.GetMembers(), inMarkers: !l.body.GetSealedMembers()}
+	l.joined = &joinedMembers{
+		pages:     l.body.GetMemberPages(),
+		recent:    l.body.GetMembers(),
+		inMarkers: !l.body.GetSealedMembers(),
+	}
 	l.report(completion.Recovered{})
 	if l.state.Phase.Ended() && time.Now().After(l.ExpiresAt(l.state.Finished)) {
 		l.report(completion.Delete{})
@@ -175,7 +179,10 @@ func (l *completionLogic) HandleRequest(_ actor.Context, r *message.EntityReques
 			return err
 		}
 		if c.GetId() == completion.TaskID(l.At.ID, l.state.Run) {
-			return l.answerAfter(to, completion.TaskEnded{Succeeded: c.GetError() == nil, Err: record.DecodeError(c.GetError())})
+			return l.answerAfter(to, completion.TaskEnded{
+				Succeeded: c.GetError() == nil,
+				Err:       record.DecodeError(c.GetError()),
+			})
 		}
 		l.Answer(to, nil) // of an earlier group of this id
 	default:
@@ -311,7 +318,9 @@ func (l *completionLogic) HandleResult(ctx actor.Context, msg any) {
 
 func completionNotFound(id string) *errcode.Error {
 	return &errcode.Error{
-		Code: errcode.CompletionNotFound, Op: "find completion group", Subject: id,
+		Code:    errcode.CompletionNotFound,
+		Op:      "find completion group",
+		Subject: id,
 		Message: "there is no completion group with the ID " + namespace.Plain(id),
 	}
 }
@@ -319,7 +328,10 @@ func completionNotFound(id string) *errcode.Error {
 // notEnded returns the error for replacing a group that has not ended.
 func notEnded(s *completion.State) *errcode.Error {
 	e := &errcode.Error{
-		Code: errcode.State, Op: "create completion group", Subject: s.Spec.ID, Field: "id",
+		Code:    errcode.State,
+		Op:      "create completion group",
+		Subject: s.Spec.ID,
+		Field:   "id",
 		Message: "the completion group has not ended yet; wait for it (godwit completion wait " + s.Spec.ID + "), or choose another ID",
 	}
 	if s.Phase == completion.PhaseTriggered {
@@ -331,7 +343,10 @@ func notEnded(s *completion.State) *errcode.Error {
 
 func entityConflict(what, id string) *errcode.Error {
 	return &errcode.Error{
-		Code: errcode.IDConflict, Op: "create " + what, Subject: id, Field: "id",
+		Code:    errcode.IDConflict,
+		Op:      "create " + what,
+		Subject: id,
+		Field:   "id",
 		Message: "there is another " + what + " with this ID and different settings",
 	}
 }

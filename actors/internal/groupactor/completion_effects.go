@@ -99,7 +99,10 @@ func (l *completionLogic) startMembers(ctx actor.Context, ids []string) {
 func (l *completionLogic) cancelMembers(ctx actor.Context, ids []string) {
 	l.Go(ctx, func(c context.Context) any {
 		panics.ForEach(c, entity.ParallelRequests, ids, func(_ int, id string) {
-			_ = l.cfg.command(c, id, transfer.Cancel{By: "completion group " + l.At.ID, Reason: "its deadline has passed"})
+			_ = l.cfg.command(c, id, transfer.Cancel{
+				By:     "completion group " + l.At.ID,
+				Reason: "its deadline has passed",
+			})
 		})
 		return nil
 	})
@@ -174,8 +177,12 @@ func (l *completionLogic) shown() *clusterpb.CompletionState {
 	// Secrets are omitted.
 	record.EncodePublicCompletion(body, &l.state)
 	out := &clusterpb.CompletionState{
-		Group: body, Etag: l.ETag(), Total: int32(len(l.state.Members)),
-		Completed: int32(l.state.Completed), Failed: int32(l.state.Failed), Canceled: int32(l.state.Canceled),
+		Group:     body,
+		Etag:      l.ETag(),
+		Total:     int32(len(l.state.Members)),
+		Completed: int32(l.state.Completed),
+		Failed:    int32(l.state.Failed),
+		Canceled:  int32(l.state.Canceled),
 		WaitingOn: l.state.WaitingOn(maxWaitingShown),
 	}
 	return out

@@ -121,7 +121,13 @@ func (d *Deliverer) send(ctx context.Context, to request.Webhook, how task.Hook,
 		out.Attempt.Err = errcode.Errorf(errcode.Internal, "this node sends no webhooks")
 		return
 	}
-	delivery := webhook.Delivery{URL: to.URL, Secret: to.Secret, ID: namespace.Plain(event.ID), Headers: how.Headers, Timeout: how.Timeout}
+	delivery := webhook.Delivery{
+		URL:     to.URL,
+		Secret:  to.Secret,
+		ID:      namespace.Plain(event.ID),
+		Headers: how.Headers,
+		Timeout: how.Timeout,
+	}
 	if how.Format == task.Binary {
 		delivery.Headers = append(event.Headers(), delivery.Headers...)
 		delivery.ContentType = webhook.JSONContentType
@@ -150,7 +156,10 @@ func (d *Deliverer) send(ctx context.Context, to request.Webhook, how task.Hook,
 func (d *Deliverer) runCommand(ctx context.Context, t *task.State, out *deliveryOutcome) {
 	if d.Actions.Run == nil {
 		out.Attempt.Err = &errcode.Error{
-			Code: errcode.Command, Op: "run", Subject: t.Spec.Command, Message: "the node's configuration has no command named " + t.Spec.Command,
+			Code:    errcode.Command,
+			Op:      "run",
+			Subject: t.Spec.Command,
+			Message: "the node's configuration has no command named " + t.Spec.Command,
 		}
 		return
 	}
@@ -246,7 +255,10 @@ func (d *Deliverer) sendNotice(ctx context.Context, t *task.State, out *delivery
 	}
 	if !ok {
 		out.Attempt.Err = &errcode.Error{
-			Code: errcode.Channel, Op: "send", Subject: t.Spec.Channel, Message: "the node's configuration has no channel named " + t.Spec.Channel,
+			Code:    errcode.Channel,
+			Op:      "send",
+			Subject: t.Spec.Channel,
+			Message: "the node's configuration has no channel named " + t.Spec.Channel,
 		}
 		return
 	}

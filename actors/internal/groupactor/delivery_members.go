@@ -153,7 +153,9 @@ func (d *Deliverer) groupOf(ctx context.Context, t *task.State) (*Completion, []
 // replaced returns the error for a task whose group was replaced.
 func replaced(t *task.State) *errcode.Error {
 	return &errcode.Error{
-		Code: errcode.CompletionNotFound, Op: "run task", Subject: t.ID,
+		Code:    errcode.CompletionNotFound,
+		Op:      "run task",
+		Subject: t.ID,
 		Message: "completion group " + t.CompletionGroup + " has been replaced, so the members that this task reports are gone",
 	}
 }

@@ -250,7 +250,11 @@ func (l *groupLogic) forgetMember(id string) {
 // groupMember converts a member for package group.
 func groupMember(m *message.Member) group.Member {
 	out := group.Member{
-		ID: m.ID, Priority: m.Priority, Created: m.Created, Turn: m.Turn, NotBefore: m.NotBefore,
+		ID:        m.ID,
+		Priority:  m.Priority,
+		Created:   m.Created,
+		Turn:      m.Turn,
+		NotBefore: m.NotBefore,
 	}
 	switch m.Phase {
 	case transfer.PhaseIdle:

@@ -112,7 +112,9 @@ func (l *groupLogic) answerCounted(ctx actor.Context) {
 			l.Answer(a.to, func() proto.Message { return l.shown() })
 		case l.members.Len() > 0:
 			owner.Refuse(ctx, a.to, &errcode.Error{
-				Code: errcode.State, Op: "delete group", Subject: l.At.ID,
+				Code:    errcode.State,
+				Op:      "delete group",
+				Subject: l.At.ID,
 				Message: "it has members that have not ended; cancel them, move them to another group, or wait",
 			})
 		default:

@@ -27,9 +27,20 @@ func (l *groupLogic) shown() *clusterpb.GroupState {
 }
 
 func groupNotFound(name string) *errcode.Error {
-	return &errcode.Error{Code: errcode.GroupNotFound, Op: "find group", Subject: name, Message: "there is no transfer group named " + namespace.Plain(name)}
+	return &errcode.Error{
+		Code:    errcode.GroupNotFound,
+		Op:      "find group",
+		Subject: name,
+		Message: "there is no transfer group named " + namespace.Plain(name),
+	}
 }
 
 func staleGroup(name string) *errcode.Error {
-	return &errcode.Error{Code: errcode.Stale, Op: "change group", Subject: name, Field: "etag", Message: "the group has changed since this etag was read; read it again"}
+	return &errcode.Error{
+		Code:    errcode.Stale,
+		Op:      "change group",
+		Subject: name,
+		Field:   "etag",
+		Message: "the group has changed since this etag was read; read it again",
+	}
 }

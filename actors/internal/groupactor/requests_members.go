@@ -131,14 +131,19 @@ func (s *Requests) decided(ctx context.Context, t *transfer.State, op string) er
 		return nil
 	}
 	return &errcode.Error{
-		Code: errcode.State, Op: op, Subject: t.Spec.ID, Message: "completion group " + id + " includes the transfer and has not triggered its task yet",
+		Code:    errcode.State,
+		Op:      op,
+		Subject: t.Spec.ID,
+		Message: "completion group " + id + " includes the transfer and has not triggered its task yet",
 	}
 }
 
 // closed returns the error for joining a closed group.
 func closed(op, subject, id string, phase completion.Phase) *errcode.Error {
 	e := &errcode.Error{
-		Code: errcode.CompletionEnabled, Op: op, Subject: subject,
+		Code:    errcode.CompletionEnabled,
+		Op:      op,
+		Subject: subject,
 		Message: "completion group " + id + " is enabled and accepts no more members",
 	}
 	if phase.Ended() {

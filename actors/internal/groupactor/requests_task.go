@@ -67,7 +67,12 @@ func (s *Requests) DeleteTask(ctx context.Context, id string) error {
 		err := entity.Ask(ctx, s.cluster, to, message.OpTaskEnded, report, &res)
 		phase := completion.Phase(res.GetGroup().GetPhase())
 		if err == nil && phase != "" && !phase.Ended() {
-			err = &errcode.Error{Code: errcode.Overloaded, Op: "delete task", Subject: t.ID, Message: "the task's completion group is still using it"}
+			err = &errcode.Error{
+				Code:    errcode.Overloaded,
+				Op:      "delete task",
+				Subject: t.ID,
+				Message: "the task's completion group is still using it",
+			}
 		}
 		if err != nil && record.AsError(err).Code != errcode.CompletionNotFound {
 			return err

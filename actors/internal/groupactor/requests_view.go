@@ -40,8 +40,13 @@ type Group struct {
 // decodeCompletion decodes the response of a group's owner.
 func decodeCompletion(res *clusterpb.CompletionState) Completion {
 	return Completion{
-		State: record.DecodePublicCompletion(res.GetGroup()), ETag: res.GetEtag(), Total: int(res.GetTotal()),
-		Completed: int(res.GetCompleted()), Failed: int(res.GetFailed()), Canceled: int(res.GetCanceled()), WaitingOn: res.GetWaitingOn(),
+		State:     record.DecodePublicCompletion(res.GetGroup()),
+		ETag:      res.GetEtag(),
+		Total:     int(res.GetTotal()),
+		Completed: int(res.GetCompleted()),
+		Failed:    int(res.GetFailed()),
+		Canceled:  int(res.GetCanceled()),
+		WaitingOn: res.GetWaitingOn(),
 	}
 }
 
@@ -53,14 +58,25 @@ func decodeTask(res *clusterpb.TaskState) Task {
 // decodeGroup decodes the response of a group's owner.
 func decodeGroup(res *clusterpb.GroupState) Group {
 	return Group{
-		State: record.DecodeGroup(res.GetGroup()), ETag: res.GetEtag(), Total: int(res.GetTotal()), Running: int(res.GetRunning()),
-		Queued: int(res.GetQueued()), Paused: int(res.GetPaused()), Order: res.GetOrder(),
+		State:   record.DecodeGroup(res.GetGroup()),
+		ETag:    res.GetEtag(),
+		Total:   int(res.GetTotal()),
+		Running: int(res.GetRunning()),
+		Queued:  int(res.GetQueued()),
+		Paused:  int(res.GetPaused()),
+		Order:   res.GetOrder(),
 	}
 }
 
 // encodeChange encodes a change for another node.
 func encodeChange(c *group.Change, etag string) *clusterpb.GroupChange {
-	out := &clusterpb.GroupChange{Etag: etag, Behavior: (*string)(c.Behavior), StrictOrder: c.StrictOrder, Timetable: c.Timetable, Paused: c.Paused}
+	out := &clusterpb.GroupChange{
+		Etag:        etag,
+		Behavior:    (*string)(c.Behavior),
+		StrictOrder: c.StrictOrder,
+		Timetable:   c.Timetable,
+		Paused:      c.Paused,
+	}
 	if c.Limit != nil {
 		out.Limit = proto.Int32(int32(*c.Limit))
 	}
@@ -72,7 +88,12 @@ func encodeChange(c *group.Change, etag string) *clusterpb.GroupChange {
 
 // decodeChange is the inverse of encodeChange.
 func decodeChange(c *clusterpb.GroupChange) group.Change {
-	out := group.Change{Behavior: (*group.Behavior)(c.Behavior), StrictOrder: c.StrictOrder, Timetable: c.Timetable, Paused: c.Paused}
+	out := group.Change{
+		Behavior:    (*group.Behavior)(c.Behavior),
+		StrictOrder: c.StrictOrder,
+		Timetable:   c.Timetable,
+		Paused:      c.Paused,
+	}
 	if c.Limit != nil {
 		limit := int(*c.Limit)
 		out.Limit = &limit

@@ -239,13 +239,19 @@ func (l *taskLogic) show() proto.Message {
 
 func taskNotFound(id string) *errcode.Error {
 	return &errcode.Error{
-		Code: errcode.TaskNotFound, Op: "find task", Subject: id, Message: "there is no task with the ID " + namespace.Plain(id),
+		Code:    errcode.TaskNotFound,
+		Op:      "find task",
+		Subject: id,
+		Message: "there is no task with the ID " + namespace.Plain(id),
 	}
 }
 
 // taskNotEnded returns the error for deleting a running task, which its group would create again.
 func taskNotEnded(id string) *errcode.Error {
 	return &errcode.Error{
-		Code: errcode.State, Op: "delete task", Subject: id, Message: "the task has not ended yet; cancel it first: godwit task cancel " + id,
+		Code:    errcode.State,
+		Op:      "delete task",
+		Subject: id,
+		Message: "the task has not ended yet; cancel it first: godwit task cancel " + id,
 	}
 }

@@ -68,7 +68,11 @@ const degree = 32
 // NewCatalog returns an empty catalog. named creates a placeholder entry of which only the name
 // matters.
 func NewCatalog[K comparable, E CatalogEntry](named func(id string) E) *catalog[K, E] {
-	return &catalog[K, E]{kinds: map[K]*[orders]*btree.BTreeG[item[E]]{}, named: named, free: btree.NewFreeListG[item[E]](orders)}
+	return &catalog[K, E]{
+		kinds: map[K]*[orders]*btree.BTreeG[item[E]]{},
+		named: named,
+		free:  btree.NewFreeListG[item[E]](orders),
+	}
 }
 
 // add adds an entry, unless it is already present.

@@ -68,13 +68,25 @@ func EntryOf(s *transfer.State) Entry {
 	return Entry{
 		ID: s.Spec.ID,
 		common: unique.Make(common{
-			Kind: Kind{s.Phase.Status(), s.Spec.Direction, namespace.Of(s.Spec.ID)}, priority: s.Spec.Priority, host: s.Spec.Server().Host(),
-			group: s.Spec.Group, completionGroup: s.Spec.CompletionGroup, attention: attentionOf(s), labels: request.LabelText(s.Spec.Labels),
-			untouched: s.Attempts == 0 && s.Started.IsZero() && !s.Spec.WhileAttached,
+			Kind:            Kind{s.Phase.Status(), s.Spec.Direction, namespace.Of(s.Spec.ID)},
+			priority:        s.Spec.Priority,
+			host:            s.Spec.Server().Host(),
+			group:           s.Spec.Group,
+			completionGroup: s.Spec.CompletionGroup,
+			attention:       attentionOf(s),
+			labels:          request.LabelText(s.Spec.Labels),
+			untouched:       s.Attempts == 0 && s.Started.IsZero() && !s.Spec.WhileAttached,
 		}),
-		created: nanoseconds(s.Created), finished: nanoseconds(s.Finished), size: s.Size(),
-		Destination: DestinationKey(&s.Spec), urls: searchable(&s.Spec), NotBefore: s.NotBefore, WakeAt: s.WakeAt(),
-		Waits: s.Waits(), AwaitsClient: s.Waits() && s.Spec.WhileAttached, acknowledged: !s.Acknowledged.IsZero(),
+		created:      nanoseconds(s.Created),
+		finished:     nanoseconds(s.Finished),
+		size:         s.Size(),
+		Destination:  DestinationKey(&s.Spec),
+		urls:         searchable(&s.Spec),
+		NotBefore:    s.NotBefore,
+		WakeAt:       s.WakeAt(),
+		Waits:        s.Waits(),
+		AwaitsClient: s.Waits() && s.Spec.WhileAttached,
+		acknowledged: !s.Acknowledged.IsZero(),
 		WantsSlot:    !s.Phase.Terminal() && s.Phase != transfer.PhasePaused && s.Phase != transfer.PhaseIdle,
 		NeedsCleanup: s.Phase.Terminal() && !s.Settled(),
 		Joined:       s.Spec.CompletionGroup == "" || s.Attempts > 0,
@@ -146,8 +158,14 @@ func (e *Entry) JustQueued() bool {
 func (e *Entry) Member() message.Member {
 	c := e.common.Value()
 	return message.Member{
-		ID: e.ID, Phase: transfer.Phase(c.Status), Priority: c.priority, Created: e.Created(), NotBefore: e.NotBefore,
-		Group: c.group, CompletionGroup: c.completionGroup, Turn: e.Turn,
+		ID:              e.ID,
+		Phase:           transfer.Phase(c.Status),
+		Priority:        c.priority,
+		Created:         e.Created(),
+		NotBefore:       e.NotBefore,
+		Group:           c.group,
+		CompletionGroup: c.completionGroup,
+		Turn:            e.Turn,
 	}
 }
 
@@ -190,15 +208,27 @@ func (e *Entry) Fail(why errcode.Code) {
 // FaultyEntry returns the entry for a transfer with an invalid record.
 func FaultyEntry(id string, fault *errcode.Error) Entry {
 	return Entry{
-		ID: id, size: content.UnknownSize, Fault: fault,
-		common: unique.Make(common{Kind: Kind{transfer.PhaseFailed.Status(), request.Download, namespace.Of(id)}, attention: fault.Code}),
+		ID:    id,
+		size:  content.UnknownSize,
+		Fault: fault,
+		common: unique.Make(common{
+			Kind:      Kind{transfer.PhaseFailed.Status(), request.Download, namespace.Of(id)},
+			attention: fault.Code,
+		}),
 	}
 }
 
 // Brief returns a snapshot with the fields of the entry. Its destination is the [DestinationKey].
 func (e *Entry) Brief() *record.Snapshot {
 	return &record.Snapshot{State: transfer.State{
-		Spec:  request.Spec{ID: e.ID, Direction: e.Kind().Direction, Destination: place.EndAt(e.Destination), Size: e.size},
-		Phase: e.Phase(), Created: e.Created(), Finished: e.Finished(),
+		Spec: request.Spec{
+			ID:          e.ID,
+			Direction:   e.Kind().Direction,
+			Destination: place.EndAt(e.Destination),
+			Size:        e.size,
+		},
+		Phase:    e.Phase(),
+		Created:  e.Created(),
+		Finished: e.Finished(),
 	}}
 }

@@ -45,8 +45,15 @@ type attentionKey struct{ namespace, code string }
 // NewIndex returns an empty index.
 func NewIndex(meter Meter) *Index {
 	return &Index{
-		meter: meter, shards: map[int]map[string]*Entry{}, byDestination: map[string][]*Entry{}, claims: map[string]string{},
-		running: map[string]struct{}{}, ordered: newCatalog(), byTerm: termIndex{}, attention: map[attentionKey]int32{}, totals: map[Kind]int{},
+		meter:         meter,
+		shards:        map[int]map[string]*Entry{},
+		byDestination: map[string][]*Entry{},
+		claims:        map[string]string{},
+		running:       map[string]struct{}{},
+		ordered:       newCatalog(),
+		byTerm:        termIndex{},
+		attention:     map[attentionKey]int32{},
+		totals:        map[Kind]int{},
 	}
 }
 

@@ -40,7 +40,12 @@ type Summary struct {
 
 // TransferSummary returns the summary of a transfer. The entry must not change any more.
 func TransferSummary(e *Entry, v storage.Version) Summary {
-	return Summary{At: record.Address{Kind: record.KindTransfer, ID: e.ID}, Entry: e, version: hashOf(v), finished: e.finished}
+	return Summary{
+		At:       record.Address{Kind: record.KindTransfer, ID: e.ID},
+		Entry:    e,
+		version:  hashOf(v),
+		finished: e.finished,
+	}
 }
 
 // EntitySummary returns the summary of a completion group or a task.
@@ -105,17 +110,30 @@ func (s *Summary) encode() *recordpb.EndedRecord {
 }
 
 func decodeSummary(m *recordpb.EndedRecord) Summary {
-	s := Summary{At: record.Address{Kind: record.Kind(m.GetKind()), ID: m.GetId()}, version: m.GetVersion(), finished: m.GetFinished()}
+	s := Summary{
+		At:       record.Address{Kind: record.Kind(m.GetKind()), ID: m.GetId()},
+		version:  m.GetVersion(),
+		finished: m.GetFinished(),
+	}
 	if s.At.Kind == record.KindTransfer {
 		s.Entry = &Entry{
 			ID: m.GetId(),
 			common: unique.Make(common{
-				Kind:     Kind{m.GetStatus(), request.Direction(m.GetDirection()), namespace.Of(m.GetId())},
-				priority: request.Priority(m.GetPriority()), host: m.GetHost(),
-				group: m.GetGroup(), completionGroup: m.GetCompletionGroup(), attention: errcode.Code(m.GetAttention()), labels: m.GetLabels(),
+				Kind:            Kind{m.GetStatus(), request.Direction(m.GetDirection()), namespace.Of(m.GetId())},
+				priority:        request.Priority(m.GetPriority()),
+				host:            m.GetHost(),
+				group:           m.GetGroup(),
+				completionGroup: m.GetCompletionGroup(),
+				attention:       errcode.Code(m.GetAttention()),
+				labels:          m.GetLabels(),
 			}),
-			created: m.GetCreated(), finished: m.GetFinished(), size: m.GetSize(), Destination: m.GetDestination(), urls: m.GetUrls(),
-			acknowledged: m.GetAcknowledged(), Joined: m.GetJoined(),
+			created:      m.GetCreated(),
+			finished:     m.GetFinished(),
+			size:         m.GetSize(),
+			Destination:  m.GetDestination(),
+			urls:         m.GetUrls(),
+			acknowledged: m.GetAcknowledged(),
+			Joined:       m.GetJoined(),
 		}
 	}
 	return s

@@ -91,7 +91,13 @@ func (in *Inspector) Destination(ctx context.Context, spec *request.Spec) (there
 
 // AsDestination returns the description of a stored file that package current needs.
 func AsDestination(info backend.Info) current.Destination {
-	there := current.Destination{Size: info.Size, Modified: info.ModTime, Changed: info.Changed, ETag: info.ETag, Token: info.Token}
+	there := current.Destination{
+		Size:     info.Size,
+		Modified: info.ModTime,
+		Changed:  info.Changed,
+		ETag:     info.ETag,
+		Token:    info.Token,
+	}
 	if info.HasCRC64 {
 		there.Checksums = []content.Checksum{content.CRC64Checksum(info.CRC64)}
 	}
@@ -186,8 +192,11 @@ func (in *Inspector) describeSource(ctx context.Context, spec *request.Spec, req
 	}
 	_ = resp.Body.Close()
 	source := &current.Source{
-		Validator: resp.Validator, Requested: backend.Identify(spec.Source.URL()), URL: resp.Shown.ActualURL, Size: resp.Size,
-		Changed: resp.File.Changed,
+		Validator: resp.Validator,
+		Requested: backend.Identify(spec.Source.URL()),
+		URL:       resp.Shown.ActualURL,
+		Size:      resp.Size,
+		Changed:   resp.File.Changed,
 	}
 	return Comparison{Source: source, Response: resp.Shown}, nil
 }

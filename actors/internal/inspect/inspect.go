@@ -54,7 +54,9 @@ func (in *Inspector) inspect(ctx context.Context, spec request.Spec, known conte
 	}
 	defer func() { _ = answer.Body.Close() }()
 	found := Inspected{
-		Response: answer.Shown, Validator: answer.Validator, Size: answer.Size,
+		Response:  answer.Shown,
+		Validator: answer.Validator,
+		Size:      answer.Size,
 		Name:      content.AnswerName(answer.Shown, spec.Source.URL()),
 		Unchanged: isKnown(known, answer),
 	}

@@ -88,7 +88,9 @@ func (in *Intake) checkDownload(ctx context.Context, t *transfer.State) error {
 	spec := &t.Spec
 	if in.Stores.At(spec.Destination.URL()) == nil {
 		return &errcode.Error{
-			Code: errcode.URLScheme, Field: "destination.url", Message: "this node has no store for " + spec.Destination.Scheme().Name + ":// destinations",
+			Code:    errcode.URLScheme,
+			Field:   "destination.url",
+			Message: "this node has no store for " + spec.Destination.Scheme().Name + ":// destinations",
 		}
 	}
 	if err := in.Spool.PinBody(ctx, spec); err != nil {
@@ -136,7 +138,10 @@ func (in *Intake) checkFree(ctx context.Context, t *transfer.State) error {
 	}
 	path, _ := place.FilePath(spec.Destination.URL())
 	return &errcode.Error{
-		Code: errcode.DestExists, Op: "create transfer", Subject: spec.Destination.URL(), Field: "destination.url",
+		Code:    errcode.DestExists,
+		Op:      "create transfer",
+		Subject: spec.Destination.URL(),
+		Field:   "destination.url",
 		Message: cmp.Or(path, spec.Destination.URL()) + " already exists",
 	}
 }

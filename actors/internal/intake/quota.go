@@ -68,7 +68,10 @@ func (q *Quota) reserve(ctx context.Context, id string) (done func(), err error)
 	if settings.MaxQueued <= 0 {
 		return func() {}, nil
 	}
-	known, _ := q.backlogs.LoadOrStore(ns, &backlog{turn: semaphore.NewWeighted(1), creating: semaphore.NewWeighted(math.MaxInt64)})
+	known, _ := q.backlogs.LoadOrStore(ns, &backlog{
+		turn:     semaphore.NewWeighted(1),
+		creating: semaphore.NewWeighted(math.MaxInt64),
+	})
 	b := known.(*backlog)
 	switch reserved, err := b.reserve(ctx, settings.MaxQueued, func() (int, error) { return q.count(ctx, ns) }); {
 	case err != nil:

@@ -124,9 +124,13 @@ const lastDownloadsPage = 4
 // recorded version, or nil.
 func (in *Intake) lastDownload(ctx context.Context, spec *request.Spec) (*record.Snapshot, error) {
 	q := index.Query{
-		Namespace: namespace.Of(spec.ID),
-		Statuses:  []string{transfer.PhaseCompleted.Status()}, Direction: request.Download, Destination: spec.Destination.Qualified(),
-		Order: index.ByEnd, Descending: true, Limit: lastDownloadsPage,
+		Namespace:   namespace.Of(spec.ID),
+		Statuses:    []string{transfer.PhaseCompleted.Status()},
+		Direction:   request.Download,
+		Destination: spec.Destination.Qualified(),
+		Order:       index.ByEnd,
+		Descending:  true,
+		Limit:       lastDownloadsPage,
 	}
 	for {
 		page, err := in.Lister.List(ctx, q)

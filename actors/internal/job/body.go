@@ -20,8 +20,10 @@ func (t *job) storedBody() storedBody {
 		return storedBody{}
 	}
 	return storedBody{&send.Pinned{
-		Store: t.cfg.Stores.Of(&t.state.Spec, source), URL: source, Pin: t.state.Spec.BodyPin,
-		What: "the body of the request",
+		Store: t.cfg.Stores.Of(&t.state.Spec, source),
+		URL:   source,
+		Pin:   t.state.Spec.BodyPin,
+		What:  "the body of the request",
 	}}
 }
 

@@ -27,7 +27,13 @@ func (t *job) firstBytes() firstBytes {
 	if !t.state.UsesFirstBytes() || store == nil {
 		return firstBytes{}
 	}
-	p := &fetch.Prefixed{Source: t.source, Store: store, URL: spec.ContinueFrom.URL(), HasChecksum: spec.HasChecksum(), Owned: spec.ContinuesDestination()}
+	p := &fetch.Prefixed{
+		Source:      t.source,
+		Store:       store,
+		URL:         spec.ContinueFrom.URL(),
+		HasChecksum: spec.HasChecksum(),
+		Owned:       spec.ContinuesDestination(),
+	}
 	t.source = p
 	return firstBytes{Prefixed: p, log: t.cfg.Logger.With(slog.String("transfer", t.ID))}
 }
@@ -49,9 +55,13 @@ func (f firstBytes) confirm(ctx context.Context, req *backend.Request) transfer.
 	case confirmed:
 		req.Whole = false
 	case f.Owned:
-		return transfer.StoreFailed{Exists: true, Err: &errcode.Error{
-			Code: errcode.DestExists, Message: "the destination exists, and the server does not confirm that it is the beginning of the file",
-		}}
+		return transfer.StoreFailed{
+			Exists: true,
+			Err: &errcode.Error{
+				Code:    errcode.DestExists,
+				Message: "the destination exists, and the server does not confirm that it is the beginning of the file",
+			},
+		}
 	default:
 		f.log.InfoContext(ctx, "the first bytes are fetched too: the server does not confirm those that are there")
 	}

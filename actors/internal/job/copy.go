@@ -26,8 +26,14 @@ import (
 func (t *job) sourceRequest() backend.Request {
 	spec := &t.state.Spec
 	return backend.Request{
-		URL: spec.Source.URL(), Method: http.MethodGet, Headers: spec.Source.Headers, Network: spec.Source.Network,
-		Length: content.UnknownSize, Size: content.UnknownSize, Unprotected: spec.SHA256 != "", Growing: spec.MayGrow(spec.Source.Place),
+		URL:               spec.Source.URL(),
+		Method:            http.MethodGet,
+		Headers:           spec.Source.Headers,
+		Network:           spec.Source.Network,
+		Length:            content.UnknownSize,
+		Size:              content.UnknownSize,
+		Unprotected:       spec.SHA256 != "",
+		Growing:           spec.MayGrow(spec.Source.Place),
 		AcceptUnconfirmed: true,
 	}
 }
@@ -51,8 +57,13 @@ func (t *job) openSource(ctx actor.Context, e transfer.Open) {
 			return transfer.OpenFailed{Err: send.SourceError(err)}
 		}
 		ev := page.judge(c, resp, transfer.Opened{
-			Response: resp.Shown, Validator: resp.Validator, Size: resp.Size, Ranges: resp.Ranges, Checksum: resp.Checksum, Spool: spool,
-			Metadata: resp.Metadata(),
+			Response:  resp.Shown,
+			Validator: resp.Validator,
+			Size:      resp.Size,
+			Ranges:    resp.Ranges,
+			Checksum:  resp.Checksum,
+			Spool:     spool,
+			Metadata:  resp.Metadata(),
 		})
 		if !run.Keep(resp) {
 			return nil
@@ -125,8 +136,10 @@ func (t *job) copySource(run *fetch.Run) send.Source {
 	s := &t.state
 	if !s.Gen.Resumable {
 		return &send.Pinned{
-			Store: t.cfg.Stores.Of(&s.Spec, s.Spool), URL: s.Spool, Pin: s.Gen.SpoolPin,
-			What: "the spooled source",
+			Store: t.cfg.Stores.Of(&s.Spec, s.Spool),
+			URL:   s.Spool,
+			Pin:   s.Gen.SpoolPin,
+			What:  "the spooled source",
 		}
 	}
 	req := t.sourceRequest()

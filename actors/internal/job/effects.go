@@ -83,8 +83,13 @@ func (t *job) queue(ctx actor.Context, e transfer.Queue) {
 		return
 	}
 	ctx.Send(t.cfg.Admission, &admission.Request{
-		ID: t.ID, ReplyTo: t.Reports, Host: t.state.Spec.Server().Host(),
-		Priority: t.state.Spec.Priority, Rank: request.Rank(t.state.Spec.Priority, t.state.Created), Started: hasRun(&t.state), NotBefore: e.NotBefore,
+		ID:        t.ID,
+		ReplyTo:   t.Reports,
+		Host:      t.state.Spec.Server().Host(),
+		Priority:  t.state.Spec.Priority,
+		Rank:      request.Rank(t.state.Spec.Priority, t.state.Created),
+		Started:   hasRun(&t.state),
+		NotBefore: e.NotBefore,
 	})
 }
 
@@ -230,9 +235,15 @@ func (t *job) open(ctx actor.Context, e transfer.Open) {
 			return body.failed(err)
 		}
 		ev := page.judge(c, resp, transfer.Opened{
-			Response: resp.Shown, Validator: resp.Validator, Size: resp.Size, Offset: resp.Offset, Ranges: resp.Ranges,
-			Entire: !resp.Stored && resp.Offset == 0 && resp.Length == resp.Size, Checksum: resp.Checksum, ReportedSize: resp.ReportedSize,
-			Metadata: resp.Metadata(),
+			Response:     resp.Shown,
+			Validator:    resp.Validator,
+			Size:         resp.Size,
+			Offset:       resp.Offset,
+			Ranges:       resp.Ranges,
+			Entire:       !resp.Stored && resp.Offset == 0 && resp.Length == resp.Size,
+			Checksum:     resp.Checksum,
+			ReportedSize: resp.ReportedSize,
+			Metadata:     resp.Metadata(),
 		})
 		if !run.Keep(resp) {
 			return nil
@@ -262,8 +273,17 @@ func (t *job) checkSource(ctx actor.Context) {
 // user's headers are sent.
 func RequestFor(s *transfer.State, url string, offset, length int64) backend.Request {
 	return backend.Request{
-		URL: url, Method: s.Spec.Method, Headers: s.Spec.Server().Headers, Home: s.Spec.Source.URL(), Network: s.Spec.Server().Network, Body: s.Spec.Body,
-		Offset: offset, Length: length, Size: content.UnknownSize, Unprotected: s.Spec.SHA256 != "", Growing: s.Spec.MayGrow(place.Of(url)),
+		URL:               url,
+		Method:            s.Spec.Method,
+		Headers:           s.Spec.Server().Headers,
+		Home:              s.Spec.Source.URL(),
+		Network:           s.Spec.Server().Network,
+		Body:              s.Spec.Body,
+		Offset:            offset,
+		Length:            length,
+		Size:              content.UnknownSize,
+		Unprotected:       s.Spec.SHA256 != "",
+		Growing:           s.Spec.MayGrow(place.Of(url)),
 		AcceptUnconfirmed: true,
 	}
 }
@@ -287,8 +307,14 @@ func (t *job) begin(ctx actor.Context, e transfer.Begin) {
 	store := t.store()
 	at := backend.At(t.state.Spec.Destination.URL())
 	opts := backend.BeginOptions{
-		Token: e.Token, Size: e.Size, Retry: e.Retry, Since: e.Since, Replace: t.state.Spec.Replaces(), Metadata: t.state.ResultMetadata(),
-		Header: objectHeader(&t.state.Spec), NoCRC64: t.state.Gen.ServerSide,
+		Token:    e.Token,
+		Size:     e.Size,
+		Retry:    e.Retry,
+		Since:    e.Since,
+		Replace:  t.state.Spec.Replaces(),
+		Metadata: t.state.ResultMetadata(),
+		Header:   objectHeader(&t.state.Spec),
+		NoCRC64:  t.state.Gen.ServerSide,
 	}
 	do := t.runWork
 	if t.state.Phase.Terminal() { // it is looked for, to be removed
@@ -360,7 +386,13 @@ func (t *job) complete(ctx actor.Context, e transfer.Complete) {
 		return
 	}
 	store := t.store()
-	opts := backend.CompleteOptions{Token: e.Token, Size: e.Size, Replace: e.Replace, Check: e.Check, Header: objectHeader(&t.state.Spec)}
+	opts := backend.CompleteOptions{
+		Token:   e.Token,
+		Size:    e.Size,
+		Replace: e.Replace,
+		Check:   e.Check,
+		Header:  objectHeader(&t.state.Spec),
+	}
 	opts.Metadata = t.state.ResultMetadata()
 	opts.NoCRC64 = t.state.Gen.ServerSide
 	if opts.NoCRC64 && e.Upload == (transfer.UploadRef{}) {
@@ -415,7 +447,8 @@ func (t *job) fetch(ctx actor.Context) {
 			part.Length = length
 			return part
 		},
-		Source: t.source, Store: t.store(),
+		Source:      t.source,
+		Store:       t.store(),
 		Connections: state.MaxConnections(),
 		MayOpenOnce: state.SourceScheme().ReadsUnchecked(),
 		Hash:        state.HashesOnTheFly(),

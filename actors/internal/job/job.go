@@ -200,7 +200,12 @@ func (t *job) Load(ctx actor.Context) {
 				return &recordLoaded{err: err}
 			}
 		}
-		return &recordLoaded{rec: rec, state: rec.State(), theirs: t.cfg.HasOtherOwner(c, rec), died: t.cfg.ownerDied(c, rec)}
+		return &recordLoaded{
+			rec:    rec,
+			state:  rec.State(),
+			theirs: t.cfg.HasOtherOwner(c, rec),
+			died:   t.cfg.ownerDied(c, rec),
+		}
 	})
 }
 

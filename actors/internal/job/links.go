@@ -33,7 +33,10 @@ func (t *job) mustWait(ctx actor.Context) bool {
 func (t *job) decide() link.Decision {
 	answer := t.cfg.decide(&t.state)
 	if answer.Pause == "" && t.state.Spec.WhileAttached && !t.attached(time.Now()) {
-		return link.Decision{Pause: transfer.PauseSystemPolicy, Message: "no client is watching the transfer; it resumes when one does"}
+		return link.Decision{
+			Pause:   transfer.PauseSystemPolicy,
+			Message: "no client is watching the transfer; it resumes when one does",
+		}
 	}
 	return answer
 }

@@ -85,7 +85,14 @@ type End struct {
 
 // EndOf returns the End for a terminal state; done is the number of bytes stored before.
 func EndOf(s *transfer.State, done int64) End {
-	end := End{ID: s.Spec.ID, Phase: s.Phase, Direction: s.Spec.Direction, Host: s.Server().Host(), Bytes: done, Err: s.Err}
+	end := End{
+		ID:        s.Spec.ID,
+		Phase:     s.Phase,
+		Direction: s.Spec.Direction,
+		Host:      s.Server().Host(),
+		Bytes:     done,
+		Err:       s.Err,
+	}
 	if s.Phase == transfer.PhaseCompleted {
 		end.Bytes = s.Done()
 	}

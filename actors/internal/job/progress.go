@@ -39,7 +39,12 @@ func (t *job) reportProgress(ctx actor.Context, responded bool) {
 	if s.Phase.Status() != string(transfer.PhaseRunning) || t.syncing {
 		return
 	}
-	p := &admission.Progress{ID: t.ID, Priority: s.Spec.Priority, Size: s.Size(), Remaining: max(0, s.Size()-s.Done()-t.run.InFlight())}
+	p := &admission.Progress{
+		ID:        t.ID,
+		Priority:  s.Spec.Priority,
+		Size:      s.Size(),
+		Remaining: max(0, s.Size()-s.Done()-t.run.InFlight()),
+	}
 	if t.response.run != t.run {
 		if !responded && s.Phase == transfer.PhaseRunning && t.run.OnWire() == 0 {
 			return

@@ -27,7 +27,11 @@ func (t *job) OnRequest(ctx actor.Context, request any, sender *actor.PID) {
 		if msg.Attached {
 			t.checkWait(ctx)
 		}
-		ctx.Send(sender, &message.Result{Snapshot: t.snapshot(), Performance: t.performance(), WhyQueued: t.whyQueued()})
+		ctx.Send(sender, &message.Result{
+			Snapshot:    t.snapshot(),
+			Performance: t.performance(),
+			WhyQueued:   t.whyQueued(),
+		})
 	case *WakeUp:
 		if !t.checkWait(ctx) {
 			_ = t.apply(ctx, transfer.Woken{})
@@ -81,7 +85,11 @@ func (t *job) command(ctx actor.Context, msg *message.Command, sender *actor.PID
 	case err != nil:
 		ctx.Send(sender, &message.Result{Err: err})
 	default:
-		t.Queue(owner.Reply{To: sender, Through: t.Reports, Make: func() *message.Result { return &message.Result{Snapshot: t.snapshot()} }})
+		t.Queue(owner.Reply{
+			To:      sender,
+			Through: t.Reports,
+			Make:    func() *message.Result { return &message.Result{Snapshot: t.snapshot()} },
+		})
 	}
 }
 

@@ -50,7 +50,11 @@ func (t *job) resolve(ctx actor.Context) {
 	resolver := t.cfg.Resolver
 	spec := &t.state.Spec
 	question := webhook.Delivery{
-		URL: spec.Resolver.URL, Secret: spec.Resolver.Secret, ID: namespace.Plain(id), Headers: tracing.Carry(nil, spec.Traceparent), Body: body,
+		URL:     spec.Resolver.URL,
+		Secret:  spec.Resolver.Secret,
+		ID:      namespace.Plain(id),
+		Headers: tracing.Carry(nil, spec.Traceparent),
+		Body:    body,
 	}
 	ns := namespace.Of(t.ID)
 	t.Go(ctx, func(c context.Context) any {
@@ -75,7 +79,11 @@ func questionID(s *transfer.State) string {
 }
 
 func questionOf(s *transfer.State, id string) webhook.Event {
-	data := questionData{ID: namespace.Plain(s.Spec.ID), Source: place.RedactURL(s.Server().URL()), Deadline: s.AttentionDeadline.UTC()}
+	data := questionData{
+		ID:       namespace.Plain(s.Spec.ID),
+		Source:   place.RedactURL(s.Server().URL()),
+		Deadline: s.AttentionDeadline.UTC(),
+	}
 	if s.Err != nil {
 		data.Status = s.Err.Status
 		data.Code = string(s.Err.Code)

@@ -110,7 +110,10 @@ func (t *job) content(run *fetch.Run) *send.Content {
 			return t.copySource(run)
 		}
 		return &send.Pinned{
-			Store: t.cfg.Stores.Of(spec, s.Source.URL()), URL: s.Source.URL(), Pin: s.Pin, What: "the source",
+			Store:   t.cfg.Stores.Of(spec, s.Source.URL()),
+			URL:     s.Source.URL(),
+			Pin:     s.Pin,
+			What:    "the source",
 			Growing: spec.MayGrow(s.Source),
 		}
 	}
@@ -121,9 +124,20 @@ func (t *job) content(run *fetch.Run) *send.Content {
 func (t *job) upload() upload.Upload {
 	spec := &t.state.Spec
 	u := upload.Upload{
-		URL: t.state.SendURL(), Method: spec.Method, Headers: spec.Destination.Headers, Network: spec.Destination.Network, ContentType: spec.ContentType(),
-		Replace: spec.Replaces(), SHA256: t.state.SHA256, Outgoing: spec.Outgoing, PartSize: spec.PartSize,
-		Connections: spec.Connections, MostConnections: t.run.Connections, Connected: t.run.Connected, Session: t.state.Session, Size: spec.ContentSize(),
+		URL:             t.state.SendURL(),
+		Method:          spec.Method,
+		Headers:         spec.Destination.Headers,
+		Network:         spec.Destination.Network,
+		ContentType:     spec.ContentType(),
+		Replace:         spec.Replaces(),
+		SHA256:          t.state.SHA256,
+		Outgoing:        spec.Outgoing,
+		PartSize:        spec.PartSize,
+		Connections:     spec.Connections,
+		MostConnections: t.run.Connections,
+		Connected:       t.run.Connected,
+		Session:         t.state.Session,
+		Size:            spec.ContentSize(),
 	}
 	u.Outgoing.Spooled = u.Outgoing.Spooled || t.state.Spool != "" // its permissions are not those of the source
 	if source := t.state.Gen.Metadata; source.HasMode {            // the source is on another server

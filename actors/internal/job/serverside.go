@@ -43,8 +43,13 @@ func (t *job) describeSource(ctx actor.Context, e transfer.Open) bool {
 			return nil
 		}
 		return transfer.Opened{
-			Response: resp.Shown, Validator: resp.Validator, Metadata: resp.Metadata(),
-			Size: resp.Size, Offset: e.Offset, Ranges: true, ServerSide: true,
+			Response:   resp.Shown,
+			Validator:  resp.Validator,
+			Metadata:   resp.Metadata(),
+			Size:       resp.Size,
+			Offset:     e.Offset,
+			Ranges:     true,
+			ServerSide: true,
 		}
 	})
 	return true

@@ -105,8 +105,13 @@ func (t *job) hasProgress() bool {
 func (t *job) snapshot() *record.Snapshot {
 	known := t.visibleState()
 	s := &record.Snapshot{
-		State: *known, Node: t.cfg.Self.Node, Epoch: t.epoch, Sequence: t.rec.Envelope.GetSequence(), ETag: t.etag(),
-		InFlight: t.run.InFlight(), OnWire: known.OnWire + t.run.OnWire(),
+		State:    *known,
+		Node:     t.cfg.Self.Node,
+		Epoch:    t.epoch,
+		Sequence: t.rec.Envelope.GetSequence(),
+		ETag:     t.etag(),
+		InFlight: t.run.InFlight(),
+		OnWire:   known.OnWire + t.run.OnWire(),
 	}
 	s.State.Gen.Ledger = known.Gen.Ledger.Clone()
 	return s

@@ -44,7 +44,12 @@ func (l *Lister) Entities(ctx context.Context, kind record.Kind, after string, l
 }
 
 func (l *Lister) entitiesHere(ctx context.Context, ns string, kind record.Kind, after string, limit int) (found[string], error) {
-	res, err := message.Ask[*shard.ListedEntities](ctx, l.cfg.Registry, &shard.ListEntities{Namespace: ns, Kind: kind, After: after, Limit: limit})
+	res, err := message.Ask[*shard.ListedEntities](ctx, l.cfg.Registry, &shard.ListEntities{
+		Namespace: ns,
+		Kind:      kind,
+		After:     after,
+		Limit:     limit,
+	})
 	if err != nil {
 		return found[string]{}, err
 	}

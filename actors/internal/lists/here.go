@@ -139,21 +139,46 @@ func listCall(q index.Query) *clusterpb.ListCall {
 		q.Destination = q.Destinations[0] // older nodes do not know Destinations, and would list all transfers
 	}
 	return &clusterpb.ListCall{
-		Statuses: q.Statuses, Labels: q.Labels, Direction: string(q.Direction), AfterKey: q.After.Key, AfterId: q.After.ID, Limit: int32(q.Limit),
-		Group: q.Group, CompletionGroup: q.CompletionGroup, Unacknowledged: q.Unacknowledged, Destination: q.Destination,
-		Search: q.Search, NeedsAttention: q.NeedsAttention, AttentionCode: q.AttentionCode, Order: int32(q.Order), Descending: q.Descending, Brief: q.Brief,
-		Destinations: q.Destinations, Namespace: q.Namespace,
+		Statuses:        q.Statuses,
+		Labels:          q.Labels,
+		Direction:       string(q.Direction),
+		AfterKey:        q.After.Key,
+		AfterId:         q.After.ID,
+		Limit:           int32(q.Limit),
+		Group:           q.Group,
+		CompletionGroup: q.CompletionGroup,
+		Unacknowledged:  q.Unacknowledged,
+		Destination:     q.Destination,
+		Search:          q.Search,
+		NeedsAttention:  q.NeedsAttention,
+		AttentionCode:   q.AttentionCode,
+		Order:           int32(q.Order),
+		Descending:      q.Descending,
+		Brief:           q.Brief,
+		Destinations:    q.Destinations,
+		Namespace:       q.Namespace,
 	}
 }
 
 func queryFrom(c *clusterpb.ListCall) index.Query {
 	q := index.Query{
-		Statuses: c.GetStatuses(), Labels: c.GetLabels(), Direction: request.Direction(c.GetDirection()),
-		Group: c.GetGroup(), CompletionGroup: c.GetCompletionGroup(), Unacknowledged: c.GetUnacknowledged(), Destination: c.GetDestination(),
-		Search: c.GetSearch(), NeedsAttention: c.GetNeedsAttention(), AttentionCode: c.GetAttentionCode(),
-		Order: index.Order(c.GetOrder()), Descending: c.GetDescending(), Brief: c.GetBrief(),
-		After: index.Cursor{Key: c.GetAfterKey(), ID: c.GetAfterId()}, Limit: int(c.GetLimit()),
-		Destinations: c.GetDestinations(), Namespace: c.GetNamespace(),
+		Statuses:        c.GetStatuses(),
+		Labels:          c.GetLabels(),
+		Direction:       request.Direction(c.GetDirection()),
+		Group:           c.GetGroup(),
+		CompletionGroup: c.GetCompletionGroup(),
+		Unacknowledged:  c.GetUnacknowledged(),
+		Destination:     c.GetDestination(),
+		Search:          c.GetSearch(),
+		NeedsAttention:  c.GetNeedsAttention(),
+		AttentionCode:   c.GetAttentionCode(),
+		Order:           index.Order(c.GetOrder()),
+		Descending:      c.GetDescending(),
+		Brief:           c.GetBrief(),
+		After:           index.Cursor{Key: c.GetAfterKey(), ID: c.GetAfterId()},
+		Limit:           int(c.GetLimit()),
+		Destinations:    c.GetDestinations(),
+		Namespace:       c.GetNamespace(),
 	}
 	if len(q.Destinations) > 0 {
 		q.Destination = ""

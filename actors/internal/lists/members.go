@@ -75,7 +75,11 @@ func (l *Lister) ServeMembers(ctx context.Context, c *clusterpb.CensusCall) (*cl
 	if of.ID == "" {
 		of = record.Address{Kind: record.KindCompletion, ID: c.GetCompletionGroup()}
 	}
-	res, err := message.Ask[*shard.FoundMembers](ctx, l.cfg.Registry, &shard.Members{Of: of, After: c.GetAfter(), Limit: int(c.GetLimit())})
+	res, err := message.Ask[*shard.FoundMembers](ctx, l.cfg.Registry, &shard.Members{
+		Of:    of,
+		After: c.GetAfter(),
+		Limit: int(c.GetLimit()),
+	})
 	if err != nil {
 		return nil, err
 	}

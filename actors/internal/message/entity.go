@@ -78,16 +78,27 @@ type Member struct {
 // EncodeMember encodes a member for another node.
 func EncodeMember(m *Member) *clusterpb.Member {
 	return &clusterpb.Member{
-		Id: m.ID, Status: string(m.Phase), Priority: string(m.Priority), Created: record.Timestamp(m.Created),
-		NotBefore: record.Timestamp(m.NotBefore), Turn: m.Turn, Group: m.Group, CompletionGroup: m.CompletionGroup,
+		Id:              m.ID,
+		Status:          string(m.Phase),
+		Priority:        string(m.Priority),
+		Created:         record.Timestamp(m.Created),
+		NotBefore:       record.Timestamp(m.NotBefore),
+		Turn:            m.Turn,
+		Group:           m.Group,
+		CompletionGroup: m.CompletionGroup,
 	}
 }
 
 // DecodeMember is the reverse of EncodeMember.
 func DecodeMember(m *clusterpb.Member) Member {
 	return Member{
-		ID: m.GetId(), Phase: transfer.Phase(m.GetStatus()), Priority: request.Priority(m.GetPriority()),
-		Created: record.FromTimestamp(m.GetCreated()), NotBefore: record.FromTimestamp(m.GetNotBefore()),
-		Group: m.GetGroup(), CompletionGroup: m.GetCompletionGroup(), Turn: m.GetTurn(),
+		ID:              m.GetId(),
+		Phase:           transfer.Phase(m.GetStatus()),
+		Priority:        request.Priority(m.GetPriority()),
+		Created:         record.FromTimestamp(m.GetCreated()),
+		NotBefore:       record.FromTimestamp(m.GetNotBefore()),
+		Group:           m.GetGroup(),
+		CompletionGroup: m.GetCompletionGroup(),
+		Turn:            m.GetTurn(),
 	}
 }

@@ -279,7 +279,13 @@ func (h *holder) renew(ctx actor.Context) {
 		h.next.Released = h.releasing
 		h.next.Running = h.running.IDs
 		h.next.Idle = !h.releasing && !h.running.Busy && h.cfg.Guard.rest(idleRenewals*h.cfg.Renewal)
-		h.renewal = &renewal{scope: owner.NewScope(h.scope), lease: proto.CloneOf(h.next), last: h.lease, version: h.version, began: now}
+		h.renewal = &renewal{
+			scope:   owner.NewScope(h.scope),
+			lease:   proto.CloneOf(h.next),
+			last:    h.lease,
+			version: h.version,
+			began:   now,
+		}
 	case r.version == "" || elapsed(now, r.tried) < retryRenewal:
 		return // the first lease replaces that of the last incarnation: one attempt at a time
 	}
@@ -330,7 +336,10 @@ func (h *holder) onWritten(ctx actor.Context, msg *written) {
 	case storage.IsLost(msg.err) && h.version != "":
 		ctx.Send(h.worker, &LeaseLost{})
 		h.cfg.OnFailed(&errcode.Error{
-			Code: errcode.NotOwner, Op: "renew lease", Subject: h.next.GetNode(), Err: msg.err,
+			Code:    errcode.NotOwner,
+			Op:      "renew lease",
+			Subject: h.next.GetNode(),
+			Err:     msg.err,
 			Message: "another process uses this node name; give each node a name of its own",
 		})
 		h.endRenewals(ctx)
@@ -406,8 +415,10 @@ func (h *holder) endRenewals(ctx actor.Context) {
 // reportSelf reports the identity and the role of the node.
 func (h *holder) reportSelf(lease *recordpb.Lease) {
 	h.cfg.OnChanged(Self{
-		Incarnation: lease.GetIncarnation(), Epoch: lease.GetEpoch(),
-		Role: Role{Draining: lease.GetDraining(), Cordoned: lease.GetCordoned()}, UncleanStart: h.uncleanStart,
+		Incarnation:  lease.GetIncarnation(),
+		Epoch:        lease.GetEpoch(),
+		Role:         Role{Draining: lease.GetDraining(), Cordoned: lease.GetCordoned()},
+		UncleanStart: h.uncleanStart,
 	})
 }
 

@@ -166,7 +166,12 @@ func (n *Nodes) Member(o Owner) *placement.Member {
 	if seen == nil || seen.Lease.GetIncarnation() != o.Incarnation || seen.Lease.GetReleased() {
 		return nil
 	}
-	return &placement.Member{Name: o.Node, Incarnation: o.Incarnation, RemoteAddr: seen.Lease.GetRemoteAddr(), State: placement.Alive}
+	return &placement.Member{
+		Name:        o.Node,
+		Incarnation: o.Incarnation,
+		RemoteAddr:  seen.Lease.GetRemoteAddr(),
+		State:       placement.Alive,
+	}
 }
 
 // checkEnded is like Resolve, but for frequent calls: it reads a lease at most once per second.

@@ -60,7 +60,12 @@ func (rt *Router) remote(ctx context.Context, to placement.Member, msg message.F
 
 // peerError converts the error of a call.
 func peerError(id, node string, err error) *errcode.Error {
-	e := &errcode.Error{Code: errcode.ShuttingDown, Op: "reach transfer", Subject: id, Err: errors.Join(record.ErrOutcomeUnknown, err)}
+	e := &errcode.Error{
+		Code:    errcode.ShuttingDown,
+		Op:      "reach transfer",
+		Subject: id,
+		Err:     errors.Join(record.ErrOutcomeUnknown, err),
+	}
 	if errors.Is(err, ErrNotCarriedOut) {
 		e.Err = errors.Join(record.ErrNotHere, err)
 		e.Message = "its node " + node + " does not respond; try again in a moment"

@@ -12,5 +12,10 @@ func asError(err error) *errcode.Error {
 	if errors.As(err, &e) {
 		return e
 	}
-	return &errcode.Error{Code: errcode.StoreUnavailable, Op: errcode.OpReadSource, Message: "the source cannot be read", Err: err}
+	return &errcode.Error{
+		Code:    errcode.StoreUnavailable,
+		Op:      errcode.OpReadSource,
+		Message: "the source cannot be read",
+		Err:     err,
+	}
 }

@@ -39,7 +39,11 @@ type Pinned struct {
 // changed, and with store.invalid without a store.
 func (p *Pinned) OpenRange(ctx context.Context, offset, length int64) (io.ReadCloser, error) {
 	if p.Store == nil {
-		return nil, &errcode.Error{Code: errcode.StoreInvalid, Op: errcode.OpReadSource, Message: "this node has no store for " + p.What}
+		return nil, &errcode.Error{
+			Code:    errcode.StoreInvalid,
+			Op:      errcode.OpReadSource,
+			Message: "this node has no store for " + p.What,
+		}
 	}
 	req := backend.At(p.URL).Request()
 	req.Offset = offset

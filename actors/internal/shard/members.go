@@ -165,7 +165,10 @@ func (s *shard) deliverHeld(ctx actor.Context, t *transferRow) {
 // and an existing transfer leaves the group.
 func (s *shard) rejectMember(ctx actor.Context, t *transferRow, why *errcode.Error) {
 	if t.creator == nil {
-		var ev transfer.Event = transfer.Cancel{By: "godwit", Reason: "its completion group was enabled before it was accepted"}
+		var ev transfer.Event = transfer.Cancel{
+			By:     "godwit",
+			Reason: "its completion group was enabled before it was accepted",
+		}
 		none := ""
 		if t.adding || why.Code == errcode.CompletionNotFound {
 			ev = transfer.Update{CompletionGroup: &none}

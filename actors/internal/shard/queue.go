@@ -18,8 +18,14 @@ func (s *shard) proceed(ctx actor.Context, t *transferRow) {
 		s.reportToGroup(ctx, t)
 	case e.WantsSlot:
 		ctx.Send(s.cfg.Admission, &admission.Request{
-			ID: e.ID, ReplyTo: ctx.Self(), Host: e.Host(), Group: e.Group(),
-			Priority: e.Priority(), Rank: request.Rank(e.Priority(), e.Created()), Started: e.Started, NotBefore: e.NotBefore,
+			ID:        e.ID,
+			ReplyTo:   ctx.Self(),
+			Host:      e.Host(),
+			Group:     e.Group(),
+			Priority:  e.Priority(),
+			Rank:      request.Rank(e.Priority(), e.Created()),
+			Started:   e.Started,
+			NotBefore: e.NotBefore,
 		})
 	case e.NeedsCleanup:
 		s.activate(ctx, t, nil)

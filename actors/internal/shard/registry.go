@@ -188,7 +188,10 @@ func (r *registry) forward(ctx actor.Context, msg message.ForTransfer) bool {
 	run := r.shards[record.ShardOf(msg.TransferID())]
 	if run == nil || run.state < shardReady || run.state == shardEnding {
 		// The shard does not know its transfers before it is loaded.
-		ctx.Respond(&message.Result{Err: record.NotHere(msg.TransferID()), Holder: r.cfg.Owners.Owner(record.ShardOf(msg.TransferID())).Node})
+		ctx.Respond(&message.Result{
+			Err:    record.NotHere(msg.TransferID()),
+			Holder: r.cfg.Owners.Owner(record.ShardOf(msg.TransferID())).Node,
+		})
 		return false
 	}
 	ctx.RequestWithCustomSender(r.actorOf(ctx, record.ShardOf(msg.TransferID()), run), msg, ctx.Sender())
@@ -288,7 +291,10 @@ const reportedRunning = 256
 
 func (r *registry) onReportRunning(ctx actor.Context) {
 	counts, _ := r.index.Counts("")
-	ctx.Respond(&ownership.Running{IDs: r.index.SomeRunning(reportedRunning), Busy: counts[transfer.PhaseRunning.Status()] > 0})
+	ctx.Respond(&ownership.Running{
+		IDs:  r.index.SomeRunning(reportedRunning),
+		Busy: counts[transfer.PhaseRunning.Status()] > 0,
+	})
 }
 
 // actorOf returns the actor of a shard, and starts it if necessary.

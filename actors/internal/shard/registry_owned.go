@@ -59,8 +59,11 @@ func (r *registry) newKeeper(ctx actor.Context) (k *ownership.Keeper) {
 	self := ctx.Self()
 	root := ctx.ActorSystem().Root
 	k = ownership.NewKeeper(ownership.Config{
-		Self: r.self, Shards: record.Shards,
-		Records: r.cfg.Records.Records, Nodes: r.cfg.Nodes, Logger: r.cfg.Logger,
+		Self:    r.self,
+		Shards:  record.Shards,
+		Records: r.cfg.Records.Records,
+		Nodes:   r.cfg.Nodes,
+		Logger:  r.cfg.Logger,
 		Order:   func(o ownership.Orders) { root.Send(self, &ordersReceived{keeper: k, orders: o}) },
 		Changed: r.cfg.Owners.Update,
 		Hint:    r.cfg.Hint,

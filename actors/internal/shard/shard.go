@@ -229,7 +229,17 @@ func (s *shard) activate(ctx actor.Context, t *transferRow, request *message.Hel
 	given := s.takeCachedRecord(t)
 	read := t.takeRecent()
 	s.spawn(ctx, t, record.KindTransfer, func() actor.Actor {
-		start := job.Start{ID: id, Reports: self, Given: given, Read: read, Interrupted: interrupted, Gained: began, Recovered: !first, Followed: &t.followed, First: request}
+		start := job.Start{
+			ID:          id,
+			Reports:     self,
+			Given:       given,
+			Read:        read,
+			Interrupted: interrupted,
+			Gained:      began,
+			Recovered:   !first,
+			Followed:    &t.followed,
+			First:       request,
+		}
 		first = false
 		given = nil
 		read = nil

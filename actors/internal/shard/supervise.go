@@ -129,7 +129,14 @@ func (s *shard) recordFault(ctx context.Context, id string, fault *errcode.Error
 		}
 		s.cfg.ReportEnd(job.EndOf(state, state.Done()))
 	}
-	return &record.Snapshot{State: *state, Node: s.cfg.Self.Node, Epoch: rec.Envelope.GetEpoch(), Sequence: rec.Envelope.GetSequence(), ETag: rec.ETag(), OnWire: state.OnWire}, nil
+	return &record.Snapshot{
+		State:    *state,
+		Node:     s.cfg.Self.Node,
+		Epoch:    rec.Envelope.GetEpoch(),
+		Sequence: rec.Envelope.GetSequence(),
+		ETag:     rec.ETag(),
+		OnWire:   state.OnWire,
+	}, nil
 }
 
 // onQuarantined allows a user to retry a quarantined transfer once that is recorded.

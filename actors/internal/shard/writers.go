@@ -49,7 +49,10 @@ func destBusy(op, id, writer string) *errcode.Error {
 		who = "transfer " + writer
 	}
 	return &errcode.Error{
-		Code: errcode.DestBusy, Op: op, Subject: id, Field: "destination.url",
+		Code:    errcode.DestBusy,
+		Op:      op,
+		Subject: id,
+		Field:   "destination.url",
 		Message: who + " is writing to this destination",
 	}
 }

@@ -150,7 +150,10 @@ func (s *Spool) checkSpooled(spec *request.Spec) *errcode.Error {
 		return nil
 	}
 	return &errcode.Error{
-		Code: errcode.PathDenied, Op: createOp, Subject: spec.ID, Field: "upload.spooled",
+		Code:    errcode.PathDenied,
+		Op:      createOp,
+		Subject: spec.ID,
+		Field:   "upload.spooled",
 		Message: "the source is not in this node's spool folder",
 	}
 }
@@ -167,7 +170,10 @@ func checkAge(spec *request.Spec, now time.Time) *errcode.Error {
 		return nil
 	}
 	return &errcode.Error{
-		Code: errcode.SourceMissing, Op: createOp, Subject: spec.ID, Field: "source.url",
+		Code:    errcode.SourceMissing,
+		Op:      createOp,
+		Subject: spec.ID,
+		Field:   "source.url",
 		Message: fmt.Sprintf("the content was spooled more than %s ago: send it again", unclaimedTimeout),
 	}
 }

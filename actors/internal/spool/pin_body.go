@@ -21,7 +21,9 @@ func (s *Spool) PinBody(ctx context.Context, spec *request.Spec) error {
 	store := s.Stores.For(ctx).Of(spec, spec.BodySource.URL())
 	if store == nil {
 		return &errcode.Error{
-			Code: errcode.URLScheme, Op: "create transfer", Field: "bodySource",
+			Code:    errcode.URLScheme,
+			Op:      "create transfer",
+			Field:   "bodySource",
 			Message: "this node has no store for " + spec.BodySource.Scheme().Name + ":// bodies",
 		}
 	}

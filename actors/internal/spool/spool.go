@@ -44,7 +44,9 @@ func (s *Spool) Keep(ctx context.Context, r io.Reader) (url string, size int64, 
 	store := s.Stores.For(ctx).At(folder)
 	if folder == "" || store == nil {
 		return "", 0, &errcode.Error{
-			Code: errcode.Field, Op: "spool", Message: "this node has no spool folder for uploaded content; pass the URL of a source instead",
+			Code:    errcode.Field,
+			Op:      "spool",
+			Message: "this node has no spool folder for uploaded content; pass the URL of a source instead",
 		}
 	}
 	url = folder + caller.Qualify(ctx, strings.ToLower(ulid.Make().String()))

@@ -49,7 +49,12 @@ func (s *Requests) Create(ctx context.Context, spec *syncs.Spec, replace, run bo
 	if err != nil {
 		return nil, err
 	}
-	call := &recordpb.SyncCall{Sealed: sealed, Replace: replace, Run: run, Takeover: record.EncodeSourceChange(takeover)}
+	call := &recordpb.SyncCall{
+		Sealed:   sealed,
+		Replace:  replace,
+		Run:      run,
+		Takeover: record.EncodeSourceChange(takeover),
+	}
 	return s.call(ctx, own.Name, message.OpCreate, call)
 }
 

@@ -100,7 +100,11 @@ func (s *Spans) begin(rec *record.Transfer, state *transfer.State) {
 	}
 	ctx := withIdentity(context.Background(), trace.NewSpanContext(trace.SpanContextConfig{TraceID: traceID}))
 	traceID, spanID := IDs{}.NewIDs(ctx)
-	id := trace.NewSpanContext(trace.SpanContextConfig{TraceID: traceID, SpanID: spanID, TraceFlags: trace.FlagsSampled})
+	id := trace.NewSpanContext(trace.SpanContextConfig{
+		TraceID:    traceID,
+		SpanID:     spanID,
+		TraceFlags: trace.FlagsSampled,
+	})
 	rec.Body.Span = &recordpb.Span{Traceparent: format(id), Previous: previous, Start: record.Timestamp(time.Now())}
 }
 

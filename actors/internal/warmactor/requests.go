@@ -78,7 +78,13 @@ func (s *Requests) admit(ctx context.Context, spec *warm.Spec) error {
 	}
 	names, err := s.Records.WarmSets(ctx, namespace.Of(spec.Name), "", maxWarmSets)
 	if err == nil && len(names) == maxWarmSets {
-		return &errcode.Error{Code: errcode.Quota, Op: "create warm set", Subject: spec.Name, Field: "name", Message: "there are 100 warm sets already; remove some"}
+		return &errcode.Error{
+			Code:    errcode.Quota,
+			Op:      "create warm set",
+			Subject: spec.Name,
+			Field:   "name",
+			Message: "there are 100 warm sets already; remove some",
+		}
 	}
 	return err
 }

@@ -117,7 +117,13 @@ func listError(why string) *errcode.Error {
 
 func listEntry(e manifest.Entry) warm.ListEntry {
 	url, login := place.CutLogin(e.URL)
-	l := warm.ListEntry{URL: url, Mirrors: e.Mirrors, Name: e.Dest, Checksum: e.Checksums.Strongest().String(), Size: e.Size}
+	l := warm.ListEntry{
+		URL:      url,
+		Mirrors:  e.Mirrors,
+		Name:     e.Dest,
+		Checksum: e.Checksums.Strongest().String(),
+		Size:     e.Size,
+	}
 	if e.Dir != "" {
 		l.Name = e.Dir + "/" + e.Dest
 	}

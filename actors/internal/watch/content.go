@@ -36,7 +36,10 @@ func (h *Hub) Describe(ctx context.Context, id string, pausedTimeout time.Durati
 			return Content{}, err
 		}
 		content := Content{
-			Tag: tagOf(&state.Gen), Size: state.Size(), Name: path.Base(state.Spec.Destination.Name()), Type: state.Response.ContentType(),
+			Tag:  tagOf(&state.Gen),
+			Size: state.Size(),
+			Name: path.Base(state.Spec.Destination.Name()),
+			Type: state.Response.ContentType(),
 		}
 		switch {
 		case state.Spec.Direction == request.Upload:

@@ -64,8 +64,12 @@ type Hub struct {
 func New(cfg Config) *Hub {
 	own := &feed[*record.Snapshot]{}
 	return &Hub{
-		cfg: cfg, own: own, all: &feed[*record.Snapshot]{}, followers: newFollowers(own, cfg.Sealer),
-		watches: map[*Watch]struct{}{}, pollers: map[string]context.CancelFunc{},
+		cfg:       cfg,
+		own:       own,
+		all:       &feed[*record.Snapshot]{},
+		followers: newFollowers(own, cfg.Sealer),
+		watches:   map[*Watch]struct{}{},
+		pollers:   map[string]context.CancelFunc{},
 	}
 }
 

@@ -49,19 +49,26 @@ func (h *Hub) Read(ctx context.Context, id string, what ReadOptions) (io.ReadClo
 func noResult(s *transfer.State) *errcode.Error {
 	if s.Spec.Direction == request.Upload {
 		return &errcode.Error{
-			Code: errcode.NoResult, Op: "read transfer", Subject: s.Spec.ID,
+			Code:    errcode.NoResult,
+			Op:      "read transfer",
+			Subject: s.Spec.ID,
 			Message: "the server has not responded: the transfer is " + s.Phase.Status(),
 		}
 	}
 	return &errcode.Error{
-		Code: errcode.NoResult, Op: "read transfer", Subject: s.Spec.ID,
+		Code:    errcode.NoResult,
+		Op:      "read transfer",
+		Subject: s.Spec.ID,
 		Message: "there is nothing to read: the transfer is " + s.Phase.Status(),
 	}
 }
 
 func beyondEnd(s *transfer.State, size int64) *errcode.Error {
 	return &errcode.Error{
-		Code: errcode.Offset, Op: "read transfer", Subject: s.Spec.ID, Field: "offset",
+		Code:    errcode.Offset,
+		Op:      "read transfer",
+		Subject: s.Spec.ID,
+		Field:   "offset",
 		Message: fmt.Sprintf("the offset is beyond the end: the result has %d bytes", size),
 	}
 }
@@ -69,7 +76,9 @@ func beyondEnd(s *transfer.State, size int64) *errcode.Error {
 // changedContent returns the error for a reader whose bytes are no longer part of the content.
 func changedContent(id string) *errcode.Error {
 	return &errcode.Error{
-		Code: errcode.SourceChanged, Op: "read transfer", Subject: id,
+		Code:    errcode.SourceChanged,
+		Op:      "read transfer",
+		Subject: id,
 		Message: "the transfer started over while it was being read",
 	}
 }
@@ -117,7 +126,16 @@ type stream struct {
 
 func (h *Hub) stream(ctx context.Context, id string, r ReadOptions) *stream {
 	ctx, cancel := context.WithCancel(ctx)
-	return &stream{hub: h, ctx: ctx, cancel: cancel, id: id, ReadOptions: r, first: r.Offset, name: record.NewNonce(), watch: h.Watch([]string{id})}
+	return &stream{
+		hub:         h,
+		ctx:         ctx,
+		cancel:      cancel,
+		id:          id,
+		ReadOptions: r,
+		first:       r.Offset,
+		name:        record.NewNonce(),
+		watch:       h.Watch([]string{id}),
+	}
 }
 
 // Close stops reading.
@@ -241,7 +259,9 @@ func (r *stream) next() (*transfer.State, error) {
 
 func paused(id string) *errcode.Error {
 	return &errcode.Error{
-		Code: errcode.Paused, Op: "read transfer", Subject: id,
+		Code:    errcode.Paused,
+		Op:      "read transfer",
+		Subject: id,
 		Message: "the transfer is paused, or was never started, and these bytes are not stored",
 	}
 }

@@ -87,8 +87,14 @@ func (h *Sharing) Source(s *transfer.State, origin backend.Opener, copies func(b
 		return origin
 	}
 	return &source{
-		Sharing: h, origin: origin, key: key, dropped: map[string]bool{}, onCopying: copies,
-		id: s.Spec.ID, since: s.Created, grows: !h.cfg.Stores.DestinationStore(&s.Spec).Limits().Buffered,
+		Sharing:   h,
+		origin:    origin,
+		key:       key,
+		dropped:   map[string]bool{},
+		onCopying: copies,
+		id:        s.Spec.ID,
+		since:     s.Created,
+		grows:     !h.cfg.Stores.DestinationStore(&s.Spec).Limits().Buffered,
 	}
 }
 

@@ -75,8 +75,15 @@ type Watch struct {
 // Watch follows the named transfers, or all transfers if there are none. It must be closed.
 func (h *Hub) Watch(ids []string) *Watch {
 	w := &Watch{
-		hub: h, reader: h.all.subscribe(ids...), unread: ids, all: len(ids) == 0,
-		reread: make(chan struct{}, 1), seen: map[string]record.Moment{}, timer: time.NewTicker(rereadInterval), began: time.Now(), lastRead: time.Now(),
+		hub:      h,
+		reader:   h.all.subscribe(ids...),
+		unread:   ids,
+		all:      len(ids) == 0,
+		reread:   make(chan struct{}, 1),
+		seen:     map[string]record.Moment{},
+		timer:    time.NewTicker(rereadInterval),
+		began:    time.Now(),
+		lastRead: time.Now(),
 	}
 	if w.all {
 		w.next = h.pages()
@@ -272,7 +279,11 @@ func (h *Hub) pages() func(context.Context) ([]*record.Snapshot, error) {
 	next := &index.Cursor{}
 	return func(ctx context.Context) ([]*record.Snapshot, error) {
 		for next != nil {
-			page, err := h.cfg.Lister.List(ctx, index.Query{Namespace: caller.Namespace(ctx), After: *next, Limit: watchedPage})
+			page, err := h.cfg.Lister.List(ctx, index.Query{
+				Namespace: caller.Namespace(ctx),
+				After:     *next,
+				Limit:     watchedPage,
+			})
 			if err != nil {
 				return nil, err
 			}

@@ -90,8 +90,11 @@ func CurrentFolder() (Folder, error) {
 	if err != nil {
 		return Folder{}, &cli.Error{Code: cli.CodeUnreadable, Message: "the current folder cannot be found", Err: err}
 	}
-	return Folder{current: current, isFolder: func(path string) bool {
-		info, err := os.Stat(path)
-		return err == nil && info.IsDir()
-	}}, nil
+	return Folder{
+		current: current,
+		isFolder: func(path string) bool {
+			info, err := os.Stat(path)
+			return err == nil && info.IsDir()
+		},
+	}, nil
 }

@@ -175,7 +175,10 @@ func (p *Places) apply(m *pb.Endpoint, settings place.S3, field string) error {
 		}
 	}
 	if !p.supported {
-		return &cli.Error{Code: client.CodeIncompatible, Message: "the node runs an earlier version of godwit, which has no S3 options for each end"}
+		return &cli.Error{
+			Code:    client.CodeIncompatible,
+			Message: "the node runs an earlier version of godwit, which has no S3 options for each end",
+		}
 	}
 	return nil
 }

@@ -44,8 +44,10 @@ func UnknownCommand(cmd *cobra.Command, word string) error {
 // Group returns a command that only holds subcommands.
 func Group(use, short string, example string, subs ...*cobra.Command) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: use, Short: short, Example: example,
-		Args: cobra.ArbitraryArgs,
+		Use:     use,
+		Short:   short,
+		Example: example,
+		Args:    cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) > 0 {
 				return UnknownCommand(cmd, args[0])

@@ -41,7 +41,10 @@ func (a *App) PrintEntries(entries iter.Seq2[*pb.Entry, error]) error {
 			}
 		}
 		if failed > 0 {
-			return &Error{Code: CodeSomeFailed, Message: fmt.Sprintf("the listing is incomplete: %d of its entries could not be listed", failed)}
+			return &Error{
+				Code:    CodeSomeFailed,
+				Message: fmt.Sprintf("the listing is incomplete: %d of its entries could not be listed", failed),
+			}
 		}
 		return nil
 	})

@@ -56,7 +56,11 @@ func Unreadable(flag string, err error) error {
 	if path := (*fs.PathError)(nil); errors.As(err, &path) {
 		name = Printable(path.Path)
 	}
-	return &Error{Code: CodeUnreadable, Message: fmt.Sprintf("%s: %s cannot be read: %s", flag, name, Reason(err)), Err: err}
+	return &Error{
+		Code:    CodeUnreadable,
+		Message: fmt.Sprintf("%s: %s cannot be read: %s", flag, name, Reason(err)),
+		Err:     err,
+	}
 }
 
 // Reason returns the text of a system error without the operation and the path.

@@ -130,7 +130,12 @@ func Describe(err error) *pb.Error {
 	case errors.As(err, &remote):
 		return &pb.Error{Code: remote.Code, Field: remote.Field, Message: withID(remote), Retryable: remote.Retryable}
 	case errors.As(err, &local):
-		return &pb.Error{Code: string(local.Code), Field: local.Field, Message: local.Message, Retryable: local.Code.Retryable()}
+		return &pb.Error{
+			Code:      string(local.Code),
+			Field:     local.Field,
+			Message:   local.Message,
+			Retryable: local.Code.Retryable(),
+		}
 	case errors.As(err, &config):
 		return &pb.Error{Code: CodeUsage, Field: config.Key, Message: err.Error()}
 	default:

@@ -11,7 +11,10 @@ import (
 
 // logLevels are the levels of the log, as words.
 var logLevels = map[string]slog.Level{
-	"debug": slog.LevelDebug, "info": slog.LevelInfo, "warn": slog.LevelWarn, "error": slog.LevelError,
+	"debug": slog.LevelDebug,
+	"info":  slog.LevelInfo,
+	"warn":  slog.LevelWarn,
+	"error": slog.LevelError,
 }
 
 // AddLogLevel adds the flag that chooses the level for [NewLogger].

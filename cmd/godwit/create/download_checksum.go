@@ -69,7 +69,10 @@ func (c *command) requireChecksumFile(ctx context.Context, s *session.Session, a
 		case len(f.required) > 0 || (len(f.entry.Checksums) > 0 && !f.fromMetalink):
 			c.warn("the checksum file has no entry for some downloads; these are verified against their own checksums only")
 		default:
-			return &cli.Error{Code: string(errcode.Checksum), Message: shownDocument(c.sums) + " has no entry for " + f.name()}
+			return &cli.Error{
+				Code:    string(errcode.Checksum),
+				Message: shownDocument(c.sums) + " has no entry for " + f.name(),
+			}
 		}
 	}
 	return nil
@@ -87,8 +90,9 @@ func (c *command) declareChecksums(f *file) error {
 	all, conflict := content.Checksums{}.Add(slices.Concat(f.required, f.listed)...)
 	if conflict != nil {
 		return &cli.Error{
-			Code: string(conflict.Code), Message: fmt.Sprintf("%s: %s; nothing was downloaded", f.name(), conflict.Message),
-			Advice: "Check that the checksum and the list or Metalink are for the same version of the file.",
+			Code:    string(conflict.Code),
+			Message: fmt.Sprintf("%s: %s; nothing was downloaded", f.name(), conflict.Message),
+			Advice:  "Check that the checksum and the list or Metalink are for the same version of the file.",
 		}
 	}
 	var declared []content.Checksum

@@ -168,19 +168,24 @@ func checkSource(path string) error {
 		return cli.Unreadable("SRC", err)
 	case info.IsDir():
 		return &cli.Error{
-			Code: string(errcode.PathInvalid), Message: path + " is a folder",
-			Advice: "End the URL with a slash to send each file of the folder, or send one archive: tar c FOLDER | godwit put - URL.",
+			Code:    string(errcode.PathInvalid),
+			Message: path + " is a folder",
+			Advice:  "End the URL with a slash to send each file of the folder, or send one archive: tar c FOLDER | godwit put - URL.",
 		}
 	case !info.Mode().IsRegular():
 		return &cli.Error{
-			Code: string(errcode.PathInvalid), Message: path + " is not a regular file", Advice: "Pipe it: godwit put - URL.",
+			Code:    string(errcode.PathInvalid),
+			Message: path + " is not a regular file",
+			Advice:  "Pipe it: godwit put - URL.",
 		}
 	}
 	f, err := os.Open(path)
 	if err != nil {
 		return &cli.Error{
-			Code: string(errcode.StoreDenied), Message: path + " cannot be read: " + cli.Reason(err),
-			Advice: "Check the permissions of the file.", Err: err,
+			Code:    string(errcode.StoreDenied),
+			Message: path + " cannot be read: " + cli.Reason(err),
+			Advice:  "Check the permissions of the file.",
+			Err:     err,
 		}
 	}
 	return f.Close()

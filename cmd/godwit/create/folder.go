@@ -97,8 +97,12 @@ func (c *command) syncRequest(ctx context.Context, source, destination string) (
 
 func (c *command) filter() (*pb.SyncFilter, error) {
 	m := &pb.SyncFilter{
-		Include: c.include, Exclude: c.exclude, MinSize: int64(c.minSize), MaxSize: int64(c.maxSize),
-		MinAge: optionalDuration(c.minAge), MaxAge: optionalDuration(c.maxAge),
+		Include: c.include,
+		Exclude: c.exclude,
+		MinSize: int64(c.minSize),
+		MaxSize: int64(c.maxSize),
+		MinAge:  optionalDuration(c.minAge),
+		MaxAge:  optionalDuration(c.maxAge),
 	}
 	for _, name := range c.excludeFrom {
 		text, err := cli.File{Flag: "--exclude-from", Name: name}.Text()

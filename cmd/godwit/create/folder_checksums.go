@@ -24,7 +24,11 @@ const maxProbedFiles = 10_000
 // checksums reads --checksum-file, and returns the checksums by their paths below the source. The
 // login of the source is used only for the source's server.
 func (c *command) checksums(ctx context.Context, s *session.Session, source *pb.Endpoint) (map[string]string, error) {
-	template := &pb.Transfer{Source: &pb.Endpoint{Url: source.GetUrl()}, Headers: source.GetHeaders(), Network: source.GetNetwork()}
+	template := &pb.Transfer{
+		Source:  &pb.Endpoint{Url: source.GetUrl()},
+		Headers: source.GetHeaders(),
+		Network: source.GetNetwork(),
+	}
 	saved, err := c.document(ctx, s, c.sums, template)
 	if err != nil {
 		return nil, err

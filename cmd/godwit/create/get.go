@@ -208,7 +208,13 @@ func (c *command) entries(args []string) ([]manifest.Entry, error) {
 		if invalid != nil {
 			return nil, invalid
 		}
-		entries = append(entries, manifest.Entry{Line: i + 1, URL: typed[i], Dest: dest, Mirrors: c.mirrors, Checksums: sums})
+		entries = append(entries, manifest.Entry{
+			Line:      i + 1,
+			URL:       typed[i],
+			Dest:      dest,
+			Mirrors:   c.mirrors,
+			Checksums: sums,
+		})
 	}
 	return entries, nil
 }

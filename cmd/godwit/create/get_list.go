@@ -108,7 +108,11 @@ func (c *command) fetchList(ctx context.Context, s *session.Session) ([]*file, e
 func (c *command) parseList(saved []byte, base string) (manifest.List, error) {
 	list, err := manifest.Parse(saved, manifest.Options{Base: base, MaxBytes: maxUnpackedList})
 	if coded := (*errcode.Error)(nil); errors.As(err, &coded) {
-		return list, &cli.Error{Code: string(coded.Code), Message: cli.Printable(coded.Message), Advice: "Correct the list."}
+		return list, &cli.Error{
+			Code:    string(coded.Code),
+			Message: cli.Printable(coded.Message),
+			Advice:  "Correct the list.",
+		}
 	} else if err != nil {
 		return list, cli.Usagef("%s", cli.Printable(err.Error()))
 	}

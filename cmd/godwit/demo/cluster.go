@@ -48,7 +48,12 @@ func (p *demoRun) start(ctx context.Context) error {
 		}
 		servers = append(servers, p.cluster[n-1].url)
 		var err error
-		p.api, err = client.New(client.Config{Servers: servers, RepeatFor: startTimeout, MinBackoff: pollInterval, MaxBackoff: pollInterval})
+		p.api, err = client.New(client.Config{
+			Servers:    servers,
+			RepeatFor:  startTimeout,
+			MinBackoff: pollInterval,
+			MaxBackoff: pollInterval,
+		})
 		if err != nil {
 			return err
 		}

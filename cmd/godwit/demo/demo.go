@@ -127,7 +127,11 @@ func (d *command) run(ctx context.Context) error {
 	defer stop()
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
-	p := &demoRun{command: d, display: progress.NewDisplay(d.a, progress.Verbosity{NoProgress: d.noProgress}, d.transfers), fail: fail}
+	p := &demoRun{
+		command: d,
+		display: progress.NewDisplay(d.a, progress.Verbosity{NoProgress: d.noProgress}, d.transfers),
+		fail:    fail,
+	}
 	err := p.execute(ctx)
 	if ctx.Err() != nil {
 		err = context.Cause(ctx) // such as a node that ended by itself

@@ -110,9 +110,14 @@ func (p *demoRun) submit(ctx context.Context) (err error) {
 	}
 	for n, d := range p.downloads {
 		d.last, err = p.api.Create(ctx, &pb.Transfer{
-			Id: fmt.Sprintf("demo-%d", n+1), Direction: pb.Transfer_DOWNLOAD, CompletionGroup: groupID,
-			Source: &pb.Endpoint{Url: p.server.url + "/" + d.name}, Destination: &pb.Endpoint{Url: place.FileURL(p.path("files/" + d.name))},
-			Digest: "sha256", PartSize: p.partSize(), Connections: connections,
+			Id:              fmt.Sprintf("demo-%d", n+1),
+			Direction:       pb.Transfer_DOWNLOAD,
+			CompletionGroup: groupID,
+			Source:          &pb.Endpoint{Url: p.server.url + "/" + d.name},
+			Destination:     &pb.Endpoint{Url: place.FileURL(p.path("files/" + d.name))},
+			Digest:          "sha256",
+			PartSize:        p.partSize(),
+			Connections:     connections,
 		}, true)
 		if err != nil {
 			return err

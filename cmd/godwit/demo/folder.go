@@ -42,10 +42,17 @@ func (p *demoRun) startSync(ctx context.Context) error {
 			return errorf("the demo's folder cannot be filled: %v", err)
 		}
 	}
-	_, err := p.api.CreateSync(ctx, &pb.CreateSyncRequest{Run: true, Sync: &pb.Sync{Name: syncName, Template: &pb.Transfer{
-		Source: &pb.Endpoint{Url: place.FileURL(p.path(sourceFolder) + "/")}, Destination: &pb.Endpoint{Url: place.FileURL(p.path(copyFolder) + "/")},
-		LimitRate: int64(folderFiles * folderFileSize / (0.7 * p.pace.Seconds())),
-	}}})
+	_, err := p.api.CreateSync(ctx, &pb.CreateSyncRequest{
+		Run: true,
+		Sync: &pb.Sync{
+			Name: syncName,
+			Template: &pb.Transfer{
+				Source:      &pb.Endpoint{Url: place.FileURL(p.path(sourceFolder) + "/")},
+				Destination: &pb.Endpoint{Url: place.FileURL(p.path(copyFolder) + "/")},
+				LimitRate:   int64(folderFiles * folderFileSize / (0.7 * p.pace.Seconds())),
+			},
+		},
+	})
 	return err
 }
 

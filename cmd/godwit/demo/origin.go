@@ -38,8 +38,10 @@ const burst = 64 << 10
 
 func newServedFile(name string, size int64, pace time.Duration) *servedFile {
 	return &servedFile{
-		name: name, size: size, block: randomBytes(mebibyte + 1),
-		pace: rate.NewLimiter(rate.Limit(float64(size)/pace.Seconds()), burst),
+		name:  name,
+		size:  size,
+		block: randomBytes(mebibyte + 1),
+		pace:  rate.NewLimiter(rate.Limit(float64(size)/pace.Seconds()), burst),
 	}
 }
 
@@ -97,7 +99,10 @@ func startOrigin(files []*download, corrupt bool) (*origin, error) {
 	if err != nil {
 		return nil, errorf("no port for the demo's server: %v", err)
 	}
-	s := &origin{url: "http://" + l.Addr().String(), secret: "whsec_" + base64.StdEncoding.EncodeToString(randomBytes(32))}
+	s := &origin{
+		url:    "http://" + l.Addr().String(),
+		secret: "whsec_" + base64.StdEncoding.EncodeToString(randomBytes(32)),
+	}
 	mux := http.NewServeMux()
 	mux.HandleFunc("POST /finished", s.finished)
 	for _, f := range files {
@@ -111,8 +116,10 @@ func startOrigin(files []*download, corrupt bool) (*origin, error) {
 		})
 	}
 	s.http = &http.Server{
-		Handler: mux, ReadHeaderTimeout: 10 * time.Second, ConnContext: limitSendBuffer,
-		ErrorLog: log.New(io.Discard, "", 0), // clients are killed on purpose
+		Handler:           mux,
+		ReadHeaderTimeout: 10 * time.Second,
+		ConnContext:       limitSendBuffer,
+		ErrorLog:          log.New(io.Discard, "", 0), // clients are killed on purpose
 	}
 	go func() { _ = s.http.Serve(l) }() // always returns ErrServerClosed
 	return s, nil

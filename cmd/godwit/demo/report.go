@@ -56,8 +56,13 @@ func (p *demoRun) report() outcome {
 	interrupted := false
 	for _, d := range p.downloads {
 		t := result{
-			ID: d.last.GetId(), Status: d.last.GetStatus().String(), SHA256Match: d.isSame(p.path("files/" + d.name)),
-			Restarts: d.last.GetProgress().GetRestarts(), Epochs: len(d.owners), RefetchedBytes: max(d.sent.Load()-d.size, 0), download: d,
+			ID:             d.last.GetId(),
+			Status:         d.last.GetStatus().String(),
+			SHA256Match:    d.isSame(p.path("files/" + d.name)),
+			Restarts:       d.last.GetProgress().GetRestarts(),
+			Epochs:         len(d.owners),
+			RefetchedBytes: max(d.sent.Load()-d.size, 0),
+			download:       d,
 		}
 		r.Transfers = append(r.Transfers, t)
 		maxRefetch := int64(maxWaste)

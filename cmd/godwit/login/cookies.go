@@ -107,7 +107,10 @@ func withCookies(headers []*pb.Header, jar *cookies.Jar, u *url.URL) []*pb.Heade
 			others = append(others, h)
 		}
 	}
-	return append(others, &pb.Header{Name: "Cookie", Value: strings.ToValidUTF8(jar.Header(u, strings.Join(given, ";")), "")})
+	return append(others, &pb.Header{
+		Name:  "Cookie",
+		Value: strings.ToValidUTF8(jar.Header(u, strings.Join(given, ";")), ""),
+	})
 }
 
 // Save writes the cookies to a file that only the user can read. An existing file is replaced in one

@@ -268,7 +268,11 @@ func (s *SSHSettings) unlock(file string, text []byte) (key []byte, err error) {
 		key, err = s.askPassphrase(file, text)
 	}
 	if err != nil && !errors.Is(err, context.Canceled) {
-		err = &cli.Error{Code: cli.CodeUsage, Message: "the key " + cli.Printable(file) + " cannot be unlocked: " + err.Error(), Err: err}
+		err = &cli.Error{
+			Code:    cli.CodeUsage,
+			Message: "the key " + cli.Printable(file) + " cannot be unlocked: " + err.Error(),
+			Err:     err,
+		}
 	}
 	return key, err
 }

@@ -25,7 +25,9 @@ func NewBinding(a *cli.App) *cobra.Command {
 
 func newBindingCreate(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "create", Short: "Give a role to the tokens of a subject or a group", Args: cli.Arguments(0, 0),
+		Use:   "create",
+		Short: "Give a role to the tokens of a subject or a group",
+		Args:  cli.Arguments(0, 0),
 		Long: `Give a role to the tokens of an issuer that have a subject or a group. With both
 --subject and --group, a token must match both.
 
@@ -55,7 +57,11 @@ func newBindingCreate(a *cli.App) *cobra.Command {
 
 func newBindingLs(a *cli.App) *cobra.Command {
 	return new(session.Target).ClusterCommand(a, &cobra.Command{
-		Use: "ls", Aliases: []string{"list"}, Short: "List bindings", Example: "  godwit binding ls\n  godwit binding ls -n ml", Args: cli.Arguments(0, 0),
+		Use:     "ls",
+		Aliases: []string{"list"},
+		Short:   "List bindings",
+		Example: "  godwit binding ls\n  godwit binding ls -n ml",
+		Args:    cli.Arguments(0, 0),
 	}, func(ctx context.Context, s *session.Session, _ []string) error {
 		all, err := s.Bindings(ctx)
 		if err != nil {

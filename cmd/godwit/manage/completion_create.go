@@ -91,7 +91,8 @@ func (c *completionCommand) addFlags(cmd *cobra.Command) {
 // request makes the group of the command line.
 func (c *completionCommand) request(args []string, now time.Time) (*pb.CompletionGroup, error) {
 	g := &pb.CompletionGroup{
-		Exec: c.exec, Quorum: c.quorum,
+		Exec:   c.exec,
+		Quorum: c.quorum,
 		Policy: cli.Enum[pb.CompletionGroup_Policy](pb.CompletionGroup_Policy_value, c.policy),
 	}
 	if len(args) > 0 {

@@ -77,7 +77,10 @@ func (c *completionWaitCommand) progress() func(*pb.CompletionGroup) {
 func groupError(g *pb.CompletionGroup) error {
 	m := g.GetMembers()
 	if bad := m.GetFailed() + m.GetCanceled(); bad > 0 {
-		return &cli.Error{Code: cli.CodeSomeFailed, Message: fmt.Sprintf("%d of %s failed or were canceled", bad, cli.Counted(int(m.GetTotal()), "member", "members"))}
+		return &cli.Error{
+			Code:    cli.CodeSomeFailed,
+			Message: fmt.Sprintf("%d of %s failed or were canceled", bad, cli.Counted(int(m.GetTotal()), "member", "members")),
+		}
 	}
 	if g.GetStatus() != pb.CompletionGroup_FAILED {
 		return nil

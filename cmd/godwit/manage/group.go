@@ -21,8 +21,10 @@ func NewGroup(a *cli.App) *cobra.Command {
   godwit group move nightly ID --first`,
 		newGroupCreate(a), newGroupLs(a),
 		session.NewVerb(a, session.Verb[*pb.Group]{
-			Use: "show NAME", Short: "Show a group and the order of its members",
-			Example: "  godwit group show nightly", Do: (*session.Session).Group,
+			Use:     "show NAME",
+			Short:   "Show a group and the order of its members",
+			Example: "  godwit group show nightly",
+			Do:      (*session.Session).Group,
 			Print: func(a *cli.App, g *pb.Group) error {
 				return a.Print(g, func(w io.Writer) { groupDetails(w, g) })
 			},
@@ -31,12 +33,18 @@ func NewGroup(a *cli.App) *cobra.Command {
 		session.NewVerb(a, session.Removal("rm NAME", "Remove a group that has no unfinished members", "  godwit group rm nightly",
 			&pb.DeleteGroupResponse{}, func(s *session.Session, ctx context.Context, name string) error { return s.DeleteGroup(ctx, name) })),
 		session.NewVerb(a, session.Verb[*pb.Group]{
-			Use: "pause NAME", Short: "Pause all members of a group; partial data is kept",
-			Example: "  godwit group pause nightly", Do: (*session.Session).PauseGroup, Print: printGroup,
+			Use:     "pause NAME",
+			Short:   "Pause all members of a group; partial data is kept",
+			Example: "  godwit group pause nightly",
+			Do:      (*session.Session).PauseGroup,
+			Print:   printGroup,
 		}),
 		session.NewVerb(a, session.Verb[*pb.Group]{
-			Use: "resume NAME", Short: "Resume a paused group",
-			Example: "  godwit group resume nightly", Do: (*session.Session).ResumeGroup, Print: printGroup,
+			Use:     "resume NAME",
+			Short:   "Resume a paused group",
+			Example: "  godwit group resume nightly",
+			Do:      (*session.Session).ResumeGroup,
+			Print:   printGroup,
 		}),
 		newGroupMove(a),
 	)
@@ -79,7 +87,14 @@ group that does not exist, the group is created with the default settings.`,
 			if err != nil {
 				return err
 			}
-			want := &pb.Group{Name: args[0], Behavior: f.word(), Limit: f.limit, StrictOrder: f.strict, Timetable: f.timetable, Labels: pairs}
+			want := &pb.Group{
+				Name:        args[0],
+				Behavior:    f.word(),
+				Limit:       f.limit,
+				StrictOrder: f.strict,
+				Timetable:   f.timetable,
+				Labels:      pairs,
+			}
 			return t.With(cmd.Context(), a, func(s *session.Session) error {
 				made, err := s.CreateGroup(cmd.Context(), want)
 				if err != nil {

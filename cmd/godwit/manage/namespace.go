@@ -20,8 +20,11 @@ func NewNamespace(a *cli.App) *cobra.Command {
 		"  godwit namespace create ml --root /srv/ml --weight 2\n  godwit namespace ls",
 		newNamespaceCreate(a), newNamespaceLs(a),
 		session.NewClusterVerb(a, session.Verb[*pb.Namespace]{
-			Use: "show NAME", Short: "Show a namespace", Example: "  godwit namespace show ml",
-			Do: (*session.Session).Namespace, Print: printNamespace,
+			Use:     "show NAME",
+			Short:   "Show a namespace",
+			Example: "  godwit namespace show ml",
+			Do:      (*session.Session).Namespace,
+			Print:   printNamespace,
 		}),
 		newNamespaceSet(a),
 		session.NewClusterVerb(a, session.Removal("rm NAME", "Remove an empty namespace with its tokens and bindings; its files stay",
@@ -63,7 +66,9 @@ func addNamespaceFlags(cmd *cobra.Command) func(name string) (*pb.Namespace, err
 
 func newNamespaceCreate(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "create NAME", Short: "Create a namespace", Args: cli.Arguments(1, 1),
+		Use:   "create NAME",
+		Short: "Create a namespace",
+		Args:  cli.Arguments(1, 1),
 		Long: `Create a namespace. It owns transfers, syncs, groups, tasks, warm sets and remotes, and
 cannot see those of others. Its transfers reach only its own roots, public addresses and
 its own private networks. Roots that do not exist are created.`,
@@ -85,7 +90,9 @@ its own private networks. Roots that do not exist are created.`,
 
 func newNamespaceSet(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "set NAME", Short: "Change a namespace", Args: cli.Arguments(1, 1),
+		Use:   "set NAME",
+		Short: "Change a namespace",
+		Args:  cli.Arguments(1, 1),
 		Long: `Change a namespace. A repeatable flag replaces the whole list, and an empty value clears
 it. The namespace default has only a weight and limits.`,
 		Example: "  godwit namespace set ml --weight 3 --max-queued 100000\n  godwit namespace set ml --egress-allow ''",
@@ -114,7 +121,11 @@ it. The namespace default has only a weight and limits.`,
 
 func newNamespaceLs(a *cli.App) *cobra.Command {
 	return new(session.Target).ClusterCommand(a, &cobra.Command{
-		Use: "ls", Aliases: []string{"list"}, Short: "List the namespaces that you may use", Example: "  godwit namespace ls", Args: cli.Arguments(0, 0),
+		Use:     "ls",
+		Aliases: []string{"list"},
+		Short:   "List the namespaces that you may use",
+		Example: "  godwit namespace ls",
+		Args:    cli.Arguments(0, 0),
 	}, func(ctx context.Context, s *session.Session, _ []string) error {
 		all, err := s.Namespaces(ctx)
 		if err != nil {

@@ -22,8 +22,11 @@ func NewRemote(a *cli.App) *cobra.Command {
   godwit remote import ~/.config/rclone/rclone.conf`,
 		newRemoteCreate(a), newRemoteLs(a),
 		session.NewVerb(a, session.Verb[*pb.Remote]{
-			Use: "show NAME", Short: "Show a remote without its secret", Example: "  godwit remote show lake",
-			Do: (*session.Session).Remote, Print: printRemote,
+			Use:     "show NAME",
+			Short:   "Show a remote without its secret",
+			Example: "  godwit remote show lake",
+			Do:      (*session.Session).Remote,
+			Print:   printRemote,
 		}),
 		newRemoteSet(a), newRemoteRm(a), newRemoteImport(a),
 	)
@@ -104,7 +107,11 @@ An empty value removes a setting.
 
 func newRemoteLs(a *cli.App) *cobra.Command {
 	return new(session.Target).Command(a, &cobra.Command{
-		Use: "ls", Aliases: []string{"list"}, Short: "List remotes", Example: "  godwit remote ls", Args: cli.Arguments(0, 0),
+		Use:     "ls",
+		Aliases: []string{"list"},
+		Short:   "List remotes",
+		Example: "  godwit remote ls",
+		Args:    cli.Arguments(0, 0),
 	}, func(ctx context.Context, s *session.Session, _ []string) error {
 		all, err := session.Collect(s.Remotes(ctx))
 		if err != nil {

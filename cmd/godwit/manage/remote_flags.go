@@ -28,9 +28,18 @@ type remoteFlags struct {
 
 // remoteFlagFields has the field of a remote that each flag sets.
 var remoteFlagFields = map[string]string{
-	"url": "url", "user": "user", "secret-file": "secret", "host-key": "host_key", "cacert": "ca_certificates", "read-only": "read_only",
-	"endpoint": "s3.endpoint", "region": "s3.region", "addressing": "s3.addressing", "profile": "s3.profile",
-	"no-sign-request": "s3.unsigned", "request-payer": "s3.requester_pays",
+	"url":             "url",
+	"user":            "user",
+	"secret-file":     "secret",
+	"host-key":        "host_key",
+	"cacert":          "ca_certificates",
+	"read-only":       "read_only",
+	"endpoint":        "s3.endpoint",
+	"region":          "s3.region",
+	"addressing":      "s3.addressing",
+	"profile":         "s3.profile",
+	"no-sign-request": "s3.unsigned",
+	"request-payer":   "s3.requester_pays",
 }
 
 func (f *remoteFlags) add(cmd *cobra.Command) {
@@ -52,9 +61,20 @@ func (f *remoteFlags) add(cmd *cobra.Command) {
 // remote returns the remote that the command line describes. The name comes from current, as do the
 // URL and the user if the command line has none.
 func (f *remoteFlags) remote(a *cli.App, current *pb.Remote) (r *pb.Remote, err error) {
-	r = &pb.Remote{Name: current.GetName(), ReadOnly: f.readOnly, User: f.user, HostKey: f.hostKey, S3: &pb.S3Settings{
-		Endpoint: f.endpoint, Region: f.region, Addressing: f.addressing, Profile: f.profile, Unsigned: f.unsigned, RequesterPays: f.payer == "requester",
-	}}
+	r = &pb.Remote{
+		Name:     current.GetName(),
+		ReadOnly: f.readOnly,
+		User:     f.user,
+		HostKey:  f.hostKey,
+		S3: &pb.S3Settings{
+			Endpoint:      f.endpoint,
+			Region:        f.region,
+			Addressing:    f.addressing,
+			Profile:       f.profile,
+			Unsigned:      f.unsigned,
+			RequesterPays: f.payer == "requester",
+		},
+	}
 	if f.url != "" {
 		if err := setURL(r, f.url); err != nil {
 			return nil, err
@@ -137,7 +157,11 @@ func parseSecret(text string, scheme place.Scheme, user string) (string, *pb.Rem
 		return "", nil, cli.Usagef("--secret-file: for S3 the file has KEY_ID:SECRET")
 	case scheme.HasBuckets():
 		key, session, _ := strings.Cut(strings.TrimSpace(after), ":")
-		return user, &pb.RemoteSecret{AccessKeyId: strings.TrimSpace(before), SecretAccessKey: key, SessionToken: session}, nil
+		return user, &pb.RemoteSecret{
+			AccessKeyId:     strings.TrimSpace(before),
+			SecretAccessKey: key,
+			SessionToken:    session,
+		}, nil
 	case isToken && scheme.OverHTTP():
 		return "", &pb.RemoteSecret{Token: strings.TrimSpace(token)}, nil
 	case hasColon && (user == "" || user == before):

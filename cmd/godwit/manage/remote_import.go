@@ -87,7 +87,10 @@ func createRemotes(ctx context.Context, a *cli.App, s *session.Session, found []
 		table.Print(w)
 	})
 	if err == nil && failed > 0 {
-		return cli.WithAdvice(&cli.Error{Code: cli.CodeSomeFailed, Message: fmt.Sprintf("%d of %d remotes could not be created", failed, len(found))},
+		return cli.WithAdvice(&cli.Error{
+			Code:    cli.CodeSomeFailed,
+			Message: fmt.Sprintf("%d of %d remotes could not be created", failed, len(found)),
+		},
 			"Correct the causes in the notes, and run the command again.")
 	}
 	return err

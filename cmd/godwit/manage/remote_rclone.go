@@ -210,10 +210,18 @@ func (s *rcloneSection) refuse(keys ...string) {
 
 func (s *rcloneSection) s3() {
 	s.refuse("sse_customer_key", "sse_customer_key_base64", "v2_auth", "role_arn", "version_at", "shared_credentials_file")
-	settings := &pb.S3Settings{Endpoint: s.take("endpoint"), Region: s.take("region"), RequesterPays: s.takeBool("requester_pays")}
+	settings := &pb.S3Settings{
+		Endpoint:      s.take("endpoint"),
+		Region:        s.take("region"),
+		RequesterPays: s.takeBool("requester_pays"),
+	}
 	s.remote.Url = "s3://"
 	s.remote.S3 = settings
-	secret := &pb.RemoteSecret{AccessKeyId: s.take("access_key_id"), SecretAccessKey: s.take("secret_access_key"), SessionToken: s.take("session_token")}
+	secret := &pb.RemoteSecret{
+		AccessKeyId:     s.take("access_key_id"),
+		SecretAccessKey: s.take("secret_access_key"),
+		SessionToken:    s.take("session_token"),
+	}
 	fromEnvironment := s.takeBool("env_auth")
 	provider := s.take("provider")
 	switch {

@@ -22,26 +22,41 @@ func SyncCommands(a *cli.App) []*cobra.Command {
 	return []*cobra.Command{
 		newSyncLs(a), newSyncExplain(a), newSyncRun(a), newSyncReport(a), newSyncVerify(a),
 		session.NewVerb(a, session.Verb[*pb.Sync]{
-			Use: "show NAME", Short: "Show the settings of a sync and its current or last run", Example: "  godwit sync show nightly",
-			Do: (*session.Session).Sync, Print: func(a *cli.App, m *pb.Sync) error { return a.Print(m, func(w io.Writer) { syncDetails(w, m) }) },
+			Use:     "show NAME",
+			Short:   "Show the settings of a sync and its current or last run",
+			Example: "  godwit sync show nightly",
+			Do:      (*session.Session).Sync,
+			Print:   func(a *cli.App, m *pb.Sync) error { return a.Print(m, func(w io.Writer) { syncDetails(w, m) }) },
 		}),
 		session.NewVerb(a, session.Verb[*pb.Sync]{
-			Use: "pause NAME", Short: "Pause the run and the schedule of a sync", Example: "  godwit sync pause nightly",
-			Do: (*session.Session).PauseSync, Print: progress.PrintSync,
+			Use:     "pause NAME",
+			Short:   "Pause the run and the schedule of a sync",
+			Example: "  godwit sync pause nightly",
+			Do:      (*session.Session).PauseSync,
+			Print:   progress.PrintSync,
 		}),
 		session.NewVerb(a, session.Verb[*pb.Sync]{
-			Use: "cancel NAME", Short: "Cancel the current run; copied files stay", Example: "  godwit sync cancel nightly", Do: cancelSync, Print: progress.PrintSync,
+			Use:     "cancel NAME",
+			Short:   "Cancel the current run; copied files stay",
+			Example: "  godwit sync cancel nightly",
+			Do:      cancelSync,
+			Print:   progress.PrintSync,
 		}),
 		session.NewVerb(a, session.Removal("rm NAME", "Remove a sync with its index and report; the files stay", "  godwit sync rm nightly",
 			&pb.DeleteSyncResponse{}, (*session.Session).DeleteSync)),
 		followingSync(a, &cobra.Command{
-			Use: "watch NAME", Short: "Follow the current run to its end", Example: "  godwit sync watch nightly",
+			Use:     "watch NAME",
+			Short:   "Follow the current run to its end",
+			Example: "  godwit sync watch nightly",
 		}, false, requestedSync),
 		followingSync(a, &cobra.Command{
-			Use: "resume NAME", Short: "Resume a paused sync, and follow its run", Example: "  godwit sync resume nightly",
+			Use:     "resume NAME",
+			Short:   "Resume a paused sync, and follow its run",
+			Example: "  godwit sync resume nightly",
 		}, true, (*session.Session).ResumeSync),
 		followingSync(a, &cobra.Command{
-			Use: "approve NAME", Short: "Approve the pending deletions, and follow them",
+			Use:     "approve NAME",
+			Short:   "Approve the pending deletions, and follow them",
 			Example: "  godwit sync report nightly --only deleted\n  godwit sync approve nightly",
 		}, true, (*session.Session).ApproveSync),
 	}
@@ -87,7 +102,8 @@ func requestedSync(s *session.Session, ctx context.Context, name string) (m *pb.
 func newSyncRun(a *cli.App) *cobra.Command {
 	var dryRun bool
 	cmd := followingSync(a, &cobra.Command{
-		Use: "run NAME", Short: "Start a run, after an unfinished one, and follow it",
+		Use:     "run NAME",
+		Short:   "Start a run, after an unfinished one, and follow it",
 		Example: "  godwit sync run nightly\n  godwit sync run nightly --dry-run\n  godwit sync run nightly --server http://127.0.0.1:7480 --detach",
 	}, true, func(s *session.Session, ctx context.Context, name string) (*pb.Sync, error) {
 		return s.RunSync(ctx, name, dryRun)
@@ -112,7 +128,11 @@ func cancelSync(s *session.Session, ctx context.Context, name string) (*pb.Sync,
 
 func newSyncLs(a *cli.App) *cobra.Command {
 	return new(session.Target).Command(a, &cobra.Command{
-		Use: "ls", Aliases: []string{"list"}, Short: "List syncs", Example: "  godwit sync ls", Args: cli.Arguments(0, 0),
+		Use:     "ls",
+		Aliases: []string{"list"},
+		Short:   "List syncs",
+		Example: "  godwit sync ls",
+		Args:    cli.Arguments(0, 0),
 	}, func(ctx context.Context, s *session.Session, _ []string) error {
 		all, err := session.Collect(s.Syncs(ctx))
 		if err != nil {
@@ -124,8 +144,10 @@ func newSyncLs(a *cli.App) *cobra.Command {
 
 func newSyncExplain(a *cli.App) *cobra.Command {
 	return session.NewVerb(a, session.Verb[*pb.ExplainSyncResponse]{
-		Use: "explain NAME", Short: "Explain what a sync is doing or waiting for", Example: "  godwit sync explain nightly",
-		Do: (*session.Session).ExplainSync,
+		Use:     "explain NAME",
+		Short:   "Explain what a sync is doing or waiting for",
+		Example: "  godwit sync explain nightly",
+		Do:      (*session.Session).ExplainSync,
 		Print: func(a *cli.App, m *pb.ExplainSyncResponse) error {
 			return a.Print(m, func(w io.Writer) {
 				for _, reason := range m.GetReasons() {

@@ -30,7 +30,8 @@ func entriesCommand(a *cli.App, cmd *cobra.Command, work func(context.Context, *
 func newSyncReport(a *cli.App) *cobra.Command {
 	var only []string
 	cmd := entriesCommand(a, &cobra.Command{
-		Use: "report NAME", Short: "List what the last run did with each file",
+		Use:   "report NAME",
+		Short: "List what the last run did with each file",
 		Example: `  godwit sync report nightly --only failed
   godwit sync report nightly -o csv > report.csv`,
 	}, func(ctx context.Context, s *session.Session, name string) error {
@@ -50,7 +51,8 @@ func newSyncReport(a *cli.App) *cobra.Command {
 func newSyncVerify(a *cli.App) *cobra.Command {
 	var content bool
 	cmd := entriesCommand(a, &cobra.Command{
-		Use: "verify NAME", Short: "Check that the destination still has what the sync has written",
+		Use:   "verify NAME",
+		Short: "Check that the destination still has what the sync has written",
 		Long: `Compare the destination with the index of the sync, and list the files that are missing or have
 changed. The source is not used. The exit code is 7 if a file differs; the next run repairs it.`,
 		Example: "  godwit sync verify nightly --content",
@@ -80,7 +82,10 @@ changed. The source is not used. The exit code is 7 if a file differs; the next 
 		case err != nil:
 			return err
 		case differ > 0:
-			return &cli.Error{Code: cli.CodeSomeFailed, Message: fmt.Sprintf("%d of %d files differ from the index or could not be checked", differ, checked)}
+			return &cli.Error{
+				Code:    cli.CodeSomeFailed,
+				Message: fmt.Sprintf("%d of %d files differ from the index or could not be checked", differ, checked),
+			}
 		case a.Format == cli.Table:
 			fmt.Fprintf(a.Stdout, "%s: %s verified\n", cli.Printable(name), cli.Counted(checked, "file", "files"))
 		}

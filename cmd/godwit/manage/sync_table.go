@@ -12,7 +12,11 @@ import (
 )
 
 var syncColors = cli.Palette{
-	"completed": cli.Green, "failed": cli.Red, "incomplete": cli.Red, "paused": cli.Yellow, "needs-approval": cli.Yellow,
+	"completed":      cli.Green,
+	"failed":         cli.Red,
+	"incomplete":     cli.Red,
+	"paused":         cli.Yellow,
+	"needs-approval": cli.Yellow,
 }
 
 func syncSchedule(m *pb.Sync) string {

@@ -41,7 +41,9 @@ func NewToken(a *cli.App) *cobra.Command {
 		"  godwit token create ci -n ml --role writer --expires 90d > ci.token\n  godwit token revoke ci -n ml",
 		newTokenCreate(a), newTokenLs(a),
 		session.NewClusterVerb(a, session.Verb[string]{
-			Use: "revoke NAME", Short: "Revoke a token; all nodes refuse it within 10 seconds", Example: "  godwit token revoke ci -n ml",
+			Use:     "revoke NAME",
+			Short:   "Revoke a token; all nodes refuse it within 10 seconds",
+			Example: "  godwit token revoke ci -n ml",
 			Do: func(s *session.Session, ctx context.Context, name string) (string, error) {
 				return name, s.RevokeToken(ctx, name)
 			},
@@ -54,7 +56,9 @@ func NewToken(a *cli.App) *cobra.Command {
 
 func newTokenCreate(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "create NAME", Short: "Create a token and print it", Args: cli.Arguments(1, 1),
+		Use:   "create NAME",
+		Short: "Create a token and print it",
+		Args:  cli.Arguments(1, 1),
 		Long: `Create a token and print it. The server stores only its hash, so the token cannot be
 shown again.
 
@@ -78,7 +82,11 @@ shown again.
 
 func newTokenLs(a *cli.App) *cobra.Command {
 	return new(session.Target).ClusterCommand(a, &cobra.Command{
-		Use: "ls", Aliases: []string{"list"}, Short: "List tokens without their secrets", Example: "  godwit token ls\n  godwit token ls -n ml", Args: cli.Arguments(0, 0),
+		Use:     "ls",
+		Aliases: []string{"list"},
+		Short:   "List tokens without their secrets",
+		Example: "  godwit token ls\n  godwit token ls -n ml",
+		Args:    cli.Arguments(0, 0),
 	}, func(ctx context.Context, s *session.Session, _ []string) error {
 		all, err := s.Tokens(ctx)
 		if err != nil {
@@ -102,7 +110,10 @@ func newTokenLs(a *cli.App) *cobra.Command {
 // NewWhoami returns the command whoami.
 func NewWhoami(a *cli.App) *cobra.Command {
 	return new(session.Target).ClusterCommand(a, &cobra.Command{
-		Use: "whoami", Short: "Show your name, role and namespace on a server", Example: "  godwit whoami --api-token-file ci.token", Args: cli.Arguments(0, 0),
+		Use:     "whoami",
+		Short:   "Show your name, role and namespace on a server",
+		Example: "  godwit whoami --api-token-file ci.token",
+		Args:    cli.Arguments(0, 0),
 	}, func(ctx context.Context, s *session.Session, _ []string) error {
 		caller, err := s.Caller(ctx)
 		if err != nil {

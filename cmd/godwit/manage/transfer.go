@@ -22,23 +22,55 @@ func NewTransfer(a *cli.App) *cobra.Command {
   godwit transfer explain ID`,
 		newTransferLs(a), newTransferSummary(a), newTransferWatch(a), newTransferSet(a), newTransferCat(a), newTransferOpen(a),
 		session.NewVerb(a, session.Verb[*pb.Transfer]{
-			Use: "show ID", Short: "Show the details of a transfer", Do: (*session.Session).Get,
+			Use:   "show ID",
+			Short: "Show the details of a transfer",
+			Do:    (*session.Session).Get,
 			Print: func(a *cli.App, t *pb.Transfer) error {
 				return a.Print(t, func(w io.Writer) { transferDetails(w, t, time.Now()) })
 			},
 		}),
 		session.NewVerb(a, session.Verb[*pb.ExplainTransferResponse]{
-			Use: "explain ID", Short: "Explain why a transfer is waiting or slow", Print: printReasons,
+			Use:   "explain ID",
+			Short: "Explain why a transfer is waiting or slow",
+			Print: printReasons,
 			Do: func(s *session.Session, ctx context.Context, id string) (*pb.ExplainTransferResponse, error) {
 				found, reasons, err := s.Explain(ctx, id)
 				return &pb.ExplainTransferResponse{Transfer: found, Reasons: reasons}, err
 			},
 		}),
-		newTransferCommand(a, transferVerb{name: "start", action: pb.BulkTransfersRequest_START, short: "Start transfers that were created with --no-start", do: (*session.Session).Start, runs: "IDLE"}),
-		newTransferCommand(a, transferVerb{name: "pause", action: pb.BulkTransfersRequest_PAUSE, short: "Pause transfers; partial data is kept", do: (*session.Session).Pause}),
-		newTransferCommand(a, transferVerb{name: "resume", action: pb.BulkTransfersRequest_RESUME, short: "Resume paused transfers", do: (*session.Session).Resume, runs: "PAUSED"}),
-		newTransferCommand(a, transferVerb{name: "retry", action: pb.BulkTransfersRequest_RETRY, short: "Retry failed transfers from where they stopped", do: (*session.Session).Retry, runs: "FAILED"}),
-		newTransferCommand(a, transferVerb{name: "ack", action: pb.BulkTransfersRequest_ACKNOWLEDGE, short: "Mark ended transfers as seen", do: (*session.Session).Acknowledge}),
+		newTransferCommand(a, transferVerb{
+			name:   "start",
+			action: pb.BulkTransfersRequest_START,
+			short:  "Start transfers that were created with --no-start",
+			do:     (*session.Session).Start,
+			runs:   "IDLE",
+		}),
+		newTransferCommand(a, transferVerb{
+			name:   "pause",
+			action: pb.BulkTransfersRequest_PAUSE,
+			short:  "Pause transfers; partial data is kept",
+			do:     (*session.Session).Pause,
+		}),
+		newTransferCommand(a, transferVerb{
+			name:   "resume",
+			action: pb.BulkTransfersRequest_RESUME,
+			short:  "Resume paused transfers",
+			do:     (*session.Session).Resume,
+			runs:   "PAUSED",
+		}),
+		newTransferCommand(a, transferVerb{
+			name:   "retry",
+			action: pb.BulkTransfersRequest_RETRY,
+			short:  "Retry failed transfers from where they stopped",
+			do:     (*session.Session).Retry,
+			runs:   "FAILED",
+		}),
+		newTransferCommand(a, transferVerb{
+			name:   "ack",
+			action: pb.BulkTransfersRequest_ACKNOWLEDGE,
+			short:  "Mark ended transfers as seen",
+			do:     (*session.Session).Acknowledge,
+		}),
 		newTransferCancel(a), newTransferRm(a),
 	)
 }

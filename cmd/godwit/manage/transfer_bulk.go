@@ -58,7 +58,10 @@ func changeInBulk(ctx context.Context, a *cli.App, s *session.Session, req *pb.B
 		return err
 	}
 	if n := len(done.GetRefused()); n > 0 {
-		return &cli.Error{Code: cli.CodeSomeFailed, Message: cli.Counted(n, "transfer was", "transfers were") + " left as before"}
+		return &cli.Error{
+			Code:    cli.CodeSomeFailed,
+			Message: cli.Counted(n, "transfer was", "transfers were") + " left as before",
+		}
 	}
 	return nil
 }

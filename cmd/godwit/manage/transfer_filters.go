@@ -30,8 +30,12 @@ func (f *listFilters) add(cmd *cobra.Command) {
 
 func (f *listFilters) request() (*pb.ListTransfersRequest, error) {
 	filter := &pb.ListTransfersRequest{
-		Group: f.group, CompletionGroup: f.completionGroup, Unacknowledged: f.unacknowledged, Search: f.search, NeedsAttention: f.attention,
-		Direction: cli.Enum[pb.Transfer_Direction](pb.Transfer_Direction_value, f.direction),
+		Group:           f.group,
+		CompletionGroup: f.completionGroup,
+		Unacknowledged:  f.unacknowledged,
+		Search:          f.search,
+		NeedsAttention:  f.attention,
+		Direction:       cli.Enum[pb.Transfer_Direction](pb.Transfer_Direction_value, f.direction),
 	}
 	var err error
 	if filter.Statuses, err = cli.ParseStatuses[pb.Transfer_Status](pb.Transfer_Status_value, f.statuses); err != nil {

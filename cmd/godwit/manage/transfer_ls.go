@@ -73,7 +73,13 @@ type transferLsFlags struct {
 }
 
 // sortFields are the fields of the API for the words of --sort.
-var sortFields = map[string]string{"": "create_time", "created": "create_time", "ended": "finish_time", "size": "size", "id": "id"}
+var sortFields = map[string]string{
+	"":        "create_time",
+	"created": "create_time",
+	"ended":   "finish_time",
+	"size":    "size",
+	"id":      "id",
+}
 
 func (f *transferLsFlags) filter() (*pb.ListTransfersRequest, error) {
 	filter, err := f.filters.request()

@@ -136,8 +136,9 @@ func (w *watchCommand) checkUnattended(s *session.Session, last map[string]*pb.T
 	}
 	slices.Sort(ids)
 	return &cli.Error{
-		Code: cli.CodeInterrupted, Message: "no command works on " + cli.Counted(len(ids), "transfer", "transfers") + " of this data folder",
-		Advice: "To resume: run the command of the transfer again, or " + cli.QuoteAll(append([]string{"godwit", "transfer", "resume"}, ids...)),
+		Code:    cli.CodeInterrupted,
+		Message: "no command works on " + cli.Counted(len(ids), "transfer", "transfers") + " of this data folder",
+		Advice:  "To resume: run the command of the transfer again, or " + cli.QuoteAll(append([]string{"godwit", "transfer", "resume"}, ids...)),
 	}
 }
 
@@ -179,5 +180,8 @@ func resultError(last map[string]*pb.Transfer) error {
 	case len(last) == 1:
 		return one
 	}
-	return &cli.Error{Code: cli.CodeSomeFailed, Message: fmt.Sprintf("%d of %d transfers failed or were canceled", failed, len(last))}
+	return &cli.Error{
+		Code:    cli.CodeSomeFailed,
+		Message: fmt.Sprintf("%d of %d transfers failed or were canceled", failed, len(last)),
+	}
 }

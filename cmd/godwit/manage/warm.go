@@ -29,7 +29,10 @@ func NewWarm(a *cli.App) *cobra.Command {
   godwit warm run models --wait`,
 		newWarmCreate(a), newWarmLs(a),
 		session.NewClusterVerb(a, session.Verb[*pb.WarmSet]{
-			Use: "show NAME", Short: "Show the result of the last run for each URL", Example: "  godwit warm show models", Do: (*session.Session).WarmSet,
+			Use:     "show NAME",
+			Short:   "Show the result of the last run for each URL",
+			Example: "  godwit warm show models",
+			Do:      (*session.Session).WarmSet,
 			Print: func(a *cli.App, found *pb.WarmSet) error {
 				return a.Print(found, func(w io.Writer) { warmDetails(a, w, found) })
 			},
@@ -43,7 +46,9 @@ func NewWarm(a *cli.App) *cobra.Command {
 func newWarmRun(a *cli.App) *cobra.Command {
 	var wait bool
 	cmd := session.NewClusterVerb(a, session.Verb[*pb.WarmSet]{
-		Use: "run NAME", Short: "Check for changes now", Example: "  godwit warm run models --wait",
+		Use:     "run NAME",
+		Short:   "Check for changes now",
+		Example: "  godwit warm run models --wait",
 		Do: func(s *session.Session, ctx context.Context, name string) (*pb.WarmSet, error) {
 			found, err := s.RunWarmSet(ctx, name)
 			if err != nil || !wait {
@@ -117,7 +122,11 @@ starts immediately. Repeating the command returns the existing set.`,
 			// other errors then.
 			list, err := manifest.Parse(want.GetManifest(), manifest.Options{MaxBytes: warm.MaxList})
 			if invalid := (*errcode.Error)(nil); errors.As(err, &invalid) {
-				return &cli.Error{Code: string(invalid.Code), Message: "--manifest: " + invalid.Message, Advice: "Correct the list."}
+				return &cli.Error{
+					Code:    string(invalid.Code),
+					Message: "--manifest: " + invalid.Message,
+					Advice:  "Correct the list.",
+				}
 			}
 			return t.WithCluster(cmd.Context(), a, func(s *session.Session) error {
 				create := s.CreateWarmSet
@@ -190,10 +199,20 @@ func (f *warmFlags) request(name string) (*pb.WarmSet, error) {
 	}
 	to.Url = strings.TrimSuffix(folder, some)
 	download := &pb.Transfer{
-		Destination: to, Group: f.group, LimitRate: f.limitRate.Bytes, LimitRateSchedule: f.limitRate.Schedule,
-		CostPolicy: cli.Enum[pb.CostClass_CostPolicy](pb.CostClass_CostPolicy_value, f.cost),
+		Destination:       to,
+		Group:             f.group,
+		LimitRate:         f.limitRate.Bytes,
+		LimitRateSchedule: f.limitRate.Schedule,
+		CostPolicy:        cli.Enum[pb.CostClass_CostPolicy](pb.CostClass_CostPolicy_value, f.cost),
 	}
-	set := &pb.WarmSet{Name: name, Download: download, Cron: f.cron, MaxItems: f.items, MaxBytes: int64(f.bytes), Keep: f.keep}
+	set := &pb.WarmSet{
+		Name:     name,
+		Download: download,
+		Cron:     f.cron,
+		MaxItems: f.items,
+		MaxBytes: int64(f.bytes),
+		Keep:     f.keep,
+	}
 	if download.Headers, err = cli.ParseHeaders(f.headers); err != nil {
 		return nil, err
 	}

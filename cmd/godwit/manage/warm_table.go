@@ -113,7 +113,10 @@ func warmError(s *pb.WarmSet) error {
 		return &cli.Error{Code: cli.CodeSomeFailed, Message: "the list was not read: " + why}
 	}
 	if bad := s.GetCounts()["failed"]; bad > 0 {
-		return &cli.Error{Code: cli.CodeSomeFailed, Message: fmt.Sprintf("%d of %s failed", bad, cli.Counted(len(s.GetItems()), "URL", "URLs"))}
+		return &cli.Error{
+			Code:    cli.CodeSomeFailed,
+			Message: fmt.Sprintf("%d of %s failed", bad, cli.Counted(len(s.GetItems()), "URL", "URLs")),
+		}
 	}
 	return nil
 }

@@ -60,8 +60,11 @@ type view struct {
 func newBars(w io.Writer, columns, expected int) *Bars {
 	l := layoutFor(cmp.Or(columns, 80))
 	s := &Bars{
-		w: w, drawn: map[string]*bar{}, sum: newTally(expected), layout: l,
-		p: mpb.New(mpb.WithOutput(w), mpb.WithWidth(l.bar), mpb.WithRefreshRate(BarInterval)),
+		w:      w,
+		drawn:  map[string]*bar{},
+		sum:    newTally(expected),
+		layout: l,
+		p:      mpb.New(mpb.WithOutput(w), mpb.WithWidth(l.bar), mpb.WithRefreshRate(BarInterval)),
 	}
 	if expected > 1 {
 		s.totalText.Store(new(string))

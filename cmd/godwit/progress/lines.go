@@ -46,8 +46,14 @@ type line struct {
 // newLines returns a display that writes plain lines, at most one per transfer and interval.
 func newLines(w io.Writer, expected int, interval time.Duration, now func() time.Time) *Lines {
 	return &Lines{
-		w: w, interval: interval, now: now, single: expected == 1, totalOnly: expected > manyTransfers,
-		seen: map[string]*line{}, sum: newTally(expected), last: now(),
+		w:         w,
+		interval:  interval,
+		now:       now,
+		single:    expected == 1,
+		totalOnly: expected > manyTransfers,
+		seen:      map[string]*line{},
+		sum:       newTally(expected),
+		last:      now(),
 	}
 }
 

@@ -43,7 +43,12 @@ runs no node, and back it up.`,
 			made, err := secret.InitAuthority(args[0])
 			if keep && errors.Is(err, fs.ErrExist) {
 				if err := secret.CheckAuthority(args[0]); err != nil {
-					return &cli.Error{Code: cli.CodeUnreadable, Message: err.Error(), Advice: "The folder is incomplete: restore the missing files, or move the folder away.", Err: err}
+					return &cli.Error{
+						Code:    cli.CodeUnreadable,
+						Message: err.Error(),
+						Advice:  "The folder is incomplete: restore the missing files, or move the folder away.",
+						Err:     err,
+					}
 				}
 				return printBundles(a, nil, []string{args[0] + " is already initialized"})
 			}
@@ -180,9 +185,19 @@ func certsError(err error) error {
 	case errors.Is(err, secret.ErrInvalidName):
 		return cli.Usagef("%s", err)
 	case errors.Is(err, fs.ErrExist):
-		return &cli.Error{Code: cli.CodeFileExists, Message: err.Error(), Advice: "Move the existing file away, or choose another name.", Err: err}
+		return &cli.Error{
+			Code:    cli.CodeFileExists,
+			Message: err.Error(),
+			Advice:  "Move the existing file away, or choose another name.",
+			Err:     err,
+		}
 	case errors.Is(err, secret.ErrAuthority) && errors.Is(err, fs.ErrNotExist):
-		return &cli.Error{Code: cli.CodeUnreadable, Message: err.Error(), Advice: "Create a CA with 'godwit certs init DIR'.", Err: err}
+		return &cli.Error{
+			Code:    cli.CodeUnreadable,
+			Message: err.Error(),
+			Advice:  "Create a CA with 'godwit certs init DIR'.",
+			Err:     err,
+		}
 	case errors.Is(err, secret.ErrAuthority):
 		code = cli.CodeUnreadable
 	}

@@ -55,4 +55,8 @@ func printReport(a *cli.App, r node.Report) error {
 }
 
 // severityColors are the colours of findings by severity.
-var severityColors = cli.Palette{string(node.SeverityError): cli.Red, string(node.SeverityWarning): cli.Yellow, string(node.SeverityOK): cli.Green}
+var severityColors = cli.Palette{
+	string(node.SeverityError):   cli.Red,
+	string(node.SeverityWarning): cli.Yellow,
+	string(node.SeverityOK):      cli.Green,
+}

@@ -13,8 +13,11 @@ func nodeLayout(common string) cli.HelpLayout {
 		Common: strings.Fields(common),
 		Groups: []cli.HelpGroup{
 			{Title: "Storage", Names: "config data-dir file-root state-store bucket secrets-key-file retention"},
-			{Title: "API", Names: "api-addr api-token-file tls-cert tls-key tls-ca insecure no-ui " +
-				"api-* tls-* oidc* audit* *token*"},
+			{
+				Title: "API",
+				Names: "api-addr api-token-file tls-cert tls-key tls-ca insecure no-ui " +
+					"api-* tls-* oidc* audit* *token*",
+			},
 			{Title: "Cluster", Names: "name join advertise remote-addr gossip-addr gossip-*"},
 			{Title: "Limits", Names: "slots limit-rate egress-allow memory-budget min-* max-*"},
 			{Title: "Outgoing connections", Names: "proxy no-proxy known-hosts *proxy* *ssh*"},

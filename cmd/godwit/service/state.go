@@ -52,8 +52,11 @@ Secrets stay encrypted, so back up the secrets key too, in a separate place.`,
 				return err
 			}
 			if n := len(summary.LeftOut); n > 0 {
-				return &cli.Error{Code: cli.CodeStateDamaged, Message: fmt.Sprintf("%s omitted from the backup, starting with %s; all other records are intact",
-					cli.Counted(n, "damaged record was", "damaged records were"), summary.LeftOut[0])}
+				return &cli.Error{
+					Code: cli.CodeStateDamaged,
+					Message: fmt.Sprintf("%s omitted from the backup, starting with %s; all other records are intact",
+						cli.Counted(n, "damaged record was", "damaged records were"), summary.LeftOut[0]),
+				}
 			}
 			return nil
 		},
@@ -107,7 +110,12 @@ func createFile(a *cli.App, path string) (io.Writer, func(error) error, error) {
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	switch {
 	case errors.Is(err, fs.ErrExist):
-		return nil, nil, &cli.Error{Code: cli.CodeFileExists, Message: fmt.Sprintf("%s: the file exists", path), Advice: "Move the existing file away, or choose another name.", Err: err}
+		return nil, nil, &cli.Error{
+			Code:    cli.CodeFileExists,
+			Message: fmt.Sprintf("%s: the file exists", path),
+			Advice:  "Move the existing file away, or choose another name.",
+			Err:     err,
+		}
 	case err != nil:
 		return nil, nil, unwritable(path, err)
 	}
@@ -139,7 +147,11 @@ func (o output) Write(p []byte) (int, error) {
 }
 
 func unwritable(path string, err error) error {
-	return &cli.Error{Code: cli.CodeUnwritable, Message: fmt.Sprintf("%s: the file cannot be written: %s", path, cli.Reason(err)), Err: err}
+	return &cli.Error{
+		Code:    cli.CodeUnwritable,
+		Message: fmt.Sprintf("%s: the file cannot be written: %s", path, cli.Reason(err)),
+		Err:     err,
+	}
 }
 
 // openSeekable opens a file, or copies standard input to a temporary one.
@@ -153,7 +165,11 @@ func openSeekable(a *cli.App, path string) (io.ReadSeeker, func(), error) {
 	}
 	f, err := os.CreateTemp("", "godwit-import-*")
 	if err != nil {
-		return nil, nil, &cli.Error{Code: cli.CodeUnwritable, Message: fmt.Sprintf("standard input cannot be saved to a temporary file: %s", cli.Reason(err)), Err: err}
+		return nil, nil, &cli.Error{
+			Code:    cli.CodeUnwritable,
+			Message: fmt.Sprintf("standard input cannot be saved to a temporary file: %s", cli.Reason(err)),
+			Err:     err,
+		}
 	}
 	done := func() {
 		_ = f.Close()
@@ -172,7 +188,10 @@ func openSeekable(a *cli.App, path string) (io.ReadSeeker, func(), error) {
 // stateError gives an error its stable code.
 func stateError(err error) error {
 	for code, of := range map[string]error{
-		cli.CodeStateCopy: statestore.ErrCopy, cli.CodeStateNotEmpty: statestore.ErrNotEmpty, cli.CodeStateInUse: statestore.ErrInUse, cli.CodeStateMissing: statestore.ErrNoStore,
+		cli.CodeStateCopy:     statestore.ErrCopy,
+		cli.CodeStateNotEmpty: statestore.ErrNotEmpty,
+		cli.CodeStateInUse:    statestore.ErrInUse,
+		cli.CodeStateMissing:  statestore.ErrNoStore,
 	} {
 		if errors.Is(err, of) {
 			return &cli.Error{Code: code, Message: err.Error(), Advice: stateAdvice[code], Err: err}

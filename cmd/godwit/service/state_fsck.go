@@ -51,7 +51,10 @@ The exit code is 1 if a record is damaged or refers to a missing record.`,
 				return err
 			}
 			if report.Damaged() {
-				return &cli.Error{Code: cli.CodeStateDamaged, Message: "some records are damaged or refer to missing records"}
+				return &cli.Error{
+					Code:    cli.CodeStateDamaged,
+					Message: "some records are damaged or refer to missing records",
+				}
 			}
 			return nil
 		},

@@ -52,8 +52,10 @@ func (m *embeddedNode) current(ctx context.Context) (attachment, error) {
 			if err := m.at.Close(ctx); err != nil {
 				reason := cli.Describe(err)
 				m.failure = &cli.Error{
-					Code: reason.GetCode(), Message: reason.GetMessage(), Err: http.ErrServerClosed,
-					Advice: "Run the command again. Files beside the results whose names end in .godwit-part and .godwit-journal can be deleted.",
+					Code:    reason.GetCode(),
+					Message: reason.GetMessage(),
+					Err:     http.ErrServerClosed,
+					Advice:  "Run the command again. Files beside the results whose names end in .godwit-part and .godwit-journal can be deleted.",
 				}
 				return nil, m.failure
 			}

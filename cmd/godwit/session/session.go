@@ -139,7 +139,12 @@ type onlyWriter struct{ io.Writer }
 func joinDataDir(ctx context.Context, a *cli.App, dataDir string, cookies *login.Cookies, log *slog.Logger) (attachment, error) {
 	netrc := sync.OnceValue(func() login.Netrc { return login.ReadNetrc(a) })
 	return node.Attach(ctx, node.EmbedConfig{
-		DataDir: dataDir, Version: a.Version, Logger: log, SSH: login.SSH(a), Netrc: login.NetrcPath(a), Cookies: cookies.ForNode(),
+		DataDir: dataDir,
+		Version: a.Version,
+		Logger:  log,
+		SSH:     login.SSH(a),
+		Netrc:   login.NetrcPath(a),
+		Cookies: cookies.ForNode(),
 		Login: func(host string) (name, password string, ok bool) {
 			// Ignore the default entry of the netrc file, which is only for hosts that the user
 			// names.
@@ -150,6 +155,12 @@ func joinDataDir(ctx context.Context, a *cli.App, dataDir string, cookies *login
 
 // InspectSource asks the server of a download about its source.
 func (s *Session) InspectSource(ctx context.Context, t *pb.Transfer, what *pb.InspectSourceRequest) (*pb.InspectSourceResponse, error) {
-	what.Transfer = &pb.Transfer{Source: t.GetSource(), Headers: t.GetHeaders(), Method: t.GetMethod(), Body: t.GetBody(), Network: t.GetNetwork()}
+	what.Transfer = &pb.Transfer{
+		Source:  t.GetSource(),
+		Headers: t.GetHeaders(),
+		Method:  t.GetMethod(),
+		Body:    t.GetBody(),
+		Network: t.GetNetwork(),
+	}
 	return s.Inspect(ctx, what)
 }

@@ -47,8 +47,10 @@ func (v Verb[T]) run(a *cli.App) func(context.Context, *Session, []string) error
 // Removal is a verb that removes an object; gone is the response to print.
 func Removal(use, short, example string, gone proto.Message, do func(*Session, context.Context, string) error) Verb[string] {
 	return Verb[string]{
-		Use: use, Short: short, Example: example,
-		Do: func(s *Session, ctx context.Context, name string) (string, error) { return name, do(s, ctx, name) },
+		Use:     use,
+		Short:   short,
+		Example: example,
+		Do:      func(s *Session, ctx context.Context, name string) (string, error) { return name, do(s, ctx, name) },
 		Print: func(a *cli.App, name string) error {
 			return a.Print(gone, func(w io.Writer) { fmt.Fprintf(w, "%s removed\n", cli.Printable(name)) })
 		},

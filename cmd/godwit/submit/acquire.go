@@ -185,8 +185,11 @@ func (q *acquirer) acquire(ctx context.Context, want *pb.Transfer) (acquired, er
 			return found, err
 		}
 		if !q.derivedID {
-			return acquired{}, &cli.Error{Code: string(errcode.IDConflict), Message: fmt.Sprintf(
-				"transfer %s has ended (%s); choose another --id", got.GetId(), got.GetStatus())}
+			return acquired{}, &cli.Error{
+				Code: string(errcode.IDConflict),
+				Message: fmt.Sprintf(
+					"transfer %s has ended (%s); choose another --id", got.GetId(), got.GetStatus()),
+			}
 		}
 	}
 	return acquired{}, tooManyTransfers()
@@ -225,8 +228,11 @@ func listUploads(s *session.Session, ctx context.Context, most int) (map[string]
 }
 
 func tooManyTransfers() error {
-	return &cli.Error{Code: string(errcode.IDConflict), Message: fmt.Sprintf(
-		"there are %d transfers of this command already; choose an --id", maxSeries)}
+	return &cli.Error{
+		Code: string(errcode.IDConflict),
+		Message: fmt.Sprintf(
+			"there are %d transfers of this command already; choose an --id", maxSeries),
+	}
 }
 
 // createOrGet creates the transfer, or returns the existing one and whether it has the same
@@ -280,8 +286,12 @@ func (q *acquirer) runStep(ctx context.Context, t *pb.Transfer, same bool) (foun
 		_, err = q.s.Cancel(ctx, t.GetId(), "replaced by the same command with other options")
 		return acquired{}, true, err
 	case stepRefuse:
-		return acquired{}, false, &cli.Error{Code: string(errcode.IDConflict), Message: fmt.Sprintf(
-			"transfer %s is unfinished and has other options", t.GetId()), Advice: conflictAdvice(t.GetId())}
+		return acquired{}, false, &cli.Error{
+			Code: string(errcode.IDConflict),
+			Message: fmt.Sprintf(
+				"transfer %s is unfinished and has other options", t.GetId()),
+			Advice: conflictAdvice(t.GetId()),
+		}
 	}
 	return acquired{t: t}, false, err
 }

@@ -54,8 +54,18 @@ func (j *Job) Many(ctx context.Context, s *session.Session, all []*pb.Transfer) 
 	started := time.Now()
 	d := progress.NewDisplay(j.App, j.Quiet, len(outcomes))
 	b := &batch{
-		s: s, d: d, q: acquirer{s: s, note: d.Note, start: !j.NoStart, derivedID: true, onlyNewer: j.OnlyNewer, continueFile: j.ContinueFile},
-		wait: !j.detach && !j.NoStart, maxListed: len(outcomes),
+		s: s,
+		d: d,
+		q: acquirer{
+			s:            s,
+			note:         d.Note,
+			start:        !j.NoStart,
+			derivedID:    true,
+			onlyNewer:    j.OnlyNewer,
+			continueFile: j.ContinueFile,
+		},
+		wait:      !j.detach && !j.NoStart,
+		maxListed: len(outcomes),
 	}
 	if j.InOrder {
 		b.runInOrder(ctx, outcomes)
@@ -256,7 +266,10 @@ func (j *Job) report(ctx context.Context, s *session.Session, all []*outcome, el
 	if len(all) == 1 {
 		return j.explain(cmp.Or(failed[0].last, failed[0].want), failed[0].failure())
 	}
-	return &cli.Error{Code: cli.CodeSomeFailed, Message: fmt.Sprintf("%d of %d transfers failed", len(failed), len(all))}
+	return &cli.Error{
+		Code:    cli.CodeSomeFailed,
+		Message: fmt.Sprintf("%d of %d transfers failed", len(failed), len(all)),
+	}
 }
 
 // summarize counts the outcomes, and the bytes that this command has transferred.

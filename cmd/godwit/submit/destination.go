@@ -130,7 +130,8 @@ func (q *acquirer) continueLast(ctx context.Context, last, want *pb.Transfer) (f
 	t, err := q.s.Replace(ctx, same, q.start)
 	if client.CodeOf(err) == string(errcode.State) {
 		return acquired{}, false, &cli.Error{
-			Code: string(errcode.DestBusy), Err: err,
+			Code:    string(errcode.DestBusy),
+			Err:     err,
 			Advice:  fmt.Sprintf("To follow it: godwit transfer watch %s; to resume with these options: godwit transfer pause %[1]s, then this command again.", cli.Quote(last.GetId())),
 			Message: fmt.Sprintf("transfer %s writes to %s now, with other options", last.GetId(), cli.ShownPlace(last.GetDestination().GetUrl())),
 		}

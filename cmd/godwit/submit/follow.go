@@ -59,7 +59,11 @@ func withReason(err error, t *pb.Transfer, why string) error {
 	if why == "" || !errors.Is(err, cli.ErrTimedOut) {
 		return err
 	}
-	return &cli.Error{Code: cli.CodeTimedOut, Message: fmt.Sprintf("%s; %s: %s", cli.Describe(err).GetMessage(), progress.Name(t), why), Err: err}
+	return &cli.Error{
+		Code:    cli.CodeTimedOut,
+		Message: fmt.Sprintf("%s; %s: %s", cli.Describe(err).GetMessage(), progress.Name(t), why),
+		Err:     err,
+	}
 }
 
 // repairAdvice returns how to resume a transfer that waits for its user, or "".

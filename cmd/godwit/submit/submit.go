@@ -71,7 +71,14 @@ func (j *Job) RunWithTimeout(ctx context.Context, work func(context.Context) err
 
 // One runs a single transfer to its end.
 func (j *Job) One(ctx context.Context, s *session.Session, want *pb.Transfer) error {
-	q := acquirer{s: s, note: j.note, start: !j.NoStart, derivedID: !j.CustomID, onlyNewer: j.OnlyNewer, continueFile: j.ContinueFile}
+	q := acquirer{
+		s:            s,
+		note:         j.note,
+		start:        !j.NoStart,
+		derivedID:    !j.CustomID,
+		onlyNewer:    j.OnlyNewer,
+		continueFile: j.ContinueFile,
+	}
 	started := time.Now()
 	found, err := q.acquire(ctx, want)
 	if err != nil {

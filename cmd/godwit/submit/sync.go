@@ -241,11 +241,16 @@ func (f syncFollower) outcome(m *pb.Sync) error {
 	case pb.Sync_COMPLETED:
 		return nil
 	case pb.Sync_IDLE:
-		return &cli.Error{Code: string(errcode.State), Message: "the sync has not run yet", Advice: "To start a run: " + f.command("run", name)}
+		return &cli.Error{
+			Code:    string(errcode.State),
+			Message: "the sync has not run yet",
+			Advice:  "To start a run: " + f.command("run", name),
+		}
 	case pb.Sync_NEEDS_APPROVAL:
 		return &cli.Error{
-			Code: cli.CodeNeedsApproval, Message: "deletions wait for approval: " + m.GetReason(),
-			Advice: "To list them: " + f.command("report", name, "--only", "deleted") + "\n  To delete the files: " + f.command("approve", name),
+			Code:    cli.CodeNeedsApproval,
+			Message: "deletions wait for approval: " + m.GetReason(),
+			Advice:  "To list them: " + f.command("report", name, "--only", "deleted") + "\n  To delete the files: " + f.command("approve", name),
 		}
 	case pb.Sync_INCOMPLETE:
 		e := &cli.Error{Code: cli.CodeSomeFailed, Message: "the sync is incomplete: " + syncProblems(m)}
@@ -259,7 +264,11 @@ func (f syncFollower) outcome(m *pb.Sync) error {
 	if m.GetError() != nil {
 		return syncError(m)
 	}
-	return &cli.Error{Code: string(errcode.State), Message: "the run is paused", Advice: "To resume: " + f.resumeCommand(name)}
+	return &cli.Error{
+		Code:    string(errcode.State),
+		Message: "the run is paused",
+		Advice:  "To resume: " + f.resumeCommand(name),
+	}
 }
 
 // syncError returns the error that has stopped a run as a whole.

@@ -28,7 +28,8 @@ func (q *acquirer) uploadInPlace(ctx context.Context, done, want *pb.Transfer) (
 	}
 	file := &pb.Transfer{
 		Source:  &pb.Endpoint{Url: uploadedURL(done), Remote: to.GetRemote()},
-		Headers: slices.Concat(want.GetHeaders(), to.GetHeaders()), Network: cmp.Or(to.GetNetwork(), want.GetNetwork()),
+		Headers: slices.Concat(want.GetHeaders(), to.GetHeaders()),
+		Network: cmp.Or(to.GetNetwork(), want.GetNetwork()),
 	}
 	// Pass a date to compare with, so that the node describes the file without opening it.
 	there, err := q.s.InspectSource(ctx, file, &pb.InspectSourceRequest{LastModified: done.GetCreateTime().AsTime().Format(http.TimeFormat)})

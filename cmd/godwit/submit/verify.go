@@ -43,7 +43,8 @@ func verifySize(s *session.Session, t, want *pb.Transfer) error {
 		code = errcode.SizeExceeded
 	}
 	return &cli.Error{
-		Code: string(code), Advice: "Correct the size in the list, or remove the file.",
+		Code:    string(code),
+		Advice:  "Correct the size in the list, or remove the file.",
 		Message: fmt.Sprintf("%s exists and has %d bytes, but %d were expected", cli.ShownPlace(want.GetDestination().GetUrl()), size, want.GetExpectedSize()),
 	}
 }
@@ -69,7 +70,8 @@ func verifyChecksums(ctx context.Context, s *session.Session, t, want *pb.Transf
 		}
 		if found != declared {
 			return &cli.Error{
-				Code: string(errcode.Mismatch), Advice: "To download the file again, add --if-exists overwrite.",
+				Code:    string(errcode.Mismatch),
+				Advice:  "To download the file again, add --if-exists overwrite.",
 				Message: cli.ShownPlace(want.GetDestination().GetUrl()) + " exists, but does not have the expected checksum",
 			}
 		}
@@ -79,5 +81,11 @@ func verifyChecksums(ctx context.Context, s *session.Session, t, want *pb.Transf
 
 // digestsOf returns the hexadecimal digests by algorithm; a missing digest is "".
 func digestsOf(c *pb.Checksums) map[string]string {
-	return map[string]string{"sha512": c.GetSha512(), "sha384": c.GetSha384(), "sha256": c.GetSha256(), "sha1": c.GetSha1(), "md5": c.GetMd5()}
+	return map[string]string{
+		"sha512": c.GetSha512(),
+		"sha384": c.GetSha384(),
+		"sha256": c.GetSha256(),
+		"sha1":   c.GetSha1(),
+		"md5":    c.GetMd5(),
+	}
 }

@@ -66,8 +66,12 @@ func parseLine(line string) (cookie, bool) {
 		cells[0] = host
 	}
 	c := cookie{
-		domain: strings.ToLower(strings.Trim(cells[0], ". ")), subdomains: strings.EqualFold(cells[1], "TRUE"),
-		path: cells[2], secure: strings.EqualFold(cells[3], "TRUE"), name: cells[5], value: cells[6],
+		domain:     strings.ToLower(strings.Trim(cells[0], ". ")),
+		subdomains: strings.EqualFold(cells[1], "TRUE"),
+		path:       cells[2],
+		secure:     strings.EqualFold(cells[3], "TRUE"),
+		name:       cells[5],
+		value:      cells[6],
 	}
 	if seconds, _ := strconv.ParseFloat(cells[4], 64); seconds >= 1 {
 		c.expires = time.Unix(int64(min(seconds, 1<<53)), 0)

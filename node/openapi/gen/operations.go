@@ -26,7 +26,10 @@ func postOperation(method protoreflect.MethodDescriptor) object {
 		"tags":        []protoreflect.Name{method.Parent().Name()},
 		"requestBody": object{"required": true, "content": object{media: object{"schema": reference(method.Input())}}},
 		"responses": object{
-			"200":     object{"description": response, "content": object{media: object{"schema": reference(method.Output())}}},
+			"200": object{
+				"description": response,
+				"content":     object{media: object{"schema": reference(method.Output())}},
+			},
 			"default": failure,
 		},
 	}, comment(method))

@@ -115,7 +115,11 @@ func reference(message protoreflect.MessageDescriptor) object {
 	case "google.protobuf.FieldMask":
 		return object{"type": "string", "description": "Names of fields, separated by commas."}
 	case "google.protobuf.Duration": // the format "duration" of JSON Schema is ISO 8601
-		return object{"type": "string", "pattern": `^-?(0|[1-9][0-9]*)(\.[0-9]{1,9})?s$`, "description": "Seconds followed by s, such as 3600s."}
+		return object{
+			"type":        "string",
+			"pattern":     `^-?(0|[1-9][0-9]*)(\.[0-9]{1,9})?s$`,
+			"description": "Seconds followed by s, such as 3600s.",
+		}
 	}
 	return object{"$ref": "#/components/schemas/" + string(message.Name())}
 }

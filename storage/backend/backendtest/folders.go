@@ -59,8 +59,12 @@ func (p Place) checkPlaces(t *testing.T) {
 	backends := &backend.Resolver{}
 	backends.Register(Unguarded(p.Backend), p.Root.Scheme().Name)
 	for name, want := range map[string]string{
-		"list/b": "a", "list/a.b": "a.b", "list/a/b": "b",
-		"list/missing": "!source.not_found", "list/missing/": "!source.not_found", "lis": "!source.not_found",
+		"list/b":        "a",
+		"list/a.b":      "a.b",
+		"list/a/b":      "b",
+		"list/missing":  "!source.not_found",
+		"list/missing/": "!source.not_found",
+		"lis":           "!source.not_found",
 	} {
 		if got := Paths(walk.Place(t.Context(), backends, p.at(name), backend.ListOptions{})); !slices.Equal(got, []string{want}) {
 			t.Errorf("%s: got %q, want %q", name, got, want)

@@ -18,7 +18,10 @@ import (
 
 // Login returns the headers of a location for a user and a password.
 func Login(user, password string) []place.Header {
-	return []place.Header{{Name: "Authorization", Value: "Basic " + base64.StdEncoding.EncodeToString([]byte(user+":"+password))}}
+	return []place.Header{{
+		Name:  "Authorization",
+		Value: "Basic " + base64.StdEncoding.EncodeToString([]byte(user+":"+password)),
+	}}
 }
 
 // Serve runs a server on a free port of 127.0.0.1 until the test ends, and returns its host:port. If

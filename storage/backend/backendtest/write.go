@@ -51,7 +51,11 @@ func (p Place) testPartWriter(t *testing.T) {
 		must(t, err)
 	}
 	p.expectNoFile(t, name)
-	_, err = store.Complete(ctx, up, parts, backend.CompleteOptions{Token: "parts", Size: size, CRC64: crc64nvme.Checksum(want)})
+	_, err = store.Complete(ctx, up, parts, backend.CompleteOptions{
+		Token: "parts",
+		Size:  size,
+		CRC64: crc64nvme.Checksum(want),
+	})
 	must(t, err)
 	if _, got, err := p.read(t, p.at(name).Request()); err != nil || !bytes.Equal(got, want) {
 		t.Errorf("read %d of %d bytes, %v", len(got), size, err)
@@ -67,7 +71,12 @@ type sending struct {
 func (p Place) sending(name string, content []byte) *sending {
 	at := p.at(name)
 	return &sending{p.Backend.(backend.StreamWriter), upload.Upload{
-		URL: at.URL(), Headers: at.Headers, Network: at.Network, Method: http.MethodPut, Name: path.Base(name), Size: int64(len(content)),
+		URL:     at.URL(),
+		Headers: at.Headers,
+		Network: at.Network,
+		Method:  http.MethodPut,
+		Name:    path.Base(name),
+		Size:    int64(len(content)),
 		Open: func(_ context.Context, offset, length int64) (io.ReadCloser, error) {
 			return io.NopCloser(bytes.NewReader(content[offset : offset+length])), nil
 		},

@@ -71,7 +71,14 @@ func New(cfg Config) (*Backend, error) {
 		cfg.Roots = nil
 	}
 	mask := Umask()
-	return &Backend{roots: cfg.Roots, buffers: cfg.Buffers, syncs: newDirSync(), folders: newFolders(), umask: mask, ownUmask: mask}, nil
+	return &Backend{
+		roots:    cfg.Roots,
+		buffers:  cfg.Buffers,
+		syncs:    newDirSync(),
+		folders:  newFolders(),
+		umask:    mask,
+		ownUmask: mask,
+	}, nil
 }
 
 // Bind is the [backend.Driver] for files.
@@ -98,8 +105,12 @@ func (o *Backend) withheld(mode fs.FileMode) fs.FileMode { return mode & o.ownUm
 // Limits implements [backend.PartWriter].
 func (o *Backend) Limits() backend.Limits {
 	return backend.Limits{
-		MinPart: 1, MaxPart: maxPart, Preferred: preferredPart, MaxParts: maxParts,
-		MaxPut: backend.StreamBuffer, Checkpoint: time.Second,
+		MinPart:    1,
+		MaxPart:    maxPart,
+		Preferred:  preferredPart,
+		MaxParts:   maxParts,
+		MaxPut:     backend.StreamBuffer,
+		Checkpoint: time.Second,
 	}
 }
 

@@ -163,8 +163,10 @@ func (o *Backend) readJournal(p *objectFolder, partial *os.File, id string) (*jo
 		return nil, err
 	}
 	return &journalState{
-		durable: decodeJournal(append([]byte(label), journal[:edge]...)), newer: decodeJournal(journal[edge:]),
-		durableBytes: edge, remounted: moved,
+		durable:      decodeJournal(append([]byte(label), journal[:edge]...)),
+		newer:        decodeJournal(journal[edge:]),
+		durableBytes: edge,
+		remounted:    moved,
 	}, nil
 }
 

@@ -23,38 +23,46 @@ func (o *Backend) List(ctx context.Context, at backend.Location, opts backend.Li
 
 func (o *Backend) list(ctx context.Context, at backend.Location, opts backend.ListOptions) iter.Seq2[backend.Info, error] {
 	top := at.Name()
-	return walk.Tree{ReportsLinks: true, ReadDir: func(ctx context.Context, below string, add func(backend.Info) error) error {
-		folder := below
-		if opts.FollowLinks {
-			folder = resolve(top, below)
-		}
-		err := o.readDir(ctx, top, folder, func(info fs.FileInfo, target string) error {
-			entry := describeEntry(info, target)
-			if entry.Link && opts.FollowLinks {
-				if to := follow(top, below, info.Name()); to != nil {
-					entry = describeEntry(to, "")
-					entry.Path = info.Name()
-				}
+	return walk.Tree{
+		ReportsLinks: true,
+		ReadDir: func(ctx context.Context, below string, add func(backend.Info) error) error {
+			folder := below
+			if opts.FollowLinks {
+				folder = resolve(top, below)
 			}
-			return add(entry)
-		})
-		switch kind := storage.KindOf(err); {
-		case err == nil:
-			return nil
-		case kind == storage.ErrNotFound:
-			return errcode.Errorf(errcode.SourceMissing, "there is no such file or folder")
-		case kind == storage.ErrNotFolder:
-			return errcode.Errorf(errcode.NotFolder, "the path is not a folder")
-		case kind == storage.ErrDenied:
-			return errcode.Errorf(errcode.ListDenied, "the folder cannot be read: permission denied")
-		}
-		return backend.AsError(err)
-	}}.List(ctx, opts)
+			err := o.readDir(ctx, top, folder, func(info fs.FileInfo, target string) error {
+				entry := describeEntry(info, target)
+				if entry.Link && opts.FollowLinks {
+					if to := follow(top, below, info.Name()); to != nil {
+						entry = describeEntry(to, "")
+						entry.Path = info.Name()
+					}
+				}
+				return add(entry)
+			})
+			switch kind := storage.KindOf(err); {
+			case err == nil:
+				return nil
+			case kind == storage.ErrNotFound:
+				return errcode.Errorf(errcode.SourceMissing, "there is no such file or folder")
+			case kind == storage.ErrNotFolder:
+				return errcode.Errorf(errcode.NotFolder, "the path is not a folder")
+			case kind == storage.ErrDenied:
+				return errcode.Errorf(errcode.ListDenied, "the folder cannot be read: permission denied")
+			}
+			return backend.AsError(err)
+		},
+	}.List(ctx, opts)
 }
 
 // describeEntry converts the description of a file. Target is the text of a link.
 func describeEntry(info fs.FileInfo, target string) backend.Info {
-	entry := backend.Info{Path: info.Name(), Size: content.UnknownSize, ModTime: info.ModTime(), Precision: time.Nanosecond}
+	entry := backend.Info{
+		Path:      info.Name(),
+		Size:      content.UnknownSize,
+		ModTime:   info.ModTime(),
+		Precision: time.Nanosecond,
+	}
 	switch info.Mode().Type() {
 	case 0:
 		entry.Size = info.Size()

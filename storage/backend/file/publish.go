@@ -188,8 +188,10 @@ func (c *completion) check(ctx context.Context, parts []backend.Part) error {
 func (c *completion) trim(size int64) error {
 	if size < c.opts.Size {
 		return &storage.Error{
-			Op: c.op, Name: c.up.Name, Kind: backend.ErrPartLost,
-			Err: errors.New("the partial file is too short"),
+			Op:   c.op,
+			Name: c.up.Name,
+			Kind: backend.ErrPartLost,
+			Err:  errors.New("the partial file is too short"),
 		}
 	}
 	if size > c.opts.Size {

@@ -169,7 +169,12 @@ func (o *Backend) ReadBack(ctx context.Context, up backend.Upload, size int64) (
 	}
 	info, err := f.Stat()
 	if err == nil && (size < 0 || size > info.Size()) {
-		err = &storage.Error{Op: op, Name: up.Name, Kind: backend.ErrPartLost, Err: errors.New("the partial file is too short")}
+		err = &storage.Error{
+			Op:   op,
+			Name: up.Name,
+			Kind: backend.ErrPartLost,
+			Err:  errors.New("the partial file is too short"),
+		}
 	}
 	if err != nil {
 		_ = f.Close()

@@ -172,8 +172,10 @@ func checkParts(op, name string, parts, journal []backend.Part, opts backend.Com
 	}
 	if sum != (contentSum{opts.Size, opts.CRC64}) {
 		return nil, &storage.Error{
-			Op: op, Name: name, Kind: storage.ErrCorrupt,
-			Err: errors.New("size or checksum of the parts is not that of the object"),
+			Op:   op,
+			Name: name,
+			Kind: storage.ErrCorrupt,
+			Err:  errors.New("size or checksum of the parts is not that of the object"),
 		}
 	}
 	return unverified, nil

@@ -86,8 +86,16 @@ func (o *Backend) ContinuePart(ctx context.Context, up backend.Upload, beginning
 	}
 	p.uploadBegun(up.ID) // the folder may have been opened again since Begin
 	return &partWriter{
-		o: o, p: p, file: file, up: up, buf: buf,
-		number: beginning.Number, offset: beginning.Offset, size: size, length: beginning.Size, crc: beginning.CRC64,
+		o:      o,
+		p:      p,
+		file:   file,
+		up:     up,
+		buf:    buf,
+		number: beginning.Number,
+		offset: beginning.Offset,
+		size:   size,
+		length: beginning.Size,
+		crc:    beginning.CRC64,
 	}, nil
 }
 

@@ -29,9 +29,13 @@ var UnknownFile = File{Size: content.UnknownSize}
 func (f File) Answer(req backend.Request) (*backend.Response, *errcode.Error) {
 	now := time.Now().UTC().Truncate(time.Second)
 	r := &backend.Response{
-		Shown:     content.Response{ActualURL: place.RedactURL(req.URL)},
-		Validator: content.Validator{Date: now},
-		Size:      f.Size, Offset: req.Offset, Length: f.Size - req.Offset, Ranges: true, ModTime: f.Modified,
+		Shown:      content.Response{ActualURL: place.RedactURL(req.URL)},
+		Validator:  content.Validator{Date: now},
+		Size:       f.Size,
+		Offset:     req.Offset,
+		Length:     f.Size - req.Offset,
+		Ranges:     true,
+		ModTime:    f.Modified,
 		Attributes: content.Metadata{Mode: uint32(f.Mode), HasMode: f.Mode != 0},
 	}
 	if !f.Modified.IsZero() {

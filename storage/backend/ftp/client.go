@@ -55,8 +55,11 @@ type pool struct {
 // New returns a new Client.
 func New(config network.Config) *Client {
 	c := &Client{
-		transports: map[string]*network.Transport{"ftp": network.NewTransport(config, "ftp"), "ftps": network.NewTransport(config, "ftps")},
-		pool:       &pool{idle: map[account][]*conn{}, quirks: map[account]*quirks{}},
+		transports: map[string]*network.Transport{
+			"ftp":  network.NewTransport(config, "ftp"),
+			"ftps": network.NewTransport(config, "ftps"),
+		},
+		pool: &pool{idle: map[account][]*conn{}, quirks: map[account]*quirks{}},
 	}
 	c.Publisher = fileserver.Publisher{Protocol: outgoing.ProtocolFTP, NewConn: c.newUploadConn}
 	return c

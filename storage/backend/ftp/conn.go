@@ -133,7 +133,10 @@ func (c *conn) run(command, argument string) error { return c.expect(completed, 
 // the error.
 func (c *conn) optional(command, argument string) (*reply, error) {
 	if c.quirks.breaksOn(command) {
-		return nil, &reply{code: codeNotImplemented, lines: []string{command + " was not sent, because it ends the connection"}}
+		return nil, &reply{
+			code:  codeNotImplemented,
+			lines: []string{command + " was not sent, because it ends the connection"},
+		}
 	}
 	if err := c.send(command, argument); err != nil {
 		return nil, err

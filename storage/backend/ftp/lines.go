@@ -101,7 +101,12 @@ func parseLIST(line string, now time.Time) (backend.Info, bool) {
 		return unixEntry(m[1], m[2], m[3], m[4], now), true
 	}
 	if m := dosLine().FindStringSubmatch(line); m != nil {
-		entry := backend.Info{Path: m[5], Dir: m[3] == "<DIR>", Link: m[3] != "" && m[3] != "<DIR>", Size: parseSize(m[4])}
+		entry := backend.Info{
+			Path: m[5],
+			Dir:  m[3] == "<DIR>",
+			Link: m[3] != "" && m[3] != "<DIR>",
+			Size: parseSize(m[4]),
+		}
 		for _, date := range []string{"01-02-06 ", "01-02-2006 ", time.DateOnly + " "} {
 			for _, clock := range []string{"3:04PM", "15:04"} {
 				if modified, err := time.Parse(date+clock, m[1]+" "+strings.ReplaceAll(m[2], " ", "")); err == nil {

@@ -41,8 +41,12 @@ type account struct {
 func (c *Client) accountFor(req backend.Request, u *url.URL) account {
 	port := cmp.Or(u.Port(), strconv.Itoa(place.SchemeNamed(u.Scheme).Port))
 	to := account{
-		scheme: u.Scheme, host: u.Hostname(), address: net.JoinHostPort(u.Hostname(), port),
-		user: anonymousUser, password: anonymousPassword, network: req.Network,
+		scheme:   u.Scheme,
+		host:     u.Hostname(),
+		address:  net.JoinHostPort(u.Hostname(), port),
+		user:     anonymousUser,
+		password: anonymousPassword,
+		network:  req.Network,
 	}
 	if name, password, ok := c.transports[u.Scheme].Login(cmp.Or(req.Home, req.URL), req.Headers, u); ok && name != "" {
 		to.user = name
@@ -72,7 +76,14 @@ func (c *Client) connectBy(ctx context.Context, to account, explicit bool) (*con
 	if err != nil {
 		return nil, err
 	}
-	on := &conn{account: to, transport: transport, quirks: c.quirksOf(to), wire: wire, out: wire, in: bufio.NewReader(wire)}
+	on := &conn{
+		account:   to,
+		transport: transport,
+		quirks:    c.quirksOf(to),
+		wire:      wire,
+		out:       wire,
+		in:        bufio.NewReader(wire),
+	}
 	done := on.within(ctx)
 	err = on.logIn(explicit)
 	done()

@@ -153,7 +153,12 @@ func (c *Client) identify(ctx context.Context, at backend.Location, file place.R
 	r.Size = size
 	r.Checksum = sum
 	r.ModTime = time.Time{}
-	r.Validator = content.Validator{ETag: `"` + sum.Digits + `"`, Date: r.Validator.Date, Resource: content.NotRedirected, Revision: commit}
+	r.Validator = content.Validator{
+		ETag:     `"` + sum.Digits + `"`,
+		Date:     r.Validator.Date,
+		Resource: content.NotRedirected,
+		Revision: commit,
+	}
 	r.Shown.ActualURL = place.RedactURL(at.URL())
 	return nil
 }
@@ -194,7 +199,10 @@ func (c *Client) request(at backend.Location, path string) (backend.Request, *er
 			at.Headers = nil
 			at.Network = place.Network{FirstByteTimeout: at.Network.FirstByteTimeout}
 		}
-		at.Headers = append(slices.Clip(at.Headers), place.Header{Name: "Authorization", Value: "Bearer " + c.config.Token})
+		at.Headers = append(slices.Clip(at.Headers), place.Header{
+			Name:  "Authorization",
+			Value: "Bearer " + c.config.Token,
+		})
 	}
 	at.Headers = append(slices.Clip(at.Headers), place.Header{Name: "Accept-Encoding", Value: "identity"})
 	return at.Request(), nil

@@ -61,7 +61,11 @@ func Destinations(t *testing.T, folder string, fake *s3test.Fake) []Place {
 		o, _ := sink.Object("/" + name)
 		return o.Data
 	}
-	bucket := Place{Kind: "s3", URL: "s3://results/", Get: func(name string) []byte { return fake.Objects()["results/"+name] }}
+	bucket := Place{
+		Kind: "s3",
+		URL:  "s3://results/",
+		Get:  func(name string) []byte { return fake.Objects()["results/"+name] },
+	}
 	return append(fileServers(t, folder, "dest"), bucket, web)
 }
 
@@ -78,7 +82,10 @@ func fileServers(t *testing.T, folder, end string) []Place {
 	secure.URL = "sftp://" + sftptest.User + ":" + sftptest.Password + "@" + server.Addr + "/~/"
 	secure.Flags = []string{"--" + end + "-host-key", ssh.FingerprintSHA256(server.HostKey)}
 	plain.URL = "ftp://" + ftptest.User + ":" + ftptest.Password + "@" + ftptest.New(t, plain.Folder).Addr + "/"
-	dav.URL = serve(t, "webdav", end, &webdav.Handler{FileSystem: webdav.Dir(dav.Folder), LockSystem: webdav.NewMemLS()})
+	dav.URL = serve(t, "webdav", end, &webdav.Handler{
+		FileSystem: webdav.Dir(dav.Folder),
+		LockSystem: webdav.NewMemLS(),
+	})
 	return []Place{local, secure, plain, dav}
 }
 
@@ -86,7 +93,8 @@ func inFolder(t *testing.T, kind, folder string) Place {
 	t.Helper()
 	check(t, os.MkdirAll(folder, 0o700))
 	return Place{
-		Kind: kind, Folder: folder,
+		Kind:   kind,
+		Folder: folder,
 		Put: func(name string, content []byte) {
 			path := filepath.Join(folder, name)
 			hourAgo := time.Now().Add(-time.Hour)

@@ -72,7 +72,10 @@ func (c *Config) useProfile(name string) error {
 	if c.profiles == nil { // the AWS files are those of a command that is not running
 		c.Keys = Keys{}
 		c.find = func(context.Context, aws.Server) (aws.Credentials, error) {
-			return aws.Credentials{}, &aws.CredentialsError{Message: "no running command has the profile of this transfer; run its command again", Temporary: true}
+			return aws.Credentials{}, &aws.CredentialsError{
+				Message:   "no running command has the profile of this transfer; run its command again",
+				Temporary: true,
+			}
 		}
 		return nil
 	}

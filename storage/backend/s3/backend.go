@@ -100,8 +100,14 @@ func (s *Backend) Limits() backend.Limits {
 		// The smallest part size is preferred, because an interruption loses the current part of
 		// each connection. Larger parts are not faster, because the total number of bytes in flight
 		// is the same.
-		MinPart: minPart, MaxPart: maxPart, Preferred: minPart, MaxParts: maxParts,
-		MaxPut: minPart, Buffered: true, Fenced: true, Checkpoint: checkpoint,
+		MinPart:    minPart,
+		MaxPart:    maxPart,
+		Preferred:  minPart,
+		MaxParts:   maxParts,
+		MaxPut:     minPart,
+		Buffered:   true,
+		Fenced:     true,
+		Checkpoint: checkpoint,
 	}
 }
 
@@ -197,8 +203,10 @@ func (s *Backend) split(op, name string) (bucket, key string, err error) {
 	}
 	if s.cfg.Reserved != nil && s.cfg.Reserved(name) {
 		return "", "", &storage.Error{
-			Op: op, Name: name, Kind: storage.ErrDenied,
-			Err: fmt.Errorf("the name is reserved for the state store"),
+			Op:   op,
+			Name: name,
+			Kind: storage.ErrDenied,
+			Err:  fmt.Errorf("the name is reserved for the state store"),
 		}
 	}
 	return bucket, key, nil
@@ -206,7 +214,13 @@ func (s *Backend) split(op, name string) (bucket, key string, err error) {
 
 // objectInfo converts the response to a HEAD or GET. The header is the one that the server has sent.
 func objectInfo(o minio.ObjectInfo, header http.Header) backend.Info {
-	info := backend.Info{Size: o.Size, ModTime: o.LastModified, Precision: time.Second, Changed: o.LastModified, ETag: o.ETag}
+	info := backend.Info{
+		Size:      o.Size,
+		ModTime:   o.LastModified,
+		Precision: time.Second,
+		Changed:   o.LastModified,
+		ETag:      o.ETag,
+	}
 	info.Metadata, info.Token = parseMetadata(header)
 	info.Metadata.ModTime = cmp.Or(info.Metadata.ModTime, info.ModTime)
 	info.Mode = fs.FileMode(info.Metadata.Mode)

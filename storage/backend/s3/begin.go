@@ -156,8 +156,10 @@ func (s *Backend) createUpload(ctx context.Context, name, bucket, key string, pu
 		return "", t.fail(op, name, kindWrite, err)
 	case id == "":
 		return "", &storage.Error{
-			Op: op, Name: name, Kind: storage.ErrUnknown,
-			Err: errors.New("the response has no upload ID"),
+			Op:   op,
+			Name: name,
+			Kind: storage.ErrUnknown,
+			Err:  errors.New("the response has no upload ID"),
 		}
 	}
 	return id, nil

@@ -84,11 +84,19 @@ const statusClientGone = 499
 
 // transientCodes are errors that do not depend on the request, whatever the status. For example, S3
 // responds with 400 RequestTimeout when the connection stalls.
-var transientCodes = map[string]bool{"RequestTimeout": true, "RequestError": true, "InternalError": true, "SlowDownWrite": true}
+var transientCodes = map[string]bool{
+	"RequestTimeout": true,
+	"RequestError":   true,
+	"InternalError":  true,
+	"SlowDownWrite":  true,
+}
 
 // pathTakenCodes are the codes of versitygw and MinIO for [backend.ErrPathTaken].
 var pathTakenCodes = map[string]bool{
-	"ExistingObjectIsDirectory": true, "ObjectParentIsFile": true, "XMinioObjectExistsAsDirectory": true, "XMinioParentIsObject": true,
+	"ExistingObjectIsDirectory":     true,
+	"ObjectParentIsFile":            true,
+	"XMinioObjectExistsAsDirectory": true,
+	"XMinioParentIsObject":          true,
 }
 
 // codeKinds are the S3 codes that mean one thing whatever the status.

@@ -38,9 +38,18 @@ func newCore(cfg Config) (*minio.Core, error) {
 		Region:       cfg.Region,
 		BucketLookup: lookups[cfg.Addressing],
 		MaxRetries:   1,
-		Transport: exchangeTransport{unsigned: cfg.unsigned, requesterPays: cfg.requesterPays, awaitRenewal: cfg.AwaitRenewal, next: &aws.Transport{
-			Base: transport, Credentials: creds, Renewable: cfg.Keys.ID == "", Path: strings.TrimSuffix(endpoint.Path, "/"), Region: cfg.Region,
-		}},
+		Transport: exchangeTransport{
+			unsigned:      cfg.unsigned,
+			requesterPays: cfg.requesterPays,
+			awaitRenewal:  cfg.AwaitRenewal,
+			next: &aws.Transport{
+				Base:        transport,
+				Credentials: creds,
+				Renewable:   cfg.Keys.ID == "",
+				Path:        strings.TrimSuffix(endpoint.Path, "/"),
+				Region:      cfg.Region,
+			},
+		},
 	})
 	if err != nil {
 		return nil, &storage.Error{Op: "open", Name: "s3 store", Kind: storage.ErrInvalid, Err: err}

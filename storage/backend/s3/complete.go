@@ -191,7 +191,13 @@ func (s *Backend) confirm(ctx context.Context, name string, opts backend.Complet
 	info, statErr := s.stat(ctx, name)
 	kind, cause := completeOutcome(opts, err, info, statErr)
 	if kind == "" && statErr != nil {
-		return backend.Info{Size: opts.Size, Precision: time.Second, Token: opts.Token, CRC64: opts.CRC64, HasCRC64: !opts.NoCRC64}, nil
+		return backend.Info{
+			Size:      opts.Size,
+			Precision: time.Second,
+			Token:     opts.Token,
+			CRC64:     opts.CRC64,
+			HasCRC64:  !opts.NoCRC64,
+		}, nil
 	}
 	if kind == "" {
 		return info, nil

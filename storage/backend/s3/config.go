@@ -76,8 +76,10 @@ const (
 // lookups maps addressing styles to the corresponding values of minio-go. It includes "auto", which
 // may appear in the AWS files.
 var lookups = map[Addressing]minio.BucketLookupType{
-	AddressAuto: minio.BucketLookupAuto, "auto": minio.BucketLookupAuto,
-	AddressPath: minio.BucketLookupPath, AddressVirtual: minio.BucketLookupDNS,
+	AddressAuto:    minio.BucketLookupAuto,
+	"auto":         minio.BucketLookupAuto,
+	AddressPath:    minio.BucketLookupPath,
+	AddressVirtual: minio.BucketLookupDNS,
 }
 
 // Keys are credentials. They print as a placeholder.

@@ -129,12 +129,20 @@ func (d *driver) keysOf(name, recipient string) aws.Finder {
 		switch {
 		case err != nil:
 			e := backend.AsError(err)
-			return aws.Credentials{}, &aws.CredentialsError{Message: e.Message, Temporary: e.Code.Class() == errcode.Transient}
+			return aws.Credentials{}, &aws.CredentialsError{
+				Message:   e.Message,
+				Temporary: e.Code.Class() == errcode.Transient,
+			}
 		case r.Recipient() != recipient || r.Secret.AccessKeyID == "":
 			// The next attempt uses the changed remote, or reports why it cannot.
 			return aws.Credentials{}, &aws.CredentialsError{Message: "remote " + name + " was changed", Temporary: true}
 		}
 		s := r.Secret
-		return aws.Credentials{ID: s.AccessKeyID, Secret: s.SecretAccessKey, Session: s.SessionToken, Expires: time.Now().Add(keyLifetime)}, nil
+		return aws.Credentials{
+			ID:      s.AccessKeyID,
+			Secret:  s.SecretAccessKey,
+			Session: s.SessionToken,
+			Expires: time.Now().Add(keyLifetime),
+		}, nil
 	}
 }

@@ -44,9 +44,17 @@ func (t *exchange) fail(op, name string, n requestKind, err error) error {
 	if t.awaitRenewal && strings.HasPrefix(resp.Code, aws.CodeExpired) {
 		kind = storage.ErrUnavailable
 	}
-	return &storage.Error{Op: op, Name: name, Kind: kind, Err: &ResponseError{
-		Status: resp.StatusCode, Code: printable(resp.Code), RequestID: printable(resp.RequestID), Unsigned: t.unsigned,
-	}}
+	return &storage.Error{
+		Op:   op,
+		Name: name,
+		Kind: kind,
+		Err: &ResponseError{
+			Status:    resp.StatusCode,
+			Code:      printable(resp.Code),
+			RequestID: printable(resp.RequestID),
+			Unsigned:  t.unsigned,
+		},
+	}
 }
 
 // configError returns the error for wrong settings, which no retry can fix, else nil.

@@ -60,9 +60,12 @@ func (s *Backend) pageThrough(ctx context.Context, q keyQuery, yield func(Key, e
 	if err := ValidateBucket(q.Bucket); err != nil {
 		return err
 	}
-	decoder := &keyDecoder{prefix: q.Prefix, firstKey: func(name string) (string, error) {
-		return s.firstKey(ctx, q.Bucket, name)
-	}}
+	decoder := &keyDecoder{
+		prefix: q.Prefix,
+		firstKey: func(name string) (string, error) {
+			return s.firstKey(ctx, q.Bucket, name)
+		},
+	}
 	query := q.values()
 	seen := map[uint64]bool{}
 	for empty := 0; empty < maxEmptyPages; empty++ {
@@ -136,7 +139,12 @@ func (s *Backend) firstKey(ctx context.Context, bucket, prefix string) (string, 
 func (q keyQuery) name() string { return q.Bucket + "/" + q.Prefix }
 
 func (q keyQuery) bad(err error) error {
-	return &storage.Error{Op: opList, Name: q.name(), Kind: storage.ErrInvalid, Err: fmt.Errorf("%w: %w", errBadListing, err)}
+	return &storage.Error{
+		Op:   opList,
+		Name: q.name(),
+		Kind: storage.ErrInvalid,
+		Err:  fmt.Errorf("%w: %w", errBadListing, err),
+	}
 }
 
 func (q keyQuery) values() url.Values {
@@ -186,7 +194,10 @@ func parseKeyPage(body string) (keyPage, error) {
 	if err := xml.NewDecoder(strings.NewReader(body)).Decode(&doc); err != nil || (doc.IsTruncated == nil && doc.XMLName.Local != "ListBucketResult") {
 		return keyPage{}, errors.New("the response is not a list of objects")
 	}
-	page := keyPage{token: doc.NextContinuationToken, truncated: cmp.Or(doc.NextContinuationToken, doc.NextMarker) != ""}
+	page := keyPage{
+		token:     doc.NextContinuationToken,
+		truncated: cmp.Or(doc.NextContinuationToken, doc.NextMarker) != "",
+	}
 	page.declared = strings.EqualFold(doc.EncodingType, "url")
 	if doc.IsTruncated != nil {
 		page.truncated = *doc.IsTruncated

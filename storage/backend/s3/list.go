@@ -72,8 +72,12 @@ func entry(key Key, q keyQuery) backend.Info {
 	// reported as unsafe names: a prefix in a listing without a delimiter, and a non-empty object
 	// whose key ends in a slash.
 	return backend.Info{
-		Path: path, Dir: strings.HasSuffix(path, "/") && key.Size <= 0 && !key.Prefix,
-		Size: key.Size, ModTime: key.ModTime.Truncate(time.Second), Precision: time.Second, ETag: key.ETag,
+		Path:      path,
+		Dir:       strings.HasSuffix(path, "/") && key.Size <= 0 && !key.Prefix,
+		Size:      key.Size,
+		ModTime:   key.ModTime.Truncate(time.Second),
+		Precision: time.Second,
+		ETag:      key.ETag,
 	}
 }
 

@@ -67,7 +67,10 @@ func convertParts(page []minio.ObjectPart) []backend.Part {
 	for _, p := range page {
 		crc, _ := decodeCRC(p.ChecksumCRC64NVME)
 		parts = append(parts, backend.Part{
-			Number: p.PartNumber, Size: p.Size, ETag: strings.Trim(p.ETag, `"`), CRC64: crc,
+			Number: p.PartNumber,
+			Size:   p.Size,
+			ETag:   strings.Trim(p.ETag, `"`),
+			CRC64:  crc,
 		})
 	}
 	return parts

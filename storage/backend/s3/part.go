@@ -176,14 +176,18 @@ func (s *Backend) putPart(ctx context.Context, up backend.Upload, number int, bo
 	}
 	if got, ok := decodeCRC(stored.ChecksumCRC64NVME); ok && got != crc {
 		return "", &storage.Error{
-			Op: op, Name: up.Name, Kind: storage.ErrCorrupt,
-			Err: errors.New("the server's checksum differs from ours"),
+			Op:   op,
+			Name: up.Name,
+			Kind: storage.ErrCorrupt,
+			Err:  errors.New("the server's checksum differs from ours"),
 		}
 	}
 	if stored.ETag == "" {
 		return "", &storage.Error{
-			Op: op, Name: up.Name, Kind: storage.ErrUnknown,
-			Err: errors.New("the response has no ETag"),
+			Op:   op,
+			Name: up.Name,
+			Kind: storage.ErrUnknown,
+			Err:  errors.New("the response has no ETag"),
 		}
 	}
 	return stored.ETag, nil

@@ -58,7 +58,11 @@ func (s *Backend) ListPending(ctx context.Context, place string, visit func(back
 				continue
 			}
 			name := bucket + "/" + u.Key
-			up := backend.Pending{Upload: backend.Upload{Name: name, ID: u.UploadID}, Names: []string{name}, Changed: u.Initiated}
+			up := backend.Pending{
+				Upload:  backend.Upload{Name: name, ID: u.UploadID},
+				Names:   []string{name},
+				Changed: u.Initiated,
+			}
 			if err := visit(up); err != nil {
 				return err
 			}

@@ -55,7 +55,14 @@ func (s *Backend) Put(ctx context.Context, at backend.Location, content []byte, 
 			return err // whatever its token is, this call has not written that version
 		}
 		if err == nil {
-			info = backend.Info{Size: opts.Size, Precision: time.Second, ETag: etag, Token: opts.Token, CRC64: opts.CRC64, HasCRC64: true}
+			info = backend.Info{
+				Size:      opts.Size,
+				Precision: time.Second,
+				ETag:      etag,
+				Token:     opts.Token,
+				CRC64:     opts.CRC64,
+				HasCRC64:  true,
+			}
 			return nil
 		}
 		info, err = s.confirm(ctx, name, opts, err)
@@ -114,7 +121,12 @@ func (s *Backend) sendObject(ctx context.Context, bucket, key string, content []
 		return "", t.fail("put", name, kind, err)
 	}
 	if got, ok := decodeCRC(stored.ChecksumCRC64NVME); ok && got != opts.CRC64 {
-		return "", &storage.Error{Op: "put", Name: name, Kind: storage.ErrCorrupt, Err: errors.New("the server's checksum differs from ours")}
+		return "", &storage.Error{
+			Op:   "put",
+			Name: name,
+			Kind: storage.ErrCorrupt,
+			Err:  errors.New("the server's checksum differs from ours"),
+		}
 	}
 	return stored.ETag, nil
 }

@@ -123,8 +123,10 @@ func (s *Records) Get(ctx context.Context, key string) (storage.Record, error) {
 		return storage.Record{}, &storage.Error{Op: op, Name: key, Kind: storage.ErrUnavailable, Err: err}
 	case len(body) > storage.MaxRecordSize:
 		return storage.Record{}, &storage.Error{
-			Op: op, Name: key, Kind: storage.ErrCorrupt,
-			Err: fmt.Errorf("longer than %d bytes", storage.MaxRecordSize),
+			Op:   op,
+			Name: key,
+			Kind: storage.ErrCorrupt,
+			Err:  fmt.Errorf("longer than %d bytes", storage.MaxRecordSize),
 		}
 	}
 	return storage.Record{Key: key, Body: body, Version: storage.Version(info.ETag)}, nil
@@ -153,7 +155,10 @@ func (s *Records) ListVersions(ctx context.Context, prefix, startAfter string, l
 		if obj.Err != nil {
 			return nil, s.fail(t, op, prefix, kindRead, obj.Err)
 		}
-		keys = append(keys, storage.Listed{Key: strings.TrimPrefix(obj.Key, s.prefix), Version: storage.Version(obj.ETag)})
+		keys = append(keys, storage.Listed{
+			Key:     strings.TrimPrefix(obj.Key, s.prefix),
+			Version: storage.Version(obj.ETag),
+		})
 		if len(keys) == limit {
 			break
 		}

@@ -81,7 +81,8 @@ type pool struct {
 // New returns a new Client.
 func New(config Config) *Client {
 	c := &Client{
-		config: config, transport: network.NewTransport(config.Endpoint, "sftp"),
+		config:    config,
+		transport: network.NewTransport(config.Endpoint, "sftp"),
 		pool: &pool{
 			idle:     map[account][]*session{},
 			links:    map[account][]*link{},
@@ -193,9 +194,16 @@ func (c *Client) get(ctx, soon context.Context, req backend.Request, file downlo
 	}
 	r.Exact = true
 	b := &body{
-		ctx: ctx, client: c, handle: h, info: info, aborted: make(chan struct{}),
-		at: r.Offset, next: r.Offset, horizon: r.Offset + r.Length, toEnd: info.ReadsToEnd(r),
-		retain: req.Retain && r.Ranges && !info.Small() && !req.DescribesOnly(),
+		ctx:     ctx,
+		client:  c,
+		handle:  h,
+		info:    info,
+		aborted: make(chan struct{}),
+		at:      r.Offset,
+		next:    r.Offset,
+		horizon: r.Offset + r.Length,
+		toEnd:   info.ReadsToEnd(r),
+		retain:  req.Retain && r.Ranges && !info.Small() && !req.DescribesOnly(),
 	}
 	if b.toEnd {
 		b.horizon = max(info.Size, 0)

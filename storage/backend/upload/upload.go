@@ -160,7 +160,12 @@ func ContentError(err error) *errcode.Error {
 	if errors.As(err, &e) {
 		return e
 	}
-	return &errcode.Error{Code: errcode.StoreUnavailable, Op: errcode.OpReadSource, Message: "the content cannot be read", Err: err}
+	return &errcode.Error{
+		Code:    errcode.StoreUnavailable,
+		Op:      errcode.OpReadSource,
+		Message: "the content cannot be read",
+		Err:     err,
+	}
 }
 
 // Stopping returns the failure for an upload that must not begin another request.
@@ -170,7 +175,12 @@ func Stopping() *Failure {
 
 // Crashed is the failure of an upload that has panicked; err is from package panics.
 func Crashed(err error) *Failure {
-	return &Failure{Err: &errcode.Error{Code: errcode.Internal, Op: "send", Message: "the upload has crashed", Err: err}}
+	return &Failure{Err: &errcode.Error{
+		Code:    errcode.Internal,
+		Op:      "send",
+		Message: "the upload has crashed",
+		Err:     err,
+	}}
 }
 
 // SendError marks e as an error that occurred while sending. If e has no subject, SendError sets

@@ -39,10 +39,16 @@ func (c *Client) openBounded(ctx context.Context, req backend.Request, first hop
 	req.Size = r.Size
 	first.observe = nil
 	ctx, cancel := context.WithCancel(ctx)
-	r.Body = &rangeSeries{body: r.Body, cancel: cancel, offset: r.Offset, size: r.Size, open: func(offset int64) (*backend.Response, *errcode.Error) {
-		req.Offset = offset
-		return c.follow(ctx, &req, first)
-	}}
+	r.Body = &rangeSeries{
+		body:   r.Body,
+		cancel: cancel,
+		offset: r.Offset,
+		size:   r.Size,
+		open: func(offset int64) (*backend.Response, *errcode.Error) {
+			req.Offset = offset
+			return c.follow(ctx, &req, first)
+		},
+	}
 	r.Length = r.Size - r.Offset
 	return r
 }

@@ -119,7 +119,9 @@ func begin(req *backend.Request) (hop, *errcode.Error) {
 	}
 	if req.Offset < 0 || (req.Length == 0 && !req.Validator.FromFileServer()) || req.Length < content.UnknownSize {
 		return hop{}, &errcode.Error{
-			Code: errcode.Internal, Op: "open", Subject: u.Host,
+			Code:    errcode.Internal,
+			Op:      "open",
+			Subject: u.Host,
 			Message: "an impossible range was asked for",
 		}
 	}
@@ -129,8 +131,12 @@ func begin(req *backend.Request) (hop, *errcode.Error) {
 	}
 	home, e := network.ParseURL(cmp.Or(req.Home, req.URL))
 	h := hop{
-		url: u, method: req.Method, body: req.OpenBody, size: req.BodySize,
-		trusted: e == nil && network.SameOrigin(home, u), unprotected: req.Unprotected,
+		url:         u,
+		method:      req.Method,
+		body:        req.OpenBody,
+		size:        req.BodySize,
+		trusted:     e == nil && network.SameOrigin(home, u),
+		unprotected: req.Unprotected,
 	}
 	if len(req.Body) > 0 {
 		body := req.Body
@@ -265,8 +271,13 @@ func (c *Client) setHeaders(r *http.Request, req *backend.Request, h *hop) {
 func (c *Client) accept(req *backend.Request, h *hop, x *network.Exchange, resource string) (*backend.Response, *errcode.Error) {
 	header := x.Response.Header
 	r, e := judge(req, &answer{
-		status: x.Response.StatusCode, header: header, length: x.Response.ContentLength,
-		ranged: !req.Whole, conditional: h.ifRange, now: time.Now(), resource: resource,
+		status:      x.Response.StatusCode,
+		header:      header,
+		length:      x.Response.ContentLength,
+		ranged:      !req.Whole,
+		conditional: h.ifRange,
+		now:         time.Now(),
+		resource:    resource,
 	})
 	if e != nil {
 		if e.Status == 0 {

@@ -11,7 +11,12 @@ import (
 // validatorOf returns the validator of a response that was received at now. A response without a
 // Date is dated at its arrival (RFC 9110, section 6.6.1).
 func validatorOf(h http.Header, now time.Time) content.Validator {
-	v := content.Validator{ETag: h.Get("ETag"), LastModified: h.Get("Last-Modified"), Encoding: encodingOf(h), Date: now.UTC().Truncate(time.Second)}
+	v := content.Validator{
+		ETag:         h.Get("ETag"),
+		LastModified: h.Get("Last-Modified"),
+		Encoding:     encodingOf(h),
+		Date:         now.UTC().Truncate(time.Second),
+	}
 	if d, err := http.ParseTime(h.Get("Date")); err == nil {
 		v.Date = d
 	}

@@ -30,7 +30,10 @@ func (c *Client) propfind(ctx context.Context, at backend.Location, home, depth 
 	req.Home = httpURL(home)
 	req.Method = "PROPFIND"
 	req.Body = []byte(wantedProperties)
-	own := []place.Header{{Name: "Depth", Value: depth}, {Name: "Content-Type", Value: "application/xml; charset=utf-8"}}
+	own := []place.Header{{Name: "Depth", Value: depth}, {
+		Name:  "Content-Type",
+		Value: "application/xml; charset=utf-8",
+	}}
 	req.Headers = append(slices.DeleteFunc(slices.Clone(at.Headers), func(h place.Header) bool {
 		return slices.ContainsFunc(own, func(o place.Header) bool { return strings.EqualFold(o.Name, h.Name) })
 	}), own...)

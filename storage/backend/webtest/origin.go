@@ -50,7 +50,8 @@ func Start(opts Options) (*Origin, error) {
 		ledger:   newLedger(),
 		content:  Content{Seed: opts.Seed, Generation: 1, Size: opts.Size},
 		digests:  map[uint64]string{},
-		behavior: opts.Behavior, routes: map[string]http.Handler{},
+		behavior: opts.Behavior,
+		routes:   map[string]http.Handler{},
 	}
 	return o, o.Listen(&http.Server{
 		Handler:     http.HandlerFunc(o.serve),

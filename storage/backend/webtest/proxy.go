@@ -46,7 +46,11 @@ func NewProxy(tb testing.TB, withTLS bool) *Proxy {
 			tb.Fatal(err)
 		}
 		p.CA = string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: leaf.Raw}))
-		server.TLS = &tls.Config{Certificates: []tls.Certificate{cert}, ClientAuth: tls.RequestClientCert, MinVersion: tls.VersionTLS12}
+		server.TLS = &tls.Config{
+			Certificates: []tls.Certificate{cert},
+			ClientAuth:   tls.RequestClientCert,
+			MinVersion:   tls.VersionTLS12,
+		}
 		server.StartTLS()
 	} else {
 		server.Start()
@@ -66,7 +70,9 @@ func (p *Proxy) Requests() []ProxyRequest {
 func (p *Proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	p.mu.Lock()
 	p.seen = append(p.seen, ProxyRequest{
-		Method: r.Method, Host: r.Host, Authorization: r.Header.Get("Proxy-Authorization"),
+		Method:            r.Method,
+		Host:              r.Host,
+		Authorization:     r.Header.Get("Proxy-Authorization"),
 		ClientCertificate: r.TLS != nil && len(r.TLS.PeerCertificates) > 0,
 	})
 	p.mu.Unlock()
@@ -79,7 +85,8 @@ func (p *Proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	default:
 		forward := httputil.ReverseProxy{
 			Rewrite:   func(r *httputil.ProxyRequest) { r.Out.URL.Host = address },
-			Transport: &http.Transport{DisableKeepAlives: true}, ErrorLog: log.New(io.Discard, "", 0),
+			Transport: &http.Transport{DisableKeepAlives: true},
+			ErrorLog:  log.New(io.Discard, "", 0),
 		}
 		forward.ServeHTTP(w, r)
 	}

@@ -32,8 +32,15 @@ func (o *Origin) serve(w http.ResponseWriter, r *http.Request) {
 	conn, _ := r.Context().Value(connKey{}).(*connection)
 	body, _ := io.ReadAll(io.LimitReader(r.Body, maxRecordedBody))
 	o.ledger.request(Request{
-		Method: r.Method, Path: r.URL.Path, Host: r.Host, Query: r.URL.RawQuery, Header: r.Header.Clone(),
-		Body: body, Connection: conn.id, Proto: r.Proto, At: arrived,
+		Method:     r.Method,
+		Path:       r.URL.Path,
+		Host:       r.Host,
+		Query:      r.URL.RawQuery,
+		Header:     r.Header.Clone(),
+		Body:       body,
+		Connection: conn.id,
+		Proto:      r.Proto,
+		At:         arrived,
 	})
 	active := o.ledger.enter()
 	defer o.ledger.leave()
@@ -226,7 +233,10 @@ func (a *answer) send(status int, first, length int64) {
 	}
 	a.arm(first, length)
 	entry := a.o.ledger.begin(Served{
-		Path: a.r.URL.Path, Generation: a.content.Generation, Connection: a.conn.id, Offset: first,
+		Path:       a.r.URL.Path,
+		Generation: a.content.Generation,
+		Connection: a.conn.id,
+		Offset:     first,
 	})
 	if a.b.Encoding != "" {
 		a.encoded(status, entry, first, length)

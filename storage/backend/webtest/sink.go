@@ -50,8 +50,11 @@ func NewSink(tb testing.TB, opts SinkOptions) *Sink {
 // StartSink starts a sink; the caller closes it.
 func StartSink(opts SinkOptions) (*Sink, error) {
 	s := &Sink{
-		opts: opts, changed: make(chan struct{}),
-		objects: map[string]*stored{}, sessions: map[string]*session{}, uploads: map[string]*multipart{},
+		opts:     opts,
+		changed:  make(chan struct{}),
+		objects:  map[string]*stored{},
+		sessions: map[string]*session{},
+		uploads:  map[string]*multipart{},
 		received: map[string]int64{},
 	}
 	return s, s.Listen(&http.Server{Handler: http.HandlerFunc(s.serve)}, Options{TLS: opts.TLS, HTTP2: true, Addr: opts.Addr})

@@ -11,8 +11,13 @@ import (
 func (s *Sink) serve(w http.ResponseWriter, r *http.Request) {
 	s.mu.Lock()
 	s.requests = append(s.requests, Request{
-		Method: r.Method, Path: r.URL.Path, Host: r.Host, Query: r.URL.RawQuery, Header: r.Header.Clone(),
-		Proto: r.Proto, At: time.Now(),
+		Method: r.Method,
+		Path:   r.URL.Path,
+		Host:   r.Host,
+		Query:  r.URL.RawQuery,
+		Header: r.Header.Clone(),
+		Proto:  r.Proto,
+		At:     time.Now(),
 	})
 	s.mu.Unlock()
 	t := &taking{s: s, w: w, r: r, path: r.URL.Path, fault: s.strike(r.Method, r.URL.Path)}

@@ -36,7 +36,10 @@ func (o *stored) write(p []byte) {
 
 func (o *stored) show() SinkObject {
 	shown := SinkObject{
-		Size: o.size, SHA256: hex.EncodeToString(o.hash.Sum(nil)), ContentType: o.contentType, Writes: o.writes,
+		Size:        o.size,
+		SHA256:      hex.EncodeToString(o.hash.Sum(nil)),
+		ContentType: o.contentType,
+		Writes:      o.writes,
 	}
 	if o.size <= maxStored {
 		shown.Data = bytes.Clone(o.data.Bytes())

@@ -71,7 +71,12 @@ func Find(ctx context.Context, server Server) (Credentials, error) {
 		}
 		return Credentials{}, describe(err)
 	}
-	return Credentials{ID: found.AccessKeyID, Secret: found.SecretAccessKey, Session: found.SessionToken, Expires: found.Expires}, nil
+	return Credentials{
+		ID:      found.AccessKeyID,
+		Secret:  found.SecretAccessKey,
+		Session: found.SessionToken,
+		Expires: found.Expires,
+	}, nil
 }
 
 // selectProvider returns the source of credentials that the settings name, or nil.
@@ -119,8 +124,10 @@ func loadOptions(p profile, server Server) []func(*config.LoadOptions) error {
 	// proxy's machine.
 	direct := awshttp.NewBuildableClient().WithTimeout(metadataTimeout).WithTransportOptions(func(t *http.Transport) { t.Proxy = nil })
 	metadata := imds.New(imds.Options{
-		HTTPClient: direct, Retryer: sdk.NopRetryer{}, Logger: logging.Nop{},
-		Endpoint: cmp.Or(os.Getenv("AWS_EC2_METADATA_SERVICE_ENDPOINT"), p.get("ec2_metadata_service_endpoint")),
+		HTTPClient: direct,
+		Retryer:    sdk.NopRetryer{},
+		Logger:     logging.Nop{},
+		Endpoint:   cmp.Or(os.Getenv("AWS_EC2_METADATA_SERVICE_ENDPOINT"), p.get("ec2_metadata_service_endpoint")),
 	})
 	return []func(*config.LoadOptions) error{
 		config.WithSharedConfigFiles([]string{configFile()}),

@@ -159,8 +159,12 @@ func filePath(variable, name string) string {
 // loadFile reads one of the AWS files. A missing file is empty.
 func loadFile(path string) (*ini.File, error) {
 	file, err := ini.LoadSources(ini.LoadOptions{
-		AllowNestedValues: true, SkipUnrecognizableLines: true, InsensitiveKeys: true,
-		SpaceBeforeInlineComment: true, PreserveSurroundedQuote: true, IgnoreContinuation: true,
+		AllowNestedValues:        true,
+		SkipUnrecognizableLines:  true,
+		InsensitiveKeys:          true,
+		SpaceBeforeInlineComment: true,
+		PreserveSurroundedQuote:  true,
+		IgnoreContinuation:       true,
 	}, path)
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) {
 		return ini.Empty(), nil

@@ -60,7 +60,10 @@ func (p *provider) Retrieve() (credentials.Value, error) {
 		return credentials.Value{SignerType: credentials.SignatureAnonymous}, nil
 	}
 	return credentials.Value{
-		AccessKeyID: p.last.ID, SecretAccessKey: p.last.Secret, SessionToken: p.last.Session, SignerType: credentials.SignatureV4,
+		AccessKeyID:     p.last.ID,
+		SecretAccessKey: p.last.Secret,
+		SessionToken:    p.last.Session,
+		SignerType:      credentials.SignatureV4,
 	}, nil
 }
 

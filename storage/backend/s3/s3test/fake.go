@@ -93,8 +93,10 @@ func NewFake(tb testing.TB) *Fake {
 // NewServer returns a fake that is not listening yet: it is an http.Handler.
 func NewServer() *Fake {
 	return &Fake{
-		objects: make(map[string]*object), uploads: make(map[string]*upload),
-		calls: make(map[string]int), now: time.Now,
+		objects: make(map[string]*object),
+		uploads: make(map[string]*upload),
+		calls:   make(map[string]int),
+		now:     time.Now,
 	}
 }
 

@@ -29,8 +29,11 @@ func (f *Fake) createUpload(req *request) (answer, *failure) {
 	}
 	id := f.nextID("upload")
 	f.uploads[id] = &upload{
-		name: req.name(), meta: metadata(req.Header), initiated: f.now(),
-		checked: f.condition(req, "X-Amz-Checksum-Algorithm") != "", parts: make(map[int]*object),
+		name:      req.name(),
+		meta:      metadata(req.Header),
+		initiated: f.now(),
+		checked:   f.condition(req, "X-Amz-Checksum-Algorithm") != "",
+		parts:     make(map[int]*object),
 	}
 	return reply(created{Bucket: req.bucket, Key: req.key, UploadId: id}), nil
 }

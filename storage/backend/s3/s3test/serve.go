@@ -45,12 +45,20 @@ type answer struct {
 
 // operations are the S3 operations by name.
 var operations = map[string]func(*Fake, *request) (answer, *failure){
-	"PutObject": (*Fake).putObject, "GetObject": (*Fake).getObject, "HeadObject": (*Fake).getObject,
-	"DeleteObject": (*Fake).deleteObject, "ListObjectsV2": (*Fake).listObjects, "HeadBucket": (*Fake).headBucket,
-	"CreateMultipartUpload": (*Fake).createUpload, "UploadPart": (*Fake).uploadPart,
-	"ListParts": (*Fake).listParts, "ListMultipartUploads": (*Fake).listUploads,
-	"CopyObject": (*Fake).copyObject, "UploadPartCopy": (*Fake).copyPart,
-	"CompleteMultipartUpload": (*Fake).completeUpload, "AbortMultipartUpload": (*Fake).abortUpload,
+	"PutObject":               (*Fake).putObject,
+	"GetObject":               (*Fake).getObject,
+	"HeadObject":              (*Fake).getObject,
+	"DeleteObject":            (*Fake).deleteObject,
+	"ListObjectsV2":           (*Fake).listObjects,
+	"HeadBucket":              (*Fake).headBucket,
+	"CreateMultipartUpload":   (*Fake).createUpload,
+	"UploadPart":              (*Fake).uploadPart,
+	"ListParts":               (*Fake).listParts,
+	"ListMultipartUploads":    (*Fake).listUploads,
+	"CopyObject":              (*Fake).copyObject,
+	"UploadPartCopy":          (*Fake).copyPart,
+	"CompleteMultipartUpload": (*Fake).completeUpload,
+	"AbortMultipartUpload":    (*Fake).abortUpload,
 }
 
 // operation returns the S3 operation of a request.
@@ -79,8 +87,10 @@ func operation(r *http.Request, key string) string {
 		return "ListParts"
 	}
 	return map[string]string{
-		http.MethodPut: "PutObject", http.MethodDelete: "DeleteObject",
-		http.MethodHead: "HeadObject", http.MethodGet: "GetObject",
+		http.MethodPut:    "PutObject",
+		http.MethodDelete: "DeleteObject",
+		http.MethodHead:   "HeadObject",
+		http.MethodGet:    "GetObject",
 	}[r.Method]
 }
 

@@ -49,8 +49,22 @@ const (
 )
 
 var requestNames = map[byte]string{
-	typeOpen: "open", 4: "close", 5: "read", 6: "write", 7: "lstat", 8: "fstat", 9: "setstat", 10: "fsetstat", 11: "opendir",
-	12: "readdir", 13: "remove", 14: "mkdir", 15: "rmdir", 16: "realpath", 17: "stat", 18: "rename",
+	typeOpen: "open",
+	4:        "close",
+	5:        "read",
+	6:        "write",
+	7:        "lstat",
+	8:        "fstat",
+	9:        "setstat",
+	10:       "fsetstat",
+	11:       "opendir",
+	12:       "readdir",
+	13:       "remove",
+	14:       "mkdir",
+	15:       "rmdir",
+	16:       "realpath",
+	17:       "stat",
+	18:       "rename",
 }
 
 // relay passes requests to the server and responses back, until either side ends.

@@ -36,8 +36,11 @@ func (gcs) open(ctx context.Context, c *Client, d *upload.Upload) (upload.Opened
 		header.Set("X-Upload-Content-Type", kind)
 	}
 	r, f := c.sender.Deliver(ctx, d, Message{
-		Method: http.MethodPost, URL: d.URL, Header: header, Keyless: true,
-		Body: d.Body(ctx, 0, 0), // so that a Content-Type is sent, if it is signed
+		Method:  http.MethodPost,
+		URL:     d.URL,
+		Header:  header,
+		Keyless: true,
+		Body:    d.Body(ctx, 0, 0), // so that a Content-Type is sent, if it is signed
 	})
 	if f != nil {
 		return upload.Opened{}, f
@@ -56,8 +59,10 @@ func (gcs) open(ctx context.Context, c *Client, d *upload.Upload) (upload.Opened
 // has all its bytes.
 func (gcs) status(ctx context.Context, c *Client, d *upload.Upload) (*Reply, *upload.Failure) {
 	return c.sender.Deliver(ctx, d, Message{
-		Method: http.MethodPut, URL: d.Session.URL, Partial: true,
-		Header: http.Header{"Content-Range": {fmt.Sprintf("bytes */%d", d.Size)}},
+		Method:  http.MethodPut,
+		URL:     d.Session.URL,
+		Partial: true,
+		Header:  http.Header{"Content-Range": {fmt.Sprintf("bytes */%d", d.Size)}},
 	})
 }
 

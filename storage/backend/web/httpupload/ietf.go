@@ -96,8 +96,13 @@ func (p ietf) create(ctx context.Context, c *Client, d *upload.Upload) (upload.O
 	}
 	said := &resumption{limit: noLimit()}
 	r, f := c.sender.Deliver(ctx, d, Message{
-		Method: d.Method, URL: d.URL, Header: header, ContentType: d.ContentType, Body: d.Body(ctx, 0, 0), Keyless: true,
-		Informed: said.informed,
+		Method:      d.Method,
+		URL:         d.URL,
+		Header:      header,
+		ContentType: d.ContentType,
+		Body:        d.Body(ctx, 0, 0),
+		Keyless:     true,
+		Informed:    said.informed,
 	})
 	said.mu.Lock()
 	defer said.mu.Unlock()
@@ -151,7 +156,9 @@ func (s *resumption) opened(d *upload.Upload, r *Reply, f *upload.Failure, offse
 	base, e := network.ParseURL(from)
 	if e == nil {
 		session := outgoing.Session{
-			MinAppend: max(s.limit.minAppend, 0), MaxAppend: max(s.limit.maxAppend, 0), Expires: s.limit.expires(time.Now()),
+			MinAppend: max(s.limit.minAppend, 0),
+			MaxAppend: max(s.limit.maxAppend, 0),
+			Expires:   s.limit.expires(time.Now()),
 		}
 		if session.URL, e = resourceURL(d, base, locations, offset); e == nil {
 			return upload.Opened{Session: session}, nil
@@ -248,8 +255,14 @@ func (ietf) patch(ctx context.Context, c *Client, d *upload.Upload, at, n int64,
 		report.end() // what has a digest counts whole or not at all
 	}
 	r, f := c.sender.Deliver(ctx, d, Message{
-		Method: http.MethodPatch, URL: d.Session.URL, Header: header, Body: d.Body(ctx, at, n), Size: n,
-		Expect: d.Outgoing.Expect, Keyless: true, Informed: report.informed,
+		Method:   http.MethodPatch,
+		URL:      d.Session.URL,
+		Header:   header,
+		Body:     d.Body(ctx, at, n),
+		Size:     n,
+		Expect:   d.Outgoing.Expect,
+		Keyless:  true,
+		Informed: report.informed,
 	})
 	report.end()
 	if f != nil {

@@ -50,8 +50,11 @@ func limitOf(h http.Header) (uploadLimit, bool) {
 	}
 	limit := noLimit()
 	for name, into := range map[string]*int64{
-		"max-size": &limit.maxSize, "min-size": &limit.minSize, "max-append-size": &limit.maxAppend,
-		"min-append-size": &limit.minAppend, "max-age": &limit.maxAge,
+		"max-size":        &limit.maxSize,
+		"min-size":        &limit.minSize,
+		"max-append-size": &limit.maxAppend,
+		"min-append-size": &limit.minAppend,
+		"max-age":         &limit.maxAge,
 	} {
 		member, ok := members.Get(name)
 		if !ok {

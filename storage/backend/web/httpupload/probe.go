@@ -31,7 +31,10 @@ func (c *Client) Probe(ctx context.Context, d *upload.Upload) (upload.Choice, *u
 		return upload.Choice{}, f
 	}
 	if tus := tusServerOf(server.header); slices.Contains(tus.versions, tusVersion) && tus.has("creation") {
-		return upload.Choice{Protocol: outgoing.ProtocolTus, Reason: "the server offers tus " + tusVersion + " with creation"}, nil
+		return upload.Choice{
+			Protocol: outgoing.ProtocolTus,
+			Reason:   "the server offers tus " + tusVersion + " with creation",
+		}, nil
 	}
 	return server.resumes(d), nil
 }
@@ -82,7 +85,10 @@ func oneRequest(method, why string) upload.Choice {
 	if outgoing.Idempotent(method) {
 		protocol = outgoing.ProtocolPut
 	}
-	return upload.Choice{Protocol: protocol, Reason: fmt.Sprintf("%s: the content is sent in one %s request", why, method)}
+	return upload.Choice{
+		Protocol: protocol,
+		Reason:   fmt.Sprintf("%s: the content is sent in one %s request", why, method),
+	}
 }
 
 // resumes chooses resumable uploads if the server offers them for the content.
@@ -96,5 +102,8 @@ func (o *options) resumes(d *upload.Upload) upload.Choice {
 	case d.Size < limit.minSize:
 		return oneRequest(d.Method, fmt.Sprintf("the server resumes uploads of at least %d bytes", limit.minSize))
 	}
-	return upload.Choice{Protocol: outgoing.ProtocolIETF, Reason: "the server offers resumable uploads with an Upload-Limit"}
+	return upload.Choice{
+		Protocol: outgoing.ProtocolIETF,
+		Reason:   "the server offers resumable uploads with an Upload-Limit",
+	}
 }

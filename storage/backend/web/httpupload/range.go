@@ -83,8 +83,10 @@ func (p ranged) send(ctx context.Context, c *Client, d *upload.Upload, from int6
 
 func (ranged) sendEmpty(ctx context.Context, c *Client, d *upload.Upload) (*upload.Answer, *upload.Failure) {
 	r, f := c.sender.Deliver(ctx, d, Message{
-		Method: http.MethodPut, URL: d.URL, ContentType: d.ContentType,
-		Body: d.Body(ctx, 0, 0),
+		Method:      http.MethodPut,
+		URL:         d.URL,
+		ContentType: d.ContentType,
+		Body:        d.Body(ctx, 0, 0),
 	})
 	switch {
 	case f != nil:
@@ -139,7 +141,9 @@ func (p ranged) check(ctx context.Context, c *Client, d *upload.Upload, last *Re
 // them. A server that has lost the partial file creates a new one that begins with zeros.
 func (ranged) checkBeginning(ctx context.Context, c *Client, d *upload.Upload, n int64) *upload.Failure {
 	r, f := c.sender.Deliver(ctx, d, Message{
-		Method: http.MethodGet, URL: d.URL, Header: http.Header{"Range": {fmt.Sprintf("bytes=0-%d", n-1)}},
+		Method: http.MethodGet,
+		URL:    d.URL,
+		Header: http.Header{"Range": {fmt.Sprintf("bytes=0-%d", n-1)}},
 	})
 	switch {
 	case f != nil && f.Err.Code.Class() == errcode.Transient:
@@ -161,9 +165,14 @@ func (c *Client) chunk(ctx context.Context, d *upload.Upload, url string, at, en
 		return nil, upload.Stopping()
 	}
 	return c.sender.Deliver(ctx, d, Message{
-		Method: http.MethodPut, URL: url, Size: end - at, ContentType: d.ContentType, Partial: true, Keyless: true,
-		Header: http.Header{"Content-Range": {fmt.Sprintf("bytes %d-%d/%d", at, end-1, d.Size)}},
-		Body:   d.Body(ctx, at, end-at),
+		Method:      http.MethodPut,
+		URL:         url,
+		Size:        end - at,
+		ContentType: d.ContentType,
+		Partial:     true,
+		Keyless:     true,
+		Header:      http.Header{"Content-Range": {fmt.Sprintf("bytes %d-%d/%d", at, end-1, d.Size)}},
+		Body:        d.Body(ctx, at, end-at),
 	})
 }
 

@@ -62,7 +62,10 @@ func (r *Reply) Located() *upload.Answer {
 	a := r.Answer()
 	if locations := r.Header["Location"]; len(locations) == 1 {
 		if u, e := network.ResolveLocation(r.URL, locations[0]); e == nil {
-			a.Shown.Headers = append(a.Shown.Headers, place.Header{Name: "Location", Value: place.RedactURL(u.String())})
+			a.Shown.Headers = append(a.Shown.Headers, place.Header{
+				Name:  "Location",
+				Value: place.RedactURL(u.String()),
+			})
 		}
 	}
 	return a

@@ -39,9 +39,13 @@ func (p presigned) complete(ctx context.Context, c *Client, d *upload.Upload, pa
 		return nil, &upload.Failure{Err: errcode.Errorf(errcode.Internal, "the list of parts cannot be written")}
 	}
 	r, f := c.sender.Deliver(ctx, d, Message{
-		Method: http.MethodPost, URL: d.Outgoing.Presigned.CompleteURL, Named: true, Keyless: true,
-		Size: int64(len(body)), ContentType: "application/xml",
-		Body: func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(body)), nil },
+		Method:      http.MethodPost,
+		URL:         d.Outgoing.Presigned.CompleteURL,
+		Named:       true,
+		Keyless:     true,
+		Size:        int64(len(body)),
+		ContentType: "application/xml",
+		Body:        func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(body)), nil },
 	})
 	if f != nil {
 		return nil, f
@@ -87,9 +91,15 @@ func s3Result(body []byte) (root, code string) {
 
 // failedLate returns the failure for a 200 response whose body is an error.
 func failedLate(r *Reply, code string) *upload.Failure {
-	f := &upload.Failure{Sent: true, Answer: r.Answer(), Err: upload.SendError(&errcode.Error{
-		Code: errcode.Status, Status: r.Status, Message: "the server could not complete the upload: " + code,
-	}, r.URL)}
+	f := &upload.Failure{
+		Sent:   true,
+		Answer: r.Answer(),
+		Err: upload.SendError(&errcode.Error{
+			Code:    errcode.Status,
+			Status:  r.Status,
+			Message: "the server could not complete the upload: " + code,
+		}, r.URL),
+	}
 	switch code {
 	case "InternalError", "SlowDown", "ServiceUnavailable", "OperationAborted", "RequestTimeout", "":
 		f.Err.Code = errcode.StatusRetry
@@ -102,7 +112,11 @@ func failedLate(r *Reply, code string) *upload.Failure {
 // that an earlier attempt has completed the upload. sent reports whether this attempt has sent
 // parts.
 func (p presigned) forgotten(ctx context.Context, c *Client, d *upload.Upload, parts []outgoing.SessionPart, sent bool, r *Reply) (*upload.Answer, *upload.Failure) {
-	e := &errcode.Error{Code: errcode.Status, Status: http.StatusNotFound, Message: "the server does not know the multipart upload"}
+	e := &errcode.Error{
+		Code:    errcode.Status,
+		Status:  http.StatusNotFound,
+		Message: "the server does not know the multipart upload",
+	}
 	gone := &upload.Failure{Err: upload.SendError(e, r.URL), Sent: true, Answer: r.Answer()}
 	switch {
 	case d.Outgoing.Presigned.ObjectURL != "":
@@ -118,7 +132,11 @@ func (p presigned) forgotten(ctx context.Context, c *Client, d *upload.Upload, p
 // object checks whether the server has the object that the parts make up. If not, it returns the
 // failure that is passed as the argument otherwise.
 func (presigned) object(ctx context.Context, c *Client, d *upload.Upload, parts []outgoing.SessionPart, otherwise *upload.Failure) (*upload.Answer, *upload.Failure) {
-	object, f := c.sender.Deliver(ctx, d, Message{Method: http.MethodHead, URL: d.Outgoing.Presigned.ObjectURL, Named: true})
+	object, f := c.sender.Deliver(ctx, d, Message{
+		Method: http.MethodHead,
+		URL:    d.Outgoing.Presigned.ObjectURL,
+		Named:  true,
+	})
 	switch {
 	case f != nil:
 		return nil, f

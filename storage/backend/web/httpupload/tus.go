@@ -50,8 +50,10 @@ type tusServer struct {
 
 func tusServerOf(h http.Header) tusServer {
 	s := tusServer{
-		versions: commas(h.Values("Tus-Version")), extensions: commas(h.Values("Tus-Extension")),
-		algorithms: commas(h.Values("Tus-Checksum-Algorithm")), maxSize: content.UnknownSize,
+		versions:   commas(h.Values("Tus-Version")),
+		extensions: commas(h.Values("Tus-Extension")),
+		algorithms: commas(h.Values("Tus-Checksum-Algorithm")),
+		maxSize:    content.UnknownSize,
 	}
 	if n, ok := network.ParseNumber(strings.TrimSpace(h.Get("Tus-Max-Size"))); ok {
 		s.maxSize = n
@@ -267,8 +269,13 @@ func (u *tusUpload) patch(ctx context.Context, c *Client, d *upload.Upload, at, 
 		return chunkResult{}, f
 	}
 	r, f := u.deliver(ctx, c, d, Message{
-		Method: http.MethodPatch, URL: u.url, Header: header, Body: d.Body(ctx, u.base+at, n), Size: n,
-		Expect: d.Outgoing.Expect, Keyless: true,
+		Method:  http.MethodPatch,
+		URL:     u.url,
+		Header:  header,
+		Body:    d.Body(ctx, u.base+at, n),
+		Size:    n,
+		Expect:  d.Outgoing.Expect,
+		Keyless: true,
 	})
 	switch {
 	case f != nil:
@@ -284,7 +291,12 @@ func (u *tusUpload) patch(ctx context.Context, c *Client, d *upload.Upload, at, 
 	if !ok {
 		return chunkResult{}, r.Failed(errcode.UploadProtocol, "the server does not report the upload offset")
 	}
-	return chunkResult{Offset: offset, Expires: tusExpires(r.Header), Answer: r.Answer(), Complete: offset == u.size}, nil
+	return chunkResult{
+		Offset:   offset,
+		Expires:  tusExpires(r.Header),
+		Answer:   r.Answer(),
+		Complete: offset == u.size,
+	}, nil
 }
 
 // deliver sends a request, and falls back to POST if PATCH is blocked.

@@ -107,7 +107,8 @@ func (j *joining) join(ctx context.Context) (*upload.Answer, *upload.Failure) {
 		paths[i] = u.RequestURI()
 	}
 	r, f := j.c.sender.Deliver(ctx, j.d, Message{
-		Method: http.MethodPost, URL: j.d.URL,
+		Method: http.MethodPost,
+		URL:    j.d.URL,
 		Header: tusMetadata(j.d, tusHeader("Upload-Concat", "final;"+strings.Join(paths, " "))),
 	})
 	if f != nil {

@@ -31,8 +31,15 @@ func (whole) send(ctx context.Context, c *Client, d *upload.Upload, _ int64, _ u
 	header := http.Header{}
 	setDigests(d, header)
 	reply, f := c.sender.Deliver(ctx, d, Message{
-		Method: d.Method, URL: d.URL, Header: header, Expect: d.Outgoing.Expect, ContentType: d.ContentType,
-		Body: d.Body(ctx, 0, d.Size), Size: d.Size, Fresh: true, Once: !repeatable(d),
+		Method:      d.Method,
+		URL:         d.URL,
+		Header:      header,
+		Expect:      d.Outgoing.Expect,
+		ContentType: d.ContentType,
+		Body:        d.Body(ctx, 0, d.Size),
+		Size:        d.Size,
+		Fresh:       true,
+		Once:        !repeatable(d),
 	})
 	switch {
 	case f != nil:

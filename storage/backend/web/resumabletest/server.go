@@ -231,7 +231,13 @@ func (s *Server) record(r *http.Request) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.requests = append(s.requests, webtest.Request{
-		Method: r.Method, Path: r.URL.Path, Host: r.Host, Query: r.URL.RawQuery, Header: r.Header.Clone(), Proto: r.Proto, At: time.Now(),
+		Method: r.Method,
+		Path:   r.URL.Path,
+		Host:   r.Host,
+		Query:  r.URL.RawQuery,
+		Header: r.Header.Clone(),
+		Proto:  r.Proto,
+		At:     time.Now(),
 	})
 }
 

@@ -146,8 +146,14 @@ func (u *upload) stored() Stored {
 	// Reading stored content cannot fail.
 	_, _ = io.Copy(h, u.content.reader(u.offset))
 	return Stored{
-		Path: u.path, Offset: u.offset, Length: u.length, Partial: u.partial, Complete: u.complete,
-		Metadata: u.metadata, ContentType: u.media, SHA256: hex.EncodeToString(h.Sum(nil)),
+		Path:        u.path,
+		Offset:      u.offset,
+		Length:      u.length,
+		Partial:     u.partial,
+		Complete:    u.complete,
+		Metadata:    u.metadata,
+		ContentType: u.media,
+		SHA256:      hex.EncodeToString(h.Sum(nil)),
 	}
 }
 
