@@ -91,6 +91,10 @@ func (p *Prefixed) openStored(ctx context.Context, offset int64) (io.ReadCloser,
 	req.Offset = offset
 	req.Growing = true
 	resp, err := p.Store.Open(ctx, req)
+	if errcode.Has(err, errcode.SourceMissing) || errcode.Has(err, errcode.SourceChanged) {
+		// These codes would blame the source. The next attempt looks at the stored bytes again.
+		return nil, errcode.Errorf(errcode.Reset, "the partial file was removed or shortened while it was read")
+	}
 	if err != nil {
 		return nil, err
 	}
