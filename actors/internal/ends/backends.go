@@ -26,13 +26,16 @@ func (s Stores) SourceStore(spec *request.Spec) backend.PartWriter {
 }
 
 // Of returns the store for a further URL of a transfer, such as that of its body or its spool, nil if there
-// is none. Such a URL has no account unless it is also the destination or the source.
+// is none. Such a URL has no account unless it is also the destination or the source, or is the previous
+// version in the store of the destination.
 func (s Stores) Of(spec *request.Spec, url string) backend.PartWriter {
 	switch url {
 	case spec.Destination.URL():
 		return s.DestinationStore(spec)
 	case spec.Source.URL():
 		return s.SourceStore(spec)
+	case spec.Previous.URL():
+		return s.storeOf(spec, spec.Destination.MovedTo(spec.Previous))
 	}
 	return s.storeOf(spec, place.EndAt(url))
 }

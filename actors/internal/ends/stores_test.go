@@ -41,3 +41,23 @@ func TestEveryStoreIsFenced(t *testing.T) {
 		}
 	}
 }
+
+func TestPreviousVersionHasTheAccountOfTheDestination(t *testing.T) {
+	account := place.Account{S3: place.S3{Endpoint: "https://lake.example"}}
+	var got place.Account
+	driver := func(at backend.Location, _ backend.Guard) (backend.Backend, error) {
+		got = at.Account
+		return actorstest.NewObjects(backend.Limits{}), nil
+	}
+	stores := ends.Stores{Backends: &backend.Resolver{}}
+	stores.Backends.Register(driver, "s3", "file")
+	for previous, want := range map[string]place.Account{"s3://lake/1-f": account, "file:///1-f": {}} {
+		spec := &request.Spec{
+			Destination: place.End{Place: place.Of("s3://lake/2-f"), Account: account},
+			Previous:    place.Of(previous),
+		}
+		if stores.Of(spec, previous) == nil || got != want {
+			t.Errorf("%s is opened with %+v, want %+v", previous, got, want)
+		}
+	}
+}
