@@ -399,3 +399,32 @@ func (p *testObjects) touch(t *testing.T, up backend.Upload) {
 		t.Fatal(err)
 	}
 }
+
+func TestRepairKeepsSpooledContentInUse(t *testing.T) {
+	p := fileObjects(t)
+	w := newTestStore(t)
+	for _, name := range []string{"to-s3", "copy-%41", "unused-%41"} {
+		p.publish(t, p.spool+"/"+name)
+	}
+	// An upload to S3 is recorded as a download from the spool.
+	w.put(kindTransfer, "to-s3", &recordpb.Transfer{
+		Id:    "to-s3",
+		Phase: "PAUSED",
+		Spec:  &recordpb.Spec{Direction: "DOWNLOAD", ShownSource: "file://" + p.spool + "/to-s3", Destination: "s3://results/a"},
+	})
+	w.put(kindTransfer, "copy", &recordpb.Transfer{
+		Id:    "copy",
+		Phase: "PAUSED",
+		Spec:  &recordpb.Spec{Direction: "UPLOAD"},
+		Spool: "file://" + p.spool + "/copy-%2541",
+	})
+	p.age()
+	cfg := p.config(w)
+	cfg.Repair = true
+	check(t, cfg)
+	for name, kept := range map[string]bool{"to-s3": true, "copy-%41": true, "unused-%41": false} {
+		if _, err := os.Stat(filepath.Join(p.spool, name)); (err == nil) != kept {
+			t.Errorf("%s: kept should be %t: %v", name, kept, err)
+		}
+	}
+}

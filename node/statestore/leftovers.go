@@ -25,7 +25,7 @@ import (
 
 // claims are the uploads, sources and destinations that records name.
 type claims struct {
-	// uploads is keyed by claimKey, and sources by URL.
+	// uploads is keyed by claimKey, and sources by the shown URL without escapes; see [place.Literal].
 	uploads, sources map[string]bool
 	// open holds the destinations of transfers that may have an unrecorded upload. ended holds the
 	// destinations of all other transfers.
@@ -69,9 +69,10 @@ func readClaims(ctx context.Context, records storage.RecordStore) (*claims, erro
 }
 
 func (c *claims) add(t *recordpb.Transfer) {
+	// A download may have a spooled source too: content that is sent to S3.
+	c.sources[t.GetSpec().GetShownSource()] = true
 	if t.GetSpec().GetDirection() == string(request.Upload) {
-		c.sources[t.GetSpec().GetShownSource()] = true
-		c.sources[t.GetSpool()] = true
+		c.sources[place.Literal(place.ShownLocation(t.GetSpool()))] = true
 		return
 	}
 	destination := t.GetSpec().GetDestination()
@@ -181,7 +182,7 @@ func (c *checker) checkLeftovers(ctx context.Context) error {
 // the candidate is in use.
 func (c *checker) explain(s candidate, claims *claims) (why string, deletable bool) {
 	switch {
-	case s.published != nil && claims.sources[place.RedactURL(s.url())]:
+	case s.published != nil && claims.sources[place.ShownLocation(s.url())]:
 		return "", false
 	case s.published != nil:
 		return "temporary upload data that no transfer refers to", true
