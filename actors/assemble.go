@@ -29,10 +29,10 @@ import (
 	"godwit/actors/internal/syncactor"
 	"godwit/actors/internal/warmactor"
 	"godwit/actors/internal/watch"
-	"godwit/actors/record"
 	"godwit/internal/panics"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/storage/backend"
 	"godwit/transfer/task"
 )
 
@@ -209,7 +209,7 @@ func (s *System) leaseConfig(cfg *Config, guard *ownership.Guard) ownership.Leas
 		// The owner table is refreshed at each renewal, so that an idle node wakes up only once for
 		// both.
 		OnRenewed: s.owners.Refresh,
-		OnFailed:  func(err error) { s.fail(record.AsError(err)) },
+		OnFailed:  func(err error) { s.fail(backend.AsError(err)) },
 	}
 }
 

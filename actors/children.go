@@ -41,7 +41,7 @@ func (w warmEngine) IsCurrent(ctx context.Context, spec request.Spec, remembered
 
 func (w warmEngine) RemoveResult(ctx context.Context, d *request.Spec) error {
 	if err := w.cfg.stores().For(ctx).DestinationStore(d).Remove(ctx, backend.At(d.Destination.URL())); err != nil {
-		return record.StoreError(err)
+		return backend.StoreError(err)
 	}
 	return nil
 }

@@ -191,7 +191,7 @@ func (c *sharedCluster) accepted(sys *actors.System, ns string, n int) int {
 			switch _, _, err := sys.Create(c.Context(), spec, false); {
 			case err == nil:
 				created.Add(1)
-			case record.AsError(err).Code != errcode.Quota:
+			case backend.AsError(err).Code != errcode.Quota:
 				c.Error(err)
 			}
 		})

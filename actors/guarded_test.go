@@ -5,7 +5,6 @@ import (
 	"io"
 	"testing"
 
-	"godwit/actors/record"
 	"godwit/internal/webhook"
 	"godwit/storage"
 	"godwit/storage/backend"
@@ -46,7 +45,7 @@ func TestGuardedOutlets(t *testing.T) {
 	}
 	away = true
 	e, err := try()
-	if err == nil || record.AsError(err).Code.Class() != errcode.Transient || e == nil || e.Code.Class() != errcode.Transient || done != 2 {
+	if err == nil || backend.AsError(err).Code.Class() != errcode.Transient || e == nil || e.Code.Class() != errcode.Transient || done != 2 {
 		t.Errorf("a node that was away: %d done, %v %v", done, err, e)
 	}
 	if none := (TaskActions{}).Guarded(unless(&away), func() func() { return func() {} }); none.Deliver != nil || none.Run != nil {

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"godwit/actors"
-	"godwit/actors/record"
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/storagetest"
@@ -182,7 +181,7 @@ func TestSyncContinuesOnAnotherNode(t *testing.T) {
 		}
 		f.wantEqualFolders()
 		f.wantNoTrace(c.any(1))
-		if _, err := c.any(0).Syncs().Get(c.Context(), "s"); err == nil || record.AsError(err).Code != errcode.SyncNotFound {
+		if _, err := c.any(0).Syncs().Get(c.Context(), "s"); err == nil || backend.AsError(err).Code != errcode.SyncNotFound {
 			c.Errorf("after the deletion: %v", err)
 		}
 	})

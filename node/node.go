@@ -461,7 +461,7 @@ func (n *Node) startMember(ctx context.Context, cfg actors.Config, clusterID str
 	var epoch uint64
 	err := n.awaitStore(ctx, func() (err error) {
 		if epoch, err = actors.NextEpoch(ctx, cfg.Records, cfg.Node); err != nil {
-			return record.StoreError(err)
+			return backend.StoreError(err)
 		}
 		return nil
 	})

@@ -85,7 +85,7 @@ func (g *remoteRegistry) find(ctx context.Context, name string, after time.Time)
 	}
 	e := cached.(*cachedRemote)
 	if err := e.Acquire(ctx, 1); err != nil {
-		return nil, record.StoreError(err)
+		return nil, backend.StoreError(err)
 	}
 	defer e.Release(1)
 	if e.remote != nil && e.read.After(after) {

@@ -11,6 +11,7 @@ import (
 
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
+	"godwit/storage/backend"
 	"godwit/transfer/errcode"
 )
 
@@ -22,7 +23,7 @@ func CheckCluster(ctx context.Context, store storage.RecordStore) (string, error
 		rec.Body, err = createCluster(ctx, store)
 	}
 	if err != nil {
-		return "", StoreError(err)
+		return "", backend.StoreError(err)
 	}
 	var c recordpb.Cluster
 	if err := proto.Unmarshal(rec.Body, &c); err != nil {

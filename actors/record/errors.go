@@ -3,7 +3,6 @@ package record
 import (
 	"errors"
 
-	"godwit/storage/backend"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
 )
@@ -98,9 +97,3 @@ func Quarantined(id string, cause error) *errcode.Error {
 		Message: "this transfer was set aside because of an internal fault: " + cause.Error(),
 	}
 }
-
-// StoreError is [backend.StoreError].
-func StoreError(err error) *errcode.Error { return backend.StoreError(err) }
-
-// AsError is [backend.AsError].
-func AsError(err error) *errcode.Error { return backend.AsError(err) }

@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"godwit/actors/record"
+	"godwit/storage/backend"
 	"godwit/storage/backend/file"
 	"godwit/storage/storagetest"
 	"godwit/transfer/errcode"
@@ -35,7 +35,7 @@ func TestRefusedDestinationsHaveCodesOfTheirOwn(t *testing.T) {
 		"link/x": errcode.PathDenied, "direct": errcode.PathDenied, "pipe": errcode.PathInvalid, "pipe/x": errcode.PathInvalid,
 	} {
 		_, err := files.Stat(context.Background(), storagetest.At(filepath.Join(root, name)))
-		if got := record.StoreError(err); got.Code != want {
+		if got := backend.StoreError(err); got.Code != want {
 			t.Errorf("%s: %s, want %s", name, got, want)
 		}
 	}

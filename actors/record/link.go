@@ -8,6 +8,7 @@ import (
 
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
+	"godwit/storage/backend"
 	"godwit/transfer/link"
 )
 
@@ -25,7 +26,7 @@ func (w *Store) ChangeLink(ctx context.Context, name string, change func(link.Sh
 	for range linkConflicts {
 		var rec storage.Record
 		if rec, err = w.Records.Get(ctx, key); err != nil && storage.KindOf(err) != storage.ErrNotFound {
-			return link.Shared{}, StoreError(err)
+			return link.Shared{}, backend.StoreError(err)
 		}
 		m := &recordpb.Link{}
 		if err := proto.Unmarshal(rec.Body, m); err != nil {
@@ -47,7 +48,7 @@ func (w *Store) ChangeLink(ctx context.Context, name string, change func(link.Sh
 			break
 		}
 	}
-	return link.Shared{}, StoreError(err)
+	return link.Shared{}, backend.StoreError(err)
 }
 
 func decodeLink(m *recordpb.Link) link.Shared {

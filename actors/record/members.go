@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"godwit/storage"
+	"godwit/storage/backend"
 	"godwit/transfer/errcode"
 )
 
@@ -33,7 +34,7 @@ func (w *Store) ReadPages(ctx context.Context, completion string, names []string
 			rec, err := w.Records.Get(ctx, memberFolder(completion)+name)
 			switch storage.KindOf(err) {
 			case storage.ErrNotFound, storage.ErrCorrupt:
-				return rec, StoreError(err)
+				return rec, backend.StoreError(err)
 			}
 			if err != nil {
 				return rec, readError(memberFolder(completion)+name, err)

@@ -3,6 +3,7 @@ package record
 import (
 	"context"
 
+	"godwit/storage/backend"
 	"godwit/transfer/namespace"
 )
 
@@ -15,7 +16,7 @@ func (w *Store) namesIn(ctx context.Context, folder, ns, after string, limit int
 	for len(names) < limit {
 		keys, err := w.Records.List(ctx, folder+namespace.Prefix(ns), after, limit)
 		if err != nil {
-			return nil, StoreError(err)
+			return nil, backend.StoreError(err)
 		}
 		for _, after = range keys {
 			// The default namespace has no prefix, so its names are interleaved with the names of

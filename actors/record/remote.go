@@ -10,6 +10,7 @@ import (
 
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
+	"godwit/storage/backend"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
 	"godwit/transfer/place"
@@ -63,7 +64,7 @@ func (w *Store) ChangeRemote(ctx context.Context, name string, change func(*remo
 			break
 		}
 	}
-	return remote.Remote{}, StoreError(err)
+	return remote.Remote{}, backend.StoreError(err)
 }
 
 // DeleteRemote deletes a remote, even if its record is damaged.
@@ -84,7 +85,7 @@ func (w *Store) DeleteRemote(ctx context.Context, name string) error {
 			break
 		}
 	}
-	return StoreError(err)
+	return backend.StoreError(err)
 }
 
 // readRemote returns an empty message and version if there is no such remote.
@@ -95,7 +96,7 @@ func (w *Store) readRemote(ctx context.Context, name string) (*recordpb.Remote, 
 	case storage.KindOf(err) == storage.ErrNotFound:
 		return m, "", nil
 	case err != nil:
-		return nil, "", StoreError(err)
+		return nil, "", backend.StoreError(err)
 	case proto.Unmarshal(rec.Body, m) != nil || m.GetAccount().GetRemote() != name:
 		return nil, "", errcode.Errorf(errcode.StoreCorrupt, "the record of remote %s is damaged; remove the remote and create it again", name)
 	}

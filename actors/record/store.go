@@ -8,6 +8,7 @@ import (
 
 	"godwit/internal/retry"
 	"godwit/storage"
+	"godwit/storage/backend"
 	"godwit/transfer/errcode"
 )
 
@@ -158,7 +159,7 @@ func (w *Store) Read(ctx context.Context, id string) (*Transfer, *errcode.Error)
 // temporary for the record, even if the store denies access or rejects the request: an operator can
 // repair the store, and the transfer has not failed.
 func readError(key string, err error) *errcode.Error {
-	e := StoreError(err)
+	e := backend.StoreError(err)
 	if storage.KindOf(err) != "" && storage.ValidKey(key) {
 		e.Code = errcode.StoreUnavailable
 	}

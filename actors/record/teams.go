@@ -11,6 +11,7 @@ import (
 
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
+	"godwit/storage/backend"
 	"godwit/transfer/errcode"
 )
 
@@ -36,7 +37,7 @@ func (w *Store) Teams(ctx context.Context) (*recordpb.Teams, storage.Version, er
 	case storage.KindOf(err) == storage.ErrNotFound:
 		return &recordpb.Teams{}, "", nil
 	case err != nil:
-		return nil, "", StoreError(err)
+		return nil, "", backend.StoreError(err)
 	}
 	m, err := DecodeTeams(rec.Body)
 	return m, rec.Version, err
@@ -66,7 +67,7 @@ func (w *Store) ChangeTeams(ctx context.Context, change func(*recordpb.Teams) er
 			break
 		}
 	}
-	return nil, StoreError(err)
+	return nil, backend.StoreError(err)
 }
 
 func encodeTeams(m *recordpb.Teams) ([]byte, error) {

@@ -12,6 +12,7 @@ import (
 	"godwit/internal/panics"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
+	"godwit/storage/backend"
 	"godwit/transfer/completion"
 	"godwit/transfer/content"
 	"godwit/transfer/namespace"
@@ -29,7 +30,7 @@ func (w *Store) WarmSet(ctx context.Context, name string) (warm.State, error) {
 	case storage.KindOf(err) == storage.ErrNotFound:
 		return warm.State{}, warm.NotFound(name)
 	case err != nil:
-		return warm.State{}, StoreError(err)
+		return warm.State{}, backend.StoreError(err)
 	}
 	var body recordpb.WarmSet
 	if err := proto.Unmarshal(rec.Body, &body); err != nil {

@@ -14,6 +14,7 @@ import (
 	"godwit/internal/panics"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
+	"godwit/storage/backend"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
 )
@@ -128,7 +129,7 @@ func (r *Registry) replace(ctx context.Context, fetch func(context.Context) (*re
 	ctx, cancel := context.WithTimeout(ctx, storeTimeout)
 	defer cancel()
 	if err := r.store.Acquire(ctx, 1); err != nil {
-		return record.StoreError(err)
+		return backend.StoreError(err)
 	}
 	defer r.store.Release(1)
 	began := time.Now()

@@ -10,7 +10,6 @@ import (
 	"strings"
 	"time"
 
-	"godwit/actors/record"
 	"godwit/node/config"
 	"godwit/node/secret"
 	"godwit/storage"
@@ -43,7 +42,7 @@ func withRecords(cfg config.Config, make bool, use func(config.Config, config.St
 		return OpenError(err)
 	}
 	if err = use(cfg, at, records); storage.KindOf(err) != "" {
-		err = record.StoreError(err)
+		err = backend.StoreError(err)
 	}
 	if closer, ok := records.(io.Closer); ok {
 		err = errors.Join(err, closer.Close())
@@ -55,7 +54,7 @@ func withRecords(cfg config.Config, make bool, use func(config.Config, config.St
 // misconfigured store.
 func OpenError(err error) error {
 	if storage.KindOf(err) != "" {
-		return record.StoreError(err)
+		return backend.StoreError(err)
 	}
 	return &config.Error{Key: "state-store", Message: "cannot be opened", Err: err}
 }

@@ -9,9 +9,9 @@ import (
 	"strings"
 	"time"
 
-	"godwit/actors/record"
 	"godwit/internal/retry"
 	"godwit/storage"
+	"godwit/storage/backend"
 	"godwit/storage/backend/s3"
 	"godwit/storage/probe"
 	"godwit/transfer/errcode"
@@ -56,7 +56,7 @@ func CheckReliable(ctx context.Context, records storage.RecordStore) error {
 		case check.Outcome == probe.Fail:
 			broken = append(broken, check.Name+": "+check.Detail)
 		case check.Outcome == probe.Unknown && (failure == nil || isTemporary(failure)):
-			failure = record.StoreError(check.Err)
+			failure = backend.StoreError(check.Err)
 		}
 	}
 	if len(broken) > 0 {

@@ -6,7 +6,6 @@ import (
 	"net/http/httptest"
 	"testing"
 
-	"godwit/actors/record"
 	"godwit/node/config"
 	"godwit/storage/backend"
 	"godwit/storage/backend/s3"
@@ -38,14 +37,14 @@ func TestTemporaryErrorsOfS3(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if _, err = records.Create(t.Context(), "k", []byte("1")); isTemporary(record.StoreError(err)) != tc.temporary {
+			if _, err = records.Create(t.Context(), "k", []byte("1")); isTemporary(backend.StoreError(err)) != tc.temporary {
 				t.Errorf("record: %v", err)
 			}
 			objects, err := state.OpenObjects(backend.NewBufferPool(int64(config.MinMemoryBudget)))
 			if err != nil {
 				t.Fatal(err)
 			}
-			if _, err = objects.Stat(t.Context(), storagetest.At("bucket/result")); isTemporary(record.StoreError(err)) != tc.temporary {
+			if _, err = objects.Stat(t.Context(), storagetest.At("bucket/result")); isTemporary(backend.StoreError(err)) != tc.temporary {
 				t.Errorf("object: %v", err)
 			}
 		})

@@ -14,8 +14,8 @@ import (
 	"godwit/actors/internal/children"
 	"godwit/actors/internal/ends"
 	"godwit/actors/internal/entity"
-	"godwit/actors/record"
 	"godwit/internal/retry"
+	"godwit/storage/backend"
 	"godwit/storage/pages"
 	"godwit/storage/syncio"
 	"godwit/transfer/batch"
@@ -84,7 +84,7 @@ func (c *Config) UsePages(ctx context.Context, use func() error) *errcode.Error 
 				Err:     err,
 			}
 		}
-		e := record.StoreError(err)
+		e := backend.StoreError(err)
 		if e.Code.Class() != errcode.Transient || retry.Wait(ctx, failures, c.Random) != nil {
 			return e
 		}

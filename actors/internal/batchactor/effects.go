@@ -11,6 +11,7 @@ import (
 	"godwit/actors/record"
 	"godwit/internal/panics"
 	clusterpb "godwit/protos/godwit/cluster/v1"
+	"godwit/storage/backend"
 	"godwit/storage/pages"
 	"godwit/storage/syncio"
 	"godwit/transfer/batch"
@@ -93,7 +94,7 @@ func (l *logic) askSync(ctx actor.Context) {
 	send := l.syncRequest(message.OpExists)
 	l.Go(ctx, func(c context.Context) any {
 		if err := send(c); err != nil {
-			return batch.SyncAnswered{Err: record.AsError(err)}
+			return batch.SyncAnswered{Err: backend.AsError(err)}
 		}
 		return batch.SyncAnswered{}
 	})

@@ -8,6 +8,7 @@ import (
 	"godwit/actors/internal/ends"
 	"godwit/actors/record"
 	"godwit/internal/panics"
+	"godwit/storage/backend"
 	"godwit/storage/syncio"
 	"godwit/transfer"
 	"godwit/transfer/batch"
@@ -26,7 +27,7 @@ func (l *logic) copyLarge(ctx actor.Context, e batch.CopyLarge) {
 		panics.Raise(err)
 		ended := batch.LargeEnded{Index: e.Index, Entry: job.Entry, Exhausted: job.exhausted}
 		if err != nil && c.Err() == nil {
-			ended.Err = record.AsError(err)
+			ended.Err = backend.AsError(err)
 		}
 		return ended
 	})
@@ -58,10 +59,10 @@ func (c *largeCopy) run(ctx context.Context, syncer *syncio.Syncer) error {
 		c.report(batch.LargeProgress{Index: c.Index, Done: done, Reason: batch.WaitReason(&snap.State)})
 	})
 	switch {
-	case err != nil && (ctx.Err() != nil || syncio.StopsRun(record.AsError(err))):
+	case err != nil && (ctx.Err() != nil || syncio.StopsRun(backend.AsError(err))):
 		return err
 	case err != nil:
-		return syncer.FinishFailed(ctx, &c.Entry, record.AsError(err))
+		return syncer.FinishFailed(ctx, &c.Entry, backend.AsError(err))
 	case end.Phase == transfer.PhaseFailed && syncer.ConcernsRun(ctx, end.Err):
 		c.exhausted = true
 		return end.Err

@@ -6,8 +6,8 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"godwit/actors/record"
 	"godwit/internal/panics"
+	"godwit/storage/backend"
 	"godwit/storage/syncio"
 	"godwit/transfer/batch"
 	"godwit/transfer/errcode"
@@ -50,7 +50,7 @@ func (l *logic) copySmall(ctx actor.Context, e batch.CopySmall) {
 		if err == nil || c.Err() != nil {
 			return batch.SmallEnded{Stopped: c.Err() != nil}
 		}
-		return batch.SmallEnded{Err: record.AsError(err)}
+		return batch.SmallEnded{Err: backend.AsError(err)}
 	})
 }
 

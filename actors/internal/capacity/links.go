@@ -11,6 +11,7 @@ import (
 	"godwit/actors/record"
 	"godwit/internal/panics"
 	clusterpb "godwit/protos/godwit/cluster/v1"
+	"godwit/storage/backend"
 	"godwit/transfer/errcode"
 	"godwit/transfer/link"
 	"godwit/transfer/request"
@@ -48,7 +49,7 @@ func (l *Links) Start(changed func(), fail func(error)) {
 	// Budgets are not recorded without this goroutine, so its panic stops the node.
 	ctx = panics.WithSupervisor(ctx, func(e *panics.Error) {
 		e.Log(l.Logger, "goroutine panicked")
-		fail(record.AsError(e))
+		fail(backend.AsError(e))
 	})
 	panics.Go(ctx, func() {
 		defer close(ended)
@@ -98,7 +99,7 @@ func (l *Links) Open(ctx context.Context, name string, d time.Duration, by strin
 	}
 	now := l.Limits.Now().UTC()
 	if err := l.Limits.Open(ctx, l.Records, name, link.Opening{At: now, Until: now.Add(d), By: by}); err != nil {
-		return admission.LinkStatus{}, record.AsError(err)
+		return admission.LinkStatus{}, backend.AsError(err)
 	}
 	l.Logger.InfoContext(ctx, "link opened", slog.String("link", name), slog.Duration("for", d), slog.String("by", by))
 	links := l.Limits.List()

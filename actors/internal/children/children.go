@@ -12,6 +12,7 @@ import (
 	"godwit/actors/internal/watch"
 	"godwit/actors/record"
 	"godwit/internal/retry"
+	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
@@ -50,5 +51,5 @@ func (t *Transfers) Repeat(ctx context.Context, do func() error) error {
 }
 
 func isTransient(err error) bool {
-	return err != nil && record.AsError(err).Code.Class() == errcode.Transient
+	return err != nil && backend.AsError(err).Code.Class() == errcode.Transient
 }

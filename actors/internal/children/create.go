@@ -5,6 +5,7 @@ import (
 
 	"godwit/actors/record"
 	"godwit/internal/panics"
+	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
@@ -29,7 +30,7 @@ func (t *Transfers) Create(ctx, wanted context.Context, specs []request.Spec) (r
 	refused = map[string]*errcode.Error{}
 	for i, err := range errs {
 		if err != nil && !isTransient(err) && !errcode.Has(err, errcode.IDConflict) {
-			refused[specs[i].ID] = record.AsError(err)
+			refused[specs[i].ID] = backend.AsError(err)
 		}
 	}
 	return refused

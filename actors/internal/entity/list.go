@@ -7,6 +7,7 @@ import (
 
 	"godwit/actors/record"
 	"godwit/internal/panics"
+	"godwit/storage/backend"
 	"godwit/transfer/errcode"
 )
 
@@ -35,7 +36,7 @@ func Page[T any](ctx context.Context, lister Lister, kind record.Kind, after str
 			switch {
 			case err == nil:
 				found[i] = &one
-			case record.AsError(err).Code != missing:
+			case backend.AsError(err).Code != missing:
 				return err
 			}
 			return nil

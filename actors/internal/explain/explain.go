@@ -12,6 +12,7 @@ import (
 	"godwit/actors/internal/router"
 	"godwit/actors/record"
 	clusterpb "godwit/protos/godwit/cluster/v1"
+	"godwit/storage/backend"
 	"godwit/transfer"
 )
 
@@ -54,7 +55,7 @@ func (e *Explainer) here(ctx context.Context, id string) *message.Result {
 	case state.Phase == transfer.PhaseQueued:
 		why, err := message.Ask[*admission.Explanation](ctx, e.Slots, &admission.Explain{ID: id})
 		if err != nil {
-			return &message.Result{Err: record.AsError(err)}
+			return &message.Result{Err: backend.AsError(err)}
 		}
 		if waiting = cmp.Or(why.Text, res.WhyQueued); waiting == "" {
 			waiting = e.whyNoTurn(ctx, state)

@@ -15,6 +15,7 @@ import (
 	"godwit/internal/retry"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/completion"
 	"godwit/transfer/errcode"
@@ -128,8 +129,8 @@ func (l *completionLogic) askTask(ctx actor.Context, id string) {
 		err := entity.Ask(c, l.cfg.Cluster, record.Address{Kind: record.KindTask, ID: id}, message.OpGet, &clusterpb.Empty{}, &res)
 		t := decodeTask(&res)
 		switch {
-		case err != nil && record.AsError(err).Code == errcode.TaskNotFound:
-			return &completionEvent{completion.TaskEnded{Err: record.AsError(err)}}
+		case err != nil && backend.AsError(err).Code == errcode.TaskNotFound:
+			return &completionEvent{completion.TaskEnded{Err: backend.AsError(err)}}
 		case err != nil || !t.State.Phase.Ended():
 			return nil
 		}
@@ -195,7 +196,7 @@ func (c *Config) command(ctx context.Context, id string, ev transfer.Event) *err
 		if err == nil {
 			return nil
 		}
-		if e := record.AsError(err); e.Code.Class() != errcode.Transient || retry.Sleep(ctx, entity.RetryInterval) != nil {
+		if e := backend.AsError(err); e.Code.Class() != errcode.Transient || retry.Sleep(ctx, entity.RetryInterval) != nil {
 			return e
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"godwit/actors/record"
 	"godwit/internal/caller"
 	"godwit/internal/webhook"
+	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
@@ -135,7 +136,7 @@ func (d *Deliverer) send(ctx context.Context, to request.Webhook, how task.Hook,
 	} else {
 		body, err := event.Marshal()
 		if err != nil {
-			out.Attempt.Err = record.AsError(err)
+			out.Attempt.Err = backend.AsError(err)
 			return
 		}
 		delivery.ContentType = webhook.EventContentType
@@ -149,7 +150,7 @@ func (d *Deliverer) send(ctx context.Context, to request.Webhook, how task.Hook,
 	out.Attempt.Output = string(answer.Body)
 	out.Attempt.Err = nil
 	if err != nil {
-		out.Attempt.Err = record.AsError(err)
+		out.Attempt.Err = backend.AsError(err)
 	}
 }
 
@@ -198,7 +199,7 @@ func (d *Deliverer) runCommand(ctx context.Context, t *task.State, out *delivery
 	}
 	body, e := event.Marshal()
 	if e != nil {
-		out.Attempt.Err = record.AsError(e)
+		out.Attempt.Err = backend.AsError(e)
 		return
 	}
 	head, tail, streamed := bytes.Cut(body, marker)
@@ -233,7 +234,7 @@ func (d *Deliverer) submitAll(ctx context.Context, t *task.State, out *deliveryO
 		spec = spec.In(namespace.Of(t.ID))
 		spec.Traceparent = m.Spec.Traceparent
 		if _, _, err := d.Intake.CreateAccepted(ctx, spec, true, false); err != nil {
-			return record.AsError(err)
+			return backend.AsError(err)
 		}
 		out.Submitted = append(out.Submitted, spec.ID)
 		return nil

@@ -7,6 +7,7 @@ import (
 
 	"godwit/actors/record"
 	"godwit/internal/webhook"
+	"godwit/storage/backend"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
 	"godwit/transfer/task"
@@ -51,7 +52,7 @@ func (o Actions) Guarded(check func(ctx context.Context, op, name string) error,
 		o.Deliver = func(ctx context.Context, d webhook.Delivery) (webhook.Answer, error) {
 			defer busy()()
 			if err := check(ctx, "deliver", d.ID); err != nil {
-				return webhook.Answer{}, record.StoreError(err)
+				return webhook.Answer{}, backend.StoreError(err)
 			}
 			return deliver(ctx, d)
 		}
@@ -60,7 +61,7 @@ func (o Actions) Guarded(check func(ctx context.Context, op, name string) error,
 		o.Run = func(ctx context.Context, name string, stdin io.Reader, taskID string, attempt int) CommandResult {
 			defer busy()()
 			if err := check(ctx, "run", taskID); err != nil {
-				return CommandResult{Err: record.StoreError(err)}
+				return CommandResult{Err: backend.StoreError(err)}
 			}
 			return run(ctx, name, stdin, taskID, attempt)
 		}

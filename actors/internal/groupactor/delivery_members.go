@@ -15,6 +15,7 @@ import (
 	"godwit/actors/record"
 	"godwit/internal/panics"
 	clusterpb "godwit/protos/godwit/cluster/v1"
+	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/completion"
 	"godwit/transfer/errcode"
@@ -141,7 +142,7 @@ func (d *Deliverer) groupOf(ctx context.Context, t *task.State) (*Completion, []
 	defer cancel()
 	var res clusterpb.CompletionState
 	if err := entity.Ask(ctx, d.Cluster, record.Address{Kind: record.KindCompletion, ID: t.CompletionGroup}, message.OpMembers, &clusterpb.Empty{}, &res); err != nil {
-		return nil, nil, record.AsError(err)
+		return nil, nil, backend.AsError(err)
 	}
 	c := decodeCompletion(&res)
 	if completion.TaskID(c.State.Spec.ID, c.State.Run) != t.ID {
@@ -165,7 +166,7 @@ func (d *Deliverer) eachMember(ctx context.Context, ids []string, visit func(*re
 	for page := range slices.Chunk(ids, pageSize) {
 		members, err := d.readMembers(ctx, page)
 		if err != nil {
-			return record.AsError(err)
+			return backend.AsError(err)
 		}
 		for _, member := range members {
 			if err := visit(member); err != nil {

@@ -10,6 +10,7 @@ import (
 	"godwit/internal/retry"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/completion"
 	"godwit/transfer/errcode"
@@ -86,7 +87,7 @@ func (s *Requests) RetryCompletion(ctx context.Context, id string) (Completion, 
 	for _, member := range parent.Unsuccessful {
 		snap, err := s.cluster.Get(ctx, member)
 		switch {
-		case err != nil && record.AsError(err).Code == errcode.NotFound:
+		case err != nil && backend.AsError(err).Code == errcode.NotFound:
 		case err != nil:
 			return Completion{}, err
 		case snap.State.Phase == transfer.PhaseFailed:
@@ -140,7 +141,7 @@ func (s *Requests) withTask(ctx context.Context, c Completion) (Completion, erro
 	switch {
 	case err == nil:
 		c.Task = &t
-	case record.AsError(err).Code != errcode.TaskNotFound:
+	case backend.AsError(err).Code != errcode.TaskNotFound:
 		return c, err
 	}
 	return c, nil

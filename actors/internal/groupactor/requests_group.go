@@ -8,6 +8,7 @@ import (
 	"godwit/actors/record"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/storage/backend"
 	"godwit/transfer/errcode"
 	"godwit/transfer/group"
 )
@@ -37,7 +38,7 @@ func (s *Requests) ensureGroup(ctx context.Context, name string) error {
 		return err
 	}
 	_, _, err = s.CreateGroup(ctx, group.Spec{Name: name, Behavior: group.Parallel})
-	if err != nil && record.AsError(err).Code == errcode.IDConflict {
+	if err != nil && backend.AsError(err).Code == errcode.IDConflict {
 		return nil // it was created meanwhile with other settings
 	}
 	return err
@@ -45,7 +46,7 @@ func (s *Requests) ensureGroup(ctx context.Context, name string) error {
 
 func (s *Requests) groupExists(ctx context.Context, name string) (bool, error) {
 	err := entity.Ask(ctx, s.cluster, record.Address{Kind: record.KindGroup, ID: name}, message.OpExists, &clusterpb.Empty{}, nil)
-	if err != nil && record.AsError(err).Code == errcode.GroupNotFound {
+	if err != nil && backend.AsError(err).Code == errcode.GroupNotFound {
 		return false, nil
 	}
 	return err == nil, err

@@ -10,6 +10,7 @@ import (
 	"godwit/internal/retry"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/storage/backend"
 	"godwit/transfer/errcode"
 	"godwit/transfer/task"
 )
@@ -26,8 +27,8 @@ func Join(ctx context.Context, through entity.Requester, completion, id string) 
 		if err == nil {
 			return nil
 		}
-		if record.AsError(err).Code != errcode.Overloaded || retry.Sleep(ctx, overloadedDelay) != nil {
-			return record.AsError(err)
+		if backend.AsError(err).Code != errcode.Overloaded || retry.Sleep(ctx, overloadedDelay) != nil {
+			return backend.AsError(err)
 		}
 	}
 }
@@ -41,7 +42,7 @@ func CreateTask(ctx context.Context, through entity.Requester, sealer record.Sea
 	}
 	for {
 		err := entity.Ask(ctx, through, record.Address{Kind: record.KindTask, ID: state.ID}, message.OpCreate, body, nil)
-		if err == nil || record.AsError(err).Code.Class() != errcode.Transient {
+		if err == nil || backend.AsError(err).Code.Class() != errcode.Transient {
 			return err
 		}
 		if err := retry.Sleep(ctx, entity.RetryInterval); err != nil {

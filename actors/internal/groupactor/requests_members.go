@@ -7,6 +7,7 @@ import (
 	"godwit/actors/internal/message"
 	"godwit/actors/record"
 	clusterpb "godwit/protos/godwit/cluster/v1"
+	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/completion"
 	"godwit/transfer/errcode"
@@ -123,7 +124,7 @@ func (s *Requests) decided(ctx context.Context, t *transfer.State, op string) er
 	var res clusterpb.CompletionState
 	err := entity.Ask(ctx, s.cluster, record.Address{Kind: record.KindCompletion, ID: id}, message.OpExists, &clusterpb.MemberCall{Id: t.Spec.ID}, &res)
 	switch phase := completion.Phase(res.GetGroup().GetPhase()); {
-	case err != nil && record.AsError(err).Code == errcode.CompletionNotFound:
+	case err != nil && backend.AsError(err).Code == errcode.CompletionNotFound:
 		return nil
 	case err != nil:
 		return err
@@ -153,7 +154,7 @@ func closed(op, subject, id string, phase completion.Phase) *errcode.Error {
 }
 
 func withFieldName(err error, field string) error {
-	e := *record.AsError(err)
+	e := *backend.AsError(err)
 	e.Field = field
 	return &e
 }

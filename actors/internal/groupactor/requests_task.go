@@ -10,6 +10,7 @@ import (
 	"godwit/actors/record"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/storage/backend"
 	"godwit/transfer/completion"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
@@ -74,7 +75,7 @@ func (s *Requests) DeleteTask(ctx context.Context, id string) error {
 				Message: "the task's completion group is still using it",
 			}
 		}
-		if err != nil && record.AsError(err).Code != errcode.CompletionNotFound {
+		if err != nil && backend.AsError(err).Code != errcode.CompletionNotFound {
 			return err
 		}
 	}

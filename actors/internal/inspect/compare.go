@@ -13,7 +13,6 @@ import (
 	"godwit/actors/internal/access"
 	"godwit/actors/internal/ends"
 	"godwit/actors/internal/job"
-	"godwit/actors/record"
 	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/content"
@@ -67,7 +66,7 @@ func (in *Inspector) CompareWith(ctx context.Context, spec *request.Spec, there 
 	if judge(nil) == current.NeedsSource {
 		var err error
 		if c, err = in.askSources(ctx, spec, func(source *current.Source) bool { return judge(source) != current.Unproven }); err != nil {
-			return Comparison{}, record.AsError(err)
+			return Comparison{}, backend.AsError(err)
 		}
 	}
 	if judge(c.Source) == current.NeedsChecksums {

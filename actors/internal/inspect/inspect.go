@@ -6,7 +6,6 @@ import (
 	"net/http" //nolint:depguard // only for constants; no request is made here
 
 	"godwit/actors/internal/job"
-	"godwit/actors/record"
 	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/content"
@@ -50,7 +49,7 @@ func (in *Inspector) Inspect(ctx context.Context, spec request.Spec, known conte
 func (in *Inspector) inspect(ctx context.Context, spec request.Spec, known content.Validator, read int64) (Inspected, error) {
 	answer, err := in.Stores.For(ctx).Source(&spec).Open(ctx, job.RequestFor(&transfer.State{Spec: spec}, spec.Source.URL(), 0, content.UnknownSize))
 	if err != nil {
-		return Inspected{}, record.AsError(err)
+		return Inspected{}, backend.AsError(err)
 	}
 	defer func() { _ = answer.Body.Close() }()
 	found := Inspected{
@@ -62,7 +61,7 @@ func (in *Inspector) inspect(ctx context.Context, spec request.Spec, known conte
 	}
 	if read > 0 && !found.Unchanged {
 		if found.Content, err = io.ReadAll(io.LimitReader(answer.Body, read)); err != nil {
-			return Inspected{}, record.AsError(err)
+			return Inspected{}, backend.AsError(err)
 		}
 	}
 	return found, nil

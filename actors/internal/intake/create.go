@@ -129,7 +129,7 @@ func (in *Intake) checkFree(ctx context.Context, t *transfer.State) error {
 		return nil
 	}
 	if err != nil {
-		e := record.AsError(err)
+		e := backend.AsError(err)
 		e.Field = "destination.url"
 		return e
 	}

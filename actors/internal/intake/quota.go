@@ -12,6 +12,7 @@ import (
 	"godwit/actors/internal/lists"
 	"godwit/actors/record"
 	"godwit/internal/caller"
+	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
@@ -75,12 +76,12 @@ func (q *Quota) reserve(ctx context.Context, id string) (done func(), err error)
 	b := known.(*backlog)
 	switch reserved, err := b.reserve(ctx, settings.MaxQueued, func() (int, error) { return q.count(ctx, ns) }); {
 	case err != nil:
-		return nil, record.AsError(err)
+		return nil, backend.AsError(err)
 	case reserved:
 		return b.done, nil
 	}
 	// A repeated call returns the transfer that it has created before.
-	if _, err := q.Transfers.Get(ctx, id); err == nil || record.AsError(err).Code != errcode.NotFound {
+	if _, err := q.Transfers.Get(ctx, id); err == nil || backend.AsError(err).Code != errcode.NotFound {
 		return func() {}, err
 	}
 	q.Meter.QuotaExceeded(ns)

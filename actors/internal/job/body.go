@@ -5,7 +5,6 @@ import (
 	"io"
 
 	"godwit/actors/internal/send"
-	"godwit/actors/record"
 	"godwit/storage/backend"
 	"godwit/transfer"
 )
@@ -41,5 +40,5 @@ func (b storedBody) failed(err error) transfer.Event {
 	if b.Pinned != nil && b.Lost() != nil {
 		return transfer.BodyLost{Err: b.Lost()}
 	}
-	return transfer.OpenFailed{Err: record.AsError(err)}
+	return transfer.OpenFailed{Err: backend.AsError(err)}
 }

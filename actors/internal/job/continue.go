@@ -5,7 +5,6 @@ import (
 	"log/slog"
 
 	"godwit/actors/internal/fetch"
-	"godwit/actors/record"
 	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
@@ -46,7 +45,7 @@ func (f firstBytes) confirm(ctx context.Context, req *backend.Request) transfer.
 	}
 	confirmed, err := f.Confirm(ctx, *req)
 	if err != nil {
-		failed := record.AsError(err)
+		failed := backend.AsError(err)
 		if !req.Whole || failed.Code.Class() != errcode.Permanent {
 			return transfer.OpenFailed{Err: failed}
 		}

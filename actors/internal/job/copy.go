@@ -9,7 +9,6 @@ import (
 
 	"godwit/actors/internal/fetch"
 	"godwit/actors/internal/send"
-	"godwit/actors/record"
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/transfer"
@@ -94,8 +93,8 @@ func (t *job) spoolSource(ctx actor.Context) {
 		case run.Finishing():
 			return nil
 		case storage.KindOf(err) != "":
-			return transfer.StoreFailed{Err: record.StoreError(err)}
-		case record.AsError(err).Code.Class() == errcode.Restart:
+			return transfer.StoreFailed{Err: backend.StoreError(err)}
+		case backend.AsError(err).Code.Class() == errcode.Restart:
 			return transfer.BodyLost{Err: send.SourceError(err)}
 		}
 		return transfer.OpenFailed{Err: send.SourceError(err)}

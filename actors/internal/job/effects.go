@@ -265,7 +265,7 @@ func (t *job) checkSource(ctx actor.Context) {
 			_ = resp.Body.Close() // it has no bytes
 			return transfer.SourceChecked{}
 		}
-		return transfer.SourceChecked{Err: record.AsError(err)}
+		return transfer.SourceChecked{Err: backend.AsError(err)}
 	})
 }
 

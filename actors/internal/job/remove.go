@@ -7,7 +7,6 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"godwit/actors/record"
 	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
@@ -56,7 +55,7 @@ func (t *job) abort(e transfer.Remove) func(context.Context) *errcode.Error {
 			return nil
 		}
 		if err != nil {
-			return record.StoreError(err)
+			return backend.StoreError(err)
 		}
 		return nil
 	}

@@ -6,7 +6,6 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"godwit/actors/internal/fetch"
-	"godwit/actors/record"
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/filecopy"
@@ -37,7 +36,7 @@ func (t *job) describeSource(ctx actor.Context, e transfer.Open) bool {
 	t.runWork(ctx, func(c context.Context) transfer.Event {
 		resp, err := run.Open(c, source, req)
 		if err != nil {
-			return transfer.OpenFailed{Err: record.AsError(err)}
+			return transfer.OpenFailed{Err: backend.AsError(err)}
 		}
 		if !run.Keep(resp) { // it is the whole content of an empty object, which is downloaded
 			return nil

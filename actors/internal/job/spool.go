@@ -4,7 +4,6 @@ import (
 	"context"
 	"log/slog"
 
-	"godwit/actors/record"
 	"godwit/internal/retry"
 	"godwit/storage/backend"
 	"godwit/transfer"
@@ -60,7 +59,7 @@ func (t *job) removeSpooled(ctx context.Context, remove func(context.Context) er
 		if err == nil {
 			return nil
 		}
-		if ctx.Err() == nil && record.StoreError(err).Code.Class() != errcode.Transient {
+		if ctx.Err() == nil && backend.StoreError(err).Code.Class() != errcode.Transient {
 			t.cfg.Logger.WarnContext(ctx, "spooled source not removed", slog.String("transfer", t.ID), slog.Any("error", err))
 			return nil
 		}

@@ -13,6 +13,7 @@ import (
 	"godwit/actors/record"
 	"godwit/internal/panics"
 	clusterpb "godwit/protos/godwit/cluster/v1"
+	"godwit/storage/backend"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
 )
@@ -116,7 +117,7 @@ func (l *Lister) matchesSpec(ctx context.Context, q *index.Query, spec *request.
 func (l *Lister) ServeList(ctx context.Context, c *clusterpb.ListCall) (*clusterpb.ListResult, error) {
 	part, err := l.listHere(ctx, queryFrom(c))
 	if err != nil {
-		return &clusterpb.ListResult{Error: record.EncodeError(record.AsError(err))}, nil
+		return &clusterpb.ListResult{Error: record.EncodeError(backend.AsError(err))}, nil
 	}
 	out := &clusterpb.ListResult{More: part.more, Shards: part.shards}
 	for _, snap := range part.snapshots {
@@ -129,7 +130,7 @@ func (l *Lister) ServeList(ctx context.Context, c *clusterpb.ListCall) (*cluster
 func (l *Lister) get(ctx context.Context, id string) *message.Result {
 	res, err := message.Ask[*message.Result](ctx, l.cfg.Registry, &message.Get{ID: id})
 	if err != nil {
-		return &message.Result{Err: record.AsError(err)}
+		return &message.Result{Err: backend.AsError(err)}
 	}
 	return res
 }

@@ -15,6 +15,7 @@ import (
 	"godwit/cluster/placement"
 	"godwit/internal/panics"
 	"godwit/internal/retry"
+	"godwit/storage/backend"
 	"godwit/transfer/errcode"
 )
 
@@ -86,7 +87,7 @@ func fromAll[P any](
 		}))
 	}
 	if err := group.Wait(); err != nil {
-		return nil, record.AsError(err)
+		return nil, backend.AsError(err)
 	}
 	return parts, nil
 }

@@ -11,6 +11,7 @@ import (
 	"godwit/actors/record"
 	"godwit/internal/panics"
 	"godwit/storage"
+	"godwit/storage/backend"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
 	"godwit/transfer/request"
@@ -68,7 +69,7 @@ func (l *Lister) addStored(ctx context.Context, page []*record.Snapshot, ids []s
 		}))
 	}
 	if err := group.Wait(); err != nil {
-		return nil, record.AsError(err)
+		return nil, backend.AsError(err)
 	}
 	page = append(page, slices.DeleteFunc(found, func(snap *record.Snapshot) bool { return snap == nil })...)
 	index.Sort(page, q)
@@ -108,10 +109,10 @@ func (l *Lister) storedIDs(ctx context.Context, shards []int, q *index.Query) (i
 		}
 	}
 	if err := <-listed; err != nil {
-		return nil, nil, record.AsError(err)
+		return nil, nil, backend.AsError(err)
 	}
 	if ctx.Err() != nil {
-		return nil, nil, record.StoreError(context.Cause(ctx))
+		return nil, nil, backend.StoreError(context.Cause(ctx))
 	}
 	ids = slices.DeleteFunc(ids, func(id string) bool { return !q.Includes(namespace.Of(id)) })
 	slices.SortFunc(places, q.Compare)

@@ -11,6 +11,7 @@ import (
 	"godwit/actors/record"
 	"godwit/cluster/placement"
 	"godwit/internal/retry"
+	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 )
@@ -175,7 +176,7 @@ func (rt *Router) requestAt(ctx context.Context, to placement.Member, msg messag
 func (rt *Router) Local(ctx context.Context, msg message.ForTransfer) *message.Result {
 	res, err := message.Ask[*message.Result](ctx, rt.cfg.Registry, msg)
 	if err != nil {
-		return &message.Result{Err: record.AsError(err)}
+		return &message.Result{Err: backend.AsError(err)}
 	}
 	return res
 }

@@ -15,6 +15,7 @@ import (
 	"godwit/actors/record"
 	"godwit/cluster/placement"
 	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
@@ -90,7 +91,7 @@ func TestOnlySafeRequestsAreRepeated(t *testing.T) {
 				rt, other := routerTo(tc.outcomes...)
 				var got errcode.Code
 				if _, err := rt.Request(t.Context(), tc.request); err != nil {
-					got = record.AsError(err).Code
+					got = backend.AsError(err).Code
 				}
 				if got != tc.want || other.calls != len(tc.outcomes) {
 					t.Errorf("%q after %d calls, want %q after %d", got, other.calls, tc.want, len(tc.outcomes))

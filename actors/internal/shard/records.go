@@ -14,6 +14,7 @@ import (
 	"godwit/actors/record"
 	"godwit/internal/panics"
 	"godwit/storage"
+	"godwit/storage/backend"
 	"godwit/transfer"
 )
 
@@ -107,7 +108,7 @@ func (s *shard) onWritten(ctx actor.Context, msg *recordWritten) {
 	default:
 		s.notCreated(t)
 		for _, h := range waiting {
-			owner.Refuse(ctx, h.Sender, record.StoreError(msg.err))
+			owner.Refuse(ctx, h.Sender, backend.StoreError(msg.err))
 		}
 		return
 	}
@@ -220,7 +221,7 @@ func (s *shard) onEndRead(ctx actor.Context, msg *endRead) {
 func (s *shard) snapshotOf(ctx context.Context, id string, ours bool) *message.Result {
 	var res *message.Result
 	if err := panics.Call(ctx, func() error { res = s.readSnapshot(ctx, id, ours); return nil }); err != nil {
-		return &message.Result{Err: record.AsError(err)}
+		return &message.Result{Err: backend.AsError(err)}
 	}
 	return res
 }

@@ -114,7 +114,7 @@ func pin(ctx context.Context, store backend.PartWriter, source, field string) (r
 		_ = resp.Body.Close()
 		return send.PinOf(resp.File), nil
 	}
-	e := *record.AsError(err)
+	e := *backend.AsError(err)
 	e.Op = createOp
 	e.Field = field
 	switch storage.KindOf(err) {

@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"godwit/actors/internal/send"
-	"godwit/actors/record"
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/transfer/errcode"
@@ -36,7 +35,7 @@ func (s *Spool) PinBody(ctx context.Context, spec *request.Spec) error {
 		spec.BodyPin = snap.State.Spec.BodyPin
 		return nil
 	}
-	e := record.AsError(err)
+	e := backend.AsError(err)
 	e.Op = "create transfer"
 	e.Field = "bodySource"
 	if storage.KindOf(err) == storage.ErrNotFound {

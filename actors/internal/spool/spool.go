@@ -132,12 +132,12 @@ func (s *Spool) dropSpooled(ctx context.Context, store backend.PartWriter, url s
 func spoolError(err error) *errcode.Error {
 	var e errcode.Error
 	if storage.KindOf(err) == "" {
-		e = *record.AsError(err)
+		e = *backend.AsError(err)
 		if e.Code == errcode.Internal || e.Code == errcode.StoreUnavailable {
 			e = errcode.Error{Code: errcode.Reset, Message: "the content arrived incomplete", Err: err}
 		}
 	} else {
-		e = *record.StoreError(err)
+		e = *backend.StoreError(err)
 	}
 	e.Op = "spool"
 	return &e

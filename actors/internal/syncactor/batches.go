@@ -10,6 +10,7 @@ import (
 	"godwit/internal/panics"
 	"godwit/internal/retry"
 	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/storage/backend"
 	"godwit/storage/pages"
 	"godwit/transfer/batch"
 	"godwit/transfer/errcode"
@@ -59,7 +60,7 @@ func (c *Config) askBatch(
 	defer cancel()
 	res := &recordpb.BatchStatus{}
 	if err := entity.Ask(ctx, c.Cluster, batchAt(id), op, req, res); err != nil {
-		if failure := record.AsError(err); failure.Code != batch.NotFound {
+		if failure := backend.AsError(err); failure.Code != batch.NotFound {
 			return nil, failure
 		}
 		return nil, nil

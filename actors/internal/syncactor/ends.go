@@ -4,7 +4,6 @@ import (
 	"context"
 	"strings"
 
-	"godwit/actors/record"
 	"godwit/internal/retry"
 	"godwit/storage/backend"
 	"godwit/storage/pages"
@@ -77,7 +76,7 @@ func (w *worker) sampleIndex(ctx context.Context, index syncs.Table, folder stri
 func (w *worker) finishFolders(ctx context.Context, pass *syncs.Pass) syncs.FoldersFinished {
 	syncer, err := w.cfg.NewSyncer(pass.Spec, pass.Rules())
 	if err != nil {
-		return syncs.FoldersFinished{Gaps: []syncs.Gap{{AtDestination: true, Err: record.AsError(err)}}}
+		return syncs.FoldersFinished{Gaps: []syncs.Gap{{AtDestination: true, Err: backend.AsError(err)}}}
 	}
 	return syncs.FoldersFinished{Gaps: syncer.FinishFolders(ctx, w.cfg.Guard)}
 }

@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"godwit/actors/record"
+	"godwit/storage/backend"
 	"godwit/storage/pages"
 	"godwit/transfer/errcode"
 	"godwit/transfer/syncs"
@@ -97,7 +97,7 @@ func (w *worker) cutPage(ctx context.Context, run int64, ref syncs.PageRef, afte
 // rewriteIndex omits the pages that it cannot read. Their files do not belong to the sync afterwards.
 func (w *worker) rewriteIndex(ctx context.Context, c *syncs.RewriteIndex) (result syncs.IndexRewritten) {
 	const problem = "a part of the index of the earlier source is lost"
-	lost := func(err error) { w.warn(ctx, problem, record.StoreError(err)) }
+	lost := func(err error) { w.warn(ctx, problem, backend.StoreError(err)) }
 	from := pages.Open(w.cfg.Pages, pages.Prefix(c.Of, c.Created))
 	w.tryPages(ctx, problem, func() error {
 		result = syncs.IndexRewritten{}

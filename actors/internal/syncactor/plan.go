@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"godwit/actors/internal/batchactor"
-	"godwit/actors/record"
 	"godwit/internal/panics"
+	"godwit/storage/backend"
 	"godwit/storage/syncio"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
@@ -26,7 +26,7 @@ func (w *worker) plan(ctx context.Context, c *syncs.StartPlan, report func(any))
 	after := c.Run.Cursor.After
 	syncer, err := w.cfg.NewSyncer(c.Spec, rules)
 	if err != nil {
-		return record.AsError(err)
+		return backend.AsError(err)
 	}
 	if after == "" {
 		if err := checkEnds(ctx, syncer, c.Index); err != nil {
@@ -36,7 +36,7 @@ func (w *worker) plan(ctx context.Context, c *syncs.StartPlan, report func(any))
 	progress := syncs.PagePlanned{Plan: c.Plan, Table: c.Run.Table}
 	lost := func(err error) {
 		progress.IndexLost = true
-		w.warn(ctx, "a page of the index is lost; its files are compared as in a first run", record.StoreError(err))
+		w.warn(ctx, "a page of the index is lost; its files are compared as in a first run", backend.StoreError(err))
 	}
 	pageBegan := time.Now()
 	paths := 0
@@ -57,7 +57,7 @@ func (w *worker) plan(ctx context.Context, c *syncs.StartPlan, report func(any))
 			break
 		}
 		if err != nil {
-			return record.AsError(err)
+			return backend.AsError(err)
 		}
 		if err := page.RootError(syncio.StopsRun); err != nil {
 			return err
@@ -83,7 +83,7 @@ func (w *worker) plan(ctx context.Context, c *syncs.StartPlan, report func(any))
 		paths = 0
 	}
 	if ctx.Err() != nil {
-		return record.AsError(context.Cause(ctx))
+		return backend.AsError(context.Cause(ctx))
 	}
 	return nil
 }
@@ -110,7 +110,7 @@ func (w *worker) compare(
 	}
 	if err := syncer.Preview(ctx, entries, hooks); err != nil {
 		panics.Raise(err)
-		return record.AsError(err)
+		return backend.AsError(err)
 	}
 	return nil
 }

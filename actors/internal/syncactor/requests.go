@@ -12,6 +12,7 @@ import (
 	"godwit/actors/internal/message"
 	"godwit/actors/record"
 	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/storage/backend"
 	"godwit/storage/pages"
 	"godwit/storage/syncio"
 	"godwit/transfer/errcode"
@@ -43,7 +44,7 @@ func (s *Requests) Create(ctx context.Context, spec *syncs.Spec, replace, run bo
 	own.Template.Site = s.Stores.For(ctx).SiteOf(&own.Template)
 	sealed, err := record.SealSync(&own, record.Address{Kind: record.KindSync, ID: own.Name}.Key(), s.Sealer)
 	if err != nil {
-		return nil, record.AsError(err)
+		return nil, backend.AsError(err)
 	}
 	takeover, err := s.takeover(ctx, &own, replace)
 	if err != nil {
@@ -187,7 +188,7 @@ func (s *Requests) entries(ctx context.Context, name string, read func(*syncs.St
 			all, err = read(state)
 		}
 		if err != nil {
-			yield(nil, record.AsError(err))
+			yield(nil, backend.AsError(err))
 			return
 		}
 		for page, err := range all {
@@ -195,7 +196,7 @@ func (s *Requests) entries(ctx context.Context, name string, read func(*syncs.St
 				err = errcode.Errorf(errcode.State, "the report or the index of sync %s is missing or damaged; 'godwit sync run %[1]s' makes both again", name)
 			}
 			if err != nil {
-				yield(nil, record.AsError(err))
+				yield(nil, backend.AsError(err))
 				return
 			}
 			if !yield(page, nil) {

@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
-	"godwit/actors/record"
 	"godwit/internal/retry"
+	"godwit/storage/backend"
 	"godwit/transfer/syncs"
 )
 
@@ -44,7 +44,7 @@ func (s *Requests) takeover(ctx context.Context, spec *syncs.Spec, replace bool)
 			return nil, takeover.StillBusy()
 		}
 		if err := retry.Sleep(ctx, takeoverPoll); err != nil {
-			return nil, record.AsError(err)
+			return nil, backend.AsError(err)
 		}
 	}
 }

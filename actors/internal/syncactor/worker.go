@@ -11,6 +11,7 @@ import (
 	"godwit/actors/record"
 	"godwit/internal/retry"
 	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/storage/backend"
 	"godwit/storage/pages"
 	"godwit/transfer/errcode"
 	"godwit/transfer/syncs"
@@ -93,7 +94,7 @@ func (w *worker) wrapUp(ctx context.Context, c *syncs.WrapUp) {
 	}
 	for _, t := range c.Tasks {
 		if err := groupactor.CreateTask(ctx, w.cfg.Cluster, w.cfg.Records.Sealer, &t); err != nil {
-			w.warn(ctx, "task not created", record.AsError(err))
+			w.warn(ctx, "task not created", backend.AsError(err))
 		}
 	}
 	w.tryPages(ctx, "old pages not removed", func() error { return w.pages.Sweep(ctx, c.Through, c.Keep...) })
@@ -111,7 +112,7 @@ func (w *worker) removeSync(ctx context.Context, name string) {
 		if err == nil || errcode.Has(err, errcode.SyncNotFound) {
 			return
 		}
-		failure := record.AsError(err)
+		failure := backend.AsError(err)
 		if !failure.Code.Retryable() || retry.Sleep(ctx, entity.RetryInterval) != nil {
 			w.warn(ctx, "the sync of the earlier source was not removed", failure)
 			return

@@ -137,7 +137,7 @@ func (l *logic) eventOf(r *message.EntityRequest) (warm.Event, *errcode.Error) {
 		}
 		spec, secret, err := record.OpenWarmSetChange(&call, l.At.ID, l.cfg.Records.Sealer)
 		if err != nil {
-			return nil, record.AsError(err)
+			return nil, backend.AsError(err)
 		}
 		return warm.Configure{
 			Spec:    spec,
@@ -153,7 +153,7 @@ func (l *logic) eventOf(r *message.EntityRequest) (warm.Event, *errcode.Error) {
 func (l *logic) HandleResult(ctx actor.Context, msg any) {
 	switch msg := msg.(type) {
 	case stopFailed:
-		l.reload(ctx, record.AsError(msg.err))
+		l.reload(ctx, backend.AsError(msg.err))
 	case warm.Event:
 		l.report(ctx, msg)
 	}

@@ -13,6 +13,7 @@ import (
 	"godwit/actors/internal/message"
 	"godwit/actors/record"
 	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/warm"
 )
@@ -101,7 +102,7 @@ func (l *logic) dispatch(ctx actor.Context, effect warm.Effect, w *work, request
 		l.Go(ctx, func(context.Context) any {
 			canceled := warm.UnlistedCanceled{Check: e.Check}
 			if _, err := w.cancel(check, e.Transfers, "the list has changed"); err != nil {
-				canceled.Err = record.AsError(err)
+				canceled.Err = backend.AsError(err)
 			}
 			return canceled
 		})

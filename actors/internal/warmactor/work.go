@@ -12,10 +12,10 @@ import (
 	"sync/atomic"
 
 	"godwit/actors/internal/groupactor"
-	"godwit/actors/record"
 	"godwit/internal/manifest"
 	"godwit/internal/panics"
 	"godwit/internal/retry"
+	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/current"
 	"godwit/transfer/errcode"
@@ -45,7 +45,7 @@ type work struct {
 func (w *work) try(ctx context.Context, do func() error) error {
 	for failures := 1; ; failures++ {
 		err := do()
-		if err == nil || !errcode.Retry(record.AsError(err).Code.Class(), failures, fewTries-1) {
+		if err == nil || !errcode.Retry(backend.AsError(err).Code.Class(), failures, fewTries-1) {
 			return err
 		}
 		if retry.Wait(ctx, failures, w.Random) != nil {
@@ -60,9 +60,9 @@ func (w *work) tryItem(ctx context.Context, down *atomic.Bool, do func() error) 
 	for failures := 1; ; failures++ {
 		err := do()
 		switch {
-		case err == nil || !record.AsError(err).Code.Retryable():
+		case err == nil || !backend.AsError(err).Code.Retryable():
 			return err
-		case !errcode.Retry(record.AsError(err).Code.Class(), failures, w.spec.Download.Retries):
+		case !errcode.Retry(backend.AsError(err).Code.Class(), failures, w.spec.Download.Retries):
 			down.Store(true)
 			return err
 		case down.Load() && failures >= fewTries, retry.Wait(ctx, failures, w.Random) != nil:
@@ -82,7 +82,7 @@ func (w *work) list(ctx context.Context) (_ []warm.ListEntry, warnings []string,
 			return err
 		})
 		if err != nil {
-			return nil, nil, record.AsError(err)
+			return nil, nil, backend.AsError(err)
 		}
 	}
 	if len(text) > warm.MaxList {
@@ -173,7 +173,7 @@ func (w *work) check(ctx context.Context, d *warm.Download, down *atomic.Bool) (
 		})
 		switch {
 		case err != nil:
-			return warm.Failed, record.AsError(err)
+			return warm.Failed, backend.AsError(err)
 		case unchanged:
 			return warm.Unchanged, nil
 		case source != nil:
@@ -209,9 +209,9 @@ func (w *work) create(ctx, wanted context.Context, e warm.CreateDownloads) warm.
 	switch {
 	case err == nil, errcode.Has(err, errcode.IDConflict): // an earlier release has begun the run
 		created.Refused = w.Transfers.Create(ctx, wanted, e.Requests)
-	case record.AsError(err).Code.Class() != errcode.Transient:
+	case backend.AsError(err).Code.Class() != errcode.Transient:
 		for _, id := range created.Transfers {
-			created.Refused[id] = record.AsError(err)
+			created.Refused[id] = backend.AsError(err)
 		}
 	}
 	return created

@@ -6,9 +6,9 @@ import (
 	"io"
 	"time"
 
-	"godwit/actors/record"
 	"godwit/internal/panics"
 	clusterpb "godwit/protos/godwit/cluster/v1"
+	"godwit/storage/backend"
 )
 
 // A download with random access is read in pieces from the node that fetches it.
@@ -31,7 +31,7 @@ func (r *stream) nextPiece() (bool, error) {
 	res, err := r.hub.piece(r.ctx, r.asked, call)
 	switch {
 	case r.ctx.Err() != nil:
-		return false, record.AsError(context.Cause(r.ctx))
+		return false, backend.AsError(context.Cause(r.ctx))
 	case err != nil || res.GetIdle():
 		return false, nil // the next state of the transfer has its node
 	case r.Tag != "" && r.Tag != res.GetTag():

@@ -7,7 +7,6 @@ import (
 
 	"godwit/actors/internal/fetch"
 	"godwit/actors/internal/router"
-	"godwit/actors/record"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	"godwit/storage"
 	"godwit/storage/backend"
@@ -64,11 +63,11 @@ func (h *Hub) ServePiece(ctx context.Context, c *clusterpb.PieceCall) (*clusterp
 		return &clusterpb.PieceResult{Idle: true}, nil // it was published, or removed, just now
 	}
 	if err != nil {
-		return nil, record.AsError(err)
+		return nil, backend.AsError(err)
 	}
 	defer func() { _ = body.Close() }()
 	if err := skip(body, c.GetOffset()); err != nil {
-		return nil, record.AsError(err)
+		return nil, backend.AsError(err)
 	}
 	res.Data = make([]byte, min(end-c.GetOffset(), pieceSize))
 	if _, err := io.ReadFull(body, res.Data); err != nil {

@@ -160,7 +160,7 @@ func (r *stream) Read(p []byte) (int, error) {
 	for len(p) > 0 {
 		switch {
 		case r.ctx.Err() != nil:
-			return 0, record.AsError(context.Cause(r.ctx))
+			return 0, backend.AsError(context.Cause(r.ctx))
 		case r.body == nil && r.last:
 			return 0, io.EOF
 		case r.body == nil:
@@ -175,7 +175,7 @@ func (r *stream) Read(p []byte) (int, error) {
 			err = r.closeBody()
 		}
 		if err != nil {
-			return n, record.AsError(err)
+			return n, backend.AsError(err)
 		}
 		if n > 0 {
 			return n, nil
@@ -234,7 +234,7 @@ func (r *stream) next() (*transfer.State, error) {
 	}
 	snap, err := r.watch.Next(ctx)
 	if err != nil && ctx.Err() != nil {
-		return nil, record.AsError(context.Cause(ctx)) // not err, which may be another consequence of the end
+		return nil, backend.AsError(context.Cause(ctx)) // not err, which may be another consequence of the end
 	}
 	if err == nil && snap.State.Waits() && snap.State.Spec.WhileAttached {
 		snap, err = r.hub.get(ctx, r.id, false) // makes the transfer run for this reader
@@ -293,11 +293,11 @@ func (r *stream) openPartial(s *transfer.State) error {
 	case kind == storage.ErrUnsupported || kind == backend.ErrNoUpload:
 		return nil // it is read after publishing
 	case err != nil:
-		return record.AsError(err)
+		return backend.AsError(err)
 	}
 	if err := skip(body, r.Offset); err != nil {
 		_ = body.Close()
-		return record.AsError(err)
+		return backend.AsError(err)
 	}
 	r.Tag = tagOf(&s.Gen)
 	r.body = body

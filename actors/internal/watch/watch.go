@@ -14,6 +14,7 @@ import (
 	"godwit/internal/caller"
 	"godwit/internal/panics"
 	"godwit/internal/retry"
+	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/namespace"
 )
@@ -151,7 +152,7 @@ func (w *Watch) wait(ctx context.Context) (snap *record.Snapshot, again bool, er
 				return nil, true, nil
 			}
 		case <-ctx.Done():
-			return nil, false, record.AsError(context.Cause(ctx))
+			return nil, false, backend.AsError(context.Cause(ctx))
 		}
 	}
 }
