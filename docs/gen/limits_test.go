@@ -19,9 +19,9 @@ var limits = map[string]string{
 	"list, bytes":                   "transfer/warm.MaxList",
 	"URL":                           "transfer/place.maxURL",
 	"id, characters":                "transfer/request.maxID",
-	"request headers":               "transfer/remote.maxHeaders",
-	"one header value":              "transfer/remote.maxHeaderValue",
-	"all request headers together":  "transfer/remote.maxHeaderBytes",
+	"request headers":               "transfer/place.maxHeaders",
+	"one header value":              "transfer/place.maxHeaderValue",
+	"all request headers together":  "transfer/place.maxHeaderBytes",
 	"request body of a download":    "transfer/request.maxBody",
 	"mirrors":                       "transfer/request.MaxMirrors",
 	"labels":                        "transfer/request.maxLabels",
@@ -63,7 +63,7 @@ var limits = map[string]string{
 	"small files that wait for the disk without a slot":         "actors.syncingFiles",
 	"part size of a shared download":                            "actors/internal/watch.maxPart",
 	"silence after the last byte (`--first-byte-timeout`)":      "internal/network.defaultHeaderTimeout",
-	"response body that is kept":                                "storage/backend/upload.MaxAnswer",
+	"response body that is kept":                                "storage/backend/web/httpupload.MaxAnswer",
 	"how often a server may lose an unfinished upload":          "transfer.maxSessionsLost",
 	"stream that is spooled (`godwit put -`)":                   "node/api.maxSpooled",
 	"parts of a form":                                           "transfer/request.maxFormParts",
@@ -106,7 +106,7 @@ var limits = map[string]string{
 	"memory for transfer buffers (`--memory-budget`)":          "node/config.DefaultMemoryBudget",
 	"`--memory-budget` at least":                               "node/config.MinMemoryBudget",
 	"`--retention` at least":                                   "node/config.minRetention",
-	"difference between the clocks of a node and its S3 store": "storage.skewFail",
+	"difference between the clocks of a node and its S3 store": "storage/probe.skewFail",
 }
 
 // TestLimitsAreThoseOfTheCode compares each row of docs/limits.md with the
