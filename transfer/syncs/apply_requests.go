@@ -61,9 +61,7 @@ func (m *machine) change(ev Event) *errcode.Error {
 	case Resume:
 		m.resume()
 	case Cancel:
-		m.Queued = false
-		m.Work.Followed = false
-		m.Work.Outdated = false
+		m.dropQueued()
 		m.CancelPreview(m.Now.UTC())
 		m.SupersedePreview()
 		m.cancelRun()
@@ -217,6 +215,23 @@ func (m *machine) resume() {
 	m.Interrupted = false
 	m.SupersedePreview()
 	m.startQueued()
+}
+
+// dropQueued drops the queued run. An ended run that has left its tasks to that run is wrapped up
+// again, and creates them itself.
+func (m *machine) dropQueued() {
+	if run := m.Last(); m.Work.Outdated && run.Status.Ended() && !run.DryRun {
+		if m.Spec.Task != nil {
+			run.TaskID = m.taskID(run, "task")
+		}
+		m.Work.Announce = true
+		if m.job != nil && m.job.kind == wrapUpJob {
+			m.endJob()
+		}
+	}
+	m.Queued = false
+	m.Work.Followed = false
+	m.Work.Outdated = false
 }
 
 func (m *machine) cancelRun() {

@@ -174,3 +174,25 @@ func TestTotalsAreKnownWhenThePlanEnds(t *testing.T) {
 		t.Errorf("the run is %+v", run)
 	}
 }
+
+func TestOutdatedRunHasATaskIfItsSuccessorIsDropped(t *testing.T) {
+	for name, wrappedUp := range map[string]bool{"during the wrap-up": false, "after the wrap-up": true} {
+		t.Run(name, func(t *testing.T) {
+			w := newSimulation(t, page{copies: 1})
+			w.start(settings())
+			w.apply(syncs.Pause{})
+			w.apply(syncs.Resume{})
+			w.until(func() bool { return w.record.Work.Announce })
+			if wrappedUp {
+				w.apply(syncs.Pause{})
+				w.settle()
+			}
+			w.apply(syncs.Cancel{})
+			w.checkShown()
+			run := w.wantLast(syncs.StatusSucceeded)
+			if _, ok := w.tasks[run.TaskID]; !ok || len(w.tasks) != 1 || run.Number != 1 {
+				t.Errorf("run %d names the task %q, and the tasks are %v", run.Number, run.TaskID, w.tasks)
+			}
+		})
+	}
+}
