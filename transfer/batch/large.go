@@ -10,8 +10,8 @@ import (
 // largeFile is a pending entry that an ordinary transfer copies.
 type largeFile struct {
 	transfer string
-	// begun means that this batch may have started the transfer, so a completed transfer belongs to
-	// this batch.
+	// begun means that this batch may have started the transfer, so a transfer that has completed
+	// since the batch was created belongs to it.
 	begun bool
 	// running means that a CopyLarge has not ended, and stopping that it was told to.
 	running, stopping bool

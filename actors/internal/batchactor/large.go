@@ -2,6 +2,7 @@ package batchactor
 
 import (
 	"context"
+	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
@@ -18,11 +19,15 @@ import (
 // copyLarge copies an entry with a transfer.
 func (l *logic) copyLarge(ctx actor.Context, e batch.CopyLarge) {
 	job := &largeCopy{CopyLarge: e, cfg: l.cfg, spec: l.state.Spec, report: l.Reporter(ctx)}
+	if e.Begun {
+		job.since = l.state.Created
+	}
 	open := l.syncerOpener()
+	scope := l.Scope
 	l.stopLarge[e.Index] = l.start(ctx, func(c context.Context) batch.Event {
 		syncer, err := open()
 		if err == nil {
-			err = job.run(c, syncer)
+			err = job.run(scope, c, syncer)
 		}
 		panics.Raise(err)
 		ended := batch.LargeEnded{Index: e.Index, Entry: job.Entry, Exhausted: job.exhausted}
@@ -39,13 +44,15 @@ type largeCopy struct {
 	cfg    *Config
 	spec   *syncs.Spec
 	report func(any)
+	// since is when the batch was created if it may have started the transfer, and otherwise zero.
+	since time.Time
 	// exhausted means that the transfer has failed after all its retries.
 	exhausted bool
 }
 
 // run copies the file and sets the entry's outcome, or returns an error that affects the whole sync
-// run.
-func (c *largeCopy) run(ctx context.Context, syncer *syncio.Syncer) error {
+// run. The context scope ends with the actor, and ctx also when the file is stopped.
+func (c *largeCopy) run(scope, ctx context.Context, syncer *syncio.Syncer) error {
 	spec, invalid := c.spec.File(c.Transfer, &c.Entry)
 	if invalid != nil {
 		c.Entry.Fail(invalid)
@@ -54,7 +61,7 @@ func (c *largeCopy) run(ctx context.Context, syncer *syncio.Syncer) error {
 	spec.RateLimit = c.spec.Template.RateLimit
 	spec.RateSchedule = c.spec.Template.RateSchedule
 	// The checks of the new transfer use the backends of the command that runs the sync.
-	end, err := c.cfg.Transfers.Run(ends.OnBehalfOf(ctx, &spec), &spec, c.Begun, func(snap *record.Snapshot) {
+	end, err := c.cfg.Transfers.Run(ends.OnBehalfOf(scope, &spec), ctx, &spec, c.since, func(snap *record.Snapshot) {
 		done := snap.State.Done() + snap.InFlight
 		c.report(batch.LargeProgress{Index: c.Index, Done: done, Reason: batch.WaitReason(&snap.State)})
 	})

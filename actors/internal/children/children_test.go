@@ -12,6 +12,7 @@ import (
 
 	"godwit/actors/internal/children/childrentest"
 	"godwit/actors/record"
+	"godwit/internal/retry"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
@@ -47,6 +48,13 @@ func TestRunResumesOrReplaces(t *testing.T) {
 		{name: "failed", phase: transfer.PhaseFailed, want: "retry"},
 		{name: "own result", phase: transfer.PhaseCompleted, begun: true},
 		{name: "result of another parent", phase: transfer.PhaseCompleted, want: "purge start"},
+		{
+			name:   "result of another parent that was not replaced yet",
+			phase:  transfer.PhaseCompleted,
+			begun:  true,
+			want:   "purge start",
+			change: func(s *transfer.State) { s.Finished = s.Finished.Add(-time.Second) },
+		},
 		{name: "canceled for another parent", phase: transfer.PhaseCanceled, want: "purge start"},
 		{
 			name: "own result that is being deleted", phase: transfer.PhaseCompleted, begun: true, want: "purge start",
@@ -64,12 +72,17 @@ func TestRunResumesOrReplaces(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			e := childrentest.NewEngine()
 			old := upload("a", tc.phase)
+			old.Finished = time.Now()
 			spec := old.Spec
+			var since time.Time
+			if tc.begun {
+				since = time.Now()
+			}
 			if tc.change != nil {
 				tc.change(&old)
 			}
 			e.Set(old)
-			end, err := e.Transfers().Run(t.Context(), &spec, tc.begun, func(snap *record.Snapshot) {
+			end, err := e.Transfers().Run(t.Context(), t.Context(), &spec, since, func(snap *record.Snapshot) {
 				if snap.State.Phase == transfer.PhaseQueued {
 					e.Set(upload("a", transfer.PhaseCompleted))
 				}
@@ -92,7 +105,7 @@ func TestRunCreatesADeletedTransferAgain(t *testing.T) {
 			return nil
 		}
 		spec := upload("a", transfer.PhaseQueued).Spec
-		_, err := e.Transfers().Run(t.Context(), &spec, false, func(snap *record.Snapshot) {
+		_, err := e.Transfers().Run(t.Context(), t.Context(), &spec, time.Time{}, func(snap *record.Snapshot) {
 			if snap.State.Phase == transfer.PhaseQueued {
 				e.Set(upload("a", transfer.PhaseCompleted))
 			}
@@ -101,6 +114,37 @@ func TestRunCreatesADeletedTransferAgain(t *testing.T) {
 			t.Errorf("requests %q, want %q; %v", e.Changes(), want, err)
 		}
 	})
+}
+
+// distantEngine executes a request to start after a delay, even if the caller has given up.
+type distantEngine struct {
+	*childrentest.Engine
+	delay time.Duration
+}
+
+func (e distantEngine) Start(ctx context.Context, spec request.Spec, replace bool) (*record.Snapshot, bool, error) {
+	time.AfterFunc(e.delay, func() { e.Set(upload(spec.ID, transfer.PhaseQueued)) })
+	if err := retry.Sleep(ctx, 2*e.delay); err != nil {
+		return nil, false, err
+	}
+	return e.Engine.Start(ctx, spec, replace)
+}
+
+func TestStoppedRunWaitsForItsRequestForAWhile(t *testing.T) {
+	for delay, want := range map[time.Duration]int{2 * time.Second: 1, time.Hour: 0} {
+		synctest.Test(t, func(t *testing.T) {
+			e := childrentest.NewEngine()
+			transfers := e.Transfers()
+			transfers.Engine = distantEngine{e, delay}
+			wanted, cancel := context.WithTimeout(t.Context(), time.Second)
+			defer cancel()
+			spec := upload("a", transfer.PhaseQueued).Spec
+			_, err := transfers.Run(t.Context(), wanted, &spec, time.Time{}, func(*record.Snapshot) {})
+			if got := len(e.States()); err == nil || got != want {
+				t.Errorf("a request of %v: Run returns with %d transfers, want %d; %v", delay, got, want, err)
+			}
+		})
+	}
 }
 
 func TestCreateReportsOnlyRefusals(t *testing.T) {

@@ -2,14 +2,19 @@ package children
 
 import (
 	"context"
+	"time"
 
 	"godwit/actors/record"
 	"godwit/internal/panics"
+	"godwit/internal/retry"
 	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
 )
+
+// stopTimeout is how long Run waits for a request in progress after it was told to stop.
+const stopTimeout = 10 * time.Second
 
 // Create creates transfers with new ids, and returns the errors of those that were refused, by id.
 // The others may exist; [Transfers.Follow] reports those that do not.
@@ -39,17 +44,33 @@ func (t *Transfers) Create(ctx, wanted context.Context, specs []request.Spec) (r
 // Run runs a transfer whose id may have been used before, calls changed with each of its states, and
 // returns the last. An existing transfer is resumed if that is possible, and otherwise replaced.
 //
-// The argument begun means that the parent may already have started the transfer. Without begun, a
-// completed or canceled transfer is left over from another parent and proves nothing about the
-// destination, so it is replaced.
+// If the parent may already have started the transfer, since is when the parent was created, and
+// otherwise zero. A transfer that was completed or canceled before the parent could have started it
+// proves nothing about the destination, so it is replaced.
+//
+// Run stops when the context wanted ends. A request in progress gets some time to finish, because the
+// transfer might otherwise start after its parent has paused or removed its transfers.
 func (t *Transfers) Run(
-	ctx context.Context, spec *request.Spec, begun bool, changed func(*record.Snapshot),
+	ctx, wanted context.Context, spec *request.Spec, since time.Time, changed func(*record.Snapshot),
 ) (*transfer.State, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	panics.Go(ctx, func() {
+		defer cancel()
+		select {
+		case <-wanted.Done():
+			_ = retry.Sleep(ctx, stopTimeout) // ends early when Run returns
+		case <-ctx.Done():
+		}
+	})
 	run := func() (*transfer.State, error) {
-		if err := t.start(ctx, spec, begun); err != nil {
+		if wanted.Err() != nil {
+			return nil, context.Cause(wanted)
+		}
+		if err := t.start(ctx, spec, since); err != nil {
 			return nil, err
 		}
-		return t.awaitEnd(ctx, spec.ID, changed)
+		return t.awaitEnd(wanted, spec.ID, changed)
 	}
 	end, err := run()
 	if errcode.Has(err, errcode.NotFound) { // a user or another parent has deleted the transfer
@@ -58,7 +79,7 @@ func (t *Transfers) Run(
 	return end, err
 }
 
-func (t *Transfers) start(ctx context.Context, spec *request.Spec, begun bool) error {
+func (t *Transfers) start(ctx context.Context, spec *request.Spec, since time.Time) error {
 	snap, created, err := t.Engine.Start(ctx, *spec, true)
 	if created {
 		return err
@@ -72,8 +93,9 @@ func (t *Transfers) start(ctx context.Context, spec *request.Spec, begun bool) e
 	}
 	s := &snap.State
 	final := s.Phase == transfer.PhaseCompleted || s.Phase == transfer.PhaseCanceled
+	own := !since.IsZero() && !s.Finished.Before(since)
 	switch {
-	case final && begun && !s.Purging:
+	case final && own && !s.Purging:
 	case final, s.Purging, conflict, hasLostSource(s):
 		if err := t.remove(ctx, spec.ID, false); err != nil {
 			return err
