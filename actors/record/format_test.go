@@ -10,6 +10,7 @@ import (
 	"godwit/transfer/namespace"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
+	"godwit/transfer/syncs"
 	"godwit/transfer/warm"
 )
 
@@ -26,6 +27,45 @@ func TestFormatOfDeclaredChecksums(t *testing.T) {
 func TestFormatOfRateSchedule(t *testing.T) {
 	if got := formatOf(&recordpb.Transfer{Spec: &recordpb.Spec{LimitRateSchedule: "08:00,1M"}}); got != 4 {
 		t.Errorf("format %d", got)
+	}
+}
+
+// Readers of format 4 would ignore these options, and send a password as Basic or replace a newer file.
+func TestFormatOfIgnorableOptions(t *testing.T) {
+	owner := &recordpb.Owner{Node: "n1"}
+	digest := place.End{Network: place.Network{DigestOnly: true}}
+	for name, c := range map[string]struct {
+		spec           syncs.Spec
+		transfer, sync uint32
+	}{
+		"none":        {syncs.Spec{}, 1, 4},
+		"update":      {syncs.Spec{Options: syncs.Options{Update: true}}, 1, 5},
+		"no metadata": {syncs.Spec{Template: request.Spec{NoMetadata: true}}, 5, 5},
+		"digest":      {syncs.Spec{Template: request.Spec{Source: digest}}, 5, 5},
+	} {
+		_, env, err := NewTransfer("a").Encode(&transfer.State{Spec: c.spec.Template}, owner, 1, testSealer{})
+		if err != nil || env.GetFormat() != c.transfer {
+			t.Errorf("%s: the transfer has format %d, %v", name, env.GetFormat(), err)
+		}
+		for _, body := range []proto.Message{
+			EncodeSync(&syncs.State{Spec: c.spec}, syncs.Sealed{}),
+			EncodeSync(&syncs.State{Preview: &syncs.Preview{Spec: c.spec}}, syncs.Sealed{}),
+			&recordpb.Batch{MinFormat: SyncFormat(&c.spec)},
+		} {
+			r := &Entity{stored: stored{Key: Address{KindSync, namespace.Qualify("ml", "a")}.Key(), Envelope: &recordpb.Envelope{}}}
+			if _, env, err := r.Encode(body, owner); err != nil || env.GetFormat() != c.sync {
+				t.Errorf("%s: %T has format %d, %v", name, body, env.GetFormat(), err)
+			}
+		}
+		sealed, _ := SealSync(&c.spec, "key", testSealer{})
+		plain, _ := testSealer{}.Open("key", sealed)
+		if readable := proto.Unmarshal(plain, &recordpb.SyncSpec{}) == nil; readable != (c.sync == 4) {
+			t.Errorf("%s: readable for older versions: %v", name, readable)
+		}
+		opened, err := OpenSync(sealed, "key", testSealer{})
+		if err != nil || opened.Options != c.spec.Options || SyncFormat(opened) != SyncFormat(&c.spec) {
+			t.Errorf("%s: opened as %+v, %v", name, opened, err)
+		}
 	}
 }
 

@@ -215,7 +215,8 @@ func hasAccount(m *recordpb.Spec) bool {
 
 // hasNewOption reports whether a spec has an option that older versions must not ignore.
 func hasNewOption(m *recordpb.Spec) bool {
-	return hasAccount(m) || m.GetLimitRateSchedule() != "" || m.GetTotalRate() != "" || m.GetIgnoreSize()
+	return hasAccount(m) || m.GetLimitRateSchedule() != "" || m.GetTotalRate() != "" || m.GetIgnoreSize() ||
+		m.GetMinFormat() != 0
 }
 
 // accountMark is a prefix for an encoded message whose transfer template has an option that must
@@ -223,10 +224,17 @@ func hasNewOption(m *recordpb.Spec) bool {
 // reject the message instead of ignoring the option.
 const accountMark = "\x00"
 
+// formatMark takes the place of accountMark if readers of format 4 must reject the message too. They
+// remove only the first of its bytes.
+const formatMark = accountMark + accountMark
+
 // marshalTemplate encodes a message that contains templates, which may be nil.
 func marshalTemplate(m proto.Message, templates ...*recordpb.Spec) ([]byte, error) {
 	var mark []byte
-	if slices.ContainsFunc(templates, hasNewOption) {
+	switch {
+	case slices.ContainsFunc(templates, func(t *recordpb.Spec) bool { return t.GetMinFormat() != 0 }):
+		mark = []byte(formatMark)
+	case slices.ContainsFunc(templates, hasNewOption):
 		mark = []byte(accountMark)
 	}
 	return proto.MarshalOptions{}.MarshalAppend(mark, m)
@@ -234,5 +242,5 @@ func marshalTemplate(m proto.Message, templates ...*recordpb.Spec) ([]byte, erro
 
 // unmarshalTemplate is the inverse of marshalTemplate.
 func unmarshalTemplate(plain []byte, m proto.Message) error {
-	return proto.Unmarshal(bytes.TrimPrefix(plain, []byte(accountMark)), m)
+	return proto.Unmarshal(bytes.TrimLeft(plain, accountMark), m)
 }

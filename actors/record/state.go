@@ -103,6 +103,7 @@ func encodeSpec(b *recordpb.Spec, s *request.Spec) *recordpb.Spec {
 	b.Sha256 = s.SHA256
 	b.WantSha256 = s.WantSHA256
 	plainOptions.Encode(b, s)
+	b.MinFormat = specFormat(s)
 	b.DeclaredChecksum = s.Declared.String()
 	b.Size = sizeOf(s.Size)
 	b.IfExists = string(s.IfExists)

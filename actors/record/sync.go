@@ -6,6 +6,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"godwit/internal/protofield"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage/pages"
 	"godwit/transfer/content"
@@ -14,9 +15,16 @@ import (
 	"godwit/transfer/syncs"
 )
 
-// SealSync encrypts the settings of a sync, bound to the key of the record that holds them.
+var syncOptions = protofield.New[syncs.Options, *recordpb.SyncSpec]()
+
+// SealSync encrypts the settings of a sync, bound to the key of the record that holds them. A node that
+// would ignore one of them cannot read the result, even in a request.
 func SealSync(s *syncs.Spec, key string, sealer Sealer) ([]byte, error) {
-	plain, err := proto.Marshal(encodeSyncSpec(s))
+	var mark []byte
+	if SyncFormat(s) != 0 {
+		mark = []byte(formatMark)
+	}
+	plain, err := proto.MarshalOptions{}.MarshalAppend(mark, encodeSyncSpec(s))
 	if err != nil {
 		return nil, fmt.Errorf("encode the settings of %s: %w", key, err)
 	}
@@ -30,7 +38,7 @@ func OpenSync(sealed []byte, key string, sealer Sealer) (*syncs.Spec, error) {
 		return nil, fmt.Errorf("open the settings of %s: do all nodes have the same secrets key? %w", key, err)
 	}
 	b := &recordpb.SyncSpec{}
-	if proto.Unmarshal(plain, b) != nil {
+	if unmarshalTemplate(plain, b) != nil {
 		return nil, fmt.Errorf("the settings of %s are not readable", key)
 	}
 	return decodeSyncSpec(b), nil
@@ -72,6 +80,7 @@ func encodeSyncSpec(s *syncs.Spec) *recordpb.SyncSpec {
 		Cron:             s.Cron,
 		Notifications:    encodeNotifications(s.Notifications),
 	}
+	syncOptions.Encode(b, &s.Options)
 	for path, sum := range s.Checksums {
 		b.Checksums[path] = sum.String()
 	}
@@ -106,6 +115,7 @@ func decodeSyncSpec(b *recordpb.SyncSpec) *syncs.Spec {
 		Cron:          b.GetCron(),
 		Notifications: decodeNotifications(b.GetNotifications()),
 	}
+	syncOptions.Decode(&s.Options, b)
 	s.Template.ID = SyncWorkID(s.Name)
 	if len(b.GetChecksums()) > 0 {
 		s.Checksums = make(map[string]content.Checksum, len(b.GetChecksums()))
@@ -123,6 +133,7 @@ func decodeSyncSpec(b *recordpb.SyncSpec) *syncs.Spec {
 func EncodeSync(s *syncs.State, sealed syncs.Sealed) *recordpb.Sync {
 	b := &recordpb.Sync{Sealed: sealed.Sync, Draft: s.Draft}
 	b.Id = s.Spec.Name
+	b.MinFormat = SyncFormat(&s.Spec)
 	b.Created = Timestamp(s.Created)
 	b.Updated = Timestamp(s.Updated)
 	b.Paused = s.Paused
@@ -139,6 +150,7 @@ func EncodeSync(s *syncs.State, sealed syncs.Sealed) *recordpb.Sync {
 	}
 	if p := s.Preview; p != nil {
 		b.Preview = &recordpb.SyncPreview{Sealed: sealed.Preview, Run: encodeRun(&p.Run), Superseded: p.Superseded}
+		b.MinFormat = max(b.GetMinFormat(), SyncFormat(&p.Spec))
 		b.Preview.SourceChange = EncodeSourceChange(p.SourceChange)
 	}
 	b.SourceChange = EncodeSourceChange(s.SourceChange)

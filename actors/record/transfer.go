@@ -17,6 +17,8 @@ import (
 	"godwit/transfer"
 	"godwit/transfer/completion"
 	"godwit/transfer/namespace"
+	"godwit/transfer/request"
+	"godwit/transfer/syncs"
 )
 
 // A record is written in the oldest format whose readers handle it correctly. A node that does not
@@ -29,8 +31,10 @@ const (
 	formatSealedMembers = 2
 	// formatFileServers is the format of records that readers of format 2 would handle incorrectly.
 	formatFileServers = 3
-	// NewestFormat is the format of records that readers of format 3 would handle incorrectly.
-	NewestFormat = 4
+	// formatSyncs is the format of records that readers of format 3 would handle incorrectly.
+	formatSyncs = 4
+	// NewestFormat is the format of records with an option that readers of format 4 would ignore.
+	NewestFormat = 5
 )
 
 // formatOf returns the format in which a body is written.
@@ -38,21 +42,41 @@ func formatOf(body proto.Message) uint32 {
 	switch b := body.(type) {
 	case *recordpb.Transfer:
 		if hasNewOption(b.GetSpec()) {
-			return NewestFormat
+			return max(formatSyncs, b.GetSpec().GetMinFormat())
 		}
 		// Older versions do not know that an upload may write its destination in place. They would
 		// rename the file or send it again.
 		if b.GetInPlace() || decodeChecksum(b.GetSpec().GetDeclaredChecksum()).Algorithm == "sha384" {
 			return formatFileServers
 		}
-	case *recordpb.Sync, *recordpb.Batch:
-		return NewestFormat
+	case *recordpb.Sync:
+		return max(formatSyncs, b.GetMinFormat())
+	case *recordpb.Batch:
+		return max(formatSyncs, b.GetMinFormat())
 	case *recordpb.CompletionGroup:
 		if b.GetSealedMembers() && (b.GetPhase() == string(completion.PhaseOpen) || len(b.GetMemberPages()) > 0) {
 			return formatSealedMembers
 		}
 	}
 	return Format
+}
+
+// specFormat returns the format that the options of a transfer need, or 0 if readers of format 4 know
+// them all.
+func specFormat(s *request.Spec) uint32 {
+	if s.NoMetadata || s.Source.Network.DigestOnly || s.Destination.Network.DigestOnly {
+		return NewestFormat
+	}
+	return 0
+}
+
+// SyncFormat returns the format that the settings of a sync need, or 0 if readers of format 4 know them
+// all. It applies to the records of the sync and of its batches.
+func SyncFormat(s *syncs.Spec) uint32 {
+	if s.Options != (syncs.Options{}) {
+		return NewestFormat
+	}
+	return specFormat(&s.Template)
 }
 
 // stored holds the fields common to all records, as last read or written. Version is the version
@@ -108,7 +132,7 @@ func (r *stored) enclose(m proto.Message, format uint32, owner *recordpb.Owner, 
 	env := proto.CloneOf(r.Envelope)
 	env.Format = format
 	if namespace.Of(IDOfKey(r.Key)) != namespace.Default { // older versions would run it with the rights of the node
-		env.Format = NewestFormat
+		env.Format = max(format, formatSyncs)
 	}
 	env.WriteId = newWriteID()
 	env.Epoch = epoch
@@ -203,7 +227,7 @@ func (r *Transfer) Encode(s *transfer.State, owner *recordpb.Owner, epoch uint64
 		format = max(format, formatFileServers)
 	}
 	if needsAnyPair(&s.Spec) || needsSSHSettings(&s.Spec.Server().Network) || (s.Gen.ServerSide && s.Phase != transfer.PhaseCompleted) {
-		format = NewestFormat
+		format = max(format, formatSyncs)
 	}
 	return r.enclose(r.Body, format, owner, epoch)
 }

@@ -74,6 +74,7 @@ func encodeNetwork(n place.Network) *recordpb.Network {
 		FtpProxy:           n.FTPProxy,
 		SftpProxy:          n.SFTPProxy,
 		ProxyInsecure:      n.ProxyInsecure,
+		DigestOnly:         n.DigestOnly,
 	}
 }
 
@@ -93,6 +94,7 @@ func decodeNetwork(n *recordpb.Network) place.Network {
 		FTPProxy:         n.GetFtpProxy(),
 		SFTPProxy:        n.GetSftpProxy(),
 		ProxyInsecure:    n.GetProxyInsecure(),
+		DigestOnly:       n.GetDigestOnly(),
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"godwit/client"
 	"godwit/cmd/godwit/cli"
+	"godwit/cmd/godwit/create"
 )
 
 // run is the whole program: it returns the exit code.
@@ -25,7 +26,7 @@ func run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.
 	ctx, stop := untilSignal(ctx)
 	defer stop()
 	root := newRoot(a)
-	root.SetArgs(args)
+	root.SetArgs(create.JoinDigest(args))
 	if traceparent, ok := a.Lookup("TRACEPARENT"); ok {
 		ctx = client.WithTraceparent(ctx, traceparent)
 	}

@@ -1924,6 +1924,11 @@ paths:
           name: sortFirst
           schema:
             type: boolean
+        - description: Reads a web page as the index of a folder even if it has no known title.
+          in: query
+          name: anyIndex
+          schema:
+            type: boolean
       responses:
         "200":
           content:
@@ -3504,6 +3509,9 @@ components:
         after:
           description: Omits all paths up to and including this path.
           type: string
+        anyIndex:
+          description: Reads a web page as the index of a folder even if it has no known title.
+          type: boolean
         place:
           $ref: '#/components/schemas/Endpoint'
           description: The folder or file, with the login and network settings for its server.
@@ -3862,6 +3870,9 @@ components:
           type: string
         clientKey:
           type: string
+        digestOnly:
+          description: Logs in to an HTTP server with Digest only, so that the password is never sent as Basic.
+          type: boolean
         firstByteTimeout:
           description: How long to wait for the first byte of a response; 15 minutes by default. Seconds followed by s, such as 3600s.
           pattern: ^-?(0|[1-9][0-9]*)(\.[0-9]{1,9})?s$
@@ -4331,8 +4342,14 @@ components:
     Sync:
       description: Sync copies the content of a folder or prefix into another. Each run copies what has changed since the previous run.
       properties:
+        anyIndex:
+          description: Reads a web page as the index of a folder even if it has no known title.
+          type: boolean
         backupDir:
           description: The URL of a folder on the destination's server that receives replaced and deleted files.
+          type: string
+        backupSuffix:
+          description: 'Is appended to the names of replaced and deleted files, which are kept: in backup_dir, or else where they are. "{time}" stands for the start of the run.'
           type: string
         checksums:
           additionalProperties:
@@ -4364,6 +4381,9 @@ components:
             - OWN
             - ALL
           type: string
+        deleteExcluded:
+          description: Also deletes the files at the destination that the filter does not select. Needs delete.
+          type: boolean
         dryRun:
           description: Runs only report what they would do. In responses, it is also set for a single dry run. See also CreateSyncRequest.replace.
           type: boolean
@@ -4372,6 +4392,9 @@ components:
           format: int32
           readOnly: true
           type: integer
+        emptyDirs:
+          description: Creates the empty folders of the source at the destination.
+          type: boolean
         error:
           $ref: '#/components/schemas/Error'
           description: 'Output only: why the run failed as a whole, or why it waits.'
@@ -4400,6 +4423,9 @@ components:
             - OVERWRITE
             - SKIP
           type: string
+        ignoreErrors:
+          description: Deletes even if files have failed or folders could not be listed. Nothing is deleted in such a folder. Needs delete.
+          type: boolean
         indexLost:
           description: 'Output only: a part of the index was missing or damaged, so the run compared those files as a first run does.'
           readOnly: true
@@ -4479,6 +4505,12 @@ components:
             $ref: '#/components/schemas/SyncRun'
           readOnly: true
           type: array
+        skipArchived:
+          description: Counts archived objects as skipped. Otherwise each of them fails.
+          type: boolean
+        sortFirst:
+          description: Reads a whole S3 listing before it is used, for servers that do not sort their keys.
+          type: boolean
         status:
           description: 'Output only. IDLE: No run has started. NEEDS_APPROVAL: The last run has copied everything, and its deletions wait for ApproveSync. COMPLETED: The destination has all files that the last run selected. INCOMPLETE: Some files have failed, or some folders could not be listed. FAILED: The run has stopped as a whole; see error.'
           enum:
@@ -4509,6 +4541,9 @@ components:
           format: int32
           readOnly: true
           type: integer
+        update:
+          description: Keeps a file that is newer at the destination than at the source.
+          type: boolean
         warnings:
           description: 'Output only: what the run has left undone or found suspicious, although it is not a failure. One sentence each. Absent until the run has ended.'
           items:
@@ -4610,7 +4645,7 @@ components:
           type: string
       type: object
     SyncFilter:
-      description: SyncFilter selects files. A path is selected if it matches an include pattern and no exclude pattern. Without include patterns, every path is included. A file that is not selected is never deleted.
+      description: SyncFilter selects files. A path is selected if it matches an include pattern and no exclude pattern. Without include patterns, every path is included. A file that is not selected is deleted only with Sync.delete_excluded.
       properties:
         exclude:
           items:
@@ -4968,6 +5003,9 @@ components:
           $ref: '#/components/schemas/Network'
           description: 'Input only: shorthand for the network of the source or destination, if only one of them is on a server.'
           writeOnly: true
+        noMetadata:
+          description: Stores the result without the headers and the user metadata of the source. The modification time is still kept.
+          type: boolean
         noShare:
           description: Fetches everything from the source, even if another transfer is fetching the same URL; see docs/sharing.md.
           type: boolean

@@ -163,6 +163,7 @@ func toNetwork(n *pb.Network) (place.Network, *errcode.Error) {
 		FTPProxy:         n.GetFtpProxy(),
 		SFTPProxy:        n.GetSftpProxy(),
 		ProxyInsecure:    n.GetProxyInsecure(),
+		DigestOnly:       n.GetDigestOnly(),
 	}
 	checked := asked
 	if checked.Certificate == "" {

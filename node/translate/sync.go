@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"godwit/internal/protofield"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
@@ -12,6 +13,8 @@ import (
 	"godwit/transfer/syncs"
 	"godwit/transfer/task"
 )
+
+var syncOptions = protofield.New[syncs.Options, *pb.Sync]()
 
 // ToSyncSpec reads and normalizes the settings of a sync. If the webhook has no secret, it gets one
 // from secretOf, which is called with the name of the sync. The result made is that secret, or "".
@@ -37,6 +40,7 @@ func (n Names) ToSyncSpec(m *pb.Sync, secretOf func(name string) string) (spec s
 		DryRun:    m.GetDryRun(),
 		Cron:      m.GetCron(),
 	}
+	syncOptions.Decode(&spec.Options, m)
 	if m.GetLinks() != pb.Sync_SKIP {
 		spec.Links = syncs.LinkMode(Word(m.GetLinks(), ""))
 	}

@@ -168,6 +168,7 @@ func syncSettings(spec *syncs.Spec) *pb.Sync {
 		Cron:          spec.Cron,
 		Notifications: fromNotifications(spec.Notifications),
 	}
+	syncOptions.Encode(m, &spec.Options)
 	m.Template.Id = ""
 	switch limit := spec.MaxDelete; {
 	case limit.Off:

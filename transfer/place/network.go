@@ -25,6 +25,8 @@ type Network struct {
 	// InsecureTLS accepts any certificate of the server, and ProxyInsecure any certificate of an
 	// https proxy.
 	InsecureTLS, ProxyInsecure bool
+	// DigestOnly logs in to an HTTP server with Digest only, so that the password is never sent as Basic.
+	DigestOnly bool
 	// FirstByteTimeout is how long the server may take to begin a response; 0 means the default.
 	FirstByteTimeout time.Duration
 }

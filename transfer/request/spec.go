@@ -96,6 +96,8 @@ type Spec struct {
 	NoShare bool `option:"no_share"`
 	// IgnoreSize accepts a source that is appended to while it is read.
 	IgnoreSize bool `option:"ignore_size"`
+	// NoMetadata stores the result without the headers and the user metadata of the source.
+	NoMetadata bool `option:"no_metadata"`
 	// ObjectHeaders are the headers that a result in S3 is stored with.
 	ObjectHeaders []place.Header
 	// Size is the declared size in bytes, or content.UnknownSize.

@@ -55,6 +55,7 @@ const maxName = 255
 
 // Rules are the settings and circumstances of one run.
 type Rules struct {
+	Options
 	Filter  Selection
 	Compare Comparison
 	// IfExists applies to a destination that differs from its source. The zero value overwrites.

@@ -55,6 +55,7 @@ type Spec struct {
 	DryRun bool
 	// Checksums are the declared digests by path.
 	Checksums map[string]content.Checksum
+	Options
 
 	// Every and Cron are the schedule. If neither is set, the sync runs only on request.
 	Every time.Duration
@@ -62,6 +63,28 @@ type Spec struct {
 	// Task, a webhook or a command, runs at the end of each run; nil for none.
 	Task          *task.Spec
 	Notifications []request.Notification
+}
+
+// Options are the settings of a sync that need no conversion. Each is copied to and from the field
+// that its tag names, in the Sync of the API and in the SyncSpec of the record.
+type Options struct {
+	// Update keeps a destination that is newer than its source.
+	Update bool `option:"update"`
+	// EmptyDirs creates the empty folders of the source at the destination.
+	EmptyDirs bool `option:"empty_dirs"`
+	// BackupSuffix is appended to the names of replaced and deleted files, which are then kept even
+	// without a backup folder.
+	BackupSuffix string `option:"backup_suffix"`
+	// DeleteExcluded treats the files that the filter does not select as missing from the source.
+	DeleteExcluded bool `option:"delete_excluded"`
+	// IgnoreErrors lets deletions proceed although files have failed or listings have gaps.
+	IgnoreErrors bool `option:"ignore_errors"`
+	// SkipArchived skips archived objects, which otherwise fail.
+	SkipArchived bool `option:"skip_archived"`
+	// SortFirst reads the whole listing of a bucket before it is used, for servers that do not sort.
+	SortFirst bool `option:"sort_first"`
+	// AnyIndex reads a web page as the index of a folder even if it has no known title.
+	AnyIndex bool `option:"any_index"`
 }
 
 // CheckName checks the name of a sync.
@@ -104,6 +127,7 @@ func (s *Spec) Rules(run int64, started time.Time) *Rules {
 	source := s.Template.Source.Scheme()
 	destination := s.Template.Destination.Scheme()
 	return &Rules{
+		Options:           s.Options,
 		Filter:            s.Selection(),
 		Compare:           s.Compare,
 		IfExists:          s.IfExists,
@@ -195,7 +219,7 @@ func normalizeTemplate(t *request.Spec) *errcode.Error {
 		t.IfExists != "" || len(t.Recoverable) > 0 || t.Resolver.URL != "" || len(t.Notifications) > 0 ||
 		!reflect.DeepEqual(t.Outgoing, request.Outgoing{InPlace: t.Outgoing.InPlace}):
 		return errcode.Invalid(errcode.Field, "", "the template of a sync has only source, destination, their headers and network settings, "+
-			"objectHeaders, priority, costPolicy, limitRate, limitRateSchedule, totalRate, connections, partSize, ignoreSize, upload.inplace, retries and labels")
+			"objectHeaders, priority, costPolicy, limitRate, limitRateSchedule, totalRate, connections, partSize, ignoreSize, noMetadata, upload.inplace, retries and labels")
 	}
 	t.Source.Place = source
 	t.Destination.Place = destination

@@ -45,6 +45,7 @@ func decodeRecord(at record.Address, m *recordpb.Batch, sealer record.Sealer) (b
 // updateRecord sets the fields of m that a batch changes.
 func updateRecord(m *recordpb.Batch, r *batch.Record) {
 	m.Sealed = r.Sealed
+	m.MinFormat = record.SyncFormat(r.Spec)
 	m.Created = record.Timestamp(r.Created)
 	m.Paused = r.Paused
 	m.Canceled = r.Canceled

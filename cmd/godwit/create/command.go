@@ -86,6 +86,7 @@ type options struct {
 	headers                  []string
 	noProxy                  string
 	proxyInsecure            bool
+	digest                   digestFlag
 	firstByte                time.Duration
 	cookieFile, savedCookies string
 	ssh                      login.SSHSettings
@@ -132,8 +133,7 @@ type options struct {
 	replace                bool
 
 	// Listings.
-	after     string
-	sortFirst bool
+	after string
 }
 
 // newCommand gives cmd the flags of its kind, and makes it call run.

@@ -82,7 +82,7 @@ func (f flag) define(cmd *cobra.Command) {
 	switch field := f.value.(type) {
 	case nil:
 	case pflag.Value:
-		fs.VarP(field, f.name, f.short, f.usage)
+		fs.VarPF(field, f.name, f.short, f.usage).NoOptDefVal = f.bare
 	case *bool:
 		fs.BoolVarP(field, f.name, f.short, *field, f.usage)
 	case *int32:
@@ -133,8 +133,13 @@ func (c *command) checkRoute(r route) error {
 		flags = c.typedFlags()
 	}
 	for _, f := range flags {
+		if f.value == &c.digest && c.digest.algorithm != "" {
+			f.on = singleFiles
+		}
 		switch {
 		case f.on == 0 || f.on&r != 0:
+		case f.on == folders:
+			return cli.Usagef("--%s applies to folders; add -r", f.name)
 		case r == downloads:
 			return cli.Usagef("--%s needs a destination on a server", f.name)
 		case r == uploads:

@@ -62,6 +62,13 @@ func (c *command) flagTable() []flagGroup {
 				usage: "copy only the paths listed in this `file`, one per line (repeatable)",
 			},
 			{
+				name:  "skip-archived",
+				value: &c.sync.SkipArchived,
+				in:    getCmd | syncCmds,
+				on:    folders,
+				usage: "skip archived objects, such as those in Glacier, instead of failing them",
+			},
+			{
 				name:  "min-size",
 				value: &c.minSize,
 				in:    syncCmds,
@@ -112,10 +119,35 @@ func (c *command) flagTable() []flagGroup {
 					"(default 10% if more than 100 files)",
 			},
 			{
+				name:  "delete-excluded",
+				value: &c.sync.DeleteExcluded,
+				in:    syncCmds,
+				usage: "also delete the files at DST that are not selected; implies --delete",
+			},
+			{
+				name:  "ignore-errors",
+				value: &c.sync.IgnoreErrors,
+				in:    syncCmds,
+				usage: "delete even if files have failed or folders could not be listed",
+			},
+			{
 				name:  "backup-dir",
 				value: &c.backupDir,
 				in:    syncCmds,
 				usage: "move replaced and deleted files to this `folder` outside DST",
+			},
+			{
+				name:  "backup-suffix",
+				value: &c.sync.BackupSuffix,
+				in:    syncCmds,
+				usage: "keep replaced and deleted files with this `text` after their names; {time} is the start of the run",
+			},
+			{
+				name:  "update",
+				value: &c.sync.Update,
+				in:    getCmd | syncCmds,
+				on:    folders,
+				usage: "keep a file that is newer at the destination",
 			},
 			{
 				name:  "compare",
@@ -137,6 +169,13 @@ func (c *command) flagTable() []flagGroup {
 				words: []string{"skip", "keep", "follow"},
 				in:    syncCmds,
 				usage: "what to do with symbolic links (default skip)",
+			},
+			{
+				name:  "empty-dirs",
+				value: &c.sync.EmptyDirs,
+				in:    getCmd | syncCmds,
+				on:    folders,
+				usage: "also create the empty folders of the source",
 			},
 			{
 				name:  "perms",
@@ -230,9 +269,16 @@ func (c *command) flagTable() []flagGroup {
 			},
 			{
 				name:  "sort-first",
-				value: &c.sortFirst,
-				in:    lsCmd,
-				usage: "read the whole listing before printing, for S3 servers that do not sort",
+				value: &c.sync.SortFirst,
+				in:    getCmd | syncCmds | lsCmd,
+				usage: "read the whole listing before using it, for S3 servers that do not sort",
+			},
+			{
+				name:  "any-index",
+				value: &c.sync.AnyIndex,
+				in:    getCmd | syncCmds | lsCmd,
+				needs: []condition{overHTTP},
+				usage: "read a web page as the index of a folder even if it has no known title",
 			},
 			{
 				name:  "mirror",
@@ -336,15 +382,6 @@ func (c *command) flagTable() []flagGroup {
 				in:    syncCmds,
 				usage: "verify against this checksum `file` or URL, in the format of sha256sum, " +
 					"with paths relative to SRC",
-			},
-			{
-				name:  "digest",
-				value: &c.transfer.Digest,
-				words: []string{"sha256"},
-				in:    fileCmds,
-				on:    singleFiles,
-				needs: []condition{notStdout},
-				usage: "compute and report this checksum of the file",
 			},
 			{
 				name:  "digest-headers",
@@ -482,6 +519,23 @@ func (c *command) flagTable() []flagGroup {
 				common: fileCmds | lsCmd,
 				needs:  []condition{folderOnServer},
 				usage:  "add a request header `'Name: value'` (repeatable)",
+			},
+			{
+				name:  "digest",
+				value: &c.digest,
+				bare:  digestLogin,
+				in:    fileCmds,
+				needs: []condition{digestApplies},
+				usage: "log in with Digest only, as in curl; " +
+					"with sha256, compute and report that checksum of the file instead",
+			},
+			{
+				name:  "digest",
+				value: &c.digest,
+				bare:  digestLogin,
+				in:    syncCmds | lsCmd,
+				needs: []condition{digestApplies},
+				usage: "log in with Digest only, as in curl",
 			},
 			{
 				name:  "load-cookies",

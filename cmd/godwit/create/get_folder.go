@@ -125,7 +125,13 @@ func (c *command) expands(ctx context.Context, s *session.Session, w *address.Wi
 	// On a file server, a non-recursive listing is read to its end, so that every matching symbolic
 	// link gets a warning.
 	toEnd := !recursive && from.Scheme().ReadsUnchecked()
-	for entry, err := range s.Entries(ctx, &pb.ListEntriesRequest{Place: folder, Recursive: recursive}) {
+	listing := &pb.ListEntriesRequest{
+		Place:     folder,
+		Recursive: recursive,
+		SortFirst: c.sync.GetSortFirst(),
+		AnyIndex:  c.sync.GetAnyIndex(),
+	}
+	for entry, err := range s.Entries(ctx, listing) {
 		name := entry.GetPath()
 		if err != nil || name == w.Name || strings.HasPrefix(name, strings.TrimSuffix(w.Name, "/")+"/") {
 			return false

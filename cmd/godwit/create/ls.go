@@ -77,7 +77,13 @@ func (c *command) ls(ctx context.Context, args []string) error {
 		at.Headers = headers
 		at.Network = network
 	}
-	listing := &pb.ListEntriesRequest{Place: at, Recursive: c.recursive, After: c.after, SortFirst: c.sortFirst}
+	listing := &pb.ListEntriesRequest{
+		Place:     at,
+		Recursive: c.recursive,
+		After:     c.after,
+		SortFirst: c.sync.GetSortFirst(),
+		AnyIndex:  c.sync.GetAnyIndex(),
+	}
 	return c.Target.With(ctx, c.App, func(s *session.Session) error {
 		err := c.App.PrintEntries(s.Entries(ctx, listing))
 		switch errcode.Code(client.CodeOf(err)) {

@@ -39,6 +39,7 @@ func (c *command) request(r route, f *file) (t *pb.Transfer, err error) {
 		return t, nil
 	}
 
+	t.Digest = c.digest.algorithm
 	t.IfExists = existsPolicy(c.ifExists)
 	t.PartSize = int64(c.partSize)
 	if t.Notifications, err = cli.ParseNotifications(c.notify); err != nil {

@@ -98,6 +98,7 @@ func (c *command) loadServer(own *side, shared serverFlags) (s *server, err erro
 		InsecureTls:   s.insecure,
 		ProxyInsecure: c.proxyInsecure,
 		HostKey:       s.hostKey,
+		DigestOnly:    c.digest.login,
 	}
 	if c.firstByte != 0 {
 		n.FirstByteTimeout = durationpb.New(c.firstByte)

@@ -35,7 +35,9 @@ type ListEntriesRequest struct {
 	// Omits all paths up to and including this path.
 	After string `protobuf:"bytes,4,opt,name=after,proto3" json:"after,omitempty"`
 	// Reads a whole S3 listing before the first entry, for servers that do not sort their keys.
-	SortFirst     bool `protobuf:"varint,5,opt,name=sort_first,json=sortFirst,proto3" json:"sort_first,omitempty"`
+	SortFirst bool `protobuf:"varint,5,opt,name=sort_first,json=sortFirst,proto3" json:"sort_first,omitempty"`
+	// Reads a web page as the index of a folder even if it has no known title.
+	AnyIndex      bool `protobuf:"varint,6,opt,name=any_index,json=anyIndex,proto3" json:"any_index,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -101,6 +103,13 @@ func (x *ListEntriesRequest) GetAfter() string {
 func (x *ListEntriesRequest) GetSortFirst() bool {
 	if x != nil {
 		return x.SortFirst
+	}
+	return false
+}
+
+func (x *ListEntriesRequest) GetAnyIndex() bool {
+	if x != nil {
+		return x.AnyIndex
 	}
 	return false
 }
@@ -280,14 +289,15 @@ var File_godwit_v1_place_proto protoreflect.FileDescriptor
 
 const file_godwit_v1_place_proto_rawDesc = "" +
 	"\n" +
-	"\x15godwit/v1/place.proto\x12\tgodwit.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18godwit/v1/transfer.proto\"\xa4\x01\n" +
+	"\x15godwit/v1/place.proto\x12\tgodwit.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18godwit/v1/transfer.proto\"\xc1\x01\n" +
 	"\x12ListEntriesRequest\x12)\n" +
 	"\x05place\x18\x01 \x01(\v2\x13.godwit.v1.EndpointR\x05place\x12\x10\n" +
 	"\x03url\x18\x02 \x01(\tR\x03url\x12\x1c\n" +
 	"\trecursive\x18\x03 \x01(\bR\trecursive\x12\x14\n" +
 	"\x05after\x18\x04 \x01(\tR\x05after\x12\x1d\n" +
 	"\n" +
-	"sort_first\x18\x05 \x01(\bR\tsortFirst\"A\n" +
+	"sort_first\x18\x05 \x01(\bR\tsortFirst\x12\x1b\n" +
+	"\tany_index\x18\x06 \x01(\bR\banyIndex\"A\n" +
 	"\x13ListEntriesResponse\x12*\n" +
 	"\aentries\x18\x01 \x03(\v2\x10.godwit.v1.EntryR\aentries\"\xf2\x02\n" +
 	"\x05Entry\x12\x12\n" +

@@ -373,6 +373,24 @@ type Sync struct {
 	Webhook       *Webhook        `protobuf:"bytes,15,opt,name=webhook,proto3" json:"webhook,omitempty"`
 	Exec          string          `protobuf:"bytes,16,opt,name=exec,proto3" json:"exec,omitempty"`
 	Notifications []*Notification `protobuf:"bytes,17,rep,name=notifications,proto3" json:"notifications,omitempty"`
+	// Keeps a file that is newer at the destination than at the source.
+	Update bool `protobuf:"varint,18,opt,name=update,proto3" json:"update,omitempty"`
+	// Creates the empty folders of the source at the destination.
+	EmptyDirs bool `protobuf:"varint,19,opt,name=empty_dirs,json=emptyDirs,proto3" json:"empty_dirs,omitempty"`
+	// Is appended to the names of replaced and deleted files, which are kept: in backup_dir, or else
+	// where they are. "{time}" stands for the start of the run.
+	BackupSuffix string `protobuf:"bytes,20,opt,name=backup_suffix,json=backupSuffix,proto3" json:"backup_suffix,omitempty"`
+	// Also deletes the files at the destination that the filter does not select. Needs delete.
+	DeleteExcluded bool `protobuf:"varint,21,opt,name=delete_excluded,json=deleteExcluded,proto3" json:"delete_excluded,omitempty"`
+	// Deletes even if files have failed or folders could not be listed. Nothing is deleted in such a
+	// folder. Needs delete.
+	IgnoreErrors bool `protobuf:"varint,22,opt,name=ignore_errors,json=ignoreErrors,proto3" json:"ignore_errors,omitempty"`
+	// Counts archived objects as skipped. Otherwise each of them fails.
+	SkipArchived bool `protobuf:"varint,23,opt,name=skip_archived,json=skipArchived,proto3" json:"skip_archived,omitempty"`
+	// Reads a whole S3 listing before it is used, for servers that do not sort their keys.
+	SortFirst bool `protobuf:"varint,24,opt,name=sort_first,json=sortFirst,proto3" json:"sort_first,omitempty"`
+	// Reads a web page as the index of a folder even if it has no known title.
+	AnyIndex bool `protobuf:"varint,25,opt,name=any_index,json=anyIndex,proto3" json:"any_index,omitempty"`
 	// Output only.
 	Status Sync_Status `protobuf:"varint,30,opt,name=status,proto3,enum=godwit.v1.Sync_Status" json:"status,omitempty"`
 	// Output only: the number of the current or last run, from 1. The fields below describe
@@ -578,6 +596,62 @@ func (x *Sync) GetNotifications() []*Notification {
 		return x.Notifications
 	}
 	return nil
+}
+
+func (x *Sync) GetUpdate() bool {
+	if x != nil {
+		return x.Update
+	}
+	return false
+}
+
+func (x *Sync) GetEmptyDirs() bool {
+	if x != nil {
+		return x.EmptyDirs
+	}
+	return false
+}
+
+func (x *Sync) GetBackupSuffix() string {
+	if x != nil {
+		return x.BackupSuffix
+	}
+	return ""
+}
+
+func (x *Sync) GetDeleteExcluded() bool {
+	if x != nil {
+		return x.DeleteExcluded
+	}
+	return false
+}
+
+func (x *Sync) GetIgnoreErrors() bool {
+	if x != nil {
+		return x.IgnoreErrors
+	}
+	return false
+}
+
+func (x *Sync) GetSkipArchived() bool {
+	if x != nil {
+		return x.SkipArchived
+	}
+	return false
+}
+
+func (x *Sync) GetSortFirst() bool {
+	if x != nil {
+		return x.SortFirst
+	}
+	return false
+}
+
+func (x *Sync) GetAnyIndex() bool {
+	if x != nil {
+		return x.AnyIndex
+	}
+	return false
 }
 
 func (x *Sync) GetStatus() Sync_Status {
@@ -859,8 +933,8 @@ func (x *SyncRun) GetError() *Error {
 }
 
 // SyncFilter selects files. A path is selected if it matches an include pattern and no exclude
-// pattern. Without include patterns, every path is included. A file that is not selected is never
-// deleted.
+// pattern. Without include patterns, every path is included. A file that is not selected is
+// deleted only with Sync.delete_excluded.
 type SyncFilter struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Patterns with *, **, ?, [] and {}. A pattern without a slash matches at any depth.
@@ -2195,7 +2269,7 @@ var File_godwit_v1_sync_proto protoreflect.FileDescriptor
 
 const file_godwit_v1_sync_proto_rawDesc = "" +
 	"\n" +
-	"\x14godwit/v1/sync.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18godwit/v1/transfer.proto\"\x95\x10\n" +
+	"\x14godwit/v1/sync.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18godwit/v1/transfer.proto\"\xa0\x12\n" +
 	"\x04Sync\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12/\n" +
 	"\btemplate\x18\x02 \x01(\v2\x13.godwit.v1.TransferR\btemplate\x12-\n" +
@@ -2216,7 +2290,17 @@ const file_godwit_v1_sync_proto_rawDesc = "" +
 	"\x04cron\x18\x0e \x01(\tR\x04cron\x12,\n" +
 	"\awebhook\x18\x0f \x01(\v2\x12.godwit.v1.WebhookR\awebhook\x12\x12\n" +
 	"\x04exec\x18\x10 \x01(\tR\x04exec\x12=\n" +
-	"\rnotifications\x18\x11 \x03(\v2\x17.godwit.v1.NotificationR\rnotifications\x12.\n" +
+	"\rnotifications\x18\x11 \x03(\v2\x17.godwit.v1.NotificationR\rnotifications\x12\x16\n" +
+	"\x06update\x18\x12 \x01(\bR\x06update\x12\x1d\n" +
+	"\n" +
+	"empty_dirs\x18\x13 \x01(\bR\temptyDirs\x12#\n" +
+	"\rbackup_suffix\x18\x14 \x01(\tR\fbackupSuffix\x12'\n" +
+	"\x0fdelete_excluded\x18\x15 \x01(\bR\x0edeleteExcluded\x12#\n" +
+	"\rignore_errors\x18\x16 \x01(\bR\fignoreErrors\x12#\n" +
+	"\rskip_archived\x18\x17 \x01(\bR\fskipArchived\x12\x1d\n" +
+	"\n" +
+	"sort_first\x18\x18 \x01(\bR\tsortFirst\x12\x1b\n" +
+	"\tany_index\x18\x19 \x01(\bR\banyIndex\x12.\n" +
 	"\x06status\x18\x1e \x01(\x0e2\x16.godwit.v1.Sync.StatusR\x06status\x12\x10\n" +
 	"\x03run\x18\x1f \x01(\x05R\x03run\x12-\n" +
 	"\x06counts\x18  \x01(\v2\x15.godwit.v1.SyncCountsR\x06counts\x123\n" +

@@ -614,7 +614,10 @@ type Transfer struct {
 	Warnings []*Error `protobuf:"bytes,55,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	// Accepts a source that is appended to while it is read. The result has at least the bytes that
 	// the source had at the start. A source on a server is read in one request, which cannot resume.
-	IgnoreSize    bool `protobuf:"varint,70,opt,name=ignore_size,json=ignoreSize,proto3" json:"ignore_size,omitempty"`
+	IgnoreSize bool `protobuf:"varint,70,opt,name=ignore_size,json=ignoreSize,proto3" json:"ignore_size,omitempty"`
+	// Stores the result without the headers and the user metadata of the source. The modification
+	// time is still kept.
+	NoMetadata    bool `protobuf:"varint,71,opt,name=no_metadata,json=noMetadata,proto3" json:"no_metadata,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1069,6 +1072,13 @@ func (x *Transfer) GetIgnoreSize() bool {
 	return false
 }
 
+func (x *Transfer) GetNoMetadata() bool {
+	if x != nil {
+		return x.NoMetadata
+	}
+	return false
+}
+
 // Network specifies how the server is reached.
 type Network struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1105,6 +1115,8 @@ type Network struct {
 	// Accepts any certificate of an https:// proxy that this message names. The proxy of
 	// the node's configuration is always verified.
 	ProxyInsecure bool `protobuf:"varint,13,opt,name=proxy_insecure,json=proxyInsecure,proto3" json:"proxy_insecure,omitempty"`
+	// Logs in to an HTTP server with Digest only, so that the password is never sent as Basic.
+	DigestOnly bool `protobuf:"varint,14,opt,name=digest_only,json=digestOnly,proto3" json:"digest_only,omitempty"`
 	// Settings for SFTP servers in the format of ssh_config, such as "ProxyJump HOST" or
 	// "Ciphers +aes128-cbc". A service refuses settings that name files. See docs/ftp.md.
 	SshConfig     string `protobuf:"bytes,20,opt,name=ssh_config,json=sshConfig,proto3" json:"ssh_config,omitempty"`
@@ -1229,6 +1241,13 @@ func (x *Network) GetSftpProxy() string {
 func (x *Network) GetProxyInsecure() bool {
 	if x != nil {
 		return x.ProxyInsecure
+	}
+	return false
+}
+
+func (x *Network) GetDigestOnly() bool {
+	if x != nil {
+		return x.DigestOnly
 	}
 	return false
 }
@@ -4834,7 +4853,7 @@ var File_godwit_v1_transfer_proto protoreflect.FileDescriptor
 
 const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\n" +
-	"\x18godwit/v1/transfer.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xbb\x18\n" +
+	"\x18godwit/v1/transfer.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xdc\x18\n" +
 	"\bTransfer\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12;\n" +
 	"\tdirection\x18\x02 \x01(\x0e2\x1d.godwit.v1.Transfer.DirectionR\tdirection\x122\n" +
@@ -4910,7 +4929,9 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\bno_share\x186 \x01(\bR\anoShare\x12,\n" +
 	"\bwarnings\x187 \x03(\v2\x10.godwit.v1.ErrorR\bwarnings\x12\x1f\n" +
 	"\vignore_size\x18F \x01(\bR\n" +
-	"ignoreSize\x1a9\n" +
+	"ignoreSize\x12\x1f\n" +
+	"\vno_metadata\x18G \x01(\bR\n" +
+	"noMetadata\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"@\n" +
@@ -4941,7 +4962,7 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\rSYSTEM_POLICY\x10\x05B\n" +
 	"\n" +
 	"\b_retriesB\x10\n" +
-	"\x0e_expected_size\"\xfa\x03\n" +
+	"\x0e_expected_size\"\x9b\x04\n" +
 	"\aNetwork\x12\x14\n" +
 	"\x05proxy\x18\x01 \x01(\tR\x05proxy\x12\x1d\n" +
 	"\n" +
@@ -4960,7 +4981,9 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\tftp_proxy\x18\v \x01(\tR\bftpProxy\x12\x1d\n" +
 	"\n" +
 	"sftp_proxy\x18\f \x01(\tR\tsftpProxy\x12%\n" +
-	"\x0eproxy_insecure\x18\r \x01(\bR\rproxyInsecure\x12\x1d\n" +
+	"\x0eproxy_insecure\x18\r \x01(\bR\rproxyInsecure\x12\x1f\n" +
+	"\vdigest_only\x18\x0e \x01(\bR\n" +
+	"digestOnly\x12\x1d\n" +
 	"\n" +
 	"ssh_config\x18\x14 \x01(\tR\tsshConfig\"\x9a\x05\n" +
 	"\x06Upload\x12\x1a\n" +

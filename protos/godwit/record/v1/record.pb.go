@@ -1348,6 +1348,9 @@ type Spec struct {
 	WhileAttached bool `protobuf:"varint,31,opt,name=while_attached,json=whileAttached,proto3" json:"while_attached,omitempty"`
 	NoShare       bool `protobuf:"varint,32,opt,name=no_share,json=noShare,proto3" json:"no_share,omitempty"`
 	IgnoreSize    bool `protobuf:"varint,70,opt,name=ignore_size,json=ignoreSize,proto3" json:"ignore_size,omitempty"`
+	NoMetadata    bool `protobuf:"varint,71,opt,name=no_metadata,json=noMetadata,proto3" json:"no_metadata,omitempty"`
+	// The record format that the options need, including the sealed ones; 0 for a format below 5.
+	MinFormat uint32 `protobuf:"varint,72,opt,name=min_format,json=minFormat,proto3" json:"min_format,omitempty"`
 	// Hashes of the settings of the command that created the transfer. local_settings covers the
 	// settings that apply to all transfers. identity_settings covers the settings that select
 	// credentials for S3 and SFTP.
@@ -1648,6 +1651,20 @@ func (x *Spec) GetIgnoreSize() bool {
 		return x.IgnoreSize
 	}
 	return false
+}
+
+func (x *Spec) GetNoMetadata() bool {
+	if x != nil {
+		return x.NoMetadata
+	}
+	return false
+}
+
+func (x *Spec) GetMinFormat() uint32 {
+	if x != nil {
+		return x.MinFormat
+	}
+	return 0
 }
 
 func (x *Spec) GetLocalSettings() string {
@@ -2432,6 +2449,7 @@ type Network struct {
 	FtpProxy           string                 `protobuf:"bytes,11,opt,name=ftp_proxy,json=ftpProxy,proto3" json:"ftp_proxy,omitempty"`
 	SftpProxy          string                 `protobuf:"bytes,12,opt,name=sftp_proxy,json=sftpProxy,proto3" json:"sftp_proxy,omitempty"`
 	ProxyInsecure      bool                   `protobuf:"varint,13,opt,name=proxy_insecure,json=proxyInsecure,proto3" json:"proxy_insecure,omitempty"`
+	DigestOnly         bool                   `protobuf:"varint,14,opt,name=digest_only,json=digestOnly,proto3" json:"digest_only,omitempty"`
 	SshConfig          string                 `protobuf:"bytes,20,opt,name=ssh_config,json=sshConfig,proto3" json:"ssh_config,omitempty"`
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
@@ -2554,6 +2572,13 @@ func (x *Network) GetSftpProxy() string {
 func (x *Network) GetProxyInsecure() bool {
 	if x != nil {
 		return x.ProxyInsecure
+	}
+	return false
+}
+
+func (x *Network) GetDigestOnly() bool {
+	if x != nil {
+		return x.DigestOnly
 	}
 	return false
 }
@@ -5341,7 +5366,7 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\x06offset\x18\x04 \x01(\x03R\x06offset\x12-\n" +
 	"\x05error\x18\x05 \x01(\v2\x17.godwit.record.v1.ErrorR\x05error\x12\x12\n" +
 	"\x04node\x18\x06 \x01(\tR\x04node\x12\x14\n" +
-	"\x05whole\x18\a \x01(\bR\x05whole\"\xe9\f\n" +
+	"\x05whole\x18\a \x01(\bR\x05whole\"\xa9\r\n" +
 	"\x04Spec\x12\x1c\n" +
 	"\tdirection\x18\x01 \x01(\tR\tdirection\x12 \n" +
 	"\vdestination\x18\x02 \x01(\tR\vdestination\x12\x16\n" +
@@ -5388,7 +5413,11 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\x0ewhile_attached\x18\x1f \x01(\bR\rwhileAttached\x12\x19\n" +
 	"\bno_share\x18  \x01(\bR\anoShare\x12\x1f\n" +
 	"\vignore_size\x18F \x01(\bR\n" +
-	"ignoreSize\x12%\n" +
+	"ignoreSize\x12\x1f\n" +
+	"\vno_metadata\x18G \x01(\bR\n" +
+	"noMetadata\x12\x1d\n" +
+	"\n" +
+	"min_format\x18H \x01(\rR\tminFormat\x12%\n" +
 	"\x0elocal_settings\x18$ \x01(\tR\rlocalSettings\x12+\n" +
 	"\x11identity_settings\x18% \x01(\tR\x10identitySettings\x12\x1a\n" +
 	"\bprevious\x18( \x01(\tR\bprevious\x12@\n" +
@@ -5471,7 +5500,7 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\tUserEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\fR\x05value:\x028\x01B\a\n" +
-	"\x05_mode\"\xc3\x03\n" +
+	"\x05_mode\"\xe4\x03\n" +
 	"\aNetwork\x12\x14\n" +
 	"\x05proxy\x18\x01 \x01(\tR\x05proxy\x12\x1d\n" +
 	"\n" +
@@ -5489,7 +5518,9 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\tftp_proxy\x18\v \x01(\tR\bftpProxy\x12\x1d\n" +
 	"\n" +
 	"sftp_proxy\x18\f \x01(\tR\tsftpProxy\x12%\n" +
-	"\x0eproxy_insecure\x18\r \x01(\bR\rproxyInsecure\x12\x1d\n" +
+	"\x0eproxy_insecure\x18\r \x01(\bR\rproxyInsecure\x12\x1f\n" +
+	"\vdigest_only\x18\x0e \x01(\bR\n" +
+	"digestOnly\x12\x1d\n" +
 	"\n" +
 	"ssh_config\x18\x14 \x01(\tR\tsshConfig\"\xd6\x04\n" +
 	"\bOutgoing\x12\x1a\n" +

@@ -50,8 +50,10 @@ type Sync struct {
 	Interrupted bool         `protobuf:"varint,16,opt,name=interrupted,proto3" json:"interrupted,omitempty"`
 	Preview     *SyncPreview `protobuf:"bytes,17,opt,name=preview,proto3" json:"preview,omitempty"`
 	// The record only holds a preview. Its settings have dry_run, so that earlier versions copy nothing.
-	Draft         bool              `protobuf:"varint,18,opt,name=draft,proto3" json:"draft,omitempty"`
-	SourceChange  *SyncSourceChange `protobuf:"bytes,19,opt,name=source_change,json=sourceChange,proto3" json:"source_change,omitempty"`
+	Draft        bool              `protobuf:"varint,18,opt,name=draft,proto3" json:"draft,omitempty"`
+	SourceChange *SyncSourceChange `protobuf:"bytes,19,opt,name=source_change,json=sourceChange,proto3" json:"source_change,omitempty"`
+	// The record format that the sealed settings need; 0 for a format below 5.
+	MinFormat     uint32 `protobuf:"varint,20,opt,name=min_format,json=minFormat,proto3" json:"min_format,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -210,6 +212,13 @@ func (x *Sync) GetSourceChange() *SyncSourceChange {
 		return x.SourceChange
 	}
 	return nil
+}
+
+func (x *Sync) GetMinFormat() uint32 {
+	if x != nil {
+		return x.MinFormat
+	}
+	return 0
 }
 
 // SyncSourceChange is the state of an index that was made with another source.
@@ -971,6 +980,14 @@ type SyncSpec struct {
 	Cron             string                 `protobuf:"bytes,23,opt,name=cron,proto3" json:"cron,omitempty"`
 	Task             *TaskSpec              `protobuf:"bytes,24,opt,name=task,proto3" json:"task,omitempty"`
 	Notifications    []*Notification        `protobuf:"bytes,25,rep,name=notifications,proto3" json:"notifications,omitempty"`
+	Update           bool                   `protobuf:"varint,26,opt,name=update,proto3" json:"update,omitempty"`
+	EmptyDirs        bool                   `protobuf:"varint,27,opt,name=empty_dirs,json=emptyDirs,proto3" json:"empty_dirs,omitempty"`
+	BackupSuffix     string                 `protobuf:"bytes,28,opt,name=backup_suffix,json=backupSuffix,proto3" json:"backup_suffix,omitempty"`
+	DeleteExcluded   bool                   `protobuf:"varint,29,opt,name=delete_excluded,json=deleteExcluded,proto3" json:"delete_excluded,omitempty"`
+	IgnoreErrors     bool                   `protobuf:"varint,30,opt,name=ignore_errors,json=ignoreErrors,proto3" json:"ignore_errors,omitempty"`
+	SkipArchived     bool                   `protobuf:"varint,31,opt,name=skip_archived,json=skipArchived,proto3" json:"skip_archived,omitempty"`
+	SortFirst        bool                   `protobuf:"varint,32,opt,name=sort_first,json=sortFirst,proto3" json:"sort_first,omitempty"`
+	AnyIndex         bool                   `protobuf:"varint,33,opt,name=any_index,json=anyIndex,proto3" json:"any_index,omitempty"`
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -1180,6 +1197,62 @@ func (x *SyncSpec) GetNotifications() []*Notification {
 	return nil
 }
 
+func (x *SyncSpec) GetUpdate() bool {
+	if x != nil {
+		return x.Update
+	}
+	return false
+}
+
+func (x *SyncSpec) GetEmptyDirs() bool {
+	if x != nil {
+		return x.EmptyDirs
+	}
+	return false
+}
+
+func (x *SyncSpec) GetBackupSuffix() string {
+	if x != nil {
+		return x.BackupSuffix
+	}
+	return ""
+}
+
+func (x *SyncSpec) GetDeleteExcluded() bool {
+	if x != nil {
+		return x.DeleteExcluded
+	}
+	return false
+}
+
+func (x *SyncSpec) GetIgnoreErrors() bool {
+	if x != nil {
+		return x.IgnoreErrors
+	}
+	return false
+}
+
+func (x *SyncSpec) GetSkipArchived() bool {
+	if x != nil {
+		return x.SkipArchived
+	}
+	return false
+}
+
+func (x *SyncSpec) GetSortFirst() bool {
+	if x != nil {
+		return x.SortFirst
+	}
+	return false
+}
+
+func (x *SyncSpec) GetAnyIndex() bool {
+	if x != nil {
+		return x.AnyIndex
+	}
+	return false
+}
+
 // SyncCall is the request that creates a sync, starts a run or approves its deletions.
 type SyncCall struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1272,7 +1345,7 @@ var File_godwit_record_v1_sync_proto protoreflect.FileDescriptor
 
 const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\n" +
-	"\x1bgodwit/record/v1/sync.proto\x12\x10godwit.record.v1\x1a\x1bgodwit/record/v1/page.proto\x1a\x1dgodwit/record/v1/record.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xd7\x05\n" +
+	"\x1bgodwit/record/v1/sync.proto\x12\x10godwit.record.v1\x1a\x1bgodwit/record/v1/page.proto\x1a\x1dgodwit/record/v1/record.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xf6\x05\n" +
 	"\x04Sync\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06sealed\x18\x02 \x01(\fR\x06sealed\x124\n" +
@@ -1293,7 +1366,9 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\vinterrupted\x18\x10 \x01(\bR\vinterrupted\x127\n" +
 	"\apreview\x18\x11 \x01(\v2\x1d.godwit.record.v1.SyncPreviewR\apreview\x12\x14\n" +
 	"\x05draft\x18\x12 \x01(\bR\x05draft\x12G\n" +
-	"\rsource_change\x18\x13 \x01(\v2\".godwit.record.v1.SyncSourceChangeR\fsourceChange\"\x90\x02\n" +
+	"\rsource_change\x18\x13 \x01(\v2\".godwit.record.v1.SyncSourceChangeR\fsourceChange\x12\x1d\n" +
+	"\n" +
+	"min_format\x18\x14 \x01(\rR\tminFormat\"\x90\x02\n" +
 	"\x10SyncSourceChange\x12\x18\n" +
 	"\apending\x18\x01 \x01(\bR\apending\x12/\n" +
 	"\x05index\x18\x02 \x03(\v2\x19.godwit.record.v1.PageRefR\x05index\x12 \n" +
@@ -1365,7 +1440,7 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\aSyncGap\x12\x16\n" +
 	"\x06folder\x18\x01 \x01(\fR\x06folder\x12%\n" +
 	"\x0eat_destination\x18\x02 \x01(\bR\ratDestination\x12-\n" +
-	"\x05error\x18\x03 \x01(\v2\x17.godwit.record.v1.ErrorR\x05error\"\xe4\a\n" +
+	"\x05error\x18\x03 \x01(\v2\x17.godwit.record.v1.ErrorR\x05error\"\xef\t\n" +
 	"\bSyncSpec\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x122\n" +
 	"\btemplate\x18\x02 \x01(\v2\x16.godwit.record.v1.SpecR\btemplate\x12A\n" +
@@ -1395,7 +1470,17 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\bevery_ns\x18\x16 \x01(\x03R\aeveryNs\x12\x12\n" +
 	"\x04cron\x18\x17 \x01(\tR\x04cron\x12.\n" +
 	"\x04task\x18\x18 \x01(\v2\x1a.godwit.record.v1.TaskSpecR\x04task\x12D\n" +
-	"\rnotifications\x18\x19 \x03(\v2\x1e.godwit.record.v1.NotificationR\rnotifications\x1a<\n" +
+	"\rnotifications\x18\x19 \x03(\v2\x1e.godwit.record.v1.NotificationR\rnotifications\x12\x16\n" +
+	"\x06update\x18\x1a \x01(\bR\x06update\x12\x1d\n" +
+	"\n" +
+	"empty_dirs\x18\x1b \x01(\bR\temptyDirs\x12#\n" +
+	"\rbackup_suffix\x18\x1c \x01(\tR\fbackupSuffix\x12'\n" +
+	"\x0fdelete_excluded\x18\x1d \x01(\bR\x0edeleteExcluded\x12#\n" +
+	"\rignore_errors\x18\x1e \x01(\bR\fignoreErrors\x12#\n" +
+	"\rskip_archived\x18\x1f \x01(\bR\fskipArchived\x12\x1d\n" +
+	"\n" +
+	"sort_first\x18  \x01(\bR\tsortFirst\x12\x1b\n" +
+	"\tany_index\x18! \x01(\bR\banyIndex\x1a<\n" +
 	"\x0eChecksumsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\x13\n" +

@@ -1,0 +1,61 @@
+package create
+
+import (
+	"errors"
+	"regexp"
+	"slices"
+
+	"godwit/transfer/place"
+)
+
+// digestLogin is the value of --digest without an algorithm.
+const digestLogin = "login"
+
+// digestFlag is --digest, which has two meanings. Alone it selects the login with Digest, as in curl.
+// With an algorithm it asks for the checksum of a file. A command may have both.
+type digestFlag struct {
+	login     bool
+	algorithm string
+}
+
+func (d *digestFlag) String() string { return d.algorithm }
+
+func (d *digestFlag) Type() string { return "sha256" }
+
+func (d *digestFlag) Set(s string) error {
+	switch s {
+	case digestLogin:
+		d.login = true
+	case "sha256":
+		d.algorithm = s
+	default:
+		return errors.New("must be one of sha256")
+	}
+	return nil
+}
+
+// digestApplies is the condition for both meanings of --digest.
+var digestApplies = condition{
+	holds: func(u use) bool {
+		if u.flags.Lookup("digest").Value.String() == "" {
+			return u.uses(place.Scheme.OverHTTP)
+		}
+		return !u.stdout && !u.folder
+	},
+	otherwise: "here: a login needs an http:// or https:// URL, and a checksum needs a single file that is saved",
+}
+
+// algorithmName matches what a user may mean as the algorithm of --digest, supported or not.
+var algorithmName = regexp.MustCompile(`^(?i:(md|sha|crc|blake|xxh)-?[0-9][0-9a-z-]*)?$`)
+
+// JoinDigest returns the arguments of the program with "--digest ALGORITHM" as one argument, because
+// the parser accepts an optional value only after "=".
+func JoinDigest(args []string) []string {
+	args = slices.Clone(args)
+	for i := 0; i+1 < len(args) && args[i] != "--"; i++ {
+		if args[i] == "--digest" && algorithmName.MatchString(args[i+1]) {
+			args = slices.Replace(args, i, i+2, "--digest="+args[i+1])
+		}
+	}
+	return args
+}
