@@ -7,6 +7,7 @@ import (
 	"errors"
 	"io"
 	"net/http"
+	"net/url"
 	"strconv"
 	"strings"
 	"time"
@@ -14,6 +15,7 @@ import (
 	"godwit/internal/network"
 	"godwit/internal/network/cookies"
 	"godwit/storage/backend"
+	"godwit/storage/backend/web/autoindex"
 	"godwit/storage/backend/web/httpupload"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
@@ -55,6 +57,12 @@ func (c *Client) Close() { c.routes.Close() }
 // the server compare versions. Other requests omit If-Range, because some servers respond to it
 // with the whole content.
 func (c *Client) openFile(ctx context.Context, req backend.Request) (*backend.Response, error) {
+	reads := req.Method == "" || req.Method == http.MethodGet || req.Method == http.MethodHead
+	if u, err := url.Parse(req.URL); err == nil && reads {
+		if usual := autoindex.NexusFile(u); usual != "" {
+			return c.openInNexus(ctx, req, u, usual)
+		}
+	}
 	return c.OpenObserved(ctx, req, nil)
 }
 

@@ -71,3 +71,44 @@ func TestIndexWithPagesAndAMissingFolder(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+func TestFilesInTheIndexOfNexus(t *testing.T) {
+	const (
+		pages = "/nexus/service/rest/repository/browse/npm/"
+		files = "/nexus/repository/npm/"
+	)
+	index := func(rows ...string) string {
+		return `<html><title>Index of /</title><body class="htmlIndex"><table><tr><td>` +
+			strings.Join(rows, "</td></tr><tr><td>") + "</td></tr></table></body></html>"
+	}
+	site := map[string]string{
+		pages:                       index(`<a href="tool/">tool</a>`, `<a href="http://inner:8081`+files+`a%20b">a b</a>`),
+		pages + "tool/":             index(`<a href="../">Parent Directory</a>`, `<a href="`+files+`tool/-/tool-1.tgz">tool-1.tgz</a>`),
+		files + "a b":               "first",
+		files + "tool/-/tool-1.tgz": "second",
+	}
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if body, ok := site[r.URL.Path]; ok {
+			_, _ = io.WriteString(w, body)
+		} else {
+			http.NotFound(w, r)
+		}
+	}))
+	t.Cleanup(server.Close)
+	p := placeAt(t, server.Listener.Addr().String(), "")
+	listing := p.Backend.(backend.Lister).List(t.Context(), backend.At(server.URL+pages), backend.ListOptions{Recursive: true})
+	if got, want := strings.Join(backendtest.Paths(listing), "|"), "a b|tool/tool-1.tgz"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+	for path, want := range map[string]string{"a%20b": "first", "tool/tool-1.tgz": "second", "tool/tool-2.tgz": ""} {
+		var got []byte
+		r, err := p.Backend.Open(t.Context(), backend.At(server.URL+pages+path).Request())
+		if err == nil {
+			got, err = io.ReadAll(r.Body)
+			_ = r.Body.Close()
+		}
+		if string(got) != want || (want == "" && backend.AsError(err).Status != http.StatusNotFound) {
+			t.Errorf("%s: got %q, %v", path, got, err)
+		}
+	}
+}

@@ -1,5 +1,6 @@
 // Package autoindex parses the pages that web servers generate for folders: the HTML of nginx, Apache,
-// Caddy, rclone and Python's http.server, and the JSON of nginx and Caddy.
+// Caddy, IIS, Nexus, Artifactory, rclone, Go's http.FileServer and Python's http.server, and the JSON of
+// nginx and Caddy.
 package autoindex
 
 import (
@@ -13,8 +14,12 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// maxToken bounds a tag or text of HTML, and an entry of JSON, in bytes.
-const maxToken = 1 << 20
+const (
+	// maxToken bounds a tag or text of HTML, and an entry of JSON, in bytes.
+	maxToken = 1 << 20
+	// signatureSize is how many bytes at the start of a page are compared with the templates of servers.
+	signatureSize = 4 << 10
+)
 
 // Page says where a page of an index comes from.
 type Page struct {
@@ -22,6 +27,8 @@ type Page struct {
 	URL, Folder *url.URL
 	// Number is 1 for the first page.
 	Number int
+	// AnyTitle accepts an HTML page of an unknown server, if its links show the names of their targets.
+	AnyTitle bool
 }
 
 // Parse calls add for each entry of a page, and returns the link to the next page, or "". The Path of
@@ -29,34 +36,54 @@ type Page struct {
 // entry was left out; otherwise the entries that were added must be discarded. Errors of r and add are
 // returned as they are.
 func Parse(r io.Reader, page Page, add func(backend.Info) error) (next string, err error) {
-	in := bufio.NewReader(r)
-	start, err := in.Peek(64)
+	in := bufio.NewReaderSize(r, signatureSize)
+	start, err := in.Peek(signatureSize)
 	if err != nil && !errors.Is(err, io.EOF) {
 		return "", err
+	}
+	if isGoIndex(start, page) {
+		return "", parseGoIndex(in, add)
 	}
 	switch start = bytes.TrimLeft(start, " \t\r\n\ufeff"); {
 	case bytes.HasPrefix(start, []byte("[")):
 		return "", parseJSON(in, add)
 	case bytes.HasPrefix(start, []byte("<")):
-		p := &htmlPage{Page: page, base: page.URL, add: add}
+		p := &htmlPage{Page: page, base: page.URL, add: func(entry backend.Info, _ *url.URL) error { return add(entry) }}
+		p.recognize(start)
 		err := p.parse(in)
 		return p.nextPage(), err
 	}
 	return "", notIndex()
 }
 
-func notIndex() error {
-	return errcode.Errorf(errcode.ListFailed, "the server's response is not the index of a folder; a file such as index.html may take its place")
+const notIndexText = "the server's response is not the index of a folder; a file such as index.html may take its place"
+
+func notIndex() error { return errcode.Errorf(errcode.ListFailed, notIndexText) }
+
+// unknownPage returns the error for a page that Page.AnyTitle may make acceptable.
+func unknownPage() error {
+	return errcode.Errorf(errcode.ListFailed, notIndexText+". If the page does link to all files, sync it with --any-index")
+}
+
+func tokenTooLong() error {
+	return errcode.Errorf(errcode.ListFailed, "the index has a tag, text or value of more than %d MiB", maxToken>>20)
 }
 
 func cutShort() error { return errcode.Errorf(errcode.ListFailed, "the index page is cut short") }
 
-// caddyLimit is the number of entries after which Caddy, by default, ends an index without notice.
-const caddyLimit = 10_000
+// silentLimit is the number of entries after which Caddy and Nexus, by default, end an index without
+// notice.
+const silentLimit = 10_000
 
-func checkCaddyLimit(count int) error {
-	if count != caddyLimit {
+// checkSilentLimit fails if a server may have left out entries. setting names its limit.
+func checkSilentLimit(count int, server, setting string) error {
+	if count != silentLimit {
 		return nil
 	}
-	return errcode.Errorf(errcode.ListFailed, "the index has exactly %d entries, so Caddy may have left out others; raise file_limit of its browse option", count)
+	return errcode.Errorf(errcode.ListFailed,
+		"the index has exactly %d entries, so %s may have left out others; raise %s", count, server, setting)
+}
+
+func checkCaddyLimit(count int) error {
+	return checkSilentLimit(count, "Caddy", "file_limit of its browse option")
 }

@@ -125,7 +125,7 @@ func TestOtherPagesAreErrors(t *testing.T) {
 		"[{\"name\":\"\xe9\",\"type\":\"file\",\"mtime\":\"Tue, 14 Nov 2023 22:13:20 GMT\"}]",
 		string(index(`<a href="100%">100%</a>`)),
 		`<html><title>Index of /pub/</title></html><pre><a href="a">a</a></pre>`,
-		"[" + strings.Repeat(caddyEntry+",", caddyLimit-1) + caddyEntry + "]",
+		"[" + strings.Repeat(caddyEntry+",", silentLimit-1) + caddyEntry + "]",
 	} {
 		if got, _, err := parse([]byte(page)); !errors.Is(err, &errcode.Error{Code: errcode.ListFailed}) {
 			t.Errorf("%.80q: got %v, %v", page, got, err)
@@ -136,6 +136,9 @@ func TestOtherPagesAreErrors(t *testing.T) {
 func FuzzParse(f *testing.F) {
 	for name := range captured {
 		f.Add(read(f, name))
+	}
+	for _, page := range []string{iisPage, artifactoryPage, goPage} {
+		f.Add([]byte(page))
 	}
 	f.Fuzz(func(t *testing.T, page []byte) {
 		sizes, _, err := parse(page)

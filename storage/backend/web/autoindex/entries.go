@@ -22,6 +22,10 @@ func (p *htmlPage) classify(l *link) error {
 	case l.isNextPage(p.Page):
 		p.linkNext(l.href)
 		return nil
+	case l.list != nil && len(l.labels) == 1 && nexusTarget(p.Folder, l.target) != "":
+		l.entry.Path = l.labels[0] // the path of the file may end in another name
+		p.raise(l.list, rankEntries)
+		return p.emit(l)
 	case viaQuery:
 		l.isChild = false
 		l.entry.Path = ""

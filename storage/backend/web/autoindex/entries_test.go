@@ -10,9 +10,11 @@ import (
 )
 
 // outcome returns the names on a page and its link to the next page, or "error".
-func outcome(page string) string {
+func outcome(page string) string { return outcomeAt(firstPage, page) }
+
+func outcomeAt(at Page, page string) string {
 	var found []string
-	next, err := Parse(strings.NewReader(page), firstPage, func(entry backend.Info) error {
+	next, err := Parse(strings.NewReader(page), at, func(entry backend.Info) error {
 		found = append(found, entry.Path)
 		return nil
 	})

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"net/url"
+	"path"
 	"regexp"
 	"slices"
 	"strconv"
@@ -24,6 +25,8 @@ import (
 const (
 	// maxPreamble is how many bytes may precede the marker that identifies a page as an index.
 	maxPreamble = 2 << 20
+	// maxGap is how many bytes may follow each other without an entry.
+	maxGap = 16 << 20
 	// maxDetails is how many bytes of the text after a link are searched for its time and size.
 	maxDetails = 256
 	// maxLists is how many lists may be open. Lists beyond it count as part of the list around them.
@@ -33,16 +36,26 @@ const (
 // htmlPage is the state of the parser of an HTML index.
 type htmlPage struct {
 	Page
-	add func(backend.Info) error
+	// add receives each entry with the target of its link.
+	add func(entry backend.Info, target *url.URL) error
 	// base is the URL that links are relative to. titlePath is the path in the title, with a final
 	// slash, or "".
 	base      *url.URL
 	titlePath string
 	// next is the first link to the next page, and nextByQuery is the first that changes only the query.
 	next, nextByQuery string
-	// isIndex is set if the page has the title or the sort links of an index. isCaddy is set if it
-	// contains Caddy's table, and isApache if it has Apache's sort links.
-	isIndex, isCaddy, isApache bool
+	// isIndex is set if the page has the title, the sort links or the template of an index. The other
+	// fields are set if the page has the markup of that server.
+	isIndex, isCaddy, isApache, isIIS bool
+	// plainTokens is how many tokens of plainApacheStart have just been read.
+	plainTokens int
+	// hasHTMLTag is set if the page opens an html element, hasText if it has text outside of headings,
+	// and showsNames if the link of an entry has the name in its text.
+	hasHTMLTag, hasText, showsNames bool
+	// gap is how many bytes were read since the last entry.
+	gap int
+	// lastText is the most recent text outside of links.
+	lastText string
 	// navigable is set if the page links to its parent or has sort links.
 	navigable, hasScript bool
 	count                int
@@ -53,8 +66,8 @@ type htmlPage struct {
 	// lists holds the open lists. bestRank is the highest rank of any list so far.
 	lists    []*list
 	bestRank rank
-	// inHeading and inLink record which element the current text belongs to.
-	inHeading, inLink bool
+	// inHeading, inLink and inStyle record which element the current text belongs to.
+	inHeading, inLink, inStyle bool
 	// afterWord is set if the text so far ends in a word. rowHasEntry is set if the current row of a list
 	// has a link into the folder.
 	afterWord, rowHasEntry bool
@@ -68,11 +81,17 @@ type htmlPage struct {
 func (p *htmlPage) parse(r io.Reader) error {
 	in := html.NewTokenizer(r)
 	in.SetMaxBuf(maxToken)
-	for read := 0; p.isIndex || read < maxPreamble; {
+	for read := 0; p.isIndex || p.AnyTitle || read < maxPreamble; {
 		kind := in.Next()
-		read += len(in.Raw())
+		raw := string(in.Raw())
+		read += len(raw)
+		p.gap += len(raw)
+		if p.gap > maxGap {
+			return errcode.Errorf(errcode.ListFailed, "the index page goes on for more than %d MiB without an entry", maxGap>>20)
+		}
 		var err error
 		token := in.Token()
+		p.watchForApache(token, raw)
 		switch kind {
 		case html.ErrorToken:
 			return p.end(in.Err())
@@ -88,17 +107,17 @@ func (p *htmlPage) parse(r io.Reader) error {
 			return err
 		}
 	}
-	return notIndex()
+	return unknownPage()
 }
 
 func (p *htmlPage) end(err error) error {
 	switch {
 	case !errors.Is(err, io.EOF) && !errors.Is(err, html.ErrBufferExceeded):
 		return err
-	case !p.isIndex:
-		return notIndex()
+	case !p.isIndex && !p.AnyTitle:
+		return unknownPage()
 	case !errors.Is(err, io.EOF):
-		return cutShort()
+		return tokenTooLong()
 	}
 	if err := p.flush(); err != nil {
 		return err
@@ -106,9 +125,19 @@ func (p *htmlPage) end(err error) error {
 	if err := p.settle(); err != nil {
 		return err
 	}
+	whole := p.closings >= max(p.needed, 1)
+	if p.AnyTitle && !p.hasHTMLTag {
+		whole = len(p.lists) == 0
+	}
+	isEmpty := p.count == 0 && (p.navigable || !p.hasText)
+	_, _, _, isNexus := splitNexus(p.Folder)
 	switch {
-	case p.closings < max(p.needed, 1):
+	case !p.isIndex && !p.showsNames && !isEmpty:
+		return notIndex()
+	case !whole:
 		return cutShort()
+	case isNexus:
+		return checkSilentLimit(p.count, "Nexus", "nexus.browse.component.tree.maxHtmlNodes")
 	case p.isCaddy:
 		return checkCaddyLimit(p.count)
 	case p.count == 0 && p.hasScript && !p.navigable && p.Number == 1:
@@ -138,10 +167,14 @@ func (p *htmlPage) startTag(tag html.Token) error {
 	}
 	p.afterWord = p.afterWord && isInline(tag.DataAtom)
 	switch tag.DataAtom {
+	case atom.Html:
+		p.hasHTMLTag = true
 	case atom.Title, atom.H1:
 		p.inHeading = true
+	case atom.Style:
+		p.inStyle = true
 	case atom.Base:
-		if base, err := p.URL.Parse(href); err == nil && p.base == p.URL && href != "" {
+		if base, err := p.URL.Parse(href); err == nil && p.base == p.URL && href != "" && !p.isApache {
 			p.base = base
 		}
 	case atom.Script:
@@ -194,6 +227,8 @@ func (p *htmlPage) endTag(tag atom.Atom) error {
 		p.inHeading = false
 	case atom.A:
 		p.inLink = false
+	case atom.Style:
+		p.inStyle = false
 	case atom.Html:
 		if len(p.lists) == 0 {
 			p.closings++
@@ -227,13 +262,17 @@ func (p *htmlPage) text(text string) {
 			}
 		}
 	}
+	if trimmed != "" && !p.inHeading && !p.inStyle {
+		p.hasText = true
+	}
 	if p.inLink {
 		if p.link != nil && trimmed != "" && len(p.link.labels) < maxLabels {
 			p.link.labels = append(p.link.labels, strings.Clone(trimmed[:min(len(trimmed), maxLabel)]))
 		}
 		return
 	}
-	if p.link != nil {
+	p.lastText = text
+	if p.link != nil && !p.isIIS { // IIS describes an entry before its link
 		p.link.details += text[:min(len(text), maxDetails-len(p.link.details))]
 	}
 	if trimmed != "" {
@@ -259,16 +298,17 @@ func (p *htmlPage) startLink(href string) error {
 		l.list = p.lists[len(p.lists)-1]
 		if strings.HasPrefix(href, "?C=") && strings.Contains(href, "O=") { // Apache with another title
 			p.isIndex = true
-			p.isApache = true
+			p.foundApache()
 		}
 	}
-	if target, err := p.base.Parse(href); err == nil {
-		var folder string
-		folder, l.entry.Path, l.entry.Dir = splitPath(target)
-		l.target = target
-		sameServer := target.Scheme == p.Folder.Scheme && strings.EqualFold(target.Host, p.Folder.Host)
-		l.isChild = sameServer && folder == p.Folder.Path && l.entry.Path != ""
-	} else if l.list != nil && p.isIndex {
+	if p.isIIS {
+		if size, ok := iisSize(p.lastText); ok {
+			l.entry.Size = size
+		}
+		p.lastText = ""
+	}
+	p.resolve(l)
+	if l.target == nil && l.list != nil && (p.isIndex || p.AnyTitle) {
 		return errcode.Errorf(errcode.ListFailed, "the index has a malformed link: %.200q", href)
 	}
 	if p.link != nil && p.link.href == href && p.link.list == l.list {
@@ -280,6 +320,19 @@ func (p *htmlPage) startLink(href string) error {
 	err := p.flush()
 	p.link = l
 	return err
+}
+
+// resolve sets the fields of a link that follow from its target.
+func (p *htmlPage) resolve(l *link) {
+	target, err := p.base.Parse(l.href)
+	if err != nil {
+		return
+	}
+	var folder string
+	folder, l.entry.Path, l.entry.Dir = splitPath(target)
+	l.target = target
+	sameServer := target.Scheme == p.Folder.Scheme && strings.EqualFold(target.Host, p.Folder.Host)
+	l.isChild = sameServer && folder == p.Folder.Path && l.entry.Path != ""
 }
 
 // linkNext records the first link to the next page.
@@ -334,8 +387,10 @@ func (p *htmlPage) emit(l *link) error {
 		}
 	}
 	p.count++
+	p.gap = 0
+	p.showsNames = p.showsNames || l.showsName() || (path.Ext(entry.Path) != "" && strings.Contains(l.text(), entry.Path))
 	if entry.Dir {
 		entry.Size = content.UnknownSize
 	}
-	return p.add(entry)
+	return p.add(entry, l.target)
 }

@@ -29,15 +29,21 @@ type jsonEntry struct {
 
 func parseJSON(r io.Reader, add func(backend.Info) error) error {
 	limited := &io.LimitedReader{R: r, N: maxToken}
+	unreadable := func(err error) error {
+		if limited.N == 0 {
+			return tokenTooLong()
+		}
+		return jsonError(err)
+	}
 	in := json.NewDecoder(limited)
 	if _, err := in.Token(); err != nil {
-		return jsonError(err)
+		return unreadable(err)
 	}
 	caddyEntries := 0
 	for in.More() {
 		var raw json.RawMessage
 		if err := in.Decode(&raw); err != nil {
-			return jsonError(err)
+			return unreadable(err)
 		}
 		limited.N = maxToken
 		var e jsonEntry
@@ -59,10 +65,10 @@ func parseJSON(r io.Reader, add func(backend.Info) error) error {
 		}
 	}
 	if _, err := in.Token(); err != nil {
-		return jsonError(err)
+		return unreadable(err)
 	}
-	if _, err := in.Token(); !errors.Is(err, io.EOF) {
-		return jsonError(err)
+	if _, err := in.Token(); !errors.Is(err, io.EOF) || limited.N == 0 {
+		return unreadable(err)
 	}
 	return checkCaddyLimit(caddyEntries)
 }

@@ -1,0 +1,81 @@
+package autoindex
+
+import (
+	"bufio"
+	"bytes"
+	"errors"
+	"io"
+	"net/url"
+	"strings"
+
+	"godwit/storage/backend"
+	"godwit/transfer/content"
+)
+
+// The index of Go's http.FileServer has no title, so only its exact form tells it from other pages. It
+// is not read as HTML, because Go does not escape "&" in the target of a link.
+const (
+	// goHead is missing in older versions of Go.
+	goHead   = "<!doctype html>\n<meta name=\"viewport\" content=\"width=device-width\">\n"
+	goStart  = "<pre>\n"
+	goRowEnd = "</a>\n"
+	goEnd    = "</pre>\n"
+)
+
+// goEscaper escapes a name as Go does in the text of a link.
+var goEscaper = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;", `"`, "&#34;", "'", "&#39;")
+
+// isGoIndex reports whether a page begins like the index of Go's http.FileServer.
+func isGoIndex(start []byte, page Page) bool {
+	list, hasHead := bytes.CutPrefix(start, []byte(goHead))
+	return bytes.HasPrefix(list, []byte(goStart)) && (hasHead || !page.AnyTitle)
+}
+
+func parseGoIndex(r io.Reader, add func(backend.Info) error) error {
+	rows := bufio.NewScanner(r)
+	rows.Buffer(nil, maxToken)
+	rows.Split(splitGoRows)
+	ended := false
+	for first := true; rows.Scan() && rows.Err() == nil; first = false {
+		row := rows.Text()
+		if first {
+			_, row, _ = strings.Cut(row, goStart)
+		}
+		if row == goEnd {
+			ended = true
+			continue
+		}
+		if !strings.HasSuffix(row, goRowEnd) && !strings.Contains(row, "</pre>") {
+			return cutShort()
+		}
+		href, text, _ := strings.Cut(strings.TrimPrefix(row, `<a href="`), `">`)
+		path, err := url.PathUnescape(strings.TrimPrefix(href, "./"))
+		name, isDir := strings.CutSuffix(path, "/")
+		if err != nil || name == "" || strings.Contains(name, "/") || text != goEscaper.Replace(path)+goRowEnd {
+			return unknownPage()
+		}
+		if err := add(backend.Info{Path: name, Dir: isDir, Size: content.UnknownSize}); err != nil {
+			return err
+		}
+	}
+	switch err := rows.Err(); {
+	case errors.Is(err, bufio.ErrTooLong):
+		return tokenTooLong()
+	case err != nil:
+		return err
+	case !ended:
+		return cutShort()
+	}
+	return nil
+}
+
+// splitGoRows is a [bufio.SplitFunc] that ends a token after each link. A name may contain line feeds.
+func splitGoRows(data []byte, atEOF bool) (advance int, token []byte, err error) {
+	if i := bytes.Index(data, []byte(goRowEnd)); i >= 0 {
+		return i + len(goRowEnd), data[:i+len(goRowEnd)], nil
+	}
+	if atEOF && len(data) > 0 {
+		return len(data), data, nil
+	}
+	return 0, nil, nil
+}
