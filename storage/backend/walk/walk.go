@@ -22,6 +22,10 @@ import (
 const (
 	// maxDepth is how many levels of folders are read.
 	maxDepth = 512
+	// maxDeepFailures is how many folders below deepLevel may be unreadable. Each branch of an endless
+	// tree fails somewhere down there, at maxDepth or at the limit for the length of a path.
+	maxDeepFailures = 100
+	deepLevel       = 30
 	// loopRepeats is how many levels deep a folder must contain itself to be treated as a loop. It
 	// is below the 40 links that Linux follows at most in a path.
 	loopRepeats = 32
@@ -65,6 +69,8 @@ type walker struct {
 	stopped bool
 	// open holds the folders on the path from the listed folder to the current folder.
 	open []*folder
+	// deepFailures counts the unreadable folders below deepLevel.
+	deepFailures int
 }
 
 // folder is a folder that has been read.
@@ -93,6 +99,15 @@ func (w *walker) visit(ctx context.Context, dir string) error {
 	if err != nil {
 		if dir == "" || ctx.Err() != nil || !concernsFolder(err) {
 			return err
+		}
+		if len(w.open) > deepLevel {
+			w.deepFailures++
+		}
+		if w.deepFailures > maxDeepFailures {
+			return errcode.Errorf(errcode.ListFailed,
+				"the tree seems to have no end: more than %d folders that are over %d levels deep cannot be read; "+
+					"exclude the folders that the server generates, below %q",
+				maxDeepFailures, deepLevel, w.open[1].path)
 		}
 		w.emit(backend.Info{Path: dir, Dir: true, Size: unknownSize}, err)
 		return nil

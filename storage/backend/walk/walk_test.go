@@ -155,6 +155,27 @@ func TestLoopsEndButRepetitiveTreesAreListed(t *testing.T) {
 	expect(t, treeOf(files, new([]string)).List(t.Context(), recursive), files...)
 }
 
+func TestEndlessTreeThatBranches(t *testing.T) {
+	for _, longestPath := range []int{200, 1 << 20} {
+		reads := 0
+		tree := Tree{ReadDir: func(_ context.Context, dir string, add func(backend.Info) error) error {
+			reads++
+			if reads > 2*maxDepth {
+				t.Fatal("the listing goes on")
+			}
+			if len(dir) > longestPath {
+				return errcode.Errorf(errcode.Status, "the path is too long")
+			}
+			name := fmt.Sprint(strings.Count(dir, "/"))
+			return errors.Join(add(backend.Info{Path: "a" + name, Dir: true}), add(backend.Info{Path: "b" + name, Dir: true}))
+		}}
+		got := lines(tree.List(t.Context(), recursive))
+		if len(got) != maxDeepFailures+1 || got[maxDeepFailures] != "!list.failed" {
+			t.Errorf("%d lines, the last is %.50q", len(got), got[len(got)-1])
+		}
+	}
+}
+
 func TestCanceledListingIsAnError(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
