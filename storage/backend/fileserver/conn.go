@@ -114,6 +114,9 @@ type WriteOptions struct {
 type Written struct {
 	// Begun means that the server may have changed the file.
 	Begun bool
+	// Replaced means that the server has put the whole content in place of the destination in one step,
+	// so that there is no temporary file. It requires that the upload may replace a file.
+	Replaced bool
 	// Open describes the file just before it was closed, if the protocol can.
 	Open Entry
 	// Acknowledged means that the server has confirmed each byte, not just the end of the transfer.

@@ -41,6 +41,9 @@ func (a *attempt) sendPartial(from int64, progress upload.Progress) error {
 	if from > 0 && a.conn.Traits().Resume == ResumeNever {
 		return a.publish(Entry{}, true) // the file was checked when it was written, and has just been found
 	}
+	if written.Replaced {
+		a.partial = a.destination
+	}
 	closed, err := a.lookup(a.partial)
 	if err != nil {
 		return err
@@ -49,6 +52,9 @@ func (a *attempt) sendPartial(from int64, progress upload.Progress) error {
 		return err
 	}
 	a.reportComplete(progress, written)
+	if written.Replaced {
+		return nil
+	}
 	return a.publish(closed, from > 0)
 }
 

@@ -1,7 +1,7 @@
 // Package webdav is the backend of WebDAV servers (RFC 4918), for webdav:// and webdavs:// URLs.
 //
 // Content is read as from any web server. It is written to a temporary file, which is then renamed
-// with MOVE. No locks are used.
+// with MOVE, except where that would lose the shares of a file. No locks are used.
 package webdav
 
 import (

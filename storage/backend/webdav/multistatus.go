@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"encoding/xml"
 	"errors"
+	"fmt"
 	"io"
 	"net/http"
 	"path"
@@ -19,7 +20,7 @@ import (
 	"godwit/transfer/place"
 )
 
-// maxElement is the limit for the XML of one resource, in bytes.
+// maxElement is how many bytes of XML may follow each other without a complete entry.
 const maxElement = 1 << 20
 
 // resource is a response element of a multistatus (RFC 4918, section 14.24).
@@ -36,16 +37,24 @@ type resource struct {
 			Length   string `xml:"DAV: getcontentlength"`
 			Modified string `xml:"DAV: getlastmodified"`
 			ETag     string `xml:"DAV: getetag"`
+			FileID   string `xml:"http://owncloud.org/ns fileid"`
 		} `xml:"DAV: prop"`
 	} `xml:"DAV: propstat"`
 }
 
+// visitor is called for a resource of a multistatus. It reports whether the resource is an entry, which
+// a folder is not in its own listing.
+type visitor func(*resource) (isEntry bool, err error)
+
 // parseMultistatus calls the function each for every resource of a document. It returns nil only if
 // the document is complete and has no trailing data. Trailing data matters because servers that fail
 // in the middle of a listing close the document and then append their error message.
-func parseMultistatus(body io.Reader, each func(*resource) error) error {
+func parseMultistatus(body io.Reader, each visitor) error {
 	limited := &io.LimitedReader{R: body, N: maxElement}
-	decoder := xml.NewDecoder(limited)
+	decoder, err := newDecoder(limited)
+	if err != nil {
+		return unreadable(err)
+	}
 	var open, closed bool
 	for {
 		token, err := decoder.Token()
@@ -65,10 +74,13 @@ func parseMultistatus(body io.Reader, each func(*resource) error) error {
 				if err = decoder.DecodeElement(r, &token); err != nil {
 					break
 				}
-				if err := each(r); err != nil {
+				isEntry, err := each(r)
+				if err != nil {
 					return err
 				}
-				limited.N = maxElement
+				if isEntry {
+					limited.N = maxElement
+				}
 			}
 		case xml.EndElement:
 			open = false
@@ -78,10 +90,13 @@ func parseMultistatus(body io.Reader, each func(*resource) error) error {
 				err = errors.New("there is text outside of its elements, perhaps an error message")
 			}
 		}
-		if errors.Is(err, io.EOF) && closed && limited.N > 0 {
+		switch {
+		case err == nil:
+		case limited.N == 0:
+			return unreadable(fmt.Errorf("it goes on for more than %d MiB without a complete entry", maxElement>>20))
+		case errors.Is(err, io.EOF) && closed:
 			return nil
-		}
-		if err != nil {
+		default:
 			return unreadable(err)
 		}
 	}
@@ -148,6 +163,17 @@ func (r *resource) info() (backend.Info, *errcode.Error) {
 		return info, network.StatusError(status, nil, time.Time{})
 	}
 	return info, nil
+}
+
+// hasFileID reports whether the resource has the property with which Nextcloud and ownCloud identify a
+// file for its shares and versions.
+func (r *resource) hasFileID() bool {
+	for _, p := range r.Propstats {
+		if statusOf(p.Status)/100 == 2 && strings.TrimSpace(p.Prop.FileID) != "" {
+			return true
+		}
+	}
+	return false
 }
 
 // statusOf returns the code of a status line, 200 if there is no line, and 0 for an invalid line.

@@ -1,6 +1,7 @@
 package webdav
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"iter"
@@ -16,20 +17,29 @@ import (
 	"godwit/transfer/place"
 )
 
-// wantedProperties is the body of each PROPFIND. Without a body, servers compute all properties.
-const wantedProperties = `<?xml version="1.0" encoding="utf-8"?>
-<D:propfind xmlns:D="DAV:"><D:prop><D:resourcetype/><D:getcontentlength/><D:getlastmodified/><D:getetag/></D:prop></D:propfind>
-`
+// The bodies of PROPFIND for a listing and for a single resource. Without a body, servers compute all
+// properties.
+const (
+	propfindStart = `<?xml version="1.0" encoding="utf-8"?>
+<D:propfind xmlns:D="DAV:"><D:prop><D:resourcetype/><D:getcontentlength/><D:getlastmodified/><D:getetag/>`
+	propfindEnd = "</D:prop></D:propfind>\n"
+
+	listedProperties    = propfindStart + propfindEnd
+	describedProperties = propfindStart + `<O:fileid xmlns:O="http://owncloud.org/ns"/>` + propfindEnd
+)
 
 // propfind calls the function each for every resource that the server reports, on all pages, and also
 // passes it the decoded path of the request after redirects. The argument home is a URL of the origin
 // for which the location's credentials were given.
-func (c *Client) propfind(ctx context.Context, at backend.Location, home, depth string, each func(requested string, r *resource) error) error {
+func (c *Client) propfind(ctx context.Context, at backend.Location, home, depth string, each func(requested string, r *resource) (isEntry bool, err error)) error {
 	req := at.Request()
 	req.URL = httpURL(at.URL())
 	req.Home = httpURL(home)
 	req.Method = "PROPFIND"
-	req.Body = []byte(wantedProperties)
+	req.Body = []byte(listedProperties)
+	if depth == "0" {
+		req.Body = []byte(describedProperties)
+	}
 	own := []place.Header{{Name: "Depth", Value: depth}, {
 		Name:  "Content-Type",
 		Value: "application/xml; charset=utf-8",
@@ -42,7 +52,7 @@ func (c *Client) propfind(ctx context.Context, at backend.Location, home, depth 
 			return "", notWebDAV(page.Shown.StatusCode)
 		}
 		described := false
-		err := parseMultistatus(page.Body, func(r *resource) error {
+		err := parseMultistatus(page.Body, func(r *resource) (bool, error) {
 			described = true
 			return each(page.Folder.Path, r)
 		})
@@ -74,17 +84,24 @@ func (c *Client) describe(ctx context.Context, at backend.Location) (backend.Inf
 // describeFor is like describe, but the location's credentials were given for the origin of the URL
 // home.
 func (c *Client) describeFor(ctx context.Context, at backend.Location, home string) (backend.Info, *errcode.Error) {
+	r, e := c.find(ctx, at, home)
+	if e != nil {
+		return backend.Info{}, e
+	}
+	return r.info()
+}
+
+// find returns the resource at a location.
+func (c *Client) find(ctx context.Context, at backend.Location, home string) (*resource, *errcode.Error) {
 	var first *resource
-	err := c.propfind(ctx, at, home, "0", func(_ string, r *resource) error {
-		if first == nil {
-			first = r
-		}
-		return nil
+	err := c.propfind(ctx, at, home, "0", func(_ string, r *resource) (bool, error) {
+		first = cmp.Or(first, r)
+		return r.href() != first.href(), nil // some servers ignore the depth
 	})
 	if err != nil {
-		return backend.Info{}, web.FileError(err)
+		return nil, web.FileError(err)
 	}
-	return first.info()
+	return first, nil
 }
 
 // listFolder implements [backend.Lister]. It reads one folder at a time, because most servers refuse
@@ -97,11 +114,15 @@ func (c *Client) listFolder(ctx context.Context, at backend.Location, opts backe
 	return walk.Tree{ReadDir: func(ctx context.Context, dir string, add func(backend.Info) error) error {
 		folder := at
 		folder.Place = top.Below(dir)
-		err := c.propfind(ctx, folder, folder.URL(), "1", func(requested string, r *resource) error {
+		err := c.propfind(ctx, folder, folder.URL(), "1", func(requested string, r *resource) (isEntry bool, err error) {
 			if !strings.HasSuffix(path.Clean(requested)+"/", "/"+dir) && dir != "" {
-				return errcode.Errorf(errcode.ListFailed, "the server redirects to another folder")
+				return false, errcode.Errorf(errcode.ListFailed, "the server redirects to another folder")
 			}
-			return addMember(requested, r, add)
+			err = addMember(requested, r, func(entry backend.Info) error {
+				isEntry = true
+				return add(entry)
+			})
+			return isEntry, err
 		})
 		if err != nil {
 			return web.ListError(err)

@@ -30,6 +30,8 @@ type uploadConn struct {
 	client  *Client
 	upload  *upload.Upload
 	partial string
+	// isOwnCloud is set once a lookup has shown that the server is Nextcloud or ownCloud.
+	isOwnCloud bool
 }
 
 func (c *Client) newUploadConn(ctx context.Context, u *upload.Upload, partial string) (fileserver.Conn, *errcode.Error) {
@@ -61,7 +63,12 @@ func (e requestError) Unwrap() error { return e.Err }
 
 // Lookup reports no modification time, because most servers cannot set it.
 func (c *uploadConn) Lookup(url string) (fileserver.Entry, error) {
-	info, e := c.client.describe(c.ctx, c.locate(url))
+	var info backend.Info
+	r, e := c.client.find(c.ctx, c.locate(url), url)
+	if e == nil {
+		c.isOwnCloud = c.isOwnCloud || r.hasFileID()
+		info, e = r.info()
+	}
 	switch {
 	case e == nil:
 		return fileserver.Entry{Exists: true, Dir: info.Dir, File: fileserver.File{Size: info.Size}}, nil
@@ -88,6 +95,9 @@ func (c *uploadConn) Read(url string, _, _ int64) (io.ReadCloser, error) {
 }
 
 // Write creates the folders first, because a refused PUT may have cost the whole content.
+//
+// On Nextcloud and ownCloud it replaces a file directly. MOVE would delete that file with its shares and
+// versions, and these servers collect the content of a PUT in a temporary file of their own.
 func (c *uploadConn) Write(url string, opts fileserver.WriteOptions) (fileserver.Written, error) {
 	u := c.upload
 	if opts.Offset > 0 {
@@ -98,6 +108,19 @@ func (c *uploadConn) Write(url string, opts fileserver.WriteOptions) (fileserver
 	}
 	if err := c.makeParent(url); err != nil {
 		return fileserver.Written{}, err
+	}
+	written := fileserver.Written{Begun: true}
+	action := "write the temporary file"
+	if c.isOwnCloud && u.Replace {
+		there, err := c.Lookup(u.URL)
+		if err != nil {
+			return fileserver.Written{}, err
+		}
+		if there.Exists && !there.Dir {
+			url = u.URL
+			written.Replaced = true
+			action = "replace the file"
+		}
 	}
 	header := http.Header{}
 	if modified := u.Outgoing.SourcePin.Modified; modified.Unix() > 0 {
@@ -111,12 +134,12 @@ func (c *uploadConn) Write(url string, opts fileserver.WriteOptions) (fileserver
 		Size:        u.Size,
 	})
 	if f == nil && !r.OK() {
-		f = refused(r, "write the temporary file")
+		f = refused(r, action)
 	}
 	if f != nil {
-		return fileserver.Written{Begun: true}, requestError{f}
+		return written, requestError{f}
 	}
-	return fileserver.Written{Begun: true}, nil
+	return written, nil
 }
 
 // makeParent creates the missing parent folders of a URL.
