@@ -51,6 +51,9 @@ type Request struct {
 	Retain bool
 	// Unprotected lets a redirect lead from https to http.
 	Unprotected bool
+	// HasChecksum means that the caller verifies the content with the user's checksum, so that a digest
+	// in a trailer is ignored.
+	HasChecksum bool
 	// AcceptUnconfirmed accepts content whose end can be neither confirmed nor refuted, with
 	// Response.Warning. Otherwise the body fails at such an end.
 	AcceptUnconfirmed bool

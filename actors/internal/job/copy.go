@@ -33,6 +33,7 @@ func (t *job) sourceRequest() backend.Request {
 		Size:              content.UnknownSize,
 		Unprotected:       spec.SHA256 != "",
 		Growing:           spec.MayGrow(spec.Source.Place),
+		HasChecksum:       spec.HasChecksum(),
 		AcceptUnconfirmed: true,
 	}
 }

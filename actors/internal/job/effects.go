@@ -284,6 +284,7 @@ func RequestFor(s *transfer.State, url string, offset, length int64) backend.Req
 		Size:              content.UnknownSize,
 		Unprotected:       s.Spec.SHA256 != "",
 		Growing:           s.Spec.MayGrow(place.Of(url)),
+		HasChecksum:       s.Spec.HasChecksum(),
 		AcceptUnconfirmed: true,
 	}
 }

@@ -16,6 +16,8 @@ type responseHeader struct {
 	// length is -1 without a Content-Length.
 	length  int64
 	chunked bool
+	// digests names the digests that are announced for the trailer.
+	digests []string
 	// fields are all fields that do not concern the framing.
 	fields []field
 }
@@ -46,7 +48,9 @@ func parseHeader(lines []byte) (responseHeader, error) {
 			if err := h.parseCodings(f.value); err != nil {
 				return h, err
 			}
-		case strings.EqualFold(f.name, "Trailer"), !httpguts.ValidHeaderFieldName(f.name):
+		case strings.EqualFold(f.name, "Trailer"):
+			h.digests = append(h.digests, announcedDigests(f.value)...)
+		case !httpguts.ValidHeaderFieldName(f.name):
 		default:
 			h.fields = append(h.fields, f)
 		}
@@ -163,6 +167,9 @@ func (h *responseHeader) appendTo(out []byte) []byte {
 	out = append(strconv.AppendInt(append(out, version...), int64(h.status), 10), " \r\n"...)
 	for _, f := range h.fields {
 		out = append(append(append(append(out, f.name...), ": "...), f.value...), "\r\n"...)
+	}
+	if h.chunked && len(h.digests) > 0 {
+		out = append(out, "Trailer: "+strings.Join(h.digests, ",")+"\r\n"...)
 	}
 	switch {
 	case h.chunked && h.http10:

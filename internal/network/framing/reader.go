@@ -40,7 +40,8 @@ const (
 	nextChunk
 )
 
-// Reader reads the responses on one connection. It drops chunk extensions and trailers.
+// Reader reads the responses on one connection. It drops chunk extensions, and keeps only the
+// digests of a trailer.
 type Reader struct {
 	in        *bufio.Reader
 	maxHeader int
@@ -209,7 +210,11 @@ func (r *Reader) readChunkStart() error {
 	r.left = int64(size)
 	r.next = nextChunk
 	if size == 0 {
-		if _, err := r.readLines("trailer"); err != nil {
+		lines, err := r.readLines("trailer")
+		if err != nil {
+			return err
+		}
+		if out, err = appendDigests(out, lines); err != nil {
 			return err
 		}
 		out = append(out, "\r\n"...)

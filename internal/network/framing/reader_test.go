@@ -33,6 +33,7 @@ var sloppy = map[string]string{
 	"chunks and length":   ok + "Content-Length: 2\r\nTransfer-Encoding: chunked\r\n\r\n" + chunks,
 	"chunks in HTTP/1.0":  "HTTP/1.0 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n" + chunks,
 	"chunks without CR":   chunked + strings.ReplaceAll(chunks, "\r", ""),
+	"digest in a trailer": ok + "Trailer: A, digest\r\nTransfer-Encoding: chunked\r\n\r\n5\r\nhello\r\n0\r\nDigest : a\x00b\nodd\n\r\n",
 	"extension, trailers": ok + "Trailer: Content-Length\r\nTransfer-Encoding: chunked\r\n\r\n00000000000000000005 ;a=b\r\nhello\r\n0\r\nodd\nA: b\r\n\r\n",
 }
 

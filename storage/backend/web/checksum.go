@@ -27,9 +27,7 @@ func checksumOf(h http.Header, r *backend.Response) content.Checksum {
 	if r.Offset != 0 || r.Length != r.Size {
 		return content.ServerChecksum(sums) // the others may be of the part alone
 	}
-	sums.addList(h["Digest"])
-	sums.addList(h["Content-Digest"])
-	sums.add("md5", h.Get("Content-Md5"))
+	sums.addOfMessage(h)
 	if !strings.EqualFold(h.Get("X-Amz-Checksum-Type"), "COMPOSITE") {
 		// A composite digest is rejected even without the type header, because its suffix -N is not
 		// valid base64.
@@ -51,6 +49,13 @@ func linkedChecksum(h http.Header) content.Checksum {
 
 // digests maps algorithm names to digests.
 type digests map[string][]byte
+
+// addOfMessage adds the fields that cover only the content of the message, which may be a range.
+func (d digests) addOfMessage(h http.Header) {
+	d.addList(h["Digest"])
+	d.addList(h["Content-Digest"])
+	d.add("md5", h.Get("Content-Md5"))
+}
 
 // addList adds fields like "sha-256=BASE64,md5=BASE64". Structured fields have colons around the
 // value (RFC 9530).

@@ -308,5 +308,8 @@ func (c *Client) accept(req *backend.Request, h *hop, x *network.Exchange, resou
 		config.MinRate = -1
 	}
 	r.Body = x.Body(r.Length, config)
+	if !req.HasChecksum {
+		checkTrailer(r, x.Response)
+	}
 	return r, nil
 }

@@ -1,0 +1,41 @@
+package framing
+
+import (
+	"slices"
+	"strings"
+)
+
+// maxTrailer is how many bytes of a trailer are passed on. Package net/http refuses a trailer that does
+// not fit into its buffer.
+const maxTrailer = 2 << 10
+
+// isDigest reports whether a field has a digest of the content.
+func isDigest(name string) bool {
+	return slices.Contains([]string{"repr-digest", "content-digest", "digest", "content-md5"}, strings.ToLower(name))
+}
+
+// announcedDigests returns the names of digests in the value of a Trailer field.
+func announcedDigests(value string) []string {
+	var names []string
+	for name := range strings.SplitSeq(value, ",") {
+		if name = strings.Trim(name, " \t"); isDigest(name) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// appendDigests appends the digests among the lines of a trailer. Other lines may be malformed.
+func appendDigests(out, lines []byte) ([]byte, error) {
+	start := len(out)
+	for line := range strings.Lines(string(lines)) {
+		name, value, _ := strings.Cut(line, ":")
+		if name = strings.TrimRight(name, " \t"); isDigest(name) {
+			out = append(out, name+":"+withoutControls(value)+"\r\n"...)
+		}
+	}
+	if len(out)-start > maxTrailer {
+		return nil, invalid("the digests in its trailer are longer than %d bytes", maxTrailer)
+	}
+	return out, nil
+}

@@ -1,0 +1,96 @@
+package web
+
+import (
+	"cmp"
+	"encoding/hex"
+	"io"
+	"net/http"
+
+	"godwit/storage/backend"
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+)
+
+// trailerAlgorithms are computed for a digest that follows the content, because the header announces only
+// the name of its field.
+var trailerAlgorithms = []string{"sha256", "sha512", "sha1", "md5", "crc32c"}
+
+// trailedBody is a body that is compared with the digests in its trailer. If they differ, it fails in
+// place of its last read.
+type trailedBody struct {
+	io.ReadCloser
+	// response has the values of the trailer once the body has ended.
+	response *http.Response
+	// left is how many bytes are to come, or negative if that is unknown.
+	left      int64
+	digesters map[string]*content.Digester
+	err       error
+}
+
+// checkTrailer makes the body of r verify the digests that the header of the response announces for the
+// trailer. That requires the whole content, without an encoding.
+func checkTrailer(r *backend.Response, response *http.Response) {
+	if r.Offset != 0 || r.Length != r.Size || encodingOf(response.Header) != "" {
+		return
+	}
+	digesters := map[string]*content.Digester{}
+	for name := range response.Trailer {
+		switch name {
+		case "Repr-Digest", "Content-Digest", "Digest":
+			for _, algorithm := range trailerAlgorithms {
+				digesters[algorithm] = content.NewDigester(algorithm)
+			}
+		case "Content-Md5":
+			digesters["md5"] = content.NewDigester("md5")
+		}
+	}
+	if len(digesters) > 0 {
+		r.Body = &trailedBody{ReadCloser: r.Body, response: response, left: r.Length, digesters: digesters}
+	}
+}
+
+// Read implements io.Reader.
+func (b *trailedBody) Read(p []byte) (int, error) {
+	if b.err != nil {
+		return 0, b.err
+	}
+	n, err := b.ReadCloser.Read(p)
+	for _, d := range b.digesters {
+		_, _ = d.Write(p[:n]) // hashes never fail
+	}
+	b.left -= int64(n)
+	if b.left == 0 && err == nil { // the caller may not read again
+		_, err = io.Copy(io.Discard, b.ReadCloser)
+		if err != nil {
+			b.err = err
+			return 0, err
+		}
+		err = io.EOF
+	}
+	if err == io.EOF { //nolint:errorlint // the error of a broken connection may wrap io.EOF
+		if e := b.compare(); e != nil {
+			b.err = e
+			return 0, e
+		}
+	}
+	b.err = err
+	return n, err
+}
+
+func (b *trailedBody) compare() *errcode.Error {
+	sums := digests{}
+	sums.addList(b.response.Trailer["Repr-Digest"])
+	sums.addOfMessage(b.response.Trailer)
+	for _, algorithm := range trailerAlgorithms {
+		d := b.digesters[algorithm]
+		if d == nil {
+			continue
+		}
+		want := hex.EncodeToString(sums[algorithm])
+		if found := cmp.Or(d.Sums()); len(want) == len(found) && want != found {
+			return errcode.Errorf(errcode.Mismatch, "%s mismatch: the server reports %s after the content, but the data has %s; "+
+				"retry, or if the server is wrong, pass the right checksum, which takes precedence", algorithm, want, found)
+		}
+	}
+	return nil
+}
