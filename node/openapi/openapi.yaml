@@ -4582,6 +4582,16 @@ components:
         skipped:
           format: int32
           type: integer
+        skippedArchived:
+          format: int32
+          type: integer
+        skippedLinks:
+          description: The skipped files that are symbolic links; devices, pipes or sockets; and archived objects.
+          format: int32
+          type: integer
+        skippedSpecial:
+          format: int32
+          type: integer
         unchanged:
           format: int32
           type: integer
@@ -4626,6 +4636,10 @@ components:
         pending:
           description: 'The outcome is planned and has not happened: the run is a dry run or has not ended, or the deletion waits for approval.'
           type: boolean
+        rawPath:
+          description: The exact path if it is not valid UTF-8; path then has U+FFFD in place of the invalid bytes.
+          format: byte
+          type: string
         size:
           description: In bytes.
           format: int64
@@ -4642,6 +4656,10 @@ components:
           description: The error of the example path.
         path:
           description: One failed path, as an example. The path of a folder ends in a slash.
+          type: string
+        rawPath:
+          description: The exact path if it is not valid UTF-8; path then has U+FFFD in place of the invalid bytes.
+          format: byte
           type: string
       type: object
     SyncFilter:

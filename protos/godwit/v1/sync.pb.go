@@ -1048,9 +1048,13 @@ type SyncCounts struct {
 	Extra int32 `protobuf:"varint,10,opt,name=extra,proto3" json:"extra,omitempty"`
 	// Files that are in sync and have been checked against their entry in Sync.checksums. They are
 	// also counted by their outcome.
-	Verified      int32 `protobuf:"varint,11,opt,name=verified,proto3" json:"verified,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Verified int32 `protobuf:"varint,11,opt,name=verified,proto3" json:"verified,omitempty"`
+	// The skipped files that are symbolic links; devices, pipes or sockets; and archived objects.
+	SkippedLinks    int32 `protobuf:"varint,12,opt,name=skipped_links,json=skippedLinks,proto3" json:"skipped_links,omitempty"`
+	SkippedSpecial  int32 `protobuf:"varint,13,opt,name=skipped_special,json=skippedSpecial,proto3" json:"skipped_special,omitempty"`
+	SkippedArchived int32 `protobuf:"varint,14,opt,name=skipped_archived,json=skippedArchived,proto3" json:"skipped_archived,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *SyncCounts) Reset() {
@@ -1160,6 +1164,27 @@ func (x *SyncCounts) GetVerified() int32 {
 	return 0
 }
 
+func (x *SyncCounts) GetSkippedLinks() int32 {
+	if x != nil {
+		return x.SkippedLinks
+	}
+	return 0
+}
+
+func (x *SyncCounts) GetSkippedSpecial() int32 {
+	if x != nil {
+		return x.SkippedSpecial
+	}
+	return 0
+}
+
+func (x *SyncCounts) GetSkippedArchived() int32 {
+	if x != nil {
+		return x.SkippedArchived
+	}
+	return 0
+}
+
 // SyncProgress measures the files that a run has to copy or compare.
 type SyncProgress struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
@@ -1254,7 +1279,9 @@ type SyncFailure struct {
 	Error *Error `protobuf:"bytes,1,opt,name=error,proto3" json:"error,omitempty"`
 	Count int32  `protobuf:"varint,2,opt,name=count,proto3" json:"count,omitempty"`
 	// One failed path, as an example. The path of a folder ends in a slash.
-	Path          string `protobuf:"bytes,3,opt,name=path,proto3" json:"path,omitempty"`
+	Path string `protobuf:"bytes,3,opt,name=path,proto3" json:"path,omitempty"`
+	// The exact path if it is not valid UTF-8; path then has U+FFFD in place of the invalid bytes.
+	RawPath       []byte `protobuf:"bytes,4,opt,name=raw_path,json=rawPath,proto3,oneof" json:"raw_path,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1310,6 +1337,13 @@ func (x *SyncFailure) GetPath() string {
 	return ""
 }
 
+func (x *SyncFailure) GetRawPath() []byte {
+	if x != nil {
+		return x.RawPath
+	}
+	return nil
+}
+
 // SyncEntry is one path in the report of a run.
 type SyncEntry struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1325,8 +1359,10 @@ type SyncEntry struct {
 	ModTime *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=mod_time,json=modTime,proto3" json:"mod_time,omitempty"`
 	Etag    string                 `protobuf:"bytes,6,opt,name=etag,proto3" json:"etag,omitempty"`
 	// The CRC-64/NVME of the content in hexadecimal, if known.
-	Crc64Nvme     string `protobuf:"bytes,7,opt,name=crc64nvme,proto3" json:"crc64nvme,omitempty"`
-	Error         *Error `protobuf:"bytes,8,opt,name=error,proto3" json:"error,omitempty"`
+	Crc64Nvme string `protobuf:"bytes,7,opt,name=crc64nvme,proto3" json:"crc64nvme,omitempty"`
+	Error     *Error `protobuf:"bytes,8,opt,name=error,proto3" json:"error,omitempty"`
+	// The exact path if it is not valid UTF-8; path then has U+FFFD in place of the invalid bytes.
+	RawPath       []byte `protobuf:"bytes,9,opt,name=raw_path,json=rawPath,proto3,oneof" json:"raw_path,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1413,6 +1449,13 @@ func (x *SyncEntry) GetCrc64Nvme() string {
 func (x *SyncEntry) GetError() *Error {
 	if x != nil {
 		return x.Error
+	}
+	return nil
+}
+
+func (x *SyncEntry) GetRawPath() []byte {
+	if x != nil {
+		return x.RawPath
 	}
 	return nil
 }
@@ -2380,7 +2423,7 @@ const file_godwit_v1_sync_proto_rawDesc = "" +
 	"\bmin_size\x18\x04 \x01(\x03R\aminSize\x12\x19\n" +
 	"\bmax_size\x18\x05 \x01(\x03R\amaxSize\x122\n" +
 	"\amin_age\x18\x06 \x01(\v2\x19.google.protobuf.DurationR\x06minAge\x122\n" +
-	"\amax_age\x18\a \x01(\v2\x19.google.protobuf.DurationR\x06maxAge\"\xa6\x02\n" +
+	"\amax_age\x18\a \x01(\v2\x19.google.protobuf.DurationR\x06maxAge\"\x9f\x03\n" +
 	"\n" +
 	"SyncCounts\x12\x10\n" +
 	"\x03new\x18\x01 \x01(\x05R\x03new\x12\x18\n" +
@@ -2394,7 +2437,10 @@ const file_godwit_v1_sync_proto_rawDesc = "" +
 	"\x06failed\x18\t \x01(\x05R\x06failed\x12\x14\n" +
 	"\x05extra\x18\n" +
 	" \x01(\x05R\x05extra\x12\x1a\n" +
-	"\bverified\x18\v \x01(\x05R\bverified\"\xcb\x01\n" +
+	"\bverified\x18\v \x01(\x05R\bverified\x12#\n" +
+	"\rskipped_links\x18\f \x01(\x05R\fskippedLinks\x12'\n" +
+	"\x0fskipped_special\x18\r \x01(\x05R\x0eskippedSpecial\x12)\n" +
+	"\x10skipped_archived\x18\x0e \x01(\x05R\x0fskippedArchived\"\xcb\x01\n" +
 	"\fSyncProgress\x12\x1d\n" +
 	"\n" +
 	"files_done\x18\x01 \x01(\x05R\tfilesDone\x12\x1f\n" +
@@ -2405,11 +2451,13 @@ const file_godwit_v1_sync_proto_rawDesc = "" +
 	"\vbytes_total\x18\x04 \x01(\x03R\n" +
 	"bytesTotal\x12\x18\n" +
 	"\alisting\x18\x05 \x01(\bR\alisting\x12!\n" +
-	"\fbytes_copied\x18\x06 \x01(\x03R\vbytesCopied\"_\n" +
+	"\fbytes_copied\x18\x06 \x01(\x03R\vbytesCopied\"\x8c\x01\n" +
 	"\vSyncFailure\x12&\n" +
 	"\x05error\x18\x01 \x01(\v2\x10.godwit.v1.ErrorR\x05error\x12\x14\n" +
 	"\x05count\x18\x02 \x01(\x05R\x05count\x12\x12\n" +
-	"\x04path\x18\x03 \x01(\tR\x04path\"\xaf\x03\n" +
+	"\x04path\x18\x03 \x01(\tR\x04path\x12\x1e\n" +
+	"\braw_path\x18\x04 \x01(\fH\x00R\arawPath\x88\x01\x01B\v\n" +
+	"\t_raw_path\"\xdc\x03\n" +
 	"\tSyncEntry\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x126\n" +
 	"\aoutcome\x18\x02 \x01(\x0e2\x1c.godwit.v1.SyncEntry.OutcomeR\aoutcome\x12\x18\n" +
@@ -2418,7 +2466,8 @@ const file_godwit_v1_sync_proto_rawDesc = "" +
 	"\bmod_time\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\amodTime\x12\x12\n" +
 	"\x04etag\x18\x06 \x01(\tR\x04etag\x12\x1c\n" +
 	"\tcrc64nvme\x18\a \x01(\tR\tcrc64nvme\x12&\n" +
-	"\x05error\x18\b \x01(\v2\x10.godwit.v1.ErrorR\x05error\"\x96\x01\n" +
+	"\x05error\x18\b \x01(\v2\x10.godwit.v1.ErrorR\x05error\x12\x1e\n" +
+	"\braw_path\x18\t \x01(\fH\x00R\arawPath\x88\x01\x01\"\x96\x01\n" +
 	"\aOutcome\x12\x17\n" +
 	"\x13OUTCOME_UNSPECIFIED\x10\x00\x12\a\n" +
 	"\x03NEW\x10\x01\x12\v\n" +
@@ -2430,7 +2479,8 @@ const file_godwit_v1_sync_proto_rawDesc = "" +
 	"\aSKIPPED\x10\a\x12\f\n" +
 	"\bVANISHED\x10\b\x12\n" +
 	"\n" +
-	"\x06FAILED\x10\t\"d\n" +
+	"\x06FAILED\x10\tB\v\n" +
+	"\t_raw_path\"d\n" +
 	"\x11CreateSyncRequest\x12#\n" +
 	"\x04sync\x18\x01 \x01(\v2\x0f.godwit.v1.SyncR\x04sync\x12\x18\n" +
 	"\areplace\x18\x02 \x01(\bR\areplace\x12\x10\n" +
@@ -2626,6 +2676,8 @@ func file_godwit_v1_sync_proto_init() {
 		return
 	}
 	file_godwit_v1_transfer_proto_init()
+	file_godwit_v1_sync_proto_msgTypes[5].OneofWrappers = []any{}
+	file_godwit_v1_sync_proto_msgTypes[6].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

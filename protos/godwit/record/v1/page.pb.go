@@ -524,8 +524,14 @@ type Counts struct {
 	DeletableBytes int64   `protobuf:"varint,6,opt,name=deletable_bytes,json=deletableBytes,proto3" json:"deletable_bytes,omitempty"`
 	VerifiedFiles  int64   `protobuf:"varint,7,opt,name=verified_files,json=verifiedFiles,proto3" json:"verified_files,omitempty"`
 	BlockedFiles   int64   `protobuf:"varint,8,opt,name=blocked_files,json=blockedFiles,proto3" json:"blocked_files,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The failed files whose names one of the two places cannot have.
+	MisnamedFiles int64 `protobuf:"varint,9,opt,name=misnamed_files,json=misnamedFiles,proto3" json:"misnamed_files,omitempty"`
+	// The skipped files by cause.
+	SkippedLinks    int64 `protobuf:"varint,10,opt,name=skipped_links,json=skippedLinks,proto3" json:"skipped_links,omitempty"`
+	SkippedSpecial  int64 `protobuf:"varint,11,opt,name=skipped_special,json=skippedSpecial,proto3" json:"skipped_special,omitempty"`
+	SkippedArchived int64 `protobuf:"varint,12,opt,name=skipped_archived,json=skippedArchived,proto3" json:"skipped_archived,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *Counts) Reset() {
@@ -614,6 +620,34 @@ func (x *Counts) GetBlockedFiles() int64 {
 	return 0
 }
 
+func (x *Counts) GetMisnamedFiles() int64 {
+	if x != nil {
+		return x.MisnamedFiles
+	}
+	return 0
+}
+
+func (x *Counts) GetSkippedLinks() int64 {
+	if x != nil {
+		return x.SkippedLinks
+	}
+	return 0
+}
+
+func (x *Counts) GetSkippedSpecial() int64 {
+	if x != nil {
+		return x.SkippedSpecial
+	}
+	return 0
+}
+
+func (x *Counts) GetSkippedArchived() int64 {
+	if x != nil {
+		return x.SkippedArchived
+	}
+	return 0
+}
+
 var File_godwit_record_v1_page_proto protoreflect.FileDescriptor
 
 const file_godwit_record_v1_page_proto_rawDesc = "" +
@@ -664,7 +698,7 @@ const file_godwit_record_v1_page_proto_rawDesc = "" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04last\x18\x02 \x01(\fR\x04last\x12\x14\n" +
 	"\x05pages\x18\x03 \x01(\x03R\x05pages\x120\n" +
-	"\x06counts\x18\x04 \x01(\v2\x18.godwit.record.v1.CountsR\x06counts\"\xae\x02\n" +
+	"\x06counts\x18\x04 \x01(\v2\x18.godwit.record.v1.CountsR\x06counts\"\xce\x03\n" +
 	"\x06Counts\x12\x1d\n" +
 	"\n" +
 	"done_files\x18\x01 \x03(\x03R\tdoneFiles\x12\x1d\n" +
@@ -675,7 +709,12 @@ const file_godwit_record_v1_page_proto_rawDesc = "" +
 	"\x0fdeletable_files\x18\x05 \x01(\x03R\x0edeletableFiles\x12'\n" +
 	"\x0fdeletable_bytes\x18\x06 \x01(\x03R\x0edeletableBytes\x12%\n" +
 	"\x0everified_files\x18\a \x01(\x03R\rverifiedFiles\x12#\n" +
-	"\rblocked_files\x18\b \x01(\x03R\fblockedFilesB)Z'godwit/protos/godwit/record/v1;recordv1b\x06proto3"
+	"\rblocked_files\x18\b \x01(\x03R\fblockedFiles\x12%\n" +
+	"\x0emisnamed_files\x18\t \x01(\x03R\rmisnamedFiles\x12#\n" +
+	"\rskipped_links\x18\n" +
+	" \x01(\x03R\fskippedLinks\x12'\n" +
+	"\x0fskipped_special\x18\v \x01(\x03R\x0eskippedSpecial\x12)\n" +
+	"\x10skipped_archived\x18\f \x01(\x03R\x0fskippedArchivedB)Z'godwit/protos/godwit/record/v1;recordv1b\x06proto3"
 
 var (
 	file_godwit_record_v1_page_proto_rawDescOnce sync.Once

@@ -788,6 +788,8 @@ type SyncCursor struct {
 	ExtraFiles          int64                  `protobuf:"varint,8,opt,name=extra_files,json=extraFiles,proto3" json:"extra_files,omitempty"`
 	UnusedChecksums     int64                  `protobuf:"varint,10,opt,name=unused_checksums,json=unusedChecksums,proto3" json:"unused_checksums,omitempty"`
 	FirstUnusedChecksum []byte                 `protobuf:"bytes,11,opt,name=first_unused_checksum,json=firstUnusedChecksum,proto3" json:"first_unused_checksum,omitempty"`
+	UnreadFolders       int64                  `protobuf:"varint,12,opt,name=unread_folders,json=unreadFolders,proto3" json:"unread_folders,omitempty"`
+	FirstUnreadFolder   []byte                 `protobuf:"bytes,13,opt,name=first_unread_folder,json=firstUnreadFolder,proto3" json:"first_unread_folder,omitempty"`
 	unknownFields       protoimpl.UnknownFields
 	sizeCache           protoimpl.SizeCache
 }
@@ -888,6 +890,20 @@ func (x *SyncCursor) GetUnusedChecksums() int64 {
 func (x *SyncCursor) GetFirstUnusedChecksum() []byte {
 	if x != nil {
 		return x.FirstUnusedChecksum
+	}
+	return nil
+}
+
+func (x *SyncCursor) GetUnreadFolders() int64 {
+	if x != nil {
+		return x.UnreadFolders
+	}
+	return 0
+}
+
+func (x *SyncCursor) GetFirstUnreadFolder() []byte {
+	if x != nil {
+		return x.FirstUnreadFolder
 	}
 	return nil
 }
@@ -1422,7 +1438,7 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\n" +
 	"index_lost\x18\x14 \x01(\bR\tindexLost\x12\x16\n" +
 	"\x06mounts\x18\x15 \x03(\fR\x06mounts\x123\n" +
-	"\aearlier\x18\x16 \x01(\v2\x19.godwit.record.v1.SyncRunR\aearlier\"\xd9\x02\n" +
+	"\aearlier\x18\x16 \x01(\v2\x19.godwit.record.v1.SyncRunR\aearlier\"\xb0\x03\n" +
 	"\n" +
 	"SyncCursor\x12\x14\n" +
 	"\x05after\x18\x01 \x01(\fR\x05after\x12\x14\n" +
@@ -1436,7 +1452,9 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"extraFiles\x12)\n" +
 	"\x10unused_checksums\x18\n" +
 	" \x01(\x03R\x0funusedChecksums\x122\n" +
-	"\x15first_unused_checksum\x18\v \x01(\fR\x13firstUnusedChecksum\"w\n" +
+	"\x15first_unused_checksum\x18\v \x01(\fR\x13firstUnusedChecksum\x12%\n" +
+	"\x0eunread_folders\x18\f \x01(\x03R\runreadFolders\x12.\n" +
+	"\x13first_unread_folder\x18\r \x01(\fR\x11firstUnreadFolder\"w\n" +
 	"\aSyncGap\x12\x16\n" +
 	"\x06folder\x18\x01 \x01(\fR\x06folder\x12%\n" +
 	"\x0eat_destination\x18\x02 \x01(\bR\ratDestination\x12-\n" +
