@@ -50,10 +50,7 @@ const lowestPriority = 999999
 
 // LooksLikeMetalink reports whether a file begins like a Metalink document.
 func LooksLikeMetalink(saved []byte) bool {
-	if text, err := textfile.Decode(saved); err == nil {
-		saved = text
-	}
-	head := saved[:min(len(saved), 4096)]
+	head := textfile.Normalize(saved[:min(len(saved), 8192)])
 	return bytes.HasPrefix(bytes.TrimSpace(head), []byte("<")) && bytes.Contains(head, []byte("<metalink"))
 }
 

@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"godwit/internal/textfile"
 )
 
 // maxFiles bounds the files that a configuration includes, and so ends a loop.
@@ -95,7 +97,7 @@ func (c *Config) read(file string, system bool) ([]line, error) {
 	if err != nil {
 		return nil, err
 	}
-	return c.parse(string(text), system)
+	return c.parse(string(textfile.Normalize(text)), system)
 }
 
 func (c *Config) parse(text string, system bool) (lines []line, err error) {

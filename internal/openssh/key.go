@@ -11,6 +11,8 @@ import (
 	"strings"
 
 	"golang.org/x/crypto/ssh"
+
+	"godwit/internal/textfile"
 )
 
 // maxKeyFile bounds a file with keys, in bytes.
@@ -45,14 +47,15 @@ func ParseKeys(text []byte) (keys []Key) {
 	return keys
 }
 
-// ReadKeyFile returns the content of a file with keys.
+// ReadKeyFile returns the content of a file with keys, as text for [ParseKeys].
 func ReadKeyFile(name string) ([]byte, error) {
 	file, err := os.Open(name)
 	if err != nil {
 		return nil, err
 	}
 	defer file.Close()
-	return io.ReadAll(io.LimitReader(file, maxKeyFile))
+	content, err := io.ReadAll(io.LimitReader(file, maxKeyFile))
+	return textfile.PEM(content), err
 }
 
 // KeysBeside returns the public key and the certificate that ssh looks for next to a key file, as text

@@ -11,31 +11,61 @@ import (
 	"golang.org/x/text/encoding/unicode"
 )
 
-// Decode returns the content of a text file in UTF-8, without a byte order mark and with LF line
-// endings. It reads UTF-8 and UTF-16; for any other encoding, the error names the first unreadable
-// line.
-func Decode(content []byte) ([]byte, error) {
+// Normalize returns the content of a text file without a byte order mark and with LF line endings. It
+// converts UTF-16 to UTF-8, and keeps the bytes of any other encoding.
+func Normalize(content []byte) []byte {
+	text := bytes.ReplaceAll(narrow(content), []byte("\r\n"), []byte("\n"))
+	return bytes.ReplaceAll(text, []byte("\r"), []byte("\n"))
+}
+
+// narrow converts UTF-16 to UTF-8, and removes a byte order mark.
+func narrow(content []byte) []byte {
 	if order, wide := utf16(content); wide {
-		text, err := unicode.UTF16(order, unicode.UseBOM).NewDecoder().Bytes(content)
-		if err != nil {
-			return nil, fmt.Errorf("the file is neither UTF-8 nor UTF-16: %w", err)
-		}
-		content = text
+		content, _ = unicode.UTF16(order, unicode.UseBOM).NewDecoder().Bytes(content) // it replaces what is invalid
 	}
-	content = bytes.TrimPrefix(content, []byte("\ufeff"))
-	content = bytes.ReplaceAll(content, []byte("\r\n"), []byte("\n"))
-	content = bytes.ReplaceAll(content, []byte("\r"), []byte("\n"))
-	if !utf8.Valid(content) {
-		line := 1
-		for text := range bytes.Lines(content) {
-			if !utf8.Valid(text) {
-				break
-			}
-			line++
+	return bytes.TrimPrefix(content, []byte("\ufeff"))
+}
+
+// Decode is like [Normalize], for a text that must be Unicode. For an encoding other than UTF-8 and
+// UTF-16, the error names the first unreadable line.
+func Decode(content []byte) ([]byte, error) {
+	text := Normalize(content)
+	number := 0
+	for line := range bytes.Lines(text) {
+		number++
+		if !utf8.Valid(line) {
+			return nil, fmt.Errorf("line %d is not UTF-8: save the file as UTF-8", number)
 		}
-		return nil, fmt.Errorf("line %d is not UTF-8: save the file as UTF-8", line)
 	}
-	return content, nil
+	return text, nil
+}
+
+// Names returns the lines of a list of file names, without the empty ones. Names are bytes, so their
+// encoding is not checked and their spaces are kept.
+//
+// In a list with LF line endings, as find writes it, a name may end in "Icon\r": macOS keeps the icon
+// of a folder in such a file. Any other CR ends a line.
+func Names(content []byte) (names []string) {
+	text := string(narrow(content))
+	unix := strings.Count(text, "\n") > strings.Count(text, "\r\n")
+	for line := range strings.SplitSeq(text, "\n") {
+		if unix && (line == "Icon\r" || strings.HasSuffix(line, "/Icon\r")) {
+			names = append(names, line)
+			continue
+		}
+		names = append(names, strings.FieldsFunc(line, func(r rune) bool { return r == '\r' })...)
+	}
+	return names
+}
+
+// PEM returns a file of keys or certificates in a form that package pem reads. A file that has such a
+// form already, with CRLF for example, is unchanged, because it becomes part of the id of a request.
+func PEM(content []byte) []byte {
+	text := narrow(content)
+	if !bytes.Contains(text, []byte("\n")) {
+		return Normalize(text)
+	}
+	return text
 }
 
 // Lines returns the lines of a text file, with surrounding white space trimmed. Empty lines and

@@ -75,3 +75,34 @@ func TestYAMLNamesTheLineAndNothingOfIt(t *testing.T) {
 		t.Errorf("%v, %v", doc, err)
 	}
 }
+
+func TestNames(t *testing.T) {
+	for saved, want := range map[string][]string{
+		"\ufeffa\r\n\r\n b \r\n":              {"a", " b "},
+		"a\rb\r":                              {"a", "b"},
+		"a\r\nb\n":                            {"a", "b"},
+		"\xff\xfe" + wide("a\r\nö\r\n", 0, 1): {"a", "ö"},
+		"K\xf6ln\n#b":                         {"K\xf6ln", "#b"},
+		"./a\n./Icon\r\n":                     {"./a", "./Icon\r"},
+		"./a\r\n./Icon\r\n":                   {"./a", "./Icon"},
+	} {
+		if got := textfile.Names([]byte(saved)); !slices.Equal(got, want) {
+			t.Errorf("%q: %q, want %q", saved, got, want)
+		}
+	}
+}
+
+func TestPEM(t *testing.T) {
+	const unix = "-----BEGIN KEY-----\nAAAA\n-----END KEY-----\n"
+	windows := strings.ReplaceAll(unix, "\n", "\r\n")
+	for saved, want := range map[string]string{
+		windows:                              windows,
+		"\ufeff" + unix:                      unix,
+		"\xff\xfe" + wide(windows, 0, 1):     windows,
+		strings.ReplaceAll(unix, "\n", "\r"): unix,
+	} {
+		if got := textfile.PEM([]byte(saved)); string(got) != want {
+			t.Errorf("%q: %q, want %q", saved, got, want)
+		}
+	}
+}

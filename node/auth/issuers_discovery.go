@@ -14,6 +14,7 @@ import (
 
 	"github.com/coreos/go-oidc/v3/oidc"
 
+	"godwit/internal/textfile"
 	"godwit/node/config"
 )
 
@@ -33,7 +34,7 @@ func discovery(cfg config.Issuer) (func(context.Context) ([]byte, error), error)
 			return nil, err
 		}
 		transport.TLSClientConfig = &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: x509.NewCertPool()}
-		if !transport.TLSClientConfig.RootCAs.AppendCertsFromPEM(certificates) {
+		if !transport.TLSClientConfig.RootCAs.AppendCertsFromPEM(textfile.PEM(certificates)) {
 			return nil, errors.New("ca-file has no PEM certificate")
 		}
 	}

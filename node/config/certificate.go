@@ -8,6 +8,7 @@ import (
 	"slices"
 	"sync/atomic"
 
+	"godwit/internal/textfile"
 	"godwit/node/secret"
 )
 
@@ -35,7 +36,7 @@ func (c *Certificate) Reload() error {
 	if err := secret.Check(c.cfg.TLSKey, secret.OtherBits); err != nil {
 		return &Error{Key: "tls-key", Message: "cannot be used", Err: err}
 	}
-	pair, err := tls.LoadX509KeyPair(c.cfg.TLSCert, c.cfg.TLSKey)
+	pair, err := loadKeyPair(c.cfg.TLSCert, c.cfg.TLSKey)
 	if err != nil {
 		return &Error{Key: "tls-cert", Message: "cannot be used", Err: err}
 	}
@@ -71,7 +72,7 @@ func (c *Certificate) authority() (*x509.CertPool, error) {
 		return nil, &Error{Key: "tls-ca", Message: "cannot be read", Err: err}
 	}
 	pool := x509.NewCertPool()
-	if !pool.AppendCertsFromPEM(pem) {
+	if !pool.AppendCertsFromPEM(textfile.PEM(pem)) {
 		return nil, Errorf("tls-ca", "contains no PEM certificate")
 	}
 	return pool, nil
@@ -109,4 +110,17 @@ func (c *Certificate) ForNodes() (*tls.Config, error) {
 func isNode(c *x509.Certificate) bool {
 	return len(c.ExtKeyUsage)+len(c.UnknownExtKeyUsage) == 0 ||
 		slices.Contains(c.ExtKeyUsage, x509.ExtKeyUsageServerAuth) || slices.Contains(c.ExtKeyUsage, x509.ExtKeyUsageAny)
+}
+
+// loadKeyPair is like [tls.LoadX509KeyPair], for files in any encoding.
+func loadKeyPair(certFile, keyFile string) (tls.Certificate, error) {
+	certificate, err := os.ReadFile(certFile)
+	if err != nil {
+		return tls.Certificate{}, err
+	}
+	key, err := os.ReadFile(keyFile)
+	if err != nil {
+		return tls.Certificate{}, err
+	}
+	return tls.X509KeyPair(textfile.PEM(certificate), textfile.PEM(key))
 }

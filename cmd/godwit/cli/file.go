@@ -1,11 +1,19 @@
 package cli
 
 import (
+	"cmp"
 	"io"
-	"math"
 	"os"
 
 	"godwit/internal/textfile"
+)
+
+// Limits on the size of a file, in bytes. They keep a command from reading an archive that was named by
+// mistake.
+const (
+	maxFile = 16 << 20
+	// MaxList is the limit for a list of transfers or of checksums, also after decompression.
+	MaxList = 256 << 20
 )
 
 // File is a file that a flag names. Its errors name the flag, and never quote the content.
@@ -13,7 +21,7 @@ type File struct {
 	Flag, Name string
 	// Stdin is read if the name is "-". If Stdin is nil, "-" is a name like any other.
 	Stdin io.Reader
-	// MaxSize is the size in bytes above which the file is refused; 0 means no limit.
+	// MaxSize is the size in bytes above which the file is refused; 0 means 16 MiB.
 	MaxSize int64
 }
 
@@ -30,22 +38,32 @@ func (f File) Text() (string, error) {
 	return string(text), nil
 }
 
+// Names returns the lines of a list of file names; see [textfile.Names].
+func (f File) Names() ([]string, error) {
+	content, err := f.Bytes()
+	return textfile.Names(content), err
+}
+
 // Bytes returns the content unchanged. It is for content that is sent, or that has its own format.
 func (f File) Bytes() ([]byte, error) {
-	if f.MaxSize == 0 {
-		return f.Head(math.MaxInt64)
+	limit := cmp.Or(f.MaxSize, maxFile)
+	tooLarge := Usagef("%s: the file has more than %s", f.Flag, HumanBytes(limit))
+	if info, err := os.Stat(f.Name); !f.isStdin() && err == nil && info.Mode().IsRegular() && info.Size() > limit {
+		return nil, tooLarge
 	}
-	content, err := f.Head(f.MaxSize + 1)
-	if int64(len(content)) > f.MaxSize {
-		return nil, Usagef("%s: the file has more than %s", f.Flag, HumanBytes(f.MaxSize))
+	content, err := f.Head(limit + 1)
+	if int64(len(content)) > limit {
+		return nil, tooLarge
 	}
 	return content, err
 }
 
+func (f File) isStdin() bool { return f.Stdin != nil && f.Name == "-" }
+
 // Head returns the first n bytes of the file, or all bytes of a shorter file.
 func (f File) Head(n int64) ([]byte, error) {
 	in := f.Stdin
-	if in == nil || f.Name != "-" {
+	if !f.isStdin() {
 		file, err := os.Open(f.Name)
 		if err != nil {
 			return nil, Unreadable(f.Flag, err)

@@ -3,6 +3,8 @@ package cli
 import (
 	"crypto/tls"
 	"crypto/x509"
+
+	"godwit/internal/textfile"
 )
 
 // ReadAuthorities reads the CA certificates in the PEM file that a flag names. It returns "" if no file
@@ -11,7 +13,7 @@ func ReadAuthorities(flag, file string) (string, error) {
 	if file == "" {
 		return "", nil
 	}
-	text, err := File{Flag: flag, Name: file}.Bytes()
+	text, err := readPEM(flag, file)
 	if err != nil {
 		return "", err
 	}
@@ -29,11 +31,11 @@ func ReadKeyPair(certFlag, certFile, keyFlag, keyFile string) (certificate, key 
 	if certFile == "" || keyFile == "" {
 		return "", "", Usagef("%s and %s must be used together", certFlag, keyFlag)
 	}
-	cert, err := File{Flag: certFlag, Name: certFile}.Bytes()
+	cert, err := readPEM(certFlag, certFile)
 	if err != nil {
 		return "", "", err
 	}
-	secret, err := File{Flag: keyFlag, Name: keyFile}.Bytes()
+	secret, err := readPEM(keyFlag, keyFile)
 	if err != nil {
 		return "", "", err
 	}
@@ -41,4 +43,9 @@ func ReadKeyPair(certFlag, certFile, keyFlag, keyFile string) (certificate, key 
 		return "", "", Usagef("%s and %s: %s", certFlag, keyFlag, err)
 	}
 	return string(cert), string(secret), nil
+}
+
+func readPEM(flag, file string) ([]byte, error) {
+	content, err := File{Flag: flag, Name: file}.Bytes()
+	return textfile.PEM(content), err
 }

@@ -1,6 +1,8 @@
 package cli
 
 import (
+	"crypto/rand"
+	"errors"
 	"os"
 	"strings"
 	"testing"
@@ -13,6 +15,9 @@ func TestFile(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+	if err := errors.Join(os.WriteFile("huge", nil, 0o600), os.Truncate("huge", 8<<30)); err != nil {
+		t.Fatal(err)
+	}
 	for _, c := range []struct {
 		file File
 		want string
@@ -20,6 +25,8 @@ func TestFile(t *testing.T) {
 		{File{Name: "wide"}, "a\n"},
 		{File{Name: "wide", MaxSize: 8, Stdin: strings.NewReader("input")}, "a\n"},
 		{File{Name: "wide", MaxSize: 7}, "--list: the file has more than 7 B"},
+		{File{Name: "huge"}, "--list: the file has more than 16.0 MiB"},
+		{File{Name: "-", MaxSize: 7, Stdin: rand.Reader}, "--list: the file has more than 7 B"},
 		{File{Name: "-"}, "dash"},
 		{File{Name: "-", Stdin: strings.NewReader("\ufeffinput")}, "input"},
 		{File{Name: "latin"}, "--list: the file cannot be read: line 2 is not UTF-8: save the file as UTF-8"},

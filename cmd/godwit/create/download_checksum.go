@@ -50,7 +50,7 @@ func (c *command) requireChecksumFile(ctx context.Context, s *session.Session, a
 	if c.sums == "" || len(all) == 0 {
 		return nil
 	}
-	saved, err := c.document(ctx, s, c.sums, all[0].transfer)
+	saved, err := c.document(ctx, s, "--checksum-file", c.sums, all[0].transfer)
 	if err != nil {
 		return err
 	}

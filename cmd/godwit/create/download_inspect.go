@@ -76,8 +76,8 @@ func (c *command) rename(ctx context.Context, s *session.Session, f *file) error
 	return c.setName(t, found.GetFileName())
 }
 
-// document reads a small file, or fetches it with the options of the template.
-func (c *command) document(ctx context.Context, s *session.Session, at string, template *pb.Transfer) ([]byte, error) {
+// document reads the small file that a flag names, or fetches it with the options of the template.
+func (c *command) document(ctx context.Context, s *session.Session, flag, at string, template *pb.Transfer) ([]byte, error) {
 	from, err := c.places.Locate(at)
 	if err == nil {
 		err = c.places.ApplyFlags(from, nil)
@@ -86,7 +86,7 @@ func (c *command) document(ctx context.Context, s *session.Session, at string, t
 		return nil, err
 	}
 	if !isSource(from.GetUrl()) {
-		return cli.File{Flag: at, Name: at}.Bytes()
+		return cli.File{Flag: flag, Name: at, MaxSize: cli.MaxList}.Bytes()
 	}
 	original := template.GetSource().GetUrl()
 	template = proto.CloneOf(template)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"path"
+	"slices"
 	"strings"
 
 	"google.golang.org/protobuf/proto"
@@ -112,11 +113,11 @@ func (c *command) filter() (*pb.SyncFilter, error) {
 		m.Exclude = append(m.Exclude, listedPatterns(text)...)
 	}
 	for _, name := range c.filesFrom {
-		text, err := cli.File{Flag: "--files-from", Name: name}.Text()
+		lines, err := cli.File{Flag: "--files-from", Name: name}.Names()
 		if err != nil {
 			return nil, err
 		}
-		m.Files = append(m.Files, listedPaths(text)...)
+		m.Files = append(m.Files, listedPaths(lines)...)
 	}
 	if len(c.filesFrom) > 0 && len(m.GetFiles()) == 0 {
 		return nil, cli.Usagef("--files-from: the list has no paths")
@@ -125,13 +126,20 @@ func (c *command) filter() (*pb.SyncFilter, error) {
 }
 
 // listedPaths returns the path on each line. A name may begin with # or a space, so there are no comments.
-func listedPaths(text string) (paths []string) {
-	for line := range strings.SplitSeq(text, "\n") {
-		if line != "" {
-			paths = append(paths, strings.TrimPrefix(path.Clean(line), "/"))
+// The output of "find ." also names the folders; those that contain a listed path are omitted.
+func listedPaths(lines []string) (paths []string) {
+	folders := map[string]bool{".": true}
+	for _, line := range lines {
+		name := strings.TrimPrefix(path.Clean(line), "/")
+		paths = append(paths, name)
+		for folder := path.Dir(name); !folders[folder]; folder = path.Dir(folder) {
+			folders[folder] = true
 		}
 	}
-	return paths
+	if !slices.Contains(paths, ".") { // in a bucket, a file may have the name of a folder
+		return paths
+	}
+	return slices.DeleteFunc(paths, func(name string) bool { return folders[name] })
 }
 
 func (c *command) hook() (hook *pb.Webhook, err error) {

@@ -29,7 +29,7 @@ func (c *command) checksums(ctx context.Context, s *session.Session, source *pb.
 		Headers: source.GetHeaders(),
 		Network: source.GetNetwork(),
 	}
-	saved, err := c.document(ctx, s, c.sums, template)
+	saved, err := c.document(ctx, s, "--checksum-file", c.sums, template)
 	if err != nil {
 		return nil, err
 	}

@@ -18,9 +18,6 @@ import (
 	"godwit/transfer/remote"
 )
 
-// maxUnpackedList bounds a compressed list after decompression, in bytes.
-const maxUnpackedList = 256 << 20
-
 // readList returns the downloads of a local input file, and none if the list is on a server.
 func (c *command) readList(args []string) ([]*file, error) {
 	switch {
@@ -40,7 +37,7 @@ func (c *command) readList(args []string) ([]*file, error) {
 	if c.isStoredList() {
 		return nil, nil
 	}
-	saved, err := cli.File{Flag: "--input-file", Name: c.input, Stdin: c.App.Stdin}.Bytes()
+	saved, err := cli.File{Flag: "--input-file", Name: c.input, Stdin: c.App.Stdin, MaxSize: cli.MaxList}.Bytes()
 	if err != nil {
 		return nil, err
 	}
@@ -78,7 +75,7 @@ func (c *command) fetchList(ctx context.Context, s *session.Session) ([]*file, e
 	if err != nil {
 		return nil, err
 	}
-	saved, err := c.document(ctx, s, c.input, template)
+	saved, err := c.document(ctx, s, "--input-file", c.input, template)
 	if err != nil {
 		return nil, cli.WithLocation(err, "--input-file")
 	}
@@ -106,7 +103,7 @@ func (c *command) fetchList(ctx context.Context, s *session.Session) ([]*file, e
 
 // parseList reads a list and prints its warnings.
 func (c *command) parseList(saved []byte, base string) (manifest.List, error) {
-	list, err := manifest.Parse(saved, manifest.Options{Base: base, MaxBytes: maxUnpackedList})
+	list, err := manifest.Parse(saved, manifest.Options{Base: base, MaxBytes: cli.MaxList})
 	if coded := (*errcode.Error)(nil); errors.As(err, &coded) {
 		return list, &cli.Error{
 			Code:    string(coded.Code),

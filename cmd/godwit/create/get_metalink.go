@@ -26,7 +26,7 @@ func isLocalMetalink(arg string) bool { return isMetalink(arg) && !isSource(arg)
 // readMetalink returns the downloads of the local Metalink that an argument names. Its destination is
 // a folder, or standard output.
 func (c *command) readMetalink(arg manifest.Entry) ([]*file, error) {
-	saved, err := cli.File{Flag: arg.URL, Name: arg.URL}.Bytes()
+	saved, err := cli.File{Flag: arg.URL, Name: arg.URL, MaxSize: cli.MaxList}.Bytes()
 	if err != nil {
 		return nil, err
 	}
@@ -72,7 +72,7 @@ func (c *command) followMetalink(ctx context.Context, s *session.Session, f *fil
 	if !isMetalink(url) || c.toStdout || (f.named && isMetalink(to)) || place.SchemeOf(url).IsStore() {
 		return []*file{f}, nil
 	}
-	saved, err := c.document(ctx, s, c.places.Short(f.transfer.GetSource()), f.transfer)
+	saved, err := c.document(ctx, s, "URL", c.places.Short(f.transfer.GetSource()), f.transfer)
 	if err != nil || !manifest.LooksLikeMetalink(saved) {
 		return []*file{f}, err
 	}

@@ -46,12 +46,12 @@ func (c *command) uploadSources(sources []string) ([]uploadSource, error) {
 
 // readSources reads a list of paths or URLs, one per line, each with an optional name after a tab.
 func (c *command) readSources() ([]uploadSource, error) {
-	text, err := cli.File{Flag: "--input-file", Name: c.input, Stdin: c.App.Stdin}.Text()
+	lines, err := cli.File{Flag: "--input-file", Name: c.input, Stdin: c.App.Stdin, MaxSize: cli.MaxList}.Names()
 	if err != nil {
 		return nil, err
 	}
 	var all []uploadSource
-	for line := range strings.SplitSeq(text, "\n") {
+	for _, line := range lines {
 		if strings.TrimSpace(line) == "" || strings.HasPrefix(line, "#") {
 			continue
 		}

@@ -12,6 +12,7 @@ import (
 
 	"godwit/cmd/godwit/cli"
 	"godwit/internal/network/cookies"
+	"godwit/internal/textfile"
 	"godwit/node"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/place"
@@ -46,10 +47,11 @@ func (c *Cookies) Empty() bool { return c.current.File() == new(cookies.Jar).Fil
 // Load reads a cookie file as browsers, curl and wget write it. Warn is called for lines that are
 // skipped, and later for cookies that a URL does not get because they have expired.
 func (c *Cookies) Load(flag, file string, warn func(string)) error {
-	text, err := cli.File{Flag: flag, Name: file}.Text()
+	saved, err := cli.File{Flag: flag, Name: file}.Bytes()
 	if err != nil {
 		return err
 	}
+	text := string(textfile.Normalize(saved)) // a line in another encoding is only an invalid cookie
 	c.warn = func(warning string) { warn(flag + ": " + warning) }
 	c.reported = map[string]bool{}
 	c.current.Load(text)

@@ -16,6 +16,7 @@ func TestCookies(t *testing.T) {
 		"example.com\tFALSE\t/\tFALSE\t0\tsession\ta=b",
 		"#HttpOnly_.example.com\tTRUE\t/files\tTRUE\t4102444800\tkey\t\"x y\"",
 		"example.com\tFALSE\t/\tFALSE\t1\told\t1",
+		"example.com\tFALSE\t/\tFALSE\t0\ttown\tK\xf6ln",
 		"odd line",
 		"127.0.0.1\tFALSE\t/\tFALSE\t0\tlocal\t1",
 	}
@@ -47,7 +48,7 @@ func TestCookies(t *testing.T) {
 	if own := []*pb.Header{{Name: "cookie", Value: "mine"}}; c.Add(own, "https://example.com/")[0].GetValue() != "mine; session=a=b" {
 		t.Error("the cookies of the file are not added to those of the header")
 	}
-	if len(warnings) != 2 || !strings.Contains(warnings[0], "line 6") || !strings.HasSuffix(warnings[1], "example.com: old") {
+	if len(warnings) != 2 || !strings.Contains(warnings[0], "line 6 and 1 more") || !strings.HasSuffix(warnings[1], "example.com: old") {
 		t.Errorf("warnings: %q", warnings)
 	}
 	if err := os.WriteFile(file, []byte("session=abc"), 0o600); err != nil {

@@ -28,16 +28,13 @@ func NetrcPath(a *cli.App) string {
 func ReadNetrc(a *cli.App) Netrc {
 	path := NetrcPath(a)
 	content, err := a.ReadOnce(path)
-	if err == nil {
-		content, err = textfile.Decode(content)
-	}
 	if err != nil && !os.IsNotExist(err) {
 		fmt.Fprintf(a.Stderr, "godwit: %s is ignored, because it cannot be read: %s\n", cli.Printable(path), cli.Reason(err))
 	}
 	if err != nil {
 		return ""
 	}
-	return Netrc(content)
+	return Netrc(textfile.Normalize(content))
 }
 
 // Login returns NAME:PASSWORD for a host, or "". It uses the first machine entry with that name, or

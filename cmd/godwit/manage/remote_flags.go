@@ -2,6 +2,7 @@ package manage
 
 import (
 	"cmp"
+	"encoding/csv"
 	"io"
 	"path/filepath"
 	"slices"
@@ -147,11 +148,17 @@ func parseSecret(text string, scheme place.Scheme, user string) (string, *pb.Rem
 	if strings.Contains(text, "-----BEGIN ") {
 		return user, &pb.RemoteSecret{PrivateKey: text}, checkPrivateKey(text)
 	}
-	line := strings.Trim(text, "\r\n")
+	lines := slices.DeleteFunc(strings.Split(text, "\n"), func(line string) bool { return strings.TrimSpace(line) == "" })
+	if scheme.HasBuckets() {
+		if secret := parseAccessKeys(lines); secret != nil {
+			return user, secret, nil
+		}
+	}
+	line := strings.Join(lines, "\n")
 	before, after, hasColon := strings.Cut(line, ":")
 	token, isToken := strings.CutPrefix(line, "Bearer ")
 	switch {
-	case strings.TrimSpace(line) == "" || strings.Contains(line, "\n"):
+	case len(lines) != 1:
 		return "", nil, cli.Usagef("--secret-file: the file must have one line, or a private key")
 	case scheme.HasBuckets() && !hasColon:
 		return "", nil, cli.Usagef("--secret-file: for S3 the file has KEY_ID:SECRET")
@@ -168,4 +175,40 @@ func parseSecret(text string, scheme place.Scheme, user string) (string, *pb.Rem
 		return before, &pb.RemoteSecret{Password: after}, nil
 	}
 	return user, &pb.RemoteSecret{Password: line}, nil
+}
+
+// parseAccessKeys returns the key in a file that the console of AWS offers for download, or nil if the
+// lines are something else. Such a file is a table with a header and one row, which a spreadsheet may
+// have saved with other separators. Earlier consoles wrote NAME=VALUE lines for the root user.
+func parseAccessKeys(lines []string) *pb.RemoteSecret {
+	if len(lines) != 2 {
+		return nil
+	}
+	values := map[string]string{}
+	add := func(name, value string) {
+		name = strings.ToLower(strings.NewReplacer(" ", "", "_", "").Replace(name))
+		values[strings.TrimPrefix(name, "aws")] = strings.TrimSpace(value)
+	}
+	for _, line := range lines {
+		name, value, _ := strings.Cut(line, "=")
+		add(name, value)
+	}
+	for _, separator := range ",;\t" {
+		table := csv.NewReader(strings.NewReader(strings.Join(lines, "\n")))
+		table.Comma = separator
+		table.TrimLeadingSpace = separator != '\t'
+		if rows, err := table.ReadAll(); err == nil && len(rows) == 2 {
+			for i, name := range rows[0] {
+				add(name, rows[1][i])
+			}
+		}
+	}
+	secret := &pb.RemoteSecret{
+		AccessKeyId:     values["accesskeyid"],
+		SecretAccessKey: cmp.Or(values["secretaccesskey"], values["secretkey"]),
+	}
+	if secret.GetAccessKeyId() == "" || secret.GetSecretAccessKey() == "" {
+		return nil
+	}
+	return secret
 }

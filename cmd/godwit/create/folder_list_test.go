@@ -1,0 +1,18 @@
+package create
+
+import (
+	"slices"
+	"strings"
+	"testing"
+)
+
+func TestListedPathsOfFind(t *testing.T) {
+	for lines, want := range map[string][]string{
+		". ./a ./d ./d/e ./d/e/f": {"a", "d/e/f"},
+		"./a /d d/e":              {"a", "d", "d/e"},
+	} {
+		if got := listedPaths(strings.Fields(lines)); !slices.Equal(got, want) {
+			t.Errorf("%s: %q, want %q", lines, got, want)
+		}
+	}
+}
