@@ -83,7 +83,12 @@ func (s *service) listEntries(ctx context.Context, req *pb.ListEntriesRequest, s
 	if e != nil {
 		return e
 	}
-	opts := backend.ListOptions{Recursive: req.GetRecursive(), After: req.GetAfter(), SortFirst: req.GetSortFirst()}
+	opts := backend.ListOptions{
+		Recursive: req.GetRecursive(),
+		After:     req.GetAfter(),
+		SortFirst: req.GetSortFirst(),
+		AnyIndex:  req.GetAnyIndex(),
+	}
 	for info, err := range s.places(ctx, at, opts) {
 		if err != nil && info.Path == "" {
 			return err

@@ -128,6 +128,8 @@ type ListOptions struct {
 	Skip func(path string) bool
 	// SortFirst reads a whole S3 listing before the first entry, for servers that do not sort.
 	SortFirst bool
+	// AnyIndex accepts the index page of an unknown web server.
+	AnyIndex bool
 	// FollowLinks lists the targets of local links instead of the links. A link that is broken,
 	// leads out of the listed folder or forms a loop is listed as a link.
 	FollowLinks bool

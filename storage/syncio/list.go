@@ -72,6 +72,11 @@ func readAhead(ctx context.Context, list func(context.Context, func(syncs.File) 
 	}
 }
 
+// treeOptions returns the options that list all files of the end.
+func (x *end) treeOptions() backend.ListOptions {
+	return backend.ListOptions{Recursive: true, FollowLinks: x.follow, AnyIndex: x.anyIndex}
+}
+
 // listing is the state of one listing.
 type listing struct {
 	*end
@@ -83,7 +88,8 @@ type listing struct {
 
 // list runs the listing, and returns the error that ended it, if any.
 func (l *listing) list(ctx context.Context) *errcode.Error {
-	opts := backend.ListOptions{Recursive: true, After: l.after, FollowLinks: l.follow}
+	opts := l.treeOptions()
+	opts.After = l.after
 	opts.Skip = l.hidden
 	if len(l.filter.Include)+len(l.filter.Exclude)+len(l.filter.Files) > 0 {
 		opts.Skip = func(path string) bool {
@@ -114,7 +120,7 @@ func (l *listing) list(ctx context.Context) *errcode.Error {
 
 // isEmpty reports whether a listing shows a folder to be empty.
 func (x *end) isEmpty(ctx context.Context, folder backend.Location) (bool, error) {
-	for info, err := range x.lister.List(ctx, folder, backend.ListOptions{}) {
+	for info, err := range x.lister.List(ctx, folder, backend.ListOptions{AnyIndex: x.anyIndex}) {
 		if info.Path == "" {
 			return false, err
 		}
@@ -128,7 +134,7 @@ func (x *end) isEmpty(ctx context.Context, folder backend.Location) (bool, error
 func (x *end) listOnly(ctx context.Context, paths []string) iter.Seq2[backend.Info, error] {
 	first := paths[0]
 	last := paths[len(paths)-1]
-	opts := backend.ListOptions{Recursive: true, FollowLinks: x.follow}
+	opts := x.treeOptions()
 	if x.scheme.HasBuckets() { // a bucket cannot skip keys, but can begin at one
 		_, size := utf8.DecodeLastRuneInString(first)
 		opts.After = first[:len(first)-size]

@@ -50,7 +50,7 @@ func (t *task) isWantedAsAlias(ctx context.Context) (bool, error) {
 // spellings reports whether a listing has a file with exactly this path, and with another spelling.
 func (x *end) spellings(ctx context.Context, file string) (exact, other bool, err error) {
 	folded := fold(file)
-	opts := backend.ListOptions{Recursive: true, FollowLinks: x.follow}
+	opts := x.treeOptions()
 	opts.Skip = func(path string) bool {
 		if strings.HasSuffix(path, "/") {
 			return !strings.HasPrefix(folded, fold(path))

@@ -63,6 +63,8 @@ type end struct {
 	realPath string
 	// follow lists the targets of symbolic links in place of the links.
 	follow bool
+	// anyIndex accepts the index pages of an unknown web server.
+	anyIndex bool
 	// spelled has the folders whose spelling was checked, and prepared those that were created.
 	spelled, prepared perFolder
 	// growing allows files to be appended to while they are read.
@@ -91,6 +93,7 @@ func New(backends *backend.Resolver, spec *syncs.Spec, rules *syncs.Rules) (*Syn
 	if s.source, err = newEnd(backends, from, rules.Links == syncs.LinksFollow); err != nil {
 		return nil, err
 	}
+	s.source.anyIndex = rules.AnyIndex
 	s.source.growing = t.MayGrow(t.Source.Place)
 	if s.destination, err = newEnd(backends, to, false); err != nil {
 		return nil, err

@@ -30,7 +30,7 @@ func (c *Client) listFolder(ctx context.Context, at backend.Location, opts backe
 		req := at.Request()
 		req.URL = place.BelowURL(top.URL(), dir)
 		req.Whole = true
-		return c.readIndex(ctx, req, dir, add)
+		return c.readIndex(ctx, req, dir, opts.AnyIndex, add)
 	}}.List(ctx, opts)
 }
 
@@ -56,14 +56,15 @@ func ListError(err error) *errcode.Error {
 	return e
 }
 
-func (c *Client) readIndex(ctx context.Context, req backend.Request, dir string, add func(backend.Info) error) error {
+func (c *Client) readIndex(ctx context.Context, req backend.Request, dir string, anyTitle bool, add func(backend.Info) error) error {
 	err := c.ReadPages(ctx, req, func(page Page) (string, error) {
 		// Accept a redirect only if its path ends in the same folders, as the path on a mirror does.
 		// Any other redirect does not lead to this folder's index.
 		if !strings.HasSuffix(page.Folder.Path, "/"+dir) {
 			return "", errcode.Errorf(errcode.ListFailed, "the server redirects to %s, which is not the index of this folder", page.Shown.ActualURL)
 		}
-		return autoindex.Parse(page.Body, autoindex.Page{URL: page.URL, Folder: page.Folder, Number: page.Number}, add)
+		at := autoindex.Page{URL: page.URL, Folder: page.Folder, Number: page.Number, AnyTitle: anyTitle}
+		return autoindex.Parse(page.Body, at, add)
 	})
 	if err != nil {
 		return ListError(err)

@@ -62,7 +62,7 @@ func notIndex() error { return errcode.Errorf(errcode.ListFailed, notIndexText) 
 
 // unknownPage returns the error for a page that Page.AnyTitle may make acceptable.
 func unknownPage() error {
-	return errcode.Errorf(errcode.ListFailed, notIndexText+". If the page does link to all files, sync it with --any-index")
+	return errcode.Errorf(errcode.ListFailed, notIndexText+". If the page does link to all files, use --any-index")
 }
 
 func tokenTooLong() error {
