@@ -3,13 +3,13 @@ package network
 import (
 	"crypto/rand"
 	"encoding/base64"
-	"slices"
 	"sync"
 )
 
 // HTTP Digest authentication (RFC 7616), for servers and proxies. A login is sent as Basic until the
 // server asks for Digest. From then on a digestCache has the server's nonce, so that further requests
-// need no second round trip and do not expose the password.
+// need no second round trip and do not expose the password. A login that must not be sent as Basic is
+// left out until then.
 
 const (
 	// maxCached is how many logins a Cache remembers.
@@ -26,6 +26,8 @@ type digestRequest struct {
 	// Target is the path with the query, or host:port for CONNECT.
 	Method, Target string
 	HasBody        bool
+	// NoBasic forbids sending the password itself.
+	NoBasic bool
 }
 
 // digestCache has the last nonce of each server and user. It holds no password. The zero value is ready, and
@@ -62,12 +64,16 @@ type digestLogin struct {
 	answered bool
 }
 
-// Credentials returns the value of Authorization or Proxy-Authorization for the next attempt.
+// Credentials returns the value of Authorization or Proxy-Authorization for the next attempt, or
+// "" if the attempt only asks for a challenge.
 func (l *digestLogin) Credentials(cache *digestCache, r digestRequest) string {
 	l.cache = cache
 	l.request = r
 	if l.repeats == 0 {
 		l.nonce = cache.get(r)
+	}
+	if l.nonce == nil && r.NoBasic {
+		return ""
 	}
 	if l.nonce == nil {
 		return "Basic " + base64.StdEncoding.EncodeToString([]byte(r.User+":"+r.Password))
@@ -90,8 +96,8 @@ func (l *digestLogin) Refused(values []string) (repeat bool) {
 	}
 	if best != nil {
 		repeat = !l.answered || best.has("stale")
-	} else { // another path of the server may want Basic
-		repeat = l.nonce != nil && l.repeats == 0 && slices.ContainsFunc(challenges, func(c challenge) bool { return c.scheme == "basic" })
+	} else if !l.request.NoBasic { // another path of the server may want Basic
+		repeat = l.nonce != nil && l.repeats == 0 && offers(challenges, "basic")
 	}
 	if repeat {
 		l.nonce = best

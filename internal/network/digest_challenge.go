@@ -1,6 +1,7 @@
 package network
 
 import (
+	"slices"
 	"strings"
 
 	"golang.org/x/net/http/httpguts"
@@ -37,6 +38,11 @@ func parseChallenges(values []string) []challenge {
 		}
 	}
 	return all
+}
+
+// offers reports whether one of the challenges has a scheme.
+func offers(challenges []challenge, scheme string) bool {
+	return slices.ContainsFunc(challenges, func(c challenge) bool { return c.scheme == scheme })
 }
 
 func cutToken(s string) (token, rest string) {

@@ -51,6 +51,7 @@ type routeKey struct {
 	proxy                         string
 	authorities, certificate, key string
 	insecure, proxyInsecure       bool
+	digestOnly                    bool
 }
 
 // Route holds the HTTP transports for one set of network settings. Sources reads from sources.
@@ -64,6 +65,8 @@ type Route struct {
 	forwards bool
 	proxy    *proxyDialer
 	nonces   digestCache
+	// digestOnly keeps the login for a server from being sent as Basic.
+	digestOnly bool
 }
 
 // Check rejects unusable proxies and certificates. Its errors have the code network.invalid and do
@@ -87,6 +90,7 @@ func (c Config) routeTo(n place.Network, u *url.URL) (routeKey, *errcode.Error) 
 		key:           n.Key,
 		insecure:      n.InsecureTLS,
 		proxyInsecure: n.ProxyInsecure,
+		digestOnly:    n.DigestOnly,
 	}
 	n.NoProxy = cmp.Or(n.NoProxy, c.Network.NoProxy)
 	if proxySetting(n, u.Scheme) == "" {
@@ -203,10 +207,11 @@ func (c Config) route(r routeKey, turns *turns) (*Route, *errcode.Error) {
 	// Uploads never use HTTP/2, because the connection could then not detect that the server has
 	// stopped reading.
 	t := &Route{
-		Sources: c.transport(d, c.HTTP2),
-		Uploads: c.transport(d, false),
-		Fresh:   c.transport(d, false),
-		proxy:   d.proxy,
+		Sources:    c.transport(d, c.HTTP2),
+		Uploads:    c.transport(d, false),
+		Fresh:      c.transport(d, false),
+		proxy:      d.proxy,
+		digestOnly: r.digestOnly,
 	}
 	t.Fresh.MaxIdleConnsPerHost = -1
 	if d.proxy != nil {

@@ -3,6 +3,7 @@ package network
 import (
 	"net/http"
 	"net/url"
+	"time"
 
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
@@ -18,17 +19,23 @@ type Auth struct {
 }
 
 // Send makes the request of an exchange with a transport of the route. A Basic login in the request
-// is sent as Digest to a server that asks for that. A proxy's refusal of its login is an error.
+// is sent as Digest to a server that asks for that. A proxy's refusal of its login is an error, and so
+// is a server's demand for Basic on a route that allows only Digest.
 func (t *Route) Send(x *Exchange, transport *http.Transport, r *http.Request, auth *Auth) (*http.Response, error) {
 	login := digestRequest{Method: r.Method, Target: r.URL.EscapedPath(), HasBody: r.ContentLength != 0}
 	if r.URL.RawQuery != "" || r.URL.ForceQuery {
 		login.Target += "?" + r.URL.RawQuery
 	}
 	if user, password, ok := r.BasicAuth(); ok {
-		login.Server = r.URL.Scheme + "://" + r.URL.Host
-		login.User = user
-		login.Password = password
-		r.Header.Set("Authorization", auth.server.Credentials(&t.nonces, login))
+		own := login
+		own.Server = r.URL.Scheme + "://" + r.URL.Host
+		own.User = user
+		own.Password = password
+		own.NoBasic = t.digestOnly
+		r.Header.Del("Authorization")
+		if credentials := auth.server.Credentials(&t.nonces, own); credentials != "" {
+			r.Header.Set("Authorization", credentials)
+		}
 	}
 	if t.forwards && !place.SchemeNamed(r.URL.Scheme).TLS {
 		t.proxy.authorize(r, login, &auth.proxy)
@@ -50,7 +57,12 @@ func (t *Route) Send(x *Exchange, transport *http.Transport, r *http.Request, au
 	}
 	switch response.StatusCode {
 	case http.StatusUnauthorized:
-		auth.Repeat = auth.server.Refused(response.Header.Values("Www-Authenticate"))
+		values := response.Header.Values("Www-Authenticate")
+		auth.Repeat = auth.server.Refused(values)
+		if auth.server.request.NoBasic && !offers(parseChallenges(values), "digest") {
+			_ = response.Body.Close()
+			return nil, errNoDigest()
+		}
 	case http.StatusProxyAuthRequired:
 		auth.Repeat = auth.proxy.Refused(response.Header.Values("Proxy-Authenticate"))
 		if !auth.Repeat {
@@ -59,6 +71,12 @@ func (t *Route) Send(x *Exchange, transport *http.Transport, r *http.Request, au
 		}
 	}
 	return response, nil
+}
+
+func errNoDigest() error {
+	e := StatusError(http.StatusUnauthorized, nil, time.Time{})
+	e.Message += " and does not offer Digest, so the password was not sent; omit --digest to send it as Basic"
+	return e
 }
 
 func errProxyAuth(h http.Header) error {

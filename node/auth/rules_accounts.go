@@ -78,5 +78,5 @@ func (r Rules) checkAccounts(spec *request.Spec) *errcode.Error {
 
 // reroutes reports whether the network settings of an end change how its remote is reached or verified.
 func reroutes(e *place.End) bool {
-	return e.Account.Remote != "" && e.Network != place.Network{FirstByteTimeout: e.Network.FirstByteTimeout}
+	return e.Account.Remote != "" && e.Network != e.Network.WithoutRouting()
 }

@@ -23,7 +23,7 @@ func (g Guard) login(r *remote.Remote, headers []place.Header, n place.Network) 
 	if r.HasLogin() && !g.personal {
 		// Drop the caller's network settings. A caller could otherwise capture the secret by
 		// setting a proxy or a CA.
-		n = place.Network{FirstByteTimeout: n.FirstByteTimeout}
+		n = n.WithoutRouting()
 	}
 	return r.Apply(headers, n)
 }

@@ -30,3 +30,9 @@ type Network struct {
 	// FirstByteTimeout is how long the server may take to begin a response; 0 means the default.
 	FirstByteTimeout time.Duration
 }
+
+// WithoutRouting returns the settings that do not change how a server is reached or verified, and so
+// cannot lead a secret to someone else.
+func (n Network) WithoutRouting() Network {
+	return Network{DigestOnly: n.DigestOnly, FirstByteTimeout: n.FirstByteTimeout}
+}

@@ -197,7 +197,7 @@ func (c *Client) request(at backend.Location, path string) (backend.Request, *er
 			// Drop the caller's headers and network settings. A caller could otherwise capture the
 			// token by setting a proxy, a CA or a Host header.
 			at.Headers = nil
-			at.Network = place.Network{FirstByteTimeout: at.Network.FirstByteTimeout}
+			at.Network = at.Network.WithoutRouting()
 		}
 		at.Headers = append(slices.Clip(at.Headers), place.Header{
 			Name:  "Authorization",

@@ -59,6 +59,53 @@ func TestDigestLoginOfAnUpload(t *testing.T) {
 	}
 }
 
+func TestDigestOnlyNeverSendsThePassword(t *testing.T) {
+	server, _ := counted(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if _, _, ok := r.BasicAuth(); ok {
+			t.Errorf("%s %s has the password", r.Method, r.URL)
+		}
+		switch r.URL.Path {
+		case "/moved":
+			http.Redirect(w, r, "/digest", http.StatusTemporaryRedirect)
+		case "/digest":
+			webtest.DigestLogin("bob", "pw", false, echo).ServeHTTP(w, r)
+		default:
+			w.Header().Set("WWW-Authenticate", `Basic realm="test"`)
+			w.WriteHeader(http.StatusUnauthorized)
+		}
+	}))
+	login := []place.Header{place.LoginHeader("bob:pw")}
+	digestOnly := place.Network{DigestOnly: true}
+	// The second request of each list begins with the nonce of the first.
+	for _, paths := range [][]string{{"/basic"}, {"/moved", "/basic"}} {
+		reader := newClient(t, nil)
+		sender := httpupload.NewSender(newClient(t, nil).routes)
+		for _, path := range paths {
+			req := first(server.URL + path)
+			req.Headers = login
+			req.Network = digestOnly
+			_, _, err := fetch(t, reader, req)
+
+			u := &upload.Upload{URL: req.URL, Headers: login, Network: digestOnly}
+			m := httpupload.Message{Method: http.MethodPut, URL: u.URL, Body: inline("body"), Size: 4}
+			r, f := sender.Deliver(t.Context(), u, m)
+
+			if path != "/basic" {
+				if err != nil || f != nil || string(r.Body) != "got body" {
+					t.Errorf("%s: %v, %+v, %+v", path, err, r, f)
+				}
+				continue
+			}
+			if err == nil || !strings.Contains(err.Error(), "omit --digest") {
+				t.Errorf("%s: %v", path, err)
+			}
+			if f == nil || f.Unknown || f.Err.Status != http.StatusUnauthorized {
+				t.Errorf("upload to %s: %+v", path, f)
+			}
+		}
+	}
+}
+
 func TestDigestLoginAtAProxy(t *testing.T) {
 	proxy, _ := counted(t, webtest.DigestLogin("gate", "pw", true, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Method == http.MethodConnect {

@@ -175,7 +175,7 @@ func (c *Sender) once(ctx context.Context, d *upload.Upload, m Message, home, ta
 	x.Heard()
 	if err != nil {
 		f := s.failed(x, err, target)
-		f.Unknown = f.Unknown && f.Err.Code != errcode.ProxyAuth
+		f.Unknown = f.Unknown && f.Err.Code != errcode.ProxyAuth && f.Err.Status != http.StatusUnauthorized
 		return nil, f
 	}
 	x.Response = resp
