@@ -31,7 +31,7 @@ func (cfg *EmbedConfig) ownSettings() (attach.Settings, attach.Secrets) {
 		Netrc:   attach.Absolute(cfg.Netrc),
 		Trust:   attach.OwnTrust(),
 		Umask:   file.Umask(),
-		Hub:     hf.FromEnvironment(),
+		Hub:     hf.ForUser(),
 		Cookies: cfg.Cookies,
 	}
 	for _, path := range cfg.SSH.KnownHosts {

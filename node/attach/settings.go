@@ -59,8 +59,8 @@ type Settings struct {
 	// AWSError is the reason why the AWS settings cannot be read, or "".
 	AWSError string
 	SSH      SSH
-	// Hub holds the settings for the Hugging Face Hub. They include a secret, the token from the
-	// environment.
+	// Hub holds the settings for the Hugging Face Hub. They include a secret, the user's
+	// token.
 	Hub hf.Config
 	// Netrc is the path of the file from which Secrets.Login reads.
 	Netrc string

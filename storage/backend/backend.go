@@ -84,6 +84,10 @@ type Info struct {
 	// CRC64 is the CRC-64/NVME of the content, if HasCRC64 is set.
 	CRC64    uint64
 	HasCRC64 bool
+	// OpaqueETag means that the ETag is not derived from the content, as under encryption with KMS.
+	OpaqueETag bool
+	// NotedMD5 is the MD5 that the uploader has put into the metadata, or the zero value. No server checks it.
+	NotedMD5 content.Checksum
 }
 
 // Opener reads ranges of files.

@@ -18,12 +18,15 @@ func (t *task) statBoth(ctx context.Context) error {
 		if err != nil {
 			return t.sourceFailed(ctx, err)
 		}
-		source = new(t.source.version(info))
+		source = new(described(source, t.source.version(info)))
 	}
 	if destination != nil && !exact(destination) {
 		var err error
 		if destination, err = t.destination.stat(ctx, t.Path); err != nil {
 			return err
+		}
+		if destination != nil {
+			destination = new(described(t.Destination, *destination))
 		}
 		if destination != nil && t.rules.MayHide(t.Path) {
 			if err := t.checkSpelling(ctx); err != nil {
@@ -66,13 +69,12 @@ func (t *task) decideExactly(ctx context.Context) error {
 }
 
 // verify executes the action Verify. It uses the cheapest available way to prove that source and
-// destination are equal. If that would cost as much as a copy, the files are treated as different.
+// destination are equal. If the index shows a change, and a proof would cost as much as a copy, the files
+// are treated as different.
 func (t *task) verify(ctx context.Context) error {
 	was := t.Synced
 	thorough := t.rules.Compare == syncs.CompareChecksum
-	// If the destination must not be replaced, the files have to be compared, because an existing
-	// destination is an error only if it differs.
-	mustKnow := thorough || !t.rules.MayReplace() || t.backup != nil
+	mustKnow := t.mustKnow()
 	knownCRC := !thorough && was != nil && was.HasCRC64 && was.Destination.Same(t.Destination)
 	sourceIsLocal := t.source.local != nil
 	destinationIsLocal := t.destination.local != nil
@@ -87,6 +89,10 @@ func (t *task) verify(ctx context.Context) error {
 		}
 		return t.confirm(ctx, *t.Source, r.version, r)
 	case t.rules.Unverified(&t.Entry): // the source must be read, with its checksum
+	case declared.Algorithm == "" && t.source.scheme.Hashes:
+		return t.adopt(ctx)
+	case !thorough && (was == nil || t.Source.Coarse() || !exact(t.Destination)): // the index shows no change
+		return t.adopt(ctx)
 	case !thorough && !recent && declared.Algorithm == "" && destinationIsLocal && t.Source.MD5() != "":
 		r, err := t.readDestination(ctx, md5Of(t.Source))
 		if err == nil {
@@ -108,6 +114,12 @@ func (t *task) verify(ctx context.Context) error {
 		return nil
 	}
 	return t.compare(ctx, knownCRC)
+}
+
+// mustKnow reports whether files have to be compared even if a copy is cheaper. That includes a
+// destination that must not be replaced, because it is an error only if it differs.
+func (t *task) mustKnow() bool {
+	return t.rules.Compare == syncs.CompareChecksum || !t.rules.MayReplace() || t.backup != nil
 }
 
 // compare compares the contents of source and destination. It reads the source, and also the

@@ -18,7 +18,7 @@ func (t *task) prepareLarge(ctx context.Context) error {
 		if v, err := t.source.stat(ctx, t.Path); err != nil {
 			return err
 		} else if v != nil {
-			t.Source = v
+			t.Source = new(described(t.Source, *v))
 		}
 	}
 	if err := t.obstacle(ctx); err != nil {

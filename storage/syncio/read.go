@@ -91,11 +91,14 @@ func (f *openFile) reader() *filecopy.Reader {
 }
 
 // drain reads and closes the file. It also checks sum, unless that is the zero value.
-func (f *openFile) drain(sum content.Checksum) (digest, error) {
+func (f *openFile) drain(sum content.Checksum) (digest, error) { return f.drainTo(io.Discard, sum) }
+
+// drainTo is like drain, and writes the content to w.
+func (f *openFile) drainTo(w io.Writer, sum content.Checksum) (digest, error) {
 	defer f.close()
 	r := f.reader()
 	r.Expect(sum)
-	if _, err := io.Copy(io.Discard, r); err != nil {
+	if _, err := io.Copy(w, r); err != nil {
 		return digest{}, err
 	}
 	f.version.Size = r.Len()

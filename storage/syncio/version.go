@@ -80,5 +80,15 @@ func recorded(listed *content.Version, read content.Version) content.Version {
 		v.Seen = read.Seen
 		return v
 	}
-	return read
+	return described(listed, read)
+}
+
+// described returns the version that a server reports for a listed file. If the server tells no time,
+// as an FTP server without MDTM, the coarse time of the listing is kept.
+func described(listed *content.Version, reported content.Version) content.Version {
+	untimed := reported.Kind == content.Regular && reported.ModTime.IsZero() && reported.ETag == ""
+	if untimed && listed.Coarse() && (reported.Size < 0 || reported.Size == listed.Size) {
+		return *listed
+	}
+	return reported
 }

@@ -2,7 +2,6 @@ package content
 
 import (
 	"strconv"
-	"strings"
 	"time"
 
 	"godwit/transfer/place"
@@ -97,6 +96,17 @@ func (v *Version) SameTime(o *Version) bool {
 	return v.ModTime.Truncate(precision).Equal(o.ModTime.Truncate(precision))
 }
 
+// Coarse reports whether the version has only a size and the minute or day that a listing shows.
+func (v *Version) Coarse() bool {
+	return v.Kind == Regular && v.Size >= 0 && v.ETag == "" && !v.ModTime.IsZero() && !v.hasPreciseTime()
+}
+
+// SameListing reports whether two versions of one file are coarse and equal. That is all there is to
+// compare on a server that tells no exact times.
+func (v *Version) SameListing(o *Version) bool {
+	return v.Coarse() && o.Coarse() && v.Size == o.Size && v.ModTime.Equal(o.ModTime) && v.Precision == o.Precision
+}
+
 func (v *Version) hasPreciseTime() bool { return !v.ModTime.IsZero() && v.Precision <= time.Second }
 
 const (
@@ -106,6 +116,8 @@ const (
 	// maxAhead is how far a wrong clock or time zone may put the time of a fresh change into the
 	// future. A later time was set on purpose.
 	maxAhead = 24 * time.Hour
+	// maxBehind is how much older a fresh change may look in a listing, whose time zone is unknown.
+	maxBehind = 13 * time.Hour
 )
 
 // Settled reports whether every change after v.Seen gives the file another version. The scheme is
@@ -117,6 +129,8 @@ const (
 func (v *Version) Settled(scheme place.Scheme) bool {
 	age := v.Seen.Sub(v.ModTime)
 	switch {
+	case v.Coarse():
+		return age >= v.Precision+maxBehind
 	case v.ETag == "":
 		return !v.ModTime.IsZero() && age >= strongAge
 	case scheme.IsStore(), scheme.Hashes, v.ModTime.IsZero():
@@ -145,9 +159,9 @@ func (v *Version) HasFineTag() bool {
 // MD5 returns the ETag in lower case if it has the form of an MD5, and "" otherwise. Equal content
 // does not always have equal ETags of this form, for example in encrypted buckets.
 func (v *Version) MD5() string {
-	tag := strings.ToLower(strings.Trim(v.ETag, `"`))
-	if v.Kind != Regular || len(tag) != 32 || strings.Trim(tag, "0123456789abcdef") != "" {
+	sum := TagChecksum(v.ETag)
+	if v.Kind != Regular || sum.Algorithm != "md5" {
 		return ""
 	}
-	return tag
+	return sum.Digits
 }

@@ -329,8 +329,8 @@ func (r *Rules) decideKnown(e *Entry) {
 	s := e.Source
 	d := e.Destination
 	was := e.Synced
-	sameSource := was.Source.Same(s)
-	sameDestination := was.Destination.Same(d)
+	sameSource := was.Source.Same(s) || was.Source.SameListing(s)
+	sameDestination := was.Destination.Same(d) || was.Destination.SameListing(d)
 	trusted := !was.Recent && !was.RecentDestination && r.Compare != CompareChecksum && !r.StoredAgain(e)
 	switch {
 	case sameSource && sameDestination && (s.Kind == content.Link || trusted):

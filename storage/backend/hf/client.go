@@ -131,7 +131,7 @@ func (c *Client) identify(ctx context.Context, at backend.Location, file place.R
 	if !ok {
 		size = r.Size
 	}
-	sum := checksumOf(cmp.Or(header.Get("X-Linked-Etag"), header.Get("Etag")), size)
+	sum := content.RepositoryChecksum(cmp.Or(header.Get("X-Linked-Etag"), header.Get("Etag")), size)
 	if sum.Digits == "" || size < 0 {
 		file.Revision = commit
 		listed, e := c.lookUp(ctx, at, file)
@@ -139,7 +139,7 @@ func (c *Client) identify(ctx context.Context, at backend.Location, file place.R
 			return e
 		}
 		size = listed.Size
-		sum = checksumOf(listed.ETag, listed.Size)
+		sum = content.RepositoryChecksum(listed.ETag, listed.Size)
 		if sum.Digits == "" {
 			return notHub("the file has no hash")
 		}
@@ -161,17 +161,6 @@ func (c *Client) identify(ctx context.Context, at backend.Location, file place.R
 	}
 	r.Shown.ActualURL = place.RedactURL(at.URL())
 	return nil
-}
-
-// checksumOf returns the checksum that an entity tag of the hub stands for, or the zero value.
-func checksumOf(etag string, size int64) content.Checksum {
-	switch sum, _ := content.ReadChecksum(strings.Trim(strings.TrimPrefix(etag, "W/"), `"`)); sum.Algorithm {
-	case "sha256":
-		return sum
-	case "sha1":
-		return content.GitBlobChecksum(size, sum.Digits)
-	}
-	return content.Checksum{}
 }
 
 func isCommit(revision string) bool {

@@ -3,14 +3,19 @@ package hf
 import (
 	"cmp"
 	"os"
+	"slices"
 	"strings"
 
+	"godwit/internal/textfile"
 	"godwit/transfer/chars"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 )
 
 const defaultEndpoint = "https://huggingface.co"
+
+// maxTokenFile is the size in bytes above which a file is no saved token.
+const maxTokenFile = 64 << 10
 
 // Config specifies the hub that a Client reads and the credentials that it uses. With the zero
 // value all requests fail temporarily, so that a transfer waits for the command that has its
@@ -30,6 +35,29 @@ func FromEnvironment() Config {
 	}
 }
 
+// ForUser is like [FromEnvironment], but without HF_TOKEN it uses the token that "hf auth login" has
+// saved. That token is the user's own, so a service must not use it for its callers.
+func ForUser() Config {
+	c := FromEnvironment()
+	disabled := strings.ToUpper(os.Getenv("HF_HUB_DISABLE_IMPLICIT_TOKEN"))
+	if c.Token != "" || slices.Contains([]string{"1", "ON", "YES", "TRUE"}, disabled) {
+		return c
+	}
+	home, _ := os.UserHomeDir() // without one, only the variables can name the file
+	cache := cmp.Or(os.Getenv("XDG_CACHE_HOME"), "~/.cache")
+	folder := cmp.Or(os.Getenv("HF_HOME"), cache+"/huggingface")
+	path := cmp.Or(os.Getenv("HF_TOKEN_PATH"), folder+"/token")
+	if rest, inHome := strings.CutPrefix(path, "~/"); inHome {
+		path = home + "/" + rest
+	}
+	// Every command gets here, so a pipe must not block it. Without a token, the hub's refusal names the way out.
+	if info, err := os.Stat(path); err == nil && info.Mode().IsRegular() && info.Size() <= maxTokenFile {
+		saved, _ := os.ReadFile(path)
+		c.Token = strings.TrimSpace(string(textfile.Normalize(saved)))
+	}
+	return c
+}
+
 // endpoint checks the settings, and returns the URL of the hub without a final slash.
 func (c Config) endpoint() (string, *errcode.Error) {
 	if c.Endpoint == "" {
@@ -42,7 +70,7 @@ func (c Config) endpoint() (string, *errcode.Error) {
 	case strings.Contains(url, "?"):
 		return "", errcode.Errorf(errcode.URLInvalid, "HF_ENDPOINT must not have a query")
 	case strings.ContainsFunc(c.Token, chars.Unprintable):
-		return "", errcode.Errorf(errcode.HubDenied, "HF_TOKEN contains a control character")
+		return "", errcode.Errorf(errcode.HubDenied, "HF_TOKEN or the saved token contains a control character")
 	}
 	return strings.TrimRight(url, "/"), nil
 }

@@ -117,7 +117,7 @@ func (t *treeEntry) info(prefix string) (backend.Info, *errcode.Error) {
 	if t.LFS != nil {
 		hash = t.LFS.OID // masked in a gated repository without access
 	}
-	if sum := checksumOf(hash, info.Size); sum.Digits != "" {
+	if sum := content.RepositoryChecksum(hash, info.Size); sum.Digits != "" {
 		info.ETag = `"` + sum.Digits + `"`
 	}
 	return info, nil

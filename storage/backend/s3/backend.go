@@ -224,6 +224,8 @@ func objectInfo(o minio.ObjectInfo, header http.Header) backend.Info {
 	info.Metadata, info.Token = parseMetadata(header)
 	info.Metadata.ModTime = cmp.Or(info.Metadata.ModTime, info.ModTime)
 	info.Mode = fs.FileMode(info.Metadata.Mode)
+	info.OpaqueETag = hasOpaqueETag(header)
+	info.NotedMD5 = notedMD5(info.Metadata.User)
 	// A composite checksum ("…-3") covers the parts' checksums, not the bytes.
 	info.CRC64, info.HasCRC64 = decodeCRC(o.ChecksumCRC64NVME)
 	if o.ChecksumMode != "" && !strings.EqualFold(o.ChecksumMode, "FULL_OBJECT") {

@@ -68,7 +68,7 @@ func parseMetadata(header http.Header) (m content.Metadata, token string) {
 		}
 		m.User[key] = value
 	}
-	m.ModTime = parseModTime(m.User[modTimeKey])
+	m.ModTime = notedModTime(m.User)
 	return m, token
 }
 

@@ -1,0 +1,141 @@
+package content
+
+import (
+	"cmp"
+	"crypto/md5"
+	"fmt"
+	"hash"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// partsMD5 is the algorithm of the ETag that S3 gives to an object that was uploaded in parts: the MD5 of
+// the parts' MD5s, a hyphen, and the number of parts.
+const partsMD5 = "md5-of-parts"
+
+// maxGuesses is how many part sizes a [Proof] tries. Each one costs a pass of MD5.
+const maxGuesses = 3
+
+// usualPartSizes are the part sizes of common tools in MiB, beginning with those of the AWS CLI, rclone,
+// MinIO, s5cmd and s3cmd.
+var usualPartSizes = []int64{8, 5, 16, 50, 15, 64, 32, 128, 100, 10, 256, 512, 1024}
+
+// TagChecksum returns the checksum that an entity tag of a store has the form of, or the zero value. A
+// tag may have such a form and be something else, so only a match proves anything.
+func TagChecksum(etag string) Checksum {
+	tag := strings.ToLower(strings.Trim(etag, `"`))
+	digits, count, inParts := strings.Cut(tag, "-")
+	if len(digits) != 2*md5.Size || strings.Trim(digits, hexDigits) != "" {
+		return Checksum{}
+	}
+	if !inParts {
+		return Checksum{"md5", digits}
+	}
+	if n, err := strconv.ParseUint(count, 10, 31); err != nil || n == 0 {
+		return Checksum{}
+	}
+	return Checksum{partsMD5, tag}
+}
+
+// RepositoryChecksum returns the checksum that an entity tag of a repository stands for, or the zero value.
+func RepositoryChecksum(etag string, size int64) Checksum {
+	switch sum, _ := ReadChecksum(strings.Trim(strings.TrimPrefix(etag, "W/"), `"`)); sum.Algorithm {
+	case "sha256":
+		return sum
+	case "sha1":
+		return GitBlobChecksum(size, sum.Digits)
+	}
+	return Checksum{}
+}
+
+// Proof finds out whether the content that is written to it has a checksum.
+type Proof struct {
+	want     Checksum
+	digester *Digester
+	guesses  []*partsHash
+}
+
+// NewProof returns a Proof for content of the given size. The algorithm must not be [CRC64].
+func NewProof(want Checksum, size int64) *Proof {
+	if want.Algorithm != partsMD5 {
+		digester := NewDigester(want.Algorithm)
+		return &Proof{want: want, digester: digester}
+	}
+	p := &Proof{want: want}
+	_, digits, _ := strings.Cut(want.Digits, "-")
+	count, _ := strconv.ParseInt(digits, 10, 64) // TagChecksum has checked it
+	for _, partSize := range guessPartSizes(size, count) {
+		guess := &partsHash{partSize: partSize, part: md5.New(), sums: md5.New()}
+		p.guesses = append(p.guesses, guess)
+	}
+	return p
+}
+
+// Write implements io.Writer.
+func (p *Proof) Write(data []byte) (int, error) {
+	if p.digester != nil {
+		return p.digester.Write(data)
+	}
+	for _, guess := range p.guesses {
+		guess.add(data)
+	}
+	return len(data), nil
+}
+
+// Holds reports whether the content has the checksum. It is called once, after the last write.
+func (p *Proof) Holds() bool {
+	if p.digester != nil {
+		return cmp.Or(p.digester.Sums()) == p.want.Digits
+	}
+	return slices.ContainsFunc(p.guesses, func(guess *partsHash) bool { return guess.finish() == p.want.Digits })
+}
+
+// guessPartSizes returns the likely part sizes of an upload, which S3 does not list.
+func guessPartSizes(size, count int64) (sizes []int64) {
+	const mebibyte = 1 << 20
+	if count == 1 {
+		return []int64{max(size, 1)}
+	}
+	smallest := (size-1)/(count*mebibyte) + 1 // what a tool chooses to stay within a number of parts
+	for _, n := range append(slices.Clone(usualPartSizes), smallest) {
+		partSize := n * mebibyte
+		if (size-1)/partSize+1 == count && len(sizes) < maxGuesses && !slices.Contains(sizes, partSize) {
+			sizes = append(sizes, partSize)
+		}
+	}
+	return sizes
+}
+
+// partsHash computes the ETag of an upload in parts of one size.
+type partsHash struct {
+	partSize int64
+	// filled is the number of bytes in the current part, and count the number of parts before it.
+	filled, count int64
+	part, sums    hash.Hash
+}
+
+func (h *partsHash) add(rest []byte) {
+	for len(rest) > 0 {
+		if h.filled == h.partSize {
+			h.endPart()
+		}
+		n := min(int64(len(rest)), h.partSize-h.filled)
+		_, _ = h.part.Write(rest[:n]) // hashes never fail
+		h.filled += n
+		rest = rest[n:]
+	}
+}
+
+func (h *partsHash) endPart() {
+	_, _ = h.sums.Write(h.part.Sum(nil)) // hashes never fail
+	h.part.Reset()
+	h.filled = 0
+	h.count++
+}
+
+// finish ends the last part and returns the ETag.
+func (h *partsHash) finish() string {
+	h.endPart()
+	return fmt.Sprintf("%x-%d", h.sums.Sum(nil), h.count)
+}
