@@ -160,7 +160,7 @@ func TestSourceWithoutExactTimes(t *testing.T) {
 	p.run("f=new")
 	p.run()
 
-	// In another time zone, the listed minute may still last.
+	// In another time zone, the listed day may still last.
 	p.from.clock = p.from.clock.Add(time.Minute)
 	p.from.put("f", "two")
 	p.run("f=changed")
@@ -169,6 +169,7 @@ func TestSourceWithoutExactTimes(t *testing.T) {
 	p.from.put("f", "old")
 	p.run("f=changed")
 	p.finish(p.plan(), noReads)
+	p.from.clock = p.from.clock.Add(-48 * time.Hour)
 	p.from.put("f", "new")
 	p.run("f=changed")
 	p.to.expect(p.from.files())
@@ -186,6 +187,7 @@ func TestDestinationWithoutExactTimes(t *testing.T) {
 	p.to.put("f", "one")
 	p.run()
 	p.finish(p.plan(), noReads)
+	p.to.clock = p.to.clock.Add(-48 * time.Hour)
 	p.to.put("f", "two")
 	p.run("f=repaired")
 }
