@@ -129,13 +129,16 @@ func TestGetFTPThroughAGateway(t *testing.T) {
 			_, _ = fmt.Fprint(w, r.URL.Scheme, " ", user, " ", password)
 		case "/folder;type=i":
 			w.Header().Set("Content-Base", "/folder/")
-		case "/missing;type=i":
+		case "/plain.txt":
+			_, _ = fmt.Fprint(w, "no type code")
+		case "/missing;type=i", "/plain.txt;type=i":
 			w.WriteHeader(http.StatusNotFound)
 		default:
 			w.WriteHeader(http.StatusForbidden)
 		}
 	})
 	mustGet(t, map[string]string{"a.txt": "ftp bob pw"}, "ftp://bob:pw@127.0.0.1:1/a.txt", "-x", proxy)
+	mustGet(t, map[string]string{"plain.txt": "no type code"}, "ftp://127.0.0.1:1/plain.txt", "-x", proxy)
 	for url, want := range map[string]string{
 		"ftp://127.0.0.1:1/folder": "names a folder", "ftp://127.0.0.1:1/missing": "source.not_found",
 		"ftp://127.0.0.1:1/denied": "refuses CONNECT", "ftps://127.0.0.1:1/a.txt": "refuses CONNECT",

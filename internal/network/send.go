@@ -45,9 +45,8 @@ func (t *Route) Send(x *Exchange, transport *http.Transport, r *http.Request, au
 			return nil, errcode.Errorf(errcode.Internal, "only an HTTP proxy takes a request for a %s:// URL", r.URL.Scheme)
 		}
 		// Package net/http sends only http:// URLs to a proxy, but it sends the opaque part of a
-		// URL unchanged, so put the real URL there. ";type=i" requests binary mode; without it,
-		// proxies convert the line endings of text files.
-		r.URL = &url.URL{Scheme: "http", Host: r.URL.Host, Opaque: r.URL.String() + ";type=i"}
+		// URL unchanged, so put the real URL there.
+		r.URL = &url.URL{Scheme: "http", Host: r.URL.Host, Opaque: r.URL.String()}
 	}
 	x.isHEAD.Store(r.Method == http.MethodHead)
 	auth.Repeat = false

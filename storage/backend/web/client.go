@@ -211,7 +211,7 @@ func (c *Client) sendOnce(ctx context.Context, req *backend.Request, h *hop, aut
 		return nil, err
 	}
 	x := network.NewExchange(ctx, h.url.Host, through.Proxy)
-	r, err := http.NewRequestWithContext(x.Context, h.method, h.url.String(), http.NoBody)
+	r, err := http.NewRequestWithContext(x.Context, h.method, h.url.String()+h.typeCode, http.NoBody)
 	if err != nil {
 		x.Cancel(nil)
 		return nil, errcode.Errorf(errcode.URLInvalid, "the request cannot be made")

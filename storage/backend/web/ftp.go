@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"time"
 
 	"godwit/internal/network"
 	"godwit/internal/network/cookies"
@@ -63,9 +64,18 @@ func (c *Client) OpenByGateway(ctx context.Context, req backend.Request, noTunne
 	}
 	req.Whole = true
 	req.Offset = 0
+	h.typeCode = ";type=i" // without it, some proxies convert the line endings of text files
 	x, err := c.send(ctx, &req, &h)
 	if err != nil {
 		return nil, noTunnel
+	}
+	missing := x.Response.StatusCode == http.StatusNotFound
+	if missing { // other proxies take the type code for a part of the name
+		x.Discard()
+		h.typeCode = ""
+		if x, err = c.send(ctx, &req, &h); err != nil {
+			return nil, network.OpenError(err, u)
+		}
 	}
 	header := x.Response.Header
 	if network.IsRedirect(x.Response.StatusCode) || strings.HasSuffix(header.Get("Content-Base")+header.Get("Content-Location"), "/") {
@@ -85,7 +95,10 @@ func (c *Client) OpenByGateway(ctx context.Context, req backend.Request, noTunne
 		r.Shown.StatusCode = 0
 		return r, nil
 	case slices.Contains([]int{http.StatusBadRequest, http.StatusForbidden, http.StatusMethodNotAllowed, http.StatusNotImplemented}, e.Status):
-		return nil, noTunnel
+		if !missing {
+			return nil, noTunnel
+		}
+		e = network.OpenError(network.StatusError(http.StatusNotFound, nil, time.Time{}), u)
 	}
 	return nil, FileError(e)
 }

@@ -26,6 +26,8 @@ type hop struct {
 	trusted bool
 	// unprotected allows a redirect from https to http.
 	unprotected bool
+	// typeCode follows an ftp:// URL in the request to a proxy (RFC 1738, section 3.2.2).
+	typeCode string
 	// ifRange makes the server compare the validator.
 	ifRange bool
 	// login is the NAME:PASSWORD that a redirect has named for this origin, or "".
