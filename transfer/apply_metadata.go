@@ -13,8 +13,15 @@ func (s *State) keptMetadata(ev *Opened) content.Metadata {
 	if s.Spec.Outgoing.Spooled { // the time and the permissions are those of the node's own file
 		m = content.Metadata{ContentType: m.ContentType}
 	}
-	if !s.Spec.Destination.Scheme().HasBuckets() {
+	switch {
+	case !s.Spec.Destination.Scheme().HasBuckets():
 		return m.WithoutHeaders()
+	case s.Spec.NoMetadata:
+		bare := m.WithoutHeaders()
+		if s.Spec.Source.Scheme().IsStore() && len(s.Spec.Source.Headers) > 0 { // the user has set the type
+			bare.ContentType = m.ContentType
+		}
+		return bare
 	}
 	return m
 }

@@ -85,6 +85,37 @@ func TestCopiesOfObjectsKeepTheirHeaders(t *testing.T) {
 	}
 }
 
+func TestOptionsOfObjectsApplyToEveryCopy(t *testing.T) {
+	w := newCopyWorld(t)
+	folder := t.TempDir()
+	for name, size := range fileSizes {
+		w.putObject("src/"+name, make([]byte, size), objectHeaders)
+		writeSource(t, filepath.Join(folder, name), size, 0o600, time.Unix(1e9, 25e7))
+	}
+	want := http.Header{
+		"X-Amz-Storage-Class": {"STANDARD_IA"},
+		"Content-Language":    {"fr"},
+		"Cache-Control":       {""},
+		"X-Amz-Meta-Owner":    {""},
+		"X-Amz-Meta-Mtime":    objectHeaders["X-Amz-Meta-Mtime"],
+	}
+	options := []string{"--storage-class=standard_ia", "--s3-header=Content-Language: fr", "--no-metadata"}
+	for route, args := range map[string][]string{
+		"server": {"sync", "s3://src/"},
+		"node":   {"sync", "s3://src/", "--limit-rate=100G"},
+		"put":    {"put", folder + "/"},
+	} {
+		w.succeeds(t, slices.Concat(args, []string{"s3://dst/" + route + "/"}, options)...)
+		for name := range fileSizes {
+			w.wantHeaders(t, "dst/"+route+"/"+name, want)
+		}
+	}
+	w.succeeds(t, append([]string{"cp", "s3://src/small", "s3://dst/cp"}, options...)...)
+	w.wantHeaders(t, "dst/cp", want)
+	w.succeeds(t, "put", "-", "s3://dst/stdin", "--storage-class=STANDARD_IA")
+	w.wantHeaders(t, "dst/stdin", http.Header{"X-Amz-Storage-Class": {"STANDARD_IA"}})
+}
+
 func TestRemotesAndWarmSetsKeepHeaders(t *testing.T) {
 	w := newCopyWorld(t)
 	var list strings.Builder

@@ -126,6 +126,9 @@ type StreamWriter interface {
 type ListOptions struct {
 	// Recursive lists the files of all folders below, and no folders.
 	Recursive bool
+	// Folders makes a recursive listing include folders, each before its content. In a bucket those are
+	// only the folders that have a marker.
+	Folders bool
 	// After omits all paths up to and including this path.
 	After string
 	// Skip, if not nil, omits the entries for which it returns true. An omitted folder is not read.
@@ -168,6 +171,13 @@ type Remover interface {
 type FolderRemover interface {
 	// RemoveFolder removes an empty folder, and fails for anything else.
 	RemoveFolder(ctx context.Context, at Location) error
+}
+
+// FolderCreator is a Backend on a server that creates folders.
+type FolderCreator interface {
+	// CreateFolders creates a folder, whose URL ends in a slash, and the missing folders above it. A
+	// refusal need not be an error, because many servers refuse a folder that exists in the same way.
+	CreateFolders(ctx context.Context, at Location) error
 }
 
 // TimeSetter is a Backend on a server that changes the modification time of a file without receiving

@@ -115,6 +115,14 @@ func (g Guard) Remove(ctx context.Context, at Location, remove func(context.Cont
 	return err
 }
 
+// CreateFolders guards [FolderCreator.CreateFolders].
+func (g Guard) CreateFolders(ctx context.Context, at Location, create func(context.Context, Location) error) error {
+	_, err := call(ctx, g, Change, at, func(ctx context.Context, at Location) (struct{}, error) {
+		return struct{}{}, create(ctx, at)
+	})
+	return err
+}
+
 // SetModTime guards [TimeSetter.SetModTime].
 func (g Guard) SetModTime(ctx context.Context, at Location, change TimeChange, set func(context.Context, Location, TimeChange) (string, error)) (string, error) {
 	return call(ctx, g, Change, at, func(ctx context.Context, at Location) (string, error) {

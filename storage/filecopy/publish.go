@@ -26,6 +26,8 @@ type Target struct {
 
 	// InPlace writes to a file server without a temporary file.
 	InPlace bool
+	// NoMetadata drops the headers and the user metadata of the source.
+	NoMetadata bool
 }
 
 // Publish writes a file, which gets its name only when it is whole. The size and the checksum of the
@@ -33,6 +35,9 @@ type Target struct {
 //
 // With a nil file, Publish only confirms that an earlier call has succeeded; see [backend.PartWriter].
 func Publish(ctx context.Context, f *File, to Target) (backend.Info, error) {
+	if to.NoMetadata {
+		to.Metadata = to.Metadata.WithoutHeaders()
+	}
 	var data []byte
 	if f != nil {
 		data = f.data

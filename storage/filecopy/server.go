@@ -47,6 +47,9 @@ func OnServer(ctx context.Context, from Source, to Target) (backend.Info, error)
 		to.Size = resp.Size
 		to.Metadata = resp.Metadata()
 	}
+	if to.NoMetadata {
+		to.Metadata = to.Metadata.WithoutHeaders()
+	}
 	version := backend.CopySource{URL: from.At.URL(), ETag: from.Version.ETag}
 	copied, err := server.CopyFile(ctx, version, to.At, to.CompleteOptions)
 	if err == nil && original.HasCRC64 {

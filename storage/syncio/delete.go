@@ -40,7 +40,7 @@ func (s *Syncer) Delete(ctx context.Context, entries []syncs.Entry, hooks Hooks)
 // removeIfEmpty removes an empty folder that the source does not have. A folder that stays does no
 // harm, so errors are ignored.
 func (p *page) removeIfEmpty(ctx context.Context, folder string) {
-	if p.source.local != nil {
+	if p.source.local != nil && !p.rules.Filter.SkipsFolder(folder+"/") {
 		if info, err := p.source.describe(ctx, folder); err == nil && info.Dir {
 			return
 		}
@@ -56,7 +56,8 @@ func (p *page) removeIfEmpty(ctx context.Context, folder string) {
 }
 
 func (t *task) delete(ctx context.Context) error {
-	if !t.rules.Filter.SelectsPath(t.Path) { // a version with narrower patterns has planned the deletion
+	// A version with narrower patterns may have planned the deletion.
+	if !t.rules.DeleteExcluded && !t.rules.Filter.SelectsPath(t.Path) {
 		t.Succeed(syncs.Skipped, t.Synced)
 		return nil
 	}
@@ -113,6 +114,9 @@ func (t *task) delete(ctx context.Context) error {
 
 // sourceHas asks the source for the file of the entry.
 func (t *task) sourceHas(ctx context.Context) (bool, error) {
+	if t.rules.DeleteExcluded && t.isExcluded(ctx) {
+		return false, nil
+	}
 	present, err := t.source.isFile(ctx, t.Path)
 	switch {
 	case err == nil:
@@ -123,6 +127,16 @@ func (t *task) sourceHas(ctx context.Context) (bool, error) {
 		return false, nil
 	}
 	return false, err
+}
+
+// isExcluded reports whether the filter excludes the file of the entry, by its path or by the size and
+// the age that it has at the source now.
+func (t *task) isExcluded(ctx context.Context) bool {
+	if t.rules.Excludes(t.Path, nil) {
+		return true
+	}
+	source, err := t.source.stat(ctx, t.Path)
+	return err == nil && t.rules.Excludes(t.Path, source)
 }
 
 // unchanged reports whether the destination is still the file that was listed. If the sync deletes

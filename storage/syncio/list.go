@@ -21,7 +21,7 @@ const readAheadFiles = 2048
 // ends the listing, such as a missing source, is yielded as a File with an empty Path.
 func (s *Syncer) ListSource(ctx context.Context, after string) iter.Seq[syncs.File] {
 	return readAhead(ctx, func(ctx context.Context, yield func(syncs.File) bool) {
-		l := &listing{end: s.source, filter: &s.rules.Filter, after: after, yield: s.guardWrites(yield)}
+		l := s.newListing(s.source, after, s.guardWrites(yield))
 		if err := l.list(ctx); err != nil {
 			yield(syncs.File{Err: err})
 		}
@@ -32,7 +32,7 @@ func (s *Syncer) ListSource(ctx context.Context, after string) iter.Seq[syncs.Fi
 // treated as empty.
 func (s *Syncer) ListDestination(ctx context.Context, after string) iter.Seq[syncs.File] {
 	return readAhead(ctx, func(ctx context.Context, yield func(syncs.File) bool) {
-		l := &listing{end: s.destination, filter: &s.rules.Filter, after: after, yield: yield}
+		l := s.newListing(s.destination, after, yield)
 		if err := l.list(ctx); err != nil && (l.begun || err.Code != errcode.SourceMissing) {
 			yield(syncs.File{Err: err})
 		}
@@ -84,12 +84,24 @@ type listing struct {
 	after  string
 	yield  func(syncs.File) bool
 	begun  bool
+	// folders also yields the folders, as paths that end in a slash.
+	folders bool
+}
+
+// newListing returns the listing of an end. The destination is listed whole if excluded files are deleted.
+func (s *Syncer) newListing(x *end, after string, yield func(syncs.File) bool) *listing {
+	l := &listing{end: x, filter: &s.rules.Filter, after: after, yield: yield}
+	if x == s.destination && s.rules.DeleteExcluded {
+		l.filter = &syncs.Selection{}
+	}
+	return l
 }
 
 // list runs the listing, and returns the error that ended it, if any.
 func (l *listing) list(ctx context.Context) *errcode.Error {
 	opts := l.treeOptions()
 	opts.After = l.after
+	opts.Folders = l.folders
 	opts.Skip = l.hidden
 	if len(l.filter.Include)+len(l.filter.Exclude)+len(l.filter.Files) > 0 {
 		opts.Skip = func(path string) bool {

@@ -92,7 +92,7 @@ func (s *Syncer) Apply(ctx context.Context, entries []syncs.Entry, hooks Hooks) 
 func (s *Syncer) Preview(ctx context.Context, entries []syncs.Entry, hooks Hooks) error {
 	p := s.newPage(entries, hooks)
 	p.preview = true
-	undecided := func(e *syncs.Entry) bool { return e.Action == syncs.Stat || e.Action == syncs.Verify }
+	undecided := func(e *syncs.Entry) bool { return e.Action == syncs.Stat || e.Action == syncs.Verify || s.mayKeep(e) }
 	return p.run(ctx, entries, undecided, (*task).apply)
 }
 
@@ -261,6 +261,11 @@ func (t *task) apply(ctx context.Context) error {
 			verify = t.recheck
 		}
 		if err := verify(ctx); err != nil {
+			return err
+		}
+	}
+	if t.mayKeep(&t.Entry) {
+		if err := t.keepIfNewer(ctx); err != nil {
 			return err
 		}
 	}

@@ -38,7 +38,7 @@ type Syncer struct {
 	spec                *syncs.Spec
 	rules               *syncs.Rules
 	source, destination *end
-	// backup is nil without a backup folder.
+	// backup is the backup folder, or the destination if backups have only a suffix. It is nil without backups.
 	backup *end
 	header http.Header
 	// systemMounts returns all mount points. Tests replace it.
@@ -105,7 +105,13 @@ func New(backends *backend.Resolver, spec *syncs.Spec, rules *syncs.Rules) (*Syn
 			return nil, err
 		}
 	}
-	return s, checkApart(s.source, s.destination, s.backup)
+	if err := checkApart(s.source, s.destination, s.backup); err != nil {
+		return s, err
+	}
+	if rules.BackupsInPlace {
+		s.backup = s.destination
+	}
+	return s, nil
 }
 
 func newEnd(backends *backend.Resolver, folder backend.Location, followLinks bool) (*end, error) {

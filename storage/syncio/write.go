@@ -17,6 +17,7 @@ import (
 func (t *task) target() filecopy.Target {
 	to := t.targetIn(t.destination, t.Path)
 	to.Header = t.header
+	to.NoMetadata = t.spec.Template.NoMetadata
 	to.ExactMode = t.spec.Perms
 	to.TrustServer = !t.doubt // the listing has shown that the name is free
 	if t.Destination != nil {

@@ -228,8 +228,8 @@ func (m *machine) endStep() {
 		m.endPreview(j.status, j.reason, nil)
 	case pass.Run.DryRun:
 		m.endRun(j.status, j.reason, m.Index)
-	case j.spec.Perms:
-		m.call(FinishFolders{pass})
+	case j.spec.Perms, j.spec.EmptyDirs:
+		m.call(FinishFolders{Pass: pass, Prune: j.spec.Delete == DeleteAll && j.status == StatusSucceeded})
 	default:
 		m.onFoldersFinished(nil)
 	}

@@ -99,8 +99,12 @@ type (
 		Table Table
 		Refs  []PageRef
 	}
-	// FinishFolders sets the modes of the destination's folders. Answered by FoldersFinished.
-	FinishFolders struct{ Pass }
+	// FinishFolders creates the empty folders of the destination, and sets the modes of its folders.
+	// Prune allows it to remove the empty folders that the source lacks. Answered by FoldersFinished.
+	FinishFolders struct {
+		Pass
+		Prune bool
+	}
 	// CompleteIndex extends a table of a run by the entries of an index after a path. Answered by
 	// IndexCompleted.
 	CompleteIndex struct {

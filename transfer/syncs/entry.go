@@ -190,6 +190,12 @@ func (e *Entry) Vanish() {
 	e.Outcome = Vanished
 }
 
+// Skip ends the pending action, and leaves the destination as it is.
+func (e *Entry) Skip() {
+	e.Action = NoAction
+	e.Outcome = Skipped
+}
+
 // Fail ends the pending action. The entry keeps Synced, so that the next run finds the same
 // difference.
 func (e *Entry) Fail(err *errcode.Error) {

@@ -2,6 +2,7 @@ package syncs
 
 import (
 	"slices"
+	"strings"
 
 	"godwit/transfer/errcode"
 )
@@ -13,7 +14,12 @@ func Next(spec *Spec, run *Run) (step Step, status Status, reason string) {
 	if run.DryRun {
 		counts.Deletable = counts.Done[Deleted]
 	}
-	verdict, reason := Deletions(spec.MaxDelete, counts, run.Cursor.Listed, run.GapCount == 0)
+	obstacles := counts
+	if spec.IgnoreErrors {
+		obstacles.Done[Failed] = Amount{}
+	}
+	complete := run.GapCount == 0 || (spec.IgnoreErrors && run.avoidsGaps())
+	verdict, reason := Deletions(spec.MaxDelete, obstacles, run.Cursor.Listed, complete)
 	deleted := run.Step == StepDelete || run.Step == StepUnblock
 	switch {
 	case run.DryRun:
@@ -32,6 +38,15 @@ func Next(spec *Spec, run *Run) (step Step, status Status, reason string) {
 		reason += "; raise --max-delete to make room for the files that have failed"
 	}
 	return "", StatusIncomplete, "nothing was deleted, because " + reason
+}
+
+// avoidsGaps reports whether the plan is known to have no deletion in any gap. That does not hold for a
+// listing that has failed as a whole, nor for a missing disk, whose mount point is listed as empty.
+func (r *Run) avoidsGaps() bool {
+	return r.GapCount == int64(len(r.Gaps)) && !slices.ContainsFunc(r.Gaps, func(g Gap) bool {
+		isMountPoint := func(point string) bool { return strings.HasSuffix(point+"/", "/"+g.Folder) }
+		return g.Folder == "" || slices.ContainsFunc(r.Mounts, isMountPoint)
+	})
 }
 
 // AddGaps counts the gaps that the run does not have yet, and keeps the first [MaxGaps] of them.

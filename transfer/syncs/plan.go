@@ -176,6 +176,13 @@ func (p *planner) step(path string) bool {
 		last = p.rules.claim(last, destination)
 	}
 	selected := p.rules.Filter.SelectsPath(path)
+	if !selected && p.rules.DeleteExcluded { // it counts as a file that the source lacks
+		source = nil
+		selected = destination != nil
+	}
+	if source == nil && p.rules.isBackup(path) && (last == nil || last.Synced == nil) {
+		selected = false
+	}
 	if p.hiddenByLink(path, source, selected && destination != nil) {
 		sourceKnown = false
 	}

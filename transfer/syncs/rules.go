@@ -62,6 +62,8 @@ type Rules struct {
 	IfExists request.IfExists
 	Delete   DeleteMode
 	Links    LinkMode
+	// BackupsInPlace means that backups are kept beside their files, and differ only by their suffix.
+	BackupsInPlace bool
 	// Folders means that the destination has real folders, unlike a bucket, so the files "a" and
 	// "a/b" cannot both exist.
 	Folders bool
@@ -91,6 +93,9 @@ func (r *Rules) Decide(path string, source, destination *content.Version, last *
 		e.Destination = unlisted(&e)
 	}
 	switch {
+	case r.DeleteExcluded && r.Excludes(path, source):
+		e.Source = nil
+		r.decideExtra(&e)
 	case !r.Filter.SelectsPath(path):
 		e.ignore()
 	case source == nil:
@@ -105,6 +110,16 @@ func (r *Rules) Decide(path string, source, destination *content.Version, last *
 		return *last, true
 	}
 	return e, e.Action != NoAction || e.Outcome != Ignored || e.Synced != nil
+}
+
+// Excludes reports whether the filter certainly excludes a path. The argument source is nil if the source
+// has no such file.
+func (r *Rules) Excludes(path string, source *content.Version) bool {
+	f := &r.Filter
+	if !f.SelectsPath(path) {
+		return f.Err() == nil
+	}
+	return source != nil && source.Kind == content.Regular && !f.needsVersion(source) && !f.selectsVersion(source, r.Started)
 }
 
 // MayHide reports whether the destination may have a path that its listing omits. The WebDAV module of
@@ -192,12 +207,18 @@ func (r *Rules) decideExtra(e *Entry) {
 		e.Synced = nil // the file is gone, or somebody else has written it
 	}
 	deletable := r.Delete == DeleteAll || (r.Delete == DeleteOwn && e.Synced != nil)
-	if d == nil || !deletable || d.Kind == content.Special || !r.Filter.selectsVersion(e.original(), r.Started) || CheckPath(e.Path, false) != nil {
+	if d == nil || !deletable || d.Kind == content.Special || r.protects(e) || CheckPath(e.Path, false) != nil {
 		e.ignore()
 		return
 	}
 	e.Action = Delete
 	e.Outcome = Deleted
+}
+
+// protects reports whether a file that only the destination has is a backup, or is outside the limits
+// of size and age.
+func (r *Rules) protects(e *Entry) bool {
+	return r.isBackup(e.Path) || (!r.DeleteExcluded && !r.Filter.selectsVersion(e.original(), r.Started))
 }
 
 // original returns the version of the destination with the modification time that its source had, if

@@ -132,6 +132,7 @@ func (s *Spec) Rules(run int64, started time.Time) *Rules {
 		Compare:           s.Compare,
 		IfExists:          s.IfExists,
 		Delete:            s.Delete,
+		BackupsInPlace:    s.BackupSuffix != "" && s.BackupDir == "",
 		Links:             s.Links,
 		Folders:           !destination.HasBuckets(),
 		Hashes:            source.Hashes,
@@ -189,7 +190,14 @@ func Normalize(s Spec) (Spec, *errcode.Error) {
 		return Spec{}, e
 	}
 	for _, step := range [...]func(*Spec) *errcode.Error{
-		normalizeModes, checkMaxDelete, normalizeBackupDir, normalizeLists, checkSchedule, normalizeEnd,
+		normalizeModes,
+		checkOptions,
+		checkMaxDelete,
+		normalizeBackupDir,
+		checkBackupSuffix,
+		normalizeLists,
+		checkSchedule,
+		normalizeEnd,
 	} {
 		if e := step(&s); e != nil {
 			return Spec{}, e
@@ -289,6 +297,24 @@ func normalizeModes(s *Spec) *errcode.Error {
 		return errcode.Invalid(errcode.Field, "links", "links can be followed only in a local source")
 	case s.Perms && !bothLocal:
 		return errcode.Invalid(errcode.Field, "perms", "permissions can be copied only between local folders")
+	}
+	return nil
+}
+
+// checkOptions refuses options that could not have their effect.
+func checkOptions(s *Spec) *errcode.Error {
+	switch {
+	case s.DeleteExcluded && s.Delete == "":
+		return errcode.Invalid(errcode.Field, "delete_excluded", "the option applies only to a sync that deletes")
+	case s.IgnoreErrors && s.Delete == "":
+		return errcode.Invalid(errcode.Field, "ignore_errors", "the option applies only to a sync that deletes")
+	case s.Update && s.IfExists != request.IfExistsOverwrite:
+		return errcode.Invalid(errcode.Field, "update", "older files are replaced, so the policy must be OVERWRITE")
+	case s.Update && s.Template.Outgoing.InPlace:
+		return errcode.Invalid(errcode.Field, "update",
+			"a file that is written in place and left incomplete would be kept as the newer one")
+	case s.EmptyDirs && s.Template.Destination.Scheme().HasBuckets():
+		return errcode.Invalid(errcode.Field, "empty_dirs", "a bucket has no folders")
 	}
 	return nil
 }

@@ -87,6 +87,7 @@ func (t *job) copyFile(ctx actor.Context, opts backend.CompleteOptions) {
 		Version: t.state.Gen.Validator.Version(opts.Size),
 	}
 	to := filecopy.Target{Backend: t.store(), At: backend.LocationOf(spec, spec.Destination), CompleteOptions: opts}
+	to.NoMetadata = spec.NoMetadata
 	t.runWork(ctx, func(c context.Context) transfer.Event {
 		info, err := filecopy.OnServer(c, from, to)
 		if err != nil {

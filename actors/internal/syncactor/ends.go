@@ -73,10 +73,11 @@ func (w *worker) sampleIndex(ctx context.Context, index syncs.Table, folder stri
 	return sample
 }
 
-func (w *worker) finishFolders(ctx context.Context, pass *syncs.Pass) syncs.FoldersFinished {
-	syncer, err := w.cfg.NewSyncer(pass.Spec, pass.Rules())
+func (w *worker) finishFolders(ctx context.Context, c *syncs.FinishFolders) syncs.FoldersFinished {
+	syncer, err := w.cfg.NewSyncer(c.Spec, c.Rules())
 	if err != nil {
 		return syncs.FoldersFinished{Gaps: []syncs.Gap{{AtDestination: true, Err: backend.AsError(err)}}}
 	}
-	return syncs.FoldersFinished{Gaps: syncer.FinishFolders(ctx, w.cfg.Guard)}
+	gaps := syncer.CopyFolders(ctx, w.cfg.Guard, c.Prune)
+	return syncs.FoldersFinished{Gaps: append(gaps, syncer.FinishFolders(ctx, w.cfg.Guard)...)}
 }

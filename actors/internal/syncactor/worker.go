@@ -52,7 +52,7 @@ func (w *worker) execute(ctx context.Context, call syncs.Call) syncs.Result {
 		result = syncs.MountsConfirmed{}
 		err = w.confirmMounts()
 	case syncs.FinishFolders:
-		result = w.finishFolders(ctx, &c.Pass)
+		result = w.finishFolders(ctx, &c)
 	case syncs.PollBatches:
 		result = w.pollBatches(ctx, &c)
 	case syncs.PauseBatches:

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"io"
 	"os"
+	"strings"
 
 	"godwit/internal/textfile"
 )
@@ -42,6 +43,18 @@ func (f File) Text() (string, error) {
 func (f File) Names() ([]string, error) {
 	content, err := f.Bytes()
 	return textfile.Names(content), err
+}
+
+// Lines returns the lines of [File.Text], without their endings.
+func (f File) Lines() ([]string, error) {
+	text, err := f.Text()
+	return strings.Split(text, "\n"), err
+}
+
+// ZeroSeparated returns the items of a list as "find -print0" writes it, without the empty ones.
+func (f File) ZeroSeparated() ([]string, error) {
+	content, err := f.Bytes()
+	return strings.FieldsFunc(string(content), func(r rune) bool { return r == 0 }), err
 }
 
 // Bytes returns the content unchanged. It is for content that is sent, or that has its own format.

@@ -99,6 +99,8 @@ type options struct {
 	start                    cli.StartTime
 	labels                   []string
 	sums                     string
+	s3Headers                []string
+	storageClass             string
 
 	// Single files.
 	input, checksumText      string
@@ -110,7 +112,7 @@ type options struct {
 	// Downloads. out is relative to folder.
 	out, folder, base  string
 	partial, bodyFile  string
-	mirrors, s3Headers []string
+	mirrors            []string
 	contentDisposition bool
 
 	// Uploads.
@@ -119,18 +121,19 @@ type options struct {
 	presigned string
 
 	// Folders.
-	recursive              bool
-	include, exclude       []string
-	excludeFrom, filesFrom []string
-	minSize, maxSize       cli.Bytes
-	minAge, maxAge         cli.Duration
-	compare, links         string
-	delete, backupDir      string
-	webhook, webhookSecret string
-	notifyRun              []string
-	every                  cli.Duration
-	cron                   string
-	replace                bool
+	recursive                           bool
+	include, exclude                    []string
+	includeFrom, excludeFrom, filesFrom []string
+	from0                               bool
+	minSize, maxSize                    cli.Bytes
+	minAge, maxAge                      cli.Duration
+	compare, links                      string
+	delete, backupDir                   string
+	webhook, webhookSecret              string
+	notifyRun                           []string
+	every                               cli.Duration
+	cron                                string
+	replace                             bool
 
 	// Listings.
 	after string
@@ -148,10 +151,17 @@ func newCommand(a *cli.App, k kind, cmd *cobra.Command, run func(*command, conte
 	c.retries = request.DefaultRetries
 	c.addFlags(k, cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if err := c.checkStandardInput(); err != nil {
+			return err
+		}
 		c.CustomID = c.transfer.GetId() != ""
 		c.ssh.App = a
 		c.ssh.Personal = c.local()
 		return c.RunWithTimeout(cmd.Context(), func(ctx context.Context) error {
+			// The node needs the cookies when the session opens, which the lookup of a remote may cause.
+			if err := c.loadCookies(); err != nil {
+				return err
+			}
 			defer c.places.Connect(ctx, a, &c.Target)()
 			return run(c, ctx, args)
 		})

@@ -20,9 +20,6 @@ func (c *command) loadDownloadFlags() (err error) {
 	if err := c.resolveIfExists(); err != nil {
 		return err
 	}
-	if c.input == standardStream && c.bodyFile == standardStream {
-		return cli.Usagef("standard input can be the list or the body, not both")
-	}
 	if c.bodyFile != "" && !place.SchemeOf(c.bodyFile).IsStore() {
 		c.body, err = cli.File{Flag: "--body", Name: c.bodyFile, Stdin: c.App.Stdin}.Head(maxBody)
 		if err != nil {
@@ -70,7 +67,7 @@ func (c *command) prepareDownload(f *file, folder address.Folder) error {
 }
 
 // completeDownload adds to a request what only downloads have.
-func (c *command) completeDownload(t *pb.Transfer, f *file) (err error) {
+func (c *command) completeDownload(t *pb.Transfer, f *file) error {
 	if c.bodyFile != "" {
 		t.Method = cmp.Or(t.GetMethod(), "POST")
 		t.Body = c.body
@@ -80,9 +77,6 @@ func (c *command) completeDownload(t *pb.Transfer, f *file) (err error) {
 	}
 	if f.entry.Size > 0 {
 		t.ExpectedSize = &f.entry.Size
-	}
-	if t.ObjectHeaders, err = cli.ParseHeaders(c.s3Headers); err != nil {
-		return err
 	}
 	return setDownloadID(t)
 }

@@ -86,7 +86,7 @@ func (c *command) document(ctx context.Context, s *session.Session, flag, at str
 		return nil, err
 	}
 	if !isSource(from.GetUrl()) {
-		return cli.File{Flag: flag, Name: at, MaxSize: cli.MaxList}.Bytes()
+		return cli.File{Flag: flag, Name: at, Stdin: c.App.Stdin, MaxSize: cli.MaxList}.Bytes()
 	}
 	original := template.GetSource().GetUrl()
 	template = proto.CloneOf(template)

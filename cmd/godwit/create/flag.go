@@ -25,6 +25,8 @@ type flag struct {
 	// words are the allowed values, if there is a choice. bare is the value of the flag without "=".
 	words []string
 	bare  string
+	// stdin means that the value names a file, and that "-" is standard input.
+	stdin bool
 
 	// in are the commands that have the flag, and common those that show it in their short help.
 	in, common kind
@@ -151,6 +153,32 @@ func (c *command) checkRoute(r route) error {
 		}
 	}
 	return nil
+}
+
+// checkStandardInput refuses a command in which several flags would read standard input.
+func (c *command) checkStandardInput() error {
+	var readers []string
+	for _, f := range c.givenFlags() {
+		var names []string
+		switch value := f.value.(type) {
+		case *string:
+			names = []string{*value}
+		case *[]string:
+			names = *value
+		}
+		for _, name := range names {
+			if f.stdin && name == standardStream {
+				readers = append(readers, f.name)
+			}
+		}
+	}
+	switch {
+	case len(readers) < 2:
+		return nil
+	case slices.Equal(readers, []string{"body", "input-file"}):
+		return cli.Usagef("standard input can be the list or the body, not both")
+	}
+	return cli.Usagef("standard input can be read only once, but --%s and --%s both name it", readers[0], readers[1])
 }
 
 // checkSide refuses a flag for one end that has no effect on that end.

@@ -54,6 +54,12 @@ var (
 		holds:     func(u use) bool { return !u.server },
 		otherwise: "with --server",
 	}
+	withList = condition{
+		holds: func(u use) bool {
+			return slices.ContainsFunc([]string{"include-from", "exclude-from", "files-from"}, u.flags.Changed)
+		},
+		otherwise: "without --include-from, --exclude-from or --files-from",
+	}
 	mayTrustTLSCA = condition{
 		holds:     func(u use) bool { return u.server || !u.flags.Changed("cacert") },
 		otherwise: "with --cacert and without --server",
@@ -90,6 +96,10 @@ var (
 	toFile = condition{
 		holds:     func(u use) bool { return !place.SchemeOf(u.GetDestination().GetUrl()).HasBuckets() },
 		otherwise: "on a destination in S3",
+	}
+	toBucket = condition{
+		holds:     func(u use) bool { return !toFile.holds(u) },
+		otherwise: "on a destination that is not in S3",
 	}
 	notSkipping = condition{
 		holds:     func(u use) bool { return u.GetIfExists() != pb.ExistsPolicy_SKIP },

@@ -50,16 +50,32 @@ func (c *command) flagTable() []flagGroup {
 				usage:  "skip paths that match this `pattern`, even if included (repeatable)",
 			},
 			{
+				name:  "include-from",
+				value: &c.includeFrom,
+				stdin: true,
+				in:    syncCmds,
+				usage: "read include patterns from this `file`, one per line; - for standard input (repeatable)",
+			},
+			{
 				name:  "exclude-from",
 				value: &c.excludeFrom,
+				stdin: true,
 				in:    syncCmds,
-				usage: "read exclude patterns from this `file`, one per line (repeatable)",
+				usage: "read exclude patterns from this `file`, one per line; - for standard input (repeatable)",
 			},
 			{
 				name:  "files-from",
 				value: &c.filesFrom,
+				stdin: true,
 				in:    syncCmds,
-				usage: "copy only the paths listed in this `file`, one per line (repeatable)",
+				usage: "copy only the paths listed in this `file`, one per line; - for standard input (repeatable)",
+			},
+			{
+				name:  "from0",
+				value: &c.from0,
+				in:    syncCmds,
+				needs: []condition{withList},
+				usage: "the items of --include-from, --exclude-from and --files-from end in zero bytes",
 			},
 			{
 				name:  "skip-archived",
@@ -222,6 +238,7 @@ func (c *command) flagTable() []flagGroup {
 				name:   "input-file",
 				short:  "i",
 				value:  &c.input,
+				stdin:  true,
 				in:     getCmd,
 				common: getCmd,
 				on:     downloads,
@@ -232,6 +249,7 @@ func (c *command) flagTable() []flagGroup {
 				name:   "input-file",
 				short:  "i",
 				value:  &c.input,
+				stdin:  true,
 				in:     putCmd,
 				common: putCmd,
 				usage: "upload the paths listed in this `file`, one per line, " +
@@ -370,6 +388,7 @@ func (c *command) flagTable() []flagGroup {
 			{
 				name:   "checksum-file",
 				value:  &c.sums,
+				stdin:  true,
 				in:     getCmd | cpCmd,
 				common: getCmd,
 				on:     downloads | folders,
@@ -379,6 +398,7 @@ func (c *command) flagTable() []flagGroup {
 			{
 				name:  "checksum-file",
 				value: &c.sums,
+				stdin: true,
 				in:    syncCmds,
 				usage: "verify against this checksum `file` or URL, in the format of sha256sum, " +
 					"with paths relative to SRC",
@@ -720,6 +740,7 @@ func (c *command) flagTable() []flagGroup {
 			{
 				name:  "body",
 				value: &c.bodyFile,
+				stdin: true,
 				in:    getCmd | cpCmd,
 				on:    downloads,
 				usage: "send this `file` as the request body: a path, - for standard input, " +
@@ -791,10 +812,22 @@ func (c *command) flagTable() []flagGroup {
 			{
 				name:  "s3-header",
 				value: &c.s3Headers,
-				in:    getCmd | cpCmd,
-				on:    downloads,
-				usage: "store the S3 object with the header `'Name: value'`, such as 'x-amz-storage-class: " +
-					"GLACIER_IR' (repeatable)",
+				in:    fileCmds | syncCmds,
+				usage: "store S3 objects with the header `'Name: value'`, such as 'Cache-Control: max-age=60' " +
+					"(repeatable)",
+			},
+			{
+				name:  "storage-class",
+				value: &c.storageClass,
+				in:    fileCmds | syncCmds,
+				usage: "store S3 objects in this storage `class`, such as STANDARD_IA or GLACIER_IR",
+			},
+			{
+				name:  "no-metadata",
+				value: &c.transfer.NoMetadata,
+				in:    fileCmds | syncCmds,
+				needs: []condition{toBucket},
+				usage: "store S3 objects without the headers and the user metadata of the source",
 			},
 		}},
 		{"Scheduling", []flag{
@@ -902,7 +935,6 @@ func (c *command) flagTable() []flagGroup {
 				short: "L",
 				value: new(bool),
 				in:    getCmd,
-				on:    downloads,
 				usage: "no effect: redirects are always followed",
 			},
 			{
@@ -910,7 +942,6 @@ func (c *command) flagTable() []flagGroup {
 				short: "f",
 				value: new(bool),
 				in:    getCmd,
-				on:    downloads,
 				usage: "no effect: an HTTP error always fails the transfer",
 			},
 			{
@@ -918,7 +949,6 @@ func (c *command) flagTable() []flagGroup {
 				short: "s",
 				value: &c.Quiet.Quiet,
 				in:    getCmd,
-				on:    downloads,
 				usage: "same as --quiet",
 			},
 			{
@@ -926,7 +956,6 @@ func (c *command) flagTable() []flagGroup {
 				short: "S",
 				value: new(bool),
 				in:    getCmd,
-				on:    downloads,
 				usage: "no effect: errors are always printed",
 			},
 		}},

@@ -19,7 +19,16 @@ import (
 // syncRequest makes the request that copies one folder into another. It opens the session only for a
 // remote or a checksum file.
 func (c *command) syncRequest(ctx context.Context, source, destination string) (m *pb.Sync, err error) {
+	if c.sync.GetDeleteExcluded() {
+		c.delete = cmp.Or(c.delete, "own")
+	}
 	switch {
+	case c.flagSet.Changed("backup-suffix") && c.sync.GetBackupSuffix() == "" && c.backupDir == "":
+		return nil, cli.Usagef("--backup-suffix is empty, so no file would be kept")
+	case c.sync.GetIgnoreErrors() && c.delete == "":
+		return nil, cli.Usagef("--ignore-errors needs --delete; a run always continues after a file has failed")
+	case c.sync.GetUpdate() && c.ifExists != "" && c.ifExists != "overwrite":
+		return nil, cli.Usagef("--update replaces older files; it cannot be combined with --if-exists %s", c.ifExists)
 	case c.flagSet.Changed("backup-dir") && c.backupDir == "":
 		return nil, cli.Usagef("--backup-dir is empty, so no file would be kept")
 	case c.flagSet.Changed("max-size") && c.maxSize == 0:
@@ -97,32 +106,54 @@ func (c *command) syncRequest(ctx context.Context, source, destination string) (
 }
 
 func (c *command) filter() (*pb.SyncFilter, error) {
+	included, err := c.readLists("--include-from", c.includeFrom, cli.File.Lines)
+	if err != nil {
+		return nil, err
+	}
+	excluded, err := c.readLists("--exclude-from", c.excludeFrom, cli.File.Lines)
+	if err != nil {
+		return nil, err
+	}
+	paths, err := c.readLists("--files-from", c.filesFrom, cli.File.Names)
+	if err != nil {
+		return nil, err
+	}
 	m := &pb.SyncFilter{
-		Include: c.include,
-		Exclude: c.exclude,
+		Include: slices.Concat(c.include, listedPatterns(included)),
+		Exclude: slices.Concat(c.exclude, listedPatterns(excluded)),
+		Files:   listedPaths(paths),
 		MinSize: int64(c.minSize),
 		MaxSize: int64(c.maxSize),
 		MinAge:  optionalDuration(c.minAge),
 		MaxAge:  optionalDuration(c.maxAge),
 	}
-	for _, name := range c.excludeFrom {
-		text, err := cli.File{Flag: "--exclude-from", Name: name}.Text()
-		if err != nil {
-			return nil, err
-		}
-		m.Exclude = append(m.Exclude, listedPatterns(text)...)
-	}
-	for _, name := range c.filesFrom {
-		lines, err := cli.File{Flag: "--files-from", Name: name}.Names()
-		if err != nil {
-			return nil, err
-		}
-		m.Files = append(m.Files, listedPaths(lines)...)
-	}
-	if len(c.filesFrom) > 0 && len(m.GetFiles()) == 0 {
+	switch { // an empty list would select everything
+	case len(c.includeFrom) > 0 && len(m.GetInclude()) == 0:
+		return nil, cli.Usagef("--include-from: the list has no patterns")
+	case len(c.filesFrom) > 0 && len(m.GetFiles()) == 0:
 		return nil, cli.Usagef("--files-from: the list has no paths")
 	}
 	return m, nil
+}
+
+// readLists returns the items in the files of a flag: their lines, or with --from0 the texts between
+// zero bytes.
+func (c *command) readLists(flag string, names []string, read func(cli.File) ([]string, error)) ([]string, error) {
+	if c.from0 {
+		read = cli.File.ZeroSeparated
+	}
+	var all []string
+	for _, name := range names {
+		items, err := read(cli.File{Flag: flag, Name: name, Stdin: c.App.Stdin})
+		if err != nil {
+			return nil, err
+		}
+		if slices.ContainsFunc(items, func(item string) bool { return strings.Contains(item, "\x00") }) {
+			return nil, cli.Usagef("%s: the list has zero bytes; if they separate its items, add --from0", flag)
+		}
+		all = append(all, items...)
+	}
+	return all, nil
 }
 
 // listedPaths returns the path on each line. A name may begin with # or a space, so there are no comments.

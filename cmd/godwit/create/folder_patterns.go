@@ -17,8 +17,8 @@ const maxPatternWarnings = 10
 
 // listedPatterns returns the pattern on each line. As in rsync and rclone, a line that begins with
 // # or ; is a comment.
-func listedPatterns(text string) (patterns []string) {
-	for line := range strings.Lines(text) {
+func listedPatterns(lines []string) (patterns []string) {
+	for _, line := range lines {
 		line = strings.TrimSpace(line)
 		if line == "" || line[0] == '#' || line[0] == ';' {
 			continue

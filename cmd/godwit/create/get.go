@@ -59,7 +59,6 @@ checksums; --checksum is verified as well. A list (-i) is text with one URL per 
 }
 
 func (c *command) get(ctx context.Context, args []string) error {
-	// The node needs the cookies when the session opens, which the lookup of a remote may cause.
 	if _, err := c.loadServer(&c.source, c.both); err != nil {
 		return err
 	}

@@ -161,7 +161,9 @@ func withoutLogin(at *pb.Endpoint) *pb.Endpoint {
 // runSync downloads the files of a folder, or those that match a wildcard, in one run that deletes
 // nothing.
 func (c *command) runSync(ctx context.Context, s *session.Session, source, dir string, w *address.Wildcard) error {
-	c.ifExists = cmp.Or(c.ifExists, "fail")
+	if !c.sync.GetUpdate() {
+		c.ifExists = cmp.Or(c.ifExists, "fail")
+	}
 	want, err := c.syncRequest(ctx, source, dir)
 	if err != nil {
 		return err

@@ -53,7 +53,6 @@ A POST that the server may have processed is not sent again, even by the same co
 }
 
 func (c *command) put(ctx context.Context, args []string) error {
-	// The node needs the cookies when the session opens, which the lookup of a remote may cause.
 	if _, err := c.loadServer(&c.destination, c.both); err != nil {
 		return err
 	}

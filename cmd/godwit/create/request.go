@@ -1,6 +1,9 @@
 package create
 
 import (
+	"slices"
+	"strings"
+
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/durationpb"
 
@@ -35,6 +38,9 @@ func (c *command) request(r route, f *file) (t *pb.Transfer, err error) {
 	if t.Labels, err = cli.ParseLabels(c.labels); err != nil {
 		return nil, err
 	}
+	if t.ObjectHeaders, err = c.objectHeaders(); err != nil {
+		return nil, err
+	}
 	if r == folders {
 		return t, nil
 	}
@@ -63,6 +69,21 @@ func (c *command) request(r route, f *file) (t *pb.Transfer, err error) {
 		return t, c.completeUpload(t, f)
 	}
 	return t, c.completeDownload(t, f)
+}
+
+// objectHeaders returns the headers of --s3-header and --storage-class.
+func (c *command) objectHeaders() ([]*pb.Header, error) {
+	const name = "x-amz-storage-class"
+	headers, err := cli.ParseHeaders(c.s3Headers)
+	switch {
+	case err != nil || !c.flagSet.Changed("storage-class"):
+		return headers, err
+	case c.storageClass == "":
+		return nil, cli.Usagef("--storage-class is empty")
+	case slices.ContainsFunc(headers, func(h *pb.Header) bool { return strings.EqualFold(h.GetName(), name) }):
+		return nil, cli.Usagef("give the storage class once: with --storage-class or with --s3-header")
+	}
+	return append(headers, &pb.Header{Name: name, Value: strings.ToUpper(c.storageClass)}), nil
 }
 
 // connectEnds adds the headers, the login and the network settings of each end.

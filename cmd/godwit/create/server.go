@@ -121,9 +121,6 @@ func (c *command) loadServer(own *side, shared serverFlags) (s *server, err erro
 		fmt.Fprintln(a.Stderr, "godwit: WARNING: --proxy-insecure does not verify the proxy: "+
 			"anyone on the network path can read its password")
 	}
-	if err := c.loadCookies(); err != nil {
-		return nil, err
-	}
 	s.cookies = c.Target.Cookies
 	if n.CaCertificates, err = cli.ReadAuthorities("--cacert", s.caFile); err != nil {
 		return nil, err

@@ -109,21 +109,9 @@ func (w *writer) afterLateRefusal(refusal error) error {
 	return w.write(nil)
 }
 
-// makeFolders creates a folder and its parents. A refusal is no error: the folder may exist.
+// makeFolders is [conn.makeFolders] on a working connection.
 func (c *uploadConn) makeFolders(name string) error {
-	parent := path.Dir(name)
-	if parent == name {
-		return nil
-	}
-	if err := c.makeFolders(parent); err != nil {
-		return err
-	}
-	return c.call(func() error {
-		if err := c.conn.run("MKD", name); !isRefusal(err) {
-			return err
-		}
-		return nil
-	})
+	return c.call(func() error { return c.conn.makeFolders(name) })
 }
 
 // store sends one command that writes the file, and the content if the server accepts the command.

@@ -33,7 +33,7 @@ func (k Keys) List(ctx context.Context, opts backend.ListOptions) iter.Seq2[back
 				path = strings.TrimSuffix(path, "/")
 			}
 			switch {
-			case entry.Path <= opts.After || (entry.Dir && opts.Recursive) || hidden(entry, opts) || inSkipped(path, opts):
+			case entry.Path <= opts.After || (entry.Dir && opts.Recursive && !opts.Folders) || hidden(entry, opts) || inSkipped(path, opts):
 			case !safePath(path):
 				stopped = !yield(entry, unsafeName())
 			default:

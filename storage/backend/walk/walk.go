@@ -126,6 +126,12 @@ func (w *walker) visit(ctx context.Context, dir string) error {
 		case entry.Unsafe:
 			w.emit(entry.Info, unsafeName())
 		case entry.Dir && w.opts.Recursive:
+			if w.opts.Folders && entry.Path > w.opts.After {
+				w.emit(entry.Info, nil)
+			}
+			if w.stopped {
+				break
+			}
 			if err := w.visit(ctx, entry.Path); err != nil {
 				return err
 			}

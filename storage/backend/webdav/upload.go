@@ -144,21 +144,25 @@ func (c *uploadConn) Write(url string, opts fileserver.WriteOptions) (fileserver
 
 // makeParent creates the missing parent folders of a URL.
 func (c *uploadConn) makeParent(url string) error {
-	parent := url[:strings.LastIndexByte(strings.TrimSuffix(url, "/"), '/')+1]
-	if parent == place.OriginOf(url)+"/" {
+	return c.makeFolder(url[:strings.LastIndexByte(strings.TrimSuffix(url, "/"), '/')+1])
+}
+
+// makeFolder creates a folder, whose URL ends in a slash, and the missing folders above it.
+func (c *uploadConn) makeFolder(url string) error {
+	if url == place.OriginOf(url)+"/" {
 		return nil
 	}
-	there, err := c.Lookup(parent)
+	there, err := c.Lookup(url)
 	switch {
 	case err != nil, there.Dir:
 		return err
 	case there.Exists:
 		return errcode.Errorf(errcode.Status, "a part of the path is a file, not a folder")
 	}
-	if err := c.makeParent(parent); err != nil {
+	if err := c.makeParent(url); err != nil {
 		return err
 	}
-	r, f := c.client.change(c.ctx, c.locate(parent), httpupload.Message{Method: "MKCOL"})
+	r, f := c.client.change(c.ctx, c.locate(url), httpupload.Message{Method: "MKCOL"})
 	if f != nil {
 		return requestError{f}
 	}
@@ -166,10 +170,10 @@ func (c *uploadConn) makeParent(url string) error {
 		return nil
 	}
 	// Another upload may have created the folder just now. Servers report that with 403, 405 or 423.
-	if there, _ := c.Lookup(parent); there.Dir {
+	if there, _ := c.Lookup(url); there.Dir {
 		return nil
 	}
-	return requestError{refused(r, "create the folder "+place.RedactURL(parent))}
+	return requestError{refused(r, "create the folder "+place.RedactURL(url))}
 }
 
 // SetAttributes does nothing: the time was sent with the content.

@@ -1,0 +1,43 @@
+package ftp
+
+import (
+	"context"
+	"path"
+
+	"godwit/internal/network"
+	"godwit/storage/backend"
+)
+
+// CreateFolders implements [backend.FolderCreator].
+func (c *Client) CreateFolders(ctx context.Context, at backend.Location) error {
+	return c.guard.CreateFolders(ctx, at, c.createFolders)
+}
+
+func (c *Client) createFolders(ctx context.Context, at backend.Location) error {
+	u, invalid := c.parse(at.URL())
+	if invalid != nil {
+		return invalid
+	}
+	create := func(on *conn) error { return on.makeFolders(path.Clean(pathOf(u))) }
+	on, err := c.command(ctx, c.accountFor(at.Request(), u), create)
+	if err != nil {
+		return network.Describe(ctx, err, u.Host)
+	}
+	c.give(on)
+	return nil
+}
+
+// makeFolders creates a folder and its parents. A refusal is no error: the folder may exist.
+func (c *conn) makeFolders(name string) error {
+	parent := path.Dir(name)
+	if parent == name {
+		return nil
+	}
+	if err := c.makeFolders(parent); err != nil {
+		return err
+	}
+	if err := c.run("MKD", name); !isRefusal(err) {
+		return err
+	}
+	return nil
+}

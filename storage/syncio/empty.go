@@ -1,0 +1,131 @@
+package syncio
+
+import (
+	"context"
+	"io/fs"
+	"maps"
+	"slices"
+	"strings"
+
+	"godwit/storage/backend"
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+	"godwit/transfer/syncs"
+)
+
+// tree has the selected folders of one end, with final slashes.
+type tree struct {
+	folders map[string]bool
+	// links has the symbolic links, with final slashes too.
+	links map[string]bool
+	gaps  []syncs.Gap
+}
+
+// CopyFolders creates the folders of the source that the destination lacks, if the sync copies empty
+// folders. With prune it first removes the empty folders that only the destination has. It is called
+// when no more files are written, and returns the folders that have failed.
+func (s *Syncer) CopyFolders(ctx context.Context, guard func(context.Context) error, prune bool) []syncs.Gap {
+	if !s.rules.EmptyDirs {
+		return nil
+	}
+	p := s.newPage(nil, Hooks{Guard: guard})
+	ctx = p.fenced(ctx)
+	want := s.listTree(ctx, s.source)
+	have := s.listTree(ctx, s.destination)
+	gaps := want.gaps
+	if prune && len(gaps) == 0 {
+		for _, folder := range slices.Backward(slices.Sorted(maps.Keys(have.folders))) {
+			if !want.folders[folder] && folder != "" && p.guard(ctx) == nil {
+				p.removeIfEmpty(ctx, strings.TrimSuffix(folder, "/"))
+			}
+		}
+	}
+	for _, folder := range slices.Sorted(maps.Keys(want.folders)) {
+		if have.folders[folder] {
+			continue
+		}
+		if err := p.createFolder(ctx, folder, have.links); err != nil {
+			e := backend.AsError(err)
+			gaps = append(gaps, syncs.Gap{Folder: folder, AtDestination: true, Err: e})
+			if StopsRun(e) || ctx.Err() != nil || len(gaps) >= syncs.MaxGaps {
+				break
+			}
+		}
+	}
+	return gaps
+}
+
+// listTree lists the folders of an end.
+func (s *Syncer) listTree(ctx context.Context, x *end) tree {
+	t := tree{folders: map[string]bool{}, links: map[string]bool{}}
+	add := func(f syncs.File) bool {
+		switch {
+		case f.Err != nil:
+			t.gaps = append(t.gaps, syncs.Gap{Folder: f.Path, Err: f.Err})
+		case f.Version.Kind == content.Link:
+			t.links[f.Path+"/"] = true
+		default:
+			for folder := range foldersOf(f.Path) { // a bucket lists only the folders that have markers
+				t.folders[folder] = true
+			}
+		}
+		return true
+	}
+	l := s.newListing(x, "", add)
+	l.folders = true
+	if err := l.list(ctx); err != nil {
+		add(syncs.File{Err: err})
+	} else {
+		t.folders[""] = true
+	}
+	return t
+}
+
+// createFolder creates a folder at the destination, unless one of the links is in its path.
+func (p *page) createFolder(ctx context.Context, folder string, links map[string]bool) error {
+	x := p.destination
+	name := strings.TrimSuffix(folder, "/")
+	if folder != "" {
+		if err := syncs.CheckPath(name, true); err != nil {
+			return err
+		}
+	}
+	if x.hiddenPart(folder) != "" {
+		return errcode.Errorf(errcode.PathDenied, "this folder of the destination belongs to godwit; exclude it")
+	}
+	inTheWay := errcode.Errorf(errcode.NameCollision,
+		"the folder cannot be created, because a file or a link is in its way; remove that, or use --delete=all")
+	for above := range foldersOf(folder) {
+		if links[above] {
+			return inTheWay
+		}
+	}
+	if folder != "" && x.hasFileAbove(ctx, folder) {
+		return inTheWay
+	}
+	if err := p.guard(ctx); err != nil {
+		return err
+	}
+	if x.local != nil {
+		if err := x.prepareFolders(ctx, p.source, folder, p.rules.Perms); err != nil {
+			return err
+		}
+		store := x.local
+		if folder == "" {
+			store = x.wholeLocal
+		}
+		return store.CreateFolder(ctx, x.at(folder), fs.ModePerm)
+	}
+	if creator, ok := x.backend.(backend.FolderCreator); ok {
+		if err := creator.CreateFolders(ctx, x.at(folder)); err != nil {
+			return err
+		}
+	}
+	if _, err := x.isEmpty(ctx, x.at(folder)); err != nil {
+		if StopsRun(backend.AsError(err)) {
+			return err
+		}
+		return errcode.Errorf(errcode.Status, "the server refuses to create the folder; check the permissions")
+	}
+	return nil
+}

@@ -1,0 +1,68 @@
+package syncio
+
+import (
+	"context"
+	"time"
+
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+	"godwit/transfer/syncs"
+)
+
+// mayKeep reports whether an entry is about to replace a file that the sync keeps if it is newer.
+func (s *Syncer) mayKeep(e *syncs.Entry) bool {
+	if !s.rules.Update || e.Action != syncs.Copy || e.Destination == nil {
+		return false
+	}
+	return e.Source.Kind == content.Regular && e.Destination.Kind == content.Regular
+}
+
+// keepIfNewer skips the entry if its destination was modified later than its source.
+func (t *task) keepIfNewer(ctx context.Context) error {
+	// Many servers date a file by its upload. The sync's own copy has the time that its source had.
+	if was := t.Synced; was != nil && was.Destination.Same(t.Destination) {
+		if isNewer(&was.Source, t.Source) {
+			t.Skip()
+		}
+		return nil
+	}
+	source, err := t.source.dated(ctx, t.Path, t.Source)
+	if err != nil {
+		return t.sourceFailed(ctx, err)
+	}
+	destination, err := t.destination.dated(ctx, t.Path, t.Destination)
+	switch {
+	case isMissing(err):
+	case err != nil:
+		return err
+	case source.ModTime.IsZero() || destination.ModTime.IsZero():
+		return errcode.Errorf(errcode.DestExists, "the files differ, and a server reports no time that shows "+
+			"which is newer; remove the file at the destination, or omit --update")
+	case isNewer(destination, source):
+		t.Skip()
+	}
+	return nil
+}
+
+// dated returns a listed version with the best modification time that the place has. The listing of a
+// bucket has the time of the upload, and that of a server may be coarse or in an unknown zone.
+func (x *end) dated(ctx context.Context, path string, listed *content.Version) (*content.Version, error) {
+	if !x.timeOf(listed).IsZero() {
+		return listed, nil
+	}
+	info, err := x.describe(ctx, path)
+	if err != nil {
+		return nil, err
+	}
+	v := x.version(info)
+	if stored := info.Metadata.ModTime; !stored.IsZero() {
+		v.ModTime = stored
+	}
+	return &v, nil
+}
+
+// isNewer reports whether v was modified after o, as far as the less precise of their times tells.
+func isNewer(v, o *content.Version) bool {
+	precision := max(v.Precision, o.Precision, time.Nanosecond)
+	return !o.ModTime.IsZero() && v.ModTime.Truncate(precision).After(o.ModTime.Truncate(precision))
+}

@@ -1,0 +1,55 @@
+package syncs
+
+import (
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"godwit/transfer/chars"
+	"godwit/transfer/errcode"
+)
+
+const (
+	// timeVariable stands for the start of the run in a backup suffix, in the form of backupTime.
+	timeVariable = "{time}"
+	// backupTime sorts by time, and has no colon, which some file systems refuse.
+	backupTime = "2006-01-02T150405Z"
+	// maxSuffix is the longest backup suffix in bytes.
+	maxSuffix = 64
+)
+
+func checkBackupSuffix(s *Spec) *errcode.Error {
+	const field = "backup_suffix"
+	text := strings.Replace(s.BackupSuffix, timeVariable, "", 1)
+	switch {
+	case len(text) > maxSuffix, !utf8.ValidString(text), strings.ContainsFunc(text, chars.Unprintable):
+		return errcode.Invalid(errcode.Field, field, "a suffix has at most %d bytes of printable text", maxSuffix)
+	case strings.ContainsAny(text, `/\{}`):
+		return errcode.Invalid(errcode.Field, field, "a suffix has no slashes, and no braces except in one {time}")
+	}
+	return nil
+}
+
+// BackupPath returns the path that the backup of a file gets in this run, in the backup folder or else
+// at the destination.
+func (r *Rules) BackupPath(path string) string {
+	return path + strings.Replace(r.BackupSuffix, timeVariable, r.Started.UTC().Format(backupTime), 1)
+}
+
+// isBackup reports whether a path of the destination has the name of a backup from any run.
+func (r *Rules) isBackup(path string) bool {
+	if !r.BackupsInPlace {
+		return false
+	}
+	before, after, timed := strings.Cut(r.BackupSuffix, timeVariable)
+	if !timed {
+		return strings.HasSuffix(path, r.BackupSuffix)
+	}
+	path, found := strings.CutSuffix(path, after)
+	start := len(path) - len(backupTime)
+	if !found || start < 0 {
+		return false
+	}
+	_, err := time.Parse(backupTime, path[start:])
+	return err == nil && strings.HasSuffix(path[:start], before)
+}

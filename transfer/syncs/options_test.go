@@ -1,0 +1,52 @@
+package syncs
+
+import (
+	"testing"
+	"time"
+)
+
+func TestBackupsOfEveryRunAreRecognized(t *testing.T) {
+	r := &Rules{BackupsInPlace: true, Started: time.Date(2026, 3, 4, 5, 6, 7, 0, time.UTC)}
+	r.BackupSuffix = ".{time}.bak"
+	if got := r.BackupPath("a/b"); got != "a/b.2026-03-04T050607Z.bak" {
+		t.Errorf("the backup is %s", got)
+	}
+	for path, want := range map[string]bool{
+		"b.2019-12-31T235959Z.bak":  true,
+		"b-2019-12-31T235959Z.bak":  false,
+		"b.2019-12-31T235959Z":      false,
+		"b.not-a-time-but-long.bak": false,
+		"b.bak":                     false,
+	} {
+		if r.isBackup(path) != want {
+			t.Errorf("%s is a backup: %v", path, !want)
+		}
+	}
+}
+
+func TestIgnoreErrorsDeletesOnlyOutsideGaps(t *testing.T) {
+	for name, c := range map[string]struct {
+		gaps    []Gap
+		unknown int64
+		want    Step
+	}{
+		"a failed file":     {want: StepDelete},
+		"unreadable folder": {gaps: []Gap{{Folder: "private/"}}, want: StepDelete},
+		"the whole listing": {gaps: []Gap{{}}},
+		"missing disk":      {gaps: []Gap{{Folder: "disk/"}}},
+		"too many gaps":     {unknown: 1},
+	} {
+		run := &Run{Step: StepRetry, Mounts: []string{"/srv/disk"}, GapCount: c.unknown}
+		run.AddGaps(c.gaps)
+		run.Cursor.Listed = Listed{Source: 5, Destination: 5}
+		run.Counts.Deletable.Files = 1
+		run.Counts.Done[Failed].Files = 1
+		if step, _, _ := Next(&Spec{}, run); step != "" {
+			t.Errorf("%s: step %s without the option", name, step)
+		}
+		step, status, _ := Next(&Spec{Options: Options{IgnoreErrors: true}}, run)
+		if step != c.want || (step == "" && status != StatusIncomplete) {
+			t.Errorf("%s: step %q, status %q", name, step, status)
+		}
+	}
+}
