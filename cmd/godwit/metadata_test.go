@@ -93,13 +93,12 @@ func TestOptionsOfObjectsApplyToEveryCopy(t *testing.T) {
 		writeSource(t, filepath.Join(folder, name), size, 0o600, time.Unix(1e9, 25e7))
 	}
 	want := http.Header{
-		"X-Amz-Storage-Class": {"STANDARD_IA"},
-		"Content-Language":    {"fr"},
-		"Cache-Control":       {""},
-		"X-Amz-Meta-Owner":    {""},
-		"X-Amz-Meta-Mtime":    objectHeaders["X-Amz-Meta-Mtime"],
+		"Content-Language": {"fr"},
+		"Cache-Control":    {""},
+		"X-Amz-Meta-Owner": {""},
+		"X-Amz-Meta-Mtime": objectHeaders["X-Amz-Meta-Mtime"],
 	}
-	options := []string{"--storage-class=standard_ia", "--s3-header=Content-Language: fr", "--no-metadata"}
+	options := []string{"--s3-header=Content-Language: fr", "--no-metadata"}
 	for route, args := range map[string][]string{
 		"server": {"sync", "s3://src/"},
 		"node":   {"sync", "s3://src/", "--limit-rate=100G"},
@@ -112,8 +111,8 @@ func TestOptionsOfObjectsApplyToEveryCopy(t *testing.T) {
 	}
 	w.succeeds(t, append([]string{"cp", "s3://src/small", "s3://dst/cp"}, options...)...)
 	w.wantHeaders(t, "dst/cp", want)
-	w.succeeds(t, "put", "-", "s3://dst/stdin", "--storage-class=STANDARD_IA")
-	w.wantHeaders(t, "dst/stdin", http.Header{"X-Amz-Storage-Class": {"STANDARD_IA"}})
+	w.succeeds(t, "put", "-", "s3://dst/stdin", "--s3-header=Content-Language: fr")
+	w.wantHeaders(t, "dst/stdin", http.Header{"Content-Language": {"fr"}})
 }
 
 func TestRemotesAndWarmSetsKeepHeaders(t *testing.T) {

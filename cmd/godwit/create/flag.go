@@ -140,8 +140,6 @@ func (c *command) checkRoute(r route) error {
 		}
 		switch {
 		case f.on == 0 || f.on&r != 0:
-		case f.on == folders:
-			return cli.Usagef("--%s applies to folders; add -r", f.name)
 		case r == downloads:
 			return cli.Usagef("--%s needs a destination on a server", f.name)
 		case r == uploads:

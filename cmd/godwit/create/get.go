@@ -99,6 +99,11 @@ func (c *command) checkPlaces(args []string) error {
 
 // getFiles downloads the files of the command line or the list.
 func (c *command) getFiles(ctx context.Context, args []string) error {
+	for _, f := range c.typedFlags() {
+		if f.on == folders {
+			return cli.Usagef("--%s applies to -r and to wildcards, not to single files", f.name)
+		}
+	}
 	if err := c.loadDownloadFlags(); err != nil {
 		return err
 	}

@@ -114,7 +114,7 @@ starts immediately. Repeating the command returns the existing set.`,
 			if len(t.Servers) > 0 {
 				defer f.places.Connect(cmd.Context(), a, &t)()
 			}
-			want, err := f.request(args[0])
+			want, err := f.request(args[0], a.Stdin)
 			if err != nil {
 				return err
 			}
@@ -156,7 +156,7 @@ starts immediately. Repeating the command returns the existing set.`,
 
 func (f *warmFlags) add(cmd *cobra.Command) {
 	fs := cmd.Flags()
-	fs.StringVar(&f.manifest, "manifest", "", "`URL` of the list on a server or in S3, or a local file, which is read once")
+	fs.StringVar(&f.manifest, "manifest", "", "`URL` of the list on a server or in S3, or a local file (- for standard input), which is read once")
 	fs.StringVar(&f.to, "to", "", "destination `folder`: a path on the nodes, or s3://bucket/prefix")
 	fs.StringVar(&f.every, "every", "", "`duration` from the start of one run to the next, such as 6h or 7d")
 	fs.StringVar(&f.cron, "cron", "", "schedule as a cron `expression`, in the nodes' time zone: '0 3 * * *' is every day at 3:00")
@@ -176,7 +176,7 @@ func (f *warmFlags) add(cmd *cobra.Command) {
 }
 
 // request makes the set of the command line.
-func (f *warmFlags) request(name string) (*pb.WarmSet, error) {
+func (f *warmFlags) request(name string, stdin io.Reader) (*pb.WarmSet, error) {
 	if f.manifest == "" || f.to == "" {
 		return nil, cli.Usagef("--manifest and --to are required")
 	}
@@ -221,7 +221,7 @@ func (f *warmFlags) request(name string) (*pb.WarmSet, error) {
 		download.Headers = login.Add(download.GetHeaders(), userinfo)
 		download.Source = from
 		from.Url = bare
-	} else if set.Manifest, err = readWarmList(f.manifest); err != nil {
+	} else if set.Manifest, err = readWarmList(f.manifest, stdin); err != nil {
 		return nil, err
 	}
 	if download.Labels, err = cli.ParseLabels(f.labels); err != nil {
@@ -251,8 +251,8 @@ func (f *warmFlags) completion() (*pb.CompletionGroup, error) {
 }
 
 // readWarmList reads a local list.
-func readWarmList(name string) ([]byte, error) {
-	content, err := cli.File{Flag: "--manifest", Name: name}.Head(warm.MaxList + 1)
+func readWarmList(name string, stdin io.Reader) ([]byte, error) {
+	content, err := cli.File{Flag: "--manifest", Name: name, Stdin: stdin}.Head(warm.MaxList + 1)
 	if err != nil {
 		return nil, err
 	}
