@@ -97,6 +97,9 @@ func (l *lister) transfer(ctx context.Context, on *conn, command, argument strin
 	done := on.withinTime(ctx, patience)
 	data, err := on.transfer(command, argument, 0)
 	done()
+	if saysEmpty(err) {
+		return 0, nil
+	}
 	if err != nil {
 		return 0, err
 	}
@@ -116,6 +119,20 @@ func (l *lister) transfer(ctx context.Context, on *conn, command, argument strin
 	}
 	return lines, err
 }
+
+// saysEmpty reports whether a server has refused to list the current folder because it has no entries.
+// Only the text tells: the same codes, also with "No such file or directory", are sent for a folder
+// that cannot be read.
+func saysEmpty(err error) bool {
+	r, ok := errors.AsType[*reply](err)
+	if !ok || (r.code != codeFileUnavailable && r.code != codeFileBusy) || r.mentions(denials...) {
+		return false
+	}
+	return r.mentions("no files found", "directory is empty", "empty directory")
+}
+
+// denials are phrases with which servers refuse access.
+var denials = []string{"denied", "not permitted"}
 
 // patientReader fails if a connection is silent for too long.
 type patientReader struct {
@@ -172,10 +189,10 @@ func readLines(r io.Reader, parse lineParser, add func(backend.Info) error) (lin
 
 // listRefused returns the error for a negative reply to a listing command.
 func listRefused(err error) error {
-	switch code := codeOf(err); {
-	case code == 0:
+	switch r, ok := errors.AsType[*reply](err); {
+	case !ok:
 		return err
-	case code == codeNotLoggedIn, code == codeFileUnavailable:
+	case r.code == codeNotLoggedIn, r.code == codeFileUnavailable, r.code == codeFileBusy && r.mentions(denials...):
 		return errcode.Errorf(errcode.ListDenied, "the server refuses to list the folder: %v", err)
 	case isPermanent(err):
 		return errcode.Errorf(errcode.ListFailed, "the server refuses to list the folder: %v", err)

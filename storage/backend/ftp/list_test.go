@@ -56,6 +56,23 @@ func TestListingsNeedTheirFinalReply(t *testing.T) {
 	}
 }
 
+func TestRefusedListingIsEmptyOnlyIfTheServerSaysSo(t *testing.T) {
+	for reply, want := range map[string]string{
+		"550 No files found.":                  "",
+		"450 No files found":                   "",
+		"550 No such file or directory":        "!list.denied",
+		"550 No files found, or access denied": "!list.denied",
+		"450 Permission denied":                "!list.denied",
+	} {
+		server := ftptest.New(t, t.TempDir())
+		server.Refuse = func(command, _ string) string { return map[string]string{"LIST": reply, "MLSD": reply}[command] }
+		client, at := clientOf(t, server, "")
+		if got := backendtest.Paths(client.List(t.Context(), at, backend.ListOptions{})); strings.Join(got, " ") != want {
+			t.Errorf("%s: got %q, want %q", reply, got, want)
+		}
+	}
+}
+
 func clientOf(t *testing.T, server *ftptest.Server, path string) (*ftp.Client, backend.Location) {
 	client := ftp.New(network.Config{Policy: network.ForegroundPolicy()})
 	t.Cleanup(client.Close)
