@@ -260,3 +260,19 @@ func (p paddingSealer) Seal(name string, plain []byte) ([]byte, error) {
 	}
 	return p.Sealer.Seal(name, plain)
 }
+
+func TestFailedDownloadLeavesNoPartialFile(t *testing.T) {
+	inBubble(t, func(f *fixture) {
+		f.create(warm.Spec{}, "a")
+		entitytest.Settle(5 * time.Second)
+		s := f.downloads.States()[0]
+		s.Phase = transfer.PhaseFailed
+		s.Err = errcode.Errorf(errcode.Status, "the server has lost the rest")
+		s.Gen.Upload = transfer.UploadRef{ID: "partial"}
+		f.downloads.Set(s)
+		entitytest.Settle(5 * time.Second)
+		if s, item := f.downloads.States()[0], f.get().Items[0]; s.HasLeftovers() || item.Outcome != warm.Failed {
+			f.Errorf("the download keeps %+v, and the item is %+v", s.Gen.Upload, item)
+		}
+	})
+}

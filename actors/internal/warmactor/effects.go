@@ -116,6 +116,7 @@ func (l *logic) dispatch(ctx actor.Context, effect warm.Effect, w *work, request
 		report := l.Reporter(ctx)
 		l.Go(ctx, func(c context.Context) any {
 			w.Transfers.Follow(c, e.Transfers, func(id string, end *transfer.State) {
+				w.dropPartial(c, end)
 				report(warm.Ended{Transfer: id, End: end})
 			})
 			return nil

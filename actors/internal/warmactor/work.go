@@ -264,6 +264,17 @@ func (w *work) cancel(ctx context.Context, transfers []string, reason string) ([
 	return w.Transfers.Cancel(ctx, transfers, why)
 }
 
+// dropPartial removes the partial file of a download that has failed, because the next run begins
+// another download. The state is nil for a download that does not exist.
+func (w *work) dropPartial(ctx context.Context, end *transfer.State) {
+	if end == nil || end.Phase != transfer.PhaseFailed || !end.HasLeftovers() {
+		return
+	}
+	if _, err := w.cancel(ctx, []string{end.Spec.ID}, "it has failed"); err != nil && ctx.Err() == nil {
+		w.log.WarnContext(ctx, "the partial file of a failed download was not removed", slog.Any("error", err))
+	}
+}
+
 // stop cancels the downloads of a run and closes their group.
 func (w *work) stop(ctx context.Context, e warm.Stop) ([]*transfer.State, error) {
 	ends, err := w.cancel(ctx, e.Transfers, "the set was changed or removed")

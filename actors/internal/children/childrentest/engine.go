@@ -157,6 +157,10 @@ func (e *Engine) Command(_ context.Context, id string, ev transfer.Event, _ stri
 	switch {
 	case snap == nil:
 		return nil, record.NotFound(id)
+	case op == "cancel" && snap.State.Phase == transfer.PhaseFailed: // only its stored bytes are removed
+		s := snap.State
+		s.Gen.Upload = transfer.UploadRef{}
+		return e.set(s), nil
 	case !slices.Contains(from, snap.State.Phase):
 		return nil, errcode.Errorf(errcode.State, "%s is %s", id, snap.State.Phase)
 	}
