@@ -92,8 +92,11 @@ func (s *Backend) mayBeOnFolder(ctx context.Context, bucket, key string, err err
 	if !ok || answer.Code != "InternalError" || aws.IsAWS(s.cfg.Endpoint) {
 		return false
 	}
-	for _, err := range s.keys(ctx, keyQuery{Bucket: bucket, Prefix: key + "/", Delimiter: "/"}) {
-		return err == nil
+	// An empty folder shows only in the listing of its parent.
+	for found, err := range s.keys(ctx, keyQuery{Bucket: bucket, Prefix: key, Delimiter: "/"}) {
+		if err != nil || found.Name == key+"/" {
+			return err == nil
+		}
 	}
 	return false
 }
