@@ -31,14 +31,13 @@ func (s *Syncer) explainFailure(err *errcode.Error) *errcode.Error {
 	if !backend.IsPathTaken(err) {
 		return err
 	}
-	return s.inTheWay("a folder in place of this file, or a file in place of one of its folders", true)
+	return s.inTheWay("a folder in place of this file, or a file in place of one of its folders")
 }
 
-// inTheWay returns the error for a file whose place is taken by what. Deletable reports whether a
-// sync can delete such a thing.
-func (s *Syncer) inTheWay(what string, deletable bool) *errcode.Error {
+// inTheWay returns the error for a file whose place is taken by what.
+func (s *Syncer) inTheWay(what string) *errcode.Error {
 	remedy := "; remove it"
-	if deletable && s.rules.Delete == "" {
+	if s.rules.Delete == "" {
 		remedy += ", or let --delete do that"
 	}
 	return syncs.InTheWay(errcode.PathInvalid, "the destination has "+what+remedy)
@@ -53,9 +52,9 @@ func (t *task) obstacle(ctx context.Context) error {
 	}
 	switch {
 	case x.isFolder(ctx, t.Path):
-		return t.inTheWay("a folder in place of this file", x.scheme.Over == "") // WebDAV folders are never removed
+		return t.inTheWay("a folder in place of this file")
 	case x.hasFileAbove(ctx, t.Path):
-		return t.inTheWay("a file or link in place of a folder of this file", true)
+		return t.inTheWay("a file or link in place of a folder of this file")
 	}
 	return nil
 }

@@ -34,3 +34,8 @@ func (c *Client) List(ctx context.Context, dir backend.Location, opts backend.Li
 func (c *Client) Remove(ctx context.Context, at backend.Location) error {
 	return c.guard.Remove(ctx, at, c.removeFile)
 }
+
+// RemoveFolder implements [backend.FolderRemover].
+func (c *Client) RemoveFolder(ctx context.Context, at backend.Location) error {
+	return c.guard.Remove(ctx, at, c.removeFolder)
+}

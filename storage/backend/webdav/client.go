@@ -31,10 +31,11 @@ type Client struct {
 }
 
 var (
-	_ backend.Client       = (*Client)(nil)
-	_ backend.StreamWriter = (*Client)(nil)
-	_ backend.Lister       = (*Client)(nil)
-	_ backend.Remover      = (*Client)(nil)
+	_ backend.Client        = (*Client)(nil)
+	_ backend.StreamWriter  = (*Client)(nil)
+	_ backend.Lister        = (*Client)(nil)
+	_ backend.Remover       = (*Client)(nil)
+	_ backend.FolderRemover = (*Client)(nil)
 )
 
 // New returns a Client that reaches servers by these routes.

@@ -114,7 +114,9 @@ func (c *Client) listFolder(ctx context.Context, at backend.Location, opts backe
 	return walk.Tree{ReadDir: func(ctx context.Context, dir string, add func(backend.Info) error) error {
 		folder := at
 		folder.Place = top.Below(dir)
+		resources := 0
 		err := c.propfind(ctx, folder, folder.URL(), "1", func(requested string, r *resource) (isEntry bool, err error) {
+			resources++
 			if !strings.HasSuffix(path.Clean(requested)+"/", "/"+dir) && dir != "" {
 				return false, errcode.Errorf(errcode.ListFailed, "the server redirects to another folder")
 			}
@@ -124,6 +126,14 @@ func (c *Client) listFolder(ctx context.Context, at backend.Location, opts backe
 			})
 			return isEntry, err
 		})
+		// Apache closes the connection if it cannot read a folder, but still describes the folder itself.
+		if dir != "" && resources <= 1 && errcode.Has(err, errcode.Reset) && c.isFolder(ctx, folder, folder.URL()) {
+			return &errcode.Error{
+				Code:    errcode.ListFailed,
+				Message: "the server breaks off the listing of this folder; check that the server may read it, or exclude it",
+				Err:     walk.ErrChanged, // a connection may also break by chance, so the folder is read again
+			}
+		}
 		if err != nil {
 			return web.ListError(err)
 		}

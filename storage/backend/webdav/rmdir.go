@@ -1,0 +1,66 @@
+package webdav
+
+import (
+	"context"
+	"net/http"
+	"strings"
+
+	"godwit/storage/backend"
+	"godwit/storage/backend/web"
+	"godwit/storage/backend/web/httpupload"
+	"godwit/transfer/errcode"
+	"godwit/transfer/place"
+)
+
+// probeName is the name of a folder that shows whether listings include names that begin with a dot.
+const probeName = ".godwit-probe-listed"
+
+// removeFolder implements [backend.FolderRemover]. DELETE removes a folder with everything in it, so a
+// listing must prove that the folder is empty. An empty listing is no proof, because nginx omits the
+// names that begin with a dot. So the folder gets such an entry, and must then have no other.
+func (c *Client) removeFolder(ctx context.Context, at backend.Location) error {
+	at.Place = place.Of(strings.TrimSuffix(at.URL(), "/") + "/")
+	probe := at
+	probe.Place = place.Of(at.URL() + probeName + "/")
+	if _, err := c.listsProbe(ctx, at); err != nil {
+		return err
+	}
+	r, f := c.change(ctx, probe, httpupload.Message{Method: "MKCOL"})
+	if f == nil && !r.OK() && r.Status != http.StatusMethodNotAllowed { // an earlier attempt may have left it
+		f = refused(r, "check that the folder is empty")
+	}
+	if f != nil {
+		return f.Err
+	}
+	listed, err := c.listsProbe(ctx, at)
+	if err == nil && !listed {
+		err = errcode.Errorf(errcode.ListFailed, "the server hides names that begin with a dot, so the folder may not be empty")
+	}
+	if err != nil {
+		_ = c.delete(ctx, probe) // the first error matters
+		return err
+	}
+	if e := c.delete(ctx, at); e != nil {
+		return e
+	}
+	return nil
+}
+
+// listsProbe reports whether the listing of a folder has the entry probeName. Any other entry is an error.
+func (c *Client) listsProbe(ctx context.Context, folder backend.Location) (listed bool, _ error) {
+	err := c.propfind(ctx, folder, folder.URL(), "1", func(requested string, r *resource) (isEntry bool, err error) {
+		err = addMember(requested, r, func(info backend.Info) error {
+			if info.Path != probeName {
+				return errcode.Errorf(errcode.DestExists, "the folder is not empty")
+			}
+			listed = true
+			isEntry = true
+			return nil
+		})
+		return isEntry, err
+	})
+	if err != nil {
+		return false, web.ListError(err)
+	}
+	return listed, nil
+}

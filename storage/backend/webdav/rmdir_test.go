@@ -1,0 +1,71 @@
+package webdav_test
+
+import (
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"godwit/storage/backend"
+	"godwit/storage/backend/backendtest"
+	"godwit/transfer/place"
+)
+
+// hideDots omits the names that begin with a dot from listings, as nginx does.
+func hideDots(w http.ResponseWriter, r *http.Request, server http.Handler) {
+	recorder := httptest.NewRecorder()
+	server.ServeHTTP(recorder, r)
+	w.WriteHeader(recorder.Code)
+	dotted := regexp.MustCompile(`<D:response><D:href>[^<]*/\..*?</D:response>`)
+	_, _ = w.Write(dotted.ReplaceAll(recorder.Body.Bytes(), nil))
+}
+
+func TestFolderIsRemovedOnlyIfItIsProvenEmpty(t *testing.T) {
+	for name, tc := range map[string]struct {
+		handle fault
+		file   string
+	}{
+		"empty":       {noFault, ""},
+		"file":        {noFault, "f"},
+		"hidden file": {hideDots, ".f"},
+	} {
+		top := t.TempDir()
+		must(t, os.Mkdir(filepath.Join(top, "d"), 0o700))
+		if tc.file != "" {
+			must(t, os.WriteFile(filepath.Join(top, "d", tc.file), nil, 0o600))
+		}
+		at := root(serve(t, top, tc.handle))
+		at.Place = place.Of(at.URL() + "d")
+		err := newClient(t).RemoveFolder(t.Context(), at)
+		left, gone := os.ReadDir(filepath.Join(top, "d"))
+		if tc.file == "" && (err != nil || gone == nil) {
+			t.Errorf("%s: the folder stays: %v", name, err)
+		}
+		if tc.file != "" && (err == nil || len(left) != 1) {
+			t.Errorf("%s: got %v, and the folder has %v", name, err, left)
+		}
+	}
+}
+
+func TestListingGoesOnAfterAFolderThatBreaksIt(t *testing.T) {
+	t.Parallel()
+	top := t.TempDir()
+	for _, name := range []string{"a/f", "locked/f", "z/f"} {
+		backendtest.Folder(top).Put(t, name, nil, time.Now())
+	}
+	at := root(serve(t, top, func(w http.ResponseWriter, r *http.Request, server http.Handler) {
+		if strings.HasSuffix(r.URL.Path, "/locked/") && r.Header.Get("Depth") == "1" {
+			panic(http.ErrAbortHandler)
+		}
+		server.ServeHTTP(w, r)
+	}))
+	got := backendtest.Paths(newClient(t).List(t.Context(), at, backend.ListOptions{Recursive: true}))
+	if want := []string{"a/f", "locked/!list.failed", "z/f"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
