@@ -357,7 +357,7 @@ func (c *modelCase) command(last bool) {
 		}
 		c.successes++
 		c.unfinished = false
-	case last && !c.hasClash(want) && !c.hasClash(before, source):
+	case last && !c.hasClash(want): // a clash excuses a failure only if both files must stay
 		c.fail("the command has failed without a fault")
 	default:
 		c.unfinished = true
@@ -385,23 +385,21 @@ func (c *modelCase) updateOwner(path string, written, equal bool, status syncs.S
 }
 
 // hasClash reports whether the destination cannot have all the paths at the same time.
-func (c *modelCase) hasClash(trees ...files) bool {
+func (c *modelCase) hasClash(all files) bool {
 	spelled := map[string]string{}
-	for _, all := range trees {
-		for path := range all {
-			for end := range len(path) + 1 {
-				if end < len(path) && path[end] != '/' {
-					continue
-				}
-				key := path[:end]
-				name := path[:min(end+1, len(path))]
-				if c.ignoresCase() {
-					key = strings.ToLower(key)
-				}
-				spelled[key] = cmp.Or(spelled[key], name)
-				if spelled[key] != name {
-					return true
-				}
+	for path := range all {
+		for end := range len(path) + 1 {
+			if end < len(path) && path[end] != '/' {
+				continue
+			}
+			key := path[:end]
+			name := path[:min(end+1, len(path))]
+			if c.ignoresCase() {
+				key = strings.ToLower(key)
+			}
+			spelled[key] = cmp.Or(spelled[key], name)
+			if spelled[key] != name {
+				return true
 			}
 		}
 	}

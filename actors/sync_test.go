@@ -276,3 +276,19 @@ func TestSlowSyncDoesNotBlockOtherSyncs(t *testing.T) {
 		}
 	})
 }
+
+func TestRateLimitLeavesConnectionsToOtherSyncs(t *testing.T) {
+	inBubble(t, 1, func(b *bubble) {
+		quick := newBatchFixture(b, 0)
+		slow := newBatchFixture(b, 10<<10)
+		slow.settings.Name = "slow"
+		slow.write(slow.from, "f", 64, 20<<10)
+		quick.write(quick.from, "f", 1, 10)
+		sys := b.node()
+		slow.mustSync(slow.startSync(sys))
+		settle(3 * time.Second)
+		quick.mustSync(quick.startSync(sys))
+		settle(5 * time.Second)
+		quick.wantEqualFolders()
+	})
+}

@@ -17,6 +17,8 @@ func encodeCursor(at *syncs.Cursor) *recordpb.SyncCursor {
 		ExtraFiles:          at.Findings.Extra,
 		UnusedChecksums:     at.Findings.UnusedChecksums,
 		FirstUnusedChecksum: []byte(at.Findings.FirstUnused),
+		UnreadFolders:       at.Findings.UnreadFolders,
+		FirstUnreadFolder:   []byte(at.Findings.FirstUnread),
 	}
 }
 
@@ -32,6 +34,8 @@ func decodeCursor(b *recordpb.SyncCursor) syncs.Cursor {
 			Extra:           b.GetExtraFiles(),
 			UnusedChecksums: b.GetUnusedChecksums(),
 			FirstUnused:     string(b.GetFirstUnusedChecksum()),
+			UnreadFolders:   b.GetUnreadFolders(),
+			FirstUnread:     string(b.GetFirstUnreadFolder()),
 		},
 	}
 }

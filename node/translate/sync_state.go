@@ -109,6 +109,10 @@ func syncCounts(run *syncs.Run) *pb.SyncCounts {
 		Failed:    files(syncs.Failed),
 		Extra:     int32(run.Cursor.Findings.Extra),
 		Verified:  int32(run.Counts.Verified),
+
+		SkippedLinks:    int32(run.Counts.SkippedLinks),
+		SkippedSpecial:  int32(run.Counts.SkippedSpecial),
+		SkippedArchived: int32(run.Counts.SkippedArchived),
 	}
 }
 

@@ -30,6 +30,14 @@ var ErrPathTaken = errors.New("a folder or a file is in the way")
 // also reports it for missing objects to callers that may not list their bucket.
 var ErrNotPermitted = errors.New("these credentials may not do that")
 
+// Causes of storage.ErrDenied that concern one object, whatever the credentials.
+var (
+	// ErrArchived means that the object must be restored before it can be read.
+	ErrArchived = errors.New("the object is archived")
+	// ErrKeyUnusable means that the encryption key of the object is disabled or deleted.
+	ErrKeyUnusable = errors.New("the encryption key cannot be used")
+)
+
 // ErrBusy is a cause of storage.ErrUnavailable: the server has responded, but cannot serve the request now.
 var ErrBusy = errors.New("the server is busy")
 

@@ -31,6 +31,10 @@ func StoreError(err error) *errcode.Error {
 	switch se.Kind {
 	case storage.ErrDenied:
 		e.Code = errcode.StoreDenied
+		if errors.Is(err, ErrArchived) {
+			e.Code = errcode.StoreArchived
+			e.Message = se.Name + " is archived and must be restored before it can be read"
+		}
 	case storage.ErrFull:
 		e.Code = errcode.StoreFull
 		e.Message = "no space left for " + se.Name

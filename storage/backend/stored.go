@@ -40,6 +40,9 @@ func ReadError(err error, offset int64) *errcode.Error {
 		e = MissingSource(err)
 	case kind == storage.ErrInvalid && offset > 0: // the file has become shorter
 		e = errChanged()
+	case errors.Is(err, ErrKeyUnusable): // in a write, it is the key of all new objects
+		e = StoreError(err)
+		e.Code = errcode.StoreKey
 	default:
 		return StoreError(err)
 	}

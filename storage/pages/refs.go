@@ -39,12 +39,15 @@ func TableOf(refs []*recordpb.PageRef) (table syncs.Table) {
 // CountsProto returns the stored form of counts.
 func CountsProto(c syncs.Counts) *recordpb.Counts {
 	p := &recordpb.Counts{
-		PendingFiles:   c.Pending.Files,
-		PendingBytes:   c.Pending.Bytes,
-		DeletableFiles: c.Deletable.Files,
-		DeletableBytes: c.Deletable.Bytes,
-		VerifiedFiles:  c.Verified,
-		BlockedFiles:   c.Blocked,
+		PendingFiles:    c.Pending.Files,
+		PendingBytes:    c.Pending.Bytes,
+		DeletableFiles:  c.Deletable.Files,
+		DeletableBytes:  c.Deletable.Bytes,
+		SkippedLinks:    c.SkippedLinks,
+		SkippedSpecial:  c.SkippedSpecial,
+		SkippedArchived: c.SkippedArchived,
+		VerifiedFiles:   c.Verified,
+		BlockedFiles:    c.Blocked,
 	}
 	for _, done := range c.Done {
 		p.DoneFiles = append(p.DoneFiles, done.Files)
@@ -56,10 +59,13 @@ func CountsProto(c syncs.Counts) *recordpb.Counts {
 // CountsOf is the inverse of [CountsProto]. It returns the zero value for nil.
 func CountsOf(p *recordpb.Counts) syncs.Counts {
 	c := syncs.Counts{
-		Pending:   syncs.Amount{Files: p.GetPendingFiles(), Bytes: p.GetPendingBytes()},
-		Deletable: syncs.Amount{Files: p.GetDeletableFiles(), Bytes: p.GetDeletableBytes()},
-		Verified:  p.GetVerifiedFiles(),
-		Blocked:   p.GetBlockedFiles(),
+		Pending:         syncs.Amount{Files: p.GetPendingFiles(), Bytes: p.GetPendingBytes()},
+		Deletable:       syncs.Amount{Files: p.GetDeletableFiles(), Bytes: p.GetDeletableBytes()},
+		SkippedLinks:    p.GetSkippedLinks(),
+		SkippedSpecial:  p.GetSkippedSpecial(),
+		SkippedArchived: p.GetSkippedArchived(),
+		Verified:        p.GetVerifiedFiles(),
+		Blocked:         p.GetBlockedFiles(),
 	}
 	for i := range min(len(c.Done), len(p.GetDoneFiles()), len(p.GetDoneBytes())) {
 		c.Done[i] = syncs.Amount{Files: p.GetDoneFiles()[i], Bytes: p.GetDoneBytes()[i]}

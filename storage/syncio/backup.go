@@ -2,6 +2,7 @@ package syncio
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"net/http"
 	"strings"
@@ -12,9 +13,15 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// backUp copies the destination, whose version is v, to its place among the backups.
+// Marks for a name in the backup folder that an earlier backup of the other kind has taken.
+const (
+	fileMark   = "~file"
+	folderMark = "~folder"
+)
+
+// backUp copies the destination, whose version is v, to its place among the backups. If an earlier backup
+// is in the way, because a file has become a folder or the reverse, both are kept.
 func (t *task) backUp(ctx context.Context, v *content.Version) error {
-	x := t.destination
 	path := t.rules.BackupPath(t.Path)
 	if t.rules.BackupsInPlace {
 		switch taken, err := t.source.isFile(ctx, path); {
@@ -24,9 +31,46 @@ func (t *task) backUp(ctx context.Context, v *content.Version) error {
 			return errcode.Errorf(errcode.NameCollision, "the source has a file with the name of the backup, %.200q; "+
 				"exclude that file, or choose another --backup-suffix", path)
 		}
+		return t.backUpAs(ctx, v, path) // a name with a mark would not be recognized as a backup
 	}
+	err := t.backUpAs(ctx, v, path)
+	if _, stops := errors.AsType[stopError](err); err == nil || stops || concernsAll(backend.AsError(err)) {
+		return err
+	}
+	if free := t.backup.besideObstacles(ctx, path, backend.IsPathTaken(backend.AsError(err))); free != path {
+		return t.backUpAs(ctx, v, free)
+	}
+	return err
+}
+
+// besideObstacles returns a path with a mark on each name that something of the other kind has taken.
+// A bucket is known to have such an obstacle only if it has refused the path, as taken reports.
+func (x *end) besideObstacles(ctx context.Context, path string, taken bool) string {
+	if x.scheme.HasBuckets() && !taken {
+		return path
+	}
+	names := strings.Split(path, "/")
+	last := len(names) - 1
+	for i := range last {
+		if file, _ := x.isFile(ctx, strings.Join(names[:i+1], "/")); file {
+			names[i] += folderMark
+		}
+	}
+	free := strings.Join(names, "/")
+	if x.scheme.HasBuckets() && free != path {
+		return free
+	}
+	if x.isFolder(ctx, free) {
+		free += fileMark
+	}
+	return free
+}
+
+// backUpAs copies the destination to a path in the backup folder.
+func (t *task) backUpAs(ctx context.Context, v *content.Version, path string) error {
+	x := t.destination
 	if x.local != nil {
-		if err := t.backup.prepareFolders(ctx, x, t.Path, false); err != nil {
+		if err := t.backup.prepareFolders(ctx, path, x, t.Path, false); err != nil {
 			return err
 		}
 		return x.local.LinkTo(ctx, x.at(t.Path), t.backup.local, t.backup.at(path), t.token(path))

@@ -96,8 +96,11 @@ func (t *task) delete(ctx context.Context) error {
 	}
 	t.openFolders(ctx)
 	if t.backup != nil {
-		if err := t.backUp(ctx, now); err != nil && !isMissing(err) {
-			return err
+		if err := t.backUp(ctx, now); err != nil {
+			// What is missing may also be a part of the backup folder.
+			if there, statErr := x.stat(ctx, t.Path); !isMissing(err) || statErr != nil || there != nil {
+				return err
+			}
 		}
 	}
 	if x.local != nil {

@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"iter"
 	"os"
+	"slices"
 
 	"godwit/storage/backend"
 	"godwit/transfer/syncs"
@@ -30,24 +31,26 @@ func foldersOf(path string) iter.Seq[string] {
 	}
 }
 
-// prepareFolders creates the folders above a path with the modes of the same folders in model, limited
-// by the umask, so that no file becomes reachable for more users than its original. With exact it also
-// sets the modes of existing folders, and ignores the umask. The owner always gets full access; see
-// [Syncer.FinishFolders]. Nothing is done unless both ends are local.
-func (x *end) prepareFolders(ctx context.Context, model *end, path string, exact bool) error {
+// prepareFolders creates the folders above a path with the modes of those above the path original in
+// model, limited by the umask, so that no file becomes reachable for more users than its original. With
+// exact it also sets the modes of existing folders, and ignores the umask. The owner always gets full
+// access; see [Syncer.FinishFolders]. Nothing is done unless both ends are local.
+func (x *end) prepareFolders(ctx context.Context, path string, model *end, original string, exact bool) error {
 	if x.local == nil || model.local == nil {
 		return nil
 	}
-	for folder := range foldersOf(path) {
-		if err := x.prepared.do(ctx, folder, func() error { return x.prepareFolder(ctx, model, folder, exact) }); err != nil {
+	originals := slices.Collect(foldersOf(original))
+	for i, folder := range slices.Collect(foldersOf(path)) {
+		prepare := func() error { return x.prepareFolder(ctx, folder, model, originals[i], exact) }
+		if err := x.prepared.do(ctx, folder, prepare); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (x *end) prepareFolder(ctx context.Context, model *end, folder string, exact bool) error {
-	mode, found := model.folderMode(folder)
+func (x *end) prepareFolder(ctx context.Context, folder string, model *end, original string, exact bool) error {
+	mode, found := model.folderMode(original)
 	if !found {
 		return nil
 	}

@@ -77,7 +77,7 @@ func (s *Syncer) FinishFailed(ctx context.Context, e *syncs.Entry, cause *errcod
 	switch {
 	case cause.Code == errcode.DestExists:
 		return s.FinishExisting(ctx, e)
-	case cause.Code == errcode.SourceMissing, aboutSource && errcode.IsMissing(cause):
+	case cause.Code == errcode.SourceMissing, cause.Code == errcode.StoreArchived, aboutSource && errcode.IsMissing(cause):
 		return s.one(ctx, e, func(t *task, ctx context.Context) error { return t.sourceFailed(ctx, cause) })
 	}
 	e.Fail(s.explainFailure(cause))

@@ -2,6 +2,8 @@ package syncio_test
 
 import (
 	"net/http"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -47,7 +49,7 @@ func TestDeleteIsAdvisedOnlyWhereItHelps(t *testing.T) {
 		destination string
 		delete      syncs.DeleteMode
 		advised     bool
-	}{{"file", "", true}, {"file", syncs.DeleteOwn, false}, {"webdav", "", false}, {"webdav", syncs.DeleteAll, false}} {
+	}{{"file", "", true}, {"file", syncs.DeleteOwn, false}, {"webdav", "", true}, {"webdav", syncs.DeleteAll, false}} {
 		p := newPair(t, "file", c.destination)
 		p.spec.Delete = c.delete
 		p.from.put("d", "x")
@@ -57,5 +59,32 @@ func TestDeleteIsAdvisedOnlyWhereItHelps(t *testing.T) {
 		if e := entries[0]; !e.Blocked() || strings.Contains(e.Err.Message, "--delete") != c.advised {
 			t.Errorf("%+v: got %v", c, e.Err)
 		}
+	}
+}
+
+func TestFileReplacesAFolder(t *testing.T) {
+	for _, destination := range []string{"file", "sftp", "ftp", "webdav"} {
+		p := newPair(t, "file", destination)
+		p.from.put("d", "x")
+		must(t, os.MkdirAll(filepath.Join(p.to.folder, "d", "empty"), 0o700))
+		p.run("d=new")
+		p.to.expect(map[string]string{"d": "x"})
+	}
+}
+
+func TestEarlierBackupIsNoObstacle(t *testing.T) {
+	for _, destination := range []string{"file", "sftp", "ftp", "webdav"} {
+		p := newPair(t, "file", destination)
+		backup := p.to.beside("backup")
+		p.spec.BackupDir = backup.URL()
+		p.spec.Delete = syncs.DeleteAll
+		p.from.put("a/changed", "new content")
+		p.to.put("a/changed", "1")
+		p.to.put("a/deleted", "2")
+		p.to.put("b", "3")
+		backup.put("a", "4")
+		backup.put("b/f", "5")
+		p.run("a/changed=changed", "a/deleted=deleted", "b=deleted")
+		backup.expect(map[string]string{"a~folder/changed": "1", "a~folder/deleted": "2", "b~file": "3", "a": "4", "b/f": "5"})
 	}
 }

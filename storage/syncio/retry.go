@@ -113,6 +113,9 @@ func (t *task) postpone(ctx context.Context, e *errcode.Error) error {
 // ConcernsRun reports whether the error with which a large file has failed, after all its retries,
 // would fail every other file too.
 func (s *Syncer) ConcernsRun(ctx context.Context, err *errcode.Error) bool {
+	if err.Code == errcode.StoreDenied && err.Err == nil { // a record does not keep the cause
+		return s.isOutage(ctx)
+	}
 	return concernsAll(err) || (err.Code.Class() == errcode.Transient && s.isOutage(ctx))
 }
 

@@ -10,9 +10,15 @@ import (
 	"godwit/transfer/syncs"
 )
 
-// sourceFailed ends the entry as vanished if its source is gone, and returns any other error.
+// sourceFailed ends the entry as vanished if its source is gone, or as skipped if the source is archived
+// and the sync skips such objects. It returns any other error.
 func (t *task) sourceFailed(ctx context.Context, err error) error {
 	t.whole = t.whole || errors.Is(err, &errcode.Error{Code: errcode.WrongSize})
+	if t.rules.SkipArchived && errcode.Has(err, errcode.StoreArchived) {
+		t.Skip()
+		t.Err = backend.AsError(err)
+		return nil
+	}
 	if !isMissing(err) {
 		return err
 	}

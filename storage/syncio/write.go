@@ -109,7 +109,7 @@ func (t *task) makeRoom(ctx context.Context) error {
 	if err := t.checkFolderSpelling(ctx); err != nil {
 		return err
 	}
-	if err := t.destination.prepareFolders(ctx, t.source, t.Path, t.rules.Perms); err != nil || t.Destination == nil {
+	if err := t.destination.prepareFolders(ctx, t.Path, t.source, t.Path, t.rules.Perms); err != nil || t.Destination == nil {
 		return err
 	}
 	if t.Destination.Kind == content.Special {

@@ -304,8 +304,7 @@ func (m *machine) finish(i int, e syncs.Entry) {
 	}
 }
 
-// onProblem decides whether to wait and retry after an error that affects the whole run. As with a
-// transfer, a full or unreachable store and a missing network do not count against the retries.
+// onProblem decides whether to wait and retry after an error that affects the whole run.
 func (m *machine) onProblem(err *errcode.Error) {
 	p := &m.problem
 	if p.givenUp {
@@ -313,8 +312,7 @@ func (m *machine) onProblem(err *errcode.Error) {
 	}
 	p.err = err
 	p.failures++
-	outage := err.Code == errcode.StoreFull || err.Code == errcode.StoreUnavailable || err.Code == errcode.Offline
-	p.givenUp = !outage && !errcode.Retry(err.Code.Class(), p.failures, m.Spec.Template.Retries)
+	p.givenUp = !errcode.Retry(err.Code.Class(), p.failures, m.Spec.Template.Retries)
 	backoff := min(transfer.Backoff(p.failures, m.Random), maxProblemWait)
 	p.notBefore = m.Now.Add(max(backoff, min(err.RetryAfter, maxHostBusy)))
 }

@@ -49,17 +49,17 @@ func TestProgressIsRecordedEveryTenSeconds(t *testing.T) {
 }
 
 func TestProblemsOfTheRun(t *testing.T) {
-	const never = 20
+	const limit = 20
 	for code, want := range map[errcode.Code]int{
 		errcode.Login:            1,
 		errcode.StatusRetry:      3,
-		errcode.Offline:          never,
-		errcode.StoreFull:        never,
-		errcode.StoreUnavailable: never,
+		errcode.Offline:          3,
+		errcode.StoreFull:        3,
+		errcode.StoreUnavailable: 3,
 	} {
 		w := copyingBatch(t, 1)
 		attempts := 1
-		for ; attempts < never; attempts++ {
+		for ; attempts < limit; attempts++ {
 			w.endSmall(errcode.Errorf(code, "trouble"))
 			if w.slot == "" {
 				break

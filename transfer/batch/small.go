@@ -23,6 +23,24 @@ func FileBackoff(failures int, random float64) time.Duration {
 	return min(transfer.Backoff(failures, random), limit)
 }
 
+// Concurrency returns how many of the entries to copy at a time, at most limit. With a rate in bytes per
+// second it is as many as the rate allows in two seconds. More would be no faster, and would hold
+// connections that other jobs wait for.
+func Concurrency(entries []syncs.Entry, rate int64, limit int) int {
+	var files, bytes int64
+	for i := range entries {
+		if e := &entries[i]; e.Action == syncs.Copy && e.Size() <= syncs.LargeFile {
+			files++
+			bytes += e.Size()
+		}
+	}
+	if rate == 0 || bytes == 0 || 2*files < int64(len(entries)) {
+		return limit
+	}
+	inTwoSeconds := 2 * float64(rate) * float64(files) / float64(bytes)
+	return int(min(max(inTwoSeconds, 2), float64(limit)))
+}
+
 // attempt is one attempt to execute the entries that need no transfer. It uses one slot of the node.
 type attempt struct {
 	phase attemptPhase

@@ -157,7 +157,7 @@ func (s *State) Status(read int64) Status {
 	status.InFlight = min(inFlight, s.counts.Pending.Bytes)
 	switch {
 	case s.problem.err != nil:
-		status.Reason = s.problem.err.Error()
+		status.Reason = syncs.Setback("the files", s.problem.err)
 	case s.restricted():
 		status.Reason = s.restriction
 	case s.small.retrying != "":

@@ -63,10 +63,28 @@ func CopiedVersion(listed content.Version, end *transfer.State) *content.Version
 	return &listed
 }
 
+// Outage returns the error of a transfer that waits because its store is full or unavailable, or because
+// there is no network; otherwise nil. Such a transfer would wait for a day or more, so a batch stops
+// following it after the retries.
+func Outage(s *transfer.State) *errcode.Error {
+	waits := s.Phase == transfer.PhaseQueued || s.Phase == transfer.PhaseCompleting ||
+		slices.Contains(s.Pauses, transfer.PauseNoNetwork)
+	if !waits || s.Outages == 0 || s.Err == nil {
+		return nil
+	}
+	switch s.Err.Code {
+	case errcode.StoreFull, errcode.StoreUnavailable, errcode.Offline:
+		return s.Err
+	}
+	return nil
+}
+
 // WaitReason returns why a transfer makes no progress, or "" if it makes progress or only waits for
 // a slot.
 func WaitReason(s *transfer.State) string {
 	switch {
+	case Outage(s) != nil:
+		return syncs.Setback("a file", s.Err)
 	case s.Phase != transfer.PhasePaused && s.Phase != transfer.PhaseQueued:
 		return ""
 	case s.WaitReason != "":

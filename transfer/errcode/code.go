@@ -178,6 +178,8 @@ const (
 	DestUnmounted Code = "dest.unmounted"
 
 	StoreDenied      Code = "store.denied"
+	StoreArchived    Code = "store.archived"
+	StoreKey         Code = "store.key_unusable"
 	StoreFull        Code = "store.full"
 	StoreUnavailable Code = "store.unavailable"
 	StoreCorrupt     Code = "store.corrupt"

@@ -353,7 +353,9 @@ func (m *machine) endRound() {
 	j := m.job
 	d := m.job.dealer
 	run := m.run()
-	if !run.DryRun {
+	if run.DryRun {
+		run.Reason = j.planning.reason
+	} else {
 		m.count()
 	}
 	if d.named || (j.dirty && m.Now.Sub(j.saved) >= checkpointInterval) {
@@ -395,14 +397,16 @@ func (m *machine) count() {
 		}
 		run.Counts.Add(p.status.Counts)
 		run.InFlight += p.status.InFlight
-		waiting = cmp.Or(waiting, p.status.Reason)
+		if waiting == "" || IsSetback(p.status.Reason) {
+			waiting = p.status.Reason
+		}
 		working = working || p.status.Reason == ""
 	}
 	switch {
 	case unreached != nil:
 		run.Reason = "a batch is not reachable (a node of an earlier version must be upgraded or drained): " +
 			unreached.Message
-	case working || waiting == "":
+	case waiting == "", working && !IsSetback(waiting):
 		run.Reason = m.job.planning.reason
 	default:
 		run.Reason = waiting

@@ -182,7 +182,7 @@ func (m *machine) onPlanEnded(ev PlanEnded) {
 		j.planning = planning{
 			failures: failures,
 			retryAt:  m.Now.Add(min(transfer.Backoff(failures, m.Random), maxPlanDelay)),
-			reason:   "the listing will be retried: " + ev.Err.Error(),
+			reason:   Setback("the listing", ev.Err),
 		}
 	}
 	m.hurry()

@@ -87,7 +87,7 @@ type Entry struct {
 	// result that the action has if it succeeds. Run is 0 if the outcome applies to every run.
 	Outcome Outcome
 	Run     int64
-	// Err is the cause of the outcome Failed.
+	// Err is the cause of the outcome Failed, and of Skipped for an archived object.
 	Err *errcode.Error
 }
 
@@ -222,6 +222,8 @@ type Counts struct {
 	// Verified counts the files that are in sync and have their declared checksum. Blocked counts
 	// the failed files that a deletion may make room for; see [Entry.Blocked].
 	Verified, Blocked int64
+	// These count the skipped files by cause. The other skipped files are kept at the destination.
+	SkippedLinks, SkippedSpecial, SkippedArchived int64
 }
 
 // Count adds an entry of a run.
@@ -236,6 +238,16 @@ func (c *Counts) Count(e *Entry, run int64) {
 	to.add(Amount{1, e.Size()})
 	if e.inSync() && e.Synced != nil && e.Synced.Verified != 0 {
 		c.Verified++
+	}
+	if e.Action == NoAction && e.OutcomeIn(run) == Skipped && e.Source != nil {
+		switch {
+		case e.Err != nil:
+			c.SkippedArchived++
+		case e.Source.Kind == content.Link:
+			c.SkippedLinks++
+		case e.Source.Kind == content.Special:
+			c.SkippedSpecial++
+		}
 	}
 	if e.Blocked() {
 		c.Blocked++
@@ -254,6 +266,9 @@ func (c *Counts) Add(o Counts) {
 	}
 	c.Pending.add(o.Pending)
 	c.Deletable.add(o.Deletable)
+	c.SkippedLinks += o.SkippedLinks
+	c.SkippedSpecial += o.SkippedSpecial
+	c.SkippedArchived += o.SkippedArchived
 	c.Verified += o.Verified
 	c.Blocked += o.Blocked
 }
@@ -266,6 +281,9 @@ func (c *Counts) Subtract(o Counts) {
 	}
 	c.Pending.add(negated(o.Pending))
 	c.Deletable.add(negated(o.Deletable))
+	c.SkippedLinks -= o.SkippedLinks
+	c.SkippedSpecial -= o.SkippedSpecial
+	c.SkippedArchived -= o.SkippedArchived
 	c.Verified -= o.Verified
 	c.Blocked -= o.Blocked
 }

@@ -13,6 +13,10 @@ type Findings struct {
 	// the path of the first.
 	UnusedChecksums int64
 	FirstUnused     string
+	// UnreadFolders counts the folders of the destination that cannot be listed and hold no file of the
+	// sync, and FirstUnread is the path of the first.
+	UnreadFolders int64
+	FirstUnread   string
 }
 
 // Warnings returns a sentence for each thing that an ended run has left undone or found suspicious,
@@ -39,6 +43,10 @@ func Warnings(spec *Spec, run *Run) (warnings []string) {
 		case listed.Destination == 0 && listed.Source > 0 && run.Counts.Done[Unchanged].Files == 0:
 			add("the destination was empty, but earlier runs have left %s there; check that the right disk is mounted", files(found.Indexed))
 		}
+	}
+	if found.UnreadFolders > 0 {
+		add("%d of the folders that only the destination has could not be listed, such as %.200q; "+
+			"exclude such folders to silence this warning", found.UnreadFolders, found.FirstUnread)
 	}
 	if found.UnusedChecksums > 0 {
 		add("the source lacks %s that the checksum file lists, such as %.200q", files(found.UnusedChecksums), found.FirstUnused)

@@ -20,8 +20,13 @@ func Next(spec *Spec, run *Run) (step Step, status Status, reason string) {
 	}
 	complete := run.GapCount == 0 || (spec.IgnoreErrors && run.avoidsGaps())
 	verdict, reason := Deletions(spec.MaxDelete, obstacles, run.Cursor.Listed, complete)
+	if verdict == Refused && !spec.IgnoreErrors {
+		reason += "; correct the errors, or pass --ignore-errors to delete in spite of them"
+	}
 	deleted := run.Step == StepDelete || run.Step == StepUnblock
 	switch {
+	case run.DryRun && verdict == Refused:
+		return "", statusOf(run), "a run would delete nothing, because " + reason
 	case run.DryRun:
 		return "", statusOf(run), reason
 	case run.Step == StepCopy && counts.Done[Failed].Files > counts.Blocked:

@@ -61,3 +61,15 @@ func TestWarnings(t *testing.T) {
 	clear(w.source)
 	expect(1, "the source has no selected files")
 }
+
+func TestRefusedDeletionsNameTheWayOut(t *testing.T) {
+	for _, dry := range []bool{false, true} {
+		run := Run{Step: StepCopy, DryRun: dry, GapCount: 1}
+		run.Counts.Deletable.Files = 1
+		run.Counts.Done[Deleted].Files = 1
+		_, _, reason := Next(&Spec{}, &run)
+		if !strings.Contains(reason, "a listing was incomplete") || !strings.Contains(reason, "--ignore-errors") {
+			t.Errorf("the reason is %q", reason)
+		}
+	}
+}

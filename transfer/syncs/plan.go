@@ -98,6 +98,7 @@ func Plan(rules *Rules, in Input) iter.Seq2[*Page, error] {
 			}
 			path, more := p.nextPath()
 			if !more {
+				p.passUnread("", false)
 				yield(p.cut(), nil)
 				return
 			}
@@ -118,6 +119,9 @@ type planner struct {
 	page                *Page
 	// sums are the sorted paths that have a declared checksum.
 	sums []string
+	// unread has the folders of the destination that could not be listed, until it is known whether
+	// they matter.
+	unread []Gap
 	// brokenLink is the last link that was reported as a gap.
 	brokenLink string
 	// smallBytes and largeFiles measure the pending work of the page.
@@ -127,8 +131,31 @@ type planner struct {
 
 func (p *planner) gapAt(destination bool) func(string, *errcode.Error) {
 	return func(folder string, err *errcode.Error) {
-		p.page.Gaps = append(p.page.Gaps, Gap{Folder: folder, AtDestination: destination, Err: err})
+		gap := Gap{Folder: folder, AtDestination: destination, Err: err}
+		if destination && folder != "" {
+			p.unread = append(p.unread, gap)
+		} else {
+			p.page.Gaps = append(p.page.Gaps, gap)
+		}
 	}
+}
+
+// passUnread decides about the unreadable folders of the destination that begin at or before a path. A
+// folder is a gap if the run needs to know a path in it, and a finding if the plan passes it without
+// such a path. The path "" is the end of the plan.
+func (p *planner) passUnread(path string, needed bool) {
+	p.unread = slices.DeleteFunc(p.unread, func(gap Gap) bool {
+		switch inside := strings.HasPrefix(path, gap.Folder); {
+		case inside && needed:
+			p.page.Gaps = append(p.page.Gaps, gap)
+		case inside, path != "" && path < gap.Folder:
+			return false
+		default:
+			p.at.Findings.UnreadFolders++
+			p.at.Findings.FirstUnread = cmp.Or(p.at.Findings.FirstUnread, gap.Folder)
+		}
+		return true
+	})
 }
 
 func (p *planner) err() error {
@@ -183,6 +210,8 @@ func (p *planner) step(path string) bool {
 	if source == nil && p.rules.isBackup(path) && (last == nil || last.Synced == nil) {
 		selected = false
 	}
+	deletable := p.rules.Delete != "" && last != nil && last.Synced != nil
+	p.passUnread(path, selected && (source != nil || deletable))
 	if p.hiddenByLink(path, source, selected && destination != nil) {
 		sourceKnown = false
 	}

@@ -356,3 +356,26 @@ func TestSourceWithOnlyALinkIsEmpty(t *testing.T) {
 		t.Errorf("verdict %d", verdict)
 	}
 }
+
+func TestUnreadableFolderOfTheDestinationIsAGapOnlyIfItIsNeeded(t *testing.T) {
+	denied := errcode.Errorf(errcode.ListDenied, "denied")
+	in := Input{
+		Source: slices.Values(list(map[string]file{"b/1": {}, "b/2": {}, "c": {}}, "")),
+		Destination: slices.Values([]File{
+			{Path: "a/", Err: denied},
+			{Path: "b/", Err: denied},
+			{Path: "indexed/", Err: denied},
+			{Path: "z/", Err: denied},
+		}),
+		Index: pagesOf([][]Entry{{{Path: "indexed/f", Synced: &Synced{}}}}),
+	}
+	for page, err := range Plan(&Rules{Delete: DeleteOwn}, in) {
+		if err != nil {
+			t.Fatal(err)
+		}
+		want := []Gap{{"b/", true, denied}, {"indexed/", true, denied}}
+		if found := page.Next.Findings; !slices.Equal(page.Gaps, want) || found.UnreadFolders != 2 || found.FirstUnread != "a/" {
+			t.Errorf("gaps %v, findings %+v", page.Gaps, found)
+		}
+	}
+}

@@ -88,7 +88,7 @@ func TestBatchReportsProblemsOfTheRun(t *testing.T) {
 
 		f.outage.Store(errcode.Errorf(errcode.Offline, "there is no network"))
 		f.ask("b2", message.OpCreate, second)
-		if status := f.poll("b2", 10*time.Minute); status.GetResult() != nil || !strings.Contains(status.GetReason(), "no network") {
+		if status := f.poll("b2", 10*time.Second); status.GetResult() != nil || !strings.Contains(status.GetReason(), "no network") {
 			t.Errorf("status %v, want a batch that waits", status)
 		}
 		f.outage.Store(nil)

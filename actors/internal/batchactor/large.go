@@ -2,6 +2,7 @@ package batchactor
 
 import (
 	"context"
+	"math"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -13,6 +14,7 @@ import (
 	"godwit/storage/syncio"
 	"godwit/transfer"
 	"godwit/transfer/batch"
+	"godwit/transfer/errcode"
 	"godwit/transfer/syncs"
 )
 
@@ -60,12 +62,27 @@ func (c *largeCopy) run(scope, ctx context.Context, syncer *syncio.Syncer) error
 	}
 	spec.RateLimit = c.spec.Template.RateLimit
 	spec.RateSchedule = c.spec.Template.RateSchedule
+	watching, stopWatching := context.WithCancel(ctx)
+	defer stopWatching()
+	var outage *errcode.Error
+	earlier := math.MaxInt // the outages of the transfer in earlier runs
 	// The checks of the new transfer use the backends of the command that runs the sync.
-	end, err := c.cfg.Transfers.Run(ends.OnBehalfOf(scope, &spec), ctx, &spec, c.since, func(snap *record.Snapshot) {
-		done := snap.State.Done() + snap.InFlight
-		c.report(batch.LargeProgress{Index: c.Index, Done: done, Reason: batch.WaitReason(&snap.State)})
+	end, err := c.cfg.Transfers.Run(ends.OnBehalfOf(scope, &spec), watching, &spec, c.since, func(snap *record.Snapshot) {
+		s := &snap.State
+		c.report(batch.LargeProgress{Index: c.Index, Done: s.Done() + snap.InFlight, Reason: batch.WaitReason(s)})
+		earlier = min(earlier, s.Outages)
+		if e := batch.Outage(s); e != nil && !errcode.Retry(e.Code.Class(), s.Outages-earlier, spec.Retries) {
+			outage = e
+			stopWatching()
+		}
 	})
 	switch {
+	case err != nil && outage != nil && syncer.ConcernsRun(ctx, outage):
+		c.exhausted = true
+		return outage
+	case err != nil && outage != nil:
+		c.cfg.Transfers.Pause(ctx, []string{spec.ID})
+		return syncer.FinishFailed(ctx, &c.Entry, outage)
 	case err != nil && (ctx.Err() != nil || syncio.StopsRun(backend.AsError(err))):
 		return err
 	case err != nil:

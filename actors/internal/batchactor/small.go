@@ -37,6 +37,10 @@ func (l *logic) copySmall(ctx actor.Context, e batch.CopySmall) {
 	}
 	open := l.syncerOpener()
 	deletes := l.state.Deletes
+	rate := l.state.Spec.Template.RateLimit
+	if l.state.Spec.Template.RateSchedule != "" { // it may lift the limit at any time
+		rate = 0
+	}
 	l.slot.stop = l.start(ctx, func(c context.Context) batch.Event {
 		syncer, err := open()
 		switch {
@@ -44,6 +48,7 @@ func (l *logic) copySmall(ctx actor.Context, e batch.CopySmall) {
 		case deletes:
 			err = syncer.Delete(c, e.Entries, hooks)
 		default:
+			hooks.Concurrency = batch.Concurrency(e.Entries, rate, syncer.Concurrency())
 			err = syncer.Apply(c, e.Entries, hooks)
 		}
 		panics.Raise(err)

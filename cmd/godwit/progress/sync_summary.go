@@ -13,8 +13,27 @@ func SyncCounts(c *pb.SyncCounts) string {
 	rare := func(n int32, word string) string { return cli.CountedIf(int(n), word) }
 	return cli.JoinParts(
 		fmt.Sprintf("%d new, %d changed", c.GetNew(), c.GetChanged()), rare(c.GetRepaired(), "repaired"), rare(c.GetAdopted(), "adopted"),
-		fmt.Sprintf("%d unchanged, %d deleted", c.GetUnchanged(), c.GetDeleted()), rare(c.GetSkipped(), "skipped"), rare(c.GetVanished(), "vanished"),
+		fmt.Sprintf("%d unchanged, %d deleted", c.GetUnchanged(), c.GetDeleted()), skipped(c), rare(c.GetVanished(), "vanished"),
 		fmt.Sprintf("%d failed", c.GetFailed()))
+}
+
+// skipped returns the number of skipped files with their causes, or "" if there are none.
+func skipped(c *pb.SyncCounts) string {
+	total := cli.CountedIf(int(c.GetSkipped()), "skipped")
+	var links string
+	if n := int(c.GetSkippedLinks()); n > 0 {
+		links = cli.Counted(n, "link", "links")
+	}
+	causes := cli.JoinParts(
+		links,
+		cli.CountedIf(int(c.GetSkippedSpecial()), "special"),
+		cli.CountedIf(int(c.GetSkippedArchived()), "archived"),
+	)
+	if causes == "" {
+		return total
+	}
+	kept := c.GetSkipped() - c.GetSkippedLinks() - c.GetSkippedSpecial() - c.GetSkippedArchived()
+	return total + " (" + cli.JoinParts(causes, cli.CountedIf(int(kept), "kept")) + ")"
 }
 
 // OtherSyncCounts lists the counts that are not outcomes, after a semicolon, if files have them.

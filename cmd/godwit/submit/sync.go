@@ -14,6 +14,7 @@ import (
 	"godwit/cmd/godwit/session"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
+	"godwit/transfer/syncs"
 )
 
 // syncPauseTimeout is how long an interrupted command tries to pause its run.
@@ -188,6 +189,7 @@ func (f syncFollower) watch(ctx context.Context, name string, run int32) (last *
 	}
 	display := progress.NewSync(out, time.Now())
 	defer display.Close()
+	warned := false
 	for m, err := range f.s.WatchSync(ctx, name, run) {
 		if err != nil {
 			return nil, cmp.Or(context.Cause(ctx), err)
@@ -197,9 +199,15 @@ func (f syncFollower) watch(ctx context.Context, name string, run int32) (last *
 		if m.GetStatus() == pb.Sync_PAUSED && stuck {
 			break
 		}
-		if client.SyncActive(m) {
-			display.Show(m, time.Now())
+		if !client.SyncActive(m) {
+			continue
 		}
+		if !warned && syncs.IsSetback(m.GetReason()) {
+			warned = true
+			display.Close()
+			f.App.Warn(m.GetReason())
+		}
+		display.Show(m, time.Now())
 	}
 	return last, nil
 }
@@ -254,6 +262,9 @@ func (f syncFollower) outcome(m *pb.Sync) error {
 		}
 	case pb.Sync_INCOMPLETE:
 		e := &cli.Error{Code: cli.CodeSomeFailed, Message: "the sync is incomplete: " + syncProblems(m)}
+		if m.GetReason() != "" { // why deletions are held back
+			e.Message += "; " + m.GetReason()
+		}
 		if m.GetCounts().GetFailed() > 0 {
 			e.Advice = "To list the files: " + f.command("report", name, "--only", "failed")
 		}

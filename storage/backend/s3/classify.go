@@ -169,6 +169,10 @@ func (e *ResponseError) Is(target error) bool {
 	switch target { //nolint:errorlint // Is compares the target itself
 	case backend.ErrNotPermitted:
 		return e.Code == codeAccessDenied
+	case backend.ErrArchived:
+		return e.Code == "InvalidObjectState"
+	case backend.ErrKeyUnusable:
+		return strings.HasPrefix(e.Code, keyServicePrefix)
 	case backend.ErrNoBucket:
 		return e.Code == CodeNoBucket
 	case backend.ErrPathTaken:
