@@ -105,10 +105,11 @@ func (t *Transfers) remove(ctx context.Context, id string, keepPartial bool) err
 }
 
 // isWorthKeeping reports whether a transfer has stopped with partial content, or is active because
-// another parent has resumed it.
+// another parent has resumed it. A transfer that its store did not let begin is kept too: its removal
+// would wait for that store, and hold up the next parent.
 func isWorthKeeping(s *transfer.State) bool {
 	if s.Phase == transfer.PhasePaused || s.Phase == transfer.PhaseFailed {
-		return s.Done() > 0
+		return s.Done() > 0 || (s.Phase == transfer.PhasePaused && s.MaybeBegun)
 	}
 	return !s.Phase.Terminal()
 }
