@@ -271,7 +271,8 @@ func TestFailedDownloadLeavesNoPartialFile(t *testing.T) {
 		s.Gen.Upload = transfer.UploadRef{ID: "partial"}
 		f.downloads.Set(s)
 		entitytest.Settle(5 * time.Second)
-		if s, item := f.downloads.States()[0], f.get().Items[0]; s.HasLeftovers() || item.Outcome != warm.Failed {
+		s = f.downloads.States()[0]
+		if item := f.get().Items[0]; s.HasLeftovers() || item.Outcome != warm.Failed {
 			f.Errorf("the download keeps %+v, and the item is %+v", s.Gen.Upload, item)
 		}
 	})
