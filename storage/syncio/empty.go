@@ -107,7 +107,7 @@ func (p *page) createFolder(ctx context.Context, folder string, links map[string
 		return err
 	}
 	if x.local != nil {
-		if err := x.prepareFolders(ctx, p.source, folder, p.rules.Perms); err != nil {
+		if err := x.prepareFolders(ctx, folder, p.source, folder, p.rules.Perms); err != nil {
 			return err
 		}
 		store := x.local
