@@ -5,6 +5,7 @@ import (
 
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/transfer"
+	"godwit/transfer/chars"
 	"godwit/transfer/request"
 )
 
@@ -75,7 +76,7 @@ func encodeFallbacks(list []transfer.Fallback) []*recordpb.Fallback {
 			Kind:        string(f.Kind),
 			Source:      int32(f.Source),
 			Connections: int32(f.Connections),
-			Reason:      f.Reason,
+			Reason:      chars.EscapeInvalid(f.Reason),
 		}
 	}
 	return out

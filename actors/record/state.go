@@ -11,6 +11,7 @@ import (
 	"godwit/internal/protofield"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/transfer"
+	"godwit/transfer/chars"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/parts"
@@ -76,7 +77,7 @@ func encodeState(b *recordpb.Transfer, s *transfer.State) {
 	b.Fallbacks = encodeFallbacks(s.Fallbacks)
 	b.Told = s.Announced
 	b.Suspicion = encodeSuspicion(s.Suspicion)
-	b.WaitReason = s.WaitReason
+	b.WaitReason = chars.EscapeInvalid(s.WaitReason)
 	b.WaitUntil = Timestamp(s.WaitUntil)
 	b.Outages = int32(s.Outages)
 	b.Resolves = int32(s.Resolves)
@@ -93,7 +94,7 @@ func encodeSpec(b *recordpb.Spec, s *request.Spec) *recordpb.Spec {
 		b = &recordpb.Spec{}
 	}
 	b.Direction = string(s.Direction)
-	b.Destination = place.Literal(s.Destination.URL())
+	b.Destination = encodeURL(s.Destination.URL())
 	b.Method = s.Method
 	b.ShownDestination = ""
 	if s.Direction == request.Upload {
@@ -116,12 +117,12 @@ func encodeSpec(b *recordpb.Spec, s *request.Spec) *recordpb.Spec {
 		b.Recoverable = append(b.Recoverable, int32(r))
 	}
 	b.Labels = maps.Clone(s.Labels)
-	b.ShownSource = place.Literal(shownURL(s.Source.URL()))
-	b.BodySource = place.Literal(s.BodySource.URL())
+	b.ShownSource = encodeURL(shownURL(s.Source.URL()))
+	b.BodySource = encodeURL(s.BodySource.URL())
 	b.BodyPin = encodePin(s.BodyPin)
-	b.ContinueFrom = place.Literal(s.ContinueFrom.URL())
+	b.ContinueFrom = encodeURL(s.ContinueFrom.URL())
 	b.Site = s.Site
-	b.Previous = place.Literal(s.Previous.URL())
+	b.Previous = encodeURL(s.Previous.URL())
 	b.SourceAccount = encodeAccount(s.Source.Account)
 	b.DestinationAccount = encodeAccount(s.Destination.Account)
 	b.LocalSettings = s.Settings.Local
@@ -187,7 +188,7 @@ func encodeGeneration(b *recordpb.Generation, g *transfer.Generation) *recordpb.
 	b.Copied = g.Copied
 	b.Token = g.Token
 	b.ServerSide = g.ServerSide
-	b.Upload = &recordpb.Upload{Name: g.Upload.Name, Id: g.Upload.ID}
+	b.Upload = encodeUpload(g.Upload)
 	b.Parts = encodeParts(g.Ledger.Parts())
 	b.Begun = encodeParts(g.Ledger.Beginnings())
 	b.Hashed = g.Hashed
@@ -223,9 +224,9 @@ func EncodeError(e *errcode.Error) *recordpb.Error {
 	return &recordpb.Error{
 		Code:         string(e.Code),
 		Op:           e.Op,
-		Subject:      e.Subject,
+		Subject:      chars.EscapeInvalid(e.Subject),
 		Field:        e.Field,
-		Message:      e.Message,
+		Message:      chars.EscapeInvalid(e.Message),
 		Status:       int32(e.Status),
 		RetryAfterMs: e.RetryAfter.Milliseconds(),
 	}
@@ -305,10 +306,10 @@ func decodeSpec(b *recordpb.Spec, secret *recordpb.Secret) request.Spec {
 		Retries:       int(b.GetRetries()),
 		Labels:        maps.Clone(b.GetLabels()),
 		Resolver:      request.Webhook{URL: secret.GetResolverUrl(), Secret: secret.GetResolverSecret()},
-		BodySource:    place.Of(place.FromLiteral(b.GetBodySource())),
+		BodySource:    place.Of(decodeURL(b.GetBodySource())),
 		BodyPin:       decodePin(b.GetBodyPin()),
-		ContinueFrom:  place.Of(place.FromLiteral(b.GetContinueFrom())),
-		Previous:      place.Of(place.FromLiteral(b.GetPrevious())),
+		ContinueFrom:  place.Of(decodeURL(b.GetContinueFrom())),
+		Previous:      place.Of(decodeURL(b.GetPrevious())),
 		Site:          b.GetSite(),
 		Settings:      request.Fingerprint{Local: b.GetLocalSettings(), Identity: b.GetIdentitySettings()},
 		ObjectHeaders: decodeHeaders(secret.GetObjectHeaders()),
@@ -335,7 +336,7 @@ func decodeSpec(b *recordpb.Spec, secret *recordpb.Secret) request.Spec {
 // different when the record was written. The plain headers and network settings of a record are those of
 // [request.Spec.Server].
 func decodeEnds(b *recordpb.Spec, secret *recordpb.Secret) (source, destination place.End) {
-	source = place.EndAt(place.FromLiteral(secret.GetSource()))
+	source = place.EndAt(decodeURL(secret.GetSource()))
 	server := &source
 	if request.Direction(b.GetDirection()) == request.Upload {
 		// Without the secret, use the redacted destination.
@@ -344,7 +345,7 @@ func decodeEnds(b *recordpb.Spec, secret *recordpb.Secret) (source, destination 
 		source.Network = decodeNetwork(secret.GetSourceNetwork())
 		server = &destination
 	} else {
-		destination = place.EndAt(place.FromLiteral(b.GetDestination()))
+		destination = place.EndAt(decodeURL(b.GetDestination()))
 	}
 	server.Headers = decodeHeaders(secret.GetHeaders())
 	server.Network = decodeNetwork(secret.GetNetwork())
@@ -374,7 +375,7 @@ func decodeGeneration(b *recordpb.Generation) transfer.Generation {
 		Copied:         b.Copied,
 		ServerSide:     b.ServerSide,
 		Token:          b.Token,
-		Upload:         transfer.UploadRef{Name: b.GetUpload().GetName(), ID: b.GetUpload().GetId()},
+		Upload:         decodeUpload(b.GetUpload()),
 		Hashed:         b.Hashed,
 		HashedBytes:    b.HashedBytes,
 		ServerChecksum: decodeChecksum(b.ServerChecksum),

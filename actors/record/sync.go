@@ -9,6 +9,7 @@ import (
 	"godwit/internal/protofield"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage/pages"
+	"godwit/transfer/chars"
 	"godwit/transfer/content"
 	"godwit/transfer/namespace"
 	"godwit/transfer/request"
@@ -256,7 +257,7 @@ func encodeRun(r *syncs.Run) *recordpb.SyncRun {
 		InFlight:  r.InFlight,
 		GapCount:  r.GapCount,
 		IndexLost: r.IndexLost,
-		Reason:    r.Reason,
+		Reason:    chars.EscapeInvalid(r.Reason),
 		Error:     EncodeError(r.Err),
 		Table:     pages.TableProto(r.Table),
 		Task:      r.TaskID,

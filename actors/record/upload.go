@@ -34,7 +34,7 @@ func secretOf(s *transfer.State) *recordpb.Secret {
 // secretOfSpec returns the part of a spec that may have credentials.
 func secretOfSpec(s *request.Spec) *recordpb.Secret {
 	out := &recordpb.Secret{
-		Source:         place.Literal(s.Source.URL()),
+		Source:         encodeURL(s.Source.URL()),
 		Mirrors:        place.URLs(s.Mirrors),
 		Headers:        encodeHeaders(s.Server().Headers),
 		Body:           s.Body,
@@ -132,7 +132,7 @@ func encodeOutgoing(o *request.Outgoing) *recordpb.Outgoing {
 		CompleteUrl:    o.Presigned.CompleteURL,
 		AbortUrl:       o.Presigned.AbortURL,
 		ObjectUrl:      o.Presigned.ObjectURL,
-		Name:           o.Name,
+		Name:           encodeName(o.Name),
 		AllowedHosts:   o.AllowedHosts,
 		InPlace:        o.InPlace,
 	}
@@ -142,7 +142,7 @@ func encodeOutgoing(o *request.Outgoing) *recordpb.Outgoing {
 			FileName: p.FileName,
 			Headers:  encodeHeaders(p.Headers),
 			Text:     p.Text,
-			Source:   place.Literal(p.Source.URL()),
+			Source:   encodeURL(p.Source.URL()),
 			Pin:      encodePin(p.Pin),
 		})
 	}
@@ -154,7 +154,7 @@ func decodeOutgoing(b *recordpb.Outgoing) request.Outgoing {
 		Protocol:       outgoing.Protocol(b.GetProtocol()),
 		SourcePin:      decodePin(b.GetSourcePin()),
 		Spooled:        b.GetSpooled(),
-		Name:           b.GetName(),
+		Name:           DecodeName(b.GetName()),
 		Form:           request.Form{Subtype: b.GetFormSubtype(), Boundary: b.GetFormBoundary()},
 		IdempotencyKey: b.GetIdempotencyKey(),
 		RepeatUnsafe:   b.GetRepeatUnsafe(),
@@ -175,7 +175,7 @@ func decodeOutgoing(b *recordpb.Outgoing) request.Outgoing {
 			FileName: p.FileName,
 			Headers:  decodeHeaders(p.Headers),
 			Text:     p.Text,
-			Source:   place.Of(place.FromLiteral(p.Source)),
+			Source:   place.Of(decodeURL(p.Source)),
 			Pin:      decodePin(p.Pin),
 		})
 	}
@@ -240,16 +240,24 @@ func decodeSession(b *recordpb.Session) outgoing.Session {
 	return out
 }
 
+func encodeUpload(u transfer.UploadRef) *recordpb.Upload {
+	return &recordpb.Upload{Name: encodeName(u.Name), Id: encodeName(u.ID)}
+}
+
+func decodeUpload(b *recordpb.Upload) transfer.UploadRef {
+	return transfer.UploadRef{Name: DecodeName(b.GetName()), ID: DecodeName(b.GetId())}
+}
+
 func encodeUploads(list []transfer.UploadRef) (out []*recordpb.Upload) {
 	for _, u := range list {
-		out = append(out, &recordpb.Upload{Name: u.Name, Id: u.ID})
+		out = append(out, encodeUpload(u))
 	}
 	return out
 }
 
 func decodeUploads(list []*recordpb.Upload) (out []transfer.UploadRef) {
 	for _, u := range list {
-		out = append(out, transfer.UploadRef{Name: u.Name, ID: u.Id})
+		out = append(out, decodeUpload(u))
 	}
 	return out
 }

@@ -16,7 +16,6 @@ import (
 	"godwit/transfer/completion"
 	"godwit/transfer/content"
 	"godwit/transfer/namespace"
-	"godwit/transfer/place"
 	"godwit/transfer/warm"
 )
 
@@ -212,7 +211,7 @@ func decodeWarm(m *recordpb.WarmState) warm.State {
 
 func encodeWarmVersion(v *warm.Version) *recordpb.WarmVersion {
 	m := &recordpb.WarmVersion{
-		Destination:  place.Literal(v.Destination),
+		Destination:  encodeURL(v.Destination),
 		Size:         v.Size,
 		Checksum:     v.Checksum,
 		Stored:       v.Stored,
@@ -233,7 +232,7 @@ func encodeWarmVersion(v *warm.Version) *recordpb.WarmVersion {
 
 func decodeWarmVersion(m *recordpb.WarmVersion) warm.Version {
 	return warm.Version{
-		Destination: place.FromLiteral(m.GetDestination()),
+		Destination: decodeURL(m.GetDestination()),
 		Size:        m.GetSize(),
 		Checksum:    m.GetChecksum(),
 		Stored:      m.GetStored(),

@@ -201,7 +201,7 @@ func EncodeSnapshot(s *Snapshot, sealer Sealer, answer bool) *clusterpb.Snapshot
 	state.Gen.Hashed = nil
 	out := &clusterpb.Snapshot{
 		Transfer: &recordpb.Transfer{},
-		Source:   place.Literal(shownURL(state.Spec.Source.URL())),
+		Source:   encodeURL(shownURL(state.Spec.Source.URL())),
 		Node:     s.Node,
 		Epoch:    s.Epoch,
 		Sequence: s.Sequence,

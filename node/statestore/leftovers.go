@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"godwit/actors/record"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
 	"godwit/storage/backend"
@@ -75,11 +76,11 @@ func (c *claims) add(t *recordpb.Transfer) {
 		c.sources[place.Literal(place.ShownLocation(t.GetSpool()))] = true
 		return
 	}
-	destination := t.GetSpec().GetDestination()
+	destination := record.DecodeName(t.GetSpec().GetDestination())
 	scheme, name, _ := strings.Cut(destination, "://")
 	for _, up := range append(t.GetGarbage(), t.GetGeneration().GetUpload()) {
 		if up.GetId() != "" {
-			c.uploads[claimKey(scheme, up.GetName(), up.GetId())] = true
+			c.uploads[claimKey(scheme, record.DecodeName(up.GetName()), record.DecodeName(up.GetId()))] = true
 		}
 	}
 	phase := transfer.Phase(t.GetPhase())

@@ -33,13 +33,9 @@ func ToLocation(m *pb.Endpoint, field string) (backend.Location, *errcode.Error)
 // EntryMessage returns the message for an entry of a listing. The argument failure is the error for
 // this entry, or nil.
 func EntryMessage(info backend.Info, failure error) *pb.Entry {
-	m := &pb.Entry{Path: validText(info.Path), Dir: info.Dir}
-	if !utf8.ValidString(info.Path) {
-		m.RawPath = []byte(info.Path)
-	}
+	m := &pb.Entry{Path: validText(info.Path), RawPath: rawPath(info.Path), Dir: info.Dir}
 	if failure != nil {
 		m.Error = ErrorMessage(backend.AsError(failure))
-		m.Error.Message = validText(m.GetError().GetMessage())
 		return m
 	}
 	if info.Size >= 0 {
@@ -61,6 +57,14 @@ func EntryMessage(info backend.Info, failure error) *pb.Entry {
 		m.Etag = proto.String(validText(info.ETag))
 	}
 	return m
+}
+
+// rawPath returns the bytes of a path that a string of a message cannot hold, and nil for any other path.
+func rawPath(path string) []byte {
+	if utf8.ValidString(path) {
+		return nil
+	}
+	return []byte(path)
 }
 
 func validText(s string) string { return strings.ToValidUTF8(s, "\uFFFD") }

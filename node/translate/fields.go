@@ -7,6 +7,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/chars"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
 )
@@ -78,7 +79,7 @@ func ErrorMessage(e *errcode.Error) *pb.Error {
 	return &pb.Error{
 		Code:           string(e.Code),
 		Field:          e.Field,
-		Message:        message,
+		Message:        chars.EscapeInvalid(message),
 		Retryable:      e.Code.Retryable(),
 		WebErrorStatus: e.WebErrorStatus(),
 	}

@@ -10,6 +10,7 @@ import (
 	"godwit/actors/record"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer"
+	"godwit/transfer/chars"
 	"godwit/transfer/namespace"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
@@ -82,7 +83,7 @@ func fillOptional(m *pb.Transfer, snap *record.Snapshot) {
 	if snap.Node != "" {
 		m.Owner = &pb.Owner{Node: snap.Node, Epoch: int64(snap.Epoch)}
 	}
-	m.WaitReason = namespace.PlainText(ns, st.WaitReason)
+	m.WaitReason = chars.EscapeInvalid(namespace.PlainText(ns, st.WaitReason))
 	m.StartTime = moment(spec.Start)
 	m.Warnings = warnings(st.Gen.Warning)
 	if st.Err != nil {

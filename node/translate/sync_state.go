@@ -9,7 +9,6 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	pb "godwit/protos/godwit/v1"
-	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
 	"godwit/transfer/place"
 	"godwit/transfer/syncs"
@@ -68,7 +67,7 @@ func ToSync(s *syncs.State, run *syncs.Run) *pb.Sync {
 	m.Counts = syncCounts(&whole)
 	m.Progress = syncProgress(&whole)
 	if run.Err != nil {
-		m.Error = entryError(ns, run.Err)
+		m.Error = ErrorIn(ns, run.Err)
 	}
 	return m
 }
@@ -89,7 +88,7 @@ func ToSyncRuns(ns string, runs []syncs.Run) []*pb.SyncRun {
 			Reason:      validText(namespace.PlainText(ns, run.Reason)),
 		}
 		if run.Err != nil {
-			all[i].Error = entryError(ns, run.Err)
+			all[i].Error = ErrorIn(ns, run.Err)
 		}
 	}
 	return all
@@ -119,20 +118,18 @@ func syncCounts(run *syncs.Run) *pb.SyncCounts {
 // ToSyncFailures returns the messages for the failures of a run.
 func ToSyncFailures(ns string, failures []syncs.Failure) (all []*pb.SyncFailure) {
 	for _, f := range failures {
-		all = append(all, &pb.SyncFailure{Error: entryError(ns, f.Err), Count: int32(f.Count), Path: entryPath(f.Path)})
+		all = append(all, &pb.SyncFailure{
+			Error:   ErrorIn(ns, f.Err),
+			Count:   int32(f.Count),
+			Path:    entryPath(f.Path),
+			RawPath: rawPath(f.Path),
+		})
 	}
 	return all
 }
 
 // entryPath returns a path for a report. The root is shown as a folder, because it can fail too.
 func entryPath(path string) string { return validText(cmp.Or(path, "./")) }
-
-// entryError is ErrorMessage for an error that may quote a name from a listing.
-func entryError(ns string, e *errcode.Error) *pb.Error {
-	m := ErrorIn(ns, e)
-	m.Message = validText(m.GetMessage())
-	return m
-}
 
 func syncProgress(run *syncs.Run) *pb.SyncProgress {
 	p := &pb.SyncProgress{Listing: !run.Planned && !run.Status.Ended()}
@@ -196,6 +193,7 @@ func syncSettings(spec *syncs.Spec) *pb.Sync {
 func ToSyncEntry(ns string, e *syncs.Entry) *pb.SyncEntry {
 	m := &pb.SyncEntry{
 		Path:    entryPath(e.Path),
+		RawPath: rawPath(e.Path),
 		Size:    e.Size(),
 		Pending: e.Action != syncs.NoAction,
 		Outcome: pb.SyncEntry_Outcome(pb.SyncEntry_Outcome_value[strings.ToUpper(e.Outcome.String())]),
@@ -214,7 +212,7 @@ func ToSyncEntry(ns string, e *syncs.Entry) *pb.SyncEntry {
 		}
 	}
 	if e.Err != nil {
-		m.Error = entryError(ns, e.Err)
+		m.Error = ErrorIn(ns, e.Err)
 	}
 	return m
 }

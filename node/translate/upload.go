@@ -5,6 +5,7 @@ import (
 
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer"
+	"godwit/transfer/chars"
 	"godwit/transfer/errcode"
 	"godwit/transfer/outgoing"
 	"godwit/transfer/place"
@@ -84,7 +85,7 @@ func fromUpload(st *transfer.State) *pb.Upload {
 		Inplace:        o.InPlace,
 		AllowedHosts:   o.AllowedHosts,
 		Spooled:        o.Spooled,
-		Name:           o.Name,
+		Name:           chars.EscapeInvalid(o.Name),
 		ChosenProtocol: string(st.Session.Protocol),
 		ChosenReason:   st.Session.Reason,
 		MaybeDuplicate: st.MaybeDuplicate,

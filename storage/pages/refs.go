@@ -48,6 +48,7 @@ func CountsProto(c syncs.Counts) *recordpb.Counts {
 		SkippedArchived: c.SkippedArchived,
 		VerifiedFiles:   c.Verified,
 		BlockedFiles:    c.Blocked,
+		MisnamedFiles:   c.Misnamed,
 	}
 	for _, done := range c.Done {
 		p.DoneFiles = append(p.DoneFiles, done.Files)
@@ -66,6 +67,7 @@ func CountsOf(p *recordpb.Counts) syncs.Counts {
 		SkippedArchived: p.GetSkippedArchived(),
 		Verified:        p.GetVerifiedFiles(),
 		Blocked:         p.GetBlockedFiles(),
+		Misnamed:        p.GetMisnamedFiles(),
 	}
 	for i := range min(len(c.Done), len(p.GetDoneFiles()), len(p.GetDoneBytes())) {
 		c.Done[i] = syncs.Amount{Files: p.GetDoneFiles()[i], Bytes: p.GetDoneBytes()[i]}

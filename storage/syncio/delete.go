@@ -117,11 +117,14 @@ func (t *task) delete(ctx context.Context) error {
 
 // sourceHas asks the source for the file of the entry.
 func (t *task) sourceHas(ctx context.Context) (bool, error) {
-	if t.rules.DeleteExcluded && t.isExcluded(ctx) {
+	if !t.rules.SourceMayHave(t.Path) || (t.rules.DeleteExcluded && t.isExcluded(ctx)) {
 		return false, nil
 	}
 	present, err := t.source.isFile(ctx, t.Path)
 	switch {
+	case err == nil && present:
+		marker, err := t.isMarker(ctx, t.Path)
+		return !marker, err
 	case err == nil:
 		return present, nil
 	case backend.AsError(err).Code == errcode.PathInvalid: // a folder or a link is in the way

@@ -11,6 +11,7 @@ import (
 	"godwit/storage/backend"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
+	"godwit/transfer/place"
 	"godwit/transfer/syncs"
 )
 
@@ -22,9 +23,16 @@ const readAheadFiles = 2048
 func (s *Syncer) ListSource(ctx context.Context, after string) iter.Seq[syncs.File] {
 	return readAhead(ctx, func(ctx context.Context, yield func(syncs.File) bool) {
 		l := s.newListing(s.source, after, s.guardWrites(yield))
-		if err := l.list(ctx); err != nil {
-			yield(syncs.File{Err: err})
+		flush := s.omitMarkers(ctx, l)
+		err := l.list(ctx)
+		if err == nil {
+			flush()
+			return
 		}
+		if err.Code == errcode.SourceMissing && !l.begun && s.source.isObject(ctx) {
+			err = errcode.Errorf(errcode.NotFolder, "the URL names an object, not a folder")
+		}
+		yield(syncs.File{Err: err})
 	})
 }
 
@@ -114,7 +122,9 @@ func (l *listing) list(ctx context.Context) *errcode.Error {
 			switch e := backend.AsError(err); {
 			case info.Path == "", StopsRun(e):
 				return e
-			case e.Code == errcode.ListName && syncs.CheckPath(info.Path, false) != nil:
+			case e.Code == errcode.ListName && l.scheme.HasBuckets() && info.Size >= 0:
+				// Another bucket can have such a key, so the rules decide.
+			case e.Code == errcode.ListName && syncs.CheckPath(info.Path) != nil && !l.scheme.HasBuckets():
 				f.Version = content.Version{Size: max(info.Size, 0)} // the rules fail this entry
 			case strings.HasSuffix(f.Path, "/"):
 				f = syncs.File{Path: f.Path, Err: e}
@@ -128,6 +138,17 @@ func (l *listing) list(ctx context.Context) *errcode.Error {
 		}
 	}
 	return nil
+}
+
+// isObject reports whether the folder, without its final slash, is an object in a bucket.
+func (x *end) isObject(ctx context.Context) bool {
+	if !x.scheme.HasBuckets() || x.folder.Path() == "" {
+		return false
+	}
+	at := x.folder
+	at.Place = place.Of(strings.TrimSuffix(at.URL(), "/"))
+	_, err := x.backend.Stat(ctx, at)
+	return err == nil
 }
 
 // isEmpty reports whether a listing shows a folder to be empty.

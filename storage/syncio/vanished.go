@@ -60,6 +60,8 @@ func (x *end) relist(ctx context.Context, paths []string) (*syncs.Relisting, err
 		switch {
 		case info.Path == "":
 			return nil, err
+		case errcode.Has(err, errcode.ListName) && x.scheme.HasBuckets():
+			listing.Has[info.Path] = true
 		case err != nil:
 			listing.Gaps[folder] = errcode.Errorf(errcode.ListFailed, "the file is missing, and its folder cannot be listed: %s", backend.AsError(err).Message)
 		case info.Link && x.follow:

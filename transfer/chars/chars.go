@@ -35,16 +35,36 @@ func Printable(s string) string {
 	}, s)
 }
 
+// Plain reports whether s is valid UTF-8 without unprintable characters.
+func Plain(s string) bool { return utf8.ValidString(s) && !strings.ContainsFunc(s, Unprintable) }
+
+// Escape percent-encodes the bytes that are not UTF-8, and those of unprintable characters.
+func Escape(s string) string {
+	if Plain(s) {
+		return s
+	}
+	return escape(s, "%", Unprintable)
+}
+
 // EscapeInvalid percent-encodes the bytes that are not UTF-8, so that different texts stay different.
-func EscapeInvalid(s string) string {
+func EscapeInvalid(s string) string { return MarkInvalid(s, "%") }
+
+// MarkInvalid replaces each byte that is not UTF-8 with a mark and two upper-case hexadecimal digits.
+func MarkInvalid(s, mark string) string {
 	if utf8.ValidString(s) {
 		return s
 	}
+	return escape(s, mark, func(rune) bool { return false })
+}
+
+func escape(s, mark string, also func(rune) bool) string {
 	var out []byte
 	for s != "" {
 		r, size := utf8.DecodeRuneInString(s)
-		if r == utf8.RuneError && size == 1 {
-			out = fmt.Appendf(out, "%%%02X", s[0])
+		if (r == utf8.RuneError && size == 1) || also(r) {
+			for i := range size {
+				out = fmt.Appendf(out, "%s%02X", mark, s[i])
+			}
 		} else {
 			out = append(out, s[:size]...)
 		}

@@ -1,12 +1,10 @@
 package place
 
 import (
-	"net/url"
 	"regexp"
 	"strconv"
 	"strings"
 
-	"godwit/transfer/chars"
 	"godwit/transfer/errcode"
 )
 
@@ -65,8 +63,8 @@ func normalizeFile(raw, field string) (string, *errcode.Error) {
 	if err != nil {
 		return "", err
 	}
-	if name, bad := url.PathUnescape(canonical); bad != nil || strings.ContainsFunc(name, chars.Unprintable) {
-		return "", errcode.Invalid(errcode.URLInvalid, field, "the path contains a control character")
+	if why := scheme.RefusesName(DecodeEscapes(path)); why != "" {
+		return "", errcode.Invalid(errcode.URLInvalid, field, "%s", why)
 	}
 	return canonical, nil
 }

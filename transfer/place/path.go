@@ -4,9 +4,7 @@ import (
 	"path"
 	"slices"
 	"strings"
-	"unicode/utf8"
 
-	"godwit/transfer/chars"
 	"godwit/transfer/errcode"
 )
 
@@ -54,10 +52,8 @@ func nameTrouble(name string) string {
 	switch {
 	case len(name) > maxName:
 		return "is longer than 255 bytes"
-	case !utf8.ValidString(name):
-		return "is not valid UTF-8"
-	case strings.ContainsFunc(name, chars.Unprintable):
-		return "contains a control character"
+	case strings.Contains(name, "\x00"):
+		return "contains a zero byte"
 	}
 	return ""
 }

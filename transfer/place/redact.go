@@ -40,10 +40,10 @@ func RedactURL(raw string) string {
 }
 
 // ShownLocation is [RedactURL] for either end of a transfer. The key of an object is
-// literal: a question mark belongs to its name.
+// literal: a question mark or a control character belongs to its name, so a terminal needs it escaped.
 func ShownLocation(raw string) string {
 	if SchemeOf(raw).HasBuckets() {
-		return chars.Printable(raw)
+		return chars.EscapeInvalid(raw)
 	}
 	return RedactURL(raw)
 }

@@ -60,6 +60,7 @@ var schemes = []*Scheme{
 		Proxy:       FTPProxy,
 		Connections: 3,
 		typeCode:    true,
+		telnet:      true,
 		Writes:      AsStream,
 		InPlace:     true,
 		Lists:       true,
@@ -74,6 +75,7 @@ var schemes = []*Scheme{
 		Proxy:       FTPProxy,
 		Connections: 3,
 		typeCode:    true,
+		telnet:      true,
 		Writes:      AsStream,
 		InPlace:     true,
 		Lists:       true,
@@ -182,6 +184,8 @@ type Scheme struct {
 
 	// typeCode means that a path may end in ";type=i" (RFC 1738).
 	typeCode bool
+	// telnet means that names are sent in the lines of a Telnet connection (RFC 959).
+	telnet bool
 }
 
 // Kind is a kind of place. It decides how a URL is parsed.

@@ -4,6 +4,7 @@ import (
 	"encoding/hex"
 	"net/netip"
 	"path"
+	"regexp"
 	"strings"
 	"unicode/utf8"
 
@@ -41,11 +42,12 @@ func NameInStore(url string) string {
 	return name
 }
 
-// escapeLocal escapes only the percent signs that would be mistaken for escapes. Nearly every path
-// therefore appears unchanged in its URL, and decoding the URL always returns the path.
+// escapeLocal escapes only control characters, bytes that are not UTF-8, and the percent signs that would
+// be mistaken for escapes. Nearly every path therefore appears unchanged in its URL, and decoding the URL
+// always returns the path.
 func escapeLocal(path string) string {
 	if !strings.Contains(path, "%") {
-		return path
+		return chars.Escape(path)
 	}
 	var out strings.Builder
 	for i := range len(path) {
@@ -54,7 +56,7 @@ func escapeLocal(path string) string {
 			out.WriteString("25")
 		}
 	}
-	return out.String()
+	return chars.Escape(out.String())
 }
 
 // isEscape reports whether a text begins with a percent escape.
@@ -109,12 +111,24 @@ func keyLength(field string) *errcode.Error {
 	return errcode.Invalid(errcode.Key, field, "an object key is 1 to %d bytes", MaxKey)
 }
 
+// lowerEscape matches the escape of a byte above ASCII that has a lower-case digit. If that byte is not
+// UTF-8, the percent sign is more likely part of a name such as "100%effort".
+var lowerEscape = regexp.MustCompile(`%([a-f][[:xdigit:]]|[89A-F][a-f])`)
+
 // normalizeLocal returns the canonical URL of a local file or folder. The path is percent-decoded. A
 // percent sign that does not start an escape is kept, and "?" and "#" belong to the name.
 func normalizeLocal(raw, field string) (string, *errcode.Error) {
 	_, rest, _ := strings.Cut(raw, "://")
 	decoded := DecodeEscapes(rest)
 	path, err := cleanPath(decoded, field)
+	switch {
+	case err != nil:
+	case !chars.Plain(rest):
+		return "", errcode.Invalid(errcode.PathInvalid, field,
+			"the URL contains a control character or a byte that is not UTF-8; percent-encode it, as in %%0D")
+	case !utf8.ValidString(decoded) && lowerEscape.MatchString(rest):
+		err = errcode.Invalid(errcode.PathInvalid, field, "the path is not valid UTF-8")
+	}
 	if err != nil && err.Code == errcode.PathInvalid && decoded != rest {
 		err.Message += " after percent-decoding; write %25 for a percent sign"
 	}
@@ -141,8 +155,8 @@ func normalizeObject(raw, field string) (string, *errcode.Error) {
 	if len(key) > MaxKey {
 		return "", keyLength(field)
 	}
-	if !utf8.ValidString(key) || strings.ContainsFunc(key, chars.Unprintable) {
-		return "", errcode.Invalid(errcode.Key, field, "an object key is UTF-8 without control characters")
+	if why := p.scheme.RefusesName(key); why != "" {
+		return "", errcode.Invalid(errcode.Key, field, "%s", why)
 	}
 	if KeyUnder(key, ReservedPrefix) {
 		return "", errcode.Invalid(errcode.KeyReserved, field, "keys under %s are reserved for godwit's records", ReservedPrefix)

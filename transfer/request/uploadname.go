@@ -13,13 +13,18 @@ import (
 // can contain it.
 func checkName(s *Spec) *errcode.Error {
 	name := s.Outgoing.Name
+	scheme := s.Destination.Scheme()
 	folder, _, _ := strings.Cut(s.Destination.URL(), "?")
 	odd := func(segment string) bool { return segment == "" || segment == "." || segment == ".." }
 	switch {
 	case name == "":
 	case !strings.HasSuffix(folder, "/"):
 		return errcode.Invalid(errcode.Field, "upload.name", "a name belongs to a destination whose path ends in a slash")
-	case len(name) > place.MaxKey || strings.ContainsFunc(name, chars.Unprintable) || slices.ContainsFunc(strings.Split(name, "/"), odd):
+	case scheme.RefusesName(name) != "":
+		return errcode.Invalid(errcode.Field, "upload.name", "%s", scheme.RefusesName(name))
+	case !scheme.ServesFiles() && !chars.Plain(name):
+		return errcode.Invalid(errcode.Field, "upload.name", "a name for a web server is UTF-8 without control characters")
+	case len(name) > place.MaxKey || slices.ContainsFunc(strings.Split(name, "/"), odd):
 		return errcode.Invalid(errcode.Field, "upload.name", "a name is a relative path of at most %d bytes", place.MaxKey)
 	}
 	return nil

@@ -48,7 +48,7 @@ func Deletions(limit MaxDelete, counts Counts, listed Listed, complete bool) (v 
 		return Proceed, ""
 	case !complete:
 		return Refused, "a listing was incomplete"
-	case counts.Done[Failed].Files > counts.Blocked || counts.Pending.Files > 0:
+	case counts.Done[Failed].Files > counts.Blocked+counts.Misnamed || counts.Pending.Files > 0:
 		return Refused, "not all files were copied"
 	case limit.Off:
 		return Proceed, ""

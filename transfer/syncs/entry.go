@@ -222,6 +222,8 @@ type Counts struct {
 	// Verified counts the files that are in sync and have their declared checksum. Blocked counts
 	// the failed files that a deletion may make room for; see [Entry.Blocked].
 	Verified, Blocked int64
+	// Misnamed counts the failed files whose names a place cannot have; see [Entry.Misnamed].
+	Misnamed int64
 	// These count the skipped files by cause. The other skipped files are kept at the destination.
 	SkippedLinks, SkippedSpecial, SkippedArchived int64
 }
@@ -252,6 +254,9 @@ func (c *Counts) Count(e *Entry, run int64) {
 	if e.Blocked() {
 		c.Blocked++
 	}
+	if e.Misnamed() {
+		c.Misnamed++
+	}
 }
 
 // HasFiles reports whether any entry was in sync.
@@ -271,6 +276,7 @@ func (c *Counts) Add(o Counts) {
 	c.SkippedArchived += o.SkippedArchived
 	c.Verified += o.Verified
 	c.Blocked += o.Blocked
+	c.Misnamed += o.Misnamed
 }
 
 // Subtract removes counts that were added.
@@ -286,4 +292,5 @@ func (c *Counts) Subtract(o Counts) {
 	c.SkippedArchived -= o.SkippedArchived
 	c.Verified -= o.Verified
 	c.Blocked -= o.Blocked
+	c.Misnamed -= o.Misnamed
 }

@@ -305,7 +305,7 @@ func FuzzFilter(f *testing.F) {
 	f.Add("*/**/c", "b/***", "a/b/c")
 	f.Add(`+ [[:alpha:]]**\]`, "- []-a]", "b/c]")
 	f.Fuzz(func(t *testing.T, include, exclude, path string) {
-		if len(include)+len(exclude)+len(path) > 60 || CheckPath(path, true) != nil || strings.Contains(path, filler) {
+		if len(include)+len(exclude)+len(path) > 60 || CheckPath(path) != nil || strings.Contains(path, filler) {
 			return
 		}
 		filter := Filter{Include: []string{include}, Exclude: []string{exclude}}

@@ -3,9 +3,7 @@ package syncs
 import (
 	"strings"
 	"time"
-	"unicode/utf8"
 
-	"godwit/transfer/chars"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
@@ -49,9 +47,6 @@ const (
 // clockMargin is how far the clock of a server may be behind that of the node, if the server has not
 // told its time.
 const clockMargin = time.Minute
-
-// maxName is the longest name in a folder, in bytes.
-const maxName = 255
 
 // Rules are the settings and circumstances of one run.
 type Rules struct {
@@ -207,7 +202,7 @@ func (r *Rules) decideExtra(e *Entry) {
 		e.Synced = nil // the file is gone, or somebody else has written it
 	}
 	deletable := r.Delete == DeleteAll || (r.Delete == DeleteOwn && e.Synced != nil)
-	if d == nil || !deletable || d.Kind == content.Special || r.protects(e) || CheckPath(e.Path, false) != nil {
+	if d == nil || !deletable || d.Kind == content.Special || r.protects(e) || checkAt(r.DestinationScheme, e.Path) != nil {
 		e.ignore()
 		return
 	}
@@ -241,7 +236,7 @@ func (r *Rules) decide(e *Entry, exact bool) {
 	case r.breaks(s) && d != nil && was != nil && was.Source.Kind == content.Regular:
 		e.Fail(errBrokenLink())
 		return
-	case r.skips(s):
+	case r.skips(s), r.isMarker(e.Path, s):
 		e.repeat(Skipped)
 		return
 	case !exact && r.Filter.needsVersion(s): // decided below
@@ -249,7 +244,7 @@ func (r *Rules) decide(e *Entry, exact bool) {
 		e.ignore()
 		return
 	}
-	if err := CheckPath(e.Path, r.Folders); err != nil {
+	if err := r.checkPath(e.Path); err != nil {
 		e.Fail(err)
 		return
 	}
@@ -379,23 +374,4 @@ func (r *Rules) replace(e *Entry, outcome Outcome) {
 		e.Action = Copy
 		e.Outcome = outcome
 	}
-}
-
-// CheckPath refuses a listed path that could leave the destination or that cannot be shown safely.
-// With folders, it also applies the limit of file systems on the length of a name.
-func CheckPath(path string, folders bool) *errcode.Error {
-	if !utf8.ValidString(path) || strings.ContainsFunc(path, chars.Unprintable) {
-		return errcode.Errorf(errcode.PathInvalid, "the path is not UTF-8 or contains a control character")
-	}
-	for name := range strings.SplitSeq(path, "/") {
-		switch {
-		case name == "..":
-			return errcode.Errorf(errcode.PathEscape, `the path contains ".."`)
-		case name == "" || name == ".":
-			return errcode.Errorf(errcode.PathInvalid, `the path is absolute or contains an empty name or "."`)
-		case folders && len(name) > maxName:
-			return errcode.Errorf(errcode.PathInvalid, "the path contains a name of more than %d bytes", maxName)
-		}
-	}
-	return nil
 }

@@ -360,7 +360,7 @@ func normalizeLists(s *Spec) *errcode.Error {
 		}
 	}
 	for _, path := range f.Files {
-		if e := CheckPath(path, false); e != nil {
+		if e := CheckPath(path); e != nil {
 			return errcode.Invalid(e.Code, "filter.files", "%.80q: %s", path, e.Message)
 		}
 	}
@@ -370,7 +370,7 @@ func normalizeLists(s *Spec) *errcode.Error {
 	}
 	for _, path := range slices.Sorted(maps.Keys(s.Checksums)) {
 		sum, e := content.ReadChecksum(s.Checksums[path].String())
-		if e = cmp.Or(CheckPath(path, false), e); e != nil {
+		if e = cmp.Or(CheckPath(path), e); e != nil {
 			return errcode.Invalid(e.Code, "checksums", "%.80q: %s", path, e.Message)
 		}
 		sums[path] = sum

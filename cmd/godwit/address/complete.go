@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 
+	"godwit/transfer/chars"
 	"godwit/transfer/place"
 )
 
@@ -39,6 +40,9 @@ func CompleteExact(arg string) string {
 	}
 	if place.SchemeOf(arg).HasHost() {
 		arg = strings.ReplaceAll(arg, " ", "%20")
+	}
+	if place.SchemeOf(arg).ServesFiles() {
+		arg = chars.Escape(arg)
 	}
 	return arg
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"godwit/cmd/godwit/cli"
+	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 )
 
@@ -32,6 +33,9 @@ func (f Folder) ResolveAs(dest, name string) (string, error) {
 	case !isURL:
 		return place.FileURL(f.file(dest, name)), nil
 	case scheme.IsLocal():
+		if _, invalid := place.Parse(dest, "destination"); invalid != nil && invalid.Code == errcode.PathInvalid {
+			return "", invalid // escaping the path again would hide a mistyped escape
+		}
 		return place.FileURL(f.named(place.NameInStore(dest), name)), nil
 	case scheme.HasBuckets():
 		return scheme.Prefix() + object(rest, name), nil

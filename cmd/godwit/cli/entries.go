@@ -12,7 +12,6 @@ import (
 	"sync"
 	"syscall"
 	"time"
-	"unicode/utf8"
 
 	"google.golang.org/protobuf/proto"
 
@@ -119,7 +118,7 @@ func (a *App) writeEntry(out *lineBuffer, entry *pb.Entry) error {
 // ShownPath returns a path for display. The path is quoted if it is not printable or could be
 // mistaken for a quoted string.
 func ShownPath(path string) string {
-	if !utf8.ValidString(path) || Printable(path) != path || strings.HasPrefix(path, `"`) {
+	if Printable(path) != path || strings.HasPrefix(path, `"`) {
 		return strconv.Quote(path)
 	}
 	return path

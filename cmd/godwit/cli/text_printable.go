@@ -4,10 +4,14 @@ import (
 	"strconv"
 	"strings"
 	"unicode"
+
+	"godwit/transfer/chars"
 )
 
-// Printable makes untrusted text safe for a terminal by escaping control and direction characters.
+// Printable makes untrusted text safe for a terminal by escaping control and direction characters, and
+// bytes that are not UTF-8.
 func Printable(s string) string {
+	s = chars.MarkInvalid(s, `\x`)
 	if strings.IndexFunc(s, hidden) < 0 {
 		return s
 	}

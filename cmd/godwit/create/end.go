@@ -4,14 +4,12 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"unicode/utf8"
 
 	"google.golang.org/protobuf/proto"
 
 	"godwit/cmd/godwit/address"
 	"godwit/cmd/godwit/cli"
 	pb "godwit/protos/godwit/v1"
-	"godwit/transfer/chars"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 )
@@ -205,7 +203,7 @@ func (e end) fileName() (string, error) {
 		return place.FileName(url), nil
 	}
 	name := at.Path()[strings.LastIndexByte(at.Path(), '/')+1:]
-	if name == "" || name == "." || name == ".." || !utf8.ValidString(name) || strings.ContainsFunc(name, chars.Unprintable) {
+	if name == "" || name == "." || name == ".." {
 		return "", cli.Usagef("the name of the source is not safe as a file name; name the file in DST")
 	}
 	return name, nil

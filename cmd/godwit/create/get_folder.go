@@ -132,7 +132,7 @@ func (c *command) expands(ctx context.Context, s *session.Session, w *address.Wi
 		AnyIndex:  c.sync.GetAnyIndex(),
 	}
 	for entry, err := range s.Entries(ctx, listing) {
-		name := entry.GetPath()
+		name := client.EntryPath(entry)
 		if err != nil || name == w.Name || strings.HasPrefix(name, strings.TrimSuffix(w.Name, "/")+"/") {
 			return false
 		}

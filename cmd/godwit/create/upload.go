@@ -3,6 +3,7 @@ package create
 import (
 	"path"
 	"strings"
+	"unicode/utf8"
 
 	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/proto"
@@ -57,7 +58,12 @@ func (c *command) completeUpload(t *pb.Transfer, f *file) (err error) {
 	if f.to.Scheme().HasBuckets() || (f.to.Scheme().IsLocal() && f.to.remote != "") {
 		return downloadToStore(t, f)
 	}
-	t.Upload.Name = f.uploadName
+	name := f.uploadName
+	if !utf8.ValidString(name) { // only a URL can carry such a name
+		t.Destination.Url = place.BelowURL(t.GetDestination().GetUrl(), name)
+		name = ""
+	}
+	t.Upload.Name = name
 
 	url, e := place.NormalizeTarget(t.GetDestination().GetUrl(), "destination")
 	if e != nil {
@@ -75,8 +81,8 @@ func (c *command) completeUpload(t *pb.Transfer, f *file) (err error) {
 	if e != nil {
 		return e
 	}
-	if f.uploadName != path.Base(source.Path()) {
-		url += f.uploadName
+	if name != path.Base(source.Path()) {
+		url += name
 	}
 	t.Id = request.DeriveID(address.Identity(source.URL(), t.GetSource()), url)
 	return nil

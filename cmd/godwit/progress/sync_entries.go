@@ -1,6 +1,7 @@
 package progress
 
 import (
+	"cmp"
 	"encoding/csv"
 	"fmt"
 	"iter"
@@ -37,8 +38,9 @@ func PrintSyncEntries(a *cli.App, entries iter.Seq2[*pb.SyncEntry, error]) error
 
 func entryLine(format string, e *pb.SyncEntry) string {
 	outcome := cli.Lowered(e.GetOutcome())
+	path := cli.ShownPath(cmp.Or(string(e.GetRawPath()), e.GetPath()))
 	if format == cli.CSV {
-		return csvLine(csvText(e.GetPath()), outcome, strconv.FormatBool(e.GetPending()), strconv.FormatInt(e.GetSize(), 10),
+		return csvLine(csvText(path), outcome, strconv.FormatBool(e.GetPending()), strconv.FormatInt(e.GetSize(), 10),
 			cli.Stamp(e.GetModTime()), csvText(e.GetEtag()), e.GetCrc64Nvme(), e.GetError().GetCode(), csvText(e.GetError().GetMessage()))
 	}
 	note := ""
@@ -47,7 +49,7 @@ func entryLine(format string, e *pb.SyncEntry) string {
 	} else if e.GetPending() {
 		note = "  (pending)"
 	}
-	return fmt.Sprintf("%-9s  %12d  %s%s\n", outcome, e.GetSize(), cli.ShownPath(e.GetPath()), note)
+	return fmt.Sprintf("%-9s  %12d  %s%s\n", outcome, e.GetSize(), path, note)
 }
 
 // csvLine returns a record.

@@ -1,6 +1,7 @@
 package progress
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 
@@ -64,7 +65,7 @@ func PrintSyncFailures(w io.Writer, m *pb.Sync) {
 		if f.GetCount() > 1 {
 			others = fmt.Sprintf(" and %d more", f.GetCount()-1)
 		}
-		fmt.Fprintf(w, "failed: %s%s: %s\n", cli.ShownPath(f.GetPath()), others, ErrorText(f.GetError()))
+		fmt.Fprintf(w, "failed: %s%s: %s\n", cli.ShownPath(cmp.Or(string(f.GetRawPath()), f.GetPath())), others, ErrorText(f.GetError()))
 	}
 }
 

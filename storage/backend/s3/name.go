@@ -4,7 +4,6 @@ import (
 	"errors"
 	"net/netip"
 	"strings"
-	"unicode"
 	"unicode/utf8"
 
 	"godwit/storage"
@@ -44,7 +43,7 @@ func ValidateBucket(bucket string) error {
 	return nil
 }
 
-// validateKey checks an object key: 1 to [MaxKey] bytes of UTF-8 without control characters.
+// validateKey checks an object key: 1 to [MaxKey] bytes of UTF-8 without a zero byte.
 // Everything else is literal: "/x", "a//b" and "../x" are ordinary keys, which the server may or
 // may not accept.
 func validateKey(key string) error {
@@ -55,8 +54,8 @@ func validateKey(key string) error {
 		return invalid("validate", "key", "is longer than 1024 bytes")
 	case !utf8.ValidString(key):
 		return invalid("validate", "key", "is not valid UTF-8")
-	case strings.ContainsFunc(key, isUnprintable):
-		return invalid("validate", "key", "contains a control character")
+	case strings.Contains(key, "\x00"):
+		return invalid("validate", "key", "contains a zero byte")
 	}
 	return nil
 }
@@ -83,11 +82,6 @@ func validatePrefix(prefix string) error {
 		return invalid("validate", "prefix", "must be segments of [A-Za-z0-9._-], 120 bytes in all")
 	}
 	return nil
-}
-
-// isUnprintable reports characters that break XML listings or terminals.
-func isUnprintable(r rune) bool {
-	return unicode.IsControl(r) || r == '\u2028' || r == '\u2029' || r == '\ufffe' || r == '\uffff'
 }
 
 func isLower(c byte) bool { return 'a' <= c && c <= 'z' }

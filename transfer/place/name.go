@@ -1,0 +1,25 @@
+package place
+
+import (
+	"strings"
+	"unicode/utf8"
+
+	"godwit/transfer/chars"
+)
+
+// RefusesName returns why no place of the scheme can have the bytes of a name or a path, or "" if it can.
+func (s Scheme) RefusesName(name string) (why string) {
+	switch {
+	case strings.Contains(name, "\x00"):
+		return "no name can contain a zero byte"
+	case s.HasBuckets() && !utf8.ValidString(name):
+		return "the key of an object must be valid UTF-8"
+	case s.telnet && strings.ContainsAny(name, "\r\n"):
+		return "FTP cannot send a name with a line break"
+	case s.telnet && strings.IndexByte(name, 0xFF) >= 0:
+		return "FTP cannot send a name with the byte 0xFF, which begins a Telnet command"
+	case s.Repositories && strings.ContainsFunc(name, chars.Unprintable):
+		return "a path in a repository cannot contain a control character"
+	}
+	return ""
+}
