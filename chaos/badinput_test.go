@@ -194,14 +194,17 @@ func badDestinations() []badInput {
 		}
 	}
 	add("path.escape", "", "/../../etc/cron.d/x", "/a/../../b", `/..\..\x`)
-	add("path.invalid", "", "/a\nb", "/\x1b[31m", "/\u202etxt.exe")
+	for _, dest := range []string{"/a\nb", "/\x1b[31m", "/\u202etxt.exe"} { // a URL must escape them, as the command does
+		rows = append(rows, badInput{name: "to " + dest, dest: dest, only: "api", code: "path.invalid"})
+	}
 	add("dest.invalid", "usage.invalid", "gopher://127.0.0.1:9/f", "gs://b/k")
 	for _, dest := range []string{`C:\x`, `\\srv\s`, "f", "etc/x"} {
 		rows = append(rows, badInput{name: "to " + dest, dest: dest, only: "api", code: "dest.invalid"})
 	}
 	add("bucket.invalid", "", "s3://AB/k", "s3://a..b/k", "s3://1.2.3.4/k", "s3://"+strings.Repeat("b", 64)+"/k", "s3://-x/k", "s3://ab/k",
 		"s3://b_c/k")
-	add("key.invalid", "", "s3://bucket/"+strings.Repeat("k", 1025), "s3://bucket/a\nb", "s3://bucket/\x1b")
+	add("key.invalid", "", "s3://bucket/"+strings.Repeat("k", 1025))
+	rows = append(rows, badInput{name: "NUL in key", dest: "s3://bucket/a\x00", only: "api", code: "key.invalid"})
 	rows = append(rows, badInput{name: "no key", dest: "s3://bucket/", only: "api", code: "key.invalid"})
 	add("key.reserved", "", "s3://bucket/_godwit/x", "s3://bucket/_GODWIT/x", "s3://bucket/%5fgodwit/x", "s3://bucket/a/../_godwit/x",
 		"s3://bucket//_godwit/x", "s3://bucket/%255fgodwit/x")

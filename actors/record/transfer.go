@@ -15,8 +15,10 @@ import (
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
 	"godwit/transfer"
+	"godwit/transfer/chars"
 	"godwit/transfer/completion"
 	"godwit/transfer/namespace"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 	"godwit/transfer/syncs"
 )
@@ -64,7 +66,7 @@ func formatOf(body proto.Message) uint32 {
 // specFormat returns the format that the options of a transfer need, or 0 if readers of format 4 know
 // them all.
 func specFormat(s *request.Spec) uint32 {
-	if s.NoMetadata || s.Source.Network.DigestOnly || s.Destination.Network.DigestOnly {
+	if s.NoMetadata || s.Source.Network.DigestOnly || s.Destination.Network.DigestOnly || hasOddName(s) {
 		return NewestFormat
 	}
 	return 0
@@ -73,7 +75,7 @@ func specFormat(s *request.Spec) uint32 {
 // SyncFormat returns the format that the settings of a sync need, or 0 if readers of format 4 know them
 // all. It applies to the records of the sync and of its batches.
 func SyncFormat(s *syncs.Spec) uint32 {
-	if s.Options != (syncs.Options{}) {
+	if s.Options != (syncs.Options{}) || !chars.Plain(place.Of(s.BackupDir).Path()) {
 		return NewestFormat
 	}
 	return specFormat(&s.Template)

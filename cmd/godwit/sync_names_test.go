@@ -76,14 +76,6 @@ func writeFiles(t *testing.T, folder string, files map[string]string) {
 	}
 }
 
-// asSource returns the flags that a destination needs when it is the source.
-func asSource(p placetest.Place) (flags []string) {
-	for _, flag := range p.Flags {
-		flags = append(flags, strings.Replace(flag, "--dest-", "--source-", 1))
-	}
-	return flags
-}
-
 func TestOddNamesThereAndBack(t *testing.T) {
 	w := newCopyWorld(t)
 	large := strings.Repeat("x", syncs.LargeFile+1)
@@ -125,7 +117,7 @@ func TestOddNamesThereAndBack(t *testing.T) {
 				t.Errorf("no cause is given:\n%s", out)
 			}
 
-			w.godwit(t, 0, slices.Concat([]string{"sync", to.URL + "copy", back}, asSource(to))...)
+			w.godwit(t, 0, slices.Concat([]string{"sync", to.URL + "copy", back}, asSource(to.Flags))...)
 			if got := filesIn(t, back); !maps.Equal(got, files) {
 				t.Errorf("got %q, want %q", slices.Sorted(maps.Keys(got)), slices.Sorted(maps.Keys(files)))
 			}
@@ -149,7 +141,7 @@ func TestCopyKeepsOddNames(t *testing.T) {
 			}
 			w.godwit(t, 0, there...)
 			back := t.TempDir()
-			w.godwit(t, 0, slices.Concat([]string{"cp", place.BelowURL(to.URL, name), back}, asSource(to))...)
+			w.godwit(t, 0, slices.Concat([]string{"cp", place.BelowURL(to.URL, name), back}, asSource(to.Flags))...)
 			if got := filesIn(t, back); got[name] != name {
 				t.Errorf("%s: got %q, want %q", to.Kind, got, name)
 			}

@@ -8,6 +8,7 @@ import (
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage/pages"
 	"godwit/transfer/batch"
+	"godwit/transfer/chars"
 	"godwit/transfer/syncs"
 )
 
@@ -63,7 +64,7 @@ func encodeStatus(s batch.Status) *recordpb.BatchStatus {
 	return &recordpb.BatchStatus{
 		Counts:   pages.CountsProto(s.Counts),
 		InFlight: s.InFlight,
-		Reason:   s.Reason,
+		Reason:   chars.EscapeInvalid(s.Reason),
 		Paused:   s.Paused,
 		Result:   encodeResult(s.Result),
 		Error:    record.EncodeError(s.Err),

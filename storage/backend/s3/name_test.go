@@ -29,14 +29,14 @@ func TestValidateBucket(t *testing.T) {
 func TestValidateKey(t *testing.T) {
 	for _, good := range []string{
 		"k", "/x", "a//b", "../x", ".", "a/", "a b", "a%2eb", "é/ü", strings.Repeat("k", MaxKey), "*?\\\"'", "_godwit",
+		"a\nb", "a\x1bb", "a\x7fb", "a\u0085b", "a\u2028b", "a\ufffeb",
 	} {
 		if err := validateKey(good); err != nil {
 			t.Errorf("%q: %v", good, err)
 		}
 	}
 	for _, bad := range []string{
-		"", " ", strings.Repeat("k", MaxKey+1), strings.Repeat("é", 513), "a\x00b", "a\nb", "a\x1bb", "a\x7fb",
-		"\xff", "a\xc3", "a\u0085b", "a\u2028b", "a\ufffeb",
+		"", " ", strings.Repeat("k", MaxKey+1), strings.Repeat("é", 513), "a\x00b", "\xff", "a\xc3",
 	} {
 		if err := validateKey(bad); !errors.Is(err, storage.ErrInvalid) {
 			t.Errorf("%q: got %v, want %v", bad, err, storage.ErrInvalid)
@@ -56,7 +56,7 @@ func FuzzSplitName(f *testing.F) {
 			}
 			return
 		}
-		if bucket+"/"+key != name || strings.ContainsAny(name, "\x00\r\n") || len(key) > MaxKey {
+		if bucket+"/"+key != name || strings.Contains(name, "\x00") || len(key) > MaxKey {
 			t.Fatalf("%q became %q and %q", name, bucket, key)
 		}
 	})

@@ -68,5 +68,5 @@ func TestObjectsOnVersity(t *testing.T) {
 // badNames are invalid names of objects.
 var badNames = []string{
 	"", "bucket", "bucket/", "/key", "Bucket/key", "bu/key", "buc..ket/key", "10.0.0.1/key",
-	"bucket/a\nb", "bucket/\xff", "bucket/" + strings.Repeat("k", s3.MaxKey+1),
+	"bucket/a\x00b", "bucket/\xff", "bucket/" + strings.Repeat("k", s3.MaxKey+1),
 }
