@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"io/fs"
 	"maps"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"slices"
@@ -12,6 +14,7 @@ import (
 	"unicode/utf8"
 
 	"godwit/storage/backend/placetest"
+	"godwit/storage/backend/s3/s3test"
 	"godwit/transfer/chars"
 	"godwit/transfer/place"
 	"godwit/transfer/syncs"
@@ -78,6 +81,7 @@ func writeFiles(t *testing.T, folder string, files map[string]string) {
 
 func TestOddNamesThereAndBack(t *testing.T) {
 	w := newCopyWorld(t)
+	w.s3.EscapesKeys = true
 	large := strings.Repeat("x", syncs.LargeFile+1)
 	for _, to := range placetest.Destinations(t, t.TempDir(), w.s3) {
 		if to.Kind == "http" {
@@ -154,6 +158,9 @@ func TestReportsTellOddNamesApart(t *testing.T) {
 	source := filepath.Join(t.TempDir(), "from\xe9\n")
 	writeFiles(t, source, map[string]string{"a\xe8": "", "a\xe9": "", "b\n": "", `b\n`: "", "c\r": ""})
 	out := w.godwit(t, 0, "sync", source, filepath.Join(t.TempDir(), "to\xe9"), "--exclude", "c\r")
+	if refusal := w.godwit(t, 2, "sync", source, t.TempDir(), "--exclude", "a\xe9"); !strings.Contains(refusal, "not UTF-8") {
+		t.Errorf("no cause is given:\n%s", refusal)
+	}
 	name := out[strings.LastIndex(out, "sync-"):][:len("sync-0123456789abcdef")]
 	for format, wanted := range map[string][]string{
 		"table": {`"a\xe8"`, `"a\xe9"`, `"b\n"`, ` b\n`},
@@ -190,6 +197,32 @@ func TestKeysBetweenBuckets(t *testing.T) {
 	w.godwit(t, 7, "sync", "s3://source", folder)
 	if got := filesIn(t, folder); len(got) != 1 {
 		t.Errorf("a folder got %q", got)
+	}
+}
+
+func TestServerThatChangesKeys(t *testing.T) {
+	w := newCopyWorld(t)
+	source := t.TempDir()
+	writeFiles(t, source, map[string]string{"a\v": "a"})
+	w.godwit(t, 0, "sync", source, "s3://garbled", "--delete=all")
+	if out := w.godwit(t, 0, "sync", source, "s3://garbled", "--delete=all"); !strings.Contains(out, "1 unchanged, 0 deleted") {
+		t.Errorf("the second run has found work:\n%s", out)
+	}
+	if out := w.godwit(t, 7, "sync", "s3://garbled", t.TempDir()); !strings.Contains(out, "control character") {
+		t.Errorf("no cause is given:\n%s", out)
+	}
+
+	other := s3test.NewFake(t)
+	cleaning := httptest.NewServer(http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
+		r.URL.Path = strings.ReplaceAll(r.URL.Path, "//", "/")
+		other.ServeHTTP(out, r)
+	}))
+	defer cleaning.Close()
+	placetest.PutObject(t, w.s3, "source/a//b", []byte("b"))
+	t.Setenv("AWS_ENDPOINT_URL", cleaning.URL)
+	out := w.godwit(t, 7, "sync", "s3://source", "s3://mirror", "--source-endpoint-url", w.s3.Endpoint)
+	if !strings.Contains(out, "without the extra slash") {
+		t.Errorf("no cause is given:\n%s", out)
 	}
 }
 

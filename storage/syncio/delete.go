@@ -75,6 +75,9 @@ func (t *task) delete(ctx context.Context) error {
 	switch {
 	case err != nil:
 		return err
+	case now == nil && x.mayBeGarbled(t.Path):
+		t.Succeed(syncs.Skipped, nil)
+		return nil
 	case now == nil && t.Destination.Kind == content.Regular:
 		t.Succeed(syncs.Deleted, nil)
 		return nil

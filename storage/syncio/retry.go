@@ -74,6 +74,7 @@ func (t *task) try(ctx context.Context, action func(*task, context.Context) erro
 		t.disconnect()
 		if err == nil {
 			t.streak.Store(0)
+			t.confirmKey(ctx)
 			return nil
 		}
 		if stop, ok := errors.AsType[stopError](err); ok {

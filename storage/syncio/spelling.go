@@ -33,7 +33,7 @@ func (t *task) checkSpelling(ctx context.Context) error {
 // with another spelling. [task.checkSpelling] cannot rule that out for a file that listings omit.
 func (t *task) isWantedAsAlias(ctx context.Context) (bool, error) {
 	x := t.destination
-	if !t.rules.MayHide(t.Path) {
+	if x.scheme.HasBuckets() || !t.rules.MayHide(t.Path) {
 		return false, nil
 	}
 	// A destination that distinguishes case may have the new spelling too, but hardly this one.

@@ -47,6 +47,8 @@ type Syncer struct {
 	// the server has refused a conditional write. loggedIn is set once an entry has ended without
 	// its login being refused.
 	noServerCopy, unconditional, loggedIn atomic.Bool
+	// keepsSlashes is set once the destination has listed a key with an empty name.
+	keepsSlashes atomic.Bool
 }
 
 // end is one end of a sync: a folder together with its backend.

@@ -22,6 +22,9 @@ func (t *task) sourceFailed(ctx context.Context, err error) error {
 	if !isMissing(err) {
 		return err
 	}
+	if t.source.mayBeGarbled(t.Path) {
+		return errGarbled()
+	}
 	listing, listErr := t.relist(ctx)
 	switch {
 	case isMissing(listErr):

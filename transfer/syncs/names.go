@@ -71,6 +71,11 @@ func (r *Rules) isMarker(path string, v *content.Version) bool {
 	return r.SourceScheme.HasBuckets() && strings.HasSuffix(path, "/") && v.Size <= maxMarker
 }
 
+// notInXML reports whether XML 1.0 cannot represent a character.
+func notInXML(r rune) bool {
+	return (r < ' ' && r != '\t' && r != '\n' && r != '\r') || r == 0xFFFE || r == 0xFFFF
+}
+
 // Misnamed reports whether the entry has failed because one of the two places cannot have its name. Every
 // run fails it again, so it does not hold back the deletions of other files.
 func (e *Entry) Misnamed() bool {

@@ -118,8 +118,12 @@ func (r *Rules) Excludes(path string, source *content.Version) bool {
 }
 
 // MayHide reports whether the destination may have a path that its listing omits. The WebDAV module of
-// nginx and many FTP servers do not list names that begin with a dot.
+// nginx and many FTP servers do not list names that begin with a dot. An S3 server that does not escape
+// its listings cannot list most control characters.
 func (r *Rules) MayHide(path string) bool {
+	if r.DestinationScheme.HasBuckets() {
+		return strings.ContainsFunc(path, notInXML)
+	}
 	hidesDots := r.DestinationScheme.HasHost() && !r.DestinationScheme.SSH
 	return hidesDots && (strings.HasPrefix(path, ".") || strings.Contains(path, "/."))
 }

@@ -6,6 +6,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"godwit/cmd/godwit/cli"
 	pb "godwit/protos/godwit/v1"
@@ -33,6 +34,11 @@ func listedPatterns(lines []string) (patterns []string) {
 // checkPatterns refuses invalid patterns, which a node of an earlier version would accept, and warns
 // of doubtful ones. The argument source is SRC as it was typed.
 func (c *command) checkPatterns(m *pb.SyncFilter, source string) error {
+	for _, text := range slices.Concat(m.GetInclude(), m.GetExclude(), m.GetFiles()) {
+		if !utf8.ValidString(text) {
+			return cli.Usagef("%s is not UTF-8; select such a name with a pattern that has ? for each other byte", cli.ShownPath(text))
+		}
+	}
 	selection := syncs.Filter{Include: m.GetInclude(), Exclude: m.GetExclude()}.Compile()
 	if e := selection.Err(); e != nil {
 		return e

@@ -16,6 +16,9 @@ import (
 type Fake struct {
 	// Endpoint is its "http://127.0.0.1:port".
 	Endpoint string
+	// EscapesKeys makes listings escape their keys on request, as AWS does. Otherwise they have U+FFFD for
+	// most control characters, as those of versitygw do. Set it before the first request.
+	EscapesKeys bool
 
 	mu sync.Mutex // guards the fields below
 	// objects is keyed by "bucket/key", and uploads by id.

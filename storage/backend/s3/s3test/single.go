@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
+	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -105,6 +106,7 @@ func (f *Fake) listObjects(req *request) (answer, *failure) {
 		XMLName               struct{} `xml:"ListBucketResult"`
 		IsTruncated           bool
 		NextContinuationToken string
+		EncodingType          string `xml:",omitempty"`
 		Contents              []entry
 	}
 	q := req.URL.Query()
@@ -123,6 +125,12 @@ func (f *Fake) listObjects(req *request) (answer, *failure) {
 		}
 		o := f.objects[name]
 		page.Contents = append(page.Contents, entry{key, stamp(o.modified), quote(o.etag), o.size})
+	}
+	if f.EscapesKeys && q.Get("encoding-type") == "url" {
+		page.EncodingType = "url"
+		for i := range page.Contents {
+			page.Contents[i].Key = url.QueryEscape(page.Contents[i].Key)
+		}
 	}
 	return reply(page), nil
 }
