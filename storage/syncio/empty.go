@@ -86,7 +86,7 @@ func (p *page) createFolder(ctx context.Context, folder string, links map[string
 	x := p.destination
 	name := strings.TrimSuffix(folder, "/")
 	if folder != "" {
-		if err := syncs.CheckPath(name, true); err != nil {
+		if err := p.rules.CheckPath(name); err != nil {
 			return err
 		}
 	}

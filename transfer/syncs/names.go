@@ -41,8 +41,8 @@ func checkAt(scheme place.Scheme, path string) *errcode.Error {
 	return nil
 }
 
-// checkPath returns why a file of the source cannot be copied under its path, or nil.
-func (r *Rules) checkPath(path string) *errcode.Error {
+// CheckPath returns why a file of the source cannot be copied under its path, or nil.
+func (r *Rules) CheckPath(path string) *errcode.Error {
 	if !r.SourceScheme.HasBuckets() {
 		if err := CheckPath(path); err != nil {
 			return err // no folder has such a file, so the listing is in doubt

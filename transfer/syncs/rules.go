@@ -248,7 +248,7 @@ func (r *Rules) decide(e *Entry, exact bool) {
 		e.ignore()
 		return
 	}
-	if err := r.checkPath(e.Path); err != nil {
+	if err := r.CheckPath(e.Path); err != nil {
 		e.Fail(err)
 		return
 	}
