@@ -2,7 +2,6 @@ package manage
 
 import (
 	"cmp"
-	"encoding/csv"
 	"io"
 	"path/filepath"
 	"slices"
@@ -158,6 +157,9 @@ func parseSecret(text string, scheme place.Scheme, user string) (string, *pb.Rem
 	before, after, hasColon := strings.Cut(line, ":")
 	token, isToken := strings.CutPrefix(line, "Bearer ")
 	switch {
+	case len(lines) > 1 && scheme.HasBuckets():
+		return "", nil, cli.Usagef("--secret-file: the file must have one line with KEY_ID:SECRET, " +
+			`or one key below the headings "Access key ID" and "Secret access key"`)
 	case len(lines) != 1:
 		return "", nil, cli.Usagef("--secret-file: the file must have one line, or a private key")
 	case scheme.HasBuckets() && !hasColon:
@@ -175,40 +177,4 @@ func parseSecret(text string, scheme place.Scheme, user string) (string, *pb.Rem
 		return before, &pb.RemoteSecret{Password: after}, nil
 	}
 	return user, &pb.RemoteSecret{Password: line}, nil
-}
-
-// parseAccessKeys returns the key in a file that the console of AWS offers for download, or nil if the
-// lines are something else. Such a file is a table with a header and one row, which a spreadsheet may
-// have saved with other separators. Earlier consoles wrote NAME=VALUE lines for the root user.
-func parseAccessKeys(lines []string) *pb.RemoteSecret {
-	if len(lines) != 2 {
-		return nil
-	}
-	values := map[string]string{}
-	add := func(name, value string) {
-		name = strings.ToLower(strings.NewReplacer(" ", "", "_", "").Replace(name))
-		values[strings.TrimPrefix(name, "aws")] = strings.TrimSpace(value)
-	}
-	for _, line := range lines {
-		name, value, _ := strings.Cut(line, "=")
-		add(name, value)
-	}
-	for _, separator := range ",;\t" {
-		table := csv.NewReader(strings.NewReader(strings.Join(lines, "\n")))
-		table.Comma = separator
-		table.TrimLeadingSpace = separator != '\t'
-		if rows, err := table.ReadAll(); err == nil && len(rows) == 2 {
-			for i, name := range rows[0] {
-				add(name, rows[1][i])
-			}
-		}
-	}
-	secret := &pb.RemoteSecret{
-		AccessKeyId:     values["accesskeyid"],
-		SecretAccessKey: cmp.Or(values["secretaccesskey"], values["secretkey"]),
-	}
-	if secret.GetAccessKeyId() == "" || secret.GetSecretAccessKey() == "" {
-		return nil
-	}
-	return secret
 }

@@ -13,6 +13,7 @@ func TestSecretFileOfABucket(t *testing.T) {
 		"Access key ID,Secret access key\nID,se/c+ret\n",
 		"\"Access key ID\";\"Secret access key\"\n\"ID\";\"se/c+ret\"\n",
 		"User name,Password,Access key ID,Secret access key,Console login link\nbob,,ID,se/c+ret,https://h/\n",
+		"sep=;\nAccess key ID;Secret access key\n;\nID;se/c+ret\n",
 		"AWSAccessKeyId=ID\nAWSSecretKey=se/c+ret",
 		"AWS_ACCESS_KEY_ID=ID\nAWS_SECRET_ACCESS_KEY=se/c+ret",
 	} {
