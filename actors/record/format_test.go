@@ -47,6 +47,14 @@ func TestFormatOfIgnorableOptions(t *testing.T) {
 		if err != nil || env.GetFormat() != c.transfer {
 			t.Errorf("%s: the transfer has format %d, %v", name, env.GetFormat(), err)
 		}
+		asked := transfer.State{Spec: c.spec.Template}
+		asked.Spec.ID = "a"
+		sent, _ := EncodeNew(&asked, testSealer{})
+		secret, _ := testSealer{}.Open(TransferKey("a"), sent.GetSealed())
+		_, err = DecodeNew(sent, testSealer{})
+		if readable := proto.Unmarshal(secret, &recordpb.Secret{}) == nil; err != nil || readable != (c.transfer < 5) {
+			t.Errorf("%s: the request is readable for older versions: %v, %v", name, readable, err)
+		}
 		for _, body := range []proto.Message{
 			EncodeSync(&syncs.State{Spec: c.spec}, syncs.Sealed{}),
 			EncodeSync(&syncs.State{Preview: &syncs.Preview{Spec: c.spec}}, syncs.Sealed{}),

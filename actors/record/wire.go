@@ -22,8 +22,12 @@ import (
 func EncodeNew(s *transfer.State, sealer Sealer) (*recordpb.Transfer, error) {
 	out := &recordpb.Transfer{}
 	encodeState(out, s)
-	var err error
-	out.Sealed, err = sealSecret(secretOf(s), s.Spec.ID, sealer)
+	// A node that would ignore an option cannot read the result, and so refuses the request.
+	plain, err := marshalTemplate(secretOf(s), &recordpb.Spec{MinFormat: out.GetSpec().GetMinFormat()})
+	if err != nil {
+		return nil, fmt.Errorf("encode secrets of %s: %w", s.Spec.ID, err)
+	}
+	out.Sealed, err = sealer.Seal(TransferKey(s.Spec.ID), plain)
 	return out, err
 }
 
@@ -53,7 +57,7 @@ func openSecret(sealed []byte, id string, sealer Sealer) (*recordpb.Secret, erro
 		return nil, fmt.Errorf("open secrets of %s: do all nodes have the same secrets key? %w", id, err)
 	}
 	secret := &recordpb.Secret{}
-	if err := proto.Unmarshal(plain, secret); err != nil {
+	if err := unmarshalTemplate(plain, secret); err != nil {
 		return nil, fmt.Errorf("open secrets of %s: not readable", id)
 	}
 	return secret, nil

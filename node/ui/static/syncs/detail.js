@@ -88,6 +88,8 @@ function settings(sync) {
   return facts([
     ['Schedule', schedule(sync)], ['Compare', lower(sync.compare)], ['Dry runs', sync.onlyDryRuns && 'all runs; nothing is copied'],
     ['Delete', deleteModes[sync.delete] ?? 'nothing'], ['Deletion limit', sync.maxDelete], ['Backup folder', sync.backupDir],
+    ['Backup suffix', sync.backupSuffix], ['Excluded files', sync.deleteExcluded && 'deleted'], ['After errors', sync.ignoreErrors && 'deletions proceed'],
+    ['Newer files', sync.update && 'kept'], ['Empty folders', sync.emptyDirs && 'created'],
     ['Include', filter.include.join(', ')], ['Exclude', filter.exclude.join(', ')],
     ['Minimum size', size(filter.minSize)], ['Maximum size', size(filter.maxSize)], ['Minimum age', span(filter.minAge)], ['Maximum age', span(filter.maxAge)],
     ['Rate limit', template.limitRateSchedule || (Number(template.limitRate) > 0 && speed(template.limitRate))],
