@@ -126,7 +126,7 @@ func TestDeleteExcluded(t *testing.T) {
 }
 
 func TestEmptyFolders(t *testing.T) {
-	for _, ends := range [][2]string{{"file", "file"}, {"sftp", "ftp"}, {"ftp", "file"}, {"http", "sftp"}} {
+	for _, ends := range [][2]string{{"file", "file"}, {"sftp", "ftp"}, {"ftp", "webdav"}, {"http", "sftp"}} {
 		t.Run(ends[0]+" to "+ends[1], func(t *testing.T) {
 			t.Parallel()
 			p := newPair(t, ends[0], ends[1])

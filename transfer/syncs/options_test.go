@@ -50,3 +50,14 @@ func TestIgnoreErrorsDeletesOnlyOutsideGaps(t *testing.T) {
 		}
 	}
 }
+
+// The status for approval promises that everything was copied.
+func TestRunWithIgnoredErrorsDoesNotWaitForApproval(t *testing.T) {
+	run := &Run{Step: StepRetry}
+	run.Cursor.Listed = Listed{Source: 5, Destination: 500}
+	run.Counts.Deletable.Files = 495
+	run.Counts.Done[Failed].Files = 1
+	if step, status, _ := Next(&Spec{Options: Options{IgnoreErrors: true}}, run); step != "" || status != StatusIncomplete {
+		t.Errorf("step %q, status %q", step, status)
+	}
+}
