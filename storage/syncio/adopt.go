@@ -88,9 +88,10 @@ func newCandidate(x *end, v *content.Version, open func(context.Context) (*openF
 // one of them, by a stored time if there is no checksum, and last by reading both.
 func (t *task) areEqual(ctx context.Context, source, destination *candidate) (bool, error) {
 	// near is the file to read, and far the one whose checksum is used.
-	near, far := source, destination
+	near := source
+	far := destination
 	if destination.local != nil || source.scheme.Hashes {
-		near, far = destination, source
+		near, far = far, near
 	}
 	var tried claim
 	if len(far.claims) > 0 && (near.local != nil || far.claims[0].certain) { // the listing is enough

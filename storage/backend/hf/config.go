@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"godwit/internal/textfile"
 	"godwit/transfer/chars"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
@@ -53,7 +52,7 @@ func ForUser() Config {
 	// Every command gets here, so a pipe must not block it. Without a token, the hub's refusal names the way out.
 	if info, err := os.Stat(path); err == nil && info.Mode().IsRegular() && info.Size() <= maxTokenFile {
 		saved, _ := os.ReadFile(path)
-		c.Token = strings.TrimSpace(string(textfile.Normalize(saved)))
+		c.Token = strings.TrimSpace(string(saved))
 	}
 	return c
 }
