@@ -31,8 +31,8 @@ func Of(url string) Place {
 		rest, _, _ = strings.Cut(rest, "?")
 		fallthrough
 	case FileServer:
-		host, path := cutAuthority(rest)
-		p.host = host
+		authority, path := cutAuthority(rest)
+		p.host = authority[strings.LastIndexByte(authority, '@')+1:] // hosts go into logs, logins must not
 		p.path = DecodeEscapes(path)
 	}
 	return p
