@@ -6,6 +6,7 @@ import (
 	"encoding/xml"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/minio/minio-go/v7"
@@ -94,7 +95,7 @@ func (s *Backend) mayBeOnFolder(ctx context.Context, bucket, key string, err err
 	}
 	// An empty folder shows only in the listing of its parent.
 	for found, err := range s.keys(ctx, keyQuery{Bucket: bucket, Prefix: key, Delimiter: "/"}) {
-		if err != nil || found.Name == key+"/" {
+		if err != nil || strings.HasPrefix(found.Name, key+"/") {
 			return err == nil
 		}
 	}
