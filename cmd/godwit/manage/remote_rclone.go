@@ -208,6 +208,10 @@ func (s *rcloneSection) refuse(keys ...string) {
 	}
 }
 
+// virtualProviders are providers that need the bucket in the host name. rclone puts it there without
+// an option in the section.
+var virtualProviders = []string{"Alibaba", "HuaweiOBS", "Netease", "RackCorp", "TencentCOS"}
+
 func (s *rcloneSection) s3() {
 	s.refuse("sse_customer_key", "sse_customer_key_base64", "v2_auth", "role_arn", "version_at", "shared_credentials_file")
 	settings := &pb.S3Settings{
@@ -247,6 +251,9 @@ func (s *rcloneSection) s3() {
 	}
 	if s.options["force_path_style"] != "" {
 		settings.Addressing = map[bool]string{true: "path", false: "virtual"}[s.takeBool("force_path_style")]
+	}
+	if slices.Contains(virtualProviders, provider) { // rclone ignores force_path_style for them
+		settings.Addressing = "virtual"
 	}
 	if s.take("server_side_encryption")+s.take("sse_kms_key_id") != "" {
 		s.remote.ReadOnly = true

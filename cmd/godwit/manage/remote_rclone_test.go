@@ -55,6 +55,10 @@ func TestRcloneSections(t *testing.T) {
 			"type=s3|provider=Minio|endpoint=http://h:9000|force_path_style=false|server_side_encryption=AES256", "read-only",
 			&pb.Remote{Url: "s3://", ReadOnly: true, S3: &pb.S3Settings{Endpoint: "http://h:9000", Unsigned: true, Addressing: "virtual"}},
 		},
+		{
+			"type=s3|provider=TencentCOS|endpoint=cos.example", "",
+			&pb.Remote{Url: "s3://", S3: &pb.S3Settings{Endpoint: "https://cos.example", Unsigned: true, Addressing: "virtual"}},
+		},
 		{"type=s3|env_auth=true|profile=work", "AWS settings", &pb.Remote{Url: "s3://", S3: &pb.S3Settings{Profile: "work"}}},
 		{"type=s3|provider=Wasabi", "no endpoint", nil},
 		{"type=s3|sse_customer_key=CANARY", "sse_customer_key", nil},
