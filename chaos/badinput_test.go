@@ -202,7 +202,7 @@ func badDestinations() []badInput {
 		rows = append(rows, badInput{name: "to " + dest, dest: dest, only: "api", code: "dest.invalid"})
 	}
 	add("bucket.invalid", "", "s3://AB/k", "s3://a..b/k", "s3://1.2.3.4/k", "s3://"+strings.Repeat("b", 64)+"/k", "s3://-x/k", "s3://ab/k",
-		"s3://b_c/k")
+		"s3://_bc/k")
 	add("key.invalid", "", "s3://bucket/"+strings.Repeat("k", 1025))
 	rows = append(rows, badInput{name: "NUL in key", dest: "s3://bucket/a\x00", only: "api", code: "key.invalid"})
 	rows = append(rows, badInput{name: "no key", dest: "s3://bucket/", only: "api", code: "key.invalid"})

@@ -44,12 +44,12 @@ func TestStateInS3IsOutOfReach(t *testing.T) {
 	for _, form := range []string{
 		"state/@/x", "state//@/x", "state/./@/x", "state/results/../@/x", "state/../@/x", "state/@/../x", "other/../state/@/x",
 		"state/%2F@/x", "state/%252e/@%2fx", "state/%2e/@/100%", `state/@\x`, `state/a\..\@/x`, "state/a%5C..%5C@/x",
+		"STATE/@/x",
 	} {
 		for _, prefix := range []string{"godwit", "GODWIT", "%67odwit", "godwit-spool"} {
 			p.refusesEverywhere("s3://"+strings.Replace(form, "@", prefix, 1), server, "key.reserved")
 		}
 	}
-	p.refusesEverywhere("s3://STATE/godwit/x", server, "bucket.invalid")
 
 	// The place must not be accepted as a spooled source, because such a source is deleted with its
 	// transfer.

@@ -289,6 +289,12 @@ func (m *machine) onStoreFailed(ev StoreFailed) {
 		m.end(PhaseCompleted, nil)
 	case ev.Exists:
 		m.end(PhaseFailed, ev.Err)
+	case ev.MaxParts > 0 && m.Gen.Plan.Count() > ev.MaxParts:
+		// Begin again with larger parts.
+		m.Traits.MaxParts = ev.MaxParts
+		m.halt()
+		m.dropGeneration()
+		m.queue(time.Time{})
 	case ev.UploadLost:
 		// The rest of the upload is removed too.
 		m.do(Halt{})

@@ -42,7 +42,7 @@ func (m *machine) onCopyFailed(ev CopyFailed) {
 	}
 	transient := ev.Err.Code.Class() == errcode.Transient
 	switch {
-	case ev.Exists, m.CancelWanted, transient && m.Outages < maxServerSideOutages:
+	case ev.Exists, ev.MaxParts > 0, m.CancelWanted, transient && m.Outages < maxServerSideOutages:
 		m.onStoreFailed(ev.StoreFailed)
 		return
 	case ev.Err.Code == errcode.SourceChanged && m.Changes < errcode.MaxRestarts:

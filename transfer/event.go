@@ -171,7 +171,9 @@ type (
 		UploadLost, PartLost bool
 		// Exists: the destination was created meanwhile.
 		Exists bool
-		Err    *errcode.Error
+		// MaxParts, if not 0, is the store's limit for the number of parts, which a part has exceeded.
+		MaxParts int
+		Err      *errcode.Error
 	}
 	// Woken reports that the time of WakeAt may have come.
 	Woken struct{}

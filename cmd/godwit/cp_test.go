@@ -42,11 +42,7 @@ func newCopyWorld(t *testing.T) *copyWorld {
 // cp runs the command and returns its output. It fails the test unless the exit code is code.
 func (w *copyWorld) cp(t *testing.T, code int, args ...string) string {
 	t.Helper()
-	var out lockedBuffer
-	if got := run(t.Context(), slices.Concat([]string{"cp", "--data-dir", w.data}, args), strings.NewReader(""), &out, &out); got != code {
-		t.Errorf("cp %s: exit code %d, want %d\n%s", args, got, code, out.String())
-	}
-	return out.String()
+	return w.godwit(t, code, append([]string{"cp"}, args...)...)
 }
 
 func (w *copyWorld) spooled() []os.DirEntry {

@@ -353,6 +353,18 @@ func (v *vault) CopyFile(ctx context.Context, from backend.CopySource, to backen
 	return v.Put(ctx, to, o.data, opts)
 }
 
+func (v *vault) Duplicate(ctx context.Context, from backend.CopySource, to backend.Location, opts backend.CompleteOptions) error {
+	o, err := v.copySource(ctx, from, to.Name())
+	if err != nil {
+		return err
+	}
+	opts.Size = o.info.Size
+	opts.CRC64 = o.info.CRC64
+	opts.Metadata = o.info.Metadata
+	_, err = v.Put(ctx, to, o.data, opts)
+	return err
+}
+
 func (v *vault) CopyPart(ctx context.Context, from backend.CopySource, up backend.Upload, part backend.Part) (string, error) {
 	o, err := v.copySource(ctx, from, up.Name)
 	if err != nil {

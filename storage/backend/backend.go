@@ -88,6 +88,8 @@ type Info struct {
 	OpaqueETag bool
 	// NotedMD5 is the MD5 that the uploader has put into the metadata, or the zero value. No server checks it.
 	NotedMD5 content.Checksum
+	// Checksum is a digest of the whole content that the server has stored with it, or the zero value.
+	Checksum content.Checksum
 }
 
 // Opener reads ranges of files.

@@ -43,3 +43,13 @@ var ErrBusy = errors.New("the server is busy")
 
 // ErrNoBucket is a cause of storage.ErrNotFound: the server reports that the whole bucket is missing.
 var ErrNoBucket = errors.New("the bucket does not exist")
+
+// PartLimitError is a cause of storage.ErrInvalid: the server accepts fewer parts than the [Limits] said.
+type PartLimitError struct {
+	MaxParts int
+	Err      error
+}
+
+func (e *PartLimitError) Error() string { return e.Err.Error() }
+
+func (e *PartLimitError) Unwrap() error { return e.Err }

@@ -197,6 +197,14 @@ type PartWriter interface {
 	Abort(ctx context.Context, up Upload) error
 }
 
+// ConditionChecker is a [PartWriter] whose server may be unable to write on the condition that a name
+// is free.
+type ConditionChecker interface {
+	// CheckConditions returns ErrUnsupported if a file can be published only with Replace. It changes
+	// nothing.
+	CheckConditions(ctx context.Context, at Location) error
+}
+
 // Copier is a [PartWriter] whose server copies its own files, with the same credentials at both
 // ends.
 type Copier interface {
@@ -205,4 +213,8 @@ type Copier interface {
 	// CopyPart stores a range of a file as a part of an upload without checksums, and returns the
 	// ETag of the part.
 	CopyPart(ctx context.Context, from CopySource, up Upload, part Part) (etag string, err error)
+	// Duplicate publishes a copy of a file of any size, with its metadata. If the server refuses to
+	// copy, the content is read and sent back. Of opts it uses Token, Replace, TrustServer and Header.
+	// It takes no memory from the pool, so the caller may hold some.
+	Duplicate(ctx context.Context, from CopySource, to Location, opts CompleteOptions) error
 }

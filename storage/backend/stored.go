@@ -82,6 +82,7 @@ func responseFor(req Request, info Info) *Response {
 		Length:      info.Size - req.Offset,
 		Ranges:      true,
 		Exact:       true,
+		Checksum:    info.Checksum,
 		ModTime:     info.ModTime,
 		ContentType: contentType(req, info),
 		Attributes:  info.Metadata,

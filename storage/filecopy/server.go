@@ -62,10 +62,9 @@ func OnServer(ctx context.Context, from Source, to Target) (backend.Info, error)
 // Duplicate copies a file of a known size, with its metadata, to another name on the same server. A
 // file server cannot do that itself, so the content is read and sent back.
 func Duplicate(ctx context.Context, from Source, to Target) error {
-	if _, ok := to.Backend.(backend.Copier); ok {
-		to.Size = content.UnknownSize
-		_, err := OnServer(ctx, from, to)
-		return err
+	if server, ok := to.Backend.(backend.Copier); ok {
+		version := backend.CopySource{URL: from.At.URL(), ETag: from.Version.ETag}
+		return server.Duplicate(ctx, version, to.At, to.CompleteOptions)
 	}
 	to.Size = from.Version.Size
 	to.Metadata = content.Metadata{ModTime: from.Version.ModTime}

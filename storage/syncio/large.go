@@ -2,8 +2,11 @@ package syncio
 
 import (
 	"context"
+	"errors"
 	"time"
 
+	"godwit/storage"
+	"godwit/storage/backend"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
@@ -28,6 +31,22 @@ func (t *task) prepareLarge(ctx context.Context) error {
 		return err
 	}
 	return t.destination.local.MakeFolder(ctx, t.destination.at(t.Path))
+}
+
+// MustReplace reports whether the transfer of a new large file needs the permission to replace one,
+// because the server has no conditional writes. It gets that only while the name is free, and only
+// in a sync that may overwrite files.
+func (s *Syncer) MustReplace(ctx context.Context, e *syncs.Entry) (bool, error) {
+	x := s.destination
+	server, ok := x.backend.(backend.ConditionChecker)
+	if !ok || e.Destination != nil || s.spec.IfExists != request.IfExistsOverwrite {
+		return false, nil
+	}
+	if !s.unconditional.Load() && !errors.Is(server.CheckConditions(ctx, x.at(e.Path)), storage.ErrUnsupported) {
+		return false, nil
+	}
+	there, err := x.stat(ctx, e.Path)
+	return there == nil, err
 }
 
 // Finish ends an entry whose large file the caller has copied. A returned error concerns the whole

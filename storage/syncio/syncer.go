@@ -71,6 +71,8 @@ type end struct {
 	spelled, prepared perFolder
 	// growing allows files to be appended to while they are read.
 	growing bool
+	// sortFirst reads the whole listing of a bucket before its first entry is used.
+	sortFirst bool
 	// inPlace writes to a file server without a temporary file.
 	inPlace bool
 	// hidden reports whether a path belongs to the node itself. It is nil if no path in the folder
@@ -87,6 +89,9 @@ func New(backends *backend.Resolver, spec *syncs.Spec, rules *syncs.Rules) (*Syn
 	t := &spec.Template
 	from := backend.LocationOf(t, t.Source)
 	to := backend.LocationOf(t, t.Destination)
+	// A template has no network settings for the second end unless both are on servers.
+	from.Network.FirstByteTimeout = cmp.Or(from.Network.FirstByteTimeout, t.Server().Network.FirstByteTimeout)
+	to.Network.FirstByteTimeout = cmp.Or(to.Network.FirstByteTimeout, t.Server().Network.FirstByteTimeout)
 	s := &Syncer{spec: spec, rules: rules, header: http.Header{}, systemMounts: systemMounts}
 	for _, h := range t.ObjectHeaders {
 		s.header.Add(h.Name, h.Value)
@@ -100,6 +105,8 @@ func New(backends *backend.Resolver, spec *syncs.Spec, rules *syncs.Rules) (*Syn
 	if s.destination, err = newEnd(backends, to, false); err != nil {
 		return nil, err
 	}
+	s.source.sortFirst = rules.SortFirst
+	s.destination.sortFirst = rules.SortFirst
 	s.destination.inPlace = t.Outgoing.InPlace
 	to.Place = place.Of(spec.BackupDir)
 	if to.URL() != "" {

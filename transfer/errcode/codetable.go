@@ -41,7 +41,7 @@ var codeTable = [...]Info{
 	{PathEscape, Refused, "BAD_REQUEST", exitUsage, 400, "Use an absolute path without '..'."},
 	{PathInvalid, Refused, "BAD_REQUEST", exitUsage, 400, "Use the path of a regular file, with names of at most 255 bytes that both places can have."},
 	{PathDenied, Refused, "FORBIDDEN", exitDenied, 403, "Choose a path in an allowed folder, or ask the operator to allow this folder."},
-	{Bucket, Refused, "BAD_REQUEST", exitUsage, 400, "Use a bucket name of 3 to 63 lower-case letters, digits, dots and hyphens."},
+	{Bucket, Refused, "BAD_REQUEST", exitUsage, 400, "Use a bucket name of 3 to 63 letters, digits, dots, hyphens and underscores."},
 	{Key, Refused, "BAD_REQUEST", exitUsage, 400, "Use an object key of 1 to 1024 bytes of UTF-8."},
 	{KeyReserved, Refused, "FORBIDDEN", exitDenied, 403, "Choose a key outside the prefix in which godwit stores its records."},
 	{JSON, Refused, "BAD_REQUEST", exitUsage, 400, "Correct the JSON: unknown fields, duplicate keys and trailing bytes are refused."},

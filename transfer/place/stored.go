@@ -150,7 +150,7 @@ func normalizeObject(raw, field string) (string, *errcode.Error) {
 	}
 	if p.scheme.S3 && !validBucket(bucket) {
 		return "", errcode.Invalid(errcode.Bucket, field,
-			"a bucket name is 3 to 63 lower-case letters, digits, dots and hyphens, and is not an IP address")
+			"a bucket name is 3 to 63 letters, digits, dots, hyphens and underscores, and is not an IP address")
 	}
 	if len(key) > MaxKey {
 		return "", keyLength(field)
@@ -164,9 +164,10 @@ func normalizeObject(raw, field string) (string, *errcode.Error) {
 	return p.scheme.Prefix() + bucket + "/" + key, nil
 }
 
-// validBucket follows the general purpose bucket naming rules of Amazon S3.
+// validBucket follows the naming rules of Amazon S3, but allows the capitals and underscores of old
+// buckets and of other servers.
 func validBucket(b string) bool {
-	if len(b) < 3 || len(b) > 63 || !chars.Only(b, ".-") || b != strings.ToLower(b) {
+	if len(b) < 3 || len(b) > 63 || !chars.Only(b, "._-") {
 		return false
 	}
 	if !chars.Only(b[:1]+b[len(b)-1:], "") || strings.Contains(b, "..") ||

@@ -15,6 +15,7 @@ import (
 	"godwit/transfer"
 	"godwit/transfer/batch"
 	"godwit/transfer/errcode"
+	"godwit/transfer/request"
 	"godwit/transfer/syncs"
 )
 
@@ -59,6 +60,15 @@ func (c *largeCopy) run(scope, ctx context.Context, syncer *syncio.Syncer) error
 	if invalid != nil {
 		c.Entry.Fail(invalid)
 		return nil
+	}
+	switch replace, err := syncer.MustReplace(ctx, &c.Entry); {
+	case err != nil && (ctx.Err() != nil || syncio.StopsRun(backend.AsError(err))):
+		return err
+	case err != nil:
+		c.Entry.Fail(backend.AsError(err))
+		return nil
+	case replace:
+		spec.IfExists = request.IfExistsOverwrite
 	}
 	spec.RateLimit = c.spec.Template.RateLimit
 	spec.RateSchedule = c.spec.Template.RateSchedule

@@ -1,6 +1,8 @@
 package job
 
 import (
+	"errors"
+
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/transfer"
@@ -9,10 +11,14 @@ import (
 // storeFailed returns the event for an error of the store.
 func storeFailed(err error) transfer.StoreFailed {
 	kind := storage.KindOf(err)
-	return transfer.StoreFailed{
+	failed := transfer.StoreFailed{
 		UploadLost: kind == backend.ErrNoUpload,
 		PartLost:   kind == backend.ErrPartLost,
 		Exists:     kind == storage.ErrExists,
 		Err:        backend.AsError(err),
 	}
+	if limit, ok := errors.AsType[*backend.PartLimitError](err); ok {
+		failed.MaxParts = limit.MaxParts
+	}
+	return failed
 }

@@ -147,6 +147,14 @@ var (
 		holds:     func(u use) bool { return u.uses(place.Scheme.HasHost) },
 		otherwise: "on s3:// and file:// URLs; S3 is reached with the AWS settings",
 	}
+	waitsForServer = condition{
+		holds: func(u use) bool {
+			inBucket := place.Where(place.Scheme.HasBuckets)
+			listsBucket := u.folder && (inBucket(u.GetSource().GetUrl()) || inBucket(u.GetDestination().GetUrl()))
+			return listsBucket || notInStore.holds(u)
+		},
+		otherwise: notInStore.otherwise,
+	}
 	// A sync has headers only on the ends that are on servers, so the node cannot refuse others.
 	folderOnServer = condition{
 		holds:     func(u use) bool { return !u.folder || notInStore.holds(u) },

@@ -685,7 +685,7 @@ func (c *command) flagTable() []flagGroup {
 				name:  "first-byte-timeout",
 				value: cli.TimeoutValue(&c.firstByte),
 				in:    allCmds,
-				needs: []condition{notInStore},
+				needs: []condition{waitsForServer},
 				usage: "how long to wait for the first byte of a response, such as 2h (default 15m)",
 			},
 			{

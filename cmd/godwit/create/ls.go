@@ -76,6 +76,8 @@ func (c *command) ls(ctx context.Context, args []string) error {
 	if folder.Scheme().HasHost() {
 		at.Headers = headers
 		at.Network = network
+	} else if c.firstByte != 0 {
+		at.Network = c.listingNetwork()
 	}
 	listing := &pb.ListEntriesRequest{
 		Place:     at,

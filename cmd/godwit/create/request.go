@@ -112,6 +112,9 @@ func (c *command) connectEnds(t *pb.Transfer, r route, f *file) error {
 		return err
 	}
 
+	if !fromServer && !toServer && c.firstByte != 0 && (f.from.Scheme().HasBuckets() || f.to.Scheme().HasBuckets()) {
+		t.Source.Network = c.listingNetwork() // it applies to the listings of both ends
+	}
 	connect := func(s *side, e end, at *pb.Endpoint) error {
 		if !e.Scheme().HasHost() {
 			return nil

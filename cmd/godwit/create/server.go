@@ -200,6 +200,11 @@ func (s *server) connect(
 	return headers, network, err
 }
 
+// listingNetwork returns the network settings that apply to the listing of a bucket.
+func (c *command) listingNetwork() *pb.Network {
+	return &pb.Network{FirstByteTimeout: durationpb.New(c.firstByte)}
+}
+
 // loginFor returns NAME:PASSWORD for a URL, or "". Any part that --user and the URL omit comes from
 // the netrc file, or else from the terminal.
 func (s *server) loginFor(bare, userinfo string) (string, error) {

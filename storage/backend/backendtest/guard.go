@@ -157,6 +157,10 @@ func (p Place) calls(ctx context.Context, name string) []call {
 		from := backend.CopySource{URL: at.URL(), ETag: "any"}
 		add("CopyFile", backend.Change, func() error { return second(b.CopyFile(ctx, from, at, options)) })
 		add("CopyPart", backend.Change, func() error { return second(b.CopyPart(ctx, from, up, backend.Part{Number: 1, Size: 1})) })
+		add("Duplicate", backend.Change, func() error { return b.Duplicate(ctx, from, at, options) })
+	}
+	if b, ok := p.Backend.(backend.ConditionChecker); ok {
+		add("CheckConditions", backend.Change, func() error { return b.CheckConditions(ctx, at) })
 	}
 	if b, ok := p.Backend.(backend.FileSystem); ok {
 		other := p.at(name + ".other")

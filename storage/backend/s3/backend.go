@@ -3,7 +3,6 @@ package s3
 import (
 	"cmp"
 	"context"
-	"encoding/base64"
 	"encoding/binary"
 	"fmt"
 	"io"
@@ -18,6 +17,7 @@ import (
 
 	"godwit/storage"
 	"godwit/storage/backend"
+	"godwit/transfer/content"
 	"godwit/transfer/remote"
 )
 
@@ -27,6 +27,9 @@ const (
 	maxPart  = 5 << 30
 	maxParts = 10000
 )
+
+// fewParts is the limit of some other servers, such as those of Scaleway.
+const fewParts = 1000
 
 // checkpoint is the interval between progress records, each of which is a request that costs money.
 const checkpoint = 10 * time.Second
@@ -58,6 +61,10 @@ type server struct {
 	conditional atomic.Bool
 	// noIfMatch has the operations for which the server has refused If-Match.
 	noIfMatch sync.Map
+	// hasFewParts is set when the server is known to accept no more than fewParts parts.
+	hasFewParts atomic.Bool
+	// relays has an element for each call of Duplicate that sends content.
+	relays chan struct{}
 	// layouts helps ListParts to compute the offsets of parts.
 	layouts layouts
 	// sites holds the stores for other servers, keyed by site name.
@@ -69,6 +76,8 @@ var (
 	_ backend.Lister     = (*Backend)(nil)
 	_ backend.Copier     = (*Backend)(nil)
 	_ backend.TimeSetter = (*Backend)(nil)
+
+	_ backend.ConditionChecker = (*Backend)(nil)
 )
 
 // New returns the object store that cfg describes. It sends no request, and returns
@@ -82,7 +91,9 @@ func New(cfg Config) (*Backend, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Backend{server: &server{cfg: cfg, core: core, pool: cfg.Pool}}, nil
+	s := &server{cfg: cfg, core: core, pool: cfg.Pool, relays: make(chan struct{}, maxRelays)}
+	s.hasFewParts.Store(strings.HasSuffix(core.EndpointURL().Hostname(), ".scw.cloud"))
+	return &Backend{server: s}, nil
 }
 
 // permit asks the guard, and returns the backend that makes the call.
@@ -96,6 +107,10 @@ func (s *Backend) permit(ctx context.Context, use backend.Use, url string) (cont
 
 // Limits implements [backend.PartWriter].
 func (s *Backend) Limits() backend.Limits {
+	most := maxParts
+	if s.hasFewParts.Load() {
+		most = fewParts
+	}
 	return backend.Limits{
 		// The smallest part size is preferred, because an interruption loses the current part of
 		// each connection. Larger parts are not faster, because the total number of bytes in flight
@@ -103,7 +118,7 @@ func (s *Backend) Limits() backend.Limits {
 		MinPart:    minPart,
 		MaxPart:    maxPart,
 		Preferred:  minPart,
-		MaxParts:   maxParts,
+		MaxParts:   most,
 		MaxPut:     minPart,
 		Buffered:   true,
 		Fenced:     true,
@@ -226,40 +241,11 @@ func objectInfo(o minio.ObjectInfo, header http.Header) backend.Info {
 	info.Mode = fs.FileMode(info.Metadata.Mode)
 	info.OpaqueETag = hasOpaqueETag(header)
 	info.NotedMD5 = notedMD5(info.Metadata.User)
-	// A composite checksum ("…-3") covers the parts' checksums, not the bytes.
-	info.CRC64, info.HasCRC64 = decodeCRC(o.ChecksumCRC64NVME)
-	if o.ChecksumMode != "" && !strings.EqualFold(o.ChecksumMode, "FULL_OBJECT") {
-		info.CRC64 = 0
-		info.HasCRC64 = false
+	sums := storedChecksums(header)
+	info.Checksum = content.ServerChecksum(sums)
+	if crc := sums[content.CRC64]; len(crc) == 8 {
+		info.CRC64 = binary.BigEndian.Uint64(crc)
+		info.HasCRC64 = true
 	}
 	return info
-}
-
-// Checksum headers (S3 API reference, "Checking object integrity").
-const (
-	headerCRC       = "X-Amz-Checksum-Crc64nvme"
-	headerAlgorithm = "X-Amz-Checksum-Algorithm"
-	headerType      = "X-Amz-Checksum-Type"
-	headerMode      = "X-Amz-Checksum-Mode"
-	algorithmCRC    = "CRC64NVME"
-	typeFullObject  = "FULL_OBJECT"
-)
-
-// encodeCRC writes a CRC as S3 does: base64 of its big-endian bytes.
-func encodeCRC(crc uint64) string {
-	return base64.StdEncoding.EncodeToString(binary.BigEndian.AppendUint64(nil, crc))
-}
-
-// decodeCRC is the inverse of encodeCRC; false when s is anything else.
-func decodeCRC(s string) (uint64, bool) {
-	raw, err := base64.StdEncoding.DecodeString(s)
-	if err != nil || len(raw) != 8 {
-		return 0, false
-	}
-	return binary.BigEndian.Uint64(raw), true
-}
-
-// crcHeader returns the headers with the CRC of a part.
-func crcHeader(crc uint64) http.Header {
-	return http.Header{headerCRC: {encodeCRC(crc)}, headerAlgorithm: {algorithmCRC}}
 }

@@ -81,6 +81,20 @@ func (s *Backend) Begin(ctx context.Context, at backend.Location, opts backend.B
 	return backend.Upload{Name: name, ID: id}, nil
 }
 
+// CheckConditions implements [backend.ConditionChecker].
+func (s *Backend) CheckConditions(ctx context.Context, at backend.Location) (err error) {
+	defer backend.Convert(&err)
+	ctx, s, err = s.permit(ctx, backend.Change, at.URL())
+	if err != nil {
+		return err
+	}
+	bucket, key, err := s.split("begin", at.Name())
+	if err != nil {
+		return err
+	}
+	return s.checkConditions(ctx, at.Name(), bucket, key)
+}
+
 // checkConditions checks, before any content is sent, whether the server refuses the condition
 // under which the object will be published. To do so it tries to complete an upload that does not
 // exist. A server that ignores the condition passes; see checkAbsent.
@@ -248,8 +262,15 @@ func (s *Backend) isEmpty(ctx context.Context, name, bucket, key, id string) (bo
 
 // retryRead sends a request that changes nothing, with retries.
 func (s *Backend) retryRead(ctx context.Context, op, name string, send func(context.Context, *exchange) error) error {
+	return s.retryReadWithin(ctx, objectTimeout, op, name, send)
+}
+
+// retryReadWithin is like retryRead, with a timeout for each attempt.
+func (s *Backend) retryReadWithin(
+	ctx context.Context, timeout time.Duration, op, name string, send func(context.Context, *exchange) error,
+) error {
 	return retry(ctx, func() error {
-		ctx, cancel := context.WithTimeout(ctx, objectTimeout)
+		ctx, cancel := context.WithTimeout(ctx, timeout)
 		defer cancel()
 		ctx, t := newExchange(ctx, name)
 		if err := send(ctx, t); err != nil {

@@ -33,11 +33,11 @@ func newCore(cfg Config) (*minio.Core, error) {
 		creds = aws.NewCache(cfg.find, aws.Server{Endpoint: cfg.Endpoint, Region: cfg.Region})
 	}
 	core, err := minio.NewCore(endpoint.Host, &minio.Options{
-		Creds:        creds,
-		Secure:       endpoint.Scheme == "https",
-		Region:       cfg.Region,
-		BucketLookup: lookups[cfg.Addressing],
-		MaxRetries:   1,
+		Creds:              creds,
+		Secure:             endpoint.Scheme == "https",
+		Region:             cfg.Region,
+		BucketLookupViaURL: cfg.lookup,
+		MaxRetries:         1,
 		Transport: exchangeTransport{
 			unsigned:      cfg.unsigned,
 			requesterPays: cfg.requesterPays,

@@ -52,10 +52,14 @@ func (s *Backend) Complete(ctx context.Context, up backend.Upload, parts []backe
 				err = listErr
 			}
 		case err != nil:
-		case len(parts) == 0:
-			_, err = s.putObject(ctx, bucket, key, nil, opts) // S3 completes no upload without parts
 		default:
-			err = s.assemble(ctx, up, bucket, key, parts, opts)
+			err = s.createPastMarker(ctx, up.Name, opts, func(opts backend.CompleteOptions) error {
+				if len(parts) == 0 { // S3 completes no upload without parts
+					_, err := s.putObject(ctx, bucket, key, nil, opts)
+					return err
+				}
+				return s.assemble(ctx, up, bucket, key, parts, opts)
+			})
 		}
 		info, err = s.confirm(ctx, up.Name, opts, err)
 		onFolder := s.mayBeOnFolder(ctx, bucket, key, err)

@@ -82,6 +82,15 @@ var lookups = map[Addressing]minio.BucketLookupType{
 	AddressVirtual: minio.BucketLookupDNS,
 }
 
+// lookup returns where a request names a bucket. A host name has no underscore, and without its
+// capitals a name would be that of another bucket.
+func (c Config) lookup(_ url.URL, bucket string) minio.BucketLookupType {
+	if bucket == "" || strings.Contains(bucket, "_") || bucket != strings.ToLower(bucket) {
+		return minio.BucketLookupPath
+	}
+	return lookups[c.Addressing]
+}
+
 // Keys are credentials. They print as a placeholder.
 type Keys struct{ ID, Secret, Session string }
 

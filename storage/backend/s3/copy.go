@@ -122,7 +122,7 @@ func (s *Backend) CopyPart(ctx context.Context, from backend.CopySource, up back
 		ctx, t := newExchange(ctx, bucket)
 		copied, err := s.core.CopyObjectPart(ctx, fromBucket, fromKey, bucket, key, id, part.Number, part.Offset, part.Size, copyHeaders(from))
 		if err != nil {
-			return t.fail(op, up.Name, kindWrite, err)
+			return s.withPartLimit(t.fail(op, up.Name, kindWrite, err), part.Number)
 		}
 		if etag = strings.Trim(copied.ETag, `"`); etag == "" {
 			return &storage.Error{Op: op, Name: up.Name, Kind: storage.ErrUnknown, Err: errNoETag}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"strings"
 
 	"github.com/minio/minio-go/v7"
 
@@ -57,6 +58,13 @@ func setCondition(put *minio.PutObjectOptions, opts backend.CompleteOptions) req
 // make that request conditional on opts.ReplaceETag, write is called again without the condition,
 // provided that the object still has that version or cannot be read.
 func (s *Backend) replaceVersion(ctx context.Context, op, name string, opts backend.CompleteOptions, write func(backend.CompleteOptions) (string, error)) (etag string, err error) {
+	if !opts.Replace {
+		err = s.createPastMarker(ctx, name, opts, func(opts backend.CompleteOptions) (err error) {
+			etag, err = write(opts)
+			return err
+		})
+		return etag, err
+	}
 	unconditional := opts
 	unconditional.ReplaceETag = ""
 	if _, known := s.noIfMatch.Load(op); known || opts.ReplaceETag == "" {
@@ -88,4 +96,31 @@ func (s *Backend) replaceVersion(ctx context.Context, op, name string, opts back
 		s.noIfMatch.Store(op, true)
 	}
 	return etag, err
+}
+
+// createPastMarker calls write, which sends one request that creates an object. In a bucket with
+// versions, versitygw takes the delete marker of a key for an object. So if the server refuses twice
+// to create an object that is neither found nor listed, write is called without the condition.
+func (s *Backend) createPastMarker(
+	ctx context.Context, name string, opts backend.CompleteOptions, write func(backend.CompleteOptions) error,
+) (err error) {
+	for range 2 {
+		err = write(opts)
+		if opts.Replace || storage.KindOf(err) != storage.ErrExists {
+			return err
+		}
+		if _, statErr := s.stat(ctx, name); !errors.Is(statErr, storage.ErrNotFound) {
+			return err
+		}
+	}
+	bucket, key, _ := strings.Cut(name, "/")
+	for first, listErr := range s.keys(ctx, keyQuery{Bucket: bucket, Prefix: key, Delimiter: "/"}) {
+		if listErr != nil || first.Name == key {
+			return err
+		}
+		break
+	}
+	opts.Replace = true
+	opts.ReplaceETag = ""
+	return write(opts)
 }

@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"github.com/cespare/xxhash/v2"
 
@@ -24,6 +25,9 @@ const (
 	// maxEmptyPages is how many pages in a row may have no key. S3 sends such pages where many
 	// objects were deleted.
 	maxEmptyPages = 10_000
+	// listTimeout is how long a page may take by default. A server on hard disks needs minutes for a
+	// large folder.
+	listTimeout = 5 * time.Minute
 )
 
 // errBadListing is a cause of storage.ErrInvalid: the responses of a server do not add up to a complete
@@ -45,9 +49,12 @@ type Key struct {
 // keyQuery selects the keys of a listing, as the parameters of ListObjectsV2 do.
 type keyQuery struct {
 	Bucket, Prefix, Delimiter, After string
+	// Timeout is how long a page may take; 0 means listTimeout.
+	Timeout time.Duration
 }
 
-// keys yields the keys of a bucket in the order of the server. An error ends the sequence.
+// keys yields the keys of a bucket in the order of the server, perhaps also some before q.After.
+// An error ends the sequence.
 func (s *Backend) keys(ctx context.Context, q keyQuery) iter.Seq2[Key, error] {
 	return func(yield func(Key, error) bool) {
 		if err := s.pageThrough(ctx, q, yield); err != nil {
@@ -63,13 +70,18 @@ func (s *Backend) pageThrough(ctx context.Context, q keyQuery, yield func(Key, e
 	decoder := &keyDecoder{
 		prefix: q.Prefix,
 		firstKey: func(name string) (string, error) {
-			return s.firstKey(ctx, q.Bucket, name)
+			return s.firstKey(ctx, keyQuery{Bucket: q.Bucket, Prefix: name, Timeout: q.Timeout})
 		},
 	}
 	query := q.values()
 	seen := map[uint64]bool{}
 	for empty := 0; empty < maxEmptyPages; empty++ {
 		page, err := s.keyPage(ctx, q, query)
+		if err == nil && page.byFolder && query.Has("start-after") {
+			q.After = q.startByFolder()
+			query = q.values()
+			page, err = s.keyPage(ctx, q, query)
+		}
 		if err != nil {
 			return err
 		}
@@ -101,13 +113,15 @@ func (s *Backend) pageThrough(ctx context.Context, q keyQuery, yield func(Key, e
 
 // keyPage requests a page of a listing. Its keys are not decoded yet.
 func (s *Backend) keyPage(ctx context.Context, q keyQuery, query url.Values) (keyPage, error) {
-	var body string
-	err := s.retryRead(ctx, opList, q.name(), func(ctx context.Context, t *exchange) (err error) {
+	var body, server string
+	timeout := cmp.Or(q.Timeout, listTimeout)
+	err := s.retryReadWithin(ctx, timeout, opList, q.name(), func(ctx context.Context, t *exchange) (err error) {
 		// Avoid the listing functions of minio-go, which treat any XML or HTML as an empty
 		// bucket, and follow a repeating token forever. GetBucketPolicy is its only GET on a
 		// bucket that returns the raw body, so call that and replace its query.
 		t.query = strings.ReplaceAll(query.Encode(), "+", "%20")
 		body, err = s.core.GetBucketPolicy(ctx, q.Bucket)
+		server = t.received.Get("Server")
 		return err
 	})
 	if err != nil {
@@ -117,13 +131,13 @@ func (s *Backend) keyPage(ctx context.Context, q keyQuery, query url.Values) (ke
 	if err != nil {
 		return keyPage{}, q.bad(err)
 	}
+	page.byFolder = strings.HasPrefix(server, "SeaweedFS")
 	return page, nil
 }
 
 // firstKey returns the first key with a prefix, as the server writes it. It returns "" if there is
 // none, or if the server refuses the prefix.
-func (s *Backend) firstKey(ctx context.Context, bucket, prefix string) (string, error) {
-	q := keyQuery{Bucket: bucket, Prefix: prefix}
+func (s *Backend) firstKey(ctx context.Context, q keyQuery) (string, error) {
 	query := q.values()
 	query.Set("max-keys", "1")
 	page, err := s.keyPage(ctx, q, query)
@@ -137,6 +151,26 @@ func (s *Backend) firstKey(ctx context.Context, bucket, prefix string) (string, 
 }
 
 func (q keyQuery) name() string { return q.Bucket + "/" + q.Prefix }
+
+// startByFolder returns the value of After for a server that lists folder by folder. After "a" or "a.b"
+// such a server would omit the folder "a/", so the listing starts before any name that q.After begins with
+// and that may be such a folder.
+func (q keyQuery) startByFolder() string {
+	path := strings.TrimPrefix(q.After, q.Prefix)
+	if i := strings.IndexFunc(path, func(r rune) bool { return r < '/' }); i >= 0 {
+		path = path[:i]
+	}
+	path = strings.TrimRight(path, "/")
+	_, size := utf8.DecodeLastRuneInString(path)
+	path = strings.TrimRight(path[:len(path)-size], "/")
+	if path == "" {
+		return ""
+	}
+	if strings.HasPrefix(q.After, q.Prefix+path+"/") { // it would omit the folder of q.After
+		return keyQuery{Prefix: q.Prefix, After: q.Prefix + path}.startByFolder()
+	}
+	return q.Prefix + path
+}
 
 func (q keyQuery) bad(err error) error {
 	return &storage.Error{
@@ -164,6 +198,8 @@ type keyPage struct {
 	// declared is set if the page says that its keys are escaped.
 	declared, truncated bool
 	token, marker       string
+	// byFolder is set for a server that lists folder by folder, so that "a/b" comes before "a.b".
+	byFolder bool
 }
 
 // advance updates a query to request the next page. A server without tokens supports only the first

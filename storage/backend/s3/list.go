@@ -17,7 +17,7 @@ import (
 // List implements [backend.Lister]. A folder is a prefix that ends in a slash. It exists if it is a
 // whole bucket or if a key begins with it; an empty object whose key ends in a slash marks a folder.
 func (s *Backend) List(ctx context.Context, at backend.Location, opts backend.ListOptions) iter.Seq2[backend.Info, error] {
-	var q keyQuery
+	q := keyQuery{Timeout: at.Network.FirstByteTimeout}
 	if q.Bucket, q.Prefix, _ = strings.Cut(at.Name(), "/"); q.Prefix != "" && !strings.HasSuffix(q.Prefix, "/") {
 		q.Prefix += "/"
 	}

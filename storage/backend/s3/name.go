@@ -15,20 +15,20 @@ const MaxKey = 1024
 // maxPrefix limits a prefix so that a record key of 900 bytes still fits within [MaxKey].
 const maxPrefix = 120
 
-// ValidateBucket checks a bucket name by the rules for general purpose buckets
-// (S3 User Guide, "Bucket naming rules"): 3 to 63 of a-z, 0-9, dot and hyphen,
-// a letter or digit at both ends, no two dots in a row, not an IPv4 address.
+// ValidateBucket checks a bucket name: 3 to 63 letters, digits, dots, hyphens and underscores, a letter
+// or digit at both ends, no two dots in a row, not an IPv4 address. Google Cloud Storage allows
+// underscores, and old buckets at AWS have capitals too.
 func ValidateBucket(bucket string) error {
 	if len(bucket) < 3 || len(bucket) > 63 {
 		return invalid("validate", "bucket", "must be 3 to 63 characters long")
 	}
 	for i := range len(bucket) {
 		c := bucket[i]
-		if isLower(c) || isDigit(c) {
+		if isLower(c) || isUpper(c) || isDigit(c) {
 			continue
 		}
-		if c != '-' && c != '.' {
-			return invalid("validate", "bucket", "may hold only a-z, 0-9, dot and hyphen")
+		if c != '-' && c != '.' && c != '_' {
+			return invalid("validate", "bucket", "may hold only letters, digits, dots, hyphens and underscores")
 		}
 		if i == 0 || i == len(bucket)-1 {
 			return invalid("validate", "bucket", "must begin and end with a letter or digit")
@@ -85,14 +85,14 @@ func validatePrefix(prefix string) error {
 }
 
 func isLower(c byte) bool { return 'a' <= c && c <= 'z' }
+func isUpper(c byte) bool { return 'A' <= c && c <= 'Z' }
 func isDigit(c byte) bool { return '0' <= c && c <= '9' }
 
 // isToken reports whether s is valid in a metadata header and in a file name.
 func isToken(s string) bool {
 	for i := range len(s) {
 		c := s[i]
-		upper := 'A' <= c && c <= 'Z'
-		if !isLower(c) && !isDigit(c) && !upper && c != '.' && c != '_' && c != '-' {
+		if !isLower(c) && !isDigit(c) && !isUpper(c) && c != '.' && c != '_' && c != '-' {
 			return false
 		}
 	}

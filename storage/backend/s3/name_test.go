@@ -11,14 +11,14 @@ import (
 )
 
 func TestValidateBucket(t *testing.T) {
-	for _, good := range []string{"abc", "my-bucket", "a.b.c", "0bucket9", "a--b", strings.Repeat("b", 63), "1.2.3", "1.2.3.400"} {
+	for _, good := range []string{"abc", "my-bucket", "a.b.c", "0bucket9", "a--b", "aBc", "a_b", strings.Repeat("b", 63), "1.2.3", "1.2.3.400"} {
 		if err := ValidateBucket(good); err != nil {
 			t.Errorf("%q: %v", good, err)
 		}
 	}
 	for _, bad := range []string{
-		"", "ab", "AB", "aBc", "a..b", "1.2.3.4", strings.Repeat("b", 64), "-xx", "xx-", ".xx", "xx.",
-		"a_b", "a b", "a/b", "é-bucket", "a\x00b", "::1", "bucket\n",
+		"", "ab", "AB", "a..b", "1.2.3.4", strings.Repeat("b", 64), "-xx", "xx-", ".xx", "xx.",
+		"_ab", "a b", "a/b", "é-bucket", "a\x00b", "::1", "bucket\n",
 	} {
 		if err := ValidateBucket(bad); !errors.Is(err, storage.ErrInvalid) {
 			t.Errorf("%q: got %v, want %v", bad, err, storage.ErrInvalid)
@@ -82,7 +82,7 @@ func TestParseURL(t *testing.T) {
 
 func TestParseURLRefuses(t *testing.T) {
 	for _, raw := range []string{
-		"", "bucket", "http://bucket/x", "s3:bucket", "s3://", "s3:///x", "s3://Bucket/x", "s3://bu", "s3://bucket:80/x",
+		"", "bucket", "http://bucket/x", "s3:bucket", "s3://", "s3:///x", "s3://_bucket/x", "s3://bu", "s3://bucket:80/x",
 		"s3://canary:canary@bucket/x", "s3://bucket/x#canary", "s3://bucket/a//b", "s3://bucket//a", "s3://bucket/../x",
 		"s3://bucket/a%20b", "s3://bucket/x?endpoint=ftp://h", "s3://bucket/x?endpoint=host:80",
 		"s3://bucket/x?endpoint=http://canary:canary@h", "s3://bucket/x?addressing=dns",

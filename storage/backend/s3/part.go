@@ -172,7 +172,7 @@ func (s *Backend) putPart(ctx context.Context, up backend.Upload, number int, bo
 	defer t.wait()
 	stored, err := s.core.PutObjectPart(ctx, bucket, key, id, number, bytes.NewReader(body), int64(len(body)), opts)
 	if err != nil {
-		return "", t.fail(op, up.Name, kindWrite, err)
+		return "", s.withPartLimit(t.fail(op, up.Name, kindWrite, err), number)
 	}
 	if got, ok := decodeCRC(stored.ChecksumCRC64NVME); ok && got != crc {
 		return "", &storage.Error{
@@ -191,4 +191,21 @@ func (s *Backend) putPart(ctx context.Context, up backend.Upload, number int, bo
 		}
 	}
 	return stored.ETag, nil
+}
+
+// withPartLimit explains the error for a part that the server may have refused because of its number.
+// The code has other causes too, so only the limit that some servers are known to have is assumed.
+func (s *Backend) withPartLimit(err error, number int) error {
+	e, _ := errors.AsType[*storage.Error](err)
+	answer, ok := errors.AsType[*ResponseError](err)
+	if !ok || answer.Code != "InvalidArgument" || number == 1 {
+		return err
+	}
+	e.Err = fmt.Errorf("the server refuses part %d; if it limits the number of parts, choose a larger --part-size: %w",
+		number, e.Err)
+	if number > fewParts {
+		s.hasFewParts.Store(true)
+		e.Err = &backend.PartLimitError{MaxParts: fewParts, Err: e.Err}
+	}
+	return err
 }

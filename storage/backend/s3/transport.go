@@ -249,7 +249,22 @@ func (rt exchangeTransport) RoundTrip(req *http.Request) (*http.Response, error)
 	}
 	t.awaitRenewal = rt.awaitRenewal
 	start := time.Now()
-	resp, err := rt.next.Send(req, t.bucket, len(t.header) > 0 || t.query != "" || rt.requesterPays)
+	changed := len(t.header) > 0 || t.query != "" || rt.requesterPays
+	resp, err := rt.next.Send(req, t.bucket, changed)
+	if err == nil && isDecompressed(req, resp) {
+		// Not every request accepts gzip, because a proxy might then compress an object that is stored
+		// without an encoding. Signatures do not cover the header.
+		_ = resp.Body.Close() // it is not what is stored
+		req = req.Clone(req.Context())
+		req.Header.Set("Accept-Encoding", "gzip")
+		resp, err = rt.next.Send(req, t.bucket, changed)
+	}
+	if err == nil && resp.StatusCode == http.StatusPreconditionFailed && resp.Header.Get("Server") == "MinIO" {
+		// MinIO now closes the connection without saying so, and a write that reused it would have an
+		// unknown outcome. Closing the body unread drops the connection; the status says enough.
+		_ = resp.Body.Close()
+		resp.Body = http.NoBody
+	}
 	if err == nil {
 		t.received = resp.Header.Clone()
 		resp.Header.Del("Expires") // minio-go refuses values that are not dates, such as the common 0
@@ -265,4 +280,12 @@ func (rt exchangeTransport) RoundTrip(req *http.Request) (*http.Response, error)
 	}
 	t.recordResponse(start, resp, err)
 	return resp, err
+}
+
+// isDecompressed reports whether Google Cloud Storage has decompressed an object for a response,
+// which then has no length and ignores ranges.
+func isDecompressed(req *http.Request, resp *http.Response) bool {
+	reads := req.Method == http.MethodGet || req.Method == http.MethodHead
+	stored := resp.Header.Get("X-Goog-Stored-Content-Encoding")
+	return reads && strings.EqualFold(stored, "gzip") && resp.Header.Get("Content-Encoding") == ""
 }

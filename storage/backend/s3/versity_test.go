@@ -67,6 +67,6 @@ func TestObjectsOnVersity(t *testing.T) {
 
 // badNames are invalid names of objects.
 var badNames = []string{
-	"", "bucket", "bucket/", "/key", "Bucket/key", "bu/key", "buc..ket/key", "10.0.0.1/key",
+	"", "bucket", "bucket/", "/key", "_bucket/key", "bu/key", "buc..ket/key", "10.0.0.1/key",
 	"bucket/a\x00b", "bucket/\xff", "bucket/" + strings.Repeat("k", s3.MaxKey+1),
 }
