@@ -165,7 +165,8 @@ func TestConnectionToMinIOIsNotReusedAfterRefusal(t *testing.T) {
 		_, err := records.Create(t.Context(), "k", []byte("body"))
 		wantKind(t, err, storage.ErrExists)
 	}
-	if first, second := <-clients, <-clients; first == second {
+	first := <-clients
+	if <-clients == first {
 		t.Error("the connection was reused")
 	}
 }
