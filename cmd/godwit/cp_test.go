@@ -42,7 +42,7 @@ func newCopyWorld(t *testing.T) *copyWorld {
 // cp runs the command and returns its output. It fails the test unless the exit code is code.
 func (w *copyWorld) cp(t *testing.T, code int, args ...string) string {
 	t.Helper()
-	return w.godwit(t, code, append([]string{"cp"}, args...)...)
+	return w.exits(t, code, append([]string{"cp"}, args...)...)
 }
 
 func (w *copyWorld) spooled() []os.DirEntry {

@@ -19,8 +19,8 @@ import (
 	"godwit/transfer/syncs"
 )
 
-// godwit runs a command and returns its output. It fails the test unless the exit code is code.
-func (w *copyWorld) godwit(t *testing.T, code int, args ...string) string {
+// exits runs a command and returns its output. It fails the test unless the exit code is code.
+func (w *copyWorld) exits(t *testing.T, code int, args ...string) string {
 	t.Helper()
 	var out lockedBuffer
 	if got := run(t.Context(), slices.Insert(args, 1, "--data-dir", w.data), strings.NewReader(""), &out, &out); got != code {
@@ -42,10 +42,10 @@ func TestSyncOfLargeFileWithoutConditionalWrites(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(from, "large"), content, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if out := w.godwit(t, 7, "sync", from, "s3://bucket/a/", "--if-exists", "skip"); !strings.Contains(out, "--if-exists overwrite") {
+	if out := w.exits(t, 7, "sync", from, "s3://bucket/a/", "--if-exists", "skip"); !strings.Contains(out, "--if-exists overwrite") {
 		t.Errorf("no advice: %s", out)
 	}
-	w.godwit(t, 0, "sync", from, "s3://bucket/b/")
+	w.exits(t, 0, "sync", from, "s3://bucket/b/")
 	if objects := w.s3.Objects(); len(objects) != 1 || !bytes.Equal(objects["bucket/b/large"], content) {
 		t.Errorf("the bucket has %d objects, or other content", len(objects))
 	}
@@ -64,8 +64,8 @@ func TestStoredChecksumVerifiesDownload(t *testing.T) {
 			w.s3.SetFaults(func(s3test.Call) s3test.Fault { return s3test.Fault{Header: header} })
 			single := filepath.Join(t.TempDir(), "f")
 			folder := t.TempDir()
-			w.godwit(t, c.get, "get", "s3://bucket/f", single)
-			w.godwit(t, c.sync, "sync", "s3://bucket/", folder)
+			w.exits(t, c.get, "get", "s3://bucket/f", single)
+			w.exits(t, c.sync, "sync", "s3://bucket/", folder)
 			for _, path := range []string{single, filepath.Join(folder, "f")} {
 				if _, err := os.Stat(path); (err == nil) != (c.get == 0) {
 					t.Errorf("%d bytes, exit code %d: %s: %v", size, c.get, path, err)
