@@ -82,6 +82,7 @@ var limits = map[string]string{
 	"list of `--input-file`, Metalink or `--checksum-file`":     "cmd/godwit/cli.MaxList",
 	"file of patterns, paths, cookies or certificates":          "cmd/godwit/cli.maxFile",
 	"patterns, paths and checksums of a sync together":          "transfer/syncs.maxListed",
+	"`--backup-suffix`, besides `{time}`":                       "transfer/syncs.maxSuffix",
 	"transfer groups":                                           "actors/internal/groupactor.maxGroups",
 	"`--limit` of a transfer group":                             "transfer/group.maxLimit",
 	"members of a completion group":                             "transfer/completion.MaxMembers",
