@@ -27,6 +27,8 @@ type candidate struct {
 	open    func(context.Context) (*openFile, error)
 	// claims has the most reliable claim first.
 	claims []claim
+	// noted is the MD5 that the uploader has noted, if the place has no MD5 of its own.
+	noted content.Checksum
 	// stored is the modification time that a copy of the file gets; its precision may be unknown.
 	stored content.Version
 	// crc is the CRC-64 of the content, if isRead.
@@ -103,6 +105,12 @@ func (t *task) areEqual(ctx context.Context, source, destination *candidate) (bo
 
 	source.describe(ctx, t.Path)
 	destination.describe(ctx, t.Path)
+	// A program that edits an object may keep the note of its earlier content, but not its time.
+	sameTime := source.stored.SameTime(&destination.stored)
+	if sameTime {
+		source.acceptNote()
+		destination.acceptNote()
+	}
 	for _, a := range source.claims {
 		i := slices.IndexFunc(destination.claims, func(b claim) bool { return b.Algorithm == a.Algorithm })
 		if i < 0 {
@@ -125,7 +133,7 @@ func (t *task) areEqual(ctx context.Context, source, destination *candidate) (bo
 	}
 	// After an interruption the destination may be the copy of content that has changed within a second.
 	timeCounts := t.Synced == nil && !t.doubt && !t.rules.MayHide(t.Path) && len(far.claims) == 0
-	if timeCounts && source.version.Size == destination.version.Size && source.stored.SameTime(&destination.stored) {
+	if timeCounts && source.version.Size == destination.version.Size && sameTime {
 		return true, nil
 	}
 
@@ -146,6 +154,18 @@ func (c *candidate) add(sum content.Checksum, certain bool) {
 	if sum.Algorithm != "" {
 		c.claims = append(c.claims, claim{Checksum: sum, certain: certain})
 	}
+}
+
+// acceptNote makes the noted MD5 a claim. It precedes an ETag of parts, whose size has to be guessed.
+func (c *candidate) acceptNote() {
+	if c.noted.Algorithm == "" {
+		return
+	}
+	i := slices.IndexFunc(c.claims, func(other claim) bool { return !other.certain })
+	if i < 0 {
+		i = len(c.claims)
+	}
+	c.claims = slices.Insert(c.claims, i, claim{Checksum: c.noted})
 }
 
 // describe asks a bucket for the checksums and the time that it stores with an object. If the bucket does
@@ -174,11 +194,9 @@ func (c *candidate) describe(ctx context.Context, path string) {
 	if !object.OpaqueETag {
 		tag = content.TagChecksum(object.ETag)
 	}
-	if tag.Algorithm == "md5" {
-		c.add(tag, false)
-	} else {
-		c.add(object.NotedMD5, false)
-		c.add(tag, false) // the size of its parts has to be guessed
+	c.add(tag, false)
+	if tag.Algorithm != "md5" {
+		c.noted = object.NotedMD5
 	}
 	c.stored.ModTime = object.Metadata.ModTime
 	if c.stored.ModTime.Nanosecond() != 0 {

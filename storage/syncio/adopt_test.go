@@ -59,8 +59,11 @@ func TestObjectsOfOtherToolsAreAdopted(t *testing.T) {
 		downloads         int
 	}{
 		"parts":                    {stored: "one", etag: fmt.Sprintf("%x-1", md5.Sum(sum[:])), want: "adopted"},
-		"noted MD5":                {stored: "one", etag: opaque + "-7", md5: noted, want: "adopted"},
-		"KMS and noted MD5":        {stored: "one", etag: opaque, kms: true, md5: noted, want: "adopted"},
+		"noted MD5":                {stored: "one", etag: opaque + "-7", md5: noted, timed: true, want: "adopted"},
+		"KMS and noted MD5":        {stored: "one", etag: opaque, kms: true, md5: noted, timed: true, want: "adopted"},
+		"noted MD5 alone":          {stored: "one", etag: opaque + "-7", md5: noted, want: "adopted", downloads: 1},
+		"stale noted MD5":          {stored: "two", etag: opaque + "-7", md5: noted, want: "changed", downloads: 1},
+		"KMS and stale noted MD5":  {stored: "two", etag: opaque, kms: true, md5: noted, want: "changed", downloads: 1},
 		"KMS and time":             {stored: "one", etag: opaque, kms: true, timed: true, want: "adopted"},
 		"KMS alone":                {stored: "one", etag: opaque, kms: true, want: "adopted", downloads: 1},
 		"ETag that is no MD5":      {stored: "one", etag: opaque, want: "adopted", downloads: 1},
