@@ -23,6 +23,8 @@ const (
 	// server requests a longer wait. maxHostBusy limits such a request.
 	maxProblemWait = 30 * time.Second
 	maxHostBusy    = 5 * time.Minute
+	// internalWait is the wait after a transfer could not be reached.
+	internalWait = 3 * time.Second
 )
 
 // NotFound is the code with which a batch that does not exist responds. No user sees it, and syncs on

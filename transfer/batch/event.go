@@ -80,12 +80,14 @@ type (
 	}
 	// LargeEnded is the last response to CopyLarge. Entry is still pending if the work was stopped,
 	// or if there is an Err, which affects the whole run. Exhausted means that the transfer has
-	// already used all retries for that error.
+	// already used all retries for that error, and Internal that the error is an outage of the state
+	// store or of a node.
 	LargeEnded struct {
 		Index     int
 		Entry     syncs.Entry
 		Err       *errcode.Error
 		Exhausted bool
+		Internal  bool
 	}
 	// TransfersPaused answers PauseTransfers.
 	TransfersPaused struct{}

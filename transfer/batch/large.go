@@ -84,7 +84,11 @@ func (m *machine) onLargeEnded(ev LargeEnded) {
 	case ev.Exhausted:
 		m.problem.err = ev.Err
 		m.problem.givenUp = true
-	case !m.Now.Before(m.problem.notBefore): // transfers that fail together count once
+	case m.problem.givenUp, m.Now.Before(m.problem.notBefore): // transfers that fail together count once
+	case ev.Internal: // the retries are for the places of the sync
+		m.problem.err = ev.Err
+		m.problem.notBefore = m.Now.Add(internalWait)
+	default:
 		m.onProblem(ev.Err)
 	}
 }

@@ -79,6 +79,17 @@ func Outage(s *transfer.State) *errcode.Error {
 	return nil
 }
 
+// MayBeInternal reports whether the error of a request for a transfer may be an outage of the state store
+// or of a node. The errors with which a new transfer is refused for one of its places name a field or
+// the source.
+func MayBeInternal(err *errcode.Error) bool {
+	switch err.Code {
+	case errcode.StoreUnavailable, errcode.ShuttingDown, errcode.NotOwner, errcode.NodeUnreachable, errcode.Overloaded:
+		return err.Field == "" && err.Op != errcode.OpReadSource
+	}
+	return false
+}
+
 // WaitReason returns why a transfer makes no progress, or "" if it makes progress or only waits for
 // a slot.
 func WaitReason(s *transfer.State) string {

@@ -8,6 +8,7 @@ import (
 
 	"godwit/actors/internal/entity/entitytest"
 	"godwit/actors/internal/message"
+	"godwit/actors/record"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
 	"godwit/storage/pages"
@@ -94,6 +95,37 @@ func TestBatchReportsProblemsOfTheRun(t *testing.T) {
 		f.outage.Store(nil)
 		f.finish("b2", 5)
 	})
+}
+
+func TestOutageOfTheServiceUsesNoRetries(t *testing.T) {
+	for name, c := range map[string]struct {
+		err   *errcode.Error
+		waits bool
+	}{
+		"state store": {&errcode.Error{Code: errcode.StoreUnavailable}, true},
+		"node":        {record.NotHere("t"), true},
+		"destination": {&errcode.Error{Code: errcode.StoreUnavailable, Field: "destination.url"}, false},
+	} {
+		inBubble(t, 0, func(f *fixture) {
+			f.settings.Template.Retries = 1
+			f.write(f.from, "f", 1, syncs.LargeFile+1)
+			var over atomic.Bool
+			f.engine.Before = func(string, string) error {
+				if over.Load() {
+					return nil
+				}
+				return c.err
+			}
+			f.start()
+			f.ask("b", message.OpCreate, f.plan("b"))
+			f.poll("b", time.Minute)
+			over.Store(true)
+			status := f.poll("b", time.Minute)
+			if started := len(f.engine.States()) == 1; started != c.waits || (status.GetResult() == nil) != c.waits {
+				f.Errorf("%s: the transfer has started: %v; status %v", name, started, status)
+			}
+		})
+	}
 }
 
 func TestBatchDeletesOnlyWhenAsked(t *testing.T) {

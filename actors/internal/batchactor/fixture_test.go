@@ -51,6 +51,8 @@ type fixture struct {
 	// hook and connections apply to the next node. hook returns the fault for each call to the state store.
 	hook        func(storagetest.Call) storagetest.Fault
 	connections int
+	// engine has the transfers of large files.
+	engine *childrentest.Engine
 	// host is the node, and lives counts the nodes.
 	host  *entitytest.Host
 	lives int
@@ -68,6 +70,7 @@ func inBubble(t *testing.T, rate int64, test func(f *fixture)) {
 			records:     storagetest.NewMemory(),
 			prefix:      pages.Prefix("s", time.Now()),
 			connections: 32,
+			engine:      childrentest.NewEngine(),
 		}
 		f.store = pages.Open(f.records, f.prefix)
 		files, err := file.New(file.Config{Buffers: backend.NewBufferPool(64 << 20)})
@@ -109,7 +112,7 @@ func (f *fixture) start() {
 		Links:       admission.NewLinks(),
 		Memory:      admission.NewMemory(backend.NewBufferPool(64 << 20)),
 		Restriction: func(*request.Spec) string { return "" },
-		Transfers:   childrentest.NewEngine().Transfers(),
+		Transfers:   f.engine.Transfers(),
 		Traffic:     unmetered{},
 	}
 	f.host.Start(func(start entity.Start) actor.Actor { return batchactor.New(cfg, start) })

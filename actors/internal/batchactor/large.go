@@ -33,7 +33,7 @@ func (l *logic) copyLarge(ctx actor.Context, e batch.CopyLarge) {
 			err = job.run(scope, c, syncer)
 		}
 		panics.Raise(err)
-		ended := batch.LargeEnded{Index: e.Index, Entry: job.Entry, Exhausted: job.exhausted}
+		ended := batch.LargeEnded{Index: e.Index, Entry: job.Entry, Exhausted: job.exhausted, Internal: job.internal}
 		if err != nil && c.Err() == nil {
 			ended.Err = backend.AsError(err)
 		}
@@ -51,6 +51,8 @@ type largeCopy struct {
 	since time.Time
 	// exhausted means that the transfer has failed after all its retries.
 	exhausted bool
+	// internal means that the transfer cannot be reached, although both places respond.
+	internal bool
 }
 
 // run copies the file and sets the entry's outcome, or returns an error that affects the whole sync
@@ -93,6 +95,9 @@ func (c *largeCopy) run(scope, ctx context.Context, syncer *syncio.Syncer) error
 	case err != nil && outage != nil:
 		c.cfg.Transfers.Pause(ctx, []string{spec.ID})
 		return syncer.FinishFailed(ctx, &c.Entry, outage)
+	case err != nil && ctx.Err() == nil && batch.MayBeInternal(backend.AsError(err)):
+		c.internal = !syncer.ConcernsRun(ctx, backend.AsError(err))
+		return err
 	case err != nil && (ctx.Err() != nil || syncio.StopsRun(backend.AsError(err))):
 		return err
 	case err != nil:
