@@ -222,7 +222,7 @@ type Counts struct {
 	// Verified counts the files that are in sync and have their declared checksum. Blocked counts
 	// the failed files that a deletion may make room for; see [Entry.Blocked].
 	Verified, Blocked int64
-	// Misnamed counts the failed files whose names a place cannot have; see [Entry.Misnamed].
+	// Misnamed counts the failed files whose names do not hold back deletions; see [Entry.Misnamed].
 	Misnamed int64
 	// These count the skipped files by cause. The other skipped files are kept at the destination.
 	SkippedLinks, SkippedSpecial, SkippedArchived int64

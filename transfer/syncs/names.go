@@ -76,8 +76,8 @@ func notInXML(r rune) bool {
 	return (r < ' ' && r != '\t' && r != '\n' && r != '\r') || r == 0xFFFE || r == 0xFFFF
 }
 
-// Misnamed reports whether the entry has failed because one of the two places cannot have its name. Every
-// run fails it again, so it does not hold back the deletions of other files.
+// Misnamed reports whether the entry has failed because one of the two places cannot have its name, and no
+// deletion can lose its content. Every run fails it again, so it does not hold back the deletions.
 func (e *Entry) Misnamed() bool {
 	return e.Action == NoAction && e.Outcome == Failed && e.Err != nil && e.Err.Op == opMisnamed
 }

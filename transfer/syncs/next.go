@@ -37,7 +37,7 @@ func Next(spec *Spec, run *Run) (step Step, status Status, reason string) {
 		return "", statusOf(run), ""
 	case verdict == Proceed:
 		return StepDelete, "", ""
-	case verdict == Held && spec.IgnoreErrors && counts.Done[Failed].Files+run.GapCount > 0:
+	case verdict == Held && counts.Done[Failed].Files+run.GapCount > counts.Blocked:
 		reason += "; raise --max-delete, because a run with errors does not wait for approval"
 	case verdict == Held && counts.Blocked == 0:
 		return "", StatusHeld, reason

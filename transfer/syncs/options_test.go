@@ -3,6 +3,9 @@ package syncs
 import (
 	"testing"
 	"time"
+
+	"godwit/transfer/content"
+	"godwit/transfer/place"
 )
 
 func TestBackupsOfEveryRunAreRecognized(t *testing.T) {
@@ -59,5 +62,36 @@ func TestRunWithIgnoredErrorsDoesNotWaitForApproval(t *testing.T) {
 	run.Counts.Done[Failed].Files = 1
 	if step, status, _ := Next(&Spec{Options: Options{IgnoreErrors: true}}, run); step != "" || status != StatusIncomplete {
 		t.Errorf("step %q, status %q", step, status)
+	}
+}
+
+// A file that was renamed to a name that the destination cannot have has its only copy under the old name.
+func TestMisnamedFileHoldsBackDeletionsThatMayLoseItsCopy(t *testing.T) {
+	for name, c := range map[string]struct {
+		size      int64
+		backupDir string
+		options   Options
+		deletable int64
+		want      Step
+	}{
+		"with content":            {size: 3, deletable: 1},
+		"of unknown size":         {size: content.UnknownSize, deletable: 1},
+		"empty":                   {deletable: 1, want: StepDelete},
+		"backup folder":           {size: 3, backupDir: "file:///old/", deletable: 1, want: StepDelete},
+		"backup suffix":           {size: 3, options: Options{BackupSuffix: "~"}, deletable: 1, want: StepDelete},
+		"ignored errors":          {size: 3, options: Options{IgnoreErrors: true}, deletable: 1, want: StepDelete},
+		"no waiting for approval": {deletable: 495},
+	} {
+		spec := &Spec{Delete: DeleteOwn, BackupDir: c.backupDir, Options: c.options}
+		spec.Template.Source = place.EndAt("file:///from/")
+		spec.Template.Destination = place.EndAt("ftp://example.com/to/")
+		e, _ := spec.Rules(1, epoch).Decide("Icon\r", &content.Version{Size: c.size}, nil, nil)
+		run := &Run{Step: StepRetry}
+		run.Cursor.Listed = Listed{Source: 5, Destination: 500}
+		run.Counts.Count(&e, 1)
+		run.Counts.Deletable.Files = c.deletable
+		if step, status, reason := Next(spec, run); step != c.want || (step == "" && status != StatusIncomplete) {
+			t.Errorf("%s: step %q, status %q: %s", name, step, status, reason)
+		}
 	}
 }

@@ -57,8 +57,9 @@ type Rules struct {
 	IfExists request.IfExists
 	Delete   DeleteMode
 	Links    LinkMode
-	// BackupsInPlace means that backups are kept beside their files, and differ only by their suffix.
-	BackupsInPlace bool
+	// Backups means that replaced and deleted files are kept, and BackupsInPlace that they are kept
+	// beside their files, and differ only by their suffix.
+	Backups, BackupsInPlace bool
 	// Folders means that the destination has real folders, unlike a bucket, so the files "a" and
 	// "a/b" cannot both exist.
 	Folders bool
@@ -249,6 +250,9 @@ func (r *Rules) decide(e *Entry, exact bool) {
 		return
 	}
 	if err := r.CheckPath(e.Path); err != nil {
+		if s.Size != 0 && !r.Backups {
+			err.Op = "" // if the file was renamed, a deletion would remove the only copy of its content
+		}
 		e.Fail(err)
 		return
 	}

@@ -132,6 +132,7 @@ func (s *Spec) Rules(run int64, started time.Time) *Rules {
 		Compare:           s.Compare,
 		IfExists:          s.IfExists,
 		Delete:            s.Delete,
+		Backups:           s.BackupSuffix != "" || s.BackupDir != "",
 		BackupsInPlace:    s.BackupSuffix != "" && s.BackupDir == "",
 		Links:             s.Links,
 		Folders:           !destination.HasBuckets(),
