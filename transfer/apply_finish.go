@@ -160,6 +160,8 @@ func (m *machine) onFetchFailed(ev FetchFailed) {
 	}
 	again := ev.Err.Code == errcode.RangeIgnored || (ev.Err.Code.Class() == errcode.Permanent && m.mayRetryRefusal(ev.Err))
 	switch {
+	case ev.Err.Code == errcode.Mismatch: // the stored bytes are wrong, and no later response would show it
+		m.mismatched(ev.Err)
 	case ev.Active > 0:
 		m.fewerConnections(ev)
 	case ev.Err.Code == errcode.Range && m.partRefused(ev.Err):

@@ -200,3 +200,24 @@ func TestGetDoesNotResumeAFileWithGaps(t *testing.T) {
 	mustGet(t, map[string]string{"b.txt": content}, url+"/b.txt", "--continue-from", "a.txt")
 	mustGet(t, map[string]string{"a.txt": content}, url+"/a.txt", "--continue", "--if-exists", "overwrite")
 }
+
+// The response can be resumed, but the rest of the file would have no digest of the whole.
+func TestGetStopsAtAWrongDigestInATrailer(t *testing.T) {
+	const size = 1 << 20
+	url := site(t, func(w http.ResponseWriter, r *http.Request) {
+		var from int
+		_, _ = fmt.Sscanf(r.Header.Get("Range"), "bytes=%d-", &from)
+		w.Header().Set("ETag", `"a"`)
+		w.Header().Set("Trailer", "Content-MD5")
+		w.Header().Set("Content-Range", fmt.Sprintf("bytes %d-%d/%d", from, size-1, size))
+		w.WriteHeader(http.StatusPartialContent)
+		_, _ = w.Write(make([]byte, size-from))
+		w.Header().Set("Content-MD5", "1B2M2Y8AsgTpgAmY7PhCfg==")
+	})
+	for range 2 { // the second command must not resume either
+		code, out := get(t, url+"/file.bin", "--retries", "3")
+		if _, err := os.Stat("file.bin"); code != 9 || err == nil {
+			t.Fatalf("exit code %d, file: %v\n%s", code, err, out)
+		}
+	}
+}

@@ -348,7 +348,7 @@ func (s *session) onFinished(m finished) {
 	case s.run.ctx.Err() != nil || s.ended:
 	case m.storeErr != nil:
 		s.fail(s.StoreFailed(m.storeErr))
-	case m.err != nil && m.err.Code != errcode.SourceChanged && m.err.Code != errcode.WrongSize && len(s.workers) > 0:
+	case m.err != nil && !concernsContent(m.err) && len(s.workers) > 0:
 		// An origin that refuses an additional connection still serves the existing ones, and
 		// stopping them would waste their parts.
 		s.tuner.Complain(len(s.workers))
@@ -360,4 +360,9 @@ func (s *session) onFinished(m finished) {
 	case m.err != nil:
 		s.fail(transfer.FetchFailed{Err: m.err})
 	}
+}
+
+// concernsContent reports whether the error of one connection makes the bytes of all connections useless.
+func concernsContent(err *errcode.Error) bool {
+	return err.Code == errcode.SourceChanged || err.Code == errcode.WrongSize || err.Code == errcode.Mismatch
 }
