@@ -102,3 +102,17 @@ func TestFirstByteTimeoutAppliesToBucketListings(t *testing.T) {
 		}
 	}
 }
+
+func TestArchivedObjectHasTheExitCodeOfARefusal(t *testing.T) {
+	w := newCopyWorld(t)
+	placetest.PutObject(t, w.s3, "bucket/f", []byte("x"))
+	w.s3.SetFaults(func(c s3test.Call) s3test.Fault {
+		if c.Op == "GetObject" {
+			return s3test.Fault{Status: http.StatusForbidden, Code: "InvalidObjectState"}
+		}
+		return s3test.Fault{}
+	})
+	if out := w.exits(t, 3, "get", "s3://bucket/f", filepath.Join(t.TempDir(), "f")); !strings.Contains(out, "store.archived") {
+		t.Errorf("no cause is given:\n%s", out)
+	}
+}

@@ -170,7 +170,7 @@ var codeTable = [...]Info{
 	{NameCollision, Permanent, "CONFLICT", exitConflict, 409, "Rename or exclude one of the two paths at the source."},
 
 	{StoreDenied, Permanent, "FORBIDDEN", exitDenied, 502, "Check the permissions of the file or folder, or for S3 the credentials and the bucket policy."},
-	{StoreArchived, Permanent, "FORBIDDEN", exitFailed, 502, "Restore the object, for example with 'aws s3api restore-object', and retry. A sync leaves it out with --skip-archived."},
+	{StoreArchived, Permanent, "FORBIDDEN", exitDenied, 502, "Restore the object, for example with 'aws s3api restore-object', and retry. A sync leaves it out with --skip-archived."},
 	{StoreKey, Permanent, "FORBIDDEN", exitDenied, 502, "Enable the object's key in the key management service, and retry."},
 	{StoreFull, Transient, "UNKNOWN", exitFailed, 507, "Free up space at the destination."},
 	{StoreUnavailable, Transient, "SERVER_UNREACHABLE", exitFailed, 503, "Check that the disk or the S3 server is available, and retry."},
