@@ -41,6 +41,7 @@ func (c *Client) removeFolder(ctx context.Context, at backend.Location) error {
 		return err
 	}
 	if e := c.delete(ctx, at); e != nil {
+		_ = c.delete(ctx, probe) // the first error matters
 		return e
 	}
 	return nil

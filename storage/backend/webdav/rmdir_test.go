@@ -69,3 +69,14 @@ func TestListingGoesOnAfterAFolderThatBreaksIt(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+func TestFolderThatCannotBeRemovedStaysEmpty(t *testing.T) {
+	top := t.TempDir()
+	must(t, os.Mkdir(filepath.Join(top, "d"), 0o700))
+	at := root(serve(t, top, first(http.MethodDelete, status(http.StatusForbidden))))
+	at.Place = place.Of(at.URL() + "d")
+	err := newClient(t).RemoveFolder(t.Context(), at)
+	if left, _ := os.ReadDir(filepath.Join(top, "d")); err == nil || len(left) > 0 {
+		t.Errorf("got %v, and the folder has %v", err, left)
+	}
+}
