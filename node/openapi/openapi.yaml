@@ -4670,7 +4670,7 @@ components:
             type: string
           type: array
         files:
-          description: 'Input only: the only paths to select.'
+          description: 'Input only: the only paths to select. A trailing slash selects a whole folder.'
           items:
             type: string
           type: array

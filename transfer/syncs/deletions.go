@@ -9,6 +9,9 @@ const (
 	fewDeletions      = 100
 )
 
+// emptySource is the reason to hold back deletions if the listing of the source has no selected file.
+const emptySource = "the source is empty"
+
 // MaxDelete is the limit above which deletions wait for approval. The zero value is the default.
 type MaxDelete struct {
 	// Files, if not nil, is the limit as a number of files. Percent, if not nil, is the limit as a
@@ -53,7 +56,7 @@ func Deletions(limit MaxDelete, counts Counts, listed Listed, complete bool) (v 
 	case limit.Off:
 		return Proceed, ""
 	case listed.Source == 0:
-		return Held, "the source is empty"
+		return Held, emptySource
 	}
 	if reason := limit.SourceChange.holds(n); reason != "" {
 		return Held, reason

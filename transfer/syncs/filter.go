@@ -20,7 +20,8 @@ import (
 // a pattern to folders.
 type Filter struct {
 	Include, Exclude []string
-	// Files are the only paths to select, sorted; empty for all paths.
+	// Files are the only paths to select, sorted; empty for all paths. A path that ends in a
+	// slash selects all that is in that folder.
 	Files []string
 	// MinSize and MaxSize are in bytes; MaxSize 0 is no limit.
 	MinSize, MaxSize int64
@@ -79,10 +80,40 @@ func (s *Selection) Err() *errcode.Error { return s.err }
 
 // SelectsPath reports whether the patterns and Files select the path of a file.
 func (s *Selection) SelectsPath(path string) bool {
-	_, listed := slices.BinarySearch(s.Files, path)
-	if s.err != nil || (len(s.Files) > 0 && !listed) {
+	if s.err != nil || (len(s.Files) > 0 && !s.lists(path) && !s.listsFolderOf(path, "/")) {
 		return false
 	}
+	return s.matches(path)
+}
+
+// lists reports whether Files has exactly this path.
+func (f *Filter) lists(path string) bool {
+	_, found := slices.BinarySearch(f.Files, path)
+	return found
+}
+
+// listsFolderOf reports whether Files has a folder above a path, written with the ending "/" or "".
+func (f *Filter) listsFolderOf(path, ending string) bool {
+	for i := range len(path) {
+		if path[i] == '/' && f.lists(path[:i+len(ending)]) {
+			return true
+		}
+	}
+	return false
+}
+
+// ListsFolders reports whether Files selects a whole folder.
+func (f *Filter) ListsFolders() bool {
+	return slices.ContainsFunc(f.Files, func(path string) bool { return strings.HasSuffix(path, "/") })
+}
+
+// restricts reports whether the filter has any setting.
+func (f *Filter) restricts() bool {
+	return len(f.Include)+len(f.Exclude)+len(f.Files) > 0 || f.MinSize > 0 || f.MaxSize > 0 || f.MinAge > 0 || f.MaxAge > 0
+}
+
+// matches reports whether the patterns select the path of a file.
+func (s *Selection) matches(path string) bool {
 	return (len(s.include) == 0 || matchesAny(s.include, path)) && !matchesAny(s.exclude, path)
 }
 
@@ -90,7 +121,8 @@ func (s *Selection) SelectsPath(path string) bool {
 // listed. The path ends in a slash.
 func (s *Selection) SkipsFolder(path string) bool {
 	i, _ := slices.BinarySearch(s.Files, path)
-	if len(s.Files) > 0 && (i == len(s.Files) || !strings.HasPrefix(s.Files[i], path)) {
+	hasListed := i < len(s.Files) && strings.HasPrefix(s.Files[i], path)
+	if len(s.Files) > 0 && !hasListed && !s.listsFolderOf(path, "/") {
 		return true
 	}
 	if len(s.include) > 0 && !slices.ContainsFunc(s.include, func(p pattern) bool { return p.mayMatchBelow(path) }) {

@@ -37,10 +37,18 @@ func (s *Selection) checkSelectsSomething() *errcode.Error {
 	case len(s.include) > 0 && !slices.ContainsFunc(s.include, s.canSelect):
 		return errcode.Invalid(errcode.Filter, "filter", "nothing can be selected: whatever matches %.80q is excluded or is no valid path; "+
 			"an exclusion always wins, so --include makes no exception to it", s.Include[0])
-	case len(s.Files) > 0 && !slices.ContainsFunc(s.Files, s.SelectsPath):
+	case len(s.Files) > 0 && !slices.ContainsFunc(s.Files, s.leaves):
 		return errcode.Invalid(errcode.Filter, "filter", "nothing can be selected: the patterns leave none of the listed paths; change the patterns or the list")
 	}
 	return nil
+}
+
+// leaves reports whether the patterns can select a listed file, or something in a listed folder.
+func (s *Selection) leaves(path string) bool {
+	if strings.HasSuffix(path, "/") {
+		return !s.SkipsFolder(path)
+	}
+	return s.SelectsPath(path)
 }
 
 // comparable reports whether the lists are short enough to be compared with each other.

@@ -20,6 +20,9 @@ func Next(spec *Spec, run *Run) (step Step, status Status, reason string) {
 	}
 	complete := run.GapCount == 0 || (spec.IgnoreErrors && run.avoidsGaps())
 	verdict, reason := Deletions(spec.MaxDelete, obstacles, run.Cursor.Listed, complete)
+	if reason == emptySource && spec.Filter.restricts() {
+		reason = "no file of the source is selected"
+	}
 	if verdict == Refused && !spec.IgnoreErrors {
 		reason += "; correct the errors, or pass --ignore-errors to delete in spite of them"
 	}

@@ -202,8 +202,11 @@ func (p *planner) step(path string) bool {
 	if last != nil {
 		last = p.rules.claim(last, destination)
 	}
+	if source == nil && destination == nil && p.entersListedFolder(path) {
+		return endsOldPage
+	}
 	selected := p.rules.Filter.SelectsPath(path)
-	if !selected && p.rules.DeleteExcluded { // it counts as a file that the source lacks
+	if p.rules.DeleteExcluded && p.rules.Excludes(path, nil) { // it counts as a file that the source lacks
 		source = nil
 		selected = destination != nil
 	}
@@ -245,6 +248,13 @@ func (p *planner) step(path string) bool {
 		p.add(e)
 	}
 	return endsOldPage
+}
+
+// entersListedFolder reports whether a path is a folder of the filter's list that has the next file of
+// the source. A listed folder without files has vanished, like a listed file.
+func (p *planner) entersListedFolder(path string) bool {
+	next := p.source.head
+	return strings.HasSuffix(path, "/") && p.rules.Filter.lists(path) && next != nil && strings.HasPrefix(next.Path, path)
 }
 
 // errNotFolder returns the error for a path that treats a file or a link as a folder. A local folder is

@@ -96,7 +96,7 @@ func (r *Rules) Decide(path string, source, destination *content.Version, last *
 		e.ignore()
 	case source == nil:
 		r.decideExtra(&e)
-		if e.Outcome == Ignored && len(r.Filter.Files) > 0 {
+		if e.Outcome == Ignored && r.Filter.lists(path) {
 			e.repeat(Vanished) // the user has listed the path
 		}
 	default:
@@ -113,7 +113,9 @@ func (r *Rules) Decide(path string, source, destination *content.Version, last *
 func (r *Rules) Excludes(path string, source *content.Version) bool {
 	f := &r.Filter
 	if !f.SelectsPath(path) {
-		return f.Err() == nil
+		// A folder that is listed without a slash is not copied, but the user does not mean to exclude it.
+		meant := f.listsFolderOf(path, "") && f.matches(path)
+		return f.Err() == nil && !meant
 	}
 	return source != nil && source.Kind == content.Regular && !f.needsVersion(source) && !f.selectsVersion(source, r.Started)
 }

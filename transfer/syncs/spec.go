@@ -361,7 +361,7 @@ func normalizeLists(s *Spec) *errcode.Error {
 		}
 	}
 	for _, path := range f.Files {
-		if e := CheckPath(path); e != nil {
+		if e := CheckPath(strings.TrimSuffix(path, "/")); e != nil {
 			return errcode.Invalid(e.Code, "filter.files", "%.80q: %s", path, e.Message)
 		}
 	}

@@ -3,7 +3,6 @@ package create
 import (
 	"cmp"
 	"context"
-	"path"
 	"slices"
 	"strings"
 
@@ -17,7 +16,7 @@ import (
 )
 
 // syncRequest makes the request that copies one folder into another. It opens the session only for a
-// remote or a checksum file.
+// remote, a checksum file, or listed paths that begin with the name of the source.
 func (c *command) syncRequest(ctx context.Context, source, destination string) (m *pb.Sync, err error) {
 	if c.sync.GetDeleteExcluded() {
 		c.delete = cmp.Or(c.delete, "own")
@@ -41,16 +40,10 @@ func (c *command) syncRequest(ctx context.Context, source, destination string) (
 	m.Compare = cli.Enum[pb.Sync_Compare](pb.Sync_Compare_value, c.compare)
 	m.Delete = cli.Enum[pb.Sync_Delete](pb.Sync_Delete_value, c.delete)
 	m.Links = cli.Enum[pb.Sync_Links](pb.Sync_Links_value, c.links)
-	if m.Filter, err = c.filter(); err != nil {
-		return nil, err
-	}
 	if m.Notifications, err = cli.ParseNotifications(c.notifyRun); err != nil {
 		return nil, err
 	}
 	if m.Webhook, err = c.hook(); err != nil {
-		return nil, err
-	}
-	if err := c.checkPatterns(m.GetFilter(), source); err != nil {
 		return nil, err
 	}
 
@@ -66,6 +59,12 @@ func (c *command) syncRequest(ctx context.Context, source, destination string) (
 		return nil, err
 	}
 	if m.Template, err = c.request(folders, &file{from: from, to: to}); err != nil {
+		return nil, err
+	}
+	if m.Filter, err = c.filter(ctx, m.GetTemplate().GetSource()); err != nil {
+		return nil, err
+	}
+	if err := c.checkPatterns(m.GetFilter(), source); err != nil {
 		return nil, err
 	}
 	ends := &pb.Transfer{Source: m.GetTemplate().GetSource(), Destination: m.GetTemplate().GetDestination()}
@@ -105,7 +104,7 @@ func (c *command) syncRequest(ctx context.Context, source, destination string) (
 	return m, nil
 }
 
-func (c *command) filter() (*pb.SyncFilter, error) {
+func (c *command) filter(ctx context.Context, source *pb.Endpoint) (*pb.SyncFilter, error) {
 	included, err := c.readLists("--include-from", c.includeFrom, cli.File.Lines)
 	if err != nil {
 		return nil, err
@@ -118,10 +117,14 @@ func (c *command) filter() (*pb.SyncFilter, error) {
 	if err != nil {
 		return nil, err
 	}
+	prefixes, err := c.sourcePrefixes(ctx, source, paths)
+	if err != nil {
+		return nil, err
+	}
 	m := &pb.SyncFilter{
 		Include: slices.Concat(c.include, listedPatterns(included)),
 		Exclude: slices.Concat(c.exclude, listedPatterns(excluded)),
-		Files:   listedPaths(paths),
+		Files:   listedPaths(paths, prefixes),
 		MinSize: int64(c.minSize),
 		MaxSize: int64(c.maxSize),
 		MinAge:  optionalDuration(c.minAge),
@@ -154,23 +157,6 @@ func (c *command) readLists(flag string, names []string, read func(cli.File) ([]
 		all = append(all, items...)
 	}
 	return all, nil
-}
-
-// listedPaths returns the path on each line. A name may begin with # or a space, so there are no comments.
-// The output of "find ." also names the folders; those that contain a listed path are omitted.
-func listedPaths(lines []string) (paths []string) {
-	folders := map[string]bool{".": true}
-	for _, line := range lines {
-		name := strings.TrimPrefix(path.Clean(line), "/")
-		paths = append(paths, name)
-		for folder := path.Dir(name); !folders[folder]; folder = path.Dir(folder) {
-			folders[folder] = true
-		}
-	}
-	if !slices.Contains(paths, ".") { // in a bucket, a file may have the name of a folder
-		return paths
-	}
-	return slices.DeleteFunc(paths, func(name string) bool { return folders[name] })
 }
 
 func (c *command) hook() (hook *pb.Webhook, err error) {

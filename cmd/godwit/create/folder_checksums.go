@@ -18,7 +18,7 @@ import (
 	"godwit/transfer/place"
 )
 
-// maxProbedFiles bounds the listing that tells what the paths of a checksum file are relative to.
+// maxProbedFiles bounds the listing that tells what the paths of a checksum file or list are relative to.
 const maxProbedFiles = 10_000
 
 // checksums reads --checksum-file, and returns the checksums by their paths below the source. The
@@ -65,9 +65,8 @@ func relativeToSource(ctx context.Context, s *session.Session, source *pb.Endpoi
 	if prefix == "" {
 		return sums
 	}
-	subfolder := proto.CloneOf(source)
-	subfolder.Url = place.BelowURL(folder.URL(), prefix)
-	if meansSubfolder(ctx, s, subfolder, prefix, sums) {
+	declared := func(start, name string) bool { return sums[start+name] != "" }
+	if meansSubfolder(ctx, s, source, folder, prefix, declared) {
 		return sums
 	}
 	return withoutPrefix(sums, prefix)
@@ -113,18 +112,23 @@ func repeatedFolders(folder place.Place, sums map[string]string) (best string) {
 }
 
 // meansSubfolder reports whether the paths that begin with a prefix are meant for the source's
-// subfolder of that name. In case of doubt they are.
-func meansSubfolder(ctx context.Context, s *session.Session, subfolder *pb.Endpoint, prefix string, sums map[string]string) bool {
+// subfolder of that name. In case of doubt they are. The function has reports whether the paths
+// include a name after a start.
+func meansSubfolder(ctx context.Context, s *session.Session, source *pb.Endpoint, folder place.Place, prefix string,
+	has func(start, name string) bool,
+) bool {
+	subfolder := proto.CloneOf(source)
+	subfolder.Url = place.BelowURL(folder.URL(), prefix)
 	var listed, asWritten, shortened int
 	for entry, err := range s.Entries(ctx, &pb.ListEntriesRequest{Place: subfolder, Recursive: true}) {
 		if err != nil {
 			code := errcode.Code(client.CodeOf(err))
 			return code != errcode.SourceMissing && code != errcode.NotFolder
 		}
-		if sums[prefix+entry.GetPath()] != "" {
+		if has(prefix, entry.GetPath()) {
 			asWritten++
 		}
-		if sums[prefix+prefix+entry.GetPath()] != "" {
+		if has(prefix+prefix, entry.GetPath()) {
 			shortened++
 		}
 		listed++

@@ -103,7 +103,8 @@ func (f syncFollower) finish(ctx context.Context, m *pb.Sync) error {
 		f.App.Warn("a run would wait for approval of its deletions: " + last.GetReason())
 	}
 	if n := last.GetCounts().GetVanished(); n > 0 && f.listsFiles {
-		f.App.Warn(fmt.Sprintf("%d of the paths in --files-from are missing at the source, or are folders; to list them: %s",
+		f.App.Warn(fmt.Sprintf("%d of the paths in --files-from are missing at the source, "+
+			"or are folders that are empty or lack a trailing slash; to list them: %s",
 			n, f.command("report", m.GetName(), "--only", "vanished")))
 	}
 	if f.App.Format == cli.Table {

@@ -940,7 +940,7 @@ type SyncFilter struct {
 	// Patterns with *, **, ?, [] and {}. A pattern without a slash matches at any depth.
 	Include []string `protobuf:"bytes,1,rep,name=include,proto3" json:"include,omitempty"`
 	Exclude []string `protobuf:"bytes,2,rep,name=exclude,proto3" json:"exclude,omitempty"`
-	// Input only: the only paths to select.
+	// Input only: the only paths to select. A trailing slash selects a whole folder.
 	Files []string `protobuf:"bytes,3,rep,name=files,proto3" json:"files,omitempty"`
 	// In bytes; 0 is no limit.
 	MinSize int64 `protobuf:"varint,4,opt,name=min_size,json=minSize,proto3" json:"min_size,omitempty"`

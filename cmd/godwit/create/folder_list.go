@@ -1,0 +1,79 @@
+package create
+
+import (
+	"context"
+	"path"
+	"slices"
+	"strings"
+
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/place"
+)
+
+// sourcePrefixes returns the spellings of the source's own path with which the lines of --files-from
+// may begin. A relative one counts only if all lines have it, and do not mean a subfolder of that name.
+func (c *command) sourcePrefixes(ctx context.Context, source *pb.Endpoint, lines []string) ([]string, error) {
+	folder, e := place.ParseFolder(source.GetUrl(), "")
+	if e != nil || len(lines) == 0 {
+		return nil, nil // the sync reports an invalid URL
+	}
+	prefixes := outsidePrefixes(folder)
+	listed := make(map[string]string, len(lines))
+	for _, line := range lines {
+		listed[path.Clean(line)] = line
+	}
+	prefix := repeatedFolders(folder, listed)
+	lacksPrefix := func(line string) bool { return !strings.HasPrefix(path.Clean(line)+"/", prefix) }
+	if prefix == "" || slices.ContainsFunc(lines, lacksPrefix) {
+		return prefixes, nil
+	}
+	s, err := c.Target.Session(ctx, c.App)
+	if err != nil {
+		return nil, err
+	}
+	for _, line := range lines { // find names folders beside their files; such a line covers nothing
+		if parent := path.Dir(path.Clean(line)); !strings.HasSuffix(listed[parent], "/") {
+			delete(listed, parent)
+		}
+	}
+	covers := func(start, name string) bool { // the list has the file or one of its folders
+		for ; name != "." && name != "/"; name = path.Dir(name) {
+			if listed[start+name] != "" {
+				return true
+			}
+		}
+		return false
+	}
+	if meansSubfolder(ctx, s, source, folder, prefix, covers) {
+		return prefixes, nil
+	}
+	return append(prefixes, prefix), nil
+}
+
+// listedPaths returns the path on each line, without the first of the prefixes that it has. A folder keeps
+// its trailing slash. A name may begin with # or a space, so there are no comments.
+// The output of "find ." also names the folders; those that contain a listed path are omitted.
+func listedPaths(lines, prefixes []string) (paths []string) {
+	folders := map[string]bool{".": true}
+	for _, line := range lines {
+		name := path.Clean(line)
+		for _, prefix := range prefixes {
+			if rest, found := strings.CutPrefix(name+"/", prefix); found {
+				name = path.Clean(rest)
+				break
+			}
+		}
+		name = strings.TrimPrefix(name, "/")
+		for folder := path.Dir(name); !folders[folder]; folder = path.Dir(folder) {
+			folders[folder] = true
+		}
+		if strings.HasSuffix(line, "/") && name != "." && name != "" {
+			name += "/"
+		}
+		paths = append(paths, name)
+	}
+	if !slices.Contains(paths, ".") { // in a bucket, a file may have the name of a folder
+		return paths
+	}
+	return slices.DeleteFunc(paths, func(name string) bool { return folders[name] })
+}
