@@ -116,13 +116,25 @@ func TestRoundedSizesAreUnknown(t *testing.T) {
 	}
 }
 
+func TestNamesInJSONAreBytes(t *testing.T) {
+	for sent, want := range map[string]string{
+		"caf\xe9":                            "caf\xe9",
+		"\xe9\xe8\\\"\xff\\\\\\u0001ü\ufffd": "\xe9\xe8\"\xff\\\x01ü\ufffd",
+	} {
+		page := `[{"name":"` + sent + `","type":"file","mtime":"Tue, 14 Nov 2023 22:13:20 GMT","size":3}]`
+		if got, _, err := parse([]byte(page)); err != nil || got[want] != 3 {
+			t.Errorf("%q: got %#v, %v", sent, got, err)
+		}
+	}
+}
+
 func TestOtherPagesAreErrors(t *testing.T) {
 	caddyEntry := `{"name":"f","url":"./f","is_dir":false}`
 	for _, page := range []string{
 		"", "text", `<html><title>Sign in</title><ul><li><a href="help">Help</a></ul></html>`,
 		`<html><title>Index of articles</title></html>`, `<?xml version="1.0"?><ListBucketResult/>`,
 		`{"error":"denied"}`, `[1]`, `[{"name":"a user"}]`, `[] []`,
-		"[{\"name\":\"\xe9\",\"type\":\"file\",\"mtime\":\"Tue, 14 Nov 2023 22:13:20 GMT\"}]",
+		"[{\"name\":[\"\xe9\"],\"type\":\"file\",\"mtime\":\"Tue, 14 Nov 2023 22:13:20 GMT\"}]",
 		string(index(`<a href="100%">100%</a>`)),
 		`<html><title>Index of /pub/</title></html><pre><a href="a">a</a></pre>`,
 		"[" + strings.Repeat(caddyEntry+",", silentLimit-1) + caddyEntry + "]",

@@ -17,7 +17,7 @@ import (
 
 // jsonEntry has the fields of both the nginx and the Caddy format.
 type jsonEntry struct {
-	Name string
+	Name jsonName
 	Size *int64
 	// Fields of nginx.
 	Type, MTime string
@@ -25,6 +25,39 @@ type jsonEntry struct {
 	URL     string
 	IsDir   *bool     `json:"is_dir"`
 	ModTime time.Time `json:"mod_time"`
+}
+
+// jsonName is a string that keeps the bytes that are not UTF-8. nginx sends them as they are, and package
+// json would replace them.
+type jsonName string
+
+// UnmarshalJSON decodes the text between such bytes, which are never part of an escape sequence.
+func (n *jsonName) UnmarshalJSON(quoted []byte) error {
+	if utf8.Valid(quoted) {
+		return json.Unmarshal(quoted, (*string)(n))
+	}
+	var name []byte
+	part := make([]byte, 0, len(quoted))
+	for len(quoted) > 0 {
+		r, size := utf8.DecodeRune(quoted)
+		char := quoted[:size]
+		quoted = quoted[size:]
+		if r != utf8.RuneError || size > 1 {
+			part = append(part, char...)
+			continue
+		}
+		var text string
+		if err := json.Unmarshal(append(part, '"'), &text); err != nil {
+			return err
+		}
+		name = append(name, text...)
+		name = append(name, char...)
+		part = append(part[:0], '"')
+	}
+	var last string
+	err := json.Unmarshal(part, &last)
+	*n = jsonName(string(name) + last)
+	return err
 }
 
 func parseJSON(r io.Reader, add func(backend.Info) error) error {
@@ -47,9 +80,6 @@ func parseJSON(r io.Reader, add func(backend.Info) error) error {
 		}
 		limited.N = maxToken
 		var e jsonEntry
-		if !utf8.Valid(raw) { // decoding would change the name
-			return errcode.Errorf(errcode.ListFailed, "a name in the index is not valid UTF-8")
-		}
 		if json.Unmarshal(raw, &e) != nil {
 			return notIndex()
 		}
@@ -85,7 +115,7 @@ func jsonError(err error) error {
 }
 
 func (e jsonEntry) info() (backend.Info, bool) {
-	entry := backend.Info{Path: e.Name, Size: content.UnknownSize}
+	entry := backend.Info{Path: string(e.Name), Size: content.UnknownSize}
 	switch {
 	case e.IsDir != nil:
 		// Take the name from the URL, because only the URL preserves bytes that are not valid
