@@ -3,6 +3,7 @@ package syncio
 import (
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"net/http"
 	"strings"
@@ -18,6 +19,9 @@ const (
 	fileMark   = "~file"
 	folderMark = "~folder"
 )
+
+// usualMaxName is the length in bytes of the longest name that most file systems accept.
+const usualMaxName = 255
 
 // backUp copies the destination, whose version is v, to its place among the backups. If an earlier backup
 // is in the way, because a file has become a folder or the reverse, both are kept.
@@ -82,7 +86,25 @@ func (t *task) backUpAs(ctx context.Context, v *content.Version, path string) er
 	to.Replace = true
 	to.TrustServer = true
 	to.Header = placement(t.header)
-	return filecopy.Duplicate(ctx, x.file(t.Path, v), to)
+	return backupFailed(path, filecopy.Duplicate(ctx, x.file(t.Path, v), to))
+}
+
+// backupFailed says that an error, which may be nil, concerns the backup at a path. Servers refuse a
+// name that is too long without saying why.
+func backupFailed(path string, err error) error {
+	cause, coded := errors.AsType[*errcode.Error](err)
+	if _, stops := errors.AsType[stopError](err); !coded || stops || concernsAll(cause) {
+		return err
+	}
+	name := path[strings.LastIndex(path, "/")+1:] // a whole path could exceed the length of a stored message
+	hint := ""
+	if len(name) > usualMaxName {
+		hint = fmt.Sprintf(", probably because its name is too long (%d bytes, more than %d)", len(name), usualMaxName)
+	}
+	e := *cause
+	e.Message = fmt.Sprintf("the backup %q could not be made%s: %s", name, hint, cause.Message)
+	e.Err = err
+	return &e
 }
 
 // placement returns those of the user's headers that say how an object is stored, such as its

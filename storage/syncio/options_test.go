@@ -93,6 +93,26 @@ func TestBackupsWithSuffixStayBesideTheirFiles(t *testing.T) {
 	})
 }
 
+func TestBackupWithTooLongName(t *testing.T) {
+	for _, scheme := range []string{"sftp", "ftp", "webdav"} {
+		t.Run(scheme, func(t *testing.T) {
+			t.Parallel()
+			p := newPair(t, "file", scheme)
+			p.spec.BackupSuffix = ".previous"
+			name := strings.Repeat("x", 250)
+			p.from.put(name, "new")
+			p.to.put(name, "the old one")
+			entries := p.plan()
+			must(t, p.Apply(p.Context(), entries, syncio.Hooks{}))
+			want := name + `.previous" could not be made, probably because its name is too long (259 bytes`
+			if e := entries[0].Err; e == nil || !strings.Contains(e.Message, want) {
+				t.Errorf("got %v", e)
+			}
+			p.to.expect(map[string]string{name: "the old one"})
+		})
+	}
+}
+
 func TestBackupSuffixInBackupFolder(t *testing.T) {
 	forEachDestination(t, func(p *pair) {
 		backup := p.to.beside("backup")
