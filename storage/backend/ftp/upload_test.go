@@ -40,8 +40,8 @@ func (s *site) begin(t *testing.T, u *upload.Upload, stored []byte) {
 	if f != nil {
 		t.Fatal(f.Err)
 	}
-	u.Session.Exposed = u.Outgoing.InPlace && stored != nil
 	u.Session = opened.Session
+	u.Session.Exposed = u.Outgoing.InPlace && stored != nil
 	partial, _ := url.Parse(cmp.Or(opened.URL, u.URL))
 	if stored != nil {
 		write(t, s.file(partial.Path), stored)
