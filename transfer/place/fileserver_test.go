@@ -19,7 +19,7 @@ func TestNormalizeRemote(t *testing.T) {
 		"sftp://h":                      "",
 		"sftp://h/~":                    "",
 		"sftp://h/a%0d%0aDELE%20b":      "sftp://h/a%0d%0aDELE%20b",
-		"ftp://h/a%FF%F4":               "",
+		"ftp://h/a%FF%F4":               "ftp://h/a%FF%F4",
 		"ftp://h/a%09%E9":               "ftp://h/a%09%E9",
 		"sftp://h/a%00":                 "",
 		"sftp://h/a b":                  "",

@@ -1,6 +1,7 @@
 package syncs
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -35,7 +36,7 @@ func checkAt(scheme place.Scheme, path string) *errcode.Error {
 	if strings.HasSuffix(path, "/") {
 		return errcode.Errorf(errcode.PathInvalid, "the key ends in a slash like that of a folder, but the object has content")
 	}
-	if why := scheme.RefusesName(path); why != "" {
+	if why := cmp.Or(scheme.RefusesName(path), scheme.MayGarbleName(path)); why != "" {
 		return errcode.Errorf(errcode.PathInvalid, "%s; rename or exclude the file", why)
 	}
 	return nil

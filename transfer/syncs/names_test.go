@@ -1,0 +1,17 @@
+package syncs
+
+import (
+	"testing"
+
+	"godwit/transfer/place"
+)
+
+// A server that drops the byte would store the file under another name, in every run.
+func TestNameThatFTPServersGarbleIsRefused(t *testing.T) {
+	for scheme, refused := range map[string]bool{"ftp": true, "sftp": false} {
+		rules := Rules{SourceScheme: place.SchemeNamed("file"), DestinationScheme: place.SchemeNamed(scheme)}
+		if err := rules.CheckPath("a\xffb"); (err != nil) != refused {
+			t.Errorf("%s: %v", scheme, err)
+		}
+	}
+}
