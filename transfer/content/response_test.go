@@ -25,7 +25,7 @@ func TestAnswerName(t *testing.T) {
 		`attachment; filename="a;b.iso"`:                                 "a;b.iso",
 		`attachment; filename="x.iso"; size=12; creation-date=yesterday`: "x.iso",
 	} {
-		r := Response{ActualURL: "http://h/download.php", Headers: []place.Header{{"Content-Disposition", disposition}}}
+		r := Response{ActualURL: "http://h/download.php", Headers: []place.Header{{Name: "Content-Disposition", Value: disposition}}}
 		if got := AnswerName(r, "http://h/download.php?id=1"); got != want {
 			t.Errorf("%q: %q, want %q", disposition, got, want)
 		}

@@ -1,0 +1,50 @@
+package job
+
+import (
+	"sync"
+
+	"godwit/storage/filecopy"
+)
+
+// heldFile holds small content between the effects Fetch and Complete. Those run in
+// goroutines of their own. A nil heldFile is empty.
+type heldFile struct {
+	mu      sync.Mutex // guards what follows
+	file    *filecopy.File
+	dropped bool
+}
+
+// keep holds a file until it is taken or dropped.
+func (h *heldFile) keep(file *filecopy.File) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.dropped {
+		file.Release()
+		return
+	}
+	h.file = file
+}
+
+// take returns the file, once, or nil. The caller must release it.
+func (h *heldFile) take() *filecopy.File {
+	if h == nil {
+		return nil
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	taken := h.file
+	h.file = nil
+	return taken
+}
+
+// drop releases the file, even if it arrives later.
+func (h *heldFile) drop() {
+	if h == nil {
+		return
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.file.Release()
+	h.file = nil
+	h.dropped = true
+}
