@@ -212,6 +212,10 @@ func sameFile(a, b *request.Spec) bool {
 }
 
 // SameRequest reports whether two specs have the same method and body, and the same account at the source.
+// On a file server the user must be the same too, because size and time do not tell two users' files apart.
 func SameRequest(a, b *request.Spec) bool {
+	if b.Source.Scheme().ServesFiles() && place.OtherUser(a.Source.UserKey(), b.Source.UserKey()) {
+		return false
+	}
 	return a.Source.Account.Identity() == b.Source.Account.Identity() && a.Method == b.Method && bytes.Equal(a.Body, b.Body) && a.BodySource == b.BodySource && a.BodyPin == b.BodyPin
 }

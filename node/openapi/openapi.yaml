@@ -5102,6 +5102,10 @@ components:
           type: boolean
         source:
           $ref: '#/components/schemas/Endpoint'
+        sourceUserKey:
+          description: 'Output only: an opaque value that differs for each user name with which the source is read. Absent without a user name, for a remote, and if another node of a cluster owns the transfer.'
+          readOnly: true
+          type: string
         startTime:
           description: The transfer does not run before this time, unless it is resumed.
           format: date-time
@@ -5314,7 +5318,7 @@ components:
           description: Allows repeating a request that may have been executed, even though its method is not idempotent and it has no idempotency key.
           type: boolean
         sourceEtag:
-          description: 'Output only: the entity tag of the version being sent, for a source in S3 or on a web server.'
+          description: 'Output only: the entity tag of the version being sent, for a source in a folder, in S3 or on a web server.'
           readOnly: true
           type: string
         sourceTime:

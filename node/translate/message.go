@@ -77,6 +77,9 @@ func fillOptional(m *pb.Transfer, snap *record.Snapshot) {
 	if spec.Size >= 0 {
 		m.ExpectedSize = new(spec.Size)
 	}
+	if key := spec.Source.UserKey(); key != "" {
+		m.SourceUserKey = &key
+	}
 	if spec.WantSHA256 {
 		m.Digest = "sha256"
 	}

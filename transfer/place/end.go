@@ -1,5 +1,10 @@
 package place
 
+import (
+	"crypto/sha256"
+	"encoding/hex"
+)
+
 // An End is a place together with all that is needed to reach it. A transfer and a sync have two ends,
 // and the settings of one never apply to the other. Treat an End as secret.
 type End struct {
@@ -20,6 +25,22 @@ func (e End) HasConnection() bool { return len(e.Headers) > 0 || e.Network != Ne
 
 // Qualified returns a string that identifies the place across all servers; see [Account.Qualify].
 func (e End) Qualified() string { return e.Account.Qualify(e.url) }
+
+// UserKey returns a value that identifies the user name of the end, or "" if the user is not known.
+// It is a hash, because some servers take a token as the user name. An end without a name is not taken
+// for anonymous, because a transfer that another node describes has no headers.
+func (e End) UserKey() string {
+	name, _, _ := BasicLogin(e.Headers)
+	if e.Account.Remote != "" || name == "" {
+		return ""
+	}
+	sum := sha256.Sum256([]byte(name))
+	return hex.EncodeToString(sum[:8])
+}
+
+// OtherUser reports whether two results of [End.UserKey] belong to different users, for whom the same
+// URL may name different files.
+func OtherUser(key, other string) bool { return key != "" && other != "" && key != other }
 
 // SharesStore reports whether two ends are in one object store and have the same account, so that the store
 // can copy from one to the other.

@@ -133,7 +133,11 @@ func (in *Intake) checkFree(ctx context.Context, t *transfer.State) error {
 		e.Field = "destination.url"
 		return e
 	}
-	if in.findResult(ctx, t, there) {
+	otherUser, err := in.wroteForOtherUser(ctx, spec)
+	if err != nil {
+		return err
+	}
+	if !otherUser && in.findResult(ctx, t, there) {
 		return nil
 	}
 	path, _ := place.FilePath(spec.Destination.URL())

@@ -63,6 +63,17 @@ func (in *Intake) findResult(ctx context.Context, t *transfer.State, there backe
 	return true
 }
 
+// wroteForOtherUser reports whether the last download to the destination of spec has read its source as
+// another user. The token of a result does not include the user.
+func (in *Intake) wroteForOtherUser(ctx context.Context, spec *request.Spec) (bool, error) {
+	key := spec.Source.UserKey()
+	if key == "" {
+		return false, nil
+	}
+	last, err := in.lastDownload(ctx, spec)
+	return last != nil && place.OtherUser(last.State.Spec.Source.UserKey(), key), err
+}
+
 // FindResult checks whether the destination of spec already holds the source's current content. If
 // so, it returns the completed download that wrote the destination. It returns nil if the content
 // must be downloaded. The spec must come from request.Normalize.

@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -17,6 +18,7 @@ import (
 	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/progress"
 	"godwit/cmd/godwit/session"
+	"godwit/node/translate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer"
 	"godwit/transfer/content"
@@ -39,12 +41,23 @@ func (q *acquirer) revalidate(ctx context.Context, last, want *pb.Transfer) (fou
 	}
 	// Ids are derived from the source and the destination, so a matching id means the same URL.
 	sameURL := strings.HasPrefix(last.GetId(), want.GetId())
-	if sameURL && !place.SchemeOf(want.GetSource().GetUrl()).IsStore() {
+	otherUser := place.OtherUser(last.GetSourceUserKey(), sourceUserKey(want))
+	if sameURL && !otherUser && !place.SchemeOf(want.GetSource().GetUrl()).IsStore() {
 		return acquired{t: last, done: true}, false, nil
 	}
 	found, over, err = q.findResult(ctx, last, want)
-	found.unchanged = found.unchanged && !sameURL
+	found.unchanged = found.unchanged && (!sameURL || otherUser)
 	return found, over, err
+}
+
+// sourceUserKey returns the [place.End.UserKey] for the source of a requested download.
+func sourceUserKey(want *pb.Transfer) string {
+	source := place.EndAt(want.GetSource().GetUrl())
+	source.Account = translate.ToAccount(want.GetSource())
+	for _, h := range slices.Concat(want.GetHeaders(), want.GetSource().GetHeaders()) {
+		source.Headers = append(source.Headers, place.Header{Name: h.GetName(), Value: h.GetValue()})
+	}
+	return source.UserKey()
 }
 
 func overwrites(t *pb.Transfer) bool { return t.GetIfExists() == pb.ExistsPolicy_OVERWRITE }

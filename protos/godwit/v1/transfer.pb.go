@@ -617,7 +617,10 @@ type Transfer struct {
 	IgnoreSize bool `protobuf:"varint,70,opt,name=ignore_size,json=ignoreSize,proto3" json:"ignore_size,omitempty"`
 	// Stores the result without the headers and the user metadata of the source. The modification
 	// time is still kept.
-	NoMetadata    bool `protobuf:"varint,71,opt,name=no_metadata,json=noMetadata,proto3" json:"no_metadata,omitempty"`
+	NoMetadata bool `protobuf:"varint,71,opt,name=no_metadata,json=noMetadata,proto3" json:"no_metadata,omitempty"`
+	// Output only: an opaque value that differs for each user name with which the source is read.
+	// Absent without a user name, for a remote, and if another node of a cluster owns the transfer.
+	SourceUserKey *string `protobuf:"bytes,102,opt,name=source_user_key,json=sourceUserKey,proto3,oneof" json:"source_user_key,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1079,6 +1082,13 @@ func (x *Transfer) GetNoMetadata() bool {
 	return false
 }
 
+func (x *Transfer) GetSourceUserKey() string {
+	if x != nil && x.SourceUserKey != nil {
+		return *x.SourceUserKey
+	}
+	return ""
+}
+
 // Network specifies how the server is reached.
 type Network struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1300,7 +1310,8 @@ type Upload struct {
 	AllowedHosts []string `protobuf:"bytes,15,rep,name=allowed_hosts,json=allowedHosts,proto3" json:"allowed_hosts,omitempty"`
 	// Writes to a file server under the final name, without a temporary file.
 	Inplace bool `protobuf:"varint,16,opt,name=inplace,proto3" json:"inplace,omitempty"`
-	// Output only: the entity tag of the version being sent, for a source in S3 or on a web server.
+	// Output only: the entity tag of the version being sent, for a source in a folder, in S3 or on a
+	// web server.
 	SourceEtag    string `protobuf:"bytes,17,opt,name=source_etag,json=sourceEtag,proto3" json:"source_etag,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -4853,7 +4864,7 @@ var File_godwit_v1_transfer_proto protoreflect.FileDescriptor
 
 const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\n" +
-	"\x18godwit/v1/transfer.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xdc\x18\n" +
+	"\x18godwit/v1/transfer.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x9d\x19\n" +
 	"\bTransfer\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12;\n" +
 	"\tdirection\x18\x02 \x01(\x0e2\x1d.godwit.v1.Transfer.DirectionR\tdirection\x122\n" +
@@ -4931,7 +4942,8 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\vignore_size\x18F \x01(\bR\n" +
 	"ignoreSize\x12\x1f\n" +
 	"\vno_metadata\x18G \x01(\bR\n" +
-	"noMetadata\x1a9\n" +
+	"noMetadata\x12+\n" +
+	"\x0fsource_user_key\x18f \x01(\tH\x02R\rsourceUserKey\x88\x01\x01\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"@\n" +
@@ -4962,7 +4974,8 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\rSYSTEM_POLICY\x10\x05B\n" +
 	"\n" +
 	"\b_retriesB\x10\n" +
-	"\x0e_expected_size\"\x9b\x04\n" +
+	"\x0e_expected_sizeB\x12\n" +
+	"\x10_source_user_key\"\x9b\x04\n" +
 	"\aNetwork\x12\x14\n" +
 	"\x05proxy\x18\x01 \x01(\tR\x05proxy\x12\x1d\n" +
 	"\n" +
