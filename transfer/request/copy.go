@@ -34,6 +34,18 @@ func (s *Spec) BetweenServers() bool {
 	return s.Direction == Upload && s.Source.Scheme().HasHost()
 }
 
+// TwoUsersNote returns an addition to the message that refuses two ends for having the same files, or ""
+// unless the ends have different logins on one server.
+func TwoUsersNote(s *Spec) string {
+	from := s.Source
+	to := s.Destination
+	if !s.BetweenServers() || (from.UserKey() == to.UserKey() && from.Account.Remote == to.Account.Remote) {
+		return ""
+	}
+	return "; godwit cannot tell whether two accounts on one server see the same files, " +
+		"so if they do not, copy through a local folder"
+}
+
 // normalizeSourceEnd checks the headers and network settings for the source of a copy between two
 // servers, by the rules for those of a download.
 func normalizeSourceEnd(s *Spec) *errcode.Error {
@@ -45,7 +57,7 @@ func normalizeSourceEnd(s *Spec) *errcode.Error {
 	case !s.BetweenServers():
 		return nil
 	case s.Source.Place == s.Destination.Place, s.Outgoing.Name != "" && s.Source.URL() == place.BelowURL(s.Destination.URL(), s.Outgoing.Name):
-		return errcode.Invalid(errcode.DestInvalid, "destination", "source and destination are the same")
+		return errcode.Invalid(errcode.DestInvalid, "destination", "source and destination are the same%s", TwoUsersNote(s))
 	case s.Resolver.URL != "":
 		return errcode.Invalid(errcode.Field, "resolver", "a copy between two servers has no resolver: its response would not say which server it is for")
 	}

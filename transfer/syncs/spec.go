@@ -241,7 +241,8 @@ func normalizeTemplate(t *request.Spec) *errcode.Error {
 		return e
 	}
 	if t.Source.Account.SameServer(t.Destination.Account) && overlap(source, destination) {
-		return errcode.Invalid(errcode.DestInvalid, "destination", "source and destination overlap; choose a destination that neither contains the source nor is inside it")
+		return errcode.Invalid(errcode.DestInvalid, "destination",
+			"source and destination overlap; choose a destination that neither contains the source nor is inside it%s", request.TwoUsersNote(t))
 	}
 	example := below(*t, exampleFile)
 	example.ID = exampleFile

@@ -85,6 +85,8 @@ func (j *Job) adviceFor(t *pb.Transfer, e *client.Error) string {
 		return "Check on the server whether the upload arrived. If it did not: " + j.retryCommand(t.GetId()) + "."
 	case errcode.HasAdvice(e.Message):
 		return ""
+	case code == errcode.Login && flagPrefix(t, e.Message) != "--":
+		return fmt.Sprintf("Check the credentials: pass %suser USER:PASSWORD, or for SFTP a private key with %[1]skey.", flagPrefix(t, e.Message))
 	case code == errcode.DestExists && t.GetDirection() != pb.Transfer_UPLOAD:
 		return "Pass --if-exists overwrite or --if-exists skip, or --if-newer to replace the file only if it has changed."
 	case code == errcode.Status && !progress.CodeMisleads(t):
@@ -95,13 +97,24 @@ func (j *Job) adviceFor(t *pb.Transfer, e *client.Error) string {
 	return ""
 }
 
+// flagPrefix returns how the flags begin for the server that an error message concerns.
+func flagPrefix(t *pb.Transfer, message string) string {
+	switch {
+	case !place.SchemeOf(t.GetSource().GetUrl()).HasHost(), !place.SchemeOf(t.GetDestination().GetUrl()).HasHost():
+		return "--"
+	case strings.HasPrefix(message, "source: "):
+		return "--source-"
+	}
+	return "--dest-"
+}
+
 // adviceForStatus returns what to do about the HTTP status with which a transfer has failed, or "".
 func adviceForStatus(t *pb.Transfer) string {
 	status := t.GetError().GetWebErrorStatus()
 	sends := place.SchemeOf(t.GetDestination().GetUrl()).TakesHTTPOptions() && !strings.HasPrefix(t.GetError().GetMessage(), "source: ")
 	switch {
 	case status == "UNAUTHORIZED":
-		return "The server requires a valid login: pass --user USER:PASSWORD, or a token with --header."
+		return fmt.Sprintf("The server requires a valid login: pass %suser USER:PASSWORD, or a token with %[1]sheader.", flagPrefix(t, t.GetError().GetMessage()))
 	case status == "FORBIDDEN":
 		return "Check that the login has permission, and that a signed URL or the cookies have not expired."
 	case sends && (status == "METHOD_NOT_ALLOWED" || status == "NOT_IMPLEMENTED"):
