@@ -96,7 +96,7 @@ func fromUpload(st *transfer.State) *pb.Upload {
 }
 
 func sourceETag(st *transfer.State) string {
-	if tag := st.Spec.Outgoing.SourcePin.ETag; tag != "" && st.Spec.Source.Scheme().HasBuckets() {
+	if tag := st.Spec.Outgoing.SourcePin.ETag; tag != "" && st.Spec.Source.Scheme().IsStore() {
 		return `"` + tag + `"`
 	}
 	return st.Gen.Validator.ETag

@@ -240,10 +240,10 @@ func tooManyTransfers() error {
 func (q *acquirer) createOrGet(ctx context.Context, want *pb.Transfer) (got *pb.Transfer, same bool, err error) {
 	got, err = q.s.Create(ctx, want, q.start)
 	if client.CodeOf(err) != string(errcode.IDConflict) {
-		return got, err != nil || !(q.s.Embedded() && sourceChanged(got)), err
+		return got, err != nil || !q.outdated(ctx, got), err
 	}
 	got, err = q.s.Get(ctx, want.GetId())
-	if err != nil || !q.derivedID || !mayResumeUpload(got) {
+	if err != nil || !q.derivedID || !mayResumeUpload(got) || q.outdated(ctx, got) {
 		return got, false, err
 	}
 	changed, err := q.s.Replace(ctx, want, q.start)
@@ -267,7 +267,7 @@ func mayResumeUpload(t *pb.Transfer) bool {
 // runStep executes the next step. The result over reports that the transfer is no longer usable.
 func (q *acquirer) runStep(ctx context.Context, t *pb.Transfer, same bool) (found acquired, over bool, err error) {
 	next := nextStep(t, same, q.start)
-	if next == stepRefuse && q.derivedID && q.s.Embedded() && t.GetStatus() == pb.Transfer_PAUSED && sourceChanged(t) {
+	if next == stepRefuse && q.derivedID && t.GetStatus() == pb.Transfer_PAUSED && q.outdated(ctx, t) {
 		next = stepCancelAndCreateNext // the interrupted upload can never be completed
 	}
 	switch next {
@@ -301,6 +301,28 @@ func conflictAdvice(id string) string {
 	id = cli.Quote(id)
 	return fmt.Sprintf("Repeat the original options, or change the transfer with 'godwit transfer set %s',\n"+
 		"  or delete its partial data with 'godwit transfer cancel %s'.", id, id)
+}
+
+// outdated reports whether an upload was created for another version of its source. An unfinished
+// upload also refuses a file that has kept its size and time, but was replaced or has other permissions.
+func (q *acquirer) outdated(ctx context.Context, t *pb.Transfer) bool {
+	upload := t.GetUpload()
+	source := place.SchemeOf(t.GetSource().GetUrl())
+	failed := t.GetStatus() == pb.Transfer_FAILED
+	switch {
+	case q.s.Embedded() && sourceChanged(t):
+		return true
+	case t.GetDirection() != pb.Transfer_UPLOAD, !q.derivedID, source.HasHost(), upload.GetMaybeDuplicate():
+		return false
+	case failed && t.GetError().GetCode() == string(errcode.SourceChanged):
+		return true
+	case failed && t.GetError().GetCode() == string(errcode.MaybeDuplicate), !failed && t.GetStatus() != pb.Transfer_PAUSED:
+		return false
+	case !q.s.Embedded(), !source.IsLocal(), upload.GetSpooled(), upload.GetSourceEtag() == "", t.GetIgnoreSize():
+		return false
+	}
+	now, err := q.s.InspectSource(ctx, &pb.Transfer{Source: t.GetSource()}, &pb.InspectSourceRequest{})
+	return err == nil && now.GetEtag() != upload.GetSourceEtag()
 }
 
 // sourceChanged reports whether a local file has changed since its upload was created. The upload
