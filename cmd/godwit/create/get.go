@@ -197,8 +197,11 @@ func (c *command) entries(args []string) ([]manifest.Entry, error) {
 	}
 	var entries []manifest.Entry
 	for i, arg := range args {
+		meantAsDest := i > 0 && i == len(args)-1 && dest == "" && c.places.Names(typed[i])
 		switch {
 		case isLocalMetalink(arg):
+		case meantAsDest && place.SchemeOf(arg).ServesFiles() && place.NamesFolder(arg):
+			return nil, cli.Usagef("%s is a folder on a server, and get takes it for another source; to copy a file there, use godwit cp", typed[i])
 		case (place.SchemeOf(arg).HasBuckets() || place.SchemeOf(arg).ServesFiles()) && place.NamesFolder(arg):
 			return nil, cli.Usagef("%s is a folder; name a file in it, or download all its files with get -r", place.ShownLocation(arg))
 		case i > 0 && !isSource(arg):
