@@ -255,7 +255,8 @@ func runActivity(run *syncs.Run) string {
 	case run.Status == syncs.StatusHeld:
 		return fmt.Sprintf("has copied everything, and waits for approval to delete %d files", counts.Deletable.Files)
 	case run.Status == syncs.StatusIncomplete:
-		return fmt.Sprintf("is incomplete: %d files have failed, and %d folders could not be listed", counts.Done[syncs.Failed].Files, run.GapCount)
+		return fmt.Sprintf("is incomplete: %d files have failed, and %d folders could not be listed, created or updated",
+			counts.Done[syncs.Failed].Files, run.GapCount)
 	case run.Status == syncs.StatusFailed:
 		return "has failed"
 	case run.Status == syncs.StatusCanceled:

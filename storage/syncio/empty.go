@@ -94,7 +94,8 @@ func (p *page) createFolder(ctx context.Context, folder string, links map[string
 		return errcode.Errorf(errcode.PathDenied, "this folder of the destination belongs to godwit; exclude it")
 	}
 	inTheWay := errcode.Errorf(errcode.NameCollision,
-		"the folder cannot be created, because a file or a link is in its way; remove that, or use --delete=all")
+		"the folder cannot be created, because a file or a link is in its way; "+
+			"remove that, or use --delete (--delete=all if this sync did not write it)")
 	for above := range foldersOf(folder) {
 		if links[above] {
 			return inTheWay

@@ -3,6 +3,7 @@ package syncio_test
 import (
 	"net/http"
 	"path"
+	"strings"
 	"testing"
 
 	"godwit/storage/backend/s3/s3test"
@@ -43,5 +44,22 @@ func TestUnreadableObjectFailsAlone(t *testing.T) {
 
 		p.fake.SetFaults(nil)
 		p.run("archived=new", "encrypted=new")
+	}
+}
+
+func TestFailedBackupNamesTheArchivedObject(t *testing.T) {
+	p := newPair(t, "file", "s3")
+	p.spec.BackupDir = p.to.beside("backup").URL()
+	p.from.put("f", "new")
+	p.to.put("f", "the old one")
+	p.fake.SetFaults(func(c s3test.Call) s3test.Fault {
+		if strings.Contains(c.Op, "Copy") {
+			return s3test.Fault{Status: http.StatusForbidden, Code: "InvalidObjectState"}
+		}
+		return s3test.Fault{}
+	})
+	p.run("f=store.archived")
+	if err := p.index[0].Err; !strings.Contains(err.Message, "bucket/to/f is archived") {
+		t.Errorf("got %v", err)
 	}
 }

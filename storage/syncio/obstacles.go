@@ -31,7 +31,7 @@ func (s *Syncer) explainFailure(err *errcode.Error) *errcode.Error {
 	if !backend.IsPathTaken(err) {
 		return err
 	}
-	return s.inTheWay("a folder in place of this file, or a file in place of one of its folders")
+	return s.folderInTheWay("a folder in place of this file, or a file in place of one of its folders")
 }
 
 // inTheWay returns the error for a file whose place is taken by what.
@@ -43,6 +43,17 @@ func (s *Syncer) inTheWay(what string) *errcode.Error {
 	return syncs.InTheWay(errcode.PathInvalid, "the destination has "+what+remedy)
 }
 
+// folderInTheWay is like inTheWay where the obstacle may be a folder. Backups that stay beside their
+// files keep such a folder from becoming empty, and would be lost with it.
+func (s *Syncer) folderInTheWay(what string) *errcode.Error {
+	if !s.rules.BackupsInPlace {
+		return s.inTheWay(what)
+	}
+	return syncs.InTheWay(errcode.PathInvalid, "the destination has "+what+
+		"; the folder holds the backups of files deleted from it, which may be the only copies; "+
+		"move it elsewhere, and use --backup-dir to avoid this")
+}
+
 // obstacle returns an error if the destination has a folder in place of the file, or something else in
 // place of one of the file's folders.
 func (t *task) obstacle(ctx context.Context) error {
@@ -52,7 +63,7 @@ func (t *task) obstacle(ctx context.Context) error {
 	}
 	switch {
 	case x.isFolder(ctx, t.Path):
-		return t.inTheWay("a folder in place of this file")
+		return t.folderInTheWay("a folder in place of this file")
 	case x.hasFileAbove(ctx, t.Path):
 		return t.inTheWay("a file or link in place of a folder of this file")
 	}

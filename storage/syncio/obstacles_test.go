@@ -62,6 +62,23 @@ func TestDeleteIsAdvisedOnlyWhereItHelps(t *testing.T) {
 	}
 }
 
+func TestFolderWithBackupsIsToBeMoved(t *testing.T) {
+	p := newPair(t, "file", "file")
+	p.spec.BackupSuffix = ".bak"
+	p.from.put("d", "x")
+	p.to.put("d/f.bak", "the only copy")
+	p.run("d=path.invalid")
+	e := p.index[0]
+	if !e.Blocked() || strings.Contains(e.Err.Message, "remove") {
+		t.Errorf("got %v", e.Err)
+	}
+	for _, want := range []string{"holds the backups", "move it", "--backup-dir"} {
+		if !strings.Contains(e.Err.Message, want) {
+			t.Errorf("%q lacks %q", e.Err.Message, want)
+		}
+	}
+}
+
 func TestFileReplacesAFolder(t *testing.T) {
 	for _, destination := range []string{"file", "sftp", "ftp", "webdav"} {
 		p := newPair(t, "file", destination)

@@ -303,7 +303,7 @@ func syncProblems(m *pb.Sync) string {
 		failed = cli.Counted(n, "file", "files") + " failed"
 	}
 	if n := int(m.GetUnlistedFolders()); n > 0 {
-		unlisted = cli.Counted(n, "folder", "folders") + " could not be listed"
+		unlisted = cli.Counted(n, "folder", "folders") + " could not be listed, created or updated"
 	}
 	if n := int(m.GetPendingDeletions()); n > 0 {
 		kept = cli.Counted(n, "file was", "files were") + " not deleted"

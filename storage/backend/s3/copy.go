@@ -91,11 +91,20 @@ func (s *Backend) copyObject(ctx context.Context, from backend.CopySource, name 
 	copied, err := s.core.CopyObject(ctx, fromBucket, fromKey, bucket, key, headers, minio.CopySrcOptions{}, minio.PutObjectOptions{})
 	switch {
 	case err != nil:
-		return "", t.fail(op, name, kind, err)
+		return "", nameArchived(t.fail(op, name, kind, err), from)
 	case copied.ETag == "":
 		return "", &storage.Error{Op: op, Name: name, Kind: storage.ErrUnknown, Err: errNoETag}
 	}
 	return copied.ETag, nil
+}
+
+// nameArchived makes the error of a copy name its source if the cause is an archived object. Only the
+// source is read, so that is the object to restore.
+func nameArchived(err error, from backend.CopySource) error {
+	if e, ok := errors.AsType[*storage.Error](err); ok && errors.Is(err, backend.ErrArchived) {
+		e.Name = place.NameInStore(from.URL)
+	}
+	return err
 }
 
 // CopyPart implements [backend.Copier]. The upload must have been begun with NoCRC64.
@@ -122,7 +131,7 @@ func (s *Backend) CopyPart(ctx context.Context, from backend.CopySource, up back
 		ctx, t := newExchange(ctx, bucket)
 		copied, err := s.core.CopyObjectPart(ctx, fromBucket, fromKey, bucket, key, id, part.Number, part.Offset, part.Size, copyHeaders(from))
 		if err != nil {
-			return s.withPartLimit(t.fail(op, up.Name, kindWrite, err), part.Number)
+			return s.withPartLimit(nameArchived(t.fail(op, up.Name, kindWrite, err), from), part.Number)
 		}
 		if etag = strings.Trim(copied.ETag, `"`); etag == "" {
 			return &storage.Error{Op: op, Name: up.Name, Kind: storage.ErrUnknown, Err: errNoETag}
