@@ -147,8 +147,12 @@ func TestSyncOutlivesItsNodes(t *testing.T) {
 	want := readTree(t, foreign.folder)
 	source.change(4, 10)
 	maps.Copy(want, source.files)
-	source.write("d0/invalid\x01name", "cannot be copied", time.Now())
-	result := godwit(t, environment(t), args...)
+	source.write("d0/damaged", "does not have its checksum", time.Now())
+	sums := filepath.Join(t.TempDir(), "SHA256SUMS")
+	if err := os.WriteFile(sums, []byte(strings.Repeat("0", 64)+"  d0/damaged\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	result := godwit(t, environment(t), append(args, "--checksum-file", sums)...)
 	if wrong := differences(readTree(t, foreign.folder), want); result.code != 7 || len(wrong) > 0 {
 		t.Errorf("with a file that fails: %+v; the trees differ in %q", result, wrong)
 	}
