@@ -183,6 +183,10 @@ func TestKeysBetweenBuckets(t *testing.T) {
 	}
 	placetest.PutObject(t, w.s3, "mirror/p/x//extra", []byte("extra"))
 	w.godwit(t, 7, "sync", "s3://source", "s3://mirror/p", "--delete=all")
+	if _, kept := w.s3.Objects()["mirror/p/x//extra"]; !kept {
+		t.Error("an object was deleted although ../out has no copy")
+	}
+	w.godwit(t, 7, "sync", "s3://source", "s3://mirror/p", "--delete=all", "--ignore-errors")
 	var got []string
 	for name, content := range w.s3.Objects() {
 		if key, copied := strings.CutPrefix(name, "mirror/"); copied && bytes.HasSuffix([]byte(key), content) {
