@@ -357,7 +357,9 @@ func (c *modelCase) command(last bool) {
 		}
 		c.successes++
 		c.unfinished = false
-	case last && !c.hasClash(want): // a clash excuses a failure only if both files must stay
+	case last && !c.hasClash(want) && !c.hasClash(source):
+		// A clash excuses a failure only if both files must stay, or if the source has both names. Even
+		// a folder of excluded files keeps its spelling at the destination.
 		c.fail("the command has failed without a fault")
 	default:
 		c.unfinished = true
