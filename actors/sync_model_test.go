@@ -357,13 +357,22 @@ func (c *modelCase) command(last bool) {
 		}
 		c.successes++
 		c.unfinished = false
-	case last && !c.hasClash(want) && !c.hasClash(source):
+	case last && !c.hasClash(want) && !c.hasClash(source) && !c.mayHaveLeftFolder(before, source):
 		// A clash excuses a failure only if both files must stay, or if the source has both names. Even
 		// a folder of excluded files keeps its spelling at the destination.
 		c.fail("the command has failed without a fault")
 	default:
 		c.unfinished = true
 	}
+}
+
+// mayHaveLeftFolder reports whether an unfinished run may have emptied a folder without removing it,
+// and the source now spells that folder differently. No later run removes it (docs/sync.md).
+func (c *modelCase) mayHaveLeftFolder(destination, source files) bool {
+	all := files{}
+	maps.Copy(all, destination)
+	maps.Copy(all, source)
+	return c.unfinished && c.ignoresCase() && c.hasClash(all)
 }
 
 // hides reports whether listings of the destination omit a path.
