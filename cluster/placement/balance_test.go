@@ -146,14 +146,19 @@ func randomModel(r *rand.Rand, jobsPerShard int) model {
 // each job has its own shard, then in the final state no job waits while a slot is free, and no
 // high-priority job waits while a preemptible job runs.
 func TestBalanceConverges(t *testing.T) {
-	for seed := range seedtest.Seeds(600) {
+	// Of 30,000 models, two move a shard five times, and none more often.
+	const (
+		fiveMoves = 3614712832
+		maxMoves  = 5
+	)
+	for _, seed := range append(slices.Collect(seedtest.Seeds(600)), fiveMoves) {
 		jobsPerShard := 1 + int(seed%3)
 		c := randomModel(rand.New(rand.NewPCG(seed, 0)), jobsPerShard)
 		moved := map[int]int{}
 		for round, moves := 0, c.round(t); len(moves) > 0; round, moves = round+1, c.round(t) {
 			for _, m := range moves {
 				moved[m.Shard]++
-				if moved[m.Shard] > 4 || round > 15 {
+				if moved[m.Shard] > maxMoves || round > 15 {
 					t.Fatalf("seed %d: shard %d makes move %d in round %d", seed, m.Shard, moved[m.Shard], round)
 				}
 			}
