@@ -3,6 +3,7 @@ package actors_test
 import (
 	"context"
 	"fmt"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -40,6 +41,50 @@ func TestPurgeInEachPhase(t *testing.T) {
 			})
 		})
 	}
+}
+
+// TestRequestsMeetDeletion sends requests for transfers without a pause while they are deleted. A
+// node without a cluster repeats no request, so each must find the transfer, or find its id free.
+func TestRequestsMeetDeletion(t *testing.T) {
+	inBubble(t, 1, func(b *bubble) {
+		sys := b.node()
+		for i := range 40 {
+			id := fmt.Sprint("t", i)
+			b.create(sys, b.spec(id), false)
+			b.command(sys, id, transfer.Cancel{})
+			var requests sync.WaitGroup
+			requests.Go(func() {
+				for {
+					_, err := sys.Command(b.Context(), id, transfer.Acknowledge{}, "")
+					if err != nil && !errcode.Has(err, errcode.NotFound) {
+						b.Errorf("acknowledge %s: %v", id, err)
+					}
+					if err != nil {
+						return
+					}
+				}
+			})
+			b.command(sys, id, transfer.Purge{})
+			requests.Wait()
+
+			b.create(sys, b.spec(id), false)
+			b.command(sys, id, transfer.Cancel{})
+			requests.Go(func() {
+				for {
+					_, created, err := sys.Create(b.Context(), b.spec(id), false)
+					if err != nil {
+						b.Errorf("create %s: %v", id, err)
+					}
+					if err != nil || created {
+						return
+					}
+				}
+			})
+			b.command(sys, id, transfer.Purge{})
+			requests.Wait()
+			b.want(sys, id, transfer.PhaseIdle)
+		}
+	})
 }
 
 // gone fails the test unless nothing is left of a transfer but its result.

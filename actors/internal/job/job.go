@@ -113,6 +113,8 @@ type job struct {
 	// purgers are the senders of Purge requests, which get their response once the record is
 	// deleted.
 	purgers []*actor.PID
+	// removed means that the record is deleted.
+	removed bool
 }
 
 // Results of goroutines and timers.
@@ -165,9 +167,14 @@ func New(cfg *Config, start Start) actor.Actor {
 
 // Receive implements actor.Actor.
 func (t *job) Receive(ctx actor.Context) {
-	if msg, ok := ctx.Message().(*message.StopAll); ok {
+	switch msg := ctx.Message().(type) {
+	case *message.StopAll:
 		t.onStopAll(ctx, msg)
 		return
+	case *message.Numbered:
+		if t.returnCreation(ctx, msg.Message) {
+			return
+		}
 	}
 	t.Actor.Receive(ctx)
 }

@@ -41,7 +41,7 @@ func (t *job) removeRecord(ctx actor.Context) {
 	})
 }
 
-// onRemoved responds to the requests to delete the transfer, and refuses later requests.
+// onRemoved responds to the requests to delete the transfer. Later requests do not find it.
 func (t *job) onRemoved(ctx actor.Context, msg *recordRemoved) {
 	if msg.fenced {
 		t.fenced(ctx)
@@ -53,7 +53,18 @@ func (t *job) onRemoved(ctx actor.Context, msg *recordRemoved) {
 		ctx.Send(t.Reports, &message.Answer{To: pid, Result: &message.Result{Snapshot: t.snapshot()}})
 	}
 	t.purgers = nil
-	t.Close(ctx, record.NotHere(t.ID))
+	t.removed = true
+	t.Close(ctx, record.NotFound(t.ID))
+}
+
+// returnCreation gives a request to create the transfer back to the shard if the record has been
+// deleted since the shard passed the request on. It reports whether it did.
+func (t *job) returnCreation(ctx actor.Context, request any) bool {
+	if _, creates := request.(*message.Create); !creates || !t.removed {
+		return false
+	}
+	ctx.RequestWithCustomSender(t.Reports, request, ctx.Sender())
+	return true
 }
 
 // refusePurgers refuses the requests to delete the transfer.
