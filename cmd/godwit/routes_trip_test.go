@@ -116,6 +116,9 @@ func (p *trip) godwit(args ...string) (int, string) {
 
 var printedCode = regexp.MustCompile(`"code": ?"([a-z_]+\.[a-z_]+)"|\[([a-z_]+\.[a-z_]+)\]`)
 
+// setback matches the warning of a sync that waits and tries again. Its code is not the outcome.
+var setback = regexp.MustCompile(`(?m)^godwit: warning: .* will be retried: .*$`)
+
 // copy runs the command of the route once.
 func (p *trip) copy() (outcome, string) {
 	from := p.source + routeFile
@@ -139,7 +142,7 @@ func (p *trip) copy() (outcome, string) {
 	got := outcome{file: p.result()}
 	if exit != 0 {
 		got.code = errcode.Code(fmt.Sprint("exit code ", exit))
-		if m := printedCode.FindStringSubmatch(output); m != nil {
+		if m := printedCode.FindStringSubmatch(setback.ReplaceAllString(output, "")); m != nil {
 			got.code = errcode.Code(m[1] + m[2])
 		}
 		// The trouble of one file must not end a sync. The hub refuses whole repositories.
