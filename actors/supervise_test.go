@@ -184,7 +184,7 @@ func TestCrashAtTheTop(t *testing.T) {
 				default:
 				}
 				if ends {
-					b.Fatal("the node goes on")
+					b.Fatal("the node continues")
 				}
 				for _, id := range []string{"a", "b", "c"} {
 					b.completed(sys, id)

@@ -17,7 +17,7 @@ var parityControl = []parityLine{
 	{"pause and resume, and the states that do not allow it", parityPause},
 	{"POST cannot be paused", parityPausePost},
 	{"cancel in every state, with author and reason", parityCancel},
-	{"another URL with the same content goes on where it was", paritySameSource},
+	{"another URL with the same content resumes", paritySameSource},
 	{"another URL with other content begins a new generation", parityOtherSource},
 	{"priority is live", parityPriority},
 	{"retry of a failed one keeps its parts", parityRetry},

@@ -11,7 +11,7 @@ import (
 )
 
 var parityRecovery = []parityLine{
-	{"a stopped node goes on where it was, digest intact", parityRestart},
+	{"a stopped node resumes, digest intact", parityRestart},
 	{"no range support begins again and is counted", parityNoRanges},
 	{"another entity tag begins a new generation", parityChanged},
 	{"failures in a row are bounded, progress is not counted as one", parityRetries},

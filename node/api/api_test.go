@@ -380,7 +380,7 @@ func TestWatchStreamsUntilTerminal(t *testing.T) {
 			}
 			close(a.engine.changes)
 			if stream.Receive() || stream.Err() != nil {
-				t.Fatalf("the stream goes on, or failed: %v", stream.Err())
+				t.Fatalf("the stream continues, or failed: %v", stream.Err())
 			}
 		})
 	}

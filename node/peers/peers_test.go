@@ -246,7 +246,7 @@ func TestCallerGivesUp(t *testing.T) {
 		cancel()
 	}
 	if err := <-ended; err == nil {
-		t.Error("the handler goes on")
+		t.Error("the handler continues")
 	}
 }
 

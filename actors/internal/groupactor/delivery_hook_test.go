@@ -163,7 +163,7 @@ func TestTaskChanged(t *testing.T) {
 		entitytest.Settle(time.Hour)
 		id := f.taskOf("g")
 		if err := f.requests.DeleteTask(f.Context(), id); !errcode.Has(err, errcode.State) {
-			f.Errorf("deleted while it goes on: %v", err)
+			f.Errorf("deleted while it continues: %v", err)
 		}
 		if got, err := f.requests.CancelTask(f.Context(), "task_g"); err != nil || got.State.Err.Code != errcode.TaskCanceled {
 			f.Errorf("%+v, %v", got, err)

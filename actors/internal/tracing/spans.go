@@ -64,7 +64,7 @@ func (s *Spans) Follow(rec *record.Transfer, before, now *transfer.State) (began
 			s.begin(rec, now)
 			return true
 		}
-	case string(transfer.PhaseQueued): // it goes on here, or is released
+	case string(transfer.PhaseQueued): // it continues here, or is released
 	default:
 		if open {
 			end := time.Now()

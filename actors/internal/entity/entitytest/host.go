@@ -84,7 +84,7 @@ func NewHost(t *testing.T, records storage.RecordStore, incarnation string) *Hos
 	}
 	t.Cleanup(func() {
 		h.Kill()
-		Settle(10 * time.Second) // the goroutines of the library end by themselves
+		Settle(10 * time.Second) // the goroutines of the library end without being stopped
 	})
 	return h
 }
