@@ -134,7 +134,10 @@ type ListOptions struct {
 	// After omits all paths up to and including this path.
 	After string
 	// Skip, if not nil, omits the entries for which it returns true. An omitted folder is not read.
+	// A listing makes one call at a time, but possibly in another goroutine and while it yields an entry.
 	Skip func(path string) bool
+	// Concurrency, if not 0, lowers the number of folders that a recursive listing reads at a time.
+	Concurrency int
 	// SortFirst reads a whole S3 listing before the first entry, for servers that do not sort.
 	SortFirst bool
 	// AnyIndex accepts the index page of an unknown web server.

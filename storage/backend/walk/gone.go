@@ -104,7 +104,7 @@ func (w *walker) readNames(ctx context.Context, dir string) ([]uint64, error) {
 	if err != nil {
 		return nil, err
 	}
-	f.entries.close()
+	f.close()
 	slices.Sort(names)
 	return names, nil
 }

@@ -113,6 +113,9 @@ func (k Keys) sort(ctx context.Context, emit func(backend.Info) bool) error {
 			return err
 		}
 	}
+	if err := all.finish(); err != nil {
+		return err
+	}
 	for entry, err := range all.sorted() {
 		if err != nil || !emit(entry.Info) {
 			return err

@@ -31,6 +31,9 @@ type item struct {
 	Unsafe bool
 }
 
+// isSubfolder reports whether a recursive listing descends into the item.
+func (i *item) isSubfolder() bool { return i.Dir && !i.Unsafe }
+
 func byPath(a, b item) int { return strings.Compare(a.Path, b.Path) }
 
 // sorter sorts items by path. Items beyond its memory limit go to a temporary file in sorted runs.
@@ -106,7 +109,18 @@ func (s *sorter) close() {
 	}
 }
 
-// sorted yields the items in order, each path once.
+// finish is called after the last item has been added.
+func (s *sorter) finish() error {
+	if s.file == nil {
+		slices.SortStableFunc(s.items, byPath)
+		return nil
+	}
+	err := s.spill()
+	s.items = nil
+	return err
+}
+
+// sorted yields the items of a finished sorter in order, each path once. It does not change the sorter.
 func (s *sorter) sorted() iter.Seq2[item, error] {
 	return func(yield func(item, error) bool) {
 		if s.file != nil {
@@ -115,7 +129,6 @@ func (s *sorter) sorted() iter.Seq2[item, error] {
 			}
 			return
 		}
-		slices.SortStableFunc(s.items, byPath)
 		for i, entry := range s.items {
 			if (i == 0 || entry.Path != s.items[i-1].Path) && !yield(entry, nil) {
 				return
@@ -126,10 +139,6 @@ func (s *sorter) sorted() iter.Seq2[item, error] {
 
 // merge yields the items of all runs.
 func (s *sorter) merge(yield func(item, error) bool) error {
-	if err := s.spill(); err != nil {
-		return err
-	}
-	s.items = nil
 	var readers runReaders
 	for _, run := range s.runs {
 		r := &runReader{decoder: gob.NewDecoder(io.NewSectionReader(s.file, run.offset, run.size)), left: run.count}

@@ -9,8 +9,8 @@ import (
 	"errors"
 	"fmt"
 	"iter"
-	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/cespare/xxhash/v2"
@@ -38,7 +38,7 @@ const (
 // ErrChanged is the cause of an error that may be due to a change of the folder while it was read.
 var ErrChanged = errors.New("the folder has changed")
 
-// Tree is a place whose folders are read one at a time.
+// Tree is a place whose folders are read one by one.
 type Tree struct {
 	// ReadDir calls add for each entry of a folder, in any order, and stops at an error of add. Dir
 	// is "" for the listed folder, and otherwise a relative path that ends in a slash. The Path of
@@ -48,16 +48,34 @@ type Tree struct {
 	ReadDir func(ctx context.Context, dir string, add func(backend.Info) error) error
 	// ReportsLinks is set if a link is never reported as a folder, so that there are no loops.
 	ReportsLinks bool
+	// Concurrency is how many calls of ReadDir may run at a time; 0 means 1. With more, folders are
+	// read before their turn, in other goroutines, and some are read twice. Fewer calls run if the
+	// server refuses some. No call waits for the consumer of the listing, or outlasts the listing.
+	Concurrency int
 }
 
 // List implements [backend.Lister] for a tree. It reads no folder that sorts before opts.After.
 func (t Tree) List(ctx context.Context, opts backend.ListOptions) iter.Seq2[backend.Info, error] {
 	return func(yield func(backend.Info, error) bool) {
 		w := &walker{Tree: t, opts: opts, yield: yield}
+		w.ahead = newAhead(ctx, t.concurrency(opts), func(ctx context.Context, f *folder, before func() error) error {
+			return w.readOnce(ctx, f, w.wanted, before)
+		})
+		defer w.ahead.close()
 		if err := w.visit(ctx, ""); err != nil && !w.stopped {
 			yield(backend.Info{}, err)
 		}
 	}
+}
+
+func (t Tree) concurrency(opts backend.ListOptions) int {
+	switch {
+	case !opts.Recursive, t.Concurrency < 1:
+		return 1
+	case opts.Concurrency > 0:
+		return min(t.Concurrency, opts.Concurrency)
+	}
+	return t.Concurrency
 }
 
 // walker is the state of one listing.
@@ -71,17 +89,9 @@ type walker struct {
 	open []*folder
 	// deepFailures counts the unreadable folders below deepLevel.
 	deepFailures int
-}
-
-// folder is a folder that has been read.
-type folder struct {
-	path    string
-	entries *sorter
-	// count and sum are a fingerprint of the folder's entries that does not depend on their order.
-	count int
-	sum   uint64
-
-	recheck recheck
+	ahead        *ahead
+	// skipping is held during calls of opts.Skip.
+	skipping sync.Mutex
 }
 
 func (w *walker) emit(entry backend.Info, err error) {
@@ -115,8 +125,9 @@ func (w *walker) visit(ctx context.Context, dir string) error {
 	w.open = append(w.open, f)
 	defer func() {
 		w.open = w.open[:len(w.open)-1]
-		f.entries.close()
+		f.close()
 	}()
+	w.ahead.expand(f)
 	for entry, err := range f.entries.sorted() {
 		switch {
 		case err != nil:
@@ -157,12 +168,18 @@ func (w *walker) enter(ctx context.Context, dir string) (*folder, error) {
 	if len(w.open) > maxDepth {
 		return nil, errcode.Errorf(errcode.ListFailed, "the folder is more than %d levels deep", maxDepth)
 	}
-	f, err := w.read(ctx, dir, w.wanted)
-	if err != nil {
-		return nil, err
+	f, failed := w.ahead.take(dir, w.room())
+	if f == nil {
+		var err error
+		if f, err = w.read(ctx, dir, w.wanted); err != nil {
+			return nil, err
+		}
+	}
+	if failed != nil {
+		w.ahead.excuse(failed)
 	}
 	if err := w.checkLoop(ctx, f); err != nil {
-		f.entries.close()
+		f.close()
 		return nil, err
 	}
 	return f, nil
@@ -172,42 +189,56 @@ func (w *walker) enter(ctx context.Context, dir string) (*folder, error) {
 // reports it as a folder. Such a link has the same entries as the ancestor, and still has them when
 // the path from the ancestor to f is repeated many times.
 func (w *walker) checkLoop(ctx context.Context, f *folder) error {
-	same := func(other *folder) bool { return other.count == f.count && other.sum == f.sum }
-	// Folders with a single entry need no check: a loop through them yields nothing, and ends at
-	// maxDepth.
-	if w.ReportsLinks || f.count < 2 {
+	above := f.twin()
+	if w.ReportsLinks || above == nil {
 		return nil
 	}
-	for _, above := range slices.Backward(w.open) {
-		if !same(above) {
-			continue
-		}
-		step := strings.TrimPrefix(f.path, above.path)
-		deep, err := w.read(ctx, above.path+strings.Repeat(step, loopRepeats), func(item) bool { return false })
-		switch {
-		case err != nil && (ctx.Err() != nil || !concernsFolder(err)):
-			return err
-		case err == nil && same(deep):
-			return errcode.Errorf(errcode.ListFailed, "the folder contains itself: it is probably a link to a folder above")
-		}
-		break
+	step := strings.TrimPrefix(f.path, above.path)
+	deep, err := w.read(ctx, above.path+strings.Repeat(step, loopRepeats), func(item) bool { return false })
+	switch {
+	case err != nil && (ctx.Err() != nil || !concernsFolder(err)):
+		return err
+	case err == nil && f.hasSameEntries(deep):
+		return errcode.Errorf(errcode.ListFailed, "the folder contains itself: it is probably a link to a folder above")
 	}
 	return nil
 }
 
 // wanted reports whether an entry, or something below it, belongs to the listing.
 func (w *walker) wanted(entry item) bool {
-	leadsToAfter := w.opts.Recursive && entry.Dir && !entry.Unsafe && strings.HasPrefix(w.opts.After, entry.Path)
+	w.skipping.Lock()
+	defer w.skipping.Unlock()
+	leadsToAfter := w.opts.Recursive && entry.isSubfolder() && strings.HasPrefix(w.opts.After, entry.Path)
 	return (entry.Path > w.opts.After || leadsToAfter) && !hidden(entry.Info, w.opts)
 }
 
-// read reads a folder, retrying after transient errors, and keeps the entries that keep selects.
+// room returns how many bytes of entries the next folder may keep in memory.
+func (w *walker) room() int {
+	room := sortMemory
+	for _, above := range w.open {
+		room -= above.entries.held
+	}
+	return max(room, minSortMemory)
+}
+
+// read reads a folder while no other read runs, retrying after transient errors, and keeps the entries
+// that keep selects.
 func (w *walker) read(ctx context.Context, dir string, keep func(item) bool) (*folder, error) {
+	w.ahead.wait()
+	var current *folder
+	if len(w.open) > 0 {
+		current = w.open[len(w.open)-1]
+	}
 	for attempt := 1; ; attempt++ {
-		f, err := w.readOnce(ctx, dir, keep)
+		f := newFolder(current, dir, w.room())
+		err := w.readOnce(ctx, f, keep, func() error { return nil })
+		if err == nil {
+			return f, nil
+		}
+		f.close()
 		e, _ := errors.AsType[*errcode.Error](err)
 		if e == nil || attempt == attempts {
-			return f, err
+			return nil, err
 		}
 		if !e.Code.Retryable() && !errors.Is(e, ErrChanged) {
 			return nil, err
@@ -220,14 +251,14 @@ func (w *walker) read(ctx context.Context, dir string, keep func(item) bool) (*f
 	}
 }
 
-func (w *walker) readOnce(ctx context.Context, dir string, keep func(item) bool) (*folder, error) {
-	room := sortMemory
-	for _, above := range w.open {
-		room -= above.entries.held
-	}
-	f := &folder{path: dir, entries: &sorter{limit: max(room, minSortMemory)}}
+// readOnce fills a folder with the entries that keep selects. It calls before for each entry, and stops
+// at its error. It may run in any goroutine.
+func (w *walker) readOnce(ctx context.Context, f *folder, keep func(item) bool, before func() error) error {
 	var text []byte
-	err := w.ReadDir(ctx, dir, func(info backend.Info) error {
+	err := w.ReadDir(ctx, f.path, func(info backend.Info) error {
+		if err := before(); err != nil {
+			return err
+		}
 		if info.Path == "" {
 			return errcode.Errorf(errcode.ListFailed, "the server reports an entry without a name")
 		}
@@ -235,7 +266,7 @@ func (w *walker) readOnce(ctx context.Context, dir string, keep func(item) bool)
 		f.count++
 		f.sum += xxhash.Sum64(text)
 		entry := item{Info: info, Unsafe: !safeName(info.Path)}
-		entry.Path = dir + info.Path
+		entry.Path = f.path + info.Path
 		if info.Dir {
 			entry.Path += "/"
 			entry.Size = unknownSize
@@ -243,13 +274,15 @@ func (w *walker) readOnce(ctx context.Context, dir string, keep func(item) bool)
 		if !keep(entry) {
 			return nil
 		}
+		if entry.isSubfolder() {
+			f.subfolders++
+		}
 		return f.entries.add(entry)
 	})
 	if err != nil {
-		f.entries.close()
-		return nil, err
+		return err
 	}
-	return f, nil
+	return f.entries.finish()
 }
 
 // interrupted returns the error for a listing whose context has ended.

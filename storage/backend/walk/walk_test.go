@@ -200,6 +200,9 @@ func TestSorterSpills(t *testing.T) {
 			t.Fatalf("%d bytes are held: %v", s.held, err)
 		}
 	}
+	if err := s.finish(); err != nil {
+		t.Fatal(err)
+	}
 	i := 0
 	for got, err := range s.sorted() {
 		if err != nil || !reflect.DeepEqual(got, entry(i)) {

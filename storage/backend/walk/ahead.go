@@ -1,0 +1,258 @@
+package walk
+
+import (
+	"context"
+	"errors"
+	"iter"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"godwit/internal/panics"
+	"godwit/internal/retry"
+	"godwit/storage/backend"
+)
+
+const (
+	// nearMemory is how many bytes the finished reads that come before a folder may hold, for that
+	// folder to be read ahead. If all finished reads hold more than aheadMemory, the farthest are
+	// dropped. Each running read holds minSortMemory at most, until its folder is due.
+	nearMemory  = 2 << 20
+	aheadMemory = 12 << 20
+	// folderOverhead is the memory of a folder without its entries, and runOverhead that of reading a
+	// run of its temporary file.
+	folderOverhead = 4 << 10
+	runOverhead    = 64 << 10
+	// maxAheadRuns bounds the temporary file of a folder that is not due yet.
+	maxAheadRuns = 64
+)
+
+// errTooLarge ends the read of a folder that has to wait for its turn.
+var errTooLarge = errors.New("the folder is too large to be read ahead")
+
+// ahead reads the folders of a listing before their turn, the nearest first.
+//
+// Only a read that has succeeded is used. After a failure the walker reads the folder itself, in its
+// turn and while no other read runs. No error and no evidence of absence is therefore out of date, or
+// caused by the number of requests.
+//
+// Its methods run in the goroutine of the walker. No read waits for the walker, so a listing whose
+// consumer pauses soon holds no connection.
+type ahead struct {
+	// ctx ends with the listing.
+	ctx    context.Context
+	cancel context.CancelFunc
+	// read reads a folder once.
+	read   func(ctx context.Context, f *folder, before func() error) error
+	window window
+	// queue has the known folders whose turn has not come, in the order of the listing. Of the
+	// subfolders of a folder that were never started, it has only the first.
+	queue []*fetch
+	// running counts the reads that have not been received from ended.
+	running int
+	ended   chan *fetch
+	// held is the memory of the finished reads in the queue, in bytes.
+	held int
+}
+
+// fetch is the read of one folder.
+type fetch struct {
+	path   string
+	parent *folder
+	state  fetchState
+	// last is set if the next subfolder of the parent is not in the queue yet.
+	last bool
+	// round is that of the window when the read began.
+	round int
+	// room is the memory that the folder may use once it is due, and 0 before.
+	room atomic.Int64
+
+	// The results. After a failure, notBefore is the time until which the server wants no request.
+	folder    *folder
+	err       error
+	notBefore time.Time
+}
+
+type fetchState int
+
+const (
+	waiting fetchState = iota
+	running
+	finished
+	failed
+	dropped
+)
+
+func newAhead(ctx context.Context, concurrency int, read func(context.Context, *folder, func() error) error) *ahead {
+	a := &ahead{read: read, window: newWindow(concurrency), ended: make(chan *fetch, concurrency)}
+	a.ctx, a.cancel = context.WithCancel(ctx)
+	return a
+}
+
+// close ends all reads, and releases their results.
+func (a *ahead) close() {
+	a.cancel()
+	for _, r := range a.queue {
+		a.drop(r)
+	}
+	for ; a.running > 0; a.running-- {
+		r := <-a.ended
+		r.folder.close()
+	}
+}
+
+// expand makes the subfolders of a folder known. It may be called repeatedly. Folders below
+// deepLevel, where a tree probably has no end, are not read ahead.
+func (a *ahead) expand(f *folder) {
+	if a.window.most == 1 || f.subfolders == 0 || f.next != nil || strings.Count(f.path, "/") >= deepLevel {
+		return
+	}
+	f.next, f.stop = iter.Pull(f.subfolderPaths)
+	a.enqueueNext(f)
+}
+
+// enqueueNext adds the next subfolder of a folder to the queue.
+func (a *ahead) enqueueNext(parent *folder) {
+	if path, ok := parent.next(); ok {
+		i, _ := a.find(path)
+		a.queue = slices.Insert(a.queue, i, &fetch{path: path, parent: parent, last: true})
+	}
+}
+
+func (a *ahead) find(path string) (int, bool) {
+	return slices.BinarySearchFunc(a.queue, path, func(r *fetch, path string) int { return strings.Compare(r.path, path) })
+}
+
+// take returns the folder whose turn has come, and which may use room bytes. If the walker has to read
+// the folder, take returns nil and the fetch that has failed, if any.
+func (a *ahead) take(dir string, room int) (*folder, *fetch) {
+	if len(a.queue) == 0 || a.queue[0].path != dir {
+		return nil, nil
+	}
+	r := a.queue[0]
+	r.room.Store(int64(room))
+	for len(a.ended) > 0 {
+		a.receive()
+	}
+	for a.fill(); r.state == waiting || r.state == running; a.fill() {
+		a.receive()
+	}
+	a.queue = slices.Delete(a.queue, 0, 1)
+	if r.state == failed {
+		_ = retry.Sleep(a.ctx, time.Until(r.notBefore)) // the next read notices a cancellation
+		return nil, r
+	}
+	a.held -= r.folder.memory()
+	return r.folder, nil
+}
+
+// wait returns when no read is running.
+func (a *ahead) wait() {
+	for a.running > 0 {
+		a.receive()
+	}
+}
+
+// fill starts as many reads as the limits allow. It starts none beyond a read that has failed, because
+// the cause may concern all folders.
+func (a *ahead) fill() {
+	before := 0
+	for i := 0; i < len(a.queue) && a.running < a.window.size && before < nearMemory; i++ {
+		switch r := a.queue[i]; r.state {
+		case failed:
+			return
+		case finished:
+			before += r.folder.memory()
+		case waiting:
+			a.makeRoom()
+			a.start(r)
+		case running, dropped:
+		}
+	}
+}
+
+// makeRoom drops the farthest results while there are too many. They are read again later.
+func (a *ahead) makeRoom() {
+	for i := len(a.queue) - 1; a.held > aheadMemory; i-- {
+		r := a.queue[i]
+		if r.state != finished {
+			continue
+		}
+		end := i
+		for ; end < len(a.queue) && strings.HasPrefix(a.queue[end].path, r.path); end++ {
+			a.drop(a.queue[end])
+		}
+		a.queue = slices.Replace(a.queue, i, end, &fetch{path: r.path, parent: r.parent})
+	}
+}
+
+// drop gives up a read. One that is running goes on, so that its connection can be used again.
+func (a *ahead) drop(r *fetch) {
+	if r.state == finished {
+		a.held -= r.folder.memory()
+		r.folder.close()
+	}
+	r.state = dropped
+}
+
+func (a *ahead) start(r *fetch) {
+	r.state = running
+	r.round = a.window.round
+	r.folder = newFolder(r.parent, r.path, minSortMemory)
+	a.running++
+	panics.Go(a.ctx, func() {
+		r.err = panics.Call(a.ctx, func() error { return a.read(a.ctx, r.folder, r.checkRoom) })
+		a.ended <- r
+	})
+	if r.last {
+		a.enqueueNext(r.parent)
+	}
+}
+
+// checkRoom is called by the read before each entry.
+func (r *fetch) checkRoom() error {
+	entries := r.folder.entries
+	if room := r.room.Load(); room > 0 {
+		entries.limit = int(room)
+	} else if len(entries.runs) >= maxAheadRuns {
+		return errTooLarge
+	}
+	return nil
+}
+
+// receive waits for the end of a read.
+func (a *ahead) receive() {
+	r := <-a.ended
+	a.running--
+	switch {
+	case r.state == dropped:
+		r.folder.close()
+	case r.err != nil:
+		r.folder.close()
+		r.state = failed
+		if e := backend.AsError(r.err); e.Code.Retryable() && !r.isTooLarge() {
+			r.notBefore = time.Now().Add(min(e.RetryAfter, maxRetryAfter))
+			a.window.shrink(r.round)
+		}
+	default:
+		r.state = finished
+		a.held += r.folder.memory()
+		a.window.succeeded()
+		if r.folder.twin() == nil { // else the walker first checks for a loop
+			a.expand(r.folder)
+		}
+	}
+	panics.Raise(r.err)
+}
+
+// isTooLarge reports whether the read may have ended with errTooLarge, which a backend need not pass on.
+func (r *fetch) isTooLarge() bool { return len(r.folder.entries.runs) >= maxAheadRuns }
+
+// excuse is called when the walker could read a folder after its fetch had failed. Some servers refuse
+// one request too many as they refuse a forbidden folder or a wrong password.
+func (a *ahead) excuse(r *fetch) {
+	if !r.isTooLarge() {
+		a.window.shrink(r.round)
+	}
+}
