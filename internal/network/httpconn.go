@@ -3,6 +3,7 @@ package network
 import (
 	"context"
 	"crypto/tls"
+	"io"
 	"net"
 	"net/http/httptrace"
 
@@ -106,6 +107,15 @@ func (c *httpConn) Read(p []byte) (int, error) {
 		c.place.received(c.responses.Complete())
 	}
 	return n, err
+}
+
+// ReadFrom is called by net/http with a request body, which it would copy in pieces of 32 KiB. Each
+// piece of a file costs three system calls: to read it, to check that the file has not changed, and to
+// send it.
+func (c *httpConn) ReadFrom(r io.Reader) (int64, error) {
+	buffer := bulkBuffers.Get().(*[bulkSize]byte)
+	defer bulkBuffers.Put(buffer)
+	return io.CopyBuffer(struct{ io.Writer }{c.Conn}, r, buffer[:])
 }
 
 // Close implements io.Closer.

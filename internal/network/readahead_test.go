@@ -21,7 +21,7 @@ func TestReadAheadDeliversEveryByteBeforeTheError(t *testing.T) {
 	for seed := range seedtest.Seeds(50) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		limit := func(p []byte) []byte {
-			return p[:min(len(p), []int{5, minBulkRead, 40_000, readAheadSize, 1 << 20}[random.IntN(5)])]
+			return p[:min(len(p), []int{5, minBulkRead, 40_000, bulkSize, 1 << 20}[random.IntN(5)])]
 		}
 		// The error arrives together with the last bytes.
 		source := bytes.NewReader(want)
@@ -42,7 +42,7 @@ func TestReadAheadDeliversEveryByteBeforeTheError(t *testing.T) {
 }
 
 func TestReadAheadFollowsTheBacklog(t *testing.T) {
-	const size = 100 * readAheadSize
+	const size = 100 * bulkSize
 	for available, want := range map[int]int{size: 101, 1000: (size + 999) / 1000} {
 		var ahead readAhead
 		calls := 0
