@@ -276,8 +276,11 @@ func (m *machine) onChanged(ev *Opened) {
 
 func (m *machine) newGeneration(ev Opened) {
 	limits := m.Traits.Limits
-	if ev.ServerSide {
+	switch {
+	case ev.ServerSide:
 		limits.PreferredPart = serverSidePart
+	case m.fitsInMemory(&ev):
+		limits.PreferredPart = max(limits.PreferredPart, ev.Size)
 	}
 	plan, err := parts.MakePlan(ev.Size, m.Spec.PartSize, limits)
 	if err != nil {
@@ -305,7 +308,7 @@ func (m *machine) newGeneration(ev Opened) {
 		m.publish()
 		return
 	}
-	if m.fitsInMemory(&ev) {
+	if m.fitsInMemory(&ev) && plan.Count() == 1 {
 		m.Gen.Token = m.nextToken()
 		m.do(Fetch{})
 		return
@@ -317,7 +320,7 @@ func (m *machine) newGeneration(ev Opened) {
 // cheaper than creating an upload in the store. After a failure it returns false: on a bad
 // connection, bytes are stored as they arrive so that none are lost.
 func (m *machine) fitsInMemory(ev *Opened) bool {
-	return ev.Entire && 0 < ev.Size && ev.Size <= m.Traits.MaxPut && m.Gen.Plan.Count() == 1 &&
+	return ev.Entire && 0 < ev.Size && ev.Size <= m.Traits.MaxPut &&
 		m.Failures == 0 && !m.MaybeBegun && !m.Spec.RandomAccess
 }
 

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"godwit/storage/backend"
 	"godwit/storage/syncio"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
@@ -222,7 +223,7 @@ func TestLargeFileIsFinishedAfterItsSourceIsGone(t *testing.T) {
 	e := p.plan()[0]
 	p.to.put("a", "x")
 	p.from.remove("a")
-	must(t, p.Finish(t.Context(), &e))
+	must(t, p.Finish(t.Context(), &e, backend.Info{}))
 	if e.Outcome != syncs.New || e.Synced == nil {
 		t.Errorf("got %v: %v", e.Outcome, e.Err)
 	}

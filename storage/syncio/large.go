@@ -49,11 +49,11 @@ func (s *Syncer) MustReplace(ctx context.Context, e *syncs.Entry) (bool, error) 
 	return there == nil, err
 }
 
-// Finish ends an entry whose large file the caller has copied. A returned error concerns the whole
-// run, and leaves the entry pending.
-func (s *Syncer) Finish(ctx context.Context, e *syncs.Entry) error {
+// Finish ends an entry whose large file the caller has copied. stored has the size and the ETag of the
+// copy, if the caller knows them. A returned error concerns the whole run, and leaves the entry pending.
+func (s *Syncer) Finish(ctx context.Context, e *syncs.Entry, stored backend.Info) error {
 	return s.one(ctx, e, func(t *task, ctx context.Context) error {
-		written, err := t.destination.written(ctx, t.Path)
+		written, err := t.copied(ctx, stored)
 		if err == nil {
 			written, err = t.keepAttributes(ctx, written, time.Time{})
 		}
@@ -70,6 +70,15 @@ func (s *Syncer) Finish(ctx context.Context, e *syncs.Entry) error {
 		t.Succeed(t.Outcome, t.rules.InSync(source, written))
 		return nil
 	})
+}
+
+// copied returns the version of a large file's copy. In a bucket, the ETag that the server has
+// confirmed is the whole version, as it is for a small file.
+func (t *task) copied(ctx context.Context, stored backend.Info) (content.Version, error) {
+	if stored.ETag != "" && t.rules.DestinationScheme.HasBuckets() {
+		return t.destination.version(stored), nil
+	}
+	return t.destination.written(ctx, t.Path)
 }
 
 // FinishExisting is like [Syncer.Finish], for a new file whose name already existed. The entry

@@ -275,7 +275,7 @@ func TestLargeFile(t *testing.T) {
 	p.finish(entries, syncio.Hooks{Large: func(int, syncs.Entry) { calls++ }}, "large=pending")
 	p.to.put("large", "")
 	must(t, os.Truncate(filepath.Join(p.to.folder, "large"), syncs.LargeFile+1))
-	must(t, p.Finish(t.Context(), &entries[0]))
+	must(t, p.Finish(t.Context(), &entries[0], backend.Info{}))
 	if calls != 1 || entries[0].Action != syncs.NoAction {
 		t.Fatalf("%d calls, %+v", calls, entries[0])
 	}

@@ -50,6 +50,9 @@ func NewMemory(pool *backend.BufferPool) *Memory {
 	}
 }
 
+// Largest returns the size in bytes of the largest buffer that a job can get.
+func (m *Memory) Largest() int { return m.limit / 2 }
+
 // MemoryShare lends buffers to one job.
 type MemoryShare struct {
 	memory         *Memory
@@ -69,8 +72,8 @@ func (s *MemoryShare) Get(ctx context.Context, n int) ([]byte, error) {
 		return nil, nil
 	}
 	r := &memoryRequest{MemoryShare: s, size: backend.BufferSize(n), granted: make(chan struct{})}
-	if r.size > m.limit/2 {
-		cause := fmt.Errorf("the memory budget allows small files of %d bytes", m.limit/2)
+	if r.size > m.Largest() {
+		cause := fmt.Errorf("the memory budget allows small files of %d bytes", m.Largest())
 		return nil, &storage.Error{Op: "get buffer", Name: fmt.Sprint(n), Kind: storage.ErrInvalid, Err: cause}
 	}
 	m.mu.Lock()

@@ -119,7 +119,8 @@ func (c *largeCopy) run(scope, ctx context.Context, syncer *syncio.Syncer) error
 		return syncer.FinishExisting(ctx, &c.Entry)
 	}
 	c.Entry.Source = batch.CopiedVersion(*c.Entry.Source, end)
-	if err := syncer.Finish(ctx, &c.Entry); err != nil {
+	stored := backend.Info{Size: end.Done(), ETag: end.Gen.Stored}
+	if err := syncer.Finish(ctx, &c.Entry, stored); err != nil {
 		return err
 	}
 	if s := c.Entry.Synced; s != nil && c.Entry.Outcome != syncs.Failed && c.Entry.Outcome != syncs.Vanished {

@@ -289,6 +289,7 @@ func (t *job) onLoaded(ctx actor.Context, msg *recordLoaded) {
 	if store := t.store(); store != nil {
 		t.state.Traits = ends.Traits(store)
 	}
+	t.state.Traits.MaxPut = t.maxPut()
 	t.state.Traits.Checkpoint = max(t.state.Traits.Checkpoint, t.cfg.Checkpoint)
 	t.epoch = t.rec.Envelope.Epoch
 	mine := owner.GetNode() == t.cfg.Self.Node && owner.GetIncarnation() == t.cfg.Self.Incarnation && !owner.GetReleased()

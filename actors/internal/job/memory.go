@@ -14,7 +14,25 @@ import (
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/parts"
+	"godwit/transfer/syncs"
 )
+
+// maxSyncPut is the size in bytes up to which a sync sends a local file to a bucket in one request.
+const maxSyncPut = 32 << 20
+
+// maxPut returns the size up to which the content is kept in memory and published in one step.
+//
+// Parts gain little for a local file of a sync. Other files keep the network busy, and the parts would
+// all be sent at once, so that an interruption loses them all. That does not hold under a rate limit.
+func (t *job) maxPut() int64 {
+	spec := &t.state.Spec
+	_, ofSync := syncs.SyncOfTransfer(t.ID)
+	if !ofSync || !spec.Source.Scheme().IsLocal() || !spec.Destination.Scheme().HasBuckets() || spec.HasRateLimit() {
+		return t.state.Traits.MaxPut
+	}
+	affordable := int64(t.cfg.Memory.Largest() / 3) // a namespace can then hold four files at a time
+	return max(t.state.Traits.MaxPut, min(maxSyncPut, affordable))
+}
 
 // receive fetches small content into memory.
 func (t *job) receive(ctx actor.Context) {
@@ -85,7 +103,11 @@ func put(ctx context.Context, held *heldFile, to filecopy.Target) transfer.Event
 	info, err := filecopy.Publish(ctx, file, to)
 	if err != nil {
 		failed := storeFailed(err)
-		if file != nil && storage.KindOf(err) != storage.ErrUnknown && failed.Err.Code.Class() == errcode.Transient {
+		kind := storage.KindOf(err)
+		temporary := kind != storage.ErrUnknown && failed.Err.Code.Class() == errcode.Transient
+		// A proxy may limit the size of a request. The next attempt sends parts.
+		mayBeTooLarge := kind == storage.ErrInvalid && to.Size > to.Backend.(backend.PartWriter).Limits().MaxPut
+		if file != nil && (temporary || mayBeTooLarge) {
 			failed.UploadLost = true // it must be fetched again
 		}
 		return failed
