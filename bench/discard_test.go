@@ -70,8 +70,22 @@ func TestDiscardObeysIfNoneMatch(t *testing.T) {
 	if status, _, _ := call(t, s.URL, http.MethodPut, "/b/k", "longer"); status != http.StatusOK {
 		t.Errorf("unconditional write: status %d", status)
 	}
-	target := &s3Target{endpoint: s.URL}
-	if header, err := target.ask(t.Context(), http.MethodHead, "k"); err == nil {
+	if header, err := ask(t.Context(), http.MethodHead, s.URL+"/other/k"); err == nil {
 		t.Errorf("another bucket has the object: %v", header)
+	}
+}
+
+func TestCheckDiscardedComparesSizes(t *testing.T) {
+	s := httptest.NewServer(newDiscard())
+	defer s.Close()
+	source := tree{files: []treeFile{{"k", 3}}}
+	for body, right := range map[string]bool{"abc": true, "ab": false} {
+		call(t, s.URL, http.MethodPut, "/b/k", body)
+		if err := checkDiscarded(t.Context(), s.URL+"/b/", source); (err == nil) != right {
+			t.Errorf("%q: %v", body, err)
+		}
+		if err := checkDiscarded(t.Context(), s.URL+"/b/", source); err == nil {
+			t.Errorf("%q: the object would count for the next run too", body)
+		}
 	}
 }

@@ -1,73 +1,140 @@
 package main
 
 import (
-	"bufio"
+	"context"
 	"errors"
 	"fmt"
 	"io"
 	"os"
+	"os/exec"
 	"path/filepath"
+	"strconv"
+	"strings"
 	"time"
 
 	"godwit/storage/backend/webtest"
 )
 
-// makeFile writes content to a file and flushes it to disk. It backdates the file by an hour,
-// because godwit does not rely on a modification time alone to identify a version if that time is
-// less than a minute old.
-func makeFile(path string, c webtest.Content) error {
-	f, err := os.Create(path)
+const (
+	kib = 1 << 10
+	mib = 1 << 20
+	gib = 1 << 30
+	gb  = 1_000_000_000
+)
+
+// fileName is the name of the file in a row that has only one.
+const fileName = "file.bin"
+
+// fileSet creates the files of a row in a folder. The scale multiplies the size of a single file,
+// and otherwise the number of files.
+type fileSet func(ctx context.Context, folder string, scale float64) error
+
+func scaledSize(size int64, scale float64) int64 { return max(int64(float64(size)*scale)/kib*kib, kib) }
+
+func scaledCount(count int, scale float64) int { return max(int(float64(count)*scale), 1) }
+
+func generated(seed int, size int64) io.Reader {
+	return webtest.Content{Seed: uint64(seed), Generation: 1, Size: size}.Reader(0)
+}
+
+// oneFile is a single file.
+func oneFile(size int64) fileSet {
+	return func(_ context.Context, folder string, scale float64) error {
+		return makeFile(filepath.Join(folder, fileName), generated(1, scaledSize(size, scale)))
+	}
+}
+
+// sparseFile is a single file of zeros that takes no space.
+func sparseFile(size int64) fileSet {
+	return func(_ context.Context, folder string, scale float64) error {
+		path := filepath.Join(folder, fileName)
+		return errors.Join(os.WriteFile(path, nil, 0o644), os.Truncate(path, scaledSize(size, scale)), backdate(path))
+	}
+}
+
+// manyFiles is count files in one folder.
+func manyFiles(count int, size int64) fileSet {
+	return func(_ context.Context, folder string, scale float64) error {
+		for i := range scaledCount(count, scale) {
+			if err := makeFile(filepath.Join(folder, fmt.Sprintf("file-%05d.bin", i)), generated(i, size)); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+}
+
+// manyFolders is count nested folders with a file of 1 KiB in each. Folder number 123 is "1/2/3".
+func manyFolders(count int) fileSet {
+	return func(_ context.Context, folder string, scale float64) error {
+		for i := range scaledCount(count, scale) {
+			digits := strings.Split(strconv.Itoa(i+1), "")
+			if err := makeFile(filepath.Join(folder, filepath.Join(digits...), fileName), generated(i, kib)); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+}
+
+// goSource is a copy of a folder of the Go installation, such as "src".
+func goSource(name string) fileSet {
+	return func(ctx context.Context, folder string, scale float64) error {
+		root, err := exec.CommandContext(ctx, "go", "env", "GOROOT").Output()
+		if err != nil {
+			return fmt.Errorf("go env GOROOT: %w", err)
+		}
+		return copyTree(filepath.Join(strings.TrimSpace(string(root)), name), folder, scale)
+	}
+}
+
+// copyTree copies the files below a folder. A scale below 1 selects the first files, so that the
+// number of folders shrinks too.
+func copyTree(from, to string, scale float64) error {
+	all, err := readTree(from)
 	if err != nil {
-		return fmt.Errorf("make a test file: %w", err)
+		return err
 	}
-	w := bufio.NewWriterSize(f, 1<<20)
-	_, err = io.Copy(w, c.Reader(0))
-	hourAgo := time.Now().Add(-time.Hour)
-	if err := errors.Join(err, w.Flush(), f.Sync(), f.Close(), os.Chtimes(path, hourAgo, hourAgo)); err != nil {
-		return fmt.Errorf("make a test file: %w", err)
-	}
-	return nil
-}
-
-// makeSparseFile makes a file of zeros that takes no space.
-func makeSparseFile(path string, size int64) error {
-	f, err := os.Create(path)
-	if err != nil {
-		return fmt.Errorf("make a test file: %w", err)
-	}
-	hourAgo := time.Now().Add(-time.Hour)
-	if err := errors.Join(f.Truncate(size), f.Close(), os.Chtimes(path, hourAgo, hourAgo)); err != nil {
-		return fmt.Errorf("make a test file: %w", err)
-	}
-	return nil
-}
-
-// holds returns an error unless the file has exactly this content.
-func holds(path string, c webtest.Content) error {
-	f, err := os.Open(path)
-	if err != nil {
-		return fmt.Errorf("compare: %w", err)
-	}
-	defer f.Close()
-	if err := c.Verify(f); err != nil {
-		return fmt.Errorf("%s is not what was served: %w", filepath.Base(path), err)
-	}
-	return nil
-}
-
-// smallName and smallContent return the name and the content of the i-th small file.
-func smallName(i int) string { return fmt.Sprintf("small-%05d.bin", i) }
-
-func smallContent(i int, size int64) webtest.Content {
-	return webtest.Content{Seed: uint64(i), Generation: 1, Size: size}
-}
-
-// eachSmall calls do for each of count small files of size bytes in a folder.
-func eachSmall(dir string, count int, size int64, do func(path string, c webtest.Content) error) error {
-	for i := range count {
-		if err := do(filepath.Join(dir, smallName(i)), smallContent(i, size)); err != nil {
+	for _, file := range all.files[:min(scaledCount(len(all.files), scale), len(all.files))] {
+		f, err := os.Open(filepath.Join(from, file.path))
+		if err != nil {
+			return err
+		}
+		if err := errors.Join(makeFile(filepath.Join(to, file.path), f), f.Close()); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// makeFile writes a backdated file and the folders above it.
+func makeFile(path string, content io.Reader) error {
+	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+		return err
+	}
+	f, err := os.Create(path)
+	if err != nil {
+		return err
+	}
+	_, err = io.Copy(f, content)
+	return errors.Join(err, f.Close(), backdate(path))
+}
+
+// backdate makes a file an hour old, because godwit does not rely on a modification time alone to
+// identify a version if that time is less than a minute old.
+func backdate(path string) error {
+	hourAgo := time.Now().Add(-time.Hour)
+	return os.Chtimes(path, hourAgo, hourAgo)
+}
+
+// makeEmpty creates a folder, or removes its content.
+func makeEmpty(folder string) error {
+	if err := os.MkdirAll(folder, 0o755); err != nil {
+		return err
+	}
+	entries, err := os.ReadDir(folder)
+	for _, entry := range entries {
+		err = errors.Join(err, os.RemoveAll(filepath.Join(folder, entry.Name())))
+	}
+	return err
 }

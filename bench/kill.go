@@ -7,7 +7,6 @@ import (
 	"io"
 	"io/fs"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -17,24 +16,22 @@ import (
 // killTools returns tools that resume an interrupted download, each as its manual describes.
 func killTools() []tool {
 	return []tool{
-		{"godwit get", []string{"godwit"}, func(p programs, j job) []string {
-			return []string{p["godwit"], "get", "-q", "--no-progress", "--data-dir", j.state, j.url, j.dest}
-		}},
+		godwitGet,
 		{"aria2c -c", []string{"aria2c"}, func(p programs, j job) []string {
-			return []string{p["aria2c"], "-q", "--no-conf", "-c", "-d", j.out, "-o", j.name, j.url}
+			return []string{p["aria2c"], "-q", "--no-conf", "-c", "-d", j.to.folder, "-o", fileName, j.url()}
 		}},
 		{"aria2c -c -x4", []string{"aria2c"}, func(p programs, j job) []string {
-			return []string{p["aria2c"], "-q", "--no-conf", "-c", "-x4", "-s4", "-d", j.out, "-o", j.name, j.url}
+			return []string{p["aria2c"], "-q", "--no-conf", "-c", "-x4", "-s4", "-d", j.to.folder, "-o", fileName, j.url()}
 		}},
 		{"curl -C -", []string{"curl"}, func(p programs, j job) []string {
-			return []string{p["curl"], "-q", "-sSf", "-C", "-", "-o", j.dest, j.url}
+			return []string{p["curl"], "-q", "-sSf", "-C", "-", "-o", j.dest(), j.url()}
 		}},
 		{"wget2 -c", []string{"wget2"}, func(p programs, j job) []string {
-			return []string{p["wget2"], "-q", "-c", "-P", j.out, j.url}
+			return []string{p["wget2"], "-q", "-c", "-P", j.to.folder, j.url()}
 		}},
 		{"rclone copy", []string{"rclone"}, rcloneCopy},
 		{"rclone copyurl", []string{"rclone"}, func(p programs, j job) []string {
-			return []string{p["rclone"], "copyurl", j.url, j.dest}
+			return []string{p["rclone"], "copyurl", j.url(), j.dest()}
 		}},
 	}
 }
@@ -62,8 +59,8 @@ func compareKills(ctx context.Context, o options, s *stage, w io.Writer) error {
 		if !wants(o.tools, tool.name, false) {
 			continue
 		}
-		if missing := s.programs.lacks(tool.needs); missing != "" {
-			t.add(tool.name, "", missing+" is not installed", "", "")
+		if err := s.programs.require(tool.needs...); err != nil {
+			t.add(tool.name, "", err.Error(), "", "")
 			continue
 		}
 		same := reviveAll(ctx, o, s, origin, tool, false)
@@ -98,22 +95,17 @@ func reviveAll(ctx context.Context, o options, s *stage, origin *counter, t tool
 // it again.
 func revive(ctx context.Context, o options, s *stage, origin *counter, t tool, change bool) (revival, error) {
 	j := job{
-		base:  "http://" + origin.addr + "/",
-		name:  "file.bin",
-		out:   s.path("out"),
+		from:  webSite("", "http://"+origin.addr+"/"),
+		to:    localSite(s.path("out")),
 		state: s.path("state"),
 		cert:  s.cert.certFile,
 	}
-	j.url = j.base + j.name
-	j.dest = filepath.Join(j.out, j.name)
-	for _, dir := range []string{j.out, j.state} {
-		if err := errors.Join(os.RemoveAll(dir), os.MkdirAll(dir, 0o755)); err != nil {
-			return revival{}, fmt.Errorf("make a place for a run: %w", err)
-		}
+	if err := j.reset(); err != nil {
+		return revival{}, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, o.timeout)
 	defer cancel()
-	c := command{argv: t.command(s.programs, j), env: environment(j), dir: j.out}
+	c := command{argv: t.command(s.programs, j), env: environment(j), dir: j.to.folder}
 	half := origin.reset(origin.size / 2)
 	if err := killAt(ctx, c, half); err != nil {
 		return revival{}, err
@@ -129,7 +121,7 @@ func revive(ctx context.Context, o options, s *stage, origin *counter, t tool, c
 		return revival{}, err
 	}
 	r.secondBytes = origin.total() - r.firstBytes
-	r.outcome, err = judge(err, j.dest, want, origin.size)
+	r.outcome, err = judge(err, j.dest(), want, origin.size)
 	return r, err
 }
 

@@ -32,7 +32,7 @@ func (p programs) versions(ctx context.Context) string {
 // versionOf returns the version that a program reports, or "".
 func versionOf(ctx context.Context, name, path string) string {
 	args := []string{"--version"}
-	if name == "nginx" {
+	if name == "nginx" || name == "apache2" {
 		args = []string{"-v"}
 	}
 	output, _ := exec.CommandContext(ctx, path, args...).CombinedOutput() // some exit with an error

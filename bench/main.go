@@ -47,5 +47,8 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	case "many":
 		return measureMany(ctx, o, s, stdout)
 	}
-	return compareSpeed(ctx, o, s, stdout)
+	if o.against != "" {
+		return compareRelease(ctx, o, s, selectedRows(o.rows), stdout)
+	}
+	return compareSpeed(ctx, o, s, selectedRows(o.rows), stdout)
 }

@@ -21,8 +21,8 @@ type sample struct {
 	cpu time.Duration
 	// rss is the peak resident memory of the largest of these processes, in bytes.
 	rss int64
-	// relayed is how many bytes went through the relay.
-	relayed int64
+	// counted is the count of the row's gauge.
+	counted int64
 }
 
 // command is a process to run, with its program, arguments and additional environment variables.

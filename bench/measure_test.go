@@ -74,7 +74,11 @@ func TestTailKeepsTheEnd(t *testing.T) {
 
 func TestListFormats(t *testing.T) {
 	dir := t.TempDir()
-	lists, err := makeLists(dir, "http://h/", "/out", 2)
+	lists, err := makeLists(dir, job{
+		source: tree{files: []treeFile{{path: "small-00000.bin"}, {path: "small-00001.bin"}}},
+		from:   webSite("", "http://h/"),
+		to:     localSite("/out"),
+	})
 	if err != nil {
 		t.Fatal(err)
 	}

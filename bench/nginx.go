@@ -1,29 +1,16 @@
 package main
 
 import (
-	"bytes"
 	"context"
 	"fmt"
-	"os"
-	"path/filepath"
-	"text/template"
 )
 
-// cappedRate is the capped origin's rate per connection, in bytes per second.
-const cappedRate = "20m"
-
-// nginxSettings fill nginxConfig.
-type nginxSettings struct {
-	Dir, Files, Plain, TLS, Capped, Cert, Key, Rate string
-}
-
-// nginxConfig serves one folder in three ways. The number of requests per connection is unlimited,
-// so that reconnecting does not slow a tool down.
-var nginxConfig = template.Must(template.New("nginx").Parse(`
-daemon off;
+// nginxConfig serves one folder, with index pages. The number of requests per connection is
+// unlimited, so that reconnecting does not slow a tool down.
+const nginxConfig = `daemon off;
 user root;
 worker_processes 2;
-pid {{.Dir}}/nginx.pid;
+pid %[1]s/nginx.pid;
 error_log stderr warn;
 events { worker_connections 4096; }
 http {
@@ -32,61 +19,60 @@ http {
   tcp_nopush on;
   keepalive_requests 1000000;
   default_type application/octet-stream;
-  client_body_temp_path {{.Dir}}/body;
-  proxy_temp_path {{.Dir}}/proxy;
-  fastcgi_temp_path {{.Dir}}/fastcgi;
-  uwsgi_temp_path {{.Dir}}/uwsgi;
-  scgi_temp_path {{.Dir}}/scgi;
-  root {{.Files}};
+  client_body_temp_path %[1]s/body;
+  proxy_temp_path %[1]s/proxy;
+  fastcgi_temp_path %[1]s/fastcgi;
+  uwsgi_temp_path %[1]s/uwsgi;
+  scgi_temp_path %[1]s/scgi;
+  root %[2]s;
   autoindex on;
-  server { listen {{.Plain}}; }
-  server { listen {{.Capped}}; limit_rate {{.Rate}}; }
-  server {
-    listen {{.TLS}} ssl;
-    ssl_certificate {{.Cert}};
-    ssl_certificate_key {{.Key}};
-    ssl_protocols TLSv1.2 TLSv1.3;
-  }
+  server { listen %[3]s%[4]s; }
 }
-`))
+`
 
-// nginx is a running nginx and the addresses it serves on.
-type nginx struct {
-	*server
-	plain, tls, capped string
-}
-
-// startNginx serves the folder files, keeping its own files in dir.
-func startNginx(ctx context.Context, program, dir, files string, cert certificate) (*nginx, error) {
-	n := &nginx{}
-	for _, addr := range []*string{&n.plain, &n.tls, &n.capped} {
-		free, err := freeAddr()
-		if err != nil {
-			return nil, err
-		}
-		*addr = free
-	}
-	var config bytes.Buffer
-	err := nginxConfig.Execute(&config, nginxSettings{
-		Dir:    dir,
-		Files:  files,
-		Plain:  n.plain,
-		TLS:    n.tls,
-		Capped: n.capped,
-		Cert:   cert.certFile,
-		Key:    cert.keyFile,
-		Rate:   cappedRate,
+// startNginx serves a folder and returns the address. The settings follow the address in the
+// directive "listen".
+func startNginx(ctx context.Context, s *stage, folder, settings string) (string, error) {
+	return s.serveConfigured(ctx, "nginx", []string{"-p", s.dir, "-c"}, func(addr string) string {
+		return fmt.Sprintf(nginxConfig, s.dir, folder, addr, settings)
 	})
-	if err != nil {
-		return nil, fmt.Errorf("configure nginx: %w", err)
-	}
-	path := filepath.Join(dir, "nginx.conf")
-	if err := os.WriteFile(path, config.Bytes(), 0o644); err != nil {
-		return nil, fmt.Errorf("configure nginx: %w", err)
-	}
-	n.server, err = startServer(ctx, "nginx", n.plain, dir, command{argv: []string{program, "-p", dir, "-c", path}})
+}
+
+// webSite returns the site of a web server's root.
+func webSite(folder, url string) *site {
+	return &site{folder: folder, url: url, rclone: ":http:", flags: map[string][]string{"rclone": {"--http-url", url}}}
+}
+
+// web serves a folder over HTTP.
+func web(ctx context.Context, s *stage, folder string) (*site, error) {
+	addr, err := startNginx(ctx, s, folder, "")
+	return webSite(folder, "http://"+addr+"/"), err
+}
+
+// webTLS serves a folder over HTTPS.
+func webTLS(ctx context.Context, s *stage, folder string) (*site, error) {
+	settings := fmt.Sprintf(" ssl; ssl_certificate %s; ssl_certificate_key %s; ssl_protocols TLSv1.2 TLSv1.3", s.cert.certFile, s.cert.keyFile)
+	addr, err := startNginx(ctx, s, folder, settings)
+	return webSite(folder, "https://"+addr+"/"), err
+}
+
+// webCapped serves a folder at 20 MiB/s on each connection.
+func webCapped(ctx context.Context, s *stage, folder string) (*site, error) {
+	addr, err := startNginx(ctx, s, folder, "; limit_rate 20m")
+	return webSite(folder, "http://"+addr+"/"), err
+}
+
+// webDistant serves a folder behind a relay.
+func webDistant(ctx context.Context, s *stage, folder string) (*site, error) {
+	addr, err := startNginx(ctx, s, folder, "")
 	if err != nil {
 		return nil, err
 	}
-	return n, nil
+	far, err := s.distant(ctx, addr)
+	if err != nil {
+		return nil, err
+	}
+	origin := webSite(folder, "http://"+far.addr()+"/")
+	origin.relay = far
+	return origin, nil
 }

@@ -7,6 +7,7 @@ import (
 	"io"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 )
 
@@ -34,6 +35,10 @@ type options struct {
 	killSize, killRate int64
 	// godwit is a binary to measure instead of building one.
 	godwit string
+	// against is a revision or a binary that takes the place of the other tools.
+	against string
+	// flush writes all dirty pages of the machine to disk.
+	flush func()
 	// transfers is the number of transfers in the "many" scenario.
 	transfers int
 	// serveDiscard is set in the process that is the discarding S3 server.
@@ -42,7 +47,7 @@ type options struct {
 
 // parseOptions reads the command line.
 func parseOptions(args []string, stderr io.Writer) (options, error) {
-	var o options
+	o := options{flush: func() { syscall.Sync() }}
 	var rows, tools string
 	fs := flag.NewFlagSet("bench", flag.ContinueOnError)
 	fs.SetOutput(stderr)
@@ -51,15 +56,16 @@ func parseOptions(args []string, stderr io.Writer) (options, error) {
 	fs.StringVar(&tools, "tool", "", "comma-separated `parts` of the names of tools to run (default all)")
 	fs.IntVar(&o.rounds, "rounds", 3, "how often each command is measured")
 	fs.BoolVar(&o.warmup, "warmup", false, "run each command of the speed scenario once before each measurement, so that it does not depend on the tool before")
-	fs.Float64Var(&o.scale, "scale", 1, "factor for the sizes of the speed scenario, such as 0.01 for a smoke run")
+	fs.Float64Var(&o.scale, "scale", 1, "factor for the size of a single file and the number of files in the speed scenario, such as 0.01 for a smoke run")
 	fs.StringVar(&o.dir, "dir", "", "existing `folder` to work in (default the system's temporary folder)")
 	fs.BoolVar(&o.keep, "keep", false, "leave the work folder, with the logs of servers and tools, in place")
-	fs.DurationVar(&o.rtt, "rtt", 40*time.Millisecond, "round trip time of the distant origin")
+	fs.DurationVar(&o.rtt, "rtt", 40*time.Millisecond, "round trip time to distant servers")
 	fs.DurationVar(&o.timeout, "timeout", 10*time.Minute, "longest time for one command")
 	fs.Int64Var(&o.killSize, "kill-size", 1024, "MiB of the file of the kill scenario")
 	fs.Int64Var(&o.killRate, "kill-rate", 100, "MiB a second that the origin of the kill scenario serves in all")
 	fs.IntVar(&o.transfers, "transfers", 1_000_000, "transfers of the many scenario")
 	fs.StringVar(&o.godwit, "godwit", "", "`binary` to measure (default: built from ./cmd/godwit)")
+	fs.StringVar(&o.against, "against", "", "compare with the godwit of this git `revision`, or with the binary at this absolute path, instead of other tools")
 	fs.BoolVar(&o.serveDiscard, serveDiscardFlag, false, "internal: be the S3 server that discards")
 	if err := fs.Parse(args); err != nil {
 		return options{}, err
@@ -76,6 +82,8 @@ func (o *options) validate() error {
 	switch {
 	case !slices.Contains([]string{"speed", "kill", "read", "many"}, o.scenario):
 		return errors.New("-scenario: speed, kill, read or many")
+	case o.against != "" && (o.scenario != "speed" || len(o.tools) > 0):
+		return errors.New("-against: only in the speed scenario, and not with -tool")
 	case o.transfers < 1:
 		return errors.New("-transfers: at least 1")
 	case o.rounds < 1:

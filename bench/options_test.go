@@ -7,19 +7,6 @@ import (
 	"testing"
 )
 
-func TestScaledSizesStayUsable(t *testing.T) {
-	if got := (row{size: 2 * gib}).scaled(0.5).size; got != gib {
-		t.Errorf("half of 2 GiB is %d", got)
-	}
-	if got := (row{size: 2 * gib}).scaled(1e-9).size; got != kib {
-		t.Errorf("nearly nothing of 2 GiB is %d", got)
-	}
-	batch := row{size: 64 * kib, count: 10_000}.scaled(0.01)
-	if batch.size != 64*kib || batch.count != 100 || batch.bytes() != 100*64<<10 {
-		t.Errorf("a hundredth of the batch is %d files of %d", batch.count, batch.size)
-	}
-}
-
 func TestParseOptions(t *testing.T) {
 	o, err := parseOptions([]string{"-row", "disk, rtt", "-tool", "curl", "-rounds", "5", "-kill-size", "64"}, io.Discard)
 	if err != nil {
@@ -39,6 +26,8 @@ func TestParseOptions(t *testing.T) {
 		{"-kill-size", "0"},
 		{"-kill-rate", "0"},
 		{"-timeout", "0s"},
+		{"-against", "HEAD", "-scenario", "kill"},
+		{"-against", "HEAD", "-tool", "curl"},
 		{"extra"},
 		{"-no-such-flag"},
 	} {

@@ -33,6 +33,8 @@ type relay struct {
 	cancel   context.CancelFunc
 	// sent counts the bytes that were sent, whether or not they were read.
 	sent atomic.Int64
+	// accepted counts the connections.
+	accepted atomic.Int64
 }
 
 // startRelay listens on loopback.
@@ -62,6 +64,7 @@ func (r *relay) accept() {
 		if err != nil {
 			return
 		}
+		r.accepted.Add(1)
 		r.conns.Go(func() { r.forward(conn) })
 	}
 }

@@ -13,47 +13,51 @@ import (
 	"time"
 )
 
-// stage is the work folder and the servers of a run.
+// stage is a work folder with the servers that use it.
 type stage struct {
+	// dir holds logs and configurations, and its subfolder files holds what is copied.
 	dir, files string
 	programs   programs
 	cert       certificate
-	origin     *nginx
-	distant    *relay
-	discard    *s3Target
-	// versity is nil where versitygw is not installed.
-	versity *s3Target
-	// ssh and ftp are nil where their servers are not installed.
-	ssh     *sshServer
-	ftp     *ftpServer
+	// rtt is the round trip to distant servers.
+	rtt     time.Duration
 	log     io.Writer
 	closers []func()
 }
 
-// newStage creates the work folder, finds or builds the programs and starts the servers of the
-// scenario. The caller must close the stage, even after an error.
+// newStage creates the work folder, and finds or builds the programs. The caller must close the
+// stage, even after an error.
 func newStage(ctx context.Context, o options, log io.Writer) (*stage, error) {
-	s := &stage{log: log}
+	s := &stage{log: log, rtt: o.rtt}
 	dir, err := os.MkdirTemp(o.dir, "godwit-bench-")
 	if err != nil {
 		return s, fmt.Errorf("make the work folder: %w", err)
 	}
-	s.dir = dir
-	s.files = filepath.Join(dir, "files")
-	s.closers = append(s.closers, func() { s.remove(o.keep) })
-	for _, sub := range []string{s.files, s.path("logs"), s.path("versity")} {
-		if err := os.Mkdir(sub, 0o755); err != nil {
-			return s, fmt.Errorf("make the work folder: %w", err)
-		}
+	s.closers = append(s.closers, func() { s.remove(dir, o.keep) })
+	if s.dir, err = filepath.Abs(dir); err != nil {
+		return s, fmt.Errorf("make the work folder: %w", err)
 	}
-	s.programs = find("curl", "wget2", "aria2c", "rclone", "nginx", "versitygw", "sftp", "sshd", "vsftpd")
-	if s.programs["godwit"], err = godwitBinary(ctx, o, dir); err != nil {
+	s.files = s.path("files")
+	// Apache serves as another user.
+	if err := errors.Join(os.Chmod(dir, 0o711), makeEmpty(s.files), makeEmpty(s.path("logs"))); err != nil {
+		return s, fmt.Errorf("make the work folder: %w", err)
+	}
+	s.programs = find("curl", "wget2", "aria2c", "rclone", "rsync", "nginx", "apache2", "versitygw", "sftp", "sshd", "vsftpd")
+	if s.programs["godwit"], err = godwitBinary(ctx, o, s.dir); err != nil {
 		return s, err
 	}
-	if s.cert, err = makeCertificate(dir); err != nil || o.scenario != "speed" {
-		return s, err
-	}
-	return s, s.startServers(ctx, o)
+	s.cert, err = makeCertificate(s.dir)
+	return s, err
+}
+
+// sub returns a stage in a subfolder. Closing it stops its servers and removes its files, but not
+// its logs.
+func (s *stage) sub(name string) *stage {
+	sub := *s
+	sub.dir = s.path(name)
+	sub.files = sub.path("files")
+	sub.closers = []func(){func() { sub.remove(sub.files, false) }}
+	return &sub
 }
 
 func (s *stage) path(name string) string { return filepath.Join(s.dir, name) }
@@ -64,40 +68,55 @@ func godwitBinary(ctx context.Context, o options, dir string) (string, error) {
 		return filepath.Abs(o.godwit)
 	}
 	path := filepath.Join(dir, "godwit")
-	cmd := exec.CommandContext(ctx, "go", "build", "-trimpath", "-ldflags=-s -w", "-o", path, "godwit/cmd/godwit")
-	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if output, err := cmd.CombinedOutput(); err != nil {
-		return "", fmt.Errorf("build godwit (from its repository): %w: %s", err, output)
-	}
-	return path, nil
+	return path, buildGodwit(ctx, "", path)
 }
 
-// startServers starts the servers that the selected rows need.
-func (s *stage) startServers(ctx context.Context, o options) (err error) {
-	if s.programs["nginx"] == "" {
-		return errors.New("nginx is not installed: it is the origin of every row")
+// buildGodwit builds the module in the folder source, or in the current folder if source is "".
+func buildGodwit(ctx context.Context, source, binary string) error {
+	cmd := exec.CommandContext(ctx, "go", "build", "-trimpath", "-buildvcs=false", "-ldflags=-s -w", "-o", binary, "godwit/cmd/godwit")
+	cmd.Dir = source
+	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
+	if output, err := cmd.CombinedOutput(); err != nil {
+		return fmt.Errorf("build godwit (from its repository): %w: %s", err, output)
 	}
-	if s.origin, err = startNginx(ctx, s.programs["nginx"], s.path("logs"), s.files, s.cert); err != nil {
+	return nil
+}
+
+// serve starts a server that ends with the stage.
+func (s *stage) serve(ctx context.Context, name, addr string, c command) error {
+	started, err := startServer(ctx, name, addr, s.dir, c)
+	if err != nil {
 		return err
 	}
-	s.closers = append(s.closers, s.origin.stop)
-	if s.distant, err = startRelay(ctx, s.origin.plain, o.rtt); err != nil {
-		return err
+	s.closers = append(s.closers, started.stop)
+	return nil
+}
+
+// serveConfigured starts a program whose last argument is a configuration file, and returns the
+// address on which it listens.
+func (s *stage) serveConfigured(ctx context.Context, program string, args []string, config func(addr string) string) (string, error) {
+	if err := s.programs.require(program); err != nil {
+		return "", err
 	}
-	s.closers = append(s.closers, s.distant.stop)
-	if wants(o.rows, "s3-discard", true) || wants(o.rows, "put", true) || wants(o.rows, "huge", true) {
-		if s.discard, err = startDiscard(ctx, s.path("logs")); err != nil {
-			return err
-		}
-		s.closers = append(s.closers, s.discard.stop)
+	addr, err := freeAddr()
+	if err != nil {
+		return "", err
 	}
-	if program := s.programs["versitygw"]; program != "" && (wants(o.rows, "s3-versity", true) || wants(o.rows, "sync", true)) {
-		if s.versity, err = startVersity(ctx, program, s.path("versity"), s.path("logs")); err != nil {
-			return err
-		}
-		s.closers = append(s.closers, s.versity.stop)
+	path := s.path(program + ".conf")
+	if err := os.WriteFile(path, []byte(config(addr)), 0o600); err != nil {
+		return "", fmt.Errorf("configure %s: %w", program, err)
 	}
-	return s.startFileServers(ctx, o)
+	return addr, s.serve(ctx, program, addr, command{argv: slices.Concat([]string{s.programs[program]}, args, []string{path})})
+}
+
+// distant starts a relay to addr that ends with the stage.
+func (s *stage) distant(ctx context.Context, addr string) (*relay, error) {
+	r, err := startRelay(ctx, addr, s.rtt)
+	if err != nil {
+		return nil, err
+	}
+	s.closers = append(s.closers, r.stop)
+	return r, nil
 }
 
 // close stops the servers and removes the work folder.
@@ -107,12 +126,12 @@ func (s *stage) close() {
 	}
 }
 
-func (s *stage) remove(keep bool) {
+func (s *stage) remove(dir string, keep bool) {
 	if keep {
-		s.note("kept: %s", s.dir)
+		s.note("kept: %s", dir)
 		return
 	}
-	if err := os.RemoveAll(s.dir); err != nil {
+	if err := os.RemoveAll(dir); err != nil {
 		s.note("left behind: %v", err)
 	}
 }

@@ -26,18 +26,18 @@ func median[T cmp.Ordered](values []T, mean func(a, b T) T) T {
 // medianSample returns the median of each quantity separately.
 func medianSample(samples []sample) sample {
 	var walls, cpus []time.Duration
-	var rss, relayed []int64
+	var rss, counted []int64
 	for _, s := range samples {
 		walls = append(walls, s.wall)
 		cpus = append(cpus, s.cpu)
 		rss = append(rss, s.rss)
-		relayed = append(relayed, s.relayed)
+		counted = append(counted, s.counted)
 	}
 	return sample{
 		wall:    median(walls, halfway),
 		cpu:     median(cpus, halfway),
 		rss:     median(rss, halfway),
-		relayed: median(relayed, halfway),
+		counted: median(counted, halfway),
 	}
 }
 

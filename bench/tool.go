@@ -1,33 +1,42 @@
 package main
 
 import (
+	"errors"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
-
-	"godwit/storage/backend/webtest"
+	"slices"
 )
 
 // job is one task for a tool, with the paths that a run may use.
 type job struct {
-	// url is the URL to fetch. It consists of base, which ends in a slash, and name.
-	url, base, name string
-	// out is an empty folder for results. dest is the path of the result within that folder.
-	out, dest string
+	// source lists the files to copy.
+	source   tree
+	from, to *site
 	// state is an empty folder for the tool's other files, and is its home directory.
 	state string
 	// cert is the PEM file of the origin's CA.
 	cert string
-	// lists maps each tool to its input file, which lists the URLs of a batch.
+	// lists maps each tool to its input file, which lists the URLs of the files.
 	lists map[string]string
-	// content is the content to fetch. source is its path on disk, which the row "put" uploads.
-	content webtest.Content
-	source  string
-	// target and key say where in S3 the result goes.
-	target *s3Target
-	key    string
-	// ssh is the server of SFTP.
-	ssh *sshServer
+}
+
+// url and dest are the source and the local destination in a job that has one file.
+func (j job) url() string  { return j.from.url + fileName }
+func (j job) dest() string { return filepath.Join(j.to.folder, fileName) }
+
+// reset empties the destination and the state.
+func (j job) reset() error {
+	if err := errors.Join(j.to.clear(), makeEmpty(j.state)); err != nil {
+		return fmt.Errorf("make a place for a run: %w", err)
+	}
+	return nil
+}
+
+// commandLine returns a program, its arguments, and the options that it needs for the two sites.
+func (j job) commandLine(p programs, program string, args ...string) []string {
+	return slices.Concat([]string{p[program]}, args, j.from.flags[program], j.to.flags[program])
 }
 
 // tool is one way of doing a job.
@@ -38,6 +47,8 @@ type tool struct {
 	// command builds the command line from the program paths and the job.
 	command func(p programs, j job) []string
 }
+
+func (t tool) isGodwit() bool { return slices.Contains(t.needs, "godwit") }
 
 // programs are paths by name.
 type programs map[string]string
@@ -57,14 +68,16 @@ func find(names ...string) programs {
 	return found
 }
 
-// lacks returns the first program that is missing, or "".
-func (p programs) lacks(names []string) string {
+var errNotInstalled = errors.New("not installed")
+
+// require returns errNotInstalled if one of the programs is missing.
+func (p programs) require(names ...string) error {
 	for _, name := range names {
 		if p[name] == "" {
-			return name
+			return fmt.Errorf("%s is %w", name, errNotInstalled)
 		}
 	}
-	return ""
+	return nil
 }
 
 // shell returns the command line that runs script with args as $1, $2 and so on, so that the
@@ -82,9 +95,5 @@ func environment(j job) []string {
 		"RCLONE_CONFIG=" + filepath.Join(j.state, "rclone.conf"),
 		"SSL_CERT_FILE=" + j.cert, "AWS_CA_BUNDLE=", "NO_PROXY=127.0.0.1", "no_proxy=127.0.0.1",
 	}
-	if j.target != nil {
-		env = append(env, "AWS_ENDPOINT_URL="+j.target.endpoint, "AWS_REGION=us-east-1",
-			"AWS_ACCESS_KEY_ID="+accessKey, "AWS_SECRET_ACCESS_KEY="+secretKey)
-	}
-	return env
+	return slices.Concat(env, j.from.env, j.to.env)
 }

@@ -15,24 +15,24 @@ func batchTools(parallel int) []tool {
 	curl := []string{"-q", "-sSf", "-Z", "--parallel-max", n, "-K"}
 	return []tool{
 		{"godwit get -i", []string{"godwit"}, func(p programs, j job) []string {
-			return []string{p["godwit"], "get", "-q", "--no-progress", "--data-dir", j.state, "-i", j.lists["godwit"], j.out + "/"}
+			return []string{p["godwit"], "get", "-q", "--no-progress", "--data-dir", j.state, "-i", j.lists["godwit"], j.to.folder + "/"}
 		}},
 		{"curl -Z --parallel-max " + n, []string{"curl"}, func(p programs, j job) []string {
 			return append(append([]string{p["curl"]}, curl...), j.lists["curl"])
 		}},
 		{"curl -Z --parallel-max " + n + " && sync of each", []string{"curl"}, func(p programs, j job) []string {
 			script := `out=$1; shift; "$@" && find "$out" -type f -print0 | xargs -0 sync`
-			return shell(script, append(append([]string{j.out, p["curl"]}, curl...), j.lists["curl"])...)
+			return shell(script, append(append([]string{j.to.folder, p["curl"]}, curl...), j.lists["curl"])...)
 		}},
 		{"aria2c -j" + n, []string{"aria2c"}, func(p programs, j job) []string {
-			return []string{p["aria2c"], "-q", "--no-conf", "-j" + n, "-d", j.out, "-i", j.lists["aria2c"]}
+			return []string{p["aria2c"], "-q", "--no-conf", "-j" + n, "-d", j.to.folder, "-i", j.lists["aria2c"]}
 		}},
 		{"wget2 --max-threads " + n, []string{"wget2"}, func(p programs, j job) []string {
-			return []string{p["wget2"], "-q", "--max-threads=" + n, "-P", j.out, "-i", j.lists["wget2"]}
+			return []string{p["wget2"], "-q", "--max-threads=" + n, "-P", j.to.folder, "-i", j.lists["wget2"]}
 		}},
 		{"rclone copy --transfers " + n, []string{"rclone"}, func(p programs, j job) []string {
 			return []string{
-				p["rclone"], "copy", "--http-url", j.base, "--transfers", n, "--checkers", n, ":http:" + j.name, j.out,
+				p["rclone"], "copy", "--http-url", j.from.url, "--transfers", n, "--checkers", n, ":http:", j.to.folder,
 			}
 		}},
 	}
@@ -47,7 +47,7 @@ func parallelTools() []tool {
 		status=$?
 		kill $node && wait $node && exit $status`
 	return append([]tool{{"godwit serve --slots 64", []string{"godwit"}, func(p programs, j job) []string {
-		return shell(script, p["godwit"], j.state, j.out, j.lists["godwit"])
+		return shell(script, p["godwit"], j.state, j.to.folder, j.lists["godwit"])
 	}}}, batchTools(64)[1:]...)
 }
 
@@ -63,7 +63,7 @@ var listFormats = map[string]func(url, name, out string) string{
 }
 
 // makeLists writes the input file of every tool into dir.
-func makeLists(dir, base, out string, count int) (map[string]string, error) {
+func makeLists(dir string, j job) (map[string]string, error) {
 	lists := make(map[string]string)
 	for program, format := range listFormats {
 		path := filepath.Join(dir, program+".list")
@@ -73,9 +73,8 @@ func makeLists(dir, base, out string, count int) (map[string]string, error) {
 			return nil, fmt.Errorf("make input files: %w", err)
 		}
 		w := bufio.NewWriter(f)
-		for i := range count {
-			name := smallName(i)
-			fmt.Fprintln(w, format(base+name, name, out))
+		for _, file := range j.source.files {
+			fmt.Fprintln(w, format(j.from.url+file.path, file.path, j.to.folder))
 		}
 		if err := errors.Join(w.Flush(), f.Close()); err != nil {
 			return nil, fmt.Errorf("make input files: %w", err)

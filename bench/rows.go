@@ -1,0 +1,272 @@
+package main
+
+import "slices"
+
+// row is one comparison: a job that several tools do.
+type row struct {
+	name, title string
+	files       fileSet
+	from, to    opener
+	// tools begins with godwit.
+	tools []tool
+	// gauge is an additional column, or nil.
+	gauge *gauge
+	// unchanged rows measure a second run that finds the result and the state of the first.
+	unchanged bool
+	// onRequest rows run only when -row names them.
+	onRequest bool
+}
+
+// rows returns the rows of the speed scenario, in the order of the report.
+func rows() []row { return slices.Concat(fileRows(), batchRows(), treeRows(), listRows()) }
+
+func rowNames() []string {
+	var names []string
+	for _, r := range rows() {
+		names = append(names, r.name)
+	}
+	return names
+}
+
+// selectedRows returns the rows with the given names, or the default rows if there are no names.
+func selectedRows(names []string) []row {
+	return slices.DeleteFunc(rows(), func(r row) bool {
+		return !wants(names, r.name, true) || (r.onRequest && len(names) == 0)
+	})
+}
+
+// fileRows copy one file.
+func fileRows() []row {
+	return []row{
+		{
+			name:  "disk",
+			title: "One file to disk",
+			files: oneFile(2 * gib),
+			from:  web,
+			to:    local,
+			tools: append(fileTools(), syncedTools()...),
+		},
+		{
+			name:  "tls",
+			title: "One file to disk over TLS",
+			files: oneFile(2 * gib),
+			from:  webTLS,
+			to:    local,
+			tools: fileTools(),
+		},
+		{
+			name:  "capped",
+			title: "One file, origin capped at 20 MiB/s a connection",
+			files: oneFile(512 * mib),
+			from:  webCapped,
+			to:    local,
+			tools: fileTools(),
+		},
+		{
+			name:  "rtt",
+			title: "One file from a distant origin",
+			files: oneFile(256 * mib),
+			from:  webDistant,
+			to:    local,
+			tools: fileTools(),
+			gauge: &unusedBytes,
+		},
+		{
+			name:  "one-small",
+			title: "One small file",
+			files: oneFile(64 * kib),
+			from:  web,
+			to:    local,
+			tools: fileTools(),
+		},
+		{
+			name:  "one-small-rtt",
+			title: "One small file from a distant origin",
+			files: oneFile(mib),
+			from:  webDistant,
+			to:    local,
+			tools: fileTools(),
+		},
+		{
+			name:  "s3-discard",
+			title: "One file to an S3 server that discards",
+			files: oneFile(2 * gib),
+			from:  web,
+			to:    s3Discard,
+			tools: discardTools(),
+		},
+		{
+			name:      "huge",
+			title:     "One huge file to an S3 server that discards",
+			files:     sparseFile(100 * gb),
+			from:      web,
+			to:        s3Discard,
+			tools:     discardTools(),
+			onRequest: true,
+		},
+		{
+			name:  "s3-versity",
+			title: "One file to versitygw",
+			files: oneFile(2 * gib),
+			from:  web,
+			to:    versity,
+			tools: s3Tools(),
+		},
+		{
+			name:  "put",
+			title: "One file sent with PUT to a server that discards",
+			files: oneFile(2 * gib),
+			from:  local,
+			to:    s3Discard,
+			tools: putTools(),
+		},
+		{
+			name:  "sftp",
+			title: "One file from a distant SFTP server",
+			files: oneFile(gib),
+			from:  sftpDistant,
+			to:    local,
+			tools: sftpTools(),
+		},
+		{
+			name:  "ftp",
+			title: "One file from an FTP server",
+			files: oneFile(gib),
+			from:  ftp,
+			to:    local,
+			tools: []tool{godwitGet, curlGet},
+		},
+	}
+}
+
+// batchRows download a list of URLs.
+func batchRows() []row {
+	return []row{
+		{
+			name:  "small",
+			title: "Many small files in one batch",
+			files: manyFiles(10_000, 64*kib),
+			from:  web,
+			to:    local,
+			tools: batchTools(16),
+		},
+		{
+			name:  "parallel",
+			title: "Large files, 64 at a time",
+			files: manyFiles(64, 64*mib),
+			from:  web,
+			to:    local,
+			tools: parallelTools(),
+		},
+	}
+}
+
+// treeRows sync a folder. Peers are followed by the sync command where godwit has files flushed.
+func treeRows() []row {
+	return []row{
+		{
+			name:  "local-tree",
+			title: "Go's src between local folders",
+			files: goSource("src"),
+			from:  local,
+			to:    local,
+			tools: []tool{godwitSync, synced(rcloneSync), synced(rsync)},
+		},
+		{
+			name:  "sync",
+			title: "Small files from versitygw to disk",
+			files: manyFiles(20_000, 4*kib),
+			from:  versityCopy,
+			to:    local,
+			tools: []tool{godwitSync, synced(rcloneSync)},
+		},
+		{
+			name:  "s3-files",
+			title: "Files of 20 MiB to versitygw",
+			files: manyFiles(200, 20*mib),
+			from:  local,
+			to:    versityLogged,
+			tools: []tool{godwitSync, rcloneSync},
+			gauge: &requestsPerFile,
+		},
+		{
+			name:  "sftp-tree",
+			title: "Go's src/crypto from a distant SFTP server",
+			files: goSource("src/crypto"),
+			from:  sftpDistant,
+			to:    local,
+			tools: []tool{godwitSync, synced(rcloneSync), synced(rsync)},
+			gauge: &connections,
+		},
+		{
+			name:      "sftp-unchanged",
+			title:     "Go's src/crypto from a distant SFTP server, unchanged",
+			files:     goSource("src/crypto"),
+			from:      sftpDistant,
+			to:        local,
+			tools:     []tool{godwitSync, synced(rcloneSync), synced(rsync)},
+			gauge:     &connections,
+			unchanged: true,
+		},
+		{
+			name:  "sftp-upload",
+			title: "Go's src/crypto to a distant SFTP server",
+			files: goSource("src/crypto"),
+			from:  local,
+			to:    sftpDistant,
+			tools: []tool{godwitSync, synced(rcloneSync), synced(rsync)},
+			gauge: &connections,
+		},
+		{
+			name:  "webdav-tree",
+			title: "Many folders from a distant WebDAV server",
+			files: manyFolders(2000),
+			from:  webdavDistant,
+			to:    local,
+			tools: []tool{godwitSync, synced(rcloneSync)},
+			gauge: &connections,
+		},
+		{
+			name:  "webdav-upload",
+			title: "Go's src/crypto to a distant WebDAV server",
+			files: goSource("src/crypto"),
+			from:  local,
+			to:    webdavDistant,
+			tools: []tool{godwitSync, rcloneSync},
+			gauge: &connections,
+		},
+		{
+			name:  "index-tree",
+			title: "Many folders from distant index pages",
+			files: manyFolders(2000),
+			from:  webDistant,
+			to:    local,
+			tools: []tool{godwitSync, synced(rcloneSync)},
+			gauge: &connections,
+		},
+	}
+}
+
+// listRows list a folder.
+func listRows() []row {
+	return []row{
+		{
+			name:  "webdav-ls",
+			title: "Listing many folders of a distant WebDAV server",
+			files: manyFolders(2000),
+			from:  webdavDistant,
+			to:    listing,
+			tools: listTools(),
+			gauge: &connections,
+		},
+		{
+			name:  "index-ls",
+			title: "Listing many distant index pages",
+			files: manyFolders(2000),
+			from:  webDistant,
+			to:    listing,
+			tools: listTools(),
+			gauge: &connections,
+		},
+	}
+}
