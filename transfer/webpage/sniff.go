@@ -32,7 +32,7 @@ func Settled(head []byte) bool {
 		return false // a byte order mark may be incomplete
 	}
 	rest, _ := skipProlog(text(head))
-	return rest != "" && (rest[0] != '<' || strings.Contains(rest, ">"))
+	return len(rest) > 0 && (rest[0] != '<' || slices.Contains(rest, '>'))
 }
 
 // Inflate decompresses head if it is the start of a gzip stream, and returns the first bytes of the
@@ -60,18 +60,21 @@ func Inflate(head []byte) []byte {
 func isHTML(head []byte, labeled bool) bool {
 	labeled = labeled && !isBinary(head)
 	rest, xml := skipProlog(text(head))
-	if rest == "" {
+	if len(rest) == 0 {
 		return labeled && len(head) >= HeadSize // only white space and comments so far
 	}
-	rest, isTag := strings.CutPrefix(rest, "<")
-	end := strings.IndexAny(rest, space+"/>")
-	if !isTag || end <= 0 {
+	rest, isTag := bytes.CutPrefix(rest, []byte("<"))
+	if !isTag {
 		return false
 	}
-	name := rest[:end]
+	end := bytes.IndexAny(rest, space+"/>")
+	if end <= 0 {
+		return false
+	}
+	name := strings.ToLower(string(rest[:end]))
 	switch {
 	case name == "!doctype":
-		return strings.HasPrefix(strings.TrimLeft(rest[end:], space), "html")
+		return hasPrefixFold(bytes.TrimLeft(rest[end:], space), "html")
 	case xml:
 		return name == "html"
 	}
@@ -80,14 +83,14 @@ func isHTML(head []byte, labeled bool) bool {
 
 // isBinary reports whether content has control characters that text does not have.
 func isBinary(head []byte) bool {
-	return slices.ContainsFunc([]byte(text(head)), func(b byte) bool {
+	return slices.ContainsFunc(text(head), func(b byte) bool {
 		return b < ' ' && b != '\x1b' && !strings.ContainsRune(space, rune(b))
 	})
 }
 
-// text returns content without a byte order mark, with its ASCII letters in lower case. For UTF-16,
-// only the ASCII characters are kept intact.
-func text(head []byte) string {
+// text returns content without a byte order mark. For UTF-16, only the ASCII characters are kept
+// intact. Other content is not copied.
+func text(head []byte) []byte {
 	if bytes.HasPrefix(head, []byte("\xff\xfe")) || bytes.HasPrefix(head, []byte("\xfe\xff")) {
 		low := 0
 		if head[0] == 0xfe {
@@ -103,18 +106,23 @@ func text(head []byte) string {
 		}
 		head = ascii
 	}
-	return strings.ToLower(strings.TrimPrefix(string(head), utf8BOM))
+	return bytes.TrimPrefix(head, []byte(utf8BOM))
+}
+
+// hasPrefixFold reports whether s begins with an ASCII prefix, in any case.
+func hasPrefixFold(s []byte, prefix string) bool {
+	return len(s) >= len(prefix) && bytes.EqualFold(s[:len(prefix)], []byte(prefix))
 }
 
 // skipProlog skips white space, comments and XML declarations, and reports whether there was an XML
-// declaration. The rest is "" if the text ends within the prolog.
-func skipProlog(s string) (rest string, xml bool) {
+// declaration. The rest is empty if the text ends within the prolog.
+func skipProlog(s []byte) (rest []byte, xml bool) {
 	for {
-		switch s = strings.TrimLeft(s, space); {
-		case strings.HasPrefix(s, "<!--"):
-			_, s, _ = strings.Cut(s, "-->")
-		case strings.HasPrefix(s, "<?xml"):
-			_, s, _ = strings.Cut(s, "?>")
+		switch s = bytes.TrimLeft(s, space); {
+		case hasPrefixFold(s, "<!--"):
+			_, s, _ = bytes.Cut(s, []byte("-->"))
+		case hasPrefixFold(s, "<?xml"):
+			_, s, _ = bytes.Cut(s, []byte("?>"))
 			xml = true
 		default:
 			return s, xml
