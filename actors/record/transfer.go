@@ -131,14 +131,14 @@ func (r *stored) enclose(m proto.Message, format uint32, owner *recordpb.Owner, 
 	if err != nil {
 		return nil, nil, fmt.Errorf("encode record %s: %w", r.Key, err)
 	}
-	env := proto.CloneOf(r.Envelope)
-	env.Format = format
+	env := &recordpb.Envelope{Format: format}
+	env.ProtoReflect().SetUnknown(r.Envelope.ProtoReflect().GetUnknown())
 	if namespace.Of(IDOfKey(r.Key)) != namespace.Default { // older versions would run it with the rights of the node
 		env.Format = max(format, formatSyncs)
 	}
 	env.WriteId = newWriteID()
 	env.Epoch = epoch
-	env.Sequence++
+	env.Sequence = r.Envelope.GetSequence() + 1
 	env.Owner = owner
 	env.Checksum = xxhash.Sum64(body)
 	env.Body = body

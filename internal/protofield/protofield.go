@@ -5,6 +5,8 @@ package protofield
 import (
 	"fmt"
 	"reflect"
+	"slices"
+	"strings"
 
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
@@ -16,10 +18,8 @@ const tag = "option"
 // Mapping connects the tagged fields of struct S with the fields of message M.
 type Mapping[S any, M proto.Message] struct{ pairs []pair }
 
-type pair struct {
-	index int
-	field protoreflect.FieldDescriptor
-}
+// pair has the indexes of a field in the two structs.
+type pair struct{ inStruct, inMessage int }
 
 var kinds = map[reflect.Kind]protoreflect.Kind{
 	reflect.Bool:   protoreflect.BoolKind,
@@ -43,41 +43,52 @@ func New[S any, M proto.Message]() Mapping[S, M] {
 		if other == nil || other.IsList() || other.HasPresence() || other.Kind() != kinds[field.Type.Kind()] {
 			panic(fmt.Sprintf("protofield: %s has no field %s of type %s", descriptor.FullName(), name, field.Type))
 		}
-		mapping.pairs = append(mapping.pairs, pair{field.Index[0], other})
+		mapping.pairs = append(mapping.pairs, pair{field.Index[0], goField[M](name)})
 	}
 	return mapping
 }
 
+// goField returns the index of the field with the given name in the generated struct of message M.
+// Setting that field directly is many times faster than package protoreflect.
+func goField[M proto.Message](name string) int {
+	for field := range reflect.TypeFor[M]().Elem().Fields() {
+		if slices.Contains(strings.Split(field.Tag.Get("protobuf"), ","), "name="+name) {
+			return field.Index[0]
+		}
+	}
+	panic(fmt.Sprintf("protofield: %s has no exported field for %s", reflect.TypeFor[M](), name))
+}
+
 // Encode copies the tagged fields of s to m.
 func (p Mapping[S, M]) Encode(m M, s *S) {
-	to := m.ProtoReflect()
+	to := reflect.ValueOf(m).Elem()
 	from := reflect.ValueOf(s).Elem()
 	for _, f := range p.pairs {
-		switch value := from.Field(f.index); value.Kind() {
-		case reflect.Bool:
-			to.Set(f.field, protoreflect.ValueOfBool(value.Bool()))
-		case reflect.String:
-			to.Set(f.field, protoreflect.ValueOfString(value.String()))
-		case reflect.Int:
-			to.Set(f.field, protoreflect.ValueOfInt32(int32(value.Int())))
-		default:
-			to.Set(f.field, protoreflect.ValueOfInt64(value.Int()))
-		}
+		assign(to.Field(f.inMessage), from.Field(f.inStruct))
 	}
 }
 
 // Decode copies the fields of m, which may be nil, to the tagged fields of s.
 func (p Mapping[S, M]) Decode(s *S, m M) {
 	to := reflect.ValueOf(s).Elem()
-	from := m.ProtoReflect()
+	from := reflect.ValueOf(m).Elem()
 	for _, f := range p.pairs {
-		switch value := to.Field(f.index); value.Kind() {
-		case reflect.Bool:
-			value.SetBool(from.Get(f.field).Bool())
-		case reflect.String:
-			value.SetString(from.Get(f.field).String())
-		default:
-			value.SetInt(from.Get(f.field).Int())
+		if from.IsValid() {
+			assign(to.Field(f.inStruct), from.Field(f.inMessage))
+		} else {
+			to.Field(f.inStruct).SetZero()
 		}
+	}
+}
+
+// assign copies a value between fields whose types may differ in name and size.
+func assign(to, from reflect.Value) {
+	switch from.Kind() {
+	case reflect.Bool:
+		to.SetBool(from.Bool())
+	case reflect.String:
+		to.SetString(from.String())
+	default:
+		to.SetInt(from.Int())
 	}
 }
