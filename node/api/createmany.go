@@ -14,6 +14,7 @@ import (
 	"godwit/actors"
 	"godwit/internal/caller"
 	"godwit/internal/panics"
+	"godwit/node/auth"
 	"godwit/node/translate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
@@ -44,6 +45,7 @@ func (s *service) CreateTransfers(ctx context.Context, req *connect.Request[pb.C
 		}
 	}
 	start := req.Msg.Start == nil || req.Msg.GetStart()
+	ctx = auth.WithSharedLookups(ctx)
 	var group errgroup.Group
 	var next atomic.Int64
 	for range min(parallelCreates, len(all)) {

@@ -1,6 +1,7 @@
 package auth
 
 import (
+	"context"
 	"errors"
 	"net/netip"
 	"net/url"
@@ -45,10 +46,17 @@ type Rules struct {
 	commands   []string
 	// namesOnly means that paths are checked without accessing the file system.
 	namesOnly bool
+	// lookups is set during a check that shares its lookups with others.
+	lookups *lookups
 }
 
 // Check checks a normalized specification.
-func (r Rules) Check(spec *request.Spec) *errcode.Error {
+func (r Rules) Check(ctx context.Context, spec *request.Spec) *errcode.Error {
+	r.lookups = lookupsOf(ctx)
+	return r.check(spec)
+}
+
+func (r Rules) check(spec *request.Spec) *errcode.Error {
 	if e := r.checkAccounts(spec); e != nil {
 		return e
 	}
@@ -165,6 +173,9 @@ func (r Rules) checkFar(field string, urls ...string) *errcode.Error {
 // checkNear checks a file or object that a user names. It must not be part of the node's state or
 // spool, and a file must be below a root.
 func (r Rules) checkNear(at, field string) *errcode.Error {
+	if at == "" {
+		return nil
+	}
 	denied := &errcode.Error{Code: errcode.PathDenied, Op: "create transfer", Field: field}
 	path, isFile := place.FilePath(at)
 	shown := path
@@ -174,7 +185,7 @@ func (r Rules) checkNear(at, field string) *errcode.Error {
 	}
 	resolved := path
 	if isFile && !r.namesOnly {
-		resolved = existingPart(path)
+		resolved = r.lookups.existingPart(path)
 	}
 	switch {
 	case r.spooled(at):
@@ -207,14 +218,13 @@ func (r Rules) outside(path string) string {
 // isPrivate reports whether a path without links is a private path or is below one. A root inside a
 // private folder is an exception that the operator has made.
 func (r Rules) isPrivate(path string) bool {
-	private := isOneOf(r.Private)
-	root := isOneOf(r.Roots)
+	private := r.isOneOf(r.Private)
+	root := r.isOneOf(r.Roots)
 	for at := path; ; at = filepath.Dir(at) {
-		info, err := os.Stat(at)
-		switch {
-		case err == nil && private(info):
+		switch info := r.lookups.stat(at); {
+		case info != nil && private(info):
 			return true
-		case err == nil && root(info), at == filepath.Dir(at):
+		case info != nil && root(info), at == filepath.Dir(at):
 			return false
 		}
 	}
@@ -222,26 +232,19 @@ func (r Rules) isPrivate(path string) bool {
 
 // isOneOf returns a function that reports whether a file is at one of the paths. It compares files,
 // not names, so that symbolic links, mounts and case-insensitive file systems make no difference.
-func isOneOf(paths []string) func(os.FileInfo) bool {
-	var files []os.FileInfo
+func (r Rules) isOneOf(paths []string) func(os.FileInfo) bool {
+	files := make([]os.FileInfo, 0, len(paths))
 	for _, path := range paths {
-		if info, err := os.Stat(path); err == nil {
+		if path == "" {
+			continue
+		}
+		if info := r.lookups.stat(path); info != nil {
 			files = append(files, info)
 		}
 	}
 	return func(info os.FileInfo) bool {
 		return slices.ContainsFunc(files, func(file os.FileInfo) bool { return os.SameFile(file, info) })
 	}
-}
-
-// existingPart returns the longest leading part of a path that exists, with symbolic links resolved.
-func existingPart(path string) string {
-	for ; path != filepath.Dir(path); path = filepath.Dir(path) {
-		if resolved, err := filepath.EvalSymlinks(path); err == nil {
-			return resolved
-		}
-	}
-	return path
 }
 
 // checkWebhook refuses a receiver to which the node would never deliver.
@@ -296,7 +299,7 @@ func (r Rules) CheckTask(spec *task.Spec) *errcode.Error {
 	case spec.Kind == task.Exec:
 		return r.CheckCommand(spec.Command)
 	case spec.Template != nil:
-		refused := r.Check(spec.Template)
+		refused := r.check(spec.Template)
 		if refused != nil {
 			refused.Field = "submit.transfer." + refused.Field
 		}

@@ -31,7 +31,7 @@ func (r Rules) Namespace() string {
 // Recheck is Check for a transfer that was accepted earlier. It does not use the file system.
 func (r Rules) Recheck(spec *request.Spec) *errcode.Error {
 	r.namesOnly = true
-	return r.Check(spec)
+	return r.check(spec)
 }
 
 // CheckCommand refuses a command that the namespace may not run.

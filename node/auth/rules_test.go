@@ -63,7 +63,7 @@ func TestAdmissionOfUploads(t *testing.T) {
 		"download there":  {inS3, request.Spec{Source: place.EndAt("https://h/"), Destination: place.EndAt("s3://state/CLUSTER%2dspool/x")}, errcode.KeyReserved, "destination.url"},
 		"download beside": {inS3, request.Spec{Source: place.EndAt("https://h/"), Destination: place.EndAt("s3://state/cluster-spoolx/x")}, "", ""},
 	} {
-		e := row.a.Check(&row.spec)
+		e := row.a.Check(t.Context(), &row.spec)
 		if (e == nil) != (row.code == "") || (e != nil && (e.Code != row.code || e.Field != row.field)) {
 			t.Errorf("%s: %v, want %s of %s", name, e, row.code, row.field)
 		}

@@ -17,7 +17,7 @@ import (
 // Rules has the rules of one namespace. Each method returns nil or a new error.
 type Rules interface {
 	// Check checks a normalized transfer.
-	Check(spec *request.Spec) *errcode.Error
+	Check(ctx context.Context, spec *request.Spec) *errcode.Error
 	// CheckURL checks the new URL of an existing transfer.
 	CheckURL(url string) *errcode.Error
 	// CheckTask checks a task, which may be nil.
@@ -68,7 +68,7 @@ func (r Resolver) Resolve(ctx context.Context, question webhook.Delivery) (webho
 type AllowAll struct{}
 
 // Check implements [Rules].
-func (AllowAll) Check(*request.Spec) *errcode.Error { return nil }
+func (AllowAll) Check(context.Context, *request.Spec) *errcode.Error { return nil }
 
 // CheckURL implements [Rules].
 func (AllowAll) CheckURL(string) *errcode.Error { return nil }

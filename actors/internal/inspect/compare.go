@@ -43,7 +43,7 @@ type Comparison struct {
 // policy. An unreadable destination counts as outdated, not as an error; errors of the source are
 // returned.
 func (in *Inspector) Compare(ctx context.Context, spec request.Spec, remembered *current.Remembered, policy current.Policy) (Comparison, error) {
-	if e := in.Access.Of(spec.ID).Check(&spec); e != nil {
+	if e := in.Access.Of(spec.ID).Check(ctx, &spec); e != nil {
 		return Comparison{}, e
 	}
 	there, exists := in.Destination(ctx, &spec)

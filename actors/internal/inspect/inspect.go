@@ -32,7 +32,7 @@ type Inspected struct {
 // because some links are valid for only one GET.
 func (in *Inspector) Inspect(ctx context.Context, spec request.Spec, known content.Validator, read int64) (Inspected, error) {
 	spec.Destination.Place = place.Place{} // nothing is written
-	if e := in.Access.Of(spec.ID).Check(&spec); e != nil {
+	if e := in.Access.Of(spec.ID).Check(ctx, &spec); e != nil {
 		return Inspected{}, e
 	}
 	if read == 0 && (spec.Method == "" || spec.Method == http.MethodGet) {

@@ -82,7 +82,7 @@ func (in *Intake) wroteForOtherUser(ctx context.Context, spec *request.Spec) (bo
 // [current.Policy]. It is then recorded as a skipped transfer with the id of spec, so that later
 // calls can compare versions.
 func (in *Intake) FindResult(ctx context.Context, spec request.Spec, adopt bool) (*record.Snapshot, error) {
-	if e := in.Access.Of(spec.ID).Check(&spec); e != nil {
+	if e := in.Access.Of(spec.ID).Check(ctx, &spec); e != nil {
 		return nil, e
 	}
 	msg := in.NewRequest(spec, false)

@@ -22,8 +22,11 @@ type firstBytes struct {
 func (t *job) firstBytes() firstBytes {
 	spec := &t.state.Spec
 	t.source = t.cfg.Stores.Source(spec)
+	if !t.state.UsesFirstBytes() {
+		return firstBytes{}
+	}
 	store := t.cfg.Stores.Of(spec, spec.ContinueFrom.URL())
-	if !t.state.UsesFirstBytes() || store == nil {
+	if store == nil {
 		return firstBytes{}
 	}
 	p := &fetch.Prefixed{

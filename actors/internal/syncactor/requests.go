@@ -38,7 +38,7 @@ type Requests struct {
 // CreateSyncRequest for the exceptions.
 func (s *Requests) Create(ctx context.Context, spec *syncs.Spec, replace, run bool) (*syncs.State, error) {
 	own := *spec
-	if err := s.check(spec); err != nil {
+	if err := s.check(ctx, spec); err != nil {
 		return nil, err
 	}
 	own.Template.Site = s.Stores.For(ctx).SiteOf(&own.Template)
@@ -60,14 +60,14 @@ func (s *Requests) Create(ctx context.Context, spec *syncs.Spec, replace, run bo
 }
 
 // check applies the access rules.
-func (s *Requests) check(spec *syncs.Spec) error {
+func (s *Requests) check(ctx context.Context, spec *syncs.Spec) error {
 	rules := s.Access.Of(spec.Name)
 	file, err := spec.File("x", &syncs.Entry{Path: "x"})
 	if err != nil {
 		return err
 	}
-	if err := rules.Check(&file); err != nil {
-		return cmp.Or(rules.Check(&spec.Template), err) // name the folder instead of the example
+	if err := rules.Check(ctx, &file); err != nil {
+		return cmp.Or(rules.Check(ctx, &spec.Template), err) // name the folder instead of the example
 	}
 	if err := rules.CheckTask(spec.Task); err != nil {
 		return err

@@ -64,8 +64,8 @@ func (s *Requests) Create(ctx context.Context, spec warm.Spec, replace bool, sec
 func (s *Requests) admit(ctx context.Context, spec *warm.Spec) error {
 	example := spec.Download
 	example.Destination.Place = place.Of(example.Destination.URL() + "x")
-	if e := s.Access.Of(spec.Name).Check(&example); e != nil {
-		e = cmp.Or(s.Access.Of(spec.Name).Check(&spec.Download), e) // name the folder instead of the example
+	if e := s.Access.Of(spec.Name).Check(ctx, &example); e != nil {
+		e = cmp.Or(s.Access.Of(spec.Name).Check(ctx, &spec.Download), e) // name the folder instead of the example
 		e.Field = "download." + e.Field
 		return e
 	}

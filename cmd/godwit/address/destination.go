@@ -10,7 +10,7 @@ import (
 	"godwit/transfer/place"
 )
 
-// Folder resolves destinations relative to the current folder.
+// Folder resolves destinations relative to the current folder. It is not safe for concurrent use.
 type Folder struct {
 	// current is the absolute current folder.
 	current string
@@ -94,11 +94,21 @@ func CurrentFolder() (Folder, error) {
 	if err != nil {
 		return Folder{}, &cli.Error{Code: cli.CodeUnreadable, Message: "the current folder cannot be found", Err: err}
 	}
-	return Folder{
-		current: current,
-		isFolder: func(path string) bool {
-			info, err := os.Stat(path)
-			return err == nil && info.IsDir()
-		},
-	}, nil
+	return Folder{current: current, isFolder: new(folderCheck).isFolder}, nil
+}
+
+// folderCheck remembers its last answer, because several questions about one destination follow each
+// other.
+type folderCheck struct {
+	path   string
+	answer bool
+}
+
+func (c *folderCheck) isFolder(path string) bool {
+	if path != c.path {
+		info, err := os.Stat(path)
+		c.path = path
+		c.answer = err == nil && info.IsDir()
+	}
+	return c.answer
 }
