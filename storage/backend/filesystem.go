@@ -34,12 +34,13 @@ type FileSystem interface {
 	Chmod(ctx context.Context, at Location, mode fs.FileMode) error
 	// Chtimes sets the modification time of a file.
 	Chtimes(ctx context.Context, at Location, modified time.Time) error
-	// MakeFolder creates the missing folders above a file.
+	// MakeFolder creates the missing folders above a file, and makes them durable.
 	MakeFolder(ctx context.Context, at Location) error
-	// SyncFolder makes the name of a file durable.
+	// SyncFolder makes the name of a file or folder durable.
 	SyncFolder(ctx context.Context, at Location) error
 	// CreateFolder creates a folder with a mode, limited by the umask, unless its name exists.
-	// Missing folders above it get the default mode.
+	// Missing folders above it get the default mode. The folder becomes durable with the first file
+	// that is published in or below it, or by SyncFolder.
 	CreateFolder(ctx context.Context, at Location, mode fs.FileMode) error
 	// ChmodFolder sets the [FolderBits] of a folder.
 	ChmodFolder(ctx context.Context, at Location, mode fs.FileMode) error

@@ -115,7 +115,10 @@ func (p *page) createFolder(ctx context.Context, folder string, links map[string
 		if folder == "" {
 			store = x.wholeLocal
 		}
-		return store.CreateFolder(ctx, x.at(folder), fs.ModePerm)
+		if err := store.CreateFolder(ctx, x.at(folder), fs.ModePerm); err != nil {
+			return err
+		}
+		return store.SyncFolder(ctx, x.at(folder))
 	}
 	if creator, ok := x.backend.(backend.FolderCreator); ok {
 		if err := creator.CreateFolders(ctx, x.at(folder)); err != nil {

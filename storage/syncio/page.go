@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 
 	"golang.org/x/sync/errgroup"
+	"golang.org/x/sync/semaphore"
 
 	"godwit/internal/panics"
 	"godwit/storage"
@@ -16,11 +17,18 @@ import (
 	"godwit/transfer/syncs"
 )
 
+// extraWorkers is how many more files of a page may wait for a local disk, so that many share each flush.
+const extraWorkers = 128
+
+// spareWorkers bounds the extra workers of all pages. Each has a file open, and the limit of open files
+// is one for the whole process. No page waits for them.
+var spareWorkers = semaphore.NewWeighted(4 * extraWorkers)
+
 // Hooks connect the work on a page to its caller. All fields are optional. An error of a hook stops
 // the page.
 type Hooks struct {
-	// Concurrency is how many entries use connections at a time; 0 means [Syncer.Concurrency]. The
-	// same number of additional entries may wait for the disk.
+	// Concurrency is how many entries use connections at a time; 0 means [Syncer.Concurrency]. More
+	// entries may wait for a local disk.
 	Concurrency int
 	// Memory holds the content of small files. A file that it refuses is left to the caller, like a
 	// large one. By default the call has memory of its own.
@@ -163,6 +171,10 @@ func (p *page) round(ctx context.Context, tasks []*task, action func(*task, cont
 	workers := p.hooks.Concurrency
 	if p.destination.local != nil {
 		workers *= 2
+		if len(tasks) > workers && spareWorkers.TryAcquire(extraWorkers) {
+			defer spareWorkers.Release(extraWorkers)
+			workers += extraWorkers
+		}
 	}
 	// After an error in one entry the other entries still finish, so that they leave nothing
 	// behind.

@@ -5,7 +5,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"strings"
 
 	"godwit/storage"
 	"godwit/storage/backend"
@@ -27,36 +26,24 @@ const keptFolders = 32
 // errLink is the cause for a path through a link.
 var errLink = &storage.Error{Op: "open", Name: "folder", Kind: storage.ErrInvalid, Err: backend.ErrNotFile}
 
-// openBelow opens a folder below o.top, name by name.
-func (o *Backend) openBelow(path string, create bool) (*os.Root, error) {
-	rest, err := filepath.Rel(o.top, path)
-	if err != nil || !filepath.IsLocal(rest) {
+// openBelow opens a folder at or below o.top. It goes through the folder above it, which is usually
+// open already.
+func (o *Backend) openBelow(path string, create bool) (*folder, error) {
+	if path == o.top {
+		return o.openFromRoot(path, create)
+	}
+	if rest, err := filepath.Rel(o.top, path); err != nil || !filepath.IsLocal(rest) {
 		return nil, backend.ErrOutside
 	}
-	root, err := o.openFollowing(o.top, create)
-	at := o.top
-	for name := range strings.SplitSeq(rest, string(filepath.Separator)) {
-		if err != nil || name == "." {
-			break
-		}
-		parent := root
-		root, err = o.openChild(parent, at, name, create)
-		_ = parent.Close()
-		at = filepath.Join(at, name)
+	parent, err := o.open(path, create)
+	if err != nil {
+		return nil, err
 	}
-	return root, err
-}
-
-// openChild opens a folder in parent, unless the name is a link. The argument at is the path of
-// parent.
-func (o *Backend) openChild(parent *os.Root, at, name string, create bool) (*os.Root, error) {
-	info, err := parent.Lstat(name)
+	defer parent.Close()
+	info, err := parent.Lstat(parent.base)
 	if create && errors.Is(err, fs.ErrNotExist) {
-		if err = o.makeFolder(parent, name); err == nil || errors.Is(err, fs.ErrExist) {
-			err = o.syncs.Sync(at)
-		}
-		if err == nil {
-			info, err = parent.Lstat(name)
+		if err = o.makeSubfolder(parent, newFolderMode); err == nil {
+			info, err = parent.Lstat(parent.base)
 		}
 	}
 	if err != nil {
@@ -65,13 +52,18 @@ func (o *Backend) openChild(parent *os.Root, at, name string, create bool) (*os.
 	if info.Mode().Type() == fs.ModeSymlink {
 		return nil, errLink
 	}
-	child, err := parent.OpenRoot(name + folderSuffix)
+	root, err := parent.OpenRoot(parent.base + folderSuffix)
 	if err != nil {
 		return nil, err
 	}
-	if opened, err := child.Stat("."); err != nil || !os.SameFile(info, opened) {
-		_ = child.Close()
+	child, err := newFolder(root)
+	if err != nil {
+		return nil, err
+	}
+	if !os.SameFile(info, child.info) {
+		child.closeFiles()
 		return nil, errLink
 	}
+	child.opened = parent.opened // the path to the parent was checked no later than that
 	return child, nil
 }

@@ -1,29 +1,59 @@
 package file
 
 import (
+	"cmp"
 	"context"
+	"errors"
+	"io/fs"
+	"iter"
+	"maps"
 	"os"
+	"path/filepath"
+	"slices"
 	"sync"
-
-	"golang.org/x/sync/errgroup"
 
 	"godwit/internal/panics"
 	"godwit/storage/disk"
 )
 
+// minShared is the smallest number of files, or of directories, for which their whole volume is
+// synced. Fewer are synced as quickly one by one.
+const minShared = 8
+
+// maxSeparate is how many separate syncs of a round run at a time. Each occupies a thread.
+const maxSeparate = 128
+
 // dirSync syncs directories and merges concurrent calls. Callers that arrive while a directory is
 // being synced all share the next sync, which begins after their changes. Each shared sync is
 // called a round. New files are synced and renamed as part of a round (group commit).
+//
+// The directories of one volume share their rounds, because they share the cache of one disk.
 type dirSync struct {
 	mu sync.Mutex
-	// dirs holds the directories with syncs under way, guarded by mu.
-	dirs map[string]*dirQueue
-	// sync and syncFile are the system calls, replaced in tests.
-	sync     func(dir string) error
-	syncFile func(*os.File) error
+	// queues holds the queues with syncs under way, guarded by mu.
+	queues map[queueKey]*dirQueue
+	// parents has the directories with a subdirectory that may not be durable yet, guarded by mu.
+	parents map[string]*newSubdir
+	// The system calls, replaced in tests.
+	sync       func(dir string) error
+	syncFile   func(*os.File) error
+	volumeOf   func(fs.FileInfo) volume
+	syncVolume func(v volume, dir string, unwritten int64) error
 }
 
-// dirQueue is one directory's queue, guarded by dirSync.mu.
+// volume identifies a file system on a local disk. It is 0 for all other file systems.
+type volume uint64
+
+// newSubdir stands for the creation of one subdirectory.
+type newSubdir struct{ volume volume }
+
+// queueKey is a volume, or else a directory that is on none.
+type queueKey struct {
+	volume volume
+	dir    string
+}
+
+// dirQueue is a queue of rounds, guarded by dirSync.mu.
 type dirQueue struct {
 	// open is the round that has not begun and may still be joined, or nil.
 	open *syncRound
@@ -31,116 +61,229 @@ type dirQueue struct {
 	last *syncRound
 }
 
-// syncRound is one sync that several callers wait for. err is set before done is closed.
+// syncRound is one sync that several callers wait for. Its files and dirs are guarded by dirSync.mu
+// until it begins. Its results are set before done is closed.
 type syncRound struct {
-	// files is guarded by dirSync.mu until the round begins.
+	queueKey
 	files []newFile
-	done  chan struct{}
-	err   error
+	// dirs has the directories, each with the error of its sync.
+	dirs     map[string]error
+	panicked error
+	done     chan struct{}
 }
 
 // newFile is a file that was written under a temporary name.
 type newFile interface {
-	// startWrite begins to write the content to the disk, without waiting.
-	startWrite()
-	// sync waits until the content is durable.
-	sync()
-	// rename gives the file its name, unless sync has failed.
+	// content returns the open file and its size.
+	content() (*os.File, int64)
+	// fail is called with the result of syncing the file.
+	fail(error)
+	// rename gives the file its name, unless its sync has failed.
 	rename()
 }
 
 func newDirSync() *dirSync {
-	return &dirSync{dirs: make(map[string]*dirQueue), sync: disk.SyncDir, syncFile: (*os.File).Sync}
+	return &dirSync{
+		queues:     make(map[queueKey]*dirQueue),
+		parents:    make(map[string]*newSubdir),
+		sync:       disk.SyncDir,
+		syncFile:   (*os.File).Sync,
+		volumeOf:   volumeOf,
+		syncVolume: syncVolume,
+	}
 }
 
-// Sync returns when every change of the directory that happened before the
-// call is durable.
-func (s *dirSync) Sync(dir string) error { return s.Commit(dir) }
+// Created notes a new subdirectory of parent, which is on the volume v. It can be filled at once,
+// because the next sync of parent or of a directory below it makes it durable.
+func (s *dirSync) Created(v volume, parent string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.parents[parent] = &newSubdir{v}
+}
 
-// Commit syncs and renames files, and then syncs their directory. It returns the error of the
-// directory sync.
-func (s *dirSync) Commit(dir string, files ...newFile) error {
-	round, before, joined := s.join(dir, files)
+// Sync returns when every change of the directory that happened before the call is durable, and so
+// are the directories that lead to it.
+func (s *dirSync) Sync(dir string) error {
+	var v volume
+	if info, err := os.Stat(dir); err == nil { // the sync reports the error
+		v = s.volumeOf(info)
+	}
+	return s.Commit(v, dir)
+}
+
+// Commit syncs and renames files, and then syncs their directory, which is on the volume v. It
+// returns the error of the directory sync.
+func (s *dirSync) Commit(v volume, dir string, files ...newFile) error {
+	round, before, joined := s.join(v, dir, files)
 	if joined {
-		return round.wait()
+		return round.wait(dir)
 	}
 	if before != nil {
 		<-before.done
 	}
-	s.begin(dir)
+	s.begin(round)
 	// A round belongs to no single caller, so every caller re-raises the round's panic.
 	ctx := panics.WithSupervisor(context.Background(), func(*panics.Error) {})
-	round.err = panics.Call(ctx, func() error {
-		if err := syncAndRename(ctx, round.files); err != nil {
-			return err
+	round.panicked = panics.Call(ctx, func() error {
+		s.syncFiles(ctx, round, dir)
+		for _, f := range round.files {
+			f.rename()
 		}
-		return s.sync(dir)
+		s.syncDirs(ctx, round, dir)
+		return nil
 	})
-	s.finish(dir, round)
+	s.finish(round)
 	close(round.done)
-	return round.wait()
+	return round.wait(dir)
 }
 
-// wait returns the error of the round once it has ended, or raises its panic.
-func (r *syncRound) wait() error {
+// wait returns the error of a directory once the round has ended, or raises the round's panic.
+func (r *syncRound) wait(dir string) error {
 	<-r.done
-	panics.Raise(r.err)
-	return r.err
+	panics.Raise(r.panicked)
+	return r.dirs[dir]
 }
 
-// syncAndRename performs each step for all files together, so that the system can merge their
-// writes and flush the disk's cache once. Its only error is a panic, after which no file is
-// renamed.
-func syncAndRename(ctx context.Context, files []newFile) error {
-	for _, f := range files {
-		f.startWrite()
+// syncFiles makes the files of a round durable. If each needs a sync of its own, each step is done
+// for all files together, so that the system can merge their writes and flush the disk's cache once.
+func (s *dirSync) syncFiles(ctx context.Context, r *syncRound, anyDir string) {
+	var unwritten int64
+	for _, f := range r.files {
+		_, size := f.content()
+		unwritten += size
 	}
-	var synced errgroup.Group
-	for _, f := range files {
-		synced.Go(panics.Func(ctx, func() error { f.sync(); return nil }))
+	if shared, err := s.share(r.volume, anyDir, len(r.files), unwritten); shared {
+		for _, f := range r.files {
+			file, _ := f.content()
+			f.fail(errors.Join(writebackError(file), err))
+		}
+		return
 	}
-	if err := synced.Wait(); err != nil {
-		return err
+	for _, f := range r.files {
+		file, size := f.content()
+		startWriteback(file, 0, size)
 	}
-	for _, f := range files {
-		f.rename()
+	together(ctx, r.files, func(_ int, f newFile) {
+		file, _ := f.content()
+		f.fail(s.syncFile(file))
+	})
+}
+
+// syncDirs makes the directories of a round durable: the names in them, and the names that lead to them.
+func (s *dirSync) syncDirs(ctx context.Context, r *syncRound, anyDir string) {
+	parents := s.parentsOf(r)
+	dirs := slices.AppendSeq(slices.Collect(maps.Keys(r.dirs)), maps.Keys(parents))
+	slices.Sort(dirs)
+	dirs = slices.Compact(dirs)
+	shared, err := s.share(r.volume, anyDir, len(dirs), 0)
+	errs := slices.Repeat([]error{err}, len(dirs))
+	if !shared {
+		together(ctx, dirs, func(i int, dir string) { errs[i] = s.sync(dir) })
 	}
-	return nil
+	for dir := range r.dirs {
+		for at := range upward(dir) {
+			i, _ := slices.BinarySearch(dirs, at)
+			if at == dir || parents[at] != nil {
+				r.dirs[dir] = cmp.Or(r.dirs[dir], errs[i])
+			}
+		}
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for i, dir := range dirs {
+		if errs[i] == nil && s.parents[dir] == parents[dir] {
+			delete(s.parents, dir)
+		}
+	}
+}
+
+// parentsOf returns the part of s.parents that the directories of a round depend on.
+func (s *dirSync) parentsOf(r *syncRound) map[string]*newSubdir {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	parents := map[string]*newSubdir{}
+	for dir := range r.dirs {
+		for at := range upward(dir) {
+			if created := s.parents[at]; created != nil && created.volume == r.volume {
+				parents[at] = created
+			}
+		}
+	}
+	return parents
+}
+
+// upward yields a directory and all directories above it.
+func upward(dir string) iter.Seq[string] {
+	return func(yield func(string) bool) {
+		for yield(dir) && filepath.Dir(dir) != dir {
+			dir = filepath.Dir(dir)
+		}
+	}
+}
+
+// share syncs a whole volume in place of n files or directories, if that is possible and worthwhile.
+// An error may concern any of them. It counts for all, because a second sync would not report it again.
+func (s *dirSync) share(v volume, dir string, n int, unwritten int64) (shared bool, err error) {
+	if v == 0 || n < minShared {
+		return false, nil
+	}
+	err = s.syncVolume(v, dir, unwritten)
+	if errors.Is(err, errSyncSeparately) {
+		return false, nil
+	}
+	return true, err
+}
+
+// errSyncSeparately is the error of syncVolume if it has done nothing.
+var errSyncSeparately = errors.New("the volume cannot be synced as a whole")
+
+// together calls do for all values concurrently.
+func together[T any](ctx context.Context, values []T, do func(int, T)) {
+	if len(values) == 1 {
+		do(0, values[0])
+		return
+	}
+	panics.ForEach(ctx, maxSeparate, values, do)
 }
 
 // join returns the round to wait for. If no round can be joined, it returns a new round, which the
 // caller must run after the previous round.
-func (s *dirSync) join(dir string, files []newFile) (round, before *syncRound, joined bool) {
+func (s *dirSync) join(v volume, dir string, files []newFile) (round, before *syncRound, joined bool) {
+	key := queueKey{volume: v}
+	if v == 0 {
+		key.dir = dir
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	queue := s.dirs[dir]
+	queue := s.queues[key]
 	if queue == nil {
 		queue = &dirQueue{}
-		s.dirs[dir] = queue
+		s.queues[key] = queue
 	}
-	if queue.open != nil {
-		queue.open.files = append(queue.open.files, files...)
-		return queue.open, nil, true
+	joined = queue.open != nil
+	if !joined {
+		before = queue.last
+		queue.open = &syncRound{queueKey: key, dirs: map[string]error{}, done: make(chan struct{})}
+		queue.last = queue.open
 	}
-	before = queue.last
-	round = &syncRound{files: files, done: make(chan struct{})}
-	queue.open = round
-	queue.last = round
-	return round, before, false
+	round = queue.open
+	round.files = append(round.files, files...)
+	round.dirs[dir] = nil
+	return round, before, joined
 }
 
 // begin makes later callers wait for the next round.
-func (s *dirSync) begin(dir string) {
+func (s *dirSync) begin(round *syncRound) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.dirs[dir].open = nil
+	s.queues[round.queueKey].open = nil
 }
 
-// finish removes the queue of a directory if no round follows.
-func (s *dirSync) finish(dir string, round *syncRound) {
+// finish removes the queue of a round if no round follows.
+func (s *dirSync) finish(round *syncRound) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.dirs[dir].last == round {
-		delete(s.dirs, dir)
+	if s.queues[round.queueKey].last == round {
+		delete(s.queues, round.queueKey)
 	}
 }

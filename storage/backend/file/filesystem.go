@@ -69,7 +69,7 @@ func (o *Backend) Lstat(ctx context.Context, at backend.Location) (entry backend
 // MakeFolder implements [backend.FileSystem].
 func (o *Backend) MakeFolder(ctx context.Context, at backend.Location) error {
 	s := step{op: "create folder of", use: backend.Change, create: true}
-	return o.inFolder(ctx, s, at, func(context.Context, *objectFolder) error { return nil })
+	return o.inFolder(ctx, s, at, func(_ context.Context, p *objectFolder) error { return o.syncs.Sync(p.path) })
 }
 
 // SyncFolder implements [backend.FileSystem].
@@ -214,11 +214,7 @@ func (o *Backend) CreateFolder(ctx context.Context, at backend.Location, mode fs
 	}
 	s := step{op: "create folder", use: backend.Change, create: true}
 	return o.inFolder(ctx, s, at, func(_ context.Context, p *objectFolder) error {
-		err := o.makeFolderWith(p.Root, p.base, mode.Perm())
-		if err != nil && !errors.Is(err, fs.ErrExist) {
-			return err
-		}
-		return o.syncs.Sync(p.path)
+		return o.makeSubfolder(p, mode.Perm())
 	})
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"io/fs"
 	"os"
+	"slices"
 	"sync"
 	"time"
 
@@ -23,6 +24,8 @@ type folder struct {
 	*os.Root
 	// handle is the same folder, for system calls that need a descriptor.
 	handle *os.File
+	// key is the path under which the folder is shared.
+	key string
 	// info identifies the folder, in case a different folder takes over its path.
 	info   fs.FileInfo
 	opened time.Time
@@ -60,8 +63,9 @@ type folders struct {
 	mu   sync.Mutex
 	open map[string]*folder // guarded by mu
 	// keep is how many folders may stay open for folderIdleTimeout even though no upload in them is
-	// expected to continue.
+	// expected to continue. idle has those folders, the last used at the end, and is guarded by mu.
 	keep int
+	idle []*folder
 }
 
 func newFolders() *folders { return &folders{open: map[string]*folder{}} }
@@ -76,9 +80,10 @@ func (s *folders) acquire(path string) *folder {
 		return nil
 	}
 	f.users++
+	s.removeIdle(f)
 	s.mu.Unlock()
 	if info, err := os.Stat(path); err != nil || !os.SameFile(info, f.info) {
-		s.release(path, f)
+		s.release(f)
 		return nil
 	}
 	return f
@@ -88,39 +93,56 @@ func (s *folders) acquire(path string) *folder {
 func (s *folders) add(path string, f *folder) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	f.key = path
 	f.users = 1
 	s.open[path] = f
 }
 
 // release ends one use of a folder.
-func (s *folders) release(path string, f *folder) {
+func (s *folders) release(f *folder) {
 	s.mu.Lock()
 	f.users--
-	if f.users == 0 && (len(f.uploads) > 0 || (s.open[path] == f && len(s.open) <= s.keep)) {
-		if !f.closeScheduled {
-			f.closeScheduled = true
-			time.AfterFunc(folderIdleTimeout, panics.Guard(context.Background(), func() { s.closeUnused(path, f) }))
-		}
-		s.mu.Unlock()
+	kept := s.keep > 0 && s.open[f.key] == f
+	if f.users > 0 || (len(f.uploads) == 0 && !kept) {
+		s.closeLocked(f)
 		return
 	}
-	s.closeLocked(path, f)
+	if !f.closeScheduled {
+		f.closeScheduled = true
+		time.AfterFunc(folderIdleTimeout, panics.Guard(context.Background(), func() { s.closeUnused(f) }))
+	}
+	if len(f.uploads) == 0 {
+		s.idle = append(s.idle, f)
+	}
+	if len(s.idle) > s.keep {
+		s.closeLocked(s.idle[0])
+		return
+	}
+	s.mu.Unlock()
 }
 
-func (s *folders) closeUnused(path string, f *folder) {
+// removeIdle removes a folder from s.idle. The caller holds mu.
+func (s *folders) removeIdle(f *folder) {
+	if i := slices.Index(s.idle, f); i >= 0 {
+		s.idle = slices.Delete(s.idle, i, i+1)
+	}
+}
+
+func (s *folders) closeUnused(f *folder) {
 	s.mu.Lock()
 	f.closeScheduled = false
-	s.closeLocked(path, f)
+	s.closeLocked(f)
 }
 
 // closeLocked closes f if it has no users. The caller holds mu; closeLocked unlocks it before
 // closing the folder.
-func (s *folders) closeLocked(path string, f *folder) {
+func (s *folders) closeLocked(f *folder) {
 	unused := f.users == 0 && !f.closed
 	if unused {
 		f.closed = true
-		if s.open[path] == f {
-			delete(s.open, path)
+		s.removeIdle(f)
+		if s.open[f.key] == f {
+			delete(s.open, f.key)
 		}
 	}
 	s.mu.Unlock()

@@ -47,8 +47,8 @@ func TestDirSyncMerges(t *testing.T) {
 				t.Errorf("call %d: %v", i, err)
 			}
 		}
-		if len(syncs.dirs) != 0 {
-			t.Errorf("%d directories are still known", len(syncs.dirs))
+		if len(syncs.queues) != 0 {
+			t.Errorf("%d directories are still known", len(syncs.queues))
 		}
 	})
 }

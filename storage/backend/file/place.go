@@ -21,31 +21,37 @@ type objectFolder struct {
 
 // Close ends the use of the folder.
 func (p *objectFolder) Close() error {
-	p.folders.release(p.path, p.folder)
+	p.folders.release(p.folder)
 	return nil
 }
 
-// open opens the folder that contains name. If create is set, missing folders are created and
-// synced. Otherwise a missing folder results in fs.ErrNotExist.
+// open opens the folder that contains name. If create is set, missing folders are created, and are
+// durable once the folder is synced. Otherwise a missing folder results in fs.ErrNotExist.
 func (o *Backend) open(name string, create bool) (*objectFolder, error) {
 	p := &objectFolder{folders: o.folders, path: filepath.Dir(name), base: filepath.Base(name)}
 	p.folder = o.folders.acquire(p.path)
 	if p.folder != nil {
 		return p, nil
 	}
-	open := o.openFollowing
+	open := o.openFromRoot
 	if o.top != "" {
 		open = o.openBelow
 	}
-	root, err := open(p.path, create)
-	if err != nil {
-		return nil, err
-	}
-	if p.folder, err = newFolder(root); err != nil {
+	var err error
+	if p.folder, err = open(p.path, create); err != nil {
 		return nil, err
 	}
 	o.folders.add(p.path, p.folder)
 	return p, nil
+}
+
+// openFromRoot opens a folder without the help of folders that are open.
+func (o *Backend) openFromRoot(path string, create bool) (*folder, error) {
+	root, err := o.openFollowing(path, create)
+	if err != nil {
+		return nil, err
+	}
+	return newFolder(root)
 }
 
 // openFollowing opens a folder, and follows the links that stay inside its root.
@@ -154,12 +160,18 @@ func (o *Backend) rootOf(folder string) string {
 	return found
 }
 
-func (o *Backend) makeFolder(top *os.Root, path string) error {
-	return o.makeFolderWith(top, path, newFolderMode)
+// makeSubfolder creates the folder p.base, unless the name exists.
+func (o *Backend) makeSubfolder(p *objectFolder, mode fs.FileMode) error {
+	err := o.makeFolder(p.Root, p.base, mode)
+	if err != nil && !errors.Is(err, fs.ErrExist) {
+		return err
+	}
+	o.syncs.Created(o.syncs.volumeOf(p.info), p.path)
+	return nil
 }
 
-// makeFolderWith creates a folder with a mode, limited by the umask.
-func (o *Backend) makeFolderWith(top *os.Root, path string, mode fs.FileMode) error {
+// makeFolder creates a folder with a mode, limited by the umask.
+func (o *Backend) makeFolder(top *os.Root, path string, mode fs.FileMode) error {
 	mode &^= o.umask
 	if err := top.Mkdir(path, mode); err != nil || o.withheld(mode) == 0 {
 		return err
@@ -176,7 +188,7 @@ func (o *Backend) makeFolders(top *os.Root, path string) error {
 	done := "."
 	for _, name := range strings.Split(filepath.ToSlash(path), "/") {
 		next := filepath.Join(done, name)
-		err := o.makeFolder(top, next)
+		err := o.makeFolder(top, next, newFolderMode)
 		if err == nil {
 			err = o.syncs.Sync(filepath.Join(top.Name(), done))
 		}

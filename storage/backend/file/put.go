@@ -53,7 +53,7 @@ func (c *completion) put(ctx context.Context, content []byte) error {
 	var folderErr error
 	f.fail(c.writeWhole(content, c.mode(existing)))
 	if f.err == nil {
-		folderErr = c.o.syncs.Commit(c.path, f)
+		folderErr = c.o.syncs.Commit(c.o.syncs.volumeOf(c.info), c.path, f)
 	}
 	if f.err != nil {
 		c.removeOwnPartial()
@@ -97,9 +97,7 @@ type wholeFile struct {
 	err error
 }
 
-func (f *wholeFile) startWrite() { startWriteback(f.file, 0, f.opts.Size) }
-
-func (f *wholeFile) sync() { f.fail(f.o.syncs.syncFile(f.file)) }
+func (f *wholeFile) content() (*os.File, int64) { return f.file, f.opts.Size }
 
 func (f *wholeFile) rename() {
 	if f.err == nil {

@@ -1,0 +1,257 @@
+package file
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"godwit/storage"
+	"godwit/storage/backend"
+	"godwit/storage/storagetest"
+	"godwit/storage/syncio"
+	"godwit/transfer/place"
+	"godwit/transfer/request"
+	"godwit/transfer/syncs"
+)
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// slowDisk replaces the syncs of a backend, and knows what would survive a power loss. A sync takes
+// virtual time, in which all other writers reach their next sync.
+type slowDisk struct {
+	t   *testing.T
+	top string
+
+	mu      sync.Mutex
+	flushes int
+	// names has the paths whose name is durable, and contents those whose content is.
+	names, contents map[string]bool
+}
+
+// newSlowDisk returns a backend whose disk has a volume, which syncs as a whole only if shared is set.
+func newSlowDisk(t *testing.T, shared bool) (*Backend, *slowDisk) {
+	o, err := New(Config{})
+	must(t, err)
+	d := &slowDisk{t: t, top: t.TempDir(), names: map[string]bool{}, contents: map[string]bool{}}
+	o.syncs.volumeOf = func(fs.FileInfo) volume { return 1 }
+	o.syncs.sync = func(dir string) error {
+		return d.flush(func(path string, _ fs.FileInfo) (bool, bool) { return filepath.Dir(path) == dir, false })
+	}
+	o.syncs.syncFile = func(f *os.File) error {
+		synced, err := f.Stat()
+		return errors.Join(err, d.flush(func(_ string, info fs.FileInfo) (bool, bool) { return false, os.SameFile(info, synced) }))
+	}
+	o.syncs.syncVolume = func(volume, string, int64) error {
+		if !shared {
+			return errSyncSeparately
+		}
+		return d.flush(func(string, fs.FileInfo) (bool, bool) { return true, true })
+	}
+	t.Cleanup(func() { time.Sleep(2 * folderIdleTimeout) })
+	return o, d
+}
+
+// flush makes the names and contents durable that covers selects. The files of the tests have no dot
+// in their names.
+func (d *slowDisk) flush(covers func(path string, info fs.FileInfo) (name, content bool)) error {
+	time.Sleep(time.Millisecond)
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.flushes++
+	return filepath.Walk(d.top, func(path string, info fs.FileInfo, err error) error {
+		if err != nil {
+			return err
+		}
+		final := path
+		if rest, partial := strings.CutPrefix(info.Name(), "."); partial {
+			base, _, _ := strings.Cut(rest, ".")
+			final = filepath.Join(filepath.Dir(path), base)
+		} else if !info.IsDir() && !d.contents[path] {
+			d.t.Errorf("%s has its name before its content is durable", path)
+		}
+		name, content := covers(path, info)
+		d.names[path] = d.names[path] || name
+		d.contents[final] = d.contents[final] || content
+		return nil
+	})
+}
+
+// expectDurable checks a path and the folders that lead to it.
+func (d *slowDisk) expectDurable(path string) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for at := path; at != d.top; at = filepath.Dir(at) {
+		if !d.names[at] {
+			d.t.Errorf("%s is reported before the name %s is durable", path, at)
+		}
+	}
+}
+
+// planSync fills a source with five files in each of some folders, and plans its sync to a new folder.
+func planSync(t *testing.T, o *Backend, to string, folders int) (*syncio.Syncer, []syncs.Entry) {
+	from := t.TempDir()
+	for i := range folders {
+		folder := filepath.Join(from, "a", "b", "c", fmt.Sprint(i))
+		must(t, os.MkdirAll(folder, 0o700))
+		for j := range 5 {
+			must(t, os.WriteFile(filepath.Join(folder, fmt.Sprint(j)), []byte("content"), 0o600))
+		}
+	}
+	backends := &backend.Resolver{}
+	backends.Register(o.Bind, "file")
+	spec := &syncs.Spec{Name: "test"}
+	spec.Template.Source.Place = place.Of(place.FileURL(from + "/"))
+	spec.Template.Destination.Place = place.Of(place.FileURL(to + "/"))
+	spec.Template.Direction = request.DirectionTo(spec.Template.Destination.Place)
+	rules := spec.Rules(1, time.Now())
+	syncer, err := syncio.New(backends, spec, rules)
+	must(t, err)
+	input := syncs.Input{
+		Source:      syncer.ListSource(t.Context(), ""),
+		Destination: syncer.ListDestination(t.Context(), ""),
+		Index:       func(func([]syncs.Entry, error) bool) {},
+	}
+	var entries []syncs.Entry
+	for page, err := range syncs.Plan(rules, input) {
+		must(t, err)
+		entries = append(entries, page.Entries...)
+	}
+	return syncer, entries
+}
+
+// copyAll executes the entries, and calls done with the path of each.
+func copyAll(t *testing.T, syncer *syncio.Syncer, entries []syncs.Entry, done func(path string)) {
+	copied := 0
+	must(t, syncer.Apply(t.Context(), entries, syncio.Hooks{Done: func(_ int, e syncs.Entry) {
+		if e.Err == nil {
+			copied++
+			done(e.Path)
+		}
+	}}))
+	if copied == 0 || copied != len(entries) {
+		t.Errorf("copied %d of %d files", copied, len(entries))
+	}
+}
+
+// The content of a file is synced, then it gets its name, then the name and the new folders above it
+// are synced, and only then does the sync learn of it for its index.
+func TestOrderOfSyncs(t *testing.T) {
+	for shared, folders := range map[bool]int{false: 3, true: 2 * minShared} {
+		synctest.Test(t, func(t *testing.T) {
+			o, d := newSlowDisk(t, shared)
+			to := filepath.Join(d.top, "to")
+			syncer, entries := planSync(t, o, to, folders)
+			copyAll(t, syncer, entries, func(path string) { d.expectDurable(filepath.Join(to, path)) })
+		})
+	}
+}
+
+// The first files begin a round at once. All others share the second round, whatever their folders.
+func TestFilesOfASyncShareFlushes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		o, d := newSlowDisk(t, true)
+		syncer, entries := planSync(t, o, filepath.Join(d.top, "to"), 30)
+		began := time.Now()
+		copyAll(t, syncer, entries, func(string) {})
+		if most := 4 * (minShared - 1); d.flushes > most {
+			t.Errorf("%d flushes for %d files, want at most %d", d.flushes, len(entries), most)
+		}
+		if waits := time.Since(began).Milliseconds(); waits > 4 {
+			t.Errorf("waited for %d flushes in a row, want at most 4", waits)
+		}
+	})
+}
+
+func TestAllocationsOfASync(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		o, d := newSlowDisk(t, true)
+		o.syncs.sync = func(string) error { return nil }
+		o.syncs.syncFile = func(*os.File) error { return nil }
+		o.syncs.syncVolume = func(volume, string, int64) error { return nil }
+		syncer, entries := planSync(t, o, filepath.Join(d.top, "to"), 40)
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		for file := range slices.Chunk(entries, 1) { // concurrent files may open a folder twice
+			copyAll(t, syncer, file, func(string) {})
+		}
+		runtime.ReadMemStats(&after)
+		const most = 160
+		if each := (after.Mallocs - before.Mallocs) / uint64(len(entries)); each > most && runtime.GOOS == "linux" {
+			t.Errorf("%d allocations for each file, want at most %d", each, most)
+		}
+	})
+}
+
+// If the sync of a volume fails, no file of its round gets its name, and none is synced again.
+func TestFailedSyncOfAVolume(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		o, d := newSlowDisk(t, true)
+		broken := errors.New("broken")
+		o.syncs.syncVolume = func(volume, string, int64) error { return broken }
+		var puts sync.WaitGroup
+		puts.Go(func() { _ = o.syncs.Sync(d.top) }) // the files gather behind this round
+		synctest.Wait()
+		for i := range minShared {
+			puts.Go(func() {
+				at := storagetest.At(filepath.Join(d.top, fmt.Sprint(i)))
+				_, err := o.Put(t.Context(), at, []byte("x"), backend.CompleteOptions{Token: "tok", Size: 1})
+				if !errors.Is(err, broken) || storage.KindOf(err) != storage.ErrUnavailable {
+					t.Errorf("file %d: %v", i, err)
+				}
+			})
+		}
+		puts.Wait()
+		if left, err := os.ReadDir(d.top); err != nil || len(left) > 0 {
+			t.Errorf("in the folder: %v, %v", left, err)
+		}
+	})
+}
+
+// A directory is not durable until the directories that lead to it are. Their errors concern no others.
+func TestNewDirectoriesAreSyncedWithTheirContent(t *testing.T) {
+	s := newDirSync()
+	broken := errors.New("broken")
+	failing := "/a"
+	var mu sync.Mutex
+	var synced []string
+	s.sync = func(dir string) error {
+		mu.Lock()
+		defer mu.Unlock()
+		synced = append(synced, dir)
+		if dir == failing {
+			return broken
+		}
+		return nil
+	}
+	expect := func(v volume, dir string, wantErr error, want ...string) {
+		t.Helper()
+		synced = nil
+		err := s.Commit(v, dir)
+		slices.Sort(synced)
+		if !errors.Is(err, wantErr) || !slices.Equal(synced, want) {
+			t.Errorf("%s: synced %q with the error %v, want %q and %v", dir, synced, err, want, wantErr)
+		}
+	}
+	s.Created(1, "/a")
+	s.Created(1, "/a/b")
+	expect(1, "/other", nil, "/other")
+	expect(2, "/a/mounted", nil, "/a/mounted")
+	expect(1, "/a/b/c", broken, "/a", "/a/b", "/a/b/c")
+	failing = ""
+	expect(1, "/a/b/c", nil, "/a", "/a/b/c")
+	expect(1, "/a/b/c", nil, "/a/b/c")
+}
