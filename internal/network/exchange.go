@@ -123,7 +123,11 @@ func (x *Exchange) Explain(err error) *errcode.Error {
 // Discard discards an unwanted response. A short body is read, within limits, so that the
 // connection can be reused.
 func (x *Exchange) Discard() {
-	x.drain(x.Response.ContentLength)
+	left := x.Response.ContentLength
+	if left < 0 && !x.Response.Close { // many servers send their error pages in chunks
+		left = maxDrain
+	}
+	x.drain(left)
 	_ = x.Response.Body.Close()
 	x.Cancel(nil)
 }

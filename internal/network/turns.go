@@ -12,8 +12,11 @@ import (
 
 const (
 	// turnPatience is how long a new connection waits for its first response before idle connections
-	// to the same server are closed.
-	turnPatience = 500 * time.Millisecond
+	// to the same server are closed. A distant server also gets turnTrips times the duration of its
+	// fastest response, which covers the handshakes, but at most maxTurnPatience in all.
+	turnPatience    = 500 * time.Millisecond
+	turnTrips       = 4
+	maxTurnPatience = 5 * time.Second
 	// turnInterval is the time between two checks. It is also how long a connection must have been
 	// idle before a check closes it.
 	turnInterval = 50 * time.Millisecond
@@ -33,6 +36,8 @@ type queue struct {
 	places  map[*dialState]struct{}
 	// check is nil unless a check is scheduled.
 	check *time.Timer
+	// fastest is the shortest time from a request to the first byte of its response, or 0.
+	fastest time.Duration
 }
 
 // dialState is the state of a connection, from the start of its dial.
@@ -44,6 +49,8 @@ type dialState struct {
 	conn io.Closer
 	// served is set once the server has sent data.
 	served atomic.Bool
+	// awaiting is set from a request to the first byte of its response.
+	awaiting atomic.Bool
 	// idle is set if the connection is open and has no request. since is when idle last changed.
 	idle  bool
 	since time.Time
@@ -73,12 +80,13 @@ func (t *turns) check(q *queue) {
 	q.check = nil
 	var idle []io.Closer
 	blocked := false
+	patience := min(turnPatience+turnTrips*q.fastest, maxTurnPatience)
 	for p := range q.places {
 		switch age := time.Since(p.since); {
 		case p.idle && age >= turnInterval:
 			idle = append(idle, p.conn)
 		case !p.idle && !p.served.Load():
-			blocked = blocked || age >= turnPatience
+			blocked = blocked || age >= patience
 			p.scheduleCheck()
 		}
 	}
@@ -111,6 +119,7 @@ func (p *dialState) requested() {
 	defer p.turns.mu.Unlock()
 	p.idle = false
 	p.since = time.Now()
+	p.awaiting.Store(true)
 	if !p.served.Load() {
 		p.scheduleCheck()
 	}
@@ -119,9 +128,16 @@ func (p *dialState) requested() {
 // received records that bytes of a response have arrived. complete is set if they end the response.
 func (p *dialState) received(complete bool) {
 	p.served.Store(true)
+	first := p.awaiting.Swap(false)
+	if !first && !complete {
+		return
+	}
+	p.turns.mu.Lock()
+	defer p.turns.mu.Unlock()
+	if took := time.Since(p.since); first && (p.queue.fastest == 0 || took < p.queue.fastest) {
+		p.queue.fastest = max(took, time.Nanosecond)
+	}
 	if complete {
-		p.turns.mu.Lock()
-		defer p.turns.mu.Unlock()
 		p.idle = true
 		p.since = time.Now()
 	}

@@ -81,3 +81,20 @@ func TestSlowServerKeepsItsConnections(t *testing.T) {
 		}
 	})
 }
+
+func TestDistantServerKeepsItsConnections(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, opened := smallServer(t, 8, 800*time.Millisecond)
+		fetchAtOnce(t, c, 4)
+		var all sync.WaitGroup
+		all.Go(func() { fetchAtOnce(t, c, 4) })
+		// The fifth connection waits for its first response while the others are idle.
+		time.Sleep(700 * time.Millisecond)
+		fetchAtOnce(t, c, 1)
+		all.Wait()
+		fetchAtOnce(t, c, 5)
+		if opened.Load() != 5 {
+			t.Errorf("%d connections", opened.Load())
+		}
+	})
+}

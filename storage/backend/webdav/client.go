@@ -28,6 +28,7 @@ type Client struct {
 	guard  backend.Guard
 	web    *web.Client
 	sender *httpupload.Sender
+	known  *knownFolders
 }
 
 var (
@@ -40,7 +41,7 @@ var (
 
 // New returns a Client that reaches servers by these routes.
 func New(routes *network.Routes) *Client {
-	c := &Client{web: web.New(routes), sender: httpupload.NewSender(routes)}
+	c := &Client{web: web.New(routes), sender: httpupload.NewSender(routes), known: &knownFolders{}}
 	c.web.OneLogin = true
 	c.sender.OneLogin = true
 	c.Publisher = fileserver.Publisher{Protocol: protocol, NewConn: c.newUploadConn}

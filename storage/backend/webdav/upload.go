@@ -21,6 +21,10 @@ import (
 // protocol is the upload protocol that is shown for WebDAV transfers.
 const protocol outgoing.Protocol = "webdav"
 
+// maxHopefulPut is the size of the largest file that is sent to a folder on the word of another upload.
+// A refused PUT may have cost the whole content.
+const maxHopefulPut = 1 << 20
+
 // uploadConn implements [fileserver.Conn]; its names are URLs. WebDAV has no standard way to append
 // to a file, so a file is written with one PUT, and an interrupted PUT starts again.
 //
@@ -32,6 +36,9 @@ type uploadConn struct {
 	partial string
 	// isOwnCloud is set once a lookup has shown that the server is Nextcloud or ownCloud.
 	isOwnCloud bool
+	// hopeful allows relying on the folders that other uploads have seen. assumed has those folders.
+	hopeful bool
+	assumed []folderKey
 }
 
 func (c *Client) newUploadConn(ctx context.Context, u *upload.Upload, partial string) (fileserver.Conn, *errcode.Error) {
@@ -94,18 +101,42 @@ func (c *uploadConn) Read(url string, _, _ int64) (io.ReadCloser, error) {
 	return r.Body, nil
 }
 
-// Write creates the folders first, because a refused PUT may have cost the whole content.
-//
-// On Nextcloud and ownCloud it replaces a file directly. MOVE would delete that file with its shares and
-// versions, and these servers collect the content of a PUT in a temporary file of their own.
+// Write creates the folders first, and then sends the content.
 func (c *uploadConn) Write(url string, opts fileserver.WriteOptions) (fileserver.Written, error) {
-	u := c.upload
 	if opts.Offset > 0 {
 		return fileserver.Written{}, nil // the file is complete
 	}
-	if u.Ending() {
+	if c.upload.Ending() {
 		return fileserver.Written{}, upload.Stopping().Err
 	}
+	c.hopeful = c.upload.Size <= maxHopefulPut
+	written, err := c.put(url)
+	if err == nil || len(c.assumed) == 0 {
+		return written, err
+	}
+	for _, key := range c.assumed {
+		c.client.known.forget(key)
+	}
+	if !mayLackFolder(err) {
+		return written, err
+	}
+	c.hopeful = false
+	return c.put(url)
+}
+
+// mayLackFolder reports whether a missing folder may be the cause of an error that no later attempt
+// follows. Servers disagree on the status.
+func mayLackFolder(err error) bool {
+	e, ok := errors.AsType[requestError](err)
+	return ok && e.Err.Status/100 == 4 && e.Err.Status != http.StatusUnauthorized && !e.Err.Code.Retryable()
+}
+
+// put writes a file.
+//
+// On Nextcloud and ownCloud it replaces a file directly. MOVE would delete that file with its shares and
+// versions, and these servers collect the content of a PUT in a temporary file of their own.
+func (c *uploadConn) put(url string) (fileserver.Written, error) {
+	u := c.upload
 	if err := c.makeParent(url); err != nil {
 		return fileserver.Written{}, err
 	}
@@ -144,7 +175,25 @@ func (c *uploadConn) Write(url string, opts fileserver.WriteOptions) (fileserver
 
 // makeParent creates the missing parent folders of a URL.
 func (c *uploadConn) makeParent(url string) error {
-	return c.makeFolder(url[:strings.LastIndexByte(strings.TrimSuffix(url, "/"), '/')+1])
+	parent := url[:strings.LastIndexByte(strings.TrimSuffix(url, "/"), '/')+1]
+	if !c.hopeful {
+		return c.makeFolder(parent)
+	}
+	key := keyOf(c.locate(parent))
+	folder, first := c.client.known.join(key)
+	if first {
+		defer c.client.known.end(key, folder)
+		err := c.makeFolder(parent)
+		folder.exists = err == nil
+		folder.isOwnCloud = c.isOwnCloud
+		return err
+	}
+	if !folder.wait(c.ctx) {
+		return c.makeFolder(parent)
+	}
+	c.assumed = append(c.assumed, key)
+	c.isOwnCloud = c.isOwnCloud || folder.isOwnCloud
+	return nil
 }
 
 // makeFolder creates a folder, whose URL ends in a slash, and the missing folders above it.
