@@ -22,11 +22,9 @@ import (
 	"godwit/storage/pages"
 	"godwit/transfer/link"
 	"godwit/transfer/namespace"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
-
-// defaultHostConnections is how many connections all nodes together open to one host.
-const defaultHostConnections = 32
 
 // defaultSlots is how many transfers a node runs at a time. syncingFiles is how many additional
 // small files may wait for the disk.
@@ -218,7 +216,7 @@ func (c Config) withDefaults() (Config, error) {
 		c.Slots = defaultSlots
 	}
 	if c.HostConnections <= 0 {
-		c.HostConnections = defaultHostConnections
+		c.HostConnections = place.HostConnections
 	}
 	c.setTimes()
 	if c.OnSelfChanged == nil {

@@ -113,7 +113,7 @@ var limits = map[string]string{
 	"configuration file":                                        "node/config.maxConfig",
 	"transfers that run at a time (`--slots`)":                  "node/config.DefaultSlots",
 	"slots that may be lent because a server does not respond, or `--slots` if that is more": "actors/internal/admission.minLendable",
-	"connections to one host, of all nodes together":                                         "actors.defaultHostConnections",
+	"connections to one host, of all nodes together":                                         "transfer/place.HostConnections",
 	"`--slots` at most": "node/config.maxSlots",
 	"memory for transfer buffers (`--memory-budget`)":          "node/config.DefaultMemoryBudget",
 	"`--memory-budget` at least":                               "node/config.MinMemoryBudget",

@@ -20,6 +20,8 @@ const maxRoutes = 64
 type Routes struct {
 	// Logins tracks the logins at HTTP servers.
 	Logins Logins
+	// Load counts the requests in progress, by the Host of their URLs.
+	Load Load
 
 	config Config
 	mu     sync.Mutex
@@ -56,7 +58,8 @@ type routeKey struct {
 
 // Route holds the HTTP transports for one set of network settings. Sources reads from sources.
 // Uploads and Fresh both send uploads: Uploads reuses connections, and Fresh opens a new connection
-// for each request.
+// for each request. Without HTTP/2, Uploads is Sources, so that an upload and its lookups share a
+// connection.
 type Route struct {
 	Sources, Uploads, Fresh *http.Transport
 	// Proxy is the host of the proxy, "" for none. forwards is set if requests for http URLs are
@@ -65,6 +68,7 @@ type Route struct {
 	forwards bool
 	proxy    *proxyDialer
 	nonces   digestCache
+	load     *Load
 	// digestOnly keeps the login for a server from being sent as Basic.
 	digestOnly bool
 }
@@ -182,6 +186,7 @@ func (c *Routes) through(r routeKey) (*Route, *errcode.Error) {
 	}
 	t, e := c.config.route(r, &c.turns)
 	if e == nil {
+		t.load = &c.Load
 		c.routes[r] = t
 	}
 	return t, e
@@ -208,10 +213,13 @@ func (c Config) route(r routeKey, turns *turns) (*Route, *errcode.Error) {
 	// stopped reading.
 	t := &Route{
 		Sources:    c.transport(d, c.HTTP2),
-		Uploads:    c.transport(d, false),
 		Fresh:      c.transport(d, false),
 		proxy:      d.proxy,
 		digestOnly: r.digestOnly,
+	}
+	t.Uploads = t.Sources
+	if c.HTTP2 {
+		t.Uploads = c.transport(d, false)
 	}
 	t.Fresh.MaxIdleConnsPerHost = -1
 	if d.proxy != nil {

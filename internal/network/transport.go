@@ -21,6 +21,8 @@ import (
 type Transport struct {
 	// Logins tracks the logins at the transport's servers.
 	Logins Logins
+	// Load counts the connections in use, if the client of the transport reports them.
+	Load Load
 
 	scheme string
 	config Config

@@ -82,7 +82,13 @@ func readAhead(ctx context.Context, list func(context.Context, func(syncs.File) 
 
 // treeOptions returns the options that list all files of the end.
 func (x *end) treeOptions() backend.ListOptions {
-	return backend.ListOptions{Recursive: true, SortFirst: x.sortFirst, FollowLinks: x.follow, AnyIndex: x.anyIndex}
+	return backend.ListOptions{
+		Recursive:   true,
+		SortFirst:   x.sortFirst,
+		FollowLinks: x.follow,
+		AnyIndex:    x.anyIndex,
+		Concurrency: x.connections,
+	}
 }
 
 // listing is the state of one listing.

@@ -73,6 +73,8 @@ type end struct {
 	growing bool
 	// sortFirst reads the whole listing of a bucket before its first entry is used.
 	sortFirst bool
+	// connections is the user's limit on the connections of a listing, or 0.
+	connections int
 	// inPlace writes to a file server without a temporary file.
 	inPlace bool
 	// hidden reports whether a path belongs to the node itself. It is nil if no path in the folder
@@ -107,6 +109,8 @@ func New(backends *backend.Resolver, spec *syncs.Spec, rules *syncs.Rules) (*Syn
 	}
 	s.source.sortFirst = rules.SortFirst
 	s.destination.sortFirst = rules.SortFirst
+	s.source.connections = t.Connections
+	s.destination.connections = t.Connections
 	s.destination.inPlace = t.Outgoing.InPlace
 	to.Place = place.Of(spec.BackupDir)
 	if to.URL() != "" {

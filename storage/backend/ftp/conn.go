@@ -41,6 +41,8 @@ type conn struct {
 	lost bool
 	// idle is the timer that closes the connection if it stays in the pool for too long.
 	idle *time.Timer
+	// unload ends the use of the connection in the load of its transport.
+	unload func()
 }
 
 // within applies ctx to the commands that are sent until the returned function is called.

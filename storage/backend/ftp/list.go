@@ -10,6 +10,7 @@ import (
 	"net"
 	"path"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"godwit/internal/network"
@@ -25,22 +26,29 @@ func (c *Client) listFolder(ctx context.Context, at backend.Location, opts backe
 		return walk.Fail(err)
 	}
 	l := &lister{client: c, account: c.accountFor(at.Request(), u), top: pathOf(u)}
-	return walk.Tree{ReadDir: func(ctx context.Context, dir string, add func(backend.Info) error) error {
-		if err := l.readDir(ctx, dir, add); err != nil {
-			return network.Describe(ctx, listRefused(err), u.Host)
-		}
-		return nil
-	}}.List(ctx, opts)
+	limit := at.Scheme().Connections
+	return walk.Tree{
+		ReadDir: func(ctx context.Context, dir string, add func(backend.Info) error) error {
+			if err := l.readDir(ctx, dir, add); err != nil {
+				return network.Describe(ctx, listRefused(err), u.Host)
+			}
+			return nil
+		},
+		Concurrency: limit,
+		Reserve: func(ctx context.Context) (context.Context, func()) {
+			return c.transports[u.Scheme].Load.Reserve(ctx, l.account.address, limit)
+		},
+	}.List(ctx, opts)
 }
 
-// lister reads the folders of one listing.
+// lister reads the folders of one listing. It is safe for concurrent use.
 type lister struct {
 	client  *Client
 	account account
 	// top is the listed folder.
 	top string
 	// noMLSD is set if the server refuses MLSD although it offers MLST.
-	noMLSD bool
+	noMLSD atomic.Bool
 }
 
 // readDir changes to a folder and lists it. LIST with a path would treat the path as a pattern, and
@@ -72,12 +80,12 @@ func (l *lister) readDir(ctx context.Context, dir string, add func(backend.Info)
 
 // list lists the current folder.
 func (l *lister) list(ctx context.Context, on *conn, add func(backend.Info) error) error {
-	if on.features.offers("MLST") && !l.noMLSD {
+	if on.features.offers("MLST") && !l.noMLSD.Load() {
 		lines, err := l.transfer(ctx, on, "MLSD", "", parseMLSD, add)
-		l.noMLSD = lines == 0 && isUnknownCommand(err)
-		if !l.noMLSD {
+		if lines > 0 || !isUnknownCommand(err) {
 			return err
 		}
+		l.noMLSD.Store(true)
 	}
 	// Without -a many servers hide names that begin with a dot. Other servers treat -a as a name.
 	lines, err := l.transfer(ctx, on, "LIST", "-a", parseLIST, add)

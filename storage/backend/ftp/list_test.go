@@ -1,8 +1,10 @@
 package ftp_test
 
 import (
+	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -112,5 +114,36 @@ func TestRemoveTellsProtectedFromMissingFiles(t *testing.T) {
 		if err := client.Remove(t.Context(), at); (err == nil) != missing {
 			t.Errorf("%s: got %v", path, err)
 		}
+	}
+}
+
+func TestFoldersAreListedOnFewConnections(t *testing.T) {
+	dir := t.TempDir()
+	var want []string
+	for i := range 12 {
+		want = append(want, fmt.Sprintf("d%02d/file", i))
+		backendtest.Folder(dir).Put(t, want[i], nil, time.Unix(1e9, 0))
+	}
+	server := ftptest.New(t, dir)
+	// The first folder is entered only after the third.
+	third := make(chan struct{})
+	reached := sync.OnceFunc(func() { close(third) })
+	server.Refuse = func(command, argument string) string {
+		switch {
+		case command != "CWD":
+		case argument == "d02":
+			reached()
+		case argument == "d00":
+			select {
+			case <-third:
+			case <-t.Context().Done():
+			}
+		}
+		return ""
+	}
+	client, at := clientOf(t, server, "")
+	got := backendtest.Paths(client.List(t.Context(), at, backend.ListOptions{Recursive: true}))
+	if !slices.Equal(got, want) || server.Accepted.Load() > 3 {
+		t.Errorf("got %q on %d connections", got, server.Accepted.Load())
 	}
 }

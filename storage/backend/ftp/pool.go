@@ -17,7 +17,7 @@ func (c *Client) command(ctx context.Context, to account, run func(*conn) error)
 	ctx, cancel := context.WithTimeout(ctx, cmp.Or(to.network.FirstByteTimeout, openTimeout))
 	defer cancel()
 	for {
-		on := c.take(to)
+		on := c.take(ctx, to)
 		err := error(nil)
 		kept := on != nil
 		if !kept {
@@ -45,7 +45,7 @@ func (c *Client) command(ctx context.Context, to account, run func(*conn) error)
 
 // working returns an idle connection that still responds, or a new one.
 func (c *Client) working(ctx context.Context, to account) (*conn, error) {
-	for on := c.take(to); on != nil; on = c.take(to) {
+	for on := c.take(ctx, to); on != nil; on = c.take(ctx, to) {
 		done := on.within(ctx)
 		_ = on.ping() // a failure marks the connection as lost
 		done()
@@ -58,13 +58,14 @@ func (c *Client) working(ctx context.Context, to account) (*conn, error) {
 }
 
 // take returns an idle connection, or nil if there is none.
-func (c *Client) take(to account) *conn {
+func (c *Client) take(ctx context.Context, to account) *conn {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for n := len(c.idle[to]); n > 0; n-- {
 		on := c.idle[to][n-1]
 		c.idle[to] = c.idle[to][:n-1]
 		if on.idle.Stop() {
+			on.unload = on.transport.Load.Use(ctx, to.address)
 			return on
 		}
 	}
@@ -74,6 +75,7 @@ func (c *Client) take(to account) *conn {
 
 // give returns a connection to the pool, if it is still usable.
 func (c *Client) give(on *conn) {
+	on.unload()
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if on.lost || on.away || len(c.idle[on.account]) >= maxIdle {

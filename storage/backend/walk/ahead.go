@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"godwit/internal/panics"
-	"godwit/internal/retry"
 	"godwit/storage/backend"
 )
 
@@ -44,8 +43,10 @@ type ahead struct {
 	ctx    context.Context
 	cancel context.CancelFunc
 	// read reads a folder once.
-	read   func(ctx context.Context, f *folder, before func() error) error
-	window window
+	read func(ctx context.Context, f *folder, before func() error) error
+	// reserve is Tree.Reserve.
+	reserve func(context.Context) (context.Context, func())
+	window  window
 	// queue has the known folders whose turn has not come, in the order of the listing. Of the
 	// subfolders of a folder that were never started, it has only the first.
 	queue []*fetch
@@ -62,9 +63,8 @@ type fetch struct {
 	parent *folder
 	state  fetchState
 	// last is set if the next subfolder of the parent is not in the queue yet.
-	last bool
-	// round is that of the window when the read began.
-	round int
+	last   bool
+	ticket ticket
 	// room is the memory that the folder may use once it is due, and 0 before.
 	room atomic.Int64
 
@@ -84,9 +84,13 @@ const (
 	dropped
 )
 
-func newAhead(ctx context.Context, concurrency int, read func(context.Context, *folder, func() error) error) *ahead {
-	a := &ahead{read: read, window: newWindow(concurrency), ended: make(chan *fetch, concurrency)}
+func newAhead(ctx context.Context, w *walker) *ahead {
+	concurrency := w.concurrency()
+	a := &ahead{reserve: w.Reserve, window: newWindow(concurrency), ended: make(chan *fetch, concurrency)}
 	a.ctx, a.cancel = context.WithCancel(ctx)
+	a.read = func(ctx context.Context, f *folder, before func() error) error {
+		return w.readOnce(ctx, f, w.wanted, before)
+	}
 	return a
 }
 
@@ -140,7 +144,7 @@ func (a *ahead) take(dir string, room int) (*folder, *fetch) {
 	}
 	a.queue = slices.Delete(a.queue, 0, 1)
 	if r.state == failed {
-		_ = retry.Sleep(a.ctx, time.Until(r.notBefore)) // the next read notices a cancellation
+		sleep(a.ctx, time.Until(r.notBefore)) // the next read notices a cancellation
 		return nil, r
 	}
 	a.held -= r.folder.memory()
@@ -165,11 +169,26 @@ func (a *ahead) fill() {
 		case finished:
 			before += r.folder.memory()
 		case waiting:
+			ctx, release := a.connection()
+			if release == nil {
+				return
+			}
 			a.makeRoom()
-			a.start(r)
+			a.start(ctx, r, release)
 		case running, dropped:
 		}
 	}
+}
+
+// connection reserves a connection for a read. It returns a nil release if none is to spare, but a
+// listing always has one.
+func (a *ahead) connection() (ctx context.Context, release func()) {
+	if a.reserve != nil {
+		if ctx, release = a.reserve(a.ctx); release != nil || a.running > 0 {
+			return ctx, release
+		}
+	}
+	return a.ctx, func() {}
 }
 
 // makeRoom drops the farthest results while there are too many. They are read again later.
@@ -196,13 +215,14 @@ func (a *ahead) drop(r *fetch) {
 	r.state = dropped
 }
 
-func (a *ahead) start(r *fetch) {
+func (a *ahead) start(ctx context.Context, r *fetch, release func()) {
 	r.state = running
-	r.round = a.window.round
+	r.ticket = a.window.ticket()
 	r.folder = newFolder(r.parent, r.path, minSortMemory)
 	a.running++
-	panics.Go(a.ctx, func() {
-		r.err = panics.Call(a.ctx, func() error { return a.read(a.ctx, r.folder, r.checkRoom) })
+	panics.Go(ctx, func() {
+		r.err = panics.Call(ctx, func() error { return a.read(ctx, r.folder, r.checkRoom) })
+		release()
 		a.ended <- r
 	})
 	if r.last {
@@ -233,7 +253,7 @@ func (a *ahead) receive() {
 		r.state = failed
 		if e := backend.AsError(r.err); e.Code.Retryable() && !r.isTooLarge() {
 			r.notBefore = time.Now().Add(min(e.RetryAfter, maxRetryAfter))
-			a.window.shrink(r.round)
+			a.window.shrink(r.ticket)
 		}
 	default:
 		r.state = finished
@@ -253,6 +273,6 @@ func (r *fetch) isTooLarge() bool { return len(r.folder.entries.runs) >= maxAhea
 // one request too many as they refuse a forbidden folder or a wrong password.
 func (a *ahead) excuse(r *fetch) {
 	if !r.isTooLarge() {
-		a.window.shrink(r.round)
+		a.window.shrink(r.ticket)
 	}
 }

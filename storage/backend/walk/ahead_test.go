@@ -14,7 +14,6 @@ import (
 	"pgregory.net/rapid"
 
 	"godwit/internal/panics"
-	"godwit/internal/retry"
 	"godwit/storage/backend"
 	"godwit/transfer/errcode"
 )
@@ -49,7 +48,7 @@ func (s *distant) readDir(ctx context.Context, dir string, add func(backend.Info
 	if s.delay != nil {
 		delay = s.delay(dir)
 	}
-	if retry.Sleep(ctx, delay) != nil {
+	if !sleep(ctx, delay) {
 		return interrupted(ctx)
 	}
 	names, err := s.entries(dir)
@@ -340,7 +339,8 @@ func TestPausedOrStoppedListingHoldsNoConnection(t *testing.T) {
 		s := regular(1, 10, 10, 10)
 		seen := 0
 		for range s.tree(8).List(t.Context(), recursive) {
-			if seen++; seen == 30 {
+			seen++
+			if seen == 30 {
 				break
 			}
 			time.Sleep(2 * roundTrip)
@@ -379,6 +379,18 @@ func TestPanicOfAReadReachesTheConsumer(t *testing.T) {
 		})
 		if panics.From(err) == nil || s.busy > 0 {
 			t.Errorf("the listing ended with %v and %d reads", err, s.busy)
+		}
+	})
+}
+
+func TestServerWithAFixedLimitIsTriedRarely(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := regular(0, 3000)
+		s.refusal = errcode.Errorf(errcode.StatusRetry, "too many connections")
+		s.accepted = 1
+		expect(t, s.tree(3).List(t.Context(), recursive))
+		if s.refused > 10 {
+			t.Errorf("%d requests were refused", s.refused)
 		}
 	})
 }

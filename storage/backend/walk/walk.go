@@ -52,30 +52,21 @@ type Tree struct {
 	// read before their turn, in other goroutines, and some are read twice. Fewer calls run if the
 	// server refuses some. No call waits for the consumer of the listing, or outlasts the listing.
 	Concurrency int
+	// Reserve, if not nil, is asked before a folder is read ahead. It returns the context for ReadDir and a
+	// function that is called afterwards. That function is nil if other work leaves no connection to spare.
+	Reserve func(context.Context) (_ context.Context, release func())
 }
 
 // List implements [backend.Lister] for a tree. It reads no folder that sorts before opts.After.
 func (t Tree) List(ctx context.Context, opts backend.ListOptions) iter.Seq2[backend.Info, error] {
 	return func(yield func(backend.Info, error) bool) {
 		w := &walker{Tree: t, opts: opts, yield: yield}
-		w.ahead = newAhead(ctx, t.concurrency(opts), func(ctx context.Context, f *folder, before func() error) error {
-			return w.readOnce(ctx, f, w.wanted, before)
-		})
+		w.ahead = newAhead(ctx, w)
 		defer w.ahead.close()
 		if err := w.visit(ctx, ""); err != nil && !w.stopped {
 			yield(backend.Info{}, err)
 		}
 	}
-}
-
-func (t Tree) concurrency(opts backend.ListOptions) int {
-	switch {
-	case !opts.Recursive, t.Concurrency < 1:
-		return 1
-	case opts.Concurrency > 0:
-		return min(t.Concurrency, opts.Concurrency)
-	}
-	return t.Concurrency
 }
 
 // walker is the state of one listing.
@@ -92,6 +83,17 @@ type walker struct {
 	ahead        *ahead
 	// skipping is held during calls of opts.Skip.
 	skipping sync.Mutex
+}
+
+// concurrency returns how many folders may be read at a time.
+func (w *walker) concurrency() int {
+	switch {
+	case !w.opts.Recursive, w.Concurrency < 1:
+		return 1
+	case w.opts.Concurrency > 0:
+		return min(w.Concurrency, w.opts.Concurrency)
+	}
+	return w.Concurrency
 }
 
 func (w *walker) emit(entry backend.Info, err error) {
@@ -243,11 +245,19 @@ func (w *walker) read(ctx context.Context, dir string, keep func(item) bool) (*f
 		if !e.Code.Retryable() && !errors.Is(e, ErrChanged) {
 			return nil, err
 		}
-		select {
-		case <-time.After(max(retryDelay*time.Duration(attempt-1), min(e.RetryAfter, maxRetryAfter))):
-		case <-ctx.Done():
+		if !sleep(ctx, max(retryDelay*time.Duration(attempt-1), min(e.RetryAfter, maxRetryAfter))) {
 			return nil, err
 		}
+	}
+}
+
+// sleep reports whether a duration has passed before ctx has ended.
+func sleep(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-time.After(d):
+		return true
+	case <-ctx.Done():
+		return false
 	}
 }
 

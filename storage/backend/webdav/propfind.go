@@ -104,14 +104,14 @@ func (c *Client) find(ctx context.Context, at backend.Location, home string) (*r
 	return first, nil
 }
 
-// listFolder implements [backend.Lister]. It reads one folder at a time, because most servers refuse
+// listFolder implements [backend.Lister]. It sends a request for each folder, because most servers refuse
 // "Depth: infinity".
 func (c *Client) listFolder(ctx context.Context, at backend.Location, opts backend.ListOptions) iter.Seq2[backend.Info, error] {
 	top, e := place.ParseFolder(at.URL(), "url")
 	if e != nil {
 		return walk.Fail(e)
 	}
-	return walk.Tree{ReadDir: func(ctx context.Context, dir string, add func(backend.Info) error) error {
+	return c.web.Tree(httpURL(top.URL()), func(ctx context.Context, dir string, add func(backend.Info) error) error {
 		folder := at
 		folder.Place = top.Below(dir)
 		resources := 0
@@ -138,7 +138,7 @@ func (c *Client) listFolder(ctx context.Context, at backend.Location, opts backe
 			return web.ListError(err)
 		}
 		return nil
-	}}.List(ctx, opts)
+	}).List(ctx, opts)
 }
 
 // addMember passes a resource of a folder's listing to add, unless it is the folder itself.
