@@ -120,9 +120,11 @@ func (p *BufferPool) pop(class int) []byte {
 }
 
 // BufferSize returns the capacity of a buffer for n bytes. Similar sizes share buffers: the capacities
-// are powers of two up to 64 KiB, multiples of 64 KiB up to 1 MiB, and multiples of 1 MiB above that.
+// are powers of two up to 64 KiB, multiples of 64 KiB up to 1 MiB, multiples of 1 MiB up to 16 MiB, and
+// multiples of 8 MiB above that. A budget holds few of the largest buffers, so with finer steps most of
+// them would be dropped after one use.
 func BufferSize(n int) int {
-	const small, large = 64 << 10, 1 << 20
+	const small, large, huge = 64 << 10, 1 << 20, 8 << 20
 	switch {
 	case n <= small:
 		size := 4 << 10
@@ -132,7 +134,9 @@ func BufferSize(n int) int {
 		return size
 	case n <= large:
 		return (n + small - 1) / small * small
-	default:
+	case n <= 2*huge:
 		return (n + large - 1) / large * large
+	default:
+		return (n + huge - 1) / huge * huge
 	}
 }

@@ -114,3 +114,17 @@ func TestBufferPoolUnderLoad(t *testing.T) {
 		t.Fatalf("%d bytes never came back", used)
 	}
 }
+
+func TestLargeBuffersShareFewSizes(t *testing.T) {
+	sizes := map[int]bool{}
+	for n := 16<<20 + 1; n <= 32<<20; n += 100_000 {
+		size := backend.BufferSize(n)
+		if size < n || size > n+n/2 {
+			t.Fatalf("a buffer of %d bytes for %d", size, n)
+		}
+		sizes[size] = true
+	}
+	if len(sizes) > 2 {
+		t.Errorf("%d sizes of buffers between 16 and 32 MiB, want at most 2", len(sizes))
+	}
+}
