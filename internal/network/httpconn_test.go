@@ -49,7 +49,8 @@ func TestRequestBodyIsReadInLargePieces(t *testing.T) {
 	}
 	_ = response.Body.Close()
 	// One more read fills the buffer that has the header.
-	if got, most := int(reads.Load()), size/(128<<10)+1; got > most {
+	const most = size/(128<<10) + 1
+	if got := reads.Load(); got > most {
 		t.Errorf("%d reads, want at most %d", got, most)
 	}
 }
