@@ -89,7 +89,9 @@ func newAhead(ctx context.Context, w *walker) *ahead {
 	a := &ahead{reserve: w.Reserve, window: newWindow(concurrency), ended: make(chan *fetch, concurrency)}
 	a.ctx, a.cancel = context.WithCancel(ctx)
 	a.read = func(ctx context.Context, f *folder, before func() error) error {
-		return w.readOnce(ctx, f, w.wanted, before)
+		err := w.readOnce(ctx, f, w.wanted, before)
+		f.noLoop = err == nil && w.rulesOutLoop(ctx, f)
+		return err
 	}
 	return a
 }
@@ -259,7 +261,7 @@ func (a *ahead) receive() {
 		r.state = finished
 		a.held += r.folder.memory()
 		a.window.succeeded()
-		if r.folder.twin() == nil { // else the walker first checks for a loop
+		if r.folder.noLoop { // else the walker first checks for a loop
 			a.expand(r.folder)
 		}
 	}

@@ -195,6 +195,27 @@ func TestRoundTripsOfAListing(t *testing.T) {
 	}
 }
 
+// Each folder has the same entries as its parent, as in a store that is divided by hash, and is checked for
+// being a loop.
+func TestRoundTripsOfARepetitiveTree(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := &distant{entries: func(dir string) ([]string, error) {
+			switch level := strings.Count(dir, "/"); {
+			case level < 4:
+				return numbered("%d/", 5), nil
+			case level == 4:
+				return []string{"file"}, nil
+			}
+			return nil, errcode.Errorf(errcode.SourceMissing, "no such folder")
+		}}
+		began := time.Now()
+		got := lines(s.tree(16).List(t.Context(), recursive))
+		if trips := int(time.Since(began) / roundTrip); len(got) != 625 || len(s.reads) != 781+155 || trips > len(s.reads)/16+10 {
+			t.Errorf("%d files after %d reads and %d round trips", len(got), len(s.reads), trips)
+		}
+	})
+}
+
 func TestCallerLowersTheConcurrency(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for limit, want := range map[int]int{1: 1, 3: 3, 64: 8} {

@@ -10,6 +10,8 @@ type folder struct {
 	count int
 	sum   uint64
 
+	// noLoop is set once the folder is known not to be a link to a folder above.
+	noLoop  bool
 	recheck recheck
 
 	// subfolders counts the entries that the listing descends into. Next and stop iterate over their
@@ -52,19 +54,4 @@ func (f *folder) subfolderPaths(yield func(string) bool) {
 			return
 		}
 	}
-}
-
-func (f *folder) hasSameEntries(other *folder) bool {
-	return other.count == f.count && other.sum == f.sum
-}
-
-// twin returns the nearest ancestor with the same entries, or nil. A folder with a single entry has no
-// twin: a loop through such folders yields nothing, and ends at maxDepth.
-func (f *folder) twin() *folder {
-	for above := f.parent; above != nil && f.count > 1; above = above.parent {
-		if f.hasSameEntries(above) {
-			return above
-		}
-	}
-	return nil
 }

@@ -26,9 +26,6 @@ const (
 	// tree fails somewhere down there, at maxDepth or at the limit for the length of a path.
 	maxDeepFailures = 100
 	deepLevel       = 30
-	// loopRepeats is how many levels deep a folder must contain itself to be treated as a loop. It
-	// is below the 40 links that Linux follows at most in a path.
-	loopRepeats = 32
 	// attempts is how many times a folder is read if the errors are transient.
 	attempts      = 3
 	retryDelay    = 200 * time.Millisecond
@@ -187,25 +184,6 @@ func (w *walker) enter(ctx context.Context, dir string) (*folder, error) {
 	return f, nil
 }
 
-// checkLoop returns an error if f is really a link to an ancestor folder, although the server
-// reports it as a folder. Such a link has the same entries as the ancestor, and still has them when
-// the path from the ancestor to f is repeated many times.
-func (w *walker) checkLoop(ctx context.Context, f *folder) error {
-	above := f.twin()
-	if w.ReportsLinks || above == nil {
-		return nil
-	}
-	step := strings.TrimPrefix(f.path, above.path)
-	deep, err := w.read(ctx, above.path+strings.Repeat(step, loopRepeats), func(item) bool { return false })
-	switch {
-	case err != nil && (ctx.Err() != nil || !concernsFolder(err)):
-		return err
-	case err == nil && f.hasSameEntries(deep):
-		return errcode.Errorf(errcode.ListFailed, "the folder contains itself: it is probably a link to a folder above")
-	}
-	return nil
-}
-
 // wanted reports whether an entry, or something below it, belongs to the listing.
 func (w *walker) wanted(entry item) bool {
 	w.skipping.Lock()
@@ -233,7 +211,7 @@ func (w *walker) read(ctx context.Context, dir string, keep func(item) bool) (*f
 	}
 	for attempt := 1; ; attempt++ {
 		f := newFolder(current, dir, w.room())
-		err := w.readOnce(ctx, f, keep, func() error { return nil })
+		err := w.readOnce(ctx, f, keep, proceed)
 		if err == nil {
 			return f, nil
 		}
@@ -294,6 +272,8 @@ func (w *walker) readOnce(ctx context.Context, f *folder, keep func(item) bool, 
 	}
 	return f.entries.finish()
 }
+
+func proceed() error { return nil }
 
 // interrupted returns the error for a listing whose context has ended.
 func interrupted(ctx context.Context) error {
