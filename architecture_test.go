@@ -214,7 +214,7 @@ var owners = map[string][]string{
 	"github.com/standard-webhooks":        {"internal/webhook"},
 	"github.com/dunglas/httpsfv":          {"storage/backend/web/httpupload"},
 	"github.com/chromedp":                 {}, // of tests alone
-	"github.com/pkg/sftp":                 {"storage/backend/sftp"},
+	"github.com/pkg/sftp":                 {"storage/backend/sftp/sftptest"},
 	"go.opentelemetry.io/otel":            {"actors", "node/telemetry"},
 	"github.com/coreos/go-oidc":           {"node/auth"},
 	"github.com/go-jose":                  {"node/auth"},

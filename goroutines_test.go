@@ -19,7 +19,6 @@ var unsupervised = map[string]string{
 	"storage/probe/probe.go probeRecords":          "it checks the state store before any transfer runs",
 	"storage/probe/records.go cleanup":             "it checks the state store before any transfer runs",
 	"storage/probe/records.go race":                "it checks the state store before any transfer runs",
-	"storage/backend/sftp/stream.go start":         "its callers pass a function of panics.Func",
 	"node/embedded.go host":                        "it is the main goroutine of the node",
 	"node/embedded.go join":                        "it only waits for the end of a connection",
 	"node/member.go join":                          "a node that cannot announce itself must end",

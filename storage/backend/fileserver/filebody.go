@@ -19,7 +19,7 @@ import (
 // smallFile is the size limit for reading ahead. A file whose reported size is within the limit is
 // read before its response is returned. The response then has the true size, so a wrong reported
 // size does not cost a second request.
-const smallFile = 256 << 10
+const smallFile = backend.SmallFile
 
 // FileStream reads an open file on an SFTP or FTP server, starting at the offset of its response.
 type FileStream interface {

@@ -4,32 +4,33 @@
 // is opened and again after its last byte. A file ends where the server reports its end, regardless
 // of the reported size. Uploads are the work of [fileserver.Publisher].
 //
+// A large file has a session of its own. Listings, single requests and the small files of
+// [backend.WithSmallFile] share sessions, with fewer users each if the server does not cope.
+//
 // A server's host key must be pinned by the request or be in a known_hosts file. There is no option
 // to accept arbitrary keys.
 package sftp
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"io/fs"
 	"net/http"
 	"net/url"
 	"strings"
-	"sync"
 	"time"
-
-	"github.com/pkg/sftp"
 
 	"godwit/internal/network"
 	"godwit/storage/backend"
 	"godwit/storage/backend/fileserver"
+	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/outgoing"
 	"godwit/transfer/place"
 )
 
-// openTimeout is how long connecting to a server and opening a file may take.
+// openTimeout is how long connecting to a server may take, and how long the server may then make no
+// progress with opening a file.
 const openTimeout = time.Minute
 
 // Config describes a Client.
@@ -61,30 +62,14 @@ type Client struct {
 	*pool
 }
 
-// pool is what the results of [Client.Bind] share.
-type pool struct {
-	mu sync.Mutex // guards what follows
-	// idle holds the idle sessions, and links holds all connections. turns holds one semaphore for
-	// each address, which limits how many connections are being opened at a time.
-	idle  map[account][]*session
-	links map[account][]*link
-	turns map[string]chan struct{}
-	// inOrder holds the accounts for which an upload with several streams has failed. Later uploads
-	// to them use one stream.
-	inOrder map[account]bool
-	// pinnedTypes are the types of the host keys that have matched a fingerprint.
-	pinnedTypes map[string]string
-	// retained holds the files that are kept open because further ranges may be requested.
-	retained map[download][]*handle
-}
-
 // New returns a new Client.
 func New(config Config) *Client {
 	c := &Client{
 		config:    config,
 		transport: network.NewTransport(config.Endpoint, "sftp"),
 		pool: &pool{
-			idle:     map[account][]*session{},
+			groups:   map[account]*group{},
+			limits:   map[account]limits{},
 			links:    map[account][]*link{},
 			turns:    map[string]chan struct{}{},
 			retained: map[download][]*handle{},
@@ -106,17 +91,15 @@ func (c *Client) openRange(ctx context.Context, req backend.Request) (*backend.R
 	if err != nil || !place.SchemeNamed(u.Scheme).SSH {
 		return nil, errcode.Errorf(errcode.URLInvalid, "this is not an sftp:// URL")
 	}
-	soon, cancel := context.WithTimeout(ctx, cmp.Or(req.Network.FirstByteTimeout, openTimeout))
-	defer cancel()
 	file := download{c.accountFor(req, u), pathOf(u), ctx.Done()}
 	var r *backend.Response
 	if req.Method == http.MethodHead {
-		r, err = c.head(soon, req, file)
+		r, err = c.head(ctx, req, file)
 	} else {
-		r, err = c.get(ctx, soon, req, file, u.Host)
+		r, err = c.get(ctx, req, file, u.Host)
 	}
 	if err != nil {
-		return nil, network.Describe(soon, refused(err, file.path), u.Host)
+		return nil, network.Describe(ctx, refused(err, file.path), u.Host)
 	}
 	return r, nil
 }
@@ -125,49 +108,26 @@ func (c *Client) openRange(ctx context.Context, req backend.Request) (*backend.R
 // home folder, where a session begins.
 func pathOf(u *url.URL) string { return strings.TrimPrefix(u.Path, "/~/") }
 
-// inSession runs a request in a session, and returns the session if the request succeeds. An idle
-// session may have ended in the meantime.
-func (c *Client) inSession(ctx context.Context, to account, request func(*session) error) (*session, error) {
-	for {
-		s, kept, err := c.session(ctx, to)
-		if err != nil {
-			return nil, err
-		}
-		switch err = within(ctx, func() error { return request(s) }); {
-		case err == nil:
-			return s, nil
-		case isRefusal(err):
-			c.give(s)
-			return nil, err
-		}
-		c.end(s)
-		if !kept || !isLost(err) {
-			return nil, err
-		}
-	}
-}
-
 // head describes a file without opening it, because some servers (mailboxes) let a file be opened
 // only once.
 func (c *Client) head(ctx context.Context, req backend.Request, file download) (*backend.Response, error) {
-	var attributes fs.FileInfo
-	s, err := c.inSession(ctx, file.account, func(s *session) (err error) {
-		if attributes, err = s.sftp.Stat(file.path); !isRefusal(err) || errors.Is(err, fs.ErrNotExist) {
+	var found attributes
+	err := c.inSession(ctx, file.account, func(r caller) (err error) {
+		if found, err = r.stat(packetStat, file.path); !isRefusal(err) || errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
-		switch there, lookupErr := lookup(s, file.path); {
+		switch there, lookupErr := r.lookup(file.path, nil); {
 		case errors.Is(lookupErr, fs.ErrNotExist), optional(lookupErr) != nil:
 			return lookupErr
-		case lookupErr == nil && there.Mode()&fs.ModeSymlink == 0:
-			attributes = there
+		case lookupErr == nil && there.kind() != modeLink:
+			found = there
 			return nil
 		}
 		return err
 	})
 	info := fileserver.UnknownFile
 	if err == nil {
-		c.give(s)
-		info, err = describe(attributes)
+		info, err = describe(found)
 	}
 	if err != nil && (!isRefusal(err) || errors.Is(err, fs.ErrNotExist)) {
 		return nil, err
@@ -180,69 +140,79 @@ func (c *Client) head(ctx context.Context, req backend.Request, file download) (
 	return r, nil
 }
 
-// get opens a range of a file. The argument soon is the context for opening the file, and ctx is
-// the context for reading it.
-func (c *Client) get(ctx, soon context.Context, req backend.Request, file download, host string) (*backend.Response, error) {
-	h, info, err := c.openFile(soon, file)
+// get opens a range of a file.
+func (c *Client) get(ctx context.Context, req backend.Request, file download, host string) (*backend.Response, error) {
+	b, err := c.openBody(ctx, req, file)
 	if err != nil {
 		return nil, err
 	}
+	info := b.info
 	r, e := info.Answer(req)
 	if e != nil {
-		c.closeFile(soon, h)
+		_ = b.Close() // it never fails
 		return nil, e
 	}
 	r.Exact = true
-	b := &body{
-		ctx:     ctx,
-		client:  c,
-		handle:  h,
-		info:    info,
-		aborted: make(chan struct{}),
-		at:      r.Offset,
-		next:    r.Offset,
-		horizon: r.Offset + r.Length,
-		toEnd:   info.ReadsToEnd(r),
-		retain:  req.Retain && r.Ranges && !info.Small() && !req.DescribesOnly(),
+	toEnd := info.ReadsToEnd(r)
+	end := r.Offset + r.Length
+	if toEnd {
+		end = max(info.Size, 0)
 	}
-	if b.toEnd {
-		b.horizon = max(info.Size, 0)
+	if ahead := b.reader; !ahead.toEnd || ahead.horizon != end {
+		b.reader = newReader(ahead.caller, b.handle.file, r.Offset, end, toEnd)
 	}
+	if !b.reader.alone && info.Small() && !req.DescribesOnly() {
+		// The watchdog of the body would take the wait behind the files of other users for a stall.
+		b.reader.patience = c.transport.Config().StallTimeout
+		if b.err = b.reader.load(); b.err != nil {
+			_ = b.Close() // it never fails
+			return nil, stalled()
+		}
+	}
+	b.reader.patience = 0
+	b.retain = req.Retain && r.Ranges && !info.Small() && !req.DescribesOnly()
 	if e := info.Deliver(ctx, c.transport, host, req, r, b); e != nil {
 		return nil, e
 	}
 	return r, nil
 }
 
-// openFile opens and describes a file, or takes a handle that was retained for it.
-func (c *Client) openFile(ctx context.Context, file download) (*handle, fileserver.File, error) {
+// openBody opens and describes a file, or takes a handle that was retained for it. If the size of the
+// file can be guessed, the reader of the body has requested all of it.
+func (c *Client) openBody(ctx context.Context, req backend.Request, file download) (*body, error) {
 	for h := c.takeRetained(file); h != nil; h = c.takeRetained(file) {
-		if info, err := h.stat(ctx); err == nil {
-			return h, info, nil
+		if b, err := h.newBody(ctx, content.UnknownSize); err == nil {
+			return b, nil
 		}
-		c.end(h.session)
+	}
+	size, small := backend.SmallFileSize(ctx)
+	u := useAlone
+	if small {
+		u = useRead
 	}
 	h := &handle{path: file.path}
-	s, err := c.inSession(ctx, file.account, func(s *session) (err error) {
-		h.file, err = s.sftp.Open(file.path)
+	var err error
+	h.seat, err = c.withSeat(ctx, file.account, u, func(r caller) (err error) {
+		h.file, err = r.open(file.path, openRead)
 		return err
 	})
 	if err != nil {
-		return nil, fileserver.File{}, err
+		return nil, err
 	}
-	h.session = s
-	info, err := h.stat(ctx)
-	if err != nil {
-		c.closeFile(ctx, h)
-		return nil, info, err
+	if !small || !h.seat.ordered || req.Offset > 0 || req.Length != content.UnknownSize {
+		size = content.UnknownSize
 	}
-	return h, info, nil
+	return h.newBody(ctx, size)
 }
+
+// stalled returns the error for a server that makes no progress with the content of a file.
+func stalled() error { return errcode.Errorf(errcode.Stall, "the server has stopped responding") }
 
 // refused returns the error for a file that the server refuses to read.
 func refused(err error, path string) error {
-	var status *sftp.StatusError
 	switch {
+	case !isRefusal(err):
+		return err
 	case errors.Is(err, fs.ErrNotExist):
 		text := "there is no such file on the server"
 		if strings.HasPrefix(path, "/") {
@@ -251,8 +221,6 @@ func refused(err error, path string) error {
 		return &errcode.Error{Code: errcode.SourceMissing, Message: text}
 	case errors.Is(err, fs.ErrPermission):
 		return &errcode.Error{Code: errcode.Status, Message: "the server does not let this user read the file"}
-	case errors.As(err, &status):
-		return &errcode.Error{Code: errcode.StatusRetry, Message: "the server cannot read the file now"}
 	}
-	return err
+	return &errcode.Error{Code: errcode.StatusRetry, Message: "the server cannot read the file now"}
 }

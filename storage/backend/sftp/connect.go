@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/url"
 	"slices"
+	"time"
 
 	"golang.org/x/crypto/ssh"
 
@@ -34,6 +35,9 @@ func (c *Client) accountFor(req backend.Request, u *url.URL) account {
 	}
 	return to
 }
+
+// patience returns how long the server may take to accept a connection or to respond to a request.
+func (a account) patience() time.Duration { return cmp.Or(a.network.FirstByteTimeout, openTimeout) }
 
 // connection is a connection to a server, with the connections to its jump hosts.
 type connection struct {

@@ -1,14 +1,12 @@
 package sftp
 
 import (
-	"cmp"
 	"context"
 	"net/url"
 	"path"
 
 	"godwit/internal/network"
 	"godwit/storage/backend"
-	"godwit/storage/backend/fileserver"
 	"godwit/transfer/errcode"
 )
 
@@ -22,13 +20,9 @@ func (c *Client) createFolders(ctx context.Context, at backend.Location) error {
 	if err != nil {
 		return errcode.Errorf(errcode.URLInvalid, "this is not an sftp:// URL")
 	}
-	ctx, cancel := context.WithTimeout(ctx, cmp.Or(at.Network.FirstByteTimeout, openTimeout))
-	defer cancel()
-	create := func(s *session) error { return optional(makeFolder(s, path.Clean(pathOf(u)))) }
-	s, err := c.inSession(ctx, c.accountFor(at.Request(), u), create)
-	if err != nil {
-		return network.Describe(ctx, fileserver.ConnectionLost(err), u.Host)
+	create := func(r caller) error { return optional(r.makeFolder(path.Clean(pathOf(u)))) }
+	if err := c.inSession(ctx, c.accountFor(at.Request(), u), create); err != nil {
+		return network.Describe(ctx, err, u.Host)
 	}
-	c.give(s)
 	return nil
 }

@@ -2,10 +2,8 @@ package sftp
 
 import (
 	"context"
-	"io/fs"
 	"slices"
-
-	"github.com/pkg/sftp"
+	"time"
 
 	"godwit/internal/panics"
 	"godwit/storage/backend"
@@ -13,11 +11,19 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// handle is a file that is open for reading, with the session that it occupies.
+const (
+	// drainTimeout is how long closing a file waits for outstanding responses.
+	drainTimeout = time.Second
+	// closeTimeout is how long the server may make no progress with closing a file in a shared session.
+	closeTimeout = 5 * time.Second
+)
+
+// handle is a file that is open for reading, with the seat that it occupies.
 type handle struct {
-	session *session
-	file    *sftp.File
-	path    string
+	seat *seat
+	// file is the server's handle.
+	file string
+	path string
 }
 
 // download is the key under which open files are retained. Requests have the same key if they are
@@ -28,54 +34,92 @@ type download struct {
 	done    <-chan struct{}
 }
 
-// stat describes an open file. Servers may refuse FSTAT, STAT or both.
-func (h *handle) stat(ctx context.Context) (fileserver.File, error) {
-	var info fs.FileInfo
-	err := within(ctx, func() (err error) {
-		if info, err = h.file.Stat(); isRefusal(err) {
-			info, err = h.session.sftp.Stat(h.path)
-		}
-		return err
-	})
+// newBody describes the file, and closes it if that fails. If size is not content.UnknownSize, the
+// content is requested at the same time.
+func (h *handle) newBody(ctx context.Context, size int64) (*body, error) {
+	reading, abort := context.WithCancel(ctx)
+	r := caller{seat: h.seat, ctx: reading, patience: h.seat.link.account.patience()}
+	fstat := r.start(newPacket(packetFstat, h.file))
+	b := &body{reader: newReader(r, h.file, 0, max(size, 0), size >= 0), handle: h, ctx: ctx, abort: abort}
+	b.reader.fill()
+	if b.info, b.err = h.describe(r, fstat); b.err != nil {
+		_ = b.Close() // it never fails
+		return nil, b.err
+	}
+	return b, nil
+}
+
+// describe waits for an FSTAT of the file. Servers may refuse FSTAT, STAT or both.
+func (h *handle) describe(r caller, fstat *call) (fileserver.File, error) {
+	found, err := r.attributes(fstat)
+	if isRefusal(err) {
+		found, err = r.stat(packetStat, h.path)
+	}
 	switch {
 	case isRefusal(err):
 		return fileserver.UnknownFile, nil
 	case err != nil:
 		return fileserver.File{}, err
 	}
-	return describe(info)
+	return describe(found)
 }
 
-// describe converts the attributes of a file. The library reports a missing size or time as 0.
-func describe(info fs.FileInfo) (fileserver.File, error) {
-	if info.IsDir() {
+// describe converts the attributes of a file.
+func describe(a attributes) (fileserver.File, error) {
+	switch a.kind() {
+	case 0, modeRegular:
+	case modeDir:
 		return fileserver.File{}, backend.IsFolder()
-	}
-	if !info.Mode().IsRegular() {
+	default:
 		return fileserver.File{}, errcode.Errorf(errcode.Status, "the path is not a regular file")
 	}
-	found := fileserver.File{Size: max(info.Size(), 0), Mode: info.Mode().Perm()}
-	if info.ModTime().Unix() > 0 {
-		found.Modified = info.ModTime()
+	found := fileserver.File{Size: max(a.size, 0), Mode: a.perm()}
+	if a.modified > 0 {
+		found.Modified = a.modTime()
 	}
 	return found, nil
 }
 
-// closeFile closes a file. Its session is reused if the outstanding responses arrive soon.
-func (c *Client) closeFile(ctx context.Context, h *handle) {
+// close closes the file. Its session is reused if the outstanding responses arrive soon.
+func (h *handle) close(ctx context.Context, outstanding []*call) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), drainTimeout)
 	defer cancel()
-	if err := within(ctx, h.file.Close); err != nil && !isRefusal(err) { // Close waits for all reads
-		c.end(h.session)
-		return
+	err := caller{seat: h.seat, ctx: ctx}.closeAfter(h.file, outstanding)
+	h.seat.release(optional(err) != nil)
+}
+
+// closeShared closes a file in a shared session after all its requests have been answered.
+func (h *handle) closeShared(ctx context.Context) {
+	err := caller{seat: h.seat, ctx: ctx, patience: closeTimeout}.dismiss(h.file)
+	h.seat.release(err != nil)
+}
+
+// closeAfter closes a handle once the server has executed the outstanding requests.
+func (r caller) closeAfter(handle string, outstanding []*call) error {
+	if !r.ordered {
+		for _, c := range outstanding {
+			if err := r.await(r.ctx, c, r.patience); err != nil && !c.isDone() {
+				return err
+			}
+		}
 	}
-	c.give(h.session)
+	return r.status(r.startClose(handle))
+}
+
+// dismiss closes a handle that was only read, so that the response does not matter. It is awaited only
+// if a later request could overtake it, and exceed the server's limit for handles.
+func (r caller) dismiss(handle string) error {
+	closing := r.startClose(handle)
+	if r.ordered {
+		return nil
+	}
+	return optional(r.status(closing))
 }
 
 // retain keeps a file open for further ranges until ctx ends. Some servers remove a file as soon as
 // any of its handles is closed.
 func (c *Client) retain(ctx context.Context, h *handle) {
-	key := download{h.session.link.account, h.path, ctx.Done()}
+	key := download{h.seat.link.account, h.path, ctx.Done()}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	kept, known := c.retained[key]
@@ -89,7 +133,7 @@ func (c *Client) retain(ctx context.Context, h *handle) {
 		delete(c.retained, key)
 		c.mu.Unlock()
 		for _, h := range handles {
-			c.closeFile(ctx, h)
+			h.close(ctx, nil)
 		}
 	}))
 }

@@ -8,32 +8,41 @@ import (
 
 // lookup queries a path with lstat, stat or a listing of its folder, whichever the server allows.
 // It follows a symbolic link unless the link is broken. The error is a refusal if the path is
-// missing, or if the server allows none of these requests.
-func lookup(s *session, name string) (fs.FileInfo, error) {
-	info, err := s.sftp.Lstat(name)
+// missing, or if the server allows none of these requests. lstat is the first request, or nil if
+// that has not been started.
+func (r caller) lookup(name string, lstat *call) (attributes, error) {
+	if lstat == nil {
+		lstat = r.start(newPacket(packetLstat, name))
+	}
+	found, err := r.attributes(lstat)
 	switch {
-	case err == nil && info.Mode()&fs.ModeSymlink != 0:
-		if to, err := s.sftp.Stat(name); err == nil {
-			info = to
+	case err == nil && found.kind() == modeLink:
+		if to, err := r.stat(packetStat, name); !isRefusal(err) {
+			return to, err
 		}
 	case isRefusal(err) && !errors.Is(err, fs.ErrNotExist):
-		info, err = s.sftp.Stat(name)
+		found, err = r.stat(packetStat, name)
 	}
 	if isRefusal(err) && !errors.Is(err, fs.ErrNotExist) {
-		return listed(s, name)
+		return r.listed(name)
 	}
-	return info, err
+	return found, err
 }
 
-func listed(s *session, name string) (fs.FileInfo, error) {
-	all, err := s.sftp.ReadDir(path.Dir(name))
-	if err != nil {
-		return nil, err
-	}
-	for _, info := range all {
-		if info.Name() == path.Base(name) {
-			return info, nil
+// listed looks for a path in the listing of its folder.
+func (r caller) listed(name string) (attributes, error) {
+	var found *attributes
+	err := r.readDir(path.Dir(name), func(entry dirEntry) error {
+		if found == nil && path.Base(entry.name) == path.Base(name) {
+			found = &entry.attributes
 		}
+		return nil
+	})
+	switch {
+	case err != nil:
+		return attributes{}, err
+	case found == nil:
+		return attributes{}, &statusError{code: statusNoSuchFile}
 	}
-	return nil, fs.ErrNotExist
+	return *found, nil
 }

@@ -2,6 +2,9 @@ package sftp
 
 import (
 	"encoding/binary"
+	"errors"
+	"fmt"
+	"io/fs"
 	"time"
 
 	"golang.org/x/crypto/cryptobyte"
@@ -11,23 +14,42 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Packet types, status codes and attribute flags of SFTP version 3 (draft-ietf-secsh-filexfer-02).
+// Packet types, status codes and flags of SFTP version 3 (draft-ietf-secsh-filexfer-02).
 const (
-	packetInit    = 1
-	packetVersion = 2
-	packetClose   = 4
-	packetLstat   = 7
-	packetOpendir = 11
-	packetReaddir = 12
-	packetStatus  = 101
-	packetHandle  = 102
-	packetName    = 104
-	packetAttrs   = 105
+	packetInit     = 1
+	packetVersion  = 2
+	packetOpen     = 3
+	packetClose    = 4
+	packetRead     = 5
+	packetWrite    = 6
+	packetLstat    = 7
+	packetFstat    = 8
+	packetSetstat  = 9
+	packetOpendir  = 11
+	packetReaddir  = 12
+	packetRemove   = 13
+	packetMkdir    = 14
+	packetRmdir    = 15
+	packetStat     = 17
+	packetRename   = 18
+	packetStatus   = 101
+	packetHandle   = 102
+	packetData     = 103
+	packetName     = 104
+	packetAttrs    = 105
+	packetExtended = 200
 
 	statusOK         = 0
 	statusEOF        = 1
 	statusNoSuchFile = 2
 	statusDenied     = 3
+	statusFailure    = 4
+
+	openRead      = 0x1
+	openWrite     = 0x2
+	openCreate    = 0x8
+	openTruncate  = 0x10
+	openExclusive = 0x20
 
 	attrSize        = 0x1
 	attrOwner       = 0x2
@@ -39,10 +61,48 @@ const (
 	modeDir     = 0o040000
 	modeRegular = 0o100000
 	modeLink    = 0o120000
+
+	extensionSync   = "fsync@openssh.com"
+	extensionRename = "posix-rename@openssh.com"
 )
 
-func malformed() error {
-	return errcode.Errorf(errcode.ListFailed, "the server's response is not valid SFTP")
+// headerSize is the size of the length, the type and the id with which a packet begins.
+const headerSize = 9
+
+var errMalformed = errors.New("the server's response is not valid SFTP")
+
+// packet is a request. Its length and its id are filled in when it is sent.
+type packet []byte
+
+// newPacket returns a request whose first argument is a path, a handle or the name of an extension.
+func newPacket(kind byte, first string) packet {
+	const room = 24 // for the numbers that may follow
+	return packetIn(make([]byte, 0, headerSize+len(first)+room), kind, first)
+}
+
+// packetIn is like newPacket, and uses a buffer.
+func packetIn(buffer []byte, kind byte, first string) packet {
+	return packet(append(buffer[:0], 0, 0, 0, 0, kind, 0, 0, 0, 0)).text(first)
+}
+
+func (p packet) kind() byte             { return p[4] }
+func (p packet) text(s string) packet   { return appendString(p, s) }
+func (p packet) uint32(n uint32) packet { return binary.BigEndian.AppendUint32(p, n) }
+func (p packet) offset(n int64) packet  { return binary.BigEndian.AppendUint64(p, uint64(n)) }
+
+func openPacket(name string, flags uint32) packet {
+	return newPacket(packetOpen, name).uint32(flags).uint32(0)
+}
+
+func syncPacket(handle string) packet { return newPacket(packetExtended, extensionSync).text(handle) }
+
+func modePacket(name string, mode fs.FileMode) packet {
+	return newPacket(packetSetstat, name).uint32(attrPermissions).uint32(uint32(mode.Perm()))
+}
+
+func timePacket(name string, modified time.Time) packet {
+	seconds := uint32(modified.Unix())
+	return newPacket(packetSetstat, name).uint32(attrTimes).uint32(seconds).uint32(seconds)
 }
 
 func appendString(packet []byte, s string) []byte {
@@ -57,71 +117,124 @@ func readString(in *cryptobyte.String, s *string) bool {
 	return ok
 }
 
-// dirEntry is an entry of a folder. typed is false if the server has not reported the entry's type.
+// statusError is a status with which the server refuses a request. It matches [fs.ErrNotExist] and
+// [fs.ErrPermission].
+type statusError struct {
+	code uint32
+	text string
+}
+
+func (e *statusError) Error() string { return fmt.Sprintf("SFTP status %d: %.200q", e.code, e.text) }
+
+// Is supports [errors.Is].
+func (e *statusError) Is(target error) bool {
+	return (e.code == statusNoSuchFile && target == fs.ErrNotExist) || (e.code == statusDenied && target == fs.ErrPermission)
+}
+
+// isRefusal reports whether the server has responded to a request with an error status.
+func isRefusal(err error) bool {
+	if _, own := errors.AsType[*errcode.Error](err); own {
+		return false
+	}
+	_, status := errors.AsType[*statusError](err)
+	return status
+}
+
+// isFailure reports whether the server has refused a request without giving a reason.
+func isFailure(err error) bool {
+	status, ok := errors.AsType[*statusError](err)
+	return ok && status.code == statusFailure
+}
+
+// optional filters the error of a request that the server is allowed to refuse. It returns nil for
+// a refusal, and any other error unchanged.
+func optional(err error) error {
+	if isRefusal(err) {
+		return nil
+	}
+	return err
+}
+
+// attributes describe a file. What the server omits is 0.
+type attributes struct {
+	size           int64
+	hasSize        bool
+	mode, modified uint32
+}
+
+func (a attributes) kind() uint32       { return a.mode & modeType }
+func (a attributes) perm() fs.FileMode  { return fs.FileMode(a.mode).Perm() }
+func (a attributes) modTime() time.Time { return time.Unix(int64(a.modified), 0) }
+
+// dirEntry is an entry of a folder.
 type dirEntry struct {
-	backend.Info
-	typed bool
+	name string
+	attributes
+}
+
+// info returns the entry as a listing has it.
+func (e dirEntry) info() backend.Info {
+	info := backend.Info{Path: e.name, Size: content.UnknownSize}
+	if e.modified > 0 {
+		info.ModTime = e.modTime()
+		info.Precision = time.Second
+	}
+	switch e.kind() {
+	case 0, modeRegular:
+		if e.hasSize && e.size >= 0 {
+			info.Size = e.size
+		}
+	case modeDir:
+		info.Dir = true
+	case modeLink:
+		info.Link = true
+	default:
+		info.Special = true
+	}
+	return info
 }
 
 // parseNames parses the entries of a NAME packet, without "." and "..".
 func parseNames(in cryptobyte.String) ([]dirEntry, error) {
 	var count uint32
 	if !in.ReadUint32(&count) {
-		return nil, malformed()
+		return nil, errMalformed
 	}
 	var entries []dirEntry
 	for range count {
 		var name, long string
 		if !readString(&in, &name) || !readString(&in, &long) {
-			return nil, malformed()
+			return nil, errMalformed
 		}
-		entry, ok := parseAttributes(&in)
+		found, ok := parseAttributes(&in)
 		if !ok {
-			return nil, malformed()
+			return nil, errMalformed
 		}
-		entry.Path = name
-		if !entry.typed && long != name && len(long) > len("drwxrwxrwx") {
-			entry.setType(map[byte]uint32{'-': modeRegular, 'd': modeDir, 'l': modeLink}[long[0]])
+		if found.kind() == 0 && long != name && len(long) > len("drwxrwxrwx") {
+			found.mode |= map[byte]uint32{'-': modeRegular, 'd': modeDir, 'l': modeLink}[long[0]]
 		}
 		if name != "." && name != ".." {
-			entries = append(entries, entry)
+			entries = append(entries, dirEntry{name, found})
 		}
 	}
 	return entries, nil
 }
 
-func parseAttributes(in *cryptobyte.String) (entry dirEntry, ok bool) {
-	var flags, mode, modified, extensions uint32
+func parseAttributes(in *cryptobyte.String) (a attributes, ok bool) {
+	var flags, extensions uint32
 	var size uint64
 	ok = in.ReadUint32(&flags) &&
 		(flags&attrSize == 0 || in.ReadUint64(&size)) &&
 		(flags&attrOwner == 0 || in.Skip(8)) &&
-		(flags&attrPermissions == 0 || in.ReadUint32(&mode)) &&
-		(flags&attrTimes == 0 || (in.Skip(4) && in.ReadUint32(&modified))) &&
+		(flags&attrPermissions == 0 || in.ReadUint32(&a.mode)) &&
+		(flags&attrTimes == 0 || (in.Skip(4) && in.ReadUint32(&a.modified))) &&
 		(flags&attrExtended == 0 || in.ReadUint32(&extensions))
 	for ; ok && extensions > 0; extensions-- {
 		var ignored string
 		ok = readString(in, &ignored)
 		ok = ok && readString(in, &ignored)
 	}
-	entry.Size = content.UnknownSize
-	if flags&attrSize != 0 && int64(size) >= 0 {
-		entry.Size = int64(size)
-	}
-	if modified > 0 {
-		entry.ModTime = time.Unix(int64(modified), 0)
-		entry.Precision = time.Second
-	}
-	entry.setType(mode & modeType)
-	return entry, ok
-}
-
-func (e *dirEntry) setType(kind uint32) {
-	e.typed = kind != 0
-	if e.typed && kind != modeRegular {
-		e.Dir = kind == modeDir
-		e.Link = kind == modeLink
-		e.Special = kind != modeDir && kind != modeLink
-		e.Size = content.UnknownSize
-	}
+	a.size = int64(size)
+	a.hasSize = flags&attrSize != 0
+	return a, ok
 }

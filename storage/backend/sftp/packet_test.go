@@ -28,8 +28,16 @@ func namePacket() []byte {
 
 func TestParseNames(t *testing.T) {
 	packet := namePacket()
-	got, err := parseNames(packet)
-	want := []dirEntry{
+	entries, err := parseNames(packet)
+	type typedInfo struct {
+		backend.Info
+		typed bool
+	}
+	var got []typedInfo
+	for _, entry := range entries {
+		got = append(got, typedInfo{entry.info(), entry.kind() != 0})
+	}
+	want := []typedInfo{
 		{backend.Info{Path: "../f", Size: 1<<32 + 5, ModTime: time.Unix(99, 0), Precision: time.Second}, true},
 		{backend.Info{Path: "link", Link: true, Size: -1}, true},
 		{backend.Info{Path: "folder", Dir: true, Size: -1}, true},
@@ -49,8 +57,8 @@ func FuzzParseNames(f *testing.F) {
 	f.Add(namePacket())
 	f.Fuzz(func(t *testing.T, packet []byte) {
 		entries, _ := parseNames(packet)
-		for _, entry := range entries {
-			if entry.Path == ".." || entry.Size < -1 || (entry.Dir && entry.Link) {
+		for _, parsed := range entries {
+			if entry := parsed.info(); entry.Path == ".." || entry.Size < -1 || (entry.Dir && entry.Link) {
 				t.Errorf("got %+v", entry)
 			}
 		}

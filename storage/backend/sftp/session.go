@@ -3,15 +3,12 @@ package sftp
 import (
 	"bytes"
 	"context"
-	"errors"
-	"io"
-	"io/fs"
+	"math"
 	"net"
 	"slices"
-	"sync"
+	"sync/atomic"
 	"time"
 
-	"github.com/pkg/sftp"
 	"golang.org/x/crypto/ssh"
 
 	"godwit/internal/panics"
@@ -25,8 +22,6 @@ const (
 	// maxLogins is how many connections to a server are opened at a time. Many servers drop
 	// connections when more than ten have not logged in yet.
 	maxLogins = 3
-	// maxIdle is how many sessions are kept for an account.
-	maxIdle = 16
 	// window is how many bytes may be in flight in a channel. smallBlock is the message size that
 	// every server supports. largeBlock is a more efficient size that OpenSSH supports.
 	window     = 2 << 20
@@ -37,74 +32,93 @@ const (
 // link is a connection to a server.
 type link struct {
 	account account
-	client  *connection
+	// client is valid once ready is closed, and nil if the login has failed.
+	client *connection
+	ready  chan struct{}
 	// sessions counts the sessions that are open or being opened. full means that no more can be
 	// opened.
 	sessions int
 	full     bool
 }
 
-// session reads one file at a time.
+// session is an SFTP channel of a connection.
 type session struct {
-	link    *link
-	channel *ssh.Session
-	sftp    *sftp.Client
-	// requests is the writer to which the sftp client sends its requests.
-	requests *sequencer
-	// openSSH is set if the server is known to be OpenSSH's SFTP server.
+	*mux
+	link       *link
+	channel    *ssh.Session
+	extensions map[string]bool
+	// openSSH is set if the server is known to be OpenSSH's SFTP server, 8.6 or later.
 	openSSH bool
-	// block is how many bytes are moved in one message; buffers are of that size.
-	block   int
-	buffers sync.Pool
-	// idle ends the session unless it is reused in time.
-	idle *time.Timer
+	// ordered is set if the server is known to execute one request after the other. A request may then
+	// be sent before those that it must follow have their responses. The protocol promises that too, for
+	// the requests on one file, but servers break the promise.
+	ordered bool
+
+	// The remaining fields are changed under the lock of the pool.
+
+	// users counts the seats.
+	users atomic.Int32
+	// exclusive means that the session takes no further users until one of its seats is given up, and
+	// retired that it never does.
+	exclusive, retired bool
+	// idle ends the session unless it is reused in time. idleAt is the number of responses when it was
+	// last reused.
+	idle   *time.Timer
+	idleAt uint64
 }
 
-// isOpenSSH reports whether a server is OpenSSH 8.6 or later with its own SFTP server. Other servers
-// offer some of its extensions, and sshd can run another program for SFTP.
-func isOpenSSH(conn *connection, s *sftp.Client) bool {
-	_, limits := s.HasExtension("limits@openssh.com")
-	_, lsetstat := s.HasExtension("lsetstat@openssh.com")
-	return limits && lsetstat && bytes.HasPrefix(conn.ServerVersion(), []byte("SSH-2.0-OpenSSH_"))
+// identify recognizes the server. Other servers offer some extensions of OpenSSH, and sshd can run
+// another program for SFTP.
+func (s *session) identify(banner []byte) {
+	sshd := bytes.HasPrefix(banner, []byte("SSH-2.0-OpenSSH_"))
+	proFTPD := bytes.HasPrefix(banner, []byte("SSH-2.0-mod_sftp"))
+	s.openSSH = sshd && s.extensions["limits@openssh.com"] && s.extensions["lsetstat@openssh.com"]
+	olderOpenSSH := sshd && s.extensions["fstatvfs@openssh.com"] && s.extensions[extensionSync]
+	s.ordered = s.openSSH || olderOpenSSH || proFTPD
 }
 
 // syncs reports whether the server supports syncing a file to disk.
-func (s *session) syncs() bool {
-	_, can := s.sftp.HasExtension("fsync@openssh.com")
-	return can
-}
+func (s *session) syncs() bool { return s.extensions[extensionSync] }
 
-// depth returns how many requests to keep pending: enough to fill the window, plus a few that wait
-// for space in it.
-func (s *session) depth() int { return window/s.block + 2 }
+// depth returns how many requests for one file to keep pending.
+func (s *session) depth() int { return depthFor(s.block) }
 
-// session returns an idle session, which may have ended in the meantime, or opens a new one.
-func (c *Client) session(ctx context.Context, to account) (s *session, kept bool, err error) {
-	if s, kept := c.reuse(ctx, to); s != nil {
-		return s, kept, nil
-	}
-	// Limit how many connections are opened at a time. A new connection has room for more than one
-	// session, so waiting callers may be able to use it instead of opening their own.
+// depthFor returns how many blocks fill the window, plus a few that wait for space in it.
+func depthFor(block int) int { return window/block + 2 }
+
+// openSession returns a seat in a new session, or in one that has become idle meanwhile.
+func (c *Client) openSession(ctx context.Context, to account, u use) (*seat, error) {
 	turn := c.turn(net.JoinHostPort(to.host, to.port))
-	select {
-	case turn <- struct{}{}:
-		defer func() { <-turn }()
-	case <-ctx.Done():
-		return nil, false, ctx.Err()
+	hasTurn := false
+	defer func() {
+		if hasTurn {
+			<-turn
+		}
+	}()
+	for ctx.Err() == nil {
+		s, l, isNew := c.findRoom(to, u, hasTurn)
+		switch {
+		case s != nil:
+			return s, nil
+		case isNew:
+			if err := c.logIn(ctx, l); err != nil {
+				return nil, err
+			}
+			return c.begin(ctx, l, u)
+		case l != nil:
+			if s, err := c.begin(ctx, l, u); err == nil {
+				return s, nil
+			}
+			continue // the connection is now full
+		}
+		// Limit how many connections are opened at a time.
+		select {
+		case turn <- struct{}{}:
+			hasTurn = true
+		case <-ctx.Done():
+		}
 	}
-	if s, kept := c.reuse(ctx, to); s != nil {
-		return s, kept, nil
-	}
-	client, err := c.connect(ctx, to)
-	if err != nil {
-		return nil, false, err
-	}
-	l := &link{account: to, client: client, sessions: 1}
-	c.mu.Lock()
-	c.links[to] = append(c.links[to], l)
-	c.mu.Unlock()
-	s, err = c.begin(ctx, l)
-	return s, false, err
+	return nil, ctx.Err()
 }
 
 func (c *Client) turn(address string) chan struct{} {
@@ -116,89 +130,114 @@ func (c *Client) turn(address string) chan struct{} {
 	return c.turns[address]
 }
 
-// reuse returns a session on an existing connection, or nil if no connection has capacity.
-func (c *Client) reuse(ctx context.Context, to account) (s *session, kept bool) {
+// findRoom returns a seat in an idle session, or else a connection whose count includes another
+// session. The login of that connection may be under way. If none has room and mayAdd is set, findRoom
+// adds one, for which the caller logs in.
+func (c *Client) findRoom(to account, u use, mayAdd bool) (s *seat, l *link, isNew bool) {
 	c.mu.Lock()
-	if n := len(c.idle[to]); n > 0 {
-		s := c.idle[to][n-1]
-		c.forget(s)
-		c.mu.Unlock()
-		return s, true
+	defer c.mu.Unlock()
+	if idle := c.groups[to].leastUsed(); idle != nil && idle.users.Load() == 0 {
+		return c.join(idle, u), nil, false
 	}
-	i := slices.IndexFunc(c.links[to], func(l *link) bool { return !l.full && l.sessions < maxSessions })
-	if i < 0 {
-		c.mu.Unlock()
-		return nil, false
+	for _, l := range c.links[to] {
+		if !l.full && l.sessions < maxSessions {
+			l.sessions++
+			return nil, l, false
+		}
 	}
-	l := c.links[to][i]
-	l.sessions++
-	c.mu.Unlock()
-	s, err := c.begin(ctx, l)
+	if !mayAdd {
+		return nil, nil, false
+	}
+	l = &link{account: to, ready: make(chan struct{}), sessions: 1}
+	c.links[to] = append(c.links[to], l)
+	return nil, l, true
+}
+
+// logIn connects a new link.
+func (c *Client) logIn(ctx context.Context, l *link) error {
+	defer close(l.ready)
+	err := panics.Call(ctx, func() (err error) {
+		l.client, err = c.connect(ctx, l.account)
+		return err
+	})
 	if err != nil {
-		return nil, false
+		c.leave(l, true)
 	}
-	return s, false
+	return err
 }
 
 // begin opens a session that is already included in the connection's count.
-func (c *Client) begin(ctx context.Context, l *link) (*session, error) {
-	s := &session{link: l, block: smallBlock}
-	s.buffers.New = func() any {
-		b := make([]byte, s.block)
-		return &b
+func (c *Client) begin(ctx context.Context, l *link, u use) (*seat, error) {
+	s := &session{link: l}
+	opened := panics.Start(ctx, s.open)
+	var err error
+	select {
+	case err = <-opened:
+	case <-ctx.Done():
+		err = ctx.Err()
+		panics.Go(ctx, func() { // it ends with the connection at the latest
+			if <-opened == nil {
+				s.close()
+			}
+		})
 	}
-	err := within(ctx, func() (err error) {
-		if s.channel, err = l.client.NewSession(); err != nil {
-			return err
-		}
-		requests, err := s.channel.StdinPipe()
-		if err != nil {
-			return err
-		}
-		answers, err := s.channel.StdoutPipe()
-		if err != nil {
-			return err
-		}
-		if err := s.channel.RequestSubsystem("sftp"); err != nil {
-			return &errcode.Error{Code: errcode.StatusRetry, Message: "the server lets the user in, but offers no SFTP"}
-		}
-		s.requests = newSequencer(requests)
-		s.sftp, err = sftp.NewClientPipe(answers, s.requests)
-		if ctx.Err() != nil {
-			_ = s.channel.Close() // nobody waits for it any more
-		}
-		if err != nil {
-			return err
-		}
-		s.openSSH = isOpenSSH(l.client, s.sftp)
-		if s.openSSH {
-			s.block = largeBlock
-		}
-		return sftp.MaxPacketUnchecked(s.block)(s.sftp)
-	})
 	if err != nil {
 		c.leave(l, true)
 		return nil, err
 	}
-	return s, nil
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	g := c.groups[l.account]
+	g.sessions = append(g.sessions, s)
+	return c.join(s, u), nil
 }
 
-// within calls do, which takes no context, and waits until it returns or ctx ends. If ctx ends
-// first, the result of do is ignored.
-func within(ctx context.Context, do func() error) error {
-	select {
-	case err := <-panics.Start(ctx, do):
-		return err
-	case <-ctx.Done():
-		return ctx.Err()
+// open opens the channel, and starts SFTP in it.
+func (s *session) open() (err error) {
+	<-s.link.ready
+	if s.link.client == nil {
+		return errLost
 	}
+	if s.channel, err = s.link.client.NewSession(); err != nil {
+		return err
+	}
+	defer func() {
+		if err != nil {
+			_ = s.channel.Close() // nothing was written
+		}
+	}()
+	requests, err := s.channel.StdinPipe()
+	if err != nil {
+		return err
+	}
+	responses, err := s.channel.StdoutPipe()
+	if err != nil {
+		return err
+	}
+	if err := s.channel.RequestSubsystem("sftp"); err != nil {
+		return &errcode.Error{Code: errcode.StatusRetry, Message: "the server lets the user in, but offers no SFTP"}
+	}
+	if s.extensions, err = handshake(requests, responses); err != nil {
+		return err
+	}
+	s.identify(s.link.client.ServerVersion())
+	block := smallBlock
+	if s.openSSH {
+		block = largeBlock
+	}
+	// An unknown server gets no more requests at a time for many files than for one.
+	maxSent := depthFor(block)
+	if s.ordered {
+		maxSent = math.MaxInt
+	}
+	s.mux = newMux(requests, responses, block, maxSent)
+	return nil
 }
 
-// isLost reports whether a session has ended because its connection was lost. If a request cannot
-// be sent, the library returns the connection's error.
-func isLost(err error) bool {
-	var broken *net.OpError
-	return errors.Is(err, sftp.ErrSSHFxConnectionLost) || errors.Is(err, io.EOF) || errors.As(err, &broken)
+// close ends the channel. The server closes the files that are still open.
+func (s *session) close() {
+	s.fail(errLost)
+	_ = s.channel.Close() // nobody waits for a response
 }
 
 // leave removes a session from its connection's count, and closes the connection after the last
@@ -217,83 +256,4 @@ func (c *Client) leave(l *link, full bool) {
 	if len(c.links[l.account]) == 0 {
 		delete(c.links, l.account)
 	}
-}
-
-// end closes a session. Pending calls return when the server has seen the close, or when the
-// connection ends.
-func (c *Client) end(s *session) {
-	_ = s.channel.Close()
-	c.leave(s.link, false)
-}
-
-// give adds a session to the idle list, to be reused for the next file.
-func (c *Client) give(s *session) {
-	c.mu.Lock()
-	to := s.link.account
-	keep := len(c.idle[to]) < maxIdle
-	if keep {
-		s.idle = time.AfterFunc(c.transport.Config().IdleTimeout, panics.Guard(context.Background(), func() { c.expire(s) }))
-		c.idle[to] = append(c.idle[to], s)
-	}
-	c.mu.Unlock()
-	if !keep {
-		c.end(s)
-	}
-}
-
-// expire ends a session that was not reused in time.
-func (c *Client) expire(s *session) {
-	c.mu.Lock()
-	kept := c.forget(s)
-	c.mu.Unlock()
-	if kept {
-		c.end(s)
-	}
-}
-
-// forget removes a session from the idle list, and reports whether it was there. The caller holds
-// the lock.
-func (c *Client) forget(s *session) bool {
-	s.idle.Stop()
-	to := s.link.account
-	i := slices.Index(c.idle[to], s)
-	if i < 0 {
-		return false
-	}
-	c.idle[to] = slices.Delete(c.idle[to], i, i+1)
-	if len(c.idle[to]) == 0 {
-		delete(c.idle, to)
-	}
-	return true
-}
-
-// Close ends the sessions that are idle. Bodies that are open stay open.
-func (c *Client) Close() {
-	c.mu.Lock()
-	var idle []*session
-	for _, kept := range c.idle {
-		idle = append(idle, kept...)
-	}
-	c.mu.Unlock()
-	for _, s := range idle {
-		c.expire(s)
-	}
-}
-
-// isRefusal reports whether the server has responded to a request with an error status.
-func isRefusal(err error) bool {
-	if _, own := errors.AsType[*errcode.Error](err); own {
-		return false
-	}
-	_, status := errors.AsType[*sftp.StatusError](err)
-	return status || errors.Is(err, fs.ErrPermission) || errors.Is(err, fs.ErrNotExist)
-}
-
-// optional filters the error of a request that the server is allowed to refuse. It returns nil for
-// a refusal, and any other error unchanged.
-func optional(err error) error {
-	if isRefusal(err) {
-		return nil
-	}
-	return err
 }

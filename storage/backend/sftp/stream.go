@@ -2,12 +2,7 @@ package sftp
 
 import (
 	"context"
-	"encoding/binary"
-	"io"
-	"os"
 	"sync"
-
-	"github.com/pkg/sftp"
 
 	"godwit/internal/panics"
 )
@@ -19,66 +14,12 @@ const (
 	worthStream = 8 << 20
 )
 
-// sequencer is the writer of a session's requests. Each library call blocks until its response
-// arrives; the sequencer lets such calls overlap and still reach the server in order.
-//
-// File.ReadFromWithConcurrency keeps the order too, but does not report which bytes are
-// acknowledged, blocks Sync until it returns, and cannot share one source among several channels.
-type sequencer struct {
-	io.WriteCloser
-	// left is the number of unwritten bytes of the current packet. The library holds a lock from
-	// the first Write of a packet to the last.
-	left int
-	// begun receives a value when a packet begins.
-	begun chan struct{}
-}
-
-func newSequencer(requests io.WriteCloser) *sequencer {
-	return &sequencer{WriteCloser: requests, begun: make(chan struct{}, 1)}
-}
-
-// Write implements io.Writer.
-func (q *sequencer) Write(p []byte) (int, error) {
-	const lengthSize = 4
-	if q.left <= 0 && len(p) >= lengthSize {
-		q.left = lengthSize + int(binary.BigEndian.Uint32(p))
-		select {
-		case q.begun <- struct{}{}:
-		default:
-		}
-	}
-	q.left -= len(p)
-	return q.WriteCloser.Write(p)
-}
-
-// start runs call in a new goroutine. The function call must send one request and must not panic.
-// start returns as soon as no later request can overtake that request. Only one goroutine may begin
-// requests in the session.
-func (q *sequencer) start(call func() error) <-chan error {
-	select {
-	case <-q.begun:
-	default:
-	}
-	done := make(chan error, 1)
-	ended := make(chan struct{})
-	go func() {
-		done <- call()
-		close(ended)
-	}()
-	select {
-	case <-q.begun:
-	case <-ended:
-	}
-	return done
-}
-
 // stream writes some blocks of an upload, in order. A channel transfers at most one window per
 // round trip, so a distant server needs several streams.
 type stream struct {
-	session *session
-	file    *sftp.File
-	// writing counts the writes that wait for a response.
-	writing sync.WaitGroup
+	user caller
+	// file is the server's handle.
+	file string
 	// end closes the file and gives the session back.
 	end func()
 }
@@ -102,17 +43,18 @@ const maxInOrder = 1024
 func (w *writer) mayWiden() bool {
 	w.client.mu.Lock()
 	defer w.client.mu.Unlock()
-	return w.session.openSSH && !w.inPlace() && w.created.Exists && !w.client.inOrder[w.account]
+	return w.user.openSSH && !w.inPlace() && w.created.Exists && !w.client.inOrder[w.account]
 }
 
-// widen opens further streams in the background. The returned function closes them.
-func (w *writer) widen() (done func()) {
-	ctx, cancel := context.WithCancel(w.dog.Context)
+// widen opens further streams in the background, whose requests have the context writing. The returned
+// function closes them.
+func (w *writer) widen(writing context.Context) (done func()) {
+	ctx, cancel := context.WithCancel(writing)
 	var opening sync.WaitGroup
 	if w.mayWiden() {
 		opening.Go(panics.Guard(ctx, func() {
 			for n := 2; n <= mostStreams && w.upload.Size-w.Offset > int64(n)*worthStream && w.mayHave(n); n++ {
-				l, err := w.openStream(ctx)
+				l, err := w.openStream(ctx, writing)
 				if err != nil {
 					w.count(n - 1)
 					return // the upload goes on with the streams that it has
@@ -153,37 +95,28 @@ func (w *writer) count(n int) {
 // OpenSSH may serve a file system without random access. A server that refuses the write gets no
 // further stream. A server that appends the byte ends up with a file of the wrong size, which is
 // never published.
-func (w *writer) openStream(ctx context.Context) (*stream, error) {
-	s, _, err := w.client.session(ctx, w.account)
+func (w *writer) openStream(ctx, writing context.Context) (*stream, error) {
+	s, err := w.client.acquire(ctx, w.account, useAlone, openTimeout)
 	if err != nil {
 		return nil, err
 	}
-	l := &stream{session: s}
-	err = within(ctx, func() (err error) {
-		if l.file, err = s.sftp.OpenFile(w.name, os.O_WRONLY); err != nil {
-			return err
-		}
+	opener := caller{seat: s, ctx: ctx, patience: w.user.patience}
+	file, err := opener.open(w.name, openWrite)
+	if err == nil {
 		w.widened.Store(true)
-		return w.rewrite(ctx, l.file, 0)
-	})
+		err = w.rewrite(opener, file, 0)
+	}
 	if err != nil {
-		w.client.end(s)
+		s.release(true)
 		return nil, err
 	}
-	stop := context.AfterFunc(w.dog.Context, panics.Guard(ctx, func() { w.client.end(s) }))
+	l := &stream{user: caller{seat: s, ctx: writing, patience: w.user.patience}, file: file}
 	l.end = func() {
-		l.writing.Wait()
-		err := l.file.Close()
+		err := l.user.do(newPacket(packetClose, file)) // OpenSSH executes it after the writes
 		if isRefusal(err) {
 			w.closeFailed.Store(true)
 		}
-		switch {
-		case !stop(): // the session has ended
-		case err == nil:
-			w.client.give(s)
-		default:
-			w.client.end(s)
-		}
+		s.release(err != nil)
 	}
 	return l, nil
 }

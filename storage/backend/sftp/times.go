@@ -1,13 +1,11 @@
 package sftp
 
 import (
-	"cmp"
 	"context"
 	"net/url"
 
 	"godwit/internal/network"
 	"godwit/storage/backend"
-	"godwit/storage/backend/fileserver"
 	"godwit/storage/backend/upload"
 	"godwit/transfer/errcode"
 )
@@ -18,20 +16,17 @@ func (c *Client) setModTime(ctx context.Context, at backend.Location, change bac
 	if err != nil {
 		return "", errcode.Errorf(errcode.URLInvalid, "this is not an sftp:// URL")
 	}
-	ctx, cancel := context.WithTimeout(ctx, cmp.Or(at.Network.FirstByteTimeout, openTimeout))
-	defer cancel()
-	s, err := c.inSession(ctx, c.accountFor(at.Request(), u), func(s *session) error {
+	err = c.inSession(ctx, c.accountFor(at.Request(), u), func(r caller) error {
 		if err := upload.MayChange(ctx); err != nil {
 			return err
 		}
-		return s.sftp.Chtimes(pathOf(u), change.ModTime, change.ModTime)
+		return r.do(timePacket(pathOf(u), change.ModTime))
 	})
 	switch {
 	case isRefusal(err):
 		return "", errcode.Errorf(errcode.Status, "the server refuses to set the time of the file")
 	case err != nil:
-		return "", network.Describe(ctx, fileserver.ConnectionLost(err), u.Host)
+		return "", network.Describe(ctx, err, u.Host)
 	}
-	c.give(s)
 	return "", nil
 }

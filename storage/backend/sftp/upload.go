@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"godwit/internal/network"
+	"godwit/internal/panics"
 	"godwit/storage/backend"
 	"godwit/storage/backend/fileserver"
 	"godwit/storage/backend/upload"
@@ -29,10 +30,13 @@ type uploadConn struct {
 	// timeout is how long an operation may take, unless it reads or writes content.
 	timeout time.Duration
 
-	// session is nil until an operation needs it, and dog watches it.
-	session *session
-	dog     *fileserver.Watchdog
-	traits  fileserver.Traits
+	// user has no seat until an operation needs one. cancel ends its context.
+	user   caller
+	cancel context.CancelFunc
+	traits fileserver.Traits
+	// ahead holds the LSTAT requests that were sent when the file was closed, for the calls of Lookup
+	// that follow.
+	ahead map[string]*call
 	// wasIdle means that the session has not responded since it was idle. spoiled means that it
 	// must not be used for another file.
 	wasIdle, spoiled bool
@@ -64,21 +68,24 @@ func (c *uploadConn) Names() (destination, partial string) { return c.destinatio
 
 func (c *uploadConn) Traits() fileserver.Traits { return c.traits }
 
-// connect gets a session, unless there is one.
+// connect gets a seat in a session, unless there is one. An in-place upload shares no session, because
+// after a failure only the end of the session closes its file.
 func (c *uploadConn) connect() error {
-	if c.session != nil {
+	if c.user.seat != nil {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(c.ctx, openTimeout)
-	defer cancel()
-	s, wasIdle, err := c.client.session(ctx, c.account)
+	u := useAlone
+	if _, small := backend.SmallFileSize(c.ctx); small && c.upload.Size <= backend.SmallFile && !c.upload.Outgoing.InPlace {
+		u = useWrite
+	}
+	s, err := c.client.acquire(c.ctx, c.account, u, openTimeout)
 	if err != nil {
 		return err
 	}
-	c.session = s
-	c.wasIdle = wasIdle
+	c.user.seat = s
+	c.user.ctx, c.cancel = context.WithCancel(c.ctx)
+	c.wasIdle = s.kept
 	c.spoiled = false
-	c.dog = fileserver.NewWatchdog(c.ctx, openTimeout)
 	c.traits = fileserver.Traits{
 		Resume:             fileserver.ResumeVerified,
 		Syncs:              s.syncs(),
@@ -89,30 +96,31 @@ func (c *uploadConn) connect() error {
 	return nil
 }
 
-// release gives the session back, or ends it if it is spoiled.
+// release gives up the seat.
 func (c *uploadConn) release() {
-	if c.session == nil {
+	if c.user.seat == nil {
 		return
 	}
-	if c.spoiled {
-		c.client.end(c.session)
-	} else {
-		c.client.give(c.session)
-	}
-	c.dog.Stop()
-	c.session = nil
+	c.cancel()
+	c.user.release(c.spoiled)
+	c.user = caller{}
+	c.ahead = nil
 }
 
-// call sends requests in the session. If the server stalls or the context ends, call returns while
-// the function requests is still running. Its results may therefore be read only after success.
-func (c *uploadConn) call(timeout time.Duration, requests func(*session) error) error {
+// pipelines reports whether requests are sent before earlier ones have their responses. That needs a
+// temporary file, which nobody takes for complete before it is checked and renamed.
+func (c *uploadConn) pipelines() bool { return c.user.ordered && !c.upload.Outgoing.InPlace }
+
+// call sends requests in the session. The server may make no progress for the time patience.
+func (c *uploadConn) call(patience time.Duration, requests func(caller) error) error {
 	if err := c.connect(); err != nil {
 		return err
 	}
-	s := c.session
-	c.dog.Allow(timeout)
-	err := within(c.dog.Context, func() error { return requests(s) })
-	c.dog.Suspend()
+	return c.conclude(panics.Call(c.ctx, func() error { return requests(c.user.allowing(patience)) }))
+}
+
+// conclude returns the error to report for some requests, and gives up a seat that is of no further use.
+func (c *uploadConn) conclude(err error) error {
 	if optional(err) == nil {
 		c.wasIdle = false
 		if err != nil {
@@ -120,31 +128,38 @@ func (c *uploadConn) call(timeout time.Duration, requests func(*session) error) 
 		}
 		return nil
 	}
-	c.spoiled = true
-	canceled := context.Cause(c.dog.Context)
-	if canceled != nil || isLost(err) {
+	c.spoiled = c.spoiled || !errors.Is(err, errCrowded)
+	canceled := context.Cause(c.ctx)
+	if canceled == nil && errors.Is(err, errStalled) {
+		canceled = stalled()
+	}
+	if canceled != nil || errors.Is(err, errLost) {
 		c.release()
 	}
 	return cmp.Or(canceled, err)
 }
 
-// callIdempotent is like call, but repeats the requests if an idle session turns out to have ended.
-func (c *uploadConn) callIdempotent(requests func(*session) error) error {
+// callIdempotent is like call, but repeats the requests if an idle session turns out to have ended, or
+// if the session had too many users.
+func (c *uploadConn) callIdempotent(requests func(caller) error) error {
 	for {
 		if err := c.connect(); err != nil {
 			return err
 		}
 		err := c.call(c.timeout, requests)
-		if !c.wasIdle || !isLost(err) {
+		stale := c.wasIdle && errors.Is(err, errLost)
+		if !stale && !errors.Is(err, errCrowded) {
 			return err
 		}
+		c.release()
 	}
 }
 
 func (c *uploadConn) Lookup(name string) (fileserver.Entry, error) {
 	var there fileserver.Entry
-	err := c.callIdempotent(func(s *session) error {
-		info, err := lookup(s, name)
+	err := c.callIdempotent(func(r caller) error {
+		info, err := r.lookup(name, c.ahead[name])
+		delete(c.ahead, name)
 		if err != nil {
 			there.Missing = errors.Is(err, fs.ErrNotExist)
 			return optional(err)
@@ -158,9 +173,9 @@ func (c *uploadConn) Lookup(name string) (fileserver.Entry, error) {
 	return there, nil
 }
 
-func entryOf(info fs.FileInfo) fileserver.Entry {
-	file := fileserver.File{Size: info.Size(), Modified: info.ModTime(), Mode: info.Mode().Perm()}
-	return fileserver.Entry{Exists: true, Dir: info.IsDir(), File: file}
+func entryOf(a attributes) fileserver.Entry {
+	file := fileserver.File{Size: a.size, Modified: a.modTime(), Mode: a.perm()}
+	return fileserver.Entry{Exists: true, Dir: a.kind() == modeDir, File: file}
 }
 
 // SetAttributes sets the file's time to that of the source. The permissions come from the replaced
@@ -174,17 +189,27 @@ func (c *uploadConn) SetAttributes(name string, own, replaced fileserver.Entry) 
 		mode = cmp.Or(replaced.Mode, sourceMode(c.upload, own.Mode))
 	}
 	modified := c.upload.Outgoing.SourcePin.Modified
-	return c.call(c.timeout, func(s *session) error {
+	return c.call(c.timeout, func(r caller) error {
 		if mode != own.Mode {
-			if err := optional(s.sftp.Chmod(name, mode)); err != nil {
+			if err := r.setstat(modePacket(name, mode), c.pipelines()); err != nil {
 				return err
 			}
 		}
 		if modified.IsZero() {
 			return nil
 		}
-		return optional(s.sftp.Chtimes(name, modified, modified))
+		return r.setstat(timePacket(name, modified), c.pipelines())
 	})
+}
+
+// setstat changes attributes if the server allows that. If pipelined is set, the caller goes on to wait
+// for a later request, which shows that this one has been executed.
+func (r caller) setstat(request packet, pipelined bool) error {
+	setting := r.start(request)
+	if pipelined {
+		return nil
+	}
+	return optional(r.status(setting))
 }
 
 // sourceMode returns the permissions of the source, minus the bits that the server withholds from
@@ -200,25 +225,26 @@ func sourceMode(u *upload.Upload, own fs.FileMode) fs.FileMode {
 // Rename uses the plain request, which must not replace a file, and the extension that does. Servers
 // refuse either, so both are tried, the more promising one first.
 func (c *uploadConn) Rename(from, to string, overwrite fileserver.Overwrite) error {
-	return c.call(c.timeout, func(s *session) error {
-		_, posix := s.sftp.HasExtension("posix-rename@openssh.com")
-		if !posix || overwrite == fileserver.OverwriteNever {
-			return s.sftp.Rename(from, to)
+	c.ahead = nil
+	return c.call(c.timeout, func(r caller) error {
+		first := newPacket(packetRename, from).text(to)
+		if !r.extensions[extensionRename] || overwrite == fileserver.OverwriteNever {
+			return r.do(first)
 		}
-		first := s.sftp.Rename
-		second := s.sftp.PosixRename
+		second := newPacket(packetExtended, extensionRename).text(from).text(to)
 		if overwrite == fileserver.OverwriteExisting {
 			first, second = second, first
 		}
-		if err := first(from, to); !isRefusal(err) {
+		if err := r.do(first); !isRefusal(err) {
 			return err
 		}
-		return second(from, to)
+		return r.do(second)
 	})
 }
 
 func (c *uploadConn) Remove(name string) error {
-	return c.callIdempotent(func(s *session) error { return s.sftp.Remove(name) })
+	c.ahead = nil
+	return c.callIdempotent(func(r caller) error { return r.remove(name) })
 }
 
 func (c *uploadConn) Explain(err error) *upload.Failure {

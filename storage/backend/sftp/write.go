@@ -6,14 +6,10 @@ import (
 	"errors"
 	"io"
 	"io/fs"
-	"os"
 	"path"
 	"sync/atomic"
 	"time"
 
-	"github.com/pkg/sftp"
-
-	"godwit/internal/panics"
 	"godwit/storage/backend/fileserver"
 	"godwit/storage/backend/upload"
 )
@@ -45,31 +41,43 @@ func (c *uploadConn) Write(name string, opts fileserver.WriteOptions) (fileserve
 	if c.spoiled {
 		c.release() // an earlier Write has left its file open
 	}
+	for {
+		written, err := c.write(name, opts, content)
+		if written.Begun || !errors.Is(err, errCrowded) {
+			return written, err
+		}
+		c.release()
+	}
+}
+
+// write is one attempt of Write. It reads no content unless it has opened the file.
+func (c *uploadConn) write(name string, opts fileserver.WriteOptions, content io.Reader) (fileserver.Written, error) {
 	if err := c.connect(); err != nil {
 		return fileserver.Written{}, err
 	}
 	if e := upload.MayChange(c.ctx); e != nil {
 		return fileserver.Written{}, e
 	}
+	u := c.upload
 	config := c.client.transport.Config()
 	w := &writer{
 		WriteOptions: opts,
 		client:       c.client,
 		upload:       u,
 		account:      c.account,
-		session:      c.session,
-		dog:          c.dog,
+		user:         c.user.allowing(config.StallTimeout),
+		pipelines:    c.pipelines(),
 		name:         name,
-		patience:     config.StallTimeout,
 		slow:         cmp.Or(u.Network.FirstByteTimeout, config.HeaderTimeout),
 		at:           opts.Offset,
 		synced:       min(opts.Offset, u.Session.Synced),
-		syncs:        c.session.syncs(),
+		syncs:        c.user.syncs(),
 		more:         make(chan *stream),
 	}
 	c.writer = w
-	err := c.call(openTimeout, func(*session) error { return w.run(content) })
-	begun := w.begun.Load()
+	c.ahead = nil
+	err := c.call(openTimeout, func(caller) error { return w.run(content, c.lookAhead) })
+	begun := w.begun
 	if err != nil {
 		// The file is not closed after an error, because many servers treat a closed file as complete.
 		c.spoiled = c.spoiled || begun
@@ -85,22 +93,39 @@ func (c *uploadConn) Write(name string, opts fileserver.WriteOptions) (fileserve
 	}, nil
 }
 
+// lookAhead sends the requests with which the publisher goes on after a file is closed. The destination
+// is looked up this early only for a small file, which is renamed at once, and only on a server whose
+// rename is a second check.
+func (c *uploadConn) lookAhead() {
+	if !c.pipelines() {
+		return
+	}
+	c.ahead = map[string]*call{c.partial: c.user.start(newPacket(packetLstat, c.partial))}
+	if !c.user.alone && c.traits.Conforms {
+		c.ahead[c.destination] = c.user.start(newPacket(packetLstat, c.destination))
+	}
+}
+
 // writer writes one file.
 type writer struct {
 	fileserver.WriteOptions
 	client  *Client
 	upload  *upload.Upload
 	account account
-	session *session
-	dog     *fileserver.Watchdog
 	name    string
-	// patience is how long the server may take to respond to a write. slow is how long it may take
-	// to sync, close or rename the file.
-	patience, slow time.Duration
+	// user has the patience for a write. slow is how long the server may take to sync, close or rename
+	// the file.
+	user caller
+	slow time.Duration
+	// pipelines is the result of [uploadConn.pipelines].
+	pipelines bool
 
-	file *sftp.File
+	// file is the server's handle.
+	file string
 	// begun is set once the server may have opened the file.
-	begun atomic.Bool
+	begun bool
+	// syncing and describing are the FSYNC and the FSTAT that were sent with the last write, or nil.
+	syncing, describing *call
 	// created and beforeClose describe the open file, if the server does.
 	created, beforeClose fileserver.Entry
 
@@ -125,12 +150,14 @@ type writer struct {
 
 type pendingWrite struct {
 	size int64
-	done <-chan error
+	user caller
+	call *call
 }
 
 func (w *writer) inPlace() bool { return w.upload.Outgoing.InPlace }
 
-func (w *writer) run(content io.Reader) error {
+// run writes the file. It calls closing when it has asked the server to close the file.
+func (w *writer) run(content io.Reader, closing func()) error {
 	// A complete file is opened only if it must be synced, because some servers truncate a file
 	// that is opened again.
 	size := w.upload.Size
@@ -143,84 +170,114 @@ func (w *writer) run(content io.Reader) error {
 	if err := w.write(content); err != nil {
 		return err
 	}
-	return w.close()
+	return w.close(closing)
 }
 
 // open opens the file to be written. A new file is created with the folders that it needs.
-func (w *writer) open() (err error) {
-	flags := os.O_WRONLY
-	if w.Offset == 0 {
-		flags |= os.O_CREATE | os.O_TRUNC
-	}
-	if w.Exclusive {
-		flags |= os.O_EXCL
-	}
-	w.begun.Store(true)
-	w.file, err = w.session.sftp.OpenFile(w.name, flags)
+func (w *writer) open() error {
+	r := w.user.allowing(openTimeout)
+	stat, err := w.openFile(r)
 	if w.Offset == 0 && errors.Is(err, fs.ErrNotExist) {
-		if err := optional(makeFolder(w.session, path.Dir(w.name))); err != nil {
+		if err := optional(r.makeFolder(path.Dir(w.name))); err != nil {
 			return err
 		}
-		w.file, err = w.session.sftp.OpenFile(w.name, flags)
+		stat, err = w.openFile(r)
 	}
 	if err != nil {
-		w.begun.Store(!isRefusal(err))
+		w.begun = !isRefusal(err) && !errors.Is(err, errCrowded)
 		return err
 	}
-	info, err := w.file.Stat()
+	var found attributes
+	if stat != nil {
+		found, err = r.attributes(stat)
+	}
+	if stat == nil || isRefusal(err) {
+		found, err = r.stat(packetFstat, w.file)
+	}
 	if err != nil {
 		return optional(err)
 	}
-	w.created = entryOf(info)
+	w.created = entryOf(found)
 	if w.created.Size < w.Offset {
 		return fileserver.StartOver("the server has emptied the partial file")
 	}
 	if w.Offset == 0 && w.created.Mode != 0 && !w.KeepMode {
 		// Restrict the permissions of the partial file to those of the source, but keep it
 		// writable.
-		return optional(w.session.sftp.Chmod(w.name, sourceMode(w.upload, w.created.Mode)|0o200))
+		return r.setstat(modePacket(w.name, sourceMode(w.upload, w.created.Mode)|0o200), w.pipelines)
 	}
 	return nil
 }
 
+// openFile opens the file. If it can, it also returns a request that describes the new file.
+func (w *writer) openFile(r caller) (stat *call, err error) {
+	flags := uint32(openWrite)
+	if w.Offset == 0 {
+		flags |= openCreate | openTruncate
+	}
+	if w.Exclusive {
+		flags |= openExclusive
+	}
+	w.begun = true
+	opening := r.start(openPacket(w.name, flags))
+	if w.pipelines && w.Offset == 0 {
+		stat = r.start(newPacket(packetStat, w.name))
+	}
+	w.file, err = r.handle(opening)
+	return stat, err
+}
+
 // close syncs and closes the file.
-func (w *writer) close() error {
+func (w *writer) close(closing func()) error {
 	if err := w.sync(); err != nil {
 		return err
 	}
-	w.dog.Allow(w.slow)
-	info, err := w.file.Stat()
+	r := w.user.allowing(w.slow)
+	if w.describing == nil {
+		w.describing = r.start(newPacket(packetFstat, w.file))
+	}
+	found, err := r.attributes(w.describing)
 	if err == nil {
-		w.beforeClose = entryOf(info)
+		w.beforeClose = entryOf(found)
 	} else if !isRefusal(err) {
 		return err
 	}
-	err = w.file.Close()
+	closed := r.start(newPacket(packetClose, w.file))
+	closing()
+	err = r.status(closed)
 	if isRefusal(err) || w.closeFailed.Load() {
 		return fileserver.ErrNotStored
 	}
 	return err
 }
 
-// makeFolder creates a folder and its parents. Unlike MkdirAll, it needs no stat.
-func makeFolder(s *session, name string) error {
-	err := s.sftp.Mkdir(name)
+// makeFolder creates a folder and its parents. It needs no stat.
+func (r caller) makeFolder(name string) error {
+	mkdir := func() error { return r.do(newPacket(packetMkdir, name).uint32(0)) }
+	err := mkdir()
 	if parent := path.Dir(name); errors.Is(err, fs.ErrNotExist) && parent != name {
-		if err := optional(makeFolder(s, parent)); err != nil {
+		if err := optional(r.makeFolder(parent)); err != nil {
 			return err
 		}
-		return s.sftp.Mkdir(name)
+		return mkdir()
 	}
 	return err
 }
 
 // write writes the rest of the content.
 func (w *writer) write(content io.Reader) error {
-	w.streams = []*stream{{session: w.session, file: w.file}}
-	defer w.widen()()
+	ctx, cancel := context.WithCancel(w.user.ctx)
+	defer cancel()
+	w.streams = []*stream{{user: w.user, file: w.file}}
+	defer w.widen(ctx)()
 	err := w.fill(content)
-	for _, p := range w.pending {
-		<-p.done //nolint:errcheck // the attempt has failed already
+	last := err
+	for i := 0; i < len(w.pending) && !errors.Is(last, errStalled); i++ {
+		last = w.pending[i].user.status(w.pending[i].call) // the attempt has failed already
+	}
+	if errors.Is(last, errStalled) {
+		cancel() // the other streams do not wait for the server again
+		return last
 	}
 	if isRefusal(err) {
 		return w.explainWrite(err)
@@ -238,7 +295,7 @@ func (w *writer) explainWrite(refusal error) error {
 	if w.Offset == 0 || w.at > w.Offset {
 		return refusal
 	}
-	err := w.rewrite(w.dog.Context, w.file, w.Offset-1)
+	err := w.rewrite(w.user, w.file, w.Offset-1)
 	if isRefusal(err) {
 		return fileserver.StartOver("the server does not resume a partial file")
 	}
@@ -247,18 +304,17 @@ func (w *writer) explainWrite(refusal error) error {
 
 // rewrite writes the byte at offset again, to test whether the server supports random access. Such
 // a write needs no additional space.
-func (w *writer) rewrite(ctx context.Context, file *sftp.File, offset int64) error {
-	source, err := w.upload.Reread(ctx, offset, 1)
+func (w *writer) rewrite(r caller, file string, offset int64) error {
+	source, err := w.upload.Reread(r.ctx, offset, 1)
 	if err != nil {
 		return err
 	}
 	defer source.Close() //nolint:errcheck // it was only read
-	var b [1]byte
-	if _, err := io.ReadFull(source, b[:]); err != nil {
+	writing, err := r.startWrite(file, offset, source, 1)
+	if err != nil {
 		return err
 	}
-	_, err = file.WriteAt(b[:], offset)
-	return err
+	return r.status(writing)
 }
 
 // fill keeps the streams busy until the server has acknowledged the whole content.
@@ -281,7 +337,7 @@ func (w *writer) fill(content io.Reader) error {
 			return upload.Stopping().Err
 		}
 		w.join()
-		most := len(w.streams)*w.session.depth() - 1
+		most := len(w.streams)*w.user.depth() - 1
 		if w.Offset > 0 && w.at == w.Offset {
 			most = 0 // a server that cannot resume may take a second to refuse each write
 		}
@@ -294,20 +350,25 @@ func (w *writer) fill(content io.Reader) error {
 		}
 		next += size
 	}
+	if w.pipelines && w.Offset == 0 && w.upload.Size <= window {
+		if w.syncs && w.synced < w.upload.Size {
+			w.syncing = w.user.start(syncPacket(w.file))
+		}
+		w.describing = w.user.start(newPacket(packetFstat, w.file))
+	}
 	return w.await(0)
 }
 
 // await handles the responses to pending writes as they arrive, until the number of pending writes
 // is no greater than the argument most.
 func (w *writer) await(most int) error {
-	for len(w.pending) > most || (len(w.pending) > 0 && len(w.pending[0].done) > 0) {
+	for len(w.pending) > most || (len(w.pending) > 0 && w.pending[0].call.isDone()) {
 		p := w.pending[0]
 		w.pending = w.pending[1:]
-		if err := <-p.done; err != nil {
+		if err := p.user.status(p.call); err != nil {
 			return err
 		}
 		w.at += p.size
-		w.dog.Allow(w.patience)
 	}
 	return nil
 }
@@ -316,22 +377,12 @@ func (w *writer) await(most int) error {
 func (w *writer) writeBlock(content io.Reader, offset int64) (int64, error) {
 	w.turn++
 	l := w.streams[w.turn%len(w.streams)]
-	size := min(int64(l.session.block), w.upload.Size-offset)
-	block := l.session.buffers.Get().(*[]byte)
-	w.dog.Suspend()
-	_, err := io.ReadFull(content, (*block)[:size])
-	w.dog.Allow(w.patience)
+	size := min(int64(l.user.block), w.upload.Size-offset)
+	writing, err := l.user.startWrite(l.file, offset, content, int(size))
 	if err != nil {
 		return 0, err
 	}
-	l.writing.Add(1)
-	done := l.session.requests.start(panics.Func(w.dog.Context, func() error {
-		defer l.writing.Done()
-		defer l.session.buffers.Put(block)
-		_, err := l.file.WriteAt((*block)[:size], offset)
-		return err
-	}))
-	w.pending = append(w.pending, pendingWrite{size: size, done: done})
+	w.pending = append(w.pending, pendingWrite{size: size, user: l.user, call: writing})
 	return size, nil
 }
 
@@ -345,9 +396,7 @@ func (w *writer) checkpoint() error {
 	if err := w.sync(); err != nil {
 		return err
 	}
-	w.dog.Suspend()
 	w.report()
-	w.dog.Allow(w.patience)
 	return nil
 }
 
@@ -357,22 +406,24 @@ func (w *writer) sync() error {
 	if !w.syncs || w.synced == w.at {
 		return nil
 	}
-	w.dog.Allow(w.slow)
-	err := w.file.Sync()
+	if w.syncing == nil {
+		w.syncing = w.user.start(syncPacket(w.file))
+	}
+	err := w.user.allowing(w.slow).status(w.syncing)
+	w.syncing = nil
 	if err == nil {
 		w.synced = w.at
 		return nil
 	}
-	status, ok := errors.AsType[*sftp.StatusError](err)
 	w.syncs = false
-	w.syncFailed = ok && status.FxCode() == sftp.ErrSSHFxFailure
+	w.syncFailed = isFailure(err)
 	return optional(err)
 }
 
 // report reports the acknowledged bytes, unless the caller has stopped waiting for the upload.
 func (w *writer) report() {
 	switch {
-	case w.dog.Context.Err() != nil:
+	case w.user.ctx.Err() != nil:
 	case w.synced == w.at && w.Progress.Synced != nil:
 		w.Progress.Synced(w.at)
 	default:

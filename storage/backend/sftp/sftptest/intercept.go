@@ -86,7 +86,15 @@ func (s *Server) relay(client, server io.ReadWriter) {
 			response = append(response, s.extensions()...)
 		} else {
 			r := parse(packet, handles)
-			if status := s.decide(r, forward); status != OK || response == nil {
+			status := Failure
+			if most := int(s.MaxHandles.Load()); most == 0 || len(handles) < most || (r.Type != "open" && r.Type != "opendir") {
+				status = s.decide(r, forward)
+			}
+			if r.Type == "close" {
+				handle, _ := cutString(packet[5:])
+				delete(handles, handle)
+			}
+			if status != OK || response == nil {
 				response = binary.BigEndian.AppendUint32(append([]byte{typeStatus}, packet[1:5]...), uint32(status))
 				response = append(response, make([]byte, 8)...) // no message, no language
 			} else if response[0] == typeHandle {

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/pkg/sftp"
 	"golang.org/x/crypto/ssh"
@@ -44,12 +45,16 @@ type Server struct {
 	// LikeOpenSSH gives new connections the banner of OpenSSH. OpenSSHExtensions makes new sessions
 	// announce the extensions by which its SFTP server is recognized.
 	LikeOpenSSH, OpenSSHExtensions atomic.Bool
+	// MaxConnections and MaxHandles, if not 0, limit the open connections, and the open files and folders
+	// of a session.
+	MaxConnections, MaxHandles atomic.Int32
 
 	interceptor atomic.Pointer[Interceptor]
 
 	dir      string
 	config   *ssh.ServerConfig
 	listener net.Listener
+	rtt      time.Duration
 	mu       sync.Mutex // guards open
 	open     map[net.Conn]bool
 	served   sync.WaitGroup
@@ -69,6 +74,19 @@ func New(t testing.TB, dir string, allowed ssh.PublicKey, options ...func(*ssh.S
 
 // Start is like New, but the caller must call Close.
 func Start(dir string, allowed ssh.PublicKey, options ...func(*ssh.ServerConfig)) (*Server, error) {
+	s, err := newServer(dir, allowed, options)
+	if err != nil {
+		return nil, err
+	}
+	if s.listener, err = net.Listen("tcp", "127.0.0.1:0"); err != nil {
+		return nil, err
+	}
+	s.Addr = s.listener.Addr().String()
+	s.served.Go(func() { s.accept(s.listener) })
+	return s, nil
+}
+
+func newServer(dir string, allowed ssh.PublicKey, options []func(*ssh.ServerConfig)) (*Server, error) {
 	_, private, err := ed25519.GenerateKey(nil)
 	if err != nil {
 		return nil, err
@@ -100,17 +118,14 @@ func Start(dir string, allowed ssh.PublicKey, options ...func(*ssh.ServerConfig)
 	for _, change := range options {
 		change(s.config)
 	}
-	if s.listener, err = net.Listen("tcp", "127.0.0.1:0"); err != nil {
-		return nil, err
-	}
-	s.Addr = s.listener.Addr().String()
-	s.served.Go(func() { s.accept(s.listener) })
 	return s, nil
 }
 
 // Close ends the server.
 func (s *Server) Close() {
-	_ = s.listener.Close()
+	if s.listener != nil {
+		_ = s.listener.Close()
+	}
 	s.Cut()
 	s.served.Wait()
 }
@@ -142,18 +157,26 @@ func (s *Server) accept(l net.Listener) {
 		if err != nil {
 			return
 		}
-		s.Accepted.Add(1)
-		s.mu.Lock()
-		s.open[c] = true
-		s.mu.Unlock()
-		s.served.Go(func() {
-			s.serve(&countedConn{Conn: c, server: s})
-			_ = c.Close()
-			s.mu.Lock()
-			delete(s.open, c)
-			s.mu.Unlock()
-		})
+		s.handle(c)
 	}
+}
+
+func (s *Server) handle(c net.Conn) {
+	s.Accepted.Add(1)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if most := int(s.MaxConnections.Load()); most > 0 && len(s.open) >= most {
+		_ = c.Close()
+		return
+	}
+	s.open[c] = true
+	s.served.Go(func() {
+		s.serve(&countedConn{Conn: c, server: s})
+		_ = c.Close()
+		s.mu.Lock()
+		delete(s.open, c)
+		s.mu.Unlock()
+	})
 }
 
 func (s *Server) serve(c net.Conn) {

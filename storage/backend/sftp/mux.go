@@ -1,0 +1,348 @@
+package sftp
+
+import (
+	"bufio"
+	"context"
+	"encoding/binary"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"sync"
+	"time"
+
+	"golang.org/x/crypto/cryptobyte"
+
+	"godwit/internal/panics"
+)
+
+const (
+	// maxPacket bounds a response in bytes.
+	maxPacket = 4 << 20
+	// headroom is the space in a buffer for what precedes a block in a packet.
+	headroom = 512
+)
+
+var (
+	// errLost does not wrap io.EOF, so that no reader mistakes it for the end of a file.
+	errLost = fmt.Errorf("the server closed the connection: %w", io.ErrUnexpectedEOF)
+	// errStalled means that the server has not responded in time.
+	errStalled = fmt.Errorf("the server has stopped responding: %w", os.ErrDeadlineExceeded)
+)
+
+// mux carries the requests of many goroutines over one channel. Requests reach the server in the order
+// in which they were started. Starting one never blocks, and a response is received whether or not
+// anybody waits for it, so that no goroutine holds up another. Callers bound the memory, by the number
+// of requests that they start.
+type mux struct {
+	// block is how many bytes are moved in one message. buffers has buffers for such messages.
+	block   int
+	buffers sync.Pool
+	// maxSent is how many requests the server gets before it has responded.
+	maxSent int
+
+	mu sync.Mutex // guards what follows
+	// sendable is signaled when another request may be sent, or err is set.
+	sendable sync.Cond
+	// pending holds the requests without a response, in order. The first sent of them have been sent.
+	pending []*call
+	sent    int
+	lastID  uint32
+	// responses counts the responses.
+	responses uint64
+	// handles holds the open handles.
+	handles map[string]bool
+	// err is why the channel has ended.
+	err error
+}
+
+// call is a request and its response.
+type call struct {
+	// ctx is the context of the request, which is not sent if that has ended.
+	ctx  context.Context
+	id   uint32
+	kind byte
+	// users is how many users the session had when the request was started.
+	users int
+	// request is nil once it has been sent. pooled is its buffer, if that belongs to the mux.
+	request packet
+	pooled  *[]byte
+	// progress is when a request between this one and the previous pending one got its response.
+	progress time.Time
+
+	// done is closed when the remaining fields are set. buffer holds content if it belongs to the mux.
+	done     chan struct{}
+	err      error
+	response byte
+	content  cryptobyte.String
+	buffer   *[]byte
+}
+
+func (c *call) isDone() bool {
+	select {
+	case <-c.done:
+		return true
+	default:
+		return false
+	}
+}
+
+// handshake agrees on the version of the protocol, and returns the extensions of the server.
+func handshake(requests io.Writer, responses io.Reader) (map[string]bool, error) {
+	const version = 3
+	if _, err := requests.Write([]byte{0, 0, 0, 5, packetInit, 0, 0, 0, version}); err != nil {
+		return nil, errLost
+	}
+	kind, offered, size, err := readHeader(responses)
+	if err != nil {
+		return nil, err
+	}
+	if kind != packetVersion || offered > version {
+		return nil, errMalformed
+	}
+	in := make(cryptobyte.String, size)
+	if _, err := io.ReadFull(responses, in); err != nil {
+		return nil, errLost
+	}
+	extensions := map[string]bool{}
+	var name, data string
+	for readString(&in, &name) && readString(&in, &data) {
+		extensions[name] = true
+	}
+	return extensions, nil
+}
+
+// readHeader reads the beginning of a packet. size is the number of bytes that follow.
+func readHeader(r io.Reader) (kind byte, id uint32, size int, err error) {
+	const counted = 5 // the type and the id
+	var header [headerSize]byte
+	if _, err := io.ReadFull(r, header[:]); err != nil {
+		return 0, 0, 0, errLost
+	}
+	length := binary.BigEndian.Uint32(header[:])
+	if length < counted || length > maxPacket {
+		return 0, 0, 0, errMalformed
+	}
+	return header[4], binary.BigEndian.Uint32(header[5:]), int(length - counted), nil
+}
+
+// newMux returns a mux for a channel after its handshake. Its goroutines end with the channel.
+func newMux(requests io.Writer, responses io.Reader, block, maxSent int) *mux {
+	m := &mux{block: block, maxSent: maxSent, handles: map[string]bool{}}
+	m.sendable.L = &m.mu
+	m.buffers.New = func() any { return new(make([]byte, block+headroom)) }
+	run := func(loop func() error) {
+		ctx := context.Background()
+		panics.Go(ctx, func() { m.fail(panics.Call(ctx, loop)) })
+	}
+	run(func() error { return m.send(bufio.NewWriterSize(requests, smallBlock)) })
+	run(func() error { return m.receive(bufio.NewReader(responses)) })
+	return m
+}
+
+// buffer returns a buffer of a size. pooled is to be given to recycle, and is nil for a buffer that is
+// much smaller or larger than a block.
+func (m *mux) buffer(size int) (buffer []byte, pooled *[]byte) {
+	if size < m.block/2 || size > m.block+headroom {
+		return make([]byte, size), nil
+	}
+	pooled = m.buffers.Get().(*[]byte)
+	return (*pooled)[:size], pooled
+}
+
+func (m *mux) recycle(pooled *[]byte) {
+	if pooled != nil {
+		m.buffers.Put(pooled)
+	}
+}
+
+// enqueue starts a call that has a context and a request.
+func (m *mux) enqueue(c *call) {
+	c.kind = c.request.kind()
+	c.done = make(chan struct{})
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.err != nil {
+		c.err = m.err
+		close(c.done)
+		return
+	}
+	if c.kind == packetClose {
+		delete(m.handles, string(c.request[headerSize+4:]))
+	}
+	m.lastID++
+	c.id = m.lastID
+	binary.BigEndian.PutUint32(c.request, uint32(len(c.request)-4))
+	binary.BigEndian.PutUint32(c.request[5:], c.id)
+	m.pending = append(m.pending, c)
+	m.sendable.Signal()
+}
+
+// send writes the requests until the channel ends. Requests that are ready together share a message.
+func (m *mux) send(w *bufio.Writer) error {
+	for {
+		request, pooled := m.next(w.Buffered() == 0)
+		var err error
+		switch {
+		case request != nil:
+			_, err = w.Write(request)
+			m.recycle(pooled)
+		case w.Buffered() > 0:
+			err = w.Flush()
+		default:
+			return errLost
+		}
+		if err != nil {
+			return errLost
+		}
+	}
+}
+
+// next returns the next request to send. It returns nil if the channel has ended, or if there is none
+// and wait is not set.
+func (m *mux) next(wait bool) (request packet, pooled *[]byte) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for m.err == nil {
+		if m.sent >= min(len(m.pending), m.maxSent) {
+			if !wait {
+				break
+			}
+			m.sendable.Wait()
+			continue
+		}
+		c := m.pending[m.sent]
+		if c.err = c.ctx.Err(); c.err != nil {
+			m.finish(m.sent, c.progress)
+			continue
+		}
+		m.sent++
+		request = c.request
+		c.request = nil
+		return request, c.pooled
+	}
+	return nil, nil
+}
+
+// finish ends the pending call with an index. The caller holds the lock.
+func (m *mux) finish(i int, progress time.Time) {
+	close(m.pending[i].done)
+	m.pending = slices.Delete(m.pending, i, i+1)
+	if i < len(m.pending) && progress.After(m.pending[i].progress) {
+		m.pending[i].progress = progress
+	}
+}
+
+// receive reads the responses until the channel ends.
+func (m *mux) receive(r io.Reader) error {
+	for {
+		kind, id, size, err := readHeader(r)
+		if err != nil {
+			return err
+		}
+		content, pooled := m.buffer(size)
+		if _, err := io.ReadFull(r, content); err != nil {
+			return errLost
+		}
+		if err := m.deliver(id, kind, content, pooled); err != nil {
+			return err
+		}
+	}
+}
+
+func (m *mux) deliver(id uint32, kind byte, content cryptobyte.String, pooled *[]byte) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	i := slices.IndexFunc(m.pending[:m.sent], func(c *call) bool { return c.id == id })
+	if i < 0 {
+		return errMalformed
+	}
+	var handle string
+	if in := content; kind == packetHandle && readString(&in, &handle) {
+		// A server that can have only one open file may use its handle again. Further responses
+		// would then be about the wrong file.
+		if m.handles[handle] {
+			return errLost
+		}
+		m.handles[handle] = true
+	}
+	c := m.pending[i]
+	c.response = kind
+	c.content = content
+	c.buffer = pooled
+	m.finish(i, time.Now())
+	m.sent--
+	m.responses++
+	if m.sent < len(m.pending) {
+		m.sendable.Signal()
+	}
+	return nil
+}
+
+// fail ends all pending and future calls with an error.
+func (m *mux) fail(err error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.err != nil {
+		return
+	}
+	m.err = err
+	for _, c := range m.pending {
+		c.err = err
+		close(c.done)
+	}
+	m.pending = nil
+	m.sent = 0
+	m.sendable.Signal()
+}
+
+// state returns the number of responses so far, and whether more can arrive.
+func (m *mux) state() (responses uint64, alive bool) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.responses, m.err == nil
+}
+
+// await waits for the end of a call. It returns errStalled if patience passes without a response to
+// the call or to an earlier one, behind which it has to wait. A patience of 0 has no limit.
+func (m *mux) await(ctx context.Context, c *call, patience time.Duration) error {
+	if c.isDone() {
+		return c.err
+	}
+	var timer *time.Timer
+	var expired <-chan time.Time
+	if patience > 0 {
+		timer = time.NewTimer(patience)
+		defer timer.Stop()
+		expired = timer.C
+	}
+	for {
+		select {
+		case <-c.done:
+			return c.err
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-expired:
+		}
+		left := patience - time.Since(m.lastProgress(c))
+		if left <= 0 {
+			return errStalled
+		}
+		timer.Reset(left)
+	}
+}
+
+// lastProgress returns when a call or an earlier one last got a response.
+func (m *mux) lastProgress(c *call) (last time.Time) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for _, earlier := range m.pending {
+		if earlier.progress.After(last) {
+			last = earlier.progress
+		}
+		if earlier == c {
+			return last
+		}
+	}
+	return time.Now()
+}

@@ -1,0 +1,395 @@
+package sftp
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"math"
+	"slices"
+	"sync"
+	"time"
+
+	"godwit/internal/network"
+	"godwit/internal/panics"
+	"godwit/transfer/errcode"
+)
+
+const (
+	// maxShared is the number of sessions of an account beyond which none is opened for sharing.
+	maxShared = 8
+	// maxIdle is how many sessions without users are kept for an account.
+	maxIdle = 16
+	// maxUsers is how many users share a session of an ordered server, and maxUsersUnknown one of any other.
+	maxUsers        = 64
+	maxUsersUnknown = 8
+	// Another session is opened when each has this many users. A server may execute the requests of a
+	// session one at a time, which matters if they are slow: if it flushes files, or may be in front of
+	// an object store.
+	spreadFast = 32
+	spreadSlow = 4
+	// limitMemory is how long a limit applies after a server has shown it.
+	limitMemory = 10 * time.Minute
+)
+
+// use is what a session is needed for.
+type use int
+
+const (
+	// useAlone is for a file that may be large. It needs the whole window, and would delay other users.
+	useAlone use = iota
+	// The other users share sessions. useRead is for a small file or a single request, useWrite for the
+	// upload of a small file, and useList for a folder.
+	useRead
+	useWrite
+	useList
+)
+
+// pool is what the results of [Client.Bind] share.
+type pool struct {
+	mu sync.Mutex // guards what follows
+	// groups holds all sessions, and links all connections. turns holds one semaphore for each address,
+	// which limits how many connections are being opened at a time.
+	groups map[account]*group
+	links  map[account][]*link
+	turns  map[string]chan struct{}
+	limits map[account]limits
+	// inOrder holds the accounts for which an upload with several streams has failed. Later uploads
+	// to them use one stream.
+	inOrder map[account]bool
+	// pinnedTypes are the types of the host keys that have matched a fingerprint.
+	pinnedTypes map[string]string
+	// retained holds the files that are kept open because further ranges may be requested.
+	retained map[download][]*handle
+}
+
+// limits are the most users of a session and the most sessions for sharing that a server copes with.
+type limits struct {
+	users, sessions int
+	until           time.Time
+}
+
+// group holds the sessions of an account. It exists while it has sessions or callers.
+type group struct {
+	sessions []*session
+	// callers counts the calls of acquire. opening counts those that open a session, and openingShared
+	// those among them that will share it.
+	callers, opening, openingShared int
+	// changed, if not nil, is closed when a caller that waits should look again.
+	changed chan struct{}
+	// failure is why the only session for sharing could not be opened. The callers that were waiting
+	// for it fail too.
+	failure *errcode.Error
+}
+
+// seat is the place of one user in a session.
+type seat struct {
+	*session
+	client *Client
+	// alone means that the seat makes the session exclusive.
+	alone bool
+	// kept means that the session has not responded since it was idle, and may have ended meanwhile.
+	kept bool
+}
+
+// takesUsers reports whether the session may get another user.
+func (s *session) takesUsers() bool {
+	_, alive := s.state()
+	return alive && !s.exclusive && !s.retired
+}
+
+// leastUsed returns the session with the fewest users among those that take users, or nil.
+func (g *group) leastUsed() (least *session) {
+	for _, s := range g.sessions {
+		if s.takesUsers() && (least == nil || s.users.Load() < least.users.Load()) {
+			least = s
+		}
+	}
+	return least
+}
+
+func (g *group) count(counts func(*session) bool) (n int) {
+	for _, s := range g.sessions {
+		if counts(s) {
+			n++
+		}
+	}
+	return n
+}
+
+// choose returns the session for a new user. If that is nil, the user opens a session or waits.
+func (g *group) choose(u use, most limits) (s *session, open bool) {
+	s = g.leastUsed()
+	if s == nil {
+		return nil, u == useAlone || g.openingShared == 0
+	}
+	users := int(s.users.Load())
+	shared := g.count((*session).takesUsers)
+	mayOpen := len(g.sessions)+g.opening < most.sessions
+	switch {
+	case users == 0, u == useAlone && !mayOpen && shared > 1:
+		return s, false
+	case u == useAlone:
+		return nil, true
+	case u == useList:
+		mayOpen = mayOpen && shared+g.openingShared < maxSessions // a listing is not worth another login
+	}
+	room := maxUsersUnknown
+	if s.ordered {
+		room = maxUsers
+	}
+	if users >= min(room, most.users) {
+		return nil, mayOpen
+	}
+	spread := spreadSlow
+	if s.ordered && u == useRead {
+		spread = spreadFast
+	}
+	if users >= spread && u != useList && mayOpen && g.openingShared == 0 {
+		return nil, true
+	}
+	return s, false
+}
+
+// notify wakes the callers that wait.
+func (g *group) notify() {
+	if g.changed != nil {
+		close(g.changed)
+		g.changed = nil
+	}
+}
+
+// acquire returns a seat, which the caller must release. Opening a session may take the time patience.
+// Waiting for a seat has no limit of its own, because the users that have one wait only for the server.
+func (c *Client) acquire(ctx context.Context, to account, u use, patience time.Duration) (*seat, error) {
+	c.sweep(to)
+	s, err := c.findSeat(ctx, to, u, patience)
+	if err != nil || u != useAlone {
+		return s, err
+	}
+	if err := s.awaitOthers(ctx, patience); err != nil {
+		s.release(false)
+		return nil, err
+	}
+	return s, nil
+}
+
+func (c *Client) findSeat(ctx context.Context, to account, u use, patience time.Duration) (*seat, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	g := c.groups[to]
+	if g == nil {
+		g = &group{}
+		c.groups[to] = g
+	}
+	g.callers++
+	defer c.forgetEmpty(to)
+	defer func() { g.callers-- }()
+	for earlier := g.failure; ctx.Err() == nil; {
+		s, open := g.choose(u, c.limitsOf(to))
+		switch {
+		case s != nil:
+			return c.join(s, u), nil
+		case g.failure != earlier && u != useAlone:
+			return nil, new(*g.failure)
+		case !open:
+			c.awaitChange(ctx, g)
+			continue
+		}
+		opened, err := c.grow(ctx, g, to, u, patience)
+		if err == nil || u == useAlone || ctx.Err() != nil || panics.From(err) != nil {
+			return opened, err
+		}
+		if g.leastUsed() == nil {
+			// A refused login is not passed on, because only some callers may retry it.
+			if e := network.Describe(ctx, err, to.host); e.Code != errcode.Login {
+				g.failure = new(*e)
+			}
+			return nil, err
+		}
+		c.lower(to, math.MaxInt, len(g.sessions)) // the server may allow no more connections
+	}
+	return nil, ctx.Err()
+}
+
+// grow opens a session. The caller holds the lock, which is released meanwhile.
+func (c *Client) grow(ctx context.Context, g *group, to account, u use, patience time.Duration) (*seat, error) {
+	shared := 1
+	if u == useAlone {
+		shared = 0
+	}
+	g.opening++
+	g.openingShared += shared
+	c.mu.Unlock()
+	defer func() {
+		c.mu.Lock()
+		g.opening--
+		g.openingShared -= shared
+		g.notify()
+	}()
+	ctx, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	return c.openSession(ctx, to, u)
+}
+
+// awaitChange waits until a group changes or ctx ends. The caller holds the lock, which is released
+// meanwhile.
+func (c *Client) awaitChange(ctx context.Context, g *group) {
+	if g.changed == nil {
+		g.changed = make(chan struct{})
+	}
+	changed := g.changed
+	c.mu.Unlock()
+	defer c.mu.Lock()
+	select {
+	case <-changed:
+	case <-ctx.Done():
+	}
+}
+
+// awaitOthers waits until the earlier users of an exclusive session have left.
+func (s *seat) awaitOthers(ctx context.Context, patience time.Duration) error {
+	ctx, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	c := s.client
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for s.users.Load() > 1 {
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+		c.awaitChange(ctx, c.groups[s.link.account])
+	}
+	return nil
+}
+
+// join adds a user to a session. The caller holds the lock.
+func (c *Client) join(s *session, u use) *seat {
+	responses, _ := s.state()
+	reused := s.idle != nil
+	if s.users.Add(1) == 1 && reused {
+		s.idle.Stop()
+		s.idleAt = responses
+	}
+	s.exclusive = u == useAlone
+	return &seat{session: s, client: c, alone: s.exclusive, kept: reused && s.idleAt == responses}
+}
+
+// release gives up a seat. spoiled means that the user may have left a request without a response or a
+// file open. The session then gets no further users, and ends when the others have finished.
+func (s *seat) release(spoiled bool) {
+	c := s.client
+	to := s.link.account
+	c.mu.Lock()
+	g := c.groups[to]
+	s.exclusive = s.exclusive && !s.alone
+	s.retired = s.retired || spoiled
+	if s.users.Add(-1) == 0 {
+		s.retired = s.retired || g.count(func(s *session) bool { return s.users.Load() == 0 }) > maxIdle
+		s.idle = time.AfterFunc(c.transport.Config().IdleTimeout, panics.Guard(context.Background(), func() {
+			c.endIdle(to, func(idle *session) bool { return idle == s.session })
+		}))
+	}
+	g.notify()
+	c.mu.Unlock()
+	c.sweep(to)
+}
+
+// sweep ends the sessions of an account that have no users and can get none.
+func (c *Client) sweep(to account) { c.endIdle(to, func(s *session) bool { return !s.takesUsers() }) }
+
+// endIdle ends the sessions without users that ends selects.
+func (c *Client) endIdle(to account, ends func(*session) bool) {
+	var ended []*session
+	c.mu.Lock()
+	if g := c.groups[to]; g != nil {
+		g.sessions = slices.DeleteFunc(g.sessions, func(s *session) bool {
+			if s.users.Load() > 0 || !ends(s) {
+				return false
+			}
+			s.idle.Stop()
+			ended = append(ended, s)
+			g.notify()
+			return true
+		})
+		c.forgetEmpty(to)
+	}
+	c.mu.Unlock()
+	for _, s := range ended {
+		s.close()
+		c.leave(s.link, false)
+	}
+}
+
+// forgetEmpty removes the group of an account if nothing needs it. The caller holds the lock.
+func (c *Client) forgetEmpty(to account) {
+	if g := c.groups[to]; len(g.sessions) == 0 && g.callers == 0 {
+		delete(c.groups, to)
+	}
+}
+
+// Close ends the sessions that are idle. Bodies that are open stay open.
+func (c *Client) Close() {
+	c.mu.Lock()
+	accounts := slices.Collect(maps.Keys(c.groups))
+	c.mu.Unlock()
+	for _, to := range accounts {
+		c.endIdle(to, func(*session) bool { return true })
+	}
+}
+
+// limitsOf returns the current limits of an account. The caller holds the lock.
+func (c *Client) limitsOf(to account) limits {
+	if known := c.limits[to]; time.Now().Before(known.until) {
+		return known
+	}
+	return limits{users: maxUsers, sessions: maxShared}
+}
+
+// lower lowers the limits of an account. The caller holds the lock.
+func (c *Client) lower(to account, users, sessions int) {
+	now := time.Now()
+	maps.DeleteFunc(c.limits, func(_ account, l limits) bool { return !now.Before(l.until) })
+	known := c.limitsOf(to)
+	c.limits[to] = limits{users: min(known.users, users), sessions: min(known.sessions, sessions), until: now.Add(limitMemory)}
+}
+
+// limitUsers lets at most so many users share a session of the account.
+func (s *seat) limitUsers(users int) {
+	s.client.mu.Lock()
+	defer s.client.mu.Unlock()
+	s.client.lower(s.link.account, users, math.MaxInt)
+}
+
+// withSeat runs requests in a session, and returns the seat if they succeed. They are repeated if an idle
+// session turns out to have ended, or if a session had too many users.
+func (c *Client) withSeat(ctx context.Context, to account, u use, requests func(caller) error) (*seat, error) {
+	for {
+		s, err := c.acquire(ctx, to, u, to.patience())
+		if err != nil {
+			return nil, err
+		}
+		err = panics.Call(ctx, func() error {
+			ctx, cancel := context.WithCancel(ctx)
+			defer cancel()
+			return requests(caller{seat: s, ctx: ctx, patience: to.patience()})
+		})
+		if err == nil {
+			return s, nil
+		}
+		crowded := errors.Is(err, errCrowded)
+		s.release(!crowded && !isRefusal(err))
+		stale := s.kept && errors.Is(err, errLost)
+		if !crowded && !stale {
+			return nil, err
+		}
+	}
+}
+
+// inSession is like withSeat, for requests that leave no file open.
+func (c *Client) inSession(ctx context.Context, to account, requests func(caller) error) error {
+	s, err := c.withSeat(ctx, to, useRead, requests)
+	if err == nil {
+		s.release(false)
+	}
+	return err
+}

@@ -1,0 +1,68 @@
+package sftp
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"net/url"
+
+	"godwit/internal/network"
+	"godwit/storage/backend"
+	"godwit/storage/backend/upload"
+	"godwit/transfer/errcode"
+)
+
+// removeFile implements [backend.Remover].
+func (c *Client) removeFile(ctx context.Context, at backend.Location) error {
+	u, err := url.Parse(at.URL())
+	if err != nil {
+		return errcode.Errorf(errcode.URLInvalid, "this is not an sftp:// URL")
+	}
+	var isDir bool
+	err = c.inSession(ctx, c.accountFor(at.Request(), u), func(r caller) error {
+		// Check the type first, because some servers would also remove an empty folder.
+		found, err := r.stat(packetLstat, pathOf(u))
+		if isRefusal(err) && !errors.Is(err, fs.ErrNotExist) {
+			found, err = r.listed(pathOf(u))
+		}
+		if isDir = err == nil && found.kind() == modeDir; err != nil || isDir {
+			return err
+		}
+		if err := upload.MayChange(ctx); err != nil {
+			return err
+		}
+		err = r.remove(pathOf(u))
+		if isRefusal(err) && found.kind() == modeLink && r.do(newPacket(packetRmdir, pathOf(u))) == nil {
+			return nil // Windows treats a link to a folder as a folder
+		}
+		return err
+	})
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return nil
+	case isRefusal(err):
+		return errcode.Errorf(errcode.Status, "the server refuses to remove the file")
+	case err != nil:
+		return network.Describe(ctx, err, u.Host)
+	}
+	if isDir {
+		return errcode.Errorf(errcode.PathInvalid, "the path is a folder")
+	}
+	return nil
+}
+
+// removeFolder implements [backend.FolderRemover].
+func (c *Client) removeFolder(ctx context.Context, at backend.Location) error {
+	u, err := url.Parse(at.URL())
+	if err != nil {
+		return errcode.Errorf(errcode.URLInvalid, "this is not an sftp:// URL")
+	}
+	err = c.inSession(ctx, c.accountFor(at.Request(), u), func(r caller) error { return r.do(newPacket(packetRmdir, pathOf(u))) })
+	switch {
+	case isRefusal(err):
+		return errcode.Errorf(errcode.Status, "the server refuses to remove the folder")
+	case err != nil:
+		return network.Describe(ctx, err, u.Host)
+	}
+	return nil
+}

@@ -1,0 +1,335 @@
+package sftp_test
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"golang.org/x/crypto/ssh"
+
+	"godwit/internal/network"
+	"godwit/storage/backend"
+	"godwit/storage/backend/sftp"
+	"godwit/storage/backend/sftp/sftptest"
+	"godwit/storage/backend/upload"
+	"godwit/transfer/errcode"
+	"godwit/transfer/place"
+)
+
+const rtt = 100 * time.Millisecond
+
+// distant is a server in virtual time, and a client that has a session on it.
+type distant struct {
+	*sftptest.Server
+	t      *testing.T
+	dir    string
+	client *sftp.Client
+	// requests counts the requests, and refuse may answer them.
+	requests atomic.Int32
+	refuse   func(sftptest.Request) sftptest.Status
+}
+
+func withDistant(t *testing.T, openSSH bool, test func(*distant)) {
+	synctest.Test(t, func(t *testing.T) {
+		d := &distant{t: t, dir: t.TempDir()}
+		d.Server = sftptest.NewDistant(t, d.dir, rtt)
+		d.LikeOpenSSH.Store(openSSH)
+		d.OpenSSHExtensions.Store(openSSH)
+		d.Intercept(func(r sftptest.Request, serve func()) sftptest.Status {
+			d.requests.Add(1)
+			if d.refuse != nil {
+				if status := d.refuse(r); status != sftptest.OK {
+					return status
+				}
+			}
+			serve()
+			return sftptest.OK
+		})
+		d.client = sftp.New(sftp.Config{Endpoint: network.Config{Policy: network.ForegroundPolicy(), Dial: d.Dial}})
+		t.Cleanup(d.client.Close)
+		if _, err := d.client.Stat(t.Context(), d.at("none")); !errcode.IsMissing(err) {
+			t.Fatal(err)
+		}
+		test(d)
+	})
+}
+
+func (d *distant) at(name string) backend.Location {
+	return backend.Location{End: place.End{
+		Place:   place.Of("sftp://" + d.Addr + "/~/" + name),
+		Headers: login(sftptest.User, sftptest.Password),
+		Network: place.Network{HostKey: ssh.FingerprintSHA256(d.HostKey)},
+	}}
+}
+
+// put creates files whose content is their name, and returns the names.
+func (d *distant) put(format string, n int) (names []string) {
+	for i := range n {
+		name := fmt.Sprintf(format, i)
+		if err := os.MkdirAll(filepath.Dir(filepath.Join(d.dir, name)), 0o700); err != nil {
+			d.t.Fatal(err)
+		}
+		write(d.t, filepath.Join(d.dir, name), []byte(name))
+		names = append(names, name)
+	}
+	return names
+}
+
+// get reads a file whose listing has the given size, and compares it with want.
+func (d *distant) get(ctx context.Context, name string, listed int, want []byte) error {
+	r, err := d.client.Open(backend.WithSmallFile(ctx, int64(listed)), d.at(name).Request())
+	if err != nil {
+		return err
+	}
+	defer r.Body.Close()
+	got, err := io.ReadAll(r.Body)
+	if err == nil && !bytes.Equal(got, want) {
+		d.t.Errorf("%s has %d bytes that differ from the %d wanted", name, len(got), len(want))
+	}
+	return err
+}
+
+func (d *distant) getSmall(name string) error {
+	return d.get(d.t.Context(), name, len(name), []byte(name))
+}
+
+// send uploads a file as a sync does.
+func (d *distant) send(name string, replace bool) error {
+	at := d.at(name)
+	up := newSending(d.client, at.URL(), []byte(name))
+	up.Network = at.Network
+	up.Replace = replace
+	up.Session.URL = at.URL() + ".godwit-part"
+	ctx := backend.WithSmallFile(d.t.Context(), up.Size)
+	if _, f := d.client.Send(ctx, &up.Upload, 0, upload.Progress{Confirmed: func(int64, time.Time) {}}); f != nil {
+		return f.Err
+	}
+	path := filepath.Join(d.dir, name)
+	got, _ := os.ReadFile(path)
+	if info, err := os.Stat(path); err != nil || string(got) != name || !info.ModTime().Equal(made) {
+		d.t.Errorf("%s has %q: %v, %v", name, got, info, err)
+	}
+	return nil
+}
+
+// each calls do for all names at once, and returns the errors.
+func each(names []string, do func(string) error) []error {
+	errs := make([]error, len(names))
+	var all sync.WaitGroup
+	for i, name := range names {
+		all.Go(func() { errs[i] = do(name) })
+	}
+	all.Wait()
+	return errs
+}
+
+func (d *distant) succeed(errs ...error) {
+	d.t.Helper()
+	for _, err := range errs {
+		if err != nil {
+			d.t.Fatal(err)
+		}
+	}
+}
+
+// costs checks the round trips and the requests of some work, and that it needs no further login.
+func (d *distant) costs(trips, requests int, work func()) {
+	d.t.Helper()
+	d.requests.Store(0)
+	began := time.Now()
+	work()
+	took := time.Since(began)
+	time.Sleep(rtt) // for the requests that nobody waits for
+	if took > time.Duration(trips)*rtt || int(d.requests.Load()) > requests || d.Accepted.Load() != 1 {
+		d.t.Errorf("%d round trips, %d requests and %d logins, want at most %d, %d and 1",
+			took/rtt, d.requests.Load(), d.Accepted.Load(), trips, requests)
+	}
+}
+
+func TestCostOfSmallDownloads(t *testing.T) {
+	withDistant(t, true, func(d *distant) {
+		names := d.put("f%d", 32)
+		d.costs(2, 32*6, func() { d.succeed(each(names, d.getSmall)...) })
+	})
+	withDistant(t, false, func(d *distant) {
+		names := d.put("f%d", 4)
+		d.costs(5, 4*6, func() { d.succeed(each(names, d.getSmall)...) })
+	})
+}
+
+func TestCostOfSmallUploads(t *testing.T) {
+	withDistant(t, true, func(d *distant) {
+		names := []string{"a", "b", "c", "d"}
+		for _, replace := range []bool{false, true} {
+			d.costs(4, 4*12, func() { d.succeed(each(names, func(name string) error { return d.send(name, replace) })...) })
+		}
+	})
+}
+
+func TestCostOfListing(t *testing.T) {
+	withDistant(t, true, func(d *distant) {
+		names := d.put("%02d/sub/f", 16)
+		const levels, folders = 3, 1 + 2*16
+		d.costs(2*levels, 4*folders, func() {
+			var got []string
+			for entry, err := range d.client.List(d.t.Context(), d.at(""), backend.ListOptions{Recursive: true}) {
+				d.succeed(err)
+				got = append(got, entry.Path)
+			}
+			if strings.Join(got, " ") != strings.Join(names, " ") {
+				d.t.Errorf("the listing is %v", got)
+			}
+		})
+	})
+}
+
+func TestListedSizeIsOnlyAHint(t *testing.T) {
+	for _, openSSH := range []bool{false, true} {
+		withDistant(t, openSSH, func(d *distant) {
+			for _, size := range []int{0, 10, 1000, backend.SmallFile + 1} {
+				write(d.t, filepath.Join(d.dir, "f"), pattern(size))
+				d.succeed(d.get(d.t.Context(), "f", 10, pattern(size)))
+			}
+		})
+	}
+}
+
+func TestSmallFileThatChangesWhileItIsRead(t *testing.T) {
+	for _, openSSH := range []bool{false, true} {
+		withDistant(t, openSSH, func(d *distant) {
+			name := d.put("f%d", 1)[0]
+			d.refuse = func(r sftptest.Request) sftptest.Status {
+				if r.Type == "read" {
+					_ = os.Chtimes(filepath.Join(d.dir, name), made, made)
+				}
+				return sftptest.OK
+			}
+			if err := d.getSmall(name); !errcode.Has(err, errcode.SourceChanged) {
+				d.t.Errorf("got %v", err)
+			}
+		})
+	}
+}
+
+func TestPipelinedUploadKeepsItsChecks(t *testing.T) {
+	for refused, want := range map[string]errcode.Code{"write": errcode.StatusRetry, "close": errcode.SessionLost} {
+		withDistant(t, true, func(d *distant) {
+			d.refuse = func(r sftptest.Request) sftptest.Status {
+				return map[string]sftptest.Status{refused: sftptest.Failure}[r.Type]
+			}
+			err := d.send("f", false)
+			if _, missing := os.Stat(filepath.Join(d.dir, "f")); !errcode.Has(err, want) || missing == nil {
+				d.t.Errorf("after a refused %s: %v, %v", refused, err, missing)
+			}
+		})
+	}
+	withDistant(t, true, func(d *distant) {
+		if err := d.send(d.put("f%d", 1)[0], false); !errcode.Has(err, errcode.DestExists) {
+			d.t.Errorf("a file that exists: %v", err)
+		}
+	})
+}
+
+func TestLimitsOfServer(t *testing.T) {
+	for name, c := range map[string]struct {
+		openSSH              bool
+		connections, handles int32
+	}{
+		"no limits":               {},
+		"one connection":          {connections: 1},
+		"one handle":              {handles: 1},
+		"one of each":             {connections: 1, handles: 1},
+		"OpenSSH with few files":  {openSSH: true, handles: 3},
+		"OpenSSH, one connection": {openSSH: true, connections: 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withDistant(t, c.openSSH, func(d *distant) {
+				d.MaxConnections.Store(c.connections)
+				d.MaxHandles.Store(c.handles)
+				names := d.put("f%d", 40)
+				d.succeed(each(names, d.getSmall)...)
+				d.succeed(each(names, func(name string) error { return d.send(name, true) })...)
+				if n := d.Logins.Load(); n > 4 {
+					d.t.Errorf("%d logins", n)
+				}
+			})
+		})
+	}
+}
+
+func TestUsersDoNotHoldUpEachOther(t *testing.T) {
+	withDistant(t, true, func(d *distant) {
+		names := d.put("f%d", 8)
+		write(d.t, filepath.Join(d.dir, "large"), pattern(1<<20))
+		abandoned, err := d.client.Open(backend.WithSmallFile(d.t.Context(), 1), d.at("large").Request())
+		d.succeed(err)
+		defer abandoned.Body.Close()
+		_, err = abandoned.Body.Read(make([]byte, 1))
+		d.succeed(err)
+		time.Sleep(rtt)
+		canceled, cancel := context.WithTimeout(d.t.Context(), rtt/4)
+		defer cancel()
+		d.costs(2, 8*6, func() {
+			errs := each(names, func(name string) error {
+				if name == names[0] {
+					return d.get(canceled, name, len(name), nil)
+				}
+				return d.getSmall(name)
+			})
+			if errs[0] == nil {
+				d.t.Error("the canceled request has succeeded")
+			}
+			d.succeed(errs[1:]...)
+		})
+	})
+}
+
+func TestLostConnectionFailsEachUser(t *testing.T) {
+	withDistant(t, true, func(d *distant) {
+		names := d.put("f%d", 8)
+		time.AfterFunc(rtt*5/4, d.Cut)
+		for _, err := range each(names, d.getSmall) {
+			if !errcode.Has(err, errcode.Reset) {
+				d.t.Errorf("got %v", err)
+			}
+		}
+		d.succeed(each(names, d.getSmall)...)
+	})
+}
+
+func TestSlowServerIsNoStall(t *testing.T) {
+	withDistant(t, true, func(d *distant) {
+		d.refuse = func(sftptest.Request) sftptest.Status {
+			time.Sleep(20 * time.Second)
+			return sftptest.OK
+		}
+		d.succeed(each(d.put("f%d", 8), d.getSmall)...)
+	})
+}
+
+func TestFileThatBlocksItsSession(t *testing.T) {
+	withDistant(t, true, func(d *distant) {
+		names := d.put("f%d", 8)
+		d.refuse = func(r sftptest.Request) sftptest.Status {
+			if r.Type == "open" && r.Path == names[0] {
+				<-d.t.Context().Done()
+			}
+			return sftptest.OK
+		}
+		for _, err := range each(names, d.getSmall) {
+			if err == nil || backend.AsError(err).Code.Class() != errcode.Transient {
+				d.t.Errorf("in the blocked session: %v", err)
+			}
+		}
+		d.succeed(each(names, d.getSmall)[1:]...)
+	})
+}
