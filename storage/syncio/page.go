@@ -54,6 +54,8 @@ type page struct {
 	hooks Hooks
 	paths []string
 	slots chan struct{}
+	// shares divides slots among small files.
+	shares shares
 	// streak counts the entries in a row that have failed with a temporary error.
 	streak atomic.Int32
 
@@ -115,6 +117,7 @@ func (s *Syncer) newPage(entries []syncs.Entry, hooks Hooks) *page {
 		Syncer: s,
 		hooks:  hooks,
 		slots:  make(chan struct{}, hooks.Concurrency),
+		shares: shares{turn: make(chan struct{}, 1)},
 		paths:  make([]string, len(entries)),
 	}
 	for i := range entries {
@@ -168,7 +171,7 @@ func (p *page) round(ctx context.Context, tasks []*task, action func(*task, cont
 		}
 		p.loggedIn.Store(true)
 	}
-	workers := p.hooks.Concurrency
+	workers := p.hooks.Concurrency * p.sharing()
 	if p.destination.local != nil {
 		workers *= 2
 		if len(tasks) > workers && spareWorkers.TryAcquire(extraWorkers) {
@@ -213,20 +216,31 @@ func (t *task) connect(ctx context.Context) error {
 	if err := context.Cause(ctx); err != nil || t.release != nil {
 		return stopping(err)
 	}
-	select {
-	case t.slots <- struct{}{}:
-	case <-ctx.Done():
-		return stopping(context.Cause(ctx))
-	}
-	t.release = func() { <-t.slots }
-	if t.hooks.Connection == nil {
-		return nil
-	}
-	release, err := t.hooks.Connection(ctx)
-	if err == nil {
-		t.release = func() { release(); <-t.slots }
+	var err error
+	if _, small := backend.SmallFileSize(ctx); small {
+		t.release, err = t.shares.join(ctx, t.sharing(), t.reserve)
+	} else {
+		t.release, err = t.reserve(ctx)
 	}
 	return stopping(err)
+}
+
+// reserve waits for one of the page's connections.
+func (p *page) reserve(ctx context.Context) (release func(), err error) {
+	select {
+	case p.slots <- struct{}{}:
+	case <-ctx.Done():
+		return nil, context.Cause(ctx)
+	}
+	if p.hooks.Connection == nil {
+		return func() { <-p.slots }, nil
+	}
+	disconnect, err := p.hooks.Connection(ctx)
+	if err != nil {
+		<-p.slots
+		return nil, err
+	}
+	return func() { disconnect(); <-p.slots }, nil
 }
 
 func (t *task) disconnect() {

@@ -70,7 +70,7 @@ func (p *page) pause(ctx context.Context, failures int, t *task) error {
 func (t *task) try(ctx context.Context, action func(*task, context.Context) error) error {
 	t.failure = nil
 	for restarts := 0; ; restarts++ {
-		err := action(t, ctx)
+		err := action(t, t.shared(ctx))
 		t.disconnect()
 		if err == nil {
 			t.streak.Store(0)

@@ -1,0 +1,89 @@
+package syncio_test
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"golang.org/x/crypto/ssh"
+
+	"godwit/internal/network"
+	"godwit/storage/backend"
+	"godwit/storage/backend/backendtest"
+	"godwit/storage/backend/file"
+	"godwit/storage/backend/sftp"
+	"godwit/storage/backend/sftp/sftptest"
+	"godwit/storage/syncio"
+	"godwit/transfer/place"
+	"godwit/transfer/request"
+	"godwit/transfer/syncs"
+)
+
+func TestSmallFilesShareConnections(t *testing.T) {
+	const (
+		rtt         = 100 * time.Millisecond
+		files       = 1 + 32 // the first is copied alone
+		connections = 2
+		waves       = 1 + 32/(connections*8)
+	)
+	for name, c := range map[string]struct {
+		upload bool
+		// trips is the limit for the round trips of a wave of files.
+		trips int
+	}{
+		"download": {trips: 2},
+		"upload":   {upload: true, trips: 7},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				w := &world{T: t, backends: &backend.Resolver{}}
+				far := &side{world: w, folder: t.TempDir(), clock: time.Now().Add(-time.Hour)}
+				server := sftptest.NewDistant(t, far.folder, rtt)
+				server.LikeOpenSSH.Store(true)
+				server.OpenSSHExtensions.Store(true)
+				far.Place = place.Of("sftp://" + server.Addr + "/~/")
+				far.Headers = backendtest.Login(sftptest.User, sftptest.Password)
+				far.Network = place.Network{HostKey: ssh.FingerprintSHA256(server.HostKey)}
+				local, err := file.New(file.Config{})
+				must(t, err)
+				w.backends.Register(local.Bind, "file")
+				config := network.Config{Policy: network.ForegroundPolicy(), Dial: server.Dial}
+				w.backends.RegisterClient(sftp.New(sftp.Config{Endpoint: config}), "sftp")
+				t.Cleanup(w.backends.Close)
+
+				p := &pair{world: w, from: far, to: w.side("file", "near")}
+				if c.upload {
+					p.from, p.to = p.to, p.from
+				}
+				template := request.Spec{Source: p.from.End, Destination: p.to.End, Direction: request.DirectionTo(p.to.Place)}
+				p.spec = syncs.Spec{Name: "test", Template: template}
+				var want []string
+				for i := range files {
+					name := fmt.Sprintf("f%02d", i)
+					p.from.put(name, strings.Repeat("x", i))
+					want = append(want, name+"="+syncs.New.String())
+				}
+				entries := p.plan()
+
+				var open atomic.Int32
+				connect := func(context.Context) (func(), error) {
+					if open.Add(1) > connections {
+						t.Error("too many connections are used")
+					}
+					return func() { open.Add(-1) }, nil
+				}
+				began := time.Now()
+				p.finish(entries, syncio.Hooks{Concurrency: connections, Connection: connect}, want...)
+				const opening = 16 // for the files that open three more sessions, one with a login
+				if trips := int(time.Since(began) / rtt); trips > waves*c.trips+opening || open.Load() != 0 {
+					t.Errorf("%d round trips, and %d connections are not released", trips, open.Load())
+				}
+				p.to.expect(p.from.files())
+			})
+		})
+	}
+}
