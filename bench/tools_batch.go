@@ -12,17 +12,18 @@ import (
 // batchTools returns tools that fetch many files in one batch, with the given parallelism.
 func batchTools(parallel int) []tool {
 	n := strconv.Itoa(parallel)
-	curl := []string{"-q", "-sSf", "-Z", "--parallel-max", n, "-K"}
+	curl := tool{"curl -Z --parallel-max " + n, []string{"curl"}, func(p programs, j job) []string {
+		return []string{p["curl"], "-q", "-sSf", "-Z", "--parallel-max", n, "-K", j.lists["curl"]}
+	}}
 	return []tool{
 		{"godwit get -i", []string{"godwit"}, func(p programs, j job) []string {
-			return []string{p["godwit"], "get", "-q", "--no-progress", "--data-dir", j.state, "-i", j.lists["godwit"], j.to.folder + "/"}
+			return []string{p["godwit"], "get", "-q", "--no-progress", "--data-dir", j.state, "-i", j.lists["godwit"], j.to.url}
 		}},
-		{"curl -Z --parallel-max " + n, []string{"curl"}, func(p programs, j job) []string {
-			return append(append([]string{p["curl"]}, curl...), j.lists["curl"])
-		}},
-		{"curl -Z --parallel-max " + n + " && sync of each", []string{"curl"}, func(p programs, j job) []string {
+		curl,
+		synced(curl),
+		{curl.name + " && sync of each", curl.needs, func(p programs, j job) []string {
 			script := `out=$1; shift; "$@" && find "$out" -type f -print0 | xargs -0 sync`
-			return shell(script, append(append([]string{j.to.folder, p["curl"]}, curl...), j.lists["curl"])...)
+			return shell(script, append([]string{j.to.folder}, curl.command(p, j)...)...)
 		}},
 		{"aria2c -j" + n, []string{"aria2c"}, func(p programs, j job) []string {
 			return []string{p["aria2c"], "-q", "--no-conf", "-j" + n, "-d", j.to.folder, "-i", j.lists["aria2c"]}
