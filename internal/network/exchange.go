@@ -26,6 +26,8 @@ type Exchange struct {
 	// Response is nil until there is one.
 	Response *http.Response
 	isHEAD   atomic.Bool
+	// unload ends the request in the load of its route. Cancel calls it.
+	unload atomic.Pointer[func()]
 	// The transport's goroutines set the following fields. handshakeFailed is set if a TLS
 	// handshake failed. conn is the connection in use. before is the number of bytes written to
 	// conn before this request.
@@ -46,7 +48,13 @@ type Exchange struct {
 // NewExchange begins a request to a host, through a proxy if that is not "".
 func NewExchange(ctx context.Context, host, proxy string) *Exchange {
 	x := &Exchange{host: host, proxy: proxy}
-	ctx, x.Cancel = context.WithCancelCause(ctx)
+	ctx, cancel := context.WithCancelCause(ctx)
+	x.Cancel = func(cause error) {
+		cancel(cause)
+		if unload := x.unload.Load(); unload != nil {
+			(*unload)()
+		}
+	}
 	x.Context = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
 		TLSHandshakeDone: func(_ tls.ConnectionState, err error) {
 			if err != nil {

@@ -1,12 +1,10 @@
 package network
 
 import (
-	"context"
 	"net/http"
 	"net/url"
 	"time"
 
-	"godwit/internal/panics"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 )
@@ -50,7 +48,7 @@ func (t *Route) Send(x *Exchange, transport *http.Transport, r *http.Request, au
 		// URL unchanged, so put the real URL there.
 		r.URL = &url.URL{Scheme: "http", Host: r.URL.Host, Opaque: r.URL.String()}
 	}
-	context.AfterFunc(x.Context, panics.Guard(x.Context, t.load.Use(x.Context, x.host)))
+	x.unload.Store(new(t.load.Use(x.Context, x.host)))
 	x.isHEAD.Store(r.Method == http.MethodHead)
 	auth.Repeat = false
 	response, err := transport.RoundTrip(r)

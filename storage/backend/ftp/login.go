@@ -58,9 +58,7 @@ func (c *Client) accountFor(req backend.Request, u *url.URL) account {
 // connect connects to a server and logs in. An ftps URL does not specify when TLS begins, so TLS
 // begins immediately unless the port is the standard FTP port or the server sends a greeting first.
 func (c *Client) connect(ctx context.Context, to account) (on *conn, err error) {
-	transport := c.transports[to.scheme]
-	unload := transport.Load.Use(ctx, to.address)
-	err = transport.Logins.Connect(ctx, to, func() (err error) {
+	err = c.transports[to.scheme].Logins.Connect(ctx, to, func() (err error) {
 		explicit := strings.HasSuffix(to.address, ":"+explicitPort)
 		on, err = c.connectBy(ctx, to, explicit)
 		var greeting tls.RecordHeaderError
@@ -69,12 +67,7 @@ func (c *Client) connect(ctx context.Context, to account) (on *conn, err error) 
 		}
 		return err
 	})
-	if err != nil {
-		unload()
-		return nil, err
-	}
-	on.unload = unload
-	return on, nil
+	return on, err
 }
 
 func (c *Client) connectBy(ctx context.Context, to account, explicit bool) (*conn, error) {

@@ -17,13 +17,9 @@ func (c *Client) command(ctx context.Context, to account, run func(*conn) error)
 	ctx, cancel := context.WithTimeout(ctx, cmp.Or(to.network.FirstByteTimeout, openTimeout))
 	defer cancel()
 	for {
-		on := c.take(ctx, to)
-		err := error(nil)
-		kept := on != nil
-		if !kept {
-			if on, err = c.connect(ctx, to); err != nil {
-				return nil, err
-			}
+		on, kept, err := c.borrow(ctx, to)
+		if err != nil {
+			return nil, err
 		}
 		done := on.within(ctx)
 		err = run(on)
@@ -45,7 +41,11 @@ func (c *Client) command(ctx context.Context, to account, run func(*conn) error)
 
 // working returns an idle connection that still responds, or a new one.
 func (c *Client) working(ctx context.Context, to account) (*conn, error) {
-	for on := c.take(ctx, to); on != nil; on = c.take(ctx, to) {
+	for {
+		on, kept, err := c.borrow(ctx, to)
+		if !kept {
+			return on, err
+		}
 		done := on.within(ctx)
 		_ = on.ping() // a failure marks the connection as lost
 		done()
@@ -54,18 +54,31 @@ func (c *Client) working(ctx context.Context, to account) (*conn, error) {
 		}
 		c.give(on)
 	}
-	return c.connect(ctx, to)
+}
+
+// borrow returns a connection that was kept idle, or else a new one.
+func (c *Client) borrow(ctx context.Context, to account) (on *conn, kept bool, err error) {
+	unload := c.transports[to.scheme].Load.Use(ctx, to.address)
+	on = c.take(to)
+	kept = on != nil
+	if !kept {
+		if on, err = c.connect(ctx, to); err != nil {
+			unload()
+			return nil, false, err
+		}
+	}
+	on.unload = unload
+	return on, kept, nil
 }
 
 // take returns an idle connection, or nil if there is none.
-func (c *Client) take(ctx context.Context, to account) *conn {
+func (c *Client) take(to account) *conn {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for n := len(c.idle[to]); n > 0; n-- {
 		on := c.idle[to][n-1]
 		c.idle[to] = c.idle[to][:n-1]
 		if on.idle.Stop() {
-			on.unload = on.transport.Load.Use(ctx, to.address)
 			return on
 		}
 	}
@@ -75,7 +88,7 @@ func (c *Client) take(ctx context.Context, to account) *conn {
 
 // give returns a connection to the pool, if it is still usable.
 func (c *Client) give(on *conn) {
-	on.unload()
+	defer on.unload()
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if on.lost || on.away || len(c.idle[on.account]) >= maxIdle {

@@ -186,6 +186,36 @@ func TestListingUsesOnlySpareConnections(t *testing.T) {
 	}
 }
 
+func TestDownloadsTakeOverTheConnectionsOfAListing(t *testing.T) {
+	const folders, roundTrip = 400, 40 * time.Millisecond
+	synctest.Test(t, func(t *testing.T) {
+		s := newFarServer(t, roundTrip)
+		s.addFolders(t, folders)
+		var all sync.WaitGroup
+		for range place.HostConnections {
+			all.Go(func() {
+				time.Sleep(10 * roundTrip)
+				req := s.root.Request()
+				req.URL += "d0/file"
+				req.Whole = true
+				r, err := s.client.Open(t.Context(), req)
+				if err == nil {
+					_, err = io.Copy(io.Discard, r.Body)
+					_ = r.Body.Close()
+				}
+				if err != nil {
+					t.Error(err)
+				}
+			})
+		}
+		s.expectListing(t, folders)
+		all.Wait()
+		if _, peak := s.seen(); peak > place.HostConnections+1 {
+			t.Errorf("%d requests at a time", peak)
+		}
+	})
+}
+
 func TestRequestsAndConnectionsOfManyUploads(t *testing.T) {
 	const workers, folders = 8, 6
 	for _, roundTrip := range []time.Duration{40 * time.Millisecond, 400 * time.Millisecond} {
