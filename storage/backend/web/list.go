@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"godwit/internal/network"
 	"godwit/storage/backend"
 	"godwit/storage/backend/walk"
 	"godwit/storage/backend/web/autoindex"
@@ -33,22 +32,6 @@ func (c *Client) listFolder(ctx context.Context, at backend.Location, opts backe
 		req.Whole = true
 		return c.readIndex(ctx, req, dir, opts.AnyIndex, add)
 	}).List(ctx, opts)
-}
-
-// Tree returns the tree below an HTTP URL. It reads folders ahead on the connections to the host that
-// other requests leave to spare.
-func (c *Client) Tree(top string, readDir func(context.Context, string, func(backend.Info) error) error) walk.Tree {
-	u, e := network.ParseURL(top)
-	if e != nil { // readDir reports it
-		return walk.Tree{ReadDir: readDir}
-	}
-	return walk.Tree{
-		ReadDir:     readDir,
-		Concurrency: place.HostConnections,
-		Reserve: func(ctx context.Context) (context.Context, func()) {
-			return c.routes.Load.Reserve(ctx, u.Host, place.HostConnections)
-		},
-	}
 }
 
 // FileError maps the HTTP statuses for a missing file and a refused login to the error codes that

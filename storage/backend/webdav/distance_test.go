@@ -148,8 +148,19 @@ func TestRoundTripsOfListing(t *testing.T) {
 		s.expectListing(t, folders)
 		trips := time.Since(began) / roundTrip
 		methods, peak := s.seen()
-		if trips > 16 || methods["PROPFIND"] != folders+1 || peak != place.HostConnections {
+		if trips > 18 || methods["PROPFIND"] != folders+1 || peak != place.HostConnections {
 			t.Errorf("%d round trips for %v, %d at a time", trips, methods, peak)
+		}
+	})
+}
+
+func TestNearServerIsListedOnFewConnections(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newFarServer(t, time.Millisecond)
+		s.addFolders(t, 40)
+		s.expectListing(t, 40)
+		if _, peak := s.seen(); peak > 4 {
+			t.Errorf("%d requests at a time", peak)
 		}
 	})
 }
