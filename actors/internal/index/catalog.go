@@ -40,7 +40,8 @@ func (p Place) Compare(other Place) int {
 func PlaceOf(e CatalogEntry, by Order) Place { return Place{Key: e.Key(by), ID: e.Name()} }
 
 // catalog stores entries separately by kind, such as their status, so that listing a few kinds does
-// not scan the others.
+// not scan the others. A kind is always sorted by creation. The tree of another order is nil until a
+// walk needs it or the kind has maxUnsorted entries.
 type catalog[K comparable, E CatalogEntry] struct {
 	kinds map[K]*[orders]*btree.BTreeG[item[E]]
 	// named creates a placeholder entry for the position where a walk begins.
@@ -62,6 +63,10 @@ func less[E CatalogEntry](a, b item[E]) bool {
 	return a.entry.Name() < b.entry.Name()
 }
 
+// maxUnsorted is the number of entries from which a kind is kept in all orders, because sorting it
+// would delay a walk for too long.
+const maxUnsorted = 1 << 15
+
 // degree is the degree of the B-trees; a node has up to twice as many items.
 const degree = 32
 
@@ -80,21 +85,36 @@ func (c *catalog[K, E]) add(kind K, e E) {
 	trees := c.kinds[kind]
 	if trees == nil {
 		trees = new([orders]*btree.BTreeG[item[E]])
-		for by := range trees {
-			trees[by] = btree.NewWithFreeListG(degree, less[E], c.free)
-		}
+		trees[ByCreation] = btree.NewWithFreeListG(degree, less[E], c.free)
 		c.kinds[kind] = trees
 	}
-	for by, tree := range trees {
-		tree.ReplaceOrInsert(item[E]{e.Key(Order(by)), e})
+	large := trees[ByCreation].Len() >= maxUnsorted
+	for by := range Order(orders) {
+		if large || trees[by] != nil {
+			c.sorted(trees, by).ReplaceOrInsert(item[E]{e.Key(by), e})
+		}
 	}
+}
+
+// sorted returns the tree of a kind for an order, and builds it if necessary.
+func (c *catalog[K, E]) sorted(trees *[orders]*btree.BTreeG[item[E]], by Order) *btree.BTreeG[item[E]] {
+	if trees[by] == nil {
+		trees[by] = btree.NewWithFreeListG(degree, less[E], c.free)
+		trees[ByCreation].Ascend(func(i item[E]) bool {
+			trees[by].ReplaceOrInsert(item[E]{i.entry.Key(by), i.entry})
+			return true
+		})
+	}
+	return trees[by]
 }
 
 // Remove removes an entry, if it is present.
 func (c *catalog[K, E]) Remove(kind K, e E) {
 	if trees := c.kinds[kind]; trees != nil {
 		for by, tree := range trees {
-			tree.Delete(item[E]{e.Key(Order(by)), e})
+			if tree != nil {
+				tree.Delete(item[E]{e.Key(Order(by)), e})
+			}
 		}
 	}
 }

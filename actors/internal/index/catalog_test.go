@@ -59,6 +59,36 @@ func TestWalks(t *testing.T) {
 	}
 }
 
+// TestOrdersOnDemand: a small kind pays only for the orders that are used, and such an order follows
+// later changes. A large kind never has to be sorted for a walk.
+func TestOrdersOnDemand(t *testing.T) {
+	c := NewCatalog[int](func(id string) *thing { return &thing{id: id} })
+	var all []*thing
+	add := func() {
+		e := &thing{id: fmt.Sprintf("t%05d", len(all))}
+		c.add(0, e)
+		all = append(all, e)
+	}
+	add()
+	add()
+	trees := c.kinds[0]
+	compareWalks(t, c, walk{By: ByID}, all)
+	if trees[ByEnd] != nil || trees[BySize] != nil {
+		t.Error("an order is kept that nobody has asked for")
+	}
+	add()
+	c.Remove(0, all[0])
+	compareWalks(t, c, walk{By: ByID}, all[1:])
+	for c.count(0) <= maxUnsorted {
+		add()
+	}
+	for by, tree := range trees {
+		if tree == nil || tree.Len() != c.count(0) {
+			t.Errorf("order %d of a large kind is incomplete", by)
+		}
+	}
+}
+
 func compareWalks(t *testing.T, c *catalog[int, *thing], w walk, want []*thing) {
 	t.Helper()
 	for i := -1; i < len(want); i += 13 {

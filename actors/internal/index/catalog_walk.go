@@ -19,7 +19,7 @@ func (c *catalog[K, E]) each(w walk, wanted func(K) bool, visit func(E) bool) {
 	var runs []*run[E]
 	for kind, trees := range c.kinds {
 		if wanted(kind) {
-			r := &run[E]{tree: trees[w.By], descending: w.Descending}
+			r := &run[E]{tree: c.sorted(trees, w.By), descending: w.Descending}
 			r.read(last)
 			runs = append(runs, r)
 		}
