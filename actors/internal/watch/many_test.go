@@ -148,3 +148,32 @@ func TestWatchEndsWithItsList(t *testing.T) {
 		}
 	})
 }
+
+// TestLastEndsAreNotDelayed: a watch stops collecting changes once all its transfers have ended.
+func TestLastEndsAreNotDelayed(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := newHub(cluster{get: func(context.Context, string) (*record.Snapshot, error) { return nil, nil }})
+		defer h.Close()
+		var ids []string
+		for i := range batchMinimum {
+			ids = append(ids, fmt.Sprint(i))
+		}
+		w := h.Watch(ids)
+		defer w.Close()
+		const took = batchDelay / 4
+		go func() {
+			for _, id := range ids {
+				time.Sleep(took / batchMinimum)
+				h.Publish(id, &record.Snapshot{State: transfer.State{Phase: transfer.PhaseCompleted, Spec: request.Spec{ID: id}}})
+			}
+		}()
+		began := time.Now()
+		delivered := 0
+		for _, err := w.Next(t.Context()); err == nil; _, err = w.Next(t.Context()) {
+			delivered++
+		}
+		if delivered != len(ids) || time.Since(began) > took+batchStep {
+			t.Errorf("%d ends were delivered after %v", delivered, time.Since(began))
+		}
+	})
+}

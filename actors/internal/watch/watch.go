@@ -28,10 +28,11 @@ const (
 )
 
 // A watch of many transfers collects changes for a moment, so that most small files are delivered
-// once, when they are complete.
+// once, when they are complete. It checks every batchStep whether all have ended.
 const (
 	batchMinimum = 64
 	batchDelay   = 200 * time.Millisecond
+	batchStep    = 10 * time.Millisecond
 )
 
 // parallelReads is how many transfers a watch reads in parallel.
@@ -143,7 +144,7 @@ func (w *Watch) wait(ctx context.Context) (snap *record.Snapshot, again bool, er
 		select {
 		case <-w.reader.Ready():
 			if len(w.unfinished) >= batchMinimum {
-				_ = retry.Sleep(ctx, batchDelay) // the next select handles the end of ctx
+				w.collect(ctx)
 			}
 		case <-w.reread:
 			return nil, true, nil
@@ -155,6 +156,25 @@ func (w *Watch) wait(ctx context.Context) (snap *record.Snapshot, again bool, er
 			return nil, false, backend.AsError(context.Cause(ctx))
 		}
 	}
+}
+
+// collect waits for more changes, until batchDelay has passed, all transfers have ended or ctx ends.
+func (w *Watch) collect(ctx context.Context) {
+	for range batchDelay / batchStep {
+		if w.allEnded() || retry.Sleep(ctx, batchStep) != nil {
+			return
+		}
+	}
+}
+
+// allEnded reports whether the end of every unfinished transfer is ready to be delivered.
+func (w *Watch) allEnded() bool {
+	for id := range w.unfinished {
+		if snap, ok := w.reader.peek(id); !ok || !snap.State.Phase.Terminal() {
+			return false
+		}
+	}
+	return true
 }
 
 // nextUnread returns the current state of the next transfer that must be read, nil if there is none.
