@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"runtime"
 	"slices"
 	"sync"
 	"time"
@@ -19,7 +20,8 @@ import (
 )
 
 // chunkSize is how many transfers are created with one call; it is the API's maximum.
-// watchedChunkSize is used instead if each chunk is then followed through a single watch stream.
+// watchedChunkSize is used instead if each chunk is then followed through a single watch stream
+// of a server, which has to read the record of each transfer that starts before the watch does.
 const (
 	chunkSize        = 1000
 	watchedChunkSize = 256
@@ -47,6 +49,7 @@ func (o *outcome) failure() error {
 
 // Many works on many transfers at a time.
 func (j *Job) Many(ctx context.Context, s *session.Session, all []*pb.Transfer) error {
+	defer runtime.KeepAlive(ballast(len(all)))
 	outcomes := make([]*outcome, len(all))
 	for i, want := range all {
 		outcomes[i] = &outcome{want: want}
@@ -75,6 +78,16 @@ func (j *Job) Many(ctx context.Context, s *session.Session, all []*pb.Transfer) 
 	b.revise(ctx, outcomes, j.Revise)
 	d.Close()
 	return j.report(ctx, s, outcomes, time.Since(started))
+}
+
+// ballast returns memory that is never touched. While it is reachable, the garbage collector lets the
+// heap grow by that much more between its runs, each of which visits all transfers of the list.
+func ballast(transfers int) []byte {
+	const (
+		perTransfer = 16 << 10
+		most        = 64 << 20
+	)
+	return make([]byte, min(transfers, most/perTransfer)*perTransfer)
 }
 
 // batch submits and follows many transfers.
@@ -113,7 +126,7 @@ func (b *batch) revise(ctx context.Context, all []*outcome, change func(*pb.Tran
 func (b *batch) run(ctx context.Context, all []*outcome) {
 	var watchers sync.WaitGroup
 	size := chunkSize
-	if b.wait {
+	if b.wait && !b.s.Embedded() {
 		size = watchedChunkSize
 	}
 	for len(all) > 0 {
