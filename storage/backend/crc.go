@@ -15,6 +15,9 @@ const (
 // Appending len2 bytes multiplies the first CRC by x^(8*len2) modulo the polynomial, as in zlib's
 // crc32_combine.
 func CombineCRC64(crc1, crc2 uint64, len2 int64) uint64 {
+	if crc1 == 0 {
+		return crc2
+	}
 	shift := crcOne
 	square := crcByte
 	for n := len2; n > 0; n >>= 1 {

@@ -27,6 +27,9 @@ func Only(s, extra string) bool {
 
 // Printable replaces the characters that a terminal would interpret.
 func Printable(s string) string {
+	if printableASCII(s) {
+		return s
+	}
 	return strings.Map(func(r rune) rune {
 		if Unprintable(r) {
 			return '\uFFFD'
@@ -36,7 +39,19 @@ func Printable(s string) string {
 }
 
 // Plain reports whether s is valid UTF-8 without unprintable characters.
-func Plain(s string) bool { return utf8.ValidString(s) && !strings.ContainsFunc(s, Unprintable) }
+func Plain(s string) bool {
+	return printableASCII(s) || (utf8.ValidString(s) && !strings.ContainsFunc(s, Unprintable))
+}
+
+// printableASCII is a quick test that nearly all URLs and paths pass.
+func printableASCII(s string) bool {
+	for i := range len(s) {
+		if s[i] < ' ' || s[i] > '~' {
+			return false
+		}
+	}
+	return true
+}
 
 // Escape percent-encodes the bytes that are not UTF-8, and those of unprintable characters.
 func Escape(s string) string {

@@ -1,6 +1,9 @@
 package place
 
-import "strings"
+import (
+	"cmp"
+	"strings"
+)
 
 // HostConnections is how many connections all nodes together open to one host.
 const HostConnections = 32
@@ -250,14 +253,14 @@ func SchemeNamed(name string) Scheme {
 
 // lookUp returns the row of the table with a name or an alias, or nil.
 func lookUp(name string) *Scheme {
-	name = strings.ToLower(name)
-	if canonical, ok := aliases[name]; ok {
-		name = canonical
-	}
 	for _, s := range schemes {
 		if s.Name == name {
 			return s
 		}
+	}
+	lower := strings.ToLower(name)
+	if canonical := cmp.Or(aliases[lower], lower); canonical != name {
+		return lookUp(canonical)
 	}
 	return nil
 }

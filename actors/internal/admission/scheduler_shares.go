@@ -176,6 +176,12 @@ func (s *scheduler) connectionsChanged(id string, now time.Time) *ConnectionsCha
 	return g.announced
 }
 
+// sharesLike reports whether two jobs are equal in all that [scheduler.connectionsChanged] looks at.
+func (g *grant) sharesLike(o *grant) bool {
+	return g.tenant == o.tenant && g.Host == o.Host && g.idle == o.idle &&
+		g.open == o.open && g.announced.Connections == o.announced.Connections
+}
+
 // closed frees the connections that a job has closed, and reports whether there were any.
 func (s *scheduler) closed(change *ConnectionsChanged, now time.Time) bool {
 	g := s.running[change.ID]

@@ -302,9 +302,15 @@ func (s *slots) admit(ctx actor.Context) {
 // announceShares tells running jobs when the number of connections that they may open has changed.
 func (s *slots) announceShares(ctx actor.Context) {
 	now := time.Now()
+	var unchanged *grant // the jobs of a list are alike, so one answer holds for all
 	for id, g := range s.scheduler.running {
+		if unchanged != nil && g.sharesLike(unchanged) {
+			continue
+		}
+		unchanged = g
 		if changed := s.scheduler.connectionsChanged(id, now); changed != nil {
 			ctx.Send(g.ReplyTo, changed)
+			unchanged = nil
 		}
 	}
 }

@@ -55,6 +55,9 @@ func (s Stores) SiteOf(spec *request.Spec) string {
 		others.Destination.Place = place.Place{}
 	}
 	for _, p := range others.Places() {
+		if !p.Scheme().IsStore() {
+			continue
+		}
 		if store := s.At(p.URL()); store != nil && store.Site() != "" {
 			return store.Site()
 		}

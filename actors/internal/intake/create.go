@@ -61,14 +61,14 @@ func (in *Intake) createWithinQuota(ctx context.Context, spec request.Spec, star
 // and warm sets. They count toward the quota of waiting transfers but are never rejected by it,
 // because the work was already accepted and no client would repeat the call.
 func (in *Intake) CreateAccepted(ctx context.Context, spec request.Spec, start, replace bool) (snap *record.Snapshot, created bool, err error) {
-	if e := in.Access.Of(spec.ID).Check(ctx, &spec); e != nil {
+	msg := in.NewRequest(spec, start)
+	if e := in.Access.Of(spec.ID).Check(ctx, &msg.State.Spec); e != nil {
 		return nil, false, e
 	}
 	check := in.checkDownload
 	if spec.Direction == request.Upload {
 		check = in.checkUpload
 	}
-	msg := in.NewRequest(spec, start)
 	msg.Replace = replace
 	msg.State.Spec.Site = in.siteOf(ctx, &msg.State.Spec)
 	if err := check(ctx, &msg.State); err != nil {

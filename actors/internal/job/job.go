@@ -4,6 +4,7 @@ import (
 	"context"
 	"log/slog"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -82,8 +83,6 @@ type job struct {
 	rec   *record.Transfer
 	epoch uint64
 	state transfer.State
-	// previous is the state before the last event. It is a field to save stack space.
-	previous *transfer.State
 	// connections is how many connections the transfer may open.
 	connections int
 	// partsKnown means that this actor has created the destination's multipart upload or listed its
@@ -346,20 +345,23 @@ func endsWithRun(e any) bool {
 	return false
 }
 
+// spareStates has room for the state before an event. A state is too large for the stack, and for an
+// allocation by each actor.
+var spareStates = sync.Pool{New: func() any { return new(transfer.State) }}
+
 // apply applies an event. It is the only place where the state changes.
 func (t *job) apply(ctx actor.Context, ev transfer.Event) *errcode.Error {
 	c := transfer.Context{Now: time.Now(), Random: t.cfg.Random(), Node: t.cfg.Self.Node, OnWire: t.run.TakeOnWire()}
 	stored := t.state.Gen.Ledger.Bytes()
 	restarts := t.state.Restarts
-	if t.previous == nil {
-		t.previous = &transfer.State{}
-	}
-	*t.previous = t.state
+	before := spareStates.Get().(*transfer.State)
+	*before = t.state
 	state := &t.state
-	before := t.previous
 	effects, err := state.Apply(ev, c)
 	if state.Phase.Terminal() && !before.Phase.Terminal() {
-		t.keepVisible()
+		t.keepVisible(before)
+	} else {
+		defer spareStates.Put(before)
 	}
 	if state.Restarts > restarts {
 		t.cfg.Meter.Refetched("restart", stored)
@@ -378,7 +380,7 @@ func (t *job) apply(ctx actor.Context, ev transfer.Event) *errcode.Error {
 		t.Queue(e)
 	}
 	if t.spans.Follow(t.rec, before, state) {
-		t.Queue(transfer.Persist{}) // beforeEnd there are bytes
+		t.Queue(transfer.Persist{}) // before there are bytes
 	}
 	t.reviewTrial()
 	t.limitRate()

@@ -105,13 +105,16 @@ func nameHint(all []*file) func(*pb.Transfer) string {
 		}
 	}
 	return func(t *pb.Transfer) string {
+		f := byDestination[t.GetDestination().GetUrl()]
+		if f == nil {
+			return ""
+		}
 		var response content.Response
 		for _, h := range t.GetResponse().GetHeaders() {
 			response.Headers = append(response.Headers, place.Header{Name: h.GetName(), Value: h.GetValue()})
 		}
-		f := byDestination[t.GetDestination().GetUrl()]
 		offered := content.AnswerName(response, "")
-		if f == nil || offered == "" || offered == f.name() {
+		if offered == "" || offered == f.name() {
 			return ""
 		}
 		return cli.Printable(fmt.Sprintf("the server's name for %s is %s; --content-disposition uses that name", f.name(), offered))
