@@ -1,0 +1,37 @@
+// Package costtest bounds the allocations of work that runs in many goroutines. They are counted for the
+// whole process, so a test that uses this package must not be parallel.
+package costtest
+
+import (
+	"runtime"
+	"testing"
+)
+
+// Allocations are a number of heap objects and their total size.
+type Allocations struct{ Count, Bytes int64 }
+
+// Allocated returns the allocations since the start of the process.
+func Allocated() Allocations {
+	var stats runtime.MemStats
+	runtime.ReadMemStats(&stats)
+	return Allocations{Count: int64(stats.Mallocs), Bytes: int64(stats.TotalAlloc)}
+}
+
+// Since returns the difference between a and earlier allocations.
+func (a Allocations) Since(earlier Allocations) Allocations {
+	return Allocations{Count: a.Count - earlier.Count, Bytes: a.Bytes - earlier.Bytes}
+}
+
+// Check fails the test if a, divided among the files, exceeds most. It does nothing under the race
+// detector, which allocates more.
+func (a Allocations) Check(t *testing.T, files int64, most Allocations) {
+	t.Helper()
+	if raceDetector {
+		return
+	}
+	each := Allocations{Count: a.Count / files, Bytes: a.Bytes / files}
+	t.Logf("allocations for each file: %+v", each)
+	if each.Count > most.Count || each.Bytes > most.Bytes {
+		t.Errorf("allocations for each file: %+v, want at most %+v", each, most)
+	}
+}
