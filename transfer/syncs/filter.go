@@ -33,7 +33,7 @@ type Filter struct {
 // concurrent use.
 type Selection struct {
 	Filter
-	include, exclude []pattern
+	include, exclude patternSet
 	err              *errcode.Error
 }
 
@@ -50,17 +50,17 @@ func (f Filter) Compile() Selection {
 	return s
 }
 
-func compilePatterns(texts []string, exclude bool) ([]pattern, *errcode.Error) {
+func compilePatterns(texts []string, exclude bool) (patternSet, *errcode.Error) {
 	parser := patternParser{exclude: exclude}
 	var all []pattern
 	for _, text := range texts {
 		alternatives, err := parser.parse(text)
 		if err != nil {
-			return nil, errcode.Invalid(errcode.Filter, "filter", "the pattern %.80q %v", text, err)
+			return patternSet{}, errcode.Invalid(errcode.Filter, "filter", "the pattern %.80q %v", text, err)
 		}
 		all = append(all, alternatives...)
 	}
-	return all, nil
+	return newPatternSet(all), nil
 }
 
 // Selection compiles the filter of a spec, and checks its patterns against the two folders.
@@ -114,30 +114,19 @@ func (f *Filter) restricts() bool {
 
 // matches reports whether the patterns select the path of a file.
 func (s *Selection) matches(path string) bool {
-	return (len(s.include) == 0 || matchesAny(s.include, path)) && !matchesAny(s.exclude, path)
+	return (len(s.include.all) == 0 || s.include.matches(path)) && !s.exclude.matches(path)
 }
 
 // SkipsFolder reports whether nothing in a folder is selected, so that the folder need not be
 // listed. The path ends in a slash.
 func (s *Selection) SkipsFolder(path string) bool {
-	i, _ := slices.BinarySearch(s.Files, path)
-	hasListed := i < len(s.Files) && strings.HasPrefix(s.Files[i], path)
-	if len(s.Files) > 0 && !hasListed && !s.listsFolderOf(path, "/") {
+	if len(s.Files) > 0 && !hasPathBelow(s.Files, path) && !s.listsFolderOf(path, "/") {
 		return true
 	}
-	if len(s.include) > 0 && !slices.ContainsFunc(s.include, func(p pattern) bool { return p.mayMatchBelow(path) }) {
+	if len(s.include.all) > 0 && !s.include.mayMatchBelow(path) {
 		return true
 	}
-	return matchesAny(s.exclude, path)
-}
-
-func matchesAny(patterns []pattern, path string) bool {
-	for i := range patterns {
-		if patterns[i].matches(path) {
-			return true
-		}
-	}
-	return false
+	return s.exclude.matches(path)
 }
 
 // needsVersion reports whether the limits need a size or time that v lacks.

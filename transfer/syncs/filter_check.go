@@ -34,7 +34,7 @@ func (s *Selection) checkSelectsSomething() *errcode.Error {
 			"to copy only some files, use --include alone, such as --include '*.csv'")
 	case !s.comparable():
 		return nil
-	case len(s.include) > 0 && !slices.ContainsFunc(s.include, s.canSelect):
+	case len(s.include.all) > 0 && !slices.ContainsFunc(s.include.all, s.canSelect):
 		return errcode.Invalid(errcode.Filter, "filter", "nothing can be selected: whatever matches %.80q is excluded or is no valid path; "+
 			"an exclusion always wins, so --include makes no exception to it", s.Include[0])
 	case len(s.Files) > 0 && !slices.ContainsFunc(s.Files, s.leaves):
@@ -53,7 +53,7 @@ func (s *Selection) leaves(path string) bool {
 
 // comparable reports whether the lists are short enough to be compared with each other.
 func (s *Selection) comparable() bool {
-	return len(s.include)*len(s.exclude)+len(s.Files)*(len(s.include)+len(s.exclude)) <= maxComparisons
+	return len(s.include.all)*len(s.exclude.all)+len(s.Files)*(len(s.include.all)+len(s.exclude.all)) <= maxComparisons
 }
 
 // canSelect reports whether an include pattern matches a valid path that is not excluded.
@@ -69,7 +69,7 @@ func hasInvalidName(path string) bool {
 // excludesAll reports whether one exclude pattern matches all that p matches.
 func (s *Selection) excludesAll(p pattern) bool {
 	examples := []string{p.example(0), p.example(1), p.example(2), p.example(16)}
-	return slices.ContainsFunc(s.exclude, func(exclude pattern) bool {
+	return slices.ContainsFunc(s.exclude.all, func(exclude pattern) bool {
 		return !slices.ContainsFunc(examples, func(path string) bool { return !exclude.matches(path) })
 	})
 }
