@@ -111,7 +111,8 @@ type CompleteOptions struct {
 	ReplaceETag string
 	// TrustServer skips the store's own check for an existing object, and relies on the server
 	// alone not to replace one. It is meant for probes of the server, and for names that a listing
-	// has shown to be free.
+	// has shown to be free. Put to a local folder then returns ErrExists for any file or link with
+	// the name, even for the result of an earlier call.
 	TrustServer bool
 	// Check verifies the parts again before they are published, if the store does not do so
 	// automatically. A changed part causes ErrPartLost. Check is for callers that did not just

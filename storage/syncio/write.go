@@ -43,7 +43,7 @@ func (t *task) write(ctx context.Context, file *filecopy.File, metadata content.
 	exists := &storage.Error{Op: "put", Name: x.name(t.Path), Kind: storage.ErrExists}
 	to := t.target()
 	to.Metadata = metadata
-	if x.local != nil && !to.Replace {
+	if x.local != nil && !to.Replace && !to.TrustServer {
 		// Without extended attributes the backend would take an equal file for the result of an earlier
 		// attempt, even if it has another spelling and is about to be deleted.
 		if there, _ := x.stat(ctx, t.Path); there != nil {

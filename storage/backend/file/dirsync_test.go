@@ -189,7 +189,7 @@ func TestAllocationsOfASync(t *testing.T) {
 			copyAll(t, syncer, file, func(string) {})
 		}
 		runtime.ReadMemStats(&after)
-		const most = 160
+		const most = 140
 		if each := (after.Mallocs - before.Mallocs) / uint64(len(entries)); each > most && runtime.GOOS == "linux" {
 			t.Errorf("%d allocations for each file, want at most %d", each, most)
 		}

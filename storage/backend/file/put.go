@@ -44,6 +44,8 @@ func (c *completion) put(ctx context.Context, content []byte) error {
 	switch {
 	case err != nil:
 		return c.o.fail(c.op, c.up.Name, err)
+	case existing != nil && !existing.IsDir() && c.opts.TrustServer && !c.opts.Replace:
+		return &storage.Error{Op: c.op, Name: c.up.Name, Kind: storage.ErrExists}
 	case existing != nil && !existing.Mode().IsRegular():
 		return notFile(c.op, c.up.Name)
 	case content == nil || (existing != nil && !c.opts.Replace):

@@ -114,3 +114,17 @@ func TestPutsShareSyncs(t *testing.T) {
 		t.Errorf("in the folder: %v, %v", names, err)
 	}
 }
+
+// Without extended attributes, an equal file must not pass for the result of a first attempt.
+func TestFirstPutFindsAnEqualFile(t *testing.T) {
+	o, err := New(Config{})
+	must(t, err)
+	o.noXattr = true
+	content := []byte("the content")
+	name := filepath.Join(t.TempDir(), "file")
+	must(t, os.WriteFile(name, content, 0o600))
+	opts := backend.CompleteOptions{Token: "tok", Size: int64(len(content)), CRC64: crc64nvme.Checksum(content), TrustServer: true}
+	if _, err := o.Put(t.Context(), storagetest.At(name), content, opts); !errors.Is(err, storage.ErrExists) {
+		t.Errorf("got %v, want ErrExists", err)
+	}
+}
