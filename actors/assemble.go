@@ -110,6 +110,7 @@ func newSystem(cfg Config) *System {
 		ResultKey: cfg.ResultKey,
 	}
 	s.syncs = &syncactor.Requests{
+		Endings:  &syncactor.Endings{},
 		Router:   s.router,
 		Lister:   s.lists,
 		Access:   rules,
@@ -337,8 +338,9 @@ func (s *System) shardConfig(self ownership.Owner, registry *actor.PID) *shard.C
 				Transfers:   transfers,
 				Traffic:     cfg.Meter,
 			},
-			Place: s.router.Place,
-			Meter: cfg.SyncMeter,
+			Place:   s.router.Place,
+			Meter:   cfg.SyncMeter,
+			Endings: s.syncs.Endings,
 		},
 		Warm: &warmactor.Config{
 			Config:    entities,

@@ -20,7 +20,7 @@ import (
 )
 
 // A watch polls its sync at growing intervals, from the first of these durations to the last, so
-// that the end of a short run is reported without delay.
+// that the end of a short run on another node is reported without delay.
 const (
 	firstSyncPoll = 5 * time.Millisecond
 	lastSyncPoll  = 100 * time.Millisecond
@@ -31,6 +31,8 @@ type Syncs interface {
 	// Create takes a normalized spec, and applies the access rules; see CreateSyncRequest.
 	Create(ctx context.Context, spec *syncs.Spec, replace, run bool) (*syncs.State, error)
 	Get(ctx context.Context, name string) (*syncs.State, error)
+	// NextEnd returns a channel that is closed when the next run of any sync ends on this node.
+	NextEnd() <-chan struct{}
 	List(ctx context.Context, after string, limit int) (page []*syncs.State, more bool, err error)
 	Run(ctx context.Context, name string, dryRun bool) (*syncs.State, error)
 	Pause(ctx context.Context, name string) (*syncs.State, error)
@@ -190,6 +192,7 @@ func (s syncService) WatchSync(ctx context.Context, req *connect.Request[pb.Watc
 	var last *pb.Sync
 	number := int64(req.Msg.GetRun())
 	for pause := firstSyncPoll; ; pause = min(pause*5/4, lastSyncPoll) {
+		ended := s.syncs.NextEnd()
 		state, err := s.get(ctx, req.Msg.GetName())
 		if err != nil {
 			return err
@@ -207,6 +210,7 @@ func (s syncService) WatchSync(ctx context.Context, req *connect.Request[pb.Watc
 		number = run.Number
 		select {
 		case <-time.After(pause):
+		case <-ended:
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		}

@@ -11,8 +11,9 @@ import (
 type Config struct {
 	*batchactor.Config
 	// Place returns the node that has an id, "" for none, and the number of nodes that accept work.
-	Place func(id string) (node string, nodes int)
-	Meter Meter
+	Place   func(id string) (node string, nodes int)
+	Meter   Meter
+	Endings *Endings
 }
 
 // Meter measures the syncs of a node. Implementations must be safe for concurrent use and must

@@ -104,9 +104,10 @@ func (f *fixture) start() {
 		Traffic:     unmetered{},
 	}
 	cfg := &syncactor.Config{
-		Config: batches,
-		Place:  func(string) (string, int) { return "n1", 1 },
-		Meter:  unmetered{},
+		Config:  batches,
+		Place:   func(string) (string, int) { return "n1", 1 },
+		Meter:   unmetered{},
+		Endings: &syncactor.Endings{},
 	}
 	tasks := &groupactor.Config{
 		Config:   host.Config,
@@ -125,6 +126,7 @@ func (f *fixture) start() {
 	})
 	f.host = host
 	f.syncs = &syncactor.Requests{
+		Endings:  cfg.Endings,
 		Router:   host,
 		Lister:   host,
 		Access:   func(string) access.Rules { return access.AllowAll{} },

@@ -22,6 +22,7 @@ import (
 // Requests has the requests for the syncs of all nodes. It is safe for concurrent use. The states
 // that it returns contain secrets, and its errors are *errcode.Error.
 type Requests struct {
+	*Endings
 	Router entity.Requester
 	Lister entity.Lister
 	Access access.Namespaces

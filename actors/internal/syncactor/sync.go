@@ -223,6 +223,7 @@ func (l *logic) Perform(ctx actor.Context, effect any) {
 	case syncs.ReportDeadline:
 		l.cfg.Meter.SyncDeadline(l.At.ID, e.At)
 	case syncs.ReportEnd:
+		l.cfg.Endings.announce()
 		if !e.DryRun {
 			l.cfg.Meter.SyncEnded(e.Status)
 		}
