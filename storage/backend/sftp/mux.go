@@ -88,9 +88,10 @@ func (c *call) isDone() bool {
 }
 
 // handshake agrees on the version of the protocol, and returns the extensions of the server.
-func handshake(requests io.Writer, responses io.Reader) (map[string]bool, error) {
+func handshake(requests *bufio.Writer, responses io.Reader) (map[string]bool, error) {
 	const version = 3
-	if _, err := requests.Write([]byte{0, 0, 0, 5, packetInit, 0, 0, 0, version}); err != nil {
+	_, _ = requests.Write([]byte{0, 0, 0, 5, packetInit, 0, 0, 0, version}) // Flush repeats the error
+	if err := requests.Flush(); err != nil {
 		return nil, errLost
 	}
 	kind, offered, size, err := readHeader(responses)
@@ -127,7 +128,7 @@ func readHeader(r io.Reader) (kind byte, id uint32, size int, err error) {
 }
 
 // newMux returns a mux for a channel after its handshake. Its goroutines end with the channel.
-func newMux(requests io.Writer, responses io.Reader, block, maxSent int) *mux {
+func newMux(requests *bufio.Writer, responses io.Reader, block, maxSent int) *mux {
 	m := &mux{block: block, maxSent: maxSent, handles: map[string]bool{}}
 	m.sendable.L = &m.mu
 	m.buffers.New = func() any { return new(make([]byte, block+headroom)) }
@@ -135,7 +136,7 @@ func newMux(requests io.Writer, responses io.Reader, block, maxSent int) *mux {
 		ctx := context.Background()
 		panics.Go(ctx, func() { m.fail(panics.Call(ctx, loop)) })
 	}
-	run(func() error { return m.send(bufio.NewWriterSize(requests, smallBlock)) })
+	run(func() error { return m.send(requests) })
 	run(func() error { return m.receive(bufio.NewReader(responses)) })
 	return m
 }
@@ -178,7 +179,8 @@ func (m *mux) enqueue(c *call) {
 	m.sendable.Signal()
 }
 
-// send writes the requests until the channel ends. Requests that are ready together share a message.
+// send writes the requests until the channel ends. Requests that are ready together share a message,
+// as far as the buffer of w holds them.
 func (m *mux) send(w *bufio.Writer) error {
 	for {
 		request, pooled := m.next(w.Buffered() == 0)

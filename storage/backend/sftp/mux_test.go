@@ -1,6 +1,7 @@
 package sftp
 
 import (
+	"bufio"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -22,7 +23,7 @@ func withScript(t *testing.T, maxSent int, test func(*script)) {
 	synctest.Test(t, func(t *testing.T) {
 		client, server := net.Pipe()
 		defer server.Close()
-		test(&script{mux: newMux(client, client, smallBlock, maxSent), t: t, server: server})
+		test(&script{mux: newMux(bufio.NewWriter(client), client, smallBlock, maxSent), t: t, server: server})
 	})
 }
 
@@ -113,6 +114,36 @@ func TestHandleThatIsGivenTwice(t *testing.T) {
 		s.respond(second, packetHandle, "0")
 		if err := s.await(s.t.Context(), last, time.Minute); !errors.Is(err, errLost) {
 			s.t.Errorf("the session goes on: %v", err)
+		}
+	})
+}
+
+// pieces is a connection that sends each write in two messages, and pauses between them.
+type pieces struct{ sent chan string }
+
+func (p pieces) Write(request []byte) (int, error) {
+	p.sent <- string(request[headerSize+4:])
+	time.Sleep(time.Second)
+	p.sent <- string(request[headerSize+4:])
+	return len(request), nil
+}
+
+func TestRequestsOfChannelsDoNotInterleave(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := &link{writing: make(chan struct{}, 1)}
+		wire := pieces{sent: make(chan string, 8)}
+		for _, channel := range []string{"a", "b"} {
+			responses, server := net.Pipe()
+			t.Cleanup(func() { _ = server.Close() })
+			m := newMux(l.writerFor(wire, false), responses, smallBlock, 2)
+			m.enqueue(&call{ctx: t.Context(), request: newPacket(packetStat, channel+"1")})
+			m.enqueue(&call{ctx: t.Context(), request: newPacket(packetStat, channel+"2")})
+		}
+		for range 4 {
+			first := <-wire.sent
+			if second := <-wire.sent; first != second || len(first) != 2 {
+				t.Errorf("%q is followed by %q", first, second)
+			}
 		}
 	})
 }

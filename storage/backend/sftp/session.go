@@ -1,8 +1,10 @@
 package sftp
 
 import (
+	"bufio"
 	"bytes"
 	"context"
+	"io"
 	"math"
 	"net"
 	"slices"
@@ -35,10 +37,40 @@ type link struct {
 	// client is valid once ready is closed, and nil if the login has failed.
 	client *connection
 	ready  chan struct{}
+	// writing is held while a request is written, unless the server is sshd; see [wholeWriter].
+	writing chan struct{}
 	// sessions counts the sessions that are open or being opened. full means that no more can be
 	// opened.
 	sessions int
 	full     bool
+}
+
+// isSSHD reports whether the SSH server is OpenSSH, whichever program it runs for SFTP.
+func (l *link) isSSHD() bool {
+	return bytes.HasPrefix(l.client.ServerVersion(), []byte("SSH-2.0-OpenSSH_"))
+}
+
+// writerFor returns the writer for the requests of one of the connection's channels.
+func (l *link) writerFor(channel io.Writer, sshd bool) *bufio.Writer {
+	if sshd {
+		return bufio.NewWriterSize(channel, smallBlock)
+	}
+	return bufio.NewWriterSize(wholeWriter{channel, l.writing}, 1) // no request fits, so each is one Write
+}
+
+// wholeWriter keeps the channels of a connection from writing at the same time. A request may need
+// several SSH messages. ProFTPD, whose banner can be changed, collects them in one buffer for all
+// channels, and would take the request of one channel for the content of another.
+type wholeWriter struct {
+	channel io.Writer
+	writing chan struct{}
+}
+
+// Write implements io.Writer.
+func (w wholeWriter) Write(p []byte) (int, error) {
+	w.writing <- struct{}{}
+	defer func() { <-w.writing }()
+	return w.channel.Write(p)
 }
 
 // session is an SFTP channel of a connection.
@@ -69,9 +101,9 @@ type session struct {
 
 // identify recognizes the server. Other servers offer some extensions of OpenSSH, and sshd can run
 // another program for SFTP.
-func (s *session) identify(banner []byte) {
-	sshd := bytes.HasPrefix(banner, []byte("SSH-2.0-OpenSSH_"))
-	proFTPD := bytes.HasPrefix(banner, []byte("SSH-2.0-mod_sftp"))
+func (s *session) identify() {
+	sshd := s.link.isSSHD()
+	proFTPD := bytes.HasPrefix(s.link.client.ServerVersion(), []byte("SSH-2.0-mod_sftp"))
 	s.openSSH = sshd && s.extensions["limits@openssh.com"] && s.extensions["lsetstat@openssh.com"]
 	olderOpenSSH := sshd && s.extensions["fstatvfs@openssh.com"] && s.extensions[extensionSync]
 	s.ordered = s.openSSH || olderOpenSSH || proFTPD
@@ -148,7 +180,7 @@ func (c *Client) findRoom(to account, u use, mayAdd bool) (s *seat, l *link, isN
 	if !mayAdd {
 		return nil, nil, false
 	}
-	l = &link{account: to, ready: make(chan struct{}), sessions: 1}
+	l = &link{account: to, ready: make(chan struct{}), writing: make(chan struct{}, 1), sessions: 1}
 	c.links[to] = append(c.links[to], l)
 	return nil, l, true
 }
@@ -206,10 +238,11 @@ func (s *session) open() (err error) {
 			_ = s.channel.Close() // nothing was written
 		}
 	}()
-	requests, err := s.channel.StdinPipe()
+	input, err := s.channel.StdinPipe()
 	if err != nil {
 		return err
 	}
+	requests := s.link.writerFor(input, s.link.isSSHD())
 	responses, err := s.channel.StdoutPipe()
 	if err != nil {
 		return err
@@ -220,7 +253,7 @@ func (s *session) open() (err error) {
 	if s.extensions, err = handshake(requests, responses); err != nil {
 		return err
 	}
-	s.identify(s.link.client.ServerVersion())
+	s.identify()
 	block := smallBlock
 	if s.openSSH {
 		block = largeBlock
@@ -237,6 +270,11 @@ func (s *session) open() (err error) {
 // close ends the channel. The server closes the files that are still open.
 func (s *session) close() {
 	s.fail(errLost)
+	select {
+	case s.link.writing <- struct{}{}: // no part of a request is left behind
+		defer func() { <-s.link.writing }()
+	case <-time.After(drainTimeout):
+	}
 	_ = s.channel.Close() // nobody waits for a response
 }
 
