@@ -100,7 +100,13 @@ func (m *machine) onRevoked(ev Revoked) {
 		m.halt()
 		m.queue(time.Time{})
 	case PhaseCompleting:
-		m.do(Halt{})
+		if !ev.Withdrawn {
+			m.do(Halt{})
+			return
+		}
+		m.halt()
+		m.dropGeneration()
+		m.queue(time.Time{})
 	}
 }
 

@@ -77,8 +77,9 @@ type (
 	// Granted reports that the transfer has a slot.
 	Granted struct{}
 	// Revoked withdraws the slot, for example when the node stops, and the transfer is queued
-	// again. Unsent means that the last Send was not started.
-	Revoked struct{ Unsent bool }
+	// again. Unsent means that the last Send was not started. Withdrawn means that content in memory
+	// was being published, and that this can no longer succeed.
+	Revoked struct{ Unsent, Withdrawn bool }
 	// Opened answers Open.
 	Opened struct {
 		Response  content.Response

@@ -124,6 +124,9 @@ type CompleteOptions struct {
 	Header   http.Header
 	// ExactMode gives a local file all the permissions in Metadata.
 	ExactMode bool
+	// BeforeEnd, if not nil, is called by a Put to a bucket before each request sends its last byte, after
+	// another check of the precondition. If either fails, that request publishes nothing.
+	BeforeEnd func() error
 }
 
 // PartSink receives the bytes of one part. It must be used by only one goroutine. If reading from

@@ -1,6 +1,7 @@
 package job
 
 import (
+	"errors"
 	"sync"
 
 	"godwit/storage/filecopy"
@@ -12,7 +13,12 @@ type heldFile struct {
 	mu      sync.Mutex // guards what follows
 	file    *filecopy.File
 	dropped bool
+	// revocable means that the content takes long to send, and that no request can have published it yet.
+	revocable bool
 }
+
+// errWithdrawn ends the request that sends withdrawn content.
+var errWithdrawn = errors.New("the transfer was paused or canceled")
 
 // keep holds a file until it is taken or dropped.
 func (h *heldFile) keep(file *filecopy.File) {
@@ -47,4 +53,34 @@ func (h *heldFile) drop() {
 	h.file.Release()
 	h.file = nil
 	h.dropped = true
+}
+
+// commit allows a request to publish the content, unless it has been withdrawn.
+func (h *heldFile) commit() error {
+	if h == nil {
+		return nil
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.dropped {
+		return errWithdrawn
+	}
+	h.revocable = false
+	return nil
+}
+
+// withdraw drops revocable content, and reports whether it did. That content is never published.
+func (h *heldFile) withdraw() bool {
+	if h == nil {
+		return false
+	}
+	h.mu.Lock()
+	revocable := h.revocable
+	h.revocable = false
+	h.dropped = h.dropped || revocable
+	h.mu.Unlock()
+	if revocable {
+		h.drop()
+	}
+	return revocable
 }

@@ -34,14 +34,33 @@ func (t *job) maxPut() int64 {
 	return max(t.state.Traits.MaxPut, min(maxSyncPut, affordable))
 }
 
+// isLargePut reports whether content in memory is larger than what its store prefers to get in one step.
+func isLargePut(store backend.PartWriter, size int64) bool { return size > store.Limits().MaxPut }
+
+// withdrawFor abandons a large request for a command to pause or cancel, which could otherwise take effect
+// only after minutes on a slow link. The transfer is then queued.
+func (t *job) withdrawFor(ctx actor.Context, command transfer.Event) {
+	switch command.(type) {
+	case transfer.Pause, transfer.Cancel:
+		if t.putting() && t.held.withdraw() {
+			_ = t.apply(ctx, transfer.Revoked{Withdrawn: true})
+		}
+	}
+}
+
+// putting reports whether the transfer is being published in one step.
+func (t *job) putting() bool {
+	return t.state.Phase == transfer.PhaseCompleting && t.state.Gen.Upload == (transfer.UploadRef{})
+}
+
 // receive fetches small content into memory.
 func (t *job) receive(ctx actor.Context) {
 	t.held.drop()
-	t.held = &heldFile{}
+	size := t.state.Gen.Plan.Size
+	t.held = &heldFile{revocable: isLargePut(t.store(), size)}
 	run := t.run
 	held := t.held
 	memory := t.cfg.Memory.Share(t.ID)
-	size := t.state.Gen.Plan.Size
 	digests := t.state.Digests()
 	host := t.state.Server().Host()
 	t.runWork(ctx, func(c context.Context) transfer.Event {
@@ -73,8 +92,7 @@ func (t *job) receive(ctx actor.Context) {
 // releaseSlotEarly lets the next transfer start while a fully received small file waits for the
 // disk. The more files wait together, the fewer syncs they need.
 func (t *job) releaseSlotEarly(ctx actor.Context) {
-	s := &t.state
-	if t.syncing || s.Phase != transfer.PhaseCompleting || s.Gen.Upload != (transfer.UploadRef{}) || !s.Traits.ReadBack {
+	if t.syncing || !t.putting() || !t.state.Traits.ReadBack {
 		return
 	}
 	select {
@@ -100,13 +118,18 @@ func (t *job) endSyncing() bool {
 func put(ctx context.Context, held *heldFile, to filecopy.Target) transfer.Event {
 	file := held.take()
 	defer file.Release()
+	large := isLargePut(to.Backend.(backend.PartWriter), to.Size)
+	if large {
+		to.BeforeEnd = held.commit
+	}
 	info, err := filecopy.Publish(ctx, file, to)
+	_ = held.commit() // from here on, the result decides
 	if err != nil {
 		failed := storeFailed(err)
 		kind := storage.KindOf(err)
 		temporary := kind != storage.ErrUnknown && failed.Err.Code.Class() == errcode.Transient
 		// A proxy may limit the size of a request. The next attempt sends parts.
-		mayBeTooLarge := kind == storage.ErrInvalid && to.Size > to.Backend.(backend.PartWriter).Limits().MaxPut
+		mayBeTooLarge := kind == storage.ErrInvalid && large
 		if file != nil && (temporary || mayBeTooLarge) {
 			failed.UploadLost = true // it must be fetched again
 		}

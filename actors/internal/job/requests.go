@@ -74,6 +74,7 @@ func (t *job) command(ctx actor.Context, msg *message.Command, sender *actor.PID
 	case !purge.EndedBefore.IsZero() && t.state.HasLeftovers() && t.cfg.Stores.LacksCredentials(&t.state.Spec):
 		err = errcode.Errorf(errcode.State, "an expired transfer stays until a command with its settings can remove what it has stored")
 	default:
+		t.withdrawFor(ctx, msg.Event)
 		err = t.apply(ctx, msg.Event)
 	}
 	if _, retry := msg.Event.(transfer.Retry); retry && err != nil {

@@ -34,7 +34,7 @@ func (t fenced) RoundTrip(r *http.Request) (*http.Response, error) {
 	return t.next.RoundTrip(r)
 }
 
-// withheldError is the cause for a request that was not sent because of its precondition.
+// withheldError is the cause for a request that was not sent, or not to its end, because of its precondition.
 type withheldError struct{ error }
 
 func (e *withheldError) Unwrap() error { return e.error }

@@ -18,7 +18,8 @@ import (
 	"godwit/storage/backend"
 )
 
-// The timeout for sending a part is partTimeout plus the time to transfer the part at slowestRate.
+// A request with content may be without progress for partTimeout plus the time to transfer the content
+// at slowestRate, because buffers on the way may have taken all of it.
 const (
 	partTimeout = time.Minute
 	slowestRate = 64 << 10 // bytes a second
@@ -165,11 +166,8 @@ func (s *Backend) putPart(ctx context.Context, up backend.Upload, number int, bo
 		sum := md5.Sum(body)
 		opts.Md5Base64 = base64.StdEncoding.EncodeToString(sum[:])
 	}
-	ctx, cancel := context.WithTimeout(ctx, partTimeout+time.Duration(len(body)/slowestRate)*time.Second)
-	defer cancel()
-	ctx, t := newExchange(ctx, bucket)
-	t.body = body
-	defer t.wait()
+	ctx, t, end := newUpload(ctx, bucket, body)
+	defer end()
 	stored, err := s.core.PutObjectPart(ctx, bucket, key, id, number, bytes.NewReader(body), int64(len(body)), opts)
 	if err != nil {
 		return "", s.withPartLimit(t.fail(op, up.Name, kindWrite, err), number)

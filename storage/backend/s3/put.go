@@ -110,12 +110,17 @@ func (s *Backend) sendObject(ctx context.Context, bucket, key string, content []
 		sum := md5.Sum(content)
 		md5Sum = base64.StdEncoding.EncodeToString(sum[:])
 	}
-	ctx, cancel := context.WithTimeout(ctx, partTimeout+time.Duration(len(content)/slowestRate)*time.Second)
-	defer cancel()
-	ctx, t := newExchange(ctx, bucket)
+	ctx, t, end := newUpload(ctx, bucket, content)
+	defer end()
 	t.header = opts.Header
-	t.body = content
-	defer t.wait()
+	if opts.BeforeEnd != nil {
+		t.beforeEnd = func() error {
+			if err := storage.CheckPrecondition(ctx); err != nil { // the request may have begun minutes ago
+				return err
+			}
+			return opts.BeforeEnd()
+		}
+	}
 	stored, err := s.core.PutObject(ctx, bucket, key, bytes.NewReader(content), int64(len(content)), md5Sum, "", put)
 	if err != nil {
 		return "", t.fail("put", name, kind, err)

@@ -28,7 +28,7 @@ const (
 	// a busy node; with fewer, each part would need a new connection.
 	idlePerHost = 256
 	// writePiece is the size in bytes of one write to the socket.
-	writePiece = 1 << 20
+	writePiece = 256 << 10
 	// maxResponseHeader bounds a response header in bytes.
 	maxResponseHeader = 256 << 10
 )
@@ -89,7 +89,7 @@ func (c *deadlineConn) Write(p []byte) (n int, err error) {
 // ReadFrom is called by net/http with the request body.
 func (c *deadlineConn) ReadFrom(r io.Reader) (int64, error) {
 	if limited, ok := r.(*io.LimitedReader); ok {
-		if body, ok := limited.R.(*payload); ok && int64(body.Len()) <= limited.N {
+		if body, ok := limited.R.(*payload); ok && int64(len(body.unread)) <= limited.N {
 			n, err := body.WriteTo(c)
 			limited.N -= n
 			return n, err
@@ -100,13 +100,52 @@ func (c *deadlineConn) ReadFrom(r io.Reader) (int64, error) {
 
 // payload is a request body in memory that reports when the transport has closed it.
 type payload struct {
-	*bytes.Reader
-	once sync.Once
-	done func()
+	exchange *exchange
+	unread   []byte
+	once     sync.Once
+}
+
+// next returns the next piece, of at most n bytes.
+func (p *payload) next(n int) ([]byte, error) {
+	if len(p.unread) == 0 {
+		return nil, io.EOF
+	}
+	t := p.exchange
+	if n >= len(p.unread) && t.beforeEnd != nil {
+		if err := t.beforeEnd(); err != nil {
+			return nil, &withheldError{err}
+		}
+	}
+	if t.progressed != nil {
+		t.progressed()
+	}
+	piece := p.unread[:min(n, len(p.unread))]
+	p.unread = p.unread[len(piece):]
+	return piece, nil
+}
+
+func (p *payload) Read(b []byte) (int, error) {
+	piece, err := p.next(len(b))
+	return copy(b, piece), err
+}
+
+func (p *payload) WriteTo(w io.Writer) (written int64, err error) {
+	for len(p.unread) > 0 {
+		piece, err := p.next(writePiece)
+		if err != nil {
+			return written, err
+		}
+		n, err := w.Write(piece)
+		written += int64(n)
+		if err != nil {
+			return written, err
+		}
+	}
+	return written, nil
 }
 
 func (p *payload) Close() error {
-	p.once.Do(p.done)
+	p.once.Do(p.exchange.bodies.Done)
 	return nil
 }
 
@@ -119,6 +158,9 @@ type exchange struct {
 	bucket string
 	// body, when not nil, is the request body.
 	body []byte
+	// progressed is called for each piece of body, and beforeEnd before the last one. Both may be nil.
+	progressed func()
+	beforeEnd  func() error
 	// header is added to the headers that minio-go sets.
 	header http.Header
 
@@ -157,6 +199,23 @@ func newExchange(ctx context.Context, name string) (context.Context, *exchange) 
 	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{WroteHeaders: t.markSent})
 	t.ctx = ctx
 	return ctx, t
+}
+
+// newUpload is like newExchange, for a request with content. Its timeout starts again with each piece
+// of the content, because many requests may share a slow link. When end has returned, the transport no
+// longer reads body.
+func newUpload(ctx context.Context, bucket string, body []byte) (_ context.Context, t *exchange, end func()) {
+	timeout := partTimeout + time.Duration(len(body)/slowestRate)*time.Second
+	ctx, cancel := context.WithCancelCause(ctx)
+	timer := time.AfterFunc(timeout, func() { cancel(context.DeadlineExceeded) })
+	ctx, t = newExchange(ctx, bucket)
+	t.body = body
+	t.progressed = func() { timer.Reset(timeout) }
+	return ctx, t, func() {
+		t.wait()
+		timer.Stop()
+		cancel(nil)
+	}
 }
 
 func (t *exchange) markSent() {
@@ -204,7 +263,7 @@ func (t *exchange) wait() { t.bodies.Wait() }
 // reader returns a new reader of the body.
 func (t *exchange) reader() io.ReadCloser {
 	t.bodies.Add(1)
-	return &payload{Reader: bytes.NewReader(t.body), done: t.bodies.Done}
+	return &payload{exchange: t, unread: t.body}
 }
 
 // exchangeTransport is a transport that applies the exchange in a request's context to that
