@@ -164,7 +164,8 @@ func (c *Client) get(ctx context.Context, req backend.Request, file download, ho
 	if !b.reader.alone && info.Small() && !req.DescribesOnly() {
 		// The watchdog of the body would take the wait behind the files of other users for a stall.
 		b.reader.patience = c.transport.Config().StallTimeout
-		if b.err = b.reader.load(); b.err != nil {
+		b.err = b.reader.load()
+		if b.err != nil {
 			_ = b.Close() // it never fails
 			return nil, stalled()
 		}

@@ -42,7 +42,8 @@ func (h *handle) newBody(ctx context.Context, size int64) (*body, error) {
 	fstat := r.start(newPacket(packetFstat, h.file))
 	b := &body{reader: newReader(r, h.file, 0, max(size, 0), size >= 0), handle: h, ctx: ctx, abort: abort}
 	b.reader.fill()
-	if b.info, b.err = h.describe(r, fstat); b.err != nil {
+	b.info, b.err = h.describe(r, fstat)
+	if b.err != nil {
 		_ = b.Close() // it never fails
 		return nil, b.err
 	}

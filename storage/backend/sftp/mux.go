@@ -214,7 +214,8 @@ func (m *mux) next(wait bool) (request packet, pooled *[]byte) {
 			continue
 		}
 		c := m.pending[m.sent]
-		if c.err = c.ctx.Err(); c.err != nil {
+		c.err = c.ctx.Err()
+		if c.err != nil {
 			m.finish(m.sent, c.progress)
 			continue
 		}
@@ -260,7 +261,8 @@ func (m *mux) deliver(id uint32, kind byte, content cryptobyte.String, pooled *[
 		return errMalformed
 	}
 	var handle string
-	if in := content; kind == packetHandle && readString(&in, &handle) {
+	in := content
+	if kind == packetHandle && readString(&in, &handle) {
 		// A server that can have only one open file may use its handle again. Further responses
 		// would then be about the wrong file.
 		if m.handles[handle] {

@@ -25,7 +25,8 @@ func (c *Client) removeFile(ctx context.Context, at backend.Location) error {
 		if isRefusal(err) && !errors.Is(err, fs.ErrNotExist) {
 			found, err = r.listed(pathOf(u))
 		}
-		if isDir = err == nil && found.kind() == modeDir; err != nil || isDir {
+		isDir = err == nil && found.kind() == modeDir
+		if err != nil || isDir {
 			return err
 		}
 		if err := upload.MayChange(ctx); err != nil {

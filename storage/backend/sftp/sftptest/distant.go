@@ -91,7 +91,8 @@ func (c *distantConn) Read(p []byte) (int, error) {
 	}
 	first := &l.chunks[0]
 	n := copy(p, first.data)
-	if first.data = first.data[n:]; len(first.data) == 0 {
+	first.data = first.data[n:]
+	if len(first.data) == 0 {
 		l.chunks = l.chunks[1:]
 	}
 	return n, nil
