@@ -11,6 +11,7 @@ import (
 	"godwit/internal/panics"
 	"godwit/storage"
 	"godwit/storage/backend"
+	"godwit/storage/disk"
 	"godwit/storage/filecopy"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
@@ -20,9 +21,9 @@ import (
 // extraWorkers is how many more files of a page may wait for a local disk, so that many share each flush.
 const extraWorkers = 128
 
-// spareWorkers bounds the extra workers of all pages. Each has a file open, and the limit of open files
-// is one for the whole process. No page waits for them.
-var spareWorkers = semaphore.NewWeighted(4 * extraWorkers)
+// spareWorkers bounds the extra workers of all pages. Each may have three files open, and the limit of
+// open files is one for the whole process. No page waits for them.
+var spareWorkers = semaphore.NewWeighted(min(4*extraWorkers, disk.OpenFileLimit()/16))
 
 // Hooks connect the work on a page to its caller. All fields are optional. An error of a hook stops
 // the page.

@@ -16,6 +16,7 @@ import (
 
 	"godwit/storage"
 	"godwit/storage/backend"
+	"godwit/storage/disk"
 	"godwit/storage/storagetest"
 	"godwit/storage/syncio"
 	"godwit/transfer/place"
@@ -162,6 +163,9 @@ func TestOrderOfSyncs(t *testing.T) {
 
 // The first files begin a round at once. All others share the second round, whatever their folders.
 func TestFilesOfASyncShareFlushes(t *testing.T) {
+	if disk.OpenFileLimit() < 2048 {
+		t.Skip("with so low a limit of open files, fewer files wait for the disk")
+	}
 	synctest.Test(t, func(t *testing.T) {
 		o, d := newSlowDisk(t, true)
 		syncer, entries := planSync(t, o, filepath.Join(d.top, "to"), 30)

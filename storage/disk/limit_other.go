@@ -1,0 +1,6 @@
+//go:build !unix
+
+package disk
+
+// OpenFileLimit returns 0, because the limit of open files is unknown on this platform.
+func OpenFileLimit() int64 { return 0 }
