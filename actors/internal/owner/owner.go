@@ -238,11 +238,12 @@ func (a *Actor) run(ctx actor.Context, work func(context.Context) any, awaited b
 	self := ctx.Self()
 	root := ctx.ActorSystem().Root
 	current := a.Scope
-	current.Pool.Schedule(panics.Guard(current, func() {
-		if msg := work(current); msg != nil {
-			root.Send(self, &workResult{scope: current, msg: msg, awaited: awaited})
+	result := &workResult{scope: current, awaited: awaited}
+	current.Pool.scheduleThen(panics.Guard(current, func() { result.msg = work(current) }), func() {
+		if result.msg != nil {
+			root.Send(self, result)
 		}
-	}))
+	})
 }
 
 // Reporter returns a function that passes results from a goroutine to the logic.

@@ -30,11 +30,12 @@ func NewScope(parent context.Context) *Scope {
 func (s *Scope) Go(ctx actor.Context, work func(context.Context) any) {
 	self := ctx.Self()
 	root := ctx.ActorSystem().Root
-	s.Pool.Schedule(func() {
-		var msg any
+	var msg any
+	s.Pool.scheduleThen(func() {
 		if err := panics.Call(s, func() error { msg = work(s); return nil }); err != nil {
 			msg = err
 		}
+	}, func() {
 		if msg != nil && s.Err() == nil {
 			root.Send(self, msg)
 		}

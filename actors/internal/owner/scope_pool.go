@@ -2,8 +2,8 @@ package owner
 
 import "sync"
 
-// maxIdle is how many goroutines of a pool wait for work.
-const maxIdle = 128
+// maxIdle is how many goroutines of a pool wait for work. One call may write 256 records at a time.
+const maxIdle = 512
 
 // Pool runs functions on goroutines that it reuses. A new goroutine would have to grow its stack
 // for nearly every message about a transfer. A pool is an actor.Dispatcher. The zero value is ready;
@@ -11,9 +11,12 @@ const maxIdle = 128
 type Pool struct {
 	mu sync.Mutex // guards what follows
 	// idle has the channel of each idle goroutine. The last one is used first: its stack is cached.
-	idle   []chan func()
+	idle   []chan task
 	closed bool
 }
+
+// task is the work of a goroutine, and its last step, which may be nil.
+type task struct{ work, last func() }
 
 // Close ends the idle goroutines. Later functions still run, each on a new goroutine.
 func (p *Pool) Close() {
@@ -28,13 +31,17 @@ func (p *Pool) Close() {
 
 // Schedule runs work immediately on an idle goroutine of the pool. If there is none, or the pool is
 // nil, Schedule starts a new goroutine.
-func (p *Pool) Schedule(work func()) {
-	if p == nil {
-		go work()
-	} else if next := p.pop(); next != nil {
-		next <- work
+func (p *Pool) Schedule(work func()) { p.scheduleThen(work, nil) }
+
+// scheduleThen is like Schedule, but calls last after work. The goroutine already counts as idle by
+// then, so last must not block. If last sends a message to an actor, the same goroutine runs that
+// actor next, and no other has to be woken.
+func (p *Pool) scheduleThen(work, last func()) {
+	t := task{work, last}
+	if next := p.pop(); next != nil {
+		next <- t
 	} else {
-		go p.run(work)
+		go p.run(t)
 	}
 }
 
@@ -42,18 +49,25 @@ func (p *Pool) Schedule(work func()) {
 // is the actor library's default.
 func (*Pool) Throughput() int { return 300 }
 
-func (p *Pool) run(work func()) {
-	next := make(chan func(), 1)
-	for ; work != nil; work = <-next {
-		work()
-		if !p.push(next) {
+func (p *Pool) run(t task) {
+	next := make(chan task, 1)
+	for ; t.work != nil; t = <-next {
+		t.work()
+		needed := p.push(next)
+		if t.last != nil {
+			t.last()
+		}
+		if !needed {
 			return
 		}
 	}
 }
 
 // push adds an idle goroutine; false if it is not needed.
-func (p *Pool) push(next chan func()) bool {
+func (p *Pool) push(next chan task) bool {
+	if p == nil {
+		return false
+	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.closed || len(p.idle) == maxIdle {
@@ -64,7 +78,10 @@ func (p *Pool) push(next chan func()) bool {
 }
 
 // pop removes an idle goroutine; nil if there is none.
-func (p *Pool) pop() (next chan func()) {
+func (p *Pool) pop() (next chan task) {
+	if p == nil {
+		return nil
+	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if last := len(p.idle) - 1; last >= 0 {

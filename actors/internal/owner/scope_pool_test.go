@@ -40,3 +40,17 @@ func TestPool(t *testing.T) {
 		}
 	})
 }
+
+// TestLastStepKeepsItsGoroutine: what the last step of a task schedules needs no further goroutine.
+func TestLastStepKeepsItsGoroutine(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var p Pool
+		defer p.Close()
+		var ran atomic.Bool
+		p.scheduleThen(func() {}, func() { p.Schedule(func() { ran.Store(true) }) })
+		synctest.Wait()
+		if !ran.Load() || len(p.idle) != 1 {
+			t.Errorf("ran: %v, with %d goroutines", ran.Load(), len(p.idle))
+		}
+	})
+}
