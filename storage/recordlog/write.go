@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io/fs"
 	"os"
+	"runtime"
 
 	"godwit/storage"
 	"godwit/storage/disk"
@@ -16,6 +17,8 @@ var errSyncFailed = errors.New("a sync of the log of records has failed")
 // drain executes operations until none waits.
 func (l *Log) drain() {
 	for !l.queue.stopIfEmpty() {
+		// A batch takes ten system calls, so goroutines that are ready to run may add to it first.
+		runtime.Gosched()
 		l.runBatch(disk.Lock(l.lock))
 	}
 }
