@@ -85,7 +85,7 @@ func (j *Job) Many(ctx context.Context, s *session.Session, all []*pb.Transfer) 
 func ballast(transfers int) []byte {
 	const (
 		perTransfer = 16 << 10
-		most        = 64 << 20
+		most        = 32 << 20
 	)
 	return make([]byte, min(transfers, most/perTransfer)*perTransfer)
 }
