@@ -28,7 +28,9 @@ func TestCostOfSmallDownload(t *testing.T) {
 		}
 		costtest.Allocated().Since(before).Check(b.T, files, costtest.Allocations{Count: 570, Bytes: 76 << 10})
 		requests := len(b.source.Requests())
-		if writes, reads := counts.writes.Load(), counts.reads.Load(); writes != 3*(files+1) || reads != 0 || requests != files+1 {
+		writes := counts.writes.Load()
+		reads := counts.reads.Load()
+		if writes != 3*(files+1) || reads != 0 || requests != files+1 {
 			b.Errorf("%d files took %d writes and %d reads of records, and %d requests", files+1, writes, reads, requests)
 		}
 		for i := range files {
