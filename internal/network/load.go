@@ -29,10 +29,12 @@ type hostLoad struct {
 // reservedKey marks a context whose connection has been counted.
 type reservedKey struct{}
 
+func isReserved(ctx context.Context) bool { return ctx.Value(reservedKey{}) != nil }
+
 // Use counts a connection until release is called, unless ctx comes from [Load.Reserve]. If reservations
 // have taken the last connections, it first waits briefly for one of them to end.
 func (l *Load) Use(ctx context.Context, host string) (release func()) {
-	if ctx.Value(reservedKey{}) != nil {
+	if isReserved(ctx) {
 		return func() {}
 	}
 	l.mu.Lock()

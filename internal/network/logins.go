@@ -66,7 +66,8 @@ func Retried(ctx context.Context, failed time.Time) context.Context {
 
 // Connect calls login, which connects to a server and logs in, unless the account was just refused.
 // account identifies the server, the credentials and the network settings. A refusal is an error
-// with the code errcode.Login.
+// with the code errcode.Login. It is not remembered if ctx comes from [Load.Reserve], because the
+// connection may be one too many, and the caller then repeats its work without a reservation.
 func (l *Logins) Connect(ctx context.Context, account any, login func() error) error {
 	a, e := l.begin(ctx, account, "", loginWait)
 	if e != nil {
@@ -74,7 +75,7 @@ func (l *Logins) Connect(ctx context.Context, account any, login func() error) e
 	}
 	defer a.End()
 	err := login()
-	if e, ok := err.(*errcode.Error); ok && e.Code == errcode.Login { //nolint:errorlint // a wrapped refusal is not the result
+	if e, ok := err.(*errcode.Error); ok && e.Code == errcode.Login && !isReserved(ctx) { //nolint:errorlint // a wrapped refusal is not the result
 		// Some servers reject an additional connection with the same reply that they use for a
 		// wrong password.
 		a.refused(e)

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -145,5 +146,46 @@ func TestFoldersAreListedOnFewConnections(t *testing.T) {
 	got := backendtest.Paths(client.List(t.Context(), at, backend.ListOptions{Recursive: true}))
 	if !slices.Equal(got, want) || server.Accepted.Load() > 3 {
 		t.Errorf("got %q on %d connections", got, server.Accepted.Load())
+	}
+}
+
+// Some servers refuse a further connection as they refuse a wrong password.
+func TestRefusedConnectionsOfAListingDoNotBlockTheLogin(t *testing.T) {
+	dir := t.TempDir()
+	want := []string{"a/file", "b/file", "c/file", "d/file"}
+	for _, name := range want {
+		backendtest.Folder(dir).Put(t, name, nil, time.Unix(1e9, 0))
+	}
+	server := ftptest.New(t, dir)
+	var logins atomic.Int32
+	refused := make(chan struct{})
+	server.Rewrite(func(reply string) string {
+		if !strings.HasPrefix(reply, "230") {
+			return reply
+		}
+		n := logins.Add(1)
+		if n == 3 {
+			close(refused)
+		}
+		if n == 2 || n == 3 {
+			return "530 Not logged in"
+		}
+		return reply
+	})
+	server.Refuse = func(command, argument string) string {
+		if command == "CWD" && slices.Contains(want, argument+"/file") {
+			select {
+			case <-refused:
+			case <-t.Context().Done():
+			}
+		}
+		return ""
+	}
+	client, at := clientOf(t, server, "")
+	for range 2 {
+		if got := backendtest.Paths(client.List(t.Context(), at, backend.ListOptions{Recursive: true})); !slices.Equal(got, want) {
+			t.Errorf("got %q", got)
+		}
+		server.Cut()
 	}
 }
