@@ -25,6 +25,8 @@ const (
 	runOverhead    = 64 << 10
 	// maxAheadRuns bounds the temporary file of a folder that is not due yet.
 	maxAheadRuns = 64
+	// maxLead bounds how long a listing waits for a server because it has read ahead.
+	maxLead = time.Minute
 )
 
 // errTooLarge ends the read of a folder that has to wait for its turn.
@@ -55,6 +57,9 @@ type ahead struct {
 	ended   chan *fetch
 	// held is the memory of the finished reads in the queue, in bytes.
 	held int
+	// caughtUp is when the successful reads would have ended, had they run one at a time. Until then, a
+	// server may refuse requests because of their rate.
+	caughtUp time.Time
 }
 
 // fetch is the read of one folder.
@@ -65,12 +70,14 @@ type fetch struct {
 	// last is set if the next subfolder of the parent is not in the queue yet.
 	last   bool
 	ticket ticket
+	began  time.Time
 	// room is the memory that the folder may use once it is due, and 0 before.
 	room atomic.Int64
 
 	// The results. After a failure, notBefore is the time until which the server wants no request.
 	folder    *folder
 	err       error
+	took      time.Duration
 	notBefore time.Time
 }
 
@@ -220,10 +227,12 @@ func (a *ahead) drop(r *fetch) {
 func (a *ahead) start(ctx context.Context, r *fetch, release func()) {
 	r.state = running
 	r.ticket = a.window.ticket()
+	r.began = time.Now()
 	r.folder = newFolder(r.parent, r.path, minSortMemory)
 	a.running++
 	panics.Go(ctx, func() {
 		r.err = panics.Call(ctx, func() error { return a.read(ctx, r.folder, r.checkRoom) })
+		r.took = time.Since(r.began)
 		release()
 		a.ended <- r
 	})
@@ -261,11 +270,18 @@ func (a *ahead) receive() {
 		r.state = finished
 		a.held += r.folder.memory()
 		a.window.succeeded()
+		a.addLead(r)
 		if r.folder.noLoop { // else the walker first checks for a loop
 			a.expand(r.folder)
 		}
 	}
 	panics.Raise(r.err)
+}
+
+// addLead moves caughtUp for a read that has succeeded.
+func (a *ahead) addLead(r *fetch) {
+	lead := max(a.caughtUp.Sub(r.began), 0)
+	a.caughtUp = r.began.Add(min(lead, maxLead) + r.took)
 }
 
 // isTooLarge reports whether the read may have ended with errTooLarge, which a backend need not pass on.

@@ -415,3 +415,31 @@ func TestServerWithAFixedLimitIsTriedRarely(t *testing.T) {
 		}
 	})
 }
+
+// The server allows as many requests in a period as one connection can make, and does not say when to retry.
+func TestServerWithARateLimitIsListedCompletely(t *testing.T) {
+	for _, period := range []time.Duration{time.Second, time.Minute} {
+		synctest.Test(t, func(t *testing.T) {
+			allowed := int(period / roundTrip)
+			s := regular(1, 2*allowed)
+			entries := s.entries
+			began := time.Now()
+			var mu sync.Mutex
+			requests := map[time.Duration]int{}
+			s.entries = func(dir string) ([]string, error) {
+				mu.Lock()
+				defer mu.Unlock()
+				current := time.Since(began).Truncate(period)
+				requests[current]++
+				if requests[current] > allowed {
+					return nil, errcode.Errorf(errcode.StatusRetry, "too many requests")
+				}
+				return entries(dir)
+			}
+			got := lines(s.tree(32).List(t.Context(), recursive))
+			if want := lines(regular(1, 2*allowed).tree(1).List(t.Context(), recursive)); !slices.Equal(got, want) {
+				t.Errorf("%d of %d lines, the last is %q", len(got), len(want), got[len(got)-1])
+			}
+		})
+	}
+}

@@ -202,7 +202,7 @@ func (w *walker) room() int {
 }
 
 // read reads a folder while no other read runs, retrying after transient errors, and keeps the entries
-// that keep selects.
+// that keep selects. It does not give up on a busy server while reading ahead may be the cause.
 func (w *walker) read(ctx context.Context, dir string, keep func(item) bool) (*folder, error) {
 	w.ahead.wait()
 	var current *folder
@@ -210,6 +210,7 @@ func (w *walker) read(ctx context.Context, dir string, keep func(item) bool) (*f
 		current = w.open[len(w.open)-1]
 	}
 	for attempt := 1; ; attempt++ {
+		early := time.Now().Before(w.ahead.caughtUp)
 		f := newFolder(current, dir, w.room())
 		err := w.readOnce(ctx, f, keep, proceed)
 		if err == nil {
@@ -217,7 +218,11 @@ func (w *walker) read(ctx context.Context, dir string, keep func(item) bool) (*f
 		}
 		f.close()
 		e, _ := errors.AsType[*errcode.Error](err)
-		if e == nil || attempt == attempts {
+		if e == nil {
+			return nil, err
+		}
+		throttled := early && e.Code == errcode.StatusRetry
+		if attempt >= attempts && !throttled {
 			return nil, err
 		}
 		if !e.Code.Retryable() && !errors.Is(e, ErrChanged) {
