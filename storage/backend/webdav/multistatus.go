@@ -93,7 +93,7 @@ func parseMultistatus(body io.Reader, each visitor) error {
 		switch {
 		case err == nil:
 		case limited.N == 0:
-			return unreadable(fmt.Errorf("it goes on for more than %d MiB without a complete entry", maxElement>>20))
+			return unreadable(fmt.Errorf("it continues for more than %d MiB without a complete entry", maxElement>>20))
 		case errors.Is(err, io.EOF) && closed:
 			return nil
 		default:

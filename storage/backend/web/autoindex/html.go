@@ -87,7 +87,7 @@ func (p *htmlPage) parse(r io.Reader) error {
 		read += len(raw)
 		p.gap += len(raw)
 		if p.gap > maxGap {
-			return errcode.Errorf(errcode.ListFailed, "the index page goes on for more than %d MiB without an entry", maxGap>>20)
+			return errcode.Errorf(errcode.ListFailed, "the index page continues for more than %d MiB without an entry", maxGap>>20)
 		}
 		var err error
 		token := in.Token()
