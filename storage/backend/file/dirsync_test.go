@@ -187,6 +187,8 @@ func TestAllocationsOfASync(t *testing.T) {
 		o.syncs.syncFile = func(*os.File) error { return nil }
 		o.syncs.syncVolume = func(volume, string, int64) error { return nil }
 		syncer, entries := planSync(t, o, filepath.Join(d.top, "to"), 40)
+		copyAll(t, syncer, entries[:1], func(string) {}) // the first file loads the table of media types
+		entries = entries[1:]
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)
 		for file := range slices.Chunk(entries, 1) { // concurrent files may open a folder twice

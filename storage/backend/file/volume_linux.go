@@ -19,7 +19,7 @@ const maxForeign = 64 << 20
 // volumeOf returns the volume of a file. File systems without a block device have the major number 0.
 func volumeOf(info fs.FileInfo) volume {
 	stat, ok := info.Sys().(*syscall.Stat_t)
-	if !ok || unix.Major(uint64(stat.Dev)) == 0 { //nolint:unconvert // the type depends on the architecture
+	if !ok || unix.Major(uint64(stat.Dev)) == 0 { // the type of Dev depends on the architecture
 		return 0
 	}
 	return volume(stat.Dev)
