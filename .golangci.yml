@@ -77,7 +77,7 @@ linters:
         linters: [errcheck, revive, unparam] # a test fails where it looks
       - source: '^\s*defer .*\.Close\(\)'
         linters: [errcheck] # what was written is synced, and closed where it is looked at
-      - path: ^actors/(system|internal/(ownership/(lease_guard|nodes|directory|keeper|give|view)|admission/(bandwidth\w*|memory)|job/held|owner/scope\w*|entity/(ask|list)|groupactor/(requests|delivery)\w*))\.go$
+      - path: ^actors/(system|internal/(ownership/(lease_guard|nodes|directory|keeper|give|view)|admission/(bandwidth\w*|memory)|job/held|owner/scope\w*|entity/(ask|list)|groupactor/(requests|delivery)\w*|syncactor/endings))\.go$
         linters: [forbidigo] # no actors: they are called from any goroutine
         text: actors
       - path-except: ^actors/(record/|internal/(admission|job|message|owner|ownership|entity|\w+actor|shard)/)?[^/]+\.go$
