@@ -373,6 +373,8 @@ func (n *Node) startSystem(ctx context.Context) (*actors.System, error) {
 		Buffers:       n.buffers,
 		Resolver:      n.scopes,
 		Sealer:        n.sealer,
+		Meter:         n.metrics,
+		SyncMeter:     n.metrics,
 		Logger:        n.cfg.Logger,
 		Tracer:        n.traces.Tracer(),
 		Slots:         n.cfg.Slots,
@@ -389,10 +391,6 @@ func (n *Node) startSystem(ctx context.Context) (*actors.System, error) {
 		Namespaces:    n.namespaces,
 		APIAddr:       n.cfg.AdvertisedAddr(n.Addr()),
 		GossipAddr:    n.cfg.AdvertisedAddr(n.cfg.GossipAddr),
-	}
-	if !n.role.foreground { // the node of a command has no address at which metrics could be collected
-		cfg.Meter = n.metrics
-		cfg.SyncMeter = n.metrics
 	}
 	if n.state.Dir != "" {
 		cfg.Pages = pages.Folder(n.state.Dir)
