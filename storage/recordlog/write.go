@@ -16,9 +16,13 @@ var errSyncFailed = errors.New("a sync of the log of records has failed")
 
 // drain executes operations until none waits.
 func (l *Log) drain() {
-	for !l.queue.stopIfEmpty() {
+	for {
 		// A batch takes ten system calls, so goroutines that are ready to run may add to it first.
+		// They may also empty the queue or close the log.
 		runtime.Gosched()
+		if l.queue.stopIfEmpty() {
+			return
+		}
 		l.runBatch(disk.Lock(l.lock))
 	}
 }
