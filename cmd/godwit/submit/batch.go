@@ -5,7 +5,9 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"math"
 	"runtime"
+	"runtime/debug"
 	"slices"
 	"sync"
 	"time"
@@ -82,11 +84,15 @@ func (j *Job) Many(ctx context.Context, s *session.Session, all []*pb.Transfer) 
 
 // ballast returns memory that is never touched. While it is reachable, the garbage collector lets the
 // heap grow by that much more between its runs, each of which visits all transfers of the list.
+// There is none under GOMEMLIMIT, because it would count toward that limit.
 func ballast(transfers int) []byte {
 	const (
 		perTransfer = 16 << 10
 		most        = 32 << 20
 	)
+	if debug.SetMemoryLimit(-1) != math.MaxInt64 { // a negative value only reads the limit
+		return nil
+	}
 	return make([]byte, min(transfers, most/perTransfer)*perTransfer)
 }
 
