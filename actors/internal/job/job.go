@@ -4,7 +4,6 @@ import (
 	"context"
 	"log/slog"
 	"slices"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -83,6 +82,8 @@ type job struct {
 	rec   *record.Transfer
 	epoch uint64
 	state transfer.State
+	// previous is the state before the last event. It is a field to save stack space.
+	previous *transfer.State
 	// connections is how many connections the transfer may open.
 	connections int
 	// partsKnown means that this actor has created the destination's multipart upload or listed its
@@ -345,23 +346,20 @@ func endsWithRun(e any) bool {
 	return false
 }
 
-// spareStates has room for the state before an event. A state is too large for the stack, and for an
-// allocation by each actor.
-var spareStates = sync.Pool{New: func() any { return new(transfer.State) }}
-
 // apply applies an event. It is the only place where the state changes.
 func (t *job) apply(ctx actor.Context, ev transfer.Event) *errcode.Error {
 	c := transfer.Context{Now: time.Now(), Random: t.cfg.Random(), Node: t.cfg.Self.Node, OnWire: t.run.TakeOnWire()}
 	stored := t.state.Gen.Ledger.Bytes()
 	restarts := t.state.Restarts
-	before := spareStates.Get().(*transfer.State)
-	*before = t.state
+	if t.previous == nil {
+		t.previous = &transfer.State{}
+	}
+	*t.previous = t.state
 	state := &t.state
+	before := t.previous
 	effects, err := state.Apply(ev, c)
 	if state.Phase.Terminal() && !before.Phase.Terminal() {
-		t.keepVisible(before)
-	} else {
-		defer spareStates.Put(before)
+		t.keepVisible()
 	}
 	if state.Restarts > restarts {
 		t.cfg.Meter.Refetched("restart", stored)

@@ -36,8 +36,9 @@ func (t *job) visibleState() *transfer.State {
 }
 
 // keepVisible preserves the state from before the transfer ended, until the end is recorded.
-func (t *job) keepVisible(before *transfer.State) {
-	t.beforeEnd = before
+func (t *job) keepVisible() {
+	t.beforeEnd = t.previous
+	t.previous = nil
 	if t.reported == (outline{}) {
 		t.reported = outlineOf(t.beforeEnd) // as the record says
 	}
@@ -78,8 +79,7 @@ func (t *job) keepsTurn() bool {
 func (t *job) publishRecorded(ctx actor.Context) {
 	t.spans.Recorded()
 	ended := t.state.Phase.Terminal() && t.recorded == t.state.Phase
-	if ended && t.beforeEnd != nil {
-		spareStates.Put(t.beforeEnd)
+	if ended {
 		t.beforeEnd = nil
 	}
 	if ended || (!t.state.Phase.Terminal() && t.state.Settled()) || t.changed() {
