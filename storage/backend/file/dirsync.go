@@ -13,6 +13,7 @@ import (
 	"sync"
 
 	"godwit/internal/panics"
+	"godwit/storage"
 	"godwit/storage/disk"
 )
 
@@ -44,8 +45,12 @@ type dirSync struct {
 // volume identifies a file system on a local disk. It is 0 for all other file systems.
 type volume uint64
 
-// newSubdir stands for the creation of one subdirectory.
-type newSubdir struct{ volume volume }
+// newSubdir stands for the latest creation of a subdirectory. It is replaced, never changed.
+type newSubdir struct {
+	volume volume
+	// unfinished counts the creations under way, which a sync of the parent may miss.
+	unfinished int
+}
 
 // queueKey is a volume, or else a directory that is on none.
 type queueKey struct {
@@ -93,12 +98,22 @@ func newDirSync() *dirSync {
 	}
 }
 
-// Created notes a new subdirectory of parent, which is on the volume v. It can be filled at once,
-// because the next sync of parent or of a directory below it makes it durable.
-func (s *dirSync) Created(v volume, parent string) {
+// Create calls mkdir, which creates a subdirectory of parent on the volume v. Anyone can fill it as soon
+// as it exists, because the next sync of parent or of a directory below it makes it durable.
+func (s *dirSync) Create(v volume, parent string, mkdir func() error) error {
+	s.noteCreation(v, parent, 1)
+	defer s.noteCreation(v, parent, -1)
+	return mkdir()
+}
+
+// noteCreation notes the beginning (1) or the end (-1) of a creation in parent.
+func (s *dirSync) noteCreation(v volume, parent string, unfinished int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.parents[parent] = &newSubdir{v}
+	if before := s.parents[parent]; before != nil {
+		unfinished += before.unfinished
+	}
+	s.parents[parent] = &newSubdir{volume: v, unfinished: unfinished}
 }
 
 // Sync returns when every change of the directory that happened before the call is durable, and so
@@ -155,7 +170,7 @@ func (s *dirSync) syncFiles(ctx context.Context, r *syncRound, anyDir string) {
 	if shared, err := s.share(r.volume, anyDir, len(r.files), unwritten); shared {
 		for _, f := range r.files {
 			file, _ := f.content()
-			f.fail(errors.Join(writebackError(file), err))
+			f.fail(cmp.Or(writebackError(file), err))
 		}
 		return
 	}
@@ -191,7 +206,8 @@ func (s *dirSync) syncDirs(ctx context.Context, r *syncRound, anyDir string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for i, dir := range dirs {
-		if errs[i] == nil && s.parents[dir] == parents[dir] {
+		created := parents[dir]
+		if errs[i] == nil && created != nil && created == s.parents[dir] && created.unfinished == 0 {
 			delete(s.parents, dir)
 		}
 	}
@@ -223,6 +239,7 @@ func upward(dir string) iter.Seq[string] {
 
 // share syncs a whole volume in place of n files or directories, if that is possible and worthwhile.
 // An error may concern any of them. It counts for all, because a second sync would not report it again.
+// It is always temporary, because it may also concern another program's file.
 func (s *dirSync) share(v volume, dir string, n int, unwritten int64) (shared bool, err error) {
 	if v == 0 || n < minShared {
 		return false, nil
@@ -231,7 +248,10 @@ func (s *dirSync) share(v volume, dir string, n int, unwritten int64) (shared bo
 	if errors.Is(err, errSyncSeparately) {
 		return false, nil
 	}
-	return true, err
+	if err != nil {
+		return true, &storage.Error{Op: "sync", Name: "file system", Kind: storage.ErrUnavailable, Err: err}
+	}
+	return true, nil
 }
 
 // errSyncSeparately is the error of syncVolume if it has done nothing.

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -202,11 +203,12 @@ func TestAllocationsOfASync(t *testing.T) {
 	})
 }
 
-// If the sync of a volume fails, no file of its round gets its name, and none is synced again.
+// If the sync of a volume fails, no file of its round gets its name, and none is synced again. The error
+// is temporary, whatever its cause.
 func TestFailedSyncOfAVolume(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		o, d := newSlowDisk(t, true)
-		broken := errors.New("broken")
+		broken := syscall.EDQUOT // of another user, for example
 		o.syncs.syncVolume = func(volume, string, int64) error { return broken }
 		var puts sync.WaitGroup
 		puts.Go(func() { _ = o.syncs.Sync(d.top) }) // the files gather behind this round
@@ -252,12 +254,21 @@ func TestNewDirectoriesAreSyncedWithTheirContent(t *testing.T) {
 			t.Errorf("%s: synced %q with the error %v, want %q and %v", dir, synced, err, want, wantErr)
 		}
 	}
-	s.Created(1, "/a")
-	s.Created(1, "/a/b")
+	must(t, s.Create(1, "/a", func() error { return nil }))
+	must(t, s.Create(1, "/a/b", func() error { return nil }))
 	expect(1, "/other", nil, "/other")
 	expect(2, "/a/mounted", nil, "/a/mounted")
 	expect(1, "/a/b/c", broken, "/a", "/a/b", "/a/b/c")
 	failing = ""
 	expect(1, "/a/b/c", nil, "/a", "/a/b/c")
 	expect(1, "/a/b/c", nil, "/a/b/c")
+
+	// Another writer can find a directory before its creator has returned.
+	must(t, s.Create(1, "/a", func() error {
+		expect(1, "/a", nil, "/a") // too early for the new directory
+		expect(1, "/a/new", nil, "/a", "/a/new")
+		return nil
+	}))
+	expect(1, "/a/new", nil, "/a", "/a/new")
+	expect(1, "/a/new", nil, "/a/new")
 }

@@ -162,11 +162,10 @@ func (o *Backend) rootOf(folder string) string {
 
 // makeSubfolder creates the folder p.base, unless the name exists.
 func (o *Backend) makeSubfolder(p *objectFolder, mode fs.FileMode) error {
-	err := o.makeFolder(p.Root, p.base, mode)
-	if err != nil && !errors.Is(err, fs.ErrExist) {
+	mkdir := func() error { return o.makeFolder(p.Root, p.base, mode) }
+	if err := o.syncs.Create(o.syncs.volumeOf(p.info), p.path, mkdir); !errors.Is(err, fs.ErrExist) {
 		return err
 	}
-	o.syncs.Created(o.syncs.volumeOf(p.info), p.path)
 	return nil
 }
 
