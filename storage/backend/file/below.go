@@ -8,6 +8,7 @@ import (
 
 	"godwit/storage"
 	"godwit/storage/backend"
+	"godwit/storage/disk"
 )
 
 // Below implements [backend.FileSystem].
@@ -20,8 +21,8 @@ func (o *Backend) Below(top backend.Location) backend.FileSystem {
 }
 
 // keptFolders is how many idle folders stay open in a store returned by Below. The files of such a
-// store are accessed in order.
-const keptFolders = 32
+// store are accessed in order. Each folder counts as two open files.
+var keptFolders = int(min(32, disk.OpenFileLimit()/64))
 
 // errLink is the cause for a path through a link.
 var errLink = &storage.Error{Op: "open", Name: "folder", Kind: storage.ErrInvalid, Err: backend.ErrNotFile}
