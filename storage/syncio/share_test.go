@@ -34,9 +34,12 @@ func TestSmallFilesShareConnections(t *testing.T) {
 		upload bool
 		// trips is the limit for the round trips of a wave of files.
 		trips int
+		// limit is the value of --connections.
+		limit int
 	}{
-		"download": {trips: 2},
-		"upload":   {upload: true, trips: 7},
+		"download":   {trips: 2},
+		"upload":     {upload: true, trips: 7},
+		"no sharing": {limit: 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -60,6 +63,7 @@ func TestSmallFilesShareConnections(t *testing.T) {
 					p.from, p.to = p.to, p.from
 				}
 				template := request.Spec{Source: p.from.End, Destination: p.to.End, Direction: request.DirectionTo(p.to.Place)}
+				template.Connections = c.limit
 				p.spec = syncs.Spec{Name: "test", Template: template}
 				var want []string
 				for i := range files {
@@ -69,8 +73,9 @@ func TestSmallFilesShareConnections(t *testing.T) {
 				}
 				entries := p.plan()
 
-				var open atomic.Int32
+				var open, reserved atomic.Int32
 				connect := func(context.Context) (func(), error) {
+					reserved.Add(1)
 					if open.Add(1) > connections {
 						t.Error("too many connections are used")
 					}
@@ -79,8 +84,13 @@ func TestSmallFilesShareConnections(t *testing.T) {
 				began := time.Now()
 				p.finish(entries, syncio.Hooks{Concurrency: connections, Connection: connect}, want...)
 				const opening = 16 // for the files that open three more sessions, one with a login
-				if trips := int(time.Since(began) / rtt); trips > waves*c.trips+opening || open.Load() != 0 {
-					t.Errorf("%d round trips, and %d connections are not released", trips, open.Load())
+				switch trips := int(time.Since(began) / rtt); {
+				case open.Load() != 0:
+					t.Errorf("%d connections are not released", open.Load())
+				case c.limit == 1 && reserved.Load() < files:
+					t.Errorf("%d files have shared %d connections", files, reserved.Load())
+				case c.limit == 0 && trips > waves*c.trips+opening:
+					t.Errorf("%d round trips", trips)
 				}
 				p.to.expect(p.from.files())
 			})

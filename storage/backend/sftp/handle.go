@@ -2,6 +2,7 @@ package sftp
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -53,7 +54,7 @@ func (h *handle) newBody(ctx context.Context, size int64) (*body, error) {
 // describe waits for an FSTAT of the file. Servers may refuse FSTAT, STAT or both.
 func (h *handle) describe(r caller, fstat *call) (fileserver.File, error) {
 	found, err := r.attributes(fstat)
-	if isRefusal(err) {
+	if isRefusal(err) || errors.Is(err, errCrowded) { // a mailbox allows no further attempt
 		found, err = r.stat(packetStat, h.path)
 	}
 	switch {

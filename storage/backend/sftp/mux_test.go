@@ -2,11 +2,13 @@ package sftp
 
 import (
 	"bufio"
+	"bytes"
 	"context"
 	"encoding/binary"
 	"errors"
 	"io"
 	"net"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -143,6 +145,46 @@ func TestRequestsOfChannelsDoNotInterleave(t *testing.T) {
 			first := <-wire.sent
 			if second := <-wire.sent; first != second || len(first) != 2 {
 				t.Errorf("%q is followed by %q", first, second)
+			}
+		}
+	})
+}
+
+// framed returns the packet with an id and a content.
+func framed(kind byte, id uint32, content []byte) []byte {
+	header := append(binary.BigEndian.AppendUint32(nil, uint32(5+len(content))), kind)
+	return append(binary.BigEndian.AppendUint32(header, id), content...)
+}
+
+// FuzzResponses reads all that a server sends in a session, and parses each response in every way.
+func FuzzResponses(f *testing.F) {
+	version := framed(packetVersion, 3, appendString(appendString(nil, extensionSync), "1"))
+	for _, kind := range []byte{packetStatus, packetHandle, packetData, packetAttrs} {
+		f.Add(slices.Concat(version, framed(kind, 2, appendString(nil, "text")), framed(packetName, 1, namePacket())))
+	}
+	f.Fuzz(func(t *testing.T, sent []byte) {
+		responses := bytes.NewReader(sent)
+		if _, err := handshake(bufio.NewWriter(io.Discard), responses); err != nil {
+			return
+		}
+		m := &mux{block: smallBlock, maxSent: 2, handles: map[string]bool{}}
+		m.buffers.New = func() any { return new(make([]byte, smallBlock+headroom)) }
+		s := &seat{session: &session{mux: m, ordered: true}}
+		s.users.Store(1)
+		r := caller{seat: s, ctx: t.Context()}
+		var calls []*call
+		for range m.maxSent {
+			calls = append(calls, r.start(newPacket(packetRead, "handle")))
+			m.next(false)
+		}
+		m.fail(m.receive(responses))
+		for _, c := range calls {
+			_, _ = r.handle(c)
+			_, _ = r.attributes(c)
+			const requested = 3
+			data, err := newReader(r, "handle", 0, requested, false).data(&read{call: c, size: requested})
+			if len(data) > requested || (err == nil) != (len(data) > 0) {
+				t.Errorf("got %q, %v", data, err)
 			}
 		}
 	})

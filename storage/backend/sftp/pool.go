@@ -166,7 +166,8 @@ func (c *Client) acquire(ctx context.Context, to account, u use, patience time.D
 	if err != nil || u != useAlone {
 		return s, err
 	}
-	if err := s.awaitOthers(ctx, patience); err != nil {
+	s.awaitOthers(ctx, patience)
+	if err := ctx.Err(); err != nil {
 		s.release(false)
 		return nil, err
 	}
@@ -246,20 +247,17 @@ func (c *Client) awaitChange(ctx context.Context, g *group) {
 	}
 }
 
-// awaitOthers waits until the earlier users of an exclusive session have left.
-func (s *seat) awaitOthers(ctx context.Context, patience time.Duration) error {
+// awaitOthers waits until the earlier users of an exclusive session have left. On a slow link they may
+// need more than patience, and then finish beside the new user.
+func (s *seat) awaitOthers(ctx context.Context, patience time.Duration) {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
 	c := s.client
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for s.users.Load() > 1 {
-		if err := ctx.Err(); err != nil {
-			return err
-		}
+	for s.users.Load() > 1 && ctx.Err() == nil {
 		c.awaitChange(ctx, c.groups[s.link.account])
 	}
-	return nil
 }
 
 // join adds a user to a session. The caller holds the lock.

@@ -333,3 +333,33 @@ func TestFileThatBlocksItsSession(t *testing.T) {
 		d.succeed(each(names, d.getSmall)[1:]...)
 	})
 }
+
+func TestLargeFileOutwaitsOtherUsers(t *testing.T) {
+	withDistant(t, false, func(d *distant) {
+		d.MaxConnections.Store(1)
+		content := pattern(backend.SmallFile + 1)
+		write(d.t, filepath.Join(d.dir, "large"), content)
+		for range 9 { // the last one finds that there can be no third session
+			slow, err := d.client.Open(backend.WithSmallFile(d.t.Context(), 1), d.at("large").Request())
+			d.succeed(err)
+			d.t.Cleanup(func() { _ = slow.Body.Close() })
+		}
+		d.succeed(d.get(d.t.Context(), "large", len(content), content))
+	})
+}
+
+func TestMailboxInSharedSession(t *testing.T) {
+	withDistant(t, false, func(d *distant) {
+		var delivered sync.Map
+		d.refuse = func(r sftptest.Request) sftptest.Status {
+			if r.Type == "read" {
+				delivered.Store(r.Path, true)
+			}
+			if _, gone := delivered.Load(r.Path); !gone {
+				return sftptest.OK
+			}
+			return map[string]sftptest.Status{"fstat": sftptest.Failure, "stat": sftptest.NoSuchFile}[r.Type]
+		}
+		d.succeed(each(d.put("f%d", 4), d.getSmall)...)
+	})
+}
