@@ -257,7 +257,7 @@ func (m *mux) deliver(id uint32, kind byte, content cryptobyte.String, pooled *[
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	i := slices.IndexFunc(m.pending[:m.sent], func(c *call) bool { return c.id == id })
-	if i < 0 {
+	if i < 0 || (m.pending[i].kind == packetRead && len(content) > m.block+headroom) {
 		return errMalformed
 	}
 	var handle string

@@ -189,3 +189,50 @@ func FuzzResponses(f *testing.F) {
 		}
 	})
 }
+
+// readerOf returns a reader for a range of a file whose server answers each READ after a second.
+func (s *script) readerOf(size int64, answer func(requested uint32) []byte) *reader {
+	go func() {
+		for {
+			_, id, length, err := readHeader(s.server)
+			request := make([]byte, length)
+			if _, cut := io.ReadFull(s.server, request); err != nil || cut != nil {
+				return
+			}
+			response := framed(packetData, id, answer(binary.BigEndian.Uint32(request[length-4:])))
+			time.AfterFunc(time.Second, func() { _, _ = s.server.Write(response) })
+		}
+	}()
+	alone := &seat{session: &session{mux: s.mux}, alone: true}
+	alone.users.Store(1)
+	return newReader(caller{seat: alone, ctx: s.t.Context()}, "handle", 0, size, false)
+}
+
+func TestShortReadsAreCompletedTogether(t *testing.T) {
+	const blocks = 32
+	withScript(t, blocks, func(s *script) {
+		r := s.readerOf(blocks*smallBlock, func(requested uint32) []byte {
+			return appendString(nil, string(make([]byte, min(requested, smallBlock/2))))
+		})
+		began := time.Now()
+		_, err := io.CopyN(io.Discard, r, blocks*smallBlock)
+		if took := time.Since(began); err != nil || took > 4*time.Second {
+			s.t.Errorf("%v after %v", err, took)
+		}
+	})
+}
+
+func TestTinyReadsNeedBoundedMemory(t *testing.T) {
+	withScript(t, 1, func(s *script) {
+		r := s.readerOf(4*maxPieces, func(uint32) []byte { return appendString(nil, "x") })
+		if err := r.load(); err != nil || len(r.pending) > maxPieces {
+			s.t.Errorf("%d responses are held: %v", len(r.pending), err)
+		}
+	})
+	withScript(t, 1, func(s *script) {
+		r := s.readerOf(1, func(uint32) []byte { return append(appendString(nil, "x"), make([]byte, 2*smallBlock)...) })
+		if _, err := r.Read(make([]byte, 1)); !errors.Is(err, errMalformed) {
+			s.t.Errorf("a padded response: %v", err)
+		}
+	})
+}

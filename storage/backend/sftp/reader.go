@@ -10,6 +10,9 @@ import (
 	"godwit/transfer/errcode"
 )
 
+// maxPieces is how many requests a reader may hold before it stops completing short responses ahead.
+const maxPieces = 256
+
 // reader reads an open file, starting at an offset, and keeps several requests in flight.
 type reader struct {
 	caller
@@ -71,8 +74,10 @@ func (r *reader) advance() error {
 		return first.failure
 	}
 	// A server may always send less than is requested. The missing parts are requested together.
-	for i := 1; i < len(r.pending) && r.pending[i].isDone(); i++ {
-		r.settle(i)
+	for i := 1; r.maySettle(i); i++ {
+		if r.pending[i].isDone() {
+			r.settle(i)
+		}
 	}
 	r.pending = r.pending[1:]
 	r.rest = first.data
@@ -109,6 +114,9 @@ func (r *reader) request(from, size int64) *read {
 	return &read{call: r.start(newPacket(packetRead, r.file).offset(from).uint32(uint32(size))), from: from, size: size}
 }
 
+// maySettle reports whether the request with an index may be settled before its bytes are needed.
+func (r *reader) maySettle(i int) bool { return i < len(r.pending) && len(r.pending) < maxPieces }
+
 // settle waits for the pending request with an index, and requests the bytes that its response lacks.
 func (r *reader) settle(i int) *read {
 	block := r.pending[i]
@@ -142,7 +150,7 @@ func (r *reader) data(block *read) ([]byte, error) {
 func (r *reader) load() error {
 	r.fill()
 	var err error
-	for i := 0; i < len(r.pending) && err == nil; i++ {
+	for i := 0; r.maySettle(i) && err == nil; i++ {
 		err = r.settle(i).failure
 	}
 	if isEnd(err) {
