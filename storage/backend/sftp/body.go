@@ -2,6 +2,7 @@ package sftp
 
 import (
 	"context"
+	"errors"
 	"io"
 
 	"godwit/storage/backend/fileserver"
@@ -18,6 +19,8 @@ type body struct {
 	abort context.CancelFunc
 	// retain makes Close keep the file open for further ranges.
 	retain bool
+	// closed means that Stat has closed the file and given up the seat.
+	closed bool
 	// err is the error that Read has returned.
 	err error
 }
@@ -51,7 +54,24 @@ func (b *body) confirmEarlyEnd() error {
 
 // Stat implements fileserver.FileStream.
 func (b *body) Stat() (fileserver.File, error) {
-	return b.handle.describe(b.reader.allowing(openTimeout), b.reader.describeAfter())
+	h := b.handle
+	if !b.closed {
+		found, err := h.describe(b.reader.allowing(openTimeout), b.reader.describeAfter())
+		doubtful := errors.Is(err, errCrowded) || (found == fileserver.UnknownFile && h.seat.refusedAmong.Load() > 0)
+		if !doubtful || !isEnd(b.err) {
+			return found, err
+		}
+		// A mailbox does not deliver the file again, so only the question is repeated. That needs a
+		// seat, for which nobody may wait who has one.
+		h.closeShared(b.ctx)
+		b.closed = true
+	}
+	var found attributes
+	err := h.seat.client.inSession(b.ctx, h.seat.link.account, func(r caller) (err error) {
+		found, err = r.stat(packetStat, h.path)
+		return err
+	})
+	return describeIfAllowed(found, err)
 }
 
 // Close implements io.Closer.
@@ -67,6 +87,7 @@ func (b *body) Close() error {
 	}
 	outstanding := r.outstanding()
 	switch {
+	case b.closed:
 	case healthy && b.retain:
 		r.client.retain(b.ctx, b.handle)
 	case healthy && !r.alone && len(outstanding) == 0:

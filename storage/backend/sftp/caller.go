@@ -88,6 +88,9 @@ func (r caller) fallBack(c *call, err error) error {
 	opens := c.kind == packetOpen || c.kind == packetOpendir
 	describes := c.kind == packetStat || c.kind == packetLstat || c.kind == packetFstat
 	transfers := c.kind == packetRead || c.kind == packetWrite || c.kind == packetReaddir
+	if users > 1 && isRefusal(err) {
+		r.refusedAmong.Store(int32(users))
+	}
 	var suspect bool
 	switch {
 	case users == 1:
@@ -98,6 +101,8 @@ func (r caller) fallBack(c *call, err error) error {
 		}
 	case errors.Is(err, errStalled):
 		r.limitUsers(1) // one file may block all that follow it
+	case transfers && errors.Is(err, fs.ErrPermission):
+		return r.stopSharing()
 	case r.ordered:
 		suspect = opens && isFailure(err)
 	case errors.Is(err, errLost), errors.Is(err, errMalformed):
@@ -111,6 +116,11 @@ func (r caller) fallBack(c *call, err error) error {
 		return err
 	}
 	r.limitUsers(users / 2)
+	return tooManyUsers()
+}
+
+// tooManyUsers returns the error to report for errCrowded.
+func tooManyUsers() error {
 	return &errcode.Error{Code: errcode.StatusRetry, Message: "the server refuses so many requests at a time", Err: errCrowded}
 }
 

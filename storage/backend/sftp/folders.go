@@ -20,8 +20,8 @@ func (c *Client) createFolders(ctx context.Context, at backend.Location) error {
 	if err != nil {
 		return errcode.Errorf(errcode.URLInvalid, "this is not an sftp:// URL")
 	}
-	create := func(r caller) error { return optional(r.makeFolder(path.Clean(pathOf(u)))) }
-	if err := c.inSession(ctx, c.accountFor(at.Request(), u), create); err != nil {
+	create := func(r caller) error { return r.makeFolder(path.Clean(pathOf(u))) }
+	if err := c.inSession(ctx, c.accountFor(at.Request(), u), create); optional(err) != nil {
 		return network.Describe(ctx, err, u.Host)
 	}
 	return nil

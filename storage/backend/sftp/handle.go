@@ -57,6 +57,11 @@ func (h *handle) describe(r caller, fstat *call) (fileserver.File, error) {
 	if isRefusal(err) || errors.Is(err, errCrowded) { // a mailbox allows no further attempt
 		found, err = r.stat(packetStat, h.path)
 	}
+	return describeIfAllowed(found, err)
+}
+
+// describeIfAllowed converts the result of a request for attributes, which the server may refuse.
+func describeIfAllowed(found attributes, err error) (fileserver.File, error) {
 	switch {
 	case isRefusal(err):
 		return fileserver.UnknownFile, nil

@@ -7,6 +7,7 @@ import (
 	"math"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"godwit/internal/network"
@@ -42,6 +43,8 @@ const (
 	useRead
 	useWrite
 	useList
+	// useRepeat is for requests that were refused in a shared session. It has one of those sessions to itself.
+	useRepeat
 )
 
 // pool is what the results of [Client.Bind] share.
@@ -89,6 +92,10 @@ type seat struct {
 	alone bool
 	// kept means that the session has not responded since it was idle, and may have ended meanwhile.
 	kept bool
+	// repeats means that the seat is for useRepeat.
+	repeats bool
+	// refusedAmong is how many users the session had at the last refusal that was met beside others, or 0.
+	refusedAmong atomic.Int32
 }
 
 // takesUsers reports whether the session may get another user.
@@ -97,10 +104,18 @@ func (s *session) takesUsers() bool {
 	return alive && !s.exclusive && !s.retired
 }
 
+// load returns how many seats of the session count as taken.
+func (s *session) load() int {
+	if s.repeating {
+		return maxUsers + 1
+	}
+	return int(s.users.Load())
+}
+
 // leastUsed returns the session with the fewest users among those that take users, or nil.
 func (g *group) leastUsed() (least *session) {
 	for _, s := range g.sessions {
-		if s.takesUsers() && (least == nil || s.users.Load() < least.users.Load()) {
+		if s.takesUsers() && (least == nil || s.load() < least.load()) {
 			least = s
 		}
 	}
@@ -122,11 +137,16 @@ func (g *group) choose(u use, most limits) (s *session, open bool) {
 	if s == nil {
 		return nil, u == useAlone || g.openingShared == 0
 	}
-	users := int(s.users.Load())
+	users := s.load()
 	shared := g.count((*session).takesUsers)
 	mayOpen := len(g.sessions)+g.opening < most.sessions
 	switch {
-	case users == 0, u == useAlone && !mayOpen && shared > 1:
+	case users == 0:
+		return s, false
+	case u == useRepeat, u == useAlone && !mayOpen && shared > 1:
+		if s.repeating {
+			return nil, mayOpen
+		}
 		return s, false
 	case u == useAlone:
 		return nil, true
@@ -163,7 +183,7 @@ func (g *group) notify() {
 func (c *Client) acquire(ctx context.Context, to account, u use, patience time.Duration) (*seat, error) {
 	c.sweep(to)
 	s, err := c.findSeat(ctx, to, u, patience)
-	if err != nil || u != useAlone {
+	if err != nil || (u != useAlone && u != useRepeat) {
 		return s, err
 	}
 	s.awaitOthers(ctx, patience)
@@ -247,7 +267,7 @@ func (c *Client) awaitChange(ctx context.Context, g *group) {
 	}
 }
 
-// awaitOthers waits until the earlier users of an exclusive session have left. On a slow link they may
+// awaitOthers waits until the earlier users of a session have left. On a slow link they may
 // need more than patience, and then finish beside the new user.
 func (s *seat) awaitOthers(ctx context.Context, patience time.Duration) {
 	ctx, cancel := context.WithTimeout(ctx, patience)
@@ -269,7 +289,8 @@ func (c *Client) join(s *session, u use) *seat {
 		s.idleAt = responses
 	}
 	s.exclusive = u == useAlone
-	return &seat{session: s, client: c, alone: s.exclusive, kept: reused && s.idleAt == responses}
+	s.repeating = u == useRepeat
+	return &seat{session: s, client: c, alone: s.exclusive, repeats: s.repeating, kept: reused && s.idleAt == responses}
 }
 
 // release gives up a seat. spoiled means that the user may have left a request without a response or a
@@ -280,6 +301,7 @@ func (s *seat) release(spoiled bool) {
 	c.mu.Lock()
 	g := c.groups[to]
 	s.exclusive = s.exclusive && !s.alone
+	s.repeating = s.repeating && !s.repeats
 	s.retired = s.retired || spoiled
 	if s.users.Add(-1) == 0 {
 		s.retired = s.retired || g.count(func(s *session) bool { return s.users.Load() == 0 }) > maxIdle
@@ -358,9 +380,26 @@ func (s *seat) limitUsers(users int) {
 	s.client.lower(s.link.account, users, math.MaxInt)
 }
 
+// blameSharing halves the users of a session after requests have succeeded that were refused among so
+// many users. It does nothing if that number is 0.
+func (s *seat) blameSharing(refusedAmong int) {
+	if refusedAmong > 0 {
+		s.limitUsers(refusedAmong / 2)
+	}
+}
+
+// stopSharing gives each user a session, for a refusal that can be repeated only by another attempt. It
+// returns the error to report.
+func (s *seat) stopSharing() error {
+	s.limitUsers(1)
+	return tooManyUsers()
+}
+
 // withSeat runs requests in a session, and returns the seat if they succeed. They are repeated if an idle
-// session turns out to have ended, or if a session had too many users.
+// session turns out to have ended, or if a session had too many users. A refusal that was met
+// beside other users is repeated alone; if they were its cause, fewer users share a session.
 func (c *Client) withSeat(ctx context.Context, to account, u use, requests func(caller) error) (*seat, error) {
+	refusedAmong := 0
 	for {
 		s, err := c.acquire(ctx, to, u, to.patience())
 		if err != nil {
@@ -372,10 +411,19 @@ func (c *Client) withSeat(ctx context.Context, to account, u use, requests func(
 			return requests(caller{seat: s, ctx: ctx, patience: to.patience()})
 		})
 		if err == nil {
+			s.blameSharing(refusedAmong)
 			return s, nil
 		}
 		crowded := errors.Is(err, errCrowded)
 		s.release(!crowded && !isRefusal(err))
+		if users := int(s.refusedAmong.Load()); users > 0 && isRefusal(err) {
+			if s.repeats {
+				return nil, s.stopSharing() // the others have not left in time
+			}
+			refusedAmong = users
+			u = useRepeat
+			continue
+		}
 		stale := s.kept && errors.Is(err, errLost)
 		if !crowded && !stale {
 			return nil, err

@@ -93,6 +93,8 @@ type session struct {
 	// exclusive means that the session takes no further users until one of its seats is given up, and
 	// retired that it never does.
 	exclusive, retired bool
+	// repeating means that the session counts as full, because it has a user with useRepeat.
+	repeating bool
 	// idle ends the session unless it is reused in time. idleAt is the number of responses when it was
 	// last reused.
 	idle   *time.Timer

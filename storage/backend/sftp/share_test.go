@@ -349,6 +349,13 @@ func TestLargeFileOutwaitsOtherUsers(t *testing.T) {
 }
 
 func TestMailboxInSharedSession(t *testing.T) {
+	for _, status := range []sftptest.Status{sftptest.NoSuchFile, sftptest.Failure} {
+		testMailbox(t, status)
+	}
+}
+
+func testMailbox(t *testing.T, stat sftptest.Status) {
+	t.Helper()
 	withDistant(t, false, func(d *distant) {
 		var delivered sync.Map
 		d.refuse = func(r sftptest.Request) sftptest.Status {
@@ -358,8 +365,66 @@ func TestMailboxInSharedSession(t *testing.T) {
 			if _, gone := delivered.Load(r.Path); !gone {
 				return sftptest.OK
 			}
-			return map[string]sftptest.Status{"fstat": sftptest.Failure, "stat": sftptest.NoSuchFile}[r.Type]
+			return map[string]sftptest.Status{"fstat": sftptest.Failure, "stat": stat}[r.Type]
 		}
 		d.succeed(each(d.put("f%d", 4), d.getSmall)...)
+	})
+}
+
+func TestOneFileInASession(t *testing.T) {
+	for _, openSSH := range []bool{false, true} {
+		for _, status := range []sftptest.Status{sftptest.Denied, sftptest.NoSuchFile, sftptest.Failure} {
+			for _, uploads := range []bool{false, true} {
+				withDistant(t, openSSH, func(d *distant) {
+					d.MaxConnections.Store(1)
+					d.MaxHandles.Store(1)
+					d.HandleRefusal.Store(uint32(status))
+					do := d.getSmall
+					if uploads {
+						do = func(name string) error { return d.send(name, true) }
+					}
+					d.succeed(each(d.put("f%d", 12), do)...)
+				})
+			}
+		}
+	}
+}
+
+func TestRefusedRenameIsRepeatedAlone(t *testing.T) {
+	withDistant(t, true, func(d *distant) {
+		var unfinished atomic.Int32
+		d.refuse = func(r sftptest.Request) sftptest.Status {
+			if r.Path == "a.godwit-part" && strings.HasSuffix(r.Type, "rename") && unfinished.Load() > 1 {
+				return sftptest.Denied
+			}
+			return sftptest.OK
+		}
+		write(d.t, filepath.Join(d.dir, "large"), pattern(1<<20))
+		other, err := d.client.Open(backend.WithSmallFile(d.t.Context(), 1), d.at("large").Request())
+		d.succeed(err)
+		unfinished.Store(2)
+		time.AfterFunc(50*rtt, func() {
+			unfinished.Store(1)
+			_ = other.Body.Close()
+		})
+		d.succeed(d.send("a", false))
+	})
+}
+
+func TestForbiddenFileKeepsSessionsShared(t *testing.T) {
+	withDistant(t, true, func(d *distant) {
+		names := d.put("f%d", 16)
+		d.refuse = func(r sftptest.Request) sftptest.Status {
+			if r.Type == "open" && r.Path == names[0] {
+				return sftptest.Denied
+			}
+			return sftptest.OK
+		}
+		errs := each(names, d.getSmall)
+		if !errcode.Has(errs[0], errcode.Status) {
+			d.t.Errorf("the forbidden file: %v", errs[0])
+		}
+		d.succeed(errs[1:]...)
+		d.costs(2, 15*6, func() { d.succeed(each(names[1:], d.getSmall)...) })
 	})
 }

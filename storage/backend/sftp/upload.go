@@ -78,6 +78,11 @@ func (c *uploadConn) connect() error {
 	if _, small := backend.SmallFileSize(c.ctx); small && c.upload.Size <= backend.SmallFile && !c.upload.Outgoing.InPlace {
 		u = useWrite
 	}
+	return c.connectFor(u)
+}
+
+// connectFor gets a seat for a use.
+func (c *uploadConn) connectFor(u use) error {
 	s, err := c.client.acquire(c.ctx, c.account, u, openTimeout)
 	if err != nil {
 		return err
@@ -155,22 +160,64 @@ func (c *uploadConn) callIdempotent(requests func(caller) error) error {
 	}
 }
 
-func (c *uploadConn) Lookup(name string) (fileserver.Entry, error) {
-	var there fileserver.Entry
-	err := c.callIdempotent(func(r caller) error {
-		info, err := r.lookup(name, c.ahead[name])
-		delete(c.ahead, name)
-		if err != nil {
-			there.Missing = errors.Is(err, fs.ErrNotExist)
-			return optional(err)
-		}
-		there = entryOf(info)
-		return nil
-	})
-	if err != nil {
-		return fileserver.Entry{}, err
+// confirm calls attempt, and repeats it alone in a session if it meets a refusal beside other users and
+// matters selects its error. If they were the cause, fewer users share a session.
+func (c *uploadConn) confirm(attempt func() error, matters func(error) bool) error {
+	if c.user.seat != nil {
+		c.user.refusedAmong.Store(0)
 	}
-	return there, nil
+	doubt := func(err error) (users int) {
+		if c.user.seat == nil || !matters(err) {
+			return 0
+		}
+		return int(c.user.refusedAmong.Load())
+	}
+	err := attempt()
+	refusedAmong := doubt(err)
+	if refusedAmong == 0 {
+		return err
+	}
+	c.release()
+	if err := c.connectFor(useRepeat); err != nil {
+		return err
+	}
+	if e := upload.MayChange(c.ctx); e != nil {
+		return e
+	}
+	err = attempt()
+	if doubt(err) > 0 {
+		return c.user.stopSharing() // the others have not left in time
+	}
+	if err == nil {
+		c.user.blameSharing(refusedAmong)
+	}
+	return err
+}
+
+// callConfirmed is like call, but a refusal is confirmed alone.
+func (c *uploadConn) callConfirmed(requests func(caller) error) error {
+	return c.confirm(func() error { return c.call(c.timeout, requests) }, isRefusal)
+}
+
+func (c *uploadConn) Lookup(name string) (fileserver.Entry, error) {
+	var found attributes
+	lookup := func(r caller) (err error) {
+		found, err = r.lookup(name, c.ahead[name])
+		delete(c.ahead, name)
+		return err
+	}
+	matters := func(err error) bool {
+		if errors.Is(err, fs.ErrNotExist) {
+			// Every upload meets this. It is doubted where an unknown server could lose a file by it.
+			return name == c.destination && !c.upload.Replace && !c.user.ordered
+		}
+		return isRefusal(err)
+	}
+	err := c.confirm(func() error { return c.callIdempotent(lookup) }, matters)
+	if err != nil {
+		return fileserver.Entry{Missing: isRefusal(err) && errors.Is(err, fs.ErrNotExist)}, optional(err)
+	}
+	return entryOf(found), nil
 }
 
 func entryOf(a attributes) fileserver.Entry {
@@ -189,7 +236,7 @@ func (c *uploadConn) SetAttributes(name string, own, replaced fileserver.Entry) 
 		mode = cmp.Or(replaced.Mode, sourceMode(c.upload, own.Mode))
 	}
 	modified := c.upload.Outgoing.SourcePin.Modified
-	return c.call(c.timeout, func(r caller) error {
+	return optional(c.callConfirmed(func(r caller) error {
 		if mode != own.Mode {
 			if err := r.setstat(modePacket(name, mode), c.pipelines()); err != nil {
 				return err
@@ -198,8 +245,12 @@ func (c *uploadConn) SetAttributes(name string, own, replaced fileserver.Entry) 
 		if modified.IsZero() {
 			return nil
 		}
-		return r.setstat(timePacket(name, modified), c.pipelines())
-	})
+		setting := r.start(timePacket(name, modified))
+		if c.pipelines() {
+			return nil
+		}
+		return r.status(setting)
+	}))
 }
 
 // setstat changes attributes if the server allows that. If pipelined is set, the caller goes on to wait
@@ -226,7 +277,7 @@ func sourceMode(u *upload.Upload, own fs.FileMode) fs.FileMode {
 // refuse either, so both are tried, the more promising one first.
 func (c *uploadConn) Rename(from, to string, overwrite fileserver.Overwrite) error {
 	c.ahead = nil
-	return c.call(c.timeout, func(r caller) error {
+	return c.callConfirmed(func(r caller) error {
 		first := newPacket(packetRename, from).text(to)
 		if !r.extensions[extensionRename] || overwrite == fileserver.OverwriteNever {
 			return r.do(first)
@@ -244,7 +295,8 @@ func (c *uploadConn) Rename(from, to string, overwrite fileserver.Overwrite) err
 
 func (c *uploadConn) Remove(name string) error {
 	c.ahead = nil
-	return c.callIdempotent(func(r caller) error { return r.remove(name) })
+	remove := func(r caller) error { return r.remove(name) }
+	return c.confirm(func() error { return c.callIdempotent(remove) }, isRefusal)
 }
 
 func (c *uploadConn) Explain(err error) *upload.Failure {

@@ -41,13 +41,18 @@ func (c *uploadConn) Write(name string, opts fileserver.WriteOptions) (fileserve
 	if c.spoiled {
 		c.release() // an earlier Write has left its file open
 	}
-	for {
-		written, err := c.write(name, opts, content)
-		if written.Begun || !errors.Is(err, errCrowded) {
-			return written, err
+	var written fileserver.Written
+	attempt := func() (err error) {
+		for {
+			written, err = c.write(name, opts, content)
+			if written.Begun || !errors.Is(err, errCrowded) {
+				return err
+			}
+			c.release()
 		}
-		c.release()
 	}
+	err := c.confirm(attempt, func(err error) bool { return isRefusal(err) && !written.Begun })
+	return written, err
 }
 
 // write is one attempt of Write. It reads no content unless it has opened the file.

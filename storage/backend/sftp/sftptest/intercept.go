@@ -1,6 +1,7 @@
 package sftptest
 
 import (
+	"cmp"
 	"encoding/binary"
 	"io"
 	"strings"
@@ -86,7 +87,7 @@ func (s *Server) relay(client, server io.ReadWriter) {
 			response = append(response, s.extensions()...)
 		} else {
 			r := parse(packet, handles)
-			status := Failure
+			status := cmp.Or(Status(s.HandleRefusal.Load()), Failure)
 			if most := int(s.MaxHandles.Load()); most == 0 || len(handles) < most || (r.Type != "open" && r.Type != "opendir") {
 				status = s.decide(r, forward)
 			}

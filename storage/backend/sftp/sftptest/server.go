@@ -48,6 +48,8 @@ type Server struct {
 	// MaxConnections and MaxHandles, if not 0, limit the open connections, and the open files and folders
 	// of a session.
 	MaxConnections, MaxHandles atomic.Int32
+	// HandleRefusal is the status for a handle beyond MaxHandles. The default is Failure.
+	HandleRefusal atomic.Uint32
 
 	interceptor atomic.Pointer[Interceptor]
 
