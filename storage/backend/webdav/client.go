@@ -65,7 +65,15 @@ func httpURL(url string) string {
 }
 
 // statFile implements [backend.Backend]. It sends HEAD, which returns the same validator as GET.
-func (c *Client) statFile(ctx context.Context, at backend.Location) (backend.Info, error) {
+func (c *Client) statFile(ctx context.Context, at backend.Location) (info backend.Info, err error) {
+	err = repeatIfBusy(ctx, func() error {
+		info, err = c.statOnce(ctx, at)
+		return err
+	})
+	return info, err
+}
+
+func (c *Client) statOnce(ctx context.Context, at backend.Location) (backend.Info, error) {
 	info, err := backend.StatByHead(ctx, c.openFile, at)
 	if err != nil || info.Size > 0 {
 		return info, err

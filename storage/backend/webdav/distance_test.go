@@ -35,6 +35,8 @@ type farServer struct {
 	root   backend.Location
 	// accepted, if not 0, is the number of requests at a time beyond which the status is 429.
 	accepted int32
+	// refuses, if not nil, reports whether the status of a request is 429.
+	refuses func(*http.Request) bool
 
 	conns             chan net.Conn
 	connections, busy atomic.Int32
@@ -51,7 +53,7 @@ func newFarServer(t *testing.T, roundTrip time.Duration) *farServer {
 		s.count(r.Method, busy)
 		time.Sleep(roundTrip)
 		response := httptest.NewRecorder()
-		if s.accepted > 0 && busy > s.accepted {
+		if (s.accepted > 0 && busy > s.accepted) || (s.refuses != nil && s.refuses(r)) {
 			response.WriteHeader(http.StatusTooManyRequests)
 		} else {
 			handler.ServeHTTP(response, r)

@@ -69,7 +69,15 @@ func (e requestError) Error() string { return e.Err.Error() }
 func (e requestError) Unwrap() error { return e.Err }
 
 // Lookup reports no modification time, because most servers cannot set it.
-func (c *uploadConn) Lookup(url string) (fileserver.Entry, error) {
+func (c *uploadConn) Lookup(url string) (there fileserver.Entry, err error) {
+	err = repeatIfBusy(c.ctx, func() error {
+		there, err = c.lookupOnce(url)
+		return err
+	})
+	return there, err
+}
+
+func (c *uploadConn) lookupOnce(url string) (fileserver.Entry, error) {
 	var info backend.Info
 	r, e := c.client.find(c.ctx, c.locate(url), url)
 	if e == nil {
@@ -157,7 +165,7 @@ func (c *uploadConn) put(url string) (fileserver.Written, error) {
 	if modified := u.Outgoing.SourcePin.Modified; modified.Unix() > 0 {
 		header.Set("X-OC-Mtime", strconv.FormatInt(modified.Unix(), 10)) // an extension of ownCloud
 	}
-	r, f := c.client.change(c.ctx, c.locate(url), httpupload.Message{
+	r, f := c.create(url, httpupload.Message{
 		Method:      http.MethodPut,
 		Header:      header,
 		ContentType: u.ContentType,
@@ -171,6 +179,19 @@ func (c *uploadConn) put(url string) (fileserver.Written, error) {
 		return written, requestError{f}
 	}
 	return written, nil
+}
+
+// create sends a request that creates a file or a folder. It is repeated for a busy server, unless it
+// has much content.
+func (c *uploadConn) create(url string, m httpupload.Message) (r *httpupload.Reply, f *upload.Failure) {
+	_ = repeatIfBusy(c.ctx, func() error { // the result is in r and f
+		r, f = c.client.change(c.ctx, c.locate(url), m)
+		if f != nil || r.OK() || m.Size > maxHopefulPut {
+			return nil
+		}
+		return r.Refused().Err
+	})
+	return r, f
 }
 
 // makeParent creates the missing parent folders of a URL.
@@ -211,7 +232,7 @@ func (c *uploadConn) makeFolder(url string) error {
 	if err := c.makeParent(url); err != nil {
 		return err
 	}
-	r, f := c.client.change(c.ctx, c.locate(url), httpupload.Message{Method: "MKCOL"})
+	r, f := c.create(url, httpupload.Message{Method: "MKCOL"})
 	if f != nil {
 		return requestError{f}
 	}
@@ -228,7 +249,25 @@ func (c *uploadConn) makeFolder(url string) error {
 // SetAttributes does nothing: the time was sent with the content.
 func (c *uploadConn) SetAttributes(string, fileserver.Entry, fileserver.Entry) error { return nil }
 
+// Rename looks at the destination again after a pause, because something may have appeared there.
 func (c *uploadConn) Rename(from, to string, overwrite fileserver.Overwrite) error {
+	repeated := false
+	return repeatIfBusy(c.ctx, func() error {
+		if repeated {
+			there, err := c.lookupOnce(to)
+			if err != nil {
+				return err
+			}
+			if there.Dir || (there.Exists && overwrite == fileserver.OverwriteNever) {
+				return fileserver.Exists()
+			}
+		}
+		repeated = true
+		return c.renameOnce(from, to, overwrite)
+	})
+}
+
+func (c *uploadConn) renameOnce(from, to string, overwrite fileserver.Overwrite) error {
 	move := func(destination string) (*httpupload.Reply, *upload.Failure) {
 		header := http.Header{"Destination": {destination}, "Overwrite": {"T"}}
 		if overwrite == fileserver.OverwriteNever {
@@ -259,10 +298,12 @@ func (c *uploadConn) Rename(from, to string, overwrite fileserver.Overwrite) err
 }
 
 func (c *uploadConn) Remove(url string) error {
-	if e := c.client.delete(c.ctx, c.locate(url)); e != nil {
-		return e
-	}
-	return nil
+	return repeatIfBusy(c.ctx, func() error {
+		if e := c.client.delete(c.ctx, c.locate(url)); e != nil {
+			return e
+		}
+		return nil
+	})
 }
 
 func (c *uploadConn) Explain(err error) *upload.Failure {
