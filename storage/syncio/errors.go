@@ -30,6 +30,18 @@ func concernsAll(e *errcode.Error) bool {
 	return e.Status == http.StatusUnauthorized || e.Status == http.StatusTooManyRequests || e.Status == http.StatusInsufficientStorage
 }
 
+// explainRefusal adds advice to status 401 if files have been copied with the same logins. Some servers
+// refuse one request too many as they refuse a wrong password.
+func (s *Syncer) explainRefusal(e *errcode.Error) *errcode.Error {
+	if e.Status != http.StatusUnauthorized || !s.hasCopied.Load() || errcode.HasAdvice(e.Message) {
+		return e
+	}
+	explained := *e
+	explained.Message += "; it had accepted other files, so if the credentials are still valid for this one, it may be limiting requests: " +
+		"raise its limit, or pass a low --limit-rate, which copies fewer files at a time"
+	return &explained
+}
+
 // stopError wraps an error that stops the page whatever its code is.
 type stopError struct{ error }
 

@@ -7,6 +7,7 @@ import (
 
 	"godwit/storage/backend"
 	"godwit/transfer/errcode"
+	"godwit/transfer/syncs"
 )
 
 const (
@@ -70,9 +71,13 @@ func (p *page) pause(ctx context.Context, failures int, t *task) error {
 func (t *task) try(ctx context.Context, action func(*task, context.Context) error) error {
 	t.failure = nil
 	for restarts := 0; ; restarts++ {
+		copies := t.Action == syncs.Copy
 		err := action(t, t.shared(ctx))
 		t.disconnect()
 		if err == nil {
+			if copies && t.Action == syncs.NoAction && t.Outcome != syncs.Failed {
+				t.hasCopied.Store(true)
+			}
 			t.streak.Store(0)
 			t.confirmKey(ctx)
 			return nil
@@ -87,7 +92,7 @@ func (t *task) try(ctx context.Context, action func(*task, context.Context) erro
 		case ctx.Err() != nil:
 			return context.Cause(ctx)
 		case concernsAll(e), e.RetryAfter > 0:
-			return e
+			return t.explainRefusal(e)
 		case e.Code.Class() == errcode.Transient:
 			return t.postpone(ctx, e)
 		case !startsOver, restarts == errcode.MaxRestarts:

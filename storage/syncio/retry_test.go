@@ -74,3 +74,22 @@ func TestFailingFilesShareTheirWaits(t *testing.T) {
 		}
 	}
 }
+
+func TestRefusalAfterACopyMayBeALimit(t *testing.T) {
+	for refused, want := range map[string]bool{"/f00": false, "/f01": true} {
+		site := &busySite{requests: map[string]int{}}
+		p := newPair(t, "file", "file")
+		p.spec.Template.Source.Place = place.Of("http://" + p.serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if r.URL.Path == refused {
+				w.WriteHeader(http.StatusUnauthorized)
+				return
+			}
+			site.ServeHTTP(w, r)
+		})) + "/")
+		entries := p.plan()
+		err := p.Apply(t.Context(), entries, syncio.Hooks{Concurrency: 1})
+		if err == nil || strings.Contains(err.Error(), "may be limiting requests") != want {
+			t.Errorf("%s: %v", refused, err)
+		}
+	}
+}

@@ -47,6 +47,8 @@ type Syncer struct {
 	// the server has refused a conditional write. loggedIn is set once an entry has ended without
 	// its login being refused.
 	noServerCopy, unconditional, loggedIn atomic.Bool
+	// hasCopied is set once a file has been copied, which shows that both ends have accepted their logins.
+	hasCopied atomic.Bool
 	// keepsSlashes is set once the destination has listed a key with an empty name.
 	keepsSlashes atomic.Bool
 }
