@@ -38,7 +38,7 @@ func (s *Syncer) explainRefusal(e *errcode.Error) *errcode.Error {
 	}
 	explained := *e
 	explained.Message += "; it had accepted other files, so if the credentials are still valid for this one, it may be limiting requests: " +
-		"raise its limit, or pass a low --limit-rate, which copies fewer files at a time"
+		"raise its limit, or pass a low --connections, such as 2"
 	return &explained
 }
 

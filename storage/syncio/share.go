@@ -14,7 +14,7 @@ const filesPerConnection = 8
 
 // sharing returns how many small files use one connection together.
 func (s *Syncer) sharing() int {
-	if s.destination.inPlace || s.spec.Template.HasRateLimit() || s.spec.Template.Connections == 1 {
+	if s.destination.inPlace || s.spec.Template.HasRateLimit() || s.spec.Template.Connections > 0 {
 		return 1
 	}
 	shared := 1

@@ -40,6 +40,7 @@ func TestSmallFilesShareConnections(t *testing.T) {
 		"download":   {trips: 2},
 		"upload":     {upload: true, trips: 7},
 		"no sharing": {limit: 1},
+		"two files":  {limit: 2},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -87,7 +88,7 @@ func TestSmallFilesShareConnections(t *testing.T) {
 				switch trips := int(time.Since(began) / rtt); {
 				case open.Load() != 0:
 					t.Errorf("%d connections are not released", open.Load())
-				case c.limit == 1 && reserved.Load() < files:
+				case c.limit > 0 && reserved.Load() < files:
 					t.Errorf("%d files have shared %d connections", files, reserved.Load())
 				case c.limit == 0 && trips > waves*c.trips+opening:
 					t.Errorf("%d round trips", trips)
@@ -95,5 +96,23 @@ func TestSmallFilesShareConnections(t *testing.T) {
 				p.to.expect(p.from.files())
 			})
 		})
+	}
+}
+
+func TestConnectionsOnlyLowerTheConcurrency(t *testing.T) {
+	local, err := file.New(file.Config{})
+	must(t, err)
+	w := &world{T: t, backends: &backend.Resolver{}}
+	w.backends.Register(local.Bind, "file")
+	t.Cleanup(w.backends.Close)
+	template := request.Spec{Source: w.side("file", "from").End, Destination: w.side("file", "to").End}
+	for limit, want := range map[int]int{0: 32, 1: 1, 3: 3, 64: 32} {
+		spec := syncs.Spec{Name: "test", Template: template}
+		spec.Template.Connections = limit
+		syncer, err := syncio.New(w.backends, &spec, spec.Rules(1, time.Now()))
+		must(t, err)
+		if got := syncer.Concurrency(); got != want {
+			t.Errorf("with %d connections, %d files are copied at a time, want %d", limit, got, want)
+		}
 	}
 }

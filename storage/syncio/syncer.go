@@ -175,7 +175,11 @@ func (s *Syncer) token(path string) string {
 	return hex.EncodeToString(sum[:8])
 }
 
-// Concurrency returns the default number of files that are copied at a time.
+// Concurrency returns the default number of files that are copied at a time. The user's limit only lowers it.
 func (s *Syncer) Concurrency() int {
-	return min(cmp.Or(s.source.scheme.Connections, defaultConcurrency), cmp.Or(s.destination.scheme.Connections, defaultConcurrency))
+	return min(
+		cmp.Or(s.source.scheme.Connections, defaultConcurrency),
+		cmp.Or(s.destination.scheme.Connections, defaultConcurrency),
+		cmp.Or(s.spec.Template.Connections, defaultConcurrency),
+	)
 }

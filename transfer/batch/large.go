@@ -32,10 +32,10 @@ func (m *machine) onLargeFound(ev LargeFound) {
 	}
 }
 
-// advanceLarge starts transfers. With a rate limit they run one at a time, after the small files, so
-// that each may use the whole rate.
+// advanceLarge starts transfers. With a limit on the run they run one at a time, after the small files,
+// so that each may use the whole limit.
 func (m *machine) advanceLarge() {
-	limited := m.Spec.Template.HasOwnRate()
+	limited := m.Spec.HasRunLimit()
 	if m.Now.Before(m.problem.notBefore) || (limited && m.remainingSmall() > 0) {
 		return
 	}

@@ -27,6 +27,7 @@ func randomHistory(t *rapid.T) *simulation {
 	if rapid.Bool().Draw(t, "limited") {
 		template.RateLimit = 1000
 	}
+	template.Connections = rapid.SampledFrom([]int{0, 0, 0, 2}).Draw(t, "connections")
 	action := rapid.SampledFrom([]syncs.Action{syncs.Copy, syncs.Verify, syncs.Stat, syncs.Delete, syncs.NoAction})
 	actions := rapid.SliceOfN(action, 1, 8).Draw(t, "actions")
 	deletes := rapid.IntRange(0, 7).Draw(t, "deletes") == 7

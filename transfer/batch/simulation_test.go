@@ -210,6 +210,9 @@ func (w *simulation) execute(effect Effect) {
 		if w.request.Spec.Template.HasOwnRate() && len(w.large) > 0 {
 			w.t.Fatalf("two transfers each use the whole rate")
 		}
+		if w.request.Spec.Template.Connections > 0 && len(w.large) > 0 {
+			w.t.Fatalf("two transfers each use all connections")
+		}
 		w.transfers[e.Transfer] = active
 		w.large[e.Index] = e
 		w.stopLarge[e.Index] = false

@@ -256,7 +256,7 @@ func (m *machine) windowIsFull() bool {
 	_, open, nodes := m.load()
 	remaining := m.run().Table.Len() - d.position
 	switch {
-	case m.job.spec.Template.HasOwnRate(): // each batch applies the whole limit
+	case m.job.spec.HasRunLimit(): // each batch applies the whole limit
 		return open > 0
 	case d.named && remaining > int64(2*reservePerNode*nodes):
 		return open >= (batchesPerNode+reservePerNode)*nodes

@@ -78,19 +78,22 @@ func TestHeldRunHasATaskAndItsApprovalAnother(t *testing.T) {
 
 func TestBatchesAreLimited(t *testing.T) {
 	for name, c := range map[string]struct {
-		nodes int
-		rate  int64
-		want  int
+		nodes       int
+		rate        int64
+		connections int
+		want        int
 	}{
 		"one node":    {nodes: 1, want: 3},
 		"three nodes": {nodes: 3, want: 9},
 		"rate limit":  {nodes: 3, rate: 1000, want: 1},
+		"connections": {nodes: 3, connections: 4, want: 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newSimulation(t, slices.Repeat([]page{{copies: 1}}, 60)...)
 			w.nodes = c.nodes
 			spec := settings()
 			spec.Template.RateLimit = c.rate
+			spec.Template.Connections = c.connections
 			w.start(spec)
 			most := 0
 			for w.step() {

@@ -36,7 +36,8 @@ type Spec struct {
 	Name string
 	// Template has the settings that all files share. Its Source and Destination are folders. The
 	// only other fields that are set are ObjectHeaders, Site, Settings, Priority, Cost, Connections,
-	// PartSize, Retries, Labels, TotalRate and RateLimit. RateLimit applies to the whole run.
+	// PartSize, Retries, Labels, TotalRate and RateLimit. RateLimit and Connections apply to the
+	// whole run.
 	Template request.Spec
 
 	Filter  Filter
@@ -121,6 +122,10 @@ func (s *Spec) SameEnds(o *Spec) bool { return ends(&s.Template) == ends(&o.Temp
 
 // Equal reports whether two normalized specs have the same settings.
 func (s *Spec) Equal(o *Spec) bool { return reflect.DeepEqual(s, o) }
+
+// HasRunLimit reports whether a limit on the rate or on connections applies to a run as a whole. Each
+// batch and each transfer uses the whole limit, so they must take turns.
+func (s *Spec) HasRunLimit() bool { return s.Template.HasOwnRate() || s.Template.Connections > 0 }
 
 // Rules returns the rules for the run with the given number and start time.
 func (s *Spec) Rules(run int64, started time.Time) *Rules {

@@ -671,8 +671,13 @@ func (c *command) flagTable() []flagGroup {
 				name:  "connections",
 				value: &c.transfer.Connections,
 				in:    fileCmds,
-				on:    singleFiles,
 				usage: "maximum number of connections (default automatic)",
+			},
+			{
+				name:  "connections",
+				value: &c.transfer.Connections,
+				in:    syncCmds,
+				usage: "maximum number of files to copy, and of folders to read, at a time (default automatic)",
 			},
 			{
 				name:  "retries",
