@@ -18,6 +18,8 @@ const (
 // concurrent use.
 type quirks struct {
 	since time.Time
+	// sessions is kept when the rest is forgotten, because connections may last longer.
+	sessions *sessions
 
 	mu sync.Mutex
 	// breaks counts, for each command, how often the server closed the connection instead of
@@ -36,7 +38,11 @@ func (c *Client) quirksOf(to account) *quirks {
 		if len(c.quirks) >= maxServers {
 			clear(c.quirks)
 		}
-		q = &quirks{since: time.Now(), breaks: map[string]int{}}
+		open := &sessions{}
+		if q != nil {
+			open = q.sessions
+		}
+		q = &quirks{since: time.Now(), sessions: open, breaks: map[string]int{}}
 		c.quirks[to] = q
 	}
 	return q

@@ -84,6 +84,32 @@ func TestErrorsQuoteTheReply(t *testing.T) {
 	}
 }
 
+func TestRefusalBesideAnOpenConnectionIsALimit(t *testing.T) {
+	s := newSite(t)
+	first, err := s.client.Open(t.Context(), s.all())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer first.Body.Close()
+	s.Rewrite(func(reply string) string { return strings.Replace(reply, "230 in", "530 no more than one", 1) })
+	for range 2 {
+		if _, err := s.client.Open(t.Context(), s.all()); codeOf(t, err) != errcode.StatusRetry {
+			t.Errorf("a further connection: %v", err)
+		}
+	}
+	before := s.Accepted.Load()
+	wrong := s.all()
+	wrong.Headers = login(ftptest.User, "guess")
+	for range 2 {
+		if _, err := s.client.Open(t.Context(), wrong); codeOf(t, err) != errcode.Login {
+			t.Errorf("another password: %v", err)
+		}
+	}
+	if n := s.Accepted.Load() - before; n != 1 {
+		t.Errorf("the wrong password was sent %d times", n)
+	}
+}
+
 func TestServerWithPlainNamesOnly(t *testing.T) {
 	s := newSite(t)
 	folder := filepath.Join(filepath.Dir(s.path), "a", "b")
