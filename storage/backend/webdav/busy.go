@@ -30,10 +30,18 @@ func repeatIfBusy(ctx context.Context, step func() error) error {
 			return err
 		}
 		pause := firstPause << repeats
-		select {
-		case <-time.After(pause + rand.N(pause)):
-		case <-ctx.Done():
+		if !sleep(ctx, pause+rand.N(pause)) {
 			return err
 		}
+	}
+}
+
+// sleep waits for d. It returns false if ctx ends first.
+func sleep(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-time.After(d):
+		return true
+	case <-ctx.Done():
+		return false
 	}
 }

@@ -37,6 +37,8 @@ type farServer struct {
 	accepted int32
 	// refuses, if not nil, reports whether the status of a request is 429.
 	refuses func(*http.Request) bool
+	// hides, if not nil, reports whether the status of a request is 404.
+	hides func(*http.Request) bool
 
 	conns             chan net.Conn
 	connections, busy atomic.Int32
@@ -53,9 +55,12 @@ func newFarServer(t *testing.T, roundTrip time.Duration) *farServer {
 		s.count(r.Method, busy)
 		time.Sleep(roundTrip)
 		response := httptest.NewRecorder()
-		if (s.accepted > 0 && busy > s.accepted) || (s.refuses != nil && s.refuses(r)) {
+		switch {
+		case s.accepted > 0 && busy > s.accepted, s.refuses != nil && s.refuses(r):
 			response.WriteHeader(http.StatusTooManyRequests)
-		} else {
+		case s.hides != nil && s.hides(r):
+			response.WriteHeader(http.StatusNotFound)
+		default:
 			handler.ServeHTTP(response, r)
 		}
 		s.busy.Add(-1)

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"strconv"
 	"strings"
+	"time"
 
 	"godwit/storage/backend"
 	"godwit/storage/backend/fileserver"
@@ -25,6 +26,13 @@ const protocol outgoing.Protocol = "webdav"
 // A refused PUT may have cost the whole content.
 const maxHopefulPut = 1 << 20
 
+// A file that is missing after its PUT is looked up maxLooks more times. The pause before each lookup
+// starts at firstLookPause and doubles.
+const (
+	maxLooks       = 5
+	firstLookPause = 100 * time.Millisecond
+)
+
 // uploadConn implements [fileserver.Conn]; its names are URLs. WebDAV has no standard way to append
 // to a file, so a file is written with one PUT, and an interrupted PUT starts again.
 //
@@ -34,6 +42,8 @@ type uploadConn struct {
 	client  *Client
 	upload  *upload.Upload
 	partial string
+	// stored is the URL of the file whose PUT has succeeded, or "".
+	stored string
 	// isOwnCloud is set once a lookup has shown that the server is Nextcloud or ownCloud.
 	isOwnCloud bool
 	// hopeful allows relying on the folders that other uploads have seen. assumed has those folders.
@@ -68,8 +78,21 @@ func (e requestError) Error() string { return e.Err.Error() }
 
 func (e requestError) Unwrap() error { return e.Err }
 
-// Lookup reports no modification time, because most servers cannot set it.
-func (c *uploadConn) Lookup(url string) (there fileserver.Entry, err error) {
+// Lookup reports no modification time, because most servers cannot set it. It waits briefly for a file
+// that was just stored, because some servers show a new file only after a delay.
+func (c *uploadConn) Lookup(url string) (fileserver.Entry, error) {
+	for looks := 0; ; looks++ {
+		there, err := c.lookupNow(url)
+		if !there.Missing || url != c.stored || looks == maxLooks {
+			return there, err
+		}
+		if !sleep(c.ctx, firstLookPause<<looks) {
+			return there, nil // an error would allow the content to be sent again
+		}
+	}
+}
+
+func (c *uploadConn) lookupNow(url string) (there fileserver.Entry, err error) {
 	err = repeatIfBusy(c.ctx, func() error {
 		there, err = c.lookupOnce(url)
 		return err
@@ -178,6 +201,7 @@ func (c *uploadConn) put(url string) (fileserver.Written, error) {
 	if f != nil {
 		return written, requestError{f}
 	}
+	c.stored = url
 	return written, nil
 }
 
