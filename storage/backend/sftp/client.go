@@ -194,7 +194,7 @@ func (c *Client) openBody(ctx context.Context, req backend.Request, file downloa
 	h := &handle{path: file.path}
 	var err error
 	h.seat, err = c.withSeat(ctx, file.account, u, func(r caller) (err error) {
-		h.file, err = r.open(file.path, openRead)
+		h.file, err = r.ownHandle(r.start(openPacket(file.path, openRead)))
 		return err
 	})
 	if err != nil {
@@ -221,7 +221,7 @@ func refused(err error, path string) error {
 		}
 		return &errcode.Error{Code: errcode.SourceMissing, Message: text}
 	case errors.Is(err, fs.ErrPermission):
-		return &errcode.Error{Code: errcode.Status, Message: "the server does not let this user read the file"}
+		return &errcode.Error{Code: errcode.Status, Message: "the server does not let this user read the file" + serverText(err)}
 	}
-	return &errcode.Error{Code: errcode.StatusRetry, Message: "the server cannot read the file now"}
+	return &errcode.Error{Code: errcode.StatusRetry, Message: "the server cannot read the file now" + serverText(err)}
 }

@@ -118,6 +118,7 @@ func (r caller) closeAfter(handle string, outstanding []*call) error {
 func (r caller) dismiss(handle string) error {
 	closing := r.startClose(handle)
 	if r.ordered {
+		r.dismissed.Store(closing)
 		return nil
 	}
 	return optional(r.status(closing))

@@ -44,7 +44,7 @@ func (c *Client) listFolder(ctx context.Context, at backend.Location, opts backe
 func (c *Client) listOne(ctx context.Context, to account, dir string, add func(backend.Info) error) error {
 	var handle string
 	s, err := c.withSeat(ctx, to, useList, func(r caller) (err error) {
-		handle, err = r.handle(r.start(newPacket(packetOpendir, dir)))
+		handle, err = r.ownHandle(r.start(newPacket(packetOpendir, dir)))
 		return err
 	})
 	if err != nil {
@@ -74,7 +74,7 @@ func refusedListing(err error) error {
 	case errors.Is(err, fs.ErrNotExist):
 		return errcode.Errorf(errcode.SourceMissing, "there is no such folder on the server")
 	case errors.Is(err, fs.ErrPermission):
-		return errcode.Errorf(errcode.ListDenied, "the server does not let this user read the folder")
+		return errcode.Errorf(errcode.ListDenied, "the server does not let this user read the folder%s", serverText(err))
 	}
 	return errcode.Errorf(errcode.ListFailed, "the server cannot read the folder: %.200q", status.text)
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"strings"
 	"time"
 
 	"golang.org/x/crypto/cryptobyte"
@@ -129,6 +130,19 @@ func (e *statusError) Error() string { return fmt.Sprintf("SFTP status %d: %.200
 // Is supports [errors.Is].
 func (e *statusError) Is(target error) bool {
 	return (e.code == statusNoSuchFile && target == fs.ErrNotExist) || (e.code == statusDenied && target == fs.ErrPermission)
+}
+
+// serverText returns the text of a refusal for the end of a message, unless it only names the status.
+func serverText(err error) string {
+	status, ok := errors.AsType[*statusError](err)
+	if !ok {
+		return ""
+	}
+	switch strings.ToLower(strings.Trim(status.text, " .\r\n")) {
+	case "", "failure", "permission denied", "no such file":
+		return ""
+	}
+	return fmt.Sprintf(" (%.200q)", status.text)
 }
 
 // isRefusal reports whether the server has responded to a request with an error status.

@@ -1,6 +1,7 @@
 package sftp
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -65,14 +66,18 @@ type pool struct {
 	retained map[download][]*handle
 }
 
-// limits are the most users of a session and the most sessions for sharing that a server copes with.
+// limits are the most users of a session and the most sessions for sharing that a server copes with,
+// and the most users of the whole account.
 type limits struct {
 	users, sessions int
+	files           int
 	until           time.Time
 }
 
 // group holds the sessions of an account. It exists while it has sessions or callers.
 type group struct {
+	admission
+
 	sessions []*session
 	// callers counts the calls of acquire. opening counts those that open a session, and openingShared
 	// those among them that will share it.
@@ -96,6 +101,10 @@ type seat struct {
 	repeats bool
 	// refusedAmong is how many users the session had at the last refusal that was met beside others, or 0.
 	refusedAmong atomic.Int32
+	// among is how many users the account had with this one, or 0 if this one is not counted.
+	among int
+	// doubted is a refusal that the user has met. resolves is the one for which it is the sole user.
+	doubted, resolves *doubt
 }
 
 // takesUsers reports whether the session may get another user.
@@ -181,12 +190,20 @@ func (g *group) notify() {
 // acquire returns a seat, which the caller must release. Opening a session may take the time patience.
 // Waiting for a seat has no limit of its own, because the users that have one wait only for the server.
 func (c *Client) acquire(ctx context.Context, to account, u use, patience time.Duration) (*seat, error) {
+	return c.acquireFor(ctx, to, u, patience, nil)
+}
+
+// acquireFor is like acquire. With a doubt, it returns a seat for the sole user of the account.
+func (c *Client) acquireFor(ctx context.Context, to account, u use, patience time.Duration, d *doubt) (*seat, error) {
 	c.sweep(to)
-	s, err := c.findSeat(ctx, to, u, patience)
+	s, err := c.enter(ctx, to, u, patience, d)
 	if err != nil || (u != useAlone && u != useRepeat) {
 		return s, err
 	}
 	s.awaitOthers(ctx, patience)
+	if d != nil {
+		s.awaitCloses(ctx)
+	}
 	if err := ctx.Err(); err != nil {
 		s.release(false)
 		return nil, err
@@ -194,7 +211,8 @@ func (c *Client) acquire(ctx context.Context, to account, u use, patience time.D
 	return s, nil
 }
 
-func (c *Client) findSeat(ctx context.Context, to account, u use, patience time.Duration) (*seat, error) {
+// enter admits a user to an account, and finds a seat.
+func (c *Client) enter(ctx context.Context, to account, u use, patience time.Duration, d *doubt) (s *seat, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	g := c.groups[to]
@@ -205,6 +223,26 @@ func (c *Client) findSeat(ctx context.Context, to account, u use, patience time.
 	g.callers++
 	defer c.forgetEmpty(to)
 	defer func() { g.callers-- }()
+	if ctx.Value(sourceKey{}) == any(to) {
+		return c.findSeat(ctx, g, to, u, patience)
+	}
+	if !c.admit(ctx, g, to, d != nil) {
+		return nil, cmp.Or(ctx.Err(), d.unresolved())
+	}
+	among := g.admitted
+	defer func() {
+		if s == nil {
+			g.depart(d != nil)
+			return
+		}
+		s.among = among
+		s.resolves = d
+	}()
+	return c.findSeat(ctx, g, to, u, patience)
+}
+
+// findSeat waits for a seat or opens a session. The caller holds the lock, which is released meanwhile.
+func (c *Client) findSeat(ctx context.Context, g *group, to account, u use, patience time.Duration) (*seat, error) {
 	for earlier := g.failure; ctx.Err() == nil; {
 		s, open := g.choose(u, c.limitsOf(to))
 		switch {
@@ -300,6 +338,9 @@ func (s *seat) release(spoiled bool) {
 	to := s.link.account
 	c.mu.Lock()
 	g := c.groups[to]
+	if s.among > 0 {
+		g.depart(s.resolves != nil)
+	}
 	s.exclusive = s.exclusive && !s.alone
 	s.repeating = s.repeating && !s.repeats
 	s.retired = s.retired || spoiled
@@ -362,7 +403,7 @@ func (c *Client) limitsOf(to account) limits {
 	if known := c.limits[to]; time.Now().Before(known.until) {
 		return known
 	}
-	return limits{users: maxUsers, sessions: maxShared}
+	return limits{users: maxUsers, sessions: maxShared, files: math.MaxInt}
 }
 
 // lower lowers the limits of an account. The caller holds the lock.
@@ -370,7 +411,10 @@ func (c *Client) lower(to account, users, sessions int) {
 	now := time.Now()
 	maps.DeleteFunc(c.limits, func(_ account, l limits) bool { return !now.Before(l.until) })
 	known := c.limitsOf(to)
-	c.limits[to] = limits{users: min(known.users, users), sessions: min(known.sessions, sessions), until: now.Add(limitMemory)}
+	known.users = min(known.users, users)
+	known.sessions = min(known.sessions, sessions)
+	known.until = now.Add(limitMemory)
+	c.limits[to] = known
 }
 
 // limitUsers lets at most so many users share a session of the account.
@@ -400,8 +444,9 @@ func (s *seat) stopSharing() error {
 // beside other users is repeated alone; if they were its cause, fewer users share a session.
 func (c *Client) withSeat(ctx context.Context, to account, u use, requests func(caller) error) (*seat, error) {
 	refusedAmong := 0
+	var doubted *doubt
 	for {
-		s, err := c.acquire(ctx, to, u, to.patience())
+		s, err := c.acquireFor(ctx, to, u, to.patience(), doubted)
 		if err != nil {
 			return nil, err
 		}
@@ -416,6 +461,11 @@ func (c *Client) withSeat(ctx context.Context, to account, u use, requests func(
 		}
 		crowded := errors.Is(err, errCrowded)
 		s.release(!crowded && !isRefusal(err))
+		if s.doubted != nil {
+			doubted = s.doubted
+			u = u.repeated()
+			continue
+		}
 		if users := int(s.refusedAmong.Load()); users > 0 && isRefusal(err) {
 			if s.repeats {
 				return nil, s.stopSharing() // the others have not left in time

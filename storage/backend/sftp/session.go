@@ -85,6 +85,8 @@ type session struct {
 	// be sent before those that it must follow have their responses. The protocol promises that too, for
 	// the requests on one file, but servers break the promise.
 	ordered bool
+	// dismissed is the last CLOSE whose response was not awaited, or nil.
+	dismissed atomic.Pointer[call]
 
 	// The remaining fields are changed under the lock of the pool.
 

@@ -428,3 +428,68 @@ func TestForbiddenFileKeepsSessionsShared(t *testing.T) {
 		d.costs(2, 15*6, func() { d.succeed(each(names[1:], d.getSmall)...) })
 	})
 }
+
+// limitOpenFiles makes the server forbid more than so many open files in all its sessions.
+func (d *distant) limitOpenFiles(most int32) {
+	var open atomic.Int32
+	d.refuse = func(r sftptest.Request) sftptest.Status {
+		switch {
+		case r.Type == "close":
+			open.Add(-1)
+		case r.Type == "open" && open.Add(1) > most:
+			open.Add(-1)
+			return sftptest.Denied
+		}
+		return sftptest.OK
+	}
+}
+
+func TestOpenFilesOfAnAccount(t *testing.T) {
+	for _, openSSH := range []bool{false, true} {
+		for _, most := range []int32{1, 3} {
+			for _, uploads := range []bool{false, true} {
+				withDistant(t, openSSH, func(d *distant) {
+					d.limitOpenFiles(most)
+					do := d.getSmall
+					if uploads {
+						do = func(name string) error { return d.send(name, true) }
+					}
+					d.succeed(each(d.put("f%d", 40), do)...)
+				})
+			}
+		}
+	}
+}
+
+func TestRefusalBesideLargeFileIsRetryable(t *testing.T) {
+	withDistant(t, true, func(d *distant) {
+		d.limitOpenFiles(1)
+		names := d.put("f%d", 8)
+		write(d.t, filepath.Join(d.dir, "large"), pattern(1<<20))
+		large, err := d.client.Open(d.t.Context(), d.at("large").Request())
+		d.succeed(err)
+		for _, err := range each(names, d.getSmall) {
+			if !errcode.Has(err, errcode.StatusRetry) {
+				d.t.Errorf("got %v", err)
+			}
+		}
+		d.succeed(large.Body.Close())
+		d.succeed(each(names, d.getSmall)...)
+	})
+}
+
+func TestManyForbiddenFiles(t *testing.T) {
+	withDistant(t, true, func(d *distant) {
+		d.limitOpenFiles(0)
+		names := d.put("f%d", 80)
+		began := time.Now()
+		for _, err := range each(names, d.getSmall) {
+			if !errcode.Has(err, errcode.Status) {
+				d.t.Errorf("got %v", err)
+			}
+		}
+		if trips := int(time.Since(began) / rtt); trips > 2*len(names) {
+			d.t.Errorf("%d round trips", trips)
+		}
+	})
+}

@@ -74,16 +74,19 @@ func (c *uploadConn) connect() error {
 	if c.user.seat != nil {
 		return nil
 	}
-	u := useAlone
+	return c.connectFor(c.use(), nil)
+}
+
+func (c *uploadConn) use() use {
 	if _, small := backend.SmallFileSize(c.ctx); small && c.upload.Size <= backend.SmallFile && !c.upload.Outgoing.InPlace {
-		u = useWrite
+		return useWrite
 	}
-	return c.connectFor(u)
+	return useAlone
 }
 
 // connectFor gets a seat for a use.
-func (c *uploadConn) connectFor(u use) error {
-	s, err := c.client.acquire(c.ctx, c.account, u, openTimeout)
+func (c *uploadConn) connectFor(u use, d *doubt) error {
+	s, err := c.client.acquireFor(c.ctx, c.account, u, openTimeout, d)
 	if err != nil {
 		return err
 	}
@@ -172,19 +175,19 @@ func (c *uploadConn) confirm(attempt func() error, matters func(error) bool) err
 		}
 		return int(c.user.refusedAmong.Load())
 	}
-	err := attempt()
+	err := c.resolve(attempt)
 	refusedAmong := doubt(err)
 	if refusedAmong == 0 {
 		return err
 	}
 	c.release()
-	if err := c.connectFor(useRepeat); err != nil {
+	if err := c.connectFor(useRepeat, nil); err != nil {
 		return err
 	}
 	if e := upload.MayChange(c.ctx); e != nil {
 		return e
 	}
-	err = attempt()
+	err = c.resolve(attempt)
 	if doubt(err) > 0 {
 		return c.user.stopSharing() // the others have not left in time
 	}
@@ -192,6 +195,25 @@ func (c *uploadConn) confirm(attempt func() error, matters func(error) bool) err
 		c.user.blameSharing(refusedAmong)
 	}
 	return err
+}
+
+// resolve calls attempt, and repeats it as the sole user of the account after a doubtful refusal to open
+// the file.
+func (c *uploadConn) resolve(attempt func() error) error {
+	for {
+		err := attempt()
+		if c.user.seat == nil || c.user.doubted == nil {
+			return err
+		}
+		d := c.user.doubted
+		c.release()
+		if err := c.connectFor(c.use().repeated(), d); err != nil {
+			return err
+		}
+		if e := upload.MayChange(c.ctx); e != nil {
+			return e
+		}
+	}
 }
 
 // callConfirmed is like call, but a refusal is confirmed alone.
@@ -303,7 +325,7 @@ func (c *uploadConn) Explain(err error) *upload.Failure {
 	switch {
 	case !isRefusal(err):
 	case errors.Is(err, fs.ErrPermission), errors.Is(err, fs.ErrNotExist):
-		text := "the server does not let this user write there"
+		text := "the server does not let this user write there" + serverText(err)
 		if strings.HasPrefix(c.destination, "/") {
 			text += "; a path in the home folder is written sftp://HOST/~/PATH"
 		}
@@ -312,7 +334,7 @@ func (c *uploadConn) Explain(err error) *upload.Failure {
 		}
 		err = errcode.Errorf(errcode.Status, "%s", text)
 	default:
-		err = errcode.Errorf(errcode.StatusRetry, "the server cannot write the file now; its disk may be full")
+		err = errcode.Errorf(errcode.StatusRetry, "the server cannot write the file now; its disk may be full%s", serverText(err))
 	}
 	return &upload.Failure{Err: upload.SendError(network.Describe(c.ctx, err, c.host), nil)}
 }

@@ -31,7 +31,7 @@ func (c *uploadConn) Write(name string, opts fileserver.WriteOptions) (fileserve
 		if begin == u.Size {
 			begin = 0 // nothing is read, but the permissions of the source are needed
 		}
-		opened, err := u.Open(c.ctx, begin, u.Size-opts.Offset)
+		opened, err := u.Open(context.WithValue(c.ctx, sourceKey{}, c.account), begin, u.Size-opts.Offset)
 		if err != nil {
 			return fileserver.Written{}, err
 		}
@@ -228,7 +228,7 @@ func (w *writer) openFile(r caller) (stat *call, err error) {
 	if w.pipelines && w.Offset == 0 {
 		stat = r.start(newPacket(packetStat, w.name))
 	}
-	w.file, err = r.handle(opening)
+	w.file, err = r.ownHandle(opening)
 	return stat, err
 }
 

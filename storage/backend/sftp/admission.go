@@ -1,0 +1,129 @@
+package sftp
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"math"
+	"time"
+
+	"godwit/transfer/errcode"
+)
+
+// admissionPatience is how long a user waits for the other users of an account if none of them leaves.
+// They may have large files.
+const admissionPatience = 5 * time.Second
+
+// admission counts the users of an account. A server may limit the open files of a session, a connection
+// or a login name, and refuse further files as forbidden. Such a refusal is final only for the sole user.
+// The lock of the pool guards the fields.
+type admission struct {
+	// admitted counts the users, and queued the callers that wait to be the sole user.
+	admitted, queued int
+	// reserved means that there is a sole user, who has not opened a file yet.
+	reserved bool
+	// departed is when a user last left.
+	departed time.Time
+}
+
+// sourceKey marks the context in which an upload reads its source. That is not counted as another user,
+// because the two would wait for each other.
+type sourceKey struct{}
+
+// admit waits until the account has room for a user, or has no users if sole is set. When its patience
+// ends, it admits an ordinary user anyway. The caller holds the lock, which is released meanwhile.
+func (c *Client) admit(ctx context.Context, g *group, to account, sole bool) bool {
+	hasRoom := func() bool { return g.queued == 0 && !g.reserved && g.admitted < c.limitsOf(to).files }
+	if sole {
+		hasRoom = func() bool { return g.admitted == 0 }
+		g.queued++
+		defer g.notify()
+		defer func() { g.queued-- }()
+	}
+	for began := time.Now(); !hasRoom() && ctx.Err() == nil; {
+		left := admissionPatience - min(time.Since(began), time.Since(g.departed))
+		if left <= 0 {
+			break
+		}
+		waiting, cancel := context.WithTimeout(ctx, left)
+		c.awaitChange(waiting, g)
+		cancel()
+	}
+	if sole && !hasRoom() {
+		return false
+	}
+	g.admitted++
+	g.reserved = g.reserved || sole
+	return true
+}
+
+// depart undoes admit. The caller holds the lock.
+func (g *group) depart(sole bool) {
+	g.admitted--
+	g.reserved = g.reserved && !sole
+	g.departed = time.Now()
+	g.notify()
+}
+
+// doubt is a refusal to open a file or a folder that may be due to the other users of the account.
+type doubt struct {
+	refusal error
+	users   int
+}
+
+// unresolved returns the error to report if the other users do not leave.
+func (d *doubt) unresolved() error {
+	const text = "the server does not let this user open it, perhaps because other files are open"
+	return errcode.Errorf(errcode.StatusRetry, "%s%s", text, serverText(d.refusal))
+}
+
+// awaitCloses waits until the server has closed the files of the users that have left.
+func (s *seat) awaitCloses(ctx context.Context) {
+	closes := map[*session]*call{}
+	s.client.mu.Lock()
+	for _, other := range s.client.groups[s.link.account].sessions {
+		if c := other.dismissed.Load(); c != nil {
+			closes[other] = c
+		}
+	}
+	s.client.mu.Unlock()
+	ctx, cancel := context.WithTimeout(ctx, closeTimeout)
+	defer cancel()
+	for other, c := range closes {
+		_ = other.await(ctx, c, 0) // the files of a failed session are closed too
+	}
+}
+
+// ownHandle is like handle, for the file or the folder that the seat is for. It notes a doubtful refusal
+// in the seat. If the sole user succeeds, the account gets half the users among which it was refused.
+func (r caller) ownHandle(opening *call) (string, error) {
+	handle, err := r.handle(opening)
+	c := r.client
+	to := r.link.account
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	g := c.groups[to]
+	// In another session, a file may be open although its user has left.
+	beside := opening.users > 1 || g.admitted > 1 || len(g.sessions) > 1
+	switch {
+	case r.resolves != nil && err == nil:
+		c.lower(to, math.MaxInt, math.MaxInt)
+		known := c.limits[to]
+		known.files = min(known.files, max(r.resolves.users/2, 1))
+		c.limits[to] = known
+		r.resolves = nil
+		g.reserved = false
+		g.notify()
+	case r.resolves == nil && r.among > 0 && beside && isRefusal(err) && errors.Is(err, fs.ErrPermission):
+		r.doubted = &doubt{refusal: err, users: max(r.among, g.admitted)}
+	}
+	return handle, err
+}
+
+// repeated returns the use for which requests are repeated after a refusal.
+func (u use) repeated() use {
+	if u == useAlone {
+		return useAlone
+	}
+	return useRepeat
+}
