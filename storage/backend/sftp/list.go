@@ -53,7 +53,7 @@ func (c *Client) listOne(ctx context.Context, to account, dir string, add func(b
 	spoiled := true
 	defer func() { s.release(spoiled) }()
 	r := caller{seat: s, ctx: ctx, patience: to.patience()}
-	err = r.readEntries(handle, func(entry dirEntry) error {
+	err = r.readEntries(dir, handle, func(entry dirEntry) error {
 		if err := r.complete(dir, &entry); err != nil {
 			return err
 		}
@@ -85,7 +85,7 @@ func (r caller) readDir(dir string, add func(dirEntry) error) error {
 	if err != nil {
 		return err
 	}
-	err = r.readEntries(handle, add)
+	err = r.readEntries(dir, handle, add)
 	if optional(err) != nil && !errors.Is(err, errCrowded) {
 		return err
 	}
@@ -93,8 +93,8 @@ func (r caller) readDir(dir string, add func(dirEntry) error) error {
 }
 
 // readEntries calls add for each entry of an open folder. For most folders the second response reports
-// the end, so an ordered server gets two requests at once, and more if the folder goes on.
-func (r caller) readEntries(handle string, add func(dirEntry) error) error {
+// the end, so an ordered server gets two requests at once, and more if the folder is longer.
+func (r caller) readEntries(dir, handle string, add func(dirEntry) error) error {
 	var pending []*call
 	request := func() { pending = append(pending, r.start(newPacket(packetReaddir, handle))) }
 	request()
@@ -104,9 +104,12 @@ func (r caller) readEntries(handle string, add func(dirEntry) error) error {
 	for responses, empty := 1, 0; empty < maxEmptyResponses; responses++ {
 		in, err := r.wait(pending[0], packetName)
 		pending = pending[1:]
-		if isEnd(err) {
+		switch {
+		case isEnd(err) && responses == 1:
+			return r.confirmEmpty(dir)
+		case isEnd(err):
 			return nil
-		} else if err != nil {
+		case err != nil:
 			return err
 		}
 		entries, err := parseNames(in)
@@ -125,6 +128,21 @@ func (r caller) readEntries(handle string, add func(dirEntry) error) error {
 		}
 	}
 	return errcode.Errorf(errcode.ListFailed, "the server does not end its listing of the folder")
+}
+
+// confirmEmpty returns an error if a folder has shown no entries, not even "." and "..", because the user may
+// read it but not enter it. OpenSSH leaves out each entry that it cannot describe. A server that describes
+// nothing at all proves nothing by its refusal.
+func (r caller) confirmEmpty(dir string) error {
+	outside := r.start(newPacket(packetStat, dir))
+	_, inside := r.stat(packetStat, dir+"/.")
+	if _, err := r.attributes(outside); err != nil {
+		return optional(err)
+	}
+	if errors.Is(inside, fs.ErrPermission) {
+		return inside
+	}
+	return optional(inside)
 }
 
 // complete requests the type of an entry if the listing lacks it, so that a folder is not mistaken

@@ -57,7 +57,7 @@ func (w *writer) widen(writing context.Context) (done func()) {
 				l, err := w.openStream(ctx, writing)
 				if err != nil {
 					w.count(n - 1)
-					return // the upload goes on with the streams that it has
+					return // the upload continues with the streams that it has
 				}
 				select {
 				case w.more <- l:

@@ -28,6 +28,7 @@ type Status uint32
 // The statuses that tests need.
 const (
 	OK          Status = 0
+	EOF         Status = 1
 	NoSuchFile  Status = 2
 	Denied      Status = 3
 	Failure     Status = 4
