@@ -37,8 +37,6 @@ type conn struct {
 	// differs from home.
 	home string
 	away bool
-	// endSession is set once the connection is logged in.
-	endSession func()
 	// lost is set when the connection is no longer usable.
 	lost bool
 	// idle is the timer that closes the connection if it stays in the pool for too long.

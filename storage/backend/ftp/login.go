@@ -94,7 +94,6 @@ func (c *Client) connectBy(ctx context.Context, to account, explicit bool) (*con
 		_ = wire.Close()
 		return nil, err
 	}
-	on.endSession = on.quirks.sessions.begin()
 	return on, nil
 }
 
@@ -188,26 +187,23 @@ func (c *conn) setupFailed(err error, permanent string) error {
 	if !ok {
 		return err
 	}
-	if r.class() == transientFailure || c.isBusy(r) {
+	if r.class() == transientFailure || isBusy(r) {
 		return errcode.Errorf(errcode.StatusRetry, "the server is not available now: %v", c.withoutPassword(r))
 	}
 	return errcode.Errorf(errcode.Status, "%s: %v", permanent, c.withoutPassword(r))
 }
 
 // isBusy reports whether a reply complains about the number of connections. Many servers use the
-// code of a refused login for this. While other connections are logged in with the same password,
-// that code means a limit whatever its text.
-func (c *conn) isBusy(r *reply) bool {
-	if r.code == codeNotLoggedIn && c.quirks.sessions.active() {
-		return true
-	}
-	return r.mentions("too many", "maximum", "limit") && !r.mentions("fail", "attempt", "tries", "incorrect")
+// code of a refused login for this.
+func isBusy(r *reply) bool {
+	aboutNumber := r.mentions("too many", "maximum", "limit", "more than", "simultaneous", "concurrent", "already connected")
+	return aboutNumber && !r.mentions("fail", "attempt", "tries", "incorrect")
 }
 
 // loginFailed returns the error for a reply to USER or PASS.
 func (c *conn) loginFailed(err error) error {
 	r, ok := errors.AsType[*reply](err)
-	if !ok || c.isBusy(r) || (r.class() == transientFailure && r.code != codeInvalidLogin) {
+	if !ok || isBusy(r) || (r.class() == transientFailure && r.code != codeInvalidLogin) {
 		return c.setupFailed(err, "")
 	}
 	hint := ""

@@ -92,17 +92,11 @@ func (c *Client) give(on *conn) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if on.lost || on.away || len(c.idle[on.account]) >= maxIdle {
-		on.drop()
+		_ = on.wire.Close()
 		return
 	}
-	on.idle = time.AfterFunc(on.transport.Config().IdleTimeout, panics.Guard(context.Background(), on.drop))
+	on.idle = time.AfterFunc(on.transport.Config().IdleTimeout, panics.Guard(context.Background(), func() { _ = on.wire.Close() }))
 	c.idle[on.account] = append(c.idle[on.account], on)
-}
-
-// drop closes a connection that is logged in.
-func (c *conn) drop() {
-	_ = c.wire.Close()
-	c.endSession()
 }
 
 // release changes back to the login folder and returns the connection to the pool.
@@ -122,7 +116,7 @@ func (c *Client) Close() {
 	for _, kept := range c.idle {
 		for _, on := range kept {
 			on.idle.Stop()
-			on.drop()
+			_ = on.wire.Close()
 		}
 	}
 	clear(c.idle)

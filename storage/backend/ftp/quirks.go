@@ -18,8 +18,6 @@ const (
 // concurrent use.
 type quirks struct {
 	since time.Time
-	// sessions is kept when the rest is forgotten, because connections may last longer.
-	sessions *sessions
 
 	mu sync.Mutex
 	// breaks counts, for each command, how often the server closed the connection instead of
@@ -38,11 +36,7 @@ func (c *Client) quirksOf(to account) *quirks {
 		if len(c.quirks) >= maxServers {
 			clear(c.quirks)
 		}
-		open := &sessions{}
-		if q != nil {
-			open = q.sessions
-		}
-		q = &quirks{since: time.Now(), sessions: open, breaks: map[string]int{}}
+		q = &quirks{since: time.Now(), breaks: map[string]int{}}
 		c.quirks[to] = q
 	}
 	return q

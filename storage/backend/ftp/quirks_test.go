@@ -65,6 +65,7 @@ func TestErrorsQuoteTheReply(t *testing.T) {
 		{map[string]string{"331": "421 come back later"}, errcode.StatusRetry, "421 come back later"},
 		{map[string]string{"331": "534 Policy requires SSL"}, errcode.Login, "534 Policy requires SSL; use ftpes://"},
 		{map[string]string{"230": "530 too many users"}, errcode.StatusRetry, "530 too many users"},
+		{map[string]string{"230": "530 I can't accept more than 3 connections"}, errcode.StatusRetry, "more than 3"},
 		{map[string]string{"230": "530 too many failed logins"}, errcode.Login, "530 too many failed logins"},
 		{map[string]string{"230": "530 " + ftptest.Password + " is wrong"}, errcode.Login, "530 *** is wrong"},
 		{map[string]string{"230": "332 account"}, errcode.Login, "ACCT"},
@@ -81,32 +82,6 @@ func TestErrorsQuoteTheReply(t *testing.T) {
 		if _, err := s.download(t, ""); codeOf(t, err) != tt.code || !strings.Contains(err.Error(), tt.quote) {
 			t.Errorf("%v: got %s: %v, want %s with %q", tt.replies, codeOf(t, err), err, tt.code, tt.quote)
 		}
-	}
-}
-
-func TestRefusalBesideAnOpenConnectionIsALimit(t *testing.T) {
-	s := newSite(t)
-	first, err := s.client.Open(t.Context(), s.all())
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer first.Body.Close()
-	s.Rewrite(func(reply string) string { return strings.Replace(reply, "230 in", "530 no more than one", 1) })
-	for range 2 {
-		if _, err := s.client.Open(t.Context(), s.all()); codeOf(t, err) != errcode.StatusRetry {
-			t.Errorf("a further connection: %v", err)
-		}
-	}
-	before := s.Accepted.Load()
-	wrong := s.all()
-	wrong.Headers = login(ftptest.User, "guess")
-	for range 2 {
-		if _, err := s.client.Open(t.Context(), wrong); codeOf(t, err) != errcode.Login {
-			t.Errorf("another password: %v", err)
-		}
-	}
-	if n := s.Accepted.Load() - before; n != 1 {
-		t.Errorf("the wrong password was sent %d times", n)
 	}
 }
 
