@@ -14,6 +14,10 @@ import (
 // They may have large files.
 const admissionPatience = 5 * time.Second
 
+// doubtPause is how long refusals are final after a caller has waited in vain, unless the server is known to
+// limit open files. Otherwise each forbidden file beside a large one would hold up the account.
+const doubtPause = time.Minute
+
 // admission counts the users of an account. A server may limit the open files of a session, a connection
 // or a login name, and refuse further files as forbidden. Such a refusal is final only for the sole user.
 // The lock of the pool guards the fields.
@@ -24,6 +28,8 @@ type admission struct {
 	reserved bool
 	// departed is when a user last left.
 	departed time.Time
+	// gaveUp is when a caller last waited in vain to be the sole user.
+	gaveUp time.Time
 }
 
 // sourceKey marks the context in which an upload reads its source. That is not counted as another user,
@@ -50,6 +56,7 @@ func (c *Client) admit(ctx context.Context, g *group, to account, sole bool) boo
 		cancel()
 	}
 	if sole && !hasRoom() {
+		g.gaveUp = time.Now()
 		return false
 	}
 	g.admitted++
@@ -67,12 +74,21 @@ func (g *group) depart(sole bool) {
 
 // doubt is a refusal to open a file or a folder that may be due to the other users of the account.
 type doubt struct {
+	// refusal is the error to report if the doubt is unfounded.
 	refusal error
 	users   int
 }
 
-// unresolved returns the error to report if the other users do not leave.
-func (d *doubt) unresolved() error {
+// limitsFiles reports whether the server is known to limit the open files of an account. The caller holds
+// the lock.
+func (c *Client) limitsFiles(to account) bool { return c.limitsOf(to).files < math.MaxInt }
+
+// unresolved returns the error to report if the other users do not leave. On most servers a refusal means
+// what it says. The caller holds the lock.
+func (c *Client) unresolved(to account, d *doubt) error {
+	if !c.limitsFiles(to) {
+		return d.refusal
+	}
 	const text = "the server does not let this user open it, perhaps because other files are open"
 	return errcode.Errorf(errcode.StatusRetry, "%s%s", text, serverText(d.refusal))
 }
@@ -105,6 +121,7 @@ func (r caller) ownHandle(opening *call) (string, error) {
 	g := c.groups[to]
 	// In another session, a file may be open although its user has left.
 	beside := opening.users > 1 || g.admitted > 1 || len(g.sessions) > 1
+	mayDoubt := r.resolves == nil && r.among > 0 && (c.limitsFiles(to) || time.Since(g.gaveUp) > doubtPause)
 	switch {
 	case r.resolves != nil && err == nil:
 		c.lower(to, math.MaxInt, math.MaxInt)
@@ -114,7 +131,7 @@ func (r caller) ownHandle(opening *call) (string, error) {
 		r.resolves = nil
 		g.reserved = false
 		g.notify()
-	case r.resolves == nil && r.among > 0 && beside && isRefusal(err) && errors.Is(err, fs.ErrPermission):
+	case mayDoubt && beside && isRefusal(err) && errors.Is(err, fs.ErrPermission):
 		r.doubted = &doubt{refusal: err, users: max(r.among, g.admitted)}
 	}
 	return handle, err

@@ -2,8 +2,10 @@ package sftp_test
 
 import (
 	"cmp"
+	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"godwit/storage/backend"
 	"godwit/storage/backend/sftp/sftptest"
@@ -48,4 +50,37 @@ func TestFolderThatCannotBeEntered(t *testing.T) {
 			})
 		})
 	}
+}
+
+// TestForbiddenFoldersBesideLargeFile checks that such folders fail alone, and that only the first waits for
+// the large file.
+func TestForbiddenFoldersBesideLargeFile(t *testing.T) {
+	withDistant(t, true, func(d *distant) {
+		forbidden := d.put("closed%d/f", 5)
+		d.put("open%d/f", 1)
+		write(d.t, filepath.Join(d.dir, "large"), pattern(1<<20))
+		d.refuse = func(r sftptest.Request) sftptest.Status {
+			if r.Type == "opendir" && strings.HasPrefix(r.Path, "closed") {
+				return sftptest.Denied
+			}
+			return sftptest.OK
+		}
+		large, err := d.client.Open(d.t.Context(), d.at("large").Request())
+		d.succeed(err)
+		defer large.Body.Close()
+		began := time.Now()
+		var denied int
+		var last string
+		for entry, err := range d.client.List(d.t.Context(), d.at(""), backend.ListOptions{Recursive: true}) {
+			if errcode.Has(err, errcode.ListDenied) {
+				denied++
+				continue
+			}
+			d.succeed(err)
+			last = entry.Path
+		}
+		if took := time.Since(began); denied != len(forbidden) || last != "open0/f" || took > 10*time.Second {
+			d.t.Errorf("%d folders were denied, the last entry is %q, and the listing took %v", denied, last, took)
+		}
+	})
 }

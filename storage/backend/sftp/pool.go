@@ -227,7 +227,7 @@ func (c *Client) enter(ctx context.Context, to account, u use, patience time.Dur
 		return c.findSeat(ctx, g, to, u, patience)
 	}
 	if !c.admit(ctx, g, to, d != nil) {
-		return nil, cmp.Or(ctx.Err(), d.unresolved())
+		return nil, cmp.Or(ctx.Err(), c.unresolved(to, d))
 	}
 	among := g.admitted
 	defer func() {
@@ -463,6 +463,7 @@ func (c *Client) withSeat(ctx context.Context, to account, u use, requests func(
 		s.release(!crowded && !isRefusal(err))
 		if s.doubted != nil {
 			doubted = s.doubted
+			doubted.refusal = err
 			u = u.repeated()
 			continue
 		}

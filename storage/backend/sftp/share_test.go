@@ -465,6 +465,7 @@ func TestRefusalBesideLargeFileIsRetryable(t *testing.T) {
 	withDistant(t, true, func(d *distant) {
 		d.limitOpenFiles(1)
 		names := d.put("f%d", 8)
+		d.succeed(each(names, d.getSmall)...) // the server shows its limit
 		write(d.t, filepath.Join(d.dir, "large"), pattern(1<<20))
 		large, err := d.client.Open(d.t.Context(), d.at("large").Request())
 		d.succeed(err)

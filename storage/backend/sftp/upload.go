@@ -206,6 +206,9 @@ func (c *uploadConn) resolve(attempt func() error) error {
 			return err
 		}
 		d := c.user.doubted
+		if err != nil {
+			d.refusal = err
+		}
 		c.release()
 		if err := c.connectFor(c.use().repeated(), d); err != nil {
 			return err
