@@ -115,7 +115,7 @@ func TestHandleThatIsGivenTwice(t *testing.T) {
 		s.respond(first, packetHandle, "0")
 		s.respond(second, packetHandle, "0")
 		if err := s.await(s.t.Context(), last, time.Minute); !errors.Is(err, errLost) {
-			s.t.Errorf("the session goes on: %v", err)
+			s.t.Errorf("the session continues: %v", err)
 		}
 	})
 }

@@ -278,7 +278,7 @@ func (c *uploadConn) SetAttributes(name string, own, replaced fileserver.Entry) 
 	}))
 }
 
-// setstat changes attributes if the server allows that. If pipelined is set, the caller goes on to wait
+// setstat changes attributes if the server allows that. If pipelined is set, the caller then waits
 // for a later request, which shows that this one has been executed.
 func (r caller) setstat(request packet, pipelined bool) error {
 	setting := r.start(request)

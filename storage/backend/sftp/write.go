@@ -98,7 +98,7 @@ func (c *uploadConn) write(name string, opts fileserver.WriteOptions, content io
 	}, nil
 }
 
-// lookAhead sends the requests with which the publisher goes on after a file is closed. The destination
+// lookAhead sends the requests that the publisher makes after a file is closed. The destination
 // is looked up this early only for a small file, which is renamed at once, and only on a server whose
 // rename is a second check.
 func (c *uploadConn) lookAhead() {

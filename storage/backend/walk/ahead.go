@@ -215,7 +215,7 @@ func (a *ahead) makeRoom() {
 	}
 }
 
-// drop gives up a read. One that is running goes on, so that its connection can be used again.
+// drop gives up a read. One that is running continues, so that its connection can be used again.
 func (a *ahead) drop(r *fetch) {
 	if r.state == finished {
 		a.held -= r.folder.memory()
