@@ -2144,6 +2144,18 @@ paths:
           name: pageToken
           schema:
             type: string
+        - description: Only syncs with one of these statuses; all when empty.
+          in: query
+          name: statuses
+          schema:
+            items:
+              type: string
+            type: array
+        - description: Lists the syncs of all namespaces, which needs the role operator or root.
+          in: query
+          name: allNamespaces
+          schema:
+            type: boolean
       responses:
         "200":
           content:
@@ -2326,6 +2338,11 @@ paths:
           name: attentionCode
           schema:
             type: string
+        - description: Lists the transfers of all namespaces, which needs the role operator or root. Such a list cannot be watched, select a group, or be the filter of BulkTransfers.
+          in: query
+          name: allNamespaces
+          schema:
+            type: boolean
         - $ref: '#/components/parameters/watch'
       responses:
         "200":
@@ -2460,6 +2477,11 @@ paths:
           required: true
           schema:
             type: string
+        - description: Also finds out what holds back the downloads of a run in progress.
+          in: query
+          name: explain
+          schema:
+            type: boolean
       responses:
         "200":
           content:
@@ -3265,6 +3287,9 @@ components:
     GetWarmSetRequest:
       additionalProperties: false
       properties:
+        explain:
+          description: Also finds out what holds back the downloads of a run in progress.
+          type: boolean
         name:
           type: string
       type: object
@@ -3646,19 +3671,40 @@ components:
     ListSyncsRequest:
       additionalProperties: false
       properties:
+        allNamespaces:
+          description: Lists the syncs of all namespaces, which needs the role operator or root.
+          type: boolean
         pageSize:
           description: At most 1000; 100 when 0.
           format: int32
           type: integer
         pageToken:
           type: string
+        statuses:
+          description: Only syncs with one of these statuses; all when empty.
+          items:
+            description: 'IDLE: No run has started. NEEDS_APPROVAL: The last run has copied everything, and its deletions wait for ApproveSync. COMPLETED: The destination has all files that the last run selected. INCOMPLETE: Some files have failed, or some folders could not be listed. FAILED: The run has stopped as a whole; see error.'
+            enum:
+              - IDLE
+              - RUNNING
+              - PAUSED
+              - NEEDS_APPROVAL
+              - COMPLETED
+              - INCOMPLETE
+              - FAILED
+              - CANCELED
+            type: string
+          type: array
       type: object
     ListSyncsResponse:
       properties:
+        allNamespaces:
+          description: Confirms all_namespaces of the request, which servers of earlier versions ignore.
+          type: boolean
         nextPageToken:
           type: string
         syncs:
-          description: Ordered by name.
+          description: The syncs of each namespace are ordered by name.
           items:
             $ref: '#/components/schemas/Sync'
           type: array
@@ -3710,6 +3756,9 @@ components:
     ListTransfersRequest:
       additionalProperties: false
       properties:
+        allNamespaces:
+          description: Lists the transfers of all namespaces, which needs the role operator or root. Such a list cannot be watched, select a group, or be the filter of BulkTransfers.
+          type: boolean
         attentionCode:
           description: Only transfers that need attention because of an error with this code.
           type: string
@@ -3770,6 +3819,9 @@ components:
       type: object
     ListTransfersResponse:
       properties:
+        allNamespaces:
+          description: Confirms all_namespaces of the request, which servers of earlier versions ignore.
+          type: boolean
         nextPageToken:
           description: Empty on the last page.
           type: string
@@ -4345,6 +4397,8 @@ components:
         anyIndex:
           description: Reads a web page as the index of a folder even if it has no known title.
           type: boolean
+        approvedBy:
+          type: string
         backupDir:
           description: The URL of a folder on the destination's server that receives replaced and deleted files.
           type: string
@@ -4363,6 +4417,10 @@ components:
             - VERSION
             - CHECKSUM
             - SIZE
+          type: string
+        configuredBy:
+          description: 'Output only: the caller who last changed the settings, and the caller who approved the deletions of the run. Empty without authentication.'
+          readOnly: true
           type: string
         counts:
           $ref: '#/components/schemas/SyncCounts'
@@ -4442,6 +4500,10 @@ components:
           type: string
         name:
           description: 1 to 64 of [A-Za-z0-9_-], beginning with a letter or digit. Derived from source and destination when empty.
+          type: string
+        namespace:
+          description: Output only, and only in a list of all namespaces.
+          readOnly: true
           type: string
         nextRunTime:
           description: Output only.
@@ -5017,6 +5079,10 @@ components:
           items:
             $ref: '#/components/schemas/Endpoint'
           type: array
+        namespace:
+          description: Output only, and only in a list of all namespaces.
+          readOnly: true
+          type: string
         network:
           $ref: '#/components/schemas/Network'
           description: 'Input only: shorthand for the network of the source or destination, if only one of them is on a server.'
@@ -5452,6 +5518,12 @@ components:
           format: date-time
           readOnly: true
           type: string
+        reasons:
+          description: 'Output only: the quotas and limits that hold back the downloads; see GetWarmSetRequest.explain.'
+          items:
+            type: string
+          readOnly: true
+          type: array
         run:
           description: 'Output only: the id of the last run, and of its completion group if it has one.'
           readOnly: true

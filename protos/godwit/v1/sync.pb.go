@@ -444,7 +444,13 @@ type Sync struct {
 	OnlyDryRuns bool `protobuf:"varint,58,opt,name=only_dry_runs,json=onlyDryRuns,proto3" json:"only_dry_runs,omitempty"`
 	// Output only: the sync from which this one is taking over the files at the destination, and which
 	// it then removes; see CreateSyncRequest.replace.
-	Predecessor   string `protobuf:"bytes,59,opt,name=predecessor,proto3" json:"predecessor,omitempty"`
+	Predecessor string `protobuf:"bytes,59,opt,name=predecessor,proto3" json:"predecessor,omitempty"`
+	// Output only, and only in a list of all namespaces.
+	Namespace *string `protobuf:"bytes,60,opt,name=namespace,proto3,oneof" json:"namespace,omitempty"`
+	// Output only: the caller who last changed the settings, and the caller who approved the deletions
+	// of the run. Empty without authentication.
+	ConfiguredBy  string `protobuf:"bytes,61,opt,name=configured_by,json=configuredBy,proto3" json:"configured_by,omitempty"`
+	ApprovedBy    string `protobuf:"bytes,62,opt,name=approved_by,json=approvedBy,proto3" json:"approved_by,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -818,6 +824,27 @@ func (x *Sync) GetOnlyDryRuns() bool {
 func (x *Sync) GetPredecessor() string {
 	if x != nil {
 		return x.Predecessor
+	}
+	return ""
+}
+
+func (x *Sync) GetNamespace() string {
+	if x != nil && x.Namespace != nil {
+		return *x.Namespace
+	}
+	return ""
+}
+
+func (x *Sync) GetConfiguredBy() string {
+	if x != nil {
+		return x.ConfiguredBy
+	}
+	return ""
+}
+
+func (x *Sync) GetApprovedBy() string {
+	if x != nil {
+		return x.ApprovedBy
 	}
 	return ""
 }
@@ -1575,8 +1602,12 @@ func (x *GetSyncRequest) GetName() string {
 type ListSyncsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// At most 1000; 100 when 0.
-	PageSize      int32  `protobuf:"varint,1,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
-	PageToken     string `protobuf:"bytes,2,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	PageSize  int32  `protobuf:"varint,1,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
+	PageToken string `protobuf:"bytes,2,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	// Only syncs with one of these statuses; all when empty.
+	Statuses []Sync_Status `protobuf:"varint,3,rep,packed,name=statuses,proto3,enum=godwit.v1.Sync_Status" json:"statuses,omitempty"`
+	// Lists the syncs of all namespaces, which needs the role operator or root.
+	AllNamespaces bool `protobuf:"varint,4,opt,name=all_namespaces,json=allNamespaces,proto3" json:"all_namespaces,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1625,11 +1656,27 @@ func (x *ListSyncsRequest) GetPageToken() string {
 	return ""
 }
 
+func (x *ListSyncsRequest) GetStatuses() []Sync_Status {
+	if x != nil {
+		return x.Statuses
+	}
+	return nil
+}
+
+func (x *ListSyncsRequest) GetAllNamespaces() bool {
+	if x != nil {
+		return x.AllNamespaces
+	}
+	return false
+}
+
 type ListSyncsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Ordered by name.
+	// The syncs of each namespace are ordered by name.
 	Syncs         []*Sync `protobuf:"bytes,1,rep,name=syncs,proto3" json:"syncs,omitempty"`
 	NextPageToken string  `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
+	// Confirms all_namespaces of the request, which servers of earlier versions ignore.
+	AllNamespaces *bool `protobuf:"varint,3,opt,name=all_namespaces,json=allNamespaces,proto3,oneof" json:"all_namespaces,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1676,6 +1723,13 @@ func (x *ListSyncsResponse) GetNextPageToken() string {
 		return x.NextPageToken
 	}
 	return ""
+}
+
+func (x *ListSyncsResponse) GetAllNamespaces() bool {
+	if x != nil && x.AllNamespaces != nil {
+		return *x.AllNamespaces
+	}
+	return false
 }
 
 type RunSyncRequest struct {
@@ -2312,7 +2366,7 @@ var File_godwit_v1_sync_proto protoreflect.FileDescriptor
 
 const file_godwit_v1_sync_proto_rawDesc = "" +
 	"\n" +
-	"\x14godwit/v1/sync.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18godwit/v1/transfer.proto\"\xa0\x12\n" +
+	"\x14godwit/v1/sync.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18godwit/v1/transfer.proto\"\x97\x13\n" +
 	"\x04Sync\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12/\n" +
 	"\btemplate\x18\x02 \x01(\v2\x13.godwit.v1.TransferR\btemplate\x12-\n" +
@@ -2372,7 +2426,11 @@ const file_godwit_v1_sync_proto_rawDesc = "" +
 	"\vpreview_run\x189 \x01(\x05R\n" +
 	"previewRun\x12\"\n" +
 	"\ronly_dry_runs\x18: \x01(\bR\vonlyDryRuns\x12 \n" +
-	"\vpredecessor\x18; \x01(\tR\vpredecessor\x1a<\n" +
+	"\vpredecessor\x18; \x01(\tR\vpredecessor\x12!\n" +
+	"\tnamespace\x18< \x01(\tH\x00R\tnamespace\x88\x01\x01\x12#\n" +
+	"\rconfigured_by\x18= \x01(\tR\fconfiguredBy\x12\x1f\n" +
+	"\vapproved_by\x18> \x01(\tR\n" +
+	"approvedBy\x1a<\n" +
 	"\x0eChecksumsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x90\x01\n" +
@@ -2403,7 +2461,9 @@ const file_godwit_v1_sync_proto_rawDesc = "" +
 	"\x04SKIP\x10\x01\x12\b\n" +
 	"\x04KEEP\x10\x02\x12\n" +
 	"\n" +
-	"\x06FOLLOW\x10\x03\"\xea\x02\n" +
+	"\x06FOLLOW\x10\x03B\f\n" +
+	"\n" +
+	"_namespace\"\xea\x02\n" +
 	"\aSyncRun\x12\x10\n" +
 	"\x03run\x18\x01 \x01(\x05R\x03run\x12.\n" +
 	"\x06status\x18\x02 \x01(\x0e2\x16.godwit.v1.Sync.StatusR\x06status\x12\x17\n" +
@@ -2486,14 +2546,18 @@ const file_godwit_v1_sync_proto_rawDesc = "" +
 	"\areplace\x18\x02 \x01(\bR\areplace\x12\x10\n" +
 	"\x03run\x18\x03 \x01(\bR\x03run\"$\n" +
 	"\x0eGetSyncRequest\x12\x12\n" +
-	"\x04name\x18\x01 \x01(\tR\x04name\"N\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\"\xa9\x01\n" +
 	"\x10ListSyncsRequest\x12\x1b\n" +
 	"\tpage_size\x18\x01 \x01(\x05R\bpageSize\x12\x1d\n" +
 	"\n" +
-	"page_token\x18\x02 \x01(\tR\tpageToken\"b\n" +
+	"page_token\x18\x02 \x01(\tR\tpageToken\x122\n" +
+	"\bstatuses\x18\x03 \x03(\x0e2\x16.godwit.v1.Sync.StatusR\bstatuses\x12%\n" +
+	"\x0eall_namespaces\x18\x04 \x01(\bR\rallNamespaces\"\xa1\x01\n" +
 	"\x11ListSyncsResponse\x12%\n" +
 	"\x05syncs\x18\x01 \x03(\v2\x0f.godwit.v1.SyncR\x05syncs\x12&\n" +
-	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"=\n" +
+	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12*\n" +
+	"\x0eall_namespaces\x18\x03 \x01(\bH\x00R\rallNamespaces\x88\x01\x01B\x11\n" +
+	"\x0f_all_namespaces\"=\n" +
 	"\x0eRunSyncRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x17\n" +
 	"\adry_run\x18\x02 \x01(\bR\x06dryRun\"&\n" +
@@ -2633,41 +2697,42 @@ var file_godwit_v1_sync_proto_depIdxs = []int32{
 	36, // 30: godwit.v1.SyncEntry.mod_time:type_name -> google.protobuf.Timestamp
 	35, // 31: godwit.v1.SyncEntry.error:type_name -> godwit.v1.Error
 	5,  // 32: godwit.v1.CreateSyncRequest.sync:type_name -> godwit.v1.Sync
-	5,  // 33: godwit.v1.ListSyncsResponse.syncs:type_name -> godwit.v1.Sync
-	5,  // 34: godwit.v1.ExplainSyncResponse.sync:type_name -> godwit.v1.Sync
-	4,  // 35: godwit.v1.ListSyncEntriesRequest.outcomes:type_name -> godwit.v1.SyncEntry.Outcome
-	11, // 36: godwit.v1.ListSyncEntriesResponse.entries:type_name -> godwit.v1.SyncEntry
-	12, // 37: godwit.v1.SyncService.CreateSync:input_type -> godwit.v1.CreateSyncRequest
-	13, // 38: godwit.v1.SyncService.GetSync:input_type -> godwit.v1.GetSyncRequest
-	14, // 39: godwit.v1.SyncService.ListSyncs:input_type -> godwit.v1.ListSyncsRequest
-	16, // 40: godwit.v1.SyncService.RunSync:input_type -> godwit.v1.RunSyncRequest
-	17, // 41: godwit.v1.SyncService.PauseSync:input_type -> godwit.v1.PauseSyncRequest
-	18, // 42: godwit.v1.SyncService.ResumeSync:input_type -> godwit.v1.ResumeSyncRequest
-	19, // 43: godwit.v1.SyncService.CancelSync:input_type -> godwit.v1.CancelSyncRequest
-	20, // 44: godwit.v1.SyncService.ApproveSync:input_type -> godwit.v1.ApproveSyncRequest
-	21, // 45: godwit.v1.SyncService.DeleteSync:input_type -> godwit.v1.DeleteSyncRequest
-	23, // 46: godwit.v1.SyncService.ExplainSync:input_type -> godwit.v1.ExplainSyncRequest
-	25, // 47: godwit.v1.SyncService.WatchSync:input_type -> godwit.v1.WatchSyncRequest
-	26, // 48: godwit.v1.SyncService.ListSyncEntries:input_type -> godwit.v1.ListSyncEntriesRequest
-	28, // 49: godwit.v1.SyncService.VerifySync:input_type -> godwit.v1.VerifySyncRequest
-	5,  // 50: godwit.v1.SyncService.CreateSync:output_type -> godwit.v1.Sync
-	5,  // 51: godwit.v1.SyncService.GetSync:output_type -> godwit.v1.Sync
-	15, // 52: godwit.v1.SyncService.ListSyncs:output_type -> godwit.v1.ListSyncsResponse
-	5,  // 53: godwit.v1.SyncService.RunSync:output_type -> godwit.v1.Sync
-	5,  // 54: godwit.v1.SyncService.PauseSync:output_type -> godwit.v1.Sync
-	5,  // 55: godwit.v1.SyncService.ResumeSync:output_type -> godwit.v1.Sync
-	5,  // 56: godwit.v1.SyncService.CancelSync:output_type -> godwit.v1.Sync
-	5,  // 57: godwit.v1.SyncService.ApproveSync:output_type -> godwit.v1.Sync
-	22, // 58: godwit.v1.SyncService.DeleteSync:output_type -> godwit.v1.DeleteSyncResponse
-	24, // 59: godwit.v1.SyncService.ExplainSync:output_type -> godwit.v1.ExplainSyncResponse
-	5,  // 60: godwit.v1.SyncService.WatchSync:output_type -> godwit.v1.Sync
-	27, // 61: godwit.v1.SyncService.ListSyncEntries:output_type -> godwit.v1.ListSyncEntriesResponse
-	27, // 62: godwit.v1.SyncService.VerifySync:output_type -> godwit.v1.ListSyncEntriesResponse
-	50, // [50:63] is the sub-list for method output_type
-	37, // [37:50] is the sub-list for method input_type
-	37, // [37:37] is the sub-list for extension type_name
-	37, // [37:37] is the sub-list for extension extendee
-	0,  // [0:37] is the sub-list for field type_name
+	0,  // 33: godwit.v1.ListSyncsRequest.statuses:type_name -> godwit.v1.Sync.Status
+	5,  // 34: godwit.v1.ListSyncsResponse.syncs:type_name -> godwit.v1.Sync
+	5,  // 35: godwit.v1.ExplainSyncResponse.sync:type_name -> godwit.v1.Sync
+	4,  // 36: godwit.v1.ListSyncEntriesRequest.outcomes:type_name -> godwit.v1.SyncEntry.Outcome
+	11, // 37: godwit.v1.ListSyncEntriesResponse.entries:type_name -> godwit.v1.SyncEntry
+	12, // 38: godwit.v1.SyncService.CreateSync:input_type -> godwit.v1.CreateSyncRequest
+	13, // 39: godwit.v1.SyncService.GetSync:input_type -> godwit.v1.GetSyncRequest
+	14, // 40: godwit.v1.SyncService.ListSyncs:input_type -> godwit.v1.ListSyncsRequest
+	16, // 41: godwit.v1.SyncService.RunSync:input_type -> godwit.v1.RunSyncRequest
+	17, // 42: godwit.v1.SyncService.PauseSync:input_type -> godwit.v1.PauseSyncRequest
+	18, // 43: godwit.v1.SyncService.ResumeSync:input_type -> godwit.v1.ResumeSyncRequest
+	19, // 44: godwit.v1.SyncService.CancelSync:input_type -> godwit.v1.CancelSyncRequest
+	20, // 45: godwit.v1.SyncService.ApproveSync:input_type -> godwit.v1.ApproveSyncRequest
+	21, // 46: godwit.v1.SyncService.DeleteSync:input_type -> godwit.v1.DeleteSyncRequest
+	23, // 47: godwit.v1.SyncService.ExplainSync:input_type -> godwit.v1.ExplainSyncRequest
+	25, // 48: godwit.v1.SyncService.WatchSync:input_type -> godwit.v1.WatchSyncRequest
+	26, // 49: godwit.v1.SyncService.ListSyncEntries:input_type -> godwit.v1.ListSyncEntriesRequest
+	28, // 50: godwit.v1.SyncService.VerifySync:input_type -> godwit.v1.VerifySyncRequest
+	5,  // 51: godwit.v1.SyncService.CreateSync:output_type -> godwit.v1.Sync
+	5,  // 52: godwit.v1.SyncService.GetSync:output_type -> godwit.v1.Sync
+	15, // 53: godwit.v1.SyncService.ListSyncs:output_type -> godwit.v1.ListSyncsResponse
+	5,  // 54: godwit.v1.SyncService.RunSync:output_type -> godwit.v1.Sync
+	5,  // 55: godwit.v1.SyncService.PauseSync:output_type -> godwit.v1.Sync
+	5,  // 56: godwit.v1.SyncService.ResumeSync:output_type -> godwit.v1.Sync
+	5,  // 57: godwit.v1.SyncService.CancelSync:output_type -> godwit.v1.Sync
+	5,  // 58: godwit.v1.SyncService.ApproveSync:output_type -> godwit.v1.Sync
+	22, // 59: godwit.v1.SyncService.DeleteSync:output_type -> godwit.v1.DeleteSyncResponse
+	24, // 60: godwit.v1.SyncService.ExplainSync:output_type -> godwit.v1.ExplainSyncResponse
+	5,  // 61: godwit.v1.SyncService.WatchSync:output_type -> godwit.v1.Sync
+	27, // 62: godwit.v1.SyncService.ListSyncEntries:output_type -> godwit.v1.ListSyncEntriesResponse
+	27, // 63: godwit.v1.SyncService.VerifySync:output_type -> godwit.v1.ListSyncEntriesResponse
+	51, // [51:64] is the sub-list for method output_type
+	38, // [38:51] is the sub-list for method input_type
+	38, // [38:38] is the sub-list for extension type_name
+	38, // [38:38] is the sub-list for extension extendee
+	0,  // [0:38] is the sub-list for field type_name
 }
 
 func init() { file_godwit_v1_sync_proto_init() }
@@ -2676,8 +2741,10 @@ func file_godwit_v1_sync_proto_init() {
 		return
 	}
 	file_godwit_v1_transfer_proto_init()
+	file_godwit_v1_sync_proto_msgTypes[0].OneofWrappers = []any{}
 	file_godwit_v1_sync_proto_msgTypes[5].OneofWrappers = []any{}
 	file_godwit_v1_sync_proto_msgTypes[6].OneofWrappers = []any{}
+	file_godwit_v1_sync_proto_msgTypes[10].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

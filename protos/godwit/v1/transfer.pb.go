@@ -621,6 +621,8 @@ type Transfer struct {
 	// Output only: an opaque value that differs for each user name with which the source is read.
 	// Absent without a user name, for a remote, and if another node of a cluster owns the transfer.
 	SourceUserKey *string `protobuf:"bytes,102,opt,name=source_user_key,json=sourceUserKey,proto3,oneof" json:"source_user_key,omitempty"`
+	// Output only, and only in a list of all namespaces.
+	Namespace     *string `protobuf:"bytes,72,opt,name=namespace,proto3,oneof" json:"namespace,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1085,6 +1087,13 @@ func (x *Transfer) GetNoMetadata() bool {
 func (x *Transfer) GetSourceUserKey() string {
 	if x != nil && x.SourceUserKey != nil {
 		return *x.SourceUserKey
+	}
+	return ""
+}
+
+func (x *Transfer) GetNamespace() string {
+	if x != nil && x.Namespace != nil {
+		return *x.Namespace
 	}
 	return ""
 }
@@ -3067,6 +3076,9 @@ type ListTransfersRequest struct {
 	AttentionCode string `protobuf:"bytes,14,opt,name=attention_code,json=attentionCode,proto3" json:"attention_code,omitempty"`
 	// The endpoint or profile of the S3 server of destination, if that is not the node's S3 server.
 	DestinationS3 *S3Settings `protobuf:"bytes,30,opt,name=destination_s3,json=destinationS3,proto3" json:"destination_s3,omitempty"`
+	// Lists the transfers of all namespaces, which needs the role operator or root. Such a list cannot
+	// be watched, select a group, or be the filter of BulkTransfers.
+	AllNamespaces bool `protobuf:"varint,15,opt,name=all_namespaces,json=allNamespaces,proto3" json:"all_namespaces,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3206,11 +3218,20 @@ func (x *ListTransfersRequest) GetDestinationS3() *S3Settings {
 	return nil
 }
 
+func (x *ListTransfersRequest) GetAllNamespaces() bool {
+	if x != nil {
+		return x.AllNamespaces
+	}
+	return false
+}
+
 type ListTransfersResponse struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Transfers []*Transfer            `protobuf:"bytes,1,rep,name=transfers,proto3" json:"transfers,omitempty"`
 	// Empty on the last page.
 	NextPageToken string `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
+	// Confirms all_namespaces of the request, which servers of earlier versions ignore.
+	AllNamespaces *bool `protobuf:"varint,3,opt,name=all_namespaces,json=allNamespaces,proto3,oneof" json:"all_namespaces,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3257,6 +3278,13 @@ func (x *ListTransfersResponse) GetNextPageToken() string {
 		return x.NextPageToken
 	}
 	return ""
+}
+
+func (x *ListTransfersResponse) GetAllNamespaces() bool {
+	if x != nil && x.AllNamespaces != nil {
+		return *x.AllNamespaces
+	}
+	return false
 }
 
 type GetSummaryRequest struct {
@@ -4864,7 +4892,7 @@ var File_godwit_v1_transfer_proto protoreflect.FileDescriptor
 
 const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\n" +
-	"\x18godwit/v1/transfer.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x9d\x19\n" +
+	"\x18godwit/v1/transfer.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xce\x19\n" +
 	"\bTransfer\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12;\n" +
 	"\tdirection\x18\x02 \x01(\x0e2\x1d.godwit.v1.Transfer.DirectionR\tdirection\x122\n" +
@@ -4943,7 +4971,8 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"ignoreSize\x12\x1f\n" +
 	"\vno_metadata\x18G \x01(\bR\n" +
 	"noMetadata\x12+\n" +
-	"\x0fsource_user_key\x18f \x01(\tH\x02R\rsourceUserKey\x88\x01\x01\x1a9\n" +
+	"\x0fsource_user_key\x18f \x01(\tH\x02R\rsourceUserKey\x88\x01\x01\x12!\n" +
+	"\tnamespace\x18H \x01(\tH\x03R\tnamespace\x88\x01\x01\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"@\n" +
@@ -4975,7 +5004,9 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\n" +
 	"\b_retriesB\x10\n" +
 	"\x0e_expected_sizeB\x12\n" +
-	"\x10_source_user_key\"\x9b\x04\n" +
+	"\x10_source_user_keyB\f\n" +
+	"\n" +
+	"_namespace\"\x9b\x04\n" +
 	"\aNetwork\x12\x14\n" +
 	"\x05proxy\x18\x01 \x01(\tR\x05proxy\x12\x1d\n" +
 	"\n" +
@@ -5173,7 +5204,7 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\btransfer\x18\x01 \x01(\v2\x13.godwit.v1.TransferR\btransfer\x12&\n" +
 	"\x05error\x18\x02 \x01(\v2\x10.godwit.v1.ErrorR\x05error\"$\n" +
 	"\x12GetTransferRequest\x12\x0e\n" +
-	"\x02id\x18\x01 \x01(\tR\x02id\"\xb6\x05\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\"\xdd\x05\n" +
 	"\x14ListTransfersRequest\x12\x1b\n" +
 	"\tpage_size\x18\x01 \x01(\x05R\bpageSize\x12\x1d\n" +
 	"\n" +
@@ -5191,13 +5222,16 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\x06search\x18\f \x01(\tR\x06search\x12'\n" +
 	"\x0fneeds_attention\x18\r \x01(\bR\x0eneedsAttention\x12%\n" +
 	"\x0eattention_code\x18\x0e \x01(\tR\rattentionCode\x12<\n" +
-	"\x0edestination_s3\x18\x1e \x01(\v2\x15.godwit.v1.S3SettingsR\rdestinationS3\x1a9\n" +
+	"\x0edestination_s3\x18\x1e \x01(\v2\x15.godwit.v1.S3SettingsR\rdestinationS3\x12%\n" +
+	"\x0eall_namespaces\x18\x0f \x01(\bR\rallNamespaces\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"r\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xb1\x01\n" +
 	"\x15ListTransfersResponse\x121\n" +
 	"\ttransfers\x18\x01 \x03(\v2\x13.godwit.v1.TransferR\ttransfers\x12&\n" +
-	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\x13\n" +
+	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12*\n" +
+	"\x0eall_namespaces\x18\x03 \x01(\bH\x00R\rallNamespaces\x88\x01\x01B\x11\n" +
+	"\x0f_all_namespaces\"\x13\n" +
 	"\x11GetSummaryRequest\"\xab\x03\n" +
 	"\aSummary\x12?\n" +
 	"\ttransfers\x18\x01 \x03(\v2!.godwit.v1.Summary.TransfersEntryR\ttransfers\x12#\n" +
@@ -5592,6 +5626,7 @@ func file_godwit_v1_transfer_proto_init() {
 	file_godwit_v1_transfer_proto_msgTypes[20].OneofWrappers = []any{}
 	file_godwit_v1_transfer_proto_msgTypes[21].OneofWrappers = []any{}
 	file_godwit_v1_transfer_proto_msgTypes[22].OneofWrappers = []any{}
+	file_godwit_v1_transfer_proto_msgTypes[27].OneofWrappers = []any{}
 	file_godwit_v1_transfer_proto_msgTypes[30].OneofWrappers = []any{}
 	file_godwit_v1_transfer_proto_msgTypes[50].OneofWrappers = []any{}
 	type x struct{}

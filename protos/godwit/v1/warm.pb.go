@@ -133,7 +133,9 @@ type WarmSet struct {
 	Items []*WarmItem `protobuf:"bytes,19,rep,name=items,proto3" json:"items,omitempty"`
 	// Output only: the fields of the list that the last run did not use, such as a checksum
 	// of an unsupported algorithm.
-	ListWarnings  []string `protobuf:"bytes,20,rep,name=list_warnings,json=listWarnings,proto3" json:"list_warnings,omitempty"`
+	ListWarnings []string `protobuf:"bytes,20,rep,name=list_warnings,json=listWarnings,proto3" json:"list_warnings,omitempty"`
+	// Output only: the quotas and limits that hold back the downloads; see GetWarmSetRequest.explain.
+	Reasons       []string `protobuf:"bytes,21,rep,name=reasons,proto3" json:"reasons,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -308,6 +310,13 @@ func (x *WarmSet) GetListWarnings() []string {
 	return nil
 }
 
+func (x *WarmSet) GetReasons() []string {
+	if x != nil {
+		return x.Reasons
+	}
+	return nil
+}
+
 // WarmItem is one URL of a warm set.
 type WarmItem struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -477,8 +486,10 @@ func (x *CreateWarmSetRequest) GetReplace() bool {
 }
 
 type GetWarmSetRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// Also finds out what holds back the downloads of a run in progress.
+	Explain       bool `protobuf:"varint,2,opt,name=explain,proto3" json:"explain,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -518,6 +529,13 @@ func (x *GetWarmSetRequest) GetName() string {
 		return x.Name
 	}
 	return ""
+}
+
+func (x *GetWarmSetRequest) GetExplain() bool {
+	if x != nil {
+		return x.Explain
+	}
+	return false
 }
 
 type ListWarmSetsRequest struct {
@@ -754,7 +772,7 @@ var File_godwit_v1_warm_proto protoreflect.FileDescriptor
 
 const file_godwit_v1_warm_proto_rawDesc = "" +
 	"\n" +
-	"\x14godwit/v1/warm.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x1agodwit/v1/completion.proto\x1a\x18godwit/v1/transfer.proto\"\xe9\x06\n" +
+	"\x14godwit/v1/warm.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x1agodwit/v1/completion.proto\x1a\x18godwit/v1/transfer.proto\"\x83\a\n" +
 	"\aWarmSet\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12/\n" +
 	"\bdownload\x18\x02 \x01(\v2\x13.godwit.v1.TransferR\bdownload\x12\x1a\n" +
@@ -777,7 +795,8 @@ const file_godwit_v1_warm_proto_rawDesc = "" +
 	"\x06counts\x18\x11 \x03(\v2\x1e.godwit.v1.WarmSet.CountsEntryR\x06counts\x12\x19\n" +
 	"\bleft_out\x18\x12 \x01(\x05R\aleftOut\x12)\n" +
 	"\x05items\x18\x13 \x03(\v2\x13.godwit.v1.WarmItemR\x05items\x12#\n" +
-	"\rlist_warnings\x18\x14 \x03(\tR\flistWarnings\x1a9\n" +
+	"\rlist_warnings\x18\x14 \x03(\tR\flistWarnings\x12\x18\n" +
+	"\areasons\x18\x15 \x03(\tR\areasons\x1a9\n" +
 	"\vCountsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x05R\x05value:\x028\x01\"\x96\x03\n" +
@@ -800,9 +819,10 @@ const file_godwit_v1_warm_proto_rawDesc = "" +
 	"\aSKIPPED\x10\x04\"_\n" +
 	"\x14CreateWarmSetRequest\x12-\n" +
 	"\bwarm_set\x18\x01 \x01(\v2\x12.godwit.v1.WarmSetR\awarmSet\x12\x18\n" +
-	"\areplace\x18\x02 \x01(\bR\areplace\"'\n" +
+	"\areplace\x18\x02 \x01(\bR\areplace\"A\n" +
 	"\x11GetWarmSetRequest\x12\x12\n" +
-	"\x04name\x18\x01 \x01(\tR\x04name\"Q\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
+	"\aexplain\x18\x02 \x01(\bR\aexplain\"Q\n" +
 	"\x13ListWarmSetsRequest\x12\x1b\n" +
 	"\tpage_size\x18\x01 \x01(\x05R\bpageSize\x12\x1d\n" +
 	"\n" +

@@ -1424,8 +1424,10 @@ type ListResult struct {
 	// More transfers follow this page.
 	More bool `protobuf:"varint,2,opt,name=more,proto3" json:"more,omitempty"`
 	// A bit for each shard whose transfers the node knows.
-	Shards        []byte    `protobuf:"bytes,3,opt,name=shards,proto3" json:"shards,omitempty"`
-	Error         *v1.Error `protobuf:"bytes,4,opt,name=error,proto3" json:"error,omitempty"`
+	Shards []byte    `protobuf:"bytes,3,opt,name=shards,proto3" json:"shards,omitempty"`
+	Error  *v1.Error `protobuf:"bytes,4,opt,name=error,proto3" json:"error,omitempty"`
+	// The node has understood the namespace "*", which stands for all.
+	AllNamespaces bool `protobuf:"varint,10,opt,name=all_namespaces,json=allNamespaces,proto3" json:"all_namespaces,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1486,6 +1488,13 @@ func (x *ListResult) GetError() *v1.Error {
 		return x.Error
 	}
 	return nil
+}
+
+func (x *ListResult) GetAllNamespaces() bool {
+	if x != nil {
+		return x.AllNamespaces
+	}
+	return false
 }
 
 // FollowCall waits for changes to the node's transfers. The node keeps the caller's subscription
@@ -2352,7 +2361,9 @@ type EntityListResult struct {
 	Ids  []string `protobuf:"bytes,1,rep,name=ids,proto3" json:"ids,omitempty"`
 	More bool     `protobuf:"varint,2,opt,name=more,proto3" json:"more,omitempty"`
 	// A bit for each shard whose entities the node knows.
-	Shards        []byte `protobuf:"bytes,3,opt,name=shards,proto3" json:"shards,omitempty"`
+	Shards []byte `protobuf:"bytes,3,opt,name=shards,proto3" json:"shards,omitempty"`
+	// As in ListResult.
+	AllNamespaces bool `protobuf:"varint,10,opt,name=all_namespaces,json=allNamespaces,proto3" json:"all_namespaces,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2406,6 +2417,13 @@ func (x *EntityListResult) GetShards() []byte {
 		return x.Shards
 	}
 	return nil
+}
+
+func (x *EntityListResult) GetAllNamespaces() bool {
+	if x != nil {
+		return x.AllNamespaces
+	}
+	return false
 }
 
 // CensusCall asks a node which of its transfers are members of a given completion group or transfer
@@ -3635,13 +3653,15 @@ const file_godwit_cluster_v1_peer_proto_rawDesc = "" +
 	"\tnamespace\x18\x13 \x01(\tR\tnamespace\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01J\x04\b\x04\x10\x05\"\xa2\x01\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01J\x04\b\x04\x10\x05\"\xc9\x01\n" +
 	"\n" +
 	"ListResult\x129\n" +
 	"\ttransfers\x18\x01 \x03(\v2\x1b.godwit.cluster.v1.SnapshotR\ttransfers\x12\x12\n" +
 	"\x04more\x18\x02 \x01(\bR\x04more\x12\x16\n" +
 	"\x06shards\x18\x03 \x01(\fR\x06shards\x12-\n" +
-	"\x05error\x18\x04 \x01(\v2\x17.godwit.record.v1.ErrorR\x05error\"$\n" +
+	"\x05error\x18\x04 \x01(\v2\x17.godwit.record.v1.ErrorR\x05error\x12%\n" +
+	"\x0eall_namespaces\x18\n" +
+	" \x01(\bR\rallNamespaces\"$\n" +
 	"\n" +
 	"FollowCall\x12\x16\n" +
 	"\x06reader\x18\x01 \x01(\tR\x06reader\"_\n" +
@@ -3713,11 +3733,13 @@ const file_godwit_cluster_v1_peer_proto_rawDesc = "" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x14\n" +
 	"\x05after\x18\x02 \x01(\tR\x05after\x12\x14\n" +
 	"\x05limit\x18\x03 \x01(\x05R\x05limit\x12\x1c\n" +
-	"\tnamespace\x18\x04 \x01(\tR\tnamespace\"P\n" +
+	"\tnamespace\x18\x04 \x01(\tR\tnamespace\"w\n" +
 	"\x10EntityListResult\x12\x10\n" +
 	"\x03ids\x18\x01 \x03(\tR\x03ids\x12\x12\n" +
 	"\x04more\x18\x02 \x01(\bR\x04more\x12\x16\n" +
-	"\x06shards\x18\x03 \x01(\fR\x06shards\"y\n" +
+	"\x06shards\x18\x03 \x01(\fR\x06shards\x12%\n" +
+	"\x0eall_namespaces\x18\n" +
+	" \x01(\bR\rallNamespaces\"y\n" +
 	"\n" +
 	"CensusCall\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12)\n" +

@@ -53,7 +53,9 @@ type Sync struct {
 	Draft        bool              `protobuf:"varint,18,opt,name=draft,proto3" json:"draft,omitempty"`
 	SourceChange *SyncSourceChange `protobuf:"bytes,19,opt,name=source_change,json=sourceChange,proto3" json:"source_change,omitempty"`
 	// The record format that the sealed settings need; 0 for a format below 5.
-	MinFormat     uint32 `protobuf:"varint,20,opt,name=min_format,json=minFormat,proto3" json:"min_format,omitempty"`
+	MinFormat uint32 `protobuf:"varint,20,opt,name=min_format,json=minFormat,proto3" json:"min_format,omitempty"`
+	// The caller who last changed the settings.
+	ConfiguredBy  string `protobuf:"bytes,21,opt,name=configured_by,json=configuredBy,proto3" json:"configured_by,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -219,6 +221,13 @@ func (x *Sync) GetMinFormat() uint32 {
 		return x.MinFormat
 	}
 	return 0
+}
+
+func (x *Sync) GetConfiguredBy() string {
+	if x != nil {
+		return x.ConfiguredBy
+	}
+	return ""
 }
 
 // SyncSourceChange is the state of an index that was made with another source.
@@ -607,7 +616,12 @@ type SyncRun struct {
 	IndexLost bool                   `protobuf:"varint,20,opt,name=index_lost,json=indexLost,proto3" json:"index_lost,omitempty"`
 	Mounts    [][]byte               `protobuf:"bytes,21,rep,name=mounts,proto3" json:"mounts,omitempty"`
 	// The run that had to end first for the caller of this one: its number, counts and table.
-	Earlier       *SyncRun `protobuf:"bytes,22,opt,name=earlier,proto3" json:"earlier,omitempty"`
+	Earlier *SyncRun `protobuf:"bytes,22,opt,name=earlier,proto3" json:"earlier,omitempty"`
+	// The caller who made the settings with which the run started.
+	ConfiguredBy string `protobuf:"bytes,23,opt,name=configured_by,json=configuredBy,proto3" json:"configured_by,omitempty"`
+	// When the deletions were approved, and by whom.
+	Approved      *timestamppb.Timestamp `protobuf:"bytes,24,opt,name=approved,proto3" json:"approved,omitempty"`
+	ApprovedBy    string                 `protobuf:"bytes,25,opt,name=approved_by,json=approvedBy,proto3" json:"approved_by,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -773,6 +787,27 @@ func (x *SyncRun) GetEarlier() *SyncRun {
 		return x.Earlier
 	}
 	return nil
+}
+
+func (x *SyncRun) GetConfiguredBy() string {
+	if x != nil {
+		return x.ConfiguredBy
+	}
+	return ""
+}
+
+func (x *SyncRun) GetApproved() *timestamppb.Timestamp {
+	if x != nil {
+		return x.Approved
+	}
+	return nil
+}
+
+func (x *SyncRun) GetApprovedBy() string {
+	if x != nil {
+		return x.ApprovedBy
+	}
+	return ""
 }
 
 // SyncCursor stores paths as bytes, because a listed name need not be UTF-8.
@@ -1280,7 +1315,9 @@ type SyncCall struct {
 	// The run that is approved; 0 for the last run.
 	ApprovedRun int64 `protobuf:"varint,5,opt,name=approved_run,json=approvedRun,proto3" json:"approved_run,omitempty"`
 	// Set if the sync takes over from another one.
-	Takeover      *SyncSourceChange `protobuf:"bytes,6,opt,name=takeover,proto3" json:"takeover,omitempty"`
+	Takeover *SyncSourceChange `protobuf:"bytes,6,opt,name=takeover,proto3" json:"takeover,omitempty"`
+	// The name of the authenticated caller.
+	Caller        string `protobuf:"bytes,10,opt,name=caller,proto3" json:"caller,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1357,11 +1394,18 @@ func (x *SyncCall) GetTakeover() *SyncSourceChange {
 	return nil
 }
 
+func (x *SyncCall) GetCaller() string {
+	if x != nil {
+		return x.Caller
+	}
+	return ""
+}
+
 var File_godwit_record_v1_sync_proto protoreflect.FileDescriptor
 
 const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\n" +
-	"\x1bgodwit/record/v1/sync.proto\x12\x10godwit.record.v1\x1a\x1bgodwit/record/v1/page.proto\x1a\x1dgodwit/record/v1/record.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xf6\x05\n" +
+	"\x1bgodwit/record/v1/sync.proto\x12\x10godwit.record.v1\x1a\x1bgodwit/record/v1/page.proto\x1a\x1dgodwit/record/v1/record.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x9b\x06\n" +
 	"\x04Sync\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06sealed\x18\x02 \x01(\fR\x06sealed\x124\n" +
@@ -1384,7 +1428,8 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\x05draft\x18\x12 \x01(\bR\x05draft\x12G\n" +
 	"\rsource_change\x18\x13 \x01(\v2\".godwit.record.v1.SyncSourceChangeR\fsourceChange\x12\x1d\n" +
 	"\n" +
-	"min_format\x18\x14 \x01(\rR\tminFormat\"\x90\x02\n" +
+	"min_format\x18\x14 \x01(\rR\tminFormat\x12#\n" +
+	"\rconfigured_by\x18\x15 \x01(\tR\fconfiguredBy\"\x90\x02\n" +
 	"\x10SyncSourceChange\x12\x18\n" +
 	"\apending\x18\x01 \x01(\bR\apending\x12/\n" +
 	"\x05index\x18\x02 \x03(\v2\x19.godwit.record.v1.PageRefR\x05index\x12 \n" +
@@ -1416,7 +1461,7 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\tSyncBatch\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04page\x18\x02 \x01(\x03R\x04page\x121\n" +
-	"\x06result\x18\x03 \x01(\v2\x19.godwit.record.v1.PageRefR\x06result\"\xb7\x05\n" +
+	"\x06result\x18\x03 \x01(\v2\x19.godwit.record.v1.PageRefR\x06result\"\xb5\x06\n" +
 	"\aSyncRun\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x03R\x06number\x12\x17\n" +
 	"\adry_run\x18\x02 \x01(\bR\x06dryRun\x12\x16\n" +
@@ -1438,7 +1483,11 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\n" +
 	"index_lost\x18\x14 \x01(\bR\tindexLost\x12\x16\n" +
 	"\x06mounts\x18\x15 \x03(\fR\x06mounts\x123\n" +
-	"\aearlier\x18\x16 \x01(\v2\x19.godwit.record.v1.SyncRunR\aearlier\"\xb0\x03\n" +
+	"\aearlier\x18\x16 \x01(\v2\x19.godwit.record.v1.SyncRunR\aearlier\x12#\n" +
+	"\rconfigured_by\x18\x17 \x01(\tR\fconfiguredBy\x126\n" +
+	"\bapproved\x18\x18 \x01(\v2\x1a.google.protobuf.TimestampR\bapproved\x12\x1f\n" +
+	"\vapproved_by\x18\x19 \x01(\tR\n" +
+	"approvedBy\"\xb0\x03\n" +
 	"\n" +
 	"SyncCursor\x12\x14\n" +
 	"\x05after\x18\x01 \x01(\fR\x05after\x12\x14\n" +
@@ -1503,14 +1552,16 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\x13\n" +
 	"\x11_max_delete_filesB\x15\n" +
-	"\x13_max_delete_percent\"\xca\x01\n" +
+	"\x13_max_delete_percent\"\xe2\x01\n" +
 	"\bSyncCall\x12\x16\n" +
 	"\x06sealed\x18\x01 \x01(\fR\x06sealed\x12\x18\n" +
 	"\areplace\x18\x02 \x01(\bR\areplace\x12\x10\n" +
 	"\x03run\x18\x03 \x01(\bR\x03run\x12\x17\n" +
 	"\adry_run\x18\x04 \x01(\bR\x06dryRun\x12!\n" +
 	"\fapproved_run\x18\x05 \x01(\x03R\vapprovedRun\x12>\n" +
-	"\btakeover\x18\x06 \x01(\v2\".godwit.record.v1.SyncSourceChangeR\btakeoverB)Z'godwit/protos/godwit/record/v1;recordv1b\x06proto3"
+	"\btakeover\x18\x06 \x01(\v2\".godwit.record.v1.SyncSourceChangeR\btakeover\x12\x16\n" +
+	"\x06caller\x18\n" +
+	" \x01(\tR\x06callerB)Z'godwit/protos/godwit/record/v1;recordv1b\x06proto3"
 
 var (
 	file_godwit_record_v1_sync_proto_rawDescOnce sync.Once
@@ -1571,18 +1622,19 @@ var file_godwit_record_v1_sync_proto_depIdxs = []int32{
 	14, // 21: godwit.record.v1.SyncRun.error:type_name -> godwit.record.v1.Error
 	12, // 22: godwit.record.v1.SyncRun.table:type_name -> godwit.record.v1.PageRef
 	5,  // 23: godwit.record.v1.SyncRun.earlier:type_name -> godwit.record.v1.SyncRun
-	14, // 24: godwit.record.v1.SyncGap.error:type_name -> godwit.record.v1.Error
-	15, // 25: godwit.record.v1.SyncSpec.template:type_name -> godwit.record.v1.Spec
-	16, // 26: godwit.record.v1.SyncSpec.template_secret:type_name -> godwit.record.v1.Secret
-	10, // 27: godwit.record.v1.SyncSpec.checksums:type_name -> godwit.record.v1.SyncSpec.ChecksumsEntry
-	17, // 28: godwit.record.v1.SyncSpec.task:type_name -> godwit.record.v1.TaskSpec
-	18, // 29: godwit.record.v1.SyncSpec.notifications:type_name -> godwit.record.v1.Notification
-	1,  // 30: godwit.record.v1.SyncCall.takeover:type_name -> godwit.record.v1.SyncSourceChange
-	31, // [31:31] is the sub-list for method output_type
-	31, // [31:31] is the sub-list for method input_type
-	31, // [31:31] is the sub-list for extension type_name
-	31, // [31:31] is the sub-list for extension extendee
-	0,  // [0:31] is the sub-list for field type_name
+	11, // 24: godwit.record.v1.SyncRun.approved:type_name -> google.protobuf.Timestamp
+	14, // 25: godwit.record.v1.SyncGap.error:type_name -> godwit.record.v1.Error
+	15, // 26: godwit.record.v1.SyncSpec.template:type_name -> godwit.record.v1.Spec
+	16, // 27: godwit.record.v1.SyncSpec.template_secret:type_name -> godwit.record.v1.Secret
+	10, // 28: godwit.record.v1.SyncSpec.checksums:type_name -> godwit.record.v1.SyncSpec.ChecksumsEntry
+	17, // 29: godwit.record.v1.SyncSpec.task:type_name -> godwit.record.v1.TaskSpec
+	18, // 30: godwit.record.v1.SyncSpec.notifications:type_name -> godwit.record.v1.Notification
+	1,  // 31: godwit.record.v1.SyncCall.takeover:type_name -> godwit.record.v1.SyncSourceChange
+	32, // [32:32] is the sub-list for method output_type
+	32, // [32:32] is the sub-list for method input_type
+	32, // [32:32] is the sub-list for extension type_name
+	32, // [32:32] is the sub-list for extension extendee
+	0,  // [0:32] is the sub-list for field type_name
 }
 
 func init() { file_godwit_record_v1_sync_proto_init() }
