@@ -29,12 +29,6 @@ func (s *System) CreateLocally(ctx context.Context, spec request.Spec) error {
 	return nil
 }
 
-// Abandon stops a system as kill -9 would: nothing is recorded or finished.
-func (s *System) Abandon() {
-	s.actors.Registry.Send(&ownership.LeaseLost{})
-	s.shutdown()
-}
-
 // TransferKey is where a transfer is recorded.
 func TransferKey(id string) string { return record.TransferKey(id) }
 

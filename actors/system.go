@@ -148,6 +148,12 @@ func (s *System) Stop(ctx context.Context) error {
 	return err
 }
 
+// Abandon stops a system as kill -9 would: nothing is recorded or finished.
+func (s *System) Abandon() {
+	s.actors.Registry.Send(&ownership.LeaseLost{})
+	s.shutdown()
+}
+
 // flushTimeout bounds the wait for a slow store when summaries are written at a stop.
 const flushTimeout = time.Second
 

@@ -73,9 +73,12 @@ type Config struct {
 	DeadRetention time.Duration
 
 	// Transport replaces UDP and TCP for gossip. Dial replaces the watcher's dialer.
-	Transport memberlist.Transport
+	Transport Transport
 	Dial      func(ctx context.Context, addr string) (net.Conn, error)
 }
+
+// Transport carries the packets and connections of gossip.
+type Transport = memberlist.Transport
 
 // withDefaults checks a configuration and fills in the unset fields.
 func (c Config) withDefaults() (Config, error) {

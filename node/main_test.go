@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"go.uber.org/goleak"
+
+	"godwit/storage/backend/s3/s3test"
 )
 
 // hostDir, when set, makes the test binary a process that serves a data dir
@@ -18,6 +20,9 @@ func TestMain(m *testing.M) {
 		serveUntilKilled(dir)
 		os.Exit(1)
 	}
+	// These are for the S3 servers of the tests. Parallel tests cannot set variables.
+	os.Setenv("AWS_ACCESS_KEY_ID", s3test.AccessKey)
+	os.Setenv("AWS_SECRET_ACCESS_KEY", s3test.SecretKey)
 	code := m.Run()
 	// Each actor system leaves a timer goroutine that briefly outlives it.
 	throttle := goleak.IgnoreAnyFunction("github.com/asynkron/protoactor-go/actor.NewDeadLetter.NewThrottle.func4.1")

@@ -76,7 +76,7 @@ func (n *Node) openMember(incarnation string) (*member, error) {
 	if err != nil {
 		return nil, err
 	}
-	listener, err := net.Listen("tcp", n.cfg.RemoteAddr)
+	listener, err := n.cfg.Listen(n.cfg.RemoteAddr)
 	switch {
 	case err == nil:
 	case n.cfg.Standalone() && errors.Is(err, syscall.EADDRINUSE):
@@ -87,7 +87,7 @@ func (n *Node) openMember(incarnation string) (*member, error) {
 	}
 	m := &member{
 		node:       n,
-		client:     peers.NewClient(n.cfg.Name, config),
+		client:     peers.NewClient(n.cfg.Name, config, n.cfg.Dialer()),
 		remoteAddr: n.cfg.AdvertisedAddr(withPort(n.cfg.RemoteAddr, listener)),
 		announce:   make(chan struct{}, 1),
 		done:       make(chan struct{}),
@@ -191,7 +191,13 @@ func (m *member) join(ctx context.Context, clusterID string, self actors.Self) e
 	m.clusterID = clusterID
 	m.self = self
 	cfg := &m.node.cfg
+	var transport cluster.Transport
 	var err error
+	if cfg.Host != nil {
+		if transport, err = cfg.Host.Gossip(cfg.GossipAddr); err != nil {
+			return listenError("gossip-addr", err)
+		}
+	}
 	m.gossip, err = cluster.Start(cluster.Config{
 		Name:          cfg.Name,
 		BindAddr:      cfg.GossipAddr,
@@ -204,6 +210,8 @@ func (m *member) join(ctx context.Context, clusterID string, self actors.Self) e
 		ProbeInterval: cfg.GossipProbeInterval,
 		ProbeTimeout:  cfg.GossipProbeTimeout,
 		SuspicionMult: cfg.GossipSuspicion,
+		Transport:     transport,
+		Dial:          cfg.Dialer(),
 	})
 	var listenErr *cluster.ListenError
 	switch {
@@ -360,7 +368,10 @@ func (m *member) close(ctx context.Context) error {
 		close(m.done)
 		m.loops.Wait()
 		if m.gossip != nil {
-			err = errors.Join(m.gossip.Leave(ctx), m.gossip.Close())
+			if m.node.living.Err() == nil {
+				err = m.gossip.Leave(ctx)
+			}
+			err = errors.Join(err, m.gossip.Close())
 		}
 		m.server.Close()
 		m.client.Close()
@@ -385,11 +396,21 @@ func (n *Node) apiURL() string {
 	return scheme + n.cfg.AdvertisedAddr(n.Addr())
 }
 
-// stopSystem hands over the node's work, and leaves the cluster.
+// stopSystem hands over the node's work and leaves the cluster, even if ctx has ended.
 func (n *Node) stopSystem(ctx context.Context, system *actors.System) error {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), haltTimeout)
+	defer cancel()
+	defer context.AfterFunc(n.living, cancel)()
+	stop := system.Stop
+	if n.living.Err() != nil {
+		stop = func(context.Context) error {
+			system.Abandon()
+			return nil
+		}
+	}
 	if n.member == nil {
-		return system.Stop(ctx)
+		return stop(ctx)
 	}
 	n.member.leave()
-	return errors.Join(system.Stop(ctx), n.member.close(ctx))
+	return errors.Join(stop(ctx), n.member.close(ctx))
 }

@@ -136,7 +136,7 @@ func TestNodesSpeakInSecret(t *testing.T) {
 		remote = nodes[0].RemoteAddr
 		return len(nodes) == 2 && nodes[1].Shards > 0
 	})
-	stranger := peers.NewClient("n2", nil)
+	stranger := peers.NewClient("n2", nil, nil)
 	defer stranger.Close()
 	if answer, err := stranger.Call(t.Context(), remote, first.member.self.Incarnation, "status", nil); !errors.Is(err, peers.ErrNotCarriedOut) {
 		t.Errorf("a node without a certificate is answered: %q, %v", answer, err)

@@ -94,6 +94,9 @@ type Node struct {
 	readiness *readiness
 	// closing is closed when streams must end.
 	closing chan struct{}
+	// living ends when the node is killed.
+	living context.Context
+	kill   context.CancelFunc
 	// ended are the downloads that had ended when a foreground node started.
 	ended actors.Ended
 }
@@ -120,7 +123,7 @@ func New(cfg config.Config) (*Node, error) {
 	if err != nil {
 		return nil, err
 	}
-	listener, err := net.Listen("tcp", cfg.APIAddr)
+	listener, err := cfg.Listen(cfg.APIAddr)
 	if err != nil {
 		return nil, errors.Join(listenError("api-addr", err), lock.Close())
 	}
@@ -142,6 +145,7 @@ func newNode(cfg config.Config, r role) (*Node, error) {
 		links:      actors.NewLinks(),
 		namespaces: namespace.Fixed{},
 	}
+	n.living, n.kill = context.WithCancel(context.Background())
 	limits, err := cfg.Limits()
 	if err != nil {
 		return nil, err
@@ -250,7 +254,12 @@ func (n *Node) openSource() error {
 
 // networkConfig returns how the node reaches servers.
 func (n *Node) networkConfig() network.Config {
-	return network.Config{Policy: n.access.Policy, Network: n.cfg.Network(), UserAgent: "godwit/" + n.cfg.Version}
+	config := network.Config{Policy: n.access.Policy, Network: n.cfg.Network(), UserAgent: "godwit/" + n.cfg.Version}
+	if host := n.cfg.Host; host != nil {
+		config.Lookup = host.Lookup
+		config.Dial = func(ctx context.Context, _, addr string) (net.Conn, error) { return host.Dial(ctx, addr) }
+	}
+	return config
 }
 
 // whyWait returns why a transfer cannot run on this node at present, or "".
@@ -269,6 +278,13 @@ func (n *Node) self() []netip.AddrPort {
 // Addr returns the address of the API, with the actual port if port 0 was configured.
 func (n *Node) Addr() string { return n.role.listener.Addr().String() }
 
+// Ready returns a channel that is closed once the node serves.
+func (n *Node) Ready() <-chan struct{} { return n.readiness.became }
+
+// Kill makes Run return without handing over work or writing records. Together with a
+// [config.Host] that was cut off first, it simulates the death of the process.
+func (n *Node) Kill() { n.kill() }
+
 // Run serves until ctx ends or the node cannot continue, and then shuts down cleanly: it stops
 // being ready, halts transfers, releases records and closes the API. Run may be called only once.
 func (n *Node) Run(ctx context.Context) error {
@@ -276,6 +292,8 @@ func (n *Node) Run(ctx context.Context) error {
 	defer cancelAux()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+	defer context.AfterFunc(n.living, cancel)()
+	defer context.AfterFunc(n.living, cancelAux)()
 	hangup, ignoreHangup := n.notifyHangup()
 	defer ignoreHangup()
 	halted := make(chan struct{})
@@ -338,8 +356,6 @@ func (n *Node) runSystem(ctx context.Context) error {
 	}
 	n.readiness.stopping()
 	notify(daemon.SdNotifyStopping)
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), haltTimeout)
-	defer cancel()
 	return errors.Join(failure, n.stopSystem(ctx, system))
 }
 
@@ -477,9 +493,7 @@ func (n *Node) startMember(ctx context.Context, cfg actors.Config, clusterID str
 	}
 	n.member.admit(system)
 	if err := system.AwaitLoaded(ctx); err != nil {
-		stop, cancel := context.WithTimeout(context.WithoutCancel(ctx), haltTimeout)
-		defer cancel()
-		return nil, errors.Join(err, n.stopSystem(stop, system))
+		return nil, errors.Join(err, n.stopSystem(ctx, system))
 	}
 	return system, nil
 }

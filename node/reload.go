@@ -19,7 +19,8 @@ import (
 // godwit get, but not godwit serve.
 func (n *Node) notifyHangup() (<-chan os.Signal, func()) {
 	hangup := make(chan os.Signal, 1)
-	if n.tokens != nil || n.cert != nil || n.cfg.Reload != nil || n.audit != nil {
+	reloads := n.tokens != nil || n.cert != nil || n.cfg.Reload != nil || n.audit != nil
+	if reloads && n.cfg.Host == nil {
 		signal.Notify(hangup, syscall.SIGHUP)
 	}
 	return hangup, func() { signal.Stop(hangup) }

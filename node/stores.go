@@ -14,6 +14,7 @@ func (n *Node) openStores() (err error) {
 	if n.state, err = config.ParseStateStore(n.cfg.StateStore); err != nil {
 		return err
 	}
+	n.state.S3.Dial = n.cfg.Dialer()
 	n.buffers = backend.NewBufferPool(int64(n.cfg.MemoryBudget))
 	n.metrics.Use(n.cfg.Slots, n.buffers, append([]string{n.cfg.DataDir}, n.cfg.FileRoots...))
 	open := n.state.OpenObjects

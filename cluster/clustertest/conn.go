@@ -14,11 +14,13 @@ import (
 type conn struct {
 	network     *Network
 	host        string
-	local, peer address
+	local, peer net.Addr
 	in, out     *stream
-	closed      chan struct{}
-	once        sync.Once
-	deadline    deadline
+	// owner is the process that has this end, or nil. The network's mutex guards it.
+	owner    *Host
+	closed   chan struct{}
+	once     sync.Once
+	deadline deadline
 }
 
 // newPair returns the two ends of a connection between two addresses.
@@ -32,8 +34,8 @@ func newPair(n *Network, from, to string) (near, far *conn) {
 			in:       in,
 			out:      out,
 			closed:   make(chan struct{}),
-			local:    address{"tcp", local},
-			peer:     address{"tcp", peer},
+			local:    tcpAddr(local),
+			peer:     tcpAddr(peer),
 			deadline: newDeadline(),
 		}
 	}

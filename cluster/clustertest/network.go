@@ -7,6 +7,7 @@ import (
 	"maps"
 	"math/rand/v2"
 	"net"
+	"net/netip"
 	"os"
 	"slices"
 	"strconv"
@@ -34,17 +35,26 @@ type Network struct {
 	// group is the side of a partition that a host is on, 0 by default.
 	group  map[string]int
 	paused map[string]bool
-	loss   float64
-	last   int
+	cuts   map[route]bool
+	// names has the address of each host name, and free the disk space of each host.
+	names map[string]netip.Addr
+	free  map[string]float64
+	loss  float64
+	last  int
 	// packets and bytes count the traffic of packets and connections, without headers.
 	packets, bytes int64
 }
+
+// route is one direction between two hosts.
+type route struct{ from, to string }
 
 // port is an address with a listener.
 type port struct {
 	incoming chan net.Conn
 	closed   chan struct{}
 	packet   func(from string, body []byte)
+	// owner is the process that listens, or nil. The network's mutex guards it.
+	owner *Host
 }
 
 // NewNetwork returns an empty network whose random decisions are determined by seed.
@@ -56,6 +66,9 @@ func NewNetwork(seed uint64) *Network {
 		conns:   make(map[*conn]bool),
 		group:   make(map[string]int),
 		paused:  make(map[string]bool),
+		cuts:    make(map[route]bool),
+		names:   make(map[string]netip.Addr),
+		free:    make(map[string]float64),
 	}
 }
 
@@ -74,6 +87,13 @@ func (n *Network) Partition(groups ...[]string) {
 
 // Heal ends a partition.
 func (n *Network) Heal() { n.change(func() { clear(n.group) }) }
+
+// Cut stops what one host sends to another until Uncut. Packets and data still travel the other way,
+// but neither host can dial the other.
+func (n *Network) Cut(from, to string) { n.change(func() { n.cuts[route{from, to}] = true }) }
+
+// Uncut ends a cut.
+func (n *Network) Uncut(from, to string) { n.change(func() { delete(n.cuts, route{from, to}) }) }
 
 // Pause takes hosts off the network; nothing reaches or leaves them until Resume.
 func (n *Network) Pause(hosts ...string) {
@@ -132,7 +152,7 @@ func (n *Network) change(how func()) {
 	n.changed = make(chan struct{})
 }
 
-// link reports whether two hosts can reach each other, and returns a channel that is closed when
+// link reports whether what one host sends reaches another, and returns a channel that is closed when
 // that may have changed.
 func (n *Network) link(from, to string) (up bool, changed <-chan struct{}) {
 	n.mu.Lock()
@@ -141,7 +161,7 @@ func (n *Network) link(from, to string) (up bool, changed <-chan struct{}) {
 }
 
 func (n *Network) linked(from, to string) bool {
-	return !n.paused[from] && !n.paused[to] && n.group[from] == n.group[to]
+	return !n.paused[from] && !n.paused[to] && n.group[from] == n.group[to] && !n.cuts[route{from, to}]
 }
 
 // open binds an address.
@@ -199,25 +219,29 @@ func (n *Network) send(from, to string, body []byte) {
 // Dialer returns a function that dials from a host. A dial to a port without a listener is refused;
 // a dial to an unreachable host blocks until ctx ends.
 func (n *Network) Dialer(host string) func(ctx context.Context, addr string) (net.Conn, error) {
-	return func(ctx context.Context, addr string) (net.Conn, error) {
-		to := hostOf(addr)
-		arrived := time.NewTimer(2 * Latency)
-		defer arrived.Stop()
+	return func(ctx context.Context, addr string) (net.Conn, error) { return n.dial(ctx, nil, host, addr) }
+}
+
+// dial connects from a host. The connection belongs to owner, which may be nil.
+func (n *Network) dial(ctx context.Context, owner *Host, host, addr string) (net.Conn, error) {
+	to := hostOf(addr)
+	arrived := time.NewTimer(2 * Latency)
+	defer arrived.Stop()
+	select {
+	case <-arrived.C:
+	case <-ctx.Done():
+		return nil, dialError(ctx)
+	}
+	for {
+		there, changed := n.link(host, to)
+		back, _ := n.link(to, host)
+		if there && back {
+			return n.connect(owner, host, addr)
+		}
 		select {
-		case <-arrived.C:
+		case <-changed:
 		case <-ctx.Done():
 			return nil, dialError(ctx)
-		}
-		for {
-			up, changed := n.link(host, to)
-			if up {
-				return n.connect(host, addr)
-			}
-			select {
-			case <-changed:
-			case <-ctx.Done():
-				return nil, dialError(ctx)
-			}
 		}
 	}
 }
@@ -231,15 +255,16 @@ func dialError(ctx context.Context) error {
 	return &net.OpError{Op: "dial", Net: "tcp", Err: err}
 }
 
-func (n *Network) connect(host, addr string) (net.Conn, error) {
+func (n *Network) connect(owner *Host, host, addr string) (net.Conn, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	p := n.ports[addr]
-	if p == nil {
+	if p == nil || (owner != nil && owner.ctx.Err() != nil) {
 		return nil, &net.OpError{Op: "dial", Net: "tcp", Err: os.NewSyscallError("connect", syscall.ECONNREFUSED)}
 	}
-	n.last++
-	near, far := newPair(n, net.JoinHostPort(host, strconv.Itoa(1<<16+n.last)), addr)
+	near, far := newPair(n, n.freeAddress(host), addr)
+	near.owner = owner
+	far.owner = p.owner
 	select {
 	case p.incoming <- far:
 	default:
@@ -250,6 +275,13 @@ func (n *Network) connect(host, addr string) (net.Conn, error) {
 	return near, nil
 }
 
+// freeAddress returns an address of a host whose port has not been used lately. mu is held.
+func (n *Network) freeAddress(host string) string {
+	const first = 1 << 15
+	n.last++
+	return net.JoinHostPort(host, strconv.Itoa(first+n.last%first))
+}
+
 func hostOf(addr string) string {
 	host, _, err := net.SplitHostPort(addr)
 	if err != nil {
@@ -258,10 +290,4 @@ func hostOf(addr string) string {
 	return host
 }
 
-// address implements net.Addr.
-type address struct{ network, text string }
-
-// Network implements net.Addr.
-func (a address) Network() string { return a.network }
-
-func (a address) String() string { return a.text }
+func tcpAddr(addr string) net.Addr { return net.TCPAddrFromAddrPort(netip.MustParseAddrPort(addr)) }

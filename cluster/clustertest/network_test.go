@@ -99,6 +99,56 @@ func TestPartitionStallsAndHealDelivers(t *testing.T) {
 	})
 }
 
+func TestCutStopsOneDirection(t *testing.T) {
+	inBubble(t, func(t *testing.T, n *clustertest.Network, l net.Listener, dial func(time.Duration) (net.Conn, error)) {
+		near, far := connect(t, l, dial)
+		n.Cut("10.0.0.2", "10.0.0.1")
+		n.Heal()
+		if _, err := dial(time.Minute); !errors.Is(err, os.ErrDeadlineExceeded) {
+			t.Errorf("dial without a way back: %v", err)
+		}
+		began := time.Now()
+		time.AfterFunc(time.Hour, func() { n.Uncut("10.0.0.2", "10.0.0.1") })
+		_, _ = near.Write([]byte("x"))
+		_, _ = far.Write([]byte("x"))
+		if _, err := far.Read(make([]byte, 1)); err != nil || time.Since(began) != 0 {
+			t.Errorf("read in the open direction: %v after %v", err, time.Since(began))
+		}
+		if _, err := near.Read(make([]byte, 1)); err != nil || time.Since(began) != time.Hour {
+			t.Errorf("read in the cut direction: %v after %v", err, time.Since(began))
+		}
+	})
+}
+
+func TestKilledProcessStaysDead(t *testing.T) {
+	inBubble(t, func(t *testing.T, n *clustertest.Network, l net.Listener, _ func(time.Duration) (net.Conn, error)) {
+		n.SetName("b.test", "10.0.0.2")
+		dialFrom := func(h *clustertest.Host) func(time.Duration) (net.Conn, error) {
+			return func(time.Duration) (net.Conn, error) { return h.Dial(t.Context(), "b.test:1") }
+		}
+		dead := n.Host("10.0.0.1")
+		if _, err := dead.Listen(":1"); err != nil {
+			t.Fatal(err)
+		}
+		_, far := connect(t, l, dialFrom(dead))
+		dead.Kill()
+		if _, err := far.Read(make([]byte, 1)); !errors.Is(err, syscall.ECONNRESET) {
+			t.Errorf("read from a killed process: %v", err)
+		}
+		next := n.Host("10.0.0.1")
+		if _, err := next.Listen(":1"); err != nil {
+			t.Errorf("listen on the port of a killed process: %v", err)
+		}
+		connect(t, l, dialFrom(next))
+		if _, err := dialFrom(dead)(0); err == nil {
+			t.Error("a killed process has dialed")
+		}
+		if _, err := dead.Listen(":2"); err == nil {
+			t.Error("a killed process listens")
+		}
+	})
+}
+
 func TestCrash(t *testing.T) {
 	inBubble(t, func(t *testing.T, n *clustertest.Network, l net.Listener, dial func(time.Duration) (net.Conn, error)) {
 		near, far := connect(t, l, dial)

@@ -47,7 +47,7 @@ func (n *Network) Transport(addr string) (*Transport, error) {
 // receive queues a packet, or drops it if the queue is full.
 func (t *Transport) receive(from string, body []byte) {
 	select {
-	case t.packets <- &memberlist.Packet{Buf: body, From: address{"udp", from}, Timestamp: time.Now()}:
+	case t.packets <- &memberlist.Packet{Buf: body, From: net.UDPAddrFromAddrPort(netip.MustParseAddrPort(from)), Timestamp: time.Now()}:
 	default:
 	}
 }
@@ -146,4 +146,4 @@ func (l *listener) Close() error {
 }
 
 // Addr implements net.Listener.
-func (l *listener) Addr() net.Addr { return address{"tcp", l.addr} }
+func (l *listener) Addr() net.Addr { return tcpAddr(l.addr) }

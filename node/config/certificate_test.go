@@ -77,7 +77,7 @@ func TestNodesKnowEachOtherByCertificate(t *testing.T) {
 			c.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return new(tls.Certificate), nil }
 		}), false},
 	} {
-		client := peers.NewClient("n2", tc.config)
+		client := peers.NewClient("n2", tc.config, nil)
 		_, err := client.Call(t.Context(), listener.Addr().String(), "1", "kind", nil)
 		client.Close()
 		if (err == nil) != tc.answered || (err != nil && !errors.Is(err, peers.ErrNotCarriedOut)) {

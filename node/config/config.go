@@ -115,6 +115,8 @@ type Config struct {
 	// Version is shown to users; Logger may be nil.
 	Version string       `yaml:"-"`
 	Logger  *slog.Logger `yaml:"-"`
+	// Host is nil except in a simulation.
+	Host Host `yaml:"-"`
 }
 
 // The defaults of Config.

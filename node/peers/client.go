@@ -57,15 +57,23 @@ type Client struct {
 }
 
 // NewClient returns a client for the node with the given name. If config is nil, connections are
-// not encrypted.
-func NewClient(name string, config *tls.Config) *Client {
+// not encrypted. If dial is nil, they use TCP.
+func NewClient(name string, config *tls.Config, dial func(ctx context.Context, addr string) (net.Conn, error)) *Client {
+	connect := func(ctx context.Context, network, addr string) (net.Conn, error) {
+		ctx, cancel := context.WithTimeout(ctx, dialTimeout)
+		defer cancel()
+		if dial != nil {
+			return dial(ctx, addr)
+		}
+		return new(net.Dialer).DialContext(ctx, network, addr)
+	}
 	c := &Client{
 		name:   name,
 		scheme: "http://",
 		transport: &http.Transport{
 			Protocols:             onlyHTTP2(),
 			HTTP2:                 &http.HTTP2Config{SendPingTimeout: pingAfter, PingTimeout: pingTimeout},
-			DialContext:           (&net.Dialer{Timeout: dialTimeout}).DialContext,
+			DialContext:           connect,
 			TLSHandshakeTimeout:   dialTimeout,
 			ExpectContinueTimeout: 2 * maxWait, // after it the body would be sent unasked
 			IdleConnTimeout:       idleTimeout,

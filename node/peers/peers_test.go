@@ -53,7 +53,7 @@ func startAt(t testing.TB, name, addr string, handler Handler, log *slog.Logger)
 	if err != nil {
 		t.Fatal(err)
 	}
-	n := &node{Server: Serve(listener, nil, name+"-1", handler, log), Client: NewClient(name, nil), addr: listener.Addr().String(), incarnation: name + "-1"}
+	n := &node{Server: Serve(listener, nil, name+"-1", handler, log), Client: NewClient(name, nil, nil), addr: listener.Addr().String(), incarnation: name + "-1"}
 	n.close = sync.OnceFunc(func() {
 		n.Client.Close()
 		n.Server.Close()
@@ -297,7 +297,7 @@ func TestStrangers(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 			defer cancel()
-			client := NewClient("a", nil)
+			client := NewClient("a", nil, nil)
 			defer client.Close()
 			if _, err := client.Call(ctx, serveStranger(t, serve), "", "kind", nil); !errors.Is(err, ErrNotCarriedOut) {
 				t.Errorf("error is %v", err)

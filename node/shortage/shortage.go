@@ -36,11 +36,15 @@ type shortage struct {
 // New returns a Watcher for the limits and folders of a configuration. It calls changed when the
 // shortages change.
 func New(cfg config.Config, changed func()) *Watcher {
+	disk := FreeSpace
+	if cfg.Host != nil {
+		disk = cfg.Host.FreeSpace
+	}
 	return &Watcher{
 		leastDisk:   cfg.MinFreeDisk,
 		leastMemory: cfg.MinFreeMemory,
 		folders:     cfg.FileRoots,
-		disk:        FreeSpace,
+		disk:        disk,
 		memory:      freeMemory,
 		changed:     changed,
 	}

@@ -41,7 +41,8 @@ type directReader struct {
 	// timer removes the reader after readerTimeout without a request.
 	timer *time.Timer
 
-	mu sync.Mutex // held by the call that reads
+	// reading has an element while a call reads, and guards the fields below.
+	reading chan struct{}
 	// chunks delivers the content starting at offset next, until the channel is closed. stop
 	// cancels the request.
 	chunks <-chan chunk
@@ -92,7 +93,7 @@ func (d *directReaders) reader(ctx context.Context, name string) *directReader {
 	if d.readers == nil {
 		d.readers = map[string]*directReader{}
 	}
-	r := &directReader{}
+	r := &directReader{reading: make(chan struct{}, 1)}
 	r.ctx, r.leave = context.WithCancel(ctx)
 	r.timer = time.AfterFunc(readerTimeout, panics.Guard(ctx, func() { d.left(name) }))
 	d.readers[name] = r
@@ -141,8 +142,8 @@ func (d *directReaders) begin(ctx context.Context, work func()) bool {
 // read waits for the next chunk; nil if none arrives before the context ends, or after an error of
 // the origin.
 func (r *directReader) read(ctx context.Context, s *session, w ReadRequest) []byte {
-	r.mu.Lock()
-	defer r.mu.Unlock()
+	r.reading <- struct{}{}
+	defer func() { <-r.reading }()
 	for {
 		if (r.chunks == nil || r.next != w.Offset) && !r.ask(s, w) {
 			return nil

@@ -71,9 +71,16 @@ func (x *Summaries) Read(ctx context.Context, shards []int) func(shard int, list
 	pages := map[int]func() map[uint32][]byte{}
 	for _, n := range shards {
 		if p := n / record.PageShards; pages[p] == nil {
-			pages[p] = sync.OnceValue(func() map[uint32][]byte { return x.store.ReadEnded(ctx, p) })
-			read := pages[p]
-			panics.Go(ctx, func() { read() })
+			var page map[uint32][]byte
+			read := make(chan struct{})
+			panics.Go(ctx, func() {
+				defer close(read)
+				page = x.store.ReadEnded(ctx, p)
+			})
+			pages[p] = func() map[uint32][]byte {
+				<-read
+				return page
+			}
 		}
 	}
 	return func(n int, listed []storage.Listed) Contents {

@@ -63,8 +63,8 @@ type source struct {
 	view atomic.Pointer[view]
 	// progressAt is when the leader last made progress, in nanoseconds since 1970.
 	progressAt atomic.Int64
-	// chooseMu is held while the leader is requested.
-	chooseMu sync.Mutex
+	// choosing has an element while the leader is requested.
+	choosing chan struct{}
 	mu       sync.Mutex // guards what follows
 	// leader is the id of the leading transfer. It is this transfer's own id if it fetches for
 	// itself, and "" if the leader is not known. dropped has the leaders that could not be used,
@@ -91,6 +91,7 @@ func (h *Sharing) Source(s *transfer.State, origin backend.Opener, copies func(b
 		origin:    origin,
 		key:       key,
 		dropped:   map[string]bool{},
+		choosing:  make(chan struct{}, 1),
 		onCopying: copies,
 		id:        s.Spec.ID,
 		since:     s.Created,
@@ -144,8 +145,8 @@ func (s *source) Open(ctx context.Context, req backend.Request) (*backend.Respon
 
 // choose returns the leader, and requests it if it is not known.
 func (s *source) choose(ctx context.Context) (string, *backend.Response) {
-	s.chooseMu.Lock()
-	defer s.chooseMu.Unlock()
+	s.choosing <- struct{}{}
+	defer func() { <-s.choosing }()
 	leader, last, answer := s.current()
 	if leader != "" {
 		return leader, answer

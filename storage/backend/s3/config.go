@@ -49,6 +49,8 @@ type Config struct {
 	// Reserved, if not nil, reports whether "bucket/key" belongs to the state store. Such objects
 	// are refused with ErrDenied, regardless of which version of godwit recorded the transfer.
 	Reserved func(name string) bool
+	// Dial, when not nil, replaces TCP.
+	Dial func(ctx context.Context, address string) (net.Conn, error)
 	// WrapTransport, when not nil, wraps the HTTP transport, for tests and metrics.
 	WrapTransport func(http.RoundTripper) http.RoundTripper
 	// proxy, find and profiles are set by WithSettings.

@@ -42,10 +42,9 @@ func newTransport(cfg Config) *http.Transport {
 		choose := cfg.proxy.ProxyFunc()
 		proxy = func(r *http.Request) (*url.URL, error) { return choose(r.URL) }
 	}
-	dialer := &net.Dialer{Timeout: dialTimeout, KeepAlive: dialTimeout}
 	dial := cfg.dial
 	if dial == nil {
-		dial = func(ctx context.Context, addr string) (net.Conn, error) { return dialer.DialContext(ctx, "tcp", addr) }
+		dial = cfg.dialStore
 	}
 	return &http.Transport{
 		Proxy: proxy,
@@ -65,6 +64,16 @@ func newTransport(cfg Config) *http.Transport {
 		ReadBufferSize:         64 << 10,
 		WriteBufferSize:        8 << 10,
 	}
+}
+
+// dialStore connects to a server that the operator or the user of a command has named.
+func (c Config) dialStore(ctx context.Context, addr string) (net.Conn, error) {
+	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
+	defer cancel()
+	if c.Dial != nil {
+		return c.Dial(ctx, addr)
+	}
+	return (&net.Dialer{KeepAlive: dialTimeout}).DialContext(ctx, "tcp", addr)
 }
 
 // deadlineConn sets a deadline for every write, and sends a body in memory without copying it.

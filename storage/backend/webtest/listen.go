@@ -55,8 +55,12 @@ func (f *Server) Listen(server *http.Server, opts Options) error {
 		server.TLSConfig = &tls.Config{Certificates: []tls.Certificate{cert}, MinVersion: tls.VersionTLS12}
 		server.Protocols.SetHTTP2(opts.HTTP2)
 	}
+	listen := opts.Listen
+	if listen == nil {
+		listen = func(addr string) (net.Listener, error) { return net.Listen("tcp", addr) }
+	}
 	var err error
-	if f.listener, err = net.Listen("tcp", cmp.Or(opts.Addr, "127.0.0.1:0")); err != nil {
+	if f.listener, err = listen(cmp.Or(opts.Addr, "127.0.0.1:0")); err != nil {
 		return err
 	}
 	f.done.Go(func() {

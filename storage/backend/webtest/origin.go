@@ -22,6 +22,8 @@ type Options struct {
 	HTTP2 bool
 	// Addr is the listen address. The default is 127.0.0.1:0.
 	Addr string
+	// Listen, if not nil, replaces TCP.
+	Listen func(addr string) (net.Listener, error)
 	// Behavior is the initial behavior.
 	Behavior Behavior
 }

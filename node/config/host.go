@@ -1,0 +1,41 @@
+package config
+
+import (
+	"context"
+	"net"
+	"net/netip"
+
+	"godwit/cluster"
+)
+
+// Host replaces the network and the disk of the machine, so that a node can run in a simulation.
+// The egress rules apply as they do on a real network. Such a node receives no signals, and other
+// nodes must be named by their IP addresses.
+type Host interface {
+	// Listen and Dial take the host:port of a TCP connection.
+	Listen(addr string) (net.Listener, error)
+	Dial(ctx context.Context, addr string) (net.Conn, error)
+	// Lookup resolves a host name.
+	Lookup(ctx context.Context, name string) ([]netip.Addr, error)
+	// Gossip listens for gossip at host:port.
+	Gossip(addr string) (cluster.Transport, error)
+	// FreeSpace returns how many bytes may still be written to a folder.
+	FreeSpace(folder string) (float64, error)
+}
+
+// Listen listens for TCP connections on the node's host.
+func (c *Config) Listen(addr string) (net.Listener, error) {
+	if c.Host == nil {
+		return net.Listen("tcp", addr)
+	}
+	return c.Host.Listen(addr)
+}
+
+// Dialer returns the Dial method of Host, or nil if the node is on a real network, where each
+// client has its own settings for TCP.
+func (c *Config) Dialer() func(ctx context.Context, addr string) (net.Conn, error) {
+	if c.Host == nil {
+		return nil
+	}
+	return c.Host.Dial
+}
