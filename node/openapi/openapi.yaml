@@ -3305,6 +3305,10 @@ components:
         createTime:
           format: date-time
           type: string
+        error:
+          $ref: '#/components/schemas/Error'
+          description: 'Output only, in lists: why the record of the group cannot be read.'
+          readOnly: true
         etag:
           description: Changes with every change of the record. Pass it to UpdateGroup for a conditional update.
           type: string
@@ -4184,7 +4188,7 @@ components:
           type: string
         error:
           $ref: '#/components/schemas/Error'
-          description: Why the secret cannot be read, for example after the secrets key was replaced.
+          description: Why the secret cannot be read, for example because its key is missing. In lists, also why the whole record cannot be read.
         hostKey:
           description: SHA-256 fingerprints of an SFTP server's host key, separated by commas.
           type: string

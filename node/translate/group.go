@@ -14,7 +14,7 @@ func ToGroupSpec(m *pb.Group) (group.Spec, *errcode.Error) {
 	if m == nil {
 		return group.Spec{}, Missing("group")
 	}
-	if e := refuseOutputOnly(m, "group", "paused", "create_time", "update_time", "etag", "members"); e != nil {
+	if e := refuseOutputOnly(m, "group", "paused", "create_time", "update_time", "etag", "members", "error"); e != nil {
 		return group.Spec{}, e
 	}
 	if e := knownWord(m.GetBehavior(), "group.behavior"); e != nil {

@@ -156,7 +156,9 @@ type Group struct {
 	Members *GroupMembers `protobuf:"bytes,10,opt,name=members,proto3" json:"members,omitempty"`
 	// The times of day at which members run, by the clocks of the nodes. For example, "22:00,off
 	// 06:00,0" means from 22:00 to 6:00. When empty, members run at any time.
-	Timetable     string `protobuf:"bytes,11,opt,name=timetable,proto3" json:"timetable,omitempty"`
+	Timetable string `protobuf:"bytes,11,opt,name=timetable,proto3" json:"timetable,omitempty"`
+	// Output only, in lists: why the record of the group cannot be read.
+	Error         *Error `protobuf:"bytes,12,opt,name=error,proto3" json:"error,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -266,6 +268,13 @@ func (x *Group) GetTimetable() string {
 		return x.Timetable
 	}
 	return ""
+}
+
+func (x *Group) GetError() *Error {
+	if x != nil {
+		return x.Error
+	}
+	return nil
 }
 
 type GroupMembers struct {
@@ -866,7 +875,7 @@ var File_godwit_v1_group_proto protoreflect.FileDescriptor
 
 const file_godwit_v1_group_proto_rawDesc = "" +
 	"\n" +
-	"\x15godwit/v1/group.proto\x12\tgodwit.v1\x1a\x1fgoogle/protobuf/timestamp.proto\"\xb7\x04\n" +
+	"\x15godwit/v1/group.proto\x12\tgodwit.v1\x1a\x18godwit/v1/transfer.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xdf\x04\n" +
 	"\x05Group\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x125\n" +
 	"\bbehavior\x18\x02 \x01(\x0e2\x19.godwit.v1.Group.BehaviorR\bbehavior\x12\x14\n" +
@@ -881,7 +890,8 @@ const file_godwit_v1_group_proto_rawDesc = "" +
 	"\x04etag\x18\t \x01(\tR\x04etag\x121\n" +
 	"\amembers\x18\n" +
 	" \x01(\v2\x17.godwit.v1.GroupMembersR\amembers\x12\x1c\n" +
-	"\ttimetable\x18\v \x01(\tR\ttimetable\x1a9\n" +
+	"\ttimetable\x18\v \x01(\tR\ttimetable\x12&\n" +
+	"\x05error\x18\f \x01(\v2\x10.godwit.v1.ErrorR\x05error\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"B\n" +
@@ -981,6 +991,7 @@ var file_godwit_v1_group_proto_goTypes = []any{
 	(*MoveTransferRequest)(nil),    // 13: godwit.v1.MoveTransferRequest
 	nil,                            // 14: godwit.v1.Group.LabelsEntry
 	(*timestamppb.Timestamp)(nil),  // 15: google.protobuf.Timestamp
+	(*Error)(nil),                  // 16: godwit.v1.Error
 }
 var file_godwit_v1_group_proto_depIdxs = []int32{
 	0,  // 0: godwit.v1.Group.behavior:type_name -> godwit.v1.Group.Behavior
@@ -988,31 +999,32 @@ var file_godwit_v1_group_proto_depIdxs = []int32{
 	15, // 2: godwit.v1.Group.create_time:type_name -> google.protobuf.Timestamp
 	15, // 3: godwit.v1.Group.update_time:type_name -> google.protobuf.Timestamp
 	3,  // 4: godwit.v1.Group.members:type_name -> godwit.v1.GroupMembers
-	2,  // 5: godwit.v1.CreateGroupRequest.group:type_name -> godwit.v1.Group
-	2,  // 6: godwit.v1.ListGroupsResponse.groups:type_name -> godwit.v1.Group
-	0,  // 7: godwit.v1.UpdateGroupRequest.behavior:type_name -> godwit.v1.Group.Behavior
-	1,  // 8: godwit.v1.MoveTransferRequest.where:type_name -> godwit.v1.MoveTransferRequest.Where
-	4,  // 9: godwit.v1.GroupService.CreateGroup:input_type -> godwit.v1.CreateGroupRequest
-	5,  // 10: godwit.v1.GroupService.GetGroup:input_type -> godwit.v1.GetGroupRequest
-	6,  // 11: godwit.v1.GroupService.ListGroups:input_type -> godwit.v1.ListGroupsRequest
-	8,  // 12: godwit.v1.GroupService.UpdateGroup:input_type -> godwit.v1.UpdateGroupRequest
-	9,  // 13: godwit.v1.GroupService.DeleteGroup:input_type -> godwit.v1.DeleteGroupRequest
-	11, // 14: godwit.v1.GroupService.PauseGroup:input_type -> godwit.v1.PauseGroupRequest
-	12, // 15: godwit.v1.GroupService.ResumeGroup:input_type -> godwit.v1.ResumeGroupRequest
-	13, // 16: godwit.v1.GroupService.MoveTransfer:input_type -> godwit.v1.MoveTransferRequest
-	2,  // 17: godwit.v1.GroupService.CreateGroup:output_type -> godwit.v1.Group
-	2,  // 18: godwit.v1.GroupService.GetGroup:output_type -> godwit.v1.Group
-	7,  // 19: godwit.v1.GroupService.ListGroups:output_type -> godwit.v1.ListGroupsResponse
-	2,  // 20: godwit.v1.GroupService.UpdateGroup:output_type -> godwit.v1.Group
-	10, // 21: godwit.v1.GroupService.DeleteGroup:output_type -> godwit.v1.DeleteGroupResponse
-	2,  // 22: godwit.v1.GroupService.PauseGroup:output_type -> godwit.v1.Group
-	2,  // 23: godwit.v1.GroupService.ResumeGroup:output_type -> godwit.v1.Group
-	2,  // 24: godwit.v1.GroupService.MoveTransfer:output_type -> godwit.v1.Group
-	17, // [17:25] is the sub-list for method output_type
-	9,  // [9:17] is the sub-list for method input_type
-	9,  // [9:9] is the sub-list for extension type_name
-	9,  // [9:9] is the sub-list for extension extendee
-	0,  // [0:9] is the sub-list for field type_name
+	16, // 5: godwit.v1.Group.error:type_name -> godwit.v1.Error
+	2,  // 6: godwit.v1.CreateGroupRequest.group:type_name -> godwit.v1.Group
+	2,  // 7: godwit.v1.ListGroupsResponse.groups:type_name -> godwit.v1.Group
+	0,  // 8: godwit.v1.UpdateGroupRequest.behavior:type_name -> godwit.v1.Group.Behavior
+	1,  // 9: godwit.v1.MoveTransferRequest.where:type_name -> godwit.v1.MoveTransferRequest.Where
+	4,  // 10: godwit.v1.GroupService.CreateGroup:input_type -> godwit.v1.CreateGroupRequest
+	5,  // 11: godwit.v1.GroupService.GetGroup:input_type -> godwit.v1.GetGroupRequest
+	6,  // 12: godwit.v1.GroupService.ListGroups:input_type -> godwit.v1.ListGroupsRequest
+	8,  // 13: godwit.v1.GroupService.UpdateGroup:input_type -> godwit.v1.UpdateGroupRequest
+	9,  // 14: godwit.v1.GroupService.DeleteGroup:input_type -> godwit.v1.DeleteGroupRequest
+	11, // 15: godwit.v1.GroupService.PauseGroup:input_type -> godwit.v1.PauseGroupRequest
+	12, // 16: godwit.v1.GroupService.ResumeGroup:input_type -> godwit.v1.ResumeGroupRequest
+	13, // 17: godwit.v1.GroupService.MoveTransfer:input_type -> godwit.v1.MoveTransferRequest
+	2,  // 18: godwit.v1.GroupService.CreateGroup:output_type -> godwit.v1.Group
+	2,  // 19: godwit.v1.GroupService.GetGroup:output_type -> godwit.v1.Group
+	7,  // 20: godwit.v1.GroupService.ListGroups:output_type -> godwit.v1.ListGroupsResponse
+	2,  // 21: godwit.v1.GroupService.UpdateGroup:output_type -> godwit.v1.Group
+	10, // 22: godwit.v1.GroupService.DeleteGroup:output_type -> godwit.v1.DeleteGroupResponse
+	2,  // 23: godwit.v1.GroupService.PauseGroup:output_type -> godwit.v1.Group
+	2,  // 24: godwit.v1.GroupService.ResumeGroup:output_type -> godwit.v1.Group
+	2,  // 25: godwit.v1.GroupService.MoveTransfer:output_type -> godwit.v1.Group
+	18, // [18:26] is the sub-list for method output_type
+	10, // [10:18] is the sub-list for method input_type
+	10, // [10:10] is the sub-list for extension type_name
+	10, // [10:10] is the sub-list for extension extendee
+	0,  // [0:10] is the sub-list for field type_name
 }
 
 func init() { file_godwit_v1_group_proto_init() }
@@ -1020,6 +1032,7 @@ func file_godwit_v1_group_proto_init() {
 	if File_godwit_v1_group_proto != nil {
 		return
 	}
+	file_godwit_v1_transfer_proto_init()
 	file_godwit_v1_group_proto_msgTypes[6].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

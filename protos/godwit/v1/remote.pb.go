@@ -48,7 +48,8 @@ type Remote struct {
 	Secret *RemoteSecret `protobuf:"bytes,8,opt,name=secret,proto3" json:"secret,omitempty"`
 	// The kind of the secret: "access key", "password", "token", "private key", or empty.
 	SecretKind string `protobuf:"bytes,9,opt,name=secret_kind,json=secretKind,proto3" json:"secret_kind,omitempty"`
-	// Why the secret cannot be read, for example after the secrets key was replaced.
+	// Why the secret cannot be read, for example because its key is missing. In lists, also why the
+	// whole record cannot be read.
 	Error         *Error                 `protobuf:"bytes,10,opt,name=error,proto3" json:"error,omitempty"`
 	CreateTime    *timestamppb.Timestamp `protobuf:"bytes,11,opt,name=create_time,json=createTime,proto3" json:"create_time,omitempty"`
 	UpdateTime    *timestamppb.Timestamp `protobuf:"bytes,12,opt,name=update_time,json=updateTime,proto3" json:"update_time,omitempty"`

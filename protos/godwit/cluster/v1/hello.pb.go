@@ -30,7 +30,9 @@ type Hello struct {
 	// The sender's file roots.
 	Roots []string `protobuf:"bytes,2,rep,name=roots,proto3" json:"roots,omitempty"`
 	// The name of a file that currently exists in each of the roots.
-	Marker        string `protobuf:"bytes,3,opt,name=marker,proto3" json:"marker,omitempty"`
+	Marker string `protobuf:"bytes,3,opt,name=marker,proto3" json:"marker,omitempty"`
+	// The ids of the sender's secrets keys, of which the first seals; empty for versions with a single key.
+	Keys          []string `protobuf:"bytes,10,rep,name=keys,proto3" json:"keys,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -86,13 +88,23 @@ func (x *Hello) GetMarker() string {
 	return ""
 }
 
+func (x *Hello) GetKeys() []string {
+	if x != nil {
+		return x.Keys
+	}
+	return nil
+}
+
 type HelloResult struct {
-	state   protoimpl.MessageState `protogen:"open.v1"`
-	SameKey bool                   `protobuf:"varint,1,opt,name=same_key,json=sameKey,proto3" json:"same_key,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Each of the two nodes can open what the other one seals.
+	SameKey bool `protobuf:"varint,1,opt,name=same_key,json=sameKey,proto3" json:"same_key,omitempty"`
 	// The member's own file roots.
 	Roots []string `protobuf:"bytes,2,rep,name=roots,proto3" json:"roots,omitempty"`
 	// The sender's roots in which the member sees the marker.
-	Shared        []string `protobuf:"bytes,3,rep,name=shared,proto3" json:"shared,omitempty"`
+	Shared []string `protobuf:"bytes,3,rep,name=shared,proto3" json:"shared,omitempty"`
+	// The member's secrets keys, as in Hello.
+	Keys          []string `protobuf:"bytes,10,rep,name=keys,proto3" json:"keys,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -148,19 +160,30 @@ func (x *HelloResult) GetShared() []string {
 	return nil
 }
 
+func (x *HelloResult) GetKeys() []string {
+	if x != nil {
+		return x.Keys
+	}
+	return nil
+}
+
 var File_godwit_cluster_v1_hello_proto protoreflect.FileDescriptor
 
 const file_godwit_cluster_v1_hello_proto_rawDesc = "" +
 	"\n" +
-	"\x1dgodwit/cluster/v1/hello.proto\x12\x11godwit.cluster.v1\"M\n" +
+	"\x1dgodwit/cluster/v1/hello.proto\x12\x11godwit.cluster.v1\"a\n" +
 	"\x05Hello\x12\x16\n" +
 	"\x06sealed\x18\x01 \x01(\fR\x06sealed\x12\x14\n" +
 	"\x05roots\x18\x02 \x03(\tR\x05roots\x12\x16\n" +
-	"\x06marker\x18\x03 \x01(\tR\x06marker\"V\n" +
+	"\x06marker\x18\x03 \x01(\tR\x06marker\x12\x12\n" +
+	"\x04keys\x18\n" +
+	" \x03(\tR\x04keys\"j\n" +
 	"\vHelloResult\x12\x19\n" +
 	"\bsame_key\x18\x01 \x01(\bR\asameKey\x12\x14\n" +
 	"\x05roots\x18\x02 \x03(\tR\x05roots\x12\x16\n" +
-	"\x06shared\x18\x03 \x03(\tR\x06sharedB+Z)godwit/protos/godwit/cluster/v1;clusterv1b\x06proto3"
+	"\x06shared\x18\x03 \x03(\tR\x06shared\x12\x12\n" +
+	"\x04keys\x18\n" +
+	" \x03(\tR\x04keysB+Z)godwit/protos/godwit/cluster/v1;clusterv1b\x06proto3"
 
 var (
 	file_godwit_cluster_v1_hello_proto_rawDescOnce sync.Once

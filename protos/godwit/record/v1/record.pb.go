@@ -190,14 +190,16 @@ func (x *Owner) GetReleased() bool {
 	return false
 }
 
-// Cluster is the record "cluster", created once.
+// Cluster is the record "cluster". It changes only with an import or a change of the secrets key.
 type Cluster struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
 	Id         string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	Shards     uint32                 `protobuf:"varint,2,opt,name=shards,proto3" json:"shards,omitempty"`
 	CreateTime *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=create_time,json=createTime,proto3" json:"create_time,omitempty"`
 	// A backup of the records is being restored, so no node may use the store yet.
-	Restoring     bool `protobuf:"varint,4,opt,name=restoring,proto3" json:"restoring,omitempty"`
+	Restoring bool `protobuf:"varint,4,opt,name=restoring,proto3" json:"restoring,omitempty"`
+	// A sealed KeyHistory; empty until the records are first sealed again.
+	Sealed        []byte `protobuf:"bytes,5,opt,name=sealed,proto3" json:"sealed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -260,6 +262,113 @@ func (x *Cluster) GetRestoring() bool {
 	return false
 }
 
+func (x *Cluster) GetSealed() []byte {
+	if x != nil {
+		return x.Sealed
+	}
+	return nil
+}
+
+// KeyHistory has what outlives the secrets keys that a store has had.
+type KeyHistory struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Keys          []*DerivedKeys         `protobuf:"bytes,1,rep,name=keys,proto3" json:"keys,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *KeyHistory) Reset() {
+	*x = KeyHistory{}
+	mi := &file_godwit_record_v1_record_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *KeyHistory) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*KeyHistory) ProtoMessage() {}
+
+func (x *KeyHistory) ProtoReflect() protoreflect.Message {
+	mi := &file_godwit_record_v1_record_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use KeyHistory.ProtoReflect.Descriptor instead.
+func (*KeyHistory) Descriptor() ([]byte, []int) {
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *KeyHistory) GetKeys() []*DerivedKeys {
+	if x != nil {
+		return x.Keys
+	}
+	return nil
+}
+
+// DerivedKeys are derived from one secrets key. They open no record.
+type DerivedKeys struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// For the hashes that are stored with results.
+	Results []byte `protobuf:"bytes,1,opt,name=results,proto3" json:"results,omitempty"`
+	// For page tokens, links and generated webhook secrets.
+	Api           []byte `protobuf:"bytes,2,opt,name=api,proto3" json:"api,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DerivedKeys) Reset() {
+	*x = DerivedKeys{}
+	mi := &file_godwit_record_v1_record_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DerivedKeys) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DerivedKeys) ProtoMessage() {}
+
+func (x *DerivedKeys) ProtoReflect() protoreflect.Message {
+	mi := &file_godwit_record_v1_record_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DerivedKeys.ProtoReflect.Descriptor instead.
+func (*DerivedKeys) Descriptor() ([]byte, []int) {
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *DerivedKeys) GetResults() []byte {
+	if x != nil {
+		return x.Results
+	}
+	return nil
+}
+
+func (x *DerivedKeys) GetApi() []byte {
+	if x != nil {
+		return x.Api
+	}
+	return nil
+}
+
 // Lease is the record "nodes/<name>", renewed while the node lives.
 type Lease struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
@@ -298,14 +407,16 @@ type Lease struct {
 	// An earlier lease of this process was revoked because the process's port refused connections. If
 	// the process then writes a lease again, it was still alive, so later refused connections are not
 	// taken as a sign of its death.
-	PortRefused   bool `protobuf:"varint,19,opt,name=port_refused,json=portRefused,proto3" json:"port_refused,omitempty"`
+	PortRefused bool `protobuf:"varint,19,opt,name=port_refused,json=portRefused,proto3" json:"port_refused,omitempty"`
+	// The id of the secrets key with which the node seals; empty for versions with a single key.
+	SealingKey    string `protobuf:"bytes,30,opt,name=sealing_key,json=sealingKey,proto3" json:"sealing_key,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Lease) Reset() {
 	*x = Lease{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[3]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -317,7 +428,7 @@ func (x *Lease) String() string {
 func (*Lease) ProtoMessage() {}
 
 func (x *Lease) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[3]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -330,7 +441,7 @@ func (x *Lease) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Lease.ProtoReflect.Descriptor instead.
 func (*Lease) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{3}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *Lease) GetNode() string {
@@ -466,6 +577,13 @@ func (x *Lease) GetPortRefused() bool {
 	return false
 }
 
+func (x *Lease) GetSealingKey() string {
+	if x != nil {
+		return x.SealingKey
+	}
+	return ""
+}
+
 // Owners is the record "owners": which node has which shard.
 type Owners struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -485,7 +603,7 @@ type Owners struct {
 
 func (x *Owners) Reset() {
 	*x = Owners{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[4]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -497,7 +615,7 @@ func (x *Owners) String() string {
 func (*Owners) ProtoMessage() {}
 
 func (x *Owners) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[4]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -510,7 +628,7 @@ func (x *Owners) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Owners.ProtoReflect.Descriptor instead.
 func (*Owners) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{4}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Owners) GetWriteId() []byte {
@@ -629,7 +747,7 @@ type Transfer struct {
 
 func (x *Transfer) Reset() {
 	*x = Transfer{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[5]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -641,7 +759,7 @@ func (x *Transfer) String() string {
 func (*Transfer) ProtoMessage() {}
 
 func (x *Transfer) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[5]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -654,7 +772,7 @@ func (x *Transfer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Transfer.ProtoReflect.Descriptor instead.
 func (*Transfer) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{5}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Transfer) GetId() string {
@@ -1022,7 +1140,7 @@ type Suspicion struct {
 
 func (x *Suspicion) Reset() {
 	*x = Suspicion{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[6]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1034,7 +1152,7 @@ func (x *Suspicion) String() string {
 func (*Suspicion) ProtoMessage() {}
 
 func (x *Suspicion) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[6]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1047,7 +1165,7 @@ func (x *Suspicion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Suspicion.ProtoReflect.Descriptor instead.
 func (*Suspicion) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{6}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Suspicion) GetDeaths() int32 {
@@ -1087,7 +1205,7 @@ type Span struct {
 
 func (x *Span) Reset() {
 	*x = Span{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[7]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1099,7 +1217,7 @@ func (x *Span) String() string {
 func (*Span) ProtoMessage() {}
 
 func (x *Span) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[7]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1112,7 +1230,7 @@ func (x *Span) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Span.ProtoReflect.Descriptor instead.
 func (*Span) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{7}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Span) GetTraceparent() string {
@@ -1148,7 +1266,7 @@ type Fallback struct {
 
 func (x *Fallback) Reset() {
 	*x = Fallback{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[8]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1160,7 +1278,7 @@ func (x *Fallback) String() string {
 func (*Fallback) ProtoMessage() {}
 
 func (x *Fallback) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[8]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1173,7 +1291,7 @@ func (x *Fallback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fallback.ProtoReflect.Descriptor instead.
 func (*Fallback) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{8}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Fallback) GetKind() string {
@@ -1220,7 +1338,7 @@ type Attempt struct {
 
 func (x *Attempt) Reset() {
 	*x = Attempt{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[9]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1232,7 +1350,7 @@ func (x *Attempt) String() string {
 func (*Attempt) ProtoMessage() {}
 
 func (x *Attempt) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[9]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1245,7 +1363,7 @@ func (x *Attempt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attempt.ProtoReflect.Descriptor instead.
 func (*Attempt) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{9}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Attempt) GetTime() *timestamppb.Timestamp {
@@ -1366,7 +1484,7 @@ type Spec struct {
 
 func (x *Spec) Reset() {
 	*x = Spec{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[10]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1378,7 +1496,7 @@ func (x *Spec) String() string {
 func (*Spec) ProtoMessage() {}
 
 func (x *Spec) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[10]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1391,7 +1509,7 @@ func (x *Spec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Spec.ProtoReflect.Descriptor instead.
 func (*Spec) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{10}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Spec) GetDirection() string {
@@ -1718,7 +1836,7 @@ type Account struct {
 
 func (x *Account) Reset() {
 	*x = Account{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[11]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1730,7 +1848,7 @@ func (x *Account) String() string {
 func (*Account) ProtoMessage() {}
 
 func (x *Account) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[11]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1743,7 +1861,7 @@ func (x *Account) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Account.ProtoReflect.Descriptor instead.
 func (*Account) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{11}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Account) GetRemote() string {
@@ -1817,7 +1935,7 @@ type Remote struct {
 
 func (x *Remote) Reset() {
 	*x = Remote{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[12]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1829,7 +1947,7 @@ func (x *Remote) String() string {
 func (*Remote) ProtoMessage() {}
 
 func (x *Remote) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[12]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1842,7 +1960,7 @@ func (x *Remote) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Remote.ProtoReflect.Descriptor instead.
 func (*Remote) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{12}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Remote) GetWriteId() []byte {
@@ -1931,7 +2049,7 @@ type RemoteSecret struct {
 
 func (x *RemoteSecret) Reset() {
 	*x = RemoteSecret{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[13]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1943,7 +2061,7 @@ func (x *RemoteSecret) String() string {
 func (*RemoteSecret) ProtoMessage() {}
 
 func (x *RemoteSecret) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[13]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1956,7 +2074,7 @@ func (x *RemoteSecret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoteSecret.ProtoReflect.Descriptor instead.
 func (*RemoteSecret) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{13}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *RemoteSecret) GetRecipient() string {
@@ -2022,7 +2140,7 @@ type Pin struct {
 
 func (x *Pin) Reset() {
 	*x = Pin{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[14]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2034,7 +2152,7 @@ func (x *Pin) String() string {
 func (*Pin) ProtoMessage() {}
 
 func (x *Pin) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[14]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2047,7 +2165,7 @@ func (x *Pin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pin.ProtoReflect.Descriptor instead.
 func (*Pin) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{14}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Pin) GetEtag() string {
@@ -2091,7 +2209,7 @@ type Notification struct {
 
 func (x *Notification) Reset() {
 	*x = Notification{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[15]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2103,7 +2221,7 @@ func (x *Notification) String() string {
 func (*Notification) ProtoMessage() {}
 
 func (x *Notification) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[15]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2116,7 +2234,7 @@ func (x *Notification) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notification.ProtoReflect.Descriptor instead.
 func (*Notification) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{15}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Notification) GetChannel() string {
@@ -2184,7 +2302,7 @@ type Secret struct {
 
 func (x *Secret) Reset() {
 	*x = Secret{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[16]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2196,7 +2314,7 @@ func (x *Secret) String() string {
 func (*Secret) ProtoMessage() {}
 
 func (x *Secret) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[16]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2209,7 +2327,7 @@ func (x *Secret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Secret.ProtoReflect.Descriptor instead.
 func (*Secret) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{16}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Secret) GetSource() string {
@@ -2342,7 +2460,7 @@ type Metadata struct {
 
 func (x *Metadata) Reset() {
 	*x = Metadata{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[17]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2354,7 +2472,7 @@ func (x *Metadata) String() string {
 func (*Metadata) ProtoMessage() {}
 
 func (x *Metadata) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[17]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2367,7 +2485,7 @@ func (x *Metadata) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Metadata.ProtoReflect.Descriptor instead.
 func (*Metadata) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{17}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Metadata) GetModified() *timestamppb.Timestamp {
@@ -2457,7 +2575,7 @@ type Network struct {
 
 func (x *Network) Reset() {
 	*x = Network{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[18]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2469,7 +2587,7 @@ func (x *Network) String() string {
 func (*Network) ProtoMessage() {}
 
 func (x *Network) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[18]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2482,7 +2600,7 @@ func (x *Network) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Network.ProtoReflect.Descriptor instead.
 func (*Network) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{18}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Network) GetProxy() string {
@@ -2616,7 +2734,7 @@ type Outgoing struct {
 
 func (x *Outgoing) Reset() {
 	*x = Outgoing{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[19]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2628,7 +2746,7 @@ func (x *Outgoing) String() string {
 func (*Outgoing) ProtoMessage() {}
 
 func (x *Outgoing) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[19]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2641,7 +2759,7 @@ func (x *Outgoing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Outgoing.ProtoReflect.Descriptor instead.
 func (*Outgoing) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{19}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Outgoing) GetProtocol() string {
@@ -2777,7 +2895,7 @@ type FormPart struct {
 
 func (x *FormPart) Reset() {
 	*x = FormPart{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[20]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2789,7 +2907,7 @@ func (x *FormPart) String() string {
 func (*FormPart) ProtoMessage() {}
 
 func (x *FormPart) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[20]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2802,7 +2920,7 @@ func (x *FormPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FormPart.ProtoReflect.Descriptor instead.
 func (*FormPart) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{20}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *FormPart) GetName() string {
@@ -2871,7 +2989,7 @@ type Session struct {
 
 func (x *Session) Reset() {
 	*x = Session{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[21]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2883,7 +3001,7 @@ func (x *Session) String() string {
 func (*Session) ProtoMessage() {}
 
 func (x *Session) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[21]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2896,7 +3014,7 @@ func (x *Session) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Session.ProtoReflect.Descriptor instead.
 func (*Session) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{21}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Session) GetProtocol() string {
@@ -3017,7 +3135,7 @@ type SessionPart struct {
 
 func (x *SessionPart) Reset() {
 	*x = SessionPart{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[22]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3029,7 +3147,7 @@ func (x *SessionPart) String() string {
 func (*SessionPart) ProtoMessage() {}
 
 func (x *SessionPart) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[22]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3042,7 +3160,7 @@ func (x *SessionPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionPart.ProtoReflect.Descriptor instead.
 func (*SessionPart) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{22}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *SessionPart) GetNumber() int32 {
@@ -3090,7 +3208,7 @@ type Header struct {
 
 func (x *Header) Reset() {
 	*x = Header{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[23]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3102,7 +3220,7 @@ func (x *Header) String() string {
 func (*Header) ProtoMessage() {}
 
 func (x *Header) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[23]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3115,7 +3233,7 @@ func (x *Header) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Header.ProtoReflect.Descriptor instead.
 func (*Header) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{23}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Header) GetName() string {
@@ -3177,7 +3295,7 @@ type Generation struct {
 
 func (x *Generation) Reset() {
 	*x = Generation{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[24]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3189,7 +3307,7 @@ func (x *Generation) String() string {
 func (*Generation) ProtoMessage() {}
 
 func (x *Generation) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[24]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3202,7 +3320,7 @@ func (x *Generation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Generation.ProtoReflect.Descriptor instead.
 func (*Generation) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{24}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Generation) GetNumber() int32 {
@@ -3390,7 +3508,7 @@ type Upload struct {
 
 func (x *Upload) Reset() {
 	*x = Upload{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[25]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3402,7 +3520,7 @@ func (x *Upload) String() string {
 func (*Upload) ProtoMessage() {}
 
 func (x *Upload) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[25]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3415,7 +3533,7 @@ func (x *Upload) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Upload.ProtoReflect.Descriptor instead.
 func (*Upload) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{25}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Upload) GetName() string {
@@ -3444,7 +3562,7 @@ type Part struct {
 
 func (x *Part) Reset() {
 	*x = Part{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[26]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3456,7 +3574,7 @@ func (x *Part) String() string {
 func (*Part) ProtoMessage() {}
 
 func (x *Part) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[26]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3469,7 +3587,7 @@ func (x *Part) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Part.ProtoReflect.Descriptor instead.
 func (*Part) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{26}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Part) GetNumber() int32 {
@@ -3511,7 +3629,7 @@ type Response struct {
 
 func (x *Response) Reset() {
 	*x = Response{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[27]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3523,7 +3641,7 @@ func (x *Response) String() string {
 func (*Response) ProtoMessage() {}
 
 func (x *Response) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[27]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3536,7 +3654,7 @@ func (x *Response) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Response.ProtoReflect.Descriptor instead.
 func (*Response) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{27}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Response) GetActualUrl() string {
@@ -3575,7 +3693,7 @@ type Error struct {
 
 func (x *Error) Reset() {
 	*x = Error{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[28]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3587,7 +3705,7 @@ func (x *Error) String() string {
 func (*Error) ProtoMessage() {}
 
 func (x *Error) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[28]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3600,7 +3718,7 @@ func (x *Error) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Error.ProtoReflect.Descriptor instead.
 func (*Error) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{28}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Error) GetCode() string {
@@ -3700,7 +3818,7 @@ type CompletionGroup struct {
 
 func (x *CompletionGroup) Reset() {
 	*x = CompletionGroup{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[29]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3712,7 +3830,7 @@ func (x *CompletionGroup) String() string {
 func (*CompletionGroup) ProtoMessage() {}
 
 func (x *CompletionGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[29]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3725,7 +3843,7 @@ func (x *CompletionGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompletionGroup.ProtoReflect.Descriptor instead.
 func (*CompletionGroup) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{29}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *CompletionGroup) GetId() string {
@@ -3953,7 +4071,7 @@ type TaskSpec struct {
 
 func (x *TaskSpec) Reset() {
 	*x = TaskSpec{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[30]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3965,7 +4083,7 @@ func (x *TaskSpec) String() string {
 func (*TaskSpec) ProtoMessage() {}
 
 func (x *TaskSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[30]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3978,7 +4096,7 @@ func (x *TaskSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TaskSpec.ProtoReflect.Descriptor instead.
 func (*TaskSpec) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{30}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *TaskSpec) GetKind() string {
@@ -4123,7 +4241,7 @@ type Task struct {
 
 func (x *Task) Reset() {
 	*x = Task{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[31]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4135,7 +4253,7 @@ func (x *Task) String() string {
 func (*Task) ProtoMessage() {}
 
 func (x *Task) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[31]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4148,7 +4266,7 @@ func (x *Task) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Task.ProtoReflect.Descriptor instead.
 func (*Task) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{31}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Task) GetId() string {
@@ -4285,7 +4403,7 @@ type TaskAttempt struct {
 
 func (x *TaskAttempt) Reset() {
 	*x = TaskAttempt{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[32]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4297,7 +4415,7 @@ func (x *TaskAttempt) String() string {
 func (*TaskAttempt) ProtoMessage() {}
 
 func (x *TaskAttempt) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[32]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4310,7 +4428,7 @@ func (x *TaskAttempt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TaskAttempt.ProtoReflect.Descriptor instead.
 func (*TaskAttempt) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{32}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *TaskAttempt) GetStart() *timestamppb.Timestamp {
@@ -4383,7 +4501,7 @@ type Group struct {
 
 func (x *Group) Reset() {
 	*x = Group{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[33]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4395,7 +4513,7 @@ func (x *Group) String() string {
 func (*Group) ProtoMessage() {}
 
 func (x *Group) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[33]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4408,7 +4526,7 @@ func (x *Group) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Group.ProtoReflect.Descriptor instead.
 func (*Group) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{33}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Group) GetName() string {
@@ -4496,7 +4614,7 @@ type Link struct {
 
 func (x *Link) Reset() {
 	*x = Link{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[34]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4508,7 +4626,7 @@ func (x *Link) String() string {
 func (*Link) ProtoMessage() {}
 
 func (x *Link) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[34]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4521,7 +4639,7 @@ func (x *Link) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Link.ProtoReflect.Descriptor instead.
 func (*Link) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{34}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Link) GetWriteId() []byte {
@@ -4556,7 +4674,7 @@ type LinkUsage struct {
 
 func (x *LinkUsage) Reset() {
 	*x = LinkUsage{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[35]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4568,7 +4686,7 @@ func (x *LinkUsage) String() string {
 func (*LinkUsage) ProtoMessage() {}
 
 func (x *LinkUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[35]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4581,7 +4699,7 @@ func (x *LinkUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkUsage.ProtoReflect.Descriptor instead.
 func (*LinkUsage) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{35}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *LinkUsage) GetStart() *timestamppb.Timestamp {
@@ -4610,7 +4728,7 @@ type LinkOpening struct {
 
 func (x *LinkOpening) Reset() {
 	*x = LinkOpening{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[36]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4622,7 +4740,7 @@ func (x *LinkOpening) String() string {
 func (*LinkOpening) ProtoMessage() {}
 
 func (x *LinkOpening) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[36]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4635,7 +4753,7 @@ func (x *LinkOpening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkOpening.ProtoReflect.Descriptor instead.
 func (*LinkOpening) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{36}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *LinkOpening) GetTime() *timestamppb.Timestamp {
@@ -4672,7 +4790,7 @@ type WarmSet struct {
 
 func (x *WarmSet) Reset() {
 	*x = WarmSet{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[37]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4684,7 +4802,7 @@ func (x *WarmSet) String() string {
 func (*WarmSet) ProtoMessage() {}
 
 func (x *WarmSet) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[37]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4697,7 +4815,7 @@ func (x *WarmSet) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WarmSet.ProtoReflect.Descriptor instead.
 func (*WarmSet) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{37}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *WarmSet) GetWriteId() []byte {
@@ -4749,7 +4867,7 @@ type WarmState struct {
 
 func (x *WarmState) Reset() {
 	*x = WarmState{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[38]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4761,7 +4879,7 @@ func (x *WarmState) String() string {
 func (*WarmState) ProtoMessage() {}
 
 func (x *WarmState) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[38]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4774,7 +4892,7 @@ func (x *WarmState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WarmState.ProtoReflect.Descriptor instead.
 func (*WarmState) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{38}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *WarmState) GetDownload() *Spec {
@@ -4951,7 +5069,7 @@ type WarmSetChange struct {
 
 func (x *WarmSetChange) Reset() {
 	*x = WarmSetChange{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[39]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4963,7 +5081,7 @@ func (x *WarmSetChange) String() string {
 func (*WarmSetChange) ProtoMessage() {}
 
 func (x *WarmSetChange) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[39]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4976,7 +5094,7 @@ func (x *WarmSetChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WarmSetChange.ProtoReflect.Descriptor instead.
 func (*WarmSetChange) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{39}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *WarmSetChange) GetSettings() *WarmSet {
@@ -5009,7 +5127,7 @@ type WarmItem struct {
 
 func (x *WarmItem) Reset() {
 	*x = WarmItem{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[40]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5021,7 +5139,7 @@ func (x *WarmItem) String() string {
 func (*WarmItem) ProtoMessage() {}
 
 func (x *WarmItem) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[40]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5034,7 +5152,7 @@ func (x *WarmItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WarmItem.ProtoReflect.Descriptor instead.
 func (*WarmItem) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{40}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *WarmItem) GetUrl() string {
@@ -5110,7 +5228,7 @@ type WarmVersion struct {
 
 func (x *WarmVersion) Reset() {
 	*x = WarmVersion{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[41]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5122,7 +5240,7 @@ func (x *WarmVersion) String() string {
 func (*WarmVersion) ProtoMessage() {}
 
 func (x *WarmVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[41]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5135,7 +5253,7 @@ func (x *WarmVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WarmVersion.ProtoReflect.Descriptor instead.
 func (*WarmVersion) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{41}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *WarmVersion) GetDestination() string {
@@ -5245,13 +5363,20 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\x05Owner\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12\x1a\n" +
-	"\breleased\x18\x03 \x01(\bR\breleased\"\x8c\x01\n" +
+	"\breleased\x18\x03 \x01(\bR\breleased\"\xa4\x01\n" +
 	"\aCluster\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06shards\x18\x02 \x01(\rR\x06shards\x12;\n" +
 	"\vcreate_time\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
 	"createTime\x12\x1c\n" +
-	"\trestoring\x18\x04 \x01(\bR\trestoring\"\xcb\x04\n" +
+	"\trestoring\x18\x04 \x01(\bR\trestoring\x12\x16\n" +
+	"\x06sealed\x18\x05 \x01(\fR\x06sealed\"?\n" +
+	"\n" +
+	"KeyHistory\x121\n" +
+	"\x04keys\x18\x01 \x03(\v2\x1d.godwit.record.v1.DerivedKeysR\x04keys\"9\n" +
+	"\vDerivedKeys\x12\x18\n" +
+	"\aresults\x18\x01 \x01(\fR\aresults\x12\x10\n" +
+	"\x03api\x18\x02 \x01(\fR\x03api\"\xec\x04\n" +
 	"\x05Lease\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12\x1a\n" +
@@ -5276,7 +5401,9 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\x04idle\x18\x11 \x01(\bR\x04idle\x12\x1d\n" +
 	"\n" +
 	"revoked_by\x18\x12 \x01(\tR\trevokedBy\x12!\n" +
-	"\fport_refused\x18\x13 \x01(\bR\vportRefused\"\x90\x01\n" +
+	"\fport_refused\x18\x13 \x01(\bR\vportRefused\x12\x1f\n" +
+	"\vsealing_key\x18\x1e \x01(\tR\n" +
+	"sealingKey\"\x90\x01\n" +
 	"\x06Owners\x12\x19\n" +
 	"\bwrite_id\x18\x01 \x01(\fR\awriteId\x12-\n" +
 	"\x05nodes\x18\x02 \x03(\v2\x17.godwit.record.v1.OwnerR\x05nodes\x12\x14\n" +
@@ -5813,173 +5940,176 @@ func file_godwit_record_v1_record_proto_rawDescGZIP() []byte {
 	return file_godwit_record_v1_record_proto_rawDescData
 }
 
-var file_godwit_record_v1_record_proto_msgTypes = make([]protoimpl.MessageInfo, 47)
+var file_godwit_record_v1_record_proto_msgTypes = make([]protoimpl.MessageInfo, 49)
 var file_godwit_record_v1_record_proto_goTypes = []any{
 	(*Envelope)(nil),              // 0: godwit.record.v1.Envelope
 	(*Owner)(nil),                 // 1: godwit.record.v1.Owner
 	(*Cluster)(nil),               // 2: godwit.record.v1.Cluster
-	(*Lease)(nil),                 // 3: godwit.record.v1.Lease
-	(*Owners)(nil),                // 4: godwit.record.v1.Owners
-	(*Transfer)(nil),              // 5: godwit.record.v1.Transfer
-	(*Suspicion)(nil),             // 6: godwit.record.v1.Suspicion
-	(*Span)(nil),                  // 7: godwit.record.v1.Span
-	(*Fallback)(nil),              // 8: godwit.record.v1.Fallback
-	(*Attempt)(nil),               // 9: godwit.record.v1.Attempt
-	(*Spec)(nil),                  // 10: godwit.record.v1.Spec
-	(*Account)(nil),               // 11: godwit.record.v1.Account
-	(*Remote)(nil),                // 12: godwit.record.v1.Remote
-	(*RemoteSecret)(nil),          // 13: godwit.record.v1.RemoteSecret
-	(*Pin)(nil),                   // 14: godwit.record.v1.Pin
-	(*Notification)(nil),          // 15: godwit.record.v1.Notification
-	(*Secret)(nil),                // 16: godwit.record.v1.Secret
-	(*Metadata)(nil),              // 17: godwit.record.v1.Metadata
-	(*Network)(nil),               // 18: godwit.record.v1.Network
-	(*Outgoing)(nil),              // 19: godwit.record.v1.Outgoing
-	(*FormPart)(nil),              // 20: godwit.record.v1.FormPart
-	(*Session)(nil),               // 21: godwit.record.v1.Session
-	(*SessionPart)(nil),           // 22: godwit.record.v1.SessionPart
-	(*Header)(nil),                // 23: godwit.record.v1.Header
-	(*Generation)(nil),            // 24: godwit.record.v1.Generation
-	(*Upload)(nil),                // 25: godwit.record.v1.Upload
-	(*Part)(nil),                  // 26: godwit.record.v1.Part
-	(*Response)(nil),              // 27: godwit.record.v1.Response
-	(*Error)(nil),                 // 28: godwit.record.v1.Error
-	(*CompletionGroup)(nil),       // 29: godwit.record.v1.CompletionGroup
-	(*TaskSpec)(nil),              // 30: godwit.record.v1.TaskSpec
-	(*Task)(nil),                  // 31: godwit.record.v1.Task
-	(*TaskAttempt)(nil),           // 32: godwit.record.v1.TaskAttempt
-	(*Group)(nil),                 // 33: godwit.record.v1.Group
-	(*Link)(nil),                  // 34: godwit.record.v1.Link
-	(*LinkUsage)(nil),             // 35: godwit.record.v1.LinkUsage
-	(*LinkOpening)(nil),           // 36: godwit.record.v1.LinkOpening
-	(*WarmSet)(nil),               // 37: godwit.record.v1.WarmSet
-	(*WarmState)(nil),             // 38: godwit.record.v1.WarmState
-	(*WarmSetChange)(nil),         // 39: godwit.record.v1.WarmSetChange
-	(*WarmItem)(nil),              // 40: godwit.record.v1.WarmItem
-	(*WarmVersion)(nil),           // 41: godwit.record.v1.WarmVersion
-	nil,                           // 42: godwit.record.v1.Spec.LabelsEntry
-	nil,                           // 43: godwit.record.v1.Metadata.UserEntry
-	nil,                           // 44: godwit.record.v1.CompletionGroup.LabelsEntry
-	nil,                           // 45: godwit.record.v1.Group.LabelsEntry
-	nil,                           // 46: godwit.record.v1.Group.PlacesEntry
-	(*timestamppb.Timestamp)(nil), // 47: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),   // 48: google.protobuf.Duration
+	(*KeyHistory)(nil),            // 3: godwit.record.v1.KeyHistory
+	(*DerivedKeys)(nil),           // 4: godwit.record.v1.DerivedKeys
+	(*Lease)(nil),                 // 5: godwit.record.v1.Lease
+	(*Owners)(nil),                // 6: godwit.record.v1.Owners
+	(*Transfer)(nil),              // 7: godwit.record.v1.Transfer
+	(*Suspicion)(nil),             // 8: godwit.record.v1.Suspicion
+	(*Span)(nil),                  // 9: godwit.record.v1.Span
+	(*Fallback)(nil),              // 10: godwit.record.v1.Fallback
+	(*Attempt)(nil),               // 11: godwit.record.v1.Attempt
+	(*Spec)(nil),                  // 12: godwit.record.v1.Spec
+	(*Account)(nil),               // 13: godwit.record.v1.Account
+	(*Remote)(nil),                // 14: godwit.record.v1.Remote
+	(*RemoteSecret)(nil),          // 15: godwit.record.v1.RemoteSecret
+	(*Pin)(nil),                   // 16: godwit.record.v1.Pin
+	(*Notification)(nil),          // 17: godwit.record.v1.Notification
+	(*Secret)(nil),                // 18: godwit.record.v1.Secret
+	(*Metadata)(nil),              // 19: godwit.record.v1.Metadata
+	(*Network)(nil),               // 20: godwit.record.v1.Network
+	(*Outgoing)(nil),              // 21: godwit.record.v1.Outgoing
+	(*FormPart)(nil),              // 22: godwit.record.v1.FormPart
+	(*Session)(nil),               // 23: godwit.record.v1.Session
+	(*SessionPart)(nil),           // 24: godwit.record.v1.SessionPart
+	(*Header)(nil),                // 25: godwit.record.v1.Header
+	(*Generation)(nil),            // 26: godwit.record.v1.Generation
+	(*Upload)(nil),                // 27: godwit.record.v1.Upload
+	(*Part)(nil),                  // 28: godwit.record.v1.Part
+	(*Response)(nil),              // 29: godwit.record.v1.Response
+	(*Error)(nil),                 // 30: godwit.record.v1.Error
+	(*CompletionGroup)(nil),       // 31: godwit.record.v1.CompletionGroup
+	(*TaskSpec)(nil),              // 32: godwit.record.v1.TaskSpec
+	(*Task)(nil),                  // 33: godwit.record.v1.Task
+	(*TaskAttempt)(nil),           // 34: godwit.record.v1.TaskAttempt
+	(*Group)(nil),                 // 35: godwit.record.v1.Group
+	(*Link)(nil),                  // 36: godwit.record.v1.Link
+	(*LinkUsage)(nil),             // 37: godwit.record.v1.LinkUsage
+	(*LinkOpening)(nil),           // 38: godwit.record.v1.LinkOpening
+	(*WarmSet)(nil),               // 39: godwit.record.v1.WarmSet
+	(*WarmState)(nil),             // 40: godwit.record.v1.WarmState
+	(*WarmSetChange)(nil),         // 41: godwit.record.v1.WarmSetChange
+	(*WarmItem)(nil),              // 42: godwit.record.v1.WarmItem
+	(*WarmVersion)(nil),           // 43: godwit.record.v1.WarmVersion
+	nil,                           // 44: godwit.record.v1.Spec.LabelsEntry
+	nil,                           // 45: godwit.record.v1.Metadata.UserEntry
+	nil,                           // 46: godwit.record.v1.CompletionGroup.LabelsEntry
+	nil,                           // 47: godwit.record.v1.Group.LabelsEntry
+	nil,                           // 48: godwit.record.v1.Group.PlacesEntry
+	(*timestamppb.Timestamp)(nil), // 49: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),   // 50: google.protobuf.Duration
 }
 var file_godwit_record_v1_record_proto_depIdxs = []int32{
 	1,   // 0: godwit.record.v1.Envelope.owner:type_name -> godwit.record.v1.Owner
-	47,  // 1: godwit.record.v1.Cluster.create_time:type_name -> google.protobuf.Timestamp
-	48,  // 2: godwit.record.v1.Lease.timeout:type_name -> google.protobuf.Duration
-	48,  // 3: godwit.record.v1.Lease.expiry:type_name -> google.protobuf.Duration
-	1,   // 4: godwit.record.v1.Owners.nodes:type_name -> godwit.record.v1.Owner
-	24,  // 5: godwit.record.v1.Transfer.generation:type_name -> godwit.record.v1.Generation
-	47,  // 6: godwit.record.v1.Transfer.not_before:type_name -> google.protobuf.Timestamp
-	27,  // 7: godwit.record.v1.Transfer.response:type_name -> godwit.record.v1.Response
-	28,  // 8: godwit.record.v1.Transfer.error:type_name -> godwit.record.v1.Error
-	25,  // 9: godwit.record.v1.Transfer.garbage:type_name -> godwit.record.v1.Upload
-	47,  // 10: godwit.record.v1.Transfer.created:type_name -> google.protobuf.Timestamp
-	47,  // 11: godwit.record.v1.Transfer.updated:type_name -> google.protobuf.Timestamp
-	47,  // 12: godwit.record.v1.Transfer.finished:type_name -> google.protobuf.Timestamp
-	10,  // 13: godwit.record.v1.Transfer.spec:type_name -> godwit.record.v1.Spec
-	9,   // 14: godwit.record.v1.Transfer.history:type_name -> godwit.record.v1.Attempt
-	47,  // 15: godwit.record.v1.Transfer.acknowledged:type_name -> google.protobuf.Timestamp
-	47,  // 16: godwit.record.v1.Transfer.attention_deadline:type_name -> google.protobuf.Timestamp
-	8,   // 17: godwit.record.v1.Transfer.fallbacks:type_name -> godwit.record.v1.Fallback
-	47,  // 18: godwit.record.v1.Transfer.queued:type_name -> google.protobuf.Timestamp
-	47,  // 19: godwit.record.v1.Transfer.started:type_name -> google.protobuf.Timestamp
-	47,  // 20: godwit.record.v1.Transfer.wait_until:type_name -> google.protobuf.Timestamp
-	7,   // 21: godwit.record.v1.Transfer.span:type_name -> godwit.record.v1.Span
-	6,   // 22: godwit.record.v1.Transfer.suspicion:type_name -> godwit.record.v1.Suspicion
-	47,  // 23: godwit.record.v1.Span.start:type_name -> google.protobuf.Timestamp
-	47,  // 24: godwit.record.v1.Attempt.time:type_name -> google.protobuf.Timestamp
-	28,  // 25: godwit.record.v1.Attempt.error:type_name -> godwit.record.v1.Error
-	42,  // 26: godwit.record.v1.Spec.labels:type_name -> godwit.record.v1.Spec.LabelsEntry
-	14,  // 27: godwit.record.v1.Spec.body_pin:type_name -> godwit.record.v1.Pin
-	15,  // 28: godwit.record.v1.Spec.notifications:type_name -> godwit.record.v1.Notification
-	47,  // 29: godwit.record.v1.Spec.start_time:type_name -> google.protobuf.Timestamp
-	11,  // 30: godwit.record.v1.Spec.source_account:type_name -> godwit.record.v1.Account
-	11,  // 31: godwit.record.v1.Spec.destination_account:type_name -> godwit.record.v1.Account
-	11,  // 32: godwit.record.v1.Remote.account:type_name -> godwit.record.v1.Account
-	47,  // 33: godwit.record.v1.Remote.created:type_name -> google.protobuf.Timestamp
-	47,  // 34: godwit.record.v1.Remote.updated:type_name -> google.protobuf.Timestamp
-	47,  // 35: godwit.record.v1.Pin.modified:type_name -> google.protobuf.Timestamp
-	47,  // 36: godwit.record.v1.Pin.original:type_name -> google.protobuf.Timestamp
-	23,  // 37: godwit.record.v1.Secret.headers:type_name -> godwit.record.v1.Header
-	19,  // 38: godwit.record.v1.Secret.outgoing:type_name -> godwit.record.v1.Outgoing
-	21,  // 39: godwit.record.v1.Secret.session:type_name -> godwit.record.v1.Session
-	25,  // 40: godwit.record.v1.Secret.garbage:type_name -> godwit.record.v1.Upload
-	18,  // 41: godwit.record.v1.Secret.network:type_name -> godwit.record.v1.Network
-	23,  // 42: godwit.record.v1.Secret.object_headers:type_name -> godwit.record.v1.Header
-	23,  // 43: godwit.record.v1.Secret.source_headers:type_name -> godwit.record.v1.Header
-	18,  // 44: godwit.record.v1.Secret.source_network:type_name -> godwit.record.v1.Network
-	17,  // 45: godwit.record.v1.Secret.metadata:type_name -> godwit.record.v1.Metadata
-	47,  // 46: godwit.record.v1.Metadata.modified:type_name -> google.protobuf.Timestamp
-	43,  // 47: godwit.record.v1.Metadata.user:type_name -> godwit.record.v1.Metadata.UserEntry
-	14,  // 48: godwit.record.v1.Outgoing.source_pin:type_name -> godwit.record.v1.Pin
-	20,  // 49: godwit.record.v1.Outgoing.form_parts:type_name -> godwit.record.v1.FormPart
-	23,  // 50: godwit.record.v1.FormPart.headers:type_name -> godwit.record.v1.Header
-	14,  // 51: godwit.record.v1.FormPart.pin:type_name -> godwit.record.v1.Pin
-	22,  // 52: godwit.record.v1.Session.parts:type_name -> godwit.record.v1.SessionPart
-	47,  // 53: godwit.record.v1.Session.expires:type_name -> google.protobuf.Timestamp
-	47,  // 54: godwit.record.v1.Generation.date:type_name -> google.protobuf.Timestamp
-	25,  // 55: godwit.record.v1.Generation.upload:type_name -> godwit.record.v1.Upload
-	26,  // 56: godwit.record.v1.Generation.parts:type_name -> godwit.record.v1.Part
-	26,  // 57: godwit.record.v1.Generation.begun:type_name -> godwit.record.v1.Part
-	28,  // 58: godwit.record.v1.Generation.warning:type_name -> godwit.record.v1.Error
-	14,  // 59: godwit.record.v1.Generation.spool_pin:type_name -> godwit.record.v1.Pin
-	23,  // 60: godwit.record.v1.Response.headers:type_name -> godwit.record.v1.Header
-	47,  // 61: godwit.record.v1.CompletionGroup.deadline:type_name -> google.protobuf.Timestamp
-	47,  // 62: godwit.record.v1.CompletionGroup.auto_enable:type_name -> google.protobuf.Timestamp
-	44,  // 63: godwit.record.v1.CompletionGroup.labels:type_name -> godwit.record.v1.CompletionGroup.LabelsEntry
-	15,  // 64: godwit.record.v1.CompletionGroup.notifications:type_name -> godwit.record.v1.Notification
-	47,  // 65: godwit.record.v1.CompletionGroup.created:type_name -> google.protobuf.Timestamp
-	47,  // 66: godwit.record.v1.CompletionGroup.enabled:type_name -> google.protobuf.Timestamp
-	47,  // 67: godwit.record.v1.CompletionGroup.finished:type_name -> google.protobuf.Timestamp
-	28,  // 68: godwit.record.v1.CompletionGroup.error:type_name -> godwit.record.v1.Error
-	10,  // 69: godwit.record.v1.TaskSpec.template:type_name -> godwit.record.v1.Spec
-	16,  // 70: godwit.record.v1.TaskSpec.template_secret:type_name -> godwit.record.v1.Secret
-	47,  // 71: godwit.record.v1.TaskSpec.expires:type_name -> google.protobuf.Timestamp
-	23,  // 72: godwit.record.v1.TaskSpec.headers:type_name -> godwit.record.v1.Header
-	32,  // 73: godwit.record.v1.Task.history:type_name -> godwit.record.v1.TaskAttempt
-	47,  // 74: godwit.record.v1.Task.not_before:type_name -> google.protobuf.Timestamp
-	47,  // 75: godwit.record.v1.Task.created:type_name -> google.protobuf.Timestamp
-	47,  // 76: godwit.record.v1.Task.finished:type_name -> google.protobuf.Timestamp
-	28,  // 77: godwit.record.v1.Task.error:type_name -> godwit.record.v1.Error
-	47,  // 78: godwit.record.v1.Task.updated:type_name -> google.protobuf.Timestamp
-	47,  // 79: godwit.record.v1.Task.expires:type_name -> google.protobuf.Timestamp
-	47,  // 80: godwit.record.v1.TaskAttempt.start:type_name -> google.protobuf.Timestamp
-	47,  // 81: godwit.record.v1.TaskAttempt.end:type_name -> google.protobuf.Timestamp
-	28,  // 82: godwit.record.v1.TaskAttempt.error:type_name -> godwit.record.v1.Error
-	45,  // 83: godwit.record.v1.Group.labels:type_name -> godwit.record.v1.Group.LabelsEntry
-	46,  // 84: godwit.record.v1.Group.places:type_name -> godwit.record.v1.Group.PlacesEntry
-	47,  // 85: godwit.record.v1.Group.created:type_name -> google.protobuf.Timestamp
-	47,  // 86: godwit.record.v1.Group.updated:type_name -> google.protobuf.Timestamp
-	35,  // 87: godwit.record.v1.Link.usage:type_name -> godwit.record.v1.LinkUsage
-	36,  // 88: godwit.record.v1.Link.openings:type_name -> godwit.record.v1.LinkOpening
-	47,  // 89: godwit.record.v1.LinkUsage.start:type_name -> google.protobuf.Timestamp
-	47,  // 90: godwit.record.v1.LinkOpening.time:type_name -> google.protobuf.Timestamp
-	47,  // 91: godwit.record.v1.LinkOpening.until:type_name -> google.protobuf.Timestamp
-	10,  // 92: godwit.record.v1.WarmState.download:type_name -> godwit.record.v1.Spec
-	16,  // 93: godwit.record.v1.WarmState.download_secret:type_name -> godwit.record.v1.Secret
-	29,  // 94: godwit.record.v1.WarmState.group:type_name -> godwit.record.v1.CompletionGroup
-	30,  // 95: godwit.record.v1.WarmState.task:type_name -> godwit.record.v1.TaskSpec
-	47,  // 96: godwit.record.v1.WarmState.created:type_name -> google.protobuf.Timestamp
-	47,  // 97: godwit.record.v1.WarmState.started:type_name -> google.protobuf.Timestamp
-	47,  // 98: godwit.record.v1.WarmState.ended:type_name -> google.protobuf.Timestamp
-	47,  // 99: godwit.record.v1.WarmState.succeeded:type_name -> google.protobuf.Timestamp
-	47,  // 100: godwit.record.v1.WarmState.next:type_name -> google.protobuf.Timestamp
-	40,  // 101: godwit.record.v1.WarmState.items:type_name -> godwit.record.v1.WarmItem
-	28,  // 102: godwit.record.v1.WarmState.error:type_name -> godwit.record.v1.Error
-	37,  // 103: godwit.record.v1.WarmSetChange.settings:type_name -> godwit.record.v1.WarmSet
-	28,  // 104: godwit.record.v1.WarmItem.error:type_name -> godwit.record.v1.Error
-	41,  // 105: godwit.record.v1.WarmItem.versions:type_name -> godwit.record.v1.WarmVersion
-	47,  // 106: godwit.record.v1.WarmVersion.time:type_name -> google.protobuf.Timestamp
-	47,  // 107: godwit.record.v1.WarmVersion.date:type_name -> google.protobuf.Timestamp
-	28,  // 108: godwit.record.v1.WarmVersion.warning:type_name -> godwit.record.v1.Error
-	109, // [109:109] is the sub-list for method output_type
-	109, // [109:109] is the sub-list for method input_type
-	109, // [109:109] is the sub-list for extension type_name
-	109, // [109:109] is the sub-list for extension extendee
-	0,   // [0:109] is the sub-list for field type_name
+	49,  // 1: godwit.record.v1.Cluster.create_time:type_name -> google.protobuf.Timestamp
+	4,   // 2: godwit.record.v1.KeyHistory.keys:type_name -> godwit.record.v1.DerivedKeys
+	50,  // 3: godwit.record.v1.Lease.timeout:type_name -> google.protobuf.Duration
+	50,  // 4: godwit.record.v1.Lease.expiry:type_name -> google.protobuf.Duration
+	1,   // 5: godwit.record.v1.Owners.nodes:type_name -> godwit.record.v1.Owner
+	26,  // 6: godwit.record.v1.Transfer.generation:type_name -> godwit.record.v1.Generation
+	49,  // 7: godwit.record.v1.Transfer.not_before:type_name -> google.protobuf.Timestamp
+	29,  // 8: godwit.record.v1.Transfer.response:type_name -> godwit.record.v1.Response
+	30,  // 9: godwit.record.v1.Transfer.error:type_name -> godwit.record.v1.Error
+	27,  // 10: godwit.record.v1.Transfer.garbage:type_name -> godwit.record.v1.Upload
+	49,  // 11: godwit.record.v1.Transfer.created:type_name -> google.protobuf.Timestamp
+	49,  // 12: godwit.record.v1.Transfer.updated:type_name -> google.protobuf.Timestamp
+	49,  // 13: godwit.record.v1.Transfer.finished:type_name -> google.protobuf.Timestamp
+	12,  // 14: godwit.record.v1.Transfer.spec:type_name -> godwit.record.v1.Spec
+	11,  // 15: godwit.record.v1.Transfer.history:type_name -> godwit.record.v1.Attempt
+	49,  // 16: godwit.record.v1.Transfer.acknowledged:type_name -> google.protobuf.Timestamp
+	49,  // 17: godwit.record.v1.Transfer.attention_deadline:type_name -> google.protobuf.Timestamp
+	10,  // 18: godwit.record.v1.Transfer.fallbacks:type_name -> godwit.record.v1.Fallback
+	49,  // 19: godwit.record.v1.Transfer.queued:type_name -> google.protobuf.Timestamp
+	49,  // 20: godwit.record.v1.Transfer.started:type_name -> google.protobuf.Timestamp
+	49,  // 21: godwit.record.v1.Transfer.wait_until:type_name -> google.protobuf.Timestamp
+	9,   // 22: godwit.record.v1.Transfer.span:type_name -> godwit.record.v1.Span
+	8,   // 23: godwit.record.v1.Transfer.suspicion:type_name -> godwit.record.v1.Suspicion
+	49,  // 24: godwit.record.v1.Span.start:type_name -> google.protobuf.Timestamp
+	49,  // 25: godwit.record.v1.Attempt.time:type_name -> google.protobuf.Timestamp
+	30,  // 26: godwit.record.v1.Attempt.error:type_name -> godwit.record.v1.Error
+	44,  // 27: godwit.record.v1.Spec.labels:type_name -> godwit.record.v1.Spec.LabelsEntry
+	16,  // 28: godwit.record.v1.Spec.body_pin:type_name -> godwit.record.v1.Pin
+	17,  // 29: godwit.record.v1.Spec.notifications:type_name -> godwit.record.v1.Notification
+	49,  // 30: godwit.record.v1.Spec.start_time:type_name -> google.protobuf.Timestamp
+	13,  // 31: godwit.record.v1.Spec.source_account:type_name -> godwit.record.v1.Account
+	13,  // 32: godwit.record.v1.Spec.destination_account:type_name -> godwit.record.v1.Account
+	13,  // 33: godwit.record.v1.Remote.account:type_name -> godwit.record.v1.Account
+	49,  // 34: godwit.record.v1.Remote.created:type_name -> google.protobuf.Timestamp
+	49,  // 35: godwit.record.v1.Remote.updated:type_name -> google.protobuf.Timestamp
+	49,  // 36: godwit.record.v1.Pin.modified:type_name -> google.protobuf.Timestamp
+	49,  // 37: godwit.record.v1.Pin.original:type_name -> google.protobuf.Timestamp
+	25,  // 38: godwit.record.v1.Secret.headers:type_name -> godwit.record.v1.Header
+	21,  // 39: godwit.record.v1.Secret.outgoing:type_name -> godwit.record.v1.Outgoing
+	23,  // 40: godwit.record.v1.Secret.session:type_name -> godwit.record.v1.Session
+	27,  // 41: godwit.record.v1.Secret.garbage:type_name -> godwit.record.v1.Upload
+	20,  // 42: godwit.record.v1.Secret.network:type_name -> godwit.record.v1.Network
+	25,  // 43: godwit.record.v1.Secret.object_headers:type_name -> godwit.record.v1.Header
+	25,  // 44: godwit.record.v1.Secret.source_headers:type_name -> godwit.record.v1.Header
+	20,  // 45: godwit.record.v1.Secret.source_network:type_name -> godwit.record.v1.Network
+	19,  // 46: godwit.record.v1.Secret.metadata:type_name -> godwit.record.v1.Metadata
+	49,  // 47: godwit.record.v1.Metadata.modified:type_name -> google.protobuf.Timestamp
+	45,  // 48: godwit.record.v1.Metadata.user:type_name -> godwit.record.v1.Metadata.UserEntry
+	16,  // 49: godwit.record.v1.Outgoing.source_pin:type_name -> godwit.record.v1.Pin
+	22,  // 50: godwit.record.v1.Outgoing.form_parts:type_name -> godwit.record.v1.FormPart
+	25,  // 51: godwit.record.v1.FormPart.headers:type_name -> godwit.record.v1.Header
+	16,  // 52: godwit.record.v1.FormPart.pin:type_name -> godwit.record.v1.Pin
+	24,  // 53: godwit.record.v1.Session.parts:type_name -> godwit.record.v1.SessionPart
+	49,  // 54: godwit.record.v1.Session.expires:type_name -> google.protobuf.Timestamp
+	49,  // 55: godwit.record.v1.Generation.date:type_name -> google.protobuf.Timestamp
+	27,  // 56: godwit.record.v1.Generation.upload:type_name -> godwit.record.v1.Upload
+	28,  // 57: godwit.record.v1.Generation.parts:type_name -> godwit.record.v1.Part
+	28,  // 58: godwit.record.v1.Generation.begun:type_name -> godwit.record.v1.Part
+	30,  // 59: godwit.record.v1.Generation.warning:type_name -> godwit.record.v1.Error
+	16,  // 60: godwit.record.v1.Generation.spool_pin:type_name -> godwit.record.v1.Pin
+	25,  // 61: godwit.record.v1.Response.headers:type_name -> godwit.record.v1.Header
+	49,  // 62: godwit.record.v1.CompletionGroup.deadline:type_name -> google.protobuf.Timestamp
+	49,  // 63: godwit.record.v1.CompletionGroup.auto_enable:type_name -> google.protobuf.Timestamp
+	46,  // 64: godwit.record.v1.CompletionGroup.labels:type_name -> godwit.record.v1.CompletionGroup.LabelsEntry
+	17,  // 65: godwit.record.v1.CompletionGroup.notifications:type_name -> godwit.record.v1.Notification
+	49,  // 66: godwit.record.v1.CompletionGroup.created:type_name -> google.protobuf.Timestamp
+	49,  // 67: godwit.record.v1.CompletionGroup.enabled:type_name -> google.protobuf.Timestamp
+	49,  // 68: godwit.record.v1.CompletionGroup.finished:type_name -> google.protobuf.Timestamp
+	30,  // 69: godwit.record.v1.CompletionGroup.error:type_name -> godwit.record.v1.Error
+	12,  // 70: godwit.record.v1.TaskSpec.template:type_name -> godwit.record.v1.Spec
+	18,  // 71: godwit.record.v1.TaskSpec.template_secret:type_name -> godwit.record.v1.Secret
+	49,  // 72: godwit.record.v1.TaskSpec.expires:type_name -> google.protobuf.Timestamp
+	25,  // 73: godwit.record.v1.TaskSpec.headers:type_name -> godwit.record.v1.Header
+	34,  // 74: godwit.record.v1.Task.history:type_name -> godwit.record.v1.TaskAttempt
+	49,  // 75: godwit.record.v1.Task.not_before:type_name -> google.protobuf.Timestamp
+	49,  // 76: godwit.record.v1.Task.created:type_name -> google.protobuf.Timestamp
+	49,  // 77: godwit.record.v1.Task.finished:type_name -> google.protobuf.Timestamp
+	30,  // 78: godwit.record.v1.Task.error:type_name -> godwit.record.v1.Error
+	49,  // 79: godwit.record.v1.Task.updated:type_name -> google.protobuf.Timestamp
+	49,  // 80: godwit.record.v1.Task.expires:type_name -> google.protobuf.Timestamp
+	49,  // 81: godwit.record.v1.TaskAttempt.start:type_name -> google.protobuf.Timestamp
+	49,  // 82: godwit.record.v1.TaskAttempt.end:type_name -> google.protobuf.Timestamp
+	30,  // 83: godwit.record.v1.TaskAttempt.error:type_name -> godwit.record.v1.Error
+	47,  // 84: godwit.record.v1.Group.labels:type_name -> godwit.record.v1.Group.LabelsEntry
+	48,  // 85: godwit.record.v1.Group.places:type_name -> godwit.record.v1.Group.PlacesEntry
+	49,  // 86: godwit.record.v1.Group.created:type_name -> google.protobuf.Timestamp
+	49,  // 87: godwit.record.v1.Group.updated:type_name -> google.protobuf.Timestamp
+	37,  // 88: godwit.record.v1.Link.usage:type_name -> godwit.record.v1.LinkUsage
+	38,  // 89: godwit.record.v1.Link.openings:type_name -> godwit.record.v1.LinkOpening
+	49,  // 90: godwit.record.v1.LinkUsage.start:type_name -> google.protobuf.Timestamp
+	49,  // 91: godwit.record.v1.LinkOpening.time:type_name -> google.protobuf.Timestamp
+	49,  // 92: godwit.record.v1.LinkOpening.until:type_name -> google.protobuf.Timestamp
+	12,  // 93: godwit.record.v1.WarmState.download:type_name -> godwit.record.v1.Spec
+	18,  // 94: godwit.record.v1.WarmState.download_secret:type_name -> godwit.record.v1.Secret
+	31,  // 95: godwit.record.v1.WarmState.group:type_name -> godwit.record.v1.CompletionGroup
+	32,  // 96: godwit.record.v1.WarmState.task:type_name -> godwit.record.v1.TaskSpec
+	49,  // 97: godwit.record.v1.WarmState.created:type_name -> google.protobuf.Timestamp
+	49,  // 98: godwit.record.v1.WarmState.started:type_name -> google.protobuf.Timestamp
+	49,  // 99: godwit.record.v1.WarmState.ended:type_name -> google.protobuf.Timestamp
+	49,  // 100: godwit.record.v1.WarmState.succeeded:type_name -> google.protobuf.Timestamp
+	49,  // 101: godwit.record.v1.WarmState.next:type_name -> google.protobuf.Timestamp
+	42,  // 102: godwit.record.v1.WarmState.items:type_name -> godwit.record.v1.WarmItem
+	30,  // 103: godwit.record.v1.WarmState.error:type_name -> godwit.record.v1.Error
+	39,  // 104: godwit.record.v1.WarmSetChange.settings:type_name -> godwit.record.v1.WarmSet
+	30,  // 105: godwit.record.v1.WarmItem.error:type_name -> godwit.record.v1.Error
+	43,  // 106: godwit.record.v1.WarmItem.versions:type_name -> godwit.record.v1.WarmVersion
+	49,  // 107: godwit.record.v1.WarmVersion.time:type_name -> google.protobuf.Timestamp
+	49,  // 108: godwit.record.v1.WarmVersion.date:type_name -> google.protobuf.Timestamp
+	30,  // 109: godwit.record.v1.WarmVersion.warning:type_name -> godwit.record.v1.Error
+	110, // [110:110] is the sub-list for method output_type
+	110, // [110:110] is the sub-list for method input_type
+	110, // [110:110] is the sub-list for extension type_name
+	110, // [110:110] is the sub-list for extension extendee
+	0,   // [0:110] is the sub-list for field type_name
 }
 
 func init() { file_godwit_record_v1_record_proto_init() }
@@ -5987,19 +6117,19 @@ func file_godwit_record_v1_record_proto_init() {
 	if File_godwit_record_v1_record_proto != nil {
 		return
 	}
-	file_godwit_record_v1_record_proto_msgTypes[5].OneofWrappers = []any{}
-	file_godwit_record_v1_record_proto_msgTypes[10].OneofWrappers = []any{}
-	file_godwit_record_v1_record_proto_msgTypes[17].OneofWrappers = []any{}
-	file_godwit_record_v1_record_proto_msgTypes[24].OneofWrappers = []any{}
-	file_godwit_record_v1_record_proto_msgTypes[32].OneofWrappers = []any{}
-	file_godwit_record_v1_record_proto_msgTypes[41].OneofWrappers = []any{}
+	file_godwit_record_v1_record_proto_msgTypes[7].OneofWrappers = []any{}
+	file_godwit_record_v1_record_proto_msgTypes[12].OneofWrappers = []any{}
+	file_godwit_record_v1_record_proto_msgTypes[19].OneofWrappers = []any{}
+	file_godwit_record_v1_record_proto_msgTypes[26].OneofWrappers = []any{}
+	file_godwit_record_v1_record_proto_msgTypes[34].OneofWrappers = []any{}
+	file_godwit_record_v1_record_proto_msgTypes[43].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_godwit_record_v1_record_proto_rawDesc), len(file_godwit_record_v1_record_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   47,
+			NumMessages:   49,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
