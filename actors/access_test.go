@@ -34,6 +34,7 @@ func (d denyURL) CheckURL(url string) *errcode.Error {
 }
 
 func TestRulesApplyToResolvers(t *testing.T) {
+	t.Parallel()
 	for url, denied := range map[string]bool{"https://denied.invalid/": true, "https://allowed.invalid/": false} {
 		cfg, err := Config{
 			Node: "n1", Incarnation: "1", Backends: &backend.Resolver{},

@@ -50,6 +50,7 @@ func noticeText(d webhook.Delivery) string {
 // TestTransferNotifications checks the notifications that are sent when a transfer ends, for each
 // outcome, and when a transfer needs attention.
 func TestTransferNotifications(t *testing.T) {
+	t.Parallel()
 	inThreeNodes(t, 1, func(c *testCluster, r *receiver) {
 		status := 403
 		c.source.Script = func(_ int, req backend.Request) (a actorstest.Answer) {
@@ -81,6 +82,7 @@ func TestTransferNotifications(t *testing.T) {
 
 // TestTransferNotificationOutlivesNodes kills the owner before it has sent a notification.
 func TestTransferNotificationOutlivesNodes(t *testing.T) {
+	t.Parallel()
 	for kill := range 6 {
 		t.Run(fmt.Sprint(kill), func(t *testing.T) {
 			inThreeNodes(t, 1, func(c *testCluster, r *receiver) {

@@ -38,6 +38,7 @@ func (b *bubble) waitsForClient(sys *actors.System, id string) {
 // TestWhileAttached checks that a transfer runs while a client is attached, and for 30 s after the
 // last client leaves.
 func TestWhileAttached(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 160, func(b *bubble) {
 		b.config = rareRenewals
 		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
@@ -80,6 +81,7 @@ func TestWhileAttached(t *testing.T) {
 // TestClusterWhileAttached follows a transfer from a node that does not own it, and kills the
 // owner.
 func TestClusterWhileAttached(t *testing.T) {
+	t.Parallel()
 	inCluster(t, 200, 3, func(c *testCluster) {
 		c.slow()
 		c.create(c.any(0), c.spec("a", whileAttached, oneConnection), true)

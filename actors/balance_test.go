@@ -119,6 +119,7 @@ func (c *balanced) wantRunning(ids []string, want map[string]int) {
 var twoOnEach = map[string]int{"n1": 2, "n2": 2, "n3": 2}
 
 func TestWaitingTransfersMoveAndShardsReturn(t *testing.T) {
+	t.Parallel()
 	inBalanced(t, 2, "", func(c *balanced) {
 		ids := c.createOn("n1", "once", 6, request.PriorityDefault)
 		settle(3 * time.Second)
@@ -151,6 +152,7 @@ func TestWaitingTransfersMoveAndShardsReturn(t *testing.T) {
 }
 
 func TestRunningTransfersMoveOnlyIfTheyResume(t *testing.T) {
+	t.Parallel()
 	inBalanced(t, 32, "", func(c *balanced) {
 		once := c.createOn("n1", "once", 2, request.PriorityDefault)
 		ids := append(c.createOn("n1", "t", 4, request.PriorityDefault), once...)
@@ -169,6 +171,7 @@ func TestRunningTransfersMoveOnlyIfTheyResume(t *testing.T) {
 }
 
 func TestHighPriorityTakesTheSlotOfLowOnAnotherNode(t *testing.T) {
+	t.Parallel()
 	inBalanced(t, 1, "", func(c *balanced) {
 		once := c.createOn("n3", "once", 1, request.PriorityLow)
 		low := c.createOn("n2", "low", 1, request.PriorityLow)
@@ -183,6 +186,7 @@ func TestHighPriorityTakesTheSlotOfLowOnAnotherNode(t *testing.T) {
 }
 
 func TestNothingMovesBesideANodeThatReportsNoLoad(t *testing.T) {
+	t.Parallel()
 	inBalanced(t, 2, "n3", func(c *balanced) {
 		ids := c.createOn("n1", "t", 6, request.PriorityDefault)
 		settle(5 * time.Second)
@@ -191,6 +195,7 @@ func TestNothingMovesBesideANodeThatReportsNoLoad(t *testing.T) {
 }
 
 func TestNodeThatCannotWorkAttractsNothing(t *testing.T) {
+	t.Parallel()
 	for _, fault := range []string{"store", "shortage"} {
 		inBalanced(t, 2, "", func(c *balanced) {
 			c.cutOff.Store(fault == "store")
@@ -206,6 +211,7 @@ func TestNodeThatCannotWorkAttractsNothing(t *testing.T) {
 }
 
 func TestLostHintIsRepeated(t *testing.T) {
+	t.Parallel()
 	inBalanced(t, 2, "", func(c *balanced) {
 		settle(30 * time.Second) // idle nodes read the owners seldom
 		var hints atomic.Int64
@@ -219,6 +225,7 @@ func TestLostHintIsRepeated(t *testing.T) {
 }
 
 func TestNewIDsFallOnNodesWithRoom(t *testing.T) {
+	t.Parallel()
 	inBalanced(t, 2, "", func(c *balanced) {
 		ids := c.createOn("n1", "once", 2, request.PriorityDefault)
 		settle(time.Second)
@@ -237,6 +244,7 @@ func TestNewIDsFallOnNodesWithRoom(t *testing.T) {
 }
 
 func TestSilentHostDoesNotHoldSlots(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 2, func(b *bubble) {
 		b.source.Script = func(_ int, req backend.Request) actorstest.Answer {
 			if strings.Contains(req.URL, "origin.example") {

@@ -162,6 +162,7 @@ func isBatchWrite(c storagetest.Call) bool {
 }
 
 func TestBatchTakeoverCopiesOnlyFilesInFlight(t *testing.T) {
+	t.Parallel()
 	inCluster(t, 1, 0, func(c *testCluster) {
 		const files, size = 40, 1000
 		f := newBatchFixture(c.bubble, 2*size)
@@ -198,6 +199,7 @@ func TestBatchTakeoverCopiesOnlyFilesInFlight(t *testing.T) {
 }
 
 func TestBatchResumesLargeFileAfterRestart(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 1, func(b *bubble) {
 		const size = syncs.LargeFile + 1
 		f := newBatchFixture(b, 1<<20)
@@ -232,6 +234,7 @@ func TestBatchResumesLargeFileAfterRestart(t *testing.T) {
 }
 
 func TestBatchLeavesNothingWhenCanceledOrOrphaned(t *testing.T) {
+	t.Parallel()
 	for _, orphan := range []bool{false, true} {
 		inBubble(t, 1, func(b *bubble) {
 			f := newBatchFixture(b, 10<<10)

@@ -45,6 +45,7 @@ func (b *bubble) sends(bodies *[]string, refused int) {
 
 // TestBodyIsReadEachTime sends a stored body with each request, also after a crash of the node.
 func TestBodyIsReadEachTime(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 2, func(b *bubble) {
 		var bodies []string
 		b.sends(&bodies, 3)
@@ -69,6 +70,7 @@ func TestBodyIsReadEachTime(t *testing.T) {
 // TestBodyThatChanged: the next request fails if the stored body has changed or is gone, and the
 // new one is never sent.
 func TestBodyThatChanged(t *testing.T) {
+	t.Parallel()
 	for name, content := range map[string][]byte{"other size": []byte("give me nothing"), "same size": []byte("give me ALL")} {
 		t.Run(name, func(t *testing.T) {
 			inBubble(t, 2, func(b *bubble) {
@@ -92,6 +94,7 @@ func TestBodyThatChanged(t *testing.T) {
 
 // TestBodyThatIsMissing: a transfer without its stored body is refused, unless it exists already.
 func TestBodyThatIsMissing(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 1, func(b *bubble) {
 		sys := b.node()
 		_, _, err := sys.Create(b.Context(), b.spec("a", withBody), false)

@@ -16,6 +16,7 @@ import (
 // succeeds, the transfer stays completed. If it fails, it is not retried, even after a crash of the
 // node.
 func TestCancelWhilePublishing(t *testing.T) {
+	t.Parallel()
 	for name, test := range map[string]struct {
 		parts         int
 		fails, killed bool
@@ -71,6 +72,7 @@ func TestCancelWhilePublishing(t *testing.T) {
 // TestAnotherURL changes the URL of a paused transfer. The transfer resumes if the content is the
 // same, and otherwise restarts without counting a content change.
 func TestAnotherURL(t *testing.T) {
+	t.Parallel()
 	for name, changed := range map[string]bool{"same content": false, "other content": true} {
 		t.Run(name, func(t *testing.T) {
 			inBubble(t, 6, func(b *bubble) {

@@ -251,6 +251,7 @@ func (c *testCluster) owners(ids []string) map[string]int {
 }
 
 func TestClusterRunsWhatAnyNodeAccepts(t *testing.T) {
+	t.Parallel()
 	inCluster(t, 3, 3, func(c *testCluster) {
 		ids := c.createMany(60)
 		for i, id := range ids {
@@ -282,6 +283,7 @@ func TestClusterRunsWhatAnyNodeAccepts(t *testing.T) {
 }
 
 func TestClusterKilledOwner(t *testing.T) {
+	t.Parallel()
 	inCluster(t, 8, 3, func(c *testCluster) {
 		c.slow()
 		ids := c.createMany(12, oneConnection)
@@ -312,6 +314,7 @@ func TestClusterKilledOwner(t *testing.T) {
 // TestClusterLostSight: a node disappears without proof that it has ended. Its transfers wait
 // until its lease has expired.
 func TestClusterLostSight(t *testing.T) {
+	t.Parallel()
 	for name, fenced := range map[string]bool{"file": false, "fenced store": true} {
 		t.Run(name, func(t *testing.T) {
 			inCluster(t, 8, 0, func(c *testCluster) {
@@ -356,6 +359,7 @@ func TestClusterLostSight(t *testing.T) {
 // TestClusterDrain drains a node under load: no request fails, and only parts in flight are
 // fetched twice.
 func TestClusterDrain(t *testing.T) {
+	t.Parallel()
 	inCluster(t, 8, 3, func(c *testCluster) {
 		c.slow()
 		ids := c.createMany(12, oneConnection)
@@ -404,6 +408,7 @@ func TestClusterDrain(t *testing.T) {
 // TestClusterJoin adds a node under load. The node takes its share, nothing is fetched twice, and
 // every call gets a response meanwhile.
 func TestClusterJoin(t *testing.T) {
+	t.Parallel()
 	inCluster(t, 8, 2, func(c *testCluster) {
 		c.slow()
 		ids := c.createMany(30, oneConnection)
@@ -457,6 +462,7 @@ func TestClusterJoin(t *testing.T) {
 // TestClusterJoinWithQueue moves transfers that wait for a slot: the node that
 // gave them away keeps no slot for them.
 func TestClusterJoinWithQueue(t *testing.T) {
+	t.Parallel()
 	inCluster(t, 4, 0, func(c *testCluster) {
 		c.config = func(cfg *actors.Config) { cfg.Slots = 2 }
 		c.start("n1")
@@ -474,6 +480,7 @@ func TestClusterJoinWithQueue(t *testing.T) {
 // TestClusterRestart stops all nodes together and restarts all but one. The missing node's
 // transfers resume once its lease has expired.
 func TestClusterRestart(t *testing.T) {
+	t.Parallel()
 	inCluster(t, 8, 3, func(c *testCluster) {
 		c.slow()
 		ids := c.createMany(12, oneConnection)
@@ -496,6 +503,7 @@ func TestClusterRestart(t *testing.T) {
 // TestClusterWatchFollows watches a transfer from a node that never runs it, while the transfer
 // moves twice.
 func TestClusterWatchFollows(t *testing.T) {
+	t.Parallel()
 	inCluster(t, 20, 3, func(c *testCluster) {
 		c.slow()
 		c.create(c.any(0), c.spec("w", oneConnection), true)
@@ -542,6 +550,7 @@ func TestClusterWatchFollows(t *testing.T) {
 // TestClusterCommandsAnywhere sends conditional and unconditional commands to a node that does not
 // own the transfer.
 func TestClusterCommandsAnywhere(t *testing.T) {
+	t.Parallel()
 	inCluster(t, 8, 3, func(c *testCluster) {
 		c.slow()
 		ids := c.createMany(6, oneConnection)
@@ -576,6 +585,7 @@ func TestClusterCommandsAnywhere(t *testing.T) {
 // TestClusterWithoutAnybody drains all nodes: their transfers are still shown, with the reason why
 // they do not run, and continue when a node accepts transfers again.
 func TestClusterWithoutAnybody(t *testing.T) {
+	t.Parallel()
 	inCluster(t, 8, 2, func(c *testCluster) {
 		c.slow()
 		c.create(c.any(0), c.spec("a", oneConnection), true)
@@ -606,6 +616,7 @@ func (c *testCluster) cordon(name string, cordoned bool) {
 // TestClusterCordoned cordons the nodes one by one. The first gives away its transfers. The last
 // finishes its running transfers and explains why it starts no others.
 func TestClusterCordoned(t *testing.T) {
+	t.Parallel()
 	inCluster(t, 8, 2, func(c *testCluster) {
 		c.slow()
 		c.create(c.any(0), c.spec("a", oneConnection), true)
@@ -646,6 +657,7 @@ func TestClusterCordoned(t *testing.T) {
 // TestClusterHostLimit checks that three nodes together stay within the connection limit of one
 // host.
 func TestClusterHostLimit(t *testing.T) {
+	t.Parallel()
 	inCluster(t, 8, 0, func(c *testCluster) {
 		c.config = func(cfg *actors.Config) {
 			cfg.HostConnections = 6
@@ -668,6 +680,7 @@ func TestClusterHostLimit(t *testing.T) {
 // TestClusterHostLimitOfTheDead kills a node that held all connections to a host. Its transfers
 // need not wait for its leases to expire.
 func TestClusterHostLimitOfTheDead(t *testing.T) {
+	t.Parallel()
 	inCluster(t, 8, 0, func(c *testCluster) {
 		c.config = func(cfg *actors.Config) {
 			cfg.HostConnections = 4
@@ -706,6 +719,7 @@ func TestClusterHostLimitOfTheDead(t *testing.T) {
 // TestClusterRetryAfter checks that all nodes stop sending requests when a host sends Retry-After
 // to one node.
 func TestClusterRetryAfter(t *testing.T) {
+	t.Parallel()
 	inCluster(t, 4, 3, func(c *testCluster) {
 		var refused atomic.Int32
 		c.source.Script = func(int, backend.Request) actorstest.Answer {

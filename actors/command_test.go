@@ -84,6 +84,7 @@ func inPhase(t *testing.T, phase transfer.Phase, test func(b *bubble, sys *actor
 // TestCommandsInEachPhase sends every command in every phase. A command is executed, changes
 // nothing, or is rejected as a conflict.
 func TestCommandsInEachPhase(t *testing.T) {
+	t.Parallel()
 	const conflict = "conflict"
 	rate := int64(4096)
 	commands := map[string]transfer.Event{
@@ -129,6 +130,7 @@ func TestCommandsInEachPhase(t *testing.T) {
 // TestPauseHoldsTheBytes pauses and resumes several times: nothing stored is
 // fetched again, and nothing moves while it is paused.
 func TestPauseHoldsTheBytes(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 8, func(b *bubble) {
 		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: 2 * partSize} }
 		sys := b.node()
@@ -156,6 +158,7 @@ func TestPauseHoldsTheBytes(t *testing.T) {
 // TestCancelRemoves cancels in each phase: nothing is published afterwards, and
 // nothing is left behind.
 func TestCancelRemoves(t *testing.T) {
+	t.Parallel()
 	for _, phase := range []transfer.Phase{transfer.PhaseIdle, transfer.PhaseQueued, transfer.PhaseRunning, transfer.PhasePaused} {
 		t.Run(string(phase), func(t *testing.T) {
 			inPhase(t, phase, func(b *bubble, sys *actors.System) {
@@ -179,6 +182,7 @@ func TestCancelRemoves(t *testing.T) {
 // TestEndIsRecordedFirst makes the store fail before a cancellation is written. The transfer must
 // not be shown as canceled, because a crash would undo the cancellation.
 func TestEndIsRecordedFirst(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 8, func(b *bubble) {
 		var away atomic.Bool
 		b.hook = func(c storagetest.Call) storagetest.Fault {
@@ -222,6 +226,7 @@ func TestEndIsRecordedFirst(t *testing.T) {
 
 // TestETags checks that a command is accepted only with the current ETag.
 func TestETags(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 1, func(b *bubble) {
 		sys := b.node()
 		first := b.create(sys, b.spec("a"), false)
@@ -246,6 +251,7 @@ func TestETags(t *testing.T) {
 // TestCreateAgain creates a transfer with an existing id: it is the same transfer if the specs are
 // the same, and a conflict otherwise.
 func TestCreateAgain(t *testing.T) {
+	t.Parallel()
 	for phase := range phases {
 		t.Run(string(phase), func(t *testing.T) {
 			inPhase(t, phase, func(b *bubble, sys *actors.System) {
@@ -267,6 +273,7 @@ func TestCreateAgain(t *testing.T) {
 // TestCreateAtOnce creates one id from many callers concurrently. Exactly one caller creates the
 // transfer.
 func TestCreateAtOnce(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 1, func(b *bubble) {
 		sys := b.node()
 		created := make(chan bool, 32)
@@ -295,6 +302,7 @@ func TestCreateAtOnce(t *testing.T) {
 // TestDestinations checks that a destination is rejected if it exists, is being written by another
 // live transfer, or has no store.
 func TestDestinations(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 2, func(b *bubble) {
 		sys := b.node()
 		same := func(s *request.Spec) { s.Destination.Place = place.Of(dest("shared")) }
@@ -319,6 +327,7 @@ func TestDestinations(t *testing.T) {
 // TestDestinationFreeAtTheEnd creates several transfers with the same destination, each when the
 // end of the previous one is shown: none is refused.
 func TestDestinationFreeAtTheEnd(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 1, func(b *bubble) {
 		sys := b.node()
 		for i := range 100 {
@@ -335,6 +344,7 @@ func TestDestinationFreeAtTheEnd(t *testing.T) {
 // TestDestinationOfAnotherNode sends a create request to a node that does not own the shard, as
 // happens while shards move. The request reserves no destination on that node.
 func TestDestinationOfAnotherNode(t *testing.T) {
+	t.Parallel()
 	inCluster(t, 1, 2, func(c *testCluster) {
 		same := func(s *request.Spec) {
 			s.Destination.Place = place.Of(dest("shared"))
@@ -361,6 +371,7 @@ func TestDestinationOfAnotherNode(t *testing.T) {
 // TestDeleteReplyLost loses the response to a deletion on another node. The second attempt finds no
 // transfer, and succeeds.
 func TestDeleteReplyLost(t *testing.T) {
+	t.Parallel()
 	inCluster(t, 1, 2, func(c *testCluster) {
 		lost := 0
 		for i := range 6 {
@@ -393,6 +404,7 @@ func TestDeleteReplyLost(t *testing.T) {
 // TestRetryOfABusyDestination retries a failed transfer whose destination has
 // another writer by now.
 func TestRetryOfABusyDestination(t *testing.T) {
+	t.Parallel()
 	inPhase(t, transfer.PhaseFailed, func(b *bubble, sys *actors.System) {
 		b.create(sys, b.spec("b", func(s *request.Spec) { s.Destination.Place = place.Of(dest("a")) }), true)
 		_, err := sys.Command(b.Context(), "a", transfer.Retry{}, "")
@@ -405,6 +417,7 @@ func TestRetryOfABusyDestination(t *testing.T) {
 
 // TestNotFound requests ids that were never created.
 func TestNotFound(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 1, func(b *bubble) {
 		sys := b.node()
 		_, err := sys.Get(b.Context(), "nobody")
@@ -420,6 +433,7 @@ func TestNotFound(t *testing.T) {
 
 // TestExplain asks in each phase why the transfer does not run.
 func TestExplain(t *testing.T) {
+	t.Parallel()
 	words := map[transfer.Phase]string{
 		transfer.PhaseIdle: "start it", transfer.PhaseQueued: "all slots", transfer.PhasePaused: "resume it",
 		transfer.PhaseFailed: "retry it", transfer.PhaseCanceled: "canceled",

@@ -29,6 +29,7 @@ func (c *testCluster) replace(id string) {
 // deleting and recreating it. Each firing is a separate event about its own members, which may have
 // been downloaded before.
 func TestCompletionEveryNight(t *testing.T) {
+	t.Parallel()
 	inThreeNodes(t, 1, func(c *testCluster, r *receiver) {
 		for night := range 4 {
 			switch {
@@ -75,6 +76,7 @@ func TestCompletionEveryNight(t *testing.T) {
 // TestCompletionAgainTooEarly checks that a group that still waits for a member cannot be replaced,
 // and that the error for an ended group explains how to proceed.
 func TestCompletionAgainTooEarly(t *testing.T) {
+	t.Parallel()
 	inCluster(t, 4, 1, func(c *testCluster) {
 		c.slow()
 		c.completion("g", func(s *completion.Spec) { s.Task = nil })
@@ -104,6 +106,7 @@ func (c *testCluster) replacePlain(id string) {
 // TestCompletionForgetsMembers deletes a group of an older version while the store refuses to
 // delete its markers. The next group with that name has only its own members.
 func TestCompletionForgetsMembers(t *testing.T) {
+	t.Parallel()
 	inCluster(t, 1, 0, func(c *testCluster) {
 		c.withReceiver()
 		var away atomic.Bool

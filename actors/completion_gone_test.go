@@ -13,6 +13,7 @@ import (
 // TestCompletionStaysDeleted checks that a request to a group that is being deleted does not bring
 // the group back.
 func TestCompletionStaysDeleted(t *testing.T) {
+	t.Parallel()
 	for _, what := range []string{"enable", "delete", "join", "create"} {
 		t.Run(what, func(t *testing.T) {
 			inCluster(t, 1, 0, func(c *testCluster) {

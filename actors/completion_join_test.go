@@ -20,6 +20,7 @@ import (
 // are slow. It then kills the group's node, and kills each next owner while that owner reads the
 // members. All accepted members must be recorded, with only a few writes.
 func TestCompletionJoinsTogether(t *testing.T) {
+	t.Parallel()
 	const members = 2500
 	inCluster(t, 1, 0, func(c *testCluster) {
 		r := c.withReceiver()
@@ -99,6 +100,7 @@ func (c *testCluster) older(id string) {
 // TestCompletionOfAnOlderVersion resumes an open group whose members have markers. The markers are
 // read once.
 func TestCompletionOfAnOlderVersion(t *testing.T) {
+	t.Parallel()
 	inCluster(t, 1, 0, func(c *testCluster) {
 		c.withReceiver()
 		count := c.hook

@@ -20,6 +20,7 @@ import (
 // TestCompletionHearsOfRetry loses the report of a retried member: the group waits for it
 // nevertheless.
 func TestCompletionHearsOfRetry(t *testing.T) {
+	t.Parallel()
 	for i := range 4 {
 		id := fmt.Sprint("g", i)
 		t.Run(id, func(t *testing.T) {
@@ -60,6 +61,7 @@ func TestCompletionHearsOfRetry(t *testing.T) {
 // TestCompletionReadsEndsAgain loses the report of a member's end and the first read of its
 // record: the group checks the member again soon.
 func TestCompletionReadsEndsAgain(t *testing.T) {
+	t.Parallel()
 	var away atomic.Bool
 	faults := storagetest.Faults{Hook: func(c storagetest.Call) storagetest.Fault {
 		if away.Load() && c.Op == storagetest.OpGet && strings.HasSuffix(c.Name, "/t/m") {

@@ -237,6 +237,7 @@ func codeOf(err error) errcode.Code {
 }
 
 func TestCompletionFiresOnce(t *testing.T) {
+	t.Parallel()
 	inCluster(t, 2, 0, func(c *testCluster) {
 		r := c.withReceiver()
 		for i := range 3 {
@@ -270,6 +271,7 @@ func TestCompletionFiresOnce(t *testing.T) {
 }
 
 func TestCompletionAfterEnabling(t *testing.T) {
+	t.Parallel()
 	inCluster(t, 2, 0, func(c *testCluster) {
 		c.withReceiver()
 		for i := range 3 {
@@ -297,6 +299,7 @@ func TestCompletionAfterEnabling(t *testing.T) {
 }
 
 func TestCompletionCountsFailedAndCanceled(t *testing.T) {
+	t.Parallel()
 	inCluster(t, 4, 0, func(c *testCluster) {
 		r := c.withReceiver()
 		for i := range 3 {
@@ -325,6 +328,7 @@ func TestCompletionCountsFailedAndCanceled(t *testing.T) {
 }
 
 func TestCompletionWaitsForPaused(t *testing.T) {
+	t.Parallel()
 	inCluster(t, 4, 0, func(c *testCluster) {
 		r := c.withReceiver()
 		for i := range 3 {
@@ -356,6 +360,7 @@ func TestCompletionWaitsForPaused(t *testing.T) {
 // delivery of the task. The group must decide exactly once, with a single id, and only after it is
 // enabled. The decision must never be lost.
 func TestCompletionKilledAtEachPoint(t *testing.T) {
+	t.Parallel()
 	for _, point := range groupactor.Points() {
 		t.Run(point, func(t *testing.T) {
 			inCluster(t, 2, 0, func(c *testCluster) {
@@ -435,6 +440,7 @@ func TestCompletionKilledAtEachPoint(t *testing.T) {
 
 // TestCompletionKeepsMembers: members cannot be deleted while the group needs them.
 func TestCompletionKeepsMembers(t *testing.T) {
+	t.Parallel()
 	inThreeNodes(t, 1, func(c *testCluster, _ *receiver) {
 		c.completion("g")
 		c.completion("h")
@@ -458,6 +464,7 @@ func TestCompletionKeepsMembers(t *testing.T) {
 // TestCompletionWaitsCheaply: a waiting group checks its members regularly, but not more and more
 // often.
 func TestCompletionWaitsCheaply(t *testing.T) {
+	t.Parallel()
 	inThreeNodes(t, 4, func(c *testCluster, _ *receiver) {
 		c.completion("g", func(s *completion.Spec) { s.StartOnEnable = false })
 		c.create(c.any(0), c.spec("idle", inGroup("g")), false)

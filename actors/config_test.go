@@ -10,6 +10,7 @@ import (
 // TestOnlyBriefNodesDeleteWhatIsOverdue checks that only brief nodes delete overdue records
 // immediately, because they exit before any later deadline.
 func TestOnlyBriefNodesDeleteWhatIsOverdue(t *testing.T) {
+	t.Parallel()
 	const week = 7 * 24 * time.Hour
 	now := time.Now()
 	for brief, want := range map[bool]time.Duration{true: 0, false: record.OverdueGrace} {

@@ -19,6 +19,7 @@ import (
 // node coordinates the connections to their host, even if there are more such hosts than a node has
 // slots.
 func TestCoordinatorsThatDoNotAnswer(t *testing.T) {
+	t.Parallel()
 	inCluster(t, 1, 0, func(c *testCluster) {
 		c.config = func(cfg *actors.Config) { cfg.Slots = 2 }
 		c.start("n1")
@@ -48,6 +49,7 @@ func TestCoordinatorsThatDoNotAnswer(t *testing.T) {
 // TestDelayedHoldNoConnections checks that while a transfer waits for a retry, other nodes can use
 // the only connection to its host.
 func TestDelayedHoldNoConnections(t *testing.T) {
+	t.Parallel()
 	inCluster(t, 1, 0, func(c *testCluster) {
 		c.config = func(cfg *actors.Config) { cfg.HostConnections = 1 }
 		for i := range 3 {
@@ -89,6 +91,7 @@ func TestDelayedHoldNoConnections(t *testing.T) {
 // TestHostLimitOfLaterTransfers creates transfers one after another: the first ones use
 // several connections, and close some before the later ones open any.
 func TestHostLimitOfLaterTransfers(t *testing.T) {
+	t.Parallel()
 	for _, nodes := range []int{1, 3} {
 		t.Run(fmt.Sprint(nodes, " nodes"), func(t *testing.T) {
 			inCluster(t, 8, 0, func(c *testCluster) {

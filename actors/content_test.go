@@ -28,6 +28,7 @@ func (b *bubble) describe(sys *actors.System) watch.Content {
 // TestContentKeepsItsTag inspects a download from its first response to its end, and again after
 // another writer has replaced the result.
 func TestContentKeepsItsTag(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 8, func(b *bubble) {
 		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
 		sys := b.node()
@@ -56,6 +57,7 @@ func TestContentKeepsItsTag(t *testing.T) {
 // TestContentOfPaused checks that a reader gets the stored bytes, and waits for the rest only until
 // its timeout.
 func TestContentOfPaused(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 8, func(b *bubble) {
 		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
 		sys := b.node()
@@ -94,6 +96,7 @@ func TestContentOfPaused(t *testing.T) {
 // TestClusterContentOfPaused reads from a different node, which polls. Polling does not restart the
 // timeout, and the timeout always gives the same error.
 func TestClusterContentOfPaused(t *testing.T) {
+	t.Parallel()
 	inCluster(t, 8, 2, func(c *testCluster) {
 		c.create(c.any(0), c.spec("a"), false)
 		for _, patience := range []time.Duration{0, 12 * time.Second} {
@@ -118,6 +121,7 @@ func TestClusterContentOfPaused(t *testing.T) {
 
 // TestContentBeyondGaps reads bytes that several connections have stored after a gap.
 func TestContentBeyondGaps(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 16, func(b *bubble) {
 		b.objects = actorstest.NewObjects(fileLimits())
 		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
@@ -149,6 +153,7 @@ func TestContentBeyondGaps(t *testing.T) {
 // TestRandomAccess reads the end of a download that has just begun, on the node that
 // fetches it and on another one, and then the rest.
 func TestRandomAccess(t *testing.T) {
+	t.Parallel()
 	t.Run("file", func(t *testing.T) { testRandomAccess(t, fileLimits()) })
 	t.Run("S3", func(t *testing.T) { testRandomAccess(t, s3Limits()) })
 }
@@ -197,6 +202,7 @@ func testRandomAccess(t *testing.T, limits backend.Limits) {
 // TestReadAtOnce reads the end of a download that was just created. The source is first asked for a
 // description, and then for the bytes.
 func TestReadAtOnce(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 64, func(b *bubble) {
 		const latency = 50 * time.Millisecond
 		b.objects = actorstest.NewObjects(fileLimits())
@@ -220,6 +226,7 @@ func TestReadAtOnce(t *testing.T) {
 // TestContentChangesUnderReader changes the source during a read. The read aborts with the reason,
 // and the next read gets the new content.
 func TestContentChangesUnderReader(t *testing.T) {
+	t.Parallel()
 	for name, limits := range map[string]backend.Limits{"file": fileLimits(), "S3": s3Limits()} {
 		t.Run(name, func(t *testing.T) {
 			inBubble(t, 64, func(b *bubble) {
@@ -256,6 +263,7 @@ func TestContentChangesUnderReader(t *testing.T) {
 // TestClusterRandomAccess reads from the node that is not fetching, before and after the fetching
 // node is killed.
 func TestClusterRandomAccess(t *testing.T) {
+	t.Parallel()
 	t.Run("file", func(t *testing.T) { testClusterRandomAccess(t, fileLimits()) })
 	t.Run("S3", func(t *testing.T) { testClusterRandomAccess(t, s3Limits()) })
 }

@@ -15,6 +15,7 @@ import (
 // With a source that cannot resume, another program's partial file is completed from a single
 // response.
 func TestContinueWithOneResponse(t *testing.T) {
+	t.Parallel()
 	for name, tt := range map[string]struct {
 		answer actorstest.Answer
 		// stored is how many halves of the content the file already holds. damaged is the offset of

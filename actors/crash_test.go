@@ -16,6 +16,7 @@ func (brokenMeter) Transfers(string, string, int) { panic("a bug in the meter") 
 // TestCrashWhileLoading: if a shard crashes before it has loaded its records, the start fails with
 // the cause.
 func TestCrashWhileLoading(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 4, func(b *bubble) {
 		sys := b.node()
 		b.create(sys, b.spec("a"), false)
@@ -30,6 +31,7 @@ func TestCrashWhileLoading(t *testing.T) {
 // TestCallsEndWithTheNode checks that a call to a crashed actor returns no later than when the node
 // stops.
 func TestCallsEndWithTheNode(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 4, func(b *bubble) {
 		b.config = func(c *actors.Config) { c.Ended = &actors.Ended{} }
 		sys := b.node()

@@ -16,6 +16,7 @@ import (
 // TestExplainDelayed explains a group member that waits for a retry. The member has no turn, but
 // that is not the reason for its wait.
 func TestExplainDelayed(t *testing.T) {
+	t.Parallel()
 	inCluster(t, 1, 3, func(c *testCluster) {
 		c.source.Script = func(int, backend.Request) actorstest.Answer {
 			return actorstest.Answer{Err: &errcode.Error{Code: errcode.Connect, Message: "refused"}}
@@ -29,6 +30,7 @@ func TestExplainDelayed(t *testing.T) {
 
 // TestExplainUnconfirmed explains a transfer whose completion group cannot record its membership.
 func TestExplainUnconfirmed(t *testing.T) {
+	t.Parallel()
 	inCluster(t, 1, 0, func(c *testCluster) {
 		var away atomic.Bool
 		c.hook = func(call storagetest.Call) storagetest.Fault {

@@ -108,6 +108,7 @@ func (c *sharedCluster) wantRunning(want map[string]int) {
 }
 
 func TestAShareComesBackFromLongDownloads(t *testing.T) {
+	t.Parallel()
 	for name, test := range map[string]struct {
 		nodes int
 		// The downloads of the two namespaces are on these nodes.
@@ -141,6 +142,7 @@ func TestAShareComesBackFromLongDownloads(t *testing.T) {
 }
 
 func TestWeightsHoldInACluster(t *testing.T) {
+	t.Parallel()
 	inShared(t, 3, 12, 3*time.Second, func(c *sharedCluster) {
 		c.set(namespace.Settings{Name: "a", Weight: 2}, namespace.Settings{Name: "b"})
 		c.submit("b", "", 120)
@@ -160,6 +162,7 @@ func TestWeightsHoldInACluster(t *testing.T) {
 }
 
 func TestMaxRunningHoldsInACluster(t *testing.T) {
+	t.Parallel()
 	inShared(t, 3, 32, 20*time.Second, func(c *sharedCluster) {
 		c.set(namespace.Settings{Name: "a", MaxRunning: 2})
 		ids := slices.Concat(c.submit("a", "n1", 4), c.submit("a", "n2", 4), c.submit("a", "n3", 4))
@@ -201,6 +204,7 @@ func (c *sharedCluster) accepted(sys *actors.System, ns string, n int) int {
 }
 
 func TestMaxQueuedHoldsInACluster(t *testing.T) {
+	t.Parallel()
 	inShared(t, 3, 32, time.Minute, func(c *sharedCluster) {
 		c.set(namespace.Settings{Name: "a", MaxRunning: 1, MaxQueued: 10}, namespace.Settings{Name: "b"})
 		want := func(node int, ns string, n, want int) {
@@ -235,6 +239,7 @@ func TestMaxQueuedHoldsInACluster(t *testing.T) {
 }
 
 func TestTotalRateHoldsInACluster(t *testing.T) {
+	t.Parallel()
 	inShared(t, 3, 32, time.Millisecond, func(c *sharedCluster) {
 		began := time.Now()
 		var ids []string
@@ -261,6 +266,7 @@ func TestTotalRateHoldsInACluster(t *testing.T) {
 }
 
 func TestScheduleOfTotalRatePausesTransfers(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 2, func(b *bubble) {
 		b.config = rareRenewals
 		sys := b.node()

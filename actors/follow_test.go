@@ -30,6 +30,7 @@ func (b *bubble) readAll(sys *actors.System, offset int64) ([]byte, error) {
 // TestFollow opens a growing result at several offsets, both in stores that can be read before
 // publishing and in stores that cannot.
 func TestFollow(t *testing.T) {
+	t.Parallel()
 	for name, limits := range map[string]backend.Limits{"folder": fileLimits(), "objects": s3Limits()} {
 		for _, offset := range []int64{0, 1, partSize, 3*partSize - 1, 8 * partSize} {
 			t.Run(name, func(t *testing.T) {
@@ -59,6 +60,7 @@ func TestFollow(t *testing.T) {
 
 // TestFollowGrows checks that stored bytes are delivered before the transfer has ended.
 func TestFollowGrows(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 8, func(b *bubble) {
 		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
 		sys := b.node()
@@ -85,6 +87,7 @@ func TestFollowGrows(t *testing.T) {
 // TestFollowChangedContent checks that a read fails once it has returned bytes that are no longer
 // part of the result.
 func TestFollowChangedContent(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 8, func(b *bubble) {
 		b.source.Script = func(int, backend.Request) actorstest.Answer {
 			return actorstest.Answer{Rate: 2 * partSize, Cut: 5*partSize + 1}
@@ -103,6 +106,7 @@ func TestFollowChangedContent(t *testing.T) {
 
 // TestFollowNoResult checks that a read fails if there will be no result.
 func TestFollowNoResult(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 8, func(b *bubble) {
 		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
 		sys := b.node()
@@ -129,6 +133,7 @@ func TestFollowNoResult(t *testing.T) {
 // TestFollowBeyondTheEnd checks that a read fails as soon as the offset is known to be beyond the
 // end: immediately, or when the source has reported its size.
 func TestFollowBeyondTheEnd(t *testing.T) {
+	t.Parallel()
 	const size = 8 * partSize
 	for name, limits := range map[string]backend.Limits{"folder": fileLimits(), "objects": s3Limits()} {
 		t.Run(name, func(t *testing.T) {

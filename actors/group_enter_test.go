@@ -14,6 +14,7 @@ import (
 // TestGroupEnteredRunning moves a running transfer into a serialized group that already has a
 // running member. The group stops one of them.
 func TestGroupEnteredRunning(t *testing.T) {
+	t.Parallel()
 	for _, from := range []string{"", "q"} {
 		t.Run(fmt.Sprint("from ", from), func(t *testing.T) {
 			inCluster(t, 30, 3, func(c *testCluster) {
@@ -50,6 +51,7 @@ func TestGroupEnteredRunning(t *testing.T) {
 // TestGroupEnteredWaiting moves a transfer that waits for a slot into a group that is
 // paused: it does not run when the slot is free.
 func TestGroupEnteredWaiting(t *testing.T) {
+	t.Parallel()
 	inCluster(t, 3, 0, func(c *testCluster) {
 		c.config = func(cfg *actors.Config) { cfg.Slots = 1 }
 		c.start("n1")

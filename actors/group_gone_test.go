@@ -13,6 +13,7 @@ import (
 // TestGroupStaysDeleted deletes a group before it learns that its last member has ended. The late
 // report does not bring the group back.
 func TestGroupStaysDeleted(t *testing.T) {
+	t.Parallel()
 	for i := range 6 {
 		name := fmt.Sprint("q", i)
 		t.Run(name, func(t *testing.T) {

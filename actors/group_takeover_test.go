@@ -18,6 +18,7 @@ import (
 // TestGroupMemberGoesOn kills a node that owns groups and runs some of their members, while members
 // cannot be counted, as when shards move. The members that ran on that node still resume.
 func TestGroupMemberGoesOn(t *testing.T) {
+	t.Parallel()
 	inCluster(t, 8, 0, func(c *testCluster) {
 		c.config = func(cfg *actors.Config) { cfg.HostConnections = 300 }
 		for i := range 3 {
@@ -44,6 +45,7 @@ func TestGroupMemberGoesOn(t *testing.T) {
 // TestGroupTurnHeldUntilRecorded makes a member wait for a retry while its record still shows it as
 // running. A new owner would resume that member, so no other member may run.
 func TestGroupTurnHeldUntilRecorded(t *testing.T) {
+	t.Parallel()
 	inCluster(t, 8, 0, func(c *testCluster) {
 		var away atomic.Bool
 		c.hook = func(call storagetest.Call) storagetest.Fault {

@@ -96,6 +96,7 @@ func (c *testCluster) checkMaxActive(want int) {
 }
 
 func TestGroupSerialized(t *testing.T) {
+	t.Parallel()
 	inCluster(t, 2, 3, func(c *testCluster) {
 		c.slow()
 		c.group(group.Spec{Name: "q", Behavior: group.Serialized})
@@ -122,6 +123,7 @@ func TestGroupSerialized(t *testing.T) {
 }
 
 func TestGroupLimit(t *testing.T) {
+	t.Parallel()
 	inCluster(t, 3, 3, func(c *testCluster) {
 		c.slow()
 		c.group(group.Spec{Name: "q", Limit: 2})
@@ -143,6 +145,7 @@ func TestGroupLimit(t *testing.T) {
 
 // TestGroupUpsert creates a transfer in a group that does not exist yet.
 func TestGroupUpsert(t *testing.T) {
+	t.Parallel()
 	inCluster(t, 1, 3, func(c *testCluster) {
 		ids := c.queueUp(3, ofGroup("new"))
 		c.ends(ids)
@@ -154,6 +157,7 @@ func TestGroupUpsert(t *testing.T) {
 }
 
 func TestGroupPriorities(t *testing.T) {
+	t.Parallel()
 	inCluster(t, 2, 3, func(c *testCluster) {
 		c.slow()
 		c.group(group.Spec{Name: "q", Behavior: group.Serialized})
@@ -176,6 +180,7 @@ func TestGroupPriorities(t *testing.T) {
 }
 
 func TestGroupPausedHeadDoesNotBlock(t *testing.T) {
+	t.Parallel()
 	for _, strict := range []bool{false, true} {
 		t.Run(fmt.Sprint("strict ", strict), func(t *testing.T) {
 			inCluster(t, 4, 3, func(c *testCluster) {
@@ -206,6 +211,7 @@ func TestGroupPausedHeadDoesNotBlock(t *testing.T) {
 
 // TestGroupPlayFromHere makes a transfer in the middle the current one.
 func TestGroupPlayFromHere(t *testing.T) {
+	t.Parallel()
 	inCluster(t, 4, 3, func(c *testCluster) {
 		c.slow()
 		c.group(group.Spec{Name: "q", Behavior: group.Serialized})
@@ -229,6 +235,7 @@ func TestGroupPlayFromHere(t *testing.T) {
 
 // TestGroupMoveOfStrangers moves transfers that are not members.
 func TestGroupMoveOfStrangers(t *testing.T) {
+	t.Parallel()
 	inCluster(t, 2, 2, func(c *testCluster) {
 		c.group(group.Spec{Name: "q", Behavior: group.Serialized})
 		c.create(c.any(0), c.spec("outside"), false)
@@ -259,6 +266,7 @@ func (c *testCluster) explains(id, want string) {
 }
 
 func TestGroupPaused(t *testing.T) {
+	t.Parallel()
 	inCluster(t, 4, 3, func(c *testCluster) {
 		c.slow()
 		c.group(group.Spec{Name: "q", Limit: 2})
@@ -287,6 +295,7 @@ func TestGroupPaused(t *testing.T) {
 // TestGroupOwnerKilled kills nodes while a serialized group runs. The group must keep its order and
 // its limit on running members.
 func TestGroupOwnerKilled(t *testing.T) {
+	t.Parallel()
 	for _, proof := range []bool{true, false} {
 		t.Run(fmt.Sprint("proof ", proof), func(t *testing.T) {
 			inCluster(t, 3, 4, func(c *testCluster) {
@@ -309,6 +318,7 @@ func TestGroupOwnerKilled(t *testing.T) {
 
 // TestGroupManyMembers runs a group with many members, which are spread over all nodes.
 func TestGroupManyMembers(t *testing.T) {
+	t.Parallel()
 	inCluster(t, 1, 3, func(c *testCluster) {
 		c.group(group.Spec{Name: "q", Limit: 4})
 		ids := c.queueUp(300, ofGroup("q"))
@@ -322,6 +332,7 @@ func TestGroupManyMembers(t *testing.T) {
 // TestGroupLeft moves a transfer that waits for its turn to another group, and to
 // none.
 func TestGroupLeft(t *testing.T) {
+	t.Parallel()
 	inCluster(t, 9, 3, func(c *testCluster) {
 		c.slow()
 		c.group(group.Spec{Name: "q", Behavior: group.Serialized})

@@ -14,6 +14,7 @@ import (
 // turn passes to the next member, the connections to their common host must pass to that member's
 // node too.
 func TestGroupPassesConnections(t *testing.T) {
+	t.Parallel()
 	inCluster(t, 2, 3, func(c *testCluster) {
 		c.slow()
 		c.group(group.Spec{Name: "q", Behavior: group.Serialized})
@@ -32,6 +33,7 @@ func TestGroupPassesConnections(t *testing.T) {
 // that grants turns, learns of the death late. Once it does, no member may have to wait for the
 // group's periodic recount of its members.
 func TestGroupCountsSoon(t *testing.T) {
+	t.Parallel()
 	for i := range 9 {
 		killed := fmt.Sprintf("n%d", i/3+1)
 		blind := fmt.Sprintf("n%d", i%3+1)
@@ -61,6 +63,7 @@ func TestGroupCountsSoon(t *testing.T) {
 // node could acknowledge that. The transfer must run on its next node without waiting for the group
 // to recount its members.
 func TestGroupTurnLost(t *testing.T) {
+	t.Parallel()
 	for strike := range 7 {
 		t.Run(fmt.Sprint(strike), func(t *testing.T) {
 			inCluster(t, 8, 4, func(c *testCluster) {
@@ -105,6 +108,7 @@ func TestGroupTurnLost(t *testing.T) {
 // member about once to return its turn, and not ask again whenever another member responds. No
 // member may start in place of the members that stop.
 func TestGroupPauseMessages(t *testing.T) {
+	t.Parallel()
 	inCluster(t, 30, 3, func(c *testCluster) {
 		const members = 150
 		c.slow()

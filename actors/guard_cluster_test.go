@@ -14,6 +14,7 @@ import (
 // is revoked and rewritten. The next incarnation makes the delivery meanwhile, and the earlier
 // incarnation's attempt is never executed.
 func TestPausedAttempt(t *testing.T) {
+	t.Parallel()
 	var paused atomic.Bool
 	var revoke func()
 	rendering := func(cfg *actors.Config) {

@@ -24,6 +24,7 @@ func unless(away *bool) backend.Lease {
 // TestGuardedOutlets suspends a node before it sends a task's delivery and before it runs a task's
 // command. The node must do neither, because another node may already have done both.
 func TestGuardedOutlets(t *testing.T) {
+	t.Parallel()
 	away := false
 	done := 0
 	guarded := TaskActions{

@@ -14,6 +14,7 @@ import (
 // happens when all nodes start together, or after a partition that outlasts the retention of dead
 // members. Once they meet, the transfers that each accepted for the other's shards run.
 func TestClusterMeets(t *testing.T) {
+	t.Parallel()
 	inCluster(t, 1, 0, func(c *testCluster) {
 		c.config = func(cfg *actors.Config) { cfg.Slots = 2 }
 		c.start("n1")
@@ -50,6 +51,7 @@ func TestClusterMeets(t *testing.T) {
 // another node, which it considers dead. The other node does not also run these transfers when it
 // gets a request for them.
 func TestClusterOverlookedRunsOnce(t *testing.T) {
+	t.Parallel()
 	inCluster(t, 20, 0, func(c *testCluster) {
 		c.start("n2")
 		c.start("n1")
@@ -83,6 +85,7 @@ func TestClusterOverlookedRunsOnce(t *testing.T) {
 // considers dead, with a store that rejects stale owners. The other node does not take them back
 // before the two see each other.
 func TestClusterOverlookedTakesOnce(t *testing.T) {
+	t.Parallel()
 	inCluster(t, 30, 0, func(c *testCluster) {
 		c.objects = actorstest.NewObjects(s3Limits())
 		c.start("n2")

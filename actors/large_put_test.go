@@ -33,6 +33,7 @@ func (s slowBucket) Put(ctx context.Context, at backend.Location, content []byte
 }
 
 func TestCommandsMeetLargePut(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct {
 		after   time.Duration
 		command transfer.Event

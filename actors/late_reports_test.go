@@ -45,6 +45,7 @@ func (h slowMessages) Handle(ctx context.Context, r slog.Record) error {
 // TestListsShowAnsweredCommands lists transfers by status right after a command has returned, while
 // the shard lags behind the reports of its transfers.
 func TestListsShowAnsweredCommands(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 4, func(b *bubble) {
 		b.config = func(c *actors.Config) {
 			c.Logger = slog.New(slowMessages{b.log, []string{"*job.Changed", "*job.Purged"}})
@@ -82,6 +83,7 @@ func TestListsShowAnsweredCommands(t *testing.T) {
 // record until the transfer has ended. The client thus sees the end before the shard does, and must
 // still be able to reuse the destination.
 func TestDestinationFreeAfterRead(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 1, func(b *bubble) {
 		same := func(s *request.Spec) {
 			s.Destination.Place = place.Of(dest("shared"))

@@ -41,6 +41,7 @@ func (c *testCluster) revocations() (n int) {
 // TestIdleClusterOnlyReads checks that three idle nodes write nothing and stay within 40 reads per
 // minute, and that a transfer still starts immediately.
 func TestIdleClusterOnlyReads(t *testing.T) {
+	t.Parallel()
 	inCluster(t, 1, 0, func(c *testCluster) {
 		var reads, others atomic.Int32
 		c.startWith(func(call storagetest.Call) storagetest.Fault {
@@ -70,6 +71,7 @@ func TestIdleClusterOnlyReads(t *testing.T) {
 // TestIdleNodes checks that an unreachable idle node keeps its lease while it is alive. After its
 // death, it loses the lease as quickly as a working node would.
 func TestIdleNodes(t *testing.T) {
+	t.Parallel()
 	inCluster(t, 1, 3, func(c *testCluster) {
 		settle(time.Minute)
 		c.misjudge("n1", false)
@@ -88,6 +90,7 @@ func TestIdleNodes(t *testing.T) {
 // TestMisleadingRefusal checks that a live node whose port refuses connections loses its lease only
 // once.
 func TestMisleadingRefusal(t *testing.T) {
+	t.Parallel()
 	inCluster(t, 60, 2, func(c *testCluster) {
 		c.slow()
 		ids := c.createMany(6, oneConnection)
@@ -109,6 +112,7 @@ func TestMisleadingRefusal(t *testing.T) {
 // revoke a lease, not even the lease of an unreachable node, and no transfer may be claimed or read
 // again.
 func TestOutageForAllNodes(t *testing.T) {
+	t.Parallel()
 	for name, refuses := range map[string]func(storagetest.Call) bool{
 		"all requests": func(storagetest.Call) bool { return true },
 		"writes":       func(call storagetest.Call) bool { return call.Op != storagetest.OpGet },
@@ -152,6 +156,7 @@ func TestOutageForAllNodes(t *testing.T) {
 // TestStoreErrorsAreNoFailures has the store reject reads while a node takes over: the records are
 // read when it accepts them again.
 func TestStoreErrorsAreNoFailures(t *testing.T) {
+	t.Parallel()
 	for _, kind := range []storage.Kind{storage.ErrDenied, storage.ErrInvalid, storage.ErrUnsupported} {
 		t.Run(string(kind), func(t *testing.T) {
 			inCluster(t, 10, 0, func(c *testCluster) {

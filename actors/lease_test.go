@@ -27,6 +27,7 @@ const ownLease = "nodes/n1"
 // TestLeaseNotRenewable makes the lease fail while transfers run: the node suspends all of them,
 // writes nothing, and resumes them without reading a record when the lease can be written again.
 func TestLeaseNotRenewable(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 8, func(b *bubble) {
 		var away, watched atomic.Bool
 		b.hook = func(c storagetest.Call) storagetest.Fault {
@@ -77,6 +78,7 @@ func TestLeaseNotRenewable(t *testing.T) {
 // TestLooksWhileReloading queries a node that reloads its records after its lease was revoked.
 // Records that are not read yet are neither reported as unknown nor omitted.
 func TestLooksWhileReloading(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 1, func(b *bubble) {
 		var slow atomic.Bool
 		b.hook = func(c storagetest.Call) storagetest.Fault {
@@ -115,6 +117,7 @@ func TestLooksWhileReloading(t *testing.T) {
 // TestLeaseWriteLost leaves one lease write without a response for as long as a store may take. The
 // next attempt runs in parallel, and nothing stops.
 func TestLeaseWriteLost(t *testing.T) {
+	t.Parallel()
 	for name, fault := range map[string]storagetest.Fault{
 		"before it arrived": {Kind: storage.ErrUnknown, Delay: 8 * time.Second},
 		"and arrives late":  {Delay: 8 * time.Second},
@@ -144,6 +147,7 @@ func TestLeaseWriteLost(t *testing.T) {
 // TestLeaseRegainedOnce delays lease writes until another node revokes the lease. When the store
 // responds again, the node starts one new incarnation.
 func TestLeaseRegainedOnce(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 60, func(b *bubble) {
 		var away atomic.Bool
 		answers := make(chan struct{})
@@ -179,6 +183,7 @@ func TestLeaseRegainedOnce(t *testing.T) {
 // TestLeaseTaken starts a second process under the same name. The first process stops and reports
 // the reason.
 func TestLeaseTaken(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 4, func(b *bubble) {
 		first := b.node()
 		settle(10 * time.Second)
@@ -210,6 +215,7 @@ func TestLeaseTaken(t *testing.T) {
 // TestLeaseTakenWhileStopping stops a node whose lease another process has just taken. The node
 // notices only when it releases the lease.
 func TestLeaseTakenWhileStopping(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 1, func(b *bubble) {
 		first := b.node()
 		b.node()
@@ -224,6 +230,7 @@ func TestLeaseTakenWhileStopping(t *testing.T) {
 // TestLeaseReplyLost loses the responses to renewals, so that the node does not know the state of
 // its lease. The node reads the lease and keeps running.
 func TestLeaseReplyLost(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 4, func(b *bubble) {
 		var lost atomic.Int32
 		b.hook = func(c storagetest.Call) storagetest.Fault {
@@ -285,6 +292,7 @@ func (b *bubble) revoke() {
 // TestStopReleases stops a node while transfers run. The node must release its records and its
 // lease, and its next incarnation must not fetch stored data again.
 func TestStopReleases(t *testing.T) {
+	t.Parallel()
 	for name, limits := range map[string]backend.Limits{"folder": fileLimits(), "objects": s3Limits()} {
 		t.Run(name, func(t *testing.T) {
 			inBubble(t, 8, func(b *bubble) {
@@ -329,6 +337,7 @@ func TestStopReleases(t *testing.T) {
 // TestStopWhileRenewing ends a node while its lease is being written, and while
 // the store refuses to write it for some time.
 func TestStopWhileRenewing(t *testing.T) {
+	t.Parallel()
 	faults := map[string]storagetest.Fault{"slow": {Delay: 900 * time.Millisecond}, "refused": storagetest.Refused()}
 	for name, fault := range faults {
 		t.Run(name, func(t *testing.T) {
@@ -362,6 +371,7 @@ func TestStopWhileRenewing(t *testing.T) {
 
 // TestStopTwice: a second Stop does nothing.
 func TestStopTwice(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 1, func(b *bubble) {
 		sys := b.node()
 		if err := sys.Stop(b.Context()); err != nil {
@@ -376,6 +386,7 @@ func TestStopTwice(t *testing.T) {
 
 // TestStartGivesUp checks that Start ends with its context if the store does not respond.
 func TestStartGivesUp(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 1, func(b *bubble) {
 		b.hook = func(c storagetest.Call) storagetest.Fault {
 			if c.Op == storagetest.OpList {

@@ -13,6 +13,7 @@ import (
 // TestLife follows one transfer from its creation to its result, in both kinds
 // of store.
 func TestLife(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 5, func(b *bubble) {
 		sys := b.node()
 		b.create(sys, b.spec("a"), false)
@@ -33,6 +34,7 @@ func TestLife(t *testing.T) {
 // published. The transfer must be shown as paused, as in any other phase, so that a later command
 // that follows the transfer resumes it.
 func TestUnattendedWhilePublishing(t *testing.T) {
+	t.Parallel()
 	for _, parts := range []int{1, 3} { // from memory, and from an upload
 		inBubble(t, parts, func(b *bubble) {
 			b.config = func(c *actors.Config) { c.OnDemand = true }

@@ -66,6 +66,7 @@ func (b *bubble) waits(sys *actors.System, id string, reason transfer.PauseReaso
 // TestWindow closes a transfer's link and opens it again. The first byte arrives within a second,
 // even if the node dies in between.
 func TestWindow(t *testing.T) {
+	t.Parallel()
 	for name, killed := range map[string]bool{"alive": false, "killed": true} {
 		t.Run(name, func(t *testing.T) {
 			inBubble(t, 4, func(b *bubble) { // from Saturday at midnight
@@ -101,6 +102,7 @@ func TestWindow(t *testing.T) {
 
 // TestCostPolicy makes transfers wait for a different policy, a different link and a user.
 func TestCostPolicy(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 1, func(b *bubble) {
 		links := b.withLink(link.Link{Class: link.Metered}, "off")
 		sys := b.node()
@@ -134,6 +136,7 @@ func TestCostPolicy(t *testing.T) {
 // TestNextNodeMayTake makes transfers wait for a resource that only their node lacks, and moves
 // them to another node. Transfers that may run there start, and the rest are unchanged.
 func TestNextNodeMayTake(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 1, func(b *bubble) {
 		b.withLink(link.Link{Class: link.Expensive}, "off")
 		sys := b.node()
@@ -157,6 +160,7 @@ func TestNextNodeMayTake(t *testing.T) {
 // TestBudget exhausts a daily budget with ten transfers on a node that is killed twice. The budget
 // is exceeded by at most the bytes in flight at the kills. The rest is transferred on the next day.
 func TestBudget(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 32, func(b *bubble) {
 		const budget, inFlight = 8 << 20, 10 * partSize
 		b.withLink(link.Link{Class: link.Free, Budget: link.Budget{Bytes: budget, Period: link.Day}}, "256K")
@@ -189,6 +193,7 @@ func TestBudget(t *testing.T) {
 // TestStartTime creates transfers that are scheduled to start tomorrow. It resumes one of them
 // early and changes another.
 func TestStartTime(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 1, func(b *bubble) {
 		b.config = rareRenewals
 		sys := b.node()
@@ -222,6 +227,7 @@ func TestStartTime(t *testing.T) {
 // transfer has 02:00 as its start time, and the other uses a link that opens daily at 02:00. Both
 // must resume when the clock shows 02:00.
 func TestClockJumps(t *testing.T) {
+	t.Parallel()
 	const soon = 5 * time.Second // a jump is noticed within that time
 	for name, tt := range map[string]struct{ jump, start, link time.Duration }{
 		"forward":     {time.Hour, 30 * time.Minute, 30 * time.Minute},
@@ -259,6 +265,7 @@ func TestClockJumps(t *testing.T) {
 
 // TestOpenedLink opens a link for an hour. Waiting transfers run, and wait again afterwards.
 func TestOpenedLink(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 1, func(b *bubble) {
 		b.withLink(link.Link{Class: link.Expensive}, "00:00,0")
 		sys := b.node()
@@ -289,6 +296,7 @@ func TestOpenedLink(t *testing.T) {
 // TestClusterSharesALink runs three nodes on one link, and kills one of them. In any ten seconds,
 // the throughput is within 5 % of the link's limit.
 func TestClusterSharesALink(t *testing.T) {
+	t.Parallel()
 	for _, killed := range []string{"n1", "n2", "n3"} { // one of them shares out the link
 		t.Run(killed, func(t *testing.T) { shareALink(t, killed) })
 	}
@@ -335,6 +343,7 @@ func shareALink(t *testing.T, killed string) {
 
 // TestGroupWindow has the members of a group run from 2 to 3 o'clock only.
 func TestGroupWindow(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 4, func(b *bubble) { // from midnight
 		b.config = rareRenewals
 		sys := b.node()

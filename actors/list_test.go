@@ -20,6 +20,7 @@ import (
 // TestPagesWhileThingsChange reads a list page by page while transfers are created, run and end.
 // Each transfer that existed throughout appears exactly once, in order of creation.
 func TestPagesWhileThingsChange(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 1, func(b *bubble) {
 		b.source.Script = slowly
 		b.config = func(c *actors.Config) { c.Slots = 3 }
@@ -61,6 +62,7 @@ func TestPagesWhileThingsChange(t *testing.T) {
 // TestListByDestination checks that a list by destination finds each transfer to that destination
 // until it is deleted.
 func TestListByDestination(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 1, func(b *bubble) {
 		sys := b.node()
 		here := func(s *request.Spec) {
@@ -98,6 +100,7 @@ func TestListByDestination(t *testing.T) {
 // TestFilters selects by status, direction and labels, over pages that hold
 // other transfers as well.
 func TestFilters(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 1, func(b *bubble) {
 		sys := b.node()
 		for i := range 30 {
@@ -149,6 +152,7 @@ func TestFilters(t *testing.T) {
 
 // TestListAfterRestart checks that a list is the same after a restart.
 func TestListAfterRestart(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 1, func(b *bubble) {
 		sys := b.node()
 		for i := range 10 {
@@ -176,6 +180,7 @@ func TestListAfterRestart(t *testing.T) {
 // TestWatchCoalesces checks that a watcher that reads late receives only the latest value, followed
 // by the end of the watch.
 func TestWatchCoalesces(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 8, func(b *bubble) {
 		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
 		sys := b.node()
@@ -200,6 +205,7 @@ func TestWatchCoalesces(t *testing.T) {
 // TestWatchShowsProgress follows a running transfer. The byte counts grow, and the received count
 // never decreases.
 func TestWatchShowsProgress(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 8, func(b *bubble) {
 		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
 		sys := b.node()
@@ -235,6 +241,7 @@ func TestWatchShowsProgress(t *testing.T) {
 // TestWatchAll checks that a watch delivers the existing transfers and then every change,
 // indefinitely.
 func TestWatchAll(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 1, func(b *bubble) {
 		sys := b.node()
 		for i := range 250 {

@@ -16,6 +16,7 @@ import (
 // stored parts before it syncs them to disk. After a sync the store trusts all parts that were
 // reported to it, although a power loss may have destroyed some.
 func TestPartsAreListedBeforeTheyAreSynced(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 16, func(b *bubble) {
 		var mu sync.Mutex
 		var calls []storagetest.Op

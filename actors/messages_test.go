@@ -60,6 +60,7 @@ func (l *messageLog) take() (sum int, counts map[string]int) {
 // TestMessagesOfADownload limits the messages between actors for a small file to 15, plus one if
 // the connection is still being closed when the last part is stored.
 func TestMessagesOfADownload(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 1, func(b *bubble) {
 		messages := countMessages(b)
 		sys := b.node()
@@ -77,6 +78,7 @@ func TestMessagesOfADownload(t *testing.T) {
 // TestMessagesOfADeath limits the messages from the death of one of three nodes until that node's
 // only transfer runs again.
 func TestMessagesOfADeath(t *testing.T) {
+	t.Parallel()
 	inCluster(t, 8, 0, func(c *testCluster) {
 		messages := countMessages(c.bubble)
 		for _, name := range []string{"n1", "n2", "n3"} {

@@ -17,6 +17,7 @@ import (
 // A shard cannot move to another node while the write of a new transfer's record waits for a
 // throttled store.
 func TestDownloadRunsUntilItsShardCanLeave(t *testing.T) {
+	t.Parallel()
 	home := placement.Table([]placement.Member{{Name: "n1"}, {Name: "n2"}}, record.Shards)
 	find := func(prefix string, matches func(shard int) bool) string {
 		for i := 0; ; i++ {

@@ -12,6 +12,7 @@ import (
 )
 
 func TestListsOfAClusterStayInTheirNamespace(t *testing.T) {
+	t.Parallel()
 	inShared(t, 3, 32, 12*time.Second, func(c *sharedCluster) {
 		transfers := map[string][]string{"b": nil}
 		groups := map[string][]string{}

@@ -14,6 +14,7 @@ import (
 // Parts in an object store cannot be read back, so their digests are computed before they are
 // uploaded.
 func TestDigestsOfServersForAnObjectStore(t *testing.T) {
+	t.Parallel()
 	fetchFromOddServers(t, newWorld(t, "s3", 0), oddDigests())
 }
 

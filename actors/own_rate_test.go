@@ -25,6 +25,7 @@ func byMinute(rates ...string) (schedule string) {
 }
 
 func TestTransferFollowsItsSchedule(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 512, func(b *bubble) {
 		sys := b.node()
 		b.create(sys, b.spec("a", func(s *request.Spec) { s.RateSchedule = byMinute("1K", "8K", "0", "off") }), true)
@@ -43,6 +44,7 @@ func TestTransferFollowsItsSchedule(t *testing.T) {
 }
 
 func TestBatchFollowsItsSchedule(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 1, func(b *bubble) {
 		f := newBatchFixture(b, 0)
 		f.settings.Template.RateSchedule = byMinute("2K", "0", "off")
@@ -60,6 +62,7 @@ func TestBatchFollowsItsSchedule(t *testing.T) {
 }
 
 func TestUploadResumesWithOtherOptions(t *testing.T) {
+	t.Parallel()
 	inUpload(t, outgoing.ProtocolTus, 8, func(b *bubble, far *actorstest.UploadServer) {
 		sys := b.node()
 		b.create(sys, uploadSpec("a", func(s *request.Spec) { s.RateLimit = chunk }), true)

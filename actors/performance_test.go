@@ -30,6 +30,7 @@ func (b *bubble) explained(sys *actors.System, id string, words ...string) {
 
 // TestWhatLimitsADownload slows down each stage that the bytes pass through, in turn.
 func TestWhatLimitsADownload(t *testing.T) {
+	t.Parallel()
 	slow := func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: 8 << 10} }
 	for name, tc := range map[string]struct {
 		prepare func(b *bubble)
@@ -89,6 +90,7 @@ func TestWhatLimitsADownload(t *testing.T) {
 
 // TestWhatLimitsAnUpload does the same in the other direction.
 func TestWhatLimitsAnUpload(t *testing.T) {
+	t.Parallel()
 	for name, tc := range map[string]struct {
 		far  int64
 		own  int64

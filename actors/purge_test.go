@@ -23,6 +23,7 @@ import (
 // TestPurgeInEachPhase deletes a transfer in each phase. An ended transfer is removed with all its
 // data, and its id becomes free. In other phases the deletion is rejected.
 func TestPurgeInEachPhase(t *testing.T) {
+	t.Parallel()
 	for phase := range phases {
 		t.Run(string(phase), func(t *testing.T) {
 			inPhase(t, phase, func(b *bubble, sys *actors.System) {
@@ -46,6 +47,7 @@ func TestPurgeInEachPhase(t *testing.T) {
 // TestRequestsMeetDeletion sends requests for transfers without a pause while they are deleted. A
 // node without a cluster repeats no request, so each must find the transfer, or find its id free.
 func TestRequestsMeetDeletion(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 1, func(b *bubble) {
 		sys := b.node()
 		for i := range 40 {
@@ -123,6 +125,7 @@ func (b *bubble) failing(sys *actors.System) {
 // TestPurgeRemovesKeptParts deletes a failed transfer while nothing can be removed, kills the node,
 // and lets the next node finish the deletion.
 func TestPurgeRemovesKeptParts(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 8, func(b *bubble) {
 		var away atomic.Bool
 		b.hook = func(c storagetest.Call) storagetest.Fault {
@@ -151,6 +154,7 @@ func TestPurgeRemovesKeptParts(t *testing.T) {
 // TestRetention checks that ended transfers are kept for the retention period, even across a
 // restart, and that unfinished transfers are not deleted.
 func TestRetention(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 1, func(b *bubble) {
 		b.config = func(c *actors.Config) {
 			rareRenewals(c)
@@ -184,6 +188,7 @@ func TestRetention(t *testing.T) {
 
 // TestRetentionOfMany ends more transfers simultaneously than one sweep can delete.
 func TestRetentionOfMany(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 1, func(b *bubble) {
 		b.config = func(c *actors.Config) {
 			rareRenewals(c)
@@ -211,6 +216,7 @@ func TestRetentionOfMany(t *testing.T) {
 // TestUnreadAreDeleted checks that an on-demand node deletes the records of an earlier node,
 // although it reads none of them at its start.
 func TestUnreadAreDeleted(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 1, func(b *bubble) {
 		ended := &actors.Ended{}
 		b.config = func(c *actors.Config) {
@@ -249,6 +255,7 @@ func TestUnreadAreDeleted(t *testing.T) {
 // deleted, including the parts of a failed transfer. A record that has the version of a result is
 // kept.
 func TestStopDeletesExpired(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 8, func(b *bubble) {
 		ended := &actors.Ended{}
 		b.config = func(c *actors.Config) {
@@ -317,6 +324,7 @@ func (r slowReads) Get(ctx context.Context, key string) (storage.Record, error) 
 
 // TestUnreadAreCounted checks that a node reads the records of an earlier node only on request.
 func TestUnreadAreCounted(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 1, func(b *bubble) {
 		sys := b.node()
 		b.create(sys, b.spec("a"), false)
@@ -347,6 +355,7 @@ func TestUnreadAreCounted(t *testing.T) {
 
 // TestAcknowledge acknowledges an end once, and lists the unacknowledged transfers.
 func TestAcknowledge(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 1, func(b *bubble) {
 		sys := b.node()
 		b.create(sys, b.spec("a"), true)

@@ -72,6 +72,7 @@ func (b *bubble) makeSuspects(sys *actors.System) *actors.System {
 // TestKillerIsQuarantined runs eight transfers, one of which crashes every node that runs it. Only
 // that transfer may fail, although none of the others makes progress in the meantime.
 func TestKillerIsQuarantined(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 2, func(b *bubble) {
 		k := make(killer, 1)
 		var fixed atomic.Bool
@@ -107,6 +108,7 @@ func TestKillerIsQuarantined(t *testing.T) {
 // quarantined too, even if its cleanup repeats that step. A retry must not fetch the stored parts
 // again.
 func TestKillerKeepsItsData(t *testing.T) {
+	t.Parallel()
 	for _, op := range []storagetest.Op{storagetest.OpBegin, storagetest.OpReadBack, storagetest.OpComplete} {
 		t.Run(string(op), func(t *testing.T) {
 			inBubble(t, 4, func(b *bubble) {
@@ -139,6 +141,7 @@ func TestKillerKeepsItsData(t *testing.T) {
 // TestKilledNodesQuarantineNothing checks that transfers without progress still finish, no matter
 // how often or at what interval their node is killed.
 func TestKilledNodesQuarantineNothing(t *testing.T) {
+	t.Parallel()
 	for _, interval := range []time.Duration{time.Millisecond, 4 * time.Second, 9900 * time.Millisecond, 13 * time.Second} {
 		t.Run(interval.String(), func(t *testing.T) {
 			inBubble(t, 2, func(b *bubble) {
@@ -166,6 +169,7 @@ func TestKilledNodesQuarantineNothing(t *testing.T) {
 
 // TestProgressClearsSuspicion: a transfer whose node dies after every part is never delayed.
 func TestProgressClearsSuspicion(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 12, func(b *bubble) {
 		b.objects = actorstest.NewObjects(s3Limits()) // progress is rarely recorded
 		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
@@ -184,6 +188,7 @@ func TestProgressClearsSuspicion(t *testing.T) {
 // TestOrderlyEndsAreNoDeaths checks that neither a graceful stop nor a lost lease causes a transfer
 // to be suspected of crashing its node.
 func TestOrderlyEndsAreNoDeaths(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 2, func(b *bubble) {
 		b.source.Script = func(int, backend.Request) actorstest.Answer { return silent }
 		sys := b.node()
@@ -215,6 +220,7 @@ func TestOrderlyEndsAreNoDeaths(t *testing.T) {
 // TestSuspectsTakeTurns checks that transfers suspected of crashing their node run one at a time. A
 // waiting suspect reports why it waits, and gives up its slot if it is paused meanwhile.
 func TestSuspectsTakeTurns(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 2, func(b *bubble) {
 		b.source.Script = func(_ int, req backend.Request) actorstest.Answer {
 			if strings.HasSuffix(req.URL, "/new") {
@@ -254,6 +260,7 @@ func TestSuspectsTakeTurns(t *testing.T) {
 
 // TestKillerInGroup: a serialized group continues after its member was quarantined.
 func TestKillerInGroup(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 2, func(b *bubble) {
 		k := make(killer, 1)
 		b.source.Script = func(_ int, req backend.Request) actorstest.Answer {

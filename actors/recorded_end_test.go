@@ -14,6 +14,7 @@ import (
 // TestEndIsToldOnceRecorded publishes a result while its record cannot be written: gets, lists and
 // watches show the end only when it is recorded, since a crash could undo it.
 func TestEndIsToldOnceRecorded(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 2, func(b *bubble) {
 		var published, away atomic.Bool
 		away.Store(true)

@@ -63,6 +63,7 @@ func marshal(m proto.Message) []byte {
 // TestBadRecordsConcernNobodyElse damages one record in several ways: the node starts, shows the
 // transfer as failed, and runs the others.
 func TestBadRecordsConcernNobodyElse(t *testing.T) {
+	t.Parallel()
 	cases := map[string]func([]byte) []byte{
 		"garbage":   func([]byte) []byte { return []byte("not a record at all") },
 		"empty":     func([]byte) []byte { return nil },
@@ -114,6 +115,7 @@ func TestBadRecordsConcernNobodyElse(t *testing.T) {
 // TestRecordOfAnotherNode checks that a node does not touch a transfer that another node owns until
 // the owner has released it.
 func TestRecordOfAnotherNode(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 3, func(b *bubble) {
 		sys := b.node()
 		b.create(sys, b.spec("theirs"), true)
@@ -158,6 +160,7 @@ func TestRecordOfAnotherNode(t *testing.T) {
 // of its body. After the transfer's whole lifecycle under this version, these fields are unchanged,
 // byte for byte.
 func TestUnknownFieldsSurvive(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 3, func(b *bubble) {
 		sys := b.node()
 		b.create(sys, b.spec("a"), false)
@@ -197,6 +200,7 @@ func TestUnknownFieldsSurvive(t *testing.T) {
 // TestFencedByARecord lets another owner take a running transfer. The old owner stops and changes
 // neither the record nor the object.
 func TestFencedByARecord(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 4, func(b *bubble) {
 		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
 		sys := b.node()

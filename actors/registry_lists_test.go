@@ -12,6 +12,7 @@ import (
 // TestFewLists counts the list requests needed to start a node, and to take over a dead node's
 // third of the shards. There must not be one request per shard.
 func TestFewLists(t *testing.T) {
+	t.Parallel()
 	inCluster(t, 1, 0, func(c *testCluster) {
 		var lists atomic.Int32
 		c.hook = func(call storagetest.Call) storagetest.Fault {

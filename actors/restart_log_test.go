@@ -14,6 +14,7 @@ import (
 // processes that owned it. The reported wait for a slot must include the time spent waiting in the
 // first process.
 func TestLifeOverNodes(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 1, func(b *bubble) {
 		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Delay: 20 * time.Second} }
 		b.config = func(c *actors.Config) { c.Slots = 1 }

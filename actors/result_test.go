@@ -16,6 +16,7 @@ import (
 // TestFindResult recreates a transfer whose record has expired, with variations. Only an identical
 // request is completed by the existing result.
 func TestFindResult(t *testing.T) {
+	t.Parallel()
 	const from = "file:///sources/a"
 	derived := request.DeriveID("source", "destination")
 	stored := func(s *request.Spec) { s.Source.Place = place.Of(from) }
@@ -94,6 +95,7 @@ func TestFindResult(t *testing.T) {
 
 // TestResultsKeepURLsSecret compares tokens of results of the same URL with different keys.
 func TestResultsKeepURLsSecret(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 1, func(b *bubble) {
 		hashes := map[string]bool{}
 		for _, key := range []string{"one", "two", "two"} {

@@ -16,6 +16,7 @@ import (
 // TestRefusedRetryFreesDestination retries a canceled download while its parts cannot be removed.
 // The retry is refused, and must leave the destination free for other transfers.
 func TestRefusedRetryFreesDestination(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 8, func(b *bubble) {
 		b.hook = storagetest.FailOps(storagetest.Refused(), storagetest.OpAbort)
 		sys := b.node()

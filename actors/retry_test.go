@@ -16,6 +16,7 @@ import (
 // TestBackoff makes a source fail forever. The delays between attempts follow transfer.Backoff, and
 // the transfer fails when its retry budget is spent.
 func TestBackoff(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 1, func(b *bubble) {
 		var tries []time.Time
 		b.source.Script = func(int, backend.Request) actorstest.Answer {
@@ -42,6 +43,7 @@ func TestBackoff(t *testing.T) {
 // TestRetryAfter checks that all transfers avoid a host for as long as it requests, while transfers
 // from other hosts run.
 func TestRetryAfter(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 1, func(b *bubble) {
 		began := time.Now()
 		var early []string
@@ -88,6 +90,7 @@ func TestRetryAfter(t *testing.T) {
 // TestQueuedArePassive counts actors. Waiting and ended transfers have no actor, except briefly for
 // a command.
 func TestQueuedArePassive(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 1, func(b *bubble) {
 		b.config = func(c *actors.Config) { c.Slots = 2 }
 		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Delay: 10 * time.Second} }
@@ -117,6 +120,7 @@ func TestQueuedArePassive(t *testing.T) {
 
 // TestPriorities checks that transfers run by priority, and by age within a priority.
 func TestPriorities(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 1, func(b *bubble) {
 		var order []string
 		b.source.Script = func(_ int, req backend.Request) actorstest.Answer {
@@ -151,6 +155,7 @@ func TestPriorities(t *testing.T) {
 // TestKill kills the process at many points of a transfer. The next process resumes from the stored
 // data, never from the start.
 func TestKill(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 16, func(b *bubble) {
 		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
 		one := func(s *request.Spec) { s.Connections = 1 }
@@ -184,6 +189,7 @@ func TestKill(t *testing.T) {
 
 // TestContentChanges changes the content during a download, once and then repeatedly.
 func TestContentChanges(t *testing.T) {
+	t.Parallel()
 	for name, test := range map[string]struct {
 		changes int
 		want    transfer.Phase

@@ -64,6 +64,7 @@ func (b *bubble) digest() string {
 
 // TestShare downloads one URL to several places at the same time: it is fetched once.
 func TestShare(t *testing.T) {
+	t.Parallel()
 	for name, limits := range map[string]func(*bubble){
 		"files": func(*bubble) {},
 		"S3":    func(b *bubble) { b.objects = actorstest.NewObjects(s3Limits()) },
@@ -92,6 +93,7 @@ func TestShare(t *testing.T) {
 // TestShareWithoutLeader removes the transfer that fetches for the others. Another transfer
 // immediately resumes from the available data.
 func TestShareWithoutLeader(t *testing.T) {
+	t.Parallel()
 	for name, end := range map[string]transfer.Event{
 		"canceled": transfer.Cancel{}, "paused": transfer.Pause{}, "slowed": transfer.Update{RateLimit: ref(int64(1 << 10))},
 	} {
@@ -122,6 +124,7 @@ func ref[T any](v T) *T { return &v }
 // TestShareChecksums gives one of the transfers a wrong checksum. Only that transfer fails, after
 // fetching the content itself.
 func TestShareChecksums(t *testing.T) {
+	t.Parallel()
 	for _, wrong := range []string{"s0", "s2"} {
 		t.Run(wrong, func(t *testing.T) {
 			inBubble(t, 32, func(b *bubble) {
@@ -152,6 +155,7 @@ func TestShareChecksums(t *testing.T) {
 // TestShareAmongWrongChecksums gives most transfers of a URL a wrong checksum. The other transfers
 // do not fail.
 func TestShareAmongWrongChecksums(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 16, func(b *bubble) {
 		b.source.Script = limitedRate
 		sys := b.node()
@@ -169,6 +173,7 @@ func TestShareAmongWrongChecksums(t *testing.T) {
 // TestShareFilesAndS3 starts a download to S3, which cannot be read before it is complete, then a
 // download to a file, and then another download to S3.
 func TestShareFilesAndS3(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 32, func(b *bubble) {
 		b.source.Script = limitedRate
 		b.config = func(c *actors.Config) { actorstest.UseStore(c.Backends, "s3", actorstest.NewObjects(s3Limits())) }
@@ -193,6 +198,7 @@ func TestShareFilesAndS3(t *testing.T) {
 // TestShareChangedResult replaces the result as soon as it is published. The other transfers do not
 // copy the replacement.
 func TestShareChangedResult(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 32, func(b *bubble) {
 		b.source.Script = limitedRate
 		sys := b.node()
@@ -208,6 +214,7 @@ func TestShareChangedResult(t *testing.T) {
 // TestShareLittleMemory makes transfers to S3 wait for the transfer that fetches their content. The
 // waiting transfers must leave enough memory for the parts of that transfer.
 func TestShareLittleMemory(t *testing.T) {
+	t.Parallel()
 	const size, n = 11 << 20, 5
 	w := newWorld(t, "s3", size)
 	var err error
@@ -242,6 +249,7 @@ func TestShareLittleMemory(t *testing.T) {
 
 // TestShareNothing runs transfers that must not share content with others.
 func TestShareNothing(t *testing.T) {
+	t.Parallel()
 	for name, change := range map[string]func(*request.Spec){
 		"private header": func(s *request.Spec) { s.Server().Headers = []place.Header{{Name: "Authorization", Value: "Bearer a"}} },
 		"other header":   func(s *request.Spec) { s.Server().Headers = []place.Header{{Name: "Accept-Language", Value: s.ID}} },
@@ -265,6 +273,7 @@ func TestShareNothing(t *testing.T) {
 // TestClusterShare downloads one URL nine times on three nodes, and kills the node that
 // fetches it.
 func TestClusterShare(t *testing.T) {
+	t.Parallel()
 	for _, kill := range []bool{false, true} {
 		t.Run(fmt.Sprint("kill ", kill), func(t *testing.T) {
 			inCluster(t, 64, 3, func(c *testCluster) {

@@ -20,6 +20,7 @@ func (s sited) Site() string                      { return s.at }
 func (s sited) At(site string) backend.PartWriter { return sited{at: site} }
 
 func TestStoreIsThatOfTheRecord(t *testing.T) {
+	t.Parallel()
 	cfg := Config{Backends: actorstest.Backends(nil, map[string]backend.PartWriter{"s3": sited{at: "http://here?"}, "file": sited{}})}
 	for name, tc := range map[string]struct {
 		spec request.Spec
@@ -44,6 +45,7 @@ func TestStoreIsThatOfTheRecord(t *testing.T) {
 }
 
 func TestOtherServer(t *testing.T) {
+	t.Parallel()
 	for _, tc := range []struct {
 		begun, wanted string
 		other         bool

@@ -26,6 +26,7 @@ func (s server) At(site string) backend.PartWriter { return s.sites[site] }
 // contact no other server, so the test provides no store for the server that the command would
 // choose. For a command that names a different server, the same URL is a different destination.
 func TestSameCommandWithOtherSettings(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 2, func(b *bubble) {
 		const private, other = "http://private?", "http://other?"
 		node := func(site string) *actors.System {

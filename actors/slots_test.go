@@ -33,6 +33,7 @@ func (b *bubble) createMany(sys *actors.System, n int) []string {
 // TestThousand submits a thousand transfers together. All complete, and the number of running
 // transfers never exceeds the slots.
 func TestThousand(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 1, func(b *bubble) {
 		b.source.Script = slowly
 		b.config = func(c *actors.Config) { c.Slots = 8 }
@@ -50,6 +51,7 @@ func TestThousand(t *testing.T) {
 // TestSlotsAfterRestart kills a node with many transfers. The next node also stays within the
 // number of slots.
 func TestSlotsAfterRestart(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 2, func(b *bubble) {
 		running := 0
 		b.source.Script = func(int, backend.Request) actorstest.Answer {
@@ -83,6 +85,7 @@ func TestSlotsAfterRestart(t *testing.T) {
 
 // TestUpdateOfAWaiting changes a transfer at every moment around the grant of its slot.
 func TestUpdateOfAWaiting(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 1, func(b *bubble) {
 		b.source.Script = slowly
 		b.config = func(c *actors.Config) { c.Slots = 1 }
@@ -106,6 +109,7 @@ func TestUpdateOfAWaiting(t *testing.T) {
 // Small files that wait for the disk release their slots, up to a limit. They keep their slots if
 // the number of slots was reduced, and while they are being sent to S3.
 func TestSmallFilesWaitForTheDiskTogether(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct {
 		slots, want int
 		limits      backend.Limits
@@ -149,6 +153,7 @@ func TestSmallFilesWaitForTheDiskTogether(t *testing.T) {
 // A watch that skips queued transfers delivers all other transfers immediately, and the end of
 // every transfer.
 func TestWatchSkipsQueued(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 1, func(b *bubble) {
 		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Delay: 2 * time.Second} }
 		b.config = func(c *actors.Config) { c.Slots = 1 }
@@ -182,6 +187,7 @@ func TestWatchSkipsQueued(t *testing.T) {
 // joins a completion group, its shard requests a slot again. The file must not be published a
 // second time.
 func TestSmallFileIsGrantedASlotWhileItIsSynced(t *testing.T) {
+	t.Parallel()
 	inCluster(t, 1, 0, func(c *testCluster) {
 		var puts atomic.Int64
 		disk := make(chan struct{})

@@ -57,6 +57,7 @@ func (c *testCluster) createWhilePartitioned(start bool) []string {
 // TestClusterOverlookedIsNotDenied has one node accept transfers for the shards of a second node,
 // without the second node's knowledge. It then requests these transfers from the second node.
 func TestClusterOverlookedIsNotDenied(t *testing.T) {
+	t.Parallel()
 	inCluster(t, 2, 2, func(c *testCluster) {
 		n1 := c.systems["n1"]
 		for i, id := range c.createWhilePartitioned(false) {
@@ -85,6 +86,7 @@ func TestClusterOverlookedIsNotDenied(t *testing.T) {
 // TestClusterOverlookedRuns checks that transfers accepted for another node's shards run without
 // any request for them.
 func TestClusterOverlookedRuns(t *testing.T) {
+	t.Parallel()
 	inCluster(t, 2, 2, func(c *testCluster) {
 		c.config = func(cfg *actors.Config) { cfg.Slots = 1 }
 		c.slow()
@@ -100,6 +102,7 @@ func TestClusterOverlookedRuns(t *testing.T) {
 // TestClusterUnknownWithoutStore requests an unknown transfer while the store is unavailable, so
 // the transfer may exist.
 func TestClusterUnknownWithoutStore(t *testing.T) {
+	t.Parallel()
 	inCluster(t, 2, 0, func(c *testCluster) {
 		var away atomic.Bool
 		var reads atomic.Int32
@@ -134,6 +137,7 @@ func TestClusterUnknownWithoutStore(t *testing.T) {
 // TestClusterSplitAndDeath kills one half of a split cluster. The surviving half finds the
 // transfers that the dead half had accepted.
 func TestClusterSplitAndDeath(t *testing.T) {
+	t.Parallel()
 	inCluster(t, 2, 2, func(c *testCluster) {
 		c.split("n1", "n2")
 		settle(5 * time.Second)

@@ -52,6 +52,7 @@ func (c *testCluster) accept(a, b, id string, start bool) (by string) {
 // TestClusterSplit cuts a cluster in two. Each half accepts and runs transfers for the shards that
 // it owns.
 func TestClusterSplit(t *testing.T) {
+	t.Parallel()
 	inCluster(t, 2, 2, func(c *testCluster) {
 		c.split("n1", "n2")
 		settle(5 * time.Second)

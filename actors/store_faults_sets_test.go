@@ -17,6 +17,7 @@ import (
 // completion group, which is then enabled and fires. In every case the group must fire once and
 // count every accepted member.
 func TestSetsWithStoreFaults(t *testing.T) {
+	t.Parallel()
 	for name, fault := range map[string]*storagetest.Fault{
 		"refused":      ptr(storagetest.Refused()),
 		"lost request": ptr(storagetest.LostRequest()),

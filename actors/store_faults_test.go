@@ -49,6 +49,7 @@ func faultTests() map[string]faultTest {
 // TestEachStoreCallFails makes the k-th store call fail, for all k, in four ways. The transfer
 // always ends correctly and leaves nothing behind.
 func TestEachStoreCallFails(t *testing.T) {
+	t.Parallel()
 	modes := map[string]storagetest.Fault{
 		"refused":      storagetest.Refused(),
 		"lost request": storagetest.LostRequest(),
@@ -119,6 +120,7 @@ func checkOutcome(t *testing.T, w *world, sys *actors.System, k int) {
 
 // TestKillAtEachStoreCall kills the node at the k-th store call, for all k, and starts it again.
 func TestKillAtEachStoreCall(t *testing.T) {
+	t.Parallel()
 	for what, test := range faultTests() {
 		t.Run(what, func(t *testing.T) {
 			t.Parallel()

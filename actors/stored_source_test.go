@@ -43,6 +43,7 @@ func newStoredWorld(t *testing.T, size int) (w *world, file string, content []by
 // TestFileToObjectAndBack sends a file to a bucket, copies the object and fetches the copy. The
 // file's content repeats from part to part.
 func TestFileToObjectAndBack(t *testing.T) {
+	t.Parallel()
 	w, file, content := newStoredWorld(t, 6<<20)
 	copy(content[5<<20:], content[:1<<20])
 	if err := os.WriteFile(file, content, 0o600); err != nil {
@@ -75,6 +76,7 @@ func TestFileToObjectAndBack(t *testing.T) {
 // TestFileChangesOnItsWay writes to a file that is open for sending. The complete new content
 // arrives.
 func TestFileChangesOnItsWay(t *testing.T) {
+	t.Parallel()
 	w, file, content := newStoredWorld(t, 6<<20)
 	w.fake.SetFaults(func(c s3test.Call) s3test.Fault {
 		if c.Op == "CreateMultipartUpload" && c.N == 1 {
@@ -97,6 +99,7 @@ func TestFileChangesOnItsWay(t *testing.T) {
 
 // TestStoredSourceRefused checks that the source is looked up before a transfer is created.
 func TestStoredSourceRefused(t *testing.T) {
+	t.Parallel()
 	w, file, _ := newStoredWorld(t, 1)
 	sys := w.node(nil)
 	for source, code := range map[string]errcode.Code{

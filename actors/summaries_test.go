@@ -93,6 +93,7 @@ func (b *bubble) wantCompleted(sys *actors.System, n int, complete bool) {
 }
 
 func TestStartReadsNoEndedRecords(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 1, func(b *bubble) {
 		counts := countRequests(b)
 		ids := idsOnPage(endedCount)
@@ -137,6 +138,7 @@ func TestStartReadsNoEndedRecords(t *testing.T) {
 // records and then crash. The next node must find the records that have become unfinished again,
 // despite their outdated summaries.
 func TestOutdatedSummaries(t *testing.T) {
+	t.Parallel()
 	for _, versions := range []bool{true, false} {
 		t.Run(fmt.Sprint("versions listed ", versions), func(t *testing.T) {
 			inBubble(t, 2, func(b *bubble) {
@@ -189,6 +191,7 @@ func TestOutdatedSummaries(t *testing.T) {
 }
 
 func TestDamagedSummaries(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 1, func(b *bubble) {
 		counts := countRequests(b)
 		b.config = remoteRecords
@@ -217,6 +220,7 @@ func TestDamagedSummaries(t *testing.T) {
 // TestTakeoverReadsNoEndedRecords checks that a node that takes over shards reads no ended records,
 // including those of completion groups and tasks.
 func TestTakeoverReadsNoEndedRecords(t *testing.T) {
+	t.Parallel()
 	inCluster(t, 1, 0, func(c *testCluster) {
 		c.withReceiver()
 		with := c.config
@@ -261,6 +265,7 @@ func TestTakeoverReadsNoEndedRecords(t *testing.T) {
 
 // TestListOfLostNodeUsesSummaries pages through transfers for which no node responds.
 func TestListOfLostNodeUsesSummaries(t *testing.T) {
+	t.Parallel()
 	inCluster(t, 1, 0, func(c *testCluster) {
 		counts := countRequests(c.bubble)
 		ids := idsOnPage(2 * endedCount)
@@ -293,6 +298,7 @@ func TestListOfLostNodeUsesSummaries(t *testing.T) {
 
 // TestProgressWritesToRemoteStore: a download to a file writes its record every ten seconds.
 func TestProgressWritesToRemoteStore(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 120, func(b *bubble) {
 		counts := countRequests(b)
 		b.config = remoteRecords

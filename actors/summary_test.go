@@ -20,6 +20,7 @@ import (
 // TestOrders lists transfers of three nodes in every order, page by page, and searches
 // among them.
 func TestOrders(t *testing.T) {
+	t.Parallel()
 	inCluster(t, 1, 3, func(c *testCluster) {
 		settle(time.Minute)
 		for i := range 20 {
@@ -63,6 +64,7 @@ func TestOrders(t *testing.T) {
 
 // TestListAfterUpdate finds a transfer by the URL and the labels that it has now.
 func TestListAfterUpdate(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 8, func(b *bubble) {
 		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
 		sys := b.node()
@@ -115,6 +117,7 @@ func (c *testCluster) pages(q actors.Query) (ids []string) {
 // TestSummary checks the counts for three nodes, the transfers that need attention, and that an
 // unresponsive node is noticed.
 func TestSummary(t *testing.T) {
+	t.Parallel()
 	inCluster(t, 8, 3, func(c *testCluster) {
 		c.source.Script = func(_ int, r backend.Request) actorstest.Answer {
 			if strings.HasSuffix(r.URL, "gone") {

@@ -22,6 +22,7 @@ import (
 // TestPanicsRestartOneTransfer makes every call of a transfer panic once: it restarts and
 // completes, and no other transfer is affected.
 func TestPanicsRestartOneTransfer(t *testing.T) {
+	t.Parallel()
 	ops := []storagetest.Op{
 		storagetest.OpBegin, storagetest.OpOpenPart, storagetest.OpReadFrom, storagetest.OpCommit,
 		storagetest.OpReadBack, storagetest.OpComplete, storagetest.OpSwap,
@@ -80,6 +81,7 @@ func aboutA(name string) bool {
 // TestPoisonIsQuarantined: a transfer that always panics is retried a few times, then fails, and
 // can be retried by a user.
 func TestPoisonIsQuarantined(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 4, func(b *bubble) {
 		var fixed atomic.Bool
 		var tries []time.Time
@@ -127,6 +129,7 @@ func TestPoisonIsQuarantined(t *testing.T) {
 // TestLooksWhileCrashed asks for a transfer that waits to be started again
 // after a panic: the list must not wait for it.
 func TestLooksWhileCrashed(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 4, func(b *bubble) {
 		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Panic: "poison"} }
 		sys := b.node()
@@ -145,6 +148,7 @@ func TestLooksWhileCrashed(t *testing.T) {
 // TestStopsWhileCrashed ends the node while a transfer waits to be started
 // again.
 func TestStopsWhileCrashed(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 4, func(b *bubble) {
 		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Panic: "poison"} }
 		sys := b.node()
@@ -163,6 +167,7 @@ func TestStopsWhileCrashed(t *testing.T) {
 // TestCrashAtTheTop makes top-level actors panic: either the node stops, so that another takes
 // over, or all transfers continue.
 func TestCrashAtTheTop(t *testing.T) {
+	t.Parallel()
 	for name, ends := range map[string]bool{"shards": true, "lease": true, "slots": false} {
 		t.Run(name, func(t *testing.T) {
 			inBubble(t, 4, func(b *bubble) {
@@ -221,6 +226,7 @@ func (b *bubble) loggedPanics() []string {
 // not as a network error. The panic may reach the actor through the context or through the returned
 // error.
 func TestPanicOfEndpointIsCrash(t *testing.T) {
+	t.Parallel()
 	for name, run := range map[string]func(context.Context) error{
 		"error is dropped": func(ctx context.Context) error {
 			<-panics.Start(ctx, firstPanic)
@@ -252,6 +258,7 @@ func TestPanicOfEndpointIsCrash(t *testing.T) {
 
 // TestPanicOfWorkerKeepsItsStack: the log names the function that panicked, once.
 func TestPanicOfWorkerKeepsItsStack(t *testing.T) {
+	t.Parallel()
 	for _, op := range []storagetest.Op{storagetest.OpBegin, storagetest.OpReadFrom, storagetest.OpCommit} {
 		t.Run(string(op), func(t *testing.T) {
 			inBubble(t, 4, func(b *bubble) {
@@ -276,6 +283,7 @@ func TestPanicOfWorkerKeepsItsStack(t *testing.T) {
 // TestPanicOfShardWorkFailsOneRequest: a panic while a record is created or read for a request does
 // not stop the node.
 func TestPanicOfShardWorkFailsOneRequest(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 4, func(b *bubble) {
 		var broken atomic.Bool
 		b.hook = func(c storagetest.Call) storagetest.Fault {

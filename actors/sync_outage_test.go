@@ -14,6 +14,7 @@ import (
 )
 
 func TestFullDestinationEndsTheRunAfterTheRetries(t *testing.T) {
+	t.Parallel()
 	for _, size := range []int{10, syncs.LargeFile + 1} {
 		inBubble(t, 1, func(b *bubble) {
 			f := newBatchFixture(b, 0)

@@ -85,6 +85,7 @@ func (f *batchFixture) wantNoTrace(sys *actors.System) {
 
 // The node is killed during each write in turn, both before and after the write takes effect.
 func TestSyncSurvivesCrashAtEveryWrite(t *testing.T) {
+	t.Parallel()
 	for crashed, n := true, 0; crashed && !t.Failed(); n++ {
 		inBubble(t, 1, func(b *bubble) {
 			f := newBatchFixture(b, 0)
@@ -138,6 +139,7 @@ func (f *batchFixture) published() (n int) {
 }
 
 func TestSyncOfKilledCommandWaitsForTheCommand(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 1, func(b *bubble) {
 		f := newBatchFixture(b, 1024)
 		b.config = func(c *actors.Config) {
@@ -165,6 +167,7 @@ func TestSyncOfKilledCommandWaitsForTheCommand(t *testing.T) {
 }
 
 func TestSyncContinuesOnAnotherNode(t *testing.T) {
+	t.Parallel()
 	inCluster(t, 1, 0, func(c *testCluster) {
 		f := newBatchFixture(c.bubble, 1024)
 		f.write(f.from, "f", 20, 1000)
@@ -202,6 +205,7 @@ func (m *syncMeter) SyncEnded(status syncs.Status) {
 }
 
 func TestSyncIsOverdueWhenItsRunsFail(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 1, func(b *bubble) {
 		f := newBatchFixture(b, 0)
 		m := &syncMeter{}
@@ -232,6 +236,7 @@ func TestSyncIsOverdueWhenItsRunsFail(t *testing.T) {
 
 // Nodes of earlier versions refuse requests to batches.
 func TestSyncExplainsThatItCannotReachABatch(t *testing.T) {
+	t.Parallel()
 	inCluster(t, 1, 0, func(c *testCluster) {
 		f := newBatchFixture(c.bubble, 0)
 		f.write(f.from, "f", 101, 1)
@@ -251,6 +256,7 @@ func TestSyncExplainsThatItCannotReachABatch(t *testing.T) {
 }
 
 func TestSlowSyncDoesNotBlockOtherSyncs(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 1, func(b *bubble) {
 		quick := newBatchFixture(b, 0)
 		slow := newBatchFixture(b, 1024)
@@ -278,6 +284,7 @@ func TestSlowSyncDoesNotBlockOtherSyncs(t *testing.T) {
 }
 
 func TestRateLimitLeavesConnectionsToOtherSyncs(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 1, func(b *bubble) {
 		quick := newBatchFixture(b, 0)
 		slow := newBatchFixture(b, 10<<10)

@@ -11,6 +11,7 @@ import (
 // its transfers, just as the first node restarts. No transfer may wait for a connection while other
 // transfers hold extra ones.
 func TestClusterSecondDeath(t *testing.T) {
+	t.Parallel()
 	inCluster(t, 20, 3, func(c *testCluster) {
 		c.slow()
 		ids := c.createMany(24, oneConnection)

@@ -12,6 +12,7 @@ import (
 // TestTaskReportsEndAgain breaks all connections for a moment when a task succeeds: its group gets
 // the report a little later.
 func TestTaskReportsEndAgain(t *testing.T) {
+	t.Parallel()
 	for i := range 6 {
 		t.Run(fmt.Sprint(i), func(t *testing.T) {
 			inThreeNodes(t, 1, func(c *testCluster, r *receiver) {

@@ -82,6 +82,7 @@ func (c *testCluster) wantTask(id string, want task.Phase, within time.Duration)
 // TestTaskOutlivesNodes moves a task that waits for its next attempt from node to
 // node.
 func TestTaskOutlivesNodes(t *testing.T) {
+	t.Parallel()
 	inThreeNodes(t, 1, func(c *testCluster, r *receiver) {
 		r.answer = func(n int) (webhook.Answer, error) {
 			if n < 5 {
@@ -105,6 +106,7 @@ func TestTaskOutlivesNodes(t *testing.T) {
 }
 
 func TestTaskKinds(t *testing.T) {
+	t.Parallel()
 	inThreeNodes(t, 1, func(c *testCluster, r *receiver) {
 		c.fired("exec", 2, func(s *completion.Spec) { s.Task = &task.Spec{Kind: task.Exec, Command: "index"} })
 		c.wantCompletion("exec", completion.PhaseDone)
@@ -149,6 +151,7 @@ func TestTaskKinds(t *testing.T) {
 }
 
 func TestCompletionTimes(t *testing.T) {
+	t.Parallel()
 	inThreeNodes(t, 64, func(c *testCluster, r *receiver) {
 		c.slow()
 		began := time.Now()
@@ -178,6 +181,7 @@ func TestCompletionTimes(t *testing.T) {
 
 // TestCompletionRetried retries the failed members in a new group.
 func TestCompletionRetried(t *testing.T) {
+	t.Parallel()
 	inThreeNodes(t, 1, func(c *testCluster, r *receiver) {
 		broken := &atomic.Bool{}
 		broken.Store(true)
@@ -218,6 +222,7 @@ func TestCompletionRetried(t *testing.T) {
 }
 
 func TestCompletionDeleted(t *testing.T) {
+	t.Parallel()
 	inThreeNodes(t, 4, func(c *testCluster, _ *receiver) {
 		c.slow()
 		c.completion("g")
@@ -252,6 +257,7 @@ func TestCompletionDeleted(t *testing.T) {
 
 // TestCreatedTwiceAtOnce has two clients create one id on two nodes.
 func TestCreatedTwiceAtOnce(t *testing.T) {
+	t.Parallel()
 	inThreeNodes(t, 1, func(c *testCluster, _ *receiver) {
 		c.completion("g")
 		for round := range 10 {
@@ -285,6 +291,7 @@ func TestCreatedTwiceAtOnce(t *testing.T) {
 
 // TestCompletionManyMembers decides about many members spread over all nodes.
 func TestCompletionManyMembers(t *testing.T) {
+	t.Parallel()
 	const members = 1000
 	inThreeNodes(t, 1, func(c *testCluster, r *receiver) {
 		c.completion("g")
@@ -316,6 +323,7 @@ func TestCompletionManyMembers(t *testing.T) {
 
 // TestSetsAreKeptForAWhile checks that groups and tasks are deleted when their retention ends.
 func TestSetsAreKeptForAWhile(t *testing.T) {
+	t.Parallel()
 	inNodes(t, 1, 1, func(c *testCluster, _ *receiver) {
 		c.fired("g", 2)
 		c.wantCompletion("g", completion.PhaseDone)

@@ -66,6 +66,7 @@ func (c *testCluster) sentAll(far *actorstest.UploadServer, ids []string) int64 
 
 // TestUploadsOfAKilledNode checks that uploads resume on another node, at the server's offset.
 func TestUploadsOfAKilledNode(t *testing.T) {
+	t.Parallel()
 	inUploadCluster(t, outgoing.ProtocolTus, 8, 3, func(c *testCluster, far *actorstest.UploadServer) {
 		ids := c.uploadMany(12)
 		settle(4500 * time.Millisecond)
@@ -90,6 +91,7 @@ func TestUploadsOfAKilledNode(t *testing.T) {
 // must wait even if the store of the source rejects stale owners, because the upload server does
 // not reject them.
 func TestUploadsOfALostNode(t *testing.T) {
+	t.Parallel()
 	inCluster(t, 1, 0, func(c *testCluster) {
 		c.objects = actorstest.NewObjects(s3Limits())
 		far := c.farSide(outgoing.ProtocolPost, 12)
@@ -131,6 +133,7 @@ func TestUploadsOfALostNode(t *testing.T) {
 
 // TestUploadsDrain drains a node under load. Running chunks finish, so nothing is sent twice.
 func TestUploadsDrain(t *testing.T) {
+	t.Parallel()
 	for name, test := range map[string]struct {
 		protocol outgoing.Protocol
 		change   func(*request.Spec)
@@ -157,6 +160,7 @@ func TestUploadsDrain(t *testing.T) {
 // TestPostsDrain checks that a drain lets non-repeatable requests finish if there is time, and
 // abandons those that take longer.
 func TestPostsDrain(t *testing.T) {
+	t.Parallel()
 	for name, chunks := range map[string]int{"short": 4, "long": 20} {
 		t.Run(name, func(t *testing.T) {
 			inUploadCluster(t, outgoing.ProtocolPost, chunks, 3, func(c *testCluster, far *actorstest.UploadServer) {
@@ -187,6 +191,7 @@ func TestPostsDrain(t *testing.T) {
 // TestUploadsInAGroup checks that uploads and downloads in a group run one after another, and are
 // counted by a completion group.
 func TestUploadsInAGroup(t *testing.T) {
+	t.Parallel()
 	r := &receiver{}
 	inCluster(t, 3, 0, func(c *testCluster) {
 		far := c.farSide(outgoing.ProtocolTus, 3)

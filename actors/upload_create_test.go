@@ -34,6 +34,7 @@ func form(s *request.Spec) {
 
 // TestUploadCreate checks that an impossible upload is rejected at creation.
 func TestUploadCreate(t *testing.T) {
+	t.Parallel()
 	inUpload(t, outgoing.ProtocolPut, 2, func(b *bubble, _ *actorstest.UploadServer) {
 		b.hook = func(c storagetest.Call) storagetest.Fault {
 			if c.Name == "/sources/folder" {
@@ -83,6 +84,7 @@ func TestUploadCreate(t *testing.T) {
 // TestUploadCreatedTwice checks that creating an upload again with the same spec returns the
 // existing upload, even if its source is gone. With a different spec it does not.
 func TestUploadCreatedTwice(t *testing.T) {
+	t.Parallel()
 	for name, change := range map[string]func(*request.Spec){"source": func(*request.Spec) {}, "form": form} {
 		t.Run(name, func(t *testing.T) {
 			inUpload(t, outgoing.ProtocolPost, 2, func(b *bubble, _ *actorstest.UploadServer) {
@@ -105,6 +107,7 @@ func TestUploadCreatedTwice(t *testing.T) {
 // TestFormIsTheSameEachTime checks that a form is identical, byte for byte, after lost responses
 // and a death of the node.
 func TestFormIsTheSameEachTime(t *testing.T) {
+	t.Parallel()
 	inUpload(t, outgoing.ProtocolPost, 2, func(b *bubble, far *actorstest.UploadServer) {
 		var sizes []int64
 		far.Script = func(c actorstest.ServerCall) actorstest.ServerFault {
@@ -142,6 +145,7 @@ func TestFormIsTheSameEachTime(t *testing.T) {
 
 // TestSpool checks that spooled content is kept until it has been sent.
 func TestSpool(t *testing.T) {
+	t.Parallel()
 	for _, size := range []int{0, 1, partSize, 5*partSize + 3} {
 		inUpload(t, outgoing.ProtocolPut, 2, func(b *bubble, far *actorstest.UploadServer) {
 			b.config = withRetention(b.config)
@@ -175,6 +179,7 @@ func TestSpool(t *testing.T) {
 // TestSpoolKeepsWhatHasFailed checks that the spooled content of a failed transfer is kept for a
 // retry until the transfer is deleted.
 func TestSpoolKeepsWhatHasFailed(t *testing.T) {
+	t.Parallel()
 	inUpload(t, outgoing.ProtocolPut, 1, func(b *bubble, _ *actorstest.UploadServer) {
 		b.config = withRetention(b.config)
 		sys := b.node()
@@ -211,6 +216,7 @@ func withRetention(config func(*actors.Config)) func(*actors.Config) {
 
 // TestSpoolFails checks that a failed spool leaves nothing behind.
 func TestSpoolFails(t *testing.T) {
+	t.Parallel()
 	inUpload(t, outgoing.ProtocolPut, 2, func(b *bubble, _ *actorstest.UploadServer) {
 		broken := io.MultiReader(strings.NewReader("begun"), iotest.ErrReader(errors.New("the client has gone")))
 		sys := b.node()
@@ -235,6 +241,7 @@ func TestSpoolFails(t *testing.T) {
 // TestSpooledSourceIsRemoved checks that a spooled source is removed before its record, despite a
 // store outage and a death of the node.
 func TestSpooledSourceIsRemoved(t *testing.T) {
+	t.Parallel()
 	inUpload(t, outgoing.ProtocolPut, 2, func(b *bubble, _ *actorstest.UploadServer) {
 		away := true
 		b.hook = func(c storagetest.Call) storagetest.Fault {

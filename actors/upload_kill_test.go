@@ -21,6 +21,7 @@ import (
 // TestUploadWithStoreFaults fails the k-th call to any store, for all k, in four ways. A brief
 // store failure never fails an upload, and no byte that the server has confirmed is sent again.
 func TestUploadWithStoreFaults(t *testing.T) {
+	t.Parallel()
 	for name, test := range everyProtocol {
 		for mode, fault := range map[string]storagetest.Fault{
 			"refused": storagetest.Refused(), "lost request": storagetest.LostRequest(),
@@ -70,6 +71,7 @@ func (b *bubble) uploadWithFault(far *actorstest.UploadServer, spec request.Spec
 // server, both before the call and before its response, and starts a new process. A non-repeatable
 // request is never repeated.
 func TestUploadKill(t *testing.T) {
+	t.Parallel()
 	for name, test := range everyProtocol {
 		for _, where := range []string{"store", "server", "server, reply lost"} {
 			t.Run(name+"/"+where, func(t *testing.T) {
@@ -187,6 +189,7 @@ func (b *bubble) checkInterruptedUpload(sys *actors.System, far *actorstest.Uplo
 // TestUploadFaults covers server faults: broken connections, lost responses, and forgotten, denied
 // and misreported sessions.
 func TestUploadFaults(t *testing.T) {
+	t.Parallel()
 	faults := map[string]actorstest.ServerFault{
 		"cut": {Cut: chunk / 3}, "lost reply": {LostReply: true}, "forgotten": {Forget: true, Cut: 1}, "lie": {Lie: 100, Cut: 1},
 		"refused": {Err: errcode.Errorf(errcode.Connect, "refused")}, "slow": {Delay: time.Minute},
@@ -224,6 +227,7 @@ func TestUploadFaults(t *testing.T) {
 // TestCutsAreProgress cuts every request off halfway. The received bytes are kept, so no retries
 // are used up.
 func TestCutsAreProgress(t *testing.T) {
+	t.Parallel()
 	inUpload(t, outgoing.ProtocolTus, 8, func(b *bubble, far *actorstest.UploadServer) {
 		far.Script = func(c actorstest.ServerCall) actorstest.ServerFault {
 			return actorstest.ServerFault{Cut: min(chunk/2, c.Size)}
@@ -236,6 +240,7 @@ func TestCutsAreProgress(t *testing.T) {
 
 // TestPostOnce loses the response to a non-repeatable request, and lets the user decide.
 func TestPostOnce(t *testing.T) {
+	t.Parallel()
 	inUpload(t, outgoing.ProtocolPost, 2, func(b *bubble, far *actorstest.UploadServer) {
 		far.Script = func(c actorstest.ServerCall) actorstest.ServerFault {
 			return actorstest.ServerFault{LostReply: c.Op == actorstest.OpSend, Rate: chunk}

@@ -23,6 +23,7 @@ import (
 // TestUploadPriorities checks that urgent uploads run first, and that two uploads may have the same
 // URL.
 func TestUploadPriorities(t *testing.T) {
+	t.Parallel()
 	inUpload(t, outgoing.ProtocolPut, 2, func(b *bubble, far *actorstest.UploadServer) {
 		config := b.config
 		b.config = func(c *actors.Config) {
@@ -57,6 +58,7 @@ func TestUploadPriorities(t *testing.T) {
 // TestUploadResolver checks that a rejected upload requests a new URL, and resumes there with its
 // existing session.
 func TestUploadResolver(t *testing.T) {
+	t.Parallel()
 	inUpload(t, outgoing.ProtocolRange, 4, func(b *bubble, far *actorstest.UploadServer) {
 		fresh := "https://far.example/fresh?token=SECRET2"
 		resolver := &fakeResolver{answer: func(int) (webhook.Resolution, error) { return webhook.Resolution{Found: true, URL: &fresh}, nil }}
@@ -90,6 +92,7 @@ func TestUploadResolver(t *testing.T) {
 // TestUploadRetryAfter checks that all uploads and downloads avoid a host for as long as it
 // requests.
 func TestUploadRetryAfter(t *testing.T) {
+	t.Parallel()
 	inUpload(t, outgoing.ProtocolPut, 1, func(b *bubble, far *actorstest.UploadServer) {
 		began := time.Now()
 		early := 0
@@ -119,6 +122,7 @@ func TestUploadRetryAfter(t *testing.T) {
 // TestTurnDoesNotCutAPost revokes an upload's turn in its group during a request. A non-repeatable
 // request must still finish, whereas a resumable upload is queued again.
 func TestTurnDoesNotCutAPost(t *testing.T) {
+	t.Parallel()
 	for name, test := range map[string]struct {
 		protocol outgoing.Protocol
 		change   func(*request.Spec)
@@ -152,6 +156,7 @@ func TestTurnDoesNotCutAPost(t *testing.T) {
 // TestStopBeforeThePost stops the node while it records that a POST request is about to be sent.
 // The request was not sent yet, so the next process must send it.
 func TestStopBeforeThePost(t *testing.T) {
+	t.Parallel()
 	inUpload(t, outgoing.ProtocolPost, 2, func(b *bubble, far *actorstest.UploadServer) {
 		var probed atomic.Bool
 		far.Script = func(c actorstest.ServerCall) actorstest.ServerFault {
@@ -180,6 +185,7 @@ func TestStopBeforeThePost(t *testing.T) {
 
 // TestStopWhileProbing checks that a stop during the probe creates no unrecorded session.
 func TestStopWhileProbing(t *testing.T) {
+	t.Parallel()
 	inUpload(t, outgoing.ProtocolTus, 2, func(b *bubble, far *actorstest.UploadServer) {
 		config := b.config
 		b.config = func(c *actors.Config) {
@@ -208,6 +214,7 @@ func TestStopWhileProbing(t *testing.T) {
 
 // TestUploadWithoutASender checks that an upload fails on a node that cannot send uploads.
 func TestUploadWithoutASender(t *testing.T) {
+	t.Parallel()
 	inUpload(t, outgoing.ProtocolPut, 1, func(b *bubble, _ *actorstest.UploadServer) {
 		b.config = nil
 		sys := b.node()
@@ -231,6 +238,7 @@ func (c *connecting) Send(ctx context.Context, u *upload.Upload, from int64, p u
 // TestUploadConnections checks that the protocol chooses the number of connections unless the user
 // sets it. Some protocols lose the bytes in flight when a node dies.
 func TestUploadConnections(t *testing.T) {
+	t.Parallel()
 	inUpload(t, outgoing.ProtocolPut, 1, func(b *bubble, far *actorstest.UploadServer) {
 		noting := &connecting{UploadServer: far}
 		b.config = func(c *actors.Config) {
@@ -252,6 +260,7 @@ func TestUploadConnections(t *testing.T) {
 // TestUploadSharesAHost checks that an upload uses no more than its share of the connections to a
 // host.
 func TestUploadSharesAHost(t *testing.T) {
+	t.Parallel()
 	inUpload(t, outgoing.ProtocolPut, 1, func(b *bubble, far *actorstest.UploadServer) {
 		config := b.config
 		b.config = func(c *actors.Config) {

@@ -118,6 +118,7 @@ var everyProtocol = map[string]struct {
 }
 
 func TestUpload(t *testing.T) {
+	t.Parallel()
 	for name, test := range everyProtocol {
 		t.Run(name, func(t *testing.T) {
 			inUpload(t, test.protocol, 4, func(b *bubble, far *actorstest.UploadServer) {
@@ -149,6 +150,7 @@ func TestUpload(t *testing.T) {
 
 // TestUploadRateLimit checks the user's rate limit, and changes the limit during the upload.
 func TestUploadRateLimit(t *testing.T) {
+	t.Parallel()
 	inUpload(t, outgoing.ProtocolTus, 8, func(b *bubble, far *actorstest.UploadServer) {
 		sys := b.node()
 		began := time.Now()
@@ -179,6 +181,7 @@ func (b *bubble) answer(sys *actors.System, id string, offset int64, want string
 // TestAnswerIsAwaited opens the server's response while the upload runs, and after failures with
 // and without a response.
 func TestAnswerIsAwaited(t *testing.T) {
+	t.Parallel()
 	inUpload(t, outgoing.ProtocolPut, 2, func(b *bubble, far *actorstest.UploadServer) {
 		far.Script = func(c actorstest.ServerCall) actorstest.ServerFault { return actorstest.ServerFault{Rate: chunk} }
 		sys := b.node()
@@ -199,6 +202,7 @@ func TestAnswerIsAwaited(t *testing.T) {
 
 // TestUploadPause checks that an upload stops within a chunk and resumes at the server's offset.
 func TestUploadPause(t *testing.T) {
+	t.Parallel()
 	inUpload(t, outgoing.ProtocolTus, 6, func(b *bubble, far *actorstest.UploadServer) {
 		far.Script = func(actorstest.ServerCall) actorstest.ServerFault { return actorstest.ServerFault{Rate: chunk} }
 		sys := b.node()
@@ -223,6 +227,7 @@ func TestUploadPause(t *testing.T) {
 
 // TestUploadCancel deletes the upload on the server, even if that fails several times.
 func TestUploadCancel(t *testing.T) {
+	t.Parallel()
 	inUpload(t, outgoing.ProtocolTus, 6, func(b *bubble, far *actorstest.UploadServer) {
 		discards := 0
 		far.Script = func(c actorstest.ServerCall) actorstest.ServerFault {
@@ -254,6 +259,7 @@ func TestUploadCancel(t *testing.T) {
 // TestUploadRetried checks that a permanently failed upload resumes at its offset when retried.
 // Deleting the upload removes its data from the server.
 func TestUploadRetried(t *testing.T) {
+	t.Parallel()
 	for name, purged := range map[string]bool{"retried": false, "deleted": true} {
 		t.Run(name, func(t *testing.T) {
 			inUpload(t, outgoing.ProtocolTus, 6, func(b *bubble, far *actorstest.UploadServer) {
@@ -292,6 +298,7 @@ func TestUploadRetried(t *testing.T) {
 // TestUploadOfWhatChanged checks that an upload ends if its source has changed, and sends none of
 // the new content.
 func TestUploadOfWhatChanged(t *testing.T) {
+	t.Parallel()
 	for name, change := range map[string]func(b *bubble){
 		"other content": func(b *bubble) { b.objects.Publish("/sources/a", contentOf(5)) },
 		"same size":     func(b *bubble) { b.objects.Publish("/sources/a", make([]byte, len(contentOf(6)))) },

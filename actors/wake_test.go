@@ -29,6 +29,7 @@ func refusing(code errcode.Code, status int) actorstest.Answer {
 // TestOffline disconnects the network during a transfer. No retry is spent, no actor runs
 // meanwhile, and the transfer resumes automatically, even after a death of the node.
 func TestOffline(t *testing.T) {
+	t.Parallel()
 	for name, killed := range map[string]bool{"alive": false, "killed": true} {
 		t.Run(name, func(t *testing.T) {
 			inBubble(t, 4, func(b *bubble) {
@@ -74,6 +75,7 @@ func TestOffline(t *testing.T) {
 
 // TestOfflineAndPaused pauses an offline transfer. It stays paused until its user resumes it.
 func TestOfflineAndPaused(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 1, func(b *bubble) {
 		var down atomic.Bool
 		down.Store(true)
@@ -101,6 +103,7 @@ func TestOfflineAndPaused(t *testing.T) {
 // TestAttentionExpires checks that a transfer that gets no attention fails at its deadline, even
 // after a death of the node.
 func TestAttentionExpires(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 2, func(b *bubble) {
 		b.source.Script = func(int, backend.Request) actorstest.Answer { return refusing(errcode.Status, 403) }
 		b.config = rareRenewals
@@ -153,6 +156,7 @@ func (r *fakeResolver) asked() (ids, bodies []string) {
 // TestResolver replaces an expired URL without user action. The resolver's first responses do not
 // help, and it is not called in a tight loop.
 func TestResolver(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 4, func(b *bubble) {
 		fresh := "https://origin.example/a?token=SECRET"
 		stale := "https://origin.example/stale"
@@ -215,6 +219,7 @@ func TestResolver(t *testing.T) {
 // TestHistoryOfAttempts checks that a transfer records the requests that opened its source, up to a
 // limit.
 func TestHistoryOfAttempts(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 1, func(b *bubble) {
 		b.source.Script = func(n int, _ backend.Request) actorstest.Answer {
 			if n <= 20 {
@@ -243,6 +248,7 @@ func TestHistoryOfAttempts(t *testing.T) {
 // TestManyDueAtOnce: transfers with the same start time do not all become actors together, and all
 // of them run.
 func TestManyDueAtOnce(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 1, func(b *bubble) {
 		const slots, many = 2, 40
 		b.config = func(c *actors.Config) {

@@ -54,6 +54,7 @@ func (b *bubble) hangWhile(hangs *atomic.Bool) {
 }
 
 func TestIdleWarmSetWaitsWithoutTheStore(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 1, func(b *bubble) {
 		var calls atomic.Int64
 		b.config = rareRenewals
@@ -81,6 +82,7 @@ func TestIdleWarmSetWaitsWithoutTheStore(t *testing.T) {
 }
 
 func TestCommandDoesNotRunWarmSets(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 1, func(b *bubble) {
 		sys := b.node()
 		b.createWarmSet(sys, warm.Spec{Every: time.Minute}, "a")
@@ -97,6 +99,7 @@ func TestCommandDoesNotRunWarmSets(t *testing.T) {
 }
 
 func TestWarmSetRestartsAfterAPanic(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 1, func(b *bubble) {
 		b.source.Script = func(n int, _ backend.Request) actorstest.Answer {
 			if n == 1 {
@@ -173,6 +176,7 @@ func (b *bubble) wantNothingOpen(sys *actors.System) {
 }
 
 func TestInterruptedWarmRunLeavesNothing(t *testing.T) {
+	t.Parallel()
 	for n, crashed := int64(0), true; crashed && !t.Failed(); n++ {
 		remove := n%2 == 1
 		inBubble(t, 1, func(b *bubble) {
