@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"math"
 	mathrand "math/rand/v2"
+	"net/http"
 	"slices"
 	"sync"
 	"time"
@@ -47,8 +48,9 @@ type MixOptions struct {
 	// Store is "dir", "mixed" (state in a folder, results also in S3), "s3", or "memory". "memory"
 	// is like "s3", but uses an in-process server, which needs fewer resources.
 	Store string
-	// NearStore makes a state store in S3 respond immediately instead of after storeLatency.
+	// NearStore makes a state store in S3 respond immediately instead of after Latency.
 	NearStore bool
+	Latency   proxy.Delay
 	// Seed makes the harness's decisions repeatable. It does not control the nodes' behavior, so
 	// different nodes may be running when a decision is made.
 	Seed uint64
@@ -60,12 +62,16 @@ type MixOptions struct {
 	// size, in bytes. Rate is an origin's rate per connection, in bytes per second.
 	Transfers  int
 	Size, Rate int64
+	// PartSize is the part size of transfers, in bytes. Those to S3 have at least 5 MiB.
+	PartSize int64
+	// Objects is the percentage of downloads that go to S3, if there is one, rather than to files.
+	Objects int
 	// Driver runs the nodes. If it is nil, network namespaces are used where available, and
 	// loopback otherwise.
-	Driver nodes.Driver
+	Driver nodes.Driver `json:"-"`
 	// Scenario restricts the faults and the load; the zero value selects everything.
 	Scenario Scenario
-	Logf     func(format string, args ...any)
+	Logf     func(format string, args ...any) `json:"-"`
 }
 
 func (o MixOptions) withDefaults() MixOptions {
@@ -76,6 +82,9 @@ func (o MixOptions) withDefaults() MixOptions {
 	o.Transfers = cmp.Or(o.Transfers, 24)
 	o.Size = cmp.Or(o.Size, 16*mib)
 	o.Rate = cmp.Or(o.Rate, 2*mib)
+	o.PartSize = cmp.Or(o.PartSize, mixPart)
+	o.Objects = cmp.Or(o.Objects, 50)
+	o.Latency = cmp.Or(o.Latency, storeLatency)
 	if o.Logf == nil {
 		o.Logf = func(string, ...any) {}
 	}
@@ -84,9 +93,12 @@ func (o MixOptions) withDefaults() MixOptions {
 
 // mix is a run in which random nemeses inject faults into a cluster under all kinds of load.
 type mix struct {
-	opts    MixOptions
-	rec     *history.Recorder
-	c       *nodes.Cluster
+	opts MixOptions
+	rec  *history.Recorder
+	c    *nodes.Cluster
+	// http reaches the servers of the harness, including the S3 server at the URL s3, without faults.
+	http    *http.Client
+	s3      string
 	links   nodes.Links  // nil where nodes cannot be held apart
 	proxy   *proxy.Proxy // nil where there is no S3
 	origin  *servers.Origin

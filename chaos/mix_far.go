@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -16,19 +17,20 @@ import (
 // mixFar is a server that accepts uploads, in one request or in a session.
 type mixFar struct {
 	*webtest.Sink
+	http    *http.Client
 	folder  string
 	sources []webtest.Content
 	sums    map[uint64]string
 }
 
-// startMixFar listens on a host, and writes the files that are uploaded. The
+// startMixFar serves on a listener, and writes the files that are uploaded. The
 // caller closes it.
-func startMixFar(host, folder string, seed uint64, rate, size int64) (*mixFar, error) {
-	sink, err := webtest.StartSink(webtest.SinkOptions{Addr: host + ":0", Rate: rate})
+func startMixFar(l net.Listener, client *http.Client, folder string, seed uint64, rate, size int64) (*mixFar, error) {
+	sink, err := webtest.StartSink(webtest.SinkOptions{Listener: l, Rate: rate})
 	if err != nil {
 		return nil, fmt.Errorf("start a server: %w", err)
 	}
-	f := &mixFar{Sink: sink, folder: folder, sums: map[uint64]string{}}
+	f := &mixFar{Sink: sink, http: client, folder: folder, sums: map[uint64]string{}}
 	for i := range int64(3) {
 		c := webtest.Content{Seed: seed<<20 + 1<<19 + uint64(i), Generation: 1, Size: size*(i+1)/4 - 7}
 		f.sources = append(f.sources, c)
@@ -84,7 +86,7 @@ func (f *mixFar) remove(j *mixJob) error {
 	if err != nil {
 		return err
 	}
-	resp, err := http.DefaultClient.Do(r)
+	resp, err := f.http.Do(r)
 	if err != nil {
 		return err
 	}

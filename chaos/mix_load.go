@@ -18,8 +18,8 @@ import (
 )
 
 const (
-	// mixPart is the part size of all transfers, and mixConnections how many
-	// connections one may have.
+	// mixPart is the default part size, and the least that S3 accepts. mixConnections is how many
+	// connections a transfer may have.
 	mixPart        = 5 * mib
 	mixConnections = 2
 	// mixWaste is how many bytes one transfer may fetch again per fault: the parts in flight and
@@ -209,7 +209,7 @@ func (l *mixLoad) job(p purpose) *mixJob {
 	id := fmt.Sprintf("m%06d", l.serial)
 	l.mu.Unlock()
 	size := l.m.opts.Size/4 + l.dice.Int64N(l.m.opts.Size*3/4) + 1
-	j := &mixJob{id: id, purpose: p, file: l.m.proxy == nil || l.dice.IntN(2) == 0}
+	j := &mixJob{id: id, purpose: p, file: l.m.proxy == nil || l.dice.IntN(100) >= l.m.opts.Objects}
 	switch p {
 	case mixCondemned:
 		j.expect = "http.status"
@@ -266,7 +266,7 @@ func (l *mixLoad) request(j *mixJob) *pb.Transfer {
 	retries := int32(1000) // faults are not to be a reason to give up
 	t := &pb.Transfer{
 		Id:              j.id,
-		PartSize:        mixPart,
+		PartSize:        l.m.opts.PartSize,
 		Connections:     mixConnections,
 		Group:           j.group,
 		CompletionGroup: j.completion,
@@ -280,6 +280,8 @@ func (l *mixLoad) request(j *mixJob) *pb.Transfer {
 	t.Destination = &pb.Endpoint{Url: "s3://results/" + j.id}
 	if j.file {
 		t.Destination.Url = "file://" + l.file(j)
+	} else {
+		t.PartSize = max(t.PartSize, mixPart)
 	}
 	return t
 }

@@ -21,14 +21,17 @@ type mixResults interface {
 }
 
 // fakeResults reads results from an s3test.Fake.
-type fakeResults struct{ endpoint string }
+type fakeResults struct {
+	endpoint string
+	http     *http.Client
+}
 
 func (f fakeResults) ask(method, name string) (*http.Response, error) {
 	r, err := http.NewRequest(method, f.endpoint+"/results/"+name, nil)
 	if err != nil {
 		return nil, err
 	}
-	resp, err := http.DefaultClient.Do(r)
+	resp, err := f.http.Do(r)
 	if err != nil {
 		return nil, fmt.Errorf("look at %s: %w", name, err)
 	}

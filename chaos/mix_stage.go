@@ -5,7 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http/httptest"
+	"net"
+	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
@@ -17,6 +18,9 @@ import (
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/s3/s3test"
 )
+
+// memoryHost names the S3 server in memory, which only the harness and its proxy reach.
+const memoryHost = "s3.invalid"
 
 // prepare starts the servers, the nodes and everything else that the mix needs.
 func (m *mix) prepare(ctx context.Context) error {
@@ -32,8 +36,8 @@ func (m *mix) prepare(ctx context.Context) error {
 		Seed:       m.opts.Seed,
 		Nodes:      m.opts.Nodes,
 		Store:      m.opts.Store,
-		Waste:      mixWaste,
-		PartSize:   mixPart,
+		Waste:      mixWaste * m.opts.PartSize / mixPart,
+		PartSize:   m.opts.PartSize,
 		Memory:     mixMemory,
 		Serialized: oneByOne,
 	})
@@ -85,6 +89,9 @@ func (m *mix) drive(ctx context.Context) error {
 		}
 	}
 	m.links, _ = m.opts.Driver.(nodes.Links)
+	transport := &http.Transport{DialContext: m.opts.Driver.Dial, DisableCompression: true, MaxIdleConnsPerHost: 256}
+	m.closers = append(m.closers, transport.CloseIdleConnections)
+	m.http = &http.Client{Transport: transport}
 	return nil
 }
 
@@ -97,16 +104,16 @@ func (m *mix) openStore() (func(number int) (string, []string), error) {
 	if m.opts.Store == "dir" {
 		return func(int) (string, []string) { return state, nil }, nil
 	}
-	server, err := m.openServer()
-	if err != nil {
+	var err error
+	if m.s3, err = m.openServer(); err != nil {
 		return nil, err
 	}
-	options := proxy.Options{Server: server, Seed: m.opts.Seed, Clock: m.rec.Now, Record: m.rec.Add}
+	options := proxy.Options{Server: m.s3, Transport: m.http.Transport, Seed: m.opts.Seed, Clock: m.rec.Now, Record: m.rec.Add}
 	if m.keepsState() {
 		options.State = "state/cluster"
 	}
 	if !m.opts.NearStore {
-		options.Latency = storeLatency
+		options.Latency = m.opts.Latency
 	}
 	if m.proxy, err = proxy.New(options); err != nil {
 		return nil, err
@@ -114,7 +121,7 @@ func (m *mix) openStore() (func(number int) (string, []string), error) {
 	m.closers = append(m.closers, func() { _ = m.proxy.Close() })
 	ways := map[int]string{}
 	for number := 1; number <= m.opts.Nodes+1; number++ {
-		if ways[number], err = m.proxy.Listen(fmt.Sprintf("n%d", number), m.opts.Driver.Host()); err != nil {
+		if ways[number], err = m.proxy.Listen(fmt.Sprintf("n%d", number), m.opts.Driver.Listen); err != nil {
 			return nil, err
 		}
 	}
@@ -151,28 +158,30 @@ func (m *mix) openServer() (endpoint string, err error) {
 		}
 		m.opts.Logf("the state is kept in memory: %v", err)
 	}
-	server := httptest.NewServer(s3test.NewServer())
-	m.closers = append(m.closers, server.Close)
-	m.results = fakeResults{server.URL}
-	return server.URL, nil
+	m.http.Transport = servers.InProcess{Host: memoryHost, Handler: s3test.NewServer(), Others: m.http.Transport}
+	m.results = fakeResults{"http://" + memoryHost, m.http}
+	return "http://" + memoryHost, nil
 }
 
 // openSides starts the origin, the upload server and the webhook receiver, and creates the load
 // generator.
 func (m *mix) openSides() (err error) {
-	host := m.opts.Driver.Host()
-	if m.origin, err = servers.StartOrigin(host, m.opts.Rate, m.rec); err != nil {
-		return err
+	var ports [3]net.Listener
+	for i := range ports {
+		if ports[i], err = m.opts.Driver.Listen(0); err != nil {
+			return fmt.Errorf("start a server: %w", err)
+		}
+		m.closers = append(m.closers, func() { ports[i].Close() })
 	}
+	m.origin = servers.StartOrigin(ports[0], m.opts.Rate, m.rec)
 	m.closers = append(m.closers, func() { _ = m.origin.Server.Close() })
-	if m.far, err = startMixFar(host, nodes.Files(m.opts.Folder), m.opts.Seed, 2*m.opts.Rate, m.opts.Size/2); err != nil {
+	m.hooks = servers.StartReceiver(ports[1], m.rec)
+	m.closers = append(m.closers, func() { _ = m.hooks.Server.Close() })
+	m.far, err = startMixFar(ports[2], m.http, nodes.Files(m.opts.Folder), m.opts.Seed, 2*m.opts.Rate, m.opts.Size/2)
+	if err != nil {
 		return err
 	}
 	m.closers = append(m.closers, m.far.Close)
-	if m.hooks, err = servers.StartReceiver(host, m.rec); err != nil {
-		return err
-	}
-	m.closers = append(m.closers, func() { _ = m.hooks.Server.Close() })
 	m.load = newMixLoad(m)
 	return nil
 }

@@ -11,6 +11,8 @@ import (
 	"godwit/chaos/history"
 	"godwit/chaos/nodes"
 	"godwit/chaos/proxy"
+	"godwit/client"
+	pb "godwit/protos/godwit/v1"
 )
 
 // processNemeses strike processes.
@@ -64,14 +66,14 @@ var processNemeses = []Nemesis{
 		About:  "drain a node by command, and take it back",
 		Needs:  needMany,
 		Weight: 3,
-		Strike: strikeOperate("drain"),
+		Strike: strikeOperate((*client.Client).Drain),
 	},
 	{
 		Kind:   "drain.cordon",
 		About:  "keep new work off a node for a while",
 		Needs:  needMany,
 		Weight: 2,
-		Strike: strikeOperate("cordon"),
+		Strike: strikeOperate((*client.Client).Cordon),
 	},
 	{Kind: "join", About: "one more node joins, and leaves again or is killed", Weight: 3, Strike: strikeJoin},
 }
@@ -253,20 +255,26 @@ func strikeRestart(m *mix, dice *mathrand.Rand) *strike {
 	}
 }
 
-// strikeOperate drains or cordons a node by command.
-func strikeOperate(verb string) func(*mix, *mathrand.Rand) *strike {
-	operate := func(ctx context.Context, m *mix, verb string, n *nodes.Node) error {
+// operation changes the role of the node with a name.
+type operation func(c *client.Client, ctx context.Context, name string) (*pb.Node, error)
+
+// strikeOperate drains or cordons a node.
+func strikeOperate(verb operation) func(*mix, *mathrand.Rand) *strike {
+	operate := func(ctx context.Context, m *mix, verb operation, n *nodes.Node) error {
 		ctx, cancel := context.WithTimeout(ctx, nodes.StartPatience)
 		defer cancel()
 		for {
 			// The node that receives the command may be affected by another fault.
-			if err := m.c.Operate(ctx, verb, n); err == nil || nodes.Idle(ctx, time.Second) != nil {
+			_, err := nodes.AskAny(ctx, m.c, func(ctx context.Context, asked *nodes.Node) (*pb.Node, error) {
+				return verb(asked.Client, ctx, n.Name)
+			})
+			if err == nil || nodes.Idle(ctx, time.Second) != nil {
 				return err
 			}
 		}
 	}
 	decide := lasting(2, 10, func(ctx context.Context, m *mix, n *nodes.Node, _ int) (undo, error) {
-		return func(ctx context.Context) error { return operate(ctx, m, "uncordon", n) }, operate(ctx, m, verb, n)
+		return func(ctx context.Context) error { return operate(ctx, m, (*client.Client).Uncordon, n) }, operate(ctx, m, verb, n)
 	})
 	return func(m *mix, dice *mathrand.Rand) *strike {
 		s := decide(m, dice)

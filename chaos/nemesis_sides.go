@@ -264,7 +264,7 @@ func strikeOrigin(f servers.Fault) func(*mix, *mathrand.Rand) *strike {
 
 func strikeFar(m *mix, dice *mathrand.Rand) *strike {
 	kind := []webtest.SinkFaultKind{webtest.FaultCut, webtest.FaultLost}[dice.IntN(2)]
-	at := dice.Int64N(2 * mib)
+	at := dice.Int64N(m.opts.Size / 8)
 	times := 1 + dice.IntN(4)
 	hold := m.lasts(dice, 2, 8)
 	return &strike{

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io/fs"
 	mathrand "math/rand/v2"
+	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
@@ -18,6 +19,7 @@ import (
 
 	"godwit/chaos/history"
 	"godwit/client"
+	"godwit/node/config"
 )
 
 // StartPatience bounds how long nodes may take to become ready.
@@ -29,8 +31,7 @@ type Options struct {
 	Binary string
 	// Folder holds everything that nodes and harness write.
 	Folder string
-	// Nodes is the number of nodes, which are named n1, n2 and so on. A single node runs without a
-	// cluster.
+	// Nodes is the number of nodes, which are named n1, n2 and so on.
 	Nodes int
 	// Store returns the state store URL for the node with the given number, and the environment
 	// needed to reach the store. Each node may have its own route, which can be disturbed
@@ -50,6 +51,7 @@ type Options struct {
 // use.
 type Cluster struct {
 	opts Options
+	http *http.Client
 
 	mu    sync.Mutex // guards what follows
 	nodes []*Node
@@ -65,7 +67,11 @@ func New(ctx context.Context, opts Options) (*Cluster, error) {
 	if opts.Driver == nil {
 		opts.Driver = Loopback{}
 	}
-	c := &Cluster{opts: opts, route: mathrand.New(mathrand.NewPCG(opts.Seed, 2))}
+	c := &Cluster{
+		opts:  opts,
+		http:  &http.Client{Transport: &http.Transport{DialContext: opts.Driver.Dial, MaxIdleConnsPerHost: 32}},
+		route: mathrand.New(mathrand.NewPCG(opts.Seed, 2)),
+	}
 	if err := c.prepare(); err != nil {
 		return nil, err
 	}
@@ -109,6 +115,7 @@ func (c *Cluster) Add() (*Node, error) {
 		Number: number,
 		folder: c.opts.Folder,
 		driver: c.opts.Driver,
+		http:   c.http,
 		binary: c.opts.Binary,
 		rec:    c.opts.Recorder,
 		Log:    filepath.Join(c.opts.Folder, name+".log"),
@@ -120,36 +127,39 @@ func (c *Cluster) Add() (*Node, error) {
 	state, env := c.opts.Store(number)
 	n.state = state
 	n.env = append([]string{"HOME=" + c.opts.Folder, "XDG_DATA_HOME=" + c.opts.Folder}, env...)
-	if n.Client, err = client.New(client.Config{Servers: []string{n.URL()}, CallTimeout: 10 * time.Second}); err != nil {
+	if n.Client, err = n.NewClient(client.Config{}); err != nil {
 		return nil, err
 	}
 	c.nodes = append(c.nodes, n)
 	// The initial nodes all know each other's addresses.
 	for _, other := range c.nodes {
 		if other.Process() == nil {
-			other.args = c.args(other)
+			other.config = c.config(other)
 		}
 	}
 	return n, nil
 }
 
-// args returns the command line of a node. The caller must hold mu.
-func (c *Cluster) args(n *Node) []string {
-	args := []string{
-		"serve", "--name", n.Name, "--api-addr", n.API, "--state-store", n.state,
-		"--file-root", Files(c.opts.Folder), "--secrets-key-file", c.keyFile(),
-		"--egress-allow", "127.0.0.0/8", "--log-level", "debug",
+// config returns the settings of a node, except its data folder. The caller must hold mu.
+func (c *Cluster) config(n *Node) config.Config {
+	cfg := config.Config{
+		Name:           n.Name,
+		APIAddr:        n.API,
+		RemoteAddr:     n.Remote,
+		GossipAddr:     n.Gossip,
+		StateStore:     n.state,
+		FileRoots:      []string{Files(c.opts.Folder)},
+		EgressAllow:    []string{c.opts.Driver.Prefix()},
+		SecretsKeyFile: c.keyFile(),
+		Insecure:       true,
+		LogLevel:       "debug",
 	}
-	if len(c.nodes) > 1 {
-		var others []string
-		for _, other := range c.nodes {
-			if other != n {
-				others = append(others, other.Gossip)
-			}
+	for _, other := range c.nodes {
+		if other != n {
+			cfg.Join = append(cfg.Join, other.Gossip)
 		}
-		args = append(args, "--remote-addr", n.Remote, "--gossip-addr", n.Gossip, "--join", strings.Join(others, ","))
 	}
-	return append(args, c.opts.Driver.Args()...)
+	return cfg
 }
 
 // Each calls do for the nodes concurrently.
@@ -168,6 +178,7 @@ func (c *Cluster) Close() {
 	for _, n := range c.Nodes() {
 		n.Kill()
 	}
+	c.http.CloseIdleConnections()
 }
 
 // Files is the file root of all nodes.
@@ -193,9 +204,9 @@ func (c *Cluster) Node(name string) *Node {
 	return nil
 }
 
-// Live returns the nodes that are running and not paused, in random order.
+// Live returns the nodes that are running and neither paused nor shunned, in random order.
 func (c *Cluster) Live() []*Node {
-	live := slices.DeleteFunc(c.Nodes(), func(n *Node) bool { return !n.Live() })
+	live := slices.DeleteFunc(c.Nodes(), func(n *Node) bool { return !n.Live() || n.shunned.Load() })
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.route.Shuffle(len(live), func(i, j int) { live[i], live[j] = live[j], live[i] })

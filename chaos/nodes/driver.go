@@ -2,7 +2,9 @@ package nodes
 
 import (
 	"context"
+	"net"
 	"os"
+	"strconv"
 
 	"godwit/storage/backend/webtest"
 )
@@ -27,13 +29,15 @@ type Driver interface {
 	// Addresses returns the host:port addresses of the node with the given number, counted from 1.
 	// They stay the same across restarts.
 	Addresses(number int) (api, remote, gossip string, err error)
-	// Args returns the additional arguments that nodes need under this driver.
-	Args() []string
-	// Launch starts the node with the given number. command begins with the binary, env has
-	// additional environment variables, and log receives the output.
-	Launch(number int, log *os.File, command, env []string) (Running, error)
-	// Host is the address of the harness, at which all nodes reach it.
-	Host() string
+	// Prefix returns the network that contains the addresses of the nodes and of the harness.
+	Prefix() string
+	// Launch starts the node with the given number. log receives its output.
+	Launch(number int, log *os.File, setup Setup) (Running, error)
+	// Listen opens a port of the harness, which all nodes reach. Port 0 selects a port that can be
+	// opened again after it was closed.
+	Listen(port int) (net.Listener, error)
+	// Dial connects the harness to a node or to one of its own ports.
+	Dial(ctx context.Context, network, addr string) (net.Conn, error)
 }
 
 // Links is a driver that can partition its nodes. Faults accumulate; each method returns a function
@@ -58,13 +62,26 @@ func (Loopback) Addresses(int) (api, remote, gossip string, err error) {
 	return webtest.FreeAddress(), webtest.FreeAddress(), webtest.FreeAddress(), nil
 }
 
-// Args implements [Driver].
-func (Loopback) Args() []string { return nil }
+// Prefix implements [Driver].
+func (Loopback) Prefix() string { return "127.0.0.0/8" }
 
 // Launch implements [Driver].
-func (Loopback) Launch(_ int, log *os.File, command, env []string) (Running, error) {
-	return StartTo(log, command[0], command[1:], env)
+func (Loopback) Launch(_ int, log *os.File, setup Setup) (Running, error) {
+	return StartTo(log, setup.Binary, setup.args(), setup.Env)
 }
 
-// Host implements [Driver].
-func (Loopback) Host() string { return "127.0.0.1" }
+// Listen implements [Driver].
+func (Loopback) Listen(port int) (net.Listener, error) { return listen("127.0.0.1", port) }
+
+// Dial implements [Driver].
+func (Loopback) Dial(ctx context.Context, network, addr string) (net.Conn, error) {
+	return new(net.Dialer).DialContext(ctx, network, addr)
+}
+
+// listen opens a port of this machine.
+func listen(host string, port int) (net.Listener, error) {
+	if port == 0 {
+		port = webtest.FreePorts(1)
+	}
+	return net.Listen("tcp", net.JoinHostPort(host, strconv.Itoa(port)))
+}

@@ -27,12 +27,14 @@ const maxAnswer = 8 << 20
 
 // Members returns the members that the node reports, by name.
 func (n *Node) Members(ctx context.Context) (map[string]Member, error) {
+	ctx, cancel := context.WithTimeout(ctx, glimpse)
+	defer cancel()
 	r, err := http.NewRequestWithContext(ctx, http.MethodPost, n.URL()+"/godwit.v1.ClusterService/ListNodes", bytes.NewReader([]byte("{}")))
 	if err != nil {
 		return nil, fmt.Errorf("list nodes: %w", err)
 	}
 	r.Header.Set("Content-Type", "application/json")
-	resp, err := glimpse.Do(r)
+	resp, err := n.http.Do(r)
 	if err != nil {
 		return nil, fmt.Errorf("list nodes: %w", err)
 	}
@@ -82,28 +84,4 @@ func (c *Cluster) disagreement(ctx context.Context) error {
 		}
 	}
 	return nil
-}
-
-// Operate runs `godwit node` with a verb, such as drain, for node n. It sends the command to a
-// different live node.
-func (c *Cluster) Operate(ctx context.Context, verb string, n *Node) error {
-	for _, other := range c.Live() {
-		if other == n && len(c.Live()) > 1 {
-			continue
-		}
-		p, err := Start(c.opts.Binary, []string{"node", verb, n.Name, "--server", other.URL()}, other.env)
-		if err != nil {
-			return err
-		}
-		defer p.Kill()
-		code, err := p.Wait(ctx)
-		if err == nil && code != 0 {
-			err = fmt.Errorf("exit code %d\n%s", code, p.Stderr())
-		}
-		if err != nil {
-			return fmt.Errorf("godwit node %s %s: %w", verb, n.Name, err)
-		}
-		return nil
-	}
-	return fmt.Errorf("godwit node %s %s: no node lives", verb, n.Name)
 }

@@ -6,8 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"math/big"
+	"net"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 	"sync"
 )
@@ -119,22 +121,24 @@ func (n *Network) Addresses(number int) (api, remote, gossip string, err error) 
 	return n.port(number, networkAPI), n.port(number, networkRemote), n.port(number, networkGossip), nil
 }
 
-// Args implements [Driver].
-func (n *Network) Args() []string { return []string{"--insecure", "--egress-allow", n.Prefix()} }
-
 // Launch implements [Driver].
-func (n *Network) Launch(number int, log *os.File, line, env []string) (Running, error) {
-	line = append(n.command(number), line...)
-	return StartTo(log, line[0], line[1:], env)
+func (n *Network) Launch(number int, log *os.File, setup Setup) (Running, error) {
+	line := slices.Concat(n.command(number), []string{setup.Binary}, setup.args())
+	return StartTo(log, line[0], line[1:], setup.Env)
 }
 
-// Host implements [Driver].
-func (n *Network) Host() string { return n.Gateway() }
+// Listen implements [Driver].
+func (n *Network) Listen(port int) (net.Listener, error) { return listen(n.Gateway(), port) }
+
+// Dial implements [Driver].
+func (n *Network) Dial(ctx context.Context, network, addr string) (net.Conn, error) {
+	return Loopback{}.Dial(ctx, network, addr)
+}
 
 // Gateway is the harness's own address, which all nodes reach.
 func (n *Network) Gateway() string { return n.subnet + ".1" }
 
-// Prefix returns the network prefix that contains all addresses.
+// Prefix implements [Driver].
 func (n *Network) Prefix() string { return n.subnet + ".0/24" }
 
 // Cut implements [Links].

@@ -8,14 +8,15 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
 	"godwit/chaos/history"
 	"godwit/client"
+	"godwit/node/config"
 )
 
 // Glance is the interval at which the harness polls a node.
@@ -39,10 +40,13 @@ type Node struct {
 
 	driver Driver
 	state  string
-	args   []string
+	http   *http.Client
+	config config.Config
 	env    []string
 	folder string
 	rec    *history.Recorder
+	// shunned is set once the harness sends the node no more requests.
+	shunned atomic.Bool
 
 	mu     sync.Mutex // guards what follows
 	proc   Running    // the last one, nil before the first
@@ -57,6 +61,17 @@ type Node struct {
 
 // URL returns the URL of the node's API.
 func (n *Node) URL() string { return "http://" + n.API }
+
+// NewClient returns another client of the node, such as one with a token or a namespace.
+func (n *Node) NewClient(cfg client.Config) (*client.Client, error) {
+	cfg.Servers = []string{n.URL()}
+	cfg.HTTPClient = n.http
+	cfg.CallTimeout = 10 * time.Second
+	return client.New(cfg)
+}
+
+// Shun leaves the node out of [Cluster.Live] from now on, as a load balancer does with a broken server.
+func (n *Node) Shun() { n.shunned.Store(true) }
 
 // Start starts the node and waits until it is ready.
 func (n *Node) Start(ctx context.Context) error {
@@ -106,7 +121,9 @@ func (n *Node) launch() error {
 	}
 	defer log.Close() // the process has its own
 	fmt.Fprintf(log, "life %d of %s begins\n", n.lives, n.Name)
-	proc, err := n.driver.Launch(n.Number, log, slices.Concat([]string{n.binary}, n.args, []string{"--data-dir", n.data}), n.env)
+	setup := Setup{Binary: n.binary, Config: n.config, Env: n.env}
+	setup.Config.DataDir = n.data
+	proc, err := n.driver.Launch(n.Number, log, setup)
 	if err != nil {
 		return fmt.Errorf("start %s: %w", n.Name, err)
 	}
@@ -179,14 +196,17 @@ func (n *Node) AwaitReady(ctx context.Context) error {
 	}
 }
 
-var glimpse = &http.Client{Timeout: 5 * time.Second}
+// glimpse limits a request that a node answers at once.
+const glimpse = 5 * time.Second
 
 func (n *Node) ready(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, glimpse)
+	defer cancel()
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, n.URL()+"/readyz", nil)
 	if err != nil {
 		return false
 	}
-	resp, err := glimpse.Do(r)
+	resp, err := n.http.Do(r)
 	if err != nil {
 		return false
 	}

@@ -3,8 +3,47 @@ package nodes
 import (
 	"context"
 	"path/filepath"
+	"strconv"
+	"strings"
 	"time"
+
+	"godwit/node/config"
 )
+
+// Setup is what one life of a node starts with.
+type Setup struct {
+	Binary string
+	// Config has the node's settings. A process gets only those that args knows.
+	Config config.Config
+	// Env has additional environment variables.
+	Env []string
+}
+
+// args returns the command line of a process.
+func (s Setup) args() []string {
+	c := s.Config
+	args := []string{"serve"}
+	for _, flag := range [][2]string{
+		{"name", c.Name},
+		{"data-dir", c.DataDir},
+		{"api-addr", c.APIAddr},
+		{"remote-addr", c.RemoteAddr},
+		{"gossip-addr", c.GossipAddr},
+		{"join", strings.Join(c.Join, ",")},
+		{"state-store", c.StateStore},
+		{"file-root", c.FileRoots[0]},
+		{"egress-allow", c.EgressAllow[0]},
+		{"secrets-key-file", c.SecretsKeyFile},
+		{"api-token-file", c.APITokenFile},
+		{"insecure", strconv.FormatBool(c.Insecure)},
+		{"log-level", c.LogLevel},
+	} {
+		if flag[1] != "" {
+			args = append(args, "--"+flag[0]+"="+flag[1])
+		}
+	}
+	return args
+}
 
 // Files is the file root of all nodes of a cluster.
 func Files(folder string) string { return filepath.Join(folder, "files") }

@@ -6,11 +6,9 @@ import (
 	"log"
 	"net"
 	"net/http"
-	"strconv"
+	"net/netip"
 	"sync"
 	"time"
-
-	"godwit/storage/backend/webtest"
 )
 
 // headerPatience bounds how long a request's header may take.
@@ -18,7 +16,8 @@ const headerPatience = time.Minute
 
 // gate is the address of one node.
 type gate struct {
-	addr   string
+	addr   netip.AddrPort
+	listen Listen
 	server *http.Server
 
 	mu    sync.Mutex // guards what follows
@@ -33,20 +32,24 @@ type gate struct {
 	closed   chan struct{}
 }
 
-// newGate opens an address on a host.
-func newGate(host string, serve http.HandlerFunc) (*gate, error) {
+// Listen opens a port. Port 0 selects one that can be opened again after it was closed.
+type Listen func(port int) (net.Listener, error)
+
+// newGate opens an address.
+func newGate(listen Listen, serve http.HandlerFunc) (*gate, error) {
 	g := &gate{
+		listen:   listen,
 		how:      Open,
 		conns:    map[*conn]bool{},
 		incoming: make(chan net.Conn),
 		closed:   make(chan struct{}),
 		server:   &http.Server{Handler: serve, ReadHeaderTimeout: headerPatience, ErrorLog: log.New(io.Discard, "", 0)},
 	}
-	g.addr = net.JoinHostPort(host, strconv.Itoa(webtest.FreePorts(1)))
 	var err error
-	if g.listener, err = net.Listen("tcp", g.addr); err != nil {
+	if g.listener, err = listen(0); err != nil {
 		return nil, err
 	}
+	g.addr = netip.MustParseAddrPort(g.listener.Addr().String())
 	go g.accept(g.listener)
 	go func() { _ = g.server.Serve(g) }() // ends with close, and says no more than that
 	return g, nil
@@ -89,13 +92,7 @@ func (g *gate) Accept() (net.Conn, error) {
 }
 
 // Addr implements [net.Listener].
-func (g *gate) Addr() net.Addr {
-	addr, err := net.ResolveTCPAddr("tcp", g.addr)
-	if err != nil {
-		return &net.TCPAddr{} // it was listened on
-	}
-	return addr
-}
+func (g *gate) Addr() net.Addr { return net.TCPAddrFromAddrPort(g.addr) }
 
 // Close implements [net.Listener].
 func (g *gate) Close() error { return nil }
@@ -122,7 +119,7 @@ func (g *gate) set(how Cut) error {
 		}
 		clear(g.conns)
 	} else if g.listener == nil {
-		l, err := net.Listen("tcp", g.addr)
+		l, err := g.listen(int(g.addr.Port()))
 		if err != nil {
 			return err
 		}

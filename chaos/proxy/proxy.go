@@ -26,6 +26,8 @@ import (
 type Options struct {
 	// Server is the "http://host:port" of the server behind the proxy.
 	Server string
+	// Transport reaches the server. It must not compress, or limit the number of connections.
+	Transport http.RoundTripper
 	// State is "bucket/prefix" of the state store, or "bucket"; "" where there are
 	// no records.
 	State string
@@ -44,11 +46,10 @@ type Options struct {
 // Proxy stands between nodes and a server. Its methods are safe for concurrent
 // use.
 type Proxy struct {
-	opts      Options
-	server    *url.URL
-	transport *http.Transport
-	ctx       context.Context // ends with Close
-	cancel    context.CancelFunc
+	opts   Options
+	server *url.URL
+	ctx    context.Context // ends with Close
+	cancel context.CancelFunc
 
 	mu    sync.Mutex // guards what follows
 	dice  *rand.Rand
@@ -77,12 +78,9 @@ func New(opts Options) (*Proxy, error) {
 	p := &Proxy{
 		opts:   opts,
 		server: server,
-		// Allow as many connections as the nodes have, because waiting for a connection would be an
-		// unintended fault.
-		transport: &http.Transport{DisableCompression: true, MaxIdleConnsPerHost: 256},
-		dice:      rand.New(rand.NewPCG(opts.Seed, 0)),
-		gates:     map[string]*gate{},
-		kept:      map[string][]copied{},
+		dice:   rand.New(rand.NewPCG(opts.Seed, 0)),
+		gates:  map[string]*gate{},
+		kept:   map[string][]copied{},
 	}
 	p.ctx, p.cancel = context.WithCancel(context.Background())
 	return p, nil
@@ -103,17 +101,16 @@ func (p *Proxy) Set(rules ...Rule) {
 	}
 }
 
-// Listen opens an address for a node on a host and returns it as
-// "http://host:port".
-func (p *Proxy) Listen(node, host string) (string, error) {
-	g, err := newGate(host, func(w http.ResponseWriter, r *http.Request) { p.serve(node, w, r) })
+// Listen opens an address for a node and returns it as "http://host:port".
+func (p *Proxy) Listen(node string, listen Listen) (string, error) {
+	g, err := newGate(listen, func(w http.ResponseWriter, r *http.Request) { p.serve(node, w, r) })
 	if err != nil {
 		return "", fmt.Errorf("listen for %s: %w", node, err)
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.gates[node] = g
-	return "http://" + g.addr, nil
+	return "http://" + g.addr.String(), nil
 }
 
 // Cut is the state of all connections of a node.
@@ -153,7 +150,6 @@ func (p *Proxy) Close() error {
 	for _, g := range p.gates {
 		all = errors.Join(all, g.close())
 	}
-	p.transport.CloseIdleConnections()
 	return all
 }
 

@@ -14,6 +14,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"godwit/chaos/history"
+	"godwit/chaos/nodes"
 	"godwit/chaos/proxy"
 	recordv1 "godwit/protos/godwit/record/v1"
 )
@@ -42,12 +43,12 @@ func newStage(t *testing.T) *stage {
 	}))
 	t.Cleanup(server.Close)
 	var err error
-	s.Proxy, err = proxy.New(proxy.Options{Server: server.URL, State: "state/cluster", Record: func(e history.Event) { s.events <- e }})
+	s.Proxy, err = proxy.New(proxy.Options{Server: server.URL, Transport: server.Client().Transport, State: "state/cluster", Record: func(e history.Event) { s.events <- e }})
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = s.Close() })
-	if s.endpoint, err = s.Listen("n1", "127.0.0.1"); err != nil {
+	if s.endpoint, err = s.Listen("n1", nodes.Loopback{}.Listen); err != nil {
 		t.Fatal(err)
 	}
 	return s

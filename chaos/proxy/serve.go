@@ -188,7 +188,7 @@ func (p *Proxy) ask(r *http.Request, body io.Reader) (answer, error) {
 	if r.ContentLength != 0 {
 		out.Body = io.NopCloser(body)
 	}
-	resp, err := p.transport.RoundTrip(out)
+	resp, err := p.opts.Transport.RoundTrip(out)
 	if err != nil {
 		cancel()
 		return answer{}, fmt.Errorf("ask the server: %w", err)

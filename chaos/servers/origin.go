@@ -66,12 +66,9 @@ type served struct {
 	spent map[Fault]bool
 }
 
-// StartOrigin listens on a host. The caller closes the server.
-func StartOrigin(host string, rate int64, rec *history.Recorder) (*Origin, error) {
-	l, err := net.Listen("tcp", net.JoinHostPort(host, "0"))
-	if err != nil {
-		return nil, fmt.Errorf("start an origin: %w", err)
-	}
+// StartOrigin serves on a listener, with rate bytes per second on each connection. The caller closes
+// the server.
+func StartOrigin(l net.Listener, rate int64, rec *history.Recorder) *Origin {
 	o := &Origin{
 		rec:      rec,
 		rate:     rate,
@@ -80,7 +77,7 @@ func StartOrigin(host string, rate int64, rec *history.Recorder) (*Origin, error
 	}
 	o.Server = &http.Server{Handler: o, ReadHeaderTimeout: time.Minute, ErrorLog: log.New(io.Discard, "", 0)}
 	go func() { _ = o.Server.Serve(l) }() // ends with Close, and says no more than that
-	return o, nil
+	return o
 }
 
 // URL is where an id is served.
@@ -227,7 +224,7 @@ func rangeOf(s string, size int64) (first, last int64, ok bool) {
 
 // stream sends bytes at the origin's rate, with the fault in the middle.
 func (o *Origin) stream(w io.Writer, r *http.Request, s *served, c webtest.Content, first, last int64, e *history.Serve) {
-	buf := make([]byte, max(min(o.rate/20, 256<<10), 1))
+	buf := make([]byte, min(max(o.rate/20, 16<<10), 256<<10, (last-first)/2+1))
 	middle := first + (last-first)/2
 	next := time.Now()
 	for off := first; off <= last; {

@@ -64,16 +64,12 @@ type hook struct {
 	attempts int
 }
 
-// StartReceiver listens on a host. The caller closes the server.
-func StartReceiver(host string, rec *history.Recorder) (*Receiver, error) {
-	l, err := net.Listen("tcp", net.JoinHostPort(host, "0"))
-	if err != nil {
-		return nil, fmt.Errorf("start a receiver: %w", err)
-	}
+// StartReceiver serves on a listener. The caller closes the server.
+func StartReceiver(l net.Listener, rec *history.Recorder) *Receiver {
 	r := &Receiver{rec: rec, addr: l.Addr().String(), hooks: map[string]*hook{}}
 	r.Server = &http.Server{Handler: r, ReadHeaderTimeout: time.Minute, ErrorLog: log.New(io.Discard, "", 0)}
 	go func() { _ = r.Server.Serve(l) }() // ends with Close, and says no more than that
-	return r, nil
+	return r
 }
 
 // Add makes the hook of a group.
