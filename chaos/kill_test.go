@@ -32,6 +32,7 @@ const (
 )
 
 func TestMain(m *testing.M) {
+	ServeSimulation()
 	// The tests wait for processes more than they compute.
 	if err := flag.Set("test.parallel", "8"); err != nil {
 		panic(err)

@@ -71,7 +71,11 @@ type MixOptions struct {
 	Driver nodes.Driver `json:"-"`
 	// Scenario restricts the faults and the load; the zero value selects everything.
 	Scenario Scenario
-	Logf     func(format string, args ...any) `json:"-"`
+	// Without has kinds of faults that are left out.
+	Without []string
+	// Permanent is the kind of a last fault that never heals, [AnyPermanent], or "" for none.
+	Permanent string
+	Logf      func(format string, args ...any) `json:"-"`
 }
 
 func (o MixOptions) withDefaults() MixOptions {
@@ -97,17 +101,18 @@ type mix struct {
 	rec  *history.Recorder
 	c    *nodes.Cluster
 	// http reaches the servers of the harness, including the S3 server at the URL s3, without faults.
-	http    *http.Client
-	s3      string
-	links   nodes.Links  // nil where nodes cannot be held apart
-	proxy   *proxy.Proxy // nil where there is no S3
-	origin  *servers.Origin
-	far     *mixFar
-	hooks   *servers.Receiver
-	results mixResults
-	load    *mixLoad
-	closers []func()
-	began   time.Time
+	http       *http.Client
+	s3         string
+	links      nodes.Links       // nil where nodes cannot be held apart
+	simulation *nodes.Simulation // nil where nodes are processes
+	proxy      *proxy.Proxy      // nil where there is no S3
+	origin     *servers.Origin
+	far        *mixFar
+	hooks      *servers.Receiver
+	results    mixResults
+	load       *mixLoad
+	closers    []func()
+	began      time.Time
 
 	// guest is an extra node that joins the cluster and leaves it again. calls is the number of the
 	// store call at which a node was last killed. Only the goroutine that chooses faults uses these
@@ -117,6 +122,8 @@ type mix struct {
 	// rollingOut is the binary that nodes are being upgraded to. Only the goroutine that chooses
 	// faults uses it.
 	rollingOut string
+	// crippled is set before the permanent fault begins.
+	crippled bool
 
 	mu    sync.Mutex // guards what follows
 	rules []*proxy.Rule
@@ -136,8 +143,13 @@ type mix struct {
 func RunMix(ctx context.Context, opts MixOptions) (MixReport, error) {
 	opts = opts.withDefaults()
 	m := &mix{opts: opts, held: map[*nodes.Node]bool{}, faults: map[string]int{}, rollingOut: opts.Binary}
+	m.calls = int((opts.Seed - 1) * 7 % mostCalls) // short runs reach all calls together
 	defer m.close()
 	if err := m.prepare(ctx); err != nil {
+		return MixReport{}, err
+	}
+	permanent, err := m.permanent()
+	if err != nil {
 		return MixReport{}, err
 	}
 	working, stop := context.WithCancel(ctx)
@@ -147,11 +159,20 @@ func RunMix(ctx context.Context, opts MixOptions) (MixReport, error) {
 		workers.Go(func() { work(working) })
 	}
 	m.began = time.Now()
-	err := m.strikes(ctx)
-	m.opts.Logf("%d faults were made, all is healed, transfers finish", m.total())
+	if err = m.strikes(ctx); err == nil {
+		err = m.settle(ctx)
+	}
+	heal := func() {}
+	if err == nil && len(permanent) > 0 {
+		heal = m.cripple(ctx, permanent)
+	}
+	defer heal()
+	m.opts.Logf("%d faults are over, transfers finish", m.total())
 	m.load.stop()
 	if err == nil {
-		err = m.settle(ctx)
+		waiting, cancel := context.WithTimeout(ctx, settlePatience)
+		defer cancel()
+		m.load.await(waiting)
 	}
 	stop()
 	workers.Wait()
@@ -159,6 +180,7 @@ func RunMix(ctx context.Context, opts MixOptions) (MixReport, error) {
 		return MixReport{}, errors.Join(err, m.fault())
 	}
 	m.load.lastLooks(ctx)
+	heal()
 	report, err := m.judge()
 	return report, errors.Join(err, m.fault())
 }
@@ -276,7 +298,7 @@ func (m *mix) perform(ctx, lasting context.Context, s *strike) {
 	m.mu.Unlock()
 	e := history.Event{
 		At:    m.rec.Now(),
-		Fault: &history.Fault{Kind: s.kind, Detail: s.detail, Graceful: s.graceful, Afresh: s.afresh},
+		Fault: &history.Fault{Kind: s.kind, Detail: s.detail, Graceful: s.graceful, Afresh: s.afresh, Permanent: s.permanent},
 	}
 	for _, n := range s.nodes {
 		e.Fault.Nodes = append(e.Fault.Nodes, n.Name)
@@ -343,17 +365,8 @@ func union(a, b []string) []string {
 	return slices.Compact(all)
 }
 
-// settle undoes all faults. It then waits, up to a time limit, until all nodes are members and all
-// transfers and groups have ended.
+// settle starts the nodes that have ended, and waits up to a time limit until all are members.
 func (m *mix) settle(ctx context.Context) error {
-	if m.links != nil {
-		if err := m.links.Heal(ctx); err != nil {
-			return err
-		}
-	}
-	if m.proxy != nil {
-		m.proxy.Set()
-	}
 	for _, n := range m.c.Nodes() {
 		if n == m.guest || n.Live() {
 			continue
@@ -370,7 +383,6 @@ func (m *mix) settle(ctx context.Context) error {
 	if err := m.c.AwaitMembers(waiting); err != nil {
 		m.rec.Add(history.Event{Finding: &history.Finding{Text: err.Error()}})
 	}
-	m.load.await(waiting)
 	return nil
 }
 

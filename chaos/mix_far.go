@@ -26,7 +26,8 @@ type mixFar struct {
 // startMixFar serves on a listener, and writes the files that are uploaded. The
 // caller closes it.
 func startMixFar(l net.Listener, client *http.Client, folder string, seed uint64, rate, size int64) (*mixFar, error) {
-	sink, err := webtest.StartSink(webtest.SinkOptions{Listener: l, Rate: rate})
+	listen := func(string) (net.Listener, error) { return l, nil }
+	sink, err := webtest.StartSink(webtest.SinkOptions{Listen: listen, Rate: rate})
 	if err != nil {
 		return nil, fmt.Errorf("start a server: %w", err)
 	}

@@ -89,6 +89,7 @@ func (m *mix) drive(ctx context.Context) error {
 		}
 	}
 	m.links, _ = m.opts.Driver.(nodes.Links)
+	m.simulation, _ = m.opts.Driver.(*nodes.Simulation)
 	transport := &http.Transport{DialContext: m.opts.Driver.Dial, DisableCompression: true, MaxIdleConnsPerHost: 256}
 	m.closers = append(m.closers, transport.CloseIdleConnections)
 	m.http = &http.Client{Transport: transport}

@@ -68,7 +68,7 @@ func TestNemeses(t *testing.T) {
 		kinds[n.Kind] = true
 	}
 	for _, s := range Scenarios {
-		m := &mix{opts: MixOptions{Store: "s3", Nodes: 3, Scenario: s, OldBinary: "old"}, links: new(nodes.Network), proxy: new(proxy.Proxy)}
+		m := &mix{opts: MixOptions{Store: "s3", Nodes: 3, Size: 16 * mib, Scenario: s, OldBinary: "old"}, links: new(nodes.Network), proxy: new(proxy.Proxy)}
 		for _, kind := range s.Kinds {
 			if !slices.ContainsFunc(m.able(), func(n Nemesis) bool { return n.Kind == kind || strings.HasPrefix(n.Kind, kind+".") }) {
 				t.Errorf("%s wants %s, which is no fault", s.Name, kind)
@@ -77,7 +77,7 @@ func TestNemeses(t *testing.T) {
 	}
 	// Without any optional feature, faults of processes, origins and receivers are still possible.
 	bare := (&mix{opts: MixOptions{Store: "dir", Nodes: 1}}).able()
-	if len(bare) < 10 || slices.ContainsFunc(bare, func(n Nemesis) bool { return n.Needs != 0 }) {
+	if len(bare) < 10 || slices.ContainsFunc(bare, func(n Nemesis) bool { return n.Needs&^needProcesses != 0 }) {
 		t.Errorf("%d nemeses strike without anything", len(bare))
 	}
 }

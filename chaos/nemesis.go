@@ -26,6 +26,12 @@ const (
 	needMany
 	// needOld requires the binary of an earlier release.
 	needOld
+	// needProcesses requires nodes that are processes, which can be frozen.
+	needProcesses
+	// needSimulation requires simulated nodes, whose disks can be filled.
+	needSimulation
+	// needParts requires contents that go to S3 in several parts.
+	needParts
 )
 
 // Nemesis injects one kind of fault into a mix. It is a row of [Nemeses].
@@ -35,6 +41,8 @@ type Nemesis struct {
 	Needs       need
 	// Weight is how often it is chosen, compared with others.
 	Weight int
+	// Permanent marks a fault of one node that may also be left in place for good.
+	Permanent bool
 	// Strike plans a fault for the nodes that are currently free, with dice as its only source of
 	// randomness. It returns nil if no fault is possible.
 	Strike func(m *mix, dice *mathrand.Rand) *strike
@@ -54,6 +62,8 @@ type strike struct {
 	// graceful means that the fault must not lose anything. mayEnd means that the affected nodes
 	// need not be running afterwards.
 	graceful, mayEnd bool
+	// permanent means that the fault lasts until all work must have ended.
+	permanent bool
 	// side marks a fault of a server that nodes use. Such a fault does not count toward the limit
 	// of overlapping faults.
 	side bool
@@ -66,9 +76,15 @@ type strike struct {
 // Nemeses lists all nemeses.
 var Nemeses = slices.Concat(processNemeses, linkNemeses, storeNemeses, sideNemeses, upgradeNemeses)
 
-// able returns the nemeses whose requirements this mix meets.
-func (m *mix) able() []Nemesis {
-	var have need
+// have returns the requirements that this mix meets.
+func (m *mix) have() need {
+	have := needProcesses
+	if m.simulation != nil {
+		have = needSimulation
+	}
+	if m.opts.Size > mixPart {
+		have |= needParts
+	}
 	if m.links != nil {
 		have |= needLinks
 	}
@@ -84,9 +100,14 @@ func (m *mix) able() []Nemesis {
 	if m.opts.OldBinary != "" {
 		have |= needOld
 	}
+	return have
+}
+
+// able returns the nemeses that this mix can and may use.
+func (m *mix) able() []Nemesis {
 	var table []Nemesis
 	for _, n := range Nemeses {
-		if n.Needs&^have == 0 && m.opts.Scenario.has(n.Kind) {
+		if n.Needs&^m.have() == 0 && m.opts.Scenario.has(n.Kind) && !slices.Contains(m.opts.Without, n.Kind) {
 			table = append(table, n)
 		}
 	}

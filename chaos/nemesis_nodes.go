@@ -47,6 +47,7 @@ var processNemeses = []Nemesis{
 	{
 		Kind:   "stop",
 		About:  "stop a process for 1 s to 20 s, and let it go on",
+		Needs:  needProcesses,
 		Weight: 10,
 		Strike: lasting(1, 20, func(_ context.Context, _ *mix, n *nodes.Node, _ int) (undo, error) {
 			return func(ctx context.Context) error {
@@ -76,6 +77,16 @@ var processNemeses = []Nemesis{
 		Strike: strikeOperate((*client.Client).Cordon),
 	},
 	{Kind: "join", About: "one more node joins, and leaves again or is killed", Weight: 3, Strike: strikeJoin},
+	{
+		Kind:      "disk.full",
+		About:     "a node finds its disk full",
+		Needs:     needSimulation,
+		Weight:    3,
+		Permanent: true,
+		Strike: lasting(3, 15, func(_ context.Context, m *mix, n *nodes.Node, _ int) (undo, error) {
+			return m.simulation.Fill(n.Number), nil
+		}),
+	},
 }
 
 // linkNemeses disturb the network between nodes, and between nodes and the store.
@@ -85,14 +96,23 @@ var linkNemeses = []Nemesis{
 		About:  "cut a node, or half of them, off from all others",
 		Needs:  needLinks | needMany,
 		Weight: 6,
-		Strike: strikeCut(false),
+		Strike: strikeCut(true, true),
 	},
 	{
-		Kind:   "cut.oneway",
-		About:  "make the others deaf to a node, which hears them",
-		Needs:  needLinks | needMany,
-		Weight: 4,
-		Strike: strikeCut(true),
+		Kind:      "cut.oneway",
+		About:     "make the others deaf to a node, which hears them",
+		Needs:     needLinks | needMany,
+		Weight:    4,
+		Permanent: true,
+		Strike:    strikeCut(true, false),
+	},
+	{
+		Kind:      "cut.deaf",
+		About:     "make a node deaf to the others, which hear it",
+		Needs:     needLinks | needMany,
+		Weight:    3,
+		Permanent: true,
+		Strike:    strikeCut(false, true),
 	},
 	{
 		Kind:   "cut.partial",
@@ -106,10 +126,11 @@ var linkNemeses = []Nemesis{
 		}),
 	},
 	{
-		Kind:   "cut.store",
-		About:  "cut a node off from the store: nothing passes, or connections are refused",
-		Needs:  needObjects,
-		Weight: 6,
+		Kind:      "cut.store",
+		About:     "cut a node off from the store: nothing passes, or connections are refused",
+		Needs:     needObjects,
+		Weight:    6,
+		Permanent: true,
 		Strike: lasting(1, 18, func(_ context.Context, m *mix, n *nodes.Node, roll int) (undo, error) {
 			return func(context.Context) error { return m.proxy.Cut(n.Name, proxy.Open) }, m.proxy.Cut(n.Name, []proxy.Cut{proxy.Silent, proxy.Refused}[roll%2])
 		}),
@@ -207,7 +228,7 @@ func strikeKillAll(m *mix, dice *mathrand.Rand) *strike {
 }
 
 // killAtCallWithin is how long to wait for a node to make the store call at which it is to be
-// killed. mostCalls is the highest call number at which a node is killed.
+// killed; then it is killed anyway. mostCalls is the highest call number at which a node is killed.
 const (
 	killAtCallWithin = 6 * time.Second
 	mostCalls        = 60
@@ -227,13 +248,27 @@ func strikeCall(m *mix, dice *mathrand.Rand) *strike {
 		nodes:  []*nodes.Node{n},
 		detail: fmt.Sprintf("%s at call %d", do, call),
 		begin: func(ctx context.Context) (undo, error) {
-			died := make(chan struct{})
-			end := m.disturb(proxy.Rule{Node: n.Name, Nth: call, Do: do, Then: func() { m.kill(n); close(died) }})
+			reached := make(chan struct{})
+			died, release := context.WithCancel(ctx)
+			defer release()
+			end := m.disturb(proxy.Rule{
+				Node: n.Name,
+				Nth:  call,
+				Do:   do,
+				Then: func() {
+					select {
+					case reached <- struct{}{}:
+						<-died.Done()
+					case <-died.Done():
+					}
+				},
+			})
 			select {
-			case <-died:
+			case <-reached:
 			case <-time.After(killAtCallWithin):
 			case <-ctx.Done():
 			}
+			m.kill(n)
 			return end, nil // who has died is started again
 		},
 	}
@@ -319,11 +354,13 @@ func strikeJoin(m *mix, dice *mathrand.Rand) *strike {
 	}
 }
 
-func strikeCut(oneWay bool) func(*mix, *mathrand.Rand) *strike {
+// strikeCut cuts the links from a node to the others (outward), those to it (inward), or both. Unless
+// the cut is permanent, up to half of the nodes may be on that side.
+func strikeCut(outward, inward bool) func(*mix, *mathrand.Rand) *strike {
 	return lasting(1, 15, func(ctx context.Context, m *mix, n *nodes.Node, roll int) (undo, error) {
 		side := []*nodes.Node{n}
 		for _, other := range m.c.Nodes() {
-			if roll%2 == 0 && other != n && len(side) < len(m.c.Nodes())/2 {
+			if roll%2 == 0 && !m.crippled && other != n && len(side) < len(m.c.Nodes())/2 {
 				side = append(side, other)
 			}
 		}
@@ -333,8 +370,10 @@ func strikeCut(oneWay bool) func(*mix, *mathrand.Rand) *strike {
 				if slices.Contains(side, b) {
 					continue
 				}
-				links = append(links, [2]int{a.Number, b.Number})
-				if !oneWay {
+				if outward {
+					links = append(links, [2]int{a.Number, b.Number})
+				}
+				if inward {
 					links = append(links, [2]int{b.Number, a.Number})
 				}
 			}

@@ -84,7 +84,7 @@ var storeNemeses = []Nemesis{
 	{
 		Kind:   "store.expire",
 		About:  "uploads are gone when their next part comes",
-		Needs:  needObjects,
+		Needs:  needObjects | needParts,
 		Weight: 3,
 		Strike: strikeStore(proxy.Rule{
 			Ops:    []string{"upload.part"},
@@ -97,7 +97,7 @@ var storeNemeses = []Nemesis{
 	{
 		Kind:   "store.complete",
 		About:  "a publication is answered with 200 and an error in the body",
-		Needs:  needObjects,
+		Needs:  needObjects | needParts,
 		Weight: 4,
 		Strike: strikeStore(proxy.Rule{
 			Ops:    []string{"upload.complete"},

@@ -16,4 +16,5 @@ var All = []Check{
 	{"L2", "A transfer that cannot succeed fails.", doomedFail},
 	{"L3", "Each task is delivered, or visibly given up.", delivered},
 	{"L4", "No node crashes or logs an error, and all agree on the members after the faults.", staysUp},
+	{"L5", "When a node is broken for good, the others accept all new work after 20 s.", othersTakeOver},
 }

@@ -66,6 +66,8 @@ type Fault struct {
 	Graceful bool `json:"graceful,omitempty"`
 	// Afresh means that the affected transfers restart at byte 0, because their uploads are gone.
 	Afresh bool `json:"afresh,omitempty"`
+	// Permanent marks a fault that lasts until all work must have ended.
+	Permanent bool `json:"permanent,omitempty"`
 }
 
 // The kinds of faults that checks know. A kind may have a subkind after a dot: "kill.all" is a

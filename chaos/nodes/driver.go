@@ -49,8 +49,6 @@ type Links interface {
 	Lose(ctx context.Context, percent, to int) (heal func(context.Context) error, err error)
 	// Unplug takes a node off the network, so that nothing responds at its address.
 	Unplug(ctx context.Context, number int) (plug func(context.Context) error, err error)
-	// Heal undoes all cuts and packet loss.
-	Heal(ctx context.Context) error
 }
 
 // Loopback runs nodes as local processes that share one address and cannot be partitioned. It is

@@ -190,19 +190,6 @@ func (n *Network) apply(ctx context.Context, to int) error {
 	return commandWith(ctx, script, append(n.command(to), "nft", "-f", "-")...)
 }
 
-// Heal implements [Links].
-func (n *Network) Heal(ctx context.Context) error {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	clear(n.rules)
-	for i := 1; i <= n.nodes; i++ {
-		if err := n.apply(ctx, i); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
 // Close removes the network. All processes in it must have exited.
 func (n *Network) Close() {
 	ctx := context.Background() // also after an interrupt

@@ -89,7 +89,7 @@ func TestNetworkCuts(t *testing.T) {
 	if err := order(2, "listen "+listener).AwaitStdout(t.Context(), "listening"); err != nil {
 		t.Fatal(err)
 	}
-	var heal func(context.Context) error
+	var heal, healLoss func(context.Context) error
 	for _, step := range []struct {
 		name string
 		do   func() error
@@ -97,11 +97,11 @@ func TestNetworkCuts(t *testing.T) {
 	}{
 		{"made", func() error { return nil }, true},
 		{"a is deaf to b", func() (err error) { heal, err = n.Cut(t.Context(), 2, 1); return err }, false},
-		{"all is lost as well", func() (err error) { _, err = n.Lose(t.Context(), 100, 1); return err }, false},
+		{"all is lost as well", func() (err error) { healLoss, err = n.Lose(t.Context(), 100, 1); return err }, false},
 		{"one of the two is healed", func() error { return heal(t.Context()) }, false},
-		{"healed", func() error { return n.Heal(t.Context()) }, true},
-		{"b is deaf to a", func() (err error) { _, err = n.Cut(t.Context(), 1, 2); return err }, false},
-		{"healed again", func() error { return n.Heal(t.Context()) }, true},
+		{"healed", func() error { return healLoss(t.Context()) }, true},
+		{"b is deaf to a", func() (err error) { heal, err = n.Cut(t.Context(), 1, 2); return err }, false},
+		{"healed again", func() error { return heal(t.Context()) }, true},
 	} {
 		if err := step.do(); err != nil {
 			t.Fatalf("%s: %v", step.name, err)

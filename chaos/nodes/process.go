@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync"
 	"syscall"
+	"time"
 
 	"godwit/internal/cloudtest"
 )
@@ -170,6 +171,11 @@ func (p *Process) Ended() bool {
 
 // Pid is its process id.
 func (p *Process) Pid() int { return p.cmd.Process.Pid }
+
+// CPU returns the processor time of a process that has ended.
+func (p *Process) CPU() time.Duration {
+	return p.cmd.ProcessState.UserTime() + p.cmd.ProcessState.SystemTime()
+}
 
 // Stdout returns the standard output so far.
 func (p *Process) Stdout() string { return p.stdout.String() }

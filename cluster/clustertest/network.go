@@ -39,8 +39,10 @@ type Network struct {
 	// names has the address of each host name, and free the disk space of each host.
 	names map[string]netip.Addr
 	free  map[string]float64
-	loss  float64
-	last  int
+	// loss is the share of all packets that are lost, and lossAt that of the packets to each host.
+	loss   float64
+	lossAt map[string]float64
+	last   int
 	// packets and bytes count the traffic of packets and connections, without headers.
 	packets, bytes int64
 }
@@ -69,6 +71,7 @@ func NewNetwork(seed uint64) *Network {
 		cuts:    make(map[route]bool),
 		names:   make(map[string]netip.Addr),
 		free:    make(map[string]float64),
+		lossAt:  make(map[string]float64),
 	}
 }
 
@@ -115,6 +118,9 @@ func (n *Network) Resume(hosts ...string) {
 
 // Drop drops the given fraction of packets from now on; 0.1 drops a tenth.
 func (n *Network) Drop(share float64) { n.change(func() { n.loss = share }) }
+
+// DropAt is like Drop, for the packets to one host.
+func (n *Network) DropAt(host string, share float64) { n.change(func() { n.lossAt[host] = share }) }
 
 // Crash simulates the death of all processes of a host: its ports close, its connections break, and
 // dials to it are refused. The programs themselves are not notified.
@@ -200,7 +206,7 @@ func (n *Network) send(from, to string, body []byte) {
 	n.mu.Lock()
 	n.packets++
 	n.bytes += int64(len(body))
-	arrives := n.linked(hostOf(from), hostOf(to)) && n.random.Float64() >= n.loss
+	arrives := n.linked(hostOf(from), hostOf(to)) && n.random.Float64() >= max(n.loss, n.lossAt[hostOf(to)])
 	n.mu.Unlock()
 	if !arrives {
 		return

@@ -3,6 +3,7 @@
 //
 //	go run ./chaos/cmd/chaos -duration 1h -seed 7
 //	go run ./chaos/cmd/chaos -scenario kill -nodes 3 -store dir
+//	go run ./chaos/cmd/chaos -simulate -seeds 60
 //
 // It exits with 0 when every promise held, 1 when one was broken, and 2 when it could not run.
 package main
@@ -23,6 +24,7 @@ import (
 )
 
 func main() {
+	chaos.ServeSimulation()
 	code, err := run(os.Args[1:])
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "chaos:", err)
@@ -32,19 +34,24 @@ func main() {
 
 func run(args []string) (int, error) {
 	var o chaos.MixOptions
+	var batch chaos.SimulationOptions
 	flags := flag.NewFlagSet("chaos", flag.ContinueOnError)
 	name := flags.String("scenario", "mix", "which faults and what load, one of the list below")
+	simulated := flags.Bool("simulate", false, "run the nodes in virtual time, where the seed chooses all settings that are not given")
+	flags.IntVar(&batch.Seeds, "seeds", 1, "how many seeds are simulated, beginning with -seed")
+	flags.IntVar(&batch.Repeat, "repeat", 1, "how often each seed is simulated")
+	flags.StringVar(&o.Permanent, "permanent", "", "end with a fault that never heals: "+permanentKinds())
 	loopback := flags.Bool("loopback", false, "run all nodes on loopback, as without root, where nothing can cut them off from each other")
-	flags.DurationVar(&o.Duration, "duration", 2*time.Minute, "how long faults are made; then everything must end well")
-	flags.IntVar(&o.Faults, "faults", 0, "stop after this many faults, if that is before -duration; 0 is no limit")
-	flags.DurationVar(&o.Pause, "pause", 4*time.Second, "mean time between two faults")
+	flags.DurationVar(&o.Duration, "duration", 0, "how long faults are made; then everything must end well (default 2m)")
+	flags.IntVar(&o.Faults, "faults", 0, "stop after this many faults, if that is before -duration (default: no limit, or 50 for each simulated seed)")
+	flags.DurationVar(&o.Pause, "pause", 0, "mean time between two faults (default 4s)")
 	flags.Uint64Var(&o.Seed, "seed", 1, "seed of all decisions of the harness")
 	flags.IntVar(&o.Nodes, "nodes", 0, "how many nodes; 0 is as many as the scenario needs")
 	flags.StringVar(&o.Store, "store", "s3", "where state and results are: s3 (versitygw, or in memory without it), memory (S3 in the harness), mixed (state in a folder, results in S3) or dir")
 	flags.BoolVar(&o.NearStore, "near-store", false, "let a state store in S3 respond at once instead of after 30 to 100 ms")
-	flags.IntVar(&o.Transfers, "transfers", 24, "how many transfers are kept unfinished")
-	flags.Int64Var(&o.Size, "size", 16<<20, "bytes of the greatest content")
-	flags.Int64Var(&o.Rate, "rate", 2<<20, "bytes a second that an origin sends on one connection")
+	flags.IntVar(&o.Transfers, "transfers", 0, "how many transfers are kept unfinished (default 24)")
+	flags.Int64Var(&o.Size, "size", 0, "bytes of the greatest content (default 16 MiB)")
+	flags.Int64Var(&o.Rate, "rate", 0, "bytes a second that an origin sends on one connection (default 2 MiB)")
 	flags.StringVar(&o.Folder, "folder", "", "where nodes work and log; kept if it is given, or if a promise is broken")
 	flags.Usage = func() {
 		flags.PrintDefaults()
@@ -59,6 +66,9 @@ func run(args []string) (int, error) {
 	if o.Scenario, err = chaos.FindScenario(*name); err != nil {
 		return 2, err
 	}
+	if err := checkFlags(flags, *simulated, o.Scenario); err != nil {
+		return 2, err
+	}
 	if *loopback {
 		o.Driver = nodes.Loopback{}
 	}
@@ -71,7 +81,18 @@ func run(args []string) (int, error) {
 	if err != nil {
 		return 2, err
 	}
-	code, err := mix(o)
+	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
+	defer stop()
+	var code int
+	if *simulated {
+		batch.Folder = o.Folder
+		batch.Keep = kept
+		batch.Seed = o.Seed
+		batch.Mix = o
+		code, err = simulate(ctx, batch, flags)
+	} else {
+		code, err = mix(ctx, o)
+	}
 	if code == 0 && !kept {
 		return 0, os.RemoveAll(o.Folder)
 	}
@@ -79,10 +100,35 @@ func run(args []string) (int, error) {
 	return code, err
 }
 
+// checkFlags refuses flags that would have no effect.
+func checkFlags(flags *flag.FlagSet, simulated bool, scenario chaos.Scenario) (err error) {
+	if simulated && scenario.Upgrades() {
+		return errors.New("upgrades need whole processes: leave out -simulate")
+	}
+	flags.Visit(func(f *flag.Flag) {
+		switch {
+		case simulated && (f.Name == "store" || f.Name == "loopback"):
+			err = fmt.Errorf("-%s needs whole processes: leave out -simulate", f.Name)
+		case !simulated && (f.Name == "seeds" || f.Name == "repeat"):
+			err = fmt.Errorf("-%s needs -simulate", f.Name)
+		}
+	})
+	return err
+}
+
+// permanentKinds lists the values of -permanent.
+func permanentKinds() string {
+	kinds := chaos.AnyPermanent
+	for _, n := range chaos.Nemeses {
+		if n.Permanent {
+			kinds += ", " + n.Kind
+		}
+	}
+	return kinds
+}
+
 // mix builds godwit and runs it.
-func mix(o chaos.MixOptions) (int, error) {
-	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
-	defer stop()
+func mix(ctx context.Context, o chaos.MixOptions) (int, error) {
 	var err error
 	if o.Binary, err = nodes.Build(ctx, o.Folder); err != nil {
 		return 2, err

@@ -2,6 +2,7 @@ package webtest
 
 import (
 	"context"
+	"net"
 	"net/http"
 	"slices"
 	"sync"
@@ -14,6 +15,8 @@ type SinkOptions struct {
 	TLS bool
 	// Addr is the listen address. The default is 127.0.0.1:0.
 	Addr string
+	// Listen, if not nil, replaces TCP.
+	Listen func(addr string) (net.Listener, error)
 	// Rate limits the reading of each request, in bytes per second; 0 means no limit.
 	Rate int64
 	// NoHead rejects HEAD with 405. NoRanges rejects a PUT with Content-Range with 501.
@@ -57,7 +60,7 @@ func StartSink(opts SinkOptions) (*Sink, error) {
 		uploads:  map[string]*multipart{},
 		received: map[string]int64{},
 	}
-	return s, s.Listen(&http.Server{Handler: http.HandlerFunc(s.serve)}, Options{TLS: opts.TLS, HTTP2: true, Addr: opts.Addr})
+	return s, s.Listen(&http.Server{Handler: http.HandlerFunc(s.serve)}, Options{TLS: opts.TLS, HTTP2: true, Addr: opts.Addr, Listen: opts.Listen})
 }
 
 // SinkObject is the object stored at a path.

@@ -1,0 +1,227 @@
+package nodes
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"os"
+	"strconv"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"godwit/cluster/clustertest"
+	"godwit/node"
+)
+
+const (
+	// simulatedHarness is the address of the harness.
+	simulatedHarness = "10.0.0.1"
+	// SimulatedS3 must be the AWS_ENDPOINT_URL of a process that runs a [Simulation]. All nodes share
+	// that environment, so each one is redirected from here to the endpoint in its own [Setup].
+	SimulatedS3 = "http://10.0.0.2:9000"
+	// spareDisk is the free disk space in bytes below which simulated nodes stop writing.
+	spareDisk = 1 << 20
+)
+
+// Tuning has settings of simulated nodes. Zero values select the defaults of godwit.
+type Tuning struct {
+	Slots                       int
+	ProbeInterval, ProbeTimeout time.Duration
+	Suspicion                   int
+}
+
+// Simulation runs real nodes inside this process, on a network in memory. It must be made and used
+// in a testing/synctest bubble. Only files are real. Its nodes cannot be paused or upgraded.
+type Simulation struct {
+	network *clustertest.Network
+	harness *clustertest.Host
+	tuning  Tuning
+
+	mu sync.Mutex // guards cuts
+	// cuts counts the faults that keep each link cut.
+	cuts map[[2]int]int
+}
+
+// NewSimulation returns a network without nodes.
+func NewSimulation(seed uint64, tuning Tuning) *Simulation {
+	network := clustertest.NewNetwork(seed)
+	return &Simulation{network: network, harness: network.Host(simulatedHarness), tuning: tuning, cuts: map[[2]int]int{}}
+}
+
+func simulatedAddress(number int) string { return fmt.Sprintf("10.0.0.%d", 10+number) }
+
+// Addresses implements [Driver].
+func (s *Simulation) Addresses(number int) (api, remote, gossip string, err error) {
+	ip := simulatedAddress(number)
+	return ip + ":" + networkAPI, ip + ":" + networkRemote, ip + ":" + networkGossip, nil
+}
+
+// Prefix implements [Driver].
+func (s *Simulation) Prefix() string { return "10.0.0.0/24" }
+
+// Listen implements [Driver].
+func (s *Simulation) Listen(port int) (net.Listener, error) {
+	return s.harness.Listen(net.JoinHostPort(simulatedHarness, strconv.Itoa(port)))
+}
+
+// Dial implements [Driver].
+func (s *Simulation) Dial(ctx context.Context, _, addr string) (net.Conn, error) {
+	return s.harness.Dial(ctx, addr)
+}
+
+// Cut implements [Links].
+func (s *Simulation) Cut(_ context.Context, from, to int) (func(context.Context) error, error) {
+	link := [2]int{from, to}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.cuts[link]++
+	s.network.Cut(simulatedAddress(from), simulatedAddress(to))
+	return func(context.Context) error {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.cuts[link]--
+		if s.cuts[link] == 0 {
+			s.network.Uncut(simulatedAddress(from), simulatedAddress(to))
+		}
+		return nil
+	}, nil
+}
+
+// Lose implements [Links]. Only gossip suffers: connections deliver their data without a delay.
+func (s *Simulation) Lose(_ context.Context, percent, to int) (func(context.Context) error, error) {
+	s.network.DropAt(simulatedAddress(to), float64(percent)/100)
+	return func(context.Context) error {
+		s.network.DropAt(simulatedAddress(to), 0)
+		return nil
+	}, nil
+}
+
+// Unplug implements [Links].
+func (s *Simulation) Unplug(_ context.Context, number int) (func(context.Context) error, error) {
+	s.network.Pause(simulatedAddress(number))
+	return func(context.Context) error {
+		s.network.Resume(simulatedAddress(number))
+		return nil
+	}, nil
+}
+
+// Fill makes a node find its disk full, and returns a function that frees the disk.
+func (s *Simulation) Fill(number int) func(context.Context) error {
+	s.network.SetFreeSpace(simulatedAddress(number), 0)
+	return func(context.Context) error {
+		s.network.SetFreeSpace(simulatedAddress(number), 1<<40)
+		return nil
+	}
+}
+
+// Launch implements [Driver].
+func (s *Simulation) Launch(number int, log *os.File, setup Setup) (Running, error) {
+	own, err := os.OpenFile(log.Name(), os.O_APPEND|os.O_WRONLY, 0)
+	if err != nil {
+		return nil, err
+	}
+	p := &simulated{Host: s.network.Host(simulatedAddress(number)), log: own, done: make(chan struct{})}
+	for _, variable := range setup.Env {
+		if addr, ok := strings.CutPrefix(variable, "AWS_ENDPOINT_URL=http://"); ok {
+			p.s3 = addr
+		}
+	}
+	cfg := setup.Config
+	cfg.Host = p
+	cfg.Logger = slog.New(slog.NewJSONHandler(own, &slog.HandlerOptions{Level: slog.LevelDebug}))
+	cfg.MinFreeDisk = spareDisk
+	cfg.Slots = s.tuning.Slots
+	cfg.GossipProbeInterval = s.tuning.ProbeInterval
+	cfg.GossipProbeTimeout = s.tuning.ProbeTimeout
+	cfg.GossipSuspicion = s.tuning.Suspicion
+	if p.node, err = node.New(cfg); err != nil {
+		return nil, errors.Join(err, own.Close())
+	}
+	var ctx context.Context
+	ctx, p.terminate = context.WithCancel(context.Background())
+	go p.run(ctx)
+	return p, nil
+}
+
+// simulated is one life of a node in a simulation.
+type simulated struct {
+	*clustertest.Host
+	// s3 is the host:port at which the node reaches S3.
+	s3        string
+	node      *node.Node
+	log       *os.File
+	terminate context.CancelFunc
+	killed    atomic.Bool
+	done      chan struct{}
+	code      int // valid once done is closed
+}
+
+// run does what godwit serve does, and then what the system does when a process ends.
+func (p *simulated) run(ctx context.Context) {
+	defer close(p.done)
+	err := p.node.Run(ctx)
+	switch {
+	case p.killed.Load():
+		p.code = -1
+	case err != nil && (ctx.Err() == nil || !errors.Is(err, context.Canceled)):
+		fmt.Fprintln(p.log, "godwit:", err)
+		p.code = 1
+	}
+	_ = p.log.Close() // Kill may have closed it
+	p.Host.Kill()
+}
+
+// Dial connects the node to a server.
+func (p *simulated) Dial(ctx context.Context, addr string) (net.Conn, error) {
+	if "http://"+addr == SimulatedS3 {
+		addr = p.s3
+	}
+	return p.Host.Dial(ctx, addr)
+}
+
+// Kill implements [Running]. Goroutines cannot be killed, so the node first loses its log and its
+// network, and is then told to end.
+func (p *simulated) Kill() {
+	p.killed.Store(true)
+	_ = p.log.Close() // the node may have ended
+	p.Host.Kill()
+	p.node.Kill()
+	<-p.done
+}
+
+// Signal implements [Running].
+func (p *simulated) Signal(sig os.Signal) error {
+	if sig != syscall.SIGTERM {
+		return fmt.Errorf("simulate the signal %v: %w", sig, errors.ErrUnsupported)
+	}
+	p.terminate()
+	return nil
+}
+
+// Wait implements [Running].
+func (p *simulated) Wait(ctx context.Context) (int, error) {
+	select {
+	case <-p.done:
+		return p.code, nil
+	case <-ctx.Done():
+		return 0, context.Cause(ctx)
+	}
+}
+
+// Ended implements [Running].
+func (p *simulated) Ended() bool {
+	select {
+	case <-p.done:
+		return true
+	default:
+		return false
+	}
+}
+
+// Pid implements [Running].
+func (p *simulated) Pid() int { return 0 }

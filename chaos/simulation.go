@@ -1,0 +1,209 @@
+package chaos
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	mathrand "math/rand/v2"
+	"os"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"godwit/chaos/nodes"
+	"godwit/chaos/proxy"
+	"godwit/storage/backend/s3/s3test"
+)
+
+// SimulationOptions configures a batch of simulated mixes. Zero values select the defaults.
+type SimulationOptions struct {
+	// Program runs each seed, and must call [ServeSimulation]. The default is this program.
+	Program string
+	// Folder gets a folder for each run. Only those of failed runs remain, unless Keep is set.
+	Folder string
+	Keep   bool
+	// Seed is the first of Seeds consecutive seeds. Each is run Repeat times, because a seed does not
+	// determine the order in which goroutines run.
+	Seed          uint64
+	Seeds, Repeat int
+	// Mix has the settings that do not vary. The seed chooses each one that is zero.
+	Mix MixOptions
+	// StopAtFailure starts no more runs once one has failed.
+	StopAtFailure bool
+	// Ended, if not nil, is called for one run at a time.
+	Ended func(SimulatedRun)
+}
+
+// faultsPerSeed is the default number of faults in a simulated mix.
+const faultsPerSeed = 50
+
+// Simulate runs mixes in virtual time, on all processors. Each runs in a process of its own, so that
+// one that panics or hangs fails alone.
+func Simulate(ctx context.Context, opts SimulationOptions) (SimulationReport, error) {
+	if opts.Program == "" {
+		var err error
+		if opts.Program, err = os.Executable(); err != nil {
+			return SimulationReport{}, fmt.Errorf("simulate: %w", err)
+		}
+	}
+	var (
+		mu     sync.Mutex // guards report and failed
+		report SimulationReport
+		failed bool
+		group  errgroup.Group
+	)
+	group.SetLimit(runtime.GOMAXPROCS(0))
+	repeat := max(opts.Repeat, 1)
+	for i := range max(opts.Seeds, 1) * repeat {
+		group.Go(func() error {
+			mu.Lock()
+			skip := failed && opts.StopAtFailure
+			mu.Unlock()
+			if skip || ctx.Err() != nil {
+				return context.Cause(ctx)
+			}
+			run, err := opts.run(ctx, opts.Seed+uint64(i/repeat))
+			if err != nil {
+				return err
+			}
+			mu.Lock()
+			defer mu.Unlock()
+			failed = failed || run.Failed()
+			report.Runs = append(report.Runs, run)
+			if opts.Ended != nil {
+				opts.Ended(run)
+			}
+			return nil
+		})
+	}
+	err := group.Wait()
+	slices.SortStableFunc(report.Runs, func(a, b SimulatedRun) int { return cmp.Compare(a.Seed, b.Seed) })
+	return report, err
+}
+
+// run runs one seed. It returns an error only if it could not find out how the run ends.
+func (o SimulationOptions) run(ctx context.Context, seed uint64) (SimulatedRun, error) {
+	run := SimulatedRun{Seed: seed}
+	var err error
+	if run.Folder, err = os.MkdirTemp(o.Folder, fmt.Sprintf("seed-%d-", seed)); err != nil {
+		return run, fmt.Errorf("simulate: %w", err)
+	}
+	job := plan(seed, o.Mix)
+	job.Mix.Folder = run.Folder
+	text, err := json.Marshal(job)
+	if err != nil {
+		return run, fmt.Errorf("simulate: %w", err)
+	}
+	log, err := os.Create(filepath.Join(run.Folder, "harness.log"))
+	if err != nil {
+		return run, fmt.Errorf("simulate: %w", err)
+	}
+	defer log.Close()
+	fmt.Fprintf(log, "%s\n", text)
+	worker, err := nodes.StartTo(log, o.Program, nil, []string{
+		simulationVariable + "=" + string(text),
+		"HOME=" + run.Folder,
+		"AWS_ACCESS_KEY_ID=" + s3test.AccessKey,
+		"AWS_SECRET_ACCESS_KEY=" + s3test.SecretKey,
+		"AWS_ENDPOINT_URL=" + nodes.SimulatedS3,
+		"GOMAXPROCS=1",
+		"GOGC=400",
+		"GOTRACEBACK=all",
+	})
+	if err != nil {
+		return run, err
+	}
+	code, err := worker.Wait(ctx)
+	if err != nil {
+		worker.Kill()
+		return run, errors.Join(err, os.RemoveAll(run.Folder))
+	}
+	run.CPU = worker.CPU()
+	if code != 0 {
+		run.Err = fmt.Errorf("exit code %d: %s", code, cause(log.Name()))
+		return run, nil
+	}
+	if text, err = os.ReadFile(filepath.Join(run.Folder, reportFile)); err != nil {
+		return run, fmt.Errorf("simulate: %w", err)
+	}
+	if err := json.Unmarshal(text, &run.Report); err != nil {
+		return run, fmt.Errorf("simulate: %w", err)
+	}
+	if run.Failed() || o.Keep {
+		return run, nil
+	}
+	return run, os.RemoveAll(run.Folder)
+}
+
+// cause returns the line of a worker's log that says why it ended.
+func cause(log string) string {
+	text, err := os.ReadFile(log)
+	if err != nil {
+		return err.Error()
+	}
+	for line := range strings.Lines(string(text)) {
+		for _, prefix := range []string{aborted, "panic: ", "fatal error: "} {
+			if strings.HasPrefix(line, prefix) {
+				return strings.TrimSpace(line)
+			}
+		}
+	}
+	return "see " + log
+}
+
+// simulatedMix is the task of a worker process.
+type simulatedMix struct {
+	Mix    MixOptions
+	Tuning nodes.Tuning
+}
+
+// plan chooses the settings of a seed. Few faults at a time reach states that all of them together
+// prevent, so most seeds leave out half of the kinds.
+func plan(seed uint64, o MixOptions) simulatedMix {
+	dice := mathrand.New(mathrand.NewPCG(seed, 20))
+	const ms = time.Millisecond
+	o.Seed = seed
+	o.Store = "memory"
+	o.Faults = cmp.Or(o.Faults, faultsPerSeed)
+	o.Duration = cmp.Or(o.Duration, time.Duration(o.Faults)*time.Minute)
+	o.Pause = cmp.Or(o.Pause, oneOf(dice, 300*ms, 500*ms, time.Second))
+	o.Nodes = cmp.Or(o.Nodes, o.Scenario.Nodes, oneOf(dice, 2, 3, 3, 3, 3, 3, 4, 5))
+	o.Objects = cmp.Or(o.Objects, oneOf(dice, 10, 50, 50, 90))
+	o.Latency = cmp.Or(o.Latency, oneOf(dice, storeLatency, storeLatency, proxy.Delay{Min: ms, Max: 5 * ms}, proxy.Delay{Min: 10 * ms, Max: 300 * ms}))
+	// Only large contents go to S3 in several parts. They cost more than all else, so they are few and slow.
+	if dice.IntN(8) == 0 {
+		o.Size = cmp.Or(o.Size, 8*mib)
+		o.Transfers = cmp.Or(o.Transfers, 3)
+		o.Rate = cmp.Or(o.Rate, o.Size/40)
+	}
+	o.Size = cmp.Or(o.Size, oneOf[int64](dice, 64<<10, 128<<10, 256<<10))
+	o.Transfers = cmp.Or(o.Transfers, oneOf(dice, 4, 6, 10))
+	o.Rate = cmp.Or(o.Rate, o.Size/oneOf[int64](dice, 10, 20, 30))
+	o.PartSize = cmp.Or(o.PartSize, o.Size/oneOf[int64](dice, 4, 8))
+	tuning := nodes.Tuning{
+		Slots:         oneOf(dice, 2, 4, 32, 32),
+		ProbeInterval: oneOf(dice, 500*ms, time.Second, time.Second, 2*time.Second),
+		ProbeTimeout:  oneOf(dice, 100*ms, 250*ms, 500*ms),
+		Suspicion:     oneOf(dice, 1, 1, 2, 4),
+	}
+	if len(o.Scenario.Kinds) > 0 {
+		return simulatedMix{o, tuning}
+	}
+	if seed%4 != 1 {
+		for _, n := range Nemeses {
+			if dice.IntN(2) == 0 {
+				o.Without = append(o.Without, n.Kind)
+			}
+		}
+	}
+	return simulatedMix{o, tuning}
+}
+
+func oneOf[T any](dice *mathrand.Rand, values ...T) T { return values[dice.IntN(len(values))] }

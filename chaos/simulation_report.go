@@ -1,0 +1,102 @@
+package chaos
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"godwit/chaos/check"
+)
+
+// SimulatedRun is the outcome of one simulated mix.
+type SimulatedRun struct {
+	Seed uint64
+	// Folder has the history and the logs, if the run has failed.
+	Folder string
+	// CPU is the processor time of the run.
+	CPU time.Duration
+	// Err is set instead of Report if the run panicked, hung or was aborted.
+	Report MixReport
+	Err    error
+}
+
+// Violations are the promises that the run has broken, or the error that ended it.
+func (r *SimulatedRun) Violations() []string {
+	if r.Err != nil {
+		return []string{r.Err.Error()}
+	}
+	return r.Report.Violations()
+}
+
+// Failed reports whether the run has violations.
+func (r *SimulatedRun) Failed() bool { return len(r.Violations()) > 0 }
+
+// SimulationReport is the result of [Simulate].
+type SimulationReport struct {
+	// Runs are ordered by seed.
+	Runs []SimulatedRun
+}
+
+// Faults counts the faults of all runs by kind.
+func (r *SimulationReport) Faults() (byKind map[string]int, total int) {
+	byKind = map[string]int{}
+	for _, run := range r.Runs {
+		for kind, n := range run.Report.Faults {
+			byKind[kind] += n
+			total += n
+		}
+	}
+	return byKind, total
+}
+
+// String returns the human-readable report.
+func (r *SimulationReport) String() string {
+	var cpu, virtual time.Duration
+	var failed, transfers int
+	for _, run := range r.Runs {
+		cpu += run.CPU
+		virtual += run.Report.Took
+		transfers += run.Report.Transfers
+		if run.Failed() {
+			failed++
+		}
+	}
+	var b strings.Builder
+	byKind, total := r.Faults()
+	for _, kind := range slices.Sorted(maps.Keys(byKind)) {
+		fmt.Fprintf(&b, "  %5d  %s\n", byKind[kind], kind)
+	}
+	for _, c := range check.All {
+		fmt.Fprintf(&b, "  %s\n", r.verdict(c))
+	}
+	fmt.Fprintf(&b, "%d runs, %d failed: %d faults and %d transfers in %v of virtual time and %.1f s of CPU time, %.0f faults per CPU minute\n",
+		len(r.Runs), failed, total, transfers, virtual.Round(time.Second), cpu.Seconds(), float64(total)/cpu.Minutes())
+	return b.String()
+}
+
+// verdict sums up the verdicts of all runs on a promise.
+func (r *SimulationReport) verdict(c check.Check) string {
+	sum := check.Verdict{Check: c}
+	judged := 0
+	for _, run := range r.Runs {
+		for _, v := range run.Report.Verdicts {
+			if v.ID != c.ID {
+				continue
+			}
+			sum.Violations = append(sum.Violations, v.Violations...)
+			count, things, _ := strings.Cut(v.Judged, " ")
+			if n, err := strconv.Atoi(count); err == nil {
+				judged += n
+				sum.Judged = fmt.Sprintf("%d %s", judged, things)
+			}
+		}
+	}
+	line := fmt.Sprintf("%-3s %-10s %s %s", c.ID, sum.State(), c.Promise, sum.Judged)
+	if n := len(sum.Violations); n > 0 {
+		line += fmt.Sprintf(", %d violations", n)
+	}
+	return line
+}
