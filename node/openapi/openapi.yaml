@@ -2985,7 +2985,7 @@ components:
       additionalProperties: false
       properties:
         force:
-          description: Unfinished transfers that use the remote then fail with remote.not_found.
+          description: Unfinished transfers, syncs and warm sets that use the remote then fail with remote.not_found.
           type: boolean
         name:
           type: string

@@ -511,7 +511,7 @@ func (x *UpdateRemoteRequest) GetUpdateMask() *fieldmaskpb.FieldMask {
 type DeleteRemoteRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	// Unfinished transfers that use the remote then fail with remote.not_found.
+	// Unfinished transfers, syncs and warm sets that use the remote then fail with remote.not_found.
 	Force         bool `protobuf:"varint,2,opt,name=force,proto3" json:"force,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

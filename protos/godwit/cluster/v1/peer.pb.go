@@ -1949,14 +1949,17 @@ type HostDemand struct {
 	// that those transfers may use.
 	Transfers int32 `protobuf:"varint,2,opt,name=transfers,proto3" json:"transfers,omitempty"`
 	Running   int32 `protobuf:"varint,4,opt,name=running,proto3" json:"running,omitempty"`
-	// The host has asked the caller to send no requests before this time.
+	// The host has asked the caller to send no anonymous requests before this time. Earlier versions
+	// apply it to all requests.
 	BusyUntil *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=busy_until,json=busyUntil,proto3" json:"busy_until,omitempty"`
 	// How many jobs of the namespace may run on all nodes together; 0 for a host.
 	Quota int64 `protobuf:"varint,5,opt,name=quota,proto3" json:"quota,omitempty"`
 	// Empty if all jobs belong to the default namespace.
-	Claims        []*HostDemand_Claim `protobuf:"bytes,6,rep,name=claims,proto3" json:"claims,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Claims []*HostDemand_Claim `protobuf:"bytes,6,rep,name=claims,proto3" json:"claims,omitempty"`
+	// Like busy_until, for requests with credentials. The keys are keyed hashes of the credentials.
+	LoginsBusyUntil map[string]*timestamppb.Timestamp `protobuf:"bytes,7,rep,name=logins_busy_until,json=loginsBusyUntil,proto3" json:"logins_busy_until,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *HostDemand) Reset() {
@@ -2031,6 +2034,13 @@ func (x *HostDemand) GetClaims() []*HostDemand_Claim {
 	return nil
 }
 
+func (x *HostDemand) GetLoginsBusyUntil() map[string]*timestamppb.Timestamp {
+	if x != nil {
+		return x.LoginsBusyUntil
+	}
+	return nil
+}
+
 type HostLimitResult struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Leases        []*HostLease           `protobuf:"bytes,1,rep,name=leases,proto3" json:"leases,omitempty"`
@@ -2082,9 +2092,10 @@ type HostLease struct {
 	Connections int32                  `protobuf:"varint,2,opt,name=connections,proto3" json:"connections,omitempty"`
 	BusyUntil   *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=busy_until,json=busyUntil,proto3" json:"busy_until,omitempty"`
 	// The namespaces that have more than their share of the connections, while another has less.
-	Surplus       []string `protobuf:"bytes,4,rep,name=surplus,proto3" json:"surplus,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Surplus         []string                          `protobuf:"bytes,4,rep,name=surplus,proto3" json:"surplus,omitempty"`
+	LoginsBusyUntil map[string]*timestamppb.Timestamp `protobuf:"bytes,5,rep,name=logins_busy_until,json=loginsBusyUntil,proto3" json:"logins_busy_until,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *HostLease) Reset() {
@@ -2141,6 +2152,13 @@ func (x *HostLease) GetBusyUntil() *timestamppb.Timestamp {
 func (x *HostLease) GetSurplus() []string {
 	if x != nil {
 		return x.Surplus
+	}
+	return nil
+}
+
+func (x *HostLease) GetLoginsBusyUntil() map[string]*timestamppb.Timestamp {
+	if x != nil {
+		return x.LoginsBusyUntil
 	}
 	return nil
 }
@@ -3695,7 +3713,7 @@ const file_godwit_cluster_v1_peer_proto_rawDesc = "" +
 	"\n" +
 	"RoleResult\"H\n" +
 	"\rHostLimitCall\x127\n" +
-	"\ademands\x18\x01 \x03(\v2\x1d.godwit.cluster.v1.HostDemandR\ademands\"\xd4\x02\n" +
+	"\ademands\x18\x01 \x03(\v2\x1d.godwit.cluster.v1.HostDemandR\ademands\"\x94\x04\n" +
 	"\n" +
 	"HostDemand\x12\x12\n" +
 	"\x04host\x18\x01 \x01(\tR\x04host\x12\x1c\n" +
@@ -3704,20 +3722,28 @@ const file_godwit_cluster_v1_peer_proto_rawDesc = "" +
 	"\n" +
 	"busy_until\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\tbusyUntil\x12\x14\n" +
 	"\x05quota\x18\x05 \x01(\x03R\x05quota\x12;\n" +
-	"\x06claims\x18\x06 \x03(\v2#.godwit.cluster.v1.HostDemand.ClaimR\x06claims\x1al\n" +
+	"\x06claims\x18\x06 \x03(\v2#.godwit.cluster.v1.HostDemand.ClaimR\x06claims\x12^\n" +
+	"\x11logins_busy_until\x18\a \x03(\v22.godwit.cluster.v1.HostDemand.LoginsBusyUntilEntryR\x0floginsBusyUntil\x1al\n" +
 	"\x05Claim\x12\x1c\n" +
 	"\tnamespace\x18\x01 \x01(\tR\tnamespace\x12\x16\n" +
 	"\x06weight\x18\x02 \x01(\x03R\x06weight\x12\x16\n" +
 	"\x06demand\x18\x03 \x01(\x03R\x06demand\x12\x15\n" +
-	"\x06in_use\x18\x04 \x01(\x03R\x05inUse\"G\n" +
+	"\x06in_use\x18\x04 \x01(\x03R\x05inUse\x1a^\n" +
+	"\x14LoginsBusyUntilEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x120\n" +
+	"\x05value\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x05value:\x028\x01\"G\n" +
 	"\x0fHostLimitResult\x124\n" +
-	"\x06leases\x18\x01 \x03(\v2\x1c.godwit.cluster.v1.HostLeaseR\x06leases\"\x96\x01\n" +
+	"\x06leases\x18\x01 \x03(\v2\x1c.godwit.cluster.v1.HostLeaseR\x06leases\"\xd5\x02\n" +
 	"\tHostLease\x12\x12\n" +
 	"\x04host\x18\x01 \x01(\tR\x04host\x12 \n" +
 	"\vconnections\x18\x02 \x01(\x05R\vconnections\x129\n" +
 	"\n" +
 	"busy_until\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\tbusyUntil\x12\x18\n" +
-	"\asurplus\x18\x04 \x03(\tR\asurplus\"T\n" +
+	"\asurplus\x18\x04 \x03(\tR\asurplus\x12]\n" +
+	"\x11logins_busy_until\x18\x05 \x03(\v21.godwit.cluster.v1.HostLease.LoginsBusyUntilEntryR\x0floginsBusyUntil\x1a^\n" +
+	"\x14LoginsBusyUntilEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x120\n" +
+	"\x05value\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x05value:\x028\x01\"T\n" +
 	"\n" +
 	"EntityCall\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x0e\n" +
@@ -3839,7 +3865,7 @@ func file_godwit_cluster_v1_peer_proto_rawDescGZIP() []byte {
 	return file_godwit_cluster_v1_peer_proto_rawDescData
 }
 
-var file_godwit_cluster_v1_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 54)
+var file_godwit_cluster_v1_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 56)
 var file_godwit_cluster_v1_peer_proto_goTypes = []any{
 	(*CreateCall)(nil),            // 0: godwit.cluster.v1.CreateCall
 	(*CommandCall)(nil),           // 1: godwit.cluster.v1.CommandCall
@@ -3895,15 +3921,17 @@ var file_godwit_cluster_v1_peer_proto_goTypes = []any{
 	nil,                           // 51: godwit.cluster.v1.StatusResult.TransfersEntry
 	nil,                           // 52: godwit.cluster.v1.StatusResult.AttentionEntry
 	(*HostDemand_Claim)(nil),      // 53: godwit.cluster.v1.HostDemand.Claim
-	(*v1.Transfer)(nil),           // 54: godwit.record.v1.Transfer
-	(*timestamppb.Timestamp)(nil), // 55: google.protobuf.Timestamp
-	(*v1.Error)(nil),              // 56: godwit.record.v1.Error
-	(*v1.CompletionGroup)(nil),    // 57: godwit.record.v1.CompletionGroup
-	(*v1.Task)(nil),               // 58: godwit.record.v1.Task
-	(*v1.Group)(nil),              // 59: godwit.record.v1.Group
+	nil,                           // 54: godwit.cluster.v1.HostDemand.LoginsBusyUntilEntry
+	nil,                           // 55: godwit.cluster.v1.HostLease.LoginsBusyUntilEntry
+	(*v1.Transfer)(nil),           // 56: godwit.record.v1.Transfer
+	(*timestamppb.Timestamp)(nil), // 57: google.protobuf.Timestamp
+	(*v1.Error)(nil),              // 58: godwit.record.v1.Error
+	(*v1.CompletionGroup)(nil),    // 59: godwit.record.v1.CompletionGroup
+	(*v1.Task)(nil),               // 60: godwit.record.v1.Task
+	(*v1.Group)(nil),              // 61: godwit.record.v1.Group
 }
 var file_godwit_cluster_v1_peer_proto_depIdxs = []int32{
-	54, // 0: godwit.cluster.v1.CreateCall.transfer:type_name -> godwit.record.v1.Transfer
+	56, // 0: godwit.cluster.v1.CreateCall.transfer:type_name -> godwit.record.v1.Transfer
 	2,  // 1: godwit.cluster.v1.CommandCall.start:type_name -> godwit.cluster.v1.Start
 	3,  // 2: godwit.cluster.v1.CommandCall.pause:type_name -> godwit.cluster.v1.Pause
 	4,  // 3: godwit.cluster.v1.CommandCall.resume:type_name -> godwit.cluster.v1.Resume
@@ -3912,35 +3940,39 @@ var file_godwit_cluster_v1_peer_proto_depIdxs = []int32{
 	9,  // 6: godwit.cluster.v1.CommandCall.update:type_name -> godwit.cluster.v1.Update
 	6,  // 7: godwit.cluster.v1.CommandCall.acknowledge:type_name -> godwit.cluster.v1.Acknowledge
 	7,  // 8: godwit.cluster.v1.CommandCall.delete:type_name -> godwit.cluster.v1.Delete
-	55, // 9: godwit.cluster.v1.Update.start_time:type_name -> google.protobuf.Timestamp
+	57, // 9: godwit.cluster.v1.Update.start_time:type_name -> google.protobuf.Timestamp
 	15, // 10: godwit.cluster.v1.Result.snapshot:type_name -> godwit.cluster.v1.Snapshot
-	56, // 11: godwit.cluster.v1.Result.error:type_name -> godwit.record.v1.Error
-	54, // 12: godwit.cluster.v1.Snapshot.transfer:type_name -> godwit.record.v1.Transfer
+	58, // 11: godwit.cluster.v1.Result.error:type_name -> godwit.record.v1.Error
+	56, // 12: godwit.cluster.v1.Snapshot.transfer:type_name -> godwit.record.v1.Transfer
 	16, // 13: godwit.cluster.v1.Snapshot.ranges:type_name -> godwit.cluster.v1.Range
 	50, // 14: godwit.cluster.v1.ListCall.labels:type_name -> godwit.cluster.v1.ListCall.LabelsEntry
 	15, // 15: godwit.cluster.v1.ListResult.transfers:type_name -> godwit.cluster.v1.Snapshot
-	56, // 16: godwit.cluster.v1.ListResult.error:type_name -> godwit.record.v1.Error
+	58, // 16: godwit.cluster.v1.ListResult.error:type_name -> godwit.record.v1.Error
 	15, // 17: godwit.cluster.v1.FollowResult.transfers:type_name -> godwit.cluster.v1.Snapshot
 	51, // 18: godwit.cluster.v1.StatusResult.transfers:type_name -> godwit.cluster.v1.StatusResult.TransfersEntry
 	52, // 19: godwit.cluster.v1.StatusResult.attention:type_name -> godwit.cluster.v1.StatusResult.AttentionEntry
 	28, // 20: godwit.cluster.v1.HostLimitCall.demands:type_name -> godwit.cluster.v1.HostDemand
-	55, // 21: godwit.cluster.v1.HostDemand.busy_until:type_name -> google.protobuf.Timestamp
+	57, // 21: godwit.cluster.v1.HostDemand.busy_until:type_name -> google.protobuf.Timestamp
 	53, // 22: godwit.cluster.v1.HostDemand.claims:type_name -> godwit.cluster.v1.HostDemand.Claim
-	30, // 23: godwit.cluster.v1.HostLimitResult.leases:type_name -> godwit.cluster.v1.HostLease
-	55, // 24: godwit.cluster.v1.HostLease.busy_until:type_name -> google.protobuf.Timestamp
-	56, // 25: godwit.cluster.v1.EntityResult.error:type_name -> godwit.record.v1.Error
-	37, // 26: godwit.cluster.v1.CensusResult.members:type_name -> godwit.cluster.v1.Member
-	55, // 27: godwit.cluster.v1.Member.created:type_name -> google.protobuf.Timestamp
-	55, // 28: godwit.cluster.v1.Member.not_before:type_name -> google.protobuf.Timestamp
-	57, // 29: godwit.cluster.v1.CompletionState.group:type_name -> godwit.record.v1.CompletionGroup
-	58, // 30: godwit.cluster.v1.TaskState.task:type_name -> godwit.record.v1.Task
-	59, // 31: godwit.cluster.v1.GroupState.group:type_name -> godwit.record.v1.Group
-	44, // 32: godwit.cluster.v1.GroupChange.move:type_name -> godwit.cluster.v1.Move
-	33, // [33:33] is the sub-list for method output_type
-	33, // [33:33] is the sub-list for method input_type
-	33, // [33:33] is the sub-list for extension type_name
-	33, // [33:33] is the sub-list for extension extendee
-	0,  // [0:33] is the sub-list for field type_name
+	54, // 23: godwit.cluster.v1.HostDemand.logins_busy_until:type_name -> godwit.cluster.v1.HostDemand.LoginsBusyUntilEntry
+	30, // 24: godwit.cluster.v1.HostLimitResult.leases:type_name -> godwit.cluster.v1.HostLease
+	57, // 25: godwit.cluster.v1.HostLease.busy_until:type_name -> google.protobuf.Timestamp
+	55, // 26: godwit.cluster.v1.HostLease.logins_busy_until:type_name -> godwit.cluster.v1.HostLease.LoginsBusyUntilEntry
+	58, // 27: godwit.cluster.v1.EntityResult.error:type_name -> godwit.record.v1.Error
+	37, // 28: godwit.cluster.v1.CensusResult.members:type_name -> godwit.cluster.v1.Member
+	57, // 29: godwit.cluster.v1.Member.created:type_name -> google.protobuf.Timestamp
+	57, // 30: godwit.cluster.v1.Member.not_before:type_name -> google.protobuf.Timestamp
+	59, // 31: godwit.cluster.v1.CompletionState.group:type_name -> godwit.record.v1.CompletionGroup
+	60, // 32: godwit.cluster.v1.TaskState.task:type_name -> godwit.record.v1.Task
+	61, // 33: godwit.cluster.v1.GroupState.group:type_name -> godwit.record.v1.Group
+	44, // 34: godwit.cluster.v1.GroupChange.move:type_name -> godwit.cluster.v1.Move
+	57, // 35: godwit.cluster.v1.HostDemand.LoginsBusyUntilEntry.value:type_name -> google.protobuf.Timestamp
+	57, // 36: godwit.cluster.v1.HostLease.LoginsBusyUntilEntry.value:type_name -> google.protobuf.Timestamp
+	37, // [37:37] is the sub-list for method output_type
+	37, // [37:37] is the sub-list for method input_type
+	37, // [37:37] is the sub-list for extension type_name
+	37, // [37:37] is the sub-list for extension extendee
+	0,  // [0:37] is the sub-list for field type_name
 }
 
 func init() { file_godwit_cluster_v1_peer_proto_init() }
@@ -3966,7 +3998,7 @@ func file_godwit_cluster_v1_peer_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_godwit_cluster_v1_peer_proto_rawDesc), len(file_godwit_cluster_v1_peer_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   54,
+			NumMessages:   56,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

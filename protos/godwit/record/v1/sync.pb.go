@@ -55,7 +55,12 @@ type Sync struct {
 	// The record format that the sealed settings need; 0 for a format below 5.
 	MinFormat uint32 `protobuf:"varint,20,opt,name=min_format,json=minFormat,proto3" json:"min_format,omitempty"`
 	// The caller who last changed the settings.
-	ConfiguredBy  string `protobuf:"bytes,21,opt,name=configured_by,json=configuredBy,proto3" json:"configured_by,omitempty"`
+	ConfiguredBy string `protobuf:"bytes,21,opt,name=configured_by,json=configuredBy,proto3" json:"configured_by,omitempty"`
+	// Hashes of the user names with which the index was made; empty if they are not known.
+	SourceUser      string `protobuf:"bytes,30,opt,name=source_user,json=sourceUser,proto3" json:"source_user,omitempty"`
+	DestinationUser string `protobuf:"bytes,31,opt,name=destination_user,json=destinationUser,proto3" json:"destination_user,omitempty"`
+	// A random value of the last import of the record; empty if there was none.
+	RestoreId     string `protobuf:"bytes,32,opt,name=restore_id,json=restoreId,proto3" json:"restore_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -230,6 +235,27 @@ func (x *Sync) GetConfiguredBy() string {
 	return ""
 }
 
+func (x *Sync) GetSourceUser() string {
+	if x != nil {
+		return x.SourceUser
+	}
+	return ""
+}
+
+func (x *Sync) GetDestinationUser() string {
+	if x != nil {
+		return x.DestinationUser
+	}
+	return ""
+}
+
+func (x *Sync) GetRestoreId() string {
+	if x != nil {
+		return x.RestoreId
+	}
+	return ""
+}
+
 // SyncSourceChange is the state of an index that was made with another source.
 type SyncSourceChange struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -243,8 +269,13 @@ type SyncSourceChange struct {
 	Mounts             [][]byte               `protobuf:"bytes,5,rep,name=mounts,proto3" json:"mounts,omitempty"`
 	Files              int64                  `protobuf:"varint,6,opt,name=files,proto3" json:"files,omitempty"`
 	Limit              int64                  `protobuf:"varint,7,opt,name=limit,proto3" json:"limit,omitempty"`
-	unknownFields      protoimpl.UnknownFields
-	sizeCache          protoimpl.SizeCache
+	// The source is the same folder as before.
+	SameSource bool `protobuf:"varint,8,opt,name=same_source,json=sameSource,proto3" json:"same_source,omitempty"`
+	// The folder is on another server, or is reached as another user.
+	SourceMoved      bool `protobuf:"varint,9,opt,name=source_moved,json=sourceMoved,proto3" json:"source_moved,omitempty"`
+	DestinationMoved bool `protobuf:"varint,10,opt,name=destination_moved,json=destinationMoved,proto3" json:"destination_moved,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *SyncSourceChange) Reset() {
@@ -324,6 +355,27 @@ func (x *SyncSourceChange) GetLimit() int64 {
 		return x.Limit
 	}
 	return 0
+}
+
+func (x *SyncSourceChange) GetSameSource() bool {
+	if x != nil {
+		return x.SameSource
+	}
+	return false
+}
+
+func (x *SyncSourceChange) GetSourceMoved() bool {
+	if x != nil {
+		return x.SourceMoved
+	}
+	return false
+}
+
+func (x *SyncSourceChange) GetDestinationMoved() bool {
+	if x != nil {
+		return x.DestinationMoved
+	}
+	return false
 }
 
 // SyncPreview is the last dry run that was requested.
@@ -1405,7 +1457,7 @@ var File_godwit_record_v1_sync_proto protoreflect.FileDescriptor
 
 const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\n" +
-	"\x1bgodwit/record/v1/sync.proto\x12\x10godwit.record.v1\x1a\x1bgodwit/record/v1/page.proto\x1a\x1dgodwit/record/v1/record.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x9b\x06\n" +
+	"\x1bgodwit/record/v1/sync.proto\x12\x10godwit.record.v1\x1a\x1bgodwit/record/v1/page.proto\x1a\x1dgodwit/record/v1/record.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x86\a\n" +
 	"\x04Sync\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06sealed\x18\x02 \x01(\fR\x06sealed\x124\n" +
@@ -1429,7 +1481,12 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\rsource_change\x18\x13 \x01(\v2\".godwit.record.v1.SyncSourceChangeR\fsourceChange\x12\x1d\n" +
 	"\n" +
 	"min_format\x18\x14 \x01(\rR\tminFormat\x12#\n" +
-	"\rconfigured_by\x18\x15 \x01(\tR\fconfiguredBy\"\x90\x02\n" +
+	"\rconfigured_by\x18\x15 \x01(\tR\fconfiguredBy\x12\x1f\n" +
+	"\vsource_user\x18\x1e \x01(\tR\n" +
+	"sourceUser\x12)\n" +
+	"\x10destination_user\x18\x1f \x01(\tR\x0fdestinationUser\x12\x1d\n" +
+	"\n" +
+	"restore_id\x18  \x01(\tR\trestoreId\"\x81\x03\n" +
 	"\x10SyncSourceChange\x12\x18\n" +
 	"\apending\x18\x01 \x01(\bR\apending\x12/\n" +
 	"\x05index\x18\x02 \x03(\v2\x19.godwit.record.v1.PageRefR\x05index\x12 \n" +
@@ -1437,7 +1494,12 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\x13predecessor_created\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\x12predecessorCreated\x12\x16\n" +
 	"\x06mounts\x18\x05 \x03(\fR\x06mounts\x12\x14\n" +
 	"\x05files\x18\x06 \x01(\x03R\x05files\x12\x14\n" +
-	"\x05limit\x18\a \x01(\x03R\x05limit\"\xbb\x01\n" +
+	"\x05limit\x18\a \x01(\x03R\x05limit\x12\x1f\n" +
+	"\vsame_source\x18\b \x01(\bR\n" +
+	"sameSource\x12!\n" +
+	"\fsource_moved\x18\t \x01(\bR\vsourceMoved\x12+\n" +
+	"\x11destination_moved\x18\n" +
+	" \x01(\bR\x10destinationMoved\"\xbb\x01\n" +
 	"\vSyncPreview\x12\x16\n" +
 	"\x06sealed\x18\x01 \x01(\fR\x06sealed\x12+\n" +
 	"\x03run\x18\x02 \x01(\v2\x19.godwit.record.v1.SyncRunR\x03run\x12\x1e\n" +

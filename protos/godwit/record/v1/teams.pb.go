@@ -31,8 +31,11 @@ type Teams struct {
 	// In the order of their names. "default" is here only after its settings were changed.
 	Namespaces []*Namespace `protobuf:"bytes,2,rep,name=namespaces,proto3" json:"namespaces,omitempty"`
 	// In the order of their namespaces and names.
-	Tokens        []*Token   `protobuf:"bytes,3,rep,name=tokens,proto3" json:"tokens,omitempty"`
-	Bindings      []*Binding `protobuf:"bytes,4,rep,name=bindings,proto3" json:"bindings,omitempty"`
+	Tokens   []*Token   `protobuf:"bytes,3,rep,name=tokens,proto3" json:"tokens,omitempty"`
+	Bindings []*Binding `protobuf:"bytes,4,rep,name=bindings,proto3" json:"bindings,omitempty"`
+	// The fingerprints of the latest tokens and bindings that were removed, oldest first. An import does
+	// not restore them.
+	Revoked       []uint64 `protobuf:"fixed64,5,rep,packed,name=revoked,proto3" json:"revoked,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -91,6 +94,13 @@ func (x *Teams) GetTokens() []*Token {
 func (x *Teams) GetBindings() []*Binding {
 	if x != nil {
 		return x.Bindings
+	}
+	return nil
+}
+
+func (x *Teams) GetRevoked() []uint64 {
+	if x != nil {
+		return x.Revoked
 	}
 	return nil
 }
@@ -439,14 +449,15 @@ var File_godwit_record_v1_teams_proto protoreflect.FileDescriptor
 
 const file_godwit_record_v1_teams_proto_rawDesc = "" +
 	"\n" +
-	"\x1cgodwit/record/v1/teams.proto\x12\x10godwit.record.v1\x1a\x1fgoogle/protobuf/timestamp.proto\"\xc7\x01\n" +
+	"\x1cgodwit/record/v1/teams.proto\x12\x10godwit.record.v1\x1a\x1fgoogle/protobuf/timestamp.proto\"\xe1\x01\n" +
 	"\x05Teams\x12\x19\n" +
 	"\bwrite_id\x18\x01 \x01(\tR\awriteId\x12;\n" +
 	"\n" +
 	"namespaces\x18\x02 \x03(\v2\x1b.godwit.record.v1.NamespaceR\n" +
 	"namespaces\x12/\n" +
 	"\x06tokens\x18\x03 \x03(\v2\x17.godwit.record.v1.TokenR\x06tokens\x125\n" +
-	"\bbindings\x18\x04 \x03(\v2\x19.godwit.record.v1.BindingR\bbindings\"?\n" +
+	"\bbindings\x18\x04 \x03(\v2\x19.godwit.record.v1.BindingR\bbindings\x12\x18\n" +
+	"\arevoked\x18\x05 \x03(\x06R\arevoked\"?\n" +
 	"\rTeamsEnvelope\x12\x12\n" +
 	"\x04body\x18\x01 \x01(\fR\x04body\x12\x1a\n" +
 	"\bchecksum\x18\x02 \x01(\fR\bchecksum\"\x82\x02\n" +
