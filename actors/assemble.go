@@ -221,6 +221,7 @@ func (s *System) admissionConfig() admission.Config {
 		Slots:           s.cfg.Slots,
 		HostConnections: s.cfg.HostConnections,
 		Namespaces:      s.cfg.Namespaces,
+		LoginKey:        s.cfg.ResultKey,
 		Balancing:       s.balancer.Balancing(),
 		Ask: func(ctx context.Context, to Member, call *clusterpb.HostLimitCall) (*clusterpb.HostLimitResult, error) {
 			res := &clusterpb.HostLimitResult{}

@@ -24,8 +24,8 @@ type demand struct {
 	// jobs is the number of running and waiting jobs. connections is how many connections these
 	// jobs have open, or may open before the coordinator responds.
 	jobs, connections int
-	// busy is the time until which the host asked this node to send no requests.
-	busy time.Time
+	// busy has the pauses of the host that this node knows.
+	busy pauses
 	// quota is how many jobs of a namespace may run on all nodes together.
 	quota int
 	// claims divides the need by namespace. It is nil if all jobs belong to the default namespace.
@@ -36,7 +36,7 @@ type demand struct {
 type lease struct {
 	host        string
 	connections int
-	busy        time.Time
+	busy        pauses
 	// surplus lists the namespaces that use more than their share while another namespace uses less
 	// than its own.
 	surplus []string
@@ -70,7 +70,7 @@ func (c *coordinator) lease(node string, demands []demand, now time.Time) []leas
 			limit = newHostLimit(now)
 			c.limits[d.host] = limit
 		}
-		limit.setBusy(d.busy)
+		limit.busy = limit.busy.with(d.busy)
 		if d.jobs == 0 {
 			limit.remove(node)
 			continue

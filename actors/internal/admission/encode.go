@@ -16,9 +16,9 @@ func encodeDemands(demands []demand) *clusterpb.HostLimitCall {
 			Host:      d.host,
 			Transfers: int32(d.jobs),
 			Running:   int32(d.connections),
-			BusyUntil: timestamppb.New(d.busy),
 			Quota:     int64(d.quota),
 		}
+		wire.BusyUntil, wire.LoginsBusyUntil = encodePauses(d.busy)
 		for _, c := range d.claims {
 			wire.Claims = append(wire.Claims, &clusterpb.HostDemand_Claim{
 				Namespace: c.name,
@@ -39,7 +39,7 @@ func decodeDemands(c *clusterpb.HostLimitCall) []demand {
 			host:        d.GetHost(),
 			jobs:        int(d.GetTransfers()),
 			connections: int(d.GetRunning()),
-			busy:        d.GetBusyUntil().AsTime(),
+			busy:        decodePauses(d.GetBusyUntil(), d.GetLoginsBusyUntil()),
 			quota:       int(d.GetQuota()),
 		}
 		for _, c := range d.GetClaims() {
@@ -58,12 +58,9 @@ func decodeDemands(c *clusterpb.HostLimitCall) []demand {
 func encodeLeases(leases []lease) *clusterpb.HostLimitResult {
 	out := &clusterpb.HostLimitResult{}
 	for _, l := range leases {
-		out.Leases = append(out.Leases, &clusterpb.HostLease{
-			Host:        l.host,
-			Connections: int32(l.connections),
-			BusyUntil:   timestamppb.New(l.busy),
-			Surplus:     l.surplus,
-		})
+		wire := &clusterpb.HostLease{Host: l.host, Connections: int32(l.connections), Surplus: l.surplus}
+		wire.BusyUntil, wire.LoginsBusyUntil = encodePauses(l.busy)
+		out.Leases = append(out.Leases, wire)
 	}
 	return out
 }
@@ -71,7 +68,27 @@ func encodeLeases(leases []lease) *clusterpb.HostLimitResult {
 func decodeLeases(r *clusterpb.HostLimitResult) []lease {
 	var out []lease
 	for _, l := range r.GetLeases() {
-		out = append(out, lease{l.GetHost(), int(l.GetConnections()), l.GetBusyUntil().AsTime(), l.GetSurplus()})
+		busy := decodePauses(l.GetBusyUntil(), l.GetLoginsBusyUntil())
+		out = append(out, lease{l.GetHost(), int(l.GetConnections()), busy, l.GetSurplus()})
 	}
 	return out
+}
+
+// encodePauses separates the pause of anonymous requests, which is the only one that earlier versions read.
+func encodePauses(p pauses) (ofAnonymous *timestamppb.Timestamp, ofLogins map[string]*timestamppb.Timestamp) {
+	ofLogins = map[string]*timestamppb.Timestamp{}
+	for login, until := range p {
+		if login != anonymous {
+			ofLogins[login] = timestamppb.New(until)
+		}
+	}
+	return timestamppb.New(p[anonymous]), ofLogins
+}
+
+func decodePauses(ofAnonymous *timestamppb.Timestamp, ofLogins map[string]*timestamppb.Timestamp) (p pauses) {
+	p = p.with(pauses{anonymous: ofAnonymous.AsTime()})
+	for login, until := range ofLogins {
+		p = p.with(pauses{login: until.AsTime()})
+	}
+	return p
 }

@@ -24,8 +24,8 @@ type hostLimit struct {
 	// unknown here, but they have all expired leaseTTL after this time.
 	since time.Time
 	nodes map[string]*nodeUse
-	// busy is the time until which the host asked for no requests.
-	busy time.Time
+	// busy has the pauses that the host has asked any node for.
+	busy pauses
 }
 
 // nodeUse is a node's part of the connections to a host.
@@ -61,7 +61,7 @@ func (l *hostLimit) lease(node string, d demand, limit, nodes int, now time.Time
 			free -= other.connections
 		}
 	}
-	out := lease{host: d.host, busy: l.busy}
+	out := lease{host: d.host, busy: maps.Clone(l.busy)}
 	switch claims := l.claims(); {
 	case d.quota > 0:
 		out.connections = l.quotaShare(node, limit, nodes, now)
@@ -164,20 +164,14 @@ func (l *hostLimit) fairShare(node string, limit int) int {
 // remove removes a node that needs no connections any more.
 func (l *hostLimit) remove(node string) { delete(l.nodes, node) }
 
-// expire removes nodes whose leases have expired.
+// expire removes the leases and the pauses that have ended.
 func (l *hostLimit) expire(now time.Time) {
+	l.busy.expire(now)
 	maps.DeleteFunc(l.nodes, func(_ string, use *nodeUse) bool { return !use.expires.After(now) })
-}
-
-// setBusy sets the time until which no requests are sent to the host.
-func (l *hostLimit) setBusy(until time.Time) {
-	if until.After(l.busy) {
-		l.busy = until
-	}
 }
 
 // unused reports whether no node needs connections and the host is not busy.
 func (l *hostLimit) unused(now time.Time) bool {
 	l.expire(now)
-	return len(l.nodes) == 0 && !l.busy.After(now)
+	return len(l.nodes) == 0 && len(l.busy) == 0
 }

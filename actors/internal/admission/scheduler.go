@@ -49,8 +49,9 @@ type scheduler struct {
 	perHost, queued, connections map[string]int
 	// queuedIn counts the queued jobs by shard.
 	queuedIn map[int]int
-	// busy has the time until which each host asked for no requests.
-	busy map[string]time.Time
+	// busy has the pauses that each host has asked for, and loginKey is the key of their pseudonyms.
+	busy     map[string]pauses
+	loginKey []byte
 	// pending counts, by host, the running jobs that have no response yet. silent is how many of
 	// these jobs have waited so long that their slots are lent to other jobs. overdrawn has the
 	// hosts whose jobs are blocked because they may not borrow such a slot.
@@ -71,6 +72,8 @@ type waiter struct {
 	request Request
 	tenant  *tenant
 	shard   int
+	// login is the pseudonym of the request's login.
+	login string
 	// since is when the job began to wait for a slot.
 	since time.Time
 	index int
@@ -98,7 +101,7 @@ func newScheduler(slots, hostConnections int) *scheduler {
 		tenants:         map[string]*tenant{},
 		byID:            map[string]*waiter{},
 		running:         map[string]*grant{},
-		busy:            map[string]time.Time{},
+		busy:            map[string]pauses{},
 		perHost:         map[string]int{},
 		queued:          map[string]int{},
 		connections:     map[string]int{},
@@ -121,7 +124,7 @@ func (s *scheduler) add(w Request) {
 		return
 	}
 	s.remove(w.ID)
-	e := &waiter{request: w, tenant: s.join(w.ID), shard: record.ShardOf(w.ID)}
+	e := &waiter{request: w, tenant: s.join(w.ID), shard: record.ShardOf(w.ID), login: pseudonym(s.loginKey, w.Login)}
 	s.byID[w.ID] = e
 	s.postpone(e)
 }
@@ -243,13 +246,6 @@ func (s *scheduler) unblockAll(now time.Time) {
 	}
 }
 
-// setBusy sets the time until which no requests are sent to a host.
-func (s *scheduler) setBusy(host string, until time.Time) {
-	if until.After(s.busy[host]) {
-		s.busy[host] = until
-	}
-}
-
 // limit returns how many connections this node may open to a host.
 func (s *scheduler) limit(host string, now time.Time) int {
 	if l, ok := s.leases[host]; ok && l.expires.After(now) {
@@ -284,8 +280,8 @@ func (s *scheduler) admit(now time.Time) []Request {
 		switch host := e.request.Host; {
 		case s.held[e.shard] != nil:
 			heap.Push(s.held[e.shard], e)
-		case s.busy[host].After(now):
-			e.request.NotBefore = s.busy[host]
+		case s.pausedUntil(e).After(now):
+			e.request.NotBefore = s.pausedUntil(e)
 			s.countQueued(e, -1)
 			s.unneeded = append(s.unneeded, host)
 			s.postpone(e)
@@ -311,7 +307,7 @@ func (s *scheduler) admit(now time.Time) []Request {
 // start gives a slot to a job that has left the queue.
 func (s *scheduler) start(e *waiter, now time.Time) {
 	delete(s.byID, e.request.ID)
-	delete(s.busy, e.request.Host)
+	s.expirePauses(e.request.Host, now)
 	s.countQueued(e, -1)
 	g := &grant{
 		Request:   e.request,
@@ -343,8 +339,12 @@ func (s *scheduler) explain(id string, now time.Time) string {
 	switch {
 	case !ok:
 		return ""
-	case s.busy[e.request.Host].After(now):
-		return "the origin " + e.request.Host + " asked for no requests until " + s.busy[e.request.Host].UTC().Format(time.RFC3339)
+	case s.pausedUntil(e).After(now):
+		why := "the origin " + e.request.Host + " asked for no requests until " + s.pausedUntil(e).UTC().Format(time.RFC3339)
+		if e.login != anonymous {
+			why += " with these credentials"
+		}
+		return why
 	case e.request.NotBefore.After(now):
 		return Delayed(e.request.NotBefore)
 	case s.held[e.shard] != nil:

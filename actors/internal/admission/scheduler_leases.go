@@ -2,6 +2,7 @@ package admission
 
 import (
 	"cmp"
+	"maps"
 	"time"
 
 	"godwit/transfer/namespace"
@@ -52,7 +53,7 @@ func (s *scheduler) leased(l lease, now time.Time) {
 	}
 	delete(s.asked, l.host)
 	if l.connections == 0 && s.perHost[l.host] == 0 && s.queued[l.host] == 0 {
-		s.setBusy(l.host, l.busy)
+		s.pause(l.host, l.busy)
 		return // nothing to give back
 	}
 	next := hostLease{connections: l.connections, expires: now.Add(leaseTTL), surplus: l.surplus}
@@ -61,7 +62,7 @@ func (s *scheduler) leased(l lease, now time.Time) {
 	}
 	s.leases[l.host] = next
 	s.unblock(l.host, now)
-	s.setBusy(l.host, l.busy)
+	s.pause(l.host, l.busy)
 	s.unneeded = append(s.unneeded, l.host)
 }
 
@@ -78,11 +79,9 @@ func (s *scheduler) demands(now time.Time) []demand {
 	for host := range s.leases {
 		s.addWaiting(&out, host, now)
 	}
-	for host, until := range s.busy {
-		switch {
-		case !until.After(now):
-			delete(s.busy, host)
-		case s.perHost[host] == 0 && s.queued[host] == 0:
+	for host := range s.busy {
+		s.expirePauses(host, now)
+		if s.busy[host] != nil && s.perHost[host] == 0 && s.queued[host] == 0 {
 			out = append(out, s.demand(host, now))
 		}
 	}
@@ -119,9 +118,8 @@ func (s *scheduler) demand(host string, now time.Time) demand {
 	if l := s.leases[host]; l.expires.After(now) {
 		d.connections = max(d.connections, l.connections)
 	}
-	if until := s.busy[host]; until.After(now) {
-		d.busy = until
-	}
+	d.busy = maps.Clone(s.busy[host])
+	d.busy.expire(now)
 	d.claims = s.hostClaims(host, func(t *tenant) int { return t.hosts[host].queued })
 	if len(d.claims) == 1 && d.claims[0].name == namespace.Default && d.claims[0].weight == 1 {
 		d.claims = nil

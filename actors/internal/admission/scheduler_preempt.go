@@ -63,7 +63,7 @@ func (g *grant) urgency() int {
 func (s *scheduler) preempt(now time.Time) (victims []*grant) {
 	overdue := func(q *groupQueue) bool {
 		e := q.high.first
-		return e != nil && now.Sub(e.since) >= preemptAfter && !s.busy[e.request.Host].After(now) && s.held[e.shard] == nil
+		return e != nil && now.Sub(e.since) >= preemptAfter && !s.pausedUntil(e).After(now) && s.held[e.shard] == nil
 	}
 	add := func(t *tenant, host string) {
 		victims = append(victims, s.victim(now, func(g *grant) bool {
@@ -177,7 +177,7 @@ func (s *scheduler) slotShortfalls(now time.Time) (out []shortfall) {
 		t := s.tenants[c.name]
 		if c.below() {
 			next := s.waiting.of[t].next(false)
-			if s.busy[next.request.Host].After(now) {
+			if s.pausedUntil(next).After(now) {
 				continue
 			}
 			out = append(out, shortfall{t, s.fullHost(next, now), slices.Clone(claims)})
@@ -192,10 +192,11 @@ func (s *scheduler) hostShortfalls(now time.Time) (out []shortfall) {
 	}
 	for host := range s.perHost {
 		blocked := func(t *tenant) int {
-			if q := s.blocked[host]; q != nil && !s.busy[host].After(now) {
-				return min(q.of[t].Len(), t.room())
+			q := s.blocked[host]
+			if q == nil || q.of[t].Len() == 0 || s.pausedUntil(q.of[t].next(false)).After(now) {
+				return 0
 			}
-			return 0
+			return min(q.of[t].Len(), t.room())
 		}
 		claims := s.hostClaims(host, blocked)
 		divide(s.limit(host, now), claims)

@@ -77,8 +77,8 @@ func TestSchedulerNotBefore(t *testing.T) {
 
 func TestSchedulerHold(t *testing.T) {
 	a := newScheduler(10, 10)
-	a.setBusy("h", at(30))
-	a.setBusy("h", at(10)) // an earlier end is ignored
+	a.pause("h", pauses{anonymous: at(30)})
+	a.pause("h", pauses{anonymous: at(10)}) // an earlier end is ignored
 	a.add(newRequest("held"))
 	a.add(newRequest("other", func(w *Request) { w.Host = "i" }))
 	if got := idsOf(a.admit(at(20))); !slices.Equal(got, []string{"other"}) {
@@ -128,7 +128,7 @@ func TestSchedulerPassesAConnectionOn(t *testing.T) {
 		"forgotten": func(a *scheduler) { a.remove("first") },
 		"later":     func(a *scheduler) { a.add(newRequest("first", func(w *Request) { w.NotBefore = at(50) })) },
 		"held and forgotten": func(a *scheduler) {
-			a.setBusy("h", at(4))
+			a.pause("h", pauses{anonymous: at(4)})
 			a.admit(at(3))
 			a.remove("first")
 		},
@@ -298,7 +298,7 @@ func TestSchedulerProperties(t *testing.T) {
 			"hold": func(t *rapid.T) {
 				h := host.Draw(t, "host")
 				until := at(now + rapid.IntRange(0, 6).Draw(t, "for"))
-				a.setBusy(h, until)
+				a.pause(h, pauses{anonymous: until})
 				if until.After(m.holds[h]) {
 					m.holds[h] = until
 				}

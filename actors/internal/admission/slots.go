@@ -23,6 +23,8 @@ type Config struct {
 	HostConnections int
 	// Namespaces has the weights and quotas; nil if there is only the default namespace.
 	Namespaces namespace.Directory
+	// LoginKey is a secret of the cluster. It hides the logins in the messages between nodes.
+	LoginKey []byte
 	// Ask sends a LeaseRequest to the coordinator of a host on another node.
 	Ask func(ctx context.Context, to placement.Member, call *clusterpb.HostLimitCall) (*clusterpb.HostLimitResult, error)
 	// Balancing is nil on a node that moves no work to others.
@@ -59,8 +61,9 @@ type (
 		ID string
 		// ReplyTo is the actor that gets the response.
 		ReplyTo *actor.PID
-		// Host is the host that the job connects to.
-		Host string
+		// Host is the host that the job connects to, and Login its credentials there.
+		Host  string
+		Login request.Login
 		// Group is the job's transfer group. All jobs without one count as one group.
 		Group    string
 		Priority request.Priority
@@ -117,9 +120,10 @@ type (
 		// request applies only if the job still has low priority.
 		AnyPriority bool
 	}
-	// HostBusy reports that a host asked for no requests until a given time.
+	// HostBusy reports that a host asked for no requests with a login until a given time.
 	HostBusy struct {
 		Host  string
+		Login request.Login
 		Until time.Time
 	}
 	// Reset removes all jobs: the actors that requested slots have ended.
@@ -159,6 +163,7 @@ func (s *slots) reset() {
 	s.scheduler = newScheduler(s.cfg.Slots, s.coordinator.staticShare())
 	s.scheduler.clustered = s.coordinator.clustered()
 	s.scheduler.nodes = s.coordinator.nodes()
+	s.scheduler.loginKey = s.cfg.LoginKey
 	if s.cfg.Namespaces != nil {
 		s.scheduler.namespaces = s.cfg.Namespaces
 	}
@@ -190,7 +195,8 @@ func (s *slots) Receive(ctx actor.Context) {
 		s.scheduler.setIdle(msg.ID, !msg.Needs)
 		s.admit(ctx)
 	case *HostBusy:
-		s.scheduler.setBusy(msg.Host, msg.Until)
+		s.scheduler.expirePauses(msg.Host, time.Now())
+		s.scheduler.pause(msg.Host, pauses{pseudonym(s.cfg.LoginKey, msg.Login): msg.Until})
 	case *slotDue:
 		s.admit(ctx)
 	case *Progress:

@@ -80,6 +80,7 @@ func (l *logic) requestSlot(ctx actor.Context, e batch.RequestSlot) {
 		ID:        l.At.ID,
 		ReplyTo:   ctx.Self(),
 		Host:      l.host(),
+		Login:     t.Login(),
 		Group:     t.ID,
 		Priority:  t.Priority,
 		Rank:      request.Rank(t.Priority, l.state.Created),
@@ -111,7 +112,8 @@ func (l *logic) reportProgress(ctx actor.Context, e batch.ReportProgress) {
 func (l *logic) reportFailure(ctx actor.Context, e batch.HostFailed) {
 	l.cfg.Traffic.HostFailed(l.host(), e.Wait)
 	if e.Wait > 0 {
-		ctx.Send(l.cfg.Admission, &admission.HostBusy{Host: l.host(), Until: time.Now().Add(e.Wait)})
+		login := l.state.Spec.Template.Login()
+		ctx.Send(l.cfg.Admission, &admission.HostBusy{Host: l.host(), Login: login, Until: time.Now().Add(e.Wait)})
 	}
 }
 

@@ -51,8 +51,9 @@ type Entry struct {
 type common struct {
 	Kind
 	priority request.Priority
-	// host is the server's name, for limits.
+	// host is the server's name and login the credentials for it, for limits.
 	host                   string
+	login                  request.Login
 	group, completionGroup string
 	// attention is the code of the error that needs a user's attention, "" for none.
 	attention errcode.Code
@@ -71,6 +72,7 @@ func EntryOf(s *transfer.State) Entry {
 			Kind:            Kind{s.Phase.Status(), s.Spec.Direction, namespace.Of(s.Spec.ID)},
 			priority:        s.Spec.Priority,
 			host:            s.Spec.Server().Host(),
+			login:           loginOf(s),
 			group:           s.Spec.Group,
 			completionGroup: s.Spec.CompletionGroup,
 			attention:       attentionOf(s),
@@ -91,6 +93,14 @@ func EntryOf(s *transfer.State) Entry {
 		NeedsCleanup: s.Phase.Terminal() && !s.Settled(),
 		Joined:       s.Spec.CompletionGroup == "" || s.Attempts > 0,
 	}
+}
+
+// loginOf returns no login for a transfer that has ended, so that such entries share more.
+func loginOf(s *transfer.State) request.Login {
+	if s.Phase.Terminal() {
+		return request.Login{}
+	}
+	return s.Spec.Login()
 }
 
 // nanoseconds returns a time in nanoseconds since 1970, 0 for none.
@@ -129,6 +139,9 @@ func (e *Entry) Priority() request.Priority { return e.common.Value().priority }
 
 // Host returns the name of the transfer's server, to which per-host limits apply.
 func (e *Entry) Host() string { return e.common.Value().host }
+
+// Login returns the credentials of the transfer for its host.
+func (e *Entry) Login() request.Login { return e.common.Value().login }
 
 // Group is the transfer group, "" for none.
 func (e *Entry) Group() string { return e.common.Value().group }

@@ -86,6 +86,7 @@ func (t *job) queue(ctx actor.Context, e transfer.Queue) {
 		ID:        t.ID,
 		ReplyTo:   t.Reports,
 		Host:      t.state.Spec.Server().Host(),
+		Login:     t.state.Spec.Login(),
 		Priority:  t.state.Spec.Priority,
 		Rank:      request.Rank(t.state.Spec.Priority, t.state.Created),
 		Started:   hasRun(&t.state),

@@ -17,7 +17,7 @@ import (
 
 // Consequences of an event for the meter, and for other transfers from the same host.
 
-// maxHostBusy limits how long one response may stop all transfers from a host.
+// maxHostBusy limits how long one response may stop the other transfers from a host.
 const maxHostBusy = 5 * time.Minute
 
 // serverError returns the error of a failed request to a server, or nil for other events.
@@ -49,7 +49,7 @@ func raisePanic(ev transfer.Event) {
 	}
 }
 
-// reportBusyHost tells other transfers that a host asked for no requests.
+// reportBusyHost tells the transfers with the same credentials that a host asked for no requests.
 func (t *job) reportBusyHost(ctx actor.Context, ev transfer.Event) {
 	err := serverError(ev)
 	if err == nil {
@@ -58,9 +58,14 @@ func (t *job) reportBusyHost(ctx actor.Context, ev transfer.Event) {
 	host := t.state.Server().Host()
 	wait := min(err.RetryAfter, maxHostBusy)
 	t.cfg.Meter.HostFailed(host, wait)
-	if wait > 0 {
-		ctx.Send(t.cfg.Admission, &admission.HostBusy{Host: host, Until: time.Now().Add(wait)})
+	if wait <= 0 {
+		return
 	}
+	busy := &admission.HostBusy{Host: host, Until: time.Now().Add(wait)}
+	if host == t.state.Spec.Server().Host() { // a mirror on another host gets no credentials
+		busy.Login = t.state.Spec.Login()
+	}
+	ctx.Send(t.cfg.Admission, busy)
 }
 
 // takeover is why a transfer was taken from another incarnation.

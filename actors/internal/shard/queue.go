@@ -21,6 +21,7 @@ func (s *shard) proceed(ctx actor.Context, t *transferRow) {
 			ID:        e.ID,
 			ReplyTo:   ctx.Self(),
 			Host:      e.Host(),
+			Login:     e.Login(),
 			Group:     e.Group(),
 			Priority:  e.Priority(),
 			Rank:      request.Rank(e.Priority(), e.Created()),

@@ -1,0 +1,72 @@
+package admission
+
+import (
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/hex"
+	"maps"
+	"time"
+
+	"godwit/transfer/request"
+)
+
+// anonymous is the pseudonym of requests without credentials.
+const anonymous = ""
+
+// maxPauses is the limit for the logins whose pauses are kept for one host. The jobs of further
+// logins wait only for the responses that they get themselves.
+const maxPauses = 1000
+
+// pseudonym returns the name of a login among the nodes that have the key. Without the key it
+// reveals nothing about the credentials.
+func pseudonym(key []byte, login request.Login) string {
+	if login == (request.Login{}) {
+		return anonymous
+	}
+	m := hmac.New(sha256.New, key)
+	m.Write([]byte("login\n"))
+	m.Write(login[:])
+	return hex.EncodeToString(m.Sum(nil)[:8])
+}
+
+// pauses has the times until which one host asked for no requests, by the pseudonym of the login. A
+// server may count requests by credentials (RFC 6585, section 4), so other logins continue.
+type pauses map[string]time.Time
+
+// with returns p with those of the other pauses that end later. It may change p, which may be nil.
+func (p pauses) with(other pauses) pauses {
+	for login, until := range other {
+		last, known := p[login]
+		if !until.After(last) || (!known && len(p) >= maxPauses) {
+			continue
+		}
+		if p == nil {
+			p = pauses{}
+		}
+		p[login] = until
+	}
+	return p
+}
+
+// expire removes the pauses that have ended.
+func (p pauses) expire(now time.Time) {
+	maps.DeleteFunc(p, func(_ string, until time.Time) bool { return !until.After(now) })
+}
+
+// pause applies pauses of a host.
+func (s *scheduler) pause(host string, p pauses) {
+	if len(p) > 0 {
+		s.busy[host] = s.busy[host].with(p)
+	}
+}
+
+// expirePauses removes the pauses of a host that have ended.
+func (s *scheduler) expirePauses(host string, now time.Time) {
+	s.busy[host].expire(now)
+	if len(s.busy[host]) == 0 {
+		delete(s.busy, host)
+	}
+}
+
+// pausedUntil returns the time until which the host of a job asked for no requests with its login.
+func (s *scheduler) pausedUntil(e *waiter) time.Time { return s.busy[e.request.Host][e.login] }

@@ -1,0 +1,48 @@
+package admission
+
+import (
+	"encoding/hex"
+	"slices"
+	"strings"
+	"testing"
+
+	"godwit/transfer/request"
+)
+
+func TestPauseHoldsOnlyItsLoginOnAllNodes(t *testing.T) {
+	key := []byte("the key of the cluster")
+	logins := map[string]request.Login{"anonymous": {}, "ml": {1, 2, 3, 4}, "web": {5, 6, 7, 8}}
+	for refused, want := range map[string][]string{"ml": {"anonymous", "web"}, "anonymous": {"ml", "web"}} {
+		first := newScheduler(10, 10)
+		second := newScheduler(10, 10)
+		for _, node := range []*scheduler{first, second} {
+			node.loginKey = key
+			for id, login := range logins {
+				node.add(newRequest(id, func(r *Request) { r.Login = login }))
+			}
+		}
+		login := logins[refused]
+		first.pause("h", pauses{pseudonym(key, login): at(30)})
+
+		c := &coordinator{hostConnections: 10, limits: map[string]*hostLimit{}}
+		call := encodeDemands(first.demands(at(1)))
+		if strings.Contains(call.String(), hex.EncodeToString(login[:4])) {
+			t.Errorf("the login is in %v", call)
+		}
+		c.lease("first", decodeDemands(call), at(1))
+		result := encodeLeases(c.lease("second", []demand{{host: "h", jobs: len(logins)}}, at(1)))
+		second.leased(decodeLeases(result)[0], at(1))
+
+		for i, node := range []*scheduler{first, second} {
+			if got := slices.Sorted(slices.Values(idsOf(node.admit(at(2))))); !slices.Equal(got, want) {
+				t.Errorf("%s is refused, and node %d admits %v", refused, i, got)
+			}
+			if got := idsOf(node.admit(at(30))); !slices.Equal(got, []string{refused}) || len(node.busy) > 0 {
+				t.Errorf("after the pause node %d admits %v, and keeps %v", i, got, node.busy)
+			}
+		}
+		if c.expire(at(30)) {
+			t.Errorf("the coordinator keeps %v", c.limits)
+		}
+	}
+}

@@ -1,0 +1,60 @@
+package request
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"net/url"
+	"slices"
+	"strings"
+
+	"godwit/transfer/namespace"
+	"godwit/transfer/place"
+)
+
+// Login identifies the credentials with which a transfer reaches a server. The zero value stands for
+// anonymous requests. A weak password can be guessed from a Login, so it must not leave the process.
+type Login [16]byte
+
+// Login returns the credentials for [Spec.Server]. Servers count requests by credentials, so
+// transfers with the same Login share a rate limit.
+func (s *Spec) Login() Login {
+	end := s.Server()
+	ns := namespace.Of(s.ID)
+	var parts []string
+	for _, h := range end.Headers {
+		if place.IsCredential(h.Name) {
+			parts = append(parts, "header "+strings.ToLower(h.Name)+" "+h.Value)
+		}
+	}
+	if end.Network.Certificate != "" {
+		parts = append(parts, "certificate "+end.Network.Certificate)
+	}
+	switch {
+	case end.Account.Remote != "":
+		parts = append(parts, "remote "+namespace.Qualify(ns, end.Account.Remote))
+	case len(parts) > 0:
+	case end.Scheme().Repositories && ns == namespace.Default:
+		parts = append(parts, "the token of the node")
+	case hasCredentialInQuery(end): // signatures differ from file to file, but the signer does not
+		parts = append(parts, "queries of "+ns)
+	default:
+		return Login{}
+	}
+	slices.Sort(parts)
+	sum := sha256.Sum256(fmt.Appendf(nil, "%q", parts))
+	return Login(sum[:])
+}
+
+func hasCredentialInQuery(end *place.End) bool {
+	_, query, found := strings.Cut(end.URL(), "?")
+	if !found || !end.Scheme().TakesHTTPOptions() {
+		return false
+	}
+	parameters, _ := url.ParseQuery(query) // it returns those that are valid
+	for name := range parameters {
+		if place.IsCredential(name) {
+			return true
+		}
+	}
+	return false
+}
