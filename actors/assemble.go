@@ -342,6 +342,8 @@ func (s *System) shardConfig(self ownership.Owner, registry *actor.PID) *shard.C
 			Place:   s.router.Place,
 			Meter:   cfg.SyncMeter,
 			Endings: s.syncs.Endings,
+			Tracer:  cfg.Tracer,
+			Deleted: cfg.SyncDeleted,
 		},
 		Warm: &warmactor.Config{
 			Config:    entities,

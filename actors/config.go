@@ -24,6 +24,7 @@ import (
 	"godwit/transfer/namespace"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
+	"godwit/transfer/syncs"
 )
 
 // defaultSlots is how many transfers a node runs at a time. syncingFiles is how many additional
@@ -74,7 +75,9 @@ type Config struct {
 	Logger   *slog.Logger
 	// SyncMeter may be nil.
 	SyncMeter syncactor.Meter
-	// Tracer creates spans for the work on transfers; nil for none. Its provider must use
+	// SyncDeleted, unless it is nil, is called for each ended run of a sync that has deleted files.
+	SyncDeleted func(*syncs.RunEnd)
+	// Tracer creates spans for transfers and syncs; nil for none. Its provider must use
 	// [SpanIDs].
 	Tracer trace.Tracer
 	// Slots is how many transfers run at a time; 32 by default.

@@ -58,4 +58,4 @@ func (nopMeter) Waited(string, request.Priority, time.Duration) {}
 func (nopMeter) Ended(job.End)                                  {}
 func (nopMeter) Transfers(string, string, int)                  {}
 func (nopMeter) SyncEnded(syncs.Status)                         {}
-func (nopMeter) SyncDeadline(string, time.Time)                 {}
+func (nopMeter) SyncHealth(string, *syncs.Health)               {}

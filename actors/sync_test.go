@@ -190,50 +190,6 @@ func TestSyncContinuesOnAnotherNode(t *testing.T) {
 	})
 }
 
-// syncMeter keeps the last deadline and counts successful runs.
-type syncMeter struct {
-	deadline  atomic.Pointer[time.Time]
-	succeeded atomic.Int32
-}
-
-func (m *syncMeter) SyncDeadline(_ string, deadline time.Time) { m.deadline.Store(&deadline) }
-
-func (m *syncMeter) SyncEnded(status syncs.Status) {
-	if status == syncs.StatusSucceeded {
-		m.succeeded.Add(1)
-	}
-}
-
-func TestSyncIsOverdueWhenItsRunsFail(t *testing.T) {
-	t.Parallel()
-	inBubble(t, 1, func(b *bubble) {
-		f := newBatchFixture(b, 0)
-		m := &syncMeter{}
-		b.config = func(c *actors.Config) {
-			c.Backends = f.backends
-			c.SyncMeter = m
-		}
-		f.settings.Every = time.Minute
-		sys := b.node()
-		f.runSync(sys, syncs.StatusSucceeded)
-		settle(150 * time.Second)
-		if m.succeeded.Load() != 3 || !m.deadline.Load().After(time.Now()) {
-			b.Errorf("%d runs have succeeded, the deadline is %v", m.succeeded.Load(), m.deadline.Load())
-		}
-		if err := os.Remove(f.from); err != nil {
-			b.Fatal(err)
-		}
-		settle(2 * time.Minute)
-		if m.deadline.Load().IsZero() || m.deadline.Load().After(time.Now()) {
-			b.Errorf("the deadline is %v at %v", m.deadline.Load(), time.Now())
-		}
-		f.wantNoTrace(sys)
-		if !m.deadline.Load().IsZero() {
-			b.Error("a deleted sync has a deadline")
-		}
-	})
-}
-
 // Nodes of earlier versions refuse requests to batches.
 func TestSyncExplainsThatItCannotReachABatch(t *testing.T) {
 	t.Parallel()

@@ -18,6 +18,7 @@ import (
 	"godwit/client"
 	"godwit/node"
 	"godwit/node/config"
+	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/webtest"
 )
 
@@ -96,11 +97,13 @@ func queries(t *testing.T) map[string][]string {
 	return found
 }
 
-// scrape returns the metrics of a node that has done nothing yet.
+// scrape returns the metrics of a node that has one scheduled sync, and has done nothing yet.
 func scrape(t *testing.T) string {
 	t.Helper()
+	root := t.TempDir()
 	n, err := node.New(config.Config{
 		Name: "n1", DataDir: t.TempDir(), APIAddr: "127.0.0.1:0", RemoteAddr: "127.0.0.1:0", GossipAddr: "127.0.0.1:0",
+		FileRoots: []string{root},
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -118,8 +121,12 @@ func scrape(t *testing.T) string {
 	if err != nil {
 		t.Fatal(err)
 	}
+	nightly := &pb.Sync{Name: "nightly", Cron: "@daily", Template: &pb.Transfer{
+		Source:      &pb.Endpoint{Url: "file://" + root + "/from"},
+		Destination: &pb.Endpoint{Url: "file://" + root + "/to"},
+	}}
 	// This call is retried while the node starts.
-	if _, err := c.Nodes(t.Context()); err != nil {
+	if _, err := c.CreateSync(t.Context(), &pb.CreateSyncRequest{Sync: nightly}); err != nil {
 		t.Fatal(err)
 	}
 	resp, err := http.Get("http://" + n.Addr() + "/metrics")

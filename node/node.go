@@ -391,6 +391,7 @@ func (n *Node) startSystem(ctx context.Context) (*actors.System, error) {
 		Sealer:        n.sealer,
 		Meter:         n.metrics,
 		SyncMeter:     n.metrics,
+		SyncDeleted:   n.audit.SyncDeleted,
 		Logger:        n.cfg.Logger,
 		Tracer:        n.traces.Tracer(),
 		Slots:         n.cfg.Slots,

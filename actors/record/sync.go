@@ -137,6 +137,7 @@ func EncodeSync(s *syncs.State, sealed syncs.Sealed) *recordpb.Sync {
 	b.MinFormat = SyncFormat(&s.Spec)
 	b.Created = Timestamp(s.Created)
 	b.Updated = Timestamp(s.Updated)
+	b.ConfiguredBy = s.ConfiguredBy
 	b.Paused = s.Paused
 	b.Index = pages.TableProto(s.Index)
 	b.LastSuccess = Timestamp(s.LastSuccess)
@@ -180,6 +181,8 @@ func DecodeSync(b *recordpb.Sync, sealer Sealer) (*syncs.State, error) {
 		Dropped:     b.GetDropped(),
 		Node:        b.GetNode(),
 		Interrupted: b.GetInterrupted(),
+
+		ConfiguredBy: b.GetConfiguredBy(),
 	}
 	for _, r := range b.GetRuns() {
 		s.Runs = append(s.Runs, decodeRun(r))
@@ -261,6 +264,10 @@ func encodeRun(r *syncs.Run) *recordpb.SyncRun {
 		Error:     EncodeError(r.Err),
 		Table:     pages.TableProto(r.Table),
 		Task:      r.TaskID,
+
+		ConfiguredBy: r.ConfiguredBy,
+		Approved:     Timestamp(r.Approved),
+		ApprovedBy:   r.ApprovedBy,
 	}
 	if e := &r.Earlier; e.Number != 0 {
 		b.Earlier = &recordpb.SyncRun{
@@ -298,6 +305,10 @@ func decodeRun(b *recordpb.SyncRun) syncs.Run {
 		Err:       DecodeError(b.GetError()),
 		Table:     pages.TableOf(b.GetTable()),
 		TaskID:    b.GetTask(),
+
+		ConfiguredBy: b.GetConfiguredBy(),
+		Approved:     FromTimestamp(b.GetApproved()),
+		ApprovedBy:   b.GetApprovedBy(),
 	}
 	if e := b.GetEarlier(); e != nil {
 		r.Earlier = syncs.EarlierRun{

@@ -109,6 +109,41 @@ tests:
           - {labels: '{alertname="GodwitHostThrottles",host="busy.example"}', value: 1}
           - {labels: '{alertname="GodwitTransfersFail"}', value: 1}
 
+  - name: one bad run names its sync, also while the sync moves to another node
+    interval: 1m
+    input_series:
+      - {series: 'godwit_sync_last_run_status{job="godwit",instance="n1",namespace="ml",name="failed",status="FAILED"}', values: "0x9 1x30 stale"}
+      - {series: 'godwit_sync_last_run_status{job="godwit",instance="n2",namespace="ml",name="failed",status="FAILED"}', values: "_x43 1x17 0x30"}
+      - {series: 'godwit_sync_paused{job="godwit",instance="n1",namespace="ml",name="failed"}', values: "0x40 stale"}
+      - {series: 'godwit_sync_last_run_status{job="godwit",instance="n1",namespace="ml",name="incomplete",status="INCOMPLETE"}', values: "0x9 1x50 stale"}
+      - {series: 'godwit_sync_last_run_status{job="godwit",instance="n1",namespace="ml",name="held",status="NEEDS_APPROVAL"}', values: "0x9 1x50 0x30"}
+      - {series: 'godwit_sync_deadline_timestamp_seconds{job="godwit",instance="n1",namespace="ml",name="hangs"}', values: "600x40 stale"}
+      - {series: 'godwit_sync_deadline_timestamp_seconds{job="godwit",instance="n2",namespace="ml",name="hangs"}', values: "_x43 600x17 90000x30"}
+      - {series: 'godwit_sync_last_run_status{job="godwit",instance="n1",namespace="ml",name="paused",status="FAILED"}', values: "1x90"}
+      - {series: 'godwit_sync_paused{job="godwit",instance="n1",namespace="ml",name="paused"}', values: "1x90"}
+      - {series: 'godwit_sync_last_run_status{job="godwit",instance="n1",namespace="ml",name="healthy",status="COMPLETED"}', values: "1x90"}
+      - {series: 'godwit_sync_last_run_status{job="godwit",instance="n1",namespace="ml",name="healthy",status="FAILED"}', values: "0x90"}
+      - {series: 'godwit_sync_deadline_timestamp_seconds{job="godwit",instance="n1",namespace="ml",name="healthy"}', values: "600x12 90000x78"}
+    promql_expr_test:
+      - expr: 'count by (alertname, namespace, name) (ALERTS{alertstate="firing"})'
+        eval_time: 9m
+        exp_samples: []
+      - expr: 'count by (alertname, namespace, name) (ALERTS{alertstate="firing"})'
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="GodwitSyncFailed",namespace="ml",name="failed"}', value: 1}
+          - {labels: '{alertname="GodwitSyncFailed",namespace="ml",name="incomplete"}', value: 1}
+      - expr: 'count by (alertname, namespace, name) (ALERTS{alertstate="firing"})'
+        eval_time: 42m
+        exp_samples:
+          - {labels: '{alertname="GodwitSyncFailed",namespace="ml",name="failed"}', value: 1}
+          - {labels: '{alertname="GodwitSyncFailed",namespace="ml",name="incomplete"}', value: 1}
+          - {labels: '{alertname="GodwitSyncLate",namespace="ml",name="hangs"}', value: 1}
+          - {labels: '{alertname="GodwitSyncNeedsApproval",namespace="ml",name="held"}', value: 1}
+      - expr: 'count by (alertname, namespace, name) (ALERTS{alertstate="firing"})'
+        eval_time: 70m
+        exp_samples: []
+
   - name: transfers, groups and tasks are in trouble
     interval: 1m
     input_series:

@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"errors"
+	"fmt"
 	"iter"
 	"log/slog"
 	"slices"
@@ -12,6 +13,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"godwit/internal/caller"
+	"godwit/node/audit"
 	"godwit/node/translate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/protos/godwit/v1/godwitv1connect"
@@ -180,7 +182,15 @@ func (s syncService) CancelSync(ctx context.Context, req *connect.Request[pb.Can
 
 func (s syncService) ApproveSync(ctx context.Context, req *connect.Request[pb.ApproveSyncRequest]) (*connect.Response[pb.Sync], error) {
 	return startedSync.call(ctx, req.Msg.GetName(), func(ctx context.Context, name string) (*syncs.State, error) {
-		return s.syncs.Approve(ctx, name, int64(req.Msg.GetRun()))
+		state, err := s.syncs.Approve(ctx, name, int64(req.Msg.GetRun()))
+		if err != nil {
+			return nil, err
+		}
+		approved := state.Last() // the response describes the run that follows it
+		files := approved.Counts.Deletable.Files + approved.Counts.Done[syncs.Deleted].Files
+		audit.From(ctx).AddDetail("approvedRun", fmt.Sprint(approved.Number))
+		audit.From(ctx).AddDetail("approvedDeletions", fmt.Sprint(files))
+		return state, nil
 	})
 }
 

@@ -39,7 +39,7 @@ type line struct {
 	Caller    string    `json:"caller,omitempty"`
 	Role      string    `json:"role,omitempty"`
 	Namespace string    `json:"namespace,omitempty"`
-	From      string    `json:"from"`
+	From      string    `json:"from,omitempty"`
 	Action    string    `json:"action"`
 	// Targets are the ids or names of records.
 	Targets []string          `json:"targets,omitempty"`
@@ -100,6 +100,9 @@ func (e *Event) SetAction(action string, kind Kind) {
 // AddTarget records the id or name of a record.
 func (e *Event) AddTarget(id string) { e.update(func(l *line) { l.addTargets(id) }) }
 
+// AddDetail records something that neither the request nor the response says.
+func (e *Event) AddDetail(key, value string) { e.update(func(l *line) { l.addDetail(key, value) }) }
+
 // Fail records the error of a request. If the error is about rights or limits, the request is
 // logged as a refusal.
 func (e *Event) Fail(err error) {
@@ -146,6 +149,12 @@ func (l *line) describe(m proto.Message) {
 		l.addPlace("source", m.GetSource().GetUrl())
 		l.addPlace("destination", m.GetDestination().GetUrl())
 	}
+	if m, ok := m.(interface{ GetReplace() bool }); ok {
+		l.addFlag("replace", m.GetReplace())
+	}
+	if m, ok := m.(interface{ GetDryRun() bool }); ok {
+		l.addFlag("dryRun", m.GetDryRun())
+	}
 	switch m := m.(type) {
 	case interface{ GetTransfer() *pb.Transfer }:
 		l.describe(m.GetTransfer())
@@ -158,7 +167,7 @@ func (l *line) describe(m proto.Message) {
 	case interface{ GetRemote() *pb.Remote }:
 		l.describe(m.GetRemote())
 	case *pb.Sync:
-		l.describe(m.GetTemplate())
+		l.describeSync(m)
 	case *pb.WarmSet:
 		l.describe(m.GetDownload())
 	case *pb.CreateTransfersResponse:
@@ -168,9 +177,6 @@ func (l *line) describe(m proto.Message) {
 		}
 	case *pb.BulkTransfersRequest:
 		l.addDetail("action", m.GetAction().String())
-		if m.GetDryRun() {
-			l.addDetail("dryRun", "true")
-		}
 	case *pb.ListEntriesRequest:
 		l.addPlace("source", cmp.Or(m.GetUrl(), m.GetPlace().GetUrl()))
 	case *pb.UpdateTransferRequest:
@@ -199,6 +205,12 @@ func (l *line) addTargets(ids ...string) {
 func (l *line) addPlace(key, url string) {
 	if url != "" {
 		l.addDetail(key, place.RedactURL(url))
+	}
+}
+
+func (l *line) addFlag(key string, set bool) {
+	if set {
+		l.addDetail(key, "true")
 	}
 }
 

@@ -1,5 +1,6 @@
 // Package audit writes one JSON line for each request that changes something, reads content or is
-// refused. The lines never contain tokens, headers or the query of a URL.
+// refused, and for each run of a sync that has deleted files. The lines never contain tokens, headers or
+// the query of a URL.
 package audit
 
 import (

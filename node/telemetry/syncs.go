@@ -6,45 +6,96 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"godwit/transfer/namespace"
 	"godwit/transfer/syncs"
 )
 
-// syncMetrics counts the runs of a node's syncs, and the syncs that are overdue.
+// endStatuses are the statuses with which a run can end.
+var endStatuses = []syncs.Status{
+	syncs.StatusSucceeded,
+	syncs.StatusHeld,
+	syncs.StatusIncomplete,
+	syncs.StatusFailed,
+	syncs.StatusCanceled,
+}
+
+// syncMetrics counts the runs of a node's syncs, and collects the health of those syncs.
 type syncMetrics struct {
 	runs *prometheus.CounterVec
-	// deadlines has a time.Time for the name of each scheduled sync.
-	deadlines sync.Map
+	// health has a *syncs.Health for the qualified name of each sync of this node.
+	health sync.Map
+
+	overdue, lastSuccess, lastStatus, deadline, paused *prometheus.Desc
 }
 
 func newSyncMetrics(m *Meter) *syncMetrics {
-	s := &syncMetrics{runs: m.counter("godwit_sync_runs_total", "Runs of syncs that ended, by status. Dry runs do not count.", "status")}
-	for _, status := range []syncs.Status{syncs.StatusSucceeded, syncs.StatusHeld, syncs.StatusIncomplete, syncs.StatusFailed, syncs.StatusCanceled} {
+	ofSync := func(name, help string, labels ...string) *prometheus.Desc {
+		return prometheus.NewDesc(name, help, append([]string{"namespace", "name"}, labels...), nil)
+	}
+	s := &syncMetrics{
+		runs:        m.counter("godwit_sync_runs_total", "Runs of syncs that ended, by status. Dry runs do not count.", "status"),
+		overdue:     prometheus.NewDesc("godwit_syncs_overdue", "Scheduled syncs that were due twice since their last success.", nil, nil),
+		lastSuccess: ofSync("godwit_sync_last_success_timestamp_seconds", "End of the last successful run of a sync; 0 if there was none."),
+		lastStatus:  ofSync("godwit_sync_last_run_status", "1 for the status of the last run that ended, 0 for the others.", "status"),
+		deadline:    ofSync("godwit_sync_deadline_timestamp_seconds", "When the current or next run of a sync should have ended."),
+		paused:      ofSync("godwit_sync_paused", "1 if a sync is paused, otherwise 0."),
+	}
+	for _, status := range endStatuses {
 		s.runs.WithLabelValues(string(status))
 	}
-	m.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-		Name: "godwit_syncs_overdue",
-		Help: "Scheduled syncs that were due twice since their last success.",
-	}, s.overdue))
+	m.registry.MustRegister(s)
 	return s
 }
 
-func (s *syncMetrics) overdue() (n float64) {
-	for _, deadline := range s.deadlines.Range {
-		if time.Now().After(deadline.(time.Time)) {
-			n++
+// Describe implements [prometheus.Collector].
+func (s *syncMetrics) Describe(to chan<- *prometheus.Desc) {
+	for _, d := range []*prometheus.Desc{s.overdue, s.lastSuccess, s.lastStatus, s.deadline, s.paused} {
+		to <- d
+	}
+}
+
+// Collect implements [prometheus.Collector].
+func (s *syncMetrics) Collect(to chan<- prometheus.Metric) {
+	gauge := func(d *prometheus.Desc, value float64, labels ...string) {
+		to <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, value, labels...)
+	}
+	var overdue float64
+	for key, value := range s.health.Range {
+		h := value.(*syncs.Health)
+		if !h.Overdue.IsZero() && time.Now().After(h.Overdue) {
+			overdue++
+		}
+		if !h.Lasting {
+			continue
+		}
+		ns, name := namespace.Split(key.(string))
+		gauge(s.lastSuccess, float64(max(h.LastSuccess.Unix(), 0)), ns, name)
+		gauge(s.paused, oneIf(h.Paused), ns, name)
+		for _, status := range endStatuses {
+			gauge(s.lastStatus, oneIf(status == h.LastStatus), ns, name, string(status))
+		}
+		if !h.Deadline.IsZero() {
+			gauge(s.deadline, float64(h.Deadline.Unix()), ns, name)
 		}
 	}
-	return n
+	gauge(s.overdue, overdue)
+}
+
+func oneIf(condition bool) float64 {
+	if condition {
+		return 1
+	}
+	return 0
 }
 
 // SyncEnded counts a run of a sync.
 func (m *Meter) SyncEnded(status syncs.Status) { m.syncs.runs.WithLabelValues(string(status)).Inc() }
 
-// SyncDeadline sets the time after which a sync of this node is overdue; zero for never.
-func (m *Meter) SyncDeadline(name string, deadline time.Time) {
-	if deadline.IsZero() {
-		m.syncs.deadlines.Delete(name)
+// SyncHealth sets the health of a sync of this node; nil removes its series.
+func (m *Meter) SyncHealth(name string, health *syncs.Health) {
+	if health == nil {
+		m.syncs.health.Delete(name)
 	} else {
-		m.syncs.deadlines.Store(name, deadline)
+		m.syncs.health.Store(name, health)
 	}
 }

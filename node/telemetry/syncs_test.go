@@ -1,20 +1,46 @@
 package telemetry
 
 import (
+	"net/http"
+	"net/http/httptest"
+	"regexp"
+	"strings"
 	"testing"
 	"time"
+
+	"godwit/transfer/syncs"
 )
 
-func TestOverdueSyncs(t *testing.T) {
+func TestSeriesOfSyncs(t *testing.T) {
 	m := NewMeter("test")
-	past := time.Now().Add(-time.Hour)
-	future := time.Now().Add(time.Hour)
-	for _, name := range []string{"late", "succeeded", "removed"} {
-		m.SyncDeadline(name, past)
-	}
-	m.SyncDeadline("succeeded", future)
-	m.SyncDeadline("removed", time.Time{})
-	if n := m.syncs.overdue(); n != 1 {
-		t.Errorf("%v syncs are overdue, want 1", n)
+	past := time.Unix(1000, 0)
+	m.SyncHealth("_ml.nightly", &syncs.Health{Lasting: true, LastSuccess: past, LastStatus: syncs.StatusFailed, Deadline: past, Overdue: past})
+	m.SyncHealth("new", &syncs.Health{Lasting: true, Paused: true})
+	m.SyncHealth("sync-0123456789abcdef", &syncs.Health{LastSuccess: past, Overdue: time.Now().Add(time.Hour)})
+	m.SyncHealth("removed", &syncs.Health{Lasting: true, Overdue: past})
+	m.SyncHealth("removed", nil)
+
+	response := httptest.NewRecorder()
+	m.Handler().ServeHTTP(response, httptest.NewRequest(http.MethodGet, "/metrics", nil))
+	got := regexp.MustCompile(`(?m)^godwit_syncs?_[^r].*\n`).FindAllString(response.Body.String(), -1)
+	want := `godwit_sync_deadline_timestamp_seconds{name="nightly",namespace="ml"} 1000
+godwit_sync_last_run_status{name="new",namespace="default",status="CANCELED"} 0
+godwit_sync_last_run_status{name="new",namespace="default",status="COMPLETED"} 0
+godwit_sync_last_run_status{name="new",namespace="default",status="FAILED"} 0
+godwit_sync_last_run_status{name="new",namespace="default",status="INCOMPLETE"} 0
+godwit_sync_last_run_status{name="new",namespace="default",status="NEEDS_APPROVAL"} 0
+godwit_sync_last_run_status{name="nightly",namespace="ml",status="CANCELED"} 0
+godwit_sync_last_run_status{name="nightly",namespace="ml",status="COMPLETED"} 0
+godwit_sync_last_run_status{name="nightly",namespace="ml",status="FAILED"} 1
+godwit_sync_last_run_status{name="nightly",namespace="ml",status="INCOMPLETE"} 0
+godwit_sync_last_run_status{name="nightly",namespace="ml",status="NEEDS_APPROVAL"} 0
+godwit_sync_last_success_timestamp_seconds{name="new",namespace="default"} 0
+godwit_sync_last_success_timestamp_seconds{name="nightly",namespace="ml"} 1000
+godwit_sync_paused{name="new",namespace="default"} 1
+godwit_sync_paused{name="nightly",namespace="ml"} 0
+godwit_syncs_overdue 1
+`
+	if strings.Join(got, "") != want {
+		t.Errorf("got\n%s", strings.Join(got, ""))
 	}
 }

@@ -24,7 +24,8 @@ func (n Names) ToSyncSpec(m *pb.Sync, secretOf func(name string) string) (spec s
 	}
 	if e := cmp.Or(
 		refuseOutputOnly(m, "sync", "status", "run", "counts", "progress", "failures", "error", "pending_deletions", "reason",
-			"create_time", "run_time", "finish_time", "success_time", "next_run_time", "task", "unlisted_folders", "paused", "node"),
+			"create_time", "run_time", "finish_time", "success_time", "next_run_time", "task", "unlisted_folders", "paused", "node",
+			"namespace", "configured_by", "approved_by"),
 		knownWord(m.GetCompare(), "sync.compare"), knownWord(m.GetIfExists(), "sync.ifExists"),
 		knownWord(m.GetDelete(), "sync.delete"), knownWord(m.GetLinks(), "sync.links"),
 	); e != nil {

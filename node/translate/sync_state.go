@@ -42,6 +42,7 @@ func ToSync(s *syncs.State, run *syncs.Run) *pb.Sync {
 	m.Status = pb.Sync_IDLE
 	m.Paused = s.Paused
 	m.Node = s.Node
+	m.ConfiguredBy = s.ConfiguredBy
 	m.Counts = &pb.SyncCounts{}
 	if run == nil {
 		return m
@@ -56,6 +57,7 @@ func ToSync(s *syncs.State, run *syncs.Run) *pb.Sync {
 	m.PendingDeletions = int32(run.Counts.Deletable.Files)
 	m.UnlistedFolders = int32(run.GapCount)
 	m.IndexLost = run.IndexLost
+	m.ApprovedBy = run.ApprovedBy
 	for _, warning := range syncs.Warnings(s.SpecOf(run), run) {
 		m.Warnings = append(m.Warnings, validText(warning))
 	}

@@ -19,7 +19,7 @@ func (n Names) ToWarmSpec(m *pb.WarmSet) (spec warm.Spec, e *errcode.Error) {
 	if m == nil {
 		return spec, Missing("warmSet")
 	}
-	if e := refuseOutputOnly(m, "warmSet", "running", "run", "create_time", "run_time", "success_time", "next_run_time", "error", "counts", "left_out", "items", "list_warnings"); e != nil {
+	if e := refuseOutputOnly(m, "warmSet", "running", "run", "create_time", "run_time", "success_time", "next_run_time", "error", "counts", "left_out", "items", "list_warnings", "reasons"); e != nil {
 		return spec, e
 	}
 	if e := CheckWarmName(m.GetName()); e != nil {

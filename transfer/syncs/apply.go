@@ -37,7 +37,7 @@ func Apply(s Sync, ev Event, c Context) (Sync, []Effect, *errcode.Error) {
 	}
 	_, recovered := ev.(Recovered)
 	if m.persisted || recovered {
-		m.do(ReportDeadline{m.deadline(c.Now.Location())})
+		m.do(ReportHealth{m.health(c.Now.Location())})
 	}
 	m.setAlarm()
 	return m.Sync, m.effects, nil

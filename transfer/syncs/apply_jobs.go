@@ -120,7 +120,7 @@ func (m *machine) startJob(kind jobKind) {
 	case sourceJob:
 		m.changeSource()
 	case removeJob:
-		m.call(Purge{m.Work.batchIDs()})
+		m.call(m.purge())
 	}
 }
 
@@ -199,7 +199,7 @@ func (m *machine) onCallEnded() {
 		run := m.Last()
 		m.Work.Announce = false
 		m.Work.Spent = nil
-		m.do(ReportEnd{Run: run.Number, DryRun: run.DryRun, Status: run.Status})
+		m.do(ReportEnd{DryRun: run.DryRun, Status: run.Status})
 	}
 	m.persist()
 	m.endJob()

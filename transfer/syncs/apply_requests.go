@@ -66,7 +66,7 @@ func (m *machine) change(ev Event) *errcode.Error {
 		m.SupersedePreview()
 		m.cancelRun()
 	case Approve:
-		return m.approve(ev.Run)
+		return m.approve(ev)
 	}
 	return nil
 }
@@ -105,6 +105,7 @@ func (m *machine) create(ev Create) *errcode.Error {
 	m.Draft = false
 	m.SupersedePreview()
 	if changed {
+		m.ConfiguredBy = ev.By
 		m.NextRun = schedule.Next(spec.Every, spec.Cron, m.Now, m.Now)
 	}
 	if ev.Run {
@@ -240,12 +241,11 @@ func (m *machine) cancelRun() {
 	}
 }
 
-// approve resumes a run that is waiting for approval of its deletions, and lets it execute them. A
-// nonzero number identifies the run.
-func (m *machine) approve(number int64) *errcode.Error {
+// approve resumes a run that is waiting for approval of its deletions, and lets it execute them.
+func (m *machine) approve(ev Approve) *errcode.Error {
 	last := m.Last()
 	switch {
-	case last != nil && number != 0 && number != last.Number:
+	case last != nil && ev.Run != 0 && ev.Run != last.Number:
 		return m.refuse(errcode.State, "the approval is not for the last run; review the deletions of the last run")
 	case last != nil && m.Work.Approved: // the request is repeated
 	case last == nil || last.Status != StatusHeld || m.Work.Announce:
@@ -255,6 +255,8 @@ func (m *machine) approve(number int64) *errcode.Error {
 		last.Step = StepDelete
 		last.Finished = time.Time{}
 		last.Reason = ""
+		last.Approved = m.Now.UTC()
+		last.ApprovedBy = ev.By
 		m.Work.Approved = true
 	}
 	m.resume()

@@ -28,6 +28,8 @@ func (m *machine) startQueued() bool {
 		Status:  StatusRunning,
 		Step:    StepCopy,
 		Started: m.Now.UTC(),
+
+		ConfiguredBy: m.ConfiguredBy,
 	}
 	m.SupersedePreview()
 	if last := m.Last(); last != nil {
@@ -309,6 +311,7 @@ func (m *machine) endRun(status Status, reason string, index Table) {
 func (m *machine) wrapUp() WrapUp {
 	run := m.Last()
 	call := WrapUp{
+		Ended:           m.runEnd(),
 		Batches:         slices.Clone(m.Work.Spent),
 		RemoveTransfers: !run.DryRun && (run.Status == StatusSucceeded || run.Status == StatusCanceled),
 		Through:         run.Number,
@@ -324,4 +327,21 @@ func (m *machine) wrapUp() WrapUp {
 		call.Keep = append(call.Keep, m.Preview.Run.Table)
 	}
 	return call
+}
+
+// purge returns the call that removes the sync, which cancels an unfinished run.
+func (m *machine) purge() Purge {
+	call := Purge{Batches: m.Work.batchIDs()}
+	if m.Active() != nil {
+		end := m.runEnd()
+		end.Run.Status = StatusCanceled
+		end.Run.Reason = "the sync was removed"
+		end.Run.Finished = m.Now.UTC()
+		call.Ended = &end
+	}
+	return call
+}
+
+func (m *machine) runEnd() RunEnd {
+	return RunEnd{Sync: m.Spec.Name, Destination: m.Spec.Template.Destination.Shown(), Run: *m.Last()}
 }

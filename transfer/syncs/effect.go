@@ -32,11 +32,10 @@ type (
 	}
 	// DeleteBatches deletes batches in the background. Answered by BatchesDeleted.
 	DeleteBatches struct{ IDs []string }
-	// ReportDeadline reports the time after which the sync is overdue; zero for never.
-	ReportDeadline struct{ At time.Time }
+	// ReportHealth reports the health of the sync, nil if there is nothing to monitor.
+	ReportHealth struct{ Health *Health }
 	// ReportEnd reports that a run has ended and its tasks exist.
 	ReportEnd struct {
-		Run    int64
 		DryRun bool
 		Status Status
 	}
@@ -132,8 +131,9 @@ type (
 	RemovePreviews struct{ After, Before int64 }
 	// RemovePredecessor deletes the sync whose index was taken over.
 	RemovePredecessor struct{ Name string }
-	// WrapUp creates the tasks of an ended run, and removes what the run no longer needs.
+	// WrapUp logs an ended run, creates its tasks, and removes what the run no longer needs.
 	WrapUp struct {
+		Ended           RunEnd
 		Batches         []string
 		RemoveTransfers bool
 		Tasks           []task.State
@@ -142,8 +142,20 @@ type (
 		Keep    []Table
 	}
 	// Purge removes the batches, the transfers and the pages of the sync.
-	Purge struct{ Batches []string }
+	Purge struct {
+		Batches []string
+		// Ended is the run that ends with the sync, or nil.
+		Ended *RunEnd
+	}
 )
+
+// RunEnd describes an ended run for logs and traces. It has no secrets.
+type RunEnd struct {
+	// Sync is the qualified name of the sync.
+	Sync        string
+	Destination string
+	Run         Run
+}
 
 // BatchRequest is a request to a batch.
 type BatchRequest struct {
@@ -170,7 +182,7 @@ func (Wake) effect()              {}
 func (EndJob) effect()            {}
 func (StartPlan) effect()         {}
 func (DeleteBatches) effect()     {}
-func (ReportDeadline) effect()    {}
+func (ReportHealth) effect()      {}
 func (ReportEnd) effect()         {}
 func (Warn) effect()              {}
 func (PinSource) effect()         {}

@@ -18,6 +18,8 @@ type (
 		Run bool
 		// Takeover is set if the sync takes over the index of another sync.
 		Takeover *SourceChange
+		// By is the name of the caller, or "".
+		By string
 	}
 	// RequestRun queues a run and resumes the active one, or with DryRun starts a [Preview].
 	RequestRun struct{ DryRun bool }
@@ -29,8 +31,11 @@ type (
 	// wait for a user, it ends only the preview.
 	Cancel struct{}
 	// Approve lets the last run execute the deletions that it has held back. Unless Run is 0, it
-	// must be the number of that run.
-	Approve struct{ Run int64 }
+	// must be the number of that run. By is the name of the caller, or "".
+	Approve struct {
+		Run int64
+		By  string
+	}
 	// Remove deletes the sync. It is complete when [Forget] has been executed.
 	Remove struct{}
 	// BatchCalled is a request of a batch, which is refused if the sync no longer needs that batch.

@@ -105,8 +105,10 @@ func (s *Spec) SameDestination(o *Spec) bool {
 // Succeeds reports whether a sync stands for the same command as another, with only the source
 // changed. Syncs with a name or a schedule are meant to stay.
 func (s *Spec) Succeeds(o *Spec) bool {
-	unnamed := func(s *Spec) bool {
-		return namespace.Plain(s.Name) == DeriveName(&s.Template) && s.Every == 0 && s.Cron == ""
-	}
-	return unnamed(s) && unnamed(o) && s.SameDestination(o)
+	return s.unnamed() && o.unnamed() && s.SameDestination(o)
+}
+
+// unnamed reports whether a sync stands for a command: it has a derived name and no schedule.
+func (s *Spec) unnamed() bool {
+	return namespace.Plain(s.Name) == DeriveName(&s.Template) && s.Every == 0 && s.Cron == ""
 }

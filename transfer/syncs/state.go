@@ -92,6 +92,12 @@ type Run struct {
 	TaskID string
 	// Earlier is the zero value unless the run was requested while another was unfinished.
 	Earlier EarlierRun
+
+	// ConfiguredBy is [State.ConfiguredBy] at the start of the run.
+	ConfiguredBy string
+	// Approved is when the caller ApprovedBy approved the deletions; zero if nobody has.
+	Approved   time.Time
+	ApprovedBy string
 }
 
 // State is the state of a sync.
@@ -99,6 +105,8 @@ type State struct {
 	// Spec has secrets.
 	Spec             Spec
 	Created, Updated time.Time
+	// ConfiguredBy is the caller who last changed the settings, "" if that is not known.
+	ConfiguredBy string
 	// Paused: no run starts or proceeds until the sync is resumed.
 	Paused bool
 	// Runs are the last runs, newest first. Only the first may not have ended.

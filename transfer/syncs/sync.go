@@ -7,7 +7,6 @@ import (
 
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
-	"godwit/transfer/schedule"
 )
 
 // Sync is a sync as its owner sees it. [Apply] changes it. State, Work and Sealed are recorded, and
@@ -129,17 +128,4 @@ func (s *Sync) scheduled() time.Time {
 		return time.Time{}
 	}
 	return s.NextRun
-}
-
-// deadline returns when the sync becomes overdue, which is the time of the second scheduled run
-// after the last success. It returns zero if the sync runs only on request.
-func (s *Sync) deadline(zone *time.Location) time.Time {
-	if s.scheduled().IsZero() {
-		return time.Time{}
-	}
-	at := cmp.Or(s.LastSuccess, s.Created)
-	for range 2 {
-		at = schedule.Next(s.Spec.Every, s.Spec.Cron, at, at.In(zone))
-	}
-	return at
 }

@@ -181,9 +181,18 @@ func (s *shard) entityEnded(ctx actor.Context, r *entityRow, waiting []message.H
 	r.otherOwner = nil
 	if r.absent && len(waiting) == 0 {
 		delete(s.entities, r.at)
+		s.stopMonitoring(r)
 	}
 	for _, h := range waiting {
 		s.deliverEntity(ctx, r, h.Message, h.Sender)
+	}
+}
+
+// stopMonitoring removes the metrics of a sync that is gone, or that the next owner reports. Its actor
+// must have ended, or else it could report them again.
+func (s *shard) stopMonitoring(r *entityRow) {
+	if r.at.Kind == record.KindSync {
+		s.cfg.Syncs.Meter.SyncHealth(r.at.ID, nil)
 	}
 }
 
@@ -192,9 +201,6 @@ func (s *shard) entityEnded(ctx actor.Context, r *entityRow, waiting []message.H
 func (s *shard) stopEntities(ctx actor.Context) {
 	for _, r := range s.entities {
 		r.schedule(ctx, time.Time{})
-		if r.at.Kind == record.KindSync {
-			s.cfg.Syncs.Meter.SyncDeadline(r.at.ID, time.Time{}) // the next owner reports it
-		}
 		if r.isActive() {
 			r.poison(ctx)
 		}

@@ -135,6 +135,9 @@ func (s *shard) Receive(ctx actor.Context) {
 		s.onStopping(ctx)
 	case *actor.Stopped:
 		s.releaseAll(ctx) // requests for slots that were sent before the end
+		for _, r := range s.entities {
+			s.stopMonitoring(r)
+		}
 	case *actor.Terminated:
 		s.onTerminated(ctx, msg)
 	case *message.Create:

@@ -35,7 +35,9 @@ func (w *worker) pollBatch(
 	case syncs.CancelBatch:
 		return w.cfg.askBatch(ctx, r.ID, message.OpCancel, &recordpb.Batch{})
 	}
-	sealed, err := record.SealSync(pass.Spec, batchAt(r.ID).Key(), w.cfg.Records.Sealer)
+	spec := *pass.Spec
+	spec.Template.Traceparent = w.spans.Traceparent(&pass.Run) // for the transfers of large files
+	sealed, err := record.SealSync(&spec, batchAt(r.ID).Key(), w.cfg.Records.Sealer)
 	if err != nil {
 		return nil, record.Quarantined(r.ID, err)
 	}

@@ -1,7 +1,7 @@
 package syncactor
 
 import (
-	"time"
+	"go.opentelemetry.io/otel/trace"
 
 	"godwit/actors/internal/batchactor"
 	"godwit/transfer/syncs"
@@ -14,6 +14,10 @@ type Config struct {
 	Place   func(id string) (node string, nodes int)
 	Meter   Meter
 	Endings *Endings
+	// Tracer creates the spans of runs; nil for none.
+	Tracer trace.Tracer
+	// Deleted, unless it is nil, is called for each ended run that has deleted files.
+	Deleted func(*syncs.RunEnd)
 }
 
 // Meter measures the syncs of a node. Implementations must be safe for concurrent use and must
@@ -21,6 +25,6 @@ type Config struct {
 type Meter interface {
 	// SyncEnded counts a run.
 	SyncEnded(status syncs.Status)
-	// SyncDeadline sets the time after which a sync is overdue; zero for never.
-	SyncDeadline(name string, deadline time.Time)
+	// SyncHealth sets the health of a sync of this node; nil removes it.
+	SyncHealth(name string, health *syncs.Health)
 }

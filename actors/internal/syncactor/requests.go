@@ -11,6 +11,7 @@ import (
 	"godwit/actors/internal/entity"
 	"godwit/actors/internal/message"
 	"godwit/actors/record"
+	"godwit/internal/caller"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage/backend"
 	"godwit/storage/pages"
@@ -82,6 +83,7 @@ func (s *Requests) check(ctx context.Context, spec *syncs.Spec) error {
 }
 
 func (s *Requests) call(ctx context.Context, name, op string, call *recordpb.SyncCall) (*syncs.State, error) {
+	call.Caller = caller.Name(ctx)
 	res := &recordpb.Sync{}
 	err := entity.Ask(ctx, s.Router, record.Address{Kind: record.KindSync, ID: name}, op, call, res)
 	if err != nil || res.GetId() == "" {

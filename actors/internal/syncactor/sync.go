@@ -3,7 +3,6 @@ package syncactor
 import (
 	"context"
 	"errors"
-	"log/slog"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -166,6 +165,7 @@ func (l *logic) decode(r *message.EntityRequest) (syncs.Event, *errcode.Error) {
 			Replace:  call.GetReplace(),
 			Run:      call.GetRun(),
 			Takeover: record.DecodeSourceChange(call.GetTakeover()),
+			By:       call.GetCaller(),
 		}, nil
 	case message.OpRun:
 		return syncs.RequestRun{DryRun: call.GetDryRun()}, nil
@@ -176,7 +176,7 @@ func (l *logic) decode(r *message.EntityRequest) (syncs.Event, *errcode.Error) {
 	case message.OpCancel:
 		return syncs.Cancel{}, nil
 	case message.OpApprove:
-		return syncs.Approve{Run: call.GetApprovedRun()}, nil
+		return syncs.Approve{Run: call.GetApprovedRun(), By: call.GetCaller()}, nil
 	case message.OpDelete:
 		return syncs.Remove{}, nil
 	}
@@ -220,15 +220,13 @@ func (l *logic) Perform(ctx actor.Context, effect any) {
 			l.Answer(to, nil)
 		}
 		l.removers = nil
-	case syncs.ReportDeadline:
-		l.cfg.Meter.SyncDeadline(l.At.ID, e.At)
+	case syncs.ReportHealth:
+		l.cfg.Meter.SyncHealth(l.At.ID, e.Health)
 	case syncs.ReportEnd:
 		l.cfg.Endings.announce()
 		if !e.DryRun {
 			l.cfg.Meter.SyncEnded(e.Status)
 		}
-		l.cfg.Logger.Info("sync ended",
-			slog.String("sync", l.At.ID), slog.Int64("run", e.Run), slog.String("status", string(e.Status)))
 	case syncs.Warn:
 		l.cfg.warn(l.Scope, l.At.ID, e.Problem, e.Err)
 	}

@@ -8,6 +8,7 @@ import (
 	"godwit/actors/internal/entity"
 	"godwit/actors/internal/groupactor"
 	"godwit/actors/internal/message"
+	"godwit/actors/internal/tracing"
 	"godwit/actors/record"
 	"godwit/internal/retry"
 	recordpb "godwit/protos/godwit/record/v1"
@@ -28,6 +29,7 @@ type worker struct {
 	// name is the name of the sync, and prefix is where its pages are.
 	name, prefix string
 	pages        *pages.Store
+	spans        tracing.Runs
 	// confirmMounts fails if a disk has been unmounted since checkMounts.
 	confirmMounts func() *errcode.Error
 }
@@ -36,6 +38,7 @@ func newWorker(ctx context.Context, cfg *Config, name string, created time.Time)
 	w := &worker{cfg: cfg, name: name, prefix: pages.Prefix(name, created)}
 	w.ctx, w.cancel = context.WithCancel(ctx)
 	w.pages = pages.Open(cfg.Pages, w.prefix)
+	w.spans = tracing.Runs{Tracer: cfg.Tracer, Node: cfg.Self.Node, Sync: name, Created: created}
 	return w
 }
 
@@ -77,6 +80,9 @@ func (w *worker) execute(ctx context.Context, call syncs.Call) syncs.Result {
 	case syncs.WrapUp:
 		w.wrapUp(ctx, &c)
 	case syncs.Purge:
+		if c.Ended != nil {
+			w.reportEnd(ctx, c.Ended)
+		}
 		w.cfg.tellBatches(ctx, c.Batches, message.OpDelete)
 		w.removeTransfers(ctx)
 		w.tryPages(ctx, "pages of a sync not removed", func() error { return w.pages.Remove(ctx) })
@@ -88,6 +94,7 @@ func (w *worker) execute(ctx context.Context, call syncs.Call) syncs.Result {
 }
 
 func (w *worker) wrapUp(ctx context.Context, c *syncs.WrapUp) {
+	w.reportEnd(ctx, &c.Ended)
 	w.cfg.tellBatches(ctx, c.Batches, message.OpDelete)
 	if c.RemoveTransfers {
 		w.removeTransfers(ctx)

@@ -4,6 +4,8 @@
 // All spans of a transfer are in one trace, which is the creator's trace if there is one, and each
 // span links to the previous span. The transfer's record names the open span, so that the next
 // owner can export that span if its owner was killed.
+//
+// A run of a sync has one span, with the spans of its transfers below it; see [Runs].
 package tracing
 
 import (

@@ -169,6 +169,37 @@ groups:
           description: "More deliveries failed than arrived. They are repeated, and dead letters in the end."
           runbook: docs/alerts.md#godwitdeliveriesfail
 
+      # The series of a sync move with it to another node. The ranges bridge that gap.
+      - alert: GodwitSyncFailed
+        expr: |
+          max by (job, namespace, name) (max_over_time(godwit_sync_last_run_status{status=~"FAILED|INCOMPLETE"}[5m])) == 1
+            unless max by (job, namespace, name) (max_over_time(godwit_sync_paused[5m])) == 1
+        labels: {severity: warning}
+        annotations:
+          summary: "The sync {{ $labels.name }} in the namespace {{ $labels.namespace }} has failed"
+          description: "Its last run has failed or is incomplete: godwit sync explain {{ $labels.name }} -n {{ $labels.namespace }}"
+          runbook: docs/alerts.md#godwitsyncfailed
+
+      - alert: GodwitSyncLate
+        expr: time() > max by (job, namespace, name) (max_over_time(godwit_sync_deadline_timestamp_seconds[5m]))
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The sync {{ $labels.name }} in the namespace {{ $labels.namespace }} is late"
+          description: "A run has not started, or takes far longer than usual: godwit sync explain {{ $labels.name }} -n {{ $labels.namespace }}"
+          runbook: docs/alerts.md#godwitsynclate
+
+      - alert: GodwitSyncNeedsApproval
+        expr: |
+          max by (job, namespace, name) (max_over_time(godwit_sync_last_run_status{status="NEEDS_APPROVAL"}[5m])) == 1
+            unless max by (job, namespace, name) (max_over_time(godwit_sync_paused[5m])) == 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The sync {{ $labels.name }} in the namespace {{ $labels.namespace }} waits for approval"
+          description: "It holds back many deletions: godwit sync report {{ $labels.name }} -n {{ $labels.namespace }} --only deleted"
+          runbook: docs/alerts.md#godwitsyncneedsapproval
+
       - alert: GodwitSyncOverdue
         expr: sum by (job) (godwit_syncs_overdue) > 0
         for: 15m

@@ -1,0 +1,76 @@
+package syncactor
+
+import (
+	"context"
+	"log/slog"
+
+	"godwit/transfer/namespace"
+	"godwit/transfer/syncs"
+)
+
+// reportEnd logs an ended run, and exports its span. The next owner does so again if this one stops
+// before it has wrapped up the run, because a second line is better than none.
+func (w *worker) reportEnd(ctx context.Context, end *syncs.RunEnd) {
+	run := &end.Run
+	cause := w.causeOf(ctx, run)
+	level := slog.LevelInfo
+	if !run.DryRun && (run.Status == syncs.StatusFailed || run.Status == syncs.StatusIncomplete) {
+		level = slog.LevelWarn
+	}
+	w.cfg.Logger.LogAttrs(ctx, level, "sync ended", endAttrs(end, cause)...)
+	if run.DryRun {
+		return
+	}
+	w.spans.End(run, cause.Err)
+	if run.Counts.Done[syncs.Deleted].Files > 0 && w.cfg.Deleted != nil {
+		w.cfg.Deleted(end)
+	}
+}
+
+// causeOf returns the error of a run or, if it is incomplete, its most frequent failure. The result is
+// the zero value if there is neither.
+func (w *worker) causeOf(ctx context.Context, run *syncs.Run) syncs.Failure {
+	if run.Status == syncs.StatusIncomplete {
+		// If the report cannot be read, the counts still say that files have failed.
+		failures, _ := w.pages.Failures(ctx, run.Number, run.Table, run.Gaps)
+		if len(failures) > 0 {
+			return failures[0]
+		}
+	}
+	return syncs.Failure{Err: run.Err}
+}
+
+func endAttrs(end *syncs.RunEnd, cause syncs.Failure) []slog.Attr {
+	run := &end.Run
+	ns, name := namespace.Split(end.Sync)
+	attrs := []slog.Attr{
+		slog.String("sync", end.Sync),
+		slog.String("namespace", ns),
+		slog.String("name", name),
+		slog.Int64("run", run.Number),
+		slog.String("status", string(run.Status)),
+		slog.Float64("seconds", run.Finished.Sub(run.Started).Seconds()),
+	}
+	if run.DryRun {
+		attrs = append(attrs, slog.Bool("dry_run", true))
+	}
+	for outcome := syncs.New; outcome <= syncs.Failed; outcome++ {
+		if n := run.Counts.Done[outcome].Files; n > 0 {
+			attrs = append(attrs, slog.Int64(outcome.String(), n))
+		}
+	}
+	add := func(key, value string) {
+		if value != "" {
+			attrs = append(attrs, slog.String(key, value))
+		}
+	}
+	if cause.Err != nil {
+		add("code", string(cause.Err.Code))
+		add("error", cause.Err.Message)
+	}
+	add("path", cause.Path)
+	add("reason", run.Reason)
+	add("configured_by", run.ConfiguredBy)
+	add("approved_by", run.ApprovedBy)
+	return attrs
+}

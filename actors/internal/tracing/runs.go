@@ -1,0 +1,80 @@
+package tracing
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"time"
+
+	"go.opentelemetry.io/otel/attribute"
+	"go.opentelemetry.io/otel/codes"
+	"go.opentelemetry.io/otel/trace"
+
+	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
+	"godwit/transfer/syncs"
+)
+
+// Runs makes the spans of the runs of one sync. Each run is a trace. The ids and the start of its span
+// follow from the sync's record, so the node that ends a run exports the whole span, whichever nodes
+// had the run before. Without a Tracer it does nothing.
+type Runs struct {
+	Tracer trace.Tracer
+	// Node is the name of this node.
+	Node string
+	// Sync is the qualified name of the sync, and Created is when it was created.
+	Sync    string
+	Created time.Time
+}
+
+// Traceparent returns the parent for the spans of a run's transfers, or "".
+func (r *Runs) Traceparent(run *syncs.Run) string {
+	if r.Tracer == nil {
+		return ""
+	}
+	// The span is never ended, and so not exported. It has the decision of the sampler.
+	_, span := r.start(context.Background(), "sync", run.Number, run.Started)
+	return format(span.SpanContext())
+}
+
+// End exports the span of an ended run; cause may be nil. A run that has waited for approval ends a
+// second time, with a span for its deletions below the first.
+func (r *Runs) End(run *syncs.Run, cause *errcode.Error) {
+	if r.Tracer == nil {
+		return
+	}
+	ctx, span := r.start(context.Background(), "sync", run.Number, run.Started)
+	if !run.Approved.IsZero() {
+		_, span = r.start(ctx, "approved deletions", run.Number, run.Approved)
+	}
+	ns, name := namespace.Split(r.Sync)
+	span.SetAttributes(
+		attribute.String("godwit.node", r.Node),
+		attribute.String("godwit.namespace", ns),
+		attribute.String("godwit.sync.name", name),
+		attribute.Int64("godwit.sync.run", run.Number),
+		attribute.String("godwit.sync.status", string(run.Status)),
+	)
+	for outcome := syncs.New; outcome <= syncs.Failed; outcome++ {
+		span.SetAttributes(attribute.Int64("godwit.sync.files."+outcome.String(), run.Counts.Done[outcome].Files))
+	}
+	message := run.Reason
+	if cause != nil {
+		span.SetAttributes(errorType(cause))
+		message = cmp.Or(cause.Message, message)
+	}
+	if run.Status == syncs.StatusFailed || run.Status == syncs.StatusIncomplete {
+		span.SetStatus(codes.Error, message)
+	}
+	span.End(trace.WithTimestamp(run.Finished))
+}
+
+func (r *Runs) start(ctx context.Context, name string, run int64, at time.Time) (context.Context, trace.Span) {
+	sum := sha256.Sum256(fmt.Appendln(nil, r.Sync, r.Created.UnixNano(), run, name))
+	id := trace.NewSpanContext(trace.SpanContextConfig{
+		TraceID: trace.TraceID(sum[:16]),
+		SpanID:  trace.SpanID(sum[16:24]),
+	})
+	return r.Tracer.Start(withIdentity(ctx, id), name, trace.WithTimestamp(at))
+}

@@ -1,0 +1,61 @@
+package audit
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strings"
+
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/namespace"
+	"godwit/transfer/syncs"
+)
+
+// describeSync records the places of a sync, and the settings that decide what it may delete.
+func (l *line) describeSync(m *pb.Sync) {
+	l.describe(m.GetTemplate())
+	if m.GetRun() != 0 {
+		l.addDetail("run", fmt.Sprint(m.GetRun()))
+	}
+	if m.GetEvery() != nil {
+		l.addDetail("every", m.GetEvery().AsDuration().String())
+	}
+	l.addDetail("cron", m.GetCron())
+	l.addPlace("backupDir", m.GetBackupDir())
+	l.addDetail("backupSuffix", m.GetBackupSuffix())
+	if m.GetDelete() == pb.Sync_DELETE_UNSPECIFIED {
+		return
+	}
+	l.addDetail("delete", m.GetDelete().String())
+	l.addDetail("maxDelete", cmp.Or(m.GetMaxDelete(), "default"))
+	l.addFlag("deleteExcluded", m.GetDeleteExcluded())
+	l.addFlag("ignoreErrors", m.GetIgnoreErrors())
+	l.addDetail("include", strings.Join(m.GetFilter().GetInclude(), ","))
+	l.addDetail("exclude", strings.Join(m.GetFilter().GetExclude(), ","))
+}
+
+// SyncDeleted writes the line for a run that has deleted files. Its caller is the one who made the
+// settings of that run.
+func (l *Log) SyncDeleted(end *syncs.RunEnd) {
+	if l == nil {
+		return
+	}
+	run := &end.Run
+	ns, name := namespace.Split(end.Sync)
+	line := line{
+		Time:      run.Finished,
+		Node:      l.node,
+		Kind:      Change,
+		Caller:    shorten(run.ConfiguredBy),
+		Namespace: ns,
+		Action:    "SyncDeletedFiles",
+		Targets:   []string{name},
+		Result:    "ok",
+	}
+	line.addPlace("destination", end.Destination)
+	line.addDetail("run", fmt.Sprint(run.Number))
+	line.addDetail("status", string(run.Status))
+	line.addDetail("deleted", fmt.Sprint(run.Counts.Done[syncs.Deleted].Files))
+	line.addDetail("approvedBy", run.ApprovedBy)
+	l.write(context.Background(), line)
+}

@@ -1,0 +1,94 @@
+package syncs
+
+import (
+	"cmp"
+	"time"
+
+	"godwit/transfer/schedule"
+)
+
+// A run is late when it takes more than twice as long as the longest of the kept runs that have
+// succeeded, but it always gets minPatience. Without such a run it gets firstPatience. Neither of
+// these two extends beyond the next scheduled run.
+const (
+	minPatience   = time.Hour
+	firstPatience = 24 * time.Hour
+)
+
+// Health is what monitoring knows about a sync. It follows from the record alone, so every owner
+// reports the same. Dry runs do not count.
+type Health struct {
+	// Lasting means that the sync copies files, and has a name of its own or a schedule. There is
+	// no bound on the number of other syncs, because each pair of folders gets one.
+	Lasting bool
+	Paused  bool
+	// LastSuccess is zero if no run has succeeded, and LastStatus is "" if none has ended.
+	LastSuccess time.Time
+	LastStatus  Status
+	// Deadline is when the run in progress, or else the next scheduled run, should have ended.
+	// Overdue is the time of the second scheduled run after the last success. Zero means never.
+	Deadline, Overdue time.Time
+}
+
+// health returns nil for a sync that does not exist for its users. Schedules are in the given zone.
+func (s *Sync) health(zone *time.Location) *Health {
+	if !s.Exists() || s.Draft || s.Work.Removing {
+		return nil
+	}
+	h := &Health{
+		Lasting:     !s.Spec.DryRun && !s.Spec.unnamed(),
+		Paused:      s.Paused,
+		LastSuccess: s.LastSuccess,
+	}
+	for _, run := range s.Shown().Runs {
+		if run.Status.Ended() && !run.DryRun {
+			h.LastStatus = run.Status
+			break
+		}
+	}
+	if due := s.due(zone); !due.IsZero() {
+		h.Deadline = due.Add(s.patience(due, zone))
+	}
+	if !s.scheduled().IsZero() {
+		h.Overdue = s.runAfter(s.runAfter(cmp.Or(s.LastSuccess, s.Created), zone), zone)
+	}
+	return h
+}
+
+// runAfter returns the first scheduled time after a run that starts at a time; zero without a schedule.
+func (s *Sync) runAfter(started time.Time, zone *time.Location) time.Time {
+	return schedule.Next(s.Spec.Every, s.Spec.Cron, started, started.In(zone))
+}
+
+// due returns when the first run without a result has started or is to start; zero if none is expected.
+func (s *Sync) due(zone *time.Location) time.Time {
+	last := s.Last()
+	switch {
+	case s.waits():
+		return time.Time{}
+	case s.Active() != nil, s.Work.Announce:
+		return cmp.Or(last.Approved, last.Started)
+	case s.Queued && last != nil: // NextRun advances even if the queued run never starts
+		return s.runAfter(last.Started, zone)
+	case s.Queued:
+		return s.Created
+	}
+	return s.scheduled()
+}
+
+// patience returns how long a run that is due at a time may take.
+func (s *Sync) patience(due time.Time, zone *time.Location) time.Duration {
+	least := firstPatience
+	var longest time.Duration
+	for i, run := range s.Runs {
+		mayHaveWaited := i > 0 && s.Runs[i-1].Earlier.Number == run.Number
+		if run.Status == StatusSucceeded && !run.DryRun && !mayHaveWaited {
+			least = minPatience
+			longest = max(longest, run.Finished.Sub(run.Started))
+		}
+	}
+	if next := s.runAfter(due, zone); !next.IsZero() {
+		least = min(least, next.Sub(due))
+	}
+	return max(least, 2*longest)
+}
