@@ -25,7 +25,11 @@ func TestListsOfAClusterStayInTheirNamespace(t *testing.T) {
 			slices.Sort(transfers[ns])
 		}
 		settle(8 * time.Second)
+		all := slices.Concat(transfers["a"], transfers[namespace.Default])
 		wantTransfers := func() {
+			if got := c.pages(actors.Query{Namespace: namespace.All, Order: actors.ByID, Limit: 4}); !slices.Equal(got, all) {
+				c.Errorf("all namespaces have %q, want %q", got, all)
+			}
 			for ns, want := range transfers {
 				if got := c.pages(actors.Query{Namespace: ns, Order: actors.ByID, Limit: 4}); !slices.Equal(got, want) {
 					c.Errorf("%s lists %q, want %q", ns, got, want)
@@ -42,6 +46,9 @@ func TestListsOfAClusterStayInTheirNamespace(t *testing.T) {
 			if err != nil || !slices.EqualFunc(page, groups[ns], func(g actors.Group, name string) bool { return g.State.Spec.Name == name }) {
 				c.Errorf("the groups of %s are %+v, %v", ns, page, err)
 			}
+		}
+		if page, _, err := c.any(1).Groups(caller.WithNamespace(c.Context(), namespace.All), "", 10); err != nil || len(page) != 6 {
+			c.Errorf("the groups of all namespaces are %+v, %v", page, err)
 		}
 		c.crashUnnoticed("n3", false) // its transfers are listed from their records
 		wantTransfers()

@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"iter"
+	"slices"
 
 	"google.golang.org/protobuf/proto"
 
@@ -23,9 +24,26 @@ func (c *Client) Sync(ctx context.Context, name string) (*pb.Sync, error) {
 
 // Syncs yields all syncs, ordered by name. An error ends the sequence.
 func (c *Client) Syncs(ctx context.Context) iter.Seq2[*pb.Sync, error] {
-	return pages("", func(token string) ([]*pb.Sync, string, error) {
-		page, err := call[*pb.ListSyncsResponse](ctx, c, operation{name: "list syncs"}, &pb.ListSyncsRequest{PageSize: pageSize, PageToken: token})
-		return page.GetSyncs(), page.GetNextPageToken(), err
+	return c.ListSyncs(ctx, nil)
+}
+
+// ListSyncs yields the syncs that match filter, starting at the filter's page token. It fetches pages
+// as needed. An error ends the sequence.
+func (c *Client) ListSyncs(ctx context.Context, filter *pb.ListSyncsRequest) iter.Seq2[*pb.Sync, error] {
+	op := operation{name: "list syncs"}
+	first := &pb.ListSyncsRequest{PageSize: pageSize}
+	proto.Merge(first, filter)
+	unwanted := func(s *pb.Sync) bool { // servers of earlier versions ignore the statuses
+		return len(first.GetStatuses()) > 0 && !slices.Contains(first.GetStatuses(), s.GetStatus())
+	}
+	return pages(first.GetPageToken(), func(token string) ([]*pb.Sync, string, error) {
+		req := proto.CloneOf(first)
+		req.PageToken = token
+		page, err := call[*pb.ListSyncsResponse](ctx, c, op, req)
+		if err == nil && req.GetAllNamespaces() && !page.GetAllNamespaces() {
+			err = errOneNamespace(op)
+		}
+		return slices.DeleteFunc(page.GetSyncs(), unwanted), page.GetNextPageToken(), err
 	})
 }
 

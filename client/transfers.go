@@ -80,7 +80,11 @@ func (c *Client) List(ctx context.Context, filter *pb.ListTransfersRequest) iter
 	return pages(req.GetPageToken(), func(token string) ([]*pb.Transfer, string, error) {
 		req := proto.CloneOf(req)
 		req.PageToken = token
-		page, err := call[*pb.ListTransfersResponse](ctx, c, operation{name: "list transfers"}, req)
+		op := operation{name: "list transfers"}
+		page, err := call[*pb.ListTransfersResponse](ctx, c, op, req)
+		if err == nil && req.GetAllNamespaces() && !page.GetAllNamespaces() {
+			err = errOneNamespace(op)
+		}
 		return page.GetTransfers(), page.GetNextPageToken(), err
 	})
 }

@@ -2,6 +2,7 @@ package node
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"encoding/json"
 	"io"
@@ -20,9 +21,11 @@ import (
 	"google.golang.org/protobuf/reflect/protoregistry"
 
 	"godwit/client"
+	"godwit/node/config"
 	"godwit/node/gate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/webtest"
+	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
 	"godwit/transfer/syncs"
 )
@@ -397,5 +400,63 @@ func TestWatchOfAllTransfersStaysInItsNamespace(t *testing.T) {
 				}
 			}
 		}
+	}
+}
+
+func TestOnlyOperatorsListAllNamespaces(t *testing.T) {
+	root := t.TempDir()
+	ctx := t.Context()
+	n := startNode(t, withRootToken(t, config.Config{FileRoots: []string{root}, EgressAllow: []string{"127.0.0.1"}}))
+	addNamespaces(t, n, &pb.Namespace{Name: "ml", Roots: []string{root + "/ml"}, EgressAllow: []string{"127.0.0.1"}})
+	for _, at := range []string{"ml/a", "default/a", "ml/b"} {
+		ns, name, _ := strings.Cut(at, "/")
+		c := clientAs(t, n, rootToken, ns)
+		_, err := c.Create(ctx, idleTransfer(name, root+"/"+ns), false)
+		if err == nil {
+			_, err = c.CreateSync(ctx, &pb.CreateSyncRequest{Sync: syncBetween(name, root+"/"+ns+"/from", root+"/"+ns+"/to")})
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	list := func(token string, status pb.Sync_Status) string {
+		var found []string
+		c := clientAs(t, n, token, "")
+		for m, err := range c.List(ctx, &pb.ListTransfersRequest{AllNamespaces: true, PageSize: 1, NewestFirst: true}) {
+			found = append(found, cmp.Or(client.CodeOf(err), m.GetNamespace()+"/"+m.GetId()))
+		}
+		found = append(found, "and")
+		for m, err := range c.ListSyncs(ctx, &pb.ListSyncsRequest{AllNamespaces: true, PageSize: 1, Statuses: []pb.Sync_Status{status}}) {
+			found = append(found, cmp.Or(client.CodeOf(err), m.GetNamespace()+"/"+m.GetName()))
+		}
+		return strings.Join(found, " ")
+	}
+	operator := issueToken(t, n, "", "operator")
+	if got := list(operator, pb.Sync_IDLE); got != "ml/b default/a ml/a and ml/a ml/b default/a" {
+		t.Errorf("an operator gets %s", got)
+	}
+	if _, body := bodyAs(t, n, operator, "/v1/syncs?allNamespaces=true&statuses=FAILED"); !strings.Contains(body, `"syncs":[]`) {
+		t.Errorf("the failed syncs are %s", body)
+	}
+	for _, role := range [][2]string{{"ml", "admin"}, {"default", "admin"}, {"", "monitor"}} {
+		token := issueToken(t, n, role[0], role[1])
+		if got := list(token, pb.Sync_IDLE); got != "auth.denied and auth.denied" {
+			t.Errorf("%s gets %s", role, got)
+		}
+		if status, body := bodyAs(t, n, token, "/v1/transfers?allNamespaces=true"); status != http.StatusForbidden {
+			t.Errorf("%s gets %d %s", role, status, body)
+		}
+	}
+	for _, query := range []string{"watch", "group=q"} {
+		if status, body := bodyAs(t, n, operator, "/v1/transfers?allNamespaces=true&"+query); status != http.StatusBadRequest {
+			t.Errorf("%s: %d %s", query, status, body)
+		}
+	}
+	_, err := clientAs(t, n, rootToken, "").Bulk(ctx, &pb.BulkTransfersRequest{
+		Action: pb.BulkTransfersRequest_CANCEL,
+		Filter: &pb.ListTransfersRequest{AllNamespaces: true},
+	})
+	if client.CodeOf(err) != string(errcode.Filter) {
+		t.Errorf("a bulk action in all namespaces: %v", err)
 	}
 }

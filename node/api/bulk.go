@@ -69,6 +69,8 @@ func (s *service) job(ctx context.Context, req *pb.BulkTransfersRequest) (job bu
 			Field:   "filter",
 			Message: "select transfers either by ids or by a filter; the filter {} selects all",
 		}
+	case req.GetFilter().GetAllNamespaces():
+		return job, errcode.Invalid(errcode.Filter, "filter.allNamespaces", "transfers are changed in one namespace at a time")
 	case req.GetReason() != "" && req.GetAction() != pb.BulkTransfersRequest_CANCEL:
 		return job, &errcode.Error{Code: errcode.Field, Field: "reason", Message: "only a cancel has a reason"}
 	case req.GetAction() == pb.BulkTransfersRequest_CANCEL:

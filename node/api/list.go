@@ -8,9 +8,11 @@ import (
 
 	"godwit/actors"
 	"godwit/internal/caller"
+	"godwit/node/gate"
 	"godwit/node/translate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
@@ -33,6 +35,12 @@ func (s *service) ListTransfers(ctx context.Context, req *connect.Request[pb.Lis
 	out := &pb.ListTransfersResponse{Transfers: make([]*pb.Transfer, len(page.Transfers))}
 	for i, snap := range page.Transfers {
 		out.Transfers[i] = translate.ToMessage(snap)
+		if query.Namespace == namespace.All {
+			out.Transfers[i].Namespace = new(namespace.Of(snap.State.Spec.ID))
+		}
+	}
+	if query.Namespace == namespace.All {
+		out.AllNamespaces = new(true)
 	}
 	if page.Next != nil {
 		out.NextPageToken = s.pages.in(ctx).encode(*page.Next, req.Msg)
@@ -53,6 +61,15 @@ func (s *service) query(ctx context.Context, req *pb.ListTransfersRequest) (acto
 		Group:           caller.Qualify(ctx, req.GetGroup()),
 		CompletionGroup: caller.Qualify(ctx, req.GetCompletionGroup()),
 		Unacknowledged:  req.GetUnacknowledged(),
+	}
+	if req.GetAllNamespaces() {
+		if err := gate.SessionOf(ctx).CheckAllNamespaces(); err != nil {
+			return q, err
+		}
+		if q.Group != "" || q.CompletionGroup != "" {
+			return q, errcode.Invalid(errcode.Filter, "allNamespaces", "a group belongs to one namespace; select that namespace instead of all")
+		}
+		q.Namespace = namespace.All
 	}
 	for _, status := range req.GetStatuses() {
 		if !translate.Named(status) {

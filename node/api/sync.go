@@ -14,10 +14,12 @@ import (
 
 	"godwit/internal/caller"
 	"godwit/node/audit"
+	"godwit/node/gate"
 	"godwit/node/translate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/protos/godwit/v1/godwitv1connect"
 	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
 	"godwit/transfer/syncs"
 )
 
@@ -69,6 +71,11 @@ var (
 	})
 	startedSync = ownedKind(syncs.CheckName, syncKind.name, func(s *syncs.State) *pb.Sync {
 		return translate.ToSync(s, s.Requested())
+	})
+	syncWithNamespace = ownedKind(syncs.CheckName, syncKind.name, func(s *syncs.State) *pb.Sync {
+		m := syncKind.show(s)
+		m.Namespace = new(namespace.Of(s.Spec.Name))
+		return m
 	})
 )
 
@@ -155,11 +162,27 @@ func (s syncService) ExplainSync(ctx context.Context, req *connect.Request[pb.Ex
 }
 
 func (s syncService) ListSyncs(ctx context.Context, req *connect.Request[pb.ListSyncsRequest]) (*connect.Response[pb.ListSyncsResponse], error) {
-	page, next, err := syncKind.page(ctx, s.pages, req.Msg, s.syncs.List, func(state *syncs.State) bool { return !state.Draft })
+	wanted, err := among(req.Msg.GetStatuses())
 	if err != nil {
 		return nil, err
 	}
-	return connect.NewResponse(&pb.ListSyncsResponse{Syncs: page, NextPageToken: next}), nil
+	out := &pb.ListSyncsResponse{}
+	listed := syncKind
+	if req.Msg.GetAllNamespaces() {
+		if err := gate.SessionOf(ctx).CheckAllNamespaces(); err != nil {
+			return nil, err
+		}
+		ctx = caller.WithNamespace(ctx, namespace.All)
+		listed = syncWithNamespace
+		out.AllNamespaces = new(true)
+	}
+	out.Syncs, out.NextPageToken, err = listed.page(ctx, s.pages, req.Msg, s.syncs.List, func(state *syncs.State) bool {
+		return !state.Draft && wanted(syncKind.show(state).GetStatus().String())
+	})
+	if err != nil {
+		return nil, err
+	}
+	return connect.NewResponse(out), nil
 }
 
 func (s syncService) RunSync(ctx context.Context, req *connect.Request[pb.RunSyncRequest]) (*connect.Response[pb.Sync], error) {

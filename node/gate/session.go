@@ -37,6 +37,19 @@ func (s Session) MaySelect(ns string) bool {
 
 func holdsIn(g auth.Grant, ns string) bool { return g.Role.OfCluster() || g.Namespace == ns }
 
+// CheckAllNamespaces returns an error with the code auth.denied unless the caller may see the records of
+// all namespaces.
+func (s Session) CheckAllNamespaces() error {
+	for _, r := range roles {
+		holds := func(g auth.Grant) bool { return g.Role == r.role }
+		if r.role.OfCluster() && r.rights&view != 0 && slices.ContainsFunc(s.Grants, holds) {
+			return nil
+		}
+	}
+	return errcode.Errorf(errcode.Denied, "%s has the role %s, but a list of all namespaces is allowed only for: %s, %s",
+		s.Name, s.Role, auth.Operator, auth.Root)
+}
+
 // Methods returns the methods that the caller may call, as SERVICE/METHOD.
 func (s Session) Methods() []string { return s.rights.methods() }
 

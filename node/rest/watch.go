@@ -97,6 +97,9 @@ func (g get) source(r *http.Request, body []byte) (source, *errcode.Error) {
 	case godwitv1connect.TransferServiceListTransfersProcedure:
 		list := &pb.ListTransfersRequest{}
 		e := translate.ReadJSON(body, list)
+		if list.GetAllNamespaces() { // all watchers of a namespace share their responses
+			return nil, errcode.Invalid(errcode.Filter, "allNamespaces", "only the transfers of one namespace can be watched")
+		}
 		return (&overview{transfers: g.Transfers, list: list}).follow, e
 	case godwitv1connect.PlaceServiceListEntriesProcedure:
 		return g.entries(r, body)

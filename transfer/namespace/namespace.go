@@ -16,6 +16,12 @@ import (
 // Default is the namespace that always exists. All records of earlier versions belong to it.
 const Default = "default"
 
+// All stands for all namespaces where a list selects one. It is not a valid name.
+const All = "*"
+
+// Selects reports whether a list of scope, which is a namespace or [All], covers the namespace ns.
+func Selects(scope, ns string) bool { return scope == All || scope == ns }
+
 // maxName is the longest name in bytes.
 const maxName = 63
 

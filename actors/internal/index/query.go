@@ -10,7 +10,8 @@ import (
 
 // Query selects transfers for List.
 type Query struct {
-	// Namespace is the namespace whose transfers are selected; "" means the default namespace.
+	// Namespace is the namespace whose transfers are selected, or [namespace.All]; "" means the
+	// default namespace.
 	Namespace string
 	// Statuses are API names; none means all.
 	Statuses  []string
@@ -42,8 +43,10 @@ type Query struct {
 	Limit int
 }
 
-// Includes reports whether ns is the query's namespace.
-func (q *Query) Includes(ns string) bool { return ns == cmp.Or(q.Namespace, namespace.Default) }
+// Includes reports whether the query covers a namespace.
+func (q *Query) Includes(ns string) bool {
+	return namespace.Selects(cmp.Or(q.Namespace, namespace.Default), ns)
+}
 
 // Cursor is a position in a list. Depending on the order, it holds a size or a time in nanoseconds
 // since 1970, followed by the id.

@@ -119,7 +119,7 @@ func (l *Lister) ServeList(ctx context.Context, c *clusterpb.ListCall) (*cluster
 	if err != nil {
 		return &clusterpb.ListResult{Error: record.EncodeError(backend.AsError(err))}, nil
 	}
-	out := &clusterpb.ListResult{More: part.more, Shards: part.shards}
+	out := &clusterpb.ListResult{More: part.more, Shards: part.shards, AllNamespaces: true}
 	for _, snap := range part.snapshots {
 		out.Transfers = append(out.Transfers, record.EncodeSnapshot(snap, l.cfg.Records.Sealer, false))
 	}

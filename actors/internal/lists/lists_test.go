@@ -19,11 +19,13 @@ import (
 	"godwit/actors/internal/shard"
 	"godwit/actors/record"
 	"godwit/cluster/placement"
+	"godwit/internal/caller"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage/storagetest"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
 	"godwit/transfer/request"
 )
 
@@ -63,6 +65,9 @@ func (c *cluster) Ask(_ context.Context, request any) (any, error) {
 	if _, members := request.(*shard.Members); members {
 		return &shard.FoundMembers{Members: []message.Member{{ID: "here"}}, Shards: c.here}, nil
 	}
+	if _, entities := request.(*shard.ListEntities); entities {
+		return &shard.ListedEntities{Shards: c.here}, nil
+	}
 	return &shard.Listed{Shards: c.here}, nil
 }
 
@@ -74,6 +79,8 @@ func (c *cluster) Call(_ context.Context, _ placement.Member, kind string, req, 
 		proto.Merge(res, &clusterpb.CensusResult{Members: []*clusterpb.Member{{Id: "first"}}, Shards: c.atFirst, Next: "first"})
 	case kind == router.KindMembers:
 		proto.Merge(res, &clusterpb.CensusResult{Members: []*clusterpb.Member{{Id: "there"}}, Shards: c.there})
+	case kind == router.KindEntities:
+		proto.Merge(res, &clusterpb.EntityListResult{Shards: c.there})
 	default:
 		proto.Merge(res, &clusterpb.ListResult{Shards: c.there})
 	}
@@ -98,6 +105,18 @@ func TestMembersAreAllOrNone(t *testing.T) {
 	c.silent = true
 	if members, err = c.lists(actorstest.Records()).Members(t.Context(), of); err == nil || members != nil {
 		t.Errorf("only %v, and no error", members)
+	}
+}
+
+// The other node responds as those of earlier versions do, for which "*" is an empty namespace.
+func TestOlderNodeHidesNothingFromAListOfAllNamespaces(t *testing.T) {
+	l := newCluster(100).lists(actorstest.Records())
+	_, _, err := l.Entities(caller.WithNamespace(t.Context(), namespace.All), record.KindSync, "", 10)
+	if !errcode.Has(err, errcode.NodeOutdated) {
+		t.Errorf("the list of syncs ends with %v", err)
+	}
+	if p, _ := l.listAt(t.Context(), placement.Member{}, index.Query{Namespace: namespace.All}); p.shards != nil {
+		t.Error("the shards of the older node count as listed")
 	}
 }
 

@@ -101,6 +101,9 @@ func (l *Lister) listAt(ctx context.Context, to placement.Member, q index.Query)
 	if err := record.DecodeError(res.GetError()); err != nil {
 		return part{}, err
 	}
+	if q.Namespace == namespace.All && !res.GetAllNamespaces() {
+		return part{}, nil // the transfers of an older node are listed from their records
+	}
 	out := part{more: res.GetMore(), shards: res.GetShards()}
 	for _, t := range res.GetTransfers() {
 		snap := record.DecodeSnapshot(t, l.cfg.Records.Sealer)

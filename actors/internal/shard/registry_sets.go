@@ -93,7 +93,7 @@ func (r *registry) onEntityList(ctx actor.Context, msg *ListEntities) {
 		}
 		out.Shards.Add(n)
 		for at := range run.entities {
-			if at.Kind == msg.Kind && at.ID > msg.After && namespace.Of(at.ID) == msg.Namespace {
+			if at.Kind == msg.Kind && at.ID > msg.After && namespace.Selects(msg.Namespace, namespace.Of(at.ID)) {
 				out.IDs = append(out.IDs, at.ID)
 			}
 		}

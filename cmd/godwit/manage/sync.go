@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -127,19 +129,36 @@ func cancelSync(s *session.Session, ctx context.Context, name string) (*pb.Sync,
 }
 
 func newSyncLs(a *cli.App) *cobra.Command {
-	return new(session.Target).Command(a, &cobra.Command{
+	var t session.Target
+	var all allNamespaces
+	var words []string
+	cmd := &cobra.Command{
 		Use:     "ls",
 		Aliases: []string{"list"},
 		Short:   "List syncs",
-		Example: "  godwit sync ls",
+		Example: "  godwit sync ls\n  godwit sync ls --all-namespaces --status failed,incomplete",
 		Args:    cli.Arguments(0, 0),
-	}, func(ctx context.Context, s *session.Session, _ []string) error {
-		all, err := session.Collect(s.Syncs(ctx))
-		if err != nil {
-			return err
-		}
-		return a.Print(&pb.ListSyncsResponse{Syncs: all}, func(w io.Writer) { syncTable(a, w, all, time.Now()) })
-	})
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			statuses, err := cli.ParseStatuses[pb.Sync_Status](pb.Sync_Status_value, words)
+			if err != nil {
+				return err
+			}
+			filter := &pb.ListSyncsRequest{Statuses: statuses, AllNamespaces: bool(all)}
+			return t.With(cmd.Context(), a, func(s *session.Session) error {
+				found, err := session.Collect(s.ListSyncs(cmd.Context(), filter))
+				if err != nil {
+					return err
+				}
+				slices.SortStableFunc(found, func(x, y *pb.Sync) int { return strings.Compare(x.GetNamespace(), y.GetNamespace()) })
+				return a.Print(&pb.ListSyncsResponse{Syncs: found}, func(w io.Writer) { syncTable(a, w, found, all, time.Now()) })
+			})
+		},
+	}
+	cmd.Flags().StringSliceVar(&words, "status", nil, "list only syncs with this `status` (repeatable)")
+	all.add(cmd)
+	t.Add(cmd)
+	a.AddOutput(cmd)
+	return cmd
 }
 
 func newSyncExplain(a *cli.App) *cobra.Command {

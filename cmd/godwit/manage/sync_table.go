@@ -26,12 +26,13 @@ func syncSchedule(m *pb.Sync) string {
 	return m.GetCron()
 }
 
-func syncTable(a *cli.App, w io.Writer, all []*pb.Sync, now time.Time) {
-	table := a.NewTable(w, 1, syncColors)
-	table.Add("NAME", "STATUS", "LAST SUCCESS", "SCHEDULE", "SOURCE", "DESTINATION")
-	for _, m := range all {
+func syncTable(a *cli.App, w io.Writer, found []*pb.Sync, all allNamespaces, now time.Time) {
+	table := all.newTable(a, w, syncColors)
+	table.Add(all.row("NAMESPACE", "NAME", "STATUS", "LAST SUCCESS", "SCHEDULE", "SOURCE", "DESTINATION")...)
+	for _, m := range found {
 		source, destination := progress.SyncEnds(m)
-		table.Add(m.GetName(), progress.SyncStatus(m), cli.OrDash(cli.Age(m.GetSuccessTime(), now)), cli.OrDash(syncSchedule(m)), source, destination)
+		success := cli.OrDash(cli.Age(m.GetSuccessTime(), now))
+		table.Add(all.row(m.GetNamespace(), m.GetName(), progress.SyncStatus(m), success, cli.OrDash(syncSchedule(m)), source, destination)...)
 	}
 	table.Print(w)
 }

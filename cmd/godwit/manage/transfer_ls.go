@@ -24,7 +24,8 @@ func newTransferLs(a *cli.App) *cobra.Command {
 		Example: `  godwit transfer ls --status running,queued
   godwit transfer ls --newest-first --limit 20
   godwit transfer ls --search images.example.com/2026
-  godwit transfer ls --label project=apollo -o json`,
+  godwit transfer ls --label project=apollo -o json
+  godwit transfer ls --all-namespaces --needs-attention`,
 		Args: cli.Arguments(0, 0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			filter, err := f.filter()
@@ -36,11 +37,12 @@ func newTransferLs(a *cli.App) *cobra.Command {
 				if err != nil {
 					return err
 				}
-				return a.Print(&pb.ListTransfersResponse{Transfers: found}, func(w io.Writer) { transferTable(a, w, found, time.Now()) })
+				return a.Print(&pb.ListTransfersResponse{Transfers: found}, func(w io.Writer) { transferTable(a, w, found, f.all, time.Now()) })
 			})
 		},
 	}
 	f.filters.add(cmd)
+	f.all.add(cmd)
 	fs := cmd.Flags()
 	fs.BoolVar(&f.newestFirst, "newest-first", false, "list the newest transfers first")
 	cli.AddWord(cmd, &f.sort, "sort", "", "sort by this field", "created", "ended", "size", "id")
@@ -67,6 +69,7 @@ func firstTransfers(limit int, list iter.Seq2[*pb.Transfer, error]) iter.Seq2[*p
 // transferLsFlags say which transfers are listed, and how.
 type transferLsFlags struct {
 	filters              listFilters
+	all                  allNamespaces
 	sort                 string
 	newestFirst, reverse bool
 	limit                int
@@ -93,6 +96,7 @@ func (f *transferLsFlags) filter() (*pb.ListTransfersRequest, error) {
 		return nil, cli.Usagef("--limit must not be negative; 0 lists all")
 	}
 	filter.PageSize = session.PageSize
+	filter.AllNamespaces = bool(f.all)
 	filter.NewestFirst = f.newestFirst
 	if f.limit > 0 {
 		filter.PageSize = int32(min(f.limit, session.PageSize))
@@ -106,9 +110,9 @@ func (f *transferLsFlags) filter() (*pb.ListTransfersRequest, error) {
 	return filter, nil
 }
 
-func transferTable(a *cli.App, w io.Writer, transfers []*pb.Transfer, now time.Time) {
-	tb := a.NewTable(w, 1, transferColors)
-	tb.Add("ID", "STATUS", "PROGRESS", "SIZE", "NODE", "AGE", "DIRECTION", "URL")
+func transferTable(a *cli.App, w io.Writer, transfers []*pb.Transfer, all allNamespaces, now time.Time) {
+	tb := all.newTable(a, w, transferColors)
+	tb.Add(all.row("NAMESPACE", "ID", "STATUS", "PROGRESS", "SIZE", "NODE", "AGE", "DIRECTION", "URL")...)
 	for _, t := range transfers {
 		size := "-"
 		if n := progress.Total(t); n >= 0 {
@@ -118,7 +122,8 @@ func transferTable(a *cli.App, w io.Writer, transfers []*pb.Transfer, now time.T
 		if done == "" {
 			done = cli.HumanBytes(progress.Position(t))
 		}
-		tb.Add(t.GetId(), progress.StatusText(t), done, size, cli.OrDash(t.GetOwner().GetNode()), cli.Age(t.GetCreateTime(), now), progress.Direction(t), progress.RemoteURL(t))
+		tb.Add(all.row(t.GetNamespace(), t.GetId(), progress.StatusText(t), done, size, cli.OrDash(t.GetOwner().GetNode()),
+			cli.Age(t.GetCreateTime(), now), progress.Direction(t), progress.RemoteURL(t))...)
 	}
 	tb.Print(w)
 }

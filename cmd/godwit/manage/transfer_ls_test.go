@@ -34,12 +34,18 @@ func TestTablesAreHarmlessAndAligned(t *testing.T) {
 	other.Source = other.GetDestination()
 	other.Direction = pb.Transfer_UPLOAD
 	other.Destination = &pb.Endpoint{Url: "https://far/y"}
-	transferTable(a, &b, []*pb.Transfer{sampleTransfer(), other}, time.Unix(1100, 0))
+	transferTable(a, &b, []*pb.Transfer{sampleTransfer(), other}, false, time.Unix(1100, 0))
 	want := `ID           STATUS                        PROGRESS  SIZE     NODE  AGE    DIRECTION  URL
 t1           running                       50%       2.0 KiB  n1    1m40s  download   https://h/x
 a-longer-id  paused (by user, no network)  5 B       -        n1    1m40s  upload     https://far/y
 `
 	if b.String() != want {
+		t.Errorf("got\n%s", b.String())
+	}
+	b.Reset()
+	other.Namespace = new("ml")
+	transferTable(a, &b, []*pb.Transfer{other}, true, time.Unix(1100, 0))
+	if !strings.HasPrefix(b.String(), "NAMESPACE  ID ") || !strings.Contains(b.String(), "\nml         a-longer-id ") {
 		t.Errorf("got\n%s", b.String())
 	}
 	b.Reset()
