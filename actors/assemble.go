@@ -90,7 +90,7 @@ func newSystem(cfg Config) *System {
 	})
 	s.Requests = groupactor.NewRequests(s.allNodes(), cfg.Sealer, rules.CheckTask, cfg.RouteTimeout)
 	s.inspector = &inspect.Inspector{Stores: stores, Access: rules}
-	s.explainer = &explain.Explainer{Node: cfg.Node, Slots: s.actors.Slots, Router: s.router, Groups: s.Requests}
+	s.explainer = &explain.Explainer{Node: cfg.Node, Slots: s.actors.Slots, Router: s.router, Lister: s.lists, Groups: s.Requests}
 	s.spool = &spool.Spool{
 		Stores:      stores,
 		Folder:      cfg.SpoolURL,
@@ -110,14 +110,15 @@ func newSystem(cfg Config) *System {
 		ResultKey: cfg.ResultKey,
 	}
 	s.syncs = &syncactor.Requests{
-		Endings:  &syncactor.Endings{},
-		Router:   s.router,
-		Lister:   s.lists,
-		Access:   rules,
-		Sealer:   cfg.Sealer,
-		Stores:   stores,
-		Pages:    cfg.Pages,
-		OnDemand: cfg.OnDemand,
+		Endings:   &syncactor.Endings{},
+		Router:    s.router,
+		Lister:    s.lists,
+		Access:    rules,
+		Sealer:    cfg.Sealer,
+		Stores:    stores,
+		Pages:     cfg.Pages,
+		OnDemand:  cfg.OnDemand,
+		Explainer: s.explainer,
 	}
 	s.warm = &warmactor.Requests{Router: s.router, Records: s.records, Access: rules}
 	s.hub = watch.New(watch.Config{

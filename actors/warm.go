@@ -16,6 +16,11 @@ func (s *System) WarmSet(ctx context.Context, name string) (warm.State, error) {
 	return s.warm.Get(ctx, name)
 }
 
+// WarmLimits returns the quotas and limits that hold back the downloads of a warm set.
+func (s *System) WarmLimits(ctx context.Context, set *warm.State) []string {
+	return s.explainer.WarmLimits(ctx, set)
+}
+
 // WarmSets lists the warm sets in the namespace of ctx by name.
 func (s *System) WarmSets(ctx context.Context, after string, limit int) (_ []warm.State, more bool, _ error) {
 	return s.warm.List(ctx, after, limit)

@@ -24,6 +24,12 @@ func (c *Client) WarmSet(ctx context.Context, name string) (*pb.WarmSet, error) 
 	return call[*pb.WarmSet](ctx, c, operation{name: "get warm set", id: name}, &pb.GetWarmSetRequest{Name: name})
 }
 
+// ExplainWarmSet is like [Client.WarmSet], but the result also has the quotas and limits that hold back
+// a run in progress.
+func (c *Client) ExplainWarmSet(ctx context.Context, name string) (*pb.WarmSet, error) {
+	return call[*pb.WarmSet](ctx, c, operation{name: "get warm set", id: name}, &pb.GetWarmSetRequest{Name: name, Explain: true})
+}
+
 // WarmSets yields all warm sets without their items, ordered by name. An error ends the sequence.
 func (c *Client) WarmSets(ctx context.Context) iter.Seq2[*pb.WarmSet, error] {
 	return pages("", func(token string) ([]*pb.WarmSet, string, error) {

@@ -51,6 +51,8 @@ type Syncs interface {
 	// Verify yields each entry of the index as Unchanged, as Failed with the difference, or as Skipped
 	// if its content cannot be checked.
 	Verify(ctx context.Context, name string, content bool) iter.Seq2[[]syncs.Entry, error]
+	// SyncLimits returns the quotas and limits that hold back the files of a sync.
+	SyncLimits(ctx context.Context, name string) []string
 	// Failures groups the failures of the last run by code.
 	Failures(ctx context.Context, s *syncs.State) ([]syncs.Failure, error)
 }
@@ -155,9 +157,13 @@ func (s syncService) ExplainSync(ctx context.Context, req *connect.Request[pb.Ex
 		return nil, err
 	}
 	run := state.Current()
+	var limits []string
+	if run != nil && run.Status == syncs.StatusRunning {
+		limits = s.syncs.SyncLimits(ctx, state.Spec.Name)
+	}
 	return connect.NewResponse(&pb.ExplainSyncResponse{
 		Sync:    s.detailed(ctx, state, run),
-		Reasons: plainTexts(ctx, translate.SyncReasons(state, run)),
+		Reasons: plainTexts(ctx, translate.SyncReasons(state, run, limits)),
 	}), nil
 }
 

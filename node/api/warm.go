@@ -20,6 +20,8 @@ type WarmSets interface {
 	CreateWarmSet(ctx context.Context, spec warm.Spec, replace bool, secret string) (state warm.State, used bool, err error)
 	WarmSet(ctx context.Context, name string) (warm.State, error)
 	WarmSets(ctx context.Context, after string, limit int) (page []warm.State, more bool, err error)
+	// WarmLimits returns the quotas and limits that hold back the downloads of a set.
+	WarmLimits(ctx context.Context, set *warm.State) []string
 	// RunWarmSet begins a run.
 	RunWarmSet(ctx context.Context, name string) (warm.State, error)
 	DeleteWarmSet(ctx context.Context, name string) error
@@ -69,7 +71,19 @@ func (s warmService) CreateWarmSet(ctx context.Context, req *connect.Request[pb.
 }
 
 func (s warmService) GetWarmSet(ctx context.Context, req *connect.Request[pb.GetWarmSetRequest]) (*connect.Response[pb.WarmSet], error) {
-	return warmSets.call(ctx, req.Msg.GetName(), s.sets.WarmSet)
+	var limits []string
+	res, err := warmSets.call(ctx, req.Msg.GetName(), func(ctx context.Context, name string) (warm.State, error) {
+		set, err := s.sets.WarmSet(ctx, name)
+		if err == nil && set.Running && req.Msg.GetExplain() {
+			limits = s.sets.WarmLimits(ctx, &set)
+		}
+		return set, err
+	})
+	if err != nil {
+		return nil, err
+	}
+	res.Msg.Reasons = plainTexts(ctx, limits)
+	return res, nil
 }
 
 func (s warmService) ListWarmSets(ctx context.Context, req *connect.Request[pb.ListWarmSetsRequest]) (*connect.Response[pb.ListWarmSetsResponse], error) {

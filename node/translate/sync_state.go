@@ -3,6 +3,7 @@ package translate
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -219,8 +220,9 @@ func ToSyncEntry(ns string, e *syncs.Entry) *pb.SyncEntry {
 	return m
 }
 
-// SyncReasons says what a sync is doing or waiting for, the most important sentence first.
-func SyncReasons(s *syncs.State, run *syncs.Run) []string {
+// SyncReasons says what a sync is doing or waiting for, the most important sentence first. The
+// limits are those that hold back the files of the run.
+func SyncReasons(s *syncs.State, run *syncs.Run, limits []string) []string {
 	var reasons []string
 	add := func(when bool, format string, args ...any) {
 		if when {
@@ -232,11 +234,21 @@ func SyncReasons(s *syncs.State, run *syncs.Run) []string {
 	if run != nil {
 		add(true, "Run %d %s.", run.Number, runActivity(run))
 		add(run.Reason != "", "Reason: %s.", run.Reason)
+		for _, limit := range limits {
+			add(limit != run.Reason, "Limit: %s.", limit)
+		}
 		if run.Err != nil {
 			add(true, "%s", strings.TrimSpace("Error: "+run.Err.Text()+". "+run.Err.Code.AdviceFor(run.Err.Message)))
 		}
 		add(!run.Status.Ended() && s.Spec.Template.RateLimit > 0, "The run is limited to %d bytes per second.", s.Spec.Template.RateLimit)
 		add(!run.Status.Ended() && s.Spec.Template.RateSchedule != "", "The run is limited by the schedule %s.", s.Spec.Template.RateSchedule)
+		add(!run.Status.Ended() && s.Spec.Template.Connections > 0, "The run is limited to %d files at a time (--connections).", s.Spec.Template.Connections)
+	}
+	if earlier := failedBefore(s, run); earlier != nil {
+		add(true, "Run %d %s.", earlier.Number, runActivity(earlier))
+		if earlier.Err != nil {
+			add(true, "Its error: %s.", earlier.Err.Text())
+		}
 	}
 	add(s.Spec.DryRun && !s.Draft, "All runs of this sync are dry runs; to copy files, replace its settings.")
 	add(s.Previewing() && !s.Draft, "A dry run is in progress; other runs wait for its end.")
@@ -245,6 +257,18 @@ func SyncReasons(s *syncs.State, run *syncs.Run) []string {
 	add(!s.NextRun.IsZero(), "The next scheduled run is at %s.", s.NextRun.UTC().Format(time.RFC3339))
 	add(s.Dropped > 0, "%d scheduled runs were omitted because a run was still waiting.", s.Dropped)
 	return reasons
+}
+
+// failedBefore returns the run before an unfinished run if it has failed or is incomplete, and otherwise nil.
+func failedBefore(s *syncs.State, run *syncs.Run) *syncs.Run {
+	i := slices.IndexFunc(s.Runs, func(r syncs.Run) bool { return r.Status.Ended() && !r.DryRun })
+	if i < 0 || run == nil || run.Status.Ended() {
+		return nil
+	}
+	if earlier := &s.Runs[i]; earlier.Status == syncs.StatusFailed || earlier.Status == syncs.StatusIncomplete {
+		return earlier
+	}
+	return nil
 }
 
 func runActivity(run *syncs.Run) string {

@@ -17,6 +17,8 @@ type Path struct {
 	// total is the name of the total rate, or "".
 	total     string
 	finishing atomic.Bool
+	// heldUntil is the end of the latest wait, in nanoseconds since 1970.
+	heldUntil atomic.Int64
 }
 
 // Path returns the path of a transfer to or from a host.
@@ -61,11 +63,26 @@ func (p *Path) Wait(ctx context.Context, n int) error {
 		if wait == 0 {
 			return nil
 		}
+		p.heldUntil.Store(now.Add(wait).UnixNano())
 		if err := sleep(ctx, min(wait, recheckInterval)); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// Held reports whether a link has delayed the path within the last second.
+func (p *Path) Held() bool { return time.Since(time.Unix(0, p.heldUntil.Load())) < time.Second }
+
+// DescribeLink describes a result of [Path.Slowest] for users.
+func DescribeLink(name string, spec *request.Spec) string {
+	switch {
+	case name == "":
+		return "the rate limit of the node, which all its transfers share"
+	case IsTotalRate(name):
+		return "the total rate of the command (--total-rate " + spec.TotalRate + ")"
+	}
+	return "the link " + name + ", which other transfers may use too (godwit link ls)"
 }
 
 // Slowest returns the name of the link with the lowest rate; "" is the limit of the node itself.

@@ -166,3 +166,11 @@ func (m *Memory) count(s *MemoryShare, n int) {
 		delete(m.namespaces, s.namespace)
 	}
 }
+
+// Waits reports whether the job waits for a buffer.
+func (s *MemoryShare) Waits() bool {
+	m := s.memory
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return slices.ContainsFunc(m.waiting, func(r *memoryRequest) bool { return r.job == s.job })
+}

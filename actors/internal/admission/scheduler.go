@@ -360,8 +360,11 @@ func (s *scheduler) explain(id string, now time.Time) string {
 		}
 		return "all connections to " + e.request.Host + " are in use" + others
 	}
-	return "the transfer is about to run"
+	return AboutToRun
 }
+
+// AboutToRun is the explanation for a job that nothing holds back.
+const AboutToRun = "the transfer is about to run"
 
 // Delayed returns the explanation for a job that is retried later.
 func Delayed(until time.Time) string {

@@ -28,6 +28,8 @@ type logic struct {
 	body *recordpb.Batch
 	// deleters are the senders that wait for the deletion.
 	deleters []*actor.PID
+	// explainers are the senders that wait for an explanation from admission.
+	explainers []*actor.PID
 
 	timer *time.Timer
 	// interrupt interrupts the last step.
@@ -74,6 +76,11 @@ func (l *logic) Receive(ctx actor.Context) {
 			l.onAdmission(ctx, msg)
 			l.Step(ctx)
 		}
+	case *admission.Explanation:
+		if len(l.explainers) > 0 && l.Owns() {
+			l.onExplanation(msg)
+			l.Step(ctx)
+		}
 	default:
 		l.Shell.Receive(ctx)
 	}
@@ -112,14 +119,15 @@ func (l *logic) Idle() (bool, time.Time) { return l.state.Idle(time.Now()) }
 func (l *logic) Stopped(ctx actor.Context) {
 	entity.StopTimers(l.timer)
 	l.releaseSlot(ctx)
-	for _, to := range l.deleters {
+	for _, to := range append(l.deleters, l.explainers...) {
 		owner.Refuse(ctx, to, record.OutcomeUnknown(l.At.ID))
 	}
 	l.deleters = nil
+	l.explainers = nil
 }
 
 // HandleRequest implements entity.Logic.
-func (l *logic) HandleRequest(_ actor.Context, r *message.EntityRequest, to *actor.PID) *errcode.Error {
+func (l *logic) HandleRequest(ctx actor.Context, r *message.EntityRequest, to *actor.PID) *errcode.Error {
 	ev, err := l.eventOf(r)
 	if err != nil {
 		return err
@@ -133,6 +141,8 @@ func (l *logic) HandleRequest(_ actor.Context, r *message.EntityRequest, to *act
 		l.Answer(to, nil)
 	case r.Op == message.OpDelete:
 		l.deleters = append(l.deleters, to)
+	case r.Op == message.OpExplain && l.slot != nil:
+		l.explain(ctx, to)
 	default:
 		// Capture the status now, so that it does not show an end whose write is queued behind the
 		// response.
@@ -145,7 +155,7 @@ func (l *logic) HandleRequest(_ actor.Context, r *message.EntityRequest, to *act
 // eventOf decodes a request. It keeps the body of the request that creates the batch.
 func (l *logic) eventOf(r *message.EntityRequest) (batch.Event, *errcode.Error) {
 	switch r.Op {
-	case message.OpGet:
+	case message.OpGet, message.OpExplain:
 		return batch.Poll{}, nil
 	case message.OpPause:
 		return batch.Pause{}, nil

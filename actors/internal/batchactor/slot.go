@@ -18,10 +18,11 @@ const maxConnections = 256
 // slot is the slot of the node in which small files are copied, with the connections that admission
 // grants.
 type slot struct {
-	// stop is nil until the files are being copied.
+	// stop and path are nil until the files are being copied.
 	stop context.CancelFunc
-	// read counts the bytes that were read.
-	read atomic.Int64
+	path *admission.Path
+	// read counts the bytes that were read, and blocked the files that wait for a connection.
+	read, blocked atomic.Int64
 
 	// connections has a token for each connection that may be opened now. allowed is the connection
 	// limit: those tokens plus the open connections.
@@ -53,6 +54,8 @@ func (s *slot) bytesRead() int64 {
 
 // connect waits until another connection may be used.
 func (s *slot) connect(ctx context.Context) (release func(), err error) {
+	s.blocked.Add(1)
+	defer s.blocked.Add(-1)
 	select {
 	case <-s.connections:
 		return s.disconnect, nil

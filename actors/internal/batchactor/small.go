@@ -68,7 +68,7 @@ func (l *logic) pacer(s *slot) func(context.Context, int) error {
 	if t.Direction == request.Upload {
 		count = l.cfg.Traffic.Sent
 	}
-	path := l.cfg.Links.Path(host, t)
+	s.path = l.cfg.Links.Path(host, t)
 	limit := NewRunLimit(t, l.cfg.Links.Now)
 	return func(c context.Context, n int) error {
 		count(ns, host, int64(n))
@@ -76,6 +76,6 @@ func (l *logic) pacer(s *slot) func(context.Context, int) error {
 			return err
 		}
 		defer s.read.Add(int64(n))
-		return path.Wait(c, n)
+		return s.path.Wait(c, n)
 	}
 }

@@ -1,4 +1,5 @@
-// Package explain says in sentences why a transfer does not run, or what limits its speed.
+// Package explain says in sentences why a transfer does not run, or what limits its speed. It says the
+// same about the files of syncs and warm sets.
 package explain
 
 import (
@@ -8,6 +9,7 @@ import (
 
 	"godwit/actors/internal/admission"
 	"godwit/actors/internal/groupactor"
+	"godwit/actors/internal/lists"
 	"godwit/actors/internal/message"
 	"godwit/actors/internal/router"
 	"godwit/actors/record"
@@ -23,6 +25,7 @@ type Explainer struct {
 	Node   string
 	Slots  message.Asker
 	Router *router.Router
+	Lister *lists.Lister
 	Groups *groupactor.Requests
 }
 

@@ -12,6 +12,9 @@ import (
 	"godwit/transfer/request"
 )
 
+// limitedBy begins the sentence about the limiting factor.
+const limitedBy = "the speed is limited by "
+
 // progress describes the progress of a running transfer.
 type progress struct {
 	fetch.BottleneckReport
@@ -34,7 +37,7 @@ func (r progress) sentences(s *transfer.State) []string {
 	if r.Limit == fetch.LimitUnknown {
 		return []string{status}
 	}
-	limit := "the speed is limited by " + r.limit(s)
+	limit := limitedBy + r.limit(s)
 	if upload {
 		return []string{status, "the upload speed is " + r.speed(s), limit}
 	}
@@ -68,12 +71,8 @@ func (r progress) limit(s *transfer.State) string {
 		return "the transfer's rate schedule " + s.Spec.RateSchedule + " (--limit-rate)"
 	case r.Limit == fetch.Rate:
 		return "the transfer's rate limit of " + humanize.IBytes(uint64(s.Spec.RateLimit)) + "/s (--limit-rate)"
-	case r.Limit == fetch.Link && r.Link == "":
-		return "the rate limit of the node, which all its transfers share"
-	case r.Limit == fetch.Link && admission.IsTotalRate(r.Link):
-		return "the total rate of the command (--total-rate " + s.Spec.TotalRate + ")"
 	case r.Limit == fetch.Link:
-		return "the link " + r.Link + ", which other transfers may use too (godwit link ls)"
+		return admission.DescribeLink(r.Link, &s.Spec)
 	case r.Limit == fetch.Connections && s.MaxConnections() > 0 && r.Connections >= s.MaxConnections():
 		return server + "; more connections may help (--connections)"
 	case r.Limit == fetch.Connections:

@@ -3,6 +3,7 @@ package explain
 import (
 	"time"
 
+	"godwit/actors/internal/admission"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 )
@@ -19,7 +20,7 @@ func reasons(s *transfer.State, waiting string, now progress) []string {
 		out = append(out, "the transfer was created without being started; start it with 'godwit transfer start'")
 	case transfer.PhaseQueued:
 		if waiting == "" {
-			waiting = "the transfer is about to run"
+			waiting = admission.AboutToRun
 		}
 		out = append(out, waiting)
 	case transfer.PhasePaused:

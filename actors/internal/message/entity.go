@@ -49,6 +49,8 @@ const (
 	OpResume  = "resume"
 	OpRun     = "run"
 	OpApprove = "approve"
+	// OpExplain is like OpGet for a batch, but includes the limits that hold back its small files.
+	OpExplain = "explain"
 	// OpBatchEnded reports the end of a batch to its sync. Nodes of earlier releases expect this
 	// value.
 	OpBatchEnded = "task-ended"

@@ -24,6 +24,7 @@ import (
 // that it returns contain secrets, and its errors are *errcode.Error.
 type Requests struct {
 	*Endings
+	Explainer
 	Router entity.Requester
 	Lister entity.Lister
 	Access access.Namespaces
@@ -32,6 +33,12 @@ type Requests struct {
 	Pages  pages.Objects
 	// OnDemand is set if the node runs only for the duration of commands.
 	OnDemand bool
+}
+
+// Explainer finds out what holds back a run.
+type Explainer interface {
+	// SyncLimits returns the quotas and limits that hold back the files of a sync.
+	SyncLimits(ctx context.Context, name string) []string
 }
 
 // Create records a sync, whose spec must be normalized. If a sync of that name exists, it must have

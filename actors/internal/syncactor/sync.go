@@ -138,6 +138,7 @@ func (l *logic) show(to *actor.PID) *errcode.Error {
 	}
 	shown := record.EncodeSync(l.sync.Shown(), l.sync.Sealed)
 	shown.Node = l.cfg.Self.Node
+	shown.Work = record.EncodeSyncWork(&syncs.Work{Open: l.sync.Work.Open}) // for the Explainer
 	l.Answer(to, func() proto.Message { return shown })
 	return nil
 }

@@ -32,7 +32,7 @@ func NewWarm(a *cli.App) *cobra.Command {
 			Use:     "show NAME",
 			Short:   "Show the result of the last run for each URL",
 			Example: "  godwit warm show models",
-			Do:      (*session.Session).WarmSet,
+			Do:      (*session.Session).ExplainWarmSet,
 			Print: func(a *cli.App, found *pb.WarmSet) error {
 				return a.Print(found, func(w io.Writer) { warmDetails(a, w, found) })
 			},

@@ -64,6 +64,7 @@ func warmDetails(a *cli.App, w io.Writer, s *pb.WarmSet) {
 	cli.PrintProperties(w, [][2]string{
 		{"name", s.GetName()},
 		{"status", warmStatusLine(s)},
+		{"limits", strings.Join(s.GetReasons(), ". ")},
 		{"list", source},
 		{"list warnings", strings.Join(s.GetListWarnings(), ". ")},
 		{"destination", s.GetDownload().GetDestination().GetUrl()},
