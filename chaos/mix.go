@@ -20,18 +20,18 @@ import (
 
 const (
 	mib = 1 << 20
-	// quietEvery and quietFor leave about a quarter of the time free of faults, so that the run can
-	// observe long operations finishing and nodes being idle.
-	quietEvery = 60 * time.Second
-	quietFor   = 15 * time.Second
+	// After each quietEvery, quietPauses pauses pass without a fault, so that the run can observe
+	// long operations finishing and nodes being idle.
+	quietEvery  = 45 * time.Second
+	quietPauses = 4
 	// settlePatience limits how long all work may take to end after the last fault.
 	settlePatience = 3 * time.Minute
-	// On average, one in wholeEvery faults kills all nodes at once.
-	wholeEvery = 16
+	// waitingFaults is how many faults may wait for others to make room. turnPatience is how long
+	// none of them may be possible before they are given up.
+	waitingFaults = 4
+	turnPatience  = time.Minute
 	// sampleEvery is the interval between samples of the nodes.
 	sampleEvery = 5 * time.Second
-	// atATime is how many lasting faults overlap at most.
-	atATime = 2
 )
 
 // storeLatency is how long a request to S3 takes in the same region.
@@ -56,6 +56,8 @@ type MixOptions struct {
 	Seed uint64
 	// Duration is how long faults are injected; Pause is the mean time between two faults.
 	Duration, Pause time.Duration
+	// Overlap is how many lasting faults may be in place at a time.
+	Overlap int
 	// Faults ends the run before Duration after this many faults; 0 means no limit.
 	Faults int
 	// Transfers is the number of unfinished transfers to maintain. Size is the largest content
@@ -81,6 +83,7 @@ type MixOptions struct {
 func (o MixOptions) withDefaults() MixOptions {
 	o.Duration = cmp.Or(o.Duration, 2*time.Minute)
 	o.Pause = cmp.Or(o.Pause, 4*time.Second)
+	o.Overlap = cmp.Or(o.Overlap, 2)
 	o.Nodes = cmp.Or(o.Nodes, o.Scenario.Nodes, 3)
 	o.Store = cmp.Or(o.Store, "s3")
 	o.Transfers = cmp.Or(o.Transfers, 24)
@@ -217,57 +220,57 @@ func (m *mix) strikes(ctx context.Context) error {
 	if len(table) == 0 {
 		return fmt.Errorf("no fault of %q can be made here", m.opts.Scenario.Name)
 	}
-	only := func(kind string) []Nemesis {
-		return slices.DeleteFunc(slices.Clone(table), func(n Nemesis) bool { return n.Kind != kind })
-	}
 	// Lasting faults are undone when the time is over.
 	lasting, end := context.WithTimeout(ctx, m.opts.Duration)
 	defer end()
 	var going sync.WaitGroup
 	calm := quietEvery
 	// The first fault is a kill, so that even the shortest mix has one.
-	turn := only(history.FaultKill)
+	waiting := slices.DeleteFunc(slices.Clone(table), func(n Nemesis) bool { return n.Kind != history.FaultKill })
 	left := cmp.Or(m.opts.Faults, math.MaxInt)
 	for left > 0 && time.Since(m.began) < m.opts.Duration && m.fault() == nil {
 		pause := time.Duration(float64(m.opts.Pause) * (0.4 + 1.2*dice.Float64()))
-		if since := time.Since(m.began); since > calm-quietFor {
+		if time.Since(m.began) > calm {
 			going.Wait()
 			m.opts.Logf("a quiet phase, %d faults so far", m.total())
-			pause = quietFor
-			calm = time.Since(m.began) + quietEvery
+			pause = quietPauses * m.opts.Pause
+			calm = time.Since(m.began) + pause + quietEvery
 		}
 		if nodes.Idle(lasting, pause) != nil {
 			going.Wait()
 			return errors.Join(context.Cause(ctx), m.fault())
 		}
-		if len(turn) == 0 {
-			turn = table
+		for len(waiting) < waitingFaults {
+			waiting = append(waiting, choose(dice, table))
 		}
-		if s := m.decide(dice, turn); s != nil {
+		var s *strike
+		if s, waiting = m.decide(lasting, dice, waiting); s != nil {
 			left--
 			going.Go(func() { m.perform(ctx, lasting, s) })
-		}
-		turn = nil
-		if dice.IntN(wholeEvery) == 0 { // all nodes are seldom free
-			going.Wait()
-			turn = only("kill.all")
 		}
 	}
 	going.Wait()
 	return m.fault()
 }
 
-// decide plans a fault with a random nemesis, and tries a different nemesis if the fault is not
-// possible now.
-func (m *mix) decide(dice *mathrand.Rand, table []Nemesis) *strike {
-	for range 20 {
-		n := choose(dice, table)
-		if s := n.Strike(m, dice); s != nil {
-			s.kind = n.Kind
-			return s
+// decide waits until one of the nemeses can strike, and returns its plan and the other nemeses. To
+// choose others instead would favor the mildest faults, which are always possible.
+func (m *mix) decide(ctx context.Context, dice *mathrand.Rand, waiting []Nemesis) (*strike, []Nemesis) {
+	ctx, cancel := context.WithTimeout(ctx, turnPatience)
+	defer cancel()
+	// The number of attempts must not change the later decisions.
+	own := dice.Uint64()
+	for attempt := uint64(0); ; attempt++ {
+		for i, n := range waiting {
+			if s := n.Strike(m, mathrand.New(mathrand.NewPCG(own, attempt))); s != nil {
+				s.kind = n.Kind
+				return s, slices.Delete(waiting, i, i+1)
+			}
+		}
+		if nodes.Idle(ctx, 10*nodes.Glance) != nil {
+			return nil, nil
 		}
 	}
-	return nil
 }
 
 // choose returns a random nemesis, chosen by weight.

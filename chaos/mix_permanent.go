@@ -33,7 +33,8 @@ func (m *mix) permanent() ([]Nemesis, error) {
 // The fault lasts until end is called, so the other nodes must do all the work.
 func (m *mix) cripple(ctx context.Context, table []Nemesis) (end func()) {
 	m.crippled = true
-	s := m.decide(mathrand.New(mathrand.NewPCG(m.opts.Seed, 13)), table)
+	dice := mathrand.New(mathrand.NewPCG(m.opts.Seed, 13))
+	s, _ := m.decide(ctx, dice, []Nemesis{oneOf(dice, table...)})
 	if s == nil {
 		m.fail(fmt.Errorf("no node is free for the permanent fault %q", m.opts.Permanent))
 		return func() {}

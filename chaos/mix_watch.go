@@ -16,10 +16,10 @@ import (
 
 const (
 	// watchEvery and probeEvery are the intervals for checking transfers and results.
-	watchEvery = 500 * time.Millisecond
+	watchEvery = time.Second
 	probeEvery = 200 * time.Millisecond
 	// secondLook is the delay before an ended transfer is checked once more and deleted.
-	secondLook = 20 * time.Second
+	secondLook = 12 * time.Second
 	// nudgeAfter is the longest that the harness waits for a task's next attempt.
 	nudgeAfter = 2 * time.Second
 )

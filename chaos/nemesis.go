@@ -114,10 +114,11 @@ func (m *mix) able() []Nemesis {
 	return table
 }
 
-// lasts returns a random fault duration between from and to seconds. It is at most a quarter of the
-// run, so that a short run has more than a few faults.
+// lasts returns a random fault duration between from and to seconds, more often short than long. It
+// is at most a quarter of the run, so that a short run has more than a few faults.
 func (m *mix) lasts(dice *mathrand.Rand, from, to float64) time.Duration {
-	return min(time.Duration((from+dice.Float64()*(to-from))*float64(time.Second)), m.opts.Duration/4)
+	share := dice.Float64()
+	return min(time.Duration((from+share*share*(to-from))*float64(time.Second)), m.opts.Duration/4)
 }
 
 // take reserves a random node that no other fault holds, so that only one nemesis at a time starts
@@ -158,7 +159,7 @@ func (m *mix) takeAll() []*nodes.Node {
 func (m *mix) room() bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return m.active < atATime
+	return m.active < m.opts.Overlap
 }
 
 // kill kills a node and counts it.

@@ -34,7 +34,7 @@ var processNemeses = []Nemesis{
 	{
 		Kind:   "kill.all",
 		About:  "kill -9 all nodes at once, and start them in random order",
-		Weight: 3,
+		Weight: 10,
 		Strike: strikeKillAll,
 	},
 	{

@@ -113,8 +113,10 @@ func (o SimulationOptions) run(ctx context.Context, seed uint64) (SimulatedRun, 
 		"AWS_ACCESS_KEY_ID=" + s3test.AccessKey,
 		"AWS_SECRET_ACCESS_KEY=" + s3test.SecretKey,
 		"AWS_ENDPOINT_URL=" + nodes.SimulatedS3,
+		"AWS_CA_BUNDLE=",
 		"GOMAXPROCS=1",
-		"GOGC=400",
+		"GODEBUG=gcshrinkstackoff=1",
+		"GOGC=" + cmp.Or(os.Getenv("GOGC"), "400"),
 		"GOTRACEBACK=all",
 	})
 	if err != nil {
@@ -174,7 +176,8 @@ func plan(seed uint64, o MixOptions) simulatedMix {
 	o.Faults = cmp.Or(o.Faults, faultsPerSeed)
 	o.Duration = cmp.Or(o.Duration, time.Duration(o.Faults)*time.Minute)
 	o.Pause = cmp.Or(o.Pause, oneOf(dice, 300*ms, 500*ms, time.Second))
-	o.Nodes = cmp.Or(o.Nodes, o.Scenario.Nodes, oneOf(dice, 2, 3, 3, 3, 3, 3, 4, 5))
+	o.Overlap = cmp.Or(o.Overlap, oneOf(dice, 2, 3, 4, 4))
+	o.Nodes = cmp.Or(o.Nodes, o.Scenario.Nodes, oneOf(dice, 3, 3, 3, 3, 3, 4, 5, 2))
 	o.Objects = cmp.Or(o.Objects, oneOf(dice, 10, 50, 50, 90))
 	o.Latency = cmp.Or(o.Latency, oneOf(dice, storeLatency, storeLatency, proxy.Delay{Min: ms, Max: 5 * ms}, proxy.Delay{Min: 10 * ms, Max: 300 * ms}))
 	// Only large contents go to S3 in several parts. They cost more than all else, so they are few and slow.

@@ -440,7 +440,7 @@ func (n *Node) startSystem(ctx context.Context) (*actors.System, error) {
 // checkRecords checks the state store, reads the namespaces, and returns the id of its cluster.
 func (n *Node) checkRecords(ctx context.Context) (clusterID string, err error) {
 	check := statestore.CheckReliable
-	if n.role.foreground {
+	if n.role.foreground || n.cfg.StoreProbed {
 		check = statestore.CheckReadable
 	}
 	err = n.awaitStore(ctx, func() error {

@@ -190,7 +190,7 @@ func (n *Node) AwaitReady(ctx context.Context) error {
 		if p := n.Process(); p == nil || p.Ended() {
 			return fmt.Errorf("%s ended before it was ready:\n%s", n.Name, n.Tail())
 		}
-		if err := Idle(ctx, Glance); err != nil {
+		if err := Idle(ctx, 10*Glance); err != nil {
 			return fmt.Errorf("%s does not become ready: %w\n%s", n.Name, err, n.Tail())
 		}
 	}

@@ -26,6 +26,8 @@ const (
 	SimulatedS3 = "http://10.0.0.2:9000"
 	// spareDisk is the free disk space in bytes below which simulated nodes stop writing.
 	spareDisk = 1 << 20
+	// Only one in probeEvery lives probes the state store, which costs more than all else in a short life.
+	probeEvery = 16
 )
 
 // Tuning has settings of simulated nodes. Zero values select the defaults of godwit.
@@ -41,6 +43,7 @@ type Simulation struct {
 	network *clustertest.Network
 	harness *clustertest.Host
 	tuning  Tuning
+	lives   atomic.Int64
 
 	mu sync.Mutex // guards cuts
 	// cuts counts the faults that keep each link cut.
@@ -134,6 +137,7 @@ func (s *Simulation) Launch(number int, log *os.File, setup Setup) (Running, err
 	cfg := setup.Config
 	cfg.Host = p
 	cfg.Logger = slog.New(slog.NewJSONHandler(own, &slog.HandlerOptions{Level: slog.LevelDebug}))
+	cfg.StoreProbed = s.lives.Add(1)%probeEvery != 1
 	cfg.MinFreeDisk = spareDisk
 	cfg.Slots = s.tuning.Slots
 	cfg.GossipProbeInterval = s.tuning.ProbeInterval

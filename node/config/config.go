@@ -112,6 +112,9 @@ type Config struct {
 	// file.
 	File   string                 `yaml:"-"`
 	Reload func() (Config, error) `yaml:"-"`
+	// StoreProbed leaves out the probe of the state store, for a store that another node of this
+	// process has probed.
+	StoreProbed bool `yaml:"-"`
 	// Version is shown to users; Logger may be nil.
 	Version string       `yaml:"-"`
 	Logger  *slog.Logger `yaml:"-"`
