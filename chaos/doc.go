@@ -12,7 +12,8 @@
 //
 //	go run ./chaos/cmd/chaos -scenario kill -duration 10m -seed 7
 //
-// The seed reproduces the decisions of the harness, but not the behavior of the machine.
+// The seed reproduces the decisions of the harness, but not the behavior of the machine. [Simulate]
+// runs many mixes in virtual time, with nodes inside the harness.
 //
 // To add a nemesis, write a row and its function. The function uses its argument dice as its only
 // source of randomness, reserves the nodes that it affects, and returns the steps that inject and

@@ -116,7 +116,7 @@ func (o SimulationOptions) run(ctx context.Context, seed uint64) (SimulatedRun, 
 		"AWS_CA_BUNDLE=",
 		"GOMAXPROCS=1",
 		"GODEBUG=gcshrinkstackoff=1",
-		"GOGC=" + cmp.Or(os.Getenv("GOGC"), "400"),
+		"GOGC=400",
 		"GOTRACEBACK=all",
 	})
 	if err != nil {
@@ -175,8 +175,8 @@ func plan(seed uint64, o MixOptions) simulatedMix {
 	o.Store = "memory"
 	o.Faults = cmp.Or(o.Faults, faultsPerSeed)
 	o.Duration = cmp.Or(o.Duration, time.Duration(o.Faults)*time.Minute)
-	o.Pause = cmp.Or(o.Pause, oneOf(dice, 300*ms, 500*ms, time.Second))
-	o.Overlap = cmp.Or(o.Overlap, oneOf(dice, 2, 3, 4, 4))
+	o.Pause = cmp.Or(o.Pause, oneOf(dice, 200*ms, 400*ms, 800*ms))
+	o.Overlap = cmp.Or(o.Overlap, oneOf(dice, 3, 4, 4, 6))
 	o.Nodes = cmp.Or(o.Nodes, o.Scenario.Nodes, oneOf(dice, 3, 3, 3, 3, 3, 4, 5, 2))
 	o.Objects = cmp.Or(o.Objects, oneOf(dice, 10, 50, 50, 90))
 	o.Latency = cmp.Or(o.Latency, oneOf(dice, storeLatency, storeLatency, proxy.Delay{Min: ms, Max: 5 * ms}, proxy.Delay{Min: 10 * ms, Max: 300 * ms}))
@@ -188,7 +188,7 @@ func plan(seed uint64, o MixOptions) simulatedMix {
 	}
 	o.Size = cmp.Or(o.Size, oneOf[int64](dice, 64<<10, 128<<10, 256<<10))
 	o.Transfers = cmp.Or(o.Transfers, oneOf(dice, 4, 6, 10))
-	o.Rate = cmp.Or(o.Rate, o.Size/oneOf[int64](dice, 10, 20, 30))
+	o.Rate = cmp.Or(o.Rate, o.Size/oneOf[int64](dice, 6, 12, 20))
 	o.PartSize = cmp.Or(o.PartSize, o.Size/oneOf[int64](dice, 4, 8))
 	tuning := nodes.Tuning{
 		Slots:         oneOf(dice, 2, 4, 32, 32),

@@ -1,22 +1,46 @@
 package chaos
 
-import "testing"
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+)
 
 // TestSimulation injects 100 faults into simulated clusters.
 func TestSimulation(t *testing.T) {
 	t.Parallel()
-	folder := t.ArtifactDir()
-	r, err := Simulate(t.Context(), SimulationOptions{Folder: folder, Seed: 1, Seeds: 4, Mix: MixOptions{Faults: 25}})
+	r, err := Simulate(t.Context(), SimulationOptions{Folder: t.ArtifactDir(), Seed: 1, Seeds: 2})
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Log(r.String())
 	for _, run := range r.Runs {
 		for _, v := range run.Violations() {
-			t.Errorf("go run ./chaos/cmd/chaos -simulate -faults 25 -seed %d: %s", run.Seed, v)
+			t.Errorf("go run ./chaos/cmd/chaos -simulate -seed %d: %s", run.Seed, v)
 		}
 	}
 	if _, total := r.Faults(); total < 100 {
 		t.Errorf("only %d faults were judged", total)
+	}
+}
+
+func TestCrashedSeedKeepsItsLog(t *testing.T) {
+	program := filepath.Join(t.TempDir(), "worker")
+	if err := os.WriteFile(program, []byte("#!/bin/sh\necho 'panic: on purpose'\nexit 2\n"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	r, err := Simulate(t.Context(), SimulationOptions{Program: program, Folder: t.TempDir(), Seed: 7, Seeds: 2})
+	if err != nil || len(r.Runs) != 2 {
+		t.Fatal(r, err)
+	}
+	for i, run := range r.Runs {
+		if run.Seed != uint64(7+i) || !slices.Equal(run.Violations(), []string{"exit code 2: panic: on purpose"}) {
+			t.Errorf("seed %d has the violations %q", run.Seed, run.Violations())
+		}
+		if log, err := os.ReadFile(filepath.Join(run.Folder, "harness.log")); !strings.Contains(string(log), "on purpose") {
+			t.Errorf("seed %d has the log %q: %v", run.Seed, log, err)
+		}
 	}
 }
