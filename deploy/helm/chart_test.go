@@ -1,5 +1,5 @@
-// Package helm_test renders the chart with helm and checks the important parts of the output. It
-// does not test against a real cluster.
+// Package helm_test renders the chart with helm and checks the important parts of the output.
+// TestCluster installs it on a Kubernetes API server.
 package helm_test
 
 import (
@@ -215,17 +215,20 @@ func TestRefusedValues(t *testing.T) {
 		"stateStore=dir:///data/state,replicas=2":                         "stateStore",
 		"stateStore=dir:///data/state,replicas=1":                         "persistence.enabled",
 		"stateStore=dir:///srv/state,replicas=1,persistence.enabled=true": "below /data",
-		"stateStore=":                      "say where the state is",
-		"stateStore=nfs://x/y":             "stateStore",
-		"keys.existingSecret=":             "keys.existingSecret",
-		"tls.existingSecret=":              "existingSecret or enable certManager",
-		"tls.certManager.enabled=true":     "issuerRef",
-		"replica=3":                        "replica",
-		"replicas=0":                       "replicas",
-		"config.join=elsewhere":            "config.join",
-		"config.insecure=true":             "config.insecure",
-		"terminationGracePeriodSeconds=10": "terminationGracePeriodSeconds",
-		"serviceMonitor.on=true":           "serviceMonitor",
+		"stateStore=":                        "say where the state is",
+		"stateStore=nfs://x/y":               "stateStore",
+		"keys.existingSecret=":               "keys.existingSecret",
+		"tls.existingSecret=":                "existingSecret or enable certManager",
+		"tls.certManager.enabled=true":       "issuerRef",
+		"replica=3":                          "replica",
+		"replicas=0":                         "replicas",
+		"config.join=elsewhere":              "config.join",
+		"config.insecure=true":               "config.insecure",
+		"terminationGracePeriodSeconds=10":   "terminationGracePeriodSeconds",
+		"knownHosts=a,config.known-hosts=/b": "config.known-hosts",
+		"caBundle.existingConfigMap=a,caBundle.existingSecret=b": "either existingConfigMap or existingSecret",
+		"extraVolumeMounts[0].name=a":                            "mountPath",
+		"serviceMonitor.on=true":                                 "serviceMonitor",
 	} {
 		out, trouble, err := helm(t, "template", "trial", "godwit", "--kube-version", kubeVersion,
 			"--values", "godwit/ci/minimal-values.yaml", "--set", set)

@@ -58,6 +58,18 @@ config:
   slots: 32
   memory-budget: 256M
 
+# Host keys of SFTP servers, in the format of ssh: --set-file knownHosts=FILE.
+# Nodes see a change without a restart.
+knownHosts: ""
+
+# Private CAs, which nodes trust besides the public ones: for the state store, other
+# servers and receivers of webhooks. Name a ConfigMap or a Secret, whose key has
+# certificates in PEM. Restart the pods after a change.
+caBundle:
+  existingConfigMap: ""
+  existingSecret: ""
+  key: ca.crt
+
 # Accepts the tokens of this cluster's service accounts, as the issuer "k8s"; see
 # docs/teams.md. Further issuers go into config.issuers.
 serviceAccountTokens:
@@ -150,6 +162,13 @@ affinity: {}
 topologySpreadConstraints: []
 priorityClassName: ""
 extraEnv: []
+
+# Further files, such as the programs of config.commands; README.md has an example.
+# A Secret needs defaultMode: 0440, because nodes refuse keys that all may read.
+extraVolumes: []
+extraVolumeMounts: []
+# One without a securityContext gets that of the node.
+extraInitContainers: []
 
 # The pod that `helm test` runs asks any node for its members.
 test:

@@ -17,6 +17,9 @@ config:
   audit-log: "-"
   issuers:
     sso: {url: https://login.example.com, audience: godwit}
+knownHosts: |
+  sftp.example ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA
+caBundle: {existingSecret: internal-ca, key: bundle.pem}
 serviceAccountTokens: {enabled: true}
 files: {existingClaim: shared-files}
 persistence: {enabled: true, size: 2Gi, storageClassName: fast}
@@ -47,3 +50,10 @@ topologySpreadConstraints:
   - {maxSkew: 1, topologyKey: topology.kubernetes.io/zone, whenUnsatisfiable: DoNotSchedule, labelSelector: {matchLabels: {app.kubernetes.io/name: godwit}}}
 priorityClassName: transfers
 extraEnv: [{name: HTTPS_PROXY, value: "http://proxy.example:3128"}]
+extraVolumes: [{name: tools, emptyDir: {}}]
+extraVolumeMounts: [{name: tools, mountPath: /tools, readOnly: true}]
+extraInitContainers:
+  - name: tools
+    image: registry.example/scanner:1
+    command: [cp, /scan, /tools/]
+    volumeMounts: [{name: tools, mountPath: /tools}]

@@ -2,6 +2,7 @@ replicas: 1
 stateStore: dir:///data/state
 keys: {existingSecret: godwit-keys}
 tls: {enabled: false}
+caBundle: {existingConfigMap: internal-ca}
 persistence: {enabled: true}
 preStopSleepSeconds: 0
 podDisruptionBudget: {enabled: false}

@@ -60,6 +60,15 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{- if .Values.tls.enabled }}https{{ else }}http{{ end -}}
 {{- end -}}
 
+{{/* What the Pod Security level "restricted" requires of a container. */}}
+{{- define "godwit.securityContext" -}}
+allowPrivilegeEscalation: false
+readOnlyRootFilesystem: true
+runAsNonRoot: true
+capabilities:
+  drop: [ALL]
+{{- end -}}
+
 {{/* The configuration file: what the chart knows, and what it was told besides. */}}
 {{- define "godwit.config" -}}
 {{- $own := dict
@@ -79,6 +88,9 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{- end -}}
 {{- if .Values.files.existingClaim -}}
 {{- $_ := set $own "file-root" (list .Values.files.mountPath) -}}
+{{- end -}}
+{{- if .Values.knownHosts -}}
+{{- $_ := set $own "known-hosts" "/etc/godwit/config/known_hosts" -}}
 {{- end -}}
 {{- /* One name for all of them: scaling changes no configuration. */ -}}
 {{- $_ := set $own "join" (list (printf "%s:7482" (include "godwit.domain" .))) -}}
@@ -112,6 +124,9 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{- end -}}
 {{- if not .Values.keys.existingSecret -}}
 {{- fail "keys.existingSecret: name the Secret with secrets key, gossip key and token; see the chart's README" -}}
+{{- end -}}
+{{- if and .Values.caBundle.existingConfigMap .Values.caBundle.existingSecret -}}
+{{- fail "caBundle: name either existingConfigMap or existingSecret" -}}
 {{- end -}}
 {{- if .Values.tls.enabled -}}
 {{- if and (not .Values.tls.certManager.enabled) (not .Values.tls.existingSecret) -}}

@@ -7,3 +7,6 @@ metadata:
 data:
   godwit.yaml: |
     {{- include "godwit.config" . | nindent 4 }}
+  {{- with .Values.knownHosts }}
+  known_hosts: {{ toJson . }}
+  {{- end }}

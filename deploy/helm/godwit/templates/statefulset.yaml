@@ -1,3 +1,4 @@
+{{- $privateCA := or .Values.caBundle.existingConfigMap .Values.caBundle.existingSecret -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -65,6 +66,15 @@ spec:
             matchLabels: {{- include "godwit.nodes" $ | nindent 14 }}
         {{- end }}
         {{- end }}
+      {{- with .Values.extraInitContainers }}
+      initContainers:
+        {{- range . }}
+        - {{- toYaml . | nindent 10 }}
+          {{- if not (hasKey . "securityContext") }}
+          securityContext: {{- include "godwit.securityContext" $ | nindent 12 }}
+          {{- end }}
+        {{- end }}
+      {{- end }}
       containers:
         - name: godwit
           image: {{ include "godwit.image" . | quote }}
@@ -81,6 +91,11 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.name
+            {{- if $privateCA }}
+            # SSL_CERT_FILE and AWS_CA_BUNDLE would replace the public CAs.
+            - name: SSL_CERT_DIR
+              value: /etc/ssl/certs:/etc/godwit/ca
+            {{- end }}
             {{- with .Values.extraEnv }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
@@ -118,12 +133,7 @@ spec:
                 seconds: {{ . }}
           {{- end }}
           resources: {{- toYaml .Values.resources | nindent 12 }}
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            runAsNonRoot: true
-            capabilities:
-              drop: [ALL]
+          securityContext: {{- include "godwit.securityContext" . | nindent 12 }}
           volumeMounts:
             - {name: config, mountPath: /etc/godwit/config, readOnly: true}
             - {name: keys, mountPath: /etc/godwit/keys, readOnly: true}
@@ -133,9 +143,15 @@ spec:
             {{- if and .Values.serviceAccountTokens.enabled .Values.serviceAccountTokens.fromAPIServer }}
             - {name: kubernetes, mountPath: /etc/godwit/kubernetes, readOnly: true}
             {{- end }}
+            {{- if $privateCA }}
+            - {name: ca, mountPath: /etc/godwit/ca, readOnly: true}
+            {{- end }}
             - {name: data, mountPath: /data}
             {{- if .Values.files.existingClaim }}
             - {name: files, mountPath: {{ .Values.files.mountPath | quote }}}
+            {{- end }}
+            {{- with .Values.extraVolumeMounts }}
+            {{- toYaml . | nindent 12 }}
             {{- end }}
       volumes:
         - name: config
@@ -169,6 +185,21 @@ spec:
               - configMap:
                   name: kube-root-ca.crt
                   items: [{key: ca.crt, path: ca.crt}]
+        {{- end }}
+        {{- if $privateCA }}
+        # Only this key: a Secret of cert-manager has a private key too.
+        - name: ca
+          {{- if .Values.caBundle.existingConfigMap }}
+          configMap:
+            name: {{ $privateCA | quote }}
+          {{- else }}
+          secret:
+            secretName: {{ $privateCA | quote }}
+          {{- end }}
+            items: [{key: {{ .Values.caBundle.key | quote }}, path: ca.crt}]
+        {{- end }}
+        {{- with .Values.extraVolumes }}
+        {{- toYaml . | nindent 8 }}
         {{- end }}
         {{- if not .Values.persistence.enabled }}
         - name: data

@@ -39,12 +39,7 @@ spec:
         - --tls-cert=/etc/godwit/tls/{{ .Values.tls.cert }}
         - --tls-key=/etc/godwit/tls/{{ .Values.tls.key }}
         {{- end }}
-      securityContext:
-        allowPrivilegeEscalation: false
-        readOnlyRootFilesystem: true
-        runAsNonRoot: true
-        capabilities:
-          drop: [ALL]
+      securityContext: {{- include "godwit.securityContext" . | nindent 8 }}
       resources:
         requests: {cpu: 10m, memory: 64Mi}
         limits: {memory: 64Mi}
