@@ -58,7 +58,7 @@ func (w *Store) listShards(ctx context.Context, shards []int) (found map[int][]s
 		}
 		end = shards[0] + 1
 	}
-	found = map[int][]storage.Listed{}
+	found = make(map[int][]storage.Listed, len(shards))
 	for i, n := range shards {
 		if n >= end {
 			rest = shards[i:]

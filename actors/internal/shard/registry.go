@@ -97,7 +97,7 @@ func (r *registry) reset() {
 		r.lists.Stop()
 	}
 	r.lists = ownership.NewScope(r.self.Incarnation)
-	r.shards = map[int]*shardRow{}
+	r.shards = make(map[int]*shardRow, record.Shards)
 	r.loading = nil
 	r.permits = 0
 	r.urgent = map[int]bool{}

@@ -51,7 +51,7 @@ func (r *registry) listKeys(ctx actor.Context, shards []int) {
 		}
 		contentsOf := summaries.Read(c, shards)
 		each(c, shards, func(found map[int][]storage.Listed) {
-			msg := &keysListed{scope: current, number: number, keys: map[int]index.Contents{}}
+			msg := &keysListed{scope: current, number: number, keys: make(map[int]index.Contents, len(found))}
 			for n, listed := range found {
 				contents := contentsOf(n, listed)
 				contents.Keys = append(contents.Keys, warmSetsOf(n)...)
