@@ -21,7 +21,7 @@ import (
 // from compiling the tests is reused.
 func Build(ctx context.Context, folder string, args ...string) (string, error) {
 	bin := filepath.Join(folder, "godwit")
-	cmd := exec.CommandContext(ctx, "go", slices.Concat([]string{"build", "-o", bin}, args, []string{"godwit/cmd/godwit"})...)
+	cmd := exec.CommandContext(ctx, "go", slices.Concat([]string{"build", "-ldflags=-w", "-o", bin}, args, []string{"godwit/cmd/godwit"})...)
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("build godwit: %w\n%s", err, out)
 	}

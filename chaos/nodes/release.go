@@ -17,7 +17,7 @@ const LastRelease = "5f5b9b2"
 var ErrNoHistory = errors.New("the git history is incomplete; run git fetch --unshallow in a clone")
 
 // BuildCommit compiles the godwit command of an earlier commit below a folder and returns the
-// binary's path.
+// binary's path. With -trimpath, the build cache serves every folder.
 func BuildCommit(ctx context.Context, folder, commit string) (string, error) {
 	root, err := exec.CommandContext(ctx, "git", "rev-parse", "--show-toplevel").Output()
 	if err == nil {
@@ -35,7 +35,7 @@ func BuildCommit(ctx context.Context, folder, commit string) (string, error) {
 	for _, args := range [][]string{
 		{"git", "-C", strings.TrimSpace(string(root)), "archive", "-o", archive, commit},
 		{"tar", "-x", "-f", archive, "-C", source},
-		{"go", "build", "-C", source, "-buildvcs=false", "-o", bin, "./cmd/godwit"},
+		{"go", "build", "-C", source, "-trimpath", "-buildvcs=false", "-ldflags=-w", "-o", bin, "./cmd/godwit"},
 	} {
 		if out, err := exec.CommandContext(ctx, args[0], args[1:]...).CombinedOutput(); err != nil {
 			return "", fmt.Errorf("build commit %s: %s: %w\n%s", commit, args[0], err, out)
