@@ -99,15 +99,16 @@ func newSystem(cfg Config) *System {
 		Logger:      cfg.Logger,
 	}
 	s.intake = &intake.Intake{
-		Router:    s.router,
-		Lister:    s.lists,
-		Groups:    s.Requests,
-		Inspector: s.inspector,
-		Access:    rules,
-		Quota:     &intake.Quota{Namespaces: cfg.Namespaces, Counts: s.lists, Transfers: s.router, Meter: cfg.Meter},
-		Stores:    stores,
-		Spool:     s.spool,
-		ResultKey: cfg.ResultKey,
+		Router:     s.router,
+		Lister:     s.lists,
+		Groups:     s.Requests,
+		Inspector:  s.inspector,
+		Access:     rules,
+		Quota:      &intake.Quota{Namespaces: cfg.Namespaces, Counts: s.lists, Transfers: s.router, Meter: cfg.Meter},
+		Stores:     stores,
+		Spool:      s.spool,
+		Records:    s.records,
+		ResultKeys: cfg.ResultKeys,
 	}
 	s.syncs = &syncactor.Requests{
 		Endings:   &syncactor.Endings{},
@@ -119,6 +120,7 @@ func newSystem(cfg Config) *System {
 		Pages:     cfg.Pages,
 		OnDemand:  cfg.OnDemand,
 		Explainer: s.explainer,
+		Records:   s.records,
 	}
 	s.warm = &warmactor.Requests{Router: s.router, Records: s.records, Access: rules}
 	s.hub = watch.New(watch.Config{
@@ -200,14 +202,15 @@ func (s *System) leaseConfig(cfg *Config, guard *ownership.Guard) ownership.Leas
 	}
 	ownership.SetTimeout(lease, cfg.LeaseTimeout)
 	return ownership.LeaseConfig{
-		Lease:     lease,
-		Renewal:   cfg.LeaseRenewal,
-		Timeout:   cfg.LeaseTimeout,
-		Records:   cfg.Records,
-		Write:     cfg.recordStore().WriteOnce,
-		Guard:     guard,
-		Logger:    cfg.Logger,
-		OnChanged: cfg.OnSelfChanged,
+		Lease:      lease,
+		Renewal:    cfg.LeaseRenewal,
+		Timeout:    cfg.LeaseTimeout,
+		Records:    cfg.Records,
+		Write:      cfg.recordStore().WriteOnce,
+		Guard:      guard,
+		Logger:     cfg.Logger,
+		OnChanged:  cfg.OnSelfChanged,
+		SealingKey: cfg.SealingKey,
 		// The owner table is refreshed at each renewal, so that an idle node wakes up only once for
 		// both.
 		OnRenewed: s.owners.Refresh,
@@ -222,7 +225,7 @@ func (s *System) admissionConfig() admission.Config {
 		Slots:           s.cfg.Slots,
 		HostConnections: s.cfg.HostConnections,
 		Namespaces:      s.cfg.Namespaces,
-		LoginKey:        s.cfg.ResultKey,
+		LoginKey:        func() []byte { return s.cfg.ResultKeys()[0] },
 		Balancing:       s.balancer.Balancing(),
 		Ask: func(ctx context.Context, to Member, call *clusterpb.HostLimitCall) (*clusterpb.HostLimitResult, error) {
 			res := &clusterpb.HostLimitResult{}
@@ -352,7 +355,8 @@ func (s *System) shardConfig(self ownership.Owner, registry *actor.PID) *shard.C
 			Transfers: transfers,
 			Engine:    warmEngine{s},
 		},
-		Registry: registry,
-		Pool:     s.pool,
+		OnUnreadable: cfg.OnUnreadable,
+		Registry:     registry,
+		Pool:         s.pool,
 	}
 }

@@ -128,8 +128,13 @@ type Config struct {
 	SpoolURL string
 	// Retention is how long ended transfers are kept, 7 days by default.
 	Retention time.Duration
-	// ResultKey is a secret with which the nodes recognise the results of their transfers.
-	ResultKey []byte
+	// ResultKeys returns the secrets with which the nodes recognize the results of their transfers. New
+	// results get the first one.
+	ResultKeys func() [][]byte
+	// SealingKey returns the id of the key with which Sealer seals, for the lease.
+	SealingKey func() string
+	// OnUnreadable is told why a record of this node cannot be read, and "" when that has ended.
+	OnUnreadable func(record.Address, record.Reason)
 	// Brief is set for a node that runs only for minutes. Such a node deletes records that are
 	// already expired at its start without delay. Other nodes keep those records for some hours,
 	// because the clock may be wrong.
@@ -224,6 +229,12 @@ func (c Config) withDefaults() (Config, error) {
 	c.setTimes()
 	if c.OnSelfChanged == nil {
 		c.OnSelfChanged = func(ownership.Self) {}
+	}
+	if c.ResultKeys == nil {
+		c.ResultKeys = func() [][]byte { return [][]byte{nil} }
+	}
+	if c.OnUnreadable == nil {
+		c.OnUnreadable = func(record.Address, record.Reason) {}
 	}
 	if c.Reached == nil {
 		c.Reached = func(string) {}

@@ -51,7 +51,7 @@ func TestFindResult(t *testing.T) {
 				b.config = func(c *actors.Config) {
 					rareRenewals(c)
 					c.Retention = time.Hour
-					c.ResultKey = []byte("key")
+					c.ResultKeys = func() [][]byte { return [][]byte{[]byte("key")} }
 				}
 				if c.id == "" {
 					c.id = "a"
@@ -99,7 +99,7 @@ func TestResultsKeepURLsSecret(t *testing.T) {
 	inBubble(t, 1, func(b *bubble) {
 		hashes := map[string]bool{}
 		for _, key := range []string{"one", "two", "two"} {
-			b.config = func(c *actors.Config) { c.ResultKey = []byte(key) }
+			b.config = func(c *actors.Config) { c.ResultKeys = func() [][]byte { return [][]byte{[]byte(key)} } }
 			sys := b.node()
 			b.create(sys, b.spec("a", func(s *request.Spec) { s.IfExists = request.IfExistsOverwrite }), true)
 			b.completed(sys, "a")

@@ -116,6 +116,12 @@ func (s *System) await(ctx context.Context, to *local.Actor, request any) error 
 	}
 }
 
+// KeysChanged makes the node publish its sealing key, and read the records again that it could not read.
+func (s *System) KeysChanged() {
+	s.lease.Guard.Wake()
+	s.actors.Registry.Send(&message.KeysChanged{})
+}
+
 // Syncs returns the methods for syncs.
 func (s *System) Syncs() *Syncs { return s.syncs }
 

@@ -3,6 +3,7 @@ package actors
 import (
 	"context"
 
+	"godwit/actors/record"
 	"godwit/transfer/warm"
 )
 
@@ -31,7 +32,8 @@ func (s *System) RunWarmSet(ctx context.Context, name string) (warm.State, error
 	return s.warm.Run(ctx, name)
 }
 
-// DeleteWarmSet cancels the downloads of a warm set and deletes its record.
+// DeleteWarmSet cancels the downloads of a warm set and deletes its record. Of an unreadable set, it only
+// deletes the record.
 func (s *System) DeleteWarmSet(ctx context.Context, name string) error {
-	return s.warm.Delete(ctx, name)
+	return s.remove(ctx, record.Address{Kind: record.KindWarm, ID: name}, s.warm.Delete)
 }

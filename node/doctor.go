@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"godwit/actors/record"
 	"godwit/node/config"
 	"godwit/node/secret"
 	"godwit/node/statestore"
@@ -36,7 +37,7 @@ const (
 // Finding is the result of one check of Doctor.
 type Finding struct {
 	// Area is the subject of the check: "configuration", "addresses", "data dir", "state store",
-	// "remotes", "teams", "objects in …" or "files in …".
+	// "records", "remotes", "teams", "objects in …" or "files in …".
 	Area string `json:"area"`
 	// Check names the check within the area.
 	Check    string   `json:"check"`
@@ -148,8 +149,8 @@ func (d *doctor) dataDir(cfg config.Config) {
 
 func (d *doctor) secretsKey(cfg config.Config) {
 	const area = "data dir"
-	key, err := secret.FindKey(cfg.SecretsKeyFile, cfg.DataDir)
-	if key == nil && err == nil {
+	sealer, err := secret.FindSealer(cfg.SecretsKeyFile, cfg.DataDir)
+	if sealer == nil && err == nil {
 		d.add(area, "secrets key", SeverityOK, "the key will be created at the first start")
 		return
 	}
@@ -214,7 +215,14 @@ func (d *doctor) stateStore(cfg config.Config, state config.StateStore) {
 	if state.Dir != "" {
 		d.features(area, state.Dir)
 	}
-	d.remotes(cfg, state, records)
+	sealer, err := secret.FindSealer(cfg.SecretsKeyFile, cfg.DataDir)
+	if sealer == nil && err == nil {
+		sealer, err = secret.NewSealer(make([]byte, secret.KeySize)) // opens nothing, like the key that a node would make
+	}
+	if err == nil { // otherwise another finding reports the key
+		d.records(state, records, sealer)
+		d.remotes(cfg, state, &record.Store{Records: records, Sealer: sealer})
+	}
 	d.teams(cfg, records)
 }
 

@@ -34,6 +34,7 @@ type simulation struct {
 	shared  pair
 	// kills has a function for each node that kills it and waits for its end.
 	kills map[string]func()
+	nodes map[string]*Node
 }
 
 // simulate runs a test in a bubble.
@@ -46,6 +47,7 @@ func simulate(t *testing.T, test func(*simulation)) {
 			store:   s3test.NewServer(),
 			shared:  newPair(t),
 			kills:   map[string]func(){},
+			nodes:   map[string]*Node{},
 		}
 		s.servers = s.network.Host(serversIP)
 		t.Cleanup(func() {
@@ -66,6 +68,16 @@ func simulate(t *testing.T, test func(*simulation)) {
 
 // start runs a node that is named after its address, and returns its API address when it is ready.
 func (s *simulation) start(ip string, change ...func(*config.Config)) string {
+	s.Helper()
+	addr, err := s.try(ip, change...)
+	if err != nil {
+		s.Fatalf("the node did not start: %v", err)
+	}
+	return addr
+}
+
+// try is like start, but returns the error of a node that refuses to run.
+func (s *simulation) try(ip string, change ...func(*config.Config)) (string, error) {
 	s.Helper()
 	host := s.network.Host(ip)
 	cfg := s.shared.config(ip, "10.0.0.1:7482")
@@ -94,12 +106,14 @@ func (s *simulation) start(ip string, change ...func(*config.Config)) string {
 		n.Kill()
 		<-ended
 	}
+	s.nodes[ip] = n
 	select {
 	case <-n.Ready():
+		return n.Addr(), nil
 	case <-ended:
-		s.Fatalf("the node did not start: %v", err)
+		host.Kill()
+		return "", err
 	}
-	return n.Addr()
 }
 
 func (s *simulation) client(servers ...string) *client.Client {

@@ -26,9 +26,6 @@ const (
 	kindHello = "hello"
 	// helloTimeout bounds the request to one member.
 	helloTimeout = 3 * time.Second
-	// helloText is the text that is sealed to check that nodes share the secrets key. helloName is
-	// the name under which it is sealed, which binds it to this purpose.
-	helloName, helloText = "hello", "godwit"
 	// markerPrefix is the name prefix of the marker files with which nodes check that they see the
 	// same folders.
 	markerPrefix = ".godwit-hello-"
@@ -38,11 +35,12 @@ const (
 // Members that do not respond are skipped.
 func (m *member) checkMembers(ctx context.Context) error {
 	n := m.node
-	sealed, err := n.sealer.Seal(helloName, []byte(helloText))
+	hello, err := keyHello(n.sealer)
 	if err != nil {
 		return err
 	}
-	hello := &clusterpb.Hello{Sealed: sealed, Roots: n.cfg.FileRoots, Marker: markerPrefix + m.self.Incarnation}
+	hello.Roots = n.cfg.FileRoots
+	hello.Marker += m.self.Incarnation
 	remove, err := createMarkers(hello)
 	defer remove()
 	if err != nil {
@@ -103,8 +101,8 @@ func createMarkers(hello *clusterpb.Hello) (remove func(), err error) {
 
 // compare returns an error if a member differs in a setting that must be the same on all nodes.
 func compare(node string, hello *clusterpb.Hello, res *clusterpb.HelloResult) error {
-	if !res.GetSameKey() {
-		return config.Errorf("secrets-key-file", "node %s has another secrets key: give all nodes the same file", node)
+	if err := compareKeys(node, hello, res); err != nil {
+		return err
 	}
 	ours := cleaned(hello.GetRoots())
 	theirs := cleaned(res.GetRoots())
@@ -138,8 +136,7 @@ func (n *Node) onHello(body []byte) ([]byte, error) {
 	if err := proto.Unmarshal(body, &hello); err != nil {
 		return nil, errors.New("the request is not readable")
 	}
-	text, err := n.sealer.Open(helloName, hello.GetSealed())
-	res := &clusterpb.HelloResult{SameKey: err == nil && string(text) == helloText, Roots: n.cfg.FileRoots}
+	res := &clusterpb.HelloResult{SameKey: n.sharesKeys(&hello), Keys: n.sealer.KeyIDs(), Roots: n.cfg.FileRoots}
 	if !strings.HasPrefix(hello.GetMarker(), markerPrefix) || filepath.Base(hello.GetMarker()) != hello.GetMarker() {
 		return nil, fmt.Errorf("%q is not a valid marker name", hello.GetMarker())
 	}

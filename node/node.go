@@ -309,6 +309,7 @@ func (n *Node) Run(ctx context.Context) error {
 	g.Add(func() error { return n.watchdog(aux) }, func(error) { cancelAux() })
 	g.Add(func() error { return n.reloadOn(aux, hangup) }, func(error) { cancelAux() })
 	g.Add(func() error { return n.shortages.Watch(aux) }, func(error) { cancelAux() })
+	g.Add(func() error { return n.checkRemotes(aux) }, func(error) { cancelAux() })
 	err := g.Run()
 	if n.role.foreground {
 		n.stopRecordingCrashes()
@@ -401,7 +402,9 @@ func (n *Node) startSystem(ctx context.Context) (*actors.System, error) {
 		Brief:         n.role.foreground,
 		OnDemand:      n.role.foreground,
 		Ended:         &n.ended,
-		ResultKey:     n.sealer.ResultKey,
+		ResultKeys:    n.sealer.ResultKeys,
+		SealingKey:    n.sealer.SealingKey,
+		OnUnreadable:  n.metrics.Unreadable,
 		TaskActions:   n.taskActions.forTasks(clusterID, n.apiURL()),
 		SpoolURL:      n.state.Spool(),
 		Access:        n.access,
@@ -446,6 +449,9 @@ func (n *Node) checkRecords(ctx context.Context) (clusterID string, err error) {
 	err = n.awaitStore(ctx, func() error {
 		if err = check(ctx, n.records); err == nil {
 			clusterID, err = record.CheckCluster(ctx, n.records)
+		}
+		if err == nil {
+			err = n.checkKeys(ctx)
 		}
 		if err == nil && n.teams != nil {
 			err = n.teams.Open(ctx, n.remotes.Records)

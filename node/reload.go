@@ -14,13 +14,12 @@ import (
 	"godwit/node/secret"
 )
 
-// notifyHangup returns a channel of SIGHUPs, and a function that stops the notifications. A node
-// with nothing to reload does not catch the signal, and leaves it to the program: SIGHUP ends
+// notifyHangup returns a channel of SIGHUPs, and a function that stops the notifications. The node
+// of a command does not catch the signal, and leaves it to the program: SIGHUP ends
 // godwit get, but not godwit serve.
 func (n *Node) notifyHangup() (<-chan os.Signal, func()) {
 	hangup := make(chan os.Signal, 1)
-	reloads := n.tokens != nil || n.cert != nil || n.cfg.Reload != nil || n.audit != nil
-	if reloads && n.cfg.Host == nil {
+	if !n.role.foreground && n.cfg.Host == nil {
 		signal.Notify(hangup, syscall.SIGHUP)
 	}
 	return hangup, func() { signal.Stop(hangup) }
@@ -54,14 +53,14 @@ func (n *Node) reloadOn(ctx context.Context, hangup <-chan os.Signal) error {
 			continue
 		}
 		seen = now
-		n.cfg.Logger.InfoContext(ctx, "tokens, certificate and links were read again")
+		n.cfg.Logger.InfoContext(ctx, "keys, tokens, certificate and links were read again")
 	}
 }
 
 // files returns the file info of each file that Reload reads, with nil for a missing file.
 func (n *Node) files() []os.FileInfo {
 	var out []os.FileInfo
-	for _, path := range []string{n.cfg.APITokenFile, n.cfg.TLSCert, n.cfg.TLSKey, n.cfg.File} {
+	for _, path := range []string{n.cfg.APITokenFile, n.cfg.TLSCert, n.cfg.TLSKey, n.cfg.File, n.keyFile()} {
 		info, err := os.Stat(path)
 		if err != nil {
 			info = nil
@@ -81,8 +80,8 @@ func unchanged(a, b os.FileInfo) bool {
 	return os.SameFile(a, b) && a.ModTime().Equal(b.ModTime()) && a.Size() == b.Size()
 }
 
-// Reload rereads the token file, the certificate and the limits of links, and reopens the audit
-// log. A setting that cannot be read keeps its old value.
+// Reload rereads the secrets keys, the token file, the certificate and the limits of links, and reopens
+// the audit log. A setting that cannot be read keeps its old value.
 func (n *Node) Reload() error {
 	failures := []error{n.audit.Reopen()}
 	if n.tokens != nil {
@@ -100,7 +99,7 @@ func (n *Node) Reload() error {
 	if n.cfg.Reload != nil {
 		failures = append(failures, n.reloadLinks())
 	}
-	return errors.Join(failures...)
+	return errors.Join(append(failures, n.reloadKeys())...)
 }
 
 func (n *Node) reloadLinks() error {

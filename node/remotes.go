@@ -8,8 +8,6 @@ import (
 	"godwit/internal/network"
 	"godwit/node/auth"
 	"godwit/node/config"
-	"godwit/node/secret"
-	"godwit/storage"
 	s3backend "godwit/storage/backend/s3"
 	"godwit/transfer/namespace"
 	"godwit/transfer/place"
@@ -32,18 +30,10 @@ func (n *Node) s3Config(ns string, reach network.Config, objects *s3backend.Back
 
 // remotes checks that the secret of each remote can be read, and that a service with this
 // configuration may use the remote. No server is contacted.
-func (d *doctor) remotes(cfg config.Config, state config.StateStore, records storage.RecordStore) {
+func (d *doctor) remotes(cfg config.Config, state config.StateStore, store *record.Store) {
 	n := &Node{cfg: cfg, state: state}
-	store := &record.Store{Records: records}
-	key, err := secret.FindKey(cfg.SecretsKeyFile, cfg.DataDir)
-	if key == nil && err == nil {
-		key = make([]byte, secret.KeySize) // opens nothing, like the key that a node would make
-	}
-	if err == nil {
-		store.Sealer, err = secret.NewSealer(key)
-	}
-	if err != nil || n.openAccess(nil) != nil {
-		return // other findings report the key and the configuration
+	if n.openAccess(nil) != nil {
+		return // another finding reports the configuration
 	}
 	registry := auth.NewRegistry(auth.RegistryConfig{Logger: cfg.Logger})
 	defer registry.Close()

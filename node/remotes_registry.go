@@ -120,7 +120,8 @@ func (g *remoteRegistry) Get(ctx context.Context, name string) (remote.Remote, e
 	return g.Records.Remote(ctx, caller.Qualify(ctx, name))
 }
 
-// List returns remotes in the order of their names, after the given name.
+// List returns remotes in the order of their names, after the given name. A damaged remote has only its name
+// and the error.
 func (g *remoteRegistry) List(ctx context.Context, after string, limit int) (page []remote.Remote, more bool, err error) {
 	names, err := g.Records.Remotes(ctx, caller.Namespace(ctx), caller.Qualify(ctx, after), limit+1)
 	if err != nil {
@@ -130,6 +131,8 @@ func (g *remoteRegistry) List(ctx context.Context, after string, limit int) (pag
 		switch r, err := g.Records.Remote(ctx, name); {
 		case err == nil:
 			page = append(page, r)
+		case errcode.Has(err, errcode.StoreCorrupt):
+			page = append(page, remote.Remote{Name: namespace.Plain(name), SecretErr: backend.AsError(err)})
 		case !errors.Is(err, &errcode.Error{Code: errcode.RemoteNotFound}): // otherwise it was just removed
 			return nil, false, err
 		}

@@ -25,30 +25,32 @@ const (
 // openAPI makes the server of the API.
 func (n *Node) openAPI() error {
 	cfg := api.Config{
-		Engine:        n.engine,
-		Cluster:       n.engine,
-		Sets:          n.engine,
-		Syncs:         &n.engine.syncs,
-		Places:        n.listPlace,
-		Remotes:       n.remotes,
-		Spooler:       n.engine,
-		Commands:      n.taskActions.commands.Has,
-		Channels:      n.taskActions.hasChannel,
-		Tokens:        n.tokens,
-		Teams:         n.teams,
-		Issuers:       n.issuers,
-		Audit:         n.audit,
-		Certificates:  n.cert != nil && n.cfg.TLSCA != "",
-		LoopbackHosts: n.tokens == nil && (n.role.foreground || config.IsLoopback(n.Addr())),
-		PageKey:       n.sealer.PageTokenKey,
-		Started:       n.readiness.started,
-		Ready:         n.readiness.check,
-		Closing:       n.closing,
-		Metrics:       n.metrics.Handler(),
-		Called:        n.metrics.Called,
-		Traces:        n.traces != nil,
-		Attach:        n.role.foreground,
-		Logger:        n.cfg.Logger,
+		Engine:         n.engine,
+		Cluster:        n.engine,
+		Sets:           n.engine,
+		Syncs:          &n.engine.syncs,
+		Places:         n.listPlace,
+		Remotes:        n.remotes,
+		Spooler:        n.engine,
+		Commands:       n.taskActions.commands.Has,
+		Channels:       n.taskActions.hasChannel,
+		Tokens:         n.tokens,
+		Teams:          n.teams,
+		Issuers:        n.issuers,
+		Audit:          n.audit,
+		Certificates:   n.cert != nil && n.cfg.TLSCA != "",
+		LoopbackHosts:  n.tokens == nil && (n.role.foreground || config.IsLoopback(n.Addr())),
+		SigningKeys:    n.sealer.SigningKeys,
+		WebhookKeys:    n.sealer.WebhookKeys,
+		ResolverSecret: n.resolverSecret,
+		Started:        n.readiness.started,
+		Ready:          n.readiness.check,
+		Closing:        n.closing,
+		Metrics:        n.metrics.Handler(),
+		Called:         n.metrics.Called,
+		Traces:         n.traces != nil,
+		Attach:         n.role.foreground,
+		Logger:         n.cfg.Logger,
 	}
 	if n.role.foreground {
 		cfg.Engine = n.callers.Engine(n.engine)
@@ -81,6 +83,15 @@ func (n *Node) openAPI() error {
 	config, err := n.cert.ForCallers()
 	n.server.TLSConfig = config
 	return err
+}
+
+// resolverSecret reads the record, because other nodes show a transfer without its secrets.
+func (n *Node) resolverSecret(ctx context.Context, id string) string {
+	rec, err := n.remotes.Records.Read(ctx, id)
+	if err != nil {
+		return ""
+	}
+	return rec.Secret.GetResolverSecret()
 }
 
 // serve runs the API until it is closed.

@@ -7,6 +7,10 @@ import "context"
 // a write id that makes it unique.
 type Version string
 
+// Unversioned stands for the version of a damaged record for which the store names none, such as a file that
+// was changed behind the back of an S3 gateway. Only Delete accepts it.
+const Unversioned Version = "unversioned"
+
 // Record is a stored body, with the version that a caller must pass to replace it.
 type Record struct {
 	Key     string

@@ -32,7 +32,11 @@ type (
 	Acknowledge struct{}
 	// Purge deletes an ended transfer, and the partial data of a failed transfer. If EndedBefore is
 	// set, Purge has no effect on a transfer that ended later.
-	Purge struct{ EndedBefore time.Time }
+	Purge struct {
+		EndedBefore time.Time
+		// Named means that a user has named the transfer, so that it is deleted even if its record is unreadable.
+		Named bool
+	}
 	// Replace replaces the spec of a download that is not running, except for its id and
 	// destination. For an upload, it replaces only the options that do not affect the content.
 	// Nonce is the nonce that a new transfer with this spec would have.

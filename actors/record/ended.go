@@ -20,6 +20,10 @@ const (
 
 func endedKey(page int) string { return fmt.Sprintf("%s%x", EndedPrefix, page) }
 
+// SummariesName returns the name under which a shard's summaries are sealed, which binds them to that
+// shard.
+func SummariesName(shard int) string { return EndedPrefix + ShardFolder(shard) }
+
 // ReadEnded returns the encoded summaries of a page by shard. It returns nil if the page is
 // missing or damaged, or if ctx ends.
 func (w *Store) ReadEnded(ctx context.Context, page int) map[uint32][]byte {

@@ -29,17 +29,17 @@ func (w *Store) readEntityOnce(ctx context.Context, at Address) (*Entity, *errco
 	case storage.KindOf(err) == storage.ErrNotFound:
 		return r, nil
 	case storage.KindOf(err) == storage.ErrCorrupt:
-		return nil, Quarantined(at.ID, err)
+		return nil, Unreadable(at, err)
 	case err != nil:
 		return nil, readError(r.Key, err)
 	}
 	if at.Kind == KindWarm {
-		r.Body = rec.Body
+		r.Body = append([]byte{}, rec.Body...) // an empty record is not a missing one
 		r.Version = rec.Version
 		return r, nil
 	}
 	if r.Body, err = r.open(rec); err != nil {
-		return nil, Quarantined(at.ID, err)
+		return nil, Unreadable(at, err)
 	}
 	return r, nil
 }

@@ -87,13 +87,13 @@ func IDConflict(id string) *errcode.Error {
 	}
 }
 
-// Quarantined is the error for an invalid record.
-func Quarantined(id string, cause error) *errcode.Error {
+// Quarantined is the error for a record whose actor cannot work. See also [Unreadable].
+func Quarantined(at Address, cause error) *errcode.Error {
 	return &errcode.Error{
 		Code:    errcode.Quarantined,
-		Op:      "run transfer",
-		Subject: id,
+		Op:      "run " + at.Kind.Noun(),
+		Subject: at.ID,
 		Err:     cause,
-		Message: "this transfer was set aside because of an internal fault: " + cause.Error(),
+		Message: "this " + at.Kind.Noun() + " was set aside because of an internal fault: " + cause.Error(),
 	}
 }

@@ -18,6 +18,9 @@ const (
 	MemberPrefix = "members/"
 )
 
+// shardsPrefix begins the keys of the records in shards.
+const shardsPrefix = "shards/"
+
 // Kind is the kind of a record, and a segment of its key. The values must never change, because
 // they appear in keys and messages.
 type Kind string
@@ -33,6 +36,8 @@ const (
 	// KindWarm belongs to the shard of its name, but is stored outside the shard's folder and
 	// without an envelope.
 	KindWarm Kind = "warm"
+	// KindRemote belongs to no shard, and has no envelope either.
+	KindRemote Kind = "remotes"
 )
 
 // Address identifies a record by kind and id.
@@ -43,7 +48,7 @@ type Address struct {
 
 // Key returns the key of the record.
 func (a Address) Key() string {
-	if a.Kind == KindWarm {
+	if a.Kind == KindWarm || a.Kind == KindRemote {
 		return a.String()
 	}
 	return FolderOf(a.ID) + a.String()
@@ -51,21 +56,24 @@ func (a Address) Key() string {
 
 func (a Address) String() string { return string(a.Kind) + "/" + a.ID }
 
+// TransferAt returns the address of a transfer.
+func TransferAt(id string) Address { return Address{KindTransfer, id} }
+
 // TransferKey returns the key of a transfer.
-func TransferKey(id string) string { return Address{KindTransfer, id}.Key() }
+func TransferKey(id string) string { return TransferAt(id).Key() }
 
 // ShardOf returns the shard of an id, which never changes.
 func ShardOf(id string) int { return int(xxhash.Sum64String(id) % Shards) }
 
 // ShardFolder returns the folder of a shard.
-func ShardFolder(shard int) string { return fmt.Sprintf("shards/%03x/", shard) }
+func ShardFolder(shard int) string { return fmt.Sprintf("%s%03x/", shardsPrefix, shard) }
 
 // FolderOf returns the folder of the shard of an id.
 func FolderOf(id string) string { return ShardFolder(ShardOf(id)) }
 
 // ShardOfKey returns the shard of a key, -1 for none.
 func ShardOfKey(key string) int {
-	number, _, _ := strings.Cut(strings.TrimPrefix(key, "shards/"), "/")
+	number, _, _ := strings.Cut(strings.TrimPrefix(key, shardsPrefix), "/")
 	n, err := strconv.ParseUint(number, 16, 16)
 	if err != nil || n >= Shards {
 		return -1

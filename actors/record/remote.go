@@ -69,23 +69,35 @@ func (w *Store) ChangeRemote(ctx context.Context, name string, change func(*remo
 
 // DeleteRemote deletes a remote, even if its record is damaged.
 func (w *Store) DeleteRemote(ctx context.Context, name string) error {
-	var err error
-	for range linkConflicts {
-		var rec storage.Record
-		if rec, err = w.Records.Get(ctx, RemotePrefix+name); storage.KindOf(err) == storage.ErrNotFound {
-			return remote.NotFound(name)
+	if _, err := w.Records.Get(ctx, RemotePrefix+name); storage.KindOf(err) == storage.ErrNotFound {
+		return remote.NotFound(name)
+	}
+	return Discard(ctx, w.Records, RemotePrefix+name)
+}
+
+// UnreadableRemotes returns the remotes of all namespaces whose record or secret cannot be read.
+func (w *Store) UnreadableRemotes(ctx context.Context) (map[Address]Reason, error) {
+	found := map[Address]Reason{}
+	for after := ""; ; {
+		keys, err := w.Records.List(ctx, RemotePrefix, after, ListPage)
+		if err != nil {
+			return nil, err
 		}
-		if err == nil {
-			err = w.Records.Delete(ctx, RemotePrefix+name, rec.Version)
+		for _, after = range keys {
+			at := AddressOf(after)
+			switch r, err := w.Remote(ctx, at.ID); {
+			case errcode.Has(err, errcode.StoreCorrupt):
+				found[at] = Damaged
+			case err != nil && !errcode.Has(err, errcode.RemoteNotFound):
+				return nil, err
+			case r.SecretErr != nil:
+				found[at] = ReasonOf(r.SecretErr)
+			}
 		}
-		if err == nil {
-			return nil
-		}
-		if kind := storage.KindOf(err); kind != storage.ErrMismatch && kind != storage.ErrConflict {
-			break
+		if len(keys) < ListPage {
+			return found, nil
 		}
 	}
-	return backend.StoreError(err)
 }
 
 // readRemote returns an empty message and version if there is no such remote.
@@ -95,9 +107,9 @@ func (w *Store) readRemote(ctx context.Context, name string) (*recordpb.Remote, 
 	switch {
 	case storage.KindOf(err) == storage.ErrNotFound:
 		return m, "", nil
-	case err != nil:
+	case err != nil && storage.KindOf(err) != storage.ErrCorrupt:
 		return nil, "", backend.StoreError(err)
-	case proto.Unmarshal(rec.Body, m) != nil || m.GetAccount().GetRemote() != name:
+	case err != nil || proto.Unmarshal(rec.Body, m) != nil || m.GetAccount().GetRemote() != name:
 		return nil, "", errcode.Errorf(errcode.StoreCorrupt, "the record of remote %s is damaged; remove the remote and create it again", name)
 	}
 	return m, rec.Version, nil
@@ -124,6 +136,7 @@ func (w *Store) decodeRemote(m *recordpb.Remote) remote.Remote {
 	switch {
 	case err != nil:
 		r.SecretErr = errcode.Errorf(errcode.RemoteSecret, "the secret of remote %s is damaged or was sealed with another secrets key", r.Name)
+		r.SecretErr.Err = err
 	case proto.Unmarshal(plain, &s) != nil || s.GetRecipient() != r.Recipient():
 		r.SecretErr = errcode.Errorf(errcode.RemoteSecret, "the secret of remote %s was given for another server", r.Name)
 	default:

@@ -46,13 +46,16 @@ type Store struct {
 // outcome is known, so that a transfer never continues with an unrecorded state.
 func (w *Store) Write(ctx context.Context, key string, old storage.Version, body []byte) (storage.Version, error) {
 	for failures := 1; ; failures++ {
+		body = w.resealed(key, body)
 		version, err := w.WriteOnce(ctx, key, old, body)
 		switch {
 		case err == nil:
 			return version, nil
 		case storage.IsLost(err):
-			w.Meter.Fenced()
-			return "", ErrFenced
+			old, err = w.afterRefusal(ctx, key, old)
+			if err != nil {
+				return "", err
+			}
 		case failures == 1 && storage.KindOf(err) == storage.ErrFull:
 			w.Logger.ErrorContext(ctx, "there is no space left for records: free up space in the data folder, and transfers resume", slog.Any("error", err))
 		}
@@ -73,13 +76,29 @@ func (w *Store) Delete(ctx context.Context, key string, version storage.Version)
 		case err == nil:
 			return nil
 		case storage.KindOf(err) == storage.ErrMismatch:
-			w.Meter.Fenced()
-			return ErrFenced
+			version, err = w.afterRefusal(ctx, key, version)
+			if err != nil {
+				return err
+			}
 		}
 		if err := retry.Wait(ctx, failures, w.Random); err != nil {
 			return err
 		}
 	}
+}
+
+// afterRefusal returns the version with which to repeat a write that has not found the version old. It
+// returns ErrFenced unless the record may only have been sealed again.
+func (w *Store) afterRefusal(ctx context.Context, key string, old storage.Version) (storage.Version, error) {
+	next, err := w.successor(ctx, key, old)
+	switch {
+	case err != nil:
+		return old, ctx.Err() // the next attempt is refused too, and reads again
+	case next == "":
+		w.Meter.Fenced()
+		return "", ErrFenced
+	}
+	return next, nil
 }
 
 // ListPage is how many keys one page has.
@@ -144,13 +163,13 @@ func (w *Store) Read(ctx context.Context, id string) (*Transfer, *errcode.Error)
 	case storage.KindOf(err) == storage.ErrNotFound:
 		return nil, NotFound(id)
 	case storage.KindOf(err) == storage.ErrCorrupt:
-		return nil, Quarantined(id, err)
+		return nil, Unreadable(TransferAt(id), err)
 	case err != nil:
 		return nil, readError(TransferKey(id), err)
 	}
 	r, err := parseTransfer(rec, w.Sealer)
 	if err != nil {
-		return nil, Quarantined(id, err)
+		return nil, Unreadable(TransferAt(id), err)
 	}
 	return r, nil
 }

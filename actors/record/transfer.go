@@ -103,7 +103,7 @@ func OpenEnvelope(raw []byte) (*recordpb.Envelope, error) {
 	case err != nil:
 		return env, errors.New("its envelope is not readable")
 	case env.Format > NewestFormat:
-		return env, fmt.Errorf("it has format %d, this version knows up to %d", env.Format, NewestFormat)
+		return env, fmt.Errorf("%w: it has format %d, this version knows up to %d", ErrLaterFormat, env.Format, NewestFormat)
 	case env.Format == 0 || xxhash.Sum64(env.Body) != env.Checksum:
 		return env, errors.New("it is damaged: its checksum does not match")
 	case env.Epoch == 0 || env.Epoch > math.MaxInt64 || env.GetOwner().GetNode() == "":
@@ -116,7 +116,7 @@ func OpenEnvelope(raw []byte) (*recordpb.Envelope, error) {
 func (r *stored) open(rec storage.Record) ([]byte, error) {
 	env, err := OpenEnvelope(rec.Body)
 	if err != nil {
-		return nil, fmt.Errorf("record %s: %w", r.Key, err)
+		return nil, err
 	}
 	body := env.Body
 	r.Wrote(env, rec.Version)
@@ -181,21 +181,21 @@ func parseTransfer(rec storage.Record, sealer Sealer) (*Transfer, error) {
 		return nil, err
 	}
 	if err := proto.Unmarshal(body, r.Body); err != nil {
-		return nil, fmt.Errorf("record %s has a body that is not readable", rec.Key)
+		return nil, errors.New("its body is not readable")
 	}
 	if r.Body.Id != IDOfKey(rec.Key) {
-		return nil, fmt.Errorf("record %s is of another transfer", rec.Key)
+		return nil, errors.New("it is of another transfer")
 	}
 	if !isValid(r.Body.Generation) {
-		return nil, fmt.Errorf("record %s has a plan that cannot be", rec.Key)
+		return nil, errors.New("it has a plan that cannot be")
 	}
 	plain, err := sealer.Open(rec.Key, r.Body.Sealed)
 	if err != nil {
-		return nil, fmt.Errorf("record %s: %w", rec.Key, err)
+		return nil, err
 	}
 	r.Secret = &recordpb.Secret{}
 	if err := proto.Unmarshal(plain, r.Secret); err != nil {
-		return nil, fmt.Errorf("record %s has sealed fields that are not readable", rec.Key)
+		return nil, errors.New("its sealed fields are not readable")
 	}
 	return r, nil
 }
@@ -252,8 +252,10 @@ func (r *Transfer) Identify(snap *Snapshot) {
 	snap.ETag = r.ETag()
 }
 
+const writeIDSize = 16
+
 func newWriteID() []byte {
-	id := make([]byte, 16)
+	id := make([]byte, writeIDSize)
 	_, _ = rand.Read(id) // never fails, see crypto/rand
 	return id
 }

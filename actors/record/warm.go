@@ -3,6 +3,7 @@ package record
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -22,20 +23,27 @@ import (
 // WarmPrefix is the prefix for the records of warm sets.
 const WarmPrefix = "warm/"
 
-// WarmSet reads a warm set. It fails with warm.not_found if there is none.
+// WarmSet reads a warm set. It fails with warm.not_found if there is none, or as [Unreadable].
 func (w *Store) WarmSet(ctx context.Context, name string) (warm.State, error) {
-	rec, err := w.Records.Get(ctx, WarmPrefix+name)
+	at := Address{KindWarm, name}
+	rec, err := w.Records.Get(ctx, at.Key())
 	switch {
 	case storage.KindOf(err) == storage.ErrNotFound:
 		return warm.State{}, warm.NotFound(name)
+	case storage.KindOf(err) == storage.ErrCorrupt:
+		return warm.State{}, Unreadable(at, err)
 	case err != nil:
 		return warm.State{}, backend.StoreError(err)
 	}
 	var body recordpb.WarmSet
-	if err := proto.Unmarshal(rec.Body, &body); err != nil {
-		return warm.State{}, fmt.Errorf("the record %q is not readable: %w", rec.Key, err)
+	if proto.Unmarshal(rec.Body, &body) != nil {
+		return warm.State{}, Unreadable(at, errors.New("its body is not readable"))
 	}
-	return OpenWarmSet(&body, name, &recordpb.WarmState{}, w.Sealer)
+	state, err := OpenWarmSet(&body, name, &recordpb.WarmState{}, w.Sealer)
+	if err != nil {
+		return state, Unreadable(at, err)
+	}
+	return state, nil
 }
 
 // WarmSets returns the qualified names of the warm sets in a namespace after the given one, in order.
@@ -78,7 +86,7 @@ func OpenWarmSet(body *recordpb.WarmSet, name string, into *recordpb.WarmState, 
 	}
 	into.Reset()
 	if err := unmarshalTemplate(plain, into); err != nil {
-		return warm.State{}, fmt.Errorf("the record %q is not readable: %w", WarmPrefix+name, err)
+		return warm.State{}, ErrLaterFormat // the cipher has found no damage
 	}
 	state := decodeWarm(into)
 	state.Spec.Name = name

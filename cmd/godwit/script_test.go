@@ -62,7 +62,7 @@ func runScripts(t *testing.T, dir string, size int64, variables map[string]strin
 		RequireExplicitExec: true,
 		RequireUniqueNames:  true,
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
-			"exit": exitStatus, "origin": commandOrigin, "same": sameContent, "serve": serveInBackground, "sink": commandSink, "halt": stopServer, "draining": waitForDrain, "free": freeAddresses, "until": untilPrinted, "mode": fileMode, "age": ageFiles,
+			"exit": exitStatus, "origin": commandOrigin, "same": sameContent, "serve": serveInBackground, "sink": commandSink, "halt": stopServer, "draining": waitForDrain, "free": freeAddresses, "until": untilPrinted, "mode": fileMode, "age": ageFiles, "manual": runManual,
 		},
 		Setup: func(env *testscript.Env) error {
 			for name, value := range variables {
@@ -161,6 +161,20 @@ func stopServer(ts *testscript.TestScript, neg bool, args []string) {
 		ts.Fatalf("usage: halt VARIABLE")
 	}
 	ts.Check(ts.Value(serversKey{}).(map[string]*background)[args[0]].stop())
+}
+
+// runManual runs the first shell script of a page of the manual, in which distribute sends SIGHUP to a
+// server: manual PAGE VARIABLE.
+func runManual(ts *testscript.TestScript, neg bool, args []string) {
+	if neg || len(args) != 2 {
+		ts.Fatalf("usage: manual PAGE VARIABLE")
+	}
+	page, err := os.ReadFile(filepath.Join("../../docs", args[0]))
+	ts.Check(err)
+	_, script, _ := strings.Cut(string(page), "```sh\n")
+	script, _, _ = strings.Cut(script, "```")
+	pid := ts.Value(serversKey{}).(map[string]*background)[args[1]].cmd.Process.Pid
+	ts.Check(ts.Exec("sh", "-ec", fmt.Sprintf("distribute() { kill -HUP %d; }\n%s", pid, script)))
 }
 
 // commandOrigin sets the behavior of the origin, or waits for the origin:

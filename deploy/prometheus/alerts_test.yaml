@@ -176,3 +176,21 @@ tests:
           - {labels: '{alertname="GodwitSyncOverdue"}', value: 1}
           - {labels: '{alertname="GodwitVersionsDiffer"}', value: 1}
           - {labels: '{alertname="GodwitFilesRunOut"}', value: 1}
+
+  - name: an unreadable record is named once, until it is removed
+    interval: 1m
+    input_series:
+      - {series: 'godwit_records_unreadable{job="godwit",instance="n1",namespace="ml",kind="remote",name="lake",reason="damaged"}', values: 1x10 stale}
+      - {series: 'godwit_records_unreadable{job="godwit",instance="n2",namespace="ml",kind="remote",name="lake",reason="damaged"}', values: 1x10 stale}
+      - {series: 'godwit_records_unreadable{job="godwit",instance="n3"}', values: 0x20}
+    alert_rule_test:
+      - {eval_time: 4m, alertname: GodwitRecordUnreadable}
+      - eval_time: 6m
+        alertname: GodwitRecordUnreadable
+        exp_alerts:
+          - exp_labels: {job: godwit, namespace: ml, kind: remote, name: lake, reason: damaged, severity: warning}
+            exp_annotations:
+              summary: "The record of remote ml/lake cannot be read"
+              description: "Its work has stopped. Reason: damaged."
+              runbook: docs/alerts.md#godwitrecordunreadable
+      - {eval_time: 13m, alertname: GodwitRecordUnreadable}

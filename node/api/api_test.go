@@ -41,7 +41,7 @@ func startAPI(t *testing.T, change func(*Config)) *testAPI {
 	t.Helper()
 	a := &testAPI{engine: newFake(), cluster: newFakeCluster(), sets: newFakeSets(), closing: make(chan struct{}), logs: &bytes.Buffer{}}
 	cfg := Config{
-		Engine: a.engine, Cluster: a.cluster, Sets: a.sets, Spooler: a.engine, PageKey: []byte("page key of a test"), Closing: a.closing,
+		Engine: a.engine, Cluster: a.cluster, Sets: a.sets, Spooler: a.engine, SigningKeys: keysOf("page key of a test"), WebhookKeys: keysOf("page key of a test"), Closing: a.closing,
 		Attach: true, LoopbackHosts: true, Ready: func() error { return nil },
 		Commands: func(name string) bool { return name == "notify" }, Channels: func(name string) bool { return name == "ops" },
 		Logger: slog.New(slog.NewTextHandler(a.logs, nil)),
@@ -309,8 +309,8 @@ func TestSummary(t *testing.T) {
 }
 
 func TestPageTokensAreAuthenticated(t *testing.T) {
-	p := pageTokens{key: []byte("ours")}
-	foreign := pageTokens{key: []byte("theirs")}
+	p := pageTokens{keys: keysOf("ours")}
+	foreign := pageTokens{keys: keysOf("theirs")}
 	cursor := actors.Cursor{Key: fakeEpoch.UnixNano(), ID: "t1"}
 	req := &pb.ListTransfersRequest{Statuses: []pb.Transfer_Status{pb.Transfer_FAILED}}
 	token := p.encode(cursor, req)
@@ -345,7 +345,7 @@ func TestPageTokensAreAuthenticated(t *testing.T) {
 }
 
 func FuzzPageToken(f *testing.F) {
-	p := pageTokens{key: []byte("ours")}
+	p := pageTokens{keys: keysOf("ours")}
 	good := p.encode(actors.Cursor{Key: fakeEpoch.UnixNano(), ID: "t1"}, &pb.ListTransfersRequest{})
 	f.Add(good)
 	f.Add("")
@@ -531,5 +531,14 @@ func TestMessagesTooLargeInEveryProtocol(t *testing.T) {
 				t.Fatal("it was taken")
 			}
 		})
+	}
+}
+
+func keysOf(texts ...string) func() [][]byte {
+	return func() (keys [][]byte) {
+		for _, text := range texts {
+			keys = append(keys, []byte(text))
+		}
+		return keys
 	}
 }

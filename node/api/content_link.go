@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -48,7 +49,7 @@ func (s *service) LinkContent(ctx context.Context, req *connect.Request[pb.LinkC
 	}
 	expires := time.Now().Add(ttl).Truncate(time.Second)
 	query := url.Values{"expires": {strconv.FormatInt(expires.Unix(), 10)}}
-	query.Set("signature", s.signature(id, snap.State.Created, query.Get("expires")))
+	query.Set("signature", signature(s.pages.keys()[0], id, snap.State.Created, query.Get("expires")))
 	if ns := caller.Namespace(ctx); ns != namespace.Default {
 		query.Set("namespace", ns)
 	}
@@ -60,8 +61,8 @@ func (s *service) LinkContent(ctx context.Context, req *connect.Request[pb.LinkC
 
 // signature returns the signature of a link to the content of one transfer, given by its qualified
 // id. The link is not valid for a later transfer with the same id.
-func (s *service) signature(id string, created time.Time, expires string) string {
-	m := hmac.New(sha256.New, s.pages.key)
+func signature(key []byte, id string, created time.Time, expires string) string {
+	m := hmac.New(sha256.New, key)
 	fmt.Fprintf(m, "link to content\n%s\n%d\n%s", id, created.UnixNano(), expires)
 	return base64.RawURLEncoding.EncodeToString(m.Sum(nil))
 }
@@ -80,8 +81,9 @@ func (s *service) signed(content, next http.Handler) http.Handler {
 		expires := query.Get("expires")
 		snap, err := s.engine.Get(r.Context(), id)
 		until, _ := strconv.ParseInt(expires, 10, 64) // 0 has passed
-		valid := err == nil && namespace.CheckName(ns) == nil &&
-			hmac.Equal([]byte(query.Get("signature")), []byte(s.signature(id, snap.State.Created, expires)))
+		valid := err == nil && namespace.CheckName(ns) == nil && slices.ContainsFunc(s.pages.keys(), func(key []byte) bool {
+			return hmac.Equal([]byte(query.Get("signature")), []byte(signature(key, id, snap.State.Created, expires)))
+		})
 		if !valid || time.Now().Unix() >= until {
 			gate.Refuse(w, r, http.StatusForbidden, errcode.Errorf(errcode.Auth, "this link is invalid or has expired; create a new link"))
 			return

@@ -203,7 +203,7 @@ func TestLinks(t *testing.T) {
 func TestLinksExpire(t *testing.T) {
 	a := contentAPI(t)
 	a.post(t, "CreateTransfer", goodTransfer)
-	s := &service{pages: pageTokens{key: []byte("page key of a test")}}
+	s := &service{pages: pageTokens{keys: keysOf("page key of a test")}}
 	expires := strconv.FormatInt(time.Now().Add(-time.Second).Unix(), 10)
 	path := "/v1/transfers/t1/content?expires=" + expires + "&signature=" + s.signature("t1", a.engine.snaps["t1"].State.Created, expires)
 	resp, body, _ := a.get(t, a.Client(), http.MethodGet, path)

@@ -40,7 +40,7 @@ func (s *service) AcknowledgeTransfer(ctx context.Context, req *connect.Request[
 }
 
 func (s *service) DeleteTransfer(ctx context.Context, req *connect.Request[pb.DeleteTransferRequest]) (*connect.Response[pb.DeleteTransferResponse], error) {
-	if _, err := s.command(ctx, req.Msg.GetId(), transfer.Purge{}, ""); err != nil {
+	if _, err := s.command(ctx, req.Msg.GetId(), transfer.Purge{Named: true}, ""); err != nil {
 		return nil, err
 	}
 	return connect.NewResponse(&pb.DeleteTransferResponse{}), nil

@@ -2,9 +2,6 @@ package api
 
 import (
 	"context"
-	"crypto/hmac"
-	"crypto/sha256"
-	"encoding/base64"
 	"errors"
 	"net/http"
 
@@ -69,7 +66,8 @@ func (s *service) wanted(ctx context.Context, t *pb.Transfer, header http.Header
 	}
 	made := ""
 	if spec.Resolver.URL != "" && spec.Resolver.Secret == "" {
-		made = s.secretOf("resolver of transfer " + caller.Qualify(ctx, spec.ID))
+		id := caller.Qualify(ctx, spec.ID)
+		made = s.secrets.generate("resolver of transfer "+id, func() string { return s.secrets.ofResolver(ctx, id) })
 		spec.Resolver.Secret = made
 	}
 	if spec, e = request.Normalize(spec); e != nil {
@@ -86,13 +84,4 @@ func (w *wanted) show(snap *record.Snapshot) *pb.Transfer {
 		t.Resolver.Secret = w.secret
 	}
 	return t
-}
-
-// secretOf derives a secret from name, for a webhook that was requested without one. The same
-// request yields the same secret, which keeps creation idempotent. The secret cannot be computed
-// without the cluster's key. Any id in name must be qualified with its namespace.
-func (s *service) secretOf(name string) string {
-	m := hmac.New(sha256.New, s.pages.key)
-	m.Write([]byte("secret of " + name))
-	return request.SecretPrefix + base64.StdEncoding.EncodeToString(m.Sum(nil))
 }

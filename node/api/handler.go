@@ -1,6 +1,7 @@
 package api
 
 import (
+	"context"
 	"log/slog"
 	"net/http"
 	"sync"
@@ -52,8 +53,13 @@ type Config struct {
 	// defends an API without tokens against web pages that rebind their name
 	// to a loopback address.
 	LoopbackHosts bool
-	// PageKey authenticates page tokens and links; nodes of one cluster share it.
-	PageKey []byte
+	// SigningKeys returns the keys that authenticate page tokens and links, and WebhookKeys those from
+	// which webhook secrets are generated. The first ones are used for new values. The nodes of a cluster
+	// share them.
+	SigningKeys, WebhookKeys func() [][]byte
+	// ResolverSecret returns the secret of the resolver of a recorded transfer, or "". It is called only
+	// if there are several WebhookKeys.
+	ResolverSecret func(ctx context.Context, id string) string
 	// Started returns an error while calls cannot be served yet. Ready returns an error whenever
 	// the node cannot serve; that error is shown to users.
 	Started func() error
@@ -89,7 +95,8 @@ func New(cfg Config) http.Handler {
 		spooler: cfg.Spooler,
 		places:  cfg.Places,
 		remotes: cfg.Remotes,
-		pages:   pageTokens{key: cfg.PageKey},
+		pages:   pageTokens{keys: cfg.SigningKeys},
+		secrets: webhookSecrets{keys: cfg.WebhookKeys, ofResolver: cfg.ResolverSecret},
 		names:   translate.Names{Commands: cfg.Commands, Channels: cfg.Channels},
 		traces:  cfg.Traces,
 		closing: cfg.Closing,

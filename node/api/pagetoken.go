@@ -23,7 +23,11 @@ import (
 // nor use it with a different list.
 //
 // The layout before Base64 is the position, then macSize bytes of HMAC-SHA256.
-type pageTokens struct{ key []byte }
+type pageTokens struct {
+	// keys returns the keys that are accepted, of which the first signs. scope is appended to each.
+	keys  func() [][]byte
+	scope string
+}
 
 const (
 	macSize   = 16
@@ -34,7 +38,7 @@ const (
 // in returns the pageTokens for the namespace of ctx. Their tokens are not valid in other
 // namespaces.
 func (p pageTokens) in(ctx context.Context) pageTokens {
-	return pageTokens{key: append(slices.Clip(p.key), namespace.Prefix(caller.Namespace(ctx))...)}
+	return pageTokens{keys: p.keys, scope: p.scope + namespace.Prefix(caller.Namespace(ctx))}
 }
 
 // listRequest asks for a page of a list. All its other fields are filters.
@@ -80,7 +84,7 @@ func (p pageTokens) decode(req *pb.ListTransfersRequest) (actors.Cursor, error) 
 
 // seal returns the token for the position where a page of a list ended.
 func (p pageTokens) seal(place []byte, req listRequest) string {
-	return base64.RawURLEncoding.EncodeToString(append(place, p.mac(place, req)...))
+	return base64.RawURLEncoding.EncodeToString(append(place, p.mac(p.keys()[0], place, req)...))
 }
 
 // open returns the position in the request's token, or nil if the token is empty.
@@ -100,7 +104,7 @@ func (p pageTokens) open(req listRequest) ([]byte, *errcode.Error) {
 	}
 	place := raw[:len(raw)-macSize]
 	mac := raw[len(raw)-macSize:]
-	if !hmac.Equal(mac, p.mac(place, req)) {
+	if !slices.ContainsFunc(p.keys(), func(key []byte) bool { return hmac.Equal(mac, p.mac(key, place, req)) }) {
 		return nil, badToken()
 	}
 	return place, nil
@@ -116,14 +120,14 @@ func badToken() *errcode.Error {
 
 // mac authenticates a position together with its list, which is identified by the type of the
 // request and all fields that stay the same from page to page.
-func (p pageTokens) mac(place []byte, req listRequest) []byte {
+func (p pageTokens) mac(key, place []byte, req listRequest) []byte {
 	filters := proto.Clone(req).ProtoReflect()
 	for _, name := range []protoreflect.Name{"page_size", "page_token"} {
 		filters.Clear(filters.Descriptor().Fields().ByName(name))
 	}
 	// Marshalling a message that was decoded from the wire cannot fail.
 	canonical, _ := proto.MarshalOptions{Deterministic: true}.Marshal(filters.Interface())
-	m := hmac.New(sha256.New, p.key)
+	m := hmac.New(sha256.New, slices.Concat(key, []byte(p.scope)))
 	m.Write(binary.BigEndian.AppendUint32(nil, uint32(len(place))))
 	m.Write(place)
 	m.Write([]byte(filters.Descriptor().FullName()))

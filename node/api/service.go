@@ -24,6 +24,7 @@ type service struct {
 	places  Places
 	remotes Remotes
 	pages   pageTokens
+	secrets webhookSecrets
 	names   translate.Names
 	traces  bool
 	closing <-chan struct{}

@@ -330,7 +330,7 @@ func TestListsOfSetsEnd(t *testing.T) {
 		calls++
 		return make([]int, maxPage), true, nil
 	}
-	page, next, err := numbers.page(t.Context(), pageTokens{key: []byte("k")}, &pb.ListTasksRequest{}, fetch, func(int) bool { return false })
+	page, next, err := numbers.page(t.Context(), pageTokens{keys: keysOf("k")}, &pb.ListTasksRequest{}, fetch, func(int) bool { return false })
 	if err != nil || len(page) != 0 || next == "" || calls != maxExamined/maxPage {
 		t.Errorf("%v, %q, %v after %d calls", page, next, err, calls)
 	}

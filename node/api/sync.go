@@ -85,7 +85,7 @@ func (s syncService) CreateSync(ctx context.Context, req *connect.Request[pb.Cre
 	if e := s.resolveSync(ctx, req.Msg.GetSync()); e != nil {
 		return nil, e
 	}
-	spec, secret, e := s.names.ToSyncSpec(req.Msg.GetSync(), func(name string) string { return s.secretOf("webhook of sync " + caller.Qualify(ctx, name)) })
+	spec, secret, e := s.names.ToSyncSpec(req.Msg.GetSync(), func(name string) string { return s.webhookSecret(ctx, caller.Qualify(ctx, name)) })
 	if e != nil {
 		return nil, e
 	}
@@ -102,6 +102,17 @@ func (s syncService) CreateSync(ctx context.Context, req *connect.Request[pb.Cre
 		m.Webhook.Secret = secret
 	}
 	return connect.NewResponse(m), nil
+}
+
+// webhookSecret generates the secret for the webhook of a sync.
+func (s syncService) webhookSecret(ctx context.Context, name string) string {
+	return s.secrets.generate("webhook of sync "+name, func() string {
+		state, err := s.syncs.Get(ctx, name)
+		if err != nil || state.Spec.Task == nil {
+			return ""
+		}
+		return state.Spec.Task.Secret
+	})
 }
 
 // resolveSync resolves the remotes of a sync. The backup folder belongs to the destination's remote.

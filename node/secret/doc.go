@@ -1,5 +1,5 @@
 // Package secret handles the keys of a node. It reads files that only their owner may read, and
-// encrypts the secrets in records with a key from such a file.
+// encrypts the secrets in records with the keys from such a file.
 //
 // For a trial or a small installation, [InitAuthority] creates a folder with a CA, the keys that all
 // nodes share and the API token, and [IssueNode] and [IssueClient] add certificates. They never

@@ -1,6 +1,7 @@
 package secret
 
 import (
+	"cmp"
 	"crypto/rand"
 	"encoding/base64"
 	"encoding/hex"
@@ -18,39 +19,35 @@ import (
 // KeyFile is the name of the key that a node creates in its data dir.
 const KeyFile = "secrets.key"
 
-// LoadSealer reads the secrets key from path. If path is empty, it uses the key in dataDir, which
+// LoadSealer reads the secrets keys from path. If path is empty, it uses the file in dataDir, which
 // it creates at the first start.
 func LoadSealer(path, dataDir string) (*Sealer, error) {
-	key, err := loadKey(path, dataDir)
-	if err != nil {
-		return nil, err
-	}
-	return NewSealer(key)
-}
-
-func loadKey(path, dataDir string) ([]byte, error) {
-	key, err := FindKey(path, dataDir)
-	if key != nil || err != nil {
-		return key, err
+	sealer, err := FindSealer(path, dataDir)
+	if sealer != nil || err != nil {
+		return sealer, err
 	}
 	path = filepath.Join(dataDir, KeyFile)
 	if err := makeKey(path); err != nil && !errors.Is(err, fs.ErrExist) {
 		return nil, err
 	}
 	// The key was created by this process, or by another process that was faster.
-	return ReadKey(path)
+	return FindSealer(path, "")
 }
 
-// FindKey reads the secrets key as [LoadSealer] does, but returns nil instead of creating a key.
-func FindKey(path, dataDir string) ([]byte, error) {
-	if path != "" {
-		return ReadKey(path)
-	}
-	key, err := ReadKey(filepath.Join(dataDir, KeyFile))
-	if errors.Is(err, fs.ErrNotExist) {
+// FindSealer is like [LoadSealer], but returns nil instead of creating a key.
+func FindSealer(path, dataDir string) (*Sealer, error) {
+	content, err := Read(cmp.Or(path, filepath.Join(dataDir, KeyFile)), GroupAndOtherBits)
+	if path == "" && errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
-	return key, err
+	if err != nil {
+		return nil, err
+	}
+	keys, err := parseKeys(content)
+	if err != nil {
+		return nil, err
+	}
+	return NewSealer(keys...)
 }
 
 // ReadKey reads a key of 32 bytes from a file that only its owner may read.
@@ -69,19 +66,51 @@ func parseKey(content []byte) ([]byte, error) {
 	if len(content) == KeySize {
 		return content, nil
 	}
+	lines, _ := textfile.Lines(content) // other content has no lines
+	if key := decodeKey(strings.Join(lines, "")); key != nil {
+		return key, nil
+	}
+	return nil, fmt.Errorf("the file must hold %d bytes, raw or in hexadecimal or Base64", KeySize)
+}
+
+// parseKeys accepts one key in any form that parseKey does, or a text file with one key per line.
+func parseKeys(content []byte) ([][]byte, error) {
+	single, notSingle := parseKey(content)
+	if notSingle == nil {
+		return [][]byte{single}, nil
+	}
 	lines, err := textfile.Lines(content)
-	text := strings.Join(lines, "")
+	if err != nil {
+		return nil, fmt.Errorf("%w; a raw key cannot share the file with other keys, so convert it with base64 first", notSingle)
+	}
+	var keys [][]byte
+	for _, line := range lines {
+		// Joined files have a byte order mark in the middle.
+		key := decodeKey(strings.TrimPrefix(line, "\ufeff"))
+		if key == nil {
+			return nil, fmt.Errorf("key %d is not %d bytes in hexadecimal or Base64; write each key on one line of its own", len(keys)+1, KeySize)
+		}
+		keys = append(keys, key)
+	}
+	if len(keys) == 0 {
+		return nil, notSingle
+	}
+	return keys, nil
+}
+
+// decodeKey returns nil if text is not a key.
+func decodeKey(text string) []byte {
 	decoders := []func(string) ([]byte, error){
 		hex.DecodeString,
 		base64.StdEncoding.DecodeString, base64.RawStdEncoding.DecodeString,
 		base64.URLEncoding.DecodeString, base64.RawURLEncoding.DecodeString,
 	}
 	for _, decode := range decoders {
-		if key, bad := decode(text); err == nil && bad == nil && len(key) == KeySize {
-			return key, nil
+		if key, err := decode(text); err == nil && len(key) == KeySize {
+			return key
 		}
 	}
-	return nil, fmt.Errorf("the file must hold %d bytes, raw or in hexadecimal or Base64", KeySize)
+	return nil
 }
 
 // makeKey writes a new key durably, because losing the key in a power loss would lose all sealed

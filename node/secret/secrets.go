@@ -1,18 +1,23 @@
 package secret
 
 import (
+	"bytes"
 	"crypto/aes"
 	"crypto/cipher"
 	"crypto/hkdf"
 	"crypto/sha256"
-	"crypto/subtle"
+	"encoding/hex"
 	"errors"
 	"fmt"
+	"slices"
+	"sync"
+	"sync/atomic"
 
+	"godwit/actors/record"
 	"godwit/transfer/errcode"
 )
 
-// KeySize is the length of the secrets key in bytes (AES-256).
+// KeySize is the length of a secrets key in bytes (AES-256).
 const KeySize = 32
 
 // Sizes within a sealed secret, in bytes.
@@ -24,7 +29,8 @@ const (
 	sealHeader  = 1 + keyIDSize
 )
 
-// Sealer encrypts the secrets of records with AES-256-GCM. A sealed secret is
+// Sealer encrypts the secrets of records with AES-256-GCM. Its first key seals, and all its keys
+// open. A sealed secret is
 //
 //	version (1 byte) | key id (8) | nonce (12) | ciphertext and tag
 //
@@ -32,96 +38,256 @@ const (
 // under that name only. A key may seal 2^32 secrets with random nonces (NIST SP 800-38D, section
 // 8.3). A Sealer is safe for concurrent use and prints as a placeholder.
 type Sealer struct {
-	aead cipher.AEAD
-	id   [keyIDSize]byte
-	// PageTokenKey authenticates page tokens. It is derived from the secrets key, so all nodes with
-	// that key share it.
-	PageTokenKey []byte
-	// ResultKey is the key for hashes that are stored with results. It is also derived from the
-	// secrets key.
-	ResultKey []byte
+	// changing is held while the keyring is replaced.
+	changing sync.Mutex
+	ring     atomic.Pointer[keyring]
 }
 
-// NewSealer returns a Sealer with a key of 32 bytes.
-func NewSealer(key []byte) (*Sealer, error) {
-	if len(key) != KeySize {
-		return nil, fmt.Errorf("a secrets key has %d bytes, not %d", KeySize, len(key))
+// keyring is never changed once a Sealer has it.
+type keyring struct {
+	keys []*key
+	// removed are the keys that this process has had before. Actors may still hold secrets that are
+	// sealed with them, so they serve to seal those again, and for nothing else.
+	removed []*key
+	// history has what was derived from keys that the store has had.
+	history []Derived
+}
+
+type key struct {
+	id   [keyIDSize]byte
+	aead cipher.AEAD
+	Derived
+}
+
+// Derived are the keys that are derived from a secrets key for other purposes than sealing.
+type Derived struct {
+	// Results is for the hashes that are stored with results.
+	Results []byte
+	// API is for page tokens, links and generated webhook secrets.
+	API []byte
+}
+
+// NewSealer returns a Sealer with one or more keys of 32 bytes.
+func NewSealer(keys ...[]byte) (*Sealer, error) {
+	if len(keys) == 0 {
+		return nil, errors.New("there is no secrets key")
+	}
+	ring := &keyring{}
+	for _, material := range keys {
+		k, err := newKey(material)
+		if err != nil {
+			return nil, err
+		}
+		ring.keys = union(ring.keys, []*key{k})
+	}
+	s := &Sealer{}
+	s.ring.Store(ring)
+	return s, nil
+}
+
+func newKey(material []byte) (*key, error) {
+	if len(material) != KeySize {
+		return nil, fmt.Errorf("a secrets key has %d bytes, not %d", KeySize, len(material))
 	}
 	// The key itself is used only for derivation, so that each purpose has its own key.
 	var failures []error
 	derive := func(purpose string, size int) []byte {
-		derived, err := hkdf.Key(sha256.New, key, nil, purpose, size)
+		derived, err := hkdf.Key(sha256.New, material, nil, purpose, size)
 		failures = append(failures, err)
 		return derived
 	}
+	k := &key{}
+	k.API = derive("godwit page tokens", KeySize)
+	k.Results = derive("godwit results", KeySize)
+	copy(k.id[:], derive("godwit key id", keyIDSize))
 	sealing := derive("godwit record secrets", KeySize)
-	id := derive("godwit key id", keyIDSize)
-	s := &Sealer{PageTokenKey: derive("godwit page tokens", KeySize), ResultKey: derive("godwit results", KeySize)}
 	if err := errors.Join(failures...); err != nil {
 		return nil, fmt.Errorf("derive keys: %w", err)
 	}
-	s.id = [keyIDSize]byte(id)
 	block, err := aes.NewCipher(sealing)
 	if err == nil {
-		s.aead, err = cipher.NewGCMWithRandomNonce(block)
+		k.aead, err = cipher.NewGCMWithRandomNonce(block)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("make the cipher: %w", err)
 	}
-	return s, nil
+	return k, nil
+}
+
+// union returns the keys of a, followed by those of b that a lacks.
+func union(a, b []*key) []*key {
+	all := slices.Clone(a)
+	for _, k := range b {
+		if !slices.ContainsFunc(all, func(other *key) bool { return other.id == k.id }) {
+			all = append(all, k)
+		}
+	}
+	return all
+}
+
+func (s *Sealer) change(edit func(*keyring)) {
+	s.changing.Lock()
+	defer s.changing.Unlock()
+	ring := *s.ring.Load()
+	edit(&ring)
+	s.ring.Store(&ring)
+}
+
+// Add makes s open with the keys of other too. It keeps sealing with the same key.
+func (s *Sealer) Add(other *Sealer) {
+	s.change(func(r *keyring) { r.keys = union(r.keys, other.ring.Load().keys) })
+}
+
+// Replace gives s the keys of other in place of its own.
+func (s *Sealer) Replace(other *Sealer) {
+	s.change(func(r *keyring) {
+		had := union(r.keys, r.removed)
+		r.keys = other.ring.Load().keys
+		r.removed = union(r.keys, had)[len(r.keys):]
+	})
+}
+
+// Remember adds what was derived from former keys to the result of [Sealer.History].
+func (s *Sealer) Remember(history []Derived) {
+	s.change(func(r *keyring) { r.history = history })
+}
+
+// History returns what is derived from the keys of s, in their order, and then from all former keys.
+// It recognizes the results and the webhook secrets of earlier times.
+func (s *Sealer) History() []Derived {
+	ring := s.ring.Load()
+	var all []Derived
+	for _, k := range slices.Concat(ring.keys, ring.removed) {
+		all = append(all, k.Derived)
+	}
+	for _, d := range ring.history {
+		if !slices.ContainsFunc(all, func(other Derived) bool { return bytes.Equal(other.API, d.API) }) {
+			all = append(all, d)
+		}
+	}
+	return all
+}
+
+// ResultKeys returns the keys for the hashes in results, from [Sealer.History].
+func (s *Sealer) ResultKeys() (keys [][]byte) {
+	for _, d := range s.History() {
+		keys = append(keys, d.Results)
+	}
+	return keys
+}
+
+// WebhookKeys returns the keys from which webhook secrets are generated, from [Sealer.History].
+func (s *Sealer) WebhookKeys() (keys [][]byte) {
+	for _, d := range s.History() {
+		keys = append(keys, d.API)
+	}
+	return keys
+}
+
+// SigningKeys returns the keys for page tokens and links. Former keys are not among them, so that
+// nobody can sign with a key once it is removed.
+func (s *Sealer) SigningKeys() (keys [][]byte) {
+	for _, k := range s.ring.Load().keys {
+		keys = append(keys, k.API)
+	}
+	return keys
+}
+
+// KeyIDs returns the ids of the keys, which reveal nothing about them. The first key seals.
+func (s *Sealer) KeyIDs() (ids []string) {
+	for _, k := range s.ring.Load().keys {
+		ids = append(ids, hex.EncodeToString(k.id[:]))
+	}
+	return ids
+}
+
+// SealingKey returns the id of the first key.
+func (s *Sealer) SealingKey() string { return s.KeyIDs()[0] }
+
+// KeyID returns the id of the key with which a secret was sealed, "" if it is too short.
+func KeyID(sealed []byte) string {
+	if len(sealed) < sealHeader {
+		return ""
+	}
+	return hex.EncodeToString(sealed[1:sealHeader])
 }
 
 // Seal encrypts plain for the record of that name.
 func (s *Sealer) Seal(name string, plain []byte) ([]byte, error) {
-	out := make([]byte, 0, sealHeader+nonceSize+len(plain)+tagSize)
-	out = append(out, sealVersion)
-	out = append(out, s.id[:]...)
-	return s.aead.Seal(out, nil, plain, s.additionalData(out, name)), nil
+	return s.ring.Load().keys[0].seal(name, plain), nil
 }
 
-// Open decrypts a secret that Seal encrypted for the same name. It fails with store.corrupt, whose
-// message reports whether the key is different or the secret is damaged.
+func (k *key) seal(name string, plain []byte) []byte {
+	out := make([]byte, 0, sealHeader+nonceSize+len(plain)+tagSize)
+	out = append(out, sealVersion)
+	out = append(out, k.id[:]...)
+	return k.aead.Seal(out, nil, plain, additionalData(out, name))
+}
+
+// Open decrypts a secret that Seal encrypted for the same name. It fails with store.corrupt, and
+// wraps [record.ErrUnknownKey] or [record.ErrLaterFormat] unless the secret is damaged.
 func (s *Sealer) Open(name string, sealed []byte) ([]byte, error) {
+	return open(s.ring.Load().keys, name, sealed)
+}
+
+func open(keys []*key, name string, sealed []byte) ([]byte, error) {
 	if len(sealed) < sealHeader+nonceSize+tagSize {
-		return nil, sealError(name, "it is too short")
+		return nil, sealError(name, "it is too short", nil)
 	}
 	if sealed[0] != sealVersion {
-		return nil, sealError(name, "its format is unknown to this version")
+		return nil, sealError(name, "its format is unknown to this version", record.ErrLaterFormat)
 	}
-	header := sealed[:sealHeader]
-	rest := sealed[sealHeader:]
-	if !s.UsesKey(sealed) {
-		return nil, sealError(name, fmt.Sprintf(
-			"it was sealed with another key (id %x, ours is %x): start the node with the secrets key file it had before", header[1:], s.id))
+	i := slices.IndexFunc(keys, func(k *key) bool { return k.hasSealed(sealed) })
+	if i < 0 {
+		return nil, sealError(name, "it was sealed with another key (id "+KeyID(sealed)+")", record.ErrUnknownKey)
 	}
-	plain, err := s.aead.Open(nil, nil, rest, s.additionalData(header, name))
+	plain, err := keys[i].aead.Open(nil, nil, sealed[sealHeader:], additionalData(sealed[:sealHeader], name))
 	if err != nil {
-		return nil, sealError(name, "it is damaged or belongs to another record")
+		return nil, sealError(name, "it is damaged or belongs to another record", nil)
 	}
 	return plain, nil
 }
 
-// UsesKey reports whether a secret was sealed with this key.
-func (s *Sealer) UsesKey(secret []byte) bool {
-	return len(secret) >= sealHeader && subtle.ConstantTimeCompare(secret[1:sealHeader], s.id[:]) == 1
+func (k *key) hasSealed(sealed []byte) bool {
+	return len(sealed) >= sealHeader && bytes.Equal(sealed[1:sealHeader], k.id[:])
+}
+
+// Rotated implements [record.Resealer].
+func (s *Sealer) Rotated() bool {
+	ring := s.ring.Load()
+	return len(ring.keys)+len(ring.removed) > 1
+}
+
+// Reseal implements [record.Resealer].
+func (s *Sealer) Reseal(name string, sealed []byte) ([]byte, error) {
+	ring := s.ring.Load()
+	if ring.keys[0].hasSealed(sealed) {
+		return nil, nil
+	}
+	plain, err := open(slices.Concat(ring.keys, ring.removed), name, sealed)
+	if err != nil {
+		return nil, err
+	}
+	return ring.keys[0].seal(name, plain), nil
 }
 
 // additionalData returns the additional data of the AEAD cipher.
-func (s *Sealer) additionalData(header []byte, name string) []byte {
+func additionalData(header []byte, name string) []byte {
 	return append(append([]byte(nil), header...), name...)
 }
 
-// String hides the key.
+// String hides the keys.
 func (s *Sealer) String() string { return "[sealer]" }
 
-// GoString hides the key from %#v.
+// GoString hides the keys from %#v.
 func (s *Sealer) GoString() string { return "[sealer]" }
 
-func sealError(name, message string) *errcode.Error {
+func sealError(name, message string, cause error) *errcode.Error {
 	return &errcode.Error{
 		Code:    errcode.StoreCorrupt,
 		Op:      "open secret",
 		Subject: name,
 		Message: "the secret cannot be read: " + message,
+		Err:     cause,
 	}
 }

@@ -8,12 +8,14 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
 
 	"pgregory.net/rapid"
 
+	"godwit/actors/record"
 	_ "godwit/internal/seedtest"
 	"godwit/transfer/errcode"
 )
@@ -144,17 +146,73 @@ func TestParseKey(t *testing.T) {
 	}
 }
 
+func TestParseKeys(t *testing.T) {
+	a := bytes.Repeat([]byte{0xfb}, KeySize)
+	b := bytes.Repeat([]byte{7}, KeySize)
+	hexA := hex.EncodeToString(a)
+	base64B := base64.StdEncoding.EncodeToString(b)
+	for content, want := range map[string][][]byte{
+		string(a):                           {a},
+		hexA[:60] + "\n" + hexA[60:] + "\n": {a},
+		hexA + "\n" + base64B:               {a, b},
+		"\ufeff" + base64B + "\r\n\r\n# old\r\n " + hexA + "\r\n": {b, a},
+		"\ufeff" + hexA + "\r\n\ufeff" + base64B + "\r\n":         {a, b},
+	} {
+		if got, err := parseKeys([]byte(content)); err != nil || !slices.EqualFunc(got, want, bytes.Equal) {
+			t.Errorf("%q: %x, %v", content, got, err)
+		}
+	}
+	for content, want := range map[string]string{
+		"# none\n":                "must hold 32 bytes",
+		hexA + base64B:            "key 1 ",
+		hexA + "\n" + base64B[1:]: "key 2 ",
+		string(a) + "\n" + hexA:   "raw key",
+	} {
+		if _, err := parseKeys([]byte(content)); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: %v, want %q", content, err, want)
+		}
+	}
+}
+
+func FuzzParseKeys(f *testing.F) {
+	f.Add([]byte(strings.Repeat(strings.Repeat("0", 2*KeySize)+"\r\n", 2)))
+	f.Fuzz(func(t *testing.T, content []byte) {
+		if keys, err := parseKeys(content); err == nil {
+			if _, err := NewSealer(keys...); err != nil {
+				t.Fatal(err)
+			}
+		}
+	})
+}
+
+func TestRemovedKeyOnlyReseals(t *testing.T) {
+	s := testSealer(t, 1)
+	old, _ := s.Seal("n", []byte("secret"))
+	s.Replace(testSealer(t, 2))
+	if _, err := s.Open("n", old); !errors.Is(err, record.ErrUnknownKey) {
+		t.Errorf("Open with a removed key: %v", err)
+	}
+	fresh, _ := s.Reseal("n", old)
+	if plain, err := testSealer(t, 2).Open("n", fresh); err != nil || string(plain) != "secret" {
+		t.Errorf("after Reseal: %q, %v", plain, err)
+	}
+	if len(s.SigningKeys()) != 1 || len(s.ResultKeys()) != 2 {
+		t.Errorf("%d keys sign and %d recognize results, want 1 and 2", len(s.SigningKeys()), len(s.ResultKeys()))
+	}
+}
+
 func TestKeyIsMadeOnce(t *testing.T) {
 	dir := t.TempDir()
 	keys := make([][]byte, 8)
 	var wg sync.WaitGroup
 	for i := range keys {
 		wg.Go(func() {
-			key, err := loadKey("", dir)
+			sealer, err := LoadSealer("", dir)
 			if err != nil {
 				t.Error(err)
+				return
 			}
-			keys[i] = key
+			keys[i] = sealer.ResultKeys()[0]
 		})
 	}
 	wg.Wait()

@@ -2,6 +2,7 @@ package statestore
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -10,6 +11,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"godwit/actors/record"
+	"godwit/node/secret"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
 	"godwit/storage/backend"
@@ -40,6 +42,20 @@ type Finding struct {
 	// Size is in bytes, 0 if unknown; Removed reports whether it was deleted.
 	Size    int64 `json:"size,omitempty"`
 	Removed bool  `json:"removed"`
+	// Unreadable means that this version cannot read the subject with its keys.
+	Unreadable bool `json:"unreadable,omitempty"`
+}
+
+// unknownKind is the detail for a key that this version does not know.
+const unknownKind = "this version does not know this kind of record"
+
+// unreadable returns the finding for a record that cannot be read.
+func unreadable(key string, cause error) Finding {
+	f := Finding{Severity: SeverityError, Subject: key, Detail: cause.Error(), Unreadable: true}
+	if at := record.AddressOf(key); at.Kind.Noun() != "" && at.Key() == key {
+		f.Detail = record.Unreadable(at, cause).Message
+	}
+	return f
 }
 
 // Report is the result of Check.
@@ -48,6 +64,8 @@ type Report struct {
 	// nodes.
 	Records  map[string]int `json:"records"`
 	Findings []Finding      `json:"findings"`
+	// Keys counts the secrets by the id of their key.
+	Keys map[string]int `json:"keys,omitempty"`
 }
 
 // Damaged reports whether a finding is an error.
@@ -77,6 +95,8 @@ type CheckConfig struct {
 	// Repair deletes leftovers. If Unclaimed is also set, that includes leftovers whose destination
 	// appears in no record, although they may belong to others.
 	Repair, Unclaimed bool
+	// SkipLeftovers limits the check to records and indexes.
+	SkipLeftovers bool
 }
 
 // checker is the state of one Check.
@@ -104,19 +124,21 @@ func CheckRecords(ctx context.Context, cfg CheckConfig) (Report, error) {
 		return Report{}, err
 	}
 	c := &checker{CheckConfig: cfg, buckets: map[string]bool{}, links: newLinks()}
-	c.report = Report{Records: map[string]int{}, Findings: []Finding{}}
+	c.report = Report{Records: map[string]int{}, Findings: []Finding{}, Keys: map[string]int{}}
 	for _, name := range kindNames {
 		c.report.Records[name] = 0
 	}
 	all := func(key string) bool { return parseKey(key).kind != kindProbe }
 	err := eachRecord(ctx, cfg.Records, "", all, func(one stored) error {
-		c.checkRecord(one)
+		if cause := c.checkRecord(one); cause != nil {
+			c.addUnreadable(ctx, one, cause)
+		}
 		return nil
 	})
 	if err == nil {
 		err = c.checkLinks(ctx)
 	}
-	if err == nil {
+	if err == nil && !cfg.SkipLeftovers {
 		err = c.checkLeftovers(ctx)
 	}
 	if err == nil {
@@ -133,27 +155,23 @@ func (c *checker) addFinding(severity Severity, subject, format string, args ...
 	})
 }
 
-// checkRecord checks one record, and stores which buckets and other records it refers to.
-func (c *checker) checkRecord(one stored) {
+// checkRecord checks one record, and stores which buckets and other records it refers to. It
+// returns why the record cannot be read.
+func (c *checker) checkRecord(one stored) error {
 	info := parseKey(one.Key)
 	if name := kindNames[info.kind]; name != "" {
 		c.report.Records[name]++
 	}
 	if one.readErr != nil {
-		c.addFinding(SeverityError, one.Key, "the record's data is lost: %s", one.readErr)
-		return
+		return fmt.Errorf("the record's data is lost: %w", one.readErr)
 	}
 	m, wrong := checkStored(one.Key, one.Body)
 	switch {
-	case wrong != nil && wrong.newer:
-		c.addFinding(SeverityWarning, one.Key, "%s", wrong.why)
-		return
 	case wrong != nil:
-		c.addFinding(SeverityError, one.Key, "%s", wrong.why)
-		return
+		return wrong
 	case info.kind == kindUnknown:
-		c.addFinding(SeverityWarning, one.Key, "this version does not know this kind of record")
-		return
+		c.addFinding(SeverityWarning, one.Key, unknownKind)
+		return nil
 	}
 	c.links.note(one.Key, m)
 	if s, ok := m.(*recordpb.Sync); ok {
@@ -165,18 +183,52 @@ func (c *checker) checkRecord(one stored) {
 			c.buckets[bucket] = true
 		}
 	}
-	c.checkSecret(one.Key, m)
+	return c.checkSecrets(one.Record)
 }
 
-// checkSecret checks that the secrets of a record can be opened.
-func (c *checker) checkSecret(key string, m proto.Message) {
-	s, holds := m.(interface{ GetSealed() []byte })
-	if c.Sealer == nil || !holds || len(s.GetSealed()) == 0 {
-		return
+// checkSecrets checks that the secrets of a record can be opened.
+func (c *checker) checkSecrets(rec storage.Record) error {
+	d, failure := record.Decode(rec.Key, rec.Body)
+	if d == nil || c.Sealer == nil {
+		return failure
 	}
-	if _, err := c.Sealer.Open(key, s.GetSealed()); err != nil {
-		c.addFinding(SeverityError, key, "%s", err)
+	d.EachSecret(func(name string, sealed []byte) []byte {
+		c.report.Keys[secret.KeyID(sealed)]++
+		if _, err := c.Sealer.Open(name, sealed); err != nil {
+			failure = err
+		}
+		return nil
+	})
+	return failure
+}
+
+// addUnreadable reports a record that cannot be read. A repair deletes it if it is a batch that nothing can
+// use any more, because users cannot name batches.
+func (c *checker) addUnreadable(ctx context.Context, one stored, cause error) {
+	f := unreadable(one.Key, cause)
+	if errors.Is(cause, record.ErrLaterFormat) {
+		f.Severity = SeverityWarning
 	}
+	if c.Repair && parseKey(one.Key).kind == kindBatch && c.isUseless(ctx, one, cause) {
+		if err := record.Discard(ctx, c.Records, one.Key); err != nil {
+			f.Detail += "; it cannot be deleted: " + err.Error()
+		} else {
+			f.Removed = true
+			f.Severity = SeverityWarning
+		}
+	}
+	c.report.Findings = append(c.report.Findings, f)
+}
+
+// isUseless reports whether an unreadable batch is damaged, or lacks its key and belongs to a sync that a
+// user has removed.
+func (c *checker) isUseless(ctx context.Context, one stored, cause error) bool {
+	if reason := record.ReasonOf(cause); reason != record.UnknownKey {
+		return reason == record.Damaged
+	}
+	m, _ := checkStored(one.Key, one.Body)
+	sync, err := readOne(ctx, c.Records, recordKey(kindSync, m.(*recordpb.Batch).GetSync()))
+	return err == nil && sync == nil
 }
 
 // link is a reference from one record to a record that it needs.

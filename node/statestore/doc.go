@@ -3,6 +3,6 @@
 //
 // The package also maintains the store. It exports all records to a file, whose format it owns, and
 // imports them again, checks that they are intact and consistent, and finds leftovers of transfers
-// in stores. Maintenance never decides anything about a transfer, opens secrets only to check that
-// they can be opened, and deletes nothing that a record names.
+// in stores. Maintenance never decides anything about a transfer, opens secrets only to check them or
+// to seal them with another key, and deletes nothing that a record names.
 package statestore

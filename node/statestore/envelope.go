@@ -86,6 +86,12 @@ type fault struct {
 	newer bool
 }
 
+// Error implements error.
+func (f *fault) Error() string { return f.why }
+
+// Is reports whether the fault is [record.ErrLaterFormat].
+func (f *fault) Is(target error) bool { return f.newer && target == record.ErrLaterFormat }
+
 // openEnvelope decodes and checks the envelope of a record.
 func openEnvelope(body []byte) (*recordpb.Envelope, *fault) {
 	env, err := record.OpenEnvelope(body)
@@ -145,23 +151,13 @@ type identified interface {
 
 // checkBody decodes the message of a shard's record.
 func checkBody(info keyInfo, body []byte) (proto.Message, *fault) {
-	var m proto.Message
+	m := record.NewBody(record.Kind(info.kind))
 	id := func() string { return m.(identified).GetId() }
 	switch info.kind {
-	case kindTransfer:
-		m = &recordpb.Transfer{}
-	case kindCompletion:
-		m = &recordpb.CompletionGroup{}
-	case kindTask:
-		m = &recordpb.Task{}
-	case kindSync:
-		m = &recordpb.Sync{}
 	case kindBatch:
-		m = &recordpb.Batch{}
 		id = func() string { return info.id }
 	case kindGroup:
-		m = &recordpb.Group{}
-		id = func() string { return m.(*recordpb.Group).GetName() }
+		id = m.(*recordpb.Group).GetName
 	}
 	switch {
 	case proto.Unmarshal(body, m) != nil:

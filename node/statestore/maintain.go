@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -16,6 +17,7 @@ import (
 	"godwit/storage/backend"
 	"godwit/storage/backend/file"
 	"godwit/storage/backend/s3"
+	"godwit/storage/recordlog"
 	"godwit/transfer/place"
 )
 
@@ -82,6 +84,29 @@ func Import(ctx context.Context, cfg config.Config, r io.ReadSeeker, replace boo
 	return out, err
 }
 
+// Rekey seals all secrets in a configuration's state store with its first key; see [RekeyRecords].
+func Rekey(ctx context.Context, cfg config.Config, keyLost bool) (out RekeyReport, err error) {
+	err = withRecords(cfg, false, func(cfg config.Config, _ config.StateStore, records storage.RecordStore) error {
+		sealer, err := sealerIfAny(cfg)
+		if err != nil {
+			return err
+		}
+		if sealer == nil {
+			return config.Errorf("secrets-key-file", "is required, because the data folder has no key")
+		}
+		log, isLog := records.(*recordlog.Log)
+		if !isLog {
+			records = NewClient(records)
+		}
+		out, err = RekeyRecords(ctx, records, RekeyConfig{Sealer: sealer, KeyLost: keyLost, LeaseExpiry: leaseWatch})
+		if err == nil && isLog {
+			err = log.Compact() // the old key would open the replaced entries
+		}
+		return err
+	})
+	return out, err
+}
+
 // Check reads all records of a configuration's state store, and searches for leftovers of transfers
 // below the file roots, in the buckets that records name and in the given buckets; see
 // [CheckRecords].
@@ -130,7 +155,7 @@ type guessedKey struct {
 
 // Open implements [Opener].
 func (g *guessedKey) Open(name string, sealed []byte) ([]byte, error) {
-	if g.sealer == nil || !g.sealer.UsesKey(sealed) {
+	if g.sealer == nil || !slices.Contains(g.sealer.KeyIDs(), secret.KeyID(sealed)) {
 		g.unread++
 		return nil, nil
 	}
@@ -182,12 +207,9 @@ func addPlaces(check *CheckConfig, cfg config.Config, at config.StateStore, buck
 
 // sealerIfAny returns the sealer of a configuration, or nil if there is no key yet.
 func sealerIfAny(cfg config.Config) (*secret.Sealer, error) {
-	key, err := secret.FindKey(cfg.SecretsKeyFile, cfg.DataDir)
+	sealer, err := secret.FindSealer(cfg.SecretsKeyFile, cfg.DataDir)
 	if err != nil {
 		return nil, &config.Error{Key: "secrets-key-file", Message: "cannot be used", Err: err}
 	}
-	if key == nil {
-		return nil, nil
-	}
-	return secret.NewSealer(key)
+	return sealer, nil
 }

@@ -2,6 +2,7 @@ package statestore
 
 import (
 	"context"
+	"fmt"
 	"slices"
 
 	"godwit/actors/record"
@@ -20,6 +21,9 @@ func (c *checker) checkPages(ctx context.Context) error {
 		if err := c.checkIndex(ctx, s); err != nil {
 			return err
 		}
+	}
+	if c.SkipLeftovers {
+		return nil
 	}
 	owners, err := pages.Owners(ctx, c.Pages)
 	if err != nil {
@@ -63,8 +67,13 @@ func (c *checker) checkIndex(ctx context.Context, s *recordpb.Sync) error {
 	}
 	now, _, err := c.readSync(ctx, s.GetId())
 	if err == nil && slices.Equal(index, pages.TableOf(now.GetIndex())) {
-		c.addFinding(SeverityWarning, recordKey(kindSync, s.GetId()),
-			"%d of the %d pages of the index are missing or damaged; the next run compares their files as a first run does", lost, index.Len())
+		c.report.Findings = append(c.report.Findings, Finding{
+			Severity: SeverityWarning,
+			Subject:  recordKey(kindSync, s.GetId()),
+			Detail: fmt.Sprintf("%d of the %d pages of the index are missing or damaged; the next run compares their files as a first run does",
+				lost, index.Len()),
+			Unreadable: true,
+		})
 	}
 	return err
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"godwit/actors"
+	"godwit/actors/record"
 	"godwit/cluster"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend"
@@ -21,7 +22,7 @@ import (
 )
 
 // Meter counts the events of one node in its own registry, which also has the Go and process
-// metrics. No label ever holds a URL or the id of a transfer.
+// metrics. No label ever holds a URL, or the id of a transfer whose record can be read.
 type Meter struct {
 	registry    *prometheus.Registry
 	transfers   *prometheus.GaugeVec
@@ -44,6 +45,7 @@ type Meter struct {
 	storeTimes  *prometheus.HistogramVec
 	triggers    *prometheus.CounterVec
 	deliveries  *prometheus.CounterVec
+	unreadable  *unreadableRecords
 }
 
 // longTimes are from a tenth of a second to a day.
@@ -66,6 +68,8 @@ func NewMeter(version string) *Meter {
 	m.hosts = newHostMetrics(m)
 	m.syncs = newSyncMetrics(m)
 	m.namespaces = newNamespaceMetrics(m)
+	m.unreadable = &unreadableRecords{reasons: map[record.Address]record.Reason{}}
+	m.registry.MustRegister(m.unreadable)
 	m.refetched = m.counter("godwit_refetched_bytes_total", "Bytes that had to be fetched again, by reason.", "reason")
 	m.takeovers = m.counter("godwit_takeovers_total", "Transfers taken over from another owner, by reason.", "reason")
 	m.takeover = m.histogram("godwit_takeover_seconds", "Time until a transfer that was taken over ran again.",

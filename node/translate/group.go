@@ -97,6 +97,9 @@ func ToMove(m *pb.MoveTransferRequest) (group.Move, *errcode.Error) {
 // ToGroup returns the API message for a group.
 func ToGroup(g actors.Group) *pb.Group {
 	spec := g.State.Spec
+	if g.Err != nil {
+		return &pb.Group{Name: namespace.Plain(spec.Name), Error: ErrorIn(namespace.Of(spec.Name), g.Err)}
+	}
 	return &pb.Group{
 		Name:        namespace.Plain(spec.Name),
 		Behavior:    enumValue[pb.Group_Behavior](pb.Group_Behavior_value, string(spec.Behavior)),

@@ -30,6 +30,9 @@ var syncStatuses = map[syncs.Status]pb.Sync_Status{
 func ToSync(s *syncs.State, run *syncs.Run) *pb.Sync {
 	m := syncSettings(s.SpecOf(run))
 	ns := namespace.Of(s.Spec.Name)
+	if s.Spec.Template.Destination.URL() == "" { // the sync was set aside
+		m.Template = nil
+	}
 	m.OnlyDryRuns = s.Spec.DryRun && !s.Draft
 	if s.SourceChange != nil {
 		m.Predecessor = namespace.Plain(s.SourceChange.Predecessor)

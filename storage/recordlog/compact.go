@@ -54,6 +54,23 @@ func (l *Log) compactIfDue() {
 	})
 }
 
+// Compact removes the obsolete entries from the file now. It does nothing if entries of unknown keys are
+// missing from the log.
+func (l *Log) Compact() error {
+	l.background.Wait()
+	if err := l.refresh(); err != nil {
+		return err
+	}
+	l.mu.RLock()
+	gap := l.view.damage.gap
+	l.mu.RUnlock()
+	if gap || !l.compacting.CompareAndSwap(false, true) {
+		return nil
+	}
+	defer l.compacting.Store(false)
+	return l.compact()
+}
+
 // compact replaces the log while other writers continue.
 func (l *Log) compact() error {
 	l.mu.RLock()
@@ -193,7 +210,9 @@ func (c *compaction) copyDamage() error {
 		return true
 	})
 	for hash, seq := range hashes {
-		c.addDamage("", hash, seq)
+		if seq > 0 { // otherwise the key was deleted
+			c.addDamage("", hash, seq)
+		}
 	}
 	return c.flush(0)
 }

@@ -96,6 +96,30 @@ func TestFlippedBits(t *testing.T) {
 	}
 }
 
+// A damaged key can be deleted and used again, wherever in its entry the damage is.
+func TestDamagedKeyCanBeDeleted(t *testing.T) {
+	ctx := t.Context()
+	root := t.TempDir()
+	_, path := small(t, root)
+	log := readFile(t, path)
+	body := strings.Index(log, "the second body of b/1")
+	for name, at := range map[string]int{"head": body - len("b/1") - 1, "body": body + 1} {
+		flipped := []byte(log)
+		flipped[at] ^= 1
+		records := damagedStore(t, root, string(flipped))
+		if _, err := records.Get(ctx, "b/1"); !errors.Is(err, storage.ErrCorrupt) {
+			t.Fatalf("%s: %v", name, err)
+		}
+		listed, _ := records.ListVersions(ctx, "b/1", "", 1)
+		if err := errors.Join(records.Delete(ctx, "b/1", listed[0].Version), records.Compact()); err != nil {
+			t.Fatalf("%s: %v", name, err)
+		}
+		if _, err := records.Create(ctx, "b/1", []byte("again")); err != nil {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
+
 func checkUnwritable(t *testing.T, records *recordlog.Log, key string) {
 	t.Helper()
 	if _, err := records.CompareAndSwap(t.Context(), key, nil, "1"); !errors.Is(err, storage.ErrCorrupt) {

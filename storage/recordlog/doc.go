@@ -7,7 +7,7 @@
 //
 // An incomplete entry at the end was never acknowledged and is truncated. Earlier damage is
 // reported as storage.ErrCorrupt for the keys that it may affect; an older record is never returned
-// instead. The lock file also records what has been synced, but a copy of a store needs only
+// instead. Such a key can be deleted, unless entries of unknown keys are missing. The lock file also records what has been synced, but a copy of a store needs only
 // records.log.
 //
 // Network file systems are not supported, because their locks and renames are not reliable.

@@ -68,6 +68,19 @@ func (d *damage) mayHide(key string, seq uint64) bool {
 	return ok && damaged > seq
 }
 
+// clearKey notes that a key was deleted after its damaged entry. It returns the sequence number of that entry.
+// The hash stays, because the entry is still in the file.
+func (d *damage) clearKey(key string) (seq uint64) {
+	if len(d.hashes) == 0 {
+		return 0
+	}
+	hash := hashKey(key)
+	if seq = d.hashes[hash]; seq > 0 {
+		d.hashes[hash] = 0
+	}
+	return seq
+}
+
 func (d *damage) addKey(hash, seq uint64) {
 	if d.hashes == nil {
 		d.hashes = make(map[uint64]uint64)
@@ -212,6 +225,7 @@ func (v *view) apply(e scanned) {
 		v.put(location{key: e.key, offset: e.off, size: uint32(e.size), seq: e.seq, random: e.head.random})
 	case entryDelete:
 		v.remove(e.key, e.seq)
+		v.damage.clearKey(e.key)
 	case entryDamaged:
 		if e.key == "" {
 			v.damage.addKey(e.hash, e.seq)
@@ -249,10 +263,20 @@ type state struct {
 	present bool
 	// kind is storage.ErrCorrupt when the key's newest entry is damaged.
 	kind storage.Kind
+	// removable means that the damage is known to affect this key, so that a deletion ends it.
+	removable bool
 	// cause explains kind.
 	cause error
 	// seq is the sequence number that must be durable before the state is returned.
 	seq uint64
+}
+
+// listedVersion returns the version that a listing has for the key, or [storage.Unversioned].
+func (st state) listedVersion() storage.Version {
+	if !st.present {
+		return storage.Unversioned
+	}
+	return version(st.location.seq, st.random)
 }
 
 func (v *view) lookup(key string) state {
@@ -264,6 +288,7 @@ func (v *view) lookup(key string) state {
 	if s.damaged || v.damage.mayHide(key, s.seq) {
 		st.kind = storage.ErrCorrupt
 		st.cause = errBadEntry
+		st.removable = !v.damage.gap
 		if v.damage.tail {
 			st.cause = errShortLog
 		}

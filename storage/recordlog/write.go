@@ -214,6 +214,8 @@ type undo struct {
 	key      string
 	old      location
 	replaced bool
+	// damaged is the sequence number of the damaged entry that a deletion has cleared, or 0.
+	damaged uint64
 	// seq is the sequence number of the entry, and end is the offset of its end in the buffer.
 	seq uint64
 	end int
@@ -250,6 +252,8 @@ func decide(kind opKind, st state, old storage.Version) (refusal storage.Kind, w
 	switch {
 	case kind == opCreate && st.present:
 		return storage.ErrExists, false
+	case kind == opDelete && st.removable && old == st.listedVersion():
+		return "", true
 	case st.kind != "":
 		return st.kind, false
 	case kind == opCreate:
@@ -278,6 +282,7 @@ func (a *appender) entry(o *op) {
 	u := undo{key: o.key, seq: v.seq, end: len(a.buf)}
 	if o.kind == opDelete {
 		u.old, u.replaced = v.remove(o.key, v.seq)
+		u.damaged = v.damage.clearKey(o.key)
 	} else {
 		s := location{
 			key:    o.key,
@@ -331,6 +336,9 @@ func (a *appender) write(sys systemCalls) {
 func (a *appender) revert(u undo) {
 	v := a.view
 	v.seq = u.seq - 1
+	if u.damaged > 0 {
+		v.damage.addKey(hashKey(u.key), u.damaged)
+	}
 	if u.replaced {
 		v.put(u.old)
 		return

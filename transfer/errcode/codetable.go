@@ -197,6 +197,6 @@ var codeTable = [...]Info{
 	{WebhookRedirect, Permanent, "UNEXPECTED_REDIRECTION", exitFailed, 502, "If the new address is right, set it with 'godwit task set ID --webhook URL'."},
 	{WebhookGone, Permanent, "GONE", exitFailed, 502, "If the receiver should still get this event, run 'godwit task redeliver ID'."},
 
-	{Quarantined, Permanent, "UNKNOWN", exitFailed, 500, "Report the error with the node's log, then retry the transfer, which has kept its data."},
+	{Quarantined, Permanent, "UNKNOWN", exitFailed, 500, "For an unreadable record, follow the message. Otherwise report the error with the node's log; a transfer has kept its data and can be retried."},
 	{Internal, Permanent, "UNKNOWN", exitFailed, 500, "Report the error with the node's log."},
 }

@@ -19,9 +19,13 @@ const maxPauses = 1000
 
 // pseudonym returns the name of a login among the nodes that have the key. Without the key it
 // reveals nothing about the credentials.
-func pseudonym(key []byte, login request.Login) string {
+func pseudonym(keyOf func() []byte, login request.Login) string {
 	if login == (request.Login{}) {
 		return anonymous
+	}
+	var key []byte
+	if keyOf != nil {
+		key = keyOf()
 	}
 	m := hmac.New(sha256.New, key)
 	m.Write([]byte("login\n"))

@@ -16,13 +16,13 @@ func TestPauseHoldsOnlyItsLoginOnAllNodes(t *testing.T) {
 		first := newScheduler(10, 10)
 		second := newScheduler(10, 10)
 		for _, node := range []*scheduler{first, second} {
-			node.loginKey = key
+			node.loginKey = func() []byte { return key }
 			for id, login := range logins {
 				node.add(newRequest(id, func(r *Request) { r.Login = login }))
 			}
 		}
 		login := logins[refused]
-		first.pause("h", pauses{pseudonym(key, login): at(30)})
+		first.pause("h", pauses{pseudonym(func() []byte { return key }, login): at(30)})
 
 		c := &coordinator{hostConnections: 10, limits: map[string]*hostLimit{}}
 		call := encodeDemands(first.demands(at(1)))

@@ -51,7 +51,7 @@ type scheduler struct {
 	queuedIn map[int]int
 	// busy has the pauses that each host has asked for, and loginKey is the key of their pseudonyms.
 	busy     map[string]pauses
-	loginKey []byte
+	loginKey func() []byte
 	// pending counts, by host, the running jobs that have no response yet. silent is how many of
 	// these jobs have waited so long that their slots are lent to other jobs. overdrawn has the
 	// hosts whose jobs are blocked because they may not borrow such a slot.

@@ -23,8 +23,9 @@ type Config struct {
 	HostConnections int
 	// Namespaces has the weights and quotas; nil if there is only the default namespace.
 	Namespaces namespace.Directory
-	// LoginKey is a secret of the cluster. It hides the logins in the messages between nodes.
-	LoginKey []byte
+	// LoginKey returns a secret of the cluster, which changes with the secrets key. It hides the logins in the
+	// messages between nodes, and may be nil.
+	LoginKey func() []byte
 	// Ask sends a LeaseRequest to the coordinator of a host on another node.
 	Ask func(ctx context.Context, to placement.Member, call *clusterpb.HostLimitCall) (*clusterpb.HostLimitResult, error)
 	// Balancing is nil on a node that moves no work to others.

@@ -171,7 +171,7 @@ func (l *logic) eventOf(r *message.EntityRequest) (batch.Event, *errcode.Error) 
 		rec, err := decodeRecord(l.At, body, l.cfg.Records.Sealer)
 		if !l.state.Exists() {
 			if err != nil {
-				return nil, record.Quarantined(l.At.ID, err)
+				return nil, record.Quarantined(l.At, err)
 			}
 			l.body = body
 		}

@@ -44,3 +44,13 @@ func Ask(ctx context.Context, through Requester, at record.Address, op string, r
 	}
 	return nil
 }
+
+// Discard deletes an unreadable record, which has no actor that could do so.
+func Discard(ctx context.Context, through Requester, records *record.Store, at record.Address) error {
+	if err := record.Discard(ctx, records.Records, at.Key()); err != nil {
+		return err
+	}
+	// Any request makes the owner read the record again, and so notice that it is gone.
+	_, _ = through.Request(ctx, &message.EntityRequest{At: at, Op: message.OpGet})
+	return nil
+}

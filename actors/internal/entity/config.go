@@ -40,6 +40,8 @@ type Start struct {
 	Reports *actor.PID
 	// Expiry is the time until which the entity is kept after its end. It is shared with the shard.
 	Expiry *record.Expiry
+	// WasUnreadable asks for [Readable] if the record can be loaded.
+	WasUnreadable bool
 }
 
 // Reports of an entity. All go to Reports, except Listed, which goes to Lists.
@@ -70,6 +72,8 @@ type (
 		At  record.Address
 		Err *errcode.Error
 	}
+	// Readable reports that a record that was unreadable can be read, or no longer exists.
+	Readable struct{ At record.Address }
 	// Listed reports that a record exists, or is deleted.
 	Listed struct {
 		At   record.Address

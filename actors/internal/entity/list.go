@@ -18,10 +18,10 @@ type Lister interface {
 	Entities(ctx context.Context, kind record.Kind, after string, limit int) (ids []string, more bool, err error)
 }
 
-// Page reads a page of entities with get, and omits those that were deleted meanwhile. It reports
-// whether there are more.
+// Page reads a page of entities with get, and omits those that were deleted meanwhile. An entity that
+// was set aside is represented by the result of setAside. Page reports whether there are more.
 func Page[T any](ctx context.Context, lister Lister, kind record.Kind, after string, limit int, missing errcode.Code,
-	get func(context.Context, string) (T, error),
+	get func(context.Context, string) (T, error), setAside func(id string, why *errcode.Error) T,
 ) ([]T, bool, error) {
 	ids, more, err := lister.Entities(ctx, kind, after, limit)
 	if err != nil {
@@ -36,6 +36,8 @@ func Page[T any](ctx context.Context, lister Lister, kind record.Kind, after str
 			switch {
 			case err == nil:
 				found[i] = &one
+			case backend.AsError(err).Code == errcode.Quarantined:
+				found[i] = new(setAside(id, backend.AsError(err)))
 			case backend.AsError(err).Code != missing:
 				return err
 			}

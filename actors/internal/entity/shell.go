@@ -109,13 +109,16 @@ func (e *Shell) onLoaded(ctx actor.Context, msg *recordLoaded) {
 	default:
 		e.Record = msg.rec
 		if cause := e.logic.Restore(ctx, msg.rec.Body); cause != nil {
-			err = record.Quarantined(e.At.ID, cause)
+			err = record.Unreadable(e.At, cause)
 		}
 	}
 	if err != nil {
-		e.Lose(ctx, err)
+		e.Close(ctx, err)
 		ctx.Send(e.Reports, &Faulty{At: e.At, Err: err})
 		return
+	}
+	if e.WasUnreadable {
+		ctx.Send(e.Reports, &Readable{At: e.At})
 	}
 	e.Own(ctx)
 }
@@ -196,7 +199,9 @@ func (e *Shell) Answer(to *actor.PID, show func() proto.Message) {
 			if show == nil {
 				return &message.Result{}
 			}
-			body, err := proto.Marshal(show())
+			shown := show()
+			e.cfg.Records.Reseal(e.At.Key(), shown)
+			body, err := proto.Marshal(shown)
 			if err != nil {
 				panic(err)
 			}

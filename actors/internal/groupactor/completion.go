@@ -222,7 +222,7 @@ func (l *completionLogic) create(r *message.EntityRequest, to *actor.PID) *errco
 	}
 	switch {
 	case err != nil:
-		return record.Quarantined(l.At.ID, err)
+		return record.Quarantined(l.At, err)
 	case (!l.exists || replaces) && asked.Spec.Task.LacksSecret():
 		return completionNotFound(l.At.ID)
 	case replaces:

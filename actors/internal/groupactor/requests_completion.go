@@ -64,7 +64,9 @@ func (s *Requests) askCompletion(ctx context.Context, id, op string) (Completion
 
 // Completions lists completion groups by id.
 func (s *Requests) Completions(ctx context.Context, after string, limit int) ([]Completion, bool, error) {
-	return entity.Page(ctx, s.cluster, record.KindCompletion, after, limit, errcode.CompletionNotFound, s.Completion)
+	return entity.Page(ctx, s.cluster, record.KindCompletion, after, limit, errcode.CompletionNotFound, s.Completion, func(id string, why *errcode.Error) Completion {
+		return Completion{State: completion.State{Spec: completion.Spec{ID: id}, Phase: completion.PhaseFailed, Err: why}}
+	})
 }
 
 // DeleteCompletion removes a group that has ended, or has no members.
@@ -132,7 +134,7 @@ func (s *Requests) adopted(ctx context.Context, c Completion) (Completion, error
 	return c, nil
 }
 
-// withTask adds the group's task, if there is one.
+// withTask adds the group's task, if there is one that can be read.
 func (s *Requests) withTask(ctx context.Context, c Completion) (Completion, error) {
 	if c.State.TaskID == "" {
 		return c, nil
@@ -141,7 +143,7 @@ func (s *Requests) withTask(ctx context.Context, c Completion) (Completion, erro
 	switch {
 	case err == nil:
 		c.Task = &t
-	case backend.AsError(err).Code != errcode.TaskNotFound:
+	case !errcode.Has(err, errcode.TaskNotFound) && !errcode.Has(err, errcode.Quarantined):
 		return c, err
 	}
 	return c, nil

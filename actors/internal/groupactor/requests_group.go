@@ -84,7 +84,9 @@ func (s *Requests) Group(ctx context.Context, name string) (Group, error) {
 
 // Groups lists transfer groups by name, without their order.
 func (s *Requests) Groups(ctx context.Context, after string, limit int) ([]Group, bool, error) {
-	page, more, err := entity.Page(ctx, s.cluster, record.KindGroup, after, limit, errcode.GroupNotFound, s.Group)
+	page, more, err := entity.Page(ctx, s.cluster, record.KindGroup, after, limit, errcode.GroupNotFound, s.Group, func(name string, why *errcode.Error) Group {
+		return Group{State: group.State{Spec: group.Spec{Name: name}}, Err: why}
+	})
 	for i := range page {
 		page[i].Order = nil
 	}

@@ -102,7 +102,9 @@ func (s *Requests) askTask(ctx context.Context, id, op string) (Task, error) {
 
 // Tasks lists tasks by id.
 func (s *Requests) Tasks(ctx context.Context, after string, limit int) ([]Task, bool, error) {
-	return entity.Page(ctx, s.cluster, record.KindTask, after, limit, errcode.TaskNotFound, s.Task)
+	return entity.Page(ctx, s.cluster, record.KindTask, after, limit, errcode.TaskNotFound, s.Task, func(id string, why *errcode.Error) Task {
+		return Task{State: task.State{ID: id, Phase: task.PhaseDeadLetter, Err: why}}
+	})
 }
 
 // endOfTask returns the report of an ended task to its group, nil if no group waits for it.

@@ -6,6 +6,7 @@ import (
 	"godwit/actors/record"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	"godwit/transfer/completion"
+	"godwit/transfer/errcode"
 	"godwit/transfer/group"
 	"godwit/transfer/task"
 )
@@ -35,6 +36,8 @@ type Group struct {
 	Total, Running, Queued, Paused int
 	// Order has the first members in the order in which they run; nil in lists.
 	Order []string
+	// Err is why the group was set aside; only in lists.
+	Err *errcode.Error
 }
 
 // decodeCompletion decodes the response of a group's owner.

@@ -135,7 +135,7 @@ func (l *taskLogic) change(r *message.EntityRequest, to *actor.PID) *errcode.Err
 	}
 	spec, err := record.OpenTask(asked.GetSealed(), l.At.Key(), l.cfg.Records.Sealer)
 	if err != nil {
-		return record.Quarantined(l.At.ID, err)
+		return record.Quarantined(l.At, err)
 	}
 	l.body.Sealed = nil // it is encrypted again
 	return l.answerAfter(to, task.Update{Spec: *spec})
@@ -153,7 +153,7 @@ func (l *taskLogic) create(r *message.EntityRequest, to *actor.PID) *errcode.Err
 	}
 	state, err := record.DecodeTask(asked, l.cfg.Records.Sealer)
 	if err != nil {
-		return record.Quarantined(l.At.ID, err)
+		return record.Quarantined(l.At, err)
 	}
 	l.state = task.New(l.At.ID, state.Spec, time.Now().UTC())
 	l.state.CompletionGroup = state.CompletionGroup

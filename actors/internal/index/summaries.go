@@ -88,14 +88,10 @@ func (x *Summaries) Read(ctx context.Context, shards []int) func(shard int, list
 		if sealed == nil {
 			return contentsOf(listed, nil)
 		}
-		data, _ := x.store.Sealer.Open(sealName(n), sealed) // after an error there are no summaries
+		data, _ := x.store.Sealer.Open(record.SummariesName(n), sealed) // after an error there are no summaries
 		return contentsOf(listed, decompressSummaries(data))
 	}
 }
-
-// sealName returns the name under which a shard's summaries are encrypted, which binds them to that
-// shard.
-func sealName(shard int) string { return record.EndedPrefix + record.ShardFolder(shard) }
 
 // Acquire begins to track a shard that this node has acquired, starting from the stored summaries
 // in c.
@@ -243,7 +239,7 @@ func (x *Summaries) seal(shards map[int][]Summary) (map[uint32][]byte, error) {
 		}
 		data, err := compressSummaries(w, summaries, maxShardBytes)
 		if err == nil {
-			out[uint32(n)], err = x.store.Sealer.Seal(sealName(n), data)
+			out[uint32(n)], err = x.store.Sealer.Seal(record.SummariesName(n), data)
 		}
 		if err != nil {
 			return nil, fmt.Errorf("shard %d: %w", n, err)

@@ -6,6 +6,7 @@ import (
 	"godwit/actors/internal/access"
 	"godwit/actors/internal/groupactor"
 	"godwit/actors/record"
+	"godwit/storage/backend"
 	"godwit/transfer"
 )
 
@@ -14,13 +15,26 @@ import (
 func (in *Intake) Command(ctx context.Context, id string, ev transfer.Event, etag string) (*record.Snapshot, error) {
 	switch ev := ev.(type) {
 	case transfer.Purge:
-		if err := groupactor.CheckPurge(ctx, in.Groups, id); err != nil {
-			return nil, err
-		}
+		return in.purge(ctx, id, ev, etag)
 	case transfer.Update:
 		if e := access.CheckNewURL(in.Access.Of(id), ev.Source); e != nil {
 			return nil, e
 		}
 	}
 	return in.Router.Command(ctx, id, ev, etag)
+}
+
+func (in *Intake) purge(ctx context.Context, id string, ev transfer.Purge, etag string) (*record.Snapshot, error) {
+	if err := groupactor.CheckPurge(ctx, in.Groups, id); err != nil {
+		return nil, err
+	}
+	snap, err := in.Router.Command(ctx, id, ev, etag)
+	if !ev.Named || !record.TransferAt(id).Unreadable(err) {
+		return snap, err
+	}
+	if err := record.Discard(ctx, in.Records.Records, record.TransferKey(id)); err != nil {
+		return nil, err
+	}
+	_, _ = in.Router.Get(ctx, id) // makes the owner notice that the record is gone
+	return record.Unusable(id, backend.AsError(err)), nil
 }

@@ -30,8 +30,10 @@ type Intake struct {
 	Quota     *Quota
 	Stores    ends.Stores
 	Spool     *spool.Spool
-	// ResultKey is a secret with which the nodes recognize the results of their transfers.
-	ResultKey []byte
+	Records   *record.Store
+	// ResultKeys returns the secrets with which the nodes recognize the results of their transfers. New
+	// results get the first one.
+	ResultKeys func() [][]byte
 }
 
 // Create records a new transfer and, if start is set, starts it. The spec must come from

@@ -6,6 +6,7 @@ import (
 	"crypto/sha256"
 	"encoding/base64"
 	"errors"
+	"slices"
 	"strings"
 
 	"godwit/actors/internal/groupactor"
@@ -32,9 +33,13 @@ const hashSize = 9
 // is keyed, because every reader of the result can read its token, and the URL may contain a
 // password.
 func (in *Intake) newNonce(spec *request.Spec) string {
-	m := hmac.New(sha256.New, in.ResultKey)
+	return record.NewNonce() + hashRequest(in.ResultKeys()[0], spec)
+}
+
+func hashRequest(key []byte, spec *request.Spec) string {
+	m := hmac.New(sha256.New, key)
 	m.Write([]byte(spec.Identity()))
-	return record.NewNonce() + base64.RawURLEncoding.EncodeToString(m.Sum(nil)[:hashSize])
+	return base64.RawURLEncoding.EncodeToString(m.Sum(nil)[:hashSize])
 }
 
 // requestHash returns the hash in a nonce or token, "" if there is none.
@@ -46,8 +51,8 @@ func requestHash(token string) string {
 // findResult marks the new transfer t as completed if the object at its destination is the result
 // of an earlier transfer with the same request.
 func (in *Intake) findResult(ctx context.Context, t *transfer.State, there backend.Info) bool {
-	hash := requestHash(t.Nonce)
-	if hash == "" || hash != requestHash(there.Token) || !t.Spec.BodySource.IsZero() {
+	matches := func(key []byte) bool { return hashRequest(key, &t.Spec) == requestHash(there.Token) }
+	if !slices.ContainsFunc(in.ResultKeys(), matches) || !t.Spec.BodySource.IsZero() {
 		return false
 	}
 	if !t.Spec.Source.Scheme().IsStore() {

@@ -126,7 +126,7 @@ func (l *Lister) storedIDs(ctx context.Context, shards []int, q *index.Query) (i
 func (l *Lister) readStored(ctx context.Context, id string) (snap *record.Snapshot, err *errcode.Error) {
 	defer func() {
 		if cause := recover(); cause != nil {
-			err = record.Quarantined(id, fmt.Errorf("%v", cause))
+			err = record.Quarantined(record.TransferAt(id), fmt.Errorf("%v", cause))
 		}
 		if err != nil && err.Code == errcode.Quarantined {
 			snap = record.Unusable(id, err)

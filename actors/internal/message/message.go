@@ -98,6 +98,9 @@ type StopAll struct {
 // LinksChanged reports that transfers that waited for a link, or for the node, may be able to run.
 type LinksChanged struct{}
 
+// KeysChanged reports that the node may have keys for records that it could not read.
+type KeysChanged struct{}
+
 // Numbered wraps a request with a sequence number. An actor that becomes idle reports the last
 // number that it has seen. If the message is nil, Numbered carries only the number.
 type Numbered struct {

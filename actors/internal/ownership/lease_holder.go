@@ -114,6 +114,8 @@ type LeaseConfig struct {
 	// renewal. Neither may block.
 	OnChanged func(Self)
 	OnRenewed func()
+	// SealingKey, if not nil, returns the id of the secrets key for the next lease.
+	SealingKey func() string
 	// OnFailed is called when the node cannot continue: another process uses its name, or the
 	// leases are gone.
 	OnFailed func(error)
@@ -278,6 +280,9 @@ func (h *holder) renew(ctx actor.Context) {
 		h.next.Renewals++
 		h.next.Released = h.releasing
 		h.next.Running = h.running.IDs
+		if h.cfg.SealingKey != nil {
+			h.next.SealingKey = h.cfg.SealingKey()
+		}
 		h.next.Idle = !h.releasing && !h.running.Busy && h.cfg.Guard.rest(idleRenewals*h.cfg.Renewal)
 		h.renewal = &renewal{
 			scope:   owner.NewScope(h.scope),

@@ -10,6 +10,7 @@ import (
 	"godwit/actors/internal/owner"
 	"godwit/actors/internal/syncactor"
 	"godwit/actors/internal/warmactor"
+	"godwit/actors/record"
 )
 
 // Config is the configuration that all shards of an incarnation share.
@@ -29,6 +30,8 @@ type Config struct {
 	Index Index
 	// Summaries has the ended records of the node; it may be nil.
 	Summaries *index.Summaries
+	// OnUnreadable is told why a record cannot be read, and "" when that has ended.
+	OnUnreadable func(record.Address, record.Reason)
 	// Verifying is a semaphore that limits how many shards may read the records of unverified
 	// summaries at the same time.
 	Verifying chan struct{}

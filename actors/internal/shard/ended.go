@@ -88,16 +88,17 @@ func (s *shard) onVerified(ctx actor.Context, msg *recordsVerified) {
 	ctx.Request(s.cfg.Registry, &verified{Shard: s.number})
 }
 
-// dropUnverified removes an unverified transfer whose record was read or found to be deleted, and
+// dropUnverified removes an unverified or unreadable transfer whose record was read or found to be deleted, and
 // reports whether it removed the transfer. Unless the record was deleted, the caller adds the
 // transfer again.
 func (s *shard) dropUnverified(l listed) bool {
 	t := s.transfers[l.entry.ID]
 	fault := l.entry.Fault
-	if t == nil || !t.unverified || (fault != nil && fault.Code != errcode.NotFound && fault.Code != errcode.Quarantined) {
+	if t == nil || !t.needsRead() || (fault != nil && fault.Code != errcode.NotFound && fault.Code != errcode.Quarantined) {
 		return false
 	}
 	delete(s.transfers, l.entry.ID)
+	s.noteFault(l.entry.ID, fault)
 	if fault != nil {
 		s.cfg.Index.Remove(t.entry)
 	}
@@ -111,7 +112,7 @@ func (s *shard) dropUnverified(l listed) bool {
 // request.
 func (s *shard) known(id string) (*transferRow, bool) {
 	t, ok := s.transfers[id]
-	return t, ok && !t.unverified
+	return t, ok && !t.needsRead()
 }
 
 // summarize keeps the summary of a transfer. version is the version of its ended record, or "" if

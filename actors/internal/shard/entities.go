@@ -55,6 +55,8 @@ func (s *shard) receiveEntities(ctx actor.Context) bool {
 		s.start(ctx, s.findOrAdd(msg.at))
 	case *entity.Faulty:
 		s.onEntityFaulty(ctx, msg)
+	case *entity.Readable:
+		s.setUnreadable(msg.At, nil)
 	default:
 		return false
 	}
@@ -78,6 +80,7 @@ func (s *shard) start(ctx actor.Context, r *entityRow) {
 	}
 	cfg := s.cfg
 	start := entity.Start{At: r.at, Reports: ctx.Self(), Expiry: &r.expiry}
+	_, start.WasUnreadable = s.unreadable[r.at]
 	s.spawn(ctx, r, r.at.Kind, func() actor.Actor { return cfg.newEntity(start) })
 }
 
@@ -162,18 +165,6 @@ func (s *shard) onEntityReload(ctx actor.Context, msg *entityReload) {
 	if r := s.entities[msg.at]; r != nil && r.isActive() {
 		ctx.Send(r.pid, &entity.Reread{})
 	}
-}
-
-// onEntityFaulty stops an entity whose record is invalid. Requests for it are refused with the
-// reason.
-func (s *shard) onEntityFaulty(ctx actor.Context, msg *entity.Faulty) {
-	r := s.entities[msg.At]
-	if r == nil || r.pid == nil {
-		return
-	}
-	s.cfg.Logger.Error("record set aside", slog.String("entity", msg.At.String()), slog.Any("error", msg.Err))
-	r.fault = msg.Err
-	r.poison(ctx)
 }
 
 // entityEnded handles the end of an entity's actor, and the requests that have waited for it.

@@ -131,7 +131,7 @@ func (s *shard) listRecord(ctx context.Context, id string, read func() (*record.
 	defer func() {
 		if e := panics.Recovered(recover()); e != nil {
 			e.Log(s.cfg.Logger, "reading a record panicked", slog.String("transfer", id))
-			l = listed{entry: index.FaultyEntry(id, record.Quarantined(id, e))}
+			l = listed{entry: index.FaultyEntry(id, record.Quarantined(record.TransferAt(id), e))}
 		}
 	}()
 	rec, err := read()
@@ -174,7 +174,7 @@ func (s *shard) addRecord(ctx actor.Context, l listed) {
 	}
 	t := &transferRow{row: row{fault: l.entry.Fault}}
 	s.transfers[l.entry.ID] = t
-	if t.fault != nil {
+	if t.fault != nil && !record.IsUnreadable(t.fault) {
 		s.cfg.Logger.Error("record set aside", slog.String("transfer", l.entry.ID), slog.Any("error", t.fault))
 	}
 	s.applyRecord(ctx, t, l)
@@ -186,6 +186,7 @@ func (s *shard) applyRecord(ctx actor.Context, t *transferRow, l listed) {
 	e := l.entry
 	t.entry = &e
 	t.otherOwner = l.owner
+	s.noteFault(e.ID, t.fault)
 	if t.otherOwner != nil {
 		s.checkOwnersLater(ctx)
 	} else {
@@ -280,6 +281,7 @@ func (s *shard) onRead(ctx actor.Context, msg *recordsRead) {
 		case l.entry.Fault != nil:
 			e := l.entry
 			t.fault = e.Fault
+			s.noteFault(e.ID, t.fault)
 			t.otherOwner = nil
 			t.entry = &e
 			s.cfg.Index.Put(t.entry)

@@ -74,6 +74,9 @@ func (s *shard) onLookedUp(ctx actor.Context, msg *lookedUp) {
 	for _, h := range waiting {
 		create, again := h.Message.(*message.Create)
 		switch {
+		case h.Message == nil: // only the record was wanted
+		case err == nil && again && t.needsRead():
+			owner.Refuse(ctx, h.Sender, t.fault)
 		case err == nil:
 			s.handle(ctx, t, h.Message, h.Sender)
 		case again && err.Code == errcode.NotFound:

@@ -23,7 +23,7 @@ func (s *shard) onCreate(ctx actor.Context, msg *message.Create) { s.create(ctx,
 
 func (s *shard) create(ctx actor.Context, msg *message.Create, sender *actor.PID) {
 	if t, ok := s.transfers[msg.ID]; ok {
-		if t.unverified {
+		if t.needsRead() {
 			s.lookUp(ctx, msg.ID, msg, sender)
 		} else if !s.createdTwice(ctx, t, msg, sender) {
 			s.deliver(ctx, t, msg, sender)

@@ -168,8 +168,8 @@ func (r *registry) Receive(ctx actor.Context) {
 		r.onLeaseLost(ctx)
 	case *ownership.LeaseRegained:
 		r.onLeaseRegained(ctx, msg)
-	case *message.LinksChanged:
-		r.onLinksChanged(ctx, msg)
+	case *message.LinksChanged, *message.KeysChanged:
+		r.tellShards(ctx, msg)
 	case *message.StopAll:
 		r.onStopAll(ctx)
 	default:

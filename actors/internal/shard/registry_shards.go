@@ -204,8 +204,8 @@ func (r *registry) HandleFailure(_ *actor.ActorSystem, sup actor.Supervisor, chi
 	r.cfg.Failed(errcode.Errorf(errcode.Internal, "shard %s failed: %v", child.Id, reason))
 }
 
-// onLinksChanged makes all transfers that wait for a link check it again.
-func (r *registry) onLinksChanged(ctx actor.Context, msg *message.LinksChanged) {
+// tellShards passes a message on to all shards that have an actor.
+func (r *registry) tellShards(ctx actor.Context, msg any) {
 	for _, run := range r.shards {
 		if run.pid != nil {
 			ctx.Send(run.pid, msg)

@@ -33,6 +33,8 @@ type shard struct {
 	actors map[string]anyRow
 	// lookups are requests for transfers whose records are being read, by id.
 	lookups map[string][]message.Held
+	// unreadable has the records that could not be read at the last attempt.
+	unreadable map[record.Address]struct{}
 	// ownerCheckScheduled means that a check for ended owners is scheduled.
 	ownerCheckScheduled bool
 	// began is when this node acquired the shard.
@@ -96,6 +98,11 @@ type transferRow struct {
 
 func (t *transferRow) id() string { return t.entry.ID }
 
+// needsRead reports whether the record must be read before the transfer may handle a request.
+func (t *transferRow) needsRead() bool {
+	return t.unverified || (t.pid == nil && record.IsUnreadable(t.fault))
+}
+
 // edit returns a copy of the entry that may be changed until the index gets it.
 func (t *transferRow) edit() *index.Entry {
 	e := *t.entry
@@ -116,13 +123,14 @@ type creator struct {
 func New(cfg *Config, number int) actor.Producer {
 	return func() actor.Actor {
 		return &shard{
-			cfg:       cfg,
-			number:    number,
-			transfers: map[string]*transferRow{},
-			entities:  map[record.Address]*entityRow{},
-			actors:    map[string]anyRow{},
-			lookups:   map[string][]message.Held{},
-			began:     time.Now(),
+			cfg:        cfg,
+			number:     number,
+			transfers:  map[string]*transferRow{},
+			entities:   map[record.Address]*entityRow{},
+			actors:     map[string]anyRow{},
+			lookups:    map[string][]message.Held{},
+			unreadable: map[record.Address]struct{}{},
+			began:      time.Now(),
 		}
 	}
 }
@@ -174,6 +182,8 @@ func (s *shard) Receive(ctx actor.Context) {
 		s.onReleased(ctx, msg)
 	case *message.LinksChanged:
 		s.onLinksChanged(ctx)
+	case *message.KeysChanged:
+		s.onKeysChanged(ctx)
 	case *message.StopAll:
 		s.onStopAll(ctx, msg)
 	default:
@@ -210,6 +220,7 @@ func (s *shard) onStopping(ctx actor.Context) {
 		}
 	}
 	s.refuseLookups(ctx)
+	s.forgetUnreadable()
 }
 
 func (s *shard) releaseAll(ctx actor.Context) {
@@ -391,6 +402,7 @@ func (s *shard) onLost(ctx actor.Context, msg *job.Lost) {
 		return
 	}
 	t.fault = msg.Err
+	s.noteFault(msg.ID, t.fault)
 	t.edit().Fail(msg.Err.Code)
 	s.cfg.Index.Put(t.entry)
 	s.cfg.Publish(msg.ID, unusable(t))

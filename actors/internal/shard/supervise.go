@@ -37,7 +37,7 @@ func (s *shard) superviseEntity(sup actor.Supervisor, r *entityRow, reason any) 
 	child := r.pid
 	r.crashes++
 	if r.crashes > owner.CrashLimit || s.leaving || r.stopping {
-		r.fault = record.Quarantined(r.at.ID, fmt.Errorf("%v", reason))
+		r.fault = record.Quarantined(r.at, fmt.Errorf("%v", reason))
 		r.stopping = true
 		sup.StopChildren(child)
 		return
@@ -103,7 +103,7 @@ type quarantinedRecord struct {
 // quarantine marks a transfer as failed, also in its record.
 func (s *shard) quarantine(sys *actor.ActorSystem, t *transferRow, reason any) {
 	id := t.entry.ID
-	t.fault = record.Quarantined(id, fmt.Errorf("%v", reason))
+	t.fault = record.Quarantined(record.TransferAt(id), fmt.Errorf("%v", reason))
 	t.edit().Fail(t.fault.Code)
 	s.cfg.Index.Put(t.entry)
 	fault := t.fault

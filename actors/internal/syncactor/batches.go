@@ -39,7 +39,7 @@ func (w *worker) pollBatch(
 	spec.Template.Traceparent = w.spans.Traceparent(&pass.Run) // for the transfers of large files
 	sealed, err := record.SealSync(&spec, batchAt(r.ID).Key(), w.cfg.Records.Sealer)
 	if err != nil {
-		return nil, record.Quarantined(r.ID, err)
+		return nil, record.Quarantined(batchAt(r.ID), err)
 	}
 	return w.cfg.askBatch(ctx, r.ID, message.OpCreate, &recordpb.Batch{
 		Sync:    w.name,
@@ -90,12 +90,24 @@ func (c *Config) tellBatches(ctx context.Context, ids []string, op string) {
 	for failures := 1; failures <= maxTells; failures++ {
 		var unreached atomic.Bool
 		panics.ForEach(ctx, entity.ParallelRequests, ids, func(_ int, id string) {
-			if _, err := c.askBatch(ctx, id, op, &recordpb.Batch{}); err != nil {
+			_, err := c.askBatch(ctx, id, op, &recordpb.Batch{})
+			switch {
+			case record.IsUnreadable(err) && op == message.OpDelete:
+				c.discardIfDamaged(ctx, batchAt(id))
+			case err != nil && !record.IsUnreadable(err):
 				unreached.Store(true)
 			}
 		})
 		if !unreached.Load() || retry.Wait(ctx, failures, c.Random) != nil {
 			return
 		}
+	}
+}
+
+// discardIfDamaged deletes an unreadable batch that its sync no longer needs. A batch that only lacks its key or
+// has a later format stays, and removes itself when it can be read. After an error, fsck finds the batch.
+func (c *Config) discardIfDamaged(ctx context.Context, at record.Address) {
+	if _, err := c.Records.ReadEntity(ctx, at); record.IsUnreadable(err) && record.ReasonOf(err) == record.Damaged {
+		_ = entity.Discard(ctx, c.Cluster, c.Records, at)
 	}
 }

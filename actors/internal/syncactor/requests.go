@@ -25,12 +25,13 @@ import (
 type Requests struct {
 	*Endings
 	Explainer
-	Router entity.Requester
-	Lister entity.Lister
-	Access access.Namespaces
-	Sealer record.Sealer
-	Stores ends.Stores
-	Pages  pages.Objects
+	Router  entity.Requester
+	Lister  entity.Lister
+	Access  access.Namespaces
+	Sealer  record.Sealer
+	Stores  ends.Stores
+	Pages   pages.Objects
+	Records *record.Store
 	// OnDemand is set if the node runs only for the duration of commands.
 	OnDemand bool
 }
@@ -51,7 +52,7 @@ func (s *Requests) Create(ctx context.Context, spec *syncs.Spec, replace, run bo
 		return nil, err
 	}
 	own.Template.Site = s.Stores.For(ctx).SiteOf(&own.Template)
-	sealed, err := record.SealSync(&own, record.Address{Kind: record.KindSync, ID: own.Name}.Key(), s.Sealer)
+	sealed, err := record.SealSync(&own, syncAt(own.Name).Key(), s.Sealer)
 	if err != nil {
 		return nil, backend.AsError(err)
 	}
@@ -89,16 +90,18 @@ func (s *Requests) check(ctx context.Context, spec *syncs.Spec) error {
 	return nil
 }
 
+func syncAt(name string) record.Address { return record.Address{Kind: record.KindSync, ID: name} }
+
 func (s *Requests) call(ctx context.Context, name, op string, call *recordpb.SyncCall) (*syncs.State, error) {
 	call.Caller = caller.Name(ctx)
 	res := &recordpb.Sync{}
-	err := entity.Ask(ctx, s.Router, record.Address{Kind: record.KindSync, ID: name}, op, call, res)
+	err := entity.Ask(ctx, s.Router, syncAt(name), op, call, res)
 	if err != nil || res.GetId() == "" {
 		return nil, err
 	}
 	state, err := record.DecodeSync(res, s.Sealer)
 	if err != nil {
-		return nil, record.Quarantined(name, err)
+		return nil, record.Quarantined(syncAt(name), err)
 	}
 	return state, nil
 }
@@ -113,9 +116,11 @@ func (s *Requests) Get(ctx context.Context, name string) (*syncs.State, error) {
 }
 
 // List returns the first syncs in the namespace of ctx after a name, and whether there are more.
-// Drafts are included.
+// Drafts are included. A sync that was set aside has only its name, and a failed run with the reason.
 func (s *Requests) List(ctx context.Context, after string, limit int) ([]*syncs.State, bool, error) {
-	return entity.Page(ctx, s.Lister, record.KindSync, after, limit, errcode.SyncNotFound, s.Get)
+	return entity.Page(ctx, s.Lister, record.KindSync, after, limit, errcode.SyncNotFound, s.Get, func(name string, why *errcode.Error) *syncs.State {
+		return &syncs.State{Spec: syncs.Spec{Name: name}, Runs: []syncs.Run{{Status: syncs.StatusFailed, Err: why}}}
+	})
 }
 
 // Run requests a run that lists the source after the call; see [syncs.State.Requested]. An unfinished
@@ -145,10 +150,29 @@ func (s *Requests) Approve(ctx context.Context, name string, run int64) (*syncs.
 	return s.call(ctx, name, message.OpApprove, &recordpb.SyncCall{ApprovedRun: run})
 }
 
-// Delete removes a sync with its index. The files at the destination stay.
+// Delete removes a sync with its index, even if its record is unreadable. The files at the destination stay.
 func (s *Requests) Delete(ctx context.Context, name string) error {
 	_, err := s.ask(ctx, name, message.OpDelete)
-	return err
+	if !syncAt(name).Unreadable(err) {
+		return err
+	}
+	// The batches of the sync remove themselves when they find it gone.
+	owners, err := pages.Owners(ctx, s.Pages)
+	if err != nil {
+		return backend.StoreError(err)
+	}
+	if err := entity.Discard(ctx, s.Router, s.Records, syncAt(name)); err != nil {
+		return err
+	}
+	for _, owner := range owners {
+		if owner.Name != name {
+			continue
+		}
+		if err := pages.Open(s.Pages, owner.Prefix).Remove(ctx); err != nil {
+			return backend.StoreError(err)
+		}
+	}
+	return nil
 }
 
 // all returns the syncs and drafts in the namespace of ctx.
@@ -170,7 +194,7 @@ func (s *Requests) RemoveDrafts(ctx context.Context) error {
 		return err
 	}
 	for _, draft := range all {
-		if err := s.Delete(ctx, draft.Spec.Name); err != nil {
+		if _, err := s.ask(ctx, draft.Spec.Name, message.OpDelete); err != nil {
 			return err
 		}
 	}

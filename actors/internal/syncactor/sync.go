@@ -158,7 +158,7 @@ func (l *logic) decode(r *message.EntityRequest) (syncs.Event, *errcode.Error) {
 	case message.OpCreate:
 		spec, err := record.OpenSync(call.GetSealed(), l.At.Key(), l.cfg.Records.Sealer)
 		if err != nil {
-			return nil, record.Quarantined(l.At.ID, err)
+			return nil, record.Quarantined(l.At, err)
 		}
 		return syncs.Create{
 			Spec:     spec,

@@ -15,6 +15,7 @@ import (
 	"godwit/internal/caller"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/storage/backend"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
 	"godwit/transfer/place"
@@ -111,9 +112,12 @@ func (s *Requests) List(ctx context.Context, after string, limit int) (found []w
 		return nil, false, err
 	}
 	for _, name := range names {
-		if state, err := s.Get(ctx, name); err == nil {
+		switch state, err := s.Get(ctx, name); {
+		case err == nil:
 			found = append(found, state)
-		} else if !errors.Is(err, errNoWarmSet) {
+		case addressOf(name).Unreadable(err):
+			found = append(found, warm.State{Spec: warm.Spec{Name: name}, Err: backend.AsError(err)})
+		case !errors.Is(err, errNoWarmSet):
 			return nil, false, err
 		}
 	}

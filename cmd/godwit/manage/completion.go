@@ -83,7 +83,7 @@ func newCompletionLs(a *cli.App) *cobra.Command {
 				return err
 			}
 			return t.With(cmd.Context(), a, func(s *session.Session) error {
-				found, err := session.Collect(s.CompletionGroups(cmd.Context(), wanted...))
+				found, err := collect(a, s.CompletionGroups(cmd.Context(), wanted...))
 				if err != nil {
 					return err
 				}

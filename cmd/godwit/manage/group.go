@@ -119,7 +119,7 @@ func newGroupLs(a *cli.App) *cobra.Command {
 		Example: `  godwit group ls -o json`,
 		Args:    cli.Arguments(0, 0),
 	}, func(ctx context.Context, s *session.Session, _ []string) error {
-		found, err := session.Collect(s.Groups(ctx))
+		found, err := collect(a, s.Groups(ctx))
 		if err != nil {
 			return err
 		}

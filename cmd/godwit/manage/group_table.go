@@ -22,6 +22,9 @@ func groupTable(w io.Writer, groups []*pb.Group, now time.Time) {
 
 // behaviorText describes the behavior of a group, and anything else that holds its members back.
 func behaviorText(g *pb.Group) string {
+	if g.GetError() != nil {
+		return "unreadable"
+	}
 	s := cli.Lowered(g.GetBehavior())
 	if g.GetStrictOrder() {
 		s += ",strict"

@@ -113,7 +113,7 @@ func newRemoteLs(a *cli.App) *cobra.Command {
 		Example: "  godwit remote ls",
 		Args:    cli.Arguments(0, 0),
 	}, func(ctx context.Context, s *session.Session, _ []string) error {
-		all, err := session.Collect(s.Remotes(ctx))
+		all, err := collect(a, s.Remotes(ctx))
 		if err != nil {
 			return err
 		}

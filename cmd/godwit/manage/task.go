@@ -108,7 +108,7 @@ func newTaskLs(a *cli.App) *cobra.Command {
 				return err
 			}
 			return t.With(cmd.Context(), a, func(s *session.Session) error {
-				found, err := session.Collect(s.Tasks(cmd.Context(), wanted...))
+				found, err := collect(a, s.Tasks(cmd.Context(), wanted...))
 				if err != nil {
 					return err
 				}

@@ -75,7 +75,7 @@ func newWarmLs(a *cli.App) *cobra.Command {
 		Example: "  godwit warm ls",
 		Args:    cli.Arguments(0, 0),
 	}, func(ctx context.Context, s *session.Session, _ []string) error {
-		found, err := session.Collect(s.WarmSets(ctx))
+		found, err := collect(a, s.WarmSets(ctx))
 		if err != nil {
 			return err
 		}

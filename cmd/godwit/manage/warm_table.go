@@ -31,6 +31,8 @@ func warmTable(w io.Writer, sets []*pb.WarmSet, now time.Time) {
 
 func warmStatus(s *pb.WarmSet) string {
 	switch {
+	case isSetAside(s.GetError()):
+		return "failed"
 	case s.GetRunning():
 		return "running"
 	case s.GetRun() == "":

@@ -17,11 +17,11 @@ import (
 
 // NewState makes the commands for copies of the state store.
 func NewState(a *cli.App) *cobra.Command {
-	return cli.Group("state", "Back up, restore and check the state store",
+	return cli.Group("state", "Back up, restore and check the state store, and change its key",
 		`  godwit state export backup.tar --state-store 's3://state/godwit?endpoint=http://127.0.0.1:7070'
   godwit state import backup.tar --state-store dir:///var/lib/godwit/state
   godwit state fsck --state-store dir:///var/lib/godwit/state --file-root /srv/files`,
-		newStateExport(a), newStateImport(a), newStateFsck(a),
+		newStateExport(a), newStateImport(a), newStateFsck(a), newStateRekey(a),
 	)
 }
 
@@ -187,6 +187,10 @@ func openSeekable(a *cli.App, path string) (io.ReadSeeker, func(), error) {
 
 // stateError gives an error its stable code.
 func stateError(err error) error {
+	if errors.Is(err, statestore.ErrOtherKey) {
+		const advice = "Give every node the key file with the new key first, send SIGHUP, and repeat the command."
+		return &cli.Error{Code: cli.CodeStateInUse, Message: err.Error(), Advice: advice, Err: err}
+	}
 	for code, of := range map[string]error{
 		cli.CodeStateCopy:     statestore.ErrCopy,
 		cli.CodeStateNotEmpty: statestore.ErrNotEmpty,

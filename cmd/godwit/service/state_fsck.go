@@ -27,8 +27,9 @@ The command also reports leftovers that are older than 24 hours: partial files, 
 temporary upload data that no record refers to. It searches the file roots and the buckets that records
 name. It reads the index of each sync, and reports index pages of syncs that no longer exist.
 
-Nothing is changed without --repair, which deletes the leftovers. It never deletes a record, a finished
-file, or anything that a record refers to. Partial files and uploads with an unknown destination may
+Nothing is changed without --repair, which deletes the leftovers, and the unreadable batches of syncs
+if they are damaged or their sync is gone. It never deletes another record, a finished file, or anything
+that a record refers to. Partial files and uploads with an unknown destination may
 belong to another installation, and are deleted only with --unclaimed.
 
 The exit code is 1 if a record is damaged or refers to a missing record.`,
@@ -72,11 +73,20 @@ func printCheck(a *cli.App, r statestore.Report) error {
 }
 
 func writeCheck(a *cli.App, w io.Writer, r statestore.Report) {
+	writeFindings(a, w, r.Findings)
+	var counts []string
+	for _, kind := range slices.Sorted(maps.Keys(r.Records)) {
+		counts = append(counts, fmt.Sprintf("%s %d", kind, r.Records[kind]))
+	}
+	fmt.Fprintf(w, "%s; %s\n", strings.Join(counts, ", "), cli.Counted(len(r.Findings), "finding", "findings"))
+}
+
+func writeFindings(a *cli.App, w io.Writer, findings []statestore.Finding) {
 	tb := a.NewTable(w, 0, severityColors)
-	if len(r.Findings) > 0 {
+	if len(findings) > 0 {
 		tb.Add("", "SIZE", "SUBJECT", "DETAIL")
 	}
-	for _, f := range r.Findings {
+	for _, f := range findings {
 		size := ""
 		detail := f.Detail
 		if f.Size > 0 {
@@ -88,9 +98,4 @@ func writeCheck(a *cli.App, w io.Writer, r statestore.Report) {
 		tb.Add(string(f.Severity), size, f.Subject, detail)
 	}
 	tb.Print(w)
-	var counts []string
-	for _, kind := range slices.Sorted(maps.Keys(r.Records)) {
-		counts = append(counts, fmt.Sprintf("%s %d", kind, r.Records[kind]))
-	}
-	fmt.Fprintf(w, "%s; %s\n", strings.Join(counts, ", "), cli.Counted(len(r.Findings), "finding", "findings"))
 }

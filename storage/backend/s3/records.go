@@ -181,7 +181,9 @@ func (s *Records) Delete(ctx context.Context, key string, old storage.Version) e
 	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
 	defer cancel()
 	ctx, t := newExchange(ctx, s.bucket)
-	t.header = http.Header{"If-Match": {`"` + string(old) + `"`}}
+	if old != storage.Unversioned {
+		t.header = http.Header{"If-Match": {`"` + string(old) + `"`}}
+	}
 	err := s.core.RemoveObject(ctx, s.bucket, s.prefix+key, minio.RemoveObjectOptions{})
 	if err == nil || minio.ToErrorResponse(err).Code == minio.NoSuchKey {
 		return nil

@@ -1,0 +1,136 @@
+package record
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"strings"
+
+	"godwit/storage"
+	"godwit/storage/backend"
+	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
+)
+
+// A record that cannot be read is set aside: it is listed as failed, and requests for it are
+// refused until it can be read again or a user removes it.
+
+// Errors for records that are intact, but that this node cannot read.
+var (
+	ErrUnknownKey  = errors.New("its secrets key is missing")
+	ErrLaterFormat = errors.New("a later version has written it")
+)
+
+// Reason is why a record cannot be read. The values are labels of metrics.
+type Reason string
+
+// The reasons.
+const (
+	Damaged     Reason = "damaged"
+	UnknownKey  Reason = "unknown_key"
+	LaterFormat Reason = "later_format"
+)
+
+// ReasonOf returns the reason in an error of reading a record on this node.
+func ReasonOf(err error) Reason {
+	switch {
+	case errors.Is(err, ErrUnknownKey):
+		return UnknownKey
+	case errors.Is(err, ErrLaterFormat):
+		return LaterFormat
+	}
+	return Damaged
+}
+
+// kindWords has the noun of each kind, and the command that removes one.
+var kindWords = map[Kind]struct{ noun, command string }{
+	KindTransfer:   {"transfer", "transfer"},
+	KindCompletion: {"completion group", "completion"},
+	KindGroup:      {"transfer group", "group"},
+	KindTask:       {"task", "task"},
+	KindSync:       {"sync", "sync"},
+	KindBatch:      {"batch", ""},
+	KindWarm:       {"warm set", "warm"},
+	KindRemote:     {"remote", "remote"},
+}
+
+// Noun returns the name of a kind for users, or "" for an unknown kind.
+func (k Kind) Noun() string { return kindWords[k].noun }
+
+// readOp begins the operation of an [Unreadable] error, by which other nodes recognize it.
+const readOp = "read the record of "
+
+// Unreadable is the error for a record that is damaged, lacks its key or has a later format.
+func Unreadable(at Address, cause error) *errcode.Error {
+	ns, name := namespace.Split(at.ID)
+	remove := "remove it with 'godwit " + kindWords[at.Kind].command + " rm " + name + "'"
+	switch {
+	case at.Kind == KindBatch:
+		remove = "let 'godwit state fsck --repair' remove it"
+	case ns != namespace.Default:
+		remove += " in the namespace " + ns
+	}
+	switch ReasonOf(cause) {
+	case UnknownKey:
+		remove = "add that key to the secrets key file, or " + remove
+	case LaterFormat:
+		remove = "upgrade godwit, or " + remove
+	}
+	why := cause.Error()
+	if e, ok := errors.AsType[*errcode.Error](cause); ok {
+		why = e.Message
+	}
+	return &errcode.Error{
+		Code:    errcode.Quarantined,
+		Op:      readOp + at.Kind.Noun(),
+		Subject: at.ID,
+		Err:     cause,
+		Message: at.Kind.Noun() + " " + name + " was set aside because its record is unreadable (" + why + "); " + remove,
+	}
+}
+
+// IsUnreadable reports whether e is an [Unreadable] error, from this node or another one.
+func IsUnreadable(e *errcode.Error) bool {
+	return e != nil && e.Code == errcode.Quarantined && strings.HasPrefix(e.Op, readOp)
+}
+
+// Unreadable reports whether err says that the record at a is unreadable, and not some other record
+// that a request has needed.
+func (a Address) Unreadable(err error) bool {
+	e, _ := errors.AsType[*errcode.Error](err)
+	return IsUnreadable(e) && e.Op == readOp+a.Kind.Noun() && e.Subject == a.ID
+}
+
+// Discard deletes a record without decoding it.
+func Discard(ctx context.Context, records storage.RecordStore, key string) error {
+	var err error
+	for range linkConflicts {
+		var rec storage.Record
+		rec, err = records.Get(ctx, key)
+		switch storage.KindOf(err) {
+		case storage.ErrNotFound:
+			return nil
+		case storage.ErrCorrupt:
+			rec.Version, err = listedVersion(ctx, records, key)
+		}
+		if err == nil {
+			err = records.Delete(ctx, key, cmp.Or(rec.Version, storage.Unversioned))
+		}
+		if err == nil {
+			return nil
+		}
+		if !isWriteConflict(err) {
+			break
+		}
+	}
+	return backend.StoreError(err)
+}
+
+// listedVersion returns the version of a record whose body the store cannot return.
+func listedVersion(ctx context.Context, records storage.RecordStore, key string) (storage.Version, error) {
+	listed, err := records.ListVersions(ctx, key, "", 1)
+	if len(listed) == 0 || listed[0].Key != key {
+		return "", err
+	}
+	return listed[0].Version, nil
+}

@@ -1,0 +1,34 @@
+package actors
+
+import (
+	"context"
+
+	"godwit/actors/internal/entity"
+	"godwit/actors/record"
+)
+
+// These methods remove a record that a user has named, even if it is unreadable. The methods of
+// [groupactor.Requests] that they hide never do that.
+
+// DeleteCompletion removes a completion group that has ended, has no members or is unreadable.
+func (s *System) DeleteCompletion(ctx context.Context, id string) error {
+	return s.remove(ctx, record.Address{Kind: record.KindCompletion, ID: id}, s.Requests.DeleteCompletion)
+}
+
+// DeleteGroup removes a transfer group that has no live members or is unreadable.
+func (s *System) DeleteGroup(ctx context.Context, name string) error {
+	return s.remove(ctx, record.Address{Kind: record.KindGroup, ID: name}, s.Requests.DeleteGroup)
+}
+
+// DeleteTask removes a task that has ended or is unreadable.
+func (s *System) DeleteTask(ctx context.Context, id string) error {
+	return s.remove(ctx, record.Address{Kind: record.KindTask, ID: id}, s.Requests.DeleteTask)
+}
+
+func (s *System) remove(ctx context.Context, at record.Address, readable func(context.Context, string) error) error {
+	err := readable(ctx, at.ID)
+	if at.Unreadable(err) {
+		return entity.Discard(ctx, s.router, s.records, at)
+	}
+	return err
+}

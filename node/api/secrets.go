@@ -1,0 +1,35 @@
+package api
+
+import (
+	"context"
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/base64"
+	"slices"
+
+	"godwit/transfer/request"
+)
+
+// webhookSecrets generates the secrets of webhooks that were requested without one. The same request
+// yields the same secret, which keeps creation idempotent. The secret cannot be computed without a key
+// of the cluster.
+type webhookSecrets struct {
+	keys       func() [][]byte
+	ofResolver func(ctx context.Context, id string) string
+}
+
+// generate derives a secret from name, in which any id must be qualified with its namespace. recorded
+// returns the secret that the webhook has already, or "". If an earlier key has generated that secret, it is
+// kept, because the receiver knows no other.
+func (w webhookSecrets) generate(name string, recorded func() string) string {
+	var secrets []string
+	for _, key := range w.keys() {
+		m := hmac.New(sha256.New, key)
+		m.Write([]byte("secret of " + name))
+		secrets = append(secrets, request.SecretPrefix+base64.StdEncoding.EncodeToString(m.Sum(nil)))
+	}
+	if len(secrets) == 1 {
+		return secrets[0]
+	}
+	return secrets[max(0, slices.Index(secrets, recorded()))]
+}

@@ -1,0 +1,142 @@
+package node
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"godwit/actors"
+	"godwit/node/config"
+	"godwit/node/secret"
+	"godwit/node/statestore"
+	clusterpb "godwit/protos/godwit/cluster/v1"
+	"godwit/storage"
+	"godwit/storage/backend"
+)
+
+const (
+	// helloText is the text that is sealed to check that nodes can open each other's secrets.
+	// helloName is the name under which it is sealed, which binds it to this purpose.
+	helloName, helloText = "hello", "godwit"
+	// keyCheckTimeout bounds the checks of keys that were read again.
+	keyCheckTimeout = 30 * time.Second
+)
+
+// keyFile returns the path of the secrets keys.
+func (n *Node) keyFile() string {
+	if n.cfg.SecretsKeyFile != "" {
+		return n.cfg.SecretsKeyFile
+	}
+	return filepath.Join(n.cfg.DataDir, secret.KeyFile)
+}
+
+// checkKeys compares the keys with the state store. The node of a command runs with any keys, because
+// its next transfer needs none of the old records.
+func (n *Node) checkKeys(ctx context.Context) error {
+	err := statestore.LoadKeyHistory(ctx, n.records, n.sealer)
+	if err == nil && !n.role.foreground {
+		err = statestore.CheckKeys(ctx, n.records, n.sealer)
+	}
+	if storage.KindOf(err) != "" {
+		return backend.StoreError(err)
+	}
+	return err
+}
+
+// reloadKeys reads the secrets keys again. New keys open records at once. The node changes the key with
+// which it seals, or drops a key, only if it could start with the new file.
+func (n *Node) reloadKeys() error {
+	next, err := secret.FindSealer(n.keyFile(), "")
+	if err != nil {
+		return &config.Error{Key: "secrets-key-file", Message: "cannot be used", Err: err}
+	}
+	if slices.Equal(n.sealer.KeyIDs(), next.KeyIDs()) {
+		return nil
+	}
+	if n.readiness.started() != nil {
+		return config.Errorf("secrets-key-file", "it has changed while the node is starting, and is read again within a minute")
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), keyCheckTimeout)
+	defer cancel()
+	defer n.engine.KeysChanged()
+	n.sealer.Add(next)
+	if onlyAdded := slices.Equal(n.sealer.KeyIDs(), next.KeyIDs()); !onlyAdded {
+		if err := statestore.CheckKeys(ctx, n.records, next); err != nil {
+			return err
+		}
+		if err := n.member.checkKeys(ctx, next); err != nil {
+			return err
+		}
+		n.sealer.Replace(next)
+	}
+	n.cfg.Logger.InfoContext(ctx, "secrets keys changed", slog.Any("ids", next.KeyIDs()))
+	return statestore.LoadKeyHistory(ctx, n.records, n.sealer)
+}
+
+// keyHello returns a hello that says which keys a sealer has.
+func keyHello(sealer *secret.Sealer) (*clusterpb.Hello, error) {
+	sealed, err := sealer.Seal(helloName, []byte(helloText))
+	return &clusterpb.Hello{Sealed: sealed, Keys: sealer.KeyIDs(), Marker: markerPrefix}, err
+}
+
+// checkKeys returns an error unless all other members can work with a node that has the keys of sealer.
+// m may be nil.
+func (m *member) checkKeys(ctx context.Context, sealer *secret.Sealer) error {
+	if m == nil || m.gossip == nil {
+		return nil
+	}
+	hello, err := keyHello(sealer)
+	if err != nil {
+		return err
+	}
+	body, err := proto.Marshal(hello)
+	if err != nil {
+		return err
+	}
+	for _, other := range m.gossip.Topology().Members {
+		if other.Name == m.node.cfg.Name || other.State == actors.MemberDead {
+			continue
+		}
+		var res clusterpb.HelloResult
+		if err := m.askMember(ctx, other, body, &res); err != nil {
+			return fmt.Errorf("ask node %s for its secrets keys: %w", other.Name, err)
+		}
+		if err := compareKeys(other.Name, hello, &res); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// sharesKeys reports whether this node and the sender of a hello can open what the other one seals.
+func (n *Node) sharesKeys(hello *clusterpb.Hello) bool {
+	text, err := n.sealer.Open(helloName, hello.GetSealed())
+	ours := n.sealer.SealingKey()
+	theyOpen := ours == secret.KeyID(hello.GetSealed()) || slices.Contains(hello.GetKeys(), ours)
+	return err == nil && string(text) == helloText && theyOpen
+}
+
+// compareKeys returns an error if a member and this node cannot open each other's secrets.
+func compareKeys(node string, hello *clusterpb.Hello, res *clusterpb.HelloResult) error {
+	ours := hello.GetKeys()
+	theirs := res.GetKeys()
+	switch {
+	case res.GetSameKey():
+		return nil
+	case len(theirs) == 0:
+		return config.Errorf("secrets-key-file",
+			"node %s has another secrets key, and its version knows only one: make its key the first line of the file until all nodes are upgraded", node)
+	case !slices.Contains(ours, theirs[0]):
+		return config.Errorf("secrets-key-file",
+			"node %s seals with another secrets key (id %s), which the file lacks (it has %s): give all nodes the same file",
+			node, theirs[0], strings.Join(ours, ", "))
+	}
+	return config.Errorf("secrets-key-file",
+		"node %s lacks the first secrets key of the file (id %s): add a new key as the last line on all nodes before it becomes the first", node, ours[0])
+}

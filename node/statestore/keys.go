@@ -1,0 +1,137 @@
+package statestore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"google.golang.org/protobuf/proto"
+
+	"godwit/actors/record"
+	"godwit/node/config"
+	"godwit/node/secret"
+	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/storage"
+)
+
+// maxKeyEvidence is how many secrets of unknown keys CheckKeys reads before it gives up finding one
+// that opens.
+const maxKeyEvidence = 1000
+
+// errEnough ends a search.
+var errEnough = errors.New("enough records were read")
+
+// CheckKeys returns an error if the store has secrets and the keys open none of them. With the right
+// keys it ends at the first secret.
+func CheckKeys(ctx context.Context, records storage.RecordStore, sealer *secret.Sealer) error {
+	opened := false
+	unknown := 0
+	needed := ""
+	visit := func(one stored) error {
+		if d, _ := record.Decode(one.Key, one.Body); d != nil { // a damaged record says nothing about keys
+			d.EachSecret(func(name string, sealed []byte) []byte {
+				_, err := sealer.Open(name, sealed)
+				opened = opened || err == nil
+				if errors.Is(err, record.ErrUnknownKey) {
+					unknown++
+					needed = secret.KeyID(sealed)
+				}
+				return nil
+			})
+		}
+		if opened || unknown >= maxKeyEvidence {
+			return errEnough
+		}
+		return nil
+	}
+	cluster, err := readOne(ctx, records, record.ClusterKey)
+	if cluster != nil {
+		err = visit(*cluster)
+	}
+	for _, prefix := range []string{shardsPrefix, record.WarmPrefix, record.RemotePrefix} {
+		if err == nil {
+			err = eachRecord(ctx, records, prefix, func(string) bool { return true }, visit)
+		}
+	}
+	switch {
+	case err != nil && !errors.Is(err, errEnough):
+		return err
+	case opened || unknown == 0:
+		return nil
+	}
+	return config.Errorf("secrets-key-file", "its keys (id %s) open nothing in the state store, whose secrets are sealed with the key with id %s: "+
+		"add that key to the file as another line. If it is lost for good, run 'godwit state rekey --key-lost' with the same file and store",
+		strings.Join(sealer.KeyIDs(), ", "), needed)
+}
+
+// LoadKeyHistory tells the sealer what was derived from the former keys of the store. Without the key of
+// that history, it tells nothing.
+func LoadKeyHistory(ctx context.Context, records storage.RecordStore, sealer *secret.Sealer) error {
+	_, cluster, err := readCluster(ctx, records)
+	if err == nil {
+		_ = rememberKeys(cluster, sealer) // fsck and doctor report it
+	}
+	return err
+}
+
+func rememberKeys(cluster *recordpb.Cluster, sealer *secret.Sealer) error {
+	if len(cluster.GetSealed()) == 0 {
+		return nil
+	}
+	plain, err := sealer.Open(record.ClusterKey, cluster.GetSealed())
+	if err != nil {
+		return err
+	}
+	history := &recordpb.KeyHistory{}
+	if err := proto.Unmarshal(plain, history); err != nil {
+		return errors.New("the history of its keys is not readable")
+	}
+	var derived []secret.Derived
+	for _, keys := range history.GetKeys() {
+		derived = append(derived, secret.Derived{Results: keys.GetResults(), API: keys.GetApi()})
+	}
+	sealer.Remember(derived)
+	return nil
+}
+
+// saveKeyHistory adds what is derived from the sealer's keys to the history of the store, and seals
+// that with the first key. If keyLost is set, it replaces a history that cannot be opened.
+func saveKeyHistory(ctx context.Context, records storage.RecordStore, sealer *secret.Sealer, keyLost bool) error {
+	rec, cluster, err := readCluster(ctx, records)
+	if err != nil {
+		return err
+	}
+	if err := rememberKeys(cluster, sealer); err != nil && !keyLost {
+		return config.Errorf("secrets-key-file", "no key opens the record %q, which is sealed with the key with id %s: "+
+			"add that key to the file as another line, or pass --key-lost", record.ClusterKey, secret.KeyID(cluster.GetSealed()))
+	}
+	history := &recordpb.KeyHistory{}
+	for _, d := range sealer.History() {
+		history.Keys = append(history.Keys, &recordpb.DerivedKeys{Results: d.Results, Api: d.API})
+	}
+	plain, err := proto.Marshal(history)
+	if err == nil {
+		cluster.Sealed, err = sealer.Seal(record.ClusterKey, plain)
+	}
+	var body []byte
+	if err == nil {
+		body, err = proto.Marshal(cluster)
+	}
+	if err == nil {
+		err = replace(ctx, records, rec, body)
+	}
+	if err != nil {
+		return fmt.Errorf("write record %s: %w", record.ClusterKey, err)
+	}
+	return nil
+}
+
+// replace writes a record if it has not changed since it was read.
+func replace(ctx context.Context, records storage.RecordStore, old storage.Record, body []byte) error {
+	_, err := records.CompareAndSwap(ctx, old.Key, body, old.Version)
+	if err != nil {
+		_, err = storage.Settle(ctx, records, old.Key, body, old.Version, err)
+	}
+	return err
+}

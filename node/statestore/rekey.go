@@ -1,0 +1,223 @@
+package statestore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+	"google.golang.org/protobuf/proto"
+
+	"godwit/actors"
+	"godwit/actors/record"
+	"godwit/internal/panics"
+	"godwit/internal/retry"
+	"godwit/node/secret"
+	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/storage"
+)
+
+// ErrOtherKey is wrapped by the errors for a running node that does not seal with the first key.
+var ErrOtherKey = errors.New("another key is still in use")
+
+const (
+	// maxPasses is how often RekeyRecords reads all records. The second pass normally finds nothing to do.
+	maxPasses = 5
+	// leasePoll is the time between two looks at the leases.
+	leasePoll = 500 * time.Millisecond
+)
+
+// RekeyConfig specifies how records are sealed again.
+type RekeyConfig struct {
+	Sealer *secret.Sealer
+	// KeyLost lets nodes start with the keys of Sealer even if they open nothing.
+	KeyLost bool
+	// LeaseExpiry is as in [ImportConfig].
+	LeaseExpiry time.Duration
+}
+
+// RekeyReport is the result of Rekey.
+type RekeyReport struct {
+	// Key is the id of the first key.
+	Key string `json:"key"`
+	// Resealed counts the records that were written.
+	Resealed int64 `json:"resealed"`
+	// Findings are errors for the records that may still need another key, and warnings for the nodes
+	// that have not responded.
+	Findings []Finding `json:"findings"`
+}
+
+// Complete reports whether the store needs no key but the first.
+func (r RekeyReport) Complete() bool { return !Report{Findings: r.Findings}.Damaged() }
+
+// RekeyRecords seals all secrets in a store with the first key. Nodes may run meanwhile if they seal with that
+// key too; see [record.Resealer]. It ends when it has read all records and found nothing to do, so it can be
+// repeated after an interruption.
+func RekeyRecords(ctx context.Context, records storage.RecordStore, cfg RekeyConfig) (RekeyReport, error) {
+	report := RekeyReport{Key: cfg.Sealer.SealingKey()}
+	_, _, err := readCluster(ctx, records)
+	if err == nil && !cfg.KeyLost {
+		err = CheckKeys(ctx, records, cfg.Sealer)
+	}
+	if err != nil {
+		return report, err
+	}
+	silent, err := awaitSealingKey(ctx, records, report.Key, cfg.LeaseExpiry)
+	if err != nil {
+		return report, err
+	}
+	if err := saveKeyHistory(ctx, records, cfg.Sealer, cfg.KeyLost); err != nil {
+		return report, err
+	}
+	for range maxPasses {
+		p := &resealPass{records: records, sealer: cfg.Sealer, findings: []Finding{}}
+		err := p.run(ctx)
+		report.Resealed += p.written.Load()
+		if err != nil {
+			return report, err
+		}
+		if p.outdated > 0 {
+			continue
+		}
+		report.Findings = p.findings
+		for _, node := range slices.Sorted(maps.Keys(silent)) {
+			report.Findings = append(report.Findings, Finding{
+				Severity: SeverityWarning,
+				Subject:  actors.LeasePrefix + node,
+				Detail:   "node " + node + " does not respond and counts as stopped; give it the new key file before it runs again",
+			})
+		}
+		now, err := leasesWithOtherKey(ctx, records, report.Key)
+		if err == nil {
+			err = checkUnchanged(silent, now)
+		}
+		return report, err
+	}
+	return report, fmt.Errorf("%w: records keep being written with it", ErrOtherKey)
+}
+
+// resealPass reads all records once.
+type resealPass struct {
+	records storage.RecordStore
+	sealer  *secret.Sealer
+	// outdated counts the records that had another key, and written those of them that were replaced.
+	outdated int
+	written  atomic.Int64
+	findings []Finding
+}
+
+func (p *resealPass) run(ctx context.Context) error {
+	writes, ctx := errgroup.WithContext(ctx)
+	writes.SetLimit(maxWrites)
+	wanted := func(key string) bool {
+		return parseKey(key).kind != kindProbe || strings.HasPrefix(key, record.EndedPrefix)
+	}
+	err := eachRecord(ctx, p.records, "", wanted, func(one stored) error {
+		d := p.reseal(one)
+		if d == nil {
+			return nil
+		}
+		p.outdated++
+		writes.Go(panics.Func(ctx, func() error { return p.write(ctx, one.Record, d) }))
+		return nil
+	})
+	if failed := writes.Wait(); failed != nil {
+		return failed
+	}
+	return err
+}
+
+// reseal returns a record with its new secrets, or nil if it need not be written.
+func (p *resealPass) reseal(one stored) *record.Decoded {
+	if parseKey(one.Key).kind == kindUnknown {
+		p.findings = append(p.findings, Finding{Severity: SeverityError, Subject: one.Key, Detail: unknownKind})
+		return nil
+	}
+	d, err := record.Decode(one.Key, one.Body)
+	changed := false
+	switch {
+	case one.readErr != nil:
+		err = one.readErr
+	case d != nil:
+		changed, err = d.Reseal(p.sealer)
+	}
+	// Other records have no secrets, or only summaries, which nodes write anew.
+	if at := record.AddressOf(one.Key); err != nil && one.Key == at.Key() {
+		p.findings = append(p.findings, unreadable(one.Key, err))
+	}
+	if !changed {
+		return nil
+	}
+	return d
+}
+
+// write leaves a record that has changed meanwhile to the next pass.
+func (p *resealPass) write(ctx context.Context, old storage.Record, d *record.Decoded) error {
+	body, err := d.EncodeInPlaceOf(old.Version)
+	if err == nil {
+		err = replace(ctx, p.records, old, body)
+	}
+	switch {
+	case err == nil:
+		p.written.Add(1)
+	case !storage.IsLost(err) && storage.KindOf(err) != storage.ErrConflict:
+		return fmt.Errorf("write record %s: %w", old.Key, err)
+	}
+	return nil
+}
+
+// awaitSealingKey waits until all running nodes seal with a key. It returns the leases with another key that
+// were not renewed for the time expiry.
+func awaitSealingKey(ctx context.Context, records storage.RecordStore, key string, expiry time.Duration) (map[string]*recordpb.Lease, error) {
+	before, err := leasesWithOtherKey(ctx, records, key)
+	now := before
+	for began := time.Now(); err == nil && len(now) > 0; {
+		if time.Since(began) >= expiry {
+			return now, checkUnchanged(before, now)
+		}
+		if err := wakeLeases(ctx, records); err != nil && !errors.Is(err, ErrInUse) {
+			return nil, err
+		}
+		if err := retry.Sleep(ctx, leasePoll); err != nil {
+			return nil, err
+		}
+		now, err = leasesWithOtherKey(ctx, records, key)
+	}
+	return nil, err
+}
+
+// leasesWithOtherKey returns, by node, the leases that are not released and do not name a key.
+func leasesWithOtherKey(ctx context.Context, records storage.RecordStore, key string) (map[string]*recordpb.Lease, error) {
+	leases := map[string]*recordpb.Lease{}
+	err := eachRecord(ctx, records, actors.LeasePrefix, func(string) bool { return true }, func(one stored) error {
+		lease := &recordpb.Lease{}
+		if one.readErr == nil && proto.Unmarshal(one.Body, lease) == nil && !lease.GetReleased() && lease.GetSealingKey() != key {
+			leases[lease.GetNode()] = lease
+		}
+		return nil
+	})
+	return leases, err
+}
+
+// checkUnchanged returns an error if any of the leases with another key shows that its node runs.
+func checkUnchanged(before, now map[string]*recordpb.Lease) error {
+	var running []string
+	for _, node := range slices.Sorted(maps.Keys(now)) {
+		switch lease := now[node]; {
+		case lease.GetIncarnation() == before[node].GetIncarnation() && lease.GetRenewals() == before[node].GetRenewals():
+		case lease.GetSealingKey() == "":
+			running = append(running, fmt.Sprintf("node %s runs version %s, which knows only one key, and must be upgraded", node, lease.GetVersion()))
+		default:
+			running = append(running, fmt.Sprintf("node %s seals with the key with id %s", node, lease.GetSealingKey()))
+		}
+	}
+	if len(running) > 0 {
+		return fmt.Errorf("%w: %s", ErrOtherKey, strings.Join(running, "; "))
+	}
+	return nil
+}
