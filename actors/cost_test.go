@@ -2,11 +2,17 @@ package actors_test
 
 import (
 	"fmt"
+	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
+	"godwit/actors"
 	"godwit/actors/actorstest"
+	"godwit/actors/internal/ownership"
 	"godwit/internal/costtest"
+	"godwit/storage/storagetest"
+	"godwit/transfer/syncs"
 )
 
 // TestCostOfSmallDownload bounds what the engine spends on each small file, from its creation to its
@@ -35,6 +41,37 @@ func TestCostOfSmallDownload(t *testing.T) {
 		}
 		for i := range files {
 			b.completed(sys, fmt.Sprint(i))
+		}
+	})
+}
+
+// TestCostOfASyncRun bounds the requests to the state store, apart from the node's lease, for a
+// scheduled run that finds no change. The manual has the figures.
+func TestCostOfASyncRun(t *testing.T) {
+	inBubble(t, 1, func(b *bubble) {
+		var requests atomic.Int64
+		b.hook = func(c storagetest.Call) storagetest.Fault {
+			free := c.Op == storagetest.OpDelete
+			if !free && !strings.HasPrefix(c.Name, ownership.LeasePrefix) {
+				requests.Add(1)
+			}
+			return storagetest.Fault{}
+		}
+		f := newBatchFixture(b, 0)
+		f.write(f.from, "f", 1, 1)
+		f.settings.Every = time.Minute
+		b.config = func(c *actors.Config) {
+			c.Backends = f.backends
+			remoteRecords(c)
+		}
+		sys := b.node()
+		f.mustSync(f.startSync(sys))
+		settle(50 * time.Second)
+		requests.Store(0)
+		settle(time.Minute)
+		n := requests.Load()
+		if run := f.awaitRun(sys, syncs.StatusSucceeded); run.Number != 2 || n > 15 {
+			b.Errorf("run %d took %d requests", run.Number, n)
 		}
 	})
 }
