@@ -15,6 +15,7 @@ import (
 
 	"godwit/actors"
 	"godwit/actors/actorstest"
+	"godwit/actors/record"
 	"godwit/storage/backend"
 	"godwit/transfer/namespace"
 	"godwit/transfer/syncs"
@@ -69,6 +70,31 @@ func TestSyncIsOverdueWhenItsRunsFail(t *testing.T) {
 		f.wantNoTrace(sys)
 		if h := m.health.Load(); h != nil {
 			b.Errorf("a deleted sync has the health %+v", h)
+		}
+	})
+}
+
+func TestUnreadableSyncHasNoHealth(t *testing.T) {
+	inBubble(t, 1, func(b *bubble) {
+		f := newBatchFixture(b, 0)
+		m := &syncMeter{}
+		b.config = func(c *actors.Config) {
+			c.Backends = f.backends
+			c.SyncMeter = m
+		}
+		f.settings.Every = time.Minute
+		f.runSync(b.node(), syncs.StatusSucceeded)
+		key := record.Address{Kind: record.KindSync, ID: "s"}.Key()
+		rec, err := b.records.Get(b.Context(), key)
+		if err == nil {
+			_, err = b.records.CompareAndSwap(b.Context(), key, []byte("damaged"), rec.Version)
+		}
+		if err != nil {
+			b.Fatal(err)
+		}
+		settle(2 * time.Minute)
+		if h := m.health.Load(); h != nil {
+			b.Errorf("the health is still %+v", h)
 		}
 	})
 }

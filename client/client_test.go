@@ -249,6 +249,19 @@ func TestListWalksPages(t *testing.T) {
 	}
 }
 
+func TestListOfAllNamespacesNeedsAServerThatKnowsIt(t *testing.T) {
+	f := &fakeServer{list: func(*pb.ListTransfersRequest) (*pb.ListTransfersResponse, error) {
+		return &pb.ListTransfersResponse{Transfers: []*pb.Transfer{transferIn("a", pb.Transfer_RUNNING, 0)}}, nil
+	}}
+	var codes []string
+	for _, err := range connectTo(t, serve(t, f)).List(t.Context(), &pb.ListTransfersRequest{AllNamespaces: true}) {
+		codes = append(codes, client.CodeOf(err))
+	}
+	if len(codes) != 1 || codes[0] != client.CodeIncompatible {
+		t.Errorf("the list has the errors %q", codes)
+	}
+}
+
 // inMemory maps hosts to HTTP handlers, which are called without a network. A host without a
 // handler never responds.
 type inMemory map[string]http.Handler

@@ -179,8 +179,8 @@ func (s *shard) entityEnded(ctx actor.Context, r *entityRow, waiting []message.H
 	}
 }
 
-// stopMonitoring removes the metrics of a sync that is gone, or that the next owner reports. Its actor
-// must have ended, or else it could report them again.
+// stopMonitoring removes the metrics of a sync that is gone or unreadable, or that the next owner reports.
+// Its actor must have stopped working, or else it could report them again.
 func (s *shard) stopMonitoring(r *entityRow) {
 	if r.at.Kind == record.KindSync {
 		s.cfg.Syncs.Meter.SyncHealth(r.at.ID, nil)

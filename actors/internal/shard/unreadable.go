@@ -50,6 +50,7 @@ func (s *shard) onEntityFaulty(ctx actor.Context, msg *entity.Faulty) {
 	if !r.stopping {
 		r.poison(ctx)
 	}
+	s.stopMonitoring(r)
 	if !record.IsUnreadable(msg.Err) {
 		s.cfg.Logger.Error("record set aside", slog.String("record", msg.At.String()), slog.Any("error", msg.Err))
 		r.fault = msg.Err
