@@ -1,6 +1,7 @@
 package check
 
 import (
+	"cmp"
 	"iter"
 	"maps"
 	"regexp"
@@ -22,7 +23,7 @@ type accepted struct {
 	// deleted is set if the user deleted the transfer or may have. canceled is set if the user
 	// requested cancellation.
 	deleted, canceled bool
-	// missing is when the API reported that the transfer does not exist, 0 for never.
+	// missing is when the API first reported that the transfer does not exist, 0 for never.
 	missing time.Duration
 }
 
@@ -43,10 +44,13 @@ func (v *view) acceptedTransfers() map[string]*accepted {
 		case a == nil:
 		case c.Op == "delete":
 			a.deleted = true // one that is refused may follow one that was not answered
+			if a.missing >= e.At {
+				a.missing = 0 // that call was still under way, so it may have come second
+			}
 		case c.Op == "cancel" && c.Outcome != history.Refused:
 			a.canceled = true
 		case c.Code == "transfer.not_found" && e.At >= a.at && !a.deleted:
-			a.missing = e.At
+			a.missing = min(e.Until(), cmp.Or(a.missing, e.Until()))
 		}
 	}
 	for _, e := range v.Transfers {

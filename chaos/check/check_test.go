@@ -84,6 +84,8 @@ func TestPromises(t *testing.T) {
 	}{
 		{"S1", "it is there", Held, completed},
 		{"S1", "it is denied", Violated, events{create("t", 1), shown(2, "t", "RUNNING", ""), call(3, "get", "t", "transfer.not_found", history.Refused)}},
+		{"S1", "it is denied, and then deleted", Violated, events{create("t", 1), call(3, "get", "t", "transfer.not_found", history.Refused), call(4, "delete", "t", "", history.OK)}},
+		{"S1", "it is deleted during a call", Held, events{create("t", 1), call(3, "get", "t", "transfer.not_found", history.Refused), call(3.05, "delete", "t", "", history.OK)}},
 		{"S1", "never seen again", Violated, events{create("t", 1)}},
 		{"S2", "whole", Held, completed},
 		{"S2", "short", Violated, events{create("t", 100), shown(5, "t", "COMPLETED", ""), look(5, history.Look{Size: 99, Generation: 1})}},
