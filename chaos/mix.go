@@ -130,6 +130,8 @@ type mix struct {
 
 	mu    sync.Mutex // guards what follows
 	rules []*proxy.Rule
+	// ruleEnded is when a rule was last removed.
+	ruleEnded time.Duration
 	// held has the nodes that a nemesis has reserved.
 	held map[*nodes.Node]bool
 	// active is how many lasting faults are under way.

@@ -5,11 +5,13 @@ import (
 	"fmt"
 	mathrand "math/rand/v2"
 	"slices"
+	"strings"
 	"time"
 
 	"godwit/chaos/history"
 	"godwit/chaos/nodes"
 	"godwit/chaos/proxy"
+	"godwit/transfer/errcode"
 )
 
 // need is a requirement of a nemesis.
@@ -187,17 +189,29 @@ func (m *mix) revive(ctx context.Context, n *nodes.Node, fresh bool) error {
 func (m *mix) terminate(ctx context.Context, n *nodes.Node) error {
 	ending, cancel := context.WithTimeout(ctx, nodes.StartPatience)
 	defer cancel()
+	began := m.rec.Now()
 	code, err := n.Terminate(ending)
-	if err != nil {
+	switch {
+	case err != nil:
 		m.opts.Logf("%s does not end in good order: %.300v", n.Name, err)
 		m.kill(n)
-	} else if code != 0 {
+	case code == 0:
+	case m.storeFailedSince(began) && strings.Contains(n.LastWords(), string(errcode.StoreUnavailable)):
+		m.opts.Logf("%s could not hand over its work without the store, and says so", n.Name)
+	default:
 		m.rec.Add(history.Event{
 			Node:    n.Name,
-			Finding: &history.Finding{Text: fmt.Sprintf("it was asked to end and did with exit code %d", code)},
+			Finding: &history.Finding{Text: fmt.Sprintf("it was asked to end and did with exit code %d: %s", code, n.LastWords())},
 		})
 	}
 	return nil
+}
+
+// storeFailedSince reports whether a rule of the proxy has been in place since a time.
+func (m *mix) storeFailedSince(at time.Duration) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return len(m.rules) > 0 || m.ruleEnded > at
 }
 
 // disturb adds a rule to the proxy, until it is undone.
@@ -211,6 +225,7 @@ func (m *mix) disturb(r proxy.Rule) undo {
 		m.mu.Lock()
 		defer m.mu.Unlock()
 		m.rules = slices.DeleteFunc(m.rules, func(other *proxy.Rule) bool { return other == rule })
+		m.ruleEnded = m.rec.Now()
 		m.setRules()
 		return nil
 	}

@@ -282,6 +282,14 @@ func (n *Node) Tail() string {
 	return fmt.Sprintf("the end of %s:\n%s", n.Log, bytes.Join(lines[max(len(lines)-tailLines, 0):], nil))
 }
 
+// LastWords returns the error with which the node has ended, or "".
+func (n *Node) LastWords() string {
+	tail := n.Tail()
+	life := tail[strings.LastIndex(tail, "\nlife ")+1:]
+	_, words, _ := strings.Cut(life, "\ngodwit: ")
+	return strings.TrimSpace(words)
+}
+
 // Memory returns the node's resident memory, in bytes. It works only on Linux.
 func (n *Node) Memory() (int64, error) {
 	p := n.Process()
