@@ -28,6 +28,10 @@ const leaseWatch = 16 * time.Second
 // withRecords opens the state store of a configuration. A store in a folder must already exist
 // unless make is set.
 func withRecords(cfg config.Config, make bool, use func(config.Config, config.StateStore, storage.RecordStore) error) error {
+	// Nothing listens, so the file of a node may lack what that node gets by flags, such as advertise.
+	cfg.APIAddr = ""
+	cfg.RemoteAddr = ""
+	cfg.GossipAddr = ""
 	cfg, err := cfg.Validate()
 	if err != nil {
 		return err
