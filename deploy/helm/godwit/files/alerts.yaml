@@ -218,6 +218,15 @@ groups:
           description: "An upgrade stopped half-way two hours ago."
           runbook: docs/alerts.md#godwitversionsdiffer
 
+      - alert: GodwitRecordUnreadable
+        expr: max by (job, namespace, kind, name, reason) (godwit_records_unreadable) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The record of {{ $labels.kind }} {{ $labels.namespace }}/{{ $labels.name }} cannot be read"
+          description: "Its work has stopped. Reason: {{ $labels.reason }}."
+          runbook: docs/alerts.md#godwitrecordunreadable
+
       - alert: GodwitFilesRunOut
         expr: process_open_fds{job="godwit"} > 0.8 * process_max_fds{job="godwit"}
         for: 5m
