@@ -167,12 +167,8 @@ func TestPods(t *testing.T) {
 	if grace < pause+25 || pause == 0 {
 		t.Errorf("%d s to stop in, of which %d s are a pause", grace, pause)
 	}
-	var args []string
-	for _, arg := range at(t, container, "args").([]any) {
-		args = append(args, arg.(string))
-	}
-	all := strings.Join(args, " ")
-	for _, arg := range []string{"--name=$(POD_NAME)", "--advertise=$(POD_NAME)." + headless + ".apps.svc.cluster.local"} {
+	all := fmt.Sprint(at(t, container, "args"), at(t, container, "env"))
+	for _, arg := range []string{"--name=$(POD_NAME)", "GODWIT_ADVERTISE value:$(POD_NAME)." + headless + ".apps.svc.cluster.local"} {
 		if !strings.Contains(all, arg) {
 			t.Errorf("%s lacks %s", all, arg)
 		}

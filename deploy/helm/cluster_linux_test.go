@@ -57,6 +57,7 @@ func TestCluster(t *testing.T) {
 	r.checkHelmTest()
 	r.checkMounts()
 	r.checkServiceAccountTokens()
+	r.checkChangeOfKey()
 }
 
 // rerunIsolated runs the test in a process with its own mounts and its own network, which has only
@@ -274,7 +275,11 @@ func (r *release) checkMounts() {
 
 // download returns the command that copies the file of a server to a result.
 func download(from *sftptest.Server, result string) string {
-	return "get sftp://" + sftptest.User + ":" + sftptest.Password + "@" + from.Addr + "/~/file s3://results/" + result
+	return "get " + folderOf(from) + "file s3://results/" + result
+}
+
+func folderOf(server *sftptest.Server) string {
+	return "sftp://" + sftptest.User + ":" + sftptest.Password + "@" + server.Addr + "/~/"
 }
 
 // checkCommand runs scan.sh, whose output must begin with name.
@@ -284,6 +289,29 @@ func (r *release) checkCommand(name string) {
 	r.expect("completion enable "+name, 0)
 	r.expect("completion wait "+name+" --timeout "+patience.String(), 0)
 	r.expect("task ls -o json", 0, name+" scan")
+}
+
+// checkChangeOfKey changes the secrets key under a sync that has a password.
+func (r *release) checkChangeOfKey() {
+	r.expect("sync create nightly "+folderOf(r.unknown)+" s3://results/nightly/", 0)
+	replaceSecret, _, _ := strings.Cut(r.example("Keys", 0), "kubectl --namespace $NS rollout")
+	_, rekey, _ := strings.Cut(r.example("Keys", 1), " -- godwit ")
+	distribute := func(keys ...string) *process {
+		r.write("certs/all/secrets.key", strings.Join(keys, ""))
+		r.sh("cd certs/all\n" + replaceSecret)
+		return r.startNode()
+	}
+	old := r.sh("cat certs/all/secrets.key")
+	fresh := r.sh("head -c 32 /dev/urandom | base64")
+
+	distribute(fresh).awaitOutput("--key-lost")
+	distribute(fresh, old).awaitOutput("node is ready")
+	r.expect(rekey, 0)
+	distribute(fresh).awaitOutput("node is ready")
+	r.expect("sync run nightly", 0)
+	if got := string(r.store.Objects()["results/nightly/file"]); got != "content" {
+		r.Errorf("the sync has stored %q", got)
+	}
 }
 
 // checkServiceAccountTokens follows the section on OIDC in docs/teams.md.

@@ -207,6 +207,7 @@ func (p *pod) newContainer(spec containerSpec) *container {
 	}
 	var references []string
 	for _, e := range spec.Env {
+		e.Value = strings.NewReplacer(references...).Replace(e.Value)
 		if e.ValueFrom.FieldRef.FieldPath == "metadata.name" {
 			e.Value = p.name
 		}

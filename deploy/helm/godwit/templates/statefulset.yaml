@@ -82,15 +82,18 @@ spec:
           args:
             - serve
             - --config=/etc/godwit/config/godwit.yaml
-            # Below the volume, which belongs to a group: what the node makes is its own.
-            - --data-dir=/data/node
             - --name=$(POD_NAME)
-            - --advertise=$(POD_NAME).{{ include "godwit.domain" . }}
           env:
             - name: POD_NAME
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.name
+            # Variables and not flags: commands of kubectl exec, such as doctor, need them too.
+            - name: GODWIT_ADVERTISE
+              value: $(POD_NAME).{{ include "godwit.domain" . }}
+            # Below the volume, which belongs to a group: what the node makes is its own.
+            - name: GODWIT_DATA_DIR
+              value: /data/node
             {{- if $privateCA }}
             # SSL_CERT_FILE and AWS_CA_BUNDLE would replace the public CAs.
             - name: SSL_CERT_DIR
