@@ -29,6 +29,7 @@ import (
 	"godwit/actors/internal/syncactor"
 	"godwit/actors/internal/warmactor"
 	"godwit/actors/internal/watch"
+	"godwit/cluster/placement"
 	"godwit/internal/panics"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	recordpb "godwit/protos/godwit/record/v1"
@@ -111,16 +112,17 @@ func newSystem(cfg Config) *System {
 		ResultKeys: cfg.ResultKeys,
 	}
 	s.syncs = &syncactor.Requests{
-		Endings:   &syncactor.Endings{},
-		Router:    s.router,
-		Lister:    s.lists,
-		Access:    rules,
-		Sealer:    cfg.Sealer,
-		Stores:    stores,
-		Pages:     cfg.Pages,
-		OnDemand:  cfg.OnDemand,
-		Explainer: s.explainer,
-		Records:   s.records,
+		Endings:       &syncactor.Endings{},
+		Router:        s.router,
+		Lister:        s.lists,
+		Access:        rules,
+		Sealer:        cfg.Sealer,
+		Stores:        stores,
+		Pages:         cfg.Pages,
+		OnDemand:      cfg.OnDemand,
+		Explainer:     s.explainer,
+		Records:       s.records,
+		RequireFormat: s.router.RequireFormat,
 	}
 	s.warm = &warmactor.Requests{Router: s.router, Records: s.records, Access: rules}
 	s.hub = watch.New(watch.Config{
@@ -156,6 +158,7 @@ func newSystem(cfg Config) *System {
 		Gossip:      cfg.Gossip,
 		Constrained: cfg.Constrained,
 		Congested:   cfg.Congested,
+		Short:       s.impairment(placement.Shortage),
 		Logger:      cfg.Logger,
 	}
 	s.links = &capacity.Links{
@@ -211,11 +214,17 @@ func (s *System) leaseConfig(cfg *Config, guard *ownership.Guard) ownership.Leas
 		Logger:     cfg.Logger,
 		OnChanged:  cfg.OnSelfChanged,
 		SealingKey: cfg.SealingKey,
+		AskRevoked: func(ctx context.Context, self ownership.Owner) bool { return s.router.AskRevoked(ctx, self) },
 		// The owner table is refreshed at each renewal, so that an idle node wakes up only once for
 		// both.
 		OnRenewed: s.owners.Refresh,
 		OnFailed:  func(err error) { s.fail(backend.AsError(err)) },
 	}
+}
+
+// impairment returns the function that reports whether this node has an impairment.
+func (s *System) impairment(i placement.Impairment) func(bool) {
+	return func(impaired bool) { s.actors.Lease.Send(&ownership.SetImpaired{Impairment: i, Impaired: impaired}) }
 }
 
 // admissionConfig returns the configuration of admission.
@@ -245,6 +254,7 @@ func (s *System) registryConfig() *shard.RegistryConfig {
 		Nodes:          s.leases,
 		Owners:         s.owners,
 		Hint:           s.router.HintOwners,
+		CutOff:         s.impairment(placement.CutOff),
 		Shards:         s.shardConfig,
 		Admission:      s.actors.Slots.PID,
 		HandoverGrace:  s.cfg.HandoverGrace,

@@ -43,6 +43,8 @@ type Config struct {
 	Version string
 	// Records is the state store.
 	Records storage.RecordStore
+	// Formats keeps the record format of the cluster; it may be nil.
+	Formats *record.Formats
 	// Pages holds the pages of syncs; Records by default.
 	Pages pages.Objects
 	// RemoteRecords indicates that each request to the state store takes time and costs money. The
@@ -88,7 +90,7 @@ type Config struct {
 	// Links must be notified of changes.
 	Shortage func(spec *request.Spec) string
 	// Constrained reports whether Shortage holds back any transfers; it may be nil. Other nodes
-	// move no work to such a node.
+	// take the shards of such a node if they have no shortage.
 	Constrained func() bool
 	// Congested reports whether requests wait for a state store that throttles; it may be nil. No
 	// work moves then, because the new owner's claims would wait too.
@@ -256,7 +258,7 @@ func (c *Config) setTimes() {
 
 // recordStore returns the typed view of the state store.
 func (c *Config) recordStore() *record.Store {
-	return &record.Store{Records: c.Records, Sealer: c.Sealer, Meter: c.Meter, Random: c.Random, Logger: c.Logger}
+	return &record.Store{Records: c.Records, Sealer: c.Sealer, Meter: c.Meter, Random: c.Random, Logger: c.Logger, Formats: c.Formats}
 }
 
 // stores returns the stores of transfers.

@@ -55,6 +55,12 @@ func (s *System) Serve(ctx context.Context, from, kind string, body []byte) ([]b
 		return serve(ctx, body, func(ctx context.Context, c *clusterpb.HostLimitCall) (*clusterpb.HostLimitResult, error) {
 			return message.Ask[*clusterpb.HostLimitResult](ctx, s.actors.Slots, &admission.LeaseRequest{From: from, Call: c})
 		})
+	case router.KindRelay:
+		return serve(ctx, body, func(ctx context.Context, c *clusterpb.RelayCall) (*clusterpb.RelayResult, error) {
+			return s.router.ServeRelay(ctx, c, s.Serve)
+		})
+	case router.KindRevoked:
+		return serve(ctx, body, s.router.ServeRevoked)
 	case router.KindOwners:
 		s.owners.Refresh()
 		return nil, nil // an empty result

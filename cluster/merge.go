@@ -92,19 +92,22 @@ func members(lives []instance, seen map[connKey]connState) []Member {
 func (l instance) member(s connState) Member {
 	state, gone := memberState(l.gossip, s, l.meta.Draining)
 	return Member{
-		Name:        l.name,
-		Incarnation: l.meta.Incarnation,
-		Epoch:       l.meta.Epoch,
-		APIAddr:     l.meta.APIAddr,
-		RemoteAddr:  l.meta.RemoteAddr,
-		GossipAddr:  l.addr(),
-		Version:     l.meta.Version,
-		Weight:      l.meta.Weight,
-		Draining:    l.meta.Draining,
-		Cordoned:    l.meta.Cordoned,
-		Held:        l.meta.Held,
-		State:       state,
-		Gone:        gone,
+		Name:          l.name,
+		Incarnation:   l.meta.Incarnation,
+		Epoch:         l.meta.Epoch,
+		APIAddr:       l.meta.APIAddr,
+		RemoteAddr:    l.meta.RemoteAddr,
+		GossipAddr:    l.addr(),
+		Version:       l.meta.Version,
+		Weight:        l.meta.Weight,
+		Draining:      l.meta.Draining,
+		Cordoned:      l.meta.Cordoned,
+		Held:          l.meta.Held,
+		Impairment:    l.meta.Impairment,
+		Format:        l.meta.Format,
+		ClusterFormat: l.meta.ClusterFormat,
+		State:         state,
+		Gone:          gone,
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"godwit/cluster/placement"
 	clusterv1 "godwit/protos/godwit/cluster/v1"
 )
 
@@ -21,6 +22,8 @@ type Meta struct {
 	Version                  string
 	Weight                   int
 	Draining, Cordoned, Held bool
+	Impairment               placement.Impairment
+	Format, ClusterFormat    uint32
 
 	// ClusterID is the identity of the state store, and Shards is its number of shards. Protocol
 	// distinguishes incompatible versions. Nodes that differ in any of these fields reject each
@@ -33,19 +36,22 @@ type Meta struct {
 // not a member yet.
 func (m Meta) encode(joining bool) ([]byte, error) {
 	body, err := proto.Marshal(&clusterv1.Meta{
-		Incarnation: m.Incarnation,
-		Epoch:       m.Epoch,
-		ApiAddr:     m.APIAddr,
-		RemoteAddr:  m.RemoteAddr,
-		Version:     m.Version,
-		Weight:      uint32(min(max(m.Weight, 0), math.MaxInt32)),
-		Draining:    m.Draining,
-		Cordoned:    m.Cordoned,
-		Held:        m.Held,
-		Joining:     joining,
-		ClusterId:   m.ClusterID,
-		Shards:      m.Shards,
-		Protocol:    m.Protocol,
+		Incarnation:   m.Incarnation,
+		Epoch:         m.Epoch,
+		ApiAddr:       m.APIAddr,
+		RemoteAddr:    m.RemoteAddr,
+		Version:       m.Version,
+		Weight:        uint32(min(max(m.Weight, 0), math.MaxInt32)),
+		Draining:      m.Draining,
+		Cordoned:      m.Cordoned,
+		Held:          m.Held,
+		Joining:       joining,
+		ClusterId:     m.ClusterID,
+		Shards:        m.Shards,
+		Protocol:      m.Protocol,
+		Impairment:    string(m.Impairment),
+		Format:        m.Format,
+		ClusterFormat: m.ClusterFormat,
 	})
 	if err != nil {
 		return nil, fmt.Errorf("encode what the node says of itself: %w", err)
@@ -63,18 +69,21 @@ func decodeMeta(body []byte) (m Meta, joining bool, err error) {
 		return Meta{}, false, fmt.Errorf("read what a node says of itself: %w", err)
 	}
 	return Meta{
-		Incarnation: wire.GetIncarnation(),
-		Epoch:       wire.GetEpoch(),
-		APIAddr:     wire.GetApiAddr(),
-		RemoteAddr:  wire.GetRemoteAddr(),
-		Version:     wire.GetVersion(),
-		Weight:      int(min(wire.GetWeight(), math.MaxInt32)),
-		Draining:    wire.GetDraining(),
-		Cordoned:    wire.GetCordoned(),
-		Held:        wire.GetHeld(),
-		ClusterID:   wire.GetClusterId(),
-		Shards:      wire.GetShards(),
-		Protocol:    wire.GetProtocol(),
+		Incarnation:   wire.GetIncarnation(),
+		Epoch:         wire.GetEpoch(),
+		APIAddr:       wire.GetApiAddr(),
+		RemoteAddr:    wire.GetRemoteAddr(),
+		Version:       wire.GetVersion(),
+		Weight:        int(min(wire.GetWeight(), math.MaxInt32)),
+		Draining:      wire.GetDraining(),
+		Cordoned:      wire.GetCordoned(),
+		Held:          wire.GetHeld(),
+		ClusterID:     wire.GetClusterId(),
+		Shards:        wire.GetShards(),
+		Protocol:      wire.GetProtocol(),
+		Impairment:    placement.Impairment(wire.GetImpairment()),
+		Format:        wire.GetFormat(),
+		ClusterFormat: wire.GetClusterFormat(),
 	}, wire.GetJoining(), nil
 }
 

@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"godwit/actors"
+	"godwit/actors/record"
 	"godwit/node/config"
 	"godwit/node/secret"
 	"godwit/node/statestore"
@@ -82,7 +83,7 @@ func (n *Node) reloadKeys() error {
 // keyHello returns a hello that says which keys a sealer has.
 func keyHello(sealer *secret.Sealer) (*clusterpb.Hello, error) {
 	sealed, err := sealer.Seal(helloName, []byte(helloText))
-	return &clusterpb.Hello{Sealed: sealed, Keys: sealer.KeyIDs(), Marker: markerPrefix}, err
+	return &clusterpb.Hello{Sealed: sealed, Keys: sealer.KeyIDs(), Marker: markerPrefix, Format: record.NewestFormat}, err
 }
 
 // checkKeys returns an error unless all other members can work with a node that has the keys of sealer.

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/oklog/ulid/v2"
+	"google.golang.org/protobuf/proto"
 
 	"godwit/actors"
 	"godwit/actors/record"
@@ -24,8 +25,11 @@ import (
 
 const (
 	// holdTime is how long a node that returns after a crash is given no work, so that a flapping
-	// node does not move its shards each time.
-	holdTime = 5 * time.Second
+	// node does not move its shards each time. It doubles up to maxHoldTime each time that the process
+	// loses its lease again within steadyTime.
+	holdTime    = 5 * time.Second
+	maxHoldTime = 40 * time.Second
+	steadyTime  = 2 * time.Minute
 	// established is how long before this node another member must have started, to count as
 	// evidence that the cluster kept running without this node.
 	established = 10 * time.Second
@@ -51,14 +55,19 @@ type member struct {
 	// has rejoined the cluster and is given no work yet; see holdTime. leaving means that the node
 	// is about to stop.
 	admitted, held, leaving bool
-	// holding is the incarnation for which the holdTime timer was started.
-	holding string
+	// holding is the incarnation for which the hold has begun. lastHold is the duration of the last
+	// hold, and holdEnd its end.
+	holding  string
+	lastHold time.Duration
+	holdEnd  time.Time
 
-	// topology is the latest topology, kept for a system that starts later.
-	topology *actors.Topology
+	// gossiped is the latest topology of gossip. topology is the same with the formats and impairments
+	// of all members, kept for a system that starts later.
+	gossiped, topology *actors.Topology
+	// formats has the formats of the incarnations that announce none; 0 while they are being asked.
+	formats map[string]uint32
 
 	clusterID string
-	announce  chan struct{}
 	done      chan struct{}
 	ending    sync.Once
 	loops     sync.WaitGroup
@@ -89,8 +98,8 @@ func (n *Node) openMember(incarnation string) (*member, error) {
 		node:       n,
 		client:     peers.NewClient(n.cfg.Name, config, n.cfg.Dialer()),
 		remoteAddr: n.cfg.AdvertisedAddr(withPort(n.cfg.RemoteAddr, listener)),
-		announce:   make(chan struct{}, 1),
 		done:       make(chan struct{}),
+		formats:    map[string]uint32{},
 	}
 	m.server = peers.Serve(listener, config, incarnation, m.handle, n.cfg.Logger)
 	return m, nil
@@ -109,6 +118,9 @@ func withPort(configured string, listener net.Listener) string {
 // handle responds to requests of other nodes.
 func (m *member) handle(ctx context.Context, from, kind string, body []byte) ([]byte, error) {
 	if kind == kindHello {
+		if refusal := m.refuseOutdated(ctx, from, body); refusal != nil {
+			return proto.Marshal(refusal)
+		}
 		return m.node.onHello(body)
 	}
 	if kind == kindTeams {
@@ -149,17 +161,17 @@ func (m *member) Loads() map[string]placement.Load {
 func (m *member) became(self actors.Self) {
 	m.mu.Lock()
 	m.self = self
-	m.held = self.UncleanStart
+	m.held = self.UncleanStart && (m.held || m.holding != self.Incarnation)
 	m.mu.Unlock()
 	m.server.SetIncarnation(self.Incarnation)
 	m.node.readiness.drain(self.Role.Draining)
-	m.tell()
+	m.node.tell()
 }
 
 // tell schedules an announcement to the other nodes.
-func (m *member) tell() {
+func (n *Node) tell() {
 	select {
-	case m.announce <- struct{}{}:
+	case n.announce <- struct{}{}:
 	default:
 	}
 }
@@ -169,19 +181,25 @@ func (m *member) meta() cluster.Meta {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	cfg := &m.node.cfg
+	// Earlier versions know no impairments, but request the shards of a held node. They must not do
+	// that to a node without the store, or an outage of the store would move shards.
+	handsOver := m.self.Impairment == placement.Shortage || m.self.Impairment == placement.CutOff
 	return cluster.Meta{
-		Incarnation: m.self.Incarnation,
-		Epoch:       m.self.Epoch,
-		Version:     cfg.Version,
-		Weight:      1,
-		APIAddr:     cfg.AdvertisedAddr(m.node.Addr()),
-		RemoteAddr:  m.remoteAddr,
-		Draining:    m.self.Role.Draining || m.leaving,
-		Cordoned:    m.self.Role.Cordoned,
-		Held:        m.held || !m.admitted,
-		ClusterID:   m.clusterID,
-		Shards:      record.Shards,
-		Protocol:    wireVersion,
+		Incarnation:   m.self.Incarnation,
+		Epoch:         m.self.Epoch,
+		Version:       cfg.Version,
+		Weight:        1,
+		APIAddr:       cfg.AdvertisedAddr(m.node.Addr()),
+		RemoteAddr:    m.remoteAddr,
+		Draining:      m.self.Role.Draining || m.leaving,
+		Cordoned:      m.self.Role.Cordoned,
+		Held:          m.held || !m.admitted || handsOver,
+		Impairment:    m.self.Impairment,
+		Format:        record.NewestFormat,
+		ClusterFormat: m.node.formats.Known(),
+		ClusterID:     m.clusterID,
+		Shards:        record.Shards,
+		Protocol:      wireVersion,
 	}
 }
 
@@ -269,7 +287,7 @@ func (m *member) admit(system *actors.System) {
 		system.SetTopology(*m.topology)
 	} // otherwise the first one is about to come
 	m.mu.Unlock()
-	m.tell()
+	m.node.tell()
 }
 
 // keepAnnouncing sends the node's metadata to the other nodes whenever it changes.
@@ -278,7 +296,7 @@ func (m *member) keepAnnouncing() {
 		select {
 		case <-m.done:
 			return
-		case <-m.announce:
+		case <-m.node.announce:
 		}
 		if err := m.gossip.Update(m.meta()); err != nil && !errors.Is(err, cluster.ErrClosed) {
 			m.node.cfg.Logger.Error("the others were not told of a change", slog.Any("error", err))
@@ -297,10 +315,16 @@ func (m *member) hold() {
 	case !m.held || m.holding == incarnation:
 	case m.missed():
 		m.holding = incarnation
-		time.AfterFunc(holdTime, func() { m.release(incarnation) })
+		m.lastHold = min(2*m.lastHold, maxHoldTime)
+		if time.Since(m.holdEnd) > steadyTime {
+			m.lastHold = holdTime
+		}
+		m.holdEnd = time.Now().Add(m.lastHold)
+		time.AfterFunc(m.lastHold, func() { m.release(incarnation) })
 	default:
+		m.holding = incarnation
 		m.held = false
-		m.tell()
+		m.node.tell()
 	}
 }
 
@@ -311,7 +335,7 @@ func (m *member) release(incarnation string) {
 	defer m.mu.Unlock()
 	if m.self.Incarnation == incarnation {
 		m.held = false
-		m.tell()
+		m.node.tell()
 	}
 }
 
@@ -347,10 +371,50 @@ func (m *member) onTopology(t cluster.Topology) {
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	m.gossiped = &t
+	m.publish()
+}
+
+// publish completes the topology of gossip and gives it to the system. The caller holds m.mu.
+func (m *member) publish() {
+	t := placement.MarkOutdated(m.withFormats(*m.gossiped))
+	m.reportImpairments(&t)
 	m.topology = &t
 	if system := m.system.Load(); system != nil {
 		system.SetTopology(t)
 	}
+}
+
+// reportImpairments shows in the log, the metrics and the readiness which members cannot work. The
+// caller holds m.mu.
+func (m *member) reportImpairments(t *actors.Topology) {
+	n := m.node
+	counts := map[placement.Impairment]int{}
+	for _, one := range t.Members {
+		if one.Serves() {
+			counts[one.Impairment]++
+		}
+		before := sidelinedBy(m.topology, one.Name)
+		switch now := sidelinedBy(t, one.Name); {
+		case now == before || !one.Serves():
+		case now != "":
+			n.cfg.Logger.Warn("node gets no shards", slog.String("node", one.Name), slog.String("reason", now.Describe()))
+		case one.Impairment == "":
+			n.cfg.Logger.Info("node gets shards again", slog.String("node", one.Name))
+		}
+	}
+	for _, i := range placement.Impairments {
+		n.metrics.ImpairedMembers(i, counts[i])
+	}
+	n.readiness.impair(sidelinedBy(t, n.cfg.Name))
+}
+
+// sidelinedBy returns the impairment for which a member gets no shards, or "". t may be nil.
+func sidelinedBy(t *actors.Topology, name string) placement.Impairment {
+	if t == nil || !t.Sidelined(t.Member(name)) {
+		return ""
+	}
+	return t.Member(name).Impairment
 }
 
 // leave announces to the other nodes that this node is handing over its work.
@@ -358,7 +422,7 @@ func (m *member) leave() {
 	m.mu.Lock()
 	m.leaving = true
 	m.mu.Unlock()
-	m.tell()
+	m.node.tell()
 }
 
 // close leaves the cluster for good.

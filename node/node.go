@@ -89,6 +89,10 @@ type Node struct {
 	member *member
 	// records is opened with the actors system; nil until then.
 	records storage.RecordStore
+	// formats has the record format of the cluster, and is opened with records.
+	formats *record.Formats
+	// announce asks the member, if there is one, to tell the other nodes about a change.
+	announce chan struct{}
 
 	server    *http.Server
 	readiness *readiness
@@ -141,6 +145,7 @@ func newNode(cfg config.Config, r role) (*Node, error) {
 		role:       r,
 		readiness:  newReadiness(),
 		closing:    make(chan struct{}),
+		announce:   make(chan struct{}, 1),
 		metrics:    telemetry.NewMeter(cfg.Version),
 		links:      actors.NewLinks(),
 		namespaces: namespace.Fixed{},
@@ -368,7 +373,9 @@ func (n *Node) startSystem(ctx context.Context) (*actors.System, error) {
 		return nil, statestore.OpenError(err)
 	}
 	n.records = records
+	n.formats = record.NewFormats(records, n.tell)
 	n.remotes.Records = &record.Store{
+		Formats: n.formats,
 		Records: records,
 		Sealer:  n.sealer,
 		Meter:   n.metrics,
@@ -384,6 +391,7 @@ func (n *Node) startSystem(ctx context.Context) (*actors.System, error) {
 		Incarnation:   ulid.Make().String(),
 		Version:       n.cfg.Version,
 		Records:       records,
+		Formats:       n.formats,
 		Pages:         n.state.Pages(records),
 		RemoteRecords: n.state.Dir == "",
 		Backends:      n.backends,
@@ -449,6 +457,9 @@ func (n *Node) checkRecords(ctx context.Context) (clusterID string, err error) {
 	err = n.awaitStore(ctx, func() error {
 		if err = check(ctx, n.records); err == nil {
 			clusterID, err = record.CheckCluster(ctx, n.records)
+		}
+		if err == nil && !n.role.foreground { // a command runs only its own records
+			err = n.checkFormat(ctx)
 		}
 		if err == nil {
 			err = n.checkKeys(ctx)

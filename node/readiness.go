@@ -3,6 +3,7 @@ package node
 import (
 	"sync/atomic"
 
+	"godwit/cluster/placement"
 	"godwit/transfer/errcode"
 )
 
@@ -17,6 +18,8 @@ var (
 type readiness struct {
 	reason   atomic.Pointer[errcode.Error]
 	draining atomic.Bool
+	// impaired is why callers should use another node, or nil.
+	impaired atomic.Pointer[errcode.Error]
 	// became is closed when the node becomes ready.
 	became chan struct{}
 }
@@ -45,6 +48,15 @@ func (r *readiness) started() error {
 
 func (r *readiness) drain(on bool) { r.draining.Store(on) }
 
+// impair sets the impairment for which the node gets no shards. With a shortage it still serves calls.
+func (r *readiness) impair(i placement.Impairment) {
+	if i == "" || i == placement.Shortage {
+		r.impaired.Store(nil)
+		return
+	}
+	r.impaired.Store(errcode.Errorf(errcode.ShuttingDown, "the node gets no shards: %s", i.Describe()))
+}
+
 func (r *readiness) stopping() { r.reason.Store(errStopping) }
 
 // check returns the reason, as an error for the API.
@@ -54,6 +66,9 @@ func (r *readiness) check() error {
 	}
 	if r.draining.Load() {
 		return errDraining
+	}
+	if reason := r.impaired.Load(); reason != nil {
+		return reason
 	}
 	return nil
 }

@@ -41,6 +41,7 @@ func (w *Store) readEntityOnce(ctx context.Context, at Address) (*Entity, *errco
 	if r.Body, err = r.open(rec); err != nil {
 		return nil, Unreadable(at, err)
 	}
+	w.Formats.found(ctx, rec)
 	return r, nil
 }
 

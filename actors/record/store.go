@@ -39,6 +39,8 @@ type Store struct {
 	Meter   Meter
 	Random  func() float64
 	Logger  *slog.Logger
+	// Formats is told about the records that are read and written. It may be nil.
+	Formats *Formats
 }
 
 // Write writes a record and returns its new version. It returns ErrFenced if another owner has
@@ -119,6 +121,9 @@ func (w *Store) List(ctx context.Context, prefix, after string) ([]string, error
 
 // WriteOnce is Write without retries.
 func (w *Store) WriteOnce(ctx context.Context, key string, old storage.Version, body []byte) (storage.Version, error) {
+	if err := w.Formats.cover(ctx, key, body, old == ""); err != nil {
+		return "", err
+	}
 	op := "update"
 	began := time.Now()
 	var version storage.Version
@@ -171,6 +176,7 @@ func (w *Store) Read(ctx context.Context, id string) (*Transfer, *errcode.Error)
 	if err != nil {
 		return nil, Unreadable(TransferAt(id), err)
 	}
+	w.Formats.found(ctx, rec)
 	return r, nil
 }
 

@@ -31,10 +31,12 @@ const (
 	// formatSealedMembers is the format of an open completion group whose record lists its members.
 	// Older versions would look for a separate marker per member instead.
 	formatSealedMembers = 2
+	// OldestFormat is the newest format that every version knows which can join a cluster of this one.
+	OldestFormat = formatSealedMembers
 	// formatFileServers is the format of records that readers of format 2 would handle incorrectly.
 	formatFileServers = 3
-	// formatSyncs is the format of records that readers of format 3 would handle incorrectly.
-	formatSyncs = 4
+	// FormatSyncs is the format of records that readers of format 3 would handle incorrectly.
+	FormatSyncs = 4
 	// NewestFormat is the format of records with an option that readers of format 4 would ignore.
 	NewestFormat = 5
 )
@@ -44,7 +46,7 @@ func formatOf(body proto.Message) uint32 {
 	switch b := body.(type) {
 	case *recordpb.Transfer:
 		if hasNewOption(b.GetSpec()) {
-			return max(formatSyncs, b.GetSpec().GetMinFormat())
+			return max(FormatSyncs, b.GetSpec().GetMinFormat())
 		}
 		// Older versions do not know that an upload may write its destination in place. They would
 		// rename the file or send it again.
@@ -52,9 +54,9 @@ func formatOf(body proto.Message) uint32 {
 			return formatFileServers
 		}
 	case *recordpb.Sync:
-		return max(formatSyncs, b.GetMinFormat())
+		return max(FormatSyncs, b.GetMinFormat())
 	case *recordpb.Batch:
-		return max(formatSyncs, b.GetMinFormat())
+		return max(FormatSyncs, b.GetMinFormat())
 	case *recordpb.CompletionGroup:
 		if b.GetSealedMembers() && (b.GetPhase() == string(completion.PhaseOpen) || len(b.GetMemberPages()) > 0) {
 			return formatSealedMembers
@@ -134,7 +136,7 @@ func (r *stored) enclose(m proto.Message, format uint32, owner *recordpb.Owner, 
 	env := &recordpb.Envelope{Format: format}
 	env.ProtoReflect().SetUnknown(r.Envelope.ProtoReflect().GetUnknown())
 	if namespace.Of(IDOfKey(r.Key)) != namespace.Default { // older versions would run it with the rights of the node
-		env.Format = max(format, formatSyncs)
+		env.Format = max(format, FormatSyncs)
 	}
 	env.WriteId = newWriteID()
 	env.Epoch = epoch
@@ -223,15 +225,27 @@ func (r *Transfer) Encode(s *transfer.State, owner *recordpb.Owner, epoch uint64
 		r.Secret = secret
 	}
 	encodeState(r.Body, s)
+	return r.enclose(r.Body, transferFormat(r.Body, s), owner, epoch)
+}
+
+// TransferFormat returns the format in which a transfer is recorded.
+func TransferFormat(s *transfer.State) uint32 {
+	body := &recordpb.Transfer{}
+	encodeState(body, s)
+	return transferFormat(body, s)
+}
+
+// transferFormat is TransferFormat for a transfer that is already encoded.
+func transferFormat(body *recordpb.Transfer, s *transfer.State) uint32 {
 	// Older versions would fail a transfer with a scheme that they do not know.
-	format := max(formatOf(r.Body), s.Spec.Source.Scheme().Format, s.Spec.Destination.Scheme().Format)
+	format := max(formatOf(body), s.Spec.Source.Scheme().Format, s.Spec.Destination.Scheme().Format)
 	if needsFileServerProxy(&s.Spec) { // the proxy is sealed, so the body does not show it
 		format = max(format, formatFileServers)
 	}
 	if needsAnyPair(&s.Spec) || needsSSHSettings(&s.Spec.Server().Network) || (s.Gen.ServerSide && s.Phase != transfer.PhaseCompleted) {
-		format = max(format, formatSyncs)
+		format = max(format, FormatSyncs)
 	}
-	return r.enclose(r.Body, format, owner, epoch)
+	return format
 }
 
 // State returns the recorded transfer, without Traits.

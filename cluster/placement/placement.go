@@ -14,33 +14,44 @@ import (
 )
 
 // Eligible returns the members that may receive work, in their original order. These are the
-// members that are not dead, draining, cordoned or held. A suspect member stays eligible and keeps
-// its shards.
+// members that are not dead, draining, held, impaired or cordoned. A suspect member stays eligible
+// and keeps its shards.
 //
-// If no member qualifies, Eligible returns the members that are only held, because there is no
-// other node to wait for when a whole cluster restarts. If there are none either, it returns the
-// cordoned members, because some node must serve the existing records.
+// Some node must serve the existing records, so if no member qualifies, Eligible returns those of
+// the best rank. If all have the same impairment, no shard has a reason to move.
 func Eligible(members []Member) []Member {
-	ready := make([]Member, 0, len(members))
-	var held, cordoned []Member
-	for _, c := range members {
+	eligible := make([]Member, 0, len(members))
+	best := math.MaxInt
+	for _, m := range members {
+		r := rank(&m)
 		switch {
-		case !c.Serves() || c.State == Draining || c.Draining:
-		case c.Cordoned:
-			cordoned = append(cordoned, c)
-		case c.Held:
-			held = append(held, c)
-		default:
-			ready = append(ready, c)
+		case !m.Serves() || m.State == Draining || m.Draining:
+		case r < best:
+			best = r
+			eligible = append(eligible[:0], m)
+		case r == best:
+			eligible = append(eligible, m)
 		}
 	}
+	return eligible
+}
+
+// rank orders members by how fit they are for work; 0 is best.
+func rank(m *Member) int {
+	unable := m.Impairment != "" && m.Impairment != Shortage
 	switch {
-	case len(ready) > 0:
-		return ready
-	case len(held) > 0:
-		return held
+	case unable && m.Cordoned:
+		return 5
+	case unable:
+		return 4
+	case m.Cordoned:
+		return 3
+	case m.Impairment == Shortage:
+		return 2
+	case m.Held:
+		return 1
 	}
-	return cordoned
+	return 0
 }
 
 // Table returns the name of the proposed owner of each shard, indexed by shard, or "" if no member

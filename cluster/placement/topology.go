@@ -25,11 +25,16 @@ type Member struct {
 	APIAddr, RemoteAddr, GossipAddr string
 	// Version is the program's version.
 	Version string
+	// Format is the newest record format that the member can run. ClusterFormat is the newest one in
+	// the state store, as far as the member knows.
+	Format, ClusterFormat uint32
 	// Weight is the member's relative share of the shards. Values below 1 are treated as 1.
 	Weight int
 	// A Draining member gives away its shards, and a Cordoned member receives none. A Held member
 	// receives none yet, because it has just come back.
 	Draining, Cordoned, Held bool
+	// Impairment is why the member cannot work.
+	Impairment Impairment
 	// State is the member's state. SUSPECT and DEAD take precedence over DRAINING.
 	State State
 	// Gone is set if the member's port once accepted connections and now refuses them. Its process
@@ -40,6 +45,10 @@ type Member struct {
 
 // Serves reports whether requests may be sent to the member.
 func (m *Member) Serves() bool { return m.State != Dead && !m.Gone }
+
+// Reachable reports whether this node has a connection to the member, and gossip has no doubt about
+// it.
+func (m *Member) Reachable() bool { return m.Serves() && m.State != Suspect }
 
 // Topology lists the members of the cluster, as seen by one node at one moment. It determines
 // proposed owners, never actual owners. A Topology and its members are immutable; copy a member to

@@ -3977,6 +3977,9 @@ components:
           type: string
         gossipAddr:
           type: string
+        impairment:
+          description: 'Why the node cannot work, so that other nodes take its shards if they can: "no-store" (it cannot use the state store), "cut-off" (it cannot reach most other nodes), "shortage" (it lacks disk space or memory) or "outdated" (its version cannot run the cluster''s records). Absent otherwise.'
+          type: string
         load:
           $ref: '#/components/schemas/NodeLoad'
           description: Absent for a node that does not report its load, such as one of an earlier version.

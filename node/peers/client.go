@@ -50,6 +50,11 @@ const (
 // execute the request. After any other error the request may have been executed.
 var ErrNotCarriedOut = errors.New("the request was not carried out")
 
+// FailedError is the error with which the other node has responded.
+type FailedError string
+
+func (e FailedError) Error() string { return string(e) }
+
 // Client sends requests to other nodes. It keeps a connection to each node.
 type Client struct {
 	name, scheme string
@@ -139,7 +144,7 @@ func answer(res *http.Response) ([]byte, error) {
 	case res.StatusCode < http.StatusInternalServerError:
 		return nil, fmt.Errorf("%w: %s", ErrNotCarriedOut, text)
 	}
-	return nil, errors.New(text)
+	return nil, FailedError(text)
 }
 
 // Close closes the connections. It must be called after the last call.

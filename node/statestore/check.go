@@ -107,6 +107,9 @@ type checker struct {
 	buckets map[string]bool
 	links   links
 	syncs   []*recordpb.Sync
+	// format is the newest format that a record needs. unread means that some record was not readable.
+	format uint32
+	unread bool
 }
 
 var kindNames = map[string]string{
@@ -120,7 +123,8 @@ var kindNames = map[string]string{
 
 // CheckRecords reads all records and searches for leftovers of transfers. Nodes may run meanwhile.
 func CheckRecords(ctx context.Context, cfg CheckConfig) (Report, error) {
-	if _, _, err := readCluster(ctx, cfg.Records); err != nil {
+	rec, cluster, err := readCluster(ctx, cfg.Records)
+	if err != nil {
 		return Report{}, err
 	}
 	c := &checker{CheckConfig: cfg, buckets: map[string]bool{}, links: newLinks()}
@@ -129,12 +133,16 @@ func CheckRecords(ctx context.Context, cfg CheckConfig) (Report, error) {
 		c.report.Records[name] = 0
 	}
 	all := func(key string) bool { return parseKey(key).kind != kindProbe }
-	err := eachRecord(ctx, cfg.Records, "", all, func(one stored) error {
+	err = eachRecord(ctx, cfg.Records, "", all, func(one stored) error {
 		if cause := c.checkRecord(one); cause != nil {
+			c.unread = true
 			c.addUnreadable(ctx, one, cause)
 		}
 		return nil
 	})
+	if err == nil {
+		err = c.lowerFormat(ctx, cluster, rec.Version)
+	}
 	if err == nil {
 		err = c.checkLinks(ctx)
 	}
@@ -145,6 +153,25 @@ func CheckRecords(ctx context.Context, cfg CheckConfig) (Report, error) {
 		err = c.checkPages(ctx)
 	}
 	return c.report, err
+}
+
+// lowerFormat admits earlier versions again when the records that they cannot run are gone. The
+// cluster record must have been read before the other records.
+func (c *checker) lowerFormat(ctx context.Context, cluster *recordpb.Cluster, version storage.Version) error {
+	before := cluster.GetFormat()
+	if !c.Repair || c.unread || c.format >= before || before > record.NewestFormat {
+		return nil
+	}
+	err := record.SetClusterFormat(ctx, c.Records, cluster, version, c.format)
+	switch {
+	case storage.IsLost(err): // a node has written a newer record meanwhile
+		return nil
+	case err != nil:
+		return fmt.Errorf("write record %s: %w", record.ClusterKey, err)
+	}
+	c.addFinding(SeverityWarning, record.ClusterKey, "no record needs format %d any more; versions that know format %d may now join",
+		before, max(c.format, record.OldestFormat))
+	return nil
 }
 
 func (c *checker) addFinding(severity Severity, subject, format string, args ...any) {
@@ -166,6 +193,7 @@ func (c *checker) checkRecord(one stored) error {
 		return fmt.Errorf("the record's data is lost: %w", one.readErr)
 	}
 	m, wrong := checkStored(one.Key, one.Body)
+	c.format = max(c.format, record.FormatNeeded(one.Key, one.Body))
 	switch {
 	case wrong != nil:
 		return wrong

@@ -13,6 +13,7 @@ import (
 	"godwit/actors"
 	"godwit/actors/record"
 	"godwit/cluster"
+	"godwit/cluster/placement"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend"
 	"godwit/transfer"
@@ -37,6 +38,7 @@ type Meter struct {
 	fenced      prometheus.Counter
 	stateWrites *prometheus.CounterVec
 	members     *prometheus.GaugeVec
+	impaired    *prometheus.GaugeVec
 	hosts       *hostMetrics
 	syncs       *syncMetrics
 	namespaces  *namespaceMetrics
@@ -80,6 +82,7 @@ func NewMeter(version string) *Meter {
 	m.calls = m.histogram("godwit_api_seconds", "Duration of API calls, by method.", shortTimes, "method")
 	m.callErrors = m.counter("godwit_api_errors_total", "API calls that failed, by code of Connect.", "code")
 	m.members = m.gauge("godwit_cluster_members", "Members of the cluster by state, as this node sees them.", "state")
+	m.impaired = m.gauge("godwit_cluster_members_impaired", "Members that run but cannot work, by impairment, as this node sees them.", "impairment")
 	m.triggers = m.counter("godwit_group_triggers_total", "Completion groups that triggered their task, by result.", "result")
 	m.deliveries = m.counter("godwit_task_deliveries_total", "Attempts to deliver background tasks, by result.", "result")
 	m.gauge("godwit_build_info", "Always 1; the labels say what runs.", "version", "go_version").WithLabelValues(version, runtime.Version()).Set(1)
@@ -166,6 +169,9 @@ func (m *Meter) begin() {
 	for _, state := range []cluster.State{cluster.StateAlive, cluster.StateDraining, cluster.StateSuspect, cluster.StateDead} {
 		m.members.WithLabelValues(string(state))
 	}
+	for _, i := range placement.Impairments {
+		m.impaired.WithLabelValues(string(i))
+	}
 }
 
 // Handler returns a handler that serves all metrics.
@@ -219,6 +225,11 @@ func (m *Meter) StateWrite(op, result string, took time.Duration) {
 // Members sets the number of cluster members that are in a state.
 func (m *Meter) Members(state cluster.State, n int) {
 	m.members.WithLabelValues(string(state)).Set(float64(n))
+}
+
+// ImpairedMembers sets the number of cluster members that have an impairment.
+func (m *Meter) ImpairedMembers(i placement.Impairment, n int) {
+	m.impaired.WithLabelValues(string(i)).Set(float64(n))
 }
 
 // Called counts an API call.

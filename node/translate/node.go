@@ -30,6 +30,9 @@ func ToNode(n actors.NodeStatus) *pb.Node {
 	if n.Cordoned {
 		m.Cordoned = &n.Cordoned
 	}
+	if n.Impairment != "" && n.Serves() {
+		m.Impairment = new(string(n.Impairment))
+	}
 	return m
 }
 

@@ -404,8 +404,7 @@ func (m *machine) count() {
 	}
 	switch {
 	case unreached != nil:
-		run.Reason = "a batch is not reachable (a node of an earlier version must be upgraded or drained): " +
-			unreached.Message
+		run.Reason = "a batch is not reachable: " + unreached.Message
 	case waiting == "", working && !IsSetback(waiting):
 		run.Reason = m.job.planning.reason
 	default:

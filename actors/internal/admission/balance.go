@@ -33,6 +33,11 @@ const (
 	// returnAfter is how long a borrowed shard may be idle before it is returned to the node that
 	// the hash proposes.
 	returnAfter = 30 * time.Second
+	// A node gives up its shards when it has had a shortage for shortAfter while another node accepted
+	// work. By then all nodes have reported a shortage that they share, such as a full network disk.
+	// It takes shards again after recoverAfter without the shortage, which its work may have caused.
+	shortAfter   = 6 * time.Second
+	recoverAfter = 30 * time.Second
 )
 
 // Gossip exchanges loads with the other nodes. Implementations must be safe for concurrent use and
@@ -52,6 +57,10 @@ type Balancing struct {
 	// Capacity returns the node's limit in bytes per second, 0 for none, and reports whether the
 	// node would pause new work.
 	Capacity func() (rate int64, closed bool)
+	// Constrained reports whether the node lacks disk space or memory. Short is told when the node
+	// must give up its shards for that reason, and when that ends.
+	Constrained func() bool
+	Short       func(bool)
 	// Give starts to move shards, and returns those that cannot move now.
 	Give func(ctx context.Context, gifts []Gift) (refused []int)
 }
@@ -90,6 +99,10 @@ type balancer struct {
 	// placed counts the answers to Place since placedSince.
 	placed      map[string]int
 	placedSince time.Time
+	// short is the last value for Balancing.Short. shortChanging is the time since which the opposite
+	// has been true, or zero.
+	short         bool
+	shortChanging time.Time
 }
 
 // stay is when a borrowed shard arrived, and when it last had work.
@@ -128,6 +141,7 @@ func (s *slots) balance(ctx actor.Context, now time.Time) {
 
 	loads := s.peerLoads()
 	s.hurryLeases(ctx, loads)
+	s.followShortage(loads, now)
 	moves := b.decide(s.cfg.Node, load, loads, work)
 	if len(moves) > 0 {
 		load.Moving = true
@@ -137,6 +151,30 @@ func (s *slots) balance(ctx actor.Context, now time.Time) {
 	}
 	s.cfg.Balancing.Gossip.SetLoad(load)
 	s.give(ctx, moves, running, now)
+}
+
+// followShortage reports when a shortage of only this node has begun or ended.
+func (s *slots) followShortage(loads map[string]placement.Load, now time.Time) {
+	b := s.balancer
+	othersAccept := false
+	for name, l := range loads {
+		othersAccept = othersAccept || (name != s.cfg.Node && !l.Closed)
+	}
+	short := s.cfg.Balancing.Constrained() && (b.short || othersAccept)
+	delay := recoverAfter
+	if short {
+		delay = shortAfter
+	}
+	switch {
+	case short == b.short:
+		b.shortChanging = time.Time{}
+	case b.shortChanging.IsZero():
+		b.shortChanging = now
+	case now.Sub(b.shortChanging) >= delay:
+		b.short = short
+		b.shortChanging = time.Time{}
+		s.cfg.Balancing.Short(short)
+	}
 }
 
 // hurryLeases renews the connection leases immediately if some node has both waiting jobs and free

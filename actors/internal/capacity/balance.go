@@ -30,7 +30,9 @@ type Balancer struct {
 	// Constrained reports whether a shortage holds back transfers of this node, and Congested whether
 	// its requests wait for the state store. Both may be nil.
 	Constrained, Congested func() bool
-	Logger                 *slog.Logger
+	// Short is told whether this node gives up its shards because of a shortage. It must not block.
+	Short  func(bool)
+	Logger *slog.Logger
 }
 
 const (
@@ -54,10 +56,14 @@ func (b *Balancer) Balancing() *admission.Balancing {
 		Give:   b.giveShards,
 		Capacity: func() (int64, bool) {
 			rate, closed := b.Links.NodeRate()
-			return rate, closed || b.storeLags() || (b.Constrained != nil && b.Constrained())
+			return rate, closed || b.storeLags() || b.constrained()
 		},
+		Constrained: b.constrained,
+		Short:       b.Short,
 	}
 }
+
+func (b *Balancer) constrained() bool { return b.Constrained != nil && b.Constrained() }
 
 // storeLags reports whether the state store is out of reach or too slow for a move. A node without
 // the store looks idle, and would attract all work.

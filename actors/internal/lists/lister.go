@@ -2,6 +2,7 @@ package lists
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -71,7 +72,10 @@ func fromAll[P any](
 	if topology == nil {
 		return nil, record.NotHere("")
 	}
-	others := topology.Others(l.cfg.Node)
+	// An outdated node would omit the records that it does not know.
+	others := slices.DeleteFunc(topology.Others(l.cfg.Node), func(m placement.Member) bool {
+		return m.Impairment == placement.Outdated && topology.Sidelined(&m)
+	})
 	parts := make([]P, len(others)+1)
 	group, ctx := errgroup.WithContext(ctx)
 	group.Go(panics.Func(ctx, func() (err error) {

@@ -23,6 +23,7 @@ const (
 	historyTick = 100 * time.Millisecond
 	quietTime   = 40 * time.Second // after the last fault
 	faultTime   = 60 * time.Second
+	settleTime  = 15 * time.Second // after the start
 
 	renewEvery   = 1500 * time.Millisecond
 	leaseTimeout = 5 * time.Second
@@ -45,6 +46,7 @@ const (
 	faultDrain          // an operator drains the node
 	faultNoWork         // the node has nothing to do
 	faultWritesRefused  // the store refuses the writes of all nodes
+	faultBarred         // the other nodes deny it shards: it is outdated, or cut off
 	faultKinds
 )
 
@@ -60,6 +62,10 @@ const (
 	mixedVersions
 	// storeOutages: the only faults are store outages that affect all nodes, and false suspicions.
 	storeOutages
+	// onlyOutages is like storeOutages without suspicions, so that no shard has a reason to move.
+	onlyOutages
+	// lastingFaults: one node never gets the store back, and another is barred for ever.
+	lastingFaults
 	scenarios
 )
 
@@ -93,6 +99,10 @@ const (
 	blindPublish
 	// honestTimeout lets older versions see the real timeout of a lease.
 	honestTimeout
+	// silentLoss does not announce the loss of the store.
+	silentLoss
+	// requestWithoutStore requests the shards of a node that has lost the store.
+	requestWithoutStore
 )
 
 // storedLease is a lease in the store.
@@ -114,6 +124,8 @@ type simulation struct {
 	nodes    [historyNodes]*simNode
 	// violation is the first violated invariant.
 	violation string
+	// settled means that the nodes have had the time to divide the shards.
+	settled bool
 
 	refusesWritesTo time.Time
 	table           Table
@@ -122,6 +134,8 @@ type simulation struct {
 	records         [historyShards]transferRecord
 	published       [historyShards]int
 }
+
+func (w *simulation) node(o Owner) *simNode { return w.nodes[o.Node[0]-'0'] }
 
 func (w *simulation) violate(format string, args ...any) {
 	if w.violation == "" {
@@ -136,7 +150,15 @@ func (w *simulation) inject(f fault) {
 	if w.scenario == storeOutages && f.Kind != faultNoWork && f.Kind != faultWritesRefused {
 		f.Kind = faultWrongSuspicion
 	}
+	if w.scenario == onlyOutages && !w.settled {
+		return
+	}
+	if w.scenario == onlyOutages && f.Kind != faultNoWork {
+		f.Kind = faultWritesRefused
+	}
 	switch f.Kind {
+	case faultBarred:
+		p.barredTo = until
 	case faultCrash:
 		p.dead = true
 		p.pausedTo = until
@@ -175,6 +197,11 @@ func simulate(seed uint64, faults []fault, s scenario, broken brokenRule) string
 				w.inject(f)
 			}
 		}
+		w.settled = at >= settleTime
+		if s == lastingFaults && at >= faultTime/2 {
+			w.nodes[0].cutTo = w.now.Add(time.Hour)
+			w.nodes[1].barredTo = w.now.Add(time.Hour)
+		}
 		for _, p := range w.nodes {
 			if !w.now.Before(p.pausedTo) && w.rand.IntN(3) > 0 {
 				p.step()
@@ -188,6 +215,9 @@ func simulate(seed uint64, faults []fault, s scenario, broken brokenRule) string
 	for shard := range historyShards {
 		if len(w.workers(shard)) != 1 {
 			return fmt.Sprintf("at the end %d nodes work on shard %d; the table says %v", len(w.workers(shard)), shard, w.table[shard])
+		}
+		if p := w.workers(shard)[0]; w.now.Before(p.barredTo) {
+			return fmt.Sprintf("at the end the barred node %v works on shard %d", p.self, shard)
 		}
 	}
 	return ""
@@ -257,18 +287,20 @@ func TestBrokenRulesAreFound(t *testing.T) {
 		scenario scenario
 		rule     brokenRule
 	}{
-		"short expiry":      {plain, shortExpiry},
-		"stale table":       {plain, staleTable},
-		"early lease":       {plain, earlyLease},
-		"no revocation":     {plain, noRevocation},
-		"blind revocation":  {plain, blindRevocation},
-		"blind renewal":     {plain, blindRenewal},
-		"idle work":         {plain, idleWork},
-		"deaf while idle":   {storeOutages, deafWhileIdle},
-		"outage counts":     {storeOutages, outageCounts},
-		"forgotten refusal": {rejectingFirewall, forgottenRefusal},
-		"blind publish":     {rejectingFirewall, blindPublish},
-		"honest timeout":    {mixedVersions, honestTimeout},
+		"short expiry":          {plain, shortExpiry},
+		"stale table":           {plain, staleTable},
+		"early lease":           {plain, earlyLease},
+		"no revocation":         {plain, noRevocation},
+		"blind revocation":      {plain, blindRevocation},
+		"blind renewal":         {plain, blindRenewal},
+		"idle work":             {plain, idleWork},
+		"deaf while idle":       {storeOutages, deafWhileIdle},
+		"outage counts":         {storeOutages, outageCounts},
+		"forgotten refusal":     {rejectingFirewall, forgottenRefusal},
+		"blind publish":         {rejectingFirewall, blindPublish},
+		"honest timeout":        {mixedVersions, honestTimeout},
+		"silent loss":           {lastingFaults, silentLoss},
+		"request without store": {onlyOutages, requestWithoutStore},
 	} {
 		t.Run(name, func(t *testing.T) {
 			for seed := range uint64(500) {

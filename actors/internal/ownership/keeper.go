@@ -47,7 +47,9 @@ type Config struct {
 	Changed func(Table)
 	// Hint tells another member to read the table, because shards are requested from that member or
 	// were given to it.
-	Hint   func(ctx context.Context, member placement.Member) error
+	Hint func(ctx context.Context, member placement.Member) error
+	// CutOff is told repeatedly whether most other nodes are out of reach. It must not block.
+	CutOff func(bool)
 	Logger *slog.Logger
 }
 
@@ -78,6 +80,8 @@ type Keeper struct {
 	settled bool
 	// giving are the shards that this node gives away, with their recipients.
 	giving map[int]Owner
+	// contacts are the owners to which this node has no connection, and which have not ended.
+	contacts map[Owner]*contact
 }
 
 // updates are the changes that Run has not handled yet.
@@ -286,7 +290,7 @@ func (k *Keeper) writeTable(ctx context.Context, plan Table) error {
 }
 
 func (k *Keeper) applyTable(v *view) {
-	if o := k.shards.apply(k.table, v.Yields); len(o.Begin)+len(o.Finish)+len(o.Stop) > 0 {
+	if o := k.shards.apply(k.table, v); len(o.Begin)+len(o.Finish)+len(o.Stop) > 0 {
 		k.cfg.Order(o)
 	}
 }

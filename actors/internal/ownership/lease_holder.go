@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"godwit/actors/internal/owner"
+	"godwit/cluster/placement"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
 	"godwit/transfer/errcode"
@@ -46,9 +47,11 @@ type holder struct {
 	uncleanStart bool
 	// full means that the lack of space for the lease has been logged.
 	full bool
+	// impaired has the current impairments of this node.
+	impaired map[placement.Impairment]bool
 }
 
-// Requests to the holder. The response is leaseDone, except for RestartWork.
+// Requests to the holder. The response is leaseDone, except for SetImpaired and RestartWork.
 type (
 	// AwaitLease is answered when the lease is held.
 	AwaitLease struct{}
@@ -56,6 +59,11 @@ type (
 	ReleaseLease struct{}
 	// SetRole changes the role of this node.
 	SetRole struct{ Role Role }
+	// SetImpaired reports whether this node has an impairment.
+	SetImpaired struct {
+		Impairment placement.Impairment
+		Impaired   bool
+	}
 	// RestartWork stops all work and starts it again with a new incarnation.
 	RestartWork struct{}
 	// leaseDone is the response to a request that was executed.
@@ -85,7 +93,12 @@ type (
 	woken struct{}
 	// polled is the result of reading an idle lease. found is the version in the store, or "" if
 	// the lease is missing.
-	polled struct{ expected, found storage.Version }
+	polled struct {
+		expected, found storage.Version
+		failed          bool
+	}
+	// revokedElsewhere reports that another node has read a revoked lease of this incarnation.
+	revokedElsewhere struct{ incarnation string }
 	// written is the result of one attempt to write the lease.
 	written struct {
 		renewal *renewal
@@ -110,8 +123,10 @@ type LeaseConfig struct {
 	Write   func(ctx context.Context, key string, old storage.Version, body []byte) (storage.Version, error)
 	Guard   *Guard
 	Logger  *slog.Logger
-	// OnChanged is called when the identity or the role of the node changes, OnRenewed after each
-	// renewal. Neither may block.
+	// AskRevoked asks other nodes whether the lease of an incarnation is revoked.
+	AskRevoked func(context.Context, Owner) bool
+	// OnChanged is called when the identity, the role or the impairment of the node changes,
+	// OnRenewed after each renewal. Neither may block.
 	OnChanged func(Self)
 	OnRenewed func()
 	// SealingKey, if not nil, returns the id of the secrets key for the next lease.
@@ -124,7 +139,7 @@ type LeaseConfig struct {
 // NewLeaseHolder returns the producer of the actor that holds the lease of this node for a worker.
 func NewLeaseHolder(cfg LeaseConfig, worker *actor.PID) actor.Producer {
 	return func() actor.Actor {
-		return &holder{cfg: cfg, worker: worker, next: proto.CloneOf(cfg.Lease)}
+		return &holder{cfg: cfg, worker: worker, next: proto.CloneOf(cfg.Lease), impaired: map[placement.Impairment]bool{}}
 	}
 }
 
@@ -151,8 +166,13 @@ func (h *holder) Receive(ctx actor.Context) {
 	case *woken:
 		h.onWoken(ctx)
 	case *polled:
-		if msg.expected == h.version && msg.found != h.version {
-			h.cfg.Guard.Wake() // the renewal finds out who has written the lease
+		h.onPolled(msg)
+	case *SetImpaired:
+		h.setImpaired(msg.Impairment, msg.Impaired)
+	case *revokedElsewhere:
+		if !h.fenced && msg.incarnation == h.next.GetIncarnation() {
+			h.cfg.Logger.Warn("node cannot renew its lease, which another node has revoked")
+			h.fence(ctx)
 		}
 	case *RestartWork:
 		if !h.fenced && !h.releasing {
@@ -203,6 +223,12 @@ func (h *holder) onTick(ctx actor.Context) {
 		h.late = true
 		h.cfg.Logger.Warn("lease is late: transfers are suspended until the state store accepts a renewal")
 	}
+	if h.cfg.Guard.late() {
+		h.setImpaired(placement.NoStore, true)
+	}
+	if h.impaired[placement.NoStore] && !h.fenced {
+		h.askRevoked(ctx)
+	}
 	switch {
 	case h.resting():
 		h.poll(ctx)
@@ -221,11 +247,40 @@ func (h *holder) poll(ctx actor.Context) {
 		c, cancel := context.WithTimeout(c, h.cfg.Timeout)
 		defer cancel()
 		_, found, err := ReadLeaseRecord(c, h.cfg.Records, node)
-		if err != nil && storage.KindOf(err) != storage.ErrGone {
-			found = expected
-		}
-		return &polled{expected, found}
+		return &polled{expected: expected, found: found, failed: err != nil}
 	})
+}
+
+// onPolled ends the idle state if the lease has changed or cannot be read. The renewal finds out who
+// has written the lease, or when the store is back.
+func (h *holder) onPolled(msg *polled) {
+	if msg.expected != h.version || msg.found == h.version {
+		return
+	}
+	if msg.failed {
+		h.setImpaired(placement.NoStore, true)
+	}
+	h.cfg.Guard.Wake()
+}
+
+// askRevoked finds out through other nodes whether they have taken over. Until this node drops its
+// state, it answers requests and lists with outdated transfers.
+func (h *holder) askRevoked(ctx actor.Context) {
+	self := Owner{h.next.GetNode(), h.next.GetIncarnation()}
+	h.scope.Go(ctx, func(c context.Context) any {
+		if h.cfg.AskRevoked(c, self) {
+			return &revokedElsewhere{self.Incarnation}
+		}
+		return nil
+	})
+}
+
+// setImpaired reports the impairments of this node if they have changed.
+func (h *holder) setImpaired(i placement.Impairment, impaired bool) {
+	if h.impaired[i] != impaired {
+		h.impaired[i] = impaired
+		h.reportSelf()
+	}
 }
 
 // onWoken renews an idle lease, because an action is waiting for the renewal.
@@ -399,10 +454,11 @@ func (h *holder) onRenewed(ctx actor.Context, msg *written) {
 		h.fenced = false
 		h.uncleanStart = true
 		ctx.Send(h.worker, &LeaseRegained{Incarnation: lease.GetIncarnation()})
-		h.reportSelf(lease)
+		h.reportSelf()
 	} else if first {
-		h.reportSelf(lease)
+		h.reportSelf()
 	}
+	h.setImpaired(placement.NoStore, h.cfg.Guard.late())
 	h.cfg.OnRenewed()
 	h.answerWaiting(ctx)
 }
@@ -417,14 +473,25 @@ func (h *holder) endRenewals(ctx actor.Context) {
 	h.scope.Stop()
 }
 
-// reportSelf reports the identity and the role of the node.
-func (h *holder) reportSelf(lease *recordpb.Lease) {
-	h.cfg.OnChanged(Self{
-		Incarnation:  lease.GetIncarnation(),
-		Epoch:        lease.GetEpoch(),
-		Role:         Role{Draining: lease.GetDraining(), Cordoned: lease.GetCordoned()},
+// reportSelf reports the identity, the role and the most serious impairment of a node that has had a
+// lease.
+func (h *holder) reportSelf() {
+	if h.lease == nil {
+		return
+	}
+	self := Self{
+		Incarnation:  h.lease.GetIncarnation(),
+		Epoch:        h.lease.GetEpoch(),
+		Role:         Role{Draining: h.next.GetDraining(), Cordoned: h.next.GetCordoned()},
 		UncleanStart: h.uncleanStart,
-	})
+	}
+	for _, i := range placement.Impairments {
+		if h.impaired[i] {
+			self.Impairment = i
+			break
+		}
+	}
+	h.cfg.OnChanged(self)
 }
 
 // onSetRole reports the new role immediately; the next renewal writes it to the lease.
@@ -432,12 +499,7 @@ func (h *holder) onSetRole(ctx actor.Context, msg *SetRole) {
 	h.next.Draining = msg.Role.Draining
 	h.next.Cordoned = msg.Role.Cordoned
 	h.uncleanStart = false
-	if h.lease != nil {
-		now := proto.CloneOf(h.lease)
-		now.Draining = msg.Role.Draining
-		now.Cordoned = msg.Role.Cordoned
-		h.reportSelf(now)
-	}
+	h.reportSelf()
 	h.cfg.Guard.Wake() // renewals repeat the write if it fails
 	h.renew(ctx)
 	ctx.Respond(&leaseDone{})

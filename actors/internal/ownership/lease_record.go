@@ -7,6 +7,7 @@ import (
 	"github.com/oklog/ulid/v2"
 	"google.golang.org/protobuf/proto"
 
+	"godwit/cluster/placement"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
 )
@@ -131,6 +132,12 @@ func Died(ctx context.Context, store storage.RecordStore, node, incarnation stri
 	return err == nil && !released && !slices.Contains(lease.GetFenced(), incarnation)
 }
 
+// IsRevoked reports whether the lease of an incarnation is revoked.
+func IsRevoked(ctx context.Context, store storage.RecordStore, o Owner) (bool, error) {
+	lease, _, err := ReadLeaseRecord(storage.WithPriority(ctx, storage.PriorityLease), store, o.Node)
+	return lease.GetIncarnation() == o.Incarnation && lease.GetRevokedBy() != "", err
+}
+
 // newIncarnation returns an id that sorts after earlier ones, if the clocks agree.
 func newIncarnation() string { return ulid.Make().String() }
 
@@ -146,6 +153,8 @@ type Self struct {
 	Incarnation string
 	Epoch       uint64
 	Role        Role
+	// Impairment is why the node cannot work.
+	Impairment placement.Impairment
 	// UncleanStart means that the previous incarnation did not release its lease, because it
 	// crashed or was fenced.
 	UncleanStart bool

@@ -1,7 +1,6 @@
 package ownership
 
 import (
-	"slices"
 	"strconv"
 	"time"
 
@@ -26,8 +25,8 @@ type simNode struct {
 	old  bool
 	dead bool
 	// The times until which faults last.
-	pausedTo, cutTo, blindTo, left, noWorkTo time.Time
-	blind                                    [historyNodes]bool
+	pausedTo, cutTo, blindTo, left, noWorkTo, barredTo time.Time
+	blind                                              [historyNodes]bool
 
 	self Owner
 	// renewed is the last acknowledged renewal, zero before the first and while the lease is idle.
@@ -35,7 +34,9 @@ type simNode struct {
 	renewed, due, late, polled time.Time
 	idle, idleWritten, poked   bool
 	portRefused                bool
-	leaseVersion               int
+	// impaired means that the lease is late, or that an idle lease could not be read.
+	impaired     bool
+	leaseVersion int
 	// misjudged is the incarnation of this process that was revoked while alive, because its port
 	// refused connections.
 	misjudged Owner
@@ -91,6 +92,7 @@ func (p *simNode) step() {
 	}
 	if !p.idle && p.now.Sub(p.due) >= leaseTimeout {
 		p.late = p.now
+		p.impaired = true
 		if p.old && !p.renewed.IsZero() {
 			p.restart()
 		}
@@ -100,6 +102,10 @@ func (p *simNode) step() {
 			delete(p.finishing, shard)
 			p.held.finished(shard, f.number)
 		}
+	}
+	if p.now.Before(p.cutTo) && p.idle && p.now.Sub(p.polled) >= idlePoll {
+		p.impaired = true
+		p.poked = true
 	}
 	if p.now.Before(p.cutTo) || p.keepLease() {
 		return
@@ -174,6 +180,7 @@ func (p *simNode) renew() {
 		p.renewed = p.now
 		p.due = p.now
 		p.poked = false
+		p.impaired = false
 	}
 }
 
@@ -194,7 +201,7 @@ func (p *simNode) readTable() {
 }
 
 func (p *simNode) applyTable() {
-	orders := p.held.apply(p.table, p.yields)
+	orders := p.held.apply(p.table, &view{Yields: p.yields, Barred: p.bars})
 	for _, n := range orders.Begin {
 		delete(p.claimed, n)
 	}
@@ -211,11 +218,20 @@ func (p *simNode) reaches(i int) bool {
 	return i == p.number || (!p.nodes[i].dead && (!p.blind[i] || !p.now.Before(p.blindTo)))
 }
 
-// doubts reports whether the lease of an owner is examined. A pause is always noticed, which is the
-// worst case. The loss of the store is always noticed too.
+// lacksStore reports whether a node announces that it has lost the store. Earlier versions do not.
+func (p *simNode) lacksStore() bool { return p.impaired && !p.old && p.broken != silentLoss }
+
+// bars reports whether this node denies shards to another node, which itself wants them.
+func (p *simNode) bars(o Owner) bool {
+	return !p.old && o.Node != p.self.Node && p.now.Before(p.node(o).barredTo)
+}
+
+// doubts reports whether the lease of an owner is examined. A pause or the loss of the store is noticed
+// at once, which is the worst case for safety. With lastingFaults, the owner must announce the loss.
 func (p *simNode) doubts(o Owner) bool {
-	other := p.nodes[o.Node[0]-'0']
-	return o != p.self && (o != other.self || !p.reaches(other.number) || p.now.Before(other.pausedTo) || p.now.Before(other.cutTo))
+	other := p.node(o)
+	lost := other.lacksStore() || (p.scenario != lastingFaults && p.now.Before(other.cutTo))
+	return o != p.self && (o != other.self || !p.reaches(other.number) || p.now.Before(other.pausedTo) || lost)
 }
 
 // readLeases reads all leases, unless the node is idle: a node that examines leases is awake.
@@ -228,7 +244,7 @@ func (p *simNode) readLeases() {
 }
 
 func (p *simNode) evidence(o Owner) evidence {
-	other := p.nodes[o.Node[0]-'0']
+	other := p.node(o)
 	e := evidence{Known: p.read, Late: p.late}
 	e.Refused = (other.dead && other.lives%2 == 0) || (p.scenario == rejectingFirewall && !p.reaches(other.number) && !other.dead)
 	switch p.broken {
@@ -297,12 +313,22 @@ func (p *simNode) writeTable() {
 	if !changed || !p.holdsLease() || !p.mayWrite() || p.version != p.simulation.version {
 		return
 	}
+	p.checkMoves(plan)
 	p.simulation.table = plan
 	p.simulation.version = p.version + 1
 	if !p.replyLost() {
 		p.table = plan
 		p.version = p.simulation.version
 		p.applyTable()
+	}
+}
+
+// checkMoves checks that outages of the store for all nodes move no shard.
+func (p *simNode) checkMoves(plan Table) {
+	for n, row := range p.table {
+		if p.scenario == onlyOutages && p.settled && plan[n] != row {
+			p.violate("%v changes shard %d from %v to %v", p.self, n, row, plan[n])
+		}
 	}
 }
 
@@ -330,7 +356,7 @@ func (p *simNode) view() *view {
 	best := make([]int, historyShards)
 	members := map[string]Owner{}
 	for i, other := range p.nodes {
-		if !p.reaches(i) || other.leaving() {
+		if !p.reaches(i) || other.leaving() || p.bars(other.self) || (other.lacksStore() && !p.old) {
 			continue
 		}
 		members[other.self.Node] = other.self
@@ -347,8 +373,10 @@ func (p *simNode) view() *view {
 	return &view{
 		Proposed: proposed, Yields: p.yields, Ended: p.ended,
 		Heirs: heirs(p.table, func(o Owner) bool { return members[o.Node] == o && !p.ended(o) }),
-		Reachable: func(o Owner) bool {
-			return slices.ContainsFunc(p.nodes[:], func(other *simNode) bool { return other.self.Node == o.Node && p.reaches(other.number) })
+		Releases: func(o Owner) bool {
+			other := p.node(o)
+			return p.bars(o) || (p.reaches(other.number) && (!other.lacksStore() || p.broken == requestWithoutStore))
 		},
+		Barred: p.bars,
 	}
 }

@@ -38,9 +38,11 @@ type view struct {
 	// that owner's shards to the heirs, so that the survivors need not write the table one after
 	// another.
 	Heirs map[string]Owner
-	// Reachable reports whether an owner can be asked to release a shard. Two nodes that cannot
-	// reach each other leave each other's shards alone.
-	Reachable func(Owner) bool
+	// Releases reports whether an owner may be asked to release a shard.
+	Releases func(Owner) bool
+	// Barred reports whether an incarnation must not have shards. It may disagree, so its requests
+	// stay in the table without an effect; removing them would only make it write them again.
+	Barred func(Owner) bool
 	// Yields reports whether this node must release a shard without a request, and not acquire it
 	// again.
 	Yields func(shard int) bool
@@ -101,23 +103,24 @@ type Orders struct {
 }
 
 // apply updates the states of shards from a table that the store has returned or accepted.
-func (h *heldShards) apply(t Table, yields func(shard int) bool) Orders {
+func (h *heldShards) apply(t Table, v *view) Orders {
 	h.orders++
 	out := Orders{Number: h.orders}
 	for n, row := range t {
 		w := &h.states[n]
 		before := h.states[n]
-		give := yields(n) || (row.Next != Nobody && row.Next != h.self)
+		requested := row.Next != Nobody && row.Next != h.self
 		switch {
 		case row.Owner != h.self:
 			if *w != idle {
 				*w = idle
 				out.Stop = append(out.Stop, n)
 			}
-		case *w == active && give:
+		case *w == active && (v.Yields(n) || (requested && !v.Barred(row.Next))):
 			*w = finishing
 			out.Finish = append(out.Finish, n)
-		case *w == idle && !give:
+		case *w == idle && !v.Yields(n) && !requested:
+			// Any request counts here, because a write that grants it may still be under way.
 			*w = active
 			out.Begin = append(out.Begin, n)
 		}
@@ -165,9 +168,18 @@ func (h *heldShards) planRow(row *Row, n int, v *view) {
 		if !wanted {
 			row.Next = Nobody
 		}
-	case wanted && !row.Lent && (row.Next == Nobody || v.Ended(row.Next)) && v.Reachable(row.Owner):
+	case wanted && v.mayRequest(*row):
 		row.Next = h.self
 	}
+}
+
+// mayRequest reports whether a node may become the next owner of another node's shard.
+func (v *view) mayRequest(row Row) bool {
+	if row.Lent && !v.Barred(row.Owner) {
+		return false
+	}
+	unclaimed := row.Next == Nobody || v.Ended(row.Next) || v.Barred(row.Next)
+	return unclaimed && v.Releases(row.Owner)
 }
 
 // planOwn releases a shard when this node does not work on it any more.

@@ -13,15 +13,6 @@ import (
 // according to gossip. If there are such owners, doubts is true, and the view must be refreshed
 // soon even if nothing changes.
 func (k *Keeper) view(ctx context.Context, t *placement.Topology) (v *view, doubts bool) {
-	self := t.Member(k.cfg.Self.Node)
-	retains := self != nil && t.Retains(self)
-	leaving := self == nil || self.Draining || (self.Cordoned && !retains) || self.State == placement.Draining
-	v = &view{
-		Proposed: placement.Table(t.Members, k.cfg.Shards),
-		// A cordoned node acquires free shards, but requests none from others.
-		Reachable: func(o Owner) bool { return !retains && serves(t, o) },
-		Yields:    func(int) bool { return leaving },
-	}
 	ended := map[Owner]bool{Nobody: false, k.cfg.Self: false}
 	var doubted []Owner
 	for _, row := range k.table {
@@ -35,23 +26,56 @@ func (k *Keeper) view(ctx context.Context, t *placement.Topology) (v *view, doub
 			}
 		}
 	}
+	var unconnected []Owner
 	for i, hasEnded := range k.resolve(ctx, t, doubted) {
-		ended[doubted[i]] = hasEnded
+		o := doubted[i]
+		ended[o] = hasEnded
+		if m := member(t, o); !hasEnded && (m == nil || !m.Reachable()) {
+			unconnected = append(unconnected, o)
+		}
 	}
-	v.Ended = func(o Owner) bool { return ended[o] }
-	v.Heirs = heirs(k.table, func(o Owner) bool { return isAlive(t, o) })
-	return v, len(doubted) > 0
+	others := k.probe(ctx, t, unconnected)
+	t = withCutOff(t, others.cutOff)
+
+	self := t.Member(k.cfg.Self.Node)
+	retains := self != nil && t.Retains(self)
+	leaving := self == nil || self.Draining || (self.Cordoned && !retains) || self.State == placement.Draining
+	sidelined := map[string]bool{}
+	for _, m := range t.Members {
+		sidelined[m.Name] = t.Sidelined(&m)
+	}
+	return &view{
+		Proposed: placement.Table(t.Members, k.cfg.Shards),
+		Ended:    func(o Owner) bool { return ended[o] },
+		Heirs:    heirs(k.table, func(o Owner) bool { return isAlive(t, o) }),
+		// A cordoned node acquires free shards, but requests none from others. An owner without the
+		// store is not asked: after an outage, the first node to recover would get all shards.
+		Releases: func(o Owner) bool {
+			return !retains && (others.cutOff[o] || (serves(t, o) && member(t, o).Impairment != placement.NoStore))
+		},
+		Barred: func(o Owner) bool { return others.silent[o] || sidelined[o.Node] },
+		Yields: func(int) bool { return leaving },
+	}, len(doubted) > 0
+}
+
+// member returns the member that is an incarnation, or nil.
+func member(t *placement.Topology, o Owner) *placement.Member {
+	if m := t.Member(o.Node); m != nil && m.Incarnation == o.Incarnation {
+		return m
+	}
+	return nil
 }
 
 // serves reports whether an incarnation is reachable according to gossip.
 func serves(t *placement.Topology, o Owner) bool {
-	m := t.Member(o.Node)
-	return m != nil && m.Incarnation == o.Incarnation && m.Serves()
+	m := member(t, o)
+	return m != nil && m.Serves()
 }
 
-// isAlive reports whether gossip has no doubt about an incarnation.
+// isAlive reports whether gossip gives no reason to doubt the lease of an incarnation.
 func isAlive(t *placement.Topology, o Owner) bool {
-	return serves(t, o) && t.Member(o.Node).State != placement.Suspect
+	m := member(t, o)
+	return m != nil && m.Reachable() && m.Impairment != placement.NoStore
 }
 
 // resolve reports for each suspected owner whether it has ended.
@@ -59,8 +83,8 @@ func (k *Keeper) resolve(ctx context.Context, t *placement.Topology, doubted []O
 	ended := make([]bool, len(doubted))
 	var all sync.WaitGroup
 	for i, o := range doubted {
-		m := t.Member(o.Node)
-		e := evidence{Known: k.read, Refused: m != nil && m.Gone && m.Incarnation == o.Incarnation}
+		m := member(t, o)
+		e := evidence{Known: k.read, Refused: m != nil && m.Gone}
 		all.Go(panics.Guard(ctx, func() { ended[i] = k.cfg.Nodes.Resolve(ctx, o, e) }))
 	}
 	all.Wait()
@@ -80,9 +104,9 @@ func (k *Keeper) hint(ctx context.Context, t *placement.Topology, before Table, 
 			concerned[v.Proposed[n]] = true
 		}
 	}
-	for _, member := range t.Others(k.cfg.Self.Node) {
-		if concerned[member.Name] {
-			panics.Go(ctx, func() { k.sendHint(ctx, member) })
+	for _, m := range t.Others(k.cfg.Self.Node) {
+		if concerned[m.Name] {
+			panics.Go(ctx, func() { k.sendHint(ctx, m) })
 		}
 	}
 }
@@ -91,10 +115,10 @@ func (k *Keeper) hint(ctx context.Context, t *placement.Topology, before Table, 
 // only after idleReadInterval.
 const hintAttempts = 4
 
-func (k *Keeper) sendHint(ctx context.Context, member placement.Member) {
+func (k *Keeper) sendHint(ctx context.Context, to placement.Member) {
 	for range hintAttempts {
 		attempt, cancel := context.WithTimeout(ctx, requestTimeout)
-		err := k.cfg.Hint(attempt, member)
+		err := k.cfg.Hint(attempt, to)
 		cancel()
 		if err == nil || retry.Sleep(ctx, leaseCheckInterval) != nil {
 			return

@@ -45,6 +45,8 @@ const (
 	KindList     = "list"
 	KindEntities = "entities"
 	KindMembers  = "census"
+	KindRelay    = "relay"
+	KindRevoked  = "revoked"
 	// KindCreateWithAccount is like KindCreate, for a transfer with an account, a rate schedule or
 	// IgnoreSize. Earlier versions reject this kind. With KindCreate they would silently drop these
 	// options, and use their own server and credentials instead of the account.
@@ -69,7 +71,7 @@ func (rt *Router) call(ctx context.Context, to placement.Member, kind string, re
 	if err != nil {
 		return fmt.Errorf("encode %s: %w", kind, err)
 	}
-	answer, err := rt.cfg.Peers.Call(ctx, to, kind, body)
+	answer, err := rt.send(ctx, to, kind, body)
 	if err != nil {
 		return fmt.Errorf("ask node %s to %s: %w", to.Name, kind, err)
 	}

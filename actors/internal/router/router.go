@@ -64,7 +64,12 @@ const recordFallbackDelay = time.Second
 // Request sends a request to the owner of a transfer. Until RouteTimeout, it retries requests that
 // were not executed or are safe to repeat.
 func (rt *Router) Request(ctx context.Context, msg message.ForTransfer) (*message.Result, error) {
-	retryCtx, cancel := context.WithTimeout(ctx, rt.cfg.RouteTimeout)
+	if create, ok := msg.(*message.Create); ok {
+		if err := rt.RequireFormat(func() uint32 { return record.TransferFormat(&create.State) }); err != nil {
+			return nil, err
+		}
+	}
+	retryCtx, cancel := rt.withRouteTimeout(ctx)
 	defer cancel()
 	began := time.Now()
 	mayBeDone := false // an earlier attempt may have been executed
@@ -88,6 +93,23 @@ func (rt *Router) Request(ctx context.Context, msg message.ForTransfer) (*messag
 		}
 		mayBeDone = mayBeDone || !errors.Is(res.Err, record.ErrNotHere)
 		rt.cfg.Owners.Refresh()
+	}
+}
+
+// withRouteTimeout returns a context that ends after RouteTimeout. It lasts twice as long if a member
+// is about to lose its shards for lack of the store: an idle node that can read but not write notices
+// that only at the first request, and the takeover begins then.
+func (rt *Router) withRouteTimeout(ctx context.Context) (context.Context, context.CancelFunc) {
+	ctx, expire := context.WithCancelCause(ctx)
+	timer := time.AfterFunc(rt.cfg.RouteTimeout, func() {
+		if r := rt.routes.Load(); r != nil && len(r.storeLost) > 0 {
+			_ = retry.Sleep(ctx, rt.cfg.RouteTimeout)
+		}
+		expire(context.DeadlineExceeded)
+	})
+	return ctx, func() {
+		timer.Stop()
+		expire(nil)
 	}
 }
 

@@ -14,6 +14,8 @@ type routes struct {
 	// alone is set if the node has no cluster. cordoned is set if the node starts no new work
 	// although there is no other node.
 	alone, cordoned bool
+	// storeLost has the members that have lost the store while others have it.
+	storeLost map[string]bool
 }
 
 // SetTopology sets the members of the cluster; alone means that there is no cluster. It reports
@@ -21,10 +23,16 @@ type routes struct {
 func (rt *Router) SetTopology(t placement.Topology, alone bool) (uncordoned bool) {
 	self := t.Member(rt.cfg.Node)
 	next := &routes{
-		topology: t,
-		proposed: placement.Table(t.Members, record.Shards),
-		alone:    alone,
-		cordoned: self != nil && t.Retains(self),
+		topology:  t,
+		proposed:  placement.Table(t.Members, record.Shards),
+		alone:     alone,
+		cordoned:  self != nil && t.Retains(self),
+		storeLost: map[string]bool{},
+	}
+	for _, m := range t.Members {
+		if m.Serves() && m.Impairment == placement.NoStore && t.Sidelined(&m) {
+			next.storeLost[m.Name] = true
+		}
 	}
 	before := rt.routes.Swap(next)
 	return before != nil && before.cordoned && !next.cordoned
@@ -116,7 +124,8 @@ func (rt *Router) owner(id string) (placement.Member, *errcode.Error) {
 		return r.topology.Members[0], nil
 	}
 	owner := rt.cfg.Owners.Owner(shard)
-	if owner == ownership.Nobody {
+	// Without the store, the table of this node is outdated. The proposed member knows the owner.
+	if owner == ownership.Nobody || r.storeLost[rt.cfg.Node] {
 		return freeFor(r, id)
 	}
 	// A member that is dead or unknown according to gossip may still respond.
@@ -127,7 +136,30 @@ func (rt *Router) owner(id string) (placement.Member, *errcode.Error) {
 	if m == nil || m.Gone {
 		return placement.Member{}, record.NotHere(id)
 	}
+	if m.Impairment == placement.Outdated && r.topology.Sidelined(m) {
+		// It would deny that records exist which it does not know.
+		e := record.NotHere(id)
+		e.Message = "its node " + m.Name + " runs a version that is too old, and is handing over its work; try again in a moment"
+		return placement.Member{}, e
+	}
 	return *m, nil
+}
+
+// RequireFormat returns an error if a new record would take the shards away from a member, and make
+// the way back to that member's version impossible. It calls format only if versions differ.
+func (rt *Router) RequireFormat(format func() uint32) *errcode.Error {
+	t := rt.Topology()
+	if t == nil {
+		return nil
+	}
+	for _, m := range t.Members {
+		older := m.Serves() && m.Format != 0 && m.Format < record.NewestFormat
+		if older && format() > max(m.Format, t.Format()) {
+			return errcode.Errorf(errcode.NodeOutdated, "node %s runs version %s, which cannot run this work: it needs record format %d, and that version knows up to %d",
+				m.Name, m.Version, format(), m.Format)
+		}
+	}
+	return nil
 }
 
 // freeFor returns the member that is about to acquire the shard of id, which has no owner at the

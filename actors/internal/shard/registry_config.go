@@ -31,6 +31,8 @@ type RegistryConfig struct {
 	Owners *ownership.Directory
 	// Hint tells a member that the table of owners has changed.
 	Hint func(ctx context.Context, member placement.Member) error
+	// CutOff is told whether most other nodes are out of reach. It must not block.
+	CutOff func(bool)
 	// Shards returns the configuration for the shards of an incarnation.
 	Shards func(self ownership.Owner, registry *actor.PID) *Config
 	// Admission is the actor that grants slots.

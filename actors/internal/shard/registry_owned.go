@@ -67,6 +67,7 @@ func (r *registry) newKeeper(ctx actor.Context) (k *ownership.Keeper) {
 		Order:   func(o ownership.Orders) { root.Send(self, &ordersReceived{keeper: k, orders: o}) },
 		Changed: r.cfg.Owners.Update,
 		Hint:    r.cfg.Hint,
+		CutOff:  r.cfg.CutOff,
 	})
 	return k
 }

@@ -126,14 +126,15 @@ func (f *fixture) start() {
 	})
 	f.host = host
 	f.syncs = &syncactor.Requests{
-		Endings:  cfg.Endings,
-		Router:   host,
-		Lister:   host,
-		Access:   func(string) access.Rules { return access.AllowAll{} },
-		Sealer:   actorstest.Sealer{},
-		Stores:   stores,
-		Pages:    records,
-		OnDemand: f.onDemand,
+		Endings:       cfg.Endings,
+		Router:        host,
+		Lister:        host,
+		Access:        func(string) access.Rules { return access.AllowAll{} },
+		Sealer:        actorstest.Sealer{},
+		Stores:        stores,
+		Pages:         records,
+		OnDemand:      f.onDemand,
+		RequireFormat: func(func() uint32) *errcode.Error { return nil },
 	}
 }
 

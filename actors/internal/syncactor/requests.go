@@ -32,6 +32,8 @@ type Requests struct {
 	Stores  ends.Stores
 	Pages   pages.Objects
 	Records *record.Store
+	// RequireFormat refuses a record format that some node cannot run.
+	RequireFormat func(format func() uint32) *errcode.Error
 	// OnDemand is set if the node runs only for the duration of commands.
 	OnDemand bool
 }
@@ -49,6 +51,9 @@ type Explainer interface {
 func (s *Requests) Create(ctx context.Context, spec *syncs.Spec, replace, run bool) (*syncs.State, error) {
 	own := *spec
 	if err := s.check(ctx, spec); err != nil {
+		return nil, err
+	}
+	if err := s.RequireFormat(func() uint32 { return max(record.FormatSyncs, record.SyncFormat(spec)) }); err != nil {
 		return nil, err
 	}
 	own.Template.Site = s.Stores.For(ctx).SiteOf(&own.Template)

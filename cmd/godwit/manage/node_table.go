@@ -27,12 +27,16 @@ func freeSlots(n *pb.Node) string {
 	return fmt.Sprintf("%d/%d", n.GetLoad().GetFreeSlots(), n.GetLoad().GetSlots())
 }
 
-// nodeStateText returns the state of a node, and whether the node is cordoned.
+// nodeStateText returns the state of a node, whether the node is cordoned, and its impairment.
 func nodeStateText(n *pb.Node) string {
+	text := n.GetState().String()
 	if n.GetCordoned() {
-		return n.GetState().String() + ",cordoned"
+		text += ",cordoned"
 	}
-	return n.GetState().String()
+	if n.GetImpairment() != "" {
+		text += "," + cli.Printable(n.GetImpairment())
+	}
+	return text
 }
 
 // nodeColors shows dead nodes in red, serving nodes in green, and all others in yellow.

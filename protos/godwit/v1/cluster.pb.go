@@ -100,7 +100,11 @@ type Node struct {
 	// True while the node receives no new work; absent otherwise.
 	Cordoned *bool `protobuf:"varint,10,opt,name=cordoned,proto3,oneof" json:"cordoned,omitempty"`
 	// Absent for a node that does not report its load, such as one of an earlier version.
-	Load          *NodeLoad `protobuf:"bytes,11,opt,name=load,proto3" json:"load,omitempty"`
+	Load *NodeLoad `protobuf:"bytes,11,opt,name=load,proto3" json:"load,omitempty"`
+	// Why the node cannot work, so that other nodes take its shards if they can: "no-store" (it cannot
+	// use the state store), "cut-off" (it cannot reach most other nodes), "shortage" (it lacks disk
+	// space or memory) or "outdated" (its version cannot run the cluster's records). Absent otherwise.
+	Impairment    *string `protobuf:"bytes,12,opt,name=impairment,proto3,oneof" json:"impairment,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -210,6 +214,13 @@ func (x *Node) GetLoad() *NodeLoad {
 		return x.Load
 	}
 	return nil
+}
+
+func (x *Node) GetImpairment() string {
+	if x != nil && x.Impairment != nil {
+		return *x.Impairment
+	}
+	return ""
 }
 
 // NodeLoad is the load that a node has last reported to the others.
@@ -976,7 +987,7 @@ var File_godwit_v1_cluster_proto protoreflect.FileDescriptor
 
 const file_godwit_v1_cluster_proto_rawDesc = "" +
 	"\n" +
-	"\x17godwit/v1/cluster.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xcb\x03\n" +
+	"\x17godwit/v1/cluster.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xff\x03\n" +
 	"\x04Node\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12+\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x15.godwit.v1.Node.StateR\x05state\x12\x19\n" +
@@ -991,14 +1002,18 @@ const file_godwit_v1_cluster_proto_rawDesc = "" +
 	"\aversion\x18\t \x01(\tR\aversion\x12\x1f\n" +
 	"\bcordoned\x18\n" +
 	" \x01(\bH\x00R\bcordoned\x88\x01\x01\x12'\n" +
-	"\x04load\x18\v \x01(\v2\x13.godwit.v1.NodeLoadR\x04load\"N\n" +
+	"\x04load\x18\v \x01(\v2\x13.godwit.v1.NodeLoadR\x04load\x12#\n" +
+	"\n" +
+	"impairment\x18\f \x01(\tH\x01R\n" +
+	"impairment\x88\x01\x01\"N\n" +
 	"\x05State\x12\x15\n" +
 	"\x11STATE_UNSPECIFIED\x10\x00\x12\t\n" +
 	"\x05ALIVE\x10\x01\x12\f\n" +
 	"\bDRAINING\x10\x02\x12\v\n" +
 	"\aSUSPECT\x10\x03\x12\b\n" +
 	"\x04DEAD\x10\x04B\v\n" +
-	"\t_cordoned\"|\n" +
+	"\t_cordonedB\r\n" +
+	"\v_impairment\"|\n" +
 	"\bNodeLoad\x12\x14\n" +
 	"\x05slots\x18\x01 \x01(\x05R\x05slots\x12\x1d\n" +
 	"\n" +

@@ -32,7 +32,9 @@ type Hello struct {
 	// The name of a file that currently exists in each of the roots.
 	Marker string `protobuf:"bytes,3,opt,name=marker,proto3" json:"marker,omitempty"`
 	// The ids of the sender's secrets keys, of which the first seals; empty for versions with a single key.
-	Keys          []string `protobuf:"bytes,10,rep,name=keys,proto3" json:"keys,omitempty"`
+	Keys []string `protobuf:"bytes,10,rep,name=keys,proto3" json:"keys,omitempty"`
+	// The newest record format that the sender can run; absent in versions up to format 4.
+	Format        uint32 `protobuf:"varint,20,opt,name=format,proto3" json:"format,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -93,6 +95,13 @@ func (x *Hello) GetKeys() []string {
 		return x.Keys
 	}
 	return nil
+}
+
+func (x *Hello) GetFormat() uint32 {
+	if x != nil {
+		return x.Format
+	}
+	return 0
 }
 
 type HelloResult struct {
@@ -171,13 +180,14 @@ var File_godwit_cluster_v1_hello_proto protoreflect.FileDescriptor
 
 const file_godwit_cluster_v1_hello_proto_rawDesc = "" +
 	"\n" +
-	"\x1dgodwit/cluster/v1/hello.proto\x12\x11godwit.cluster.v1\"a\n" +
+	"\x1dgodwit/cluster/v1/hello.proto\x12\x11godwit.cluster.v1\"y\n" +
 	"\x05Hello\x12\x16\n" +
 	"\x06sealed\x18\x01 \x01(\fR\x06sealed\x12\x14\n" +
 	"\x05roots\x18\x02 \x03(\tR\x05roots\x12\x16\n" +
 	"\x06marker\x18\x03 \x01(\tR\x06marker\x12\x12\n" +
 	"\x04keys\x18\n" +
-	" \x03(\tR\x04keys\"j\n" +
+	" \x03(\tR\x04keys\x12\x16\n" +
+	"\x06format\x18\x14 \x01(\rR\x06format\"j\n" +
 	"\vHelloResult\x12\x19\n" +
 	"\bsame_key\x18\x01 \x01(\bR\asameKey\x12\x14\n" +
 	"\x05roots\x18\x02 \x03(\tR\x05roots\x12\x16\n" +

@@ -48,9 +48,15 @@ type Meta struct {
 	// Values that all nodes of a cluster share: the identity of the state store, the number of
 	// shards, and the protocol version. The protocol version increases when the previous release
 	// could not read the records or handle the requests of the new release.
-	ClusterId     string `protobuf:"bytes,11,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
-	Shards        uint32 `protobuf:"varint,12,opt,name=shards,proto3" json:"shards,omitempty"`
-	Protocol      uint32 `protobuf:"varint,13,opt,name=protocol,proto3" json:"protocol,omitempty"`
+	ClusterId string `protobuf:"bytes,11,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
+	Shards    uint32 `protobuf:"varint,12,opt,name=shards,proto3" json:"shards,omitempty"`
+	Protocol  uint32 `protobuf:"varint,13,opt,name=protocol,proto3" json:"protocol,omitempty"`
+	// Why the node cannot work; see placement.Impairment.
+	Impairment string `protobuf:"bytes,14,opt,name=impairment,proto3" json:"impairment,omitempty"`
+	// The newest record format that the node can run; absent in versions up to format 4.
+	Format uint32 `protobuf:"varint,15,opt,name=format,proto3" json:"format,omitempty"`
+	// Cluster.format, as the node has last read or written it.
+	ClusterFormat uint32 `protobuf:"varint,16,opt,name=cluster_format,json=clusterFormat,proto3" json:"cluster_format,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -172,6 +178,27 @@ func (x *Meta) GetShards() uint32 {
 func (x *Meta) GetProtocol() uint32 {
 	if x != nil {
 		return x.Protocol
+	}
+	return 0
+}
+
+func (x *Meta) GetImpairment() string {
+	if x != nil {
+		return x.Impairment
+	}
+	return ""
+}
+
+func (x *Meta) GetFormat() uint32 {
+	if x != nil {
+		return x.Format
+	}
+	return 0
+}
+
+func (x *Meta) GetClusterFormat() uint32 {
+	if x != nil {
+		return x.ClusterFormat
 	}
 	return 0
 }
@@ -525,7 +552,7 @@ var File_godwit_cluster_v1_meta_proto protoreflect.FileDescriptor
 
 const file_godwit_cluster_v1_meta_proto_rawDesc = "" +
 	"\n" +
-	"\x1cgodwit/cluster/v1/meta.proto\x12\x11godwit.cluster.v1\"\xe5\x02\n" +
+	"\x1cgodwit/cluster/v1/meta.proto\x12\x11godwit.cluster.v1\"\xc4\x03\n" +
 	"\x04Meta\x12 \n" +
 	"\vincarnation\x18\x01 \x01(\tR\vincarnation\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12\x19\n" +
@@ -542,7 +569,12 @@ const file_godwit_cluster_v1_meta_proto_rawDesc = "" +
 	"\n" +
 	"cluster_id\x18\v \x01(\tR\tclusterId\x12\x16\n" +
 	"\x06shards\x18\f \x01(\rR\x06shards\x12\x1a\n" +
-	"\bprotocol\x18\r \x01(\rR\bprotocol\"Y\n" +
+	"\bprotocol\x18\r \x01(\rR\bprotocol\x12\x1e\n" +
+	"\n" +
+	"impairment\x18\x0e \x01(\tR\n" +
+	"impairment\x12\x16\n" +
+	"\x06format\x18\x0f \x01(\rR\x06format\x12%\n" +
+	"\x0ecluster_format\x18\x10 \x01(\rR\rclusterFormat\"Y\n" +
 	"\x04Note\x12\x1a\n" +
 	"\aleaving\x18\x01 \x01(\tH\x00R\aleaving\x12-\n" +
 	"\x04load\x18\x02 \x01(\v2\x17.godwit.cluster.v1.LoadH\x00R\x04loadB\x06\n" +

@@ -199,7 +199,10 @@ type Cluster struct {
 	// A backup of the records is being restored, so no node may use the store yet.
 	Restoring bool `protobuf:"varint,4,opt,name=restoring,proto3" json:"restoring,omitempty"`
 	// A sealed KeyHistory; empty until the records are first sealed again.
-	Sealed        []byte `protobuf:"bytes,5,opt,name=sealed,proto3" json:"sealed,omitempty"`
+	Sealed []byte `protobuf:"bytes,5,opt,name=sealed,proto3" json:"sealed,omitempty"`
+	// No record has a newer format. It is raised before such a record is written, and is absent as
+	// long as all released versions can run the records.
+	Format        uint32 `protobuf:"varint,10,opt,name=format,proto3" json:"format,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -267,6 +270,13 @@ func (x *Cluster) GetSealed() []byte {
 		return x.Sealed
 	}
 	return nil
+}
+
+func (x *Cluster) GetFormat() uint32 {
+	if x != nil {
+		return x.Format
+	}
+	return 0
 }
 
 // KeyHistory has what outlives the secrets keys that a store has had.
@@ -5363,14 +5373,16 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\x05Owner\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12\x1a\n" +
-	"\breleased\x18\x03 \x01(\bR\breleased\"\xa4\x01\n" +
+	"\breleased\x18\x03 \x01(\bR\breleased\"\xbc\x01\n" +
 	"\aCluster\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06shards\x18\x02 \x01(\rR\x06shards\x12;\n" +
 	"\vcreate_time\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
 	"createTime\x12\x1c\n" +
 	"\trestoring\x18\x04 \x01(\bR\trestoring\x12\x16\n" +
-	"\x06sealed\x18\x05 \x01(\fR\x06sealed\"?\n" +
+	"\x06sealed\x18\x05 \x01(\fR\x06sealed\x12\x16\n" +
+	"\x06format\x18\n" +
+	" \x01(\rR\x06format\"?\n" +
 	"\n" +
 	"KeyHistory\x121\n" +
 	"\x04keys\x18\x01 \x03(\v2\x1d.godwit.record.v1.DerivedKeysR\x04keys\"9\n" +

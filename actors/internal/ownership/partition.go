@@ -1,0 +1,114 @@
+package ownership
+
+import (
+	"context"
+	"log/slog"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"godwit/cluster/placement"
+	"godwit/internal/panics"
+)
+
+// An owner that has the store but cannot be reached keeps its lease, and nobody can use its shards.
+// The larger side of such a partition therefore requests the shards of the smaller side through the
+// table, and grants it none. Between equal sides nothing moves.
+
+const (
+	// probeInterval is how often an owner without a connection is called, through other members too.
+	probeInterval = 2 * time.Second
+	// cutOffTime is how long an owner must be silent to count as cut off. It is longer than the
+	// expiry of a lease, so that an owner that has died never counts.
+	cutOffTime = 10 * time.Second
+)
+
+// contact has the times of the calls to an owner to which this node has no connection.
+type contact struct {
+	began, called time.Time
+	// answered is nil before the first response.
+	answered atomic.Pointer[time.Time]
+	// logged means that the log says that the owner is cut off.
+	logged bool
+}
+
+// smallerSide has the owners on the other side of a partition, if that side is the smaller one.
+type smallerSide struct {
+	// silent are the owners that do not respond. cutOff are those that have not for cutOffTime.
+	silent, cutOff map[Owner]bool
+}
+
+// probe calls the owners to which this node has no connection, without waiting for them, and
+// compares the sides by the earlier responses.
+func (k *Keeper) probe(ctx context.Context, t *placement.Topology, unconnected []Owner) smallerSide {
+	reached := 0
+	for _, m := range t.Members {
+		if m.Reachable() {
+			reached++
+		}
+	}
+	others := smallerSide{silent: map[Owner]bool{}, cutOff: map[Owner]bool{}}
+	contacts := map[Owner]*contact{}
+	for _, o := range unconnected {
+		c := k.contacts[o]
+		if c == nil {
+			c = &contact{began: time.Now()}
+		}
+		contacts[o] = c
+		k.call(ctx, t, o, c)
+		heard := c.began
+		if answered := c.answered.Load(); answered != nil {
+			heard = *answered
+			if time.Since(heard) < probeInterval+requestTimeout {
+				reached++
+				continue
+			}
+		}
+		others.silent[o] = true
+		if time.Since(heard) >= cutOffTime {
+			others.cutOff[o] = true
+		}
+	}
+	k.contacts = contacts
+	k.cfg.CutOff(reached < len(others.cutOff))
+	if reached <= len(others.silent) {
+		return smallerSide{}
+	}
+	for o, c := range contacts {
+		if others.cutOff[o] && !c.logged {
+			k.cfg.Logger.WarnContext(ctx, "node gets no shards", slog.String("node", o.Node), slog.String("reason", "no request reaches it; check its network"))
+		}
+		c.logged = others.cutOff[o]
+	}
+	return others
+}
+
+// call starts the next call to an owner if that is due.
+func (k *Keeper) call(ctx context.Context, t *placement.Topology, o Owner, c *contact) {
+	to := member(t, o)
+	if to == nil {
+		to = k.cfg.Nodes.Member(o)
+	}
+	if to == nil || time.Since(c.called) < probeInterval {
+		return
+	}
+	c.called = time.Now()
+	panics.Go(ctx, func() {
+		ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+		defer cancel()
+		if k.cfg.Hint(ctx, *to) == nil {
+			c.answered.Store(new(time.Now()))
+		}
+	})
+}
+
+// withCutOff returns a topology in which the given owners are impaired.
+func withCutOff(t *placement.Topology, cutOff map[Owner]bool) *placement.Topology {
+	marked := &placement.Topology{Version: t.Version, Members: slices.Clone(t.Members)}
+	for o := range cutOff {
+		if m := member(marked, o); m != nil {
+			m.Impairment = placement.CutOff
+		}
+	}
+	return marked
+}

@@ -1,0 +1,65 @@
+package placement
+
+import "slices"
+
+// Impairment is the reason why a running member cannot work, "" for none. The values appear in
+// gossip, the API and metrics, and must never change.
+type Impairment string
+
+// The impairments. A member reports the first three itself; see [MarkOutdated] for the last.
+const (
+	NoStore  Impairment = "no-store"
+	CutOff   Impairment = "cut-off"
+	Shortage Impairment = "shortage"
+	Outdated Impairment = "outdated"
+)
+
+// Impairments has all impairments, the most serious first.
+var Impairments = []Impairment{NoStore, CutOff, Outdated, Shortage}
+
+// Describe returns a sentence for operators, whose subject is the member.
+func (i Impairment) Describe() string {
+	switch i {
+	case NoStore:
+		return "it cannot renew its lease in the state store; check its network and credentials"
+	case CutOff:
+		return "it cannot reach most other nodes; check its network"
+	case Shortage:
+		return "it has too little free disk space or memory"
+	case Outdated:
+		return "its version cannot run all records of the cluster; upgrade it"
+	}
+	return string(i)
+}
+
+// Sidelined reports whether a member gets no shards because it is impaired and others are not. A
+// member that is cut off knows of such others, although they are not in its topology.
+func (t *Topology) Sidelined(m *Member) bool {
+	if m == nil || m.Impairment == "" {
+		return false
+	}
+	return m.Impairment == CutOff || !slices.Contains(Eligible(t.Members), *m)
+}
+
+// Format returns the record format that members must be able to run.
+func (t *Topology) Format() (format uint32) {
+	for _, m := range t.Members {
+		if m.Serves() {
+			format = max(format, m.ClusterFormat)
+		}
+	}
+	return format
+}
+
+// MarkOutdated returns a copy of a topology in which the members that cannot run its
+// [Topology.Format] are [Outdated].
+func MarkOutdated(t Topology) Topology {
+	format := t.Format()
+	t.Members = slices.Clone(t.Members)
+	for i, m := range t.Members {
+		if m.Format < format && m.Impairment != NoStore {
+			t.Members[i].Impairment = Outdated
+		}
+	}
+	return t
+}
