@@ -298,7 +298,6 @@ func (n *Node) Run(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(n.living, cancel)()
-	defer context.AfterFunc(n.living, cancelAux)()
 	hangup, ignoreHangup := n.notifyHangup()
 	defer ignoreHangup()
 	halted := make(chan struct{})
@@ -309,7 +308,7 @@ func (n *Node) Run(ctx context.Context) error {
 	}, func(error) { cancel() })
 	g.Add(n.serve, func(error) {
 		<-halted
-		n.closeAPI(aux)
+		n.closeAPI(n.living)
 	})
 	g.Add(func() error { return n.watchdog(aux) }, func(error) { cancelAux() })
 	g.Add(func() error { return n.reloadOn(aux, hangup) }, func(error) { cancelAux() })
