@@ -90,7 +90,7 @@ func (w logWriter) Write(p []byte) (int, error) {
 // rpc returns a client without compression, which would take most of the time of tests that read
 // results.
 func rpc(n *Node) godwitv1connect.TransferServiceClient {
-	return godwitv1connect.NewTransferServiceClient(http.DefaultClient, "http://"+n.Addr(), connect.WithAcceptCompression("gzip", nil, nil))
+	return godwitv1connect.NewTransferServiceClient(httpClient(n), "http://"+n.Addr(), connect.WithAcceptCompression("gzip", nil, nil))
 }
 
 // await watches transfer t1 to its end.

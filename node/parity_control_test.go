@@ -166,7 +166,7 @@ func paritySameSource(t *testing.T) {
 func parityOtherSource(t *testing.T) {
 	o := newOrigin(t)
 	turnOn(o, "/f", 300<<10)
-	other := webtest.New(t, webtest.Options{Seed: 8, Size: o.Content().Size})
+	other := startOrigin(t, webtest.Options{Seed: 8, Size: o.Content().Size})
 	p := newParity(t)
 	p.create(p.spec("t", o.URL("/f")))
 	p.stored("t", 4*parityPart)

@@ -41,8 +41,7 @@ func newFarSide(t *testing.T) *farSide {
 	t.Helper()
 	f := &farSide{answers: map[string]func(int, http.ResponseWriter){}, arrived: make(chan string, 64), opened: make(chan struct{})}
 	f.open = sync.OnceFunc(func() { close(f.opened) })
-	f.Server = httptest.NewServer(f)
-	t.Cleanup(f.Close)
+	f.Server = startServer(t, f)
 	t.Cleanup(f.open)
 	return f
 }
@@ -155,8 +154,7 @@ type tusServer struct {
 func newTusServer(t *testing.T) *tusServer {
 	t.Helper()
 	s := &tusServer{forget: make(chan struct{})}
-	s.Server = httptest.NewServer(s)
-	t.Cleanup(s.Close)
+	s.Server = startServer(t, s)
 	return s
 }
 

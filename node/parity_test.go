@@ -40,9 +40,12 @@ func TestParity(t *testing.T) {
 	} {
 		t.Run(paragraph.name, func(t *testing.T) {
 			for _, line := range paragraph.lines {
-				t.Run(line.name, line.run)
+				t.Run(line.name, func(t *testing.T) { inVirtualTime(t, line.run) })
 			}
 		})
+	}
+	for _, line := range parityProcesses {
+		t.Run("Uploads/"+line.name, line.run)
 	}
 }
 
@@ -66,7 +69,9 @@ const parityPart = 64 << 10
 
 func newParity(t *testing.T, change ...func(*config.Config)) *parity {
 	t.Helper()
-	t.Parallel()
+	if hostOf(t) == nil {
+		t.Parallel()
+	}
 	return newParityAlone(t, change...)
 }
 
@@ -77,7 +82,7 @@ func newParityAlone(t *testing.T, change ...func(*config.Config)) *parity {
 	p := &parity{T: t, root: t.TempDir(), state: filepath.Join(data, "state"), stop: func() {}}
 	p.cfg = config.Config{
 		Name: "n1", DataDir: data, StateStore: "dir://" + p.state, FileRoots: []string{p.root},
-		EgressAllow: []string{"127.0.0.0/8"}, Logger: testLogger(t),
+		EgressAllow: []string{"127.0.0.0/8"}, Logger: testLogger(t), Host: hostOf(t),
 		APIAddr: "127.0.0.1:0", RemoteAddr: "127.0.0.1:0", GossipAddr: "127.0.0.1:0",
 	}
 	for _, f := range change {
@@ -118,6 +123,9 @@ func (p *parity) begin() {
 	p.node = n
 	// Use short backoffs, which are also the intervals at which a set is polled.
 	cfg := client.Config{Servers: []string{n.Addr()}, MinBackoff: 10 * time.Millisecond, MaxBackoff: 20 * time.Millisecond}
+	if p.cfg.Host != nil {
+		cfg.HTTPClient = httpClient(n)
+	}
 	if p.c, err = client.New(cfg); err != nil {
 		p.Fatal(err)
 	}
@@ -231,7 +239,7 @@ func (p *parity) json(method string, request any) map[string]any {
 	url := "http://" + p.node.Addr() + "/godwit.v1." + method
 	req := must(http.NewRequestWithContext(p.ctx, http.MethodPost, url, bytes.NewReader(body)))(p)
 	req.Header.Set("Content-Type", "application/json")
-	resp := must(http.DefaultClient.Do(req))(p)
+	resp := must(httpClient(p.node).Do(req))(p)
 	defer func() { _ = resp.Body.Close() }()
 	text := must(io.ReadAll(resp.Body))(p)
 	var out map[string]any

@@ -34,15 +34,14 @@ func newOrigin(t *testing.T, change ...func(*webtest.Behavior)) *webtest.Origin 
 	for _, f := range change {
 		f(&opts.Behavior)
 	}
-	return webtest.New(t, opts)
+	return startOrigin(t, opts)
 }
 
 func parityDestinations(t *testing.T) {
-	fake := s3test.NewFake(t)
-	t.Setenv("AWS_ACCESS_KEY_ID", s3test.AccessKey)
-	t.Setenv("AWS_SECRET_ACCESS_KEY", s3test.SecretKey)
+	fake := s3test.NewServer()
+	fake.Endpoint = startServer(t, fake).URL
 	o := newOrigin(t)
-	p := newParityAlone(t, func(c *config.Config) { c.StateStore = "s3://state/cluster?endpoint=" + fake.Endpoint })
+	p := newParity(t, func(c *config.Config) { c.StateStore = "s3://state/cluster?endpoint=" + fake.Endpoint })
 	p.create(p.spec("file", o.URL("/f")))
 	object := p.spec("object", o.URL("/f"))
 	object.Destination.Url = "s3://bucket/key"

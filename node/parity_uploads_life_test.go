@@ -15,6 +15,13 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
+// parityProcesses kill a real process, so they run in real time.
+var parityProcesses = []parityLine{
+	{"PUT begins again when its node is killed, which is counted", parityUploadKilledPut},
+	{"POST without a key is not repeated when its node is killed", parityUploadKilledPost},
+	{"POST with a key is repeated", parityUploadKey},
+}
+
 // killed creates the upload "t1" in another process, kills that process while the server holds the
 // whole request, and resumes the upload in this process.
 func killed(t *testing.T, f *farSide, upload *pb.Upload) *pb.Transfer {

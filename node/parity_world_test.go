@@ -8,7 +8,6 @@ import (
 	"encoding/json"
 	"io"
 	"net/http"
-	"net/http/httptest"
 	"strings"
 	"sync"
 	"testing"
@@ -118,9 +117,7 @@ type call struct {
 func newHook(t *testing.T, answer func(n int, w http.ResponseWriter)) *hook {
 	t.Helper()
 	h := &hook{t: t, answer: answer}
-	server := httptest.NewServer(h)
-	t.Cleanup(server.Close)
-	h.URL = server.URL
+	h.URL = startServer(t, h).URL
 	return h
 }
 
