@@ -9,6 +9,7 @@ package placement
 import (
 	"encoding/binary"
 	"math"
+	"slices"
 
 	"github.com/cespare/xxhash/v2"
 )
@@ -110,9 +111,14 @@ func contend(members []Member, domain string) []contender {
 func best(contenders []contender, key []byte) string {
 	owner := ""
 	highest := math.Inf(-1)
+	// The logarithm takes most of the time, and does not change the order among equal weights.
+	weighted := slices.ContainsFunc(contenders, func(c contender) bool { return c.weight != contenders[0].weight })
 	var buffer [128]byte
 	for _, c := range contenders {
-		drawn := c.weight / -math.Log(uniform(xxhash.Sum64(append(append(buffer[:0], c.hashed...), key...))))
+		drawn := uniform(xxhash.Sum64(append(append(buffer[:0], c.hashed...), key...)))
+		if weighted {
+			drawn = c.weight / -math.Log(drawn)
+		}
 		if drawn > highest || (drawn == highest && c.name < owner) {
 			owner = c.name
 			highest = drawn
