@@ -76,7 +76,7 @@ func model(o modelOptions, source, destination files, owners map[string]authorsh
 // TestSyncModel runs random commands on random trees, while nodes die and sources fail.
 func TestSyncModel(t *testing.T) {
 	t.Parallel()
-	cases := 300
+	cases := 100
 	if os.Getenv("GODWIT_TEST_LONG") != "" {
 		cases = 20_000
 	}

@@ -78,7 +78,11 @@ func originCases() []originCase {
 		}},
 	}
 	random := rand.New(rand.NewPCG(4711, 1))
-	for i := range 12 {
+	cuts := 5 // each mode of cut, with and without ranges
+	if everything {
+		cuts = 12
+	}
+	for i := range cuts {
 		at := random.Int64N(contentSize)
 		mode := webtest.CutMode(i % 2)
 		cases = append(cases, originCase{

@@ -74,7 +74,7 @@ func (w *world) scenarioOf(path string) *scenario {
 }
 
 func TestProperty(t *testing.T) {
-	cases := 200
+	cases := 60
 	if os.Getenv("GODWIT_TEST_LONG") != "" {
 		cases = 10_000
 	}
