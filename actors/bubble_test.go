@@ -1,6 +1,7 @@
 package actors_test
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -240,12 +241,8 @@ func (b *bubble) completed(sys *actors.System, id string) *record.Snapshot {
 
 func (b *bubble) checkResult(id string) {
 	b.Helper()
-	want, err := io.ReadAll(b.source.Content().Reader(0))
-	if err != nil {
-		b.Fatal(err)
-	}
-	if got := b.objects.Result("/results/" + id); string(got) != string(want) {
-		b.Fatalf("%s: the result has %d bytes and should have %d, or differs", id, len(got), len(want))
+	if err := b.source.Content().Verify(bytes.NewReader(b.objects.Result("/results/" + id))); err != nil {
+		b.Fatalf("%s: %v", id, err)
 	}
 }
 

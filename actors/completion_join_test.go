@@ -10,6 +10,7 @@ import (
 	"github.com/cespare/xxhash/v2"
 	"google.golang.org/protobuf/proto"
 
+	"godwit/actors/actorstest"
 	"godwit/actors/record"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage/storagetest"
@@ -23,6 +24,7 @@ func TestCompletionJoinsTogether(t *testing.T) {
 	t.Parallel()
 	const members = 2500
 	inCluster(t, 1, 0, func(c *testCluster) {
+		c.source = actorstest.NewSource(100)
 		r := c.withReceiver()
 		count := c.hook
 		c.hook = func(call storagetest.Call) storagetest.Fault {

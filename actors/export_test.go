@@ -39,11 +39,11 @@ func ShardOf(id string) int { return record.ShardOf(id) }
 func (s *System) Actors() int {
 	n := 0
 	for _, shard := range s.actors.System.ProcessRegistry.LocalPIDs.LocalPIDs {
-		for _, name := range shard.Keys() {
+		shard.IterCb(func(name string, _ any) {
 			if strings.Contains(name, "/t-") {
 				n++
 			}
-		}
+		})
 	}
 	return n
 }

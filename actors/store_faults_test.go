@@ -1,8 +1,8 @@
 package actors_test
 
 import (
+	"bytes"
 	"fmt"
-	"io"
 	"sync/atomic"
 	"testing"
 
@@ -103,12 +103,8 @@ func checkOutcome(t *testing.T, w *world, sys *actors.System, k int) {
 	if snap.State.Phase != transfer.PhaseCompleted {
 		t.Fatalf("call %d: ended %s: %v", k, snap.State.Phase, snap.State.Err)
 	}
-	want, err := io.ReadAll(w.origin.Content().Reader(0))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if got := w.result("tortured"); string(got) != string(want) {
-		t.Fatalf("call %d: result has %d bytes, want %d, or differs", k, len(got), len(want))
+	if err := w.origin.Content().Verify(bytes.NewReader(w.result("tortured"))); err != nil {
+		t.Fatalf("call %d: %v", k, err)
 	}
 	if snap.State.SHA256 != w.origin.SHA256() {
 		t.Fatalf("call %d: sha256 %s, want %s", k, snap.State.SHA256, w.origin.SHA256())

@@ -215,13 +215,13 @@ func copyOverlap(p []byte, offset int64, data []byte, from int64) {
 
 // join returns the content up to the first gap.
 func (u *objectUpload) join() []byte {
-	var out []byte
+	var pieces [][]byte
 	for n := 1; ; n++ {
 		p, ok := u.parts[n]
 		if !ok {
-			return out
+			return slices.Concat(pieces...)
 		}
-		out = append(out, p.data...)
+		pieces = append(pieces, p.data)
 	}
 }
 

@@ -40,6 +40,9 @@ func (o *Objects) ContinuePart(_ context.Context, up backend.Upload, beginning b
 	return &writer{objects: o, up: up, number: beginning.Number, offset: beginning.Offset, size: size, data: data}, nil
 }
 
+// growSize is how many bytes a writer allocates at a time, at most.
+const growSize = 4 * readSize
+
 // writer receives the bytes of one part.
 type writer struct {
 	objects      *Objects
@@ -51,10 +54,14 @@ type writer struct {
 
 func (w *writer) ReadFrom(r io.Reader) (int64, error) {
 	before := len(w.data)
-	buf := make([]byte, readSize)
-	for int64(len(w.data)) < w.size {
-		n, err := r.Read(buf[:min(int64(len(buf)), w.size-int64(len(w.data)))])
-		w.data = append(w.data, buf[:n]...)
+	for w.Len() < w.size {
+		left := w.size - w.Len()
+		if len(w.data) == cap(w.data) {
+			w.data = slices.Grow(w.data, int(min(left, growSize)))
+		}
+		room := w.data[len(w.data):cap(w.data)]
+		n, err := r.Read(room[:min(int64(len(room)), readSize, left)])
+		w.data = w.data[:len(w.data)+n]
 		if errors.Is(err, io.EOF) {
 			break
 		}

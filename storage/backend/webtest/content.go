@@ -1,6 +1,7 @@
 package webtest
 
 import (
+	"bytes"
 	"crypto/sha256"
 	"encoding/binary"
 	"encoding/hex"
@@ -120,6 +121,9 @@ func (c Content) Verify(r io.Reader) error {
 }
 
 func compare(got, want []byte, off int64) error {
+	if bytes.Equal(got, want[:len(got)]) {
+		return nil
+	}
 	for i := range got {
 		if got[i] == want[i] {
 			continue

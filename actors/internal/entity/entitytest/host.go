@@ -5,7 +5,6 @@ package entitytest
 import (
 	"context"
 	"errors"
-	"log/slog"
 	"slices"
 	"testing"
 	"testing/synctest"
@@ -16,6 +15,7 @@ import (
 	"godwit/actors/actorstest"
 	"godwit/actors/internal/admission"
 	"godwit/actors/internal/entity"
+	"godwit/actors/internal/local"
 	"godwit/actors/internal/message"
 	"godwit/actors/internal/owner"
 	"godwit/actors/internal/ownership"
@@ -69,8 +69,7 @@ func NewHost(t *testing.T, records storage.RecordStore, incarnation string) *Hos
 	store.Records = records
 	h := &Host{t: t, rows: map[record.Address]*row{}}
 	h.ctx, h.kill = context.WithCancel(t.Context())
-	logger := func(*actor.ActorSystem) *slog.Logger { return store.Logger }
-	h.system = actor.NewActorSystem(actor.WithLoggerFactory(logger))
+	h.system = local.New(store.Logger).System
 	h.Config = &entity.Config{
 		Self:       ownership.Owner{Node: "n1", Incarnation: incarnation},
 		Alone:      true,

@@ -1,7 +1,6 @@
 package s3test
 
 import (
-	"bytes"
 	"crypto/md5"
 	"encoding/hex"
 	"encoding/xml"
@@ -177,7 +176,7 @@ func (f *Fake) completeUpload(req *request) (answer, *failure) {
 // assemble joins the chosen parts, as strict as AWS is.
 func (u *upload) assemble(parts map[int]*object, list []completedPart) (*object, *failure) {
 	whole := &object{meta: u.meta, checked: u.checked}
-	var body bytes.Buffer
+	var pieces [][]byte
 	sums := md5.New()
 	for i, c := range list {
 		p := parts[c.PartNumber]
@@ -190,12 +189,12 @@ func (u *upload) assemble(parts map[int]*object, list []completedPart) (*object,
 		case p.size < minPart && i < len(list)-1:
 			return nil, &failure{http.StatusBadRequest, "EntityTooSmall"}
 		}
-		body.Write(p.body)
+		pieces = append(pieces, p.body)
 		whole.size += p.size
 		raw, _ := hex.DecodeString(p.etag)
 		sums.Write(raw)
 	}
-	whole.body = body.Bytes()
+	whole.body = slices.Concat(pieces...)
 	whole.crc = crc64nvme.Checksum(whole.body)
 	whole.etag = fmt.Sprintf("%x-%d", sums.Sum(nil), len(list))
 	return whole, nil

@@ -167,7 +167,9 @@ func (req *request) receive(discard bool) (err error) {
 		req.size, err = io.Copy(io.Discard, req.Body)
 		return err
 	}
-	req.body, err = io.ReadAll(req.Body)
+	body := bytes.NewBuffer(make([]byte, 0, max(req.ContentLength, 0)+bytes.MinRead))
+	_, err = body.ReadFrom(req.Body)
+	req.body = body.Bytes()
 	req.size = int64(len(req.body))
 	req.crc = crc64nvme.Checksum(req.body)
 	sum := md5.Sum(req.body)
