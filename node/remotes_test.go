@@ -383,6 +383,10 @@ func TestRemotesSurviveExportAndANewSecretsKey(t *testing.T) {
 	if err := os.Remove(filepath.Join(p.cfg.DataDir, secret.KeyFile)); err != nil {
 		t.Fatal(err)
 	}
+	must(secret.LoadSealer("", p.cfg.DataDir))(p)
+	if must(statestore.Rekey(p.ctx, p.cfg, true))(p).Complete() {
+		t.Error("rekey has not noticed the lost secret")
+	}
 	p.begin()
 	if f := find(t, Doctor(p.ctx, DoctorConfig{Config: p.cfg}), "remotes", "lake"); f.Severity != SeverityWarning {
 		t.Errorf("%+v", f)

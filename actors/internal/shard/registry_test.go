@@ -76,6 +76,7 @@ func inRegistryWith(t *testing.T, ended *index.Ended, test func(w *testFixture))
 						Publish: func(string, *record.Snapshot) {}, Links: admission.NewLinks(), Cordoned: func() bool { return false },
 					},
 					Entities: entities, Groups: &groupactor.Config{Config: entities}, Registry: parent,
+					OnUnreadable: func(record.Address, record.Reason) {},
 				}
 			},
 		})))

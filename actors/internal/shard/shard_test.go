@@ -124,6 +124,7 @@ func inShard(t *testing.T, test func(w *fixture)) {
 			Entities: entities,
 			Groups:   &groupactor.Config{Config: entities, Cluster: w.parent},
 			Registry: parent, Index: w.parent,
+			OnUnreadable: func(record.Address, record.Reason) {},
 		}, 0)))
 		defer func() {
 			_ = w.system.Root.StopFuture(w.shard).Wait()

@@ -22,7 +22,7 @@ func (s *shard) setUnreadable(at record.Address, why *errcode.Error) {
 	_, was := s.unreadable[at]
 	switch {
 	case why != nil:
-		if !was {
+		if !was && !s.cfg.OnDemand { // a command that needs the record reports the error itself
 			s.cfg.Logger.Error("record set aside", slog.String("record", at.String()), slog.Any("error", why))
 		}
 		s.unreadable[at] = struct{}{}
