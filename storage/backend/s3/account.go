@@ -20,6 +20,8 @@ type Account struct {
 	// Find returns the account's own credentials. If Find is nil, the credentials of the profile or
 	// of the store are used.
 	Find aws.Finder
+	// Refresh, if not nil, is called before Find when the server has refused the credentials.
+	Refresh func(context.Context) error
 	// Authorities holds CA certificates in PEM form that are trusted in addition to the store's.
 	Authorities string
 	// Dial, when not nil, makes the connections to the account's own endpoint.
@@ -60,6 +62,7 @@ func (s *Backend) As(a Account) (*Backend, error) {
 	case a.Find != nil:
 		cfg.Keys = Keys{}
 		cfg.find = a.Find
+		cfg.refresh = a.Refresh
 	}
 	if a.Authorities != "" {
 		cfg.RootCAs = withAuthorities(cfg.RootCAs, a.Authorities)

@@ -46,6 +46,7 @@ func newCore(cfg Config) (*minio.Core, error) {
 				Base:        transport,
 				Credentials: creds,
 				Renewable:   cfg.Keys.ID == "",
+				Refresh:     cfg.refresh,
 				Path:        strings.TrimSuffix(endpoint.Path, "/"),
 				Region:      cfg.Region,
 			},

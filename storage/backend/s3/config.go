@@ -57,7 +57,8 @@ type Config struct {
 	proxy    httpproxy.Config
 	find     aws.Finder
 	profiles map[string]aws.Profile
-	// dial, unsigned and requesterPays are those of an [Account].
+	// refresh, dial, unsigned and requesterPays are those of an [Account].
+	refresh                 func(context.Context) error
 	dial                    func(ctx context.Context, address string) (net.Conn, error)
 	unsigned, requesterPays bool
 	// unusable, when not nil, is the error of every request.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"net"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"godwit/storage/backend"
@@ -31,7 +32,7 @@ type DriverConfig struct {
 // Driver returns a driver that uses the server and the credentials of a location's account, and
 // falls back to those of the configured store.
 func Driver(cfg DriverConfig) backend.Driver {
-	d := &driver{cfg: cfg, accounts: map[accountKey]*Backend{}}
+	d := &driver{cfg: cfg, accounts: map[accountKey]*openAccount{}}
 	return func(at backend.Location, guard backend.Guard) (backend.Backend, error) {
 		ofRemote := func(r *remote.Remote) *Backend { return d.account(at, r) }
 		return &Backend{
@@ -50,7 +51,15 @@ type driver struct {
 	cfg DriverConfig
 
 	mu       sync.Mutex
-	accounts map[accountKey]*Backend
+	accounts map[accountKey]*openAccount
+}
+
+// openAccount is the store of an account.
+type openAccount struct {
+	store *Backend
+	// remote is the latest known state of the account's remote, or nil. The client looks up its keys
+	// while it holds a lock that all its requests need, so it must not wait for the state store.
+	remote atomic.Pointer[remote.Remote]
 }
 
 // accountKey holds all the settings that distinguish the stores of different accounts.
@@ -86,23 +95,27 @@ func (d *driver) account(at backend.Location, r *remote.Remote) *Backend {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if known := d.accounts[key]; known != nil {
-		return known
+		known.remote.Store(r)
+		return known.store
 	}
 	if len(d.accounts) >= maxAccounts {
 		clear(d.accounts)
 	}
-	store, err := d.open(key, r)
-	if err != nil {
-		store = d.cfg.Store.failingWith(err)
+	opened := &openAccount{}
+	opened.remote.Store(r)
+	var err error
+	if opened.store, err = d.open(key, opened); err != nil {
+		opened.store = d.cfg.Store.failingWith(err)
 	}
-	d.accounts[key] = store
-	return store
+	d.accounts[key] = opened
+	return opened.store
 }
 
-func (d *driver) open(key accountKey, r *remote.Remote) (*Backend, error) {
+func (d *driver) open(key accountKey, opened *openAccount) (*Backend, error) {
 	a := Account{S3: key.account.S3, Authorities: key.authorities}
 	if key.hasKeys {
-		a.Find = d.keysOf(r.Name, r.Recipient())
+		a.Find = opened.keys
+		a.Refresh = func(ctx context.Context) error { return opened.refresh(ctx, d.cfg.Remotes) }
 	}
 	if !d.cfg.Personal {
 		if a.Profile != "" {
@@ -117,32 +130,32 @@ func (d *driver) open(key accountKey, r *remote.Remote) (*Backend, error) {
 	return d.site(key.site).As(a)
 }
 
-// keyLifetime is how long the access key of a remote is used. It is read again after half of that
-// time, and as soon as the server refuses it.
-const keyLifetime = 10 * time.Second
+// keyLifetime is how long the client keeps the access key of a remote before it looks at the remote again.
+const keyLifetime = time.Second
 
-// keysOf returns a function that finds the current access key of a remote, as long as the key is
-// meant for the same server.
-func (d *driver) keysOf(name, recipient string) aws.Finder {
-	return func(ctx context.Context, _ aws.Server) (aws.Credentials, error) {
-		r, err := d.cfg.Remotes.Current(ctx, name)
-		switch {
-		case err != nil:
-			e := backend.AsError(err)
-			return aws.Credentials{}, &aws.CredentialsError{
-				Message:   e.Message,
-				Temporary: e.Code.Class() == errcode.Transient,
-			}
-		case r.Recipient() != recipient || r.Secret.AccessKeyID == "":
-			// The next attempt uses the changed remote, or reports why it cannot.
-			return aws.Credentials{}, &aws.CredentialsError{Message: "remote " + name + " was changed", Temporary: true}
-		}
-		s := r.Secret
-		return aws.Credentials{
-			ID:      s.AccessKeyID,
-			Secret:  s.SecretAccessKey,
-			Session: s.SessionToken,
-			Expires: time.Now().Add(keyLifetime),
-		}, nil
+// keys is the [aws.Finder] of a remote.
+func (a *openAccount) keys(context.Context, aws.Server) (aws.Credentials, error) {
+	s := a.remote.Load().Secret
+	return aws.Credentials{
+		ID:      s.AccessKeyID,
+		Secret:  s.SecretAccessKey,
+		Session: s.SessionToken,
+		Expires: time.Now().Add(keyLifetime),
+	}, nil
+}
+
+// refresh reads the remote again, and uses its access key if that is meant for the same server.
+func (a *openAccount) refresh(ctx context.Context, remotes backend.Remotes) error {
+	known := a.remote.Load()
+	r, err := remotes.Current(ctx, known.Name)
+	switch {
+	case err != nil:
+		e := backend.AsError(err)
+		return &aws.CredentialsError{Message: e.Message, Temporary: e.Code.Class() == errcode.Transient}
+	case r.Recipient() != known.Recipient() || r.Secret.AccessKeyID == "":
+		// The next attempt uses the changed remote, or reports why it cannot.
+		return &aws.CredentialsError{Message: "remote " + known.Name + " was changed", Temporary: true}
 	}
+	a.remote.Store(r)
+	return nil
 }

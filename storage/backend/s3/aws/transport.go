@@ -3,6 +3,7 @@ package aws
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"encoding/xml"
 	"io"
 	"net/http"
@@ -33,6 +34,9 @@ type Transport struct {
 	Credentials *credentials.Credentials
 	// Renewable reports whether Credentials may change.
 	Renewable bool
+	// Refresh, if not nil, is called when the server has refused the credentials, before they are looked
+	// up again. Unlike that lookup, it holds up no other request.
+	Refresh func(context.Context) error
 	// Path is the endpoint's path, without a trailing slash.
 	Path string
 	// Region is the region that minio-go signs for. regions holds the region of each bucket that is
@@ -58,6 +62,12 @@ func (t *Transport) Send(req *http.Request, bucket string, changed bool) (*http.
 	}
 	switch code, named := refusalReason(resp); {
 	case t.needsCredentials(req, resp, code):
+		if t.Refresh != nil {
+			if err := t.Refresh(req.Context()); err != nil {
+				resp.Body.Close()
+				return nil, err
+			}
+		}
 		t.Credentials.Expire()
 		changed = true
 	case named != "" && named != region:
