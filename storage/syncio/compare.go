@@ -169,8 +169,18 @@ func (t *task) confirm(ctx context.Context, source, destination content.Version,
 	synced := t.rules.InSync(source, destination)
 	synced.CRC64 = read.crc
 	synced.HasCRC64 = true
+	if t.wasReplaced(read) {
+		t.Outcome = syncs.Changed
+	}
 	t.Succeed(t.Outcome, synced)
 	return nil
+}
+
+// wasReplaced reports whether an interrupted attempt of this run has copied the file: the destination
+// was listed as the index has it, and now has other content.
+func (t *task) wasReplaced(now digest) bool {
+	was := t.Synced
+	return t.doubt && was != nil && was.HasCRC64 && was.CRC64 != now.crc && was.Destination.Same(t.Destination)
 }
 
 func md5Of(v *content.Version) content.Checksum {

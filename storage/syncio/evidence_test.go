@@ -256,6 +256,18 @@ func TestFileWrittenBeforeACrashIsDeleted(t *testing.T) {
 	}
 }
 
+// A node dies after it has replaced a file with one of the same size, and the next node compares again.
+func TestUnrecordedReplacementCountsAsChanged(t *testing.T) {
+	p := newPair(t, "s3", "file")
+	p.from.put("f", "old")
+	p.run("f=new")
+	p.from.put("f", "new")
+	entries := p.plan()
+	must(t, p.Apply(t.Context(), []syncs.Entry{entries[0]}, syncio.Hooks{}))
+	p.finish(entries, syncio.Hooks{Resumed: true}, "f=changed")
+	p.to.expect(map[string]string{"f": "new"})
+}
+
 func TestFileThatBecameAFolderIsBlocked(t *testing.T) {
 	for _, destination := range []string{"file", "sftp", "ftp", "webdav"} {
 		t.Run(destination, func(t *testing.T) {
