@@ -8,6 +8,7 @@ import (
 
 	"godwit/actors"
 	"godwit/actors/actorstest"
+	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
@@ -29,6 +30,9 @@ func (s slowBucket) Put(ctx context.Context, at backend.Location, content []byte
 		return backend.Info{}, err
 	}
 	pass(time.Minute)
+	if there, _ := s.Stat(ctx, at); opts.ReplaceETag != "" && there.ETag != opts.ReplaceETag {
+		return backend.Info{}, &storage.Error{Op: "put", Name: at.Name(), Kind: storage.ErrMismatch}
+	}
 	return s.Objects.Put(ctx, at, content, opts)
 }
 
@@ -83,4 +87,34 @@ func TestCommandsMeetLargePut(t *testing.T) {
 			})
 		})
 	}
+}
+
+// A later run writes the object while the end of a large request is on its way.
+func TestDelayedLargePutKeepsALaterVersion(t *testing.T) {
+	t.Parallel()
+	inBubble(t, 1, func(b *bubble) {
+		content := bytes.Repeat([]byte("abc"), partSize)
+		b.objects.Publish("/large", content)
+		bucket := slowBucket{actorstest.NewObjects(s3Limits())}
+		bucket.Publish("bucket/large", []byte("old"))
+		b.config = func(cfg *actors.Config) {
+			cfg.Buffers = backend.NewBufferPool(16 << 20)
+			actorstest.UseStore(cfg.Backends, "s3", bucket)
+		}
+		sys := b.node()
+		id := syncs.TransferID("s", "large")
+		b.create(sys, b.spec(id, func(s *request.Spec) {
+			s.Source = place.EndAt("file:///large")
+			s.Destination = place.EndAt("s3://bucket/large")
+			s.IfExists = request.IfExistsOverwrite
+		}), true)
+		settle(90 * time.Second)
+		bucket.Publish("bucket/large", []byte("the latest"))
+		settle(30 * time.Second)
+		if got := bucket.Result("bucket/large"); string(got) != "the latest" {
+			b.Fatalf("the delayed request has written %d bytes", len(got))
+		}
+		settle(5 * time.Minute) // this node still has its lease, so it tries again
+		b.want(sys, id, transfer.PhaseCompleted)
+	})
 }

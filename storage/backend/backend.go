@@ -172,6 +172,13 @@ type Remover interface {
 	Remove(ctx context.Context, at Location) error
 }
 
+// VersionRemover is a Remover whose server can tell versions apart.
+type VersionRemover interface {
+	// RemoveVersion is like Remove, but returns ErrMismatch if the file has another ETag. Servers without
+	// conditional requests ignore the ETag.
+	RemoveVersion(ctx context.Context, at Location, etag string) error
+}
+
 // FolderRemover is a Backend on a server that removes empty folders.
 type FolderRemover interface {
 	// RemoveFolder removes an empty folder, and fails for anything else.

@@ -6,6 +6,7 @@ import (
 	"path"
 	"slices"
 
+	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
@@ -106,16 +107,29 @@ func (t *task) delete(ctx context.Context) error {
 			}
 		}
 	}
-	if x.local != nil {
-		t.disconnect()
-		err = x.local.Unlink(ctx, x.at(t.Path))
-	} else {
-		err = x.backend.(backend.Remover).Remove(ctx, x.at(t.Path))
-	}
-	if err == nil {
+	switch err := t.remove(ctx, now); {
+	case storage.KindOf(err) == storage.ErrMismatch:
+		t.Succeed(syncs.Skipped, nil)
+	case err != nil:
+		return err
+	default:
 		t.Succeed(syncs.Deleted, nil)
 	}
-	return err
+	return nil
+}
+
+// remove removes the file of the entry. Where the place allows it, the request names the version, so
+// that it cannot remove the copy of a later run if it is delayed.
+func (t *task) remove(ctx context.Context, version *content.Version) error {
+	x := t.destination
+	if x.local != nil {
+		t.disconnect()
+		return x.local.Unlink(ctx, x.at(t.Path))
+	}
+	if remover, ok := x.backend.(backend.VersionRemover); ok {
+		return remover.RemoveVersion(ctx, x.at(t.Path), version.ETag)
+	}
+	return x.backend.(backend.Remover).Remove(ctx, x.at(t.Path))
 }
 
 // sourceHas asks the source for the file of the entry.

@@ -125,6 +125,21 @@ func TestDelayedWriteDoesNotReplaceALaterVersion(t *testing.T) {
 	}
 }
 
+func TestDelayedDeletionKeepsALaterVersion(t *testing.T) {
+	p := changedPair(t, "file", "s3")
+	p.from.remove("f")
+	entries := p.plan()
+	var overtaken atomic.Bool
+	p.fake.SetFaults(func(c s3test.Call) s3test.Fault {
+		if isWrite(c) && !overtaken.Swap(true) {
+			p.to.put("f", "the latest")
+		}
+		return s3test.Fault{}
+	})
+	p.finish(entries, syncio.Hooks{}, "f=skipped")
+	p.to.expect(map[string]string{"f": "the latest"})
+}
+
 func TestStoreWithoutIfMatch(t *testing.T) {
 	for _, source := range []string{"file", "s3"} {
 		for code, status := range map[string]int{"NotImplemented": 501, "InvalidArgument": 400, "AccessDenied": 403, "PreconditionFailed": 412} {
@@ -146,6 +161,10 @@ func TestStoreWithoutIfMatch(t *testing.T) {
 				if first == 0 || refusals.Load() != first {
 					t.Errorf("%d refusals in the first run, and %d in both", first, refusals.Load())
 				}
+				p.from.remove("f")
+				p.from.put("g", "x")
+				p.run("f=deleted", "g=new")
+				p.to.expect(map[string]string{"g": "x"})
 			})
 		}
 	}

@@ -131,6 +131,9 @@ func (p Place) calls(ctx context.Context, name string) []call {
 	if b, ok := p.Backend.(backend.Remover); ok {
 		add("Remove", backend.Change, func() error { return b.Remove(ctx, at) })
 	}
+	if b, ok := p.Backend.(backend.VersionRemover); ok {
+		add("RemoveVersion", backend.Change, func() error { return b.RemoveVersion(ctx, at, "v") })
+	}
 	if b, ok := p.Backend.(backend.FolderRemover); ok {
 		add("RemoveFolder", backend.Change, func() error { return b.RemoveFolder(ctx, at) })
 	}

@@ -78,6 +78,7 @@ var (
 	_ backend.TimeSetter = (*Backend)(nil)
 
 	_ backend.ConditionChecker = (*Backend)(nil)
+	_ backend.VersionRemover   = (*Backend)(nil)
 )
 
 // New returns the object store that cfg describes. It sends no request, and returns
@@ -171,7 +172,12 @@ func (s *Backend) withChecksum(describe func(wanted bool) error) error {
 }
 
 // Remove implements [backend.Remover].
-func (s *Backend) Remove(ctx context.Context, at backend.Location) (err error) {
+func (s *Backend) Remove(ctx context.Context, at backend.Location) error {
+	return s.RemoveVersion(ctx, at, "")
+}
+
+// RemoveVersion implements [backend.VersionRemover].
+func (s *Backend) RemoveVersion(ctx context.Context, at backend.Location, etag string) (err error) {
 	defer backend.Convert(&err)
 	ctx, s, err = s.permit(ctx, backend.Change, at.URL())
 	if err != nil {
@@ -182,15 +188,24 @@ func (s *Backend) Remove(ctx context.Context, at backend.Location) (err error) {
 	if err != nil {
 		return err
 	}
-	return retry(ctx, func() error {
+	remove := func(opts backend.CompleteOptions) (string, error) {
 		ctx, cancel := context.WithTimeout(ctx, objectTimeout)
 		defer cancel()
 		ctx, t := newExchange(ctx, bucket)
+		kind := kindWrite
+		if opts.ReplaceETag != "" {
+			kind = kindSwap
+			t.header = http.Header{"If-Match": {`"` + opts.ReplaceETag + `"`}}
+		}
 		err := s.core.RemoveObject(ctx, bucket, key, minio.RemoveObjectOptions{})
 		if err == nil || minio.ToErrorResponse(err).Code == minio.NoSuchKey {
-			return nil
+			return "", nil
 		}
-		return t.fail("delete", name, kindWrite, err)
+		return "", t.fail("delete", name, kind, err)
+	}
+	return retry(ctx, func() error {
+		_, err := s.replaceVersion(ctx, "delete", name, backend.CompleteOptions{Replace: true, ReplaceETag: etag}, remove)
+		return err
 	})
 }
 
