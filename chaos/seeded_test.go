@@ -1,136 +1,191 @@
 package chaos
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
+	"go/parser"
+	"go/token"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
-	"time"
-
-	"godwit/chaos/nodes"
 )
 
-// seededBugs are typical bugs for a program like this. They are added on purpose, to prove that the
-// checks detect them. Each is a source patch in testdata/bugs.
-var seededBugs = []struct {
-	name string
-	// promise is the id of the promise that the bug breaks; kinds are the faults that expose the
-	// bug.
-	promise string
-	kinds   []string
-}{
-	{"whole_answer", "S2", []string{"origin.reset", "origin.whole"}},
-	{"other_content", "S2", []string{"origin.change"}},
-	{"webhook_id", "S5", []string{"receiver.refused"}},
-	{"blind_write", "S3", []string{"kill"}},
+// The patches in testdata/bugs add bugs on purpose, to prove that the checks detect them. One build has
+// all of them: each takes effect only if seeded("NAME") reports that bugVariable names it.
+const (
+	bugVariable = "GODWIT_SEEDED_BUG"
+	seededFile  = `package %s
+
+import "os"
+
+var seededBug = os.Getenv("` + bugVariable + `")
+
+func seeded(name string) bool { return name == seededBug }
+`
+)
+
+// gateSeeds is the number of seeds that CI simulates.
+const gateSeeds = 60
+
+// simulatedBugs has the promises that each bug breaks in a simulation.
+var simulatedBugs = map[string][]string{
+	"blind_write":            {"S3"},
+	"lease_checked_once":     {"S17"},
+	"blind_replacement":      {"S13"},
+	"blind_deletion":         {"S13"},
+	"unrevoked_lease":        {"S18"},
+	"trusted_gossip":         {"S18"},
+	"lost_renewal":           {"L4"},
+	"forgotten_files":        {"S11"},
+	"joined_run":             {"S11"},
+	"deletion_after_failure": {"S12"},
+	"webhook_id":             {"S5", "S15"},
+	"whole_answer":           {"S2"},
+	"other_content":          {"S2"},
 }
 
-// protocolBugs maps further source patches to the property test of package protocols that must
-// detect each.
+// protocolBugs has the property test of package protocols that must detect each bug.
 var protocolBugs = map[string]string{
-	"end_of_data": "ftp-down", "trusted_size": "sftp-down", "other_resource": "http-down", "unsynced_bytes": "sftp-up",
+	"end_of_data":    "ftp-down",
+	"trusted_size":   "sftp-down",
+	"other_resource": "http-down",
+	"unsynced_bytes": "sftp-up",
 }
 
-// patched returns the path of the file that a patch changes, relative to the module root, and the
-// file's patched text.
-func patched(name string) (file, text string, err error) {
+// patchedSources applies all patches, and returns the changed and the added files by their path in the module.
+func patchedSources(t *testing.T) map[string]string {
+	t.Helper()
+	names := slices.AppendSeq(slices.Collect(maps.Keys(simulatedBugs)), maps.Keys(protocolBugs))
+	if all, _ := filepath.Glob("testdata/bugs/*.patch"); len(all) != len(names) {
+		t.Errorf("there are %d patches for %d bugs", len(all), len(names))
+	}
+	sources := map[string]string{}
+	for _, name := range slices.Sorted(slices.Values(names)) {
+		if err := applyPatch(sources, name); err != nil {
+			t.Errorf("testdata/bugs/%s.patch: %v", name, err)
+		}
+	}
+	for _, path := range slices.Collect(maps.Keys(sources)) {
+		file, err := parser.ParseFile(token.NewFileSet(), path, sources[path], parser.SkipObjectResolution)
+		if err != nil {
+			t.Fatal(err)
+		}
+		sources[filepath.Join(filepath.Dir(path), "seeded.go")] = fmt.Sprintf(seededFile, file.Name)
+	}
+	return sources
+}
+
+// applyPatch changes sources, and first adds the files that it lacks. It ignores line numbers.
+func applyPatch(sources map[string]string, name string) error {
 	patch, err := os.ReadFile(filepath.Join("testdata", "bugs", name+".patch"))
 	if err != nil {
-		return "", "", err
+		return err
 	}
-	_, change, _ := strings.Cut(string(patch), "\n+++ b/")
-	file, change, _ = strings.Cut(change, "\n")
-	source, err := os.ReadFile(filepath.Join("..", file))
-	if err != nil {
-		return "", "", err
+	if guard := fmt.Sprintf("seeded(%q)", name); !strings.Contains(string(patch), guard) {
+		return fmt.Errorf("it lacks %s", guard)
 	}
-	text = string(source)
-	for hunk := range strings.SplitSeq(change, "\n@@ ") {
-		var before, after strings.Builder
-		_, lines, _ := strings.Cut(hunk, "\n")
-		for line := range strings.Lines(lines) {
-			if line[0] != '+' {
-				before.WriteString(line[1:])
+	for _, change := range strings.Split(string(patch), "\n--- a/")[1:] {
+		hunks := strings.Split(strings.TrimSuffix(change, "\n"), "\n@@ ")
+		path, _, _ := strings.Cut(hunks[0], "\n")
+		if sources[path] == "" {
+			text, err := os.ReadFile(filepath.Join("..", path))
+			if err != nil {
+				return err
 			}
-			if line[0] != '-' {
-				after.WriteString(line[1:])
+			sources[path] = string(text)
+		}
+		for _, hunk := range hunks[1:] {
+			before, after := sidesOf(hunk)
+			if n := strings.Count(sources[path], before); n != 1 {
+				return fmt.Errorf("%d places of %s match: adapt the patch to the source", n, path)
 			}
+			sources[path] = strings.Replace(sources[path], before, after, 1)
 		}
-		if n := strings.Count(text, before.String()); n != 1 {
-			return "", "", fmt.Errorf("%d places of %s match testdata/bugs/%s.patch: adapt the patch to the source", n, file, name)
-		}
-		text = strings.Replace(text, before.String(), after.String(), 1)
 	}
-	return file, text, nil
+	return nil
 }
 
-func TestSeededBugsApply(t *testing.T) {
-	for _, b := range seededBugs {
-		if _, _, err := patched(b.name); err != nil {
-			t.Error(err)
+// sidesOf returns the lines of a hunk before and after its change.
+func sidesOf(hunk string) (before, after string) {
+	for _, line := range strings.Split(hunk, "\n")[1:] {
+		if line[0] != '+' {
+			before += line[1:] + "\n"
+		}
+		if line[0] != '-' {
+			after += line[1:] + "\n"
 		}
 	}
-	for name := range protocolBugs {
-		if _, _, err := patched(name); err != nil {
-			t.Error(err)
-		}
-	}
+	return before, after
 }
 
-// overlayWith returns the file for the -overlay flag of the go command that adds a bug.
-func overlayWith(t *testing.T, name string) string {
+func TestSeededBugsApply(t *testing.T) { patchedSources(t) }
+
+// buildSeeded runs a go command that compiles a package with all bugs, and returns the program.
+func buildSeeded(t *testing.T, pkg string, command ...string) string {
 	t.Helper()
-	file, text, err := patched(name)
-	if err != nil {
-		t.Fatal(err)
-	}
 	root, err := filepath.Abs("..")
 	if err != nil {
 		t.Fatal(err)
 	}
 	folder := t.TempDir()
-	changed := filepath.Join(folder, "changed.go")
-	overlay := filepath.Join(folder, "overlay.json")
-	replace, err := json.Marshal(map[string]any{"Replace": map[string]string{filepath.Join(root, file): changed}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	for path, body := range map[string][]byte{changed: []byte(text), overlay: replace} {
-		if err := os.WriteFile(path, body, 0o600); err != nil {
+	write := func(name string, text []byte) string {
+		path := filepath.Join(folder, name)
+		if err := os.WriteFile(path, text, 0o600); err != nil {
 			t.Fatal(err)
 		}
+		return path
 	}
-	return overlay
-}
-
-// buildSeeded compiles godwit with a bug.
-func buildSeeded(t *testing.T, name string) string {
-	t.Helper()
-	bin, err := nodes.Build(t.Context(), t.TempDir(), "-overlay", overlayWith(t, name))
+	replace := map[string]string{}
+	for path, text := range patchedSources(t) {
+		replace[filepath.Join(root, path)] = write(strings.ReplaceAll(path, "/", "-"), []byte(text))
+	}
+	overlay, err := json.Marshal(map[string]any{"Replace": replace})
 	if err != nil {
 		t.Fatal(err)
 	}
-	return bin
+	program := filepath.Join(folder, "seeded")
+	args := append(command, "-overlay", write("overlay.json", overlay), "-o", program, pkg)
+	if out, err := exec.CommandContext(t.Context(), "go", args...).CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	return program
 }
 
-// TestSeededBugsAreSeen checks that a mix reports a violation for each seeded bug.
-func TestSeededBugsAreSeen(t *testing.T) {
+// TestSimulatedBugsAreSeen simulates the seeds of CI with each bug, until one breaks a promise that the
+// bug endangers.
+func TestSimulatedBugsAreSeen(t *testing.T) {
 	long(t)
-	for _, b := range seededBugs {
-		t.Run(b.name, func(t *testing.T) {
-			r, err := RunMix(t.Context(), MixOptions{
-				Binary: buildSeeded(t, b.name), Folder: t.TempDir(), Scenario: Scenario{Name: b.name, Kinds: b.kinds},
-				Store: "memory", NearStore: true, Seed: 1, Duration: 20 * time.Second, Pause: time.Second, Transfers: 12, Logf: t.Logf,
-			})
-			if err != nil {
-				t.Fatal(err)
+	program := buildSeeded(t, "./cmd/chaos", "build")
+	for _, name := range slices.Sorted(maps.Keys(simulatedBugs)) {
+		t.Run(name, func(t *testing.T) {
+			ctx, stop := context.WithCancel(t.Context())
+			defer stop()
+			seen := false
+			ended := func(run SimulatedRun) {
+				for _, v := range run.Violations() {
+					promise, _, _ := strings.Cut(v, " ")
+					if !seen && slices.Contains(simulatedBugs[name], promise) {
+						t.Logf("seed %d: %.300s", run.Seed, v)
+						seen = true
+						stop()
+					}
+				}
 			}
-			if !slices.ContainsFunc(r.Violations(), func(v string) bool { return strings.HasPrefix(v, b.promise+" ") }) {
-				t.Errorf("the bug was not seen:\n%s", r.String())
+			opts := SimulationOptions{
+				Program: program,
+				Env:     []string{bugVariable + "=" + name},
+				Folder:  t.TempDir(),
+				Seed:    1,
+				Seeds:   gateSeeds,
+				Ended:   ended,
+			}
+			if r, err := Simulate(ctx, opts); !seen {
+				t.Errorf("the bug was not seen: %v\n%s", err, r.String())
 			}
 		})
 	}
@@ -138,10 +193,13 @@ func TestSeededBugsAreSeen(t *testing.T) {
 
 func TestProtocolBugsAreSeen(t *testing.T) {
 	long(t)
+	program := buildSeeded(t, "./protocols", "test", "-c", "-vet=off")
 	for name, subject := range protocolBugs {
 		t.Run(name, func(t *testing.T) {
-			out, err := exec.CommandContext(t.Context(), "go", "test", "-vet=off", "-overlay", overlayWith(t, name),
-				"./protocols", "-run", "Property/"+subject, "-cases", "2000").CombinedOutput()
+			cmd := exec.CommandContext(t.Context(), program, "-test.run", "Property/"+subject, "-cases", "2000")
+			cmd.Dir = "protocols"
+			cmd.Env = append(cmd.Environ(), bugVariable+"="+name)
+			out, err := cmd.CombinedOutput()
 			if err == nil || !strings.Contains(string(out), "success with") {
 				t.Errorf("the bug was not seen: %v\n%s", err, out)
 			}

@@ -26,6 +26,8 @@ import (
 type SimulationOptions struct {
 	// Program runs each seed, and must call [ServeSimulation]. The default is this program.
 	Program string
+	// Env has additional environment variables for Program.
+	Env []string
 	// Folder gets a folder for each run. Only those of failed runs remain, unless Keep is set.
 	Folder string
 	Keep   bool
@@ -107,7 +109,7 @@ func (o SimulationOptions) run(ctx context.Context, seed uint64) (SimulatedRun, 
 	}
 	defer log.Close()
 	fmt.Fprintf(log, "%s\n", text)
-	worker, err := nodes.StartTo(log, o.Program, nil, []string{
+	worker, err := nodes.StartTo(log, o.Program, nil, slices.Concat(o.Env, []string{
 		simulationVariable + "=" + string(text),
 		"HOME=" + run.Folder,
 		"AWS_ACCESS_KEY_ID=" + s3test.AccessKey,
@@ -118,7 +120,7 @@ func (o SimulationOptions) run(ctx context.Context, seed uint64) (SimulatedRun, 
 		"GODEBUG=gcshrinkstackoff=1",
 		"GOGC=400",
 		"GOTRACEBACK=all",
-	})
+	}))
 	if err != nil {
 		return run, err
 	}
