@@ -5,7 +5,7 @@
 // It observes godwit only through the command line, the API and the nodes' requests to their store;
 // nothing imports it.
 //
-// [RunMix] runs a mix: a cluster (package nodes) under a load of downloads, uploads and groups,
+// [RunMix] runs a mix: a cluster (package nodes) under a load of downloads, uploads, groups and syncs,
 // into which faults are injected. Each kind of fault is injected by a nemesis, a row of [Nemeses].
 // All events are recorded in one history (package history) and checked against every promise
 // (package check). A [Scenario] selects some of the faults, or one kind of load:

@@ -26,6 +26,7 @@ type MixReport struct {
 	Kills    int
 	Measures []check.Measure
 	Verdicts []check.Verdict
+	Coverage check.Coverage
 }
 
 // judge checks the recorded history against the promises.
@@ -57,6 +58,7 @@ func (m *mix) judge() (MixReport, error) {
 		return r, err
 	}
 	r.Verdicts = check.Judge(h)
+	r.Coverage = check.Reached(h, r.Verdicts)
 	r.Measures = check.Measures(h)
 	return r, nil
 }
@@ -93,6 +95,7 @@ func (r *MixReport) String() string {
 		n := len(sorted)
 		fmt.Fprintf(&b, "  %s, %s: p50 %.2f, p95 %.2f, max %.2f (n=%d)\n", m.Name, m.Unit, sorted[(n-1)/2], sorted[(n*95+99)/100-1], sorted[n-1], n)
 	}
+	b.WriteString(r.Coverage.String())
 	for _, v := range r.Verdicts {
 		fmt.Fprintf(&b, "  %-3s %-10s %s %s\n", v.ID, v.State(), v.Promise, v.Judged)
 		for _, one := range v.Violations[:min(len(v.Violations), shownViolations)] {

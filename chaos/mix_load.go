@@ -15,6 +15,7 @@ import (
 	"godwit/client"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/webtest"
+	"godwit/transfer/namespace"
 )
 
 const (
@@ -22,9 +23,9 @@ const (
 	// connections a transfer may have.
 	mixPart        = 5 * mib
 	mixConnections = 2
-	// mixWaste is how many bytes one transfer may fetch again per fault: the parts in flight and
-	// the buffered bytes.
-	mixWaste = mixConnections*mixPart + 4*mib
+	// mixWaste is how many parts one transfer may fetch again per fault: those in flight, and buffered
+	// bytes.
+	mixWaste = mixConnections + 0.8
 	// mixMemory is the most that a node may have resident, in bytes.
 	mixMemory = 512 * mib
 	// submitters is how many transfers are submitted concurrently; pageSize is how many are listed
@@ -54,7 +55,9 @@ const oneByOne = "queue-0"
 
 // mixJob is a transfer of a mix. Only the fields below mu change.
 type mixJob struct {
+	// id is qualified by the namespace of the team.
 	id      string
+	team    *mixTeam
 	purpose purpose
 	content webtest.Content
 	whole   bool
@@ -83,11 +86,15 @@ type mixLoad struct {
 	m    *mix
 	dice *mathrand.Rand
 	ops  *mathrand.Rand
+	// teams begins with the default namespace. Neither list changes once the load runs.
+	teams []*mixTeam
+	syncs []*mixSync
+	// serial counts the transfers. Only the goroutine that creates them uses it.
+	serial int
 
 	mu       sync.Mutex // guards what follows
 	jobs     map[string]*mixJob
 	sets     map[string]*mixSet
-	serial   int
 	stopped  bool
 	ended    map[pb.Transfer_Status]int
 	bytes    int64
@@ -113,6 +120,7 @@ func newMixLoad(m *mix) *mixLoad {
 		m:        m,
 		dice:     mathrand.New(mathrand.NewPCG(m.opts.Seed, 11)),
 		ops:      mathrand.New(mathrand.NewPCG(m.opts.Seed, 12)),
+		teams:    []*mixTeam{newMixTeam(namespace.Default)},
 		jobs:     map[string]*mixJob{},
 		sets:     map[string]*mixSet{},
 		ended:    map[pb.Transfer_Status]int{},
@@ -155,8 +163,13 @@ func (l *mixLoad) open() []string {
 	return ids
 }
 
-// run creates transfers and applies user actions to some of them.
+// run runs the syncs, creates transfers and applies user actions to some of them.
 func (l *mixLoad) run(ctx context.Context) {
+	var syncs sync.WaitGroup
+	defer syncs.Wait()
+	for _, s := range l.syncs {
+		syncs.Go(func() { s.run(ctx) })
+	}
 	for n := 0; nodes.Idle(ctx, 5*nodes.Glance) == nil; n++ {
 		l.mu.Lock()
 		stopped := l.stopped
@@ -194,22 +207,23 @@ func (l *mixLoad) another(ctx context.Context) {
 	case mixCompletion:
 		l.completion(ctx)
 	case mixGrouped:
-		j := l.job(mixDownload)
+		j := l.job(l.teams[0], mixDownload)
 		j.group = fmt.Sprintf("queue-%d", l.dice.IntN(3))
 		l.start(ctx, j)
+	case mixUpload:
+		l.start(ctx, l.job(l.teams[0], what))
 	default:
-		l.start(ctx, l.job(what))
+		l.start(ctx, l.job(oneOf(l.dice, l.teams...), what))
 	}
 }
 
 // job chooses the properties of the next transfer.
-func (l *mixLoad) job(p purpose) *mixJob {
-	l.mu.Lock()
+func (l *mixLoad) job(team *mixTeam, p purpose) *mixJob {
 	l.serial++
-	id := fmt.Sprintf("m%06d", l.serial)
-	l.mu.Unlock()
+	team.serial++
+	id := team.qualify(fmt.Sprintf("m%06d", team.serial))
 	size := l.m.opts.Size/4 + l.dice.Int64N(l.m.opts.Size*3/4) + 1
-	j := &mixJob{id: id, purpose: p, file: l.m.proxy == nil || l.dice.IntN(100) >= l.m.opts.Objects}
+	j := &mixJob{id: id, team: team, purpose: p, file: l.m.proxy == nil || l.dice.IntN(100) >= l.m.opts.Objects}
 	switch p {
 	case mixCondemned:
 		j.expect = "http.status"
@@ -245,15 +259,17 @@ func (l *mixLoad) submit(ctx context.Context, j *mixJob) {
 	if j.purpose == mixCondemned {
 		size = -1
 	}
+	t := l.request(j)
 	_, err := say(ctx, l, history.Call{
-		Op:     "create",
-		ID:     j.id,
-		Group:  j.group,
-		Size:   size,
-		Expect: j.expect,
-		Whole:  j.whole,
+		Op:       "create",
+		ID:       j.id,
+		Group:    j.group,
+		Size:     size,
+		PartSize: t.GetPartSize(),
+		Expect:   j.expect,
+		Whole:    j.whole,
 	}, func(ctx context.Context, n *nodes.Node) (*pb.Transfer, error) {
-		return n.Create(ctx, l.request(j), !j.idle)
+		return j.team.on(n).Create(ctx, t, !j.idle)
 	})
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -265,7 +281,7 @@ func (l *mixLoad) submit(ctx context.Context, j *mixJob) {
 func (l *mixLoad) request(j *mixJob) *pb.Transfer {
 	retries := int32(1000) // faults are not to be a reason to give up
 	t := &pb.Transfer{
-		Id:              j.id,
+		Id:              j.plain(),
 		PartSize:        l.m.opts.PartSize,
 		Connections:     mixConnections,
 		Group:           j.group,
@@ -277,7 +293,10 @@ func (l *mixLoad) request(j *mixJob) *pb.Transfer {
 		return t
 	}
 	t.Source = &pb.Endpoint{Url: l.m.origin.URL(j.id)}
-	t.Destination = &pb.Endpoint{Url: "s3://results/" + j.id}
+	t.Destination = &pb.Endpoint{Url: "s3://results/" + j.result()}
+	if j.team != l.teams[0] {
+		t.Destination.Url = teamRemote + ":" + j.id
+	}
 	if j.file {
 		t.Destination.Url = "file://" + l.file(j)
 	} else {
@@ -287,7 +306,15 @@ func (l *mixLoad) request(j *mixJob) *pb.Transfer {
 }
 
 // file returns the path of the result of a download to a file.
-func (l *mixLoad) file(j *mixJob) string { return filepath.Join(nodes.Files(l.m.opts.Folder), j.id) }
+func (l *mixLoad) file(j *mixJob) string {
+	return filepath.Join(nodes.Files(l.m.opts.Folder), j.result())
+}
+
+// plain returns the id that the team uses.
+func (j *mixJob) plain() string { return namespace.Plain(j.id) }
+
+// result returns the name of the result of a download.
+func (j *mixJob) result() string { return j.team.folder() + j.id }
 
 // say makes an API call, trying each node in turn until one responds or rejects the call. It
 // records each attempt.
@@ -336,11 +363,11 @@ func outcomeOfCall(call string, err error) (history.Outcome, string) {
 
 // completion makes a completion group of a few transfers and enables it.
 func (l *mixLoad) completion(ctx context.Context) {
-	first := l.job(mixDownload)
+	first := l.job(l.teams[0], mixDownload)
 	s := &mixSet{id: "g" + first.id[1:]}
 	jobs := []*mixJob{first}
 	for range 1 + l.dice.IntN(3) {
-		jobs = append(jobs, l.job([]purpose{mixDownload, mixDownload, mixDownload, mixCondemned}[l.dice.IntN(4)]))
+		jobs = append(jobs, l.job(l.teams[0], oneOf(l.dice, mixDownload, mixDownload, mixDownload, mixCondemned)))
 	}
 	for _, j := range jobs {
 		j.completion = s.id
@@ -391,22 +418,33 @@ func (l *mixLoad) meddle(ctx context.Context) {
 	if len(ids) == 0 {
 		return
 	}
-	id := ids[l.ops.IntN(len(ids))]
+	l.mu.Lock()
+	j := l.jobs[oneOf(l.ops, ids...)]
+	l.mu.Unlock()
+	if j == nil {
+		return // it was forgotten meanwhile
+	}
 	at := l.ops.IntN(100)
 	wait := time.Duration(l.ops.IntN(4000)) * time.Millisecond
-	op := func(name string, do func(*nodes.Node, context.Context) (*pb.Transfer, error)) {
-		_, _ = say(ctx, l, history.Call{Op: name, ID: id}, func(ctx context.Context, n *nodes.Node) (*pb.Transfer, error) { return do(n, ctx) })
-	}
 	l.working.Go(func() {
 		switch {
 		case at < 8:
-			op("cancel", func(n *nodes.Node, ctx context.Context) (*pb.Transfer, error) {
-				return n.Cancel(ctx, id, "the mix does")
+			_, _ = l.command(ctx, "cancel", j, func(c *client.Client, ctx context.Context, id string) (*pb.Transfer, error) {
+				return c.Cancel(ctx, id, "the mix does")
 			})
 		case at < 25:
-			op("pause", func(n *nodes.Node, ctx context.Context) (*pb.Transfer, error) { return n.Client.Pause(ctx, id) })
+			_, _ = l.command(ctx, "pause", j, (*client.Client).Pause)
 			_ = nodes.Idle(ctx, wait)
-			op("resume", func(n *nodes.Node, ctx context.Context) (*pb.Transfer, error) { return n.Client.Resume(ctx, id) })
+			_, _ = l.command(ctx, "resume", j, (*client.Client).Resume)
 		}
+	})
+}
+
+// command makes a call about a transfer in the name of its team. The history has the outcome.
+func (l *mixLoad) command(
+	ctx context.Context, op string, j *mixJob, do func(*client.Client, context.Context, string) (*pb.Transfer, error),
+) (*pb.Transfer, error) {
+	return say(ctx, l, history.Call{Op: op, ID: j.id}, func(ctx context.Context, n *nodes.Node) (*pb.Transfer, error) {
+		return do(j.team.on(n), ctx, j.plain())
 	})
 }

@@ -2,60 +2,105 @@ package chaos
 
 import (
 	"bytes"
+	"encoding/xml"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
 	"net/http"
+	"net/url"
 	"os"
 	"path/filepath"
+	"strings"
+	"syscall"
+	"time"
 
+	"godwit/storage/backend/s3/s3test"
 	"godwit/storage/backend/webtest"
 )
 
-// mixResults reads objects directly from their store, bypassing all proxies.
+// mixResults reaches files or objects directly, bypassing all proxies.
 type mixResults interface {
 	// open opens an object. It returns fs.ErrNotExist if there is none.
 	open(name string) (r io.ReadCloser, size int64, err error)
 	remove(name string) error
+	// put writes an object, which is visible only when it is whole. Only files keep the time.
+	put(name string, content webtest.Content, modified time.Time) error
+	// list returns a stamp for the rest of each name with a prefix. A stamp changes with its object.
+	list(prefix string) (map[string]string, error)
 }
 
-// fakeResults reads results from an s3test.Fake.
-type fakeResults struct {
+// bucketResults is the bucket "results" of an S3 server.
+type bucketResults struct {
 	endpoint string
 	http     *http.Client
 }
 
-func (f fakeResults) ask(method, name string) (*http.Response, error) {
-	r, err := http.NewRequest(method, f.endpoint+"/results/"+name, nil)
+// ask sends a request. It returns fs.ErrNotExist for the status 404, and an error for any other failure.
+func (f bucketResults) ask(method, name string, query url.Values, body webtest.Content) (*http.Response, error) {
+	at := url.URL{Path: "/results/" + name, RawQuery: query.Encode()}
+	r, err := http.NewRequest(method, f.endpoint+at.String(), nil)
 	if err != nil {
 		return nil, err
 	}
-	resp, err := f.http.Do(r)
-	if err != nil {
-		return nil, fmt.Errorf("look at %s: %w", name, err)
+	if body.Size > 0 {
+		r.Body = io.NopCloser(body.Reader(0))
+		r.ContentLength = body.Size
 	}
-	return resp, nil
+	resp, err := f.http.Do(s3test.Sign(r))
+	if err != nil {
+		return nil, fmt.Errorf("%s %s: %w", method, name, err)
+	}
+	if resp.StatusCode/100 == 2 {
+		return resp, nil
+	}
+	_ = resp.Body.Close() // it says nothing more
+	if resp.StatusCode == http.StatusNotFound {
+		return nil, fs.ErrNotExist
+	}
+	return nil, fmt.Errorf("%s %s: %s", method, name, resp.Status)
 }
 
-func (f fakeResults) open(name string) (io.ReadCloser, int64, error) {
-	resp, err := f.ask(http.MethodGet, name)
+func (f bucketResults) open(name string) (io.ReadCloser, int64, error) {
+	resp, err := f.ask(http.MethodGet, name, nil, webtest.Content{})
 	if err != nil {
 		return nil, 0, err
-	}
-	if resp.StatusCode != http.StatusOK {
-		_ = resp.Body.Close() // it says nothing more
-		return nil, 0, fmt.Errorf("%w: %s", fs.ErrNotExist, resp.Status)
 	}
 	return resp.Body, resp.ContentLength, nil
 }
 
-func (f fakeResults) remove(name string) error {
-	resp, err := f.ask(http.MethodDelete, name)
+func (f bucketResults) remove(name string) error {
+	resp, err := f.ask(http.MethodDelete, name, nil, webtest.Content{})
 	if err != nil {
 		return err
 	}
 	return resp.Body.Close()
+}
+
+func (f bucketResults) put(name string, content webtest.Content, _ time.Time) error {
+	resp, err := f.ask(http.MethodPut, name, nil, content)
+	if err != nil {
+		return err
+	}
+	return resp.Body.Close()
+}
+
+// list returns the first page, which is larger than any tree of a mix.
+func (f bucketResults) list(prefix string) (map[string]string, error) {
+	resp, err := f.ask(http.MethodGet, "", url.Values{"list-type": {"2"}, "prefix": {prefix}}, webtest.Content{})
+	if err != nil {
+		return nil, err
+	}
+	defer resp.Body.Close()
+	var page struct{ Contents []struct{ Key, ETag string } }
+	if err := xml.NewDecoder(resp.Body).Decode(&page); err != nil {
+		return nil, fmt.Errorf("list %s: %w", prefix, err)
+	}
+	stamps := map[string]string{}
+	for _, object := range page.Contents {
+		stamps[strings.TrimPrefix(object.Key, prefix)] = object.ETag
+	}
+	return stamps, nil
 }
 
 // folderResults reads results from files: either the objects of a versitygw, whose buckets are
@@ -76,14 +121,47 @@ func (f folderResults) open(name string) (io.ReadCloser, int64, error) {
 
 func (f folderResults) remove(name string) error { return os.Remove(filepath.Join(f.folder, name)) }
 
-// verify reads a result in full and returns its generation and any defect.
-func (j *mixJob) verify(r io.Reader, size int64) (generation int, wrong string) {
+func (f folderResults) put(name string, content webtest.Content, modified time.Time) error {
+	path := filepath.Join(f.folder, name)
+	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+		return err
+	}
+	file, err := os.CreateTemp(f.folder, "unfinished-")
+	if err != nil {
+		return err
+	}
+	_, err = io.Copy(file, content.Reader(0))
+	if err := errors.Join(err, file.Close(), os.Chtimes(file.Name(), modified, modified)); err != nil {
+		return err
+	}
+	return os.Rename(file.Name(), path)
+}
+
+func (f folderResults) list(prefix string) (map[string]string, error) {
+	stamps := map[string]string{}
+	err := fs.WalkDir(os.DirFS(filepath.Join(f.folder, prefix)), ".", func(path string, entry fs.DirEntry, err error) error {
+		var info fs.FileInfo
+		if err == nil && !entry.IsDir() {
+			info, err = entry.Info()
+		}
+		if info != nil {
+			stamps[path] = fmt.Sprint(info.Sys().(*syscall.Stat_t).Ino, info.Size(), info.ModTime().UnixNano())
+		}
+		if errors.Is(err, fs.ErrNotExist) { // it was removed meanwhile
+			return nil
+		}
+		return err
+	})
+	return stamps, err
+}
+
+// verify reads a result in full, and returns which generation of a content it is, and any defect.
+func verify(c webtest.Content, r io.Reader, size int64) (generation int, wrong string) {
 	var first [webtest.BlockSize]byte
-	head, err := io.ReadFull(r, first[:min(j.content.Size, webtest.BlockSize)])
+	head, err := io.ReadFull(r, first[:min(c.Size, webtest.BlockSize)])
 	if err != nil && !errors.Is(err, io.ErrUnexpectedEOF) && !errors.Is(err, io.EOF) {
 		return 0, err.Error()
 	}
-	c := j.content
 	c.Generation = webtest.GenerationIn(first[:head])
 	if err := c.Verify(io.MultiReader(bytes.NewReader(first[:head]), r)); err != nil {
 		return int(c.Generation), fmt.Sprintf("%v (%d bytes)", err, size)

@@ -36,10 +36,10 @@ func (m *mix) prepare(ctx context.Context) error {
 		Seed:       m.opts.Seed,
 		Nodes:      m.opts.Nodes,
 		Store:      m.opts.Store,
-		Waste:      mixWaste * m.opts.PartSize / mixPart,
-		PartSize:   m.opts.PartSize,
+		Waste:      mixWaste,
 		Memory:     mixMemory,
 		Serialized: oneByOne,
+		OwnRoutes:  m.simulation != nil,
 	})
 	if err != nil {
 		return err
@@ -58,6 +58,7 @@ func (m *mix) prepare(ctx context.Context) error {
 		Folder:   m.opts.Folder,
 		Nodes:    m.opts.Nodes,
 		Store:    store,
+		Token:    rootToken,
 		Seed:     m.opts.Seed,
 		Driver:   m.opts.Driver,
 		Recorder: m.rec,
@@ -68,6 +69,12 @@ func (m *mix) prepare(ctx context.Context) error {
 	}
 	if err == nil {
 		_, err = m.c.Nodes()[0].CreateGroup(starting, &pb.Group{Name: oneByOne, Behavior: pb.Group_SERIALIZED})
+	}
+	if err == nil && m.opts.hasTeams() {
+		err = m.load.openTeams(starting)
+	}
+	if err == nil && m.opts.hasTeams() {
+		err = m.load.openSyncs(starting)
 	}
 	return err
 }
@@ -128,10 +135,13 @@ func (m *mix) openStore() (func(number int) (string, []string), error) {
 	}
 	return func(number int) (string, []string) {
 		env := []string{"AWS_ACCESS_KEY_ID=" + s3test.AccessKey, "AWS_SECRET_ACCESS_KEY=" + s3test.SecretKey, "AWS_ENDPOINT_URL=" + ways[number]}
-		if m.keepsState() {
-			return "s3://state/cluster?endpoint=" + ways[number], env
+		switch {
+		case !m.keepsState():
+			return state, env
+		case m.simulation != nil:
+			return "s3://state/cluster?endpoint=" + nodes.SimulatedS3, env
 		}
-		return state, env
+		return "s3://state/cluster?endpoint=" + ways[number], env
 	}, nil
 }
 
@@ -160,7 +170,7 @@ func (m *mix) openServer() (endpoint string, err error) {
 		m.opts.Logf("the state is kept in memory: %v", err)
 	}
 	m.http.Transport = servers.InProcess{Host: memoryHost, Handler: s3test.NewServer(), Others: m.http.Transport}
-	m.results = fakeResults{"http://" + memoryHost, m.http}
+	m.results = bucketResults{"http://" + memoryHost, m.http}
 	return "http://" + memoryHost, nil
 }
 

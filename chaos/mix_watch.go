@@ -22,24 +22,26 @@ const (
 	secondLook = 12 * time.Second
 	// nudgeAfter is the longest that the harness waits for a task's next attempt.
 	nudgeAfter = 2 * time.Second
+	// lookPatience limits a request that only looks.
+	lookPatience = 3 * time.Second
 )
 
 // watch looks at transfers and completion groups as their users see them, and
 // at the results of those that have ended.
 func (l *mixLoad) watch(ctx context.Context) {
-	for nodes.Idle(ctx, watchEvery) == nil {
-		l.look(ctx)
+	for n := 0; nodes.Idle(ctx, watchEvery) == nil; n++ {
+		l.look(ctx, l.teams[n%len(l.teams)])
 		l.lookAtSets(ctx)
 	}
 }
 
-// look lists transfers at some node.
-func (l *mixLoad) look(ctx context.Context) {
+// look lists the transfers of a team at some node.
+func (l *mixLoad) look(ctx context.Context, team *mixTeam) {
 	asking, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
 	found, err := nodes.AskAny(asking, l.m.c, func(ctx context.Context, n *nodes.Node) ([]*pb.Transfer, error) {
 		var found []*pb.Transfer
-		for t, err := range n.List(ctx, &pb.ListTransfersRequest{PageSize: pageSize}) {
+		for t, err := range team.on(n).List(ctx, &pb.ListTransfersRequest{PageSize: pageSize}) {
 			if err != nil {
 				return nil, err
 			}
@@ -51,10 +53,15 @@ func (l *mixLoad) look(ctx context.Context) {
 		return // the next one
 	}
 	for _, t := range found {
+		access := team.access(t.GetId(), t.GetDestination())
+		if !team.shown[access] {
+			team.shown[access] = true
+			l.m.rec.Add(history.Event{Access: &access})
+		}
 		l.mu.Lock()
-		j := l.jobs[t.GetId()]
+		j := l.jobs[team.qualify(t.GetId())]
 		l.mu.Unlock()
-		if j != nil {
+		if j != nil && access.Of == team.name {
 			l.saw(ctx, j, t)
 		}
 	}
@@ -62,7 +69,7 @@ func (l *mixLoad) look(ctx context.Context) {
 
 // saw records the state of a transfer and, if the transfer has ended, checks its result.
 func (l *mixLoad) saw(ctx context.Context, j *mixJob, t *pb.Transfer) {
-	shown := shownTransfer(t)
+	shown := j.describe(t)
 	j.mu.Lock()
 	changed := shown != j.shown
 	final := j.final
@@ -83,10 +90,10 @@ func (l *mixLoad) saw(ctx context.Context, j *mixJob, t *pb.Transfer) {
 	}
 }
 
-// shownTransfer is what the API shows of a transfer.
-func shownTransfer(t *pb.Transfer) history.Transfer {
+// describe returns what the API shows of a transfer.
+func (j *mixJob) describe(t *pb.Transfer) history.Transfer {
 	return history.Transfer{
-		ID:         t.GetId(),
+		ID:         j.id,
 		Status:     t.GetStatus().String(),
 		Owner:      t.GetOwner().GetNode(),
 		Epoch:      uint64(t.GetOwner().GetEpoch()),
@@ -145,7 +152,7 @@ func (l *mixLoad) forget(ctx context.Context, j *mixJob) {
 		}
 	}
 	_, err := say(ctx, l, history.Call{Op: "delete", ID: j.id}, func(ctx context.Context, n *nodes.Node) (struct{}, error) {
-		return struct{}{}, n.Delete(ctx, j.id)
+		return struct{}{}, j.team.on(n).Delete(ctx, j.plain())
 	})
 	if err != nil && ctx.Err() != nil {
 		return
@@ -182,7 +189,7 @@ func (l *mixLoad) lookAt(j *mixJob, final bool) history.Look {
 		look.Generation = int(j.content.Generation)
 		return look
 	}
-	r, size, err := l.store(j).open(j.id)
+	r, size, err := l.store(j).open(j.result())
 	if errors.Is(err, fs.ErrNotExist) {
 		return look
 	}
@@ -193,7 +200,7 @@ func (l *mixLoad) lookAt(j *mixJob, final bool) history.Look {
 	}
 	defer r.Close() //nolint:errcheck // it was only read
 	look.Size = size
-	look.Generation, look.Wrong = j.verify(r, size)
+	look.Generation, look.Wrong = verify(j.content, r, size)
 	return look
 }
 
@@ -209,7 +216,7 @@ func (l *mixLoad) remove(j *mixJob) error {
 	if j.purpose == mixUpload {
 		return l.m.far.remove(j)
 	}
-	return l.store(j).remove(j.id)
+	return l.store(j).remove(j.result())
 }
 
 // probe opens results continuously, as a waiting consumer would. A result must be complete as soon
@@ -248,7 +255,7 @@ func (l *mixLoad) lookAtSets(ctx context.Context) {
 	l.mu.Unlock()
 	slices.SortFunc(open, func(a, b *mixSet) int { return slices.Compare([]byte(a.id), []byte(b.id)) })
 	for _, s := range open {
-		asking, cancel := context.WithTimeout(ctx, 3*time.Second)
+		asking, cancel := context.WithTimeout(ctx, lookPatience)
 		g, err := nodes.AskAny(asking, l.m.c, func(ctx context.Context, n *nodes.Node) (*pb.CompletionGroup, error) {
 			return n.CompletionGroup(ctx, s.id)
 		})
@@ -278,14 +285,21 @@ func (l *mixLoad) sawSet(ctx context.Context, s *mixSet, g *pb.CompletionGroup) 
 		shown.Final = ended
 		l.m.rec.Add(history.Event{Group: &shown})
 	}
-	if shown.Task == "" || ended {
-		return
+	if shown.Task != "" && !ended {
+		l.nudge(ctx, l.teams[0], shown.Task)
 	}
-	t, err := nodes.AskAny(ctx, l.m.c, func(ctx context.Context, n *nodes.Node) (*pb.Task, error) { return n.Task(ctx, shown.Task) })
+}
+
+// nudge triggers the next attempt of a task with a long backoff, and reports whether the task has ended.
+func (l *mixLoad) nudge(ctx context.Context, team *mixTeam, id string) (ended bool) {
+	ctx, cancel := context.WithTimeout(ctx, lookPatience)
+	defer cancel()
+	t, err := nodes.AskAny(ctx, l.m.c, func(ctx context.Context, n *nodes.Node) (*pb.Task, error) { return team.on(n).Task(ctx, id) })
 	if err == nil && t.GetStatus() == pb.Task_PENDING && time.Until(t.GetNextAttemptTime().AsTime()) > nudgeAfter {
 		// Ignore the result: a later check observes the outcome of the task.
-		_, _ = nodes.AskAny(ctx, l.m.c, func(ctx context.Context, n *nodes.Node) (*pb.Task, error) { return n.RedeliverTask(ctx, shown.Task) })
+		_, _ = nodes.AskAny(ctx, l.m.c, func(ctx context.Context, n *nodes.Node) (*pb.Task, error) { return team.on(n).RedeliverTask(ctx, id) })
 	}
+	return t.GetStatus() == pb.Task_SUCCEEDED || t.GetStatus() == pb.Task_DEAD_LETTER
 }
 
 // await waits until all work has ended or ctx ends. It enables groups that could not be enabled
@@ -312,16 +326,19 @@ func (l *mixLoad) await(ctx context.Context) {
 			paused := !j.final && (j.last == pb.Transfer_PAUSED || (j.last == pb.Transfer_IDLE && j.completion == ""))
 			j.mu.Unlock()
 			if paused {
-				_, _ = say(ctx, l, history.Call{Op: "resume", ID: j.id}, func(ctx context.Context, n *nodes.Node) (*pb.Transfer, error) {
-					return n.Resume(ctx, j.id)
-				})
+				_, _ = l.command(ctx, "resume", j, (*client.Client).Resume)
 			}
 		}
-		if ids := l.open(); len(ids) == 0 && open == 0 {
-			return
-		} else {
-			l.m.opts.Logf("%d transfers and %d groups have not ended: %.200v", len(ids), open, ids)
+		ids := l.open()
+		for _, s := range l.syncs {
+			if !s.ended.Load() {
+				ids = append(ids, s.id)
+			}
 		}
+		if len(ids) == 0 && open == 0 {
+			return
+		}
+		l.m.opts.Logf("%d groups and these have not ended: %.200v", open, ids)
 		_ = nodes.Idle(ctx, 2*time.Second)
 	}
 }
@@ -331,15 +348,18 @@ func (l *mixLoad) await(ctx context.Context) {
 func (l *mixLoad) lastLooks(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, nodes.StartPatience)
 	defer cancel()
+	for _, s := range l.syncs {
+		s.lookAgain()
+	}
 	for _, j := range l.all() {
-		t, err := say(ctx, l, history.Call{Op: "get", ID: j.id}, func(ctx context.Context, n *nodes.Node) (*pb.Transfer, error) { return n.Get(ctx, j.id) })
+		t, err := l.command(ctx, "get", j, (*client.Client).Get)
 		j.mu.Lock()
 		final := j.final
 		j.mu.Unlock()
 		if err != nil {
 			continue // the checkers miss what was accepted
 		}
-		shown := shownTransfer(t)
+		shown := j.describe(t)
 		shown.Final = true
 		if !final {
 			look := l.lookAt(j, true)

@@ -34,6 +34,8 @@ const (
 	needSimulation
 	// needParts requires contents that go to S3 in several parts.
 	needParts
+	// needSyncs requires syncs in the load.
+	needSyncs
 )
 
 // Nemesis injects one kind of fault into a mix. It is a row of [Nemeses].
@@ -76,7 +78,7 @@ type strike struct {
 }
 
 // Nemeses lists all nemeses.
-var Nemeses = slices.Concat(processNemeses, linkNemeses, storeNemeses, sideNemeses, upgradeNemeses)
+var Nemeses = slices.Concat(processNemeses, linkNemeses, storeNemeses, syncNemeses, sideNemeses, upgradeNemeses)
 
 // have returns the requirements that this mix meets.
 func (m *mix) have() need {
@@ -101,6 +103,9 @@ func (m *mix) have() need {
 	}
 	if m.opts.OldBinary != "" {
 		have |= needOld
+	}
+	if m.opts.hasTeams() {
+		have |= needSyncs
 	}
 	return have
 }

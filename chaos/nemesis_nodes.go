@@ -237,41 +237,53 @@ const (
 // strikeCall kills a node before or after the store executes the node's k-th request. Each use of
 // strikeCall increases k by one.
 func strikeCall(m *mix, dice *mathrand.Rand) *strike {
-	do := []proxy.Action{proxy.Drop, proxy.Lose}[dice.IntN(2)]
+	call := m.calls%mostCalls + 1
+	rule := proxy.Rule{Nth: call, Do: oneOf(dice, proxy.Drop, proxy.Lose)}
+	s := m.killAt(dice, rule, fmt.Sprintf("%s at call %d", rule.Do, call))
+	if s != nil {
+		m.calls = call
+	}
+	return s
+}
+
+// killAt plans to kill a node at the call that a rule selects.
+func (m *mix) killAt(dice *mathrand.Rand, rule proxy.Rule, detail string) *strike {
 	n := m.take(dice)
 	if n == nil {
 		return nil
 	}
-	m.calls = m.calls%mostCalls + 1
-	call := m.calls
+	rule.Node = n.Name
 	return &strike{
 		nodes:  []*nodes.Node{n},
-		detail: fmt.Sprintf("%s at call %d", do, call),
+		detail: detail,
 		begin: func(ctx context.Context) (undo, error) {
-			reached := make(chan struct{})
-			died, release := context.WithCancel(ctx)
-			defer release()
-			end := m.disturb(proxy.Rule{
-				Node: n.Name,
-				Nth:  call,
-				Do:   do,
-				Then: func() {
-					select {
-					case reached <- struct{}{}:
-						<-died.Done()
-					case <-died.Done():
-					}
-				},
-			})
-			select {
-			case <-reached:
-			case <-time.After(killAtCallWithin):
-			case <-ctx.Done():
-			}
-			m.kill(n)
-			return end, nil // who has died is started again
+			m.ambush(ctx, rule, func() { m.kill(n) })
+			return nil, nil // who has died is started again
 		},
 	}
+}
+
+// ambush applies a rule until it strikes a call, and holds that call while do runs. If there is no such
+// call within killAtCallWithin, do runs anyway.
+func (m *mix) ambush(ctx context.Context, rule proxy.Rule, do func()) {
+	reached := make(chan struct{})
+	done, release := context.WithCancel(ctx)
+	defer release()
+	rule.Then = func() {
+		select {
+		case reached <- struct{}{}:
+			<-done.Done()
+		case <-done.Done():
+		}
+	}
+	end := m.disturb(rule)
+	select {
+	case <-reached:
+	case <-time.After(killAtCallWithin):
+	case <-ctx.Done():
+	}
+	do()
+	_ = end(ctx) // a rule is always removed
 }
 
 func strikeRestart(m *mix, dice *mathrand.Rand) *strike {
@@ -385,18 +397,22 @@ func strikeCut(outward, inward bool) func(*mix, *mathrand.Rand) *strike {
 // cut cuts links and returns a function that restores them.
 func (m *mix) cut(ctx context.Context, links [][2]int) (undo, error) {
 	var heals []undo
-	heal := func(ctx context.Context) (failed error) {
-		for _, one := range heals {
-			failed = errors.Join(failed, one(ctx))
-		}
-		return failed
-	}
 	for _, l := range links {
 		one, err := m.links.Cut(ctx, l[0], l[1])
 		heals = append(heals, one)
 		if err != nil {
-			return heal, err
+			return undoAll(heals), err
 		}
 	}
-	return heal, nil
+	return undoAll(heals), nil
+}
+
+// undoAll returns a function that undoes several faults.
+func undoAll(heals []undo) undo {
+	return func(ctx context.Context) (failed error) {
+		for _, heal := range heals {
+			failed = errors.Join(failed, heal(ctx))
+		}
+		return failed
+	}
 }

@@ -52,6 +52,35 @@ func (r *SimulationReport) Faults() (byKind map[string]int, total int) {
 	return byKind, total
 }
 
+// Coverage sums up the states that the runs have reached.
+func (r *SimulationReport) Coverage() check.Coverage {
+	sum := check.Coverage{}
+	for _, run := range r.Runs {
+		sum.Add(run.Report.Coverage)
+	}
+	return sum
+}
+
+// Missed returns the states that the runs are there for and have not reached. Only runs with all kinds
+// of faults and load count toward the number of faults that must reach a state.
+func (r *SimulationReport) Missed() []string {
+	faults := 0
+	unjudged := []string{"S9", "L5"} // simulated nodes share their memory
+	for _, run := range r.Runs {
+		o := run.Report.Options
+		if len(o.Scenario.Kinds) > 0 {
+			continue
+		}
+		for _, n := range run.Report.Faults {
+			faults += n
+		}
+		if o.Permanent != "" {
+			unjudged = unjudged[:1]
+		}
+	}
+	return r.Coverage().Missing(faults, unjudged...)
+}
+
 // String returns the human-readable report.
 func (r *SimulationReport) String() string {
 	var cpu, virtual time.Duration
@@ -69,6 +98,7 @@ func (r *SimulationReport) String() string {
 	for _, kind := range slices.Sorted(maps.Keys(byKind)) {
 		fmt.Fprintf(&b, "  %5d  %s\n", byKind[kind], kind)
 	}
+	b.WriteString(r.Coverage().String())
 	for _, c := range check.All {
 		fmt.Fprintf(&b, "  %s\n", r.verdict(c))
 	}

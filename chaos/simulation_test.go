@@ -21,6 +21,9 @@ func TestSimulation(t *testing.T) {
 			t.Errorf("go run ./chaos/cmd/chaos -simulate -seed %d: %s", run.Seed, v)
 		}
 	}
+	for _, state := range r.Missed() {
+		t.Error(state)
+	}
 	if _, total := r.Faults(); total < 100 {
 		t.Errorf("only %d faults were judged", total)
 	}

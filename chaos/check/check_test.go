@@ -19,7 +19,7 @@ func at(s float64, e history.Event) history.Event {
 }
 
 func create(id string, size int64) history.Event {
-	return at(1, history.Event{Call: &history.Call{Op: "create", ID: id, Outcome: history.OK, Size: size}})
+	return at(1, history.Event{Call: &history.Call{Op: "create", ID: id, Outcome: history.OK, Size: size, PartSize: 10}})
 }
 
 func call(s float64, op, id, code string, outcome history.Outcome) history.Event {
@@ -70,6 +70,29 @@ func process(s float64, step string, wanted bool) history.Event {
 	return at(s, history.Event{Process: &history.Process{Step: step, Wanted: wanted}})
 }
 
+// promiseCase is a history together with the verdict that it must get for one promise.
+type promiseCase struct {
+	id, name string
+	want     State
+	events   []history.Event
+}
+
+func (tc promiseCase) check(t *testing.T) {
+	t.Helper()
+	h := history.New(slices.Clone(tc.events))
+	h.Run = history.Run{Memory: 2, Waste: 1, Serialized: "one", OwnRoutes: true}
+	verdicts := Judge(h)
+	v := verdicts[slices.IndexFunc(verdicts, func(v Verdict) bool { return v.ID == tc.id })]
+	if v.State() != tc.want {
+		t.Errorf("%s, %s, is %s: %v", tc.id, tc.name, v.State(), v.Violations)
+	}
+	for _, violation := range v.Violations {
+		if strings.Contains(violation.String(), "%!") {
+			t.Errorf("%s: %s", tc.id, violation)
+		}
+	}
+}
+
 // TestPromises runs each check on histories that keep its promise and on histories that break it.
 // This catches a check that never reports a violation.
 func TestPromises(t *testing.T) {
@@ -77,11 +100,7 @@ func TestPromises(t *testing.T) {
 	blind := write(2, "a", 1, "RUNNING")
 	blind.Store.IfMatch = ""
 	completed := events{create("t", 100), served(100), shown(5, "t", "COMPLETED", ""), look(5, history.Look{Size: 100, Generation: 1})}
-	for _, tc := range []struct {
-		id, name string
-		want     State
-		events   events
-	}{
+	for _, tc := range []promiseCase{
 		{"S1", "it is there", Held, completed},
 		{"S1", "it is denied", Violated, events{create("t", 1), shown(2, "t", "RUNNING", ""), call(3, "get", "t", "transfer.not_found", history.Refused)}},
 		{"S1", "it is denied, and then deleted", Violated, events{create("t", 1), call(3, "get", "t", "transfer.not_found", history.Refused), call(4, "delete", "t", "", history.OK)}},
@@ -96,7 +115,8 @@ func TestPromises(t *testing.T) {
 		{"S3", "completed, and not", Violated, events{write(1, "a", 1, "COMPLETED"), write(2, "a", 1, "RUNNING")}},
 		{"S3", "without a condition", Violated, events{blind}},
 		{"S4", "once", Held, completed},
-		{"S4", "over and over", Violated, events{create("t", 100), served(100 + spilled + 1)}},
+		{"S4", "over and over", Violated, events{create("t", 100), served(117)}},
+		{"S4", "a little more", Held, events{create("t", 100), served(116)}},
 		{"S5", "repeated", Held, events{delivery(1, "w", "COMPLETED"), delivery(2, "w", "COMPLETED")}},
 		{"S5", "two ids", Violated, events{delivery(1, "w", "COMPLETED"), delivery(2, "x", "COMPLETED")}},
 		{"S5", "too early", Violated, events{delivery(1, "w", "RUNNING")}},
@@ -121,18 +141,7 @@ func TestPromises(t *testing.T) {
 		{"L4", "killed", Held, events{process(1, history.StepStart, false), process(2, history.StepEnd, true)}},
 		{"L4", "it died", Violated, events{process(1, history.StepStart, false), process(2, history.StepEnd, false)}},
 	} {
-		h := history.New(slices.Clone(tc.events))
-		h.Run = history.Run{Memory: 2, Waste: 1, PartSize: 1, Serialized: "one"}
-		for _, v := range Judge(h) {
-			if v.ID == tc.id && v.State() != tc.want {
-				t.Errorf("%s, %s, is %s: %v", tc.id, tc.name, v.State(), v.Violations)
-			}
-			for _, violation := range v.Violations {
-				if strings.Contains(violation.String(), "%!") {
-					t.Errorf("%s: %s", tc.id, violation)
-				}
-			}
-		}
+		tc.check(t)
 	}
 	for _, v := range Judge(history.New(nil)) {
 		if v.State() != NotJudged {

@@ -48,9 +48,14 @@ func (v *view) disturbed(from, to time.Duration) bool {
 // group once.
 func oneEffect(v *view) Result {
 	var r Result
+	judged := 0
 	ids := map[string]string{}
 	for _, e := range v.Deliveries {
 		d := e.Delivery
+		if d.Run != 0 {
+			continue // see S15
+		}
+		judged++
 		if d.Wrong != "" {
 			r.violate(e.At, d.Group, "attempt %d: %s", d.Attempt, d.Wrong)
 		}
@@ -64,7 +69,7 @@ func oneEffect(v *view) Result {
 			}
 		}
 	}
-	return r.of(len(v.Deliveries), "deliveries")
+	return r.of(judged, "deliveries")
 }
 
 // delivered checks promise L3: each task is delivered or visibly abandoned.

@@ -15,11 +15,16 @@ type view struct {
 	accepted map[string]*accepted
 	// written has the writes that the store executed, in order, by record key.
 	written map[string][]*history.Event
+	// leases has the executed writes of each node's lease, in order.
+	leases map[string][]*history.Event
+	rounds []*round
 }
 
 func newView(h *history.History) *view {
 	v := &view{History: h, written: map[string][]*history.Event{}}
 	v.accepted = v.acceptedTransfers()
+	v.leases = v.leaseWrites()
+	v.rounds = v.syncRounds()
 	for _, e := range h.Stores {
 		// Nodes use other keys to probe a store.
 		if s := e.Store; s.Record && s.Status/100 == 2 && (s.Op == "put" || s.Op == "delete") && strings.HasPrefix(s.Key, "shards/") {

@@ -7,10 +7,10 @@ import (
 	"godwit/chaos/history"
 )
 
-// spilled is how many extra bytes an origin may serve for one transfer without any fault. Such
-// bytes are lost in the buffers of a connection that is closed mid-response because other
-// connections have fetched the rest.
-const spilled = 8 * mib
+// spilled is how many parts an origin may serve in vain for one transfer without any fault. They are
+// lost in the buffers of a connection that is closed mid-response because other connections have fetched
+// the rest.
+const spilled = 1.6
 
 // fetched describes the load that a transfer put on its origin.
 type fetched struct {
@@ -39,7 +39,8 @@ func (f *fetched) explained(run history.Run) int64 {
 	if f.Whole {
 		afresh += causes + f.broken
 	}
-	return int64(causes)*run.Waste + int64(f.broken)*run.PartSize + int64(max(afresh, 0))*f.Size + spilled
+	parts := float64(causes)*run.Waste + float64(f.broken) + spilled
+	return int64(parts*float64(min(f.PartSize, f.Size))) + int64(max(afresh, 0))*f.Size
 }
 
 // fetchedTransfers are the transfers of known size that an origin has served.

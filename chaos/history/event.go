@@ -32,6 +32,9 @@ type Event struct {
 	Transfer *Transfer `json:"transfer,omitempty"`
 	Group    *Group    `json:"group,omitempty"`
 	Finding  *Finding  `json:"finding,omitempty"`
+	Change   *Change   `json:"change,omitempty"`
+	Sync     *Sync     `json:"sync,omitempty"`
+	Access   *Access   `json:"access,omitempty"`
 }
 
 // Run is the first event. It holds the parameters needed to repeat the run.
@@ -40,14 +43,15 @@ type Run struct {
 	Seed     uint64 `json:"seed"`
 	Nodes    int    `json:"nodes"`
 	Store    string `json:"store"`
-	// Waste is how many bytes one transfer may fetch again per fault. PartSize is how many bytes it
-	// may fetch again per broken connection. Memory is the maximum resident memory of a node, in
-	// bytes.
-	Waste    int64 `json:"waste"`
-	PartSize int64 `json:"partSize"`
-	Memory   int64 `json:"memory"`
+	// Waste is how many parts one transfer may fetch again per fault. Memory is the maximum resident
+	// memory of a node, in bytes.
+	Waste  float64 `json:"waste"`
+	Memory int64   `json:"memory"`
 	// Serialized is the transfer group whose members run one at a time.
 	Serialized string `json:"serialized"`
+	// OwnRoutes is set if each request for a result is known to come from the node of its event. Otherwise
+	// that is the node that has created the transfer or sync, whose endpoint all later owners use.
+	OwnRoutes bool `json:"ownRoutes,omitempty"`
 }
 
 // Fault is a fault that a nemesis injected. It lasts from the At to the End of its event. The event
@@ -107,7 +111,7 @@ type Process struct {
 // Call is a call of the API, or a command.
 type Call struct {
 	// Op is "create", "get", "list", "cancel", "pause", "resume", "retry", "delete",
-	// "completion.create", "completion.enable", "drain".
+	// "completion.create", "completion.enable", "sync.run", "drain".
 	Op string `json:"op"`
 	ID string `json:"id,omitempty"`
 	// Outcome is OK, Refused if the response shows that the call had no effect, or Unknown.
@@ -120,6 +124,8 @@ type Call struct {
 	// -1 for a transfer that must fail.
 	Group string `json:"group,omitempty"`
 	Size  int64  `json:"size,omitempty"`
+	// PartSize is that of a created transfer, in bytes.
+	PartSize int64 `json:"partSize,omitempty"`
 	// Expect is the error code of a transfer that must fail, "" for any code.
 	Expect string `json:"expect,omitempty"`
 	// Whole is set if the origin does not support ranges, so that each interruption restarts the
@@ -149,22 +155,48 @@ type Store struct {
 	Part        int    `json:"part,omitempty"`
 	IfMatch     string `json:"ifMatch,omitempty"`
 	IfNoneMatch string `json:"ifNoneMatch,omitempty"`
-	ETag        string `json:"etag,omitempty"`
-	Size        int64  `json:"size,omitempty"`
+	// IfSource is the condition on the source of a server-side copy.
+	IfSource string `json:"ifSource,omitempty"`
+	ETag     string `json:"etag,omitempty"`
+	Size     int64  `json:"size,omitempty"`
 	// Status is the store's response status, 0 if the request did not reach the store. Told is the
 	// status that the node received, 0 if it got no response.
 	Status int `json:"status,omitempty"`
 	Told   int `json:"told,omitempty"`
 	// Fault is the fault that the proxy injected, "" for none.
 	Fault string `json:"fault,omitempty"`
-	// The following fields describe the record in the body. Phase is a transfer's phase, and
-	// Released is set if the owner releases the record.
+	// The following fields describe the record in the body. Phase is that of a transfer or a batch,
+	// and Released is set if the owner releases the record.
 	Epoch       uint64 `json:"epoch,omitempty"`
 	Owner       string `json:"owner,omitempty"`
 	Incarnation string `json:"incarnation,omitempty"`
 	Phase       string `json:"phase,omitempty"`
 	Released    bool   `json:"released,omitempty"`
+	// Run names the sync and the run of a batch.
+	Run string `json:"run,omitempty"`
+	// Revoked is set for a lease that another node has revoked. PortRefused means that the port of the
+	// lease's node has refused connections.
+	Revoked     bool `json:"revoked,omitempty"`
+	PortRefused bool `json:"portRefused,omitempty"`
+	// Owners are the incarnations in the table of owners.
+	Owners []string `json:"owners,omitempty"`
 }
+
+// The phases of a batch.
+const (
+	BatchCopying  = "COPYING"
+	BatchDeleting = "DELETING"
+	BatchEnded    = "ENDED"
+)
+
+// The keys of the table of owners and of the leases. A lease has the name of its node after the prefix.
+const (
+	OwnersKey   = "owners"
+	LeasePrefix = "nodes/"
+)
+
+// Executed reports whether the store has carried out the request.
+func (s *Store) Executed() bool { return s.Status/100 == 2 }
 
 // Serve is a response of an origin.
 type Serve struct {
@@ -180,7 +212,9 @@ type Serve struct {
 
 // Delivery is a webhook as its receiver saw it.
 type Delivery struct {
+	// Group is the completion group or the sync that is reported. Run is the number of a sync's run.
 	Group   string `json:"group"`
+	Run     int    `json:"run,omitempty"`
 	Webhook string `json:"webhook"`
 	Attempt int    `json:"attempt"`
 	// Reply is "taken", "refused" or "dropped" (accepted without a response).

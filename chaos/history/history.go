@@ -16,7 +16,7 @@ type History struct {
 	// These fields hold the events of each kind, in the same order as Events. Faults are also
 	// ordered by start time.
 	Faults, Processes, Calls, Stores, Serves, Deliveries,
-	Looks, Samples, Transfers, Groups, Findings []*Event
+	Looks, Samples, Transfers, Groups, Findings, Changes, Syncs, Accesses []*Event
 
 	lives map[string][]Life
 }
@@ -75,6 +75,12 @@ func (h *History) file(e *Event) {
 		add(&h.Groups)
 	case e.Finding != nil:
 		add(&h.Findings)
+	case e.Change != nil:
+		add(&h.Changes)
+	case e.Sync != nil:
+		add(&h.Syncs)
+	case e.Access != nil:
+		add(&h.Accesses)
 	}
 }
 

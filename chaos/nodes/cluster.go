@@ -37,6 +37,8 @@ type Options struct {
 	// needed to reach the store. Each node may have its own route, which can be disturbed
 	// separately.
 	Store func(number int) (url string, env []string)
+	// Token is the root token of the API; "" lets everybody in.
+	Token string
 	// Seed makes the decisions repeatable. It does not control the behavior of the processes.
 	Seed uint64
 	// Driver runs the nodes; nil runs them on loopback.
@@ -92,6 +94,9 @@ func (c *Cluster) prepare() error {
 	if err := os.MkdirAll(Files(c.opts.Folder), 0o700); err != nil {
 		return fmt.Errorf("start a cluster: %w", err)
 	}
+	if err := os.WriteFile(c.tokenFile(), []byte(c.opts.Token), 0o600); err != nil {
+		return fmt.Errorf("start a cluster: %w", err)
+	}
 	if _, err := os.Stat(c.keyFile()); !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
@@ -100,6 +105,8 @@ func (c *Cluster) prepare() error {
 	}
 	return nil
 }
+
+func (c *Cluster) tokenFile() string { return filepath.Join(c.opts.Folder, "api.token") }
 
 func (c *Cluster) keyFile() string { return filepath.Join(c.opts.Folder, "secrets.key") }
 
@@ -116,6 +123,7 @@ func (c *Cluster) Add() (*Node, error) {
 		folder: c.opts.Folder,
 		driver: c.opts.Driver,
 		http:   c.http,
+		token:  c.opts.Token,
 		binary: c.opts.Binary,
 		rec:    c.opts.Recorder,
 		Log:    filepath.Join(c.opts.Folder, name+".log"),
@@ -153,6 +161,9 @@ func (c *Cluster) config(n *Node) config.Config {
 		SecretsKeyFile: c.keyFile(),
 		Insecure:       true,
 		LogLevel:       "debug",
+	}
+	if c.opts.Token != "" {
+		cfg.APITokenFile = c.tokenFile()
 	}
 	for _, other := range c.nodes {
 		if other != n {

@@ -34,6 +34,7 @@ func (n *Node) Members(ctx context.Context) (map[string]Member, error) {
 		return nil, fmt.Errorf("list nodes: %w", err)
 	}
 	r.Header.Set("Content-Type", "application/json")
+	r.Header.Set("Authorization", "Bearer "+n.token)
 	resp, err := n.http.Do(r)
 	if err != nil {
 		return nil, fmt.Errorf("list nodes: %w", err)

@@ -2,6 +2,7 @@ package nodes
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -41,6 +42,7 @@ type Node struct {
 	driver Driver
 	state  string
 	http   *http.Client
+	token  string
 	config config.Config
 	env    []string
 	folder string
@@ -66,6 +68,7 @@ func (n *Node) URL() string { return "http://" + n.API }
 func (n *Node) NewClient(cfg client.Config) (*client.Client, error) {
 	cfg.Servers = []string{n.URL()}
 	cfg.HTTPClient = n.http
+	cfg.Token = cmp.Or(cfg.Token, n.token)
 	cfg.CallTimeout = 10 * time.Second
 	return client.New(cfg)
 }

@@ -2,6 +2,7 @@ package proxy
 
 import (
 	"encoding/xml"
+	"fmt"
 	"net/http"
 	"strconv"
 	"strings"
@@ -43,6 +44,7 @@ func (p *Proxy) read(node string, r *http.Request) *call {
 	c.seen.Part, _ = strconv.Atoi(q.Get("partNumber"))
 	c.seen.IfMatch = strings.Trim(r.Header.Get("If-Match"), `"`)
 	c.seen.IfNoneMatch = strings.Trim(r.Header.Get("If-None-Match"), `"`)
+	c.seen.IfSource = strings.Trim(r.Header.Get("X-Amz-Copy-Source-If-Match"), `"`)
 	return c
 }
 
@@ -82,8 +84,40 @@ func (c *call) whole() bool {
 	return false
 }
 
-// note reads the envelope of a record. A body that is not a record is ignored.
+// note reads the body of a record. A body that is not a record is ignored.
 func (c *call) note(body []byte) {
+	switch key := c.seen.Key; {
+	case key == history.OwnersKey:
+		c.noteOwners(body)
+	case strings.HasPrefix(key, history.LeasePrefix):
+		c.noteLease(body)
+	default:
+		c.noteEnvelope(body)
+	}
+}
+
+func (c *call) noteOwners(body []byte) {
+	var table recordv1.Owners
+	if proto.Unmarshal(body, &table) != nil {
+		return
+	}
+	for _, owner := range table.GetNodes() {
+		c.seen.Owners = append(c.seen.Owners, owner.GetIncarnation())
+	}
+}
+
+func (c *call) noteLease(body []byte) {
+	var lease recordv1.Lease
+	if proto.Unmarshal(body, &lease) != nil {
+		return
+	}
+	c.seen.Incarnation = lease.GetIncarnation()
+	c.seen.Released = lease.GetReleased()
+	c.seen.Revoked = lease.GetRevokedBy() != ""
+	c.seen.PortRefused = lease.GetPortRefused()
+}
+
+func (c *call) noteEnvelope(body []byte) {
 	var e recordv1.Envelope
 	if len(body) == 0 || proto.Unmarshal(body, &e) != nil || e.GetFormat() == 0 || xxhash.Sum64(e.GetBody()) != e.GetChecksum() {
 		return
@@ -96,6 +130,21 @@ func (c *call) note(body []byte) {
 	if strings.Contains(c.seen.Key, "/t/") && proto.Unmarshal(e.GetBody(), &t) == nil {
 		c.seen.Phase = t.GetPhase()
 	}
+	var b recordv1.Batch
+	if strings.Contains(c.seen.Key, "/b/") && proto.Unmarshal(e.GetBody(), &b) == nil {
+		c.seen.Run = fmt.Sprintf("%s/%d", b.GetSync(), b.GetRun())
+		c.seen.Phase = phaseOf(&b)
+	}
+}
+
+func phaseOf(b *recordv1.Batch) string {
+	switch {
+	case b.GetResult() != nil:
+		return history.BatchEnded
+	case b.GetDeletes():
+		return history.BatchDeleting
+	}
+	return history.BatchCopying
 }
 
 // noteUpload reads the response to a request that creates an upload.

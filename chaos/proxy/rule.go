@@ -3,6 +3,7 @@ package proxy
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"golang.org/x/time/rate"
@@ -49,6 +50,8 @@ type Rule struct {
 	Node  string
 	Ops   []string
 	Scope Scope
+	// Key is a part of the keys that match.
+	Key string
 	// Nth restricts the fault to the nth matching call, counted from 1; 0 means any call. Chance is
 	// the probability of the fault for a matching call; 0 means always.
 	Nth    int
@@ -89,6 +92,9 @@ type live struct {
 // strikes counts a call if it matches, and reports whether the fault applies. chance is in [0, 1).
 func (l *live) strikes(c *call, chance float64) bool {
 	if (l.Node != "" && l.Node != c.node) || (len(l.Ops) > 0 && !slices.Contains(l.Ops, c.seen.Op)) || (l.Scope != "" && (l.Scope == State) != c.seen.Record) {
+		return false
+	}
+	if !strings.Contains(c.seen.Key, l.Key) {
 		return false
 	}
 	l.matched++

@@ -1,6 +1,7 @@
 package servers
 
 import (
+	"cmp"
 	"crypto/rand"
 	"encoding/base64"
 	"encoding/json"
@@ -16,6 +17,7 @@ import (
 	"godwit/chaos/history"
 	"godwit/internal/webhook"
 	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/namespace"
 )
 
 // maxEvent bounds a delivery, in bytes.
@@ -35,14 +37,20 @@ const (
 
 // event is the part of a delivery that is looked at.
 type event struct {
-	ID, Subject string
-	Data        struct {
-		ID        string
+	ID, Subject, Namespace string
+	Data                   struct {
+		ID, Name  string
+		Run       int
 		Transfers []struct{ ID, Status string }
 	}
 }
 
-// Receiver is the web server that receives the webhooks of a mix's completion groups.
+// isAbout reports whether the event names the completion group or the sync with a qualified id.
+func (e *event) isAbout(id string) bool {
+	return namespace.Qualify(e.Namespace, e.Subject) == id && cmp.Or(e.Data.ID, e.Data.Name) == e.Subject
+}
+
+// Receiver is the web server that receives the webhooks of a mix's completion groups and syncs.
 type Receiver struct {
 	rec    *history.Recorder
 	Server *http.Server
@@ -72,7 +80,7 @@ func StartReceiver(l net.Listener, rec *history.Recorder) *Receiver {
 	return r
 }
 
-// Add makes the hook of a group.
+// Add makes the hook of a group or a sync.
 func (r *Receiver) Add(group string) *pb.Webhook {
 	h := &hook{secret: "whsec_" + base64.StdEncoding.EncodeToString([]byte(rand.Text() + rand.Text())[:32])}
 	r.mu.Lock()
@@ -152,10 +160,11 @@ func (r *Receiver) take(req *http.Request, body []byte) *history.Delivery {
 	default:
 		if err := json.Unmarshal(body, &e); err != nil {
 			d.Wrong = err.Error()
-		} else if e.ID != d.Webhook || e.Subject != group || e.Data.ID != group {
-			d.Wrong = fmt.Sprintf("it has the id %q and speaks of %q, %q and %q", d.Webhook, e.ID, e.Subject, e.Data.ID)
+		} else if e.ID != d.Webhook || !e.isAbout(group) {
+			d.Wrong = fmt.Sprintf("it has the id %q and says %+v", d.Webhook, e)
 		}
 	}
+	d.Run = e.Data.Run
 	for _, t := range e.Data.Transfers {
 		d.Members[t.ID] = t.Status
 	}

@@ -43,6 +43,8 @@ func simulate(ctx context.Context, opts chaos.SimulationOptions, flags *flag.Fla
 		return 2, err
 	case failed:
 		return 1, errors.New("promises were broken")
+	case len(r.Missed()) > 0:
+		return 1, errors.New(strings.Join(r.Missed(), "\n"))
 	}
 	return 0, nil
 }

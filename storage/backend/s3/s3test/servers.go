@@ -3,6 +3,7 @@ package s3test
 import (
 	"context"
 	"fmt"
+	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
+	"github.com/minio/minio-go/v7/pkg/signer"
 
 	"godwit/storage/backend/webtest"
 )
@@ -131,4 +133,10 @@ func serve(tb testing.TB, cmd *exec.Cmd, addr string) (endpoint string) {
 		case <-again.C:
 		}
 	}
+}
+
+// Sign returns a request with the signature that the servers of this package accept.
+func Sign(r *http.Request) *http.Request {
+	r.Header.Set("X-Amz-Content-Sha256", "UNSIGNED-PAYLOAD")
+	return signer.SignV4(*r, AccessKey, SecretKey, "", "us-east-1")
 }

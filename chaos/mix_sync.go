@@ -1,0 +1,285 @@
+package chaos
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	mathrand "math/rand/v2"
+	"path/filepath"
+	"sync/atomic"
+	"time"
+
+	"godwit/chaos/history"
+	"godwit/chaos/nodes"
+	"godwit/client"
+	pb "godwit/protos/godwit/v1"
+)
+
+const (
+	// syncName is the name of the sync in each namespace.
+	syncName = "mirror"
+	// syncFolder and copyFolder have the source and the destination of a sync.
+	syncFolder = "original/"
+	copyFolder = "copy/"
+	// wideTree is a number of files for which a run has several batches.
+	wideTree   = 60
+	narrowTree = 8
+	// syncRest is the mean time between the end of a run and the next change.
+	syncRest = 15 * time.Second
+	// copyPatience limits the wait for a fleeting file.
+	copyPatience = 10 * time.Second
+)
+
+// mixSync is a sync with --delete that runs again and again while its source changes.
+type mixSync struct {
+	*mixTree
+	l    *mixLoad
+	team *mixTeam
+	// due ends the rest before the next change.
+	due chan struct{}
+	// last is the last observation, and tasks report the observed runs.
+	last  history.Sync
+	tasks []string
+	// ended is set when all its runs have ended and were reported.
+	ended atomic.Bool
+}
+
+// openSyncs gives each team a sync. The first one is wide and writes to S3, the second one writes to files.
+func (l *mixLoad) openSyncs(ctx context.Context) error {
+	m := l.m
+	for i, at := range l.dice.Perm(len(l.teams)) {
+		team := l.teams[at]
+		end := func(folder string, objects bool) mixEnd {
+			if objects && m.proxy != nil {
+				return mixEnd{bucketResults{m.s3, m.http}, team.folder() + folder}
+			}
+			return mixEnd{folderResults{nodes.Files(m.opts.Folder)}, team.folder() + folder}
+		}
+		s := &mixSync{l: l, team: team, due: make(chan struct{}, 1)}
+		s.mixTree = &mixTree{
+			id:   team.qualify(syncName),
+			from: end(syncFolder, l.dice.IntN(2) == 0),
+			to:   end(copyFolder, i != 1),
+			dice: mathrand.New(mathrand.NewPCG(m.opts.Seed, 30+uint64(i))),
+			rec:  m.rec,
+			read: map[string]readFile{},
+		}
+		// A large file costs as much as many simulated faults.
+		if m.simulation == nil || m.opts.Seed%3 == 0 {
+			s.large = i == 1+int(m.opts.Seed%2)
+		}
+		width := narrowTree
+		if i == 0 {
+			width = wideTree
+		}
+		s.change(s.plant(width))
+		if err := s.create(ctx); err != nil {
+			return err
+		}
+		l.syncs = append(l.syncs, s)
+	}
+	return nil
+}
+
+func (s *mixSync) create(ctx context.Context) error {
+	retries := int32(1000) // faults are not to be a reason to give up
+	settings := &pb.Sync{
+		Name:      syncName,
+		Template:  &pb.Transfer{Source: s.endpoint(s.from, syncFolder), Destination: s.endpoint(s.to, copyFolder), Retries: &retries},
+		Delete:    pb.Sync_OWN,
+		MaxDelete: "off",
+		Checksums: s.checksums(),
+		Webhook:   s.l.m.hooks.Add(s.id),
+	}
+	s.l.m.hooks.Expect(s.id)
+	_, err := s.team.on(s.l.m.c.Nodes()[0]).CreateSync(ctx, &pb.CreateSyncRequest{Sync: settings})
+	return err
+}
+
+// hurrySyncs makes the syncs that write to S3 begin their next round as soon as they can.
+func (l *mixLoad) hurrySyncs() {
+	for _, s := range l.syncs {
+		if _, objects := s.to.store.(bucketResults); !objects {
+			continue
+		}
+		select {
+		case s.due <- struct{}{}:
+		default:
+		}
+	}
+}
+
+// endpoint names an end for the API.
+func (s *mixSync) endpoint(end mixEnd, folder string) *pb.Endpoint {
+	if files, ok := end.store.(folderResults); ok {
+		return &pb.Endpoint{Url: "file://" + filepath.Join(files.folder, end.prefix) + "/"}
+	}
+	return &pb.Endpoint{Url: teamRemote + ":" + folder}
+}
+
+// run changes the source and runs the sync, until the load stops.
+func (s *mixSync) run(ctx context.Context) {
+	defer s.ended.Store(true)
+	if err := s.rounds(ctx); err != nil {
+		s.observe(&pb.Sync{Run: int32(s.last.Run + 1), Reason: err.Error()})
+	}
+	for _, task := range s.tasks {
+		for !s.l.nudge(ctx, s.team, task) && nodes.Idle(ctx, watchEvery) == nil {
+			continue
+		}
+	}
+}
+
+// rounds returns an error if a run was refused or has not ended.
+func (s *mixSync) rounds(ctx context.Context) error {
+	for {
+		if err := s.round(ctx); err != nil {
+			return err
+		}
+		hurried := false
+		select {
+		case <-time.After(syncRest/2 + time.Duration(s.dice.Int64N(int64(syncRest)))):
+		case <-s.due:
+			hurried = true // a fault is about to strike the run
+		case <-s.l.stopping:
+			return nil
+		}
+		spoiled := s.failing
+		c := s.grow()
+		switch kind := s.dice.IntN(6); {
+		case kind < 2 && !spoiled && !hurried:
+			s.spoil(c)
+		case kind < 3, hurried:
+			var err error
+			if c, err = s.interrupt(ctx, c); err != nil {
+				return err
+			}
+		}
+		s.change(c)
+	}
+}
+
+func (s *mixSync) change(c *history.Change) {
+	if err := s.apply(c); err != nil {
+		s.l.m.fail(fmt.Errorf("change the source of %s: %w", s.id, err))
+	}
+}
+
+// interrupt makes a change with a fleeting file, and starts a run. Once that file has been copied, it
+// returns the change that removes it. The run has not ended by then.
+func (s *mixSync) interrupt(ctx context.Context, first *history.Change) (*history.Change, error) {
+	fleeting := fmt.Sprint(fleetingFile, first.Version)
+	first.Written = append(first.Written, fleeting)
+	s.change(first)
+	if _, err := s.request(ctx); err != nil {
+		return nil, err
+	}
+	waiting, cancel := context.WithTimeout(ctx, copyPatience)
+	defer cancel()
+	for nodes.Idle(waiting, 5*nodes.Glance) == nil {
+		if version, _ := s.versionOf(fleeting); version != 0 { // the next look reports an error
+			break
+		}
+	}
+	second := s.next()
+	second.Removed = []string{fleeting}
+	return second, nil
+}
+
+// request requests a run until that succeeds, is refused, or the mix ends.
+func (s *mixSync) request(ctx context.Context) (*pb.Sync, error) {
+	call := history.Call{Op: "sync.run", ID: s.id}
+	for {
+		answer, err := say(ctx, s.l, call, func(ctx context.Context, n *nodes.Node) (*pb.Sync, error) {
+			return s.team.on(n).RunSync(ctx, syncName, false)
+		})
+		if outcome, _ := outcomeOfCall(call.Op, err); outcome != history.Unknown || ctx.Err() != nil {
+			return answer, err
+		}
+	}
+}
+
+// round requests a run, waits for its end, and records what it has done.
+func (s *mixSync) round(ctx context.Context) error {
+	requested, err := s.request(ctx)
+	if err != nil {
+		return err
+	}
+	s.trespass(ctx)
+	shown := requested
+	for nodes.Idle(ctx, watchEvery) == nil {
+		now, err := s.get(ctx, s.team.name)
+		if err != nil {
+			continue
+		}
+		shown = now
+		if shown.GetRun() >= requested.GetRun() && !client.SyncActive(shown) {
+			s.observe(shown)
+			return nil
+		}
+	}
+	return fmt.Errorf("it has not ended: run %d is %s on %s: %s", shown.GetRun(), shown.GetStatus(), shown.GetNode(), shown.GetReason())
+}
+
+// get asks for the sync of a namespace, with the token of the team.
+func (s *mixSync) get(ctx context.Context, namespace string) (*pb.Sync, error) {
+	ctx, cancel := context.WithTimeout(ctx, lookPatience)
+	defer cancel()
+	return nodes.AskAny(ctx, s.l.m.c, func(ctx context.Context, n *nodes.Node) (*pb.Sync, error) {
+		return s.team.into(namespace, n).Sync(ctx, syncName)
+	})
+}
+
+// trespass now and then asks for the sync of any team.
+func (s *mixSync) trespass(ctx context.Context) {
+	if s.dice.IntN(3) != 0 {
+		return
+	}
+	other := s.l.teams[s.dice.IntN(len(s.l.teams))]
+	if shown, err := s.get(ctx, other.name); err == nil {
+		s.rec.Add(history.Event{Access: new(s.team.access(syncName, shown.GetTemplate().GetDestination()))})
+	}
+}
+
+// observe records a run together with the destination.
+func (s *mixSync) observe(shown *pb.Sync) {
+	c := shown.GetCounts()
+	s.last = history.Sync{
+		ID:     s.id,
+		Run:    int(shown.GetRun()),
+		Status: shown.GetStatus().String(),
+		Reason: cmp.Or(shown.GetError().GetMessage(), shown.GetReason()),
+		Task:   shown.GetTask(),
+		Counts: history.Counts{
+			New:       int(c.GetNew()),
+			Changed:   int(c.GetChanged()),
+			Repaired:  int(c.GetRepaired()),
+			Adopted:   int(c.GetAdopted()),
+			Unchanged: int(c.GetUnchanged()),
+			Deleted:   int(c.GetDeleted()),
+			Skipped:   int(c.GetSkipped()),
+			Vanished:  int(c.GetVanished()),
+			Failed:    int(c.GetFailed()),
+			Extra:     int(c.GetExtra()),
+		},
+	}
+	for _, f := range shown.GetFailures() {
+		s.last.Reason += fmt.Sprintf("; %s: %s", f.GetPath(), f.GetError().GetMessage())
+	}
+	if s.last.Task != "" {
+		s.tasks = append(s.tasks, s.last.Task)
+	}
+	s.lookAgain()
+}
+
+// lookAgain records the last run with the destination as it is now.
+func (s *mixSync) lookAgain() {
+	seen := s.last
+	e := history.Event{At: s.rec.Now(), Sync: &seen}
+	var err error
+	if seen.Files, err = s.destination(); err != nil {
+		s.l.m.fail(fmt.Errorf("read the destination of %s: %w", s.id, err))
+	}
+	e.End = s.rec.Now()
+	s.rec.Add(e)
+}

@@ -1,0 +1,75 @@
+package chaos
+
+import (
+	"context"
+	"fmt"
+	mathrand "math/rand/v2"
+	"time"
+
+	"godwit/chaos/nodes"
+	"godwit/chaos/proxy"
+)
+
+// syncNemeses strike at the moment when a sync changes its destination, which chance seldom does. Only
+// a simulation knows which node sends such a request.
+var syncNemeses = []Nemesis{
+	{
+		Kind:   "kill.copy",
+		About:  "a node dies when it writes a file of a sync, done or not",
+		Needs:  needSimulation | needSyncs,
+		Weight: 10,
+		Strike: strikeBatch("put"),
+	},
+	{
+		Kind:   "kill.delete",
+		About:  "a node dies when it deletes a file of a sync, done or not",
+		Needs:  needSimulation | needSyncs,
+		Weight: 6,
+		Strike: strikeBatch("delete"),
+	},
+	{
+		Kind:   "store.lease",
+		About:  "a node loses the state store while it repeats a write to a destination",
+		Needs:  needSimulation,
+		Weight: 8,
+		Strike: strikeLease,
+	},
+	{
+		Kind:   "store.replay",
+		About:  "writes of a sync arrive again after later ones",
+		Needs:  needObjects | needSyncs,
+		Weight: 3,
+		Strike: strikeStore(proxy.Rule{Ops: []string{"put"}, Key: copyFolder, Do: proxy.Duplicate}),
+	},
+}
+
+// strikeBatch kills a node at one of its next requests of a kind to the destination of a sync.
+func strikeBatch(op string) func(*mix, *mathrand.Rand) *strike {
+	return func(m *mix, dice *mathrand.Rand) *strike {
+		rule := proxy.Rule{Ops: []string{op}, Key: copyFolder, Nth: 1 + dice.IntN(2), Do: oneOf(dice, proxy.Drop, proxy.Lose, proxy.Lose)}
+		s := m.killAt(dice, rule, fmt.Sprintf("%s at request %d", rule.Do, rule.Nth))
+		if s != nil {
+			m.load.hurrySyncs()
+		}
+		return s
+	}
+}
+
+// strikeLease refuses a write of a node to a destination, and from then on its requests to the state
+// store. Its further attempts fail so slowly that they outlast its lease.
+func strikeLease(m *mix, dice *mathrand.Rand) *strike {
+	writes := proxy.Rule{Ops: []string{"put", "delete"}, Scope: proxy.Data, Do: proxy.Refuse}
+	decide := lasting(14, 20, func(ctx context.Context, m *mix, n *nodes.Node, _ int) (undo, error) {
+		first := writes
+		first.Node = n.Name
+		slow := first
+		slow.Delay = proxy.Delay{Min: 4 * time.Second}
+		var heals []undo
+		m.load.hurrySyncs()
+		m.ambush(ctx, first, func() {
+			heals = []undo{m.disturb(slow), m.disturb(proxy.Rule{Node: n.Name, Scope: proxy.State, Do: proxy.Refuse})}
+		})
+		return undoAll(heals), nil
+	})
+	return decide(m, dice)
+}
