@@ -123,6 +123,7 @@ func newSystem(cfg Config) *System {
 		Explainer:     s.explainer,
 		Records:       s.records,
 		RequireFormat: s.router.RequireFormat,
+		Namespaces:    cfg.Namespaces,
 	}
 	s.warm = &warmactor.Requests{Router: s.router, Records: s.records, Access: rules}
 	s.hub = watch.New(watch.Config{

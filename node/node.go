@@ -232,8 +232,8 @@ func (n *Node) openSource() error {
 		return err
 	}
 	n.remotes = &remoteRegistry{
-		Check:     func(ns string, r *remote.Remote) *errcode.Error { return n.scopes.of(ns).rules.CheckRemote(r) },
-		Transfers: func(ctx context.Context, q actors.Query) (actors.Page, error) { return n.engine.List(ctx, q) },
+		Check: func(ns string, r *remote.Remote) *errcode.Error { return n.scopes.of(ns).rules.CheckRemote(r) },
+		Users: func(ctx context.Context, name string) ([]string, error) { return n.engine.UsersOfRemote(ctx, name) },
 	}
 	config := n.networkConfig()
 	routes, err := network.New(config)

@@ -10,22 +10,16 @@ import (
 
 	"golang.org/x/sync/semaphore"
 
-	"godwit/actors"
 	"godwit/actors/record"
 	"godwit/internal/caller"
 	"godwit/storage/backend"
-	"godwit/transfer"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
 	"godwit/transfer/remote"
 )
 
-const (
-	// remoteMaxAge is how long a node uses a remote without reading its record again.
-	remoteMaxAge = 2 * time.Second
-	// remoteRefreshTimeout bounds the wait for the state store while an older copy is cached.
-	remoteRefreshTimeout = time.Second
-)
+// remoteRefreshTimeout bounds the wait for the state store while an older copy is cached.
+const remoteRefreshTimeout = time.Second
 
 // remoteRegistry is safe for concurrent use. Its fields must be set before the first call. Its methods work in
 // the namespace of their context, with plain names.
@@ -33,8 +27,8 @@ type remoteRegistry struct {
 	Records *record.Store
 	// Check applies the access rules of a namespace to a remote.
 	Check func(ns string, r *remote.Remote) *errcode.Error
-	// Transfers lists the transfers of all nodes.
-	Transfers func(context.Context, actors.Query) (actors.Page, error)
+	// Users returns the work that needs a remote; see [actors.System.UsersOfRemote].
+	Users func(ctx context.Context, name string) ([]string, error)
 
 	cache sync.Map // from qualified name to *entry
 }
@@ -67,7 +61,7 @@ func (in namespaceRemotes) Current(ctx context.Context, name string) (*remote.Re
 
 // Cached implements [backend.Remotes].
 func (g *remoteRegistry) Cached(ctx context.Context, name string) (*remote.Remote, error) {
-	return g.find(ctx, name, time.Now().Add(-remoteMaxAge))
+	return g.find(ctx, name, time.Now().Add(-remote.MaxAge))
 }
 
 // Current implements [backend.Remotes]. While the state store is unavailable it returns the last
@@ -213,8 +207,8 @@ func (g *remoteRegistry) change(ctx context.Context, name string, change func(*r
 	return g.Records.ChangeRemote(ctx, name, change)
 }
 
-// Delete removes a remote. Without force it fails with remote.in_use while unfinished transfers use
-// the remote.
+// Delete removes a remote. Without force it fails with remote.in_use while syncs, warm sets or
+// unfinished transfers use the remote.
 func (g *remoteRegistry) Delete(ctx context.Context, name string, force bool) error {
 	if !force {
 		if _, err := g.Get(ctx, name); errors.Is(err, &errcode.Error{Code: errcode.RemoteNotFound}) {
@@ -229,43 +223,21 @@ func (g *remoteRegistry) Delete(ctx context.Context, name string, force bool) er
 	return g.Records.DeleteRemote(ctx, name)
 }
 
-const (
-	// usersPage is how many transfers are examined at a time. maxUsers is how many transfers an
-	// error names.
-	usersPage = 500
-	maxUsers  = 3
-)
+// maxUsers is how many users of a remote an error names.
+const maxUsers = 10
 
 func (g *remoteRegistry) checkUnused(ctx context.Context, name string) error {
-	q := actors.Query{Namespace: caller.Namespace(ctx), Limit: usersPage}
-	for _, phase := range []transfer.Phase{transfer.PhaseIdle, transfer.PhaseQueued, transfer.PhaseRunning, transfer.PhasePaused} {
-		q.Statuses = append(q.Statuses, phase.Status())
+	users, err := g.Users(ctx, name)
+	if err != nil || len(users) == 0 {
+		return err
 	}
-	for {
-		page, err := g.Transfers(ctx, q)
-		if err != nil {
-			return err
-		}
-		var users []string
-		for _, t := range page.Transfers {
-			if spec := &t.State.Spec; spec.Source.Account.Remote == name || spec.Destination.Account.Remote == name {
-				users = append(users, namespace.Plain(spec.ID))
-			}
-		}
-		if len(users) > maxUsers {
-			users = append(users[:maxUsers], "and others")
-		}
-		switch {
-		case len(users) > 0:
-			return &errcode.Error{
-				Code:    errcode.RemoteInUse,
-				Op:      "remove remote",
-				Subject: name,
-				Message: fmt.Sprintf("unfinished transfers use remote %s: %s", name, strings.Join(users, ", ")),
-			}
-		case page.Next == nil:
-			return nil
-		}
-		q.After = *page.Next
+	if len(users) > maxUsers {
+		users = append(users[:maxUsers], "and others")
+	}
+	return &errcode.Error{
+		Code:    errcode.RemoteInUse,
+		Op:      "remove remote",
+		Subject: name,
+		Message: fmt.Sprintf("remote %s is used by %s", name, strings.Join(users, ", ")),
 	}
 }

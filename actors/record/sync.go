@@ -146,6 +146,9 @@ func EncodeSync(s *syncs.State, sealed syncs.Sealed) *recordpb.Sync {
 	b.Dropped = s.Dropped
 	b.QueuedRun = s.QueuedRun
 	b.Interrupted = s.Interrupted
+	b.SourceUser = s.Users.Source
+	b.DestinationUser = s.Users.Destination
+	b.RestoreId = s.RestoreID
 	b.Runs = make([]*recordpb.SyncRun, len(s.Runs))
 	for i := range s.Runs {
 		b.Runs[i] = encodeRun(&s.Runs[i])
@@ -181,6 +184,8 @@ func DecodeSync(b *recordpb.Sync, sealer Sealer) (*syncs.State, error) {
 		Dropped:     b.GetDropped(),
 		Node:        b.GetNode(),
 		Interrupted: b.GetInterrupted(),
+		Users:       syncs.Users{Source: b.GetSourceUser(), Destination: b.GetDestinationUser()},
+		RestoreID:   b.GetRestoreId(),
 
 		ConfiguredBy: b.GetConfiguredBy(),
 	}
@@ -226,6 +231,9 @@ func EncodeSourceChange(c *syncs.SourceChange) *recordpb.SyncSourceChange {
 		Mounts:             encodePaths(c.Mounts),
 		Files:              c.Files,
 		Limit:              c.Limit,
+		SameSource:         c.SameSource,
+		SourceMoved:        c.SourceMoved,
+		DestinationMoved:   c.DestinationMoved,
 	}
 }
 
@@ -235,13 +243,16 @@ func DecodeSourceChange(b *recordpb.SyncSourceChange) *syncs.SourceChange {
 		return nil
 	}
 	return &syncs.SourceChange{
-		Pending:     b.GetPending(),
-		Index:       pages.TableOf(b.GetIndex()),
-		Predecessor: b.GetPredecessor(),
-		Created:     FromTimestamp(b.GetPredecessorCreated()),
-		Mounts:      decodePaths(b.GetMounts()),
-		Files:       b.GetFiles(),
-		Limit:       b.GetLimit(),
+		Pending:          b.GetPending(),
+		Index:            pages.TableOf(b.GetIndex()),
+		Predecessor:      b.GetPredecessor(),
+		Created:          FromTimestamp(b.GetPredecessorCreated()),
+		Mounts:           decodePaths(b.GetMounts()),
+		Files:            b.GetFiles(),
+		Limit:            b.GetLimit(),
+		SameSource:       b.GetSameSource(),
+		SourceMoved:      b.GetSourceMoved(),
+		DestinationMoved: b.GetDestinationMoved(),
 	}
 }
 

@@ -97,7 +97,7 @@ var codeTable = [...]Info{
 	{RemoteInvalid, Refused, "BAD_REQUEST", exitUsage, 400, "Correct the settings of the remote."},
 	{RemoteNotFound, Permanent, "NOT_FOUND", exitNotFound, 404, "Check the name with 'godwit remote ls', or create the remote and retry."},
 	{RemoteExists, Refused, "CONFLICT", exitConflict, 409, "Choose another name, or change the remote with 'godwit remote set'."},
-	{RemoteInUse, Refused, "CONFLICT", exitConflict, 409, "Wait for the transfers or cancel them, or pass --force to remove the remote and let them fail."},
+	{RemoteInUse, Refused, "CONFLICT", exitConflict, 409, "Remove the syncs and warm sets with 'godwit sync rm' and 'godwit warm rm', and wait for the transfers or cancel them; or pass --force to remove the remote and let them fail."},
 	{RemoteOutside, Permanent, "FORBIDDEN", exitDenied, 403, "Use a path below the root of the remote. If the remote was changed, restore it or create a new transfer."},
 	{RemoteReadOnly, Permanent, "FORBIDDEN", exitDenied, 403, "Choose another destination, or allow writing with 'godwit remote set NAME --read-only=false'."},
 	{RemoteRenewed, Transient, "UNAUTHORIZED", exitDenied, 503, "Retry the transfer, which then uses the new credentials of the remote."},

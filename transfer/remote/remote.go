@@ -11,6 +11,9 @@ import (
 	"godwit/transfer/place"
 )
 
+// MaxAge is how long a node uses a remote without reading its record again.
+const MaxAge = 2 * time.Second
+
 // Remote is a named folder together with the credentials and settings for accessing it.
 type Remote struct {
 	Name string

@@ -196,6 +196,11 @@ func (s *Spec) Server() *place.End {
 	return &s.Source
 }
 
+// UsesRemote reports whether the source or the destination is in the named remote.
+func (s *Spec) UsesRemote(name string) bool {
+	return s.Source.Account.Remote == name || s.Destination.Account.Remote == name
+}
+
 // Places returns what a transfer writes and reads, except its mirrors. Some of the places may be zero.
 func (s *Spec) Places() []place.Place {
 	places := []place.Place{s.Destination.Place, s.Source.Place, s.BodySource, s.ContinueFrom}

@@ -17,6 +17,8 @@ type Context struct {
 	// Place returns the node that has an id, "" for none, and the number of nodes that accept work,
 	// which is at least 1.
 	Place func(id string) (node string, nodes int)
+	// Seal encrypts settings for [Sealed].
+	Seal func(*Spec) ([]byte, *errcode.Error)
 }
 
 // Apply decides what a sync does next. Given the sync and an event, it returns the new sync and the

@@ -158,7 +158,9 @@ func (m *machine) onResult(result Result) {
 	case SourcePinned:
 		m.onSourcePinned(r.Source)
 	case MountsChecked:
-		m.onMountsChecked(r)
+		if m.followRemotes(r.Remotes) {
+			m.onMountsChecked(r)
+		}
 	case BatchesPolled:
 		m.onBatchesPolled(r.Reports)
 	case RefsRead:
@@ -169,7 +171,9 @@ func (m *machine) onResult(result Result) {
 	case PagesAppended:
 		m.onPagesAppended(r.Table)
 	case MountsConfirmed:
-		m.endStep()
+		if m.followRemotes(r.Remotes) {
+			m.endStep()
+		}
 	case FoldersFinished:
 		m.onFoldersFinished(r.Gaps)
 	case IndexCompleted:
@@ -217,10 +221,12 @@ func (m *machine) changeSource() {
 }
 
 func (m *machine) rewriteIndex(change *SourceChange) RewriteIndex {
+	rewrite := RewriteIndex{Index: m.Index, Of: m.Name, Created: m.Created}
 	if change.Predecessor != "" {
-		return RewriteIndex{Index: change.Index, Of: change.Predecessor, Created: change.Created}
+		rewrite = RewriteIndex{Index: change.Index, Of: change.Predecessor, Created: change.Created}
 	}
-	return RewriteIndex{Index: m.Index, Of: m.Name, Created: m.Created}
+	rewrite.Trust = change.Trust(&m.Spec)
+	return rewrite
 }
 
 func (m *machine) onIndexRewritten(r IndexRewritten) {

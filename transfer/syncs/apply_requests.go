@@ -141,7 +141,7 @@ func (m *machine) sourceChange(ev Create) (*SourceChange, *errcode.Error) {
 	case m.SourceChange != nil && m.SourceChange.Predecessor != "": // the request is repeated
 		return nil, nil
 	case ev.Takeover == nil:
-		return m.NextSourceChange(), nil
+		return m.changeTo(ev.Spec, Users{}), nil
 	case len(m.Index) > 0 || m.Active() != nil:
 		return nil, m.refuse(errcode.State, "another command has started this sync meanwhile; try again")
 	}

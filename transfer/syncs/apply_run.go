@@ -196,7 +196,7 @@ func (m *machine) onDealt() {
 	run := m.run()
 	switch {
 	case m.job.kind != abortJob:
-		m.call(ConfirmMounts{})
+		m.call(ConfirmMounts{m.job.spec})
 	case run.DryRun:
 		m.endRun(m.Work.Ending, "", m.Index)
 	case run.Planned:

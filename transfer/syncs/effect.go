@@ -69,13 +69,15 @@ type Call interface {
 type (
 	// PinSource finds the present revision of the source. Answered by SourcePinned.
 	PinSource struct{ Pass }
-	// CheckMounts checks that the disks of earlier runs are mounted. Answered by MountsChecked.
+	// CheckMounts checks that the disks of earlier runs are mounted, and reads the remotes. Answered by
+	// MountsChecked.
 	CheckMounts struct {
 		Pass
 		Index Table
 	}
-	// ConfirmMounts fails if a disk was unmounted since CheckMounts. Answered by MountsConfirmed.
-	ConfirmMounts struct{}
+	// ConfirmMounts fails if a disk was unmounted since CheckMounts, and reads the remotes again.
+	// Answered by MountsConfirmed.
+	ConfirmMounts struct{ Spec *Spec }
 	// PollBatches sends one request to each batch. Answered by BatchesPolled.
 	PollBatches struct {
 		Pass
@@ -111,13 +113,14 @@ type (
 		Table, Index Table
 		After        string
 	}
-	// RewriteIndex applies [ForgetSource] to the index of the sync with the name Of and the given
+	// RewriteIndex applies [Trust.Apply] to the index of the sync with the name Of and the given
 	// time of creation, and stores the result as pages of a run. Answered by IndexRewritten.
 	RewriteIndex struct {
 		Run     int64
 		Index   Table
 		Of      string
 		Created time.Time
+		Trust   Trust
 		// RemoveTransfers first removes the transfers of the sync.
 		RemoveTransfers bool
 	}

@@ -89,13 +89,14 @@ type (
 	CallFailed struct{ Err *errcode.Error }
 	// SourcePinned has the source at its present revision; "" if it has no revisions.
 	SourcePinned struct{ Source string }
-	// MountsChecked has the new value of Run.Mounts, and a gap for each missing disk.
+	// MountsChecked has the new value of Run.Mounts, and a gap for each missing disk, and the remotes.
 	MountsChecked struct {
-		Mounts []string
-		Gaps   []Gap
+		Mounts  []string
+		Gaps    []Gap
+		Remotes Remotes
 	}
-	// MountsConfirmed reports that no disk was unmounted during the step.
-	MountsConfirmed struct{}
+	// MountsConfirmed reports that no disk was unmounted during the step, and has the remotes.
+	MountsConfirmed struct{ Remotes Remotes }
 	// BatchesPolled has the response of each batch.
 	BatchesPolled struct{ Reports []BatchReport }
 	// RefsRead has the next references of a table.

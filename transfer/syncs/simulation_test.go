@@ -22,9 +22,10 @@ type simulation struct {
 	// choose returns a number below n. The choice 0 is never a fault.
 	choose func(n int) int
 	// list returns the pages of a new run.
-	list  func() []page
-	now   time.Time
-	nodes int
+	list    func() []page
+	now     time.Time
+	nodes   int
+	remotes syncs.Remotes
 
 	sync, record syncs.Sync
 	// pending has the effects that have not been executed yet, in order.
@@ -126,7 +127,8 @@ func (w *simulation) place(id string) (node string, nodes int) {
 
 func (w *simulation) apply(ev syncs.Event) *errcode.Error {
 	before := recorded(&w.sync)
-	next, effects, err := syncs.Apply(w.sync, ev, syncs.Context{Now: w.now, Random: 0.5, Place: w.place})
+	seal := func(*syncs.Spec) ([]byte, *errcode.Error) { return nil, nil }
+	next, effects, err := syncs.Apply(w.sync, ev, syncs.Context{Now: w.now, Random: 0.5, Place: w.place, Seal: seal})
 	w.sync = next
 	w.pending = append(w.pending, effects...)
 	if err != nil && (len(effects) > 0 || !reflect.DeepEqual(before, recorded(&w.sync))) {
@@ -352,9 +354,9 @@ func (w *simulation) answer() {
 	case syncs.PinSource:
 		result = syncs.SourcePinned{}
 	case syncs.CheckMounts:
-		result = syncs.MountsChecked{}
+		result = syncs.MountsChecked{Remotes: w.remotes}
 	case syncs.ConfirmMounts:
-		result = syncs.MountsConfirmed{}
+		result = syncs.MountsConfirmed{Remotes: w.remotes}
 	case syncs.ReadRefs:
 		refs := after(c.Table, c.After)
 		result = syncs.RefsRead{Refs: refs[:min(len(refs), c.Limit)]}

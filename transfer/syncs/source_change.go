@@ -2,20 +2,22 @@ package syncs
 
 import (
 	"fmt"
-	"strings"
 	"time"
 
-	"godwit/transfer/content"
 	"godwit/transfer/namespace"
+	"godwit/transfer/place"
 )
 
 // SourceChange is the state of a sync whose index was made with another source, such as the snapshot
-// of the day before. The index still shows which files at the destination belong to the sync. The
-// change is over when a run that deletes has succeeded.
+// of the day before, or with another server or user at either end. The index still shows which files at
+// the destination belong to the sync. The change is over when a run that deletes has succeeded.
 type SourceChange struct {
 	// Pending means that the index still has the versions of the other source. No run starts until
-	// [ForgetSource] has removed them.
+	// [Trust.Apply] has removed them.
 	Pending bool
+	// SameSource means that the source is the same folder as before. SourceMoved and DestinationMoved
+	// mean that an end has another URL, server or user.
+	SameSource, SourceMoved, DestinationMoved bool
 	// Predecessor is the sync that had the other source, until it is removed; "" for the sync itself.
 	// Created, Index and Mounts are those of the predecessor.
 	Predecessor string
@@ -27,19 +29,35 @@ type SourceChange struct {
 	Files, Limit int64
 }
 
-// NextSourceChange returns the change with which the sync gets another source.
-func (s *State) NextSourceChange() *SourceChange {
+// changeTo returns the change with which the index gets the ends of a spec, and their users.
+func (s *State) changeTo(spec *Spec, users Users) *SourceChange {
 	var next SourceChange
 	if s.SourceChange != nil {
 		next = *s.SourceChange
+	}
+	if !next.Pending {
+		next.SameSource = true
+		next.SourceMoved = false
+		next.DestinationMoved = false
+	}
+	from := &s.Spec.Template
+	to := &spec.Template
+	if !sameFolder(from.Source, to.Source) {
+		next.SameSource = false
+	}
+	if folderOf(from.Source) != folderOf(to.Source) || place.OtherUser(s.Users.Source, users.Source) {
+		next.SourceMoved = true
+	}
+	if folderOf(from.Destination) != folderOf(to.Destination) || place.OtherUser(s.Users.Destination, users.Destination) {
+		next.DestinationMoved = true
 	}
 	next.Pending = true
 	return &next
 }
 
-// Handover returns the change with which another sync takes over from this one.
-func (s *State) Handover() *SourceChange {
-	next := s.NextSourceChange()
+// Handover returns the change with which the sync of a spec takes over from this one.
+func (s *State) Handover(spec *Spec) *SourceChange {
+	next := s.changeTo(spec, Users{})
 	next.Predecessor = s.Spec.Name
 	next.Created = s.Created
 	next.Index = s.Index
@@ -52,7 +70,7 @@ func (s *State) Handover() *SourceChange {
 // Settling reports whether runs must wait for work that the change needs. The change may be nil.
 func (c *SourceChange) Settling() bool { return c != nil && (c.Pending || c.Predecessor != "") }
 
-// Applied returns the change after [ForgetSource] has left a number of files in the index.
+// Applied returns the change after [Trust.Apply] has left a number of files in the index.
 //
 // A new source that lacks most of those files may be meant to fill the same folder, and not to replace
 // the other source, so such deletions need approval. If an earlier source has added files while its own
@@ -77,29 +95,17 @@ func (c *SourceChange) holds(deletions int64) string {
 	if c == nil || c.Files == 0 || deletions <= c.Limit {
 		return ""
 	}
+	if c.SameSource {
+		return fmt.Sprintf("a server or a user has changed, and %s would be deleted that the source lacks", files(deletions))
+	}
 	return fmt.Sprintf("the source has changed, and %s would be deleted that the new source lacks; "+
 		"if both sources are meant to fill this folder, omit --delete", files(deletions))
 }
 
-// ForgetSource returns the entries of an index that belong to the sync, without the versions of their
-// source. Those prove nothing about another source, so the next run compares the content.
-func ForgetSource(entries []Entry) (own []Entry) {
-	for _, e := range entries {
-		if e.Synced == nil {
-			continue
-		}
-		synced := *e.Synced
-		synced.Source = content.Version{Kind: synced.Source.Kind, Size: synced.Source.Size, Mode: synced.Source.Mode}
-		own = append(own, Entry{Path: e.Path, Synced: &synced, Outcome: Unchanged})
-	}
-	return own
-}
-
-// SameDestination reports whether two normalized specs write to the same folder.
+// SameDestination reports whether two normalized specs of a namespace write to the same folder, which
+// may have moved with its remote.
 func (s *Spec) SameDestination(o *Spec) bool {
-	_, a, _ := strings.Cut(ends(&s.Template), "\x00")
-	_, b, _ := strings.Cut(ends(&o.Template), "\x00")
-	return a == b
+	return sameFolder(s.Template.Destination, o.Template.Destination)
 }
 
 // Succeeds reports whether a sync stands for the same command as another, with only the source

@@ -12,7 +12,7 @@ import (
 func TestForgottenSourceProvesNothing(t *testing.T) {
 	v := content.Version{Size: 3, ModTime: time.Unix(1000, 0), Precision: time.Second, ETag: `"3e8-3"`}
 	index := []syncs.Entry{{Path: "own", Synced: &syncs.Synced{Source: v, Destination: v}}, {Path: "skipped", Outcome: syncs.Skipped}}
-	own := syncs.ForgetSource(index)
+	own := syncs.Trust{Destination: syncs.AllVersions}.Apply(index)
 	if len(own) != 1 {
 		t.Fatalf("the index has %+v", own)
 	}

@@ -103,17 +103,17 @@ func DeriveName(template *request.Spec) string {
 	return "sync-" + hex.EncodeToString(sum[:8])
 }
 
-// ends identifies the two folders of a template. It ignores logins and the signatures in queries,
-// which may change.
-func ends(t *request.Spec) string {
-	folder := func(e place.End) string {
-		url := e.URL()
-		if e.Scheme().TakesHTTPOptions() {
-			url, _, _ = strings.Cut(url, "?")
-		}
-		return e.Account.Qualify(url)
+// ends identifies the two folders of a template.
+func ends(t *request.Spec) string { return folderOf(t.Source) + "\x00" + folderOf(t.Destination) }
+
+// folderOf identifies the folder of an end. It ignores logins and the signatures in queries, which may
+// change.
+func folderOf(e place.End) string {
+	url := e.URL()
+	if e.Scheme().TakesHTTPOptions() {
+		url, _, _ = strings.Cut(url, "?")
 	}
-	return folder(t.Source) + "\x00" + folder(t.Destination)
+	return e.Account.Qualify(url)
 }
 
 // SameEnds reports whether two normalized specs connect the same folders, so that the index of one is
@@ -264,9 +264,19 @@ func normalizeTemplate(t *request.Spec) *errcode.Error {
 
 // SharesDestination reports whether the destination of one normalized spec contains that of the other.
 func (s *Spec) SharesDestination(o *Spec) bool {
-	a := &s.Template.Destination
-	b := &o.Template.Destination
-	return a.Account.S3.Endpoint == b.Account.S3.Endpoint && overlap(a.Place, b.Place)
+	a := s.Template.Destination
+	b := o.Template.Destination
+	if moved, sameRemote := onServerOf(a, b); sameRemote && namespace.Of(s.Name) == namespace.Of(o.Name) {
+		return overlap(moved, b.Place)
+	}
+	sameStore := a.Account.S3.Endpoint == b.Account.S3.Endpoint || s.destinationEndpoint() == o.destinationEndpoint()
+	return sameStore && overlap(a.Place, b.Place)
+}
+
+// destinationEndpoint returns the S3 server of the destination, even if that is the default server.
+func (s *Spec) destinationEndpoint() string {
+	site, _, _ := strings.Cut(s.Template.Site, "?")
+	return cmp.Or(s.Template.Destination.Account.S3.Endpoint, strings.TrimRight(site, "/"))
 }
 
 // overlap reports whether one folder contains the other.

@@ -127,6 +127,11 @@ type State struct {
 	Interrupted bool
 	// SourceChange is nil unless the index was made with another source.
 	SourceChange *SourceChange
+	// Users are those with which the index was made.
+	Users Users
+	// RestoreID differs for each import of the sync from a backup, and is "" before the first. The numbers
+	// of runs repeat after an import, but the ids of their tasks must not.
+	RestoreID string
 	// Preview is the last dry run that was requested; nil for none.
 	Preview *Preview
 	// Draft means that the sync was never created: the state only holds a preview, for a while.

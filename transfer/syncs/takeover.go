@@ -18,6 +18,9 @@ type Takeover struct {
 	Cancel bool
 }
 
+// Deletes reports whether the runs of a sync delete files.
+func (s *Spec) Deletes() bool { return s.Delete != "" && !s.DryRun }
+
 // MayHaveRivals reports whether [DecideTakeover] depends on the other syncs.
 func (s *Spec) MayHaveRivals(replace bool) bool { return s.Delete != "" && (replace || !s.DryRun) }
 
@@ -40,14 +43,14 @@ func DecideTakeover(spec *Spec, replace bool, all []*State, onDemand bool) (Take
 	case slices.ContainsFunc(rivals, func(r *State) bool { return r.SourceChange.Settling() }):
 		return Takeover{Busy: other.Spec.Name}, nil
 	case spec.DryRun && succeeds:
-		return Takeover{Change: other.Handover()}, nil
+		return Takeover{Change: other.Handover(spec)}, nil
 	case spec.DryRun:
 		return Takeover{}, nil
 	case !succeeds:
 		return Takeover{}, errRival(other.Spec.Name, "; omit --delete, remove that sync with 'godwit sync rm %[1]s', "+
 			"or give it the new source with 'godwit sync create %[1]s SRC DST --delete --replace'")
 	case !busy && (abandoned || !other.Paused):
-		return Takeover{Change: other.Handover()}, nil
+		return Takeover{Change: other.Handover(spec)}, nil
 	case !abandoned:
 		return Takeover{}, errRival(other.Spec.Name,
 			", and is running or paused; wait for its end, or remove it with 'godwit sync rm %[1]s'")
@@ -73,7 +76,7 @@ func rivalsOf(spec *Spec, all []*State) (own *State, rivals []*State) {
 		switch o := &other.Spec; {
 		case o.Name == spec.Name:
 			own = other
-		case o.Delete != "" && !o.DryRun && spec.SharesDestination(o):
+		case o.Deletes() && spec.SharesDestination(o):
 			rivals = append(rivals, other)
 		}
 	}

@@ -1,6 +1,7 @@
 package syncs
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/base32"
 	"encoding/json"
@@ -24,6 +25,9 @@ func (s *State) deriveID(prefix string, parts ...any) string {
 // taskID returns the id of a task that reports the end of a run. A run that is held for approval ends
 // twice: once when it is held, and again after the approval.
 func (s *State) taskID(run *Run, purpose string) string {
+	if s.RestoreID != "" {
+		purpose += " " + s.RestoreID
+	}
 	return s.deriveID("sync", run.Number, run.Step, purpose)
 }
 
@@ -65,7 +69,8 @@ func (s *State) tasks(run *Run) (tasks []task.State) {
 		t := *s.Spec.Task
 		t.Text = string(data)
 		t.Tag = name
-		tasks = append(tasks, task.State{ID: s.taskID(run, "task"), Spec: t})
+		id := cmp.Or(run.TaskID, s.taskID(run, "task")) // a run may have ended before an import
+		tasks = append(tasks, task.State{ID: id, Spec: t})
 	}
 	for i, n := range s.Spec.Notifications {
 		template := n.Failure

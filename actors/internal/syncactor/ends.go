@@ -39,16 +39,28 @@ func (w *worker) pinSource(ctx context.Context, pass *syncs.Pass) (syncs.Result,
 }
 
 func (w *worker) checkMounts(ctx context.Context, c *syncs.CheckMounts) (syncs.Result, *errcode.Error) {
+	remotes, failure := w.awaitRemotes(ctx, c.Spec)
+	if failure != nil {
+		return nil, failure
+	}
 	syncer, err := w.cfg.NewSyncer(c.Spec, c.Rules())
 	if err != nil { // the planner and the batches report it, or wait
 		w.confirmMounts = func() *errcode.Error { return nil }
-		return syncs.MountsChecked{Mounts: c.Run.Mounts}, nil
+		return syncs.MountsChecked{Mounts: c.Run.Mounts, Remotes: remotes}, nil
 	}
 	sample := func(folder string) []syncs.Entry { return w.sampleIndex(ctx, c.Index, folder) }
 	known, gaps, failure := syncer.CheckMounts(c.Run.Mounts, sample)
 	mounted := syncer.Mounts()
 	w.confirmMounts = func() *errcode.Error { return syncer.CheckStillMounted(mounted) }
-	return syncs.MountsChecked{Mounts: known, Gaps: gaps}, failure
+	return syncs.MountsChecked{Mounts: known, Gaps: gaps, Remotes: remotes}, failure
+}
+
+func (w *worker) confirmEnds(ctx context.Context, c *syncs.ConfirmMounts) (syncs.Result, *errcode.Error) {
+	if err := w.confirmMounts(); err != nil {
+		return nil, err
+	}
+	remotes, err := w.awaitRemotes(ctx, c.Spec)
+	return syncs.MountsConfirmed{Remotes: remotes}, err
 }
 
 // sampleSize is how many files show whether a folder still has its content.

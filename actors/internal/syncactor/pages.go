@@ -105,7 +105,7 @@ func (w *worker) rewriteIndex(ctx context.Context, c *syncs.RewriteIndex) (resul
 			if err != nil {
 				return err
 			}
-			own := syncs.ForgetSource(entries)
+			own := c.Trust.Apply(entries)
 			longer, err := w.addPage(ctx, c.Run, result.Index, own)
 			if err != nil {
 				return err

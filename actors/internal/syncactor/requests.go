@@ -17,6 +17,7 @@ import (
 	"godwit/storage/pages"
 	"godwit/storage/syncio"
 	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
 	"godwit/transfer/syncs"
 )
 
@@ -34,6 +35,8 @@ type Requests struct {
 	Records *record.Store
 	// RequireFormat refuses a record format that some node cannot run.
 	RequireFormat func(format func() uint32) *errcode.Error
+	// Namespaces is nil if there is only the default namespace.
+	Namespaces namespace.Directory
 	// OnDemand is set if the node runs only for the duration of commands.
 	OnDemand bool
 }

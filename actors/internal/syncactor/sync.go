@@ -14,6 +14,7 @@ import (
 	"godwit/actors/record"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/storage/backend"
 	"godwit/transfer/errcode"
 	"godwit/transfer/syncs"
 )
@@ -82,7 +83,7 @@ func (l *logic) Stopped(ctx actor.Context) {
 
 // apply applies an event and queues its effects.
 func (l *logic) apply(ev syncs.Event) *errcode.Error {
-	c := syncs.Context{Now: time.Now(), Random: l.cfg.Random(), Place: l.cfg.Place}
+	c := syncs.Context{Now: time.Now(), Random: l.cfg.Random(), Place: l.cfg.Place, Seal: l.seal}
 	next, effects, err := syncs.Apply(l.sync, ev, c)
 	l.sync = next
 	for _, effect := range effects {
@@ -96,6 +97,14 @@ func (l *logic) apply(ev syncs.Event) *errcode.Error {
 		}
 	}
 	return err
+}
+
+func (l *logic) seal(spec *syncs.Spec) ([]byte, *errcode.Error) {
+	sealed, err := record.SealSync(spec, l.At.Key(), l.cfg.Records.Sealer)
+	if err != nil {
+		return nil, backend.AsError(err)
+	}
+	return sealed, nil
 }
 
 // report applies an event that is not a request.

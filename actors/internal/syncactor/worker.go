@@ -52,8 +52,7 @@ func (w *worker) execute(ctx context.Context, call syncs.Call) syncs.Result {
 	case syncs.CheckMounts:
 		result, err = w.checkMounts(ctx, &c)
 	case syncs.ConfirmMounts:
-		result = syncs.MountsConfirmed{}
-		err = w.confirmMounts()
+		result, err = w.confirmEnds(ctx, &c)
 	case syncs.FinishFolders:
 		result = w.finishFolders(ctx, &c)
 	case syncs.PollBatches:

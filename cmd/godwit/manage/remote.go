@@ -138,7 +138,7 @@ func newRemoteRm(a *cli.App) *cobra.Command {
 		func(s *session.Session, ctx context.Context, name string) error {
 			return s.DeleteRemote(ctx, name, force)
 		}))
-	cmd.Flags().BoolVar(&force, "force", false, "remove the remote even if unfinished transfers use it, which then fail")
+	cmd.Flags().BoolVar(&force, "force", false, "remove the remote even if syncs, warm sets or unfinished transfers use it, which then fail")
 	return cmd
 }
 

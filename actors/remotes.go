@@ -1,0 +1,54 @@
+package actors
+
+import (
+	"context"
+
+	"godwit/internal/caller"
+	"godwit/transfer"
+	"godwit/transfer/namespace"
+)
+
+// usersPage is how many records are examined at a time for the users of a remote.
+const usersPage = 500
+
+// UsersOfRemote returns the syncs, the warm sets and some of the unfinished transfers that use a remote in
+// the namespace of ctx, as in "sync nightly".
+func (s *System) UsersOfRemote(ctx context.Context, remote string) (users []string, _ error) {
+	syncs, err := s.syncs.UsersOf(ctx, remote)
+	if err != nil {
+		return nil, err
+	}
+	for _, name := range syncs {
+		users = append(users, "sync "+namespace.Plain(name))
+	}
+	sets, _, err := s.WarmSets(ctx, "", usersPage) // a namespace has fewer
+	if err != nil {
+		return nil, err
+	}
+	for _, set := range sets {
+		task := set.Spec.Group.Task
+		submits := task != nil && task.Template != nil && task.Template.UsesRemote(remote)
+		if submits || set.Spec.Download.UsesRemote(remote) {
+			users = append(users, "warm set "+namespace.Plain(set.Spec.Name))
+		}
+	}
+	q := Query{Namespace: caller.Namespace(ctx), Limit: usersPage}
+	for _, phase := range []transfer.Phase{transfer.PhaseIdle, transfer.PhaseQueued, transfer.PhaseRunning, transfer.PhasePaused} {
+		q.Statuses = append(q.Statuses, phase.Status())
+	}
+	for {
+		page, err := s.List(ctx, q)
+		if err != nil {
+			return nil, err
+		}
+		for _, t := range page.Transfers {
+			if t.State.Spec.UsesRemote(remote) {
+				users = append(users, "transfer "+namespace.Plain(t.State.Spec.ID))
+			}
+		}
+		if len(users) > 0 || page.Next == nil {
+			return users, nil
+		}
+		q.After = *page.Next
+	}
+}

@@ -1,0 +1,69 @@
+package syncs
+
+import (
+	"strings"
+
+	"godwit/transfer/content"
+	"godwit/transfer/place"
+)
+
+// Trust says which versions in an index still prove something after a [SourceChange].
+type Trust struct{ Source, Destination Evidence }
+
+// Evidence selects versions of one end.
+type Evidence uint8
+
+// The kinds of evidence.
+const (
+	NoVersions Evidence = iota
+	// HashedVersions are those whose ETag is a hash of the content, which holds on any server.
+	HashedVersions
+	AllVersions
+)
+
+// Trust returns the versions that still hold for a sync with the given settings.
+func (c *SourceChange) Trust(spec *Spec) Trust {
+	evidence := func(e place.End, moved bool) Evidence {
+		switch {
+		case !moved:
+			return AllVersions
+		case e.Scheme().HasBuckets():
+			return HashedVersions
+		}
+		return NoVersions
+	}
+	trust := Trust{Destination: evidence(spec.Template.Destination, c.DestinationMoved)}
+	if c.SameSource {
+		trust.Source = evidence(spec.Template.Source, c.SourceMoved)
+	}
+	return trust
+}
+
+func (e Evidence) includes(v *content.Version) bool {
+	// Some servers give all objects without a known hash the same tag of zeros.
+	digits, _, _ := strings.Cut(content.TagChecksum(v.ETag).Digits, "-")
+	return e == AllVersions || (e == HashedVersions && strings.Trim(digits, "0") != "")
+}
+
+// Apply returns the entries of an index that belong to the sync. Unless both versions of an entry
+// still hold, it loses that of its source, so that the next run compares the content. The version of
+// the destination stays, because it shows whether the file there is the sync's own.
+func (t Trust) Apply(entries []Entry) (own []Entry) {
+	for _, e := range entries {
+		if e.Synced == nil {
+			continue
+		}
+		synced := *e.Synced
+		sameDestination := t.Destination.includes(&synced.Destination)
+		if !sameDestination {
+			synced.HasCRC64 = false
+			synced.CRC64 = 0
+			synced.Verified = 0
+		}
+		if !sameDestination || !t.Source.includes(&synced.Source) {
+			synced.Source = content.Version{Kind: synced.Source.Kind, Size: synced.Source.Size, Mode: synced.Source.Mode}
+		}
+		own = append(own, Entry{Path: e.Path, Synced: &synced, Outcome: Unchanged})
+	}
+	return own
+}
