@@ -57,7 +57,8 @@ func (w *Store) ChangeTeams(ctx context.Context, change func(*recordpb.Teams) er
 		if err := change(m); err != nil || proto.Equal(m, before) {
 			return m, err
 		}
-		body, encodeErr := encodeTeams(m)
+		noteRevoked(before, m)
+		body, encodeErr := EncodeTeams(m)
 		if encodeErr != nil {
 			return nil, encodeErr
 		}
@@ -71,7 +72,8 @@ func (w *Store) ChangeTeams(ctx context.Context, change func(*recordpb.Teams) er
 	return nil, backend.StoreError(err)
 }
 
-func encodeTeams(m *recordpb.Teams) ([]byte, error) {
+// EncodeTeams returns the stored form of m, which gets a new write id.
+func EncodeTeams(m *recordpb.Teams) ([]byte, error) {
 	m.WriteId = hex.EncodeToString(newWriteID())
 	body, err := proto.Marshal(m)
 	if err != nil {

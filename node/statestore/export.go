@@ -57,7 +57,7 @@ func ExportRecords(ctx context.Context, records storage.RecordStore, version str
 	if err := c.close(); err != nil {
 		return Summary{}, err
 	}
-	return Summary{header, c.trailer}, nil
+	return Summary{Header: header, Trailer: c.trailer}, nil
 }
 
 // isDamaged reports whether an import would refuse the record. Records of a newer version are

@@ -58,6 +58,8 @@ type Trailer struct {
 type Summary struct {
 	Header
 	Trailer
+	// Access is nil after an export.
+	*Access
 }
 
 // ErrCopy is wrapped by the errors for a file that is not a complete copy.

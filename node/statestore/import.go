@@ -42,8 +42,9 @@ type ImportConfig struct {
 //
 // Each record gets a new write id, a higher epoch than it ever had, and no owner. As a result, the
 // next write by the record's former owner is refused, and older ETags of the API match nothing.
+// Tokens and bindings that the replaced store has revoked are not restored.
 func ImportRecords(ctx context.Context, records storage.RecordStore, r io.ReadSeeker, cfg ImportConfig) (Summary, error) {
-	summary, cluster, err := verifyCopy(r)
+	summary, cluster, teams, err := verifyCopy(r)
 	if err != nil {
 		return Summary{}, err
 	}
@@ -58,8 +59,15 @@ func ImportRecords(ctx context.Context, records storage.RecordStore, r io.ReadSe
 	if err != nil {
 		return Summary{}, err
 	}
+	teams, summary.Access, err = teamsToImport(ctx, records, teams, summary.LeftOut)
+	if err != nil {
+		return Summary{}, err
+	}
 	version, err := lock(ctx, records, cluster, cfg.Replace)
 	if err != nil {
+		return Summary{}, err
+	}
+	if err := writeTeams(ctx, records, teams); err != nil {
 		return Summary{}, err
 	}
 	if err := restore(ctx, records, r, uint64(max(time.Now().Unix(), 1))); err != nil {
@@ -71,9 +79,10 @@ func ImportRecords(ctx context.Context, records storage.RecordStore, r io.ReadSe
 	return summary, nil
 }
 
-// verifyCopy reads a whole copy and checks it.
-func verifyCopy(r io.Reader) (Summary, *recordpb.Cluster, error) {
+// verifyCopy reads a whole copy and checks it. Its record of teams may be nil.
+func verifyCopy(r io.Reader) (Summary, *recordpb.Cluster, *recordpb.Teams, error) {
 	var cluster *recordpb.Cluster
+	var teams *recordpb.Teams
 	seen := map[string]bool{}
 	summary, err := readCopy(r, func(key string, body []byte) error {
 		m, wrong := checkStored(key, body)
@@ -84,20 +93,23 @@ func verifyCopy(r io.Reader) (Summary, *recordpb.Cluster, error) {
 			return invalidCopy("it holds %s twice", key)
 		}
 		seen[key] = true
-		if c, ok := m.(*recordpb.Cluster); ok {
-			cluster = c
+		switch m := m.(type) {
+		case *recordpb.Cluster:
+			cluster = m
+		case *recordpb.Teams:
+			teams = m
 		}
 		return nil
 	})
 	switch {
 	case err != nil:
-		return summary, nil, err
+		return summary, nil, nil, err
 	case cluster == nil || cluster.GetId() != summary.ClusterID:
-		return summary, nil, invalidCopy("it does not hold the record of its cluster")
+		return summary, nil, nil, invalidCopy("it does not hold the record of its cluster")
 	case cluster.GetShards() != record.Shards:
-		return summary, nil, invalidCopy("it has %d shards, this version works with %d", cluster.GetShards(), record.Shards)
+		return summary, nil, nil, invalidCopy("it has %d shards, this version works with %d", cluster.GetShards(), record.Shards)
 	}
-	return summary, cluster, nil
+	return summary, cluster, teams, nil
 }
 
 // checkEmpty returns an error if the store has records other than probes.
@@ -135,7 +147,7 @@ func lock(ctx context.Context, records storage.RecordStore, cluster *recordpb.Cl
 	}
 	return version, eachKey(ctx, records, "", func(page []string) error {
 		for _, key := range page {
-			if kind := parseKey(key).kind; kind != kindProbe && kind != kindCluster {
+			if kind := parseKey(key).kind; kind != kindProbe && kind != kindCluster && kind != kindTeams {
 				return fmt.Errorf("%w: another process has written %s", ErrInUse, key)
 			}
 		}
@@ -169,12 +181,12 @@ func unlock(ctx context.Context, records storage.RecordStore, cluster *recordpb.
 	return nil
 }
 
-// restore writes all records of a copy except the cluster record.
+// restore writes all records of a copy except those of the cluster and of teams.
 func restore(ctx context.Context, records storage.RecordStore, r io.Reader, epoch uint64) error {
 	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(maxWrites)
 	_, err := readCopy(r, func(key string, body []byte) error {
-		if kind := parseKey(key).kind; kind == kindCluster || kind == kindLease || kind == kindProbe {
+		if kind := parseKey(key).kind; kind == kindCluster || kind == kindTeams || kind == kindLease || kind == kindProbe {
 			return nil
 		}
 		if ctx.Err() != nil {
@@ -195,14 +207,19 @@ func restore(ctx context.Context, records storage.RecordStore, r io.Reader, epoc
 	return err
 }
 
-// resetEnvelope gives a record of a shard a new envelope and keeps its body.
+// resetEnvelope gives a record of a shard a new envelope. Only the body of a sync changes.
 func resetEnvelope(key string, body []byte, epoch uint64) ([]byte, error) {
-	if kind := parseKey(key).kind; kind == kindWarm || kind == kindLink || kind == kindMember || kind == kindRemote || kind == kindTeams || kind == kindUnknown {
+	if kind := parseKey(key).kind; kind == kindWarm || kind == kindLink || kind == kindMember || kind == kindRemote || kind == kindUnknown {
 		return body, nil
 	}
 	env, wrong := openEnvelope(body)
 	if wrong != nil {
 		return nil, invalidCopy("record %s: %s", key, wrong.why)
+	}
+	if parseKey(key).kind == kindSync {
+		if err := record.RestoreSync(env); err != nil {
+			return nil, invalidCopy("record %s: %s", key, err)
+		}
 	}
 	env.WriteId = make([]byte, 16)
 	_, _ = rand.Read(env.WriteId) // never fails, see crypto/rand

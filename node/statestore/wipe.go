@@ -14,12 +14,12 @@ import (
 	"godwit/storage"
 )
 
-// wipe removes all records except the cluster record.
+// wipe removes all records except those of the cluster and of teams, which are overwritten.
 func wipe(ctx context.Context, records storage.RecordStore) error {
 	var keys []string
 	err := eachKey(ctx, records, "", func(page []string) error {
 		for _, key := range page {
-			if key != record.ClusterKey {
+			if key != record.ClusterKey && key != record.TeamsKey {
 				keys = append(keys, key)
 			}
 		}

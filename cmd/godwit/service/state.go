@@ -1,12 +1,14 @@
 package service
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
 	"os"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -74,7 +76,10 @@ func newStateImport(a *cli.App) *cobra.Command {
 		Short: "Restore a backup into an empty state store",
 		Long: `Verify a backup from 'godwit state export' and restore it into an empty state store. Stop all nodes
 first, including those that use the old store. Transfers resume from the restored records and the
-data at their destinations.`,
+data at their destinations.
+
+The output names the tokens and bindings that are valid again. Revoke those that were revoked after
+the backup. With --replace, those that the replaced store has revoked stay revoked.`,
 		Example: `  godwit state import backup.tar --data-dir /var/lib/godwit
   zstd -d < backup.tar.zst | godwit state import - --state-store 's3://state/new?endpoint=http://127.0.0.1:7070'`,
 		Args: cli.Arguments(1, 1),
@@ -191,6 +196,15 @@ func stateError(err error) error {
 		const advice = "Give every node the key file with the new key first, send SIGHUP, and repeat the command."
 		return &cli.Error{Code: cli.CodeStateInUse, Message: err.Error(), Advice: advice, Err: err}
 	}
+	if errors.Is(err, statestore.ErrNoTeams) {
+		return &cli.Error{
+			Code:    cli.CodeStateCopy,
+			Message: err.Error(),
+			Advice: "Import an earlier backup, or start a node on an empty store and create the namespaces and a token. " +
+				"Then import this backup into that store with --replace, which keeps its namespaces and tokens.",
+			Err: err,
+		}
+	}
 	for code, of := range map[string]error{
 		cli.CodeStateCopy:     statestore.ErrCopy,
 		cli.CodeStateNotEmpty: statestore.ErrNotEmpty,
@@ -224,5 +238,31 @@ func printSummary(a *cli.App, s statestore.Summary, path, what string) error {
 	}
 	fmt.Fprintf(w, "%s of cluster %s %s, as of %s, SHA-256 %s\n", cli.Counted(int(s.Records), "record", "records"),
 		cli.Printable(s.ClusterID), what, s.Time.Format(time.RFC3339), cli.Printable(s.SHA256))
+	if s.Access != nil {
+		printAccess(w, s.Access)
+	}
 	return nil
+}
+
+// printAccess prints who may use the cluster after an import.
+func printAccess(w io.Writer, access *statestore.Access) {
+	if access.TeamsKept {
+		fmt.Fprintln(w, "The backup lacks the namespaces and tokens, so those of the store were kept.")
+	}
+	for _, name := range access.RemovedNamespaces {
+		fmt.Fprintf(w, "The backup has no namespace %s, so its folders now belong to default.\n", cli.Printable(name))
+	}
+	for _, c := range access.StillRevoked {
+		fmt.Fprintf(w, "%s (role %s in %s) stays revoked.\n", cli.Printable(c.Name), cli.Printable(c.Role), cli.Printable(cmp.Or(c.Namespace, "the cluster")))
+	}
+	if len(access.Tokens)+len(access.Bindings) == 0 {
+		return
+	}
+	fmt.Fprintln(w, "These tokens and bindings are valid. Start a node, and revoke those that were revoked after the backup:")
+	table := &cli.TextTable{}
+	table.Add("NAME", "NAMESPACE", "ROLE", "TO REVOKE")
+	for _, c := range slices.Concat(access.Tokens, access.Bindings) {
+		table.Add(cli.Printable(c.Name), cli.OrDash(cli.Printable(c.Namespace)), cli.Printable(c.Role), cli.Printable(c.Revoke))
+	}
+	table.Print(w)
 }

@@ -1,0 +1,42 @@
+package record
+
+import (
+	"encoding/hex"
+
+	"github.com/cespare/xxhash/v2"
+	"google.golang.org/protobuf/proto"
+
+	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/transfer/syncs"
+)
+
+// RestoreSync changes the record of a sync for an import; see [syncs.State.RestoreID]. A backup has no
+// plans, so an active run is canceled without a task, and a new run takes its place.
+func RestoreSync(env *recordpb.Envelope) error {
+	b := &recordpb.Sync{}
+	if err := proto.Unmarshal(env.GetBody(), b); err != nil {
+		return err
+	}
+	b.RestoreId = hex.EncodeToString(newWriteID())
+	if runs := b.GetRuns(); len(runs) > 0 && !syncs.Status(runs[0].GetStatus()).Ended() && b.GetWork().GetEnding() == "" {
+		replaceRun(b, runs[0])
+	}
+	body, err := proto.Marshal(b)
+	env.Body = body
+	env.Checksum = xxhash.Sum64(body)
+	return err
+}
+
+func replaceRun(b *recordpb.Sync, active *recordpb.SyncRun) {
+	if b.GetWork() == nil {
+		b.Work = &recordpb.SyncWork{}
+	}
+	b.Work.Ending = string(syncs.StatusCanceled)
+	b.Work.Outdated = true
+	b.Work.Followed = false
+	if !b.GetQueued() {
+		b.Queued = true
+		b.QueuedRun = max(active.GetNumber(), b.GetPreview().GetRun().GetNumber()) + 1
+		b.Work.QueuedDryRun = active.GetDryRun()
+	}
+}

@@ -1,0 +1,121 @@
+package statestore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"godwit/actors/record"
+	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/storage"
+	"godwit/transfer/namespace"
+)
+
+// ErrNoTeams refuses the import of a copy that lacks the namespaces. Nothing was written.
+var ErrNoTeams = errors.New("the backup lacks the namespaces and tokens, because their record was damaged; " +
+	"without them, the namespace default could use the folders of all other namespaces")
+
+// Access says who may use a cluster after an import.
+type Access struct {
+	// Tokens and Bindings are valid, although they may have been revoked since the export.
+	Tokens   []Credential `json:"tokens"`
+	Bindings []Credential `json:"bindings"`
+	// StillRevoked were not restored, because the replaced store had revoked them.
+	StillRevoked []Credential `json:"stillRevoked"`
+	// RemovedNamespaces were only in the replaced store. Their folders now belong to the default namespace.
+	RemovedNamespaces []string `json:"removedNamespaces"`
+	// TeamsKept means that the copy lacks namespaces and tokens, so those of the replaced store remain.
+	TeamsKept bool `json:"teamsKept"`
+}
+
+// Credential describes a token or a binding.
+type Credential struct {
+	// Name is the name of a token, or the id of a binding.
+	Name string `json:"name"`
+	// Namespace is empty for a role of the cluster.
+	Namespace string `json:"namespace"`
+	Role      string `json:"role"`
+	// Revoke is the command that revokes a valid credential.
+	Revoke string `json:"revoke,omitempty"`
+}
+
+// teamsToImport returns the record of teams that an import writes, nil for none. The argument copied is
+// the record in the copy, or nil.
+func teamsToImport(ctx context.Context, records storage.RecordStore, copied *recordpb.Teams, leftOut []string) (*recordpb.Teams, *Access, error) {
+	var present *recordpb.Teams
+	switch rec, err := records.Get(ctx, record.TeamsKey); {
+	case err == nil:
+		present, _ = record.DecodeTeams(rec.Body) // a damaged record knows nothing
+	case storage.KindOf(err) != storage.ErrNotFound && storage.KindOf(err) != storage.ErrCorrupt:
+		return nil, nil, fmt.Errorf("read record %s: %w", record.TeamsKey, err)
+	}
+	access := &Access{Tokens: []Credential{}, Bindings: []Credential{}, StillRevoked: []Credential{}, RemovedNamespaces: []string{}}
+	teams := copied
+	switch lost := slices.Contains(leftOut, record.TeamsKey); {
+	case lost && present == nil:
+		return nil, nil, ErrNoTeams
+	case lost:
+		teams = present
+		access.TeamsKept = true
+	case copied == nil && present == nil:
+		return nil, access, nil
+	case copied == nil:
+		teams = &recordpb.Teams{}
+	}
+	for _, n := range present.GetNamespaces() {
+		same := func(o *recordpb.Namespace) bool { return o.GetName() == n.GetName() }
+		if n.GetName() != namespace.Default && !slices.ContainsFunc(teams.GetNamespaces(), same) {
+			access.RemovedNamespaces = append(access.RemovedNamespaces, n.GetName())
+		}
+	}
+	access.revokeAgain(teams, present.GetRevoked())
+	return teams, access, nil
+}
+
+// revokeAgain removes the revoked tokens and bindings from m, and describes them and all valid ones.
+func (a *Access) revokeAgain(m *recordpb.Teams, revoked []record.Fingerprint) {
+	record.AddRevoked(m, revoked)
+	m.Tokens = slices.DeleteFunc(m.Tokens, func(t *recordpb.Token) bool {
+		c := Credential{Name: t.GetName(), Namespace: t.GetNamespace(), Role: t.GetRole()}
+		if slices.Contains(revoked, record.TokenFingerprint(t.GetHash())) {
+			a.StillRevoked = append(a.StillRevoked, c)
+			return true
+		}
+		if t.GetExpires() == nil || time.Now().Before(t.GetExpires().AsTime()) {
+			a.Tokens = append(a.Tokens, c.revokedBy("godwit token revoke"))
+		}
+		return false
+	})
+	m.Bindings = slices.DeleteFunc(m.Bindings, func(b *recordpb.Binding) bool {
+		c := Credential{Name: b.GetId(), Namespace: b.GetNamespace(), Role: b.GetRole()}
+		if slices.Contains(revoked, record.BindingFingerprint(b)) {
+			a.StillRevoked = append(a.StillRevoked, c)
+			return true
+		}
+		a.Bindings = append(a.Bindings, c.revokedBy("godwit binding rm"))
+		return false
+	})
+}
+
+func (c Credential) revokedBy(command string) Credential {
+	c.Revoke = command + " " + c.Name
+	if c.Namespace != "" {
+		c.Revoke += " -n " + c.Namespace
+	}
+	return c
+}
+
+// writeTeams replaces the record of teams in one step, so that an interrupted import forgets no
+// revocation. If m is nil, it removes the record.
+func writeTeams(ctx context.Context, records storage.RecordStore, m *recordpb.Teams) error {
+	if m == nil {
+		return remove(ctx, records, record.TeamsKey)
+	}
+	body, err := record.EncodeTeams(m)
+	if err == nil {
+		_, err = overwrite(ctx, records, record.TeamsKey, body)
+	}
+	return err
+}
