@@ -264,3 +264,43 @@ func TestAServiceWithoutAuthenticationCreatesNoTokens(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+func TestLinkWorksAsLongAsItsToken(t *testing.T) {
+	t.Parallel()
+	root := t.TempDir()
+	source := filepath.Join(root, "a")
+	if err := os.WriteFile(source, []byte("content"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	n := startNode(t, withRootToken(t, config.Config{FileRoots: []string{root}}))
+	admin := clientAs(t, n, rootToken, "")
+	token, err := admin.CreateToken(t.Context(), "ci", "writer", time.Hour)
+	if err != nil {
+		t.Fatal(err)
+	}
+	ci := clientAs(t, n, token.GetSecret(), "")
+	if _, err := ci.Create(t.Context(), between("t", "file://"+source, "file://"+source+".copy"), true); err != nil {
+		t.Fatal(err)
+	}
+	link, expires, err := ci.LinkContent(t.Context(), "t", 0)
+	if err != nil || expires.After(token.GetExpireTime().AsTime()) {
+		t.Fatalf("the link expires at %s; %v", expires, err)
+	}
+	ofRoot, _, _ := admin.LinkContent(t.Context(), "t", 0)
+	want := func(link string, status int) {
+		t.Helper()
+		if res := getAs(t, n, "", strings.TrimPrefix(link, "http://"+n.Addr())); res.StatusCode != status {
+			t.Errorf("%s: %s, want %d", link, res.Status, status)
+		}
+	}
+	want(link, http.StatusOK)
+	if err := admin.RevokeToken(t.Context(), "ci"); err != nil {
+		t.Fatal(err)
+	}
+	unbound, _, _ := strings.Cut(link, "&signer=")
+	_, signer, _ := strings.Cut(ofRoot, "&signer=")
+	for _, refused := range []string{link, unbound, strings.Replace(unbound, "expires=0", "expires=", 1), unbound + "&signer=" + signer} {
+		want(refused, http.StatusForbidden)
+	}
+	want(ofRoot, http.StatusOK)
+}

@@ -18,6 +18,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"godwit/internal/caller"
+	"godwit/node/auth"
 	"godwit/node/gate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
@@ -47,9 +48,23 @@ func (s *service) LinkContent(ctx context.Context, req *connect.Request[pb.LinkC
 	if err != nil {
 		return nil, err
 	}
+	session := gate.SessionOf(ctx)
 	expires := time.Now().Add(ttl).Truncate(time.Second)
+	var signerExpires int64
+	if !session.Expires.IsZero() {
+		signerExpires = session.Expires.Unix()
+		expires = time.Unix(min(expires.Unix(), signerExpires), 0)
+	}
+	key := s.pages.keys()[0]
 	query := url.Values{"expires": {strconv.FormatInt(expires.Unix(), 10)}}
-	query.Set("signature", signature(s.pages.keys()[0], id, snap.State.Created, query.Get("expires")))
+	grant := session.Signer()
+	if grant.Source != 0 {
+		query.Set("expires", needsSigner+query.Get("expires"))
+	}
+	query.Set("signature", signature(key, id, snap.State.Created, query.Get("expires")))
+	if grant.Source != 0 {
+		query.Set("signer", signer(key, query.Get("signature"), grant, signerExpires))
+	}
 	if ns := caller.Namespace(ctx); ns != namespace.Default {
 		query.Set("namespace", ns)
 	}
@@ -67,27 +82,62 @@ func signature(key []byte, id string, created time.Time, expires string) string 
 	return base64.RawURLEncoding.EncodeToString(m.Sum(nil))
 }
 
-// signed passes requests with a valid signature to the handler content, and requests without a
-// signature to next.
-func (s *service) signed(content, next http.Handler) http.Handler {
+// needsSigner begins the parameter "expires" of a link that is valid only with the parameter "signer".
+// The signature covers it, so nobody can remove it. Earlier versions read it as a leading zero, and so
+// accept the link during an upgrade.
+const needsSigner = "0"
+
+// signer binds the link with a signature to the grant of a token, without revealing either. The token
+// expires at a Unix time, or never if that is 0.
+func signer(key []byte, signature string, grant auth.Grant, expires int64) string {
+	m := hmac.New(sha256.New, key)
+	fmt.Fprintf(m, "signer of a link\n%s\n%d\n%d", signature, grant.Source, expires)
+	return fmt.Sprintf("%d.%s", expires, base64.RawURLEncoding.EncodeToString(m.Sum(nil)[:16]))
+}
+
+// signed passes requests with a valid link to the handler content, and requests without a signature to
+// the guard.
+func (s *service) signed(guard gate.Guard, content http.Handler) http.Handler {
+	withToken := guard.Authenticate(guard.Authorize(gate.Content, content))
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		query := r.URL.Query()
-		if !query.Has("signature") {
-			next.ServeHTTP(w, r)
+		if !r.URL.Query().Has("signature") {
+			withToken.ServeHTTP(w, r)
 			return
 		}
-		ns := cmp.Or(query.Get("namespace"), namespace.Default)
-		id := namespace.Qualify(ns, r.PathValue("id"))
-		expires := query.Get("expires")
-		snap, err := s.engine.Get(r.Context(), id)
-		until, _ := strconv.ParseInt(expires, 10, 64) // 0 has passed
-		valid := err == nil && namespace.CheckName(ns) == nil && slices.ContainsFunc(s.pages.keys(), func(key []byte) bool {
-			return hmac.Equal([]byte(query.Get("signature")), []byte(signature(key, id, snap.State.Created, expires)))
-		})
-		if !valid || time.Now().Unix() >= until {
+		link, valid := s.readLink(r)
+		if !valid {
 			gate.Refuse(w, r, http.StatusForbidden, errcode.Errorf(errcode.Auth, "this link is invalid or has expired; create a new link"))
 			return
 		}
-		content.ServeHTTP(w, r.WithContext(caller.WithNamespace(r.Context(), ns)))
+		guard.ServeLink(w, r, link, content)
 	})
+}
+
+// readLink returns the link of a request, and whether its signature is valid and has not expired.
+func (s *service) readLink(r *http.Request) (link gate.Link, valid bool) {
+	query := r.URL.Query()
+	link.Namespace = cmp.Or(query.Get("namespace"), namespace.Default)
+	id := namespace.Qualify(link.Namespace, r.PathValue("id"))
+	expires := query.Get("expires")
+	until, _ := strconv.ParseInt(expires, 10, 64) // 0 has passed
+	snap, err := s.engine.Get(r.Context(), id)
+	if err != nil || namespace.CheckName(link.Namespace) != nil || time.Now().Unix() >= until {
+		return link, false
+	}
+	keys := s.pages.keys()
+	i := slices.IndexFunc(keys, func(key []byte) bool {
+		return hmac.Equal([]byte(query.Get("signature")), []byte(signature(key, id, snap.State.Created, expires)))
+	})
+	if i < 0 || !strings.HasPrefix(expires, needsSigner) {
+		return link, i >= 0
+	}
+	digits, _, _ := strings.Cut(query.Get("signer"), ".")
+	signerExpires, _ := strconv.ParseInt(digits, 10, 64) // no grant matches after an error
+	if signerExpires != 0 {
+		link.SignerExpires = time.Unix(signerExpires, 0)
+	}
+	link.MadeWith = func(grant auth.Grant) bool {
+		return hmac.Equal([]byte(query.Get("signer")), []byte(signer(keys[i], query.Get("signature"), grant, signerExpires)))
+	}
+	return link, true
 }

@@ -109,8 +109,7 @@ func New(cfg Config) http.Handler {
 	open := http.NewServeMux()
 	open.HandleFunc("GET /livez", serveLive)
 	open.Handle("GET /readyz", readiness(cfg.Ready))
-	open.Handle("GET "+ContentPath, gate.RequireCertificate(cfg.Certificates, gate.WhenStarted(cfg.Started,
-		svc.signed(gate.Linked(content), guard.Authenticate(guard.Authorize(gate.Content, content))))))
+	open.Handle("GET "+ContentPath, gate.RequireCertificate(cfg.Certificates, gate.WhenStarted(cfg.Started, svc.signed(guard, content))))
 	open.Handle("/", guarded)
 	if cfg.Page != nil {
 		open.Handle("GET "+ui.Path, cfg.Page)

@@ -3,6 +3,7 @@ package auth
 import (
 	"time"
 
+	"godwit/actors/record"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
 )
@@ -31,6 +32,8 @@ func (r Role) OfCluster() bool { return r == Monitor || r == Operator || r == Ro
 type Grant struct {
 	Namespace string
 	Role      Role
+	// Source is the token or the binding that gives the role, zero without authentication.
+	Source record.Fingerprint
 }
 
 // Identity is an authenticated caller.
@@ -45,7 +48,7 @@ type Identity struct {
 func newGrant(ns string, role Role, code errcode.Code) (Grant, error) {
 	switch role {
 	case Viewer, Writer, Admin:
-		return Grant{ns, role}, nil
+		return Grant{Namespace: ns, Role: role}, nil
 	case Monitor, Operator:
 		if ns != namespace.Default {
 			return Grant{}, errcode.Invalid(code, "role", "the role %s applies to the whole cluster and cannot be limited to namespace %s", role, ns)

@@ -75,7 +75,7 @@ func (s *Snapshot) Token(secret string) (Identity, bool) {
 	}
 	return Identity{
 		Name:    name,
-		Grants:  []Grant{{t.GetNamespace(), Role(t.GetRole())}},
+		Grants:  []Grant{tokenGrant(t)},
 		Expires: record.FromTimestamp(t.GetExpires()),
 	}, true
 }
@@ -92,10 +92,33 @@ func (s *Snapshot) Grants(issuer, subject string, groups []string) []Grant {
 	var grants []Grant
 	for _, b := range s.record.GetBindings() {
 		if b.GetIssuer() == issuer && (b.GetSubject() == "" || match(b.GetSubject(), subject)) && (b.GetGroup() == "" || slices.Contains(groups, b.GetGroup())) {
-			grants = append(grants, Grant{b.GetNamespace(), Role(b.GetRole())})
+			grants = append(grants, bindingGrant(b))
 		}
 	}
 	return grants
+}
+
+// GrantsIn returns the roles of all tokens and bindings of a namespace, including expired tokens.
+func (s *Snapshot) GrantsIn(ns string) (grants []Grant) {
+	for _, t := range s.record.GetTokens() {
+		if t.GetNamespace() == ns {
+			grants = append(grants, tokenGrant(t))
+		}
+	}
+	for _, b := range s.record.GetBindings() {
+		if b.GetNamespace() == ns {
+			grants = append(grants, bindingGrant(b))
+		}
+	}
+	return grants
+}
+
+func tokenGrant(t *recordpb.Token) Grant {
+	return Grant{t.GetNamespace(), Role(t.GetRole()), record.TokenFingerprint(t.GetHash())}
+}
+
+func bindingGrant(b *recordpb.Binding) Grant {
+	return Grant{b.GetNamespace(), Role(b.GetRole()), record.BindingFingerprint(b)}
 }
 
 // match reports whether all of text matches a pattern in which * stands for any text. Unlike in

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"sync/atomic"
 
+	"godwit/actors/record"
 	"godwit/internal/textfile"
 )
 
@@ -54,4 +55,19 @@ func (t *FileTokens) Has(token string) bool {
 		found |= subtle.ConstantTimeCompare(got[:], want[:])
 	}
 	return found == 1
+}
+
+// RootGrant returns the role of a token of the set.
+func RootGrant(token string) Grant { return rootGrant(hash(token)) }
+
+// Grants returns the roles of all tokens of the set.
+func (t *FileTokens) Grants() (grants []Grant) {
+	for _, digest := range *t.digests.Load() {
+		grants = append(grants, rootGrant(digest[:]))
+	}
+	return grants
+}
+
+func rootGrant(digest []byte) Grant {
+	return Grant{Role: Root, Source: record.TokenFingerprint(digest)}
 }

@@ -75,17 +75,6 @@ func (g Guard) Authorize(route string, next http.Handler) http.Handler {
 	})
 }
 
-// Linked logs a request for content that a signed link has authorized.
-func Linked(next http.Handler) http.Handler {
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		event := audit.From(r.Context())
-		event.SetCaller("(signed link)", "", caller.Namespace(r.Context()))
-		event.SetAction(Content, routeRules[Content].audit)
-		event.AddTarget(r.PathValue("id"))
-		next.ServeHTTP(w, r)
-	})
-}
-
 // bearer returns the token of the only Authorization header, or "".
 func bearer(header http.Header) string {
 	values := header.Values("Authorization")
@@ -99,15 +88,13 @@ func bearer(header http.Header) string {
 	return strings.TrimSpace(token)
 }
 
-var everything = []auth.Grant{{Role: auth.Root}}
-
 // identify returns the identity of a token. With an error, the identity may still have a name.
 func (g Guard) identify(ctx context.Context, token string) (auth.Identity, error) {
 	switch {
 	case g.Tokens == nil:
-		return auth.Identity{Name: auth.Anonymous, Grants: everything}, nil
+		return auth.Identity{Name: auth.Anonymous, Grants: []auth.Grant{{Role: auth.Root}}}, nil
 	case g.Tokens.Has(token):
-		return auth.Identity{Name: string(auth.Root), Grants: everything}, nil
+		return auth.Identity{Name: string(auth.Root), Grants: []auth.Grant{auth.RootGrant(token)}}, nil
 	case g.Teams != nil && strings.HasPrefix(token, auth.TokenPrefix):
 		return g.identifyStored(ctx, token)
 	case g.Teams != nil && auth.IsJWT(token):

@@ -28,7 +28,11 @@ func (noMeter) StateWrite(string, string, time.Duration) {}
 // newGuard returns the guard of a node whose messages to other nodes are lost.
 func newGuard(t *testing.T, records storage.RecordStore) Guard {
 	t.Helper()
-	registry := auth.NewRegistry(auth.RegistryConfig{Logger: slog.New(slog.DiscardHandler), Announce: func(context.Context) error { return nil }})
+	registry := auth.NewRegistry(auth.RegistryConfig{
+		Logger:   slog.New(slog.DiscardHandler),
+		Announce: func(context.Context) error { return nil },
+		Owned:    func(context.Context, string) ([]string, error) { return nil, nil },
+	})
 	t.Cleanup(registry.Close)
 	tokens, err := auth.NewFileTokens([]byte("the token of the test"))
 	if err = errors.Join(err, registry.Open(t.Context(), &record.Store{Records: records, Meter: noMeter{}})); err != nil {
@@ -101,7 +105,7 @@ func TestAStreamEndsWhenItsTokenExpires(t *testing.T) {
 }
 
 func TestNobodyMayUseARouteWithoutARule(t *testing.T) {
-	_, err := Guard{}.decide(t.Context(), auth.Identity{Grants: everything}, nil, "TransferService/New")
+	_, err := Guard{}.decide(t.Context(), auth.Identity{Grants: []auth.Grant{{Role: auth.Root}}}, nil, "TransferService/New")
 	if !errors.Is(err, &errcode.Error{Code: errcode.Denied}) {
 		t.Errorf("got %v", err)
 	}
