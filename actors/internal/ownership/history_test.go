@@ -66,6 +66,8 @@ const (
 	onlyOutages
 	// lastingFaults: one node never gets the store back, and another is barred for ever.
 	lastingFaults
+	// closeCalls: suspected nodes lose the store for about as long as a lease lasts.
+	closeCalls
 	scenarios
 )
 
@@ -146,6 +148,14 @@ func (w *simulation) violate(format string, args ...any) {
 // inject applies a fault.
 func (w *simulation) inject(f fault) {
 	p := w.nodes[f.Node]
+	if w.scenario == closeCalls {
+		f.Kind = faultStoreLost
+		f.For = leaseTimeout*6/5 + f.For/6
+		for _, other := range w.nodes {
+			other.blind[f.Node] = true
+			other.blindTo = w.now.Add(2 * f.For)
+		}
+	}
 	until := w.now.Add(f.For)
 	if w.scenario == storeOutages && f.Kind != faultNoWork && f.Kind != faultWritesRefused {
 		f.Kind = faultWrongSuspicion
@@ -291,7 +301,7 @@ func TestBrokenRulesAreFound(t *testing.T) {
 		"stale table":           {plain, staleTable},
 		"early lease":           {plain, earlyLease},
 		"no revocation":         {plain, noRevocation},
-		"blind revocation":      {plain, blindRevocation},
+		"blind revocation":      {closeCalls, blindRevocation},
 		"blind renewal":         {plain, blindRenewal},
 		"idle work":             {plain, idleWork},
 		"deaf while idle":       {storeOutages, deafWhileIdle},

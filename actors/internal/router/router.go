@@ -10,6 +10,7 @@ import (
 	"godwit/actors/internal/ownership"
 	"godwit/actors/record"
 	"godwit/cluster/placement"
+	"godwit/internal/panics"
 	"godwit/internal/retry"
 	"godwit/storage/backend"
 	"godwit/transfer"
@@ -101,12 +102,12 @@ func (rt *Router) Request(ctx context.Context, msg message.ForTransfer) (*messag
 // that only at the first request, and the takeover begins then.
 func (rt *Router) withRouteTimeout(ctx context.Context) (context.Context, context.CancelFunc) {
 	ctx, expire := context.WithCancelCause(ctx)
-	timer := time.AfterFunc(rt.cfg.RouteTimeout, func() {
+	timer := time.AfterFunc(rt.cfg.RouteTimeout, panics.Guard(ctx, func() {
 		if r := rt.routes.Load(); r != nil && len(r.storeLost) > 0 {
 			_ = retry.Sleep(ctx, rt.cfg.RouteTimeout)
 		}
 		expire(context.DeadlineExceeded)
-	})
+	}))
 	return ctx, func() {
 		timer.Stop()
 		expire(nil)
