@@ -179,7 +179,11 @@ func plan(seed uint64, o MixOptions) simulatedMix {
 	o.Duration = cmp.Or(o.Duration, time.Duration(o.Faults)*time.Minute)
 	o.Pause = cmp.Or(o.Pause, oneOf(dice, 200*ms, 400*ms, 800*ms))
 	o.Overlap = cmp.Or(o.Overlap, oneOf(dice, 3, 4, 4, 6))
-	o.Nodes = cmp.Or(o.Nodes, o.Scenario.Nodes, oneOf(dice, 3, 3, 3, 3, 3, 4, 5, 2))
+	size := oneOf(dice, 3, 3, 3, 3, 3, 4, 5, 2)
+	if o.Permanent != "" {
+		size = max(size, 3)
+	}
+	o.Nodes = cmp.Or(o.Nodes, o.Scenario.Nodes, size)
 	o.Objects = cmp.Or(o.Objects, oneOf(dice, 10, 50, 50, 90))
 	o.Latency = cmp.Or(o.Latency, oneOf(dice, storeLatency, storeLatency, proxy.Delay{Min: ms, Max: 5 * ms}, proxy.Delay{Min: 10 * ms, Max: 300 * ms}))
 	// Only large contents go to S3 in several parts. They cost more than all else, so they are few and slow.
@@ -200,6 +204,9 @@ func plan(seed uint64, o MixOptions) simulatedMix {
 	}
 	if len(o.Scenario.Kinds) > 0 {
 		return simulatedMix{o, tuning}
+	}
+	if seed%4 == 2 && o.Nodes >= 3 {
+		o.Permanent = cmp.Or(o.Permanent, AnyPermanent)
 	}
 	if seed%4 != 1 {
 		for _, n := range Nemeses {

@@ -16,6 +16,8 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
+	"slices"
+	"strings"
 	"syscall"
 	"time"
 
@@ -40,7 +42,7 @@ func run(args []string) (int, error) {
 	simulated := flags.Bool("simulate", false, "run the nodes in virtual time, where the seed chooses all settings that are not given")
 	flags.IntVar(&batch.Seeds, "seeds", 1, "how many seeds are simulated, beginning with -seed")
 	flags.IntVar(&batch.Repeat, "repeat", 1, "how often each seed is simulated")
-	flags.StringVar(&o.Permanent, "permanent", "", "end with a fault that never heals: "+permanentKinds())
+	flags.StringVar(&o.Permanent, "permanent", "", "end with a fault that never heals: "+strings.Join(permanentKinds(), ", "))
 	loopback := flags.Bool("loopback", false, "run all nodes on loopback, as without root, where nothing can cut them off from each other")
 	flags.DurationVar(&o.Duration, "duration", 0, "how long faults are made; then everything must end well (default 2m)")
 	flags.IntVar(&o.Faults, "faults", 0, "stop after this many faults, if that is before -duration (default: no limit, or 50 for each simulated seed)")
@@ -100,7 +102,7 @@ func run(args []string) (int, error) {
 	return code, err
 }
 
-// checkFlags refuses flags that would have no effect.
+// checkFlags refuses flags that cannot take effect.
 func checkFlags(flags *flag.FlagSet, simulated bool, scenario chaos.Scenario) (err error) {
 	if simulated && scenario.Upgrades() {
 		return errors.New("upgrades need whole processes: leave out -simulate")
@@ -109,6 +111,8 @@ func checkFlags(flags *flag.FlagSet, simulated bool, scenario chaos.Scenario) (e
 		switch {
 		case simulated && (f.Name == "store" || f.Name == "loopback"):
 			err = fmt.Errorf("-%s needs whole processes: leave out -simulate", f.Name)
+		case f.Name == "permanent" && !slices.Contains(permanentKinds(), f.Value.String()):
+			err = fmt.Errorf("-permanent must be one of %s", strings.Join(permanentKinds(), ", "))
 		case !simulated && (f.Name == "seeds" || f.Name == "repeat"):
 			err = fmt.Errorf("-%s needs -simulate", f.Name)
 		}
@@ -117,11 +121,11 @@ func checkFlags(flags *flag.FlagSet, simulated bool, scenario chaos.Scenario) (e
 }
 
 // permanentKinds lists the values of -permanent.
-func permanentKinds() string {
-	kinds := chaos.AnyPermanent
+func permanentKinds() []string {
+	kinds := []string{chaos.AnyPermanent}
 	for _, n := range chaos.Nemeses {
 		if n.Permanent {
-			kinds += ", " + n.Kind
+			kinds = append(kinds, n.Kind)
 		}
 	}
 	return kinds
