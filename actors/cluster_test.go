@@ -17,6 +17,7 @@ import (
 	"godwit/actors/internal/ownership"
 	"godwit/actors/record"
 	"godwit/storage/backend"
+	"godwit/storage/storagetest"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
@@ -611,6 +612,40 @@ func (c *testCluster) cordon(name string, cordoned bool) {
 	if n, err := c.any(0).Cordon(c.Context(), name, cordoned); err != nil || n.Cordoned != cordoned {
 		c.Fatalf("%+v, %v", n, err)
 	}
+}
+
+// TestClusterRoleOutlivesCrash kills a node as soon as it has confirmed a new role. A node that
+// cannot store the role must not confirm it.
+func TestClusterRoleOutlivesCrash(t *testing.T) {
+	t.Parallel()
+	inCluster(t, 8, 1, func(c *testCluster) {
+		var away atomic.Bool
+		c.config = func(cfg *actors.Config) {
+			cfg.Records = (&storagetest.Faults{Hook: func(storagetest.Call) storagetest.Fault {
+				if away.Load() {
+					return storagetest.Refused()
+				}
+				return storagetest.Fault{Delay: 100 * time.Millisecond}
+			}}).Records(cfg.Records)
+		}
+		c.start("n2")
+		for _, cordoned := range []bool{true, false} {
+			c.cordon("n2", cordoned)
+			c.kill("n2", true)
+			c.start("n2")
+			if nodes, err := c.any(0).Nodes(c.Context()); err != nil || nodes[1].Cordoned != cordoned {
+				c.Errorf("cordoned %v, and after a crash: %+v, %v", cordoned, nodes, err)
+			}
+		}
+		away.Store(true)
+		for i, want := range []errcode.Code{errcode.NodeUnreachable, errcode.StoreUnavailable} {
+			_, err := c.any(i).Cordon(c.Context(), "n2", true)
+			if e, ok := errors.AsType[*errcode.Error](err); !ok || e.Code != want {
+				c.Errorf("without a store: %v, want %s", err, want)
+			}
+		}
+		away.Store(false)
+	})
 }
 
 // TestClusterCordoned cordons the nodes one by one. The first gives away its transfers. The last

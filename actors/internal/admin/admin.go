@@ -47,6 +47,9 @@ const drainPoll = 200 * time.Millisecond
 // roleWait is how long Cordon waits for the topology to show the new role.
 const roleWait = 2 * time.Second
 
+// storeWait is how long a node may take to store its new role.
+const storeWait = 5 * time.Second
+
 // List returns all members with their transfer counts. The counts are missing for a member that
 // does not respond.
 func (a *Nodes) List(ctx context.Context) ([]NodeStatus, error) {
@@ -157,7 +160,9 @@ func (a *Nodes) assign(ctx context.Context, name string, role ownership.Role) er
 	}
 	call := &clusterpb.RoleCall{Draining: role.Draining, Cordoned: role.Cordoned}
 	if err := a.Router.Call(ctx, m, router.KindRole, call, &clusterpb.RoleResult{}); err != nil {
-		return nodeUnreachable(name, err)
+		e := nodeUnreachable(name, err)
+		e.Message += ", or cannot reach the state store"
+		return e
 	}
 	return nil
 }
@@ -175,7 +180,17 @@ func nodeUnreachable(name string, err error) *errcode.Error {
 
 // setRole sets the role of this node, which is announced to others and kept in the lease.
 func (a *Nodes) setRole(ctx context.Context, role ownership.Role) error {
-	_, err := a.Lease.Ask(ctx, &ownership.SetRole{Role: role})
+	storing, cancel := context.WithTimeout(ctx, storeWait)
+	defer cancel()
+	_, err := a.Lease.Ask(storing, &ownership.SetRole{Role: role})
+	if err != nil && storing.Err() != nil && ctx.Err() == nil {
+		return &errcode.Error{
+			Code:    errcode.StoreUnavailable,
+			Op:      "change node",
+			Subject: a.Self,
+			Message: "the node cannot store the change, so a restart would undo it; repeat the request",
+		}
+	}
 	return err
 }
 

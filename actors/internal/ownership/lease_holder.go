@@ -37,6 +37,8 @@ type holder struct {
 	fenced  bool
 	// leaseWaiters get a response when the lease is held, and releaseWaiters when it is released.
 	leaseWaiters, releaseWaiters []*actor.PID
+	// roleWaiters get a response when a lease with the current role has been written.
+	roleWaiters []*actor.PID
 	// releasing means that the next write releases the lease.
 	releasing bool
 	// running is the last report of the worker.
@@ -57,7 +59,7 @@ type (
 	AwaitLease struct{}
 	// ReleaseLease releases the lease, so that other nodes need not wait until it expires.
 	ReleaseLease struct{}
-	// SetRole changes the role of this node.
+	// SetRole changes the role of this node. It is answered when a restart would keep the role.
 	SetRole struct{ Role Role }
 	// SetImpaired reports whether this node has an impairment.
 	SetImpaired struct {
@@ -435,6 +437,13 @@ func (h *holder) onRenewed(ctx actor.Context, msg *written) {
 		h.next.Draining = lease.GetDraining()
 		h.next.Cordoned = lease.GetCordoned()
 	}
+	roleStored := lease.GetDraining() == h.next.GetDraining() && lease.GetCordoned() == h.next.GetCordoned()
+	if roleStored {
+		for _, pid := range h.roleWaiters {
+			ctx.Send(pid, &leaseDone{})
+		}
+		h.roleWaiters = nil
+	}
 	switch {
 	case lease.GetReleased():
 		h.endRenewals(ctx)
@@ -461,6 +470,9 @@ func (h *holder) onRenewed(ctx actor.Context, msg *written) {
 	h.setImpaired(placement.NoStore, h.cfg.Guard.late())
 	h.cfg.OnRenewed()
 	h.answerWaiting(ctx)
+	if !roleStored {
+		h.renew(ctx)
+	}
 }
 
 // endRenewals stops renewing: the lease is released, or another process has it.
@@ -502,7 +514,7 @@ func (h *holder) onSetRole(ctx actor.Context, msg *SetRole) {
 	h.reportSelf()
 	h.cfg.Guard.Wake() // renewals repeat the write if it fails
 	h.renew(ctx)
-	ctx.Respond(&leaseDone{})
+	h.roleWaiters = append(h.roleWaiters, ctx.Sender())
 }
 
 // answerWaiting answers AwaitLease requests once the lease is held.
