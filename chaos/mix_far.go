@@ -14,6 +14,9 @@ import (
 	"godwit/storage/backend/webtest"
 )
 
+// gcsStep divides the part size of every resumable upload.
+const gcsStep = 256 << 10
+
 // mixFar is a server that accepts uploads, in one request or in a session.
 type mixFar struct {
 	*webtest.Sink
@@ -69,6 +72,7 @@ func (f *mixFar) describe(j *mixJob, t *pb.Transfer) {
 	t.Upload = &pb.Upload{Protocol: "put"}
 	if j.file {
 		t.Upload.Protocol = "gcs"
+		t.PartSize = max(t.PartSize/gcsStep, 1) * gcsStep
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	mathrand "math/rand/v2"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -271,6 +272,9 @@ func (l *mixLoad) submit(ctx context.Context, j *mixJob) {
 	}, func(ctx context.Context, n *nodes.Node) (*pb.Transfer, error) {
 		return j.team.on(n).Create(ctx, t, !j.idle)
 	})
+	if _, code := outcomeOfCall("create", err); strings.HasSuffix(code, ".invalid") {
+		l.m.fail(fmt.Errorf("create %s: %w", j.id, err)) // such work would never be judged
+	}
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	j.known = err == nil

@@ -224,7 +224,7 @@ func rangeOf(s string, size int64) (first, last int64, ok bool) {
 
 // stream sends bytes at the origin's rate, with the fault in the middle.
 func (o *Origin) stream(w io.Writer, r *http.Request, s *served, c webtest.Content, first, last int64, e *history.Serve) {
-	buf := make([]byte, min(max(o.rate/20, 16<<10), 256<<10, (last-first)/2+1))
+	buf := make([]byte, min(max(o.rate/20, 4<<10), 256<<10, (last-first)/2+1))
 	middle := first + (last-first)/2
 	next := time.Now()
 	for off := first; off <= last; {
