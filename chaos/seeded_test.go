@@ -21,11 +21,14 @@ const (
 	bugVariable = "GODWIT_SEEDED_BUG"
 	seededFile  = `package %s
 
-import "os"
+import (
+	"os"
+	"strings"
+)
 
 var seededBug = os.Getenv("` + bugVariable + `")
 
-func seeded(name string) bool { return name == seededBug }
+func seeded(name string) bool { return strings.Contains(seededBug, name) }
 `
 )
 
@@ -40,6 +43,7 @@ var simulatedBugs = map[string][]string{
 	"blind_deletion":         {"S13"},
 	"unrevoked_lease":        {"S18"},
 	"trusted_gossip":         {"S18"},
+	"kept_shards":            {"L5"},
 	"lost_renewal":           {"L4"},
 	"forgotten_files":        {"S11"},
 	"joined_run":             {"S11"},
@@ -47,6 +51,13 @@ var simulatedBugs = map[string][]string{
 	"webhook_id":             {"S5", "S15"},
 	"whole_answer":           {"S2"},
 	"other_content":          {"S2"},
+}
+
+// focusedMixes has settings for the bugs that only one rare fault exposes, so that they need few seeds.
+var focusedMixes = map[string]MixOptions{
+	"kept_shards":   {Faults: 2, Nodes: 3, Permanent: "cut.store"},
+	"whole_answer":  {Faults: 20, Transfers: 12, Scenario: Scenario{Kinds: []string{"origin.reset", "origin.whole"}}},
+	"other_content": {Faults: 20, Transfers: 12, Scenario: Scenario{Kinds: []string{"origin.change"}}},
 }
 
 // protocolBugs has the property test of package protocols that must detect each bug.
@@ -182,6 +193,7 @@ func TestSimulatedBugsAreSeen(t *testing.T) {
 				Folder:  t.TempDir(),
 				Seed:    1,
 				Seeds:   gateSeeds,
+				Mix:     focusedMixes[name],
 				Ended:   ended,
 			}
 			if r, err := Simulate(ctx, opts); !seen {
