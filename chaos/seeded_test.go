@@ -196,7 +196,8 @@ func TestSimulatedBugsAreSeen(t *testing.T) {
 				Mix:     focusedMixes[name],
 				Ended:   ended,
 			}
-			if r, err := Simulate(ctx, opts); !seen {
+			r, err := Simulate(ctx, opts)
+			if !seen {
 				t.Errorf("the bug was not seen: %v\n%s", err, r.String())
 			}
 		})

@@ -186,7 +186,9 @@ func neverOlder(v *view) Result {
 	var r Result
 	for _, run := range v.rounds {
 		for _, path := range sortedKeys(run.Files) {
-			if now, before := run.Files[path], run.before.Files[path]; now < before && !run.revived[path] {
+			now := run.Files[path]
+			before := run.before.Files[path]
+			if now < before && !run.revived[path] {
 				r.violate(run.at, run.ID, "%q has version %d after run %d, and had %d before", path, now, run.Run, before)
 			}
 		}
