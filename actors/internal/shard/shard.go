@@ -142,10 +142,7 @@ func (s *shard) Receive(ctx actor.Context) {
 	case *actor.Stopping, *actor.Restarting:
 		s.onStopping(ctx)
 	case *actor.Stopped:
-		s.releaseAll(ctx) // requests for slots that were sent before the end
-		for _, r := range s.entities {
-			s.stopMonitoring(r)
-		}
+		s.onStopped(ctx)
 	case *actor.Terminated:
 		s.onTerminated(ctx, msg)
 	case *message.Create:
@@ -198,12 +195,11 @@ func (s *shard) onStarted(ctx actor.Context) {
 	s.scope = s.cfg.NewScope()
 }
 
-// onStopping responds to all requests, and withdraws the requests for slots.
+// onStopping responds to all requests, and withdraws the requests for slots. The shard gets messages
+// until its actors have ended, and nothing would stop an actor that it started for one of them.
 func (s *shard) onStopping(ctx actor.Context) {
+	s.leaving = true
 	s.scope.Stop()
-	s.sweeping.stop()
-	s.waking.next.stop()
-	s.waking.timeout.stop()
 	s.releaseAll(ctx)
 	for _, t := range s.transfers {
 		for _, h := range t.release() {
@@ -214,13 +210,25 @@ func (s *shard) onStopping(ctx actor.Context) {
 		}
 	}
 	for _, r := range s.entities {
-		r.schedule(ctx, time.Time{})
-		for _, h := range r.held {
+		for _, h := range r.release() {
 			owner.Refuse(ctx, h.Sender, record.NotHere(r.at.ID))
 		}
 	}
 	s.refuseLookups(ctx)
 	s.forgetUnreadable()
+}
+
+// onStopped ends the requests for slots, the timers and the metrics, including those that the last
+// messages have caused.
+func (s *shard) onStopped(ctx actor.Context) {
+	s.releaseAll(ctx)
+	s.sweeping.stop()
+	s.waking.next.stop()
+	s.waking.timeout.stop()
+	for _, r := range s.entities {
+		r.schedule(ctx, time.Time{})
+		s.stopMonitoring(r)
+	}
 }
 
 func (s *shard) releaseAll(ctx actor.Context) {

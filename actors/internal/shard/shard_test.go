@@ -100,6 +100,8 @@ type fixture struct {
 	system  *actor.ActorSystem
 	records *record.Store
 	shard   *actor.PID
+	// entities may be changed until the shard starts an entity.
+	entities *entity.Config
 	// otherEnded: the node "alive" has ended.
 	otherEnded atomic.Bool
 }
@@ -113,7 +115,7 @@ func inShard(t *testing.T, test func(w *fixture)) {
 		self := ownership.Owner{Node: "n", Incarnation: "2"}
 		newScope := func() *owner.Scope { return owner.NewScope(t.Context()) }
 		parent := w.system.Root.Spawn(actor.PropsFromProducer(func() actor.Actor { return w.parent }))
-		entities := &entity.Config{Self: self, Records: w.records, Logger: quiet, NewScope: newScope, Lists: parent}
+		w.entities = &entity.Config{Self: self, Records: w.records, Logger: quiet, NewScope: newScope, Lists: parent}
 		w.shard = w.system.Root.Spawn(actor.PropsFromProducer(New(&Config{
 			Config: job.Config{
 				Self: self, Started: time.Now(), Records: w.records, Logger: quiet, Random: w.records.Random, NewScope: newScope, Admission: parent,
@@ -121,8 +123,8 @@ func inShard(t *testing.T, test func(w *fixture)) {
 				CallTimeout: time.Second,
 				Publish:     func(string, *record.Snapshot) {},
 			},
-			Entities: entities,
-			Groups:   &groupactor.Config{Config: entities, Cluster: w.parent},
+			Entities: w.entities,
+			Groups:   &groupactor.Config{Config: w.entities, Cluster: w.parent},
 			Registry: parent, Index: w.parent,
 			OnUnreadable: func(record.Address, record.Reason) {},
 		}, 0)))
@@ -255,5 +257,38 @@ func TestLeave(t *testing.T) {
 		if res := w.ask(&message.Create{ID: "late", State: state}); !errors.Is(res.Err, record.ErrNotHere) {
 			t.Errorf("%+v", res)
 		}
+	})
+}
+
+// TestStopStartsNothing: a stopped shard still gets messages until its actors have ended. An actor or a
+// timer that it starts then would outlive it.
+func TestStopStartsNothing(t *testing.T) {
+	inShard(t, func(w *fixture) {
+		var started atomic.Int32
+		busy := make(chan struct{})
+		w.entities.NewScope = func() *owner.Scope {
+			started.Add(1)
+			<-busy
+			return owner.NewScope(w.Context())
+		}
+		get := func(id string) *message.EntityRequest {
+			return &message.EntityRequest{At: record.Address{Kind: record.KindGroup, ID: id}, Op: message.OpGet}
+		}
+		root := w.system.Root
+		root.Send(w.shard, get("a"))
+		synctest.Wait()
+		root.Stop(w.shard)
+		child := w.system.NewLocalPID(w.shard.Id + "/" + string(record.KindGroup) + "-a.1")
+		root.RequestWithCustomSender(w.shard, &entity.Idle{At: get("a").At, LastSeen: 1, Until: time.Now().Add(time.Hour)}, child)
+		root.Send(w.shard, get("b"))
+		synctest.Wait()
+		close(busy)
+		synctest.Wait()
+		if n := started.Load(); n != 1 {
+			w.Errorf("%d actors were started, want only the first", n)
+		}
+		subscription := w.system.EventStream.Subscribe(func(event any) { w.Errorf("after the end of the shard: %#v", event) })
+		defer w.system.EventStream.Unsubscribe(subscription)
+		<-time.After(2 * time.Hour)
 	})
 }
