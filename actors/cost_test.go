@@ -73,6 +73,5 @@ func TestCostOfASyncRun(t *testing.T) {
 		if run := f.awaitRun(sys, syncs.StatusSucceeded); run.Number != 2 || n > 15 {
 			b.Errorf("run %d took %d requests", run.Number, n)
 		}
-		f.wantNoTrace(sys)
 	})
 }

@@ -1,6 +1,8 @@
 package actors_test
 
 import (
+	"context"
+	"iter"
 	"os"
 	"path/filepath"
 	"slices"
@@ -15,9 +17,13 @@ import (
 
 	"godwit/actors"
 	"godwit/actors/actorstest"
+	"godwit/actors/internal/admission"
 	"godwit/actors/record"
 	"godwit/storage/backend"
+	"godwit/transfer/errcode"
+	"godwit/transfer/link"
 	"godwit/transfer/namespace"
+	"godwit/transfer/place"
 	"godwit/transfer/syncs"
 	"godwit/transfer/warm"
 )
@@ -46,6 +52,7 @@ func (f *batchFixture) writeLarge() {
 }
 
 func TestSyncIsOverdueWhenItsRunsFail(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 1, func(b *bubble) {
 		f := newBatchFixture(b, 0)
 		m := &syncMeter{}
@@ -75,6 +82,7 @@ func TestSyncIsOverdueWhenItsRunsFail(t *testing.T) {
 }
 
 func TestUnreadableSyncHasNoHealth(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 1, func(b *bubble) {
 		f := newBatchFixture(b, 0)
 		m := &syncMeter{}
@@ -100,6 +108,7 @@ func TestUnreadableSyncHasNoHealth(t *testing.T) {
 }
 
 func TestOnlyTheOwnerReportsASync(t *testing.T) {
+	t.Parallel()
 	inCluster(t, 1, 0, func(c *testCluster) {
 		f := newBatchFixture(c.bubble, 0)
 		f.settings.Every = 24 * time.Hour
@@ -147,10 +156,18 @@ func TestOnlyTheOwnerReportsASync(t *testing.T) {
 		if ownerNow() != first {
 			c.Error("the sync has not moved back")
 		}
+		if _, err := c.any(0).Drain(c.Context(), first); err != nil {
+			c.Fatal(err)
+		}
+		check("a drain")
+		if ownerNow() == first {
+			c.Error("the sync has stayed on a drained node")
+		}
 	})
 }
 
 func TestARunHasOneSpanAboveItsTransfers(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 1, func(b *bubble) {
 		f := newBatchFixture(b, 10<<10)
 		f.write(f.from, "small", 2, 10)
@@ -197,6 +214,7 @@ func wantLimit(b *bubble, limits []string, words string) {
 }
 
 func TestLimitsOfASyncAreNamed(t *testing.T) {
+	t.Parallel()
 	oneRunning := func(_ *bubble, c *actors.Config) {
 		c.Namespaces = &namespace.Fixed{{Name: namespace.Default, MaxRunning: 1}}
 	}
@@ -239,6 +257,7 @@ func TestLimitsOfASyncAreNamed(t *testing.T) {
 }
 
 func TestSharedResourcesOfASyncAreNamed(t *testing.T) {
+	t.Parallel()
 	for want, limit := range map[string]func(*batchFixture, *actors.Config){
 		"--memory-budget": func(f *batchFixture, c *actors.Config) {
 			f.settings.Template.RateLimit = 1 << 20
@@ -263,7 +282,57 @@ func TestSharedResourcesOfASyncAreNamed(t *testing.T) {
 	}
 }
 
+// folderServer has one folder with eight files.
+type folderServer struct{ *actorstest.Source }
+
+func (s folderServer) List(context.Context, backend.Location, backend.ListOptions) iter.Seq2[backend.Info, error] {
+	return func(yield func(backend.Info, error) bool) {
+		for _, name := range "abcdefgh" {
+			if !yield(backend.Info{Path: string(name), Size: s.Content().Size}, nil) {
+				return
+			}
+		}
+	}
+}
+
+func TestLimitsOfAServerAreNamed(t *testing.T) {
+	t.Parallel()
+	busy := &errcode.Error{Code: errcode.StatusRetry, Status: 429, RetryAfter: time.Minute}
+	for want, c := range map[string]struct {
+		answer      actorstest.Answer
+		connections int
+		linkRate    string
+	}{
+		"wait for connections to origin.example": {answer: actorstest.Answer{Rate: 64 << 10}, connections: 1},
+		"origin.example asked for no requests":   {answer: actorstest.Answer{Err: busy}},
+		"the link lte":                           {linkRate: "1K"},
+	} {
+		t.Run(want, func(t *testing.T) {
+			inBubble(t, 1, func(b *bubble) {
+				server := folderServer{actorstest.NewSource(256 << 10)}
+				server.Script = func(int, backend.Request) actorstest.Answer { return c.answer }
+				f := newBatchFixture(b, 0)
+				f.settings.Template.Source = place.EndAt("ftp://origin.example/folder/")
+				actorstest.UseSource(f.backends, server)
+				b.config = func(cfg *actors.Config) {
+					cfg.Backends = f.backends
+					cfg.HostConnections = c.connections
+					cfg.Links = admission.NewLinks()
+					if c.linkRate != "" {
+						b.setLink(cfg.Links, link.Link{}, c.linkRate)
+					}
+				}
+				sys := b.node()
+				f.mustSync(f.startSync(sys))
+				settle(6 * time.Second) // the first file is copied alone
+				wantLimit(b, sys.Syncs().SyncLimits(b.Context(), "s"), want)
+			})
+		})
+	}
+}
+
 func TestQuotaOfAWarmSetIsNamed(t *testing.T) {
+	t.Parallel()
 	inBubble(t, 1, func(b *bubble) {
 		b.config = func(c *actors.Config) { c.Namespaces = &namespace.Fixed{{Name: namespace.Default, MaxRunning: 1}} }
 		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: 1024} }
