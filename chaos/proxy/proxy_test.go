@@ -4,6 +4,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"reflect"
 	"slices"
 	"strings"
 	"sync"
@@ -177,7 +178,7 @@ func TestEvents(t *testing.T) {
 		Op: "put", Key: "shards/001/t/a", Record: true, IfMatch: "old", ETag: "v", Size: int64(len(record)), Status: 200, Told: 200,
 		Epoch: 3, Owner: "n1", Incarnation: "i1", Phase: "RUNNING", Released: true,
 	}
-	if got := *(<-s.events).Store; got != want {
+	if got := *(<-s.events).Store; !reflect.DeepEqual(got, want) {
 		t.Errorf("%+v", got)
 	}
 }
