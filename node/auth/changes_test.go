@@ -181,7 +181,15 @@ func TestBindings(t *testing.T) {
 		{"k8s", "ann", "dev", "[]"},
 		{"k8s", "anna", "sre", "[]"},
 	} {
-		if got := fmt.Sprint(must(r.Current(t.Context())).Grants(tc.issuer, tc.subject, []string{tc.group})); got != tc.want {
+		snapshot := must(r.Current(t.Context()))
+		var roles []string
+		for _, g := range snapshot.Grants(tc.issuer, tc.subject, []string{tc.group}) {
+			roles = append(roles, fmt.Sprintf("{%s %s}", g.Namespace, g.Role))
+			if g.Source == 0 || !slices.Contains(snapshot.GrantsIn(g.Namespace), g) {
+				t.Errorf("%+v: a link could not find the binding of %v", tc, g)
+			}
+		}
+		if got := fmt.Sprint(roles); got != tc.want {
 			t.Errorf("%+v: %s", tc, got)
 		}
 	}
