@@ -48,7 +48,7 @@ type Config struct {
 	// Hint tells another member to read the table, because shards are requested from that member or
 	// were given to it.
 	Hint func(ctx context.Context, member placement.Member) error
-	// CutOff is told repeatedly whether most other nodes are out of reach. It must not block.
+	// CutOff is told when this node is cut off from most others, and when that ends. It must not block.
 	CutOff func(bool)
 	Logger *slog.Logger
 }
@@ -82,6 +82,8 @@ type Keeper struct {
 	giving map[int]Owner
 	// contacts are the owners to which this node has no connection, and which have not ended.
 	contacts map[Owner]*contact
+	// cutOff is the last value for Config.CutOff.
+	cutOff bool
 }
 
 // updates are the changes that Run has not handled yet.
@@ -147,6 +149,7 @@ func (k *Keeper) Run(ctx context.Context) {
 	k.began = time.Now()
 	timer := time.NewTimer(0)
 	defer timer.Stop()
+	defer k.setCutOff(false) // the Keeper of the next incarnation reports only changes
 	for {
 		select {
 		case <-ctx.Done():

@@ -70,7 +70,7 @@ func (k *Keeper) probe(ctx context.Context, t *placement.Topology, unconnected [
 		}
 	}
 	k.contacts = contacts
-	k.cfg.CutOff(reached < len(others.cutOff))
+	k.setCutOff(reached < len(others.cutOff))
 	if reached <= len(others.silent) {
 		return smallerSide{}
 	}
@@ -81,6 +81,13 @@ func (k *Keeper) probe(ctx context.Context, t *placement.Topology, unconnected [
 		c.logged = others.cutOff[o]
 	}
 	return others
+}
+
+func (k *Keeper) setCutOff(cutOff bool) {
+	if k.cutOff != cutOff {
+		k.cutOff = cutOff
+		k.cfg.CutOff(cutOff)
+	}
 }
 
 // call starts the next call to an owner if that is due.
