@@ -203,7 +203,8 @@ func TestSyncExplainsThatItCannotReachABatch(t *testing.T) {
 		c.refused.set(func(_, kind string) bool { return kind == "entity" })
 		f.mustSync(f.startSync(sys))
 		settle(time.Minute)
-		if run := f.mustSync(sys.Syncs().Get(c.Context(), "s")).Last(); run.Status != syncs.StatusRunning || !strings.Contains(run.Reason, "earlier version") {
+		run := f.mustSync(sys.Syncs().Get(c.Context(), "s")).Last()
+		if run.Status != syncs.StatusRunning || !strings.HasPrefix(run.Reason, "a batch is not reachable: its node n") {
 			c.Errorf("the run is %s: %q", run.Status, run.Reason)
 		}
 		c.refused.set(nil)

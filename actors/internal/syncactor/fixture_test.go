@@ -28,6 +28,7 @@ import (
 	"godwit/storage/backend/file"
 	"godwit/storage/pages"
 	"godwit/storage/storagetest"
+	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
 	"godwit/transfer/syncs"
