@@ -78,9 +78,12 @@ type (
 		Left            time.Duration
 		Estimated       bool
 	}
-	// HostFailed reports an error of the host, which has asked all work to pause for Wait, if that
-	// is not zero.
-	HostFailed struct{ Wait time.Duration }
+	// HostFailed reports an error of the host, which has asked work to pause for Wait, if that
+	// is not zero. Status is that of its response, or 0.
+	HostFailed struct {
+		Wait   time.Duration
+		Status int
+	}
 	// CopyLarge creates or resumes the transfer of an entry, and follows it to its end. Begun means
 	// that this batch may have started the transfer before. Answered by LargeEnded.
 	CopyLarge struct {

@@ -148,7 +148,7 @@ func (m *machine) onSmallEnded(ev SmallEnded) {
 	}
 	if err != nil {
 		m.onProblem(err)
-		m.do(HostFailed{Wait: min(err.RetryAfter, maxHostBusy)})
+		m.do(HostFailed{Wait: min(err.RetryAfter, maxHostBusy), Status: err.Status})
 	}
 	m.releaseSlot()
 }

@@ -74,19 +74,19 @@ func decodeLeases(r *clusterpb.HostLimitResult) []lease {
 	return out
 }
 
-// encodePauses separates the pause of anonymous requests, which is the only one that earlier versions read.
-func encodePauses(p pauses) (ofAnonymous *timestamppb.Timestamp, ofLogins map[string]*timestamppb.Timestamp) {
+// encodePauses separates the pause of all requests, which is the only one that earlier versions read.
+func encodePauses(p pauses) (ofEveryone *timestamppb.Timestamp, ofLogins map[string]*timestamppb.Timestamp) {
 	ofLogins = map[string]*timestamppb.Timestamp{}
 	for login, until := range p {
-		if login != anonymous {
+		if login != everyone {
 			ofLogins[login] = timestamppb.New(until)
 		}
 	}
-	return timestamppb.New(p[anonymous]), ofLogins
+	return timestamppb.New(p[everyone]), ofLogins
 }
 
-func decodePauses(ofAnonymous *timestamppb.Timestamp, ofLogins map[string]*timestamppb.Timestamp) (p pauses) {
-	p = p.with(pauses{anonymous: ofAnonymous.AsTime()})
+func decodePauses(ofEveryone *timestamppb.Timestamp, ofLogins map[string]*timestamppb.Timestamp) (p pauses) {
+	p = p.with(pauses{everyone: ofEveryone.AsTime()})
 	for login, until := range ofLogins {
 		p = p.with(pauses{login: until.AsTime()})
 	}

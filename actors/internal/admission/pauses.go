@@ -10,8 +10,14 @@ import (
 	"godwit/transfer/request"
 )
 
-// anonymous is the pseudonym of requests without credentials.
-const anonymous = ""
+// The keys of pauses for all requests, and for those without credentials.
+const (
+	everyone  = ""
+	anonymous = "anonymous"
+)
+
+// statusUnavailable is the HTTP status whose Retry-After concerns the whole service (RFC 9110, section 10.2.3).
+const statusUnavailable = 503
 
 // maxPauses is the limit for the logins whose pauses are kept for one host. The jobs of further
 // logins wait only for the responses that they get themselves.
@@ -41,7 +47,7 @@ type pauses map[string]time.Time
 func (p pauses) with(other pauses) pauses {
 	for login, until := range other {
 		last, known := p[login]
-		if !until.After(last) || (!known && len(p) >= maxPauses) {
+		if !until.After(last) || (!known && login != everyone && len(p) >= maxPauses) {
 			continue
 		}
 		if p == nil {
@@ -55,6 +61,16 @@ func (p pauses) with(other pauses) pauses {
 // expire removes the pauses that have ended.
 func (p pauses) expire(now time.Time) {
 	maps.DeleteFunc(p, func(_ string, until time.Time) bool { return !until.After(now) })
+}
+
+// hostBusy applies the pause that a response has asked for.
+func (s *scheduler) hostBusy(msg *HostBusy, now time.Time) {
+	login := everyone
+	if msg.Status != statusUnavailable {
+		login = pseudonym(s.loginKey, msg.Login)
+	}
+	s.expirePauses(msg.Host, now)
+	s.pause(msg.Host, pauses{login: msg.Until})
 }
 
 // pause applies pauses of a host.
@@ -73,4 +89,10 @@ func (s *scheduler) expirePauses(host string, now time.Time) {
 }
 
 // pausedUntil returns the time until which the host of a job asked for no requests with its login.
-func (s *scheduler) pausedUntil(e *waiter) time.Time { return s.busy[e.request.Host][e.login] }
+func (s *scheduler) pausedUntil(e *waiter) time.Time {
+	p := s.busy[e.request.Host]
+	if p[e.login].After(p[everyone]) {
+		return p[e.login]
+	}
+	return p[everyone]
+}

@@ -9,10 +9,18 @@ import (
 	"godwit/transfer/request"
 )
 
-func TestPauseHoldsOnlyItsLoginOnAllNodes(t *testing.T) {
+func TestWhomAPauseHoldsOnAllNodes(t *testing.T) {
 	key := []byte("the key of the cluster")
 	logins := map[string]request.Login{"anonymous": {}, "ml": {1, 2, 3, 4}, "web": {5, 6, 7, 8}}
-	for refused, want := range map[string][]string{"ml": {"anonymous", "web"}, "anonymous": {"ml", "web"}} {
+	for _, test := range []struct {
+		refused    string
+		status     int
+		free, held []string
+	}{
+		{"ml", 429, []string{"anonymous", "web"}, []string{"ml"}},
+		{"anonymous", 429, []string{"ml", "web"}, []string{"anonymous"}},
+		{"ml", 503, nil, []string{"anonymous", "ml", "web"}},
+	} {
 		first := newScheduler(10, 10)
 		second := newScheduler(10, 10)
 		for _, node := range []*scheduler{first, second} {
@@ -21,8 +29,8 @@ func TestPauseHoldsOnlyItsLoginOnAllNodes(t *testing.T) {
 				node.add(newRequest(id, func(r *Request) { r.Login = login }))
 			}
 		}
-		login := logins[refused]
-		first.pause("h", pauses{pseudonym(func() []byte { return key }, login): at(30)})
+		login := logins[test.refused]
+		first.hostBusy(&HostBusy{Host: "h", Login: login, Status: test.status, Until: at(30)}, at(0))
 
 		c := &coordinator{hostConnections: 10, limits: map[string]*hostLimit{}}
 		call := encodeDemands(first.demands(at(1)))
@@ -34,10 +42,10 @@ func TestPauseHoldsOnlyItsLoginOnAllNodes(t *testing.T) {
 		second.leased(decodeLeases(result)[0], at(1))
 
 		for i, node := range []*scheduler{first, second} {
-			if got := slices.Sorted(slices.Values(idsOf(node.admit(at(2))))); !slices.Equal(got, want) {
-				t.Errorf("%s is refused, and node %d admits %v", refused, i, got)
+			if got := slices.Sorted(slices.Values(idsOf(node.admit(at(2))))); !slices.Equal(got, test.free) {
+				t.Errorf("%s gets %d, and node %d admits %v", test.refused, test.status, i, got)
 			}
-			if got := idsOf(node.admit(at(30))); !slices.Equal(got, []string{refused}) || len(node.busy) > 0 {
+			if got := slices.Sorted(slices.Values(idsOf(node.admit(at(30))))); !slices.Equal(got, test.held) || len(node.busy) > 0 {
 				t.Errorf("after the pause node %d admits %v, and keeps %v", i, got, node.busy)
 			}
 		}

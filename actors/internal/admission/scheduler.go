@@ -341,7 +341,7 @@ func (s *scheduler) explain(id string, now time.Time) string {
 		return ""
 	case s.pausedUntil(e).After(now):
 		why := "the origin " + e.request.Host + " asked for no requests until " + s.pausedUntil(e).UTC().Format(time.RFC3339)
-		if e.login != anonymous {
+		if e.login != anonymous && s.pausedUntil(e).After(s.busy[e.request.Host][everyone]) {
 			why += " with these credentials"
 		}
 		return why

@@ -121,11 +121,13 @@ type (
 		// request applies only if the job still has low priority.
 		AnyPriority bool
 	}
-	// HostBusy reports that a host asked for no requests with a login until a given time.
+	// HostBusy reports that a host asked for no requests until a given time.
 	HostBusy struct {
-		Host  string
-		Login request.Login
-		Until time.Time
+		Host string
+		// Login is that of the refused request, and Status that of the response.
+		Login  request.Login
+		Status int
+		Until  time.Time
 	}
 	// Reset removes all jobs: the actors that requested slots have ended.
 	Reset struct{}
@@ -196,8 +198,7 @@ func (s *slots) Receive(ctx actor.Context) {
 		s.scheduler.setIdle(msg.ID, !msg.Needs)
 		s.admit(ctx)
 	case *HostBusy:
-		s.scheduler.expirePauses(msg.Host, time.Now())
-		s.scheduler.pause(msg.Host, pauses{pseudonym(s.cfg.LoginKey, msg.Login): msg.Until})
+		s.scheduler.hostBusy(msg, time.Now())
 	case *slotDue:
 		s.admit(ctx)
 	case *Progress:

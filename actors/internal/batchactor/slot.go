@@ -116,7 +116,7 @@ func (l *logic) reportFailure(ctx actor.Context, e batch.HostFailed) {
 	l.cfg.Traffic.HostFailed(l.host(), e.Wait)
 	if e.Wait > 0 {
 		login := l.state.Spec.Template.Login()
-		ctx.Send(l.cfg.Admission, &admission.HostBusy{Host: l.host(), Login: login, Until: time.Now().Add(e.Wait)})
+		ctx.Send(l.cfg.Admission, &admission.HostBusy{Host: l.host(), Login: login, Status: e.Status, Until: time.Now().Add(e.Wait)})
 	}
 }
 

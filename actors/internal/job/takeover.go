@@ -49,7 +49,7 @@ func raisePanic(ev transfer.Event) {
 	}
 }
 
-// reportBusyHost tells the transfers with the same credentials that a host asked for no requests.
+// reportBusyHost tells other transfers that a host asked for no requests.
 func (t *job) reportBusyHost(ctx actor.Context, ev transfer.Event) {
 	err := serverError(ev)
 	if err == nil {
@@ -61,7 +61,7 @@ func (t *job) reportBusyHost(ctx actor.Context, ev transfer.Event) {
 	if wait <= 0 {
 		return
 	}
-	busy := &admission.HostBusy{Host: host, Until: time.Now().Add(wait)}
+	busy := &admission.HostBusy{Host: host, Status: err.Status, Until: time.Now().Add(wait)}
 	if host == t.state.Spec.Server().Host() { // a mirror on another host gets no credentials
 		busy.Login = t.state.Spec.Login()
 	}

@@ -1949,14 +1949,13 @@ type HostDemand struct {
 	// that those transfers may use.
 	Transfers int32 `protobuf:"varint,2,opt,name=transfers,proto3" json:"transfers,omitempty"`
 	Running   int32 `protobuf:"varint,4,opt,name=running,proto3" json:"running,omitempty"`
-	// The host has asked the caller to send no anonymous requests before this time. Earlier versions
-	// apply it to all requests.
+	// The host has asked the caller to send no requests before this time.
 	BusyUntil *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=busy_until,json=busyUntil,proto3" json:"busy_until,omitempty"`
 	// How many jobs of the namespace may run on all nodes together; 0 for a host.
 	Quota int64 `protobuf:"varint,5,opt,name=quota,proto3" json:"quota,omitempty"`
 	// Empty if all jobs belong to the default namespace.
 	Claims []*HostDemand_Claim `protobuf:"bytes,6,rep,name=claims,proto3" json:"claims,omitempty"`
-	// Like busy_until, for requests with credentials. The keys are keyed hashes of the credentials.
+	// Like busy_until, for the requests of one login. The keys are keyed hashes of credentials, or "anonymous".
 	LoginsBusyUntil map[string]*timestamppb.Timestamp `protobuf:"bytes,7,rep,name=logins_busy_until,json=loginsBusyUntil,proto3" json:"logins_busy_until,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
