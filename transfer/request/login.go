@@ -52,7 +52,7 @@ func hasCredentialInQuery(end *place.End) bool {
 	}
 	parameters, _ := url.ParseQuery(query) // it returns those that are valid
 	for name := range parameters {
-		if place.IsCredential(name) {
+		if place.IsCredential(name) || name == "sig" { // as in the shared access signatures of Azure
 			return true
 		}
 	}

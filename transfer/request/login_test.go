@@ -23,7 +23,7 @@ func TestLogin(t *testing.T) {
 		{login("_ml.a", url, "", token("two"))},
 		{login("_ml.a", url, "box"), login("_ml.b", url+"b", "box")},
 		{login("_web.a", url, "box")},
-		{login("_ml.a", url+"?Signature=1", ""), login("_ml.b", url+"b?Signature=2", "")},
+		{login("_ml.a", url+"?Signature=1", ""), login("_ml.b", url+"b?Signature=2", ""), login("_ml.c", url+"?sp=r&sig=3", "")},
 		{login("_web.a", url+"?api_key=1", "")},
 		{login("a", "hf://o/r/a", "")},
 	}
