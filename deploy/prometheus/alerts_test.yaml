@@ -46,6 +46,18 @@ tests:
       - {expr: 'count(ALERTS{alertstate="firing"})', eval_time: 75m}
       - {expr: 'count(ALERTS{alertstate="firing"})', eval_time: 170m}
 
+  - name: a node loses the store for good, and another is short of memory for a moment
+    interval: 1m
+    input_series:
+      - {series: 'godwit_cluster_members_impaired{job="godwit",instance="n1",impairment="no-store"}', values: "0 1x10"}
+      - {series: 'godwit_cluster_members_impaired{job="godwit",instance="n2",impairment="no-store"}', values: "0 1x10"}
+      - {series: 'godwit_cluster_members_impaired{job="godwit",instance="n1",impairment="shortage"}', values: "0x7 1x3"}
+    promql_expr_test:
+      - expr: 'count by (alertname, impairment) (ALERTS{alertstate="firing"})'
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="GodwitMemberImpaired",impairment="no-store"}', value: 1}
+
   - name: a node dies
     interval: 1m
     input_series:
@@ -194,3 +206,8 @@ tests:
               description: "Its work has stopped. Reason: damaged."
               runbook: docs/alerts.md#godwitrecordunreadable
       - {eval_time: 13m, alertname: GodwitRecordUnreadable}
+    promql_expr_test:
+      - expr: 'count by (alertname) (ALERTS{alertstate="firing"})'
+        eval_time: 6m
+        exp_samples:
+          - {labels: '{alertname="GodwitRecordUnreadable"}', value: 1}

@@ -22,6 +22,15 @@ groups:
           description: "A node sees members that have not responded for longer than a restart takes."
           runbook: docs/alerts.md#godwitmemberlost
 
+      - alert: GodwitMemberImpaired
+        expr: max by (job, impairment) (godwit_cluster_members_impaired) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} members cannot work: {{ $labels.impairment }}"
+          description: "The cluster has fewer slots until they recover: godwit node ls"
+          runbook: docs/alerts.md#godwitmemberimpaired
+
       - alert: GodwitMembersDisagree
         expr: max by (job) (godwit_cluster_members{state="ALIVE"}) != min by (job) (godwit_cluster_members{state="ALIVE"})
         for: 2m
