@@ -14,12 +14,8 @@ import (
 // describeSync records the places of a sync, and the settings that decide what it may delete.
 func (l *line) describeSync(m *pb.Sync) {
 	l.describe(m.GetTemplate())
-	if m.GetRun() != 0 {
-		l.addDetail("run", fmt.Sprint(m.GetRun()))
-	}
-	if m.GetEvery() != nil {
-		l.addDetail("every", m.GetEvery().AsDuration().String())
-	}
+	addNonzero(l, "run", m.GetRun())
+	addNonzero(l, "every", m.GetEvery().AsDuration())
 	l.addDetail("cron", m.GetCron())
 	l.addPlace("backupDir", m.GetBackupDir())
 	l.addDetail("backupSuffix", m.GetBackupSuffix())
@@ -30,8 +26,21 @@ func (l *line) describeSync(m *pb.Sync) {
 	l.addDetail("maxDelete", cmp.Or(m.GetMaxDelete(), "default"))
 	l.addFlag("deleteExcluded", m.GetDeleteExcluded())
 	l.addFlag("ignoreErrors", m.GetIgnoreErrors())
-	l.addDetail("include", strings.Join(m.GetFilter().GetInclude(), ","))
-	l.addDetail("exclude", strings.Join(m.GetFilter().GetExclude(), ","))
+	filter := m.GetFilter()
+	l.addDetail("include", strings.Join(filter.GetInclude(), ","))
+	l.addDetail("exclude", strings.Join(filter.GetExclude(), ","))
+	addNonzero(l, "minSize", filter.GetMinSize())
+	addNonzero(l, "maxSize", filter.GetMaxSize())
+	addNonzero(l, "minAge", filter.GetMinAge().AsDuration())
+	addNonzero(l, "maxAge", filter.GetMaxAge().AsDuration())
+	addNonzero(l, "listedFiles", len(filter.GetFiles()))
+}
+
+func addNonzero[T comparable](l *line, key string, value T) {
+	var zero T
+	if value != zero {
+		l.addDetail(key, fmt.Sprint(value))
+	}
 }
 
 // SyncDeleted writes the line for a run that has deleted files. Its caller is the one who made the
