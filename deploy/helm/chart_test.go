@@ -266,3 +266,13 @@ func TestAlerts(t *testing.T) {
 		}
 	}
 }
+
+// With --reuse-values, an upgrade has no defaults for the values that the installed chart lacks.
+func TestValuesOfTheFirstChartSuffice(t *testing.T) {
+	const values = "godwit/ci/minimal-values.yaml"
+	const added = "caBundle=null,knownHosts=null,extraVolumes=null,extraVolumeMounts=null,extraInitContainers=null"
+	got := fmt.Sprint(render(t, "--values", values, "--set", added))
+	if want := fmt.Sprint(render(t, "--values", values)); got != want {
+		t.Errorf("got\n%s\nwant\n%s", got, want)
+	}
+}

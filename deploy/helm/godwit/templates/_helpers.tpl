@@ -125,7 +125,7 @@ capabilities:
 {{- if not .Values.keys.existingSecret -}}
 {{- fail "keys.existingSecret: name the Secret with secrets key, gossip key and token; see the chart's README" -}}
 {{- end -}}
-{{- if and .Values.caBundle.existingConfigMap .Values.caBundle.existingSecret -}}
+{{- if and (.Values.caBundle).existingConfigMap (.Values.caBundle).existingSecret -}}
 {{- fail "caBundle: name either existingConfigMap or existingSecret" -}}
 {{- end -}}
 {{- if .Values.tls.enabled -}}

@@ -1,4 +1,4 @@
-{{- $privateCA := or .Values.caBundle.existingConfigMap .Values.caBundle.existingSecret -}}
+{{- $privateCA := or (.Values.caBundle).existingConfigMap (.Values.caBundle).existingSecret -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -199,7 +199,7 @@ spec:
           secret:
             secretName: {{ $privateCA | quote }}
           {{- end }}
-            items: [{key: {{ .Values.caBundle.key | quote }}, path: ca.crt}]
+            items: [{key: {{ .Values.caBundle.key | default "ca.crt" | quote }}, path: ca.crt}]
         {{- end }}
         {{- with .Values.extraVolumes }}
         {{- toYaml . | nindent 8 }}
