@@ -187,18 +187,22 @@ func md5Of(v *content.Version) content.Checksum {
 	return content.Checksum{Algorithm: "md5", Digits: v.MD5()}
 }
 
-// existing handles a destination file that was expected to be new but already exists. It returns
-// that file's version if its content equals the source's, and an error otherwise.
-func (t *task) existing(ctx context.Context, source digest) (content.Version, error) {
+// existing handles a destination file that was expected to be new but already exists. It ends the
+// entry if that file has the content of the source, and returns an error otherwise.
+func (t *task) existing(ctx context.Context, source digest) error {
 	if err := t.checkSpelling(ctx); err != nil {
-		return content.Version{}, err
+		return err
 	}
 	r, err := t.readDestination(ctx, content.Checksum{})
 	switch {
 	case err != nil:
-		return content.Version{}, err
+		return err
 	case r.version.Size != source.version.Size || r.crc != source.crc:
-		return content.Version{}, errcode.Errorf(errcode.DestExists, "a file with other content has appeared at the destination since the listing; run the sync again")
+		return errcode.Errorf(errcode.DestExists, "a file with other content has appeared at the destination since the listing; run the sync again")
 	}
-	return t.keepAttributes(ctx, r.version, time.Time{})
+	there, err := t.keepAttributes(ctx, r.version, time.Time{})
+	if err == nil {
+		t.succeed(source, there)
+	}
+	return err
 }

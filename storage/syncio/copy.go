@@ -48,12 +48,9 @@ func (t *task) copy(ctx context.Context) error {
 		t.disconnect()
 	}
 	read := digest{version: source.version, crc: file.CRC64()}
-	written, err := t.write(ctx, file, source.Metadata())
+	err = t.write(ctx, file, read, source.Metadata())
 	if err != nil && backend.AsError(err).Code == errcode.DestExists {
-		written, err = t.existing(ctx, read)
-	}
-	if err == nil {
-		t.succeed(read, written)
+		err = t.existing(ctx, read)
 	}
 	return t.explainObstacle(ctx, err)
 }
@@ -104,14 +101,15 @@ func (t *task) copyOnServer(ctx context.Context) (copied bool, err error) {
 		t.doubt = true
 		return false, nil
 	}
-	t.succeedUnread(info)
+	t.succeedUnread(t.Source, info)
 	return true, nil
 }
 
 // succeedUnread ends the entry successfully without having read the source. The object that info
-// describes holds the listed version of the source, or a later one.
-func (t *task) succeedUnread(info backend.Info) {
-	synced := t.rules.InSync(*t.Source, t.destination.version(info))
+// describes holds this version of the source, or a later one. An earlier attempt may have copied any
+// version since the listing.
+func (t *task) succeedUnread(source *content.Version, info backend.Info) {
+	synced := t.rules.InSync(*source, t.destination.version(info))
 	synced.CRC64 = info.CRC64
 	synced.HasCRC64 = info.HasCRC64
 	t.Succeed(t.Outcome, synced)
@@ -148,6 +146,6 @@ func (t *task) recover(ctx context.Context) error {
 		}
 		info.HasCRC64 = true
 	}
-	t.succeedUnread(info)
+	t.succeedUnread(t.listed, info)
 	return nil
 }

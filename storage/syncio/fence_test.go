@@ -10,6 +10,7 @@ import (
 
 	"godwit/storage/backend/s3/s3test"
 	"godwit/storage/syncio"
+	"godwit/transfer/syncs"
 )
 
 var errNoLease = errors.New("no lease")
@@ -168,4 +169,23 @@ func TestStoreWithoutIfMatch(t *testing.T) {
 			})
 		}
 	}
+}
+
+// A node dies after a copy on the server, which has no checksum. The source changes, and the write of the
+// next node gets lost. The object has the token of the run, but not the content of that write.
+func TestEarlierCopyIsNotTakenForALostWrite(t *testing.T) {
+	p := newPair(t, "s3", "s3")
+	p.from.put("f", "one")
+	p.run("f=new")
+	p.from.put("f", "two")
+	entries := p.plan()
+	must(t, p.Apply(t.Context(), []syncs.Entry{entries[0]}, syncio.Hooks{}))
+	p.from.put("f", "six")
+	var lost atomic.Bool
+	p.fake.SetFaults(func(c s3test.Call) s3test.Fault {
+		return s3test.Fault{Drop: isWrite(c) && !lost.Swap(true)}
+	})
+	p.finish(entries, syncio.Hooks{Resumed: true}, "f=changed")
+	p.run("f=changed")
+	p.to.expect(map[string]string{"f": "six"})
 }

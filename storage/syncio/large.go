@@ -89,11 +89,7 @@ func (s *Syncer) FinishExisting(ctx context.Context, e *syncs.Entry) error {
 		if err != nil {
 			return t.sourceFailed(ctx, err)
 		}
-		there, err := t.existing(ctx, r)
-		if err == nil {
-			t.succeed(r, there)
-		}
-		return err
+		return t.existing(ctx, r)
 	})
 }
 

@@ -34,10 +34,10 @@ func (s *Syncer) targetIn(x *end, path string) filecopy.Target {
 	return to
 }
 
-// write publishes a small file at the destination, and returns its version.
-func (t *task) write(ctx context.Context, file *filecopy.File, metadata content.Metadata) (content.Version, error) {
+// write publishes a small file at the destination, and ends the entry.
+func (t *task) write(ctx context.Context, file *filecopy.File, read digest, metadata content.Metadata) error {
 	if err := t.makeRoom(ctx); err != nil {
-		return content.Version{}, err
+		return err
 	}
 	x := t.destination
 	exists := &storage.Error{Op: "put", Name: x.name(t.Path), Kind: storage.ErrExists}
@@ -47,17 +47,17 @@ func (t *task) write(ctx context.Context, file *filecopy.File, metadata content.
 		// Without extended attributes the backend would take an equal file for the result of an earlier
 		// attempt, even if it has another spelling and is about to be deleted.
 		if there, _ := x.stat(ctx, t.Path); there != nil {
-			return content.Version{}, exists
+			return exists
 		}
 	}
 	for {
 		if !to.Replace && t.unconditional.Load() {
 			there, err := x.stat(ctx, t.Path)
 			if err != nil {
-				return content.Version{}, err
+				return err
 			}
 			if there != nil {
-				return content.Version{}, exists
+				return exists
 			}
 			to.Replace = true
 		}
@@ -67,12 +67,31 @@ func (t *task) write(ctx context.Context, file *filecopy.File, metadata content.
 			t.unconditional.Store(true)
 			continue
 		case storage.KindOf(err) == storage.ErrMismatch:
-			return content.Version{}, t.overtaken(ctx)
-		case err == nil && info.ETag == "":
-			return x.written(ctx, t.Path)
+			return t.overtaken(ctx)
+		case err != nil:
+			return err
 		}
-		return x.version(info), err
+		return t.published(ctx, read, info)
 	}
+}
+
+// published ends the entry after a write that the backend has confirmed with info.
+func (t *task) published(ctx context.Context, read digest, info backend.Info) error {
+	x := t.destination
+	switch {
+	case info.ETag == "":
+		written, err := x.written(ctx, t.Path)
+		if err != nil {
+			return err
+		}
+		t.succeed(read, written)
+	case t.doubt && x.scheme.HasBuckets() && !info.HasCRC64:
+		// The object was recognized by its token alone, which all attempts of a run share.
+		t.succeedUnread(t.listed, info)
+	default:
+		t.succeed(read, x.version(info))
+	}
+	return nil
 }
 
 // overtaken handles a write that was refused because another writer has changed the destination. It
