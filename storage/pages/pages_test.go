@@ -196,7 +196,7 @@ func TestUnchangedPagesCostNoWrite(t *testing.T) {
 }
 
 func TestWriteWithUnknownOutcome(t *testing.T) {
-	for _, fault := range []storagetest.Fault{storagetest.LostReply(), storagetest.LostRequest()} {
+	for _, fault := range []storagetest.Fault{storagetest.LostReply(), storagetest.LostRequest(), {Kind: storage.ErrExists}} {
 		s, faults := inMemory()
 		faults.Hook = storagetest.FailAt(1, fault)
 		if got := must(s.Get(t.Context(), must(s.Put(t.Context(), 1, many(2, 1))))); len(got) != 2 {

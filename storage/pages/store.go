@@ -115,8 +115,7 @@ func (s *Store) write(ctx context.Context, run int64, page *recordpb.Page) (name
 	}
 	name = fmt.Sprint(run, suffix)
 	for range writeAttempts {
-		_, err = s.objects.Create(ctx, s.prefix+name, body)
-		if err == nil || storage.KindOf(err) == storage.ErrExists {
+		if err = s.create(ctx, name, body); err == nil {
 			return name, nil
 		}
 		if kind := storage.KindOf(err); (kind != storage.ErrUnknown && kind != storage.ErrConflict) || ctx.Err() != nil {
@@ -124,6 +123,20 @@ func (s *Store) write(ctx context.Context, run int64, page *recordpb.Page) (name
 		}
 	}
 	return "", err
+}
+
+// create sends a page once. A store may also refuse it for a concurrent write that then fails, so a page
+// exists only if it can be read.
+func (s *Store) create(ctx context.Context, name string, body []byte) error {
+	_, err := s.objects.Create(ctx, s.prefix+name, body)
+	if storage.KindOf(err) != storage.ErrExists {
+		return err
+	}
+	_, err = s.objects.Get(ctx, s.prefix+name)
+	if storage.KindOf(err) == storage.ErrNotFound {
+		return s.fail("write page", name, storage.ErrConflict, errors.New("the store has refused a page that it does not have"))
+	}
+	return err
 }
 
 func (s *Store) read(ctx context.Context, name string) (*recordpb.Page, error) {
