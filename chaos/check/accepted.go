@@ -94,11 +94,36 @@ func allComplete(v *view) Result {
 		case a.ended == 0:
 			r.violate(a.at, id, "it was accepted at %.1f s and is %s at the end, %.0f s after the last fault", a.at.Seconds(), a.shown.Status,
 				(v.End() - max(v.Healed(), a.at)).Seconds())
-		case a.shown.Status != "COMPLETED":
+		case a.shown.Status != "COMPLETED" && !v.rightlyQuarantined(a):
 			r.violate(a.ended, id, "it is %s: %s", a.shown.Status, a.shown.Code)
 		}
 	}
 	return r.of(judged, "transfers that had to complete")
+}
+
+// quarantineDeaths is how many nodes must die under a transfer before it may be quarantined.
+const quarantineDeaths = 6
+
+// rightlyQuarantined reports whether a transfer was quarantined after enough of its owners were killed.
+// Nodes cannot tell that from a transfer that crashes them.
+func (v *view) rightlyQuarantined(a *accepted) bool {
+	if a.shown.Code != "internal.quarantined" {
+		return false
+	}
+	deaths := 0
+	for key, writes := range v.written {
+		if idOf(key) != a.ID {
+			continue
+		}
+		for i, e := range writes[:len(writes)-1] {
+			life := v.LifeAt(e.Node, e.At)
+			died := life != nil && life.Ended && life.End <= writes[i+1].End
+			if died && !e.Store.Released && !terminal(e.Store.Phase) {
+				deaths++
+			}
+		}
+	}
+	return deaths >= quarantineDeaths
 }
 
 // doomedFail checks promise L2: a transfer that cannot succeed fails.
@@ -159,7 +184,7 @@ func errorsHaveCodes(v *view) Result {
 		switch {
 		case !code.MatchString(a.shown.Code):
 			r.violate(a.ended, id, "it failed with the code %q", a.shown.Code)
-		case a.Expect != "" && a.shown.Code != a.Expect:
+		case a.Expect != "" && a.shown.Code != a.Expect && !v.rightlyQuarantined(a):
 			r.violate(a.ended, id, "it failed with %s, its cause is %s", a.shown.Code, a.Expect)
 		}
 	}

@@ -29,3 +29,21 @@ func TestOthersTakeOver(t *testing.T) {
 		}
 	}
 }
+
+func TestQuarantineNeedsDeaths(t *testing.T) {
+	for deaths, want := range map[int]State{quarantineDeaths - 1: Violated, quarantineDeaths: Held} {
+		events := []history.Event{create("t", 1)}
+		for life := 1; life <= deaths; life++ {
+			s := float64(10 * life)
+			start := process(s, history.StepStart, false)
+			start.Life = life
+			end := process(s+2, history.StepEnd, true)
+			end.Life = life
+			events = append(events, start, write(s+1, "a", uint64(life), "RUNNING"), end)
+		}
+		events = append(events, write(100, "b", 100, "FAILED"), shown(101, "t", "FAILED", "internal.quarantined"))
+		if got := (Verdict{Result: allComplete(newView(history.New(events)))}); got.State() != want {
+			t.Errorf("after %d deaths it is %s: %v", deaths, got.State(), got.Violations)
+		}
+	}
+}

@@ -178,7 +178,7 @@ type Store struct {
 	// lease's node has refused connections.
 	Revoked     bool `json:"revoked,omitempty"`
 	PortRefused bool `json:"portRefused,omitempty"`
-	// Owners are the incarnations in the table of owners.
+	// Owners are the incarnations that have shards in the table of owners.
 	Owners []string `json:"owners,omitempty"`
 }
 

@@ -4,6 +4,7 @@ import (
 	"encoding/xml"
 	"fmt"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -101,8 +102,10 @@ func (c *call) noteOwners(body []byte) {
 	if proto.Unmarshal(body, &table) != nil {
 		return
 	}
-	for _, owner := range table.GetNodes() {
-		c.seen.Owners = append(c.seen.Owners, owner.GetIncarnation())
+	for i, owner := range table.GetNodes() {
+		if slices.Contains(table.GetOwner(), uint32(i+1)) { // the others have only asked for shards
+			c.seen.Owners = append(c.seen.Owners, owner.GetIncarnation())
+		}
 	}
 }
 
