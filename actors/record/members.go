@@ -75,11 +75,7 @@ func (w *Store) RemoveMembers(ctx context.Context, completion string) error {
 			return err
 		}
 		for _, key := range keys {
-			rec, err := w.Records.Get(ctx, key)
-			if err == nil {
-				err = w.Records.Delete(ctx, key, rec.Version)
-			}
-			if err != nil && storage.KindOf(err) != storage.ErrNotFound {
+			if err := Discard(ctx, w.Records, key); err != nil {
 				return err
 			}
 		}

@@ -55,6 +55,9 @@ func unreadable(key string, cause error) Finding {
 	if at := record.AddressOf(key); at.Kind.Noun() != "" && at.Key() == key {
 		f.Detail = record.Unreadable(at, cause).Message
 	}
+	if parseKey(key).kind == kindLink {
+		f.Detail += "; 'godwit state fsck --repair' removes it, and the link's budget starts again"
+	}
 	return f
 }
 
@@ -197,6 +200,8 @@ func (c *checker) checkRecord(one stored) error {
 	switch {
 	case wrong != nil:
 		return wrong
+	case info.kind == kindLink && proto.Unmarshal(one.Body, &recordpb.Link{}) != nil:
+		return errors.New("the record is not readable")
 	case info.kind == kindUnknown:
 		c.addFinding(SeverityWarning, one.Key, unknownKind)
 		return nil
@@ -230,14 +235,15 @@ func (c *checker) checkSecrets(rec storage.Record) error {
 	return failure
 }
 
-// addUnreadable reports a record that cannot be read. A repair deletes it if it is a batch that nothing can
-// use any more, because users cannot name batches.
+// addUnreadable reports a record that cannot be read. A repair deletes it if it is of a link or a batch
+// and nothing can use it any more, because no other command removes those.
 func (c *checker) addUnreadable(ctx context.Context, one stored, cause error) {
 	f := unreadable(one.Key, cause)
 	if errors.Is(cause, record.ErrLaterFormat) {
 		f.Severity = SeverityWarning
 	}
-	if c.Repair && parseKey(one.Key).kind == kindBatch && c.isUseless(ctx, one, cause) {
+	kind := parseKey(one.Key).kind
+	if c.Repair && (kind == kindLink || (kind == kindBatch && c.isUseless(ctx, one, cause))) {
 		if err := record.Discard(ctx, c.Records, one.Key); err != nil {
 			f.Detail += "; it cannot be deleted: " + err.Error()
 		} else {

@@ -248,17 +248,27 @@ func create(ctx context.Context, records storage.RecordStore, key string, body [
 			return version, nil
 		case kind == storage.ErrExists:
 			return "", fmt.Errorf("%w: another process has written %s", ErrInUse, key)
+		case kind == storage.ErrCorrupt && n < maxTries: // no listing has a record whose key is damaged
+			if err := record.Discard(ctx, records, key); err != nil {
+				return "", fmt.Errorf("remove record %s: %w", key, err)
+			}
 		case n == maxTries || (kind != storage.ErrConflict && kind != storage.ErrUnknown && kind != storage.ErrUnavailable):
 			return "", fmt.Errorf("write record %s: %w", key, err)
 		}
 	}
 }
 
-// overwrite writes a record whether it exists or not.
+// overwrite writes a record whether it is missing, intact or damaged.
 func overwrite(ctx context.Context, records storage.RecordStore, key string, body []byte) (storage.Version, error) {
 	for n := 1; ; n++ {
 		rec, err := records.Get(ctx, key)
-		if storage.KindOf(err) == storage.ErrNotFound {
+		switch storage.KindOf(err) {
+		case storage.ErrNotFound:
+			return create(ctx, records, key, body)
+		case storage.ErrCorrupt:
+			if err := record.Discard(ctx, records, key); err != nil {
+				return "", fmt.Errorf("remove record %s: %w", key, err)
+			}
 			return create(ctx, records, key, body)
 		}
 		var version storage.Version

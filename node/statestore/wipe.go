@@ -40,8 +40,11 @@ func wipe(ctx context.Context, records storage.RecordStore) error {
 func remove(ctx context.Context, records storage.RecordStore, key string) error {
 	for n := 1; ; n++ {
 		rec, err := records.Get(ctx, key)
-		if storage.KindOf(err) == storage.ErrNotFound {
+		switch storage.KindOf(err) {
+		case storage.ErrNotFound:
 			return nil
+		case storage.ErrCorrupt:
+			return record.Discard(ctx, records, key)
 		}
 		if err == nil {
 			err = records.Delete(ctx, key, rec.Version)

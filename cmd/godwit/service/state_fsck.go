@@ -27,10 +27,10 @@ The command also reports leftovers that are older than 24 hours: partial files, 
 temporary upload data that no record refers to. It searches the file roots and the buckets that records
 name. It reads the index of each sync, and reports index pages of syncs that no longer exist.
 
-Nothing is changed without --repair, which deletes the leftovers, and the unreadable batches of syncs
-if they are damaged or their sync is gone. It never deletes another record, a finished file, or anything
-that a record refers to. Partial files and uploads with an unknown destination may
-belong to another installation, and are deleted only with --unclaimed.
+Nothing is changed without --repair, which deletes the leftovers, damaged records of links, and the
+unreadable batches of syncs if they are damaged or their sync is gone. It never deletes another record,
+a finished file, or anything that a record refers to. Partial files and uploads with an unknown
+destination may belong to another installation, and are deleted only with --unclaimed.
 
 The exit code is 1 if a record is damaged or refers to a missing record.`,
 		Example: `  godwit state fsck --data-dir /var/lib/godwit --file-root /srv/files
