@@ -42,6 +42,9 @@ func ReasonOf(err error) Reason {
 	return Damaged
 }
 
+// IsIntact reports whether an error of reading a record on this node ends with another key or version.
+func IsIntact(err error) bool { return ReasonOf(err) != Damaged }
+
 // kindWords has the noun of each kind, and the command that removes one.
 var kindWords = map[Kind]struct{ noun, command string }{
 	KindTransfer:   {"transfer", "transfer"},

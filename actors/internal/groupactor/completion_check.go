@@ -9,6 +9,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"godwit/actors/internal/entity"
+	"godwit/actors/record"
 	"godwit/internal/panics"
 	"godwit/transfer"
 	"godwit/transfer/completion"
@@ -79,6 +80,7 @@ func (l *completionLogic) readEnds(ctx context.Context, ids map[string]bool, out
 			e.phase = transfer.Phase(rec.Body.GetPhase())
 		case err.Code == errcode.NotFound:
 			e.gone = true
+		case record.IsIntact(err): // the member may still complete, and a decision is final
 		case err.Code == errcode.Quarantined:
 			e.phase = transfer.PhaseFailed
 		default:

@@ -189,6 +189,8 @@ func (d *Deliverer) readMembers(ctx context.Context, ids []string) ([]*record.Sn
 			switch {
 			case err == nil:
 				members[i] = rec.Snapshot()
+			case record.IsIntact(err):
+				return err // a later attempt reports how the member has really ended
 			case err.Code == errcode.NotFound || err.Code == errcode.Quarantined:
 				members[i] = record.Unusable(id, err)
 			default:
