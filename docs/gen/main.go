@@ -103,7 +103,7 @@ A command failed, not a transfer. The API never returns these.
 | ` + "`server.unreachable`" + ` | no server responds, or its certificate is not trusted | 6 |
 | ` + "`server.not_ready`" + ` | ` + "`godwit health`" + ` found a server that starts, drains or stops | 1 |
 | ` + "`server.incompatible`" + ` | the server is not godwit, or runs another version | 6 |
-| ` + "`state.damaged`" + ` | ` + "`godwit state fsck`" + ` found damage, or ` + "`state export`" + ` left damaged records out | 1 |
+| ` + "`state.damaged`" + ` | ` + "`godwit state fsck` or `state rekey`" + ` found damage, or ` + "`state export`" + ` left damaged records out | 1 |
 | ` + "`state.copy_invalid`" + ` | the file is not a complete backup of a state store; nothing was written | 9 |
 | ` + "`state.not_empty`" + ` | a backup can be restored only into an empty state store; nothing was written | 5 |
 | ` + "`state.in_use`" + ` | a node runs on the state store, or writes to it during a restore | 5 |
