@@ -6,39 +6,49 @@ import (
 	"maps"
 	"slices"
 
+	"godwit/actors/record"
 	"godwit/node/config"
 	"godwit/node/secret"
 	"godwit/node/statestore"
 	"godwit/storage"
 )
 
-// maxNamedRecords is how many unreadable records Doctor names.
+// maxNamedRecords is how many records Doctor names for each severity.
 const maxNamedRecords = 20
 
 // records reads all records and the indexes of syncs.
 func (d *doctor) records(state config.StateStore, records storage.RecordStore, sealer *secret.Sealer) {
 	const area = "records"
+	if _, err := records.Get(d.ctx, record.ClusterKey); errors.Is(err, storage.ErrNotFound) {
+		return // no node has started yet
+	}
 	report, err := statestore.CheckRecords(d.ctx, statestore.CheckConfig{
 		Records:       records,
 		Pages:         state.Pages(records),
 		Sealer:        sealer,
 		SkipLeftovers: true,
 	})
-	if errors.Is(err, statestore.ErrNoStore) {
-		return // no node has started yet
-	}
 	if err == nil {
 		err = statestore.CheckKeys(d.ctx, records, sealer)
 	}
-	unreadable := slices.DeleteFunc(report.Findings, func(f statestore.Finding) bool { return !f.Unreadable })
-	if err != nil || len(unreadable) == 0 {
+	if err != nil || len(report.Findings) == 0 {
 		d.note(area, "read", err, "all records can be read")
 	}
-	for _, f := range unreadable[:min(len(unreadable), maxNamedRecords)] {
-		d.add(area, f.Subject, SeverityError, f.Detail)
+	counts := map[Severity]int{}
+	for _, f := range report.Findings {
+		severity := SeverityWarning
+		if f.Unreadable {
+			severity = SeverityError
+		}
+		counts[severity]++
+		if counts[severity] <= maxNamedRecords {
+			d.add(area, f.Subject, severity, f.Detail)
+		}
 	}
-	if more := len(unreadable) - maxNamedRecords; more > 0 {
-		d.add(area, "read", SeverityError, fmt.Sprintf("%d more cannot be read; 'godwit state fsck' lists all", more))
+	for _, severity := range []Severity{SeverityError, SeverityWarning} {
+		if more := counts[severity] - maxNamedRecords; more > 0 {
+			d.add(area, "read", severity, fmt.Sprintf("%d more; 'godwit state fsck' lists all", more))
+		}
 	}
 	for _, id := range slices.Sorted(maps.Keys(report.Keys)) {
 		if slices.Contains(sealer.KeyIDs()[1:], id) {

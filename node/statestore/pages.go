@@ -2,7 +2,6 @@ package statestore
 
 import (
 	"context"
-	"fmt"
 	"slices"
 
 	"godwit/actors/record"
@@ -67,13 +66,8 @@ func (c *checker) checkIndex(ctx context.Context, s *recordpb.Sync) error {
 	}
 	now, _, err := c.readSync(ctx, s.GetId())
 	if err == nil && slices.Equal(index, pages.TableOf(now.GetIndex())) {
-		c.report.Findings = append(c.report.Findings, Finding{
-			Severity: SeverityWarning,
-			Subject:  recordKey(kindSync, s.GetId()),
-			Detail: fmt.Sprintf("%d of the %d pages of the index are missing or damaged; the next run compares their files as a first run does",
-				lost, index.Len()),
-			Unreadable: true,
-		})
+		c.addFinding(SeverityWarning, recordKey(kindSync, s.GetId()),
+			"%d of the %d pages of the index are missing or damaged; the next run compares their files as a first run does", lost, index.Len())
 	}
 	return err
 }
