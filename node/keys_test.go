@@ -289,9 +289,15 @@ var spoilers = map[record.Reason]func(key string, raw []byte) []byte{
 func (s *simulation) spoilEveryKind(ip string, origin *webtest.Origin, reason record.Reason) (*client.Client, []record.Address) {
 	c := s.client(s.start(ip, s.withKeys(oldKey)))
 	s.createEveryKind(c, origin, "healthy")
+	broken := s.createEveryKind(c, origin, "broken")
+	s.kills[ip]()
+	time.Sleep(time.Second) // for writes that are on their way
+	state := s.nodes[ip].state
+	state.S3.Dial = s.servers.Dial
+	records, err := state.OpenRecords()
+	s.check(err)
 	var spoiled []record.Address
-	records := s.nodes[ip].records
-	for kind, id := range s.createEveryKind(c, origin, "broken") {
+	for kind, id := range broken {
 		at := record.Address{Kind: kind, ID: id}
 		rec, err := records.Get(s.Context(), at.Key())
 		s.check(err)
@@ -300,7 +306,6 @@ func (s *simulation) spoilEveryKind(ip string, origin *webtest.Origin, reason re
 			spoiled = append(spoiled, at)
 		}
 	}
-	s.kills[ip]()
 	errorsExpected := func(c *config.Config) { c.Logger = slog.New(slog.DiscardHandler) }
 	c = s.client(s.start(ip, s.withKeys(oldKey), errorsExpected))
 	time.Sleep(10 * time.Second)
