@@ -1,7 +1,10 @@
 package ownership
 
 import (
+	"sync"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"google.golang.org/protobuf/proto"
 
@@ -50,4 +53,19 @@ func TestClaims(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestRecordsOfOneWriterShareARead(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		faults := &storagetest.Faults{Hook: func(storagetest.Call) storagetest.Fault { return storagetest.Fault{Delay: time.Millisecond} }}
+		claims := Claims{Node: "here", Alone: true, Nodes: &Nodes{Records: faults.Records(storagetest.NewMemory()), Prefix: "nodes/"}}
+		var all sync.WaitGroup
+		for range 20 {
+			all.Go(func() { claims.MayTake(t.Context(), Owner{Node: "there", Incarnation: "1"}) })
+		}
+		all.Wait()
+		if calls := faults.Calls(); len(calls) != 1 {
+			t.Errorf("the requests are %v", calls)
+		}
+	})
 }

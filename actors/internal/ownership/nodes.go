@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"golang.org/x/sync/singleflight"
 	"google.golang.org/protobuf/proto"
 
 	"godwit/cluster/placement"
@@ -28,6 +29,9 @@ type Nodes struct {
 	Own OwnLease
 	// Logger may be nil.
 	Logger *slog.Logger
+
+	// checks lets the records of a takeover, which are loaded in parallel, share one read of a lease.
+	checks singleflight.Group
 
 	mu     sync.Mutex
 	leases leases
@@ -186,7 +190,9 @@ func (n *Nodes) checkEnded(ctx context.Context, o Owner) bool {
 		return true
 	case seen != nil && seen.Lease.GetIncarnation() == o.Incarnation && e.Known.Sub(seen.readAt) < recentRead:
 		return verdict == Ended
-	case !n.Resolve(ctx, o, e):
+	}
+	resolved, _, _ := n.checks.Do(o.Node+"/"+o.Incarnation, func() (any, error) { return n.Resolve(ctx, o, e), nil })
+	if !resolved.(bool) {
 		return false
 	}
 	n.mu.Lock()
