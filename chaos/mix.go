@@ -28,7 +28,7 @@ const (
 	settlePatience = 3 * time.Minute
 	// waitingFaults is how many faults may wait for others to make room. turnPatience is how long
 	// none of them may be possible before they are given up.
-	waitingFaults = 4
+	waitingFaults = 8
 	turnPatience  = time.Minute
 	// sampleEvery is the interval between samples of the nodes.
 	sampleEvery = 5 * time.Second
@@ -56,6 +56,8 @@ type MixOptions struct {
 	Seed uint64
 	// Duration is how long faults are injected; Pause is the mean time between two faults.
 	Duration, Pause time.Duration
+	// Brevity is how much more often faults are short than long. With 1 all durations are equally likely.
+	Brevity float64
 	// Overlap is how many lasting faults may be in place at a time.
 	Overlap int
 	// Faults ends the run before Duration after this many faults; 0 means no limit.
@@ -83,6 +85,7 @@ type MixOptions struct {
 func (o MixOptions) withDefaults() MixOptions {
 	o.Duration = cmp.Or(o.Duration, 2*time.Minute)
 	o.Pause = cmp.Or(o.Pause, 4*time.Second)
+	o.Brevity = cmp.Or(o.Brevity, 2)
 	o.Overlap = cmp.Or(o.Overlap, 2)
 	o.Nodes = cmp.Or(o.Nodes, o.Scenario.Nodes, 3)
 	o.Store = cmp.Or(o.Store, "s3")
@@ -246,7 +249,7 @@ func (m *mix) strikes(ctx context.Context) error {
 			going.Wait()
 			return errors.Join(context.Cause(ctx), m.fault())
 		}
-		for len(waiting) < waitingFaults {
+		for len(waiting) < min(waitingFaults, left) {
 			waiting = append(waiting, choose(dice, table))
 		}
 		var s *strike

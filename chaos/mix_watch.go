@@ -17,7 +17,7 @@ import (
 const (
 	// watchEvery and probeEvery are the intervals for checking transfers and results.
 	watchEvery = time.Second
-	probeEvery = 200 * time.Millisecond
+	probeEvery = 500 * time.Millisecond
 	// secondLook is the delay before an ended transfer is checked once more and deleted.
 	secondLook = 12 * time.Second
 	// nudgeAfter is the longest that the harness waits for a task's next attempt.

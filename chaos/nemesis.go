@@ -3,6 +3,7 @@ package chaos
 import (
 	"context"
 	"fmt"
+	"math"
 	mathrand "math/rand/v2"
 	"slices"
 	"strings"
@@ -124,8 +125,8 @@ func (m *mix) able() []Nemesis {
 // lasts returns a random fault duration between from and to seconds, more often short than long. It
 // is at most a quarter of the run, so that a short run has more than a few faults.
 func (m *mix) lasts(dice *mathrand.Rand, from, to float64) time.Duration {
-	share := dice.Float64()
-	return min(time.Duration((from+share*share*(to-from))*float64(time.Second)), m.opts.Duration/4)
+	share := math.Pow(dice.Float64(), m.opts.Brevity)
+	return min(time.Duration((from+share*(to-from))*float64(time.Second)), m.opts.Duration/4)
 }
 
 // take reserves a random node that no other fault holds, so that only one nemesis at a time starts

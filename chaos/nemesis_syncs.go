@@ -31,7 +31,7 @@ var syncNemeses = []Nemesis{
 		Kind:   "store.lease",
 		About:  "a node loses the state store while it repeats a write to a destination",
 		Needs:  needSimulation,
-		Weight: 8,
+		Weight: 5,
 		Strike: strikeLease,
 	},
 	{

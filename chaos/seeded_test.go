@@ -33,7 +33,7 @@ func seeded(name string) bool { return strings.Contains(seededBug, name) }
 )
 
 // gateSeeds is the number of seeds that CI simulates.
-const gateSeeds = 60
+const gateSeeds = 30
 
 // simulatedBugs has the promises that each bug breaks in a simulation.
 var simulatedBugs = map[string][]string{

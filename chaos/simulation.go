@@ -44,7 +44,7 @@ type SimulationOptions struct {
 }
 
 // faultsPerSeed is the default number of faults in a simulated mix.
-const faultsPerSeed = 50
+const faultsPerSeed = 100
 
 // Simulate runs mixes in virtual time, on all processors. Each runs in a process of its own, so that
 // one that panics or hangs fails alone.
@@ -178,7 +178,7 @@ func plan(seed uint64, o MixOptions) simulatedMix {
 	o.Faults = cmp.Or(o.Faults, faultsPerSeed)
 	o.Duration = cmp.Or(o.Duration, time.Duration(o.Faults)*time.Minute)
 	o.Pause = cmp.Or(o.Pause, oneOf(dice, 200*ms, 400*ms, 800*ms))
-	o.Overlap = cmp.Or(o.Overlap, oneOf(dice, 3, 4, 4, 6))
+	o.Overlap = cmp.Or(o.Overlap, oneOf(dice, 4, 4, 6, 8))
 	size := oneOf(dice, 3, 3, 3, 3, 3, 4, 5, 2)
 	if o.Permanent != "" {
 		size = max(size, 3)
@@ -202,6 +202,7 @@ func plan(seed uint64, o MixOptions) simulatedMix {
 		ProbeTimeout:  oneOf(dice, 100*ms, 250*ms, 500*ms),
 		Suspicion:     oneOf(dice, 1, 1, 2, 4),
 	}
+	o.Brevity = cmp.Or(o.Brevity, oneOf[float64](dice, 2, 4, 8, 8))
 	if len(o.Scenario.Kinds) > 0 {
 		return simulatedMix{o, tuning}
 	}

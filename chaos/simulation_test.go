@@ -11,7 +11,7 @@ import (
 // TestSimulation injects 100 faults into simulated clusters.
 func TestSimulation(t *testing.T) {
 	t.Parallel()
-	r, err := Simulate(t.Context(), SimulationOptions{Folder: t.ArtifactDir(), Seed: 1, Seeds: 2})
+	r, err := Simulate(t.Context(), SimulationOptions{Folder: t.ArtifactDir(), Seed: 1, Seeds: 2, Mix: MixOptions{Faults: 50}})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -3,7 +3,7 @@
 //
 //	go run ./chaos/cmd/chaos -duration 1h -seed 7
 //	go run ./chaos/cmd/chaos -scenario kill -nodes 3 -store dir
-//	go run ./chaos/cmd/chaos -simulate -seeds 60
+//	go run ./chaos/cmd/chaos -simulate -seeds 30
 //
 // It exits with 0 when every promise held, 1 when one was broken, and 2 when it could not run.
 package main
@@ -45,7 +45,7 @@ func run(args []string) (int, error) {
 	flags.StringVar(&o.Permanent, "permanent", "", "end with a fault that never heals: "+strings.Join(permanentKinds(), ", "))
 	loopback := flags.Bool("loopback", false, "run all nodes on loopback, as without root, where nothing can cut them off from each other")
 	flags.DurationVar(&o.Duration, "duration", 0, "how long faults are made; then everything must end well (default 2m)")
-	flags.IntVar(&o.Faults, "faults", 0, "stop after this many faults, if that is before -duration (default: no limit, or 50 for each simulated seed)")
+	flags.IntVar(&o.Faults, "faults", 0, "stop after this many faults, if that is before -duration (default: no limit, or 100 for each simulated seed)")
 	flags.DurationVar(&o.Pause, "pause", 0, "mean time between two faults (default 4s)")
 	flags.Uint64Var(&o.Seed, "seed", 1, "seed of all decisions of the harness")
 	flags.IntVar(&o.Nodes, "nodes", 0, "how many nodes; 0 is as many as the scenario needs")
