@@ -66,6 +66,28 @@ func TestSyncKeepsItsIndexAtAnotherEndpoint(t *testing.T) {
 	}
 }
 
+func TestSyncFollowsItsSourceToAnotherEndpoint(t *testing.T) {
+	p := newParity(t)
+	next := newKeyedStore(t, nil)
+	p.remote(s3Remote("lake", newKeyedStore(t, nil)))
+	p.remote(s3Remote("next", next))
+	for _, name := range []string{"same", "other", "removed"} {
+		p.copies(between(name, p.local(name, "content"), "lake:from/"+name))
+	}
+	for name, content := range map[string]string{"same": "content", "other": "CONTENT"} {
+		p.copies(between("next-"+name, p.local(name, content), "next:from/"+name))
+	}
+	p.synced(&pb.Sync{Name: "s", Template: between("", "lake:from", "file://"+p.file("to")), Delete: pb.Sync_OWN})
+	must(p.c.UpdateRemote(p.ctx, s3Remote("lake", next), "s3.endpoint", "secret"))(p)
+	run := p.rerun("s")
+	if run.GetStatus() != pb.Sync_COMPLETED || run.GetCounts().GetDeleted() != 1 || run.GetCounts().GetUnchanged() != 1 {
+		t.Errorf("the run has ended as %v", run)
+	}
+	if got, err := os.ReadFile(p.file("to/other")); string(got) != "CONTENT" {
+		t.Errorf("the copy has %q: %v", got, err)
+	}
+}
+
 func TestOnlyOneNamespaceDeletesAtADestination(t *testing.T) {
 	p := newParity(t)
 	lake := newKeyedStore(t, nil)
