@@ -231,11 +231,11 @@ func (m *machine) rewriteIndex(change *SourceChange) RewriteIndex {
 
 func (m *machine) onIndexRewritten(r IndexRewritten) {
 	if m.job.kind == previewJob {
-		m.planPreview(r.Index, m.Preview.SourceChange.Applied(r.Files))
+		m.planPreview(r.Index, m.Preview.SourceChange.Applied(&m.Preview.Spec, r.Files))
 		return
 	}
 	m.Index = r.Index
-	m.SourceChange = m.SourceChange.Applied(r.Files)
+	m.SourceChange = m.SourceChange.Applied(&m.Spec, r.Files)
 	m.persist()
 	m.endJob()
 }

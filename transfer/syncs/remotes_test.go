@@ -77,6 +77,20 @@ func TestDeletionsOfAnotherServerCannotBeApproved(t *testing.T) {
 	}
 }
 
+func TestForeignFilesOnAnotherServerNeedApproval(t *testing.T) {
+	w := toBox(t, page{copies: 1, deletions: 1})
+	w.wantLast(syncs.StatusSucceeded)
+	w.remotes.Destination = boxAt("new", "ann")
+	for range 2 {
+		w.apply(syncs.RequestRun{})
+		w.wantLast(syncs.StatusHeld)
+	}
+	w.apply(syncs.Approve{})
+	w.wantLast(syncs.StatusSucceeded)
+	w.apply(syncs.RequestRun{})
+	w.wantLast(syncs.StatusSucceeded)
+}
+
 func TestOnlyHashesHoldOnAnotherServer(t *testing.T) {
 	for tag, want := range map[string]syncs.Action{
 		`"9e107d9d372bb6826bd81d3542a419d6"`:   syncs.NoAction,

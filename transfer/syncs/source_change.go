@@ -74,9 +74,12 @@ func (c *SourceChange) Settling() bool { return c != nil && (c.Pending || c.Pred
 //
 // A new source that lacks most of those files may be meant to fill the same folder, and not to replace
 // the other source, so such deletions need approval. If an earlier source has added files while its own
-// deletions were outstanding, the index is a mixture, and every deletion needs approval.
-func (c SourceChange) Applied(files int64) *SourceChange {
+// deletions were outstanding, the index is a mixture, and every deletion needs approval. So does every
+// deletion of [DeleteAll] at a destination that has moved, because nobody has chosen it for the files there.
+func (c SourceChange) Applied(spec *Spec, files int64) *SourceChange {
 	switch {
+	case c.DestinationMoved && spec.Delete == DeleteAll:
+		c.Limit = 0
 	case c.Files == 0:
 		c.Limit = files / 2
 	case files > c.Files:
