@@ -269,15 +269,38 @@ func TestTransferIsPure(t *testing.T) {
 	}
 }
 
+// The files that have been parsed, by absolute path, and the positions in them.
+var (
+	parsed    = map[string]*ast.File{}
+	positions = token.NewFileSet()
+)
+
+// syntaxOf parses source, or the file at path if source is nil. Each file is parsed once.
+func syntaxOf(t *testing.T, path string, source any) *ast.File {
+	t.Helper()
+	path, err := filepath.Abs(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if source == nil && parsed[path] != nil {
+		return parsed[path]
+	}
+	file, err := parser.ParseFile(positions, path, source, parser.ParseComments|parser.SkipObjectResolution)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if source == nil {
+		parsed[path] = file
+	}
+	return file
+}
+
 // parse reads the files of a package, those of tests and generated ones left out.
 func parse(t *testing.T, p pkg) map[string]*ast.File {
 	t.Helper()
 	files := make(map[string]*ast.File)
 	for _, name := range p.GoFiles {
-		file, err := parser.ParseFile(token.NewFileSet(), filepath.Join(p.Dir, name), nil, parser.ParseComments|parser.SkipObjectResolution)
-		if err != nil {
-			t.Fatal(err)
-		}
+		file := syntaxOf(t, filepath.Join(p.Dir, name), nil)
 		if !ast.IsGenerated(file) {
 			files[p.path()+"/"+name] = file
 		}
@@ -373,7 +396,7 @@ func exportedReceiver(d *ast.FuncDecl) bool {
 
 // unfinished are marks of work that was left for later. They are put together
 // here so that this file does not hold them.
-var unfinished = regexp.MustCompile(`\b(` + strings.Join([]string{"TO" + "DO", "FIX" + "ME", "XX" + "X", "HA" + "CK"}, "|") + `)\b`)
+var unfinished = []string{"TO" + "DO", "FIX" + "ME", "XX" + "X", "HA" + "CK"}
 
 func TestFilesAreFinished(t *testing.T) {
 	for _, p := range packages(t) {
@@ -386,8 +409,11 @@ func TestFilesAreFinished(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if mark := unfinished.Find(body); mark != nil {
-				t.Errorf("%s says %s", name, mark)
+			for _, mark := range unfinished {
+				// The plain search is many times faster than the pattern.
+				if bytes.Contains(body, []byte(mark)) && regexp.MustCompile(`\b`+mark+`\b`).Match(body) {
+					t.Errorf("%s says %s", name, mark)
+				}
 			}
 		}
 	}

@@ -2,7 +2,6 @@ package godwit_test
 
 import (
 	"go/ast"
-	"go/parser"
 	"go/token"
 	"io/fs"
 	"path/filepath"
@@ -90,11 +89,7 @@ type finding struct {
 // bareStarts returns where a file, or source if it is not nil, starts unsupervised goroutines.
 func bareStarts(t *testing.T, path string, source any) (found []finding) {
 	t.Helper()
-	files := token.NewFileSet()
-	file, err := parser.ParseFile(files, path, source, parser.SkipObjectResolution)
-	if err != nil {
-		t.Fatal(err)
-	}
+	file := syntaxOf(t, path, source)
 	for _, decl := range file.Decls {
 		name := "a variable"
 		if function, ok := decl.(*ast.FuncDecl); ok {
@@ -102,7 +97,7 @@ func bareStarts(t *testing.T, path string, source any) (found []finding) {
 		}
 		for n := range ast.Preorder(decl) {
 			if isBareStart(n) {
-				found = append(found, finding{files.Position(n.Pos()), name})
+				found = append(found, finding{positions.Position(n.Pos()), name})
 			}
 		}
 	}

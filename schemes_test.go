@@ -2,7 +2,6 @@ package godwit_test
 
 import (
 	"go/ast"
-	"go/parser"
 	"go/token"
 	"io/fs"
 	"path/filepath"
@@ -105,11 +104,7 @@ func TestSchemeComparisonsAreFound(t *testing.T) {
 // schemeComparisons returns where a file, or source if it is not nil, compares a scheme.
 func schemeComparisons(t *testing.T, path string, source any) (found []finding) {
 	t.Helper()
-	files := token.NewFileSet()
-	file, err := parser.ParseFile(files, path, source, parser.SkipObjectResolution)
-	if err != nil {
-		t.Fatal(err)
-	}
+	file := syntaxOf(t, path, source)
 	names := schemeNames{}
 	for n := range ast.Preorder(file) {
 		if spec, ok := n.(*ast.ValueSpec); ok && spec.Type == nil && len(spec.Values) == len(spec.Names) {
@@ -127,7 +122,7 @@ func schemeComparisons(t *testing.T, path string, source any) (found []finding) 
 		}
 		for n := range ast.Preorder(decl) {
 			if names.compares(n) {
-				found = append(found, finding{files.Position(n.Pos()), name})
+				found = append(found, finding{positions.Position(n.Pos()), name})
 			}
 		}
 	}

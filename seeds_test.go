@@ -2,8 +2,6 @@ package godwit_test
 
 import (
 	"go/ast"
-	"go/parser"
-	"go/token"
 	"io/fs"
 	"path/filepath"
 	"slices"
@@ -20,10 +18,7 @@ func TestTestsAreSeeded(t *testing.T) {
 		if err != nil || !strings.HasSuffix(name, "_test.go") {
 			return err
 		}
-		file, err := parser.ParseFile(token.NewFileSet(), name, nil, parser.SkipObjectResolution)
-		if err != nil {
-			return err
-		}
+		file := syntaxOf(t, name, nil)
 		folder := filepath.Dir(name)
 		for _, spec := range file.Imports {
 			path, _ := strconv.Unquote(spec.Path.Value)

@@ -2,7 +2,6 @@ package godwit_test
 
 import (
 	"go/ast"
-	"go/parser"
 	"go/token"
 	"go/types"
 	"io/fs"
@@ -84,17 +83,13 @@ type packedLine struct {
 // several entries in a line.
 func packedLines(t *testing.T, path string, source any) []packedLine {
 	t.Helper()
-	files := token.NewFileSet()
-	file, err := parser.ParseFile(files, path, source, parser.ParseComments|parser.SkipObjectResolution)
-	if err != nil {
-		t.Fatal(err)
-	}
+	file := syntaxOf(t, path, source)
 	if ast.IsGenerated(file) {
 		return nil
 	}
 	var found []packedLine
 	report := func(n ast.Node, advice string) {
-		found = append(found, packedLine{files.Position(n.Pos()), advice})
+		found = append(found, packedLine{positions.Position(n.Pos()), advice})
 	}
 	checkAssignments := func(list []ast.Stmt) {
 		for _, statement := range list {
@@ -124,7 +119,7 @@ func packedLines(t *testing.T, path string, source any) []packedLine {
 				report(n, packedCondition)
 			}
 		case *ast.CompositeLit:
-			if !strings.HasSuffix(path, "_test.go") && entriesShareLine(files, n) {
+			if !strings.HasSuffix(path, "_test.go") && entriesShareLine(positions, n) {
 				report(n, packedLiteral)
 			}
 		}
@@ -184,7 +179,7 @@ func isAnd(e ast.Expr) bool {
 
 // entriesShareLine reports whether a literal with keys spans lines and has two entries in one of them.
 func entriesShareLine(files *token.FileSet, literal *ast.CompositeLit) bool {
-	line := func(p token.Pos) int { return files.Position(p).Line }
+	line := func(p token.Pos) int { return positions.Position(p).Line }
 	if line(literal.Lbrace) == line(literal.Rbrace) {
 		return false
 	}
