@@ -41,6 +41,8 @@ func Eligible(members []Member) []Member {
 func rank(m *Member) int {
 	unable := m.Impairment != "" && m.Impairment != Shortage
 	switch {
+	case m.Impairment == Outdated: // an outage of the store for the others does not make it fit
+		return 6
 	case unable && m.Cordoned:
 		return 5
 	case unable:

@@ -123,6 +123,9 @@ func TestEligible(t *testing.T) {
 	cordoned := placement.Member{Name: "cordoned", Cordoned: true}
 	draining := placement.Member{Name: "draining", Draining: true}
 	lost := placement.Member{Name: "lost", Held: true, Cordoned: true}
+	short := placement.Member{Name: "short", Impairment: placement.Shortage}
+	noStore := placement.Member{Name: "no-store", Impairment: placement.NoStore}
+	outdated := placement.Member{Name: "outdated", Impairment: placement.Outdated}
 	for _, tc := range []struct {
 		name       string
 		candidates []placement.Member
@@ -133,6 +136,10 @@ func TestEligible(t *testing.T) {
 		{"some are held", []placement.Member{held, cordoned, draining}, "[held]"},
 		{"who is held and cordoned is not merely held", []placement.Member{lost, held}, "[held]"},
 		{"all that stay are cordoned", []placement.Member{cordoned, lost, draining}, "[cordoned lost]"},
+		{"one has a shortage", []placement.Member{short, held}, "[held]"},
+		{"a shortage does not undo a cordon", []placement.Member{short, cordoned}, "[short]"},
+		{"only a cordoned one can work", []placement.Member{noStore, cordoned, outdated}, "[cordoned]"},
+		{"an earlier version does not announce an outage", []placement.Member{noStore, outdated}, "[no-store]"},
 		{"nobody may be given anything", []placement.Member{draining}, "[]"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
