@@ -41,7 +41,7 @@ type view struct {
 	// Releases reports whether an owner may be asked to release a shard.
 	Releases func(Owner) bool
 	// Barred reports whether an incarnation must not have shards. It may disagree, so its requests
-	// stay in the table without an effect; removing them would only make it write them again.
+	// for active shards stay in the table; removing them would only make it write them again.
 	Barred func(Owner) bool
 	// Yields reports whether this node must release a shard without a request, and not acquire it
 	// again.
@@ -186,6 +186,9 @@ func (v *view) mayRequest(row Row) bool {
 func (h *heldShards) planOwn(row *Row, n int, v *view) {
 	if row.Next != Nobody && v.Ended(row.Next) {
 		row.Next = Nobody
+	}
+	if row.Next != Nobody && h.states[n] == idle && v.Barred(row.Next) {
+		row.Next = Nobody // no work begins while there is a request
 	}
 	if h.states[n] == idle && (v.Yields(n) || row.Next != Nobody) {
 		to, given := v.Recipients[n]
