@@ -57,7 +57,7 @@ func (c *trio) start(ip string) {
 	gate := c.network.Host(storeOf(ip))
 	addr, err := gate.Serve(":9000", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		time.Sleep(20 * time.Millisecond)
-		if r.Method == http.MethodPut && strings.HasSuffix(r.URL.Path, "/owners") {
+		if writesTable(r) {
 			c.tableWrites.Add(1)
 		}
 		if f := refuses.Load(); f != nil && (*f)(r) {
@@ -81,6 +81,8 @@ func (c *trio) allow(ip string)                                { c.refuses[ip].S
 
 func everything(*http.Request) bool { return true }
 func writes(r *http.Request) bool   { return r.Method != http.MethodGet }
+
+func writesTable(r *http.Request) bool { return writes(r) && strings.HasSuffix(r.URL.Path, "/owners") }
 
 // nodes returns the members as the first node sees them.
 func (c *trio) nodes() map[string]*pb.Node {
@@ -243,6 +245,46 @@ func TestNodeThatIsCutOffGivesUpItsShards(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestNodeThatIsCutOffTakesNoFreeShards(t *testing.T) {
+	inTrio(t, func(c *trio) {
+		const ip4 = "10.0.0.4"
+		c.start(ip4)
+		for _, ip := range []string{ip1, ip2, ip4} {
+			c.network.Cut(ip, ip3)
+		}
+		time.Sleep(25 * time.Second)
+		// The node that is cut off gets the first chance to write the table.
+		for _, ip := range []string{ip1, ip2} {
+			c.deny(ip, writesTable)
+		}
+		c.kills[ip4]()
+		time.Sleep(3 * time.Second)
+		c.allow(ip1)
+		c.allow(ip2)
+		time.Sleep(2 * time.Second)
+		c.wantShards(false)
+	})
+}
+
+// No node is better off than another, and each still serves its own shards.
+func TestNodesThatAreAllCutOffStayReady(t *testing.T) {
+	inTrio(t, func(c *trio) {
+		for _, pair := range [][2]string{{ip1, ip2}, {ip2, ip3}, {ip3, ip1}} {
+			c.network.Cut(pair[0], pair[1])
+			c.network.Cut(pair[1], pair[0])
+		}
+		time.Sleep(25 * time.Second)
+		for _, ip := range []string{ip1, ip2, ip3} {
+			if !c.isReady(ip) {
+				c.Errorf("%s is not ready", ip)
+			}
+		}
+		if n := c.tableWrites.Load(); n > 0 {
+			c.Errorf("the table of owners was written %d times", n)
+		}
+	})
 }
 
 func TestNodeWithAFullDiskGivesUpItsShards(t *testing.T) {

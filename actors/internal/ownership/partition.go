@@ -70,7 +70,9 @@ func (k *Keeper) probe(ctx context.Context, t *placement.Topology, unconnected [
 		}
 	}
 	k.contacts = contacts
-	k.setCutOff(reached < len(others.cutOff))
+	// The other owners may be cut off from each other too. Then nobody requests the shards of this node.
+	keeps := slices.ContainsFunc(k.table, func(row Row) bool { return row.Owner == k.cfg.Self && row.Next == Nobody })
+	k.setCutOff(reached < len(others.cutOff) && !keeps)
 	if reached <= len(others.silent) {
 		return smallerSide{}
 	}

@@ -54,7 +54,7 @@ func (k *Keeper) view(ctx context.Context, t *placement.Topology) (v *view, doub
 			return !retains && (others.cutOff[o] || (serves(t, o) && member(t, o).Impairment != placement.NoStore))
 		},
 		Barred: func(o Owner) bool { return others.silent[o] || sidelined[o.Node] },
-		Yields: func(int) bool { return leaving },
+		Yields: func(int) bool { return leaving || k.cutOff },
 	}, len(doubted) > 0
 }
 
