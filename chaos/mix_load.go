@@ -27,6 +27,8 @@ const (
 	// mixWaste is how many parts one transfer may fetch again per fault: those in flight, and buffered
 	// bytes.
 	mixWaste = mixConnections + 0.8
+	// mixDrain is the longest rest of a response that a node reads, for one second at most, to keep its connection.
+	mixDrain = 32 << 10
 	// mixMemory is the most that a node may have resident, in bytes.
 	mixMemory = 512 * mib
 	// submitters is how many transfers are submitted concurrently; pageSize is how many are listed

@@ -37,6 +37,7 @@ func (m *mix) prepare(ctx context.Context) error {
 		Nodes:      m.opts.Nodes,
 		Store:      m.opts.Store,
 		Waste:      mixWaste,
+		Drained:    mixConnections * min(mixDrain, m.opts.Rate),
 		Memory:     mixMemory,
 		Serialized: oneByOne,
 		OwnRoutes:  m.simulation != nil,

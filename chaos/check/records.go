@@ -130,4 +130,4 @@ func (v *view) takeovers(node string, at time.Duration) (took []float64) {
 }
 
 // bytesOf formats a byte count for display.
-func bytesOf(n int64) string { return fmt.Sprintf("%.1f MiB", float64(n)/mib) }
+func bytesOf(n int64) string { return fmt.Sprintf("%.3f MiB", float64(n)/mib) }

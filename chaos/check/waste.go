@@ -40,7 +40,7 @@ func (f *fetched) explained(run history.Run) int64 {
 		afresh += causes + f.broken
 	}
 	parts := float64(causes)*run.Waste + float64(f.broken) + spilled
-	return int64(parts*float64(min(f.PartSize, f.Size))) + int64(max(afresh, 0))*f.Size
+	return int64(parts*float64(min(f.PartSize, f.Size))) + int64(max(afresh, 0))*f.Size + run.Drained
 }
 
 // fetchedTransfers are the transfers of known size that an origin has served.

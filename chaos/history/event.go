@@ -47,6 +47,8 @@ type Run struct {
 	// memory of a node, in bytes.
 	Waste  float64 `json:"waste"`
 	Memory int64   `json:"memory"`
+	// Drained is how many bytes the connections of a transfer may read only so that they can be used again.
+	Drained int64 `json:"drained,omitempty"`
 	// Serialized is the transfer group whose members run one at a time.
 	Serialized string `json:"serialized"`
 	// OwnRoutes is set if each request for a result is known to come from the node of its event. Otherwise
