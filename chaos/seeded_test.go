@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -35,29 +36,38 @@ func seeded(name string) bool { return strings.Contains(seededBug, name) }
 // gateSeeds is the number of seeds that CI simulates.
 const gateSeeds = 30
 
-// simulatedBugs has the promises that each bug breaks in a simulation.
-var simulatedBugs = map[string][]string{
-	"blind_write":            {"S3"},
-	"lease_checked_once":     {"S17"},
-	"blind_replacement":      {"S13"},
-	"blind_deletion":         {"S13"},
-	"unrevoked_lease":        {"S18"},
-	"trusted_gossip":         {"S18"},
-	"kept_shards":            {"L5"},
-	"lost_renewal":           {"L4"},
-	"forgotten_files":        {"S11"},
-	"joined_run":             {"S11"},
-	"deletion_after_failure": {"S12"},
-	"webhook_id":             {"S5", "S15"},
-	"whole_answer":           {"S2"},
-	"other_content":          {"S2"},
+// simulatedBug is a bug that the simulation must catch.
+type simulatedBug struct {
+	// breaks is a regular expression for the start of a violation that the bug causes.
+	breaks string
+	// mix shortens the seeds, or restricts them to the rare faults that expose the bug.
+	mix MixOptions
 }
 
-// focusedMixes has settings for the bugs that only one rare fault exposes, so that they need few seeds.
-var focusedMixes = map[string]MixOptions{
-	"kept_shards":   {Faults: 2, Nodes: 3, Permanent: "cut.store"},
-	"whole_answer":  {Faults: 20, Transfers: 12, Scenario: Scenario{Kinds: []string{"origin.reset", "origin.whole"}}},
-	"other_content": {Faults: 20, Transfers: 12, Scenario: Scenario{Kinds: []string{"origin.change"}}},
+// only returns the settings of a seed with a number of faults, which are of some kinds or of all.
+func only(faults int, kinds ...string) MixOptions {
+	return MixOptions{Faults: faults, Transfers: 10, Scenario: Scenario{Kinds: kinds}}
+}
+
+var simulatedBugs = map[string]simulatedBug{
+	"blind_write":            {"S3", only(10)},
+	"lease_checked_once":     {"S17", only(4, "store.lease")},
+	"blind_replacement":      {"S13", only(20)},
+	"blind_deletion":         {"S13", only(20)},
+	"unrevoked_lease":        {"S18", only(20)},
+	"trusted_gossip":         {"S18", only(20)},
+	"kept_shards":            {"L5", MixOptions{Faults: 2, Nodes: 3, Permanent: "cut.store"}},
+	"lost_renewal":           {"L4", only(20, "store.lost", "store.after")},
+	"unstored_role":          {".* does not become ready", only(50, "drain", "kill.fresh", "store.outage")},
+	"forgotten_files":        {"S11", only(30, "kill.copy")},
+	"joined_run":             {"S11", only(20)},
+	"shared_token":           {"S11", only(60, "kill.copy", "store.before", "store.lost", "store.after")},
+	"refused_page":           {"S11|S14|L6", only(30, "store.lostrace")},
+	"uncounted_replacement":  {"S14", only(50, "kill.call")},
+	"deletion_after_failure": {"S12", only(30)},
+	"webhook_id":             {"S5|S15", only(20)},
+	"whole_answer":           {"S2", only(20, "origin.reset", "origin.whole")},
+	"other_content":          {"S2", only(20, "origin.change")},
 }
 
 // protocolBugs has the property test of package protocols that must detect each bug.
@@ -174,13 +184,15 @@ func TestSimulatedBugsAreSeen(t *testing.T) {
 	program := buildSeeded(t, "./cmd/chaos", "build")
 	for _, name := range slices.Sorted(maps.Keys(simulatedBugs)) {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			bug := simulatedBugs[name]
+			breaks := regexp.MustCompile(`^(` + bug.breaks + `)\b`)
 			ctx, stop := context.WithCancel(t.Context())
 			defer stop()
 			seen := false
 			ended := func(run SimulatedRun) {
 				for _, v := range run.Violations() {
-					promise, _, _ := strings.Cut(v, " ")
-					if !seen && slices.Contains(simulatedBugs[name], promise) {
+					if !seen && breaks.MatchString(v) {
 						t.Logf("seed %d: %.300s", run.Seed, v)
 						seen = true
 						stop()
@@ -193,7 +205,8 @@ func TestSimulatedBugsAreSeen(t *testing.T) {
 				Folder:  t.TempDir(),
 				Seed:    1,
 				Seeds:   gateSeeds,
-				Mix:     focusedMixes[name],
+				Mix:     bug.mix,
+				Workers: 1,
 				Ended:   ended,
 			}
 			r, err := Simulate(ctx, opts)

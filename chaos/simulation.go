@@ -37,8 +37,8 @@ type SimulationOptions struct {
 	Seeds, Repeat int
 	// Mix has the settings that do not vary. The seed chooses each one that is zero.
 	Mix MixOptions
-	// StopAtFailure starts no more runs once one has failed.
-	StopAtFailure bool
+	// Workers is how many seeds run at a time. The default is one for each processor.
+	Workers int
 	// Ended, if not nil, is called for one run at a time.
 	Ended func(SimulatedRun)
 }
@@ -46,7 +46,7 @@ type SimulationOptions struct {
 // faultsPerSeed is the default number of faults in a simulated mix.
 const faultsPerSeed = 100
 
-// Simulate runs mixes in virtual time, on all processors. Each runs in a process of its own, so that
+// Simulate runs mixes in virtual time. Each runs in a process of its own, so that
 // one that panics or hangs fails alone.
 func Simulate(ctx context.Context, opts SimulationOptions) (SimulationReport, error) {
 	if opts.Program == "" {
@@ -56,19 +56,15 @@ func Simulate(ctx context.Context, opts SimulationOptions) (SimulationReport, er
 		}
 	}
 	var (
-		mu     sync.Mutex // guards report and failed
+		mu     sync.Mutex // guards report
 		report SimulationReport
-		failed bool
 		group  errgroup.Group
 	)
-	group.SetLimit(runtime.GOMAXPROCS(0))
+	group.SetLimit(cmp.Or(opts.Workers, runtime.GOMAXPROCS(0)))
 	repeat := max(opts.Repeat, 1)
 	for i := range max(opts.Seeds, 1) * repeat {
 		group.Go(func() error {
-			mu.Lock()
-			skip := failed && opts.StopAtFailure
-			mu.Unlock()
-			if skip || ctx.Err() != nil {
+			if ctx.Err() != nil {
 				return context.Cause(ctx)
 			}
 			run, err := opts.run(ctx, opts.Seed+uint64(i/repeat))
@@ -77,7 +73,6 @@ func Simulate(ctx context.Context, opts SimulationOptions) (SimulationReport, er
 			}
 			mu.Lock()
 			defer mu.Unlock()
-			failed = failed || run.Failed()
 			report.Runs = append(report.Runs, run)
 			if opts.Ended != nil {
 				opts.Ended(run)
