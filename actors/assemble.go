@@ -183,7 +183,7 @@ func (s *System) allNodes() allNodes { return allNodes{s.router, s.lists} }
 
 // spawn starts the top-level actors.
 func (s *System) spawn() error {
-	options := []actor.PropsOption{owner.LogCrashes(s.cfg.Logger), actor.WithGuardian(&supervisor{s})}
+	options := []actor.PropsOption{owner.LogCrashes(s.cfg.Logger), actor.WithGuardian(&supervisor{s}), actor.WithDispatcher(s.pool)}
 	if err := s.actors.Slots.Spawn(admission.NewSlots(s.admissionConfig()), options...); err != nil {
 		return err
 	}

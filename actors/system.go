@@ -36,7 +36,7 @@ type System struct {
 
 	cfg    Config
 	actors *local.Actors
-	// pool runs the shards, their actors and their work.
+	// pool runs all actors and their work.
 	pool    *owner.Pool
 	records *record.Store
 	// lease is the lease of this node, leases are those of the other nodes, and owners has the owners
