@@ -26,6 +26,18 @@ func helpOf(t *testing.T, cmd *cobra.Command, flag string, columns int) string {
 	return out.String()
 }
 
+func TestOnlyTheCalledCommandIsDefined(t *testing.T) {
+	for _, cmd := range newRoot(&cli.App{}).Commands() {
+		defined := newRoot(&cli.App{Args: []string{cmd.Name()}}).Commands()
+		if len(defined) != 1 || defined[0].Name() != cmd.Name() {
+			t.Errorf("%s defines %d commands, the first of which is %s", cmd.Name(), len(defined), defined[0].Name())
+		}
+		if _, kept := cmd.GetFlagCompletionFunc("output"); kept {
+			t.Errorf("%s has registered a completion that no shell has asked for", cmd.Name())
+		}
+	}
+}
+
 func forEachCommand(cmd *cobra.Command, visit func(*cobra.Command)) {
 	visit(cmd)
 	for _, sub := range cmd.Commands() {

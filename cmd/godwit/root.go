@@ -29,6 +29,9 @@ interruption or a crash, run the same command again to resume.`,
 		SilenceUsage:      true,
 		CompletionOptions: cobra.CompletionOptions{DisableDefaultCmd: true},
 		PersistentPreRunE: func(cmd *cobra.Command, _ []string) error {
+			if cmd.Name() == cobra.ShellCompRequestCmd {
+				cli.CompleteWords(cmd.Root())
+			}
 			return cli.FromEnvironment(cmd.Flags(), a.Lookup)
 		},
 		Args: cobra.ArbitraryArgs,
@@ -51,53 +54,49 @@ interruption or a crash, run the same command again to resume.`,
 	root.SetOut(a.Stdout)
 	root.SetErr(a.Stderr)
 	root.SetFlagErrorFunc(cli.FlagError)
-	// Defining the flags of all commands takes 3 ms, so for the following commands only the one
-	// that is called is defined.
-	switch {
-	case len(a.Args) > 0 && a.Args[0] == "get":
-		root.AddCommand(create.NewGet(a))
-		return root
-	case len(a.Args) > 0 && a.Args[0] == "cp":
-		root.AddCommand(create.NewCopy(a))
-		return root
-	case len(a.Args) > 0 && a.Args[0] == "put":
-		root.AddCommand(create.NewPut(a))
-		return root
-	case len(a.Args) > 0 && a.Args[0] == "sync":
-		root.AddCommand(newSync(a))
-		return root
-	case len(a.Args) > 0 && a.Args[0] == "ls":
-		root.AddCommand(create.NewLs(a))
-		return root
+	// Defining the flags of all commands takes 3 ms, so only the one that is called is defined.
+	for _, c := range topCommands {
+		if len(a.Args) > 0 && a.Args[0] == c.name {
+			root.AddCommand(c.define(a))
+			return root
+		}
 	}
-	root.AddCommand(
-		create.NewGet(a),
-		create.NewPut(a),
-		create.NewCopy(a),
-		newSync(a),
-		create.NewLs(a),
-		manage.NewTransfer(a),
-		manage.NewGroup(a),
-		manage.NewCompletion(a),
-		manage.NewTask(a),
-		manage.NewWarm(a),
-		manage.NewRemote(a),
-		manage.NewNode(a),
-		manage.NewLink(a),
-		manage.NewHealth(a),
-		manage.NewNamespace(a),
-		manage.NewToken(a),
-		manage.NewBinding(a),
-		manage.NewWhoami(a),
-		service.NewServe(a),
-		service.NewDoctor(a),
-		service.NewState(a),
-		service.NewCerts(a),
-		demo.New(a),
-		newVersion(a),
-		newCompletionScript(a),
-	)
+	for _, c := range topCommands {
+		root.AddCommand(c.define(a))
+	}
 	return root
+}
+
+// topCommands are the commands directly below the root.
+var topCommands = []struct {
+	name   string
+	define func(*cli.App) *cobra.Command
+}{
+	{"get", create.NewGet},
+	{"put", create.NewPut},
+	{"cp", create.NewCopy},
+	{"sync", newSync},
+	{"ls", create.NewLs},
+	{"transfer", manage.NewTransfer},
+	{"group", manage.NewGroup},
+	{"completion", manage.NewCompletion},
+	{"task", manage.NewTask},
+	{"warm", manage.NewWarm},
+	{"remote", manage.NewRemote},
+	{"node", manage.NewNode},
+	{"link", manage.NewLink},
+	{"health", manage.NewHealth},
+	{"namespace", manage.NewNamespace},
+	{"token", manage.NewToken},
+	{"binding", manage.NewBinding},
+	{"whoami", manage.NewWhoami},
+	{"serve", service.NewServe},
+	{"doctor", service.NewDoctor},
+	{"state", service.NewState},
+	{"certs", service.NewCerts},
+	{"demo", demo.New},
+	{"version", newVersion},
+	{"completion-script", newCompletionScript},
 }
 
 // newSync returns the command that copies a folder, with the commands for existing syncs below it.

@@ -34,14 +34,22 @@ func (w wordFlag) Set(s string) error {
 
 var _ pflag.Value = wordFlag{}
 
-// AddWord adds a flag that takes one of the allowed words, and completes them.
+// AddWord adds a flag that takes one of the allowed words.
 func AddWord(cmd *cobra.Command, value *string, name, short, usage string, allowed ...string) {
 	cmd.Flags().VarP(wordFlag{value: value, allowed: allowed}, name, short, usage)
-	complete := func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
-		return allowed, cobra.ShellCompDirectiveNoFileComp
-	}
-	if err := cmd.RegisterFlagCompletionFunc(name, complete); err != nil {
-		panic(err) // the flag was added above
+}
+
+// CompleteWords makes shells complete the flags from [AddWord] of a command and of those below it.
+// Cobra then keeps these commands in memory forever, so it is called only when a shell asks.
+func CompleteWords(cmd *cobra.Command) {
+	cmd.Flags().VisitAll(func(f *pflag.Flag) {
+		if word, ok := f.Value.(wordFlag); ok {
+			complete := cobra.FixedCompletions(word.allowed, cobra.ShellCompDirectiveNoFileComp)
+			_ = cmd.RegisterFlagCompletionFunc(f.Name, complete) // it fails only if the flag is completed already
+		}
+	})
+	for _, sub := range cmd.Commands() {
+		CompleteWords(sub)
 	}
 }
 
