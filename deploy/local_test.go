@@ -56,7 +56,7 @@ func TestLocal(t *testing.T) {
 		}
 	}
 	program := filepath.Join(t.TempDir(), "godwit")
-	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", program, "../cmd/godwit").CombinedOutput(); err != nil {
+	if out, err := exec.CommandContext(t.Context(), "go", "build", "-ldflags=-w", "-o", program, "../cmd/godwit").CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	content := make([]byte, 1<<20)

@@ -42,6 +42,7 @@ func withoutCloseNotify(t *testing.T) http.HandlerFunc {
 }
 
 func TestServerWithoutCloseNotify(t *testing.T) {
+	t.Parallel()
 	testscript.Run(t, testscript.Params{
 		Files:               []string{"testdata/close_notify.txtar"},
 		RequireExplicitExec: true,

@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"godwit/internal/speedtest"
 	"godwit/storage/backend/placetest"
 	"godwit/storage/backend/s3/s3test"
 )
@@ -28,7 +29,7 @@ type copyWorld struct {
 }
 
 func newCopyWorld(t *testing.T) *copyWorld {
-	w := &copyWorld{data: t.TempDir(), s3: s3test.NewFake(t)}
+	w := &copyWorld{data: speedtest.MemoryDir(t), s3: s3test.NewFake(t)}
 	for name, value := range map[string]string{
 		"HOME": t.TempDir(), "SSH_AUTH_SOCK": "", "AWS_PROFILE": "", "AWS_EC2_METADATA_DISABLED": "true", "AWS_ENDPOINT_URL_S3": "",
 		"AWS_ENDPOINT_URL": w.s3.Endpoint, "AWS_ACCESS_KEY_ID": s3test.AccessKey, "AWS_SECRET_ACCESS_KEY": s3test.SecretKey,

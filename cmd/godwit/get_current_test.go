@@ -18,6 +18,7 @@ import (
 
 	"golang.org/x/crypto/ssh"
 
+	"godwit/internal/speedtest"
 	"godwit/storage/backend/ftp/ftptest"
 	"godwit/storage/backend/sftp/sftptest"
 )
@@ -29,7 +30,7 @@ func serveHere(t *testing.T, root string, flags ...string) string {
 	r, w := io.Pipe()
 	args := []string{
 		"serve", "--api-addr", "127.0.0.1:0", "--remote-addr", "127.0.0.1:0", "--gossip-addr", "127.0.0.1:0",
-		"--data-dir", t.TempDir(), "--file-root", root, "--egress-allow", "127.0.0.0/8",
+		"--data-dir", speedtest.MemoryDir(t), "--file-root", root, "--egress-allow", "127.0.0.0/8",
 	}
 	args = append(args, flags...)
 	ended := make(chan struct{})

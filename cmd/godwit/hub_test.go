@@ -14,6 +14,7 @@ import (
 
 // TestFolders runs the scripts for hf:// URLs, get -r and wildcards. $SITE serves the working folder.
 func TestFolders(t *testing.T) {
+	t.Parallel()
 	type hubKey struct{}
 	testscript.Run(t, testscript.Params{
 		Dir: "testdata/folders", RequireExplicitExec: true,

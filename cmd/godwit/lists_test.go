@@ -22,6 +22,7 @@ import (
 // [listSite]. $MD5, $SHA256 and $SHA384 are digests of the content of their files, $WRONG is another
 // SHA-256. These variables are also expanded in the files of a script.
 func TestScriptLists(t *testing.T) {
+	t.Parallel()
 	testscript.Run(t, testscript.Params{
 		Dir: "testdata/lists", RequireExplicitExec: true,
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){"exit": exitStatus, "serve": serveInBackground, "until": untilPrinted},

@@ -18,6 +18,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"godwit/client"
+	"godwit/internal/speedtest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/placetest"
 	"godwit/transfer/errcode"
@@ -59,7 +60,7 @@ type trip struct {
 
 func (w *routeWorld) trip(t *testing.T, f *fault, r route) *trip {
 	root := t.TempDir()
-	p := &trip{T: t, routeWorld: w, route: r, fault: f, name: fmt.Sprint("trip", w.serial.Add(1)), data: t.TempDir()}
+	p := &trip{T: t, routeWorld: w, route: r, fault: f, name: fmt.Sprint("trip", w.serial.Add(1)), data: speedtest.MemoryDir(t)}
 	p.top = filepath.Join(root, "from")
 	p.to = filepath.Join(root, "to")
 	p.must(os.MkdirAll(filepath.Join(p.top, p.name), 0o700))

@@ -5,7 +5,6 @@ import (
 	"bytes"
 	"context"
 	"crypto/sha256"
-	"flag"
 	"fmt"
 	"os"
 	"os/exec"
@@ -21,6 +20,7 @@ import (
 	"golang.org/x/crypto/ssh"
 
 	"godwit/internal/cloudtest"
+	"godwit/internal/speedtest"
 	"godwit/node/config"
 	"godwit/storage/backend/s3/s3test"
 	"godwit/storage/backend/sftp/sftptest"
@@ -28,9 +28,10 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	// Run more tests in parallel, because they mostly wait for processes.
-	if err := flag.Set("test.parallel", "8"); err != nil {
-		panic(err)
+	speedtest.Parallel(8)
+	if filepath.Base(os.Args[0]) != "godwit" {
+		speedtest.CollectLess()
+		os.Unsetenv("AWS_CA_BUNDLE") // each command would parse the certificates of this machine
 	}
 	testscript.Main(m, map[string]func(){"godwit": main})
 }
@@ -39,12 +40,14 @@ func TestMain(m *testing.M) {
 // in all states. $DEAD is an address without a server. $ORIGIN is a web server that has the same
 // content (12 MiB, three parts) under every path, and $SHA256 is the digest of that content.
 func TestScript(t *testing.T) {
+	t.Parallel()
 	runScripts(t, "testdata/script", 12<<20, nil)
 }
 
 // TestScriptS3 adds two real S3 stores. The buckets of the first are folders in $BUCKETS. The
 // second is at $OTHER_ENDPOINT, with its buckets in $OTHER_BUCKETS.
 func TestScriptS3(t *testing.T) {
+	t.Parallel()
 	store := s3test.StartVersity(t)
 	other := s3test.StartVersity(t)
 	store.Bucket(t, "results")

@@ -34,6 +34,7 @@ func init() {
 // and the remote of cp and sync.
 func TestNewObjectStore(t *testing.T) {
 	if os.Getenv(withVault) == "" {
+		t.Parallel()
 		child := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestNewObjectStore$", "-test.v")
 		child.Env = cloudtest.Environ(os.Environ(), withVault+"=1")
 		out, err := child.CombinedOutput()

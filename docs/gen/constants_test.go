@@ -7,6 +7,7 @@ import (
 	"go/parser"
 	"go/token"
 	"math"
+	"os"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -39,7 +40,14 @@ func constantOf(dir, name string) (int64, error) {
 		return 0, err
 	}
 	for _, path := range files {
-		file, err := parser.ParseFile(token.NewFileSet(), path, nil, parser.SkipObjectResolution)
+		source, err := os.ReadFile(path)
+		if err != nil {
+			return 0, err
+		}
+		if !strings.Contains(string(source), name) {
+			continue
+		}
+		file, err := parser.ParseFile(token.NewFileSet(), path, source, parser.SkipObjectResolution)
 		if err != nil {
 			return 0, err
 		}

@@ -11,6 +11,7 @@ import (
 
 	"go.uber.org/goleak"
 
+	"godwit/internal/speedtest"
 	"godwit/storage"
 	"godwit/storage/recordlog"
 	"godwit/storage/storagetest"
@@ -52,7 +53,7 @@ func small(t *testing.T, root string) (want map[string]string, path string) {
 // damagedStore creates a store with the given log and the notes of the store in root.
 func damagedStore(t *testing.T, root, log string) *recordlog.Log {
 	t.Helper()
-	other := t.TempDir()
+	other := speedtest.MemoryDir(t)
 	writeFile(t, filepath.Join(other, "records.log"), log)
 	writeFile(t, filepath.Join(other, "lock"), readFile(t, filepath.Join(root, "lock")))
 	return openRecords(t, other)
@@ -61,7 +62,7 @@ func damagedStore(t *testing.T, root, log string) *recordlog.Log {
 // After a flipped bit anywhere in the log at most one key is reported as damaged, and all others
 // are unchanged. No older record is ever returned.
 func TestFlippedBits(t *testing.T) {
-	root := t.TempDir()
+	root := speedtest.MemoryDir(t)
 	want, path := small(t, root)
 	log := readFile(t, path)
 	for at := range len(log) {
@@ -136,7 +137,7 @@ func checkUnwritable(t *testing.T, records *recordlog.Log, key string) {
 // The last write is truncated at any byte before it was synced: all earlier records are there,
 // readers ignore the rest, and the next writer overwrites it.
 func TestTornTail(t *testing.T) {
-	root := t.TempDir()
+	root := speedtest.MemoryDir(t)
 	want, path := small(t, root)
 	whole := readFile(t, path)
 	records := openRecords(t, root)
@@ -148,7 +149,7 @@ func TestTornTail(t *testing.T) {
 	// fresh folder with only the log.
 	for cut := len(whole); cut < len(longer); cut++ {
 		for _, tail := range []string{"", strings.Repeat("\x00", len(longer)-cut)} {
-			other := t.TempDir()
+			other := speedtest.MemoryDir(t)
 			writeFile(t, filepath.Join(other, "records.log"), longer[:cut]+tail)
 			records := openRecords(t, other)
 			checkHolds(t, records, want)

@@ -8,6 +8,7 @@ import (
 	"syscall"
 	"testing"
 
+	"godwit/internal/speedtest"
 	"godwit/storage"
 	"godwit/storage/disk"
 )
@@ -192,7 +193,7 @@ func TestReadsWaitForTheSync(t *testing.T) {
 func TestShortAppend(t *testing.T) {
 	bodies := []string{"first", "second", "third"}
 	for room := range 3*(entryFixed+1+6) + 1 {
-		root := t.TempDir()
+		root := speedtest.MemoryDir(t)
 		l := openLog(t, root)
 		l.sys.sync = func(*os.File) error { return nil }
 		start := l.view.end

@@ -11,6 +11,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"godwit/internal/speedtest"
 	"godwit/storage"
 	"godwit/storage/recordlog"
 )
@@ -18,7 +19,7 @@ import (
 // Two handles of one store behave like a map, even if they are reopened and compacted at any time.
 func TestRecordsAreAMap(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
-		m := &modelled{root: t.TempDir(), want: map[string]storage.Record{}}
+		m := &modelled{root: speedtest.MemoryDir(t), want: map[string]storage.Record{}}
 		m.open(rt, 0)
 		m.open(rt, 1)
 		defer m.close(rt)

@@ -6,7 +6,6 @@ package uitest
 import (
 	"bufio"
 	"context"
-	"flag"
 	"fmt"
 	"io"
 	"net/url"
@@ -21,6 +20,7 @@ import (
 
 	"godwit/client"
 	"godwit/internal/cloudtest"
+	"godwit/internal/speedtest"
 	"godwit/node"
 	"godwit/node/config"
 	pb "godwit/protos/godwit/v1"
@@ -45,10 +45,7 @@ func TestMain(m *testing.M) {
 		}
 		return
 	}
-	// Run more tests in parallel, because they mostly wait for processes.
-	if err := flag.Set("test.parallel", "4"); err != nil {
-		panic(err)
-	}
+	speedtest.Parallel(4)
 	code := m.Run()
 	browser.close()
 	if shared.server != nil {

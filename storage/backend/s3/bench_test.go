@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"godwit/internal/speedtest"
 	"godwit/storage/backend"
 	"godwit/storage/backend/s3"
 	"godwit/storage/backend/s3/s3test"
@@ -31,6 +32,7 @@ func TestMain(m *testing.M) {
 		io.Copy(io.Discard, os.Stdin) //nolint:errcheck // it ends with its parent
 		return
 	}
+	speedtest.Parallel(8)
 	os.Exit(m.Run())
 }
 

@@ -50,6 +50,7 @@ func putParts(t *testing.T, os *s3.Backend, name, token string, contents ...stri
 // If Complete fails once, in any way, and is retried as its error allows, the object is published
 // exactly once.
 func TestCompleteFaults(t *testing.T) {
+	t.Parallel()
 	for name, test := range map[string]struct {
 		fault s3test.Fault
 		first storage.Kind // of the first Complete; "" is success at once
@@ -93,6 +94,7 @@ func TestCompleteFaults(t *testing.T) {
 // If the server keeps reporting a conflict for the conditional request, S3 requires the parts to be
 // sent again.
 func TestCompleteConflictStays(t *testing.T) {
+	t.Parallel()
 	for code, want := range map[string]storage.Kind{
 		"ConditionalRequestConflict": backend.ErrNoUpload, "OperationAborted": storage.ErrConflict,
 	} {
@@ -195,6 +197,7 @@ func TestBeginRetryWithoutPermission(t *testing.T) {
 
 // A part is repeated from its buffer: the source is read once.
 func TestPartIsRepeatedFromMemory(t *testing.T) {
+	t.Parallel()
 	content := strings.Repeat("part ", 1<<18)
 	for name, fault := range map[string]s3test.Fault{
 		"503":             {Status: 503, Code: "SlowDown"},
@@ -308,6 +311,7 @@ func TestBeginRefusesTokens(t *testing.T) {
 
 // A response with another range than the requested one is refused.
 func TestOpenChecksRange(t *testing.T) {
+	t.Parallel()
 	modified := time.Now().UTC().Format(http.TimeFormat)
 	for name, header := range map[string]http.Header{
 		"other range": {"Last-Modified": {modified}, "Content-Range": {"bytes 3-4/5"}},
@@ -341,6 +345,7 @@ func TestRemove(t *testing.T) {
 }
 
 func TestCompleteOnAFolder(t *testing.T) {
+	t.Parallel()
 	f := s3test.NewFake(t)
 	os := openObjects(t, s3.Config{Endpoint: f.Endpoint})
 	complete := func(name string) error {
@@ -378,6 +383,7 @@ func TestCompleteOnAFolder(t *testing.T) {
 }
 
 func TestPartOfAnAbortedUploadWithoutAResponse(t *testing.T) {
+	t.Parallel()
 	f := s3test.NewFake(t)
 	os := openObjects(t, s3.Config{Endpoint: f.Endpoint})
 	up, _, _ := putParts(t, os, "bucket/a", "ours", "hello")

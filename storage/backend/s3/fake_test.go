@@ -11,6 +11,7 @@ import (
 )
 
 func TestRecordsOnFake(t *testing.T) {
+	t.Parallel()
 	f := s3test.NewFake(t)
 	storagetest.Records(t, func(t *testing.T) storage.RecordStore {
 		return openRecords(t, s3.Config{Endpoint: f.Endpoint, Bucket: "records", Prefix: newPrefix()})
@@ -18,6 +19,7 @@ func TestRecordsOnFake(t *testing.T) {
 }
 
 func TestObjectsOnFake(t *testing.T) {
+	t.Parallel()
 	storagetest.Objects(t, func(t *testing.T) storagetest.ObjectFixture {
 		f := s3test.NewFake(t)
 		cfg := s3.Config{Endpoint: f.Endpoint}

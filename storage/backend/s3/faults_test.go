@@ -41,6 +41,7 @@ func wantKind(t *testing.T, err error, kind storage.Kind) {
 
 // Every write of a record is sent once, whatever its outcome, and each failure has the right kind.
 func TestRecordWriteFaults(t *testing.T) {
+	t.Parallel()
 	lost := s3test.Fault{Drop: true, Apply: true}
 	for name, test := range map[string]struct {
 		fault         s3test.Fault

@@ -55,6 +55,7 @@ func TestProbeFindsLyingServer(t *testing.T) {
 }
 
 func TestProbeOnFake(t *testing.T) {
+	t.Parallel()
 	f := s3test.NewFake(t)
 	cfg := s3.Config{Endpoint: f.Endpoint, Bucket: "bucket"}
 	wantSafe(t, probe.Records(t.Context(), openRecords(t, cfg), ""))

@@ -45,6 +45,7 @@ func openObjects(t testing.TB, cfg s3.Config) *s3.Backend {
 func newPrefix() string { return "t-" + strings.ToLower(rand.Text()) }
 
 func TestRecordsOnVersity(t *testing.T) {
+	t.Parallel()
 	v := s3test.StartVersity(t)
 	storagetest.Records(t, func(t *testing.T) storage.RecordStore {
 		return openRecords(t, s3.Config{Endpoint: v.Endpoint, Bucket: v.Bucket(t, newPrefix()), Prefix: "state/a"})
@@ -52,6 +53,7 @@ func TestRecordsOnVersity(t *testing.T) {
 }
 
 func TestObjectsOnVersity(t *testing.T) {
+	t.Parallel()
 	v := s3test.StartVersity(t)
 	storagetest.Objects(t, func(t *testing.T) storagetest.ObjectFixture {
 		bucket := v.Bucket(t, newPrefix())

@@ -198,16 +198,17 @@ func (h *Hub) serveFile(w http.ResponseWriter, r *http.Request, files map[string
 		refuse(w, http.StatusNotFound, "EntryNotFound")
 		return
 	}
+	hash := hashOf(content)
 	header := "Etag"
 	if len(content) >= LFSSize {
 		header = "X-Linked-Etag"
 		w.Header().Set("X-Linked-Size", strconv.Itoa(len(content)))
 	}
 	if !h.currentFaults().NoHashes {
-		w.Header().Set(header, `"`+hashOf(content)+`"`)
+		w.Header().Set(header, `"`+hash+`"`)
 	}
 	if len(content) >= LFSSize {
-		http.Redirect(w, r, h.cdn+"/"+hashOf(content)+"?Signature=signed", http.StatusFound)
+		http.Redirect(w, r, h.cdn+"/"+hash+"?Signature=signed", http.StatusFound)
 		return
 	}
 	h.serveContent(w, r, content)
@@ -244,8 +245,10 @@ func (h *Hub) serveTree(w http.ResponseWriter, r *http.Request, files map[string
 		if !strings.HasPrefix(path, prefix) {
 			continue
 		}
-		found[path] = map[string]any{"type": "file", "path": path, "size": len(content), "oid": gitHash(content)}
-		if len(content) >= LFSSize {
+		found[path] = map[string]any{"type": "file", "path": path, "size": len(content)}
+		if len(content) < LFSSize {
+			found[path]["oid"] = gitHash(content)
+		} else {
 			found[path]["oid"] = gitHash([]byte("pointer"))
 			found[path]["lfs"] = map[string]any{"oid": hashOf(content), "size": len(content), "pointerSize": 134}
 		}

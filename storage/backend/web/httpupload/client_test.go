@@ -293,6 +293,7 @@ func TestSeeOtherIsTaken(t *testing.T) {
 }
 
 func TestRedirectsOfUploads(t *testing.T) {
+	t.Parallel()
 	other := webtest.NewSink(t, webtest.SinkOptions{})
 	plain := webtest.NewSink(t, webtest.SinkOptions{})
 	secure := webtest.NewSink(t, webtest.SinkOptions{TLS: true})

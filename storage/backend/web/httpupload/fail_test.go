@@ -213,27 +213,30 @@ func TestLostAndLateAnswers(t *testing.T) {
 		webtest.FaultStall:  errcode.Stall,
 	} {
 		for _, tls := range []bool{false, true} {
-			sink := webtest.NewSink(t, webtest.SinkOptions{TLS: tls})
-			sink.Fault(webtest.SinkFault{Kind: kind})
-			size := int64(100_000)
-			change := shortStall
-			switch kind {
-			case webtest.FaultStall:
-				size = 20 << 20 // more than sockets hold
-			case webtest.FaultLost:
-				change = func(*network.Config) {}
-			}
-			d, s := newUpload(outgoing.ProtocolPost, sink.URL("/f"+secretQuery), size)
-			_, f := send(t, sinkClient(t, sink, change), d, s, 0, &noted{})
-			if failureCode(f) != want || !f.Unknown || !f.Sent || f.Answer != nil {
-				t.Errorf("fault %d, TLS %v: %+v", kind, tls, f)
-			}
-			if _, ok := sink.Object("/f"); ok == (kind == webtest.FaultStall) {
-				t.Errorf("fault %d: taken %v", kind, ok)
-			}
-			if n := len(sink.Requests()); n != 1 {
-				t.Errorf("fault %d: %d requests", kind, n)
-			}
+			t.Run(fmt.Sprintf("fault %d, TLS %v", kind, tls), func(t *testing.T) {
+				t.Parallel()
+				sink := webtest.NewSink(t, webtest.SinkOptions{TLS: tls})
+				sink.Fault(webtest.SinkFault{Kind: kind})
+				size := int64(100_000)
+				change := shortStall
+				switch kind {
+				case webtest.FaultStall:
+					size = 20 << 20 // more than sockets hold
+				case webtest.FaultLost:
+					change = func(*network.Config) {}
+				}
+				d, s := newUpload(outgoing.ProtocolPost, sink.URL("/f"+secretQuery), size)
+				_, f := send(t, sinkClient(t, sink, change), d, s, 0, &noted{})
+				if failureCode(f) != want || !f.Unknown || !f.Sent || f.Answer != nil {
+					t.Errorf("fault %d, TLS %v: %+v", kind, tls, f)
+				}
+				if _, ok := sink.Object("/f"); ok == (kind == webtest.FaultStall) {
+					t.Errorf("fault %d: taken %v", kind, ok)
+				}
+				if n := len(sink.Requests()); n != 1 {
+					t.Errorf("fault %d: %d requests", kind, n)
+				}
+			})
 		}
 	}
 }

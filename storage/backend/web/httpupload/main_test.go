@@ -4,6 +4,12 @@ import (
 	"testing"
 
 	"go.uber.org/goleak"
+
+	"godwit/internal/speedtest"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	speedtest.Parallel(6)
+	speedtest.CollectLess()
+	goleak.VerifyTestMain(m)
+}

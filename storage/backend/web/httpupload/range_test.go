@@ -237,6 +237,7 @@ func TestSessionsDeliver(t *testing.T) {
 }
 
 func TestSessionsResume(t *testing.T) {
+	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
 		sink := webtest.NewSink(t, webtest.SinkOptions{})
 		defer sink.Close()

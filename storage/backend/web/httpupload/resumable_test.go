@@ -220,6 +220,7 @@ func TestResumableUploadOverTLS(t *testing.T) {
 
 // Bytes that arrived before a cut are never sent again, wherever the cut is.
 func TestResumableUploadGoesOnAfterCuts(t *testing.T) {
+	t.Parallel()
 	everySpeech(t, func(t *testing.T, p speech) {
 		random := rand.New(rand.NewPCG(1, 2))
 		for round := range 12 {
@@ -272,6 +273,7 @@ func TestResumableUploadLosesReplies(t *testing.T) {
 }
 
 func TestResumableUploadIsForgotten(t *testing.T) {
+	t.Parallel()
 	everySpeech(t, func(t *testing.T, p speech) {
 		for _, status := range []int{http.StatusNotFound, http.StatusGone} {
 			s := p.serve(t, resumabletest.Options{})
@@ -358,6 +360,7 @@ func TestResumableUploadWaitsForLocksAndServers(t *testing.T) {
 // A server that stored fewer bytes than were sent receives the rest. A server that reports more
 // bytes than were sent, or no progress, is not trusted.
 func TestResumableUploadAndTheOffsetsToldIt(t *testing.T) {
+	t.Parallel()
 	everySpeech(t, func(t *testing.T, p speech) {
 		s := p.serve(t, resumabletest.Options{Faults: resumabletest.Faults{KeepLess: 1000, KeepTimes: 3}})
 		u := newSender(t, p.protocol, s, 3<<20)

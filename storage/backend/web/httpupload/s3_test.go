@@ -81,6 +81,7 @@ func TestPresignedElsewhere(t *testing.T) {
 
 // After any failure, only unrecorded parts are sent again, and the object is created once.
 func TestPresignedResumes(t *testing.T) {
+	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
 		sink := webtest.NewSink(t, webtest.SinkOptions{})
 		defer sink.Close()

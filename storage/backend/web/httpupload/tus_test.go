@@ -117,6 +117,7 @@ func TestTusChecksumsAndCuts(t *testing.T) {
 }
 
 func TestTusWithoutPatch(t *testing.T) {
+	t.Parallel()
 	s := resumabletest.NewTus(t, resumabletest.Options{Faults: resumabletest.Faults{NoPatch: true}})
 	u := newTusSender(t, s, 3<<20)
 	u.mustRun(t, s, 1)
@@ -225,6 +226,7 @@ func TestTusPartsAreOfUse(t *testing.T) {
 
 // Parts that the server has are not sent again, whichever node resumes the upload.
 func TestTusPartsAfterFailures(t *testing.T) {
+	t.Parallel()
 	for name, faults := range map[string]resumabletest.Faults{
 		"cuts":             {CutAfter: 300_000, CutTimes: 30},
 		"creations fail":   {Status: 503, StatusTimes: 2, StatusAfter: 5, Method: http.MethodPost},
@@ -323,6 +325,7 @@ func TestTusPartsAreForgotten(t *testing.T) {
 
 // A failed part is not recorded anywhere, so it is removed from the server.
 func TestTusPartsThatFailAreRemoved(t *testing.T) {
+	t.Parallel()
 	s := resumabletest.NewTus(t, resumabletest.Options{Faults: resumabletest.Faults{
 		Status: http.StatusForbidden, StatusTimes: 1, StatusAfter: 3, Method: http.MethodPatch,
 	}})
@@ -352,6 +355,7 @@ func TestTusPartsStopWhenFinishing(t *testing.T) {
 }
 
 func TestTusPartsAreRefused(t *testing.T) {
+	t.Parallel()
 	for _, tc := range []struct {
 		method string
 		after  int

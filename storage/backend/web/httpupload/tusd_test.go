@@ -105,6 +105,7 @@ func fileSHA256(t *testing.T, name string) string {
 }
 
 func TestTusdTakesUploads(t *testing.T) {
+	t.Parallel()
 	url, dir := startTusd(t)
 	for name, tc := range map[string]struct {
 		size, cut   int64

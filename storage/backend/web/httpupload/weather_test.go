@@ -57,6 +57,7 @@ var weather = []func(f *resumabletest.Faults, n int64){
 // Under any number of faults, a successful upload has the right content, and no request violates
 // the specification.
 func TestResumableUploadInAnyWeather(t *testing.T) {
+	t.Parallel()
 	everySpeech(t, func(t *testing.T, p speech) {
 		for seed := range seedtest.Seeds(24) {
 			random := rand.New(rand.NewPCG(seed, 5))
