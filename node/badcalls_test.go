@@ -41,6 +41,7 @@ func methods(t *testing.T) []string {
 
 // All calls are equally strict.
 func TestStrictCalls(t *testing.T) {
+	t.Parallel()
 	b := startBad(t, nil)
 	for _, method := range methods(t) {
 		for _, body := range []string{
@@ -177,20 +178,22 @@ func TestStaleEtags(t *testing.T) {
 
 // Everything that can grow has a limit, and reports when the limit is reached.
 func TestQuotas(t *testing.T) {
-	b := startBad(t, nil)
-	for i := range 1000 {
-		b.want("", createGroup, fmt.Sprintf(`{"group":{"name":"g%d"}}`, i))
-	}
-	b.want(errcode.Quota, createGroup, `{"group":{"name":"more"}}`)
-	b.want("", createGroup, `{"group":{"name":"g0"}}`)
-	b.want(errcode.Quota, createTransfer, b.transferOf("t", `,"group":"more"`))
-	b.want(errcode.NotFound, "TransferService/GetTransfer", `{"id":"t"}`)
-	b.want("", createTransfer, b.transferOf("t", `,"group":"g1"`))
-	b.want(errcode.State, "GroupService/DeleteGroup", `{"name":"g1"}`)
-	b.want("", "GroupService/DeleteGroup", `{"name":"g2"}`)
-	b.want("", createGroup, `{"group":{"name":"more"}}`)
-	b.want(errcode.Limit, "GroupService/UpdateGroup", `{"name":"more","limit":10001}`)
-	b.want(errcode.Policy, createCompletion, `{"completionGroup":{"policy":"QUORUM","quorum":100001}}`)
+	inVirtualTime(t, func(t *testing.T) {
+		b := startBad(t, nil)
+		for i := range 1000 {
+			b.want("", createGroup, fmt.Sprintf(`{"group":{"name":"g%d"}}`, i))
+		}
+		b.want(errcode.Quota, createGroup, `{"group":{"name":"more"}}`)
+		b.want("", createGroup, `{"group":{"name":"g0"}}`)
+		b.want(errcode.Quota, createTransfer, b.transferOf("t", `,"group":"more"`))
+		b.want(errcode.NotFound, "TransferService/GetTransfer", `{"id":"t"}`)
+		b.want("", createTransfer, b.transferOf("t", `,"group":"g1"`))
+		b.want(errcode.State, "GroupService/DeleteGroup", `{"name":"g1"}`)
+		b.want("", "GroupService/DeleteGroup", `{"name":"g2"}`)
+		b.want("", createGroup, `{"group":{"name":"more"}}`)
+		b.want(errcode.Limit, "GroupService/UpdateGroup", `{"name":"more","limit":10001}`)
+		b.want(errcode.Policy, createCompletion, `{"completionGroup":{"policy":"QUORUM","quorum":100001}}`)
+	})
 }
 
 // TestHiddenCharacters checks that characters that could control a terminal are refused, and that

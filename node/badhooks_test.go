@@ -96,28 +96,30 @@ func (b *badNode) attempted(group string) attempt {
 func hookField(url string) string { return fmt.Sprintf(`"webhook":{"url":%q}`, url) }
 
 func TestReceiversThatAreRefused(t *testing.T) {
-	b := startBad(t, func(c *config.Config) { c.EgressAllow = nil })
-	for url, code := range map[string]errcode.Code{
-		"http://h.example/":           errcode.URLScheme,
-		"http://127.0.0.1/":           errcode.URLScheme,
-		"https://127.0.0.1/":          errcode.Egress,
-		"https://[::1]/":              errcode.Egress,
-		"https://[::ffff:127.0.0.1]/": errcode.Egress,
-		"https://169.254.169.254/":    errcode.Egress,
-		"https://10.0.0.1:8443/":      errcode.Egress,
-		"https://localhost/":          errcode.Egress,
-		"https://u:CANARY@h.example/": errcode.URLUserinfo,
-		"ftp://h.example/":            errcode.URLScheme,
-		"//h.example/":                errcode.URLScheme,
-		"":                            errcode.URLEmpty,
-	} {
-		if got := b.want(code, createCompletion, `{"completionGroup":{`+hookField(url)+`}}`); strings.Contains(got.body, "CANARY") {
-			t.Errorf("the answer repeats a value: %s", got.body)
+	inVirtualTime(t, func(t *testing.T) {
+		b := startBad(t, func(c *config.Config) { c.EgressAllow = nil })
+		for url, code := range map[string]errcode.Code{
+			"http://h.example/":           errcode.URLScheme,
+			"http://127.0.0.1/":           errcode.URLScheme,
+			"https://127.0.0.1/":          errcode.Egress,
+			"https://[::1]/":              errcode.Egress,
+			"https://[::ffff:127.0.0.1]/": errcode.Egress,
+			"https://169.254.169.254/":    errcode.Egress,
+			"https://10.0.0.1:8443/":      errcode.Egress,
+			"https://localhost/":          errcode.Egress,
+			"https://u:CANARY@h.example/": errcode.URLUserinfo,
+			"ftp://h.example/":            errcode.URLScheme,
+			"//h.example/":                errcode.URLScheme,
+			"":                            errcode.URLEmpty,
+		} {
+			if got := b.want(code, createCompletion, `{"completionGroup":{`+hookField(url)+`}}`); strings.Contains(got.body, "CANARY") {
+				t.Errorf("the answer repeats a value: %s", got.body)
+			}
 		}
-	}
-	if got := b.want("", "CompletionService/ListCompletionGroups", `{}`); strings.Contains(got.body, `"id"`) {
-		t.Errorf("%s", got.body)
-	}
+		if got := b.want("", "CompletionService/ListCompletionGroups", `{}`); strings.Contains(got.body, `"id"`) {
+			t.Errorf("%s", got.body)
+		}
+	})
 }
 
 func TestReceiversThatMisbehave(t *testing.T) {

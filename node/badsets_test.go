@@ -29,7 +29,7 @@ type badNode struct {
 
 func startBad(t *testing.T, change func(*config.Config)) *badNode {
 	t.Helper()
-	b := &badNode{t: t, root: t.TempDir(), origin: webtest.New(t, webtest.Options{Seed: 1, Size: 1 << 20})}
+	b := &badNode{t: t, root: t.TempDir(), origin: startOrigin(t, webtest.Options{Seed: 1, Size: 1 << 20})}
 	cfg := config.Config{FileRoots: []string{b.root}, EgressAllow: []string{"127.0.0.0/8"}}
 	if change != nil {
 		change(&cfg)
@@ -75,7 +75,7 @@ func (b *badNode) send(verb, path, body string, pairs ...string) answer {
 		req.Header.Set(pairs[i], pairs[i+1])
 	}
 	// Do not follow redirects: the target would be a different request.
-	resp, err := http.DefaultTransport.RoundTrip(req)
+	resp, err := httpClient(b.Node).Transport.RoundTrip(req)
 	if err != nil {
 		return answer{body: err.Error()}
 	}

@@ -18,6 +18,7 @@ import (
 // TestContinueFrom checks that a download resumes from the first bytes that another program has
 // left, at the destination or elsewhere, but only if those bytes are correct.
 func TestContinueFrom(t *testing.T) {
+	t.Parallel()
 	const size, left, compared = 8 << 20, 5 << 20, 64 << 10
 	for name, c := range map[string]struct {
 		// damage is the offset of a byte of the file that is wrong, -1 for none.

@@ -48,7 +48,7 @@ func (p *parity) team(name string, networks ...string) team {
 	if name != namespace.Default {
 		must(p.c.CreateNamespace(p.ctx, &pb.Namespace{Name: name, Roots: []string{own.root}, EgressAllow: networks}))(p)
 	}
-	own.c = must(client.New(client.Config{Servers: []string{p.node.Addr()}, Namespace: name, MinBackoff: 10 * time.Millisecond, MaxBackoff: 20 * time.Millisecond}))(p)
+	own.c = p.clientIn(name)
 	return team{&own, name}
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"go.uber.org/goleak"
 
+	"godwit/internal/speedtest"
 	"godwit/storage/backend/s3/s3test"
 )
 
@@ -23,6 +24,9 @@ func TestMain(m *testing.M) {
 	// These are for the S3 servers of the tests. Parallel tests cannot set variables.
 	os.Setenv("AWS_ACCESS_KEY_ID", s3test.AccessKey)
 	os.Setenv("AWS_SECRET_ACCESS_KEY", s3test.SecretKey)
+	os.Unsetenv("AWS_CA_BUNDLE") // each node would parse the certificates of this machine
+	speedtest.Parallel(4)
+	speedtest.CollectLess()
 	code := m.Run()
 	// Each actor system leaves a timer goroutine that briefly outlives it.
 	throttle := goleak.IgnoreAnyFunction("github.com/asynkron/protoactor-go/actor.NewDeadLetter.NewThrottle.func4.1")

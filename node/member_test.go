@@ -77,109 +77,115 @@ func untilNodes(t *testing.T, n *Node, fine func([]actors.NodeStatus) bool) {
 }
 
 func TestNodesFormACluster(t *testing.T) {
-	p := newPair(t)
-	first := startNode(t, p.config("n1"))
-	second := startNode(t, p.config("n2", gossipAddr(t, first)))
-	for _, n := range []*Node{first, second} {
-		untilNodes(t, n, func(nodes []actors.NodeStatus) bool {
-			return len(nodes) == 2 && nodes[0].Shards > 0 && nodes[1].Shards > 0 && nodes[0].Shards+nodes[1].Shards == record.Shards
-		})
-	}
-	for i, id := range []string{"a", "b", "c", "d", "e", "f"} {
-		at := rpc(first)
-		other := rpc(second)
-		if i%2 == 1 {
-			at, other = other, at
+	inVirtualTime(t, func(t *testing.T) {
+		p := newPair(t)
+		first := startNode(t, p.config("n1"))
+		second := startNode(t, p.config("n2", gossipAddr(t, first)))
+		for _, n := range []*Node{first, second} {
+			untilNodes(t, n, func(nodes []actors.NodeStatus) bool {
+				return len(nodes) == 2 && nodes[0].Shards > 0 && nodes[1].Shards > 0 && nodes[0].Shards+nodes[1].Shards == record.Shards
+			})
 		}
-		no := false
-		_, err := at.CreateTransfer(t.Context(), connect.NewRequest(&pb.CreateTransferRequest{Start: &no, Transfer: &pb.Transfer{
-			Id: id, Source: &pb.Endpoint{Url: "https://origin.example/" + id + "?token=secret"},
-			Destination: &pb.Endpoint{Url: "file://" + filepath.Join(p.root, id)}, Headers: []*pb.Header{{Name: "X-Key", Value: "secret"}},
-		}}))
-		if err != nil {
-			t.Fatal(err)
+		for i, id := range []string{"a", "b", "c", "d", "e", "f"} {
+			at := rpc(first)
+			other := rpc(second)
+			if i%2 == 1 {
+				at, other = other, at
+			}
+			no := false
+			_, err := at.CreateTransfer(t.Context(), connect.NewRequest(&pb.CreateTransferRequest{Start: &no, Transfer: &pb.Transfer{
+				Id: id, Source: &pb.Endpoint{Url: "https://origin.example/" + id + "?token=secret"},
+				Destination: &pb.Endpoint{Url: "file://" + filepath.Join(p.root, id)}, Headers: []*pb.Header{{Name: "X-Key", Value: "secret"}},
+			}}))
+			if err != nil {
+				t.Fatal(err)
+			}
+			got, err := other.GetTransfer(t.Context(), connect.NewRequest(&pb.GetTransferRequest{Id: id}))
+			if err != nil || got.Msg.GetStatus() != pb.Transfer_IDLE || strings.Contains(got.Msg.String(), "secret") {
+				t.Fatalf("%v, %v", got, err)
+			}
+			if _, err := other.CancelTransfer(t.Context(), connect.NewRequest(&pb.CancelTransferRequest{Id: id, Reason: "enough"})); err != nil {
+				t.Fatal(err)
+			}
 		}
-		got, err := other.GetTransfer(t.Context(), connect.NewRequest(&pb.GetTransferRequest{Id: id}))
-		if err != nil || got.Msg.GetStatus() != pb.Transfer_IDLE || strings.Contains(got.Msg.String(), "secret") {
-			t.Fatalf("%v, %v", got, err)
+		page, err := second.engine.List(t.Context(), actors.Query{Limit: 10})
+		if err != nil || len(page.Transfers) != 6 {
+			t.Errorf("%d listed, %v", len(page.Transfers), err)
 		}
-		if _, err := other.CancelTransfer(t.Context(), connect.NewRequest(&pb.CancelTransferRequest{Id: id, Reason: "enough"})); err != nil {
-			t.Fatal(err)
-		}
-	}
-	page, err := second.engine.List(t.Context(), actors.Query{Limit: 10})
-	if err != nil || len(page.Transfers) != 6 {
-		t.Errorf("%d listed, %v", len(page.Transfers), err)
-	}
+	})
 }
 
 // TestNodesSpeakInSecret forms a cluster with certificates and a gossip key. A node without a
 // certificate sees the other nodes but cannot call them.
 func TestNodesSpeakInSecret(t *testing.T) {
-	p := newPair(t)
-	cert, key := writeCertificate(t, t.TempDir())
-	secret := func(name string, join ...string) config.Config {
-		cfg := p.config(name, join...)
-		cfg.TLSCert = cert
-		cfg.TLSKey = key
-		cfg.TLSCA = cert
-		cfg.GossipKeyFile = p.key
-		return cfg
-	}
-	first := startNode(t, secret("n1"))
-	second := startNode(t, secret("n2", gossipAddr(t, first)))
-	untilNodes(t, second, func(nodes []actors.NodeStatus) bool {
-		return len(nodes) == 2 && nodes[0].Shards > 0 && nodes[1].Shards > 0
+	inVirtualTime(t, func(t *testing.T) {
+		p := newPair(t)
+		cert, key := writeCertificate(t, t.TempDir())
+		secret := func(name string, join ...string) config.Config {
+			cfg := p.config(name, join...)
+			cfg.TLSCert = cert
+			cfg.TLSKey = key
+			cfg.TLSCA = cert
+			cfg.GossipKeyFile = p.key
+			return cfg
+		}
+		first := startNode(t, secret("n1"))
+		second := startNode(t, secret("n2", gossipAddr(t, first)))
+		untilNodes(t, second, func(nodes []actors.NodeStatus) bool {
+			return len(nodes) == 2 && nodes[0].Shards > 0 && nodes[1].Shards > 0
+		})
+		remote := ""
+		untilNodes(t, first, func(nodes []actors.NodeStatus) bool {
+			remote = nodes[0].RemoteAddr
+			return len(nodes) == 2 && nodes[1].Shards > 0
+		})
+		stranger := peers.NewClient("n2", nil, hostOf(t).Dial)
+		defer stranger.Close()
+		if answer, err := stranger.Call(t.Context(), remote, first.member.self.Incarnation, "status", nil); !errors.Is(err, peers.ErrNotCarriedOut) {
+			t.Errorf("a node without a certificate is answered: %q, %v", answer, err)
+		}
 	})
-	remote := ""
-	untilNodes(t, first, func(nodes []actors.NodeStatus) bool {
-		remote = nodes[0].RemoteAddr
-		return len(nodes) == 2 && nodes[1].Shards > 0
-	})
-	stranger := peers.NewClient("n2", nil, nil)
-	defer stranger.Close()
-	if answer, err := stranger.Call(t.Context(), remote, first.member.self.Incarnation, "status", nil); !errors.Is(err, peers.ErrNotCarriedOut) {
-		t.Errorf("a node without a certificate is answered: %q, %v", answer, err)
-	}
 }
 
 // TestForeignersAreRefused starts nodes that do not belong to a cluster. Each node exits with an
 // error that describes what to change, and the cluster keeps running.
 func TestForeignersAreRefused(t *testing.T) {
-	p := newPair(t)
-	first := startNode(t, p.config("n1"))
-	seed := gossipAddr(t, first)
-	other := newPair(t)
+	t.Parallel()
 	for name, tc := range map[string]struct {
-		change func(*config.Config)
+		change func(c *config.Config, other pair)
 		want   string
 	}{
-		"another state store": {func(c *config.Config) { c.StateStore = other.state }, "--state-store"},
-		"another secrets key": {func(c *config.Config) { c.SecretsKeyFile = other.key }, "secrets-key-file"},
-		"another gossip key":  {func(c *config.Config) { c.GossipKeyFile = other.key }, "gossip key"},
-		"another root":        {func(c *config.Config) { c.FileRoots = []string{other.root} }, "file-root"},
-		"no root":             {func(c *config.Config) { c.FileRoots = nil }, "file-root"},
-		"the same name":       {func(c *config.Config) { c.Name = "n1" }, "--name"},
+		"another state store": {func(c *config.Config, other pair) { c.StateStore = other.state }, "--state-store"},
+		"another secrets key": {func(c *config.Config, other pair) { c.SecretsKeyFile = other.key }, "secrets-key-file"},
+		"another gossip key":  {func(c *config.Config, other pair) { c.GossipKeyFile = other.key }, "gossip key"},
+		"another root":        {func(c *config.Config, other pair) { c.FileRoots = []string{other.root} }, "file-root"},
+		"no root":             {func(c *config.Config, _ pair) { c.FileRoots = nil }, "file-root"},
+		"the same name":       {func(c *config.Config, _ pair) { c.Name = "n1" }, "--name"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			cfg := p.config("n2", seed)
-			cfg.DataDir = t.TempDir()
-			cfg.APIAddr = "127.0.0.1:0"
-			cfg.RemoteAddr = "127.0.0.1:0"
-			cfg.GossipAddr = "127.0.0.1:0"
-			cfg.Logger = testLogger(t)
-			tc.change(&cfg)
-			n, err := New(cfg)
-			if err != nil {
-				t.Fatal(err)
-			}
-			if err = n.Run(t.Context()); err == nil || !strings.Contains(err.Error(), tc.want) {
-				t.Errorf("error %v, want one about %s", err, tc.want)
-			}
+			inVirtualTime(t, func(t *testing.T) {
+				p := newPair(t)
+				first := startNode(t, p.config("n1"))
+				cfg := p.config("n2", gossipAddr(t, first))
+				cfg.Host = hostOf(t)
+				cfg.DataDir = t.TempDir()
+				cfg.APIAddr = "127.0.0.1:0"
+				cfg.RemoteAddr = "127.0.0.1:0"
+				cfg.GossipAddr = "127.0.0.1:0"
+				cfg.Logger = testLogger(t)
+				tc.change(&cfg, newPair(t))
+				n, err := New(cfg)
+				if err != nil {
+					t.Fatal(err)
+				}
+				if err = n.Run(t.Context()); err == nil || !strings.Contains(err.Error(), tc.want) {
+					t.Errorf("error %v, want one about %s", err, tc.want)
+				}
+				if _, err := first.engine.List(t.Context(), actors.Query{Limit: 1}); err != nil {
+					t.Errorf("the cluster: %v", err)
+				}
+			})
 		})
-	}
-	if _, err := first.engine.List(t.Context(), actors.Query{Limit: 1}); err != nil {
-		t.Errorf("the cluster: %v", err)
 	}
 }
 
@@ -206,19 +212,21 @@ func TestCompareNodes(t *testing.T) {
 
 // TestMarkersAreTakenAway checks that no marker remains in a root, and that no other file is read.
 func TestMarkersAreTakenAway(t *testing.T) {
-	p := newPair(t)
-	n := startNode(t, p.config("n1"))
-	left, err := os.ReadDir(p.root)
-	if err != nil || len(left) > 0 {
-		t.Errorf("left behind: %v, %v", left, err)
-	}
-	for _, marker := range []string{"", "x", "../../etc/passwd", markerPrefix + "/../x"} {
-		body, err := proto.Marshal(&clusterpb.Hello{Roots: []string{"/"}, Marker: marker})
-		if err != nil {
-			t.Fatal(err)
+	inVirtualTime(t, func(t *testing.T) {
+		p := newPair(t)
+		n := startNode(t, p.config("n1"))
+		left, err := os.ReadDir(p.root)
+		if err != nil || len(left) > 0 {
+			t.Errorf("left behind: %v, %v", left, err)
 		}
-		if _, err := n.onHello(body); err == nil {
-			t.Errorf("marker %q was accepted", marker)
+		for _, marker := range []string{"", "x", "../../etc/passwd", markerPrefix + "/../x"} {
+			body, err := proto.Marshal(&clusterpb.Hello{Roots: []string{"/"}, Marker: marker})
+			if err != nil {
+				t.Fatal(err)
+			}
+			if _, err := n.onHello(body); err == nil {
+				t.Errorf("marker %q was accepted", marker)
+			}
 		}
-	}
+	})
 }

@@ -149,20 +149,22 @@ func TestRefusalsNameTheFolderThatWasGiven(t *testing.T) {
 }
 
 func TestTransferWaitsWhileItsNamespaceDoesNotAllowIt(t *testing.T) {
-	p := newParity(t)
-	ml := p.team("ml")
-	ml.add(between("t", ml.local("a", "content"), "file://"+ml.file("b")))
-	must(p.c.UpdateNamespace(p.ctx, &pb.Namespace{Name: "ml"}, "roots"))(p)
-	must(ml.c.Start(p.ctx, "t"))(p)
-	if got := ml.status("t", pb.Transfer_PAUSED).GetWaitReason(); !strings.Contains(got, "has no root") {
-		t.Errorf("the transfer waits because %q", got)
-	}
-	must(p.c.UpdateNamespace(p.ctx, &pb.Namespace{Name: "ml", Roots: []string{ml.root}}, "roots"))(p)
-	ml.status("t", pb.Transfer_COMPLETED)
-	p.refused(p.c.DeleteNamespace(p.ctx, "ml"), "namespace.in_use")
-	if err := errors.Join(ml.c.Delete(p.ctx, "t"), p.c.DeleteNamespace(p.ctx, "ml")); err != nil {
-		t.Error(err)
-	}
+	inVirtualTime(t, func(t *testing.T) {
+		p := newParity(t)
+		ml := p.team("ml")
+		ml.add(between("t", ml.local("a", "content"), "file://"+ml.file("b")))
+		must(p.c.UpdateNamespace(p.ctx, &pb.Namespace{Name: "ml"}, "roots"))(p)
+		must(ml.c.Start(p.ctx, "t"))(p)
+		if got := ml.status("t", pb.Transfer_PAUSED).GetWaitReason(); !strings.Contains(got, "has no root") {
+			t.Errorf("the transfer waits because %q", got)
+		}
+		must(p.c.UpdateNamespace(p.ctx, &pb.Namespace{Name: "ml", Roots: []string{ml.root}}, "roots"))(p)
+		ml.status("t", pb.Transfer_COMPLETED)
+		p.refused(p.c.DeleteNamespace(p.ctx, "ml"), "namespace.in_use")
+		if err := errors.Join(ml.c.Delete(p.ctx, "t"), p.c.DeleteNamespace(p.ctx, "ml")); err != nil {
+			t.Error(err)
+		}
+	})
 }
 
 func TestTransferCanBeRemovedAfterItsNamespaceLostThePlace(t *testing.T) {

@@ -26,6 +26,7 @@ import (
 
 	"connectrpc.com/connect"
 
+	"godwit/internal/speedtest"
 	"godwit/node/config"
 	pb "godwit/protos/godwit/v1"
 	"godwit/protos/godwit/v1/godwitv1connect"
@@ -37,7 +38,7 @@ import (
 func startNode(t *testing.T, cfg config.Config) *Node {
 	t.Helper()
 	if cfg.DataDir == "" {
-		cfg.DataDir = t.TempDir()
+		cfg.DataDir = speedtest.MemoryDir(t)
 	}
 	if cfg.APIAddr == "" {
 		cfg.APIAddr = "127.0.0.1:0"
@@ -47,6 +48,7 @@ func startNode(t *testing.T, cfg config.Config) *Node {
 		cfg.GossipAddr = "127.0.0.1:0"
 	}
 	cfg.Name = cmp.Or(cfg.Name, "n1")
+	cfg.Host = hostOf(t)
 	if cfg.Logger == nil {
 		cfg.Logger = testLogger(t)
 	}
@@ -223,31 +225,33 @@ func get(t *testing.T, client *http.Client, url string, want int) string {
 }
 
 func TestNodeRefusesWhatItNeverRuns(t *testing.T) {
-	root := t.TempDir()
-	n := startNode(t, config.Config{FileRoots: []string{root}, EgressAllow: []string{"10.0.0.0/8"}})
-	inside := "file://" + filepath.Join(root, "f")
-	for name, tt := range map[string]struct {
-		source, mirror, destination string
-		code                        errcode.Code
-	}{
-		"loopback":        {"http://127.0.0.1/", "", inside, errcode.Egress},
-		"loopback v6":     {"http://[::1]/", "", inside, errcode.Egress},
-		"metadata":        {"http://169.254.169.254/", "", inside, errcode.Egress},
-		"itself":          {"http://" + n.Addr() + "/", "", inside, errcode.Egress},
-		"mirror":          {"http://10.0.0.1/", "http://192.168.0.1/", inside, errcode.Egress},
-		"outside":         {"http://10.0.0.1/", "", "file:///etc/passwd", errcode.PathDenied},
-		"root itself":     {"http://10.0.0.1/", "", "file://" + root, errcode.PathDenied},
-		"beside the root": {"http://10.0.0.1/", "", "file://" + root + "x/f", errcode.PathDenied},
-	} {
-		m := &pb.Transfer{Source: &pb.Endpoint{Url: tt.source}, Destination: &pb.Endpoint{Url: tt.destination}}
-		if tt.mirror != "" {
-			m.Mirrors = []*pb.Endpoint{{Url: tt.mirror}}
+	inVirtualTime(t, func(t *testing.T) {
+		root := t.TempDir()
+		n := startNode(t, config.Config{FileRoots: []string{root}, EgressAllow: []string{"10.0.0.0/8"}})
+		inside := "file://" + filepath.Join(root, "f")
+		for name, tt := range map[string]struct {
+			source, mirror, destination string
+			code                        errcode.Code
+		}{
+			"loopback":        {"http://127.0.0.1/", "", inside, errcode.Egress},
+			"loopback v6":     {"http://[::1]/", "", inside, errcode.Egress},
+			"metadata":        {"http://169.254.169.254/", "", inside, errcode.Egress},
+			"itself":          {"http://" + n.Addr() + "/", "", inside, errcode.Egress},
+			"mirror":          {"http://10.0.0.1/", "http://192.168.0.1/", inside, errcode.Egress},
+			"outside":         {"http://10.0.0.1/", "", "file:///etc/passwd", errcode.PathDenied},
+			"root itself":     {"http://10.0.0.1/", "", "file://" + root, errcode.PathDenied},
+			"beside the root": {"http://10.0.0.1/", "", "file://" + root + "x/f", errcode.PathDenied},
+		} {
+			m := &pb.Transfer{Source: &pb.Endpoint{Url: tt.source}, Destination: &pb.Endpoint{Url: tt.destination}}
+			if tt.mirror != "" {
+				m.Mirrors = []*pb.Endpoint{{Url: tt.mirror}}
+			}
+			_, err := rpc(n).CreateTransfer(t.Context(), connect.NewRequest(&pb.CreateTransferRequest{Transfer: m}))
+			if connect.CodeOf(err) != connect.CodePermissionDenied || !strings.Contains(err.Error(), string(tt.code)) {
+				t.Errorf("%s: %v, want %s", name, err, tt.code)
+			}
 		}
-		_, err := rpc(n).CreateTransfer(t.Context(), connect.NewRequest(&pb.CreateTransferRequest{Transfer: m}))
-		if connect.CodeOf(err) != connect.CodePermissionDenied || !strings.Contains(err.Error(), string(tt.code)) {
-			t.Errorf("%s: %v, want %s", name, err, tt.code)
-		}
-	}
+	})
 }
 
 func TestNodeNeedsASafeStart(t *testing.T) {
@@ -283,6 +287,7 @@ func raw(t *testing.T, n *Node, request string) (string, bool) {
 }
 
 func TestMalformedHTTPIsRefused(t *testing.T) {
+	t.Parallel()
 	n := startNode(t, config.Config{})
 	const head = "POST /godwit.v1.TransferService/ListTransfers HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nContent-Type: application/json\r\n"
 	for name, tt := range map[string]struct{ request, status string }{
@@ -442,44 +447,46 @@ func TestTLSAndTokens(t *testing.T) {
 }
 
 func TestStopLeavesNothingOwned(t *testing.T) {
-	origin := webtest.New(t, webtest.Options{Seed: 2, Size: 64 << 20, Behavior: webtest.Behavior{Rate: 4 << 20}})
-	root := t.TempDir()
-	data := t.TempDir()
-	cfg := config.Config{
-		DataDir: data, FileRoots: []string{root}, EgressAllow: []string{"127.0.0.0/8"}, APIAddr: "127.0.0.1:0", RemoteAddr: "127.0.0.1:0", GossipAddr: "127.0.0.1:0",
-		Name: "n1", Logger: testLogger(t),
-	}
-	n, err := New(cfg)
-	if err != nil {
-		t.Fatal(err)
-	}
-	ctx, stop := context.WithCancel(t.Context())
-	defer stop()
-	ended := make(chan error, 1)
-	go func() { ended <- n.Run(ctx) }()
-	<-n.readiness.became
-	_, err = rpc(n).CreateTransfer(t.Context(), connect.NewRequest(&pb.CreateTransferRequest{Transfer: &pb.Transfer{
-		Id: "t1", Source: &pb.Endpoint{Url: origin.URL("/f")}, Destination: &pb.Endpoint{Url: "file://" + filepath.Join(root, "f")},
-	}}))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := origin.WaitServed(t.Context(), 1<<20); err != nil {
-		t.Fatal(err)
-	}
-	stop()
-	if err := <-ended; err != nil {
-		t.Fatalf("Run: %v", err)
-	}
-	if _, err := net.Dial("tcp", n.Addr()); err == nil {
-		t.Error("the API still listens")
-	}
-	origin.Set(func(b *webtest.Behavior) { b.Rate = 0 })
-	again := startNode(t, config.Config{DataDir: data, FileRoots: cfg.FileRoots, EgressAllow: cfg.EgressAllow})
-	if got := await(t, rpc(again)); got.GetStatus() != pb.Transfer_COMPLETED {
-		t.Fatalf("%v", got)
-	}
-	checkContent(t, filepath.Join(root, "f"), origin)
+	inVirtualTime(t, func(t *testing.T) {
+		origin := startOrigin(t, webtest.Options{Seed: 2, Size: 16 << 20, Behavior: webtest.Behavior{Rate: 1 << 20}})
+		root := t.TempDir()
+		data := t.TempDir()
+		cfg := config.Config{
+			DataDir: data, FileRoots: []string{root}, EgressAllow: []string{"127.0.0.0/8"}, APIAddr: "127.0.0.1:0", RemoteAddr: "127.0.0.1:0", GossipAddr: "127.0.0.1:0",
+			Name: "n1", Logger: testLogger(t), Host: hostOf(t),
+		}
+		n, err := New(cfg)
+		if err != nil {
+			t.Fatal(err)
+		}
+		ctx, stop := context.WithCancel(t.Context())
+		defer stop()
+		ended := make(chan error, 1)
+		go func() { ended <- n.Run(ctx) }()
+		<-n.readiness.became
+		_, err = rpc(n).CreateTransfer(t.Context(), connect.NewRequest(&pb.CreateTransferRequest{Transfer: &pb.Transfer{
+			Id: "t1", Source: &pb.Endpoint{Url: origin.URL("/f")}, Destination: &pb.Endpoint{Url: "file://" + filepath.Join(root, "f")},
+		}}))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := origin.WaitServed(t.Context(), 1<<20); err != nil {
+			t.Fatal(err)
+		}
+		stop()
+		if err := <-ended; err != nil {
+			t.Fatalf("Run: %v", err)
+		}
+		if _, err := hostOf(t).Dial(t.Context(), n.Addr()); err == nil {
+			t.Error("the API still listens")
+		}
+		origin.Set(func(b *webtest.Behavior) { b.Rate = 0 })
+		again := startNode(t, config.Config{DataDir: data, FileRoots: cfg.FileRoots, EgressAllow: cfg.EgressAllow})
+		if got := await(t, rpc(again)); got.GetStatus() != pb.Transfer_COMPLETED {
+			t.Fatalf("%v", got)
+		}
+		checkContent(t, filepath.Join(root, "f"), origin)
+	})
 }
 
 func TestNodeSaysWhyItIsNotReady(t *testing.T) {

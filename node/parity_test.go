@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"godwit/client"
+	"godwit/internal/speedtest"
 	"godwit/node/config"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/webtest"
@@ -26,6 +27,7 @@ type parityLine struct {
 }
 
 func TestParity(t *testing.T) {
+	t.Parallel()
 	for _, paragraph := range []struct {
 		name  string
 		lines []parityLine
@@ -78,7 +80,7 @@ func newParity(t *testing.T, change ...func(*config.Config)) *parity {
 // newParityAlone is for tests that change the environment.
 func newParityAlone(t *testing.T, change ...func(*config.Config)) *parity {
 	t.Helper()
-	data := t.TempDir()
+	data := speedtest.MemoryDir(t)
 	p := &parity{T: t, root: t.TempDir(), state: filepath.Join(data, "state"), stop: func() {}}
 	p.cfg = config.Config{
 		Name: "n1", DataDir: data, StateStore: "dir://" + p.state, FileRoots: []string{p.root},
@@ -121,14 +123,18 @@ func (p *parity) begin() {
 		p.Fatalf("the node did not start: %v", err)
 	}
 	p.node = n
+	p.c = p.clientIn("")
+}
+
+// clientIn returns a client of the node for a namespace.
+func (p *parity) clientIn(namespace string) *client.Client {
+	p.Helper()
 	// Use short backoffs, which are also the intervals at which a set is polled.
-	cfg := client.Config{Servers: []string{n.Addr()}, MinBackoff: 10 * time.Millisecond, MaxBackoff: 20 * time.Millisecond}
+	cfg := client.Config{Servers: []string{p.node.Addr()}, Namespace: namespace, MinBackoff: 10 * time.Millisecond, MaxBackoff: 20 * time.Millisecond}
 	if p.cfg.Host != nil {
-		cfg.HTTPClient = httpClient(n)
+		cfg.HTTPClient = httpClient(p.node)
 	}
-	if p.c, err = client.New(cfg); err != nil {
-		p.Fatal(err)
-	}
+	return must(client.New(cfg))(p)
 }
 
 func (p *parity) file(id string) string { return filepath.Join(p.root, id) }

@@ -34,6 +34,7 @@ func (s slow) Write(p []byte) (int, error) {
 // TestPlayers has ffprobe and curl read a film long before its download completes. The data that
 // ffprobe needs is at the end of the film.
 func TestPlayers(t *testing.T) {
+	t.Parallel()
 	run := func(name string, args ...string) []byte {
 		t.Helper()
 		out, err := exec.CommandContext(t.Context(), name, args...).CombinedOutput()

@@ -36,7 +36,7 @@ func withRootToken(t *testing.T, cfg config.Config) config.Config {
 
 func clientAs(t *testing.T, n *Node, token, namespace string) *client.Client {
 	t.Helper()
-	c, err := client.New(client.Config{Servers: []string{n.Addr()}, Token: token, Namespace: namespace, HTTPClient: http.DefaultClient})
+	c, err := client.New(client.Config{Servers: []string{n.Addr()}, Token: token, Namespace: namespace, HTTPClient: httpClient(n)})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -190,6 +190,7 @@ func (p routeCall) refusal(t *testing.T, n *Node, token, namespace string) strin
 }
 
 func TestEveryRouteForEveryRoleAndNamespace(t *testing.T) {
+	t.Parallel()
 	n := startNode(t, withRootToken(t, config.Config{}))
 	addNamespaces(t, n, &pb.Namespace{Name: "own"}, &pb.Namespace{Name: "foreign"})
 	tokens := map[string]string{"root": rootToken, "nobody": ""}

@@ -20,6 +20,7 @@ import (
 // TestTakeoverOfFileServers kills the process that downloads from an SFTP or FTP server at
 // half of the file.
 func TestTakeoverOfFileServers(t *testing.T) {
+	t.Parallel()
 	const size = 32 << 20
 	served := t.TempDir()
 	content := make([]byte, size)

@@ -34,7 +34,7 @@ func getAs(t *testing.T, n *Node, token, path string) *http.Response {
 		t.Fatal(err)
 	}
 	req.Header.Set("Authorization", "Bearer "+token)
-	res, err := http.DefaultClient.Do(req)
+	res, err := httpClient(n).Do(req)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -48,62 +48,63 @@ func idleTransfer(id, folder string) *pb.Transfer {
 }
 
 func TestARevokedTokenIsRefusedByAllNodes(t *testing.T) {
-	t.Parallel()
-	p := newPair(t)
-	nodes := []*Node{startNode(t, withRootToken(t, p.config("n1")))}
-	for _, name := range []string{"n2", "n3"} {
-		nodes = append(nodes, startNode(t, withRootToken(t, p.config(name, gossipAddr(t, nodes[0])))))
-	}
-	untilNodes(t, nodes[0], func(all []actors.NodeStatus) bool { return len(all) == 3 })
-	token := issueToken(t, nodes[0], "", "viewer")
-	var watches []*http.Response
-	for _, n := range nodes {
-		watches = append(watches, getAs(t, n, token, "/v1/summary?watch=1"))
-	}
-	began := time.Now()
-	if err := clientAs(t, nodes[0], rootToken, "").RevokeToken(t.Context(), "viewer"); err != nil {
-		t.Fatal(err)
-	}
-	for i, n := range nodes {
-		// The last line, which has the error, is lost if this machine stalls for a second.
-		if _, err := io.ReadAll(watches[i].Body); watches[i].StatusCode != http.StatusOK || os.IsTimeout(err) {
-			t.Errorf("the watch at %s: %s, %v", n.cfg.Name, watches[i].Status, err)
+	inVirtualTime(t, func(t *testing.T) {
+		p := newPair(t)
+		nodes := []*Node{startNode(t, withRootToken(t, p.config("n1")))}
+		for _, name := range []string{"n2", "n3"} {
+			nodes = append(nodes, startNode(t, withRootToken(t, p.config(name, gossipAddr(t, nodes[0])))))
 		}
-		if _, err := clientAs(t, n, token, "").Caller(t.Context()); client.CodeOf(err) != client.CodeAuth {
-			t.Errorf("a call at %s: %v", n.cfg.Name, err)
+		untilNodes(t, nodes[0], func(all []actors.NodeStatus) bool { return len(all) == 3 })
+		token := issueToken(t, nodes[0], "", "viewer")
+		var watches []*http.Response
+		for _, n := range nodes {
+			watches = append(watches, getAs(t, n, token, "/v1/summary?watch=1"))
 		}
-	}
-	t.Logf("all watches ended %s after the revocation", time.Since(began))
+		began := time.Now()
+		if err := clientAs(t, nodes[0], rootToken, "").RevokeToken(t.Context(), "viewer"); err != nil {
+			t.Fatal(err)
+		}
+		for i, n := range nodes {
+			if _, err := io.ReadAll(watches[i].Body); watches[i].StatusCode != http.StatusOK || os.IsTimeout(err) {
+				t.Errorf("the watch at %s: %s, %v", n.cfg.Name, watches[i].Status, err)
+			}
+			if _, err := clientAs(t, n, token, "").Caller(t.Context()); client.CodeOf(err) != client.CodeAuth {
+				t.Errorf("a call at %s: %v", n.cfg.Name, err)
+			}
+		}
+		t.Logf("all watches ended %s after the revocation", time.Since(began))
+	})
 }
 
 func TestAWatchContinuesWithTheNextToken(t *testing.T) {
-	t.Parallel()
-	folder := t.TempDir()
-	n := startNode(t, withRootToken(t, config.Config{FileRoots: []string{folder}, EgressAllow: []string{"127.0.0.1"}}))
-	root := clientAs(t, n, rootToken, "")
-	tokens := []string{issueToken(t, n, "", "viewer"), issueToken(t, n, "", "writer")}
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
-	if _, err := root.Create(ctx, idleTransfer("a", folder), false); err != nil {
-		t.Fatal(err)
-	}
-	var requests atomic.Int32
-	c, err := client.New(client.Config{Servers: []string{n.Addr()}, HTTPClient: http.DefaultClient, TokenFunc: func(context.Context) (string, error) {
-		return tokens[min(requests.Add(1)-1, 1)], nil
-	}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, err := range c.Watch(ctx, "a") {
+	inVirtualTime(t, func(t *testing.T) {
+		folder := t.TempDir()
+		n := startNode(t, withRootToken(t, config.Config{FileRoots: []string{folder}, EgressAllow: []string{"127.0.0.1"}}))
+		root := clientAs(t, n, rootToken, "")
+		tokens := []string{issueToken(t, n, "", "viewer"), issueToken(t, n, "", "writer")}
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		if _, err := root.Create(ctx, idleTransfer("a", folder), false); err != nil {
+			t.Fatal(err)
+		}
+		var requests atomic.Int32
+		c, err := client.New(client.Config{Servers: []string{n.Addr()}, HTTPClient: httpClient(n), TokenFunc: func(context.Context) (string, error) {
+			return tokens[min(requests.Add(1)-1, 1)], nil
+		}})
 		if err != nil {
 			t.Fatal(err)
 		}
-		if requests.Load() > 1 {
-			return
+		for _, err := range c.Watch(ctx, "a") {
+			if err != nil {
+				t.Fatal(err)
+			}
+			if requests.Load() > 1 {
+				return
+			}
+			_ = root.RevokeToken(ctx, "viewer") // if this fails, the watch times out
 		}
-		_ = root.RevokeToken(ctx, "viewer") // if this fails, the watch times out
-	}
-	t.Error("the watch has ended")
+		t.Error("the watch has ended")
+	})
 }
 
 // auditLine is a line of the audit log.

@@ -46,7 +46,7 @@ func httpClient(n *Node) *http.Client {
 	if host, ok := n.cfg.Host.(*clustertest.Host); ok {
 		return &http.Client{Transport: delayed{host.Client().Transport}}
 	}
-	return http.DefaultClient
+	return &http.Client{Transport: http.DefaultTransport}
 }
 
 // delayed lets time pass before each request, so that no two calls have the same time.

@@ -33,8 +33,7 @@ type shelf struct {
 
 func newShelf(t *testing.T, files map[string]string) *shelf {
 	s := &shelf{files: files}
-	s.Server = httptest.NewServer(s)
-	t.Cleanup(s.Close)
+	s.Server = startServer(t, s)
 	return s
 }
 
@@ -143,67 +142,71 @@ func (p *parity) wantFile(name, content string) {
 }
 
 func TestWarmSet(t *testing.T) {
-	s := newShelf(t, map[string]string{"a": "one", "b": "two"})
-	h := newHook(t, accept)
-	p := newParity(t)
-	p.warm(s, func(set *pb.WarmSet) {
-		set.CompletionGroup = &pb.CompletionGroup{Webhook: &pb.Webhook{Url: h.URL, Secret: paritySecret}}
-	})
-	first := p.ran()
-	wantOutcomes(t, first, "a:NEW b:NEW")
-	p.wantFile("a", "one")
-	p.wantFile("b", "two")
-	p.eventually("the webhook was called", func() bool { return len(h.calls()) == 1 })
-	if low := must(p.c.Get(p.ctx, first.GetItems()[0].GetTransfer()))(p); low.GetPriority() != pb.PriorityClass_LOW || low.GetCompletionGroup() != first.GetRun() {
-		t.Errorf("the download is %v", low)
-	}
+	inVirtualTime(t, func(t *testing.T) {
+		s := newShelf(t, map[string]string{"a": "one", "b": "two"})
+		h := newHook(t, accept)
+		p := newParity(t)
+		p.warm(s, func(set *pb.WarmSet) {
+			set.CompletionGroup = &pb.CompletionGroup{Webhook: &pb.Webhook{Url: h.URL, Secret: paritySecret}}
+		})
+		first := p.ran()
+		wantOutcomes(t, first, "a:NEW b:NEW")
+		p.wantFile("a", "one")
+		p.wantFile("b", "two")
+		p.eventually("the webhook was called", func() bool { return len(h.calls()) == 1 })
+		if low := must(p.c.Get(p.ctx, first.GetItems()[0].GetTransfer()))(p); low.GetPriority() != pb.PriorityClass_LOW || low.GetCompletionGroup() != first.GetRun() {
+			t.Errorf("the download is %v", low)
+		}
 
-	s.change(func() {
-		s.files["b"] = "2"
-		s.files["c"] = "three"
-	})
-	wantOutcomes(t, p.runAgain(), "a:UNCHANGED b:NEW c:NEW")
-	p.wantFile("b", "2")
+		s.change(func() {
+			s.files["b"] = "2"
+			s.files["c"] = "three"
+		})
+		wantOutcomes(t, p.runAgain(), "a:UNCHANGED b:NEW c:NEW")
+		p.wantFile("b", "2")
 
-	// A locally modified file is fetched again. A file that is gone from the server is kept.
-	s.change(func() { delete(s.files, "c") })
-	if err := os.WriteFile(filepath.Join(p.root, "warm", "a"), []byte("mine"), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	s.change(func() {
-		s.list = func(w http.ResponseWriter, _ *http.Request) {
-			fmt.Fprintf(w, `["%[1]s/a", "%[1]s/b", "%[1]s/c"]`, s.URL)
+		// A locally modified file is fetched again. A file that is gone from the server is kept.
+		s.change(func() { delete(s.files, "c") })
+		if err := os.WriteFile(filepath.Join(p.root, "warm", "a"), []byte("mine"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		s.change(func() {
+			s.list = func(w http.ResponseWriter, _ *http.Request) {
+				fmt.Fprintf(w, `["%[1]s/a", "%[1]s/b", "%[1]s/c"]`, s.URL)
+			}
+		})
+		last := p.runAgain()
+		wantOutcomes(t, last, "a:NEW b:UNCHANGED c:FAILED http.status")
+		p.wantFile("a", "one")
+		p.wantFile("c", "three")
+		if !last.GetSuccessTime().AsTime().Before(last.GetRunTime().AsTime()) {
+			t.Errorf("the last success is %v, the failed run was at %v", last.GetSuccessTime(), last.GetRunTime())
 		}
 	})
-	last := p.runAgain()
-	wantOutcomes(t, last, "a:NEW b:UNCHANGED c:FAILED http.status")
-	p.wantFile("a", "one")
-	p.wantFile("c", "three")
-	if !last.GetSuccessTime().AsTime().Before(last.GetRunTime().AsTime()) {
-		t.Errorf("the last success is %v, the failed run was at %v", last.GetSuccessTime(), last.GetRunTime())
-	}
 }
 
 func TestWarmSetKeepsTheLastGoodList(t *testing.T) {
-	s := newShelf(t, map[string]string{"a": "one"})
-	p := newParity(t)
-	p.warm(s, func(*pb.WarmSet) {})
-	good := p.ran()
-	for want, list := range map[string]http.HandlerFunc{
-		"warm.list":   func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "<html>Please log in</html>") },
-		"http.status": http.NotFound,
-	} {
-		s.change(func() { s.list = list })
-		bad := p.runAgain()
-		wantOutcomes(t, bad, "a:NEW")
-		if bad.GetError().GetCode() != want || !bad.GetSuccessTime().AsTime().Equal(good.GetRunTime().AsTime()) {
-			t.Errorf("%v", bad)
+	inVirtualTime(t, func(t *testing.T) {
+		s := newShelf(t, map[string]string{"a": "one"})
+		p := newParity(t)
+		p.warm(s, func(*pb.WarmSet) {})
+		good := p.ran()
+		for want, list := range map[string]http.HandlerFunc{
+			"warm.list":   func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "<html>Please log in</html>") },
+			"http.status": http.NotFound,
+		} {
+			s.change(func() { s.list = list })
+			bad := p.runAgain()
+			wantOutcomes(t, bad, "a:NEW")
+			if bad.GetError().GetCode() != want || !bad.GetSuccessTime().AsTime().Equal(good.GetRunTime().AsTime()) {
+				t.Errorf("%v", bad)
+			}
 		}
-	}
-	s.change(func() { s.list = nil })
-	if again := p.runAgain(); again.GetError() != nil || again.GetItems()[0].GetOutcome() != pb.WarmItem_UNCHANGED {
-		t.Errorf("%v", again)
-	}
+		s.change(func() { s.list = nil })
+		if again := p.runAgain(); again.GetError() != nil || again.GetItems()[0].GetOutcome() != pb.WarmItem_UNCHANGED {
+			t.Errorf("%v", again)
+		}
+	})
 }
 
 // TestWarmSetUnchanged checks that a run of an unchanged set makes one request per URL and
@@ -234,66 +237,72 @@ func TestWarmSetUnchanged(t *testing.T) {
 }
 
 func TestWarmSetKeepsVersions(t *testing.T) {
-	s := newShelf(t, map[string]string{"a": "1"})
-	p := newParity(t)
-	p.warm(s, func(set *pb.WarmSet) { set.Keep = 2 })
-	last := p.ran()
-	for _, content := range []string{"2", "3"} {
-		s.change(func() { s.files["a"] = content })
-		last = p.runAgain()
-	}
-	item := last.GetItems()[0]
-	found, err := filepath.Glob(filepath.Join(p.root, "warm", "*"))
-	if err != nil || len(found) != 2 || len(item.GetOlder()) != 1 || "file://"+found[0] != item.GetOlder()[0] || "file://"+found[1] != item.GetDestination() {
-		t.Fatalf("%q, %v, %v", found, err, item)
-	}
-	p.wantFile(filepath.Base(found[0]), "2")
-	p.wantFile(filepath.Base(found[1]), "3")
+	inVirtualTime(t, func(t *testing.T) {
+		s := newShelf(t, map[string]string{"a": "1"})
+		p := newParity(t)
+		p.warm(s, func(set *pb.WarmSet) { set.Keep = 2 })
+		last := p.ran()
+		for _, content := range []string{"2", "3"} {
+			s.change(func() { s.files["a"] = content })
+			last = p.runAgain()
+		}
+		item := last.GetItems()[0]
+		found, err := filepath.Glob(filepath.Join(p.root, "warm", "*"))
+		if err != nil || len(found) != 2 || len(item.GetOlder()) != 1 || "file://"+found[0] != item.GetOlder()[0] || "file://"+found[1] != item.GetDestination() {
+			t.Fatalf("%q, %v, %v", found, err, item)
+		}
+		p.wantFile(filepath.Base(found[0]), "2")
+		p.wantFile(filepath.Base(found[1]), "3")
+	})
 }
 
 func TestWarmSetBounds(t *testing.T) {
-	s := newShelf(t, map[string]string{"a": "12345", "b": "12345", "c": "1"})
-	s.list = func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintf(w, "%[1]s/a\n%[1]s/b\n%[1]s/c\n", s.URL) }
-	p := newParity(t)
-	p.warm(s, func(set *pb.WarmSet) { set.MaxBytes = 8 })
-	wantOutcomes(t, p.ran(), "a:NEW b:SKIPPED quota.exceeded c:NEW")
-	if _, bytes := s.counts(); bytes != 6 {
-		t.Errorf("%d bytes were served", bytes)
-	}
+	inVirtualTime(t, func(t *testing.T) {
+		s := newShelf(t, map[string]string{"a": "12345", "b": "12345", "c": "1"})
+		s.list = func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintf(w, "%[1]s/a\n%[1]s/b\n%[1]s/c\n", s.URL) }
+		p := newParity(t)
+		p.warm(s, func(set *pb.WarmSet) { set.MaxBytes = 8 })
+		wantOutcomes(t, p.ran(), "a:NEW b:SKIPPED quota.exceeded c:NEW")
+		if _, bytes := s.counts(); bytes != 6 {
+			t.Errorf("%d bytes were served", bytes)
+		}
+	})
 }
 
 // TestWarmSetChangedWhileItRuns replaces the list of a set and then removes the set, each time
 // while the set is downloading.
 func TestWarmSetChangedWhileItRuns(t *testing.T) {
-	o := newOrigin(t)
-	turnOn(o, "/held", 100<<10)
-	p := newParity(t)
-	set := &pb.WarmSet{Name: "w", Manifest: []byte(o.URL("/held")), Download: &pb.Transfer{Destination: &pb.Endpoint{Url: "file://" + p.root + "/warm"}}}
-	must(p.c.CreateWarmSet(p.ctx, set))(p)
-	held := func() (id string) {
-		p.eventually("a download is under way", func() bool {
-			now := must(p.c.WarmSet(p.ctx, "w"))(p)
-			if len(now.GetItems()) == 1 && now.GetRunning() {
-				id = now.GetItems()[0].GetTransfer()
-			}
-			return id != ""
-		})
-		return id
-	}
-	first := held()
-	set.Keep = 2
-	_, err := p.c.CreateWarmSet(p.ctx, set)
-	p.refused(err, "id.conflict")
-	must(p.c.ReplaceWarmSet(p.ctx, set))(p)
-	p.status(first, pb.Transfer_CANCELED)
-	p.eventually("another run has begun", func() bool { return held() != first })
-	second := held()
-	if err := p.c.DeleteWarmSet(p.ctx, "w"); err != nil {
-		t.Fatal(err)
-	}
-	p.status(second, pb.Transfer_CANCELED)
-	_, err = p.c.WarmSet(p.ctx, "w")
-	p.refused(err, "warm.not_found")
+	inVirtualTime(t, func(t *testing.T) {
+		o := newOrigin(t)
+		turnOn(o, "/held", 100<<10)
+		p := newParity(t)
+		set := &pb.WarmSet{Name: "w", Manifest: []byte(o.URL("/held")), Download: &pb.Transfer{Destination: &pb.Endpoint{Url: "file://" + p.root + "/warm"}}}
+		must(p.c.CreateWarmSet(p.ctx, set))(p)
+		held := func() (id string) {
+			p.eventually("a download is under way", func() bool {
+				now := must(p.c.WarmSet(p.ctx, "w"))(p)
+				if len(now.GetItems()) == 1 && now.GetRunning() {
+					id = now.GetItems()[0].GetTransfer()
+				}
+				return id != ""
+			})
+			return id
+		}
+		first := held()
+		set.Keep = 2
+		_, err := p.c.CreateWarmSet(p.ctx, set)
+		p.refused(err, "id.conflict")
+		must(p.c.ReplaceWarmSet(p.ctx, set))(p)
+		p.status(first, pb.Transfer_CANCELED)
+		p.eventually("another run has begun", func() bool { return held() != first })
+		second := held()
+		if err := p.c.DeleteWarmSet(p.ctx, "w"); err != nil {
+			t.Fatal(err)
+		}
+		p.status(second, pb.Transfer_CANCELED)
+		_, err = p.c.WarmSet(p.ctx, "w")
+		p.refused(err, "warm.not_found")
+	})
 }
 
 // TestWarmSetRemovedWhileItCreatesDownloads checks that no download remains.
@@ -324,21 +333,23 @@ func TestWarmSetRemovedWhileItCreatesDownloads(t *testing.T) {
 // TestWarmSetGoesOnAfterARestart stops the node in the middle of a run. The next node finishes the
 // same run.
 func TestWarmSetGoesOnAfterARestart(t *testing.T) {
-	o := newOrigin(t)
-	held := turnOn(o, "/held", 100<<10)
-	p := newParity(t)
-	must(p.c.CreateWarmSet(p.ctx, &pb.WarmSet{Name: "w", Manifest: []byte(o.URL("/held")), Download: &pb.Transfer{Destination: &pb.Endpoint{Url: "file://" + p.root + "/warm"}}}))(p)
-	var before *pb.WarmSet
-	p.eventually("it is downloading", func() bool {
-		before = must(p.c.WarmSet(p.ctx, "w"))(p)
-		return len(before.GetItems()) == 1
+	inVirtualTime(t, func(t *testing.T) {
+		o := newOrigin(t)
+		held := turnOn(o, "/held", 100<<10)
+		p := newParity(t)
+		must(p.c.CreateWarmSet(p.ctx, &pb.WarmSet{Name: "w", Manifest: []byte(o.URL("/held")), Download: &pb.Transfer{Destination: &pb.Endpoint{Url: "file://" + p.root + "/warm"}}}))(p)
+		var before *pb.WarmSet
+		p.eventually("it is downloading", func() bool {
+			before = must(p.c.WarmSet(p.ctx, "w"))(p)
+			return len(before.GetItems()) == 1
+		})
+		p.stop()
+		held.open()
+		p.begin()
+		if after := p.ran(); after.GetRun() != before.GetRun() || after.GetCounts()["new"] != 1 {
+			t.Errorf("%v", after)
+		}
 	})
-	p.stop()
-	held.open()
-	p.begin()
-	if after := p.ran(); after.GetRun() != before.GetRun() || after.GetCounts()["new"] != 1 {
-		t.Errorf("%v", after)
-	}
 }
 
 func TestWarmSetRefuses(t *testing.T) {
@@ -373,38 +384,39 @@ func TestWarmSetRefuses(t *testing.T) {
 
 // A new version may have an earlier date, and a web page is not a new version.
 func TestWarmSetComparesVersions(t *testing.T) {
-	var mu sync.Mutex
-	content := "first"
-	modified := time.Now().Add(-time.Hour)
-	publish := func(next string) {
-		mu.Lock()
-		defer mu.Unlock()
-		content = next
-		modified = modified.Add(-time.Hour)
-	}
-	origin := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		mu.Lock()
-		defer mu.Unlock()
-		http.ServeContent(w, r, "", modified, strings.NewReader(content))
-	}))
-	defer origin.Close()
-	s := newShelf(t, nil)
-	list := func(name string) {
-		s.change(func() { s.list = func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, origin.URL+"/"+name) } })
-	}
-	list("export")
-	p := newParity(t)
-	p.warm(s, func(set *pb.WarmSet) { set.Keep = 2 })
-	wantOutcomes(t, p.ran(), "export:NEW")
-	wantOutcomes(t, p.runAgain(), "export:UNCHANGED")
-	publish("older")
-	wantOutcomes(t, p.runAgain(), "export:NEW")
-	publish("<html><title>Sign in</title></html>")
-	set := p.runAgain()
-	wantOutcomes(t, set, "export:FAILED source.web_page")
-	p.wantFile(filepath.Base(set.GetItems()[0].GetDestination()), "older")
-	list("a.zip")
-	if warnings := p.runAgain().GetItems()[0].GetWarnings(); len(warnings) != 1 || warnings[0].GetCode() != "source.web_page" {
-		t.Errorf("the first download of a page has the warnings %v", warnings)
-	}
+	inVirtualTime(t, func(t *testing.T) {
+		var mu sync.Mutex
+		content := "first"
+		modified := time.Now().Add(-time.Hour)
+		publish := func(next string) {
+			mu.Lock()
+			defer mu.Unlock()
+			content = next
+			modified = modified.Add(-time.Hour)
+		}
+		origin := startServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			mu.Lock()
+			defer mu.Unlock()
+			http.ServeContent(w, r, "", modified, strings.NewReader(content))
+		}))
+		s := newShelf(t, nil)
+		list := func(name string) {
+			s.change(func() { s.list = func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, origin.URL+"/"+name) } })
+		}
+		list("export")
+		p := newParity(t)
+		p.warm(s, func(set *pb.WarmSet) { set.Keep = 2 })
+		wantOutcomes(t, p.ran(), "export:NEW")
+		wantOutcomes(t, p.runAgain(), "export:UNCHANGED")
+		publish("older")
+		wantOutcomes(t, p.runAgain(), "export:NEW")
+		publish("<html><title>Sign in</title></html>")
+		set := p.runAgain()
+		wantOutcomes(t, set, "export:FAILED source.web_page")
+		p.wantFile(filepath.Base(set.GetItems()[0].GetDestination()), "older")
+		list("a.zip")
+		if warnings := p.runAgain().GetItems()[0].GetWarnings(); len(warnings) != 1 || warnings[0].GetCode() != "source.web_page" {
+			t.Errorf("the first download of a page has the warnings %v", warnings)
+		}
+	})
 }
