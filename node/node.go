@@ -234,6 +234,9 @@ func (n *Node) openSource() error {
 	n.remotes = &remoteRegistry{
 		Check: func(ns string, r *remote.Remote) *errcode.Error { return n.scopes.of(ns).rules.CheckRemote(r) },
 		Users: func(ctx context.Context, name string) ([]string, error) { return n.engine.UsersOfRemote(ctx, name) },
+		CheckMove: func(ctx context.Context, r *remote.Remote) error {
+			return n.engine.Syncs().CheckRemoteChange(ctx, r)
+		},
 	}
 	config := n.networkConfig()
 	routes, err := network.New(config)

@@ -29,6 +29,8 @@ type remoteRegistry struct {
 	Check func(ns string, r *remote.Remote) *errcode.Error
 	// Users returns the work that needs a remote; see [actors.System.UsersOfRemote].
 	Users func(ctx context.Context, name string) ([]string, error)
+	// CheckMove is asked before a remote gets another root, server or user.
+	CheckMove func(ctx context.Context, r *remote.Remote) error
 
 	cache sync.Map // from qualified name to *entry
 }
@@ -176,7 +178,7 @@ func (g *remoteRegistry) Update(ctx context.Context, name string, set func(*remo
 		if r.Name == "" {
 			return remote.NotFound(name)
 		}
-		recipient := r.Recipient()
+		before := *r
 		hadSecret := r.SecretErr != nil || r.Secret != remote.Secret{}
 		set(r)
 		var e *errcode.Error
@@ -185,10 +187,13 @@ func (g *remoteRegistry) Update(ctx context.Context, name string, set func(*remo
 			return e
 		case newSecret:
 			r.SecretErr = nil
-		case hadSecret && r.Recipient() != recipient:
+		case hadSecret && r.Recipient() != before.Recipient():
 			return errcode.Invalid(errcode.RemoteInvalid, "secret", "a change of the server, its host key or its CA certificates needs the secret again")
 		}
 		r.Updated = time.Now().UTC()
+		if r.Root != before.Root || r.User != before.User || r.Account() != before.Account() {
+			return g.CheckMove(ctx, r)
+		}
 		return nil
 	})
 }

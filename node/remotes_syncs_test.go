@@ -96,6 +96,7 @@ func TestOnlyOneNamespaceDeletesAtADestination(t *testing.T) {
 	ml.remote(s3Remote("of-ml", lake))
 	web.remote(s3Remote("lake", lake))
 	web.remote(s3Remote("of-ml", newKeyedStore(t, nil)))
+	web.remote(s3Remote("third", newKeyedStore(t, nil)))
 	create := func(m team, name, destination string, mode pb.Sync_Delete) error {
 		s := &pb.Sync{Name: name, Template: between("", "file://"+m.root, destination), Delete: mode}
 		_, err := m.c.CreateSync(p.ctx, &pb.CreateSyncRequest{Sync: s})
@@ -112,7 +113,14 @@ func TestOnlyOneNamespaceDeletesAtADestination(t *testing.T) {
 		create(web, "copies", "lake:shared", 0),
 		create(web, "beside", "lake:shared/b", pb.Sync_ALL),
 		create(web, "elsewhere", "of-ml:shared/a", pb.Sync_ALL),
+		create(web, "twin", "third:shared/b", pb.Sync_OWN),
 	); err != nil {
 		t.Error(err)
+	}
+	for name, want := range map[string]string{"of-ml": "another namespace", "third": "twin and beside"} {
+		_, err := web.c.UpdateRemote(p.ctx, s3Remote(name, lake), "s3.endpoint", "secret")
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("the move of %s gets %v", name, err)
+		}
 	}
 }

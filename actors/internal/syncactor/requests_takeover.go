@@ -2,14 +2,10 @@ package syncactor
 
 import (
 	"context"
-	"slices"
 	"time"
 
-	"godwit/internal/caller"
 	"godwit/internal/retry"
 	"godwit/storage/backend"
-	"godwit/transfer/errcode"
-	"godwit/transfer/namespace"
 	"godwit/transfer/syncs"
 )
 
@@ -25,7 +21,7 @@ func (s *Requests) takeover(ctx context.Context, spec *syncs.Spec, replace bool)
 	if !spec.MayHaveRivals(replace) {
 		return nil, nil
 	}
-	if err := s.checkOtherNamespaces(ctx, spec); err != nil {
+	if err := s.checkOtherNamespaces(ctx, spec, nil); err != nil {
 		return nil, err
 	}
 	canceled := false
@@ -54,54 +50,4 @@ func (s *Requests) takeover(ctx context.Context, spec *syncs.Spec, replace bool)
 			return nil, backend.AsError(err)
 		}
 	}
-}
-
-// checkOtherNamespaces refuses a sync that would delete in the same place as one of another namespace.
-// Its errors reveal nothing else about that namespace.
-func (s *Requests) checkOtherNamespaces(ctx context.Context, spec *syncs.Spec) error {
-	if s.Namespaces == nil || !spec.Deletes() || spec.Template.Destination.Scheme().IsLocal() { // no folder has two owners
-		return nil
-	}
-	for _, other := range s.Namespaces.All() {
-		if other.Name == namespace.Of(spec.Name) {
-			continue
-		}
-		switch found, err := s.hasRival(caller.WithNamespace(ctx, other.Name), spec); {
-		case err != nil:
-			return errcode.Errorf(backend.AsError(err).Code, "it is not known whether a sync of another namespace deletes at this destination; try again")
-		case found:
-			return errcode.Errorf(errcode.State, "a sync of another namespace deletes at this destination too; "+
-				"omit --delete, choose another folder, or ask an operator whose sync it is")
-		}
-	}
-	return nil
-}
-
-// hasRival reports whether a sync in the namespace of ctx deletes where spec does. Different users of a
-// file server may have different folders at one URL, so they are no rivals.
-func (s *Requests) hasRival(ctx context.Context, spec *syncs.Spec) (bool, error) {
-	all, err := s.all(ctx)
-	all = slices.DeleteFunc(all, func(other *syncs.State) bool { return !other.Spec.Deletes() })
-	if err != nil || len(all) == 0 {
-		return false, err
-	}
-	own, err := readRemotes(ctx, s.Stores, spec)
-	if err != nil {
-		return false, err
-	}
-	user := own.Users(&spec.Template).Destination
-	for _, other := range all {
-		remotes, err := readRemotes(ctx, s.Stores, &other.Spec)
-		if err != nil && backend.AsError(err).Code.Retryable() {
-			return false, err
-		}
-		present, refusal := other.Spec.Follow(remotes)
-		if refusal != nil {
-			present = &other.Spec
-		}
-		if spec.SharesDestination(present) && remotes.Users(&present.Template).Destination == user {
-			return true, nil
-		}
-	}
-	return false, nil
 }

@@ -1,0 +1,105 @@
+package syncactor
+
+import (
+	"context"
+
+	"godwit/internal/caller"
+	"godwit/storage/backend"
+	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
+	"godwit/transfer/remote"
+	"godwit/transfer/syncs"
+)
+
+// In this file, changed is nil, or has settings that a remote in the namespace of ctx is about to get.
+
+// CheckRemoteChange refuses new settings of a remote with which two syncs would delete in one place.
+func (s *Requests) CheckRemoteChange(ctx context.Context, changed *remote.Remote) error {
+	all, err := s.all(ctx)
+	if err != nil {
+		return err
+	}
+	for _, state := range all {
+		spec := &state.Spec
+		if !spec.Deletes() || spec.Template.Destination.Account.Remote != changed.Name {
+			continue
+		}
+		rival, err := s.findRival(ctx, spec, changed, all)
+		if err != nil {
+			return err
+		}
+		if rival != "" {
+			return errcode.Errorf(errcode.State, "syncs %s and %s would delete at the same destination; remove one of them, or its --delete",
+				namespace.Plain(spec.Name), namespace.Plain(rival))
+		}
+		if err := s.checkOtherNamespaces(ctx, spec, changed); err != nil {
+			return errcode.Errorf(err.Code, "sync %s would get another destination: %s", namespace.Plain(spec.Name), err.Message)
+		}
+	}
+	return nil
+}
+
+// checkOtherNamespaces refuses a sync that would delete in the same place as one of another namespace.
+// Its errors reveal nothing else about that namespace.
+func (s *Requests) checkOtherNamespaces(ctx context.Context, spec *syncs.Spec, changed *remote.Remote) *errcode.Error {
+	if s.Namespaces == nil || !spec.Deletes() || spec.Template.Destination.Scheme().IsLocal() { // no folder has two owners
+		return nil
+	}
+	for _, other := range s.Namespaces.All() {
+		if other.Name == namespace.Of(spec.Name) {
+			continue
+		}
+		var rival string
+		all, err := s.all(caller.WithNamespace(ctx, other.Name))
+		if err == nil {
+			rival, err = s.findRival(ctx, spec, changed, all)
+		}
+		switch {
+		case err != nil:
+			return errcode.Errorf(backend.AsError(err).Code, "it is not known whether a sync of another namespace deletes at this destination; try again")
+		case rival != "":
+			return errcode.Errorf(errcode.State, "a sync of another namespace deletes at this destination too; "+
+				"omit --delete, choose another folder, or ask an operator whose sync it is")
+		}
+	}
+	return nil
+}
+
+// findRival returns the name of another sync that deletes where spec does, or "". Different users of a
+// file server may have different folders at one URL, so they are no rivals.
+func (s *Requests) findRival(ctx context.Context, spec *syncs.Spec, changed *remote.Remote, among []*syncs.State) (string, error) {
+	own, user, err := s.locate(ctx, spec, changed)
+	if err != nil {
+		return "", err
+	}
+	for _, state := range among {
+		if !state.Spec.Deletes() || state.Spec.Name == spec.Name {
+			continue
+		}
+		other, otherUser, err := s.locate(ctx, &state.Spec, changed)
+		if err != nil {
+			return "", err
+		}
+		if own.SharesDestination(other) && user == otherUser {
+			return other.Name, nil
+		}
+	}
+	return "", nil
+}
+
+// locate returns the settings of the next run of a sync, and its user at the destination. A sync that
+// cannot follow its remotes stays where it is.
+func (s *Requests) locate(ctx context.Context, spec *syncs.Spec, changed *remote.Remote) (_ *syncs.Spec, user string, _ error) {
+	remotes, err := readRemotes(ctx, s.Stores, spec)
+	if err != nil && backend.AsError(err).Code.Retryable() {
+		return nil, "", err
+	}
+	sameNamespace := namespace.Of(spec.Name) == caller.Namespace(ctx)
+	if changed != nil && sameNamespace && spec.Template.Destination.Account.Remote == changed.Name {
+		remotes.Destination = changed
+	}
+	if next, refusal := spec.Follow(remotes); refusal == nil {
+		spec = next
+	}
+	return spec, remotes.Users(&spec.Template).Destination, nil
+}
