@@ -91,6 +91,18 @@ func TestForeignFilesOnAnotherServerNeedApproval(t *testing.T) {
 	w.wantLast(syncs.StatusSucceeded)
 }
 
+func TestForeignFilesNeedApprovalWithAnEmptyIndex(t *testing.T) {
+	for moved, want := range map[bool]syncs.Verdict{true: syncs.Held, false: syncs.Proceed} {
+		change := syncs.SourceChange{DestinationMoved: moved}
+		limit := syncs.MaxDelete{SourceChange: change.Applied(&syncs.Spec{Delete: syncs.DeleteAll}, 0)}
+		var counts syncs.Counts
+		counts.Deletable.Files = 1
+		if got, _ := syncs.Deletions(limit, counts, syncs.Listed{Source: 1, Destination: 1}, true); got != want {
+			t.Errorf("moved %v: verdict %v, want %v", moved, got, want)
+		}
+	}
+}
+
 func TestOnlyHashesHoldOnAnotherServer(t *testing.T) {
 	for tag, want := range map[string]syncs.Action{
 		`"9e107d9d372bb6826bd81d3542a419d6"`:   syncs.NoAction,

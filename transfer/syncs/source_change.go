@@ -95,7 +95,7 @@ func (c SourceChange) Applied(spec *Spec, files int64) *SourceChange {
 
 // holds returns why a number of deletions need approval, "" if they do not. The change may be nil.
 func (c *SourceChange) holds(deletions int64) string {
-	if c == nil || c.Files == 0 || deletions <= c.Limit {
+	if c == nil || (c.Files == 0 && !c.DestinationMoved) || deletions <= c.Limit {
 		return ""
 	}
 	if c.SameSource {
