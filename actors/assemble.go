@@ -29,11 +29,13 @@ import (
 	"godwit/actors/internal/syncactor"
 	"godwit/actors/internal/warmactor"
 	"godwit/actors/internal/watch"
+	"godwit/actors/record"
 	"godwit/cluster/placement"
 	"godwit/internal/panics"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage/backend"
+	"godwit/transfer/errcode"
 	"godwit/transfer/task"
 )
 
@@ -89,7 +91,13 @@ func newSystem(cfg Config) *System {
 		Throughput:  throughput,
 		Timeout:     cfg.RouteTimeout,
 	})
-	s.Requests = groupactor.NewRequests(s.allNodes(), cfg.Sealer, rules.CheckTask, cfg.RouteTimeout)
+	checkTask := func(ns string, spec *task.Spec) *errcode.Error {
+		if e := rules.CheckTask(ns, spec); e != nil {
+			return e
+		}
+		return s.router.RequireFormat(func() uint32 { return record.TaskFormat(spec) })
+	}
+	s.Requests = groupactor.NewRequests(s.allNodes(), cfg.Sealer, checkTask, cfg.RouteTimeout)
 	s.inspector = &inspect.Inspector{Stores: stores, Access: rules}
 	s.explainer = &explain.Explainer{Node: cfg.Node, Slots: s.actors.Slots, Router: s.router, Lister: s.lists, Groups: s.Requests}
 	s.spool = &spool.Spool{
@@ -125,7 +133,7 @@ func newSystem(cfg Config) *System {
 		RequireFormat: s.router.RequireFormat,
 		Namespaces:    cfg.Namespaces,
 	}
-	s.warm = &warmactor.Requests{Router: s.router, Records: s.records, Access: rules}
+	s.warm = &warmactor.Requests{Router: s.router, Records: s.records, Access: rules, RequireFormat: s.router.RequireFormat}
 	s.hub = watch.New(watch.Config{
 		Node:    cfg.Node,
 		Alone:   cfg.Peers == nil,

@@ -7,8 +7,13 @@ import (
 	"godwit/actors"
 	"godwit/actors/record"
 	"godwit/cluster/placement"
+	"godwit/transfer/completion"
+	"godwit/transfer/content"
 	"godwit/transfer/errcode"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
+	"godwit/transfer/task"
+	"godwit/transfer/warm"
 )
 
 // setFormats makes n2 a node of the third release, in a cluster whose records have a format. Only n1
@@ -52,5 +57,26 @@ func TestOutdatedNode(t *testing.T) {
 		if nodes, err := n1.Nodes(c.Context()); err != nil || nodes[1].Shards == 0 {
 			c.Errorf("after they are gone: %+v, %v", nodes, err)
 		}
+	})
+}
+
+func TestOutdatedNodePreventsNewerTemplates(t *testing.T) {
+	t.Parallel()
+	inCluster(t, 1, 2, func(c *testCluster) {
+		n1 := c.systems["n1"]
+		c.setFormats(record.FormatSyncs)
+		template := c.spec("a", func(s *request.Spec) { s.NoMetadata = true })
+		group := completion.Spec{ID: "g", Task: &task.Spec{Kind: task.Submit, Template: &template}}
+		_, _, err := n1.CreateCompletion(c.Context(), group)
+		c.code(err, errcode.NodeOutdated)
+
+		set := warm.Spec{
+			Name:     "w",
+			List:     []byte("https://origin.example/a\n"),
+			Download: request.Spec{Destination: place.EndAt(dest("")), Size: content.UnknownSize, NoMetadata: true},
+		}
+		_, _, err = n1.CreateWarmSet(c.Context(), set, false, "")
+		c.code(err, errcode.NodeOutdated)
+		c.createWarmSet(n1, warm.Spec{}, "a")
 	})
 }

@@ -19,6 +19,7 @@ import (
 // does not know are kept.
 func EncodeCompletion(b *recordpb.CompletionGroup, s *completion.State, sealer Sealer) error {
 	EncodePublicCompletion(b, s)
+	b.MinFormat = TaskFormat(s.Spec.Task)
 	if s.Spec.Task == nil {
 		b.Sealed = nil
 		return nil

@@ -36,9 +36,7 @@ func (w *Store) readEntityOnce(ctx context.Context, at Address) (*Entity, *errco
 	if at.Kind == KindWarm {
 		r.Body = append([]byte{}, rec.Body...) // an empty record is not a missing one
 		r.Version = rec.Version
-		return r, nil
-	}
-	if r.Body, err = r.open(rec); err != nil {
+	} else if r.Body, err = r.open(rec); err != nil {
 		return nil, Unreadable(at, err)
 	}
 	w.Formats.found(ctx, rec)

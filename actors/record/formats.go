@@ -126,9 +126,22 @@ func FormatNeeded(key string, body []byte) uint32 {
 	case strings.HasPrefix(key, "shards/"):
 		// The first field of an envelope, which has one byte for its tag and one for the format.
 		const formatTag = 1 << 3
-		if len(body) > 1 && body[0] == formatTag && body[1] > OldestFormat && body[1] <= NewestFormat {
-			return uint32(body[1])
+		if len(body) > 1 && body[0] == formatTag {
+			return restrictive(uint32(body[1]))
 		}
+	case strings.HasPrefix(key, WarmPrefix):
+		var set recordpb.WarmSet
+		if proto.Unmarshal(body, &set) == nil {
+			return restrictive(set.GetMinFormat())
+		}
+	}
+	return 0
+}
+
+// restrictive returns format if this version knows it and some earlier version does not, and otherwise 0.
+func restrictive(format uint32) uint32 {
+	if format > OldestFormat && format <= NewestFormat {
+		return format
 	}
 	return 0
 }

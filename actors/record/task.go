@@ -12,6 +12,7 @@ import (
 func EncodeTask(b *recordpb.Task, s *task.State, sealer Sealer) error {
 	EncodePublicTask(b, s)
 	b.Target = storedTarget(&s.Spec)
+	b.MinFormat = TaskFormat(&s.Spec)
 	if len(b.Sealed) > 0 && s.Spec.Expires.IsZero() == (b.Expires == nil) {
 		return nil // a change of the task removes it
 	}

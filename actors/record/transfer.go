@@ -21,6 +21,8 @@ import (
 	"godwit/transfer/place"
 	"godwit/transfer/request"
 	"godwit/transfer/syncs"
+	"godwit/transfer/task"
+	"godwit/transfer/warm"
 )
 
 // A record is written in the oldest format whose readers handle it correctly. A node that does not
@@ -59,8 +61,11 @@ func formatOf(body proto.Message) uint32 {
 		return max(FormatSyncs, b.GetMinFormat())
 	case *recordpb.CompletionGroup:
 		if b.GetSealedMembers() && (b.GetPhase() == string(completion.PhaseOpen) || len(b.GetMemberPages()) > 0) {
-			return formatSealedMembers
+			return max(formatSealedMembers, b.GetMinFormat())
 		}
+		return max(Format, b.GetMinFormat())
+	case *recordpb.Task:
+		return max(Format, b.GetMinFormat())
 	}
 	return Format
 }
@@ -81,6 +86,23 @@ func SyncFormat(s *syncs.Spec) uint32 {
 		return NewestFormat
 	}
 	return specFormat(&s.Template)
+}
+
+// TaskFormat returns the format that a task needs, or 0 if [OldestFormat] suffices. The task may be nil.
+func TaskFormat(t *task.Spec) uint32 {
+	if t == nil || t.Template == nil {
+		return 0
+	}
+	return templateFormat(t.Template)
+}
+
+// WarmFormat returns the format that the settings of a warm set need, or 0 if [OldestFormat] suffices.
+func WarmFormat(s *warm.Spec) uint32 {
+	return max(templateFormat(&s.Download), TaskFormat(s.Group.Task))
+}
+
+func templateFormat(s *request.Spec) uint32 {
+	return restrictive(TransferFormat(&transfer.State{Spec: *s}))
 }
 
 // stored holds the fields common to all records, as last read or written. Version is the version

@@ -104,7 +104,7 @@ func SealWarmSet(s *warm.State, m *recordpb.WarmState, sealer Sealer) (*recordpb
 		plain = append([]byte(accountMark), bytes.TrimPrefix(plain, []byte(accountMark))...)
 	}
 	sealed, err := sealer.Seal(WarmPrefix+s.Spec.Name, plain)
-	return &recordpb.WarmSet{WriteId: newWriteID(), Sealed: sealed}, err
+	return &recordpb.WarmSet{WriteId: newWriteID(), Sealed: sealed, MinFormat: WarmFormat(&s.Spec)}, err
 }
 
 // SealWarmSetChange encodes the new settings of a warm set, together with a secret to use if its

@@ -16,7 +16,7 @@ import (
 type Requests struct {
 	cluster Router
 	sealer  record.Sealer
-	// checkTask refuses a new or changed task that the access rules forbid.
+	// checkTask refuses a new or changed task that the access rules forbid, or that some node cannot run.
 	checkTask func(ns string, spec *task.Spec) *errcode.Error
 	// timeout is how long a request waits for an entity that is moving.
 	timeout time.Duration

@@ -32,6 +32,8 @@ type Requests struct {
 	Router  entity.Requester
 	Records *record.Store
 	Access  access.Namespaces
+	// RequireFormat refuses a record format that some node cannot run.
+	RequireFormat func(format func() uint32) *errcode.Error
 }
 
 // Create creates a warm set in the namespace of ctx, or returns the existing set if it has
@@ -47,6 +49,9 @@ func (s *Requests) Create(ctx context.Context, spec warm.Spec, replace bool, sec
 	}
 	spec.Name = caller.Qualify(ctx, spec.Name)
 	if err := s.admit(ctx, &spec); err != nil {
+		return state, false, err
+	}
+	if err := s.RequireFormat(func() uint32 { return record.WarmFormat(&spec) }); err != nil {
 		return state, false, err
 	}
 	change, err := record.SealWarmSetChange(spec, secret, s.Records.Sealer)

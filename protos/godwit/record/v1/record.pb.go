@@ -3821,7 +3821,9 @@ type CompletionGroup struct {
 	// from id and run. Empty in groups that predate this field.
 	Run string `protobuf:"bytes,27,opt,name=run,proto3" json:"run,omitempty"`
 	// The records under members/<id>/ that list members, one per line, while the group is open.
-	MemberPages   []string `protobuf:"bytes,28,rep,name=member_pages,json=memberPages,proto3" json:"member_pages,omitempty"`
+	MemberPages []string `protobuf:"bytes,28,rep,name=member_pages,json=memberPages,proto3" json:"member_pages,omitempty"`
+	// The record format that the sealed task needs; 0 for a format below 3, or if it is not known.
+	MinFormat     uint32 `protobuf:"varint,29,opt,name=min_format,json=minFormat,proto3" json:"min_format,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4052,6 +4054,13 @@ func (x *CompletionGroup) GetMemberPages() []string {
 	return nil
 }
 
+func (x *CompletionGroup) GetMinFormat() uint32 {
+	if x != nil {
+		return x.MinFormat
+	}
+	return 0
+}
+
 // TaskSpec describes the action of a task. It may hold credentials.
 type TaskSpec struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
@@ -4244,7 +4253,9 @@ type Task struct {
 	Submitted []string               `protobuf:"bytes,15,rep,name=submitted,proto3" json:"submitted,omitempty"`
 	Updated   *timestamppb.Timestamp `protobuf:"bytes,16,opt,name=updated,proto3" json:"updated,omitempty"`
 	// When the task expires. Its message is not sent after this time.
-	Expires       *timestamppb.Timestamp `protobuf:"bytes,17,opt,name=expires,proto3" json:"expires,omitempty"`
+	Expires *timestamppb.Timestamp `protobuf:"bytes,17,opt,name=expires,proto3" json:"expires,omitempty"`
+	// The record format that the sealed task needs; 0 for a format below 3, or if it is not known.
+	MinFormat     uint32 `protobuf:"varint,18,opt,name=min_format,json=minFormat,proto3" json:"min_format,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4396,6 +4407,13 @@ func (x *Task) GetExpires() *timestamppb.Timestamp {
 		return x.Expires
 	}
 	return nil
+}
+
+func (x *Task) GetMinFormat() uint32 {
+	if x != nil {
+		return x.MinFormat
+	}
+	return 0
 }
 
 type TaskAttempt struct {
@@ -4793,7 +4811,9 @@ type WarmSet struct {
 	// Unique to each write, so that two bodies are never equal.
 	WriteId []byte `protobuf:"bytes,1,opt,name=write_id,json=writeId,proto3" json:"write_id,omitempty"`
 	// A WarmState, sealed because the URLs of lists may be signed.
-	Sealed        []byte `protobuf:"bytes,2,opt,name=sealed,proto3" json:"sealed,omitempty"`
+	Sealed []byte `protobuf:"bytes,2,opt,name=sealed,proto3" json:"sealed,omitempty"`
+	// The record format that the sealed settings need; 0 for a format below 3, or if it is not known.
+	MinFormat     uint32 `protobuf:"varint,3,opt,name=min_format,json=minFormat,proto3" json:"min_format,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4840,6 +4860,13 @@ func (x *WarmSet) GetSealed() []byte {
 		return x.Sealed
 	}
 	return nil
+}
+
+func (x *WarmSet) GetMinFormat() uint32 {
+	if x != nil {
+		return x.MinFormat
+	}
+	return 0
 }
 
 type WarmState struct {
@@ -5770,7 +5797,7 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\x05field\x18\x04 \x01(\tR\x05field\x12\x18\n" +
 	"\amessage\x18\x05 \x01(\tR\amessage\x12\x16\n" +
 	"\x06status\x18\x06 \x01(\x05R\x06status\x12$\n" +
-	"\x0eretry_after_ms\x18\a \x01(\x03R\fretryAfterMs\"\xda\b\n" +
+	"\x0eretry_after_ms\x18\a \x01(\x03R\fretryAfterMs\"\xf9\b\n" +
 	"\x0fCompletionGroup\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05phase\x18\x02 \x01(\tR\x05phase\x12\x16\n" +
@@ -5802,7 +5829,9 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\funsuccessful\x18\x19 \x03(\rR\funsuccessful\x12/\n" +
 	"\x14auto_enable_after_ms\x18\x1a \x01(\x03R\x11autoEnableAfterMs\x12\x10\n" +
 	"\x03run\x18\x1b \x01(\tR\x03run\x12!\n" +
-	"\fmember_pages\x18\x1c \x03(\tR\vmemberPages\x1a9\n" +
+	"\fmember_pages\x18\x1c \x03(\tR\vmemberPages\x12\x1d\n" +
+	"\n" +
+	"min_format\x18\x1d \x01(\rR\tminFormat\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xfc\x03\n" +
@@ -5824,7 +5853,7 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\n" +
 	"timeout_ms\x18\x0e \x01(\x03R\ttimeoutMs\x12\x12\n" +
 	"\x04sync\x18\x0f \x01(\tR\x04sync\x12\x12\n" +
-	"\x04data\x18\x10 \x01(\fR\x04data\"\x88\x05\n" +
+	"\x04data\x18\x10 \x01(\fR\x04data\"\xa7\x05\n" +
 	"\x04Task\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05phase\x18\x02 \x01(\tR\x05phase\x12\x12\n" +
@@ -5844,7 +5873,9 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\x05error\x18\x0e \x01(\v2\x17.godwit.record.v1.ErrorR\x05error\x12\x1c\n" +
 	"\tsubmitted\x18\x0f \x03(\tR\tsubmitted\x124\n" +
 	"\aupdated\x18\x10 \x01(\v2\x1a.google.protobuf.TimestampR\aupdated\x124\n" +
-	"\aexpires\x18\x11 \x01(\v2\x1a.google.protobuf.TimestampR\aexpires\"\x90\x02\n" +
+	"\aexpires\x18\x11 \x01(\v2\x1a.google.protobuf.TimestampR\aexpires\x12\x1d\n" +
+	"\n" +
+	"min_format\x18\x12 \x01(\rR\tminFormat\"\x90\x02\n" +
 	"\vTaskAttempt\x120\n" +
 	"\x05start\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x05start\x12,\n" +
 	"\x03end\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x03end\x12\x12\n" +
@@ -5883,10 +5914,12 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\vLinkOpening\x12.\n" +
 	"\x04time\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\x120\n" +
 	"\x05until\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x05until\x12\x0e\n" +
-	"\x02by\x18\x03 \x01(\tR\x02by\"<\n" +
+	"\x02by\x18\x03 \x01(\tR\x02by\"[\n" +
 	"\aWarmSet\x12\x19\n" +
 	"\bwrite_id\x18\x01 \x01(\fR\awriteId\x12\x16\n" +
-	"\x06sealed\x18\x02 \x01(\fR\x06sealed\"\x89\a\n" +
+	"\x06sealed\x18\x02 \x01(\fR\x06sealed\x12\x1d\n" +
+	"\n" +
+	"min_format\x18\x03 \x01(\rR\tminFormat\"\x89\a\n" +
 	"\tWarmState\x122\n" +
 	"\bdownload\x18\x01 \x01(\v2\x16.godwit.record.v1.SpecR\bdownload\x12A\n" +
 	"\x0fdownload_secret\x18\x02 \x01(\v2\x18.godwit.record.v1.SecretR\x0edownloadSecret\x12\x12\n" +
