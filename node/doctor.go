@@ -220,6 +220,7 @@ func (d *doctor) stateStore(cfg config.Config, state config.StateStore) {
 		sealer, err = secret.NewSealer(make([]byte, secret.KeySize)) // opens nothing, like the key that a node would make
 	}
 	if err == nil { // otherwise another finding reports the key
+		records = statestore.WithClient(records)
 		d.records(state, records, sealer)
 		d.remotes(cfg, state, &record.Store{Records: records, Sealer: sealer})
 	}

@@ -177,10 +177,10 @@ func (n *Node) openRecords() (storage.RecordStore, error) {
 		return recordlog.OpenAndVisit(n.state.Dir, n.ended.Update)
 	}
 	records, err := n.state.OpenRecords()
-	if err != nil || n.state.Dir != "" {
-		return records, err
+	if err != nil {
+		return nil, err
 	}
-	return statestore.NewClient(records), nil
+	return statestore.WithClient(records), nil
 }
 
 // clearSpool removes the partial sources that a killed process has left in the spool. Only the

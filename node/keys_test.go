@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -25,6 +26,7 @@ import (
 	"godwit/node/statestore"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	pb "godwit/protos/godwit/v1"
+	"godwit/storage/backend/s3/s3test"
 	"godwit/storage/backend/webtest"
 	"godwit/transfer/errcode"
 )
@@ -265,7 +267,8 @@ func TestNodesMustOpenEachOthersSecrets(t *testing.T) {
 
 // spoilers make a record unreadable. They return nil for a kind to which they do not apply.
 var spoilers = map[record.Reason]func(key string, raw []byte) []byte{
-	record.Damaged: func(_ string, raw []byte) []byte { return raw[:len(raw)/2] },
+	record.Damaged:  func(_ string, raw []byte) []byte { return raw[:len(raw)/2] },
+	record.Unserved: func(_ string, raw []byte) []byte { return raw }, // see refuseReads
 	record.UnknownKey: func(key string, raw []byte) (out []byte) {
 		d, _ := record.Decode(key, raw)
 		old, _ := secret.NewSealer(bytes.Repeat([]byte{oldKey}, secret.KeySize))
@@ -283,6 +286,23 @@ var spoilers = map[record.Reason]func(key string, raw []byte) []byte{
 		}
 		return out
 	},
+}
+
+// refuseReads makes the store answer 500 to reads of records, until they are deleted.
+func (s *simulation) refuseReads(records ...record.Address) {
+	var refused sync.Map
+	for _, at := range records {
+		refused.Store("state/cluster/"+at.Key(), true)
+	}
+	s.store.SetFaults(func(call s3test.Call) s3test.Fault {
+		if call.Op == "DeleteObject" {
+			refused.Delete(call.Name)
+		}
+		if _, ok := refused.Load(call.Name); ok && call.Op == "GetObject" {
+			return s3test.Fault{Status: http.StatusInternalServerError, Code: "InternalError"}
+		}
+		return s3test.Fault{}
+	})
 }
 
 // spoilEveryKind starts a node on a store with a healthy and an unreadable record of each kind.
@@ -306,9 +326,12 @@ func (s *simulation) spoilEveryKind(ip string, origin *webtest.Origin, reason re
 			spoiled = append(spoiled, at)
 		}
 	}
+	if reason == record.Unserved {
+		s.refuseReads(spoiled...)
+	}
 	errorsExpected := func(c *config.Config) { c.Logger = slog.New(slog.DiscardHandler) }
 	c = s.client(s.start(ip, s.withKeys(oldKey), errorsExpected))
-	time.Sleep(10 * time.Second)
+	time.Sleep(30 * time.Second)
 	if got := s.metric(ip, "godwit_records_unreadable"); len(got) != len(spoiled) || len(spoiled) < 5 {
 		s.Errorf("%v are unreadable, and the metric is %q", spoiled, got)
 	}
@@ -381,6 +404,61 @@ func TestUnreadableRecordIsOneRecord(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestRecordsReturnWhenTheStoreServesThem(t *testing.T) {
+	simulate(t, func(s *simulation) {
+		const ip = "10.0.0.1"
+		origin := webtest.New(s, webtest.Options{Seed: 1, Size: 1000, Addr: ":80", Listen: s.servers.Listen})
+		c, _ := s.spoilEveryKind(ip, origin, record.Unserved)
+		time.Sleep(5 * time.Minute) // the first recheck fails
+		s.refuseReads()
+		time.Sleep(5 * time.Minute)
+		if got := s.metric(ip, "godwit_records_unreadable"); got != nil {
+			s.Errorf("without a request: %q", got)
+		}
+		for at, failure := range s.listed(c) {
+			if failure != "" {
+				s.Errorf("%s: %s", at, failure)
+			}
+		}
+	})
+}
+
+func TestWorkWaitsForUnservedRecords(t *testing.T) {
+	simulate(t, func(s *simulation) {
+		const ip = "10.0.0.1"
+		ctx := s.Context()
+		origin := webtest.New(s, webtest.Options{Seed: 1, Size: 600_000, Addr: ":80", Listen: s.servers.Listen, Behavior: webtest.Behavior{Rate: 10_000}})
+		c := s.client(s.start(ip, s.withKeys(oldKey)))
+		s.createEveryKind(c, origin, "x")
+		s.kills[ip]()
+		s.store.SetFaults(func(call s3test.Call) s3test.Fault {
+			at := record.AddressOf(call.Name)
+			if call.Op == "GetObject" && (at == record.TransferAt("x") || at.Kind == record.KindBatch || at.Kind == record.KindRemote) {
+				return s3test.Fault{Status: http.StatusForbidden, Code: "InvalidObjectState"}
+			}
+			return s3test.Fault{}
+		})
+		c = s.client(s.start(ip, s.withKeys(oldKey), func(c *config.Config) { c.Logger = slog.New(slog.DiscardHandler) }))
+		s.check(errorOnly(c.CreateSync(ctx, s.syncRequest(origin, "new"))))
+		time.Sleep(time.Minute)
+		if s.metric(ip, `godwit_records_unreadable{kind="batch"`) == nil {
+			s.Error("no batch is set aside")
+		}
+		if group, err := c.CompletionGroup(ctx, "x"); err != nil || group.GetTask() != nil {
+			s.Errorf("the group has not waited: %v, %v", group, err)
+		}
+		if _, err := s.nodes[ip].remotes.In("default").Current(ctx, "x"); !errcode.Has(err, errcode.StoreUnavailable) {
+			s.Errorf("transfers do not wait for the remote: %v", err)
+		}
+		s.refuseReads()
+		time.Sleep(6 * time.Minute)
+		s.check(errorOnly(os.Stat(filepath.Join(s.shared.root, "copy-new", "a"))))
+		if group, err := c.CompletionGroup(ctx, "x"); err != nil || group.GetTask() == nil || s.get(c, "x").GetStatus() != pb.Transfer_COMPLETED {
+			s.Errorf("the member has not resumed: %v, %v", group, err)
+		}
+	})
 }
 
 func TestRecordsReturnWithTheirKey(t *testing.T) {

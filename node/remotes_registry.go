@@ -95,6 +95,7 @@ func (g *remoteRegistry) find(ctx context.Context, name string, after time.Time)
 	}
 	began := time.Now()
 	r, err := g.Records.Remote(read, name)
+	err = record.AsOutage(err)
 	switch {
 	case err == nil:
 		e.remote = &r
@@ -127,7 +128,7 @@ func (g *remoteRegistry) List(ctx context.Context, after string, limit int) (pag
 		switch r, err := g.Records.Remote(ctx, name); {
 		case err == nil:
 			page = append(page, r)
-		case errcode.Has(err, errcode.StoreCorrupt):
+		case errcode.Has(err, errcode.StoreCorrupt), errcode.Has(err, errcode.Quarantined):
 			page = append(page, remote.Remote{Name: namespace.Plain(name), SecretErr: backend.AsError(err)})
 		case !errors.Is(err, &errcode.Error{Code: errcode.RemoteNotFound}): // otherwise it was just removed
 			return nil, false, err

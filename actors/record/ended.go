@@ -25,11 +25,11 @@ func endedKey(page int) string { return fmt.Sprintf("%s%x", EndedPrefix, page) }
 func SummariesName(shard int) string { return EndedPrefix + ShardFolder(shard) }
 
 // ReadEnded returns the encoded summaries of a page by shard. It returns nil if the page is
-// missing or damaged, or if ctx ends.
+// missing or unreadable, or if ctx ends.
 func (w *Store) ReadEnded(ctx context.Context, page int) map[uint32][]byte {
 	for failures := 1; ; failures++ {
 		m, _, err := w.readEnded(ctx, page)
-		if err == nil || storage.KindOf(err) == storage.ErrCorrupt || retry.Wait(ctx, failures, w.Random) != nil {
+		if err == nil || LacksBody(err) || retry.Wait(ctx, failures, w.Random) != nil {
 			return m.GetShards()
 		}
 	}
@@ -53,7 +53,7 @@ func (w *Store) readEnded(ctx context.Context, page int) (*recordpb.EndedPage, s
 func (w *Store) UpdateEnded(ctx context.Context, page int, shards map[uint32][]byte) error {
 	for failures := 1; ; failures++ {
 		err := w.updateEnded(ctx, page, shards)
-		if kind := storage.KindOf(err); err == nil || kind == storage.ErrCorrupt || kind == storage.ErrInvalid {
+		if err == nil || LacksBody(err) || storage.KindOf(err) == storage.ErrInvalid {
 			return err
 		}
 		if retry.Wait(ctx, failures, w.Random) != nil {

@@ -28,7 +28,7 @@ func (w *Store) readEntityOnce(ctx context.Context, at Address) (*Entity, *errco
 	switch {
 	case storage.KindOf(err) == storage.ErrNotFound:
 		return r, nil
-	case storage.KindOf(err) == storage.ErrCorrupt:
+	case LacksBody(err):
 		return nil, Unreadable(at, err)
 	case err != nil:
 		return nil, readError(r.Key, err)

@@ -3,6 +3,7 @@ package record
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -86,8 +87,8 @@ func (w *Store) UnreadableRemotes(ctx context.Context) (map[Address]Reason, erro
 		for _, after = range keys {
 			at := AddressOf(after)
 			switch r, err := w.Remote(ctx, at.ID); {
-			case errcode.Has(err, errcode.StoreCorrupt):
-				found[at] = Damaged
+			case errcode.Has(err, errcode.StoreCorrupt), at.Unreadable(err):
+				found[at] = ReasonOf(err)
 			case err != nil && !errcode.Has(err, errcode.RemoteNotFound):
 				return nil, err
 			case r.SecretErr != nil:
@@ -107,6 +108,8 @@ func (w *Store) readRemote(ctx context.Context, name string) (*recordpb.Remote, 
 	switch {
 	case storage.KindOf(err) == storage.ErrNotFound:
 		return m, "", nil
+	case errors.Is(err, ErrUnserved):
+		return nil, "", Unreadable(Address{KindRemote, name}, err)
 	case err != nil && storage.KindOf(err) != storage.ErrCorrupt:
 		return nil, "", backend.StoreError(err)
 	case err != nil || proto.Unmarshal(rec.Body, m) != nil || m.GetAccount().GetRemote() != name:

@@ -167,7 +167,7 @@ func (w *Store) Read(ctx context.Context, id string) (*Transfer, *errcode.Error)
 	switch {
 	case storage.KindOf(err) == storage.ErrNotFound:
 		return nil, NotFound(id)
-	case storage.KindOf(err) == storage.ErrCorrupt:
+	case LacksBody(err):
 		return nil, Unreadable(TransferAt(id), err)
 	case err != nil:
 		return nil, readError(TransferKey(id), err)

@@ -15,10 +15,11 @@ import (
 // A record that cannot be read is set aside: it is listed as failed, and requests for it are
 // refused until it can be read again or a user removes it.
 
-// Errors for records that are intact, but that this node cannot read.
+// Errors for records that may be intact, but that this node cannot read.
 var (
 	ErrUnknownKey  = errors.New("its secrets key is missing")
 	ErrLaterFormat = errors.New("a later version has written it")
+	ErrUnserved    = errors.New("the state store serves other records, but not this one")
 )
 
 // Reason is why a record cannot be read. The values are labels of metrics.
@@ -29,6 +30,7 @@ const (
 	Damaged     Reason = "damaged"
 	UnknownKey  Reason = "unknown_key"
 	LaterFormat Reason = "later_format"
+	Unserved    Reason = "unserved"
 )
 
 // ReasonOf returns the reason in an error of reading a record on this node.
@@ -38,12 +40,20 @@ func ReasonOf(err error) Reason {
 		return UnknownKey
 	case errors.Is(err, ErrLaterFormat):
 		return LaterFormat
+	case errors.Is(err, ErrUnserved):
+		return Unserved
 	}
 	return Damaged
 }
 
-// IsIntact reports whether an error of reading a record on this node ends with another key or version.
+// IsIntact reports whether an error of reading a record on this node may end with another key or version,
+// or with a repair of the store.
 func IsIntact(err error) bool { return ReasonOf(err) != Damaged }
+
+// LacksBody reports whether an error of a store means that a record is corrupt or unserved.
+func LacksBody(err error) bool {
+	return storage.KindOf(err) == storage.ErrCorrupt || errors.Is(err, ErrUnserved)
+}
 
 // kindWords has the noun of each kind, and the command that removes one.
 var kindWords = map[Kind]struct{ noun, command string }{
@@ -63,11 +73,13 @@ func (k Kind) Noun() string { return kindWords[k].noun }
 // readOp begins the operation of an [Unreadable] error, by which other nodes recognize it.
 const readOp = "read the record of "
 
-// Unreadable is the error for a record that is damaged, lacks its key or has a later format.
+// Unreadable is the error for a record that cannot be read for a [Reason].
 func Unreadable(at Address, cause error) *errcode.Error {
 	ns, name := namespace.Split(at.ID)
 	remove := "remove it with 'godwit " + kindWords[at.Kind].command + " rm " + name + "'"
 	switch {
+	case at.Kind == KindBatch && ReasonOf(cause) == Unserved:
+		remove = "cancel the run of its sync"
 	case at.Kind == KindBatch:
 		remove = "let 'godwit state fsck --repair' remove it"
 	case ns != namespace.Default:
@@ -78,6 +90,8 @@ func Unreadable(at Address, cause error) *errcode.Error {
 		remove = "add that key to the secrets key file, or " + remove
 	case LaterFormat:
 		remove = "upgrade godwit, or " + remove
+	case Unserved:
+		remove = "make that object readable in the state store, or " + remove
 	}
 	why := cause.Error()
 	if e, ok := errors.AsType[*errcode.Error](cause); ok {
@@ -97,6 +111,24 @@ func IsUnreadable(e *errcode.Error) bool {
 	return e != nil && e.Code == errcode.Quarantined && strings.HasPrefix(e.Op, readOp)
 }
 
+// IsUnserved reports whether e is an [Unreadable] error with the reason [Unserved]. An error from another
+// node has its cause only in the message.
+func IsUnserved(e *errcode.Error) bool {
+	return IsUnreadable(e) && strings.Contains(e.Message, ErrUnserved.Error())
+}
+
+// AsOutage makes the error for an unserved record transient, and returns other errors unchanged. Users get
+// an answer at once, but work that depends on the record waits for it as in an outage of the store.
+func AsOutage(err error) error {
+	e, _ := errors.AsType[*errcode.Error](err)
+	if !IsUnserved(e) {
+		return err
+	}
+	outage := *e
+	outage.Code = errcode.StoreUnavailable
+	return &outage
+}
+
 // Unreadable reports whether err says that the record at a is unreadable, and not some other record
 // that a request has needed.
 func (a Address) Unreadable(err error) bool {
@@ -110,10 +142,10 @@ func Discard(ctx context.Context, records storage.RecordStore, key string) error
 	for range linkConflicts {
 		var rec storage.Record
 		rec, err = records.Get(ctx, key)
-		switch storage.KindOf(err) {
-		case storage.ErrNotFound:
+		switch {
+		case storage.KindOf(err) == storage.ErrNotFound:
 			return nil
-		case storage.ErrCorrupt:
+		case LacksBody(err):
 			rec.Version, err = listedVersion(ctx, records, key)
 		}
 		if err == nil {

@@ -30,7 +30,7 @@ func (w *Store) WarmSet(ctx context.Context, name string) (warm.State, error) {
 	switch {
 	case storage.KindOf(err) == storage.ErrNotFound:
 		return warm.State{}, warm.NotFound(name)
-	case storage.KindOf(err) == storage.ErrCorrupt:
+	case LacksBody(err):
 		return warm.State{}, Unreadable(at, err)
 	case err != nil:
 		return warm.State{}, backend.StoreError(err)

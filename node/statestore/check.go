@@ -55,7 +55,7 @@ func unreadable(key string, cause error) Finding {
 	if at := record.AddressOf(key); at.Kind.Noun() != "" && at.Key() == key {
 		f.Detail = record.Unreadable(at, cause).Message
 	}
-	if parseKey(key).kind == kindLink {
+	if parseKey(key).kind == kindLink && !record.IsIntact(cause) {
 		f.Detail += "; 'godwit state fsck --repair' removes it, and the link's budget starts again"
 	}
 	return f
@@ -192,6 +192,9 @@ func (c *checker) checkRecord(one stored) error {
 	if name := kindNames[info.kind]; name != "" {
 		c.report.Records[name]++
 	}
+	if errors.Is(one.readErr, record.ErrUnserved) {
+		return one.readErr
+	}
 	if one.readErr != nil {
 		return fmt.Errorf("the record's data is lost: %w", one.readErr)
 	}
@@ -243,7 +246,7 @@ func (c *checker) addUnreadable(ctx context.Context, one stored, cause error) {
 		f.Severity = SeverityWarning
 	}
 	kind := parseKey(one.Key).kind
-	if c.Repair && (kind == kindLink || (kind == kindBatch && c.isUseless(ctx, one, cause))) {
+	if c.Repair && (kind == kindLink || kind == kindBatch) && c.isUseless(ctx, one, cause) {
 		if err := record.Discard(ctx, c.Records, one.Key); err != nil {
 			f.Detail += "; it cannot be deleted: " + err.Error()
 		} else {
@@ -254,8 +257,8 @@ func (c *checker) addUnreadable(ctx context.Context, one stored, cause error) {
 	c.report.Findings = append(c.report.Findings, f)
 }
 
-// isUseless reports whether an unreadable batch is damaged, or lacks its key and belongs to a sync that a
-// user has removed.
+// isUseless reports whether an unreadable record is damaged, or is a batch that lacks its key and belongs to
+// a sync that a user has removed.
 func (c *checker) isUseless(ctx context.Context, one stored, cause error) bool {
 	if reason := record.ReasonOf(cause); reason != record.UnknownKey {
 		return reason == record.Damaged

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"godwit/storage"
+	"godwit/storage/backend/s3"
 	"godwit/storage/probe"
 )
 
@@ -23,8 +24,9 @@ const (
 // requests that the store has temporarily refused. A write with an unknown outcome is never
 // retried; the caller must use [storage.Settle].
 type Client struct {
-	store storage.RecordStore
-	slots limiter
+	store    storage.RecordStore
+	slots    limiter
+	suspects suspects
 }
 
 var (
@@ -34,7 +36,15 @@ var (
 
 // NewClient returns a client of a store. All requests of a node should go through one client.
 func NewClient(store storage.RecordStore) *Client {
-	return &Client{store: store, slots: limiter{limit: maxConcurrency}}
+	return &Client{store: store, slots: limiter{limit: maxConcurrency}, suspects: suspects{byKey: map[string]evidence{}}}
+}
+
+// WithClient returns a client for a store in S3, and any other store unchanged.
+func WithClient(store storage.RecordStore) storage.RecordStore {
+	if _, remote := store.(*s3.Records); remote {
+		return NewClient(store)
+	}
+	return store
 }
 
 // Congested reports whether requests have recently waited because the store throttles.
@@ -84,9 +94,16 @@ func (c *Client) CompareAndSwap(ctx context.Context, key string, body []byte, ol
 	return send(ctx, c, "swap", key, func() (storage.Version, error) { return c.store.CompareAndSwap(ctx, key, body, old) })
 }
 
-// Get implements [storage.RecordStore].
+// Get implements [storage.RecordStore]. Its error wraps record.ErrUnserved if the store persistently
+// refuses this record while it serves others.
 func (c *Client) Get(ctx context.Context, key string) (storage.Record, error) {
-	return send(ctx, c, "get", key, func() (storage.Record, error) { return c.store.Get(ctx, key) })
+	if !c.suspects.has(key) {
+		rec, err := send(ctx, c, "get", key, func() (storage.Record, error) { return c.store.Get(ctx, key) })
+		if refusalIn(err) == nil || !maySetAside(key) {
+			return rec, err
+		}
+	}
+	return c.examine(ctx, key)
 }
 
 // List implements [storage.RecordStore].

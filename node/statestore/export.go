@@ -18,8 +18,8 @@ import (
 var ErrNoStore = errors.New("the store holds no cluster state")
 
 // ExportRecords writes a copy of all records except the leases of nodes. Nodes may keep running: each
-// record is read atomically, at some time during the export. Damaged records are omitted, and named
-// in the summary.
+// record is read atomically, at some time during the export. Damaged and unserved records are omitted,
+// and named in the summary.
 //
 // Each record is read before the records that it refers to. The order is warm sets, completion
 // groups, transfers, groups, tasks. A group that has fired is therefore exported with its task.

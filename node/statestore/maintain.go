@@ -47,7 +47,7 @@ func withRecords(cfg config.Config, make bool, use func(config.Config, config.St
 	if err != nil {
 		return OpenError(err)
 	}
-	if err = use(cfg, at, records); storage.KindOf(err) != "" {
+	if err = use(cfg, at, WithClient(records)); storage.KindOf(err) != "" {
 		err = backend.StoreError(err)
 	}
 	if closer, ok := records.(io.Closer); ok {
@@ -99,9 +99,6 @@ func Rekey(ctx context.Context, cfg config.Config, keyLost bool) (out RekeyRepor
 			return config.Errorf("secrets-key-file", "is required, because the data folder has no key")
 		}
 		log, isLog := records.(*recordlog.Log)
-		if !isLog {
-			records = NewClient(records)
-		}
 		out, err = RekeyRecords(ctx, records, RekeyConfig{Sealer: sealer, KeyLost: keyLost, LeaseExpiry: leaseWatch})
 		if err == nil && isLog {
 			err = log.Compact() // the old key would open the replaced entries

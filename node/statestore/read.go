@@ -6,6 +6,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"godwit/actors/record"
 	"godwit/internal/panics"
 	"godwit/storage"
 )
@@ -16,7 +17,7 @@ const (
 	maxReads = 16
 )
 
-// stored is a record that was read. If the store has lost the body, the body is nil and readErr is
+// stored is a record that was read. If the store cannot return the body, the body is nil and readErr is
 // the reason.
 type stored struct {
 	storage.Record
@@ -93,10 +94,10 @@ func readAll(ctx context.Context, records storage.RecordStore, keys []string) ([
 // readOne returns nil for a record that does not exist.
 func readOne(ctx context.Context, records storage.RecordStore, key string) (*stored, error) {
 	rec, err := records.Get(ctx, key)
-	switch storage.KindOf(err) {
-	case storage.ErrNotFound:
+	switch {
+	case storage.KindOf(err) == storage.ErrNotFound:
 		return nil, nil
-	case storage.ErrCorrupt:
+	case record.LacksBody(err):
 		return &stored{Record: storage.Record{Key: key}, readErr: err}, nil
 	}
 	if err != nil {

@@ -40,10 +40,10 @@ func wipe(ctx context.Context, records storage.RecordStore) error {
 func remove(ctx context.Context, records storage.RecordStore, key string) error {
 	for n := 1; ; n++ {
 		rec, err := records.Get(ctx, key)
-		switch storage.KindOf(err) {
-		case storage.ErrNotFound:
+		switch {
+		case storage.KindOf(err) == storage.ErrNotFound:
 			return nil
-		case storage.ErrCorrupt:
+		case record.LacksBody(err):
 			return record.Discard(ctx, records, key)
 		}
 		if err == nil {

@@ -43,7 +43,7 @@ type Transfers struct {
 // Repeat repeats a request within the cluster until it succeeds, is refused, or ctx ends.
 func (t *Transfers) Repeat(ctx context.Context, do func() error) error {
 	for failures := 1; ; failures++ {
-		err := do()
+		err := record.AsOutage(do())
 		if !isTransient(err) || retry.Wait(ctx, failures, t.Random) != nil {
 			return err
 		}
@@ -51,5 +51,5 @@ func (t *Transfers) Repeat(ctx context.Context, do func() error) error {
 }
 
 func isTransient(err error) bool {
-	return err != nil && backend.AsError(err).Code.Class() == errcode.Transient
+	return err != nil && backend.AsError(record.AsOutage(err)).Code.Class() == errcode.Transient
 }

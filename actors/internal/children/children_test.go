@@ -94,6 +94,35 @@ func TestRunResumesOrReplaces(t *testing.T) {
 	}
 }
 
+func TestParentsWaitForAnUnservedTransfer(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		e := childrentest.NewEngine()
+		aside := upload("a", transfer.PhaseFailed)
+		aside.Err = record.Unreadable(record.TransferAt("a"), record.ErrUnserved)
+		e.Set(aside)
+		began := time.Now()
+		e.Before = func(op, _ string) error {
+			if op != "get" && time.Since(began) <= time.Minute {
+				return aside.Err
+			}
+			return nil
+		}
+		time.AfterFunc(time.Minute, func() {
+			done := upload("a", transfer.PhaseCompleted)
+			done.Finished = time.Now()
+			e.Set(done)
+		})
+		followed := make(chan *transfer.State, 1)
+		go e.Transfers().Follow(t.Context(), []string{"a"}, func(_ string, end *transfer.State) { followed <- end })
+		end, err := e.Transfers().Run(t.Context(), t.Context(), &aside.Spec, began, func(*record.Snapshot) {})
+		for _, end := range []*transfer.State{end, <-followed} {
+			if end == nil || end.Phase != transfer.PhaseCompleted {
+				t.Errorf("the end is %+v, %v", end, err)
+			}
+		}
+	})
+}
+
 func TestRunCreatesADeletedTransferAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		e := childrentest.NewEngine()

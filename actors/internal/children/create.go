@@ -73,6 +73,10 @@ func (t *Transfers) Run(
 		return t.awaitEnd(wanted, spec.ID, changed)
 	}
 	end, err := run()
+	for failures := 1; err != nil && record.IsUnserved(backend.AsError(err)); failures++ {
+		_ = retry.Wait(wanted, failures, t.Random) // run reports the end of the context
+		end, err = run()
+	}
 	if errcode.Has(err, errcode.NotFound) { // a user or another parent has deleted the transfer
 		return run()
 	}

@@ -22,7 +22,7 @@ func (t *Transfers) Follow(ctx context.Context, ids []string, ended func(id stri
 	}
 	for failures := 1; len(open) > 0; failures++ {
 		err := t.watch(ctx, slices.Sorted(maps.Keys(open)), func(snap *record.Snapshot) {
-			if id := snap.State.Spec.ID; snap.State.Phase.Terminal() && open[id] {
+			if id := snap.State.Spec.ID; snap.State.Phase.Terminal() && open[id] && !record.IsUnserved(snap.State.Err) {
 				delete(open, id)
 				ended(id, &snap.State)
 			}
@@ -63,6 +63,9 @@ func (t *Transfers) awaitEnd(ctx context.Context, id string, changed func(*recor
 	})
 	if err != nil {
 		return nil, err
+	}
+	if last != nil && record.IsUnserved(last.Err) {
+		return nil, last.Err
 	}
 	return last, nil
 }

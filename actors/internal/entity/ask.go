@@ -33,6 +33,9 @@ func Ask(ctx context.Context, through Requester, at record.Address, op string, r
 		return errcode.Errorf(errcode.Internal, "encode %s: %v", op, err)
 	}
 	answer, err := through.Request(ctx, &message.EntityRequest{At: at, Op: op, Body: body})
+	if waitsForRecord(at.Kind, op) {
+		err = record.AsOutage(err)
+	}
 	if err != nil {
 		return err
 	}
@@ -43,6 +46,17 @@ func Ask(ctx context.Context, through Requester, at record.Address, op string, r
 		return errcode.Errorf(errcode.Internal, "the response to %s is not readable", op)
 	}
 	return nil
+}
+
+// waitsForRecord reports whether a request comes from work that must not fail because the record is unserved.
+func waitsForRecord(kind record.Kind, op string) bool {
+	switch kind {
+	case record.KindBatch:
+		return op == message.OpGet || op == message.OpCreate
+	case record.KindTask:
+		return op == message.OpCreate
+	}
+	return false
 }
 
 // Discard deletes an unreadable record, which has no actor that could do so.

@@ -196,7 +196,7 @@ func (c *Config) command(ctx context.Context, id string, ev transfer.Event) *err
 		if err == nil {
 			return nil
 		}
-		if e := backend.AsError(err); e.Code.Class() != errcode.Transient || retry.Sleep(ctx, entity.RetryInterval) != nil {
+		if e := backend.AsError(record.AsOutage(err)); e.Code.Class() != errcode.Transient || retry.Sleep(ctx, entity.RetryInterval) != nil {
 			return e
 		}
 	}

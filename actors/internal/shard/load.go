@@ -82,6 +82,8 @@ func (s *shard) receiveRecords(ctx actor.Context) {
 		s.onVerified(ctx, msg)
 	case *recordsRead:
 		s.onRead(ctx, msg)
+	case *recheckDue:
+		s.onRecheckDue(ctx)
 	case *ownersDue:
 		s.onOwnersDue(ctx)
 	case *ownersEnded:

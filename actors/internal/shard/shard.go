@@ -35,6 +35,9 @@ type shard struct {
 	lookups map[string][]message.Held
 	// unreadable has the records that could not be read at the last attempt.
 	unreadable map[record.Address]struct{}
+	// recheck sends the next recheckDue through root.
+	recheck *time.Timer
+	root    *actor.RootContext
 	// ownerCheckScheduled means that a check for ended owners is scheduled.
 	ownerCheckScheduled bool
 	// began is when this node acquired the shard.
@@ -180,7 +183,7 @@ func (s *shard) Receive(ctx actor.Context) {
 	case *message.LinksChanged:
 		s.onLinksChanged(ctx)
 	case *message.KeysChanged:
-		s.onKeysChanged(ctx)
+		s.readUnreadable(ctx)
 	case *message.StopAll:
 		s.onStopAll(ctx, msg)
 	default:
@@ -192,6 +195,7 @@ func (s *shard) Receive(ctx actor.Context) {
 
 func (s *shard) onStarted(ctx actor.Context) {
 	s.self = ctx.Self()
+	s.root = ctx.ActorSystem().Root
 	s.scope = s.cfg.NewScope()
 }
 

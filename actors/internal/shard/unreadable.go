@@ -14,8 +14,11 @@ import (
 // An unreadable record is read again for each request and when the keys change, because a user may have
 // removed or restored it, or added its key.
 
-// unreadableRecheck is the time after which an unreadable entity is also read without a request.
+// unreadableRecheck is the time after which unreadable records are also read without a request.
 const unreadableRecheck = 5 * time.Minute
+
+// recheckDue makes a shard read its unreadable records again.
+type recheckDue struct{}
 
 // setUnreadable notes why a record cannot be read, or with nil that it is no longer in that state here.
 func (s *shard) setUnreadable(at record.Address, why *errcode.Error) {
@@ -26,6 +29,7 @@ func (s *shard) setUnreadable(at record.Address, why *errcode.Error) {
 			s.cfg.Logger.Error("record set aside", slog.String("record", at.String()), slog.Any("error", why))
 		}
 		s.unreadable[at] = struct{}{}
+		s.recheckLater()
 		s.cfg.OnUnreadable(at, record.ReasonOf(why))
 	case was:
 		delete(s.unreadable, at)
@@ -57,12 +61,24 @@ func (s *shard) onEntityFaulty(ctx actor.Context, msg *entity.Faulty) {
 		return
 	}
 	r.absent = false
-	r.schedule(ctx, time.Now().Add(unreadableRecheck))
+	r.schedule(ctx, time.Time{})
 	s.setUnreadable(msg.At, msg.Err)
 }
 
-// onKeysChanged reads all unreadable records again.
-func (s *shard) onKeysChanged(ctx actor.Context) {
+func (s *shard) recheckLater() {
+	if s.recheck == nil && len(s.unreadable) > 0 && !s.leaving {
+		s.recheck = time.AfterFunc(unreadableRecheck, func() { s.root.Send(s.self, &recheckDue{}) })
+	}
+}
+
+func (s *shard) onRecheckDue(ctx actor.Context) {
+	s.recheck = nil
+	s.recheckLater()
+	s.readUnreadable(ctx)
+}
+
+// readUnreadable reads all unreadable records again.
+func (s *shard) readUnreadable(ctx actor.Context) {
 	for at := range s.unreadable {
 		if at.Kind == record.KindTransfer {
 			s.lookUp(ctx, at.ID, nil, nil)
@@ -74,6 +90,7 @@ func (s *shard) onKeysChanged(ctx actor.Context) {
 
 // forgetUnreadable leaves the reports about unreadable records to the shard's next owner.
 func (s *shard) forgetUnreadable() {
+	entity.StopTimers(s.recheck)
 	for at := range s.unreadable {
 		s.setUnreadable(at, nil)
 	}

@@ -57,7 +57,7 @@ Secrets stay encrypted, so back up the secrets key too, in a separate place.`,
 				return &cli.Error{
 					Code: cli.CodeStateDamaged,
 					Message: fmt.Sprintf("%s omitted from the backup, starting with %s; all other records are intact",
-						cli.Counted(n, "damaged record was", "damaged records were"), summary.LeftOut[0]),
+						cli.Counted(n, "unreadable record was", "unreadable records were"), summary.LeftOut[0]),
 				}
 			}
 			return nil

@@ -1,0 +1,140 @@
+package statestore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"net/http"
+	"strings"
+	"sync"
+	"time"
+
+	"godwit/actors/record"
+	"godwit/internal/retry"
+	"godwit/storage"
+	"godwit/storage/backend/s3"
+)
+
+// A store may refuse one record while it serves the others, because it has lost a block, archived the object or
+// cannot use its encryption key. To tell that from a fault of the whole store, a client reads either that record
+// or the cluster record, chosen at random each time. Every read of the former must be refused, and every read of
+// the latter must succeed. Errors that do not depend on the key pass n such reads with a probability of at most
+// 2^-n, whatever their rate and pattern.
+const (
+	evidenceReads = 50
+	evidenceTime  = 10 * time.Second
+	// confirmingReads is how many reads each request adds to earlier evidence.
+	confirmingReads = 10
+	// evidenceExpiry is longer than the interval at which unreadable records are read again.
+	evidenceExpiry = 10 * time.Minute
+)
+
+// evidence counts the consecutive reads that suggest that a record is unserved.
+type evidence struct {
+	reads       int
+	first, last time.Time
+}
+
+func (e evidence) expired() bool { return time.Since(e.last) > evidenceExpiry }
+
+// suspects keeps evidence by key, so that requests with short deadlines also reach a conclusion.
+type suspects struct {
+	mu    sync.Mutex
+	byKey map[string]evidence
+}
+
+func (s *suspects) has(key string) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return !s.byKey[key].expired()
+}
+
+// add counts a read, and reports whether the evidence suffices.
+func (s *suspects) add(key string) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	e := s.byKey[key]
+	if e.expired() {
+		maps.DeleteFunc(s.byKey, func(_ string, e evidence) bool { return e.expired() })
+		e = evidence{first: time.Now()}
+	}
+	e.reads++
+	e.last = time.Now()
+	s.byKey[key] = e
+	return e.reads >= evidenceReads && time.Since(e.first) >= evidenceTime
+}
+
+func (s *suspects) forget(key string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	delete(s.byKey, key)
+}
+
+// maySetAside reports whether a cluster can work without a record.
+func maySetAside(key string) bool {
+	switch parseKey(key).kind {
+	case kindCluster, kindTeams, kindLease:
+		return false
+	case kindProbe:
+		return strings.HasPrefix(key, record.EndedPrefix)
+	}
+	return true
+}
+
+// refusalIn returns the response in err if it may concern one object, and otherwise nil. Throttling and
+// timeouts never count, because S3 throttles by prefix.
+func refusalIn(err error) *s3.ResponseError {
+	response, ok := errors.AsType[*s3.ResponseError](err)
+	if !ok || strings.Contains(response.Code, "Throttl") {
+		return nil
+	}
+	if response.Status != http.StatusInternalServerError && storage.KindOf(err) != storage.ErrDenied {
+		return nil
+	}
+	return response
+}
+
+// examine reads a suspect record until the evidence suffices or a read contradicts it.
+func (c *Client) examine(ctx context.Context, key string) (storage.Record, error) {
+	for reads := 1; ; reads++ {
+		control := rand.N(2) == 0
+		target := key
+		if control {
+			target = record.ClusterKey
+		}
+		rec, err := c.getOnce(ctx, target)
+		refusal := refusalIn(err)
+		switch {
+		case err != nil && ctx.Err() != nil:
+			return storage.Record{}, unavailable(key, context.Cause(ctx))
+		case control && err != nil:
+			c.suspects.forget(key)
+			return c.getOnce(ctx, key)
+		case !control && refusal == nil:
+			c.suspects.forget(key)
+			return rec, err
+		}
+		if !c.suspects.add(key) {
+			if err := retry.Sleep(ctx, evidenceTime/evidenceReads); err != nil {
+				return storage.Record{}, unavailable(key, err)
+			}
+		} else if !control && reads >= confirmingReads {
+			return storage.Record{}, unavailable(key, fmt.Errorf("%w: %w", record.ErrUnserved, refusal))
+		}
+	}
+}
+
+// getOnce reads without retries, and a failure does not slow other requests down.
+func (c *Client) getOnce(ctx context.Context, key string) (storage.Record, error) {
+	if _, err := c.slots.acquire(ctx, max(storage.PriorityOf(ctx), storage.PriorityHandover)); err != nil {
+		return storage.Record{}, unavailable(key, err)
+	}
+	defer c.slots.release()
+	return c.store.Get(ctx, key)
+}
+
+func unavailable(key string, cause error) error {
+	return &storage.Error{Op: "get", Name: key, Kind: storage.ErrUnavailable, Err: cause}
+}
