@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
-	"flag"
 	"io"
 	"os"
 	"path/filepath"
@@ -14,6 +13,7 @@ import (
 	"time"
 
 	"godwit/chaos/nodes"
+	"godwit/internal/speedtest"
 	"godwit/storage/backend/s3/s3test"
 	"godwit/storage/backend/webtest"
 )
@@ -33,10 +33,7 @@ const (
 
 func TestMain(m *testing.M) {
 	ServeSimulation()
-	// The tests wait for processes more than they compute.
-	if err := flag.Set("test.parallel", "8"); err != nil {
-		panic(err)
-	}
+	speedtest.Parallel(8)
 	code := m.Run()
 	if built.folder != "" {
 		_ = os.RemoveAll(built.folder)

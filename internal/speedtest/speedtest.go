@@ -38,7 +38,7 @@ func MemoryDir(tb testing.TB) string {
 	if err := syscall.Statfs(memory, &fs); err != nil || uint64(fs.Bavail)*uint64(fs.Bsize) < minFree {
 		return tb.TempDir()
 	}
-	dir, err := os.MkdirTemp(memory, "godwit-test-")
+	dir, err := os.MkdirTemp(memory, "godwit-test-") //nolint:usetesting // TempDir cannot choose the file system
 	if err != nil {
 		return tb.TempDir()
 	}
