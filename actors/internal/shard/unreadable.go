@@ -8,6 +8,7 @@ import (
 
 	"godwit/actors/internal/entity"
 	"godwit/actors/record"
+	"godwit/internal/panics"
 	"godwit/transfer/errcode"
 )
 
@@ -67,7 +68,8 @@ func (s *shard) onEntityFaulty(ctx actor.Context, msg *entity.Faulty) {
 
 func (s *shard) recheckLater() {
 	if s.recheck == nil && len(s.unreadable) > 0 && !s.leaving {
-		s.recheck = time.AfterFunc(unreadableRecheck, func() { s.root.Send(s.self, &recheckDue{}) })
+		send := func() { s.root.Send(s.self, &recheckDue{}) }
+		s.recheck = time.AfterFunc(unreadableRecheck, panics.Guard(s.scope, send))
 	}
 }
 
