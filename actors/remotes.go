@@ -3,6 +3,7 @@ package actors
 import (
 	"context"
 
+	"godwit/actors/record"
 	"godwit/internal/caller"
 	"godwit/transfer"
 	"godwit/transfer/namespace"
@@ -14,12 +15,15 @@ const usersPage = 500
 // UsersOfRemote returns the syncs, the warm sets and some of the unfinished transfers that use a remote in
 // the namespace of ctx, as in "sync nightly".
 func (s *System) UsersOfRemote(ctx context.Context, remote string) (users []string, _ error) {
-	syncs, err := s.syncs.UsersOf(ctx, remote)
+	syncs, unreadable, err := s.syncs.UsersOf(ctx, remote)
 	if err != nil {
 		return nil, err
 	}
 	for _, name := range syncs {
 		users = append(users, "sync "+namespace.Plain(name))
+	}
+	for _, name := range unreadable {
+		users = append(users, "possibly the unreadable sync "+namespace.Plain(name))
 	}
 	sets, _, err := s.WarmSets(ctx, "", usersPage) // a namespace has fewer
 	if err != nil {
@@ -28,7 +32,11 @@ func (s *System) UsersOfRemote(ctx context.Context, remote string) (users []stri
 	for _, set := range sets {
 		task := set.Spec.Group.Task
 		submits := task != nil && task.Template != nil && task.Template.UsesRemote(remote)
-		if submits || set.Spec.Download.UsesRemote(remote) {
+		at := record.Address{Kind: record.KindWarm, ID: set.Spec.Name}
+		switch {
+		case set.Err != nil && at.Unreadable(set.Err):
+			users = append(users, "possibly the unreadable warm set "+namespace.Plain(set.Spec.Name))
+		case submits, set.Spec.Download.UsesRemote(remote):
 			users = append(users, "warm set "+namespace.Plain(set.Spec.Name))
 		}
 	}

@@ -373,11 +373,14 @@ func TestUnreadableRecordIsOneRecord(t *testing.T) {
 					s.Errorf("rekey: %+v, %v", report, err)
 				}
 
+				if err := c.DeleteRemote(ctx, "broken", false); err == nil || !strings.Contains(err.Error(), "unreadable sync broken") {
+					s.Errorf("the removal of a remote that the sync may use: %v", err)
+				}
 				remove := map[record.Kind]func(string) error{
 					record.KindTransfer:   func(id string) error { return c.Delete(ctx, id) },
 					record.KindSync:       func(id string) error { return c.DeleteSync(ctx, id) },
 					record.KindGroup:      func(id string) error { return c.DeleteGroup(ctx, id) },
-					record.KindRemote:     func(id string) error { return c.DeleteRemote(ctx, id, false) },
+					record.KindRemote:     func(id string) error { return c.DeleteRemote(ctx, id, true) },
 					record.KindWarm:       func(id string) error { return c.DeleteWarmSet(ctx, id) },
 					record.KindCompletion: func(id string) error { return c.DeleteCompletionGroup(ctx, id) },
 					record.KindTask:       func(id string) error { return c.DeleteTask(ctx, id) },

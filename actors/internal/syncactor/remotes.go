@@ -59,13 +59,17 @@ func (w *worker) awaitRemotes(ctx context.Context, spec *syncs.Spec) (syncs.Remo
 	return remotes, nil
 }
 
-// UsersOf returns the names of the syncs in the namespace of ctx that use a remote.
-func (s *Requests) UsersOf(ctx context.Context, remote string) (names []string, _ error) {
+// UsersOf returns the names of the syncs in the namespace of ctx that use a remote, and of those that
+// may do so because their records are unreadable.
+func (s *Requests) UsersOf(ctx context.Context, remote string) (names, unreadable []string, _ error) {
 	all, err := s.all(ctx)
 	for _, state := range all {
-		if !state.Draft && state.Spec.Template.UsesRemote(remote) {
+		switch last := state.Last(); {
+		case last != nil && last.Err != nil && syncAt(state.Spec.Name).Unreadable(last.Err):
+			unreadable = append(unreadable, state.Spec.Name)
+		case !state.Draft && state.Spec.Template.UsesRemote(remote):
 			names = append(names, state.Spec.Name)
 		}
 	}
-	return names, err
+	return names, unreadable, err
 }
