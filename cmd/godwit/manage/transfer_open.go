@@ -2,12 +2,16 @@ package manage
 
 import (
 	"fmt"
+	"time"
 
 	"github.com/spf13/cobra"
 
 	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/session"
 )
+
+// clockMargin is how far the clock of a server may be behind that of the command.
+const clockMargin = time.Minute
 
 func newTransferOpen(a *cli.App) *cobra.Command {
 	var t session.Target
@@ -16,7 +20,7 @@ func newTransferOpen(a *cli.App) *cobra.Command {
 		Use:   "open ID",
 		Short: "Print a URL that serves a download to players, browsers and curl",
 		Long: `Print a URL that serves a download without a token, even while the download is running. Until the
-URL expires, anyone who has it can read this one file.`,
+URL expires, anyone who has it can read this one file. It ends early if your token does.`,
 		Example: `  mpv "$(godwit transfer open film)"
   curl -r 0-1023 "$(godwit transfer open big --for 1h)"`,
 		Args: cli.Arguments(1, 1),
@@ -29,11 +33,15 @@ URL expires, anyone who has it can read this one file.`,
 				return cli.Usagef("--for: %v", err)
 			}
 			return t.With(cmd.Context(), a, func(s *session.Session) error {
-				link, _, err := s.LinkContent(cmd.Context(), args[0], ttl)
-				if err == nil {
-					fmt.Fprintln(a.Stdout, link)
+				link, expires, err := s.LinkContent(cmd.Context(), args[0], ttl)
+				if err != nil {
+					return err
 				}
-				return err
+				if time.Until(expires) < ttl-clockMargin {
+					a.Warn("the URL expires with your token, at " + expires.Local().Format(time.RFC3339))
+				}
+				fmt.Fprintln(a.Stdout, link)
+				return nil
 			})
 		},
 	}
