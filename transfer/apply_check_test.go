@@ -39,3 +39,13 @@ func TestWhatOthersFetchedIsCheckedBeforeItIsPublished(t *testing.T) {
 		t.Error("who takes it over does not look at the parts")
 	}
 }
+
+func TestStoreGetsThePauseThatItAsksFor(t *testing.T) {
+	s := State{Phase: PhaseVerifying, Gen: Generation{Number: 1, Upload: UploadRef{Name: "a", ID: "u"}}}
+	busy := &errcode.Error{Code: errcode.StoreUnavailable, RetryAfter: time.Hour}
+	now := time.Unix(2, 0)
+	s, _, err := Apply(s, StoreFailed{Err: busy}, Context{Now: now})
+	if wait := s.NotBefore.Sub(now); err != nil || wait != time.Hour {
+		t.Errorf("waits %v, %v", wait, err)
+	}
+}

@@ -324,11 +324,12 @@ func (m *machine) waitForStore(err *errcode.Error) {
 	}
 	m.Err = err
 	m.halt()
-	m.queue(m.c.Now.Add(m.storeBackoff()))
+	m.queue(m.c.Now.Add(m.storeBackoff(err)))
 }
 
-func (m *machine) storeBackoff() time.Duration {
-	return min(Backoff(m.Outages, m.c.Random), maxStoreBackoff)
+func (m *machine) storeBackoff(err *errcode.Error) time.Duration {
+	backoff := min(Backoff(m.Outages, m.c.Random), maxStoreBackoff)
+	return max(backoff, err.RetryAfter)
 }
 
 // retrySearch schedules another search for an unrecorded upload. It does not if the store reports
@@ -349,5 +350,5 @@ func (m *machine) retrySearch(err *errcode.Error) {
 func (m *machine) completeLater(err *errcode.Error) {
 	m.Err = err
 	m.Outages++
-	m.do(After{Delay: m.storeBackoff(), Effect: m.completion(true)})
+	m.do(After{Delay: m.storeBackoff(err), Effect: m.completion(true)})
 }

@@ -2,6 +2,7 @@ package backend
 
 import (
 	"errors"
+	"time"
 
 	"godwit/storage"
 )
@@ -53,3 +54,15 @@ type PartLimitError struct {
 func (e *PartLimitError) Error() string { return e.Err.Error() }
 
 func (e *PartLimitError) Unwrap() error { return e.Err }
+
+// PauseError is a cause of storage.ErrUnavailable and storage.ErrUnknown: a response with this HTTP
+// status has asked for a pause.
+type PauseError struct {
+	Status     int
+	RetryAfter time.Duration
+	Err        error
+}
+
+func (e *PauseError) Error() string { return e.Err.Error() }
+
+func (e *PauseError) Unwrap() error { return e.Err }

@@ -28,6 +28,10 @@ func StoreError(err error) *errcode.Error {
 	e.Op = se.Op
 	e.Subject = se.Name
 	e.Message = storeMessage(se)
+	if pause, ok := errors.AsType[*PauseError](err); ok {
+		e.Status = pause.Status
+		e.RetryAfter = pause.RetryAfter
+	}
 	switch se.Kind {
 	case storage.ErrDenied:
 		e.Code = errcode.StoreDenied

@@ -32,6 +32,8 @@ func (s *Spec) Login() Login {
 	switch {
 	case end.Account.Remote != "":
 		parts = append(parts, "remote "+namespace.Qualify(ns, end.Account.Remote))
+	case end.Scheme().S3 && !end.Account.S3.Unsigned:
+		parts = append(parts, "profile "+end.Account.S3.Profile, "endpoint "+end.Account.S3.Endpoint)
 	case len(parts) > 0:
 	case end.Scheme().Repositories && ns == namespace.Default:
 		parts = append(parts, "the token of the node")

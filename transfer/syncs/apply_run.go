@@ -181,9 +181,10 @@ func (m *machine) onPlanEnded(ev PlanEnded) {
 		m.fail(ev.Err)
 		return
 	default:
+		backoff := min(transfer.Backoff(failures, m.Random), maxPlanDelay)
 		j.planning = planning{
 			failures: failures,
-			retryAt:  m.Now.Add(min(transfer.Backoff(failures, m.Random), maxPlanDelay)),
+			retryAt:  m.Now.Add(max(backoff, ev.Err.RetryAfter)),
 			reason:   Setback("the listing", ev.Err),
 		}
 	}

@@ -199,3 +199,19 @@ func TestOutdatedRunHasATaskIfItsSuccessorIsDropped(t *testing.T) {
 		})
 	}
 }
+
+func TestListingGetsThePauseThatItsServerAsksFor(t *testing.T) {
+	const pause = 30 * time.Second
+	w := newSimulation(t, page{}, page{})
+	w.start(settings())
+	listing := func() bool { return w.planner != nil }
+	w.until(listing)
+	plan := w.planner.Plan
+	w.planner = nil
+	refused := w.now
+	w.apply(syncs.PlanEnded{Plan: plan, Err: &errcode.Error{Code: errcode.StoreUnavailable, RetryAfter: pause}})
+	w.until(listing)
+	if waited := w.now.Sub(refused); waited < pause {
+		t.Errorf("the listing resumes after %v", waited)
+	}
+}

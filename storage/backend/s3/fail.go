@@ -5,12 +5,16 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"net/http"
 	"net/url"
 	"strings"
+	"time"
 
 	"github.com/minio/minio-go/v7"
 
+	"godwit/internal/network"
 	"godwit/storage"
+	"godwit/storage/backend"
 	"godwit/storage/backend/s3/aws"
 	"godwit/transfer/errcode"
 )
@@ -44,7 +48,7 @@ func (t *exchange) fail(op, name string, n requestKind, err error) error {
 	if t.awaitRenewal && strings.HasPrefix(resp.Code, aws.CodeExpired) {
 		kind = storage.ErrUnavailable
 	}
-	return &storage.Error{
+	failure := &storage.Error{
 		Op:   op,
 		Name: name,
 		Kind: kind,
@@ -55,6 +59,22 @@ func (t *exchange) fail(op, name string, n requestKind, err error) error {
 			Unsigned:  t.unsigned,
 		},
 	}
+	if kind == storage.ErrUnavailable || kind == storage.ErrUnknown {
+		failure.Err = t.withPause(failure.Err, resp.StatusCode)
+	}
+	return failure
+}
+
+// withPause adds to a cause the pause that the response has asked for, if any.
+func (t *exchange) withPause(cause error, status int) error {
+	if status != http.StatusTooManyRequests && status != http.StatusServiceUnavailable {
+		return cause
+	}
+	wait := network.StatusError(status, t.received, time.Now()).RetryAfter
+	if wait <= 0 {
+		return cause
+	}
+	return &backend.PauseError{Status: status, RetryAfter: wait, Err: cause}
 }
 
 // configError returns the error for wrong settings, which no retry can fix, else nil.

@@ -15,6 +15,7 @@ import (
 	"github.com/minio/minio-go/v7"
 
 	"godwit/storage"
+	"godwit/storage/backend"
 	"godwit/storage/probe"
 )
 
@@ -203,6 +204,10 @@ func (s *Records) fail(t *exchange, op, key string, n requestKind, err error) er
 	var e *storage.Error
 	if !errors.As(out, &e) {
 		return out
+	}
+	if asked, ok := errors.AsType[*backend.PauseError](e.Err); ok {
+		// A pause of the state store would be mistaken for one of a transfer's server.
+		e.Err = asked.Err
 	}
 	switch minio.ToErrorResponse(err).Code {
 	case minio.NoSuchBucket:

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"godwit/storage"
+	"godwit/storage/backend"
 )
 
 // Requests that are safe to repeat get four attempts, with exponential backoff and full jitter.
@@ -29,9 +30,9 @@ func retry(ctx context.Context, do func() error) error {
 }
 
 // repeatable reports whether a retry may succeed. That includes wrong checksums, because bytes may
-// have been damaged in transit.
+// have been damaged in transit. A pause that the server asks for is left to the caller.
 func repeatable(err error) bool {
-	if errors.As(err, new(*withheldError)) {
+	if errors.As(err, new(*withheldError)) || errors.As(err, new(*backend.PauseError)) {
 		return false
 	}
 	for _, kind := range []storage.Kind{
