@@ -6,7 +6,6 @@ import (
 	"net/http"
 	"time"
 
-	"connectrpc.com/connect"
 	"google.golang.org/protobuf/proto"
 )
 
@@ -65,7 +64,7 @@ func (c *Client) try(ctx context.Context, s *server, op operation, req proto.Mes
 		ctx, cancel = context.WithTimeout(ctx, c.cfg.CallTimeout)
 		defer cancel()
 	}
-	response, err := s.method(req).CallUnary(ctx, connect.NewRequest(&message{req}))
+	response, err := s.unary(ctx, req)
 	if err != nil {
 		return nil, op.noTimeout && time.Since(began) >= c.cfg.CallTimeout, err
 	}

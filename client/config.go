@@ -45,7 +45,8 @@ type Config struct {
 	// tokens that change while the client is in use. If it returns an error, the call fails.
 	TokenFunc func(context.Context) (string, error)
 	// Namespace is the namespace of all calls. It may be empty if the token belongs to a single
-	// namespace, or to select the namespace "default".
+	// namespace, or to select the namespace "default". In any other namespace, calls to a server that
+	// does not support namespaces fail with "node.outdated".
 	Namespace string
 	// TLS configures https; nil means the system's root certificates. It is ignored if HTTPClient
 	// is set.
@@ -119,7 +120,7 @@ func New(cfg Config) (*Client, error) {
 		if err != nil {
 			return nil, err
 		}
-		c.servers = append(c.servers, &server{base: base, client: c.cfg.HTTPClient})
+		c.servers = append(c.servers, newServer(base, c.cfg))
 	}
 	return c, nil
 }

@@ -186,7 +186,7 @@ func (b *Content) request(s *server, method string, from, to int64) (*http.Respo
 		req.Header.Set("Range", fmt.Sprintf("bytes=%d-%d", from, to-1))
 		req.Header.Set("If-Match", b.etag)
 	}
-	resp, err := b.c.cfg.HTTPClient.Do(req)
+	resp, err := s.client.Do(req)
 	switch {
 	case err != nil:
 		return nil, translate(b.ctx, opContent, b.id, err)

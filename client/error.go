@@ -42,6 +42,12 @@ const (
 	codeSourceChanged = "source.changed"
 	// The result ends before the offset.
 	codeOffset = "offset.invalid"
+	// The server has no such method.
+	codePath = "request.path"
+	// A JSON request does not fit the server's API.
+	codeJSON = "request.json"
+	// The server's version cannot execute the request.
+	codeOutdated = "node.outdated"
 )
 
 // Error is the type of all errors that the calls of this package return.

@@ -22,6 +22,14 @@ type server struct {
 	methods sync.Map
 }
 
+func newServer(base string, cfg Config) *server {
+	s := &server{base: base, client: cfg.HTTPClient}
+	if cfg.Namespace == "" || cfg.Namespace == defaultNamespace {
+		return s
+	}
+	return &server{base: base, client: &namespaceGuard{unguarded: s}}
+}
+
 // method is a Connect client for one method of a service. All methods share this one type.
 // Generated clients instantiate a type for each pair of request and response messages, which adds a
 // megabyte of code.
@@ -55,7 +63,7 @@ func schemaOf(request protoreflect.MessageDescriptor) protoreflect.MethodDescrip
 	return nil
 }
 
-func (s *server) newMethod(schema protoreflect.MethodDescriptor) *method {
+func (s *server) newMethod(schema protoreflect.MethodDescriptor, options ...connect.ClientOption) *method {
 	return connect.NewClient[message, message](
 		s.client, fmt.Sprintf("%s/%s/%s", s.base, schema.Parent().FullName(), schema.Name()),
 		connect.WithSchema(schema),
@@ -63,6 +71,7 @@ func (s *server) newMethod(schema protoreflect.MethodDescriptor) *method {
 		// Results are usually compressed already, so compression would waste CPU.
 		connect.WithAcceptCompression("gzip", nil, nil),
 		connect.WithReadMaxBytes(maxMessage),
+		connect.WithClientOptions(options...),
 	)
 }
 
@@ -75,6 +84,14 @@ func newAnswer(spec connect.Spec, answer any) error {
 	}
 	answer.(*message).Message = t.New().Interface()
 	return nil
+}
+
+// unary calls a method that has one request and one response.
+func (s *server) unary(ctx context.Context, req proto.Message) (*connect.Response[message], error) {
+	if strictSize(req) > 0 {
+		return s.strictUnary(ctx, req)
+	}
+	return s.method(req).CallUnary(ctx, connect.NewRequest(&message{req}))
 }
 
 // stream calls a server-streaming method.

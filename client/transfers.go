@@ -38,7 +38,7 @@ func (c *Client) CreateMany(ctx context.Context, req *pb.CreateTransfersRequest)
 		part := &pb.CreateTransfersRequest{Start: req.Start, NewDestinations: req.GetNewDestinations()}
 		for size := 0; len(rest) > 0 && len(part.Transfers) < maxCreate; rest = rest[1:] {
 			t := rest[0]
-			size += proto.Size(t)
+			size += max(proto.Size(t), strictSize(t))
 			if size > maxCreateBytes && len(part.Transfers) > 0 {
 				break
 			}
