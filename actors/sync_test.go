@@ -212,6 +212,34 @@ func TestSyncExplainsThatItCannotReachABatch(t *testing.T) {
 	})
 }
 
+func TestSlowRemovalOfASyncSaysSo(t *testing.T) {
+	t.Parallel()
+	inCluster(t, 1, 0, func(c *testCluster) {
+		slowPages := &storagetest.Faults{Hook: func(call storagetest.Call) storagetest.Fault {
+			if call.Op == storagetest.OpDelete && strings.HasPrefix(call.Name, "pages/") {
+				return storagetest.Fault{Delay: time.Minute}
+			}
+			return storagetest.Fault{}
+		}}
+		f := newBatchFixture(c.bubble, 1024)
+		c.config = func(cfg *actors.Config) {
+			cfg.Backends = f.backends
+			cfg.Pages = slowPages.Records(cfg.Records)
+		}
+		f.write(f.from, "f", 20, 1000)
+		c.start("n1")
+		f.mustSync(f.startSync(c.any(0)))
+		settle(5 * time.Second)
+		if err := c.any(0).Syncs().Delete(c.Context(), "s"); !errcode.Has(err, errcode.State) || !strings.Contains(err.Error(), "runs no more") {
+			c.Errorf("the removal returns %v", err)
+		}
+		settle(5 * time.Minute)
+		if _, err := c.any(0).Syncs().Get(c.Context(), "s"); !errcode.Has(err, errcode.SyncNotFound) {
+			c.Errorf("after the cleanup: %v", err)
+		}
+	})
+}
+
 func TestSlowSyncDoesNotBlockOtherSyncs(t *testing.T) {
 	t.Parallel()
 	inBubble(t, 1, func(b *bubble) {

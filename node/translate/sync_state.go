@@ -226,6 +226,9 @@ func ToSyncEntry(ns string, e *syncs.Entry) *pb.SyncEntry {
 // SyncReasons says what a sync is doing or waiting for, the most important sentence first. The
 // limits are those that hold back the files of the run.
 func SyncReasons(s *syncs.State, run *syncs.Run, limits []string) []string {
+	if s.BeingRemoved() {
+		return []string{"The sync runs no more. It disappears when its unfinished files have been cleaned up."}
+	}
 	var reasons []string
 	add := func(when bool, format string, args ...any) {
 		if when {

@@ -110,8 +110,18 @@ func (s *Sync) Shown() *State {
 	case !run.Status.Ended() && s.Work.Ending == "":
 		shown.ShowPause(run)
 	}
+	if run != nil && s.Work.Removing {
+		run.Reason = reasonRemoving
+		shown.NextRun = time.Time{}
+	}
 	return &shown
 }
+
+const reasonRemoving = "the sync is being removed"
+
+// BeingRemoved reports whether a state from [Sync.Shown] belongs to a sync that has run, and whose
+// removal is recorded.
+func (s *State) BeingRemoved() bool { return s.Last() != nil && s.Last().Reason == reasonRemoving }
 
 // Idle reports whether the sync has nothing to do before the next request, or before until if that
 // is not zero.

@@ -161,6 +161,9 @@ func (s *Requests) Approve(ctx context.Context, name string, run int64) (*syncs.
 // Delete removes a sync with its index, even if its record is unreadable. The files at the destination stay.
 func (s *Requests) Delete(ctx context.Context, name string) error {
 	_, err := s.ask(ctx, name, message.OpDelete)
+	if err != nil && backend.AsError(err).Code.Retryable() {
+		return s.explainSlowRemoval(ctx, name, err)
+	}
 	if !syncAt(name).Unreadable(err) {
 		return err
 	}
@@ -181,6 +184,16 @@ func (s *Requests) Delete(ctx context.Context, name string) error {
 		}
 	}
 	return nil
+}
+
+// explainSlowRemoval returns the outcome of a removal that has ended with a temporary error.
+func (s *Requests) explainSlowRemoval(ctx context.Context, name string, cause error) error {
+	state, err := s.Get(ctx, name)
+	if err != nil || !state.BeingRemoved() {
+		return cause
+	}
+	return errcode.Errorf(errcode.State, "sync %s runs no more, and disappears when its unfinished files have been cleaned up; "+
+		"that takes a few minutes if a server does not respond", namespace.Plain(name))
 }
 
 // all returns the syncs and drafts in the namespace of ctx.
