@@ -60,6 +60,8 @@ type Summary struct {
 	Trailer
 	// Access is nil after an export.
 	*Access
+	// WrongKeys means that the configured secrets keys open nothing that an import has restored.
+	WrongKeys bool `json:"-"`
 }
 
 // ErrCopy is wrapped by the errors for a file that is not a complete copy.

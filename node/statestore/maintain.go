@@ -78,12 +78,19 @@ func Export(ctx context.Context, cfg config.Config, w io.Writer) (out Summary, e
 // Import restores a copy into a configuration's state store; see [ImportRecords]. It probes
 // the store first.
 func Import(ctx context.Context, cfg config.Config, r io.ReadSeeker, replace bool) (out Summary, err error) {
-	err = withRecords(cfg, true, func(_ config.Config, _ config.StateStore, records storage.RecordStore) error {
+	err = withRecords(cfg, true, func(cfg config.Config, _ config.StateStore, records storage.RecordStore) error {
 		if err := CheckReliable(ctx, records); err != nil {
 			return err
 		}
 		out, err = ImportRecords(ctx, records, r, ImportConfig{Replace: replace, LeaseExpiry: leaseWatch})
-		return err
+		if err != nil {
+			return err
+		}
+		if sealer, _ := sealerIfAny(cfg); sealer != nil { // an import needs no key
+			err := CheckKeys(ctx, records, sealer)
+			out.WrongKeys = err != nil && storage.KindOf(err) == ""
+		}
+		return nil
 	})
 	return out, err
 }
