@@ -12,6 +12,8 @@ import (
 // usersPage is how many records are examined at a time for the users of a remote.
 const usersPage = 500
 
+const unreadableUser = " (perhaps: its record is unreadable)"
+
 // UsersOfRemote returns the syncs, the warm sets and some of the unfinished transfers that use a remote in
 // the namespace of ctx, as in "sync nightly".
 func (s *System) UsersOfRemote(ctx context.Context, remote string) (users []string, _ error) {
@@ -23,7 +25,7 @@ func (s *System) UsersOfRemote(ctx context.Context, remote string) (users []stri
 		users = append(users, "sync "+namespace.Plain(name))
 	}
 	for _, name := range unreadable {
-		users = append(users, "possibly the unreadable sync "+namespace.Plain(name))
+		users = append(users, "sync "+namespace.Plain(name)+unreadableUser)
 	}
 	sets, _, err := s.WarmSets(ctx, "", usersPage) // a namespace has fewer
 	if err != nil {
@@ -35,7 +37,7 @@ func (s *System) UsersOfRemote(ctx context.Context, remote string) (users []stri
 		at := record.Address{Kind: record.KindWarm, ID: set.Spec.Name}
 		switch {
 		case set.Err != nil && at.Unreadable(set.Err):
-			users = append(users, "possibly the unreadable warm set "+namespace.Plain(set.Spec.Name))
+			users = append(users, "warm set "+namespace.Plain(set.Spec.Name)+unreadableUser)
 		case submits, set.Spec.Download.UsesRemote(remote):
 			users = append(users, "warm set "+namespace.Plain(set.Spec.Name))
 		}

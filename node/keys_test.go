@@ -373,7 +373,7 @@ func TestUnreadableRecordIsOneRecord(t *testing.T) {
 					s.Errorf("rekey: %+v, %v", report, err)
 				}
 
-				if err := c.DeleteRemote(ctx, "broken", false); err == nil || !strings.Contains(err.Error(), "unreadable sync broken") {
+				if err := c.DeleteRemote(ctx, "broken", false); err == nil || !strings.Contains(err.Error(), "sync broken (perhaps") {
 					s.Errorf("the removal of a remote that the sync may use: %v", err)
 				}
 				remove := map[record.Kind]func(string) error{

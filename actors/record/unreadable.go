@@ -76,14 +76,16 @@ const readOp = "read the record of "
 // Unreadable is the error for a record that cannot be read for a [Reason].
 func Unreadable(at Address, cause error) *errcode.Error {
 	ns, name := namespace.Split(at.ID)
-	remove := "remove it with 'godwit " + kindWords[at.Kind].command + " rm " + name + "'"
+	command := "godwit " + kindWords[at.Kind].command + " rm " + name
+	if ns != namespace.Default {
+		command += " -n " + ns
+	}
+	remove := "remove it with '" + command + "'"
 	switch {
 	case at.Kind == KindBatch && ReasonOf(cause) == Unserved:
 		remove = "cancel the run of its sync"
 	case at.Kind == KindBatch:
 		remove = "let 'godwit state fsck --repair' remove it"
-	case ns != namespace.Default:
-		remove += " in the namespace " + ns
 	}
 	switch ReasonOf(cause) {
 	case UnknownKey:
