@@ -342,7 +342,7 @@ func (s *scheduler) explain(id string, now time.Time) string {
 	case s.pausedUntil(e).After(now):
 		why := "the origin " + e.request.Host + " asked for no requests until " + s.pausedUntil(e).UTC().Format(time.RFC3339)
 		if e.login != anonymous && s.pausedUntil(e).After(s.busy[e.request.Host][everyone]) {
-			why += " with these credentials"
+			why += " from this login or remote"
 		}
 		return why
 	case e.request.NotBefore.After(now):
