@@ -350,6 +350,16 @@ func say[T any](ctx context.Context, l *mixLoad, call history.Call, ask func(con
 	}
 }
 
+// insist is like say, but repeats the call until it succeeds, is refused, or ctx ends.
+func insist[T any](ctx context.Context, l *mixLoad, call history.Call, ask func(context.Context, *nodes.Node) (T, error)) (T, error) {
+	for {
+		answer, err := say(ctx, l, call, ask)
+		if outcome, _ := outcomeOfCall(call.Op, err); outcome != history.Unknown || ctx.Err() != nil {
+			return answer, err
+		}
+	}
+}
+
 // outcomeOfCall returns the outcome of a call that ended with err.
 func outcomeOfCall(call string, err error) (history.Outcome, string) {
 	if err == nil {
@@ -390,7 +400,10 @@ func (l *mixLoad) completion(ctx context.Context) {
 	l.working.Go(func() {
 		l.slots <- struct{}{}
 		defer func() { <-l.slots }()
-		_, err := say(ctx, l, history.Call{Op: "completion.create", ID: s.id}, func(ctx context.Context, n *nodes.Node) (*pb.CompletionGroup, error) {
+		// A group whose creation got no response may exist, and its members would wait for it.
+		creating, cancel := context.WithTimeout(ctx, settlePatience)
+		defer cancel()
+		_, err := insist(creating, l, history.Call{Op: "completion.create", ID: s.id}, func(ctx context.Context, n *nodes.Node) (*pb.CompletionGroup, error) {
 			return n.CreateCompletionGroup(ctx, &pb.CompletionGroup{Id: s.id, Webhook: hook})
 		})
 		if err == nil {

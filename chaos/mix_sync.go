@@ -188,15 +188,9 @@ func (s *mixSync) interrupt(ctx context.Context, first *history.Change) (*histor
 
 // request requests a run until that succeeds, is refused, or the mix ends.
 func (s *mixSync) request(ctx context.Context) (*pb.Sync, error) {
-	call := history.Call{Op: "sync.run", ID: s.id}
-	for {
-		answer, err := say(ctx, s.l, call, func(ctx context.Context, n *nodes.Node) (*pb.Sync, error) {
-			return s.team.on(n).RunSync(ctx, syncName, false)
-		})
-		if outcome, _ := outcomeOfCall(call.Op, err); outcome != history.Unknown || ctx.Err() != nil {
-			return answer, err
-		}
-	}
+	return insist(ctx, s.l, history.Call{Op: "sync.run", ID: s.id}, func(ctx context.Context, n *nodes.Node) (*pb.Sync, error) {
+		return s.team.on(n).RunSync(ctx, syncName, false)
+	})
 }
 
 // round requests a run, waits for its end, and records what it has done.
