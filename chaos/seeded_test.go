@@ -57,7 +57,7 @@ var simulatedBugs = map[string]simulatedBug{
 	"unrevoked_lease":        {"S18", only(20)},
 	"trusted_gossip":         {"S18", only(20)},
 	"kept_shards":            {"L5", MixOptions{Faults: 2, Nodes: 3, Permanent: "cut.store"}},
-	"lost_renewal":           {"L4", only(20, "store.lost", "store.after")},
+	"lost_renewal":           {"L4", only(30, "store.lost", "store.after", "store.hang")},
 	"unstored_role":          {".* does not become ready", only(50, "drain", "kill.fresh", "store.outage")},
 	"forgotten_files":        {"S11", only(30, "kill.copy")},
 	"joined_run":             {"S11", only(20)},
