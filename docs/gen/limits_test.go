@@ -169,15 +169,15 @@ func TestLimitsAreThoseOfTheCode(t *testing.T) {
 // promise is a row of the table in chaos/check.
 var promise = regexp.MustCompile(`\{"(\w+)", "([^"]+)", \w+\}`)
 
-// TestPromisesAreThoseOfTheChecks compares the promises in docs/chaos.md with
+// TestPromisesAreThoseOfTheChecks compares the promises in docs/dev/chaos.md with
 // those that chaos/check judges.
 func TestPromisesAreThoseOfTheChecks(t *testing.T) {
-	page := read(t, filepath.Join(root, "docs/chaos.md"))
+	page := read(t, filepath.Join(root, "docs/dev/chaos.md"))
 	rows := 0
 	for _, m := range promise.FindAllStringSubmatch(read(t, filepath.Join(root, "chaos/check/all.go")), -1) {
 		rows++
 		if row := "| " + m[1] + " | " + m[2] + " |"; !strings.Contains(page, row) {
-			t.Errorf("docs/chaos.md lacks %q", row)
+			t.Errorf("docs/dev/chaos.md lacks %q", row)
 		}
 	}
 	if rows < 10 {
