@@ -1,9 +1,8 @@
 package main
 
 import (
-	"bytes"
-	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"godwit/transfer/errcode"
@@ -12,19 +11,50 @@ import (
 // root is the root of the repository, as seen from here.
 const root = "../.."
 
-func TestErrorsPageIsCurrent(t *testing.T) {
-	got, err := os.ReadFile(filepath.Join(root, page))
+func rendered(t *testing.T, name string, codes codeList) string {
+	t.Helper()
+	page, err := render(name, codes)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !bytes.Equal(got, errorsPage(errcode.Codes())) {
-		t.Errorf("%s is not current: go run ./docs/gen", page)
+	return string(page)
+}
+
+func TestGeneratedPagesAreCurrent(t *testing.T) {
+	for _, name := range generatedPages {
+		if read(t, filepath.Join(root, "docs", name)) != rendered(t, name, errcode.Codes()) {
+			t.Errorf("docs/%s is not current: go run ./docs/gen", name)
+		}
 	}
 }
 
-func TestErrorsPageHoldsWhatCouldBreakATable(t *testing.T) {
-	row := errorsPage([]errcode.Info{{Code: "a.b", Class: errcode.Restart, Advice: "This | that.", Exit: 1, HTTP: 502, WebStatus: "UNKNOWN"}})
-	if want := "| `a.b` | restart | This \\| that. | 1 | 502 | `UNKNOWN` |\n"; !bytes.Contains(row, []byte(want)) {
-		t.Errorf("no row %q", want)
+func TestCodesStandInTheirGroups(t *testing.T) {
+	codes := codeList{
+		{Code: "e", Class: errcode.Restart, Exit: 9, HTTP: 502, WebStatus: "TIMEOUT", Advice: "E."},
+		{Code: "d", Class: errcode.Transient, Exit: 1, HTTP: 502, WebStatus: "GONE", Advice: "D."},
+		{Code: "c", Class: errcode.Restart, Exit: 1, HTTP: 504, WebStatus: "TIMEOUT", Advice: "C."},
+		{Code: "b", Class: errcode.Restart, Exit: 1, HTTP: 502, WebStatus: "GONE", Advice: "B."},
+		{Code: "a", Class: errcode.Restart, Exit: 1, HTTP: 502, WebStatus: "TIMEOUT", Advice: "A."},
+	}
+	for name, want := range map[string]string{
+		"errors.md": "### Exit code 1\n\n" +
+			"#### restart, HTTP 502\n\n- `a`: A.\n- `b`: B.\n\n" +
+			"#### restart, HTTP 504\n\n- `c`: C.\n\n" +
+			"#### transient, HTTP 502\n\n- `d`: D.\n\n" +
+			"### Exit code 9\n\n" +
+			"#### restart, HTTP 502\n\n- `e`: E.\n",
+		"porting.md": "| `GONE` | `b`, `d` |\n| `TIMEOUT` | `a`, `c`, `e` |\n",
+	} {
+		if page := rendered(t, name, codes); !strings.Contains(page, want) {
+			t.Errorf("%s lacks\n%s\nin\n%s", name, want, page)
+		}
+	}
+}
+
+func TestListItemWraps(t *testing.T) {
+	long := strings.Repeat("x", pageWidth-len("- a "))
+	got := listItem("a " + long + " b c")
+	if want := "- a " + long + "\n  b c"; got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }
