@@ -31,6 +31,9 @@ type candidate struct {
 	noted content.Checksum
 	// stored is the modification time that a copy of the file gets; its precision may be unknown.
 	stored content.Version
+	// undated means that an object has only the time of its upload. Its copies get that time, but it is not
+	// the time of the object's own source.
+	undated bool
 	// crc is the CRC-64 of the content, if isRead.
 	crc    uint64
 	isRead bool
@@ -106,7 +109,7 @@ func (t *task) areEqual(ctx context.Context, source, destination *candidate) (bo
 	source.describe(ctx, t.Path)
 	destination.describe(ctx, t.Path)
 	// A program that edits an object may keep the note of its earlier content, but not its time.
-	sameTime := source.stored.SameTime(&destination.stored) && !t.rules.RemoveSource
+	sameTime := source.stored.SameTime(&destination.stored) && !destination.undated && !t.rules.RemoveSource
 	if sameTime {
 		source.acceptNote()
 		destination.acceptNote()
@@ -174,6 +177,7 @@ func (c *candidate) describe(ctx context.Context, path string) {
 	if !c.scheme.HasBuckets() {
 		return
 	}
+	c.stored.ModTime = time.Time{} // the listing has that of the upload
 	req := c.at(path).Request()
 	req.Length = 0
 	resp, err := c.backend.Open(ctx, req)
@@ -199,6 +203,7 @@ func (c *candidate) describe(ctx context.Context, path string) {
 		c.noted = object.NotedMD5
 	}
 	c.stored.ModTime = object.Metadata.ModTime
+	c.undated = c.stored.ModTime.Equal(object.ModTime)
 	if c.stored.ModTime.Nanosecond() != 0 {
 		c.stored.Precision = time.Microsecond
 	}

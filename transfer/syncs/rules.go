@@ -370,14 +370,14 @@ func (r *Rules) decideUnknown(e *Entry) {
 	}
 }
 
-// provesEqual reports whether two files of equal size have the same MD5 or, if neither has an MD5,
-// the same modification time.
+// provesEqual reports whether two files of equal size have the same MD5 or, if neither has an MD5 or is in
+// a bucket, the same modification time.
 func (r *Rules) provesEqual(s, d *content.Version) bool {
 	if s.MD5() != "" || d.MD5() != "" {
 		return s.MD5() == d.MD5()
 	}
-	// These stores list the time of the upload, and have their checksums outside of the ETag.
-	if r.SourceScheme.HasProvider() || r.DestinationScheme.HasProvider() {
+	// A bucket lists the time of the upload, which tells nothing about the content.
+	if r.SourceScheme.HasBuckets() || r.DestinationScheme.HasBuckets() {
 		return false
 	}
 	return s.SameTime(d)
