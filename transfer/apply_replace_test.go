@@ -112,3 +112,15 @@ func TestReplaceIsForDownloadsAtRest(t *testing.T) {
 		t.Errorf("an upload: %v", err)
 	}
 }
+
+func TestReplaceRecordsTheAccountOfANewSource(t *testing.T) {
+	s := stoppedDownload()
+	s.Spec.Site = "http://first?"
+	spec := s.Spec
+	spec.Source.Place = place.Of("az://box/f.iso")
+	account := place.SiteLine("az", "http://account")
+	spec.Site = "?region=x" + account
+	if s, _, err := Apply(s, Replace{Spec: spec}, Context{}); err != nil || s.Spec.Site != "http://first?"+account {
+		t.Errorf("site %q, %v", s.Spec.Site, err)
+	}
+}

@@ -187,7 +187,7 @@ func (m *machine) replaceDownload(spec request.Spec, nonce string) {
 	digests := m.Digests()
 	spec.ID = old.ID
 	spec.Destination.Place = old.Destination.Place
-	spec.Site = old.Site
+	spec.Site = place.CompleteSite(old.Site, spec.Site)
 	m.Spec = spec
 	if spec.Source.Place != old.Source.Place || !slices.Equal(spec.Mirrors, old.Mirrors) {
 		m.sourcesReplaced()

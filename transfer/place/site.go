@@ -9,10 +9,18 @@ import "strings"
 // SiteLine returns the text that adds the endpoint of a scheme with a provider to a site.
 func SiteLine(scheme, endpoint string) string { return "\n" + scheme + " " + endpoint }
 
-// SplitSite returns the part of a site for S3, and the results of [SiteLine] that follow it.
-func SplitSite(site string) (s3, lines string) {
-	s3, _, _ = strings.Cut(site, "\n")
-	return s3, site[len(s3):]
+// CompleteSite returns a site with the servers of another one for the stores that it does not name.
+func CompleteSite(site, other string) string {
+	for _, s := range schemes {
+		switch server := s.SiteIn(other); {
+		case server == "" || s.SiteIn(site) != "":
+		case s.HasProvider():
+			site += SiteLine(s.Name, server)
+		default:
+			site = server + site
+		}
+	}
+	return site
 }
 
 // SiteIn returns the part of a site that applies to the scheme, or "".
@@ -24,6 +32,12 @@ func (s Scheme) SiteIn(site string) string {
 	return part
 }
 
+// ServerIn returns the endpoint that a site has for the scheme. It is "" for AWS.
+func (s Scheme) ServerIn(site string) string {
+	server, _, _ := strings.Cut(s.SiteIn(site), "?")
+	return strings.TrimRight(server, "/")
+}
+
 // IsOtherSite reports whether the settings name a different server than the one where work began. It ignores
 // a store for which one of the two sites names no server.
 func IsOtherSite(begun, wanted string) bool {
@@ -31,9 +45,7 @@ func IsOtherSite(begun, wanted string) bool {
 		if !s.HasBuckets() || s.SiteIn(begun) == "" {
 			continue
 		}
-		before, _, _ := strings.Cut(s.SiteIn(begun), "?")
-		now, _, _ := strings.Cut(s.SiteIn(wanted), "?")
-		if now != "" && now != before {
+		if now := s.ServerIn(wanted); now != "" && now != s.ServerIn(begun) {
 			return true
 		}
 	}
@@ -47,4 +59,13 @@ func (e End) AtSite(site string) End {
 		e.Account.S3.Endpoint = e.Scheme().SiteIn(site)
 	}
 	return e
+}
+
+// MovesBetween reports whether two sites put the end on different servers. An empty site tells nothing.
+func (e End) MovesBetween(a, b string) bool {
+	s := e.Scheme()
+	if !s.HasBuckets() || e.Account.HasOwnServer() || s.SiteIn(a) == "" || s.SiteIn(b) == "" {
+		return false
+	}
+	return s.ServerIn(a) != s.ServerIn(b)
 }

@@ -45,10 +45,11 @@ func (s *State) changeTo(spec *Spec, users Users) *SourceChange {
 	if !sameFolder(from.LocatedSource(), to.LocatedSource()) {
 		next.SameSource = false
 	}
-	if folderOf(from.LocatedSource()) != folderOf(to.LocatedSource()) || place.OtherUser(s.Users.Source, users.Source) {
+	sourceMoved, destinationMoved := movedEnds(from, to)
+	if sourceMoved || place.OtherUser(s.Users.Source, users.Source) {
 		next.SourceMoved = true
 	}
-	if folderOf(from.LocatedDestination()) != folderOf(to.LocatedDestination()) || place.OtherUser(s.Users.Destination, users.Destination) {
+	if destinationMoved || place.OtherUser(s.Users.Destination, users.Destination) {
 		next.DestinationMoved = true
 	}
 	next.Pending = true

@@ -129,7 +129,16 @@ func folderOf(e place.End) string {
 
 // SameEnds reports whether two normalized specs connect the same folders, so that the index of one is
 // valid for the other.
-func (s *Spec) SameEnds(o *Spec) bool { return ends(&s.Template) == ends(&o.Template) }
+func (s *Spec) SameEnds(o *Spec) bool {
+	source, destination := movedEnds(&s.Template, &o.Template)
+	return !source && !destination
+}
+
+// movedEnds reports which ends of two templates differ in their folder or their server.
+func movedEnds(from, to *request.Spec) (source, destination bool) {
+	moved := func(a, b place.End) bool { return folderOf(a) != folderOf(b) || a.MovesBetween(from.Site, to.Site) }
+	return moved(from.LocatedSource(), to.LocatedSource()), moved(from.LocatedDestination(), to.LocatedDestination())
+}
 
 // Equal reports whether two normalized specs have the same settings.
 func (s *Spec) Equal(o *Spec) bool { return reflect.DeepEqual(s, o) }
@@ -297,8 +306,8 @@ func (s *Spec) SharesDestination(o *Spec) bool {
 
 // destinationEndpoint returns the server of the destination, even if that is the default server.
 func (s *Spec) destinationEndpoint() string {
-	site, _, _ := strings.Cut(s.Template.Destination.Scheme().SiteIn(s.Template.Site), "?")
-	return cmp.Or(s.Template.Destination.Account.S3.Endpoint, strings.TrimRight(site, "/"))
+	to := s.Template.Destination
+	return cmp.Or(to.Account.S3.Endpoint, to.Scheme().ServerIn(s.Template.Site))
 }
 
 // NestedDestination returns the path of the destination within the source if the filter excludes it and the

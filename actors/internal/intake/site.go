@@ -1,7 +1,6 @@
 package intake
 
 import (
-	"cmp"
 	"context"
 	"time"
 
@@ -14,14 +13,12 @@ import (
 // siteOf returns the site for a transfer that is being created. If the transfer already
 // exists, it keeps its server, unless the current settings name a different one.
 func (in *Intake) siteOf(ctx context.Context, spec *request.Spec) string {
-	site, lines := place.SplitSite(in.Stores.For(ctx).SiteOf(spec))
-	_, inherited := place.SplitSite(spec.Site) // a large file belongs to the accounts of its sync
-	site += cmp.Or(inherited, lines)
+	site := place.CompleteSite(spec.Site, in.Stores.For(ctx).SiteOf(spec)) // a large file has the site of its sync
 	if site == "" {
 		return ""
 	}
 	if snap, err := in.Router.Get(ctx, spec.ID); err == nil && !place.IsOtherSite(snap.State.Spec.Site, site) {
-		return cmp.Or(snap.State.Spec.Site, site)
+		return place.CompleteSite(snap.State.Spec.Site, site)
 	}
 	return site
 }
