@@ -224,6 +224,7 @@ func (n *Node) openAccess(self []netip.AddrPort) error {
 			return err
 		}
 		n.access.Policy = network.ServerPolicy(allow, self)
+		n.access.Private = append(n.access.Private, credentialFiles()...) // a command may copy those of its user
 	}
 	return nil
 }

@@ -3,11 +3,14 @@ package node
 import (
 	"context"
 	"fmt"
+	"os"
 
 	"godwit/internal/network"
 	"godwit/node/attach"
+	"godwit/node/config"
 	"godwit/storage/backend"
 	"godwit/storage/backend/account"
+	"godwit/storage/backend/s3/aws"
 	"godwit/transfer/namespace"
 )
 
@@ -25,6 +28,19 @@ func ownAccounts() accounts {
 		own.environments[p.Scheme] = p.Environment()
 	}
 	return own
+}
+
+// credentialFiles returns the paths from which this process may read the credentials of object stores. Some may
+// be empty.
+func credentialFiles() []string {
+	home := config.HomeFolder(os.LookupEnv)
+	files := aws.SecretFiles(home)
+	for _, p := range providers {
+		if p.SecretFiles != nil {
+			files = append(files, p.SecretFiles(home)...)
+		}
+	}
+	return files
 }
 
 func findOwnToken(ctx context.Context, scheme string) (account.Token, error) {

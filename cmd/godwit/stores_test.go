@@ -18,6 +18,7 @@ import (
 	"godwit/internal/speedtest"
 	"godwit/storage/backend/account/accounttest"
 	"godwit/storage/backend/azure/azuretest"
+	"godwit/transfer/errcode"
 	"godwit/transfer/syncs"
 )
 
@@ -308,4 +309,34 @@ func TestNamespaceNeverGetsTheAccountOfTheNode(t *testing.T) {
 
 	serveStore(t, "az").use(t) // the service does not use the environment of the command
 	wantInOutput(t, exits(0, "ls", "az://bucket/"), "key")
+}
+
+func TestServiceHidesItsCredentialFiles(t *testing.T) {
+	w := newCopyWorld(t)
+	root := t.TempDir()
+	t.Setenv("HOME", root)
+	t.Setenv("AZURE_CONFIG_DIR", "")
+	secrets := map[string]string{".aws/sso/cache/token": "", ".azure/token": "", ".config/gcloud/token": ""}
+	for _, variable := range []string{
+		"GOOGLE_APPLICATION_CREDENTIALS", "AZURE_CLIENT_CERTIFICATE_PATH", "AZURE_FEDERATED_TOKEN_FILE", "AWS_SHARED_CREDENTIALS_FILE",
+	} {
+		t.Setenv(variable, filepath.Join(root, variable))
+		secrets[variable] = ""
+	}
+	writeFiles(t, root, secrets)
+	mustWrite(t, root+"/public", "")
+	own := w.exits(t, 0, "ls", "-r", root)
+	server := serveHere(t, root)
+	var served lockedBuffer
+	run(t.Context(), []string{"ls", "-r", root, "--server", server}, strings.NewReader(""), &served, &served)
+	wantInOutput(t, served.String(), "public")
+	for name := range secrets {
+		wantInOutput(t, own, name)
+		if strings.Contains(served.String(), name) {
+			t.Errorf("the service lists %s", name)
+		}
+		var out lockedBuffer
+		run(t.Context(), []string{"cp", root + "/" + name, root + "/copy", "--server", server}, strings.NewReader(""), &out, &out)
+		wantInOutput(t, out.String(), string(errcode.PathDenied))
+	}
 }

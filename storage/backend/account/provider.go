@@ -22,6 +22,9 @@ type Provider struct {
 	FromEnvironment func() (Settings, error)
 	// Variables has the prefixes of the environment variables that select an identity.
 	Variables []string
+	// SecretFiles returns the files and folders from which FindToken may read credentials, given the home
+	// folder. It may be nil.
+	SecretFiles func(home string) []string
 	// Complete checks settings, and derives an empty Endpoint or User from the other fields. Its result
 	// always has an endpoint. Its errors never quote the secret.
 	Complete func(Settings) (Settings, error)

@@ -5,7 +5,10 @@
 package azure
 
 import (
+	"cmp"
 	"context"
+	"os"
+	"path/filepath"
 
 	"godwit/storage/backend"
 	"godwit/storage/backend/account"
@@ -17,6 +20,7 @@ var Provider = account.Provider{
 	Scheme:          scheme,
 	FromEnvironment: fromEnvironment,
 	Variables:       []string{"AZURE_"},
+	SecretFiles:     secretFiles,
 	Complete:        complete,
 	FindToken:       findToken,
 	Driver: func(cfg account.Config) backend.Driver {
@@ -24,6 +28,15 @@ var Provider = account.Provider{
 			return &Backend{account: b, pool: cfg.Pool}
 		})
 	},
+}
+
+func secretFiles(home string) []string {
+	return []string{
+		os.Getenv("AZURE_CLIENT_CERTIFICATE_PATH"),
+		os.Getenv("AZURE_FEDERATED_TOKEN_FILE"),
+		cmp.Or(os.Getenv("AZURE_CONFIG_DIR"), filepath.Join(home, ".azure")),
+		cmp.Or(os.Getenv("AZD_CONFIG_DIR"), filepath.Join(home, ".azd")),
+	}
 }
 
 const (

@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"net/url"
 	"os"
+	"path/filepath"
 	"strings"
 	"time"
 
@@ -30,6 +31,7 @@ var Provider = account.Provider{
 	Scheme:          "gs",
 	FromEnvironment: fromEnvironment,
 	Variables:       []string{"GOOGLE_", "CLOUDSDK_"},
+	SecretFiles:     secretFiles,
 	Complete:        complete,
 	FindToken:       findToken,
 	Driver: func(cfg account.Config) backend.Driver {
@@ -38,6 +40,14 @@ var Provider = account.Provider{
 			return &Backend{account: b, pool: cfg.Pool, uploads: uploads}
 		})
 	},
+}
+
+func secretFiles(home string) []string {
+	return []string{
+		os.Getenv("GOOGLE_APPLICATION_CREDENTIALS"),
+		os.Getenv("CLOUDSDK_CONFIG"),
+		filepath.Join(home, ".config", "gcloud"),
+	}
 }
 
 func fromEnvironment() (account.Settings, error) {

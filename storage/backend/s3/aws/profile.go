@@ -144,6 +144,17 @@ func (p profile) named(name string) profile {
 func configFile() string      { return filePath("AWS_CONFIG_FILE", "config") }
 func credentialsFile() string { return filePath("AWS_SHARED_CREDENTIALS_FILE", "credentials") }
 
+// SecretFiles returns the files and folders from which credentials may be read, given the home folder.
+func SecretFiles(home string) []string {
+	return []string{
+		configFile(),
+		credentialsFile(),
+		os.Getenv("AWS_WEB_IDENTITY_TOKEN_FILE"),
+		os.Getenv("AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE"),
+		filepath.Join(home, ".aws"),
+	}
+}
+
 // filePath returns the path of an AWS file, or "" if there is no home folder to look in.
 func filePath(variable, name string) string {
 	if path := os.Getenv(variable); path != "" {
