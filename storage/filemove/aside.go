@@ -70,11 +70,12 @@ func Restore(ctx context.Context, aside File) (name string, err error) {
 	}
 	// Another call may have restored the file under a name that the caller has not listed.
 	original, tag, _ := place.ParseAside(aside.name())
-	name = candidate(original, tag, 1)
-	if now, err := aside.sibling(name).entry(ctx); now == nil {
-		return "", err
+	spare := map[string]bool{}
+	for n := 1; n < maxNames; n++ {
+		spare[candidate(original, tag, n)] = true
 	}
-	return name, nil
+	name, _, err = aside.parent().find(ctx, spare)
+	return name, err
 }
 
 // restore tries a number of names, and fails with dest.exists if all are taken.

@@ -65,18 +65,29 @@ func (f File) entry(ctx context.Context) (*content.Version, error) {
 	if local, ok := f.Backend.(backend.FileSystem); ok {
 		return versionOf(local.Lstat(ctx, f.At))
 	}
-	lister, ok := f.Backend.(backend.Lister)
-	if !ok || f.At.Scheme().HasBuckets() {
+	if _, lists := f.Backend.(backend.Lister); !lists || f.At.Scheme().HasBuckets() {
 		return versionOf(f.Backend.Stat(ctx, f.At))
 	}
-	name := f.name()
-	isOther := func(path string) bool { return strings.TrimSuffix(path, "/") != name }
-	for info, err := range lister.List(ctx, f.parent().At, backend.ListOptions{Skip: isOther}) {
-		if info.Path == "" || !isOther(info.Path) {
-			return versionOf(info, err)
+	_, now, err := f.parent().find(ctx, map[string]bool{f.name(): true})
+	return now, err
+}
+
+// find lists a folder, and returns the first entry that has one of the names, or "" and nil.
+func (f File) find(ctx context.Context, names map[string]bool) (string, *content.Version, error) {
+	lister, ok := f.Backend.(backend.Lister)
+	if !ok {
+		return "", nil, errcode.Errorf(errcode.NotRemoved, "%s cannot be listed", f.shown())
+	}
+	isOther := func(path string) bool { return !names[strings.TrimSuffix(path, "/")] }
+	for info, err := range lister.List(ctx, f.At, backend.ListOptions{Skip: isOther}) {
+		if info.Path != "" && isOther(info.Path) {
+			continue
+		}
+		if now, err := versionOf(info, err); now != nil || err != nil {
+			return info.Path, now, err
 		}
 	}
-	return nil, nil
+	return "", nil, nil
 }
 
 // versionOf converts the result of describing a file.

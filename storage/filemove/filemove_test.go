@@ -198,3 +198,18 @@ func FuzzNames(f *testing.F) {
 		}
 	})
 }
+
+func TestRestoreFindsAFileUnderALaterSpareName(t *testing.T) {
+	dir := t.TempDir()
+	src := copied(t, dir+"/f", "text")
+	aside := setAside(t, src)
+	want := candidate("f", tagOf(&src.Version), 2)
+	must(t, os.Rename(aside.At.Path(), filepath.Join(dir, want)))
+	if name, err := Restore(t.Context(), aside); name != want || err != nil {
+		t.Errorf("got %q, %v, want %q", name, err, want)
+	}
+	must(t, os.Rename(filepath.Join(dir, want), dir+"/other"))
+	if name, err := Restore(t.Context(), aside); name != "" || err != nil {
+		t.Errorf("got %q, %v for a file that is gone", name, err)
+	}
+}

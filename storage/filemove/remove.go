@@ -106,7 +106,7 @@ func (c *Copied) takeLocked(ctx context.Context, dispose disposal) error {
 	case now == nil && !renamed:
 		return c.takeInPlace(ctx, dispose)
 	case now == nil: // the server hides the new name, or the file was restored
-		if _, err := Restore(ctx, aside); err != nil {
+		if _, err := restore(ctx, aside, maxNames); err != nil {
 			return err
 		}
 		return c.takeInPlace(ctx, dispose)
