@@ -41,6 +41,11 @@ func (f *failure) of(op, key string) error {
 	return &storage.Error{Op: op, Name: key, Kind: f.kind, Err: f.err}
 }
 
+// at returns the failure with the URL of its database.
+func (f *failure) at(database string) *failure {
+	return &failure{f.kind, fmt.Errorf("%s: %w", database, f.err)}
+}
+
 // connectFailure classifies an error that occurred before a request was sent.
 func connectFailure(err error) *failure {
 	if refusal, ok := errors.AsType[*pgconn.PgError](err); ok {

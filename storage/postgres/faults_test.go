@@ -150,3 +150,17 @@ func TestUnreplicatedCommitStaysInvisible(t *testing.T) {
 	check(t, standby.Start())
 	await(t, server, s.query("SELECT 1 FROM {schema}.godwit_records WHERE key = 'k'").sql)
 }
+
+func TestOutageNamesTheDatabase(t *testing.T) {
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	check(t, err)
+	defer listener.Close()
+	go func() {
+		for conn, err := listener.Accept(); err == nil; conn, err = listener.Accept() {
+			conn.Close()
+		}
+	}()
+	database := listener.Addr().String() + "/jobs"
+	s := open(t, "postgres://user:"+postgrestest.Password+"@"+database)
+	wantError(t, get(t.Context(), s, "k"), storage.ErrUnavailable, "postgres://"+database)
+}

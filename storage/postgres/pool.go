@@ -24,9 +24,12 @@ const (
 // pool holds the connections of a store.
 type pool struct {
 	leases, others *puddle.Pool[*pgconn.PgConn]
+	// database is the URL for messages, which has no password.
+	database string
 }
 
 func newPool(cfg *Config) (p pool, err error) {
+	p.database = cfg.String()
 	settings := puddle.Config[*pgconn.PgConn]{Constructor: cfg.connect, Destructor: disconnect, MaxSize: leaseConnections}
 	if p.leases, err = puddle.NewPool(&settings); err != nil {
 		return p, err

@@ -42,7 +42,7 @@ func (p pool) read(ctx context.Context, statements ...statement) ([]*pgconn.Resu
 func (p pool) write(ctx context.Context, statements ...statement) ([]*pgconn.Result, *failure) {
 	conn, err := p.acquire(ctx)
 	if err != nil {
-		return nil, connectFailure(err)
+		return nil, connectFailure(err).at(p.database)
 	}
 	if err := storage.CheckPrecondition(ctx); err != nil { // the lease may have expired during the wait
 		conn.Release()
@@ -51,7 +51,7 @@ func (p pool) write(ctx context.Context, statements ...statement) ([]*pgconn.Res
 	results, err := transact(ctx, conn.Value(), statements)
 	if err != nil {
 		p.discard(ctx, conn, err)
-		return nil, requestFailure(err)
+		return nil, requestFailure(err).at(p.database)
 	}
 	conn.Release()
 	return results, nil
