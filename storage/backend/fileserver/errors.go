@@ -18,6 +18,9 @@ func errFolder() error {
 
 func errNotReopened() error { return StartOver("the server does not open the partial file again") }
 
+// UseInPlace is the advice to write without a temporary file, which a move refuses to do.
+const UseInPlace = "use --inplace (for a move: cp --inplace, then check and rm)"
+
 // errTaken returns the error for a temporary file that disappeared from the server after it was
 // closed. The error's code prevents the content from being sent again.
 func errTaken(traits Traits) error {
@@ -25,7 +28,7 @@ func errTaken(traits Traits) error {
 	if traits.Resume == ResumeNever { // there are no in-place uploads to such a server
 		e.Message += "; it may have processed the file"
 	} else {
-		e.Message += "; use --inplace to write under the final name"
+		e.Message += "; to write under the final name, " + UseInPlace
 	}
 	return e
 }

@@ -218,7 +218,7 @@ func (a *attempt) mayWrite(there Entry) error {
 		return nil // the server will refuse to replace a file
 	case traits.CreatesExclusively:
 		return errcode.Errorf(errcode.Status, "the server does not tell whether the file exists, and a rename could replace it; "+
-			"check the path, or use --inplace or --if-exists overwrite")
+			"check the path, use --if-exists overwrite, or "+UseInPlace)
 	}
 	return errcode.Errorf(errcode.Status, "the server does not tell whether the file exists, and the upload could replace it; "+
 		"check the path, or use --if-exists overwrite")

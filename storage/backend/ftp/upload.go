@@ -218,7 +218,7 @@ func (c *uploadConn) Explain(err error) *upload.Failure {
 	default:
 		text := "the server does not let this user write there (" + err.Error() + "); a path from the root is written ftp://HOST//PATH"
 		if c.partial != c.destination {
-			text += "; if the server accepts only certain file names, use --inplace (for a move: cp --inplace, then check and rm)"
+			text += "; if the server accepts only certain file names, " + fileserver.UseInPlace
 		}
 		err = errcode.Errorf(errcode.Status, "%s", text)
 	}

@@ -336,7 +336,7 @@ func (c *uploadConn) Explain(err error) *upload.Failure {
 			text += "; a path in the home folder is written sftp://HOST/~/PATH"
 		}
 		if c.partial != c.destination {
-			text += "; if the server accepts only certain file names, use --inplace (for a move: cp --inplace, then check and rm)"
+			text += "; if the server accepts only certain file names, " + fileserver.UseInPlace
 		}
 		err = errcode.Errorf(errcode.Status, "%s", text)
 	default:

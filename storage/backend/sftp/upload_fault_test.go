@@ -389,7 +389,7 @@ func TestUploadToServerThatTakesFiles(t *testing.T) {
 		b.Replace = replace
 		taken := b.takeOnClose()
 		f := b.once(t)
-		if f == nil || f.Err.Code != errcode.MaybeDuplicate || !strings.Contains(f.Err.Message, "--inplace") {
+		if f == nil || f.Err.Code != errcode.MaybeDuplicate || !strings.Contains(f.Err.Message, "--inplace (for a move: cp") {
 			t.Errorf("with a temporary file: %+v", f)
 		}
 		b.Session = upload.Upload{}.Session
