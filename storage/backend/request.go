@@ -64,8 +64,7 @@ func (r *Request) Location() Location {
 	return Location{End: place.End{Place: place.Of(r.URL), Headers: r.Headers, Network: r.Network}}
 }
 
-// DescribesOnly reports whether a request asks for no content. Only SFTP and FTP servers are asked
-// for a range of length 0.
+// DescribesOnly reports whether a request asks for no content.
 func (r *Request) DescribesOnly() bool { return r.Method == http.MethodHead || r.Length == 0 }
 
 // Retried returns a context whose requests may retry a login that was refused at or before the

@@ -48,7 +48,9 @@ func (p *page) removeIfEmpty(ctx context.Context, folder string) {
 			return
 		}
 	}
-	p.destination.removeEmpty(ctx, folder+"/")
+	if x := p.destination; !x.scheme.HasBuckets() || x.keepsFolders(ctx) {
+		x.removeEmpty(ctx, folder+"/")
+	}
 }
 
 // keepsFolders reports whether the end is a bucket with real folders.
@@ -58,6 +60,7 @@ func (x *end) keepsFolders(ctx context.Context) bool {
 }
 
 // removeEmpty tries to remove a folder if it is empty. Its path ends in a slash, or is "" for the end itself.
+// In a bucket it also removes an object that only marks the folder.
 func (x *end) removeEmpty(ctx context.Context, folder string) {
 	at := x.at(folder)
 	at.Place = place.Of(strings.TrimSuffix(at.URL(), "/"))
@@ -67,8 +70,10 @@ func (x *end) removeEmpty(ctx context.Context, folder string) {
 		_ = x.wholeLocal.RemoveFolder(ctx, at)
 	case x.local != nil:
 		_ = x.local.RemoveFolder(ctx, at)
-	case x.keepsFolders(ctx):
-		_ = remover.RemoveFolder(ctx, at)
+	case removes && x.scheme.HasBuckets():
+		if strings.Contains(at.Name(), "/") { // the bucket itself stays
+			_ = remover.RemoveFolder(ctx, at)
+		}
 	case removes && !x.scheme.IsStore():
 		// Some servers remove folders together with their content.
 		if empty, _ := x.isEmpty(ctx, x.at(folder)); empty {

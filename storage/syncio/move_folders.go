@@ -103,24 +103,10 @@ func (s *Syncer) RemoveSourceFolders(ctx context.Context, guard func(context.Con
 	} else {
 		folders = s.listTree(ctx, x).folders
 	}
-	remove := x.removeEmpty
-	if x.scheme.HasBuckets() {
-		remove = x.removeMarker
-	}
 	for _, folder := range slices.Backward(slices.Sorted(maps.Keys(folders))) {
 		if cmp.Or(ctx.Err(), p.guard(ctx)) != nil {
 			return
 		}
-		remove(ctx, folder)
-	}
-}
-
-// removeMarker is like removeEmpty for a bucket, and also removes an object that only marks a folder.
-func (x *end) removeMarker(ctx context.Context, folder string) {
-	at := x.at(folder)
-	at.Place = place.Of(strings.TrimSuffix(at.URL(), "/"))
-	isBucket := !strings.Contains(at.Name(), "/")
-	if remover, ok := x.backend.(backend.FolderRemover); ok && !isBucket {
-		_ = remover.RemoveFolder(ctx, at)
+		x.removeEmpty(ctx, folder)
 	}
 }
