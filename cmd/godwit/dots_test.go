@@ -36,3 +36,11 @@ func TestParentOfALinkedCurrentFolder(t *testing.T) {
 		t.Errorf("the folder has %q", got)
 	}
 }
+
+func TestDotsInRemovals(t *testing.T) {
+	playSituations(t, []situation{
+		{name: "missing folder", before: "f=1", commands: "rm missing/../f", code: 2},
+		{name: "file as a folder", before: "f=1", commands: "rm -r --yes f/.", code: 2},
+		{name: "link", before: "d/f=1 link->d", commands: "rm -r --yes link/.", after: "d/ link->d"},
+	})
+}

@@ -28,10 +28,7 @@ func (c *command) locateExactly(arg string) (end, error) {
 	case err != nil:
 		return e, err
 	case e.remote == "" && !strings.Contains(e.URL(), "://"):
-		if arg, err = resolveDots(arg); err != nil {
-			return e, err
-		}
-		url, err := pathURL(arg)
+		url, err := exactPathURL(arg)
 		if err != nil {
 			return e, err
 		}
@@ -43,27 +40,29 @@ func (c *command) locateExactly(arg string) (end, error) {
 	return e, nil
 }
 
-// resolveDots resolves a path up to its last ".." or its final "." as the operating system does. After a
-// symbolic link, the text alone would name another file.
-func resolveDots(path string) (string, error) {
-	slashed := "/" + strings.TrimRight(path, "/") + "/"
-	cut := strings.LastIndex(slashed, "/../") + len("..")
-	if strings.HasSuffix(slashed, "/./") {
-		cut = len(path)
-	} else if !strings.Contains(slashed, "/../") {
-		return path, nil
-	}
-	folder := path[:cut]
-	if !filepath.IsAbs(folder) {
-		current, err := os.Getwd()
-		if err != nil {
-			return "", cli.Unreadable("the current folder", err)
+// exactPathURL is like pathURL, but a name before ".." must be a folder, and a path that ends in "." or ".."
+// never names a symbolic link.
+func exactPathURL(path string) (string, error) {
+	if i := strings.LastIndex(path+"/", "/../"); i >= 0 {
+		if _, err := os.Stat(path[:i] + "/.."); err != nil {
+			return "", cli.Unreadable("PLACE", err)
 		}
-		folder = current + "/" + folder
 	}
-	folder, err := filepath.EvalSymlinks(folder)
+	if !endsInDots(path) {
+		return pathURL(path)
+	}
+	folder, err := address.Abs(path)
+	if err == nil {
+		folder, err = filepath.EvalSymlinks(folder + "/.")
+	}
 	if err != nil {
 		return "", cli.Unreadable("PLACE", err)
 	}
-	return folder + path[cut:], nil
+	return pathURL(folder)
+}
+
+// endsInDots reports whether the last name of a path is "." or "..".
+func endsInDots(path string) bool {
+	name := filepath.Base(path)
+	return path != "" && (name == "." || name == "..")
 }

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"path"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -144,7 +143,7 @@ func (c *command) removalTargets(ctx context.Context, args []string) (targets []
 		return nil, cli.Usagef("--files-from names the files of one folder; give one PLACE")
 	}
 	for _, arg := range args {
-		t := &removalTarget{wildcard: c.wildcardOf(arg), stays: path.Base(arg) == "." || path.Base(arg) == ".."}
+		t := &removalTarget{wildcard: c.wildcardOf(arg), stays: endsInDots(arg)}
 		if t.wildcard != nil {
 			if strings.HasSuffix(arg, "/") && !c.recursive {
 				return nil, cli.Usagef("a pattern that ends in a slash matches folders; remove them and their content with -r")
