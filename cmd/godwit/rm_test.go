@@ -164,3 +164,8 @@ func TestRmReportsTheRefusalOfAServer(t *testing.T) {
 		t.Errorf("the server has %v, want only the locked file", left)
 	}
 }
+
+func TestRmIgnoresTheVariableOfGlob(t *testing.T) {
+	t.Setenv("GODWIT_GLOB", "true")
+	playSituations(t, []situation{{name: "brackets", before: "a1=1", commands: "rm a[1]", code: 4}})
+}

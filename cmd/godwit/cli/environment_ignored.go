@@ -15,7 +15,7 @@ var withoutVariable = map[string]string{
 	"put":         "dry-run s3-header",
 	"cp":          selectionFlags + " dry-run sort-first recursive backup-dir compare links perms",
 	"mv":          "recursive",
-	"rm":          "recursive",
+	"rm":          "recursive glob",
 	"ls":          "digest",
 	"sync":        "connections digest s3-header sort-first total-rate",
 	"sync create": "connections digest s3-header sort-first total-rate",
