@@ -30,7 +30,7 @@ type remoteRegistry struct {
 	Check func(ns string, r *remote.Remote) *errcode.Error
 	// Users returns the work that needs a remote; see [actors.System.UsersOfRemote].
 	Users func(ctx context.Context, name string) ([]string, error)
-	// CheckMove is asked before a remote gets another root, server or user.
+	// CheckMove is asked before a remote is created, or gets another root, server or user.
 	CheckMove func(ctx context.Context, r *remote.Remote) error
 
 	cache sync.Map // from qualified name to *entry
@@ -165,7 +165,7 @@ func (g *remoteRegistry) Create(ctx context.Context, wanted remote.Remote) (remo
 		*r = wanted
 		r.Created = time.Now().UTC()
 		r.Updated = r.Created
-		return nil
+		return g.CheckMove(ctx, r) // syncs may be left from a removed remote of this name
 	})
 	if errors.Is(err, errSameRemote) {
 		err = nil

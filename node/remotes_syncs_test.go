@@ -122,5 +122,11 @@ func TestOnlyOneNamespaceDeletesAtADestination(t *testing.T) {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("the move of %s gets %v", name, err)
 		}
+		if err := web.c.DeleteRemote(p.ctx, name, true); err != nil {
+			t.Fatal(err)
+		}
+		if _, err = web.c.CreateRemote(p.ctx, s3Remote(name, lake)); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("the new remote %s gets %v", name, err)
+		}
 	}
 }
