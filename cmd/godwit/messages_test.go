@@ -110,3 +110,37 @@ func TestHangupDoesNotStopANodeWithoutFiles(t *testing.T) {
 		t.Errorf("serve ended with exit code %d", code)
 	}
 }
+
+func TestSyncPrintsTheSecretOfItsWebhookOnce(t *testing.T) {
+	w := newCopyWorld(t)
+	hook := site(t, func(http.ResponseWriter, *http.Request) {})
+	w.addState(t, []string{"a/f=1"})
+	w.succeeds(t, "sync", "a", "b")
+	wantInOutput(t, w.exits(t, 0, "sync", "a", "b", "--webhook", hook), "whsec_")
+	if out := w.exits(t, 0, "sync", "a", "b", "--webhook", hook); strings.Contains(out, "whsec_") {
+		t.Errorf("the secret is printed again:\n%s", out)
+	}
+}
+
+func TestMessagesNameTheRightPlace(t *testing.T) {
+	playSituations(t, []situation{
+		{name: "name that is no key", before: "a/caf\xe9=1 a/b=2", commands: "put a s3://one/", code: 2, says: `a/caf\xe9`},
+		{name: "missing DST", before: "a/", commands: "check a b", code: 4, says: "[dest.missing]"},
+		{
+			name:     "archive",
+			before:   "a/f=1",
+			commands: "sync a b --archive-dir c",
+			says:     "1 moved to the archive folder",
+			after:    "a/ b/f=1 c/f=1",
+		},
+	})
+}
+
+func TestPartSizeBelowTheMinimumOfAStore(t *testing.T) {
+	w := newCopyWorld(t)
+	serveStore(t, "gs").use(t)
+	source := fileWith(t, "text")
+	for _, command := range []string{"put", "cp"} {
+		wantInOutput(t, w.exits(t, 2, command, source, "gs://bucket/", "--part-size", "128KiB"), "part_size.invalid")
+	}
+}

@@ -102,8 +102,7 @@ func (c *command) check(ctx context.Context, args []string) error {
 		// Nothing has shown that DST exists.
 		absent := probe(ctx, s, &pb.ListEntriesRequest{Place: req.GetDestination(), AnyIndex: req.GetAnyIndex()})
 		if client.CodeOf(absent) == string(errcode.SourceMissing) {
-			absent = cli.WithLocation(cli.WithAdvice(absent, "Check the URL or path of DST."), "destination: "+to.shown())
-			absent = c.adviseOfWildcard(absent, args[1])
+			absent = c.missingDestination(absent, to, args[1])
 			if counts.GetMissing() == 0 {
 				return absent
 			}
@@ -117,6 +116,21 @@ func (c *command) check(ctx context.Context, args []string) error {
 		return c.summarizeCheck(counts)
 	})
 }
+
+// missingDestination converts the error of listing DST, which has the code of a missing source.
+func (c *command) missingDestination(err error, to end, arg string) error {
+	e := &cli.Error{
+		Code:    string(errcode.DestMissing),
+		Message: "destination: " + to.shown() + ": " + cli.Describe(err).GetMessage(),
+		Advice:  "Check the URL or path of DST.",
+	}
+	if c.wildcardOf(arg) != nil {
+		e.Advice = noWildcards
+	}
+	return cli.WithExit(e, errcode.SourceMissing.Info().Exit)
+}
+
+const noWildcards = "'godwit check' takes no wildcards. Name the folders, and select files with --include PATTERN."
 
 var errNothingSelected = &cli.Error{
 	Code:    string(errcode.SourceMissing),
@@ -133,7 +147,7 @@ func (c *command) adviseOfWildcard(err error, arg string) error {
 	return &cli.Error{
 		Code:    e.GetCode(),
 		Message: e.GetMessage(),
-		Advice:  "'godwit check' takes no wildcards. Name the folders, and select files with --include PATTERN.",
+		Advice:  noWildcards,
 	}
 }
 

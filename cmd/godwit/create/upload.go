@@ -96,6 +96,9 @@ func downloadToStore(t *pb.Transfer, f *file) error {
 		if f.nameInFolder == "" {
 			return cli.Usagef("give the object a name: s3://bucket/key")
 		}
+		if why := f.to.Scheme().RefusesName(f.nameInFolder); why != "" {
+			return errcode.Invalid(errcode.Key, "destination", "%s: %s", cli.ShownPath(f.nameInFolder), why)
+		}
 		t.Destination.Url = place.BelowURL(strings.TrimSuffix(url, "/")+"/", f.nameInFolder)
 	}
 	if f.from.isStream() {

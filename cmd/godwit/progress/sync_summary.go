@@ -41,6 +41,9 @@ func skipped(c *pb.SyncCounts) string {
 func OtherSyncCounts(m *pb.Sync) string {
 	c := m.GetCounts()
 	removed := "removed from the source"
+	if m.GetArchiveDir() != "" {
+		removed = "moved to the archive folder"
+	}
 	if m.GetDryRun() {
 		removed = "would be " + removed
 	}

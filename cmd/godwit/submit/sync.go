@@ -36,11 +36,15 @@ func RunSync(ctx context.Context, j *Job, s *session.Session, want *pb.Sync) err
 }
 
 func runSync(ctx context.Context, j *Job, s *session.Session, want *pb.Sync, once bool) error {
+	var hadWebhook []string
+	if hook := want.GetWebhook(); hook != nil && hook.GetSecret() == "" {
+		hadWebhook = syncsWithWebhook(ctx, s)
+	}
 	m, err := s.CreateSync(ctx, &pb.CreateSyncRequest{Sync: want, Replace: true, Run: true})
 	if err != nil {
 		return err
 	}
-	if secret := m.GetWebhook().GetSecret(); secret != "" && !want.GetDryRun() {
+	if secret := m.GetWebhook().GetSecret(); secret != "" && !want.GetDryRun() && !slices.Contains(hadWebhook, m.GetName()) {
 		fmt.Fprintf(j.App.Stderr, "The secret that signs the webhook's deliveries: %s\n", secret)
 	}
 	if other := m.GetPredecessor(); other != "" && !j.Quiet.Quiet && j.App.Format == cli.Table {
@@ -50,6 +54,17 @@ func runSync(ctx context.Context, j *Job, s *session.Session, want *pb.Sync, onc
 		j.App.Warn("the server has an earlier version and resumes an unfinished run: changes since its listing are copied by the next run")
 	}
 	return syncFollower{Job: j, s: s, works: true, once: once, again: cli.SameCommand(j.App.Args), listsFiles: len(want.GetFilter().GetFiles()) > 0}.finish(ctx, m)
+}
+
+// syncsWithWebhook returns the names of the syncs that have a webhook, as far as they can be listed. Their
+// secrets are not printed again, because the output of a repeated command ends up in logs.
+func syncsWithWebhook(ctx context.Context, s *session.Session) (names []string) {
+	for m, err := range s.Syncs(ctx) {
+		if err == nil && m.GetWebhook() != nil {
+			names = append(names, m.GetName())
+		}
+	}
+	return names
 }
 
 // RunSyncOnce is like [RunSync], but then removes the sync unless there is something to resume or to report.
