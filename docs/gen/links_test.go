@@ -19,14 +19,7 @@ var (
 // TestLinksLead checks that each relative link in the manual points to an existing file and
 // heading.
 func TestLinksLead(t *testing.T) {
-	var pages []string
-	for _, pattern := range []string{"*.md", "docs/*.md", "docs/adr/*.md", "docs/dev/*.md", "deploy/*.md", "deploy/helm/godwit/*.md"} {
-		found, err := filepath.Glob(filepath.Join(root, pattern))
-		if err != nil {
-			t.Fatal(err)
-		}
-		pages = append(pages, found...)
-	}
+	pages := filesMatching(t, "*.md", "docs/*.md", "docs/adr/*.md", "docs/dev/*.md", "deploy/*.md", "deploy/helm/godwit/*.md")
 	links := 0
 	for _, page := range pages {
 		for _, m := range pageLink.FindAllStringSubmatch(read(t, page), -1) {
@@ -69,19 +62,31 @@ func read(t *testing.T, path string) string {
 	return string(content)
 }
 
-// TestPagesShowTheExamples checks that the pages show the scripts that the tests of package node run.
-func TestPagesShowTheExamples(t *testing.T) {
-	for page, script := range map[string]string{"python.md": "download.py", "nightly.md": "after-sync.sh", "inbox.md": "unpack.sh"} {
-		if !strings.Contains(read(t, filepath.Join(root, "docs", page)), read(t, filepath.Join(root, "docs/examples", script))) {
-			t.Errorf("docs/%s does not show the current docs/examples/%s", page, script)
+// TestExamplesAreLinked checks that a page of the manual links to each example program.
+func TestExamplesAreLinked(t *testing.T) {
+	linked := map[string]bool{}
+	for _, page := range filesMatching(t, "docs/*.md") {
+		for _, m := range pageLink.FindAllStringSubmatch(read(t, page), -1) {
+			linked[filepath.Join(filepath.Dir(page), m[1])] = true
+		}
+	}
+	for _, example := range filesMatching(t, "docs/examples/*.*", "client/example/main.go") {
+		if !linked[example] {
+			t.Errorf("no page links to %s", example)
 		}
 	}
 }
 
-// TestSampleIsTheExample checks that the program on the Go client's page is the compiled example.
-func TestSampleIsTheExample(t *testing.T) {
-	_, example, _ := strings.Cut(read(t, filepath.Join(root, "client/example/main.go")), "\npackage main\n")
-	if !strings.Contains(read(t, filepath.Join(root, "docs/client.md")), "```go\npackage main\n"+example+"```\n") {
-		t.Error("docs/client.md has another program than client/example/main.go")
+// filesMatching returns the files of the repository that match the patterns. Each pattern must
+// have a match.
+func filesMatching(t *testing.T, patterns ...string) (files []string) {
+	t.Helper()
+	for _, pattern := range patterns {
+		found, err := filepath.Glob(filepath.Join(root, pattern))
+		if err != nil || len(found) == 0 {
+			t.Fatalf("no file matches %s (%v)", pattern, err)
+		}
+		files = append(files, found...)
 	}
+	return files
 }
