@@ -5,20 +5,17 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
-	"os"
-	"strings"
 	"testing"
 	"time"
 
 	standardwebhooks "github.com/standard-webhooks/standard-webhooks/libraries/go"
 )
 
-// What follows up to the second line of dashes is in docs/tasks.md.
-// ----
+// docs/tasks.md links to this file as the example of a receiver.
 
-// receive returns a webhook handler. It calls handle for each verified message
-// whose id is new, as reported by first.
-func receive(secret string, first func(id string) bool, handle func(event []byte) error) (http.Handler, error) {
+// receive returns a webhook handler. It calls handle for each verified message.
+// A message can arrive twice, so handle should skip the ids that it has handled successfully.
+func receive(secret string, handle func(id string, event []byte) error) (http.Handler, error) {
 	hook, err := standardwebhooks.NewWebhook(secret)
 	if err != nil {
 		return nil, err
@@ -35,26 +32,24 @@ func receive(secret string, first func(id string) bool, handle func(event []byte
 			http.Error(w, "not signed with our secret, or too old", http.StatusUnauthorized)
 			return
 		}
-		if first(r.Header.Get("webhook-id")) {
-			if err := handle(body); err != nil {
-				http.Error(w, "try again later", http.StatusServiceUnavailable)
-				return
-			}
+		if err := handle(r.Header.Get("webhook-id"), body); err != nil {
+			http.Error(w, "try again later", http.StatusServiceUnavailable)
+			return
 		}
 		w.WriteHeader(http.StatusNoContent)
 	}), nil
 }
 
-// ----
-
 func TestSampleReceiver(t *testing.T) {
 	seen := map[string]bool{}
 	handled := 0
-	h, err := receive(goodSecret, func(id string) bool {
-		again := seen[id]
-		seen[id] = true
-		return !again
-	}, func([]byte) error { handled++; return nil })
+	h, err := receive(goodSecret, func(id string, _ []byte) error {
+		if !seen[id] {
+			handled++
+			seen[id] = true
+		}
+		return nil
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -89,20 +84,5 @@ func TestSampleReceiver(t *testing.T) {
 		if w.Code != tt.status || handled != tt.handled {
 			t.Errorf("%s: %d, handled %d", tt.name, w.Code, handled)
 		}
-	}
-}
-
-func TestSampleIsInTheDocumentation(t *testing.T) {
-	source, err := os.ReadFile("sample_test.go")
-	if err != nil {
-		t.Fatal(err)
-	}
-	page, err := os.ReadFile("../../docs/tasks.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	sample := strings.Split(string(source), "// ----\n")[1]
-	if !strings.Contains(string(page), "```go\n"+strings.Trim(sample, "\n")+"\n```\n") {
-		t.Error("docs/tasks.md has another sample")
 	}
 }
