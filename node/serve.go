@@ -30,6 +30,7 @@ func (n *Node) openAPI() error {
 		Sets:           n.engine,
 		Syncs:          &n.engine.syncs,
 		Places:         n.backendsOf,
+		Roots:          func(ns string) []string { return n.scopes.of(ns).rules.Roots },
 		Remotes:        n.remotes,
 		Spooler:        n.engine,
 		Commands:       n.taskActions.commands.Has,

@@ -29,6 +29,8 @@ type Config struct {
 	Sets    Sets
 	Spooler Spooler
 	Places  Places
+	// Roots returns the file roots of a namespace. It is required with Teams.
+	Roots func(namespace string) []string
 	// Remotes is nil for a node that has none.
 	Remotes Remotes
 	// Syncs is nil for a node that has none.
@@ -160,7 +162,7 @@ func routes(cfg Config, svc *service, guard gate.Guard) http.Handler {
 	}
 	if cfg.Teams != nil {
 		service(godwitv1connect.TeamServiceName, func() (string, http.Handler) {
-			return godwitv1connect.NewTeamServiceHandler(teamService{cfg.Teams, cfg.Tokens != nil}, options)
+			return godwitv1connect.NewTeamServiceHandler(teamService{cfg.Teams, cfg.Roots, cfg.Tokens != nil}, options)
 		})
 	}
 	serve(rest.Prefix, func() http.Handler { return svc.plain(closed, guard) })

@@ -19,6 +19,7 @@ import (
 // teamService implements TeamService.
 type teamService struct {
 	teams *auth.Registry
+	roots func(namespace string) []string
 	// authenticates is false for a node without authentication.
 	authenticates bool
 }
@@ -38,14 +39,18 @@ func (t teamService) GetCaller(ctx context.Context, _ *connect.Request[pb.GetCal
 		return nil, err
 	}
 	s := gate.SessionOf(ctx)
-	return connect.NewResponse(&pb.Caller{
+	m := &pb.Caller{
 		Name:       s.Name,
 		Role:       string(s.Role),
 		Namespace:  s.Namespace,
 		Namespaces: selectable(s, snapshot),
 		Methods:    s.Methods(),
 		ExpireTime: record.Timestamp(s.Expires),
-	}), nil
+	}
+	if slices.Contains(m.GetMethods(), "PlaceService/ListEntries") {
+		m.Roots = t.roots(s.Namespace)
+	}
+	return connect.NewResponse(m), nil
 }
 
 func selectable(s gate.Session, snapshot *auth.Snapshot) []string {

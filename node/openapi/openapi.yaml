@@ -2743,6 +2743,11 @@ components:
         role:
           description: 'The caller''s highest role in the namespace: a role of Token, or "root".'
           type: string
+        roots:
+          description: The absolute paths of the namespace's file roots. Empty if the caller may not list files.
+          items:
+            type: string
+          type: array
       type: object
     CancelSyncRequest:
       additionalProperties: false
@@ -4778,6 +4783,10 @@ components:
           type: array
         onlyDryRuns:
           description: 'Output only: dry_run is a stored setting, so no run of this sync copies anything.'
+          readOnly: true
+          type: boolean
+        overdue:
+          description: 'Output only: true if two scheduled runs were due since the last success; absent otherwise.'
           readOnly: true
           type: boolean
         paused:

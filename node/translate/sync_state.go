@@ -41,6 +41,9 @@ func ToSync(s *syncs.State, run *syncs.Run) *pb.Sync {
 	if preview := s.Previewed(); preview != nil {
 		m.PreviewRun = int32(preview.Number)
 	}
+	if s.Overdue(time.Now()) {
+		m.Overdue = new(true)
+	}
 	m.CreateTime = moment(s.Created)
 	m.SuccessTime = moment(s.LastSuccess)
 	m.NextRunTime = moment(s.NextRun)

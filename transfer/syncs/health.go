@@ -50,13 +50,23 @@ func (s *Sync) health(zone *time.Location) *Health {
 		h.Deadline = due.Add(s.patience(due, zone))
 	}
 	if !s.scheduled().IsZero() {
-		h.Overdue = s.runAfter(s.runAfter(cmp.Or(s.LastSuccess, s.Created), zone), zone)
+		h.Overdue = s.overdueTime(zone)
 	}
 	return h
 }
 
+// Overdue reports whether two scheduled runs were due since the last success. The schedule is in the
+// zone of now. A paused sync is never overdue.
+func (s *State) Overdue(now time.Time) bool {
+	return !s.Paused && !s.NextRun.IsZero() && now.After(s.overdueTime(now.Location()))
+}
+
+func (s *State) overdueTime(zone *time.Location) time.Time {
+	return s.runAfter(s.runAfter(cmp.Or(s.LastSuccess, s.Created), zone), zone)
+}
+
 // runAfter returns the first scheduled time after a run that starts at a time; zero without a schedule.
-func (s *Sync) runAfter(started time.Time, zone *time.Location) time.Time {
+func (s *State) runAfter(started time.Time, zone *time.Location) time.Time {
 	return schedule.Next(s.Spec.Every, s.Spec.Cron, started, started.In(zone))
 }
 

@@ -466,8 +466,10 @@ type Sync struct {
 	Namespace *string `protobuf:"bytes,60,opt,name=namespace,proto3,oneof" json:"namespace,omitempty"`
 	// Output only: the caller who last changed the settings, and the caller who approved the deletions
 	// of the run. Empty without authentication.
-	ConfiguredBy  string `protobuf:"bytes,61,opt,name=configured_by,json=configuredBy,proto3" json:"configured_by,omitempty"`
-	ApprovedBy    string `protobuf:"bytes,62,opt,name=approved_by,json=approvedBy,proto3" json:"approved_by,omitempty"`
+	ConfiguredBy string `protobuf:"bytes,61,opt,name=configured_by,json=configuredBy,proto3" json:"configured_by,omitempty"`
+	ApprovedBy   string `protobuf:"bytes,62,opt,name=approved_by,json=approvedBy,proto3" json:"approved_by,omitempty"`
+	// Output only: true if two scheduled runs were due since the last success; absent otherwise.
+	Overdue       *bool `protobuf:"varint,63,opt,name=overdue,proto3,oneof" json:"overdue,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -892,6 +894,13 @@ func (x *Sync) GetApprovedBy() string {
 		return x.ApprovedBy
 	}
 	return ""
+}
+
+func (x *Sync) GetOverdue() bool {
+	if x != nil && x.Overdue != nil {
+		return *x.Overdue
+	}
+	return false
 }
 
 // SyncRun summarizes one run. Its fields have the meaning of those in Sync.
@@ -2457,7 +2466,7 @@ var File_godwit_v1_sync_proto protoreflect.FileDescriptor
 
 const file_godwit_v1_sync_proto_rawDesc = "" +
 	"\n" +
-	"\x14godwit/v1/sync.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18godwit/v1/transfer.proto\"\xc5\x14\n" +
+	"\x14godwit/v1/sync.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18godwit/v1/transfer.proto\"\xf0\x14\n" +
 	"\x04Sync\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12/\n" +
 	"\btemplate\x18\x02 \x01(\v2\x13.godwit.v1.TransferR\btemplate\x12-\n" +
@@ -2527,7 +2536,8 @@ const file_godwit_v1_sync_proto_rawDesc = "" +
 	"\tnamespace\x18< \x01(\tH\x00R\tnamespace\x88\x01\x01\x12#\n" +
 	"\rconfigured_by\x18= \x01(\tR\fconfiguredBy\x12\x1f\n" +
 	"\vapproved_by\x18> \x01(\tR\n" +
-	"approvedBy\x1a<\n" +
+	"approvedBy\x12\x1d\n" +
+	"\aoverdue\x18? \x01(\bH\x01R\aoverdue\x88\x01\x01\x1a<\n" +
 	"\x0eChecksumsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x90\x01\n" +
@@ -2560,7 +2570,9 @@ const file_godwit_v1_sync_proto_rawDesc = "" +
 	"\n" +
 	"\x06FOLLOW\x10\x03B\f\n" +
 	"\n" +
-	"_namespace\"\xea\x02\n" +
+	"_namespaceB\n" +
+	"\n" +
+	"\b_overdue\"\xea\x02\n" +
 	"\aSyncRun\x12\x10\n" +
 	"\x03run\x18\x01 \x01(\x05R\x03run\x12.\n" +
 	"\x06status\x18\x02 \x01(\x0e2\x16.godwit.v1.Sync.StatusR\x06status\x12\x17\n" +

@@ -355,7 +355,9 @@ type Caller struct {
 	// transfer.
 	Methods []string `protobuf:"bytes,5,rep,name=methods,proto3" json:"methods,omitempty"`
 	// Absent if the credential does not expire.
-	ExpireTime    *timestamppb.Timestamp `protobuf:"bytes,6,opt,name=expire_time,json=expireTime,proto3" json:"expire_time,omitempty"`
+	ExpireTime *timestamppb.Timestamp `protobuf:"bytes,6,opt,name=expire_time,json=expireTime,proto3" json:"expire_time,omitempty"`
+	// The absolute paths of the namespace's file roots. Empty if the caller may not list files.
+	Roots         []string `protobuf:"bytes,7,rep,name=roots,proto3" json:"roots,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -428,6 +430,13 @@ func (x *Caller) GetMethods() []string {
 func (x *Caller) GetExpireTime() *timestamppb.Timestamp {
 	if x != nil {
 		return x.ExpireTime
+	}
+	return nil
+}
+
+func (x *Caller) GetRoots() []string {
+	if x != nil {
+		return x.Roots
 	}
 	return nil
 }
@@ -1233,7 +1242,7 @@ const file_godwit_v1_team_proto_rawDesc = "" +
 	"\x05group\x18\x05 \x01(\tR\x05group\x12\x12\n" +
 	"\x04role\x18\x06 \x01(\tR\x04role\x12;\n" +
 	"\vcreate_time\x18\a \x01(\v2\x1a.google.protobuf.TimestampR\n" +
-	"createTime\"\xc5\x01\n" +
+	"createTime\"\xdb\x01\n" +
 	"\x06Caller\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04role\x18\x02 \x01(\tR\x04role\x12\x1c\n" +
@@ -1243,7 +1252,8 @@ const file_godwit_v1_team_proto_rawDesc = "" +
 	"namespaces\x12\x18\n" +
 	"\amethods\x18\x05 \x03(\tR\amethods\x12;\n" +
 	"\vexpire_time\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
-	"expireTime\"\x12\n" +
+	"expireTime\x12\x14\n" +
+	"\x05roots\x18\a \x03(\tR\x05roots\"\x12\n" +
 	"\x10GetCallerRequest\"L\n" +
 	"\x16CreateNamespaceRequest\x122\n" +
 	"\tnamespace\x18\x01 \x01(\v2\x14.godwit.v1.NamespaceR\tnamespace\")\n" +
