@@ -235,7 +235,7 @@ func (p *tab) text(selector string) string {
 // control is the expression for the button or link with this name. An open dialog hides all others.
 func control(name string) string {
 	return fmt.Sprintf(`[...(document.querySelector('dialog') ?? document).querySelectorAll('button, a, summary, input')]
-		.find((e) => (e.ariaLabel ?? e.innerText) === %q)`, name)
+		.find((e) => !e.disabled && (e.ariaLabel ?? e.innerText) === %q)`, name)
 }
 
 // press waits for a button or link, and clicks it.
@@ -264,8 +264,9 @@ func (p *tab) load(script string, args ...any) {
 func (p *tab) fill(field, text string) {
 	p.t.Helper()
 	p.until(`(() => {
-		const field = document.querySelector('[name=%s]');
+		const field = document.querySelector('[name=%q]');
 		if (field) field.value = %q;
+		field?.dispatchEvent(new Event('input', { bubbles: true }));
 		return field?.dispatchEvent(new Event('change'));
 	})()`, field, text)
 }

@@ -20,11 +20,14 @@ import (
 	"godwit/transfer/syncs"
 )
 
+const previewScreen = "files/sync?from=lab:results/&to=archive:2026/"
+
 // screens has the address of each screen, with a text that shows that it has loaded.
 var screens = map[string]string{
 	"transfers": "ubuntu", "transfers/failed": "History", "add": "Destination", "sets": "nightly", "nodes": "slots in use",
 	"syncs": "Review", "syncs/photos": "2025/beach.jpg", "syncs/datasets?outcome=FAILED": "403-b.csv",
-	"warm": "every 6 h", "warm/models": "weights.bin", "links": "GiB used",
+	"warm": "every 6 h", "warm/models": "weights.bin", "links": "GiB used", "remotes": "read-only",
+	"files?from=lab:results/&to=archive:2026/": "summary.pdf", previewScreen: "Result of the dry run",
 }
 
 // newFullServer returns a node that has something for each screen.
@@ -53,7 +56,25 @@ func newFullServer(t *testing.T) *server {
 	s.createSync(t, &pb.Sync{Name: "datasets", Cron: "0 3 * * *"}, folderServer(t, nil, "403-a.csv", "403-b.csv", "train.csv"))
 	s.runSync(t, "datasets")
 	s.createWarmSet(t, "models")
+	s.createRemotes(t)
 	return s
+}
+
+// createRemotes creates the remotes lab and archive, whose files differ.
+func (s *server) createRemotes(t *testing.T) {
+	t.Helper()
+	for name, size := range map[string]int64{
+		"lab/results/images/scan-001.tif": 48e6, "lab/results/logs/run.log": 7e3, "lab/results/measurements.parquet": 812e6,
+		"lab/results/model.safetensors": 2.4e9, "lab/results/notes.md": 4e3, "lab/results/samples.csv": 19e6, "lab/results/summary.pdf": 13e5,
+		"archive/2026/logs/old.log": 9e3, "archive/2026/draft.pdf": 9e5, "archive/2026/samples.csv": 17e6,
+	} {
+		s.write(t, name)
+		check(t, os.Truncate(filepath.Join(s.files, name), size))
+	}
+	for _, name := range []string{"lab", "archive"} {
+		_, err := s.CreateRemote(t.Context(), &pb.Remote{Name: name, Url: s.place(name + "/").GetUrl(), ReadOnly: name == "lab"})
+		check(t, err)
+	}
 }
 
 // Each screen fits on a phone, is readable in both themes, and has a name for each control.
@@ -65,19 +86,25 @@ func TestEveryScreen(t *testing.T) {
 	controls := 0
 	for address, text := range screens {
 		p.goTo("#/" + address)
-		p.until(`document.querySelector('[aria-current=page]')?.hash === '#/%s'`, strings.Split(address, "/")[0])
+		path, _, _ := strings.Cut(address, "?")
+		p.until(`document.querySelector('[aria-current=page]')?.hash === '#/%s'`, strings.Split(path, "/")[0])
 		p.shows("main", text)
+		if address == previewScreen {
+			p.fill("deletes", "ALL")
+			p.press("Dry run")
+			p.shows(".deleted", "draft.pdf")
+		}
 		controls += p.namedControls(address)
 		for _, look := range []struct {
 			width int64
 			theme string
-		}{{320, "dark"}, {768, "dark"}, {1366, "light"}} {
+		}{{320, "dark"}, {390, "light"}, {768, "dark"}, {1366, "light"}} {
 			p.do(chromedp.EmulateViewport(look.width, 768), theme(look.theme))
 			p.fits()
 			for _, poor := range value[[]string](p, poorContrast) {
 				t.Errorf("%s, %v: %s", address, look, poor)
 			}
-			p.picture(fmt.Sprintf("%s-%d", strings.NewReplacer("/", "-", "?", "-").Replace(address), look.width))
+			p.picture(fmt.Sprintf("%s-%d", strings.ReplaceAll(path, "/", "-"), look.width))
 		}
 	}
 	if controls < 150 {

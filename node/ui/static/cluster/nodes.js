@@ -7,6 +7,12 @@ import { actionButton, badge, bar, table } from '../lib/widgets.js';
 
 const pollInterval = 1000; // ms
 const tones = { ALIVE: 'running', DEAD: 'failed', SUSPECT: 'attention' };
+const impairments = {
+  'no-store': 'cannot use the state store',
+  'cut-off': 'cannot reach most other nodes',
+  shortage: 'lacks disk space or memory',
+  outdated: 'needs an upgrade',
+};
 
 export const title = () => 'Nodes';
 
@@ -27,7 +33,7 @@ export function view(page) {
 
 const columns = (page) => [
   ['Name', 'name', (n) => [n.name, h('small', {}, n.apiAddr)]],
-  ['Status', 'status', (n) => [badge(tones[n.state] ?? 'paused', capitalized(n.state)), n.cordoned && h('small', {}, 'cordoned')]],
+  ['Status', 'status', (n) => [badge(tones[n.state] ?? 'paused', capitalized(n.state)), n.cordoned && h('small', {}, 'cordoned'), impairment(n)]],
   ['Load', 'progress', load],
   ['Running', 'number labeled', (n) => (n.transfers?.running ?? 0).toLocaleString()],
   ['Queued', 'number labeled', (n) => (n.transfers?.queued ?? 0).toLocaleString()],
@@ -35,6 +41,8 @@ const columns = (page) => [
   ['Version', 'labeled', (n) => n.version],
   ['Action', 'action', (n) => h('div', { class: 'buttons' }, buttons(page, n))],
 ];
+
+const impairment = (n) => n.impairment && h('small', { class: 'bad' }, impairments[n.impairment] ?? n.impairment);
 
 // Nodes of earlier versions report no load.
 function load(n) {

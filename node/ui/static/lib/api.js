@@ -79,6 +79,18 @@ export async function call(method, request = {}, signal) {
   return response.json().catch((error) => { throw signal?.aborted ? error : connectionLost(); });
 }
 
+// listAll returns the items in one field of all pages of a list.
+export async function listAll(method, field, signal) {
+  const items = [];
+  let pageToken = '';
+  do {
+    const response = await call(method, { pageSize: 1000, pageToken }, signal);
+    items.push(...response[field]);
+    pageToken = response.nextPageToken;
+  } while (pageToken);
+  return items;
+}
+
 // chunks yields the body of a response as it arrives. Leaving the loop closes the connection.
 export async function* chunks(body, signal) {
   const reader = body.getReader();

@@ -5,13 +5,21 @@ import { h, render } from './dom.js';
 
 // ask opens a dialog and resolves to the values of its fields, or to null if the user dismisses it.
 // A required dialog cannot be dismissed. submit, if given, receives the values first; if it throws
-// a Failure, the dialog shows the message and stays open.
+// a Failure, the dialog shows the message and stays open. fields may be a function of the values so far.
 export function ask({ title, text, problem, action, danger, required, fields = [], submit }) {
   const dialog = document.createElement('dialog');
   dialog.setAttribute('aria-labelledby', 'question');
   document.body.append(dialog);
   return new Promise((resolve) => {
     let busy = false;
+    let entered = {};
+    let message = problem;
+    const oninput = (event) => {
+      entered = valuesOf(event.currentTarget);
+      draw();
+    };
+    const currentFields = () => (Array.isArray(fields) ? fields : fields(entered))
+      .map((props) => (props.type === 'checkbox' ? { ...props, checked: entered[props.name] ?? props.checked } : props));
     const close = (values) => {
       dialog.onclose = null;
       dialog.close();
@@ -21,34 +29,35 @@ export function ask({ title, text, problem, action, danger, required, fields = [
     const onsubmit = async (event) => {
       event.preventDefault();
       if (busy) return;
-      const values = valuesOf(event.target, fields);
+      const values = valuesOf(event.target);
       busy = true;
       try {
         await submit?.(values);
         close(values);
       } catch (error) {
         if (!(error instanceof Failure)) throw error;
-        draw(error.message);
+        message = error.message;
+        draw();
       } finally {
         busy = false;
       }
     };
-    const draw = (message) => render(dialog, [h('form', { onsubmit },
+    const draw = () => render(dialog, [h('form', { onsubmit, oninput },
       h('h2', { id: 'question' }, title),
       text && h('p', {}, text),
-      fields.map(field),
+      currentFields().map(field),
       message && h('p', { key: 'problem', class: 'bad', role: 'alert' }, message),
       h('p', { class: 'buttons' },
         !required && h('button', { type: 'button', onclick: () => close(null) }, 'Go back'),
         h('button', { class: danger ? 'danger' : 'primary' }, action)))]);
     dialog.onclose = () => (required ? dialog.showModal() : close(null));
-    draw(problem);
+    draw();
     dialog.showModal();
   });
 }
 
-const valuesOf = (form, fields) => Object.fromEntries(fields.map(({ name, type }) => (
-  [name, type === 'checkbox' ? form.elements[name].checked : form.elements[name].value])));
+const valuesOf = (form) => Object.fromEntries([...form.elements].filter(({ name }) => name)
+  .map(({ name, type, checked, value }) => [name, type === 'checkbox' ? checked : value]));
 
 // field describes an input with its label. With rows it is a text area, with options a menu.
 export function field({ label, hint, problem, options, ...props }) {
@@ -59,7 +68,7 @@ export function field({ label, hint, problem, options, ...props }) {
     options?.map(([value, text]) => h('option', { value }, text)));
   const caption = h('label', { for: id }, label);
   const checkbox = props.type === 'checkbox';
-  return h('div', { class: checkbox ? 'field check' : 'field' },
+  return h('div', { key: id, class: checkbox ? 'field check' : 'field' },
     checkbox ? [input, caption] : [caption, input],
     hint && h('small', { id: `${id}-hint` }, hint),
     problem && h('small', { id: `${id}-problem`, class: 'bad', role: 'alert' }, problem));

@@ -15,7 +15,7 @@ export class Page {
   #prepare;
   #screen;
   #attempt; // aborts the current call of run; undefined while the page is stopped
-  #closed = false;
+  #lifetime = new AbortController();
   #shown = false;
   #retryDelay = 1; // seconds
   #drawTimer;
@@ -37,6 +37,11 @@ export class Page {
     return this.#attempt?.signal ?? AbortSignal.abort();
   }
 
+  // closed ends the requests of an action when the user leaves the page, but not when its tab is hidden.
+  get closed() {
+    return this.#lifetime.signal;
+  }
+
   // start calls run repeatedly, until stop, close or a permanent failure.
   async start() {
     if (this.#attempt) return;
@@ -55,7 +60,7 @@ export class Page {
   }
 
   close() {
-    this.#closed = true;
+    this.#lifetime.abort();
     this.stop();
   }
 
@@ -129,7 +134,7 @@ export class Page {
   draw() {
     clearTimeout(this.#drawTimer);
     this.#drawTimer = undefined;
-    if (this.#closed || !this.#shown) return;
+    if (this.closed.aborted || !this.#shown) return;
     this.#drawTime = performance.now();
     document.title = `${this.#screen.title(this)} – godwit`;
     render($('main'), [this.#screen.view(this), this.#outcomeView()]);

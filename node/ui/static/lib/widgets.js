@@ -56,6 +56,17 @@ export function table({ label, kind, columns, items, key }) {
     h('tbody', {}, items.map((item) => h('tr', { key: key?.(item) }, columns.map((column) => cell(item, column))))));
 }
 
+const searchDelay = 300; // ms after the last key
+
+// searchBox opens the address that addressOf returns for its text.
+export function searchBox(page, label, addressOf) {
+  const oninput = ({ target }) => {
+    clearTimeout(page.searchTimer);
+    page.searchTimer = setTimeout(() => target.isConnected && location.replace(addressOf(target.value.trim())), searchDelay);
+  };
+  return h('input', { key: 'search', type: 'search', name: 'search', 'aria-label': label, placeholder: 'Search', value: page.params.get('search') ?? '', oninput });
+}
+
 // pager links to the first and the next page of a list.
 export function pager(section, params, next) {
   const to = (pageToken) => address(section, null, { ...Object.fromEntries(params), pageToken });

@@ -1,15 +1,27 @@
 // The status and progress of a sync, and its actions, as the list and the detail screen show them.
 
+import { listAll } from '../lib/api.js';
 import { h } from '../lib/dom.js';
 import { bytes, capitalized, count, tally } from '../lib/format.js';
 import { actionButton, badge, bar } from '../lib/widgets.js';
 
 const tones = { RUNNING: 'running', PAUSED: 'paused', NEEDS_APPROVAL: 'attention', COMPLETED: 'completed', INCOMPLETE: 'failed', FAILED: 'failed' };
 
+export const listSyncs = (signal) => listAll('SyncService/ListSyncs', 'syncs', signal);
+
+// oneOff reports a sync that a single command, or a copy or move on this page, has left behind.
+export const oneOff = (sync) => /^(sync|get|cp|mv|copy|move)-[0-9a-f]{16}$/.test(sync.name) && !sync.every && !sync.cron;
+
+// finishedOnce reports a copy or move of this page that has nothing left to do.
+export const finishedOnce = (sync) => oneOff(sync) && /^(copy|move)-/.test(sync.name) && sync.status === 'COMPLETED';
+
+// As in the alerts, pausing a sync acknowledges its trouble.
+export const needsAttention = (sync) => !sync.paused && (sync.overdue || ['INCOMPLETE', 'FAILED', 'NEEDS_APPROVAL'].includes(sync.status));
+
 // These functions take a sync, which describes its last run, or one of its earlier runs.
 export const active = (run) => run.status === 'RUNNING' || run.status === 'PAUSED';
 export const statusBadge = (run) => badge(tones[run.status], run.status === 'IDLE' ? 'Not run yet' : capitalized(run.status));
-export const why = (run) => [run.dryRun && 'dry run', run.error?.message ?? run.reason].filter(Boolean).join('; ');
+export const why = (run) => [run.overdue && 'overdue', run.dryRun && 'dry run', run.error?.message ?? run.reason].filter(Boolean).join('; ');
 export const result = (run) => tally(run.counts) || (run.status === 'COMPLETED' ? 'no files' : '');
 
 // preview returns the dry run that was requested last, unless something has come after it.
@@ -33,6 +45,7 @@ export const syncButton = (page, sync, text, verb, options = {}) => actionButton
 
 // mainButton offers the most likely action.
 export function mainButton(page, sync) {
+  if (finishedOnce(sync)) return null;
   if (sync.paused || sync.status === 'PAUSED') return syncButton(page, sync, 'Resume', 'Resume');
   return active(sync) ? syncButton(page, sync, 'Pause', 'Pause') : syncButton(page, sync, 'Run', 'Run');
 }

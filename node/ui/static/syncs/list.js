@@ -1,35 +1,57 @@
-// The list of syncs.
+// The list of syncs. The parameters show and search of the address select among them.
 
-import { call } from '../lib/api.js';
 import { h } from '../lib/dom.js';
-import { schedule } from '../lib/format.js';
-import { address, empty, link, pager, table, when } from '../lib/widgets.js';
-import { active, mainButton, progress, result, schedulePaused, statusBadge, why } from './describe.js';
+import { decoded, schedule } from '../lib/format.js';
+import { may } from '../lib/session.js';
+import { address, chip, empty, link, pager, searchBox, table, when } from '../lib/widgets.js';
+import { active, listSyncs, mainButton, needsAttention, oneOff, progress, result, schedulePaused, statusBadge, why } from './describe.js';
 
-const pollInterval = 2000; // ms
+const pageSize = 100;
+const pollInterval = 2000; // ms for each page, so that many syncs cost the server no more than few
+
+const views = [
+  { show: '', label: 'Named', selects: (sync) => !oneOff(sync) },
+  { show: 'once', label: 'One-off', selects: oneOff },
+  { show: 'active', label: 'In progress', selects: active },
+  { show: 'attention', label: 'Needs attention', selects: needsAttention },
+];
 
 export const title = () => 'Syncs';
 
 export async function run(page) {
-  page.list = await call('SyncService/ListSyncs', { pageToken: page.params.get('pageToken') ?? '' }, page.signal);
+  page.syncs = await listSyncs(page.signal);
   page.ready();
-  await page.sleep(pollInterval);
+  await page.sleep(pollInterval * Math.max(1, page.syncs.length / pageSize));
 }
 
 export function view(page) {
-  const { syncs, nextPageToken } = page.list;
+  const { params, syncs } = page;
+  const search = params.get('search') ?? '';
+  const current = views.find(({ show }) => show === params.get('show')) ?? views[0];
+  const found = syncs.filter((sync) => searchText(sync).includes(search.toLowerCase()));
+  const rest = found.filter(current.selects).filter(({ name }) => name >= (params.get('pageToken') ?? ''));
   return [
-    h('h1', {}, 'Syncs'),
-    syncs.length > 0 ? table({ label: 'Syncs', kind: 'syncs', columns: columns(page), items: syncs, key: (sync) => sync.name })
-      : empty('There are no syncs yet. Create one with ', h('code', {}, 'godwit sync create NAME SRC DST'), '.'),
-    pager('syncs', page.params, nextPageToken),
+    h('div', { class: 'heading' }, h('h1', {}, 'Syncs'), may('SyncService/CreateSync') && h('a', { href: '#/files' }, 'New sync')),
+    h('nav', { class: 'filters', 'aria-label': 'Kinds of syncs' }, views.map(({ show, label, selects }) => (
+      chip(label, found.filter(selects).length, address('syncs', null, { show, search }), show === current.show)))),
+    h('div', { class: 'tools' }, searchBox(page, 'Search in names and places', (text) => address('syncs', null, { show: current.show, search: text }))),
+    rest.length > 0 ? syncTable(page, rest) : empty(syncs.length > 0 ? 'Nothing matches.' : 'There are no syncs yet.'),
+    pager('syncs', params, rest[pageSize]?.name),
   ];
+}
+
+const syncTable = (page, syncs) => table({ label: 'Syncs', kind: 'syncs', columns: columns(page), items: syncs.slice(0, pageSize), key: (sync) => sync.name });
+
+// A sync whose record cannot be read has no template.
+function searchText({ name, template }) {
+  const ends = template ? [template.source, template.destination] : [];
+  return [name, ...ends.flatMap(({ url, remote }) => [url, decoded(url), remote])].join('\n').toLowerCase();
 }
 
 const place = (preposition, { url }) => h('small', { title: url }, `${preposition} ${url}`);
 
 const columns = (page) => [
-  ['Name', 'name', ({ name, template }) => [link(address('syncs', name), name), place('from', template.source), place('to', template.destination)]],
+  ['Name', 'name', ({ name, template }) => [link(address('syncs', name), name), template && [place('from', template.source), place('to', template.destination)]]],
   ['Status', 'status', (sync) => [statusBadge(sync), h('small', {}, why(sync))]],
   ['Files', 'progress', (sync) => (active(sync) ? progress(sync) : result(sync))],
   ['Last run', 'time labeled', (sync) => when(sync.runTime)],

@@ -10,6 +10,9 @@ import { active, preview, syncButton } from './describe.js';
 
 const maxFiles = 500; // in one list
 
+// The counts that are outcomes. The report cannot list the files of the others.
+const listed = ['new', 'changed', 'repaired', 'adopted', 'unchanged', 'deleted', 'skipped', 'vanished', 'failed', 'unstable'];
+
 // loadReport reads the lists that the page shows, once for each end of a run.
 export async function loadReport(page) {
   const { sync, params, signal } = page;
@@ -30,7 +33,7 @@ const versionOf = (sync) => [sync.run, sync.status, sync.finishTime, sync.previe
 const currentReport = ({ sync, report }) => (report?.version === versionOf(sync) ? report : undefined);
 
 // readFiles returns the first files with an outcome and, if given, an error code.
-async function readFiles(sync, { run }, outcome, code, signal) {
+export async function readFiles(sync, { run }, outcome, code, signal) {
   const files = [];
   try {
     for await (const { entries } of stream('SyncService/ListSyncEntries', { name: sync.name, run, outcomes: [outcome] }, signal)) {
@@ -44,7 +47,7 @@ async function readFiles(sync, { run }, outcome, code, signal) {
   return { outcome, files: files.slice(0, maxFiles), more: files.length > maxFiles };
 }
 
-function fileList(sync, label, list) {
+export function fileList(sync, label, list) {
   if (!list) return h('p', {}, 'Loading the files …');
   const { outcome, files, more, error } = list;
   if (error) return h('p', { class: 'bad' }, error.message);
@@ -98,6 +101,7 @@ export function outcomes(page) {
   const selected = params.get('outcome');
   if (active(run) || (counts.length === 0 && !selected)) return null;
   const outcomeChip = ([name, n]) => {
+    if (!listed.includes(name)) return h('span', { key: name }, `${capitalized(name.replace(/[A-Z]/, ' $&'))} `, h('b', {}, n.toLocaleString()));
     const current = name === lower(selected) && !params.has('code');
     return chip(capitalized(name), n, address('syncs', sync.name, { outcome: current ? '' : name.toUpperCase() }), current);
   };

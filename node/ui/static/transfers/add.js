@@ -4,17 +4,20 @@ import { Failure, call } from '../lib/api.js';
 import { field } from '../lib/dialog.js';
 import { h } from '../lib/dom.js';
 import { count, fileName } from '../lib/format.js';
-import { may } from '../lib/session.js';
+import { below, endpoint, knownPlaces, listFolder, mayHaveSecret } from '../lib/places.js';
+import { need } from '../lib/session.js';
 import { address } from '../lib/widgets.js';
 import { headersField, lines, parseHeaders, parseRate, priorityField, rateField } from './options.js';
 
 const create = 'TransferService/CreateTransfer';
+const probeTimeout = 10_000; // ms
 const lastDestinationKey = 'godwit-destination';
 
 export const title = () => 'Add downloads';
 
 export async function run(page) {
-  if (!may(create)) throw new Failure(403, { message: 'Your role cannot add downloads.' });
+  need(create, 'add downloads');
+  page.places = (await knownPlaces(page.signal)).filter(({ readOnly }) => !readOnly);
   page.ready();
   await page.sleep();
 }
@@ -35,10 +38,12 @@ export function view(page) {
     h('h1', {}, 'Add downloads'),
     h('form', { class: 'add', onsubmit },
       field({ name: 'urls', label: 'URLs, one per line', rows: 4, required: true, spellcheck: 'false', problem: problem('transfer.source') }),
+      page.folder && h('p', { key: 'folder' }, h('a', { href: page.folder }, 'Copy the files in the folder')),
       field({
-        name: 'destination', label: 'Destination', required: true, value: localStorage.getItem(lastDestinationKey) ?? '', spellcheck: 'false', placeholder: 'file:///srv/files/',
-        hint: 'A folder, such as file:///folder/ or s3://bucket/folder/, or the full name of a single file', problem: problem('transfer.destination'),
+        name: 'destination', label: 'Destination', required: true, value: localStorage.getItem(lastDestinationKey) ?? '', spellcheck: 'false',
+        hint: 'A folder, such as /folder/, REMOTE:folder/ or s3://bucket/folder/, or the full name of a single file', problem: problem('transfer.destination'),
       }),
+      h('p', { class: 'buttons places' }, page.places.map(placeButton)),
       h('details', {}, h('summary', {}, 'Options'),
         field({ name: 'sha256', label: 'Expected SHA-256', hint: 'Only for a single URL', pattern: '[0-9a-fA-F]{64}', problem: problem('transfer.checksums') }),
         field({ name: 'group', label: 'Transfer group', hint: 'The order and the limit of the group apply', problem: problem('transfer.group') }),
@@ -53,17 +58,28 @@ export function view(page) {
   ];
 }
 
-function destinationOf(url, place, single) {
-  if (single && !place.endsWith('/')) return place;
-  const name = fileName(url) || 'index.html';
-  // A download goes to a file or an object, and the key of an object is literal.
-  return place.replace(/\/?$/, '/') + (/^(?!file:)\w+:/i.test(place) ? name : encodeURIComponent(name));
+function placeButton({ place }) {
+  const onclick = ({ target }) => {
+    const { destination } = target.form.elements;
+    destination.value = place;
+    destination.focus();
+  };
+  return h('button', { type: 'button', onclick }, place);
+}
+
+const destinationOf = (url, place, single) => (single && !/[/:]$/.test(place) ? place : below(place, fileName(url) || 'index.html'));
+
+// isFolder tells a folder from a web page whose URL ends in a slash.
+async function isFolder(url) {
+  if (!/[/:]$/.test(url) || mayHaveSecret(url)) return false;
+  if (!/^https?:/i.test(url)) return true;
+  return listFolder(url, { limit: 0, signal: AbortSignal.timeout(probeTimeout) }).then(({ more }) => more, () => false);
 }
 
 function transferOf(url, form, single) {
   if (form.sha256.value && !single) throw new Failure(400, { field: 'transfer.checksums', message: 'A checksum applies to a single URL.' });
   const t = {
-    source: { url }, destination: { url: destinationOf(url, form.destination.value.trim(), single) },
+    source: endpoint(url), destination: endpoint(destinationOf(url, form.destination.value.trim(), single)),
     group: form.group.value.trim(), completionGroup: form.completionGroup.value.trim(), priority: form.priority.value,
     limitRate: parseRate(form.limitRate.value), ifExists: form.overwrite.checked ? 'OVERWRITE' : 'FAIL', headers: parseHeaders(form.headers.value),
   };
@@ -76,10 +92,14 @@ async function submit(page, form) {
   const urls = lines(form.urls.value);
   const rejected = [];
   let created;
-  Object.assign(page, { busy: true, problem: undefined });
+  Object.assign(page, { busy: true, problem: undefined, folder: undefined });
   page.draw();
   for (const url of urls) {
     try {
+      if (await isFolder(url)) {
+        page.folder ??= address('files', 'copy', { from: url, to: form.destination.value.trim() });
+        throw new Failure(400, { field: 'transfer.source', message: `${url} is a folder.` });
+      }
       created = await call(create, { transfer: transferOf(url, form, urls.length === 1) });
     } catch (error) {
       if (!(error instanceof Failure)) throw error;

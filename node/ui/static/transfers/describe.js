@@ -29,8 +29,12 @@ export function name(t) {
 
 export const destination = (t) => t.destinationFile ?? t.destination?.url;
 
+// A server confirms a plain PUT only at its end, so a running upload counts what it has sent.
+export const sending = (t) => t.direction === 'UPLOAD' && t.status === 'RUNNING';
+const sent = (t) => (sending(t) ? Number(t.progress?.bytesInFlight ?? 0) : 0);
+
 // done and total are in bytes. total is undefined while the size is unknown.
-export const done = (t) => t.reached ?? Number(t.progress?.bytesDone ?? 0);
+export const done = (t) => Math.max(t.reached ?? Number(t.progress?.bytesDone ?? 0), sent(t));
 export const total = (t) => (t.progress?.bytesTotal == null ? undefined : Number(t.progress.bytesTotal));
 export const percent = (t) => (total(t) === 0 ? 100 : Math.min(100, Math.floor((done(t) / total(t)) * 100)));
 

@@ -4,9 +4,9 @@ import { call, watch } from '../lib/api.js';
 import { h } from '../lib/dom.js';
 import { bytes, capitalized, count, duration, lower, moment, secondsBetween, speed } from '../lib/format.js';
 import { history, observe, rate } from '../lib/rate.js';
-import { address, chart, facts, link, timeline } from '../lib/widgets.js';
+import { address, bar, chart, facts, link, timeline } from '../lib/widgets.js';
 import { buttons } from './actions.js';
-import { amount, destination, done, ended, name, percent, statusBadge, timeLeft, total, why } from './describe.js';
+import { amount, destination, done, ended, name, percent, sending, statusBadge, timeLeft, total, why } from './describe.js';
 import { downloadButton } from './download.js';
 import { editButton } from './edit.js';
 
@@ -59,6 +59,7 @@ export function view(page) {
 function storedRanges(t) {
   const size = total(t);
   if (!size) return null;
+  if (sending(t)) return h('div', { class: 'run' }, bar('Bytes sent', done(t), size));
   const ranges = t.status === 'COMPLETED' ? [{ offset: 0, length: size }] : t.progress.ranges;
   const label = `${percent(t)} % is stored, in ${count(ranges.length, 'range')}`;
   return h('svg', { class: 'ranges', viewBox: '0 0 1000 10', preserveAspectRatio: 'none', role: 'img', 'aria-label': label },

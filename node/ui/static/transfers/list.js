@@ -5,7 +5,8 @@ import { h } from '../lib/dom.js';
 import { age, capitalized, decoded, moment, speed } from '../lib/format.js';
 import { observe, rate } from '../lib/rate.js';
 import { may } from '../lib/session.js';
-import { address, bar, chart, chip, empty, link, pager, table } from '../lib/widgets.js';
+import { address, bar, chart, chip, empty, link, pager, searchBox, table } from '../lib/widgets.js';
+import { troubledSyncs, watchSyncs } from '../syncs/attention.js';
 import { buttons } from './actions.js';
 import { amount, destination, name, percent, statusBadge, statusText, timeLeft, total, why } from './describe.js';
 import { downloadButton } from './download.js';
@@ -14,7 +15,6 @@ import { Selection } from './selection.js';
 const statuses = ['RUNNING', 'QUEUED', 'PAUSED', 'IDLE', 'FAILED', 'COMPLETED', 'CANCELED'];
 const orders = [['', 'Newest first'], ['create_time', 'Oldest first'], ['finish_time desc', 'Recently finished'], ['size desc', 'Largest first'], ['id', 'By ID']];
 const groupFilters = [['group', 'Transfer group'], ['completionGroup', 'Completion group']];
-const searchDelay = 300; // ms after the last key
 const minute = 60_000;
 let totalRates = []; // samples of the last minute
 
@@ -22,6 +22,7 @@ export const title = () => 'Transfers';
 
 export async function run(page) {
   page.selection ??= new Selection(page);
+  watchSyncs(page);
   const query = new URLSearchParams(page.params);
   if (!query.has('orderBy')) query.set('newestFirst', 'true');
   for await (const { summary, page: list, transfer } of watch('transfers', query, page.signal)) {
@@ -58,6 +59,7 @@ export function view(page) {
   return [
     h('h1', {}, 'Transfers'),
     filters(page),
+    params.has('needsAttention') && troubledSyncs(page),
     tools(page),
     h('p', {}, groupFilters.map(([key, label]) => params.get(key)
       && [`${label} ${params.get(key)} `, h('a', { href: filtered(params, { [key]: '' }) }, 'Show all'), ' '])),
@@ -67,7 +69,9 @@ export function view(page) {
   ];
 }
 
-function filters({ params, summary }) {
+function filters(page) {
+  const { params, summary } = page;
+  const troubled = summary.needsAttention + page.troubledSyncs.length;
   const all = Object.values(summary.transfers).reduce((sum, n) => sum + n, 0);
   const attention = params.has('needsAttention');
   const byStatus = (text, n, status) => {
@@ -82,20 +86,16 @@ function filters({ params, summary }) {
     h('nav', { class: 'filters', 'aria-label': 'Transfers by status' },
       byStatus('All', all, ''),
       statuses.map((status) => byStatus(statusText(status), summary.transfers[status] ?? 0, status)),
-      (attention || summary.needsAttention > 0) && chip('Needs attention', summary.needsAttention, filtered(params, { needsAttention: 'true', status: '' }), attention)),
+      (attention || troubled > 0) && chip('Needs attention', troubled, filtered(params, { needsAttention: 'true', status: '' }), attention)),
     attention && h('nav', { key: 'codes', class: 'filters', 'aria-label': 'Transfers by error' }, Object.entries(summary.attentionCodes).map(byCode)),
   ];
 }
 
 function tools(page) {
   const { params, summary } = page;
-  const search = (event) => {
-    clearTimeout(page.searchTimer);
-    page.searchTimer = setTimeout(() => location.replace(filtered(params, { search: event.target.value.trim() })), searchDelay);
-  };
   const rates = Array.from({ length: 61 }, (_, i) => totalRates.findLast((m) => performance.now() - m.now >= minute - i * 1000)?.rate ?? 0);
   return h('div', { class: 'tools' },
-    h('input', { type: 'search', 'aria-label': 'Search in names, URLs and IDs', placeholder: 'Search', value: params.get('search') ?? '', oninput: search }),
+    searchBox(page, 'Search in names, URLs and IDs', (search) => filtered(params, { search })),
     h('select', { 'aria-label': 'Sort order', onchange: (e) => location.assign(filtered(params, { orderBy: e.target.value })) },
       orders.map(([value, text]) => h('option', { value, selected: value === (params.get('orderBy') ?? '') }, text))),
     h('span', { class: 'number' }, rateText(summary.rates)), chart(rates, 'trend'),

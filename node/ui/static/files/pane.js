@@ -1,0 +1,131 @@
+// One side of the file browser: the entries of a folder, or without a place the file roots and remotes.
+
+import { Failure } from '../lib/api.js';
+import { $, h } from '../lib/dom.js';
+import { bytes } from '../lib/format.js';
+import { asFolder, below, listFolder, mayHaveSecret, parent } from '../lib/places.js';
+import { address, empty, when } from '../lib/widgets.js';
+
+const pageSize = 200; // entries
+
+export class Pane {
+  place = '';
+  selected = new Set(); // paths of entries
+  #side;
+  #label;
+  #starts = []; // for each page after the first, the path that precedes it
+  #listing; // undefined while it loads
+  #request; // the latest; responses to others are dropped
+
+  // side is the parameter of the address that holds the place.
+  constructor(side, label) {
+    this.#side = side;
+    this.#label = label;
+  }
+
+  // load keeps a failure in the pane, so that the other pane remains usable.
+  async load(page) {
+    const place = asFolder(page.params.get(this.#side) ?? '');
+    if (place !== this.place) {
+      this.place = place;
+      this.selected.clear();
+      this.#starts = [];
+      this.#listing = undefined;
+    }
+    if (!place) return;
+    const request = { limit: pageSize, after: this.#starts.at(-1), signal: page.signal };
+    this.#request = request;
+    const listing = await listFolder(place, request).catch((error) => {
+      if (!(error instanceof Failure) && !request.signal.aborted) throw error;
+      return { error };
+    });
+    if (request !== this.#request || request.signal.aborted) return;
+    this.#listing = listing;
+    page.draw();
+  }
+
+  view(page, selectable) {
+    const label = this.#label;
+    const onsubmit = (event) => {
+      event.preventDefault();
+      this.#enter(page, event.target.elements[this.#side].value);
+    };
+    return h('section', { id: this.#side, class: 'pane' },
+      h('h2', {}, label),
+      h('form', { onsubmit },
+        h('button', { type: 'button', 'aria-label': `Up from the ${label.toLowerCase()}`, disabled: !this.place, onclick: () => this.#enter(page, parent(this.place)) }, '↑ Up'),
+        h('input', { name: this.#side, 'aria-label': label, value: this.place, placeholder: 'Path, REMOTE:PATH or URL', spellcheck: 'false', autocapitalize: 'off', autocomplete: 'off' }),
+        h('button', { 'aria-label': `Open the ${label.toLowerCase()}` }, 'Open')),
+      h('div', { class: 'entries', tabindex: 0, role: 'region', 'aria-label': `${label} folder` }, this.place ? this.#folder(page, selectable) : this.#places(page)),
+      this.#pager(page));
+  }
+
+  #address(page, place) {
+    return address('files', null, { ...Object.fromEntries(page.params), [this.#side]: place });
+  }
+
+  #enter(page, text) {
+    const place = asFolder(text.trim());
+    if (mayHaveSecret(place)) page.say('A place cannot have a password or a query here. Add a remote for the login.', true);
+    else if (place === this.place) this.#turnTo(page, []);
+    else location.assign(this.#address(page, place));
+  }
+
+  #turnTo(page, starts) {
+    this.#starts = starts;
+    this.#listing = undefined;
+    page.draw();
+    this.load(page);
+  }
+
+  #link(page, place, text) {
+    const onclick = (event) => {
+      if (event.detail > 1) event.preventDefault(); // the second half of a double click would open another folder
+      $(`#${this.#side} .entries`).focus(); // the link is about to disappear
+    };
+    return h('a', { class: 'entry', href: this.#address(page, place), onclick }, h('bdi', {}, text));
+  }
+
+  #places(page) {
+    if (page.places.length === 0) return empty('There are no file roots and no ', h('a', { href: '#/remotes' }, 'remotes'), '.');
+    return h('ul', {}, page.places.map(({ place, url, readOnly }) => h('li', { key: place },
+      this.#link(page, place, place), h('small', {}, url ?? 'file root', readOnly && ', read-only'))));
+  }
+
+  #folder(page, selectable) {
+    if (!this.#listing) return empty('Loading …');
+    const { entries, error } = this.#listing;
+    if (error?.code === 'source.not_found' && this.#side === 'to') return empty('This folder does not exist yet. A copy creates it.');
+    if (error) return h('p', { class: 'bad', role: 'alert' }, error.message);
+    if (entries.length === 0) return empty('This folder is empty.');
+    return h('ul', {}, entries.toSorted((a, b) => b.dir - a.dir).map((entry) => this.#row(page, entry, selectable)));
+  }
+
+  #row(page, entry, selectable) {
+    const { path } = entry;
+    const obstacle = obstacleOf(entry);
+    const onchange = () => {
+      if (!this.selected.delete(path)) this.selected.add(path);
+      page.draw();
+    };
+    return h('li', { key: entry.rawPath ?? path },
+      selectable && h('input', { type: 'checkbox', 'aria-label': `Select ${path}`, checked: this.selected.has(path), disabled: Boolean(obstacle), onchange }),
+      entry.dir && !obstacle ? this.#link(page, below(this.place, path), path) : h('span', { class: 'entry' }, h('bdi', {}, path)),
+      h('small', {}, obstacle || (entry.size && bytes(entry.size))),
+      h('small', { class: 'modified' }, when(entry.modTime)));
+  }
+
+  #pager(page) {
+    const starts = this.#starts;
+    const { entries, more } = this.#listing ?? {};
+    return (more || starts.length > 0) && h('p', { class: 'tools' },
+      h('button', { disabled: starts.length === 0, onclick: () => this.#turnTo(page, starts.slice(0, -1)) }, 'Previous'),
+      `Page ${starts.length + 1}`,
+      h('button', { disabled: !more, onclick: () => this.#turnTo(page, [...starts, (entries.findLast((e) => !e.rawPath) ?? entries.at(-1)).path]) }, 'Next'));
+  }
+}
+
+// obstacleOf says why an entry can be neither selected nor opened.
+function obstacleOf({ error, rawPath, link, special }) {
+  return error?.message || (rawPath && 'name is not UTF-8') || (link && 'symbolic link') || (special && 'special file');
+}

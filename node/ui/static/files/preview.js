@@ -1,0 +1,66 @@
+// The dry run of settings that are not stored yet, and its result.
+
+import { Failure, call } from '../lib/api.js';
+import { h } from '../lib/dom.js';
+import { bytes, count } from '../lib/format.js';
+import { stream } from '../lib/stream.js';
+import { fileList, readFiles } from '../syncs/report.js';
+import { randomName } from './request.js';
+
+// The server keeps the report of a dry run for an hour. An aborted dry run is removed at once.
+export async function dryRun(settings, signal) {
+  const name = randomName('sync');
+  let sync = await call('SyncService/CreateSync', { sync: { ...settings, name, dryRun: true }, replace: true, run: true });
+  try {
+    for await (const update of stream('SyncService/WatchSync', { name, run: sync.run }, signal)) {
+      sync = update;
+      if (sync.error) throw new Failure(400, sync.error);
+    }
+  } catch (error) {
+    call('SyncService/DeleteSync', { name }).catch(() => {}); // it expires otherwise
+    throw error;
+  }
+  const groups = groupsOf(sync).filter(({ n }) => n > 0);
+  for (const group of groups) group.list = await readFiles(sync, sync, group.outcome, null, signal);
+  return { settings, sync, groups };
+}
+
+// A group with loss destroys data at the destination.
+const groupsOf = ({ counts, pendingDeletions }) => [
+  { outcome: 'DELETED', n: Math.max(counts.deleted, pendingDeletions), text: 'would be deleted', loss: 'delete' },
+  { outcome: 'CHANGED', n: counts.changed, text: 'would be replaced', loss: 'replace' },
+  { outcome: 'FAILED', n: counts.failed, text: 'would fail' },
+  { outcome: 'NEW', n: counts.new, text: 'would be added' },
+  { outcome: 'SKIPPED', n: counts.skipped, text: 'would be skipped' },
+];
+
+const losses = ({ groups }) => groups.filter(({ loss }) => loss);
+
+// lossText is "delete 2 files and replace 1 file", or empty.
+export const lossText = (preview) => losses(preview).map(({ loss, n }) => `${loss} ${count(n, 'file')}`).join(' and ');
+
+export function sameLosses(a, b) {
+  const key = (preview) => JSON.stringify(losses(preview).map(({ loss, n, list }) => [loss, n, list.files.map((file) => file.path)]));
+  return key(a) === key(b);
+}
+
+export function previewView(preview) {
+  const { sync, groups } = preview;
+  const { adopted, unchanged, removed, extra } = sync.counts;
+  const note = (n, noun, text, tone) => n > 0 && h('li', { class: tone }, `${count(n, noun)} ${text}.`);
+  return [
+    h('ul', { class: 'reasons' },
+      h('li', {}, `${bytes(sync.progress.bytesCopied)} would be copied.`),
+      losses(preview).length === 0 && h('li', {}, 'Nothing at the destination would be replaced or deleted.'),
+      note(removed, 'file', 'would be removed from the source', 'attention'),
+      note(adopted + unchanged, 'file', 'would need no copy'),
+      note(extra, 'other file', 'at the destination would stay'),
+      note(sync.unlistedFolders, 'folder', 'could not be listed', 'bad'),
+      [sync.reason, ...sync.warnings].map((text) => text && h('li', { class: 'attention' }, text))),
+    groups.map(({ outcome, n, text, loss, list }) => {
+      const harmful = Boolean(loss) || outcome === 'FAILED';
+      return h('details', { key: outcome, class: outcome.toLowerCase(), open: harmful },
+        h('summary', { class: harmful && 'bad' }, `${count(n, 'file')} ${text}`), fileList(sync, `Files that ${text}`, list));
+    }),
+  ];
+}

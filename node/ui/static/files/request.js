@@ -1,0 +1,42 @@
+// The syncs that copy, move or sync a folder. Their settings are those of cp -r, mv -r and sync.
+
+import { decoded } from '../lib/format.js';
+import { endpoint, isBucketURL, isEncoded } from '../lib/places.js';
+
+export const verbs = {
+  copy: { label: 'Copy', ifExists: 'FAIL', purpose: 'Copies the files once.' },
+  move: { label: 'Move', ifExists: 'FAIL', purpose: 'Removes each source file once its copy is stored and proven equal.' },
+  sync: { label: 'Sync', ifExists: 'OVERWRITE', purpose: 'Copies new and changed files in each run, on request or on a schedule.' },
+};
+
+export function randomName(verb) {
+  const [number] = crypto.getRandomValues(new BigUint64Array(1));
+  return `${verb}-${number.toString(16).padStart(16, '0')}`;
+}
+
+// settingsOf returns a sync without a name and a schedule. Without items it covers the whole source.
+export function settingsOf({ verb, from, to, items, places }, { ifExists, deletes }) {
+  const sync = {
+    template: { source: endpoint(from), destination: endpoint(to) },
+    filter: { files: items, exclude: nestedDestination(from, to, items) },
+    ifExists,
+  };
+  if (deletes) sync.delete = deletes;
+  if (verb !== 'move') return sync;
+  sync.removeSource = true;
+  sync.removeSourceDirs = true;
+  if (items.length === 0) {
+    sync.filter.include = ['**']; // with a filter, the source folder itself stays
+    sync.emptyDirs = !isBucketURL(places.find(({ place }) => to.startsWith(place))?.url ?? to);
+  }
+  return sync;
+}
+
+// nestedDestination returns the patterns that exclude a destination inside the source. There are none
+// if a folder would be copied into itself, which the server then refuses.
+function nestedDestination(from, to, items) {
+  const rest = to.startsWith(from) ? to.slice(from.length) : '';
+  const path = isEncoded(from) ? decoded(rest) : rest;
+  if (!path || items.length === 0 || items.some((item) => item.endsWith('/') && path.startsWith(item))) return [];
+  return [`/${path.replace(/[\\*?[\]{}]/g, '\\$&')}`];
+}

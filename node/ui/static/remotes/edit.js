@@ -1,0 +1,64 @@
+// The dialog that adds or changes a remote. Each field is named after its path in the message.
+
+import { call } from '../lib/api.js';
+import { ask } from '../lib/dialog.js';
+
+const masked = { type: 'password', autocomplete: 'new-password' };
+
+// schemes matches the URLs to which a field applies.
+const allFields = [
+  { name: 'url', label: 'URL of the folder', required: true, hint: 'Such as s3://bucket/folder/ or sftp://host/folder/' },
+  { name: 's3.endpoint', label: 'Endpoint', schemes: /^(s3|az|gs):/i, hint: 'The URL of the server, unless it is the default' },
+  { name: 's3.region', label: 'Region', schemes: /^s3:/i },
+  { name: 'user', label: 'User or account', schemes: /^(?!s3:|file:)\w+:/i },
+  { name: 'secret.accessKeyId', label: 'Access key ID', schemes: /^s3:/i },
+  { name: 'secret.secretAccessKey', label: 'Secret access key', schemes: /^s3:/i, ...masked },
+  { name: 'secret.credentials', label: 'Key, SAS token, connection string or JSON key', schemes: /^(az|gs):/i, ...masked },
+  { name: 'secret.password', label: 'Password', schemes: /^(s?ftp|http|webdav)\w*:/i, ...masked },
+  { name: 'secret.token', label: 'Or a bearer token', schemes: /^(http|webdav)s?:/i, ...masked },
+  { name: 'secret.privateKey', label: 'Or a private key without a passphrase', schemes: /^sftp:/i, rows: 2, class: 'masked' },
+  { name: 'hostKey', label: 'Host key', schemes: /^sftp:/i, placeholder: 'SHA256:…' },
+  { name: 'caCertificates', label: 'CA certificates', schemes: /^(s3|az|gs|https|webdavs|ftps):/i, rows: 2, hint: 'PEM; only for a private CA' },
+  { name: 'readOnly', label: 'Read-only', type: 'checkbox' },
+];
+const nameField = { name: 'name', label: 'Name', required: true, hint: 'Letters, digits, - and _' };
+const clearField = { name: 'clearSecret', label: 'Remove the stored secret', type: 'checkbox' };
+
+const isSecret = (path) => path.startsWith('secret.');
+const valueAt = (remote, path) => path.split('.').reduce((part, name) => part?.[name], remote) ?? '';
+
+// editRemote adds a remote if none is given. It resolves to null if the user goes back.
+export const editRemote = (remote) => ask({
+  title: remote ? `Edit ${remote.name}` : 'Add a remote',
+  text: remote?.secretKind ? `Leave the secret empty to keep the stored ${remote.secretKind}.` : 'The secret is stored encrypted and never shown.',
+  action: 'Save',
+  fields: ({ url = remote?.url ?? '' }) => fieldsFor(remote, url.trim()),
+  submit: (values) => (remote ? update(remote, values) : call('RemoteService/CreateRemote', { remote: messageOf(values) })),
+});
+
+function fieldsFor(remote, url) {
+  const fields = allFields
+    .filter(({ name, schemes }) => !schemes || schemes.test(url) || valueAt(remote, name))
+    .map(({ schemes, ...props }) => ({
+      autocomplete: 'off', spellcheck: 'false', ...props, [props.type === 'checkbox' ? 'checked' : 'value']: valueAt(remote, props.name),
+    }));
+  return [!remote && nameField, ...fields, remote?.secretKind && clearField].filter(Boolean);
+}
+
+function messageOf(values) {
+  const remote = {};
+  for (const [path, typed] of Object.entries(values).filter(([, value]) => value)) {
+    const [first, second] = path.split('.');
+    const value = typed === true || path === 'secret.password' ? typed : typed.trim();
+    remote[first] = second ? { ...remote[first], [second]: value } : value;
+  }
+  return remote;
+}
+
+// update sends only what has changed, so settings without a field stay.
+async function update(remote, { clearSecret, ...values }) {
+  const changed = Object.keys(values).filter((path) => values[path] !== valueAt(remote, path));
+  const paths = changed.filter((path) => !isSecret(path));
+  if (clearSecret || changed.some(isSecret)) paths.push('secret');
+  if (paths.length > 0) await call('RemoteService/UpdateRemote', { remote: { ...messageOf(values), name: remote.name }, updateMask: paths.join() });
+}

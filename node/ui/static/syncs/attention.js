@@ -1,0 +1,31 @@
+// The syncs that need attention, as the list of transfers counts and shows them.
+
+import { Failure } from '../lib/api.js';
+import { h } from '../lib/dom.js';
+import { count } from '../lib/format.js';
+import { address, link } from '../lib/widgets.js';
+import { listSyncs, needsAttention, statusBadge, why } from './describe.js';
+
+const pollInterval = 30_000; // ms
+const maxShown = 10;
+
+// watchSyncs keeps page.troubledSyncs current during one call of the screen's run.
+export function watchSyncs(page) {
+  const { signal } = page;
+  const load = async () => {
+    try {
+      page.troubledSyncs = (await listSyncs(signal)).filter(needsAttention);
+      page.changed();
+    } catch (error) {
+      if (!(error instanceof Failure) && !signal.aborted) throw error; // the screen reports a lost server
+    }
+  };
+  const timer = setInterval(load, pollInterval);
+  signal.addEventListener('abort', () => clearInterval(timer));
+  page.troubledSyncs ??= [];
+  load();
+}
+
+export const troubledSyncs = ({ troubledSyncs: syncs }) => syncs.length > 0 && h('section', { key: 'syncs', class: 'approval' },
+  h('h2', {}, link(address('syncs', null, { show: 'attention' }), count(syncs.length, 'sync'))),
+  syncs.slice(0, maxShown).map((sync) => h('div', {}, link(address('syncs', sync.name), sync.name), ' ', statusBadge(sync), ' ', why(sync))));

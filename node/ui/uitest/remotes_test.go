@@ -1,0 +1,80 @@
+package uitest
+
+import (
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"testing"
+
+	pb "godwit/protos/godwit/v1"
+)
+
+func TestAddTestEditAndRemoveARemote(t *testing.T) {
+	t.Parallel()
+	const password = " open sesame "
+	origin := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if user, got, _ := r.BasicAuth(); user != "bob" || got != password {
+			w.WriteHeader(http.StatusForbidden)
+			return
+		}
+		_, _ = io.WriteString(w, `<html><title>Index of /</title><body><pre><a href="a.csv">a.csv</a></pre></body></html>`)
+	}))
+	t.Cleanup(origin.Close)
+	name := unique("box")
+	p := visit(t, sharedServer(t), "#/remotes")
+	p.press("Add a remote")
+	p.fill("name", name)
+	p.fill("url", origin.URL)
+	p.fill("secret.password", "wrong")
+	p.press("Save")
+	p.shows("dialog [role=alert]", "") // the user is missing
+	p.fill("user", "bob")
+	p.press("Save")
+	p.press("Test " + name)
+	p.rowShows(name, "Failed")
+
+	p.press("Edit " + name)
+	p.fill("secret.password", password)
+	p.press("Save")
+	p.rowShows(name, "Not tested")
+
+	p.press("Edit " + name)
+	if value[bool](p, `document.body.innerText.includes('sesame') || document.querySelector('[type=password]').value !== ''`) {
+		t.Error("the page has the secret")
+	}
+	p.do(evaluate(`document.querySelector('[name=readOnly]').click()`))
+	p.press("Save")
+	p.rowShows(name, "read-only")
+	p.press("Test " + name)
+	p.rowShows(name, "Can be listed") // the secret was kept
+	p.press(name)
+	p.shows("#from", "a.csv")
+
+	p.press("Remotes")
+	p.press("Remove " + name)
+	p.press("Remove")
+	p.until(`!document.querySelector('dialog') && !%s`, control(name))
+}
+
+func TestEditKeepsOtherSettingsOfARemote(t *testing.T) {
+	t.Parallel()
+	s := sharedServer(t)
+	name := unique("lake")
+	_, err := s.CreateRemote(t.Context(), &pb.Remote{
+		Name: name, Url: "s3://data/", S3: &pb.S3Settings{Endpoint: nowhere, Addressing: "path"},
+		Secret: &pb.RemoteSecret{AccessKeyId: "id", SecretAccessKey: "secret"},
+	})
+	check(t, err)
+	p := visit(t, s, "#/remotes")
+	p.press("Edit " + name)
+	p.fill("s3.region", "eu-west-1")
+	p.do(evaluate(`document.querySelector('[name=clearSecret]').click()`))
+	p.picture("remote-dialog")
+	p.press("Save")
+	p.rowShows(name, "none")
+	got, err := s.Remote(t.Context(), name)
+	check(t, err)
+	if got.GetS3().GetRegion() != "eu-west-1" || got.GetS3().GetAddressing() != "path" {
+		t.Errorf("the remote is %v", got)
+	}
+}

@@ -1,0 +1,83 @@
+package uitest
+
+import (
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"testing"
+
+	pb "godwit/protos/godwit/v1"
+)
+
+// amend changes the responses of a method with a script, for states that take minutes to reach.
+func amend(method, script string) step {
+	return evaluate(`window.fetch = new Proxy(fetch, { apply: async (real, self, [url, init]) => {
+		const response = await real(url, init);
+		if (!url.pathname.endsWith(%q)) return response;
+		const message = await response.json();
+		%s;
+		return Response.json(message);
+	} })`, method, script)
+}
+
+func TestFindSyncsAndThoseThatNeedAttention(t *testing.T) {
+	t.Parallel()
+	s := newServer(t, "n1")
+	const unnamed = "sync-0123456789abcdef"
+	for _, name := range []string{"broken", "late", unnamed} {
+		s.createSync(t, &pb.Sync{Name: name}, folderServer(t, nil, "403-a", "good"))
+	}
+	s.runSync(t, "broken")
+	const listed = `[...document.querySelectorAll('.syncs th a')].map((e) => e.innerText).join() === %q`
+	p := visit(t, s, "#/syncs")
+	p.until(listed, "broken,late")
+	p.press("One-off 1")
+	p.until(listed, unnamed)
+	p.press("Named 2")
+	p.until(listed, "broken,late")
+	p.fill("search", "LATE/to")
+	p.until(listed, "late")
+
+	p.do(amend("ListSyncs", "message.syncs[1].overdue = true"))
+	p.press("Transfers")
+	p.press("Needs attention 2")
+	p.press("2 syncs")
+	p.rowShows("broken", "Incomplete")
+	p.rowShows("late", "overdue")
+}
+
+func TestImpairmentOfANode(t *testing.T) {
+	t.Parallel()
+	p := visit(t, sharedServer(t), "")
+	p.do(amend("ListNodes", "message.nodes[0].impairment = 'no-store'"))
+	p.press("Nodes")
+	p.rowShows("n1", "cannot use the state store")
+}
+
+func TestProgressOfAPlainPUT(t *testing.T) {
+	t.Parallel()
+	const size = 32 << 20
+	origin := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Method != http.MethodPut {
+			http.NotFound(w, r)
+			return
+		}
+		_, _ = io.CopyN(io.Discard, r.Body, size/4)
+		<-t.Context().Done()
+	}))
+	t.Cleanup(origin.Close)
+	s := sharedServer(t)
+	id := unique("put")
+	s.write(t, id)
+	check(t, os.Truncate(filepath.Join(s.files, id), size))
+	_, err := s.Create(t.Context(), &pb.Transfer{
+		Id: id, Direction: pb.Transfer_UPLOAD, Method: http.MethodPut, Source: s.place(id), Destination: &pb.Endpoint{Url: origin.URL + "/" + id},
+	}, true)
+	check(t, err)
+	p := visit(t, s, "#/transfers?search="+id)
+	p.until(`document.querySelector('tbody progress')?.position >= 0.2`)
+	p.press(id)
+	p.until(`document.querySelector('.run progress')?.position >= 0.2`)
+}
