@@ -179,14 +179,36 @@ func TestMoveIntoASubfolderButNotIntoItself(t *testing.T) {
 		p.shows(".preview [role=alert]", "")
 		p.wantControls(".preview")
 	}
-	p.goTo("#/files" + s.between(name, name+"/"+oddName))
-	p.shows("#to", "does not exist yet")
+	p.goTo("#/files" + s.between(name, name+"/sub"))
 	p.press("Select file")
+	p.press("Move …")
+	p.press("Back to the files") // keeps the selection
+	p.fill("to", s.files+"/"+name+"/"+oddName)
+	p.press("Move …") // opens the typed place
+	p.shows("#to", "does not exist yet")
 	p.press("Move …")
 	p.press("Dry run")
 	p.press("Move now")
 	p.shows(".summary", "Completed")
 	s.wantFiles(t, name, map[string]string{oddName + "/file": "file", "file": "", "sub/kept": "sub/kept"})
+}
+
+func TestStartClearsOnlyOldCompletedCopies(t *testing.T) {
+	t.Parallel()
+	s := newServer(t, "n1")
+	s.write(t, "from/file")
+	const old, recent, failed = "copy-000000000000000a", "copy-000000000000000b", "copy-000000000000000c"
+	for name, source := range map[string]string{old: "from/", recent: "from/", failed: "missing/", "sync-000000000000000d": "from/"} {
+		s.createSync(t, &pb.Sync{Name: name}, s.place(source))
+		s.runSync(t, name)
+	}
+	p := visit(t, s, "#/files/copy"+s.between("from", "to"))
+	p.do(amend("ListSyncs", fmt.Sprintf("for (const s of message.syncs) if (s.name !== %q) s.finishTime = new Date(0)", recent)))
+	p.press("Dry run")
+	p.press("Copy now")
+	p.shows(".summary", "Completed")
+	p.goTo("#/syncs?show=once")
+	p.until(`%s && !%s`, control("One-off 4"), control(old))
 }
 
 func TestBrowseALargeFolderBesideAFailure(t *testing.T) {
@@ -226,7 +248,7 @@ func TestAddOffersPlacesAndRecognizesAFolder(t *testing.T) {
 	check(t, err)
 	p := visit(t, s, "#/add")
 	for _, place := range []string{s.files + "/", name + ":"} {
-		p.fill("urls", folder+name)
+		p.fill("urls", folder+"a%2F"+name)
 		p.press(place)
 		p.press("Download")
 		p.shows(".badge", "Completed")
@@ -239,5 +261,5 @@ func TestAddOffersPlacesAndRecognizesAFolder(t *testing.T) {
 	p.press("Dry run")
 	p.press("Copy now")
 	p.shows(".summary", "Completed")
-	s.wantFiles(t, "", map[string]string{name: name, name + "-remote/" + name: name, name + "-remote/all/" + name: name})
+	s.wantFiles(t, "", map[string]string{"a_" + name: name, name + "-remote/a_" + name: name, name + "-remote/all/" + name: name})
 }

@@ -6,7 +6,11 @@ import (
 	"net/http/httptest"
 	"testing"
 
+	"golang.org/x/crypto/ssh"
+
 	pb "godwit/protos/godwit/v1"
+	"godwit/storage/backend/s3/s3test"
+	"godwit/storage/backend/sftp/sftptest"
 )
 
 func TestAddTestEditAndRemoveARemote(t *testing.T) {
@@ -54,6 +58,52 @@ func TestAddTestEditAndRemoveARemote(t *testing.T) {
 	p.press("Remove " + name)
 	p.press("Remove")
 	p.until(`!document.querySelector('dialog') && !%s`, control(name))
+}
+
+// addRemote adds and tests a remote with the values of its fields.
+func (p *tab) addRemote(name, url string, fields map[string]string) {
+	p.t.Helper()
+	p.press("Add a remote")
+	p.fill("name", name)
+	p.fill("url", url)
+	for field, text := range fields {
+		p.fill(field, text)
+	}
+	p.press("Save")
+	p.press("Test " + name)
+	p.rowShows(name, "Can be listed")
+}
+
+func TestMoveFromSFTPToS3AndBack(t *testing.T) {
+	t.Parallel()
+	partner := &server{files: t.TempDir()}
+	const file = oddName + "/" + oddName
+	partner.write(t, "out/"+file)
+	sftp := sftptest.New(t, partner.files, nil)
+	bucket := s3test.NewFake(t)
+	p := visit(t, newServer(t, "n1"), "#/remotes")
+	p.addRemote("box", "sftp://"+sftp.Addr+"/~/", map[string]string{
+		"user": sftptest.User, "secret.password": sftptest.Password, "hostKey": ssh.FingerprintSHA256(sftp.HostKey),
+	})
+	p.addRemote("lake", "s3://data/", map[string]string{
+		"s3.endpoint": bucket.Endpoint, "secret.accessKeyId": s3test.AccessKey, "secret.secretAccessKey": s3test.SecretKey,
+	})
+	move := func() {
+		p.press("Move …")
+		p.press("Dry run")
+		p.press("Move now")
+		p.shows(".summary", "Completed")
+	}
+	p.goTo("#/files?from=box:out&to=lake:")
+	move()
+	if objects := bucket.Objects(); string(objects["data/"+file]) != "out/"+file {
+		t.Errorf("the bucket has %q", objects)
+	}
+	p.goTo("#/files?from=lake:&to=box:back")
+	p.open("from", oddName+"/")
+	p.press("Select " + oddName)
+	move()
+	partner.wantFiles(t, "", map[string]string{"out/" + file: "", "back/" + oddName: "out/" + file})
 }
 
 func TestEditKeepsOtherSettingsOfARemote(t *testing.T) {

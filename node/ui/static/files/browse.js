@@ -5,12 +5,8 @@ import { count } from '../lib/format.js';
 import { knownPlaces } from '../lib/places.js';
 import { may, need } from '../lib/session.js';
 import { address } from '../lib/widgets.js';
-import { Pane } from './pane.js';
+import { destination, source } from './pane.js';
 import { verbs } from './request.js';
-
-// The panes outlive a page, so that the selection stays while the user looks for the destination.
-const source = new Pane('from', 'Source');
-const destination = new Pane('to', 'Destination');
 
 export const title = () => 'Files';
 
@@ -29,16 +25,17 @@ export function view(page) {
     h('div', { class: 'heading' }, h('h1', {}, 'Files'),
       h('a', { href: address('files', null, { from: destination.place, to: source.place }) }, 'Swap sides')),
     h('div', { class: 'panes' }, source.view(page, writes), destination.view(page, false)),
-    writes && actions(),
+    writes && actions(page),
   ];
 }
 
-function actions() {
+function actions(page) {
   const chosen = source.place && destination.place;
   const items = [...source.selected];
   const params = [['from', source.place], ['to', destination.place], ...items.map((path) => ['item', path])];
   const open = (verb) => {
-    source.selected.clear();
+    // A typed place is shown first, so that it is never ignored.
+    if (source.openTyped(page) || destination.openTyped(page)) return;
     location.assign(address('files', verb, params));
   };
   const subject = items.length > 0 ? `${count(items.length, 'item')} selected` : 'Everything in the source';

@@ -4,11 +4,11 @@ import { Failure } from '../lib/api.js';
 import { $, h } from '../lib/dom.js';
 import { bytes } from '../lib/format.js';
 import { asFolder, below, listFolder, mayHaveSecret, parent } from '../lib/places.js';
-import { address, empty, when } from '../lib/widgets.js';
+import { address, empty, ignoreDoubleClick, when } from '../lib/widgets.js';
 
 const pageSize = 200; // entries
 
-export class Pane {
+class Pane {
   place = '';
   selected = new Set(); // paths of entries
   #side;
@@ -60,6 +60,14 @@ export class Pane {
       this.#pager(page));
   }
 
+  // openTyped opens a place that was typed but not opened, and reports whether there was one.
+  openTyped(page) {
+    const { value } = $(`#${this.#side} form input`);
+    const differs = asFolder(value.trim()) !== this.place.replace(/[\r\n]/g, ''); // a field drops line breaks
+    if (differs) this.#enter(page, value);
+    return differs;
+  }
+
   #address(page, place) {
     return address('files', null, { ...Object.fromEntries(page.params), [this.#side]: place });
   }
@@ -80,7 +88,7 @@ export class Pane {
 
   #link(page, place, text) {
     const onclick = (event) => {
-      if (event.detail > 1) event.preventDefault(); // the second half of a double click would open another folder
+      ignoreDoubleClick(event);
       $(`#${this.#side} .entries`).focus(); // the link is about to disappear
     };
     return h('a', { class: 'entry', href: this.#address(page, place), onclick }, h('bdi', {}, text));
@@ -95,7 +103,7 @@ export class Pane {
   #folder(page, selectable) {
     if (!this.#listing) return empty('Loading …');
     const { entries, error } = this.#listing;
-    if (error?.code === 'source.not_found' && this.#side === 'to') return empty('This folder does not exist yet. A copy creates it.');
+    if (error?.code === 'source.not_found' && this.#side === 'to') return empty('This folder is empty or does not exist yet. A copy creates it.');
     if (error) return h('p', { class: 'bad', role: 'alert' }, error.message);
     if (entries.length === 0) return empty('This folder is empty.');
     return h('ul', {}, entries.toSorted((a, b) => b.dir - a.dir).map((entry) => this.#row(page, entry, selectable)));
@@ -124,6 +132,10 @@ export class Pane {
       h('button', { disabled: !more, onclick: () => this.#turnTo(page, [...starts, (entries.findLast((e) => !e.rawPath) ?? entries.at(-1)).path]) }, 'Next'));
   }
 }
+
+// The panes outlive a page, so that the selection stays while the user looks for the destination.
+export const source = new Pane('from', 'Source');
+export const destination = new Pane('to', 'Destination');
 
 // obstacleOf says why an entry can be neither selected nor opened.
 function obstacleOf({ error, rawPath, link, special }) {

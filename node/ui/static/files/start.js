@@ -7,8 +7,9 @@ import { h } from '../lib/dom.js';
 import { secondsBetween } from '../lib/format.js';
 import { asFolder, knownPlaces } from '../lib/places.js';
 import { need } from '../lib/session.js';
-import { address, facts } from '../lib/widgets.js';
+import { address, facts, ignoreDoubleClick } from '../lib/widgets.js';
 import { finishedOnce, listSyncs } from '../syncs/describe.js';
+import { source } from './pane.js';
 import { dryRun, lossText, previewView, sameLosses } from './preview.js';
 import { randomName, settingsOf, verbs } from './request.js';
 
@@ -78,7 +79,7 @@ function startForm(page) {
       kept({ name: 'name', label: 'Name of the sync', required: true, pattern: '[A-Za-z0-9][\\w\\-]{0,63}', hint: 'Letters, digits, - and _' }),
       kept({ name: 'schedule', label: 'Later runs', options: schedules }),
       entered.schedule === 'cron' && kept({ name: 'cron', label: 'Cron expression', required: true, placeholder: '0 3 * * *', hint: 'In the time zone of the server' })),
-    h('p', {}, h('button', { class: loss ? 'danger' : 'primary' }, `${verbs[job.verb].label} now${loss && `: ${loss}`}`)));
+    h('p', {}, h('button', { class: loss ? 'danger' : 'primary', onclick: ignoreDoubleClick }, `${verbs[job.verb].label} now${loss && `: ${loss}`}`)));
 }
 
 // submitter returns the handler of a form. One action runs at a time, and ends when the user leaves.
@@ -107,6 +108,7 @@ async function start(page, { name, schedule, cron }, signal) {
   if (schedule && !cron) sync.every = schedule;
   await call(create, { sync, run: true }, signal);
   page.preview = undefined;
+  source.selected.clear();
   location.replace(address('syncs', sync.name));
   const expired = existing.filter((old) => finishedOnce(old) && secondsBetween(old.finishTime, Date.now()) > keepFinished);
   await Promise.allSettled(expired.map((old) => call('SyncService/DeleteSync', { name: old.name })));

@@ -26,7 +26,7 @@ export function parent(folder) {
 // mayHaveSecret reports a password or a query, which must stay out of the browser's history.
 export const mayHaveSecret = (place) => /^\w+:\/\/[^/]*:[^/]*@/.test(place) || (isEncoded(place) && place.includes('?'));
 
-const roots = () => caller.roots.map(asFolder);
+const roots = () => caller.roots?.map(asFolder) ?? []; // nodes of earlier versions report none
 
 export const listRemotes = (signal) => listAll('RemoteService/ListRemotes', 'remotes', signal);
 

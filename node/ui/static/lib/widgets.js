@@ -13,6 +13,11 @@ export function address(section, id, params = {}) {
 
 export const link = (href, text) => h('a', { href }, h('bdi', {}, text));
 
+// ignoreDoubleClick drops a second click, which may hit something that the first one has brought up.
+export function ignoreDoubleClick(event) {
+  if (event.detail > 1) event.preventDefault();
+}
+
 // badge shows a status. Its tone is running, completed, failed, attention, paused or idle.
 export const badge = (tone, text) => h('span', { class: `badge ${tone ?? 'idle'}` }, text);
 

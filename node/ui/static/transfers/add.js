@@ -4,7 +4,7 @@ import { Failure, call } from '../lib/api.js';
 import { field } from '../lib/dialog.js';
 import { h } from '../lib/dom.js';
 import { count, fileName } from '../lib/format.js';
-import { below, endpoint, knownPlaces, listFolder, mayHaveSecret } from '../lib/places.js';
+import { below, endpoint, isEncoded, knownPlaces, listFolder, mayHaveSecret } from '../lib/places.js';
 import { need } from '../lib/session.js';
 import { address } from '../lib/widgets.js';
 import { headersField, lines, parseHeaders, parseRate, priorityField, rateField } from './options.js';
@@ -67,7 +67,10 @@ function placeButton({ place }) {
   return h('button', { type: 'button', onclick }, place);
 }
 
-const destinationOf = (url, place, single) => (single && !/[/:]$/.test(place) ? place : below(place, fileName(url) || 'index.html'));
+// An escaped slash in a URL must not lead into another folder.
+const nameOf = (url) => (isEncoded(url) ? fileName(url).replaceAll('/', '_') : url.replace(/^[\w-]+:/, '').split('/').pop());
+
+const destinationOf = (url, place, single) => (single && !/[/:]$/.test(place) ? place : below(place, nameOf(url) || 'index.html'));
 
 // isFolder tells a folder from a web page whose URL ends in a slash.
 async function isFolder(url) {
