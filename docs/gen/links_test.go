@@ -90,3 +90,17 @@ func filesMatching(t *testing.T, patterns ...string) (files []string) {
 	}
 	return files
 }
+
+// TestReadmeLinksEveryPage checks that the README is a complete index of the manual.
+func TestReadmeLinksEveryPage(t *testing.T) {
+	pages, err := filepath.Glob(filepath.Join(root, "docs/*.md"))
+	if err != nil || len(pages) == 0 {
+		t.Fatalf("no pages: %v", err)
+	}
+	_, index, _ := strings.Cut(read(t, filepath.Join(root, "README.md")), "\n## Manual\n")
+	for _, page := range pages {
+		if name := filepath.Base(page); !strings.Contains(index, "](docs/"+name+")") {
+			t.Errorf("the README's index lacks docs/%s", name)
+		}
+	}
+}
