@@ -77,6 +77,7 @@ func under(path, folder string) bool { return path == folder || strings.HasPrefi
 var layers = map[string][]string{
 	"cmd":      {"client", "node/...", "internal/...", "storage/disk", "transfer/...", "protos/..."},
 	"client":   {"protos/..."},
+	"embedded": {"client", "node", "node/config"},
 	"node":     {"actors", "actors/record", "cluster/...", "storage/...", "internal/...", "transfer/...", "protos/..."},
 	"actors":   {"cluster/placement", "storage", "storage/backend", "storage/backend/upload", "storage/filecopy", "storage/filemove", "storage/syncio", "storage/pages", "internal/caller", "internal/manifest", "internal/protofield", "internal/retry", "internal/webhook", "transfer/...", "protos/..."},
 	"cluster":  {"protos/..."},
@@ -216,6 +217,7 @@ var owners = map[string][]string{
 	"github.com/standard-webhooks":        {"internal/webhook"},
 	"github.com/dunglas/httpsfv":          {"storage/backend/web/httpupload"},
 	"github.com/chromedp":                 {}, // of tests alone
+	"connectrpc.com/grpcreflect":          {}, // of tests alone: it slows every start
 	"github.com/pkg/sftp":                 {"storage/backend/sftp/sftptest"},
 	"go.opentelemetry.io/otel":            {"actors", "node/telemetry"},
 	"github.com/coreos/go-oidc":           {"node/auth"},

@@ -16,7 +16,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"godwit/client"
-	"godwit/node"
+	"godwit/embedded"
 	pb "godwit/protos/godwit/v1"
 )
 
@@ -108,7 +108,7 @@ func Example_downloader() {
 type exampleService struct {
 	folder           string
 	origin, receiver *httptest.Server
-	server           *node.Attachment
+	server           *embedded.Engine
 	waiting          chan struct{}
 	told             chan string
 }
@@ -121,26 +121,20 @@ func startService() *exampleService {
 	w := &exampleService{folder: folder, waiting: make(chan struct{}), told: make(chan string, 1)}
 	w.origin = httptest.NewServer(http.HandlerFunc(w.serveContent))
 	w.receiver = httptest.NewServer(http.HandlerFunc(w.receiveWebhook))
-	w.server, err = node.Attach(context.Background(), node.EmbedConfig{DataDir: filepath.Join(folder, "data")})
+	w.server, err = embedded.Open(context.Background(), filepath.Join(folder, "data"), nil)
 	if err != nil {
 		log.Fatal(err)
 	}
 	return w
 }
 
-func (w *exampleService) newClient() *client.Client {
-	c, err := client.New(client.Config{Servers: []string{node.AttachedURL}, HTTPClient: w.server.HTTPClient()})
-	if err != nil {
-		log.Fatal(err)
-	}
-	return c
-}
+func (w *exampleService) newClient() *client.Client { return w.server.Client }
 
 // releaseOrigin lets the origin respond.
 func (w *exampleService) releaseOrigin() { close(w.waiting) }
 
 func (w *exampleService) close() {
-	if err := w.server.Close(context.Background()); err != nil {
+	if err := w.server.Close(); err != nil {
 		log.Print(err)
 	}
 	w.origin.Close()

@@ -56,7 +56,14 @@ type EmbedConfig struct {
 	Cookies Cookies
 	// SSH is the user's ssh setup.
 	SSH SSH
+	// Library is set for a program other than godwit. Such a program always runs the node itself, and
+	// fails with [ErrInUse] if it cannot. Its node resumes unfinished work and follows schedules as a
+	// service does, and leaves crash reports and the service manager to the program.
+	Library bool
 }
+
+// ErrInUse reports that a library cannot have a data dir to itself.
+var ErrInUse = errors.New("the data folder is in use")
 
 // AttachedURL is the URL of the API for the client of an [Attachment].
 const AttachedURL = "http://localhost"
@@ -105,12 +112,19 @@ func attachWith(ctx context.Context, cfg EmbedConfig, settings attach.Settings, 
 	if err != nil {
 		return nil, err
 	}
+	if cfg.Library {
+		lock, err := lockAll(full.DataDir)
+		if err != nil {
+			return nil, err
+		}
+		return host(ctx, full, role{foreground: true, library: true, lock: lock}, settings, secrets, socket)
+	}
 	timer := time.NewTicker(attachPause)
 	defer timer.Stop()
 	for {
 		lock, err := tryLock(filepath.Join(full.DataDir, lockFile))
 		if err == nil {
-			return host(ctx, full, settings, secrets, socket, lock)
+			return host(ctx, full, role{foreground: true, lock: lock}, settings, secrets, socket)
 		}
 		if !errors.Is(err, errLocked) {
 			return nil, &config.Error{Key: "data-dir", Message: "cannot be locked", Err: err}
@@ -126,19 +140,23 @@ func attachWith(ctx context.Context, cfg EmbedConfig, settings attach.Settings, 
 	}
 }
 
-// host runs the node in this process. It takes ownership of lock.
-func host(ctx context.Context, cfg config.Config, settings attach.Settings, secrets attach.Secrets, socket string, lock io.Closer) (*Attachment, error) {
+// host runs the node in this process. It takes ownership of the lock of r.
+func host(ctx context.Context, cfg config.Config, r role, settings attach.Settings, secrets attach.Secrets, socket string) (*Attachment, error) {
 	listener, err := listenPrivate(socket)
 	if err != nil {
-		return nil, errors.Join(&config.Error{Key: "data-dir", Message: "cannot hold a socket; choose a folder on another file system, or with a shorter path", Err: err}, lock.Close())
+		return nil, errors.Join(&config.Error{Key: "data-dir", Message: "cannot hold a socket; choose a folder on another file system, or with a shorter path", Err: err}, r.lock.Close())
 	}
-	n, err := newNode(cfg, role{foreground: true, listener: listener})
+	r.listener = listener
+	n, err := newNode(cfg, r)
 	if err != nil {
-		return nil, errors.Join(err, listener.Close(), lock.Close())
+		return nil, errors.Join(err, listener.Close(), r.lock.Close())
 	}
 	id, detach, err := n.callers.Attach(settings, secrets)
 	if err != nil {
-		return nil, errors.Join(err, listener.Close(), lock.Close())
+		return nil, errors.Join(err, listener.Close(), r.lock.Close())
+	}
+	if r.library {
+		n.callers.SetDefault(id)
 	}
 	if err := clearSpool(n.state.SpoolDir()); err != nil {
 		n.cfg.Logger.WarnContext(ctx, "partly spooled sources are left behind", slog.Any("error", err))
@@ -154,8 +172,7 @@ func host(ctx context.Context, cfg config.Config, settings attach.Settings, secr
 	go func() {
 		defer close(a.closed)
 		defer detach()
-		// The lock is released last, so that its next holder finds all records released.
-		a.err = errors.Join(n.Run(runCtx), lock.Close())
+		a.err = n.Run(runCtx)
 	}()
 	select {
 	case <-n.readiness.became:
@@ -170,10 +187,10 @@ func host(ctx context.Context, cfg config.Config, settings attach.Settings, secr
 	}
 }
 
-// openRecords opens the state store. A foreground node also collects the ended downloads in n.ended
+// openRecords opens the state store. The node of a command also collects the ended downloads in n.ended
 // while it reads the store.
 func (n *Node) openRecords() (storage.RecordStore, error) {
-	if n.role.foreground && n.state.Dir != "" {
+	if n.role.ofCommand() && n.state.Dir != "" {
 		return recordlog.OpenAndVisit(n.state.Dir, n.ended.Update)
 	}
 	records, err := n.state.OpenRecords()

@@ -39,6 +39,32 @@ func lockDataDir(dir string) (io.Closer, error) {
 	return lock, nil
 }
 
+// lockAll keeps both commands and `serve` from running a node on a data dir, or fails with [ErrInUse].
+func lockAll(dir string) (io.Closer, error) {
+	var held locks
+	for _, name := range []string{serveLock, lockFile} {
+		lock, err := tryLock(filepath.Join(dir, name))
+		if errors.Is(err, errLocked) {
+			err = ErrInUse
+		}
+		if err != nil {
+			return nil, errors.Join(err, held.Close())
+		}
+		held = append(held, lock)
+	}
+	return held, nil
+}
+
+// locks are released together.
+type locks []io.Closer
+
+func (l locks) Close() (err error) {
+	for _, lock := range l {
+		err = errors.Join(err, lock.Close())
+	}
+	return err
+}
+
 // tryLock locks a lock file, or fails with errLocked. The lock is released by Close, or when the
 // process ends for any reason.
 func tryLock(path string) (io.Closer, error) {

@@ -111,10 +111,15 @@ type role struct {
 	// foreground marks the node of a user at a terminal. Such a node may reach anything that the
 	// user can reach anyway.
 	foreground bool
-	// lock is released after everything else has ended. It is nil if the node does not own the
-	// lock.
+	// library marks a foreground node inside another program; see [EmbedConfig.Library].
+	library bool
+	// lock is released after everything else has ended, so that its next holder finds all records
+	// released.
 	lock io.Closer
 }
+
+// ofCommand reports whether the node runs only for the duration of commands.
+func (r role) ofCommand() bool { return r.foreground && !r.library }
 
 // New validates the configuration, opens stores and keys and begins to listen.
 // The caller must call Run, which also releases everything.
@@ -322,7 +327,7 @@ func (n *Node) Run(ctx context.Context) error {
 	g.Add(func() error { return n.shortages.Watch(aux) }, func(error) { cancelAux() })
 	g.Add(func() error { return n.checkRemotes(aux) }, func(error) { cancelAux() })
 	err := g.Run()
-	if n.role.foreground {
+	if n.role.ofCommand() {
 		n.stopRecordingCrashes()
 	}
 	n.scopes.close()
@@ -334,10 +339,7 @@ func (n *Node) Run(ctx context.Context) error {
 	if closer, ok := n.records.(io.Closer); ok {
 		err = errors.Join(err, closer.Close())
 	}
-	if n.role.lock != nil {
-		err = errors.Join(err, n.role.lock.Close())
-	}
-	return err
+	return errors.Join(err, n.role.lock.Close())
 }
 
 // runSystem runs the actors system from start to stop.
@@ -354,7 +356,7 @@ func (n *Node) runSystem(ctx context.Context) error {
 	n.engine.System = system
 	n.engine.syncs = *system.Syncs()
 	n.readiness.ready()
-	notify(daemon.SdNotifyReady)
+	n.notify(daemon.SdNotifyReady)
 	n.cfg.Logger.InfoContext(ctx, "node is ready", slog.String("node", n.cfg.Name), slog.String("api", n.Addr()),
 		slog.String("store", n.state.Redacted()), slog.Duration("after", time.Since(began)))
 	var failure error
@@ -367,7 +369,7 @@ func (n *Node) runSystem(ctx context.Context) error {
 	case failure = <-n.member.failed():
 	}
 	n.readiness.stopping()
-	notify(daemon.SdNotifyStopping)
+	n.notify(daemon.SdNotifyStopping)
 	return errors.Join(failure, n.stopSystem(ctx, system))
 }
 
@@ -414,7 +416,7 @@ func (n *Node) startSystem(ctx context.Context) (*actors.System, error) {
 		Shortage:      n.whyWait,
 		Retention:     n.cfg.Retention,
 		Brief:         n.role.foreground,
-		OnDemand:      n.role.foreground,
+		OnDemand:      n.role.ofCommand(),
 		Ended:         &n.ended,
 		ResultKeys:    n.sealer.ResultKeys,
 		SealingKey:    n.sealer.SealingKey,
@@ -426,8 +428,10 @@ func (n *Node) startSystem(ctx context.Context) (*actors.System, error) {
 		APIAddr:       n.cfg.AdvertisedAddr(n.Addr()),
 		GossipAddr:    n.cfg.AdvertisedAddr(n.cfg.GossipAddr),
 	}
-	if n.role.foreground {
+	if n.role.ofCommand() {
 		cfg.Crashed = n.recordCrashes(cfg.Incarnation)
+	}
+	if n.role.foreground {
 		cfg.Callers = n.callers
 	} else {
 		cfg.Scopes = n.scopes

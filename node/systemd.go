@@ -8,8 +8,12 @@ import (
 )
 
 // notify sends a state to the service manager, if there is one. Errors are ignored, because no
-// caller could act on them.
-func notify(state string) { _, _ = daemon.SdNotify(false, state) }
+// caller could act on them. The state of a library is not that of its program, so it is not sent.
+func (n *Node) notify(state string) {
+	if !n.role.library {
+		_, _ = daemon.SdNotify(false, state)
+	}
+}
 
 // watchdog notifies the service manager twice per watchdog interval that the actors respond, until
 // ctx ends. If the actors do not respond, it sends nothing and the manager restarts the process.
@@ -27,7 +31,7 @@ func (n *Node) watchdog(ctx context.Context) error {
 			return nil
 		case <-ticker.C:
 			if n.alive(ctx, interval/2) {
-				notify(daemon.SdNotifyWatchdog)
+				n.notify(daemon.SdNotifyWatchdog)
 			}
 		}
 	}

@@ -27,6 +27,8 @@ type Registry struct {
 	// workers maps a transfer ID to the commands that have worked on the transfer, in order of
 	// precedence.
 	workers map[string][]*caller
+	// byDefault gets the work that no command claims. It may be nil.
+	byDefault *caller
 }
 
 type caller struct {
@@ -58,6 +60,14 @@ func (r *Registry) Attach(settings Settings, secrets Secrets) (id string, detach
 		r.mu.Unlock()
 		backends.Close()
 	}, nil
+}
+
+// SetDefault gives an attached caller the work that no command claims, even if the caller's settings have
+// changed since the work was created. Work for another server than the caller's is excepted.
+func (r *Registry) SetDefault(id string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.byDefault = r.attached[id]
 }
 
 type callerKey struct{}
@@ -112,6 +122,8 @@ func (r *Registry) OfTransfer(spec *request.Spec) (backends *backend.Resolver, f
 		return workers[0].backends, true
 	case fallback != nil:
 		return fallback.backends, true
+	case r.byDefault != nil && !r.byDefault.namesOtherServer(spec):
+		return r.byDefault.backends, true
 	}
 	return r.nobody, false
 }

@@ -1,0 +1,90 @@
+// Package embedded runs godwit inside a Go program, without a service.
+//
+// The engine is that of the godwit command. It may use every file and address that the program may use,
+// with the credentials of the program's environment, so check URLs that come from untrusted users. It opens
+// no TCP port and handles no signals.
+package embedded
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"os"
+
+	"godwit/client"
+	"godwit/node"
+	"godwit/node/config"
+)
+
+// ErrInUse is wrapped by the error of [Open] if another engine, a command or a service runs on the data folder.
+var ErrInUse = node.ErrInUse
+
+// Options are the optional settings of an engine. Zero values select the defaults.
+type Options struct {
+	// Logger receives the log, which is discarded by default.
+	Logger *slog.Logger
+	// Slots is how many transfers run at a time.
+	Slots int
+	// MemoryBudget limits the buffers of transfers, in bytes.
+	MemoryBudget int64
+}
+
+// Engine runs transfers and syncs until it is closed. It is safe for concurrent use.
+type Engine struct {
+	// Client calls the engine as it would call a service.
+	*client.Client
+	node *node.Attachment
+}
+
+// Open starts an engine that keeps its state in dataDir, and creates that folder if necessary. Work that was
+// unfinished when the last engine was closed or killed resumes. The context limits only the start, and opts
+// may be nil.
+func Open(ctx context.Context, dataDir string, opts *Options) (*Engine, error) {
+	if dataDir == "" {
+		return nil, errors.New("open engine: no data folder is given")
+	}
+	if opts == nil {
+		opts = &Options{}
+	}
+	attachment, err := node.Attach(ctx, node.EmbedConfig{
+		DataDir:      dataDir,
+		Version:      "embedded",
+		Logger:       opts.Logger,
+		Slots:        opts.Slots,
+		MemoryBudget: config.ByteSize(opts.MemoryBudget),
+		SSH:          node.UserSSH(os.LookupEnv),
+		Library:      true,
+	})
+	if err != nil {
+		return nil, fmt.Errorf("open engine in %s: %w", dataDir, err)
+	}
+	e := &Engine{node: attachment}
+	e.Client, err = client.New(client.Config{Servers: []string{node.AttachedURL}, HTTPClient: untilClosed{attachment}})
+	if err != nil {
+		return nil, errors.Join(err, e.Close())
+	}
+	return e, nil
+}
+
+// Close stops running transfers, records their progress and releases the data folder. Waits and later calls
+// fail with [client.CodeUnreachable]. If the engine has failed, Close returns the reason. It may be called
+// more than once.
+func (e *Engine) Close() error {
+	// Otherwise the node would wait for these connections to close.
+	e.node.HTTPClient().CloseIdleConnections()
+	return e.node.Close(context.Background()) // the node limits how long it takes to stop
+}
+
+// untilClosed sends requests to a node, and keeps the client from retrying once the node has ended.
+type untilClosed struct{ node *node.Attachment }
+
+func (u untilClosed) Do(r *http.Request) (*http.Response, error) {
+	select {
+	case <-u.node.Closed():
+		return nil, errors.Join(http.ErrServerClosed, u.node.Close(r.Context()))
+	default:
+		return u.node.HTTPClient().Do(r)
+	}
+}
