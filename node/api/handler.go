@@ -8,11 +8,13 @@ import (
 	"time"
 
 	"connectrpc.com/connect"
+	"connectrpc.com/grpchealth"
 
 	"godwit/node/audit"
 	"godwit/node/auth"
 	"godwit/node/gate"
 	"godwit/node/openapi"
+	"godwit/node/reflection"
 	"godwit/node/rest"
 	"godwit/node/translate"
 	"godwit/node/ui"
@@ -105,12 +107,14 @@ func New(cfg Config) http.Handler {
 		log:     cfg.Logger,
 	}
 	guard := gate.Guard{Tokens: cfg.Tokens, Teams: cfg.Teams, Issuers: cfg.Issuers}
-	guarded := gate.RequireCertificate(cfg.Certificates, guard.Authenticate(routes(cfg, svc, guard)))
+	closed, services := routes(cfg, svc, guard)
+	guarded := gate.RequireCertificate(cfg.Certificates, guard.Authenticate(closed))
 	content := http.HandlerFunc(svc.serveContent)
 
 	open := http.NewServeMux()
 	open.HandleFunc("GET /livez", serveLive)
 	open.Handle("GET /readyz", readiness(cfg.Ready))
+	open.Handle("/"+grpchealth.HealthV1ServiceName+"/", onDemand(grpcHealth{cfg.Ready, services}.handler))
 	open.Handle("GET "+ContentPath, gate.RequireCertificate(cfg.Certificates, gate.WhenStarted(cfg.Started, svc.signed(guard, content))))
 	open.Handle("/", guarded)
 	if cfg.Page != nil {
@@ -120,8 +124,9 @@ func New(cfg Config) http.Handler {
 	return cfg.Audit.Handler(gate.EndAfterChunks(gate.GuardBrowser(cfg.LoopbackHosts, open)))
 }
 
-// routes returns the handler for authenticated requests. Every route passes the guard.
-func routes(cfg Config, svc *service, guard gate.Guard) http.Handler {
+// routes returns the handler for authenticated requests, and the names of its services. Every route
+// passes the guard.
+func routes(cfg Config, svc *service, guard gate.Guard) (http.Handler, []string) {
 	options := connect.WithHandlerOptions(
 		connect.WithCodec(translate.JSONCodec("json")),
 		connect.WithCodec(translate.JSONCodec("json; charset=utf-8")),
@@ -133,7 +138,9 @@ func routes(cfg Config, svc *service, guard gate.Guard) http.Handler {
 	serve := func(path string, make func() http.Handler) {
 		closed.Handle(path, gate.WhenStarted(cfg.Started, onDemand(make)))
 	}
+	var services []string
 	service := func(name string, make func() (string, http.Handler)) {
+		services = append(services, name)
 		serve("/"+name+"/", func() http.Handler {
 			_, rpc := make()
 			return gate.CheckRequest(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -165,7 +172,12 @@ func routes(cfg Config, svc *service, guard gate.Guard) http.Handler {
 			return godwitv1connect.NewTeamServiceHandler(teamService{cfg.Teams, cfg.Roots, cfg.Tokens != nil}, options)
 		})
 	}
-	serve(rest.Prefix, func() http.Handler { return svc.plain(closed, guard) })
+	serve(rest.Prefix, func() http.Handler { return svc.plain(closed, guard, cfg.Syncs) })
+	for _, procedure := range reflection.Procedures {
+		serve(procedure, func() http.Handler {
+			return guard.Authorize(gate.Description, reflection.Handler(procedure, services, cfg.Closing))
+		})
+	}
 	closed.HandleFunc("/", serveNothing)
 	closed.Handle("GET /openapi.yaml", guard.Authorize(gate.Description, http.HandlerFunc(serveDescription)))
 	if cfg.Metrics != nil {
@@ -174,7 +186,7 @@ func routes(cfg Config, svc *service, guard gate.Guard) http.Handler {
 	if cfg.Attach {
 		closed.Handle("GET "+AttachPath, guard.Authorize(gate.Attach, attachment(cfg.Closing)))
 	}
-	return closed
+	return closed, services
 }
 
 // onDemand builds a handler on first use. A node that runs for a single command needs few handlers,

@@ -1,8 +1,15 @@
 package api
 
 import (
+	"context"
+	"errors"
 	"io"
 	"net/http"
+	"slices"
+	"time"
+
+	"connectrpc.com/connect"
+	"connectrpc.com/grpchealth"
 )
 
 // AttachPath responds with headers and then sends nothing until the node stops. A process that
@@ -22,6 +29,40 @@ func readiness(ready func() error) http.Handler {
 		}
 		serveLive(w, r)
 	})
+}
+
+// Limits for the request of a health check, which needs no credentials.
+const (
+	maxHealthRequest = 1 << 10
+	healthTimeout    = 10 * time.Second
+)
+
+// grpcHealth reports readiness by the health checking protocol of gRPC. It has no Watch, which would let
+// callers without credentials keep streams open.
+type grpcHealth struct {
+	ready    func() error
+	services []string
+}
+
+func (h grpcHealth) handler() http.Handler {
+	_, rpc := grpchealth.NewHandler(h, connect.WithReadMaxBytes(maxHealthRequest))
+	rpc = http.MaxBytesHandler(rpc, maxHealthRequest)
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		// The error is ignored, because only tests have connections without deadlines.
+		_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(healthTimeout))
+		rpc.ServeHTTP(w, r)
+	})
+}
+
+// Check implements [grpchealth.Checker].
+func (h grpcHealth) Check(_ context.Context, req *grpchealth.CheckRequest) (*grpchealth.CheckResponse, error) {
+	switch {
+	case req.Service != "" && !slices.Contains(h.services, req.Service):
+		return nil, connect.NewError(connect.CodeNotFound, errors.New("there is no such service"))
+	case h.ready() != nil:
+		return &grpchealth.CheckResponse{Status: grpchealth.StatusNotServing}, nil
+	}
+	return &grpchealth.CheckResponse{Status: grpchealth.StatusServing}, nil
 }
 
 // attachment keeps the response open until closing is closed or the client disconnects.

@@ -13,10 +13,15 @@ import (
 
 // plain returns the handler of the GET routes, which forwards to calls, the handler of all API
 // calls.
-func (s *service) plain(calls http.Handler, guard gate.Guard) http.Handler {
+func (s *service) plain(calls http.Handler, guard gate.Guard, syncs Syncs) http.Handler {
+	var streams rest.Syncs
+	if syncs != nil {
+		streams = syncService{s, syncs}
+	}
 	gets := rest.New(rest.Config{
 		Calls:     calls,
 		Transfers: s,
+		Syncs:     streams,
 		Failure:   s.failure,
 		Authorize: func(procedure string, next http.Handler) http.Handler {
 			return guard.Authorize(gate.RouteOf(procedure), next)

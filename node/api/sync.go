@@ -256,17 +256,22 @@ func (s syncService) DeleteSync(ctx context.Context, req *connect.Request[pb.Del
 }
 
 func (s syncService) WatchSync(ctx context.Context, req *connect.Request[pb.WatchSyncRequest], stream *connect.ServerStream[pb.Sync]) error {
+	return s.FollowRun(ctx, req.Msg, stream.Send)
+}
+
+// FollowRun implements [rest.Syncs].
+func (s syncService) FollowRun(ctx context.Context, req *pb.WatchSyncRequest, send func(*pb.Sync) error) error {
 	var last *pb.Sync
-	number := int64(req.Msg.GetRun())
+	number := int64(req.GetRun())
 	for pause := firstSyncPoll; ; pause = min(pause*5/4, lastSyncPoll) {
 		ended := s.syncs.NextEnd()
-		state, err := s.get(ctx, req.Msg.GetName())
+		state, err := s.get(ctx, req.GetName())
 		if err != nil {
 			return err
 		}
 		run := state.Numbered(number)
 		if m := s.detailed(ctx, state, run); !proto.Equal(m, last) {
-			if err := stream.Send(m); err != nil {
+			if err := send(m); err != nil {
 				return err
 			}
 			last = m
@@ -285,27 +290,32 @@ func (s syncService) WatchSync(ctx context.Context, req *connect.Request[pb.Watc
 }
 
 func (s syncService) ListSyncEntries(ctx context.Context, req *connect.Request[pb.ListSyncEntriesRequest], stream *connect.ServerStream[pb.ListSyncEntriesResponse]) error {
+	return s.Report(ctx, req.Msg, stream.Send)
+}
+
+// Report implements [rest.Syncs].
+func (s syncService) Report(ctx context.Context, req *pb.ListSyncEntriesRequest, send func(*pb.ListSyncEntriesResponse) error) error {
 	var only []syncs.Outcome
-	for _, outcome := range req.Msg.GetOutcomes() {
+	for _, outcome := range req.GetOutcomes() {
 		if !translate.Named(outcome) {
 			return errcode.Invalid(errcode.Filter, "outcomes", "unknown outcome")
 		}
 		only = append(only, syncs.Outcome(outcome)) // the numbers are the same
 	}
-	if e := syncs.CheckName(req.Msg.GetName()); e != nil {
+	if e := syncs.CheckName(req.GetName()); e != nil {
 		return e
 	}
-	return sendSyncEntries(ctx, s.syncs.Report(ctx, caller.Qualify(ctx, req.Msg.GetName()), int64(req.Msg.GetRun()), only), stream)
+	return sendSyncEntries(ctx, s.syncs.Report(ctx, caller.Qualify(ctx, req.GetName()), int64(req.GetRun()), only), send)
 }
 
 func (s syncService) VerifySync(ctx context.Context, req *connect.Request[pb.VerifySyncRequest], stream *connect.ServerStream[pb.ListSyncEntriesResponse]) error {
 	if e := syncs.CheckName(req.Msg.GetName()); e != nil {
 		return e
 	}
-	return sendSyncEntries(ctx, s.syncs.Verify(ctx, caller.Qualify(ctx, req.Msg.GetName()), req.Msg.GetContent()), stream)
+	return sendSyncEntries(ctx, s.syncs.Verify(ctx, caller.Qualify(ctx, req.Msg.GetName()), req.Msg.GetContent()), stream.Send)
 }
 
-func sendSyncEntries(ctx context.Context, pages iter.Seq2[[]syncs.Entry, error], stream *connect.ServerStream[pb.ListSyncEntriesResponse]) error {
+func sendSyncEntries(ctx context.Context, pages iter.Seq2[[]syncs.Entry, error], send func(*pb.ListSyncEntriesResponse) error) error {
 	for page, err := range pages {
 		if err != nil {
 			return err
@@ -315,7 +325,7 @@ func sendSyncEntries(ctx context.Context, pages iter.Seq2[[]syncs.Entry, error],
 			for i := range entries {
 				m.Entries[i] = translate.ToSyncEntry(caller.Namespace(ctx), &entries[i])
 			}
-			if err := stream.Send(m); err != nil {
+			if err := send(m); err != nil {
 				return err
 			}
 		}

@@ -18,6 +18,7 @@ var watchDescriptions = map[string]string{
 	godwitv1connect.TransferServiceListTransfersProcedure: `{"summary":…} as /v1/summary does, {"page":…} when the page has other transfers ` +
 		`than before, and {"transfer":…} when a transfer on the page has changed`,
 	godwitv1connect.TransferServiceGetTransferProcedure: "WatchTransfersResponse whenever the transfer changes, until the transfer has ended",
+	godwitv1connect.SyncServiceGetSyncProcedure:         "Sync whenever the run that was requested last changes, until that run has ended",
 }
 
 // Routes returns the routes that call a method of the API.

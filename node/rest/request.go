@@ -32,7 +32,7 @@ func rpcRequest(r *http.Request, procedure string, body []byte) *http.Request {
 // requestBody converts the parameters of a URL to the JSON request of a method. Values stay strings
 // where the API accepts strings, and the API validates them.
 func requestBody(procedure string, params url.Values) ([]byte, *errcode.Error) {
-	fields := inputOf(procedure).Fields()
+	fields := methodOf(procedure).Input().Fields()
 	object := map[string]any{}
 	for _, name := range slices.Sorted(maps.Keys(params)) {
 		field := fieldByName(fields, name)
@@ -52,14 +52,14 @@ func requestBody(procedure string, params url.Values) ([]byte, *errcode.Error) {
 	return body, nil
 }
 
-// inputOf returns the request type of a method.
-func inputOf(procedure string) protoreflect.MessageDescriptor {
+// methodOf returns the method of a procedure.
+func methodOf(procedure string) protoreflect.MethodDescriptor {
 	name := protoreflect.FullName(strings.ReplaceAll(strings.TrimPrefix(procedure, "/"), "/", "."))
 	found, err := protoregistry.GlobalFiles.FindDescriptorByName(name)
 	if err != nil {
 		panic(err) // the routes use generated constants
 	}
-	return found.(protoreflect.MethodDescriptor).Input()
+	return found.(protoreflect.MethodDescriptor)
 }
 
 // fieldByName finds a field by its name in JSON or in the .proto file; "status" matches "statuses"

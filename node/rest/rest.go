@@ -28,6 +28,8 @@ type Config struct {
 	Transfers Transfers
 	// Entries calls send for each entry of a listing.
 	Entries func(ctx context.Context, req *pb.ListEntriesRequest, send func(*pb.Entry) error) error
+	// Syncs is nil for a node that has none.
+	Syncs Syncs
 	// Failure converts an error of Transfers to an API error.
 	Failure func(ctx context.Context, method string, err error) *connect.Error
 }
@@ -54,6 +56,7 @@ var routes = []route{
 	{"/v1/syncs", godwitv1connect.SyncServiceListSyncsProcedure, ""},
 	{"/v1/syncs/{name}", godwitv1connect.SyncServiceGetSyncProcedure, "name"},
 	{"/v1/syncs/{name}/explain", godwitv1connect.SyncServiceExplainSyncProcedure, "name"},
+	{"/v1/syncs/{name}/entries", godwitv1connect.SyncServiceListSyncEntriesProcedure, "name"},
 	{"/v1/warm", godwitv1connect.WarmServiceListWarmSetsProcedure, ""},
 	{"/v1/warm/{name}", godwitv1connect.WarmServiceGetWarmSetProcedure, "name"},
 	{"/v1/remotes", godwitv1connect.RemoteServiceListRemotesProcedure, ""},
@@ -111,7 +114,7 @@ func (g get) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	switch {
 	case e != nil:
 		gate.Refuse(w, r, http.StatusBadRequest, e)
-	case g.route.procedure == godwitv1connect.PlaceServiceListEntriesProcedure:
+	case methodOf(g.route.procedure).IsStreamingServer():
 		g.watch(w, r, max(format, formatLines), body)
 	case format == formatJSON:
 		g.Calls.ServeHTTP(w, rpcRequest(r, g.route.procedure, body))

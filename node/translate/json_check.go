@@ -99,12 +99,9 @@ func (c *jsonChecker) message(md protoreflect.MessageDescriptor, path string, de
 		if e != nil {
 			return e
 		}
-		field := md.Fields().ByJSONName(key)
+		field := fieldNamed(md, key)
 		if field == nil {
-			field = md.Fields().ByTextName(key)
-		}
-		if field == nil {
-			return refusedJSON(join(path, shown(key)), "unknown field %s", shown(key))
+			return refusedJSON(join(path, shown(key)), "unknown field %s%s", shown(key), placeAdvice(md, path, key))
 		}
 		name := join(path, field.JSONName())
 		if seen[field.Number()] {
@@ -117,6 +114,34 @@ func (c *jsonChecker) message(md protoreflect.MessageDescriptor, path string, de
 	}
 	_, e := c.next(path)
 	return e
+}
+
+// fieldNamed finds a field by its name in JSON or in the .proto file, or returns nil.
+func fieldNamed(md protoreflect.MessageDescriptor, key string) protoreflect.FieldDescriptor {
+	if field := md.Fields().ByJSONName(key); field != nil {
+		return field
+	}
+	return md.Fields().ByTextName(key)
+}
+
+// wrappers are the fields that callers tend to leave out, writing their content one level too high.
+var wrappers = []protoreflect.Name{"transfer", "sync", "template", "filter", "warm_set", "download", "remote", "group", "completion_group"}
+
+// placeAdvice returns the end of a message that says where an unknown key belongs, or "".
+func placeAdvice(md protoreflect.MessageDescriptor, path, key string) string {
+	if fieldNamed(md, key) != nil {
+		return "; it belongs in " + path
+	}
+	for _, name := range wrappers {
+		field := md.Fields().ByName(name)
+		if field == nil || field.Message() == nil {
+			continue
+		}
+		if advice := placeAdvice(field.Message(), join(path, field.JSONName()), key); advice != "" {
+			return advice
+		}
+	}
+	return ""
 }
 
 func (c *jsonChecker) key(path string) (string, *errcode.Error) {
@@ -190,6 +215,9 @@ func (c *jsonChecker) elements(fd protoreflect.FieldDescriptor, path string, dep
 // value checks one value, whose first token was read.
 func (c *jsonChecker) value(fd protoreflect.FieldDescriptor, token json.Token, path string, depth int) *errcode.Error {
 	if fd.Message() != nil && !wellKnown(fd) {
+		if _, isString := token.(string); isString && fieldNamed(fd.Message(), "url") != nil {
+			return refusedJSON(path, `must be an object, such as {"url": "…"}`)
+		}
 		if token != json.Delim('{') {
 			return refusedJSON(path, "must be an object")
 		}
