@@ -1946,7 +1946,8 @@ paths:
       description: Calls GetCompletionGroup.
       operationId: fetchCompletionGroup
       parameters:
-        - in: path
+        - description: Required.
+          in: path
           name: id
           required: true
           schema:
@@ -2034,7 +2035,8 @@ paths:
       description: Calls GetGroup.
       operationId: fetchGroup
       parameters:
-        - in: path
+        - description: Required.
+          in: path
           name: name
           required: true
           schema:
@@ -2070,7 +2072,8 @@ paths:
       description: Calls GetNamespace.
       operationId: fetchNamespace
       parameters:
-        - in: path
+        - description: Required.
+          in: path
           name: name
           required: true
           schema:
@@ -2106,7 +2109,8 @@ paths:
       description: Calls GetNode.
       operationId: fetchNode
       parameters:
-        - in: path
+        - description: Required.
+          in: path
           name: name
           required: true
           schema:
@@ -2153,7 +2157,8 @@ paths:
       description: Calls GetRemote.
       operationId: fetchRemote
       parameters:
-        - in: path
+        - description: Required.
+          in: path
           name: name
           required: true
           schema:
@@ -2232,20 +2237,63 @@ paths:
         - Reading
   /v1/syncs/{name}:
     get:
-      description: Calls GetSync.
+      description: Calls GetSync. With watch, the route sends Sync whenever the run that was requested last changes, until that run has ended.
       operationId: fetchSync
       parameters:
-        - in: path
+        - description: Required.
+          in: path
           name: name
           required: true
           schema:
             type: string
+        - $ref: '#/components/parameters/watch'
       responses:
         "200":
           content:
             application/json:
               schema:
                 $ref: '#/components/schemas/Sync'
+            application/x-ndjson:
+              schema:
+                type: string
+            text/event-stream:
+              schema:
+                type: string
+          description: The response.
+        default:
+          $ref: '#/components/responses/Failure'
+      tags:
+        - Reading
+  /v1/syncs/{name}/entries:
+    get:
+      description: Calls ListSyncEntries.
+      operationId: fetchSyncEntries
+      parameters:
+        - description: Required.
+          in: path
+          name: name
+          required: true
+          schema:
+            type: string
+        - description: Only entries with these outcomes; all when empty.
+          in: query
+          name: outcomes
+          schema:
+            items:
+              type: string
+            type: array
+        - description: The number of the last run or of the last dry run. When 0, the later of the two, except that deletions which wait for approval take precedence.
+          in: query
+          name: run
+          schema:
+            format: int32
+            type: integer
+      responses:
+        "200":
+          content:
+            application/x-ndjson:
+              schema:
+                type: string
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
@@ -2256,7 +2304,8 @@ paths:
       description: Calls ExplainSync.
       operationId: fetchSyncExplanation
       parameters:
-        - in: path
+        - description: Required.
+          in: path
           name: name
           required: true
           schema:
@@ -2309,7 +2358,8 @@ paths:
       description: Calls GetTask.
       operationId: fetchTask
       parameters:
-        - in: path
+        - description: Required.
+          in: path
           name: id
           required: true
           schema:
@@ -2429,7 +2479,8 @@ paths:
       description: Calls GetTransfer. With watch, the route sends WatchTransfersResponse whenever the transfer changes, until the transfer has ended.
       operationId: fetchTransfer
       parameters:
-        - in: path
+        - description: Required.
+          in: path
           name: id
           required: true
           schema:
@@ -2488,7 +2539,8 @@ paths:
       description: Calls ExplainTransfer.
       operationId: fetchExplanation
       parameters:
-        - in: path
+        - description: Required.
+          in: path
           name: id
           required: true
           schema:
@@ -2535,7 +2587,8 @@ paths:
       description: Calls GetWarmSet.
       operationId: fetchWarmSet
       parameters:
-        - in: path
+        - description: Required.
+          in: path
           name: name
           required: true
           schema:
@@ -2592,29 +2645,50 @@ components:
   schemas:
     AcknowledgeTransferRequest:
       additionalProperties: false
+      examples:
+        - id: january
       properties:
         id:
+          description: Required.
           type: string
+      required:
+        - id
       type: object
     AddTransfersRequest:
       additionalProperties: false
+      examples:
+        - id: quarter
+          transfers:
+            - january
+            - march
       properties:
         id:
+          description: Required.
           type: string
         transfers:
+          description: Required.
           items:
             type: string
           type: array
+      required:
+        - id
+        - transfers
       type: object
     ApproveSyncRequest:
       additionalProperties: false
+      examples:
+        - name: archive
+          run: 1
       properties:
         name:
+          description: Required.
           type: string
         run:
           description: The run whose deletions the caller has reviewed. If a later run has replaced it, the call fails with state.conflict. 0 approves the last run.
           format: int32
           type: integer
+      required:
+        - name
       type: object
     Attempt:
       description: Attempt is one request that opened the source.
@@ -2655,23 +2729,33 @@ components:
           readOnly: true
           type: string
         issuer:
-          description: The name of an issuer in the configuration of the nodes.
+          description: Required. The name of an issuer in the configuration of the nodes.
           type: string
         namespace:
           description: 'Output only: the namespace of the call that created the binding, or empty for the roles "monitor" and "operator".'
           readOnly: true
           type: string
         role:
-          description: As in Token.
+          description: Required. As in Token.
           type: string
         subject:
           description: A pattern for the claim "sub", in which * matches any text. Subject, group or both must be set, and a token must match all that are set.
           type: string
+      required:
+        - issuer
+        - role
       type: object
     BulkTransfersRequest:
       additionalProperties: false
+      examples:
+        - action: RETRY
+          dryRun: true
+          filter:
+            statuses:
+              - FAILED
       properties:
         action:
+          description: Required.
           enum:
             - START
             - PAUSE
@@ -2695,6 +2779,8 @@ components:
         reason:
           description: The reason, for CANCEL.
           type: string
+      required:
+        - action
       type: object
     BulkTransfersResponse:
       properties:
@@ -2751,23 +2837,39 @@ components:
       type: object
     CancelSyncRequest:
       additionalProperties: false
+      examples:
+        - name: mirror
       properties:
         name:
+          description: Required.
           type: string
+      required:
+        - name
       type: object
     CancelTaskRequest:
       additionalProperties: false
+      examples:
+        - id: task_quarter
       properties:
         id:
+          description: Required.
           type: string
+      required:
+        - id
       type: object
     CancelTransferRequest:
       additionalProperties: false
+      examples:
+        - id: february
+          reason: no longer needed
       properties:
         id:
+          description: Required.
           type: string
         reason:
           type: string
+      required:
+        - id
       type: object
     Checksums:
       properties:
@@ -2790,6 +2892,11 @@ components:
       type: object
     ComparePlacesRequest:
       additionalProperties: false
+      examples:
+        - destination:
+            url: file:///srv/files/out/
+          source:
+            url: 'inbox:'
       properties:
         anyIndex:
           type: boolean
@@ -2802,7 +2909,7 @@ components:
           type: boolean
         destination:
           $ref: '#/components/schemas/Endpoint'
-          description: If the source is a file and this is a folder, its file of the same name is compared.
+          description: Required. If the source is a file and this is a folder, its file of the same name is compared.
         filter:
           $ref: '#/components/schemas/SyncFilter'
           description: For folders only.
@@ -2818,7 +2925,10 @@ components:
           type: boolean
         source:
           $ref: '#/components/schemas/Endpoint'
-          description: A file or a folder.
+          description: Required. A file or a folder.
+      required:
+        - source
+        - destination
       type: object
     ComparePlacesResponse:
       properties:
@@ -2866,14 +2976,18 @@ components:
           pattern: ^-?(0|[1-9][0-9]*)(\.[0-9]{1,9})?s$
           type: string
         createTime:
+          description: Output only.
           format: date-time
+          readOnly: true
           type: string
         deadline:
           description: Members that have not ended are canceled once this time has passed and the group is enabled.
           format: date-time
           type: string
         enableTime:
+          description: Output only.
           format: date-time
+          readOnly: true
           type: string
         enabled:
           description: Output only.
@@ -2884,13 +2998,16 @@ components:
           description: 'Output only: why the group is FAILED.'
           readOnly: true
         etag:
-          description: Changes with every change of the record.
+          description: 'Output only: changes with every change of the record.'
+          readOnly: true
           type: string
         exec:
           description: The name of a command in the nodes' configuration.
           type: string
         finishTime:
+          description: Output only.
           format: date-time
+          readOnly: true
           type: string
         id:
           description: 1 to 128 of [A-Za-z0-9_-], beginning with a letter or digit. Generated by the server when empty.
@@ -2969,45 +3086,100 @@ components:
       type: object
     CordonNodeRequest:
       additionalProperties: false
+      examples:
+        - name: n1
       properties:
         name:
+          description: Required.
           type: string
+      required:
+        - name
       type: object
     CreateBindingRequest:
       additionalProperties: false
+      examples:
+        - binding:
+            group: analysts
+            issuer: sso
+            role: viewer
       properties:
         binding:
           $ref: '#/components/schemas/Binding'
+          description: Required.
+      required:
+        - binding
       type: object
     CreateCompletionGroupRequest:
       additionalProperties: false
+      examples:
+        - completionGroup:
+            id: quarter
+            webhook:
+              url: https://example.com/hook
       properties:
         again:
           description: Replaces an ended group of this id with a new group. Fails with state.conflict if the existing group is enabled and has not ended. A webhook with the same URL keeps its secret unless a new secret is given.
           type: boolean
         completionGroup:
           $ref: '#/components/schemas/CompletionGroup'
+          description: Required.
+      required:
+        - completionGroup
       type: object
     CreateGroupRequest:
       additionalProperties: false
+      examples:
+        - group:
+            limit: 2
+            name: reports
       properties:
         group:
           $ref: '#/components/schemas/Group'
+          description: Required.
+      required:
+        - group
       type: object
     CreateNamespaceRequest:
       additionalProperties: false
+      examples:
+        - namespace:
+            name: research
+            roots:
+              - /srv/files/research
       properties:
         namespace:
           $ref: '#/components/schemas/Namespace'
+          description: Required.
+      required:
+        - namespace
       type: object
     CreateRemoteRequest:
       additionalProperties: false
+      examples:
+        - remote:
+            name: inbox
+            url: file:///srv/files/in/
       properties:
         remote:
           $ref: '#/components/schemas/Remote'
+          description: Required.
+      required:
+        - remote
       type: object
     CreateSyncRequest:
       additionalProperties: false
+      examples:
+        - run: true
+          sync:
+            filter:
+              include:
+                - '*.csv'
+            name: mirror
+            template:
+              destination:
+                url: file:///srv/files/out/
+              source:
+                url: file:///srv/files/in/
       properties:
         replace:
           description: Applies the new settings to an existing sync, and cancels a run that has different settings. The index is kept. The source may change, but not the destination. A sync with a derived name that deletes takes over from an idle sync of the same kind with the same destination. If sync.dry_run is set, the settings are used for one dry run, and are not stored. A sync that does not exist is then not created, but its report is kept for an hour. Only without run, or with a schedule, are such settings stored, and never in place of a sync that copies.
@@ -3017,21 +3189,44 @@ components:
           type: boolean
         sync:
           $ref: '#/components/schemas/Sync'
+          description: Required.
+      required:
+        - sync
       type: object
     CreateTokenRequest:
       additionalProperties: false
+      examples:
+        - name: ci
+          role: writer
+          ttl: 86400s
       properties:
         name:
+          description: Required.
           type: string
         role:
+          description: Required.
           type: string
         ttl:
           description: How long the token is valid; without it, the token does not expire. Seconds followed by s, such as 3600s.
           pattern: ^-?(0|[1-9][0-9]*)(\.[0-9]{1,9})?s$
           type: string
+      required:
+        - name
+        - role
       type: object
     CreateTransferRequest:
       additionalProperties: false
+      examples:
+        - transfer:
+            destination:
+              url: file:///srv/files/in/january.csv
+            id: january
+            ifExists: OVERWRITE
+            source:
+              headers:
+                - name: Accept
+                  value: text/csv
+              url: https://example.com/january.csv
       properties:
         replace:
           description: Applies the new settings to an existing download with this id that is neither running nor completed. The download keeps its bytes if the content is the same. An upload is replaced only if it sends the same content in the same way. Replacing does not start or resume the transfer.
@@ -3041,6 +3236,9 @@ components:
           type: boolean
         transfer:
           $ref: '#/components/schemas/Transfer'
+          description: Required.
+      required:
+        - transfer
       type: object
     CreateTransferResult:
       description: CreateTransferResult has the transfer, or the error that prevented its creation.
@@ -3052,6 +3250,19 @@ components:
       type: object
     CreateTransfersRequest:
       additionalProperties: false
+      examples:
+        - transfers:
+            - destination:
+                url: file:///srv/files/february.csv
+              group: reports
+              id: february
+              source:
+                url: https://example.com/february.csv
+            - destination:
+                url: file:///srv/files/march.csv
+              id: march
+              source:
+                url: https://example.com/march.csv
       properties:
         newDestinations:
           description: Refuses a download with dest.busy if another transfer writes, or has written, to its destination.
@@ -3076,93 +3287,150 @@ components:
       x-go-name: CreateTransfersAnswer
     CreateWarmSetRequest:
       additionalProperties: false
+      examples:
+        - warmSet:
+            download:
+              destination:
+                url: file:///srv/files/catalog/
+              source:
+                url: https://example.com/urls.txt
+            every: 3600s
+            name: catalog
       properties:
         replace:
           description: Applies the new settings to an existing set. Items keep their versions.
           type: boolean
         warmSet:
           $ref: '#/components/schemas/WarmSet'
+          description: Required.
+      required:
+        - warmSet
       type: object
     DeleteBindingRequest:
       additionalProperties: false
+      examples:
+        - id: 317b13bad968
       properties:
         id:
+          description: Required.
           type: string
+      required:
+        - id
       type: object
     DeleteBindingResponse:
       type: object
       x-go-name: DeleteBindingAnswer
     DeleteCompletionGroupRequest:
       additionalProperties: false
+      examples:
+        - id: quarter
       properties:
         id:
+          description: Required.
           type: string
+      required:
+        - id
       type: object
     DeleteCompletionGroupResponse:
       type: object
       x-go-name: DeleteCompletionGroupAnswer
     DeleteGroupRequest:
       additionalProperties: false
+      examples:
+        - name: reports
       properties:
         name:
+          description: Required.
           type: string
+      required:
+        - name
       type: object
     DeleteGroupResponse:
       type: object
       x-go-name: DeleteGroupAnswer
     DeleteNamespaceRequest:
       additionalProperties: false
+      examples:
+        - name: research
       properties:
         name:
+          description: Required.
           type: string
+      required:
+        - name
       type: object
     DeleteNamespaceResponse:
       type: object
       x-go-name: DeleteNamespaceAnswer
     DeleteRemoteRequest:
       additionalProperties: false
+      examples:
+        - name: inbox
       properties:
         force:
           description: Unfinished transfers, syncs and warm sets that use the remote then fail with remote.not_found.
           type: boolean
         name:
+          description: Required.
           type: string
+      required:
+        - name
       type: object
     DeleteRemoteResponse:
       type: object
       x-go-name: DeleteRemoteAnswer
     DeleteSyncRequest:
       additionalProperties: false
+      examples:
+        - name: mirror
       properties:
         name:
+          description: Required.
           type: string
+      required:
+        - name
       type: object
     DeleteSyncResponse:
       type: object
       x-go-name: DeleteSyncAnswer
     DeleteTaskRequest:
       additionalProperties: false
+      examples:
+        - id: task_quarter
       properties:
         id:
+          description: Required.
           type: string
+      required:
+        - id
       type: object
     DeleteTaskResponse:
       type: object
       x-go-name: DeleteTaskAnswer
     DeleteTransferRequest:
       additionalProperties: false
+      examples:
+        - id: february
       properties:
         id:
+          description: Required.
           type: string
+      required:
+        - id
       type: object
     DeleteTransferResponse:
       type: object
       x-go-name: DeleteTransferAnswer
     DeleteWarmSetRequest:
       additionalProperties: false
+      examples:
+        - name: catalog
       properties:
         name:
+          description: Required.
           type: string
+      required:
+        - name
       type: object
     DeleteWarmSetResponse:
       type: object
@@ -3190,15 +3458,25 @@ components:
       type: object
     DrainNodeRequest:
       additionalProperties: false
+      examples:
+        - name: n1
       properties:
         name:
+          description: Required.
           type: string
+      required:
+        - name
       type: object
     EnableCompletionGroupRequest:
       additionalProperties: false
+      examples:
+        - id: quarter
       properties:
         id:
+          description: Required.
           type: string
+      required:
+        - id
       type: object
     Endpoint:
       description: Endpoint is one end of a transfer.
@@ -3299,9 +3577,14 @@ components:
       type: object
     ExplainSyncRequest:
       additionalProperties: false
+      examples:
+        - name: mirror
       properties:
         name:
+          description: Required.
           type: string
+      required:
+        - name
       type: object
     ExplainSyncResponse:
       properties:
@@ -3316,9 +3599,14 @@ components:
       x-go-name: ExplainSyncAnswer
     ExplainTransferRequest:
       additionalProperties: false
+      examples:
+        - id: january
       properties:
         id:
+          description: Required.
           type: string
+      required:
+        - id
       type: object
     ExplainTransferResponse:
       properties:
@@ -3355,13 +3643,21 @@ components:
       type: object
     FindResultRequest:
       additionalProperties: false
+      examples:
+        - transfer:
+            destination:
+              url: file:///srv/files/in/january.csv
+            source:
+              url: https://example.com/january.csv
       properties:
         adopt:
           description: Also accepts a destination for which no download is recorded, if it has the size of the source and is not older. It is recorded as a skipped transfer with the given id.
           type: boolean
         transfer:
           $ref: '#/components/schemas/Transfer'
-          description: The download, as for CreateTransfer.
+          description: Required. The download, as for CreateTransfer.
+      required:
+        - transfer
       type: object
     FindResultResponse:
       properties:
@@ -3413,66 +3709,115 @@ components:
       type: object
     GetCallerRequest:
       additionalProperties: false
+      examples:
+        - {}
       type: object
     GetCompletionGroupRequest:
       additionalProperties: false
+      examples:
+        - id: quarter
       properties:
         id:
+          description: Required.
           type: string
+      required:
+        - id
       type: object
     GetGroupRequest:
       additionalProperties: false
+      examples:
+        - name: reports
       properties:
         name:
+          description: Required.
           type: string
+      required:
+        - name
       type: object
     GetNamespaceRequest:
       additionalProperties: false
+      examples:
+        - name: research
       properties:
         name:
+          description: Required.
           type: string
+      required:
+        - name
       type: object
     GetNodeRequest:
       additionalProperties: false
+      examples:
+        - name: n1
       properties:
         name:
+          description: Required.
           type: string
+      required:
+        - name
       type: object
     GetRemoteRequest:
       additionalProperties: false
+      examples:
+        - name: inbox
       properties:
         name:
+          description: Required.
           type: string
+      required:
+        - name
       type: object
     GetSummaryRequest:
       additionalProperties: false
+      examples:
+        - {}
       type: object
     GetSyncRequest:
       additionalProperties: false
+      examples:
+        - name: mirror
       properties:
         name:
+          description: Required.
           type: string
+      required:
+        - name
       type: object
     GetTaskRequest:
       additionalProperties: false
+      examples:
+        - id: task_quarter
       properties:
         id:
+          description: Required.
           type: string
+      required:
+        - id
       type: object
     GetTransferRequest:
       additionalProperties: false
+      examples:
+        - id: january
       properties:
         id:
+          description: Required.
           type: string
+      required:
+        - id
       type: object
     GetWarmSetRequest:
       additionalProperties: false
+      examples:
+        - name: catalog
       properties:
         explain:
           description: Also finds out what holds back the downloads of a run in progress.
           type: boolean
         name:
+          description: Required.
           type: string
+      required:
+        - name
       type: object
     Group:
       description: Group is a queue of transfers. It determines their order and how many of them run at a time.
@@ -3484,14 +3829,17 @@ components:
             - SERIALIZED
           type: string
         createTime:
+          description: Output only.
           format: date-time
+          readOnly: true
           type: string
         error:
           $ref: '#/components/schemas/Error'
           description: 'Output only, in lists: why the record of the group cannot be read.'
           readOnly: true
         etag:
-          description: Changes with every change of the record. Pass it to UpdateGroup for a conditional update.
+          description: 'Output only: changes with every change of the record. Pass it to UpdateGroup for a conditional update.'
+          readOnly: true
           type: string
         labels:
           additionalProperties:
@@ -3506,7 +3854,7 @@ components:
           description: 'Output only: the members that have not ended.'
           readOnly: true
         name:
-          description: 1 to 128 of [A-Za-z0-9_.-], beginning with a letter or digit.
+          description: Required. 1 to 128 of [A-Za-z0-9_.-], beginning with a letter or digit.
           type: string
         paused:
           description: 'Output only: the group is paused, so no member runs.'
@@ -3519,8 +3867,12 @@ components:
           description: The times of day at which members run, by the clocks of the nodes. For example, "22:00,off 06:00,0" means from 22:00 to 6:00. When empty, members run at any time.
           type: string
         updateTime:
+          description: Output only.
           format: date-time
+          readOnly: true
           type: string
+      required:
+        - name
       type: object
     GroupMembers:
       properties:
@@ -3545,12 +3897,19 @@ components:
     Header:
       properties:
         name:
+          description: Required.
           type: string
         value:
           type: string
+      required:
+        - name
       type: object
     InspectSourceRequest:
       additionalProperties: false
+      examples:
+        - transfer:
+            source:
+              url: https://example.com/january.csv
       properties:
         etag:
           description: The entity tag and the modification date of the version that the caller already has, from an earlier response.
@@ -3563,7 +3922,9 @@ components:
           type: string
         transfer:
           $ref: '#/components/schemas/Transfer'
-          description: Specifies the request to the source. No destination is needed.
+          description: Required. Specifies the request to the source. No destination is needed.
+      required:
+        - transfer
       type: object
     InspectSourceResponse:
       properties:
@@ -3639,13 +4000,19 @@ components:
       type: object
     LinkContentRequest:
       additionalProperties: false
+      examples:
+        - id: january
+          ttl: 3600s
       properties:
         id:
+          description: Required.
           type: string
         ttl:
           description: 'How long the link works: 1 second to 7 days; a day when absent. Seconds followed by s, such as 3600s.'
           pattern: ^-?(0|[1-9][0-9]*)(\.[0-9]{1,9})?s$
           type: string
+      required:
+        - id
       type: object
     LinkContentResponse:
       properties:
@@ -3671,6 +4038,8 @@ components:
       type: object
     ListBindingsRequest:
       additionalProperties: false
+      examples:
+        - {}
       type: object
     ListBindingsResponse:
       properties:
@@ -3683,6 +4052,9 @@ components:
       x-go-name: ListBindingsAnswer
     ListCompletionGroupsRequest:
       additionalProperties: false
+      examples:
+        - statuses:
+            - OPEN
       properties:
         pageSize:
           description: At most 1000; 100 when 0.
@@ -3715,6 +4087,9 @@ components:
       x-go-name: ListCompletionGroupsAnswer
     ListEntriesRequest:
       additionalProperties: false
+      examples:
+        - recursive: true
+          url: 'inbox:'
       properties:
         after:
           description: Omits all paths up to and including this path.
@@ -3745,6 +4120,8 @@ components:
       x-go-name: ListEntriesAnswer
     ListGroupsRequest:
       additionalProperties: false
+      examples:
+        - pageSize: 20
       properties:
         pageSize:
           description: At most 1000; 100 when 0.
@@ -3766,6 +4143,8 @@ components:
       x-go-name: ListGroupsAnswer
     ListLinksRequest:
       additionalProperties: false
+      examples:
+        - {}
       type: object
     ListLinksResponse:
       properties:
@@ -3777,6 +4156,8 @@ components:
       x-go-name: ListLinksAnswer
     ListNamespacesRequest:
       additionalProperties: false
+      examples:
+        - {}
       type: object
     ListNamespacesResponse:
       properties:
@@ -3789,6 +4170,8 @@ components:
       x-go-name: ListNamespacesAnswer
     ListNodesRequest:
       additionalProperties: false
+      examples:
+        - {}
       type: object
     ListNodesResponse:
       properties:
@@ -3800,6 +4183,8 @@ components:
       x-go-name: ListNodesAnswer
     ListRemotesRequest:
       additionalProperties: false
+      examples:
+        - pageSize: 20
       properties:
         pageSize:
           description: 1 to 1000; 100 when 0.
@@ -3821,8 +4206,14 @@ components:
       x-go-name: ListRemotesAnswer
     ListSyncEntriesRequest:
       additionalProperties: false
+      examples:
+        - name: mirror
+          outcomes:
+            - NEW
+            - FAILED
       properties:
         name:
+          description: Required.
           type: string
         outcomes:
           description: Only entries with these outcomes; all when empty.
@@ -3845,6 +4236,8 @@ components:
           description: The number of the last run or of the last dry run. When 0, the later of the two, except that deletions which wait for approval take precedence.
           format: int32
           type: integer
+      required:
+        - name
       type: object
     ListSyncEntriesResponse:
       properties:
@@ -3856,6 +4249,10 @@ components:
       x-go-name: ListSyncEntriesAnswer
     ListSyncsRequest:
       additionalProperties: false
+      examples:
+        - statuses:
+            - COMPLETED
+            - INCOMPLETE
       properties:
         allNamespaces:
           description: Lists the syncs of all namespaces, which needs the role operator or root.
@@ -3898,6 +4295,9 @@ components:
       x-go-name: ListSyncsAnswer
     ListTasksRequest:
       additionalProperties: false
+      examples:
+        - statuses:
+            - DEAD_LETTER
       properties:
         pageSize:
           description: At most 1000; 100 when 0.
@@ -3929,6 +4329,8 @@ components:
       x-go-name: ListTasksAnswer
     ListTokensRequest:
       additionalProperties: false
+      examples:
+        - {}
       type: object
     ListTokensResponse:
       properties:
@@ -3941,6 +4343,11 @@ components:
       x-go-name: ListTokensAnswer
     ListTransfersRequest:
       additionalProperties: false
+      examples:
+        - newestFirst: true
+          statuses:
+            - RUNNING
+            - FAILED
       properties:
         allNamespaces:
           description: Lists the transfers of all namespaces, which needs the role operator or root. Such a list cannot be watched, select a group, or be the filter of BulkTransfers.
@@ -4019,6 +4426,8 @@ components:
       x-go-name: ListTransfersAnswer
     ListWarmSetsRequest:
       additionalProperties: false
+      examples:
+        - pageSize: 20
       properties:
         pageSize:
           description: At most 1000; 100 when 0.
@@ -4040,17 +4449,22 @@ components:
       x-go-name: ListWarmSetsAnswer
     MoveTransferRequest:
       additionalProperties: false
+      examples:
+        - id: february
+          name: reports
+          where: FIRST
       properties:
         id:
-          description: The member to be moved.
+          description: Required. The member to be moved.
           type: string
         name:
+          description: Required.
           type: string
         other:
           description: The member that BEFORE and AFTER refer to.
           type: string
         where:
-          description: 'BEFORE: Before or after the member that the field other names. PLAY_FROM_HERE: Skips ahead to the member, as in a playlist. The member and all members after it run before the members that preceded it, and running members give up their turns.'
+          description: 'Required. BEFORE: Before or after the member that the field other names. PLAY_FROM_HERE: Skips ahead to the member, as in a playlist. The member and all members after it run before the members that preceded it, and running members give up their turns.'
           enum:
             - FIRST
             - LAST
@@ -4058,6 +4472,10 @@ components:
             - AFTER
             - PLAY_FROM_HERE
           type: string
+      required:
+        - name
+        - id
+        - where
       type: object
     Namespace:
       description: Namespace owns transfers, syncs, groups, tasks, warm sets and remotes. A call selects its namespace with the header Godwit-Namespace. The namespace "default" always exists.
@@ -4085,7 +4503,7 @@ components:
           format: int32
           type: integer
         name:
-          description: 1 to 63 of [a-z0-9-], beginning with a letter or digit.
+          description: Required. 1 to 63 of [a-z0-9-], beginning with a letter or digit.
           type: string
         roots:
           description: Absolute paths of the namespace's folders. They are inside the file roots of the nodes and do not overlap the folders of another namespace. Not for "default".
@@ -4096,6 +4514,8 @@ components:
           description: 'The share of slots and connections, relative to other namespaces: 1 to 1000; 1 when 0.'
           format: int32
           type: integer
+      required:
+        - name
       type: object
     Network:
       description: Network specifies how the server is reached.
@@ -4237,6 +4657,10 @@ components:
       type: object
     OpenLinkRequest:
       additionalProperties: false
+      examples:
+        - by: alice
+          duration: 1800s
+          name: satellite
       properties:
         by:
           description: The name of the requester, at most 1024 bytes.
@@ -4246,7 +4670,10 @@ components:
           pattern: ^-?(0|[1-9][0-9]*)(\.[0-9]{1,9})?s$
           type: string
         name:
+          description: Required.
           type: string
+      required:
+        - name
       type: object
     Owner:
       properties:
@@ -4258,27 +4685,46 @@ components:
       type: object
     PauseGroupRequest:
       additionalProperties: false
+      examples:
+        - name: reports
       properties:
         name:
+          description: Required.
           type: string
+      required:
+        - name
       type: object
     PauseSyncRequest:
       additionalProperties: false
+      examples:
+        - name: mirror
       properties:
         name:
+          description: Required.
           type: string
+      required:
+        - name
       type: object
     PauseTransferRequest:
       additionalProperties: false
+      examples:
+        - id: february
       properties:
         id:
+          description: Required.
           type: string
         unattended:
           description: 'The pause is not a user''s request: the caller has merely stopped working on the transfer. The pause reason is SYSTEM_POLICY, and any other caller that works on the transfer resumes it. Has no effect if a user has paused the transfer.'
           type: boolean
+      required:
+        - id
       type: object
     PlanRemovalRequest:
       additionalProperties: false
+      examples:
+        - place:
+            url: file:///srv/files/out/
+          recursive: true
       properties:
         connections:
           description: Lowers the number of folders that are read at a time.
@@ -4289,7 +4735,7 @@ components:
           description: Selects among the files of a folder, which then stays.
         place:
           $ref: '#/components/schemas/Endpoint'
-          description: A file, a symbolic link or a folder.
+          description: Required. A file, a symbolic link or a folder.
         recursive:
           description: Allows a folder, and includes the folders that become empty.
           type: boolean
@@ -4299,6 +4745,8 @@ components:
         wildcard:
           $ref: '#/components/schemas/SyncFilter'
           description: A second filter, which files must pass too. With it, place is a folder even without recursive.
+      required:
+        - place
       type: object
     PlanRemovalResponse:
       properties:
@@ -4374,12 +4822,18 @@ components:
       type: object
     ReadTransferRequest:
       additionalProperties: false
+      examples:
+        - id: january
+          offset: "1024"
       properties:
         id:
+          description: Required.
           type: string
         offset:
           format: int64
           type: string
+      required:
+        - id
       type: object
     ReadTransferResponse:
       properties:
@@ -4390,9 +4844,14 @@ components:
       x-go-name: ReadTransferAnswer
     RedeliverTaskRequest:
       additionalProperties: false
+      examples:
+        - id: task_quarter
       properties:
         id:
+          description: Required.
           type: string
+      required:
+        - id
       type: object
     Remote:
       description: Remote is a folder together with the credentials and settings for accessing it. Endpoints name a file in the folder as NAME:PATH.
@@ -4401,16 +4860,19 @@ components:
           description: PEM certificates that are trusted besides those of the node's system.
           type: string
         createTime:
+          description: Output only.
           format: date-time
+          readOnly: true
           type: string
         error:
           $ref: '#/components/schemas/Error'
-          description: Why the secret cannot be read, for example because its key is missing. In lists, also why the whole record cannot be read.
+          description: 'Output only: why the secret cannot be read, for example because its key is missing. In lists, also why the whole record cannot be read.'
+          readOnly: true
         hostKey:
           description: SHA-256 fingerprints of an SFTP server's host key, separated by commas.
           type: string
         name:
-          description: 1 to 64 of [A-Za-z0-9_-], beginning with a letter or digit.
+          description: Required. 1 to 64 of [A-Za-z0-9_-], beginning with a letter or digit.
           type: string
         readOnly:
           description: Nothing is written to the remote or removed from it.
@@ -4423,10 +4885,13 @@ components:
           description: Input only.
           writeOnly: true
         secretKind:
-          description: 'The kind of the secret: "access key", "password", "token", "private key", "credentials", or empty.'
+          description: 'Output only: the kind of the secret: "access key", "password", "token", "private key", "credentials", or empty.'
+          readOnly: true
           type: string
         updateTime:
+          description: Output only.
           format: date-time
+          readOnly: true
           type: string
         url:
           description: The root folder, without user name, password and query. With "s3://" alone, paths begin with the bucket.
@@ -4434,6 +4899,8 @@ components:
         user:
           description: The user name at an SFTP, FTP, HTTP or WebDAV server, or the account or the project in an object store other than S3.
           type: string
+      required:
+        - name
       type: object
     RemoteSecret:
       description: RemoteSecret has one kind of credentials.
@@ -4460,6 +4927,12 @@ components:
       type: object
     RemoveEntriesRequest:
       additionalProperties: false
+      examples:
+        - entries:
+            - dir: true
+              path: old/
+          place:
+            url: file:///srv/files/out/
       properties:
         connections:
           description: Lowers the number of entries that are removed at a time.
@@ -4472,7 +4945,9 @@ components:
           type: array
         place:
           $ref: '#/components/schemas/Endpoint'
-          description: The place of the PlanRemovalRequest.
+          description: Required. The place of the PlanRemovalRequest.
+      required:
+        - place
       type: object
     RemoveEntriesResponse:
       properties:
@@ -4507,45 +4982,78 @@ components:
       type: object
     ResumeGroupRequest:
       additionalProperties: false
+      examples:
+        - name: reports
       properties:
         name:
+          description: Required.
           type: string
+      required:
+        - name
       type: object
     ResumeSyncRequest:
       additionalProperties: false
+      examples:
+        - name: mirror
       properties:
         name:
+          description: Required.
           type: string
+      required:
+        - name
       type: object
     ResumeTransferRequest:
       additionalProperties: false
+      examples:
+        - id: february
       properties:
         id:
+          description: Required.
           type: string
+      required:
+        - id
       type: object
     RetryCompletionGroupRequest:
       additionalProperties: false
+      examples:
+        - id: quarter
       properties:
         id:
+          description: Required.
           type: string
+      required:
+        - id
       type: object
     RetryTransferRequest:
       additionalProperties: false
+      examples:
+        - id: march
       properties:
         id:
+          description: Required.
           type: string
+      required:
+        - id
       type: object
     RevokeTokenRequest:
       additionalProperties: false
+      examples:
+        - name: ci
       properties:
         name:
+          description: Required.
           type: string
+      required:
+        - name
       type: object
     RevokeTokenResponse:
       type: object
       x-go-name: RevokeTokenAnswer
     RunSyncRequest:
       additionalProperties: false
+      examples:
+        - dryRun: true
+          name: mirror
       properties:
         dryRun:
           description: This run only reports what it would do, and changes nothing about the sync. It fails with state.conflict while another run is proceeding.
@@ -4556,13 +5064,21 @@ components:
             type: string
           type: array
         name:
+          description: Required.
           type: string
+      required:
+        - name
       type: object
     RunWarmSetRequest:
       additionalProperties: false
+      examples:
+        - name: catalog
       properties:
         name:
+          description: Required.
           type: string
+      required:
+        - name
       type: object
     S3Settings:
       description: S3Settings are the settings for an S3 server that differ from those of the node. Other object stores take them too, except for region, addressing and profile.
@@ -4587,6 +5103,8 @@ components:
       type: object
     SpoolSourceRequest:
       additionalProperties: false
+      examples:
+        - data: aGVsbG8K
       properties:
         data:
           format: byte
@@ -4604,9 +5122,14 @@ components:
       x-go-name: SpoolSourceAnswer
     StartTransferRequest:
       additionalProperties: false
+      examples:
+        - id: february
       properties:
         id:
+          description: Required.
           type: string
+      required:
+        - id
       type: object
     SubmitTemplate:
       description: SubmitTemplate creates one transfer for each completed member.
@@ -4658,6 +5181,8 @@ components:
           description: Reads a web page as the index of a folder even if it has no known title.
           type: boolean
         approvedBy:
+          description: Output only.
+          readOnly: true
           type: string
         archiveDir:
           description: The URL of a folder on the source's server that receives the source files instead. It may be inside the source. It implies remove_source.
@@ -4735,7 +5260,9 @@ components:
         filter:
           $ref: '#/components/schemas/SyncFilter'
         finishTime:
+          description: Output only.
           format: date-time
+          readOnly: true
           type: string
         ifExists:
           description: Applies to a destination that differs from its source. When unspecified it is OVERWRITE, but FAIL with remove_source unless backup_suffix contains "{time}".
@@ -4874,7 +5401,7 @@ components:
           type: string
         template:
           $ref: '#/components/schemas/Transfer'
-          description: The template for the transfer of each file. Its source and destination are the two folders. Its headers, network, objectHeaders, priority, costPolicy, connections, partSize, retries and labels apply to every file. Its limitRate applies to the whole run.
+          description: Required. The template for the transfer of each file. Its source and destination are the two folders. Its headers, network, objectHeaders, priority, costPolicy, connections, partSize, retries and labels apply to every file. Its limitRate applies to the whole run.
         unlistedFolders:
           description: 'Output only: the number of folders that could not be listed.'
           format: int32
@@ -4892,6 +5419,8 @@ components:
         webhook:
           $ref: '#/components/schemas/Webhook'
           description: 'The task at the end of each run: a webhook, or the name of a command in the nodes'' configuration.'
+      required:
+        - template
       type: object
     SyncCounts:
       description: SyncCounts has a number of files for each outcome; see SyncEntry.Outcome.
@@ -5272,6 +5801,8 @@ components:
           $ref: '#/components/schemas/Endpoint'
           description: 'The location of the request body, as an alternative to body: file:///abs/path or s3://bucket/key. The content must not change after the transfer is created.'
         cancelReason:
+          description: Output only.
+          readOnly: true
           type: string
         canceledBy:
           description: 'Output only: who canceled the transfer, and why.'
@@ -5297,7 +5828,9 @@ components:
             - ALWAYS
           type: string
         createTime:
+          description: Output only.
           format: date-time
+          readOnly: true
           type: string
         createdBy:
           description: 'Output only: the name of the caller who created the transfer, as in Caller. Empty on a server without authentication, and for transfers that a sync, a task or a warm set has created.'
@@ -5323,7 +5856,8 @@ components:
           description: 'Output only: the error that made the transfer wait, pause or fail.'
           readOnly: true
         etag:
-          description: Changes with every change of the record. Pass it to UpdateTransfer for a conditional update.
+          description: 'Output only: changes with every change of the record. Pass it to UpdateTransfer for a conditional update.'
+          readOnly: true
           type: string
         expectedSize:
           description: The expected size in bytes. Content of a different size is refused.
@@ -5501,7 +6035,9 @@ components:
           description: Distinguishes sets of transfers with the same total_rate. It has the form of an id, and may be empty.
           type: string
         updateTime:
+          description: Output only.
           format: date-time
+          readOnly: true
           type: string
         upload:
           $ref: '#/components/schemas/Upload'
@@ -5522,12 +6058,20 @@ components:
       type: object
     UncordonNodeRequest:
       additionalProperties: false
+      examples:
+        - name: n1
       properties:
         name:
+          description: Required.
           type: string
+      required:
+        - name
       type: object
     UpdateGroupRequest:
       additionalProperties: false
+      examples:
+        - limit: 4
+          name: reports
       properties:
         behavior:
           description: 'PARALLEL: Up to limit members run at a time. SERIALIZED: Members run one after another.'
@@ -5542,41 +6086,73 @@ components:
           format: int32
           type: integer
         name:
+          description: Required.
           type: string
         strictOrder:
           type: boolean
         timetable:
           type: string
+      required:
+        - name
       type: object
     UpdateNamespaceRequest:
       additionalProperties: false
+      examples:
+        - namespace:
+            maxRunning: 10
+            name: research
+          updateMask: maxRunning
       properties:
         namespace:
           $ref: '#/components/schemas/Namespace'
+          description: Required.
         updateMask:
-          description: Any of roots, egress_allow, commands, weight, max_running and max_queued. Names of fields, separated by commas.
+          description: Required. Any of roots, egress_allow, commands, weight, max_running and max_queued. Names of fields, separated by commas.
           type: string
+      required:
+        - namespace
+        - updateMask
       type: object
     UpdateRemoteRequest:
       additionalProperties: false
+      examples:
+        - remote:
+            name: inbox
+            readOnly: true
+          updateMask: readOnly
       properties:
         remote:
           $ref: '#/components/schemas/Remote'
+          description: Required.
         updateMask:
-          description: Any of url, read_only, user, host_key, ca_certificates, secret, s3.endpoint, s3.region, s3.addressing, s3.profile, s3.unsigned and s3.requester_pays. Names of fields, separated by commas.
+          description: Required. Any of url, read_only, user, host_key, ca_certificates, secret, s3.endpoint, s3.region, s3.addressing, s3.profile, s3.unsigned and s3.requester_pays. Names of fields, separated by commas.
           type: string
+      required:
+        - remote
+        - updateMask
       type: object
     UpdateTaskRequest:
       additionalProperties: false
+      examples:
+        - id: task_quarter
+          webhook:
+            timeout: 60s
       properties:
         id:
+          description: Required.
           type: string
         webhook:
           $ref: '#/components/schemas/Webhook'
-          description: Fields that are set replace the task's values. If headers are given, they replace all the task's headers.
+          description: Required. Fields that are set replace the task's values. If headers are given, they replace all the task's headers.
+      required:
+        - id
+        - webhook
       type: object
     UpdateTransferRequest:
       additionalProperties: false
+      examples:
+        - id: february
+          priority: HIGH
       properties:
         appendHeaders:
           description: Headers that are added to the existing headers of the same name.
@@ -5604,6 +6180,7 @@ components:
             $ref: '#/components/schemas/Header'
           type: array
         id:
+          description: Required.
           type: string
         limitRate:
           description: Setting a rate removes the rate schedule, and setting a schedule removes the rate.
@@ -5635,6 +6212,8 @@ components:
           type: string
         whileAttached:
           type: boolean
+      required:
+        - id
       type: object
     Upload:
       description: Upload specifies how an upload is sent, and reports what is known about its server.
@@ -5704,12 +6283,18 @@ components:
       type: object
     VerifySyncRequest:
       additionalProperties: false
+      examples:
+        - content: true
+          name: mirror
       properties:
         content:
           description: Also reads each file and compares its checksum.
           type: boolean
         name:
+          description: Required.
           type: string
+      required:
+        - name
       type: object
     WarmItem:
       description: WarmItem is one URL of a warm set.
@@ -5773,7 +6358,7 @@ components:
           type: string
         download:
           $ref: '#/components/schemas/Transfer'
-          description: The template for each download, with settings such as headers. Its source is the location of the list, and its destination is the folder for the results. The default priority is LOW, and the default cost policy is UNRESTRICTED_ONLY.
+          description: Required. The template for each download, with settings such as headers. Its source is the location of the list, and its destination is the folder for the results. The default priority is LOW, and the default cost policy is UNRESTRICTED_ONLY.
         error:
           $ref: '#/components/schemas/Error'
           description: 'Output only: why the last run failed as a whole, such as a list that cannot be read. The items stay as they were.'
@@ -5817,7 +6402,7 @@ components:
           format: int32
           type: integer
         name:
-          description: 1 to 64 of [A-Za-z0-9_-], beginning with a letter or digit.
+          description: Required. 1 to 64 of [A-Za-z0-9_-], beginning with a letter or digit.
           type: string
         nextRunTime:
           description: Output only.
@@ -5848,19 +6433,31 @@ components:
           format: date-time
           readOnly: true
           type: string
+      required:
+        - name
+        - download
       type: object
     WatchSyncRequest:
       additionalProperties: false
+      examples:
+        - name: mirror
+          run: 1
       properties:
         name:
+          description: Required.
           type: string
         run:
           description: The number of the run; the run that was requested last when 0.
           format: int32
           type: integer
+      required:
+        - name
       type: object
     WatchTransfersRequest:
       additionalProperties: false
+      examples:
+        - ids:
+            - january
       properties:
         ids:
           description: When empty, all transfers are watched and the stream does not end.

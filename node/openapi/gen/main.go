@@ -24,6 +24,9 @@ import (
 //go:embed base.yaml
 var base []byte
 
+//go:embed examples.yaml
+var examples []byte
+
 type object = map[string]any
 
 type document struct {
@@ -65,6 +68,9 @@ func generate(descriptors io.Reader, out io.Writer) error {
 			}
 		}
 	}
+	if err := addExamples(doc.Components["schemas"]); err != nil {
+		return fmt.Errorf("examples.yaml: %w", err)
+	}
 	for _, route := range rest.Routes() {
 		doc.Paths[route.Path] = object{"get": getOperation(route, methods[route.Procedure])}
 	}
@@ -75,6 +81,22 @@ func generate(descriptors io.Reader, out io.Writer) error {
 		return err
 	}
 	return encoder.Close()
+}
+
+// addExamples adds the example of each method to the schema of its request.
+func addExamples(schemas object) error {
+	var byMethod object
+	if err := yaml.Unmarshal(examples, &byMethod); err != nil {
+		return err
+	}
+	for method, example := range byMethod {
+		schema, found := schemas[method+"Request"].(object)
+		if !found {
+			return fmt.Errorf("there is no method %s", method)
+		}
+		schema["examples"] = []any{example}
+	}
+	return nil
 }
 
 // readFiles returns the files of the public API in the order of the descriptor set.

@@ -24,13 +24,22 @@ func addSchemas(schemas object, messages protoreflect.MessageDescriptors) {
 	}
 }
 
+// messageSchema describes a message. A field is required if its comment begins with "Required.", which must
+// hold wherever the message is used, in responses too.
 func messageSchema(message protoreflect.MessageDescriptor) object {
 	properties := object{}
+	var required []string
 	for i := range message.Fields().Len() {
 		field := message.Fields().Get(i)
 		properties[field.JSONName()] = fieldSchema(field)
+		if strings.HasPrefix(comment(field), "Required.") {
+			required = append(required, field.JSONName())
+		}
 	}
 	schema := described(object{"type": "object"}, comment(message))
+	if len(required) > 0 {
+		schema["required"] = required
+	}
 	if len(properties) > 0 {
 		schema["properties"] = properties
 	}

@@ -175,11 +175,14 @@ type CompletionGroup struct {
 	StartOnEnable *bool             `protobuf:"varint,13,opt,name=start_on_enable,json=startOnEnable,proto3,oneof" json:"start_on_enable,omitempty"`
 	Labels        map[string]string `protobuf:"bytes,14,rep,name=labels,proto3" json:"labels,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// Output only: the group whose failed members this group retries.
-	Parent     string                 `protobuf:"bytes,15,opt,name=parent,proto3" json:"parent,omitempty"`
+	Parent string `protobuf:"bytes,15,opt,name=parent,proto3" json:"parent,omitempty"`
+	// Output only.
 	CreateTime *timestamppb.Timestamp `protobuf:"bytes,16,opt,name=create_time,json=createTime,proto3" json:"create_time,omitempty"`
+	// Output only.
 	EnableTime *timestamppb.Timestamp `protobuf:"bytes,17,opt,name=enable_time,json=enableTime,proto3" json:"enable_time,omitempty"`
+	// Output only.
 	FinishTime *timestamppb.Timestamp `protobuf:"bytes,18,opt,name=finish_time,json=finishTime,proto3" json:"finish_time,omitempty"`
-	// Changes with every change of the record.
+	// Output only: changes with every change of the record.
 	Etag string `protobuf:"bytes,19,opt,name=etag,proto3" json:"etag,omitempty"`
 	// Output only: why the group is FAILED.
 	Error *Error `protobuf:"bytes,20,opt,name=error,proto3" json:"error,omitempty"`
@@ -554,8 +557,9 @@ func (x *SubmitTemplate) GetTransfer() *Transfer {
 }
 
 type CreateCompletionGroupRequest struct {
-	state           protoimpl.MessageState `protogen:"open.v1"`
-	CompletionGroup *CompletionGroup       `protobuf:"bytes,1,opt,name=completion_group,json=completionGroup,proto3" json:"completion_group,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Required.
+	CompletionGroup *CompletionGroup `protobuf:"bytes,1,opt,name=completion_group,json=completionGroup,proto3" json:"completion_group,omitempty"`
 	// Replaces an ended group of this id with a new group. Fails with state.conflict if the existing
 	// group is enabled and has not ended. A webhook with the same URL keeps its secret unless a new
 	// secret is given.
@@ -609,8 +613,9 @@ func (x *CreateCompletionGroupRequest) GetAgain() bool {
 }
 
 type GetCompletionGroupRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Required.
+	Id            string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -767,9 +772,11 @@ func (x *ListCompletionGroupsResponse) GetNextPageToken() string {
 }
 
 type AddTransfersRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	Transfers     []string               `protobuf:"bytes,2,rep,name=transfers,proto3" json:"transfers,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Required.
+	Id string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	// Required.
+	Transfers     []string `protobuf:"bytes,2,rep,name=transfers,proto3" json:"transfers,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -819,8 +826,9 @@ func (x *AddTransfersRequest) GetTransfers() []string {
 }
 
 type EnableCompletionGroupRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Required.
+	Id            string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -863,8 +871,9 @@ func (x *EnableCompletionGroupRequest) GetId() string {
 }
 
 type RetryCompletionGroupRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Required.
+	Id            string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -907,8 +916,9 @@ func (x *RetryCompletionGroupRequest) GetId() string {
 }
 
 type DeleteCompletionGroupRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Required.
+	Id            string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }

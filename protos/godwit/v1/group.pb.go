@@ -137,7 +137,7 @@ func (MoveTransferRequest_Where) EnumDescriptor() ([]byte, []int) {
 // Group is a queue of transfers. It determines their order and how many of them run at a time.
 type Group struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// 1 to 128 of [A-Za-z0-9_.-], beginning with a letter or digit.
+	// Required. 1 to 128 of [A-Za-z0-9_.-], beginning with a letter or digit.
 	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	// PARALLEL when unspecified.
 	Behavior Group_Behavior `protobuf:"varint,2,opt,name=behavior,proto3,enum=godwit.v1.Group_Behavior" json:"behavior,omitempty"`
@@ -146,11 +146,14 @@ type Group struct {
 	// A member that is paused or waiting for a retry keeps its turn, so no other member overtakes it.
 	StrictOrder bool `protobuf:"varint,4,opt,name=strict_order,json=strictOrder,proto3" json:"strict_order,omitempty"`
 	// Output only: the group is paused, so no member runs.
-	Paused     bool                   `protobuf:"varint,5,opt,name=paused,proto3" json:"paused,omitempty"`
-	Labels     map[string]string      `protobuf:"bytes,6,rep,name=labels,proto3" json:"labels,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	Paused bool              `protobuf:"varint,5,opt,name=paused,proto3" json:"paused,omitempty"`
+	Labels map[string]string `protobuf:"bytes,6,rep,name=labels,proto3" json:"labels,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// Output only.
 	CreateTime *timestamppb.Timestamp `protobuf:"bytes,7,opt,name=create_time,json=createTime,proto3" json:"create_time,omitempty"`
+	// Output only.
 	UpdateTime *timestamppb.Timestamp `protobuf:"bytes,8,opt,name=update_time,json=updateTime,proto3" json:"update_time,omitempty"`
-	// Changes with every change of the record. Pass it to UpdateGroup for a conditional update.
+	// Output only: changes with every change of the record. Pass it to UpdateGroup for a conditional
+	// update.
 	Etag string `protobuf:"bytes,9,opt,name=etag,proto3" json:"etag,omitempty"`
 	// Output only: the members that have not ended.
 	Members *GroupMembers `protobuf:"bytes,10,opt,name=members,proto3" json:"members,omitempty"`
@@ -355,8 +358,9 @@ func (x *GroupMembers) GetOrder() []string {
 }
 
 type CreateGroupRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Group         *Group                 `protobuf:"bytes,1,opt,name=group,proto3" json:"group,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Required.
+	Group         *Group `protobuf:"bytes,1,opt,name=group,proto3" json:"group,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -399,8 +403,9 @@ func (x *CreateGroupRequest) GetGroup() *Group {
 }
 
 type GetGroupRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Required.
+	Name          string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -550,7 +555,8 @@ func (x *ListGroupsResponse) GetNextPageToken() string {
 
 type UpdateGroupRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// Required.
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	// If not empty, the call fails with etag.mismatch unless this is the current etag.
 	Etag          string         `protobuf:"bytes,2,opt,name=etag,proto3" json:"etag,omitempty"`
 	Behavior      Group_Behavior `protobuf:"varint,3,opt,name=behavior,proto3,enum=godwit.v1.Group_Behavior" json:"behavior,omitempty"`
@@ -634,8 +640,9 @@ func (x *UpdateGroupRequest) GetTimetable() string {
 }
 
 type DeleteGroupRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Required.
+	Name          string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -714,8 +721,9 @@ func (*DeleteGroupResponse) Descriptor() ([]byte, []int) {
 }
 
 type PauseGroupRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Required.
+	Name          string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -758,8 +766,9 @@ func (x *PauseGroupRequest) GetName() string {
 }
 
 type ResumeGroupRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Required.
+	Name          string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -803,9 +812,11 @@ func (x *ResumeGroupRequest) GetName() string {
 
 type MoveTransferRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	// The member to be moved.
-	Id    string                    `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
+	// Required.
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// Required. The member to be moved.
+	Id string `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
+	// Required.
 	Where MoveTransferRequest_Where `protobuf:"varint,3,opt,name=where,proto3,enum=godwit.v1.MoveTransferRequest_Where" json:"where,omitempty"`
 	// The member that BEFORE and AFTER refer to.
 	Other         string `protobuf:"bytes,4,opt,name=other,proto3" json:"other,omitempty"`

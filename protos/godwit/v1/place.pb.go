@@ -427,9 +427,9 @@ func (x *EntryTotals) GetUnknownSizes() int64 {
 
 type ComparePlacesRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// A file or a folder.
+	// Required. A file or a folder.
 	Source *Endpoint `protobuf:"bytes,1,opt,name=source,proto3" json:"source,omitempty"`
-	// If the source is a file and this is a folder, its file of the same name is compared.
+	// Required. If the source is a file and this is a folder, its file of the same name is compared.
 	Destination *Endpoint `protobuf:"bytes,2,opt,name=destination,proto3" json:"destination,omitempty"`
 	// For folders only.
 	Filter *SyncFilter `protobuf:"bytes,3,opt,name=filter,proto3" json:"filter,omitempty"`
@@ -753,7 +753,7 @@ func (x *ComparisonCounts) GetSkipped() int64 {
 
 type PlanRemovalRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// A file, a symbolic link or a folder.
+	// Required. A file, a symbolic link or a folder.
 	Place *Endpoint `protobuf:"bytes,1,opt,name=place,proto3" json:"place,omitempty"`
 	// Allows a folder, and includes the folders that become empty.
 	Recursive bool `protobuf:"varint,2,opt,name=recursive,proto3" json:"recursive,omitempty"`
@@ -889,7 +889,7 @@ func (x *PlanRemovalResponse) GetEntries() []*Entry {
 
 type RemoveEntriesRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The place of the PlanRemovalRequest.
+	// Required. The place of the PlanRemovalRequest.
 	Place *Endpoint `protobuf:"bytes,1,opt,name=place,proto3" json:"place,omitempty"`
 	// At most 1,000 entries of the plan, unchanged.
 	Entries []*Entry `protobuf:"bytes,2,rep,name=entries,proto3" json:"entries,omitempty"`

@@ -29,7 +29,7 @@ const (
 // file in the folder as NAME:PATH.
 type Remote struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// 1 to 64 of [A-Za-z0-9_-], beginning with a letter or digit.
+	// Required. 1 to 64 of [A-Za-z0-9_-], beginning with a letter or digit.
 	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	// The root folder, without user name, password and query. With "s3://" alone, paths begin
 	// with the bucket.
@@ -47,12 +47,15 @@ type Remote struct {
 	CaCertificates string `protobuf:"bytes,7,opt,name=ca_certificates,json=caCertificates,proto3" json:"ca_certificates,omitempty"`
 	// Input only.
 	Secret *RemoteSecret `protobuf:"bytes,8,opt,name=secret,proto3" json:"secret,omitempty"`
-	// The kind of the secret: "access key", "password", "token", "private key", "credentials", or empty.
+	// Output only: the kind of the secret: "access key", "password", "token", "private key",
+	// "credentials", or empty.
 	SecretKind string `protobuf:"bytes,9,opt,name=secret_kind,json=secretKind,proto3" json:"secret_kind,omitempty"`
-	// Why the secret cannot be read, for example because its key is missing. In lists, also why the
-	// whole record cannot be read.
-	Error         *Error                 `protobuf:"bytes,10,opt,name=error,proto3" json:"error,omitempty"`
-	CreateTime    *timestamppb.Timestamp `protobuf:"bytes,11,opt,name=create_time,json=createTime,proto3" json:"create_time,omitempty"`
+	// Output only: why the secret cannot be read, for example because its key is missing. In lists,
+	// also why the whole record cannot be read.
+	Error *Error `protobuf:"bytes,10,opt,name=error,proto3" json:"error,omitempty"`
+	// Output only.
+	CreateTime *timestamppb.Timestamp `protobuf:"bytes,11,opt,name=create_time,json=createTime,proto3" json:"create_time,omitempty"`
+	// Output only.
 	UpdateTime    *timestamppb.Timestamp `protobuf:"bytes,12,opt,name=update_time,json=updateTime,proto3" json:"update_time,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -272,8 +275,9 @@ func (x *RemoteSecret) GetCredentials() string {
 }
 
 type CreateRemoteRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Remote        *Remote                `protobuf:"bytes,1,opt,name=remote,proto3" json:"remote,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Required.
+	Remote        *Remote `protobuf:"bytes,1,opt,name=remote,proto3" json:"remote,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -316,8 +320,9 @@ func (x *CreateRemoteRequest) GetRemote() *Remote {
 }
 
 type GetRemoteRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Required.
+	Name          string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -466,9 +471,10 @@ func (x *ListRemotesResponse) GetNextPageToken() string {
 }
 
 type UpdateRemoteRequest struct {
-	state  protoimpl.MessageState `protogen:"open.v1"`
-	Remote *Remote                `protobuf:"bytes,1,opt,name=remote,proto3" json:"remote,omitempty"`
-	// Any of url, read_only, user, host_key, ca_certificates, secret, s3.endpoint, s3.region,
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Required.
+	Remote *Remote `protobuf:"bytes,1,opt,name=remote,proto3" json:"remote,omitempty"`
+	// Required. Any of url, read_only, user, host_key, ca_certificates, secret, s3.endpoint, s3.region,
 	// s3.addressing, s3.profile, s3.unsigned and s3.requester_pays.
 	UpdateMask    *fieldmaskpb.FieldMask `protobuf:"bytes,2,opt,name=update_mask,json=updateMask,proto3" json:"update_mask,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -521,7 +527,8 @@ func (x *UpdateRemoteRequest) GetUpdateMask() *fieldmaskpb.FieldMask {
 
 type DeleteRemoteRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// Required.
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	// Unfinished transfers, syncs and warm sets that use the remote then fail with remote.not_found.
 	Force         bool `protobuf:"varint,2,opt,name=force,proto3" json:"force,omitempty"`
 	unknownFields protoimpl.UnknownFields

@@ -342,9 +342,9 @@ type Sync struct {
 	// 1 to 64 of [A-Za-z0-9_-], beginning with a letter or digit. Derived from source and
 	// destination when empty.
 	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	// The template for the transfer of each file. Its source and destination are the two folders. Its
-	// headers, network, objectHeaders, priority, costPolicy, connections, partSize, retries and
-	// labels apply to every file. Its limitRate applies to the whole run.
+	// Required. The template for the transfer of each file. Its source and destination are the two
+	// folders. Its headers, network, objectHeaders, priority, costPolicy, connections, partSize,
+	// retries and labels apply to every file. Its limitRate applies to the whole run.
 	Template *Transfer   `protobuf:"bytes,2,opt,name=template,proto3" json:"template,omitempty"`
 	Filter   *SyncFilter `protobuf:"bytes,3,opt,name=filter,proto3" json:"filter,omitempty"`
 	// VERSION when unspecified.
@@ -430,7 +430,8 @@ type Sync struct {
 	// Output only.
 	CreateTime *timestamppb.Timestamp `protobuf:"bytes,38,opt,name=create_time,json=createTime,proto3" json:"create_time,omitempty"`
 	// Output only: the start and the end of the run.
-	RunTime    *timestamppb.Timestamp `protobuf:"bytes,39,opt,name=run_time,json=runTime,proto3" json:"run_time,omitempty"`
+	RunTime *timestamppb.Timestamp `protobuf:"bytes,39,opt,name=run_time,json=runTime,proto3" json:"run_time,omitempty"`
+	// Output only.
 	FinishTime *timestamppb.Timestamp `protobuf:"bytes,40,opt,name=finish_time,json=finishTime,proto3" json:"finish_time,omitempty"`
 	// Output only: the time of the last run that completed.
 	SuccessTime *timestamppb.Timestamp `protobuf:"bytes,41,opt,name=success_time,json=successTime,proto3" json:"success_time,omitempty"`
@@ -467,7 +468,8 @@ type Sync struct {
 	// Output only: the caller who last changed the settings, and the caller who approved the deletions
 	// of the run. Empty without authentication.
 	ConfiguredBy string `protobuf:"bytes,61,opt,name=configured_by,json=configuredBy,proto3" json:"configured_by,omitempty"`
-	ApprovedBy   string `protobuf:"bytes,62,opt,name=approved_by,json=approvedBy,proto3" json:"approved_by,omitempty"`
+	// Output only.
+	ApprovedBy string `protobuf:"bytes,62,opt,name=approved_by,json=approvedBy,proto3" json:"approved_by,omitempty"`
 	// Output only: true if two scheduled runs were due since the last success; absent otherwise.
 	Overdue       *bool `protobuf:"varint,63,opt,name=overdue,proto3,oneof" json:"overdue,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1578,7 +1580,8 @@ func (x *SyncEntry) GetSourceRemoved() bool {
 
 type CreateSyncRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	Sync  *Sync                  `protobuf:"bytes,1,opt,name=sync,proto3" json:"sync,omitempty"`
+	// Required.
+	Sync *Sync `protobuf:"bytes,1,opt,name=sync,proto3" json:"sync,omitempty"`
 	// Applies the new settings to an existing sync, and cancels a run that has different settings.
 	// The index is kept. The source may change, but not the destination. A sync with a derived name
 	// that deletes takes over from an idle sync of the same kind with the same destination.
@@ -1645,8 +1648,9 @@ func (x *CreateSyncRequest) GetRun() bool {
 }
 
 type GetSyncRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Required.
+	Name          string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1823,7 +1827,8 @@ func (x *ListSyncsResponse) GetAllNamespaces() bool {
 
 type RunSyncRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// Required.
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	// This run only reports what it would do, and changes nothing about the sync. It fails with
 	// state.conflict while another run is proceeding.
 	DryRun bool `protobuf:"varint,2,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
@@ -1887,8 +1892,9 @@ func (x *RunSyncRequest) GetFiles() []string {
 }
 
 type PauseSyncRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Required.
+	Name          string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1931,8 +1937,9 @@ func (x *PauseSyncRequest) GetName() string {
 }
 
 type ResumeSyncRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Required.
+	Name          string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1975,8 +1982,9 @@ func (x *ResumeSyncRequest) GetName() string {
 }
 
 type CancelSyncRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Required.
+	Name          string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2020,7 +2028,8 @@ func (x *CancelSyncRequest) GetName() string {
 
 type ApproveSyncRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// Required.
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	// The run whose deletions the caller has reviewed. If a later run has replaced it, the call
 	// fails with state.conflict. 0 approves the last run.
 	Run           int32 `protobuf:"varint,2,opt,name=run,proto3" json:"run,omitempty"`
@@ -2073,8 +2082,9 @@ func (x *ApproveSyncRequest) GetRun() int32 {
 }
 
 type DeleteSyncRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Required.
+	Name          string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2153,8 +2163,9 @@ func (*DeleteSyncResponse) Descriptor() ([]byte, []int) {
 }
 
 type ExplainSyncRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Required.
+	Name          string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2251,7 +2262,8 @@ func (x *ExplainSyncResponse) GetReasons() []string {
 
 type WatchSyncRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// Required.
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	// The number of the run; the run that was requested last when 0.
 	Run           int32 `protobuf:"varint,2,opt,name=run,proto3" json:"run,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -2304,7 +2316,8 @@ func (x *WatchSyncRequest) GetRun() int32 {
 
 type ListSyncEntriesRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// Required.
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	// Only entries with these outcomes; all when empty.
 	Outcomes []SyncEntry_Outcome `protobuf:"varint,2,rep,packed,name=outcomes,proto3,enum=godwit.v1.SyncEntry_Outcome" json:"outcomes,omitempty"`
 	// The number of the last run or of the last dry run. When 0, the later of the two, except that
@@ -2411,7 +2424,8 @@ func (x *ListSyncEntriesResponse) GetEntries() []*SyncEntry {
 
 type VerifySyncRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// Required.
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	// Also reads each file and compares its checksum.
 	Content       bool `protobuf:"varint,2,opt,name=content,proto3" json:"content,omitempty"`
 	unknownFields protoimpl.UnknownFields

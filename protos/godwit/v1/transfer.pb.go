@@ -527,11 +527,14 @@ type Transfer struct {
 	Error *Error `protobuf:"bytes,19,opt,name=error,proto3" json:"error,omitempty"`
 	// Checksums that are set at creation are the expected values. Computed checksums are filled in at
 	// the end.
-	Checksums  *Checksums             `protobuf:"bytes,20,opt,name=checksums,proto3" json:"checksums,omitempty"`
-	Labels     map[string]string      `protobuf:"bytes,21,rep,name=labels,proto3" json:"labels,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	Checksums *Checksums        `protobuf:"bytes,20,opt,name=checksums,proto3" json:"checksums,omitempty"`
+	Labels    map[string]string `protobuf:"bytes,21,rep,name=labels,proto3" json:"labels,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// Output only.
 	CreateTime *timestamppb.Timestamp `protobuf:"bytes,22,opt,name=create_time,json=createTime,proto3" json:"create_time,omitempty"`
+	// Output only.
 	UpdateTime *timestamppb.Timestamp `protobuf:"bytes,23,opt,name=update_time,json=updateTime,proto3" json:"update_time,omitempty"`
-	// Changes with every change of the record. Pass it to UpdateTransfer for a conditional update.
+	// Output only: changes with every change of the record. Pass it to UpdateTransfer for a conditional
+	// update.
 	Etag string `protobuf:"bytes,24,opt,name=etag,proto3" json:"etag,omitempty"`
 	// "sha256" requests that digest even if no checksum is declared.
 	Digest   string                `protobuf:"bytes,25,opt,name=digest,proto3" json:"digest,omitempty"`
@@ -568,7 +571,8 @@ type Transfer struct {
 	// Output only: when the transfer became terminal.
 	FinishTime *timestamppb.Timestamp `protobuf:"bytes,36,opt,name=finish_time,json=finishTime,proto3" json:"finish_time,omitempty"`
 	// Output only: who canceled the transfer, and why.
-	CanceledBy   string `protobuf:"bytes,37,opt,name=canceled_by,json=canceledBy,proto3" json:"canceled_by,omitempty"`
+	CanceledBy string `protobuf:"bytes,37,opt,name=canceled_by,json=canceledBy,proto3" json:"canceled_by,omitempty"`
+	// Output only.
 	CancelReason string `protobuf:"bytes,38,opt,name=cancel_reason,json=cancelReason,proto3" json:"cancel_reason,omitempty"`
 	// Output only: the name of the caller who created the transfer, as in Caller. Empty on a server
 	// without authentication, and for transfers that a sync, a task or a warm set has created.
@@ -2296,9 +2300,10 @@ func (x *S3Settings) GetRequesterPays() bool {
 }
 
 type Header struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	Value         string                 `protobuf:"bytes,2,opt,name=value,proto3" json:"value,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Required.
+	Name          string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Value         string `protobuf:"bytes,2,opt,name=value,proto3" json:"value,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2819,8 +2824,9 @@ func (x *Checksums) GetSha384() string {
 }
 
 type CreateTransferRequest struct {
-	state    protoimpl.MessageState `protogen:"open.v1"`
-	Transfer *Transfer              `protobuf:"bytes,1,opt,name=transfer,proto3" json:"transfer,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Required.
+	Transfer *Transfer `protobuf:"bytes,1,opt,name=transfer,proto3" json:"transfer,omitempty"`
 	// Whether to start the transfer; false leaves it IDLE. True when absent.
 	Start *bool `protobuf:"varint,2,opt,name=start,proto3,oneof" json:"start,omitempty"`
 	// Applies the new settings to an existing download with this id that is neither running nor
@@ -3045,8 +3051,9 @@ func (x *CreateTransferResult) GetError() *Error {
 }
 
 type GetTransferRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Required.
+	Id            string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3468,7 +3475,8 @@ func (x *Summary) GetIncomplete() bool {
 
 type UpdateTransferRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	Id    string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	// Required.
+	Id string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	// If not empty, the call fails with etag.mismatch unless this is the current etag.
 	Etag string  `protobuf:"bytes,2,opt,name=etag,proto3" json:"etag,omitempty"`
 	Url  *string `protobuf:"bytes,3,opt,name=url,proto3,oneof" json:"url,omitempty"`
@@ -3642,8 +3650,9 @@ func (x *UpdateTransferRequest) GetWhileAttached() bool {
 }
 
 type StartTransferRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Required.
+	Id            string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3687,7 +3696,8 @@ func (x *StartTransferRequest) GetId() string {
 
 type PauseTransferRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	Id    string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	// Required.
+	Id string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	// The pause is not a user's request: the caller has merely stopped working on the transfer. The
 	// pause reason is SYSTEM_POLICY, and any other caller that works on the transfer resumes it. Has
 	// no effect if a user has paused the transfer.
@@ -3741,8 +3751,9 @@ func (x *PauseTransferRequest) GetUnattended() bool {
 }
 
 type ResumeTransferRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Required.
+	Id            string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3785,9 +3796,10 @@ func (x *ResumeTransferRequest) GetId() string {
 }
 
 type CancelTransferRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	Reason        string                 `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Required.
+	Id            string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Reason        string `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3837,8 +3849,9 @@ func (x *CancelTransferRequest) GetReason() string {
 }
 
 type RetryTransferRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Required.
+	Id            string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3881,8 +3894,9 @@ func (x *RetryTransferRequest) GetId() string {
 }
 
 type AcknowledgeTransferRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Required.
+	Id            string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3925,8 +3939,9 @@ func (x *AcknowledgeTransferRequest) GetId() string {
 }
 
 type DeleteTransferRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Required.
+	Id            string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4005,7 +4020,8 @@ func (*DeleteTransferResponse) Descriptor() ([]byte, []int) {
 }
 
 type BulkTransfersRequest struct {
-	state  protoimpl.MessageState      `protogen:"open.v1"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Required.
 	Action BulkTransfersRequest_Action `protobuf:"varint,1,opt,name=action,proto3,enum=godwit.v1.BulkTransfersRequest_Action" json:"action,omitempty"`
 	// Selects transfers as for a list; {} selects all. Transfers to which the action does not apply,
 	// such as ended transfers for CANCEL, stay unchanged. So do transfers created after this call.
@@ -4373,9 +4389,10 @@ func (x *SpoolSourceResponse) GetSize() int64 {
 }
 
 type ReadTransferRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	Offset        int64                  `protobuf:"varint,2,opt,name=offset,proto3" json:"offset,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Required.
+	Id            string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Offset        int64  `protobuf:"varint,2,opt,name=offset,proto3" json:"offset,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4470,7 +4487,8 @@ func (x *ReadTransferResponse) GetData() []byte {
 
 type LinkContentRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	Id    string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	// Required.
+	Id string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	// How long the link works: 1 second to 7 days; a day when absent.
 	Ttl           *durationpb.Duration `protobuf:"bytes,2,opt,name=ttl,proto3" json:"ttl,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -4576,7 +4594,7 @@ func (x *LinkContentResponse) GetExpireTime() *timestamppb.Timestamp {
 
 type InspectSourceRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Specifies the request to the source. No destination is needed.
+	// Required. Specifies the request to the source. No destination is needed.
 	Transfer *Transfer `protobuf:"bytes,1,opt,name=transfer,proto3" json:"transfer,omitempty"`
 	// The entity tag and the modification date of the version that the caller already has, from an
 	// earlier response.
@@ -4743,7 +4761,7 @@ func (x *InspectSourceResponse) GetContent() []byte {
 
 type FindResultRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The download, as for CreateTransfer.
+	// Required. The download, as for CreateTransfer.
 	Transfer *Transfer `protobuf:"bytes,1,opt,name=transfer,proto3" json:"transfer,omitempty"`
 	// Also accepts a destination for which no download is recorded, if it has the size of
 	// the source and is not older. It is recorded as a skipped transfer with the given id.
@@ -4843,8 +4861,9 @@ func (x *FindResultResponse) GetTransfer() *Transfer {
 }
 
 type ExplainTransferRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Required.
+	Id            string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }

@@ -86,11 +86,11 @@ func (WarmItem_Outcome) EnumDescriptor() ([]byte, []int) {
 // the servers.
 type WarmSet struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// 1 to 64 of [A-Za-z0-9_-], beginning with a letter or digit.
+	// Required. 1 to 64 of [A-Za-z0-9_-], beginning with a letter or digit.
 	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	// The template for each download, with settings such as headers. Its source is the location of
-	// the list, and its destination is the folder for the results. The default priority is LOW, and
-	// the default cost policy is UNRESTRICTED_ONLY.
+	// Required. The template for each download, with settings such as headers. Its source is the
+	// location of the list, and its destination is the folder for the results. The default priority is
+	// LOW, and the default cost policy is UNRESTRICTED_ONLY.
 	Download *Transfer `protobuf:"bytes,2,opt,name=download,proto3" json:"download,omitempty"`
 	// Input only: the list itself, in place of download.source; at most 1 MiB.
 	Manifest []byte `protobuf:"bytes,3,opt,name=manifest,proto3" json:"manifest,omitempty"`
@@ -433,8 +433,9 @@ func (x *WarmItem) GetWarnings() []*Error {
 }
 
 type CreateWarmSetRequest struct {
-	state   protoimpl.MessageState `protogen:"open.v1"`
-	WarmSet *WarmSet               `protobuf:"bytes,1,opt,name=warm_set,json=warmSet,proto3" json:"warm_set,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Required.
+	WarmSet *WarmSet `protobuf:"bytes,1,opt,name=warm_set,json=warmSet,proto3" json:"warm_set,omitempty"`
 	// Applies the new settings to an existing set. Items keep their versions.
 	Replace       bool `protobuf:"varint,2,opt,name=replace,proto3" json:"replace,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -487,7 +488,8 @@ func (x *CreateWarmSetRequest) GetReplace() bool {
 
 type GetWarmSetRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// Required.
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	// Also finds out what holds back the downloads of a run in progress.
 	Explain       bool `protobuf:"varint,2,opt,name=explain,proto3" json:"explain,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -645,8 +647,9 @@ func (x *ListWarmSetsResponse) GetNextPageToken() string {
 }
 
 type RunWarmSetRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Required.
+	Name          string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -689,8 +692,9 @@ func (x *RunWarmSetRequest) GetName() string {
 }
 
 type DeleteWarmSetRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Required.
+	Name          string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
