@@ -10,6 +10,7 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+	"testing/fstest"
 
 	"golang.org/x/crypto/ssh"
 
@@ -19,7 +20,7 @@ import (
 	"godwit/storage/backend/webtest"
 )
 
-// TestPythonExample runs the program of docs/python.md.
+// TestPythonExample runs the Python program of docs/client.md.
 func TestPythonExample(t *testing.T) {
 	t.Parallel()
 	python, err := exec.LookPath("python3")
@@ -51,6 +52,63 @@ func TestPythonExample(t *testing.T) {
 	}
 	if out, code = run(t.TempDir(), b.origin.URL("/a.bin")); code != 1 || !strings.Contains(out, "CreateTransfer: path.denied: ") {
 		t.Errorf("a refused call: exit code %d\n%s", code, out)
+	}
+	if out, code = run(b.root, b.origin.URL("/d.bin"), b.origin.URL("/e.bin")+"#short"); code != 1 || !strings.Contains(out, "CreateTransfer: ") {
+		t.Errorf("a refused second call: exit code %d\n%s", code, out)
+	}
+	for _, path := range []string{"/v1/completions?status=open", "/v1/transfers?status=idle"} {
+		if left := b.send(http.MethodGet, path, ""); left.status != http.StatusOK || strings.Contains(left.body, `"id"`) {
+			t.Errorf("%s after refused calls: %s", path, left.body)
+		}
+	}
+}
+
+// TestSyncExample runs the sync of docs/client.md.
+func TestSyncExample(t *testing.T) {
+	t.Parallel()
+	for _, program := range []string{"bash", "curl", "jq"} {
+		if _, err := exec.LookPath(program); err != nil {
+			webtest.Missing(t, err)
+		}
+	}
+	b := startBad(t, nil)
+	if err := os.CopyFS(b.root, fstest.MapFS{"in/a": {Data: []byte("a")}, "in/b/c": {Data: []byte("c")}}); err != nil {
+		t.Fatal(err)
+	}
+	run := func(source string) (string, error) {
+		cmd := exec.CommandContext(t.Context(), "../docs/examples/sync.sh", "http://"+b.Addr(), "file://"+b.root+source, "file://"+b.root+"/out")
+		cmd.Env = append(os.Environ(), "no_proxy=*", "TOKEN=")
+		out, err := cmd.CombinedOutput()
+		return string(out), err
+	}
+	if out, err := run("/in"); err != nil || out != "planned NEW a\nplanned NEW b/c\ndone NEW a\ndone NEW b/c\n" {
+		t.Errorf("a sync: %v\n%s", err, out)
+	}
+	if content, err := os.ReadFile(b.root + "/out/b/c"); string(content) != "c" {
+		t.Errorf("the copy has %q, %v", content, err)
+	}
+	if out, err := run("/missing"); err == nil || !strings.Contains(out, "FAILED") {
+		t.Errorf("a missing source: %v\n%s", err, out)
+	}
+	if left := b.want("", "SyncService/ListSyncs", "{}"); strings.Contains(left.body, `"name"`) {
+		t.Errorf("a sync is left: %s", left.body)
+	}
+}
+
+func TestMisplacedFieldsGetAdvice(t *testing.T) {
+	t.Parallel()
+	b := startBad(t, nil)
+	for request, want := range map[string]string{
+		`{"sync": {"source": {}}}`:                        "unknown field source; it belongs in sync.template",
+		`{"destination": {}}`:                             "it belongs in sync.template",
+		`{"name": "a"}`:                                   "it belongs in sync",
+		`{"sync": {"exclude": []}}`:                       "it belongs in sync.filter",
+		`{"sync": {"colour": 1}}`:                         "unknown field colour",
+		`{"sync": {"template": {"source": "file:///a"}}}`: `such as {"url": "…"}`,
+	} {
+		if got := fmt.Sprint(b.ask("SyncService/CreateSync", request).field("message")); !strings.HasSuffix(got, want) {
+			t.Errorf("%s: %q, want %q at its end", request, got, want)
+		}
 	}
 }
 

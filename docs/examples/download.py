@@ -2,6 +2,9 @@
 """Submit downloads to a service, and wait for the signed webhook.
 
 Usage: download.py SERVER FOLDER URL[#SHA256]...
+
+It needs Python 3.9 or later. If the service requires a token, set the variable TOKEN.
+It prints one line per download, and exits with 1 if a download has failed.
 """
 import base64
 import hashlib
@@ -16,6 +19,8 @@ import urllib.request
 import uuid
 from http.server import BaseHTTPRequestHandler, HTTPServer
 
+if len(sys.argv) < 4:
+    sys.exit(__doc__)
 server, folder, *urls = sys.argv[1:]
 
 
@@ -59,24 +64,38 @@ receiver.event = None
 group = f"order-{uuid.uuid4()}"
 hook = f"http://127.0.0.1:{receiver.server_port}/done"
 
-# The response contains the webhook's secret. No later call returns the secret.
-created = call("CompletionService/CreateCompletionGroup", {"completionGroup": {"id": group, "webhook": {"url": hook}}})
-receiver.secret = created["webhook"]["secret"]
+# The downloads wait until all have been accepted. If a call is refused, they are canceled.
+ids = []
+try:
+    for argument in urls:
+        url, sha256 = urllib.parse.urldefrag(argument)
+        name = os.path.basename(urllib.parse.urlsplit(url).path)
+        transfer = call("TransferService/CreateTransfer", {"start": False, "transfer": {
+            "source": {"url": url},
+            "destination": {"url": f"file://{urllib.parse.quote(folder)}/{name}"},
+            "checksums": {"sha256": sha256} if sha256 else None,
+            "ifExists": "OVERWRITE",
+        }})
+        ids.append(transfer["id"])
 
-for argument in urls:
-    url, sha256 = urllib.parse.urldefrag(argument)
-    name = os.path.basename(urllib.parse.urlsplit(url).path)
-    call("TransferService/CreateTransfer", {"transfer": {
-        "source": {"url": url},
-        "destination": {"url": f"file://{urllib.parse.quote(folder)}/{name}"},
-        "checksums": {"sha256": sha256} if sha256 else None,
-        "ifExists": "OVERWRITE",
-        "completionGroup": group,
+    # With autoEnableAfter the group ends even if this program is killed.
+    created = call("CompletionService/CreateCompletionGroup", {"completionGroup": {
+        "id": group,
+        "webhook": {"url": hook},
+        "autoEnableAfter": "600s",
     }})
+    # No later call returns the webhook's secret.
+    receiver.secret = created["webhook"]["secret"]
+    call("CompletionService/AddTransfers", {"id": group, "transfers": ids})
+except BaseException:
+    if ids:
+        call("TransferService/BulkTransfers", {"action": "CANCEL", "ids": ids})
+    raise
 
-# The webhook is not called until the group is enabled.
+# Enabling the group starts its downloads.
 call("CompletionService/EnableCompletionGroup", {"id": group})
 
+# A receiver that keeps running should remember each webhook-id: an event may arrive more than once.
 while receiver.event is None:
     receiver.handle_request()
 
