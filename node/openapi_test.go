@@ -131,7 +131,13 @@ func (d *describedNode) eachObject(schema apiSchema, value any, visit func(name 
 	}
 }
 
-func (d *describedNode) wantRequiredFields(name string, object map[string]any) {
+// wantValid checks the enumerations and the required fields of an object.
+func (d *describedNode) wantValid(name string, object map[string]any) {
+	for field, property := range d.schemas[name].Properties {
+		if word, ok := object[field].(string); ok && property.Enum != nil && !slices.Contains(property.Enum, word) {
+			d.t.Errorf("%s.%s is %s, which is not described", name, field, word)
+		}
+	}
 	for _, field := range d.schemas[name].Required {
 		if object[field] == nil {
 			d.t.Errorf("%s lacks the required field %s: %v", name, field, object)
@@ -142,7 +148,7 @@ func (d *describedNode) wantRequiredFields(name string, object map[string]any) {
 // omitRequiredFields sends an example without each of its required fields in turn.
 func (d *describedNode) omitRequiredFields(method string, example any) {
 	d.eachObject(d.methods[method].request, example, func(name string, object map[string]any) {
-		d.wantRequiredFields(name, object)
+		d.wantValid(name, object)
 		for _, field := range d.schemas[name].Required {
 			value := object[field]
 			delete(object, field)
@@ -216,7 +222,7 @@ func TestOpenAPIExamples(t *testing.T) {
 			t.Errorf("the example of %s: %s", method, failure)
 		}
 		for _, message := range messages {
-			d.eachObject(d.methods[method].response, message, d.wantRequiredFields)
+			d.eachObject(d.methods[method].response, message, d.wantValid)
 		}
 	}
 	for method := range untested {
@@ -239,7 +245,7 @@ func (s apiSchema) sample() any {
 	case s.Items != nil:
 		return []any{s.Items.sample()}
 	case s.Enum != nil:
-		return s.Enum[0]
+		return s.Enum[1]
 	case s.Type == "object":
 		return map[string]any{"a": "1"}
 	case s.Type == "boolean":

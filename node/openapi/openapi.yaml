@@ -2757,6 +2757,7 @@ components:
         action:
           description: Required.
           enum:
+            - ACTION_UNSPECIFIED
             - START
             - PAUSE
             - RESUME
@@ -2916,6 +2917,7 @@ components:
         links:
           description: 'KEEP compares the targets of symbolic links as texts. By default those of the source are skipped. KEEP: Creates the same link at the destination. FOLLOW: Copies the target of the link.'
           enum:
+            - LINKS_UNSPECIFIED
             - SKIP
             - KEEP
             - FOLLOW
@@ -3032,6 +3034,7 @@ components:
         policy:
           description: 'ALL_FINISHED when unspecified. ALL_FINISHED: Fires when all members have ended, with any outcome. ALL_SUCCEEDED: Fires when all members have completed successfully. QUORUM: Fires as soon as the number of completed members reaches quorum.'
           enum:
+            - POLICY_UNSPECIFIED
             - ALL_FINISHED
             - ALL_SUCCEEDED
             - QUORUM
@@ -3046,6 +3049,7 @@ components:
         status:
           description: 'Output only. OPEN: The group accepts members. It does not fire (run its task) in this status. ENABLED: Accepts no more members; waits for its members to end. TRIGGERED: Has decided to run its task. DONE: Its task has succeeded, or it has none. FAILED: Its policy cannot be met, or its task was abandoned.'
           enum:
+            - STATUS_UNSPECIFIED
             - OPEN
             - ENABLED
             - TRIGGERED
@@ -3444,6 +3448,7 @@ components:
         kind:
           description: 'MISSING: Only the source has the file. EXTRA: Only the destination has the file. FAILED: The file or folder could not be read.'
           enum:
+            - KIND_UNSPECIFIED
             - MISSING
             - EXTRA
             - DIFFERS
@@ -3825,6 +3830,7 @@ components:
         behavior:
           description: 'PARALLEL when unspecified. PARALLEL: Up to limit members run at a time. SERIALIZED: Members run one after another.'
           enum:
+            - BEHAVIOR_UNSPECIFIED
             - PARALLEL
             - SERIALIZED
           type: string
@@ -4066,6 +4072,7 @@ components:
           items:
             description: 'OPEN: The group accepts members. It does not fire (run its task) in this status. ENABLED: Accepts no more members; waits for its members to end. TRIGGERED: Has decided to run its task. DONE: Its task has succeeded, or it has none. FAILED: Its policy cannot be met, or its task was abandoned.'
             enum:
+              - STATUS_UNSPECIFIED
               - OPEN
               - ENABLED
               - TRIGGERED
@@ -4220,6 +4227,7 @@ components:
           items:
             description: 'REPAIRED: The destination had changed or was missing, and the source had not changed. ADOPTED: The destination already had the content, from another program. SKIPPED: A link, a special file, or a destination that ifExists keeps. VANISHED: The source file was listed but then disappeared. UNSTABLE: The source file may still be changing, and is left to a later run; see Sync.stable_for.'
             enum:
+              - OUTCOME_UNSPECIFIED
               - NEW
               - CHANGED
               - REPAIRED
@@ -4268,6 +4276,7 @@ components:
           items:
             description: 'IDLE: No run has started. NEEDS_APPROVAL: The last run has copied everything, and its deletions wait for ApproveSync. COMPLETED: The destination has all files that the last run selected. INCOMPLETE: Some files have failed, or some folders could not be listed. FAILED: The run has stopped as a whole; see error.'
             enum:
+              - STATUS_UNSPECIFIED
               - IDLE
               - RUNNING
               - PAUSED
@@ -4309,6 +4318,7 @@ components:
           items:
             description: 'PENDING: Waits for its first or next attempt. DEAD_LETTER: Abandoned; it can be redelivered manually.'
             enum:
+              - STATUS_UNSPECIFIED
               - PENDING
               - RUNNING
               - SUCCEEDED
@@ -4365,6 +4375,7 @@ components:
           description: The endpoint or profile of the S3 server of destination, if that is not the node's S3 server.
         direction:
           enum:
+            - DIRECTION_UNSPECIFIED
             - DOWNLOAD
             - UPLOAD
           type: string
@@ -4397,6 +4408,7 @@ components:
           items:
             description: 'IDLE: Waits for the start command. QUEUED: Waits for a slot, or for its next attempt. PAUSED: Does not run, for the reasons in pause_reasons. The bytes already transferred are kept.'
             enum:
+              - STATUS_UNSPECIFIED
               - IDLE
               - QUEUED
               - RUNNING
@@ -4466,6 +4478,7 @@ components:
         where:
           description: 'Required. BEFORE: Before or after the member that the field other names. PLAY_FROM_HERE: Skips ahead to the member, as in a playlist. The member and all members after it run before the members that preceded it, and running members give up their turns.'
           enum:
+            - WHERE_UNSPECIFIED
             - FIRST
             - LAST
             - BEFORE
@@ -4596,6 +4609,7 @@ components:
         state:
           description: 'DRAINING: Serves requests and hands its work to other nodes. It is not ready until it is uncordoned. SUSPECT: Does not respond, but keeps its work for the time being.'
           enum:
+            - STATE_UNSPECIFIED
             - ALIVE
             - DRAINING
             - SUSPECT
@@ -5202,6 +5216,7 @@ components:
         compare:
           description: 'VERSION when unspecified. VERSION: Compares each side with the version that it had when the file was last in sync. CHECKSUM: Reads the content of files of equal size in every run. SIZE: Files of equal size count as equal.'
           enum:
+            - COMPARE_UNSPECIFIED
             - VERSION
             - CHECKSUM
             - SIZE
@@ -5224,6 +5239,7 @@ components:
         delete:
           description: 'Nothing is deleted when unspecified. OWN: Deletes only files that this sync has written, or has adopted because they already had the right content.'
           enum:
+            - DELETE_UNSPECIFIED
             - OWN
             - ALL
           type: string
@@ -5267,6 +5283,7 @@ components:
         ifExists:
           description: Applies to a destination that differs from its source. When unspecified it is OVERWRITE, but FAIL with remove_source unless backup_suffix contains "{time}".
           enum:
+            - IF_EXISTS_UNSPECIFIED
             - FAIL
             - OVERWRITE
             - SKIP
@@ -5281,6 +5298,7 @@ components:
         links:
           description: 'SKIP when unspecified. KEEP: Creates the same link at the destination. FOLLOW: Copies the target of the link.'
           enum:
+            - LINKS_UNSPECIFIED
             - SKIP
             - KEEP
             - FOLLOW
@@ -5380,6 +5398,7 @@ components:
         status:
           description: 'Output only. IDLE: No run has started. NEEDS_APPROVAL: The last run has copied everything, and its deletions wait for ApproveSync. COMPLETED: The destination has all files that the last run selected. INCOMPLETE: Some files have failed, or some folders could not be listed. FAILED: The run has stopped as a whole; see error.'
           enum:
+            - STATUS_UNSPECIFIED
             - IDLE
             - RUNNING
             - PAUSED
@@ -5495,6 +5514,7 @@ components:
         outcome:
           description: 'REPAIRED: The destination had changed or was missing, and the source had not changed. ADOPTED: The destination already had the content, from another program. SKIPPED: A link, a special file, or a destination that ifExists keeps. VANISHED: The source file was listed but then disappeared. UNSTABLE: The source file may still be changing, and is left to a later run; see Sync.stable_for.'
           enum:
+            - OUTCOME_UNSPECIFIED
             - NEW
             - CHANGED
             - REPAIRED
@@ -5628,6 +5648,7 @@ components:
         status:
           description: 'IDLE: No run has started. NEEDS_APPROVAL: The last run has copied everything, and its deletions wait for ApproveSync. COMPLETED: The destination has all files that the last run selected. INCOMPLETE: Some files have failed, or some folders could not be listed. FAILED: The run has stopped as a whole; see error.'
           enum:
+            - STATUS_UNSPECIFIED
             - IDLE
             - RUNNING
             - PAUSED
@@ -5668,6 +5689,7 @@ components:
           type: string
         kind:
           enum:
+            - KIND_UNSPECIFIED
             - WEBHOOK
             - EXEC
             - SUBMIT
@@ -5680,6 +5702,7 @@ components:
         status:
           description: 'PENDING: Waits for its first or next attempt. DEAD_LETTER: Abandoned; it can be redelivered manually.'
           enum:
+            - STATUS_UNSPECIFIED
             - PENDING
             - RUNNING
             - SUCCEEDED
@@ -5733,6 +5756,7 @@ components:
         status:
           description: 'PENDING: Waits for its first or next attempt. DEAD_LETTER: Abandoned; it can be redelivered manually.'
           enum:
+            - STATUS_UNSPECIFIED
             - PENDING
             - RUNNING
             - SUCCEEDED
@@ -5823,6 +5847,7 @@ components:
           description: 'The location of a partial download made by another program: file:///abs/path or s3://bucket/key. Its bytes are used as the beginning of the content if their last 64 KiB match the source. If this location is the destination itself, the finished download replaces it.'
         costPolicy:
           enum:
+            - COST_POLICY_UNSPECIFIED
             - DEFAULT
             - UNRESTRICTED_ONLY
             - ALWAYS
@@ -5848,6 +5873,7 @@ components:
         direction:
           description: When unspecified, DOWNLOAD if the destination is a file or an S3 object, otherwise UPLOAD. To show the direction to users, use kind.
           enum:
+            - DIRECTION_UNSPECIFIED
             - DOWNLOAD
             - UPLOAD
           type: string
@@ -5882,6 +5908,7 @@ components:
           type: string
         ifExists:
           enum:
+            - IF_EXISTS_UNSPECIFIED
             - FAIL
             - OVERWRITE
             - SKIP
@@ -5949,6 +5976,7 @@ components:
           description: Output only; the transfer runs only when this is empty.
           items:
             enum:
+              - PAUSE_REASON_UNSPECIFIED
               - APPLICATION
               - COSTED_NETWORK
               - NO_NETWORK
@@ -5959,6 +5987,7 @@ components:
           type: array
         priority:
           enum:
+            - PRIORITY_UNSPECIFIED
             - LOW
             - DEFAULT
             - HIGH
@@ -6015,6 +6044,7 @@ components:
         status:
           description: 'Output only. IDLE: Waits for the start command. QUEUED: Waits for a slot, or for its next attempt. PAUSED: Does not run, for the reasons in pause_reasons. The bytes already transferred are kept.'
           enum:
+            - STATUS_UNSPECIFIED
             - IDLE
             - QUEUED
             - RUNNING
@@ -6076,6 +6106,7 @@ components:
         behavior:
           description: 'PARALLEL: Up to limit members run at a time. SERIALIZED: Members run one after another.'
           enum:
+            - BEHAVIOR_UNSPECIFIED
             - PARALLEL
             - SERIALIZED
           type: string
@@ -6164,6 +6195,7 @@ components:
           type: string
         costPolicy:
           enum:
+            - COST_POLICY_UNSPECIFIED
             - DEFAULT
             - UNRESTRICTED_ONLY
             - ALWAYS
@@ -6193,6 +6225,7 @@ components:
           description: Replaces all network settings.
         priority:
           enum:
+            - PRIORITY_UNSPECIFIED
             - LOW
             - DEFAULT
             - HIGH
@@ -6311,8 +6344,9 @@ components:
             type: string
           type: array
         outcome:
-          description: 'SKIPPED: A limit of the set excludes the item.'
+          description: 'OUTCOME_UNSPECIFIED: The item is being checked or downloaded. SKIPPED: A limit of the set excludes the item.'
           enum:
+            - OUTCOME_UNSPECIFIED
             - NEW
             - UNCHANGED
             - FAILED
@@ -6488,6 +6522,7 @@ components:
         format:
           description: 'When unspecified, CLOUDEVENTS is used, with a fallback to JSON if the receiver responds with 415. CLOUDEVENTS: The whole event as application/cloudevents+json. JSON: The whole event as application/json. BINARY: The event''s data as application/json, and its other attributes in ce-… headers.'
           enum:
+            - FORMAT_UNSPECIFIED
             - CLOUDEVENTS
             - JSON
             - BINARY

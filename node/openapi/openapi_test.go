@@ -250,7 +250,7 @@ func checkValue(t *testing.T, got schema, fd protoreflect.FieldDescriptor) {
 	case protoreflect.EnumKind:
 		want.Type = "string"
 		values := fd.Enum().Values()
-		for i := 1; i < values.Len(); i++ {
+		for i := range values.Len() {
 			want.Enum = append(want.Enum, string(values.Get(i).Name()))
 		}
 	case protoreflect.MessageKind:

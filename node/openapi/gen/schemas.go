@@ -106,7 +106,7 @@ func valueSchema(field protoreflect.FieldDescriptor) object {
 
 func enumSchema(values protoreflect.EnumValueDescriptors) object {
 	var names, meanings []string
-	for i := 1; i < values.Len(); i++ { // the first value is UNSPECIFIED
+	for i := range values.Len() { // responses have the first value, UNSPECIFIED, for a field that is not set
 		name := string(values.Get(i).Name())
 		names = append(names, name)
 		if meaning := comment(values.Get(i)); meaning != "" {
