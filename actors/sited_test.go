@@ -60,3 +60,19 @@ func TestSameCommandWithOtherSettings(t *testing.T) {
 		}
 	})
 }
+
+// The large file of a sync that has moved to AWS must not resume at the earlier server.
+func TestGivenSiteIsNotReplacedByTheRecordedOne(t *testing.T) {
+	w := newWorld(t, "file", 1)
+	sys := w.node(nil)
+	defer sys.Abandon()
+	spec := w.spec("a")
+	spec.Site = w.origin.URL("?region=x")
+	if _, _, err := sys.Create(t.Context(), spec, false); err != nil {
+		t.Fatal(err)
+	}
+	spec.Site = "?region=x"
+	if _, err := sys.Replace(t.Context(), spec, false); !errcode.Has(err, errcode.IDConflict) {
+		t.Errorf("got %v, want a conflict", err)
+	}
+}

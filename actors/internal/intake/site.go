@@ -13,9 +13,9 @@ import (
 // siteOf returns the site for a transfer that is being created. If the transfer already
 // exists, it keeps its server, unless the current settings name a different one.
 func (in *Intake) siteOf(ctx context.Context, spec *request.Spec) string {
-	site := place.CompleteSite(spec.Site, in.Stores.For(ctx).SiteOf(spec)) // a large file has the site of its sync
-	if site == "" {
-		return ""
+	site := place.CompleteSite(spec.Site, in.Stores.For(ctx).SiteOf(spec))
+	if site == "" || spec.Site != "" { // a large file has the site of its sync, even if that is AWS
+		return site
 	}
 	if snap, err := in.Router.Get(ctx, spec.ID); err == nil && !place.IsOtherSite(snap.State.Spec.Site, site) {
 		return place.CompleteSite(snap.State.Spec.Site, site)

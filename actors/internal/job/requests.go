@@ -97,7 +97,9 @@ func (t *job) command(ctx actor.Context, msg *message.Command, sender *actor.PID
 // recreate handles a second creation with the same id: it is a conflict unless the specs are the
 // same.
 func (t *job) recreate(ctx actor.Context, msg *message.Create, sender *actor.PID) {
-	other := place.IsOtherSite(t.state.Spec.Site, msg.State.Spec.Site)
+	begun := t.state.Spec.Site
+	wanted := msg.State.Spec.Site
+	other := place.IsOtherSite(begun, wanted) || place.IsOtherSite(wanted, begun) // either may be AWS
 	same := !other && record.SameSpec(&msg.State.Spec, &t.state.Spec)
 	switch {
 	case !same && msg.Replace && !other && t.mayTake(&msg.State.Spec):
