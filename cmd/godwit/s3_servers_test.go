@@ -4,6 +4,7 @@ import (
 	"maps"
 	"net/http"
 	"net/http/httptest"
+	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -84,4 +85,37 @@ func TestLargeFileGoesToTheS3ServerOfItsSync(t *testing.T) {
 	if stray := len(other.Objects()); own != 1 || stray != 0 {
 		t.Errorf("the server of the sync has %d objects, and the other one %d", own, stray)
 	}
+}
+
+func TestSyncThatAlternatesBetweenS3ServersWarnsOfWhatItKeeps(t *testing.T) {
+	w := newCopyWorld(t)
+	t.Chdir(t.TempDir())
+	w.addState(t, []string{"a/f=1", "a/g=2", "a/gone=3"})
+	other := s3test.NewFake(t)
+	syncTo := func(server *s3test.Fake) string {
+		t.Setenv("AWS_ENDPOINT_URL", server.Endpoint)
+		return w.exits(t, 0, "sync", "a", "s3://bucket/to/", "--delete")
+	}
+	syncTo(w.s3)
+	syncTo(other)
+	if err := os.Remove("a/gone"); err != nil {
+		t.Fatal(err)
+	}
+	wantInOutput(t, syncTo(w.s3), "2 unchanged, 1 deleted")
+	wantInOutput(t, syncTo(other), "--delete keeps 1 file")
+}
+
+func TestSyncKeepsAForeignObjectWithTheTagOfItsOwn(t *testing.T) {
+	w := newCopyWorld(t)
+	t.Chdir(t.TempDir())
+	w.addState(t, []string{"a/f=1", "a/g=2", "a/gone=3"})
+	w.useNewS3(t, "version-1")
+	w.succeeds(t, "sync", "a", "s3://bucket/to/", "--delete")
+	if err := os.Remove("a/gone"); err != nil {
+		t.Fatal(err)
+	}
+	w.useNewS3(t, "version-1")
+	w.s3.SetClock(time.Now)
+	w.addState(t, []string{"s3://bucket/to/gone=4"})
+	wantInOutput(t, w.exits(t, 0, "sync", "a", "s3://bucket/to/", "--delete"), "--delete keeps 1 file")
 }

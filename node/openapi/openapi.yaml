@@ -5213,6 +5213,10 @@ components:
           description: 'Input only: declared digests by path, such as "sha256:HEX".'
           type: object
           writeOnly: true
+        commit:
+          description: 'Output only: the commit that the run reads, if the source is a repository.'
+          readOnly: true
+          type: string
         compare:
           description: 'VERSION when unspecified. VERSION: Compares each side with the version that it had when the file was last in sync. CHECKSUM: Reads the content of files of equal size in every run. SIZE: Files of equal size count as equal.'
           enum:
@@ -5713,6 +5717,9 @@ components:
           items:
             type: string
           type: array
+        sync:
+          description: The sync whose webhook or command this is.
+          type: string
         target:
           description: 'The recipient: a URL without its query, the name of a command, or a channel.'
           type: string

@@ -46,7 +46,9 @@ func ToSync(s *syncs.State, run *syncs.Run) *pb.Sync {
 	}
 	m.CreateTime = moment(s.Created)
 	m.SuccessTime = moment(s.LastSuccess)
-	m.NextRunTime = moment(s.NextRun)
+	if !s.Paused {
+		m.NextRunTime = moment(s.NextRun)
+	}
 	m.Status = pb.Sync_IDLE
 	m.Paused = s.Paused
 	m.Node = s.Node
@@ -66,6 +68,9 @@ func ToSync(s *syncs.State, run *syncs.Run) *pb.Sync {
 	m.UnlistedFolders = int32(run.GapCount)
 	m.IndexLost = run.IndexLost
 	m.ApprovedBy = run.ApprovedBy
+	if run.Commit != "" {
+		m.Commit = new(run.Commit)
+	}
 	for _, warning := range syncs.Warnings(s.SpecOf(run), run) {
 		m.Warnings = append(m.Warnings, validText(warning))
 	}
@@ -251,7 +256,7 @@ func SyncReasons(s *syncs.State, run *syncs.Run, limits []string) []string {
 	add(run == nil, "The sync has not run yet.")
 	if run != nil {
 		add(true, "Run %d %s.", run.Number, runActivity(run))
-		add(run.Counts.Removed > 0 && !run.DryRun, "%d files were removed from the source.", run.Counts.Removed)
+		add(run.Counts.Removed > 0 && !run.DryRun, "It has removed %s from the source.", counted(run.Counts.Removed, "file"))
 		add(run.Reason != "", "Reason: %s.", run.Reason)
 		for _, limit := range limits {
 			add(limit != run.Reason, "Limit: %s.", limit)
@@ -261,7 +266,7 @@ func SyncReasons(s *syncs.State, run *syncs.Run, limits []string) []string {
 		}
 		add(!run.Status.Ended() && s.Spec.Template.RateLimit > 0, "The run is limited to %d bytes per second.", s.Spec.Template.RateLimit)
 		add(!run.Status.Ended() && s.Spec.Template.RateSchedule != "", "The run is limited by the schedule %s.", s.Spec.Template.RateSchedule)
-		add(!run.Status.Ended() && s.Spec.Template.Connections > 0, "The run is limited to %d files at a time (--connections).", s.Spec.Template.Connections)
+		add(!run.Status.Ended() && s.Spec.Template.Connections > 0, "The run is limited to %s at a time (--connections).", counted(int64(s.Spec.Template.Connections), "file"))
 	}
 	if earlier := failedBefore(s, run); earlier != nil {
 		add(true, "Run %d %s.", earlier.Number, runActivity(earlier))
@@ -273,8 +278,8 @@ func SyncReasons(s *syncs.State, run *syncs.Run, limits []string) []string {
 	add(s.Previewing() && !s.Draft, "A dry run is in progress; other runs wait for its end.")
 	add(s.SourceChange.Settling(), "The source has changed; runs wait until the index is rewritten.")
 	add(s.Queued, "Another run starts as soon as possible.")
-	add(!s.NextRun.IsZero(), "The next scheduled run is at %s.", s.NextRun.UTC().Format(time.RFC3339))
-	add(s.Dropped > 0, "%d scheduled runs were omitted because a run was still waiting.", s.Dropped)
+	add(!s.NextRun.IsZero() && !s.Paused, "The next scheduled run is at %s.", s.NextRun.UTC().Format(time.RFC3339))
+	add(s.Dropped > 0, "%s omitted because a run was still waiting.", english.Plural(int(s.Dropped), "scheduled run was", "scheduled runs were"))
 	return reasons
 }
 
@@ -300,7 +305,7 @@ func runActivity(run *syncs.Run) string {
 	case run.Status == syncs.StatusSucceeded && run.DryRun:
 		return "was a dry run, and has changed nothing"
 	case run.Status == syncs.StatusSucceeded && counts.Done[syncs.Unstable].Files > 0:
-		return fmt.Sprintf("has completed, and has left %d files that may still be changing to a later run", counts.Done[syncs.Unstable].Files)
+		return fmt.Sprintf("has completed, and has left %s that may still be changing to a later run", counted(counts.Done[syncs.Unstable].Files, "file"))
 	case run.Status == syncs.StatusSucceeded && run.Partial:
 		return "has completed; it covered only the paths that were named"
 	case run.Status == syncs.StatusSucceeded:

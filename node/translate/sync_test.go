@@ -3,6 +3,7 @@ package translate
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/proto"
@@ -84,4 +85,15 @@ func FuzzMaxDelete(f *testing.F) {
 			t.Errorf("%q is shown as %q: %v", limit, m.GetMaxDelete(), e)
 		}
 	})
+}
+
+func TestPausedSyncHasNoNextRun(t *testing.T) {
+	for _, paused := range []bool{false, true} {
+		s := &syncs.State{Spec: syncs.Spec{Every: time.Hour}, NextRun: time.Now(), Paused: paused}
+		shown := ToSync(s, nil).GetNextRunTime() != nil
+		explained := strings.Contains(strings.Join(SyncReasons(s, nil, nil), " "), "next scheduled run")
+		if shown == paused || explained == paused {
+			t.Errorf("paused: %v, next run shown: %v, explained: %v", paused, shown, explained)
+		}
+	}
 }

@@ -25,6 +25,9 @@ func ToTask(t actors.Task) *pb.Task {
 		Submitted:       namespace.PlainAll(st.Submitted),
 		Etag:            t.ETag,
 	}
+	if t.Sync != "" {
+		m.Sync = new(t.Sync)
+	}
 	if st.Phase == task.PhasePending {
 		m.NextAttemptTime = moment(st.NotBefore)
 	}

@@ -100,6 +100,9 @@ func (m *machine) onSourcePinned(source string) {
 	if m.job.kind != previewJob {
 		m.Work.Source = source
 	}
+	if repository, err := place.ParseRepoPath(source, "source"); err == nil {
+		m.run().Commit = repository.Revision
+	}
 	m.pin(source)
 	m.call(CheckMounts{m.pass(), m.job.index})
 }
@@ -173,6 +176,7 @@ func (m *machine) onPagePlanned(ev PagePlanned) {
 	m.Apart = m.Apart || ev.Apart
 	run.AddGaps(ev.Gaps)
 	run.IndexLost = run.IndexLost || ev.IndexLost
+	run.DestinationMoved = m.job.spec.MaxDelete.SourceChange.movesDestination()
 	m.hurry()
 }
 

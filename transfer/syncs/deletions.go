@@ -64,9 +64,9 @@ func Deletions(limit MaxDelete, counts Counts, listed Listed, complete bool) (v 
 	percent := 100 * float64(n) / float64(max(listed.Destination, n))
 	switch {
 	case limit.Files != nil && n > *limit.Files:
-		return Held, fmt.Sprintf("%d files would be deleted, more than the limit of %d", n, *limit.Files)
+		return Held, fmt.Sprintf("%s would be deleted, more than the limit of %d", files(n), *limit.Files)
 	case limit.Percent != nil && percent > *limit.Percent:
-		return Held, fmt.Sprintf("%d of %d files would be deleted, more than the limit of %g %%", n, listed.Destination, *limit.Percent)
+		return Held, fmt.Sprintf("%d of %s would be deleted, more than the limit of %g %%", n, files(listed.Destination), *limit.Percent)
 	case limit.Files == nil && limit.Percent == nil && n > fewDeletions && percent > defaultMaxPercent:
 		return Held, fmt.Sprintf("%d of %d files would be deleted, more than %d %%", n, listed.Destination, defaultMaxPercent)
 	}

@@ -38,8 +38,13 @@ func Warnings(spec *Spec, run *Run) (warnings []string) {
 	if run.IndexLost {
 		add("a part of the index was missing or damaged, so those files were compared as in a first run")
 	}
-	if spec.Delete == DeleteOwn && !run.Partial && found.Extra > 0 && (found.Indexed == 0 || run.IndexLost) {
-		add("--delete keeps %s that only the destination has, because no index shows that this sync wrote them; "+
+	switch {
+	case spec.Delete != DeleteOwn || run.Partial || found.Extra == 0:
+	case run.DestinationMoved:
+		add("--delete keeps %s that only the destination has, because the index was made with another server or user; "+
+			"use a remote for each server, or --delete=all", files(found.Extra))
+	case found.Indexed == 0 || run.IndexLost:
+		add("--delete keeps %s that only the destination has, because no index shows what this sync has written; "+
 			"keep the data folder between runs, or use --delete=all", files(found.Extra))
 	}
 	if found.Indexed > 0 && run.GapCount == 0 && !spec.RemoveSource && !run.Partial {

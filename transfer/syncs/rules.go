@@ -68,6 +68,8 @@ type Rules struct {
 	Hashes bool
 	// SourceScheme and DestinationScheme are the kinds of the two places.
 	SourceScheme, DestinationScheme place.Scheme
+	// DestinationMoved is that of the [Run].
+	DestinationMoved bool
 	// Perms makes the permission bits of local files equal; see [Rules.Mode].
 	Perms bool
 	// Checksums are the declared digests by path.
@@ -228,7 +230,7 @@ func (r *Rules) decideExtra(e *Entry) {
 		return
 	}
 	d := e.Destination
-	if d == nil || (e.Synced != nil && d.Conclusive() && !e.Synced.Destination.Same(d)) {
+	if d == nil || (e.Synced != nil && d.Conclusive() && !r.isOwn(e)) {
 		e.Synced = nil // the file is gone, or somebody else has written it
 	}
 	deletable := r.Delete == DeleteAll || (r.Delete == DeleteOwn && e.Synced != nil)
@@ -238,6 +240,16 @@ func (r *Rules) decideExtra(e *Entry) {
 	}
 	e.Action = Delete
 	e.Outcome = Deleted
+}
+
+// isOwn reports whether the destination is the file that the index has. Two S3 servers may give different
+// objects one ETag, unless it is a hash.
+func (r *Rules) isOwn(e *Entry) bool {
+	inS3 := r.DestinationScheme.HasBuckets() && !r.DestinationScheme.HasProvider()
+	if inS3 && r.DestinationMoved && !HashedVersions.includes(e.Destination) {
+		return false
+	}
+	return e.Synced.Destination.Same(e.Destination)
 }
 
 // protects reports whether a file that only the destination has is a backup, or is outside the limits

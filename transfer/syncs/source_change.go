@@ -71,6 +71,9 @@ func (s *State) Handover(spec *Spec) *SourceChange {
 // Settling reports whether runs must wait for work that the change needs. The change may be nil.
 func (c *SourceChange) Settling() bool { return c != nil && (c.Pending || c.Predecessor != "") }
 
+// movesDestination reports whether the destination has another server or user. The change may be nil.
+func (c *SourceChange) movesDestination() bool { return c != nil && c.DestinationMoved }
+
 // Applied returns the change after [Trust.Apply] has left a number of files in the index.
 //
 // A new source that lacks most of those files may be meant to fill the same folder, and not to replace

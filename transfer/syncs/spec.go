@@ -165,6 +165,7 @@ func (s *Spec) Rules(run int64, started time.Time) *Rules {
 		Perms:             s.Perms,
 		SourceScheme:      source,
 		DestinationScheme: destination,
+		DestinationMoved:  s.MaxDelete.SourceChange.movesDestination(),
 		Checksums:         s.Checksums,
 		Run:               run,
 		Started:           started,

@@ -85,6 +85,10 @@ type Run struct {
 	GapCount int64
 	// IndexLost: the plan has skipped pages of the index that were missing or damaged.
 	IndexLost bool
+	// DestinationMoved: the index was made with another server or user at the destination.
+	DestinationMoved bool
+	// Commit is the revision that the run reads, if the source is a repository.
+	Commit string
 	// Mounts are the mount points that held the local folders of the sync, or were inside them, when
 	// this run or an earlier one last checked.
 	Mounts []string

@@ -26,6 +26,8 @@ type Completion struct {
 type Task struct {
 	State task.State
 	ETag  string
+	// Sync is the name of the sync whose webhook or command this is, or "".
+	Sync string
 }
 
 // Group is a transfer group.
@@ -55,7 +57,7 @@ func decodeCompletion(res *clusterpb.CompletionState) Completion {
 
 // decodeTask decodes the response of a task's owner.
 func decodeTask(res *clusterpb.TaskState) Task {
-	return Task{State: record.DecodePublicTask(res.GetTask()), ETag: res.GetEtag()}
+	return Task{State: record.DecodePublicTask(res.GetTask()), ETag: res.GetEtag(), Sync: res.GetSync()}
 }
 
 // decodeGroup decodes the response of a group's owner.

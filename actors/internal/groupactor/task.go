@@ -234,7 +234,11 @@ func (l *taskLogic) Stopped(actor.Context) { entity.StopTimers(l.timer) }
 func (l *taskLogic) show() proto.Message {
 	body := &recordpb.Task{}
 	record.EncodePublicTask(body, &l.state)
-	return &clusterpb.TaskState{Task: body, Etag: l.ETag()}
+	shown := &clusterpb.TaskState{Task: body, Etag: l.ETag()}
+	if l.state.OfSync() {
+		shown.Sync = l.state.Spec.Tag
+	}
+	return shown
 }
 
 func taskNotFound(id string) *errcode.Error {

@@ -471,7 +471,9 @@ type Sync struct {
 	// Output only.
 	ApprovedBy string `protobuf:"bytes,62,opt,name=approved_by,json=approvedBy,proto3" json:"approved_by,omitempty"`
 	// Output only: true if two scheduled runs were due since the last success; absent otherwise.
-	Overdue       *bool `protobuf:"varint,63,opt,name=overdue,proto3,oneof" json:"overdue,omitempty"`
+	Overdue *bool `protobuf:"varint,63,opt,name=overdue,proto3,oneof" json:"overdue,omitempty"`
+	// Output only: the commit that the run reads, if the source is a repository.
+	Commit        *string `protobuf:"bytes,64,opt,name=commit,proto3,oneof" json:"commit,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -903,6 +905,13 @@ func (x *Sync) GetOverdue() bool {
 		return *x.Overdue
 	}
 	return false
+}
+
+func (x *Sync) GetCommit() string {
+	if x != nil && x.Commit != nil {
+		return *x.Commit
+	}
+	return ""
 }
 
 // SyncRun summarizes one run. Its fields have the meaning of those in Sync.
@@ -2480,7 +2489,7 @@ var File_godwit_v1_sync_proto protoreflect.FileDescriptor
 
 const file_godwit_v1_sync_proto_rawDesc = "" +
 	"\n" +
-	"\x14godwit/v1/sync.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18godwit/v1/transfer.proto\"\xf0\x14\n" +
+	"\x14godwit/v1/sync.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18godwit/v1/transfer.proto\"\x98\x15\n" +
 	"\x04Sync\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12/\n" +
 	"\btemplate\x18\x02 \x01(\v2\x13.godwit.v1.TransferR\btemplate\x12-\n" +
@@ -2551,7 +2560,8 @@ const file_godwit_v1_sync_proto_rawDesc = "" +
 	"\rconfigured_by\x18= \x01(\tR\fconfiguredBy\x12\x1f\n" +
 	"\vapproved_by\x18> \x01(\tR\n" +
 	"approvedBy\x12\x1d\n" +
-	"\aoverdue\x18? \x01(\bH\x01R\aoverdue\x88\x01\x01\x1a<\n" +
+	"\aoverdue\x18? \x01(\bH\x01R\aoverdue\x88\x01\x01\x12\x1b\n" +
+	"\x06commit\x18@ \x01(\tH\x02R\x06commit\x88\x01\x01\x1a<\n" +
 	"\x0eChecksumsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x90\x01\n" +
@@ -2586,7 +2596,8 @@ const file_godwit_v1_sync_proto_rawDesc = "" +
 	"\n" +
 	"_namespaceB\n" +
 	"\n" +
-	"\b_overdue\"\xea\x02\n" +
+	"\b_overdueB\t\n" +
+	"\a_commit\"\xea\x02\n" +
 	"\aSyncRun\x12\x10\n" +
 	"\x03run\x18\x01 \x01(\x05R\x03run\x12.\n" +
 	"\x06status\x18\x02 \x01(\x0e2\x16.godwit.v1.Sync.StatusR\x06status\x12\x17\n" +

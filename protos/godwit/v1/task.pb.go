@@ -158,8 +158,10 @@ type Task struct {
 	// The recipient: a URL without its query, the name of a command, or a channel.
 	Target string `protobuf:"bytes,12,opt,name=target,proto3" json:"target,omitempty"`
 	// Transfers that a SUBMIT task has created.
-	Submitted     []string `protobuf:"bytes,13,rep,name=submitted,proto3" json:"submitted,omitempty"`
-	Etag          string   `protobuf:"bytes,14,opt,name=etag,proto3" json:"etag,omitempty"`
+	Submitted []string `protobuf:"bytes,13,rep,name=submitted,proto3" json:"submitted,omitempty"`
+	Etag      string   `protobuf:"bytes,14,opt,name=etag,proto3" json:"etag,omitempty"`
+	// The sync whose webhook or command this is.
+	Sync          *string `protobuf:"bytes,15,opt,name=sync,proto3,oneof" json:"sync,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -288,6 +290,13 @@ func (x *Task) GetSubmitted() []string {
 func (x *Task) GetEtag() string {
 	if x != nil {
 		return x.Etag
+	}
+	return ""
+}
+
+func (x *Task) GetSync() string {
+	if x != nil && x.Sync != nil {
+		return *x.Sync
 	}
 	return ""
 }
@@ -778,7 +787,7 @@ var File_godwit_v1_task_proto protoreflect.FileDescriptor
 
 const file_godwit_v1_task_proto_rawDesc = "" +
 	"\n" +
-	"\x14godwit/v1/task.proto\x12\tgodwit.v1\x1a\x18godwit/v1/transfer.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xf7\x05\n" +
+	"\x14godwit/v1/task.proto\x12\tgodwit.v1\x1a\x18godwit/v1/transfer.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x99\x06\n" +
 	"\x04Task\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12.\n" +
 	"\x06status\x18\x02 \x01(\x0e2\x16.godwit.v1.Task.StatusR\x06status\x12(\n" +
@@ -796,7 +805,8 @@ const file_godwit_v1_task_proto_rawDesc = "" +
 	"\x05error\x18\v \x01(\v2\x10.godwit.v1.ErrorR\x05error\x12\x16\n" +
 	"\x06target\x18\f \x01(\tR\x06target\x12\x1c\n" +
 	"\tsubmitted\x18\r \x03(\tR\tsubmitted\x12\x12\n" +
-	"\x04etag\x18\x0e \x01(\tR\x04etag\"Z\n" +
+	"\x04etag\x18\x0e \x01(\tR\x04etag\x12\x17\n" +
+	"\x04sync\x18\x0f \x01(\tH\x00R\x04sync\x88\x01\x01\"Z\n" +
 	"\x06Status\x12\x16\n" +
 	"\x12STATUS_UNSPECIFIED\x10\x00\x12\v\n" +
 	"\aPENDING\x10\x01\x12\v\n" +
@@ -809,7 +819,8 @@ const file_godwit_v1_task_proto_rawDesc = "" +
 	"\x04EXEC\x10\x02\x12\n" +
 	"\n" +
 	"\x06SUBMIT\x10\x03\x12\x10\n" +
-	"\fNOTIFICATION\x10\x04\"\xa4\x02\n" +
+	"\fNOTIFICATION\x10\x04B\a\n" +
+	"\x05_sync\"\xa4\x02\n" +
 	"\vTaskAttempt\x129\n" +
 	"\n" +
 	"start_time\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\tstartTime\x125\n" +
@@ -923,6 +934,7 @@ func file_godwit_v1_task_proto_init() {
 		return
 	}
 	file_godwit_v1_transfer_proto_init()
+	file_godwit_v1_task_proto_msgTypes[0].OneofWrappers = []any{}
 	file_godwit_v1_task_proto_msgTypes[1].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

@@ -2881,9 +2881,11 @@ func (x *CompletionState) GetCreated() bool {
 
 // TaskState is a task as its owner knows it.
 type TaskState struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Task          *v1.Task               `protobuf:"bytes,1,opt,name=task,proto3" json:"task,omitempty"`
-	Etag          string                 `protobuf:"bytes,2,opt,name=etag,proto3" json:"etag,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Task  *v1.Task               `protobuf:"bytes,1,opt,name=task,proto3" json:"task,omitempty"`
+	Etag  string                 `protobuf:"bytes,2,opt,name=etag,proto3" json:"etag,omitempty"`
+	// The name of the sync, which the record has only sealed.
+	Sync          string `protobuf:"bytes,3,opt,name=sync,proto3" json:"sync,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2928,6 +2930,13 @@ func (x *TaskState) GetTask() *v1.Task {
 func (x *TaskState) GetEtag() string {
 	if x != nil {
 		return x.Etag
+	}
+	return ""
+}
+
+func (x *TaskState) GetSync() string {
+	if x != nil {
+		return x.Sync
 	}
 	return ""
 }
@@ -3816,10 +3825,11 @@ const file_godwit_cluster_v1_peer_proto_rawDesc = "" +
 	"\bcanceled\x18\x06 \x01(\x05R\bcanceled\x12\x1d\n" +
 	"\n" +
 	"waiting_on\x18\a \x03(\tR\twaitingOn\x12\x18\n" +
-	"\acreated\x18\b \x01(\bR\acreated\"K\n" +
+	"\acreated\x18\b \x01(\bR\acreated\"_\n" +
 	"\tTaskState\x12*\n" +
 	"\x04task\x18\x01 \x01(\v2\x16.godwit.record.v1.TaskR\x04task\x12\x12\n" +
-	"\x04etag\x18\x02 \x01(\tR\x04etag\"\xdf\x01\n" +
+	"\x04etag\x18\x02 \x01(\tR\x04etag\x12\x12\n" +
+	"\x04sync\x18\x03 \x01(\tR\x04sync\"\xdf\x01\n" +
 	"\n" +
 	"GroupState\x12-\n" +
 	"\x05group\x18\x01 \x01(\v2\x17.godwit.record.v1.GroupR\x05group\x12\x12\n" +

@@ -756,9 +756,12 @@ type SyncRun struct {
 	ApprovedBy string                 `protobuf:"bytes,25,opt,name=approved_by,json=approvedBy,proto3" json:"approved_by,omitempty"`
 	Scope      *SyncScope             `protobuf:"bytes,26,opt,name=scope,proto3" json:"scope,omitempty"`
 	// When the wait for stable files ends.
-	StableAt      *timestamppb.Timestamp `protobuf:"bytes,27,opt,name=stable_at,json=stableAt,proto3" json:"stable_at,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	StableAt *timestamppb.Timestamp `protobuf:"bytes,27,opt,name=stable_at,json=stableAt,proto3" json:"stable_at,omitempty"`
+	// These two are only shown to users, so a node that drops them does no harm.
+	Commit           string `protobuf:"bytes,28,opt,name=commit,proto3" json:"commit,omitempty"`
+	DestinationMoved bool   `protobuf:"varint,29,opt,name=destination_moved,json=destinationMoved,proto3" json:"destination_moved,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *SyncRun) Reset() {
@@ -964,6 +967,20 @@ func (x *SyncRun) GetStableAt() *timestamppb.Timestamp {
 		return x.StableAt
 	}
 	return nil
+}
+
+func (x *SyncRun) GetCommit() string {
+	if x != nil {
+		return x.Commit
+	}
+	return ""
+}
+
+func (x *SyncRun) GetDestinationMoved() bool {
+	if x != nil {
+		return x.DestinationMoved
+	}
+	return false
 }
 
 // SyncCursor stores paths as bytes, because a listed name need not be UTF-8.
@@ -1690,7 +1707,7 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\tSyncBatch\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04page\x18\x02 \x01(\x03R\x04page\x121\n" +
-	"\x06result\x18\x03 \x01(\v2\x19.godwit.record.v1.PageRefR\x06result\"\xbb\a\n" +
+	"\x06result\x18\x03 \x01(\v2\x19.godwit.record.v1.PageRefR\x06result\"\x80\b\n" +
 	"\aSyncRun\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x03R\x06number\x12\x17\n" +
 	"\adry_run\x18\x02 \x01(\bR\x06dryRun\x12\x16\n" +
@@ -1719,7 +1736,9 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\vapproved_by\x18\x19 \x01(\tR\n" +
 	"approvedBy\x121\n" +
 	"\x05scope\x18\x1a \x01(\v2\x1b.godwit.record.v1.SyncScopeR\x05scope\x127\n" +
-	"\tstable_at\x18\x1b \x01(\v2\x1a.google.protobuf.TimestampR\bstableAt\"\x87\x04\n" +
+	"\tstable_at\x18\x1b \x01(\v2\x1a.google.protobuf.TimestampR\bstableAt\x12\x16\n" +
+	"\x06commit\x18\x1c \x01(\tR\x06commit\x12+\n" +
+	"\x11destination_moved\x18\x1d \x01(\bR\x10destinationMoved\"\x87\x04\n" +
 	"\n" +
 	"SyncCursor\x12\x14\n" +
 	"\x05after\x18\x01 \x01(\fR\x05after\x12\x14\n" +
