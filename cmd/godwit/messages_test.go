@@ -125,6 +125,14 @@ func TestSyncPrintsTheSecretOfItsWebhookOnce(t *testing.T) {
 func TestMessagesNameTheRightPlace(t *testing.T) {
 	playSituations(t, []situation{
 		{name: "name that is no key", before: "a/caf\xe9=1 a/b=2", commands: "put a s3://one/", code: 2, says: `a/caf\xe9`},
+		{name: "missing bucket", before: "f=1", commands: "cp f s3://missing/", code: 1, says: "godwit: s3://missing/f: "},
+		{
+			name:     "listed files of one name",
+			before:   "a/f=1 b/f=2 list=b/f",
+			commands: "put a/f -i list s3://one/ --if-exists overwrite",
+			code:     2,
+			says:     "loses its folders",
+		},
 		{name: "missing DST", before: "a/", commands: "check a b", code: 4, says: "[dest.missing]"},
 		{
 			name:     "archive",
@@ -142,5 +150,64 @@ func TestPartSizeBelowTheMinimumOfAStore(t *testing.T) {
 	source := fileWith(t, "text")
 	for _, command := range []string{"put", "cp"} {
 		wantInOutput(t, w.exits(t, 2, command, source, "gs://bucket/", "--part-size", "128KiB"), "part_size.invalid")
+	}
+}
+
+func TestOutputOmitsWhatWouldMislead(t *testing.T) {
+	w := newCopyWorld(t)
+	t.Chdir(t.TempDir())
+	w.addState(t, []string{"a/f=1", "other/g=2"})
+	for _, c := range []struct {
+		command     string
+		code        int
+		says, omits string
+	}{
+		{"cp -r a/ other/ b", 0, "1 new", "extra"},
+		{"sync a b --delete", 0, "keeps 1 file ", "them"},
+		{"sync a b --delete=all --max-delete 0", 5, "1 file would", "1 files would"},
+	} {
+		out := w.godwit(t, c.code, strings.Fields(c.command)...)
+		if !strings.Contains(out, c.says) || strings.Contains(out, c.omits) {
+			t.Errorf("%s: want %q and no %q in:\n%s", c.command, c.says, c.omits, out)
+		}
+	}
+}
+
+func TestTaskNamesItsSync(t *testing.T) {
+	w := newCopyWorld(t)
+	hook := site(t, func(http.ResponseWriter, *http.Request) {})
+	w.addState(t, []string{"a/f=1"})
+	w.godwit(t, 0, "sync", "create", "nightly", "a", "b", "--webhook", hook)
+	w.godwit(t, 0, "sync", "run", "nightly")
+	list := w.godwit(t, 0, "task", "ls")
+	wantInOutput(t, list, "nightly")
+	id := regexp.MustCompile(`sync_\w+`).FindString(list)
+	wantInOutput(t, w.godwit(t, 0, "task", "show", id), "nightly")
+}
+
+// stopAt cancels a command when it has written a text.
+type stopAt struct {
+	text string
+	stop context.CancelFunc
+}
+
+func (s stopAt) Write(p []byte) (int, error) {
+	if strings.Contains(string(p), s.text) {
+		s.stop()
+	}
+	return len(p), nil
+}
+
+func TestCompletionWaitSaysWhyItsTaskIsPending(t *testing.T) {
+	w := newCopyWorld(t)
+	url := statusServer(t)
+	w.godwit(t, 0, "completion", "create", "g", "--webhook", url+"/503")
+	w.godwit(t, 0, "get", url+"/f", t.TempDir()+"/f", "--completion-group", "g")
+	w.godwit(t, 0, "completion", "enable", "g")
+	ctx, stop := context.WithCancel(t.Context())
+	defer stop()
+	run(ctx, []string{"completion", "wait", "g", "--timeout", "30s", "--data-dir", w.data}, nil, io.Discard, stopAt{"[webhook.status]", stop})
+	if ctx.Err() == nil {
+		t.Error("the refusal of the receiver is not shown")
 	}
 }

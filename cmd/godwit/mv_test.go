@@ -339,10 +339,17 @@ func TestMove(t *testing.T) {
 			says:     "equal",
 		},
 		{
+			name:     "report",
+			before:   "a/x=1",
+			commands: "sync create n a b --remove-source; sync run n; sync report n",
+			says:     "x  (source removed)",
+			after:    "a/ b/x=1",
+		},
+		{
 			name:     "archive",
 			before:   "a/x=1",
 			commands: "sync create n a b --archive-dir c; sync run n; sync report n",
-			says:     "x  (source removed)",
+			says:     "x  (source archived)",
 			after:    "a/ b/x=1 c/x=1",
 		},
 		{

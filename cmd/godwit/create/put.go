@@ -103,7 +103,7 @@ func (c *command) uploadsOf(args []string) ([]*file, error) {
 	for _, s := range found {
 		repeated, err := taken.add(s.name, origin{url: s.source})
 		if err != nil {
-			return nil, err
+			return nil, cli.WithAdvice(err, "A file that is named or listed loses its folders. To keep them, name only the folder as SRC.")
 		}
 		if repeated {
 			continue

@@ -48,7 +48,7 @@ and 10 if --timeout expired first.`,
 }
 
 func (c *completionWaitCommand) run(ctx context.Context, s *session.Session, id string) error {
-	last, err := s.WaitCompletionGroup(ctx, id, c.progress())
+	last, err := s.WaitCompletionGroup(ctx, id, c.progress(ctx, s))
 	if err != nil {
 		c.printNextSteps(s, id, err)
 		return err
@@ -60,17 +60,26 @@ func (c *completionWaitCommand) run(ctx context.Context, s *session.Session, id 
 }
 
 // progress writes a line on standard error when something has changed.
-func (c *completionWaitCommand) progress() func(*pb.CompletionGroup) {
+func (c *completionWaitCommand) progress(ctx context.Context, s *session.Session) func(*pb.CompletionGroup) {
 	if c.quiet.Quiet || c.quiet.NoProgress {
 		return nil
 	}
 	lastLine := ""
 	return func(g *pb.CompletionGroup) {
-		if line := completionStatusLine(g); line != lastLine {
+		if line := cli.JoinParts(completionStatusLine(g), deliveryFailure(ctx, s, g.GetTask())); line != lastLine {
 			lastLine = line
 			fmt.Fprintf(c.a.Stderr, "%s: %s\n", cli.Printable(g.GetId()), line)
 		}
 	}
+}
+
+// deliveryFailure returns why a task waits for another attempt, or "".
+func deliveryFailure(ctx context.Context, s *session.Session, summary *pb.TaskSummary) string {
+	if summary.GetStatus() != pb.Task_PENDING || summary.GetAttempts() == 0 {
+		return ""
+	}
+	t, _ := s.Task(ctx, summary.GetId()) // the wait does not depend on the reason
+	return progress.ErrorText(t.GetError())
 }
 
 // groupError returns the error for a group that has failed or has failed members.
@@ -87,7 +96,7 @@ func groupError(g *pb.CompletionGroup) error {
 	}
 	message := "the completion group has failed"
 	if why := progress.ErrorText(g.GetError()); why != "" {
-		message += ": " + why
+		return cli.WithoutCode(&cli.Error{Code: cli.CodeSomeFailed, Message: message + ": " + why})
 	}
 	return &cli.Error{Code: cli.CodeSomeFailed, Message: message}
 }

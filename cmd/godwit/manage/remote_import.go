@@ -89,7 +89,7 @@ func createRemotes(ctx context.Context, a *cli.App, s *session.Session, found []
 	if err == nil && failed > 0 {
 		return cli.WithAdvice(&cli.Error{
 			Code:    cli.CodeSomeFailed,
-			Message: fmt.Sprintf("%d of %d remotes could not be created", failed, len(found)),
+			Message: fmt.Sprintf("%d of %s could not be created", failed, cli.Counted(len(found), "remote", "remotes")),
 		},
 			"Correct the causes in the notes, and run the command again.")
 	}

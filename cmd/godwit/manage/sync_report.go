@@ -42,7 +42,11 @@ func newSyncReport(a *cli.App) *cobra.Command {
 				return cli.Usagef("--only: %q is not one of %s", word, outcomeWords)
 			}
 		}
-		return progress.PrintSyncEntries(a, s.SyncEntries(ctx, name, outcomes...))
+		m, err := s.Sync(ctx, name)
+		if err != nil {
+			return err
+		}
+		return progress.PrintSyncEntries(a, m.GetArchiveDir() != "", s.SyncEntries(ctx, name, outcomes...))
 	})
 	cmd.Flags().StringSliceVar(&only, "only", nil, "list only these `outcomes`: "+outcomeWords)
 	return cmd
@@ -60,7 +64,7 @@ changed. The source is not used. The exit code is 7 if a file differs; the next 
 		checked := 0
 		differ := 0
 		unread := 0
-		err := progress.PrintSyncEntries(a, func(yield func(*pb.SyncEntry, error) bool) {
+		err := progress.PrintSyncEntries(a, false, func(yield func(*pb.SyncEntry, error) bool) {
 			for entry, err := range s.VerifySync(ctx, name, content) {
 				checked++
 				switch entry.GetOutcome() {
@@ -76,7 +80,7 @@ changed. The source is not used. The exit code is 7 if a file differs; the next 
 			}
 		})
 		if unread > 0 {
-			a.Warn(fmt.Sprintf("the index has no checksum for %d of the files, so only their versions were compared", unread))
+			a.Warn(fmt.Sprintf("the index has no checksum for %d of the files, for which only versions were compared", unread))
 		}
 		switch {
 		case err != nil:
@@ -84,7 +88,7 @@ changed. The source is not used. The exit code is 7 if a file differs; the next 
 		case differ > 0:
 			return &cli.Error{
 				Code:    cli.CodeSomeFailed,
-				Message: fmt.Sprintf("%d of %d files differ from the index or could not be checked", differ, checked),
+				Message: fmt.Sprintf("%d of %s differed from the index or could not be checked", differ, cli.Counted(checked, "file", "files")),
 			}
 		case a.Format == cli.Table:
 			fmt.Fprintf(a.Stdout, "%s: %s verified\n", cli.Printable(name), cli.Counted(checked, "file", "files"))

@@ -66,6 +66,7 @@ func syncDetails(w io.Writer, m *pb.Sync) {
 	if m.GetRun() > 0 {
 		rows = append(rows, [][2]string{
 			{"run", fmt.Sprint(m.GetRun())},
+			{"commit", m.GetCommit()},
 			{"started", cli.Stamp(m.GetRunTime())},
 			{"finished", cli.Stamp(m.GetFinishTime())},
 			{"progress", progress.SyncAmount(m.GetProgress())},

@@ -126,7 +126,7 @@ func taskTable(a *cli.App, w io.Writer, tasks []*pb.Task, now time.Time) {
 	tb := a.NewTable(w, 1, setColors)
 	tb.AddTitles("ID", "STATUS", "KIND", "TRIGGER", "ATTEMPTS", "AGE", "TARGET")
 	for _, t := range tasks {
-		tb.Add(t.GetId(), cli.Lowered(t.GetStatus()), cli.Lowered(t.GetKind()), cli.OrDash(t.GetCompletionGroup()+t.GetTransfer()),
+		tb.Add(t.GetId(), cli.Lowered(t.GetStatus()), cli.Lowered(t.GetKind()), cli.OrDash(t.GetCompletionGroup()+t.GetTransfer()+t.GetSync()),
 			fmt.Sprint(t.GetAttempts()), cli.OrDash(cli.Age(t.GetCreateTime(), now)), cli.OrDash(t.GetTarget()))
 	}
 	tb.Print(w)
@@ -153,6 +153,7 @@ func taskDetails(w io.Writer, t *pb.Task, now time.Time) {
 		{"target", t.GetTarget()},
 		{"completion group", t.GetCompletionGroup()},
 		{"transfer", t.GetTransfer()},
+		{"sync", t.GetSync()},
 		{"attempts", fmt.Sprint(t.GetAttempts())},
 		{"submitted", strings.Join(t.GetSubmitted(), " ")},
 		{"created", cli.Stamp(t.GetCreateTime())},

@@ -113,7 +113,7 @@ func printWarmSet(a *cli.App, s *pb.WarmSet) error {
 // warmError returns the error for a run with failures.
 func warmError(s *pb.WarmSet) error {
 	if why := progress.ErrorText(s.GetError()); why != "" {
-		return &cli.Error{Code: cli.CodeSomeFailed, Message: "the list was not read: " + why}
+		return cli.WithoutCode(&cli.Error{Code: cli.CodeSomeFailed, Message: "the list was not read: " + why})
 	}
 	if bad := s.GetCounts()["failed"]; bad > 0 {
 		return &cli.Error{

@@ -46,3 +46,16 @@ func TestSummaryNamesBothEnds(t *testing.T) {
 		}
 	}
 }
+
+func TestObjectIsCompleteOnlyWhenTheStoreHasIt(t *testing.T) {
+	m := &pb.Transfer{
+		Destination: &pb.Endpoint{Url: "s3://b/a"},
+		Progress:    &pb.Progress{BytesDone: 6, BytesTotal: new(int64(6))},
+	}
+	for status, want := range map[pb.Transfer_Status]string{pb.Transfer_RUNNING: " 99%", pb.Transfer_COMPLETED: "100%"} {
+		m.Status = status
+		if got := Percent(m); got != want {
+			t.Errorf("%s: got %q, want %q", status, got, want)
+		}
+	}
+}

@@ -12,8 +12,8 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// PrintSyncEntries writes entries as they arrive.
-func PrintSyncEntries(a *cli.App, entries iter.Seq2[*pb.SyncEntry, error]) error {
+// PrintSyncEntries writes entries as they arrive. archives means that removed sources are in an archive folder.
+func PrintSyncEntries(a *cli.App, archives bool, entries iter.Seq2[*pb.SyncEntry, error]) error {
 	return a.Stream(func(write func(string) error) error {
 		header := ""
 		if a.Format == cli.CSV {
@@ -25,7 +25,7 @@ func PrintSyncEntries(a *cli.App, entries iter.Seq2[*pb.SyncEntry, error]) error
 			case a.Format == cli.JSON || a.Format == cli.YAML:
 				err = a.WriteItem(write, entry)
 			default:
-				err = write(header + entryLine(a.Format, entry))
+				err = write(header + entryLine(a.Format, archives, entry))
 			}
 			header = ""
 			if err != nil {
@@ -36,7 +36,7 @@ func PrintSyncEntries(a *cli.App, entries iter.Seq2[*pb.SyncEntry, error]) error
 	})
 }
 
-func entryLine(format string, e *pb.SyncEntry) string {
+func entryLine(format string, archives bool, e *pb.SyncEntry) string {
 	outcome := cli.Lowered(e.GetOutcome())
 	path := cli.ShownPath(cmp.Or(string(e.GetRawPath()), e.GetPath()))
 	if format == cli.CSV {
@@ -45,11 +45,14 @@ func entryLine(format string, e *pb.SyncEntry) string {
 			strconv.FormatBool(e.GetSourceRemoved()))
 	}
 	note := ""
-	if e.GetError() != nil {
+	switch {
+	case e.GetError() != nil:
 		note = "  " + ErrorText(e.GetError())
-	} else if e.GetPending() {
+	case e.GetPending():
 		note = "  (pending)"
-	} else if e.GetSourceRemoved() {
+	case e.GetSourceRemoved() && archives:
+		note = "  (source archived)"
+	case e.GetSourceRemoved():
 		note = "  (source removed)"
 	}
 	return fmt.Sprintf("%-9s  %12d  %s%s\n", outcome, e.GetSize(), path, note)

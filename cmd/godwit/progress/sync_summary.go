@@ -64,6 +64,9 @@ func SyncSummary(m *pb.Sync) string {
 	if n := int(m.GetUnlistedFolders()); n > 0 {
 		line += ", " + cli.Counted(n, "folder", "folders") + " with errors"
 	}
+	if commit := m.GetCommit(); commit != "" {
+		line += "; commit " + cli.Printable(commit)
+	}
 	copied := cli.HumanBytes(m.GetProgress().GetBytesCopied())
 	switch {
 	case m.GetDryRun():

@@ -72,6 +72,8 @@ func Percent(t *pb.Transfer) string {
 	switch {
 	case size < 0:
 		return "    "
+	case Position(t) >= size && t.GetStatus() != pb.Transfer_COMPLETED && place.SchemeOf(t.GetDestination().GetUrl()).HasBuckets():
+		return " 99%" // the store may still refuse the object
 	case size == 0:
 		return "100%"
 	}

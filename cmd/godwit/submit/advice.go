@@ -48,6 +48,8 @@ func subjectOf(t *pb.Transfer, e *pb.Error) string {
 		return destination
 	case strings.Contains(e.GetField(), "source"), area == "source", area == "size", strings.HasPrefix(e.GetMessage(), "source: "):
 		return source
+	case area == "store" && beginsWithObject(e.GetMessage(), destination):
+		return destination
 	case t.GetStatus() != pb.Transfer_FAILED, slices.Contains([]string{"store", "path", "internal"}, area):
 		return "" // errors of stores name their path
 	case upload && area != "checksum":
@@ -71,10 +73,16 @@ func withSubject(subject, message string) string {
 	if strings.Contains(message, subject) {
 		return message
 	}
-	if p := place.Of(subject); p.Scheme().HasBuckets() && strings.HasPrefix(message, p.Name()+":") {
-		return p.Scheme().Prefix() + message
+	if beginsWithObject(message, subject) {
+		return place.SchemeOf(subject).Prefix() + message
 	}
 	return subject + ": " + message
+}
+
+// beginsWithObject reports whether a message begins with the URL of an object, but without its scheme.
+func beginsWithObject(message, url string) bool {
+	p := place.Of(url)
+	return p.Scheme().HasBuckets() && strings.HasPrefix(message, p.Name()+":")
 }
 
 // adviceFor returns what to do about the error of a transfer, or "" if the advice of its code fits.

@@ -185,11 +185,15 @@ func (f syncFollower) finish(ctx context.Context, m *pb.Sync) error {
 	missing := f.reportMissing(ctx, last)
 	if f.App.Format == cli.Table {
 		if last.GetDryRun() && !client.SyncActive(last) && last.GetError() == nil && !f.Quiet.Quiet {
-			if err := progress.PrintSyncEntries(f.App, f.s.SyncRunEntries(ctx, m.GetName(), last.GetRun(), syncChanges(last)...)); err != nil {
+			changes := f.s.SyncRunEntries(ctx, m.GetName(), last.GetRun(), syncChanges(last)...)
+			if err := progress.PrintSyncEntries(f.App, last.GetArchiveDir() != "", changes); err != nil {
 				return err
 			}
 		}
 		progress.PrintSyncFailures(f.App.Stderr, last)
+		if f.once && last.GetCounts() != nil {
+			last.Counts.Extra = 0 // a copy adds to a folder, which may have the files of its other sources
+		}
 	}
 	if err := f.App.Print(last, func(w io.Writer) {
 		if !f.Quiet.Quiet && (last.GetError() == nil || last.GetProgress().GetFilesTotal() > 0) {
@@ -208,9 +212,9 @@ func (f syncFollower) reportMissing(ctx context.Context, m *pb.Sync) error {
 	if n == 0 || !f.listsFiles {
 		return nil
 	}
-	text := fmt.Sprintf("%d of the paths in --files-from are missing at the source, or are folders that are empty or lack a trailing slash", n)
+	text := fmt.Sprintf("the source lacks %d of the paths in --files-from (a folder must have files and end in a slash)", n)
 	if !f.once {
-		f.App.Warn(text + "; to list them: " + f.command("report", m.GetName(), "--only", "vanished"))
+		f.App.Warn(text + "; for a list: " + f.command("report", m.GetName(), "--only", "vanished"))
 		return nil
 	}
 	for entry, err := range f.s.SyncRunEntries(ctx, m.GetName(), m.GetRun(), pb.SyncEntry_VANISHED) {
