@@ -5,11 +5,9 @@ package protofield
 import (
 	"fmt"
 	"reflect"
-	"slices"
 	"strings"
 
 	"google.golang.org/protobuf/proto"
-	"google.golang.org/protobuf/reflect/protoreflect"
 )
 
 // tag is the key of the struct tag whose value is the name of a field in the .proto file.
@@ -21,42 +19,46 @@ type Mapping[S any, M proto.Message] struct{ pairs []pair }
 // pair has the indexes of a field in the two structs.
 type pair struct{ inStruct, inMessage int }
 
-var kinds = map[reflect.Kind]protoreflect.Kind{
-	reflect.Bool:   protoreflect.BoolKind,
-	reflect.String: protoreflect.StringKind,
-	reflect.Int:    protoreflect.Int32Kind,
-	reflect.Int64:  protoreflect.Int64Kind,
+// messageTypes has the type of the generated field for each kind of tagged field.
+var messageTypes = map[reflect.Kind]reflect.Type{
+	reflect.Bool:   reflect.TypeFor[bool](),
+	reflect.String: reflect.TypeFor[string](),
+	reflect.Int:    reflect.TypeFor[int32](),
+	reflect.Int64:  reflect.TypeFor[int64](),
 }
 
 // New returns the mapping between S and M. It panics unless M has a singular field of the same
 // type for each tagged field: bool, string, int64, or int32 for int.
 func New[S any, M proto.Message]() Mapping[S, M] {
 	var mapping Mapping[S, M]
-	var message M
-	descriptor := message.ProtoReflect().Descriptor()
+	message := reflect.TypeFor[M]().Elem()
+	indexes := fieldIndexes(message)
 	for field := range reflect.TypeFor[S]().Fields() {
 		name, tagged := field.Tag.Lookup(tag)
 		if !tagged {
 			continue
 		}
-		other := descriptor.Fields().ByName(protoreflect.Name(name))
-		if other == nil || other.IsList() || other.HasPresence() || other.Kind() != kinds[field.Type.Kind()] {
-			panic(fmt.Sprintf("protofield: %s has no field %s of type %s", descriptor.FullName(), name, field.Type))
+		index, found := indexes[name]
+		if !found || message.Field(index).Type != messageTypes[field.Type.Kind()] {
+			panic(fmt.Sprintf("protofield: %s has no field %s of type %s", message, name, field.Type))
 		}
-		mapping.pairs = append(mapping.pairs, pair{field.Index[0], goField[M](name)})
+		mapping.pairs = append(mapping.pairs, pair{field.Index[0], index})
 	}
 	return mapping
 }
 
-// goField returns the index of the field with the given name in the generated struct of message M.
-// Setting that field directly is many times faster than package protoreflect.
-func goField[M proto.Message](name string) int {
-	for field := range reflect.TypeFor[M]().Elem().Fields() {
-		if slices.Contains(strings.Split(field.Tag.Get("protobuf"), ","), "name="+name) {
-			return field.Index[0]
+// fieldIndexes returns the indexes of the fields of a generated struct, by their names in the .proto file.
+// Setting such a field directly is many times faster than package protoreflect, and loads no descriptor.
+func fieldIndexes(message reflect.Type) map[string]int {
+	indexes := map[string]int{}
+	for field := range message.Fields() {
+		for part := range strings.SplitSeq(field.Tag.Get("protobuf"), ",") {
+			if name, ok := strings.CutPrefix(part, "name="); ok {
+				indexes[name] = field.Index[0]
+			}
 		}
 	}
-	panic(fmt.Sprintf("protofield: %s has no exported field for %s", reflect.TypeFor[M](), name))
+	return indexes
 }
 
 // Encode copies the tagged fields of s to m.

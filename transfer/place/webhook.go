@@ -35,8 +35,8 @@ var (
 	// alphanumeric matches the parts of a segment between punctuation.
 	alphanumeric = regexp.MustCompile(`[\pL\pN]+`)
 	// readablePart matches either a small number, or words in lower case or camel case that may be
-	// followed by a small number.
-	readablePart = regexp.MustCompile(`^(?:\p{Lu}?\p{Ll}{2,}(?:\p{Lu}\p{Ll}{2,})*\d{0,2}|\d{1,4})$`)
+	// followed by a small number. With anchors, compiling the pattern would delay every command.
+	readablePart = regexp.MustCompile(`\p{Lu}?\p{Ll}{2,}(?:\p{Lu}\p{Ll}{2,})*\d{0,2}|\d{1,4}`)
 	// unpronounceable matches more consonants in a row than words have.
 	unpronounceable = regexp.MustCompile(`(?i)[b-df-hj-np-tv-xz]{6}`)
 	// camelWord matches each word of a part in camel case.
@@ -70,7 +70,7 @@ func LooksSecret(segment string) bool {
 
 // isReadable reports whether letters and digits are words or a small number.
 func isReadable(part string) bool {
-	if !readablePart.MatchString(part) || unpronounceable.MatchString(part) {
+	if readablePart.FindString(part) != part || unpronounceable.MatchString(part) {
 		return false
 	}
 	words := camelWord.FindAllString(part, -1)
