@@ -2,6 +2,8 @@ package uitest
 
 import (
 	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -12,7 +14,9 @@ import (
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 
+	"godwit/client"
 	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/place"
 )
 
 // oddName has the characters that are special in URLs, patterns and HTML.
@@ -41,6 +45,11 @@ func (s *server) wantFiles(t *testing.T, folder string, origins map[string]strin
 			t.Errorf("%s has %q, want %q", name, got, want)
 		}
 	}
+}
+
+// advanceClock sets the time of the browser ahead.
+func advanceClock(by time.Duration) step {
+	return evaluate(`{ const now = Date.now; Date.now = () => now() + %d; }`, by.Milliseconds())
 }
 
 func TestCreatePreviewAndRunASync(t *testing.T) {
@@ -76,7 +85,13 @@ func TestCreatePreviewAndRunASync(t *testing.T) {
 	p.shows(".deleted", "unseen")
 	s.wantFiles(t, name, map[string]string{"to/new": "", "to/both": "to/both", "to/unseen": "to/unseen"})
 
+	// A corrected result is checked again after an hour, but not at once.
+	s.write(t, name+"/to/later")
+	p.do(advanceClock(time.Hour))
 	p.press("Sync now: delete 2 files and replace 1 file")
+	p.shows(".deleted", "later")
+	s.write(t, name+"/to/busy")
+	p.press("Sync now: delete 3 files and replace 1 file")
 	p.shows(".summary", "Completed")
 	s.wantFiles(t, name, map[string]string{"to/new": "from/new", "to/both": "from/both", "to/old": "", "to/unseen": ""})
 	created, err := s.Sync(t.Context(), name)
@@ -193,22 +208,96 @@ func TestMoveIntoASubfolderButNotIntoItself(t *testing.T) {
 	s.wantFiles(t, name, map[string]string{oddName + "/file": "file", "file": "", "sub/kept": "sub/kept"})
 }
 
-func TestStartClearsOnlyOldCompletedCopies(t *testing.T) {
+func TestStartClearsOnlyOwnOldCompletedCopies(t *testing.T) {
 	t.Parallel()
-	s := newServer(t, "n1")
-	s.write(t, "from/file")
-	const old, recent, failed = "copy-000000000000000a", "copy-000000000000000b", "copy-000000000000000c"
-	for name, source := range map[string]string{old: "from/", recent: "from/", failed: "missing/", "sync-000000000000000d": "from/"} {
-		s.createSync(t, &pb.Sync{Name: name}, s.place(source))
-		s.runSync(t, name)
+	_, ml := newTeamServer(t)
+	ml.write(t, "from/file")
+	colleague, err := client.New(client.Config{Servers: []string{ml.url}, Token: ml.token(t, "writer")})
+	check(t, err)
+	const recent = "copy-0000000000000001"
+	ofPage := map[string]string{"origin": "godwit-ui"}
+	kept := map[string]struct {
+		by     *client.Client
+		source string
+		labels map[string]string
+	}{
+		recent:                  {ml.Client, "from/", ofPage},
+		"copy-0000000000000002": {ml.Client, "missing/", ofPage},
+		"copy-0000000000000003": {ml.Client, "from/", nil},
+		"copy-0000000000000004": {colleague, "from/", ofPage},
 	}
-	p := visit(t, s, "#/files/copy"+s.between("from", "to"))
-	p.do(amend("ListSyncs", fmt.Sprintf("for (const s of message.syncs) if (s.name !== %q) s.finishTime = new Date(0)", recent)))
-	p.press("Dry run")
-	p.press("Copy now")
-	p.shows(".summary", "Completed")
+	for name, c := range kept {
+		template := &pb.Transfer{Source: ml.place(c.source), Destination: ml.place(name + "/"), Labels: c.labels}
+		_, err := c.by.CreateSync(t.Context(), &pb.CreateSyncRequest{Sync: &pb.Sync{Name: name, Template: template}})
+		check(t, err)
+		ml.runSync(t, name)
+	}
+	p := visit(t, ml, "?namespace=ml")
+	p.signIn(testToken)
+	p.shows("tbody", "model.bin")
+	start := func(verb string) string {
+		p.goTo("#/files/" + strings.ToLower(verb) + ml.between("from", verb))
+		p.shows("main", "A dry run comes first")
+		p.press("Dry run")
+		p.press(verb + " now")
+		p.shows(".summary", "Completed")
+		return value[string](p, `document.querySelector('h1').innerText`)
+	}
+	old := start("Copy")
+	backdate := fmt.Sprintf("for (const s of message.syncs) if (s.name > %q && s.name <= %q) s.finishTime = new Date(0)", recent, old)
+	p.do(amend("ListSyncs", backdate), advanceClock(365*24*time.Hour))
+	start("Move")
 	p.goTo("#/syncs?show=once")
-	p.until(`%s && !%s`, control("One-off 4"), control(old))
+	p.until(`document.querySelector('.syncs') && !%s`, control(old))
+	for name := range kept { // they precede old in the order of removal
+		_, err := ml.Sync(t.Context(), name)
+		check(t, err)
+	}
+}
+
+func TestCanceledDryRunIsNoResult(t *testing.T) {
+	t.Parallel()
+	silent := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { <-t.Context().Done() }))
+	t.Cleanup(silent.Close)
+	s := sharedServer(t)
+	p := visit(t, s, "#/files/copy?from="+silent.URL+"&to="+s.files+"/"+unique("canceled"))
+	p.do(amend("CreateSync", "window.draft = message.name"))
+	p.press("Dry run")
+	p.until(`window.draft`)
+	_, err := s.CancelSync(t.Context(), value[string](p, `window.draft`))
+	check(t, err)
+	p.shows(".preview [role=alert]", "stopped before its end")
+	p.wantControls(".preview")
+}
+
+// A failure holds back the deletions of one run only, so the user must see them.
+func TestDryRunWithAFailureShowsDeletions(t *testing.T) {
+	t.Parallel()
+	s := sharedServer(t)
+	name := unique("held")
+	s.write(t, name+"/from/both", name+"/to/both", name+"/to/old")
+	p := visit(t, s, "#/files/sync"+s.between(name+"/from", name+"/to"))
+	p.fill("ifExists", "FAIL")
+	p.fill("deletes", "ALL")
+	p.press("Dry run")
+	p.shows(".failed", "both")
+	p.shows(".deleted", "old")
+}
+
+func TestPageJoinsPathsAsTheServerDoes(t *testing.T) {
+	t.Parallel()
+	p := visit(t, sharedServer(t), "")
+	const name = "a #%41?ü"
+	for _, scheme := range place.Schemes() {
+		if scheme.IsLocal() { // the server escapes fewer characters, to the same effect
+			continue
+		}
+		folder := scheme.Prefix() + "host/"
+		got := value[string](p, `import('./lib/places.js').then(({ below }) => below(%q, %q))`, folder, name)
+		if want := place.BelowURL(folder, name); got != want {
+			t.Errorf("the page has %s, the server %s", got, want)
+		}
+	}
 }
 
 func TestBrowseALargeFolderBesideAFailure(t *testing.T) {
@@ -247,9 +336,9 @@ func TestAddOffersPlacesAndRecognizesAFolder(t *testing.T) {
 	_, err := s.CreateRemote(t.Context(), &pb.Remote{Name: name, Url: s.place(name + "-remote/").GetUrl()})
 	check(t, err)
 	p := visit(t, s, "#/add")
-	for _, place := range []string{s.files + "/", name + ":"} {
+	for _, offered := range []string{s.files + "/", name + ":"} {
 		p.fill("urls", folder+"a%2F"+name)
-		p.press(place)
+		p.press(offered)
 		p.press("Download")
 		p.shows(".badge", "Completed")
 		p.press("Add")

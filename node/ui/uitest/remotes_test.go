@@ -25,7 +25,8 @@ func TestAddTestEditAndRemoveARemote(t *testing.T) {
 	}))
 	t.Cleanup(origin.Close)
 	name := unique("box")
-	p := visit(t, sharedServer(t), "#/remotes")
+	s := sharedServer(t)
+	p := visit(t, s, "#/remotes")
 	p.press("Add a remote")
 	p.fill("name", name)
 	p.fill("url", origin.URL)
@@ -46,6 +47,7 @@ func TestAddTestEditAndRemoveARemote(t *testing.T) {
 	if value[bool](p, `document.body.innerText.includes('sesame') || document.querySelector('[type=password]').value !== ''`) {
 		t.Error("the page has the secret")
 	}
+	p.fill("secret.token", " ") // a stray space is no new secret
 	p.do(evaluate(`document.querySelector('[name=readOnly]').click()`))
 	p.press("Save")
 	p.rowShows(name, "read-only")
@@ -53,6 +55,9 @@ func TestAddTestEditAndRemoveARemote(t *testing.T) {
 	p.rowShows(name, "Can be listed") // the secret was kept
 	p.press(name)
 	p.shows("#from", "a.csv")
+	p.goTo("#/files/copy?from=" + name + ":&to=" + s.files + "/" + name)
+	p.press("Dry run") // its report does not keep the remote in use
+	p.shows(".preview", "1 file would be added")
 
 	p.press("Remotes")
 	p.press("Remove " + name)

@@ -68,7 +68,7 @@ func TestProgressOfAPlainPUT(t *testing.T) {
 		<-t.Context().Done()
 	}))
 	t.Cleanup(origin.Close)
-	s := sharedServer(t)
+	s := newServer(t, "n1") // the upload must not outlive its server, whose port another test may get
 	id := unique("put")
 	s.write(t, id)
 	check(t, os.Truncate(filepath.Join(s.files, id), size))

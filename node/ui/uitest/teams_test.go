@@ -106,6 +106,9 @@ func TestRoleDecidesWhatIsOffered(t *testing.T) {
 	p.wantControls("main")
 	p.goTo("#/files")
 	p.shows("main", "Your role cannot list files")
+	if roots := value[[]string](p, `import('./lib/session.js').then(({ caller }) => caller.roots)`); len(roots) > 0 {
+		t.Errorf("a viewer learns the roots %q", roots)
+	}
 
 	// A revoked token ends the session. The next token brings its own role.
 	check(t, ml.RevokeToken(t.Context(), "viewer"))

@@ -7,6 +7,9 @@ import { stream } from '../lib/stream.js';
 import { fileList, readFiles } from '../syncs/report.js';
 import { randomName } from './request.js';
 
+// A dry run with another status has not seen all files.
+const conclusive = ['COMPLETED', 'INCOMPLETE', 'NEEDS_APPROVAL'];
+
 // The server keeps the report of a dry run for an hour. An aborted dry run is removed at once.
 export async function dryRun(settings, signal) {
   const name = randomName('sync');
@@ -16,6 +19,7 @@ export async function dryRun(settings, signal) {
       sync = update;
       if (sync.error) throw new Failure(400, sync.error);
     }
+    if (!conclusive.includes(sync.status)) throw new Failure(409, { message: 'The dry run was stopped before its end.' });
   } catch (error) {
     call('SyncService/DeleteSync', { name }).catch(() => {}); // it expires otherwise
     throw error;

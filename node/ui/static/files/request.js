@@ -1,7 +1,7 @@
 // The syncs that copy, move or sync a folder. Their settings are those of cp -r, mv -r and sync.
 
-import { decoded } from '../lib/format.js';
-import { endpoint, isBucketURL, isEncoded } from '../lib/places.js';
+import { endpoint, isBucketURL } from '../lib/places.js';
+import { pageOrigin } from '../syncs/describe.js';
 
 export const verbs = {
   copy: { label: 'Copy', ifExists: 'FAIL', purpose: 'Copies the files once.' },
@@ -18,10 +18,11 @@ export function randomName(verb) {
 export function settingsOf({ verb, from, to, items, places }, { ifExists, deletes }) {
   const sync = {
     template: { source: endpoint(from), destination: endpoint(to) },
-    filter: { files: items, exclude: nestedDestination(from, to, items) },
+    filter: { files: items },
     ifExists,
   };
   if (deletes) sync.delete = deletes;
+  if (verb !== 'sync') sync.template.labels = { origin: pageOrigin };
   if (verb !== 'move') return sync;
   sync.removeSource = true;
   sync.removeSourceDirs = true;
@@ -30,13 +31,4 @@ export function settingsOf({ verb, from, to, items, places }, { ifExists, delete
     sync.emptyDirs = !isBucketURL(places.find(({ place }) => to.startsWith(place))?.url ?? to);
   }
   return sync;
-}
-
-// nestedDestination returns the patterns that exclude a destination inside the source. There are none
-// if a folder would be copied into itself, which the server then refuses.
-function nestedDestination(from, to, items) {
-  const rest = to.startsWith(from) ? to.slice(from.length) : '';
-  const path = isEncoded(from) ? decoded(rest) : rest;
-  if (!path || items.length === 0 || items.some((item) => item.endsWith('/') && path.startsWith(item))) return [];
-  return [`/${path.replace(/[\\*?[\]{}]/g, '\\$&')}`];
 }

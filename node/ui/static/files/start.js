@@ -14,7 +14,8 @@ import { dryRun, lossText, previewView, sameLosses } from './preview.js';
 import { randomName, settingsOf, verbs } from './request.js';
 
 const create = 'SyncService/CreateSync';
-const keepFinished = 86_400; // seconds for which a completed copy or move stays in the list, at least
+const keepFinished = 7 * 86_400; // seconds for which a completed copy or move stays in the list, at least
+const reviewTime = 60_000; // ms for which a corrected result counts as current
 const policies = [['FAIL', 'Keep it, and report a failure'], ['SKIP', 'Keep it'], ['OVERWRITE', 'Replace it']];
 const deleteModes = [['', 'Keep them'], ['OWN', 'Delete those that this sync has written or adopted'], ['ALL', 'Delete all of them']];
 const schedules = [['', 'On request'], ['900s', 'Every 15 minutes'], ['3600s', 'Every hour'], ['86400s', 'Every 24 hours'], ['cron', 'Cron expression']];
@@ -39,7 +40,7 @@ export function view(page) {
     h('div', { class: 'panes' },
       h('section', {},
         h('p', {}, verbs[verb].purpose),
-        facts([['From', h('bdi', {}, from)], ['Into', h('bdi', {}, to)], ['Items', items.join(', ') || 'everything in the source']]),
+        facts([['From', h('bdi', {}, from)], ['Into', h('bdi', {}, to)], ['Items', items.length > 0 ? items.map(itemView) : 'everything in the source']]),
         optionsForm(page)),
       h('section', { class: 'preview' },
         h('h2', {}, 'Result of the dry run'),
@@ -48,6 +49,8 @@ export function view(page) {
         page.problem && h('p', { key: 'problem', class: 'bad', role: 'alert' }, page.problem))),
   ];
 }
+
+const itemView = (path) => [h('bdi', {}, path), h('br')];
 
 function optionsForm(page) {
   const { job } = page;
@@ -100,27 +103,45 @@ const submitter = (page, action) => async (event) => {
 };
 
 async function start(page, { name, schedule, cron }, signal) {
-  const existing = await listSyncs(signal);
   // The index of an existing sync could lead to another result than the dry run had.
-  if (existing.some((sync) => sync.name === name)) throw new Failure(409, { message: `A sync named ${name} exists. Choose another name.` });
+  if (name && await exists(name, signal)) throw new Failure(409, { message: `A sync named ${name} exists. Choose another name.` });
   await confirmPreview(page, signal);
   const sync = { ...page.preview.settings, name: name ?? page.job.name, cron };
   if (schedule && !cron) sync.every = schedule;
-  await call(create, { sync, run: true }, signal);
+  const created = await call(create, { sync, run: true }, signal);
   page.preview = undefined;
   source.selected.clear();
   location.replace(address('syncs', sync.name));
-  const expired = existing.filter((old) => finishedOnce(old) && secondsBetween(old.finishTime, Date.now()) > keepFinished);
-  await Promise.allSettled(expired.map((old) => call('SyncService/DeleteSync', { name: old.name })));
+  await clearFinished(created).catch((error) => {
+    if (!(error instanceof Failure)) throw error; // the next start tries again
+  });
+}
+
+async function exists(name, signal) {
+  try {
+    await call('SyncService/GetSync', { name }, signal);
+    return true;
+  } catch (error) {
+    if (error.code !== 'sync.not_found') throw error;
+    return false;
+  }
+}
+
+// clearFinished removes the user's old copies and moves. A sync that was just created provides the
+// user's name and the time, because the clock of the browser may be wrong.
+async function clearFinished({ configuredBy, createTime }) {
+  const expired = (sync) => finishedOnce(sync) && sync.configuredBy === configuredBy && secondsBetween(sync.finishTime, createTime) > keepFinished;
+  const syncs = await listSyncs();
+  for (const { name } of syncs.filter(expired)) await call('SyncService/DeleteSync', { name });
 }
 
 // confirmPreview repeats the dry run, and fails if other files would be replaced or deleted now. It
-// objects only once, or a sync of a busy folder could never start.
+// then accepts the new result for a while, or a sync of a busy folder could never start.
 async function confirmPreview(page, signal) {
   const seen = page.preview;
-  if (seen.corrected || (seen.settings.ifExists !== 'OVERWRITE' && !seen.settings.delete)) return;
+  if (Date.now() < seen.acceptedUntil || (seen.settings.ifExists !== 'OVERWRITE' && !seen.settings.delete)) return;
   const current = await dryRun(seen.settings, signal);
   if (sameLosses(seen, current)) return;
-  page.preview = { ...current, corrected: true };
+  page.preview = { ...current, acceptedUntil: Date.now() + reviewTime };
   throw new Failure(409, { message: 'The folders have changed, so nothing was started. Review the new result.' });
 }

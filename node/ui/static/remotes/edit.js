@@ -45,19 +45,22 @@ function fieldsFor(remote, url) {
   return [!remote && nameField, ...fields, remote?.secretKind && clearField].filter(Boolean);
 }
 
+// Only a password may begin or end with a space. A text area drops carriage returns.
+const cleaned = (path, value) => (typeof value === 'boolean' || path === 'secret.password' ? value : value.replaceAll('\r', '').trim());
+
 function messageOf(values) {
   const remote = {};
-  for (const [path, typed] of Object.entries(values).filter(([, value]) => value)) {
+  for (const [path, typed] of Object.entries(values)) {
     const [first, second] = path.split('.');
-    const value = typed === true || path === 'secret.password' ? typed : typed.trim();
-    remote[first] = second ? { ...remote[first], [second]: value } : value;
+    const value = cleaned(path, typed);
+    if (value) remote[first] = second ? { ...remote[first], [second]: value } : value;
   }
   return remote;
 }
 
 // update sends only what has changed, so settings without a field stay.
 async function update(remote, { clearSecret, ...values }) {
-  const changed = Object.keys(values).filter((path) => values[path] !== valueAt(remote, path));
+  const changed = Object.keys(values).filter((path) => cleaned(path, values[path]) !== cleaned(path, valueAt(remote, path)));
   const paths = changed.filter((path) => !isSecret(path));
   if (clearSecret || changed.some(isSecret)) paths.push('secret');
   if (paths.length > 0) await call('RemoteService/UpdateRemote', { remote: { ...messageOf(values), name: remote.name }, updateMask: paths.join() });

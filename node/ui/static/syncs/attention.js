@@ -4,7 +4,7 @@ import { Failure } from '../lib/api.js';
 import { h } from '../lib/dom.js';
 import { count } from '../lib/format.js';
 import { address, link } from '../lib/widgets.js';
-import { listSyncs, needsAttention, statusBadge, why } from './describe.js';
+import { listSyncs, needsAttention, pollDelay, statusBadge, why } from './describe.js';
 
 const pollInterval = 30_000; // ms
 const maxShown = 10;
@@ -12,16 +12,19 @@ const maxShown = 10;
 // watchSyncs keeps page.troubledSyncs current during one call of the screen's run.
 export function watchSyncs(page) {
   const { signal } = page;
+  let timer;
   const load = async () => {
+    let syncs = [];
     try {
-      page.troubledSyncs = (await listSyncs(signal)).filter(needsAttention);
+      syncs = await listSyncs(signal);
+      page.troubledSyncs = syncs.filter(needsAttention);
       page.changed();
     } catch (error) {
       if (!(error instanceof Failure) && !signal.aborted) throw error; // the screen reports a lost server
     }
+    if (!signal.aborted) timer = setTimeout(load, pollDelay(pollInterval, syncs));
   };
-  const timer = setInterval(load, pollInterval);
-  signal.addEventListener('abort', () => clearInterval(timer));
+  signal.addEventListener('abort', () => clearTimeout(timer));
   page.troubledSyncs ??= [];
   load();
 }

@@ -4,10 +4,10 @@ import { h } from '../lib/dom.js';
 import { decoded, schedule } from '../lib/format.js';
 import { may } from '../lib/session.js';
 import { address, chip, empty, link, pager, searchBox, table, when } from '../lib/widgets.js';
-import { active, listSyncs, mainButton, needsAttention, oneOff, progress, result, schedulePaused, statusBadge, why } from './describe.js';
+import { active, listSyncs, mainButton, needsAttention, oneOff, pollDelay, progress, result, schedulePaused, statusBadge, why } from './describe.js';
 
 const pageSize = 100;
-const pollInterval = 2000; // ms for each page, so that many syncs cost the server no more than few
+const pollInterval = 2000; // ms
 
 const views = [
   { show: '', label: 'Named', selects: (sync) => !oneOff(sync) },
@@ -21,7 +21,7 @@ export const title = () => 'Syncs';
 export async function run(page) {
   page.syncs = await listSyncs(page.signal);
   page.ready();
-  await page.sleep(pollInterval * Math.max(1, page.syncs.length / pageSize));
+  await page.sleep(pollDelay(pollInterval, page.syncs));
 }
 
 export function view(page) {
