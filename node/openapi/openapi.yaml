@@ -5330,6 +5330,10 @@ components:
           items:
             $ref: '#/components/schemas/Notification'
           type: array
+        oneOff:
+          description: 'Output only: true if the sync has a generated name and no schedule, like those of single commands; absent otherwise.'
+          readOnly: true
+          type: boolean
         onlyDryRuns:
           description: 'Output only: dry_run is a stored setting, so no run of this sync copies anything.'
           readOnly: true

@@ -27,7 +27,7 @@ func (n Names) ToSyncSpec(m *pb.Sync, backends *backend.Resolver, secretOf func(
 	if e := cmp.Or(
 		refuseOutputOnly(m, "sync", "status", "run", "counts", "progress", "failures", "error", "pending_deletions", "reason",
 			"create_time", "run_time", "finish_time", "success_time", "next_run_time", "task", "unlisted_folders", "paused", "node",
-			"namespace", "configured_by", "approved_by", "overdue"),
+			"namespace", "configured_by", "approved_by", "overdue", "commit", "one_off"),
 		knownWord(m.GetCompare(), "sync.compare"), knownWord(m.GetIfExists(), "sync.ifExists"),
 		knownWord(m.GetDelete(), "sync.delete"), knownWord(m.GetLinks(), "sync.links"),
 	); e != nil {

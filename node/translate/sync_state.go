@@ -44,6 +44,9 @@ func ToSync(s *syncs.State, run *syncs.Run) *pb.Sync {
 	if s.Overdue(time.Now()) {
 		m.Overdue = new(true)
 	}
+	if s.Spec.OneOff() {
+		m.OneOff = new(true)
+	}
 	m.CreateTime = moment(s.Created)
 	m.SuccessTime = moment(s.LastSuccess)
 	if !s.Paused {

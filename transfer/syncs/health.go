@@ -36,7 +36,7 @@ func (s *Sync) health(zone *time.Location) *Health {
 		return nil
 	}
 	h := &Health{
-		Lasting:     !s.Spec.DryRun && !s.Spec.unnamed(),
+		Lasting:     !s.Spec.DryRun && !s.Spec.OneOff(),
 		Paused:      s.Paused,
 		LastSuccess: s.LastSuccess,
 	}

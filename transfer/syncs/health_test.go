@@ -83,6 +83,7 @@ func TestHealth(t *testing.T) {
 func TestOnlyLastingSyncsAreMonitoredByName(t *testing.T) {
 	for name, change := range map[string]func(*syncs.Sync){
 		"derived name":  func(s *syncs.Sync) { s.Spec.Name = syncs.DeriveName(&s.Spec.Template) },
+		"made by cp -r": func(s *syncs.Sync) { s.Spec.Name = "cp-0123456789abcdef" },
 		"only dry runs": func(s *syncs.Sync) { s.Spec.DryRun = true },
 		"being removed": func(s *syncs.Sync) { s.Work.Removing = true },
 	} {

@@ -121,7 +121,7 @@ func (s *Spec) Succeeds(o *Spec) bool {
 	return s.unnamed() && o.unnamed() && s.SameDestination(o)
 }
 
-// unnamed reports whether a sync stands for a command: it has a derived name and no schedule.
+// unnamed reports whether a sync stands for the command sync: it has a derived name and no schedule.
 func (s *Spec) unnamed() bool {
-	return namespace.Plain(s.Name) == DeriveName(&s.Template) && s.Every == 0 && s.Cron == ""
+	return s.OneOff() && namespace.Plain(s.Name) == DeriveName(&s.Template)
 }

@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 	"maps"
 	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -110,6 +111,15 @@ func CheckName(name string) *errcode.Error {
 func DeriveName(template *request.Spec) string {
 	sum := sha256.Sum256([]byte(ends(template)))
 	return "sync-" + hex.EncodeToString(sum[:8])
+}
+
+// generatedName matches the results of [DeriveName], and the names that commands and the web page give
+// to their copies and moves of folders.
+var generatedName = regexp.MustCompile(`^(sync|get|cp|mv|copy|move)-[0-9a-f]{16}$`)
+
+// OneOff reports whether a sync has a generated name and no schedule.
+func (s *Spec) OneOff() bool {
+	return generatedName.MatchString(namespace.Plain(s.Name)) && s.Every == 0 && s.Cron == ""
 }
 
 // ends identifies the two folders of a template.

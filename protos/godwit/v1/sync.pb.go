@@ -473,7 +473,9 @@ type Sync struct {
 	// Output only: true if two scheduled runs were due since the last success; absent otherwise.
 	Overdue *bool `protobuf:"varint,63,opt,name=overdue,proto3,oneof" json:"overdue,omitempty"`
 	// Output only: the commit that the run reads, if the source is a repository.
-	Commit        *string `protobuf:"bytes,64,opt,name=commit,proto3,oneof" json:"commit,omitempty"`
+	Commit *string `protobuf:"bytes,64,opt,name=commit,proto3,oneof" json:"commit,omitempty"`
+	// Output only: true if the sync has a generated name and no schedule, like those of single commands; absent otherwise.
+	OneOff        *bool `protobuf:"varint,65,opt,name=one_off,json=oneOff,proto3,oneof" json:"one_off,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -912,6 +914,13 @@ func (x *Sync) GetCommit() string {
 		return *x.Commit
 	}
 	return ""
+}
+
+func (x *Sync) GetOneOff() bool {
+	if x != nil && x.OneOff != nil {
+		return *x.OneOff
+	}
+	return false
 }
 
 // SyncRun summarizes one run. Its fields have the meaning of those in Sync.
@@ -2489,7 +2498,7 @@ var File_godwit_v1_sync_proto protoreflect.FileDescriptor
 
 const file_godwit_v1_sync_proto_rawDesc = "" +
 	"\n" +
-	"\x14godwit/v1/sync.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18godwit/v1/transfer.proto\"\x98\x15\n" +
+	"\x14godwit/v1/sync.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18godwit/v1/transfer.proto\"\xc2\x15\n" +
 	"\x04Sync\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12/\n" +
 	"\btemplate\x18\x02 \x01(\v2\x13.godwit.v1.TransferR\btemplate\x12-\n" +
@@ -2561,7 +2570,8 @@ const file_godwit_v1_sync_proto_rawDesc = "" +
 	"\vapproved_by\x18> \x01(\tR\n" +
 	"approvedBy\x12\x1d\n" +
 	"\aoverdue\x18? \x01(\bH\x01R\aoverdue\x88\x01\x01\x12\x1b\n" +
-	"\x06commit\x18@ \x01(\tH\x02R\x06commit\x88\x01\x01\x1a<\n" +
+	"\x06commit\x18@ \x01(\tH\x02R\x06commit\x88\x01\x01\x12\x1c\n" +
+	"\aone_off\x18A \x01(\bH\x03R\x06oneOff\x88\x01\x01\x1a<\n" +
 	"\x0eChecksumsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x90\x01\n" +
@@ -2597,7 +2607,9 @@ const file_godwit_v1_sync_proto_rawDesc = "" +
 	"_namespaceB\n" +
 	"\n" +
 	"\b_overdueB\t\n" +
-	"\a_commit\"\xea\x02\n" +
+	"\a_commitB\n" +
+	"\n" +
+	"\b_one_off\"\xea\x02\n" +
 	"\aSyncRun\x12\x10\n" +
 	"\x03run\x18\x01 \x01(\x05R\x03run\x12.\n" +
 	"\x06status\x18\x02 \x01(\x0e2\x16.godwit.v1.Sync.StatusR\x06status\x12\x17\n" +

@@ -15,11 +15,8 @@ export const pollDelay = (interval, syncs) => interval * Math.max(1, syncs.lengt
 // pageOrigin is the label "origin" of this page's copies and moves. Any client may use names like theirs.
 export const pageOrigin = 'godwit-ui';
 
-// oneOff reports a sync that a single command, or a copy or move on this page, has left behind.
-export const oneOff = (sync) => /^(sync|get|cp|mv|copy|move)-[0-9a-f]{16}$/.test(sync.name) && !sync.every && !sync.cron;
-
 // finishedOnce reports a copy or move of this page that has nothing left to do.
-export const finishedOnce = (sync) => oneOff(sync) && sync.template?.labels.origin === pageOrigin && sync.status === 'COMPLETED' && !sync.paused;
+export const finishedOnce = (sync) => sync.oneOff && sync.template?.labels.origin === pageOrigin && sync.status === 'COMPLETED' && !sync.paused;
 
 // As in the alerts, pausing a sync acknowledges its trouble.
 export const needsAttention = (sync) => !sync.paused && (sync.overdue || ['INCOMPLETE', 'FAILED', 'NEEDS_APPROVAL'].includes(sync.status));

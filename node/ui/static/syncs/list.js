@@ -4,14 +4,14 @@ import { h } from '../lib/dom.js';
 import { decoded, schedule } from '../lib/format.js';
 import { may } from '../lib/session.js';
 import { address, chip, empty, link, pager, searchBox, table, when } from '../lib/widgets.js';
-import { active, listSyncs, mainButton, needsAttention, oneOff, pollDelay, progress, result, schedulePaused, statusBadge, why } from './describe.js';
+import { active, listSyncs, mainButton, needsAttention, pollDelay, progress, result, schedulePaused, statusBadge, why } from './describe.js';
 
 const pageSize = 100;
 const pollInterval = 2000; // ms
 
 const views = [
-  { show: '', label: 'Named', selects: (sync) => !oneOff(sync) },
-  { show: 'once', label: 'One-off', selects: oneOff },
+  { show: '', label: 'Named', selects: (sync) => !sync.oneOff },
+  { show: 'once', label: 'One-off', selects: (sync) => sync.oneOff },
   { show: 'active', label: 'In progress', selects: active },
   { show: 'attention', label: 'Needs attention', selects: needsAttention },
 ];
