@@ -1,6 +1,10 @@
 package main
 
-import "testing"
+import (
+	"os"
+	"testing"
+	"time"
+)
 
 func TestCheckSaysWhyNothingWasCompared(t *testing.T) {
 	playSituations(t, []situation{
@@ -59,4 +63,20 @@ func TestCheckSaysWhyNothingWasCompared(t *testing.T) {
 			says:     "destination: s3://missing/p/",
 		},
 	})
+}
+
+func TestRecentTimeDoesNotMakeFilesEqual(t *testing.T) {
+	w := newCopyWorld(t)
+	t.Chdir(t.TempDir())
+	w.addState(t, []string{"a/x=1", "b/x=2"})
+	now := time.Now()
+	for _, path := range []string{"a/x", "b/x"} {
+		if err := os.Chtimes(path, now, now); err != nil {
+			t.Fatal(err)
+		}
+	}
+	wantInOutput(t, w.exits(t, 7, "check", "a", "b"), "1 different")
+	wantInOutput(t, w.exits(t, 7, "cp", "-r", "a", "b"), "1 failed")
+	wantInOutput(t, w.exits(t, 0, "sync", "a", "b", "--dry-run"), "1 changed")
+	wantInOutput(t, w.exits(t, 0, "sync", "a", "b"), "1 changed")
 }

@@ -136,6 +136,7 @@ func (t *task) areEqual(ctx context.Context, source, destination *candidate) (bo
 	}
 	// After an interruption the destination may be the copy of content that has changed within a second.
 	timeCounts := t.Synced == nil && !t.doubt && !t.Differed && !t.rules.MayHide(t.Path) && len(far.claims) == 0
+	timeCounts = timeCounts && t.rules.TimeShowsCopy(&source.stored, &destination.stored)
 	if timeCounts && source.version.Size == destination.version.Size && sameTime {
 		return true, nil
 	}

@@ -392,7 +392,16 @@ func (r *Rules) provesEqual(s, d *content.Version) bool {
 	if r.SourceScheme.HasBuckets() || r.DestinationScheme.HasBuckets() {
 		return false
 	}
-	return s.SameTime(d)
+	return r.TimeShowsCopy(s, d)
+}
+
+// TimeShowsCopy reports whether one file seems to have got its modification time from the other. Files
+// that were written in one tick of the clock have the same time too, so it does not count if it is recent,
+// or if it is still the change time of both.
+func (r *Rules) TimeShowsCopy(s, d *content.Version) bool {
+	timeOnly := content.Version{ModTime: s.ModTime, Seen: r.Started}
+	neverSet := s.Changed.Equal(s.ModTime) && d.Changed.Equal(d.ModTime)
+	return s.SameTime(d) && timeOnly.Settled(r.SourceScheme) && !neverSet
 }
 
 // decideKnown decides for a destination that was in sync.
