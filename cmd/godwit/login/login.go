@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"godwit/cmd/godwit/cli"
+	"godwit/node"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/place"
 )
@@ -28,5 +29,5 @@ func CurrentUser(a *cli.App) string {
 	if err != nil {
 		host = "unknown"
 	}
-	return SSH(a).User + "@" + host
+	return node.UserSSH(a.Lookup).User + "@" + host
 }

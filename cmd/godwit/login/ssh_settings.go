@@ -17,6 +17,7 @@ import (
 
 	"godwit/cmd/godwit/cli"
 	"godwit/internal/openssh"
+	"godwit/node"
 	"godwit/node/config"
 )
 
@@ -59,7 +60,7 @@ func (s *SSHSettings) load() (err error) {
 	if s.config != nil {
 		return nil
 	}
-	env := openssh.Environment{Home: config.HomeFolder(s.App.Lookup), User: SSH(s.App).User, Lookup: s.App.Lookup}
+	env := openssh.Environment{Home: config.HomeFolder(s.App.Lookup), User: node.UserSSH(s.App.Lookup).User, Lookup: s.App.Lookup}
 	env.Resolves = resolves
 	if s.ConfigFile == "" && s.Personal {
 		env.SystemFile = systemConfig
@@ -120,7 +121,7 @@ func (s *SSHSettings) Resolve(target SSHTarget) (text, keys string, err error) {
 	if server := &route.Hosts[last]; keys != "" && !target.HasKey && len(server.IdentityFiles) == 0 {
 		// List the default key files explicitly. Otherwise the transfer's keys would replace them
 		// and the agent.
-		server.IdentityFiles = SSH(s.App).Keys
+		server.IdentityFiles = node.UserSSH(s.App.Lookup).Keys
 	}
 	return openssh.FormatConfig(asked, route), keys, nil
 }
@@ -207,7 +208,7 @@ func (s *SSHSettings) unlockKeys(hosts []openssh.Host) (string, error) {
 	var all []string
 	for _, h := range hosts {
 		files := h.IdentityFiles
-		if defaults := SSH(s.App).Keys; len(files) == 0 && (s.Passphrase+s.PassphraseFile != "" || !s.hasUsableKey(h, defaults)) {
+		if defaults := node.UserSSH(s.App.Lookup).Keys; len(files) == 0 && (s.Passphrase+s.PassphraseFile != "" || !s.hasUsableKey(h, defaults)) {
 			files = defaults
 		}
 		for _, file := range files {
@@ -298,7 +299,7 @@ func (s *SSHSettings) agentKeys(socket string) (keys []ssh.PublicKey) {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), agentTimeout)
 	defer cancel()
-	for _, signer := range openssh.AgentKeys(ctx, cmp.Or(socket, SSH(s.App).Agent)) {
+	for _, signer := range openssh.AgentKeys(ctx, cmp.Or(socket, node.UserSSH(s.App.Lookup).Agent)) {
 		keys = append(keys, signer.PublicKey())
 	}
 	return keys

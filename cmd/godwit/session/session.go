@@ -142,7 +142,7 @@ func joinDataDir(ctx context.Context, a *cli.App, dataDir string, cookies *login
 		DataDir: dataDir,
 		Version: a.Version,
 		Logger:  log,
-		SSH:     login.SSH(a),
+		SSH:     node.UserSSH(a.Lookup),
 		Netrc:   login.NetrcPath(a),
 		Cookies: cookies.ForNode(),
 		Login: func(host string) (name, password string, ok bool) {
