@@ -75,7 +75,7 @@ func pageOf(cmd *cobra.Command, l HelpLayout, all bool) helpPage {
 	}
 	if all {
 		if len(p.flags) > 0 && cmd.HasParent() {
-			p.footer = strings.TrimSpace(p.footer + " Every flag has an environment variable: --data-dir is GODWIT_DATA_DIR.")
+			p.footer = strings.TrimSpace(p.footer + " Most flags have an environment variable: --data-dir is GODWIT_DATA_DIR.")
 		}
 		return p
 	}

@@ -163,7 +163,7 @@ func (f *warmFlags) add(cmd *cobra.Command) {
 	fs.Int32Var(&f.items, "max-items", 0, "maximum `number` of URLs; the rest of the list is skipped (default 1000)")
 	fs.Var(&f.bytes, "max-bytes", "maximum total size of the files, such as 500G")
 	fs.Int32Var(&f.keep, "keep", 0, "`number` of versions to keep of each file; with 2 or more, names start with a timestamp (default 1)")
-	fs.StringArrayVarP(&f.headers, "header", "H", nil, "add a request header `'Name: value'` (repeatable); credentials are sent only to the list's server")
+	fs.StringArrayVarP(&f.headers, "header", "H", nil, "add a request header `'Name: value'` (repeatable); credentials go to the list's server, or to all servers if the list is a file")
 	fs.StringVar(&f.group, "group", "", "add the downloads to the transfer group with this `name`")
 	cli.AddWord(cmd, &f.cost, "cost-policy", "", "which network links the downloads may use (default unrestricted-only)", "default", "unrestricted-only", "always")
 	fs.Var(&f.limitRate, "limit-rate", "maximum bytes per second for each file, such as 10M or the schedule \"08:00,1M 19:00,off\"")
