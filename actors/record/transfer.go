@@ -99,7 +99,7 @@ func specFormat(s *request.Spec) uint32 {
 // all. It applies to the records of the sync and of its batches.
 func SyncFormat(s *syncs.Spec) uint32 {
 	template := specFormat(&s.Template)
-	if s.RemoveSource || s.StableFor > 0 || s.NestedDestination() != "" {
+	if s.RemoveSource || s.StableFor > 0 || s.Nested() {
 		return max(template, FormatMoves)
 	}
 	if s.Options != (syncs.Options{}) || s.Filter.ListsFolders() || !chars.Plain(place.Of(s.BackupDir).Path()) {

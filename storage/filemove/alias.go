@@ -76,7 +76,7 @@ func checkApart(ctx context.Context, src File, dst filecopy.Target, dstPrefix st
 	return err
 }
 
-// CheckSubfolder is like [CheckApart] for a destination that is meant to be inside the source. It fails only
+// CheckSubfolder is like [CheckApart] for folders of which one is meant to be inside the other. It fails only
 // if the two are the same folder.
 func CheckSubfolder(ctx context.Context, src File, dst filecopy.Target) error {
 	name := markerPrefix + dst.Token

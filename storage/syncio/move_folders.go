@@ -64,7 +64,7 @@ func (s *Syncer) CheckApart(ctx context.Context, guard func(context.Context) err
 		if x == s.archive {
 			check = filemove.CheckArchive
 		}
-		if x == s.destination && s.spec.NestedDestination() != "" {
+		if x == s.destination && s.spec.Nested() {
 			check = filemove.CheckSubfolder
 		}
 		if err := check(ctx, s.source.entry(""), other); err != nil {

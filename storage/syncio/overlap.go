@@ -10,11 +10,18 @@ import (
 
 // checkLocalFolders calls checkApart for the source, the destination and another end, which may be nil.
 func (s *Syncer) checkLocalFolders(other *end) error {
-	nested := s.spec.NestedDestination()
-	if nested != "" && s.destination.realPath+"/" == s.source.realPath+"/"+nested && !contains(s.destination.realPath, s.source.realPath) {
+	if s.destination.hasSubfolder(s.source, s.spec.NestedSource()) {
+		return checkApart(s.destination, other)
+	}
+	if s.source.hasSubfolder(s.destination, s.spec.NestedDestination()) {
 		return checkApart(s.source, other)
 	}
 	return checkApart(s.source, s.destination, other)
+}
+
+// hasSubfolder reports whether inner is at a path below x, and no link or mount makes it another folder.
+func (x *end) hasSubfolder(inner *end, path string) bool {
+	return path != "" && inner.realPath+"/" == x.realPath+"/"+path && !contains(inner.realPath, x.realPath)
 }
 
 // checkApart refuses local folders that overlap through a symbolic link, a bind mount or a file system

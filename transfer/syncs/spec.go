@@ -11,6 +11,8 @@ import (
 	"strings"
 	"time"
 
+	"golang.org/x/text/unicode/norm"
+
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
@@ -222,7 +224,7 @@ func below(t request.Spec, path string) request.Spec {
 // Normalize checks a Spec and returns its canonical form, with defaults filled in. It does not
 // change its argument. For errors in the template, the field name has the prefix "template.".
 func Normalize(s Spec) (Spec, *errcode.Error) {
-	if e := normalizeTemplate(&s.Template); e != nil {
+	if e := normalizeTemplate(&s); e != nil {
 		named := *e
 		named.Field = "template." + e.Field
 		return Spec{}, &named
@@ -253,7 +255,8 @@ func Normalize(s Spec) (Spec, *errcode.Error) {
 }
 
 // normalizeTemplate checks the template as the transfer of an example file.
-func normalizeTemplate(t *request.Spec) *errcode.Error {
+func normalizeTemplate(s *Spec) *errcode.Error {
+	t := &s.Template
 	source, e := place.ParseFolder(t.Source.URL(), "source")
 	if e != nil {
 		return e
@@ -284,7 +287,7 @@ func normalizeTemplate(t *request.Spec) *errcode.Error {
 	if t.Destination.Account, e = t.Destination.Account.Normalize(t.Destination.URL(), "destination"); e != nil {
 		return e
 	}
-	if t.OnOneServer() && destination.Contains(source) {
+	if t.OnOneServer() && destination.Contains(source) && s.NestedSource() == "" {
 		return errcode.Invalid(errcode.DestInvalid, "destination",
 			"source and destination overlap; choose a destination that does not contain the source, or name the files with 'SRC/**' in cp or mv without -r%s",
 			request.TwoUsersNote(t))
@@ -336,10 +339,38 @@ func (s *Spec) NestedDestination() string {
 	return folder
 }
 
+// NestedSource returns the path of the source within the destination if the sync cannot write there, and
+// otherwise "". Such a sync copies only listed paths that lead elsewhere, and changes no other path.
+func (s *Spec) NestedSource() string {
+	from := s.Template.Source
+	to := s.Template.Destination
+	onlyListed := len(s.Filter.Files) > 0 && s.Delete == "" && s.BackupSuffix == "" && s.Links != LinksFollow
+	if !onlyListed || !s.Template.OnOneServer() || !to.Contains(from.Place) {
+		return ""
+	}
+	folder := strings.TrimPrefix(from.Path(), to.Path())
+	top := firstName(folder)
+	mayEnter := func(path string) bool { return strings.EqualFold(firstName(path), top) }
+	if top == "" || slices.ContainsFunc(s.Filter.Files, mayEnter) {
+		return ""
+	}
+	return folder
+}
+
+// firstName returns the first name of a path, without the differences other than case that some file
+// systems ignore.
+func firstName(path string) string {
+	name, _, _ := strings.Cut(path, "/")
+	return norm.NFC.String(strings.TrimRight(name, ". "))
+}
+
+// Nested reports whether one folder is inside the other, and the filter keeps their files apart.
+func (s *Spec) Nested() bool { return s.NestedDestination() != "" || s.NestedSource() != "" }
+
 // checkOverlap refuses a sync that would read its own copies or change its source.
 func checkOverlap(s *Spec) *errcode.Error {
 	t := &s.Template
-	if !t.OnOneServer() || !overlap(t.Source.Place, t.Destination.Place) || s.NestedDestination() != "" {
+	if !t.OnOneServer() || !overlap(t.Source.Place, t.Destination.Place) || s.Nested() {
 		return nil
 	}
 	return errcode.Invalid(errcode.DestInvalid, "template.destination",

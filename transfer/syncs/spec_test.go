@@ -114,3 +114,33 @@ func TestMoveRefusesSettingsThatLoseFiles(t *testing.T) {
 		}
 	}
 }
+
+func TestSelectionIntoAFolderAbove(t *testing.T) {
+	up := between("file:///a/caf%C3%A9/b", "file:///a")
+	up.Filter.Files = []string{"b", "cafés/"}
+	if got := normalized(t, up).NestedSource(); got != "café/b/" {
+		t.Errorf("the source is at %q", got)
+	}
+	selecting := func(paths ...string) func(*syncs.Spec) {
+		return func(s *syncs.Spec) { s.Filter.Files = paths }
+	}
+	for name, change := range map[string]func(*syncs.Spec){
+		"everything":      selecting(),
+		"file in the way": selecting("b", "café"),
+		"folder above":    selecting("café/"),
+		"inside":          selecting("café/b/c"),
+		"case":            selecting("CAFÉ/"),
+		"decomposed":      selecting("cafe\u0301/"),
+		"final dot":       selecting("café./"),
+		"deletions":       func(s *syncs.Spec) { s.Delete = syncs.DeleteAll },
+		"backups":         func(s *syncs.Spec) { s.BackupSuffix = "é" },
+		"links":           func(s *syncs.Spec) { s.Links = syncs.LinksFollow },
+		"same folder":     func(s *syncs.Spec) { s.Template.Source = s.Template.Destination },
+	} {
+		s := up
+		change(&s)
+		if _, e := syncs.Normalize(s); e == nil || e.Code != errcode.DestInvalid {
+			t.Errorf("%s: got %v", name, e)
+		}
+	}
+}
