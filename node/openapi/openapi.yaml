@@ -5576,6 +5576,11 @@ components:
           items:
             type: string
           type: array
+        fileCount:
+          description: 'Output only: the number of paths in files.'
+          format: int32
+          readOnly: true
+          type: integer
         files:
           description: 'Input only: the only paths to select. A trailing slash selects a whole folder.'
           items:

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 
@@ -50,6 +51,10 @@ func (s *server) wantFiles(t *testing.T, folder string, origins map[string]strin
 // advanceClock sets the time of the browser ahead.
 func advanceClock(by time.Duration) step {
 	return evaluate(`{ const now = Date.now; Date.now = () => now() + %d; }`, by.Milliseconds())
+}
+
+func inTimeZone(name string) step {
+	return command(emulation.SetTimezoneOverride, emulation.SetTimezoneOverrideParams{TimezoneID: name})
 }
 
 func TestCreatePreviewAndRunASync(t *testing.T) {
@@ -106,7 +111,8 @@ func TestSyncOfASelectionDeletesNothingElse(t *testing.T) {
 	s := sharedServer(t)
 	name := unique("part")
 	s.write(t, name+"/from/a/new", name+"/to/a/old", name+"/to/other")
-	p := visit(t, s, "#/files/sync"+s.between(name+"/from", name+"/to")+"&item=a/")
+	p := visit(t, s, "#/files/sync"+s.between(name+"/from", name+"/to")+"&item=a/", inTimeZone("Asia/Tokyo"))
+	defer p.do(inTimeZone(""))
 	p.fill("deletes", "ALL")
 	p.press("Dry run")
 	p.fill("name", name)
@@ -117,7 +123,15 @@ func TestSyncOfASelectionDeletesNothingElse(t *testing.T) {
 	p.fill("cron", "0 3 1 1 *")
 	p.press("Sync now: delete 1 file")
 	p.shows(".summary", "Completed")
-	p.shows("main", "cron 0 3 1 1 *")
+	p.shows("main", "cron 0 3 1 1 * (Asia/Tokyo)")
+	p.shows("main", "only 1 selected item")
+	created, err := s.Sync(t.Context(), name)
+	check(t, err)
+	if next := created.GetNextRunTime().AsTime(); next.Hour() != 18 {
+		t.Errorf("the next run is at %v", next)
+	}
+	p.goTo("#/syncs?search=" + name)
+	p.shows(".syncs", "only 1 selected item")
 	s.wantFiles(t, name, map[string]string{"to/a/new": "from/a/new", "to/a/old": "", "to/other": "to/other"})
 }
 
@@ -168,12 +182,16 @@ func TestMoveAFolder(t *testing.T) {
 	p.press("Move …")
 	p.press("Dry run")
 	p.shows(".failed", "both")
+	p.shows(".failed", "choose “Replace it”")
 	p.shows(".preview", "1 file would be removed from the source")
 	p.fill("ifExists", "OVERWRITE")
 	p.press("Dry run")
 	p.press("Move now: replace 1 file")
 	p.shows(".summary", "Completed")
 	s.wantFiles(t, name, map[string]string{"b/sub/file": "a/sub/file", "b/both": "a/both", "a/both": ""})
+	if strings.Contains(p.text("main"), "**") {
+		t.Error("the page shows a pattern that selects everything")
+	}
 	for folder, want := range map[string]bool{"a": true, "a/sub": false, "b/empty": true} {
 		if s.has(name+"/"+folder) != want {
 			t.Errorf("%s exists: %v", folder, !want)
@@ -199,13 +217,50 @@ func TestMoveIntoASubfolderButNotIntoItself(t *testing.T) {
 	p.press("Move …")
 	p.press("Back to the files") // keeps the selection
 	p.fill("to", s.files+"/"+name+"/"+oddName)
-	p.press("Move …") // opens the typed place
-	p.shows("#to", "does not exist yet")
-	p.press("Move …")
+	p.press("Move …") // takes the typed place
 	p.press("Dry run")
 	p.press("Move now")
 	p.shows(".summary", "Completed")
 	s.wantFiles(t, name, map[string]string{oddName + "/file": "file", "file": "", "sub/kept": "sub/kept"})
+}
+
+func TestMoveASelectionUpAndDown(t *testing.T) {
+	t.Parallel()
+	s := sharedServer(t)
+	name := unique("up")
+	s.write(t, name+"/a/file", name+"/a/sub/deep", name+"/a/a/file", name+"/other")
+	check(t, os.Symlink(".", filepath.Join(s.files, name, "self")))
+	_, err := s.CreateRemote(t.Context(), &pb.Remote{Name: name, Url: s.place(name + "/").GetUrl()})
+	check(t, err)
+	p := visit(t, s, "")
+	for query, advice := range map[string]string{
+		s.between(name+"/a", name) + "&item=a/":       "select items that are not named like",
+		s.between(name+"/self", name) + "&item=other": "overlap",
+		s.between(name, name+"/a"):                    "select items that do not contain it",
+	} {
+		p.goTo("#/files/move" + query)
+		p.until(`!document.querySelector('.preview [role=alert]')`)
+		p.press("Dry run")
+		p.shows(".preview [role=alert]", advice)
+	}
+	for _, root := range []string{s.files + "/" + name + "/", name + ":"} {
+		for _, move := range []struct{ from, to string }{{"a/", ""}, {"", "a/"}} {
+			p.goTo("#/files?from=" + root + move.from)
+			p.press("Select file")
+			p.press("Select sub/")
+			p.fill("to", root+move.to)
+			p.press("Move …")
+			p.press("Dry run")
+			p.press("Move now")
+			p.shows(".summary", "Completed")
+			s.wantFiles(t, name, map[string]string{
+				move.to + "file": "a/file", move.to + "sub/deep": "a/sub/deep", move.from + "file": "", "a/a/file": "a/a/file", "other": "other",
+			})
+			if s.has(name + "/" + move.from + "sub") {
+				t.Errorf("the emptied folder is still in %q", move.from)
+			}
+		}
+	}
 }
 
 func TestStartClearsOnlyOwnOldCompletedCopies(t *testing.T) {
@@ -319,10 +374,16 @@ func TestBrowseALargeFolderBesideAFailure(t *testing.T) {
 	p.shows(".bulk", "2 items selected")
 	p.press("Previous")
 	p.until(`%s?.checked`, control("Select f000"))
+	p.fill("fromName", "f150")
+	p.do(evaluate(`document.querySelector('[name=fromName]').focus()`), chromedp.KeyEvent(kb.Enter))
+	p.shows("#from li:first-child", "f150")
 	for _, text := range []string{"many/", name + "/", "file root"} {
 		p.press("Up from the source")
 		p.shows("#from", text)
 	}
+	p.fill("to", s.files+"/"+name+"/new")
+	p.press("Open the destination")
+	p.shows("#to", "does not exist yet")
 	p.fill("from", "http://bob:secret@127.0.0.1:1/")
 	p.press("Open the source")
 	p.shows(".outcome.bad", "Add a remote")

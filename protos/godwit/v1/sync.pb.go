@@ -1047,8 +1047,10 @@ type SyncFilter struct {
 	MinSize int64 `protobuf:"varint,4,opt,name=min_size,json=minSize,proto3" json:"min_size,omitempty"`
 	MaxSize int64 `protobuf:"varint,5,opt,name=max_size,json=maxSize,proto3" json:"max_size,omitempty"`
 	// Counted from the start of the run.
-	MinAge        *durationpb.Duration `protobuf:"bytes,6,opt,name=min_age,json=minAge,proto3" json:"min_age,omitempty"`
-	MaxAge        *durationpb.Duration `protobuf:"bytes,7,opt,name=max_age,json=maxAge,proto3" json:"max_age,omitempty"`
+	MinAge *durationpb.Duration `protobuf:"bytes,6,opt,name=min_age,json=minAge,proto3" json:"min_age,omitempty"`
+	MaxAge *durationpb.Duration `protobuf:"bytes,7,opt,name=max_age,json=maxAge,proto3" json:"max_age,omitempty"`
+	// Output only: the number of paths in files.
+	FileCount     int32 `protobuf:"varint,8,opt,name=file_count,json=fileCount,proto3" json:"file_count,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1130,6 +1132,13 @@ func (x *SyncFilter) GetMaxAge() *durationpb.Duration {
 		return x.MaxAge
 	}
 	return nil
+}
+
+func (x *SyncFilter) GetFileCount() int32 {
+	if x != nil {
+		return x.FileCount
+	}
+	return 0
 }
 
 // SyncCounts has a number of files for each outcome; see SyncEntry.Outcome.
@@ -2620,7 +2629,7 @@ const file_godwit_v1_sync_proto_rawDesc = "" +
 	"\x06counts\x18\x06 \x01(\v2\x15.godwit.v1.SyncCountsR\x06counts\x12!\n" +
 	"\fbytes_copied\x18\a \x01(\x03R\vbytesCopied\x12\x16\n" +
 	"\x06reason\x18\b \x01(\tR\x06reason\x12&\n" +
-	"\x05error\x18\t \x01(\v2\x10.godwit.v1.ErrorR\x05error\"\xf4\x01\n" +
+	"\x05error\x18\t \x01(\v2\x10.godwit.v1.ErrorR\x05error\"\x93\x02\n" +
 	"\n" +
 	"SyncFilter\x12\x18\n" +
 	"\ainclude\x18\x01 \x03(\tR\ainclude\x12\x18\n" +
@@ -2629,7 +2638,9 @@ const file_godwit_v1_sync_proto_rawDesc = "" +
 	"\bmin_size\x18\x04 \x01(\x03R\aminSize\x12\x19\n" +
 	"\bmax_size\x18\x05 \x01(\x03R\amaxSize\x122\n" +
 	"\amin_age\x18\x06 \x01(\v2\x19.google.protobuf.DurationR\x06minAge\x122\n" +
-	"\amax_age\x18\a \x01(\v2\x19.google.protobuf.DurationR\x06maxAge\"\xd5\x03\n" +
+	"\amax_age\x18\a \x01(\v2\x19.google.protobuf.DurationR\x06maxAge\x12\x1d\n" +
+	"\n" +
+	"file_count\x18\b \x01(\x05R\tfileCount\"\xd5\x03\n" +
 	"\n" +
 	"SyncCounts\x12\x10\n" +
 	"\x03new\x18\x01 \x01(\x05R\x03new\x12\x18\n" +

@@ -5,7 +5,7 @@ import { count } from '../lib/format.js';
 import { knownPlaces } from '../lib/places.js';
 import { may, need } from '../lib/session.js';
 import { address } from '../lib/widgets.js';
-import { destination, source } from './pane.js';
+import { destination, refuseSecret, source } from './pane.js';
 import { verbs } from './request.js';
 
 export const title = () => 'Files';
@@ -32,14 +32,15 @@ export function view(page) {
 function actions(page) {
   const chosen = source.place && destination.place;
   const items = [...source.selected];
-  const params = [['from', source.place], ['to', destination.place], ...items.map((path) => ['item', path])];
   const open = (verb) => {
-    // A typed place is shown first, so that it is never ignored.
-    if (source.openTyped(page) || destination.openTyped(page)) return;
-    location.assign(address('files', verb, params));
+    const [from, to] = [source.typed, destination.typed];
+    if (refuseSecret(page, from) || refuseSecret(page, to)) return;
+    if (!from || !to) page.say('Choose a source and a destination.', true);
+    else if (from !== source.place && items.length > 0) page.say('The selected items are in another folder. Open the source first.', true);
+    else location.assign(address('files', verb, [['from', from], ['to', to], ...items.map((path) => ['item', path])]));
   };
   const subject = items.length > 0 ? `${count(items.length, 'item')} selected` : 'Everything in the source';
   return h('div', { class: 'bulk' },
-    Object.entries(verbs).map(([verb, { label }]) => h('button', { class: 'primary', disabled: !chosen, onclick: () => open(verb) }, `${label} …`)),
+    Object.entries(verbs).map(([verb, { label }]) => h('button', { class: 'primary', onclick: () => open(verb) }, `${label} …`)),
     h('span', {}, chosen ? subject : 'Choose a source and a destination.'));
 }

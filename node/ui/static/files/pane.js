@@ -60,12 +60,10 @@ class Pane {
       this.#pager(page));
   }
 
-  // openTyped opens a place that was typed but not opened, and reports whether there was one.
-  openTyped(page) {
-    const { value } = $(`#${this.#side} form input`);
-    const differs = asFolder(value.trim()) !== this.place.replace(/[\r\n]/g, ''); // a field drops line breaks
-    if (differs) this.#enter(page, value);
-    return differs;
+  // typed returns the place in the field, which need not have been opened.
+  get typed() {
+    const place = asFolder($(`#${this.#side} form input`).value.trim());
+    return place === this.place.replace(/[\r\n]/g, '') ? this.place : place; // a field drops line breaks
   }
 
   #address(page, place) {
@@ -74,8 +72,8 @@ class Pane {
 
   #enter(page, text) {
     const place = asFolder(text.trim());
-    if (mayHaveSecret(place)) page.say('A place cannot have a password or a query here. Add a remote for the login.', true);
-    else if (place === this.place) this.#turnTo(page, []);
+    if (refuseSecret(page, place)) return;
+    if (place === this.place) this.#turnTo(page, []);
     else location.assign(this.#address(page, place));
   }
 
@@ -105,7 +103,7 @@ class Pane {
     const { entries, error } = this.#listing;
     if (error?.code === 'source.not_found' && this.#side === 'to') return empty('This folder is empty or does not exist yet. A copy creates it.');
     if (error) return h('p', { class: 'bad', role: 'alert' }, error.message);
-    if (entries.length === 0) return empty('This folder is empty.');
+    if (entries.length === 0) return empty(this.#starts.length > 0 ? 'No more names follow.' : 'This folder is empty.');
     return h('ul', {}, entries.toSorted((a, b) => b.dir - a.dir).map((entry) => this.#row(page, entry, selectable)));
   }
 
@@ -126,10 +124,13 @@ class Pane {
   #pager(page) {
     const starts = this.#starts;
     const { entries, more } = this.#listing ?? {};
+    const onkeydown = ({ key, target }) => {
+      if (key === 'Enter') this.#turnTo(page, target.value ? [justBefore(target.value)] : []);
+    };
     return (more || starts.length > 0) && h('p', { class: 'tools' },
       h('button', { disabled: starts.length === 0, onclick: () => this.#turnTo(page, starts.slice(0, -1)) }, 'Previous'),
-      `Page ${starts.length + 1}`,
-      h('button', { disabled: !more, onclick: () => this.#turnTo(page, [...starts, (entries.findLast((e) => !e.rawPath) ?? entries.at(-1)).path]) }, 'Next'));
+      h('button', { disabled: !more, onclick: () => this.#turnTo(page, [...starts, (entries.findLast((e) => !e.rawPath) ?? entries.at(-1)).path]) }, 'Next'),
+      h('input', { name: `${this.#side}Name`, 'aria-label': `Go to a name in the ${this.#label.toLowerCase()}`, placeholder: 'Go to name (case-sensitive)', autocapitalize: 'off', onkeydown }));
   }
 }
 
@@ -137,7 +138,17 @@ class Pane {
 export const source = new Pane('from', 'Source');
 export const destination = new Pane('to', 'Destination');
 
+// refuseSecret reports whether a place must stay out of the address, and tells the user.
+export function refuseSecret(page, place) {
+  const refused = mayHaveSecret(place);
+  if (refused) page.say('A place cannot have a password or a query here. Add a remote for the login.', true);
+  return refused;
+}
+
 // obstacleOf says why an entry can be neither selected nor opened.
 function obstacleOf({ error, rawPath, link, special }) {
   return error?.message || (rawPath && 'name is not UTF-8') || (link && 'symbolic link') || (special && 'special file');
 }
+
+// justBefore returns a path after which a listing begins with a name.
+const justBefore = (name) => name.replace(/.$/u, (last) => String.fromCodePoint(last.codePointAt(0) - 1, 0x10ffff));

@@ -4,7 +4,7 @@
 import { Failure, call } from '../lib/api.js';
 import { field } from '../lib/dialog.js';
 import { h } from '../lib/dom.js';
-import { secondsBetween } from '../lib/format.js';
+import { inZone, secondsBetween, withoutFlags } from '../lib/format.js';
 import { asFolder, knownPlaces } from '../lib/places.js';
 import { need } from '../lib/session.js';
 import { address, facts, ignoreDoubleClick } from '../lib/widgets.js';
@@ -19,6 +19,7 @@ const reviewTime = 60_000; // ms for which a corrected result counts as current
 const policies = [['FAIL', 'Keep it, and report a failure'], ['SKIP', 'Keep it'], ['OVERWRITE', 'Replace it']];
 const deleteModes = [['', 'Keep them'], ['OWN', 'Delete those that this sync has written or adopted'], ['ALL', 'Delete all of them']];
 const schedules = [['', 'On request'], ['900s', 'Every 15 minutes'], ['3600s', 'Every hour'], ['86400s', 'Every 24 hours'], ['cron', 'Cron expression']];
+const { timeZone } = new Intl.DateTimeFormat().resolvedOptions();
 
 export const title = (page) => verbs[page.id].label;
 
@@ -81,7 +82,7 @@ function startForm(page) {
     job.verb === 'sync' && h('div', {},
       kept({ name: 'name', label: 'Name of the sync', required: true, pattern: '[A-Za-z0-9][\\w\\-]{0,63}', hint: 'Letters, digits, - and _' }),
       kept({ name: 'schedule', label: 'Later runs', options: schedules }),
-      entered.schedule === 'cron' && kept({ name: 'cron', label: 'Cron expression', required: true, placeholder: '0 3 * * *', hint: 'In the time zone of the server' })),
+      entered.schedule === 'cron' && kept({ name: 'cron', label: 'Cron expression', required: true, placeholder: '0 3 * * *', hint: `In the time zone ${timeZone}` })),
     h('p', {}, h('button', { class: loss ? 'danger' : 'primary', onclick: ignoreDoubleClick }, `${verbs[job.verb].label} now${loss && `: ${loss}`}`)));
 }
 
@@ -96,7 +97,7 @@ const submitter = (page, action) => async (event) => {
     await action(values, page.closed);
   } catch (error) {
     if (!(error instanceof Failure) && !page.closed.aborted) throw error;
-    page.problem = error.message;
+    page.problem = withoutFlags(error.message);
   }
   page.busy = false;
   page.draw();
@@ -106,7 +107,7 @@ async function start(page, { name, schedule, cron }, signal) {
   // The index of an existing sync could lead to another result than the dry run had.
   if (name && await exists(name, signal)) throw new Failure(409, { message: `A sync named ${name} exists. Choose another name.` });
   await confirmPreview(page, signal);
-  const sync = { ...page.preview.settings, name: name ?? page.job.name, cron };
+  const sync = { ...page.preview.settings, name: name ?? page.job.name, cron: cron && inZone(cron.trim(), timeZone) };
   if (schedule && !cron) sync.every = schedule;
   const created = await call(create, { sync, run: true }, signal);
   page.preview = undefined;

@@ -42,7 +42,23 @@ export function moment(time) {
 }
 
 // schedule says when a sync or a warm set runs.
-export const schedule = ({ every, cron }) => (every ? `every ${duration(parseFloat(every))}` : cron ? `cron ${cron}` : 'on request');
+export const schedule = ({ every, cron }) => (every ? `every ${duration(parseFloat(every))}` : cron ? cronText(cron) : 'on request');
+
+const zonePrefix = /^(?:CRON_)?TZ=(\S+)\s+/;
+const cronText = (cron) => `cron ${cron.replace(zonePrefix, '')} (${cron.match(zonePrefix)?.[1] ?? 'server time'})`;
+
+// inZone gives a time zone to a cron expression that has none.
+export const inZone = (cron, zone) => (zonePrefix.test(cron) ? cron : `CRON_TZ=${zone} ${cron}`);
+
+const pageAdvice = [
+  [/keep both with --backup-suffix \S+ or replace it with --if-exists overwrite/, 'or start again under Files and choose “Replace it”'],
+  ['repeat the move with --if-exists overwrite', 'start again under Files and choose “Replace it”'],
+  ['skip it with --exclude and do not use --delete', 'select items that do not contain it and delete nothing'],
+  ["name the files with 'SRC/**' in cp or mv without -r", 'select items that are not named like the folder they leave and delete nothing'],
+];
+
+// withoutFlags replaces advice for the command line where the page has its own way.
+export const withoutFlags = (message) => pageAdvice.reduce((text, [flags, advice]) => text.replace(flags, advice), message);
 
 export const count = (n, noun) => `${n.toLocaleString()} ${noun}${n === 1 ? '' : 's'}`;
 

@@ -30,6 +30,8 @@ export const result = (run) => tally(run.counts) || (run.status === 'COMPLETED' 
 // preview returns the dry run that was requested last, unless something has come after it.
 export const preview = (sync) => sync.runs.find((run) => run.run === sync.previewRun);
 
+export const selection = ({ filter }) => filter?.fileCount > 0 && `only ${count(filter.fileCount, 'selected item')}`;
+
 export const schedulePaused = (sync) => sync.paused && sync.status !== 'PAUSED';
 
 // progress is by bytes if the listing has sizes, otherwise by files.

@@ -5,7 +5,7 @@ import { h } from '../lib/dom.js';
 import { bytes, count, duration, lower, moment, schedule, secondsBetween, speed, tally } from '../lib/format.js';
 import { observe, rate } from '../lib/rate.js';
 import { badge, facts, table, when } from '../lib/widgets.js';
-import { active, mainButton, preview, progress, result, schedulePaused, statusBadge, syncButton, why } from './describe.js';
+import { active, mainButton, preview, progress, result, schedulePaused, selection, statusBadge, syncButton, why } from './describe.js';
 import { approval, failures, loadReport, outcomes } from './report.js';
 
 // In ms. After a run with failures, each poll makes the node read a part of the report.
@@ -31,7 +31,7 @@ export function view(page) {
   return [
     h('p', {}, h('a', { href: '#/syncs' }, 'All syncs')),
     h('h1', {}, sync.name),
-    h('p', {}, h('bdi', {}, sync.template.source.url), ' → ', h('bdi', {}, sync.template.destination.url)),
+    h('p', {}, h('bdi', {}, sync.template.source.url), ' → ', h('bdi', {}, sync.template.destination.url), selection(sync) && ` (${selection(sync)})`),
     h('p', { class: 'summary' }, statusBadge(sync), ' ', why(sync)),
     h('ul', { class: 'reasons attention' }, sync.warnings.map((warning) => h('li', {}, warning))),
     h('p', { class: 'buttons' }, buttons(page, sync)),
@@ -93,7 +93,7 @@ function settings(sync) {
     ['Backup suffix', sync.backupSuffix], ['Excluded files', sync.deleteExcluded && 'deleted'], ['After errors', sync.ignoreErrors && 'deletions proceed'],
     ['Source files', sync.archiveDir ? `moved to ${sync.archiveDir}` : sync.removeSource && 'removed after the copy'],
     ['Newer files', sync.update && 'kept'], ['Empty folders', sync.emptyDirs && 'created'],
-    ['Include', filter.include.join(', ')], ['Exclude', filter.exclude.join(', ')],
+    ['Include', !filter.include.includes('**') && filter.include.join(', ')], ['Exclude', filter.exclude.join(', ')],
     ['Minimum size', size(filter.minSize)], ['Maximum size', size(filter.maxSize)], ['Minimum age', span(filter.minAge)], ['Maximum age', span(filter.maxAge)],
     ['Rate limit', template.limitRateSchedule || (Number(template.limitRate) > 0 && speed(template.limitRate))],
     ['Webhook', sync.webhook?.url], ['Command', sync.exec], ['Node', sync.node],

@@ -4,7 +4,7 @@ import { h } from '../lib/dom.js';
 import { decoded, schedule } from '../lib/format.js';
 import { may } from '../lib/session.js';
 import { address, chip, empty, link, pager, searchBox, table, when } from '../lib/widgets.js';
-import { active, listSyncs, mainButton, needsAttention, pollDelay, progress, result, schedulePaused, statusBadge, why } from './describe.js';
+import { active, listSyncs, mainButton, needsAttention, pollDelay, progress, result, schedulePaused, selection, statusBadge, why } from './describe.js';
 
 const pageSize = 100;
 const pollInterval = 2000; // ms
@@ -49,9 +49,10 @@ function searchText({ name, template }) {
 }
 
 const place = (preposition, { url }) => h('small', { title: url }, `${preposition} ${url}`);
+const scope = (sync) => [place('from', sync.template.source), place('to', sync.template.destination), selection(sync) && h('small', {}, selection(sync))];
 
 const columns = (page) => [
-  ['Name', 'name', ({ name, template }) => [link(address('syncs', name), name), template && [place('from', template.source), place('to', template.destination)]]],
+  ['Name', 'name', (sync) => [link(address('syncs', sync.name), sync.name), sync.template && scope(sync)]],
   ['Status', 'status', (sync) => [statusBadge(sync), h('small', {}, why(sync))]],
   ['Files', 'progress', (sync) => (active(sync) ? progress(sync) : result(sync))],
   ['Last run', 'time labeled', (sync) => when(sync.runTime)],

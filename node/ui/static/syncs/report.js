@@ -3,7 +3,7 @@
 
 import { Failure } from '../lib/api.js';
 import { h } from '../lib/dom.js';
-import { bytes, capitalized, count, lower } from '../lib/format.js';
+import { bytes, capitalized, count, lower, withoutFlags } from '../lib/format.js';
 import { stream } from '../lib/stream.js';
 import { address, chip, table } from '../lib/widgets.js';
 import { active, preview, syncButton } from './describe.js';
@@ -53,7 +53,7 @@ export function fileList(sync, label, list) {
   if (error) return h('p', { class: 'bad' }, error.message);
   if (files.length === 0) return h('p', {}, 'The report has no such files, or has expired.');
   const columns = [
-    ['Path', 'name', (file) => [h('bdi', {}, file.path), file.error && h('small', {}, file.error.message)]],
+    ['Path', 'name', (file) => [h('bdi', {}, file.path), file.error && h('small', {}, withoutFlags(file.error.message))]],
     ['Size', 'size number', (file) => Number(file.size) > 0 && bytes(file.size)], // 0 also means unknown
   ];
   return [
@@ -82,7 +82,7 @@ export function approval(page) {
 export function failures({ sync }) {
   if (sync.failures.length === 0) return null;
   const columns = [
-    ['Cause', 'name', ({ error }) => [link(sync, error.code), h('small', {}, error.message)]],
+    ['Cause', 'name', ({ error }) => [link(sync, error.code), h('small', {}, withoutFlags(error.message))]],
     ['Files', 'size number labeled', (failure) => failure.count.toLocaleString()],
     ['Example', 'labeled', (failure) => h('bdi', {}, failure.path)],
   ];
