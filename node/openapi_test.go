@@ -186,7 +186,7 @@ func (d *describedNode) prepare(method string) {
 	case "GetTask":
 		d.await("GetTask", `{"id": "task_quarter"}`, "PENDING", "RUNNING")
 	case "RetryCompletionGroup", "DeleteCompletionGroup":
-		d.await("GetCompletionGroup", `{"id": "quarter"}`, "FAILED", "DONE")
+		d.await("GetCompletionGroup", `{"id": "quarter"}`, "FAILED")
 	case "RedeliverTask", "DeleteTask":
 		d.await("CancelTask", `{"id": "task_quarter"}`, "DEAD_LETTER")
 	case "ApproveSync":

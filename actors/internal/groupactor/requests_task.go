@@ -63,7 +63,7 @@ func (s *Requests) DeleteTask(ctx context.Context, id string) error {
 		return err
 	}
 	t := &found.State
-	if to, report := endOfTask(t); report != nil && t.Phase.Ended() {
+	if to, report := endOfTask(t); report != nil {
 		var res clusterpb.CompletionState
 		err := entity.Ask(ctx, s.cluster, to, message.OpTaskEnded, report, &res)
 		phase := completion.Phase(res.GetGroup().GetPhase())
@@ -107,9 +107,10 @@ func (s *Requests) Tasks(ctx context.Context, after string, limit int) ([]Task, 
 	})
 }
 
-// endOfTask returns the report of an ended task to its group, nil if no group waits for it.
+// endOfTask returns the report of a task to its group. It is nil if no group waits for the task, or if the
+// task has not ended: it may have been redelivered since the report was queued.
 func endOfTask(t *task.State) (record.Address, *recordpb.Task) {
-	if t.CompletionGroup == "" || t.Spec.Kind == task.Notification {
+	if !t.Phase.Ended() || t.CompletionGroup == "" || t.Spec.Kind == task.Notification {
 		return record.Address{}, nil
 	}
 	ended := &recordpb.Task{Id: t.ID}

@@ -150,3 +150,22 @@ func TestTaskRedeliveredWhileCreated(t *testing.T) {
 		}
 	})
 }
+
+// TestTaskRedeliveredBeforeItsReport redelivers a task while its cancellation is being recorded.
+func TestTaskRedeliveredBeforeItsReport(t *testing.T) {
+	inBubble(t, func(f *fixture) {
+		f.hook = func(storagetest.Call) storagetest.Fault { return storagetest.Fault{Delay: 100 * time.Millisecond} }
+		f.answer = func(int) (webhook.Answer, error) { return webhook.Answer{}, &errcode.Error{Code: errcode.Connect} }
+		f.start()
+		f.fired("g", 0)
+		f.wantCompletion("g", completion.PhaseTriggered)
+		id := f.taskOf("g")
+		go f.requests.CancelTask(f.Context(), id)
+		entitytest.Settle(10 * time.Millisecond)
+		if _, err := f.requests.RedeliverTask(f.Context(), id); err != nil {
+			f.Fatal(err)
+		}
+		f.wantTask(id, task.PhaseDeadLetter, 80*time.Hour)
+		f.wantCompletion("g", completion.PhaseFailed)
+	})
+}
