@@ -18,6 +18,7 @@ import (
 	"os/signal"
 	"runtime/debug"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"syscall"
 	"testing"
@@ -162,14 +163,13 @@ func TestDownloadResumesAfterReopening(t *testing.T) {
 			folder := t.TempDir()
 			o := startOrigin(t)
 			first, stop := start(t, folder)
-			must(first.Download(ctx, download(o.URL, folder)))
+			created := must(first.Create(ctx, download(o.URL, folder), true))
+			// The ETag changes when the stored bytes are recorded.
 			for state, err := range first.Watch(ctx, "a") {
-				if must(state, err).GetProgress().GetBytesDone() > 0 {
+				if must(state, err).GetEtag() != created.GetEtag() {
 					break
 				}
 			}
-			// An update writes the record, which otherwise waits for its first checkpoint.
-			must(first.Update(ctx, &pb.UpdateTransferRequest{Id: "a", Priority: pb.PriorityClass_HIGH}))
 			stop()
 			o.released.Store(true)
 
@@ -255,6 +255,56 @@ func TestCloseEndsCallsAndGoroutines(t *testing.T) {
 	}
 	if leak != nil {
 		t.Error(leak)
+	}
+}
+
+func TestCanceledOpenReleasesTheFolder(t *testing.T) {
+	folder := t.TempDir()
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	if e, err := Open(ctx, folder+"/state", nil); err == nil { // the start was quicker
+		e.Close()
+	} else if !errors.Is(err, context.Canceled) {
+		t.Error(err)
+	}
+	open(t, folder)
+}
+
+// TestCloseDuringCalls checks that all calls end, and that what they have created is kept.
+func TestCloseDuringCalls(t *testing.T) {
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	folder := t.TempDir()
+	server := httptest.NewServer(http.NotFoundHandler())
+	defer server.Close()
+	e := open(t, folder)
+	var calls sync.WaitGroup
+	var created sync.Map
+	for caller := range 8 {
+		calls.Go(func() {
+			for i := 0; ; i++ {
+				id := fmt.Sprintf("t%d-%d", caller, i)
+				m := download(server.URL, folder+"/"+id)
+				m.Id = id
+				if _, err := e.Create(ctx, m, false); err != nil {
+					if client.CodeOf(err) != client.CodeUnreachable {
+						t.Errorf("%s: %v", id, err)
+					}
+					return
+				}
+				created.Store(id, true)
+				if i == 2 {
+					calls.Go(func() { e.Close() })
+				}
+			}
+		})
+	}
+	calls.Wait()
+	next := open(t, folder)
+	for id := range created.Range {
+		if _, err := next.Get(ctx, id.(string)); err != nil {
+			t.Error(err)
+		}
 	}
 }
 

@@ -86,6 +86,8 @@ func (m *machine) handle(ev Event) *errcode.Error {
 		m.onPartStored(ev)
 	case PartGrown:
 		m.onPartGrown(ev)
+	case Lingered:
+		m.onLingered()
 	case Copied:
 		m.Gen.Copied = true
 	case Ended:

@@ -474,6 +474,26 @@ func (m *machine) onPartGrown(ev PartGrown) {
 	}
 }
 
+// firstCheckpoint is how long a download to a file may run before its partial file is recorded.
+const firstCheckpoint = 500 * time.Millisecond
+
+// FirstCheckpointDue reports whether a download to a file has run for too long with stored parts that a
+// crash would lose. The record of a small file is not written at its start, and no further part may arrive.
+func (s *State) FirstCheckpointDue(now time.Time) bool {
+	resumable := s.Phase == PhaseRunning && s.Traits.ReadBack && s.Gen.Resumable
+	unrecorded := s.Gen.Plan.Size <= maxRefetch && s.PersistedBytes == 0 && s.Gen.Ledger.Bytes() > 0
+	return resumable && unrecorded && now.Sub(s.Persisted) >= firstCheckpoint
+}
+
+// onLingered writes the first checkpoint. It does not postpone the regular one, which the followers of a
+// shared download wait for.
+func (m *machine) onLingered() {
+	if m.FirstCheckpointDue(m.c.Now) {
+		m.PersistedBytes = m.movedBytes()
+		m.do(Persist{})
+	}
+}
+
 // checkpointDue reports whether progress must be recorded. The state of a digest and the parts of a stream are
 // stored only in the record, so the record must not fall far behind.
 func (m *machine) checkpointDue() bool {

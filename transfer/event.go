@@ -138,6 +138,8 @@ type (
 	}
 	// PartGrown reports the stored bytes of an incomplete part.
 	PartGrown struct{ Part parts.Part }
+	// Lingered reports that [State.FirstCheckpointDue] has become true.
+	Lingered struct{}
 	// Copied reports that the following bytes are copied from another transfer.
 	Copied struct{}
 	// Ended reports the end and the size of a stream of unknown length.
@@ -297,6 +299,7 @@ func (Begun) event()             {}
 func (PartsFound) event()        {}
 func (PartStored) event()        {}
 func (PartGrown) event()         {}
+func (Lingered) event()          {}
 func (Copied) event()            {}
 func (Ended) event()             {}
 func (FetchFailed) event()       {}

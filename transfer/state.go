@@ -230,8 +230,8 @@ type State struct {
 	Created, Updated, Finished time.Time
 	// Queued is when the transfer began to wait for a slot, and Started is when it first got one.
 	Queued, Started time.Time
-	// Persisted is when the record was last written, and PersistedBytes is how many bytes were
-	// stored then. Neither is recorded.
+	// Persisted is when the interval until the next checkpoint began, and PersistedBytes is how many
+	// bytes were stored at the last write. Neither is recorded.
 	Persisted      time.Time
 	PersistedBytes int64
 }

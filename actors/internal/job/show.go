@@ -90,6 +90,9 @@ func (t *job) publishRecorded(ctx actor.Context) {
 func (t *job) onTick(ctx actor.Context) {
 	t.tickScheduled = false
 	if t.hasProgress() {
+		if t.state.FirstCheckpointDue(time.Now()) {
+			_ = t.apply(ctx, transfer.Lingered{})
+		}
 		t.run.Sample()
 		t.checkLinks(ctx)
 		t.reportProgress(ctx, false)
