@@ -79,5 +79,12 @@ func tryLock(path string) (io.Closer, error) {
 	if err != nil {
 		return nil, errors.Join(err, f.Close())
 	}
-	return f, nil
+	return fileLock{f}, nil
 }
+
+// fileLock is a locked file.
+type fileLock struct{ file *os.File }
+
+// Close unlocks the file first, because a child process that is being started shares the open file, and would
+// keep it locked for a moment.
+func (l fileLock) Close() error { return errors.Join(disk.Unlock(l.file), l.file.Close()) }
