@@ -8,6 +8,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"net/url"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -280,6 +281,9 @@ func TestNothingLeaksBetweenNamespaces(t *testing.T) {
 			}
 			m.take(methods[step.method], request, want)
 		}
+		if step.method == "ListSyncEntries" {
+			wantOwnSyncStreams(teams, empty)
+		}
 		if t.Failed() {
 			t.FailNow()
 		}
@@ -359,6 +363,26 @@ func (m team) wantOwnEvents(events *sync.Map) {
 	}
 	if !slices.Contains(subjects, "c") || !slices.Contains(subjects, "s") {
 		m.Errorf("%s has received events about %q, want c and s", m.name, subjects)
+	}
+}
+
+// wantOwnSyncStreams reads the GET streams of the sync s, which bypass the handlers of methods.
+func wantOwnSyncStreams(teams []team, empty team) {
+	for _, stream := range []string{"s?watch", "s/entries"} {
+		if _, response := empty.send(http.MethodGet, "/v1/syncs/"+stream, "", nil); !strings.Contains(response, "not_found") {
+			empty.Errorf("%s without records: %s", stream, response)
+		}
+		for _, m := range teams {
+			_, response := m.send(http.MethodGet, "/v1/syncs/"+stream, "", nil)
+			m.wantOwn(stream, response)
+			if !strings.Contains(response, "of-"+m.name) {
+				m.Errorf("%s in %s: %s", stream, m.name, response)
+			}
+			forged := "/v1/syncs/" + url.PathEscape(namespace.Prefix("ml")) + stream
+			if _, response := m.send(http.MethodGet, forged, "", nil); !strings.Contains(response, "invalid_argument") {
+				m.Errorf("%s in %s: %s", forged, m.name, response)
+			}
+		}
 	}
 }
 
