@@ -24,8 +24,8 @@ import (
 )
 
 // TestReleasedSurface checks that the commands, flags, exit codes, API, metrics and exports of
-// package client of a released version still exist. Each release adds its new items to the list.
-// Defaults must not change either, except as listed in newDefaults.
+// packages client and embedded of a released version still exist. Each release adds its new items to
+// the list. Defaults must not change either, except as listed in newDefaults.
 func TestReleasedSurface(t *testing.T) {
 	const list = "testdata/released/surface.txt"
 	now := surface(t)
@@ -43,6 +43,15 @@ func TestReleasedSurface(t *testing.T) {
 	for was := range strings.Lines(string(text)) {
 		if was = newDefaults.Replace(strings.TrimSpace(was)); !slices.Contains(now, was) {
 			t.Errorf("released, and missing or changed: %s", was)
+		}
+	}
+}
+
+func TestSurfaceHasTheEngine(t *testing.T) {
+	now := surface(t)
+	for _, want := range []string{"embedded func (*Engine) Close() (error)", "embedded type Engine embeds *client.Client"} {
+		if !slices.Contains(now, want) {
+			t.Errorf("missing: %s", want)
 		}
 	}
 }
@@ -71,7 +80,8 @@ func surface(t *testing.T) []string {
 		lines = append(lines, apiSurface(f)...)
 		return true
 	})
-	lines = append(lines, clientSurface(t)...)
+	lines = append(lines, packageSurface(t, "client")...)
+	lines = append(lines, packageSurface(t, "embedded")...)
 	lines = append(lines, matchesIn(t, "route", "../../node/openapi/openapi.yaml", `(?m)^  '?(/\S+?)'?:$`)...)
 	// Take the metrics from the manual. A test of package telemetry checks that the manual matches
 	// the registry.
@@ -151,9 +161,9 @@ func enumSurface(all protoreflect.EnumDescriptors) (lines []string) {
 	return lines
 }
 
-// clientSurface lists the exports of package client from its source, without names of parameters.
-func clientSurface(t *testing.T) (lines []string) {
-	names, err := filepath.Glob("../../client/*.go")
+// packageSurface lists the exports of a package from its source, without names of parameters.
+func packageSurface(t *testing.T, pkg string) (lines []string) {
+	names, err := filepath.Glob("../../" + pkg + "/*.go")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -176,6 +186,9 @@ func clientSurface(t *testing.T) (lines []string) {
 			}
 		}
 	}
+	for i, line := range lines {
+		lines[i] = pkg + " " + line
+	}
 	return lines
 }
 
@@ -187,7 +200,7 @@ func funcSurface(d *ast.FuncDecl) []string {
 	if !d.Name.IsExported() || (receiver != "" && !ast.IsExported(strings.TrimLeft(receiver, "*"))) {
 		return nil
 	}
-	return []string{fmt.Sprintf("client func (%s) %s(%s) (%s)", receiver, d.Name.Name, typesOf(d.Type.Params), typesOf(d.Type.Results))}
+	return []string{fmt.Sprintf("func (%s) %s(%s) (%s)", receiver, d.Name.Name, typesOf(d.Type.Params), typesOf(d.Type.Results))}
 }
 
 // typesOf lists the types of parameters or results, without names.
@@ -208,7 +221,7 @@ func specSurface(kind token.Token, spec ast.Spec) (lines []string) {
 	case *ast.ValueSpec:
 		for _, name := range s.Names {
 			if name.IsExported() {
-				lines = append(lines, fmt.Sprintf("client %s %s", kind, name.Name))
+				lines = append(lines, fmt.Sprintf("%s %s", kind, name.Name))
 			}
 		}
 	case *ast.TypeSpec:
@@ -217,13 +230,17 @@ func specSurface(kind token.Token, spec ast.Spec) (lines []string) {
 		}
 		structure, ok := s.Type.(*ast.StructType)
 		if !ok {
-			return []string{fmt.Sprintf("client type %s %s", s.Name.Name, types.ExprString(s.Type))}
+			return []string{fmt.Sprintf("type %s %s", s.Name.Name, types.ExprString(s.Type))}
 		}
-		lines = append(lines, fmt.Sprintf("client type %s struct", s.Name.Name))
+		lines = append(lines, fmt.Sprintf("type %s struct", s.Name.Name))
 		for _, f := range structure.Fields.List {
+			typ := types.ExprString(f.Type)
+			if f.Names == nil && ast.IsExported(typ[strings.LastIndexAny(typ, "*.")+1:]) {
+				lines = append(lines, fmt.Sprintf("type %s embeds %s", s.Name.Name, typ))
+			}
 			for _, name := range f.Names {
 				if name.IsExported() {
-					lines = append(lines, fmt.Sprintf("client field %s.%s %s", s.Name.Name, name.Name, types.ExprString(f.Type)))
+					lines = append(lines, fmt.Sprintf("field %s.%s %s", s.Name.Name, name.Name, typ))
 				}
 			}
 		}
