@@ -109,10 +109,20 @@ func (m *machine) create(ev Create) *errcode.Error {
 		m.ConfiguredBy = ev.By
 		m.NextRun = schedule.Next(spec.Every, spec.Cron, m.Now, m.Now)
 	}
-	if ev.Run {
+	switch {
+	case ev.Run && m.repeatsUntilStable():
+		m.queue(spec.DryRun, Scope{})
+		m.resume()
+	case ev.Run:
 		m.requestRun()
 	}
 	return nil
+}
+
+// repeatsUntilStable reports whether the schedule starts another run before new files count as stable. The
+// first run then leaves them to later runs, as a scheduled run does.
+func (m *machine) repeatsUntilStable() bool {
+	return !m.OnDemand && m.Spec.Every > 0 && m.Spec.Every <= m.Spec.StableFor
 }
 
 // sameSettings reports whether two syncs have the same settings, whichever commands have created
