@@ -408,11 +408,12 @@ func normalizeModes(s *Spec) *errcode.Error {
 	case !slices.Contains([]LinkMode{"", LinksKeep, LinksFollow}, s.Links):
 		return errcode.Invalid(errcode.Enum, "links", "the mode is SKIP, KEEP or FOLLOW")
 	case s.Links == LinksKeep && !bothLocal:
-		return errcode.Invalid(errcode.Field, "links", "links can be kept only between local folders")
+		return errcode.Invalid(errcode.Field, "links", "links can be kept only between local folders; "+
+			"omit this option to skip links, or follow them if the source is local")
 	case s.Links == LinksFollow && !local:
-		return errcode.Invalid(errcode.Field, "links", "links can be followed only in a local source")
+		return errcode.Invalid(errcode.Field, "links", "links can be followed only in a local source; omit this option")
 	case s.Perms && !bothLocal:
-		return errcode.Invalid(errcode.Field, "perms", "permissions can be copied only between local folders")
+		return errcode.Invalid(errcode.Field, "perms", "permissions can be copied only between local folders; omit this option")
 	}
 	return nil
 }
@@ -430,7 +431,7 @@ func checkOptions(s *Spec) *errcode.Error {
 		return errcode.Invalid(errcode.Field, "update",
 			"a file that is written in place and left incomplete would be kept as the newer one")
 	case s.EmptyDirs && s.Template.Destination.Scheme().HasBuckets():
-		return errcode.Invalid(errcode.Field, "empty_dirs", "a bucket has no folders")
+		return errcode.Invalid(errcode.Field, "empty_dirs", "a bucket has no folders; omit this option")
 	}
 	return nil
 }
