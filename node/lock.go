@@ -39,6 +39,15 @@ func lockDataDir(dir string) (io.Closer, error) {
 	return lock, nil
 }
 
+// serviceRuns reports whether `serve` runs on a data dir.
+func serviceRuns(dir string) bool {
+	lock, err := tryLock(filepath.Join(dir, serveLock))
+	if err == nil {
+		_ = lock.Close() // nothing was written
+	}
+	return errors.Is(err, errLocked)
+}
+
 // lockAll keeps both commands and `serve` from running a node on a data dir, or fails with [ErrInUse].
 func lockAll(dir string) (io.Closer, error) {
 	var held locks

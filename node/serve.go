@@ -62,6 +62,9 @@ func (n *Node) openAPI() error {
 			cfg.Page = ui.Handler()
 		}
 	}
+	if n.role.ofCommand() {
+		cfg.ServiceRuns = func() bool { return serviceRuns(n.cfg.DataDir) }
+	}
 	n.server = &http.Server{
 		Handler:           api.New(cfg),
 		ReadHeaderTimeout: readHeaderTimeout,

@@ -81,7 +81,9 @@ type Config struct {
 	Traces bool
 	// Attach enables [AttachPath].
 	Attach bool
-	Logger *slog.Logger
+	// ServiceRuns, if not nil, reports whether a service runs on the data folder of this node.
+	ServiceRuns func() bool
+	Logger      *slog.Logger
 }
 
 // New returns the handler for everything a node serves on its API address.
@@ -105,6 +107,8 @@ func New(cfg Config) http.Handler {
 		traces:  cfg.Traces,
 		closing: cfg.Closing,
 		log:     cfg.Logger,
+
+		serviceRuns: cfg.ServiceRuns,
 	}
 	guard := gate.Guard{Tokens: cfg.Tokens, Teams: cfg.Teams, Issuers: cfg.Issuers}
 	closed, services := routes(cfg, svc, guard)

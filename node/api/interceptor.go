@@ -66,6 +66,7 @@ func (i interceptor) ended(ctx context.Context, spec connect.Spec, began time.Ti
 // the details that only the operator may see.
 func (s *service) failure(ctx context.Context, method string, err error) *connect.Error {
 	err = stopped(ctx, err)
+	err = s.ownedByService(err)
 	event := audit.From(ctx)
 	event.Fail(err)
 	var known *errcode.Error
@@ -85,6 +86,15 @@ func (s *service) failure(ctx context.Context, method string, err error) *connec
 	out, status := gate.Failure(err)
 	gate.WantStatus(ctx, status)
 	return out
+}
+
+// ownedByService makes the error for a record of another owner permanent if that owner is a running
+// service, which never releases it. The error stays temporary after a crash, because the lease expires.
+func (s *service) ownedByService(err error) error {
+	if s.serviceRuns == nil || !errcode.Has(err, errcode.NotOwner) || !s.serviceRuns() {
+		return err
+	}
+	return errcode.Errorf(errcode.NeedsServer, "this work belongs to the service that runs on the same data folder")
 }
 
 // recovered returns the error for a handler that panicked.

@@ -29,6 +29,8 @@ type service struct {
 	traces  bool
 	closing <-chan struct{}
 	log     *slog.Logger
+
+	serviceRuns func() bool
 }
 
 var _ godwitv1connect.TransferServiceHandler = (*service)(nil)

@@ -87,6 +87,7 @@ const (
 	Overloaded   Code = "server.overloaded"
 	ShuttingDown Code = "server.stopping"
 	NotOwner     Code = "server.not_owner"
+	NeedsServer  Code = "server.required"
 
 	GroupNotFound      Code = "group.not_found"
 	CompletionNotFound Code = "completion.not_found"

@@ -6,6 +6,8 @@ import (
 	"iter"
 	"slices"
 
+	"google.golang.org/protobuf/proto"
+
 	"godwit/actors/internal/access"
 	"godwit/actors/internal/ends"
 	"godwit/actors/internal/entity"
@@ -110,6 +112,10 @@ func (s *Requests) call(ctx context.Context, name, op string, call *recordpb.Syn
 	if err != nil || res.GetId() == "" {
 		return nil, err
 	}
+	return s.decode(name, res)
+}
+
+func (s *Requests) decode(name string, res *recordpb.Sync) (*syncs.State, error) {
 	state, err := record.DecodeSync(res, s.Sealer)
 	if err != nil {
 		return nil, record.Quarantined(syncAt(name), err)
@@ -126,10 +132,31 @@ func (s *Requests) Get(ctx context.Context, name string) (*syncs.State, error) {
 	return s.ask(ctx, name, message.OpGet)
 }
 
+// getOrRead is like Get, but returns the recorded state of a sync whose owner this node cannot ask, as
+// when commands and a service share a data folder.
+func (s *Requests) getOrRead(ctx context.Context, name string) (*syncs.State, error) {
+	state, err := s.Get(ctx, name)
+	if !errcode.Has(err, errcode.NotOwner) {
+		return state, err
+	}
+	rec, failure := s.Records.ReadEntity(ctx, syncAt(name))
+	if failure != nil {
+		return nil, failure
+	}
+	if rec.Body == nil {
+		return nil, errcode.Errorf(errcode.SyncNotFound, "sync %s was removed", namespace.Plain(name))
+	}
+	recorded := &recordpb.Sync{}
+	if err := proto.Unmarshal(rec.Body, recorded); err != nil {
+		return nil, record.Quarantined(syncAt(name), err)
+	}
+	return s.decode(name, recorded)
+}
+
 // List returns the first syncs in the namespace of ctx after a name, and whether there are more.
 // Drafts are included. A sync that was set aside has only its name, and a failed run with the reason.
 func (s *Requests) List(ctx context.Context, after string, limit int) ([]*syncs.State, bool, error) {
-	return entity.Page(ctx, s.Lister, record.KindSync, after, limit, errcode.SyncNotFound, s.Get, func(name string, why *errcode.Error) *syncs.State {
+	return entity.Page(ctx, s.Lister, record.KindSync, after, limit, errcode.SyncNotFound, s.getOrRead, func(name string, why *errcode.Error) *syncs.State {
 		return &syncs.State{Spec: syncs.Spec{Name: name}, Runs: []syncs.Run{{Status: syncs.StatusFailed, Err: why}}}
 	})
 }

@@ -6,6 +6,7 @@ import (
 
 	"godwit/internal/retry"
 	"godwit/storage/backend"
+	"godwit/transfer/errcode"
 	"godwit/transfer/syncs"
 )
 
@@ -35,8 +36,14 @@ func (s *Requests) takeover(ctx context.Context, spec *syncs.Spec, replace bool)
 		switch {
 		case refusal != nil:
 			return nil, refusal
-		case takeover.Busy == "":
+		case takeover.Change != nil:
+			// The list includes syncs of other owners, which cannot hand over their index.
+			if _, err := s.Get(ctx, takeover.Change.Predecessor); errcode.Has(err, errcode.NotOwner) {
+				return nil, err
+			}
 			return takeover.Change, nil
+		case takeover.Busy == "":
+			return nil, nil
 		case takeover.Cancel && !canceled:
 			if _, err := s.Cancel(ctx, takeover.Busy); err != nil {
 				return nil, err
