@@ -28,7 +28,7 @@ func Check(every time.Duration, cron string) *errcode.Error {
 	case every != 0 && cron != "":
 		return errcode.Invalid(errcode.Field, "cron", "a schedule is an interval or a cron expression, not both")
 	case every != 0 && (every < minInterval || every > maxInterval):
-		return errcode.Invalid(errcode.Duration, "every", "the interval is 1 minute to 366 days")
+		return errcode.Invalid(errcode.Duration, "every", "the time between runs must be 1 minute to 366 days, not %s", every)
 	case cron == "":
 		return nil
 	}

@@ -17,7 +17,7 @@ func (c *command) flagTable() []flagGroup {
 				value:  &c.every,
 				in:     createCmd,
 				common: createCmd,
-				usage:  "time from the start of one run to the next, such as 6h or 7d",
+				usage:  "time from the start of one run to the next, such as 6h or 7d; at least 1m",
 			},
 			{
 				name:   "cron",

@@ -158,7 +158,7 @@ func (f *warmFlags) add(cmd *cobra.Command) {
 	fs := cmd.Flags()
 	fs.StringVar(&f.manifest, "manifest", "", "`URL` of the list on a server or in a bucket, or a local file (- for standard input), which is read once")
 	fs.StringVar(&f.to, "to", "", "destination `folder`: a path on the nodes, or s3://bucket/prefix")
-	fs.StringVar(&f.every, "every", "", "`duration` from the start of one run to the next, such as 6h or 7d")
+	fs.StringVar(&f.every, "every", "", "`duration` from the start of one run to the next, such as 6h or 7d; at least 1m")
 	fs.StringVar(&f.cron, "cron", "", "schedule as a cron `expression`, in the nodes' time zone: '0 3 * * *' is every day at 3:00")
 	fs.Int32Var(&f.items, "max-items", 0, "maximum `number` of URLs; the rest of the list is skipped (default 1000)")
 	fs.Var(&f.bytes, "max-bytes", "maximum total size of the files, such as 500G")
