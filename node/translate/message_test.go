@@ -346,7 +346,9 @@ func TestBinaryEnumsOutOfRange(t *testing.T) {
 func TestShownTemplate(t *testing.T) {
 	for text, want := range map[string]string{
 		"{destination}": "{destination}", "{destination}?CANARY": "{destination}", "{name}": "REDACTED",
-		"https://h/{name}?CANARY": "https://h/{name}",
+		"https://h/{name}?CANARY": "https://h/{name}", "https://bob:CANARY@h/a#CANARY": "https://h/a",
+		"s3://bkt/a#1 %41?/": "s3://bkt/a#1 %41?/", "az://bkt/a?b/": "az://bkt/a?b/", "gs://bkt/a#b/": "gs://bkt/a#b/",
+		"file:///a#b?/": "file:///a#b?/",
 	} {
 		if got := shownTemplate(text); got != want {
 			t.Errorf("%s is shown as %s", text, got)
