@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 
 	"godwit/storage/backend"
 	"godwit/transfer/content"
@@ -53,6 +54,13 @@ func (s *Syncer) CopyFolders(ctx context.Context, guard func(context.Context) er
 		}
 	}
 	return gaps
+}
+
+// SourceFolders returns a function that reports whether the source has a selected folder. Its first call
+// lists the source.
+func (s *Syncer) SourceFolders(ctx context.Context) func(path string) bool {
+	list := sync.OnceValue(func() tree { return s.listTree(ctx, s.source) })
+	return func(path string) bool { return list().folders[path] }
 }
 
 // listTree lists the folders of an end.

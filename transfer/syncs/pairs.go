@@ -36,7 +36,7 @@ func (r *Rules) Pairs(source, destination iter.Seq[File], onGap func(Gap)) iter.
 			d, destinationKnown := p.destination.take(path)
 			switch {
 			case !sourceKnown, !destinationKnown, !r.Filter.SelectsPath(path):
-			case s == nil && d == nil && p.entersListedFolder(path):
+			case s == nil && d == nil && p.findsListedFolder(path):
 			case s != nil && r.isMarker(path, s):
 			case !yield(Entry{Path: path, Source: s, Destination: d}):
 				return

@@ -78,13 +78,15 @@ type Input struct {
 	// Hidden reports that the listing of the source omits a path even if the source has it. Such a path
 	// is never deleted. Hidden may be nil.
 	Hidden func(path string) bool
+	// HasFolder reports whether the source has a folder, whose path ends in a slash. It may be nil.
+	HasFolder func(path string) bool
 }
 
 // Plan yields the pages of a run, at least one. An error of the index, or more than MaxPaths paths,
 // ends the plan with an error.
 func Plan(rules *Rules, in Input) iter.Seq2[*Page, error] {
 	return func(yield func(*Page, error) bool) {
-		p := &planner{rules: rules, hidden: in.Hidden, at: in.From, page: &Page{}}
+		p := &planner{rules: rules, hidden: in.Hidden, hasFolder: in.HasFolder, at: in.From, page: &Page{}}
 		p.at = p.at.clone()
 		p.sums = slices.Sorted(maps.Keys(rules.Checksums))
 		p.source = newListing(in.Source, in.From.After, p.gapAt(false))
@@ -114,7 +116,7 @@ func Plan(rules *Rules, in Input) iter.Seq2[*Page, error] {
 
 type planner struct {
 	rules               *Rules
-	hidden              func(path string) bool
+	hidden, hasFolder   func(path string) bool
 	source, destination *listing
 	index               *index
 	at                  Cursor
@@ -245,7 +247,7 @@ func (p *planner) decide(path string, from, to side, last *Entry) {
 	case p.resumeMove(last, from, to):
 		return
 	}
-	if source == nil && destination == nil && p.entersListedFolder(path) {
+	if source == nil && destination == nil && p.findsListedFolder(path) {
 		return
 	}
 	selected := p.rules.Filter.SelectsPath(path)
@@ -295,11 +297,16 @@ func (p *planner) decide(path string, from, to side, last *Entry) {
 	}
 }
 
-// entersListedFolder reports whether a path is a folder of the filter's list that has the next file of
-// the source. A listed folder without files has vanished, like a listed file.
-func (p *planner) entersListedFolder(path string) bool {
-	next := p.source.head
-	return strings.HasSuffix(path, "/") && p.rules.Filter.lists(path) && next != nil && strings.HasPrefix(next.Path, path)
+// findsListedFolder reports whether a path is a folder of the filter's list that the source has.
+// Any other listed folder has vanished, like a listed file.
+func (p *planner) findsListedFolder(path string) bool {
+	if !strings.HasSuffix(path, "/") || !p.rules.Filter.lists(path) {
+		return false
+	}
+	if next := p.source.head; next != nil && strings.HasPrefix(next.Path, path) {
+		return true
+	}
+	return p.hasFolder != nil && p.hasFolder(path)
 }
 
 // errNotFolder returns the error for a path that treats a file or a link as a folder. A local folder is

@@ -42,8 +42,9 @@ func (w *worker) plan(ctx context.Context, c *syncs.StartPlan, report func(any))
 	pageBegan := time.Now()
 	paths := 0
 	input := syncs.Input{
-		Hidden: syncer.HidesSource,
-		From:   c.Run.Cursor,
+		Hidden:    syncer.HidesSource,
+		HasFolder: syncer.SourceFolders(ctx),
+		From:      c.Run.Cursor,
 		Due: func() bool {
 			paths++
 			_, nodes := w.cfg.Place("")

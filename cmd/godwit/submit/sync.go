@@ -212,7 +212,7 @@ func (f syncFollower) reportMissing(ctx context.Context, m *pb.Sync) error {
 	if n == 0 || !f.listsFiles {
 		return nil
 	}
-	text := fmt.Sprintf("the source lacks %d of the paths in --files-from (a folder must have files and end in a slash)", n)
+	text := fmt.Sprintf("the source lacks %d of the paths in --files-from (a folder must end in a slash)", n)
 	if !f.once {
 		f.App.Warn(text + "; for a list: " + f.command("report", m.GetName(), "--only", "vanished"))
 		return nil
