@@ -170,6 +170,66 @@ func TestCopyASelectionWithOddNames(t *testing.T) {
 	})
 }
 
+func TestCopyKeepsEmptyFolders(t *testing.T) {
+	t.Parallel()
+	s := sharedServer(t)
+	name := unique("empty")
+	for _, folder := range []string{"a/empty", "a/other"} {
+		check(t, os.MkdirAll(filepath.Join(s.files, name, folder), 0o700))
+	}
+	check(t, os.Symlink("other", filepath.Join(s.files, name, "a/link")))
+	for _, c := range []struct{ to, items, result string }{
+		{"all", "", "1 skipped"},
+		{"one", "&item=empty/", "no files"},
+		{"gone", "&item=empty/&item=missing/&item=link/", "2 vanished"},
+	} {
+		t.Run(c.to, func(t *testing.T) {
+			to := name + "/" + c.to
+			p := visit(t, s, "#/files/copy"+s.between(name+"/a", to)+c.items)
+			p.press("Dry run")
+			p.press("Copy now")
+			p.shows(".summary", "Completed")
+			p.shows(".runs", c.result)
+			if runs := p.text(".runs"); strings.Contains(runs, "skippedLinks") {
+				t.Errorf("a link counts twice: %s", runs)
+			}
+			empty := s.has(to + "/empty")
+			other := s.has(to + "/other")
+			if !empty || other != (c.items == "") {
+				t.Errorf("empty exists: %v, other exists: %v", empty, other)
+			}
+		})
+	}
+}
+
+func TestSelectAllAndOpenALink(t *testing.T) {
+	t.Parallel()
+	s := sharedServer(t)
+	name := unique("link")
+	s.write(t, name+"/A/sibling", name+"/A /file", name+"/A /sub/deep")
+	check(t, os.Symlink("sub", filepath.Join(s.files, name, "A /link")))
+	p := visit(t, s, "#/files?to="+s.files)
+	p.fill("from", s.files+"/"+name+"/A ")
+	p.press("Open the source")
+	p.shows("#from", "symbolic link, not copied")
+	p.press("Select all")
+	p.shows(".bulk", "2 items selected")
+	p.press("Clear selection")
+	p.shows(".bulk", "Everything")
+	p.open("from", "link")
+	p.shows("#from", "deep")
+}
+
+func TestNameOfAnObjectIsLiteral(t *testing.T) {
+	t.Parallel()
+	p := visit(t, sharedServer(t), "")
+	for at, want := range map[string]string{"s3://bkt/a#1/%41?b": "%41?b", "https://h/%41?b": "A"} {
+		if got := value[string](p, `import('./lib/format.js').then(({ fileName }) => fileName(%q))`, at); got != want {
+			t.Errorf("%s is named %s, want %s", at, got, want)
+		}
+	}
+}
+
 func TestMoveAFolder(t *testing.T) {
 	t.Parallel()
 	s := sharedServer(t)

@@ -57,12 +57,13 @@ class Pane {
         h('input', { name: this.#side, 'aria-label': label, value: this.place, placeholder: 'Path, REMOTE:PATH or URL', spellcheck: 'false', autocapitalize: 'off', autocomplete: 'off' }),
         h('button', { 'aria-label': `Open the ${label.toLowerCase()}` }, 'Open')),
       h('div', { class: 'entries', tabindex: 0, role: 'region', 'aria-label': `${label} folder` }, this.place ? this.#folder(page, selectable) : this.#places(page)),
+      selectable && this.#selectors(page),
       this.#pager(page));
   }
 
   // typed returns the place in the field, which need not have been opened.
   get typed() {
-    const place = asFolder($(`#${this.#side} form input`).value.trim());
+    const place = asFolder($(`#${this.#side} form input`).value.trimStart());
     return place === this.place.replace(/[\r\n]/g, '') ? this.place : place; // a field drops line breaks
   }
 
@@ -71,7 +72,7 @@ class Pane {
   }
 
   #enter(page, text) {
-    const place = asFolder(text.trim());
+    const place = asFolder(text.trimStart());
     if (refuseSecret(page, place)) return;
     if (place === this.place) this.#turnTo(page, []);
     else location.assign(this.#address(page, place));
@@ -116,9 +117,21 @@ class Pane {
     };
     return h('li', { key: entry.rawPath ?? path },
       selectable && h('input', { type: 'checkbox', 'aria-label': `Select ${path}`, checked: this.selected.has(path), disabled: Boolean(obstacle), onchange }),
-      entry.dir && !obstacle ? this.#link(page, below(this.place, path), path) : h('span', { class: 'entry' }, h('bdi', {}, path)),
+      mayBeFolder(entry) ? this.#link(page, asFolder(below(this.place, path)), path) : h('span', { class: 'entry' }, h('bdi', {}, path)),
       h('small', {}, obstacle || (entry.size && bytes(entry.size))),
       h('small', { class: 'modified' }, when(entry.modTime)));
+  }
+
+  #selectors(page) {
+    const { entries = [], more } = this.#listing ?? {};
+    const paths = entries.filter((entry) => !obstacleOf(entry)).map(({ path }) => path);
+    const select = (selection) => {
+      this.selected = new Set(selection);
+      page.draw();
+    };
+    return paths.length > 0 && h('p', { key: 'selectors', class: 'tools' },
+      h('button', { onclick: () => select([...this.selected, ...paths]) }, more || this.#starts.length > 0 ? 'Select this page' : 'Select all'),
+      h('button', { disabled: this.selected.size === 0, onclick: () => select([]) }, 'Clear selection'));
   }
 
   #pager(page) {
@@ -145,10 +158,13 @@ export function refuseSecret(page, place) {
   return refused;
 }
 
-// obstacleOf says why an entry can be neither selected nor opened.
+// obstacleOf says why an entry cannot be selected.
 function obstacleOf({ error, rawPath, link, special }) {
-  return error?.message || (rawPath && 'name is not UTF-8') || (link && 'symbolic link') || (special && 'special file');
+  return error?.message || (rawPath && 'name is not UTF-8') || (link && 'symbolic link, not copied') || (special && 'special file');
 }
+
+// A listing does not say what a symbolic link leads to.
+const mayBeFolder = ({ dir, link, error, rawPath }) => (dir || link) && !error && !rawPath;
 
 // justBefore returns a path after which a listing begins with a name.
 const justBefore = (name) => name.replace(/.$/u, (last) => String.fromCodePoint(last.codePointAt(0) - 1, 0x10ffff));

@@ -1,6 +1,8 @@
-// The syncs that copy, move or sync a folder. Their settings are those of cp -r, mv -r and sync.
+// The syncs that copy, move or sync a folder. Their settings are those of cp -r, mv -r and sync,
+// and they keep empty folders.
 
-import { endpoint, isBucketURL } from '../lib/places.js';
+import { isBucketURL } from '../lib/format.js';
+import { endpoint } from '../lib/places.js';
 import { pageOrigin } from '../syncs/describe.js';
 
 export const verbs = {
@@ -20,15 +22,13 @@ export function settingsOf({ verb, from, to, items, places }, { ifExists, delete
     template: { source: endpoint(from), destination: endpoint(to) },
     filter: { files: items },
     ifExists,
+    emptyDirs: !isBucketURL(places.find(({ place }) => to.startsWith(place))?.url ?? to),
   };
   if (deletes) sync.delete = deletes;
   if (verb !== 'sync') sync.template.labels = { origin: pageOrigin };
   if (verb !== 'move') return sync;
   sync.removeSource = true;
   sync.removeSourceDirs = true;
-  if (items.length === 0) {
-    sync.filter.include = ['**']; // with a filter, the source folder itself stays
-    sync.emptyDirs = !isBucketURL(places.find(({ place }) => to.startsWith(place))?.url ?? to);
-  }
+  if (items.length === 0) sync.filter.include = ['**']; // with a filter, the source folder itself stays
   return sync;
 }

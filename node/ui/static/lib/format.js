@@ -53,8 +53,10 @@ export const inZone = (cron, zone) => (zonePrefix.test(cron) ? cron : `CRON_TZ=$
 const pageAdvice = [
   [/keep both with --backup-suffix \S+ or replace it with --if-exists overwrite/, 'or start again under Files and choose “Replace it”'],
   ['repeat the move with --if-exists overwrite', 'start again under Files and choose “Replace it”'],
-  ['skip it with --exclude and do not use --delete', 'select items that do not contain it and delete nothing'],
-  ["name the files with 'SRC/**' in cp or mv without -r", 'select items that are not named like the folder they leave and delete nothing'],
+  [/source and destination overlap; .* do not use --delete/,
+    'The destination is inside the source. Choose another one, or select items that do not contain it. A sync must also keep the other files there.'],
+  [/source and destination overlap; .* without -r/,
+    'The destination is the source or a folder above it. Choose another one. For a folder above, you can also select items that are not named like the folder they leave. A sync must also keep the other files there.'],
 ];
 
 // withoutFlags replaces advice for the command line where the page has its own way.
@@ -62,8 +64,10 @@ export const withoutFlags = (message) => pageAdvice.reduce((text, [flags, advice
 
 export const count = (n, noun) => `${n.toLocaleString()} ${noun}${n === 1 ? '' : 's'}`;
 
-// tally is "3 new, 1 failed" for { new: 3, changed: 0, failed: 1 }.
-export const tally = (counts) => Object.entries(counts).filter(([, n]) => n > 0).map(([name, n]) => `${n.toLocaleString()} ${name}`).join(', ');
+// tally is "3 new, 1 failed" for { new: 3, changed: 0, failed: 1 }. It omits the parts of the skipped count.
+export const tally = (counts) => Object.entries(counts)
+  .filter(([name, n]) => n > 0 && !/^skipped./.test(name))
+  .map(([name, n]) => `${n.toLocaleString()} ${name}`).join(', ');
 
 // lower and capitalized make an enum value readable, including values of later versions.
 export const lower = (value) => String(value ?? '').toLowerCase().replaceAll('_', ' ');
@@ -78,4 +82,9 @@ export function decoded(part) {
   }
 }
 
-export const fileName = (url) => decoded(url.split(/[?#]/)[0].replace(/\/+$/, '').split('/').pop());
+export const isBucketURL = (url) => /^(s3|az|gs):\/\//i.test(url);
+
+const lastName = (path) => path.replace(/\/+$/, '').split('/').pop();
+
+// The key of an object is literal.
+export const fileName = (url) => (isBucketURL(url) ? lastName(url) : decoded(lastName(url.split(/[?#]/)[0])));

@@ -1,10 +1,9 @@
 // A place is written as on the command line: an absolute path, REMOTE:PATH, or a URL.
 
 import { listAll } from './api.js';
+import { isBucketURL } from './format.js';
 import { caller } from './session.js';
 import { stream } from './stream.js';
-
-export const isBucketURL = (url) => /^(s3|az|gs):\/\//i.test(url);
 
 // Paths, paths in remotes and the keys of objects are literal.
 export const isEncoded = (place) => /^\w+:\/\//.test(place) && !isBucketURL(place);
