@@ -155,7 +155,7 @@ func shownURL(url string) string {
 	if url == "" {
 		return ""
 	}
-	return place.ShownLocation(url)
+	return place.RedactURL(url)
 }
 
 func sizeOf(n int64) *int64 {

@@ -70,11 +70,11 @@ func fromTemplate(spec *request.Spec) *pb.Transfer {
 	return m
 }
 
-// shownTemplate is place.ShownLocation for a text that may begin with a variable.
+// shownTemplate is place.RedactURL for a text that may begin with a variable.
 func shownTemplate(url string) string {
 	rest, found := strings.CutPrefix(url, memberDestination)
 	if !found {
-		return place.ShownLocation(url)
+		return place.RedactURL(url)
 	}
 	if i := strings.IndexAny(rest, "?#"); i >= 0 {
 		rest = rest[:i]

@@ -12,13 +12,20 @@ const redacted = "REDACTED"
 // RedactURL returns a URL that is safe to display, without userinfo, query, fragment and characters
 // that a terminal would interpret. It accepts any string, but removes most of a string that is not
 // clearly a URL.
+//
+// The key of an object is literal, and stays whole: a question mark or a control character belongs to
+// its name, so a terminal needs it escaped.
 func RedactURL(raw string) string {
 	scheme, rest, found := strings.Cut(raw, "://")
 	if !found || !chars.Only(scheme, "+.-") {
 		return redacted
 	}
-	if SchemeNamed(scheme).IsLocal() {
+	bucket, _, _ := strings.Cut(rest, "/")
+	switch s := SchemeNamed(scheme); {
+	case s.IsLocal():
 		return chars.Printable(raw)
+	case s.HasBuckets() && !strings.ContainsAny(bucket, ":@?#"):
+		return chars.EscapeInvalid(raw)
 	}
 	authority, target := cutAuthority(rest)
 	if i := strings.LastIndexByte(authority, '@'); i >= 0 {
@@ -37,13 +44,4 @@ func RedactURL(raw string) string {
 		return chars.Printable(raw) // no copy in the usual case
 	}
 	return scheme + "://" + chars.Printable(authority+target)
-}
-
-// ShownLocation is [RedactURL] for either end of a transfer. The key of an object is
-// literal: a question mark or a control character belongs to its name, so a terminal needs it escaped.
-func ShownLocation(raw string) string {
-	if SchemeOf(raw).HasBuckets() {
-		return chars.EscapeInvalid(raw)
-	}
-	return RedactURL(raw)
 }
