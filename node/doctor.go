@@ -174,16 +174,9 @@ func (d *doctor) files(cfg config.Config) {
 // addresses attempts to listen on the node's addresses, unless a node is already running.
 func (d *doctor) addresses(cfg config.Config) {
 	const area = "addresses"
-	path := filepath.Join(cfg.DataDir, serveLock)
-	if _, err := os.Stat(path); err == nil { // never made here: it might be another user's than the node's
-		lock, err := tryLock(path)
-		if errors.Is(err, errLocked) {
-			d.add(area, "listen", SeverityOK, "a node runs on this data folder")
-			return
-		}
-		if err == nil {
-			_ = lock.Close()
-		}
+	if serviceRuns(cfg.DataDir) {
+		d.add(area, "listen", SeverityOK, "a node runs on this data folder")
+		return
 	}
 	for _, addr := range []struct{ key, value string }{
 		{"api-addr", cfg.APIAddr}, {"remote-addr", cfg.RemoteAddr}, {"gossip-addr", cfg.GossipAddr},

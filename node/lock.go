@@ -5,6 +5,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"time"
 
 	"godwit/node/config"
 	"godwit/storage/disk"
@@ -40,12 +41,18 @@ func lockDataDir(dir string) (io.Closer, error) {
 }
 
 // serviceRuns reports whether `serve` runs on a data dir.
-func serviceRuns(dir string) bool {
-	lock, err := tryLock(filepath.Join(dir, serveLock))
-	if err == nil {
-		_ = lock.Close() // nothing was written
+func serviceRuns(dir string) bool { return isLocked(filepath.Join(dir, serveLock)) }
+
+// isLocked probes a lock file with a shared lock, which other probes do not take for an owner. It does
+// not create the file, because the node may run as another user.
+func isLocked(path string) bool {
+	f, err := os.Open(path)
+	if err != nil {
+		return false
 	}
-	return errors.Is(err, errLocked)
+	free, err := disk.TryRLock(f)
+	_ = fileLock{f}.Close() // nothing was written
+	return err == nil && !free
 }
 
 // lockAll keeps both commands and `serve` from running a node on a data dir, or fails with [ErrInUse].
@@ -74,6 +81,12 @@ func (l locks) Close() (err error) {
 	return err
 }
 
+// How long tryLock waits for the probes of [isLocked] to end, and how often it tries.
+const (
+	probeLockTimeout = 2 * time.Second
+	probeLockPoll    = 5 * time.Millisecond
+)
+
 // tryLock locks a lock file, or fails with errLocked. The lock is released by Close, or when the
 // process ends for any reason.
 func tryLock(path string) (io.Closer, error) {
@@ -82,6 +95,11 @@ func tryLock(path string) (io.Closer, error) {
 		return nil, err
 	}
 	free, err := disk.TryLock(f)
+	deadline := time.Now().Add(probeLockTimeout)
+	for err == nil && !free && !isLocked(path) && time.Now().Before(deadline) {
+		time.Sleep(probeLockPoll)
+		free, err = disk.TryLock(f)
+	}
 	if err == nil && !free {
 		err = errLocked
 	}

@@ -16,5 +16,8 @@ func Lock(*os.File) error { return errNoLocks }
 // TryLock is not available here.
 func TryLock(*os.File) (bool, error) { return false, errNoLocks }
 
+// TryRLock is not available here.
+func TryRLock(*os.File) (bool, error) { return false, errNoLocks }
+
 // Unlock is not available here.
 func Unlock(*os.File) error { return errNoLocks }

@@ -14,8 +14,13 @@ import (
 func Lock(f *os.File) error { return flock(f, unix.LOCK_EX) }
 
 // TryLock takes the exclusive lock of f and returns whether it was free.
-func TryLock(f *os.File) (bool, error) {
-	err := flock(f, unix.LOCK_EX|unix.LOCK_NB)
+func TryLock(f *os.File) (bool, error) { return tryFlock(f, unix.LOCK_EX) }
+
+// TryRLock takes a shared lock of f and returns whether nobody had the exclusive one.
+func TryRLock(f *os.File) (bool, error) { return tryFlock(f, unix.LOCK_SH) }
+
+func tryFlock(f *os.File, how int) (bool, error) {
+	err := flock(f, how|unix.LOCK_NB)
 	if errors.Is(err, unix.EWOULDBLOCK) {
 		return false, nil
 	}
