@@ -1,6 +1,10 @@
 package place
 
-import "time"
+import (
+	"slices"
+	"strings"
+	"time"
+)
 
 // Network has the network settings for a server. All of them are secret: proxies have passwords,
 // and there may be a private key.
@@ -35,4 +39,13 @@ type Network struct {
 // cannot lead a secret to someone else.
 func (n Network) WithoutRouting() Network {
 	return Network{DigestOnly: n.DigestOnly, FirstByteTimeout: n.FirstByteTimeout}
+}
+
+// HostKeyProblem returns why no server can match a value of [Network.HostKey], or "".
+func HostKeyProblem(hostKey string) string {
+	isFingerprint := func(pin string) bool { return strings.HasPrefix(strings.TrimSpace(pin), "SHA256:") }
+	if hostKey == "" || slices.ContainsFunc(strings.Split(hostKey, ","), isFingerprint) {
+		return ""
+	}
+	return "give only the fingerprint of the host key, SHA256:…, which 'ssh-keygen -lf KEY.pub' prints"
 }

@@ -172,9 +172,9 @@ func (r *Remote) checkLogin() *errcode.Error {
 	case r.HostKey != "" && !scheme.SSH:
 		field = "hostKey"
 		problem = "a host key applies to sftp:// URLs only"
-	case r.HostKey != "" && !strings.Contains(r.HostKey, "SHA256:"):
+	case place.HostKeyProblem(r.HostKey) != "":
 		field = "hostKey"
-		problem = "give the fingerprint of the host key, SHA256:…, which 'ssh-keygen -lf KEY.pub' prints"
+		problem = place.HostKeyProblem(r.HostKey)
 	case r.Authorities != "" && (scheme.SSH || (scheme.IsStore() && r.S3.Endpoint == "")):
 		field = "caCertificates"
 		problem = "CA certificates apply to servers with TLS only; an object store needs an endpoint for them"

@@ -76,6 +76,7 @@ func TestInvalidRemotes(t *testing.T) {
 		"dots":                {Remote{Root: "sftp://h/a/../"}, errcode.PathEscape},
 		"key for SFTP":        {Remote{Root: "sftp://h/", Secret: key}, errcode.RemoteInvalid},
 		"whole host key":      {Remote{Root: "sftp://h/", HostKey: "ssh-ed25519 AAAACANARY"}, errcode.RemoteInvalid},
+		"line of ssh-keygen":  {Remote{Root: "sftp://h/", HostKey: "256 SHA256:abc bob (ED25519)"}, errcode.RemoteInvalid},
 		"half a key":          {Remote{Root: "s3://data", Secret: Secret{SecretAccessKey: "CANARY"}}, errcode.RemoteInvalid},
 		"key and profile":     {Remote{Root: "s3://data", Secret: key, S3: place.S3{Profile: "p"}}, errcode.RemoteInvalid},
 		"no user":             {Remote{Root: "ftp://h/", Secret: Secret{Password: "CANARY"}}, errcode.RemoteInvalid},

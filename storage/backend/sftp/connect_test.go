@@ -128,6 +128,9 @@ func TestPinnedKeyOfAnyType(t *testing.T) {
 	connection{
 		config: personal, network: place.Network{HostKey: "SHA256:other"}, code: errcode.HostKey, says: []string{pin, ssh.FingerprintSHA256(s.HostKey)},
 	}.try(t, "none of the keys", s.Addr)
+	connection{
+		config: personal, network: place.Network{HostKey: "ssh-ed25519 AAAA"}, code: errcode.HostKey, says: []string{"ssh-keygen"},
+	}.try(t, "no fingerprint", s.Addr)
 	if n := s.Logins.Load(); n != 1 {
 		t.Errorf("%d logins", n)
 	}

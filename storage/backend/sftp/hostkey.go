@@ -9,6 +9,7 @@ import (
 	"golang.org/x/crypto/ssh"
 
 	"godwit/transfer/errcode"
+	"godwit/transfer/place"
 )
 
 // maxPinnedTypes limits the number of servers whose pinned key type is remembered.
@@ -35,6 +36,9 @@ var errNotPinned = errors.New("the host key is not pinned")
 func (c *Client) newVerifier(h hop, algorithms []string) (v *verifier, err error) {
 	v = &verifier{client: c, hop: h}
 	var preferred []string
+	if problem := place.HostKeyProblem(v.pins()); problem != "" {
+		return nil, errcode.Errorf(errcode.HostKey, "%s", problem)
+	}
 	if v.pins() == "" || h.jump {
 		if v.known, err = readKnownHosts(union(h.KnownHostsFiles, c.config.KnownHosts), h); err != nil {
 			return nil, err
