@@ -473,3 +473,20 @@ func TestAddOffersPlacesAndRecognizesAFolder(t *testing.T) {
 	p.shows(".summary", "Completed")
 	s.wantFiles(t, "", map[string]string{"a_" + name: name, name + "-remote/a_" + name: name, name + "-remote/all/" + name: name})
 }
+
+func TestPreviewKeepsSpacesInNames(t *testing.T) {
+	t.Parallel()
+	s := sharedServer(t)
+	name := unique("spaces")
+	s.write(t, name+"/from/a  b", name+"/to/a  b")
+	p := visit(t, s, "#/files")
+	p.open("from", s.files+"/", name+"/", "from/")
+	p.shows("#from", "a  b")
+	p.open("to", s.files+"/", name+"/", "to/")
+	p.shows("#to", "a  b")
+	p.press("Select all")
+	p.press("Sync …")
+	p.shows("dl", "a  b")
+	p.press("Dry run")
+	p.shows(".changed", "a  b")
+}

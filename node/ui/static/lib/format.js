@@ -54,9 +54,9 @@ const pageAdvice = [
   [/keep both with --backup-suffix \S+ or replace it with --if-exists overwrite/, 'or start again under Files and choose “Replace it”'],
   ['repeat the move with --if-exists overwrite', 'start again under Files and choose “Replace it”'],
   [/source and destination overlap; .* do not use --delete/,
-    'The destination is inside the source. Choose another one, or select items that do not contain it. A sync must also keep the other files there.'],
+    'The destination is inside the source. Choose another one, or select items that do not contain it. A sync that deletes files is not possible there.'],
   [/source and destination overlap; .* without -r/,
-    'The destination is the source or a folder above it. Choose another one. For a folder above, you can also select items that are not named like the folder they leave. A sync must also keep the other files there.'],
+    'The destination is the source or a folder above it. Choose another one. For a folder above, you can also select items that are not named like the folder they leave. A sync that deletes files is not possible there.'],
 ];
 
 // withoutFlags replaces advice for the command line where the page has its own way.
