@@ -77,6 +77,7 @@ func (c *command) cp(ctx context.Context, args []string) error {
 		return err
 	}
 	return c.Target.With(ctx, c.App, func(s *session.Session) error {
+		c.warnOfMissingColon(ctx, s, args[last])
 		if err := c.checkTargets(ctx, s, all); err != nil {
 			return err
 		}

@@ -55,7 +55,10 @@ func (c *command) syncFolders(ctx context.Context, args []string) error {
 	if err != nil {
 		return err
 	}
-	return c.Target.With(ctx, c.App, func(s *session.Session) error { return submit.RunSync(ctx, &c.Job, s, want) })
+	return c.Target.With(ctx, c.App, func(s *session.Session) error {
+		c.warnOfMissingColon(ctx, s, args[1])
+		return submit.RunSync(ctx, &c.Job, s, want)
+	})
 }
 
 func newSyncCreate(a *cli.App) *cobra.Command {
@@ -89,6 +92,7 @@ func (c *command) createSync(ctx context.Context, args []string) error {
 	want.Name = args[0]
 	a := c.App
 	return c.Target.With(ctx, a, func(s *session.Session) error {
+		c.warnOfMissingColon(ctx, s, args[2])
 		if want.GetDryRun() {
 			return submit.RunSync(ctx, &c.Job, s, want)
 		}
