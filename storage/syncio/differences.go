@@ -169,7 +169,7 @@ func (s *Syncer) compareFolders(ctx context.Context, report func([]Finding) erro
 			failure = atPlace(false, s.source.folder, gap.Err)
 		}
 	}
-	for e := range s.rules.Pairs(s.ListSource(ctx, ""), s.ListDestination(ctx, ""), onGap) {
+	for e := range s.rules.Pairs(s.ListSource(ctx, ""), s.ListDestination(ctx, ""), s.SourceFolders(ctx), onGap) {
 		add(e)
 		if failure != nil {
 			break

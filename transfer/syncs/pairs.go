@@ -11,8 +11,8 @@ import (
 
 // Pairs merges two listings, and yields an entry with the two versions for each selected path. A path of
 // the filter's list that neither listing has gets no version. A folder that cannot be listed is passed to
-// onGap, and the paths that it may have are omitted.
-func (r *Rules) Pairs(source, destination iter.Seq[File], onGap func(Gap)) iter.Seq[Entry] {
+// onGap, and the paths that it may have are omitted. hasFolder is as in [Input].
+func (r *Rules) Pairs(source, destination iter.Seq[File], hasFolder func(string) bool, onGap func(Gap)) iter.Seq[Entry] {
 	return func(yield func(Entry) bool) {
 		broken := false
 		gapAt := func(destination bool) func(string, *errcode.Error) {
@@ -21,7 +21,7 @@ func (r *Rules) Pairs(source, destination iter.Seq[File], onGap func(Gap)) iter.
 				onGap(Gap{Folder: folder, AtDestination: destination, Err: err})
 			}
 		}
-		p := &planner{rules: r, index: &index{}}
+		p := &planner{rules: r, hasFolder: hasFolder, index: &index{}}
 		p.source = newListing(source, "", gapAt(false))
 		defer p.source.stop()
 		p.destination = newListing(destination, "", gapAt(true))
