@@ -263,7 +263,7 @@ func (m *machine) request(whole bool) {
 	}
 	m.addAttempt(Attempt{
 		Time:   m.c.Now,
-		URL:    place.RedactURL(m.Server().URL()),
+		URL:    place.ShownLocation(m.Server().URL()),
 		Node:   m.c.Node,
 		Offset: offset,
 		Whole:  whole,

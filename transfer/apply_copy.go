@@ -37,7 +37,7 @@ func (m *machine) prepareSource() {
 // openSource requests the source from its first byte. If whole is true, the request has no range.
 func (m *machine) openSource(whole bool) {
 	whole = whole || m.Spec.MayGrow(m.Spec.Source.Place) || m.fallback(FallbackWhole) != nil
-	m.addAttempt(Attempt{Time: m.c.Now, URL: place.RedactURL(m.Spec.Source.URL()), Node: m.c.Node, Whole: whole})
+	m.addAttempt(Attempt{Time: m.c.Now, URL: place.ShownLocation(m.Spec.Source.URL()), Node: m.c.Node, Whole: whole})
 	m.do(Open{URL: m.Spec.Source.URL(), Whole: whole})
 }
 
@@ -114,7 +114,7 @@ func (m *machine) sendSource(size int64) {
 		return
 	}
 	m.persist()
-	m.addAttempt(Attempt{Time: m.c.Now, URL: place.RedactURL(m.Spec.Destination.URL()), Node: m.c.Node})
+	m.addAttempt(Attempt{Time: m.c.Now, URL: place.ShownLocation(m.Spec.Destination.URL()), Node: m.c.Node})
 	m.sendNext()
 }
 

@@ -36,7 +36,7 @@ func (m *machine) beginSending() {
 	if !m.AwaitsSource() || m.Spec.Destination.Scheme().ServesFiles() {
 		m.addAttempt(Attempt{
 			Time:   m.c.Now,
-			URL:    place.RedactURL(m.Spec.Destination.URL()),
+			URL:    place.ShownLocation(m.Spec.Destination.URL()),
 			Node:   m.c.Node,
 			Offset: m.Session.Offset,
 		})

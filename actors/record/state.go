@@ -155,7 +155,7 @@ func shownURL(url string) string {
 	if url == "" {
 		return ""
 	}
-	return place.RedactURL(url)
+	return place.ShownLocation(url)
 }
 
 func sizeOf(n int64) *int64 {

@@ -297,7 +297,7 @@ func decodeSending(s *transfer.State, b *recordpb.Transfer, secret *recordpb.Sec
 // ShownDestination returns the destination without secrets.
 func ShownDestination(s *request.Spec) string {
 	if s.Direction == request.Upload {
-		return place.RedactURL(s.Destination.URL())
+		return place.ShownLocation(s.Destination.URL())
 	}
 	return s.Destination.URL()
 }

@@ -19,7 +19,7 @@ func fillAfter(m *pb.Transfer, st *transfer.State) {
 	m.AttentionDeadline = moment(st.AttentionDeadline)
 	m.AttemptHistory = attempts(namespace.Of(spec.ID), st.History)
 	if !spec.BodySource.IsZero() {
-		m.BodySource = &pb.Endpoint{Url: place.RedactURL(spec.BodySource.URL())}
+		m.BodySource = &pb.Endpoint{Url: place.ShownLocation(spec.BodySource.URL())}
 	}
 	if !spec.ContinueFrom.IsZero() {
 		m.ContinueFrom = &pb.Endpoint{Url: spec.ContinueFrom.URL()}
@@ -34,7 +34,7 @@ func attempts(ns string, in []transfer.Attempt) []*pb.Attempt {
 	for _, a := range in {
 		m := &pb.Attempt{
 			Time:       moment(a.Time),
-			Url:        place.RedactURL(a.URL),
+			Url:        place.ShownLocation(a.URL),
 			StatusCode: int32(a.Status),
 			Offset:     a.Offset,
 			Node:       a.Node,

@@ -57,7 +57,7 @@ func end(url string) *pb.Endpoint {
 	if url == "" {
 		return nil
 	}
-	return &pb.Endpoint{Url: place.RedactURL(url)}
+	return &pb.Endpoint{Url: place.ShownLocation(url)}
 }
 
 // fillOptional sets the optional fields that have a value.

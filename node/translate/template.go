@@ -70,11 +70,11 @@ func fromTemplate(spec *request.Spec) *pb.Transfer {
 	return m
 }
 
-// shownTemplate is place.RedactURL for a text that may begin with a variable.
+// shownTemplate is place.ShownLocation for a text that may begin with a variable.
 func shownTemplate(url string) string {
 	rest, found := strings.CutPrefix(url, memberDestination)
 	if !found {
-		return place.RedactURL(url)
+		return place.ShownLocation(url)
 	}
 	if i := strings.IndexAny(rest, "?#"); i >= 0 {
 		rest = rest[:i]

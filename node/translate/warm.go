@@ -124,7 +124,7 @@ func ToWarmSet(s warm.State) *pb.WarmSet {
 
 func toWarmItem(ns string, i *warm.Item) *pb.WarmItem {
 	m := &pb.WarmItem{
-		Url:      place.RedactURL(i.URL),
+		Url:      place.ShownLocation(i.URL),
 		Outcome:  enumValue[pb.WarmItem_Outcome](pb.WarmItem_Outcome_value, string(i.Outcome)),
 		Transfer: namespace.Plain(i.Transfer),
 	}

@@ -101,7 +101,7 @@ func shownName(url string) string {
 	if place.SchemeOf(url).IsStore() {
 		return place.NameInStore(url)
 	}
-	return place.RedactURL(url)
+	return place.ShownLocation(url)
 }
 
 // Remotes finds remotes by name. Errors are of type *errcode.Error.

@@ -61,7 +61,7 @@ func (p Place) IsZero() bool { return p.url == "" }
 func (p Place) URL() string { return p.url }
 
 // Shown returns the URL without its secrets.
-func (p Place) Shown() string { return RedactURL(p.url) }
+func (p Place) Shown() string { return ShownLocation(p.url) }
 
 // Scheme returns the scheme, which says what the place can do.
 func (p Place) Scheme() Scheme {

@@ -12,20 +12,13 @@ const redacted = "REDACTED"
 // RedactURL returns a URL that is safe to display, without userinfo, query, fragment and characters
 // that a terminal would interpret. It accepts any string, but removes most of a string that is not
 // clearly a URL.
-//
-// The key of an object is literal, and stays whole: a question mark or a control character belongs to
-// its name, so a terminal needs it escaped.
 func RedactURL(raw string) string {
 	scheme, rest, found := strings.Cut(raw, "://")
 	if !found || !chars.Only(scheme, "+.-") {
 		return redacted
 	}
-	bucket, _, _ := strings.Cut(rest, "/")
-	switch s := SchemeNamed(scheme); {
-	case s.IsLocal():
+	if SchemeNamed(scheme).IsLocal() {
 		return chars.Printable(raw)
-	case s.HasBuckets() && !strings.ContainsAny(bucket, ":@?#"):
-		return chars.EscapeInvalid(raw)
 	}
 	authority, target := cutAuthority(rest)
 	if i := strings.LastIndexByte(authority, '@'); i >= 0 {
@@ -44,4 +37,15 @@ func RedactURL(raw string) string {
 		return chars.Printable(raw) // no copy in the usual case
 	}
 	return scheme + "://" + chars.Printable(authority+target)
+}
+
+// ShownLocation is [RedactURL] for either end of a transfer. The key of an object is
+// literal: a question mark or a control character belongs to its name, so a terminal needs it escaped.
+func ShownLocation(raw string) string {
+	_, rest, _ := strings.Cut(raw, "://")
+	bucket, _, _ := strings.Cut(rest, "/")
+	if SchemeOf(raw).HasBuckets() && !strings.ContainsAny(bucket, ":@?#") {
+		return chars.EscapeInvalid(raw)
+	}
+	return RedactURL(raw)
 }

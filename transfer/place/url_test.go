@@ -159,28 +159,38 @@ func checkAgainstNetURL(t *testing.T, canonical string) {
 	}
 }
 
+func TestShownLocation(t *testing.T) {
+	for in, want := range map[string]string{
+		"s3://bucket/a#1?b@c":            "s3://bucket/a#1?b@c",
+		"s3://bucket?access=secret":      "s3://bucket",
+		"s3://id:secret@bucket/a?secret": "s3://bucket/a",
+		"s3://id:sec/ret@bucket/a":       "s3://REDACTED",
+		"https://h/a?token=secret":       "https://h/a",
+	} {
+		if got := ShownLocation(in); got != want {
+			t.Errorf("%q: got %q, want %q", in, got, want)
+		}
+	}
+}
+
 func TestRedactURL(t *testing.T) {
 	for in, want := range map[string]string{
-		"https://h/a/b?token=secret#frag":  "https://h/a/b",
-		"https://user:secret@h:8443/a":     "https://h:8443/a",
-		"https://user:sec@ret@h/a":         "https://h/a",
-		"https://user:sec?ret@h/a":         "https://REDACTED",
-		"https://user:sec/ret@h/a":         "https://REDACTED",
-		"https://user:sec#ret@h/a":         "https://REDACTED",
-		`https://user:secret\@h/a`:         "https://h/a",
-		"https://h#secret":                 "https://h",
-		"https://?secret":                  "https://REDACTED",
-		"user:secret@host":                 "REDACTED",
-		"secret":                           "REDACTED",
-		"":                                 "REDACTED",
-		"https://h/\x1b[31m":               "https://h/\uFFFD[31m",
-		"https://[2001:db8::1]:8443/x":     "https://[2001:db8::1]:8443/x",
-		"file:///data/a?b":                 "file:///data/a?b",
-		"s3://bucket?access=secret&region": "s3://bucket",
-		"s3://id:secret@bucket/a?secret":   "s3://bucket/a",
-		"s3://id:sec/ret@bucket/a":         "s3://REDACTED",
-		"s3://bucket/a#1?b@c":              "s3://bucket/a#1?b@c",
-		"az://":                            "az://",
+		"https://h/a/b?token=secret#frag":         "https://h/a/b",
+		"https://user:secret@h:8443/a":            "https://h:8443/a",
+		"https://user:sec@ret@h/a":                "https://h/a",
+		"https://user:sec?ret@h/a":                "https://REDACTED",
+		"https://user:sec/ret@h/a":                "https://REDACTED",
+		"https://user:sec#ret@h/a":                "https://REDACTED",
+		`https://user:secret\@h/a`:                "https://h/a",
+		"https://h#secret":                        "https://h",
+		"https://?secret":                         "https://REDACTED",
+		"user:secret@host":                        "REDACTED",
+		"secret":                                  "REDACTED",
+		"":                                        "REDACTED",
+		"https://h/\x1b[31m":                      "https://h/\uFFFD[31m",
+		"https://[2001:db8::1]:8443/x":            "https://[2001:db8::1]:8443/x",
+		"file:///data/a?b":                        "file:///data/a?b",
+		"s3://bucket/prefix?access=secret&region": "s3://bucket/prefix",
 	} {
 		if got := RedactURL(in); got != want {
 			t.Errorf("%q: got %q, want %q", in, got, want)

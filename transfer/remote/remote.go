@@ -239,7 +239,7 @@ func (r *Remote) Allow(a place.Account, url string, write bool) *errcode.Error {
 		e.Message = "remote " + r.Name + " is at another server than when the transfer was created"
 	case !r.Contains(url):
 		e.Code = errcode.RemoteOutside
-		e.Message = "the URL is not below " + place.RedactURL(r.Root) + ", the root of remote " + r.Name
+		e.Message = "the URL is not below " + place.ShownLocation(r.Root) + ", the root of remote " + r.Name
 	case write && r.ReadOnly:
 		e.Code = errcode.RemoteReadOnly
 		e.Message = "remote " + r.Name + " is read-only"

@@ -78,7 +78,7 @@ func follow(e place.End, r *remote.Remote) (place.End, *errcode.Error) {
 	}
 	if !r.Contains(url) {
 		return e, errcode.Errorf(errcode.RemoteOutside, "%s is no longer below %s, the root of remote %s; change the remote, or create the sync again",
-			place.RedactURL(e.URL()), place.RedactURL(r.Root), r.Name)
+			place.ShownLocation(e.URL()), place.ShownLocation(r.Root), r.Name)
 	}
 	e.Place = place.Of(url)
 	e.Account = r.Account()

@@ -175,7 +175,7 @@ func (in *Intake) lastDownload(ctx context.Context, spec *request.Spec) (*record
 // spec, or "" if it is unknown.
 func (in *Intake) LastType(ctx context.Context, spec *request.Spec) string {
 	last, err := in.lastDownload(ctx, spec)
-	if err != nil || last == nil || place.RedactURL(last.State.Spec.Source.URL()) != place.RedactURL(spec.Source.URL()) {
+	if err != nil || last == nil || place.ShownLocation(last.State.Spec.Source.URL()) != place.ShownLocation(spec.Source.URL()) {
 		return ""
 	}
 	return last.State.Response.ContentType()

@@ -39,7 +39,7 @@ func (c *command) resolveChecksum() error {
 // shownDocument returns the path of a document, or its URL without secrets.
 func shownDocument(at string) string {
 	if isSource(at) {
-		return place.RedactURL(at)
+		return place.ShownLocation(at)
 	}
 	return at
 }

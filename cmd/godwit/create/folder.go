@@ -120,7 +120,7 @@ func (c *command) folderBeside(e end, endName, value, flag string) (string, erro
 	}
 	if e.Scheme().IsRemote() && folder.Scheme().IsLocal() && e.remote == "" && flag == "--archive-dir" {
 		return "", cli.Usagef("%s is a local path, but must be on the server of %s; give a URL, such as %s",
-			flag, endName, urlIn(place.RedactURL(e.URL()), path.Base(value)))
+			flag, endName, urlIn(place.ShownLocation(e.URL()), path.Base(value)))
 	}
 	if folder.remote != e.remote {
 		return "", cli.Usagef("%s and %s must both be in the same remote, or in none", flag, endName)

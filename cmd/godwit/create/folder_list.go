@@ -69,7 +69,7 @@ func withoutURLs(source *pb.Endpoint, lines []string) ([]string, error) {
 		file := place.Of(bare)
 		if !folder.Contains(file) || slices.Contains(strings.Split(file.Path(), "/"), "..") {
 			return nil, cli.Usagef("--files-from: %s is not below the source %s; list paths that are relative to the source",
-				cli.Printable(place.RedactURL(bare)), folder.Shown())
+				cli.Printable(place.ShownLocation(bare)), folder.Shown())
 		}
 		lines[i] = "/" + strings.TrimPrefix(file.Path(), "/")
 	}

@@ -53,7 +53,7 @@ func (c *command) singleRun(ctx context.Context, source, destination string, w *
 	}
 	// Give this sync its own name, so that it does not affect the settings and runs of other syncs
 	// between these folders.
-	identity := []string{from.GetRemote(), place.RedactURL(from.GetUrl()), to.GetRemote(), place.RedactURL(to.GetUrl())}
+	identity := []string{from.GetRemote(), place.ShownLocation(from.GetUrl()), to.GetRemote(), place.ShownLocation(to.GetUrl())}
 	identity = append(identity, want.GetFilter().GetInclude()...)
 	identity = append(identity, want.GetFilter().GetFiles()...)
 	sum := sha256.Sum256(fmt.Appendf(nil, "%q", identity))

@@ -108,7 +108,7 @@ func (c *command) ls(ctx context.Context, args []string) error {
 		err := c.App.PrintEntries(entries, c.listStyle)
 		switch errcode.Code(client.CodeOf(err)) {
 		case errcode.SourceMissing, errcode.NotFolder, errcode.ListDenied, errcode.ListFailed, errcode.Status:
-			return cli.WithLocation(err, cli.ShownPlace(place.RedactURL(folder.URL())))
+			return cli.WithLocation(err, cli.ShownPlace(place.ShownLocation(folder.URL())))
 		}
 		return err
 	})

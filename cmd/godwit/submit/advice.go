@@ -65,7 +65,7 @@ func shownPlace(e *pb.Endpoint) string {
 	if e.GetUrl() == "" {
 		return ""
 	}
-	return cli.ShownPlace(place.RedactURL(e.GetUrl()))
+	return cli.ShownPlace(place.ShownLocation(e.GetUrl()))
 }
 
 // withSubject puts a URL or path before a message that does not contain it yet.

@@ -13,8 +13,8 @@ func (j *Job) Preview(all []*pb.Transfer) error {
 	list := &pb.ListTransfersResponse{}
 	for _, t := range all {
 		list.Transfers = append(list.Transfers, &pb.Transfer{
-			Source:       &pb.Endpoint{Url: place.RedactURL(t.GetSource().GetUrl())},
-			Destination:  &pb.Endpoint{Url: place.RedactURL(uploadedURL(t))},
+			Source:       &pb.Endpoint{Url: place.ShownLocation(t.GetSource().GetUrl())},
+			Destination:  &pb.Endpoint{Url: place.ShownLocation(uploadedURL(t))},
 			RemoveSource: t.GetRemoveSource(),
 		})
 	}
