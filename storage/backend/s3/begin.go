@@ -263,22 +263,20 @@ func (s *Backend) isEmpty(ctx context.Context, name, bucket, key, id string) (bo
 
 // retryRead sends a request that changes nothing, with retries.
 func (s *Backend) retryRead(ctx context.Context, op, name string, send func(context.Context, *exchange) error) error {
-	return s.retryReadWithin(ctx, objectTimeout, op, name, send)
+	return objstore.Retry(ctx, func() error { return readWithin(ctx, objectTimeout, op, name, send) })
 }
 
-// retryReadWithin is like retryRead, with a timeout for each attempt.
-func (s *Backend) retryReadWithin(
+// readWithin makes one attempt at a request that changes nothing.
+func readWithin(
 	ctx context.Context, timeout time.Duration, op, name string, send func(context.Context, *exchange) error,
 ) error {
-	return objstore.Retry(ctx, func() error {
-		ctx, cancel := context.WithTimeout(ctx, timeout)
-		defer cancel()
-		ctx, t := newExchange(ctx, name)
-		if err := send(ctx, t); err != nil {
-			return t.fail(op, name, kindRead, err)
-		}
-		return nil
-	})
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	ctx, t := newExchange(ctx, name)
+	if err := send(ctx, t); err != nil {
+		return t.fail(op, name, kindRead, err)
+	}
+	return nil
 }
 
 // Abort implements [backend.PartWriter].

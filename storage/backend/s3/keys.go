@@ -29,6 +29,9 @@ const (
 	// listTimeout is how long a page may take by default. A server on hard disks needs minutes for a
 	// large folder.
 	listTimeout = 5 * time.Minute
+	// firstListTimeout applies instead until an attempt has timed out, so that a lost response does not
+	// hold up a listing for that long.
+	firstListTimeout = time.Minute
 )
 
 // errBadListing is a cause of storage.ErrInvalid: the responses of a server do not add up to a complete
@@ -99,14 +102,21 @@ func (s *Backend) pageThrough(ctx context.Context, q keyQuery, yield func(objsto
 // keyPage requests a page of a listing. Its keys are not decoded yet.
 func (s *Backend) keyPage(ctx context.Context, q keyQuery, query url.Values) (keyPage, error) {
 	var body, server string
-	timeout := cmp.Or(q.Timeout, listTimeout)
-	err := s.retryReadWithin(ctx, timeout, opList, q.name(), func(ctx context.Context, t *exchange) (err error) {
+	send := func(ctx context.Context, t *exchange) (err error) {
 		// Avoid the listing functions of minio-go, which treat any XML or HTML as an empty
 		// bucket, and follow a repeating token forever. GetBucketPolicy is its only GET on a
 		// bucket that returns the raw body, so call that and replace its query.
 		t.query = strings.ReplaceAll(query.Encode(), "+", "%20")
 		body, err = s.core.GetBucketPolicy(ctx, q.Bucket)
 		server = t.received.Get("Server")
+		return err
+	}
+	timeout := firstListTimeout
+	err := objstore.Retry(ctx, func() error {
+		err := readWithin(ctx, cmp.Or(q.Timeout, timeout), opList, q.name(), send)
+		if errors.Is(err, context.DeadlineExceeded) {
+			timeout = listTimeout
+		}
 		return err
 	})
 	if err != nil {
