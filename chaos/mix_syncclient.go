@@ -52,7 +52,20 @@ func (s *syncClient) await(ctx context.Context, requested *pb.Sync) (*pb.Sync, e
 			return shown, nil
 		}
 	}
-	return nil, fmt.Errorf("it has not ended: run %d is %s on %s: %s", shown.GetRun(), shown.GetStatus(), shown.GetNode(), shown.GetReason())
+	return nil, fmt.Errorf("it has not ended: run %d is %s on %s: %s", shown.GetRun(), shown.GetStatus(), shown.GetNode(), s.explain(ctx))
+}
+
+// explain describes what the sync waits for, even after ctx has ended.
+func (s *syncClient) explain(ctx context.Context) string {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), lookPatience)
+	defer cancel()
+	res, err := nodes.AskAny(ctx, s.l.m.c, func(ctx context.Context, n *nodes.Node) (*pb.ExplainSyncResponse, error) {
+		return s.team.on(n).ExplainSync(ctx, s.name)
+	})
+	if err != nil {
+		return err.Error()
+	}
+	return fmt.Sprintf("%q; %v", res.GetReasons(), res.GetSync().GetProgress())
 }
 
 // get asks for the sync of a namespace, with the token of the team.
