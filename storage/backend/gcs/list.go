@@ -23,10 +23,7 @@ type page struct {
 	Kind          string
 	NextPageToken string
 	Prefixes      []string
-	Items         []struct {
-		object
-		TimeCreated time.Time
-	}
+	Items         []object
 }
 
 // valid keeps the response of another service from passing for an empty bucket.
@@ -54,7 +51,7 @@ func (c *client) pages(ctx context.Context, r *request, timeout time.Duration) i
 func (p *page) keys() []objstore.Key {
 	keys := make([]objstore.Key, 0, len(p.Items)+len(p.Prefixes))
 	for _, o := range p.Items {
-		keys = append(keys, objstore.Key{Name: o.Name, Size: o.Size, ModTime: o.Updated.UTC(), ETag: o.Generation})
+		keys = append(keys, objstore.Key{Name: o.Name, Size: o.Size, ModTime: o.uploaded(), ETag: o.Generation})
 	}
 	for _, prefix := range p.Prefixes {
 		keys = append(keys, objstore.Key{Name: prefix, Prefix: true, Size: content.UnknownSize})
@@ -67,7 +64,7 @@ func (p *page) keys() []objstore.Key {
 func (c *client) keys(ctx context.Context, q objstore.KeyQuery) iter.Seq2[objstore.Key, error] {
 	return func(yield func(objstore.Key, error) bool) {
 		r := &request{op: "list", name: q.Bucket + "/" + q.Prefix, method: http.MethodGet, path: apiPath + objectsPath(q.Bucket)}
-		r.query = url.Values{"fields": {"kind,nextPageToken,prefixes,items(name,size,generation,updated)"}}
+		r.query = url.Values{"fields": {"kind,nextPageToken,prefixes,items(name,size,generation,timeCreated,updated)"}}
 		for name, value := range map[string]string{"prefix": q.Prefix, "delimiter": q.Delimiter, "startOffset": q.After} {
 			if value != "" {
 				r.query.Set(name, value)

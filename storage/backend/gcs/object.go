@@ -29,6 +29,7 @@ type object struct {
 	Name               string            `json:"name,omitempty"`
 	Generation         string            `json:"generation,omitempty"`
 	Size               int64             `json:"size,omitempty,string"`
+	TimeCreated        time.Time         `json:"timeCreated,omitzero"`
 	Updated            time.Time         `json:"updated,omitzero"`
 	CRC32C             string            `json:"crc32c,omitempty"`
 	StorageClass       string            `json:"storageClass,omitempty"`
@@ -41,6 +42,12 @@ type object struct {
 }
 
 func (o *object) valid() bool { return o.Generation != "" && o.Size >= 0 }
+
+// uploaded returns when the content was stored. Updated stands in only for a server that does not tell, because
+// it also changes with the metadata, and when a lifecycle rule changes the storage class.
+func (o *object) uploaded() time.Time {
+	return cmp.Or(o.TimeCreated, o.Updated).UTC().Truncate(time.Second)
+}
 
 // newObject returns the resource with which an object is created.
 func newObject(name, token string, m content.Metadata, header http.Header) *object {
@@ -90,7 +97,7 @@ func objectOf(h http.Header) *object {
 	if size, ok := network.ParseNumber(h.Get("X-Goog-Stored-Content-Length")); ok {
 		o.Size = size
 	}
-	o.Updated, _ = http.ParseTime(h.Get("Last-Modified")) // zero if it is missing
+	o.TimeCreated, _ = http.ParseTime(h.Get("Last-Modified")) // zero if it is missing
 	for hash := range strings.SplitSeq(strings.Join(h.Values("X-Goog-Hash"), ","), ",") {
 		if sum, found := strings.CutPrefix(strings.TrimSpace(hash), "crc32c="); found {
 			o.CRC32C = sum
@@ -117,19 +124,19 @@ func (o *object) info() backend.Info {
 	for key, value := range o.Metadata {
 		user[strings.ToLower(key)] = value
 	}
-	updated := o.Updated.UTC().Truncate(time.Second)
+	uploaded := o.uploaded()
 	sum, _ := base64.StdEncoding.DecodeString(o.CRC32C) // ServerChecksum checks the length
 	info := backend.Info{
 		Size:       o.Size,
-		ModTime:    updated,
+		ModTime:    uploaded,
 		Precision:  time.Second,
-		Changed:    updated,
+		Changed:    uploaded,
 		ETag:       o.Generation,
 		OpaqueETag: true,
 		Token:      user[tokenKey],
 		Checksum:   content.ServerChecksum(map[string][]byte{"crc32c": sum}),
 		Metadata: content.Metadata{
-			ModTime:            cmp.Or(objstore.NotedModTime(user), updated),
+			ModTime:            cmp.Or(objstore.NotedModTime(user), uploaded),
 			ContentType:        o.ContentType,
 			ContentEncoding:    without(o.ContentEncoding, "identity"),
 			ContentDisposition: o.ContentDisposition,

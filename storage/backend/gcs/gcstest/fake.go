@@ -53,6 +53,7 @@ type Object struct {
 	Bucket             string            `json:"bucket"`
 	Generation         int64             `json:"generation,string"`
 	Size               int               `json:"size,string"`
+	TimeCreated        time.Time         `json:"timeCreated"`
 	Updated            time.Time         `json:"updated"`
 	CRC32C             string            `json:"crc32c"`
 	MD5                string            `json:"md5Hash"`
@@ -94,7 +95,8 @@ func (f *Fake) SetBucket(name string, p Policy) {
 	f.buckets[name].Policy = p
 }
 
-// Put stores an object in an existing bucket. It sets the generation, the size, the time and the checksums.
+// Put stores an object in an existing bucket. It sets the generation, the size and the checksums. An object
+// with TimeCreated is as old as that, and its metadata has just changed.
 func (f *Fake) Put(bucket, key string, o Object) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -108,6 +110,9 @@ func (f *Fake) store(o Object) *Object {
 	o.Generation = f.generation
 	o.Size = len(o.Data)
 	o.Updated = time.Now().UTC().Truncate(time.Millisecond)
+	if o.TimeCreated.IsZero() {
+		o.TimeCreated = o.Updated
+	}
 	o.CRC32C = checksum(o.Data)
 	sum := md5.Sum(o.Data)
 	o.MD5 = base64.StdEncoding.EncodeToString(sum[:])

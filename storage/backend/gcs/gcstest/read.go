@@ -47,7 +47,7 @@ func media(o *Object) reply {
 			return
 		}
 		setIfAny(h, "Content-Encoding", o.ContentEncoding)
-		http.ServeContent(w, r, "", o.Updated, bytes.NewReader(o.Data))
+		http.ServeContent(w, r, "", o.TimeCreated, bytes.NewReader(o.Data))
 	}
 }
 

@@ -111,6 +111,7 @@ func (c *call) rewrite(source []string, bucket, key string) reply {
 	o.Bucket = bucket
 	o.Name = key
 	o.Data = from.Data
+	o.TimeCreated = time.Time{}
 	if refusal := c.mayStore(o, c.query); refusal != nil {
 		return refusal
 	}
