@@ -27,6 +27,9 @@ var (
 // that of a folder, or one of its folders is an object.
 var ErrPathTaken = errors.New("a folder or a file is in the way")
 
+// ErrUnfinished is a cause of storage.ErrInvalid: the file stands for a copy that another program has not finished.
+var ErrUnfinished = errors.New("the blob is the target of an unfinished copy")
+
 // ErrNotPermitted is a cause of storage.ErrDenied: the credentials are valid but lack a permission. S3
 // also reports it for missing objects to callers that may not list their bucket.
 var ErrNotPermitted = errors.New("these credentials may not do that")

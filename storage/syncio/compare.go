@@ -2,8 +2,10 @@ package syncio
 
 import (
 	"context"
+	"errors"
 	"time"
 
+	"godwit/storage/backend"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/syncs"
@@ -152,7 +154,8 @@ func (t *task) compare(ctx context.Context, knownCRC bool) error {
 // different checksum, differs treats the files as different, chooses the entry's next action and
 // returns nil. It returns any other error.
 func (t *task) differs(err error) error {
-	if e, ok := err.(*errcode.Error); isMissing(err) || (ok && e.Code == errcode.Mismatch) { //nolint:errorlint // a reader returns it
+	hasNoContent := isMissing(err) || errors.Is(err, backend.ErrUnfinished)
+	if e, ok := err.(*errcode.Error); hasNoContent || (ok && e.Code == errcode.Mismatch) { //nolint:errorlint // a reader returns it
 		t.rules.Differs(&t.Entry)
 		return nil
 	}

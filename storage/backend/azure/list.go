@@ -97,7 +97,7 @@ func (c *client) entries(ctx context.Context, q objstore.KeyQuery, limit int32) 
 	return pages(ctx, q.Bucket+"/"+q.Prefix, q.Timeout, func(ctx context.Context, marker *string) ([]entry, *string, error) {
 		api := c.service.NewContainerClient(q.Bucket)
 		opts := container.ListBlobsFlatOptions{
-			Include:    container.ListBlobsInclude{Metadata: true},
+			Include:    container.ListBlobsInclude{Metadata: true, Copy: true},
 			Prefix:     optional(q.Prefix),
 			Marker:     marker,
 			MaxResults: &limit,
@@ -121,6 +121,9 @@ func entriesOf(blobs []*container.BlobItem, prefixes []*container.BlobPrefix) (e
 			Size:    value(p.ContentLength),
 			ModTime: value(p.LastModified).UTC(),
 			ETag:    content.BareTag(string(value(p.ETag))),
+		}
+		if (copyState{status: value(p.CopyStatus), kind: value(p.BlobType), size: key.Size}).unfinished() {
+			key.Size = content.UnknownSize
 		}
 		entries = append(entries, entry{Key: key, folder: isFolder(key.Size, item.Metadata)})
 	}

@@ -17,13 +17,19 @@ import (
 
 // Stat implements [backend.Backend].
 func (b *Backend) Stat(ctx context.Context, at backend.Location) (backend.Info, error) {
-	req := at.Request()
-	req.Length = 0
-	resp, err := b.Open(ctx, req)
+	ctx, o, err := b.permit(ctx, backend.Read, at.URL())
 	if err != nil {
 		return backend.Info{}, err
 	}
-	return resp.File, nil
+	info, err := o.stat(ctx)
+	if err == nil {
+		err = o.addCRC(ctx, &info)
+	}
+	if err != nil {
+		return backend.Info{}, readError(err, 0)
+	}
+	info.Validator = backend.ValidatorOf(info)
+	return info, nil
 }
 
 // Open implements [backend.Backend].
@@ -56,7 +62,29 @@ func (o object) stat(ctx context.Context) (backend.Info, error) {
 	if err != nil {
 		return backend.Info{}, err
 	}
-	return parseInfo(o.name, header)
+	info, err := parseInfo(o.name, header)
+	if copyStateOf(header, info.Size).unfinished() {
+		info.Size = content.UnknownSize
+		info.Checksum = content.Checksum{}
+	}
+	return info, err
+}
+
+// statReadable is like stat, but fails for the target of an unfinished copy.
+func (o object) statReadable(ctx context.Context) (backend.Info, error) {
+	header, err := o.head(ctx)
+	if err != nil {
+		return backend.Info{}, err
+	}
+	return parseReadable(o.name, header)
+}
+
+func parseReadable(name string, header http.Header) (backend.Info, error) {
+	info, err := parseInfo(name, header)
+	if err != nil {
+		return backend.Info{}, err
+	}
+	return info, checkReadable(name, header, info.Size)
 }
 
 // open reads to the end if length is negative.
@@ -65,7 +93,7 @@ func (o object) open(ctx context.Context, offset, length int64) (io.ReadCloser, 
 	case offset < 0:
 		return nil, backend.Info{}, objstore.Invalid("open", o.name, "offset is negative")
 	case length == 0:
-		info, err := o.stat(ctx)
+		info, err := o.statReadable(ctx)
 		return http.NoBody, info, err
 	}
 	opts := &blob.DownloadStreamOptions{Range: blob.HTTPRange{Offset: offset, Count: max(length, 0)}}
@@ -83,7 +111,7 @@ func (o object) open(ctx context.Context, offset, length int64) (io.ReadCloser, 
 		stream, err = objstore.Get(ctx, o.name, get)
 		return err
 	})
-	stat := func(ctx context.Context, _ string) (backend.Info, error) { return o.stat(ctx) }
+	stat := func(ctx context.Context, _ string) (backend.Info, error) { return o.statReadable(ctx) }
 	if e, ok := errors.AsType[*responseError](err); ok && e.status == http.StatusRequestedRangeNotSatisfiable {
 		return objstore.OpenEnd(ctx, o.name, offset, stat)
 	}
@@ -93,7 +121,7 @@ func (o object) open(ctx context.Context, offset, length int64) (io.ReadCloser, 
 	if header.Get("Content-Range") == "bytes 0--1/0" { // Azurite's response to a range of an empty blob
 		header.Del("Content-Range")
 	}
-	info, err := parseInfo(o.name, header)
+	info, err := parseReadable(o.name, header)
 	if err == nil {
 		info.Size, err = stream.Position(info, header.Get("Content-Range"), offset, length, stat)
 	}

@@ -69,12 +69,12 @@ func (f *Fake) list(container string, query url.Values) *response {
 			next = hex.EncodeToString([]byte(key))
 			break
 		}
-		items = append(items, listed(key, found[key], strings.Contains(query.Get("include"), "metadata")))
+		items = append(items, listed(key, found[key], query.Get("include")))
 	}
 	return document(branch("EnumerationResults", branch("Blobs", items...), leaf("NextMarker", next)))
 }
 
-func listed(key string, s *stored, withMetadata bool) element {
+func listed(key string, s *stored, include string) element {
 	if s == nil {
 		return branch("BlobPrefix", leaf("Name", key))
 	}
@@ -85,9 +85,13 @@ func listed(key string, s *stored, withMetadata bool) element {
 	for _, name := range []string{"Last-Modified", "Content-Type", "Content-MD5"} {
 		properties = append(properties, leaf(name, s.Header.Get(name)))
 	}
+	properties = append(properties, leaf("BlobType", s.Header.Get("X-Ms-Blob-Type")))
+	if status := s.Header.Get("X-Ms-Copy-Status"); status != "" && strings.Contains(include, "copy") {
+		properties = append(properties, leaf("CopyStatus", status))
+	}
 	var metadata []element
 	for name, values := range s.Header {
-		if name, found := strings.CutPrefix(name, metaPrefix); found && withMetadata {
+		if name, found := strings.CutPrefix(name, metaPrefix); found && strings.Contains(include, "metadata") {
 			metadata = append(metadata, leaf(strings.ToLower(name), values[0]))
 		}
 	}
