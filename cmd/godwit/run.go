@@ -23,6 +23,9 @@ func run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.
 		Args:    args,
 		Version: thisBuild().Version,
 	}
+	if err := cli.RefuseSignatures(args); err != nil {
+		return a.ReportError(err)
+	}
 	ctx, stop := untilSignal(ctx)
 	defer stop()
 	root := newRoot(a)

@@ -100,6 +100,9 @@ func (s *service) resolveTemplate(ctx context.Context, t *pb.Transfer) *errcode.
 // resolveRemote returns an endpoint with the URL and the account that its remote gives it, or the
 // endpoint itself if it names no remote.
 func (s *service) resolveRemote(ctx context.Context, m *pb.Endpoint, write bool, field string) (*pb.Endpoint, *errcode.Error) {
+	if e := remote.RefuseSignature(m.GetUrl(), field); e != nil {
+		return nil, e
+	}
 	name, _, short := remote.Cut(m.GetUrl())
 	if m.GetRemote() != "" {
 		name = m.GetRemote()

@@ -40,12 +40,14 @@ func RedactURL(raw string) string {
 }
 
 // ShownLocation is [RedactURL] for either end of a transfer. The key of an object is
-// literal: a question mark or a control character belongs to its name, so a terminal needs it escaped.
+// literal: a question mark or a control character belongs to its name, so a terminal needs it escaped. Only
+// a signature is removed.
 func ShownLocation(raw string) string {
 	_, rest, _ := strings.Cut(raw, "://")
 	bucket, _, _ := strings.Cut(rest, "/")
 	if SchemeOf(raw).HasBuckets() && !strings.ContainsAny(bucket, ":@?#") {
-		return chars.EscapeInvalid(raw)
+		unsigned, _ := CutSignature(raw)
+		return chars.EscapeInvalid(unsigned)
 	}
 	return RedactURL(raw)
 }

@@ -112,6 +112,9 @@ func normalizeRoot(root string) (string, *errcode.Error) {
 	if p := place.Of(root); p.IsAllBuckets() {
 		return p.Scheme().Prefix(), nil
 	}
+	if e := RefuseSignature(root, "url"); e != nil {
+		return "", e
+	}
 	folder, e := place.ParseFolder(root, "url")
 	switch {
 	case e != nil:
