@@ -40,7 +40,7 @@ type released struct {
 
 func newReleased(t *testing.T, program string, half bool) *released {
 	r := &released{T: t, program: program, folder: t.TempDir()}
-	r.server = startReleasedServer(t, r.path(davFolder), half)
+	r.server = startReleasedServer(t, r.folder, half)
 	return r
 }
 
@@ -48,7 +48,37 @@ func newReleased(t *testing.T, program string, half bool) *released {
 // results.
 func TestReleasedState(t *testing.T) {
 	t.Parallel()
-	archives, err := filepath.Glob("testdata/released/*.tar.gz")
+	forEachRelease(t, "testdata/released", func(r *released) {
+		r.finishCommands()
+		r.finishService()
+		if r.has(format2Config) {
+			r.finishFormat2()
+		}
+		if r.has("syncs") {
+			r.finishSyncs()
+			r.finishTeams()
+		}
+		if r.has("moves") {
+			r.finishMove()
+			r.finishStores()
+			address, stop := r.startNode("--data-dir", "inbox")
+			defer stop(syscall.SIGTERM)
+			r.finishInbox(address)
+		}
+		r.server.mu.Lock()
+		defer r.server.mu.Unlock()
+		if form := string(r.server.uploads["form"]); !strings.Contains(form, releasedText) {
+			r.Errorf("the form was received as %q", form)
+		}
+		for _, fault := range r.server.faults {
+			r.Error(fault)
+		}
+	})
+}
+
+// forEachRelease runs a test on the content of each archive in a folder.
+func forEachRelease(t *testing.T, folder string, test func(*released)) {
+	archives, err := filepath.Glob(folder + "/*.tar.gz")
 	if err != nil || len(archives) == 0 {
 		t.Fatal("there is no released state", err)
 	}
@@ -60,25 +90,14 @@ func TestReleasedState(t *testing.T) {
 		t.Run(strings.TrimSuffix(filepath.Base(archive), ".tar.gz"), func(t *testing.T) {
 			r := newReleased(t, program, false)
 			r.unpack(archive)
-			r.finishCommands()
-			r.finishService()
-			if _, err := os.Stat(r.path(format2Config)); err == nil {
-				r.finishFormat2()
-			}
-			if _, err := os.Stat(r.path("syncs")); err == nil {
-				r.finishSyncs()
-				r.finishTeams()
-			}
-			r.server.mu.Lock()
-			defer r.server.mu.Unlock()
-			if form := string(r.server.uploads["form"]); !strings.Contains(form, releasedText) {
-				t.Errorf("the form was received as %q", form)
-			}
-			for _, fault := range r.server.faults {
-				t.Error(fault)
-			}
+			test(r)
 		})
 	}
+}
+
+func (r *released) has(name string) bool {
+	_, err := os.Stat(r.path(name))
+	return err == nil
 }
 
 // finishCommands reruns the interrupted commands.
@@ -157,11 +176,7 @@ func (r *released) finishSets(c *client.Client) {
 // TestWriteReleasedState writes the state of a released version, if an environment variable names
 // the binary of that version.
 func TestWriteReleasedState(t *testing.T) {
-	program := os.Getenv("RELEASED_GODWIT")
-	if program == "" {
-		t.Skip("only for a new release: RELEASED_GODWIT=/path/to/godwit")
-	}
-	r := newReleased(t, program, true)
+	r := newReleased(t, releasedProgram(t), true)
 	for _, folder := range []string{"got", "files"} {
 		if err := os.Mkdir(r.path(folder), 0o755); err != nil {
 			t.Fatal(err)
@@ -172,7 +187,20 @@ func TestWriteReleasedState(t *testing.T) {
 	r.writeFormat2()
 	r.writeSyncs()
 	r.writeTeams()
+	r.writeMove()
+	r.writeStores()
+	address, stop := r.startNode("--data-dir", "inbox")
+	r.writeInbox(address)
+	stop(syscall.SIGKILL)
 	r.pack("testdata/released/new.tar.gz")
+}
+
+func releasedProgram(t *testing.T) string {
+	program := os.Getenv("RELEASED_GODWIT")
+	if program == "" {
+		t.Skip("only for a new release: RELEASED_GODWIT=/path/to/godwit")
+	}
+	return program
 }
 
 func (r *released) writeCommands() {
@@ -376,11 +404,15 @@ func (r *released) must(args ...string) string {
 // serve runs a node of the state, and returns a client for it.
 func (r *released) serve(flags ...string) (*client.Client, func(os.Signal)) {
 	address, stop := r.startNode(flags...)
+	return r.client(address), stop
+}
+
+func (r *released) client(address string) *client.Client {
 	c, err := client.New(client.Config{Servers: []string{address}, RepeatFor: time.Minute})
 	if err != nil {
 		r.Fatal(err)
 	}
-	return c, stop
+	return c
 }
 
 // startNode runs a node of the state, and returns its URL.

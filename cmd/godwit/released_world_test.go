@@ -10,6 +10,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"sync"
@@ -65,6 +66,9 @@ type releasedServer struct {
 	// whole, done and warm. The file named missing is then not served at all.
 	half bool
 
+	releasedStores
+	partner releasedPartner
+
 	mu     sync.Mutex // guards what follows
 	served map[string]int
 	// again counts the bytes sent from the first MiB of each file. An interrupted download already
@@ -76,7 +80,7 @@ type releasedServer struct {
 }
 
 // startReleasedServer waits for the address while another test of this machine uses it.
-func startReleasedServer(t *testing.T, davRoot string, half bool) *releasedServer {
+func startReleasedServer(t *testing.T, state string, half bool) *releasedServer {
 	t.Helper()
 	listener, err := net.Listen("tcp", releasedAddr)
 	for err != nil && t.Context().Err() == nil {
@@ -102,7 +106,9 @@ func startReleasedServer(t *testing.T, davRoot string, half bool) *releasedServe
 	mux.HandleFunc("PATCH /tus/{id}", f.tusAppend)
 	mux.HandleFunc("PUT /form", f.form)
 	mux.HandleFunc("POST /hook", f.hook)
-	mux.Handle("/dav/", &webdav.Handler{Prefix: "/dav", FileSystem: webdav.Dir(davRoot), LockSystem: webdav.NewMemLS()})
+	mux.Handle("/dav/", &webdav.Handler{Prefix: "/dav", FileSystem: webdav.Dir(filepath.Join(state, davFolder)), LockSystem: webdav.NewMemLS()})
+	f.releasedStores = serveReleasedStores(mux, filepath.Join(state, googleKeyFile))
+	f.partner = serveReleasedPartner(mux, filepath.Join(state, partnerFolder), half)
 	server := &http.Server{Handler: mux, ReadHeaderTimeout: time.Minute}
 	done := make(chan error, 1)
 	go func() { done <- server.Serve(listener) }()
