@@ -64,7 +64,7 @@ var newerOptions = map[protoreflect.Name][]protoreflect.Name{
 	"RemoteSecret":   {"credentials"},
 	"RunSyncRequest": {"files"},
 	"Sync": {
-		"any_index", "archive_dir", "backup_suffix", "delete_excluded", "empty_dirs", "ignore_errors",
+		"any_index", "archive_dir", "backup_suffix", "delete_excluded", "empty_dirs", "ignore_errors", "outbox",
 		"remove_source", "remove_source_dirs", "skip_archived", "sort_first", "stable_for", "update",
 	},
 	"Transfer":              {"ignore_size", "limit_rate_schedule", "no_metadata", "remove_source", "total_rate"},

@@ -140,6 +140,10 @@ func EncodeSync(s *syncs.State, sealed syncs.Sealed) *recordpb.Sync {
 	if s.HasPartialRun() {
 		b.MinFormat = max(b.GetMinFormat(), FormatMoves)
 	}
+	if run := s.Last(); run != nil && (run.Early != (syncs.EarlyEvents{}) || run.RemovesAfterFailure()) {
+		b.MinFormat = max(b.GetMinFormat(), formatSafeMoves)
+	}
+	b.OpenEvents = encodeOpenEvents(s)
 	b.Created = Timestamp(s.Created)
 	b.Updated = Timestamp(s.Updated)
 	b.ConfiguredBy = s.ConfiguredBy
@@ -201,6 +205,7 @@ func DecodeSync(b *recordpb.Sync, sealer Sealer) (*syncs.State, error) {
 	for _, r := range b.GetRuns() {
 		s.Runs = append(s.Runs, decodeRun(r))
 	}
+	decodeOpenEvents(b.GetOpenEvents(), s)
 	s.QueuedRun = b.GetQueuedRun()
 	s.Queued = b.GetQueued() && s.QueuedRun != 0
 	if b.GetQueued() {
@@ -265,6 +270,27 @@ func DecodeSourceChange(b *recordpb.SyncSourceChange) *syncs.SourceChange {
 	}
 }
 
+func encodeOpenEvents(s *syncs.State) *recordpb.SyncOpenEvents {
+	if !s.Spec.RemoveSource && len(s.OpenEvents) == 0 {
+		return nil
+	}
+	b := &recordpb.SyncOpenEvents{}
+	for _, series := range s.OpenEvents {
+		b.Series = append(b.Series, &recordpb.SyncEventSeries{First: series.First, Part: int64(series.Part)})
+	}
+	return b
+}
+
+// decodeOpenEvents completes a state that has its runs.
+func decodeOpenEvents(b *recordpb.SyncOpenEvents, s *syncs.State) {
+	if b == nil {
+		s.AssumeEventsOpen()
+	}
+	for _, series := range b.GetSeries() {
+		s.OpenEvents = append(s.OpenEvents, syncs.EventSeries{First: series.GetFirst(), Part: int(series.GetPart())})
+	}
+}
+
 func encodeScope(s syncs.Scope) *recordpb.SyncScope {
 	return &recordpb.SyncScope{Requested: s.Requested, Partial: s.Partial, Files: s.Files}
 }
@@ -297,6 +323,9 @@ func encodeRun(r *syncs.Run) *recordpb.SyncRun {
 		Task:             r.TaskID,
 		Scope:            encodeScope(r.Scope),
 		StableAt:         Timestamp(r.StableAt),
+		EarlyParts:       int64(r.Early.Parts),
+		EarlyAfter:       []byte(r.Early.After),
+		EarlyThrough:     []byte(r.Early.Through),
 
 		ConfiguredBy: r.ConfiguredBy,
 		Approved:     Timestamp(r.Approved),
@@ -348,6 +377,7 @@ func decodeRun(b *recordpb.SyncRun) syncs.Run {
 		Approved:     FromTimestamp(b.GetApproved()),
 		ApprovedBy:   b.GetApprovedBy(),
 	}
+	r.Early = syncs.EarlyEvents{Parts: int(b.GetEarlyParts()), After: string(b.GetEarlyAfter()), Through: string(b.GetEarlyThrough())}
 	if e := b.GetEarlier(); e != nil {
 		r.Earlier = syncs.EarlierRun{
 			Number: e.GetNumber(),

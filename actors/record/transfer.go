@@ -45,8 +45,10 @@ const (
 	FormatMoves = 6
 	// formatProviders is the format of records that name object stores other than S3.
 	formatProviders = 7
+	// formatSafeMoves is the format of records with which readers of format 7 could lose a file or its event.
+	formatSafeMoves = 8
 	// NewestFormat is the newest format that this version knows.
-	NewestFormat = formatProviders
+	NewestFormat = formatSafeMoves
 )
 
 // formatOf returns the format in which a body is written.
@@ -99,6 +101,9 @@ func specFormat(s *request.Spec) uint32 {
 // all. It applies to the records of the sync and of its batches.
 func SyncFormat(s *syncs.Spec) uint32 {
 	template := specFormat(&s.Template)
+	if s.Outbox {
+		return max(template, formatSafeMoves)
+	}
 	if s.RemoveSource || s.StableFor > 0 || s.Nested() {
 		return max(template, FormatMoves)
 	}

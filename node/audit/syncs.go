@@ -22,6 +22,7 @@ func (l *line) describeSync(m *pb.Sync) {
 	switch {
 	case m.GetRemoveSource() || m.GetArchiveDir() != "":
 		l.addFlag("removeSource", true)
+		l.addFlag("outbox", m.GetOutbox())
 		l.addPlace("archiveDir", m.GetArchiveDir())
 	case m.GetDelete() != pb.Sync_DELETE_UNSPECIFIED:
 		l.addDetail("delete", m.GetDelete().String())

@@ -5338,6 +5338,9 @@ components:
           description: 'Output only: dry_run is a stored setting, so no run of this sync copies anything.'
           readOnly: true
           type: boolean
+        outbox:
+          description: 'A copy that has disappeared from the destination was collected by its recipient: its source is removed, and it is not sent again. Needs remove_source.'
+          type: boolean
         overdue:
           description: 'Output only: true if two scheduled runs were due since the last success; absent otherwise.'
           readOnly: true

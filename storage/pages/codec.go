@@ -72,6 +72,7 @@ func EntriesProto(entries []syncs.Entry) *recordpb.Page {
 			p.Recent = s.Recent
 			p.RecentDestination = s.RecentDestination
 			p.Arrived = s.Arrived
+			p.Announced = s.Announced
 			p.Superseded = s.Superseded
 			p.Verified = s.Verified
 			if s.HasCRC64 {
@@ -119,6 +120,7 @@ func EntriesOf(page *recordpb.Page) ([]syncs.Entry, error) {
 				Verified:          p.GetVerified(),
 				RecentDestination: p.GetRecentDestination(),
 				Arrived:           p.GetArrived(),
+				Announced:         p.GetAnnounced(),
 				Superseded:        p.GetSuperseded(),
 			}
 		}

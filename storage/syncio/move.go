@@ -2,6 +2,7 @@ package syncio
 
 import (
 	"context"
+	"errors"
 	"path"
 
 	"godwit/storage/backend"
@@ -25,10 +26,11 @@ func (t *task) removeSource(ctx context.Context) error {
 		return err
 	}
 	if !intact {
-		t.Synced = nil
-		return errcode.Errorf(errcode.NotRemoved, "the source was kept, because its copy has since been removed or changed")
+		return t.keepSource(ctx)
 	}
 	switch err := t.take(ctx, t.Path); {
+	case errors.Is(err, filemove.ErrCopyLost):
+		t.LoseCopy()
 	case errcode.Has(err, errcode.SourceChanged):
 		t.Supersede(syncs.Unstable)
 	case errcode.Has(err, errcode.DestInvalid): // the copy is the source itself
@@ -43,15 +45,33 @@ func (t *task) removeSource(ctx context.Context) error {
 	return nil
 }
 
+// keepSource ends an entry whose copy is lost. If an earlier run has removed the source without recording
+// that, nothing is left to do.
+func (t *task) keepSource(ctx context.Context) error {
+	if !t.ArrivedIn(t.rules.Run) {
+		source, err := t.source.stat(ctx, t.Path)
+		if err != nil {
+			return err
+		}
+		if source == nil {
+			t.Entry = syncs.Entry{Path: t.Path}
+			return nil
+		}
+	}
+	t.LoseCopy()
+	return nil
+}
+
 // checkCopy reports whether the copy is still there, or is the recipient's by now.
 func (t *task) checkCopy(ctx context.Context, path string) (intact bool, err error) {
 	was := *t.Synced
-	if t.rules.HandsOver && !t.ArrivedIn(t.rules.Run) {
+	collectable := t.rules.Collectable(&t.Entry)
+	if collectable && !t.ArrivedIn(t.rules.Run) {
 		return true, nil
 	}
 	now, err := t.destination.stat(ctx, path)
 	if err != nil || now == nil {
-		return t.rules.HandsOver, err
+		return collectable, err
 	}
 	if t.Outcome == syncs.Adopted && now.Kind == content.Regular {
 		if err := t.flushCopy(ctx); err != nil {
@@ -95,7 +115,7 @@ func (t *task) take(ctx context.Context, path string) error {
 	if err := t.guard(ctx); err != nil {
 		return err
 	}
-	if t.archive == nil && !t.rules.HandsOver {
+	if t.archive == nil && !t.rules.Collectable(&t.Entry) {
 		source.Copy = t.destination.entry(path)
 		return filemove.RemoveDuplicate(ctx, source, t.Outcome != syncs.New)
 	}

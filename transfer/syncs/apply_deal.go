@@ -48,6 +48,8 @@ type dealer struct {
 	// named means that this round has assigned a new batch id, and again that the next round begins
 	// without delay.
 	named, again bool
+	// stopped means that the remaining pages wait for an early event.
+	stopped bool
 }
 
 // dealtPage is a page with its batch.
@@ -189,7 +191,8 @@ func (m *machine) fill() {
 			return
 		}
 		if d.position >= m.Work.Done.Len() {
-			if m.windowIsFull() {
+			d.stopped = m.job.eventEnd != "" && d.queue[0].Last > m.job.eventEnd
+			if d.stopped || m.windowIsFull() {
 				break
 			}
 			p := m.assign()
@@ -372,9 +375,9 @@ func (m *machine) endRound() {
 			d.spent = nil
 		}
 	}
-	remaining := !run.DryRun && d.position < run.Table.Len()
+	remaining := !run.DryRun && !d.stopped && d.position < run.Table.Len()
 	switch {
-	case len(d.window) == 0 && !remaining && (run.Planned || j.kind == abortJob):
+	case len(d.window) == 0 && !remaining && (!run.isPlanning() || j.kind == abortJob):
 		m.onDealt()
 	case d.named, d.again, len(d.window) == 0 && remaining:
 		j.due = m.Now

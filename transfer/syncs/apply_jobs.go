@@ -51,6 +51,10 @@ type job struct {
 	dealer *dealer
 	// next is the step that begins at due.
 	next Step
+	// awaitedSince is when the job began to wait for an event; zero while it does not wait.
+	awaitedSince time.Time
+	// eventEnd is the path after which the dealer stops for an early event; "" for none.
+	eventEnd string
 	// status and reason are the outcome of the run while its folders are finished.
 	status Status
 	reason string
@@ -107,12 +111,9 @@ func (m *machine) startJob(kind jobKind) {
 	m.job = &job{kind: kind, saved: m.Now}
 	m.parked = m.parked && kind == previewJob
 	switch kind {
-	case runJob:
+	case runJob, abortJob:
 		m.takeRun()
-		m.startStep(m.run().Step)
-	case abortJob:
-		m.takeRun()
-		m.startDealing()
+		m.continueRun()
 	case previewJob:
 		m.startPreview()
 	case parkJob:
@@ -178,6 +179,14 @@ func (m *machine) onResult(result Result) {
 		}
 	case FoldersFinished:
 		m.onFoldersFinished(r.Gaps)
+	case EventsChecked:
+		m.onEventsChecked(r)
+	case EventEndFound:
+		m.onEventEndFound(r.Last)
+	case ArrivalsConfirmed:
+		m.onArrivalsConfirmed(r.Table)
+	case Announced:
+		m.onAnnounced(r.Events)
 	case IndexCompleted:
 		m.commitStep()
 		m.endRun(m.Work.Ending, "", r.Index)

@@ -255,7 +255,8 @@ func (m *machine) dropQueued() {
 }
 
 func (m *machine) cancelRun() {
-	if m.Active() != nil && m.Work.Ending == "" {
+	if m.Active() != nil && (m.Work.Ending == "" || m.removesAfterFailure()) {
+		m.Last().Err = nil
 		m.Work.Ending = StatusCanceled
 	}
 }

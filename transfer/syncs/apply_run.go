@@ -81,17 +81,32 @@ func (m *machine) run() *Run {
 
 func (m *machine) pass() Pass { return Pass{Spec: m.job.spec, Run: *m.run(), Began: m.job.began} }
 
-// startStep begins or resumes a step. A step pins the source, checks the disks, executes the pages
-// while it plans them, and checks the disks again.
+// continueRun continues the active run from its recorded state.
+func (m *machine) continueRun() {
+	switch run := m.run(); {
+	case run.Early.Through != "":
+		m.announceEarly()
+	case m.job.kind == abortJob:
+		m.startDealing()
+	default:
+		m.startStep(run.Step)
+	}
+}
+
+// startStep begins or resumes a step. A step waits for open events, pins the source, checks the disks,
+// executes the pages while it plans them, and checks the disks again.
 func (m *machine) startStep(step Step) {
 	if run := m.run(); step != run.Step {
 		m.commitStep()
 		run.Step = step
 	}
 	m.job.began = m.Now
-	if m.job.pinned {
+	switch {
+	case m.mustAwaitEvents():
+		m.call(CheckEvents{m.OpenEvents})
+	case m.job.pinned:
 		m.call(CheckMounts{m.pass(), m.job.index})
-	} else {
+	default:
 		m.call(PinSource{m.pass()})
 	}
 }
@@ -122,11 +137,18 @@ func (m *machine) onMountsChecked(r MountsChecked) {
 	run := m.run()
 	run.Mounts = r.Mounts
 	run.AddGaps(r.Gaps)
-	if !run.Planned {
+	if run.isPlanning() {
 		m.startPlan()
+	}
+	if m.mayNeedSeveralEvents() {
+		m.call(FindEventEnd{Run: run.Number, Table: run.Table, After: run.Early.After})
+		return
 	}
 	m.startDealing()
 }
+
+// isPlanning reports whether the table of the run may grow.
+func (r *Run) isPlanning() bool { return !r.Planned && r.Step != StepRemove }
 
 // planning is the state of the planner, which works beside the calls of the job.
 type planning struct {
@@ -208,10 +230,18 @@ func (m *machine) onPlanEnded(ev PlanEnded) {
 // onDealt is called when all pages of the step have their results.
 func (m *machine) onDealt() {
 	m.job.dealer = nil
-	run := m.run()
 	switch {
 	case m.job.kind != abortJob:
 		m.call(ConfirmMounts{m.job.spec})
+	case m.removesAfterFailure() && m.run().Counts.Removable > 0:
+		m.removeAfterFailure()
+	case !m.confirmArrivals():
+		m.endAbortedRun()
+	}
+}
+
+func (m *machine) endAbortedRun() {
+	switch run := m.run(); {
 	case run.DryRun:
 		m.endRun(m.Work.Ending, "", m.Index)
 	case run.Planned:
@@ -237,6 +267,12 @@ func (m *machine) endStep() {
 	pass := m.pass()
 	j.next, j.status, j.reason = Next(j.spec, &pass.Run)
 	switch {
+	case j.eventEnd != "":
+		if !m.confirmArrivals() {
+			m.onArrivalsConfirmed(m.Work.Done)
+		}
+	case pass.Run.RemovesAfterFailure():
+		m.fail(pass.Run.Err)
 	case j.next == StepUnblock && pass.Rules().Folders:
 		j.due = m.Now.Add(nameCacheTime)
 	case j.next == StepStable:
@@ -255,11 +291,18 @@ func (m *machine) endStep() {
 }
 
 func (m *machine) onFoldersFinished(gaps []Gap) {
+	m.run().AddGaps(gaps)
+	if !m.confirmArrivals() {
+		m.endCompleteRun()
+	}
+}
+
+// endCompleteRun ends a run that has executed all its steps.
+func (m *machine) endCompleteRun() {
 	run := m.run()
 	status := m.job.status
-	run.AddGaps(gaps)
-	if len(gaps) > 0 && status == StatusSucceeded {
-		status = StatusIncomplete
+	if status == StatusSucceeded { // folders or copies may have failed since
+		status = statusOf(run)
 	}
 	m.commitStep()
 	m.endRun(status, m.job.reason, run.Table)
@@ -305,6 +348,7 @@ func (m *machine) endRun(status Status, reason string, index Table) {
 	outdated := m.Work.Outdated && m.Queued
 	if m.Spec.Task != nil && m.isReported(outdated) {
 		run.TaskID = m.taskID(run, "task")
+		m.openEvents(run.TaskID, run.Early.Parts+1)
 	}
 	idle := m.foundNothing(index)
 	m.Index = index

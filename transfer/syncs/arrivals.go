@@ -17,6 +17,41 @@ const (
 	maxEventText  = 128 << 10
 )
 
+// eventSize measures the files of an event.
+type eventSize struct{ files, text int }
+
+func (s *eventSize) isFull() bool { return s.files >= maxEventFiles || s.text >= maxEventText }
+
+func (s *eventSize) add(path string) {
+	s.files++
+	s.text += len(path)
+}
+
+// EventEnd returns the last path of the leading pages whose arrivals fit into one event, or "" if all
+// do. The first page with arrivals is always included.
+func EventEnd(run int64, pages iter.Seq2[[]Entry, error]) (string, error) {
+	var size eventSize
+	var last string
+	for entries, err := range pages {
+		if err != nil {
+			return "", err
+		}
+		for _, e := range entries {
+			if !e.ArrivedIn(run) {
+				continue
+			}
+			if size.isFull() && last != "" {
+				return last, nil
+			}
+			size.add(e.Path)
+		}
+		if size.files > 0 && len(entries) > 0 {
+			last = entries[len(entries)-1].Path
+		}
+	}
+	return "", nil
+}
+
 // moves reports whether a run has the events of a move. The settings may have changed since its start.
 func (s *State) moves(run *Run) bool { return s.Spec.RemoveSource || run.Counts.Arrived > 0 }
 
@@ -66,6 +101,7 @@ func (r *Run) trouble() (code errcode.Code, failures int64) {
 // Announcement makes the events that name the files which have arrived in a run.
 type Announcement struct {
 	run   int64
+	early EarlyEvents
 	first task.State
 	// data is what all events have in common.
 	data map[string]any
@@ -98,13 +134,16 @@ func arrivalOf(e *Entry) arrival {
 	return a
 }
 
-// Events yields at least one event for the pages of the run. The same pages give the same events with the
-// same ids. An error of the pages ends the sequence.
+// After returns the last path that earlier events of the run cover.
+func (a *Announcement) After() string { return a.early.After }
+
+// Events yields the events for the pages after [Announcement.After]: at least one, unless the run continues.
+// The same pages give the same events with the same ids. An error of the pages ends the sequence.
 func (a *Announcement) Events(pages iter.Seq2[[]Entry, error]) iter.Seq2[task.State, error] {
 	return func(yield func(task.State, error) bool) {
 		named := []arrival{}
-		part := 1
-		text := 0
+		part := a.early.Parts + 1
+		var size eventSize
 		for entries, err := range pages {
 			if err != nil {
 				yield(task.State{}, err)
@@ -114,19 +153,21 @@ func (a *Announcement) Events(pages iter.Seq2[[]Entry, error]) iter.Seq2[task.St
 				if !e.ArrivedIn(a.run) {
 					continue
 				}
-				if len(named) == maxEventFiles || text >= maxEventText {
+				if size.isFull() {
 					if !yield(a.event(part, named), nil) {
 						return
 					}
 					named = named[:0]
 					part++
-					text = 0
+					size = eventSize{}
 				}
 				named = append(named, arrivalOf(&e))
-				text += len(e.Path)
+				size.add(e.Path)
 			}
 		}
-		yield(a.event(part, named), nil)
+		if len(named) > 0 || a.early.Through == "" {
+			yield(a.event(part, named), nil)
+		}
 	}
 }
 

@@ -120,6 +120,27 @@ type (
 		// Done has the results of the run, which show the folders that a move has emptied.
 		Done Table
 	}
+	// CheckEvents finds an event that has not ended. Answered by EventsChecked.
+	CheckEvents struct{ Events []EventSeries }
+	// FindEventEnd applies [EventEnd] to the pages of a run after a path. Answered by EventEndFound.
+	FindEventEnd struct {
+		Run   int64
+		Table Table
+		After string
+	}
+	// ConfirmArrivals looks at the copies of the arrivals in a table, and applies [Confirmation.Settle].
+	// Unmounted means that the run has lost the disk of the destination. Answered by ArrivalsConfirmed.
+	ConfirmArrivals struct {
+		Pass
+		Table        Table
+		Confirmation Confirmation
+		Unmounted    bool
+	}
+	// Announce creates events before the end of a run. Answered by Announced.
+	Announce struct {
+		Arrivals *Announcement
+		Table    Table
+	}
 	// CompleteIndex extends a table of a run by the entries of an index after a path. Answered by
 	// IndexCompleted.
 	CompleteIndex struct {
@@ -215,6 +236,10 @@ func (ReadRefs) effect()          {}
 func (RearmPage) effect()         {}
 func (AppendPages) effect()       {}
 func (FinishFolders) effect()     {}
+func (CheckEvents) effect()       {}
+func (FindEventEnd) effect()      {}
+func (ConfirmArrivals) effect()   {}
+func (Announce) effect()          {}
 func (CompleteIndex) effect()     {}
 func (RewriteIndex) effect()      {}
 func (PauseBatches) effect()      {}
@@ -231,6 +256,10 @@ func (ReadRefs) call()          {}
 func (RearmPage) call()         {}
 func (AppendPages) call()       {}
 func (FinishFolders) call()     {}
+func (CheckEvents) call()       {}
+func (FindEventEnd) call()      {}
+func (ConfirmArrivals) call()   {}
+func (Announce) call()          {}
 func (CompleteIndex) call()     {}
 func (RewriteIndex) call()      {}
 func (PauseBatches) call()      {}

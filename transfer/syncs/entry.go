@@ -24,6 +24,8 @@ type Synced struct {
 	// Arrived is the run of a move that has written the copy or compared its content, and whose event
 	// names the file. It is 0 for all other copies, which never allow the removal of a source.
 	Arrived int64
+	// Announced means that the copy was there when the event of that run named it.
+	Announced bool
 	// Superseded means that the source is known not to have the content any more.
 	Superseded bool
 }

@@ -1,6 +1,10 @@
 package syncs
 
-import "godwit/transfer/errcode"
+import (
+	"time"
+
+	"godwit/transfer/errcode"
+)
 
 // Event is an input of [Apply]. Only the types in this package implement it.
 type Event interface{ event() }
@@ -113,6 +117,18 @@ type (
 	PagesAppended struct{ Table Table }
 	// FoldersFinished has a gap for each folder whose mode could not be set.
 	FoldersFinished struct{ Gaps []Gap }
+	// EventsChecked has the id of an event that has not ended, "" if there is none. NextAttempt is zero
+	// unless its delivery has failed.
+	EventsChecked struct {
+		Open        string
+		NextAttempt time.Time
+	}
+	// EventEndFound has the result of [EventEnd].
+	EventEndFound struct{ Last string }
+	// ArrivalsConfirmed has the table whose arrivals are settled.
+	ArrivalsConfirmed struct{ Table Table }
+	// Announced has the number of events that were created.
+	Announced struct{ Events int }
 	// IndexCompleted has the index that an unfinished run leaves.
 	IndexCompleted struct{ Index Table }
 	// IndexRewritten has an index without the versions of its source, and the number of its files.
@@ -146,42 +162,50 @@ type BatchStatus struct {
 	Err    *errcode.Error
 }
 
-func (Create) event()          {}
-func (RequestRun) event()      {}
-func (Pause) event()           {}
-func (Resume) event()          {}
-func (Cancel) event()          {}
-func (Approve) event()         {}
-func (Remove) event()          {}
-func (BatchCalled) event()     {}
-func (Recovered) event()       {}
-func (Tick) event()            {}
-func (Forgotten) event()       {}
-func (PagePlanned) event()     {}
-func (PlanEnded) event()       {}
-func (BatchesDeleted) event()  {}
-func (CallEnded) event()       {}
-func (CallFailed) event()      {}
-func (SourcePinned) event()    {}
-func (MountsChecked) event()   {}
-func (MountsConfirmed) event() {}
-func (BatchesPolled) event()   {}
-func (RefsRead) event()        {}
-func (PageRearmed) event()     {}
-func (PagesAppended) event()   {}
-func (FoldersFinished) event() {}
-func (IndexCompleted) event()  {}
-func (IndexRewritten) event()  {}
+func (Create) event()            {}
+func (RequestRun) event()        {}
+func (Pause) event()             {}
+func (Resume) event()            {}
+func (Cancel) event()            {}
+func (Approve) event()           {}
+func (Remove) event()            {}
+func (BatchCalled) event()       {}
+func (Recovered) event()         {}
+func (Tick) event()              {}
+func (Forgotten) event()         {}
+func (PagePlanned) event()       {}
+func (PlanEnded) event()         {}
+func (BatchesDeleted) event()    {}
+func (CallEnded) event()         {}
+func (CallFailed) event()        {}
+func (SourcePinned) event()      {}
+func (MountsChecked) event()     {}
+func (MountsConfirmed) event()   {}
+func (BatchesPolled) event()     {}
+func (RefsRead) event()          {}
+func (PageRearmed) event()       {}
+func (PagesAppended) event()     {}
+func (FoldersFinished) event()   {}
+func (EventsChecked) event()     {}
+func (EventEndFound) event()     {}
+func (ArrivalsConfirmed) event() {}
+func (Announced) event()         {}
+func (IndexCompleted) event()    {}
+func (IndexRewritten) event()    {}
 
-func (CallEnded) result()       {}
-func (CallFailed) result()      {}
-func (SourcePinned) result()    {}
-func (MountsChecked) result()   {}
-func (MountsConfirmed) result() {}
-func (BatchesPolled) result()   {}
-func (RefsRead) result()        {}
-func (PageRearmed) result()     {}
-func (PagesAppended) result()   {}
-func (FoldersFinished) result() {}
-func (IndexCompleted) result()  {}
-func (IndexRewritten) result()  {}
+func (CallEnded) result()         {}
+func (CallFailed) result()        {}
+func (SourcePinned) result()      {}
+func (MountsChecked) result()     {}
+func (MountsConfirmed) result()   {}
+func (BatchesPolled) result()     {}
+func (RefsRead) result()          {}
+func (PageRearmed) result()       {}
+func (PagesAppended) result()     {}
+func (FoldersFinished) result()   {}
+func (EventsChecked) result()     {}
+func (EventEndFound) result()     {}
+func (ArrivalsConfirmed) result() {}
+func (Announced) result()         {}
+func (IndexCompleted) result()    {}
+func (IndexRewritten) result()    {}

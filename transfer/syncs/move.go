@@ -10,10 +10,15 @@ import (
 
 // This file has the rules of a move, which is a sync that removes its source files.
 
-// handsOver reports whether a move has a recipient, who may take the copies away. Any other move copies
-// a file again if its copy is gone before the source is.
+// handsOver reports whether a move may have a recipient, who takes the copies away.
 func (s *Spec) handsOver() bool {
-	return s.RemoveSource && (s.Task != nil || s.Every != 0 || s.Cron != "")
+	return s.RemoveSource && (s.Outbox || s.Task != nil || s.Every != 0 || s.Cron != "")
+}
+
+// Collectable reports whether the copy of an arrival counts as delivered even if it is gone. Any other
+// source is removed only while its copy is there, and is otherwise copied again.
+func (r *Rules) Collectable(e *Entry) bool {
+	return e.Synced.isArrival() && (r.Outbox || (e.Synced.Announced && !e.ArrivedIn(r.Run)))
 }
 
 // ArrivedIn reports whether the event of a run names the entry.
@@ -98,7 +103,7 @@ func (r *Rules) decideMove(e *Entry) {
 
 // Delivered reports whether the content in e.Synced needs no other copy.
 func (r *Rules) Delivered(e *Entry) bool {
-	return e.Synced.isArrival() && (r.HandsOver || e.hasSyncedDestination())
+	return r.Collectable(e) || (e.Synced.isArrival() && e.hasSyncedDestination())
 }
 
 // MayHaveGrown reports whether the destination is the move's own copy of a source that was not removed and

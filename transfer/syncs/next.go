@@ -107,6 +107,10 @@ func unstableReason(spec *Spec, run *Run) string {
 // changed any.
 func (r *Rules) Rearm(entries []Entry, step Step) (changed bool) {
 	for i, e := range entries {
+		if step == StepRemove && e.Action != NoAction && e.Action != RemoveSource { // see [Run.RemovesAfterFailure]
+			entries[i].Fail(errNoRoom())
+			changed = true
+		}
 		if step == StepRemove && e.removable() {
 			entries[i].Action = RemoveSource
 			entries[i].Copied = e.Outcome == New || e.Outcome == Changed

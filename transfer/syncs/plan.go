@@ -398,6 +398,8 @@ func (p *planner) full(endsOldPage bool) bool {
 	switch {
 	case p.page.Counts.Pending.Files >= pageEntries || p.smallBytes >= pageBytes || p.largeFiles >= pageLargeFiles || p.text >= pageText:
 		return true
+	case p.rules.AwaitsEvents && p.text >= maxEventText: // one event must be able to name the whole page
+		return true
 	case endsOldPage:
 		return n >= pageEntries/2
 	case len(p.index.rest) > 0:

@@ -79,8 +79,11 @@ type Rules struct {
 	Started time.Time
 	// Partial is that of the run's [Scope].
 	Partial bool
-	// HandsOver means that the copies of a move have a recipient, who may take them away.
+	// HandsOver means that the copies of a move may have a recipient, who takes them away. That alone
+	// allows no removal; see [Rules.Collectable].
 	HandsOver bool
+	// AwaitsEvents means that a move takes turns with the recipient of its events.
+	AwaitsEvents bool
 	// StableFor is that of the [Spec]. Unless it is 0, Now must be set.
 	StableFor time.Duration
 	Now       func() time.Time

@@ -98,6 +98,8 @@ type Options struct {
 	ArchiveDir string `option:"archive_dir"`
 	// RemoveSourceDirs also removes the empty folders of the source, including the source itself.
 	RemoveSourceDirs bool `option:"remove_source_dirs"`
+	// Outbox means that a copy which has disappeared from the destination was collected by its recipient.
+	Outbox bool `option:"outbox"`
 }
 
 // CheckName checks the name of a sync.
@@ -182,6 +184,7 @@ func (s *Spec) Rules(run int64, started time.Time) *Rules {
 		Run:               run,
 		Started:           started,
 		HandsOver:         s.handsOver(),
+		AwaitsEvents:      s.awaitsEvents(),
 		StableFor:         s.StableFor,
 	}
 }

@@ -19,6 +19,8 @@ func normalizeMove(s *Spec) *errcode.Error {
 	switch {
 	case !s.RemoveSource && s.RemoveSourceDirs:
 		return errcode.Invalid(errcode.Field, "remove_source_dirs", "the option applies only to a sync that removes its source files")
+	case !s.RemoveSource && s.Outbox:
+		return errcode.Invalid(errcode.Field, "outbox", "the option applies only to a sync that removes its source files")
 	case !s.RemoveSource:
 		return nil
 	case s.Delete != "":

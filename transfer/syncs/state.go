@@ -103,6 +103,8 @@ type Run struct {
 	Table Table
 	// TaskID is the task that reports the end of the run; "" for none.
 	TaskID string
+	// Early is the zero value unless the run of a move needs several events.
+	Early EarlyEvents
 	// Earlier is the zero value unless the run was requested while another was unfinished.
 	Earlier EarlierRun
 
@@ -140,6 +142,8 @@ type State struct {
 	QueuedScope Scope
 	// Apart means that the folders of a move have been shown not to be one under different names.
 	Apart bool
+	// OpenEvents are the events of a move that are not known to have ended, oldest first.
+	OpenEvents []EventSeries
 	// Interrupted: the process of a command has ended, and its runs wait for another command.
 	Interrupted bool
 	// SourceChange is nil unless the index was made with another source.

@@ -80,7 +80,7 @@ func (s *State) tasks(run *Run) (tasks []task.State, arrivals *Announcement) {
 		event := task.State{ID: id, Spec: t}
 		if s.moves(run) {
 			data["destination"] = s.Spec.Template.Destination.Shown()
-			arrivals = &Announcement{run: run.Number, first: event, data: data}
+			arrivals = &Announcement{run: run.Number, early: run.Early, first: event, data: data}
 		} else {
 			tasks = append(tasks, withData(event, data))
 		}

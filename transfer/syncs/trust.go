@@ -60,6 +60,7 @@ func (t Trust) Apply(entries []Entry) (own []Entry) {
 			synced.CRC64 = 0
 			synced.Verified = 0
 			synced.Arrived = 0
+			synced.Announced = false
 		}
 		if !sameDestination || !t.Source.includes(&synced.Source) {
 			synced.Superseded = synced.isArrival()

@@ -22,6 +22,16 @@ func (s *Requests) Task(ctx context.Context, id string) (Task, error) {
 	return s.askTask(ctx, id, message.OpGet)
 }
 
+// ReadTask returns the state of a task without its secrets.
+func ReadTask(ctx context.Context, through entity.Requester, id string) (task.State, error) {
+	var res clusterpb.TaskState
+	at := record.Address{Kind: record.KindTask, ID: id}
+	if err := entity.Ask(ctx, through, at, message.OpGet, &clusterpb.Empty{}, &res); err != nil {
+		return task.State{}, err
+	}
+	return decodeTask(&res).State, nil
+}
+
 // RedeliverTask delivers a task again under the same id.
 func (s *Requests) RedeliverTask(ctx context.Context, id string) (Task, error) {
 	return s.askTask(ctx, id, message.OpRedeliver)

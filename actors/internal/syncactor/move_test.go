@@ -141,16 +141,16 @@ func TestAfterARefusedRemoval(t *testing.T) {
 	write := func(text string) func(*fixture) { return func(f *fixture) { f.put(f.from, tree{"d/a": text}) } }
 	setAside := func(f *fixture) { f.must(os.Rename(f.from+"/d/a", f.from+"/d/a.godwit-00000000.moving")) }
 	for name, c := range map[string]struct {
-		every               time.Duration
+		outbox              bool
 		then                func(*fixture)
 		arrived, removed    int64
 		source, destination tree
 	}{
-		"the recipient takes the copy": {time.Hour, take, 0, 1, nil, nil},
-		"the copy is lost":             {0, take, 1, 1, nil, tree{"d/a": "1"}},
-		"the source grows":             {time.Hour, write("12"), 1, 1, nil, tree{"d/a": "12"}},
-		"the source is replaced":       {time.Hour, write("22"), 0, 0, tree{"d/a": "22"}, tree{"d/a": "1"}},
-		"the source is set aside":      {time.Hour, setAside, 0, 1, nil, tree{"d/a": "1"}},
+		"the recipient takes the copy": {true, take, 0, 1, nil, nil},
+		"the copy is lost":             {false, take, 1, 1, nil, tree{"d/a": "1"}},
+		"the source grows":             {false, write("12"), 1, 1, nil, tree{"d/a": "12"}},
+		"the source is replaced":       {false, write("22"), 0, 0, tree{"d/a": "22"}, tree{"d/a": "1"}},
+		"the source is set aside":      {false, setAside, 0, 1, nil, tree{"d/a": "1"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inBubble(t, func(f *fixture) {
@@ -159,7 +159,8 @@ func TestAfterARefusedRemoval(t *testing.T) {
 				f.put(f.from, tree{"d/a": "1"})
 				f.startMove(func(s *syncs.Spec) {
 					s.ArchiveDir = "file://" + archive
-					s.Every = c.every
+					s.Every = time.Hour
+					s.Outbox = c.outbox
 				})
 				f.wantMoved(f.runSync(syncs.StatusIncomplete), 1, 0)
 				if n := f.state().Last().Counts.UnremovedBytes; n != 1 {

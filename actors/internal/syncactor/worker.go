@@ -3,7 +3,6 @@ package syncactor
 import (
 	"context"
 	"log/slog"
-	"slices"
 	"time"
 
 	"godwit/actors/internal/entity"
@@ -66,6 +65,14 @@ func (w *worker) execute(ctx context.Context, call syncs.Call) syncs.Result {
 		result, err = w.rearmPage(ctx, &c)
 	case syncs.AppendPages:
 		result, err = w.appendPages(ctx, &c)
+	case syncs.CheckEvents:
+		result = w.checkEvents(ctx, &c)
+	case syncs.FindEventEnd:
+		result, err = w.findEventEnd(ctx, &c)
+	case syncs.ConfirmArrivals:
+		result, err = w.confirmArrivals(ctx, &c)
+	case syncs.Announce:
+		result = syncs.Announced{Events: w.announce(ctx, c.Arrivals, c.Table)}
 	case syncs.CompleteIndex:
 		result, err = w.completeIndex(ctx, &c)
 	case syncs.RewriteIndex:
@@ -111,39 +118,6 @@ func (w *worker) wrapUp(ctx context.Context, c *syncs.WrapUp) {
 		w.announce(ctx, c.Arrivals, c.Ended.Run.Table)
 	}
 	w.tryPages(ctx, "old pages not removed", func() error { return w.pages.Sweep(ctx, c.Through, c.Keep...) })
-}
-
-// announceRetry is the wait after the events of a move could not be created.
-const announceRetry = 10 * time.Second
-
-// announce creates the events for the files that have arrived. It never gives up, because their sources
-// may be gone.
-func (w *worker) announce(ctx context.Context, arrivals *syncs.Announcement, table syncs.Table) {
-	table = slices.DeleteFunc(slices.Clone(table), func(ref syncs.PageRef) bool { return ref.Counts.Arrived == 0 })
-	for {
-		err := w.createEvents(ctx, arrivals, table)
-		if err == nil {
-			return
-		}
-		w.warn(ctx, "files not announced yet", backend.AsError(err))
-		if retry.Sleep(ctx, announceRetry) != nil {
-			return
-		}
-	}
-}
-
-// createEvents is one attempt of announce. If a page is lost, the events still count its files.
-func (w *worker) createEvents(ctx context.Context, arrivals *syncs.Announcement, table syncs.Table) error {
-	lost := func(err error) { w.warn(ctx, "files not announced", backend.StoreError(err)) }
-	for event, err := range arrivals.Events(w.pages.Index(ctx, table, "", lost)) {
-		if err == nil {
-			err = groupactor.CreateTask(ctx, w.cfg.Cluster, w.cfg.Records.Sealer, &event)
-		}
-		if err != nil && !record.IsUnreadable(backend.AsError(err)) { // an unreadable task exists
-			return err
-		}
-	}
-	return nil
 }
 
 func (w *worker) removeTransfers(ctx context.Context) {

@@ -179,6 +179,13 @@ func (c *command) flagTable() []flagGroup {
 				usage:  "remove each file from SRC once its copy is proven equal",
 			},
 			{
+				name:  "outbox",
+				value: &c.sync.Outbox,
+				in:    mvCmd | syncCmds,
+				on:    folders,
+				usage: "take a copy that has disappeared from DST for collected, and do not send it again",
+			},
+			{
 				name:  "archive-dir",
 				value: &c.archiveDir,
 				in:    mvCmd | syncCmds,

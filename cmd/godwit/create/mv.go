@@ -21,8 +21,8 @@ There is no --inplace or --ignore-size, because such a copy proves nothing.
 With -r the content of the folder SRC moves into DST, and emptied folders are removed. To keep the
 folders, or to move files on a schedule, use 'godwit sync --remove-source'.
 
---archive-dir, --backup-dir and --backup-suffix need -r. A --backup-suffix allows replacing a file
-only if it has {time}, because the next backup would otherwise replace the only copy of that file.`,
+--outbox, --archive-dir, --backup-dir and --backup-suffix need -r. A --backup-suffix allows replacing
+a file only if it has {time}, because the next backup would otherwise replace the only copy of that file.`,
 		Example: `  godwit mv report.pdf s3://archive/2026/
   godwit mv 'sftp://bob@files.example.com/~/out/*.csv' incoming/
   godwit mv -r /var/log/app s3://logs/app/ --min-age 7d --dry-run`,

@@ -113,6 +113,7 @@ func syncOptions(m *pb.Sync) string {
 	add(m.GetBackupDir() != "", "backup-dir", cli.ShownPlace(m.GetBackupDir()))
 	add(m.GetBackupSuffix() != "", "backup-suffix", m.GetBackupSuffix())
 	add(m.GetRemoveSource(), "remove-source")
+	add(m.GetOutbox(), "outbox")
 	add(m.GetArchiveDir() != "", "archive-dir", cli.ShownPlace(m.GetArchiveDir()))
 	add(m.GetStableFor() != nil, "stable-for", m.GetStableFor().AsDuration().String())
 	add(m.GetDeleteExcluded(), "delete-excluded")

@@ -408,6 +408,9 @@ type Sync struct {
 	// Also removes the empty folders of the source, and the source itself if it is empty. Needs
 	// remove_source.
 	RemoveSourceDirs bool `protobuf:"varint,29,opt,name=remove_source_dirs,json=removeSourceDirs,proto3" json:"remove_source_dirs,omitempty"`
+	// A copy that has disappeared from the destination was collected by its recipient: its source is
+	// removed, and it is not sent again. Needs remove_source.
+	Outbox bool `protobuf:"varint,70,opt,name=outbox,proto3" json:"outbox,omitempty"`
 	// Output only.
 	Status Sync_Status `protobuf:"varint,30,opt,name=status,proto3,enum=godwit.v1.Sync_Status" json:"status,omitempty"`
 	// Output only: the number of the current or last run, from 1. The fields below describe
@@ -709,6 +712,13 @@ func (x *Sync) GetStableFor() *durationpb.Duration {
 func (x *Sync) GetRemoveSourceDirs() bool {
 	if x != nil {
 		return x.RemoveSourceDirs
+	}
+	return false
+}
+
+func (x *Sync) GetOutbox() bool {
+	if x != nil {
+		return x.Outbox
 	}
 	return false
 }
@@ -2507,7 +2517,7 @@ var File_godwit_v1_sync_proto protoreflect.FileDescriptor
 
 const file_godwit_v1_sync_proto_rawDesc = "" +
 	"\n" +
-	"\x14godwit/v1/sync.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18godwit/v1/transfer.proto\"\xc2\x15\n" +
+	"\x14godwit/v1/sync.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18godwit/v1/transfer.proto\"\xda\x15\n" +
 	"\x04Sync\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12/\n" +
 	"\btemplate\x18\x02 \x01(\v2\x13.godwit.v1.TransferR\btemplate\x12-\n" +
@@ -2544,7 +2554,8 @@ const file_godwit_v1_sync_proto_rawDesc = "" +
 	"archiveDir\x128\n" +
 	"\n" +
 	"stable_for\x18\x1c \x01(\v2\x19.google.protobuf.DurationR\tstableFor\x12,\n" +
-	"\x12remove_source_dirs\x18\x1d \x01(\bR\x10removeSourceDirs\x12.\n" +
+	"\x12remove_source_dirs\x18\x1d \x01(\bR\x10removeSourceDirs\x12\x16\n" +
+	"\x06outbox\x18F \x01(\bR\x06outbox\x12.\n" +
 	"\x06status\x18\x1e \x01(\x0e2\x16.godwit.v1.Sync.StatusR\x06status\x12\x10\n" +
 	"\x03run\x18\x1f \x01(\x05R\x03run\x12-\n" +
 	"\x06counts\x18  \x01(\v2\x15.godwit.v1.SyncCountsR\x06counts\x123\n" +

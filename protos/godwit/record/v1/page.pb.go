@@ -119,7 +119,9 @@ type PageEntry struct {
 	Sighted      *FileVersion `protobuf:"bytes,19,opt,name=sighted,proto3" json:"sighted,omitempty"`
 	SightedSince int64        `protobuf:"varint,20,opt,name=sighted_since,json=sightedSince,proto3" json:"sighted_since,omitempty"`
 	// The run has copied the file before it has tried to remove the source.
-	Copied        bool `protobuf:"varint,21,opt,name=copied,proto3" json:"copied,omitempty"`
+	Copied bool `protobuf:"varint,21,opt,name=copied,proto3" json:"copied,omitempty"`
+	// The copy was there when an event named it.
+	Announced     bool `protobuf:"varint,25,opt,name=announced,proto3" json:"announced,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -297,6 +299,13 @@ func (x *PageEntry) GetSightedSince() int64 {
 func (x *PageEntry) GetCopied() bool {
 	if x != nil {
 		return x.Copied
+	}
+	return false
+}
+
+func (x *PageEntry) GetAnnounced() bool {
+	if x != nil {
+		return x.Announced
 	}
 	return false
 }
@@ -759,7 +768,7 @@ const file_godwit_record_v1_page_proto_rawDesc = "" +
 	"\x04Page\x12\x16\n" +
 	"\x06format\x18\x01 \x01(\rR\x06format\x125\n" +
 	"\aentries\x18\x02 \x03(\v2\x1b.godwit.record.v1.PageEntryR\aentries\x12-\n" +
-	"\x04refs\x18\x03 \x03(\v2\x19.godwit.record.v1.PageRefR\x04refs\"\xaa\x06\n" +
+	"\x04refs\x18\x03 \x03(\v2\x19.godwit.record.v1.PageRefR\x04refs\"\xc8\x06\n" +
 	"\tPageEntry\x12\x16\n" +
 	"\x06shared\x18\x01 \x01(\rR\x06shared\x12\x16\n" +
 	"\x06suffix\x18\x02 \x01(\fR\x06suffix\x12\x16\n" +
@@ -784,7 +793,8 @@ const file_godwit_record_v1_page_proto_rawDesc = "" +
 	"\aremoved\x18\x12 \x01(\bR\aremoved\x127\n" +
 	"\asighted\x18\x13 \x01(\v2\x1d.godwit.record.v1.FileVersionR\asighted\x12#\n" +
 	"\rsighted_since\x18\x14 \x01(\x03R\fsightedSince\x12\x16\n" +
-	"\x06copied\x18\x15 \x01(\bR\x06copiedB\b\n" +
+	"\x06copied\x18\x15 \x01(\bR\x06copied\x12\x1c\n" +
+	"\tannounced\x18\x19 \x01(\bR\tannouncedB\b\n" +
 	"\x06_crc64\"\xd9\x02\n" +
 	"\vFileVersion\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\rR\x04kind\x12\x12\n" +

@@ -63,7 +63,9 @@ type Sync struct {
 	RestoreId   string     `protobuf:"bytes,32,opt,name=restore_id,json=restoreId,proto3" json:"restore_id,omitempty"`
 	QueuedScope *SyncScope `protobuf:"bytes,33,opt,name=queued_scope,json=queuedScope,proto3" json:"queued_scope,omitempty"`
 	// The folders of a move are known not to be one under different names.
-	Apart         bool `protobuf:"varint,34,opt,name=apart,proto3" json:"apart,omitempty"`
+	Apart bool `protobuf:"varint,34,opt,name=apart,proto3" json:"apart,omitempty"`
+	// Set for every move. Earlier versions omit it, so that any of their events may be open.
+	OpenEvents    *SyncOpenEvents `protobuf:"bytes,45,opt,name=open_events,json=openEvents,proto3" json:"open_events,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -273,6 +275,112 @@ func (x *Sync) GetApart() bool {
 	return false
 }
 
+func (x *Sync) GetOpenEvents() *SyncOpenEvents {
+	if x != nil {
+		return x.OpenEvents
+	}
+	return nil
+}
+
+// SyncOpenEvents lists the events of a move that are not known to have ended.
+type SyncOpenEvents struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Series        []*SyncEventSeries     `protobuf:"bytes,1,rep,name=series,proto3" json:"series,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SyncOpenEvents) Reset() {
+	*x = SyncOpenEvents{}
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SyncOpenEvents) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SyncOpenEvents) ProtoMessage() {}
+
+func (x *SyncOpenEvents) ProtoReflect() protoreflect.Message {
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SyncOpenEvents.ProtoReflect.Descriptor instead.
+func (*SyncOpenEvents) Descriptor() ([]byte, []int) {
+	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *SyncOpenEvents) GetSeries() []*SyncEventSeries {
+	if x != nil {
+		return x.Series
+	}
+	return nil
+}
+
+// SyncEventSeries refers to the events of a run, from one part to the last.
+type SyncEventSeries struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The id of the run's first event.
+	First         string `protobuf:"bytes,1,opt,name=first,proto3" json:"first,omitempty"`
+	Part          int64  `protobuf:"varint,2,opt,name=part,proto3" json:"part,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SyncEventSeries) Reset() {
+	*x = SyncEventSeries{}
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SyncEventSeries) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SyncEventSeries) ProtoMessage() {}
+
+func (x *SyncEventSeries) ProtoReflect() protoreflect.Message {
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SyncEventSeries.ProtoReflect.Descriptor instead.
+func (*SyncEventSeries) Descriptor() ([]byte, []int) {
+	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *SyncEventSeries) GetFirst() string {
+	if x != nil {
+		return x.First
+	}
+	return ""
+}
+
+func (x *SyncEventSeries) GetPart() int64 {
+	if x != nil {
+		return x.Part
+	}
+	return 0
+}
+
 // SyncScope says what a run covers, and for whom.
 type SyncScope struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -285,7 +393,7 @@ type SyncScope struct {
 
 func (x *SyncScope) Reset() {
 	*x = SyncScope{}
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[1]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -297,7 +405,7 @@ func (x *SyncScope) String() string {
 func (*SyncScope) ProtoMessage() {}
 
 func (x *SyncScope) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[1]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -310,7 +418,7 @@ func (x *SyncScope) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncScope.ProtoReflect.Descriptor instead.
 func (*SyncScope) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{1}
+	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *SyncScope) GetRequested() bool {
@@ -358,7 +466,7 @@ type SyncSourceChange struct {
 
 func (x *SyncSourceChange) Reset() {
 	*x = SyncSourceChange{}
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[2]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -370,7 +478,7 @@ func (x *SyncSourceChange) String() string {
 func (*SyncSourceChange) ProtoMessage() {}
 
 func (x *SyncSourceChange) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[2]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -383,7 +491,7 @@ func (x *SyncSourceChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncSourceChange.ProtoReflect.Descriptor instead.
 func (*SyncSourceChange) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{2}
+	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *SyncSourceChange) GetPending() bool {
@@ -471,7 +579,7 @@ type SyncPreview struct {
 
 func (x *SyncPreview) Reset() {
 	*x = SyncPreview{}
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[3]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -483,7 +591,7 @@ func (x *SyncPreview) String() string {
 func (*SyncPreview) ProtoMessage() {}
 
 func (x *SyncPreview) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[3]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -496,7 +604,7 @@ func (x *SyncPreview) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncPreview.ProtoReflect.Descriptor instead.
 func (*SyncPreview) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{3}
+	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *SyncPreview) GetSealed() []byte {
@@ -558,7 +666,7 @@ type SyncWork struct {
 
 func (x *SyncWork) Reset() {
 	*x = SyncWork{}
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[4]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -570,7 +678,7 @@ func (x *SyncWork) String() string {
 func (*SyncWork) ProtoMessage() {}
 
 func (x *SyncWork) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[4]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -583,7 +691,7 @@ func (x *SyncWork) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncWork.ProtoReflect.Descriptor instead.
 func (*SyncWork) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{4}
+	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *SyncWork) GetOpen() []*SyncBatch {
@@ -676,7 +784,7 @@ type SyncBatch struct {
 
 func (x *SyncBatch) Reset() {
 	*x = SyncBatch{}
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[5]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -688,7 +796,7 @@ func (x *SyncBatch) String() string {
 func (*SyncBatch) ProtoMessage() {}
 
 func (x *SyncBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[5]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -701,7 +809,7 @@ func (x *SyncBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncBatch.ProtoReflect.Descriptor instead.
 func (*SyncBatch) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{5}
+	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *SyncBatch) GetId() string {
@@ -760,13 +868,18 @@ type SyncRun struct {
 	// These two are only shown to users, so a node that drops them does no harm.
 	Commit           string `protobuf:"bytes,28,opt,name=commit,proto3" json:"commit,omitempty"`
 	DestinationMoved bool   `protobuf:"varint,29,opt,name=destination_moved,json=destinationMoved,proto3" json:"destination_moved,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// The number of events that a move has sent before the end of the run, and the last path that they cover.
+	EarlyParts int64  `protobuf:"varint,45,opt,name=early_parts,json=earlyParts,proto3" json:"early_parts,omitempty"`
+	EarlyAfter []byte `protobuf:"bytes,46,opt,name=early_after,json=earlyAfter,proto3" json:"early_after,omitempty"`
+	// The last path of the next such event, while it is being created.
+	EarlyThrough  []byte `protobuf:"bytes,47,opt,name=early_through,json=earlyThrough,proto3" json:"early_through,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SyncRun) Reset() {
 	*x = SyncRun{}
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[6]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -778,7 +891,7 @@ func (x *SyncRun) String() string {
 func (*SyncRun) ProtoMessage() {}
 
 func (x *SyncRun) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[6]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -791,7 +904,7 @@ func (x *SyncRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncRun.ProtoReflect.Descriptor instead.
 func (*SyncRun) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{6}
+	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *SyncRun) GetNumber() int64 {
@@ -983,6 +1096,27 @@ func (x *SyncRun) GetDestinationMoved() bool {
 	return false
 }
 
+func (x *SyncRun) GetEarlyParts() int64 {
+	if x != nil {
+		return x.EarlyParts
+	}
+	return 0
+}
+
+func (x *SyncRun) GetEarlyAfter() []byte {
+	if x != nil {
+		return x.EarlyAfter
+	}
+	return nil
+}
+
+func (x *SyncRun) GetEarlyThrough() []byte {
+	if x != nil {
+		return x.EarlyThrough
+	}
+	return nil
+}
+
 // SyncCursor stores paths as bytes, because a listed name need not be UTF-8.
 type SyncCursor struct {
 	state               protoimpl.MessageState `protogen:"open.v1"`
@@ -1006,7 +1140,7 @@ type SyncCursor struct {
 
 func (x *SyncCursor) Reset() {
 	*x = SyncCursor{}
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[7]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1018,7 +1152,7 @@ func (x *SyncCursor) String() string {
 func (*SyncCursor) ProtoMessage() {}
 
 func (x *SyncCursor) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[7]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1031,7 +1165,7 @@ func (x *SyncCursor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncCursor.ProtoReflect.Descriptor instead.
 func (*SyncCursor) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{7}
+	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *SyncCursor) GetAfter() []byte {
@@ -1143,7 +1277,7 @@ type SyncGap struct {
 
 func (x *SyncGap) Reset() {
 	*x = SyncGap{}
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[8]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1155,7 +1289,7 @@ func (x *SyncGap) String() string {
 func (*SyncGap) ProtoMessage() {}
 
 func (x *SyncGap) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[8]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1168,7 +1302,7 @@ func (x *SyncGap) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncGap.ProtoReflect.Descriptor instead.
 func (*SyncGap) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{8}
+	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *SyncGap) GetFolder() []byte {
@@ -1232,13 +1366,14 @@ type SyncSpec struct {
 	ArchiveDir       string                 `protobuf:"bytes,35,opt,name=archive_dir,json=archiveDir,proto3" json:"archive_dir,omitempty"`
 	StableForNs      int64                  `protobuf:"varint,36,opt,name=stable_for_ns,json=stableForNs,proto3" json:"stable_for_ns,omitempty"`
 	RemoveSourceDirs bool                   `protobuf:"varint,37,opt,name=remove_source_dirs,json=removeSourceDirs,proto3" json:"remove_source_dirs,omitempty"`
+	Outbox           bool                   `protobuf:"varint,45,opt,name=outbox,proto3" json:"outbox,omitempty"`
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
 
 func (x *SyncSpec) Reset() {
 	*x = SyncSpec{}
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[9]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1250,7 +1385,7 @@ func (x *SyncSpec) String() string {
 func (*SyncSpec) ProtoMessage() {}
 
 func (x *SyncSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[9]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1263,7 +1398,7 @@ func (x *SyncSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncSpec.ProtoReflect.Descriptor instead.
 func (*SyncSpec) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{9}
+	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *SyncSpec) GetName() string {
@@ -1525,6 +1660,13 @@ func (x *SyncSpec) GetRemoveSourceDirs() bool {
 	return false
 }
 
+func (x *SyncSpec) GetOutbox() bool {
+	if x != nil {
+		return x.Outbox
+	}
+	return false
+}
+
 // SyncCall is the request that creates a sync, starts a run or approves its deletions.
 type SyncCall struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1547,7 +1689,7 @@ type SyncCall struct {
 
 func (x *SyncCall) Reset() {
 	*x = SyncCall{}
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[10]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1559,7 +1701,7 @@ func (x *SyncCall) String() string {
 func (*SyncCall) ProtoMessage() {}
 
 func (x *SyncCall) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[10]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1572,7 +1714,7 @@ func (x *SyncCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncCall.ProtoReflect.Descriptor instead.
 func (*SyncCall) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{10}
+	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *SyncCall) GetSealed() []byte {
@@ -1635,7 +1777,7 @@ var File_godwit_record_v1_sync_proto protoreflect.FileDescriptor
 
 const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\n" +
-	"\x1bgodwit/record/v1/sync.proto\x12\x10godwit.record.v1\x1a\x1bgodwit/record/v1/page.proto\x1a\x1dgodwit/record/v1/record.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xdc\a\n" +
+	"\x1bgodwit/record/v1/sync.proto\x12\x10godwit.record.v1\x1a\x1bgodwit/record/v1/page.proto\x1a\x1dgodwit/record/v1/record.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x9f\b\n" +
 	"\x04Sync\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06sealed\x18\x02 \x01(\fR\x06sealed\x124\n" +
@@ -1666,7 +1808,14 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\n" +
 	"restore_id\x18  \x01(\tR\trestoreId\x12>\n" +
 	"\fqueued_scope\x18! \x01(\v2\x1b.godwit.record.v1.SyncScopeR\vqueuedScope\x12\x14\n" +
-	"\x05apart\x18\" \x01(\bR\x05apart\"Y\n" +
+	"\x05apart\x18\" \x01(\bR\x05apart\x12A\n" +
+	"\vopen_events\x18- \x01(\v2 .godwit.record.v1.SyncOpenEventsR\n" +
+	"openEvents\"K\n" +
+	"\x0eSyncOpenEvents\x129\n" +
+	"\x06series\x18\x01 \x03(\v2!.godwit.record.v1.SyncEventSeriesR\x06series\";\n" +
+	"\x0fSyncEventSeries\x12\x14\n" +
+	"\x05first\x18\x01 \x01(\tR\x05first\x12\x12\n" +
+	"\x04part\x18\x02 \x01(\x03R\x04part\"Y\n" +
 	"\tSyncScope\x12\x1c\n" +
 	"\trequested\x18\x01 \x01(\bR\trequested\x12\x18\n" +
 	"\apartial\x18\x02 \x01(\bR\apartial\x12\x14\n" +
@@ -1707,7 +1856,7 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\tSyncBatch\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04page\x18\x02 \x01(\x03R\x04page\x121\n" +
-	"\x06result\x18\x03 \x01(\v2\x19.godwit.record.v1.PageRefR\x06result\"\x80\b\n" +
+	"\x06result\x18\x03 \x01(\v2\x19.godwit.record.v1.PageRefR\x06result\"\xe7\b\n" +
 	"\aSyncRun\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x03R\x06number\x12\x17\n" +
 	"\adry_run\x18\x02 \x01(\bR\x06dryRun\x12\x16\n" +
@@ -1738,7 +1887,12 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\x05scope\x18\x1a \x01(\v2\x1b.godwit.record.v1.SyncScopeR\x05scope\x127\n" +
 	"\tstable_at\x18\x1b \x01(\v2\x1a.google.protobuf.TimestampR\bstableAt\x12\x16\n" +
 	"\x06commit\x18\x1c \x01(\tR\x06commit\x12+\n" +
-	"\x11destination_moved\x18\x1d \x01(\bR\x10destinationMoved\"\x87\x04\n" +
+	"\x11destination_moved\x18\x1d \x01(\bR\x10destinationMoved\x12\x1f\n" +
+	"\vearly_parts\x18- \x01(\x03R\n" +
+	"earlyParts\x12\x1f\n" +
+	"\vearly_after\x18. \x01(\fR\n" +
+	"earlyAfter\x12#\n" +
+	"\rearly_through\x18/ \x01(\fR\fearlyThrough\"\x87\x04\n" +
 	"\n" +
 	"SyncCursor\x12\x14\n" +
 	"\x05after\x18\x01 \x01(\fR\x05after\x12\x14\n" +
@@ -1760,7 +1914,7 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\aSyncGap\x12\x16\n" +
 	"\x06folder\x18\x01 \x01(\fR\x06folder\x12%\n" +
 	"\x0eat_destination\x18\x02 \x01(\bR\ratDestination\x12-\n" +
-	"\x05error\x18\x03 \x01(\v2\x17.godwit.record.v1.ErrorR\x05error\"\x87\v\n" +
+	"\x05error\x18\x03 \x01(\v2\x17.godwit.record.v1.ErrorR\x05error\"\x9f\v\n" +
 	"\bSyncSpec\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x122\n" +
 	"\btemplate\x18\x02 \x01(\v2\x16.godwit.record.v1.SpecR\btemplate\x12A\n" +
@@ -1805,7 +1959,8 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\varchive_dir\x18# \x01(\tR\n" +
 	"archiveDir\x12\"\n" +
 	"\rstable_for_ns\x18$ \x01(\x03R\vstableForNs\x12,\n" +
-	"\x12remove_source_dirs\x18% \x01(\bR\x10removeSourceDirs\x1a<\n" +
+	"\x12remove_source_dirs\x18% \x01(\bR\x10removeSourceDirs\x12\x16\n" +
+	"\x06outbox\x18- \x01(\bR\x06outbox\x1a<\n" +
 	"\x0eChecksumsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\x13\n" +
@@ -1834,70 +1989,74 @@ func file_godwit_record_v1_sync_proto_rawDescGZIP() []byte {
 	return file_godwit_record_v1_sync_proto_rawDescData
 }
 
-var file_godwit_record_v1_sync_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
+var file_godwit_record_v1_sync_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
 var file_godwit_record_v1_sync_proto_goTypes = []any{
 	(*Sync)(nil),                  // 0: godwit.record.v1.Sync
-	(*SyncScope)(nil),             // 1: godwit.record.v1.SyncScope
-	(*SyncSourceChange)(nil),      // 2: godwit.record.v1.SyncSourceChange
-	(*SyncPreview)(nil),           // 3: godwit.record.v1.SyncPreview
-	(*SyncWork)(nil),              // 4: godwit.record.v1.SyncWork
-	(*SyncBatch)(nil),             // 5: godwit.record.v1.SyncBatch
-	(*SyncRun)(nil),               // 6: godwit.record.v1.SyncRun
-	(*SyncCursor)(nil),            // 7: godwit.record.v1.SyncCursor
-	(*SyncGap)(nil),               // 8: godwit.record.v1.SyncGap
-	(*SyncSpec)(nil),              // 9: godwit.record.v1.SyncSpec
-	(*SyncCall)(nil),              // 10: godwit.record.v1.SyncCall
-	nil,                           // 11: godwit.record.v1.SyncSpec.ChecksumsEntry
-	(*timestamppb.Timestamp)(nil), // 12: google.protobuf.Timestamp
-	(*PageRef)(nil),               // 13: godwit.record.v1.PageRef
-	(*Counts)(nil),                // 14: godwit.record.v1.Counts
-	(*Error)(nil),                 // 15: godwit.record.v1.Error
-	(*Spec)(nil),                  // 16: godwit.record.v1.Spec
-	(*Secret)(nil),                // 17: godwit.record.v1.Secret
-	(*TaskSpec)(nil),              // 18: godwit.record.v1.TaskSpec
-	(*Notification)(nil),          // 19: godwit.record.v1.Notification
+	(*SyncOpenEvents)(nil),        // 1: godwit.record.v1.SyncOpenEvents
+	(*SyncEventSeries)(nil),       // 2: godwit.record.v1.SyncEventSeries
+	(*SyncScope)(nil),             // 3: godwit.record.v1.SyncScope
+	(*SyncSourceChange)(nil),      // 4: godwit.record.v1.SyncSourceChange
+	(*SyncPreview)(nil),           // 5: godwit.record.v1.SyncPreview
+	(*SyncWork)(nil),              // 6: godwit.record.v1.SyncWork
+	(*SyncBatch)(nil),             // 7: godwit.record.v1.SyncBatch
+	(*SyncRun)(nil),               // 8: godwit.record.v1.SyncRun
+	(*SyncCursor)(nil),            // 9: godwit.record.v1.SyncCursor
+	(*SyncGap)(nil),               // 10: godwit.record.v1.SyncGap
+	(*SyncSpec)(nil),              // 11: godwit.record.v1.SyncSpec
+	(*SyncCall)(nil),              // 12: godwit.record.v1.SyncCall
+	nil,                           // 13: godwit.record.v1.SyncSpec.ChecksumsEntry
+	(*timestamppb.Timestamp)(nil), // 14: google.protobuf.Timestamp
+	(*PageRef)(nil),               // 15: godwit.record.v1.PageRef
+	(*Counts)(nil),                // 16: godwit.record.v1.Counts
+	(*Error)(nil),                 // 17: godwit.record.v1.Error
+	(*Spec)(nil),                  // 18: godwit.record.v1.Spec
+	(*Secret)(nil),                // 19: godwit.record.v1.Secret
+	(*TaskSpec)(nil),              // 20: godwit.record.v1.TaskSpec
+	(*Notification)(nil),          // 21: godwit.record.v1.Notification
 }
 var file_godwit_record_v1_sync_proto_depIdxs = []int32{
-	12, // 0: godwit.record.v1.Sync.created:type_name -> google.protobuf.Timestamp
-	12, // 1: godwit.record.v1.Sync.updated:type_name -> google.protobuf.Timestamp
-	6,  // 2: godwit.record.v1.Sync.runs:type_name -> godwit.record.v1.SyncRun
-	13, // 3: godwit.record.v1.Sync.index:type_name -> godwit.record.v1.PageRef
-	12, // 4: godwit.record.v1.Sync.last_success:type_name -> google.protobuf.Timestamp
-	12, // 5: godwit.record.v1.Sync.next_run:type_name -> google.protobuf.Timestamp
-	4,  // 6: godwit.record.v1.Sync.work:type_name -> godwit.record.v1.SyncWork
-	3,  // 7: godwit.record.v1.Sync.preview:type_name -> godwit.record.v1.SyncPreview
-	2,  // 8: godwit.record.v1.Sync.source_change:type_name -> godwit.record.v1.SyncSourceChange
-	1,  // 9: godwit.record.v1.Sync.queued_scope:type_name -> godwit.record.v1.SyncScope
-	13, // 10: godwit.record.v1.SyncSourceChange.index:type_name -> godwit.record.v1.PageRef
-	12, // 11: godwit.record.v1.SyncSourceChange.predecessor_created:type_name -> google.protobuf.Timestamp
-	6,  // 12: godwit.record.v1.SyncPreview.run:type_name -> godwit.record.v1.SyncRun
-	2,  // 13: godwit.record.v1.SyncPreview.source_change:type_name -> godwit.record.v1.SyncSourceChange
-	5,  // 14: godwit.record.v1.SyncWork.open:type_name -> godwit.record.v1.SyncBatch
-	13, // 15: godwit.record.v1.SyncWork.done:type_name -> godwit.record.v1.PageRef
-	13, // 16: godwit.record.v1.SyncBatch.result:type_name -> godwit.record.v1.PageRef
-	12, // 17: godwit.record.v1.SyncRun.started:type_name -> google.protobuf.Timestamp
-	12, // 18: godwit.record.v1.SyncRun.finished:type_name -> google.protobuf.Timestamp
-	7,  // 19: godwit.record.v1.SyncRun.cursor:type_name -> godwit.record.v1.SyncCursor
-	14, // 20: godwit.record.v1.SyncRun.counts:type_name -> godwit.record.v1.Counts
-	8,  // 21: godwit.record.v1.SyncRun.gaps:type_name -> godwit.record.v1.SyncGap
-	15, // 22: godwit.record.v1.SyncRun.error:type_name -> godwit.record.v1.Error
-	13, // 23: godwit.record.v1.SyncRun.table:type_name -> godwit.record.v1.PageRef
-	6,  // 24: godwit.record.v1.SyncRun.earlier:type_name -> godwit.record.v1.SyncRun
-	12, // 25: godwit.record.v1.SyncRun.approved:type_name -> google.protobuf.Timestamp
-	1,  // 26: godwit.record.v1.SyncRun.scope:type_name -> godwit.record.v1.SyncScope
-	12, // 27: godwit.record.v1.SyncRun.stable_at:type_name -> google.protobuf.Timestamp
-	15, // 28: godwit.record.v1.SyncGap.error:type_name -> godwit.record.v1.Error
-	16, // 29: godwit.record.v1.SyncSpec.template:type_name -> godwit.record.v1.Spec
-	17, // 30: godwit.record.v1.SyncSpec.template_secret:type_name -> godwit.record.v1.Secret
-	11, // 31: godwit.record.v1.SyncSpec.checksums:type_name -> godwit.record.v1.SyncSpec.ChecksumsEntry
-	18, // 32: godwit.record.v1.SyncSpec.task:type_name -> godwit.record.v1.TaskSpec
-	19, // 33: godwit.record.v1.SyncSpec.notifications:type_name -> godwit.record.v1.Notification
-	2,  // 34: godwit.record.v1.SyncCall.takeover:type_name -> godwit.record.v1.SyncSourceChange
-	35, // [35:35] is the sub-list for method output_type
-	35, // [35:35] is the sub-list for method input_type
-	35, // [35:35] is the sub-list for extension type_name
-	35, // [35:35] is the sub-list for extension extendee
-	0,  // [0:35] is the sub-list for field type_name
+	14, // 0: godwit.record.v1.Sync.created:type_name -> google.protobuf.Timestamp
+	14, // 1: godwit.record.v1.Sync.updated:type_name -> google.protobuf.Timestamp
+	8,  // 2: godwit.record.v1.Sync.runs:type_name -> godwit.record.v1.SyncRun
+	15, // 3: godwit.record.v1.Sync.index:type_name -> godwit.record.v1.PageRef
+	14, // 4: godwit.record.v1.Sync.last_success:type_name -> google.protobuf.Timestamp
+	14, // 5: godwit.record.v1.Sync.next_run:type_name -> google.protobuf.Timestamp
+	6,  // 6: godwit.record.v1.Sync.work:type_name -> godwit.record.v1.SyncWork
+	5,  // 7: godwit.record.v1.Sync.preview:type_name -> godwit.record.v1.SyncPreview
+	4,  // 8: godwit.record.v1.Sync.source_change:type_name -> godwit.record.v1.SyncSourceChange
+	3,  // 9: godwit.record.v1.Sync.queued_scope:type_name -> godwit.record.v1.SyncScope
+	1,  // 10: godwit.record.v1.Sync.open_events:type_name -> godwit.record.v1.SyncOpenEvents
+	2,  // 11: godwit.record.v1.SyncOpenEvents.series:type_name -> godwit.record.v1.SyncEventSeries
+	15, // 12: godwit.record.v1.SyncSourceChange.index:type_name -> godwit.record.v1.PageRef
+	14, // 13: godwit.record.v1.SyncSourceChange.predecessor_created:type_name -> google.protobuf.Timestamp
+	8,  // 14: godwit.record.v1.SyncPreview.run:type_name -> godwit.record.v1.SyncRun
+	4,  // 15: godwit.record.v1.SyncPreview.source_change:type_name -> godwit.record.v1.SyncSourceChange
+	7,  // 16: godwit.record.v1.SyncWork.open:type_name -> godwit.record.v1.SyncBatch
+	15, // 17: godwit.record.v1.SyncWork.done:type_name -> godwit.record.v1.PageRef
+	15, // 18: godwit.record.v1.SyncBatch.result:type_name -> godwit.record.v1.PageRef
+	14, // 19: godwit.record.v1.SyncRun.started:type_name -> google.protobuf.Timestamp
+	14, // 20: godwit.record.v1.SyncRun.finished:type_name -> google.protobuf.Timestamp
+	9,  // 21: godwit.record.v1.SyncRun.cursor:type_name -> godwit.record.v1.SyncCursor
+	16, // 22: godwit.record.v1.SyncRun.counts:type_name -> godwit.record.v1.Counts
+	10, // 23: godwit.record.v1.SyncRun.gaps:type_name -> godwit.record.v1.SyncGap
+	17, // 24: godwit.record.v1.SyncRun.error:type_name -> godwit.record.v1.Error
+	15, // 25: godwit.record.v1.SyncRun.table:type_name -> godwit.record.v1.PageRef
+	8,  // 26: godwit.record.v1.SyncRun.earlier:type_name -> godwit.record.v1.SyncRun
+	14, // 27: godwit.record.v1.SyncRun.approved:type_name -> google.protobuf.Timestamp
+	3,  // 28: godwit.record.v1.SyncRun.scope:type_name -> godwit.record.v1.SyncScope
+	14, // 29: godwit.record.v1.SyncRun.stable_at:type_name -> google.protobuf.Timestamp
+	17, // 30: godwit.record.v1.SyncGap.error:type_name -> godwit.record.v1.Error
+	18, // 31: godwit.record.v1.SyncSpec.template:type_name -> godwit.record.v1.Spec
+	19, // 32: godwit.record.v1.SyncSpec.template_secret:type_name -> godwit.record.v1.Secret
+	13, // 33: godwit.record.v1.SyncSpec.checksums:type_name -> godwit.record.v1.SyncSpec.ChecksumsEntry
+	20, // 34: godwit.record.v1.SyncSpec.task:type_name -> godwit.record.v1.TaskSpec
+	21, // 35: godwit.record.v1.SyncSpec.notifications:type_name -> godwit.record.v1.Notification
+	4,  // 36: godwit.record.v1.SyncCall.takeover:type_name -> godwit.record.v1.SyncSourceChange
+	37, // [37:37] is the sub-list for method output_type
+	37, // [37:37] is the sub-list for method input_type
+	37, // [37:37] is the sub-list for extension type_name
+	37, // [37:37] is the sub-list for extension extendee
+	0,  // [0:37] is the sub-list for field type_name
 }
 
 func init() { file_godwit_record_v1_sync_proto_init() }
@@ -1907,14 +2066,14 @@ func file_godwit_record_v1_sync_proto_init() {
 	}
 	file_godwit_record_v1_page_proto_init()
 	file_godwit_record_v1_record_proto_init()
-	file_godwit_record_v1_sync_proto_msgTypes[9].OneofWrappers = []any{}
+	file_godwit_record_v1_sync_proto_msgTypes[11].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_godwit_record_v1_sync_proto_rawDesc), len(file_godwit_record_v1_sync_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   12,
+			NumMessages:   14,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

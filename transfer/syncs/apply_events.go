@@ -1,0 +1,171 @@
+package syncs
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
+)
+
+// This file orders the work of a move and its events. The recipient of an event may clear the whole
+// destination. A move therefore neither copies nor removes while one of its events is open, and removes
+// only as many sources as one event can name.
+
+const (
+	// The wait between two looks at an open event grows from the first time to the second.
+	minEventPoll = 50 * time.Millisecond
+	maxEventPoll = 5 * time.Second
+	// maxCommandWait is how long the node of a command waits for the next attempt of an event.
+	maxCommandWait = time.Minute
+	// maxOpenEvents bounds [State.OpenEvents]. Only runs that end while they wait make the list grow.
+	maxOpenEvents = 100
+)
+
+// EventSeries refers to the events of a run, from the one with the number Part to the last.
+type EventSeries struct {
+	// First is the id of the run's first event.
+	First string
+	Part  int
+}
+
+// EarlyEvents describes the events that a run sends before its end, because one event cannot name all
+// of its files.
+type EarlyEvents struct {
+	// Parts is the number of events that exist. They cover the paths up to After.
+	Parts int
+	After string
+	// Through is the last path of the next event while that event is being created, and otherwise "".
+	Through string
+}
+
+// awaitsEvents reports whether a sync is a move that takes turns with the recipient of its events.
+func (s *Spec) awaitsEvents() bool { return s.RemoveSource && s.Task != nil && !s.Outbox }
+
+// AssumeEventsOpen counts the events of all known runs as open. It is for a record that does not list them.
+func (s *State) AssumeEventsOpen() {
+	for _, run := range slices.Backward(s.Runs) {
+		s.openEvents(run.TaskID, 1)
+	}
+}
+
+// openEvents notes that the events of a run are open from a part on. The id is "" if there are none.
+func (s *State) openEvents(first string, part int) {
+	if first == "" || !s.Spec.awaitsEvents() {
+		return
+	}
+	kept := s.OpenEvents[max(len(s.OpenEvents)+1-maxOpenEvents, 0):]
+	s.OpenEvents = append(slices.Clip(kept), EventSeries{first, part})
+}
+
+// mustAwaitEvents reports whether the job has to wait before it changes any file.
+func (m *machine) mustAwaitEvents() bool {
+	return len(m.OpenEvents) > 0 && m.job.kind == runJob && !m.run().DryRun && !m.Spec.Outbox
+}
+
+func (m *machine) onEventsChecked(r EventsChecked) {
+	j := m.job
+	run := m.run()
+	if r.Open == "" {
+		m.OpenEvents = nil
+		run.Reason = ""
+		j.awaitedSince = time.Time{}
+		m.startStep(run.Step)
+		return
+	}
+	id := namespace.Plain(r.Open)
+	advice := fmt.Sprintf("retry it with 'godwit task redeliver %[1]s', or give it up with 'godwit task cancel %[1]s'", id)
+	if m.OnDemand && r.NextAttempt.Sub(m.Now) > maxCommandWait {
+		m.fail(errcode.Errorf(errcode.NotRemoved, "no more files are moved until the previous event is delivered; %s", advice))
+		return
+	}
+	run.Reason = "waiting until the previous event is delivered: task " + id
+	if !r.NextAttempt.IsZero() {
+		run.Reason = "waiting for the previous event, whose delivery has failed; " + advice
+	}
+	if j.awaitedSince.IsZero() {
+		j.awaitedSince = m.Now
+	}
+	j.next = run.Step
+	j.due = m.Now.Add(min(minEventPoll+m.Now.Sub(j.awaitedSince)/8, maxEventPoll))
+}
+
+// mayNeedSeveralEvents reports whether the step may have to stop after some pages for an early event.
+func (m *machine) mayNeedSeveralEvents() bool {
+	run := m.run()
+	return run.Step == StepRemove && m.Spec.awaitsEvents() && run.Counts.Arrived > 1 && run.Table.Len() > 1
+}
+
+func (m *machine) onEventEndFound(last string) {
+	m.job.eventEnd = last
+	m.startDealing()
+}
+
+// confirmArrivals looks at the copies that the next event names. It reports whether that takes a call.
+func (m *machine) confirmArrivals() bool {
+	run := m.run()
+	unmounted := run.Err != nil && run.Err.Code == errcode.DestUnmounted
+	concerned := unmounted || (m.Spec.Task != nil && !m.Spec.Outbox)
+	if !concerned || run.DryRun || run.Counts.Arrived == 0 {
+		return false
+	}
+	m.call(ConfirmArrivals{
+		Pass:      m.pass(),
+		Table:     m.Work.Done,
+		Unmounted: unmounted,
+		Confirmation: Confirmation{
+			Run:      run.Number,
+			After:    run.Early.After,
+			OneEvent: m.job.kind == abortJob,
+			Blocked:  len(m.OpenEvents) > 0,
+			LastRun:  m.Work.Removing,
+		},
+	})
+	return true
+}
+
+func (m *machine) onArrivalsConfirmed(done Table) {
+	run := m.run()
+	run.Counts.Subtract(m.Work.Done.Counts())
+	run.Counts.Add(done.Counts())
+	m.Work.Done = done
+	switch {
+	case m.job.kind == abortJob:
+		m.endAbortedRun()
+	case m.job.eventEnd != "":
+		run.Early.Through = done.Last()
+		m.persist()
+		m.announceEarly()
+	default:
+		m.endCompleteRun()
+	}
+}
+
+// announceEarly creates the event for the files whose removal has ended. It has the status that the run
+// has had so far.
+func (m *machine) announceEarly() {
+	run := *m.run()
+	run.Finished = m.Now.UTC()
+	run.Status = statusOf(&run)
+	if run.Err != nil {
+		run.Status = StatusFailed
+	}
+	_, arrivals := m.tasks(&run)
+	if arrivals == nil { // the sync has lost its task
+		m.onAnnounced(0)
+		return
+	}
+	m.call(Announce{Arrivals: arrivals, Table: m.Work.Done})
+}
+
+func (m *machine) onAnnounced(events int) {
+	run := m.run()
+	if events > 0 {
+		m.openEvents(m.taskID(run, "task"), run.Early.Parts+1)
+	}
+	run.Early = EarlyEvents{Parts: run.Early.Parts + events, After: run.Early.Through}
+	m.job.eventEnd = ""
+	m.persist()
+	m.continueRun()
+}
