@@ -62,7 +62,7 @@ func (c *moveCase) write(name, text string, modified time.Time) {
 	c.tell("the partner writes %s to %s with the time %s", text, name, modified.Format(time.TimeOnly))
 	c.destroy(name)
 	c.from.write(name, text, modified)
-	c.versions[text] = &fileVersion{names: 1}
+	c.versions[text] = &fileVersion{names: 1, lostCopies: map[string]*lostCopy{}}
 	c.source = c.from.files()
 }
 

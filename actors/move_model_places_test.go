@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"maps"
 	"net/http"
 	"os"
 	"path"
@@ -37,6 +38,8 @@ type movePlace interface {
 	write(name, text string, modified time.Time)
 	rename(from, to string)
 	unlink(name string)
+	// removeFolder removes a folder, whose name ends in a slash, with all that it has.
+	removeFolder(name string)
 }
 
 // placeHooks are called during a step of the node.
@@ -45,6 +48,8 @@ type placeHooks struct {
 	refuses func(name string, renaming bool) bool
 	// writing is called before the node writes a file, even if that does not change the content.
 	writing func(name string)
+	// looking is called when the node asks for a file.
+	looking func(name string)
 }
 
 type moveBucket struct{ modelPlace }
@@ -61,6 +66,9 @@ func (s hookedStore) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		w.WriteHeader(http.StatusForbidden)
 		return
 	}
+	if r.Method == http.MethodGet || r.Method == http.MethodHead {
+		s.hooks.looking(name)
+	}
 	s.Store.ServeHTTP(w, r)
 }
 
@@ -75,6 +83,8 @@ func hookedS3(hooks placeHooks) *s3test.Fake {
 			return s3test.Fault{Status: http.StatusForbidden, Code: "AccessDenied"}
 		case call.Op == "PutObject" && call.Header.Get("If-None-Match") == "":
 			hooks.writing(name)
+		case call.Op == "HeadObject":
+			hooks.looking(name)
 		}
 		return s3test.Fault{}
 	})
@@ -83,6 +93,8 @@ func hookedS3(hooks placeHooks) *s3test.Fake {
 
 func (p moveBucket) write(name, text string, _ time.Time) { p.put(name, text) }
 func (p moveBucket) unlink(name string)                   { p.remove(name) }
+
+func (p moveBucket) removeFolder(string) {}
 
 func (p moveBucket) rename(from, to string) {
 	p.put(to, p.files()[from])
@@ -101,6 +113,10 @@ func (p moveServer) write(name, text string, modified time.Time) {
 
 func (p moveServer) unlink(name string) { delete(p.nodes, name) }
 
+func (p moveServer) removeFolder(name string) {
+	maps.DeleteFunc(p.nodes, func(other string, _ *serverFile) bool { return strings.HasPrefix(other+"/", name) })
+}
+
 func (p moveServer) rename(from, to string) {
 	p.store(to, p.nodes[from])
 	p.unlink(from)
@@ -113,6 +129,19 @@ func (p moveServer) backend(l *life) backend.Backend {
 type moveClient struct {
 	serverClient
 	server moveServer
+}
+
+func (c moveClient) Stat(ctx context.Context, at backend.Location) (backend.Info, error) {
+	return backend.StatByHead(ctx, c.Open, at)
+}
+
+func (c moveClient) Open(ctx context.Context, req backend.Request) (r *backend.Response, err error) {
+	err = c.at(ctx, req.URL, func(name string) error {
+		c.server.hooks.looking(name)
+		r, err = c.open(name, req)
+		return err
+	})
+	return r, err
 }
 
 func errRefused() error { return errcode.Errorf(errcode.Status, "permission denied") }
@@ -209,6 +238,8 @@ func (p *moveFolder) write(name, text string, modified time.Time) {
 
 func (p *moveFolder) unlink(name string) { p.changed(os.Remove(p.full(name))) }
 
+func (p *moveFolder) removeFolder(name string) { p.changed(os.RemoveAll(p.full(name))) }
+
 func (p *moveFolder) rename(from, to string) {
 	p.changed(os.MkdirAll(p.full(path.Dir(to)), 0o755), os.Rename(p.full(from), p.full(to)))
 }
@@ -233,8 +264,13 @@ func (c folderClient) Below(top backend.Location) backend.FileSystem {
 	return c
 }
 
+func (c folderClient) nameOf(at backend.Location) string {
+	return strings.TrimPrefix(at.Name(), c.folder.top+"/")
+}
+
 func (c folderClient) Lstat(ctx context.Context, at backend.Location) (info backend.Info, err error) {
 	err = c.life.step(ctx, func() error {
+		c.folder.hooks.looking(c.nameOf(at))
 		info, err = c.FileSystem.Lstat(ctx, at)
 		return err
 	})
@@ -243,6 +279,7 @@ func (c folderClient) Lstat(ctx context.Context, at backend.Location) (info back
 
 func (c folderClient) Stat(ctx context.Context, at backend.Location) (info backend.Info, err error) {
 	err = c.life.step(ctx, func() error {
+		c.folder.hooks.looking(c.nameOf(at))
 		info, err = c.FileSystem.Stat(ctx, at)
 		return err
 	})
@@ -263,7 +300,7 @@ func (c folderClient) Open(ctx context.Context, req backend.Request) (r *backend
 func (c folderClient) change(ctx context.Context, at backend.Location, do func(name string) error) error {
 	return c.life.step(ctx, func() error {
 		defer c.folder.changed()
-		return do(strings.TrimPrefix(at.Name(), c.folder.top+"/"))
+		return do(c.nameOf(at))
 	})
 }
 

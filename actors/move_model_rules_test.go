@@ -21,6 +21,10 @@ type fileVersion struct {
 	announced, consumed bool
 	// names counts the names that the partner has given it. Under each it is a new file, which may be copied once.
 	names, copies int
+	// spare counts the further copies that are allowed, because a copy was destroyed before its event.
+	spare int
+	// lostCopies has the copies that accidents have destroyed, by name.
+	lostCopies map[string]*lostCopy
 	// extended is the content after the partner has appended to it, or "".
 	extended string
 }
@@ -33,6 +37,8 @@ type fileArrival struct {
 	// resent counts how often the partner has since put the file under this name again. That is a new delivery,
 	// which may have an event although it needs no copy.
 	resent int
+	// wiped means that another program has removed the copy, or brought it back. It needs no event.
+	wiped bool
 }
 
 // isProbe reports whether a file is the marker with which the node tells two folders apart.
@@ -68,6 +74,11 @@ func (c *moveCase) checkStep() {
 		}
 	}
 	c.written = ""
+	c.checkVersions()
+}
+
+// checkVersions checks that no version is lost.
+func (c *moveCase) checkVersions() {
 	for text, v := range c.versions {
 		waits := len(namesOf(c.source, inboxDir, text)) > 0
 		delivered := c.isDelivered(text)
@@ -77,6 +88,8 @@ func (c *moveCase) checkStep() {
 		case waits, v.destroyed:
 		case v.partial:
 			c.violate("%s was taken while it was being written", text)
+		case !delivered && c.mayBelieveInCopy(v):
+			v.consumed = true
 		case !delivered:
 			c.violate("%s is lost", text)
 		case c.spec.ArchiveDir != "" && len(namesOf(c.source, archiveDir, text)) == 0:
@@ -112,12 +125,13 @@ func (c *moveCase) checkArrival(name, text string) {
 		return
 	case v.partial:
 		c.violate("%s was copied while it was being written", text)
-	case v.copies == v.names:
+	case v.copies >= v.names+v.spare:
 		c.violate("%s was copied a second time", text)
 	case strings.Contains(name, ".godwit-"):
 		c.violate("%s has arrived under a temporary name", text)
 	}
 	v.copies++
+	delete(v.lostCopies, name)
 	c.arrivals = append(c.arrivals, &fileArrival{name: name, text: text})
 }
 
@@ -156,11 +170,13 @@ func (c *moveCase) checkEvent(d webhook.Delivery) {
 		c.violate("a run without arrivals has sent an event")
 	}
 	for _, f := range named {
-		c.announce(f, d.ID)
+		// A run that is stopped during a removal names the file even if it cannot look at the copy.
+		unsure := c.lostCalls > 0 && (event.Data.Status == "CANCELED" || event.Data.Status == "FAILED")
+		c.announce(f, d.ID, unsure)
 	}
 }
 
-func (c *moveCase) announce(f announcedFile, id string) {
+func (c *moveCase) announce(f announcedFile, id string, unsure bool) {
 	problem := "has not arrived"
 	for _, a := range slices.Backward(c.arrivals) {
 		switch {
@@ -168,6 +184,10 @@ func (c *moveCase) announce(f announcedFile, id string) {
 		case a.event == "":
 			a.event = id
 			c.versions[a.text].announced = true
+			if unsure {
+				c.versions[a.text].spare++
+			}
+			c.checkNamedCopy(a)
 			return
 		case a.resent > 0:
 			a.resent--
@@ -194,7 +214,7 @@ func (c *moveCase) checkEnd() {
 	for _, a := range c.arrivals {
 		// The partner may replace a file before its event. The event then names only the later version.
 		replaced := c.versions[a.text].destroyed && c.destination[a.name] != a.text
-		if a.event == "" && !replaced && c.spec.Task != nil {
+		if a.event == "" && !replaced && !a.wiped && c.spec.Task != nil {
 			c.violate("%s has arrived, and was never announced", a.text)
 		}
 	}

@@ -23,12 +23,14 @@ import (
 )
 
 // TestMoveModel empties an inbox while a partner fills it and a consumer takes the copies. Between any two
-// steps of the node they may act, a user may pause or cancel, and the node may die.
+// steps of the node they may act, a user may pause or cancel, the destination may lose its files, and the
+// node may die.
 func TestMoveModel(t *testing.T) {
 	t.Parallel()
 	var arrivals, events, deaths atomic.Int64
 	cases := playCases(t, func(r *randomCase) {
 		c := newMoveCase(r)
+		c.allowAccidents()
 		c.play()
 		arrivals.Add(int64(len(c.arrivals)))
 		events.Add(int64(len(c.events)))
@@ -88,6 +90,7 @@ type moveCase struct {
 	turn     chan struct{}
 	from, to movePlace
 	faults   moveFaults
+	accidents
 	// source and destination have the files of both places after the last change.
 	source, destination files
 	// written is the file that the node writes in this step.
@@ -113,6 +116,7 @@ func newMoveCase(r *randomCase) *moveCase {
 		events:     map[string][]announcedFile{},
 	}
 	hooks := placeHooks{refuses: c.refuses, writing: func(name string) { c.written = name }}
+	hooks.looking = func(name string) { c.looked = name }
 	fake := hookedS3(hooks)
 	c.from = c.choosePlace("from", fake, hooks)
 	c.to = c.choosePlace("to", fake, hooks)
@@ -210,6 +214,7 @@ func (c *moveCase) round() {
 		c.faults.locked = c.chance(2)
 		c.tell("removals of %s* are refused, renames too: %t", c.faults.refused, c.faults.locked)
 	}
+	c.chooseAccidents()
 	c.revive()
 	c.storeFails.Store(c.chance(5))
 	c.life.steps.Store(int64(pick(c, never, 1+c.below(40), 1+c.below(120))))
@@ -225,6 +230,7 @@ func (c *moveCase) round() {
 func (c *moveCase) calmDown() {
 	c.tell("the faults end")
 	c.faults = noMoveFaults
+	c.endAccidents()
 	c.revive()
 	for c.writers > 0 && c.violation == "" {
 		c.wait(c.spec.StableFor)
@@ -248,7 +254,7 @@ func (c *moveCase) calmDown() {
 func (c *moveCase) awaitEvents() {
 	c.wait(time.Second)
 	for _, a := range c.arrivals {
-		if a.event == "" && c.spec.Task != nil {
+		if a.event == "" && !a.wiped && c.spec.Task != nil {
 			c.wait(2 * time.Minute)
 			return
 		}
@@ -385,13 +391,16 @@ func (c *moveCase) step(ctx context.Context, do func() error) error {
 	if c.chance(c.faults.consumer) {
 		c.consume()
 	}
+	c.mayHaveAccident()
 	fails := ctx.Err() != nil || c.chance(c.faults.lostCall)
 	if fails && c.chance(2) {
 		c.tell("a request is lost")
+		c.noteLook(false)
 		return lost
 	}
 	err := do()
 	c.checkStep()
+	c.noteLook(!fails)
 	if fails {
 		c.tell("a reply is lost")
 		return lost
@@ -463,6 +472,9 @@ func (c *moveCase) deliver(ctx context.Context, l *life, d webhook.Delivery) (we
 	if executed {
 		end := c.takeTurn()
 		c.checkEvent(d)
+		if c.sweeps && !c.ended {
+			c.sweep()
+		}
 		end()
 	}
 	if !survives {

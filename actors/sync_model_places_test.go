@@ -378,19 +378,24 @@ func (c serverClient) Stat(ctx context.Context, at backend.Location) (backend.In
 
 func (c serverClient) Open(ctx context.Context, req backend.Request) (r *backend.Response, err error) {
 	err = c.at(ctx, req.URL, func(name string) error {
-		f, exists := c.nodes[name]
-		switch {
-		case !exists || (req.Method != http.MethodHead && c.faults.refuses(name)):
-			return errcode.Errorf(errcode.SourceMissing, "no such file")
-		case f == nil:
-			return backend.IsFolder()
-		}
-		info := c.describe(name)
-		r = &backend.Response{Size: info.Size, Length: info.Size, ModTime: info.ModTime, Body: io.NopCloser(strings.NewReader(f.content))}
-		r.Validator = content.Validator{ETag: info.ETag, LastModified: info.ModTime.UTC().Format(http.TimeFormat), Date: time.Now()}
-		return nil
+		r, err = c.open(name, req)
+		return err
 	})
 	return r, err
+}
+
+func (p *serverPlace) open(name string, req backend.Request) (*backend.Response, error) {
+	f, exists := p.nodes[name]
+	switch {
+	case !exists || (req.Method != http.MethodHead && p.faults.refuses(name)):
+		return nil, errcode.Errorf(errcode.SourceMissing, "no such file")
+	case f == nil:
+		return nil, backend.IsFolder()
+	}
+	info := p.describe(name)
+	r := &backend.Response{Size: info.Size, Length: info.Size, ModTime: info.ModTime, Body: io.NopCloser(strings.NewReader(f.content))}
+	r.Validator = content.Validator{ETag: info.ETag, LastModified: info.ModTime.UTC().Format(http.TimeFormat), Date: time.Now()}
+	return r, nil
 }
 
 func (c serverClient) List(ctx context.Context, at backend.Location, opts backend.ListOptions) iter.Seq2[backend.Info, error] {
