@@ -83,13 +83,18 @@ func (c *moveCase) mount() {
 	c.destination = c.to.files()
 }
 
-// endAccidents leaves a destination in which no file that has come back is in the way.
+// endAccidents leaves a destination folder in which no file that has come back is in the way. A move may
+// take a missing folder for a missing disk.
 func (c *moveCase) endAccidents() {
 	c.rarity = 0
 	c.unmounted = nil
 	if c.hasUnmounted {
 		c.tell("the destination is emptied")
 		c.wipe()
+	}
+	if c.dice != nil {
+		c.to.write(arrivalDir+"new", "new", time.Now())
+		c.to.unlink(arrivalDir + "new")
 	}
 }
 
