@@ -58,6 +58,13 @@ func Names(content []byte) (names []string) {
 	return names
 }
 
+// TidyPath returns a line of [Names] without the surrounding white space that editors leave, and with
+// slashes for the backslashes of Windows. Both may also be part of a name.
+func TidyPath(line string) string { return strings.ReplaceAll(strings.TrimSpace(line), `\`, "/") }
+
+// IsUntidyPath reports whether [TidyPath] changes a line.
+func IsUntidyPath(line string) bool { return TidyPath(line) != line }
+
 // PEM returns a file of keys or certificates in a form that package pem reads. A file that has such a
 // form already, with CRLF for example, is unchanged, because it becomes part of the id of a request.
 func PEM(content []byte) []byte {

@@ -18,6 +18,7 @@ import (
 	"godwit/node/translate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/protos/godwit/v1/godwitv1connect"
+	"godwit/storage/syncio"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
 	"godwit/transfer/syncs"
@@ -82,12 +83,16 @@ var (
 )
 
 func (s syncService) CreateSync(ctx context.Context, req *connect.Request[pb.CreateSyncRequest]) (*connect.Response[pb.Sync], error) {
+	source := req.Msg.GetSync().GetTemplate().GetSource().GetUrl()
 	if e := s.resolveSync(ctx, req.Msg.GetSync()); e != nil {
 		return nil, e
 	}
 	spec, secret, e := s.names.ToSyncSpec(req.Msg.GetSync(), s.places(ctx), func(name string) string { return s.webhookSecret(ctx, caller.Qualify(ctx, name)) })
 	if e != nil {
 		return nil, e
+	}
+	if err := syncio.CheckNewSync(ctx, s.places(ctx), &spec, source); err != nil {
+		return nil, err
 	}
 	spec.Name = caller.Qualify(ctx, spec.Name)
 	state, err := s.syncs.Create(ctx, &spec, req.Msg.GetReplace(), req.Msg.GetRun())

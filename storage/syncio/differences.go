@@ -40,9 +40,10 @@ func newDirect(backends *backend.Resolver, from, to backend.Location, spec syncs
 	spec.Template.Retries = directRetries
 	spec.IfExists = request.IfExistsFail // so that files are compared even where a copy would be cheaper
 	s := &Syncer{
-		Backoff: func(failures int) time.Duration { return time.Duration(failures) * time.Second },
-		spec:    &spec,
-		rules:   spec.Rules(1, time.Now()),
+		backends: backends,
+		Backoff:  func(failures int) time.Duration { return time.Duration(failures) * time.Second },
+		spec:     &spec,
+		rules:    spec.Rules(1, time.Now()),
 	}
 	if e := s.rules.Filter.Err(); e != nil {
 		return nil, e

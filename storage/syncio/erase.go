@@ -30,6 +30,9 @@ func Erase(ctx context.Context, backends *backend.Resolver, at backend.Location,
 	if err != nil {
 		return nil, err
 	}
+	if err := safeguard(syncs.Destruction{Root: at.IsFolder() && s.destination.isRoot()}); err != nil {
+		return nil, err
+	}
 	entries := make([]syncs.Entry, len(planned))
 	depths := map[int]bool{}
 	for i, info := range planned {

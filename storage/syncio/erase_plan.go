@@ -41,9 +41,15 @@ func (r Erasure) Plan(ctx context.Context, backends *backend.Resolver, send func
 		return e
 	}
 	if r.Wildcard.Restricts() {
+		if err := s.checkErasure(ctx); err != nil {
+			return err
+		}
 		return p.list(ctx, false)
 	}
 	info, isRoot, err := r.lookUp(ctx, backends, s.source)
+	if err == nil && info.Dir {
+		err = s.checkErasure(ctx)
+	}
 	switch {
 	case isMissing(err) && !errors.Is(err, backend.ErrNoBucket):
 		return errcode.Errorf(errcode.SourceMissing, "there is no such file or folder")
@@ -74,11 +80,8 @@ func (r Erasure) Plan(ctx context.Context, backends *backend.Resolver, send func
 func (r Erasure) lookUp(ctx context.Context, backends *backend.Resolver, x *end) (info backend.Info, isRoot bool, err error) {
 	folder := backend.Info{Dir: true}
 	named := withoutSlash(r.At)
-	parentURL, hasParent := place.ParentURL(x.folder.URL())
 	switch {
-	case !hasParent && x.local != nil:
-		return info, true, errcode.Errorf(errcode.PathInvalid, "the root of the file system is never removed; name a folder in it")
-	case !hasParent, x.scheme.SSH && x.folder.Path() == "/~/", isTop(ctx, backends, x.folder):
+	case isTop(ctx, backends, x.folder):
 		return folder, true, nil
 	case x.local != nil:
 		info, err = x.wholeLocal.Lstat(ctx, named)
@@ -93,15 +96,8 @@ func (r Erasure) lookUp(ctx context.Context, backends *backend.Resolver, x *end)
 		return info, false, err
 	}
 
-	// On a server, only the listing of the parent tells a link from its target.
-	parent := x.folder
-	parent.Place = place.Of(parentURL)
-	name := path.Base(named.Path())
-	others := func(entry string) bool { return entry != name && entry != name+"/" }
-	for entry, err := range x.lister.List(ctx, parent, backend.ListOptions{Skip: others}) {
-		if !others(entry.Path) || (err != nil && !isRefused(err)) {
-			return entry, false, err
-		}
+	if entry, listed, err := x.entryInParent(ctx); listed || err != nil {
+		return entry, false, err
 	}
 	info, err = walk.Describe(ctx, backends, r.At, backend.ListOptions{})
 	if err == nil && info.Dir && !r.At.IsFolder() {
@@ -111,8 +107,27 @@ func (r Erasure) lookUp(ctx context.Context, backends *backend.Resolver, x *end)
 	return info, false, err
 }
 
-// isTop reports whether a permitted folder is a file root or the root of its remote.
+// entryInParent returns the folder as the listing of its parent shows it. On a server, only that listing
+// tells a link from its target. A parent that must not be listed is no error.
+func (x *end) entryInParent(ctx context.Context) (entry backend.Info, listed bool, err error) {
+	parentURL, _ := place.ParentURL(strings.TrimRight(x.folder.URL(), "/"))
+	parent := x.folder
+	parent.Place = place.Of(parentURL)
+	name := path.Base(x.folder.Path())
+	others := func(entry string) bool { return entry != name && entry != name+"/" }
+	for entry, err := range x.lister.List(ctx, parent, backend.ListOptions{Skip: others}) {
+		if !others(entry.Path) || (err != nil && !isRefused(err)) {
+			return entry, err == nil, err
+		}
+	}
+	return backend.Info{}, false, nil
+}
+
+// isTop reports whether a permitted folder is a bucket, a file root, or the top of a server or of its remote.
 func isTop(ctx context.Context, backends *backend.Resolver, folder backend.Location) bool {
+	if _, hasParent := place.ParentURL(folder.URL()); !hasParent || (folder.Scheme().SSH && folder.Path() == "/~/") {
+		return true
+	}
 	if folder.Account.Remote != "" {
 		r, err := backends.Remotes.Cached(ctx, folder.Account.Remote)
 		if err == nil && r.Root == folder.URL() {

@@ -38,6 +38,7 @@ type Syncer struct {
 	// the Syncer is used.
 	Emptied bool
 
+	backends            *backend.Resolver
 	spec                *syncs.Spec
 	rules               *syncs.Rules
 	source, destination *end
@@ -92,7 +93,8 @@ type end struct {
 }
 
 // New returns the Syncer for a run of a normalized spec, whose URLs have passed the access rules. New
-// sends no request, and refuses local folders that overlap. It gives the rules the real clock.
+// sends no request, and refuses local folders that overlap, and a root folder that would lose files. It gives
+// the rules the real clock.
 func New(backends *backend.Resolver, spec *syncs.Spec, rules *syncs.Rules) (*Syncer, error) {
 	if e := rules.Filter.Err(); e != nil {
 		return nil, e
@@ -104,7 +106,7 @@ func New(backends *backend.Resolver, spec *syncs.Spec, rules *syncs.Rules) (*Syn
 	// A template has no network settings for the second end unless both are on servers.
 	from.Network.FirstByteTimeout = cmp.Or(from.Network.FirstByteTimeout, t.Server().Network.FirstByteTimeout)
 	to.Network.FirstByteTimeout = cmp.Or(to.Network.FirstByteTimeout, t.Server().Network.FirstByteTimeout)
-	s := &Syncer{spec: spec, rules: rules, header: http.Header{}, systemMounts: systemMounts}
+	s := &Syncer{backends: backends, spec: spec, rules: rules, header: http.Header{}, systemMounts: systemMounts}
 	for _, h := range t.ObjectHeaders {
 		s.header.Add(h.Name, h.Value)
 	}
@@ -115,6 +117,9 @@ func New(backends *backend.Resolver, spec *syncs.Spec, rules *syncs.Rules) (*Syn
 	s.source.anyIndex = rules.AnyIndex
 	s.source.growing = t.MayGrow(t.Source.Place)
 	if s.destination, err = newEnd(backends, to, false); err != nil {
+		return nil, err
+	}
+	if err := safeguard(syncs.Destruction{Root: s.destroysInRoot()}); err != nil {
 		return nil, err
 	}
 	s.source.sortFirst = rules.SortFirst

@@ -7,6 +7,7 @@ import (
 
 	"godwit/transfer/chars"
 	"godwit/transfer/errcode"
+	"godwit/transfer/place"
 )
 
 const (
@@ -26,6 +27,18 @@ func checkBackupSuffix(s *Spec) *errcode.Error {
 		return errcode.Invalid(errcode.Field, field, "a suffix has at most %d bytes of printable text", maxSuffix)
 	case strings.ContainsAny(text, `/\{}`):
 		return errcode.Invalid(errcode.Field, field, "a suffix has no slashes, and no braces except in one {time}")
+	}
+	return nil
+}
+
+// checkFolderVariables refuses {time} in the name of a folder, where it would not be replaced.
+func checkFolderVariables(s *Spec) *errcode.Error {
+	const cause = "{time} is replaced only in --backup-suffix, not in the name of a folder"
+	switch {
+	case strings.Contains(place.Of(s.ArchiveDir).Path(), timeVariable):
+		return errcode.Invalid(errcode.Field, "archive_dir", "%s; omit it, because no file in the archive is ever replaced", cause)
+	case strings.Contains(place.Of(s.BackupDir).Path(), timeVariable):
+		return errcode.Invalid(errcode.Field, "backup_dir", "%s; move it to that option", cause)
 	}
 	return nil
 }

@@ -1,7 +1,6 @@
 package syncs
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
@@ -94,40 +93,4 @@ func (f *Filter) checkRelativeTo(url, what string) *errcode.Error {
 		}
 	}
 	return nil
-}
-
-// Warnings describes the patterns that are valid, but probably do not match what they are meant to.
-func (s *Selection) Warnings() (warnings []string) {
-	for i, text := range slices.Concat(s.Include, s.Exclude) {
-		if doubt := s.doubt(text, i >= len(s.Include)); doubt != "" {
-			warnings = append(warnings, fmt.Sprintf("the pattern %.80q %s", text, doubt))
-		}
-	}
-	return warnings
-}
-
-// doubt returns the end of the warning about a pattern, or "".
-func (s *Selection) doubt(text string, exclude bool) string {
-	parser := patternParser{exclude: exclude}
-	alternatives, err := parser.parse(text)
-	if err != nil {
-		return ""
-	}
-	text = withoutSign(text, exclude)
-	startsAnywhere := !strings.HasPrefix(rooted(text), "/") && !strings.HasPrefix(text, "**")
-	switch {
-	case hasInvalidName(alternatives[0].example(0)):
-		return "has an empty name, . or .. in it, so it matches no file that can be copied"
-	case !exclude && s.comparable() && !slices.ContainsFunc(alternatives, s.canSelect):
-		return "selects nothing: whatever it matches is excluded, and an exclusion always wins"
-	case strings.HasPrefix(text, "~/"):
-		return "matches only a folder named ~; patterns are relative to SRC"
-	case strings.Contains(text, `\*`) || strings.Contains(text, `\.`):
-		return "has a backslash, which makes the next character literal; separate folders with /, and write [*] for a star in a name"
-	case text != strings.TrimSpace(text) && !strings.HasSuffix(text, `\ `):
-		return "matches only names that begin or end with the same white space; remove it, or put it between [ and ]"
-	case !exclude && startsAnywhere && hasInnerSlash(text):
-		return fmt.Sprintf("selects only at the top of SRC, unlike in rsync and rclone; write %.80q for that, or %.80q for any depth", "/"+text, "**/"+text)
-	}
-	return ""
 }

@@ -185,12 +185,12 @@ func TestWarningsAboutPatterns(t *testing.T) {
 		"white space":     {Exclude: []string{"*.key\r"}},
 		"only at the top": {Include: []string{"logs/*.gz"}},
 	} {
-		if got := compiled(t, f).Warnings(); len(got) != 1 || !strings.Contains(got[0], want) {
+		if got := append(Patterns{Filter: f}.Mistakes(), compiled(t, f).Warnings()...); len(got) != 1 || !strings.Contains(got[0], want) {
 			t.Errorf("%+v: got %q, want %q", f, got, want)
 		}
 	}
-	plain := Filter{Include: []string{"*.csv", "/a/*", "./b/*", "**/c/*", "d/"}, Exclude: []string{"logs/*.gz", "- tmp/", "~*"}}
-	if got := compiled(t, plain).Warnings(); len(got) > 0 {
+	plain := Filter{Include: []string{"*.csv", "/a/*", "./b/*", "**/c/*", "d/"}, Exclude: []string{"logs/*.gz", "- tmp/", "~*", `a\\*`}}
+	if got := append(Patterns{Filter: plain}.Mistakes(), compiled(t, plain).Warnings()...); len(got) > 0 {
 		t.Errorf("got %q", got)
 	}
 }
@@ -314,6 +314,7 @@ func FuzzFilter(f *testing.F) {
 		}
 		s := filter.Compile()
 		s.Warnings()
+		Patterns{Filter: filter, Source: folderWith("sftp://a/b/c/", path), Removal: true}.Mistakes()
 	})
 }
 

@@ -244,6 +244,7 @@ func Normalize(s Spec) (Spec, *errcode.Error) {
 		normalizeBackupDir,
 		checkBackupSuffix,
 		normalizeArchiveDir,
+		checkFolderVariables,
 		checkStableFor,
 		normalizeLists,
 		checkOverlap,

@@ -29,6 +29,11 @@ func (w *worker) plan(ctx context.Context, c *syncs.StartPlan, report func(any))
 		return backend.AsError(err)
 	}
 	syncer.Emptied = c.Emptied
+	if after == "" && !c.Apart { // a move that has begun has passed this check
+		if err := syncer.CheckSourceLink(ctx); err != nil {
+			return backend.AsError(err)
+		}
+	}
 	if after == "" {
 		if err := checkEnds(ctx, syncer, c.Index); err != nil {
 			return err

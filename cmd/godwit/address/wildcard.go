@@ -3,6 +3,8 @@ package address
 import (
 	"path"
 	"strings"
+	"unicode"
+	"unicode/utf8"
 
 	"godwit/transfer/place"
 	"godwit/transfer/syncs"
@@ -28,7 +30,7 @@ var (
 	notWildcards = strings.NewReplacer(`\`, `\\`, "{", `\{`, "}", `\}`)
 	// escapedWildcards converts percent-encoded wildcard characters to filter escapes, so that they
 	// match literally.
-	escapedWildcards = strings.NewReplacer("%2A", `\*`, "%2a", `\*`, "%3F", `\?`, "%3f", `\?`, "%5B", `\[`, "%5b", `\[`, "%5D", `\]`, "%5d", `\]`,
+	escapedWildcards = strings.NewReplacer("%2A", "[*]", "%2a", "[*]", "%3F", `\?`, "%3f", `\?`, "%5B", `\[`, "%5b", `\[`, "%5D", `\]`, "%5d", `\]`,
 		"%5C", `\\`, "%5c", `\\`, "%7B", `\{`, "%7b", `\{`, "%7D", `\}`, "%7d", `\}`)
 )
 
@@ -95,7 +97,11 @@ func cutWildcard(arg, path string) *Wildcard {
 // Filter returns a filter for the matching files and, if recursive is set, for the files in
 // matching folders. Only ** matches a slash.
 func (w *Wildcard) Filter(recursive bool) *syncs.Filter {
-	f := &syncs.Filter{Include: []string{"/" + w.pattern}}
+	pattern := w.pattern
+	if last, size := utf8.DecodeLastRuneInString(pattern); unicode.IsSpace(last) { // or it would pass for a mistake
+		pattern = pattern[:len(pattern)-size] + "[" + string(last) + "]"
+	}
+	f := &syncs.Filter{Include: []string{"/" + pattern}}
 	if !recursive && !strings.Contains(w.pattern, "**") {
 		f.Exclude = []string{"/" + strings.Repeat("*/", strings.Count(w.pattern, "/")+1)}
 	}

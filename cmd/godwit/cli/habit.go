@@ -87,13 +87,18 @@ func (a *App) groupAdvice(letters string) string {
 }
 
 // CheckLookalikes returns an error if an argument is a flag of another program that godwit would
-// misread. With invalid, the command has too few or too many arguments.
+// misread, or a flag that has become the value of another. With invalid,
+// the command has too few or too many arguments.
 func (a *App) CheckLookalikes(cmd *cobra.Command, invalid bool) error {
 	a.Command = cmd
-	return a.lookalikeError(func(flag string, certain bool) bool {
+	err := a.lookalikeError(func(flag string, certain bool) bool {
 		needsServer := flag == "namespace" && !a.Given("server") && a.namesNamespace()
 		return cmd.Flags().Changed(flag) && (certain || invalid || needsServer)
 	})
+	if err != nil {
+		return err
+	}
+	return a.checkSwallowed()
 }
 
 // namesNamespace reports whether the command line has a namespace other than that of the environment.

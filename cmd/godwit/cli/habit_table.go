@@ -160,7 +160,7 @@ var lookalikes = []struct {
 	{`-n `, "namespace", nil, likeCurl, "omit it if you mean ~/.netrc, which is read by default"},
 	{`-r?nr? `, "namespace", nil, likeCp, "use --dry-run for a dry run, or --if-exists skip to keep existing files"},
 	{`-r?n[arvz]* `, "namespace", nil, "sync rm", "use --dry-run for a dry run"},
-	{`-r?u[arvz]* `, "user", nil, "sync cp mv", "use --update to keep newer files"},
+	{`-r?u[arvznqP]* `, "user", nil, "sync cp mv", "use --update to keep newer files"},
 	{`--checksum [^:=]*(:/|$)`, "checksum", nil, likeCp, "to compare files by their content, use 'godwit sync --compare checksum'"},
 	{`-H `, "header", nil, "sync", "there is no equivalent for hard links"},
 	{`-x `, "proxy", nil, "sync", "there is no equivalent for staying on one file system"},

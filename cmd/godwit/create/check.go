@@ -29,7 +29,7 @@ modification time counts, and files with different times are read. The summary s
 many files were compared only by size and time; --content reads them all.
 
 The exit code is 0 if all files are equal, 7 if some are not or cannot be read, and 4 if
-SRC is missing or no file is selected. Instead of wildcards, use --include.`,
+SRC is missing or a filter selects no file. Instead of wildcards, use --include.`,
 		Example: `  godwit check ./photos s3://backup/photos/
   godwit check --content sftp://alice@example.com/~/out ./out
   godwit check report.csv s3://bucket/2026/`,
@@ -67,7 +67,7 @@ func (c *command) check(ctx context.Context, args []string) error {
 	if req.Filter, err = c.filter(ctx, req.GetSource()); err != nil {
 		return err
 	}
-	if err := c.checkPatterns(req.GetFilter(), args[0]); err != nil {
+	if err := c.checkPatterns(req.GetFilter(), req.GetSource()); err != nil {
 		return err
 	}
 	if err := c.checkS3Server(req.GetSource()); err != nil {

@@ -63,8 +63,8 @@ type command struct {
 	flagSet *pflag.FlagSet
 	rows    map[string]flag
 
-	// moves reports that the command is mv.
-	moves bool
+	// moves reports that the command is mv, and removes that it is rm.
+	moves, removes bool
 	// lists has what readLists has read, by flag, because a pipe can be read only once.
 	lists map[string][]string
 	// servers and netrc are what loadServer has loaded.

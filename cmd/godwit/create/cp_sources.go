@@ -40,6 +40,9 @@ func (c *command) addSource(ctx context.Context, all *sources, arg string) error
 	if err != nil {
 		return err
 	}
+	if err := c.checkMovedReading(ctx, arg, from, all.to); err != nil {
+		return err
+	}
 	if url, ok := c.interruptedMove(from.Scheme(), from.URL()); ok && (all.several || all.to.IsFolder()) {
 		from = from.at(url) // the shell has expanded a wildcard
 	}
@@ -121,7 +124,7 @@ func (c *command) addFolder(ctx context.Context, all *sources, folder string, w 
 }
 
 // literalPattern escapes a path for a filter.
-var literalPattern = strings.NewReplacer(`\`, `\\`, "*", `\*`, "?", `\?`, "[", `\[`, "]", `\]`, "{", `\{`, "}", `\}`)
+var literalPattern = strings.NewReplacer(`\`, `\\`, "*", "[*]", "?", `\?`, "[", `\[`, "]", `\]`, "{", `\{`, "}", `\}`)
 
 // addMatches adds what matches a wildcard, except for DST. Matches keep their paths below its folder.
 func (c *command) addMatches(ctx context.Context, s *session.Session, all *sources, w *address.Wildcard) error {
@@ -132,7 +135,7 @@ func (c *command) addMatches(ctx context.Context, s *session.Session, all *sourc
 	inside := c.pathInside(folder, all.to)
 	switch {
 	case c.recursive && inside != "":
-		return c.addFolder(ctx, all, w.Folder, w, "/"+literalPattern.Replace(inside))
+		return c.addFolder(ctx, all, w.Folder, w, "./"+literalPattern.Replace(inside))
 	case c.recursive:
 		return c.addFolder(ctx, all, w.Folder, w)
 	}

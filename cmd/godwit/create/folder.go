@@ -18,7 +18,7 @@ import (
 )
 
 // syncRequest makes the request that copies one folder into another. It opens the session only for a
-// remote, a checksum file, or listed paths that begin with the name of the source.
+// remote, a checksum file, a list of paths, or a name with two readings.
 func (c *command) syncRequest(ctx context.Context, source, destination string) (m *pb.Sync, err error) {
 	if c.sync.GetDeleteExcluded() {
 		c.delete = cmp.Or(c.delete, "own")
@@ -71,10 +71,13 @@ func (c *command) syncRequest(ctx context.Context, source, destination string) (
 	if m.Template, err = c.request(folders, &file{from: from, to: to}); err != nil {
 		return nil, err
 	}
+	if err := c.checkFolderReadings(ctx, source, destination, m.GetTemplate()); err != nil {
+		return nil, err
+	}
 	if m.Filter, err = c.filter(ctx, m.GetTemplate().GetSource()); err != nil {
 		return nil, err
 	}
-	if err := c.checkPatterns(m.GetFilter(), source); err != nil {
+	if err := c.checkPatterns(m.GetFilter(), m.GetTemplate().GetSource()); err != nil {
 		return nil, err
 	}
 	ends := &pb.Transfer{Source: m.GetTemplate().GetSource(), Destination: m.GetTemplate().GetDestination()}
@@ -106,6 +109,9 @@ func (c *command) syncRequest(ctx context.Context, source, destination string) (
 		if m.Checksums, err = c.checksums(ctx, s, m.GetTemplate().GetSource()); err != nil {
 			return nil, err
 		}
+	}
+	if c.removesSource() && from.Scheme().IsLocal() && from.remote == "" && !strings.Contains(source, "://") && endsInDots(source) {
+		m.Template.Source.Url = urlIn(from.URL(), ".") // the node refuses a link without the dot
 	}
 	return m, nil
 }
@@ -144,17 +150,13 @@ func (c *command) filter(ctx context.Context, source *pb.Endpoint) (*pb.SyncFilt
 	if err != nil {
 		return nil, err
 	}
-	if paths, err = withoutURLs(source, paths); err != nil {
-		return nil, err
-	}
-	prefixes, err := c.sourcePrefixes(ctx, source, paths)
-	if err != nil {
+	if paths, err = c.selectedPaths(ctx, source, paths); err != nil {
 		return nil, err
 	}
 	m := &pb.SyncFilter{
 		Include: slices.Concat(c.include, listedPatterns(included)),
 		Exclude: slices.Concat(c.exclude, listedPatterns(excluded)),
-		Files:   listedPaths(paths, prefixes),
+		Files:   paths,
 		MinSize: int64(c.minSize),
 		MaxSize: int64(c.maxSize),
 		MinAge:  optionalDuration(c.minAge),
@@ -220,7 +222,7 @@ func optionalDuration(d cli.Duration) *durationpb.Duration {
 // warnAboutSuffix explains why a move will not use its backup suffix.
 func (c *command) warnAboutSuffix() {
 	rules := syncs.Rules{}
-	rules.RemoveSource = c.moves || c.sync.GetRemoveSource() || c.archiveDir != ""
+	rules.RemoveSource = c.removesSource()
 	rules.BackupSuffix = c.sync.GetBackupSuffix()
 	if rules.RemoveSource && rules.BackupSuffix != "" && !rules.KeepsAllBackups() && c.ifExists == "" {
 		c.App.Warn("this move replaces no file: without {time} in --backup-suffix, one backup would replace another; " +

@@ -98,19 +98,9 @@ func remotePrefixes(ctx context.Context, s *session.Session, source *pb.Endpoint
 func listedPaths(lines, prefixes []string) (paths []string) {
 	folders := map[string]bool{".": true}
 	for _, line := range lines {
-		name := path.Clean(line)
-		for _, prefix := range prefixes {
-			if rest, found := strings.CutPrefix(name+"/", prefix); found {
-				name = path.Clean(rest)
-				break
-			}
-		}
-		name = strings.TrimPrefix(name, "/")
-		for folder := path.Dir(name); !folders[folder]; folder = path.Dir(folder) {
+		name := listedPath(line, prefixes)
+		for folder := path.Dir(strings.TrimSuffix(name, "/")); !folders[folder]; folder = path.Dir(folder) {
 			folders[folder] = true
-		}
-		if strings.HasSuffix(line, "/") && name != "." && name != "" {
-			name += "/"
 		}
 		paths = append(paths, name)
 	}
@@ -118,4 +108,20 @@ func listedPaths(lines, prefixes []string) (paths []string) {
 		return paths
 	}
 	return slices.DeleteFunc(paths, func(name string) bool { return folders[name] })
+}
+
+// listedPath returns the path on one line; see [listedPaths].
+func listedPath(line string, prefixes []string) string {
+	name := path.Clean(line)
+	for _, prefix := range prefixes {
+		if rest, found := strings.CutPrefix(name+"/", prefix); found {
+			name = path.Clean(rest)
+			break
+		}
+	}
+	name = strings.TrimPrefix(name, "/")
+	if strings.HasSuffix(line, "/") && name != "." && name != "" {
+		name += "/"
+	}
+	return name
 }

@@ -53,7 +53,11 @@ func (c *command) singleRun(ctx context.Context, source, destination string, w *
 	}
 	// Give this sync its own name, so that it does not affect the settings and runs of other syncs
 	// between these folders.
-	identity := []string{from.GetRemote(), place.ShownLocation(from.GetUrl()), to.GetRemote(), place.ShownLocation(to.GetUrl())}
+	folder := from.GetUrl()
+	if place.SchemeOf(folder).IsLocal() && from.GetRemote() == "" && !strings.Contains(source, "://") {
+		folder = strings.TrimSuffix(folder, "/.")
+	}
+	identity := []string{from.GetRemote(), place.ShownLocation(folder), to.GetRemote(), place.ShownLocation(to.GetUrl())}
 	identity = append(identity, want.GetFilter().GetInclude()...)
 	identity = append(identity, want.GetFilter().GetFiles()...)
 	sum := sha256.Sum256(fmt.Appendf(nil, "%q", identity))

@@ -1,7 +1,6 @@
 package create
 
 import (
-	"fmt"
 	"os"
 	"path"
 	"slices"
@@ -10,6 +9,7 @@ import (
 
 	"godwit/cmd/godwit/cli"
 	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/place"
 	"godwit/transfer/syncs"
 )
 
@@ -31,19 +31,28 @@ func listedPatterns(lines []string) (patterns []string) {
 	return patterns
 }
 
-// checkPatterns refuses invalid patterns, which a node of an earlier version would accept, and warns
-// of doubtful ones. The argument source is SRC as it was typed.
-func (c *command) checkPatterns(m *pb.SyncFilter, source string) error {
+// checkPatterns refuses invalid patterns, which a node of an earlier version would accept. A copy warns of
+// mistaken patterns, and a command that removes files refuses them.
+func (c *command) checkPatterns(m *pb.SyncFilter, source *pb.Endpoint) error {
 	for _, text := range slices.Concat(m.GetInclude(), m.GetExclude(), m.GetFiles()) {
 		if !utf8.ValidString(text) {
 			return cli.Usagef("%s is not UTF-8; select such a name with a pattern that has ? for each other byte", cli.ShownPath(text))
 		}
 	}
-	selection := syncs.Filter{Include: m.GetInclude(), Exclude: m.GetExclude()}.Compile()
+	patterns := syncs.Patterns{Filter: syncs.Filter{Include: m.GetInclude(), Exclude: m.GetExclude()}}
+	selection := patterns.Filter.Compile()
 	if e := selection.Err(); e != nil {
 		return e
 	}
-	warnings := append(selection.Warnings(), sourceWarnings(slices.Concat(m.GetInclude(), m.GetExclude()), source)...)
+	warnings := selection.Warnings()
+	if c.destroys() { // the node also compares the patterns with the folders
+		if e := (syncs.Destruction{Patterns: patterns}).Check(); e != nil {
+			return e
+		}
+	} else {
+		patterns.Source = localView(source)
+		warnings = append(patterns.Mistakes(), warnings...)
+	}
 	for _, warning := range warnings[:min(len(warnings), maxPatternWarnings)] {
 		c.App.Warn(cli.Printable(warning))
 	}
@@ -53,21 +62,13 @@ func (c *command) checkPatterns(m *pb.SyncFilter, source string) error {
 	return nil
 }
 
-// sourceWarnings describes the patterns that begin with the path or the name of the source, as they
-// do for tar, and for rsync without a slash after the source.
-func sourceWarnings(patterns []string, source string) (warnings []string) {
-	name := path.Base(source)
-	for _, folder := range slices.Compact([]string{path.Clean(source), name}) {
-		if _, err := os.Lstat(path.Join(source, folder)); err == nil || folder == "." {
-			continue // the source has such a subfolder
-		}
-		for _, pattern := range patterns {
-			relative := strings.TrimPrefix(strings.TrimPrefix(pattern, "- "), "/")
-			if rest, found := strings.CutPrefix(relative, folder+"/"); found && rest != "" {
-				warnings = append(warnings, fmt.Sprintf("the pattern %.80q begins with SRC, but patterns are relative to SRC; "+
-					"write %.80q, or begin with ./ or **/ if SRC has such a subfolder", pattern, "/"+rest))
-			}
-		}
+// localView describes a folder without asking a server, because a warning is not worth a request.
+func localView(at *pb.Endpoint) syncs.Folder {
+	folder := place.EndAt(at.GetUrl())
+	folder.Account.Remote = at.GetRemote()
+	has := func(name string) bool {
+		_, err := os.Lstat(path.Join(folder.Path(), name))
+		return err == nil && folder.Scheme().IsLocal()
 	}
-	return warnings
+	return syncs.Folder{End: folder, Has: has}
 }

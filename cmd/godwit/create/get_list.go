@@ -141,7 +141,7 @@ func (c *command) listRequests(list manifest.List) ([]*file, error) {
 	if i := slices.IndexFunc(list.Entries, func(e manifest.Entry) bool { return e.Dest == "-" }); i >= 0 {
 		return nil, cli.Usagef("line %d: a download of a list cannot go to standard output", list.Entries[i].Line)
 	}
-	if len(list.Entries) == 0 && !c.Quiet.Quiet {
+	if len(list.Entries) == 0 {
 		c.warn("the list contains no URLs")
 	}
 	all, err := c.requests(list.Entries)

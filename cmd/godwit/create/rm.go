@@ -24,6 +24,7 @@ import (
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
+	"godwit/transfer/syncs"
 )
 
 // A request removes at most removalEntries entries, which have about removalBytes.
@@ -55,7 +56,8 @@ The exit code is 4 if PLACE does not exist, and 7 if some of several files were 
 			return nil
 		},
 	}
-	newCommand(a, rmCmd, cmd, (*command).rm)
+	c := newCommand(a, rmCmd, cmd, (*command).rm)
+	c.removes = true
 	return cmd
 }
 
@@ -124,7 +126,7 @@ func (c *command) removalTargets(ctx context.Context, args []string) (targets []
 			if filter, err = c.filter(ctx, listing.GetPlace()); err != nil {
 				return nil, err
 			}
-			if err := c.checkPatterns(filter, arg); err != nil {
+			if err := c.checkPatterns(filter, listing.GetPlace()); err != nil {
 				return nil, err
 			}
 		}
@@ -144,13 +146,17 @@ func (c *command) removalTargets(ctx context.Context, args []string) (targets []
 	}
 	for _, arg := range args {
 		t := &removalTarget{wildcard: c.wildcardOf(arg), stays: endsInDots(arg)}
+		named := arg
 		if t.wildcard != nil {
 			if strings.HasSuffix(arg, "/") && !c.recursive {
 				return nil, cli.Usagef("a pattern that ends in a slash matches folders; remove them and their content with -r")
 			}
-			arg = t.wildcard.Folder
+			named = t.wildcard.Folder
 		}
-		if t.request, err = requestFor(arg); err != nil {
+		if t.request, err = requestFor(named); err != nil {
+			return nil, err
+		}
+		if err := c.checkOneReading(ctx, arg, t.request.GetPlace()); err != nil {
 			return nil, err
 		}
 		targets = append(targets, t)
@@ -164,11 +170,16 @@ func (r *removal) run(ctx context.Context, targets []*removalTarget) error {
 	asks := (r.recursive || slices.ContainsFunc(targets, anyDepth)) && !r.yes && !dryRun
 	for _, t := range targets {
 		err := r.planTarget(ctx, t, asks || dryRun)
+		if err == nil && t.entries == 0 && r.failures == 0 {
+			err = r.checkListFound(ctx, r.session, t.request)
+		}
 		if err == nil {
 			continue
 		}
-		// A refused login must not be repeated, and half a listing is not what the user has asked for.
-		if len(targets) == 1 || t.entries > 0 || ctx.Err() != nil || client.CodeOf(err) == string(errcode.Login) {
+		// A refused login must not be repeated, half a listing is not what the user has asked for, and a
+		// mistaken pattern concerns all targets.
+		concernsAll := client.CodeOf(err) == string(errcode.Login) || cli.Describe(err).GetField() == syncs.PatternsField
+		if len(targets) == 1 || t.entries > 0 || ctx.Err() != nil || concernsAll {
 			return cli.WithLocation(err, t.shown())
 		}
 		r.fail(t, &pb.Entry{Error: cli.Describe(err)})

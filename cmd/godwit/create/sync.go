@@ -154,7 +154,7 @@ func newSyncRun(a *cli.App) *cobra.Command {
 		if len(paths) == 0 {
 			return nil, submit.ErrNoPaths
 		}
-		if err := c.checkPatterns(&pb.SyncFilter{Files: paths}, "."); err != nil {
+		if err := c.checkPatterns(&pb.SyncFilter{Files: paths}, source); err != nil {
 			return nil, err
 		}
 		return s.RunSyncFiles(ctx, name, paths, c.sync.GetDryRun())

@@ -47,6 +47,9 @@ func (c *command) expandsSource(ctx context.Context, s *session.Session, w *addr
 		}
 		return false, nil
 	}
+	if err := c.checkNotRoot(listing.GetPlace()); err != nil {
+		return false, err
+	}
 	switch matched, err := c.hasMatch(ctx, s, listing, w); {
 	case matched, !c.glob: // without a match, the source fails alone as a missing file
 		return matched, nil

@@ -53,7 +53,7 @@ func runSync(ctx context.Context, j *Job, s *session.Session, want *pb.Sync, onc
 	if m.GetProgress().GetFilesTotal() > 0 && !m.GetDryRun() {
 		j.App.Warn("the server has an earlier version and resumes an unfinished run: changes since its listing are copied by the next run")
 	}
-	return syncFollower{Job: j, s: s, works: true, once: once, again: cli.SameCommand(j.App.Args), listsFiles: len(want.GetFilter().GetFiles()) > 0}.finish(ctx, m)
+	return syncFollower{Job: j, s: s, works: true, once: once, again: cli.SameCommand(j.App.Args), destination: want.GetTemplate().GetDestination()}.finish(ctx, m)
 }
 
 // syncsWithWebhook returns the names of the syncs that have a webhook, as far as they can be listed. Their
@@ -150,8 +150,10 @@ type syncFollower struct {
 	works bool
 	// again is the command line that resumes the run. If it is "", that command is sync resume.
 	again string
-	// listsFiles reports that the command has selected the files by a list.
+	// listsFiles reports that the command has selected the files of its run by a list.
 	listsFiles bool
+	// destination has the login, which the node does not show. It is nil unless the command has named it.
+	destination *pb.Endpoint
 	// once reports that the sync and its report are removed when the run has completed.
 	once bool
 }
@@ -203,31 +205,6 @@ func (f syncFollower) finish(ctx context.Context, m *pb.Sync) error {
 		return err
 	}
 	return cmp.Or(f.outcome(last), missing)
-}
-
-// reportMissing warns of listed paths that the source does not have. For cp and mv it also returns an error,
-// unless an earlier run may have moved those files.
-func (f syncFollower) reportMissing(ctx context.Context, m *pb.Sync) error {
-	n := m.GetCounts().GetVanished()
-	if n == 0 || !f.listsFiles {
-		return nil
-	}
-	text := fmt.Sprintf("the source lacks %d of the paths in --files-from (a folder must end in a slash)", n)
-	if !f.once {
-		f.App.Warn(text + "; for a list: " + f.command("report", m.GetName(), "--only", "vanished"))
-		return nil
-	}
-	for entry, err := range f.s.SyncRunEntries(ctx, m.GetName(), m.GetRun(), pb.SyncEntry_VANISHED) {
-		if err != nil {
-			break // the count is still reported
-		}
-		f.App.Warn("not found: " + cli.ShownPath(entry.GetPath()))
-	}
-	if f.App.Command.Name() == "get" || (m.GetRemoveSource() && m.GetRun() > 1) {
-		f.App.Warn(text)
-		return nil
-	}
-	return &cli.Error{Code: cli.CodeSomeFailed, Message: text}
 }
 
 // awaitEvents calls awaitTask for each event of a run. A move of many files has several.

@@ -60,7 +60,8 @@ func (v *visit) longFormat(string) (content, reply string) {
 	var lines strings.Builder
 	for _, entry := range entries {
 		if info, err := entry.Info(); err == nil {
-			fmt.Fprintf(&lines, "%s 1 ftp ftp %8d %s %s\r\n", info.Mode(), info.Size(), info.ModTime().UTC().Format("Jan _2  2006"), info.Name())
+			mode := strings.Replace(info.Mode().String(), "L", "l", 1) // as ls marks a link
+			fmt.Fprintf(&lines, "%s 1 ftp ftp %8d %s %s\r\n", mode, info.Size(), info.ModTime().UTC().Format("Jan _2  2006"), info.Name())
 		}
 	}
 	return lines.String(), "226 done"

@@ -1,0 +1,106 @@
+package cli
+
+import (
+	"regexp"
+	"strings"
+	"sync"
+
+	"github.com/spf13/pflag"
+)
+
+// switchLetters are the short flags without a value that users of rsync, rclone, cp and rm combine.
+const switchLetters = "acfghilnpqrtuvxyzDHLPR"
+
+// flagShape matches an argument that has the form of a flag, or of the end of flags.
+var flagShape = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^(--|(--[a-z][a-z0-9-]*|-[A-Za-z]+)(=.*)?)$`) })
+
+// swallowed is a value of a flag that was probably meant as another flag.
+type swallowed struct {
+	flag  *pflag.Flag
+	value string
+	// attached means that the value follows a short flag directly, as in -un.
+	attached bool
+}
+
+// swallowedFlags returns the values that look like flags. A value after "=" never does.
+func swallowedFlags(flags *pflag.FlagSet, args []string) (all []swallowed) {
+	for i := 0; i < len(args) && args[i] != "--"; i++ {
+		flag, rest := valueFlag(flags, args[i])
+		switch {
+		case flag == nil:
+		case rest == "" && i+1 < len(args):
+			i++
+			if flagShape().MatchString(args[i]) {
+				all = append(all, swallowed{flag: flag, value: args[i]})
+			}
+		case rest != "" && strings.Trim(rest, switchLetters) == "":
+			all = append(all, swallowed{flag: flag, value: rest, attached: true})
+		}
+	}
+	return all
+}
+
+// valueFlag returns the flag in an argument that needs a value, if any, and the text after that flag.
+func valueFlag(flags *pflag.FlagSet, arg string) (flag *pflag.Flag, rest string) {
+	if name, long := strings.CutPrefix(arg, "--"); long {
+		if flag = flags.Lookup(name); flag == nil || flag.NoOptDefVal != "" {
+			return nil, ""
+		}
+		return flag, ""
+	}
+	if !strings.HasPrefix(arg, "-") {
+		return nil, ""
+	}
+	for i := 1; i < len(arg); i++ {
+		if flag = flags.ShorthandLookup(arg[i : i+1]); flag == nil || flag.NoOptDefVal == "" {
+			return flag, arg[i+1:]
+		}
+	}
+	return nil, ""
+}
+
+// checkSwallowed refuses a value that looks like a flag if the command can remove or replace files, because
+// the lost flag may be --dry-run. Other commands refuse only their own flags, and otherwise warn.
+func (a *App) checkSwallowed() error {
+	destroys := a.isOneOf("cp mv sync") || a.Command.Name() == "rm"
+	for _, s := range swallowedFlags(a.Command.Flags(), a.Args) {
+		switch isOwn := !s.attached && a.isOwnFlag(s.value); {
+		case destroys, isOwn:
+			return a.swallowedError(s, isOwn)
+		case !s.attached: // in curl, -uann is common
+			a.Warn(s.cause(false) + "; " + s.remedy())
+		}
+	}
+	return nil
+}
+
+// isOwnFlag reports whether an argument is exactly one flag of the command.
+func (a *App) isOwnFlag(arg string) bool {
+	if name, long := strings.CutPrefix(arg, "--"); long {
+		return a.Command.Flags().Lookup(name) != nil
+	}
+	return len(arg) == 2 && a.Command.Flags().ShorthandLookup(arg[1:]) != nil
+}
+
+func (a *App) swallowedError(s swallowed, isOwn bool) error {
+	advice := s.remedy()
+	if habit := a.lookalikeError(func(flag string, _ bool) bool { return flag == s.flag.Name }); habit != nil {
+		advice = habit.Error() + ", or " + advice
+	}
+	return Usagef("%s; %s", s.cause(isOwn), advice)
+}
+
+// cause names the value only if it is known to be a flag, because it may be a secret.
+func (s swallowed) cause(isFlag bool) string {
+	switch {
+	case s.attached:
+		return "-" + s.flag.Shorthand + " takes a value, but the letters after it look like flags"
+	case isFlag:
+		return "--" + s.flag.Name + " takes a value, but is followed by the flag " + s.value
+	}
+	return "--" + s.flag.Name + " takes a value, but the next argument looks like a flag"
+}
+
+func (s swallowed) remedy() string {
+	return "if that is the value, write --" + s.flag.Name + "=VALUE"
+}

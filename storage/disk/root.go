@@ -1,0 +1,10 @@
+package disk
+
+import "os"
+
+// IsRoot reports whether a path leads to the root folder, also through symbolic links or a bind mount.
+func IsRoot(path string) bool {
+	root, rootErr := os.Stat("/")
+	info, err := os.Stat(path)
+	return rootErr == nil && err == nil && os.SameFile(root, info)
+}
