@@ -1,6 +1,7 @@
 package transfer
 
 import (
+	"cmp"
 	"time"
 
 	"godwit/transfer/content"
@@ -89,6 +90,7 @@ func (m *machine) onSourceRemoved(ev SourceRemoved) {
 	retriedByUser := m.Err != nil && m.Err.Code == errcode.NotRemoved
 	switch {
 	case ev.Err == nil:
+		m.Gen.Warning = cmp.Or(m.Gen.Warning, ev.Warning)
 		m.CanceledBy = ""
 		m.CancelReason = ""
 		m.end(PhaseCompleted, nil)

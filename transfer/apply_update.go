@@ -195,8 +195,7 @@ func (m *machine) replaceDownload(spec request.Spec, nonce string) {
 	if spec.Size != old.Size || !slices.Equal(spec.Checksums(), old.Checksums()) {
 		m.Fallbacks = slices.DeleteFunc(slices.Clone(m.Fallbacks), isDrop)
 	}
-	// The headers of an S3 object are fixed once it is begun, so new headers require starting over.
-	if !sameFile(&old, &spec) || !slices.Equal(spec.ObjectHeaders, old.ObjectHeaders) || (m.Gen.ServerSide && !m.allowsServerSide()) {
+	if !sameFile(&old, &spec) || !m.sameBeginning(&old, &spec) || (m.Gen.ServerSide && !m.allowsServerSide()) {
 		m.forgetDelivery()
 		m.dropGeneration()
 	}
@@ -207,6 +206,14 @@ func (m *machine) replaceDownload(spec request.Spec, nonce string) {
 	if !m.MaybeBegun { // else the upload is found by the old one
 		m.Nonce = nonce
 	}
+}
+
+// sameBeginning reports whether two specs agree in what is fixed once an object is begun: its headers and
+// attributes, and for a stream also the version that it replaces.
+func (m *machine) sameBeginning(a, b *request.Spec) bool {
+	lacksAttributes := b.KeepsAttributes() && !a.KeepsAttributes() && b.Destination.Scheme() == b.Source.Scheme()
+	otherCondition := m.Traits.InOrder && a.ReplaceETag != b.ReplaceETag
+	return slices.Equal(a.ObjectHeaders, b.ObjectHeaders) && !lacksAttributes && !otherCondition
 }
 
 // sameFile reports whether two specs name the same file, so that equal validators imply equal

@@ -267,6 +267,8 @@ type (
 	SourceRemoved struct {
 		Err      *errcode.Error
 		Outdated bool
+		// Warning is set if the source had attributes that its copy cannot have.
+		Warning *errcode.Error
 	}
 	// Removed answers Remove.
 	Removed struct{ Upload UploadRef }

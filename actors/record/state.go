@@ -127,6 +127,8 @@ func encodeSpec(b *recordpb.Spec, s *request.Spec) *recordpb.Spec {
 	b.ContinueFrom = encodeURL(s.ContinueFrom.URL())
 	b.Site = s.Site
 	b.Previous = encodeURL(s.Previous.URL())
+	b.ReplaceEtag = s.ReplaceETag
+	b.OfMove = s.OfMove
 	b.SourceAccount = encodeAccount(s.Source.Account)
 	b.DestinationAccount = encodeAccount(s.Destination.Account)
 	b.LocalSettings = s.Settings.Local
@@ -317,6 +319,8 @@ func decodeSpec(b *recordpb.Spec, secret *recordpb.Secret) request.Spec {
 		Previous:      place.Of(decodeURL(b.GetPrevious())),
 		Site:          b.GetSite(),
 		Settings:      request.Fingerprint{Local: b.GetLocalSettings(), Identity: b.GetIdentitySettings()},
+		ReplaceETag:   b.GetReplaceEtag(),
+		OfMove:        b.GetOfMove(),
 		ObjectHeaders: decodeHeaders(secret.GetObjectHeaders()),
 		AttentionTTL:  time.Duration(b.GetAttentionTtlMs()) * time.Millisecond,
 		Notifications: decodeNotifications(b.GetNotifications()),

@@ -87,6 +87,8 @@ type Info struct {
 	HasCRC64 bool
 	// OpaqueETag means that the ETag is not derived from the content, as under encryption with KMS.
 	OpaqueETag bool
+	// Tagged means that the response shows tags or a custom time; see [ObjectDescriber].
+	Tagged bool
 	// NotedMD5 is the MD5 that the uploader has put into the metadata, or the zero value. No server checks it.
 	NotedMD5 content.Checksum
 	// Checksum is a digest of the whole content that the server has stored with it, or the zero value.
@@ -215,6 +217,19 @@ type FolderKeeper interface {
 	FolderRemover
 	// KeepsFolders reports whether a folder may stay when its last file is removed.
 	KeepsFolders(ctx context.Context, at Location) bool
+}
+
+// FolderMarker is a Backend of an object store that makes an empty folder exist.
+type FolderMarker interface {
+	// MarkFolder stores the marker of a folder, whose URL ends in a slash. An existing marker is no error. Of opts
+	// it uses Token and Header.
+	MarkFolder(ctx context.Context, at Location, opts CompleteOptions) error
+}
+
+// ObjectDescriber is a Backend of an object store that tells all that a move has to keep.
+type ObjectDescriber interface {
+	// Describe is like Stat, but may need several requests.
+	Describe(ctx context.Context, at Location) (content.Object, error)
 }
 
 // FolderCreator is a Backend on a server that creates folders.

@@ -79,8 +79,12 @@ type BeginOptions struct {
 	// Replace reports that Complete will be allowed to replace an object. Without it a store that
 	// cannot prevent replacing fails with ErrUnsupported.
 	Replace bool
+	// ReplaceETag is the same as in CompleteOptions. Begin may already fail because of it.
+	ReplaceETag string
 	// Metadata is stored with the object, as far as the store supports that.
 	Metadata content.Metadata
+	// Inherited has further attributes of an object in the same kind of store. Header takes precedence.
+	Inherited content.Attributes
 	// Header has additional headers for an object in S3. They take precedence over Metadata.
 	Header http.Header
 	// NoCRC64 reports that the server copies the parts, so that their checksums are not known.
@@ -110,9 +114,9 @@ type CompleteOptions struct {
 	// Replace allows replacing an object of the same name. Without it, Complete returns ErrExists
 	// if an object with that name exists and is not ours.
 	Replace bool
-	// ReplaceETag, if not "", is the only version that Put and a server-side copy may replace. They
-	// return ErrMismatch if the name has another version or none. Stores and servers without
-	// conditional writes ignore it.
+	// ReplaceETag, if not "", is the only version that may be replaced. A write returns ErrMismatch if
+	// the name has another version or none. A local folder ignores it. An S3 server without conditional
+	// writes is asked just before, unless TrustServer is set; there it may also be request.NoObject.
 	ReplaceETag string
 	// TrustServer skips the store's own check for an existing object, and relies on the server
 	// alone not to replace one. It is meant for probes of the server, and for names that a listing
@@ -123,10 +127,11 @@ type CompleteOptions struct {
 	// automatically. A changed part causes ErrPartLost. Check is for callers that did not just
 	// write the parts.
 	Check bool
-	// Metadata and Header are the same as in BeginOptions. A local file gets the permissions in
+	// Metadata, Inherited and Header are the same as in BeginOptions. A local file gets the permissions in
 	// Metadata without those that the umask clears and those that a replaced file did not grant.
-	Metadata content.Metadata
-	Header   http.Header
+	Metadata  content.Metadata
+	Inherited content.Attributes
+	Header    http.Header
 	// ExactMode gives a local file all the permissions in Metadata.
 	ExactMode bool
 	// BeforeEnd, if not nil, is called by a Put to a bucket before each request sends its last byte, after
@@ -223,7 +228,8 @@ type Copier interface {
 	// ETag of the part.
 	CopyPart(ctx context.Context, from CopySource, up Upload, part Part) (etag string, err error)
 	// Duplicate publishes a copy of a file of any size, with its metadata. If the server refuses to
-	// copy, the content is read and sent back. Of opts it uses Token, Replace, TrustServer and Header.
+	// copy, the content is read and sent back. Of opts it uses Token, Replace, TrustServer,
+	// Inherited and Header, and Metadata unless that is empty.
 	// It takes no memory from the pool, so the caller may hold some.
 	Duplicate(ctx context.Context, from CopySource, to Location, opts CompleteOptions) error
 }

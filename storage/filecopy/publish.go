@@ -28,6 +28,10 @@ type Target struct {
 	InPlace bool
 	// NoMetadata drops the headers and the user metadata of the source.
 	NoMetadata bool
+	// HasAll is set by [Inherit] if the copy certainly gets all that its source has.
+	HasAll bool
+	// inherits means that [Inherit] has set the metadata.
+	inherits bool
 }
 
 // Publish writes a file, which gets its name only when it is whole. The size and the checksum of the

@@ -46,7 +46,9 @@ func OnServer(ctx context.Context, from Source, to Target) (backend.Info, error)
 		_ = resp.Body.Close() // it has no bytes
 		original = resp.File
 		to.Size = resp.Size
-		to.Metadata = resp.Metadata()
+		if !to.inherits {
+			to.Metadata = resp.Metadata()
+		}
 	}
 	if to.NoMetadata {
 		to.Metadata = to.Metadata.WithoutHeaders()
@@ -60,10 +62,13 @@ func OnServer(ctx context.Context, from Source, to Target) (backend.Info, error)
 	return copied, err
 }
 
-// Duplicate copies a file of a known size, with its metadata, to another name on the same server. A
+// Duplicate copies a file of a known size, with its metadata and attributes, to another name on the same server. A
 // file server cannot do that itself, so the content is read and sent back.
 func Duplicate(ctx context.Context, from Source, to Target) error {
 	if server, ok := to.Backend.(backend.Copier); ok {
+		if err := Inherit(ctx, from, &to); err != nil {
+			return err
+		}
 		version := backend.CopySource{URL: from.At.URL(), ETag: from.Version.ETag}
 		return server.Duplicate(ctx, version, to.At, to.CompleteOptions)
 	}

@@ -60,6 +60,7 @@ func EntriesProto(entries []syncs.Entry) *recordpb.Page {
 			Error:       errorProto(e.Err),
 			Removed:     e.Removed,
 			Copied:      e.Copied,
+			Stripped:    e.Stripped,
 			Differed:    e.Differed,
 		}
 		if s := e.Sighting; s != nil {
@@ -105,6 +106,7 @@ func EntriesOf(page *recordpb.Page) ([]syncs.Entry, error) {
 			Err:         errorOf(p.GetError()),
 			Removed:     p.GetRemoved(),
 			Copied:      p.GetCopied(),
+			Stripped:    p.GetStripped(),
 			Differed:    p.GetDiffered(),
 		}
 		if p.GetSighted() != nil {

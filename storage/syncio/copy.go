@@ -54,9 +54,11 @@ func (t *task) copy(ctx context.Context) error {
 	if t.destination.local != nil {
 		t.disconnect()
 	}
+	t.noteAttributes(&source.File)
 	read := digest{version: source.version, crc: file.CRC64()}
 	err = t.write(ctx, file, read, source.Metadata())
 	if err != nil && backend.AsError(err).Code == errcode.DestExists {
+		t.keptAll = false
 		err = t.existing(ctx, read)
 	}
 	return t.explainObstacle(ctx, err)
@@ -100,6 +102,9 @@ func (t *task) copyOnServer(ctx context.Context) (copied bool, err error) {
 	}
 	to := t.target()
 	to.Size = content.UnknownSize
+	if err := t.inherit(ctx, &to); err != nil {
+		return false, err
+	}
 	info, err := filecopy.OnServer(ctx, t.source.file(t.Path, t.Source), to)
 	if err != nil || info.ETag == "" {
 		if errors.Is(err, storage.ErrUnsupported) || errors.Is(err, backend.ErrNotPermitted) {

@@ -17,6 +17,8 @@ import (
 // tree has the selected folders of one end, with final slashes.
 type tree struct {
 	folders map[string]bool
+	// occupied has those of the folders that have a file somewhere below them.
+	occupied map[string]bool
 	// links has the symbolic links, with final slashes too.
 	links map[string]bool
 	gaps  []syncs.Gap
@@ -26,11 +28,14 @@ type tree struct {
 // folders. With prune it first removes the empty folders that only the destination has. It is called
 // when no more files are written, and returns the folders that have failed.
 func (s *Syncer) CopyFolders(ctx context.Context, guard func(context.Context) error, prune bool) []syncs.Gap {
-	if !s.rules.EmptyDirs {
+	if !s.rules.EmptyDirs && !s.movesMarkers() {
 		return nil
 	}
 	p := s.newPage(nil, Hooks{Guard: guard})
 	ctx = p.fenced(ctx)
+	if s.movesMarkers() {
+		return p.copyMarkers(ctx)
+	}
 	want := s.listTree(ctx, s.source)
 	have := s.listTree(ctx, s.destination)
 	gaps := want.gaps
@@ -65,7 +70,7 @@ func (s *Syncer) SourceFolders(ctx context.Context) func(path string) bool {
 
 // listTree lists the folders of an end.
 func (s *Syncer) listTree(ctx context.Context, x *end) tree {
-	t := tree{folders: map[string]bool{}, links: map[string]bool{}}
+	t := tree{folders: map[string]bool{}, occupied: map[string]bool{}, links: map[string]bool{}}
 	add := func(f syncs.File) bool {
 		switch {
 		case f.Err != nil:
@@ -75,6 +80,9 @@ func (s *Syncer) listTree(ctx context.Context, x *end) tree {
 		default:
 			for folder := range foldersOf(f.Path) { // a bucket lists only the folders that have markers
 				t.folders[folder] = true
+				if !strings.HasSuffix(f.Path, "/") {
+					t.occupied[folder] = true
+				}
 			}
 		}
 		return true

@@ -50,6 +50,25 @@ func (s *Syncer) MustReplace(ctx context.Context, e *syncs.Entry) (bool, error) 
 	return there == nil, err
 }
 
+// Overtaken handles the transfer of a large file that has not found the version that it was to replace. As for a
+// small file, the entry ends, or is left to the caller to replace what the destination has now.
+func (s *Syncer) Overtaken(ctx context.Context, e *syncs.Entry, guard func(context.Context) error) error {
+	return s.oneWith(ctx, e, Hooks{Guard: guard}, func(t *task, ctx context.Context) error {
+		switch err := t.lookAgain(ctx); {
+		case errcode.Has(err, errcode.DestExists):
+			return t.finishExisting(ctx)
+		case err != nil:
+			return err
+		}
+		if t.mayKeep(&t.Entry) {
+			if err := t.keepIfNewer(ctx); err != nil || t.Action != syncs.Copy {
+				return err
+			}
+		}
+		return t.prepareLarge(ctx)
+	})
+}
+
 // Finish ends an entry whose large file the caller has copied. stored has the size and the ETag of the
 // copy, if the caller knows them. A returned error concerns the whole run, and leaves the entry pending.
 func (s *Syncer) Finish(ctx context.Context, e *syncs.Entry, stored backend.Info) error {
@@ -85,13 +104,15 @@ func (t *task) copied(ctx context.Context, stored backend.Info) (content.Version
 // FinishExisting is like [Syncer.Finish], for a new file whose name already existed. The entry
 // succeeds if both files have the same content.
 func (s *Syncer) FinishExisting(ctx context.Context, e *syncs.Entry) error {
-	return s.one(ctx, e, func(t *task, ctx context.Context) error {
-		r, err := t.readSource(ctx, content.Checksum{})
-		if err != nil {
-			return t.sourceFailed(ctx, err)
-		}
-		return t.existing(ctx, r)
-	})
+	return s.one(ctx, e, (*task).finishExisting)
+}
+
+func (t *task) finishExisting(ctx context.Context) error {
+	r, err := t.readSource(ctx, content.Checksum{})
+	if err != nil {
+		return t.sourceFailed(ctx, err)
+	}
+	return t.existing(ctx, r)
 }
 
 // changeCodes are the errors with which a transfer fails if its source has changed.
@@ -121,8 +142,12 @@ func (s *Syncer) FinishFailed(ctx context.Context, e *syncs.Entry, cause *errcod
 }
 
 func (s *Syncer) one(ctx context.Context, e *syncs.Entry, action func(*task, context.Context) error) error {
+	return s.oneWith(ctx, e, Hooks{}, action)
+}
+
+func (s *Syncer) oneWith(ctx context.Context, e *syncs.Entry, hooks Hooks, action func(*task, context.Context) error) error {
 	t := &task{
-		page:              s.newPage([]syncs.Entry{*e}, Hooks{}),
+		page:              s.newPage([]syncs.Entry{*e}, hooks),
 		Entry:             *e,
 		result:            e,
 		listed:            e.Source,

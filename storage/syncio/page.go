@@ -87,6 +87,8 @@ type task struct {
 	// whole is set if the server has reported a wrong size for the source, so that the reported
 	// size must be ignored.
 	whole bool
+	// keptAll is set if the copy that the task writes has all the attributes of its source.
+	keptAll bool
 	// release releases the task's connections. It is nil if the task has none.
 	release func()
 }

@@ -72,7 +72,7 @@ func (t *task) try(ctx context.Context, action func(*task, context.Context) erro
 	t.failure = nil
 	for restarts := 0; ; restarts++ {
 		copies := t.Action == syncs.Copy
-		err := action(t, t.shared(ctx))
+		err := t.keepingAttributes(t.shared(ctx), action)
 		t.disconnect()
 		if err == nil {
 			if copies && t.Action == syncs.NoAction && t.Outcome != syncs.Failed {

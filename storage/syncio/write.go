@@ -17,7 +17,6 @@ import (
 func (t *task) target() filecopy.Target {
 	to := t.targetIn(t.destination, t.Path)
 	to.Header = t.header
-	to.NoMetadata = t.spec.Template.NoMetadata
 	to.ExactMode = t.spec.Perms
 	to.TrustServer = !t.doubt // the listing has shown that the name is free
 	if t.Destination != nil {
@@ -31,6 +30,7 @@ func (t *task) target() filecopy.Target {
 func (s *Syncer) targetIn(x *end, path string) filecopy.Target {
 	to := filecopy.Target{Backend: x.backend, At: x.at(path), InPlace: x.inPlace}
 	to.Token = s.token(path)
+	to.NoMetadata = s.spec.Template.NoMetadata
 	return to
 }
 
@@ -43,6 +43,9 @@ func (t *task) write(ctx context.Context, file *filecopy.File, read digest, meta
 	exists := &storage.Error{Op: "put", Name: x.name(t.Path), Kind: storage.ErrExists}
 	to := t.target()
 	to.Metadata = metadata
+	if err := t.inherit(ctx, &to); err != nil {
+		return err
+	}
 	if x.local != nil && !to.Replace && !to.TrustServer {
 		// Without extended attributes the backend would take an equal file for the result of an earlier
 		// attempt, even if it has another spelling and is about to be deleted.
@@ -69,7 +72,7 @@ func (t *task) write(ctx context.Context, file *filecopy.File, read digest, meta
 		case storage.KindOf(err) == storage.ErrMismatch:
 			return t.overtaken(ctx)
 		case err != nil:
-			return err
+			return to.Explain(err)
 		}
 		return t.published(ctx, read, info)
 	}
@@ -100,6 +103,19 @@ func (t *task) published(ctx context.Context, read digest, info backend.Info) er
 // returns a temporary error, and the next attempt replaces what the destination has now. A node whose
 // run was taken over makes no such attempt, because the Guard hook is called after this look.
 func (t *task) overtaken(ctx context.Context) error {
+	if err := t.lookAgain(ctx); err != nil {
+		return err
+	}
+	return KeepsChanging()
+}
+
+// KeepsChanging returns the error for a file whose writes are overtaken again and again.
+func KeepsChanging() *errcode.Error {
+	return errcode.Errorf(errcode.StatusRetry, "another writer keeps changing the object at the destination")
+}
+
+// lookAgain gives the entry the version that another writer has left at the destination.
+func (t *task) lookAgain(ctx context.Context) error {
 	now, err := t.destination.stat(ctx, t.Path)
 	if err != nil {
 		return err
@@ -108,7 +124,7 @@ func (t *task) overtaken(ctx context.Context) error {
 		return errcode.Errorf(errcode.DestExists, "another writer has changed the object at the destination")
 	}
 	t.Destination = now
-	return errcode.Errorf(errcode.StatusRetry, "another writer keeps changing the object at the destination")
+	return nil
 }
 
 // written returns the version of a file that was just written.

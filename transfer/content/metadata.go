@@ -21,11 +21,19 @@ type Metadata struct {
 	ContentLanguage    string
 	CacheControl       string
 	Expires            string
-	// User has the user metadata of an object, with names in lower case. It is never modified.
+	// User has the user metadata of an object, with names in lower case except in an [Object]. It is never modified.
 	User map[string]string
 }
 
 // WithoutHeaders returns the part of the metadata that a file system can store.
 func (m Metadata) WithoutHeaders() Metadata {
 	return Metadata{ModTime: m.ModTime, Mode: m.Mode, HasMode: m.HasMode}
+}
+
+// Or returns m, or the other metadata if m is empty.
+func (m Metadata) Or(other Metadata) Metadata {
+	if m.ModTime.IsZero() && len(m.User) == 0 {
+		return other
+	}
+	return m
 }

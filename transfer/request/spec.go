@@ -100,6 +100,11 @@ type Spec struct {
 	NoMetadata bool `option:"no_metadata"`
 	// RemoveSource removes the source once its copy is durable.
 	RemoveSource bool `option:"remove_source"`
+	// ReplaceETag is the only version of an object that the result may replace, [NoObject], or "" for any. A sync
+	// sets it for the transfers of its large files.
+	ReplaceETag string
+	// OfMove means that the transfer's sync removes the source, which is an object; see [Spec.KeepsAttributes].
+	OfMove bool
 	// ObjectHeaders are the headers that a result in S3 is stored with.
 	ObjectHeaders []place.Header
 	// Size is the declared size in bytes, or content.UnknownSize.
@@ -246,6 +251,15 @@ func (s *Spec) ContinuesDestination() bool {
 
 // Replaces reports whether the result may replace an existing object.
 func (s *Spec) Replaces() bool { return s.IfExists == IfExistsOverwrite || s.ContinuesDestination() }
+
+// NoObject is the ReplaceETag for a name that must be free, on a server without conditional writes.
+const NoObject = "-"
+
+// KeepsAttributes reports whether the result has to get all that the source object has besides its content,
+// because the source is removed afterwards.
+func (s *Spec) KeepsAttributes() bool {
+	return (s.RemoveSource || s.OfMove) && s.Source.Scheme().HasBuckets() && !s.NoMetadata
+}
 
 // Webhook is an endpoint that accepts signed requests.
 type Webhook struct {

@@ -114,6 +114,8 @@ type Entry struct {
 	Removed bool
 	// Copied means that the run has copied the file, although the removal may give it another outcome.
 	Copied bool
+	// Stripped means that the source is an object with attributes that the destination cannot have.
+	Stripped bool
 	// Sighting is nil unless the sync waits for stable files.
 	Sighting *Sighting
 }
@@ -265,6 +267,8 @@ type Counts struct {
 	SkippedLinks, SkippedSpecial, SkippedArchived int64
 	// Removed counts the sources that were removed or archived.
 	Removed int64
+	// Stripped counts those among them that have lost attributes; see [Entry.Stripped].
+	Stripped int64
 	// Arrived counts the files that the events of the run name. Removable counts the sources that wait
 	// for their removal, and Removing those among them that have the action RemoveSource.
 	Arrived, Removable, Removing int64
@@ -325,6 +329,7 @@ func (c *Counts) Add(o Counts) {
 	c.Removable += o.Removable
 	c.Removing += o.Removing
 	c.Removed += o.Removed
+	c.Stripped += o.Stripped
 	c.UnremovedBytes += o.UnremovedBytes
 	c.Misnamed += o.Misnamed
 }
@@ -346,6 +351,7 @@ func (c *Counts) Subtract(o Counts) {
 	c.Removable -= o.Removable
 	c.Removing -= o.Removing
 	c.Removed -= o.Removed
+	c.Stripped -= o.Stripped
 	c.UnremovedBytes -= o.UnremovedBytes
 	c.Misnamed -= o.Misnamed
 }

@@ -56,6 +56,10 @@ func Warnings(spec *Spec, run *Run) (warnings []string) {
 			add("the destination was empty, but earlier runs have left %s there; %s", files(found.Indexed), adviceIfEmpty(spec.Template.Destination.Scheme()))
 		}
 	}
+	if run.Counts.Stripped > 0 {
+		add("the move has left behind attributes of %s, such as tags, metadata or the storage class, "+
+			"because the destination cannot have them or the credentials may not read them", files(run.Counts.Stripped))
+	}
 	if found.Excluded > 0 {
 		add("the filter of the sync excludes %d of the listed files, such as %.200q", found.Excluded, found.FirstExcluded)
 	}

@@ -49,6 +49,9 @@ func (c *Counts) countMove(e *Entry, run int64) {
 	if e.Removed {
 		c.Removed++
 	}
+	if e.Removed && e.Stripped {
+		c.Stripped++
+	}
 }
 
 // Supersede ends the pending action for a source that no longer has the content of its copy.

@@ -201,6 +201,10 @@ func (s *Spec) File(id string, e *Entry) (request.Spec, *errcode.Error) {
 	if e.Destination != nil {
 		f.IfExists = request.IfExistsOverwrite
 	}
+	if e.Destination != nil && f.Destination.Scheme().HasBuckets() {
+		f.ReplaceETag = e.Destination.ETag
+	}
+	f.OfMove = s.RemoveSource && f.Source.Scheme().HasBuckets()
 	if (s.RemoveSource || s.StableFor > 0) && e.Source != nil && !f.IgnoreSize {
 		f.Size = max(e.Source.Size, content.UnknownSize) // so that a file that grows is not published
 	}

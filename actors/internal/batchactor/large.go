@@ -2,6 +2,7 @@ package batchactor
 
 import (
 	"context"
+	"errors"
 	"math"
 	"time"
 
@@ -58,6 +59,26 @@ type largeCopy struct {
 // run copies the file and sets the entry's outcome, or returns an error that affects the whole sync
 // run. The context scope ends with the actor, and ctx also when the file is stopped.
 func (c *largeCopy) run(scope, ctx context.Context, syncer *syncio.Syncer) error {
+	for replans := 0; ; replans++ {
+		err := c.attempt(scope, ctx, syncer)
+		if !errors.Is(err, errOvertaken) {
+			return err
+		}
+		if replans == errcode.MaxRestarts {
+			c.Entry.Fail(syncio.KeepsChanging())
+			return nil
+		}
+		if err := syncer.Overtaken(ctx, &c.Entry, c.cfg.Guard); err != nil || c.Entry.Action == syncs.NoAction {
+			return err
+		}
+	}
+}
+
+// errOvertaken means that a transfer has not found the version that it was to replace.
+var errOvertaken = errors.New("another writer has changed the destination")
+
+// attempt is like run, but may return errOvertaken.
+func (c *largeCopy) attempt(scope, ctx context.Context, syncer *syncio.Syncer) error {
 	spec, invalid := c.spec.File(c.Transfer, &c.Entry)
 	if invalid != nil {
 		c.Entry.Fail(invalid)
@@ -71,6 +92,7 @@ func (c *largeCopy) run(scope, ctx context.Context, syncer *syncio.Syncer) error
 		return nil
 	case replace:
 		spec.IfExists = request.IfExistsOverwrite
+		spec.ReplaceETag = request.NoObject
 	}
 	spec.RateLimit = c.spec.Template.RateLimit
 	spec.RateSchedule = c.spec.Template.RateSchedule
@@ -102,6 +124,8 @@ func (c *largeCopy) run(scope, ctx context.Context, syncer *syncio.Syncer) error
 		return err
 	case err != nil:
 		return syncer.FinishFailed(ctx, &c.Entry, backend.AsError(err))
+	case end.Phase == transfer.PhaseFailed && end.Err.Code == errcode.DestExists && c.Entry.Destination != nil && spec.ReplaceETag != "":
+		return errOvertaken
 	case end.Phase == transfer.PhaseFailed && syncer.ConcernsRun(ctx, end.Err):
 		c.exhausted = true
 		return end.Err

@@ -16,7 +16,6 @@ import (
 	"godwit/actors/record"
 	"godwit/storage"
 	"godwit/storage/backend"
-	"godwit/storage/filecopy"
 	"godwit/transfer"
 	"godwit/transfer/content"
 	"godwit/transfer/parts"
@@ -311,26 +310,34 @@ func (t *job) checkDestination(ctx actor.Context) {
 
 func (t *job) begin(ctx actor.Context, e transfer.Begin) {
 	store := t.store()
-	at := backend.At(t.state.Spec.Destination.URL())
+	to := t.target()
+	inherit := t.inheritance()
 	opts := backend.BeginOptions{
-		Token:    e.Token,
-		Size:     e.Size,
-		Retry:    e.Retry,
-		Since:    e.Since,
-		Replace:  t.state.Spec.Replaces(),
-		Metadata: t.state.ResultMetadata(),
-		Header:   objectHeader(&t.state.Spec),
-		NoCRC64:  t.state.Gen.ServerSide,
+		Token:       e.Token,
+		Size:        e.Size,
+		Retry:       e.Retry,
+		Since:       e.Since,
+		Replace:     t.state.Spec.Replaces(),
+		ReplaceETag: to.ReplaceETag,
+		Header:      to.Header,
+		NoCRC64:     t.state.Gen.ServerSide,
 	}
 	do := t.runWork
 	if t.state.Phase.Terminal() { // it is looked for, to be removed
 		do = t.cleanUp
 		store = t.cfg.Stores.ForRemoval(&t.state.Spec)
+		inherit = inheritNothing
+		opts.ReplaceETag = ""
 	}
 	do(ctx, func(c context.Context) transfer.Event {
-		up, err := store.Begin(c, at, opts)
-		if err != nil {
+		if err := inherit(c, &to); err != nil {
 			return storeFailed(err)
+		}
+		opts.Metadata = to.Metadata
+		opts.Inherited = to.Inherited
+		up, err := store.Begin(c, to.At, opts)
+		if err != nil {
+			return writeFailed(&to, err)
 		}
 		return transfer.Begun{Upload: transfer.UploadRef{Name: up.Name, ID: up.ID}}
 	})
@@ -392,39 +399,39 @@ func (t *job) complete(ctx actor.Context, e transfer.Complete) {
 		return
 	}
 	store := t.store()
-	opts := backend.CompleteOptions{
-		Token:   e.Token,
-		Size:    e.Size,
-		Replace: e.Replace,
-		Check:   e.Check,
-		Header:  objectHeader(&t.state.Spec),
-	}
-	opts.Metadata = t.state.ResultMetadata()
-	opts.NoCRC64 = t.state.Gen.ServerSide
-	if opts.NoCRC64 && e.Upload == (transfer.UploadRef{}) {
-		t.copyFile(ctx, opts)
+	to := t.target()
+	to.Token = e.Token
+	to.Size = e.Size
+	to.Replace = e.Replace
+	to.Check = e.Check
+	to.NoCRC64 = t.state.Gen.ServerSide
+	if to.NoCRC64 && e.Upload == (transfer.UploadRef{}) {
+		t.copyFile(ctx, to)
 		return
 	}
 	parts := make([]backend.Part, len(e.Parts))
 	for i, p := range e.Parts {
 		parts[i] = backend.Part(p)
-		opts.CRC64 = backend.CombineCRC64(opts.CRC64, p.CRC64, p.Size)
+		to.CRC64 = backend.CombineCRC64(to.CRC64, p.CRC64, p.Size)
 	}
-	mismatch := t.state.CompareCRC64(opts.CRC64)
+	mismatch := t.state.CompareCRC64(to.CRC64)
 	held := t.held
-	at := backend.At(t.state.Spec.Destination.URL())
+	inherit := t.inheritance()
 	t.runWork(ctx, func(c context.Context) transfer.Event {
 		if mismatch != nil {
 			return transfer.StoreFailed{Err: mismatch}
 		}
-		if e.Upload == (transfer.UploadRef{}) {
-			return put(c, held, filecopy.Target{Backend: store, At: at, CompleteOptions: opts})
-		}
-		info, err := store.Complete(c, backend.Upload(e.Upload), parts, opts)
-		if err != nil {
+		if err := inherit(c, &to); err != nil {
 			return storeFailed(err)
 		}
-		return published(info, opts)
+		if e.Upload == (transfer.UploadRef{}) {
+			return put(c, held, to)
+		}
+		info, err := store.Complete(c, backend.Upload(e.Upload), parts, to.CompleteOptions)
+		if err != nil {
+			return writeFailed(&to, err)
+		}
+		return published(info, to.CompleteOptions)
 	})
 }
 

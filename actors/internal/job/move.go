@@ -59,14 +59,19 @@ func (t *job) removeSource(ctx actor.Context, e transfer.RemoveSource) {
 		Copy:     dst,
 	}
 	etag := t.state.Gen.Stored
+	checkAttributes := t.attributeCheck()
 	t.runWork(ctx, func(c context.Context) transfer.Event {
+		var warning *errcode.Error
+		if err == nil {
+			warning, err = checkAttributes(c, src, dst)
+		}
 		if err == nil && e.Check {
 			err = filemove.Resume(c, copied, etag)
 		} else if err == nil {
 			err = filemove.RemoveDuplicate(c, copied, e.Existed)
 		}
 		if err == nil {
-			return transfer.SourceRemoved{}
+			return transfer.SourceRemoved{Warning: warning}
 		}
 		return transfer.SourceRemoved{
 			Err:      backend.AsError(err),

@@ -13,6 +13,7 @@ import (
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
+	"godwit/transfer/request"
 )
 
 // Effects of a download whose content is copied by the destination's server.
@@ -79,26 +80,39 @@ func (t *job) copyParts(ctx actor.Context) {
 }
 
 // copyFile has the server copy and publish the content with one request.
-func (t *job) copyFile(ctx actor.Context, opts backend.CompleteOptions) {
-	spec := &t.state.Spec
-	from := filecopy.Source{
-		Backend: t.cfg.Stores.Source(spec),
-		At:      backend.LocationOf(spec, spec.Source),
-		Version: t.state.Gen.Validator.Version(opts.Size),
-	}
-	to := filecopy.Target{Backend: t.store(), At: backend.LocationOf(spec, spec.Destination), CompleteOptions: opts}
-	to.NoMetadata = spec.NoMetadata
+func (t *job) copyFile(ctx actor.Context, to filecopy.Target) {
+	from := t.original()
+	inherit := t.inheritance()
+	to.NoMetadata = t.state.Spec.NoMetadata
 	t.runWork(ctx, func(c context.Context) transfer.Event {
-		info, err := filecopy.OnServer(c, from, to)
-		if err != nil {
-			// A failed precondition may concern the source instead of the destination. In that
-			// case, a regular download will detect that the source has changed.
-			failed := copyFailed(err)
-			failed.Exists = failed.Exists && !opts.Replace
-			return failed
+		if err := inherit(c, &to); err != nil {
+			return storeFailed(err)
 		}
-		return published(info, opts)
+		info, err := filecopy.OnServer(c, from, to)
+		switch {
+		case err == nil:
+			return published(info, to.CompleteOptions)
+		case storage.KindOf(err) == storage.ErrMismatch && hasOtherVersion(c, &to):
+			return overtaken()
+		}
+		// A failed precondition may concern the source instead of the destination. In that
+		// case, a regular download will detect that the source has changed.
+		failed := copyFailed(err)
+		failed.Exists = failed.Exists && !to.Replace
+		return failed
 	})
+}
+
+// hasOtherVersion reports whether a target is known not to have the version that is to be replaced.
+func hasOtherVersion(ctx context.Context, to *filecopy.Target) bool {
+	if to.ReplaceETag == "" {
+		return false
+	}
+	there, err := to.Backend.Stat(ctx, to.At)
+	if errcode.IsMissing(err) {
+		return to.ReplaceETag != request.NoObject
+	}
+	return err == nil && there.ETag != to.ReplaceETag
 }
 
 func copyFailed(err error) transfer.CopyFailed {

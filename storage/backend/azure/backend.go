@@ -59,6 +59,8 @@ var _ interface {
 	backend.TimeSetter
 	backend.VersionRemover
 	backend.FolderKeeper
+	backend.FolderMarker
+	backend.ObjectDescriber
 	backend.Guarded
 } = (*Backend)(nil)
 

@@ -51,6 +51,8 @@ type blockIDs struct {
 	// length is idLength, unless another tool has left blocks with ids of another length. Azure accepts only one
 	// length at a time, and such blocks cannot be removed without a write to the blob.
 	length int
+	// scope is the encryption scope that each block must name, or "" for that of the container.
+	scope string
 }
 
 // suffice reports whether the ids are long enough for a blob of a size, which may be unknown.
@@ -62,15 +64,18 @@ func (ids blockIDs) suffice(size int64) bool {
 }
 
 // uploadID returns the Upload.ID from which idsOf restores ids.
-func (ids blockIDs) uploadID() string { return ids.token + ":" + strconv.Itoa(ids.length) }
+func (ids blockIDs) uploadID() string {
+	return strings.TrimSuffix(ids.token+":"+strconv.Itoa(ids.length)+":"+ids.scope, ":")
+}
 
 func idsOf(up backend.Upload) (blockIDs, error) {
-	token, digits, _ := strings.Cut(up.ID, ":")
+	token, rest, _ := strings.Cut(up.ID, ":")
+	digits, scope, _ := strings.Cut(rest, ":")
 	length, err := strconv.Atoi(digits)
 	if err != nil || length < 1 || length > maxIDLength {
 		return blockIDs{}, &storage.Error{Op: "find upload", Name: up.Name, Kind: backend.ErrNoUpload}
 	}
-	return blockIDs{token: token, length: length}, nil
+	return blockIDs{token: token, length: length, scope: scope}, nil
 }
 
 // of returns the id of a part, in base64. An id that is too short for the fields has their hash instead.

@@ -47,7 +47,7 @@ func (b *Backend) Begin(ctx context.Context, at backend.Location, opts backend.B
 	if err != nil {
 		return backend.Upload{}, err
 	}
-	ids, err := o.newIDs(ctx, opts.Token)
+	ids, err := o.newIDs(ctx, opts.Token, opts.Inherited.Key)
 	if err != nil {
 		return backend.Upload{}, err
 	}
@@ -58,8 +58,8 @@ func (b *Backend) Begin(ctx context.Context, at backend.Location, opts backend.B
 }
 
 // newIDs returns the ids of an attempt, with the length of the uncommitted blocks if the name has any.
-func (o object) newIDs(ctx context.Context, token string) (blockIDs, error) {
-	ids := blockIDs{token: token, length: idLength}
+func (o object) newIDs(ctx context.Context, token, scope string) (blockIDs, error) {
+	ids := blockIDs{token: token, length: idLength, scope: scope}
 	list, err := o.blocks(ctx, blockblob.BlockListTypeUncommitted)
 	switch {
 	case errors.Is(err, backend.ErrNotPermitted): // a writer need not be allowed to read
@@ -136,7 +136,7 @@ func (b *Backend) storePart(ctx context.Context, up backend.Upload, part backend
 	if err != nil || len(data) == 0 {
 		return part.ETag, err
 	}
-	opts := &blockblob.StageBlockOptions{TransactionalValidation: blob.TransferValidationTypeCRC64(part.CRC64)}
+	opts := &blockblob.StageBlockOptions{TransactionalValidation: blob.TransferValidationTypeCRC64(part.CRC64), CPKScopeInfo: scopeNamed(ids.scope)}
 	err = objstore.Retry(ctx, func() error {
 		ctx, payload, end := objstore.NewUpload(ctx, data, nil)
 		defer end()

@@ -84,9 +84,14 @@ type exchange struct {
 	wrote atomic.Bool
 	// header is that of the response.
 	header http.Header
+	// document, if not nil, receives the body of the response as it is read.
+	document io.Writer
 }
 
 type exchangeKey struct{}
+
+// exchangeOf returns the exchange in the context of a [request].
+func exchangeOf(ctx context.Context) *exchange { return ctx.Value(exchangeKey{}).(*exchange) }
 
 // A request makes one call of the library.
 type request func(context.Context) error
@@ -123,7 +128,7 @@ func retry(ctx context.Context, op, name string, timeout time.Duration, do reque
 // send sends a signed request. A response other than success becomes a *responseError.
 func (c *client) send(req *http.Request) (*http.Response, error) {
 	ctx := req.Context()
-	x := ctx.Value(exchangeKey{}).(*exchange)
+	x := exchangeOf(ctx)
 	if req.Method != http.MethodGet && req.Method != http.MethodHead {
 		ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{WroteHeaders: func() { x.wrote.Store(true) }})
 	}
@@ -146,6 +151,12 @@ func (c *client) send(req *http.Request) (*http.Response, error) {
 	}
 	if req.Method != http.MethodGet || req.URL.Query().Has("comp") {
 		resp.Body = http.MaxBytesReader(nil, resp.Body, maxDocument)
+	}
+	if x.document != nil {
+		resp.Body = struct {
+			io.Reader
+			io.Closer
+		}{io.TeeReader(resp.Body, x.document), resp.Body}
 	}
 	return resp, nil
 }

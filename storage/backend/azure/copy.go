@@ -48,10 +48,10 @@ func (b *Backend) CopyFile(ctx context.Context, from backend.CopySource, to back
 	case opts.Size == 0:
 		return b.Put(ctx, to, []byte{}, opts)
 	}
-	ids := blockIDs{token: opts.Token, length: idLength}
+	ids := blockIDs{token: opts.Token, length: idLength, scope: opts.Inherited.Key}
 	part := backend.Part{Number: 1, Size: opts.Size, ETag: copiedTag(from)}
 	sum := storedMD5(header)
-	err = o.copyBlock(ctx, source, from.ETag, ids.of(part), part, sum)
+	err = o.copyBlock(ctx, source, from.ETag, ids, part, sum)
 	if errors.Is(err, backend.ErrNoUpload) || errors.Is(err, storage.ErrCorrupt) {
 		// The caller copies in another way, which adapts to the blocks of another tool or reports the wrong MD5.
 		err = objstore.Invalid(op, o.name, "the server refuses to copy the blob as one block")
@@ -74,7 +74,7 @@ func (b *Backend) CopyPart(ctx context.Context, from backend.CopySource, up back
 		return "", err
 	}
 	part.ETag = copiedTag(from)
-	return part.ETag, o.copyBlock(ctx, source, from.ETag, ids.of(part), part, nil)
+	return part.ETag, o.copyBlock(ctx, source, from.ETag, ids, part, nil)
 }
 
 // Duplicate implements [backend.Copier].
@@ -89,9 +89,10 @@ func (b *Backend) Duplicate(ctx context.Context, from backend.CopySource, to bac
 }
 
 // copyBlock stores a range of one version of source as a block. The MD5 of the range may be nil.
-func (o object) copyBlock(ctx context.Context, source object, etag, id string, part backend.Part, md5Sum []byte) error {
+func (o object) copyBlock(ctx context.Context, source object, etag string, ids blockIDs, part backend.Part, md5Sum []byte) error {
 	opts := &blockblob.StageBlockFromURLOptions{
 		Range:                          blob.HTTPRange{Offset: part.Offset, Count: part.Size},
+		CPKScopeInfo:                   scopeNamed(ids.scope),
 		SourceModifiedAccessConditions: &blob.SourceModifiedAccessConditions{SourceIfMatch: quoted(etag)},
 	}
 	if md5Sum != nil {
@@ -104,7 +105,7 @@ func (o object) copyBlock(ctx context.Context, source object, etag, id string, p
 			return err
 		}
 		opts.CopySourceAuthorization = optional(authorization)
-		return errorOf(o.api.StageBlockFromURL(ctx, id, address, opts))
+		return errorOf(o.api.StageBlockFromURL(ctx, ids.of(part), address, opts))
 	})
 	return explainArchived(err)
 }

@@ -40,6 +40,8 @@ func permissionFor(req *http.Request) string {
 	switch {
 	case req.Method == http.MethodDelete:
 		return "delete (d)"
+	case req.Method == http.MethodPut && len(req.Header["x-ms-tags"]) > 0: //nolint:staticcheck // as the library spells it
+		return "write (w) or to set tags (t)"
 	case req.Method == http.MethodPut:
 		return "write (w)"
 	case req.URL.Query().Get("comp") == "list":

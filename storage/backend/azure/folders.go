@@ -6,6 +6,9 @@ import (
 	"net/http"
 	"strings"
 
+	"github.com/Azure/azure-sdk-for-go/sdk/azcore/streaming"
+	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/blockblob"
+
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/backend/objstore"
@@ -74,6 +77,29 @@ func (c *client) folderTag(ctx context.Context, name string) (string, error) {
 		return etagOf(header), nil
 	}
 	return "", nil
+}
+
+// MarkFolder implements [backend.FolderMarker]. A hierarchical namespace makes a real folder of the marker.
+func (b *Backend) MarkFolder(ctx context.Context, at backend.Location, _ backend.CompleteOptions) (err error) {
+	defer backend.Convert(&err)
+	ctx, o, err := b.permit(ctx, backend.Change, strings.TrimSuffix(at.URL(), "/"))
+	if err != nil {
+		return err
+	}
+	marker := &blockblob.UploadOptions{
+		Metadata:         map[string]*string{folderKey: new("true")},
+		AccessConditions: conditionOf(backend.CompleteOptions{}),
+	}
+	_, err = retry(ctx, "create folder", o.name, requestTimeout, func(ctx context.Context) error {
+		return errorOf(o.api.Upload(ctx, streaming.NopCloser(strings.NewReader("")), marker))
+	})
+	if err == nil {
+		return nil
+	}
+	if etag, _ := o.folderTag(ctx, o.name); etag != "" { // without a tag, the first error is the cause
+		return nil
+	}
+	return err
 }
 
 // RemoveFolder implements [backend.FolderRemover]. It removes a folder of a hierarchical namespace, and markers with

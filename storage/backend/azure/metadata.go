@@ -43,6 +43,8 @@ type properties struct {
 	headers  *blob.HTTPHeaders
 	metadata map[string]*string
 	tier     *blob.AccessTier
+	tags     map[string]string
+	scope    *blob.CPKScopeInfo
 }
 
 // propertiesOf converts the options of a write. The MD5 may be nil.
@@ -65,7 +67,13 @@ func propertiesOf(name string, opts backend.CompleteOptions, md5Sum []byte) prop
 		BlobCacheControl:       headerValue(m.CacheControl),
 		BlobContentMD5:         md5Sum,
 	}
-	return properties{headers: headers, metadata: user, tier: optional(blob.AccessTier(tier))}
+	return properties{
+		headers:  headers,
+		metadata: user,
+		tier:     optional(blob.AccessTier(cmp.Or(tier, opts.Inherited.Class))),
+		tags:     opts.Inherited.Tags,
+		scope:    scopeNamed(opts.Inherited.Key),
+	}
 }
 
 // headerValue percent-encodes what is not printable ASCII, which Azure refuses.
@@ -85,7 +93,7 @@ func headerValue(text string) *string {
 func encodeKey(key string) string {
 	var out []byte
 	for i, c := range []byte(key) {
-		if c == '_' || ('a' <= c && c <= 'z') || (i > 0 && '0' <= c && c <= '9') {
+		if c == '_' || ('a' <= c && c <= 'z') || ('A' <= c && c <= 'Z') || (i > 0 && '0' <= c && c <= '9') {
 			out = append(out, c)
 		} else {
 			out = fmt.Appendf(out, "_x%02x_", c)
@@ -154,6 +162,7 @@ func parseInfo(name string, header http.Header) (backend.Info, error) {
 		Precision:  time.Second,
 		ETag:       etagOf(header),
 		OpaqueETag: true,
+		Tagged:     cmp.Or(header.Get("X-Ms-Tag-Count"), "0") != "0",
 		Token:      value(stored[tokenKey]),
 	}
 	delete(stored, tokenKey)

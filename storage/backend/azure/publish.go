@@ -41,6 +41,8 @@ func (b *Backend) Put(ctx context.Context, at backend.Location, data []byte, opt
 		HTTPHeaders:             p.headers,
 		Metadata:                p.metadata,
 		Tier:                    p.tier,
+		Tags:                    p.tags,
+		CPKScopeInfo:            p.scope,
 		AccessConditions:        conditionOf(opts),
 		TransactionalValidation: blob.TransferValidationTypeMD5(sum[:]),
 	}
@@ -60,7 +62,7 @@ func (b *Backend) Put(ctx context.Context, at backend.Location, data []byte, opt
 // putAsBlock is Put for a name with uncommitted blocks, which Azurite takes for an existing blob.
 // An id of any length will do, because the blob has one block and an MD5.
 func (b *Backend) putAsBlock(ctx context.Context, o object, data []byte, opts backend.CompleteOptions, md5Sum []byte) (backend.Info, error) {
-	ids, err := o.newIDs(ctx, opts.Token)
+	ids, err := o.newIDs(ctx, opts.Token, opts.Inherited.Key)
 	if err != nil {
 		return backend.Info{}, err
 	}
@@ -109,7 +111,14 @@ func (o object) commit(ctx context.Context, ids blockIDs, parts []backend.Part, 
 		}
 	}
 	p := propertiesOf(o.name, opts, md5Sum)
-	commit := &blockblob.CommitBlockListOptions{HTTPHeaders: p.headers, Metadata: p.metadata, Tier: p.tier, AccessConditions: conditionOf(opts)}
+	commit := &blockblob.CommitBlockListOptions{
+		HTTPHeaders:      p.headers,
+		Metadata:         p.metadata,
+		Tier:             p.tier,
+		Tags:             p.tags,
+		CPKScopeInfo:     p.scope,
+		AccessConditions: conditionOf(opts),
+	}
 	return o.publish(ctx, opts, md5Sum, func() (http.Header, error) {
 		return once(ctx, "complete", o.name, commitTimeout, func(ctx context.Context) error {
 			return errorOf(o.api.CommitBlockList(ctx, list, commit))

@@ -113,6 +113,6 @@ func TestServicePrincipal(t *testing.T) {
 		must(t, err)
 		o, err := c.object("box/f")
 		must(t, err)
-		expectError(t, o.copyBlock(t.Context(), o, s.stat(t, "f").ETag, "AAAA", backend.Part{Size: 1}, nil), want)
+		expectError(t, o.copyBlock(t.Context(), o, s.stat(t, "f").ETag, blockIDs{length: idLength}, backend.Part{Size: 1}, nil), want)
 	}
 }

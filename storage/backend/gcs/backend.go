@@ -30,14 +30,16 @@ type Backend struct {
 }
 
 var (
-	_ backend.PartWriter     = (*Backend)(nil)
-	_ backend.Copier         = (*Backend)(nil)
-	_ backend.Lister         = (*Backend)(nil)
-	_ backend.BucketLister   = (*Backend)(nil)
-	_ backend.VersionRemover = (*Backend)(nil)
-	_ backend.FolderRemover  = (*Backend)(nil)
-	_ backend.TimeSetter     = (*Backend)(nil)
-	_ backend.Guarded        = (*Backend)(nil)
+	_ backend.PartWriter      = (*Backend)(nil)
+	_ backend.Copier          = (*Backend)(nil)
+	_ backend.Lister          = (*Backend)(nil)
+	_ backend.BucketLister    = (*Backend)(nil)
+	_ backend.VersionRemover  = (*Backend)(nil)
+	_ backend.FolderRemover   = (*Backend)(nil)
+	_ backend.TimeSetter      = (*Backend)(nil)
+	_ backend.ObjectDescriber = (*Backend)(nil)
+	_ backend.FolderMarker    = (*Backend)(nil)
+	_ backend.Guarded         = (*Backend)(nil)
 )
 
 // permit asks the guard about the URL of an object, and returns the client that makes the call.

@@ -59,7 +59,7 @@ func (b *Backend) Duplicate(ctx context.Context, from backend.CopySource, to bac
 	}
 	from.ETag = o.Generation
 	opts.Size = o.Size
-	opts.Metadata = o.info().Metadata
+	opts.Metadata = opts.Metadata.Or(o.info().Metadata)
 	_, err = c.rewrite(ctx, from, write{name: to.Name(), opts: opts, crc: o.CRC32C})
 	return err
 }
@@ -76,7 +76,10 @@ func (c *client) rewrite(ctx context.Context, from backend.CopySource, w write) 
 	r := &request{op: "copy", name: w.name, method: http.MethodPost, query: conditionOf(w.opts)}
 	r.path = apiPath + objectPath(place.NameInStore(from.URL)) + "/rewriteTo" + objectPath(w.name)
 	r.query.Set("sourceGeneration", from.ETag)
-	r.setJSON(newObject(w.name, w.opts.Token, w.opts.Metadata, w.opts.Header))
+	if key := w.opts.Inherited.Key; key != "" {
+		r.query.Set("destinationKmsKeyName", key)
+	}
+	r.setJSON(newObject(w.name, w.opts))
 	if !w.opts.Replace && !w.opts.TrustServer { // emulators ignore the condition
 		if _, err := c.stat(ctx, w.name); err == nil {
 			return c.confirm(ctx, w, r.fail(storage.ErrExists, nil))

@@ -131,6 +131,11 @@ func (b *Backend) ListBuckets(ctx context.Context, at backend.Location) (buckets
 	return buckets, nil
 }
 
+// MarkFolder implements [backend.FolderMarker].
+func (b *Backend) MarkFolder(ctx context.Context, at backend.Location, opts backend.CompleteOptions) error {
+	return objstore.PutMarker(ctx, b, at, opts)
+}
+
 // RemoveFolder implements [backend.FolderRemover]. It removes the marker of a prefix that has no other key.
 func (b *Backend) RemoveFolder(ctx context.Context, at backend.Location) (err error) {
 	defer backend.Convert(&err)

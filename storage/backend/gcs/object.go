@@ -33,6 +33,8 @@ type object struct {
 	Updated            time.Time         `json:"updated,omitzero"`
 	CRC32C             string            `json:"crc32c,omitempty"`
 	StorageClass       string            `json:"storageClass,omitempty"`
+	CustomTime         string            `json:"customTime,omitempty"`
+	KMSKeyName         string            `json:"kmsKeyName,omitempty"`
 	ContentType        string            `json:"contentType,omitempty"`
 	ContentEncoding    string            `json:"contentEncoding,omitempty"`
 	ContentDisposition string            `json:"contentDisposition,omitempty"`
@@ -50,11 +52,12 @@ func (o *object) uploaded() time.Time {
 }
 
 // newObject returns the resource with which an object is created.
-func newObject(name, token string, m content.Metadata, header http.Header) *object {
-	m, class := objstore.ApplyHeader(m, header)
+func newObject(name string, opts backend.CompleteOptions) *object {
+	m, class := objstore.ApplyHeader(opts.Metadata, opts.Header)
 	o := &object{
 		Name:               keyOf(name),
-		StorageClass:       class,
+		StorageClass:       cmp.Or(class, opts.Inherited.Class),
+		CustomTime:         opts.Inherited.CustomTime,
 		ContentType:        cmp.Or(objstore.ContentTypeFor(name, m.ContentType), "application/octet-stream"),
 		ContentEncoding:    m.ContentEncoding,
 		ContentDisposition: m.ContentDisposition,
@@ -64,7 +67,7 @@ func newObject(name, token string, m content.Metadata, header http.Header) *obje
 	}
 	maps.Copy(o.Metadata, m.User)
 	maps.Copy(o.Metadata, timeMetadata(m.ModTime))
-	o.Metadata[tokenKey] = token
+	o.Metadata[tokenKey] = opts.Token
 	return o
 }
 
@@ -87,6 +90,7 @@ func objectOf(h http.Header) *object {
 	o := &object{
 		Generation:         h.Get("X-Goog-Generation"),
 		Size:               content.UnknownSize,
+		CustomTime:         h.Get("X-Goog-Custom-Time"),
 		ContentType:        h.Get("Content-Type"),
 		ContentEncoding:    h.Get("X-Goog-Stored-Content-Encoding"),
 		ContentDisposition: h.Get("Content-Disposition"),
@@ -133,6 +137,7 @@ func (o *object) info() backend.Info {
 		Changed:    uploaded,
 		ETag:       o.Generation,
 		OpaqueETag: true,
+		Tagged:     o.CustomTime != "",
 		Token:      user[tokenKey],
 		Checksum:   content.ServerChecksum(map[string][]byte{"crc32c": sum}),
 		Metadata: content.Metadata{

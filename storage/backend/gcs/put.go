@@ -38,7 +38,7 @@ func (b *Backend) Put(ctx context.Context, at backend.Location, data []byte, opt
 		return backend.Info{}, r.fail(storage.ErrCorrupt, nil)
 	}
 	w.crc = encodeCRC(crc32c(data))
-	resource := newObject(w.name, opts.Token, opts.Metadata, opts.Header)
+	resource := newObject(w.name, opts)
 	resource.CRC32C = w.crc
 	metadata, _ := json.Marshal(resource) // it cannot fail
 	boundary := rand.Text()
@@ -81,6 +81,9 @@ func uploadPath(name string) string { return "/upload" + apiPath + objectsPath(n
 func insertRequest(op, name, uploadType string, opts backend.CompleteOptions) *request {
 	r := &request{op: op, name: name, method: http.MethodPost, path: uploadPath(name), query: conditionOf(opts)}
 	r.query.Set("uploadType", uploadType)
+	if key := opts.Inherited.Key; key != "" {
+		r.query.Set("kmsKeyName", key)
+	}
 	return r
 }
 

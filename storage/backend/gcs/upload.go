@@ -24,17 +24,13 @@ import (
 // chunkUnit divides the size of every request of an upload but the last.
 const chunkUnit = 256 << 10
 
-// The id of an upload is its mode and the query of its session. The server fixes the mode when the session begins.
-const (
-	modeCreate  = "create?"
-	modeReplace = "replace?"
-)
-
-func modeOf(replace bool) string {
-	if replace {
-		return modeReplace
+// modeOf returns the beginning of the id of an upload, which the query of its session follows. It names the
+// condition, because the server fixes that when the session begins.
+func modeOf(opts backend.CompleteOptions) string {
+	if opts.Replace {
+		return "replace" + opts.ReplaceETag + "?"
 	}
-	return modeCreate
+	return "create?"
 }
 
 // sessionRequest returns a request for an upload. It goes to the endpoint, whichever host the server has named.
@@ -57,8 +53,16 @@ func (b *Backend) Begin(ctx context.Context, at backend.Location, opts backend.B
 	if err != nil {
 		return backend.Upload{}, err
 	}
-	r := insertRequest("begin", at.Name(), "resumable", backend.CompleteOptions{Replace: opts.Replace})
-	r.setJSON(newObject(at.Name(), opts.Token, opts.Metadata, opts.Header))
+	write := backend.CompleteOptions{
+		Token:       opts.Token,
+		Replace:     opts.Replace,
+		ReplaceETag: opts.ReplaceETag,
+		Metadata:    opts.Metadata,
+		Inherited:   opts.Inherited,
+		Header:      opts.Header,
+	}
+	r := insertRequest("begin", at.Name(), "resumable", write)
+	r.setJSON(newObject(at.Name(), write))
 	resp, err := c.call(ctx, r, requestTimeout, nil)
 	if err != nil {
 		return backend.Upload{}, insertError(r, err)
@@ -67,7 +71,7 @@ func (b *Backend) Begin(ctx context.Context, at backend.Location, opts backend.B
 	if err != nil || !session.Query().Has("upload_id") {
 		return backend.Upload{}, r.fail(storage.ErrInvalid, errNotAPI)
 	}
-	return backend.Upload{Name: at.Name(), ID: modeOf(opts.Replace) + session.RawQuery}, nil
+	return backend.Upload{Name: at.Name(), ID: modeOf(write) + session.RawQuery}, nil
 }
 
 // OpenPart implements [backend.PartWriter].
@@ -173,8 +177,8 @@ func (c *client) finish(ctx context.Context, up backend.Upload, w write, tail []
 	size := w.opts.Size
 	span := "*"
 	switch {
-	case !strings.HasPrefix(up.ID, modeOf(w.opts.Replace)):
-		return backend.Info{}, r.fail(backend.ErrNoUpload, errors.New("the upload has begun with another --if-exists"))
+	case !strings.HasPrefix(up.ID, modeOf(w.opts)):
+		return backend.Info{}, r.fail(backend.ErrNoUpload, errors.New("the upload has begun with another --if-exists, or for another version of the object"))
 	case int64(len(tail)) != size%chunkUnit:
 		return backend.Info{}, r.fail(backend.ErrPartLost, nil)
 	case len(tail) > 0:
@@ -185,7 +189,7 @@ func (c *client) finish(ctx context.Context, up backend.Upload, w write, tail []
 	var stored object
 	resp, err := c.sendChunk(ctx, r, tail, &stored)
 	switch {
-	case errors.Is(err, storage.ErrMismatch): // the only condition of a session
+	case errors.Is(err, storage.ErrMismatch) && !w.opts.Replace:
 		return backend.Info{}, r.fail(storage.ErrExists, nil)
 	case err != nil:
 		return backend.Info{}, err

@@ -43,7 +43,7 @@ func (d Duplicator) Duplicate(ctx context.Context, from backend.CopySource, to b
 	}
 	_ = original.Body.Close() // it has no bytes
 	opts.Size = original.Size
-	opts.Metadata = original.Metadata()
+	opts.Metadata = opts.Metadata.Or(original.Metadata())
 	opts.NoCRC64 = true
 	if from.ETag != "" && opts.Size <= d.MaxCopy {
 		if _, err := d.Store.CopyFile(ctx, from, to, opts); !refusesCopy(err) {
@@ -124,12 +124,13 @@ func (d Duplicator) build(
 		return tooLarge
 	}
 	up, err := d.Store.Begin(ctx, to, backend.BeginOptions{
-		Token:    opts.Token,
-		Size:     opts.Size,
-		Replace:  opts.Replace,
-		Metadata: opts.Metadata,
-		Header:   opts.Header,
-		NoCRC64:  opts.NoCRC64,
+		Token:     opts.Token,
+		Size:      opts.Size,
+		Replace:   opts.Replace,
+		Metadata:  opts.Metadata,
+		Inherited: opts.Inherited,
+		Header:    opts.Header,
+		NoCRC64:   opts.NoCRC64,
 	})
 	if err != nil {
 		return err

@@ -4,6 +4,7 @@ import (
 	"mime"
 	"path"
 	"strings"
+	"time"
 
 	"godwit/transfer/content"
 )
@@ -21,6 +22,21 @@ func StandardHeaders(m *content.Metadata) map[string]*string {
 		"Cache-Control":       &m.CacheControl,
 		"Expires":             &m.Expires,
 	}
+}
+
+// WithStoredNames returns m with user metadata exactly as it is stored, but without the token. A stored
+// modification time is then written back as it is.
+func WithStoredNames(m content.Metadata, stored map[string]string, tokenKey string) content.Metadata {
+	m.User = map[string]string{}
+	for name, value := range stored {
+		if !strings.EqualFold(name, tokenKey) {
+			m.User[name] = value
+		}
+		if strings.EqualFold(name, ModTimeKey) {
+			m.ModTime = time.Time{}
+		}
+	}
+	return m
 }
 
 // ContentTypeFor returns the type that the source has reported, or else the type of the name's extension.

@@ -20,6 +20,7 @@ func ApplyHeader(m content.Metadata, header http.Header) (_ content.Metadata, cl
 		if field := fields[name]; field != nil {
 			*field = value
 		} else if key, isUser := strings.CutPrefix(strings.ToLower(name), request.UserMetadataPrefix); isUser {
+			maps.DeleteFunc(user, func(stored, _ string) bool { return strings.EqualFold(stored, key) })
 			user[key] = value
 			m.User = user
 		}

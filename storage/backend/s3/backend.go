@@ -81,6 +81,8 @@ var (
 	_ backend.TimeSetter = (*Backend)(nil)
 
 	_ backend.ConditionChecker = (*Backend)(nil)
+	_ backend.ObjectDescriber  = (*Backend)(nil)
+	_ backend.FolderMarker     = (*Backend)(nil)
 	_ backend.VersionRemover   = (*Backend)(nil)
 )
 
@@ -257,6 +259,7 @@ func objectInfo(o minio.ObjectInfo, header http.Header) backend.Info {
 	info.Metadata, info.Token = parseMetadata(header)
 	info.Metadata.ModTime = cmp.Or(info.Metadata.ModTime, info.ModTime)
 	info.Mode = fs.FileMode(info.Metadata.Mode)
+	info.Tagged = hasTags(header)
 	info.OpaqueETag = hasOpaqueETag(header)
 	info.NotedMD5 = objstore.NotedMD5(info.Metadata.User)
 	sums := storedChecksums(header)

@@ -46,6 +46,7 @@ func (s *Backend) Begin(ctx context.Context, at backend.Location, opts backend.B
 	if err != nil {
 		return backend.Upload{}, err
 	}
+	opts.Header = withInherited(opts.Header, opts.Inherited)
 	name := at.Name()
 	bucket, key, err := s.split(op, name)
 	switch {
@@ -98,7 +99,7 @@ func (s *Backend) CheckConditions(ctx context.Context, at backend.Location) (err
 
 // checkConditions checks, before any content is sent, whether the server refuses the condition
 // under which the object will be published. To do so it tries to complete an upload that does not
-// exist. A server that ignores the condition passes; see checkAbsent.
+// exist. A server that ignores the condition passes; see checkReplaceable.
 func (s *Backend) checkConditions(ctx context.Context, name, bucket, key string) error {
 	if s.conditional.Load() {
 		return nil

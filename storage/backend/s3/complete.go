@@ -15,6 +15,7 @@ import (
 	"godwit/storage/backend"
 	"godwit/storage/backend/objstore"
 	"godwit/storage/backend/s3/aws"
+	"godwit/transfer/request"
 )
 
 // The timeout for Complete is completeTimeout plus the time to copy the object at assemblyRate,
@@ -36,6 +37,7 @@ func (s *Backend) Complete(ctx context.Context, up backend.Upload, parts []backe
 	if err != nil {
 		return backend.Info{}, err
 	}
+	opts.Header = withInherited(opts.Header, opts.Inherited)
 	bucket, key, err := s.split(op, up.Name)
 	if err != nil {
 		return backend.Info{}, err
@@ -45,7 +47,7 @@ func (s *Backend) Complete(ctx context.Context, up backend.Upload, parts []backe
 	}
 	var info backend.Info
 	for n := 0; ; n++ {
-		switch err = s.checkAbsent(ctx, op, up.Name, opts); {
+		switch err = s.checkReplaceable(ctx, op, up.Name, opts); {
 		case errors.Is(err, storage.ErrExists) && len(parts) > 0:
 			// If the upload is gone, report that instead of ErrExists, as the server itself would.
 			id, _ := uploadID(up)
@@ -54,12 +56,11 @@ func (s *Backend) Complete(ctx context.Context, up backend.Upload, parts []backe
 			}
 		case err != nil:
 		default:
-			err = s.createPastMarker(ctx, up.Name, opts, func(opts backend.CompleteOptions) error {
+			_, err = s.replaceVersion(ctx, op, up.Name, opts, func(opts backend.CompleteOptions) (string, error) {
 				if len(parts) == 0 { // S3 completes no upload without parts
-					_, err := s.putObject(ctx, bucket, key, nil, opts)
-					return err
+					return s.putObject(ctx, bucket, key, nil, opts)
 				}
-				return s.assemble(ctx, up, bucket, key, parts, opts)
+				return "", s.assemble(ctx, up, bucket, key, parts, opts)
 			})
 		}
 		info, err = s.confirm(ctx, up.Name, opts, err)
@@ -107,21 +108,28 @@ func (s *Backend) mayBeOnFolder(ctx context.Context, bucket, key string, err err
 	return false
 }
 
-// checkAbsent fails with ErrExists if an object exists and must not be replaced. It is called just
-// before publishing, because some servers accept If-None-Match and ignore it. Without the
-// permission to read the object, only the server's condition protects the object.
-func (s *Backend) checkAbsent(ctx context.Context, op, name string, opts backend.CompleteOptions) error {
-	if opts.Replace || opts.TrustServer {
+// checkReplaceable fails with ErrExists if an object exists and must not be replaced, and with ErrMismatch if
+// the name lacks the version to replace. It is called just before publishing, because some servers accept
+// conditions and ignore them. Without the permission to read the object, only the server's condition protects it.
+func (s *Backend) checkReplaceable(ctx context.Context, op, name string, opts backend.CompleteOptions) error {
+	if opts.TrustServer || (opts.Replace && opts.ReplaceETag == "") {
 		return nil
 	}
-	_, err := s.stat(ctx, name)
+	there, err := s.stat(ctx, name)
 	switch {
-	case err == nil:
-		return &storage.Error{Op: op, Name: name, Kind: storage.ErrExists}
-	case errors.Is(err, storage.ErrNotFound), errors.Is(err, backend.ErrNotPermitted):
+	case errors.Is(err, backend.ErrNotPermitted):
 		return nil
+	case errors.Is(err, storage.ErrNotFound):
+		there.ETag = request.NoObject
+	case err != nil:
+		return err
+	case !opts.Replace:
+		return &storage.Error{Op: op, Name: name, Kind: storage.ErrExists}
 	}
-	return err
+	if opts.Replace && there.ETag != opts.ReplaceETag {
+		return &storage.Error{Op: op, Name: name, Kind: storage.ErrMismatch, Err: errOtherVersion}
+	}
+	return nil
 }
 
 // assemble sends one CompleteMultipartUpload with exactly the given ETags.
@@ -138,15 +146,13 @@ func (s *Backend) assemble(ctx context.Context, up backend.Upload, bucket, key s
 	if checked {
 		put.UserMetadata = map[string]string{headerCRC: encodeCRC(opts.CRC64), headerType: typeFullObject}
 	}
-	if !opts.Replace {
-		put.SetMatchETagExcept("*")
-	}
+	kind := setCondition(&put, opts)
 	ctx, cancel := context.WithTimeout(ctx, completeTimeout+time.Duration(opts.Size/assemblyRate)*time.Second)
 	defer cancel()
 	ctx, t := newExchange(ctx, bucket)
 	t.answer = new(bytes.Buffer)
 	if _, err := s.core.CompleteMultipartUpload(ctx, bucket, key, id, list, put); err != nil && !describesObject(t.answer.Bytes()) {
-		return uploadGone(t.fail("complete", up.Name, kindCreate, err))
+		return uploadGone(t.fail("complete", up.Name, kind, err))
 	}
 	return nil
 }

@@ -35,12 +35,13 @@ func (s *Backend) CopyFile(ctx context.Context, from backend.CopySource, to back
 	if err != nil {
 		return backend.Info{}, err
 	}
+	opts.Header = withInherited(opts.Header, opts.Inherited)
 	name := to.Name()
 	if !objstore.IsToken(opts.Token) {
 		return backend.Info{}, objstore.Invalid(op, name, "token may hold only [A-Za-z0-9._-]")
 	}
 	var etag string
-	err = s.checkAbsent(ctx, op, name, opts)
+	err = s.checkReplaceable(ctx, op, name, opts)
 	if err == nil {
 		etag, err = s.replaceVersion(ctx, op, name, opts, func(opts backend.CompleteOptions) (string, error) {
 			return withMetadata(name, opts.Metadata, opts.Token, func(put minio.PutObjectOptions) (string, error) {
@@ -94,7 +95,7 @@ func (s *Backend) copyObject(ctx context.Context, from backend.CopySource, name 
 	for header, values := range put.Header() {
 		headers[header] = values[0]
 	}
-	if opts.Header.Get("X-Amz-Tagging") != "" {
+	if opts.Header.Get(headerTags) != "" {
 		headers["X-Amz-Tagging-Directive"] = "REPLACE"
 	}
 	ctx, cancel := context.WithTimeout(ctx, copyTimeout(opts.Size))

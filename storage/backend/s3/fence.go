@@ -9,6 +9,7 @@ import (
 
 	"godwit/storage"
 	"godwit/storage/backend"
+	"godwit/transfer/request"
 )
 
 // errOtherVersion is the cause for a write that has found another version than the one to replace.
@@ -39,7 +40,7 @@ func (s *Backend) replaceVersion(ctx context.Context, op, name string, opts back
 	}
 	unconditional := opts
 	unconditional.ReplaceETag = ""
-	if _, known := s.noIfMatch.Load(op); known || opts.ReplaceETag == "" {
+	if _, known := s.noIfMatch.Load(op); known || opts.ReplaceETag == "" || opts.ReplaceETag == request.NoObject {
 		return write(unconditional)
 	}
 	etag, err = write(opts)

@@ -35,6 +35,11 @@ func (s *Backend) ListBuckets(ctx context.Context, at backend.Location) (buckets
 	return buckets, err
 }
 
+// MarkFolder implements [backend.FolderMarker].
+func (s *Backend) MarkFolder(ctx context.Context, at backend.Location, opts backend.CompleteOptions) error {
+	return objstore.PutMarker(ctx, s, at, opts)
+}
+
 // RemoveFolder implements [backend.FolderRemover]. It removes the marker of a prefix that has no other key.
 func (s *Backend) RemoveFolder(ctx context.Context, at backend.Location) (err error) {
 	defer backend.Convert(&err)

@@ -25,6 +25,7 @@ func (s *Backend) Put(ctx context.Context, at backend.Location, content []byte, 
 	if err != nil {
 		return backend.Info{}, err
 	}
+	opts.Header = withInherited(opts.Header, opts.Inherited)
 	name := at.Name()
 	bucket, key, err := s.split(op, name)
 	switch {
@@ -46,7 +47,7 @@ func (s *Backend) Put(ctx context.Context, at backend.Location, content []byte, 
 	unknown := false // whether an attempt may have succeeded
 	err = objstore.Retry(ctx, func() error {
 		var etag string
-		err := s.checkAbsent(ctx, op, name, opts)
+		err := s.checkReplaceable(ctx, op, name, opts)
 		if err == nil {
 			etag, err = s.replaceVersion(ctx, op, name, opts, func(opts backend.CompleteOptions) (string, error) {
 				return s.putObject(ctx, bucket, key, content, opts)

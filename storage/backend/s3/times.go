@@ -59,7 +59,7 @@ func (s *Backend) copyWithTime(ctx context.Context, version backend.CopySource, 
 	info.Metadata.ModTime = modified
 	delete(info.Metadata.User, modTimeKey)
 	opts := backend.CompleteOptions{Size: info.Size, Replace: true, ReplaceETag: version.ETag, Header: http.Header{}}
-	addHeaders(opts.Header, stored, headerStorageClass, "X-Amz-Server-Side-Encryption", "X-Amz-Website-Redirect-Location")
+	addHeaders(opts.Header, stored, headerStorageClass, headerEncryption, headerRedirect)
 	addHeaders(opts.Header, header, "X-Amz-Acl", "X-Amz-Grant-", "X-Amz-Object-Lock-")
 	etag, err = s.replaceVersion(ctx, op, name, opts, func(opts backend.CompleteOptions) (string, error) {
 		put := minio.PutObjectOptions{UserMetadata: metadataHeaders(info.Metadata, info.Token)}

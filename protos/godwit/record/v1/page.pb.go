@@ -121,7 +121,9 @@ type PageEntry struct {
 	// The run has copied the file before it has tried to remove the source.
 	Copied bool `protobuf:"varint,21,opt,name=copied,proto3" json:"copied,omitempty"`
 	// The copy was there when an event named it.
-	Announced     bool `protobuf:"varint,25,opt,name=announced,proto3" json:"announced,omitempty"`
+	Announced bool `protobuf:"varint,25,opt,name=announced,proto3" json:"announced,omitempty"`
+	// The source is an object with attributes that the destination cannot have.
+	Stripped      bool `protobuf:"varint,37,opt,name=stripped,proto3" json:"stripped,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -306,6 +308,13 @@ func (x *PageEntry) GetCopied() bool {
 func (x *PageEntry) GetAnnounced() bool {
 	if x != nil {
 		return x.Announced
+	}
+	return false
+}
+
+func (x *PageEntry) GetStripped() bool {
+	if x != nil {
+		return x.Stripped
 	}
 	return false
 }
@@ -607,6 +616,7 @@ type Counts struct {
 	Removing       int64 `protobuf:"varint,15,opt,name=removing,proto3" json:"removing,omitempty"`
 	Removed        int64 `protobuf:"varint,16,opt,name=removed,proto3" json:"removed,omitempty"`
 	UnremovedBytes int64 `protobuf:"varint,17,opt,name=unremoved_bytes,json=unremovedBytes,proto3" json:"unremoved_bytes,omitempty"`
+	Stripped       int64 `protobuf:"varint,37,opt,name=stripped,proto3" json:"stripped,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -760,6 +770,13 @@ func (x *Counts) GetUnremovedBytes() int64 {
 	return 0
 }
 
+func (x *Counts) GetStripped() int64 {
+	if x != nil {
+		return x.Stripped
+	}
+	return 0
+}
+
 var File_godwit_record_v1_page_proto protoreflect.FileDescriptor
 
 const file_godwit_record_v1_page_proto_rawDesc = "" +
@@ -768,7 +785,7 @@ const file_godwit_record_v1_page_proto_rawDesc = "" +
 	"\x04Page\x12\x16\n" +
 	"\x06format\x18\x01 \x01(\rR\x06format\x125\n" +
 	"\aentries\x18\x02 \x03(\v2\x1b.godwit.record.v1.PageEntryR\aentries\x12-\n" +
-	"\x04refs\x18\x03 \x03(\v2\x19.godwit.record.v1.PageRefR\x04refs\"\xc8\x06\n" +
+	"\x04refs\x18\x03 \x03(\v2\x19.godwit.record.v1.PageRefR\x04refs\"\xe4\x06\n" +
 	"\tPageEntry\x12\x16\n" +
 	"\x06shared\x18\x01 \x01(\rR\x06shared\x12\x16\n" +
 	"\x06suffix\x18\x02 \x01(\fR\x06suffix\x12\x16\n" +
@@ -794,7 +811,8 @@ const file_godwit_record_v1_page_proto_rawDesc = "" +
 	"\asighted\x18\x13 \x01(\v2\x1d.godwit.record.v1.FileVersionR\asighted\x12#\n" +
 	"\rsighted_since\x18\x14 \x01(\x03R\fsightedSince\x12\x16\n" +
 	"\x06copied\x18\x15 \x01(\bR\x06copied\x12\x1c\n" +
-	"\tannounced\x18\x19 \x01(\bR\tannouncedB\b\n" +
+	"\tannounced\x18\x19 \x01(\bR\tannounced\x12\x1a\n" +
+	"\bstripped\x18% \x01(\bR\bstrippedB\b\n" +
 	"\x06_crc64\"\xd9\x02\n" +
 	"\vFileVersion\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\rR\x04kind\x12\x12\n" +
@@ -820,7 +838,7 @@ const file_godwit_record_v1_page_proto_rawDesc = "" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04last\x18\x02 \x01(\fR\x04last\x12\x14\n" +
 	"\x05pages\x18\x03 \x01(\x03R\x05pages\x120\n" +
-	"\x06counts\x18\x04 \x01(\v2\x18.godwit.record.v1.CountsR\x06counts\"\xe5\x04\n" +
+	"\x06counts\x18\x04 \x01(\v2\x18.godwit.record.v1.CountsR\x06counts\"\x81\x05\n" +
 	"\x06Counts\x12\x1d\n" +
 	"\n" +
 	"done_files\x18\x01 \x03(\x03R\tdoneFiles\x12\x1d\n" +
@@ -841,7 +859,8 @@ const file_godwit_record_v1_page_proto_rawDesc = "" +
 	"\tremovable\x18\x0e \x01(\x03R\tremovable\x12\x1a\n" +
 	"\bremoving\x18\x0f \x01(\x03R\bremoving\x12\x18\n" +
 	"\aremoved\x18\x10 \x01(\x03R\aremoved\x12'\n" +
-	"\x0funremoved_bytes\x18\x11 \x01(\x03R\x0eunremovedBytesB)Z'godwit/protos/godwit/record/v1;recordv1b\x06proto3"
+	"\x0funremoved_bytes\x18\x11 \x01(\x03R\x0eunremovedBytes\x12\x1a\n" +
+	"\bstripped\x18% \x01(\x03R\bstrippedB)Z'godwit/protos/godwit/record/v1;recordv1b\x06proto3"
 
 var (
 	file_godwit_record_v1_page_proto_rawDescOnce sync.Once

@@ -1487,6 +1487,10 @@ type Spec struct {
 	IgnoreSize    bool `protobuf:"varint,70,opt,name=ignore_size,json=ignoreSize,proto3" json:"ignore_size,omitempty"`
 	NoMetadata    bool `protobuf:"varint,71,opt,name=no_metadata,json=noMetadata,proto3" json:"no_metadata,omitempty"`
 	RemoveSource  bool `protobuf:"varint,110,opt,name=remove_source,json=removeSource,proto3" json:"remove_source,omitempty"`
+	// The only version of the destination that may be replaced.
+	ReplaceEtag string `protobuf:"bytes,130,opt,name=replace_etag,json=replaceEtag,proto3" json:"replace_etag,omitempty"`
+	// The sync of the transfer removes the source.
+	OfMove bool `protobuf:"varint,131,opt,name=of_move,json=ofMove,proto3" json:"of_move,omitempty"`
 	// The record format that the options need, including the sealed ones; 0 for a format below 5.
 	MinFormat uint32 `protobuf:"varint,72,opt,name=min_format,json=minFormat,proto3" json:"min_format,omitempty"`
 	// Hashes of the settings of the command that created the transfer. local_settings covers the
@@ -1801,6 +1805,20 @@ func (x *Spec) GetNoMetadata() bool {
 func (x *Spec) GetRemoveSource() bool {
 	if x != nil {
 		return x.RemoveSource
+	}
+	return false
+}
+
+func (x *Spec) GetReplaceEtag() string {
+	if x != nil {
+		return x.ReplaceEtag
+	}
+	return ""
+}
+
+func (x *Spec) GetOfMove() bool {
+	if x != nil {
+		return x.OfMove
 	}
 	return false
 }
@@ -5558,7 +5576,7 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\x06offset\x18\x04 \x01(\x03R\x06offset\x12-\n" +
 	"\x05error\x18\x05 \x01(\v2\x17.godwit.record.v1.ErrorR\x05error\x12\x12\n" +
 	"\x04node\x18\x06 \x01(\tR\x04node\x12\x14\n" +
-	"\x05whole\x18\a \x01(\bR\x05whole\"\xce\r\n" +
+	"\x05whole\x18\a \x01(\bR\x05whole\"\x8c\x0e\n" +
 	"\x04Spec\x12\x1c\n" +
 	"\tdirection\x18\x01 \x01(\tR\tdirection\x12 \n" +
 	"\vdestination\x18\x02 \x01(\tR\vdestination\x12\x16\n" +
@@ -5608,7 +5626,9 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"ignoreSize\x12\x1f\n" +
 	"\vno_metadata\x18G \x01(\bR\n" +
 	"noMetadata\x12#\n" +
-	"\rremove_source\x18n \x01(\bR\fremoveSource\x12\x1d\n" +
+	"\rremove_source\x18n \x01(\bR\fremoveSource\x12\"\n" +
+	"\freplace_etag\x18\x82\x01 \x01(\tR\vreplaceEtag\x12\x18\n" +
+	"\aof_move\x18\x83\x01 \x01(\bR\x06ofMove\x12\x1d\n" +
 	"\n" +
 	"min_format\x18H \x01(\rR\tminFormat\x12%\n" +
 	"\x0elocal_settings\x18$ \x01(\tR\rlocalSettings\x12+\n" +

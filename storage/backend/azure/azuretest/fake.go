@@ -10,8 +10,10 @@ import (
 	"maps"
 	"net/http"
 	"net/http/httptest"
+	"net/url"
 	"path"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -49,12 +51,17 @@ type Fake struct {
 	blobs      map[string]*stored
 	// staged has the uncommitted blocks of each name by id.
 	staged map[string]map[string][]byte
+	// scopes has the encryption scope of each name's last uncommitted block.
+	scopes map[string]string
 }
 
 // Blob is the content of a blob, and the headers with which it is served.
 type Blob struct {
 	Data   []byte
 	Header http.Header
+	Tags   url.Values
+	// Spellings has the names of metadata that are not in lower case. Only a fake from [Start] sees those of a request.
+	Spellings []string
 }
 
 type stored struct {
@@ -69,6 +76,7 @@ const (
 	metaPrefix   = "X-Ms-Meta-"
 	folderHeader = metaPrefix + "Hdi_isfolder"
 	tierHeader   = "X-Ms-Access-Tier"
+	scopeHeader  = "X-Ms-Encryption-Scope"
 )
 
 // Start serves a fake with some containers on loopback until the test ends.
@@ -76,7 +84,9 @@ func Start(tb testing.TB, containers ...string) *Fake {
 	tb.Helper()
 	f := &Fake{}
 	f.CreateContainers(containers...)
-	server := httptest.NewServer(f)
+	server := httptest.NewUnstartedServer(f)
+	watchSpellings(server)
+	server.Start()
 	tb.Cleanup(server.Close)
 	f.Endpoint = server.URL + "/" + Account
 	return f
@@ -89,6 +99,7 @@ func (f *Fake) CreateContainers(names ...string) {
 	if f.blobs == nil {
 		f.blobs = map[string]*stored{}
 		f.staged = map[string]map[string][]byte{}
+		f.scopes = map[string]string{}
 	}
 	f.containers = append(f.containers, names...)
 }
@@ -99,7 +110,9 @@ func (f *Fake) Put(name string, b Blob) {
 	defer f.mu.Unlock()
 	header := http.Header{"Content-Md5": {md5Of(b.Data)}}
 	maps.Copy(header, b.Header)
-	f.store(name, &stored{Blob: Blob{bytes.Clone(b.Data), header}})
+	b.Data = bytes.Clone(b.Data)
+	b.Header = header
+	f.store(name, &stored{Blob: b})
 }
 
 // Get returns a blob, which the caller must not change.
@@ -133,6 +146,9 @@ func (f *Fake) store(name string, s *stored) {
 	s.Header.Set("Last-Modified", time.Now().UTC().Format(http.TimeFormat))
 	s.Header.Set("X-Ms-Blob-Type", cmp.Or(s.Header.Get("X-Ms-Blob-Type"), "BlockBlob"))
 	s.Header.Set("Content-Type", cmp.Or(s.Header.Get("Content-Type"), "application/octet-stream"))
+	if len(s.Tags) > 0 {
+		s.Header.Set("X-Ms-Tag-Count", strconv.Itoa(len(s.Tags)))
+	}
 	f.blobs[name] = s
 	delete(f.staged, name)
 	if parent := path.Dir(name); f.Hierarchical && strings.Contains(parent, "/") && f.blobs[parent] == nil {

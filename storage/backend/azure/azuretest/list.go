@@ -92,10 +92,22 @@ func listed(key string, s *stored, include string) element {
 	var metadata []element
 	for name, values := range s.Header {
 		if name, found := strings.CutPrefix(name, metaPrefix); found && strings.Contains(include, "metadata") {
-			metadata = append(metadata, leaf(strings.ToLower(name), values[0]))
+			metadata = append(metadata, leaf(s.spelling(name), values[0]))
 		}
 	}
 	return branch("Blob", leaf("Name", key), branch("Properties", properties...), branch("Metadata", metadata...))
+}
+
+func (f *Fake) listTags(name string) *response {
+	s := f.blobs[name]
+	if s == nil {
+		return refuse(http.StatusNotFound, "BlobNotFound")
+	}
+	var tags []element
+	for _, key := range slices.Sorted(maps.Keys(s.Tags)) {
+		tags = append(tags, branch("Tag", leaf("Key", key), leaf("Value", s.Tags.Get(key))))
+	}
+	return document(branch("Tags", branch("TagSet", tags...)))
 }
 
 func (f *Fake) listBlocks(c call) *response {

@@ -72,6 +72,9 @@ func (c call) authorize() *response {
 	if c.query.Get("comp") == "list" {
 		permission = "l"
 	}
+	if c.query.Get("comp") == "tags" || c.Header.Get("X-Ms-Tags") != "" {
+		permission = "t"
+	}
 	switch given := c.Header.Get("Authorization"); {
 	case c.query.Has("sig") && !strings.Contains(c.query.Get("sp"), cmp.Or(permission, "r")):
 		return refuse(http.StatusForbidden, "AuthorizationPermissionMismatch")
@@ -133,6 +136,8 @@ func (f *Fake) serve(c call) *response {
 		return f.read(c.Method, c.name, c.Header.Get("If-Match"), cmp.Or(c.Header.Get("X-Ms-Range"), c.Header.Get("Range")))
 	case "GET /blocklist":
 		return f.listBlocks(c)
+	case "GET /tags":
+		return f.listTags(c.name)
 	case "PUT /":
 		return f.putBlob(c)
 	case "PUT /block":

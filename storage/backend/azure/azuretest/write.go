@@ -63,12 +63,16 @@ func (f *Fake) publish(c call, s *stored, status int) *response {
 		case isMetadata && !identifier.MatchString(key), strings.ContainsFunc(values[0], func(r rune) bool { return r > '~' }):
 			return refuse(http.StatusBadRequest, "InvalidMetadata")
 		case values[0] == "" && !isMetadata:
-		case isMetadata, name == tierHeader:
+		case isMetadata, name == tierHeader, name == scopeHeader:
 			s.Header[name] = values
 		case strings.HasPrefix(name, "X-Ms-Blob-Content-"), name == "X-Ms-Blob-Cache-Control":
 			s.Header[strings.TrimPrefix(name, "X-Ms-Blob-")] = values
 		}
 	}
+	if tags := c.Header.Get("X-Ms-Tags"); tags != "" {
+		s.Tags, _ = url.ParseQuery(tags) // an invalid tag is dropped
+	}
+	s.Spellings = c.spellings()
 	f.store(c.name, s)
 	return &response{status: status, header: http.Header{"Etag": s.Header["Etag"], "Last-Modified": s.Header["Last-Modified"]}}
 }
@@ -80,7 +84,7 @@ func (f *Fake) putBlob(c call) *response {
 	if refusal := c.checkContent(); refusal != nil {
 		return refusal
 	}
-	return f.publish(c, &stored{Blob: Blob{c.body, http.Header{"Content-Md5": {md5Of(c.body)}}}}, http.StatusCreated)
+	return f.publish(c, &stored{Blob: Blob{Data: c.body, Header: http.Header{"Content-Md5": {md5Of(c.body)}}}}, http.StatusCreated)
 }
 
 // readSource reads the source of a copy, which needs its own authorization.
@@ -121,6 +125,7 @@ func (f *Fake) putBlock(c call) *response {
 		f.staged[c.name] = map[string][]byte{}
 	}
 	f.staged[c.name][id] = c.body
+	f.scopes[c.name] = c.Header.Get(scopeHeader)
 	return &response{status: http.StatusCreated}
 }
 
@@ -128,6 +133,9 @@ func (f *Fake) putBlockList(c call) *response {
 	var list struct{ Latest []string }
 	if xml.Unmarshal(c.body, &list) != nil {
 		return refuse(http.StatusBadRequest, "InvalidXmlDocument")
+	}
+	if f.staged[c.name] != nil && f.scopes[c.name] != c.Header.Get(scopeHeader) {
+		return refuse(http.StatusConflict, "BlobUsesCustomerSpecifiedEncryption")
 	}
 	known := map[string][]byte{}
 	for _, b := range cmp.Or(f.blobs[c.name], &stored{}).blocks {

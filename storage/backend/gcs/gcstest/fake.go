@@ -59,6 +59,8 @@ type Object struct {
 	MD5                string            `json:"md5Hash"`
 	MediaLink          string            `json:"mediaLink"`
 	StorageClass       string            `json:"storageClass,omitempty"`
+	CustomTime         string            `json:"customTime,omitempty"`
+	KMSKeyName         string            `json:"kmsKeyName,omitempty"`
 	ContentType        string            `json:"contentType,omitempty"`
 	ContentEncoding    string            `json:"contentEncoding,omitempty"`
 	ContentDisposition string            `json:"contentDisposition,omitempty"`

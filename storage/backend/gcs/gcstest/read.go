@@ -58,6 +58,7 @@ func getXML(o *Object) reply {
 		h.Set("Cache-Control", cmp.Or(o.CacheControl, "private, max-age=0"))
 		setIfAny(h, "Content-Disposition", o.ContentDisposition)
 		setIfAny(h, "Content-Language", o.ContentLanguage)
+		setIfAny(h, "X-Goog-Custom-Time", o.CustomTime)
 		for name, value := range o.Metadata {
 			h.Set("X-Goog-Meta-"+name, value)
 		}

@@ -33,6 +33,7 @@ func (c *call) insert(bucket string) reply {
 	}
 	o.Bucket = bucket
 	o.Name = cmp.Or(c.query.Get("name"), o.Name)
+	o.KMSKeyName = c.keyVersion("kmsKeyName")
 	if err != nil || o.Name == "" {
 		return invalid("The request does not describe an object.")
 	}
@@ -40,6 +41,14 @@ func (c *call) insert(bucket string) reply {
 		return c.begin(o)
 	}
 	return c.publish(o, c.query)
+}
+
+// keyVersion returns the version of the KMS key that a parameter names, or "" if it is missing.
+func (c *call) keyVersion(parameter string) string {
+	if !c.query.Has(parameter) {
+		return ""
+	}
+	return c.query.Get(parameter) + "/cryptoKeyVersions/1"
 }
 
 func (c *call) parseMultipart(o *Object) error {
@@ -111,6 +120,7 @@ func (c *call) rewrite(source []string, bucket, key string) reply {
 	o.Bucket = bucket
 	o.Name = key
 	o.Data = from.Data
+	o.KMSKeyName = c.keyVersion("destinationKmsKeyName")
 	o.TimeCreated = time.Time{}
 	if refusal := c.mayStore(o, c.query); refusal != nil {
 		return refusal

@@ -47,6 +47,9 @@ func (f *Fake) readCopySource(req *request) *failure {
 	if match := f.condition(req, "X-Amz-Copy-Source-If-Match"); match != "" && match != quote(o.etag) {
 		return &failure{http.StatusPreconditionFailed, "PreconditionFailed"}
 	}
+	if req.op == "CopyObject" && req.Header.Get(headerTags+"-Directive") != "REPLACE" {
+		req.Header.Set(headerTags, o.meta.Get(headerTags))
+	}
 	req.body = o.body
 	if wanted := req.Header.Get("X-Amz-Copy-Source-Range"); wanted != "" {
 		var first, last int

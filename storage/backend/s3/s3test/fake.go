@@ -146,6 +146,16 @@ func (f *Fake) Objects() map[string][]byte {
 	return found
 }
 
+// Header returns the headers that an object was stored with, including X-Amz-Tagging, or nil if it is missing.
+func (f *Fake) Header(name string) http.Header {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if o := f.objects[name]; o != nil {
+		return o.meta.Clone()
+	}
+	return nil
+}
+
 // Uploads returns the ids of the unfinished uploads.
 func (f *Fake) Uploads() []string {
 	f.mu.Lock()

@@ -48,6 +48,7 @@ var operations = map[string]func(*Fake, *request) (answer, *failure){
 	"PutObject":               (*Fake).putObject,
 	"GetObject":               (*Fake).getObject,
 	"HeadObject":              (*Fake).getObject,
+	"GetObjectTagging":        (*Fake).getTags,
 	"DeleteObject":            (*Fake).deleteObject,
 	"ListObjectsV2":           (*Fake).listObjects,
 	"HeadBucket":              (*Fake).headBucket,
@@ -83,6 +84,8 @@ func operation(r *http.Request, key string) string {
 		return "UploadPart"
 	case q.Has("uploadId") && r.Method == http.MethodDelete:
 		return "AbortMultipartUpload"
+	case q.Has("tagging") && r.Method == http.MethodGet:
+		return "GetObjectTagging"
 	case q.Has("uploadId"):
 		return "ListParts"
 	}

@@ -12,11 +12,18 @@ import (
 	"strings"
 )
 
-const headerCRC = "X-Amz-Checksum-Crc64nvme"
+const (
+	headerCRC  = "X-Amz-Checksum-Crc64nvme"
+	headerTags = "X-Amz-Tagging"
+)
 
 // metadata are the request headers that are kept with an object.
 func metadata(h http.Header) http.Header {
-	standard := []string{"Content-Type", "Content-Encoding", "Content-Disposition", "Content-Language", "Cache-Control", "Expires"}
+	standard := []string{
+		"Content-Type", "Content-Encoding", "Content-Disposition", "Content-Language", "Cache-Control", "Expires",
+		headerTags, "X-Amz-Storage-Class", "X-Amz-Website-Redirect-Location",
+		"X-Amz-Server-Side-Encryption", "X-Amz-Server-Side-Encryption-Aws-Kms-Key-Id",
+	}
 	kept := make(http.Header)
 	for k, v := range h {
 		if strings.HasPrefix(k, "X-Amz-Meta-") || slices.Contains(standard, k) {
@@ -64,6 +71,10 @@ func (f *Fake) getObject(req *request) (answer, *failure) {
 		return answer{}, &failure{http.StatusNotFound, "NoSuchKey"}
 	}
 	a := answer{header: maps.Clone(o.meta), body: o.body, status: http.StatusOK}
+	a.header.Del(headerTags)
+	if n := len(o.tags()); n > 0 && req.Method == http.MethodGet {
+		a.header.Set(headerTags+"-Count", strconv.Itoa(n))
+	}
 	a.header.Set("ETag", quote(o.etag))
 	a.header.Set("Last-Modified", o.modified.UTC().Format(http.TimeFormat))
 	if o.checked {
@@ -83,6 +94,28 @@ func (f *Fake) getObject(req *request) (answer, *failure) {
 	}
 	a.header.Set("Content-Length", strconv.Itoa(len(a.body)))
 	return a, nil
+}
+
+func (o *object) tags() url.Values {
+	tags, _ := url.ParseQuery(o.meta.Get(headerTags)) // an invalid tag is dropped
+	return tags
+}
+
+func (f *Fake) getTags(req *request) (answer, *failure) {
+	type tag struct{ Key, Value string }
+	var set struct {
+		XMLName struct{} `xml:"Tagging"`
+		Tags    []tag    `xml:"TagSet>Tag"`
+	}
+	o := f.objects[req.name()]
+	if o == nil {
+		return answer{}, &failure{http.StatusNotFound, "NoSuchKey"}
+	}
+	tags := o.tags()
+	for _, key := range slices.Sorted(maps.Keys(tags)) {
+		set.Tags = append(set.Tags, tag{key, tags.Get(key)})
+	}
+	return reply(set), nil
 }
 
 func (f *Fake) deleteObject(req *request) (answer, *failure) {

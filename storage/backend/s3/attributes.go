@@ -1,0 +1,112 @@
+package s3
+
+import (
+	"bytes"
+	"context"
+	"encoding/xml"
+	"errors"
+	"net/http"
+	"net/url"
+	"strings"
+
+	"github.com/minio/minio-go/v7"
+
+	"godwit/storage"
+	"godwit/storage/backend"
+	"godwit/storage/backend/s3/aws"
+	"godwit/transfer/content"
+)
+
+const (
+	headerTags       = "X-Amz-Tagging"
+	headerRedirect   = "X-Amz-Website-Redirect-Location"
+	headerEncryption = "X-Amz-Server-Side-Encryption"
+	headerKey        = headerEncryption + "-Aws-Kms-Key-Id"
+)
+
+// Describe implements [backend.ObjectDescriber].
+func (s *Backend) Describe(ctx context.Context, at backend.Location) (content.Object, error) {
+	ctx, s, err := s.permit(ctx, backend.Read, at.URL())
+	if err != nil {
+		return content.Object{}, err
+	}
+	info, header, err := s.head(ctx, at.Name())
+	if err != nil {
+		return content.Object{}, backend.ReadError(err, 0)
+	}
+	o := content.Object{ETag: info.ETag, Metadata: info.Metadata}
+	o.Redirect = header.Get(headerRedirect)
+	o.Class = header.Get(headerStorageClass)
+	o.Key = header.Get(headerKey)
+	if o.Key != "" || !aws.IsAWS(s.cfg.Endpoint) { // AWS encrypts every object, and the bucket may ask for more
+		o.Encryption = header.Get(headerEncryption)
+	}
+	o.Tags, err = s.tags(ctx, at.Name())
+	switch {
+	case errors.Is(err, storage.ErrUnavailable):
+		return content.Object{}, backend.StoreError(err)
+	case err != nil && info.Tagged:
+		o.Hidden = content.HiddenTags
+	case errors.Is(err, storage.ErrDenied): // the response to HEAD does not count the tags either
+		o.Hidden = content.UnknownTags
+	}
+	return o, nil
+}
+
+func hasTags(header http.Header) bool {
+	count := header.Get(headerTags + "-Count")
+	return count != "" && count != "0"
+}
+
+// tags returns the tags of an object. It parses the response itself, because minio-go accepts fewer characters
+// than S3 does. A server without tags may respond with the object instead.
+func (s *Backend) tags(ctx context.Context, name string) (tags map[string]string, err error) {
+	bucket, key, _ := strings.Cut(name, "/")
+	var set struct {
+		XMLName xml.Name                      `xml:"Tagging"`
+		Tags    []struct{ Key, Value string } `xml:"TagSet>Tag"`
+	}
+	err = s.retryRead(ctx, "read tags", name, func(ctx context.Context, t *exchange) error {
+		t.query = "tagging="
+		t.answer = new(bytes.Buffer)
+		_, err := s.core.GetObjectTagging(ctx, bucket, key, minio.GetObjectTaggingOptions{})
+		isObject := t.received.Get("Last-Modified") != "" && t.received.Get("ETag") != ""
+		if xml.Unmarshal(t.answer.Bytes(), &set) == nil || isObject {
+			return nil
+		}
+		return err
+	})
+	tags = map[string]string{}
+	for _, tag := range set.Tags {
+		tags[tag.Key] = tag.Value
+	}
+	return tags, err
+}
+
+// withInherited returns the user's headers together with those for the inherited attributes that they do not set.
+func withInherited(user http.Header, a content.Attributes) http.Header {
+	tags := url.Values{}
+	for key, value := range a.Tags {
+		tags.Set(key, value)
+	}
+	inherited := [][2]string{
+		{headerTags, strings.ReplaceAll(tags.Encode(), "+", "%20")},
+		{headerRedirect, a.Redirect},
+		{headerStorageClass, a.Class},
+	}
+	if user.Get(headerEncryption) == "" {
+		inherited = append(inherited, [2]string{headerEncryption, a.Encryption}, [2]string{headerKey, a.Key})
+	}
+	all := user
+	for _, h := range inherited {
+		name, value := h[0], h[1]
+		if value == "" || len(user.Values(name)) > 0 {
+			continue
+		}
+		if all = all.Clone(); all == nil {
+			all = http.Header{}
+		}
+		all.Set(name, value)
+	}
+	return all
+}

@@ -1,0 +1,108 @@
+package filecopy
+
+import (
+	"context"
+	"errors"
+	"net/textproto"
+	"strings"
+
+	"godwit/storage/backend"
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+)
+
+// This file gives the copy of an object what a move has to keep, and finds out what it lacks.
+
+// Distance returns how far a source, which is an object, is from its target.
+func Distance(from, to backend.Location) content.Distance {
+	switch {
+	case !to.Scheme().HasBuckets():
+		return content.ToFile
+	case from.Scheme() != to.Scheme():
+		return content.ToOtherKind
+	case !from.AtSite(from.Site).Account.SameServer(to.AtSite(to.Site).Account):
+		return content.WithinKind
+	case from.Host() != to.Host():
+		return content.WithinServer
+	}
+	return content.WithinBucket
+}
+
+// describe returns nil if the place is not in an object store, or has no object that may be read. The step that
+// needs its content reports that.
+func describe(ctx context.Context, b backend.Opener, at backend.Location) (*content.Object, error) {
+	store, ok := b.(backend.ObjectDescriber)
+	if !ok {
+		return nil, nil
+	}
+	o, err := store.Describe(ctx, at)
+	switch {
+	case errcode.IsMissing(err), errors.Is(err, backend.ErrNotPermitted):
+		return nil, nil
+	case err != nil:
+		return nil, err
+	}
+	return &o, nil
+}
+
+// Inherit adds all that a source object has to a target in the same kind of store, and does nothing for other
+// places. It fails with source.not_removed if the target cannot get it, unless to.NoMetadata is set.
+func Inherit(ctx context.Context, from Source, to *Target) error {
+	distance := Distance(from.At, to.At)
+	if distance > content.WithinKind {
+		return nil
+	}
+	original, err := describe(ctx, from.Backend, from.At)
+	if original == nil {
+		return err
+	}
+	if lost := original.Unwritable(); len(lost) > 0 && !to.NoMetadata {
+		return errcode.Errorf(errcode.NotRemoved, "the object was kept, because a move would lose %s; "+
+			"move it with a tool of its store, or pass --no-metadata to keep only its content", strings.Join(lost, " and "))
+	}
+	to.Metadata = original.Metadata
+	to.Inherited = original.Inherited(distance)
+	to.HasAll = distance <= content.WithinServer && original.Hidden == 0
+	to.inherits = true
+	return nil
+}
+
+// Explain adds a way out to the error of a write that an inherited attribute may have caused. The error may be nil.
+func (to *Target) Explain(err error) error {
+	e, ok := err.(*errcode.Error) //nolint:errorlint // the result replaces it
+	a := to.Inherited
+	if !ok || (len(a.Tags) == 0 && a.Key == "") || (e.Code != errcode.StoreDenied && e.Code != errcode.StoreInvalid) {
+		return err
+	}
+	explained := *e
+	explained.Message += "; a move gives the copy the tags and the encryption key of its source, unless you pass --no-metadata"
+	return &explained
+}
+
+// CheckAttributes is called before a source is removed whose copy exists with an ETag, which may be "". It fails with
+// source.not_removed if a copy in the same kind of store lacks something that the source has. The warning, which may
+// be nil, names what the place of the copy cannot have.
+//
+// It says nothing about a source or a copy that has another version, because the removal reports that.
+func CheckAttributes(ctx context.Context, from Source, to Target, etag string) (warning *errcode.Error, err error) {
+	original, err := describe(ctx, from.Backend, from.At)
+	if original == nil || original.ETag != from.Version.ETag {
+		return nil, err
+	}
+	user := textproto.MIMEHeader(to.Header)
+	distance := Distance(from.At, to.At)
+	if distance <= content.WithinKind {
+		copied, err := describe(ctx, to.Backend, to.At)
+		if copied == nil || (etag != "" && copied.ETag != etag) {
+			return nil, err
+		}
+		if lost := original.MissingIn(copied, user); len(lost) > 0 {
+			return nil, errcode.Errorf(errcode.NotRemoved, "the object was kept, because the copy at the destination lacks %s; "+
+				"remove that copy and repeat the command, or pass --no-metadata to keep only the content", strings.Join(lost, " and "))
+		}
+	}
+	if lost := original.LeftBehind(distance, user); len(lost) > 0 {
+		return errcode.Errorf(errcode.AttributesLost, "the object was moved without %s", strings.Join(lost, " and ")), nil
+	}
+	return nil, nil
+}

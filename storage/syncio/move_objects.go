@@ -1,0 +1,99 @@
+package syncio
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"godwit/storage/backend"
+	"godwit/storage/filecopy"
+	"godwit/transfer/syncs"
+)
+
+// This file keeps what a bucket has besides content when its objects are moved.
+
+// movesAttributes reports whether the copies have to get all that their source objects have.
+func (s *Syncer) movesAttributes() bool {
+	return s.rules.RemoveSource && s.source.scheme.HasBuckets() && !s.spec.Template.NoMetadata
+}
+
+// inherit adds the attributes of a moved object to its target.
+func (t *task) inherit(ctx context.Context, to *filecopy.Target) error {
+	if !t.movesAttributes() {
+		return nil
+	}
+	err := filecopy.Inherit(ctx, t.source.file(t.Path, t.Source), to)
+	t.keptAll = to.HasAll || (t.keptAll && !t.destination.scheme.HasBuckets())
+	return err
+}
+
+// noteAttributes saves the requests for the attributes of an object that becomes a file, if the response with its
+// content shows that it has none.
+func (t *task) noteAttributes(source *backend.Info) {
+	names := len(source.Metadata.User)
+	if _, dated := source.Metadata.User["mtime"]; dated {
+		names--
+	}
+	t.keptAll = names == 0 && !source.Tagged
+}
+
+// keepingAttributes executes an action. If that finds or makes the copy of a moved object, the entry succeeds only if
+// the copy has what the object has, or is in a place that cannot have it.
+func (t *task) keepingAttributes(ctx context.Context, action func(*task, context.Context) error) error {
+	if !t.movesAttributes() {
+		return action(t, ctx)
+	}
+	before := t.Clone()
+	t.keptAll = false
+	if err := action(t, ctx); err != nil {
+		return err
+	}
+	delivers := before.Action == syncs.Copy || before.Action == syncs.Verify || before.Action == syncs.Stat || before.Action == syncs.Claim
+	if !delivers || t.keptAll || t.Action != syncs.NoAction || t.Outcome == syncs.Failed || !t.Synced.AllowsRemoval() {
+		return nil
+	}
+	warning, err := filecopy.CheckAttributes(ctx, t.source.file(t.Path, &t.Synced.Source), t.target(), t.Synced.Destination.ETag)
+	if err != nil {
+		t.Entry = before
+		return err
+	}
+	t.Stripped = warning != nil && t.archive == nil // the archived object keeps them
+	return nil
+}
+
+// movesMarkers reports whether the run removes the folders of a bucket that another bucket has to get.
+func (s *Syncer) movesMarkers() bool {
+	return s.rules.RemoveSourceDirs && !s.rules.Filter.Restricts() && s.source.scheme.HasBuckets() && s.destination.scheme.HasBuckets()
+}
+
+// copyMarkers makes the folders of the source exist at the destination, and returns those that have failed. A folder
+// that has content there needs no marker.
+func (p *page) copyMarkers(ctx context.Context) []syncs.Gap {
+	x := p.destination
+	store, ok := x.backend.(backend.FolderMarker)
+	if !ok {
+		return nil
+	}
+	want := p.listTree(ctx, p.source)
+	gaps := want.gaps
+	for _, folder := range slices.Backward(slices.Sorted(maps.Keys(want.folders))) {
+		if want.occupied[folder] || (folder == "" && p.source.folder.Path() == "") {
+			continue // the source keeps the folder
+		}
+		_, err := x.isEmpty(ctx, x.at(folder))
+		if isMissing(err) {
+			to := p.targetIn(x, folder)
+			to.Header = placement(p.header)
+			err = store.MarkFolder(ctx, to.At, to.CompleteOptions)
+		}
+		if err == nil {
+			continue
+		}
+		e := backend.AsError(err)
+		gaps = append(gaps, syncs.Gap{Folder: folder, AtDestination: true, Err: e})
+		if StopsRun(e) || ctx.Err() != nil || len(gaps) >= syncs.MaxGaps {
+			break
+		}
+	}
+	return gaps
+}
