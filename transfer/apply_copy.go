@@ -59,6 +59,9 @@ func (m *machine) onSourceOpenFailed(err *errcode.Error) {
 	}
 }
 
+// maxSpooledOnce is the size in bytes up to which a source is spooled because its server may deliver it only once.
+const maxSpooledOnce = 1 << 30
+
 // onSourceOpened decides whether the source is streamed or spooled.
 func (m *machine) onSourceOpened(ev Opened) {
 	if ev.Page == webpage.Refuse {
@@ -72,6 +75,9 @@ func (m *machine) onSourceOpened(ev Opened) {
 		return
 	}
 	streamed := ev.Size == 0 || (ev.Size > 0 && ev.Ranges && ev.Validator.Strong() && !m.openedWhole())
+	if ev.OpenOnce && ev.Spool != "" && 0 < ev.Size && ev.Size <= maxSpooledOnce {
+		streamed = false // each stream and each retry of the upload would open the source again
+	}
 	m.Gen = Generation{Number: max(m.Gen.Number, 1), Validator: ev.Validator, Warning: ev.PageErr, Resumable: streamed}
 	m.Gen.Metadata = m.keptMetadata(&ev)
 	if !streamed || ev.Checksum.Algorithm == content.CRC64 || m.Spec.Source.Scheme().Hashes {

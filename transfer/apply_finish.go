@@ -268,7 +268,7 @@ func (m *machine) onRefused(err *errcode.Error) {
 	case err.Status != 0 && slices.Contains(m.Spec.Recoverable, err.Status):
 		m.askForAttention(err)
 	default:
-		m.end(PhaseFailed, err)
+		m.end(PhaseFailed, m.explainLoss(err))
 	}
 }
 

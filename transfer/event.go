@@ -97,6 +97,8 @@ type (
 		ServerSide bool
 		// Spool is where a copy between two servers can spool the content, or "" if it cannot.
 		Spool string
+		// OpenOnce means that the server may deliver the file only once.
+		OpenOnce bool
 		// Offset is the first byte of the body; a response to a request for a range may start at
 		// 0.
 		Offset int64

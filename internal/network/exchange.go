@@ -43,6 +43,8 @@ type Exchange struct {
 	most           time.Duration
 	silence        *time.Timer
 	sent, answered atomic.Bool
+	// resent means that the whole request was written more than once.
+	resent atomic.Bool
 }
 
 // NewExchange begins a request to a host, through a proxy if that is not "".
@@ -63,7 +65,9 @@ func NewExchange(ctx context.Context, host, proxy string) *Exchange {
 		},
 		GotConn: func(info httptrace.GotConnInfo) { x.took(info.Conn) },
 		WroteRequest: func(info httptrace.WroteRequestInfo) {
-			x.sent.Store(info.Err == nil)
+			if x.sent.Swap(info.Err == nil) {
+				x.resent.Store(true)
+			}
 			x.wait()
 		},
 		// A server may send any number of 1xx responses (RFC 9110, section 15.2).
@@ -122,6 +126,9 @@ func (x *Exchange) Wrote() bool {
 	c := x.conn.Load()
 	return c != nil && c.written.Load() > x.before.Load()
 }
+
+// Resent reports whether the request was sent again, because its first connection was lost without a response.
+func (x *Exchange) Resent() bool { return x.resent.Load() }
 
 // Explain turns an error of this exchange into an *errcode.Error.
 func (x *Exchange) Explain(err error) *errcode.Error {

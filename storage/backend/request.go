@@ -49,6 +49,10 @@ type Request struct {
 	// Retain means that more ranges may be requested until the context ends. The file must then
 	// stay open, because some servers remove a file when it is closed.
 	Retain bool
+	// BeforeOpen, if not nil, gets the description of a file just before the file is opened on a server that
+	// may deliver it only once: an FTP server, or an SFTP server that is not recognized. If BeforeOpen returns
+	// an error, Open returns that error and has not opened the file.
+	BeforeOpen func(Info) *errcode.Error
 	// Unprotected lets a redirect lead from https to http.
 	Unprotected bool
 	// HasChecksum means that the caller verifies the content with the user's checksum, so that a digest
@@ -95,6 +99,9 @@ type Response struct {
 	// Exact reports whether the body is certain to begin at Offset. Some servers only claim that it
 	// does.
 	Exact bool
+	// OpenOnce means that the server may deliver the file only once, and may lose it if it is opened again. The
+	// caller should read all that it needs from this response.
+	OpenOnce bool
 	// Checksum is the digest of the whole content that came with the response, or the zero value.
 	Checksum content.Checksum
 	// ModTime is the Last-Modified date, or zero.

@@ -62,6 +62,7 @@ func EntriesProto(entries []syncs.Entry) *recordpb.Page {
 			Copied:      e.Copied,
 			Stripped:    e.Stripped,
 			Differed:    e.Differed,
+			Opened:      e.Opened,
 		}
 		if s := e.Sighting; s != nil {
 			p.Sighted = versionProto(&s.Version)
@@ -108,6 +109,7 @@ func EntriesOf(page *recordpb.Page) ([]syncs.Entry, error) {
 			Copied:      p.GetCopied(),
 			Stripped:    p.GetStripped(),
 			Differed:    p.GetDiffered(),
+			Opened:      p.GetOpened(),
 		}
 		if p.GetSighted() != nil {
 			e.Sighting = &syncs.Sighting{Version: versionOf(p.GetSighted()), Since: time.Unix(0, p.GetSightedSince()).UTC()}

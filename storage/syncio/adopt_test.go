@@ -29,6 +29,7 @@ func TestEqualFilesAreAdoptedWithoutAnIndex(t *testing.T) {
 			t.Run(source+" to "+destination, func(t *testing.T) {
 				t.Parallel()
 				p := newPair(t, source, destination)
+				p.from.recognize()
 				p.to.clock = p.to.clock.Add(-time.Hour)
 				p.from.put("differs", "one")
 				p.to.put("differs", "two")
@@ -79,6 +80,7 @@ func TestObjectsOfOtherToolsAreAdopted(t *testing.T) {
 				must(t, os.Chtimes(filepath.Join(p.from.folder, "f"), modified, modified))
 				p.to.put("f", c.stored)
 				var downloads atomic.Int32
+				p.from.recognize()
 				p.editObjects(func(r *http.Request, response *httptest.ResponseRecorder) {
 					header := response.Header()
 					actual := fmt.Sprintf("%x", md5.Sum([]byte(c.stored)))

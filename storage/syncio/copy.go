@@ -1,6 +1,7 @@
 package syncio
 
 import (
+	"cmp"
 	"context"
 	"errors"
 
@@ -27,13 +28,17 @@ func (t *task) copy(ctx context.Context) error {
 	if copied, err := t.copyOnServer(ctx); copied || err != nil {
 		return err
 	}
+	t.copying = true
 	source, err := t.openSource(ctx)
-	if err != nil {
+	t.copying = false
+	switch {
+	case errors.Is(err, errDeclined):
+		return t.copyDeclined(ctx)
+	case err != nil:
 		return t.sourceFailed(ctx, err)
-	}
-	if t.isUnplanned(source.version) {
+	case t.isUnplanned(*cmp.Or(t.described, &source.version)):
 		source.close()
-		return t.leaveUnstable(ctx, source.version)
+		return t.leaveOpened(ctx, source.version)
 	}
 	var file *filecopy.File
 	if source.Size <= syncs.LargeFile {

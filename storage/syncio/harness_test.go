@@ -75,6 +75,8 @@ type side struct {
 	backend.Location
 	folder string
 	clock  time.Time
+	// sftp is the server of the scheme sftp.
+	sftp *sftptest.Server
 }
 
 func (w *world) serve(handler http.Handler) (addr string) {
@@ -119,6 +121,7 @@ func (w *world) side(scheme, name string) *side {
 		p.Headers = backendtest.Login(ftptest.User, ftptest.Password)
 	case "sftp":
 		server := sftptest.New(w.T, top, nil)
+		p.sftp = server
 		p.Place = place.Of("sftp://" + server.Addr + "/~/")
 		p.Headers = backendtest.Login(sftptest.User, sftptest.Password)
 		p.Network = place.Network{HostKey: ssh.FingerprintSHA256(server.HostKey)}
@@ -127,6 +130,14 @@ func (w *world) side(scheme, name string) *side {
 	}
 	p.Place = place.Of(p.URL() + name + "/")
 	return p
+}
+
+// recognize makes an SFTP server pass for OpenSSH, which is no mailbox.
+func (p *side) recognize() {
+	if p.sftp != nil {
+		p.sftp.LikeOpenSSH.Store(true)
+		p.sftp.OpenSSHExtensions.Store(true)
+	}
 }
 
 // beside returns another folder on the same server.

@@ -89,6 +89,12 @@ type task struct {
 	whole bool
 	// keptAll is set if the copy that the task writes has all the attributes of its source.
 	keptAll bool
+	// copying is set while the source is opened for its copy. described is what its server has reported just
+	// before the last attempt to open it, and held is its content; both are nil unless the server may deliver
+	// the file only once.
+	copying   bool
+	described *content.Version
+	held      *heldFile
 	// release releases the task's connections. It is nil if the task has none.
 	release func()
 }
@@ -200,6 +206,7 @@ func (p *page) round(ctx context.Context, tasks []*task, action func(*task, cont
 func (t *task) report() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	t.held = nil
 	t.rules.MarkVerified(&t.Entry)
 	if t.Outcome == syncs.Failed && t.Source != nil && t.listed != nil {
 		t.Source = t.listed // the run retries the entry, and must not take a refused response for the listing
@@ -282,6 +289,9 @@ func (t *task) apply(ctx context.Context) error {
 	}
 	if t.Action == syncs.Claim {
 		return t.claim(ctx)
+	}
+	if t.hooks.Resumed && !t.source.scheme.IsStore() {
+		t.Opened = true // perhaps by the interrupted attempt
 	}
 	if t.doubt && !t.preview {
 		if err := t.recover(ctx); err != nil {

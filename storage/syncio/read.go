@@ -33,9 +33,17 @@ type digest struct {
 
 // open opens a file. If whole is set, the size that a file server reports is ignored.
 func (x *end) open(ctx context.Context, path string, whole bool) (*openFile, error) {
+	return x.openRequest(ctx, x.request(path, whole))
+}
+
+func (x *end) request(path string, whole bool) backend.Request {
 	req := x.at(path).Request()
 	req.Whole = whole || x.growing || x.scheme.OverHTTP()
 	req.Growing = x.growing
+	return req
+}
+
+func (x *end) openRequest(ctx context.Context, req backend.Request) (*openFile, error) {
 	resp, err := x.backend.Open(ctx, req)
 	if err != nil {
 		return nil, err
@@ -45,7 +53,14 @@ func (x *end) open(ctx context.Context, path string, whole bool) (*openFile, err
 
 // openSource opens the source of the entry, with the hooks and the declared checksum.
 func (t *task) openSource(ctx context.Context) (*openFile, error) {
-	f, err := t.source.open(ctx, t.Path, t.whole)
+	if t.held != nil {
+		return t.held.open(), nil
+	}
+	req := t.source.request(t.Path, t.whole)
+	req.BeforeOpen = t.beforeOpen()
+	t.described = nil
+	f, err := t.source.openRequest(ctx, req)
+	t.noteOpened(err)
 	if err != nil {
 		return nil, err
 	}
@@ -60,6 +75,9 @@ func (t *task) openSource(ctx context.Context) (*openFile, error) {
 	if err != nil {
 		f.close()
 		return nil, err
+	}
+	if t.described != nil {
+		return t.hold(f)
 	}
 	return f, nil
 }

@@ -88,6 +88,9 @@ func (t *task) try(ctx context.Context, action func(*task, context.Context) erro
 		t.doubt = true
 		e := backend.AsError(err)
 		startsOver := e.Code.Class() == errcode.Restart || e.Code == errcode.Mismatch
+		if startsOver {
+			t.held = nil
+		}
 		switch {
 		case ctx.Err() != nil:
 			return context.Cause(ctx)

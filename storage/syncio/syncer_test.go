@@ -49,6 +49,9 @@ func (p *pair) copyChangeDelete() {
 	t := p.T
 	p.from.put("a b%41#?.txt", "odd")
 	p.from.put("empty", "")
+	if p.from.Scheme().ReadsUnchecked() { // such a server may report the size 0 for a large file, which needs a transfer
+		p.from.put("empty", "\n")
+	}
 	p.from.put("sub/deep/gone", "one")
 	p.from.put("z", "first")
 	p.run("a b%41#?.txt=new", "empty=new", "sub/deep/gone=new", "z=new")

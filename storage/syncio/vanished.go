@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"godwit/storage/backend"
+	"godwit/transfer"
+	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/syncs"
 )
@@ -19,11 +21,19 @@ func (t *task) sourceFailed(ctx context.Context, err error) error {
 		t.Err = backend.AsError(err)
 		return nil
 	}
+	if t.preview && errors.Is(err, errDeclined) { // a preview must not take the file from a mailbox
+		t.Action = syncs.Copy
+		t.Outcome = syncs.Changed
+		return nil
+	}
 	if !isMissing(err) {
 		return err
 	}
 	if t.source.mayBeGarbled(t.Path) {
 		return errGarbled()
+	}
+	if lost := t.rules.MayBeLost(&t.Entry, t.source.scheme); lost != nil {
+		return lost
 	}
 	listing, listErr := t.relist(ctx)
 	switch {
@@ -41,6 +51,23 @@ func (t *task) sourceFailed(ctx context.Context, err error) error {
 	t.Destination = t.listedDestination // the next run compares it with what an earlier attempt has left
 	t.Vanish()
 	return nil
+}
+
+// noteOpened records a request for the content of the source, which has ended with err or nil.
+func (t *task) noteOpened(err error) {
+	if err == nil {
+		t.Opened = true
+	} else if !errors.Is(err, errDeclined) {
+		t.Opened = t.Opened || transfer.MayHaveOpened(t.source.scheme, backend.AsError(err))
+	}
+}
+
+// leaveOpened is like leaveUnstable, for a source that was opened and may be gone for that reason.
+func (t *task) leaveOpened(ctx context.Context, now content.Version) error {
+	if _, err := t.source.describe(ctx, t.Path); isMissing(err) {
+		return t.sourceFailed(ctx, err)
+	}
+	return t.leaveUnstable(ctx, now)
 }
 
 // relist returns the second listing of the source, which is made at most once for each page.

@@ -43,6 +43,7 @@ func (t *task) refuseLargePage(ctx context.Context) error {
 	req := t.source.at(t.Path).Request()
 	req.Length = webpage.HeadSize
 	resp, err := t.source.backend.Open(ctx, req)
+	t.noteOpened(err)
 	if err != nil {
 		return nil //nolint:nilerr // the transfer handles it, and the server may refuse only ranges
 	}

@@ -116,6 +116,9 @@ type Entry struct {
 	Copied bool
 	// Stripped means that the source is an object with attributes that the destination cannot have.
 	Stripped bool
+	// Opened means that the run may have opened the source, and has not copied it. The file then never counts
+	// as vanished.
+	Opened bool
 	// Sighting is nil unless the sync waits for stable files.
 	Sighting *Sighting
 }
@@ -221,6 +224,7 @@ func (e *Entry) Succeed(outcome Outcome, synced *Synced) {
 	e.Outcome = outcome
 	e.Synced = synced
 	e.Differed = false
+	e.Opened = false
 }
 
 // Vanish ends the pending action for a source that no longer exists.

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"godwit/transfer/errcode"
+	"godwit/transfer/place"
 )
 
 // Relisting is a second listing of some paths of the source. A sync makes it when the source responds
@@ -51,4 +52,15 @@ func (l *Relisting) Judge(path string, response *errcode.Error) (Absence, *errco
 		}
 	}
 	return FileGone, nil
+}
+
+// MayBeLost returns the failure for a missing source that the run may have opened, because some servers deliver a
+// file only once. It returns nil for all other entries, which need a [Relisting].
+func (r *Rules) MayBeLost(e *Entry, source place.Scheme) *errcode.Error {
+	// Reading takes nothing from a store, and the folder of a move may have another mover.
+	if !e.Opened || (r.RemoveSource && source.IsStore()) {
+		return nil
+	}
+	return errcode.Errorf(errcode.SourceMissing, "the file has disappeared after godwit began to read it, and was not copied; "+
+		"if the source delivers a file only once, ask its sender for the file again")
 }

@@ -120,6 +120,7 @@ func (r *Rules) Rearm(entries []Entry, step Step) (changed bool) {
 			continue
 		}
 		if again, _ := r.Decide(e.Path, e.Source, e.Destination, &e); again.Action != NoAction || step == StepStable {
+			again.Opened = e.Opened
 			entries[i] = again
 			changed = true
 		}

@@ -205,7 +205,9 @@ func (s *Spec) File(id string, e *Entry) (request.Spec, *errcode.Error) {
 		f.ReplaceETag = e.Destination.ETag
 	}
 	f.OfMove = s.RemoveSource && f.Source.Scheme().HasBuckets()
-	if (s.RemoveSource || s.StableFor > 0) && e.Source != nil && !f.IgnoreSize {
+	// Some file servers report the size 0 for all files.
+	sized := e.Source != nil && (e.Source.Size != 0 || !f.Source.Scheme().ReadsUnchecked())
+	if (s.RemoveSource || s.StableFor > 0) && sized && !f.IgnoreSize {
 		f.Size = max(e.Source.Size, content.UnknownSize) // so that a file that grows is not published
 	}
 	if sum := s.Checksums[e.Path]; sum.Algorithm == "sha256" {

@@ -126,6 +126,13 @@ func (r *Run) Take() *backend.Response {
 	return resp
 }
 
+// opensOnce reports whether the kept response is of a file that must not be opened again.
+func (r *Run) opensOnce() bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.kept != nil && r.kept.OpenOnce
+}
+
 // Stop stops the run without waiting.
 func (r *Run) Stop() {
 	r.cancel()

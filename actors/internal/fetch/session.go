@@ -184,6 +184,9 @@ type assignment struct {
 // parts are stored, after it has reported a failure and all workers have ended, or when the run is
 // stopped.
 func Fetch(run *Run, cfg Config) {
+	if run.opensOnce() {
+		cfg.Connections = 1
+	}
 	s := &session{
 		Config:      cfg,
 		run:         run,

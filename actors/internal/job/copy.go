@@ -63,6 +63,7 @@ func (t *job) openSource(ctx actor.Context, e transfer.Open) {
 			Ranges:    resp.Ranges,
 			Checksum:  resp.Checksum,
 			Spool:     spool,
+			OpenOnce:  resp.OpenOnce,
 			Metadata:  resp.Metadata(),
 		})
 		if !run.Keep(resp) {

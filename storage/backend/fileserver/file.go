@@ -64,3 +64,14 @@ func (f File) Answer(req backend.Request) (*backend.Response, *errcode.Error) {
 	}
 	return r, nil
 }
+
+// Announce is like Answer, for a file that is not open yet. It also calls req.BeforeOpen.
+func (f File) Announce(req backend.Request) (*backend.Response, *errcode.Error) {
+	r, e := f.Answer(req)
+	if e != nil || req.BeforeOpen == nil || req.DescribesOnly() {
+		return r, e
+	}
+	info := r.Info()
+	info.Size = f.Size
+	return r, req.BeforeOpen(info)
+}

@@ -115,6 +115,8 @@ func (b *fileBody) Read(p []byte) (int, error) {
 		err = b.checkUnchanged()
 	case isEnd(err):
 		err = b.wrongSize("less")
+	case errcode.IsMissing(err): // callers take that code for a file that was not opened
+		err = errcode.Errorf(errcode.Reset, "the server has removed the file while it was read")
 	case err != nil:
 	case b.at == b.end && b.end == b.file.Size:
 		err = b.checkEnd()

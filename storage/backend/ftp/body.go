@@ -80,7 +80,7 @@ func (b *body) begin(req backend.Request, restart bool) (*backend.Response, erro
 		}
 		b.undescribed = refusal
 	}
-	r, e := info.Answer(req)
+	r, e := info.Announce(req)
 	if e != nil {
 		return nil, e
 	}

@@ -2,7 +2,6 @@ package sftp
 
 import (
 	"context"
-	"errors"
 	"io"
 
 	"godwit/storage/backend/fileserver"
@@ -19,8 +18,10 @@ type body struct {
 	abort context.CancelFunc
 	// retain makes Close keep the file open for further ranges.
 	retain bool
-	// closed means that Stat has closed the file and given up the seat.
-	closed bool
+	// anySize means that the caller does not rely on the reported size.
+	anySize bool
+	// released means that Stat has given up the seat.
+	released bool
 	// err is the error that Read has returned.
 	err error
 }
@@ -44,34 +45,27 @@ func (b *body) confirmEarlyEnd() error {
 	r := b.reader
 	_, err := r.data(r.request(r.at, 1))
 	switch {
-	case isEnd(err):
+	case isEnd(err) && (r.ordered || b.anySize):
 		return io.EOF
+	case isEnd(err):
+		return b.confirmWithNewHandle()
 	case err == nil:
-		return errcode.Errorf(errcode.Reset, "the server reported the end of the file %d bytes early", b.info.Size-r.at)
+		return b.endedEarly(r.at)
 	}
 	return err
 }
 
+// endedEarly returns the error for a false end of the file at an offset.
+func (b *body) endedEarly(end int64) error {
+	return errcode.Errorf(errcode.Reset, "the server reported the end of the file %d bytes early", b.info.Size-end)
+}
+
 // Stat implements fileserver.FileStream.
 func (b *body) Stat() (fileserver.File, error) {
-	h := b.handle
-	if !b.closed {
-		found, err := h.describe(b.reader.allowing(openTimeout), b.reader.describeAfter())
-		doubtful := errors.Is(err, errCrowded) || (found == fileserver.UnknownFile && h.seat.refusedAmong.Load() > 0)
-		if !doubtful || !isEnd(b.err) {
-			return found, err
-		}
-		// A mailbox does not deliver the file again, so only the question is repeated. That needs a
-		// seat, for which nobody may wait who has one.
-		h.closeShared(b.ctx)
-		b.closed = true
+	if !b.reader.ordered {
+		return b.describeClosed()
 	}
-	var found attributes
-	err := h.seat.client.inSession(b.ctx, h.seat.link.account, func(r caller) (err error) {
-		found, err = r.stat(packetStat, h.path)
-		return err
-	})
-	return describeIfAllowed(found, err)
+	return b.handle.describe(b.reader.allowing(openTimeout), b.reader.describeAfter())
 }
 
 // Close implements io.Closer.
@@ -82,12 +76,14 @@ func (b *body) Close() error {
 	r.pooled = nil
 	r.rest = nil
 	healthy := r.ctx.Err() == nil && (b.err == nil || isEnd(b.err))
-	if !r.alone && r.ctx.Err() != nil && b.ctx.Err() == nil {
+	if r.ordered && !r.alone && r.ctx.Err() != nil && b.ctx.Err() == nil {
 		r.limitUsers(1) // the watchdog of the body has no patience for the files of other users
 	}
 	outstanding := r.outstanding()
 	switch {
-	case b.closed:
+	case b.released:
+	case !b.handle.isOpen:
+		b.handle.seat.release(r.ctx.Err() != nil)
 	case healthy && b.retain:
 		r.client.retain(b.ctx, b.handle)
 	case healthy && !r.alone && len(outstanding) == 0:

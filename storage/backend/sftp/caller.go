@@ -86,37 +86,21 @@ func statusOf(c *call, want byte) error {
 func (r caller) fallBack(c *call, err error) error {
 	users := max(c.users, int(r.users.Load()))
 	opens := c.kind == packetOpen || c.kind == packetOpendir
-	describes := c.kind == packetStat || c.kind == packetLstat || c.kind == packetFstat
 	transfers := c.kind == packetRead || c.kind == packetWrite || c.kind == packetReaddir
 	if users > 1 && isRefusal(err) {
 		r.refusedAmong.Store(int32(users))
 	}
-	var suspect bool
 	switch {
 	case users == 1:
-		// This server fails such requests anyway. In a shared session that would cost an attempt, and a
-		// mailbox may allow only one.
-		if describes && !r.ordered && isFailure(err) {
-			r.limitUsers(1)
-		}
 	case errors.Is(err, errStalled):
 		r.limitUsers(1) // one file may block all that follow it
 	case transfers && errors.Is(err, fs.ErrPermission):
 		return r.stopSharing()
-	case r.ordered:
-		suspect = opens && isFailure(err)
-	case errors.Is(err, errLost), errors.Is(err, errMalformed):
-		r.limitUsers(1)
-	case opens:
-		suspect = isRefusal(err) && !errors.Is(err, fs.ErrNotExist)
-	case describes, transfers:
-		suspect = isFailure(err)
+	case opens && isFailure(err):
+		r.limitUsers(users / 2)
+		return tooManyUsers()
 	}
-	if !suspect {
-		return err
-	}
-	r.limitUsers(users / 2)
-	return tooManyUsers()
+	return err
 }
 
 // tooManyUsers returns the error to report for errCrowded.

@@ -4,8 +4,9 @@
 // is opened and again after its last byte. A file ends where the server reports its end, regardless
 // of the reported size. Uploads are the work of [fileserver.Publisher].
 //
-// A large file has a session of its own. Listings, single requests and the small files of
-// [backend.WithSmallFile] share sessions, with fewer users each if the server does not cope.
+// A large file has a session of its own. On OpenSSH and ProFTPD, listings, single requests and the small files
+// of [backend.WithSmallFile] share sessions, with fewer users each if the server does not cope. Any other
+// server may deliver a file only once: a session has one user there, and an open file is never described.
 //
 // A server's host key must be pinned by the request or be in a known_hosts file. There is no option
 // to accept arbitrary keys.
@@ -111,25 +112,12 @@ func pathOf(u *url.URL) string { return strings.TrimPrefix(u.Path, "/~/") }
 // head describes a file without opening it, because some servers (mailboxes) let a file be opened
 // only once.
 func (c *Client) head(ctx context.Context, req backend.Request, file download) (*backend.Response, error) {
-	var found attributes
+	var info fileserver.File
 	err := c.inSession(ctx, file.account, func(r caller) (err error) {
-		if found, err = r.stat(packetStat, file.path); !isRefusal(err) || errors.Is(err, fs.ErrNotExist) {
-			return err
-		}
-		switch there, lookupErr := r.lookup(file.path, nil); {
-		case errors.Is(lookupErr, fs.ErrNotExist), optional(lookupErr) != nil:
-			return lookupErr
-		case lookupErr == nil && there.kind() != modeLink:
-			found = there
-			return nil
-		}
+		info, err = r.describePath(file.path)
 		return err
 	})
-	info := fileserver.UnknownFile
-	if err == nil {
-		info, err = describe(found)
-	}
-	if err != nil && (!isRefusal(err) || errors.Is(err, fs.ErrNotExist)) {
+	if err != nil {
 		return nil, err
 	}
 	r, e := info.Answer(req)
@@ -153,6 +141,8 @@ func (c *Client) get(ctx context.Context, req backend.Request, file download, ho
 		return nil, e
 	}
 	r.Exact = true
+	r.OpenOnce = !b.reader.ordered
+	b.anySize = req.Growing || req.HasChecksum
 	toEnd := info.ReadsToEnd(r)
 	end := r.Offset + r.Length
 	if toEnd {
@@ -161,7 +151,7 @@ func (c *Client) get(ctx context.Context, req backend.Request, file download, ho
 	if ahead := b.reader; !ahead.toEnd || ahead.horizon != end {
 		b.reader = newReader(ahead.caller, b.handle.file, r.Offset, end, toEnd)
 	}
-	if !b.reader.alone && info.Small() && !req.DescribesOnly() {
+	if b.reader.ordered && !b.reader.alone && info.Small() && !req.DescribesOnly() {
 		// The watchdog of the body would take the wait behind the files of other users for a stall.
 		b.reader.patience = c.transport.Config().StallTimeout
 		b.err = b.reader.load()
@@ -171,7 +161,7 @@ func (c *Client) get(ctx context.Context, req backend.Request, file download, ho
 		}
 	}
 	b.reader.patience = 0
-	b.retain = req.Retain && r.Ranges && !info.Small() && !req.DescribesOnly()
+	b.retain = b.retain || (req.Retain && r.Ranges && !info.Small() && !req.DescribesOnly())
 	if e := info.Deliver(ctx, c.transport, host, req, r, b); e != nil {
 		return nil, e
 	}
@@ -183,6 +173,7 @@ func (c *Client) get(ctx context.Context, req backend.Request, file download, ho
 func (c *Client) openBody(ctx context.Context, req backend.Request, file download) (*body, error) {
 	for h := c.takeRetained(file); h != nil; h = c.takeRetained(file) {
 		if b, err := h.newBody(ctx, content.UnknownSize); err == nil {
+			b.retain = req.DescribesOnly()
 			return b, nil
 		}
 	}
@@ -192,13 +183,21 @@ func (c *Client) openBody(ctx context.Context, req backend.Request, file downloa
 		u = useRead
 	}
 	h := &handle{path: file.path}
+	var declined *errcode.Error
 	var err error
 	h.seat, err = c.withSeat(ctx, file.account, u, func(r caller) (err error) {
-		h.file, err = r.ownHandle(r.start(openPacket(file.path, openRead)))
+		if r.ordered {
+			return h.open(r)
+		}
+		declined, err = h.openCarefully(r, req)
 		return err
 	})
 	if err != nil {
 		return nil, err
+	}
+	if declined != nil {
+		h.seat.release(false)
+		return nil, declined
 	}
 	if !small || !h.seat.ordered || req.Offset > 0 || req.Length != content.UnknownSize {
 		size = content.UnknownSize

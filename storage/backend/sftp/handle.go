@@ -2,7 +2,6 @@ package sftp
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"time"
 
@@ -25,6 +24,16 @@ type handle struct {
 	// file is the server's handle.
 	file string
 	path string
+	// isOpen is false before the file is opened, and after it was closed while the seat is kept.
+	isOpen bool
+	// described is what a server that is not ordered has reported before the file was opened.
+	described fileserver.File
+}
+
+func (h *handle) open(r caller) (err error) {
+	h.file, err = r.ownHandle(r.start(openPacket(h.path, openRead)))
+	h.isOpen = err == nil
+	return err
 }
 
 // download is the key under which open files are retained. Requests have the same key if they are
@@ -40,8 +49,12 @@ type download struct {
 func (h *handle) newBody(ctx context.Context, size int64) (*body, error) {
 	reading, abort := context.WithCancel(ctx)
 	r := caller{seat: h.seat, ctx: reading, patience: h.seat.link.account.patience()}
-	fstat := r.start(newPacket(packetFstat, h.file))
 	b := &body{reader: newReader(r, h.file, 0, max(size, 0), size >= 0), handle: h, ctx: ctx, abort: abort}
+	if !r.ordered {
+		b.info = h.described
+		return b, nil
+	}
+	fstat := r.start(newPacket(packetFstat, h.file))
 	b.reader.fill()
 	b.info, b.err = h.describe(r, fstat)
 	if b.err != nil {
@@ -54,7 +67,7 @@ func (h *handle) newBody(ctx context.Context, size int64) (*body, error) {
 // describe waits for an FSTAT of the file. Servers may refuse FSTAT, STAT or both.
 func (h *handle) describe(r caller, fstat *call) (fileserver.File, error) {
 	found, err := r.attributes(fstat)
-	if isRefusal(err) || errors.Is(err, errCrowded) { // a mailbox allows no further attempt
+	if isRefusal(err) {
 		found, err = r.stat(packetStat, h.path)
 	}
 	return describeIfAllowed(found, err)

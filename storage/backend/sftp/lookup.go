@@ -4,7 +4,25 @@ import (
 	"errors"
 	"io/fs"
 	"path"
+
+	"godwit/storage/backend/fileserver"
 )
+
+// describePath describes a file without opening it. The result is UnknownFile if the server allows no request
+// for that. The error is a refusal only if the file is missing.
+func (r caller) describePath(name string) (fileserver.File, error) {
+	found, err := r.stat(packetStat, name)
+	if isRefusal(err) && !errors.Is(err, fs.ErrNotExist) {
+		found, err = r.lookup(name, nil)
+		if err == nil && found.kind() == modeLink {
+			return fileserver.UnknownFile, nil
+		}
+	}
+	if errors.Is(err, fs.ErrNotExist) {
+		return fileserver.File{}, err
+	}
+	return describeIfAllowed(found, err)
+}
 
 // lookup queries a path with lstat, stat or a listing of its folder, whichever the server allows.
 // It follows a symbolic link unless the link is broken. The error is a refusal if the path is

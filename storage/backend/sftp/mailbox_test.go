@@ -5,10 +5,16 @@ import (
 	"context"
 	"net/http"
 	"os"
+	"path/filepath"
+	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 
+	"godwit/storage/backend"
 	"godwit/storage/backend/sftp/sftptest"
+	"godwit/transfer/errcode"
 )
 
 func TestDescribingDoesNotOpen(t *testing.T) {
@@ -81,5 +87,107 @@ func TestEarlyEndIsNotTheEnd(t *testing.T) {
 	defer r.Body.Close()
 	if n, err := new(bytes.Buffer).ReadFrom(r.Body); err == nil || r.Size != 100_000 {
 		t.Errorf("%d of %d bytes were delivered as the file", n, r.Size)
+	}
+}
+
+func TestMailboxDeliversEachFileOnce(t *testing.T) {
+	for name, mailbox := range map[string]*sftptest.Mailbox{
+		"refuses to describe an open file": {RefusesOpenFile: true},
+		"loses a file that is described":   {LosesOpenFile: true},
+		"one handle for each session":      {OneHandle: true},
+		"no sizes":                         {NoSizes: true},
+		"empties a file":                   {Empties: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withDistant(t, false, func(d *distant) {
+				t := d.t
+				d.client.Close()
+				d.ServeMailbox(mailbox)
+				names := d.put("f%d", 30)
+				d.succeed(each(names, d.getSmall)...)
+				large := pattern(backend.SmallFile + 1)
+				write(t, filepath.Join(d.dir, "large"), large)
+				d.succeed(d.get(t.Context(), "large", len(large), large))
+				for _, name := range append(names, "large") {
+					if n := mailbox.Opens(name); n != 1 {
+						t.Errorf("%s was opened %d times", name, n)
+					}
+				}
+			})
+		})
+	}
+}
+
+func TestRequestsOfDownload(t *testing.T) {
+	for openSSH, want := range map[bool]string{
+		true:  "open fstat read read fstat close",
+		false: "stat open read read close stat",
+	} {
+		withDistant(t, openSSH, func(d *distant) {
+			var mu sync.Mutex
+			var requests []string
+			d.refuse = func(r sftptest.Request) sftptest.Status {
+				mu.Lock()
+				defer mu.Unlock()
+				requests = append(requests, r.Type)
+				return sftptest.OK
+			}
+			d.succeed(d.getSmall(d.put("f%d", 1)[0]))
+			time.Sleep(rtt) // nobody waits for the close
+			mu.Lock()
+			defer mu.Unlock()
+			if got := strings.Join(requests, " "); got != want {
+				t.Errorf("got %s, want %s", got, want)
+			}
+		})
+	}
+}
+
+func TestEarlyEndNeedsASecondHandle(t *testing.T) {
+	const size, end = 100_000, 32 << 10
+	for name, c := range map[string]struct {
+		// cutOpens is for how many opens the file ends early.
+		cutOpens int32
+		mailbox  bool
+		want     errcode.Code
+	}{
+		"the reported size is too large": {cutOpens: 2},
+		"the first handle was given up":  {cutOpens: 1, want: errcode.Reset},
+		"the file is gone afterwards":    {cutOpens: 2, mailbox: true, want: errcode.SizeShort},
+	} {
+		withDistant(t, false, func(d *distant) {
+			if c.mailbox {
+				d.client.Close()
+				d.ServeMailbox(&sftptest.Mailbox{})
+			}
+			var opens atomic.Int32
+			d.refuse = func(r sftptest.Request) sftptest.Status {
+				if r.Type == "open" {
+					opens.Add(1)
+				}
+				if r.Type == "read" && r.Offset >= end && opens.Load() <= c.cutOpens {
+					return sftptest.EOF
+				}
+				return sftptest.OK
+			}
+			write(t, filepath.Join(d.dir, "f"), pattern(size))
+			err := d.get(d.t.Context(), "f", size, pattern(size)[:end])
+			if (err == nil) != (c.want == "") || (err != nil && !errcode.Has(err, c.want)) {
+				t.Errorf("%s: got %v", name, err)
+			}
+		})
+	}
+}
+
+func TestFileThatIsRemovedWhileItIsReadIsNotMissing(t *testing.T) {
+	for _, openSSH := range []bool{false, true} {
+		withDistant(t, openSSH, func(d *distant) {
+			d.refuse = func(r sftptest.Request) sftptest.Status {
+				return map[string]sftptest.Status{"read": sftptest.NoSuchFile}[r.Type]
+			}
+			if err := d.getSmall(d.put("f%d", 1)[0]); !errcode.Has(err, errcode.Reset) {
+				t.Errorf("got %v", err)
+			}
+		})
 	}
 }

@@ -50,8 +50,6 @@ type mux struct {
 	lastID  uint32
 	// responses counts the responses.
 	responses uint64
-	// handles holds the open handles.
-	handles map[string]bool
 	// err is why the channel has ended.
 	err error
 }
@@ -129,7 +127,7 @@ func readHeader(r io.Reader) (kind byte, id uint32, size int, err error) {
 
 // newMux returns a mux for a channel after its handshake. Its goroutines end with the channel.
 func newMux(requests *bufio.Writer, responses io.Reader, block, maxSent int) *mux {
-	m := &mux{block: block, maxSent: maxSent, handles: map[string]bool{}}
+	m := &mux{block: block, maxSent: maxSent}
 	m.sendable.L = &m.mu
 	m.buffers.New = func() any { return new(make([]byte, block+headroom)) }
 	run := func(loop func() error) {
@@ -167,9 +165,6 @@ func (m *mux) enqueue(c *call) {
 		c.err = m.err
 		close(c.done)
 		return
-	}
-	if c.kind == packetClose {
-		delete(m.handles, string(c.request[headerSize+4:]))
 	}
 	m.lastID++
 	c.id = m.lastID
@@ -259,16 +254,6 @@ func (m *mux) deliver(id uint32, kind byte, content cryptobyte.String, pooled *[
 	i := slices.IndexFunc(m.pending[:m.sent], func(c *call) bool { return c.id == id })
 	if i < 0 || (m.pending[i].kind == packetRead && len(content) > m.block+headroom) {
 		return errMalformed
-	}
-	var handle string
-	in := content
-	if kind == packetHandle && readString(&in, &handle) {
-		// A server that can have only one open file may use its handle again. Further responses
-		// would then be about the wrong file.
-		if m.handles[handle] {
-			return errLost
-		}
-		m.handles[handle] = true
 	}
 	c := m.pending[i]
 	c.response = kind

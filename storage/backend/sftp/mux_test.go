@@ -103,23 +103,6 @@ func TestCanceledRequestIsNotSent(t *testing.T) {
 	})
 }
 
-func TestHandleThatIsGivenTwice(t *testing.T) {
-	withScript(t, 3, func(s *script) {
-		var last *call
-		for range 3 {
-			last = s.start(s.t.Context())
-		}
-		first := s.take()
-		second := s.take()
-		s.take()
-		s.respond(first, packetHandle, "0")
-		s.respond(second, packetHandle, "0")
-		if err := s.await(s.t.Context(), last, time.Minute); !errors.Is(err, errLost) {
-			s.t.Errorf("the session continues: %v", err)
-		}
-	})
-}
-
 // pieces is a connection that sends each write in two messages, and pauses between them.
 type pieces struct{ sent chan string }
 
@@ -167,7 +150,7 @@ func FuzzResponses(f *testing.F) {
 		if _, err := handshake(bufio.NewWriter(io.Discard), responses); err != nil {
 			return
 		}
-		m := &mux{block: smallBlock, maxSent: 2, handles: map[string]bool{}}
+		m := &mux{block: smallBlock, maxSent: 2}
 		m.buffers.New = func() any { return new(make([]byte, smallBlock+headroom)) }
 		s := &seat{session: &session{mux: m, ordered: true}}
 		s.users.Store(1)

@@ -21,12 +21,10 @@ const (
 	maxShared = 8
 	// maxIdle is how many sessions without users are kept for an account.
 	maxIdle = 16
-	// maxUsers is how many users share a session of an ordered server, and maxUsersUnknown one of any other.
-	maxUsers        = 64
-	maxUsersUnknown = 8
+	// maxUsers is how many users share a session of an ordered server. Sessions of other servers have one user.
+	maxUsers = 64
 	// Another session is opened when each has this many users. A server may execute the requests of a
-	// session one at a time, which matters if they are slow: if it flushes files, or may be in front of
-	// an object store.
+	// session one at a time, which matters if they are slow, as flushes are.
 	spreadFast = 32
 	spreadSlow = 4
 	// limitMemory is how long a limit applies after a server has shown it.
@@ -152,6 +150,8 @@ func (g *group) choose(u use, most limits) (s *session, open bool) {
 	switch {
 	case users == 0:
 		return s, false
+	case !s.ordered:
+		return nil, mayOpen || (u == useAlone && shared == 1)
 	case u == useRepeat, u == useAlone && !mayOpen && shared > 1:
 		if s.repeating {
 			return nil, mayOpen
@@ -162,15 +162,11 @@ func (g *group) choose(u use, most limits) (s *session, open bool) {
 	case u == useList:
 		mayOpen = mayOpen && shared+g.openingShared < maxSessions // a listing is not worth another login
 	}
-	room := maxUsersUnknown
-	if s.ordered {
-		room = maxUsers
-	}
-	if users >= min(room, most.users) {
+	if users >= most.users {
 		return nil, mayOpen
 	}
 	spread := spreadSlow
-	if s.ordered && u == useRead {
+	if u == useRead {
 		spread = spreadFast
 	}
 	if users >= spread && u != useList && mayOpen && g.openingShared == 0 {

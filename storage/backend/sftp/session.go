@@ -83,7 +83,8 @@ type session struct {
 	openSSH bool
 	// ordered is set if the server is known to execute one request after the other. A request may then
 	// be sent before those that it must follow have their responses. The protocol promises that too, for
-	// the requests on one file, but servers break the promise.
+	// the requests on one file, but servers break the promise. All other servers are treated as possible
+	// mailboxes; see careful.go.
 	ordered bool
 	// dismissed is the last CLOSE whose response was not awaited, or nil.
 	dismissed atomic.Pointer[call]
@@ -262,7 +263,7 @@ func (s *session) open() (err error) {
 	if s.openSSH {
 		block = largeBlock
 	}
-	// An unknown server gets no more requests at a time for many files than for one.
+	// An unknown server gets no more requests at a time than fill the window.
 	maxSent := depthFor(block)
 	if s.ordered {
 		maxSent = math.MaxInt

@@ -161,8 +161,8 @@ func TestCostOfSmallDownloads(t *testing.T) {
 		d.costs(2, 32*6, func() { d.succeed(each(names, d.getSmall)...) })
 	})
 	withDistant(t, false, func(d *distant) {
-		names := d.put("f%d", 4)
-		d.costs(5, 4*6, func() { d.succeed(each(names, d.getSmall)...) })
+		name := d.put("f%d", 1)[0]
+		d.costs(6, 6, func() { d.succeed(d.getSmall(name)) })
 	})
 }
 
@@ -335,11 +335,11 @@ func TestFileThatBlocksItsSession(t *testing.T) {
 }
 
 func TestLargeFileOutwaitsOtherUsers(t *testing.T) {
-	withDistant(t, false, func(d *distant) {
+	withDistant(t, true, func(d *distant) {
 		d.MaxConnections.Store(1)
 		content := pattern(backend.SmallFile + 1)
 		write(d.t, filepath.Join(d.dir, "large"), content)
-		for range 9 { // the last one finds that there can be no third session
+		for range 65 { // the last one finds that there can be no third session
 			slow, err := d.client.Open(backend.WithSmallFile(d.t.Context(), 1), d.at("large").Request())
 			d.succeed(err)
 			d.t.Cleanup(func() { _ = slow.Body.Close() })
@@ -348,7 +348,7 @@ func TestLargeFileOutwaitsOtherUsers(t *testing.T) {
 	})
 }
 
-func TestMailboxInSharedSession(t *testing.T) {
+func TestDeliveredFileIsNotDescribed(t *testing.T) {
 	for _, status := range []sftptest.Status{sftptest.NoSuchFile, sftptest.Failure} {
 		testMailbox(t, status)
 	}

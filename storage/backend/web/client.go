@@ -168,6 +168,10 @@ func (c *Client) follow(ctx context.Context, req *backend.Request, h hop) (*back
 		}
 		if !network.IsRedirect(status) && !leadsOn(status, x.Response.Header) {
 			r, e := c.accept(req, &h, x, resourceOf(requested, h.url))
+			if e != nil && errcode.IsMissing(e) && x.Resent() && h.method == http.MethodGet {
+				// The first request may have taken a file that the server delivers only once.
+				e = network.OpenError(errcode.Errorf(errcode.Reset, "the connection was lost, and the repeated request has found no file"), h.url)
+			}
 			return c.orEarlierMirror(ctx, req, h, r, e)
 		}
 		x.Discard()

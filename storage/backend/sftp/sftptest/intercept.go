@@ -15,7 +15,7 @@ type Request struct {
 	Type string
 	// Path is the first path in the request, or the path of its handle.
 	Path string
-	// Offset and Data are those of a write.
+	// Offset is that of a read or a write, and Data that of a write.
 	Offset int64
 	Data   []byte
 	// Writes reports that an open asks for writing, or that the handle was opened for it.
@@ -47,6 +47,7 @@ func (s *Server) Intercept(intercept Interceptor) { s.interceptor.Store(&interce
 const (
 	typeInit, typeOpen, typeExtended = 1, 3, 200
 	typeStatus, typeHandle           = 101, 102
+	typeName, typeAttrs              = 104, 105
 	flagWrite                        = 2
 )
 
@@ -72,6 +73,7 @@ var requestNames = map[byte]string{
 // relay passes requests to the server and responses back, until either side ends.
 func (s *Server) relay(client, server io.ReadWriter) {
 	handles := map[string]Request{}
+	mailbox := &mailboxSession{Mailbox: s.mailbox.Load(), dir: s.dir, downloads: map[string]bool{}}
 	for {
 		packet := readPacket(client)
 		if len(packet) < 5 {
@@ -90,7 +92,13 @@ func (s *Server) relay(client, server io.ReadWriter) {
 			r := parse(packet, handles)
 			status := cmp.Or(Status(s.HandleRefusal.Load()), Failure)
 			if most := int(s.MaxHandles.Load()); most == 0 || len(handles) < most || (r.Type != "open" && r.Type != "opendir") {
+				status = mailbox.refusal(r)
+			}
+			if status == OK {
 				status = s.decide(r, forward)
+			}
+			if response != nil {
+				mailbox.served(r, response)
 			}
 			if r.Type == "close" {
 				handle, _ := cutString(packet[5:])
@@ -149,7 +157,7 @@ func parse(packet []byte, handles map[string]Request) Request {
 		r.Path = handles[first].Path
 		r.Writes = handles[first].Writes
 	}
-	if r.Type == "write" && len(rest) >= 12 {
+	if (r.Type == "write" || r.Type == "read") && len(rest) >= 12 {
 		r.Offset = int64(binary.BigEndian.Uint64(rest))
 		r.Data = rest[12:]
 	}

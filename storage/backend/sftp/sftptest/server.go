@@ -52,6 +52,7 @@ type Server struct {
 	HandleRefusal atomic.Uint32
 
 	interceptor atomic.Pointer[Interceptor]
+	mailbox     atomic.Pointer[Mailbox]
 
 	dir      string
 	config   *ssh.ServerConfig

@@ -1,0 +1,39 @@
+package transfer
+
+import (
+	"net/http"
+	"slices"
+
+	"godwit/transfer/errcode"
+	"godwit/transfer/place"
+)
+
+// MayHaveOpened reports whether a request for content, which has ended with err or nil, may have opened the
+// file. A server that fails without a refusal may still count the file as delivered.
+func MayHaveOpened(source place.Scheme, err *errcode.Error) bool {
+	if err == nil {
+		return true
+	}
+	return !source.IsStore() && err.Status < http.StatusBadRequest && !errcode.IsMissing(err)
+}
+
+// SourceOpened reports whether the transfer may have opened its source.
+func (s *State) SourceOpened() bool {
+	source := place.ShownLocation(s.Spec.Source.URL())
+	opened := func(a Attempt) bool { return a.URL == source && MayHaveOpened(s.Spec.Source.Scheme(), a.Err) }
+	return s.HighWater > 0 || s.Done() > 0 || slices.ContainsFunc(s.History, opened)
+}
+
+// explainLoss says so if a file that is missing on a file server was there for an earlier attempt. It returns
+// other errors unchanged.
+func (s *State) explainLoss(err *errcode.Error) *errcode.Error {
+	if err.Code != errcode.SourceMissing || !s.Spec.Source.Scheme().ReadsUnchecked() || !s.SourceOpened() {
+		return err
+	}
+	explained := *err
+	explained.Message = "the file has disappeared after godwit began to read it; the server may deliver a file only once"
+	if s.Err != nil && s.Err.Code != errcode.SourceMissing {
+		explained.Message += " (the attempt before: " + s.Err.Message + ")"
+	}
+	return &explained
+}
