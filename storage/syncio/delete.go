@@ -49,7 +49,7 @@ func (p *page) removeIfEmpty(ctx context.Context, folder string) {
 		}
 	}
 	if x := p.destination; !x.scheme.HasBuckets() || x.keepsFolders(ctx) {
-		x.removeEmpty(ctx, folder+"/")
+		_ = x.removeEmpty(ctx, folder+"/")
 	}
 }
 
@@ -60,8 +60,9 @@ func (x *end) keepsFolders(ctx context.Context) bool {
 }
 
 // removeEmpty tries to remove a folder if it is empty. Its path ends in a slash, or is "" for the end itself.
-// In a bucket it also removes an object that only marks the folder.
-func (x *end) removeEmpty(ctx context.Context, folder string) {
+// In a bucket it also removes an object that only marks the folder. It returns the error of a file server that may hide files
+// in the folder, and otherwise nil.
+func (x *end) removeEmpty(ctx context.Context, folder string) (hidden *errcode.Error) {
 	at := x.at(folder)
 	at.Place = place.Of(strings.TrimSuffix(at.URL(), "/"))
 	switch remover, removes := x.backend.(backend.FolderRemover); {
@@ -76,10 +77,14 @@ func (x *end) removeEmpty(ctx context.Context, folder string) {
 		}
 	case removes && !x.scheme.IsStore():
 		// Some servers remove folders together with their content.
-		if empty, _ := x.isEmpty(ctx, x.at(folder)); empty {
-			_ = remover.RemoveFolder(ctx, at)
+		if empty, _ := x.isEmpty(ctx, x.at(folder)); !empty {
+			break
+		}
+		if err := remover.RemoveFolder(ctx, at); errcode.Has(err, errcode.ListHidden) {
+			return backend.AsError(err)
 		}
 	}
+	return nil
 }
 
 func (t *task) delete(ctx context.Context) error {

@@ -13,6 +13,7 @@ import (
 	"godwit/storage/filemove"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
+	"godwit/transfer/syncs"
 )
 
 // This file deals with the folders of a move.
@@ -84,11 +85,11 @@ func (s *Syncer) isEmptied(err *errcode.Error) bool {
 
 // RemoveSourceFolders removes the empty folders of the source, if the sync does that. With a filter those
 // are only the folders of the removed files, and not the source itself. A folder that stays does no harm,
-// so errors are ignored.
-func (s *Syncer) RemoveSourceFolders(ctx context.Context, guard func(context.Context) error, removed iter.Seq[string]) {
+// so errors are ignored. If the server may hide files that the move selects, it returns a gap for their folder.
+func (s *Syncer) RemoveSourceFolders(ctx context.Context, guard func(context.Context) error, removed iter.Seq[string]) []syncs.Gap {
 	x := s.source
 	if !s.rules.RemoveSourceDirs {
-		return
+		return nil
 	}
 	p := s.newPage(nil, Hooks{Guard: guard})
 	ctx = p.fenced(ctx)
@@ -105,8 +106,11 @@ func (s *Syncer) RemoveSourceFolders(ctx context.Context, guard func(context.Con
 	}
 	for _, folder := range slices.Backward(slices.Sorted(maps.Keys(folders))) {
 		if cmp.Or(ctx.Err(), p.guard(ctx)) != nil {
-			return
+			break
 		}
-		x.removeEmpty(ctx, folder)
+		if hidden := x.removeEmpty(ctx, folder); hidden != nil && s.rules.Filter.SelectsDotFiles(folder) {
+			return []syncs.Gap{{Folder: folder, Err: hidden}} // the same holds for all other folders
+		}
 	}
+	return nil
 }

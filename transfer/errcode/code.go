@@ -171,6 +171,7 @@ const (
 
 	ListFailed   Code = "list.failed"
 	ListDenied   Code = "list.denied"
+	ListHidden   Code = "list.hidden"
 	ListName     Code = "list.name"
 	ListUnsorted Code = "list.unsorted"
 	NotFolder    Code = "list.not_folder"

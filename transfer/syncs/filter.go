@@ -86,6 +86,10 @@ func (s *Selection) SelectsPath(path string) bool {
 	return s.matches(path)
 }
 
+// SelectsDotFiles reports whether the patterns select a file in a folder whatever follows the dot with which its
+// name begins. Some servers do not list such files. The folder ends in a slash, or is "" for the root.
+func (s *Selection) SelectsDotFiles(folder string) bool { return s.SelectsPath(folder + ".-") }
+
 // lists reports whether Files has exactly this path.
 func (f *Filter) lists(path string) bool {
 	_, found := slices.BinarySearch(f.Files, path)

@@ -95,7 +95,7 @@ func (w *worker) finishFolders(ctx context.Context, c *syncs.FinishFolders) sync
 	gaps := syncer.CopyFolders(ctx, w.cfg.Guard, c.Prune)
 	gaps = append(gaps, syncer.FinishFolders(ctx, w.cfg.Guard)...)
 	if len(gaps) == 0 {
-		syncer.RemoveSourceFolders(ctx, w.cfg.Guard, w.removedPaths(ctx, c.Done))
+		gaps = syncer.RemoveSourceFolders(ctx, w.cfg.Guard, w.removedPaths(ctx, c.Done))
 	}
 	return syncs.FoldersFinished{Gaps: gaps}
 }

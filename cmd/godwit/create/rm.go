@@ -81,6 +81,8 @@ type removalTarget struct {
 	stays bool
 	// entries is the number of its entries in the plan.
 	entries int
+	// excused is the last folder that stays because its server hides files, or "".
+	excused string
 }
 
 func (c *command) rm(ctx context.Context, args []string) error {
@@ -357,6 +359,9 @@ func (r *removal) report(t *removalTarget, entries []*pb.Entry, verb string, tot
 }
 
 func (r *removal) fail(t *removalTarget, entry *pb.Entry) {
+	if r.excusesFolder(t, entry) {
+		return
+	}
 	r.failures++
 	r.App.PrintEntryError(t.located(entry))
 }

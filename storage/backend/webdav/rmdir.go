@@ -34,7 +34,7 @@ func (c *Client) removeFolder(ctx context.Context, at backend.Location) error {
 	}
 	listed, err := c.listsProbe(ctx, at)
 	if err == nil && !listed {
-		err = errcode.Errorf(errcode.ListFailed, "the server hides names that begin with a dot, so the folder may not be empty")
+		err = errcode.Errorf(errcode.ListHidden, "the server does not list names that begin with a dot, so the folder may still have such files, and stays")
 	}
 	if err != nil {
 		_ = c.delete(ctx, probe) // the first error matters
