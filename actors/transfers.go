@@ -28,9 +28,9 @@ func (s *System) Replace(ctx context.Context, spec request.Spec, start bool) (*r
 	return s.intake.Replace(ctx, spec, start)
 }
 
-// FindResult returns the completed download whose result is what spec would fetch now, or nil. See
+// FindResult finds the completed transfer whose result is what spec would copy now. See
 // [intake.Intake.FindResult].
-func (s *System) FindResult(ctx context.Context, spec request.Spec, adopt bool) (*record.Snapshot, error) {
+func (s *System) FindResult(ctx context.Context, spec request.Spec, adopt bool) (FoundResult, error) {
 	return s.intake.FindResult(ctx, spec, adopt)
 }
 

@@ -10,6 +10,7 @@ import (
 	"godwit/actors/internal/groupactor"
 	"godwit/actors/internal/index"
 	"godwit/actors/internal/inspect"
+	"godwit/actors/internal/intake"
 	"godwit/actors/internal/job"
 	"godwit/actors/internal/lists"
 	"godwit/actors/internal/ownership"
@@ -36,6 +37,8 @@ type (
 	Summary = lists.Summary
 	// Inspected describes the content at the source of a download.
 	Inspected = inspect.Inspected
+	// FoundResult is the result of [System.FindResult].
+	FoundResult = intake.Result
 	// NodeStatus describes a member and its work.
 	NodeStatus = admin.NodeStatus
 	// Access has the rules for the files, objects and servers that transfers and tasks may name.

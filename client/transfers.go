@@ -169,14 +169,20 @@ func (c *Client) Inspect(ctx context.Context, req *pb.InspectSourceRequest) (*pb
 	return call[*pb.InspectSourceResponse](ctx, c, operation{name: "inspect source", noTimeout: true}, req)
 }
 
-// FindResult returns the completed download whose result is at the destination of t and matches the
-// current content of the source. It returns nil if the content must be downloaded. If adopt is
+// FindResult returns the completed transfer whose result is at the destination of t and matches the
+// current content of the source. It returns nil if the content must be copied. If adopt is
 // true, a destination without a recorded download is accepted if it has the size of the source and
 // is not older.
 func (c *Client) FindResult(ctx context.Context, t *pb.Transfer, adopt bool) (*pb.Transfer, error) {
-	op := operation{name: "find result", id: t.GetId(), noTimeout: true}
-	res, err := call[*pb.FindResultResponse](ctx, c, op, &pb.FindResultRequest{Transfer: t, Adopt: adopt})
+	res, err := c.CompareResult(ctx, &pb.FindResultRequest{Transfer: t, Adopt: adopt})
 	return res.GetTransfer(), err
+}
+
+// CompareResult is like FindResult, but returns the whole response, which also tells whether the source
+// of an unfinished upload has changed.
+func (c *Client) CompareResult(ctx context.Context, req *pb.FindResultRequest) (*pb.FindResultResponse, error) {
+	op := operation{name: "find result", id: req.GetTransfer().GetId(), noTimeout: true}
+	return call[*pb.FindResultResponse](ctx, c, op, req)
 }
 
 // Explain returns a transfer and sentences that explain its state. If the transfer is not running,

@@ -6,6 +6,7 @@ import (
 	"godwit/transfer/content"
 	"godwit/transfer/current"
 	"godwit/transfer/parts"
+	"godwit/transfer/request"
 )
 
 // FindResult marks a new transfer as completed, because its result already exists at the
@@ -26,18 +27,25 @@ func (s *State) FindResult(there current.Destination, response content.Response,
 	}
 }
 
-// Remembered describes the result of a completed download. It returns nil if the transfer has
+// Remembered describes the result of a completed transfer. It returns nil if a download has
 // kept an existing destination without asking the source.
 func (s *State) Remembered() *current.Remembered {
-	if s.Phase != PhaseCompleted || (s.Skipped && (s.Gen.Stored == "" || s.Gen.Validator.Empty())) {
+	var r *current.Remembered
+	switch {
+	case s.Phase != PhaseCompleted:
 		return nil
-	}
-	r := &current.Remembered{
-		Source:   current.Source{Validator: s.Gen.Validator, URL: s.Response.ActualURL, Size: s.Done()},
-		Stored:   s.Gen.Stored,
-		Token:    s.Gen.Token,
-		Finished: s.Finished,
-		Adopted:  s.Skipped,
+	case s.Spec.Direction == request.Upload:
+		r = s.rememberedUpload()
+	case s.Skipped && (s.Gen.Stored == "" || s.Gen.Validator.Empty()):
+		return nil
+	default:
+		r = &current.Remembered{
+			Source:   current.Source{Validator: s.Gen.Validator, URL: s.Response.ActualURL, Size: s.Done()},
+			Stored:   s.Gen.Stored,
+			Token:    s.Gen.Token,
+			Finished: s.Finished,
+			Adopted:  s.Skipped,
+		}
 	}
 	if s.HasCRC64 {
 		r.Checksums = append(r.Checksums, content.CRC64Checksum(s.CRC64))

@@ -417,8 +417,8 @@ func (p *trip) startDestination() string {
 		return "sftp://" + sftptest.User + ":" + sftptest.Password + "@" + server.Addr + "/~/"
 	case "ftp":
 		return "ftp://" + ftptest.User + ":" + ftptest.Password + "@" + ftptest.New(p.T, p.to).Addr + "/"
-	case "webdav":
-		return "webdav://" + p.serve(p.T, &webdav.Handler{FileSystem: webdav.Dir(p.to), LockSystem: webdav.NewMemLS()}) + "/"
+	case "webdav", "http":
+		return p.destination + "://" + p.serve(p.T, &webdav.Handler{FileSystem: webdav.Dir(p.to), LockSystem: webdav.NewMemLS()}) + "/"
 	}
 	return p.to + "/"
 }

@@ -147,6 +147,8 @@ type route struct {
 	command, backend string
 	size             int
 	byRemote         bool
+	// byService means that the command has --server.
+	byService bool
 	// destination is the kind of server that receives the file, or "" for a folder.
 	destination string
 }
@@ -162,6 +164,9 @@ func (r route) String() string {
 	}
 	if r.destination != "" {
 		naming += "-to-" + r.destination
+	}
+	if r.byService {
+		naming += "-service"
 	}
 	return strings.Join([]string{r.command, size, r.backend, naming}, "-")
 }
@@ -195,7 +200,23 @@ func (f *fault) routes(all bool, shift int) (routes []route) {
 			}
 		}
 	}
-	return append(routes, routesToServers(all, shift)...)
+	return withService(append(routes, routesToServers(all, shift)...), all, shift)
+}
+
+// withService adds --server to a copy of each route with a small file. Unless all is set, it adds --server
+// to one of the routes instead.
+func withService(routes []route, all bool, shift int) []route {
+	if !all {
+		routes[shift%len(routes)].byService = true
+		return routes
+	}
+	for _, r := range routes {
+		if r.command != "warm" && r.size == routeSizes[0] {
+			r.byService = true
+			routes = append(routes, r)
+		}
+	}
+	return routes
 }
 
 // routesToServers returns the routes from a web server to other servers; unless all is set, only two.
@@ -235,8 +256,9 @@ func TestRoutes(t *testing.T) {
 	// Trips mostly wait, so more of them run at a time than t.Parallel allows.
 	var trips errgroup.Group
 	trips.SetLimit(24)
+	all := os.Getenv("GODWIT_TEST_LONG") != ""
 	for i, f := range faults {
-		for _, r := range f.routes(os.Getenv("GODWIT_TEST_LONG") != "", i) {
+		for _, r := range f.routes(all, i) {
 			trips.Go(func() error {
 				t.Run(fmt.Sprint(f.name, "/", r), func(t *testing.T) {
 					if f.trouble == forbidden && r.backend == "folder" && os.Geteuid() == 0 {
@@ -244,6 +266,14 @@ func TestRoutes(t *testing.T) {
 					}
 					world.trip(t, &f, r).check()
 				})
+				return nil
+			})
+		}
+	}
+	for i, c := range changes {
+		for _, r := range c.routes(all, i) {
+			trips.Go(func() error {
+				t.Run(fmt.Sprint("repeated/", c.name, "/", r), func(t *testing.T) { world.repeat(t, &c, r) })
 				return nil
 			})
 		}

@@ -44,9 +44,11 @@ type trip struct {
 	url, source string
 	// target is the destination as the command names it, with a trailing slash.
 	target string
-	// server is the URL of the service of a warm set.
+	// server is the URL of the service, or "".
 	server string
 	hasSet bool
+	// modified is the time of the first version of a repeated command's source.
+	modified time.Time
 
 	// later reports that the source has the new version.
 	later   atomic.Bool
@@ -69,7 +71,7 @@ func (w *routeWorld) trip(t *testing.T, f *fault, r route) *trip {
 	url, login, flags := p.startSource()
 	p.url = url
 	p.target = p.startDestination()
-	if r.command == "warm" {
+	if r.command == "warm" || r.byService {
 		p.server = serveHere(t, root, "--known-hosts", w.knownHosts())
 	}
 	if !r.byRemote {
@@ -120,6 +122,17 @@ var printedCode = regexp.MustCompile(`"code": ?"([a-z_]+\.[a-z_]+)"|\[([a-z_]+\.
 // setback matches the warning of a sync that waits and tries again. Its code is not the outcome.
 var setback = regexp.MustCompile(`(?m)^godwit: warning: .* will be retried: .*$`)
 
+// codeOfCommand returns the error code of a command, or "" if it has succeeded.
+func codeOfCommand(exit int, output string) errcode.Code {
+	if exit == 0 {
+		return ""
+	}
+	if m := printedCode.FindStringSubmatch(setback.ReplaceAllString(output, "")); m != nil {
+		return errcode.Code(m[1] + m[2])
+	}
+	return errcode.Code(fmt.Sprint("exit code ", exit))
+}
+
 // copy runs the command of the route once.
 func (p *trip) copy() (outcome, string) {
 	from := p.source + routeFile
@@ -140,12 +153,8 @@ func (p *trip) copy() (outcome, string) {
 	case "warm":
 		exit, output = p.warm()
 	}
-	got := outcome{file: p.result()}
+	got := outcome{codeOfCommand(exit, output), p.result()}
 	if exit != 0 {
-		got.code = errcode.Code(fmt.Sprint("exit code ", exit))
-		if m := printedCode.FindStringSubmatch(setback.ReplaceAllString(output, "")); m != nil {
-			got.code = errcode.Code(m[1] + m[2])
-		}
 		// The trouble of one file must not end a sync. The hub refuses whole repositories.
 		if p.command == "sync" && exit != 7 && got.code != errcode.HubDenied {
 			p.Errorf("the sync has ended with exit code %d", exit)

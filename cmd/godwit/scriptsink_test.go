@@ -31,13 +31,22 @@ func startSink(env *testscript.Env) {
 	env.Setenv("SINK", server.URL)
 }
 
-// ServeHTTP stores the body of a request, if it has one, and responds with its size.
+// ServeHTTP stores the body of a request, if it has one, and responds with its size. It serves what it has
+// stored, except below /hidden/.
 func (s *sink) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	if r.Method == http.MethodOptions || r.Method == http.MethodHead {
+	file := filepath.Join(s.folder, path.Clean("/"+r.URL.Path))
+	reads := r.Method == http.MethodGet || r.Method == http.MethodHead
+	switch {
+	case r.Method == http.MethodOptions:
+		return
+	case reads && path.Dir(r.URL.Path) == "/hidden":
+		w.WriteHeader(http.StatusMethodNotAllowed)
+		return
+	case reads:
+		http.ServeFile(w, r, file)
 		return
 	}
 	body, err := io.ReadAll(r.Body)
-	file := filepath.Join(s.folder, path.Clean("/"+r.URL.Path))
 	if err == nil {
 		err = os.MkdirAll(filepath.Dir(file), 0o700)
 	}

@@ -32,8 +32,8 @@ type Engine interface {
 	Summary(ctx context.Context) (actors.Summary, error)
 	// Inspect requests information about the source of a download.
 	Inspect(ctx context.Context, spec request.Spec, known content.Validator, read int64) (actors.Inspected, error)
-	// FindResult returns the completed download whose result is current, or nil.
-	FindResult(ctx context.Context, spec request.Spec, adopt bool) (*record.Snapshot, error)
+	// FindResult finds the completed transfer whose result is current.
+	FindResult(ctx context.Context, spec request.Spec, adopt bool) (actors.FoundResult, error)
 	// Explain returns a transfer, together with sentences that explain why it is not running.
 	Explain(ctx context.Context, id string) (*record.Snapshot, []string, error)
 	// Describe describes the content of a download. It waits for the source's response.

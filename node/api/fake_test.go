@@ -76,8 +76,8 @@ func (f *fakeEngine) Inspect(_ context.Context, _ request.Spec, known content.Va
 	return actors.Inspected{Name: "x.iso", Size: 10, Unchanged: known.ETag == `"v1"`, Content: content[:min(read, 10)]}, f.err
 }
 
-func (f *fakeEngine) FindResult(context.Context, request.Spec, bool) (*record.Snapshot, error) {
-	return nil, f.err
+func (f *fakeEngine) FindResult(context.Context, request.Spec, bool) (actors.FoundResult, error) {
+	return actors.FoundResult{}, f.err
 }
 
 func (f *fakeEngine) Replace(ctx context.Context, spec request.Spec, start bool) (*record.Snapshot, error) {

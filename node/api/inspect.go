@@ -77,23 +77,16 @@ func (s *service) FindResult(ctx context.Context, req *connect.Request[pb.FindRe
 	if e != nil {
 		return nil, e
 	}
-	if w.Direction != request.Download {
-		return nil, &errcode.Error{
-			Code:    errcode.Enum,
-			Field:   "transfer.direction",
-			Message: "only a download has a result to compare",
-		}
-	}
-	snap, err := s.engine.FindResult(ctx, w.Spec, req.Msg.GetAdopt())
+	found, err := s.engine.FindResult(ctx, w.Spec, req.Msg.GetAdopt())
 	if errors.As(err, &e) {
 		err = translate.WithField(e, "transfer.")
 	}
 	if err != nil {
 		return nil, err
 	}
-	out := &pb.FindResultResponse{}
-	if snap != nil {
-		out.Transfer = translate.ToMessage(snap)
+	out := &pb.FindResultResponse{SourceChanged: &found.SourceChanged}
+	if found.Current != nil {
+		out.Transfer = translate.ToMessage(found.Current)
 	}
 	return connect.NewResponse(out), nil
 }

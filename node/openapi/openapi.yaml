@@ -1475,7 +1475,7 @@ paths:
         - TransferService
   /godwit.v1.TransferService/FindResult:
     post:
-      description: Reports whether the destination of a download already holds the current content of the source, so that nothing needs to be downloaded.
+      description: Reports whether the destination of a transfer already holds the current content of the source, so that nothing needs to be copied. It may read both.
       operationId: FindResult
       requestBody:
         content:
@@ -3660,15 +3660,18 @@ components:
           type: boolean
         transfer:
           $ref: '#/components/schemas/Transfer'
-          description: Required. The download, as for CreateTransfer.
+          description: Required. The transfer, as for CreateTransfer. A download is compared with the last download to its destination. An upload or a move is compared with the transfer that has its id.
       required:
         - transfer
       type: object
     FindResultResponse:
       properties:
+        sourceChanged:
+          description: The upload is unfinished and cannot send what its source has now. Always present, except from servers of earlier versions, which compare neither uploads nor moves.
+          type: boolean
         transfer:
           $ref: '#/components/schemas/Transfer'
-          description: The completed transfer whose result is current; absent if the content must be downloaded.
+          description: The completed transfer whose result is current; absent if the content must be copied.
       type: object
       x-go-name: FindResultAnswer
     Form:

@@ -53,6 +53,29 @@ func (f *facts) forget() {
 	f.policy.Adopt = true
 }
 
+// doubt makes the version of the source unsettled, for a copy that cannot be made again.
+func (f *facts) doubt() {
+	f.labels("", date(time.Second))
+	f.policy.Strength = ByContent
+}
+
+// upload turns the download into an upload to a server that keeps modification times.
+func (f *facts) upload() {
+	modified := fetchTime.Add(-time.Hour)
+	f.remembered.Upload = &Upload{Created: fetchTime.Add(-time.Minute), Modified: modified}
+	f.destination = Destination{Size: 10, Modified: modified}
+	f.remembered.Stored = ""
+	f.remembered.Token = ""
+}
+
+// unreadable describes an uploaded file that cannot be read, and had an age at the end of the upload.
+func (f *facts) unreadable(strength Strength, age time.Duration) {
+	f.upload()
+	f.destination.Unreadable = true
+	f.destination.Modified = fetchTime.Add(-age)
+	f.policy.Strength = strength
+}
+
 func TestCompare(t *testing.T) {
 	md5 := func(digits string) []content.Checksum { return []content.Checksum{{Algorithm: "md5", Digits: digits}} }
 	crc := func(sum uint64) []content.Checksum { return []content.Checksum{content.CRC64Checksum(sum)} }
@@ -139,6 +162,39 @@ func TestCompare(t *testing.T) {
 			f.policy.Checksums = md5("1")
 			f.remembered.Checksums = md5("2")
 		}, Different},
+
+		{"missing copy", func(f *facts) { f.destination = Destination{Missing: true} }, Different},
+		{"missing source", func(f *facts) { f.source = &Source{Missing: true} }, Different},
+		{"missing source, uncontradicted", func(f *facts) { f.source = &Source{Missing: true}; f.policy.Strength = Uncontradicted }, Unchanged},
+		{"fresh date, by content", (*facts).doubt, NeedsSourceChecksum},
+		{"fresh date, same content", func(f *facts) { f.doubt(); f.source.Checksums = crc(1) }, Unchanged},
+		{"fresh date, other content", func(f *facts) { f.doubt(); f.source.Checksums = crc(2) }, Different},
+		{"later date, by content", func(f *facts) { f.doubt(); f.source.Validator.LastModified = date(-time.Hour) }, Different},
+		{"other URL, by content", func(f *facts) { f.doubt(); f.source.Requested += "b" }, Different},
+		{"no date, by content", func(f *facts) { f.doubt(); f.labels("", "") }, NeedsSourceChecksum},
+		{"no date on SFTP, by content", func(f *facts) {
+			f.doubt()
+			f.labels("", "")
+			f.source.Requested = "sftp://example.com/a"
+			f.remembered.Requested = "sftp://example.com/a"
+		}, Unproven},
+
+		{"upload with the same size and time", (*facts).upload, NeedsChecksums},
+		{"upload with the same content", func(f *facts) { f.upload(); f.destination.Checksums = crc(1) }, Unchanged},
+		{"upload with other content", func(f *facts) { f.upload(); f.destination.Checksums = crc(2) }, Different},
+		{"upload with another size", func(f *facts) { f.upload(); f.destination.Size = 11 }, Different},
+		{"hidden upload", func(f *facts) { f.upload(); f.destination = Destination{Hidden: true}; f.policy.Strength = ByContent }, Unproven},
+		{"hidden upload, uncontradicted", func(f *facts) {
+			f.upload()
+			f.destination = Destination{Hidden: true}
+			f.policy.Strength = Uncontradicted
+		}, Unchanged},
+		{"unreadable upload", func(f *facts) { f.unreadable(ByVersion, time.Hour) }, Unproven},
+		{"unreadable upload with the time of its source", func(f *facts) { f.unreadable(ByContent, time.Hour) }, Unchanged},
+		{"unreadable upload with its own time", func(f *facts) { f.unreadable(ByContent, time.Second) }, Unchanged},
+		{"unreadable upload with a later time", func(f *facts) { f.unreadable(Uncontradicted, -time.Minute) }, Different},
+		{"skipped upload", func(f *facts) { f.upload(); f.remembered.Upload.Skipped = true; f.destination.Size = 11 }, Unchanged},
+		{"skipped upload of another version", func(f *facts) { f.upload(); f.remembered.Upload.Skipped = true; f.source.Size = 11 }, Different},
 
 		{"no record", func(f *facts) { f.remembered = nil }, Unproven},
 		{"adopted before", func(f *facts) { f.remembered.Adopted = true }, Unproven},

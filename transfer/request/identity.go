@@ -42,6 +42,10 @@ const (
 
 var idEncoding = base32.StdEncoding.WithPadding(base32.NoPadding)
 
+// HasDerivedID reports whether the id comes from [DeriveID], so that a repeated request may take the next
+// id of its series.
+func (s *Spec) HasDerivedID() bool { return isDerived(namespace.Plain(s.ID)) }
+
 func isDerived(id string) bool {
 	id, _, _ = strings.Cut(id, "-")
 	digits, found := strings.CutPrefix(id, derivedPrefix)

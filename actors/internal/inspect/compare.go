@@ -55,25 +55,22 @@ func (in *Inspector) Compare(ctx context.Context, spec request.Spec, remembered 
 
 // CompareWith is like Compare for a destination that is already described. It applies no access rules.
 func (in *Inspector) CompareWith(ctx context.Context, spec *request.Spec, there current.Destination, remembered *current.Remembered, policy current.Policy) (Comparison, error) {
-	var c Comparison
 	if spec.Size >= 0 && !there.Hidden && spec.Size != there.Size {
-		return c, nil
+		return Comparison{}, nil
 	}
 	policy.Checksums = spec.Checksums()
-	judge := func(source *current.Source) current.Verdict {
-		return current.Compare(source, there, remembered, policy)
+	e := evidence{
+		there: there,
+		askSource: func(suffices func(*current.Source) bool) (Comparison, error) {
+			return in.askSources(ctx, spec, suffices)
+		},
+		readSource: func() ([]content.Checksum, error) { return in.readSource(ctx, spec) },
+		readDestination: func(there *current.Destination) error {
+			there.Checksums = in.readChecksums(ctx, spec, there.ETag, policy.Checksums)
+			return nil
+		},
 	}
-	if judge(nil) == current.NeedsSource {
-		var err error
-		if c, err = in.askSources(ctx, spec, func(source *current.Source) bool { return judge(source) != current.Unproven }); err != nil {
-			return Comparison{}, backend.AsError(err)
-		}
-	}
-	if judge(c.Source) == current.NeedsChecksums {
-		there.Checksums = in.readChecksums(ctx, spec, there.ETag, policy.Checksums)
-	}
-	c.Unchanged = judge(c.Source) == current.Unchanged
-	return c, nil
+	return e.compare(remembered, policy)
 }
 
 // Destination describes the destination of a download, if it exists or may exist.

@@ -6,6 +6,7 @@ import (
 	"crypto/sha256"
 	"encoding/base64"
 	"errors"
+	"net/http" //nolint:depguard // only for constants; no request is made here
 	"slices"
 	"strings"
 
@@ -58,12 +59,20 @@ func (in *Intake) findResult(ctx context.Context, t *transfer.State, there backe
 	if !slices.ContainsFunc(in.ResultKeys(), matches) || !t.Spec.BodySource.IsZero() {
 		return false
 	}
-	if !t.Spec.Source.Scheme().IsStore() {
+	last, err := in.lastDownload(ctx, &t.Spec)
+	if err != nil {
+		return false
+	}
+	var remembered *current.Remembered
+	if last != nil && last.State.Gen.Token == there.Token && onlyReads(&t.Spec) { // its record knows more than the token
+		remembered = rememberedOf(last)
+	}
+	if remembered == nil && !t.Spec.Source.Scheme().IsStore() {
 		// No server is queried here; callers that need that check use FindResult.
 		t.FindResult(inspect.AsDestination(there), content.Response{}, content.Validator{})
 		return true
 	}
-	c, err := in.Inspector.CompareWith(ctx, &t.Spec, inspect.AsDestination(there), nil, current.Policy{Adopt: true})
+	c, err := in.Inspector.CompareWith(ctx, &t.Spec, inspect.AsDestination(there), remembered, current.Policy{Adopt: true, Strength: current.ByContent})
 	if err != nil || !c.Unchanged {
 		return false
 	}
@@ -82,21 +91,34 @@ func (in *Intake) wroteForOtherUser(ctx context.Context, spec *request.Spec) (bo
 	return last != nil && place.OtherUser(last.State.Spec.Source.UserKey(), key), err
 }
 
-// FindResult checks whether the destination of spec already holds the source's current content. If
-// so, it returns the completed download that wrote the destination. It returns nil if the content
-// must be downloaded. The spec must come from request.Normalize.
+// Result is what [Intake.FindResult] has found.
+type Result struct {
+	// Current is the completed transfer whose result is current, or nil if the content must be copied.
+	Current *record.Snapshot
+	// SourceChanged: the upload is unfinished, and cannot send what its source has now.
+	SourceChanged bool
+}
+
+// FindResult checks whether the destination of spec already holds the source's current content. The
+// spec must come from request.Normalize.
 //
-// If adopt is set, a destination that no record describes may be accepted too, according to
-// [current.Policy]. It is then recorded as a skipped transfer with the id of spec, so that later
-// calls can compare versions.
-func (in *Intake) FindResult(ctx context.Context, spec request.Spec, adopt bool) (*record.Snapshot, error) {
+// If adopt is set, the destination of a download may be accepted although no record describes it,
+// according to [current.Policy]. It is then recorded as a skipped transfer with the id of spec, so that
+// later calls can compare versions.
+func (in *Intake) FindResult(ctx context.Context, spec request.Spec, adopt bool) (Result, error) {
 	if e := in.Access.Of(spec.ID).Check(ctx, &spec); e != nil {
-		return nil, e
-	}
-	if spec.RemoveSource { // only a transfer removes the source
-		return nil, nil
+		return Result{}, e
 	}
 	spec.Site = in.siteOf(ctx, &spec)
+	if spec.Direction == request.Upload || spec.RemoveSource {
+		return in.findRepeated(ctx, &spec)
+	}
+	found, err := in.findDownload(ctx, spec, adopt)
+	return Result{Current: found}, err
+}
+
+// findDownload returns the completed download that wrote the destination of spec, if its result is current.
+func (in *Intake) findDownload(ctx context.Context, spec request.Spec, adopt bool) (*record.Snapshot, error) {
 	msg := in.NewRequest(spec, false)
 	t := &msg.State
 	there, exists := in.Inspector.Destination(ctx, &t.Spec)
@@ -108,17 +130,15 @@ func (in *Intake) FindResult(ctx context.Context, spec request.Spec, adopt bool)
 		return nil, err
 	}
 	var remembered *current.Remembered
+	policy := current.Policy{Adopt: adopt}
 	if last != nil {
-		remembered = last.State.Remembered()
-		remembered.Requested = backend.Identify(last.State.Spec.Source.URL())
-		// A result that findResult recognized by its token has a known origin, so it does not count
-		// as adopted.
-		remembered.Adopted = remembered.Adopted && last.State.Spec.IfExists != request.IfExistsFail
+		remembered = rememberedOf(last)
+		policy.Strength = downloadStrength(&spec, last.State.Spec.ID, adopt)
 	}
 	if !spec.BodySource.IsZero() || (last != nil && !transfer.SameRequest(&last.State.Spec, &spec)) {
 		return nil, nil
 	}
-	c, err := in.Inspector.CompareWith(ctx, &t.Spec, there, remembered, current.Policy{Adopt: adopt})
+	c, err := in.Inspector.CompareWith(ctx, &t.Spec, there, remembered, policy)
 	if err != nil || !c.Unchanged {
 		return nil, err
 	}
@@ -137,6 +157,32 @@ func (in *Intake) FindResult(ctx context.Context, spec request.Spec, adopt bool)
 	}
 	return res.Snapshot, nil
 }
+
+// rememberedOf describes the result of a download that lastDownload has returned.
+func rememberedOf(last *record.Snapshot) *current.Remembered {
+	remembered := last.State.Remembered()
+	remembered.Requested = backend.Identify(last.State.Spec.Source.URL())
+	// A result that findResult recognized by its token has a known origin, so it does not count as
+	// adopted.
+	remembered.Adopted = remembered.Adopted && last.State.Spec.IfExists != request.IfExistsFail
+	return remembered
+}
+
+// downloadStrength returns the proof that decides whether spec has anything to do after the download lastID.
+func downloadStrength(spec *request.Spec, lastID string, adopt bool) current.Strength {
+	switch derived := spec.HasDerivedID(); {
+	case adopt, !onlyReads(spec):
+		return current.ByVersion
+	case derived && spec.IfExists == request.IfExistsFail:
+		return current.ByContent
+	case !derived && spec.ID == lastID:
+		return current.Uncontradicted
+	}
+	return current.ByVersion
+}
+
+// onlyReads reports whether the request of a download can be repeated just to compare its response.
+func onlyReads(spec *request.Spec) bool { return spec.Method == "" || spec.Method == http.MethodGet }
 
 // lastDownloadsPage is how many transfers lastDownload lists at a time. The first is nearly always
 // the match.

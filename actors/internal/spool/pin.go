@@ -33,12 +33,13 @@ func (s *Spool) CheckUpload(ctx context.Context, spec *request.Spec) *errcode.Er
 	if spec.BetweenServers() { // the source is opened when the transfer runs
 		return record.CheckSize(spec)
 	}
-	if snap, err := s.Find(ctx, spec.ID); err == nil && sameSources(&snap.State.Spec, spec) {
-		copyPins(&spec.Outgoing, &snap.State.Spec.Outgoing)
-	} else if err := checkAge(spec, time.Now()); err != nil {
-		return err
-	} else if err := s.pinSources(ctx, spec); err != nil {
-		return err
+	if snap, err := s.Find(ctx, spec.ID); err != nil || !TakePins(spec, &snap.State.Spec) {
+		if err := checkAge(spec, time.Now()); err != nil {
+			return err
+		}
+		if err := s.pinSources(ctx, spec); err != nil {
+			return err
+		}
 	}
 	if err := request.CheckPresigned(spec); err != nil {
 		return err
@@ -61,8 +62,14 @@ func sameSources(a, b *request.Spec) bool {
 	return y.Boundary == "" || x.Boundary == y.Boundary
 }
 
-// copyPins copies the recorded versions of an existing transfer.
-func copyPins(to, from *request.Outgoing) {
+// TakePins gives an upload the recorded versions of an existing transfer. It reports false, and does
+// nothing, if that transfer has other sources.
+func TakePins(spec, existing *request.Spec) bool {
+	if !sameSources(existing, spec) {
+		return false
+	}
+	to := &spec.Outgoing
+	from := &existing.Outgoing
 	to.SourcePin = from.SourcePin
 	if from.Name == "" {
 		to.Name = "" // an earlier version created it without a name
@@ -72,6 +79,16 @@ func copyPins(to, from *request.Outgoing) {
 	for i := range to.Form.Parts {
 		to.Form.Parts[i].Pin = from.Form.Parts[i].Pin
 	}
+	return true
+}
+
+// RenewPins replaces the recorded versions of an upload with those that its stored sources have now. It
+// fails with source.not_found, or with an error of the store.
+func (s *Spool) RenewPins(ctx context.Context, spec *request.Spec) *errcode.Error {
+	if spec.BetweenServers() || spec.Outgoing.Spooled { // spooled content never changes, and is removed
+		return nil
+	}
+	return s.pinSources(ctx, spec)
 }
 
 func (s *Spool) pinSources(ctx context.Context, spec *request.Spec) (err *errcode.Error) {

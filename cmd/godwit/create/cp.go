@@ -51,6 +51,7 @@ func (c *command) cp(ctx context.Context, args []string) error {
 	if err := c.resolveIfExists(); err != nil {
 		return err
 	}
+	c.AsksServers = true
 	last := len(args) - 1
 	if slices.Contains(args[:last], "") {
 		return cli.Usagef("SRC is empty")

@@ -28,9 +28,9 @@ it is sent. URL is the target file, or the upload endpoint for tus, ietf and gcs
 creates that folder below URL, and FOLDER/ uploads only its contents. With --form there is no SRC:
 the fields make a multipart body. 'godwit cp' has wildcards and --include.
 
-If the upload is already complete, the command says so. To read the server's response, use
-'godwit transfer cat'. Without --server this process does the work; with --server, SRC is a path on
-the server's machine.
+If the upload is already complete, and neither SRC nor its copy has changed, the command says so. To
+read the server's response, use 'godwit transfer cat'. Without --server this process does the work;
+with --server, SRC is a path on the server's machine.
 
 The protocol auto sends OPTIONS and uses tus or ietf if the server offers them; otherwise it uses put,
 or post for a form. put and post send one request, and start over if it is interrupted. The other

@@ -10,13 +10,11 @@ import (
 	"time"
 
 	"google.golang.org/protobuf/proto"
-	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"godwit/client"
 	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/session"
 	pb "godwit/protos/godwit/v1"
-	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 )
@@ -112,6 +110,8 @@ type acquirer struct {
 	// onlyNewer means that an existing file is kept if it is current, even without a record of its
 	// download.
 	onlyNewer bool
+	// asksServers means that a completed download is compared with its source, even if that is on a server.
+	asksServers bool
 	// continueFile makes the download resume from an existing file at the destination.
 	continueFile bool
 	// last holds the earlier downloads, or is nil if the server must be queried for each
@@ -120,8 +120,6 @@ type acquirer struct {
 	// lastUploads holds the number of the newest upload of each series, or is nil if the server
 	// must be queried for each series.
 	lastUploads map[string]int
-	// lastWriters calls listWriters once for all files of a batch; nil for a single file.
-	lastWriters func() (map[string]string, error)
 }
 
 // acquire creates the transfer, or finds the transfer that the same command created before, and
@@ -153,14 +151,14 @@ func (q *acquirer) acquire(ctx context.Context, want *pb.Transfer) (acquired, er
 	}
 	want = proto.CloneOf(want)
 	base := want.GetId()
-	first := 1
+	last := 0
 	if q.derivedID {
-		last, err := q.lastInSeries(ctx, base)
-		if err != nil {
+		var err error
+		if last, err = q.lastInSeries(ctx, base); err != nil {
 			return acquired{}, err
 		}
-		first = max(last, 1)
 	}
+	first := max(last, 1)
 	for n := first; n < first+maxSeries; n++ {
 		if n > 1 {
 			want.Id = fmt.Sprintf("%s-%d", base, n)
@@ -169,20 +167,9 @@ func (q *acquirer) acquire(ctx context.Context, want *pb.Transfer) (acquired, er
 		if err != nil {
 			return acquired{}, err
 		}
-		found, over, err := q.runStep(ctx, got, same)
-		if err == nil && found.done && (q.derivedID || want.GetRemoveSource()) {
-			found.done, err = q.sentCurrentVersion(ctx, got, want)
-			over = !found.done
-		}
-		if err == nil && found.done {
-			found.done, err = q.uploadInPlace(ctx, got, want)
-			over = !found.done
-		}
-		if err == nil && found.done && q.onlyNewer {
-			found, over, err = q.findResult(ctx, got, want)
-		} else if err == nil && found.done {
-			err = verifyChecksums(ctx, q.s, found.t, want)
-		}
+		// A transfer that waits for its start fails if its source has changed, so it may be taken for a new one.
+		waits := got.GetStatus() == pb.Transfer_QUEUED || got.GetStatus() == pb.Transfer_IDLE
+		found, over, err := q.reuse(ctx, got, want, same, n > last && waits)
 		if err != nil || !over {
 			return found, err
 		}
@@ -195,6 +182,32 @@ func (q *acquirer) acquire(ctx context.Context, want *pb.Transfer) (acquired, er
 		}
 	}
 	return acquired{}, tooManyTransfers()
+}
+
+// reuse does what remains to be done for t, the transfer with the id of want. The argument same reports that
+// t has the options of want, and isNew that t was just created. The result over reports that t is of no use.
+func (q *acquirer) reuse(ctx context.Context, t, want *pb.Transfer, same, isNew bool) (found acquired, over bool, err error) {
+	if !isNew {
+		switch outdated, err := q.isOutdated(ctx, t, want); {
+		case err != nil:
+			return acquired{}, false, err
+		case outdated:
+			return acquired{}, true, q.cancelOutdated(ctx, t)
+		}
+	}
+	if !same && q.derivedID && mayResumeUpload(t) {
+		if t, same, err = q.changeOptions(ctx, t, want); err != nil {
+			return acquired{}, false, err
+		}
+	}
+	if nextStep(t, same, q.start) != stepCheckResult {
+		return q.runStep(ctx, t, same)
+	}
+	if t.GetDirection() == pb.Transfer_UPLOAD || want.GetRemoveSource() {
+		done, err := q.isCurrent(ctx, t, want)
+		return acquired{t: t, done: done}, !done, err
+	}
+	return q.revalidateNamed(ctx, t, want)
 }
 
 // lastInSeries returns the number of the newest upload of a series, or 0. Older ones may have been
@@ -242,22 +255,24 @@ func tooManyTransfers() error {
 func (q *acquirer) createOrGet(ctx context.Context, want *pb.Transfer) (got *pb.Transfer, same bool, err error) {
 	got, err = q.s.Create(ctx, want, q.start)
 	if client.CodeOf(err) != string(errcode.IDConflict) {
-		return got, err != nil || !q.outdated(ctx, got), err
+		return got, true, err
 	}
 	got, err = q.s.Get(ctx, want.GetId())
-	if err != nil || !q.derivedID || !mayResumeUpload(got) || q.outdated(ctx, got) {
-		return got, false, err
-	}
+	return got, false, err
+}
+
+// changeOptions gives an unfinished upload the options of want, and reports whether that was possible.
+func (q *acquirer) changeOptions(ctx context.Context, t, want *pb.Transfer) (_ *pb.Transfer, same bool, _ error) {
 	changed, err := q.s.Replace(ctx, want, q.start)
 	if code := errcode.Code(client.CodeOf(err)); code == errcode.IDConflict || code == errcode.State {
-		return got, false, nil // it sends something else, or has started meanwhile
+		return t, false, nil // it sends something else, or has started meanwhile
 	}
 	return changed, true, err
 }
 
 // mayResumeUpload reports whether a transfer is an upload that is worth resuming with other options.
 func mayResumeUpload(t *pb.Transfer) bool {
-	if t.GetDirection() != pb.Transfer_UPLOAD || sourceChanged(t) {
+	if t.GetDirection() != pb.Transfer_UPLOAD {
 		return false
 	}
 	if t.GetStatus() == pb.Transfer_FAILED {
@@ -268,11 +283,7 @@ func mayResumeUpload(t *pb.Transfer) bool {
 
 // runStep executes the next step. The result over reports that the transfer is no longer usable.
 func (q *acquirer) runStep(ctx context.Context, t *pb.Transfer, same bool) (found acquired, over bool, err error) {
-	next := nextStep(t, same, q.start)
-	if next == stepRefuse && q.derivedID && t.GetStatus() == pb.Transfer_PAUSED && q.outdated(ctx, t) {
-		next = stepCancelAndCreateNext // the interrupted upload can never be completed
-	}
-	switch next {
+	switch nextStep(t, same, q.start) {
 	case stepStart:
 		t, err = q.s.Start(ctx, t.GetId())
 	case stepResume:
@@ -305,65 +316,10 @@ func conflictAdvice(id string) string {
 		"  or delete its partial data with 'godwit transfer cancel %s'.", id, id)
 }
 
-// outdated reports whether an upload was created for another version of its source. An unfinished
-// upload also refuses a file that has kept its size and time, but was replaced or has other permissions.
-func (q *acquirer) outdated(ctx context.Context, t *pb.Transfer) bool {
-	upload := t.GetUpload()
-	source := place.SchemeOf(t.GetSource().GetUrl())
-	failed := t.GetStatus() == pb.Transfer_FAILED
-	switch {
-	case q.s.Embedded() && sourceChanged(t):
-		return true
-	case t.GetDirection() != pb.Transfer_UPLOAD, !q.derivedID, source.HasHost(), upload.GetMaybeDuplicate():
-		return false
-	case failed && t.GetError().GetCode() == string(errcode.SourceChanged):
-		return true
-	case failed && t.GetError().GetCode() == string(errcode.MaybeDuplicate), !failed && t.GetStatus() != pb.Transfer_PAUSED:
-		return false
-	case !failed && !q.s.Embedded(), !source.IsLocal(), upload.GetSpooled(), upload.GetSourceEtag() == "", t.GetIgnoreSize():
-		return false
-	}
-	now, err := q.s.InspectSource(ctx, &pb.Transfer{Source: t.GetSource()}, &pb.InspectSourceRequest{})
-	return err == nil && now.GetEtag() != upload.GetSourceEtag()
-}
-
-// sourceChanged reports whether a local file has changed since its upload was created. The upload
-// would refuse to send the new content.
-func sourceChanged(t *pb.Transfer) bool {
-	if t.GetDirection() != pb.Transfer_UPLOAD {
-		return false
-	}
-	for _, p := range t.GetUpload().GetForm().GetParts() {
-		if fileChanged(p.GetSource().GetUrl(), p.GetSourceTime(), -1) {
-			return true
-		}
-	}
-	return fileChanged(t.GetSource().GetUrl(), t.GetUpload().GetSourceTime(), t.GetProgress().GetBytesTotal())
-}
-
-// fileChanged reports whether a source file has a different modification time or size. A size of -1
-// means unknown.
-func fileChanged(source string, modified *timestamppb.Timestamp, size int64) bool {
-	path, isFile := place.FilePath(source)
-	if !isFile || modified == nil {
-		return false
-	}
-	info, err := os.Stat(path)
-	if err != nil {
-		return false
-	}
-	was := content.Version{Size: size, ModTime: modified.AsTime()}
-	now := content.Version{Size: info.Size(), ModTime: info.ModTime()}
-	return was.Compare(&now) == content.Unequal
-}
-
-// resultInPlace reports whether the result exists and has the right size. With an embedded node, a
-// file is checked directly. Any other result is checked by reading its last byte. For uploads, see
-// uploadInPlace.
+// resultInPlace reports whether the result of a download exists and has the right size, which is all that
+// get requires of its own download from a server. With an embedded node, a file is checked directly. Any
+// other result is checked by reading its last byte.
 func resultInPlace(s *session.Session, ctx context.Context, t *pb.Transfer) (bool, error) {
-	if t.GetDirection() == pb.Transfer_UPLOAD {
-		return true, nil
-	}
 	size := t.GetProgress().GetBytesDone()
 	if path, isFile := place.FilePath(t.GetDestination().GetUrl()); isFile && s.Embedded() {
 		info, err := os.Stat(path)

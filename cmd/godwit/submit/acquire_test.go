@@ -2,13 +2,8 @@ package submit
 
 import (
 	"net/http/httptest"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
-	"time"
-
-	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"godwit/client"
 	"godwit/cmd/godwit/apitest"
@@ -59,10 +54,6 @@ func TestAcquire(t *testing.T) {
 	completed := func(id string, labels map[string]string, p *pb.Progress) *pb.Transfer {
 		return &pb.Transfer{Id: id, Status: pb.Transfer_COMPLETED, Labels: labels, Progress: p}
 	}
-	file := filepath.Join(t.TempDir(), "file")
-	if err := os.WriteFile(file, nil, 0o600); err != nil {
-		t.Fatal(err)
-	}
 	for name, c := range map[string]struct {
 		existing []*pb.Transfer
 		method   string
@@ -72,25 +63,21 @@ func TestAcquire(t *testing.T) {
 		wantDone bool
 		wantCode string
 	}{
-		"new":                       {wantLog: "create t", wantID: "t"},
-		"paused":                    {existing: []*pb.Transfer{{Id: "t", Status: pb.Transfer_PAUSED, PauseReasons: []pb.Transfer_PauseReason{1}}}, wantLog: "resume t", wantID: "t"},
-		"failed":                    {existing: []*pb.Transfer{{Id: "t", Status: pb.Transfer_FAILED}}, wantLog: "retry t", wantID: "t"},
-		"complete and there":        {existing: []*pb.Transfer{completed("t", kept, ten)}, wantID: "t", wantDone: true},
-		"complete, another size":    {existing: []*pb.Transfer{completed("t", kept, &pb.Progress{BytesDone: 7})}, wantLog: "create t-2", wantID: "t-2"},
-		"complete and gone":         {existing: []*pb.Transfer{completed("t", nil, ten)}, wantLog: "create t-2", wantID: "t-2"},
-		"gone, then complete":       {existing: []*pb.Transfer{completed("t", nil, ten), completed("t-2", kept, ten)}, wantID: "t-2", wantDone: true},
-		"gone for the 1500th time":  {existing: []*pb.Transfer{completed("t-1500", nil, ten)}, wantLog: "create t-1501", wantID: "t-1501"},
-		"canceled twice":            {existing: []*pb.Transfer{{Id: "t", Status: 6}, {Id: "t-2", Status: 6}}, wantLog: "create t-3", wantID: "t-3"},
-		"canceled, id given":        {existing: []*pb.Transfer{{Id: "t", Status: 6}}, fixedID: true, wantCode: "id.conflict"},
-		"live with other options":   {existing: []*pb.Transfer{{Id: "t", Status: pb.Transfer_RUNNING}}, method: "POST", wantCode: "dest.busy"},
-		"failed with other options": {existing: []*pb.Transfer{{Id: "t", Status: pb.Transfer_FAILED}}, method: "POST", wantLog: "replace t, retry t", wantID: "t"},
-		"another URL, paused":       {existing: []*pb.Transfer{{Id: "u", Status: pb.Transfer_PAUSED}}, method: "POST", wantLog: "replace u, resume u", wantID: "u"},
-		"another URL, complete":     {existing: []*pb.Transfer{completed("u", kept, ten)}, wantLog: "create t", wantID: "t"},
-		"live, --id, other options": {existing: []*pb.Transfer{{Id: "t", Status: pb.Transfer_RUNNING}}, method: "POST", fixedID: true, wantCode: "id.conflict"},
-		"the server's file, not this machine's": {existing: []*pb.Transfer{{
-			Id: "t", Status: pb.Transfer_COMPLETED, Direction: pb.Transfer_UPLOAD,
-			Source: &pb.Endpoint{Url: "file://" + file}, Upload: &pb.Upload{SourceTime: timestamppb.New(time.Unix(1, 0))},
-		}}, wantID: "t", wantDone: true},
+		"new":                            {wantLog: "create t", wantID: "t"},
+		"paused":                         {existing: []*pb.Transfer{{Id: "t", Status: pb.Transfer_PAUSED, PauseReasons: []pb.Transfer_PauseReason{1}}}, wantLog: "resume t", wantID: "t"},
+		"failed":                         {existing: []*pb.Transfer{{Id: "t", Status: pb.Transfer_FAILED}}, wantLog: "retry t", wantID: "t"},
+		"complete and there":             {existing: []*pb.Transfer{completed("t", kept, ten)}, wantID: "t", wantDone: true},
+		"complete, another size":         {existing: []*pb.Transfer{completed("t", kept, &pb.Progress{BytesDone: 7})}, wantLog: "create t-2", wantID: "t-2"},
+		"complete and gone":              {existing: []*pb.Transfer{completed("t", nil, ten)}, wantLog: "create t-2", wantID: "t-2"},
+		"gone, then complete":            {existing: []*pb.Transfer{completed("t", nil, ten), completed("t-2", kept, ten)}, wantID: "t-2", wantDone: true},
+		"gone for the 1500th time":       {existing: []*pb.Transfer{completed("t-1500", nil, ten)}, wantLog: "create t-1501", wantID: "t-1501"},
+		"canceled twice":                 {existing: []*pb.Transfer{{Id: "t", Status: 6}, {Id: "t-2", Status: 6}}, wantLog: "create t-3", wantID: "t-3"},
+		"canceled, id given":             {existing: []*pb.Transfer{{Id: "t", Status: 6}}, fixedID: true, wantCode: "id.conflict"},
+		"live with other options":        {existing: []*pb.Transfer{{Id: "t", Status: pb.Transfer_RUNNING}}, method: "POST", wantCode: "dest.busy"},
+		"failed with other options":      {existing: []*pb.Transfer{{Id: "t", Status: pb.Transfer_FAILED}}, method: "POST", wantLog: "replace t, retry t", wantID: "t"},
+		"another URL, paused":            {existing: []*pb.Transfer{{Id: "u", Status: pb.Transfer_PAUSED}}, method: "POST", wantLog: "replace u, resume u", wantID: "u"},
+		"another URL, complete":          {existing: []*pb.Transfer{completed("u", kept, ten)}, wantLog: "create t", wantID: "t"},
+		"live, --id, other options":      {existing: []*pb.Transfer{{Id: "t", Status: pb.Transfer_RUNNING}}, method: "POST", fixedID: true, wantCode: "id.conflict"},
 		"one canceled, the next is live": {existing: []*pb.Transfer{{Id: "t", Status: 6}, {Id: "t-2", Status: pb.Transfer_RUNNING}}, wantID: "t-2"},
 	} {
 		s := &apitest.Transfers{ByID: map[string]*pb.Transfer{}}

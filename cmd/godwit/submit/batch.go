@@ -68,6 +68,7 @@ func (j *Job) Many(ctx context.Context, s *session.Session, all []*pb.Transfer) 
 			detached:     j.detach,
 			derivedID:    true,
 			onlyNewer:    j.OnlyNewer,
+			asksServers:  j.AsksServers,
 			continueFile: j.ContinueFile,
 		},
 		wait:      !j.detach && !j.NoStart,
@@ -153,7 +154,6 @@ func (b *batch) submit(ctx context.Context, chunk []*outcome) {
 	if len(left) > 0 && !b.listed {
 		// Errors are ignored, because they recur with the first transfer.
 		if left[0].want.GetDirection() == pb.Transfer_UPLOAD {
-			b.q.lastWriters = sync.OnceValues(func() (map[string]string, error) { return b.q.listWriters(ctx, time.Time{}) })
 			b.q.lastUploads, _ = listUploads(b.s, ctx, b.maxListed)
 		} else {
 			b.q.last, _ = listDownloads(b.s, ctx, b.maxListed)

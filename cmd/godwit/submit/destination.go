@@ -41,7 +41,7 @@ func (q *acquirer) acquireDownload(ctx context.Context, want *pb.Transfer) (acqu
 	if err := verifyChecksums(ctx, q.s, found.t, want); err != nil {
 		return acquired{}, err
 	}
-	return found, nil
+	return found, q.checkRecognized(ctx, found.t, want)
 }
 
 // lastDownloadTo returns the download that is writing to a destination, or else the last download

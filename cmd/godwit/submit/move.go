@@ -4,29 +4,19 @@ import (
 	"context"
 	"slices"
 
-	"godwit/client"
 	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/session"
 	pb "godwit/protos/godwit/v1"
-	"godwit/transfer/errcode"
 )
 
-// alreadyMoved reports whether a completed transfer has done the move that a command asks for. A source that
-// exists is a new file, however much it resembles the earlier one. A move that a command has reported
-// does not count again, unless the user names it by its id: its source is then simply missing.
-func (q *acquirer) alreadyMoved(ctx context.Context, done, want *pb.Transfer) bool {
-	if !done.GetRemoveSource() || keptWhatExisted(done) || numberInSeries(done.GetId(), want.GetId()) == 0 {
+// mayReportMove reports whether a completed transfer may be the move that a command asks for. A move that a
+// command has reported does not count again, unless the user names it by its id: its source is then simply
+// missing.
+func (q *acquirer) mayReportMove(done, want *pb.Transfer) bool {
+	if !done.GetRemoveSource() || numberInSeries(done.GetId(), want.GetId()) == 0 {
 		return false
 	}
-	if q.derivedID && (q.detached || done.GetAcknowledgeTime() != nil) {
-		return false
-	}
-	source := want
-	if want.GetDirection() == pb.Transfer_UPLOAD { // its headers are for the destination
-		source = &pb.Transfer{Source: want.GetSource()}
-	}
-	_, err := q.s.InspectSource(ctx, source, &pb.InspectSourceRequest{})
-	return client.CodeOf(err) == string(errcode.SourceMissing)
+	return !q.derivedID || (!q.detached && done.GetAcknowledgeTime() == nil)
 }
 
 // acknowledgeMoves records that the command has seen the completed moves among its transfers.

@@ -32,3 +32,11 @@ func (j *Job) Preview(all []*pb.Transfer) error {
 		fmt.Fprintln(w, "dry run; single files are not compared with their destinations")
 	})
 }
+
+// uploadedURL returns the URL of the file that an upload writes.
+func uploadedURL(t *pb.Transfer) string {
+	if name := t.GetUpload().GetName(); name != "" {
+		return place.BelowURL(t.GetDestination().GetUrl(), name)
+	}
+	return t.GetDestination().GetUrl()
+}

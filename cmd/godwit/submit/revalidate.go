@@ -30,10 +30,8 @@ import (
 // revalidate determines the work that remains after a completed download to the same destination.
 func (q *acquirer) revalidate(ctx context.Context, last, want *pb.Transfer) (found acquired, over bool, err error) {
 	if want.GetRemoveSource() {
-		if !q.alreadyMoved(ctx, last, want) {
-			return acquired{}, true, nil
-		}
-		return q.runStep(ctx, last, true)
+		done, err := q.isCurrent(ctx, last, want)
+		return acquired{t: last, done: done}, !done, err
 	}
 	if last.GetRemoveSource() { // whatever has the name of its source now is another file
 		return acquired{}, true, nil
@@ -51,12 +49,57 @@ func (q *acquirer) revalidate(ctx context.Context, last, want *pb.Transfer) (fou
 	// Ids are derived from the source and the destination, so a matching id means the same URL.
 	sameURL := strings.HasPrefix(last.GetId(), want.GetId())
 	otherUser := place.OtherUser(last.GetSourceUserKey(), sourceUserKey(want))
-	if sameURL && !otherUser && !place.SchemeOf(want.GetSource().GetUrl()).IsStore() {
+	if sameURL && !otherUser && !q.asksSource(last, want) {
 		return acquired{t: last, done: true}, false, nil
 	}
 	found, over, err = q.findResult(ctx, last, want)
 	found.unchanged = found.unchanged && (!sameURL || otherUser)
 	return found, over, err
+}
+
+// revalidateNamed is like revalidate for a download with an id of the user, which cannot be repeated.
+func (q *acquirer) revalidateNamed(ctx context.Context, done, want *pb.Transfer) (found acquired, over bool, err error) {
+	inPlace, err := resultInPlace(q.s, ctx, done)
+	switch {
+	case err != nil || !inPlace:
+		return acquired{}, true, err
+	case q.onlyNewer:
+		return q.findResult(ctx, done, want)
+	}
+	if err := verifyChecksums(ctx, q.s, done, want); err != nil {
+		return acquired{}, false, err
+	}
+	// The record of a skipped download from a server has no version to compare with.
+	unrecorded := done.GetSkipped() && (keptWhatExisted(done) || !hasStoredSource(want))
+	if unrecorded || !q.asksSource(done, want) {
+		return acquired{t: done, done: true}, false, nil
+	}
+	found, over, err = q.findResult(ctx, done, want)
+	found.unchanged = false
+	return found, over, err
+}
+
+// asksSource reports whether the source of a download is examined although no file may be replaced. A
+// request with a method or a body is not repeated for that.
+func (q *acquirer) asksSource(last, want *pb.Transfer) bool {
+	onlyReads := want.GetMethod() == "" && len(want.GetBody()) == 0 && want.GetBodySource() == nil
+	return hasStoredSource(want) || (q.asksServers && onlyReads && !keptWhatExisted(last))
+}
+
+func hasStoredSource(t *pb.Transfer) bool { return place.SchemeOf(t.GetSource().GetUrl()).IsStore() }
+
+// checkRecognized returns an error unless the source on a server is no newer than a file that the node has
+// just recognized as the result of an expired download, without asking that server.
+func (q *acquirer) checkRecognized(ctx context.Context, recognized, want *pb.Transfer) error {
+	if !recognized.GetSkipped() || hasStoredSource(want) || !q.asksSource(recognized, want) {
+		return nil
+	}
+	adopting := *q
+	adopting.onlyNewer = true
+	if _, over, err := adopting.findResult(ctx, recognized, want); err != nil || !over {
+		return err
+	}
+	return &cli.Error{Code: string(errcode.DestExists), Message: cli.ShownPlace(want.GetDestination().GetUrl()) + " already exists"}
 }
 
 // sourceUserKey returns the [place.End.UserKey] for the source of a requested download.
@@ -83,8 +126,9 @@ func (q *acquirer) findResult(ctx context.Context, last, want *pb.Transfer) (fou
 		next.Id = fmt.Sprintf("%s-%d", want.GetId(), n+1)
 	}
 	var t *pb.Transfer
-	if q.onlyNewer && q.s.Embedded() {
-		// A brief outage of the source must not cause a new download.
+	refusedIfUnproven := q.asksServers && !overwrites(want) && !hasStoredSource(want) && numberInSeries(last.GetId(), want.GetId()) > 0
+	if (q.onlyNewer && q.s.Embedded()) || refusedIfUnproven {
+		// A brief outage of the source must not cause a new download, nor its refusal.
 		err = q.withRetries(ctx, next, func() (err error) {
 			t, err = q.s.FindResult(ctx, next, q.onlyNewer)
 			return err

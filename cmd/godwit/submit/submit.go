@@ -29,6 +29,8 @@ type Job struct {
 	// OnlyNewer means that an existing file is kept if it is current, even without a record of its
 	// download.
 	OnlyNewer bool
+	// AsksServers means that a completed download is compared with its source, even if that is on a server.
+	AsksServers bool
 	// ContinueFile makes a download resume from a file that another program has left at the
 	// destination.
 	ContinueFile bool
@@ -78,6 +80,7 @@ func (j *Job) One(ctx context.Context, s *session.Session, want *pb.Transfer) er
 		detached:     j.detach,
 		derivedID:    !j.CustomID,
 		onlyNewer:    j.OnlyNewer,
+		asksServers:  j.AsksServers,
 		continueFile: j.ContinueFile,
 	}
 	started := time.Now()

@@ -2,13 +2,8 @@ package submit
 
 import (
 	"net/http/httptest"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
-	"time"
-
-	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"godwit/client"
 	"godwit/cmd/godwit/apitest"
@@ -16,43 +11,6 @@ import (
 	pb "godwit/protos/godwit/v1"
 	"godwit/protos/godwit/v1/godwitv1connect"
 )
-
-func TestSourceChanged(t *testing.T) {
-	file := filepath.Join(t.TempDir(), "x")
-	if err := os.WriteFile(file, []byte("content"), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	noted := time.Now().Add(-time.Hour)
-	source := &pb.Endpoint{Url: "file://" + file}
-	upload := func(size int64, u *pb.Upload) *pb.Transfer {
-		return &pb.Transfer{Direction: pb.Transfer_UPLOAD, Source: source, Upload: u, Progress: &pb.Progress{BytesTotal: &size}}
-	}
-	at := timestamppb.New(noted)
-	whole := upload(7, &pb.Upload{SourceTime: at})
-	form := upload(100, &pb.Upload{Form: &pb.Form{Parts: []*pb.FormPart{{Text: "x"}, {Source: source, SourceTime: at}}}})
-	form.Source = nil
-	for name, tc := range map[string]struct {
-		t       *pb.Transfer
-		written time.Time
-		want    bool
-	}{
-		"as noted":           {whole, noted, false},
-		"since":              {whole, noted.Add(time.Minute), true},
-		"before":             {whole, noted.Add(-time.Minute), true},
-		"with another size":  {upload(6, whole.GetUpload()), noted, true},
-		"when is not known":  {upload(6, nil), noted.Add(time.Minute), false},
-		"as noted of a form": {form, noted, false},
-		"since of a form":    {form, noted.Add(time.Minute), true},
-		"of a download":      {&pb.Transfer{Source: source}, noted, false},
-	} {
-		if err := os.Chtimes(file, tc.written, tc.written); err != nil {
-			t.Fatal(err)
-		}
-		if got := sourceChanged(tc.t); got != tc.want {
-			t.Errorf("written to %s: %v", name, got)
-		}
-	}
-}
 
 func TestInterruptsUnrepeatable(t *testing.T) {
 	running := func(method, protocol string, change func(*pb.Upload)) *pb.Transfer {

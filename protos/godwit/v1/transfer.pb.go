@@ -4761,7 +4761,8 @@ func (x *InspectSourceResponse) GetContent() []byte {
 
 type FindResultRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Required. The download, as for CreateTransfer.
+	// Required. The transfer, as for CreateTransfer. A download is compared with the last download to
+	// its destination. An upload or a move is compared with the transfer that has its id.
 	Transfer *Transfer `protobuf:"bytes,1,opt,name=transfer,proto3" json:"transfer,omitempty"`
 	// Also accepts a destination for which no download is recorded, if it has the size of
 	// the source and is not older. It is recorded as a skipped transfer with the given id.
@@ -4817,8 +4818,11 @@ func (x *FindResultRequest) GetAdopt() bool {
 type FindResultResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The completed transfer whose result is current; absent if the content must be
-	// downloaded.
-	Transfer      *Transfer `protobuf:"bytes,1,opt,name=transfer,proto3" json:"transfer,omitempty"`
+	// copied.
+	Transfer *Transfer `protobuf:"bytes,1,opt,name=transfer,proto3" json:"transfer,omitempty"`
+	// The upload is unfinished and cannot send what its source has now. Always present, except from
+	// servers of earlier versions, which compare neither uploads nor moves.
+	SourceChanged *bool `protobuf:"varint,2,opt,name=source_changed,json=sourceChanged,proto3,oneof" json:"source_changed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4858,6 +4862,13 @@ func (x *FindResultResponse) GetTransfer() *Transfer {
 		return x.Transfer
 	}
 	return nil
+}
+
+func (x *FindResultResponse) GetSourceChanged() bool {
+	if x != nil && x.SourceChanged != nil {
+		return *x.SourceChanged
+	}
+	return false
 }
 
 type ExplainTransferRequest struct {
@@ -5444,9 +5455,11 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\x05_size\"Z\n" +
 	"\x11FindResultRequest\x12/\n" +
 	"\btransfer\x18\x01 \x01(\v2\x13.godwit.v1.TransferR\btransfer\x12\x14\n" +
-	"\x05adopt\x18\x02 \x01(\bR\x05adopt\"E\n" +
+	"\x05adopt\x18\x02 \x01(\bR\x05adopt\"\x84\x01\n" +
 	"\x12FindResultResponse\x12/\n" +
-	"\btransfer\x18\x01 \x01(\v2\x13.godwit.v1.TransferR\btransfer\"(\n" +
+	"\btransfer\x18\x01 \x01(\v2\x13.godwit.v1.TransferR\btransfer\x12*\n" +
+	"\x0esource_changed\x18\x02 \x01(\bH\x00R\rsourceChanged\x88\x01\x01B\x11\n" +
+	"\x0f_source_changed\"(\n" +
 	"\x16ExplainTransferRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\"d\n" +
 	"\x17ExplainTransferResponse\x12/\n" +
@@ -5713,6 +5726,7 @@ func file_godwit_v1_transfer_proto_init() {
 	file_godwit_v1_transfer_proto_msgTypes[27].OneofWrappers = []any{}
 	file_godwit_v1_transfer_proto_msgTypes[30].OneofWrappers = []any{}
 	file_godwit_v1_transfer_proto_msgTypes[50].OneofWrappers = []any{}
+	file_godwit_v1_transfer_proto_msgTypes[52].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

@@ -144,8 +144,8 @@ type TransferServiceClient interface {
 	LinkContent(context.Context, *connect.Request[v1.LinkContentRequest]) (*connect.Response[v1.LinkContentResponse], error)
 	// Describes the source of a download without creating a transfer.
 	InspectSource(context.Context, *connect.Request[v1.InspectSourceRequest]) (*connect.Response[v1.InspectSourceResponse], error)
-	// Reports whether the destination of a download already holds the current content of the source,
-	// so that nothing needs to be downloaded.
+	// Reports whether the destination of a transfer already holds the current content of the source,
+	// so that nothing needs to be copied. It may read both.
 	FindResult(context.Context, *connect.Request[v1.FindResultRequest]) (*connect.Response[v1.FindResultResponse], error)
 	// Explains why a transfer is not running, or what limits it.
 	ExplainTransfer(context.Context, *connect.Request[v1.ExplainTransferRequest]) (*connect.Response[v1.ExplainTransferResponse], error)
@@ -469,8 +469,8 @@ type TransferServiceHandler interface {
 	LinkContent(context.Context, *connect.Request[v1.LinkContentRequest]) (*connect.Response[v1.LinkContentResponse], error)
 	// Describes the source of a download without creating a transfer.
 	InspectSource(context.Context, *connect.Request[v1.InspectSourceRequest]) (*connect.Response[v1.InspectSourceResponse], error)
-	// Reports whether the destination of a download already holds the current content of the source,
-	// so that nothing needs to be downloaded.
+	// Reports whether the destination of a transfer already holds the current content of the source,
+	// so that nothing needs to be copied. It may read both.
 	FindResult(context.Context, *connect.Request[v1.FindResultRequest]) (*connect.Response[v1.FindResultResponse], error)
 	// Explains why a transfer is not running, or what limits it.
 	ExplainTransfer(context.Context, *connect.Request[v1.ExplainTransferRequest]) (*connect.Response[v1.ExplainTransferResponse], error)

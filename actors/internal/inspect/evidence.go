@@ -1,0 +1,47 @@
+package inspect
+
+import (
+	"errors"
+
+	"godwit/storage"
+	"godwit/storage/backend"
+	"godwit/transfer/content"
+	"godwit/transfer/current"
+	"godwit/transfer/errcode"
+)
+
+// evidence fetches the facts that [current.Compare] asks for.
+type evidence struct {
+	there current.Destination
+	// askSource may make a second request if the first description does not suffice.
+	askSource       func(suffices func(*current.Source) bool) (Comparison, error)
+	readSource      func() ([]content.Checksum, error)
+	readDestination func(*current.Destination) error
+}
+
+// compare fetches each fact at most once, the cheapest first.
+func (e *evidence) compare(remembered *current.Remembered, policy current.Policy) (c Comparison, err error) {
+	judge := func(source *current.Source) current.Verdict {
+		return current.Compare(source, e.there, remembered, policy)
+	}
+	if judge(nil) == current.NeedsSource {
+		c, err = e.askSource(func(source *current.Source) bool { return judge(source) != current.Unproven })
+	}
+	if isMissing(err) && policy.Strength == current.Uncontradicted {
+		c.Source = &current.Source{Missing: true}
+		err = nil
+	}
+	if err == nil && judge(c.Source) == current.NeedsSourceChecksum {
+		c.Source.Checksums, err = e.readSource()
+	}
+	if err == nil && judge(c.Source) == current.NeedsChecksums {
+		err = e.readDestination(&e.there)
+	}
+	if err != nil {
+		return Comparison{}, backend.AsError(err)
+	}
+	c.Unchanged = judge(c.Source) == current.Unchanged
+	return c, nil
+}
+
+func isMissing(err error) bool { return errcode.IsMissing(err) || errors.Is(err, storage.ErrNotFound) }

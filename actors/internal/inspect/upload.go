@@ -1,0 +1,158 @@
+package inspect
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/minio/crc64nvme"
+
+	"godwit/storage/backend"
+	"godwit/storage/filemove"
+	"godwit/transfer"
+	"godwit/transfer/content"
+	"godwit/transfer/current"
+	"godwit/transfer/errcode"
+	"godwit/transfer/place"
+	"godwit/transfer/request"
+)
+
+// CompareUpload uses [current.Compare] to check whether the result of the completed upload last is what
+// spec would send. The stored sources of spec must have their current versions; sourceMissing reports
+// that the source is known to be gone. It applies no access rules.
+func (in *Inspector) CompareUpload(ctx context.Context, spec *request.Spec, last *transfer.State, sourceMissing bool, strength current.Strength) (bool, error) {
+	policy := current.Policy{Strength: strength, TrustHidden: !last.WritesFile()}
+	copied, err := in.uploadedFile(ctx, spec, last)
+	if err != nil {
+		return false, err
+	}
+	e := evidence{
+		there:      current.Destination{Hidden: true},
+		readSource: func() ([]content.Checksum, error) { return in.readSource(ctx, spec) },
+		readDestination: func(there *current.Destination) error {
+			return readUploaded(ctx, copied, there)
+		},
+		askSource: func(func(*current.Source) bool) (Comparison, error) {
+			if sourceMissing {
+				return Comparison{Source: &current.Source{Missing: true}}, nil
+			}
+			return in.askUploadSource(ctx, spec)
+		},
+	}
+	if last.WritesFile() {
+		if e.there, err = describeUploaded(ctx, copied); err != nil {
+			return false, err
+		}
+	}
+	c, err := e.compare(last.Remembered(), policy)
+	return c.Unchanged, err
+}
+
+// uploadedFile returns the file that an upload has written, with the login of spec.
+func (in *Inspector) uploadedFile(ctx context.Context, spec *request.Spec, last *transfer.State) (filemove.File, error) {
+	b, err := in.Stores.For(ctx).Destination(spec)
+	at := backend.LocationOf(spec, spec.Destination)
+	at.Place = place.Of(last.SendURL())
+	at.Headers = slices.DeleteFunc(slices.Clone(at.Headers), isAboutWrite)
+	return filemove.File{Backend: b, At: at}, err
+}
+
+// isAboutWrite reports whether a header of an upload describes its content or is its precondition.
+func isAboutWrite(h place.Header) bool {
+	return strings.HasPrefix(h.Name, "Content-") || strings.HasPrefix(h.Name, "If-")
+}
+
+// describeUploaded describes the file of an upload without opening it.
+func describeUploaded(ctx context.Context, f filemove.File) (current.Destination, error) {
+	info, err := f.Backend.Stat(ctx, f.At)
+	switch {
+	case err == nil:
+		return current.Destination{Size: info.Size, Modified: info.ModTime}, nil
+	case errcode.IsMissing(err), errors.Is(err, backend.ErrFolder):
+		return current.Destination{Missing: true}, nil
+	case isRefusal(err, f.At.Scheme()):
+		return current.Destination{Hidden: true}, nil
+	}
+	return current.Destination{}, err
+}
+
+// isRefusal reports whether an error means that a server does not show a file. A web server that only
+// accepts uploads may respond with any status.
+func isRefusal(err error, scheme place.Scheme) bool {
+	e := backend.AsError(err)
+	if scheme.TakesHTTPOptions() && e.Status != 0 {
+		return true
+	}
+	return e.Code != errcode.Login && !e.Code.Retryable()
+}
+
+// readUploaded adds the checksum of an upload's file to its description.
+func readUploaded(ctx context.Context, f filemove.File, there *current.Destination) error {
+	crc, _, err := filemove.Checksum(ctx, f)
+	if err != nil && !isRefusal(err, f.At.Scheme()) {
+		return err
+	}
+	unreadable := err != nil
+	// Some servers remove a file once it has been read.
+	if *there, err = describeUploaded(ctx, f); err != nil {
+		return err
+	}
+	there.Unreadable = unreadable
+	if !unreadable {
+		there.Checksums = []content.Checksum{content.CRC64Checksum(crc)}
+	}
+	return nil
+}
+
+// askUploadSource describes the source of an upload without opening it.
+func (in *Inspector) askUploadSource(ctx context.Context, spec *request.Spec) (Comparison, error) {
+	if !spec.BetweenServers() {
+		return Comparison{Source: new(transfer.PinnedSource(spec))}, nil
+	}
+	info, err := in.statSource(ctx, spec)
+	if err != nil {
+		return Comparison{}, err
+	}
+	return Comparison{Source: &current.Source{Validator: info.Validator, Requested: backend.Identify(spec.Source.URL()), Size: info.Size}}, nil
+}
+
+// SourceMissing reports whether the source of a transfer is known not to exist.
+func (in *Inspector) SourceMissing(ctx context.Context, spec *request.Spec) bool {
+	_, err := in.statSource(ctx, spec)
+	return isMissing(err)
+}
+
+func (in *Inspector) statSource(ctx context.Context, spec *request.Spec) (backend.Info, error) {
+	src, _, err := in.Stores.For(ctx).Files(spec)
+	if err != nil {
+		return backend.Info{}, err
+	}
+	return src.Backend.Stat(ctx, src.At)
+}
+
+// readSource returns the CRC-64 of the content that a transfer would copy.
+func (in *Inspector) readSource(ctx context.Context, spec *request.Spec) ([]content.Checksum, error) {
+	var sum uint64
+	for _, segment := range spec.Content() {
+		crc, size, err := in.readSegment(ctx, spec, segment)
+		if err != nil {
+			return nil, err
+		}
+		sum = backend.CombineCRC64(sum, crc, size)
+	}
+	return []content.Checksum{content.CRC64Checksum(sum)}, nil
+}
+
+func (in *Inspector) readSegment(ctx context.Context, spec *request.Spec, segment request.Segment) (crc uint64, size int64, err error) {
+	if segment.Source.IsZero() {
+		return crc64nvme.Checksum(segment.Text), segment.Size(), nil
+	}
+	single := *spec
+	single.Source.Place = segment.Source
+	src, _, err := in.Stores.For(ctx).Files(&single)
+	if err != nil {
+		return 0, 0, err
+	}
+	return filemove.Checksum(ctx, src)
+}

@@ -1,0 +1,82 @@
+package submit
+
+import (
+	"context"
+	"fmt"
+
+	"google.golang.org/protobuf/proto"
+
+	"godwit/client"
+	"godwit/cmd/godwit/cli"
+	"godwit/cmd/godwit/progress"
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/errcode"
+	"godwit/transfer/place"
+)
+
+// The node decides whether an existing upload or move is what a repeated command asks for.
+
+// slowComparison is the size in bytes from which the command says that a file is being compared.
+const slowComparison = 64 << 20
+
+// compareRepeated asks the node about the upload or move t, which has the ends of want.
+func (q *acquirer) compareRepeated(ctx context.Context, t, want *pb.Transfer) (*pb.FindResultResponse, error) {
+	same := proto.CloneOf(want)
+	same.Id = t.GetId()
+	found, err := q.s.CompareResult(ctx, &pb.FindResultRequest{Transfer: same})
+	if isFromOlderServer(found, err) {
+		return q.compareForOlderServer(ctx, t, same)
+	}
+	return found, err
+}
+
+// isCurrent reports whether a completed upload or move has left nothing to do.
+func (q *acquirer) isCurrent(ctx context.Context, done, want *pb.Transfer) (bool, error) {
+	if want.GetRemoveSource() && !q.mayReportMove(done, want) {
+		return false, nil
+	}
+	if done.GetProgress().GetBytesDone() >= slowComparison && !want.GetRemoveSource() {
+		q.note(progress.Name(done) + ": checking the earlier upload")
+	}
+	var found *pb.FindResultResponse
+	err := q.withRetries(ctx, want, func() (err error) {
+		found, err = q.compareRepeated(ctx, done, want)
+		return err
+	})
+	return found.GetTransfer() != nil, err
+}
+
+// isOutdated reports whether t is an unfinished upload that was created for another version of its source.
+func (q *acquirer) isOutdated(ctx context.Context, t, want *pb.Transfer) (bool, error) {
+	switch status := t.GetStatus(); {
+	case t.GetDirection() != pb.Transfer_UPLOAD, status == pb.Transfer_COMPLETED, status == pb.Transfer_CANCELED:
+		return false, nil
+	case place.SchemeOf(t.GetSource().GetUrl()).HasHost(): // such an upload starts over when it meets the change
+		return false, nil
+	}
+	found, err := q.compareRepeated(ctx, t, want)
+	return found.GetSourceChanged(), err
+}
+
+// cancelOutdated cancels an upload of another version of the source, so that a new one can take its place.
+// It refuses to interrupt an upload that may still have a result that its user wants.
+func (q *acquirer) cancelOutdated(ctx context.Context, t *pb.Transfer) error {
+	mayFinish := t.GetStatus() == pb.Transfer_RUNNING && (t.GetRemoveSource() || t.GetIgnoreSize())
+	refusal := &cli.Error{
+		Code:    string(errcode.IDConflict),
+		Message: fmt.Sprintf("transfer %s is unfinished, and its source has changed since it was created", t.GetId()),
+	}
+	switch {
+	case !q.derivedID:
+		refusal.Advice = "Choose another --id."
+		return refusal
+	case mayFinish, interruptsUnrepeatable(t):
+		refusal.Advice = fmt.Sprintf("Wait for it with 'godwit transfer watch %s', then run this command again.", cli.Quote(t.GetId()))
+		return refusal
+	}
+	_, err := q.s.Cancel(ctx, t.GetId(), "replaced by the same command, because the source has changed")
+	if client.CodeOf(err) == string(errcode.State) { // it has ended meanwhile
+		return nil
+	}
+	return err
+}

@@ -1,0 +1,83 @@
+package transfer
+
+import (
+	"cmp"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"godwit/transfer/content"
+	"godwit/transfer/current"
+	"godwit/transfer/errcode"
+	"godwit/transfer/outgoing"
+	"godwit/transfer/request"
+)
+
+// WritesFile reports whether an upload stores its content at [State.SendURL]. The result of any other
+// upload, such as a POST or a tus session, is that the server has accepted it.
+func (s *State) WritesFile() bool {
+	return s.Spec.Destination.Scheme().ServesFiles() || (s.Session.Protocol.AppendsName() && outgoing.Idempotent(s.Spec.Method))
+}
+
+// StrengthFor returns the proof that decides whether spec, which repeats the completed upload s, has
+// anything to do.
+func (s *State) StrengthFor(spec *request.Spec) current.Strength {
+	replaces := spec.Replaces() || spec.Destination.Scheme().TakesHTTPOptions()
+	switch {
+	case !spec.HasDerivedID():
+		return current.Uncontradicted
+	case s.WritesFile() && replaces:
+		return current.ByVersion
+	}
+	return current.ByContent
+}
+
+// rememberedUpload describes the result of a completed upload.
+func (s *State) rememberedUpload() *current.Remembered {
+	pin := s.Spec.Outgoing.SourcePin
+	r := &current.Remembered{
+		Source:   current.Source{Validator: s.Gen.Validator, Size: s.Done()},
+		Finished: s.Finished,
+		Upload:   &current.Upload{Created: s.Created, Modified: cmp.Or(pin.Original, pin.Modified), Skipped: s.Skipped},
+	}
+	if !s.Spec.BetweenServers() {
+		r.Source = PinnedSource(&s.Spec)
+	}
+	return r
+}
+
+// PinnedSource describes the stored sources of an upload by their recorded versions. The files of a form
+// count as one source, whose tag consists of their tags.
+func PinnedSource(spec *request.Spec) current.Source {
+	source := current.Source{Size: spec.ContentSize()}
+	var tags []string
+	var latest time.Time
+	for _, segment := range spec.Content() {
+		if segment.Source.IsZero() {
+			continue
+		}
+		source.Requested = segment.Source.URL()
+		tags = append(tags, content.BareTag(segment.Pin.ETag))
+		if segment.Pin.Modified.After(latest) {
+			latest = segment.Pin.Modified
+		}
+	}
+	if !slices.Contains(tags, "") {
+		source.Validator.ETag = `"pinned ` + strings.Join(tags, " ") + `"`
+	}
+	if !latest.IsZero() {
+		source.Validator.LastModified = latest.UTC().Format(http.TimeFormat)
+	}
+	return source
+}
+
+// SendsOtherVersion reports whether the stored sources of an unfinished upload have other versions in now,
+// which has the same sources. A request that may have been executed is given up only if a size or a
+// modification time differs, because chmod alone changes the tag of a file.
+func (s *State) SendsOtherVersion(now *request.Spec) bool {
+	ignoresTags := s.Phase == PhaseFailed && s.Err != nil && s.Err.Code == errcode.MaybeDuplicate
+	return !slices.EqualFunc(s.Spec.Content(), now.Content(), func(a, b request.Segment) bool {
+		return a.Pin.Size == b.Pin.Size && a.Pin.Modified.Equal(b.Pin.Modified) && (ignoresTags || a.Pin.ETag == b.Pin.ETag)
+	})
+}
