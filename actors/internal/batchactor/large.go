@@ -99,20 +99,23 @@ func (c *largeCopy) attempt(scope, ctx context.Context, syncer *syncio.Syncer) e
 	watching, stopWatching := context.WithCancel(ctx)
 	defer stopWatching()
 	var outage *errcode.Error
-	opened := c.Entry.Opened
+	var opened bool
 	earlier := math.MaxInt // the outages of the transfer in earlier runs
 	// The checks of the new transfer use the backends of the command that runs the sync.
 	end, err := c.cfg.Transfers.Run(ends.OnBehalfOf(scope, &spec), watching, &spec, c.since, func(snap *record.Snapshot) {
 		s := &snap.State
 		c.report(batch.LargeProgress{Index: c.Index, Done: s.Done() + snap.InFlight, Reason: batch.WaitReason(s)})
-		opened = opened || s.SourceOpened()
+		opened = s.SourceOpened() // a request counts only until it is refused
 		earlier = min(earlier, s.Outages)
 		if e := batch.Outage(s); e != nil && !errcode.Retry(e.Code.Class(), s.Outages-earlier, spec.Retries) {
 			outage = e
 			stopWatching()
 		}
 	})
-	c.Entry.Opened = opened || (err == nil && end.SourceOpened())
+	if err == nil {
+		opened = end.SourceOpened()
+	}
+	c.Entry.Opened = c.Entry.Opened || opened
 	switch {
 	case err != nil && outage != nil && syncer.ConcernsRun(ctx, outage):
 		c.exhausted = true
