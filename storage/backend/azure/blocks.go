@@ -3,9 +3,11 @@ package azure
 import (
 	"bytes"
 	"context"
+	"crypto/md5"
 	"errors"
 	"fmt"
 	"io"
+	"net/http"
 	"slices"
 	"time"
 
@@ -136,15 +138,28 @@ func (b *Backend) storePart(ctx context.Context, up backend.Upload, part backend
 	if err != nil || len(data) == 0 {
 		return part.ETag, err
 	}
-	opts := &blockblob.StageBlockOptions{TransactionalValidation: blob.TransferValidationTypeCRC64(part.CRC64), CPKScopeInfo: scopeNamed(ids.scope)}
-	err = objstore.Retry(ctx, func() error {
-		ctx, payload, end := objstore.NewUpload(ctx, data, nil)
-		defer end()
-		return errorOf(attempt(ctx, "put part", o.name, payload, func(ctx context.Context) error {
-			return errorOf(o.api.StageBlock(ctx, ids.of(part), streaming.NopCloser(bytes.NewReader(data)), opts))
-		}))
-	})
-	return part.ETag, explainArchived(err)
+	stage := func(validation blob.TransferValidationType) (header http.Header, err error) {
+		opts := &blockblob.StageBlockOptions{TransactionalValidation: validation, CPKScopeInfo: scopeNamed(ids.scope)}
+		err = objstore.Retry(ctx, func() error {
+			ctx, payload, end := objstore.NewUpload(ctx, data, nil)
+			defer end()
+			header, err = attempt(ctx, "put part", o.name, payload, func(ctx context.Context) error {
+				return errorOf(o.api.StageBlock(ctx, ids.of(part), streaming.NopCloser(bytes.NewReader(data)), opts))
+			})
+			return err
+		})
+		return header, explainArchived(err)
+	}
+	if !o.ignoresCRC.Load() {
+		header, err := stage(blob.TransferValidationTypeCRC64(part.CRC64))
+		if err != nil || header.Get("X-Ms-Content-Crc64") != "" {
+			return part.ETag, err
+		}
+		o.ignoresCRC.Store(true)
+	}
+	sum := md5.Sum(data)
+	_, err = stage(blob.TransferValidationTypeMD5(sum[:]))
+	return part.ETag, err
 }
 
 // ListParts implements [backend.PartWriter]. An upload whose blocks were discarded has no parts. A part that was stored

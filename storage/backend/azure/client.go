@@ -34,6 +34,8 @@ type client struct {
 	token func(context.Context) (account.Token, error)
 	// namespace holds a namespaceKind once the server has been asked.
 	namespace atomic.Value
+	// ignoresCRC is set when the server has accepted a block without confirming its CRC, as Azurite does.
+	ignoresCRC atomic.Bool
 	// relays is objstore.Duplicator.Relays.
 	relays chan struct{}
 }

@@ -126,7 +126,7 @@ func (f *Fake) putBlock(c call) *response {
 	}
 	f.staged[c.name][id] = c.body
 	f.scopes[c.name] = c.Header.Get(scopeHeader)
-	return &response{status: http.StatusCreated}
+	return &response{status: http.StatusCreated, header: http.Header{"X-Ms-Content-Crc64": c.Header["X-Ms-Content-Crc64"]}}
 }
 
 func (f *Fake) putBlockList(c call) *response {
