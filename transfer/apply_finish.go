@@ -108,7 +108,7 @@ func (m *machine) onPublished(ev Published) {
 	m.CancelWanted = false
 	m.CanceledBy = ""
 	m.CancelReason = ""
-	m.delivered()
+	m.delivered(ev.Verified)
 }
 
 func (m *machine) onRemoved(ev Removed) {

@@ -59,21 +59,22 @@ func (m *machine) onCopyFound(ev CopyFound) {
 	}
 	m.SHA256 = m.Spec.SHA256
 	m.CRC64 = ev.CRC64
-	m.HasCRC64 = true
+	m.HasCRC64 = !ev.NoCRC64
 	m.Failures = 0
 	m.Err = nil
-	m.removeSource(RemoveSource{Existed: true})
+	m.removeSource(RemoveSource{Existed: true, Found: true})
 }
 
-// delivered ends a transfer whose result is durable, unless its source must be removed first.
-func (m *machine) delivered() {
+// delivered ends a transfer whose result is durable, unless its source must be removed first. The argument
+// verified is that of [Published].
+func (m *machine) delivered(verified bool) {
 	if !m.Spec.RemoveSource {
 		m.end(PhaseCompleted, nil)
 		return
 	}
 	m.Err = nil
 	m.do(Halt{}) // some servers do not rename a file that is open
-	m.removeSource(RemoveSource{Existed: m.Spec.Replaces()})
+	m.removeSource(RemoveSource{Existed: m.Spec.Replaces(), Verified: verified})
 }
 
 func (m *machine) removeSource(e RemoveSource) {
@@ -98,6 +99,11 @@ func (m *machine) onSourceRemoved(ev SourceRemoved) {
 		m.forgetDelivery()
 		m.halt()
 		m.queue(time.Time{})
+	case ev.Outdated && ev.Err.Code == errcode.Mismatch && m.Changes < errcode.MaxRestarts && !m.CancelWanted:
+		m.Changes++ // the damaged copy is gone
+		m.Restarts++
+		m.forgetDelivery()
+		m.requeue(ev.Err)
 	case ev.Outdated:
 		m.forgetDelivery()
 		m.end(PhaseFailed, ev.Err)

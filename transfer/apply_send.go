@@ -247,7 +247,7 @@ func (m *machine) onAnswered(ev Answered) {
 	m.Outages = 0
 	// The uploaded object belongs to the user from now on.
 	m.choose(m.Session.Protocol, m.Session.Reason)
-	m.delivered()
+	m.delivered(false)
 }
 
 // onSendFailed handles a failed request of an upload.

@@ -64,9 +64,16 @@ type (
 	// PrepareMove checks that the ends of a move are different files, and compares an existing
 	// destination with the source. Answered by MovePrepared or CopyFound.
 	PrepareMove struct{}
-	// RemoveSource removes the version of the source that was copied. If Check is set, the copy is
-	// verified first. Existed means that the destination may have existed before. Answered by SourceRemoved.
-	RemoveSource struct{ Check, Existed bool }
+	// RemoveSource proves the copy, and removes the version of the source that was copied. Answered by
+	// SourceRemoved.
+	RemoveSource struct {
+		// Check means that an earlier attempt may have been interrupted.
+		Check bool
+		// Existed means that the destination may have existed before, and Found that it was proven to be a copy.
+		Existed, Found bool
+		// Verified is that of [Published].
+		Verified bool
+	}
 	// SpoolSource stores the body of the opened source at State.Spool. Answered by SourceSpooled,
 	// OpenFailed, BodyLost or StoreFailed.
 	SpoolSource struct{}

@@ -169,6 +169,8 @@ type (
 		ETag  string
 		// NoCRC64: the server has copied the content, and reports no checksum.
 		NoCRC64 bool
+		// Verified: the store has confirmed a checksum of the content that it has received.
+		Verified bool
 	}
 	// CopyFailed reports that a server has not copied the content, or a part of it.
 	CopyFailed struct{ StoreFailed }
@@ -261,6 +263,8 @@ type (
 		Validator content.Validator
 		Size      int64
 		CRC64     uint64
+		// NoCRC64: the files were compared by other checksums.
+		NoCRC64 bool
 		// ETag and Token are those of the destination.
 		ETag, Token string
 	}

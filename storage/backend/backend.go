@@ -93,6 +93,25 @@ type Info struct {
 	NotedMD5 content.Checksum
 	// Checksum is a digest of the whole content that the server has stored with it, or the zero value.
 	Checksum content.Checksum
+	// Verified, in the result of a write, means that the server has confirmed a checksum of the content
+	// that it has received.
+	Verified bool
+}
+
+// Version returns the version of the file. It is the same for a listing, a response and a write.
+func (i Info) Version() content.Version {
+	switch {
+	case i.Link:
+		return content.Version{Kind: content.Link, ETag: i.Target}
+	case i.Special, i.Dir:
+		return content.Version{Kind: content.Special}
+	}
+	v := content.Version{Size: i.Size, Changed: i.Changed.UTC(), ETag: content.BareTag(i.ETag), Seen: i.Validator.Date}
+	if !i.ModTime.IsZero() {
+		v.ModTime = i.ModTime.UTC()
+		v.Precision = i.Precision
+	}
+	return v
 }
 
 // Opener reads ranges of files.

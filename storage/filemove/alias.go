@@ -41,9 +41,8 @@ func CheckArchive(ctx context.Context, src File, archive filecopy.Target) error 
 	if !errcode.Has(err, errcode.NotRemoved) {
 		return err
 	}
-	cause, _, _ := strings.Cut(backend.AsError(err).Message, "; ")
 	return errcode.Errorf(errcode.NotRemoved,
-		"%s; choose an existing --archive-dir inside the source folder, or move without --archive-dir", cause)
+		"%s; choose an existing --archive-dir inside the source folder, or move without --archive-dir", causeOf(err))
 }
 
 // checkApart uses dstPrefix for a marker at dst. A marker at the source is always hidden from listings.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"strings"
+	"time"
 	"unicode/utf8"
 
 	"godwit/storage/backend"
@@ -18,6 +19,9 @@ const (
 	maxName = 255
 	// maxNames is how many names are tried for a file that must not replace another.
 	maxNames = 100
+	// The pauses of [AwaitRemoval] double from firstPause to lastPause.
+	firstPause = 100 * time.Millisecond
+	lastPause  = 1600 * time.Millisecond
 )
 
 // tagOf returns eight digits that distinguish the versions of a file. It uses only what every record of a
@@ -60,6 +64,21 @@ func candidate(name, tag string, n int) string {
 		stem = stem[:len(stem)-last]
 	}
 	return stem + mark
+}
+
+// AwaitRemoval gives another move about three seconds to remove a file that it may have set aside. It returns
+// as soon as the file cannot be found.
+func AwaitRemoval(ctx context.Context, aside File) {
+	for pause := firstPause; pause <= lastPause; pause *= 2 {
+		if now, _ := aside.stat(ctx, content.Regular); now == nil {
+			return
+		}
+		select {
+		case <-time.After(pause):
+		case <-ctx.Done():
+			return
+		}
+	}
 }
 
 // Restore gives a file that was set aside its former name, or a name like "report~1a2b3c4d.csv" if another

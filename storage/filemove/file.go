@@ -3,12 +3,12 @@ package filemove
 import (
 	"context"
 	"errors"
-	"io"
 	"path"
 	"strings"
 
 	"godwit/storage"
 	"godwit/storage/backend"
+	"godwit/storage/filecompare"
 	"godwit/storage/filecopy"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
@@ -53,11 +53,19 @@ func (f File) stat(ctx context.Context, expected content.Kind) (*content.Version
 	if expected == content.Link {
 		return f.entry(ctx)
 	}
+	_, now, err := f.describe(ctx)
+	return now, err
+}
+
+// describe is like stat for a regular file, and also returns all that the place has told.
+func (f File) describe(ctx context.Context) (backend.Info, *content.Version, error) {
 	info, err := f.Backend.Stat(ctx, f.At)
 	if err == nil && info.Size < 0 { // such an FTP server responds in the same way for a missing file
-		return f.entry(ctx)
+		now, err := f.entry(ctx)
+		return info, now, err
 	}
-	return versionOf(info, err)
+	now, err := versionOf(info, err)
+	return info, now, err
 }
 
 // entry is like stat, but follows no link. On a server it lists the whole folder.
@@ -95,47 +103,29 @@ func versionOf(info backend.Info, err error) (*content.Version, error) {
 	switch {
 	case errors.Is(err, backend.ErrFolder), errors.Is(err, backend.ErrNotFile):
 		return &content.Version{Kind: content.Special}, nil
-	case errcode.IsMissing(err), errors.Is(err, storage.ErrNotFound), errors.Is(err, storage.ErrNotFolder):
+	case isMissing(err):
 		return nil, nil
 	case err != nil:
 		return nil, err
-	case info.Link:
-		return &content.Version{Kind: content.Link, ETag: info.Target}, nil
-	case info.Dir, info.Special:
-		return &content.Version{Kind: content.Special}, nil
 	}
-	return &content.Version{
-		Size:      info.Size,
-		ModTime:   info.ModTime,
-		Precision: info.Precision,
-		Changed:   info.Changed,
-		ETag:      content.BareTag(info.ETag),
-		Seen:      info.Validator.Date,
-	}, nil
+	return new(info.Version()), nil
 }
 
-// Checksum returns the CRC-64/NVME and the size of a file. It reads the file unless its store knows them.
-// It fails with checksum.mismatch unless the file has all the expected checksums.
-func Checksum(ctx context.Context, f File, expected ...content.Checksum) (crc uint64, size int64, err error) {
-	if f.At.Scheme().HasBuckets() && len(expected) == 0 {
-		info, err := f.Backend.Stat(ctx, f.At)
-		if err != nil || info.HasCRC64 {
-			return info.CRC64, info.Size, err
-		}
-	}
-	resp, err := f.Backend.Open(ctx, f.At.Request())
-	if err != nil {
-		return 0, 0, err
-	}
-	defer func() { _ = resp.Body.Close() }()
-	r := filecopy.NewReader(resp.Body, resp.Size)
-	for _, sum := range expected {
-		r.Expect(sum)
-	}
-	if _, err := io.Copy(io.Discard, r); err != nil {
-		return 0, 0, backend.AsError(err)
-	}
-	return r.CRC64(), r.Len(), nil
+// comparable returns a version of the file for a comparison. Its content must have the expected checksums.
+func (f File) comparable(v content.Version, expected ...content.Checksum) *filecompare.File {
+	return filecompare.NewFile(f.Backend, f.At, v, expected...)
+}
+
+// unread is like comparable for a file about which its place is not asked.
+func (f File) unread(v content.Version) *filecompare.File {
+	known := f.comparable(v)
+	known.Forget()
+	known.NoRead = true
+	return known
+}
+
+func isMissing(err error) bool {
+	return errcode.IsMissing(err) || errors.Is(err, storage.ErrNotFound) || errors.Is(err, storage.ErrNotFolder)
 }
 
 // isTemporary reports whether the call that returned an error may succeed if it is repeated.

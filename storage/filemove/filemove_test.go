@@ -149,13 +149,13 @@ func TestResumeNeedsTheCopy(t *testing.T) {
 	src := copied(t, dir+"/a", "one")
 	src.Copy = copied(t, dir+"/copy", "two").File
 	setAside(t, src)
-	if err := Resume(t.Context(), src, ""); !errors.Is(err, ErrCopyLost) {
+	if err := Resume(t.Context(), src); !errors.Is(err, ErrCopyLost) {
 		t.Errorf("got %v", err)
 	}
 	expectNames(t, dir, "a copy")
 	copied(t, dir+"/copy", "one")
 	setAside(t, src)
-	must(t, Resume(t.Context(), src, ""))
+	must(t, Resume(t.Context(), src))
 	expectNames(t, dir, "copy")
 }
 

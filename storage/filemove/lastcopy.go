@@ -19,7 +19,8 @@ import (
 var ErrCopyLost = errors.New("the copy is lost")
 
 func errCopyLost() *errcode.Error {
-	e := errcode.Errorf(errcode.NotRemoved, "the source was kept, because its copy has since been removed or changed")
+	e := errcode.Errorf(errcode.NotRemoved, "the source was kept, because its copy has since been removed or changed; "+
+		"repeat the command, with --if-exists overwrite to replace a changed copy")
 	e.Err = ErrCopyLost
 	return e
 }
@@ -27,9 +28,9 @@ func errCopyLost() *errcode.Error {
 // RemoveDuplicate is like [Remove], but keeps the source unless src.Copy still exists. The argument existed
 // reports that the name of the copy may have been in use before the move. Only then is a marker worth its cost.
 func RemoveDuplicate(ctx context.Context, src Copied, existed bool) error {
-	dst := src.Copy
-	if !existed && src.HasCRC64 {
-		src.Copy = File{} // saves a request
+	whole := src
+	if !existed && src.HasCRC64 && src.Copy.At.Scheme().IsStore() {
+		src.Copy = File{} // saves a request; a file server may have hidden a link to the source
 	}
 	if existed && src.At.Scheme().HasBuckets() {
 		marker := src.leavingMarker()
@@ -40,7 +41,7 @@ func RemoveDuplicate(ctx context.Context, src Copied, existed bool) error {
 		}
 	}
 	err := src.take(ctx, func(ctx context.Context, f File, now *content.Version) error {
-		if err := dst.checkStays(ctx, now); err != nil {
+		if err := whole.checkStays(ctx, now); err != nil {
 			return err
 		}
 		return unlessOpen(remove)(ctx, f, now)
@@ -54,11 +55,10 @@ func (f File) leavingMarker() File {
 	return f.sibling(fmt.Sprintf("%sleaving-%x", markerPrefix, sum[:8]))
 }
 
-// checkStays fails if the copy of a version is gone or is being removed. It accepts a destination that can
-// only be written.
-func (f File) checkStays(ctx context.Context, source *content.Version) error {
-	if f.At.Scheme().HasBuckets() {
-		marker := f.leavingMarker()
+// checkStays fails unless the copy of a version exists, and is not being removed.
+func (c *Copied) checkStays(ctx context.Context, source *content.Version) error {
+	if c.Copy.At.Scheme().HasBuckets() {
+		marker := c.Copy.leavingMarker()
 		found, err := marker.stat(ctx, content.Regular)
 		if isTemporary(err) {
 			return err
@@ -68,39 +68,25 @@ func (f File) checkStays(ctx context.Context, source *content.Version) error {
 				"the source was kept, because another move is removing its copy; if that move was abandoned, remove %s", marker.shown())
 		}
 	}
-	now, err := f.stat(ctx, source.Kind)
-	switch {
-	case isTemporary(err):
-		return err
-	case err == nil && (now == nil || (now.Size >= 0 && source.Size >= 0 && now.Size != source.Size)):
+	now, err := c.statCopy(ctx)
+	if err == nil && now.Size >= 0 && source.Size >= 0 && now.Size != source.Size {
 		return errCopyLost()
 	}
-	return nil
+	return err
 }
 
-// Resume is like [RemoveDuplicate] after an interruption, during which both files may have changed. It
-// verifies the copy, whose ETag in a store was etag or is unknown. It fails with source.changed if a new
-// file has the name of the source.
-func Resume(ctx context.Context, src Copied, etag string) error {
-	now, err := src.Copy.stat(ctx, content.Regular)
-	intact := now != nil && etag != "" && src.Copy.At.Scheme().IsStore() && now.ETag == etag
-	if now != nil && now.Size == src.Version.Size && src.HasCRC64 && !intact {
-		var crc uint64
-		crc, _, err = Checksum(ctx, src.Copy)
-		intact = err == nil && crc == src.CRC64
-	}
-	if intact {
+// Resume proves the copy and removes the source after an interruption, during which both files may have
+// changed. It fails with source.changed if a new file has the name of the source.
+func Resume(ctx context.Context, src Copied) error {
+	keep := Prove(ctx, src)
+	if keep == nil {
 		if err := RemoveDuplicate(ctx, src, true); err != nil {
 			return err
 		}
 		return src.checkGone(ctx)
 	}
-	if isTemporary(err) {
-		return err
-	}
-	keep := errCopyLost()
-	if err != nil {
-		keep = errcode.Errorf(errcode.NotRemoved, "the source was kept, because its copy cannot be checked: %s", backend.AsError(err).Message)
+	if isTemporary(keep) {
+		return keep
 	}
 	if src.At.Scheme().HasBuckets() {
 		removeMarker(ctx, src.leavingMarker())

@@ -4,19 +4,212 @@ import (
 	"context"
 	"errors"
 	"os"
+	"strings"
 
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/disk"
+	"godwit/storage/filecompare"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
+	"godwit/transfer/evidence"
 )
+
+// ErrDamaged is the cause of the error for a copy that has arrived with other content. The code is
+// checksum.mismatch if that copy has been removed, so that the file can be copied again, and otherwise
+// dest.exists.
+var ErrDamaged = errors.New("the copy is damaged")
+
+// Prove returns nil if src.Copy has the content that was copied, or if that version of the source is gone
+// and its checksum is unknown. It reads the copy unless its store has computed a checksum.
+//
+// The error has the cause [ErrCopyLost] or [ErrDamaged], or is temporary, or says that the copy cannot be read.
+func Prove(ctx context.Context, src Copied) error {
+	if src.Version.Kind != content.Regular {
+		return nil
+	}
+	dst, now, err := src.examineCopy(ctx)
+	if err != nil {
+		return err
+	}
+	c := filecompare.Comparison{Need: evidence.Proof, Copy: dst}
+	c.WithinStore = src.Written != nil && src.At.SharesStore(src.Copy.At.End)
+	if c.Source, err = src.examineSource(ctx); c.Source == nil {
+		return err
+	}
+	verdict, err := c.Run(ctx)
+	if c.Source.Failed && !isTemporary(err) && src.HasCRC64 {
+		c.Source = src.recorded()
+		verdict, err = c.Run(ctx)
+	}
+	switch {
+	case c.Source.Failed && isMissing(err):
+		return nil
+	case c.Source.Failed:
+		return refusal("the source was kept, because it cannot be compared with its copy", err)
+	case err != nil:
+		return src.Copy.explainUnread(ctx, err)
+	case verdict == evidence.Equal:
+		return nil
+	case verdict == evidence.Unknown:
+		return Unreadable(errcode.Errorf(errcode.NotRemoved, "access is denied, and the store has confirmed no checksum"))
+	case src.Written == nil, src.Written.Compare(now) == content.Unequal, dst.Size != src.Version.Size:
+		return errCopyLost()
+	}
+	return src.discardDamaged(ctx, now)
+}
+
+// examineCopy returns the copy for a comparison, and its version.
+func (c *Copied) examineCopy(ctx context.Context) (*filecompare.File, *content.Version, error) {
+	if c.Verified && c.HasCRC64 {
+		dst := c.Copy.unread(*c.Written)
+		dst.SetCRC64(c.CRC64)
+		return dst, c.Written, nil
+	}
+	info, now, err := c.Copy.describe(ctx)
+	switch {
+	case err != nil && !isTemporary(err) && c.mayBeWriteOnly():
+		dst := c.Copy.unread(*c.Written)
+		dst.Add(content.TagChecksum(c.Written.ETag), evidence.Tag)
+		return dst, c.Written, nil
+	case err != nil:
+		return nil, nil, Unreadable(err)
+	case now == nil, now.Kind != content.Regular:
+		return nil, nil, errCopyLost()
+	}
+	dst := c.Copy.comparable(*now)
+	dst.Learn(info)
+	return dst, now, nil
+}
+
+// examineSource returns the source for a comparison, or nil if nothing is known about the version that was copied.
+func (c *Copied) examineSource(ctx context.Context) (*filecompare.File, error) {
+	switch scheme := c.At.Scheme(); {
+	case scheme.HasBuckets():
+		return c.examineObject(ctx)
+	case !c.HasCRC64:
+		return c.comparable(c.Version), nil
+	case scheme.IsLocal(): // reading it again may save a download
+		src := c.comparable(c.Version, content.CRC64Checksum(c.CRC64))
+		src.SetCRC64(c.CRC64)
+		return src, nil
+	}
+	return c.recorded(), nil // its removal reads it again
+}
+
+// examineObject is examineSource for an object. Its removal compares only the ETag, so the content that was
+// read counts only if it was checked against a checksum of the store.
+func (c *Copied) examineObject(ctx context.Context) (*filecompare.File, error) {
+	info, now, err := c.describe(ctx)
+	switch {
+	case isTemporary(err):
+		return nil, err
+	case now != nil && !c.differs(now):
+		src := c.comparable(*now)
+		src.Learn(info)
+		if c.HasCRC64 && !src.HasCRC64 && info.Checksum.Algorithm != "" {
+			src.SetCRC64(c.CRC64)
+		}
+		return src, nil
+	case c.HasCRC64:
+		return c.recorded(), nil
+	}
+	return nil, refusal("the source was kept, because it cannot be compared with its copy", err)
+}
+
+// recorded returns the content that was copied, which is known by its checksum.
+func (c *Copied) recorded() *filecompare.File {
+	src := c.unread(content.Version{Size: content.UnknownSize})
+	src.SetCRC64(c.CRC64)
+	return src
+}
+
+// mayBeWriteOnly reports whether the copy counts as present although its store refuses to describe it.
+func (c *Copied) mayBeWriteOnly() bool { return c.Fresh && c.Copy.At.Scheme().HasBuckets() }
+
+// Unreadable returns the error of a move whose copy cannot be examined because of err. It keeps a temporary error.
+func Unreadable(err error) error {
+	if isTemporary(err) || errcode.Has(err, errcode.Login) {
+		return err
+	}
+	return errcode.Errorf(errcode.NotRemoved, "the source was kept, because its copy cannot be read: %s; "+
+		"allow this user to read the destination and repeat the command, or copy the file and remove the source yourself", causeOf(err))
+}
+
+// explainUnread returns the error for a copy that was described, and then could not be read.
+func (f File) explainUnread(ctx context.Context, err error) error {
+	if errcode.Has(err, errcode.SourceChanged) {
+		return errCopyLost()
+	}
+	if !isMissing(err) {
+		return Unreadable(err)
+	}
+	// An FTP server has one reply for a missing and for a protected file.
+	switch now, statErr := f.stat(ctx, content.Regular); {
+	case statErr != nil:
+		return Unreadable(statErr)
+	case now == nil:
+		return errCopyLost()
+	}
+	return Unreadable(errcode.Errorf(errcode.NotRemoved, "the server has the file, but does not send it"))
+}
+
+// causeOf returns the message of an error without its advice.
+func causeOf(err error) string {
+	cause, _, _ := strings.Cut(backend.AsError(err).Message, "; ")
+	return cause
+}
+
+// discardDamaged removes the version of the copy that was written with the wrong content, unless that is all
+// that is left of the file.
+func (c *Copied) discardDamaged(ctx context.Context, now *content.Version) error {
+	const damage = "the copy has arrived with other content than was sent"
+	remains, err := c.remains(ctx)
+	if err != nil {
+		return refusal(damage+", and the source cannot be examined", err)
+	}
+	if !remains {
+		return errDamaged(errcode.DestExists, "%s, and the source has since changed or disappeared; check %s", damage, c.Copy.shown())
+	}
+	err = c.Copy.checkUnchanged(ctx, now)
+	if err == nil {
+		err = remove(ctx, c.Copy, now)
+	}
+	switch {
+	case err == nil:
+		return errDamaged(errcode.Mismatch, "%s, so it was removed and the source was kept; check the proxies and disks on the way, then repeat the command", damage)
+	case isTemporary(err):
+		return err
+	case errcode.Has(err, errcode.SourceChanged), errors.Is(err, errTaken):
+		return errCopyLost()
+	}
+	return errDamaged(errcode.DestExists, "%s and cannot be removed (%s), so the source was kept; remove %s, or repeat the command with --if-exists overwrite",
+		damage, causeOf(err), c.Copy.shown())
+}
+
+// remains reports whether the source seems to have the version that was copied, or is set aside.
+func (c *Copied) remains(ctx context.Context) (bool, error) {
+	now, err := c.stat(ctx, content.Regular)
+	if err != nil || (now != nil && !c.differs(now)) {
+		return err == nil, err
+	}
+	now, _ = c.sibling(asideName(c.name(), &c.Version)).stat(ctx, content.Regular) // the name may be too long
+	return now != nil, nil
+}
+
+func errDamaged(code errcode.Code, format string, args ...any) error {
+	e := errcode.Errorf(code, format, args...)
+	e.Err = ErrDamaged
+	return e
+}
 
 // Proof says that an existing file has the content of a source.
 type Proof struct {
 	// Source describes the source before it was read.
 	Source, Copy backend.Info
-	CRC64        uint64
+	// CRC64 is the CRC-64/NVME of the content, if HasCRC64 is set.
+	CRC64    uint64
+	HasCRC64 bool
 }
 
 // FindCopy compares an existing destination with a source, which must also have the given checksums. It
@@ -47,10 +240,11 @@ func FindCopy(ctx context.Context, src, dst File, sums ...content.Checksum) (*Pr
 		return nil, errcode.Errorf(errcode.DestExists, "%s exists and is a symbolic link", dst.shown())
 	}
 	p.Source.Size = from.Size
-	p.CRC64, err = checkEqual(ctx, src, from, dst, to, sums...)
+	c, err := checkEqual(ctx, src, from, dst, to, sums...)
 	if err != nil {
 		return nil, err
 	}
+	p.CRC64, p.HasCRC64 = c.CRC64()
 	p.Copy, err = dst.Backend.Stat(ctx, dst.At)
 	if err != nil {
 		return nil, err
@@ -58,25 +252,27 @@ func FindCopy(ctx context.Context, src, dst File, sums ...content.Checksum) (*Pr
 	return &p, nil
 }
 
-// checkEqual returns the checksum of two files with these versions, or dest.exists if they differ. It makes
-// an equal destination durable.
-func checkEqual(ctx context.Context, src File, from *content.Version, dst File, to *content.Version, sums ...content.Checksum) (uint64, error) {
+// checkEqual fails with dest.exists unless two files with these versions have the same content. It makes an
+// equal destination durable.
+func checkEqual(ctx context.Context, src File, from *content.Version, dst File, to *content.Version, sums ...content.Checksum) (filecompare.Comparison, error) {
 	differ := errcode.Errorf(errcode.DestExists, "%s exists and has other content", dst.shown())
-	if from.Kind != content.Regular || to.Kind != content.Regular || from.Size != to.Size {
-		return 0, differ
+	c := filecompare.Comparison{Need: evidence.Proof, Source: src.comparable(*from, sums...), Copy: dst.comparable(*to)}
+	if from.Kind != content.Regular || to.Kind != content.Regular {
+		return c, differ
 	}
-	want, _, err := Checksum(ctx, src, sums...)
-	if err != nil {
-		return 0, err
+	if len(sums) > 0 { // the source must be read
+		c.Source.Forget()
 	}
-	got, _, err := Checksum(ctx, dst)
-	if err != nil {
-		return 0, err
+	verdict, err := c.Run(ctx)
+	switch {
+	case c.Copy.Failed:
+		return c, dst.explainUnread(ctx, err)
+	case err != nil:
+		return c, err
+	case verdict != evidence.Equal:
+		return c, differ
 	}
-	if got != want {
-		return 0, differ
-	}
-	return want, Flush(ctx, dst)
+	return c, Flush(ctx, dst)
 }
 
 // Flush makes a local file durable that another program has written. It does nothing in other places.

@@ -8,8 +8,10 @@ import (
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/disk"
+	"godwit/storage/filecompare"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
+	"godwit/transfer/evidence"
 	"godwit/transfer/place"
 )
 
@@ -24,6 +26,14 @@ type Copied struct {
 	// Copy is optional. It is read if the checksum is needed and not known. The source is kept if the copy
 	// turns out to be another name for it.
 	Copy File
+	// Collectable allows the removal although Copy is missing, because its recipient may have taken it.
+	Collectable bool
+	// Written is the version of the copy, if this move has written it. Only such a copy is removed if it
+	// turns out to be damaged.
+	Written *content.Version
+	// Fresh means that the write has only just ended, and Verified that the store has also confirmed a
+	// checksum of the content. Both need Written.
+	Fresh, Verified bool
 	// StaysAside keeps a source aside if it cannot be removed and another file has taken its name. Under a
 	// new name it would be copied again. The caller must repeat the removal later.
 	StaysAside bool
@@ -52,9 +62,10 @@ func CanRemove(ctx context.Context, f File) error {
 	return nil
 }
 
-// Remove removes the version that was copied, and returns nil if it is gone. It fails with source.changed
-// if the file has another version, and with source.not_removed if the server refuses. After a temporary
-// error the file may be set aside, and the call must be repeated.
+// Remove removes the version that was copied, and returns nil if it is gone. The caller must have proven the
+// copy; see [Prove]. Remove fails with source.changed if the file has another version, and with
+// source.not_removed if the server refuses. After a temporary error the file may be set aside, and the call
+// must be repeated.
 //
 // Of a symbolic link, only the link is removed. A bucket with versioning keeps the object behind a delete
 // marker.
@@ -76,7 +87,39 @@ func (c *Copied) take(ctx context.Context, dispose disposal) error {
 		return err
 	}
 	defer unlock()
-	return c.takeLocked(ctx, dispose)
+	for range maxRaces {
+		err = c.takeLocked(ctx, dispose)
+		if !errors.Is(err, errTaken) {
+			break
+		}
+	}
+	return err
+}
+
+// maxRaces is how often a removal starts over because another move has taken the file from it.
+const maxRaces = 5
+
+// errTaken is the cause of the error for a file that another move has removed, set aside or restored.
+var errTaken = errors.New("the file was taken")
+
+func errVanished() error {
+	e := errcode.Errorf(errcode.NotRemoved, "another program keeps renaming the source; repeat the command when it has ended")
+	e.Err = errTaken
+	return e
+}
+
+// explainRace replaces an error that may only follow from the absence of the file.
+func (f File) explainRace(ctx context.Context, err error) error {
+	if err == nil || isTemporary(err) || errors.Is(err, ErrCopyLost) {
+		return err
+	}
+	if now, statErr := f.stat(ctx, content.Regular); now != nil || statErr != nil {
+		return err
+	}
+	if now, listErr := f.entry(ctx); now != nil || listErr != nil { // servers also report a protected file as missing
+		return err
+	}
+	return errVanished()
 }
 
 func (c *Copied) takeLocked(ctx context.Context, dispose disposal) error {
@@ -115,20 +158,17 @@ func (c *Copied) takeLocked(ctx context.Context, dispose disposal) error {
 	return c.takeAside(ctx, aside, now, identified, dispose)
 }
 
-// errCopyGone means that the copy does not exist while the source is set aside.
-var errCopyGone = errcode.Errorf(errcode.NotRemoved, "the copy is gone")
-
 // takeAside disposes of a file that is set aside, or restores it.
 func (c *Copied) takeAside(ctx context.Context, aside File, now *content.Version, identified bool, dispose disposal) error {
 	err := c.findCopy(ctx)
-	copyGone := err == errCopyGone //nolint:errorlint // errors.Is compares only the codes
+	copyGone := err != nil // for a broken link, some servers respond with another error than for a missing file
 	if err == nil && !identified {
-		err = c.compare(ctx, aside, now)
+		err = aside.explainRace(ctx, c.compare(ctx, aside, now))
 	}
 	if err == nil {
-		err = dispose(ctx, aside, now)
+		err = aside.explainRace(ctx, dispose(ctx, aside, now))
 	}
-	if err == nil || isTemporary(err) {
+	if err == nil || isTemporary(err) || errors.Is(err, errTaken) {
 		return err
 	}
 	names := maxNames
@@ -149,31 +189,39 @@ func (c *Copied) takeAside(ctx context.Context, aside File, now *content.Version
 		return errChanged()
 	}
 
-	// A copy that returns with the source is the source. Otherwise its recipient has taken it.
+	// A copy that returns with the source is the source.
 	err = c.findCopy(ctx)
 	if err == nil {
 		return errSameFile()
 	}
-	if isTemporary(err) {
+	if !errors.Is(err, ErrCopyLost) || !c.Collectable {
 		return err
 	}
 	c.Copy = File{}
 	return c.takeLocked(ctx, dispose)
 }
 
-// findCopy returns errCopyGone, a temporary error or nil. Some destinations can only be written.
+// findCopy returns nil if the copy exists or need not exist, and [ErrCopyLost] if it is known to be missing.
 func (c *Copied) findCopy(ctx context.Context) error {
 	if c.Copy.Backend == nil {
 		return nil
 	}
+	_, err := c.statCopy(ctx)
+	return err
+}
+
+// statCopy returns the version of the copy. An error of its place never shows that it exists.
+func (c *Copied) statCopy(ctx context.Context) (*content.Version, error) {
 	now, err := c.Copy.stat(ctx, c.Version.Kind)
-	if isTemporary(err) {
-		return err
+	switch {
+	case err != nil && !isTemporary(err) && c.mayBeWriteOnly():
+		return c.Written, nil
+	case err != nil:
+		return nil, Unreadable(err)
+	case now == nil:
+		return nil, errCopyLost()
 	}
-	if err == nil && now == nil {
-		return errCopyGone
-	}
-	return nil
+	return now, nil
 }
 
 // takeInPlace disposes of the source under its own name.
@@ -196,12 +244,33 @@ func (c *Copied) takeInPlace(ctx context.Context, dispose disposal) error {
 	case c.differs(now):
 		return errChanged()
 	}
+	if err := c.checkNoAlias(ctx, now); err != nil {
+		return err
+	}
 	if !c.identifies(now) {
 		if err := c.compare(ctx, c.File, now); err != nil {
-			return err
+			return c.explainRace(ctx, err)
 		}
 	}
-	return dispose(ctx, c.File, now)
+	return c.explainRace(ctx, dispose(ctx, c.File, now))
+}
+
+// checkNoAlias fails if the copy of a source that cannot be set aside may be a link to that source. A web server
+// shows no links, but gives both names one entity tag.
+func (c *Copied) checkNoAlias(ctx context.Context, source *content.Version) error {
+	oneServer := c.Copy.Backend != nil && c.At.Scheme() == c.Copy.At.Scheme() && c.At.Host() == c.Copy.At.Host()
+	if !oneServer || c.At.Scheme().IsStore() || source.ETag == "" || c.Written != nil {
+		return nil
+	}
+	now, err := c.statCopy(ctx)
+	switch {
+	case errors.Is(err, ErrCopyLost) && c.Collectable:
+		return nil
+	case err == nil && now.ETag == source.ETag && now.SameTime(source):
+		return errcode.Errorf(errcode.NotRemoved,
+			"the source was kept, because it cannot be renamed, and %s may be a link to it; check that, and remove one of the two", c.Copy.shown())
+	}
+	return err
 }
 
 // differs reports whether a version is certainly not the one that was copied.
@@ -242,22 +311,21 @@ func (c *Copied) compare(ctx context.Context, f File, now *content.Version) erro
 		}
 		return errChanged()
 	}
-	want := c.CRC64
-	if !c.HasCRC64 {
-		if c.Copy.Backend == nil {
-			return errcode.Errorf(errcode.NotRemoved, "the source was kept: it may have changed, and there is no copy to compare it with")
-		}
-		var err error
-		want, _, err = Checksum(ctx, c.Copy)
-		if err != nil {
-			return refusal("the source was kept: it may have changed, and its copy cannot be read", err)
-		}
+	both := filecompare.Comparison{Need: evidence.Proof, Source: f.comparable(*now)}
+	switch {
+	case c.HasCRC64:
+		both.Copy = c.recorded()
+	case c.Copy.Backend == nil:
+		return errcode.Errorf(errcode.NotRemoved, "the source was kept: it may have changed, and there is no copy to compare it with")
+	default:
+		both.Copy = c.Copy.comparable(content.Version{Size: content.UnknownSize})
 	}
-	got, _, err := Checksum(ctx, f)
-	if err != nil {
+	switch verdict, err := both.Run(ctx); {
+	case both.Copy.Failed:
+		return Unreadable(err)
+	case err != nil:
 		return err
-	}
-	if got != want {
+	case verdict != evidence.Equal:
 		return errChanged()
 	}
 	return f.checkUnchanged(ctx, now)
@@ -265,11 +333,15 @@ func (c *Copied) compare(ctx context.Context, f File, now *content.Version) erro
 
 // checkUnchanged looks at a file again after a step that has taken time.
 func (f File) checkUnchanged(ctx context.Context, before *content.Version) error {
-	now, err := f.stat(ctx, before.Kind)
-	if now != nil && before.Compare(now) == content.Unequal {
+	switch now, err := f.stat(ctx, before.Kind); {
+	case err != nil:
+		return err
+	case now == nil:
+		return errVanished()
+	case before.Compare(now) == content.Unequal:
 		return errChanged()
 	}
-	return err
+	return nil
 }
 
 // remove is the disposal of [Remove].

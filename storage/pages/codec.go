@@ -75,6 +75,7 @@ func EntriesProto(entries []syncs.Entry) *recordpb.Page {
 			p.RecentDestination = s.RecentDestination
 			p.Arrived = s.Arrived
 			p.Announced = s.Announced
+			p.Proven = s.Proven
 			p.Superseded = s.Superseded
 			p.Verified = s.Verified
 			if s.HasCRC64 {
@@ -125,6 +126,7 @@ func EntriesOf(page *recordpb.Page) ([]syncs.Entry, error) {
 				RecentDestination: p.GetRecentDestination(),
 				Arrived:           p.GetArrived(),
 				Announced:         p.GetAnnounced(),
+				Proven:            p.GetProven(),
 				Superseded:        p.GetSuperseded(),
 			}
 		}

@@ -8,6 +8,7 @@ import (
 	"godwit/storage/backend"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
+	"godwit/transfer/evidence"
 	"godwit/transfer/syncs"
 )
 
@@ -70,52 +71,59 @@ func (t *task) decideExactly(ctx context.Context) error {
 	return nil
 }
 
-// verify executes the action Verify. It uses the cheapest available way to prove that source and
-// destination are equal. If the index shows a change, and a proof would cost as much as a copy, the files
-// are treated as different.
+// verify executes the action Verify. If the index shows a change, and a proof would cost as much as a copy,
+// the files are treated as different.
 func (t *task) verify(ctx context.Context) error {
 	was := t.Synced
-	thorough := t.rules.Compare == syncs.CompareChecksum
-	mustKnow := t.mustKnow()
-	knownCRC := !thorough && was != nil && was.HasCRC64 && was.Destination.Same(t.Destination)
-	sourceIsLocal := t.source.local != nil
-	destinationIsLocal := t.destination.local != nil
-	recent := was != nil && was.Recent // an ETag may look like an MD5 and be derived from the time
 	declared := t.spec.Checksums[t.Path]
-	sameSource := was != nil && was.Source.Same(t.Source)
-	switch {
-	case !thorough && !recent && declared.Algorithm != "" && destinationIsLocal && sameSource:
-		r, err := t.readDestination(ctx, declared)
-		if err != nil {
-			return t.differs(err)
-		}
-		return t.confirm(ctx, *t.Source, r.version, r)
-	case t.rules.Unverified(&t.Entry): // the source must be read, with its checksum
-	case declared.Algorithm == "" && t.source.scheme.Hashes:
+	thorough := t.rules.Compare == syncs.CompareChecksum
+	mustReadSource := t.rules.Unverified(&t.Entry)
+	hashed := declared.Algorithm == "" && t.source.scheme.Hashes
+	showsNoChange := was == nil || t.Source.Coarse() || !exact(t.Destination)
+	if !mustReadSource && (hashed || (showsNoChange && !thorough)) {
 		return t.adopt(ctx)
-	case !thorough && (was == nil || t.Source.Coarse() || !exact(t.Destination)): // the index shows no change
-		return t.adopt(ctx)
-	case !thorough && !recent && declared.Algorithm == "" && destinationIsLocal && t.Source.MD5() != "":
-		r, err := t.readDestination(ctx, md5Of(t.Source))
-		if err == nil {
-			return t.confirm(ctx, *t.Source, r.version, r)
-		}
-		if !mustKnow {
-			return t.differs(err)
-		}
-	case !thorough && !knownCRC && sourceIsLocal && t.Destination.MD5() != "":
-		r, err := t.readSource(ctx, md5Of(t.Destination))
-		if err == nil {
-			return t.confirm(ctx, r.version, *t.Destination, r)
-		}
-		if !mustKnow {
-			return t.sourceFailed(ctx, t.differs(err))
-		}
-	case !mustKnow && !sourceIsLocal && !sameSource, !mustKnow && !knownCRC && !destinationIsLocal:
-		t.rules.Differs(&t.Entry)
-		return nil
 	}
-	return t.compare(ctx, knownCRC)
+	if thorough {
+		return t.compare(ctx, t.newComparison(evidence.Bytes))
+	}
+
+	c := t.newComparison(evidence.Likely)
+	c.Source.Forget()
+	c.Copy.Forget()
+	if was != nil && was.HasCRC64 && was.Destination.Same(t.Destination) {
+		c.Copy.SetCRC64(was.CRC64)
+	}
+	sameSource := was != nil && was.Source.Same(t.Source)
+	settled := was == nil || !was.Recent // an ETag may look like an MD5 and be derived from the time
+	if settled && sameSource && c.Copy.Local {
+		c.Source.Add(declared, evidence.Computed)
+	}
+	if mustReadSource {
+		return t.compare(ctx, c)
+	}
+	tag := evidence.Tag
+	if !t.mustKnow() {
+		tag = evidence.Computed // a false difference costs only a copy
+		c.Source.NoRead = !c.Source.Local && !sameSource
+		c.Copy.NoRead = !c.Copy.Local
+	}
+	if settled && declared.Algorithm == "" && c.Copy.Local {
+		c.Source.Add(md5Of(t.Source), tag)
+	}
+	if !c.Copy.HasCRC64 && c.Source.Local {
+		c.Copy.Add(md5Of(t.Destination), tag)
+	}
+	return t.compare(ctx, c)
+}
+
+// adopt executes the action Verify for files about which the index tells nothing. Files of one size are
+// most likely equal then, so they are compared even if that costs as much as a copy.
+func (t *task) adopt(ctx context.Context) error {
+	c := t.newComparison(evidence.Likely)
+	t.acceptTimes(c)
+	// A download costs the same as reading the source, and resumes.
+	c.Source.NoRead = t.Source.Size > syncs.LargeFile && !c.Source.Local && c.Copy.Local && !t.mustKnow()
+	return t.compare(ctx, c)
 }
 
 // mustKnow reports whether files have to be compared even if a copy is cheaper. That includes a
@@ -124,30 +132,22 @@ func (t *task) mustKnow() bool {
 	return t.rules.Compare == syncs.CompareChecksum || !t.rules.MayReplace() || t.backup != nil || t.rules.RemoveSource
 }
 
-// compare compares the contents of source and destination. It reads the source, and also the
-// destination unless the destination's CRC-64 is known.
-func (t *task) compare(ctx context.Context, knownCRC bool) error {
-	source, err := t.readSource(ctx, content.Checksum{})
-	if err != nil {
+// compare runs a comparison. It ends the entry if the files are equal, and otherwise chooses its next action.
+func (t *task) compare(ctx context.Context, c *comparison) error {
+	verdict, err := c.Run(ctx)
+	_, stops := errors.AsType[stopError](err)
+	switch {
+	case stops, err != nil && ctx.Err() != nil:
+		return err
+	case c.Copy.Failed && t.mustKnow():
+		return t.differs(t.explainUnreadable(err))
+	case c.Source.Failed && (t.mustKnow() || t.Source.Size <= syncs.LargeFile || t.rules.Unverified(&t.Entry)):
 		return t.sourceFailed(ctx, err)
+	case verdict == evidence.Equal, verdict == evidence.EqualByTime:
+		return t.confirm(ctx, c)
 	}
-	there := *t.Destination
-	var crc uint64
-	if knownCRC {
-		crc = t.Synced.CRC64
-	} else {
-		r, err := t.readDestination(ctx, content.Checksum{})
-		if err != nil {
-			return t.differs(err)
-		}
-		there = recorded(t.Destination, r.version)
-		crc = r.crc
-	}
-	if crc != source.crc || (there.Size >= 0 && there.Size != source.version.Size) {
-		t.rules.Differs(&t.Entry)
-		return nil
-	}
-	return t.confirm(ctx, recorded(t.Source, source.version), there, source)
+	t.rules.Differs(&t.Entry) // a copy needs no readable destination, and that of a large file resumes
+	return nil
 }
 
 // differs handles an error from a comparison. If err means that a file is missing or has a
@@ -162,17 +162,16 @@ func (t *task) differs(err error) error {
 	return err
 }
 
-// confirm ends the entry successfully, once source and destination are both known to have the
-// content that was read.
-func (t *task) confirm(ctx context.Context, source, destination content.Version, read digest) error {
-	destination, err := t.keepAttributes(ctx, destination, t.source.timeOf(&source))
+// confirm ends the entry successfully, once a comparison has found its files equal.
+func (t *task) confirm(ctx context.Context, c *comparison) error {
+	destination, err := t.keepAttributes(ctx, c.destination, t.source.timeOf(&c.source))
 	if err != nil {
 		return err
 	}
-	synced := t.rules.InSync(source, destination)
-	synced.CRC64 = read.crc
-	synced.HasCRC64 = true
-	if t.wasReplaced(read) {
+	synced := t.rules.InSync(c.source, destination)
+	synced.CRC64, synced.HasCRC64 = c.CRC64()
+	synced.Proven = t.rules.RemoveSource
+	if synced.HasCRC64 && t.wasReplaced(synced.CRC64) {
 		t.Outcome = syncs.Changed
 	}
 	t.Succeed(t.Outcome, synced)
@@ -180,14 +179,18 @@ func (t *task) confirm(ctx context.Context, source, destination content.Version,
 }
 
 // wasReplaced reports whether an interrupted attempt of this run has copied the file: the destination
-// was listed as the index has it, and now has other content.
-func (t *task) wasReplaced(now digest) bool {
+// was listed as the index has it, and now has another checksum.
+func (t *task) wasReplaced(crc uint64) bool {
 	was := t.Synced
-	return t.doubt && was != nil && was.HasCRC64 && was.CRC64 != now.crc && was.Destination.Same(t.Destination)
+	return t.doubt && was != nil && was.HasCRC64 && was.CRC64 != crc && was.Destination.Same(t.Destination)
 }
 
+// md5Of returns the MD5 that the ETag of a version looks like, or the zero value.
 func md5Of(v *content.Version) content.Checksum {
-	return content.Checksum{Algorithm: "md5", Digits: v.MD5()}
+	if v.MD5() == "" {
+		return content.Checksum{}
+	}
+	return content.TagChecksum(v.ETag)
 }
 
 // existing handles a destination file that was expected to be new but already exists. It ends the
@@ -196,19 +199,24 @@ func (t *task) existing(ctx context.Context, source digest) error {
 	if err := t.checkSpelling(ctx); err != nil {
 		return err
 	}
-	r, err := t.readDestination(ctx, content.Checksum{})
-	switch {
+	c := t.comparisonOf(evidence.Proof, source.version, unknownVersion)
+	c.Source.Forget()
+	c.Source.NoRead = true
+	c.Source.SetCRC64(source.crc)
+	c.Copy.Forget()
+	switch verdict, err := c.Run(ctx); {
 	case err != nil:
-		return err
-	case r.version.Size != source.version.Size || r.crc != source.crc:
+		return t.explainUnreadable(err)
+	case verdict != evidence.Equal:
 		return errcode.Errorf(errcode.DestExists, "a file with other content has appeared at the destination since the listing; run the sync again")
 	}
-	there, err := t.keepAttributes(ctx, r.version, time.Time{})
+	there, err := t.keepAttributes(ctx, c.destination, time.Time{})
 	if err == nil && t.rules.RemoveSource {
 		err = t.flushCopy(ctx)
 	}
 	if err == nil {
 		t.succeed(source, there)
+		t.Synced.Proven = t.rules.RemoveSource
 	}
 	return err
 }

@@ -1,10 +1,8 @@
 package syncio
 
 import (
-	"bytes"
 	"cmp"
 	"context"
-	"crypto/sha256"
 	"io"
 	"time"
 
@@ -13,6 +11,7 @@ import (
 	"godwit/transfer/chars"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
+	"godwit/transfer/evidence"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
 	"godwit/transfer/syncs"
@@ -221,24 +220,23 @@ func (t *task) judge(ctx context.Context) (_ syncs.Likeness, err error) {
 	}
 
 	t.listed = cmp.Or(t.listed, t.Source)
-	source := newCandidate(t.source, t.Source, t.openSource)
-	destination := newCandidate(t.destination, t.Destination, t.openDestination)
-	areEqual := t.areEqual
+	c := t.newComparison(evidence.Likely)
+	t.acceptTimes(c)
 	if t.rules.Compare == syncs.CompareChecksum || t.Source.Size < 0 || t.Destination.Size < 0 {
-		areEqual = haveSameContent
+		c.Need = evidence.Digest
 	}
-	switch equal, err := areEqual(ctx, source, destination); {
+	switch verdict, err := c.Run(ctx); {
 	case err != nil:
-		return syncs.Undecided, atEnd(destination.failed, err)
-	case !equal:
-		return syncs.Different, nil
-	case source.isRead, destination.isRead, len(source.claims) > 0 && len(destination.claims) > 0:
+		return syncs.Undecided, atEnd(c.Copy.Failed, err)
+	case verdict == evidence.Equal:
 		return syncs.Equal, nil
+	case verdict != evidence.EqualByTime:
+		return syncs.Different, nil
 	}
 	// A time says nothing about a file that nobody can read.
-	for _, c := range []*candidate{source, destination} {
-		if err := c.checkReadable(ctx, t.Path, c.version.Size); err != nil {
-			return syncs.Undecided, atEnd(c == destination, err)
+	for _, x := range []*end{t.source, t.destination} {
+		if err := x.checkReadable(ctx, t.Path, t.Source.Size); err != nil {
+			return syncs.Undecided, atEnd(x == t.destination, err)
 		}
 	}
 	return syncs.EqualByTime, nil
@@ -278,17 +276,4 @@ func (x *end) checkReadable(ctx context.Context, path string, size int64) error 
 	defer resp.Body.Close()
 	_, err = io.Copy(io.Discard, io.LimitReader(resp.Body, 2))
 	return err
-}
-
-// haveSameContent reads two files.
-func haveSameContent(ctx context.Context, source, destination *candidate) (bool, error) {
-	var sums [2][]byte
-	for i, c := range []*candidate{source, destination} {
-		hash := sha256.New()
-		if err := c.read(ctx, hash); err != nil {
-			return false, err
-		}
-		sums[i] = hash.Sum(nil)
-	}
-	return bytes.Equal(sums[0], sums[1]), nil
 }

@@ -8,6 +8,7 @@ import (
 
 	"godwit/storage"
 	"godwit/storage/backend"
+	"godwit/storage/filemove"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
@@ -69,8 +70,8 @@ func (s *Syncer) Overtaken(ctx context.Context, e *syncs.Entry, guard func(conte
 	})
 }
 
-// Finish ends an entry whose large file the caller has copied. stored has the size and the ETag of the
-// copy, if the caller knows them. A returned error concerns the whole run, and leaves the entry pending.
+// Finish ends an entry whose large file the caller has copied. stored has the size, the ETag and the CRC-64 of
+// the copy, if the caller knows them. A returned error concerns the whole run, and leaves the entry pending.
 func (s *Syncer) Finish(ctx context.Context, e *syncs.Entry, stored backend.Info) error {
 	return s.one(ctx, e, func(t *task, ctx context.Context) error {
 		written, err := t.copied(ctx, stored)
@@ -87,8 +88,17 @@ func (s *Syncer) Finish(ctx context.Context, e *syncs.Entry, stored backend.Info
 				source.Seen = t.Source.Seen
 			}
 		}
-		t.Succeed(t.Outcome, t.rules.InSync(source, written))
-		return nil
+		pending := t.Entry
+		synced := t.rules.InSync(source, written)
+		synced.CRC64 = stored.CRC64
+		synced.HasCRC64 = stored.HasCRC64
+		t.Succeed(t.Outcome, synced)
+		err = t.proveArrival(ctx, pending)
+		if errors.Is(err, filemove.ErrDamaged) {
+			t.Fail(backend.AsError(err)) // the run retries it with a new transfer
+			return nil
+		}
+		return err
 	})
 }
 
@@ -108,7 +118,7 @@ func (s *Syncer) FinishExisting(ctx context.Context, e *syncs.Entry) error {
 }
 
 func (t *task) finishExisting(ctx context.Context) error {
-	r, err := t.readSource(ctx, content.Checksum{})
+	r, err := t.readSource(ctx)
 	if err != nil {
 		return t.sourceFailed(ctx, err)
 	}

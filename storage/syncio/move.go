@@ -66,7 +66,7 @@ func (t *task) keepSource(ctx context.Context) error {
 func (t *task) checkCopy(ctx context.Context, path string) (intact bool, err error) {
 	was := *t.Synced
 	collectable := t.rules.Collectable(&t.Entry)
-	if collectable && !t.ArrivedIn(t.rules.Run) {
+	if collectable && was.Proven && !t.ArrivedIn(t.rules.Run) {
 		return true, nil
 	}
 	now, err := t.destination.stat(ctx, path)
@@ -79,17 +79,18 @@ func (t *task) checkCopy(ctx context.Context, path string) (intact bool, err err
 		}
 	}
 	same := was.Destination.Compare(now) != content.Unequal
-	needsChecksum := t.rules.HandsOver && !was.HasCRC64 && !t.source.scheme.HasBuckets() // for a later attempt
-	if now.Kind != content.Regular || (same && !needsChecksum) || (!same && !was.HasCRC64) {
+	if now.Kind != content.Regular || was.Source.Kind != content.Regular || (same && was.Proven && t.ArrivedIn(t.rules.Run)) {
 		return same, nil
 	}
-	crc, _, err := filemove.Checksum(ctx, t.destination.entry(path))
-	if err == nil && !was.HasCRC64 {
-		was.CRC64 = crc
-		was.HasCRC64 = true
-		t.Synced = &was
+	switch err := t.prove(ctx, path); {
+	case errors.Is(err, filemove.ErrCopyLost) && collectable:
+		now, err := t.destination.stat(ctx, path)
+		return now == nil, err
+	case errors.Is(err, filemove.ErrCopyLost), errors.Is(err, filemove.ErrDamaged):
+		return false, nil
+	default:
+		return err == nil, err
 	}
-	return crc == was.CRC64, err
 }
 
 // flushCopy makes a copy durable that this attempt has not written.
@@ -109,14 +110,12 @@ func (t *task) take(ctx context.Context, path string) error {
 	if t.ArrivedIn(t.rules.Run) {
 		source.Version.Seen = t.rules.Started
 	}
-	if !was.HasCRC64 || t.Outcome == syncs.Adopted || t.Outcome == syncs.Unchanged {
-		source.Copy = t.destination.entry(path)
-	}
+	source.Copy = t.destination.entry(path) // it may be a link to the source
+	source.Collectable = t.rules.Collectable(&t.Entry)
 	if err := t.guard(ctx); err != nil {
 		return err
 	}
-	if t.archive == nil && !t.rules.Collectable(&t.Entry) {
-		source.Copy = t.destination.entry(path)
+	if t.archive == nil && !source.Collectable {
 		return filemove.RemoveDuplicate(ctx, source, t.Outcome != syncs.New)
 	}
 	if t.archive == nil {
@@ -173,6 +172,9 @@ func (t *task) restore(ctx context.Context) error {
 	case restored:
 		t.Succeed(t.Outcome, nil)
 		return nil
+	}
+	if t.Synced == nil {
+		filemove.AwaitRemoval(ctx, t.source.entry(t.Path))
 	}
 	if err := t.guard(ctx); err != nil {
 		return err

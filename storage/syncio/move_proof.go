@@ -2,15 +2,75 @@ package syncio
 
 import (
 	"context"
+	"errors"
 	"io"
 
+	"godwit/storage/backend"
 	"godwit/storage/filecopy"
+	"godwit/storage/filemove"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
+	"godwit/transfer/evidence"
 	"godwit/transfer/syncs"
 )
 
-// This file finds out whether a file that a move has not just written is a copy of its source.
+// This file finds out whether a file at the destination of a move is a copy of its source.
+
+// proofAttempts is how often a new copy is examined at once. A later attempt cannot tell a damaged copy from
+// that of an earlier version.
+const proofAttempts = 3
+
+// proveArrival proves the copy with which an entry has just ended, so that no event names a damaged file. If
+// the copy is damaged, or after a temporary error, it restores the pending entry and returns the error. A copy
+// that is missing or cannot be read is left to the removal of the source.
+func (t *task) proveArrival(ctx context.Context, pending syncs.Entry) (err error) {
+	if t.Synced == pending.Synced || !t.Synced.AllowsRemoval() || t.Synced.Proven {
+		return nil
+	}
+	defer func() { t.verified = false }()
+	for range proofAttempts {
+		err = t.prove(ctx, t.Path)
+		if err == nil || backend.AsError(err).Code.Class() != errcode.Transient {
+			break
+		}
+	}
+	switch {
+	case errors.Is(err, filemove.ErrDamaged):
+		pending.Synced = nil
+		pending.Destination = nil
+		t.listedDestination = nil
+	case err == nil, isRefused(err):
+		return nil
+	}
+	t.Entry = pending
+	return err
+}
+
+// prove proves the copy in t.Synced; see [filemove.Prove].
+func (t *task) prove(ctx context.Context, path string) error {
+	was := *t.Synced
+	source := filemove.Copied{File: t.source.entry(path), Version: was.Source, CRC64: was.CRC64, HasCRC64: was.HasCRC64}
+	source.Copy = t.destination.entry(path)
+	if !was.Proven {
+		source.Written = &was.Destination
+		source.Verified = t.verified
+	}
+	if err := filemove.Prove(ctx, source); err != nil {
+		return err
+	}
+	was.Proven = true
+	t.Synced = &was
+	return nil
+}
+
+// explainUnreadable says what an error of reading the destination means for a move.
+func (t *task) explainUnreadable(err error) error {
+	aboutContent := errcode.Has(err, errcode.Mismatch) || errcode.Has(err, errcode.SourceChanged) || errors.Is(err, backend.ErrUnfinished)
+	if !t.rules.RemoveSource || isMissing(err) || !isRefused(err) || aboutContent {
+		return err
+	}
+	return filemove.Unreadable(err)
+}
 
 // verifyMove executes the action Verify for a move.
 func (t *task) verifyMove(ctx context.Context) error {
@@ -27,8 +87,6 @@ func (t *task) verifyMove(ctx context.Context) error {
 		}
 	}
 	t.Outcome = syncs.Adopted
-	// The tag of a file server may look like an MD5 and be derived from the time.
-	hasChecksums := t.source.scheme.IsStore() && t.destination.scheme.IsStore()
 	switch {
 	case t.Destination == nil && t.copyMayLookListed():
 		t.Action = syncs.NoAction // until a plan has recorded that the name is free
@@ -38,10 +96,10 @@ func (t *task) verifyMove(ctx context.Context) error {
 		t.Outcome = syncs.New
 	case t.Destination.Kind != content.Regular:
 		t.rules.Differs(&t.Entry)
-	case hasChecksums && t.rules.Compare != syncs.CompareChecksum && t.spec.Checksums[t.Path].Algorithm == "":
-		return t.adopt(ctx)
+	case t.rules.Compare == syncs.CompareChecksum, t.spec.Checksums[t.Path].Algorithm != "":
+		return t.compare(ctx, t.newComparison(evidence.Bytes))
 	default:
-		return t.compare(ctx, false)
+		return t.compare(ctx, t.newComparison(evidence.Proof))
 	}
 	return nil
 }
@@ -104,16 +162,15 @@ func (t *task) findOwnCopy(ctx context.Context) error {
 	if err := t.checkSpelling(ctx); err != nil {
 		return err
 	}
-	there, err := t.readDestination(ctx, content.Checksum{})
-	if err != nil {
-		return err
-	}
-	source, err := t.readSource(ctx, content.Checksum{})
+	c := t.comparisonOf(evidence.Bytes, unknownVersion, unknownVersion)
+	verdict, err := c.Run(ctx)
 	gone := isMissing(err)
-	if err != nil && !gone && !errcode.Has(err, errcode.SourceChanged) {
+	switch {
+	case c.Copy.Failed:
+		return t.explainUnreadable(err)
+	case err != nil && !gone && !errcode.Has(err, errcode.SourceChanged):
 		return err
 	}
-	equal := err == nil && source.crc == there.crc && source.version.Size == there.version.Size
 	if err := t.flushCopy(ctx); err != nil {
 		return err
 	}
@@ -121,11 +178,13 @@ func (t *task) findOwnCopy(ctx context.Context) error {
 	if planned.Destination != nil {
 		t.Outcome = syncs.Changed
 	}
-	if equal {
-		t.succeed(source, *found)
+	if verdict == evidence.Equal {
+		t.succeed(digest{version: c.source, crc: c.Source.CRC64}, *found)
+		t.Synced.Proven = true
 		return nil
 	}
-	t.succeed(digest{version: *t.Source, crc: there.crc}, *found)
+	t.succeed(digest{version: *t.Source, crc: c.Copy.CRC64}, *found)
+	t.Synced.Proven = true // the checksum is that of the copy
 	if !gone {
 		t.Outcome = syncs.Unstable
 	}

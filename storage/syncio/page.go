@@ -95,6 +95,8 @@ type task struct {
 	copying   bool
 	described *content.Version
 	held      *heldFile
+	// verified is set if the store has confirmed a checksum of the content that the task has written.
+	verified bool
 	// release releases the task's connections. It is nil if the task has none.
 	release func()
 }
@@ -328,7 +330,11 @@ func (t *task) apply(ctx context.Context) error {
 	if t.Action != syncs.Copy || t.preview {
 		return nil
 	}
+	pending := t.Entry
 	err := t.copy(ctx)
+	if err == nil {
+		return t.proveArrival(ctx, pending)
+	}
 	if t.clearsFolder(ctx, err) {
 		return t.apply(ctx)
 	}

@@ -110,14 +110,13 @@ func (f *openFile) reader() *filecopy.Reader {
 	return r
 }
 
-// drain reads and closes the file. It also checks sum, unless that is the zero value.
-func (f *openFile) drain(sum content.Checksum) (digest, error) { return f.drainTo(io.Discard, sum) }
+// drain reads and closes the file.
+func (f *openFile) drain() (digest, error) { return f.drainTo(io.Discard) }
 
 // drainTo is like drain, and writes the content to w.
-func (f *openFile) drainTo(w io.Writer, sum content.Checksum) (digest, error) {
+func (f *openFile) drainTo(w io.Writer) (digest, error) {
 	defer f.close()
 	r := f.reader()
-	r.Expect(sum)
 	if _, err := io.Copy(w, r); err != nil {
 		return digest{}, err
 	}
@@ -127,22 +126,22 @@ func (f *openFile) drainTo(w io.Writer, sum content.Checksum) (digest, error) {
 
 func (f *openFile) close() { _ = f.Body.Close() } // the file was only read
 
-// readSource reads the source to its end, and checks a checksum unless that is the zero value.
-func (t *task) readSource(ctx context.Context, sum content.Checksum) (digest, error) {
+// readSource reads the source to its end.
+func (t *task) readSource(ctx context.Context) (digest, error) {
 	f, err := t.openSource(ctx)
 	if err != nil {
 		return digest{}, err
 	}
-	return f.drain(sum)
+	return f.drain()
 }
 
 // readDestination is readSource for the destination.
-func (t *task) readDestination(ctx context.Context, sum content.Checksum) (digest, error) {
+func (t *task) readDestination(ctx context.Context) (digest, error) {
 	f, err := t.destination.open(ctx, t.Path, false)
 	if err != nil {
 		return digest{}, err
 	}
-	return f.drain(sum)
+	return f.drain()
 }
 
 // checkSize refuses a web server's response that has the version of the listed file, but another
@@ -166,7 +165,7 @@ func (s *Syncer) VerifyContent(ctx context.Context, path string) (uint64, error)
 	if err != nil {
 		return 0, backend.AsError(err)
 	}
-	read, err := f.drain(content.Checksum{})
+	read, err := f.drain()
 	if err != nil {
 		return 0, backend.AsError(err)
 	}

@@ -3,7 +3,6 @@ package syncio
 import (
 	"context"
 
-	"godwit/transfer/content"
 	"godwit/transfer/syncs"
 )
 
@@ -20,7 +19,7 @@ func (t *task) needsRecheck() bool {
 // recheck executes the action Verify for such a destination, by reading it.
 func (t *task) recheck(ctx context.Context) error {
 	was := *t.Synced
-	there, err := t.readDestination(ctx, content.Checksum{})
+	there, err := t.readDestination(ctx)
 	switch {
 	case err != nil && !isMissing(err) && isRefused(err):
 		// The server accepts files but does not send them, so its version is all that is known.

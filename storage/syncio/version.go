@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io/fs"
+	"time"
 
 	"godwit/storage"
 	"godwit/storage/backend"
@@ -11,26 +12,16 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// version converts info to a normalized version, so that a file has the same version whether info
-// comes from a listing, a response or a write.
+// version returns the version of a file as the index keeps it.
 func (x *end) version(info backend.Info) content.Version {
+	v := info.Version()
 	switch {
-	case info.Link:
-		return content.Version{Kind: content.Link, ETag: info.Target}
-	case info.Special, info.Dir:
-		return content.Version{Kind: content.Special}
-	}
-	v := content.Version{Size: info.Size}
-	if !info.ModTime.IsZero() {
-		v.ModTime = info.ModTime.UTC()
-		v.Precision = info.Precision
-	}
-	v.Seen = info.Validator.Date
-	if x.local != nil { // the ETag of a local file has its inode, which some file systems do not keep
-		v.Changed = info.Changed.UTC()
+	case v.Kind != content.Regular:
+	case x.local == nil:
+		v.Changed = time.Time{}
+	default:
+		v.ETag = "" // it has the inode, which some file systems do not keep
 		v.Mode = uint32(info.Mode.Perm())
-	} else {
-		v.ETag = content.BareTag(info.ETag)
 	}
 	return v
 }

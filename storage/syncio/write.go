@@ -94,6 +94,7 @@ func (t *task) published(ctx context.Context, read digest, info backend.Info) er
 		// The object was recognized by its token alone, which all attempts of a run share.
 		t.succeedUnread(t.listed, info)
 	default:
+		t.verified = info.Verified
 		t.succeed(read, x.version(info))
 	}
 	return nil

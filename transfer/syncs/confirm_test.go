@@ -10,7 +10,7 @@ import (
 )
 
 func arrivedEntry(path string) syncs.Entry {
-	return syncs.Entry{Path: path, Outcome: syncs.New, Run: 1, Synced: &syncs.Synced{Arrived: 1}}
+	return syncs.Entry{Path: path, Outcome: syncs.New, Run: 1, Synced: &syncs.Synced{Arrived: 1, Proven: true}}
 }
 
 func TestConfirmation(t *testing.T) {
@@ -62,6 +62,16 @@ func TestUnconfirmedArrivalNeedsItsCopy(t *testing.T) {
 	rules := syncs.Rules{Run: 2, HandsOver: true}
 	if rules.Delivered(&e) {
 		t.Error("the file counts as delivered")
+	}
+}
+
+func TestEventDoesNotReplaceTheProof(t *testing.T) {
+	e := arrivedEntry("a")
+	e.Synced.Announced = true
+	e.Synced.Proven = false
+	rules := syncs.Rules{Run: 2, HandsOver: true}
+	if rules.Collectable(&e) {
+		t.Error("a copy that nobody could read counts as delivered")
 	}
 }
 

@@ -26,6 +26,8 @@ type Synced struct {
 	Arrived int64
 	// Announced means that the copy was there when the event of that run named it.
 	Announced bool
+	// Proven means that the copy of a move was read, or compared by a checksum of its store.
+	Proven bool
 	// Superseded means that the source is known not to have the content any more.
 	Superseded bool
 }

@@ -18,7 +18,11 @@ func (s *Spec) handsOver() bool {
 // Collectable reports whether the copy of an arrival counts as delivered even if it is gone. Any other
 // source is removed only while its copy is there, and is otherwise copied again.
 func (r *Rules) Collectable(e *Entry) bool {
-	return e.Synced.isArrival() && (r.Outbox || (e.Synced.Announced && !e.ArrivedIn(r.Run)))
+	if !e.Synced.isArrival() {
+		return false
+	}
+	proven := e.Synced.Proven || e.Synced.Source.Kind == content.Link
+	return r.Outbox || (proven && e.Synced.Announced && !e.ArrivedIn(r.Run))
 }
 
 // ArrivedIn reports whether the event of a run names the entry.

@@ -6,6 +6,7 @@ import (
 
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
+	"godwit/transfer/evidence"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
@@ -395,16 +396,7 @@ func (r *Rules) provesEqual(s, d *content.Version) bool {
 	if r.SourceScheme.HasBuckets() || r.DestinationScheme.HasBuckets() {
 		return false
 	}
-	return r.TimeShowsCopy(s, d)
-}
-
-// TimeShowsCopy reports whether one file seems to have got its modification time from the other. Files
-// that were written in one tick of the clock have the same time too, so it does not count if it is recent,
-// or if it is still the change time of both.
-func (r *Rules) TimeShowsCopy(s, d *content.Version) bool {
-	timeOnly := content.Version{ModTime: s.ModTime, Seen: r.Started}
-	neverSet := s.Changed.Equal(s.ModTime) && d.Changed.Equal(d.ModTime)
-	return s.SameTime(d) && timeOnly.Settled(r.SourceScheme) && !neverSet
+	return evidence.TimeShowsCopy(s, d, r.Started)
 }
 
 // decideKnown decides for a destination that was in sync.

@@ -61,6 +61,7 @@ func (t Trust) Apply(entries []Entry) (own []Entry) {
 			synced.Verified = 0
 			synced.Arrived = 0
 			synced.Announced = false
+			synced.Proven = false
 		}
 		if !sameDestination || !t.Source.includes(&synced.Source) {
 			synced.Superseded = synced.isArrival()

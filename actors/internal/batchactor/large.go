@@ -149,13 +149,6 @@ func (c *largeCopy) attempt(scope, ctx context.Context, syncer *syncio.Syncer) e
 		return syncer.FinishExisting(ctx, &c.Entry)
 	}
 	c.Entry.Source = batch.CopiedVersion(*c.Entry.Source, end)
-	stored := backend.Info{Size: end.Done(), ETag: end.Gen.Stored}
-	if err := syncer.Finish(ctx, &c.Entry, stored); err != nil {
-		return err
-	}
-	if s := c.Entry.Synced; s != nil && c.Entry.Outcome != syncs.Failed && c.Entry.Outcome != syncs.Vanished {
-		s.CRC64 = end.CRC64
-		s.HasCRC64 = end.HasCRC64
-	}
-	return nil
+	stored := backend.Info{Size: end.Done(), ETag: end.Gen.Stored, CRC64: end.CRC64, HasCRC64: end.HasCRC64}
+	return syncer.Finish(ctx, &c.Entry, stored)
 }

@@ -10,6 +10,7 @@ import (
 	"godwit/storage/filecopy"
 	"godwit/storage/filemove"
 	"godwit/transfer"
+	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
 )
@@ -43,6 +44,7 @@ func (t *job) prepareMove(ctx actor.Context) {
 			Validator: proof.Source.Validator,
 			Size:      proof.Source.Size,
 			CRC64:     proof.CRC64,
+			NoCRC64:   !proof.HasCRC64,
 			ETag:      proof.Copy.ETag,
 			Token:     proof.Copy.Token,
 		}
@@ -58,15 +60,23 @@ func (t *job) removeSource(ctx actor.Context, e transfer.RemoveSource) {
 		HasCRC64: t.state.HasCRC64,
 		Copy:     dst,
 	}
-	etag := t.state.Gen.Stored
+	copied.Fresh = !e.Check && !e.Found
+	copied.Verified = e.Verified
+	etag := content.BareTag(t.state.Gen.Stored)
+	if copied.Fresh || (e.Check && etag != "" && dst.At.Scheme().IsStore()) {
+		copied.Written = &content.Version{Size: t.state.Size(), ETag: etag}
+	}
 	checkAttributes := t.attributeCheck()
 	t.runWork(ctx, func(c context.Context) transfer.Event {
+		if err == nil && copied.Fresh {
+			err = filemove.Prove(c, copied)
+		}
 		var warning *errcode.Error
 		if err == nil {
 			warning, err = checkAttributes(c, src, dst)
 		}
 		if err == nil && e.Check {
-			err = filemove.Resume(c, copied, etag)
+			err = filemove.Resume(c, copied)
 		} else if err == nil {
 			err = filemove.RemoveDuplicate(c, copied, e.Existed)
 		}
@@ -75,7 +85,7 @@ func (t *job) removeSource(ctx actor.Context, e transfer.RemoveSource) {
 		}
 		return transfer.SourceRemoved{
 			Err:      backend.AsError(err),
-			Outdated: errcode.Has(err, errcode.SourceChanged) || errors.Is(err, filemove.ErrCopyLost),
+			Outdated: errcode.Has(err, errcode.SourceChanged) || errors.Is(err, filemove.ErrCopyLost) || errors.Is(err, filemove.ErrDamaged),
 		}
 	})
 }

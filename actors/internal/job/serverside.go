@@ -128,5 +128,5 @@ func published(info backend.Info, opts backend.CompleteOptions) transfer.Publish
 	if opts.NoCRC64 {
 		return transfer.Published{CRC64: info.CRC64, NoCRC64: !info.HasCRC64, ETag: info.ETag}
 	}
-	return transfer.Published{CRC64: opts.CRC64, ETag: info.ETag}
+	return transfer.Published{CRC64: opts.CRC64, ETag: info.ETag, Verified: info.Verified}
 }

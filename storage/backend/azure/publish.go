@@ -188,6 +188,7 @@ func written(header http.Header, opts backend.CompleteOptions) backend.Info {
 		Token:      opts.Token,
 		CRC64:      opts.CRC64,
 		HasCRC64:   !opts.NoCRC64,
+		Verified:   !opts.NoCRC64,
 	}
 }
 

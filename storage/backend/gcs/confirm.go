@@ -27,6 +27,7 @@ func (w *write) result(o *object) backend.Info {
 	if w.crc != "" && o.CRC32C == w.crc {
 		info.CRC64 = w.opts.CRC64
 		info.HasCRC64 = true
+		info.Verified = true
 	}
 	return info
 }

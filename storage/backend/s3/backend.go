@@ -56,6 +56,8 @@ type server struct {
 	pool *backend.BufferPool
 	// noChecksums is set when the server has refused CRC-64/NVME.
 	noChecksums atomic.Bool
+	// echoesChecksums is set when the server has responded to content with its CRC-64/NVME. Others ignore it.
+	echoesChecksums atomic.Bool
 	// noChecksumMode is set when the server has refused to return checksums.
 	noChecksumMode atomic.Bool
 	// badCopies is set when the server has reported success for a copy that it has not made.

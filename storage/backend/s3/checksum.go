@@ -34,6 +34,18 @@ func decodeCRC(s string) (uint64, bool) {
 	return binary.BigEndian.Uint64(raw), true
 }
 
+// contradicts reports whether the response to content has another CRC than was sent.
+func (s *Backend) contradicts(echoed string, sent uint64) bool {
+	got, ok := decodeCRC(echoed)
+	if ok {
+		s.echoesChecksums.Store(true)
+	}
+	return ok && got != sent
+}
+
+// verifiesChecksums reports whether the server is known to check the CRC that is sent with all content.
+func (s *Backend) verifiesChecksums() bool { return s.echoesChecksums.Load() && !s.noChecksums.Load() }
+
 // crcHeader returns the headers with the CRC of a part.
 func crcHeader(crc uint64) http.Header {
 	return http.Header{headerCRC: {encodeCRC(crc)}, headerAlgorithm: {algorithmCRC}}

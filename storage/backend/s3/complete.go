@@ -181,6 +181,7 @@ func (s *Backend) confirm(ctx context.Context, name string, opts backend.Complet
 			Token:     opts.Token,
 			CRC64:     opts.CRC64,
 			HasCRC64:  !opts.NoCRC64,
+			Verified:  !opts.NoCRC64 && s.verifiesChecksums(),
 		}, nil
 	}
 	if kind == "" {

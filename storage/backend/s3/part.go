@@ -78,7 +78,7 @@ func (s *Backend) putPart(ctx context.Context, up backend.Upload, number int, bo
 	if err != nil {
 		return "", s.withPartLimit(t.fail(op, up.Name, kindWrite, err), number)
 	}
-	if got, ok := decodeCRC(stored.ChecksumCRC64NVME); ok && got != crc {
+	if s.contradicts(stored.ChecksumCRC64NVME, crc) {
 		return "", &storage.Error{
 			Op:   op,
 			Name: up.Name,

@@ -64,6 +64,7 @@ func (s *Backend) Put(ctx context.Context, at backend.Location, content []byte, 
 				Token:     opts.Token,
 				CRC64:     opts.CRC64,
 				HasCRC64:  true,
+				Verified:  s.verifiesChecksums(),
 			}
 			return nil
 		}
@@ -119,7 +120,7 @@ func (s *Backend) sendObject(ctx context.Context, bucket, key string, content []
 	if err != nil {
 		return "", t.fail("put", name, kind, err)
 	}
-	if got, ok := decodeCRC(stored.ChecksumCRC64NVME); ok && got != opts.CRC64 {
+	if s.contradicts(stored.ChecksumCRC64NVME, opts.CRC64) {
 		return "", &storage.Error{
 			Op:   "put",
 			Name: name,

@@ -1,0 +1,217 @@
+package evidence
+
+import (
+	"slices"
+
+	"godwit/transfer/content"
+)
+
+// table has the kinds of evidence, the cheapest first. The first row that applies decides.
+var table = []struct {
+	// upTo is the greatest strength that the evidence has.
+	upTo Strength
+	// apply returns the zero value if the row does not apply.
+	apply func(*Question) Step
+}{
+	{Digest, compareSizes},
+	{Proof, compareComputedSums},
+	{Proof, compareWithContent},
+	{Proof, readLocalFile},
+	{Proof, describeFiles},
+	{Proof, compareReportedSums},
+	{Likely, compareTimes},
+	{Proof, readOneFile},
+	{Digest, readBothFiles},
+}
+
+// Judge returns the verdict on a question, or the action whose result the question lacks.
+func Judge(q *Question) Step {
+	for _, row := range table {
+		if q.Need > row.upTo {
+			continue
+		}
+		if step := row.apply(q); step != (Step{}) {
+			return step
+		}
+	}
+	return Step{}
+}
+
+func equalIf(equal bool) Step {
+	if equal {
+		return Step{Verdict: Equal}
+	}
+	return Step{Verdict: Different}
+}
+
+// files returns the copy and then the source.
+func (q *Question) files() [2]*File { return [2]*File{&q.Copy, &q.Source} }
+
+func (q *Question) other(f *File) *File {
+	if f == &q.Copy {
+		return &q.Source
+	}
+	return &q.Copy
+}
+
+func (q *Question) do(action Action, f *File) Step { return Step{Action: action, OnCopy: f == &q.Copy} }
+
+// sums returns the checksums of a file that count for the question, the most reliable first.
+func (q *Question) sums(f *File) []Sum {
+	return slices.DeleteFunc(slices.Clone(f.Sums), func(s Sum) bool {
+		switch s.Origin {
+		case Stored:
+			return q.Need > Likely && !q.WithinStore
+		case Noted:
+			return q.Need > Likely || !q.haveSameTime()
+		}
+		return false
+	})
+}
+
+func (q *Question) haveSameTime() bool {
+	return q.Source.Time.SameTime(&q.Copy.Time) && !q.Copy.Undated
+}
+
+// compareSizes can only show a difference.
+func compareSizes(q *Question) Step {
+	if q.Source.Size >= 0 && q.Copy.Size >= 0 && q.Source.Size != q.Copy.Size {
+		return Step{Verdict: Different}
+	}
+	return Step{}
+}
+
+// compareComputedSums decides if both files have a computed checksum in one algorithm.
+func compareComputedSums(q *Question) Step {
+	for _, sum := range q.Source.Sums {
+		if other, ok := q.Copy.computed(sum.Algorithm); ok && sum.Origin == Computed {
+			return equalIf(sum.Checksum == other)
+		}
+	}
+	return Step{}
+}
+
+// compareWithContent decides if the content of one file has a checksum that is reported for the other, or
+// lacks one that was computed for it.
+func compareWithContent(q *Question) Step {
+	for _, f := range q.files() {
+		for _, sum := range q.sums(q.other(f)) {
+			if own, ok := f.computed(sum.Algorithm); ok && own == sum.Checksum {
+				return Step{Verdict: Equal}
+			}
+			if sum.Origin == Computed && slices.Contains(f.Refuted, sum.Checksum) {
+				return Step{Verdict: Different}
+			}
+		}
+	}
+	return Step{}
+}
+
+// readLocalFile tests a local file against a checksum that is known without a request.
+func readLocalFile(q *Question) Step {
+	for _, f := range q.files() {
+		if step := q.test(f); f.Local && step.Action != Done {
+			return step
+		}
+	}
+	return Step{}
+}
+
+func describeFiles(q *Question) Step {
+	for _, f := range q.files() {
+		if f.Describable {
+			return q.do(Describe, f)
+		}
+	}
+	return Step{}
+}
+
+// compareReportedSums accepts equal checksums although neither is known to be computed. A less reliable pair
+// does not overrule the first.
+func compareReportedSums(q *Question) Step {
+	if q.Need > Likely && !q.WithinStore {
+		return Step{}
+	}
+	others := q.sums(&q.Copy)
+	for _, sum := range q.sums(&q.Source) {
+		i := slices.IndexFunc(others, func(other Sum) bool { return other.Algorithm == sum.Algorithm })
+		if i < 0 {
+			continue
+		}
+		if sum.Checksum == others[i].Checksum {
+			return Step{Verdict: Equal}
+		}
+		break
+	}
+	return Step{}
+}
+
+// readOneFile tests a file on a server against a checksum of the other file. It prefers a test that also
+// decides if it fails.
+func readOneFile(q *Question) Step {
+	ofSource := q.test(&q.Source)
+	ofCopy := q.test(&q.Copy)
+	switch {
+	case ofSource.Action == Done:
+		return ofCopy
+	case ofCopy.Action != Done && q.Source.Sums[0].Origin == Computed && q.Copy.Sums[0].Origin != Computed:
+		return ofCopy
+	}
+	return ofSource
+}
+
+// test returns the step that tests a file against the best checksum of the other, if that is worthwhile.
+func (q *Question) test(f *File) Step {
+	sums := q.sums(q.other(f))
+	if len(sums) == 0 || f.NoRead || slices.Contains(f.Refuted, sums[0].Checksum) {
+		return Step{}
+	}
+	best := sums[0].Checksum
+	_, compared := f.computed(best.Algorithm)
+	_, hasCRC := f.computed(content.CRC64)
+	// Reading the other file costs the same as reading this one again, and decides.
+	if compared || (hasCRC && !f.Local && !q.other(f).NoRead) {
+		return Step{}
+	}
+	step := q.do(Read, f)
+	if best.Algorithm != content.CRC64 {
+		step.Test = best
+	}
+	return step
+}
+
+// compareTimes applies only if no place has a checksum.
+func compareTimes(q *Question) Step {
+	lacksSums := func(f *File) bool { return len(q.sums(f)) == 0 || (f.Local && f.Read) }
+	unknown := lacksSums(&q.Source) && lacksSums(&q.Copy)
+	timed := !q.Now.IsZero() && q.haveSameTime() && TimeShowsCopy(&q.Source.Time, &q.Copy.Time, q.Now)
+	if unknown && timed && q.Source.Size >= 0 && q.Source.Size == q.Copy.Size {
+		return Step{Verdict: EqualByTime}
+	}
+	return Step{}
+}
+
+// readBothFiles reads nothing unless that leads to a verdict.
+func readBothFiles(q *Question) Step {
+	algorithm := content.CRC64
+	action := Read
+	if q.Need == Digest {
+		algorithm = "sha256"
+		action = Hash
+	}
+	var unread []*File
+	for _, f := range q.files() {
+		if _, known := f.computed(algorithm); !known || (q.Need >= Bytes && !f.Read) {
+			unread = append(unread, f)
+		}
+	}
+	switch {
+	case slices.ContainsFunc(unread, func(f *File) bool { return f.NoRead }):
+		return Step{}
+	case len(unread) > 0:
+		return q.do(action, unread[0])
+	}
+	ofSource, _ := q.Source.computed(algorithm)
+	ofCopy, _ := q.Copy.computed(algorithm)
+	return equalIf(ofSource == ofCopy)
+}
