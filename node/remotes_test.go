@@ -414,3 +414,12 @@ func TestTaskAndWarmSetWriteToARemote(t *testing.T) {
 		return string(server.Objects()["data/ml/warm/a"])+string(server.Objects()["data/ml/again/a"]) == "contentcontent"
 	})
 }
+
+func TestSignatureAfterAnObjectIsRefused(t *testing.T) {
+	p := newParity(t)
+	p.remote(s3Remote("lake", newKeyedStore(t, nil)))
+	for _, destination := range []string{"lake:a", "az://box/a"} {
+		_, err := p.c.Create(p.ctx, between("", p.local("a", "content"), destination+"?sv=2022-11-02&sig=secret"), false)
+		p.refused(err, "key.invalid")
+	}
+}

@@ -10,6 +10,7 @@ import (
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/transfer"
 	"godwit/transfer/content"
+	"godwit/transfer/request"
 )
 
 // A node that takes over a download may publish it without another request to the source.
@@ -41,5 +42,14 @@ func TestMetadataIsRecorded(t *testing.T) {
 		if got := decodeState(&recordpb.Transfer{}, secret).Gen.Metadata; !reflect.DeepEqual(got, want) {
 			t.Errorf("got %+v, want %+v", got, want)
 		}
+	}
+}
+
+// A node that takes a transfer over replaces only the version that its sync has seen, and keeps the attributes.
+func TestConditionOfALargeFileIsRecorded(t *testing.T) {
+	body := &recordpb.Transfer{}
+	encodeState(body, &transfer.State{Spec: request.Spec{ReplaceETag: "listed", OfMove: true}})
+	if got := decodeState(body, &recordpb.Secret{}).Spec; got.ReplaceETag != "listed" || !got.OfMove {
+		t.Errorf("got %q and %v", got.ReplaceETag, got.OfMove)
 	}
 }

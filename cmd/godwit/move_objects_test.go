@@ -4,9 +4,12 @@ import (
 	"maps"
 	"net/http"
 	"net/url"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"godwit/internal/speedtest"
 	"godwit/storage/backend/azure/azuretest"
@@ -247,4 +250,16 @@ func TestMoveBetweenBucketsKeepsEmptyFolders(t *testing.T) {
 	if got := google.Keys("bucket"); !slices.Equal(got, want) || len(azure.Names())+len(w.s3.Objects()) > 0 {
 		t.Errorf("Google has %q, want %q; Azure has %q and S3 %q", got, want, azure.Names(), w.s3.Objects())
 	}
+}
+
+func TestMoveIntoBucketWarnsOfEmptyFolders(t *testing.T) {
+	w := newCopyWorld(t)
+	source := t.TempDir()
+	for _, folder := range []string{"full", "a/empty"} {
+		if err := os.MkdirAll(filepath.Join(source, folder), 0o700); err != nil {
+			t.Fatal(err)
+		}
+	}
+	writeDated(t, filepath.Join(source, "full", "file"), "text", time.Unix(1e9, 0))
+	wantInOutput(t, w.exits(t, 0, "mv", "-r", source, "s3://bucket/to/"), "lacks 1 of the source's folders")
 }

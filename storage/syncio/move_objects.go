@@ -61,31 +61,56 @@ func (t *task) keepingAttributes(ctx context.Context, action func(*task, context
 	return nil
 }
 
-// movesMarkers reports whether the run removes the folders of a bucket that another bucket has to get.
-func (s *Syncer) movesMarkers() bool {
-	return s.rules.RemoveSourceDirs && !s.rules.Filter.Restricts() && s.source.scheme.HasBuckets() && s.destination.scheme.HasBuckets()
+// emptiesIntoBucket reports whether the run removes all empty folders of its source, and its destination is a bucket.
+func (s *Syncer) emptiesIntoBucket() bool {
+	return s.rules.RemoveSourceDirs && !s.rules.Filter.Restricts() && s.destination.scheme.HasBuckets()
 }
 
-// copyMarkers makes the folders of the source exist at the destination, and returns those that have failed. A folder
-// that has content there needs no marker.
+// movesMarkers reports whether the run removes the folders of a bucket that another bucket has to get.
+func (s *Syncer) movesMarkers() bool { return s.emptiesIntoBucket() && s.source.scheme.HasBuckets() }
+
+// unmovedFolders returns the innermost empty folders of the source that the destination lacks, including the source
+// itself with withRoot. The gaps are those of the source.
+func (s *Syncer) unmovedFolders(ctx context.Context, withRoot bool) (folders []string, gaps []syncs.Gap) {
+	want := s.listTree(ctx, s.source)
+	maps.DeleteFunc(want.folders, func(folder string, _ bool) bool { return want.occupied[folder] || (folder == "" && !withRoot) })
+	if len(want.folders) == 0 {
+		return nil, want.gaps
+	}
+	have := s.listTree(ctx, s.destination).folders
+	for _, folder := range slices.Backward(slices.Sorted(maps.Keys(want.folders))) {
+		if !have[folder] {
+			folders = append(folders, folder)
+		}
+		for above := range foldersOf(folder) {
+			have[above] = true
+		}
+	}
+	return folders, want.gaps
+}
+
+// DroppedFolders counts the empty folders that a move is about to remove, and that its destination does not get
+// because it is a bucket and the source is not. It returns 0 if a recipient may have emptied them.
+func (s *Syncer) DroppedFolders(ctx context.Context) int64 {
+	if !s.emptiesIntoBucket() || s.movesMarkers() || s.rules.HandsOver {
+		return 0
+	}
+	folders, _ := s.unmovedFolders(ctx, false) // a folder that cannot be listed is not removed
+	return int64(len(folders))
+}
+
+// copyMarkers makes the empty folders of the source exist at the destination, and returns those that have failed.
 func (p *page) copyMarkers(ctx context.Context) []syncs.Gap {
 	x := p.destination
 	store, ok := x.backend.(backend.FolderMarker)
 	if !ok {
 		return nil
 	}
-	want := p.listTree(ctx, p.source)
-	gaps := want.gaps
-	for _, folder := range slices.Backward(slices.Sorted(maps.Keys(want.folders))) {
-		if want.occupied[folder] || (folder == "" && p.source.folder.Path() == "") {
-			continue // the source keeps the folder
-		}
-		_, err := x.isEmpty(ctx, x.at(folder))
-		if isMissing(err) {
-			to := p.targetIn(x, folder)
-			to.Header = placement(p.header)
-			err = store.MarkFolder(ctx, to.At, to.CompleteOptions)
-		}
+	folders, gaps := p.unmovedFolders(ctx, p.source.folder.Path() != "") // a whole bucket stays
+	for _, folder := range folders {
+		to := p.targetIn(x, folder)
+		to.Header = placement(p.header)
+		err := store.MarkFolder(ctx, to.At, to.CompleteOptions)
 		if err == nil {
 			continue
 		}

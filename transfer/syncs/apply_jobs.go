@@ -178,6 +178,7 @@ func (m *machine) onResult(result Result) {
 			m.endStep()
 		}
 	case FoldersFinished:
+		m.run().Cursor.Findings.DroppedFolders = r.Dropped
 		m.onFoldersFinished(r.Gaps)
 	case EventsChecked:
 		m.onEventsChecked(r)

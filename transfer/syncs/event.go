@@ -116,7 +116,11 @@ type (
 	// PagesAppended has the extended table.
 	PagesAppended struct{ Table Table }
 	// FoldersFinished has a gap for each folder whose mode could not be set.
-	FoldersFinished struct{ Gaps []Gap }
+	FoldersFinished struct {
+		Gaps []Gap
+		// Dropped is [Findings.DroppedFolders].
+		Dropped int64
+	}
 	// EventsChecked has the id of an event that has not ended, "" if there is none. NextAttempt is zero
 	// unless its delivery has failed.
 	EventsChecked struct {

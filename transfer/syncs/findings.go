@@ -17,6 +17,8 @@ type Findings struct {
 	// the path of the first.
 	UnusedChecksums int64
 	FirstUnused     string
+	// DroppedFolders counts the empty folders that a move into a bucket has removed from its source.
+	DroppedFolders int64
 	// UnreadFolders counts the folders of the destination that cannot be listed and hold no file of the
 	// sync, and FirstUnread is the path of the first.
 	UnreadFolders int64
@@ -59,6 +61,9 @@ func Warnings(spec *Spec, run *Run) (warnings []string) {
 	if run.Counts.Stripped > 0 {
 		add("the move has left behind attributes of %s, such as tags, metadata or the storage class, "+
 			"because the destination cannot have them or the credentials may not read them", files(run.Counts.Stripped))
+	}
+	if found.DroppedFolders > 0 {
+		add("the destination lacks %d of the source's folders, which were empty, because a bucket has no folders", found.DroppedFolders)
 	}
 	if found.Excluded > 0 {
 		add("the filter of the sync excludes %d of the listed files, such as %.200q", found.Excluded, found.FirstExcluded)

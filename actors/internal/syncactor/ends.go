@@ -94,10 +94,12 @@ func (w *worker) finishFolders(ctx context.Context, c *syncs.FinishFolders) sync
 	syncer.Emptied = true
 	gaps := syncer.CopyFolders(ctx, w.cfg.Guard, c.Prune)
 	gaps = append(gaps, syncer.FinishFolders(ctx, w.cfg.Guard)...)
+	finished := syncs.FoldersFinished{Gaps: gaps}
 	if len(gaps) == 0 {
-		gaps = syncer.RemoveSourceFolders(ctx, w.cfg.Guard, w.removedPaths(ctx, c.Done))
+		finished.Dropped = syncer.DroppedFolders(ctx)
+		finished.Gaps = syncer.RemoveSourceFolders(ctx, w.cfg.Guard, w.removedPaths(ctx, c.Done))
 	}
-	return syncs.FoldersFinished{Gaps: gaps}
+	return finished
 }
 
 // removedPaths yields the paths in a table whose sources were removed, as far as it can be read.

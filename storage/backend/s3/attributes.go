@@ -99,7 +99,8 @@ func withInherited(user http.Header, a content.Attributes) http.Header {
 	}
 	all := user
 	for _, h := range inherited {
-		name, value := h[0], h[1]
+		name := h[0]
+		value := h[1]
 		if value == "" || len(user.Values(name)) > 0 {
 			continue
 		}

@@ -1134,6 +1134,7 @@ type SyncCursor struct {
 	FirstUnreadFolder   []byte                 `protobuf:"bytes,13,opt,name=first_unread_folder,json=firstUnreadFolder,proto3" json:"first_unread_folder,omitempty"`
 	ExcludedFiles       int64                  `protobuf:"varint,14,opt,name=excluded_files,json=excludedFiles,proto3" json:"excluded_files,omitempty"`
 	FirstExcludedFile   []byte                 `protobuf:"bytes,15,opt,name=first_excluded_file,json=firstExcludedFile,proto3" json:"first_excluded_file,omitempty"`
+	DroppedFolders      int64                  `protobuf:"varint,37,opt,name=dropped_folders,json=droppedFolders,proto3" json:"dropped_folders,omitempty"`
 	unknownFields       protoimpl.UnknownFields
 	sizeCache           protoimpl.SizeCache
 }
@@ -1264,6 +1265,13 @@ func (x *SyncCursor) GetFirstExcludedFile() []byte {
 		return x.FirstExcludedFile
 	}
 	return nil
+}
+
+func (x *SyncCursor) GetDroppedFolders() int64 {
+	if x != nil {
+		return x.DroppedFolders
+	}
+	return 0
 }
 
 type SyncGap struct {
@@ -1892,7 +1900,7 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"earlyParts\x12\x1f\n" +
 	"\vearly_after\x18. \x01(\fR\n" +
 	"earlyAfter\x12#\n" +
-	"\rearly_through\x18/ \x01(\fR\fearlyThrough\"\x87\x04\n" +
+	"\rearly_through\x18/ \x01(\fR\fearlyThrough\"\xb0\x04\n" +
 	"\n" +
 	"SyncCursor\x12\x14\n" +
 	"\x05after\x18\x01 \x01(\fR\x05after\x12\x14\n" +
@@ -1910,7 +1918,8 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\x0eunread_folders\x18\f \x01(\x03R\runreadFolders\x12.\n" +
 	"\x13first_unread_folder\x18\r \x01(\fR\x11firstUnreadFolder\x12%\n" +
 	"\x0eexcluded_files\x18\x0e \x01(\x03R\rexcludedFiles\x12.\n" +
-	"\x13first_excluded_file\x18\x0f \x01(\fR\x11firstExcludedFile\"w\n" +
+	"\x13first_excluded_file\x18\x0f \x01(\fR\x11firstExcludedFile\x12'\n" +
+	"\x0fdropped_folders\x18% \x01(\x03R\x0edroppedFolders\"w\n" +
 	"\aSyncGap\x12\x16\n" +
 	"\x06folder\x18\x01 \x01(\fR\x06folder\x12%\n" +
 	"\x0eat_destination\x18\x02 \x01(\bR\ratDestination\x12-\n" +
