@@ -3,6 +3,7 @@ package filemove
 import (
 	"context"
 	"errors"
+	"io"
 	"path"
 	"strings"
 
@@ -109,6 +110,17 @@ func versionOf(info backend.Info, err error) (*content.Version, error) {
 		return nil, err
 	}
 	return new(info.Version()), nil
+}
+
+// Checksum returns the CRC-64/NVME and the size of a file. It reads the file unless its store knows them.
+func Checksum(ctx context.Context, f File) (crc uint64, size int64, err error) {
+	if f.At.Scheme().HasBuckets() {
+		info, err := f.Backend.Stat(ctx, f.At)
+		if err != nil || info.HasCRC64 {
+			return info.CRC64, info.Size, err
+		}
+	}
+	return f.comparable(content.Version{Size: content.UnknownSize}).ReadTo(ctx, io.Discard)
 }
 
 // comparable returns a version of the file for a comparison. Its content must have the expected checksums.
