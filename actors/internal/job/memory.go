@@ -122,7 +122,15 @@ func put(ctx context.Context, held *heldFile, to filecopy.Target) transfer.Event
 	if large {
 		to.BeforeEnd = held.commit
 	}
-	info, err := filecopy.Publish(ctx, file, to)
+	sent := to
+	if large && file != nil && to.Replace && to.ReplaceETag == "" {
+		if err := nameReplaced(ctx, &sent); err != nil {
+			failed := storeFailed(err)
+			failed.UploadLost = failed.Err.Code.Class() == errcode.Transient
+			return failed
+		}
+	}
+	info, err := filecopy.Publish(ctx, file, sent)
 	_ = held.commit() // from here on, the result decides
 	if err != nil {
 		failed := writeFailed(&to, err)
@@ -130,10 +138,22 @@ func put(ctx context.Context, held *heldFile, to filecopy.Target) transfer.Event
 		temporary := kind != storage.ErrUnknown && failed.Err.Code.Class() == errcode.Transient
 		// A proxy may limit the size of a request. The next attempt sends parts.
 		mayBeTooLarge := kind == storage.ErrInvalid && large
-		if file != nil && (temporary || mayBeTooLarge) {
+		if file != nil && !failed.Exists && (temporary || mayBeTooLarge || kind == storage.ErrMismatch) {
 			failed.UploadLost = true // it must be fetched again
 		}
 		return failed
 	}
 	return published(info, to.CompleteOptions)
+}
+
+// nameReplaced makes a large request conditional on the version that it replaces, so that it cannot undo
+// a later run of its sync if its end is delayed. An object that is missing or may not be read has none.
+// It is for transfers whose sync has named no version, as in records of earlier versions.
+func nameReplaced(ctx context.Context, to *filecopy.Target) error {
+	there, err := to.Backend.Stat(ctx, to.At)
+	if errors.Is(err, storage.ErrNotFound) || errors.Is(err, backend.ErrNotPermitted) {
+		return nil
+	}
+	to.ReplaceETag = there.ETag
+	return err
 }
