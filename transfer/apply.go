@@ -160,6 +160,10 @@ func (m *machine) handleSending(ev Event) {
 		m.onMovePrepared(ev)
 	case CopyFound:
 		m.onCopyFound(ev)
+	case RenamePlanned:
+		m.onRenamePlanned(ev)
+	case NotRenamed:
+		m.onNotRenamed(ev)
 	case SourceRemoved:
 		m.onSourceRemoved(ev)
 	case CopyFailed:

@@ -42,27 +42,35 @@ func (m *machine) onMovePrepared(ev MovePrepared) {
 
 // onCopyFound takes an existing destination as the result.
 func (m *machine) onCopyFound(ev CopyFound) {
-	if !m.running() {
+	if !m.running() || !m.takeAsResult(ev.Validator, ev.Size) {
 		return
 	}
-	if err := m.checkDeclaredSize(ev.Size); err != nil {
-		m.end(PhaseFailed, err)
-		return
-	}
-	m.addGarbage()
-	m.Gen = Generation{Number: m.Gen.Number + 1, Validator: ev.Validator, Stored: ev.ETag, Token: ev.Token}
-	if m.uploads() {
-		m.Gen.Resumable = true // the source need not be opened
-		m.Spec.Outgoing.SourcePin.Size = ev.Size
-	} else {
-		m.Gen.Plan = parts.Plan{Size: ev.Size, PartSize: max(ev.Size, 1)}
-	}
-	m.SHA256 = m.Spec.SHA256
+	m.Gen.Stored = ev.ETag
+	m.Gen.Token = ev.Token
 	m.CRC64 = ev.CRC64
 	m.HasCRC64 = !ev.NoCRC64
 	m.Failures = 0
-	m.Err = nil
 	m.removeSource(RemoveSource{Existed: true, Found: true})
+}
+
+// takeAsResult describes the result by a version of the source that need not be copied. If that has the wrong
+// size, it fails the transfer and returns false.
+func (m *machine) takeAsResult(source content.Validator, size int64) bool {
+	if err := m.checkDeclaredSize(size); err != nil {
+		m.end(PhaseFailed, err)
+		return false
+	}
+	m.addGarbage()
+	m.Gen = Generation{Number: m.Gen.Number + 1, Validator: source}
+	if m.uploads() {
+		m.Gen.Resumable = true // the source need not be opened
+		m.Spec.Outgoing.SourcePin.Size = size
+	} else {
+		m.Gen.Plan = parts.Plan{Size: size, PartSize: max(size, 1)}
+	}
+	m.SHA256 = m.Spec.SHA256
+	m.Err = nil
+	return true
 }
 
 // delivered ends a transfer whose result is durable, unless its source must be removed first. The argument
@@ -110,6 +118,10 @@ func (m *machine) onSourceRemoved(ev SourceRemoved) {
 	case ev.Err.Code.Class() != errcode.Transient:
 		m.end(PhaseFailed, ev.Err)
 	case m.CancelWanted || m.retriesExhausted(m.Spec.Retries):
+		if m.Renames {
+			m.end(PhaseFailed, ev.Err)
+			return
+		}
 		m.end(PhaseFailed, errcode.Errorf(errcode.NotRemoved,
 			"the file was copied, but the source may be left, perhaps with a name that ends in .moving: %s", ev.Err.Message))
 	default:
@@ -125,6 +137,7 @@ func (m *machine) forgetDelivery() {
 	}
 	pin := m.Spec.Outgoing.SourcePin
 	m.Delivered = false
+	m.Renames = false
 	m.HighWater = 0
 	m.forgetSource()
 	if !m.Spec.BetweenServers() { // the version is part of the request

@@ -62,7 +62,7 @@ type (
 	// is the protocol and ID is the URL. The response is Removed or RemoveFailed.
 	Remove struct{ Upload UploadRef }
 	// PrepareMove checks that the ends of a move are different files, and compares an existing
-	// destination with the source. Answered by MovePrepared or CopyFound.
+	// destination with the source. Answered by MovePrepared, CopyFound or RenamePlanned.
 	PrepareMove struct{}
 	// RemoveSource proves the copy, and removes the version of the source that was copied. Answered by
 	// SourceRemoved.

@@ -268,6 +268,14 @@ type (
 		// ETag and Token are those of the destination.
 		ETag, Token string
 	}
+	// RenamePlanned answers PrepareMove if the source, which it describes, can be renamed.
+	RenamePlanned struct {
+		Validator content.Validator
+		Size      int64
+	}
+	// NotRenamed answers RemoveSource if the source has kept its name. Unless the place has refused the
+	// rename, it was not attempted.
+	NotRenamed struct{ Refused bool }
 	// SourceRemoved answers RemoveSource. Err is nil if the source is gone. Outdated means that the
 	// destination is no longer a copy of the source, because either has changed.
 	SourceRemoved struct {
@@ -329,6 +337,8 @@ func (Answered) event()          {}
 func (SendFailed) event()        {}
 func (MovePrepared) event()      {}
 func (CopyFound) event()         {}
+func (RenamePlanned) event()     {}
+func (NotRenamed) event()        {}
 func (SourceRemoved) event()     {}
 func (Removed) event()           {}
 func (RemoveFailed) event()      {}

@@ -215,6 +215,8 @@ type State struct {
 	Skipped bool
 	// Delivered means that the copy of a move is durable, so that its source may be removed.
 	Delivered bool
+	// Renames is set together with Delivered if the move needs no copy, and removes its source by renaming it.
+	Renames bool
 	// Garbage are uploads that must be removed.
 	Garbage []UploadRef
 	// CancelWanted means that a cancel command arrived while the result was being published.

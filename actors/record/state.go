@@ -57,6 +57,7 @@ func encodeState(b *recordpb.Transfer, s *transfer.State) {
 	}
 	b.Skipped = s.Skipped
 	b.Delivered = s.Delivered
+	b.Renames = s.Renames
 	b.InPlace = s.Spec.Outgoing.InPlace
 	b.Garbage = nil
 	if s.Spec.Direction != request.Upload {
@@ -266,6 +267,7 @@ func decodeState(b *recordpb.Transfer, secret *recordpb.Secret) *transfer.State 
 		HasCRC64:          b.Crc64 != nil,
 		Skipped:           b.Skipped,
 		Delivered:         b.Delivered,
+		Renames:           b.Renames,
 		CanceledBy:        b.CanceledBy,
 		CancelReason:      b.CancelReason,
 		OnWire:            b.OnWire,

@@ -315,6 +315,8 @@ func encodeRun(r *syncs.Run) *recordpb.SyncRun {
 		Current:          chars.EscapeInvalid(r.Current),
 		GapCount:         r.GapCount,
 		IndexLost:        r.IndexLost,
+		RenamedFolders:   r.RenamedFolders,
+		Renaming:         encodePaths(r.Renaming),
 		DestinationMoved: r.DestinationMoved,
 		Commit:           r.Commit,
 		Reason:           chars.EscapeInvalid(r.Reason),
@@ -336,6 +338,8 @@ func encodeRun(r *syncs.Run) *recordpb.SyncRun {
 			Number: e.Number,
 			Counts: pages.CountsProto(e.Counts),
 			Table:  pages.TableProto(e.Table),
+
+			RenamedFolders: e.RenamedFolders,
 		}
 	}
 	for _, g := range r.Gaps {
@@ -364,6 +368,8 @@ func decodeRun(b *recordpb.SyncRun) syncs.Run {
 		Current:          b.GetCurrent(),
 		GapCount:         b.GetGapCount(),
 		IndexLost:        b.GetIndexLost(),
+		RenamedFolders:   b.GetRenamedFolders(),
+		Renaming:         decodePaths(b.GetRenaming()),
 		DestinationMoved: b.GetDestinationMoved(),
 		Commit:           b.GetCommit(),
 		Reason:           b.GetReason(),
@@ -383,6 +389,8 @@ func decodeRun(b *recordpb.SyncRun) syncs.Run {
 			Number: e.GetNumber(),
 			Counts: pages.CountsOf(e.GetCounts()),
 			Table:  pages.TableOf(e.GetTable()),
+
+			RenamedFolders: e.GetRenamedFolders(),
 		}
 	}
 	for _, g := range b.GetGaps() {

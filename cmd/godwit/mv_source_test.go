@@ -83,8 +83,9 @@ func TestMoveAfterRefusedRemoval(t *testing.T) {
 		}
 		return ""
 	}
-	url := "ftp://" + ftptest.User + ":" + ftptest.Password + "@" + server.Addr + "/"
-	args := []string{"mv", url + "source", url + "copy", "--if-exists=overwrite"}
+	other := ftptest.New(t, dir) // within one server, the file would be renamed
+	login := "ftp://" + ftptest.User + ":" + ftptest.Password + "@"
+	args := []string{"mv", login + server.Addr + "/source", login + other.Addr + "/copy", "--if-exists=overwrite"}
 	for _, losesCopy := range []bool{false, true} {
 		if err := os.WriteFile(dir+"/source", []byte("one"), 0o600); err != nil {
 			t.Fatal(err)
@@ -97,11 +98,11 @@ func TestMoveAfterRefusedRemoval(t *testing.T) {
 		if losesCopy {
 			_ = os.Remove(dir + "/copy")
 		}
-		before := server.Stored.Load()
+		before := other.Stored.Load()
 		refused.Store("RNFR")
 		w.exits(t, 0, args...)
 		left, _ := os.ReadDir(dir)
-		if again := server.Stored.Load() > before; again != losesCopy || len(left) != 1 || left[0].Name() != "copy" {
+		if again := other.Stored.Load() > before; again != losesCopy || len(left) != 1 || left[0].Name() != "copy" {
 			t.Errorf("copied again: %v, want %v; the folder has %v", again, losesCopy, left)
 		}
 	}
@@ -237,6 +238,10 @@ func TestMoveOfHardLinks(t *testing.T) {
 	w.exits(t, 0, "mv", "-r", dir, to)
 	if n := len(filesIn(t, to)); n != 25 {
 		t.Errorf("%d files have arrived", n)
+	}
+	w.exits(t, 0, "mv", "-r", to, "s3://results/")
+	if n := len(w.s3.Objects()); n != 25 {
+		t.Errorf("%d files have arrived in the bucket", n)
 	}
 }
 

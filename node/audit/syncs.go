@@ -71,11 +71,12 @@ func (l *Log) SyncDeleted(end *syncs.RunEnd) {
 	line.addDetail("run", fmt.Sprint(run.Number))
 	line.addDetail("status", string(run.Status))
 	addNonzero(&line, "deleted", run.Counts.Done[syncs.Deleted].Files)
-	if run.Counts.Removed > 0 {
+	if run.HasTakenSources() {
 		line.Action = "SyncRemovedSources"
 		line.addPlace("source", end.Source)
 		line.addPlace("archiveDir", end.Archive)
 		line.addDetail("removed", fmt.Sprint(run.Counts.Removed))
+		addNonzero(&line, "renamedFolders", run.RenamedFolders)
 	}
 	line.addDetail("approvedBy", run.ApprovedBy)
 	l.write(context.Background(), line)

@@ -5481,6 +5481,14 @@ components:
           description: Source files that were removed or archived. They are also counted by their outcome.
           format: int32
           type: integer
+        renamed:
+          description: The removed files that were renamed instead of copied.
+          format: int32
+          type: integer
+        renamedFolders:
+          description: Folders that were renamed as a whole. Their files are in no other count, and not in the report.
+          format: int32
+          type: integer
         repaired:
           format: int32
           type: integer
@@ -5644,7 +5652,7 @@ components:
       description: SyncRun summarizes one run. Its fields have the meaning of those in Sync.
       properties:
         bytesCopied:
-          description: The size of the new, changed and repaired files.
+          description: The size of the new, changed and repaired files that were not renamed.
           format: int64
           type: string
         counts:

@@ -89,7 +89,7 @@ func fillOptional(m *pb.Transfer, snap *record.Snapshot) {
 	}
 	m.WaitReason = chars.EscapeInvalid(namespace.PlainText(ns, st.WaitReason))
 	m.StartTime = moment(spec.Start)
-	m.Warnings = warnings(st.Gen.Warning)
+	m.Warnings = warnings(st.Warning())
 	if st.Err != nil {
 		m.Error = ErrorIn(ns, st.Err)
 	}

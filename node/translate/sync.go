@@ -44,7 +44,7 @@ func (n Names) ToSyncSpec(m *pb.Sync, backends *backend.Resolver, secretOf func(
 		Cron:      m.GetCron(),
 	}
 	syncOptions.Decode(&spec.Options, m)
-	if m.GetLinks() != pb.Sync_SKIP {
+	if m.GetLinks() != pb.Sync_SKIP || spec.RemoveSourceDirs {
 		spec.Links = syncs.LinkMode(Word(m.GetLinks(), ""))
 	}
 	for _, read := range []func(*pb.Sync, *syncs.Spec) *errcode.Error{readSyncTemplate, readSyncFilter, readMaxDelete, readSyncChecksums, n.readSyncEnd} {

@@ -82,6 +82,7 @@ func ToSync(s *syncs.State, run *syncs.Run) *pb.Sync {
 	}
 	whole := *run
 	whole.Counts = run.Total()
+	whole.RenamedFolders += run.Earlier.RenamedFolders
 	m.Counts = syncCounts(&whole)
 	m.Progress = syncProgress(&whole)
 	if run.Err != nil {
@@ -114,6 +115,12 @@ func ToSyncRuns(ns string, runs []syncs.Run) []*pb.SyncRun {
 
 func syncCounts(run *syncs.Run) *pb.SyncCounts {
 	files := func(o syncs.Outcome) int32 { return int32(run.Counts.Done[o].Files) }
+	ifAny := func(n int64) *int32 {
+		if n == 0 {
+			return nil
+		}
+		return new(int32(n))
+	}
 	return &pb.SyncCounts{
 		New:       files(syncs.New),
 		Changed:   files(syncs.Changed),
@@ -132,6 +139,8 @@ func syncCounts(run *syncs.Run) *pb.SyncCounts {
 		SkippedLinks:    int32(run.Counts.SkippedLinks),
 		SkippedSpecial:  int32(run.Counts.SkippedSpecial),
 		SkippedArchived: int32(run.Counts.SkippedArchived),
+		Renamed:         ifAny(run.Counts.Renamed.Files),
+		RenamedFolders:  ifAny(run.RenamedFolders),
 	}
 }
 
@@ -162,6 +171,7 @@ func syncProgress(run *syncs.Run) *pb.SyncProgress {
 	p.BytesTotal = p.GetBytesCopied() + run.Counts.Pending.Bytes
 	p.BytesDone = p.GetBytesCopied() + run.InFlight
 	p.BytesTotal = max(p.GetBytesTotal(), p.GetBytesDone()) // some listings have no sizes
+	p.BytesCopied = max(p.GetBytesCopied()-run.Counts.Renamed.Bytes, 0)
 	if run.Status == syncs.StatusRunning && run.Current != "" {
 		p.CurrentFile = new(run.Current)
 	}

@@ -85,30 +85,3 @@ func checkArchived(ctx context.Context, f File, now *content.Version, to filecop
 	_, err := checkEqual(ctx, f, now, fileOf(to), there)
 	return err
 }
-
-// rename moves a file to another folder, which it creates if necessary.
-func rename(ctx context.Context, from, to File) error {
-	local, fromLocal := from.Backend.(backend.FileSystem)
-	other, toLocal := to.Backend.(backend.FileSystem)
-	if fromLocal && toLocal {
-		return local.MoveTo(ctx, from.At, other, to.At)
-	}
-	renamer, ok := from.Backend.(backend.Renamer)
-	if !ok {
-		return errcode.Errorf(errcode.StoreInvalid, "files cannot be renamed in this kind of place")
-	}
-	err := renamer.Rename(ctx, from.At, to.At)
-	creator, ok := to.Backend.(backend.FolderCreator)
-	if err == nil || !ok || errcode.Has(err, errcode.DestExists) {
-		return err
-	}
-	// Servers report a missing folder in many ways, including as a temporary error.
-	if err := creator.CreateFolders(ctx, to.parent().At); err != nil {
-		return err
-	}
-	again := renamer.Rename(ctx, from.At, to.At)
-	if again != nil && isTemporary(err) { // the first rename may have succeeded
-		return err
-	}
-	return again
-}

@@ -5,6 +5,8 @@
 // renamed back if it turns out to differ. Where a rename is impossible, the file is compared just before
 // it is removed. A writer that keeps the file open is noticed only on a local disk.
 //
+// [Rename] moves a source within one place, which needs no copy.
+//
 // The package keeps no state. Repeating an interrupted call finishes it. A file that was set aside
 // appears in listings, where [Original] recognizes it for [Restore]. The backends check the lease before
 // each change.

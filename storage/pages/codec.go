@@ -61,6 +61,7 @@ func EntriesProto(entries []syncs.Entry) *recordpb.Page {
 			Removed:     e.Removed,
 			Copied:      e.Copied,
 			Stripped:    e.Stripped,
+			Renamed:     e.Renamed,
 			Differed:    e.Differed,
 			Opened:      e.Opened,
 		}
@@ -109,6 +110,7 @@ func EntriesOf(page *recordpb.Page) ([]syncs.Entry, error) {
 			Removed:     p.GetRemoved(),
 			Copied:      p.GetCopied(),
 			Stripped:    p.GetStripped(),
+			Renamed:     p.GetRenamed(),
 			Differed:    p.GetDiffered(),
 			Opened:      p.GetOpened(),
 		}

@@ -55,6 +55,8 @@ func CountsProto(c syncs.Counts) *recordpb.Counts {
 		Removing:        c.Removing,
 		Removed:         c.Removed,
 		UnremovedBytes:  c.UnremovedBytes,
+		RenamedFiles:    c.Renamed.Files,
+		RenamedBytes:    c.Renamed.Bytes,
 	}
 	for _, done := range c.Done {
 		p.DoneFiles = append(p.DoneFiles, done.Files)
@@ -80,6 +82,7 @@ func CountsOf(p *recordpb.Counts) syncs.Counts {
 		Removing:        p.GetRemoving(),
 		Removed:         p.GetRemoved(),
 		UnremovedBytes:  p.GetUnremovedBytes(),
+		Renamed:         syncs.Amount{Files: p.GetRenamedFiles(), Bytes: p.GetRenamedBytes()},
 	}
 	for i := range min(len(c.Done), len(p.GetDoneFiles()), len(p.GetDoneBytes())) {
 		c.Done[i] = syncs.Amount{Files: p.GetDoneFiles()[i], Bytes: p.GetDoneBytes()[i]}

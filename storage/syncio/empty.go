@@ -37,7 +37,10 @@ func (s *Syncer) CopyFolders(ctx context.Context, guard func(context.Context) er
 		return p.copyMarkers(ctx)
 	}
 	want := s.listTree(ctx, s.source)
-	have := s.listTree(ctx, s.destination)
+	if len(want.folders) == 0 && !prune { // a move has taken the source
+		return want.gaps
+	}
+	have := s.listFolders(ctx, s.destination, func(folder string) bool { return !prune && !want.folders[folder] })
 	gaps := want.gaps
 	if prune && len(gaps) == 0 {
 		for _, folder := range slices.Backward(slices.Sorted(maps.Keys(have.folders))) {
@@ -69,7 +72,10 @@ func (s *Syncer) SourceFolders(ctx context.Context) func(path string) bool {
 }
 
 // listTree lists the folders of an end.
-func (s *Syncer) listTree(ctx context.Context, x *end) tree {
+func (s *Syncer) listTree(ctx context.Context, x *end) tree { return s.listFolders(ctx, x, nil) }
+
+// listFolders is like listTree, but does not read the folders that skips selects. It may be nil.
+func (s *Syncer) listFolders(ctx context.Context, x *end, skips func(folder string) bool) tree {
 	t := tree{folders: map[string]bool{}, occupied: map[string]bool{}, links: map[string]bool{}}
 	add := func(f syncs.File) bool {
 		switch {
@@ -89,6 +95,7 @@ func (s *Syncer) listTree(ctx context.Context, x *end) tree {
 	}
 	l := s.newListing(x, "", add)
 	l.folders = true
+	l.skips = skips
 	switch err := l.list(ctx); {
 	case err == nil:
 		t.folders[""] = true
@@ -125,10 +132,10 @@ func (p *page) createFolder(ctx context.Context, folder string, links map[string
 	if err := p.guard(ctx); err != nil {
 		return err
 	}
+	if err := x.prepareFolders(ctx, folder, p.source, folder, p.rules.Perms); err != nil {
+		return err
+	}
 	if x.local != nil {
-		if err := x.prepareFolders(ctx, folder, p.source, folder, p.rules.Perms); err != nil {
-			return err
-		}
 		store := x.local
 		if folder == "" {
 			store = x.wholeLocal

@@ -34,8 +34,13 @@ func foldersOf(path string) iter.Seq[string] {
 // prepareFolders creates the folders above a path with the modes of those above the path original in
 // model, limited by the umask, so that no file becomes reachable for more users than its original. With
 // exact it also sets the modes of existing folders, and ignores the umask. The owner always gets full
-// access; see [Syncer.FinishFolders]. Nothing is done unless both ends are local.
+// access; see [Syncer.FinishFolders]. Nothing is done unless both ends are local, or the end clones folders.
 func (x *end) prepareFolders(ctx context.Context, path string, model *end, original string, exact bool) error {
+	if x.clonesFolders && x != model {
+		if err := x.cloneFolders(ctx, path, model); err != nil {
+			return err
+		}
+	}
 	if x.local == nil || model.local == nil {
 		return nil
 	}

@@ -102,6 +102,8 @@ type listing struct {
 	begun  bool
 	// folders also yields the folders, as paths that end in a slash.
 	folders bool
+	// skips, unless it is nil, selects further folders to omit.
+	skips func(folder string) bool
 }
 
 // newListing returns the listing of an end. The destination is listed whole if excluded files are deleted.
@@ -119,9 +121,9 @@ func (l *listing) list(ctx context.Context) *errcode.Error {
 	opts.After = l.after
 	opts.Folders = l.folders
 	opts.Skip = l.hidden
-	if len(l.filter.Include)+len(l.filter.Exclude)+len(l.filter.Files) > 0 {
+	if len(l.filter.Include)+len(l.filter.Exclude)+len(l.filter.Files) > 0 || l.skips != nil {
 		opts.Skip = func(path string) bool {
-			return (strings.HasSuffix(path, "/") && l.filter.SkipsFolder(path)) || (l.hidden != nil && l.hidden(path))
+			return (strings.HasSuffix(path, "/") && l.skipsFolder(path)) || (l.hidden != nil && l.hidden(path))
 		}
 	}
 	for info, err := range l.lister.List(ctx, l.folder, opts) {
@@ -146,6 +148,10 @@ func (l *listing) list(ctx context.Context) *errcode.Error {
 		}
 	}
 	return nil
+}
+
+func (l *listing) skipsFolder(folder string) bool {
+	return l.filter.SkipsFolder(folder) || (l.skips != nil && l.skips(folder))
 }
 
 // isObject reports whether the folder, without its final slash, is an object in a bucket.

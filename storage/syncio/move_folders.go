@@ -57,6 +57,11 @@ func (s *Syncer) CheckApart(ctx context.Context, guard func(context.Context) err
 		if x == nil || (x.local != nil && s.source.local != nil) || (x == s.archive && s.archiveInSource() != "") {
 			continue
 		}
+		if x.clonesFolders { // the marker would create the folder with the default mode
+			if err := x.cloneFolders(ctx, "", s.source); err != nil {
+				return err
+			}
+		}
 		other := s.targetIn(x, "")
 		if x == s.destination {
 			other.Header = placement(s.header)

@@ -148,6 +148,9 @@ func (t *task) compareWithDelivered(ctx context.Context) error {
 // findOwnCopy ends the entry of a move if an earlier attempt has published its file. That file has arrived
 // whatever has become of the source, but only equal content allows the removal.
 func (t *task) findOwnCopy(ctx context.Context) error {
+	if err := t.findRenamed(ctx); err != nil || t.Renamed {
+		return err
+	}
 	if !t.rules.RemoveSource || t.Source.Kind != content.Regular {
 		return nil
 	}

@@ -331,7 +331,7 @@ func (t *task) apply(ctx context.Context) error {
 		return nil
 	}
 	pending := t.Entry
-	err := t.copy(ctx)
+	err := t.renameOrCopy(ctx)
 	if err == nil {
 		return t.proveArrival(ctx, pending)
 	}

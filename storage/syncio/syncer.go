@@ -77,6 +77,9 @@ type end struct {
 	anyIndex bool
 	// spelled has the folders whose spelling was checked, and prepared those that were created.
 	spelled, prepared perFolder
+	// clonesFolders gives new folders the owners and modes of their sources. cloned has those folders.
+	clonesFolders bool
+	cloned        perFolder
 	// growing allows files to be appended to while they are read.
 	growing bool
 	// sortFirst reads the whole listing of a bucket before its first entry is used.
@@ -139,6 +142,7 @@ func New(backends *backend.Resolver, spec *syncs.Spec, rules *syncs.Rules) (*Syn
 	if rules.BackupsInPlace {
 		s.backup = s.destination
 	}
+	s.checkRenames()
 	return s, s.openArchive(backends)
 }
 

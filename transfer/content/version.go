@@ -82,6 +82,17 @@ func (v *Version) Same(o *Version) bool {
 	return v.Conclusive() && o.Conclusive() && v.Compare(o) == Equal
 }
 
+// SurvivesAs reports whether another version agrees with v in all that a rename keeps. Entity tags and the
+// status change time are not among that.
+func (v *Version) SurvivesAs(o *Version) bool {
+	kept := *v
+	kept.Changed = time.Time{}
+	if v.Kind == Regular {
+		kept.ETag = ""
+	}
+	return kept.Compare(o) != Unequal
+}
+
 // Conclusive reports whether the version has a size, and an entity tag or a precise time.
 func (v *Version) Conclusive() bool {
 	return v.Kind != Regular || (v.Size >= 0 && (v.ETag != "" || v.hasPreciseTime()))

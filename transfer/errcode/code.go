@@ -158,6 +158,7 @@ const (
 	SourceChanged  Code = "source.changed"
 	NotRemoved     Code = "source.not_removed"
 	AttributesLost Code = "source.attributes_lost"
+	NotRenamed     Code = "source.not_renamed"
 	OtherCopy      Code = "source.other_copy"
 	WebPage        Code = "source.web_page"
 	WrongSize      Code = "source.wrong_size"
@@ -212,3 +213,6 @@ const (
 	Quarantined Code = "internal.quarantined"
 	Internal    Code = "internal.error"
 )
+
+// LostInCopy explains the warning [NotRenamed].
+const LostInCopy = "a copy does not keep owners, hard links, extended attributes or all permission bits"

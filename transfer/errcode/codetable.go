@@ -151,6 +151,7 @@ var codeTable = [...]Info{
 	{SourceChanged, Restart, "PRECONDITION_FAILED", exitFailed, 502, "Retry when the source no longer changes, or pass --ignore-size for a file that is only appended to."},
 	{NotRemoved, Permanent, "FORBIDDEN", exitFailed, 502, "Check that this user may delete the source, then repeat the command. An intact copy is not made again."},
 	{AttributesLost, Permanent, "UNKNOWN", exitFailed, 502, "This is a warning. To keep the attributes of other objects, copy them instead, or move them within their store."},
+	{NotRenamed, Permanent, "UNKNOWN", exitFailed, 502, "This is a warning: the move has copied the file. Check the owner and the permissions of the copy."},
 	{OtherCopy, Transient, "PRECONDITION_FAILED", exitFailed, 502, "Pass --checksum, which lets godwit resume even if the servers behind the URL report different ETags."},
 	{WebPage, Permanent, "UNEXPECTED_STATUS_CODE", exitFailed, 502, "Open the URL in a browser to see what the page requires, then renew the link, the login or the cookies."},
 	{WrongSize, Restart, "UNKNOWN", exitFailed, 502, "Retry, and pass --checksum to verify the file."},

@@ -177,6 +177,8 @@ func (m *machine) onResult(result Result) {
 		if m.followRemotes(r.Remotes) {
 			m.endStep()
 		}
+	case FoldersRenamed:
+		m.onFoldersRenamed(r)
 	case FoldersFinished:
 		m.run().Cursor.Findings.DroppedFolders = r.Dropped
 		m.onFoldersFinished(r.Gaps)

@@ -40,7 +40,7 @@ func (m *machine) startQueued() bool {
 			m.Preview = nil
 		}
 		if m.Work.Followed && !last.DryRun && !run.DryRun {
-			run.Earlier = EarlierRun{Number: last.Number, Counts: last.Counts, Table: last.Table}
+			run.Earlier = EarlierRun{Number: last.Number, Counts: last.Counts, Table: last.Table, RenamedFolders: last.RenamedFolders}
 			if m.Work.Outdated { // no task has told of its own earlier run either
 				run.Earlier.Counts = last.Total()
 			}
@@ -137,6 +137,11 @@ func (m *machine) onMountsChecked(r MountsChecked) {
 	run := m.run()
 	run.Mounts = r.Mounts
 	run.AddGaps(r.Gaps)
+	m.beginPlan()
+}
+
+func (m *machine) planAndDeal() {
+	run := m.run()
 	if run.isPlanning() {
 		m.startPlan()
 	}
@@ -170,8 +175,14 @@ func (m *machine) startPlan() {
 		Plan:    m.plans,
 		Index:   m.job.index,
 		Apart:   m.Apart,
-		Emptied: m.job.spec.RemoveSource && (len(m.job.index) > 0 || m.run().Earlier.Number != 0 || !m.LastSuccess.IsZero()),
+		Emptied: m.job.spec.RemoveSource && m.mayHaveMoved(),
 	})
+}
+
+// mayHaveMoved reports whether a run may have taken something from the source.
+func (m *machine) mayHaveMoved() bool {
+	hasRun := len(m.job.index) > 0 || m.run().Earlier.Number != 0 || !m.LastSuccess.IsZero()
+	return hasRun || slices.ContainsFunc(m.Runs, Run.mayHaveRenamedFolders)
 }
 
 func (m *machine) isPlanning(plan int64) bool { return m.job != nil && m.job.planning.plan == plan }

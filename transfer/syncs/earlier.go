@@ -5,6 +5,8 @@ package syncs
 type EarlierRun struct {
 	Number int64
 	Counts Counts
+	// RenamedFolders is that of the [Run].
+	RenamedFolders int64
 	// Table is kept as long as the table of the later run.
 	Table Table
 }
@@ -20,6 +22,7 @@ func (r *Run) Total() Counts {
 		return total
 	}
 	total.Removed += r.Earlier.Counts.Removed
+	total.Renamed.add(r.Earlier.Counts.Renamed)
 	total.UnremovedBytes += r.Earlier.Counts.UnremovedBytes
 	unchanged := &total.Done[Unchanged]
 	for _, outcome := range Carried {

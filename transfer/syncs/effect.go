@@ -112,6 +112,8 @@ type (
 		Table Table
 		Refs  []PageRef
 	}
+	// RenameFolders renames the folders in Run.Renaming, and finds the next ones. Answered by FoldersRenamed.
+	RenameFolders struct{ Pass }
 	// FinishFolders creates the empty folders of the destination, and sets the modes of its folders.
 	// Prune allows it to remove the empty folders that the source lacks. Answered by FoldersFinished.
 	FinishFolders struct {
@@ -235,6 +237,7 @@ func (PollBatches) effect()       {}
 func (ReadRefs) effect()          {}
 func (RearmPage) effect()         {}
 func (AppendPages) effect()       {}
+func (RenameFolders) effect()     {}
 func (FinishFolders) effect()     {}
 func (CheckEvents) effect()       {}
 func (FindEventEnd) effect()      {}
@@ -255,6 +258,7 @@ func (PollBatches) call()       {}
 func (ReadRefs) call()          {}
 func (RearmPage) call()         {}
 func (AppendPages) call()       {}
+func (RenameFolders) call()     {}
 func (FinishFolders) call()     {}
 func (CheckEvents) call()       {}
 func (FindEventEnd) call()      {}

@@ -114,6 +114,8 @@ type Entry struct {
 
 	// Removed means that the source was removed or archived.
 	Removed bool
+	// Renamed means that the source was removed by renaming it to the destination.
+	Renamed bool
 	// Copied means that the run has copied the file, although the removal may give it another outcome.
 	Copied bool
 	// Stripped means that the source is an object with attributes that the destination cannot have.
@@ -280,6 +282,8 @@ type Counts struct {
 	Arrived, Removable, Removing int64
 	// UnremovedBytes is the size of the files that were copied, and then have failed or turned out to be unstable.
 	UnremovedBytes int64
+	// Renamed counts the removed sources that needed no copy.
+	Renamed Amount
 }
 
 // Count adds an entry of a run.
@@ -336,6 +340,7 @@ func (c *Counts) Add(o Counts) {
 	c.Removing += o.Removing
 	c.Removed += o.Removed
 	c.Stripped += o.Stripped
+	c.Renamed.add(o.Renamed)
 	c.UnremovedBytes += o.UnremovedBytes
 	c.Misnamed += o.Misnamed
 }
@@ -358,6 +363,7 @@ func (c *Counts) Subtract(o Counts) {
 	c.Removing -= o.Removing
 	c.Removed -= o.Removed
 	c.Stripped -= o.Stripped
+	c.Renamed.add(negated(o.Renamed))
 	c.UnremovedBytes -= o.UnremovedBytes
 	c.Misnamed -= o.Misnamed
 }

@@ -115,6 +115,11 @@ type (
 	PageRearmed struct{ Ref PageRef }
 	// PagesAppended has the extended table.
 	PagesAppended struct{ Table Table }
+	// FoldersRenamed has the number of folders that were renamed, and the new value of Run.Renaming.
+	FoldersRenamed struct {
+		Count int64
+		Next  []string
+	}
 	// FoldersFinished has a gap for each folder whose mode could not be set.
 	FoldersFinished struct {
 		Gaps []Gap
@@ -189,6 +194,7 @@ func (BatchesPolled) event()     {}
 func (RefsRead) event()          {}
 func (PageRearmed) event()       {}
 func (PagesAppended) event()     {}
+func (FoldersRenamed) event()    {}
 func (FoldersFinished) event()   {}
 func (EventsChecked) event()     {}
 func (EventEndFound) event()     {}
@@ -206,6 +212,7 @@ func (BatchesPolled) result()     {}
 func (RefsRead) result()          {}
 func (PageRearmed) result()       {}
 func (PagesAppended) result()     {}
+func (FoldersRenamed) result()    {}
 func (FoldersFinished) result()   {}
 func (EventsChecked) result()     {}
 func (EventEndFound) result()     {}

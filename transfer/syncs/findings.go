@@ -75,7 +75,7 @@ func Warnings(spec *Spec, run *Run) (warnings []string) {
 	if found.UnusedChecksums > 0 && (!spec.RemoveSource || run.Number == 1) {
 		add("the source lacks %s that the checksum file lists, such as %.200q", files(found.UnusedChecksums), found.FirstUnused)
 	}
-	return warnings
+	return append(warnings, renameWarnings(spec, run)...)
 }
 
 // adviceIfEmpty says what to check if a folder has lost all its files.

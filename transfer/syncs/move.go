@@ -56,6 +56,9 @@ func (c *Counts) countMove(e *Entry, run int64) {
 	if e.Removed && e.Stripped {
 		c.Stripped++
 	}
+	if e.Renamed {
+		c.Renamed.add(Amount{1, e.Size()})
+	}
 }
 
 // Supersede ends the pending action for a source that no longer has the content of its copy.
@@ -70,6 +73,7 @@ func (r *Rules) PredictRemovals(entries []Entry) {
 	for i := range entries {
 		e := &entries[i]
 		e.Removed = r.RemoveSource && (e.Action == Copy || e.Action == Claim || e.removable())
+		e.Renamed = r.Renames && e.Action == Copy
 	}
 }
 

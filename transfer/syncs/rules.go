@@ -37,8 +37,10 @@ const (
 // LinkMode is what a sync does with symbolic links.
 type LinkMode string
 
-// The modes. The zero value skips links.
+// The modes. The zero value skips links, unless they are renamed with the folders of a move.
 const (
+	// LinksSkip also leaves those links behind. Only a sync that removes the folders of its source has it.
+	LinksSkip LinkMode = "SKIP"
 	// LinksKeep creates the same link at the destination.
 	LinksKeep LinkMode = "KEEP"
 	// LinksFollow copies the target. The listing must report targets in place of links.
@@ -85,6 +87,8 @@ type Rules struct {
 	HandsOver bool
 	// AwaitsEvents means that a move takes turns with the recipient of its events.
 	AwaitsEvents bool
+	// Renames means that a move tries to rename each file before it copies the file.
+	Renames bool
 	// StableFor is that of the [Spec]. Unless it is 0, Now must be set.
 	StableFor time.Duration
 	Now       func() time.Time
@@ -282,7 +286,7 @@ func (r *Rules) decide(e *Entry, exact bool) {
 	case r.breaks(s) && d != nil && was != nil && was.Source.Kind == content.Regular:
 		e.Fail(errBrokenLink())
 		return
-	case r.skips(s), r.isMarker(e.Path, s):
+	case r.skips(s) && !r.renamesLink(e), r.isMarker(e.Path, s):
 		e.repeat(Skipped)
 		return
 	case !exact && r.Filter.needsVersion(s): // decided below

@@ -185,6 +185,7 @@ func (s *Spec) Rules(run int64, started time.Time) *Rules {
 		Started:           started,
 		HandsOver:         s.handsOver(),
 		AwaitsEvents:      s.awaitsEvents(),
+		Renames:           s.renamesFiles(),
 		StableFor:         s.StableFor,
 	}
 }
@@ -415,7 +416,7 @@ func normalizeModes(s *Spec) *errcode.Error {
 		return errcode.Invalid(errcode.Enum, "if_exists", "the policy is OVERWRITE, SKIP or FAIL")
 	case !slices.Contains([]DeleteMode{"", DeleteOwn, DeleteAll}, s.Delete):
 		return errcode.Invalid(errcode.Enum, "delete", "the mode is OWN or ALL")
-	case !slices.Contains([]LinkMode{"", LinksKeep, LinksFollow}, s.Links):
+	case !slices.Contains([]LinkMode{"", LinksSkip, LinksKeep, LinksFollow}, s.Links):
 		return errcode.Invalid(errcode.Enum, "links", "the mode is SKIP, KEEP or FOLLOW")
 	case s.Links == LinksKeep && !bothLocal:
 		return errcode.Invalid(errcode.Field, "links", "links can be kept only between local folders; "+

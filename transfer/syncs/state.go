@@ -87,6 +87,10 @@ type Run struct {
 	IndexLost bool
 	// DestinationMoved: the index was made with another server or user at the destination.
 	DestinationMoved bool
+	// RenamedFolders counts the whole folders that the run has renamed. Their files have no entries. Renaming
+	// has the paths of those that it is about to rename, with "" for the source itself.
+	RenamedFolders int64
+	Renaming       []string
 	// Commit is the revision that the run reads, if the source is a repository.
 	Commit string
 	// Mounts are the mount points that held the local folders of the sync, or were inside them, when

@@ -26,6 +26,7 @@ func (t *job) prepareMove(ctx actor.Context) {
 	target.Header = objectHeader(spec)
 	adopts := spec.IfExists == request.IfExistsFail
 	sums := spec.Checksums()
+	renames := t.state.TriesRename()
 	t.runWork(ctx, func(c context.Context) transfer.Event {
 		if err == nil {
 			err = filemove.CheckDistinct(c, src, target)
@@ -36,6 +37,9 @@ func (t *job) prepareMove(ctx actor.Context) {
 		}
 		if err != nil {
 			return transfer.MovePrepared{Err: backend.AsError(err)}
+		}
+		if proof == nil && renames {
+			return planRename(c, src, dst, target.Replace, sums)
 		}
 		if proof == nil {
 			return transfer.MovePrepared{}
@@ -52,6 +56,10 @@ func (t *job) prepareMove(ctx actor.Context) {
 }
 
 func (t *job) removeSource(ctx actor.Context, e transfer.RemoveSource) {
+	if t.state.Renames {
+		t.renameSource(ctx, e)
+		return
+	}
 	src, dst, err := t.cfg.Stores.Files(&t.state.Spec)
 	copied := filemove.Copied{
 		File:     src,

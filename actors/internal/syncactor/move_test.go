@@ -26,6 +26,7 @@ func (f *fixture) startMove(change func(*syncs.Spec)) {
 	spec := syncs.Spec{Name: "s"}
 	spec.Template.Source = f.settings.Template.Source
 	spec.Template.Destination = f.settings.Template.Destination
+	spec.Template.NoMetadata = true // so that the files are copied, although they are on one disk
 	spec.RemoveSource = true
 	change(&spec)
 	spec, invalid := syncs.Normalize(spec)

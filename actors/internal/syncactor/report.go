@@ -22,7 +22,7 @@ func (w *worker) reportEnd(ctx context.Context, end *syncs.RunEnd) {
 		return
 	}
 	w.spans.End(run, cause.Err)
-	if run.Counts.Done[syncs.Deleted].Files+run.Counts.Removed > 0 && w.cfg.Deleted != nil {
+	if (run.Counts.Done[syncs.Deleted].Files > 0 || run.HasTakenSources()) && w.cfg.Deleted != nil {
 		w.cfg.Deleted(end)
 	}
 }
@@ -61,6 +61,9 @@ func endAttrs(end *syncs.RunEnd, cause syncs.Failure) []slog.Attr {
 	}
 	if n := run.Counts.Removed; n > 0 {
 		attrs = append(attrs, slog.Int64("removed", n))
+	}
+	if n := run.RenamedFolders; n > 0 {
+		attrs = append(attrs, slog.Int64("renamed_folders", n))
 	}
 	add := func(key, value string) {
 		if value != "" {

@@ -53,6 +53,8 @@ func (w *worker) execute(ctx context.Context, call syncs.Call) syncs.Result {
 		result, err = w.checkMounts(ctx, &c)
 	case syncs.ConfirmMounts:
 		result, err = w.confirmEnds(ctx, &c)
+	case syncs.RenameFolders:
+		result, err = w.renameFolders(ctx, &c)
 	case syncs.FinishFolders:
 		result = w.finishFolders(ctx, &c)
 	case syncs.PollBatches:

@@ -12,7 +12,8 @@ func NewMove(a *cli.App) *cobra.Command {
 		Use:   "mv SRC... DST",
 		Short: "Move files or folders between any two places; run again to resume",
 		Long: `Copy as 'godwit cp' does, and remove each source file once its copy is stored and proven equal. After
-an interruption or a crash, run the same command again to resume.
+an interruption or a crash, run the same command again to resume. Within one disk, and within one SFTP,
+FTP or WebDAV server, files and folders are renamed instead.
 
 If DST already has the same content, the source is removed. Different content is replaced only with
 --if-exists overwrite; otherwise both files stay. A source that has changed since its copy stays too.

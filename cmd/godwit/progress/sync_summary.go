@@ -44,13 +44,21 @@ func OtherSyncCounts(m *pb.Sync) string {
 	if m.GetArchiveDir() != "" {
 		removed = "moved to the archive folder"
 	}
+	renamed := "renamed"
 	if m.GetDryRun() {
 		removed = "would be " + removed
+		renamed = "would be " + renamed
+	}
+	var folders string
+	if n := int(c.GetRenamedFolders()); n > 0 {
+		folders = cli.Counted(n, "folder renamed with all its files", "folders renamed with all their files")
 	}
 	list := cli.JoinParts(
 		cli.CountedIf(int(c.GetExtra()), "extra"),
 		cli.CountedIf(int(c.GetVerified()), "verified"),
 		cli.CountedIf(int(c.GetRemoved()), removed),
+		cli.CountedIf(int(c.GetRenamed()), renamed),
+		folders,
 	)
 	if list != "" {
 		return "; " + list

@@ -248,12 +248,12 @@ func (j *Job) report(ctx context.Context, s *session.Session, all []*outcome, el
 	for _, o := range all {
 		if o.last != nil {
 			list.Transfers = append(list.Transfers, o.last)
-			j.printWarnings(progress.Destination(o.last), o.last)
 		}
 		if o.failure() != nil {
 			failed = append(failed, o)
 		}
 	}
+	j.printAllWarnings(list.GetTransfers())
 	if ctx.Err() != nil {
 		s.PauseAll(unfinished(list.GetTransfers())...)
 		j.printNextSteps(s, nil, context.Cause(ctx), unfinished(list.GetTransfers())...)

@@ -5,8 +5,10 @@ import (
 	"slices"
 
 	"godwit/cmd/godwit/cli"
+	"godwit/cmd/godwit/progress"
 	"godwit/cmd/godwit/session"
 	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/errcode"
 )
 
 // mayReportMove reports whether a completed transfer may be the move that a command asks for. A move that a
@@ -17,6 +19,21 @@ func (q *acquirer) mayReportMove(done, want *pb.Transfer) bool {
 		return false
 	}
 	return !q.derivedID || (!q.detached && done.GetAcknowledgeTime() == nil)
+}
+
+// printAllWarnings prints the warnings of transfers, with one line for all moves that could not rename.
+func (j *Job) printAllWarnings(all []*pb.Transfer) {
+	copied := 0
+	for _, t := range all {
+		if warnings := t.GetWarnings(); len(warnings) == 1 && warnings[0].GetCode() == string(errcode.NotRenamed) {
+			copied++
+		} else {
+			j.printWarnings(progress.Destination(t), t)
+		}
+	}
+	if copied > 0 {
+		j.App.Warn(cli.Counted(copied, "file", "files") + " had to be copied instead of renamed; " + errcode.LostInCopy)
+	}
 }
 
 // acknowledgeMoves records that the command has seen the completed moves among its transfers.

@@ -942,7 +942,7 @@ type SyncRun struct {
 	RunTime    *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=run_time,json=runTime,proto3" json:"run_time,omitempty"`
 	FinishTime *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=finish_time,json=finishTime,proto3" json:"finish_time,omitempty"`
 	Counts     *SyncCounts            `protobuf:"bytes,6,opt,name=counts,proto3" json:"counts,omitempty"`
-	// The size of the new, changed and repaired files.
+	// The size of the new, changed and repaired files that were not renamed.
 	BytesCopied   int64  `protobuf:"varint,7,opt,name=bytes_copied,json=bytesCopied,proto3" json:"bytes_copied,omitempty"`
 	Reason        string `protobuf:"bytes,8,opt,name=reason,proto3" json:"reason,omitempty"`
 	Error         *Error `protobuf:"bytes,9,opt,name=error,proto3" json:"error,omitempty"`
@@ -1174,10 +1174,14 @@ type SyncCounts struct {
 	SkippedSpecial  int32 `protobuf:"varint,13,opt,name=skipped_special,json=skippedSpecial,proto3" json:"skipped_special,omitempty"`
 	SkippedArchived int32 `protobuf:"varint,14,opt,name=skipped_archived,json=skippedArchived,proto3" json:"skipped_archived,omitempty"`
 	// Source files that were removed or archived. They are also counted by their outcome.
-	Removed       int32 `protobuf:"varint,15,opt,name=removed,proto3" json:"removed,omitempty"`
-	Unstable      int32 `protobuf:"varint,16,opt,name=unstable,proto3" json:"unstable,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Removed  int32 `protobuf:"varint,15,opt,name=removed,proto3" json:"removed,omitempty"`
+	Unstable int32 `protobuf:"varint,16,opt,name=unstable,proto3" json:"unstable,omitempty"`
+	// The removed files that were renamed instead of copied.
+	Renamed *int32 `protobuf:"varint,20,opt,name=renamed,proto3,oneof" json:"renamed,omitempty"`
+	// Folders that were renamed as a whole. Their files are in no other count, and not in the report.
+	RenamedFolders *int32 `protobuf:"varint,21,opt,name=renamed_folders,json=renamedFolders,proto3,oneof" json:"renamed_folders,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *SyncCounts) Reset() {
@@ -1318,6 +1322,20 @@ func (x *SyncCounts) GetRemoved() int32 {
 func (x *SyncCounts) GetUnstable() int32 {
 	if x != nil {
 		return x.Unstable
+	}
+	return 0
+}
+
+func (x *SyncCounts) GetRenamed() int32 {
+	if x != nil && x.Renamed != nil {
+		return *x.Renamed
+	}
+	return 0
+}
+
+func (x *SyncCounts) GetRenamedFolders() int32 {
+	if x != nil && x.RenamedFolders != nil {
+		return *x.RenamedFolders
 	}
 	return 0
 }
@@ -2651,7 +2669,7 @@ const file_godwit_v1_sync_proto_rawDesc = "" +
 	"\amin_age\x18\x06 \x01(\v2\x19.google.protobuf.DurationR\x06minAge\x122\n" +
 	"\amax_age\x18\a \x01(\v2\x19.google.protobuf.DurationR\x06maxAge\x12\x1d\n" +
 	"\n" +
-	"file_count\x18\b \x01(\x05R\tfileCount\"\xd5\x03\n" +
+	"file_count\x18\b \x01(\x05R\tfileCount\"\xc2\x04\n" +
 	"\n" +
 	"SyncCounts\x12\x10\n" +
 	"\x03new\x18\x01 \x01(\x05R\x03new\x12\x18\n" +
@@ -2670,7 +2688,12 @@ const file_godwit_v1_sync_proto_rawDesc = "" +
 	"\x0fskipped_special\x18\r \x01(\x05R\x0eskippedSpecial\x12)\n" +
 	"\x10skipped_archived\x18\x0e \x01(\x05R\x0fskippedArchived\x12\x18\n" +
 	"\aremoved\x18\x0f \x01(\x05R\aremoved\x12\x1a\n" +
-	"\bunstable\x18\x10 \x01(\x05R\bunstable\"\x84\x02\n" +
+	"\bunstable\x18\x10 \x01(\x05R\bunstable\x12\x1d\n" +
+	"\arenamed\x18\x14 \x01(\x05H\x00R\arenamed\x88\x01\x01\x12,\n" +
+	"\x0frenamed_folders\x18\x15 \x01(\x05H\x01R\x0erenamedFolders\x88\x01\x01B\n" +
+	"\n" +
+	"\b_renamedB\x12\n" +
+	"\x10_renamed_folders\"\x84\x02\n" +
 	"\fSyncProgress\x12\x1d\n" +
 	"\n" +
 	"files_done\x18\x01 \x01(\x05R\tfilesDone\x12\x1f\n" +
@@ -2920,6 +2943,7 @@ func file_godwit_v1_sync_proto_init() {
 	}
 	file_godwit_v1_transfer_proto_init()
 	file_godwit_v1_sync_proto_msgTypes[0].OneofWrappers = []any{}
+	file_godwit_v1_sync_proto_msgTypes[3].OneofWrappers = []any{}
 	file_godwit_v1_sync_proto_msgTypes[4].OneofWrappers = []any{}
 	file_godwit_v1_sync_proto_msgTypes[5].OneofWrappers = []any{}
 	file_godwit_v1_sync_proto_msgTypes[6].OneofWrappers = []any{}

@@ -142,6 +142,15 @@ func (p Place) calls(ctx context.Context, name string) []call {
 	if b, ok := p.Backend.(backend.Renamer); ok {
 		add("Rename", backend.Change, func() error { return b.Rename(ctx, at, p.at(name+".other")) })
 	}
+	if b, ok := p.Backend.(backend.Mover); ok {
+		add("Replace", backend.Change, func() error { return b.Replace(ctx, at, p.Backend, p.at(name+".other")) })
+	}
+	if b, ok := p.Backend.(backend.FolderCloner); ok {
+		add("CloneFolder", backend.Change, func() error { return b.CloneFolder(ctx, p.Root, p.at(name+".folder/")) })
+	}
+	if b, ok := p.Backend.(backend.LinkDescriber); ok {
+		add("Lstat", backend.Read, func() error { return second(b.Lstat(ctx, at)) })
+	}
 	if b, ok := p.Backend.(backend.Guarded); ok {
 		add("Permits", backend.Stage, func() error { return b.Permits(ctx, backend.Stage, at) })
 	}

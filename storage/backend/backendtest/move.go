@@ -39,6 +39,29 @@ func (p Place) testRenamer(t *testing.T) {
 	}
 }
 
+func (p Place) testMover(t *testing.T) {
+	at := func(name string) filemove.File { return filemove.File{Backend: p.Backend, At: p.at("mover/" + name)} }
+	p.Files.Put(t, "mover/a b/c/file", []byte("moved"), longAgo)
+	p.Files.Put(t, "mover/taken/file", []byte("replaced"), longAgo)
+	expectErrorCode(t, filemove.Rename(t.Context(), at("a b/"), at("taken/"), true), errcode.NotRenamed)
+	expectErrorCode(t, filemove.Rename(t.Context(), at("a b/c/file"), at("taken"), true), errcode.NotRenamed)
+	p.expectFile(t, "mover/taken/file", []byte("replaced"))
+
+	must(t, filemove.Rename(t.Context(), at("a b/"), at("new/folder/"), false))
+	p.expectNoFile(t, "mover/a b/c/file")
+	p.expectFile(t, "mover/new/folder/c/file", []byte("moved"))
+
+	// A server may refuse to replace a file.
+	if err := filemove.Rename(t.Context(), at("new/folder/c/file"), at("taken/file"), true); err != nil {
+		expectErrorCode(t, err, errcode.NotRenamed)
+		p.expectFile(t, "mover/new/folder/c/file", []byte("moved"))
+		p.expectFile(t, "mover/taken/file", []byte("replaced"))
+		return
+	}
+	p.expectNoFile(t, "mover/new/folder/c/file")
+	p.expectFile(t, "mover/taken/file", []byte("moved"))
+}
+
 // testMove checks that package filemove keeps its promises with this backend. All versions of a file have
 // the same modification time.
 func (p Place) testMove(t *testing.T) {

@@ -92,6 +92,9 @@ func Run(t *testing.T, p Place) {
 	if _, ok := p.Backend.(backend.Renamer); ok {
 		t.Run("Renamer", p.testRenamer)
 	}
+	if _, ok := p.Backend.(backend.Mover); ok {
+		t.Run("Mover", p.testMover)
+	}
 }
 
 // sizes holds the file sizes to test. They include zero, and sizes on both sides of the limit up to

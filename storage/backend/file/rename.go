@@ -18,6 +18,16 @@ func (o *Backend) Rename(ctx context.Context, from, to backend.Location) error {
 
 // MoveTo implements [backend.FileSystem].
 func (o *Backend) MoveTo(ctx context.Context, at backend.Location, other backend.FileSystem, to backend.Location) error {
+	return o.moveWith(ctx, at, other, to, move)
+}
+
+// Replace implements [backend.Mover].
+func (o *Backend) Replace(ctx context.Context, from backend.Location, other backend.Backend, to backend.Location) error {
+	return o.moveWith(ctx, from, other, to, func(from, to *objectFolder) error { return renameBetween(from, to, true) })
+}
+
+// moveWith calls rename in the folders of two entries, and makes the result durable.
+func (o *Backend) moveWith(ctx context.Context, at backend.Location, other backend.Backend, to backend.Location, rename func(from, to *objectFolder) error) error {
 	const op = "rename"
 	impossible := disk.Invalid(op, to.Name(), "the file system cannot move the file there")
 	target, ok := other.(*Backend)
@@ -30,9 +40,9 @@ func (o *Backend) MoveTo(ctx context.Context, at backend.Location, other backend
 			if err := storage.CheckPrecondition(ctx); err != nil {
 				return err
 			}
-			err := move(from, p)
+			err := rename(from, p)
 			switch {
-			case errors.Is(err, syscall.EXDEV), errors.Is(err, syscall.EBUSY), errors.Is(err, errors.ErrUnsupported):
+			case errors.Is(err, syscall.EXDEV), errors.Is(err, syscall.EBUSY), errors.Is(err, syscall.EINVAL), errors.Is(err, errors.ErrUnsupported):
 				return impossible
 			case err != nil:
 				return err

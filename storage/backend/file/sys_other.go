@@ -43,6 +43,8 @@ func getAttr(*os.File, string) (string, error) { return "", errors.ErrUnsupporte
 
 func removeAttr(*os.File, string) error { return errors.ErrUnsupported }
 
+func cloneOwnerAndAttrs(*os.File, string, fs.FileInfo) {}
+
 // mountOf returns "", because this platform does not identify mounts.
 func mountOf(*os.File) string { return "" }
 

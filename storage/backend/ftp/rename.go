@@ -4,20 +4,19 @@ import (
 	"context"
 	"errors"
 	"path"
+	"strings"
 
 	"godwit/internal/network"
 	"godwit/storage/backend"
 	"godwit/storage/backend/fileserver"
 	"godwit/storage/backend/upload"
 	"godwit/transfer/errcode"
+	"godwit/transfer/place"
 )
 
 // renameFile implements [backend.Renamer]. It looks first, because most servers replace a file.
 func (c *Client) renameFile(ctx context.Context, from, to backend.Location) error {
-	u, err := c.parse(from.URL())
-	if err != nil {
-		return err
-	}
+	to.Place = place.Of(strings.TrimSuffix(to.URL(), "/"))
 	target, err := c.parse(to.URL())
 	if err != nil {
 		return err
@@ -30,6 +29,23 @@ func (c *Client) renameFile(ctx context.Context, from, to backend.Location) erro
 		return err
 	case there.Size >= 0 || !c.lacks(ctx, to, path.Base(target.Path)):
 		return fileserver.Exists()
+	}
+	return c.replaceFile(ctx, from, to)
+}
+
+// Replace implements [backend.Mover].
+func (c *Client) Replace(ctx context.Context, from backend.Location, _ backend.Backend, to backend.Location) error {
+	return c.guard.Rename(ctx, from, to, c.replaceFile)
+}
+
+func (c *Client) replaceFile(ctx context.Context, from, to backend.Location) error {
+	u, err := c.parse(strings.TrimSuffix(from.URL(), "/"))
+	if err != nil {
+		return err
+	}
+	target, err := c.parse(to.URL())
+	if err != nil {
+		return err
 	}
 	on, err := c.command(ctx, c.accountFor(from.Request(), u), func(on *conn) error {
 		if err := upload.MayChange(ctx); err != nil {

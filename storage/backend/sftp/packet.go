@@ -174,6 +174,8 @@ type attributes struct {
 	size           int64
 	hasSize        bool
 	mode, modified uint32
+	owner, group   uint32
+	hasOwner       bool
 }
 
 func (a attributes) kind() uint32       { return a.mode & modeType }
@@ -239,7 +241,7 @@ func parseAttributes(in *cryptobyte.String) (a attributes, ok bool) {
 	var size uint64
 	ok = in.ReadUint32(&flags) &&
 		(flags&attrSize == 0 || in.ReadUint64(&size)) &&
-		(flags&attrOwner == 0 || in.Skip(8)) &&
+		(flags&attrOwner == 0 || (in.ReadUint32(&a.owner) && in.ReadUint32(&a.group))) &&
 		(flags&attrPermissions == 0 || in.ReadUint32(&a.mode)) &&
 		(flags&attrTimes == 0 || (in.Skip(4) && in.ReadUint32(&a.modified))) &&
 		(flags&attrExtended == 0 || in.ReadUint32(&extensions))
@@ -250,5 +252,6 @@ func parseAttributes(in *cryptobyte.String) (a attributes, ok bool) {
 	}
 	a.size = int64(size)
 	a.hasSize = flags&attrSize != 0
+	a.hasOwner = flags&attrOwner != 0
 	return a, ok
 }

@@ -2,7 +2,10 @@ package sftp
 
 import (
 	"context"
+	"errors"
+	"io/fs"
 	"net/url"
+	"path"
 
 	"godwit/internal/network"
 	"godwit/storage/backend"
@@ -18,10 +21,12 @@ func (c *Client) renameFile(ctx context.Context, from, to backend.Location) erro
 	if err != nil || targetErr != nil {
 		return errcode.Errorf(errcode.URLInvalid, "this is not an sftp:// URL")
 	}
+	oldName := path.Clean(pathOf(u))
+	newName := path.Clean(pathOf(target))
 	var taken bool
 	err = c.inSession(ctx, c.accountFor(from.Request(), u), func(r caller) error {
 		// Look first, because many servers replace a file although they are told not to.
-		_, err := r.lookup(pathOf(target), nil)
+		_, err := r.lookup(newName, nil)
 		taken = err == nil
 		if !isRefusal(err) {
 			return err
@@ -32,25 +37,79 @@ func (c *Client) renameFile(ctx context.Context, from, to backend.Location) erro
 		// OpenSSH executes the plain request as link and unlink. That never replaces the target, but it
 		// removes a file that takes the old name in between.
 		if backend.IsAside(to) && r.extensions[extensionRename] {
-			err = r.do(newPacket(packetExtended, extensionRename).text(pathOf(u)).text(pathOf(target)))
+			err = r.do(newPacket(packetExtended, extensionRename).text(oldName).text(newName))
 			if !isRefusal(err) {
 				return err
 			}
 		}
-		err = r.do(newPacket(packetRename, pathOf(u)).text(pathOf(target)))
+		err = r.do(newPacket(packetRename, oldName).text(newName))
 		if isRefusal(err) {
-			_, lookupErr := r.lookup(pathOf(target), nil)
+			_, lookupErr := r.lookup(newName, nil)
 			taken = lookupErr == nil
 		}
 		return err
 	})
-	switch {
-	case taken:
+	if taken {
 		return fileserver.Exists()
+	}
+	return renameError(ctx, err, u.Host)
+}
+
+// Replace implements [backend.Mover].
+func (c *Client) Replace(ctx context.Context, from backend.Location, _ backend.Backend, to backend.Location) error {
+	return c.guard.Rename(ctx, from, to, c.replaceFile)
+}
+
+func (c *Client) replaceFile(ctx context.Context, from, to backend.Location) error {
+	u, err := url.Parse(from.URL())
+	target, targetErr := url.Parse(to.URL())
+	if err != nil || targetErr != nil {
+		return errcode.Errorf(errcode.URLInvalid, "this is not an sftp:// URL")
+	}
+	err = c.inSession(ctx, c.accountFor(from.Request(), u), func(r caller) error {
+		if err := upload.MayChange(ctx); err != nil {
+			return err
+		}
+		if r.extensions[extensionRename] {
+			return r.do(newPacket(packetExtended, extensionRename).text(pathOf(u)).text(pathOf(target)))
+		}
+		return r.do(newPacket(packetRename, pathOf(u)).text(pathOf(target)))
+	})
+	return renameError(ctx, err, u.Host)
+}
+
+// Lstat implements [backend.LinkDescriber].
+func (c *Client) Lstat(ctx context.Context, at backend.Location) (backend.Info, error) {
+	return c.guard.Stat(ctx, at, c.lstat)
+}
+
+func (c *Client) lstat(ctx context.Context, at backend.Location) (backend.Info, error) {
+	u, err := url.Parse(at.URL())
+	if err != nil {
+		return backend.Info{}, errcode.Errorf(errcode.URLInvalid, "this is not an sftp:// URL")
+	}
+	name := path.Clean(pathOf(u))
+	var found attributes
+	err = c.inSession(ctx, c.accountFor(at.Request(), u), func(r caller) (err error) {
+		found, err = r.stat(packetLstat, name)
+		if isRefusal(err) && !errors.Is(err, fs.ErrNotExist) {
+			found, err = r.listed(name)
+		}
+		return err
+	})
+	if err != nil {
+		return backend.Info{}, network.Describe(ctx, refused(err, name), u.Host)
+	}
+	return dirEntry{attributes: found}.info(), nil
+}
+
+// renameError converts the result of a rename, which may be nil.
+func renameError(ctx context.Context, err error, host string) error {
+	switch {
 	case isRefusal(err):
 		return errcode.Errorf(errcode.Status, "the server refuses to rename the file%s", serverText(err))
 	case err != nil:
-		return network.Describe(ctx, err, u.Host)
+		return network.Describe(ctx, err, host)
 	}
 	return nil
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"godwit/storage/backend"
-	"godwit/storage/backend/upload"
 )
 
 // CreateFolders implements [backend.FolderCreator].
@@ -13,7 +12,5 @@ func (c *Client) CreateFolders(ctx context.Context, at backend.Location) error {
 }
 
 func (c *Client) createFolders(ctx context.Context, at backend.Location) error {
-	u := &upload.Upload{URL: at.URL(), Headers: at.Headers, Network: at.Network}
-	conn := &uploadConn{ctx: ctx, client: c, upload: u}
-	return conn.makeFolder(at.URL())
+	return c.connTo(ctx, at).makeFolder(at.URL())
 }

@@ -13,8 +13,7 @@ import (
 // renameFile implements [backend.Renamer]. It looks first, because some servers ignore the header
 // Overwrite.
 func (c *Client) renameFile(ctx context.Context, from, to backend.Location) error {
-	u := &upload.Upload{URL: to.URL(), Headers: to.Headers, Network: to.Network}
-	conn := &uploadConn{ctx: ctx, client: c, upload: u}
+	conn := c.connTo(ctx, to)
 	there, err := conn.Lookup(to.URL())
 	if err != nil {
 		return conn.Explain(err).Err
@@ -22,17 +21,34 @@ func (c *Client) renameFile(ctx context.Context, from, to backend.Location) erro
 	if there.Exists || there.Dir {
 		return fileserver.Exists()
 	}
-	if e := upload.MayChange(ctx); e != nil {
+	return conn.move(from, to, fileserver.OverwriteNever)
+}
+
+// Replace implements [backend.Mover].
+func (c *Client) Replace(ctx context.Context, from backend.Location, _ backend.Backend, to backend.Location) error {
+	return c.guard.Rename(ctx, from, to, func(ctx context.Context, from, to backend.Location) error {
+		return c.connTo(ctx, to).move(from, to, fileserver.OverwriteExisting)
+	})
+}
+
+func (c *Client) connTo(ctx context.Context, at backend.Location) *uploadConn {
+	u := &upload.Upload{URL: at.URL(), Headers: at.Headers, Network: at.Network}
+	return &uploadConn{ctx: ctx, client: c, upload: u}
+}
+
+// move renames a file or folder of the user.
+func (c *uploadConn) move(from, to backend.Location, overwrite fileserver.Overwrite) error {
+	if e := upload.MayChange(c.ctx); e != nil {
 		return e
 	}
-	err = conn.renameOnce(from.URL(), to.URL(), fileserver.OverwriteNever)
+	err := c.renameOnce(from.URL(), to.URL(), overwrite)
 	if err == nil {
 		return nil
 	}
 	if errcode.Has(err, errcode.DestExists) {
 		return fileserver.Exists()
 	}
-	e := conn.Explain(err).Err
+	e := c.Explain(err).Err
 	// Apache responds with 500 if a folder is missing or protected.
 	if e.Status == http.StatusInternalServerError || (e.Status != 0 && e.Code.Class() != errcode.Transient) {
 		return errcode.Errorf(errcode.Status, "the server refuses to rename the file (status %d)", e.Status)

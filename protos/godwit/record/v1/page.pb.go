@@ -127,7 +127,9 @@ type PageEntry struct {
 	// The run may have opened the source, and has not copied it.
 	Opened bool `protobuf:"varint,26,opt,name=opened,proto3" json:"opened,omitempty"`
 	// The copy of a move was read, or compared by a checksum of its store.
-	Proven        bool `protobuf:"varint,24,opt,name=proven,proto3" json:"proven,omitempty"`
+	Proven bool `protobuf:"varint,24,opt,name=proven,proto3" json:"proven,omitempty"`
+	// The source was renamed to the destination.
+	Renamed       bool `protobuf:"varint,30,opt,name=renamed,proto3" json:"renamed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -333,6 +335,13 @@ func (x *PageEntry) GetOpened() bool {
 func (x *PageEntry) GetProven() bool {
 	if x != nil {
 		return x.Proven
+	}
+	return false
+}
+
+func (x *PageEntry) GetRenamed() bool {
+	if x != nil {
+		return x.Renamed
 	}
 	return false
 }
@@ -635,6 +644,8 @@ type Counts struct {
 	Removed        int64 `protobuf:"varint,16,opt,name=removed,proto3" json:"removed,omitempty"`
 	UnremovedBytes int64 `protobuf:"varint,17,opt,name=unremoved_bytes,json=unremovedBytes,proto3" json:"unremoved_bytes,omitempty"`
 	Stripped       int64 `protobuf:"varint,37,opt,name=stripped,proto3" json:"stripped,omitempty"`
+	RenamedFiles   int64 `protobuf:"varint,30,opt,name=renamed_files,json=renamedFiles,proto3" json:"renamed_files,omitempty"`
+	RenamedBytes   int64 `protobuf:"varint,31,opt,name=renamed_bytes,json=renamedBytes,proto3" json:"renamed_bytes,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -795,6 +806,20 @@ func (x *Counts) GetStripped() int64 {
 	return 0
 }
 
+func (x *Counts) GetRenamedFiles() int64 {
+	if x != nil {
+		return x.RenamedFiles
+	}
+	return 0
+}
+
+func (x *Counts) GetRenamedBytes() int64 {
+	if x != nil {
+		return x.RenamedBytes
+	}
+	return 0
+}
+
 var File_godwit_record_v1_page_proto protoreflect.FileDescriptor
 
 const file_godwit_record_v1_page_proto_rawDesc = "" +
@@ -803,7 +828,7 @@ const file_godwit_record_v1_page_proto_rawDesc = "" +
 	"\x04Page\x12\x16\n" +
 	"\x06format\x18\x01 \x01(\rR\x06format\x125\n" +
 	"\aentries\x18\x02 \x03(\v2\x1b.godwit.record.v1.PageEntryR\aentries\x12-\n" +
-	"\x04refs\x18\x03 \x03(\v2\x19.godwit.record.v1.PageRefR\x04refs\"\x94\a\n" +
+	"\x04refs\x18\x03 \x03(\v2\x19.godwit.record.v1.PageRefR\x04refs\"\xae\a\n" +
 	"\tPageEntry\x12\x16\n" +
 	"\x06shared\x18\x01 \x01(\rR\x06shared\x12\x16\n" +
 	"\x06suffix\x18\x02 \x01(\fR\x06suffix\x12\x16\n" +
@@ -832,7 +857,8 @@ const file_godwit_record_v1_page_proto_rawDesc = "" +
 	"\tannounced\x18\x19 \x01(\bR\tannounced\x12\x1a\n" +
 	"\bstripped\x18% \x01(\bR\bstripped\x12\x16\n" +
 	"\x06opened\x18\x1a \x01(\bR\x06opened\x12\x16\n" +
-	"\x06proven\x18\x18 \x01(\bR\x06provenB\b\n" +
+	"\x06proven\x18\x18 \x01(\bR\x06proven\x12\x18\n" +
+	"\arenamed\x18\x1e \x01(\bR\arenamedB\b\n" +
 	"\x06_crc64\"\xd9\x02\n" +
 	"\vFileVersion\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\rR\x04kind\x12\x12\n" +
@@ -858,7 +884,7 @@ const file_godwit_record_v1_page_proto_rawDesc = "" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04last\x18\x02 \x01(\fR\x04last\x12\x14\n" +
 	"\x05pages\x18\x03 \x01(\x03R\x05pages\x120\n" +
-	"\x06counts\x18\x04 \x01(\v2\x18.godwit.record.v1.CountsR\x06counts\"\x81\x05\n" +
+	"\x06counts\x18\x04 \x01(\v2\x18.godwit.record.v1.CountsR\x06counts\"\xcb\x05\n" +
 	"\x06Counts\x12\x1d\n" +
 	"\n" +
 	"done_files\x18\x01 \x03(\x03R\tdoneFiles\x12\x1d\n" +
@@ -880,7 +906,9 @@ const file_godwit_record_v1_page_proto_rawDesc = "" +
 	"\bremoving\x18\x0f \x01(\x03R\bremoving\x12\x18\n" +
 	"\aremoved\x18\x10 \x01(\x03R\aremoved\x12'\n" +
 	"\x0funremoved_bytes\x18\x11 \x01(\x03R\x0eunremovedBytes\x12\x1a\n" +
-	"\bstripped\x18% \x01(\x03R\bstrippedB)Z'godwit/protos/godwit/record/v1;recordv1b\x06proto3"
+	"\bstripped\x18% \x01(\x03R\bstripped\x12#\n" +
+	"\rrenamed_files\x18\x1e \x01(\x03R\frenamedFiles\x12#\n" +
+	"\rrenamed_bytes\x18\x1f \x01(\x03R\frenamedBytesB)Z'godwit/protos/godwit/record/v1;recordv1b\x06proto3"
 
 var (
 	file_godwit_record_v1_page_proto_rawDescOnce sync.Once

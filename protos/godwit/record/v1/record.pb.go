@@ -752,7 +752,9 @@ type Transfer struct {
 	// Absent unless a node has died while it owned the transfer.
 	Suspicion *Suspicion `protobuf:"bytes,61,opt,name=suspicion,proto3" json:"suspicion,omitempty"`
 	// The copy of a move is durable, so that its source may be removed.
-	Delivered     bool `protobuf:"varint,110,opt,name=delivered,proto3" json:"delivered,omitempty"`
+	Delivered bool `protobuf:"varint,110,opt,name=delivered,proto3" json:"delivered,omitempty"`
+	// The move has no copy, and renames its source. A node that ignores this finds no copy, and keeps the source.
+	Renames       bool `protobuf:"varint,120,opt,name=renames,proto3" json:"renames,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1140,6 +1142,13 @@ func (x *Transfer) GetSuspicion() *Suspicion {
 func (x *Transfer) GetDelivered() bool {
 	if x != nil {
 		return x.Delivered
+	}
+	return false
+}
+
+func (x *Transfer) GetRenames() bool {
+	if x != nil {
+		return x.Renames
 	}
 	return false
 }
@@ -5491,7 +5500,7 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\x05nodes\x18\x02 \x03(\v2\x17.godwit.record.v1.OwnerR\x05nodes\x12\x14\n" +
 	"\x05owner\x18\x03 \x03(\rR\x05owner\x12\x12\n" +
 	"\x04next\x18\x04 \x03(\rR\x04next\x12\x12\n" +
-	"\x04lent\x18\x05 \x03(\rR\x04lent\"\xb9\x0f\n" +
+	"\x04lent\x18\x05 \x03(\rR\x04lent\"\xd3\x0f\n" +
 	"\bTransfer\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06sealed\x18\x02 \x01(\fR\x06sealed\x12\x14\n" +
@@ -5553,7 +5562,8 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\bin_place\x18< \x01(\bR\ainPlace\x12\x14\n" +
 	"\x05spool\x18F \x01(\tR\x05spool\x129\n" +
 	"\tsuspicion\x18= \x01(\v2\x1b.godwit.record.v1.SuspicionR\tsuspicion\x12\x1c\n" +
-	"\tdelivered\x18n \x01(\bR\tdeliveredB\b\n" +
+	"\tdelivered\x18n \x01(\bR\tdelivered\x12\x18\n" +
+	"\arenames\x18x \x01(\bR\arenamesB\b\n" +
 	"\x06_crc64B\x0e\n" +
 	"\f_answer_size\"T\n" +
 	"\tSuspicion\x12\x16\n" +

@@ -872,9 +872,12 @@ type SyncRun struct {
 	EarlyParts int64  `protobuf:"varint,45,opt,name=early_parts,json=earlyParts,proto3" json:"early_parts,omitempty"`
 	EarlyAfter []byte `protobuf:"bytes,46,opt,name=early_after,json=earlyAfter,proto3" json:"early_after,omitempty"`
 	// The last path of the next such event, while it is being created.
-	EarlyThrough  []byte `protobuf:"bytes,47,opt,name=early_through,json=earlyThrough,proto3" json:"early_through,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	EarlyThrough []byte `protobuf:"bytes,47,opt,name=early_through,json=earlyThrough,proto3" json:"early_through,omitempty"`
+	// The whole folders that a move has renamed, and the paths of those that it may be renaming.
+	RenamedFolders int64    `protobuf:"varint,50,opt,name=renamed_folders,json=renamedFolders,proto3" json:"renamed_folders,omitempty"`
+	Renaming       [][]byte `protobuf:"bytes,51,rep,name=renaming,proto3" json:"renaming,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *SyncRun) Reset() {
@@ -1113,6 +1116,20 @@ func (x *SyncRun) GetEarlyAfter() []byte {
 func (x *SyncRun) GetEarlyThrough() []byte {
 	if x != nil {
 		return x.EarlyThrough
+	}
+	return nil
+}
+
+func (x *SyncRun) GetRenamedFolders() int64 {
+	if x != nil {
+		return x.RenamedFolders
+	}
+	return 0
+}
+
+func (x *SyncRun) GetRenaming() [][]byte {
+	if x != nil {
+		return x.Renaming
 	}
 	return nil
 }
@@ -1864,7 +1881,7 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\tSyncBatch\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04page\x18\x02 \x01(\x03R\x04page\x121\n" +
-	"\x06result\x18\x03 \x01(\v2\x19.godwit.record.v1.PageRefR\x06result\"\xe7\b\n" +
+	"\x06result\x18\x03 \x01(\v2\x19.godwit.record.v1.PageRefR\x06result\"\xac\t\n" +
 	"\aSyncRun\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x03R\x06number\x12\x17\n" +
 	"\adry_run\x18\x02 \x01(\bR\x06dryRun\x12\x16\n" +
@@ -1900,7 +1917,9 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"earlyParts\x12\x1f\n" +
 	"\vearly_after\x18. \x01(\fR\n" +
 	"earlyAfter\x12#\n" +
-	"\rearly_through\x18/ \x01(\fR\fearlyThrough\"\xb0\x04\n" +
+	"\rearly_through\x18/ \x01(\fR\fearlyThrough\x12'\n" +
+	"\x0frenamed_folders\x182 \x01(\x03R\x0erenamedFolders\x12\x1a\n" +
+	"\brenaming\x183 \x03(\fR\brenaming\"\xb0\x04\n" +
 	"\n" +
 	"SyncCursor\x12\x14\n" +
 	"\x05after\x18\x01 \x01(\fR\x05after\x12\x14\n" +

@@ -1,0 +1,75 @@
+package sftp
+
+import (
+	"context"
+	"net/url"
+	"path"
+
+	"godwit/internal/network"
+	"godwit/storage/backend"
+	"godwit/storage/backend/upload"
+	"godwit/transfer/errcode"
+)
+
+const (
+	// modeBits are the permissions with the bits setuid, setgid and sticky.
+	modeBits = 0o7777
+	// modeOwnerAccess lets the owner of a folder change its entries.
+	modeOwnerAccess = 0o700
+)
+
+// CloneFolder implements [backend.FolderCloner].
+func (c *Client) CloneFolder(ctx context.Context, model, at backend.Location) error {
+	return c.guard.CreateFolders(ctx, at, func(ctx context.Context, at backend.Location) error {
+		u, err := url.Parse(at.URL())
+		original, modelErr := url.Parse(model.URL())
+		if err != nil || modelErr != nil {
+			return errcode.Errorf(errcode.URLInvalid, "this is not an sftp:// URL")
+		}
+		clone := func(r caller) error {
+			if err := upload.MayChange(ctx); err != nil {
+				return err
+			}
+			return r.cloneFolder(path.Clean(pathOf(original)), path.Clean(pathOf(u)))
+		}
+		if err := c.inSession(ctx, c.accountFor(at.Request(), u), clone); optional(err) != nil {
+			return network.Describe(ctx, err, u.Host)
+		}
+		return nil
+	})
+}
+
+// cloneFolder creates a folder like a model. The error is a refusal if the name exists.
+func (r caller) cloneFolder(model, name string) error {
+	if _, err := r.lookup(name, nil); !isRefusal(err) { // some servers create an existing folder without an error
+		return err
+	}
+	original, err := r.lookup(model, nil)
+	if err != nil {
+		return err
+	}
+	if err := r.makeFolder(name); err != nil || original.mode&modeBits == 0 {
+		return err
+	}
+	if original.hasOwner {
+		if err := r.setOwner(name, original); err != nil {
+			return err
+		}
+	}
+	return r.do(newPacket(packetSetstat, name).uint32(attrPermissions).uint32(original.mode&modeBits | modeOwnerAccess))
+}
+
+// setOwner gives a path the owner and the group of a model, or else only the group, if the server allows that.
+func (r caller) setOwner(name string, model attributes) error {
+	chown := func(owner uint32) error {
+		return r.do(newPacket(packetSetstat, name).uint32(attrOwner).uint32(owner).uint32(model.group))
+	}
+	if err := chown(model.owner); !isRefusal(err) {
+		return err
+	}
+	own, err := r.lookup(name, nil)
+	if err == nil {
+		err = chown(own.owner)
+	}
+	return optional(err)
+}

@@ -1,0 +1,206 @@
+package filemove
+
+import (
+	"cmp"
+	"context"
+	"io"
+
+	"godwit/storage/backend"
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+)
+
+// CanRename reports whether two files or folders in one place have backends that rename, and are not known to
+// be on different disks. It asks no server.
+func CanRename(from, to File) bool {
+	_, moves := from.Backend.(backend.Mover)
+	return moves && (!from.At.Scheme().IsLocal() || onOneDevice(from.folder(), to.folder()))
+}
+
+// folder returns f if it is a folder, and otherwise its parent.
+func (f File) folder() File {
+	if f.At.IsFolder() {
+		return f
+	}
+	return f.parent()
+}
+
+// PlanRename describes a source that is about to be renamed, and which must have the given checksums. It
+// returns nil if the source is left to a copy: that follows a symbolic link, reports a missing source, and
+// knows what to do with a destination that must not be replaced.
+func PlanRename(ctx context.Context, from, to File, replace bool, sums ...content.Checksum) (*backend.Info, error) {
+	if !CanRename(from, to) {
+		return nil, nil
+	}
+	info, err := from.Backend.Stat(ctx, from.At)
+	if err != nil || info.Size < 0 {
+		return nil, unlessRefusal(err)
+	}
+	if !from.At.Scheme().OverHTTP() { // WebDAV shows no links
+		entry, err := from.lstat(ctx)
+		if err != nil || entry.Link || entry.Dir || entry.Special {
+			return nil, unlessRefusal(err)
+		}
+	}
+	if !replace {
+		if there, err := to.stat(ctx, content.Regular); there != nil || unlessRefusal(err) != nil {
+			return nil, err
+		}
+	}
+	if len(sums) > 0 {
+		if _, _, err := from.comparable(info.Version(), sums...).ReadTo(ctx, io.Discard); err != nil {
+			return nil, err
+		}
+	}
+	return &info, nil
+}
+
+// lstat describes a file or folder without following a link. It returns the zero value for a name that a
+// listing omits.
+func (f File) lstat(ctx context.Context) (backend.Info, error) {
+	if describer, ok := f.Backend.(backend.LinkDescriber); ok {
+		return describer.Lstat(ctx, f.At)
+	}
+	lister, ok := f.Backend.(backend.Lister)
+	if !ok {
+		return backend.Info{}, nil
+	}
+	name := f.name()
+	isOther := func(path string) bool { return path != name && path != name+"/" }
+	for info, err := range lister.List(ctx, f.parent().At, backend.ListOptions{Skip: isOther}) {
+		if info.Path == "" || !isOther(info.Path) {
+			return info, err
+		}
+	}
+	return backend.Info{}, nil
+}
+
+// IsFolder reports whether a folder is known to exist, and to be neither a symbolic link nor the top of its place.
+func IsFolder(ctx context.Context, f File) (bool, error) {
+	if path := f.At.Path(); path == "/" || path == "/~/" || path == "" {
+		return false, nil
+	}
+	info, err := f.lstat(ctx)
+	return err == nil && info.Dir, unlessRefusal(err)
+}
+
+// unlessRefusal returns an error, which may be nil, only if a copy would fail with it too.
+func unlessRefusal(err error) error {
+	if isTemporary(err) || errcode.Has(err, errcode.Login) {
+		return err
+	}
+	return nil
+}
+
+// Rename moves a file, a symbolic link or a folder within one place, and creates the folders above its new
+// name. It replaces only a file with a file, and only if replace is set. It fails with source.not_renamed if
+// the place refuses. After any error, [IsRenamed] tells what has happened, because a backend may have repeated a
+// request whose response was lost.
+func Rename(ctx context.Context, from, to File, replace bool) error {
+	err := rename(ctx, from, to)
+	if replace && errcode.Has(err, errcode.DestExists) {
+		err = renameOver(ctx, from, to)
+	}
+	if err == nil || unlessRefusal(err) != nil {
+		return err
+	}
+	return errcode.Errorf(errcode.NotRenamed, "%s", backend.AsError(err).Message)
+}
+
+// renameOver replaces a file that is known to be another file than the source. A WebDAV server removes the
+// destination first, and a rename between two hard links does nothing.
+func renameOver(ctx context.Context, from, to File) error {
+	source, err := from.stat(ctx, content.Regular)
+	if err != nil {
+		return err
+	}
+	there, err := to.stat(ctx, content.Regular)
+	if err != nil {
+		return err
+	}
+	mover, moves := from.Backend.(backend.Mover)
+	if !moves || source == nil || there == nil || source.Kind != content.Regular || there.Kind != content.Regular {
+		return errcode.Errorf(errcode.DestExists, "%s exists, and only a file can replace a file", to.shown())
+	}
+	if from.mayBeOneFile(source, there) {
+		if from.At.Scheme().IsLocal() {
+			return errSameFile()
+		}
+		if _, err := checkEqual(ctx, from, source, to, there); !errcode.Has(err, errcode.DestExists) {
+			return cmp.Or(err, errSameFile())
+		}
+	}
+	return mover.Replace(ctx, from.At, to.Backend, to.At)
+}
+
+// mayBeOneFile reports whether two versions in the place of f agree in all that a rename keeps.
+func (f File) mayBeOneFile(a, b *content.Version) bool {
+	if f.At.Scheme().IsLocal() && a.Kind == content.Regular && a.ETag != "" && b.ETag != "" && !backend.SameFile(a.ETag, b.ETag) {
+		return false
+	}
+	return a.SurvivesAs(b)
+}
+
+// IsRenamed reports whether an interrupted [Rename] has moved a version, and makes that durable. It fails
+// with source.changed if it has, and another file has taken the former name.
+func IsRenamed(ctx context.Context, from, to File, planned content.Version) (bool, error) {
+	there, err := to.stat(ctx, planned.Kind)
+	if there == nil || !to.mayBeOneFile(&planned, there) {
+		return false, unlessRefusal(err)
+	}
+	source, err := from.stat(ctx, planned.Kind)
+	switch {
+	case err != nil:
+		return false, unlessRefusal(err)
+	case source != nil && from.mayBeOneFile(&planned, source):
+		return false, nil
+	case source != nil:
+		return false, errChanged()
+	}
+	if local, ok := to.Backend.(backend.FileSystem); ok {
+		return true, local.SyncFolder(ctx, to.At)
+	}
+	return true, nil
+}
+
+// CloneParents creates the missing folders above to that have the same names as those above from, with their
+// owners and modes.
+func CloneParents(ctx context.Context, from, to File) error {
+	cloner, ok := to.Backend.(backend.FolderCloner)
+	model := from.parent()
+	folder := to.parent()
+	if !ok || model.name() != folder.name() || len(elements(model)) < 2 || len(elements(folder)) < 2 {
+		return nil
+	}
+	if err := CloneParents(ctx, model, folder); err != nil {
+		return err
+	}
+	return unlessRefusal(cloner.CloneFolder(ctx, model.At, folder.At))
+}
+
+// rename moves a file to another folder, which it creates if necessary.
+func rename(ctx context.Context, from, to File) error {
+	local, fromLocal := from.Backend.(backend.FileSystem)
+	other, toLocal := to.Backend.(backend.FileSystem)
+	if fromLocal && toLocal {
+		return local.MoveTo(ctx, from.At, other, to.At)
+	}
+	renamer, ok := from.Backend.(backend.Renamer)
+	if !ok {
+		return errcode.Errorf(errcode.StoreInvalid, "files cannot be renamed in this kind of place")
+	}
+	err := renamer.Rename(ctx, from.At, to.At)
+	creator, ok := to.Backend.(backend.FolderCreator)
+	if err == nil || !ok || errcode.Has(err, errcode.DestExists) {
+		return err
+	}
+	// Servers report a missing folder in many ways, including as a temporary error.
+	if err := creator.CreateFolders(ctx, to.parent().At); err != nil {
+		return err
+	}
+	again := renamer.Rename(ctx, from.At, to.At)
+	if again != nil && isTemporary(err) { // the first rename may have succeeded
+		return err
+	}
+	return again
+}

@@ -1,0 +1,49 @@
+package transfer
+
+import (
+	"time"
+
+	"godwit/transfer/errcode"
+)
+
+// A move within one place needs no copy. The record first says which version of the source is about to be
+// renamed, so that the next owner recognizes that version at the destination. RemoveSource then renames it.
+
+// TriesRename reports whether a move should begin with a rename. A copy that has stored bytes is resumed.
+func (s *State) TriesRename() bool { return s.Spec.MayRename() && s.Done() == 0 }
+
+// Warning returns what the user should know about the result, or nil.
+func (s *State) Warning() *errcode.Error {
+	copied := s.Phase == PhaseCompleted && s.Attempts > 0 && !s.Renames && !s.Skipped
+	if s.Gen.Warning != nil || !copied || !s.Spec.RemoveSource || !s.Spec.MayRename() {
+		return s.Gen.Warning
+	}
+	return errcode.Errorf(errcode.NotRenamed, "the file could not be renamed and was copied; %s", errcode.LostInCopy)
+}
+
+func (m *machine) onRenamePlanned(ev RenamePlanned) {
+	if !m.running() || !m.takeAsResult(ev.Validator, ev.Size) {
+		return
+	}
+	m.Renames = true
+	m.removeSource(RemoveSource{})
+}
+
+// onNotRenamed continues a move whose source has kept its name.
+func (m *machine) onNotRenamed(ev NotRenamed) {
+	if m.Phase != PhaseCompleting || !m.Renames {
+		return
+	}
+	m.forgetDelivery()
+	switch {
+	case m.CancelWanted:
+		m.end(PhaseCanceled, nil)
+	case ev.Refused:
+		m.Phase = PhaseRunning
+		m.persist()
+		m.beginCopy()
+	default:
+		m.halt()
+		m.queue(time.Time{})
+	}
+}

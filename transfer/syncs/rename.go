@@ -1,0 +1,95 @@
+package syncs
+
+import (
+	"fmt"
+	"slices"
+
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+)
+
+// This file has the rules of a move within one place, which renames its files in place of copying them.
+
+// mayRename reports whether the sync renames where its place allows that. An archive needs a second copy.
+func (s *Spec) mayRename() bool {
+	return s.RemoveSource && s.ArchiveDir == "" && s.Template.MayRename()
+}
+
+// renamesFiles reports whether the sync tries to rename each file. An inbox does not: its recipient may clear
+// the destination of files that no event has named yet, and only their sources can replace those.
+func (s *Spec) renamesFiles() bool { return s.mayRename() && !s.awaitsEvents() }
+
+// RenamesFolders reports whether the sync renames whole folders that the destination lacks. It does if it
+// moves all that they contain, and has nothing to check or to announce for each file.
+func (s *Spec) RenamesFolders() bool {
+	filter := s.Filter
+	if slices.Equal(filter.Include, []string{"**"}) { // only the source folder itself stays
+		filter.Include = nil
+	}
+	movesAll := s.RemoveSourceDirs && s.EmptyDirs && s.Links != LinksSkip && !filter.Restricts()
+	examinesFiles := s.Task != nil || s.StableFor > 0 || len(s.Checksums) > 0
+	return s.mayRename() && movesAll && !examinesFiles
+}
+
+// renamesLink reports whether the source of an entry is a symbolic link that moves with its folder.
+func (r *Rules) renamesLink(e *Entry) bool {
+	return r.Renames && r.RemoveSourceDirs && r.Links == "" && e.Source.Kind == content.Link && e.Destination == nil
+}
+
+// EndRenamed ends the action Copy for a source that has become the destination, with this version.
+func (r *Rules) EndRenamed(e *Entry, v content.Version) {
+	e.Succeed(e.Outcome, r.InSync(v, v))
+	e.Synced.Proven = true // it is the same file
+	e.Removed = true
+	e.Renamed = true
+}
+
+// HasTakenSources reports whether the run has removed, archived or renamed anything of its source.
+func (r *Run) HasTakenSources() bool { return r.Counts.Removed > 0 || r.RenamedFolders > 0 }
+
+// mayHaveRenamedFolders reports whether the source folder may be gone because of the run.
+func (r Run) mayHaveRenamedFolders() bool { return r.RenamedFolders > 0 || len(r.Renaming) > 0 }
+
+// beginPlan renames whole folders, if the run does that, and then plans and executes the rest.
+func (m *machine) beginPlan() {
+	run := m.run()
+	begins := run.isPlanning() && run.Cursor.Paths == 0 && !run.DryRun && !run.Partial
+	if begins && m.job.spec.RenamesFolders() {
+		m.call(RenameFolders{m.pass()})
+		return
+	}
+	m.planAndDeal()
+}
+
+// onFoldersRenamed records the next folders before they are renamed, so that the next owner does not take them
+// for missing.
+func (m *machine) onFoldersRenamed(r FoldersRenamed) {
+	run := m.run()
+	run.RenamedFolders += r.Count
+	run.Renaming = r.Next
+	if len(r.Next) == 0 {
+		m.planAndDeal()
+		return
+	}
+	m.persist()
+	m.call(RenameFolders{m.pass()})
+}
+
+// renameWarnings says what a move within one place has not kept.
+func renameWarnings(spec *Spec, run *Run) (warnings []string) {
+	if !spec.mayRename() {
+		return nil
+	}
+	counts := run.Total()
+	if n := counts.Done[New].Files + counts.Done[Changed].Files - counts.Renamed.Files; n > 0 && !run.DryRun {
+		warnings = append(warnings, fmt.Sprintf("%s had to be copied instead of renamed; %s", files(n), errcode.LostInCopy))
+	}
+	if counts.SkippedLinks > 0 && spec.Links == "" && (counts.Removed > 0 || spec.RemoveSourceDirs) {
+		warning := fmt.Sprintf("the source keeps its symbolic links (%d)", counts.SkippedLinks)
+		if spec.Template.Source.Scheme().IsLocal() {
+			warning += "; to move them, pass --links keep"
+		}
+		warnings = append(warnings, warning)
+	}
+	return warnings
+}
