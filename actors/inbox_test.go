@@ -49,7 +49,12 @@ func inInbox(t *testing.T, test func(*inbox)) {
 	inBubble(t, 1, func(b *bubble) {
 		server := func(host string) moveServer {
 			p := &serverPlace{scheme: "sftp", host: host, keepsTimes: true, faults: &sourceFaults{}, nodes: map[string]*serverFile{}}
-			hooks := placeHooks{refuses: func(string, bool) bool { return false }, writing: func(string) {}, looking: func(string) {}}
+			hooks := placeHooks{
+				refuses: func(string, bool) bool { return false },
+				writing: func(string) {},
+				looking: func(string) {},
+				storing: func(_, text string) string { return text },
+			}
 			return moveServer{p, hooks}
 		}
 		in := &inbox{bubble: b, from: server("from.example"), to: server("to.example"), room: never, status: http.StatusOK, taken: files{}}

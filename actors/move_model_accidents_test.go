@@ -21,8 +21,10 @@ type accidents struct {
 	// sweeps means that the consumer clears the destination after each event.
 	sweeps bool
 	// unmounted has the files of the disk while that is not mounted, and is otherwise nil.
-	unmounted    files
-	hasUnmounted bool
+	unmounted files
+	// cluttered means that the destination may have files that no event names, and linked has the names of links.
+	cluttered bool
+	linked    []string
 	// looked is the file that the node asks for in this step, and lostCalls counts the lost requests and replies.
 	looked    string
 	lostCalls int
@@ -53,7 +55,7 @@ func (c *moveCase) mayHaveAccident() {
 	if c.rarity == 0 || c.dice.IntN(c.rarity) != 0 {
 		return
 	}
-	switch kind := c.dice.IntN(3); {
+	switch kind := c.dice.IntN(5); {
 	case c.unmounted != nil:
 		c.mount()
 	case kind == 0:
@@ -63,10 +65,12 @@ func (c *moveCase) mayHaveAccident() {
 		c.tell("the destination is removed")
 		c.wipe()
 		c.to.removeFolder(arrivalDir)
+	case kind > 2:
+		c.link()
 	default:
 		c.tell("the destination is unmounted")
 		c.unmounted = c.wipe()
-		c.hasUnmounted = true
+		c.cluttered = true
 	}
 }
 
@@ -88,7 +92,8 @@ func (c *moveCase) mount() {
 func (c *moveCase) endAccidents() {
 	c.rarity = 0
 	c.unmounted = nil
-	if c.hasUnmounted {
+	c.removeLinks()
+	if c.cluttered {
 		c.tell("the destination is emptied")
 		c.wipe()
 	}

@@ -1,7 +1,6 @@
 package actors_test
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"io"
@@ -50,6 +49,8 @@ type placeHooks struct {
 	writing func(name string)
 	// looking is called when the node asks for a file.
 	looking func(name string)
+	// storing returns what a file server stores for a new file.
+	storing func(name, text string) string
 }
 
 type moveBucket struct{ modelPlace }
@@ -108,7 +109,7 @@ type moveServer struct {
 }
 
 func (p moveServer) write(name, text string, modified time.Time) {
-	p.store(name, &serverFile{text, modified.Truncate(time.Second)})
+	p.store(name, &serverFile{content: text, modified: modified.Truncate(time.Second)})
 }
 
 func (p moveServer) unlink(name string) { delete(p.nodes, name) }
@@ -197,10 +198,14 @@ func (c moveClient) Send(ctx context.Context, u *upload.Upload, from int64, p up
 	}
 	buffered := *u
 	buffered.Open = func(context.Context, int64, int64) (io.ReadCloser, error) {
+		name := place.DecodeEscapes(strings.TrimPrefix(u.URL, c.url()))
+		text := string(data)
 		if u.Replace {
-			c.server.hooks.writing(place.DecodeEscapes(strings.TrimPrefix(u.URL, c.url())))
+			c.server.hooks.writing(name)
+		} else {
+			text = c.server.hooks.storing(name, text)
 		}
-		return io.NopCloser(bytes.NewReader(data)), nil
+		return io.NopCloser(strings.NewReader(text)), nil
 	}
 	return c.serverClient.Send(ctx, &buffered, from, p)
 }

@@ -19,6 +19,8 @@ type fileVersion struct {
 	// partial means that the partner appends to it soon, and destroyed that the partner has overwritten it.
 	partial, destroyed  bool
 	announced, consumed bool
+	// damaged means that the content is what an accident has made of a version.
+	damaged bool
 	// names counts the names that the partner has given it. Under each it is a new file, which may be copied once.
 	names, copies int
 	// spare counts the further copies that are allowed, because a copy was destroyed before its event.
@@ -123,6 +125,7 @@ func (c *moveCase) checkArrival(name, text string) {
 	case v == nil:
 		c.violate("the partner has never written %q", text)
 		return
+	case v.damaged:
 	case v.partial:
 		c.violate("%s was copied while it was being written", text)
 	case v.copies >= v.names+v.spare:
@@ -132,7 +135,7 @@ func (c *moveCase) checkArrival(name, text string) {
 	}
 	v.copies++
 	delete(v.lostCopies, name)
-	c.arrivals = append(c.arrivals, &fileArrival{name: name, text: text})
+	c.arrivals = append(c.arrivals, &fileArrival{name: name, text: text, wiped: v.damaged})
 }
 
 type announcedFile struct {
@@ -196,7 +199,9 @@ func (c *moveCase) announce(f announcedFile, id string, unsure bool) {
 			problem = "was announced before"
 		}
 	}
-	c.violate("an event names a file that %s: %v", problem, f)
+	if !c.readsThroughLink(f) {
+		c.violate("an event names a file that %s: %v", problem, f)
+	}
 }
 
 // checkSuccess is called when a run of the whole inbox has succeeded. The inbox had the given files at the request.

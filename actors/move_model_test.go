@@ -23,8 +23,8 @@ import (
 )
 
 // TestMoveModel empties an inbox while a partner fills it and a consumer takes the copies. Between any two
-// steps of the node they may act, a user may pause or cancel, the destination may lose its files, and the
-// node may die.
+// steps of the node they may act, a user may pause or cancel, the destination may lose its files or get
+// false copies, and the node may die.
 func TestMoveModel(t *testing.T) {
 	t.Parallel()
 	var arrivals, events, deaths atomic.Int64
@@ -116,6 +116,7 @@ func newMoveCase(r *randomCase) *moveCase {
 		events:     map[string][]announcedFile{},
 	}
 	hooks := placeHooks{refuses: c.refuses, writing: func(name string) { c.written = name }}
+	hooks.storing = c.damage
 	hooks.looking = func(name string) { c.looked = name }
 	fake := hookedS3(hooks)
 	c.from = c.choosePlace("from", fake, hooks)
@@ -392,6 +393,7 @@ func (c *moveCase) step(ctx context.Context, do func() error) error {
 		c.consume()
 	}
 	c.mayHaveAccident()
+	c.followLinks()
 	fails := ctx.Err() != nil || c.chance(c.faults.lostCall)
 	if fails && c.chance(2) {
 		c.tell("a request is lost")

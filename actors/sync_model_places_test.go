@@ -273,6 +273,8 @@ type serverPlace struct {
 type serverFile struct {
 	content  string
 	modified time.Time
+	// link is the target of a link that the server shows as a file. A broken link has no content.
+	link string
 }
 
 func (p *serverPlace) url() string { return p.scheme + "://" + p.host + "/" }
@@ -282,7 +284,7 @@ func (p *serverPlace) files() files {
 	defer p.mu.Unlock()
 	all := files{}
 	for name, f := range p.nodes {
-		if f != nil {
+		if f != nil && f.link == "" {
 			all[name] = f.content
 		}
 	}
@@ -327,7 +329,7 @@ func (p *serverPlace) put(name, text string) {
 	maps.DeleteFunc(p.nodes, func(other string, f *serverFile) bool {
 		return other == name || strings.HasPrefix(other, name+"/") || (f != nil && strings.HasPrefix(name, other+"/"))
 	})
-	p.store(name, &serverFile{text, time.Now().Truncate(time.Second)})
+	p.store(name, &serverFile{content: text, modified: time.Now().Truncate(time.Second)})
 }
 
 func (p *serverPlace) remove(name string) {
@@ -391,6 +393,8 @@ func (p *serverPlace) open(name string, req backend.Request) (*backend.Response,
 		return nil, errcode.Errorf(errcode.SourceMissing, "no such file")
 	case f == nil:
 		return nil, backend.IsFolder()
+	case f.link != "" && f.content == "": // as Apache responds
+		return nil, &errcode.Error{Code: errcode.Status, Status: http.StatusForbidden, Message: "forbidden"}
 	}
 	info := p.describe(name)
 	r := &backend.Response{Size: info.Size, Length: info.Size, ModTime: info.ModTime, Body: io.NopCloser(strings.NewReader(f.content))}
@@ -423,7 +427,7 @@ func (c serverClient) Send(ctx context.Context, u *upload.Upload, _ int64, _ upl
 			return err
 		}
 		data, _ := io.ReadAll(body)
-		f := &serverFile{string(data), time.Now().Truncate(time.Second)}
+		f := &serverFile{content: string(data), modified: time.Now().Truncate(time.Second)}
 		if c.keepsTimes {
 			f.modified = u.Outgoing.SourcePin.Modified.Truncate(time.Second)
 		}

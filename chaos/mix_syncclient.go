@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"regexp"
 
 	"godwit/chaos/history"
 	"godwit/chaos/nodes"
@@ -39,6 +40,9 @@ func (s *syncClient) request(ctx context.Context) (*pb.Sync, error) {
 	})
 }
 
+// redeliveryAdvice finds the task in the reason of a move that waits for an event.
+var redeliveryAdvice = regexp.MustCompile(`godwit task redeliver (\w+)`)
+
 // await waits for the end of a requested run.
 func (s *syncClient) await(ctx context.Context, requested *pb.Sync) (*pb.Sync, error) {
 	shown := requested
@@ -48,6 +52,9 @@ func (s *syncClient) await(ctx context.Context, requested *pb.Sync) (*pb.Sync, e
 			continue
 		}
 		shown = now
+		if advice := redeliveryAdvice.FindStringSubmatch(shown.GetReason()); advice != nil {
+			s.l.nudge(ctx, s.team, advice[1])
+		}
 		if shown.GetRun() >= requested.GetRun() && !client.SyncActive(shown) {
 			return shown, nil
 		}

@@ -85,10 +85,14 @@ var protocolBugs = map[string]string{
 	"unsynced_bytes": "sftp-up",
 }
 
+// moveBugs are those that TestMoveModel of package actors must detect as a lost file or a false event.
+var moveBugs = []string{"missing_copy", "unread_copy", "broken_link"}
+
 // patchedSources applies all patches, and returns the changed and the added files by their path in the module.
 func patchedSources(t *testing.T) map[string]string {
 	t.Helper()
 	names := slices.AppendSeq(slices.Collect(maps.Keys(simulatedBugs)), maps.Keys(protocolBugs))
+	names = append(names, moveBugs...)
 	if all, _ := filepath.Glob("testdata/bugs/*.patch"); len(all) != len(names) {
 		t.Errorf("there are %d patches for %d bugs", len(all), len(names))
 	}
@@ -236,6 +240,24 @@ func TestProtocolBugsAreSeen(t *testing.T) {
 			if err == nil || !strings.Contains(string(out), "success with") {
 				t.Errorf("the bug was not seen: %v\n%s", err, out)
 			}
+		})
+	}
+}
+
+func TestMoveBugsAreSeen(t *testing.T) {
+	long(t)
+	program := buildSeeded(t, "../actors", "test", "-c", "-vet=off")
+	violation := regexp.MustCompile(`GODWIT_TEST_SEED=\d+: (.* is lost|an event names .*)`)
+	for _, name := range moveBugs {
+		t.Run(name, func(t *testing.T) {
+			cmd := exec.CommandContext(t.Context(), program, "-test.run", "TestMoveModel$")
+			cmd.Dir = "../actors"
+			cmd.Env = append(cmd.Environ(), bugVariable+"="+name, "GODWIT_TEST_SEED=1")
+			out, err := cmd.CombinedOutput()
+			if !violation.Match(out) {
+				t.Fatalf("the bug was not seen: %v\n%s", err, out)
+			}
+			t.Logf("%s", violation.Find(out))
 		})
 	}
 }
