@@ -59,6 +59,16 @@ func TestMoveModelWithRestoredFile(t *testing.T) {
 	playSeed(t, 13361, func(r *randomCase) { newMoveCase(r).play() })
 }
 
+// The copy is a link to the source, and the partner uses the name again while the source is set aside.
+func TestMoveModelWithLinkToSuccessor(t *testing.T) {
+	t.Parallel()
+	playSeed(t, 4404, func(r *randomCase) {
+		c := newMoveCase(r)
+		c.allowAccidents()
+		c.play()
+	})
+}
+
 // never is a number of steps that no life reaches.
 const never = 1 << 30
 

@@ -161,6 +161,9 @@ func (c *Copied) takeLocked(ctx context.Context, dispose disposal) error {
 // takeAside disposes of a file that is set aside, or restores it.
 func (c *Copied) takeAside(ctx context.Context, aside File, now *content.Version, identified bool, dispose disposal) error {
 	err := c.findCopy(ctx)
+	if err == nil {
+		err = c.checkNotSuccessor(ctx)
+	}
 	copyGone := err != nil // for a broken link, some servers respond with another error than for a missing file
 	if err == nil && !identified {
 		err = aside.explainRace(ctx, c.compare(ctx, aside, now))
@@ -208,6 +211,31 @@ func (c *Copied) findCopy(ctx context.Context) error {
 	}
 	_, err := c.statCopy(ctx)
 	return err
+}
+
+// checkNotSuccessor is called while the source is set aside. A copy on a file server may be a link to the
+// source, which is not broken if a new file has taken that name. Such a copy is read again.
+func (c *Copied) checkNotSuccessor(ctx context.Context) error {
+	scheme := c.Copy.At.Scheme()
+	if c.Copy.Backend == nil || !c.HasCRC64 || !scheme.HasHost() || scheme.HasBuckets() {
+		return nil
+	}
+	successor, err := c.stat(ctx, content.Regular)
+	if isTemporary(err) {
+		return err
+	}
+	if successor == nil {
+		return nil
+	}
+	both := filecompare.Comparison{Need: evidence.Proof, Source: c.recorded()}
+	both.Copy = c.Copy.comparable(content.Version{Size: content.UnknownSize})
+	switch verdict, err := both.Run(ctx); {
+	case err != nil:
+		return c.Copy.explainUnread(ctx, err)
+	case verdict != evidence.Equal:
+		return errCopyLost()
+	}
+	return nil
 }
 
 // statCopy returns the version of the copy. An error of its place never shows that it exists.
