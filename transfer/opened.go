@@ -1,26 +1,16 @@
 package transfer
 
 import (
-	"net/http"
 	"slices"
 
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 )
 
-// MayHaveOpened reports whether a request for content, which has ended with err or nil, may have opened the
-// file. A server that fails without a refusal may still count the file as delivered.
-func MayHaveOpened(source place.Scheme, err *errcode.Error) bool {
-	if err == nil {
-		return true
-	}
-	return !source.IsStore() && err.Status < http.StatusBadRequest && !errcode.IsMissing(err)
-}
-
 // SourceOpened reports whether the transfer may have opened its source.
 func (s *State) SourceOpened() bool {
 	source := place.ShownLocation(s.Spec.Source.URL())
-	opened := func(a Attempt) bool { return a.URL == source && MayHaveOpened(s.Spec.Source.Scheme(), a.Err) }
+	opened := func(a Attempt) bool { return a.URL == source && s.Spec.Source.Scheme().MayHaveOpened(a.Err) }
 	return s.HighWater > 0 || s.Done() > 0 || slices.ContainsFunc(s.History, opened)
 }
 

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"godwit/storage/backend"
-	"godwit/transfer"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/syncs"
@@ -58,7 +57,7 @@ func (t *task) noteOpened(err error) {
 	if err == nil {
 		t.Opened = true
 	} else if !errors.Is(err, errDeclined) {
-		t.Opened = t.Opened || transfer.MayHaveOpened(t.source.scheme, backend.AsError(err))
+		t.Opened = t.Opened || t.source.scheme.MayHaveOpened(backend.AsError(err))
 	}
 }
 
