@@ -48,7 +48,7 @@ func inEachObjectMove(t *testing.T, test func(*testing.T, *copyWorld, objectMove
 		"streamed large in inbox": {large, []string{"sync", "--remove-source", "--limit-rate=1G"}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if move.size == large {
+			if move.size == large && move.args[0] == "sync" {
 				speedtest.Long(t)
 			}
 			test(t, newCopyWorld(t), move)

@@ -53,7 +53,7 @@ func contest(t *testing.T, w *copyWorld, scheme string) *contestedStore {
 
 func TestLargeFileDoesNotReplaceNewerObject(t *testing.T) {
 	speedtest.Long(t)
-	data := noise(1, 11<<20)
+	inParts := noise(1, 33<<20) // a sync sends a smaller local file with one request
 	for _, c := range []struct {
 		name, scheme string
 		fromBucket   bool
@@ -62,18 +62,22 @@ func TestLargeFileDoesNotReplaceNewerObject(t *testing.T) {
 		want         []byte
 	}{
 		{name: "one request", scheme: "s3"},
-		{name: "parts", scheme: "s3", flags: []string{"--limit-rate=1G"}},
-		{name: "parts", scheme: "az", flags: []string{"--limit-rate=1G"}},
-		{name: "parts", scheme: "gs", flags: []string{"--limit-rate=1G"}},
+		{name: "parts", scheme: "s3"},
+		{name: "parts", scheme: "az"},
+		{name: "parts", scheme: "gs"},
 		{name: "copy", scheme: "s3", fromBucket: true},
 		{name: "copy", scheme: "az", fromBucket: true},
 		{name: "copy", scheme: "gs", fromBucket: true},
 		{name: "copied parts", scheme: "s3", fromBucket: true, flags: []string{"--part-size=5M"}},
-		{name: "ignored condition", scheme: "s3", flags: []string{"--limit-rate=1G"}, server: func(f *s3test.Fake) { f.Ignore("If-Match") }},
-		{name: "without update", scheme: "gs", flags: []string{"--limit-rate=1G", "--update=false"}, want: data},
-		{name: "without update", scheme: "s3", flags: []string{"--limit-rate=1G", "--update=false"}, want: data},
+		{name: "ignored condition", scheme: "s3", server: func(f *s3test.Fake) { f.Ignore("If-Match") }},
+		{name: "without update", scheme: "gs", flags: []string{"--update=false", "--if-exists=overwrite"}, want: inParts},
+		{name: "without update", scheme: "s3", flags: []string{"--update=false", "--if-exists=overwrite"}, want: inParts},
 	} {
 		t.Run(c.scheme+" "+c.name, func(t *testing.T) {
+			data := inParts
+			if c.name == "one request" || c.name == "copy" {
+				data = data[:11<<20]
+			}
 			w := newCopyWorld(t)
 			if c.server != nil {
 				c.server(w.s3)
@@ -91,7 +95,7 @@ func TestLargeFileDoesNotReplaceNewerObject(t *testing.T) {
 			}
 
 			store.armed.Store(true)
-			w.exits(t, 0, append([]string{"sync/atomic", source, bucket + "to/", "--update"}, c.flags...)...)
+			w.exits(t, 0, append([]string{"cp", "-r", source, bucket + "to/", "--update"}, c.flags...)...)
 			want := []byte("newer")
 			if c.want != nil {
 				want = c.want
