@@ -76,26 +76,9 @@ func FuzzReply(f *testing.F) {
 		}
 		_ = r.folder()
 		_ = r.modified()
-		_, _ = r.mode()
 		_ = r.offers("MDTM")
 		if r.class() < preliminary || r.class() > permanentFailure || r.port() > 65535 || r.size() < -1 || r.announced() < -1 || strings.ContainsAny(r.Error(), "\r\n") {
 			t.Errorf("%q is read as %+v", text, *r)
 		}
 	})
-}
-
-func TestModeOfAFolder(t *testing.T) {
-	for facts, want := range map[string]uint64{
-		"type=dir;UNIX.mode=02750;UNIX.owner=0; /a": 0o2750,
-		"type=dir;unix.mode=040700; /a":             0o700,
-		"type=dir; /a;unix.mode=0777;":              0,
-	} {
-		r, err := parseReply("250-Start\r\n " + facts + "\r\n250 End\r\n")
-		if err != nil {
-			t.Fatal(err)
-		}
-		if got, known := r.mode(); got != want || known != (want != 0) {
-			t.Errorf("%s: got %o, %v", facts, got, known)
-		}
-	}
 }
