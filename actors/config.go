@@ -17,6 +17,7 @@ import (
 	"godwit/actors/internal/ownership"
 	"godwit/actors/internal/syncactor"
 	"godwit/actors/record"
+	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/pages"
@@ -142,7 +143,8 @@ type Config struct {
 	// because the clock may be wrong.
 	Brief bool
 	// OnDemand is set for a node that runs only for the duration of command-line invocations. Such
-	// a node pauses the transfers of an earlier process until a command resumes them.
+	// a node pauses the transfers of an earlier process until a command resumes them. Other nodes
+	// do that only with the work that such a node has left.
 	OnDemand bool
 	// Crashed is the last incarnation of an OnDemand node that is known to have crashed, "" for
 	// none.
@@ -258,7 +260,17 @@ func (c *Config) setTimes() {
 
 // recordStore returns the typed view of the state store.
 func (c *Config) recordStore() *record.Store {
-	return &record.Store{Records: c.Records, Sealer: c.Sealer, Meter: c.Meter, Random: c.Random, Logger: c.Logger, Formats: c.Formats}
+	return &record.Store{Records: c.Records, Sealer: c.Sealer, Meter: c.Meter, Random: c.Random, Logger: c.Logger, Formats: c.Formats, Role: c.role()}
+}
+
+func (c *Config) role() recordpb.Owner_Role {
+	switch {
+	case c.OnDemand:
+		return recordpb.Owner_COMMAND
+	case c.Brief:
+		return recordpb.Owner_LIBRARY
+	}
+	return recordpb.Owner_ROLE_UNSPECIFIED
 }
 
 // stores returns the stores of transfers.

@@ -39,8 +39,8 @@ type Engine struct {
 }
 
 // Open starts an engine that keeps its state in dataDir, and creates that folder if necessary. Work that was
-// unfinished when the last engine was closed or killed resumes. The context limits only the start, and opts
-// may be nil.
+// unfinished when the last engine was closed or killed resumes; that of an interrupted godwit command stays
+// paused. The context limits only the start, and opts may be nil.
 func Open(ctx context.Context, dataDir string, opts *Options) (*Engine, error) {
 	if dataDir == "" {
 		return nil, errors.New("open engine: no data folder is given")

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"godwit/actors/record"
 	"godwit/internal/panics"
 	"godwit/node/api"
 	"godwit/node/attach"
@@ -34,7 +35,7 @@ const attachPause = 50 * time.Millisecond
 
 // embeddedName is the node name of all processes that share a data dir, so that each process
 // resumes the work of its predecessor.
-const embeddedName = "local"
+const embeddedName = record.LocalNode
 
 // EmbedConfig specifies the data dir to share, and the settings to use if this process runs its
 // node. Login, Netrc, SSH and this process's environment apply to the transfers of this attachment,

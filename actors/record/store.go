@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"godwit/internal/retry"
+	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/transfer/errcode"
@@ -41,6 +42,8 @@ type Store struct {
 	Logger  *slog.Logger
 	// Formats is told about the records that are read and written. It may be nil.
 	Formats *Formats
+	// Role is the role of this node; see [Store.Writer].
+	Role recordpb.Owner_Role
 }
 
 // Write writes a record and returns its new version. It returns ErrFenced if another owner has

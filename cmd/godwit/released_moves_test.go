@@ -34,8 +34,8 @@ func partnerURL(folder string) string {
 	return "webdav://" + releasedAddr + "/" + partnerFolder + "/" + folder
 }
 
-// writeMove interrupts a move that has copied some of its files.
-func (r *released) writeMove() {
+// stopMove sends a signal to a move that has copied some of its files.
+func (r *released) stopMove(signal syscall.Signal) {
 	r.writeFiles(partnerFolder+"/batch", movedNames...)
 	cmd := r.command(interruptedMove...)
 	if err := cmd.Start(); err != nil {
@@ -43,12 +43,12 @@ func (r *released) writeMove() {
 	}
 	<-r.server.partner.stalled
 	r.awaitFiles(true, "files/moved/a", "files/moved/folder/b")
-	_ = cmd.Process.Signal(syscall.SIGINT)
+	_ = cmd.Process.Signal(signal)
 	_ = cmd.Wait()
 }
 
 func (r *released) finishMove() {
-	r.checkFolder(partnerFolder+"/batch", movedNames...)
+	r.checkStaysPaused(0)
 	r.must(interruptedMove...)
 	r.checkMoved("files/moved")
 	if _, err := os.Stat(r.path(partnerFolder + "/batch")); !os.IsNotExist(err) {

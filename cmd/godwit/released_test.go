@@ -187,7 +187,7 @@ func TestWriteReleasedState(t *testing.T) {
 	r.writeFormat2()
 	r.writeSyncs()
 	r.writeTeams()
-	r.writeMove()
+	r.stopMove(syscall.SIGINT)
 	r.writeStores()
 	address, stop := r.startNode("--data-dir", "inbox")
 	r.writeInbox(address)

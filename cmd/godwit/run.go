@@ -7,6 +7,8 @@ import (
 	"os/signal"
 	"syscall"
 
+	"github.com/spf13/cobra"
+
 	"godwit/client"
 	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/create"
@@ -26,9 +28,9 @@ func run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.
 	if err := cli.RefuseSignatures(args); err != nil {
 		return a.ReportError(err)
 	}
-	ctx, stop := untilSignal(ctx)
-	defer stop()
 	root := newRoot(a)
+	ctx, stop := untilSignal(ctx, !runsService(root, args))
+	defer stop()
 	root.SetArgs(create.JoinDigest(args))
 	if traceparent, ok := a.Lookup("TRACEPARENT"); ok {
 		ctx = client.WithTraceparent(ctx, traceparent)
@@ -42,18 +44,27 @@ func run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.
 	return a.ReportError(err)
 }
 
-// untilSignal ends the context at the first SIGINT or SIGTERM, and the process
-// at the second.
-func untilSignal(parent context.Context) (context.Context, func()) {
+// runsService reports whether a command line starts a service, for which SIGHUP is a request to reload.
+func runsService(root *cobra.Command, args []string) bool {
+	cmd, _, err := root.Find(args)
+	return err == nil && (cmd.Name() == "serve" || cmd.Name() == "demo")
+}
+
+// untilSignal ends the context at the first SIGINT or SIGTERM, and the process at the second. With
+// hangup, SIGHUP ends the context too, unless it is ignored as under nohup. A terminal that closes may send it twice.
+func untilSignal(parent context.Context, hangup bool) (context.Context, func()) {
 	ctx, cancel := context.WithCancelCause(parent)
 	signals := make(chan os.Signal, 2)
 	done := make(chan struct{})
 	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
+	if hangup && !signal.Ignored(syscall.SIGHUP) {
+		signal.Notify(signals, syscall.SIGHUP)
+	}
 	go func() {
 		for first := true; ; first = false {
 			select {
-			case <-signals:
-				if !first {
+			case received := <-signals:
+				if !first && received != syscall.SIGHUP {
 					os.Exit(cli.ExitOf(cli.CodeInterrupted))
 				}
 				cancel(cli.ErrInterrupted)

@@ -87,15 +87,24 @@ func (m *machine) handle(ev Event) *errcode.Error {
 }
 
 func (m *machine) onRecovered(ev Recovered) {
-	m.Interrupted = m.OnDemand && (ev.OtherProcess || m.Interrupted)
+	m.Interrupted = m.Interrupted || (ev.OtherProcess && (m.OnDemand || ev.ByCommand))
+	m.checkInterruption()
 	m.parked = m.Interrupted // the batches of an earlier process wait too
 	if m.OnDemand && ev.OtherProcess {
 		m.CancelPreview(m.Updated)
 	}
 }
 
+// checkInterruption lets a service proceed unless a run that a command has requested is unfinished.
+func (m *machine) checkInterruption() {
+	active := m.Active()
+	unfinished := active != nil && m.Work.Ending == "" && (active.Requested || m.Work.Approved)
+	m.Interrupted = m.Interrupted && (m.OnDemand || unfinished || (m.Queued && m.QueuedScope.Requested))
+}
+
 // advance does everything that the state and the time call for.
 func (m *machine) advance() {
+	m.checkInterruption()
 	m.checkSchedule()
 	for {
 		m.checkExpiry()

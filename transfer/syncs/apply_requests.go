@@ -230,6 +230,9 @@ func (m *machine) resume() {
 	if active != nil && m.Queued {
 		m.Work.Followed = true
 	}
+	if m.OnDemand && m.Queued { // a command has taken over the run of a schedule
+		m.QueuedScope.Requested = true
+	}
 	m.Paused = false
 	m.Interrupted = false
 	m.SupersedePreview()

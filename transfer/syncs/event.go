@@ -56,8 +56,8 @@ type (
 // Reports.
 type (
 	// Recovered reports that the sync was loaded from its record. OtherProcess means that another
-	// process has written the record.
-	Recovered struct{ OtherProcess bool }
+	// process has written the record, and ByCommand that this was a command without a server.
+	Recovered struct{ OtherProcess, ByCommand bool }
 	// Tick reports that the time of a [Wake] has come.
 	Tick struct{}
 	// Forgotten reports that the record is deleted.

@@ -86,7 +86,7 @@ func (m *machine) onRunRequest(ev RequestRun) *errcode.Error {
 	}
 	m.queue(m.Spec.DryRun, scope)
 	m.SupersedePreview()
-	if m.Interrupted && !m.Paused {
+	if m.OnDemand && m.Interrupted && !m.Paused {
 		m.resume()
 	}
 	return nil

@@ -148,7 +148,7 @@ type State struct {
 	Apart bool
 	// OpenEvents are the events of a move that are not known to have ended, oldest first.
 	OpenEvents []EventSeries
-	// Interrupted: the process of a command has ended, and its runs wait for another command.
+	// Interrupted: the process of a command has ended, and its runs wait until a user resumes them.
 	Interrupted bool
 	// SourceChange is nil unless the index was made with another source.
 	SourceChange *SourceChange

@@ -102,7 +102,8 @@ func (l *logic) Restore(ctx actor.Context, body []byte) error {
 		return err
 	}
 	inherited := l.Record.Envelope.GetOwner().GetIncarnation() != l.cfg.Self.Incarnation
-	l.report(batch.Recovered{Record: rec, Held: l.cfg.OnDemand && inherited})
+	byCommand := record.LeftByCommand(l.Record.Envelope, l.cfg.Self.Node, true) // a sync that runs resumes its batches
+	l.report(batch.Recovered{Record: rec, Held: inherited && (l.cfg.OnDemand || byCommand)})
 	return nil
 }
 

@@ -223,7 +223,7 @@ func (e *Shell) save(ctx actor.Context) {
 	if err != nil {
 		panic(err)
 	}
-	raw, env, err := e.Record.Encode(body, e.cfg.Self.Record())
+	raw, env, err := e.Record.Encode(body, e.cfg.Records.Writer(e.cfg.Self.Record()))
 	if err != nil {
 		panic(err)
 	}

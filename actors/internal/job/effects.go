@@ -102,7 +102,7 @@ func (t *job) persist(ctx actor.Context, releasing bool) {
 	for len(t.Pending) > 0 && t.Pending[0] == any(transfer.Persist{}) {
 		t.Pending = t.Pending[1:]
 	}
-	owner := t.cfg.Self.Record()
+	owner := t.cfg.Records.Writer(t.cfg.Self.Record())
 	owner.Released = releasing
 	body, env, err := t.rec.Encode(&t.state, owner, t.epoch, t.cfg.Records.Sealer)
 	if err != nil {

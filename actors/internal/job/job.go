@@ -304,7 +304,7 @@ func (t *job) onLoaded(ctx actor.Context, msg *recordLoaded) {
 				slog.String("from", owner.GetNode()), slog.String("reason", string(t.takeoverReason)),
 				slog.String("host", t.state.Server().Host()), slog.Int64("bytes", t.state.Done()))
 		}
-		held := t.cfg.OnDemand && !mine
+		held := !mine && t.cfg.Holds(t.rec)
 		t.spans.TakeOver(t.rec, &t.state, held)
 		_ = t.apply(ctx, transfer.Recovered{Hold: held, Died: msg.died})
 	}

@@ -35,6 +35,8 @@ type (
 		entry     index.Entry
 		owner     *ownership.Owner
 		mayResume bool
+		// held means that the transfer waits until somebody resumes it.
+		held bool
 		// endedVersion is the version of the record if the transfer has ended and has no work left.
 		endedVersion storage.Version
 		// interrupted is the record if the transfer was running when its node ended or released it.
@@ -149,7 +151,8 @@ func (s *shard) listRecord(ctx context.Context, id string, read func() (*record.
 	if l.entry.Runs() || (l.entry.WantsSlot && state.Done() > 0 && rec.Envelope.GetOwner().GetReleased()) {
 		l.interrupted = &recentRecord{rec: rec, read: time.Now()}
 	}
-	l.mayResume = !s.cfg.OnDemand && s.cfg.MayResume(state)
+	l.held = s.cfg.Holds(rec)
+	l.mayResume = !l.held && s.cfg.MayResume(state)
 	l.entry.Turn = l.entry.Group() != "" && l.entry.Runs() && time.Since(state.Updated) < turnGrace
 	if s.cfg.HasOtherOwner(ctx, rec) {
 		l.owner = new(s.cfg.Claims.Writer(rec.Envelope))
@@ -195,7 +198,7 @@ func (s *shard) applyRecord(ctx actor.Context, t *transferRow, l listed) {
 		t.entry.Requeue()
 		t.interrupted = l.interrupted
 	}
-	if s.cfg.OnDemand && !t.entry.Terminal() {
+	if l.held && !t.entry.Terminal() {
 		t.entry.Pause()
 	}
 	s.cfg.Index.Put(t.entry)

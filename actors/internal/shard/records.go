@@ -60,7 +60,7 @@ type recordWritten struct {
 
 // write writes a record with this node as its owner.
 func (s *shard) write(ctx context.Context, rec *record.Transfer, state *transfer.State, epoch uint64) error {
-	body, env, err := rec.Encode(state, s.cfg.Self.Record(), epoch, s.cfg.Records.Sealer)
+	body, env, err := rec.Encode(state, s.cfg.Records.Writer(s.cfg.Self.Record()), epoch, s.cfg.Records.Sealer)
 	if err != nil {
 		return err
 	}
@@ -238,7 +238,7 @@ func (s *shard) readSnapshot(ctx context.Context, id string, ours bool) *message
 	}
 	snap.Node = s.cfg.Self.Node
 	switch phase := snap.State.Phase; {
-	case s.cfg.OnDemand && rec.Envelope.GetOwner().GetIncarnation() != s.cfg.Self.Incarnation:
+	case s.cfg.Holds(rec) && rec.Envelope.GetOwner().GetIncarnation() != s.cfg.Self.Incarnation:
 		// Show the state that the transfer will have when a command needs it; until then nothing is
 		// written.
 		if phase == transfer.PhaseCompleting { // shown as paused too: a command must resume it

@@ -41,7 +41,11 @@ func runSync(ctx context.Context, j *Job, s *session.Session, want *pb.Sync, onc
 		hadWebhook = syncsWithWebhook(ctx, s)
 	}
 	m, err := s.CreateSync(ctx, &pb.CreateSyncRequest{Sync: want, Replace: true, Run: true})
+	f := syncFollower{Job: j, s: s, works: true, once: once, again: cli.SameCommand(j.App.Args), destination: want.GetTemplate().GetDestination()}
 	if err != nil {
+		if ctx.Err() != nil && !want.GetDryRun() { // the node may have received the request
+			f.pause(ctx, want.GetName())
+		}
 		return err
 	}
 	if secret := m.GetWebhook().GetSecret(); secret != "" && !want.GetDryRun() && !slices.Contains(hadWebhook, m.GetName()) {
@@ -53,7 +57,7 @@ func runSync(ctx context.Context, j *Job, s *session.Session, want *pb.Sync, onc
 	if m.GetProgress().GetFilesTotal() > 0 && !m.GetDryRun() {
 		j.App.Warn("the server has an earlier version and resumes an unfinished run: changes since its listing are copied by the next run")
 	}
-	return syncFollower{Job: j, s: s, works: true, once: once, again: cli.SameCommand(j.App.Args), destination: want.GetTemplate().GetDestination()}.finish(ctx, m)
+	return f.finish(ctx, m)
 }
 
 // syncsWithWebhook returns the names of the syncs that have a webhook, as far as they can be listed. Their
@@ -316,15 +320,22 @@ func (f syncFollower) leave(ctx context.Context, name string) {
 	hint := "The sync continues. To watch it: " + f.command("watch", name)
 	if f.s.Embedded() && f.works {
 		hint = "The sync is paused. To resume: " + f.resumeCommand(name)
-		if !f.s.Hosting() { // otherwise the run stops with the node
-			ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), syncPauseTimeout)
-			defer cancel()
-			_, _ = f.s.PauseSync(ctx, name) // the run may have ended
-		}
+		f.pause(ctx, name)
 	}
 	if !f.Quiet.Quiet && f.App.Format != cli.JSON {
 		fmt.Fprintln(f.App.Stderr, hint)
 	}
+}
+
+// pause stops the run of an interrupted command in the node of another process. A node in this process stops with
+// the command, and no other node resumes what it leaves.
+func (f syncFollower) pause(ctx context.Context, name string) {
+	if !f.s.Embedded() || f.s.Hosting() {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), syncPauseTimeout)
+	defer cancel()
+	_, _ = f.s.PauseSync(ctx, name) // the run may have ended
 }
 
 func (f syncFollower) resumeCommand(name string) string {

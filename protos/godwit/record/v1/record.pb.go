@@ -27,6 +27,57 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+type Owner_Role int32
+
+const (
+	Owner_ROLE_UNSPECIFIED Owner_Role = 0
+	// A command without a server.
+	Owner_COMMAND Owner_Role = 1
+	// A program that embeds godwit.
+	Owner_LIBRARY Owner_Role = 2
+)
+
+// Enum value maps for Owner_Role.
+var (
+	Owner_Role_name = map[int32]string{
+		0: "ROLE_UNSPECIFIED",
+		1: "COMMAND",
+		2: "LIBRARY",
+	}
+	Owner_Role_value = map[string]int32{
+		"ROLE_UNSPECIFIED": 0,
+		"COMMAND":          1,
+		"LIBRARY":          2,
+	}
+)
+
+func (x Owner_Role) Enum() *Owner_Role {
+	p := new(Owner_Role)
+	*p = x
+	return p
+}
+
+func (x Owner_Role) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (Owner_Role) Descriptor() protoreflect.EnumDescriptor {
+	return file_godwit_record_v1_record_proto_enumTypes[0].Descriptor()
+}
+
+func (Owner_Role) Type() protoreflect.EnumType {
+	return &file_godwit_record_v1_record_proto_enumTypes[0]
+}
+
+func (x Owner_Role) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use Owner_Role.Descriptor instead.
+func (Owner_Role) EnumDescriptor() ([]byte, []int) {
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{1, 0}
+}
+
 // Envelope wraps every record.
 type Envelope struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -134,7 +185,9 @@ type Owner struct {
 	// Identifies one run of a node's process.
 	Incarnation string `protobuf:"bytes,2,opt,name=incarnation,proto3" json:"incarnation,omitempty"`
 	// The owner has released the record, so any node may claim it.
-	Released      bool `protobuf:"varint,3,opt,name=released,proto3" json:"released,omitempty"`
+	Released bool `protobuf:"varint,3,opt,name=released,proto3" json:"released,omitempty"`
+	// Set in the records of work by the nodes that are not a service.
+	Role          Owner_Role `protobuf:"varint,4,opt,name=role,proto3,enum=godwit.record.v1.Owner_Role" json:"role,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -188,6 +241,13 @@ func (x *Owner) GetReleased() bool {
 		return x.Released
 	}
 	return false
+}
+
+func (x *Owner) GetRole() Owner_Role {
+	if x != nil {
+		return x.Role
+	}
+	return Owner_ROLE_UNSPECIFIED
 }
 
 // Cluster is the record "cluster". It changes only with an import or a change of the secrets key.
@@ -5448,11 +5508,16 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\bsequence\x18\x04 \x01(\x04R\bsequence\x12-\n" +
 	"\x05owner\x18\x05 \x01(\v2\x17.godwit.record.v1.OwnerR\x05owner\x12\x1a\n" +
 	"\bchecksum\x18\x06 \x01(\x06R\bchecksum\x12\x12\n" +
-	"\x04body\x18\a \x01(\fR\x04body\"Y\n" +
+	"\x04body\x18\a \x01(\fR\x04body\"\xc3\x01\n" +
 	"\x05Owner\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12\x1a\n" +
-	"\breleased\x18\x03 \x01(\bR\breleased\"\xbc\x01\n" +
+	"\breleased\x18\x03 \x01(\bR\breleased\x120\n" +
+	"\x04role\x18\x04 \x01(\x0e2\x1c.godwit.record.v1.Owner.RoleR\x04role\"6\n" +
+	"\x04Role\x12\x14\n" +
+	"\x10ROLE_UNSPECIFIED\x10\x00\x12\v\n" +
+	"\aCOMMAND\x10\x01\x12\v\n" +
+	"\aLIBRARY\x10\x02\"\xbc\x01\n" +
 	"\aCluster\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06shards\x18\x02 \x01(\rR\x06shards\x12;\n" +
@@ -6043,176 +6108,179 @@ func file_godwit_record_v1_record_proto_rawDescGZIP() []byte {
 	return file_godwit_record_v1_record_proto_rawDescData
 }
 
+var file_godwit_record_v1_record_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
 var file_godwit_record_v1_record_proto_msgTypes = make([]protoimpl.MessageInfo, 49)
 var file_godwit_record_v1_record_proto_goTypes = []any{
-	(*Envelope)(nil),              // 0: godwit.record.v1.Envelope
-	(*Owner)(nil),                 // 1: godwit.record.v1.Owner
-	(*Cluster)(nil),               // 2: godwit.record.v1.Cluster
-	(*KeyHistory)(nil),            // 3: godwit.record.v1.KeyHistory
-	(*DerivedKeys)(nil),           // 4: godwit.record.v1.DerivedKeys
-	(*Lease)(nil),                 // 5: godwit.record.v1.Lease
-	(*Owners)(nil),                // 6: godwit.record.v1.Owners
-	(*Transfer)(nil),              // 7: godwit.record.v1.Transfer
-	(*Suspicion)(nil),             // 8: godwit.record.v1.Suspicion
-	(*Span)(nil),                  // 9: godwit.record.v1.Span
-	(*Fallback)(nil),              // 10: godwit.record.v1.Fallback
-	(*Attempt)(nil),               // 11: godwit.record.v1.Attempt
-	(*Spec)(nil),                  // 12: godwit.record.v1.Spec
-	(*Account)(nil),               // 13: godwit.record.v1.Account
-	(*Remote)(nil),                // 14: godwit.record.v1.Remote
-	(*RemoteSecret)(nil),          // 15: godwit.record.v1.RemoteSecret
-	(*Pin)(nil),                   // 16: godwit.record.v1.Pin
-	(*Notification)(nil),          // 17: godwit.record.v1.Notification
-	(*Secret)(nil),                // 18: godwit.record.v1.Secret
-	(*Metadata)(nil),              // 19: godwit.record.v1.Metadata
-	(*Network)(nil),               // 20: godwit.record.v1.Network
-	(*Outgoing)(nil),              // 21: godwit.record.v1.Outgoing
-	(*FormPart)(nil),              // 22: godwit.record.v1.FormPart
-	(*Session)(nil),               // 23: godwit.record.v1.Session
-	(*SessionPart)(nil),           // 24: godwit.record.v1.SessionPart
-	(*Header)(nil),                // 25: godwit.record.v1.Header
-	(*Generation)(nil),            // 26: godwit.record.v1.Generation
-	(*Upload)(nil),                // 27: godwit.record.v1.Upload
-	(*Part)(nil),                  // 28: godwit.record.v1.Part
-	(*Response)(nil),              // 29: godwit.record.v1.Response
-	(*Error)(nil),                 // 30: godwit.record.v1.Error
-	(*CompletionGroup)(nil),       // 31: godwit.record.v1.CompletionGroup
-	(*TaskSpec)(nil),              // 32: godwit.record.v1.TaskSpec
-	(*Task)(nil),                  // 33: godwit.record.v1.Task
-	(*TaskAttempt)(nil),           // 34: godwit.record.v1.TaskAttempt
-	(*Group)(nil),                 // 35: godwit.record.v1.Group
-	(*Link)(nil),                  // 36: godwit.record.v1.Link
-	(*LinkUsage)(nil),             // 37: godwit.record.v1.LinkUsage
-	(*LinkOpening)(nil),           // 38: godwit.record.v1.LinkOpening
-	(*WarmSet)(nil),               // 39: godwit.record.v1.WarmSet
-	(*WarmState)(nil),             // 40: godwit.record.v1.WarmState
-	(*WarmSetChange)(nil),         // 41: godwit.record.v1.WarmSetChange
-	(*WarmItem)(nil),              // 42: godwit.record.v1.WarmItem
-	(*WarmVersion)(nil),           // 43: godwit.record.v1.WarmVersion
-	nil,                           // 44: godwit.record.v1.Spec.LabelsEntry
-	nil,                           // 45: godwit.record.v1.Metadata.UserEntry
-	nil,                           // 46: godwit.record.v1.CompletionGroup.LabelsEntry
-	nil,                           // 47: godwit.record.v1.Group.LabelsEntry
-	nil,                           // 48: godwit.record.v1.Group.PlacesEntry
-	(*timestamppb.Timestamp)(nil), // 49: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),   // 50: google.protobuf.Duration
+	(Owner_Role)(0),               // 0: godwit.record.v1.Owner.Role
+	(*Envelope)(nil),              // 1: godwit.record.v1.Envelope
+	(*Owner)(nil),                 // 2: godwit.record.v1.Owner
+	(*Cluster)(nil),               // 3: godwit.record.v1.Cluster
+	(*KeyHistory)(nil),            // 4: godwit.record.v1.KeyHistory
+	(*DerivedKeys)(nil),           // 5: godwit.record.v1.DerivedKeys
+	(*Lease)(nil),                 // 6: godwit.record.v1.Lease
+	(*Owners)(nil),                // 7: godwit.record.v1.Owners
+	(*Transfer)(nil),              // 8: godwit.record.v1.Transfer
+	(*Suspicion)(nil),             // 9: godwit.record.v1.Suspicion
+	(*Span)(nil),                  // 10: godwit.record.v1.Span
+	(*Fallback)(nil),              // 11: godwit.record.v1.Fallback
+	(*Attempt)(nil),               // 12: godwit.record.v1.Attempt
+	(*Spec)(nil),                  // 13: godwit.record.v1.Spec
+	(*Account)(nil),               // 14: godwit.record.v1.Account
+	(*Remote)(nil),                // 15: godwit.record.v1.Remote
+	(*RemoteSecret)(nil),          // 16: godwit.record.v1.RemoteSecret
+	(*Pin)(nil),                   // 17: godwit.record.v1.Pin
+	(*Notification)(nil),          // 18: godwit.record.v1.Notification
+	(*Secret)(nil),                // 19: godwit.record.v1.Secret
+	(*Metadata)(nil),              // 20: godwit.record.v1.Metadata
+	(*Network)(nil),               // 21: godwit.record.v1.Network
+	(*Outgoing)(nil),              // 22: godwit.record.v1.Outgoing
+	(*FormPart)(nil),              // 23: godwit.record.v1.FormPart
+	(*Session)(nil),               // 24: godwit.record.v1.Session
+	(*SessionPart)(nil),           // 25: godwit.record.v1.SessionPart
+	(*Header)(nil),                // 26: godwit.record.v1.Header
+	(*Generation)(nil),            // 27: godwit.record.v1.Generation
+	(*Upload)(nil),                // 28: godwit.record.v1.Upload
+	(*Part)(nil),                  // 29: godwit.record.v1.Part
+	(*Response)(nil),              // 30: godwit.record.v1.Response
+	(*Error)(nil),                 // 31: godwit.record.v1.Error
+	(*CompletionGroup)(nil),       // 32: godwit.record.v1.CompletionGroup
+	(*TaskSpec)(nil),              // 33: godwit.record.v1.TaskSpec
+	(*Task)(nil),                  // 34: godwit.record.v1.Task
+	(*TaskAttempt)(nil),           // 35: godwit.record.v1.TaskAttempt
+	(*Group)(nil),                 // 36: godwit.record.v1.Group
+	(*Link)(nil),                  // 37: godwit.record.v1.Link
+	(*LinkUsage)(nil),             // 38: godwit.record.v1.LinkUsage
+	(*LinkOpening)(nil),           // 39: godwit.record.v1.LinkOpening
+	(*WarmSet)(nil),               // 40: godwit.record.v1.WarmSet
+	(*WarmState)(nil),             // 41: godwit.record.v1.WarmState
+	(*WarmSetChange)(nil),         // 42: godwit.record.v1.WarmSetChange
+	(*WarmItem)(nil),              // 43: godwit.record.v1.WarmItem
+	(*WarmVersion)(nil),           // 44: godwit.record.v1.WarmVersion
+	nil,                           // 45: godwit.record.v1.Spec.LabelsEntry
+	nil,                           // 46: godwit.record.v1.Metadata.UserEntry
+	nil,                           // 47: godwit.record.v1.CompletionGroup.LabelsEntry
+	nil,                           // 48: godwit.record.v1.Group.LabelsEntry
+	nil,                           // 49: godwit.record.v1.Group.PlacesEntry
+	(*timestamppb.Timestamp)(nil), // 50: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),   // 51: google.protobuf.Duration
 }
 var file_godwit_record_v1_record_proto_depIdxs = []int32{
-	1,   // 0: godwit.record.v1.Envelope.owner:type_name -> godwit.record.v1.Owner
-	49,  // 1: godwit.record.v1.Cluster.create_time:type_name -> google.protobuf.Timestamp
-	4,   // 2: godwit.record.v1.KeyHistory.keys:type_name -> godwit.record.v1.DerivedKeys
-	50,  // 3: godwit.record.v1.Lease.timeout:type_name -> google.protobuf.Duration
-	50,  // 4: godwit.record.v1.Lease.expiry:type_name -> google.protobuf.Duration
-	1,   // 5: godwit.record.v1.Owners.nodes:type_name -> godwit.record.v1.Owner
-	26,  // 6: godwit.record.v1.Transfer.generation:type_name -> godwit.record.v1.Generation
-	49,  // 7: godwit.record.v1.Transfer.not_before:type_name -> google.protobuf.Timestamp
-	29,  // 8: godwit.record.v1.Transfer.response:type_name -> godwit.record.v1.Response
-	30,  // 9: godwit.record.v1.Transfer.error:type_name -> godwit.record.v1.Error
-	27,  // 10: godwit.record.v1.Transfer.garbage:type_name -> godwit.record.v1.Upload
-	49,  // 11: godwit.record.v1.Transfer.created:type_name -> google.protobuf.Timestamp
-	49,  // 12: godwit.record.v1.Transfer.updated:type_name -> google.protobuf.Timestamp
-	49,  // 13: godwit.record.v1.Transfer.finished:type_name -> google.protobuf.Timestamp
-	12,  // 14: godwit.record.v1.Transfer.spec:type_name -> godwit.record.v1.Spec
-	11,  // 15: godwit.record.v1.Transfer.history:type_name -> godwit.record.v1.Attempt
-	49,  // 16: godwit.record.v1.Transfer.acknowledged:type_name -> google.protobuf.Timestamp
-	49,  // 17: godwit.record.v1.Transfer.attention_deadline:type_name -> google.protobuf.Timestamp
-	10,  // 18: godwit.record.v1.Transfer.fallbacks:type_name -> godwit.record.v1.Fallback
-	49,  // 19: godwit.record.v1.Transfer.queued:type_name -> google.protobuf.Timestamp
-	49,  // 20: godwit.record.v1.Transfer.started:type_name -> google.protobuf.Timestamp
-	49,  // 21: godwit.record.v1.Transfer.wait_until:type_name -> google.protobuf.Timestamp
-	9,   // 22: godwit.record.v1.Transfer.span:type_name -> godwit.record.v1.Span
-	8,   // 23: godwit.record.v1.Transfer.suspicion:type_name -> godwit.record.v1.Suspicion
-	49,  // 24: godwit.record.v1.Span.start:type_name -> google.protobuf.Timestamp
-	49,  // 25: godwit.record.v1.Attempt.time:type_name -> google.protobuf.Timestamp
-	30,  // 26: godwit.record.v1.Attempt.error:type_name -> godwit.record.v1.Error
-	44,  // 27: godwit.record.v1.Spec.labels:type_name -> godwit.record.v1.Spec.LabelsEntry
-	16,  // 28: godwit.record.v1.Spec.body_pin:type_name -> godwit.record.v1.Pin
-	17,  // 29: godwit.record.v1.Spec.notifications:type_name -> godwit.record.v1.Notification
-	49,  // 30: godwit.record.v1.Spec.start_time:type_name -> google.protobuf.Timestamp
-	13,  // 31: godwit.record.v1.Spec.source_account:type_name -> godwit.record.v1.Account
-	13,  // 32: godwit.record.v1.Spec.destination_account:type_name -> godwit.record.v1.Account
-	13,  // 33: godwit.record.v1.Remote.account:type_name -> godwit.record.v1.Account
-	49,  // 34: godwit.record.v1.Remote.created:type_name -> google.protobuf.Timestamp
-	49,  // 35: godwit.record.v1.Remote.updated:type_name -> google.protobuf.Timestamp
-	49,  // 36: godwit.record.v1.Pin.modified:type_name -> google.protobuf.Timestamp
-	49,  // 37: godwit.record.v1.Pin.original:type_name -> google.protobuf.Timestamp
-	25,  // 38: godwit.record.v1.Secret.headers:type_name -> godwit.record.v1.Header
-	21,  // 39: godwit.record.v1.Secret.outgoing:type_name -> godwit.record.v1.Outgoing
-	23,  // 40: godwit.record.v1.Secret.session:type_name -> godwit.record.v1.Session
-	27,  // 41: godwit.record.v1.Secret.garbage:type_name -> godwit.record.v1.Upload
-	20,  // 42: godwit.record.v1.Secret.network:type_name -> godwit.record.v1.Network
-	25,  // 43: godwit.record.v1.Secret.object_headers:type_name -> godwit.record.v1.Header
-	25,  // 44: godwit.record.v1.Secret.source_headers:type_name -> godwit.record.v1.Header
-	20,  // 45: godwit.record.v1.Secret.source_network:type_name -> godwit.record.v1.Network
-	19,  // 46: godwit.record.v1.Secret.metadata:type_name -> godwit.record.v1.Metadata
-	49,  // 47: godwit.record.v1.Metadata.modified:type_name -> google.protobuf.Timestamp
-	45,  // 48: godwit.record.v1.Metadata.user:type_name -> godwit.record.v1.Metadata.UserEntry
-	16,  // 49: godwit.record.v1.Outgoing.source_pin:type_name -> godwit.record.v1.Pin
-	22,  // 50: godwit.record.v1.Outgoing.form_parts:type_name -> godwit.record.v1.FormPart
-	25,  // 51: godwit.record.v1.FormPart.headers:type_name -> godwit.record.v1.Header
-	16,  // 52: godwit.record.v1.FormPart.pin:type_name -> godwit.record.v1.Pin
-	24,  // 53: godwit.record.v1.Session.parts:type_name -> godwit.record.v1.SessionPart
-	49,  // 54: godwit.record.v1.Session.expires:type_name -> google.protobuf.Timestamp
-	49,  // 55: godwit.record.v1.Generation.date:type_name -> google.protobuf.Timestamp
-	27,  // 56: godwit.record.v1.Generation.upload:type_name -> godwit.record.v1.Upload
-	28,  // 57: godwit.record.v1.Generation.parts:type_name -> godwit.record.v1.Part
-	28,  // 58: godwit.record.v1.Generation.begun:type_name -> godwit.record.v1.Part
-	30,  // 59: godwit.record.v1.Generation.warning:type_name -> godwit.record.v1.Error
-	16,  // 60: godwit.record.v1.Generation.spool_pin:type_name -> godwit.record.v1.Pin
-	25,  // 61: godwit.record.v1.Response.headers:type_name -> godwit.record.v1.Header
-	49,  // 62: godwit.record.v1.CompletionGroup.deadline:type_name -> google.protobuf.Timestamp
-	49,  // 63: godwit.record.v1.CompletionGroup.auto_enable:type_name -> google.protobuf.Timestamp
-	46,  // 64: godwit.record.v1.CompletionGroup.labels:type_name -> godwit.record.v1.CompletionGroup.LabelsEntry
-	17,  // 65: godwit.record.v1.CompletionGroup.notifications:type_name -> godwit.record.v1.Notification
-	49,  // 66: godwit.record.v1.CompletionGroup.created:type_name -> google.protobuf.Timestamp
-	49,  // 67: godwit.record.v1.CompletionGroup.enabled:type_name -> google.protobuf.Timestamp
-	49,  // 68: godwit.record.v1.CompletionGroup.finished:type_name -> google.protobuf.Timestamp
-	30,  // 69: godwit.record.v1.CompletionGroup.error:type_name -> godwit.record.v1.Error
-	12,  // 70: godwit.record.v1.TaskSpec.template:type_name -> godwit.record.v1.Spec
-	18,  // 71: godwit.record.v1.TaskSpec.template_secret:type_name -> godwit.record.v1.Secret
-	49,  // 72: godwit.record.v1.TaskSpec.expires:type_name -> google.protobuf.Timestamp
-	25,  // 73: godwit.record.v1.TaskSpec.headers:type_name -> godwit.record.v1.Header
-	34,  // 74: godwit.record.v1.Task.history:type_name -> godwit.record.v1.TaskAttempt
-	49,  // 75: godwit.record.v1.Task.not_before:type_name -> google.protobuf.Timestamp
-	49,  // 76: godwit.record.v1.Task.created:type_name -> google.protobuf.Timestamp
-	49,  // 77: godwit.record.v1.Task.finished:type_name -> google.protobuf.Timestamp
-	30,  // 78: godwit.record.v1.Task.error:type_name -> godwit.record.v1.Error
-	49,  // 79: godwit.record.v1.Task.updated:type_name -> google.protobuf.Timestamp
-	49,  // 80: godwit.record.v1.Task.expires:type_name -> google.protobuf.Timestamp
-	49,  // 81: godwit.record.v1.TaskAttempt.start:type_name -> google.protobuf.Timestamp
-	49,  // 82: godwit.record.v1.TaskAttempt.end:type_name -> google.protobuf.Timestamp
-	30,  // 83: godwit.record.v1.TaskAttempt.error:type_name -> godwit.record.v1.Error
-	47,  // 84: godwit.record.v1.Group.labels:type_name -> godwit.record.v1.Group.LabelsEntry
-	48,  // 85: godwit.record.v1.Group.places:type_name -> godwit.record.v1.Group.PlacesEntry
-	49,  // 86: godwit.record.v1.Group.created:type_name -> google.protobuf.Timestamp
-	49,  // 87: godwit.record.v1.Group.updated:type_name -> google.protobuf.Timestamp
-	37,  // 88: godwit.record.v1.Link.usage:type_name -> godwit.record.v1.LinkUsage
-	38,  // 89: godwit.record.v1.Link.openings:type_name -> godwit.record.v1.LinkOpening
-	49,  // 90: godwit.record.v1.LinkUsage.start:type_name -> google.protobuf.Timestamp
-	49,  // 91: godwit.record.v1.LinkOpening.time:type_name -> google.protobuf.Timestamp
-	49,  // 92: godwit.record.v1.LinkOpening.until:type_name -> google.protobuf.Timestamp
-	12,  // 93: godwit.record.v1.WarmState.download:type_name -> godwit.record.v1.Spec
-	18,  // 94: godwit.record.v1.WarmState.download_secret:type_name -> godwit.record.v1.Secret
-	31,  // 95: godwit.record.v1.WarmState.group:type_name -> godwit.record.v1.CompletionGroup
-	32,  // 96: godwit.record.v1.WarmState.task:type_name -> godwit.record.v1.TaskSpec
-	49,  // 97: godwit.record.v1.WarmState.created:type_name -> google.protobuf.Timestamp
-	49,  // 98: godwit.record.v1.WarmState.started:type_name -> google.protobuf.Timestamp
-	49,  // 99: godwit.record.v1.WarmState.ended:type_name -> google.protobuf.Timestamp
-	49,  // 100: godwit.record.v1.WarmState.succeeded:type_name -> google.protobuf.Timestamp
-	49,  // 101: godwit.record.v1.WarmState.next:type_name -> google.protobuf.Timestamp
-	42,  // 102: godwit.record.v1.WarmState.items:type_name -> godwit.record.v1.WarmItem
-	30,  // 103: godwit.record.v1.WarmState.error:type_name -> godwit.record.v1.Error
-	39,  // 104: godwit.record.v1.WarmSetChange.settings:type_name -> godwit.record.v1.WarmSet
-	30,  // 105: godwit.record.v1.WarmItem.error:type_name -> godwit.record.v1.Error
-	43,  // 106: godwit.record.v1.WarmItem.versions:type_name -> godwit.record.v1.WarmVersion
-	49,  // 107: godwit.record.v1.WarmVersion.time:type_name -> google.protobuf.Timestamp
-	49,  // 108: godwit.record.v1.WarmVersion.date:type_name -> google.protobuf.Timestamp
-	30,  // 109: godwit.record.v1.WarmVersion.warning:type_name -> godwit.record.v1.Error
-	110, // [110:110] is the sub-list for method output_type
-	110, // [110:110] is the sub-list for method input_type
-	110, // [110:110] is the sub-list for extension type_name
-	110, // [110:110] is the sub-list for extension extendee
-	0,   // [0:110] is the sub-list for field type_name
+	2,   // 0: godwit.record.v1.Envelope.owner:type_name -> godwit.record.v1.Owner
+	0,   // 1: godwit.record.v1.Owner.role:type_name -> godwit.record.v1.Owner.Role
+	50,  // 2: godwit.record.v1.Cluster.create_time:type_name -> google.protobuf.Timestamp
+	5,   // 3: godwit.record.v1.KeyHistory.keys:type_name -> godwit.record.v1.DerivedKeys
+	51,  // 4: godwit.record.v1.Lease.timeout:type_name -> google.protobuf.Duration
+	51,  // 5: godwit.record.v1.Lease.expiry:type_name -> google.protobuf.Duration
+	2,   // 6: godwit.record.v1.Owners.nodes:type_name -> godwit.record.v1.Owner
+	27,  // 7: godwit.record.v1.Transfer.generation:type_name -> godwit.record.v1.Generation
+	50,  // 8: godwit.record.v1.Transfer.not_before:type_name -> google.protobuf.Timestamp
+	30,  // 9: godwit.record.v1.Transfer.response:type_name -> godwit.record.v1.Response
+	31,  // 10: godwit.record.v1.Transfer.error:type_name -> godwit.record.v1.Error
+	28,  // 11: godwit.record.v1.Transfer.garbage:type_name -> godwit.record.v1.Upload
+	50,  // 12: godwit.record.v1.Transfer.created:type_name -> google.protobuf.Timestamp
+	50,  // 13: godwit.record.v1.Transfer.updated:type_name -> google.protobuf.Timestamp
+	50,  // 14: godwit.record.v1.Transfer.finished:type_name -> google.protobuf.Timestamp
+	13,  // 15: godwit.record.v1.Transfer.spec:type_name -> godwit.record.v1.Spec
+	12,  // 16: godwit.record.v1.Transfer.history:type_name -> godwit.record.v1.Attempt
+	50,  // 17: godwit.record.v1.Transfer.acknowledged:type_name -> google.protobuf.Timestamp
+	50,  // 18: godwit.record.v1.Transfer.attention_deadline:type_name -> google.protobuf.Timestamp
+	11,  // 19: godwit.record.v1.Transfer.fallbacks:type_name -> godwit.record.v1.Fallback
+	50,  // 20: godwit.record.v1.Transfer.queued:type_name -> google.protobuf.Timestamp
+	50,  // 21: godwit.record.v1.Transfer.started:type_name -> google.protobuf.Timestamp
+	50,  // 22: godwit.record.v1.Transfer.wait_until:type_name -> google.protobuf.Timestamp
+	10,  // 23: godwit.record.v1.Transfer.span:type_name -> godwit.record.v1.Span
+	9,   // 24: godwit.record.v1.Transfer.suspicion:type_name -> godwit.record.v1.Suspicion
+	50,  // 25: godwit.record.v1.Span.start:type_name -> google.protobuf.Timestamp
+	50,  // 26: godwit.record.v1.Attempt.time:type_name -> google.protobuf.Timestamp
+	31,  // 27: godwit.record.v1.Attempt.error:type_name -> godwit.record.v1.Error
+	45,  // 28: godwit.record.v1.Spec.labels:type_name -> godwit.record.v1.Spec.LabelsEntry
+	17,  // 29: godwit.record.v1.Spec.body_pin:type_name -> godwit.record.v1.Pin
+	18,  // 30: godwit.record.v1.Spec.notifications:type_name -> godwit.record.v1.Notification
+	50,  // 31: godwit.record.v1.Spec.start_time:type_name -> google.protobuf.Timestamp
+	14,  // 32: godwit.record.v1.Spec.source_account:type_name -> godwit.record.v1.Account
+	14,  // 33: godwit.record.v1.Spec.destination_account:type_name -> godwit.record.v1.Account
+	14,  // 34: godwit.record.v1.Remote.account:type_name -> godwit.record.v1.Account
+	50,  // 35: godwit.record.v1.Remote.created:type_name -> google.protobuf.Timestamp
+	50,  // 36: godwit.record.v1.Remote.updated:type_name -> google.protobuf.Timestamp
+	50,  // 37: godwit.record.v1.Pin.modified:type_name -> google.protobuf.Timestamp
+	50,  // 38: godwit.record.v1.Pin.original:type_name -> google.protobuf.Timestamp
+	26,  // 39: godwit.record.v1.Secret.headers:type_name -> godwit.record.v1.Header
+	22,  // 40: godwit.record.v1.Secret.outgoing:type_name -> godwit.record.v1.Outgoing
+	24,  // 41: godwit.record.v1.Secret.session:type_name -> godwit.record.v1.Session
+	28,  // 42: godwit.record.v1.Secret.garbage:type_name -> godwit.record.v1.Upload
+	21,  // 43: godwit.record.v1.Secret.network:type_name -> godwit.record.v1.Network
+	26,  // 44: godwit.record.v1.Secret.object_headers:type_name -> godwit.record.v1.Header
+	26,  // 45: godwit.record.v1.Secret.source_headers:type_name -> godwit.record.v1.Header
+	21,  // 46: godwit.record.v1.Secret.source_network:type_name -> godwit.record.v1.Network
+	20,  // 47: godwit.record.v1.Secret.metadata:type_name -> godwit.record.v1.Metadata
+	50,  // 48: godwit.record.v1.Metadata.modified:type_name -> google.protobuf.Timestamp
+	46,  // 49: godwit.record.v1.Metadata.user:type_name -> godwit.record.v1.Metadata.UserEntry
+	17,  // 50: godwit.record.v1.Outgoing.source_pin:type_name -> godwit.record.v1.Pin
+	23,  // 51: godwit.record.v1.Outgoing.form_parts:type_name -> godwit.record.v1.FormPart
+	26,  // 52: godwit.record.v1.FormPart.headers:type_name -> godwit.record.v1.Header
+	17,  // 53: godwit.record.v1.FormPart.pin:type_name -> godwit.record.v1.Pin
+	25,  // 54: godwit.record.v1.Session.parts:type_name -> godwit.record.v1.SessionPart
+	50,  // 55: godwit.record.v1.Session.expires:type_name -> google.protobuf.Timestamp
+	50,  // 56: godwit.record.v1.Generation.date:type_name -> google.protobuf.Timestamp
+	28,  // 57: godwit.record.v1.Generation.upload:type_name -> godwit.record.v1.Upload
+	29,  // 58: godwit.record.v1.Generation.parts:type_name -> godwit.record.v1.Part
+	29,  // 59: godwit.record.v1.Generation.begun:type_name -> godwit.record.v1.Part
+	31,  // 60: godwit.record.v1.Generation.warning:type_name -> godwit.record.v1.Error
+	17,  // 61: godwit.record.v1.Generation.spool_pin:type_name -> godwit.record.v1.Pin
+	26,  // 62: godwit.record.v1.Response.headers:type_name -> godwit.record.v1.Header
+	50,  // 63: godwit.record.v1.CompletionGroup.deadline:type_name -> google.protobuf.Timestamp
+	50,  // 64: godwit.record.v1.CompletionGroup.auto_enable:type_name -> google.protobuf.Timestamp
+	47,  // 65: godwit.record.v1.CompletionGroup.labels:type_name -> godwit.record.v1.CompletionGroup.LabelsEntry
+	18,  // 66: godwit.record.v1.CompletionGroup.notifications:type_name -> godwit.record.v1.Notification
+	50,  // 67: godwit.record.v1.CompletionGroup.created:type_name -> google.protobuf.Timestamp
+	50,  // 68: godwit.record.v1.CompletionGroup.enabled:type_name -> google.protobuf.Timestamp
+	50,  // 69: godwit.record.v1.CompletionGroup.finished:type_name -> google.protobuf.Timestamp
+	31,  // 70: godwit.record.v1.CompletionGroup.error:type_name -> godwit.record.v1.Error
+	13,  // 71: godwit.record.v1.TaskSpec.template:type_name -> godwit.record.v1.Spec
+	19,  // 72: godwit.record.v1.TaskSpec.template_secret:type_name -> godwit.record.v1.Secret
+	50,  // 73: godwit.record.v1.TaskSpec.expires:type_name -> google.protobuf.Timestamp
+	26,  // 74: godwit.record.v1.TaskSpec.headers:type_name -> godwit.record.v1.Header
+	35,  // 75: godwit.record.v1.Task.history:type_name -> godwit.record.v1.TaskAttempt
+	50,  // 76: godwit.record.v1.Task.not_before:type_name -> google.protobuf.Timestamp
+	50,  // 77: godwit.record.v1.Task.created:type_name -> google.protobuf.Timestamp
+	50,  // 78: godwit.record.v1.Task.finished:type_name -> google.protobuf.Timestamp
+	31,  // 79: godwit.record.v1.Task.error:type_name -> godwit.record.v1.Error
+	50,  // 80: godwit.record.v1.Task.updated:type_name -> google.protobuf.Timestamp
+	50,  // 81: godwit.record.v1.Task.expires:type_name -> google.protobuf.Timestamp
+	50,  // 82: godwit.record.v1.TaskAttempt.start:type_name -> google.protobuf.Timestamp
+	50,  // 83: godwit.record.v1.TaskAttempt.end:type_name -> google.protobuf.Timestamp
+	31,  // 84: godwit.record.v1.TaskAttempt.error:type_name -> godwit.record.v1.Error
+	48,  // 85: godwit.record.v1.Group.labels:type_name -> godwit.record.v1.Group.LabelsEntry
+	49,  // 86: godwit.record.v1.Group.places:type_name -> godwit.record.v1.Group.PlacesEntry
+	50,  // 87: godwit.record.v1.Group.created:type_name -> google.protobuf.Timestamp
+	50,  // 88: godwit.record.v1.Group.updated:type_name -> google.protobuf.Timestamp
+	38,  // 89: godwit.record.v1.Link.usage:type_name -> godwit.record.v1.LinkUsage
+	39,  // 90: godwit.record.v1.Link.openings:type_name -> godwit.record.v1.LinkOpening
+	50,  // 91: godwit.record.v1.LinkUsage.start:type_name -> google.protobuf.Timestamp
+	50,  // 92: godwit.record.v1.LinkOpening.time:type_name -> google.protobuf.Timestamp
+	50,  // 93: godwit.record.v1.LinkOpening.until:type_name -> google.protobuf.Timestamp
+	13,  // 94: godwit.record.v1.WarmState.download:type_name -> godwit.record.v1.Spec
+	19,  // 95: godwit.record.v1.WarmState.download_secret:type_name -> godwit.record.v1.Secret
+	32,  // 96: godwit.record.v1.WarmState.group:type_name -> godwit.record.v1.CompletionGroup
+	33,  // 97: godwit.record.v1.WarmState.task:type_name -> godwit.record.v1.TaskSpec
+	50,  // 98: godwit.record.v1.WarmState.created:type_name -> google.protobuf.Timestamp
+	50,  // 99: godwit.record.v1.WarmState.started:type_name -> google.protobuf.Timestamp
+	50,  // 100: godwit.record.v1.WarmState.ended:type_name -> google.protobuf.Timestamp
+	50,  // 101: godwit.record.v1.WarmState.succeeded:type_name -> google.protobuf.Timestamp
+	50,  // 102: godwit.record.v1.WarmState.next:type_name -> google.protobuf.Timestamp
+	43,  // 103: godwit.record.v1.WarmState.items:type_name -> godwit.record.v1.WarmItem
+	31,  // 104: godwit.record.v1.WarmState.error:type_name -> godwit.record.v1.Error
+	40,  // 105: godwit.record.v1.WarmSetChange.settings:type_name -> godwit.record.v1.WarmSet
+	31,  // 106: godwit.record.v1.WarmItem.error:type_name -> godwit.record.v1.Error
+	44,  // 107: godwit.record.v1.WarmItem.versions:type_name -> godwit.record.v1.WarmVersion
+	50,  // 108: godwit.record.v1.WarmVersion.time:type_name -> google.protobuf.Timestamp
+	50,  // 109: godwit.record.v1.WarmVersion.date:type_name -> google.protobuf.Timestamp
+	31,  // 110: godwit.record.v1.WarmVersion.warning:type_name -> godwit.record.v1.Error
+	111, // [111:111] is the sub-list for method output_type
+	111, // [111:111] is the sub-list for method input_type
+	111, // [111:111] is the sub-list for extension type_name
+	111, // [111:111] is the sub-list for extension extendee
+	0,   // [0:111] is the sub-list for field type_name
 }
 
 func init() { file_godwit_record_v1_record_proto_init() }
@@ -6231,13 +6299,14 @@ func file_godwit_record_v1_record_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_godwit_record_v1_record_proto_rawDesc), len(file_godwit_record_v1_record_proto_rawDesc)),
-			NumEnums:      0,
+			NumEnums:      1,
 			NumMessages:   49,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
 		GoTypes:           file_godwit_record_v1_record_proto_goTypes,
 		DependencyIndexes: file_godwit_record_v1_record_proto_depIdxs,
+		EnumInfos:         file_godwit_record_v1_record_proto_enumTypes,
 		MessageInfos:      file_godwit_record_v1_record_proto_msgTypes,
 	}.Build()
 	File_godwit_record_v1_record_proto = out.File
