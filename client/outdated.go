@@ -58,11 +58,13 @@ func (g *namespaceGuard) check(ctx context.Context) error {
 // ignores unknown fields in the binary encoding but refuses them in JSON, so requests with these
 // options are sent as JSON.
 var newerOptions = map[protoreflect.Name][]protoreflect.Name{
-	"Checksums":      {"sha384"},
-	"Endpoint":       {"remote", "s3"},
-	"Network":        {"digest_only", "proxy_insecure", "ssh_config"},
-	"RemoteSecret":   {"credentials"},
-	"RunSyncRequest": {"files"},
+	"ApproveSyncRequest": {"only_deletions"},
+	"Checksums":          {"sha384"},
+	"CreateSyncRequest":  {"preview"},
+	"Endpoint":           {"remote", "s3"},
+	"Network":            {"digest_only", "proxy_insecure", "ssh_config"},
+	"RemoteSecret":       {"credentials"},
+	"RunSyncRequest":     {"files", "preview"},
 	"Sync": {
 		"any_index", "archive_dir", "backup_suffix", "delete_excluded", "empty_dirs", "ignore_errors", "outbox",
 		"remove_source", "remove_source_dirs", "skip_archived", "sort_first", "stable_for", "update",

@@ -81,6 +81,7 @@ func encodeSyncSpec(s *syncs.Spec) *recordpb.SyncSpec {
 		StableForNs:      int64(s.StableFor),
 		Cron:             s.Cron,
 		Notifications:    encodeNotifications(s.Notifications),
+		Binding:          EncodeBinding(s.Binding),
 	}
 	syncOptions.Encode(b, &s.Options)
 	for path, sum := range s.Checksums {
@@ -117,6 +118,7 @@ func decodeSyncSpec(b *recordpb.SyncSpec) *syncs.Spec {
 		StableFor:     time.Duration(b.GetStableForNs()),
 		Cron:          b.GetCron(),
 		Notifications: decodeNotifications(b.GetNotifications()),
+		Binding:       DecodeBinding(b.GetBinding()),
 	}
 	syncOptions.Decode(&s.Options, b)
 	s.Template.ID = SyncWorkID(s.Name)
@@ -140,6 +142,9 @@ func EncodeSync(s *syncs.State, sealed syncs.Sealed) *recordpb.Sync {
 	if s.HasPartialRun() {
 		b.MinFormat = max(b.GetMinFormat(), FormatMoves)
 	}
+	if s.IsBound() {
+		b.MinFormat = max(b.GetMinFormat(), FormatBound)
+	}
 	if run := s.Last(); run != nil && (run.Early != (syncs.EarlyEvents{}) || run.RemovesAfterFailure()) {
 		b.MinFormat = max(b.GetMinFormat(), formatSafeMoves)
 	}
@@ -155,6 +160,7 @@ func EncodeSync(s *syncs.State, sealed syncs.Sealed) *recordpb.Sync {
 	b.Dropped = s.Dropped
 	b.QueuedRun = s.QueuedRun
 	b.QueuedScope = encodeScope(s.QueuedScope)
+	b.QueuedBinding = EncodeBinding(s.QueuedBinding)
 	b.Apart = s.Apart
 	b.Interrupted = s.Interrupted
 	b.SourceUser = s.Users.Source
@@ -207,6 +213,7 @@ func DecodeSync(b *recordpb.Sync, sealer Sealer) (*syncs.State, error) {
 	}
 	decodeOpenEvents(b.GetOpenEvents(), s)
 	s.QueuedRun = b.GetQueuedRun()
+	s.QueuedBinding = DecodeBinding(b.GetQueuedBinding())
 	s.Queued = b.GetQueued() && s.QueuedRun != 0
 	if b.GetQueued() {
 		s.Queue() // earlier versions record no number
@@ -291,6 +298,22 @@ func decodeOpenEvents(b *recordpb.SyncOpenEvents, s *syncs.State) {
 	}
 }
 
+// EncodeBinding returns the message for a binding, nil for nil.
+func EncodeBinding(b *syncs.Binding) *recordpb.SyncBinding {
+	if b == nil {
+		return nil
+	}
+	return &recordpb.SyncBinding{Table: pages.TableProto(b.Table), Sync: b.Of, SyncCreated: Timestamp(b.Created)}
+}
+
+// DecodeBinding is the inverse of EncodeBinding.
+func DecodeBinding(b *recordpb.SyncBinding) *syncs.Binding {
+	if b == nil {
+		return nil
+	}
+	return &syncs.Binding{Table: pages.TableOf(b.GetTable()), Of: b.GetSync(), Created: FromTimestamp(b.GetSyncCreated())}
+}
+
 func encodeScope(s syncs.Scope) *recordpb.SyncScope {
 	return &recordpb.SyncScope{Requested: s.Requested, Partial: s.Partial, Files: s.Files}
 }
@@ -324,6 +347,7 @@ func encodeRun(r *syncs.Run) *recordpb.SyncRun {
 		Table:            pages.TableProto(r.Table),
 		Task:             r.TaskID,
 		Scope:            encodeScope(r.Scope),
+		Binding:          EncodeBinding(r.Binding),
 		StableAt:         Timestamp(r.StableAt),
 		EarlyParts:       int64(r.Early.Parts),
 		EarlyAfter:       []byte(r.Early.After),
@@ -377,6 +401,7 @@ func decodeRun(b *recordpb.SyncRun) syncs.Run {
 		Table:            pages.TableOf(b.GetTable()),
 		TaskID:           b.GetTask(),
 		Scope:            decodeScope(b.GetScope()),
+		Binding:          DecodeBinding(b.GetBinding()),
 		StableAt:         FromTimestamp(b.GetStableAt()),
 
 		ConfiguredBy: b.GetConfiguredBy(),

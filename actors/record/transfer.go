@@ -47,6 +47,8 @@ const (
 	formatProviders = 7
 	// formatSafeMoves is the format of records with which readers of format 7 could lose a file or its event.
 	formatSafeMoves = 8
+	// FormatBound is the format of runs that are bound to a preview.
+	FormatBound = formatSafeMoves
 	// NewestFormat is the newest format that this version knows.
 	NewestFormat = formatSafeMoves
 )
@@ -101,7 +103,7 @@ func specFormat(s *request.Spec) uint32 {
 // all. It applies to the records of the sync and of its batches.
 func SyncFormat(s *syncs.Spec) uint32 {
 	template := specFormat(&s.Template)
-	if s.Outbox {
+	if s.Outbox || s.Binding != nil {
 		return max(template, formatSafeMoves)
 	}
 	if s.RemoveSource || s.StableFor > 0 || s.Nested() {

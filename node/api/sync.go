@@ -35,6 +35,9 @@ const (
 type Syncs interface {
 	// Create takes a normalized spec, and applies the access rules; see CreateSyncRequest.
 	Create(ctx context.Context, spec *syncs.Spec, replace, run bool) (*syncs.State, error)
+	// CreateBound and RunBound request a run that is bound to a preview; see SyncPreview.
+	CreateBound(ctx context.Context, spec *syncs.Spec, replace bool, preview syncs.PreviewID) (*syncs.State, error)
+	RunBound(ctx context.Context, name string, preview syncs.PreviewID) (*syncs.State, error)
 	Get(ctx context.Context, name string) (*syncs.State, error)
 	// NextEnd returns a channel that is closed when the next run of any sync ends on this node.
 	NextEnd() <-chan struct{}
@@ -45,6 +48,8 @@ type Syncs interface {
 	Cancel(ctx context.Context, name string) (*syncs.State, error)
 	// Approve fails unless run is 0 or the number of the last run.
 	Approve(ctx context.Context, name string, run int64) (*syncs.State, error)
+	// ApproveOnly is like Approve, but no run follows.
+	ApproveOnly(ctx context.Context, name string, run int64) (*syncs.State, error)
 	Delete(ctx context.Context, name string) error
 	// Report yields the entries of a run page by page, either all entries or only the entries with
 	// the given outcomes. See [syncs.State.Reported] for the number.
@@ -95,7 +100,7 @@ func (s syncService) CreateSync(ctx context.Context, req *connect.Request[pb.Cre
 		return nil, err
 	}
 	spec.Name = caller.Qualify(ctx, spec.Name)
-	state, err := s.syncs.Create(ctx, &spec, req.Msg.GetReplace(), req.Msg.GetRun())
+	state, err := s.create(ctx, &spec, req.Msg)
 	if errors.As(err, &e) {
 		err = translate.SyncField(e)
 	}
@@ -226,7 +231,7 @@ func (s syncService) ListSyncs(ctx context.Context, req *connect.Request[pb.List
 
 func (s syncService) RunSync(ctx context.Context, req *connect.Request[pb.RunSyncRequest]) (*connect.Response[pb.Sync], error) {
 	return startedSync.call(ctx, req.Msg.GetName(), func(ctx context.Context, name string) (*syncs.State, error) {
-		return s.syncs.Run(ctx, name, req.Msg.GetDryRun(), req.Msg.GetFiles()...)
+		return s.run(ctx, name, req.Msg)
 	})
 }
 
@@ -244,11 +249,15 @@ func (s syncService) CancelSync(ctx context.Context, req *connect.Request[pb.Can
 
 func (s syncService) ApproveSync(ctx context.Context, req *connect.Request[pb.ApproveSyncRequest]) (*connect.Response[pb.Sync], error) {
 	return startedSync.call(ctx, req.Msg.GetName(), func(ctx context.Context, name string) (*syncs.State, error) {
-		state, err := s.syncs.Approve(ctx, name, int64(req.Msg.GetRun()))
+		approve := s.syncs.Approve
+		if req.Msg.GetOnlyDeletions() {
+			approve = s.syncs.ApproveOnly
+		}
+		state, err := approve(ctx, name, int64(req.Msg.GetRun()))
 		if err != nil {
 			return nil, err
 		}
-		approved := state.Last() // the response describes the run that follows it
+		approved := state.Last() // the response may describe the run that follows it
 		files := approved.Counts.Deletable.Files + approved.Counts.Done[syncs.Deleted].Files
 		audit.From(ctx).AddDetail("approvedRun", fmt.Sprint(approved.Number))
 		audit.From(ctx).AddDetail("approvedDeletions", fmt.Sprint(files))

@@ -68,3 +68,25 @@ func (s callerSyncs) Approve(ctx context.Context, name string, run int64) (*sync
 		return s.Syncs.Approve(ctx, name, run)
 	})
 }
+
+// CreateBound implements [api.Syncs].
+func (s callerSyncs) CreateBound(ctx context.Context, spec *syncs.Spec, replace bool, preview syncs.PreviewID) (*syncs.State, error) {
+	if err := s.assign(ctx, spec.Name, replace); err != nil {
+		return nil, err
+	}
+	return s.Syncs.CreateBound(ctx, spec, replace, preview)
+}
+
+// RunBound implements [api.Syncs].
+func (s callerSyncs) RunBound(ctx context.Context, name string, preview syncs.PreviewID) (*syncs.State, error) {
+	return s.then(ctx, name, func(ctx context.Context, name string) (*syncs.State, error) {
+		return s.Syncs.RunBound(ctx, name, preview)
+	})
+}
+
+// ApproveOnly implements [api.Syncs].
+func (s callerSyncs) ApproveOnly(ctx context.Context, name string, run int64) (*syncs.State, error) {
+	return s.then(ctx, name, func(ctx context.Context, name string) (*syncs.State, error) {
+		return s.Syncs.ApproveOnly(ctx, name, run)
+	})
+}

@@ -2683,6 +2683,9 @@ components:
         name:
           description: Required.
           type: string
+        onlyDeletions:
+          description: No new run follows the deletions.
+          type: boolean
         run:
           description: The run whose deletions the caller has reviewed. If a later run has replaced it, the call fails with state.conflict. 0 approves the last run.
           format: int32
@@ -3185,6 +3188,9 @@ components:
               source:
                 url: file:///srv/files/in/
       properties:
+        preview:
+          $ref: '#/components/schemas/SyncPreview'
+          description: Binds the requested run to a dry run. Needs run.
         replace:
           description: Applies the new settings to an existing sync, and cancels a run that has different settings. The index is kept. The source may change, but not the destination. A sync with a derived name that deletes takes over from an idle sync of the same kind with the same destination. If sync.dry_run is set, the settings are used for one dry run, and are not stored. A sync that does not exist is then not created, but its report is kept for an hour. Only without run, or with a schedule, are such settings stored, and never in place of a sync that copies.
           type: boolean
@@ -5083,6 +5089,9 @@ components:
         name:
           description: Required.
           type: string
+        preview:
+          $ref: '#/components/schemas/SyncPreview'
+          description: Binds the run to a dry run, and also a paused run that it resumes. Not with dry_run or files.
       required:
         - name
       type: object
@@ -5621,6 +5630,20 @@ components:
           description: In bytes; 0 is no limit.
           format: int64
           type: string
+      type: object
+    SyncPreview:
+      description: SyncPreview names a dry run that has ended. A run that is bound to it replaces, deletes and removes only the files that the dry run has reported, in the versions that it has seen. Any other such file fails with sync.not_previewed. The request fails with state.conflict if the dry run has expired or was replaced, or has compared other folders.
+      properties:
+        name:
+          description: Required. The sync of the dry run, which may be another than that of the run.
+          type: string
+        run:
+          description: Required. The number of the dry run.
+          format: int32
+          type: integer
+      required:
+        - name
+        - run
       type: object
     SyncProgress:
       description: SyncProgress measures the files that a run has to copy or compare.

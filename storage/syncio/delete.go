@@ -93,6 +93,9 @@ func (t *task) delete(ctx context.Context) error {
 		t.Succeed(syncs.Skipped, t.Synced)
 		return nil
 	}
+	if err := t.checkShown(ctx); err != nil {
+		return err
+	}
 	if err := t.connect(ctx); err != nil {
 		return err
 	}

@@ -282,6 +282,9 @@ func (t *task) apply(ctx context.Context) error {
 	}
 	switch t.Action {
 	case syncs.RemoveSource:
+		if err := t.checkShown(ctx); err != nil {
+			return err
+		}
 		return t.removeSource(ctx)
 	case syncs.Restore:
 		return t.restore(ctx)
@@ -329,6 +332,9 @@ func (t *task) apply(ctx context.Context) error {
 	}
 	if t.Action != syncs.Copy || t.preview {
 		return nil
+	}
+	if err := t.checkShown(ctx); err != nil {
+		return err
 	}
 	pending := t.Entry
 	err := t.renameOrCopy(ctx)

@@ -101,6 +101,7 @@ const (
 	LinkNotFound    Code = "link.not_found"
 	WarmNotFound    Code = "warm.not_found"
 	SyncNotFound    Code = "sync.not_found"
+	NotPreviewed    Code = "sync.not_previewed"
 	List            Code = "warm.list"
 
 	RemoteInvalid  Code = "remote.invalid"

@@ -94,6 +94,7 @@ var codeTable = [...]Info{
 	{LinkNotFound, Refused, "NOT_FOUND", exitNotFound, 404, "Check the name with 'godwit link ls'."},
 	{WarmNotFound, Refused, "NOT_FOUND", exitNotFound, 404, "Check the name with 'godwit warm ls'."},
 	{SyncNotFound, Refused, "NOT_FOUND", exitNotFound, 404, "Check the name with 'godwit sync ls'."},
+	{NotPreviewed, Permanent, "CONFLICT", exitConflict, 409, "Review another dry run, and start the run again."},
 	{List, Permanent, "UNEXPECTED_CLIENT_ERROR", exitFailed, 502, "Correct the list, which the next run reads again."},
 	{RemoteInvalid, Refused, "BAD_REQUEST", exitUsage, 400, "Correct the settings of the remote."},
 	{RemoteNotFound, Permanent, "NOT_FOUND", exitNotFound, 404, "Check the name with 'godwit remote ls', or create the remote and retry."},

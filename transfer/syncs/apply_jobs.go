@@ -190,6 +190,8 @@ func (m *machine) onResult(result Result) {
 		m.onArrivalsConfirmed(r.Table)
 	case Announced:
 		m.onAnnounced(r.Events)
+	case PreviewCopied:
+		m.onPreviewCopied(r.Table)
 	case IndexCompleted:
 		m.commitStep()
 		m.endRun(m.Work.Ending, "", r.Index)

@@ -109,6 +109,9 @@ func (m *machine) create(ev Create) *errcode.Error {
 		m.ConfiguredBy = ev.By
 		m.NextRun = schedule.Next(spec.Every, spec.Cron, m.Now, m.Now)
 	}
+	if ev.Run {
+		m.bind(ev.Binding)
+	}
 	switch {
 	case ev.Run && m.repeatsUntilStable():
 		m.queue(spec.DryRun, Scope{})
@@ -220,6 +223,7 @@ func (m *machine) resume() {
 	if active != nil && m.Work.Ending == "" {
 		if !m.Queued {
 			m.queue(active.DryRun, active.Scope)
+			m.QueuedBinding = active.Binding
 		}
 		// A run that has never waited is still the right answer to the request that started it.
 		if m.waits() || m.Work.Approved {
@@ -253,6 +257,7 @@ func (m *machine) dropQueued() {
 	}
 	m.Queued = false
 	m.QueuedScope = Scope{}
+	m.QueuedBinding = nil
 	m.Work.Followed = false
 	m.Work.Outdated = false
 }
@@ -282,6 +287,15 @@ func (m *machine) approve(ev Approve) *errcode.Error {
 		last.ApprovedBy = ev.By
 		m.Work.Approved = true
 	}
-	m.resume()
+	if !ev.OnlyDeletions {
+		m.resume()
+		return nil
+	}
+	if m.Queued && m.waits() { // nobody has seen what that run would do
+		m.QueuedBinding = &Binding{}
+	}
+	m.Paused = false
+	m.Interrupted = false
+	m.SupersedePreview()
 	return nil
 }

@@ -28,6 +28,7 @@ func (m *machine) startQueued() bool {
 		Status:  StatusRunning,
 		Step:    StepCopy,
 		Scope:   m.QueuedScope,
+		Binding: m.QueuedBinding,
 		Started: m.Now.UTC(),
 
 		ConfiguredBy: m.ConfiguredBy,
@@ -56,6 +57,7 @@ func (m *machine) startQueued() bool {
 	m.Runs = append([]Run{run}, m.Runs[:min(len(m.Runs), MaxRuns-1)]...)
 	m.Queued = false
 	m.QueuedScope = Scope{}
+	m.QueuedBinding = nil
 	m.Work = Work{}
 	return true
 }
@@ -64,6 +66,7 @@ func (m *machine) startQueued() bool {
 func (m *machine) takeRun() {
 	spec := m.Spec
 	spec.MaxDelete.SourceChange = m.SourceChange
+	spec.Binding = m.Last().Binding
 	m.Last().restrict(&spec)
 	m.job.number = m.Last().Number
 	m.job.spec = &spec
@@ -84,6 +87,8 @@ func (m *machine) pass() Pass { return Pass{Spec: m.job.spec, Run: *m.run(), Beg
 // continueRun continues the active run from its recorded state.
 func (m *machine) continueRun() {
 	switch run := m.run(); {
+	case m.job.kind == runJob && run.Binding != nil && run.Binding.Of != "":
+		m.call(CopyPreview{run.Number, *run.Binding})
 	case run.Early.Through != "":
 		m.announceEarly()
 	case m.job.kind == abortJob:
@@ -355,6 +360,7 @@ func (m *machine) endRun(status Status, reason string, index Table) {
 	run.Finished = m.Now.UTC()
 	run.InFlight = 0
 	run.Files = nil
+	run.Binding = nil
 	run.Current = ""
 	outdated := m.Work.Outdated && m.Queued
 	if m.Spec.Task != nil && m.isReported(outdated) {
@@ -418,6 +424,9 @@ func (m *machine) wrapUp() WrapUp {
 	}
 	if m.Preview != nil {
 		call.Keep = append(call.Keep, m.Preview.Run.Table)
+	}
+	if b := m.QueuedBinding; b != nil && b.Of == "" {
+		call.Keep = append(call.Keep, b.Table)
 	}
 	return call
 }

@@ -143,6 +143,11 @@ type (
 		Arrivals *Announcement
 		Table    Table
 	}
+	// CopyPreview stores the entries of a preview that show a loss as pages of a run. Answered by PreviewCopied.
+	CopyPreview struct {
+		Run  int64
+		From Binding
+	}
 	// CompleteIndex extends a table of a run by the entries of an index after a path. Answered by
 	// IndexCompleted.
 	CompleteIndex struct {
@@ -243,6 +248,7 @@ func (CheckEvents) effect()       {}
 func (FindEventEnd) effect()      {}
 func (ConfirmArrivals) effect()   {}
 func (Announce) effect()          {}
+func (CopyPreview) effect()       {}
 func (CompleteIndex) effect()     {}
 func (RewriteIndex) effect()      {}
 func (PauseBatches) effect()      {}
@@ -264,6 +270,7 @@ func (CheckEvents) call()       {}
 func (FindEventEnd) call()      {}
 func (ConfirmArrivals) call()   {}
 func (Announce) call()          {}
+func (CopyPreview) call()       {}
 func (CompleteIndex) call()     {}
 func (RewriteIndex) call()      {}
 func (PauseBatches) call()      {}

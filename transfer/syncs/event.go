@@ -20,6 +20,8 @@ type (
 		Replace bool
 		// Run also requests a run.
 		Run bool
+		// Binding binds that run to a preview; nil for none.
+		Binding *Binding
 		// Takeover is set if the sync takes over the index of another sync.
 		Takeover *SourceChange
 		// By is the name of the caller, or "".
@@ -30,6 +32,8 @@ type (
 		DryRun bool
 		// Files are the only paths that the run has to cover; empty for all.
 		Files []string
+		// Binding binds a run of all paths to a preview; nil for none.
+		Binding *Binding
 	}
 	// Pause stops the active run and the schedule.
 	Pause struct{}
@@ -39,10 +43,12 @@ type (
 	// wait for a user, it ends only the preview.
 	Cancel struct{}
 	// Approve lets the last run execute the deletions that it has held back. Unless Run is 0, it
-	// must be the number of that run. By is the name of the caller, or "".
+	// must be the number of that run. By is the name of the caller, or "". A new run follows, unless
+	// OnlyDeletions is set.
 	Approve struct {
-		Run int64
-		By  string
+		Run           int64
+		By            string
+		OnlyDeletions bool
 	}
 	// Remove deletes the sync. It is complete when [Forget] has been executed.
 	Remove struct{}
@@ -138,6 +144,8 @@ type (
 	ArrivalsConfirmed struct{ Table Table }
 	// Announced has the number of events that were created.
 	Announced struct{ Events int }
+	// PreviewCopied has the table of the copy.
+	PreviewCopied struct{ Table Table }
 	// IndexCompleted has the index that an unfinished run leaves.
 	IndexCompleted struct{ Index Table }
 	// IndexRewritten has an index without the versions of its source, and the number of its files.
@@ -200,6 +208,7 @@ func (EventsChecked) event()     {}
 func (EventEndFound) event()     {}
 func (ArrivalsConfirmed) event() {}
 func (Announced) event()         {}
+func (PreviewCopied) event()     {}
 func (IndexCompleted) event()    {}
 func (IndexRewritten) event()    {}
 
@@ -218,5 +227,6 @@ func (EventsChecked) result()     {}
 func (EventEndFound) result()     {}
 func (ArrivalsConfirmed) result() {}
 func (Announced) result()         {}
+func (PreviewCopied) result()     {}
 func (IndexCompleted) result()    {}
 func (IndexRewritten) result()    {}

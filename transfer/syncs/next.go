@@ -139,7 +139,7 @@ func triesAgain(e *Entry, step Step) bool {
 		return e.Blocked()
 	}
 	switch e.Err.Code {
-	case errcode.PathInvalid, errcode.PathEscape, errcode.NameCollision, errcode.DestExists:
+	case errcode.PathInvalid, errcode.PathEscape, errcode.NameCollision, errcode.DestExists, errcode.NotPreviewed:
 		return false
 	}
 	return true

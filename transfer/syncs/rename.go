@@ -54,7 +54,7 @@ func (r Run) mayHaveRenamedFolders() bool { return r.RenamedFolders > 0 || len(r
 func (m *machine) beginPlan() {
 	run := m.run()
 	begins := run.isPlanning() && run.Cursor.Paths == 0 && !run.DryRun && !run.Partial
-	if begins && m.job.spec.RenamesFolders() {
+	if begins && m.job.spec.RenamesFolders() && run.Binding == nil { // a folder may have files that no preview has shown
 		m.call(RenameFolders{m.pass()})
 		return
 	}

@@ -79,6 +79,7 @@ func (m *machine) onRunRequest(ev RequestRun) *errcode.Error {
 	case ev.DryRun:
 		return m.preview(&m.Spec, m.Sealed.Sync, nil, scope)
 	case !scope.Partial:
+		m.bind(ev.Binding)
 		m.requestRun()
 		return nil
 	case m.Queued && m.QueuedScope.with(scope).tooLarge():

@@ -70,6 +70,9 @@ type Spec struct {
 	// Task, a webhook or a command, runs at the end of each run; nil for none.
 	Task          *task.Spec
 	Notifications []request.Notification
+
+	// Binding is not a setting: a run that is bound to a preview sets it for its batches.
+	Binding *Binding
 }
 
 // Options are the settings of a sync that need no conversion. Each is copied to and from the field

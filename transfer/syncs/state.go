@@ -65,6 +65,8 @@ type Run struct {
 	Status Status
 	Step   Step
 	Scope
+	// Binding is nil unless the run is unfinished and bound to a preview.
+	Binding *Binding
 	// StableAt is when the step StepStable begins; zero until the run waits for it.
 	StableAt time.Time
 	// Finished is zero until the run has ended.
@@ -144,6 +146,8 @@ type State struct {
 	QueuedRun int64
 	// QueuedScope covers all requests that share the queued run.
 	QueuedScope Scope
+	// QueuedBinding is the Binding of the queued run.
+	QueuedBinding *Binding
 	// Apart means that the folders of a move have been shown not to be one under different names.
 	Apart bool
 	// OpenEvents are the events of a move that are not known to have ended, oldest first.

@@ -161,6 +161,28 @@ func (l *logic) syncerOpener() func() (*syncio.Syncer, error) {
 	return func() (*syncio.Syncer, error) { return l.cfg.NewSyncer(spec, spec.Rules(run, started)) }
 }
 
+// boundOpener is like syncerOpener, for work on some entries. The syncer knows what the preview of a bound run
+// has shown for them.
+func (l *logic) boundOpener(entries ...syncs.Entry) func(context.Context) (*syncio.Syncer, error) {
+	open := l.syncerOpener()
+	binding := l.state.Spec.Binding
+	prefix := l.body.GetPages()
+	return func(ctx context.Context) (*syncio.Syncer, error) {
+		syncer, err := open()
+		if err != nil || binding == nil {
+			return syncer, err
+		}
+		failure := l.cfg.UsePages(ctx, func() (err error) {
+			syncer.Shown, err = pages.Open(l.cfg.Pages, prefix).Shown(ctx, binding.Table, entries)
+			return err
+		})
+		if failure != nil {
+			return nil, failure
+		}
+		return syncer, nil
+	}
+}
+
 // discard removes the leftovers of interrupted attempts from the destination.
 func (c *Config) discard(ctx context.Context, open func() (*syncio.Syncer, error), entries []syncs.Entry) {
 	if len(entries) == 0 {

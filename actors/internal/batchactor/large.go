@@ -26,10 +26,10 @@ func (l *logic) copyLarge(ctx actor.Context, e batch.CopyLarge) {
 	if e.Begun {
 		job.since = l.state.Created
 	}
-	open := l.syncerOpener()
+	open := l.boundOpener(e.Entry)
 	scope := l.Scope
 	l.stopLarge[e.Index] = l.start(ctx, func(c context.Context) batch.Event {
-		syncer, err := open()
+		syncer, err := open(c)
 		if err == nil {
 			err = job.run(scope, c, syncer)
 		}
@@ -79,6 +79,10 @@ var errOvertaken = errors.New("another writer has changed the destination")
 
 // attempt is like run, but may return errOvertaken.
 func (c *largeCopy) attempt(scope, ctx context.Context, syncer *syncio.Syncer) error {
+	if refusal := syncer.Shown.Check(&c.Entry, c.spec.RemoveSource); refusal != nil { // the run was bound when it resumed
+		c.Entry.Fail(refusal)
+		return nil
+	}
 	spec, invalid := c.spec.File(c.Transfer, &c.Entry)
 	if invalid != nil {
 		c.Entry.Fail(invalid)

@@ -35,14 +35,14 @@ func (l *logic) copySmall(ctx actor.Context, e batch.CopySmall) {
 			report(batch.SmallRetrying{Reason: fmt.Sprintf("retrying %q: %v", path, err)})
 		},
 	}
-	open := l.syncerOpener()
+	open := l.boundOpener(e.Entries...)
 	deletes := l.state.Deletes
 	rate := l.state.Spec.Template.RateLimit
 	if l.state.Spec.Template.RateSchedule != "" { // it may lift the limit at any time
 		rate = 0
 	}
 	l.slot.stop = l.start(ctx, func(c context.Context) batch.Event {
-		syncer, err := open()
+		syncer, err := open(c)
 		switch {
 		case err != nil:
 		case deletes:

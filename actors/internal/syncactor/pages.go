@@ -65,6 +65,19 @@ func (w *worker) addPage(
 	return w.pages.Append(ctx, run, table, ref)
 }
 
+func (w *worker) copyPreview(ctx context.Context, c *syncs.CopyPreview) (syncs.Result, *errcode.Error) {
+	var losses syncs.Table
+	from := pages.Open(w.cfg.Pages, pages.Prefix(c.From.Of, c.From.Created))
+	err := w.cfg.UsePages(ctx, func() (err error) {
+		losses, err = w.pages.CopyLosses(ctx, c.Run, from, c.From.Table)
+		return err
+	})
+	if err != nil && err.Code == errcode.StoreCorrupt {
+		err = syncs.PreviewGone(c.From.Of)
+	}
+	return syncs.PreviewCopied{Table: losses}, err
+}
+
 func (w *worker) completeIndex(ctx context.Context, c *syncs.CompleteIndex) (syncs.Result, *errcode.Error) {
 	var index syncs.Table
 	err := w.cfg.UsePages(ctx, func() (err error) {

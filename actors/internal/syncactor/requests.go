@@ -54,6 +54,11 @@ type Explainer interface {
 // [Requests.Run] does. With replace and spec.DryRun it starts a [syncs.Preview] and stores no settings; see
 // CreateSyncRequest for the exceptions.
 func (s *Requests) Create(ctx context.Context, spec *syncs.Spec, replace, run bool) (*syncs.State, error) {
+	return s.create(ctx, spec, &recordpb.SyncCall{Replace: replace, Run: run})
+}
+
+// create adds the settings to a call, and sends it.
+func (s *Requests) create(ctx context.Context, spec *syncs.Spec, call *recordpb.SyncCall) (*syncs.State, error) {
 	own := *spec
 	if err := s.check(ctx, spec); err != nil {
 		return nil, err
@@ -66,16 +71,12 @@ func (s *Requests) Create(ctx context.Context, spec *syncs.Spec, replace, run bo
 	if err != nil {
 		return nil, backend.AsError(err)
 	}
-	takeover, err := s.takeover(ctx, &own, replace)
+	takeover, err := s.takeover(ctx, &own, call.GetReplace())
 	if err != nil {
 		return nil, err
 	}
-	call := &recordpb.SyncCall{
-		Sealed:   sealed,
-		Replace:  replace,
-		Run:      run,
-		Takeover: record.EncodeSourceChange(takeover),
-	}
+	call.Sealed = sealed
+	call.Takeover = record.EncodeSourceChange(takeover)
 	return s.call(ctx, own.Name, message.OpCreate, call)
 }
 

@@ -178,11 +178,12 @@ func (l *logic) decode(r *message.EntityRequest) (syncs.Event, *errcode.Error) {
 			Sealed:   call.GetSealed(),
 			Replace:  call.GetReplace(),
 			Run:      call.GetRun(),
+			Binding:  record.DecodeBinding(call.GetBinding()),
 			Takeover: record.DecodeSourceChange(call.GetTakeover()),
 			By:       call.GetCaller(),
 		}, nil
 	case message.OpRun:
-		return syncs.RequestRun{DryRun: call.GetDryRun(), Files: call.GetFiles()}, nil
+		return syncs.RequestRun{DryRun: call.GetDryRun(), Files: call.GetFiles(), Binding: record.DecodeBinding(call.GetBinding())}, nil
 	case message.OpPause:
 		return syncs.Pause{}, nil
 	case message.OpResume:
@@ -190,7 +191,7 @@ func (l *logic) decode(r *message.EntityRequest) (syncs.Event, *errcode.Error) {
 	case message.OpCancel:
 		return syncs.Cancel{}, nil
 	case message.OpApprove:
-		return syncs.Approve{Run: call.GetApprovedRun(), By: call.GetCaller()}, nil
+		return syncs.Approve{Run: call.GetApprovedRun(), By: call.GetCaller(), OnlyDeletions: call.GetOnlyDeletions()}, nil
 	case message.OpDelete:
 		return syncs.Remove{}, nil
 	}

@@ -75,6 +75,8 @@ func (w *worker) execute(ctx context.Context, call syncs.Call) syncs.Result {
 		result, err = w.confirmArrivals(ctx, &c)
 	case syncs.Announce:
 		result = syncs.Announced{Events: w.announce(ctx, c.Arrivals, c.Table)}
+	case syncs.CopyPreview:
+		result, err = w.copyPreview(ctx, &c)
 	case syncs.CompleteIndex:
 		result, err = w.completeIndex(ctx, &c)
 	case syncs.RewriteIndex:

@@ -97,8 +97,9 @@ func TestCreatePreviewAndRunASync(t *testing.T) {
 	p.shows(".deleted", "later")
 	s.write(t, name+"/to/busy")
 	p.press("Sync now: delete 3 files and replace 1 file")
-	p.shows(".summary", "Completed")
-	s.wantFiles(t, name, map[string]string{"to/new": "from/new", "to/both": "from/both", "to/old": "", "to/unseen": ""})
+	p.shows(".summary", "Incomplete")
+	p.rowShows("sync.not_previewed", "busy")
+	s.wantFiles(t, name, map[string]string{"to/new": "from/new", "to/both": "from/both", "to/old": "", "to/unseen": "", "to/busy": "to/busy"})
 	created, err := s.Sync(t.Context(), name)
 	check(t, err)
 	if created.GetEvery().AsDuration() != time.Hour || created.GetOnlyDryRuns() {

@@ -84,7 +84,7 @@ func TestControlTheRunsOfASync(t *testing.T) {
 	s := sharedServer(t)
 	name := unique("sync")
 	released := make(chan struct{})
-	s.createSync(t, &pb.Sync{Name: name}, folderServer(t, released, "slow"))
+	s.createSync(t, &pb.Sync{Name: name, IfExists: pb.ExistsPolicy_FAIL}, folderServer(t, released, "slow"))
 	p := visit(t, s, "#/syncs")
 	p.rowShows(name, "Not run yet")
 	p.press("Run " + name)
@@ -191,4 +191,26 @@ func TestLongListOfDeletions(t *testing.T) {
 	if got := value[[]string](p, `[...document.querySelectorAll('.approval bdi')].map((e) => e.textContent)`); !slices.Equal(got, extra[:500]) {
 		t.Errorf("the page lists %d other files", len(got))
 	}
+}
+
+func TestRunIsBoundToWhatThePageHasShown(t *testing.T) {
+	t.Parallel()
+	s := sharedServer(t)
+	name := unique("bound")
+	s.write(t, name+"/from/shown", name+"/to/shown")
+	s.createSync(t, &pb.Sync{Name: name, RemoveSource: true, IfExists: pb.ExistsPolicy_OVERWRITE}, s.place(name+"/from/"))
+	p := visit(t, s, "#/syncs/"+name)
+	p.press("Run " + name)
+	p.shows("dialog .changed", "shown")
+	p.press("Go back")
+	p.shows(".outcome", "nothing was started")
+	s.wantFiles(t, name, map[string]string{"from/shown": "from/shown", "to/shown": "to/shown"})
+
+	p.press("Run " + name)
+	p.shows("dialog .changed", "shown")
+	s.write(t, name+"/from/unseen", name+"/to/unseen")
+	p.press("Run now: replace 1 file and remove 1 file from the source")
+	p.shows(".summary", "Incomplete")
+	p.rowShows("sync.not_previewed", "unseen")
+	s.wantFiles(t, name, map[string]string{"from/shown": "", "to/shown": "from/shown", "from/unseen": "from/unseen", "to/unseen": "to/unseen"})
 }

@@ -189,3 +189,22 @@ func TestDownloadACompletedFile(t *testing.T) {
 	p.press("Download " + name)
 	p.shows(".outcome.bad", "Download "+name+": ")
 }
+
+func TestStartOfAMoveAsksFirst(t *testing.T) {
+	t.Parallel()
+	s := sharedServer(t)
+	name := unique("moved")
+	s.write(t, name+"/from", name+"/to")
+	_, err := s.Create(t.Context(), &pb.Transfer{
+		Id: name, Source: s.place(name + "/from"), Destination: s.place(name + "/to"), RemoveSource: true, IfExists: pb.ExistsPolicy_OVERWRITE,
+	}, false)
+	check(t, err)
+	p := visit(t, s, "#/transfers/"+name)
+	p.press("Start to")
+	p.shows("dialog", name+"/to, whatever it holds now, and removes")
+	if status := s.get(t, name).GetStatus(); status != pb.Transfer_IDLE {
+		t.Errorf("the transfer is %s before the answer", status)
+	}
+	p.press("Start")
+	p.shows(".badge", "Completed")
+}

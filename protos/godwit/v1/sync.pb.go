@@ -1646,7 +1646,9 @@ type CreateSyncRequest struct {
 	// a schedule, are such settings stored, and never in place of a sync that copies.
 	Replace bool `protobuf:"varint,2,opt,name=replace,proto3" json:"replace,omitempty"`
 	// Also requests a run, as RunSync does.
-	Run           bool `protobuf:"varint,3,opt,name=run,proto3" json:"run,omitempty"`
+	Run bool `protobuf:"varint,3,opt,name=run,proto3" json:"run,omitempty"`
+	// Binds the requested run to a dry run. Needs run.
+	Preview       *SyncPreview `protobuf:"bytes,4,opt,name=preview,proto3" json:"preview,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1700,6 +1702,13 @@ func (x *CreateSyncRequest) GetRun() bool {
 		return x.Run
 	}
 	return false
+}
+
+func (x *CreateSyncRequest) GetPreview() *SyncPreview {
+	if x != nil {
+		return x.Preview
+	}
+	return nil
 }
 
 type GetSyncRequest struct {
@@ -1890,7 +1899,9 @@ type RunSyncRequest struct {
 	// The run covers only these paths of files, relative to the source. It lists neither folder and
 	// deletes nothing, and the filter still applies. Calls that share a run add up; if one of them has
 	// no files, the run covers everything.
-	Files         []string `protobuf:"bytes,3,rep,name=files,proto3" json:"files,omitempty"`
+	Files []string `protobuf:"bytes,3,rep,name=files,proto3" json:"files,omitempty"`
+	// Binds the run to a dry run, and also a paused run that it resumes. Not with dry_run or files.
+	Preview       *SyncPreview `protobuf:"bytes,4,opt,name=preview,proto3" json:"preview,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1946,6 +1957,71 @@ func (x *RunSyncRequest) GetFiles() []string {
 	return nil
 }
 
+func (x *RunSyncRequest) GetPreview() *SyncPreview {
+	if x != nil {
+		return x.Preview
+	}
+	return nil
+}
+
+// SyncPreview names a dry run that has ended. A run that is bound to it replaces, deletes and removes only
+// the files that the dry run has reported, in the versions that it has seen. Any other such file fails with
+// sync.not_previewed. The request fails with state.conflict if the dry run has expired or was replaced, or
+// has compared other folders.
+type SyncPreview struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Required. The sync of the dry run, which may be another than that of the run.
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// Required. The number of the dry run.
+	Run           int32 `protobuf:"varint,2,opt,name=run,proto3" json:"run,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SyncPreview) Reset() {
+	*x = SyncPreview{}
+	mi := &file_godwit_v1_sync_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SyncPreview) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SyncPreview) ProtoMessage() {}
+
+func (x *SyncPreview) ProtoReflect() protoreflect.Message {
+	mi := &file_godwit_v1_sync_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SyncPreview.ProtoReflect.Descriptor instead.
+func (*SyncPreview) Descriptor() ([]byte, []int) {
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *SyncPreview) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *SyncPreview) GetRun() int32 {
+	if x != nil {
+		return x.Run
+	}
+	return 0
+}
+
 type PauseSyncRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Required.
@@ -1956,7 +2032,7 @@ type PauseSyncRequest struct {
 
 func (x *PauseSyncRequest) Reset() {
 	*x = PauseSyncRequest{}
-	mi := &file_godwit_v1_sync_proto_msgTypes[12]
+	mi := &file_godwit_v1_sync_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1968,7 +2044,7 @@ func (x *PauseSyncRequest) String() string {
 func (*PauseSyncRequest) ProtoMessage() {}
 
 func (x *PauseSyncRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_sync_proto_msgTypes[12]
+	mi := &file_godwit_v1_sync_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1981,7 +2057,7 @@ func (x *PauseSyncRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseSyncRequest.ProtoReflect.Descriptor instead.
 func (*PauseSyncRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{12}
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *PauseSyncRequest) GetName() string {
@@ -2001,7 +2077,7 @@ type ResumeSyncRequest struct {
 
 func (x *ResumeSyncRequest) Reset() {
 	*x = ResumeSyncRequest{}
-	mi := &file_godwit_v1_sync_proto_msgTypes[13]
+	mi := &file_godwit_v1_sync_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2013,7 +2089,7 @@ func (x *ResumeSyncRequest) String() string {
 func (*ResumeSyncRequest) ProtoMessage() {}
 
 func (x *ResumeSyncRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_sync_proto_msgTypes[13]
+	mi := &file_godwit_v1_sync_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2026,7 +2102,7 @@ func (x *ResumeSyncRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeSyncRequest.ProtoReflect.Descriptor instead.
 func (*ResumeSyncRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{13}
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ResumeSyncRequest) GetName() string {
@@ -2046,7 +2122,7 @@ type CancelSyncRequest struct {
 
 func (x *CancelSyncRequest) Reset() {
 	*x = CancelSyncRequest{}
-	mi := &file_godwit_v1_sync_proto_msgTypes[14]
+	mi := &file_godwit_v1_sync_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2058,7 +2134,7 @@ func (x *CancelSyncRequest) String() string {
 func (*CancelSyncRequest) ProtoMessage() {}
 
 func (x *CancelSyncRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_sync_proto_msgTypes[14]
+	mi := &file_godwit_v1_sync_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2071,7 +2147,7 @@ func (x *CancelSyncRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelSyncRequest.ProtoReflect.Descriptor instead.
 func (*CancelSyncRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{14}
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *CancelSyncRequest) GetName() string {
@@ -2087,14 +2163,16 @@ type ApproveSyncRequest struct {
 	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	// The run whose deletions the caller has reviewed. If a later run has replaced it, the call
 	// fails with state.conflict. 0 approves the last run.
-	Run           int32 `protobuf:"varint,2,opt,name=run,proto3" json:"run,omitempty"`
+	Run int32 `protobuf:"varint,2,opt,name=run,proto3" json:"run,omitempty"`
+	// No new run follows the deletions.
+	OnlyDeletions bool `protobuf:"varint,3,opt,name=only_deletions,json=onlyDeletions,proto3" json:"only_deletions,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ApproveSyncRequest) Reset() {
 	*x = ApproveSyncRequest{}
-	mi := &file_godwit_v1_sync_proto_msgTypes[15]
+	mi := &file_godwit_v1_sync_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2106,7 +2184,7 @@ func (x *ApproveSyncRequest) String() string {
 func (*ApproveSyncRequest) ProtoMessage() {}
 
 func (x *ApproveSyncRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_sync_proto_msgTypes[15]
+	mi := &file_godwit_v1_sync_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2119,7 +2197,7 @@ func (x *ApproveSyncRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApproveSyncRequest.ProtoReflect.Descriptor instead.
 func (*ApproveSyncRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{15}
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ApproveSyncRequest) GetName() string {
@@ -2136,6 +2214,13 @@ func (x *ApproveSyncRequest) GetRun() int32 {
 	return 0
 }
 
+func (x *ApproveSyncRequest) GetOnlyDeletions() bool {
+	if x != nil {
+		return x.OnlyDeletions
+	}
+	return false
+}
+
 type DeleteSyncRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Required.
@@ -2146,7 +2231,7 @@ type DeleteSyncRequest struct {
 
 func (x *DeleteSyncRequest) Reset() {
 	*x = DeleteSyncRequest{}
-	mi := &file_godwit_v1_sync_proto_msgTypes[16]
+	mi := &file_godwit_v1_sync_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2158,7 +2243,7 @@ func (x *DeleteSyncRequest) String() string {
 func (*DeleteSyncRequest) ProtoMessage() {}
 
 func (x *DeleteSyncRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_sync_proto_msgTypes[16]
+	mi := &file_godwit_v1_sync_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2171,7 +2256,7 @@ func (x *DeleteSyncRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteSyncRequest.ProtoReflect.Descriptor instead.
 func (*DeleteSyncRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{16}
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *DeleteSyncRequest) GetName() string {
@@ -2189,7 +2274,7 @@ type DeleteSyncResponse struct {
 
 func (x *DeleteSyncResponse) Reset() {
 	*x = DeleteSyncResponse{}
-	mi := &file_godwit_v1_sync_proto_msgTypes[17]
+	mi := &file_godwit_v1_sync_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2201,7 +2286,7 @@ func (x *DeleteSyncResponse) String() string {
 func (*DeleteSyncResponse) ProtoMessage() {}
 
 func (x *DeleteSyncResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_sync_proto_msgTypes[17]
+	mi := &file_godwit_v1_sync_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2214,7 +2299,7 @@ func (x *DeleteSyncResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteSyncResponse.ProtoReflect.Descriptor instead.
 func (*DeleteSyncResponse) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{17}
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{18}
 }
 
 type ExplainSyncRequest struct {
@@ -2227,7 +2312,7 @@ type ExplainSyncRequest struct {
 
 func (x *ExplainSyncRequest) Reset() {
 	*x = ExplainSyncRequest{}
-	mi := &file_godwit_v1_sync_proto_msgTypes[18]
+	mi := &file_godwit_v1_sync_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2239,7 +2324,7 @@ func (x *ExplainSyncRequest) String() string {
 func (*ExplainSyncRequest) ProtoMessage() {}
 
 func (x *ExplainSyncRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_sync_proto_msgTypes[18]
+	mi := &file_godwit_v1_sync_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2252,7 +2337,7 @@ func (x *ExplainSyncRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainSyncRequest.ProtoReflect.Descriptor instead.
 func (*ExplainSyncRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{18}
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ExplainSyncRequest) GetName() string {
@@ -2273,7 +2358,7 @@ type ExplainSyncResponse struct {
 
 func (x *ExplainSyncResponse) Reset() {
 	*x = ExplainSyncResponse{}
-	mi := &file_godwit_v1_sync_proto_msgTypes[19]
+	mi := &file_godwit_v1_sync_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2285,7 +2370,7 @@ func (x *ExplainSyncResponse) String() string {
 func (*ExplainSyncResponse) ProtoMessage() {}
 
 func (x *ExplainSyncResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_sync_proto_msgTypes[19]
+	mi := &file_godwit_v1_sync_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2298,7 +2383,7 @@ func (x *ExplainSyncResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainSyncResponse.ProtoReflect.Descriptor instead.
 func (*ExplainSyncResponse) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{19}
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ExplainSyncResponse) GetSync() *Sync {
@@ -2327,7 +2412,7 @@ type WatchSyncRequest struct {
 
 func (x *WatchSyncRequest) Reset() {
 	*x = WatchSyncRequest{}
-	mi := &file_godwit_v1_sync_proto_msgTypes[20]
+	mi := &file_godwit_v1_sync_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2339,7 +2424,7 @@ func (x *WatchSyncRequest) String() string {
 func (*WatchSyncRequest) ProtoMessage() {}
 
 func (x *WatchSyncRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_sync_proto_msgTypes[20]
+	mi := &file_godwit_v1_sync_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2352,7 +2437,7 @@ func (x *WatchSyncRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchSyncRequest.ProtoReflect.Descriptor instead.
 func (*WatchSyncRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{20}
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *WatchSyncRequest) GetName() string {
@@ -2384,7 +2469,7 @@ type ListSyncEntriesRequest struct {
 
 func (x *ListSyncEntriesRequest) Reset() {
 	*x = ListSyncEntriesRequest{}
-	mi := &file_godwit_v1_sync_proto_msgTypes[21]
+	mi := &file_godwit_v1_sync_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2396,7 +2481,7 @@ func (x *ListSyncEntriesRequest) String() string {
 func (*ListSyncEntriesRequest) ProtoMessage() {}
 
 func (x *ListSyncEntriesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_sync_proto_msgTypes[21]
+	mi := &file_godwit_v1_sync_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2409,7 +2494,7 @@ func (x *ListSyncEntriesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSyncEntriesRequest.ProtoReflect.Descriptor instead.
 func (*ListSyncEntriesRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{21}
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ListSyncEntriesRequest) GetName() string {
@@ -2442,7 +2527,7 @@ type ListSyncEntriesResponse struct {
 
 func (x *ListSyncEntriesResponse) Reset() {
 	*x = ListSyncEntriesResponse{}
-	mi := &file_godwit_v1_sync_proto_msgTypes[22]
+	mi := &file_godwit_v1_sync_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2454,7 +2539,7 @@ func (x *ListSyncEntriesResponse) String() string {
 func (*ListSyncEntriesResponse) ProtoMessage() {}
 
 func (x *ListSyncEntriesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_sync_proto_msgTypes[22]
+	mi := &file_godwit_v1_sync_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2467,7 +2552,7 @@ func (x *ListSyncEntriesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSyncEntriesResponse.ProtoReflect.Descriptor instead.
 func (*ListSyncEntriesResponse) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{22}
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ListSyncEntriesResponse) GetEntries() []*SyncEntry {
@@ -2489,7 +2574,7 @@ type VerifySyncRequest struct {
 
 func (x *VerifySyncRequest) Reset() {
 	*x = VerifySyncRequest{}
-	mi := &file_godwit_v1_sync_proto_msgTypes[23]
+	mi := &file_godwit_v1_sync_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2501,7 +2586,7 @@ func (x *VerifySyncRequest) String() string {
 func (*VerifySyncRequest) ProtoMessage() {}
 
 func (x *VerifySyncRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_sync_proto_msgTypes[23]
+	mi := &file_godwit_v1_sync_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2514,7 +2599,7 @@ func (x *VerifySyncRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VerifySyncRequest.ProtoReflect.Descriptor instead.
 func (*VerifySyncRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{23}
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *VerifySyncRequest) GetName() string {
@@ -2739,11 +2824,12 @@ const file_godwit_v1_sync_proto_rawDesc = "" +
 	"\x06FAILED\x10\t\x12\f\n" +
 	"\bUNSTABLE\x10\n" +
 	"B\v\n" +
-	"\t_raw_path\"d\n" +
+	"\t_raw_path\"\x96\x01\n" +
 	"\x11CreateSyncRequest\x12#\n" +
 	"\x04sync\x18\x01 \x01(\v2\x0f.godwit.v1.SyncR\x04sync\x12\x18\n" +
 	"\areplace\x18\x02 \x01(\bR\areplace\x12\x10\n" +
-	"\x03run\x18\x03 \x01(\bR\x03run\"$\n" +
+	"\x03run\x18\x03 \x01(\bR\x03run\x120\n" +
+	"\apreview\x18\x04 \x01(\v2\x16.godwit.v1.SyncPreviewR\apreview\"$\n" +
 	"\x0eGetSyncRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\"\xa9\x01\n" +
 	"\x10ListSyncsRequest\x12\x1b\n" +
@@ -2756,20 +2842,25 @@ const file_godwit_v1_sync_proto_rawDesc = "" +
 	"\x05syncs\x18\x01 \x03(\v2\x0f.godwit.v1.SyncR\x05syncs\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12*\n" +
 	"\x0eall_namespaces\x18\x03 \x01(\bH\x00R\rallNamespaces\x88\x01\x01B\x11\n" +
-	"\x0f_all_namespaces\"S\n" +
+	"\x0f_all_namespaces\"\x85\x01\n" +
 	"\x0eRunSyncRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x17\n" +
 	"\adry_run\x18\x02 \x01(\bR\x06dryRun\x12\x14\n" +
-	"\x05files\x18\x03 \x03(\tR\x05files\"&\n" +
+	"\x05files\x18\x03 \x03(\tR\x05files\x120\n" +
+	"\apreview\x18\x04 \x01(\v2\x16.godwit.v1.SyncPreviewR\apreview\"3\n" +
+	"\vSyncPreview\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x10\n" +
+	"\x03run\x18\x02 \x01(\x05R\x03run\"&\n" +
 	"\x10PauseSyncRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\"'\n" +
 	"\x11ResumeSyncRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\"'\n" +
 	"\x11CancelSyncRequest\x12\x12\n" +
-	"\x04name\x18\x01 \x01(\tR\x04name\":\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\"a\n" +
 	"\x12ApproveSyncRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x10\n" +
-	"\x03run\x18\x02 \x01(\x05R\x03run\"'\n" +
+	"\x03run\x18\x02 \x01(\x05R\x03run\x12%\n" +
+	"\x0eonly_deletions\x18\x03 \x01(\bR\ronlyDeletions\"'\n" +
 	"\x11DeleteSyncRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\"\x14\n" +
 	"\x12DeleteSyncResponse\"(\n" +
@@ -2823,7 +2914,7 @@ func file_godwit_v1_sync_proto_rawDescGZIP() []byte {
 }
 
 var file_godwit_v1_sync_proto_enumTypes = make([]protoimpl.EnumInfo, 5)
-var file_godwit_v1_sync_proto_msgTypes = make([]protoimpl.MessageInfo, 25)
+var file_godwit_v1_sync_proto_msgTypes = make([]protoimpl.MessageInfo, 26)
 var file_godwit_v1_sync_proto_goTypes = []any{
 	(Sync_Status)(0),                // 0: godwit.v1.Sync.Status
 	(Sync_Compare)(0),               // 1: godwit.v1.Sync.Compare
@@ -2842,98 +2933,101 @@ var file_godwit_v1_sync_proto_goTypes = []any{
 	(*ListSyncsRequest)(nil),        // 14: godwit.v1.ListSyncsRequest
 	(*ListSyncsResponse)(nil),       // 15: godwit.v1.ListSyncsResponse
 	(*RunSyncRequest)(nil),          // 16: godwit.v1.RunSyncRequest
-	(*PauseSyncRequest)(nil),        // 17: godwit.v1.PauseSyncRequest
-	(*ResumeSyncRequest)(nil),       // 18: godwit.v1.ResumeSyncRequest
-	(*CancelSyncRequest)(nil),       // 19: godwit.v1.CancelSyncRequest
-	(*ApproveSyncRequest)(nil),      // 20: godwit.v1.ApproveSyncRequest
-	(*DeleteSyncRequest)(nil),       // 21: godwit.v1.DeleteSyncRequest
-	(*DeleteSyncResponse)(nil),      // 22: godwit.v1.DeleteSyncResponse
-	(*ExplainSyncRequest)(nil),      // 23: godwit.v1.ExplainSyncRequest
-	(*ExplainSyncResponse)(nil),     // 24: godwit.v1.ExplainSyncResponse
-	(*WatchSyncRequest)(nil),        // 25: godwit.v1.WatchSyncRequest
-	(*ListSyncEntriesRequest)(nil),  // 26: godwit.v1.ListSyncEntriesRequest
-	(*ListSyncEntriesResponse)(nil), // 27: godwit.v1.ListSyncEntriesResponse
-	(*VerifySyncRequest)(nil),       // 28: godwit.v1.VerifySyncRequest
-	nil,                             // 29: godwit.v1.Sync.ChecksumsEntry
-	(*Transfer)(nil),                // 30: godwit.v1.Transfer
-	(ExistsPolicy_IfExists)(0),      // 31: godwit.v1.ExistsPolicy.IfExists
-	(*durationpb.Duration)(nil),     // 32: google.protobuf.Duration
-	(*Webhook)(nil),                 // 33: godwit.v1.Webhook
-	(*Notification)(nil),            // 34: godwit.v1.Notification
-	(*Error)(nil),                   // 35: godwit.v1.Error
-	(*timestamppb.Timestamp)(nil),   // 36: google.protobuf.Timestamp
+	(*SyncPreview)(nil),             // 17: godwit.v1.SyncPreview
+	(*PauseSyncRequest)(nil),        // 18: godwit.v1.PauseSyncRequest
+	(*ResumeSyncRequest)(nil),       // 19: godwit.v1.ResumeSyncRequest
+	(*CancelSyncRequest)(nil),       // 20: godwit.v1.CancelSyncRequest
+	(*ApproveSyncRequest)(nil),      // 21: godwit.v1.ApproveSyncRequest
+	(*DeleteSyncRequest)(nil),       // 22: godwit.v1.DeleteSyncRequest
+	(*DeleteSyncResponse)(nil),      // 23: godwit.v1.DeleteSyncResponse
+	(*ExplainSyncRequest)(nil),      // 24: godwit.v1.ExplainSyncRequest
+	(*ExplainSyncResponse)(nil),     // 25: godwit.v1.ExplainSyncResponse
+	(*WatchSyncRequest)(nil),        // 26: godwit.v1.WatchSyncRequest
+	(*ListSyncEntriesRequest)(nil),  // 27: godwit.v1.ListSyncEntriesRequest
+	(*ListSyncEntriesResponse)(nil), // 28: godwit.v1.ListSyncEntriesResponse
+	(*VerifySyncRequest)(nil),       // 29: godwit.v1.VerifySyncRequest
+	nil,                             // 30: godwit.v1.Sync.ChecksumsEntry
+	(*Transfer)(nil),                // 31: godwit.v1.Transfer
+	(ExistsPolicy_IfExists)(0),      // 32: godwit.v1.ExistsPolicy.IfExists
+	(*durationpb.Duration)(nil),     // 33: google.protobuf.Duration
+	(*Webhook)(nil),                 // 34: godwit.v1.Webhook
+	(*Notification)(nil),            // 35: godwit.v1.Notification
+	(*Error)(nil),                   // 36: godwit.v1.Error
+	(*timestamppb.Timestamp)(nil),   // 37: google.protobuf.Timestamp
 }
 var file_godwit_v1_sync_proto_depIdxs = []int32{
-	30, // 0: godwit.v1.Sync.template:type_name -> godwit.v1.Transfer
+	31, // 0: godwit.v1.Sync.template:type_name -> godwit.v1.Transfer
 	7,  // 1: godwit.v1.Sync.filter:type_name -> godwit.v1.SyncFilter
 	1,  // 2: godwit.v1.Sync.compare:type_name -> godwit.v1.Sync.Compare
-	31, // 3: godwit.v1.Sync.if_exists:type_name -> godwit.v1.ExistsPolicy.IfExists
+	32, // 3: godwit.v1.Sync.if_exists:type_name -> godwit.v1.ExistsPolicy.IfExists
 	2,  // 4: godwit.v1.Sync.delete:type_name -> godwit.v1.Sync.Delete
 	3,  // 5: godwit.v1.Sync.links:type_name -> godwit.v1.Sync.Links
-	29, // 6: godwit.v1.Sync.checksums:type_name -> godwit.v1.Sync.ChecksumsEntry
-	32, // 7: godwit.v1.Sync.every:type_name -> google.protobuf.Duration
-	33, // 8: godwit.v1.Sync.webhook:type_name -> godwit.v1.Webhook
-	34, // 9: godwit.v1.Sync.notifications:type_name -> godwit.v1.Notification
-	32, // 10: godwit.v1.Sync.stable_for:type_name -> google.protobuf.Duration
+	30, // 6: godwit.v1.Sync.checksums:type_name -> godwit.v1.Sync.ChecksumsEntry
+	33, // 7: godwit.v1.Sync.every:type_name -> google.protobuf.Duration
+	34, // 8: godwit.v1.Sync.webhook:type_name -> godwit.v1.Webhook
+	35, // 9: godwit.v1.Sync.notifications:type_name -> godwit.v1.Notification
+	33, // 10: godwit.v1.Sync.stable_for:type_name -> google.protobuf.Duration
 	0,  // 11: godwit.v1.Sync.status:type_name -> godwit.v1.Sync.Status
 	8,  // 12: godwit.v1.Sync.counts:type_name -> godwit.v1.SyncCounts
 	9,  // 13: godwit.v1.Sync.progress:type_name -> godwit.v1.SyncProgress
 	10, // 14: godwit.v1.Sync.failures:type_name -> godwit.v1.SyncFailure
-	35, // 15: godwit.v1.Sync.error:type_name -> godwit.v1.Error
-	36, // 16: godwit.v1.Sync.create_time:type_name -> google.protobuf.Timestamp
-	36, // 17: godwit.v1.Sync.run_time:type_name -> google.protobuf.Timestamp
-	36, // 18: godwit.v1.Sync.finish_time:type_name -> google.protobuf.Timestamp
-	36, // 19: godwit.v1.Sync.success_time:type_name -> google.protobuf.Timestamp
-	36, // 20: godwit.v1.Sync.next_run_time:type_name -> google.protobuf.Timestamp
+	36, // 15: godwit.v1.Sync.error:type_name -> godwit.v1.Error
+	37, // 16: godwit.v1.Sync.create_time:type_name -> google.protobuf.Timestamp
+	37, // 17: godwit.v1.Sync.run_time:type_name -> google.protobuf.Timestamp
+	37, // 18: godwit.v1.Sync.finish_time:type_name -> google.protobuf.Timestamp
+	37, // 19: godwit.v1.Sync.success_time:type_name -> google.protobuf.Timestamp
+	37, // 20: godwit.v1.Sync.next_run_time:type_name -> google.protobuf.Timestamp
 	6,  // 21: godwit.v1.Sync.runs:type_name -> godwit.v1.SyncRun
 	0,  // 22: godwit.v1.SyncRun.status:type_name -> godwit.v1.Sync.Status
-	36, // 23: godwit.v1.SyncRun.run_time:type_name -> google.protobuf.Timestamp
-	36, // 24: godwit.v1.SyncRun.finish_time:type_name -> google.protobuf.Timestamp
+	37, // 23: godwit.v1.SyncRun.run_time:type_name -> google.protobuf.Timestamp
+	37, // 24: godwit.v1.SyncRun.finish_time:type_name -> google.protobuf.Timestamp
 	8,  // 25: godwit.v1.SyncRun.counts:type_name -> godwit.v1.SyncCounts
-	35, // 26: godwit.v1.SyncRun.error:type_name -> godwit.v1.Error
-	32, // 27: godwit.v1.SyncFilter.min_age:type_name -> google.protobuf.Duration
-	32, // 28: godwit.v1.SyncFilter.max_age:type_name -> google.protobuf.Duration
-	35, // 29: godwit.v1.SyncFailure.error:type_name -> godwit.v1.Error
+	36, // 26: godwit.v1.SyncRun.error:type_name -> godwit.v1.Error
+	33, // 27: godwit.v1.SyncFilter.min_age:type_name -> google.protobuf.Duration
+	33, // 28: godwit.v1.SyncFilter.max_age:type_name -> google.protobuf.Duration
+	36, // 29: godwit.v1.SyncFailure.error:type_name -> godwit.v1.Error
 	4,  // 30: godwit.v1.SyncEntry.outcome:type_name -> godwit.v1.SyncEntry.Outcome
-	36, // 31: godwit.v1.SyncEntry.mod_time:type_name -> google.protobuf.Timestamp
-	35, // 32: godwit.v1.SyncEntry.error:type_name -> godwit.v1.Error
+	37, // 31: godwit.v1.SyncEntry.mod_time:type_name -> google.protobuf.Timestamp
+	36, // 32: godwit.v1.SyncEntry.error:type_name -> godwit.v1.Error
 	5,  // 33: godwit.v1.CreateSyncRequest.sync:type_name -> godwit.v1.Sync
-	0,  // 34: godwit.v1.ListSyncsRequest.statuses:type_name -> godwit.v1.Sync.Status
-	5,  // 35: godwit.v1.ListSyncsResponse.syncs:type_name -> godwit.v1.Sync
-	5,  // 36: godwit.v1.ExplainSyncResponse.sync:type_name -> godwit.v1.Sync
-	4,  // 37: godwit.v1.ListSyncEntriesRequest.outcomes:type_name -> godwit.v1.SyncEntry.Outcome
-	11, // 38: godwit.v1.ListSyncEntriesResponse.entries:type_name -> godwit.v1.SyncEntry
-	12, // 39: godwit.v1.SyncService.CreateSync:input_type -> godwit.v1.CreateSyncRequest
-	13, // 40: godwit.v1.SyncService.GetSync:input_type -> godwit.v1.GetSyncRequest
-	14, // 41: godwit.v1.SyncService.ListSyncs:input_type -> godwit.v1.ListSyncsRequest
-	16, // 42: godwit.v1.SyncService.RunSync:input_type -> godwit.v1.RunSyncRequest
-	17, // 43: godwit.v1.SyncService.PauseSync:input_type -> godwit.v1.PauseSyncRequest
-	18, // 44: godwit.v1.SyncService.ResumeSync:input_type -> godwit.v1.ResumeSyncRequest
-	19, // 45: godwit.v1.SyncService.CancelSync:input_type -> godwit.v1.CancelSyncRequest
-	20, // 46: godwit.v1.SyncService.ApproveSync:input_type -> godwit.v1.ApproveSyncRequest
-	21, // 47: godwit.v1.SyncService.DeleteSync:input_type -> godwit.v1.DeleteSyncRequest
-	23, // 48: godwit.v1.SyncService.ExplainSync:input_type -> godwit.v1.ExplainSyncRequest
-	25, // 49: godwit.v1.SyncService.WatchSync:input_type -> godwit.v1.WatchSyncRequest
-	26, // 50: godwit.v1.SyncService.ListSyncEntries:input_type -> godwit.v1.ListSyncEntriesRequest
-	28, // 51: godwit.v1.SyncService.VerifySync:input_type -> godwit.v1.VerifySyncRequest
-	5,  // 52: godwit.v1.SyncService.CreateSync:output_type -> godwit.v1.Sync
-	5,  // 53: godwit.v1.SyncService.GetSync:output_type -> godwit.v1.Sync
-	15, // 54: godwit.v1.SyncService.ListSyncs:output_type -> godwit.v1.ListSyncsResponse
-	5,  // 55: godwit.v1.SyncService.RunSync:output_type -> godwit.v1.Sync
-	5,  // 56: godwit.v1.SyncService.PauseSync:output_type -> godwit.v1.Sync
-	5,  // 57: godwit.v1.SyncService.ResumeSync:output_type -> godwit.v1.Sync
-	5,  // 58: godwit.v1.SyncService.CancelSync:output_type -> godwit.v1.Sync
-	5,  // 59: godwit.v1.SyncService.ApproveSync:output_type -> godwit.v1.Sync
-	22, // 60: godwit.v1.SyncService.DeleteSync:output_type -> godwit.v1.DeleteSyncResponse
-	24, // 61: godwit.v1.SyncService.ExplainSync:output_type -> godwit.v1.ExplainSyncResponse
-	5,  // 62: godwit.v1.SyncService.WatchSync:output_type -> godwit.v1.Sync
-	27, // 63: godwit.v1.SyncService.ListSyncEntries:output_type -> godwit.v1.ListSyncEntriesResponse
-	27, // 64: godwit.v1.SyncService.VerifySync:output_type -> godwit.v1.ListSyncEntriesResponse
-	52, // [52:65] is the sub-list for method output_type
-	39, // [39:52] is the sub-list for method input_type
-	39, // [39:39] is the sub-list for extension type_name
-	39, // [39:39] is the sub-list for extension extendee
-	0,  // [0:39] is the sub-list for field type_name
+	17, // 34: godwit.v1.CreateSyncRequest.preview:type_name -> godwit.v1.SyncPreview
+	0,  // 35: godwit.v1.ListSyncsRequest.statuses:type_name -> godwit.v1.Sync.Status
+	5,  // 36: godwit.v1.ListSyncsResponse.syncs:type_name -> godwit.v1.Sync
+	17, // 37: godwit.v1.RunSyncRequest.preview:type_name -> godwit.v1.SyncPreview
+	5,  // 38: godwit.v1.ExplainSyncResponse.sync:type_name -> godwit.v1.Sync
+	4,  // 39: godwit.v1.ListSyncEntriesRequest.outcomes:type_name -> godwit.v1.SyncEntry.Outcome
+	11, // 40: godwit.v1.ListSyncEntriesResponse.entries:type_name -> godwit.v1.SyncEntry
+	12, // 41: godwit.v1.SyncService.CreateSync:input_type -> godwit.v1.CreateSyncRequest
+	13, // 42: godwit.v1.SyncService.GetSync:input_type -> godwit.v1.GetSyncRequest
+	14, // 43: godwit.v1.SyncService.ListSyncs:input_type -> godwit.v1.ListSyncsRequest
+	16, // 44: godwit.v1.SyncService.RunSync:input_type -> godwit.v1.RunSyncRequest
+	18, // 45: godwit.v1.SyncService.PauseSync:input_type -> godwit.v1.PauseSyncRequest
+	19, // 46: godwit.v1.SyncService.ResumeSync:input_type -> godwit.v1.ResumeSyncRequest
+	20, // 47: godwit.v1.SyncService.CancelSync:input_type -> godwit.v1.CancelSyncRequest
+	21, // 48: godwit.v1.SyncService.ApproveSync:input_type -> godwit.v1.ApproveSyncRequest
+	22, // 49: godwit.v1.SyncService.DeleteSync:input_type -> godwit.v1.DeleteSyncRequest
+	24, // 50: godwit.v1.SyncService.ExplainSync:input_type -> godwit.v1.ExplainSyncRequest
+	26, // 51: godwit.v1.SyncService.WatchSync:input_type -> godwit.v1.WatchSyncRequest
+	27, // 52: godwit.v1.SyncService.ListSyncEntries:input_type -> godwit.v1.ListSyncEntriesRequest
+	29, // 53: godwit.v1.SyncService.VerifySync:input_type -> godwit.v1.VerifySyncRequest
+	5,  // 54: godwit.v1.SyncService.CreateSync:output_type -> godwit.v1.Sync
+	5,  // 55: godwit.v1.SyncService.GetSync:output_type -> godwit.v1.Sync
+	15, // 56: godwit.v1.SyncService.ListSyncs:output_type -> godwit.v1.ListSyncsResponse
+	5,  // 57: godwit.v1.SyncService.RunSync:output_type -> godwit.v1.Sync
+	5,  // 58: godwit.v1.SyncService.PauseSync:output_type -> godwit.v1.Sync
+	5,  // 59: godwit.v1.SyncService.ResumeSync:output_type -> godwit.v1.Sync
+	5,  // 60: godwit.v1.SyncService.CancelSync:output_type -> godwit.v1.Sync
+	5,  // 61: godwit.v1.SyncService.ApproveSync:output_type -> godwit.v1.Sync
+	23, // 62: godwit.v1.SyncService.DeleteSync:output_type -> godwit.v1.DeleteSyncResponse
+	25, // 63: godwit.v1.SyncService.ExplainSync:output_type -> godwit.v1.ExplainSyncResponse
+	5,  // 64: godwit.v1.SyncService.WatchSync:output_type -> godwit.v1.Sync
+	28, // 65: godwit.v1.SyncService.ListSyncEntries:output_type -> godwit.v1.ListSyncEntriesResponse
+	28, // 66: godwit.v1.SyncService.VerifySync:output_type -> godwit.v1.ListSyncEntriesResponse
+	54, // [54:67] is the sub-list for method output_type
+	41, // [41:54] is the sub-list for method input_type
+	41, // [41:41] is the sub-list for extension type_name
+	41, // [41:41] is the sub-list for extension extendee
+	0,  // [0:41] is the sub-list for field type_name
 }
 
 func init() { file_godwit_v1_sync_proto_init() }
@@ -2954,7 +3048,7 @@ func file_godwit_v1_sync_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_godwit_v1_sync_proto_rawDesc), len(file_godwit_v1_sync_proto_rawDesc)),
 			NumEnums:      5,
-			NumMessages:   25,
+			NumMessages:   26,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -1,4 +1,4 @@
-// The dry run of settings that are not stored yet, and its result.
+// A dry run, also of settings that are not stored yet, and its result.
 
 import { Failure, call } from '../lib/api.js';
 import { h } from '../lib/dom.js';
@@ -13,28 +13,37 @@ const conclusive = ['COMPLETED', 'INCOMPLETE', 'NEEDS_APPROVAL'];
 // The server keeps the report of a dry run for an hour. An aborted dry run is removed at once.
 export async function dryRun(settings, signal) {
   const name = randomName('sync');
-  let sync = await call('SyncService/CreateSync', { sync: { ...settings, name, dryRun: true }, replace: true, run: true });
+  const sync = await call('SyncService/CreateSync', { sync: { ...settings, name, dryRun: true }, replace: true, run: true });
   try {
-    for await (const update of stream('SyncService/WatchSync', { name, run: sync.run }, signal)) {
-      sync = update;
-      if (sync.error) throw new Failure(400, sync.error);
-    }
-    if (!conclusive.includes(sync.status)) throw new Failure(409, { message: 'The dry run was stopped before its end.' });
+    return { settings, ...await resultOf(sync, signal) };
   } catch (error) {
     call('SyncService/DeleteSync', { name }).catch(() => {}); // it expires otherwise
     throw error;
   }
+}
+
+// resultOf waits for a dry run that has started. A request that has its id as preview is bound to it.
+export async function resultOf(started, signal) {
+  const id = { name: started.name, run: started.run };
+  let sync = started;
+  for await (const update of stream('SyncService/WatchSync', id, signal)) {
+    sync = update;
+    if (sync.error) throw new Failure(400, sync.error);
+  }
+  if (!conclusive.includes(sync.status)) throw new Failure(409, { message: 'The dry run was stopped before its end.' });
   const groups = groupsOf(sync).filter(({ n }) => n > 0);
   for (const group of groups) group.list = await readFiles(sync, sync, group.outcome, null, signal);
-  return { settings, sync, groups };
+  return { id, sync, groups };
 }
 
 // A group with loss destroys data at the destination.
-const groupsOf = ({ counts, pendingDeletions }) => [
+const groupsOf = ({ counts, pendingDeletions, removeSource }) => [
   { outcome: 'DELETED', n: Math.max(counts.deleted, pendingDeletions), text: 'would be deleted', loss: 'delete' },
   { outcome: 'CHANGED', n: counts.changed, text: 'would be replaced', loss: 'replace' },
+  { outcome: 'REPAIRED', n: counts.repaired, text: 'would be restored from the source', loss: 'restore' },
   { outcome: 'FAILED', n: counts.failed, text: 'would fail' },
   { outcome: 'NEW', n: counts.new, text: 'would be added' },
+  { outcome: 'ADOPTED', n: removeSource ? counts.adopted : 0, text: 'would only be removed from the source' },
   { outcome: 'SKIPPED', n: counts.skipped, text: 'would be skipped' },
 ];
 
@@ -42,6 +51,12 @@ const losses = ({ groups }) => groups.filter(({ loss }) => loss);
 
 // lossText is "delete 2 files and replace 1 file", or empty.
 export const lossText = (preview) => losses(preview).map(({ loss, n }) => `${loss} ${count(n, 'file')}`).join(' and ');
+
+// dryRunLoss is like lossText, and includes the source.
+export function dryRunLoss(preview) {
+  const { removed } = preview.sync.counts;
+  return [lossText(preview), removed > 0 && `remove ${count(removed, 'file')} from the source`].filter(Boolean).join(' and ');
+}
 
 export function sameLosses(a, b) {
   const key = (preview) => JSON.stringify(losses(preview).map(({ loss, n, list }) => [loss, n, list.files.map((file) => file.path)]));

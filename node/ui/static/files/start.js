@@ -109,7 +109,7 @@ async function start(page, { name, schedule, cron }, signal) {
   await confirmPreview(page, signal);
   const sync = { ...page.preview.settings, name: name ?? page.job.name, cron: cron && inZone(cron.trim(), timeZone) };
   if (schedule && !cron) sync.every = schedule;
-  const created = await call(create, { sync, run: true }, signal);
+  const created = await call(create, { sync, run: true, preview: page.preview.id }, signal);
   page.preview = undefined;
   source.selected.clear();
   location.replace(address('syncs', sync.name));
@@ -137,7 +137,8 @@ async function clearFinished({ configuredBy, createTime }) {
 }
 
 // confirmPreview repeats the dry run, and fails if other files would be replaced or deleted now. It
-// then accepts the new result for a while, or a sync of a busy folder could never start.
+// then accepts the new result for a while, or a sync of a busy folder could never start. This only saves
+// the user an incomplete run: the server binds the run to the result that is shown.
 async function confirmPreview(page, signal) {
   const seen = page.preview;
   if (Date.now() < seen.acceptedUntil || (seen.settings.ifExists !== 'OVERWRITE' && !seen.settings.delete)) return;

@@ -6,7 +6,7 @@ import { h, render } from './dom.js';
 // ask opens a dialog and resolves to the values of its fields, or to null if the user dismisses it.
 // A required dialog cannot be dismissed. submit, if given, receives the values first; if it throws
 // a Failure, the dialog shows the message and stays open. fields may be a function of the values so far.
-export function ask({ title, text, problem, action, danger, required, fields = [], submit }) {
+export function ask({ title, text, content, problem, action, danger, required, fields = [], submit }) {
   const dialog = document.createElement('dialog');
   dialog.setAttribute('aria-labelledby', 'question');
   document.body.append(dialog);
@@ -45,6 +45,7 @@ export function ask({ title, text, problem, action, danger, required, fields = [
     const draw = () => render(dialog, [h('form', { onsubmit, oninput },
       h('h2', { id: 'question' }, title),
       text && h('p', {}, text),
+      content && h('div', { key: 'content' }, content),
       currentFields().map(field),
       message && h('p', { key: 'problem', class: 'bad', role: 'alert' }, message),
       h('p', { class: 'buttons' },

@@ -3,7 +3,9 @@
 import { listAll } from '../lib/api.js';
 import { h } from '../lib/dom.js';
 import { bytes, capitalized, count, tally } from '../lib/format.js';
+import { may } from '../lib/session.js';
 import { actionButton, badge, bar } from '../lib/widgets.js';
+import { runPreviewed } from './run.js';
 
 const tones = { RUNNING: 'running', PAUSED: 'paused', NEEDS_APPROVAL: 'attention', COMPLETED: 'completed', INCOMPLETE: 'failed', FAILED: 'failed' };
 
@@ -48,9 +50,33 @@ export const syncButton = (page, sync, text, verb, options = {}) => actionButton
   text, subject: sync.name, method: `SyncService/${verb}Sync`, ...options, request: { name: sync.name, ...options.request },
 });
 
+const mayDestroy = (sync) => !sync.onlyDryRuns
+  && (sync.removeSource || Boolean(sync.archiveDir) || ['OWN', 'ALL'].includes(sync.delete) || !['FAIL', 'SKIP'].includes(sync.ifExists));
+
+// runButton requests a run, which also resumes a paused one.
+function runButton(page, sync, text) {
+  if (!mayDestroy(sync)) return syncButton(page, sync, text, text);
+  const label = `${text} ${sync.name}`;
+  const onclick = async () => {
+    if (page.previewing) return;
+    page.previewing = true;
+    try {
+      await page.attempt(label, () => runPreviewed(page, sync, text));
+    } catch (error) {
+      if (!page.closed.aborted) throw error;
+    } finally {
+      page.previewing = false;
+    }
+  };
+  return may('SyncService/RunSync') && h('button', { key: text, 'aria-label': label, onclick }, text);
+}
+
+const scheduleWarning = { text: 'Scheduled runs replace, delete or remove files as the settings say, without a dry run. An overdue run starts at once.' };
+
 // mainButton offers the most likely action.
 export function mainButton(page, sync) {
   if (finishedOnce(sync)) return null;
-  if (sync.paused || sync.status === 'PAUSED') return syncButton(page, sync, 'Resume', 'Resume');
-  return active(sync) ? syncButton(page, sync, 'Pause', 'Pause') : syncButton(page, sync, 'Run', 'Run');
+  if (sync.status === 'PAUSED') return runButton(page, sync, 'Resume');
+  if (sync.paused) return syncButton(page, sync, 'Resume', 'Resume', { confirm: mayDestroy(sync) && (sync.every || sync.cron) && scheduleWarning });
+  return active(sync) ? syncButton(page, sync, 'Pause', 'Pause') : runButton(page, sync, 'Run');
 }

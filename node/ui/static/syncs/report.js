@@ -75,7 +75,7 @@ export function approval(page) {
   return h('section', { key: 'approval', class: 'approval' },
     h('h2', {}, `${files} would be deleted`),
     fileList(sync, 'Files that would be deleted', deletions),
-    h('p', { class: 'buttons' }, deletions && syncButton(page, sync, 'Approve deletions', 'Approve', { request: { run: sync.run }, confirm })),
+    h('p', { class: 'buttons' }, deletions && syncButton(page, sync, 'Approve deletions', 'Approve', { request: { run: sync.run, onlyDeletions: true }, confirm })),
     h('small', {}, 'Nothing is deleted without approval. A new run replaces this list.'));
 }
 

@@ -5,15 +5,15 @@ import { ask } from '../lib/dialog.js';
 import { h } from '../lib/dom.js';
 import { bytes, count } from '../lib/format.js';
 import { may } from '../lib/session.js';
-import { done, ended, name } from './describe.js';
+import { done, ended, lossOf, name } from './describe.js';
 
 // fits reports whether an action applies to a transfer. Actions that cannot be undone have a
-// warning, and confirm is the text of the button below it.
+// warning, and confirm is the text of the button below it. Those with runs let a transfer proceed.
 const actions = {
-  Start: { fits: (t) => t.status === 'IDLE' },
+  Start: { fits: (t) => t.status === 'IDLE', runs: true },
   Pause: { fits: (t) => t.status === 'RUNNING' || t.status === 'QUEUED' },
-  Resume: { fits: (t) => t.status === 'PAUSED' },
-  Retry: { fits: (t) => t.status === 'FAILED' },
+  Resume: { fits: (t) => t.status === 'PAUSED', runs: true },
+  Retry: { fits: (t) => t.status === 'FAILED', runs: true },
   Acknowledge: { fits: (t) => t.status === 'FAILED' && !t.acknowledgeTime },
   Cancel: {
     fits: (t) => !ended(t), fields: [{ name: 'reason', label: 'Reason (optional)', maxlength: 200 }], confirm: 'Cancel permanently',
@@ -33,13 +33,21 @@ export function buttons(page, transfers, { names = Object.keys(actions), filter 
 
 const bulk = (request) => call('TransferService/BulkTransfers', request);
 
+// lossesView lists what transfers replace or remove. Those of a filter are not known.
+function lossesView(transfers) {
+  if (!transfers) return h('p', {}, 'Transfers that overwrite or move files will replace their destinations or remove their sources.');
+  const harmful = transfers.filter(lossOf);
+  return harmful.length > 0 && h('ul', { class: 'reasons' }, harmful.map((t) => h('li', {}, h('bdi', {}, `${name(t)} ${lossOf(t)}.`))));
+}
+
 async function act(page, action, transfers, filter) {
-  const { warning, fields, confirm } = actions[action];
+  const { warning, fields, confirm, runs } = actions[action];
   const request = { action: action.toUpperCase(), ...(filter ? { filter } : { ids: transfers.map((t) => t.id) }) };
   const matched = filter ? (await bulk({ ...request, dryRun: true })).matched : transfers.length;
   const subject = transfers?.length === 1 ? name(transfers[0]) : count(matched, 'transfer');
-  const values = filter || confirm
-    ? await ask({ title: `${action} ${subject}?`, text: warning?.(transfers), fields, action: confirm ?? action, danger: confirm !== undefined }) : {};
+  const losses = runs && lossesView(transfers);
+  const values = filter || confirm || losses
+    ? await ask({ title: `${action} ${subject}?`, text: warning?.(transfers), content: losses, fields, action: confirm ?? action, danger: Boolean(confirm || losses) }) : {};
   if (!values) return;
   const { changed, refused } = await bulk({ ...request, ...values });
   const problems = new Set(Object.values(refused).map((error) => error.message));

@@ -48,3 +48,9 @@ export function timeLeft(t, bytesPerSecond) {
   const seconds = (total(t) - done(t)) / bytesPerSecond;
   return bytesPerSecond >= 1 && seconds <= 1e6 ? duration(seconds) : '';
 }
+
+// lossOf says what a transfer destroys when it completes, and is empty if that is nothing.
+export const lossOf = (t) => [
+  t.ifExists === 'OVERWRITE' && `replaces ${destination(t)}, whatever it holds now`,
+  t.removeSource && `removes ${t.source?.url}`,
+].filter(Boolean).join(', and ');

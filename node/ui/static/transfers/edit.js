@@ -4,7 +4,7 @@ import { call } from '../lib/api.js';
 import { ask } from '../lib/dialog.js';
 import { h } from '../lib/dom.js';
 import { may } from '../lib/session.js';
-import { name, needsAttention } from './describe.js';
+import { lossOf, name, needsAttention } from './describe.js';
 import { formatRate, headersField, parseHeaders, parseRate, priorityField, rateField } from './options.js';
 
 const update = 'TransferService/UpdateTransfer';
@@ -24,13 +24,14 @@ export function editButton(page, t) {
 async function edit(page, t, label) {
   const stopped = t.status !== 'RUNNING' && t.status !== 'QUEUED';
   const continuation = continuations[t.status];
+  const loss = lossOf(t);
   const values = await ask({
     title: label, action: 'Save', text: !stopped && 'To change the URL or the headers, pause the transfer first.',
     fields: [
       ...(stopped ? requestFields(t) : []),
       { ...rateField, value: formatRate(t.limitRate), ...(t.limitRateSchedule && { placeholder: t.limitRateSchedule, hint: 'A rate replaces the schedule; 0 means no limit.' }) },
       { ...priorityField, value: t.priority },
-      ...(continuation ? [{ name: 'proceed', label: continuation.label, type: 'checkbox', checked: t.status === 'FAILED' || needsAttention(t) }] : []),
+      ...(continuation ? [{ name: 'proceed', label: continuation.label, type: 'checkbox', hint: loss && `The transfer ${loss}.`, checked: !loss && (t.status === 'FAILED' || needsAttention(t)) }] : []),
     ],
     submit: (entered) => call(update, changes(t, entered)),
   });

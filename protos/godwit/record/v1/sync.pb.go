@@ -65,7 +65,9 @@ type Sync struct {
 	// The folders of a move are known not to be one under different names.
 	Apart bool `protobuf:"varint,34,opt,name=apart,proto3" json:"apart,omitempty"`
 	// Set for every move. Earlier versions omit it, so that any of their events may be open.
-	OpenEvents    *SyncOpenEvents `protobuf:"bytes,45,opt,name=open_events,json=openEvents,proto3" json:"open_events,omitempty"`
+	OpenEvents *SyncOpenEvents `protobuf:"bytes,45,opt,name=open_events,json=openEvents,proto3" json:"open_events,omitempty"`
+	// The preview that the queued run is bound to.
+	QueuedBinding *SyncBinding `protobuf:"bytes,50,opt,name=queued_binding,json=queuedBinding,proto3" json:"queued_binding,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -278,6 +280,13 @@ func (x *Sync) GetApart() bool {
 func (x *Sync) GetOpenEvents() *SyncOpenEvents {
 	if x != nil {
 		return x.OpenEvents
+	}
+	return nil
+}
+
+func (x *Sync) GetQueuedBinding() *SyncBinding {
+	if x != nil {
+		return x.QueuedBinding
 	}
 	return nil
 }
@@ -874,8 +883,9 @@ type SyncRun struct {
 	// The last path of the next such event, while it is being created.
 	EarlyThrough []byte `protobuf:"bytes,47,opt,name=early_through,json=earlyThrough,proto3" json:"early_through,omitempty"`
 	// The whole folders that a move has renamed, and the paths of those that it may be renaming.
-	RenamedFolders int64    `protobuf:"varint,50,opt,name=renamed_folders,json=renamedFolders,proto3" json:"renamed_folders,omitempty"`
-	Renaming       [][]byte `protobuf:"bytes,51,rep,name=renaming,proto3" json:"renaming,omitempty"`
+	RenamedFolders int64        `protobuf:"varint,50,opt,name=renamed_folders,json=renamedFolders,proto3" json:"renamed_folders,omitempty"`
+	Renaming       [][]byte     `protobuf:"bytes,51,rep,name=renaming,proto3" json:"renaming,omitempty"`
+	Binding        *SyncBinding `protobuf:"bytes,60,opt,name=binding,proto3" json:"binding,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1130,6 +1140,13 @@ func (x *SyncRun) GetRenamedFolders() int64 {
 func (x *SyncRun) GetRenaming() [][]byte {
 	if x != nil {
 		return x.Renaming
+	}
+	return nil
+}
+
+func (x *SyncRun) GetBinding() *SyncBinding {
+	if x != nil {
+		return x.Binding
 	}
 	return nil
 }
@@ -1392,8 +1409,10 @@ type SyncSpec struct {
 	StableForNs      int64                  `protobuf:"varint,36,opt,name=stable_for_ns,json=stableForNs,proto3" json:"stable_for_ns,omitempty"`
 	RemoveSourceDirs bool                   `protobuf:"varint,37,opt,name=remove_source_dirs,json=removeSourceDirs,proto3" json:"remove_source_dirs,omitempty"`
 	Outbox           bool                   `protobuf:"varint,45,opt,name=outbox,proto3" json:"outbox,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// In the settings of a batch, the preview that its run is bound to.
+	Binding       *SyncBinding `protobuf:"bytes,50,opt,name=binding,proto3" json:"binding,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SyncSpec) Reset() {
@@ -1692,6 +1711,13 @@ func (x *SyncSpec) GetOutbox() bool {
 	return false
 }
 
+func (x *SyncSpec) GetBinding() *SyncBinding {
+	if x != nil {
+		return x.Binding
+	}
+	return nil
+}
+
 // SyncCall is the request that creates a sync, starts a run or approves its deletions.
 type SyncCall struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1707,7 +1733,11 @@ type SyncCall struct {
 	// The name of the authenticated caller.
 	Caller string `protobuf:"bytes,10,opt,name=caller,proto3" json:"caller,omitempty"`
 	// The only paths that the run covers.
-	Files         []string `protobuf:"bytes,11,rep,name=files,proto3" json:"files,omitempty"`
+	Files []string `protobuf:"bytes,11,rep,name=files,proto3" json:"files,omitempty"`
+	// The preview that the requested run is bound to.
+	Binding *SyncBinding `protobuf:"bytes,20,opt,name=binding,proto3" json:"binding,omitempty"`
+	// No run follows the approved deletions.
+	OnlyDeletions bool `protobuf:"varint,21,opt,name=only_deletions,json=onlyDeletions,proto3" json:"only_deletions,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1798,11 +1828,87 @@ func (x *SyncCall) GetFiles() []string {
 	return nil
 }
 
+func (x *SyncCall) GetBinding() *SyncBinding {
+	if x != nil {
+		return x.Binding
+	}
+	return nil
+}
+
+func (x *SyncCall) GetOnlyDeletions() bool {
+	if x != nil {
+		return x.OnlyDeletions
+	}
+	return false
+}
+
+// SyncBinding has the entries of the preview that a run is bound to.
+type SyncBinding struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Table []*PageRef             `protobuf:"bytes,1,rep,name=table,proto3" json:"table,omitempty"`
+	// The sync whose preview has the pages; unset once the run has its own copy.
+	Sync          string                 `protobuf:"bytes,2,opt,name=sync,proto3" json:"sync,omitempty"`
+	SyncCreated   *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=sync_created,json=syncCreated,proto3" json:"sync_created,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SyncBinding) Reset() {
+	*x = SyncBinding{}
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SyncBinding) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SyncBinding) ProtoMessage() {}
+
+func (x *SyncBinding) ProtoReflect() protoreflect.Message {
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SyncBinding.ProtoReflect.Descriptor instead.
+func (*SyncBinding) Descriptor() ([]byte, []int) {
+	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *SyncBinding) GetTable() []*PageRef {
+	if x != nil {
+		return x.Table
+	}
+	return nil
+}
+
+func (x *SyncBinding) GetSync() string {
+	if x != nil {
+		return x.Sync
+	}
+	return ""
+}
+
+func (x *SyncBinding) GetSyncCreated() *timestamppb.Timestamp {
+	if x != nil {
+		return x.SyncCreated
+	}
+	return nil
+}
+
 var File_godwit_record_v1_sync_proto protoreflect.FileDescriptor
 
 const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\n" +
-	"\x1bgodwit/record/v1/sync.proto\x12\x10godwit.record.v1\x1a\x1bgodwit/record/v1/page.proto\x1a\x1dgodwit/record/v1/record.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x9f\b\n" +
+	"\x1bgodwit/record/v1/sync.proto\x12\x10godwit.record.v1\x1a\x1bgodwit/record/v1/page.proto\x1a\x1dgodwit/record/v1/record.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xe5\b\n" +
 	"\x04Sync\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06sealed\x18\x02 \x01(\fR\x06sealed\x124\n" +
@@ -1835,7 +1941,8 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\fqueued_scope\x18! \x01(\v2\x1b.godwit.record.v1.SyncScopeR\vqueuedScope\x12\x14\n" +
 	"\x05apart\x18\" \x01(\bR\x05apart\x12A\n" +
 	"\vopen_events\x18- \x01(\v2 .godwit.record.v1.SyncOpenEventsR\n" +
-	"openEvents\"K\n" +
+	"openEvents\x12D\n" +
+	"\x0equeued_binding\x182 \x01(\v2\x1d.godwit.record.v1.SyncBindingR\rqueuedBinding\"K\n" +
 	"\x0eSyncOpenEvents\x129\n" +
 	"\x06series\x18\x01 \x03(\v2!.godwit.record.v1.SyncEventSeriesR\x06series\";\n" +
 	"\x0fSyncEventSeries\x12\x14\n" +
@@ -1881,7 +1988,7 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\tSyncBatch\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04page\x18\x02 \x01(\x03R\x04page\x121\n" +
-	"\x06result\x18\x03 \x01(\v2\x19.godwit.record.v1.PageRefR\x06result\"\xac\t\n" +
+	"\x06result\x18\x03 \x01(\v2\x19.godwit.record.v1.PageRefR\x06result\"\xe5\t\n" +
 	"\aSyncRun\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x03R\x06number\x12\x17\n" +
 	"\adry_run\x18\x02 \x01(\bR\x06dryRun\x12\x16\n" +
@@ -1919,7 +2026,8 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"earlyAfter\x12#\n" +
 	"\rearly_through\x18/ \x01(\fR\fearlyThrough\x12'\n" +
 	"\x0frenamed_folders\x182 \x01(\x03R\x0erenamedFolders\x12\x1a\n" +
-	"\brenaming\x183 \x03(\fR\brenaming\"\xb0\x04\n" +
+	"\brenaming\x183 \x03(\fR\brenaming\x127\n" +
+	"\abinding\x18< \x01(\v2\x1d.godwit.record.v1.SyncBindingR\abinding\"\xb0\x04\n" +
 	"\n" +
 	"SyncCursor\x12\x14\n" +
 	"\x05after\x18\x01 \x01(\fR\x05after\x12\x14\n" +
@@ -1942,7 +2050,7 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\aSyncGap\x12\x16\n" +
 	"\x06folder\x18\x01 \x01(\fR\x06folder\x12%\n" +
 	"\x0eat_destination\x18\x02 \x01(\bR\ratDestination\x12-\n" +
-	"\x05error\x18\x03 \x01(\v2\x17.godwit.record.v1.ErrorR\x05error\"\x9f\v\n" +
+	"\x05error\x18\x03 \x01(\v2\x17.godwit.record.v1.ErrorR\x05error\"\xd8\v\n" +
 	"\bSyncSpec\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x122\n" +
 	"\btemplate\x18\x02 \x01(\v2\x16.godwit.record.v1.SpecR\btemplate\x12A\n" +
@@ -1988,12 +2096,13 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"archiveDir\x12\"\n" +
 	"\rstable_for_ns\x18$ \x01(\x03R\vstableForNs\x12,\n" +
 	"\x12remove_source_dirs\x18% \x01(\bR\x10removeSourceDirs\x12\x16\n" +
-	"\x06outbox\x18- \x01(\bR\x06outbox\x1a<\n" +
+	"\x06outbox\x18- \x01(\bR\x06outbox\x127\n" +
+	"\abinding\x182 \x01(\v2\x1d.godwit.record.v1.SyncBindingR\abinding\x1a<\n" +
 	"\x0eChecksumsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\x13\n" +
 	"\x11_max_delete_filesB\x15\n" +
-	"\x13_max_delete_percent\"\xf8\x01\n" +
+	"\x13_max_delete_percent\"\xd8\x02\n" +
 	"\bSyncCall\x12\x16\n" +
 	"\x06sealed\x18\x01 \x01(\fR\x06sealed\x12\x18\n" +
 	"\areplace\x18\x02 \x01(\bR\areplace\x12\x10\n" +
@@ -2003,7 +2112,13 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\btakeover\x18\x06 \x01(\v2\".godwit.record.v1.SyncSourceChangeR\btakeover\x12\x16\n" +
 	"\x06caller\x18\n" +
 	" \x01(\tR\x06caller\x12\x14\n" +
-	"\x05files\x18\v \x03(\tR\x05filesB)Z'godwit/protos/godwit/record/v1;recordv1b\x06proto3"
+	"\x05files\x18\v \x03(\tR\x05files\x127\n" +
+	"\abinding\x18\x14 \x01(\v2\x1d.godwit.record.v1.SyncBindingR\abinding\x12%\n" +
+	"\x0eonly_deletions\x18\x15 \x01(\bR\ronlyDeletions\"\x91\x01\n" +
+	"\vSyncBinding\x12/\n" +
+	"\x05table\x18\x01 \x03(\v2\x19.godwit.record.v1.PageRefR\x05table\x12\x12\n" +
+	"\x04sync\x18\x02 \x01(\tR\x04sync\x12=\n" +
+	"\fsync_created\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\vsyncCreatedB)Z'godwit/protos/godwit/record/v1;recordv1b\x06proto3"
 
 var (
 	file_godwit_record_v1_sync_proto_rawDescOnce sync.Once
@@ -2017,7 +2132,7 @@ func file_godwit_record_v1_sync_proto_rawDescGZIP() []byte {
 	return file_godwit_record_v1_sync_proto_rawDescData
 }
 
-var file_godwit_record_v1_sync_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
+var file_godwit_record_v1_sync_proto_msgTypes = make([]protoimpl.MessageInfo, 15)
 var file_godwit_record_v1_sync_proto_goTypes = []any{
 	(*Sync)(nil),                  // 0: godwit.record.v1.Sync
 	(*SyncOpenEvents)(nil),        // 1: godwit.record.v1.SyncOpenEvents
@@ -2032,59 +2147,66 @@ var file_godwit_record_v1_sync_proto_goTypes = []any{
 	(*SyncGap)(nil),               // 10: godwit.record.v1.SyncGap
 	(*SyncSpec)(nil),              // 11: godwit.record.v1.SyncSpec
 	(*SyncCall)(nil),              // 12: godwit.record.v1.SyncCall
-	nil,                           // 13: godwit.record.v1.SyncSpec.ChecksumsEntry
-	(*timestamppb.Timestamp)(nil), // 14: google.protobuf.Timestamp
-	(*PageRef)(nil),               // 15: godwit.record.v1.PageRef
-	(*Counts)(nil),                // 16: godwit.record.v1.Counts
-	(*Error)(nil),                 // 17: godwit.record.v1.Error
-	(*Spec)(nil),                  // 18: godwit.record.v1.Spec
-	(*Secret)(nil),                // 19: godwit.record.v1.Secret
-	(*TaskSpec)(nil),              // 20: godwit.record.v1.TaskSpec
-	(*Notification)(nil),          // 21: godwit.record.v1.Notification
+	(*SyncBinding)(nil),           // 13: godwit.record.v1.SyncBinding
+	nil,                           // 14: godwit.record.v1.SyncSpec.ChecksumsEntry
+	(*timestamppb.Timestamp)(nil), // 15: google.protobuf.Timestamp
+	(*PageRef)(nil),               // 16: godwit.record.v1.PageRef
+	(*Counts)(nil),                // 17: godwit.record.v1.Counts
+	(*Error)(nil),                 // 18: godwit.record.v1.Error
+	(*Spec)(nil),                  // 19: godwit.record.v1.Spec
+	(*Secret)(nil),                // 20: godwit.record.v1.Secret
+	(*TaskSpec)(nil),              // 21: godwit.record.v1.TaskSpec
+	(*Notification)(nil),          // 22: godwit.record.v1.Notification
 }
 var file_godwit_record_v1_sync_proto_depIdxs = []int32{
-	14, // 0: godwit.record.v1.Sync.created:type_name -> google.protobuf.Timestamp
-	14, // 1: godwit.record.v1.Sync.updated:type_name -> google.protobuf.Timestamp
+	15, // 0: godwit.record.v1.Sync.created:type_name -> google.protobuf.Timestamp
+	15, // 1: godwit.record.v1.Sync.updated:type_name -> google.protobuf.Timestamp
 	8,  // 2: godwit.record.v1.Sync.runs:type_name -> godwit.record.v1.SyncRun
-	15, // 3: godwit.record.v1.Sync.index:type_name -> godwit.record.v1.PageRef
-	14, // 4: godwit.record.v1.Sync.last_success:type_name -> google.protobuf.Timestamp
-	14, // 5: godwit.record.v1.Sync.next_run:type_name -> google.protobuf.Timestamp
+	16, // 3: godwit.record.v1.Sync.index:type_name -> godwit.record.v1.PageRef
+	15, // 4: godwit.record.v1.Sync.last_success:type_name -> google.protobuf.Timestamp
+	15, // 5: godwit.record.v1.Sync.next_run:type_name -> google.protobuf.Timestamp
 	6,  // 6: godwit.record.v1.Sync.work:type_name -> godwit.record.v1.SyncWork
 	5,  // 7: godwit.record.v1.Sync.preview:type_name -> godwit.record.v1.SyncPreview
 	4,  // 8: godwit.record.v1.Sync.source_change:type_name -> godwit.record.v1.SyncSourceChange
 	3,  // 9: godwit.record.v1.Sync.queued_scope:type_name -> godwit.record.v1.SyncScope
 	1,  // 10: godwit.record.v1.Sync.open_events:type_name -> godwit.record.v1.SyncOpenEvents
-	2,  // 11: godwit.record.v1.SyncOpenEvents.series:type_name -> godwit.record.v1.SyncEventSeries
-	15, // 12: godwit.record.v1.SyncSourceChange.index:type_name -> godwit.record.v1.PageRef
-	14, // 13: godwit.record.v1.SyncSourceChange.predecessor_created:type_name -> google.protobuf.Timestamp
-	8,  // 14: godwit.record.v1.SyncPreview.run:type_name -> godwit.record.v1.SyncRun
-	4,  // 15: godwit.record.v1.SyncPreview.source_change:type_name -> godwit.record.v1.SyncSourceChange
-	7,  // 16: godwit.record.v1.SyncWork.open:type_name -> godwit.record.v1.SyncBatch
-	15, // 17: godwit.record.v1.SyncWork.done:type_name -> godwit.record.v1.PageRef
-	15, // 18: godwit.record.v1.SyncBatch.result:type_name -> godwit.record.v1.PageRef
-	14, // 19: godwit.record.v1.SyncRun.started:type_name -> google.protobuf.Timestamp
-	14, // 20: godwit.record.v1.SyncRun.finished:type_name -> google.protobuf.Timestamp
-	9,  // 21: godwit.record.v1.SyncRun.cursor:type_name -> godwit.record.v1.SyncCursor
-	16, // 22: godwit.record.v1.SyncRun.counts:type_name -> godwit.record.v1.Counts
-	10, // 23: godwit.record.v1.SyncRun.gaps:type_name -> godwit.record.v1.SyncGap
-	17, // 24: godwit.record.v1.SyncRun.error:type_name -> godwit.record.v1.Error
-	15, // 25: godwit.record.v1.SyncRun.table:type_name -> godwit.record.v1.PageRef
-	8,  // 26: godwit.record.v1.SyncRun.earlier:type_name -> godwit.record.v1.SyncRun
-	14, // 27: godwit.record.v1.SyncRun.approved:type_name -> google.protobuf.Timestamp
-	3,  // 28: godwit.record.v1.SyncRun.scope:type_name -> godwit.record.v1.SyncScope
-	14, // 29: godwit.record.v1.SyncRun.stable_at:type_name -> google.protobuf.Timestamp
-	17, // 30: godwit.record.v1.SyncGap.error:type_name -> godwit.record.v1.Error
-	18, // 31: godwit.record.v1.SyncSpec.template:type_name -> godwit.record.v1.Spec
-	19, // 32: godwit.record.v1.SyncSpec.template_secret:type_name -> godwit.record.v1.Secret
-	13, // 33: godwit.record.v1.SyncSpec.checksums:type_name -> godwit.record.v1.SyncSpec.ChecksumsEntry
-	20, // 34: godwit.record.v1.SyncSpec.task:type_name -> godwit.record.v1.TaskSpec
-	21, // 35: godwit.record.v1.SyncSpec.notifications:type_name -> godwit.record.v1.Notification
-	4,  // 36: godwit.record.v1.SyncCall.takeover:type_name -> godwit.record.v1.SyncSourceChange
-	37, // [37:37] is the sub-list for method output_type
-	37, // [37:37] is the sub-list for method input_type
-	37, // [37:37] is the sub-list for extension type_name
-	37, // [37:37] is the sub-list for extension extendee
-	0,  // [0:37] is the sub-list for field type_name
+	13, // 11: godwit.record.v1.Sync.queued_binding:type_name -> godwit.record.v1.SyncBinding
+	2,  // 12: godwit.record.v1.SyncOpenEvents.series:type_name -> godwit.record.v1.SyncEventSeries
+	16, // 13: godwit.record.v1.SyncSourceChange.index:type_name -> godwit.record.v1.PageRef
+	15, // 14: godwit.record.v1.SyncSourceChange.predecessor_created:type_name -> google.protobuf.Timestamp
+	8,  // 15: godwit.record.v1.SyncPreview.run:type_name -> godwit.record.v1.SyncRun
+	4,  // 16: godwit.record.v1.SyncPreview.source_change:type_name -> godwit.record.v1.SyncSourceChange
+	7,  // 17: godwit.record.v1.SyncWork.open:type_name -> godwit.record.v1.SyncBatch
+	16, // 18: godwit.record.v1.SyncWork.done:type_name -> godwit.record.v1.PageRef
+	16, // 19: godwit.record.v1.SyncBatch.result:type_name -> godwit.record.v1.PageRef
+	15, // 20: godwit.record.v1.SyncRun.started:type_name -> google.protobuf.Timestamp
+	15, // 21: godwit.record.v1.SyncRun.finished:type_name -> google.protobuf.Timestamp
+	9,  // 22: godwit.record.v1.SyncRun.cursor:type_name -> godwit.record.v1.SyncCursor
+	17, // 23: godwit.record.v1.SyncRun.counts:type_name -> godwit.record.v1.Counts
+	10, // 24: godwit.record.v1.SyncRun.gaps:type_name -> godwit.record.v1.SyncGap
+	18, // 25: godwit.record.v1.SyncRun.error:type_name -> godwit.record.v1.Error
+	16, // 26: godwit.record.v1.SyncRun.table:type_name -> godwit.record.v1.PageRef
+	8,  // 27: godwit.record.v1.SyncRun.earlier:type_name -> godwit.record.v1.SyncRun
+	15, // 28: godwit.record.v1.SyncRun.approved:type_name -> google.protobuf.Timestamp
+	3,  // 29: godwit.record.v1.SyncRun.scope:type_name -> godwit.record.v1.SyncScope
+	15, // 30: godwit.record.v1.SyncRun.stable_at:type_name -> google.protobuf.Timestamp
+	13, // 31: godwit.record.v1.SyncRun.binding:type_name -> godwit.record.v1.SyncBinding
+	18, // 32: godwit.record.v1.SyncGap.error:type_name -> godwit.record.v1.Error
+	19, // 33: godwit.record.v1.SyncSpec.template:type_name -> godwit.record.v1.Spec
+	20, // 34: godwit.record.v1.SyncSpec.template_secret:type_name -> godwit.record.v1.Secret
+	14, // 35: godwit.record.v1.SyncSpec.checksums:type_name -> godwit.record.v1.SyncSpec.ChecksumsEntry
+	21, // 36: godwit.record.v1.SyncSpec.task:type_name -> godwit.record.v1.TaskSpec
+	22, // 37: godwit.record.v1.SyncSpec.notifications:type_name -> godwit.record.v1.Notification
+	13, // 38: godwit.record.v1.SyncSpec.binding:type_name -> godwit.record.v1.SyncBinding
+	4,  // 39: godwit.record.v1.SyncCall.takeover:type_name -> godwit.record.v1.SyncSourceChange
+	13, // 40: godwit.record.v1.SyncCall.binding:type_name -> godwit.record.v1.SyncBinding
+	16, // 41: godwit.record.v1.SyncBinding.table:type_name -> godwit.record.v1.PageRef
+	15, // 42: godwit.record.v1.SyncBinding.sync_created:type_name -> google.protobuf.Timestamp
+	43, // [43:43] is the sub-list for method output_type
+	43, // [43:43] is the sub-list for method input_type
+	43, // [43:43] is the sub-list for extension type_name
+	43, // [43:43] is the sub-list for extension extendee
+	0,  // [0:43] is the sub-list for field type_name
 }
 
 func init() { file_godwit_record_v1_sync_proto_init() }
@@ -2101,7 +2223,7 @@ func file_godwit_record_v1_sync_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_godwit_record_v1_sync_proto_rawDesc), len(file_godwit_record_v1_sync_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   14,
+			NumMessages:   15,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -1,0 +1,45 @@
+package api
+
+import (
+	"context"
+
+	"godwit/internal/caller"
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/errcode"
+	"godwit/transfer/syncs"
+)
+
+// This file chooses between a run that names its preview and one that does not.
+
+func (s syncService) create(ctx context.Context, spec *syncs.Spec, req *pb.CreateSyncRequest) (*syncs.State, error) {
+	if req.GetPreview() == nil {
+		return s.syncs.Create(ctx, spec, req.GetReplace(), req.GetRun())
+	}
+	preview, e := previewOf(ctx, req.GetPreview(), req.GetRun() && !spec.DryRun)
+	if e != nil {
+		return nil, e
+	}
+	return s.syncs.CreateBound(ctx, spec, req.GetReplace(), preview)
+}
+
+func (s syncService) run(ctx context.Context, name string, req *pb.RunSyncRequest) (*syncs.State, error) {
+	if req.GetPreview() == nil {
+		return s.syncs.Run(ctx, name, req.GetDryRun(), req.GetFiles()...)
+	}
+	preview, e := previewOf(ctx, req.GetPreview(), !req.GetDryRun() && len(req.GetFiles()) == 0)
+	if e != nil {
+		return nil, e
+	}
+	return s.syncs.RunBound(ctx, name, preview)
+}
+
+// previewOf returns the preview that a request names. The argument whole is set if it asks for a real run of all files.
+func previewOf(ctx context.Context, m *pb.SyncPreview, whole bool) (syncs.PreviewID, *errcode.Error) {
+	if e := syncs.CheckName(m.GetName()); e != nil {
+		return syncs.PreviewID{}, errcode.Invalid(e.Code, "preview.name", "%s", e.Message)
+	}
+	if !whole {
+		return syncs.PreviewID{}, errcode.Invalid(errcode.Filter, "preview", "a preview binds only a request for a real run of all files")
+	}
+	return syncs.PreviewID{Sync: caller.Qualify(ctx, m.GetName()), Run: int64(m.GetRun())}, nil
+}
