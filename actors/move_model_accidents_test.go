@@ -188,7 +188,8 @@ func (c *moveCase) checkNamedCopy(a *fileArrival) {
 	if lost == nil {
 		return
 	}
-	if lost.missed && lost.life == c.lives && c.destination[a.name] != a.text {
+	seemsThere := c.destination[a.name] == a.text || slices.Contains(c.linked, a.name)
+	if lost.missed && lost.life == c.lives && !seemsThere {
 		c.violate("an event names %s, whose copy was known to be gone", a.text)
 	}
 	v.consumed = true

@@ -36,6 +36,9 @@ func (c *moveCase) link() {
 			c.tell("%s becomes a link to the source", name)
 			to.store(name, &serverFile{link: target, modified: time.Now().Truncate(time.Second)})
 			c.linked = append(c.linked, name)
+			if v := c.versions[c.source[target]]; v != nil {
+				v.spare++ // a link casts doubt on an earlier copy
+			}
 			return
 		}
 	}
