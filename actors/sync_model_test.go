@@ -121,6 +121,7 @@ func playCases(t *testing.T, play func(*randomCase)) int {
 
 func playSeed(t *testing.T, seed uint64, play func(*randomCase)) {
 	inBubble(t, 1, func(b *bubble) {
+		b.Cleanup(func() { pass(time.Hour) }) // a late dead letter starts a timer of the actor library
 		play(&randomCase{bubble: b, seed: seed, random: rand.New(rand.NewPCG(seed, 0)), stores: rand.New(rand.NewPCG(seed, 1))})
 	})
 }
