@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
-	"os"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -100,10 +99,7 @@ func TestSyncModelWithStaleCopy(t *testing.T) {
 
 // playCases plays random cases, and returns their number.
 func playCases(t *testing.T, play func(*randomCase)) int {
-	cases := speedtest.Size(100, 20)
-	if os.Getenv("GODWIT_TEST_LONG") != "" {
-		cases = 20_000
-	}
+	cases := speedtest.Cases(16, 100, 20_000)
 	t.Run("cases", func(t *testing.T) {
 		const groups = 4
 		seeds := slices.Collect(seedtest.Seeds(cases))

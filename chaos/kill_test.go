@@ -52,6 +52,7 @@ var built struct {
 // binary compiles godwit when a test first needs it.
 func binary(t testing.TB) string {
 	t.Helper()
+	speedtest.Slow(t)
 	built.once.Do(build)
 	if built.err != nil {
 		t.Fatal(built.err)

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
@@ -19,6 +18,7 @@ import (
 	"godwit/chaos/nodes"
 	"godwit/client"
 	"godwit/internal/cloudtest"
+	"godwit/internal/speedtest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/placetest"
 	"godwit/transfer/place"
@@ -37,7 +37,7 @@ func (p pair) resumes() bool { return p.to.Kind != "webdav" }
 // TestEveryPairSurvivesAKill runs a copy for each pair of source and destination, and kills the
 // node when half of the content has been copied. Another node must resume the copy.
 func TestEveryPairSurvivesAKill(t *testing.T) {
-	if os.Getenv("GODWIT_TEST_LONG") != "1" {
+	if speedtest.Current() < speedtest.TierLong {
 		t.Skip("long: set GODWIT_TEST_LONG=1")
 	}
 	const size = 12 * mib

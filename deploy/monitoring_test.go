@@ -20,7 +20,6 @@ import (
 	"godwit/node"
 	"godwit/node/config"
 	pb "godwit/protos/godwit/v1"
-	"godwit/storage/backend/webtest"
 )
 
 const (
@@ -241,10 +240,7 @@ func TestAlertsAreExplained(t *testing.T) {
 
 func TestRulesFireWhenTheyShall(t *testing.T) {
 	speedtest.Long(t)
-	promtool, err := exec.LookPath("promtool")
-	if err != nil {
-		webtest.Missing(t, "promtool is not installed: apt-get install prometheus")
-	}
+	promtool := speedtest.Program(t, "promtool")
 	for _, args := range [][]string{
 		{"check", "config", configFile}, {"check", "rules", rulesFile}, {"test", "rules", rulesTest},
 	} {

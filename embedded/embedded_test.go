@@ -27,6 +27,7 @@ import (
 	"go.uber.org/goleak"
 
 	"godwit/client"
+	"godwit/internal/speedtest"
 	"godwit/node"
 	"godwit/node/config"
 	pb "godwit/protos/godwit/v1"
@@ -69,6 +70,7 @@ type host struct {
 
 func startHost(t *testing.T, folder string, env ...string) host {
 	t.Helper()
+	speedtest.Slow(t)
 	h := host{Cmd: exec.CommandContext(t.Context(), os.Args[0])}
 	h.Env = append(os.Environ(), append(env, hostFolder+"="+folder)...)
 	h.stdin = must(h.StdinPipe())

@@ -14,19 +14,16 @@ import (
 
 	"golang.org/x/crypto/ssh"
 
+	"godwit/internal/speedtest"
 	"godwit/node/config"
 	"godwit/node/subprocess"
 	"godwit/storage/backend/sftp/sftptest"
-	"godwit/storage/backend/webtest"
 )
 
 // TestPythonExample runs the Python program of docs/client.md.
 func TestPythonExample(t *testing.T) {
 	t.Parallel()
-	python, err := exec.LookPath("python3")
-	if err != nil {
-		webtest.Missing(t, err)
-	}
+	python := speedtest.Program(t, "python3")
 	b := startBad(t, nil)
 	b.origin.Handle("/missing", http.NotFoundHandler())
 	run := func(folder string, urls ...string) (output string, exitCode int) {
@@ -67,9 +64,7 @@ func TestPythonExample(t *testing.T) {
 func TestSyncExample(t *testing.T) {
 	t.Parallel()
 	for _, program := range []string{"bash", "curl", "jq"} {
-		if _, err := exec.LookPath(program); err != nil {
-			webtest.Missing(t, err)
-		}
+		speedtest.Program(t, program)
 	}
 	b := startBad(t, nil)
 	if err := os.CopyFS(b.root, fstest.MapFS{"in/a": {Data: []byte("a")}, "in/b/c": {Data: []byte("c")}}); err != nil {
@@ -118,9 +113,7 @@ func TestNightlyExample(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("commands run only on Linux")
 	}
-	if _, err := os.Stat("/usr/bin/jq"); err != nil {
-		webtest.Missing(t, err)
-	}
+	speedtest.Program(t, "/usr/bin/jq")
 	script, err := filepath.Abs("../docs/examples/after-sync.sh")
 	if err != nil {
 		t.Fatal(err)
@@ -149,9 +142,7 @@ func TestInboxExample(t *testing.T) {
 		t.Skip("commands run only on Linux")
 	}
 	for _, program := range []string{"jq", "gpg", "gpg-agent"} {
-		if _, err := os.Stat("/usr/bin/" + program); err != nil {
-			webtest.Missing(t, err)
-		}
+		speedtest.Program(t, "/usr/bin/"+program)
 	}
 	script, err := filepath.Abs("../docs/examples/unpack.sh")
 	if err != nil {

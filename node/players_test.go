@@ -12,9 +12,9 @@ import (
 	"connectrpc.com/connect"
 	"golang.org/x/time/rate"
 
+	"godwit/internal/speedtest"
 	"godwit/node/config"
 	pb "godwit/protos/godwit/v1"
-	"godwit/storage/backend/webtest"
 )
 
 // slow is a slow response.
@@ -44,9 +44,7 @@ func TestPlayers(t *testing.T) {
 		return out
 	}
 	for _, program := range []string{"ffmpeg", "ffprobe", "curl"} {
-		if _, err := exec.LookPath(program); err != nil {
-			webtest.Missing(t, err)
-		}
+		speedtest.Program(t, program)
 	}
 	film := filepath.Join(t.TempDir(), "film.mov")
 	run("ffmpeg", "-v", "error", "-f", "lavfi", "-i", "sine", "-t", "600", "-c:a", "pcm_s16le", film)

@@ -10,6 +10,7 @@ import (
 	"connectrpc.com/connect"
 
 	"godwit/internal/cloudtest"
+	"godwit/internal/speedtest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/webtest"
 )
@@ -17,6 +18,7 @@ import (
 // startHost runs another process that serves the data dir.
 func startHost(t *testing.T, dir string) *exec.Cmd {
 	t.Helper()
+	speedtest.Slow(t)
 	cmd := exec.CommandContext(t.Context(), os.Args[0])
 	cmd.Env = cloudtest.Environ(os.Environ(), hostDir+"="+dir)
 	out, err := cmd.StdoutPipe()

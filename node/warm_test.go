@@ -18,6 +18,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"godwit/client"
+	"godwit/internal/speedtest"
 	pb "godwit/protos/godwit/v1"
 )
 
@@ -214,7 +215,7 @@ func TestWarmSetKeepsTheLastGoodList(t *testing.T) {
 // most of its time on their first downloads.
 func TestWarmSetUnchanged(t *testing.T) {
 	n := 100
-	if os.Getenv("GODWIT_TEST_LONG") == "1" {
+	if speedtest.Current() == speedtest.TierLong {
 		n = 1000
 	}
 	s := newShelf(t, map[string]string{})

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"godwit/internal/speedtest"
 )
 
 // helperEnv makes the test binary listen or dial, as in "listen 10.0.0.1:80", so that tests can do
@@ -59,7 +61,7 @@ func help(order string) int {
 // TestNetworkCuts tests the network without nodes. A cut blocks traffic in one or both directions
 // until it is healed.
 func TestNetworkCuts(t *testing.T) {
-	if os.Getenv("GODWIT_TEST_LONG") != "1" {
+	if speedtest.Current() < speedtest.TierLong {
 		t.Skip("long: set GODWIT_TEST_LONG=1")
 	}
 	n, err := NewNetwork(t.Context(), 2)

@@ -80,10 +80,7 @@ func TestMain(m *testing.M) {
 }
 
 func TestProperty(t *testing.T) {
-	cases := 60
-	if os.Getenv("GODWIT_TEST_LONG") != "" {
-		cases = 10_000
-	}
+	cases := speedtest.Cases(20, 60, 10_000)
 	if *caseCount > 0 {
 		cases = *caseCount
 	}

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"godwit/internal/speedtest"
 	"godwit/storage/backend/ftp/ftptest"
 	"godwit/storage/backend/placetest"
 	"godwit/storage/backend/s3/s3test"
@@ -19,7 +20,7 @@ func TestMoveRemovesOnlyProvenSources(t *testing.T) {
 	for i, from := range placetest.Sources(t, t.TempDir()) {
 		for j, to := range destinations {
 			web := from.Kind == "http" || to.Kind == "http"
-			if !web && j != (i+1)%5 && os.Getenv("GODWIT_TEST_LONG") == "" {
+			if !web && j != (i+1)%5 && speedtest.Current() < speedtest.TierLong {
 				continue
 			}
 			t.Run(from.Kind+" to "+to.Kind, func(t *testing.T) {

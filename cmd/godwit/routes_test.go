@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"godwit/internal/speedtest"
 	"godwit/transfer/errcode"
 	"godwit/transfer/syncs"
 )
@@ -256,7 +257,7 @@ func TestRoutes(t *testing.T) {
 	// Trips mostly wait, so more of them run at a time than t.Parallel allows.
 	var trips errgroup.Group
 	trips.SetLimit(24)
-	all := os.Getenv("GODWIT_TEST_LONG") != ""
+	all := speedtest.Current() == speedtest.TierLong
 	for i, f := range faults {
 		for _, r := range f.routes(all, i) {
 			trips.Go(func() error {

@@ -47,7 +47,7 @@ func playSituations(t *testing.T, all []situation) {
 				}
 			})
 		})
-		if s.peer == "" || os.Getenv("GODWIT_TEST_LONG") != "1" {
+		if s.peer == "" || speedtest.Current() < speedtest.TierLong {
 			continue
 		}
 		t.Run(s.name+" by the other tool", func(t *testing.T) {

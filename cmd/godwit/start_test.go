@@ -8,11 +8,13 @@ import (
 	"testing"
 
 	"godwit/internal/cloudtest"
+	"godwit/internal/speedtest"
 )
 
 // TestInitializationAllocatesLittle keeps the first garbage collection from starting before main has postponed it,
 // which adds a tenth to the CPU time of a small download.
 func TestInitializationAllocatesLittle(t *testing.T) {
+	speedtest.Slow(t)
 	const budget = 1 << 20
 	cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^$")
 	cmd.Env = cloudtest.Environ(os.Environ(), "GODEBUG=inittrace=1")

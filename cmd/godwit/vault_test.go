@@ -35,6 +35,7 @@ func init() {
 // TestNewObjectStore uses an object store that no file of the product knows as the source, the destination
 // and the remote of cp and sync.
 func TestNewObjectStore(t *testing.T) {
+	speedtest.Slow(t)
 	speedtest.Long(t)
 	if os.Getenv(withVault) == "" {
 		t.Parallel()

@@ -15,8 +15,8 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"godwit/internal/speedtest"
 	"godwit/node/config"
-	"godwit/storage/backend/webtest"
 )
 
 // kubeVersion is a Kubernetes version that the chart accepts; helm contacts no cluster.
@@ -24,9 +24,7 @@ const kubeVersion = "1.33.0"
 
 func helm(t *testing.T, args ...string) (stdout, stderr string, err error) {
 	t.Helper()
-	if _, err := exec.LookPath("helm"); err != nil {
-		webtest.Missing(t, "helm is not installed: go install helm.sh/helm/v3/cmd/helm@latest")
-	}
+	speedtest.Program(t, "helm")
 	cmd := exec.CommandContext(t.Context(), "helm", args...)
 	home := t.TempDir()
 	cmd.Env = append(os.Environ(), "HELM_CACHE_HOME="+home, "HELM_CONFIG_HOME="+home, "HELM_DATA_HOME="+home)

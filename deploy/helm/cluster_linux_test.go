@@ -17,9 +17,9 @@ import (
 	"syscall"
 	"testing"
 
+	"godwit/internal/speedtest"
 	"godwit/storage/backend/s3/s3test"
 	"godwit/storage/backend/sftp/sftptest"
-	"godwit/storage/backend/webtest"
 )
 
 const (
@@ -63,7 +63,7 @@ func TestCluster(t *testing.T) {
 // rerunIsolated runs the test in a process with its own mounts and its own network, which has only
 // loopback. Servers can then have their usual ports, and nothing leaves the machine.
 func rerunIsolated(t *testing.T) {
-	if os.Getenv("GODWIT_TEST_LONG") != "1" {
+	if speedtest.Current() < speedtest.TierLong {
 		t.Skip("long: set GODWIT_TEST_LONG=1")
 	}
 	for _, program := range []string{"kube-apiserver", "etcd", "kubectl"} {
@@ -72,9 +72,7 @@ func rerunIsolated(t *testing.T) {
 		}
 	}
 	for _, program := range []string{"helm", "ip", "busybox"} {
-		if _, err := exec.LookPath(program); err != nil {
-			webtest.Missing(t, err)
-		}
+		speedtest.Program(t, program)
 	}
 	if !isStatic(find("busybox")) {
 		t.Skip("busybox needs libraries: apt-get install busybox-static")

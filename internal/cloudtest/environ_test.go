@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"godwit/internal/speedtest"
 )
 
 func TestEnvironOverridesTheMachineButNotTheTest(t *testing.T) {
@@ -19,6 +21,7 @@ func TestEnvironOverridesTheMachineButNotTheTest(t *testing.T) {
 }
 
 func TestShellReadsTheSameValues(t *testing.T) {
+	speedtest.Slow(t)
 	cmd := exec.CommandContext(t.Context(), "sh", "-c", "set -a; . ./loopback.env; env")
 	cmd.Env = []string{"PATH=/usr/bin:/bin"}
 	out, err := cmd.Output()

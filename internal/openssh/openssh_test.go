@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"godwit/internal/speedtest"
 )
 
 // randomConfig returns blocks whose conditions depend on each other's values.
@@ -28,10 +30,7 @@ func randomConfig(random *rand.Rand) string {
 
 // "ssh -G" prints the settings for a host, and does not connect.
 func TestSameServerAsOpenSSH(t *testing.T) {
-	ssh, err := exec.LookPath("ssh")
-	if err != nil {
-		t.Skip("ssh is not installed")
-	}
+	ssh := speedtest.Program(t, "ssh")
 	me, err := user.Current()
 	if err != nil {
 		t.Skip(err)

@@ -1,4 +1,4 @@
-// Package speedtest shortens the time that tests take.
+// Package speedtest assigns tests to tiers, and shortens the time that they take.
 package speedtest
 
 import (
@@ -24,15 +24,6 @@ func Parallel(tests int) {
 func CollectLess() {
 	if os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(400)
-	}
-}
-
-// Long skips a slow test unless GODWIT_TEST_LONG is 1. The test function itself must call it, because
-// that is how .ci/run finds the test.
-func Long(tb testing.TB) {
-	tb.Helper()
-	if os.Getenv("GODWIT_TEST_LONG") != "1" {
-		tb.Skip("long: set GODWIT_TEST_LONG=1")
 	}
 }
 

@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"godwit/internal/speedtest"
 	"godwit/storage/backend/webtest"
 )
 
@@ -54,6 +55,7 @@ type process struct {
 
 func startProcess(t *testing.T, addr, incarnation string) *process {
 	t.Helper()
+	speedtest.Slow(t)
 	cmd := exec.Command(os.Args[0])
 	cmd.Env = append(os.Environ(), processAddr+"="+addr, processIncarnation+"="+incarnation)
 	cmd.Stderr = os.Stderr

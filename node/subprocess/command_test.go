@@ -18,6 +18,7 @@ import (
 	"pgregory.net/rapid"
 
 	_ "godwit/internal/seedtest"
+	"godwit/internal/speedtest"
 	"godwit/transfer/errcode"
 )
 
@@ -37,6 +38,7 @@ func TestMain(m *testing.M) {
 }
 
 func TestCommandDiesWithItsNode(t *testing.T) {
+	speedtest.Slow(t)
 	runs := make(chan struct{})
 	fifo, gone := watchFIFO(t, func() { close(runs) })
 	node := exec.Command(os.Args[0])
@@ -91,6 +93,7 @@ func run(t *testing.T, r *Runner) Result {
 }
 
 func TestRun(t *testing.T) {
+	speedtest.Slow(t)
 	path := script(t, `cat; echo; echo "$@" >&2; /usr/bin/env | /usr/bin/sort; pwd; exit 0`)
 	r := newRunner(t, Config{Argv: []string{path, "; rm -rf /", "$(id)", "--flag"}, Env: map[string]string{"REGION": "eu west"}})
 	t.Setenv("GODWIT_SECRET", "secret")
@@ -112,6 +115,7 @@ func TestRun(t *testing.T) {
 }
 
 func TestRunFails(t *testing.T) {
+	speedtest.Slow(t)
 	for name, tt := range map[string]struct {
 		body    string
 		code    errcode.Code
@@ -143,6 +147,7 @@ func TestRunFails(t *testing.T) {
 }
 
 func TestOutputIsBounded(t *testing.T) {
+	speedtest.Slow(t)
 	r := newRunner(t, Config{Argv: []string{script(t, "head -c 268435456 /dev/zero; echo the end")}})
 	res := run(t, r)
 	if res.Err != nil || len(res.Output) != maxOutput || !strings.HasSuffix(res.Output, "the end\n") {
@@ -183,6 +188,7 @@ func watchFIFO(t *testing.T, written func()) (path string, gone func()) {
 
 // Processes that a command starts in its group are killed when it ends.
 func TestGroupIsKilled(t *testing.T) {
+	speedtest.Slow(t)
 	for name, tt := range map[string]struct {
 		body string
 		code errcode.Code
@@ -219,6 +225,7 @@ func TestGroupIsKilled(t *testing.T) {
 
 // A process that has left the group is not killed, and does not delay the result.
 func TestDaemonHoldsNobodyUp(t *testing.T) {
+	speedtest.Slow(t)
 	if _, err := os.Stat("/usr/bin/setsid"); err != nil {
 		t.Skip("no setsid")
 	}
@@ -229,6 +236,7 @@ func TestDaemonHoldsNobodyUp(t *testing.T) {
 }
 
 func TestRunIsCanceled(t *testing.T) {
+	speedtest.Slow(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	fifo, gone := watchFIFO(t, cancel)
@@ -247,6 +255,7 @@ func TestRunIsCanceled(t *testing.T) {
 }
 
 func TestSwappedProgramIsNotRun(t *testing.T) {
+	speedtest.Slow(t)
 	replaced := func(t *testing.T, path string) {
 		evil := script(t, "echo evil")
 		if err := os.Rename(evil, path); err != nil {
@@ -290,6 +299,7 @@ func TestSwappedProgramIsNotRun(t *testing.T) {
 
 // Changing the target of a link has no effect: it was followed when the configuration was loaded.
 func TestSwappedLinkIsNotFollowed(t *testing.T) {
+	speedtest.Slow(t)
 	link := filepath.Join(t.TempDir(), "link")
 	if err := os.Symlink(script(t, "echo good"), link); err != nil {
 		t.Fatal(err)

@@ -36,6 +36,7 @@ func TestMain(m *testing.M) {
 }
 
 func shared(t *testing.T) *postgrestest.Server {
+	speedtest.Full(t)
 	check(t, start())
 	return started
 }

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"godwit/internal/speedtest"
 )
 
 // Environment variables of a test binary that was started by [Process].
@@ -28,6 +30,7 @@ func Main(m *testing.M) {
 // Role returns the arguments that were passed to [Process], for TestRole. In other processes it
 // skips the test.
 func Role(t *testing.T) (role, root string) {
+	speedtest.Slow(t)
 	role = os.Getenv(roleEnv)
 	if role == "" {
 		t.Skip("only of use in a process started by another test")

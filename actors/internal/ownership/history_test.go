@@ -3,13 +3,13 @@ package ownership
 import (
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"testing"
 	"time"
 
 	"pgregory.net/rapid"
 
 	"godwit/internal/seedtest"
+	"godwit/internal/speedtest"
 	recordpb "godwit/protos/godwit/record/v1"
 )
 
@@ -328,7 +328,7 @@ func TestBrokenRulesAreFound(t *testing.T) {
 }
 
 func TestManyHistories(t *testing.T) {
-	if os.Getenv("GODWIT_TEST_LONG") != "1" {
+	if speedtest.Current() < speedtest.TierLong {
 		t.Skip("long: set GODWIT_TEST_LONG=1")
 	}
 	for seed := range seedtest.Seeds(10_000) {

@@ -9,6 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	_ "godwit/internal/seedtest"
+	"godwit/internal/speedtest"
 )
 
 func TestSameCommandKeepsSecrets(t *testing.T) {
@@ -42,6 +43,7 @@ func TestSameCommandKeepsSecrets(t *testing.T) {
 
 // A shell parses quoted arguments back to the same ones.
 func TestQuoteComesBack(t *testing.T) {
+	speedtest.Slow(t)
 	sh, err := exec.LookPath("sh")
 	if err != nil {
 		t.Skip("there is no sh")

@@ -18,11 +18,13 @@ import (
 	"time"
 
 	"godwit/cmd/godwit/cli"
+	"godwit/internal/speedtest"
 )
 
 // The demo fails if the origin sends a wrong byte. A single node is restarted after the kill, and
 // all other checks succeed.
 func TestDemoFailsWhenTheContentIsWrong(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	var out, log bytes.Buffer
 	a := &cli.App{Stdout: &out, Stderr: &log, Lookup: os.LookupEnv, Format: cli.JSON}
@@ -43,6 +45,7 @@ func TestDemoFailsWhenTheContentIsWrong(t *testing.T) {
 
 // An interrupted demo leaves no processes and no files.
 func TestDemoInterrupted(t *testing.T) {
+	speedtest.Slow(t)
 	for _, test := range []struct {
 		nodes int
 		word  string
@@ -66,6 +69,7 @@ func TestDemoInterrupted(t *testing.T) {
 
 // If a node ends unexpectedly, the demo fails with its name.
 func TestDemoNodeThatEnds(t *testing.T) {
+	speedtest.Slow(t)
 	temporary := t.TempDir()
 	t.Setenv("TMPDIR", temporary)
 	log := &logTrigger{word: "To download", action: func(text string) {
@@ -83,6 +87,7 @@ func TestDemoNodeThatEnds(t *testing.T) {
 
 // With --ui a node that is not killed serves the web page until the demo is interrupted.
 func TestDemoPage(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	ctx, enough := context.WithCancel(t.Context())
 	defer enough()

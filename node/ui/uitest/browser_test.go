@@ -3,7 +3,6 @@ package uitest
 import (
 	"context"
 	"fmt"
-	"os/exec"
 	"strings"
 	"sync"
 	"testing"
@@ -16,7 +15,7 @@ import (
 	"github.com/chromedp/cdproto/runtime"
 	"github.com/chromedp/chromedp"
 
-	"godwit/storage/backend/webtest"
+	"godwit/internal/speedtest"
 )
 
 // unusedFeatures are browser features that the tests disable, because they start extra processes
@@ -50,10 +49,7 @@ type window struct {
 // start starts the browser if necessary, or skips the test if none is installed.
 func (b *chromium) start(t *testing.T) {
 	t.Helper()
-	program, err := exec.LookPath("chromium")
-	if err != nil {
-		webtest.Missing(t, err)
-	}
+	program := speedtest.Program(t, "chromium")
 	b.once.Do(func() {
 		options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath(program), chromedp.NoSandbox, chromedp.WSURLReadTimeout(patience),
 			chromedp.DisableGPU, chromedp.Flag("disable-features", unusedFeatures), chromedp.Flag("disable-site-isolation-trials", true))

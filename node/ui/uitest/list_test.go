@@ -3,7 +3,6 @@ package uitest
 import (
 	"fmt"
 	"net/url"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -13,6 +12,7 @@ import (
 	"github.com/chromedp/cdproto/performance"
 	"github.com/chromedp/chromedp"
 
+	"godwit/internal/speedtest"
 	pb "godwit/protos/godwit/v1"
 )
 
@@ -35,7 +35,7 @@ func (s *server) idleMany(t *testing.T, prefix string, count int) {
 
 // The page draws the same number of rows however many transfers there are, and takes little time for it.
 func TestManyTransfers(t *testing.T) {
-	if os.Getenv("GODWIT_TEST_LONG") != "1" {
+	if speedtest.Current() < speedtest.TierLong {
 		t.Skip("creates 100,000 transfers and measures processor time; set GODWIT_TEST_LONG=1")
 	}
 	const many = 100_000

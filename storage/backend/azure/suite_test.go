@@ -19,7 +19,6 @@ import (
 	"godwit/storage/backend/account"
 	"godwit/storage/backend/azure/azuretest"
 	"godwit/storage/backend/backendtest"
-	"godwit/storage/backend/webtest"
 )
 
 func must(t *testing.T, err error) {
@@ -124,9 +123,7 @@ func TestRealAccount(t *testing.T) {
 // An independent client checks the fake, and the format of times.
 func TestRcloneSharesBlobs(t *testing.T) {
 	speedtest.Long(t)
-	if _, err := exec.LookPath("rclone"); err != nil {
-		webtest.Missing(t, err)
-	}
+	speedtest.Program(t, "rclone")
 	fake, s := newScene(t)
 	fake.PageSize = 1
 	local := backendtest.Folder(t.TempDir())

@@ -4,13 +4,13 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"os"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/minio/crc64nvme"
 
+	"godwit/internal/speedtest"
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/filecopy"
@@ -89,7 +89,7 @@ func (p Place) testMove(t *testing.T) {
 		p.expectContents(t, "archive/day/", "one", "six", "two")
 		p.expectFile(t, "archive/day/a.csv", []byte("one"))
 	})
-	if p.Relay == nil || os.Getenv("GODWIT_TEST_LONG") != "" { // they need hundreds of requests
+	if p.Relay == nil || speedtest.Current() == speedtest.TierLong { // they need hundreds of requests
 		t.Run("Interrupted", p.testInterruptedMove)
 		t.Run("Raced", p.testRacedMove)
 	}

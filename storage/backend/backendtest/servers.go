@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"godwit/internal/speedtest"
 	"godwit/storage/backend/webtest"
 	"godwit/transfer/place"
 )
@@ -24,14 +25,11 @@ func Login(user, password string) []place.Header {
 	}}
 }
 
-// Serve runs a server on a free port of 127.0.0.1 until the test ends, and returns its host:port. If
-// the program is missing, the test is skipped, or fails if GODWIT_TEST_ALL is set.
+// Serve runs a server on a free port of 127.0.0.1 until the test ends, and returns its host:port.
+// It finds the program with [speedtest.Program].
 func Serve(t *testing.T, program string, args func(port string) []string) (addr string) {
 	t.Helper()
-	path, err := exec.LookPath(program)
-	if err != nil {
-		webtest.Missing(t, err)
-	}
+	path := speedtest.Program(t, program)
 	addr = webtest.FreeAddress()
 	cmd := exec.CommandContext(t.Context(), path, args(strings.TrimPrefix(addr, "127.0.0.1:"))...)
 	log, err := os.Create(filepath.Join(t.TempDir(), "log"))
@@ -69,7 +67,7 @@ func Serve(t *testing.T, program string, args func(port string) []string) (addr 
 // if rclone was built without the protocol, as Debian's package is for ftp and s3.
 func Rclone(t *testing.T, protocol, folder string, flags ...string) (addr string) {
 	t.Helper()
-	if os.Getenv("GODWIT_TEST_LONG") == "" {
+	if speedtest.Current() < speedtest.TierLong {
 		t.Skip("set GODWIT_TEST_LONG=1 to test against rclone")
 	}
 	if help, err := exec.Command("rclone", "serve", "--help").Output(); err == nil && !strings.Contains(string(help), "\n  "+protocol+" ") {

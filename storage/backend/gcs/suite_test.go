@@ -20,7 +20,6 @@ import (
 	"godwit/storage/backend/account"
 	"godwit/storage/backend/backendtest"
 	"godwit/storage/backend/gcs/gcstest"
-	"godwit/storage/backend/webtest"
 )
 
 func TestSuite(t *testing.T) {
@@ -125,9 +124,7 @@ func (f plainFiles) Get(t *testing.T, name string) ([]byte, bool) {
 func TestRcloneAgrees(t *testing.T) {
 	speedtest.Long(t)
 	t.Parallel()
-	if _, err := exec.LookPath("rclone"); err != nil {
-		webtest.Missing(t, err)
-	}
+	speedtest.Program(t, "rclone")
 	fake := gcstest.Start(t)
 	fake.SetBucket("bucket", gcstest.Policy{Private: true})
 	fake.PageSize = 2

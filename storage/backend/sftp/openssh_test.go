@@ -8,9 +8,9 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"godwit/internal/speedtest"
 	"godwit/storage/backend"
 	"godwit/storage/backend/sftp/sftptest"
-	"godwit/storage/backend/webtest"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
@@ -23,9 +23,10 @@ type openSSH struct {
 }
 
 func newOpenSSH(t *testing.T) *openSSH {
+	speedtest.Full(t)
 	s, err := sftptest.StartOpenSSH(t.TempDir())
 	if errors.Is(err, sftptest.ErrNoOpenSSH) {
-		webtest.Missing(t, err)
+		speedtest.Missing(t, err)
 	}
 	if err != nil {
 		t.Fatal(err)

@@ -12,6 +12,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"godwit/internal/speedtest"
 )
 
 const (
@@ -24,11 +26,11 @@ const (
 // ErrNotInstalled means that a program is missing.
 var ErrNotInstalled = errors.New("is not installed")
 
-// Check fails a test after an error. It skips the test if a program is missing, unless GODWIT_TEST_ALL is set.
+// Check fails a test after an error. If a program is missing, it calls [speedtest.Missing].
 func Check(tb testing.TB, err error) {
 	tb.Helper()
-	if errors.Is(err, ErrNotInstalled) && os.Getenv("GODWIT_TEST_ALL") == "" {
-		tb.Skip(err)
+	if errors.Is(err, ErrNotInstalled) {
+		speedtest.Missing(tb, err)
 	}
 	if err != nil {
 		tb.Fatal(err)

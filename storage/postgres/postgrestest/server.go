@@ -14,6 +14,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"godwit/internal/retry"
+	"godwit/internal/speedtest"
 	"godwit/storage/backend/webtest"
 )
 
@@ -40,6 +41,7 @@ type Server struct {
 // New starts a server for one test.
 func New(tb testing.TB) *Server {
 	tb.Helper()
+	speedtest.Full(tb)
 	s, err := Open()
 	Check(tb, err)
 	tb.Cleanup(s.Close)

@@ -16,6 +16,7 @@ import (
 	"github.com/minio/minio-go/v7/pkg/credentials"
 	"github.com/minio/minio-go/v7/pkg/signer"
 
+	"godwit/internal/speedtest"
 	"godwit/storage/backend/webtest"
 )
 
@@ -77,7 +78,7 @@ func StartSeaweedFS(tb testing.TB) (endpoint string) {
 // programs are not in Debian, so a missing one skips the test even with GODWIT_TEST_ALL.
 func command(tb testing.TB, program string) *exec.Cmd {
 	tb.Helper()
-	if os.Getenv("GODWIT_TEST_LONG") == "" {
+	if speedtest.Current() < speedtest.TierLong {
 		tb.Skipf("set GODWIT_TEST_LONG=1 to test against %s", program)
 	}
 	path, err := exec.LookPath(program)

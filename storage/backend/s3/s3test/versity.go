@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"godwit/internal/speedtest"
 	"godwit/storage/backend/webtest"
 )
 
@@ -42,13 +43,13 @@ type Versity struct {
 }
 
 // StartVersity starts versitygw over a temporary folder and stops it at the
-// end of the test. The test is skipped where the program or extended
-// attributes are missing; with GODWIT_TEST_ALL it fails.
+// end of the test. It needs the program and extended attributes; see [speedtest.Program].
 func StartVersity(tb testing.TB) *Versity {
 	tb.Helper()
+	speedtest.Full(tb)
 	v, err := OpenVersity(tb.TempDir())
-	if errors.Is(err, ErrNoVersity) && os.Getenv("GODWIT_TEST_ALL") == "" {
-		tb.Skip(err)
+	if errors.Is(err, ErrNoVersity) {
+		speedtest.Missing(tb, err)
 	}
 	if err != nil {
 		tb.Fatal(err)

@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"godwit/internal/speedtest"
 	"godwit/storage/backend/webtest"
 )
 
@@ -55,7 +56,7 @@ func startServer(t *testing.T, addr string, env []string, program string, args .
 		case <-again.C:
 		case <-ended:
 			if strings.Contains(output.String(), "xattr") {
-				webtest.Missing(t, "versitygw needs a temporary folder with extended attributes")
+				speedtest.Missing(t, "versitygw needs a temporary folder with extended attributes")
 			}
 			t.Fatalf("%s ended: %s", program, output.String())
 		case <-patience:
@@ -67,13 +68,14 @@ func startServer(t *testing.T, addr string, env []string, program string, args .
 // program finds a program, or skips the test.
 func program(t *testing.T, name, skip string) string {
 	t.Helper()
+	speedtest.Full(t)
 	home, _ := os.UserHomeDir()
 	for _, path := range []string{name, "/usr/sbin/" + name, filepath.Join(home, "go", "bin", name)} {
 		if found, err := exec.LookPath(path); err == nil {
 			return found
 		}
 	}
-	webtest.Missing(t, skip)
+	speedtest.Missing(t, skip)
 	return ""
 }
 
@@ -107,7 +109,7 @@ func startNginx(t *testing.T) (url, files string) {
 	t.Helper()
 	nginx := program(t, "nginx", "nginx is not installed: apt install nginx-light")
 	if modules, err := exec.Command(nginx, "-V").CombinedOutput(); err != nil || !strings.Contains(string(modules), "http_dav_module") {
-		webtest.Missing(t, "nginx was built without its DAV module")
+		speedtest.Missing(t, "nginx was built without its DAV module")
 	}
 	dir := t.TempDir()
 	addr := webtest.FreeAddress()
