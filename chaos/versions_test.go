@@ -19,8 +19,8 @@ import (
 func TestReleasesAndNewerRecords(t *testing.T) {
 	long(t)
 	for commit, options := range map[string][]string{
-		nodes.ReleaseWithoutSyncs: nil,
-		nodes.LastRelease:         {"--update"},
+		nodes.ReleaseWithoutSyncs:  nil,
+		nodes.ReleaseWithoutUpdate: {"--update"},
 	} {
 		t.Run(commit, func(t *testing.T) {
 			t.Parallel()

@@ -11,10 +11,13 @@ import (
 )
 
 // LastRelease is the commit of the release that nodes are upgraded from.
-const LastRelease = "5f5b9b2"
+const LastRelease = "b47905e"
 
-// ReleaseWithoutSyncs is the commit of the release before LastRelease.
-const ReleaseWithoutSyncs = "d3c924c"
+// The commits of earlier releases, named for what they lack.
+const (
+	ReleaseWithoutUpdate = "5f5b9b2"
+	ReleaseWithoutSyncs  = "d3c924c"
+)
 
 // ErrNoHistory means that a commit is not available, as in a shallow clone or a source archive.
 var ErrNoHistory = errors.New("the git history is incomplete; run git fetch --unshallow in a clone")
