@@ -47,7 +47,7 @@ func TestDotFilesThatAServerHides(t *testing.T) {
 		{command: "rm -r --yes --exclude *.txt SRC", hides: true, code: 7, says: true},
 		{command: "rm -r --yes --include *.log SRC", hides: true, says: true},
 		{command: "rm -r --yes --min-age 1m SRC", hides: true, says: true},
-		{command: "mv -r SRC DST", hides: true, code: 7, says: true},
+		{command: "mv -r -q SRC DST", hides: true, says: true},
 		{command: "mv -r --exclude .* SRC DST", hides: true},
 		{command: "mv -r --include *.log SRC DST", hides: true},
 	} {

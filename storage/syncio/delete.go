@@ -49,7 +49,7 @@ func (p *page) removeIfEmpty(ctx context.Context, folder string) {
 		}
 	}
 	if x := p.destination; !x.scheme.HasBuckets() || x.keepsFolders(ctx) {
-		_ = x.removeEmpty(ctx, folder+"/")
+		x.removeEmpty(ctx, folder+"/")
 	}
 }
 
@@ -60,9 +60,9 @@ func (x *end) keepsFolders(ctx context.Context) bool {
 }
 
 // removeEmpty tries to remove a folder if it is empty. Its path ends in a slash, or is "" for the end itself.
-// In a bucket it also removes an object that only marks the folder. It returns the error of a file server that may hide files
-// in the folder, and otherwise nil.
-func (x *end) removeEmpty(ctx context.Context, folder string) (hidden *errcode.Error) {
+// In a bucket it also removes an object that only marks the folder. It reports whether the folder stays
+// because its server may hide files.
+func (x *end) removeEmpty(ctx context.Context, folder string) (mayHide bool) {
 	at := x.at(folder)
 	at.Place = place.Of(strings.TrimSuffix(at.URL(), "/"))
 	switch remover, removes := x.backend.(backend.FolderRemover); {
@@ -77,14 +77,12 @@ func (x *end) removeEmpty(ctx context.Context, folder string) (hidden *errcode.E
 		}
 	case removes && !x.scheme.IsStore():
 		// Some servers remove folders together with their content.
-		if empty, _ := x.isEmpty(ctx, x.at(folder)); !empty {
-			break
-		}
-		if err := remover.RemoveFolder(ctx, at); errcode.Has(err, errcode.ListHidden) {
-			return backend.AsError(err)
+		if empty, _ := x.isEmpty(ctx, x.at(folder)); empty {
+			err := remover.RemoveFolder(ctx, at)
+			return errcode.Has(err, errcode.ListHidden)
 		}
 	}
-	return nil
+	return false
 }
 
 func (t *task) delete(ctx context.Context) error {

@@ -13,7 +13,6 @@ import (
 	"godwit/storage/filemove"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
-	"godwit/transfer/syncs"
 )
 
 // This file deals with the folders of a move.
@@ -90,11 +89,11 @@ func (s *Syncer) isEmptied(err *errcode.Error) bool {
 
 // RemoveSourceFolders removes the empty folders of the source, if the sync does that. With a filter those
 // are only the folders of the removed files, and not the source itself. A folder that stays does no harm,
-// so errors are ignored. If the server may hide files that the move selects, it returns a gap for their folder.
-func (s *Syncer) RemoveSourceFolders(ctx context.Context, guard func(context.Context) error, removed iter.Seq[string]) []syncs.Gap {
+// so errors are ignored. If the server may hide files that the move selects, it reports mayHide.
+func (s *Syncer) RemoveSourceFolders(ctx context.Context, guard func(context.Context) error, removed iter.Seq[string]) (mayHide bool) {
 	x := s.source
 	if !s.rules.RemoveSourceDirs {
-		return nil
+		return false
 	}
 	p := s.newPage(nil, Hooks{Guard: guard})
 	ctx = p.fenced(ctx)
@@ -113,9 +112,9 @@ func (s *Syncer) RemoveSourceFolders(ctx context.Context, guard func(context.Con
 		if cmp.Or(ctx.Err(), p.guard(ctx)) != nil {
 			break
 		}
-		if hidden := x.removeEmpty(ctx, folder); hidden != nil && s.rules.Filter.SelectsDotFiles(folder) {
-			return []syncs.Gap{{Folder: folder, Err: hidden}} // the same holds for all other folders
+		if x.removeEmpty(ctx, folder) && s.rules.Filter.SelectsDotFiles(folder) {
+			return true // the same holds for all other folders
 		}
 	}
-	return nil
+	return false
 }

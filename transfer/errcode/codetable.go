@@ -166,7 +166,7 @@ var codeTable = [...]Info{
 
 	{ListFailed, Permanent, "UNKNOWN", exitFailed, 502, "Do not rely on this listing: entries may be missing."},
 	{ListDenied, Permanent, "FORBIDDEN", exitDenied, 403, "Check the login and the permissions of the folder. A web server must have index pages enabled."},
-	{ListHidden, Permanent, "UNKNOWN", exitFailed, 502, "Move or remove such files by their names, and remove the folder on the server."},
+	{ListHidden, Permanent, "UNKNOWN", exitFailed, 502, "Remove such files by their names, and remove the folder on the server."},
 	{ListName, Permanent, "UNKNOWN", exitFailed, 502, "Rename the entry on the server."},
 	{ListUnsorted, Permanent, "UNKNOWN", exitFailed, 502, "List again with --sort-first."},
 	{NotFolder, Refused, "BAD_REQUEST", exitUsage, 400, "Pass a folder, or pass the file without a trailing slash."},

@@ -181,6 +181,7 @@ func (m *machine) onResult(result Result) {
 		m.onFoldersRenamed(r)
 	case FoldersFinished:
 		m.run().Cursor.Findings.DroppedFolders = r.Dropped
+		m.run().Cursor.Findings.SourceMayHide = r.SourceMayHide
 		m.onFoldersFinished(r.Gaps)
 	case EventsChecked:
 		m.onEventsChecked(r)

@@ -131,6 +131,8 @@ type (
 		Gaps []Gap
 		// Dropped is [Findings.DroppedFolders].
 		Dropped int64
+		// SourceMayHide is [Findings.SourceMayHide].
+		SourceMayHide bool
 	}
 	// EventsChecked has the id of an event that has not ended, "" if there is none. NextAttempt is zero
 	// unless its delivery has failed.

@@ -19,6 +19,8 @@ type Findings struct {
 	FirstUnused     string
 	// DroppedFolders counts the empty folders that a move into a bucket has removed from its source.
 	DroppedFolders int64
+	// SourceMayHide means that a move has left the folders of its source, because their server may hide files.
+	SourceMayHide bool
 	// UnreadFolders counts the folders of the destination that cannot be listed and hold no file of the
 	// sync, and FirstUnread is the path of the first.
 	UnreadFolders int64
@@ -64,6 +66,9 @@ func Warnings(spec *Spec, run *Run) (warnings []string) {
 	}
 	if found.DroppedFolders > 0 {
 		add("the destination lacks %d of the source's folders, which were empty, because a bucket has no folders", found.DroppedFolders)
+	}
+	if found.SourceMayHide {
+		add("the server does not list names that begin with a dot, so any such files were not moved, and the folders of the source stay")
 	}
 	if found.Excluded > 0 {
 		add("the filter of the sync excludes %d of the listed files, such as %.200q", found.Excluded, found.FirstExcluded)

@@ -97,7 +97,7 @@ func (w *worker) finishFolders(ctx context.Context, c *syncs.FinishFolders) sync
 	finished := syncs.FoldersFinished{Gaps: gaps}
 	if len(gaps) == 0 {
 		finished.Dropped = syncer.DroppedFolders(ctx)
-		finished.Gaps = syncer.RemoveSourceFolders(ctx, w.cfg.Guard, w.removedPaths(ctx, c.Done))
+		finished.SourceMayHide = syncer.RemoveSourceFolders(ctx, w.cfg.Guard, w.removedPaths(ctx, c.Done))
 	}
 	return finished
 }

@@ -1169,6 +1169,7 @@ type SyncCursor struct {
 	ExcludedFiles       int64                  `protobuf:"varint,14,opt,name=excluded_files,json=excludedFiles,proto3" json:"excluded_files,omitempty"`
 	FirstExcludedFile   []byte                 `protobuf:"bytes,15,opt,name=first_excluded_file,json=firstExcludedFile,proto3" json:"first_excluded_file,omitempty"`
 	DroppedFolders      int64                  `protobuf:"varint,37,opt,name=dropped_folders,json=droppedFolders,proto3" json:"dropped_folders,omitempty"`
+	SourceMayHide       bool                   `protobuf:"varint,38,opt,name=source_may_hide,json=sourceMayHide,proto3" json:"source_may_hide,omitempty"`
 	unknownFields       protoimpl.UnknownFields
 	sizeCache           protoimpl.SizeCache
 }
@@ -1306,6 +1307,13 @@ func (x *SyncCursor) GetDroppedFolders() int64 {
 		return x.DroppedFolders
 	}
 	return 0
+}
+
+func (x *SyncCursor) GetSourceMayHide() bool {
+	if x != nil {
+		return x.SourceMayHide
+	}
+	return false
 }
 
 type SyncGap struct {
@@ -2027,7 +2035,7 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\rearly_through\x18/ \x01(\fR\fearlyThrough\x12'\n" +
 	"\x0frenamed_folders\x182 \x01(\x03R\x0erenamedFolders\x12\x1a\n" +
 	"\brenaming\x183 \x03(\fR\brenaming\x127\n" +
-	"\abinding\x18< \x01(\v2\x1d.godwit.record.v1.SyncBindingR\abinding\"\xb0\x04\n" +
+	"\abinding\x18< \x01(\v2\x1d.godwit.record.v1.SyncBindingR\abinding\"\xd8\x04\n" +
 	"\n" +
 	"SyncCursor\x12\x14\n" +
 	"\x05after\x18\x01 \x01(\fR\x05after\x12\x14\n" +
@@ -2046,7 +2054,8 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\x13first_unread_folder\x18\r \x01(\fR\x11firstUnreadFolder\x12%\n" +
 	"\x0eexcluded_files\x18\x0e \x01(\x03R\rexcludedFiles\x12.\n" +
 	"\x13first_excluded_file\x18\x0f \x01(\fR\x11firstExcludedFile\x12'\n" +
-	"\x0fdropped_folders\x18% \x01(\x03R\x0edroppedFolders\"w\n" +
+	"\x0fdropped_folders\x18% \x01(\x03R\x0edroppedFolders\x12&\n" +
+	"\x0fsource_may_hide\x18& \x01(\bR\rsourceMayHide\"w\n" +
 	"\aSyncGap\x12\x16\n" +
 	"\x06folder\x18\x01 \x01(\fR\x06folder\x12%\n" +
 	"\x0eat_destination\x18\x02 \x01(\bR\ratDestination\x12-\n" +
