@@ -22,6 +22,11 @@ const (
 	// The pauses of [AwaitRemoval] double from firstPause to lastPause.
 	firstPause = 100 * time.Millisecond
 	lastPause  = 1600 * time.Millisecond
+	// Another move is expected to need basePatience for a removal, and to read patientRate bytes per second
+	// before it. No move waits longer than maxPatience.
+	basePatience = 3 * time.Second
+	maxPatience  = 5 * time.Minute
+	patientRate  = 4 << 20
 )
 
 // tagOf returns eight digits that distinguish the versions of a file. It uses only what every record of a
@@ -66,11 +71,13 @@ func candidate(name, tag string, n int) string {
 	return stem + mark
 }
 
-// AwaitRemoval gives another move about three seconds to remove a file that it may have set aside. It returns
+// AwaitRemoval gives another move the time to read and remove a file that it may have set aside. It returns
 // as soon as the file cannot be found.
 func AwaitRemoval(ctx context.Context, aside File) {
-	for pause := firstPause; pause <= lastPause; pause *= 2 {
-		if now, _ := aside.stat(ctx, content.Regular); now == nil {
+	start := time.Now()
+	for pause := firstPause; ; pause = min(2*pause, lastPause) {
+		now, _ := aside.stat(ctx, content.Regular)
+		if now == nil || time.Since(start) >= patience(now.Size) {
 			return
 		}
 		select {
@@ -79,6 +86,12 @@ func AwaitRemoval(ctx context.Context, aside File) {
 			return
 		}
 	}
+}
+
+// patience returns how long another move may keep a file of this size aside.
+func patience(size int64) time.Duration {
+	seconds := min(size/patientRate, int64(maxPatience/time.Second))
+	return min(basePatience+time.Duration(seconds)*time.Second, maxPatience)
 }
 
 // Restore gives a file that was set aside its former name, or a name like "report~1a2b3c4d.csv" if another
