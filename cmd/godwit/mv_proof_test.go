@@ -12,12 +12,15 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"golang.org/x/net/webdav"
 
 	"godwit/internal/speedtest"
+	"godwit/storage/backend/ftp/ftptest"
 	"godwit/storage/backend/placetest"
 	"godwit/storage/backend/s3/s3test"
 	"godwit/transfer/syncs"
@@ -62,6 +65,18 @@ func (d *damage) ofResponses(next http.Handler) http.Handler {
 	return editResponses(next, func(response *httptest.ResponseRecorder) {
 		response.Body = bytes.NewBuffer(d.apply(response.Body.Bytes()))
 	})
+}
+
+// ofFile damages a stored file, and keeps its time.
+func (d *damage) ofFile(t *testing.T, path string) {
+	info, err := os.Stat(path)
+	if err != nil {
+		return
+	}
+	data, err := os.ReadFile(path)
+	if err := errors.Join(err, os.WriteFile(path, d.apply(data), 0o600), os.Chtimes(path, info.ModTime(), info.ModTime())); err != nil {
+		t.Error(err)
+	}
 }
 
 func editResponses(next http.Handler, edit func(*httptest.ResponseRecorder)) http.Handler {
@@ -112,7 +127,20 @@ func newDamagedRoute(t *testing.T, w *copyWorld, kind, text string, d *damage) d
 		copy:   func() string { return filesIn(t, to)["a.csv"] },
 	}
 	writeFiles(t, from, map[string]string{"a.csv": text})
+	hourAgo := time.Now().Add(-time.Hour)
+	if err := os.Chtimes(from+"/a.csv", hourAgo, hourAgo); err != nil {
+		t.Fatal(err)
+	}
 	switch kind {
+	case "to FTP":
+		server := ftptest.New(t, to)
+		server.Refuse = func(command, argument string) string {
+			if command == "RNFR" {
+				d.ofFile(t, filepath.Join(to, argument))
+			}
+			return ""
+		}
+		r.to = "ftp://" + ftptest.User + ":" + ftptest.Password + "@" + server.Addr
 	case "to WebDAV":
 		r.to = "webdav://" + listenLocally(t, d.ofRequests(davOf(to)))
 	case "to S3":
@@ -138,7 +166,7 @@ func TestLargeDamagedCopyIsMadeAgain(t *testing.T) {
 }
 
 func testDamagedCopyIsMadeAgain(t *testing.T, text string) {
-	for _, kind := range []string{"to WebDAV", "to S3", "from S3"} {
+	for _, kind := range []string{"to FTP", "to S3", "from S3"} {
 		for _, name := range []string{"mv", "mv -r", "webhook"} {
 			t.Run(name+" "+kind, func(t *testing.T) {
 				w := newCopyWorld(t)
@@ -160,7 +188,7 @@ func TestLastingDamageKeepsTheSource(t *testing.T) {
 		w := newCopyWorld(t)
 		var d damage
 		d.left.Store(1000)
-		r := newDamagedRoute(t, w, "to WebDAV", soundText, &d)
+		r := newDamagedRoute(t, w, "to FTP", soundText, &d)
 		args := moveArgs(t, name, r.from, r.to)
 		out := w.exits(t, code, args...)
 		if r.source() != soundText || r.copy() != "" || !strings.Contains(out, "other content than was sent") {
@@ -170,6 +198,47 @@ func TestLastingDamageKeepsTheSource(t *testing.T) {
 		w.exits(t, 0, args...)
 		if r.source() != "" || r.copy() != soundText {
 			t.Errorf("%s again: the source has %q, and the copy %q", name, r.source(), r.copy())
+		}
+	}
+}
+
+// This WebDAV server keeps no times, so a damaged copy looks like the file of another writer.
+func TestDamagedCopyOfUnknownOriginStays(t *testing.T) {
+	for name, code := range map[string]int{"mv": 5, "mv -r": 7, "webhook": 7} {
+		w := newCopyWorld(t)
+		var d damage
+		d.left.Store(1)
+		r := newDamagedRoute(t, w, "to WebDAV", soundText, &d)
+		args := moveArgs(t, name, r.from, r.to)
+		out := w.exits(t, code, args...)
+		if r.source() != soundText || r.copy() != damagedText || !strings.Contains(out, "other content than was sent") {
+			t.Errorf("%s: the source has %q, and the copy %q\n%s", name, r.source(), r.copy(), out)
+		}
+		w.exits(t, code, args...)
+		w.exits(t, 0, append(args, "--if-exists=overwrite")...)
+		if r.source() != "" || r.copy() != soundText {
+			t.Errorf("%s again: the source has %q, and the copy %q", name, r.source(), r.copy())
+		}
+	}
+}
+
+func TestFileThatReplacesANewCopyIsKept(t *testing.T) {
+	const foreign = "AMOUNT=555"
+	for name, code := range map[string]int{"mv": 5, "mv -r": 7, "webhook": 7} {
+		from := t.TempDir()
+		to := t.TempDir()
+		writeFiles(t, from, map[string]string{"a.csv": soundText})
+		dav := davOf(to)
+		var replace sync.Once
+		url := "webdav://" + listenLocally(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if _, err := os.Stat(to + "/a.csv"); err == nil {
+				replace.Do(func() { _ = os.WriteFile(to+"/a.csv", []byte(foreign), 0o600) })
+			}
+			dav.ServeHTTP(w, r)
+		}))
+		out := newCopyWorld(t).exits(t, code, moveArgs(t, name, from, url)...)
+		if filesIn(t, from)["a.csv"] != soundText || filesIn(t, to)["a.csv"] != foreign {
+			t.Errorf("%s: the source has %q, and the destination %q\n%s", name, filesIn(t, from), filesIn(t, to), out)
 		}
 	}
 }

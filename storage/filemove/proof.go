@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 	"strings"
+	"time"
 
 	"godwit/storage"
 	"godwit/storage/backend"
@@ -15,7 +16,7 @@ import (
 	"godwit/transfer/evidence"
 )
 
-// ErrDamaged is the cause of the error for a copy that has arrived with other content. The code is
+// ErrDamaged is the cause of the error for a new copy that turns out to have other content. The code is
 // checksum.mismatch if that copy has been removed, so that the file can be copied again, and otherwise
 // dest.exists.
 var ErrDamaged = errors.New("the copy is damaged")
@@ -55,8 +56,23 @@ func Prove(ctx context.Context, src Copied) error {
 		return Unreadable(errcode.Errorf(errcode.NotRemoved, "access is denied, and the store has confirmed no checksum"))
 	case src.Written == nil, src.Written.Compare(now) == content.Unequal, dst.Size != src.Version.Size:
 		return errCopyLost()
+	case !src.hasWritten(dst, now):
+		return errDamaged(errcode.DestExists, "%s has other content than was sent, so the source was kept; "+
+			"it was damaged on the way, or another program has replaced it; check it, and remove it or repeat the command with --if-exists overwrite",
+			src.Copy.shown())
 	}
 	return src.discardDamaged(ctx, now)
+}
+
+// hasWritten reports whether the file at the destination is known to be the one that this move has written.
+// Only a bucket names the version in its response to the write. Elsewhere, c.Written may describe the file
+// of another writer, so the file must have the content that was received, or the time of the source.
+func (c *Copied) hasWritten(dst *filecompare.File, now *content.Version) bool {
+	if c.Copy.At.Scheme().HasBuckets() {
+		return c.Written.ETag != "" && c.Written.ETag == now.ETag
+	}
+	asReceived := c.HasCRC64 && dst.HasCRC64 && dst.CRC64 == c.CRC64
+	return asReceived || evidence.TimeShowsCopy(&c.Version, now, time.Now())
 }
 
 // examineCopy returns the copy for a comparison, and its version.

@@ -28,7 +28,7 @@ type Copied struct {
 	Copy File
 	// Collectable allows the removal although Copy is missing, because its recipient may have taken it.
 	Collectable bool
-	// Written is the version of the copy, if this move has written it. Only such a copy is removed if it
+	// Written is the version of the copy, if this move has written it. No other copy is removed if it
 	// turns out to be damaged.
 	Written *content.Version
 	// Fresh means that the write has only just ended, and Verified that the store has also confirmed a
