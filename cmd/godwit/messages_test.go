@@ -102,8 +102,14 @@ func TestHangupDoesNotStopANodeWithoutFiles(t *testing.T) {
 	if err := syscall.Kill(os.Getpid(), syscall.SIGHUP); err != nil {
 		t.Error(err)
 	}
-	if code := run(ctx, []string{"transfer", "ls", "--server", strings.TrimSpace(api)}, nil, io.Discard, io.Discard); code != 0 {
-		t.Errorf("after SIGHUP, transfer ls has the exit code %d", code)
+	// The signal would interrupt a command in this process, so the test asks the API itself.
+	response, err := http.Get(strings.TrimSpace(api) + "/v1/transfers")
+	if err != nil {
+		t.Fatalf("after SIGHUP: %v", err)
+	}
+	response.Body.Close()
+	if response.StatusCode != http.StatusOK {
+		t.Errorf("after SIGHUP, the list of transfers has the status %s", response.Status)
 	}
 	stop()
 	if code := <-exit; code != 0 {

@@ -26,7 +26,9 @@ func TestWhatAMoveRenames(t *testing.T) {
 		s.Template.Source = place.EndAt("file:///a/")
 		s.Template.Destination = place.EndAt("file:///b/")
 		c.change(&s)
-		if files, folders := s.Rules(1, time.Time{}).Renames, s.RenamesFolders(); files != c.files || folders != c.folders {
+		files := s.Rules(1, time.Time{}).Renames
+		folders := s.RenamesFolders()
+		if files != c.files || folders != c.folders {
 			t.Errorf("%s renames files: %v, and folders: %v", name, files, folders)
 		}
 	}
