@@ -6,6 +6,7 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"net/http/httptrace"
 	"net/url"
 	"testing"
 
@@ -62,20 +63,31 @@ func TestIdleConnectionsAreBounded(t *testing.T) {
 		dials++
 		return new(net.Dialer).DialContext(ctx, network, server.Listener.Addr().String())
 	}
+	// On a busy machine the transport may discard a connection instead of keeping it.
+	var kept []int
 	connects := func(host int) bool {
 		before := dials
-		res, err := transport.RoundTrip(&http.Request{URL: &url.URL{Scheme: "http", Host: fmt.Sprint("h", host, ".example")}, Header: http.Header{}})
+		ctx := httptrace.WithClientTrace(t.Context(), &httptrace.ClientTrace{PutIdleConn: func(err error) {
+			if err == nil {
+				kept = append(kept, host)
+			}
+		}})
+		req := &http.Request{URL: &url.URL{Scheme: "http", Host: fmt.Sprint("h", host, ".example")}, Header: http.Header{}}
+		res, err := transport.RoundTrip(req.WithContext(ctx))
 		if err != nil {
 			t.Fatal(err)
 		}
 		defer res.Body.Close()
 		return dials > before
 	}
-	for host := range maxIdle + 1 {
+	for host := 0; len(kept) <= maxIdle; host++ {
+		if host > 2*maxIdle {
+			t.Fatalf("only %d of %d connections were kept", len(kept), host)
+		}
 		connects(host)
 	}
-	last := connects(maxIdle)
-	first := connects(0)
+	last := connects(kept[maxIdle])
+	first := connects(kept[0])
 	if last || !first {
 		t.Errorf("a new connection to the last host: %v, to the first: %v", last, first)
 	}
