@@ -43,8 +43,9 @@ const (
 	formatOptions = 5
 	// FormatMoves is the format of records that readers of format 5 would handle incorrectly.
 	FormatMoves = 6
-	// formatProviders is the format of records that name object stores other than S3.
-	formatProviders = 7
+
+	// Format 7 is that of records that name object stores other than S3; see [place.Scheme].
+
 	// formatSafeMoves is the format of records with which readers of format 7 could lose a file or its event.
 	formatSafeMoves = 8
 	// FormatBound is the format of runs that are bound to a preview.

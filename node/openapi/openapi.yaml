@@ -5632,18 +5632,15 @@ components:
           type: string
       type: object
     SyncPreview:
-      description: SyncPreview names a dry run that has ended. A run that is bound to it replaces, deletes and removes only the files that the dry run has reported, in the versions that it has seen. Any other such file fails with sync.not_previewed. The request fails with state.conflict if the dry run has expired or was replaced, or has compared other folders.
+      description: SyncPreview names a dry run that has ended. A run that is bound to it replaces, deletes and removes only the files that the dry run has reported, in the versions that it has seen. Any other such file fails with sync.not_previewed. The request fails with state.conflict if the dry run has expired or was replaced, or has compared other folders. Both fields must be set.
       properties:
         name:
-          description: Required. The sync of the dry run, which may be another than that of the run.
+          description: The sync of the dry run, which may differ from that of the run.
           type: string
         run:
-          description: Required. The number of the dry run.
+          description: The number of the dry run.
           format: int32
           type: integer
-      required:
-        - name
-        - run
       type: object
     SyncProgress:
       description: SyncProgress measures the files that a run has to copy or compare.

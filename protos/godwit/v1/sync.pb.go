@@ -1967,12 +1967,12 @@ func (x *RunSyncRequest) GetPreview() *SyncPreview {
 // SyncPreview names a dry run that has ended. A run that is bound to it replaces, deletes and removes only
 // the files that the dry run has reported, in the versions that it has seen. Any other such file fails with
 // sync.not_previewed. The request fails with state.conflict if the dry run has expired or was replaced, or
-// has compared other folders.
+// has compared other folders. Both fields must be set.
 type SyncPreview struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Required. The sync of the dry run, which may be another than that of the run.
+	// The sync of the dry run, which may differ from that of the run.
 	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	// Required. The number of the dry run.
+	// The number of the dry run.
 	Run           int32 `protobuf:"varint,2,opt,name=run,proto3" json:"run,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
