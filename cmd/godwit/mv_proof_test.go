@@ -17,12 +17,14 @@ import (
 	"testing"
 	"time"
 
+	"golang.org/x/crypto/ssh"
 	"golang.org/x/net/webdav"
 
 	"godwit/internal/speedtest"
 	"godwit/storage/backend/ftp/ftptest"
 	"godwit/storage/backend/placetest"
 	"godwit/storage/backend/s3/s3test"
+	"godwit/storage/backend/sftp/sftptest"
 	"godwit/transfer/syncs"
 )
 
@@ -141,6 +143,17 @@ func newDamagedRoute(t *testing.T, w *copyWorld, kind, text string, d *damage) d
 			return ""
 		}
 		r.to = "ftp://" + ftptest.User + ":" + ftptest.Password + "@" + server.Addr
+	case "to SFTP":
+		server := sftptest.New(t, to, nil)
+		server.Intercept(func(request sftptest.Request, serve func()) sftptest.Status {
+			serve()
+			if strings.Contains(request.Type, "rename") {
+				d.ofFile(t, to+"/a.csv")
+			}
+			return sftptest.OK
+		})
+		t.Setenv("GODWIT_HOST_KEY", ssh.FingerprintSHA256(server.HostKey))
+		r.to = "sftp://" + sftptest.User + ":" + sftptest.Password + "@" + server.Addr + "/~"
 	case "to WebDAV":
 		r.to = "webdav://" + listenLocally(t, d.ofRequests(davOf(to)))
 	case "to S3":
@@ -166,7 +179,7 @@ func TestLargeDamagedCopyIsMadeAgain(t *testing.T) {
 }
 
 func testDamagedCopyIsMadeAgain(t *testing.T, text string) {
-	for _, kind := range []string{"to FTP", "to S3", "from S3"} {
+	for _, kind := range []string{"to FTP", "to SFTP", "to S3", "from S3"} {
 		for _, name := range []string{"mv", "mv -r", "webhook"} {
 			t.Run(name+" "+kind, func(t *testing.T) {
 				w := newCopyWorld(t)
