@@ -115,6 +115,22 @@ func TestMoveOfSymbolicLinks(t *testing.T) {
 			after:    "a/l->x b/x=1",
 		},
 		{
+			name:     "onto their target",
+			before:   "a/ a/x->../b/x b/x=1",
+			commands: "mv -r a b --links keep --if-exists overwrite",
+			code:     7,
+			says:     "a symbolic link to the file that it would replace",
+			after:    "a/x->../b/x b/x=1",
+		},
+		{
+			name:     "copied onto their target",
+			before:   "a/ a/x->../b/x b/x=1",
+			commands: "sync a b --links keep",
+			code:     7,
+			says:     "a symbolic link to the file that it would replace",
+			after:    "a/x->../b/x b/x=1",
+		},
+		{
 			name:     "named",
 			before:   "a/x=1 a/l->x",
 			commands: "mv a/l b/",

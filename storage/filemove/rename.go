@@ -84,7 +84,7 @@ func IsFolder(ctx context.Context, f File) (bool, error) {
 	return err == nil && info.Dir, unlessRefusal(err)
 }
 
-// unlessRefusal returns an error, which may be nil, only if a copy would fail with it too.
+// unlessRefusal returns err if it is temporary or concerns the login, and otherwise nil.
 func unlessRefusal(err error) error {
 	if isTemporary(err) || errcode.Has(err, errcode.Login) {
 		return err

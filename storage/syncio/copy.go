@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"path/filepath"
 
 	"godwit/storage"
 	"godwit/storage/backend"
@@ -82,6 +83,9 @@ func (t *task) copyLink(ctx context.Context) error {
 	if x.local == nil || t.Source.ETag == "" {
 		return errcode.Errorf(errcode.PathInvalid, "links can be kept only between local folders")
 	}
+	if t.leadsToDestination() {
+		return errcode.Errorf(errcode.DestExists, "the source is a symbolic link to the file that it would replace; remove or exclude the link")
+	}
 	if err := t.makeRoom(ctx); err != nil {
 		return err
 	}
@@ -90,6 +94,15 @@ func (t *task) copyLink(ctx context.Context) error {
 	}
 	t.Succeed(t.Outcome, t.rules.InSync(*t.Source, *t.Source))
 	return nil
+}
+
+// leadsToDestination reports whether the destination is the target of the local link at the source.
+func (t *task) leadsToDestination() bool {
+	if t.Destination == nil {
+		return false
+	}
+	target, err := filepath.EvalSymlinks(t.source.name(t.Path))
+	return err == nil && target == filepath.Join(t.destination.realPath, t.Path)
 }
 
 // copyOnServer lets an S3 server copy the file, if both ends are on that server and the content
