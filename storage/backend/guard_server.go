@@ -68,6 +68,11 @@ func (g Guard) Pin(ctx context.Context, at Location, pin func(context.Context, L
 	return call(ctx, g, Read, at, pin)
 }
 
+// RealPath guards [LinkResolver.RealPath].
+func (g Guard) RealPath(ctx context.Context, at Location, resolve func(context.Context, Location) (string, error)) (string, error) {
+	return call(ctx, g, Read, at, resolve)
+}
+
 // Open guards [Opener.Open]. A method other than GET and HEAD counts as writing.
 func (g Guard) Open(ctx context.Context, req Request, open OpenFunc) (*Response, error) {
 	use := Stage

@@ -23,3 +23,10 @@ type LinkDescriber interface {
 	// Lstat describes an entry of any type, and does not follow a link.
 	Lstat(ctx context.Context, at Location) (Info, error)
 }
+
+// LinkResolver is a Backend whose server can resolve the symbolic links in the path of a folder.
+type LinkResolver interface {
+	// RealPath returns the absolute path that the server reports for a folder. It returns "" if the folder is
+	// missing, or if the server does not tell.
+	RealPath(ctx context.Context, at Location) (string, error)
+}

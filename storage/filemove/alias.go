@@ -100,6 +100,31 @@ func (f File) resolved() File {
 	return f.parent().resolved().below(f.name() + "/")
 }
 
+// RealPath returns the absolute path of a folder without symbolic links, with a final slash. The folder need
+// not exist. The result is "" if its place does not tell.
+func RealPath(ctx context.Context, folder File) (string, error) {
+	if folder.At.Scheme().IsLocal() {
+		return folder.resolved().At.Path(), nil
+	}
+	server, ok := folder.Backend.(backend.LinkResolver)
+	if !ok {
+		return "", nil
+	}
+	path, err := server.RealPath(ctx, folder.At)
+	switch _, hasParent := place.ParentURL(folder.At.URL()); {
+	case errcode.Has(err, errcode.RemoteOutside):
+		return "", nil
+	case strings.HasPrefix(path, "/"):
+		return strings.TrimSuffix(path, "/") + "/", nil
+	case err != nil, path != "", !hasParent:
+		return "", err
+	}
+	if path, err = RealPath(ctx, folder.parent()); path == "" {
+		return "", err
+	}
+	return path + folder.name() + "/", nil
+}
+
 // elements returns the names in the path of a folder.
 func elements(folder File) []string {
 	return strings.FieldsFunc(folder.At.Path(), func(r rune) bool { return r == '/' })

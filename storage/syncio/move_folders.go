@@ -48,10 +48,13 @@ func (s *Syncer) archiveInSource() string {
 	return folder
 }
 
-// CheckApart fails if the source of a move is also its destination or its archive folder, under another
+// CheckApart fails if the source is also its destination or its archive folder, under another
 // name. It writes and removes a small file, unless [New] could tell.
 func (s *Syncer) CheckApart(ctx context.Context, guard func(context.Context) error) error {
 	ctx = s.newPage(nil, Hooks{Guard: guard}).fenced(ctx)
+	if err := s.checkServerLinks(ctx); err != nil {
+		return err
+	}
 	for _, x := range []*end{s.destination, s.archive} {
 		if x == nil || (x.local != nil && s.source.local != nil) || (x == s.archive && s.archiveInSource() != "") {
 			continue

@@ -2,11 +2,89 @@ package syncio
 
 import (
 	"cmp"
+	"context"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 
+	"godwit/storage/filemove"
 	"godwit/transfer/errcode"
+	"godwit/transfer/syncs"
 )
+
+// CheckOverlap is called with each page of a sync that keeps its source, before the page is executed. It fails
+// if the folders are on one file server and overlap under other names. It may write and remove a small file.
+func (s *Syncer) CheckOverlap(ctx context.Context, guard func(context.Context) error, entries []syncs.Entry) error {
+	acts := func(e syncs.Entry) bool { return e.Action != syncs.NoAction }
+	if s.probed || !s.source.sharesServer(s.destination) || !slices.ContainsFunc(entries, acts) {
+		return nil
+	}
+	mayDestroy := func(e syncs.Entry) bool { return acts(e) && e.Destination != nil }
+	if !slices.ContainsFunc(entries, mayDestroy) {
+		return s.checkServerLinks(s.newPage(nil, Hooks{Guard: guard}).fenced(ctx))
+	}
+	err := s.CheckApart(ctx, guard)
+	if errcode.Has(err, errcode.NotRemoved) { // a server may refuse the marker and accept the files
+		err = nil
+	}
+	s.probed = err == nil
+	return err
+}
+
+// sharesServer reports whether two ends are on one file server.
+func (x *end) sharesServer(other *end) bool {
+	return x.scheme.ServesFiles() && other.scheme.ServesFiles() && x.folder.Host() == other.folder.Host()
+}
+
+// checkServerLinks refuses a destination or a backup folder that overlaps the source through a symbolic link
+// on their server.
+func (s *Syncer) checkServerLinks(ctx context.Context) error {
+	if s.resolved || !s.source.sharesServer(s.destination) {
+		return nil
+	}
+	from, err := filemove.RealPath(ctx, s.source.entry(""))
+	if err != nil {
+		return err
+	}
+	for _, x := range slices.Compact([]*end{s.destination, s.backup}) {
+		if x == nil || from == "" {
+			continue
+		}
+		if err := s.checkServerLink(ctx, from, x); err != nil {
+			return err
+		}
+	}
+	s.resolved = true
+	return nil
+}
+
+// checkServerLink compares an end with the real path of the source. A marker confirms an overlap, because
+// two accounts may have different root folders.
+func (s *Syncer) checkServerLink(ctx context.Context, from string, x *end) error {
+	to, err := filemove.RealPath(ctx, x.entry(""))
+	if to == "" {
+		return err
+	}
+	inSource, isInner := strings.CutPrefix(to, from)
+	inOther, isOuter := strings.CutPrefix(from, to)
+	switch {
+	case x == s.destination && from != to && (inSource == s.spec.NestedDestination() || inOther == s.spec.NestedSource()):
+		return nil
+	case isInner:
+		err = filemove.CheckSubfolder(ctx, s.source.entry(inSource), s.targetIn(x, ""))
+	case isOuter:
+		err = filemove.CheckSubfolder(ctx, s.source.entry(""), s.targetIn(x, inOther))
+	}
+	if errcode.Has(err, errcode.DestInvalid) || errcode.Has(err, errcode.NotRemoved) {
+		return errOverlap(from, to)
+	}
+	return err
+}
+
+func errOverlap(a, b string) error {
+	return errcode.Errorf(errcode.DestInvalid, "two folders of the sync overlap through a symbolic link or a mount: they are %s and %s", a, b)
+}
 
 // checkLocalFolders calls checkApart for the source, the destination and another end, which may be nil.
 func (s *Syncer) checkLocalFolders(other *end) error {
@@ -36,8 +114,7 @@ func checkApart(ends ...*end) error {
 		folder := cmp.Or(x.realPath, "/")
 		for _, other := range folders {
 			if contains(folder, other) || contains(other, folder) {
-				return errcode.Errorf(errcode.DestInvalid,
-					"two folders of the sync overlap through a symbolic link or a mount: they are %s and %s", other, folder)
+				return errOverlap(other, folder)
 			}
 		}
 		folders = append(folders, folder)

@@ -59,6 +59,8 @@ type Syncer struct {
 	hasCopied atomic.Bool
 	// keepsSlashes is set once the destination has listed a key with an empty name.
 	keepsSlashes atomic.Bool
+	// resolved is set once the real paths on a server have shown no overlap, and probed once a marker has.
+	resolved, probed bool
 }
 
 // end is one end of a sync: a folder together with its backend.

@@ -77,7 +77,11 @@ func (w *worker) plan(ctx context.Context, c *syncs.StartPlan, report func(any))
 			}
 			rules.PredictRemovals(page.Entries)
 			progress.Predicted = syncs.Predict(page.Entries, c.Run.Number)
-		} else if rules.RemoveSource && !progress.Apart && page.MustBeApart(c.Apart) {
+		} else if !rules.RemoveSource {
+			if err := syncer.CheckOverlap(ctx, w.cfg.Guard, page.Entries); err != nil {
+				return backend.AsError(err)
+			}
+		} else if !progress.Apart && page.MustBeApart(c.Apart) {
 			if err := syncer.CheckApart(ctx, w.cfg.Guard); err != nil {
 				return backend.AsError(err)
 			}

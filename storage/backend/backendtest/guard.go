@@ -151,6 +151,9 @@ func (p Place) calls(ctx context.Context, name string) []call {
 	if b, ok := p.Backend.(backend.LinkDescriber); ok {
 		add("Lstat", backend.Read, func() error { return second(b.Lstat(ctx, at)) })
 	}
+	if b, ok := p.Backend.(backend.LinkResolver); ok {
+		add("RealPath", backend.Read, func() error { return second(b.RealPath(ctx, at)) })
+	}
 	if b, ok := p.Backend.(backend.Guarded); ok {
 		add("Permits", backend.Stage, func() error { return b.Permits(ctx, backend.Stage, at) })
 	}

@@ -1,6 +1,7 @@
 package ftp
 
 import (
+	"cmp"
 	"context"
 	"path"
 
@@ -40,4 +41,41 @@ func (c *conn) makeFolders(name string) error {
 		return err
 	}
 	return nil
+}
+
+// RealPath implements [backend.LinkResolver]. Most servers report the current folder without links.
+func (c *Client) RealPath(ctx context.Context, at backend.Location) (string, error) {
+	return c.guard.RealPath(ctx, at, c.realPath)
+}
+
+func (c *Client) realPath(ctx context.Context, at backend.Location) (resolved string, _ error) {
+	u, invalid := c.parse(at.URL())
+	if invalid != nil {
+		return "", invalid
+	}
+	on, err := c.command(ctx, c.accountFor(at.Request(), u), func(on *conn) (err error) {
+		resolved, err = on.realPath(cmp.Or(pathOf(u), "."))
+		if isRefusal(err) {
+			return nil
+		}
+		return err
+	})
+	if err != nil {
+		return "", network.Describe(ctx, err, u.Host)
+	}
+	c.give(on)
+	return resolved, nil
+}
+
+// realPath returns the path that the server reports while the connection is in a folder.
+func (c *conn) realPath(folder string) (string, error) {
+	defer c.leave()
+	if err := c.enter(folder); err != nil {
+		return "", err
+	}
+	r, err := c.optional("PWD", "")
+	if err != nil {
+		return "", err
+	}
+	return r.folder(), nil
 }

@@ -1,6 +1,7 @@
 package sftp
 
 import (
+	"cmp"
 	"context"
 	"net/url"
 	"path"
@@ -25,4 +26,28 @@ func (c *Client) createFolders(ctx context.Context, at backend.Location) error {
 		return network.Describe(ctx, err, u.Host)
 	}
 	return nil
+}
+
+// RealPath implements [backend.LinkResolver].
+func (c *Client) RealPath(ctx context.Context, at backend.Location) (string, error) {
+	return c.guard.RealPath(ctx, at, c.realPath)
+}
+
+func (c *Client) realPath(ctx context.Context, at backend.Location) (resolved string, _ error) {
+	u, err := url.Parse(at.URL())
+	if err != nil {
+		return "", errcode.Errorf(errcode.URLInvalid, "this is not an sftp:// URL")
+	}
+	err = c.inSession(ctx, c.accountFor(at.Request(), u), func(r caller) error {
+		in, err := r.wait(r.start(newPacket(packetRealpath, cmp.Or(pathOf(u), "."))), packetName)
+		var count uint32
+		if err == nil && in.ReadUint32(&count) && count == 1 {
+			readString(&in, &resolved)
+		}
+		return err
+	})
+	if optional(err) != nil {
+		return "", network.Describe(ctx, err, u.Host)
+	}
+	return resolved, nil
 }

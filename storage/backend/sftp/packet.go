@@ -31,6 +31,7 @@ const (
 	packetRemove   = 13
 	packetMkdir    = 14
 	packetRmdir    = 15
+	packetRealpath = 16
 	packetStat     = 17
 	packetRename   = 18
 	packetStatus   = 101

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
 	"strings"
 )
 
@@ -18,7 +19,8 @@ type Listing struct {
 func (v *visit) browse(command, argument string) {
 	switch command {
 	case "PWD":
-		v.say("257 %q", v.path(""))
+		resolved, _ := filepath.EvalSymlinks(v.path(""))
+		v.say("257 %q", resolved)
 	case "CWD":
 		if info, err := os.Stat(v.path(argument)); err != nil || !info.IsDir() {
 			v.say("550 no folder")
