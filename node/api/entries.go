@@ -2,6 +2,8 @@ package api
 
 import (
 	"context"
+	"crypto/sha256"
+	"fmt"
 	"time"
 
 	"connectrpc.com/connect"
@@ -11,6 +13,7 @@ import (
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend"
 	"godwit/storage/backend/walk"
+	"godwit/storage/filemove"
 	"godwit/transfer/errcode"
 )
 
@@ -89,6 +92,9 @@ func (s *service) listEntries(ctx context.Context, req *pb.ListEntriesRequest, s
 	if e != nil {
 		return e
 	}
+	if req.GetIdentify() {
+		return identify(ctx, s.places(ctx), at, send)
+	}
 	opts := backend.ListOptions{
 		Recursive: req.GetRecursive(),
 		After:     req.GetAfter(),
@@ -106,6 +112,29 @@ func (s *service) listEntries(ctx context.Context, req *pb.ListEntriesRequest, s
 		}
 	}
 	return nil
+}
+
+// identify sends an entry with a hash of the real path of a folder. The path itself may be outside the
+// caller's roots.
+func identify(ctx context.Context, backends *backend.Resolver, at backend.Location, send func(*pb.Entry) error) error {
+	if backends.Rules != nil {
+		if e := backends.Rules(at.URL()); e != nil {
+			return e
+		}
+	}
+	b, err := backends.Resolve(at)
+	if err != nil {
+		return err
+	}
+	path, err := filemove.RealPath(ctx, filemove.File{Backend: b, At: at})
+	if err != nil {
+		return err
+	}
+	entry := &pb.Entry{Path: "./", Dir: true}
+	if path != "" {
+		entry.Etag = new(fmt.Sprintf("%x", sha256.Sum256([]byte(path))))
+	}
+	return send(entry)
 }
 
 // locate returns the location of a file or folder in a field of a request.

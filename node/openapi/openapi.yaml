@@ -1993,6 +1993,11 @@ paths:
           name: anyIndex
           schema:
             type: boolean
+        - description: Lists nothing, and returns the one entry "./". Its etag is the same for all names that symbolic links give this folder on its server, and is absent if the server does not resolve links.
+          in: query
+          name: identify
+          schema:
+            type: boolean
       responses:
         "200":
           content:
@@ -4112,6 +4117,9 @@ components:
           type: string
         anyIndex:
           description: Reads a web page as the index of a folder even if it has no known title.
+          type: boolean
+        identify:
+          description: Lists nothing, and returns the one entry "./". Its etag is the same for all names that symbolic links give this folder on its server, and is absent if the server does not resolve links.
           type: boolean
         place:
           $ref: '#/components/schemas/Endpoint'

@@ -10,7 +10,6 @@ import (
 	"godwit/cmd/godwit/address"
 	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/session"
-	"godwit/node/translate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
@@ -252,23 +251,7 @@ func (c *command) checkTargets(ctx context.Context, s *session.Session, all *sou
 		}
 	}
 	all.files = distinct
-	return checkChains(distinct)
-}
-
-// checkChains refuses files of which one would be written to the source of another.
-func checkChains(all []*file) error {
-	readers := map[string]*file{}
-	for _, f := range all {
-		from := f.transfer.GetSource()
-		readers[translate.ToAccount(from).Qualify(from.GetUrl())] = f
-	}
-	for _, f := range all {
-		to := translate.ToAccount(f.transfer.GetDestination()).Qualify(translate.DestinationFile(f.transfer))
-		if other := readers[to]; other != nil && other != f {
-			return cli.Usagef("%s is both a source and the destination of %s; choose another DST", other.from.shown(), f.from.shown())
-		}
-	}
-	return nil
+	return c.checkChains(ctx, s, distinct)
 }
 
 // targets has the source of each path in a destination folder.

@@ -97,7 +97,10 @@ type ListEntriesRequest struct {
 	// Reads a whole S3 listing before the first entry, for servers that do not sort their keys.
 	SortFirst bool `protobuf:"varint,5,opt,name=sort_first,json=sortFirst,proto3" json:"sort_first,omitempty"`
 	// Reads a web page as the index of a folder even if it has no known title.
-	AnyIndex      bool `protobuf:"varint,6,opt,name=any_index,json=anyIndex,proto3" json:"any_index,omitempty"`
+	AnyIndex bool `protobuf:"varint,6,opt,name=any_index,json=anyIndex,proto3" json:"any_index,omitempty"`
+	// Lists nothing, and returns the one entry "./". Its etag is the same for all names that symbolic
+	// links give this folder on its server, and is absent if the server does not resolve links.
+	Identify      *bool `protobuf:"varint,7,opt,name=identify,proto3,oneof" json:"identify,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -170,6 +173,13 @@ func (x *ListEntriesRequest) GetSortFirst() bool {
 func (x *ListEntriesRequest) GetAnyIndex() bool {
 	if x != nil {
 		return x.AnyIndex
+	}
+	return false
+}
+
+func (x *ListEntriesRequest) GetIdentify() bool {
+	if x != nil && x.Identify != nil {
+		return *x.Identify
 	}
 	return false
 }
@@ -999,7 +1009,7 @@ var File_godwit_v1_place_proto protoreflect.FileDescriptor
 
 const file_godwit_v1_place_proto_rawDesc = "" +
 	"\n" +
-	"\x15godwit/v1/place.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x14godwit/v1/sync.proto\x1a\x18godwit/v1/transfer.proto\"\xc1\x01\n" +
+	"\x15godwit/v1/place.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x14godwit/v1/sync.proto\x1a\x18godwit/v1/transfer.proto\"\xef\x01\n" +
 	"\x12ListEntriesRequest\x12)\n" +
 	"\x05place\x18\x01 \x01(\v2\x13.godwit.v1.EndpointR\x05place\x12\x10\n" +
 	"\x03url\x18\x02 \x01(\tR\x03url\x12\x1c\n" +
@@ -1007,7 +1017,9 @@ const file_godwit_v1_place_proto_rawDesc = "" +
 	"\x05after\x18\x04 \x01(\tR\x05after\x12\x1d\n" +
 	"\n" +
 	"sort_first\x18\x05 \x01(\bR\tsortFirst\x12\x1b\n" +
-	"\tany_index\x18\x06 \x01(\bR\banyIndex\"A\n" +
+	"\tany_index\x18\x06 \x01(\bR\banyIndex\x12\x1f\n" +
+	"\bidentify\x18\a \x01(\bH\x00R\bidentify\x88\x01\x01B\v\n" +
+	"\t_identify\"A\n" +
 	"\x13ListEntriesResponse\x12*\n" +
 	"\aentries\x18\x01 \x03(\v2\x10.godwit.v1.EntryR\aentries\"\xab\x03\n" +
 	"\x05Entry\x12\x12\n" +
@@ -1170,6 +1182,7 @@ func file_godwit_v1_place_proto_init() {
 	}
 	file_godwit_v1_sync_proto_init()
 	file_godwit_v1_transfer_proto_init()
+	file_godwit_v1_place_proto_msgTypes[0].OneofWrappers = []any{}
 	file_godwit_v1_place_proto_msgTypes[2].OneofWrappers = []any{}
 	file_godwit_v1_place_proto_msgTypes[6].OneofWrappers = []any{}
 	type x struct{}

@@ -1,0 +1,128 @@
+package create
+
+import (
+	"context"
+	"strings"
+
+	"google.golang.org/protobuf/proto"
+
+	"godwit/cmd/godwit/cli"
+	"godwit/cmd/godwit/session"
+	"godwit/node/translate"
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/place"
+)
+
+// checkChains refuses files of which one would be written to the source of another, also through a link to a
+// folder. It asks about a folder only if a source and another file's destination have one name on one server.
+func (c *command) checkChains(ctx context.Context, s *session.Session, all []*file) error {
+	if err := findChain(all, spot.qualified); err != nil {
+		return err
+	}
+	readers := map[string][]*file{}
+	for _, f := range all {
+		name := sourceSpot(f).nameOnServer()
+		readers[name] = append(readers[name], f)
+	}
+	suspects := map[string]bool{}
+	for _, f := range all {
+		to := destinationSpot(f)
+		others := readers[to.nameOnServer()]
+		if to.mayHaveLinks() && (len(others) > 1 || (len(others) == 1 && others[0] != f)) {
+			suspects[to.nameOnServer()] = true
+		}
+	}
+	identities := map[string]string{}
+	var failure error
+	chain := findChain(all, func(at spot) string {
+		if failure != nil || !suspects[at.nameOnServer()] {
+			return at.qualified()
+		}
+		folder := at.folder()
+		identity, known := identities[folder.qualified()]
+		if !known {
+			identity, failure = c.identify(ctx, s, folder)
+			identities[folder.qualified()] = identity
+		}
+		if identity == "" {
+			return at.qualified()
+		}
+		return identity + at.nameOnServer()
+	})
+	if failure != nil {
+		return failure
+	}
+	return chain
+}
+
+// findChain fails if the destination of a file has the same key as the source of another.
+func findChain(all []*file, key func(spot) string) error {
+	readers := map[string]*file{}
+	for _, f := range all {
+		readers[key(sourceSpot(f))] = f
+	}
+	for _, f := range all {
+		if other := readers[key(destinationSpot(f))]; other != nil && other != f {
+			return cli.Usagef("%s is both a source and the destination of %s; choose another DST", other.from.shown(), f.from.shown())
+		}
+	}
+	return nil
+}
+
+// spot is the URL of a file's source or destination, or of its folder.
+type spot struct {
+	of       *file
+	url      string
+	isSource bool
+}
+
+func sourceSpot(f *file) spot {
+	return spot{of: f, url: f.transfer.GetSource().GetUrl(), isSource: true}
+}
+
+func destinationSpot(f *file) spot { return spot{of: f, url: translate.DestinationFile(f.transfer)} }
+
+// endpointOf returns the end of a transfer at which the spot is.
+func (at spot) endpointOf(t *pb.Transfer) *pb.Endpoint {
+	if at.isSource {
+		return t.GetSource()
+	}
+	return t.GetDestination()
+}
+
+func (at spot) qualified() string {
+	return translate.ToAccount(at.endpointOf(at.of.transfer)).Qualify(at.url)
+}
+
+func (at spot) folder() spot {
+	at.url, _ = place.ParentURL(at.url)
+	return at
+}
+
+func (at spot) mayHaveLinks() bool {
+	scheme := place.SchemeOf(at.url)
+	return scheme.IsLocal() || (scheme.ServesFiles() && !scheme.OverHTTP())
+}
+
+// nameOnServer is like the URL without its folders.
+func (at spot) nameOnServer() string {
+	p := place.Of(at.url)
+	return p.Scheme().Prefix() + p.Host() + "/" + p.Path()[strings.LastIndexByte(p.Path(), '/')+1:]
+}
+
+// identify returns a value that all names of a folder have in common, or "" if there is none.
+func (c *command) identify(ctx context.Context, s *session.Session, folder spot) (string, error) {
+	template, err := c.request(folders, &file{from: folder.of.from, to: folder.of.to})
+	if err != nil {
+		return "", err
+	}
+	at := proto.CloneOf(folder.endpointOf(template))
+	at.Url = folder.url
+	for entry, err := range s.Entries(ctx, &pb.ListEntriesRequest{Place: at, Identify: new(true)}) {
+		if isNoName(err) || (err == nil && entry.GetPath() != "./") { // an earlier version lists the folder
+			break
+		}
+		return entry.GetEtag(), err
+	}
+	return "", nil
+}
