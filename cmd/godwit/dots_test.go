@@ -44,3 +44,8 @@ func TestDotsInRemovals(t *testing.T) {
 		{name: "link", before: "d/f=1 link->d", commands: "rm -r --yes link/.", after: "d/ link->d"},
 	})
 }
+
+func TestParentOfALinkOnAServer(t *testing.T) {
+	const files = "real/sub/k=0 real/d/x=1 d/x=2 link->real/sub"
+	playOnFTP(t, situation{before: files, commands: "rm -r --yes @link/../d", code: 2, says: `name the folder without ".."`})
+}

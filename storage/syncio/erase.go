@@ -78,10 +78,19 @@ func checkRemoves(at backend.Location) error {
 		return errcode.Errorf(errcode.URLScheme, "files at %s URLs cannot be removed; use %s", scheme.Prefix(), place.Prefixes(removes))
 	case scheme.HasBuckets() && slices.Contains(strings.Split(at.Path(), "/"), ".."):
 		return errcode.Errorf(errcode.PathEscape, `the key contains "..", so some servers would remove another object`)
+	case scheme.ServesFiles() && at.IsFolder() && leavesName(at.Path()):
+		return errcode.Errorf(errcode.PathInvalid, `the path has ".." after a name that may be a symbolic link; name the folder without ".."`)
 	case scheme.HasHost() && strings.HasSuffix(at.Path(), "//"): // often an empty variable; it would also follow a link
 		return errcode.Errorf(errcode.PathInvalid, "the path ends in two slashes; check whether a name is missing between them")
 	}
 	return nil
+}
+
+// leavesName reports whether the path of a folder on a server has ".." after the name of a folder.
+func leavesName(path string) bool {
+	names := strings.Split(strings.TrimPrefix(path, "/~/"), "/")
+	first := slices.IndexFunc(names, func(name string) bool { return name != "" && name != "." && name != ".." })
+	return first >= 0 && slices.Contains(names[first:], "..")
 }
 
 func withoutSlash(at backend.Location) backend.Location {

@@ -32,6 +32,11 @@ func (r Erasure) Plan(ctx context.Context, backends *backend.Resolver, send func
 	if err := checkRemoves(r.At); err != nil {
 		return err
 	}
+	if r.Recursive || r.Wildcard.Restricts() {
+		if err := checkRemoves(asFolder(r.At)); err != nil {
+			return err
+		}
+	}
 	s, err := newDirect(backends, asFolder(r.At), asFolder(r.At), r.Spec)
 	if err != nil {
 		return err

@@ -3,10 +3,10 @@ package ftp
 import (
 	"cmp"
 	"context"
-	"path"
 
 	"godwit/internal/network"
 	"godwit/storage/backend"
+	"godwit/storage/backend/fileserver"
 )
 
 // CreateFolders implements [backend.FolderCreator].
@@ -19,7 +19,7 @@ func (c *Client) createFolders(ctx context.Context, at backend.Location) error {
 	if invalid != nil {
 		return invalid
 	}
-	create := func(on *conn) error { return on.makeFolders(path.Clean(pathOf(u))) }
+	create := func(on *conn) error { return on.makeFolders(fileserver.Clean(pathOf(u))) }
 	on, err := c.command(ctx, c.accountFor(at.Request(), u), create)
 	if err != nil {
 		return network.Describe(ctx, err, u.Host)
@@ -30,7 +30,7 @@ func (c *Client) createFolders(ctx context.Context, at backend.Location) error {
 
 // makeFolders creates a folder and its parents. A refusal is no error: the folder may exist.
 func (c *conn) makeFolders(name string) error {
-	parent := path.Dir(name)
+	parent := fileserver.Dir(name)
 	if parent == name {
 		return nil
 	}

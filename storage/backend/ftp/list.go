@@ -8,13 +8,13 @@ import (
 	"io"
 	"iter"
 	"net"
-	"path"
 	"strings"
 	"sync/atomic"
 	"time"
 
 	"godwit/internal/network"
 	"godwit/storage/backend"
+	"godwit/storage/backend/fileserver"
 	"godwit/storage/backend/walk"
 	"godwit/transfer/errcode"
 )
@@ -56,7 +56,7 @@ type lister struct {
 func (l *lister) readDir(ctx context.Context, dir string, add func(backend.Info) error) error {
 	folder := l.top
 	if dir != "" {
-		folder = path.Join(l.top, dir)
+		folder = fileserver.Join(l.top, dir)
 	}
 	if strings.ContainsAny(folder, "\r\n") {
 		return errcode.Errorf(errcode.ListFailed, "FTP cannot name a folder with a line break")

@@ -5,7 +5,6 @@ import (
 	"context"
 	"crypto/tls"
 	"io"
-	"path"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -65,7 +64,7 @@ func (w *writer) write(content io.Reader) error {
 	}
 
 	refused, err := w.store(content)
-	folder := path.Dir(w.name)
+	folder := fileserver.Dir(w.name)
 	switch {
 	case !refused:
 		return err
@@ -75,7 +74,7 @@ func (w *writer) write(content io.Reader) error {
 		if refused {
 			return errNoResume()
 		}
-	case folder != path.Dir(folder):
+	case folder != fileserver.Dir(folder):
 		if err := w.makeFolders(folder); err != nil {
 			return err
 		}
@@ -99,10 +98,10 @@ func (w *writer) afterLateRefusal(refusal error) error {
 		return err
 	case w.from > 0 && there.Size <= w.from:
 		return errNoResume()
-	case w.from > 0 || !there.Missing || path.Dir(w.name) == ".":
+	case w.from > 0 || !there.Missing || fileserver.Dir(w.name) == ".":
 		return refusal
 	}
-	if err := w.makeFolders(path.Dir(w.name)); err != nil {
+	if err := w.makeFolders(fileserver.Dir(w.name)); err != nil {
 		return err
 	}
 	w.begun = false

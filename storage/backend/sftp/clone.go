@@ -3,10 +3,10 @@ package sftp
 import (
 	"context"
 	"net/url"
-	"path"
 
 	"godwit/internal/network"
 	"godwit/storage/backend"
+	"godwit/storage/backend/fileserver"
 	"godwit/storage/backend/upload"
 	"godwit/transfer/errcode"
 )
@@ -30,7 +30,7 @@ func (c *Client) CloneFolder(ctx context.Context, model, at backend.Location) er
 			if err := upload.MayChange(ctx); err != nil {
 				return err
 			}
-			return r.cloneFolder(path.Clean(pathOf(original)), path.Clean(pathOf(u)))
+			return r.cloneFolder(fileserver.Clean(pathOf(original)), fileserver.Clean(pathOf(u)))
 		}
 		if err := c.inSession(ctx, c.accountFor(at.Request(), u), clone); optional(err) != nil {
 			return network.Describe(ctx, err, u.Host)

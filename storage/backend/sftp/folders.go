@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"context"
 	"net/url"
-	"path"
 
 	"godwit/internal/network"
 	"godwit/storage/backend"
+	"godwit/storage/backend/fileserver"
 	"godwit/transfer/errcode"
 )
 
@@ -21,7 +21,7 @@ func (c *Client) createFolders(ctx context.Context, at backend.Location) error {
 	if err != nil {
 		return errcode.Errorf(errcode.URLInvalid, "this is not an sftp:// URL")
 	}
-	create := func(r caller) error { return r.makeFolder(path.Clean(pathOf(u))) }
+	create := func(r caller) error { return r.makeFolder(fileserver.Clean(pathOf(u))) }
 	if err := c.inSession(ctx, c.accountFor(at.Request(), u), create); optional(err) != nil {
 		return network.Describe(ctx, err, u.Host)
 	}

@@ -7,10 +7,10 @@ import (
 	"io/fs"
 	"iter"
 	"net/url"
-	"path"
 
 	"godwit/internal/network"
 	"godwit/storage/backend"
+	"godwit/storage/backend/fileserver"
 	"godwit/storage/backend/walk"
 	"godwit/transfer/errcode"
 )
@@ -32,7 +32,7 @@ func (c *Client) listFolder(ctx context.Context, at backend.Location, opts backe
 	}
 	to := c.accountFor(at.Request(), u)
 	readDir := func(ctx context.Context, dir string, add func(backend.Info) error) error {
-		if err := c.listOne(ctx, to, cmp.Or(path.Join(pathOf(u), dir), "."), add); err != nil {
+		if err := c.listOne(ctx, to, fileserver.Join(pathOf(u), dir), add); err != nil {
 			return network.Describe(ctx, refusedListing(err), u.Host)
 		}
 		return nil

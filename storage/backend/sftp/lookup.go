@@ -50,7 +50,7 @@ func (r caller) lookup(name string, lstat *call) (attributes, error) {
 // listed looks for a path in the listing of its folder.
 func (r caller) listed(name string) (attributes, error) {
 	var found *attributes
-	err := r.readDir(path.Dir(name), func(entry dirEntry) error {
+	err := r.readDir(fileserver.Dir(name), func(entry dirEntry) error {
 		if found == nil && path.Base(entry.name) == path.Base(name) {
 			found = &entry.attributes
 		}

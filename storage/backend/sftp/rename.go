@@ -5,7 +5,6 @@ import (
 	"errors"
 	"io/fs"
 	"net/url"
-	"path"
 
 	"godwit/internal/network"
 	"godwit/storage/backend"
@@ -21,8 +20,8 @@ func (c *Client) renameFile(ctx context.Context, from, to backend.Location) erro
 	if err != nil || targetErr != nil {
 		return errcode.Errorf(errcode.URLInvalid, "this is not an sftp:// URL")
 	}
-	oldName := path.Clean(pathOf(u))
-	newName := path.Clean(pathOf(target))
+	oldName := fileserver.Clean(pathOf(u))
+	newName := fileserver.Clean(pathOf(target))
 	var taken bool
 	err = c.inSession(ctx, c.accountFor(from.Request(), u), func(r caller) error {
 		// Look first, because many servers replace a file although they are told not to.
@@ -88,7 +87,7 @@ func (c *Client) lstat(ctx context.Context, at backend.Location) (backend.Info, 
 	if err != nil {
 		return backend.Info{}, errcode.Errorf(errcode.URLInvalid, "this is not an sftp:// URL")
 	}
-	name := path.Clean(pathOf(u))
+	name := fileserver.Clean(pathOf(u))
 	var found attributes
 	err = c.inSession(ctx, c.accountFor(at.Request(), u), func(r caller) (err error) {
 		found, err = r.stat(packetLstat, name)

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"io"
 	"io/fs"
-	"path"
 	"sync/atomic"
 	"time"
 
@@ -183,7 +182,7 @@ func (w *writer) open() error {
 	r := w.user.allowing(openTimeout)
 	stat, err := w.openFile(r)
 	if w.Offset == 0 && errors.Is(err, fs.ErrNotExist) {
-		if err := optional(r.makeFolder(path.Dir(w.name))); err != nil {
+		if err := optional(r.makeFolder(fileserver.Dir(w.name))); err != nil {
 			return err
 		}
 		stat, err = w.openFile(r)
@@ -260,7 +259,7 @@ func (w *writer) close(closing func()) error {
 func (r caller) makeFolder(name string) error {
 	mkdir := func() error { return r.do(newPacket(packetMkdir, name).uint32(0)) }
 	err := mkdir()
-	if parent := path.Dir(name); errors.Is(err, fs.ErrNotExist) && parent != name {
+	if parent := fileserver.Dir(name); errors.Is(err, fs.ErrNotExist) && parent != name {
 		if err := optional(r.makeFolder(parent)); err != nil {
 			return err
 		}
