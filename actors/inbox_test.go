@@ -155,6 +155,9 @@ func (in *inbox) deliver(_ context.Context, d webhook.Delivery) (webhook.Answer,
 	pass(time.Second) // the recipient works
 	in.mu.Lock()
 	defer in.mu.Unlock()
+	if in.status == http.StatusGone {
+		return webhook.Answer{Status: in.status}, errcode.Errorf(errcode.WebhookGone, "never again")
+	}
 	if in.status != http.StatusOK {
 		return webhook.Answer{Status: in.status}, &errcode.Error{Code: errcode.WebhookStatus, Status: in.status, Message: "not now"}
 	}
@@ -273,6 +276,48 @@ func TestCommandDoesNotWaitLongForAnOpenEvent(t *testing.T) {
 		in.request()
 		in.put("b")
 		in.want(in.request(), syncs.StatusFailed, "b", "")
+	})
+}
+
+func TestEventOfAFailedRunDoesNotOvertakeAnOpenEvent(t *testing.T) {
+	inInbox(t, func(in *inbox) {
+		in.put("a")
+		in.status = http.StatusServiceUnavailable
+		in.sweeps = true
+		in.onDemand = true
+		in.start()
+		in.request()
+		in.change(func() { in.status = http.StatusOK })
+		if failed := in.request(); failed.Status != syncs.StatusFailed || failed.TaskID != "" {
+			in.Errorf("the run is %s and has the event %q", failed.Status, failed.TaskID)
+		}
+		in.want(in.after(10*time.Minute), syncs.StatusFailed, "", "a")
+		in.change(func() {
+			if len(in.taken) != 1 {
+				in.Error("the file was cleared before its event")
+			}
+		})
+	})
+}
+
+func TestInboxStopsAfterTheLastAttemptOfAnEvent(t *testing.T) {
+	inInbox(t, func(in *inbox) {
+		in.put("a")
+		in.status = http.StatusGone
+		in.sweeps = true
+		in.start()
+		first := in.request()
+		in.change(func() { in.status = http.StatusOK })
+		in.put("b")
+		second := in.request()
+		in.want(second, syncs.StatusFailed, "b", "")
+		if !strings.Contains(second.Err.Message, "godwit task rm "+first.TaskID) {
+			in.Errorf("the error is %v", second.Err)
+		}
+		if err := in.sys.DeleteTask(in.Context(), first.TaskID); err != nil {
+			in.Fatal(err)
+		}
+		in.want(in.request(), syncs.StatusSucceeded, "", "b")
 	})
 }
 

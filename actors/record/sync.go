@@ -283,7 +283,7 @@ func encodeOpenEvents(s *syncs.State) *recordpb.SyncOpenEvents {
 	}
 	b := &recordpb.SyncOpenEvents{}
 	for _, series := range s.OpenEvents {
-		b.Series = append(b.Series, &recordpb.SyncEventSeries{First: series.First, Part: int64(series.Part)})
+		b.Series = append(b.Series, &recordpb.SyncEventSeries{First: series.First, Part: int64(series.Part), NamesFiles: series.NamesFiles})
 	}
 	return b
 }
@@ -294,7 +294,7 @@ func decodeOpenEvents(b *recordpb.SyncOpenEvents, s *syncs.State) {
 		s.AssumeEventsOpen()
 	}
 	for _, series := range b.GetSeries() {
-		s.OpenEvents = append(s.OpenEvents, syncs.EventSeries{First: series.GetFirst(), Part: int(series.GetPart())})
+		s.OpenEvents = append(s.OpenEvents, syncs.EventSeries{First: series.GetFirst(), Part: int(series.GetPart()), NamesFiles: series.GetNamesFiles()})
 	}
 }
 

@@ -28,6 +28,9 @@ type EventSeries struct {
 	// First is the id of the run's first event.
 	First string
 	Part  int
+	// NamesFiles means that files have arrived in the run. A later event would let the recipient clear
+	// their copies, so these events stay open even after their last attempt has failed.
+	NamesFiles bool
 }
 
 // EarlyEvents describes the events that a run sends before its end, because one event cannot name all
@@ -46,17 +49,29 @@ func (s *Spec) awaitsEvents() bool { return s.RemoveSource && s.Task != nil && !
 // AssumeEventsOpen counts the events of all known runs as open. It is for a record that does not list them.
 func (s *State) AssumeEventsOpen() {
 	for _, run := range slices.Backward(s.Runs) {
-		s.openEvents(run.TaskID, 1)
+		s.openEvents(EventSeries{First: run.TaskID, Part: 1, NamesFiles: run.Counts.Arrived > 0})
 	}
 }
 
-// openEvents notes that the events of a run are open from a part on. The id is "" if there are none.
-func (s *State) openEvents(first string, part int) {
-	if first == "" || !s.Spec.awaitsEvents() {
+// nextEvents returns the events that a run has yet to create.
+func (s *State) nextEvents(run *Run) EventSeries {
+	return EventSeries{First: s.taskID(run, "task"), Part: run.Early.Parts + 1, NamesFiles: run.Counts.Arrived > 0}
+}
+
+// followsOpenEvent reports whether the next event of a run could overtake an earlier one. It is then created
+// only if it names files, because its recipient may clear the copies that the earlier event names.
+func (s *State) followsOpenEvent(run *Run) bool {
+	next := s.nextEvents(run)
+	return s.Spec.awaitsEvents() && slices.ContainsFunc(s.OpenEvents, func(open EventSeries) bool { return open != next })
+}
+
+// openEvents notes that events are open. A series without an id has none.
+func (s *State) openEvents(series EventSeries) {
+	if series.First == "" || !s.Spec.awaitsEvents() {
 		return
 	}
 	kept := s.OpenEvents[max(len(s.OpenEvents)+1-maxOpenEvents, 0):]
-	s.OpenEvents = append(slices.Clip(kept), EventSeries{first, part})
+	s.OpenEvents = append(slices.Clip(kept), series)
 }
 
 // mustAwaitEvents reports whether the job has to wait before it changes any file.
@@ -75,8 +90,12 @@ func (m *machine) onEventsChecked(r EventsChecked) {
 		return
 	}
 	id := namespace.Plain(r.Open)
-	advice := fmt.Sprintf("retry it with 'godwit task redeliver %[1]s', or give it up with 'godwit task cancel %[1]s'", id)
-	if m.OnDemand && r.NextAttempt.Sub(m.Now) > maxCommandWait {
+	giveUp := "cancel"
+	if r.Failed {
+		giveUp = "rm"
+	}
+	advice := fmt.Sprintf("retry it with 'godwit task redeliver %[1]s', or give it up with 'godwit task %[2]s %[1]s'", id, giveUp)
+	if r.Failed || (m.OnDemand && r.NextAttempt.Sub(m.Now) > maxCommandWait) {
 		m.fail(errcode.Errorf(errcode.NotRemoved, "no more files are moved until the previous event is delivered; %s", advice))
 		return
 	}
@@ -162,7 +181,7 @@ func (m *machine) announceEarly() {
 func (m *machine) onAnnounced(events int) {
 	run := m.run()
 	if events > 0 {
-		m.openEvents(m.taskID(run, "task"), run.Early.Parts+1)
+		m.openEvents(m.nextEvents(run))
 	}
 	run.Early = EarlyEvents{Parts: run.Early.Parts + events, After: run.Early.Through}
 	m.job.eventEnd = ""

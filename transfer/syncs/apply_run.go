@@ -363,9 +363,10 @@ func (m *machine) endRun(status Status, reason string, index Table) {
 	run.Binding = nil
 	run.Current = ""
 	outdated := m.Work.Outdated && m.Queued
-	if m.Spec.Task != nil && m.isReported(outdated) {
+	withheld := run.Counts.Arrived == 0 && m.followsOpenEvent(run)
+	if m.Spec.Task != nil && m.isReported(outdated) && !withheld {
 		run.TaskID = m.taskID(run, "task")
-		m.openEvents(run.TaskID, run.Early.Parts+1)
+		m.openEvents(m.nextEvents(run))
 	}
 	idle := m.foundNothing(index)
 	m.Index = index

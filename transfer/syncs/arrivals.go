@@ -105,6 +105,8 @@ type Announcement struct {
 	first task.State
 	// data is what all events have in common.
 	data map[string]any
+	// onlyWithFiles means that no event is made only to report the status of the run.
+	onlyWithFiles bool
 }
 
 // arrival is a file in an event.
@@ -137,8 +139,9 @@ func arrivalOf(e *Entry) arrival {
 // After returns the last path that earlier events of the run cover.
 func (a *Announcement) After() string { return a.early.After }
 
-// Events yields the events for the pages after [Announcement.After]: at least one, unless the run continues.
-// The same pages give the same events with the same ids. An error of the pages ends the sequence.
+// Events yields the events for the pages after [Announcement.After]: at least one, unless the run continues or
+// an earlier event is open. The same pages give the same events with the same ids. An error of the pages ends
+// the sequence.
 func (a *Announcement) Events(pages iter.Seq2[[]Entry, error]) iter.Seq2[task.State, error] {
 	return func(yield func(task.State, error) bool) {
 		named := []arrival{}
@@ -165,7 +168,7 @@ func (a *Announcement) Events(pages iter.Seq2[[]Entry, error]) iter.Seq2[task.St
 				size.add(e.Path)
 			}
 		}
-		if len(named) > 0 || a.early.Through == "" {
+		if len(named) > 0 || !a.onlyWithFiles {
 			yield(a.event(part, named), nil)
 		}
 	}

@@ -122,7 +122,7 @@ type (
 		// Done has the results of the run, which show the folders that a move has emptied.
 		Done Table
 	}
-	// CheckEvents finds an event that has not ended. Answered by EventsChecked.
+	// CheckEvents finds an event that is still open. Answered by EventsChecked.
 	CheckEvents struct{ Events []EventSeries }
 	// FindEventEnd applies [EventEnd] to the pages of a run after a path. Answered by EventEndFound.
 	FindEventEnd struct {

@@ -134,11 +134,12 @@ type (
 		// SourceMayHide is [Findings.SourceMayHide].
 		SourceMayHide bool
 	}
-	// EventsChecked has the id of an event that has not ended, "" if there is none. NextAttempt is zero
-	// unless its delivery has failed.
+	// EventsChecked has the id of an open event, "" if there is none. NextAttempt is zero unless its delivery
+	// is to be repeated, and Failed means that its last attempt has failed.
 	EventsChecked struct {
 		Open        string
 		NextAttempt time.Time
+		Failed      bool
 	}
 	// EventEndFound has the result of [EventEnd].
 	EventEndFound struct{ Last string }

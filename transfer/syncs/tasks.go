@@ -81,6 +81,7 @@ func (s *State) tasks(run *Run) (tasks []task.State, arrivals *Announcement) {
 		if s.moves(run) {
 			data["destination"] = s.Spec.Template.Destination.Shown()
 			arrivals = &Announcement{run: run.Number, early: run.Early, first: event, data: data}
+			arrivals.onlyWithFiles = run.Early.Through != "" || s.followsOpenEvent(run)
 		} else {
 			tasks = append(tasks, withData(event, data))
 		}

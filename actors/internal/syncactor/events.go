@@ -15,6 +15,7 @@ import (
 	"godwit/storage/syncio"
 	"godwit/transfer/errcode"
 	"godwit/transfer/syncs"
+	"godwit/transfer/task"
 )
 
 // This file executes the calls that concern the events of a move.
@@ -72,8 +73,8 @@ func (w *worker) findEventEnd(ctx context.Context, c *syncs.FindEventEnd) (syncs
 	return syncs.EventEndFound{Last: last}, err
 }
 
-// checkEvents finds the first task that has not ended. A task that cannot be reached counts as one, and a
-// task that cannot be read is never delivered.
+// checkEvents finds the first task that has not ended, or that has failed to deliver files. A task that
+// cannot be reached has not ended, and a task that cannot be read is never delivered.
 func (w *worker) checkEvents(ctx context.Context, c *syncs.CheckEvents) syncs.EventsChecked {
 	for _, series := range c.Events {
 		for part := series.Part; ; part++ {
@@ -87,6 +88,10 @@ func (w *worker) checkEvents(ctx context.Context, c *syncs.CheckEvents) syncs.Ev
 			}
 			if !state.Phase.Ended() {
 				return syncs.EventsChecked{Open: id, NextAttempt: state.NotBefore}
+			}
+			canceled := state.Err != nil && state.Err.Code == errcode.TaskCanceled
+			if state.Phase == task.PhaseDeadLetter && !canceled && series.NamesFiles {
+				return syncs.EventsChecked{Open: id, Failed: true}
 			}
 		}
 	}

@@ -340,8 +340,10 @@ func (x *SyncOpenEvents) GetSeries() []*SyncEventSeries {
 type SyncEventSeries struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The id of the run's first event.
-	First         string `protobuf:"bytes,1,opt,name=first,proto3" json:"first,omitempty"`
-	Part          int64  `protobuf:"varint,2,opt,name=part,proto3" json:"part,omitempty"`
+	First string `protobuf:"bytes,1,opt,name=first,proto3" json:"first,omitempty"`
+	Part  int64  `protobuf:"varint,2,opt,name=part,proto3" json:"part,omitempty"`
+	// Files have arrived in the run.
+	NamesFiles    bool `protobuf:"varint,3,opt,name=names_files,json=namesFiles,proto3" json:"names_files,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -388,6 +390,13 @@ func (x *SyncEventSeries) GetPart() int64 {
 		return x.Part
 	}
 	return 0
+}
+
+func (x *SyncEventSeries) GetNamesFiles() bool {
+	if x != nil {
+		return x.NamesFiles
+	}
+	return false
 }
 
 // SyncScope says what a run covers, and for whom.
@@ -1952,10 +1961,12 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"openEvents\x12D\n" +
 	"\x0equeued_binding\x182 \x01(\v2\x1d.godwit.record.v1.SyncBindingR\rqueuedBinding\"K\n" +
 	"\x0eSyncOpenEvents\x129\n" +
-	"\x06series\x18\x01 \x03(\v2!.godwit.record.v1.SyncEventSeriesR\x06series\";\n" +
+	"\x06series\x18\x01 \x03(\v2!.godwit.record.v1.SyncEventSeriesR\x06series\"\\\n" +
 	"\x0fSyncEventSeries\x12\x14\n" +
 	"\x05first\x18\x01 \x01(\tR\x05first\x12\x12\n" +
-	"\x04part\x18\x02 \x01(\x03R\x04part\"Y\n" +
+	"\x04part\x18\x02 \x01(\x03R\x04part\x12\x1f\n" +
+	"\vnames_files\x18\x03 \x01(\bR\n" +
+	"namesFiles\"Y\n" +
 	"\tSyncScope\x12\x1c\n" +
 	"\trequested\x18\x01 \x01(\bR\trequested\x12\x18\n" +
 	"\apartial\x18\x02 \x01(\bR\apartial\x12\x14\n" +
