@@ -270,7 +270,7 @@ func (c *Config) role() recordpb.Owner_Role {
 	case c.Brief:
 		return recordpb.Owner_LIBRARY
 	}
-	return recordpb.Owner_ROLE_UNSPECIFIED
+	return recordpb.Owner_SERVICE
 }
 
 // stores returns the stores of transfers.

@@ -57,10 +57,9 @@ func (l *logic) Restore(ctx actor.Context, body []byte) error {
 	l.sync.Work = record.DecodeSyncWork(b.GetWork())
 	l.sync.Sealed = syncs.Sealed{Sync: b.GetSealed(), Preview: b.GetPreview().GetSealed()}
 	writer := l.Record.Envelope.GetOwner().GetIncarnation()
-	destroys := state.Spec.RemoveSource || state.Spec.Delete != ""
 	l.report(syncs.Recovered{
 		OtherProcess: writer != l.cfg.Self.Incarnation,
-		ByCommand:    record.LeftByCommand(l.Record.Envelope, l.cfg.Self.Node, destroys && state.Spec.OneOff()),
+		ByCommand:    record.LeftByCommand(l.Record.Envelope, l.cfg.Self.Node, state.Spec.Destroys() && state.Spec.OneOff()),
 	})
 	return nil
 }

@@ -35,6 +35,7 @@ const (
 	Owner_COMMAND Owner_Role = 1
 	// A program that embeds godwit.
 	Owner_LIBRARY Owner_Role = 2
+	Owner_SERVICE Owner_Role = 3
 )
 
 // Enum value maps for Owner_Role.
@@ -43,11 +44,13 @@ var (
 		0: "ROLE_UNSPECIFIED",
 		1: "COMMAND",
 		2: "LIBRARY",
+		3: "SERVICE",
 	}
 	Owner_Role_value = map[string]int32{
 		"ROLE_UNSPECIFIED": 0,
 		"COMMAND":          1,
 		"LIBRARY":          2,
+		"SERVICE":          3,
 	}
 )
 
@@ -186,7 +189,7 @@ type Owner struct {
 	Incarnation string `protobuf:"bytes,2,opt,name=incarnation,proto3" json:"incarnation,omitempty"`
 	// The owner has released the record, so any node may claim it.
 	Released bool `protobuf:"varint,3,opt,name=released,proto3" json:"released,omitempty"`
-	// Set in the records of work by the nodes that are not a service.
+	// Set in the records of work, except by earlier versions.
 	Role          Owner_Role `protobuf:"varint,4,opt,name=role,proto3,enum=godwit.record.v1.Owner_Role" json:"role,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -5508,16 +5511,17 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\bsequence\x18\x04 \x01(\x04R\bsequence\x12-\n" +
 	"\x05owner\x18\x05 \x01(\v2\x17.godwit.record.v1.OwnerR\x05owner\x12\x1a\n" +
 	"\bchecksum\x18\x06 \x01(\x06R\bchecksum\x12\x12\n" +
-	"\x04body\x18\a \x01(\fR\x04body\"\xc3\x01\n" +
+	"\x04body\x18\a \x01(\fR\x04body\"\xd0\x01\n" +
 	"\x05Owner\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12\x1a\n" +
 	"\breleased\x18\x03 \x01(\bR\breleased\x120\n" +
-	"\x04role\x18\x04 \x01(\x0e2\x1c.godwit.record.v1.Owner.RoleR\x04role\"6\n" +
+	"\x04role\x18\x04 \x01(\x0e2\x1c.godwit.record.v1.Owner.RoleR\x04role\"C\n" +
 	"\x04Role\x12\x14\n" +
 	"\x10ROLE_UNSPECIFIED\x10\x00\x12\v\n" +
 	"\aCOMMAND\x10\x01\x12\v\n" +
-	"\aLIBRARY\x10\x02\"\xbc\x01\n" +
+	"\aLIBRARY\x10\x02\x12\v\n" +
+	"\aSERVICE\x10\x03\"\xbc\x01\n" +
 	"\aCluster\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06shards\x18\x02 \x01(\rR\x06shards\x12;\n" +
