@@ -55,6 +55,7 @@ func TestPatternThatCannotMatch(t *testing.T) {
 				after:    "s3://one/logs/logs/keep/a=1",
 			},
 			{name: "destination within the source", before: "a/x=1", commands: "mv -r a/* a/a/b", after: "a/a/b/x=1"},
+			{name: "destination like a folder of the source", before: "a/x=1 a/b/y=2", commands: "mv -r a/* a/a/b", after: "a/a/b/b/y=2 a/a/b/x=1"},
 		},
 	))
 }

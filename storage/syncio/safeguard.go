@@ -86,7 +86,8 @@ func (s *Syncer) patternFolder(ctx context.Context, x *end, fail func(error)) sy
 		if found, asked := known[name]; asked {
 			return found
 		}
-		if len(known) >= maxLookups || ctx.Err() != nil {
+		isDestination := x == s.source && x.at(name+"/").Contains(s.destination.folder.Place) // the run creates it
+		if isDestination || len(known) >= maxLookups || ctx.Err() != nil {
 			return true
 		}
 		_, err := walk.Describe(ctx, s.backends, x.at(name), backend.ListOptions{AnyIndex: x.anyIndex, SortFirst: x.sortFirst})

@@ -36,7 +36,7 @@ func (c *command) syncRequest(ctx context.Context, source, destination string) (
 		return nil, cli.Usagef("--archive-dir is empty, so no file would be kept")
 	case (c.sync.GetRemoveSource() || c.archiveDir != "") && c.delete != "":
 		return nil, cli.Usagef("--remove-source and --archive-dir cannot be combined with --delete: the next run would delete the copies")
-	case c.sync.GetOutbox() && !c.moves && !c.sync.GetRemoveSource() && c.archiveDir == "":
+	case c.sync.GetOutbox() && !c.removesSource():
 		return nil, cli.Usagef("--outbox needs --remove-source; a sync that keeps its sources copies a missing file again")
 	case c.flagSet.Changed("max-size") && c.maxSize == 0:
 		return nil, cli.Usagef("--max-size must be at least 1")
