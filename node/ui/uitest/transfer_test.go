@@ -48,6 +48,24 @@ func TestAddAndWatchToTheEnd(t *testing.T) {
 	verify(t, origin, filepath.Join(s.files, name))
 }
 
+func TestAddAsksBeforeItOverwrites(t *testing.T) {
+	t.Parallel()
+	origin := webtest.New(t, webtest.Options{Seed: 1, Size: 1})
+	s := sharedServer(t)
+	name := unique("replaced")
+	s.write(t, name)
+	p := visit(t, s, "#/add")
+	p.fill("urls", origin.URL("/"+name))
+	p.fill("destination", s.place("").GetUrl())
+	p.press("Options")
+	p.until(`document.querySelector('[name=overwrite]').checked = true`)
+	p.press("Download")
+	p.shows("dialog", "/"+name)
+	p.press("Overwrite")
+	p.shows(".badge", "Completed")
+	verify(t, origin, filepath.Join(s.files, name))
+}
+
 // An error is shown beside its field, and accepted URLs are not added twice.
 func TestAddSaysWhatIsWrong(t *testing.T) {
 	t.Parallel()

@@ -45,6 +45,8 @@ func TestWarmSet(t *testing.T) {
 	p.until(`document.querySelectorAll('tbody tr').length === 1`)
 	p.rowShows("missing.bin", set.GetItems()[failed].GetError().GetMessage())
 	p.press("Run " + name)
+	p.shows("dialog", "replaces the files")
+	p.press("Run")
 	p.shows(".filters", "Unchanged 1")
 	p.press("Delete " + name)
 	p.press("Delete")

@@ -1,7 +1,7 @@
 // The form for new downloads.
 
 import { Failure, call } from '../lib/api.js';
-import { field } from '../lib/dialog.js';
+import { ask, field } from '../lib/dialog.js';
 import { h } from '../lib/dom.js';
 import { count, fileName } from '../lib/format.js';
 import { below, endpoint, isEncoded, knownPlaces, listFolder, mayHaveSecret } from '../lib/places.js';
@@ -91,8 +91,18 @@ function transferOf(url, form, single) {
   return t;
 }
 
+// confirmOverwrite names the files that the downloads replace if they exist.
+function confirmOverwrite(urls, form) {
+  const destinations = urls.map((url) => destinationOf(url, form.destination.value.trim(), urls.length === 1));
+  return ask({
+    title: `Overwrite ${count(urls.length, 'file')}?`, text: 'Whatever these files hold now is replaced.', action: 'Overwrite', danger: true,
+    content: h('ul', { class: 'reasons' }, destinations.map((place) => h('li', {}, h('bdi', {}, place)))),
+  });
+}
+
 async function submit(page, form) {
   const urls = lines(form.urls.value);
+  if (form.overwrite.checked && !await confirmOverwrite(urls, form)) return;
   const rejected = [];
   let created;
   Object.assign(page, { busy: true, problem: undefined, folder: undefined });

@@ -9,4 +9,8 @@ export function statusBadge(set) {
   return set.runTime ? badge('completed', 'Completed') : badge('idle', 'Not run yet');
 }
 
-export const runButton = (page, { name }) => actionButton(page, { text: 'Run', subject: name, method: 'WarmService/RunWarmSet', request: { name } });
+const runWarning = { text: 'The run replaces the files of the set that have changed on the server or at the destination, and removes surplus versions. There is no dry run.' };
+
+export const runButton = (page, { name }) => actionButton(page, {
+  text: 'Run', subject: name, method: 'WarmService/RunWarmSet', request: { name }, confirm: runWarning,
+});
