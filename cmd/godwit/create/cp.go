@@ -56,6 +56,9 @@ func (c *command) cp(ctx context.Context, args []string) error {
 	if slices.Contains(args[:last], "") {
 		return cli.Usagef("SRC is empty")
 	}
+	if args[last] == "" {
+		return cli.Usagef("DST is empty; write . for the current folder")
+	}
 	to, err := c.locate(args[last])
 	if err != nil {
 		return err
