@@ -61,6 +61,9 @@ func (s *Selection) mistake(text string, exclude bool) string {
 		return "has a backslash, which makes the next character literal; separate folders with /, write a dot without a backslash, and [*] for a star in a name"
 	case text != strings.TrimSpace(text) && !strings.HasSuffix(text, `\ `):
 		return "matches only names that begin or end with the same white space; remove it, or put it between [ and ]"
+	case looksLikeList(text):
+		return fmt.Sprintf("looks like a list, but is one pattern; write %.80q or repeat the flag, "+
+			"or put the separator between [ and ] if the names have it", "{"+strings.Join(listItems(text), ",")+"}")
 	}
 	return ""
 }
