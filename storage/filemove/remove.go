@@ -39,6 +39,9 @@ type Copied struct {
 	StaysAside bool
 	// OnlyAside finishes an earlier removal, and leaves the file that has the name of the source.
 	OnlyAside bool
+
+	// raced means that the file has vanished during an attempt to remove it.
+	raced bool
 }
 
 // CanRemove returns an error if a file is in a place from which nothing may be removed, or is open for
@@ -92,6 +95,7 @@ func (c *Copied) take(ctx context.Context, dispose disposal) error {
 		if !errors.Is(err, errTaken) {
 			break
 		}
+		c.raced = true
 	}
 	return err
 }
@@ -146,9 +150,9 @@ func (c *Copied) takeLocked(ctx context.Context, dispose disposal) error {
 	switch {
 	case isTemporary(err):
 		return err
-	case now == nil && !renamed:
+	case now == nil && !renamed && !c.hasBrokenLink(ctx, aside):
 		return c.takeInPlace(ctx, dispose)
-	case now == nil: // the server hides the new name, or the file was restored
+	case now == nil: // the server hides the new name, the file was restored, or a link has lost its target
 		if _, err := restore(ctx, aside, maxNames); err != nil {
 			return err
 		}
@@ -156,6 +160,16 @@ func (c *Copied) takeLocked(ctx context.Context, dispose disposal) error {
 	}
 	identified := renamed && now.Size > alwaysRead && c.identifies(before) && onlyRenamed(before, now)
 	return c.takeAside(ctx, aside, now, identified, dispose)
+}
+
+// hasBrokenLink reports whether a name without a file is that of a symbolic link. A server must list the
+// folder for that, so it is asked only if the file has vanished during this removal.
+func (c *Copied) hasBrokenLink(ctx context.Context, aside File) bool {
+	if !c.raced && !c.At.Scheme().IsLocal() {
+		return false
+	}
+	entry, _ := aside.entry(ctx)
+	return entry != nil && entry.Kind == content.Link
 }
 
 // takeAside disposes of a file that is set aside, or restores it.

@@ -77,7 +77,11 @@ func (j *Job) Many(ctx context.Context, s *session.Session, all []*pb.Transfer) 
 	if j.InOrder {
 		b.runInOrder(ctx, outcomes)
 	} else {
-		b.run(ctx, outcomes)
+		for _, round := range linksFirst(outcomes) {
+			if ctx.Err() == nil {
+				b.run(ctx, round)
+			}
+		}
 	}
 	b.revise(ctx, outcomes, j.Revise)
 	d.Close()
