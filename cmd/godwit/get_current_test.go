@@ -86,7 +86,7 @@ func TestGetKeepsOnlyTheCurrentVersion(t *testing.T) {
 	server := serveHere(t, root)
 	for name, args := range map[string][]string{
 		"http": {web.URL + "/http", "--if-newer"},
-		"ftp":  {"ftp://bob:sesame@" + ftptest.New(t, root).Addr + "/ftp", "--if-exists", "overwrite", "--server", server},
+		"ftp":  {"ftp://bob:sesame@" + ftptest.New(t, root).Addr + "/ftp", "--if-newer", "--server", server},
 		"sftp": {"sftp://bob:sesame@" + sftp.Addr + "/~/sftp", "--host-key", ssh.FingerprintSHA256(sftp.HostKey), "--if-newer", "--server", server},
 		"file": {"file://" + root + "/file", "--if-newer", "--server", server},
 	} {

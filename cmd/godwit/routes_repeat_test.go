@@ -145,7 +145,8 @@ func (w *routeWorld) repeat(t *testing.T, c *change, r repetition) {
 	if _, err := os.Stat(p.path()); r.command == "mv" && os.IsNotExist(err) != (got.code == "") {
 		t.Errorf("after %+v, the source: %v", got, err)
 	}
-	skips := c.copied == c.source && r.command != "mv" && r.form == "one" && !c.fresh
+	unproven := r.backend == "sftp" && (r.overwrite || r.destination == "http") // size and time are all that it has
+	skips := c.copied == c.source && r.command != "mv" && r.form == "one" && !c.fresh && !unproven
 	if skips && !strings.Contains(output, "already complete") && !strings.Contains(output, "unchanged on the server") {
 		t.Errorf("an unchanged file was copied again\n%s", output)
 	}

@@ -93,6 +93,9 @@ type Policy struct {
 	// Adopt accepts a destination without a remembered download if it has the size of the source
 	// and is not older than the source.
 	Adopt bool
+	// Overwrite means that the user has asked for the destination to be replaced. Then the size and the time
+	// of a source on a file server, which its writer can set, do not prove it under [ByVersion].
+	Overwrite bool
 	// TrustHidden assumes that a destination that cannot be read (see [Destination.Hidden]) still
 	// holds the remembered content.
 	TrustHidden bool
@@ -175,6 +178,8 @@ func compareSource(source *Source, remembered *Remembered, policy Policy) Verdic
 		return Unchanged
 	case source.Missing:
 		return Different
+	case policy.Strength == ByVersion && policy.Overwrite && source.hasOnlySizeAndTime():
+		return Unproven
 	}
 	verdict := compareVersions(&remembered.Source, source)
 	crc := remembered.crc64()
@@ -185,6 +190,11 @@ func compareSource(source *Source, remembered *Remembered, policy Policy) Verdic
 		return NeedsSourceChecksum
 	}
 	return compareChecksums(crc, source.Checksums)
+}
+
+// hasOnlySizeAndTime reports whether the source is on a file server that has no entity tags.
+func (s *Source) hasOnlySizeAndTime() bool {
+	return s.Validator.ETag == "" && (place.SchemeOf(s.Requested).ServesFiles() || s.Validator.FromFileServer())
 }
 
 // worthReading reports whether a source has the name, the size and the date of what was copied. A file

@@ -22,7 +22,7 @@ import (
 // spec would send. The stored sources of spec must have their current versions; sourceMissing reports
 // that the source is known to be gone. It applies no access rules.
 func (in *Inspector) CompareUpload(ctx context.Context, spec *request.Spec, last *transfer.State, sourceMissing bool, strength current.Strength) (bool, error) {
-	policy := current.Policy{Strength: strength, TrustHidden: !last.WritesFile()}
+	policy := current.Policy{Strength: strength, Overwrite: strength == current.ByVersion, TrustHidden: !last.WritesFile()}
 	copied, err := in.uploadedFile(ctx, spec, last)
 	if err != nil {
 		return false, err

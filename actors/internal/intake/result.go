@@ -130,7 +130,7 @@ func (in *Intake) findDownload(ctx context.Context, spec request.Spec, adopt boo
 		return nil, err
 	}
 	var remembered *current.Remembered
-	policy := current.Policy{Adopt: adopt}
+	policy := current.Policy{Adopt: adopt, Overwrite: !adopt && spec.Replaces()}
 	if last != nil {
 		remembered = rememberedOf(last)
 		policy.Strength = downloadStrength(&spec, last.State.Spec.ID, adopt)
