@@ -2,6 +2,7 @@ package transfer
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"godwit/transfer/content"
@@ -21,6 +22,13 @@ func (s *State) CopiedVersion() content.Version {
 		return content.Version{Size: pin.Size, ModTime: pin.Modified, Precision: time.Second, ETag: pin.ETag, Seen: s.Created}
 	}
 	return s.Gen.Validator.Version(s.Size())
+}
+
+// MayMixVersions reports whether a copy was resumed on a file server. Such a server does not show that a
+// file was rewritten with the same size and time.
+func (s *State) MayMixVersions() bool {
+	resumed := s.Gen.Found || slices.ContainsFunc(s.History, func(a Attempt) bool { return a.Offset > 0 })
+	return resumed && s.Spec.Source.Scheme().ServesFiles()
 }
 
 func (m *machine) onMovePrepared(ev MovePrepared) {

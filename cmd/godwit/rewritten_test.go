@@ -66,13 +66,17 @@ func TestResumedMoveOfRewrittenSource(t *testing.T) {
 		}
 		return &cutWriter{Writer: data, left: size / 2}
 	}
-	server.Refuse = func(command, argument string) string {
-		if command == "REST" && argument != "0" && cut.Load() && !resumed.Swap(true) {
-			writeDated(t, from+"/x", rewritten, modified)
+	server.Refuse = func(command, _ string) string {
+		if command == "RETR" && cut.Load() && !resumed.Load() {
+			return "450 busy"
 		}
 		return ""
 	}
-	w.exits(t, 0, "mv", ftpURL(server)+"/x", to+"/", "--connections=1")
+	args := []string{"mv", ftpURL(server) + "/x", to + "/", "--connections=1", "--retries=0"}
+	w.exits(t, 1, args...)
+	writeDated(t, from+"/x", rewritten, modified)
+	resumed.Store(true)
+	w.exits(t, 0, args...)
 	if got, err := os.ReadFile(to + "/x"); string(got) != rewritten {
 		t.Errorf("the copy has %d bytes of the first version, %v", strings.Count(string(got), "A"), err)
 	}

@@ -1,6 +1,7 @@
 package job
 
 import (
+	"cmp"
 	"context"
 	"errors"
 
@@ -74,6 +75,7 @@ func (t *job) removeSource(ctx actor.Context, e transfer.RemoveSource) {
 	if copied.Fresh || (e.Check && etag != "" && dst.At.Scheme().IsStore()) {
 		copied.Written = &content.Version{Size: t.state.Size(), ETag: etag}
 	}
+	mayBeMixed := copied.Fresh && t.state.MayMixVersions()
 	checkAttributes := t.attributeCheck()
 	t.runWork(ctx, func(c context.Context) transfer.Event {
 		if err == nil && copied.Fresh {
@@ -87,6 +89,9 @@ func (t *job) removeSource(ctx actor.Context, e transfer.RemoveSource) {
 			err = filemove.Resume(c, copied)
 		} else if err == nil {
 			err = filemove.RemoveDuplicate(c, copied, e.Existed)
+		}
+		if mayBeMixed && errcode.Has(err, errcode.SourceChanged) {
+			err = cmp.Or(filemove.DiscardMixed(c, copied), err)
 		}
 		if err == nil {
 			return transfer.SourceRemoved{Warning: warning}
