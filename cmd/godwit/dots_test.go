@@ -47,5 +47,9 @@ func TestDotsInRemovals(t *testing.T) {
 
 func TestParentOfALinkOnAServer(t *testing.T) {
 	const files = "real/sub/k=0 real/d/x=1 d/x=2 link->real/sub"
-	playOnFTP(t, situation{before: files, commands: "rm -r --yes @link/../d", code: 2, says: `name the folder without ".."`})
+	for _, commands := range []string{"rm -r --yes @link/../d", "mv -r @link/../d new", "sync real/sub @link/../d --delete=all"} {
+		t.Run(commands, func(t *testing.T) {
+			playOnFTP(t, situation{before: files, commands: commands, code: 2, says: `name the folder without ".."`})
+		})
+	}
 }

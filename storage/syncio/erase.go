@@ -79,7 +79,7 @@ func checkRemoves(at backend.Location) error {
 	case scheme.HasBuckets() && slices.Contains(strings.Split(at.Path(), "/"), ".."):
 		return errcode.Errorf(errcode.PathEscape, `the key contains "..", so some servers would remove another object`)
 	case scheme.ServesFiles() && at.IsFolder() && leavesName(at.Path()):
-		return errcode.Errorf(errcode.PathInvalid, `the path has ".." after a name that may be a symbolic link; name the folder without ".."`)
+		return errLeavesName()
 	case scheme.HasHost() && strings.HasSuffix(at.Path(), "//"): // often an empty variable; it would also follow a link
 		return errcode.Errorf(errcode.PathInvalid, "the path ends in two slashes; check whether a name is missing between them")
 	}
@@ -91,6 +91,16 @@ func leavesName(path string) bool {
 	names := strings.Split(strings.TrimPrefix(path, "/~/"), "/")
 	first := slices.IndexFunc(names, func(name string) bool { return name != "" && name != "." && name != ".." })
 	return first >= 0 && slices.Contains(names[first:], "..")
+}
+
+func errLeavesName() error {
+	return errcode.Errorf(errcode.PathInvalid, `the path has ".." after a name that may be a symbolic link; name the folder without ".."`)
+}
+
+// hasTwoMeanings reports whether the server may list one folder and remove files in another. ProFTPD follows a
+// link before ".." only when it changes the folder.
+func (x *end) hasTwoMeanings() bool {
+	return x.scheme.ServesFiles() && !x.scheme.SSH && !x.scheme.OverHTTP() && leavesName(x.folder.Path())
 }
 
 func withoutSlash(at backend.Location) backend.Location {

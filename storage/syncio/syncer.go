@@ -129,6 +129,9 @@ func New(backends *backend.Resolver, spec *syncs.Spec, rules *syncs.Rules) (*Syn
 	if err := safeguard(syncs.Destruction{Root: s.destroysInRoot()}); err != nil {
 		return nil, err
 	}
+	if (rules.RemoveSource && s.source.hasTwoMeanings()) || (spec.Delete != "" && s.destination.hasTwoMeanings()) {
+		return nil, errLeavesName()
+	}
 	s.source.sortFirst = rules.SortFirst
 	s.destination.sortFirst = rules.SortFirst
 	s.source.connections = t.Connections
