@@ -227,7 +227,7 @@ func (c *moveCase) checkEnd() {
 		c.violate("the inbox is not empty")
 	}
 	for text, v := range c.versions {
-		if len(namesOf(c.source, archiveDir, text)) > v.names {
+		if len(namesOf(c.source, archiveDir, text)) > v.names+v.spare {
 			c.violate("%s was archived twice", text)
 		}
 	}

@@ -149,7 +149,9 @@ func (r *Rules) KeepsAllBackups() bool {
 // resumeMove plans the action Claim if an earlier run may have written a copy without recording it, and
 // reports whether it did. The destination is not looked up for a path that the source has lost.
 func (p *planner) resumeMove(last *Entry, from, to side) bool {
-	p.noteUnremoved(last)
+	if last.Synced.AllowsRemoval() {
+		p.noteUnremoved(last)
+	}
 	if !from.known || !to.known || !p.rules.attempted(last) || last.Source.Kind != content.Regular {
 		return false
 	}
@@ -160,6 +162,9 @@ func (p *planner) resumeMove(last *Entry, from, to side) bool {
 	e.Action = Claim
 	e.Outcome = New
 	e.Run = p.rules.Run
+	if !last.Synced.AllowsRemoval() {
+		p.noteUnremoved(&Entry{Path: e.Path})
+	}
 	p.add(e)
 	return true
 }
@@ -171,18 +176,20 @@ func (p *planner) stepAside(path, original string) {
 	}
 	e := Entry{Path: path, Action: Restore, Outcome: Unstable, Run: p.rules.Run}
 	for _, earlier := range p.unremoved {
-		if earlier.Path == original {
-			e.Synced = earlier.Synced
+		if earlier.Path != original {
+			continue
+		}
+		e.Synced = earlier.Synced
+		if earlier.Synced == nil { // this run claims the copy; under a spare name the file would arrive again
+			e.Action = NoAction
 		}
 	}
 	p.add(e)
 }
 
-// noteUnremoved remembers an entry of the index until the plan has passed all paths that begin with its path.
+// noteUnremoved remembers an entry whose source may be set aside, until the plan has passed all paths that
+// begin with its path.
 func (p *planner) noteUnremoved(last *Entry) {
-	if !last.Synced.AllowsRemoval() {
-		return
-	}
 	for n := len(p.unremoved); n > 0 && !strings.HasPrefix(last.Path, p.unremoved[n-1].Path); n-- {
 		p.unremoved = p.unremoved[:n-1]
 	}
