@@ -43,6 +43,15 @@ func asideName(name string, v *content.Version) string {
 	return name + ".godwit-" + tagOf(v) + place.AsideSuffix
 }
 
+// IsAside reports whether an interrupted removal has left a version of a file under another name.
+func IsAside(ctx context.Context, f File, v *content.Version) (bool, error) {
+	if _, renames := f.Backend.(backend.Renamer); !renames {
+		return false, nil
+	}
+	now, err := f.sibling(asideName(f.name(), v)).stat(ctx, v.Kind)
+	return now != nil, unlessRefusal(err)
+}
+
 // Original reports whether a path is that of a file which was set aside, and returns its former path.
 func Original(path string) (string, bool) {
 	original, _, ok := place.ParseAside(path)

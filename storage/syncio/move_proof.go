@@ -174,6 +174,12 @@ func (t *task) findOwnCopy(ctx context.Context) error {
 	case err != nil && !gone && !errcode.Has(err, errcode.SourceChanged):
 		return err
 	}
+	aside := false
+	if verdict != evidence.Equal {
+		if aside, err = filemove.IsAside(ctx, t.source.entry(t.Path), t.Source); err != nil {
+			return err
+		}
+	}
 	if err := t.flushCopy(ctx); err != nil {
 		return err
 	}
@@ -191,7 +197,9 @@ func (t *task) findOwnCopy(ctx context.Context) error {
 	if !gone {
 		t.Outcome = syncs.Unstable
 	}
-	t.Supersede(t.Outcome)
+	if !aside { // otherwise the removal compares that file with the copy
+		t.Supersede(t.Outcome)
+	}
 	return nil
 }
 
