@@ -119,6 +119,56 @@ func TestCutMailboxFileFails(t *testing.T) {
 	}
 }
 
+func TestMailboxKeepsAFileWhoseNameIsTaken(t *testing.T) {
+	speedtest.Long(t)
+	for _, command := range []string{
+		"get FILE DST", "cp FILE DST", "mv FILE DST", "cp -r BOX DST", "mv -r BOX DST", "sync --remove-source BOX DST",
+		"cp FILE SERVER", "mv FILE SERVER", "mv -r BOX SERVER",
+	} {
+		t.Run(command, func(t *testing.T) {
+			t.Parallel()
+			mailbox := &sftptest.Mailbox{}
+			m := newMailboxTest(t, mailbox, 1000)
+			writeDated(t, m.got+"f1000", strings.Repeat("x", 1000), time.Now().Add(-24*time.Hour))
+			server := httptest.NewServer(davHandler(m.got))
+			defer server.Close()
+			places := strings.NewReplacer("FILE", m.box+"f1000", "BOX", m.box, "DST", m.got, "SERVER", "webdav://"+server.Listener.Addr().String()+"/")
+			code, out := m.run(strings.Fields(places.Replace(command + " --if-exists fail"))...)
+			if opens := mailbox.Opens("box/f1000"); code == 0 || opens > 0 {
+				t.Errorf("exit code %d after %d opens:\n%s", code, opens, out)
+			}
+		})
+	}
+}
+
+func TestOutboxLeavesItsCopyInAMailbox(t *testing.T) {
+	m := newMailboxTest(t, &sftptest.Mailbox{})
+	writeDated(t, m.got+"order", "order", time.Now().Add(-time.Hour))
+	m.succeed("sync", "--remove-source", "--outbox", m.got, m.box)
+	_, sourceErr := os.Stat(m.got + "order")
+	if got, err := os.ReadFile(filepath.Join(m.root, "box", "order")); string(got) != "order" || sourceErr == nil {
+		t.Errorf("the copy has %q: %v; the source: %v", got, err, sourceErr)
+	}
+}
+
+func TestMoveToAMailboxKeepsOneCopy(t *testing.T) {
+	speedtest.Long(t)
+	for _, command := range []string{"mv FILE BOX", "mv -r SRC BOX", "sync --remove-source SRC BOX"} {
+		for _, empties := range []bool{false, true} {
+			t.Run(fmt.Sprint(command, " empties ", empties), func(t *testing.T) {
+				t.Parallel()
+				m := newMailboxTest(t, &sftptest.Mailbox{Empties: empties})
+				writeDated(t, m.got+"order", "order", time.Now().Add(-time.Hour))
+				places := strings.NewReplacer("FILE", m.got+"order", "SRC", m.got, "BOX", m.box)
+				code, out := m.run(strings.Fields(places.Replace(command))...)
+				if source, err := os.ReadFile(m.got + "order"); code == 0 || string(source) != "order" {
+					t.Errorf("exit code %d, %v:\n%s", code, err, out)
+				}
+			})
+		}
+	}
+}
+
 // A sync looks at the first bytes of a large file on a web server, which may count as its delivery.
 func TestLargeFileThatAWebServerSendsOnceFails(t *testing.T) {
 	root := speedtest.MemoryDir(t)

@@ -21,6 +21,9 @@ type File struct {
 	HasCRC64 bool
 	// Failed means that the file could not be read.
 	Failed bool
+	// Precious keeps the file unopened on an SFTP server that may deliver it only once. Reading it there fails
+	// with [backend.ErrDeclined].
+	Precious bool
 
 	backend backend.Backend
 	at      backend.Location
@@ -99,6 +102,9 @@ func (f *File) copyTo(ctx context.Context, w io.Writer, expected []content.Check
 	req.Whole = f.at.Scheme().OverHTTP()
 	if f.at.Scheme().HasBuckets() && f.version.ETag != "" {
 		req.Validator.ETag = `"` + f.version.ETag + `"`
+	}
+	if f.Precious && f.at.Scheme().SSH {
+		req.BeforeOpen = backend.Decline
 	}
 	resp, err := f.backend.Open(ctx, req)
 	if err != nil {

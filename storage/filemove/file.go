@@ -20,6 +20,8 @@ import (
 type File struct {
 	Backend backend.Backend
 	At      backend.Location
+	// precious is [filecompare.File.Precious].
+	precious bool
 }
 
 func fileOf(t filecopy.Target) File { return File{Backend: t.Backend, At: t.At} }
@@ -125,7 +127,9 @@ func Checksum(ctx context.Context, f File) (crc uint64, size int64, err error) {
 
 // comparable returns a version of the file for a comparison. Its content must have the expected checksums.
 func (f File) comparable(v content.Version, expected ...content.Checksum) *filecompare.File {
-	return filecompare.NewFile(f.Backend, f.At, v, expected...)
+	file := filecompare.NewFile(f.Backend, f.At, v, expected...)
+	file.Precious = f.precious
+	return file
 }
 
 // unread is like comparable for a file about which its place is not asked.

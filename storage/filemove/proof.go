@@ -22,7 +22,8 @@ import (
 var ErrDamaged = errors.New("the copy is damaged")
 
 // Prove returns nil if src.Copy has the content that was copied, or if that version of the source is gone
-// and its checksum is unknown. It reads the copy unless its store has computed a checksum.
+// and its checksum is unknown. It reads the copy unless its store has computed a checksum. A collectable
+// copy that the move has written counts by its size if reading it may take it from its recipient.
 //
 // The error has the cause [ErrCopyLost] or [ErrDamaged], or is temporary, or says that the copy cannot be read.
 func Prove(ctx context.Context, src Copied) error {
@@ -33,6 +34,7 @@ func Prove(ctx context.Context, src Copied) error {
 	if err != nil {
 		return err
 	}
+	dst.Precious = src.Collectable && src.Written != nil && src.Written.Compare(now) != content.Unequal
 	c := filecompare.Comparison{Need: evidence.Proof, Copy: dst}
 	c.WithinStore = src.Written != nil && src.At.SharesStore(src.Copy.At.End)
 	if c.Source, err = src.examineSource(ctx); c.Source == nil {
@@ -44,7 +46,7 @@ func Prove(ctx context.Context, src Copied) error {
 		verdict, err = c.Run(ctx)
 	}
 	switch {
-	case c.Source.Failed && isMissing(err):
+	case c.Source.Failed && isMissing(err), errors.Is(err, backend.ErrDeclined):
 		return nil
 	case c.Source.Failed:
 		return refusal("the source was kept, because it cannot be compared with its copy", err)
@@ -256,6 +258,7 @@ func FindCopy(ctx context.Context, src, dst File, sums ...content.Checksum) (*Pr
 		return nil, errcode.Errorf(errcode.DestExists, "%s exists and is a symbolic link", dst.shown())
 	}
 	p.Source.Size = from.Size
+	src.precious = len(sums) == 0 && from.NewerThan(to) // no copy is older than its source
 	c, err := checkEqual(ctx, src, from, dst, to, sums...)
 	if err != nil {
 		return nil, err
@@ -281,6 +284,8 @@ func checkEqual(ctx context.Context, src File, from *content.Version, dst File, 
 	}
 	verdict, err := c.Run(ctx)
 	switch {
+	case errors.Is(err, backend.ErrDeclined):
+		return c, errcode.Errorf(errcode.DestExists, "%s exists and is older than the source", dst.shown())
 	case c.Copy.Failed:
 		return c, dst.explainUnread(ctx, err)
 	case err != nil:

@@ -33,7 +33,7 @@ func (t *task) copy(ctx context.Context) error {
 	source, err := t.openSource(ctx)
 	t.copying = false
 	switch {
-	case errors.Is(err, errDeclined):
+	case errors.Is(err, backend.ErrDeclined):
 		return t.copyDeclined(ctx)
 	case err != nil:
 		return t.sourceFailed(ctx, err)

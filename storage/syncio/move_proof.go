@@ -51,6 +51,7 @@ func (t *task) prove(ctx context.Context, path string) error {
 	was := *t.Synced
 	source := filemove.Copied{File: t.source.entry(path), Version: was.Source, CRC64: was.CRC64, HasCRC64: was.HasCRC64}
 	source.Copy = t.destination.entry(path)
+	source.Collectable = t.rules.Outbox
 	if !was.Proven {
 		source.Written = &was.Destination
 		source.Verified = t.verified

@@ -3,7 +3,6 @@ package syncio
 import (
 	"bytes"
 	"context"
-	"errors"
 	"io"
 
 	"godwit/storage/backend"
@@ -13,9 +12,6 @@ import (
 
 // Some file servers deliver a file once. An entry therefore opens a file there only if it can use the
 // content, and keeps the content for its further steps and attempts.
-
-// errDeclined is the cause of the error for a source that was described, but not opened.
-var errDeclined = errors.New("the file was not opened")
 
 // heldFile is the whole content of a source, with the response that has delivered it.
 type heldFile struct {
@@ -55,18 +51,16 @@ func (t *task) beforeOpen() func(backend.Info) *errcode.Error {
 		if !t.declines() {
 			return nil
 		}
-		return &errcode.Error{Code: errcode.State, Message: errDeclined.Error(), Err: errDeclined}
+		return backend.Decline(info)
 	}
 }
 
 // declines reports whether the source that t.described describes must stay unopened.
 func (t *task) declines() bool {
-	if t.preview {
-		wasRead := t.Synced != nil && t.Synced.Source.Same(t.Source) // and the server still has it
-		return t.source.scheme.SSH && !wasRead && t.rules.Compare != syncs.CompareChecksum
-	}
 	if !t.copying {
-		return false
+		wasRead := t.Synced != nil && t.Synced.Source.Same(t.Source) // and the server still has it
+		mayBeUndelivered := t.source.scheme.SSH && !wasRead && t.rules.Compare != syncs.CompareChecksum
+		return mayBeUndelivered && (t.preview || t.comparisonMayLose())
 	}
 	size := t.described.Size
 	if size < 0 && t.Source.Size <= backend.SmallFile { // the backend finds the size of such a file
@@ -78,6 +72,26 @@ func (t *task) declines() bool {
 	}
 	mayBeLarge := size <= 0 || size > limit // some servers report the size 0 for all files
 	return mayBeLarge || t.isUnplanned(*t.described)
+}
+
+// comparisonMayLose reports whether the source is to be compared with a file that is too old to be its copy, and
+// could not be stored if they differ.
+func (t *task) comparisonMayLose() bool {
+	mayHaveGrown := t.rules.RemoveSource && t.MayHaveGrown()
+	if t.Action != syncs.Verify || t.Destination == nil || mayHaveGrown || !t.described.NewerThan(t.Destination) {
+		return false
+	}
+	return !t.rules.MayReplace() || t.Source.Size > syncs.LargeFile
+}
+
+// compareDeclined continues a comparison after beforeOpen has declined the source.
+func (t *task) compareDeclined() {
+	if !t.preview {
+		t.rules.Differs(&t.Entry)
+		return
+	}
+	t.Action = syncs.Copy
+	t.Outcome = syncs.Changed
 }
 
 // copyDeclined continues the action Copy after beforeOpen has declined the source.

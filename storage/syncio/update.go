@@ -2,7 +2,6 @@ package syncio
 
 import (
 	"context"
-	"time"
 
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
@@ -21,7 +20,7 @@ func (s *Syncer) mayKeep(e *syncs.Entry) bool {
 func (t *task) keepIfNewer(ctx context.Context) error {
 	// Many servers date a file by its upload. The sync's own copy has the time that its source had.
 	if was := t.Synced; was != nil && was.Destination.Same(t.Destination) {
-		if isNewer(&was.Source, t.Source) {
+		if was.Source.NewerThan(t.Source) {
 			t.Skip()
 		}
 		return nil
@@ -38,7 +37,7 @@ func (t *task) keepIfNewer(ctx context.Context) error {
 	case source.ModTime.IsZero() || destination.ModTime.IsZero():
 		return errcode.Errorf(errcode.DestExists, "the files differ, and a server reports no time that shows "+
 			"which is newer; remove the file at the destination, or omit --update")
-	case isNewer(destination, source):
+	case destination.NewerThan(source):
 		t.Skip()
 	}
 	return nil
@@ -59,10 +58,4 @@ func (x *end) dated(ctx context.Context, path string, listed *content.Version) (
 		v.ModTime = stored
 	}
 	return &v, nil
-}
-
-// isNewer reports whether v was modified after o, as far as the less precise of their times tells.
-func isNewer(v, o *content.Version) bool {
-	precision := max(v.Precision, o.Precision, time.Nanosecond)
-	return !o.ModTime.IsZero() && v.ModTime.Truncate(precision).After(o.ModTime.Truncate(precision))
 }

@@ -20,9 +20,8 @@ func (t *task) sourceFailed(ctx context.Context, err error) error {
 		t.Err = backend.AsError(err)
 		return nil
 	}
-	if t.preview && errors.Is(err, errDeclined) { // a preview must not take the file from a mailbox
-		t.Action = syncs.Copy
-		t.Outcome = syncs.Changed
+	if errors.Is(err, backend.ErrDeclined) {
+		t.compareDeclined()
 		return nil
 	}
 	if !isMissing(err) {
@@ -56,7 +55,7 @@ func (t *task) sourceFailed(ctx context.Context, err error) error {
 func (t *task) noteOpened(err error) {
 	if err == nil {
 		t.Opened = true
-	} else if !errors.Is(err, errDeclined) {
+	} else if !errors.Is(err, backend.ErrDeclined) {
 		t.Opened = t.Opened || t.source.scheme.MayHaveOpened(backend.AsError(err))
 	}
 }

@@ -176,3 +176,9 @@ func (v *Version) MD5() string {
 	}
 	return sum.Digits
 }
+
+// NewerThan reports whether v was modified after o, as far as the less precise of their times tells.
+func (v *Version) NewerThan(o *Version) bool {
+	precision := max(v.Precision, o.Precision, time.Nanosecond)
+	return !o.ModTime.IsZero() && v.ModTime.Truncate(precision).After(o.ModTime.Truncate(precision))
+}

@@ -31,6 +31,10 @@ func (in *Inspector) CompareUpload(ctx context.Context, spec *request.Spec, last
 		there:      current.Destination{Hidden: true},
 		readSource: func() ([]content.Checksum, error) { return in.readSource(ctx, spec) },
 		readDestination: func(there *current.Destination) error {
+			if sourceMissing && copied.At.Scheme().ReadsUnchecked() { // the server may deliver the last copy only once
+				there.Unreadable = true
+				return nil
+			}
 			return readUploaded(ctx, copied, there)
 		},
 		askSource: func(func(*current.Source) bool) (Comparison, error) {
