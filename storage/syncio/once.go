@@ -48,3 +48,19 @@ func (p *perFolder) do(ctx context.Context, folder string, f func() error) error
 	close(call.done)
 	return call.err
 }
+
+// isDone reports whether a call for the folder has succeeded.
+func (p *perFolder) isDone(folder string) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	call, begun := p.calls[folder]
+	if !begun {
+		return false
+	}
+	select {
+	case <-call.done:
+		return call.err == nil
+	default:
+		return false
+	}
+}

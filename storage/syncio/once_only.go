@@ -45,11 +45,14 @@ func (t *task) hold(f *openFile) (*openFile, error) {
 }
 
 // beforeOpen returns the [backend.Request.BeforeOpen] for the source. It keeps the description in t.described.
-func (t *task) beforeOpen() func(backend.Info) *errcode.Error {
+func (t *task) beforeOpen(checked *bool) func(backend.Info) *errcode.Error {
 	return func(info backend.Info) *errcode.Error {
 		t.described = new(t.source.version(info))
-		if !t.declines() {
+		switch declines := t.declines(); {
+		case !declines && *checked:
 			return nil
+		case !declines:
+			return &errcode.Error{Code: errcode.State, Message: errUnchecked.Error(), Err: errUnchecked}
 		}
 		return backend.Decline(info)
 	}

@@ -138,3 +138,29 @@ func TestFileWithoutASizeIsLeftToATransferUnopened(t *testing.T) {
 	p.from.put("empty", "")
 	p.run("empty=new")
 }
+
+// refuseAtDestination lets the SFTP server of the destination respond to a type of request with a status.
+func refuseAtDestination(p *pair, request string, status sftptest.Status) {
+	p.to.sftp.Intercept(func(r sftptest.Request, serve func()) sftptest.Status {
+		if r.Type == request {
+			return status
+		}
+		serve()
+		return sftptest.OK
+	})
+}
+
+func TestMailboxKeepsItsOtherFilesAfterALoss(t *testing.T) {
+	for _, status := range []sftptest.Status{sftptest.Failure, sftptest.Denied} {
+		p, _ := newMailboxPair(t, "sftp")
+		p.from.put("g", "second")
+		p.from.put("h", "third")
+		refuseAtDestination(p, "write", status)
+		entries := p.plan()
+		err := p.Apply(t.Context(), entries, syncio.Hooks{})
+		if err == nil || !strings.Contains(err.Error(), "f was not copied and is gone") {
+			t.Errorf("status %v: got %v", status, err)
+		}
+		p.from.expect(map[string]string{"g": "second", "h": "third"})
+	}
+}

@@ -66,6 +66,8 @@ type page struct {
 	relisting perFolder
 	// preview means that nothing may be changed.
 	preview bool
+	// stranded keeps further files on a mailbox unopened.
+	stranded strandedFiles
 }
 
 // task is the work on one entry.
@@ -95,6 +97,8 @@ type task struct {
 	copying   bool
 	described *content.Version
 	held      *heldFile
+	// taken is set once such a server has opened the file for this task.
+	taken bool
 	// verified is set if the store has confirmed a checksum of the content that the task has written.
 	verified bool
 	// release releases the task's connections. It is nil if the task has none.
@@ -152,7 +156,13 @@ func (p *page) run(ctx context.Context, entries []syncs.Entry, selects func(*syn
 			})
 		}
 	}
-	return p.retry(ctx, tasks, action)
+	if err := p.retry(ctx, tasks, action); err != nil {
+		return err
+	}
+	if f := p.stranded.other(""); f != nil && p.stranded.heldBack.Load() { // the next page must not lose another file
+		return f.explain()
+	}
+	return nil
 }
 
 // round attempts each task once, and reports those that need no other attempt.

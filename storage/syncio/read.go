@@ -56,11 +56,7 @@ func (t *task) openSource(ctx context.Context) (*openFile, error) {
 	if t.held != nil {
 		return t.held.open(), nil
 	}
-	req := t.source.request(t.Path, t.whole)
-	req.BeforeOpen = t.beforeOpen()
-	t.described = nil
-	f, err := t.source.openRequest(ctx, req)
-	t.noteOpened(err)
+	f, err := t.openWhenReady(ctx)
 	if err != nil {
 		return nil, err
 	}

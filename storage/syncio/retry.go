@@ -78,6 +78,7 @@ func (t *task) try(ctx context.Context, action func(*task, context.Context) erro
 			if copies && t.Action == syncs.NoAction && t.Outcome != syncs.Failed {
 				t.hasCopied.Store(true)
 			}
+			t.noteStranded(ctx, nil, true)
 			t.streak.Store(0)
 			t.confirmKey(ctx)
 			return nil
@@ -97,8 +98,10 @@ func (t *task) try(ctx context.Context, action func(*task, context.Context) erro
 		case concernsAll(e), e.RetryAfter > 0:
 			return t.explainRefusal(e)
 		case e.Code.Class() == errcode.Transient:
+			t.noteStranded(ctx, e, false)
 			return t.postpone(ctx, e)
 		case !startsOver, restarts == errcode.MaxRestarts:
+			t.noteStranded(ctx, e, true)
 			t.Fail(e)
 			return nil
 		}

@@ -81,6 +81,8 @@ type end struct {
 	anyIndex bool
 	// spelled has the folders whose spelling was checked, and prepared those that were created.
 	spelled, prepared perFolder
+	// writable has the folders that have passed [filecopy.CheckWritable].
+	writable perFolder
 	// clonesFolders gives new folders the owners and modes of their sources. cloned has those folders.
 	clonesFolders bool
 	cloned        perFolder

@@ -14,6 +14,9 @@ import (
 // sourceFailed ends the entry as vanished if its source is gone, or as skipped if the source is archived
 // and the sync skips such objects. It returns any other error.
 func (t *task) sourceFailed(ctx context.Context, err error) error {
+	if unopened, ok := errors.AsType[*unopenedError](err); ok {
+		return unopened.error
+	}
 	t.whole = t.whole || errors.Is(err, &errcode.Error{Code: errcode.WrongSize})
 	if t.rules.SkipArchived && errcode.Has(err, errcode.StoreArchived) {
 		t.Skip()

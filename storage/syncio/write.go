@@ -144,13 +144,7 @@ func (x *end) written(ctx context.Context, path string) (content.Version, error)
 // backs up the existing file, if backups are enabled. If a file is about to replace a local symbolic
 // link, it removes the link.
 func (t *task) makeRoom(ctx context.Context) error {
-	if err := t.guard(ctx); err != nil {
-		return err
-	}
-	if err := t.checkFolderSpelling(ctx); err != nil {
-		return err
-	}
-	if err := t.destination.prepareFolders(ctx, t.Path, t.source, t.Path, t.rules.Perms); err != nil || t.Destination == nil {
+	if err := t.prepareFolder(ctx); err != nil || t.Destination == nil {
 		return err
 	}
 	if t.Destination.Kind == content.Special {
@@ -178,6 +172,17 @@ func (t *task) makeRoom(ctx context.Context) error {
 		return x.local.Unlink(ctx, x.at(t.Path))
 	}
 	return nil
+}
+
+// prepareFolder is the part of makeRoom that leaves an existing file alone.
+func (t *task) prepareFolder(ctx context.Context) error {
+	if err := t.guard(ctx); err != nil {
+		return err
+	}
+	if err := t.checkFolderSpelling(ctx); err != nil {
+		return err
+	}
+	return t.destination.prepareFolders(ctx, t.Path, t.source, t.Path, t.rules.Perms)
 }
 
 // discard removes the temporary file that an interrupted write may have left. If a file server refuses

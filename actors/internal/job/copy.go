@@ -46,13 +46,17 @@ func (t *job) openSource(ctx actor.Context, e transfer.Open) {
 	req := t.sourceRequest()
 	page := t.pageCheck(e.URL)
 	req.Whole = e.Whole
+	check := t.writeCheck()
 	if spec := t.state.Spec; spec.Replaces() && spec.Destination.Scheme().ServesFiles() {
 		page.upload = &spec
 	}
 	page.spec.Destination.Place = place.Of(t.state.SendURL())
 	page.spec.IfExists = request.IfExistsFail // the destination is in no store
 	t.runWork(ctx, func(c context.Context) transfer.Event {
-		resp, err := run.Open(c, source, req)
+		resp, err := check.open(c, run, source, req)
+		if ev := check.failed(); ev != nil {
+			return ev
+		}
 		if err != nil {
 			return transfer.OpenFailed{Err: send.SourceError(err)}
 		}

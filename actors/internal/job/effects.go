@@ -229,12 +229,16 @@ func (t *job) open(ctx actor.Context, e transfer.Open) {
 	first := t.firstBytes()
 	page := t.pageCheck(e.URL)
 	source := t.share(ctx)
+	check := t.writeCheck()
 	t.runWork(ctx, func(c context.Context) transfer.Event {
 		body.sendWith(c, &req)
 		if ev := first.confirm(c, &req); ev != nil {
 			return ev
 		}
-		resp, err := run.Open(c, source, req)
+		resp, err := check.open(c, run, source, req)
+		if ev := check.failed(); ev != nil {
+			return ev
+		}
 		if err != nil {
 			return body.failed(err)
 		}

@@ -1,0 +1,83 @@
+package filecopy
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"godwit/storage"
+	"godwit/storage/backend"
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+	"godwit/transfer/place"
+)
+
+// cleanUpTimeout bounds the removal of what [CheckWritable] has created.
+const cleanUpTimeout = 30 * time.Second
+
+// CheckWritable returns an error if a target cannot take a file, and is called before a source is opened that
+// its server may deliver only once. It begins a write and abandons it, so it needs no permission to read or list.
+// It publishes nothing, and does not tell whether the name is free. The size of the target may be unknown.
+func CheckWritable(ctx context.Context, to Target) error {
+	switch b := to.Backend.(type) {
+	case backend.PartWriter:
+		return checkStore(ctx, b, to)
+	case backend.StreamWriter:
+		return checkServer(ctx, b, to)
+	}
+	return nil
+}
+
+func checkStore(ctx context.Context, store backend.PartWriter, to Target) error {
+	up, err := store.Begin(ctx, to.At, backend.BeginOptions{
+		Token:   to.Token,
+		Size:    to.Size,
+		Retry:   to.At.Scheme().IsLocal(), // removes the file of an interrupted check
+		Replace: to.Replace,
+		Header:  to.Header,
+	})
+	server, hasConditions := store.(backend.ConditionChecker)
+	switch {
+	case errors.Is(err, storage.ErrUnsupported) && hasConditions && !to.Replace:
+		return server.CheckConditions(ctx, to.At)
+	case errors.Is(err, storage.ErrUnsupported), errors.Is(err, storage.ErrExists): // a store may take only whole files
+		return nil
+	case err != nil:
+		return err
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanUpTimeout)
+	defer cancel()
+	_ = store.Abort(ctx, up) // a writer need not be allowed to abort
+	return nil
+}
+
+// checkServer writes and removes an empty temporary file. A server that is written in place gets no such file.
+func checkServer(ctx context.Context, server backend.StreamWriter, to Target) error {
+	to.Token += "c" // some servers never open a name twice
+	to.Replace = true
+	u, err := to.upload()
+	if err != nil {
+		return err
+	}
+	if to.InPlace {
+		if _, failure := server.OpenSession(ctx, u); failure != nil {
+			return failure.Err
+		}
+		return nil
+	}
+	temporary := to
+	temporary.At.Place = place.Of(u.Session.URL)
+	temporary.InPlace = true
+	temporary.Metadata = content.Metadata{}
+	_, err = Publish(ctx, FileOf([]byte{}), temporary)
+	if errcode.Has(err, errcode.Login) {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanUpTimeout)
+	defer cancel()
+	_ = Discard(ctx, to) // listings ignore a file that stays
+	if errcode.Has(err, errcode.MaybeDuplicate) {
+		return nil
+	}
+	return err
+}
