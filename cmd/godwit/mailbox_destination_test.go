@@ -41,3 +41,13 @@ func TestMailboxKeepsFilesThatTheDestinationCannotTake(t *testing.T) {
 		}
 	}
 }
+
+func TestUpdateLeavesAnOlderFileInAMailbox(t *testing.T) {
+	mailbox := &sftptest.Mailbox{}
+	m := newMailboxTest(t, mailbox, 10)
+	writeDated(t, m.got+"f10", strings.Repeat("x", 10), time.Now().Add(-time.Minute))
+	code, out := m.run("sync", "--update", m.box, m.got)
+	if opens := mailbox.Opens("box/f10"); code != 0 || opens > 0 || !strings.Contains(out, "1 skipped") {
+		t.Errorf("exit code %d after %d opens:\n%s", code, opens, out)
+	}
+}

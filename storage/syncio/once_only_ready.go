@@ -44,7 +44,7 @@ func (e *unopenedError) Unwrap() error { return e.error }
 
 // isReady reports whether [task.checkBeforeOpen] has nothing to do.
 func (t *task) isReady() bool {
-	if t.stranded.other(t.Path) != nil {
+	if t.stranded.other(t.Path) != nil || t.mayKeepUnread() {
 		return false
 	}
 	return !t.copying || (t.destination.writable.isDone(t.checkedFolder()) && !t.looksForObstacle())
@@ -58,6 +58,9 @@ func (t *task) checkBeforeOpen(ctx context.Context) error {
 			return stopping(other.explain())
 		}
 		return errcode.Errorf(errcode.StatusRetry, "the file was not opened, because %s cannot be stored: %s", other.path, other.cause.Message)
+	}
+	if t.mayKeepUnread() {
+		return t.checkNotNewer(ctx)
 	}
 	if !t.copying {
 		return nil

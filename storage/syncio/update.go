@@ -2,6 +2,7 @@ package syncio
 
 import (
 	"context"
+	"errors"
 
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
@@ -58,4 +59,25 @@ func (x *end) dated(ctx context.Context, path string, listed *content.Version) (
 		v.ModTime = stored
 	}
 	return &v, nil
+}
+
+// errNewer is the error for a source that was not opened, because the sync keeps its destination.
+var errNewer = errors.New("the destination is newer")
+
+// mayKeepUnread reports whether a comparison could take a file from a mailbox that the sync would then skip.
+func (t *task) mayKeepUnread() bool {
+	wasRead := t.Synced != nil && t.Synced.Source.Same(t.Source) // and the server still has it
+	return t.rules.Update && t.Action == syncs.Verify && !wasRead && t.Destination != nil && t.Destination.Kind == content.Regular
+}
+
+// checkNotNewer returns errNewer if the entry would be skipped after its files were found to differ.
+func (t *task) checkNotNewer(ctx context.Context) error {
+	trial := *t
+	switch err := trial.keepIfNewer(ctx); {
+	case err != nil && !isRefused(err):
+		return err
+	case trial.Action == syncs.NoAction && trial.Outcome == syncs.Skipped:
+		return errNewer
+	}
+	return nil
 }

@@ -15,6 +15,10 @@ import (
 // and the sync skips such objects. It returns any other error.
 func (t *task) sourceFailed(ctx context.Context, err error) error {
 	if unopened, ok := errors.AsType[*unopenedError](err); ok {
+		if errors.Is(err, errNewer) {
+			t.Skip()
+			return nil
+		}
 		return unopened.error
 	}
 	t.whole = t.whole || errors.Is(err, &errcode.Error{Code: errcode.WrongSize})
