@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"godwit/storage/filemove"
 )
 
 // A file server may have something that only looks like a copy: a damaged upload, or a link to the source.
@@ -36,8 +38,11 @@ func (c *moveCase) link() {
 			c.tell("%s becomes a link to the source", name)
 			to.store(name, &serverFile{link: target, modified: time.Now().Truncate(time.Second)})
 			c.linked = append(c.linked, name)
-			if v := c.versions[c.source[target]]; v != nil {
-				v.spare++ // a link casts doubt on an earlier copy
+			for path, text := range c.source {
+				original, _ := filemove.Original(path)
+				if v := c.versions[text]; v != nil && (path == target || original == target) {
+					v.spare++ // a link casts doubt on an earlier copy, also on that of a source that is set aside
+				}
 			}
 			return
 		}
