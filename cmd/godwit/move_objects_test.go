@@ -50,7 +50,7 @@ func inEachObjectMove(t *testing.T, test func(*testing.T, *copyWorld, objectMove
 	} {
 		t.Run(name, func(t *testing.T) {
 			if move.size > syncs.LargeFile {
-				speedtest.Long(t)
+				speedtest.Full(t)
 			}
 			test(t, newCopyWorld(t), move)
 		})
