@@ -47,3 +47,8 @@ func TestFoldersThatOverlapOnAServer(t *testing.T) {
 		t.Run(commands, func(t *testing.T) { playOnFTP(t, situation{before: files, commands: commands, after: after}) })
 	}
 }
+
+// Like vsftpd, the server describes a link to a folder as a missing file.
+func TestMoveOntoALinkToAFolderOnAServer(t *testing.T) {
+	playOnFTP(t, situation{before: "a=1 d/x=2 link->d", commands: "mv @a @link", code: 1, says: "there is a folder of that name"})
+}

@@ -3,6 +3,7 @@ package ftp
 import (
 	"context"
 	"errors"
+	"net/url"
 	"path"
 	"strings"
 
@@ -23,6 +24,9 @@ func (c *Client) renameFile(ctx context.Context, from, to backend.Location) erro
 	}
 	switch there, err := c.statFile(ctx, to); {
 	case errcode.IsMissing(err):
+		if err := c.checkNoFolder(ctx, to, target); err != nil {
+			return err
+		}
 	case errors.Is(err, backend.ErrFolder):
 		return fileserver.Exists()
 	case err != nil:
@@ -31,6 +35,30 @@ func (c *Client) renameFile(ctx context.Context, from, to backend.Location) erro
 		return fileserver.Exists()
 	}
 	return c.replaceFile(ctx, from, to)
+}
+
+// checkNoFolder fails with dest.exists if a name is that of a folder, or of a link to one. Some servers describe
+// both as missing, and a rename would replace the link.
+func (c *Client) checkNoFolder(ctx context.Context, at backend.Location, u *url.URL) error {
+	name := path.Base(u.Path)
+	if _, _, aside := place.ParseAside(name); aside {
+		return nil
+	}
+	on, err := c.command(ctx, c.accountFor(at.Request(), u), func(on *conn) error {
+		defer on.leave()
+		return on.changeFolder(pathOf(u))
+	})
+	if isRefusal(err) {
+		return nil
+	}
+	if err != nil {
+		return network.Describe(ctx, err, u.Host)
+	}
+	c.give(on)
+	if c.lacks(ctx, at, name) { // a server in front of a bucket enters any folder
+		return nil
+	}
+	return fileserver.Exists()
 }
 
 // Replace implements [backend.Mover].
