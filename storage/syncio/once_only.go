@@ -62,7 +62,8 @@ func (t *task) beforeOpen(checked *bool) func(backend.Info) *errcode.Error {
 func (t *task) declines() bool {
 	if !t.copying {
 		wasRead := t.Synced != nil && t.Synced.Source.Same(t.Source) // and the server still has it
-		mayBeUndelivered := t.source.scheme.SSH && !wasRead && t.rules.Compare != syncs.CompareChecksum
+		askedToRead := t.rules.Compare == syncs.CompareChecksum && !t.spec.OverwritesOnce()
+		mayBeUndelivered := t.source.scheme.SSH && !wasRead && !askedToRead
 		return mayBeUndelivered && (t.preview || t.comparisonMayLose())
 	}
 	size := t.described.Size

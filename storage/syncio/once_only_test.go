@@ -115,6 +115,16 @@ func TestPreviewTakesNothingFromAMailbox(t *testing.T) {
 	}
 }
 
+func TestPreviewOfAnOverwritingCopyTakesNothingFromAMailbox(t *testing.T) {
+	p, _ := newMailboxPair(t, "file")
+	p.to.put("f", "old")
+	p.spec.Name = "cp-0123456789abcdef"
+	p.spec.Compare = syncs.CompareChecksum
+	p.spec.IfExists = "OVERWRITE"
+	must(t, p.Preview(t.Context(), p.plan(), syncio.Hooks{}))
+	p.from.expect(map[string]string{"f": "new"})
+}
+
 func TestChangedMailboxFileIsPostponedUnopened(t *testing.T) {
 	p, _ := newMailboxPair(t, "file")
 	p.spec.RemoveSource = true

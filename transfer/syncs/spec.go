@@ -129,6 +129,13 @@ func (s *Spec) OneOff() bool {
 	return generatedName.MatchString(namespace.Plain(s.Name)) && s.Every == 0 && s.Cron == ""
 }
 
+// OverwritesOnce reports whether a sync is a single run of cp or get that replaces differing files.
+// Those commands choose [CompareChecksum] for it by default.
+func (s *Spec) OverwritesOnce() bool {
+	command, _, _ := strings.Cut(namespace.Plain(s.Name), "-")
+	return s.OneOff() && (command == "cp" || command == "get") && s.IfExists == request.IfExistsOverwrite
+}
+
 // ends identifies the two folders of a template.
 func ends(t *request.Spec) string {
 	return folderOf(t.LocatedSource()) + "\x00" + folderOf(t.LocatedDestination())

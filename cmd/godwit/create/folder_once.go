@@ -30,6 +30,9 @@ func (c *command) singleRun(ctx context.Context, source, destination string, w *
 	if !want.GetUpdate() && !keepsAll {
 		want.IfExists = cmp.Or(want.GetIfExists(), pb.ExistsPolicy_FAIL)
 	}
+	if c.ifExists == "overwrite" && !c.moves { // a move always compares content
+		want.Compare = cmp.Or(want.GetCompare(), pb.Sync_CHECKSUM)
+	}
 	if w != nil {
 		filter := w.Filter(c.recursive)
 		want.Filter.Include = filter.Include
