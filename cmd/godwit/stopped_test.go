@@ -5,6 +5,7 @@ package main
 import (
 	"os"
 	"os/exec"
+	"os/signal"
 	"syscall"
 	"testing"
 
@@ -30,11 +31,11 @@ func newStalledWorld(t *testing.T) *released {
 func TestStoppedWorkStaysPaused(t *testing.T) {
 	speedtest.Long(t)
 	t.Parallel()
-	for _, signal := range []syscall.Signal{syscall.SIGINT, syscall.SIGKILL} {
-		t.Run(signal.String(), func(t *testing.T) {
+	for _, sig := range []syscall.Signal{syscall.SIGINT, syscall.SIGKILL} {
+		t.Run(sig.String(), func(t *testing.T) {
 			r := newStalledWorld(t)
-			r.stopMove(signal)
-			r.interrupt(signal, "moves", "one", "get", releasedURL("one"), here+"files/one", "--data-dir", "moves")
+			r.stopMove(sig)
+			r.interrupt(sig, "moves", "one", "get", releasedURL("one"), here+"files/one", "--data-dir", "moves")
 			r.checkStaysPaused(1)
 		})
 	}
@@ -43,6 +44,10 @@ func TestStoppedWorkStaysPaused(t *testing.T) {
 func TestHangupPausesTheMoveInAnotherCommand(t *testing.T) {
 	speedtest.Long(t)
 	t.Parallel()
+	// Under nohup, commands would inherit that SIGHUP is ignored. They do not inherit a handler.
+	hangups := make(chan os.Signal, 1)
+	signal.Notify(hangups, syscall.SIGHUP)
+	defer signal.Stop(hangups)
 	r := newStalledWorld(t)
 	host := r.command("get", releasedURL("one"), here+"files/one", "--data-dir", "moves")
 	if err := host.Start(); err != nil {
