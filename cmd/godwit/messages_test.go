@@ -14,6 +14,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"godwit/client"
 )
 
 // statusServer responds to /NNN with that status, and to all other paths with a small file.
@@ -102,14 +104,15 @@ func TestHangupDoesNotStopANodeWithoutFiles(t *testing.T) {
 	if err := syscall.Kill(os.Getpid(), syscall.SIGHUP); err != nil {
 		t.Error(err)
 	}
-	// The signal would interrupt a command in this process, so the test asks the API itself.
-	response, err := http.Get(strings.TrimSpace(api) + "/v1/transfers")
+	// The signal would interrupt a command in this process, so the test uses a client.
+	c, err := client.New(client.Config{Servers: []string{strings.TrimSpace(api)}})
 	if err != nil {
-		t.Fatalf("after SIGHUP: %v", err)
+		t.Fatal(err)
 	}
-	response.Body.Close()
-	if response.StatusCode != http.StatusOK {
-		t.Errorf("after SIGHUP, the list of transfers has the status %s", response.Status)
+	for _, err := range c.Syncs(ctx) {
+		if err != nil {
+			t.Errorf("after SIGHUP: %v", err)
+		}
 	}
 	stop()
 	if code := <-exit; code != 0 {
