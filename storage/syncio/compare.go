@@ -83,6 +83,10 @@ func (t *task) verify(ctx context.Context) error {
 	if !mustReadSource && (hashed || (showsNoChange && !thorough)) {
 		return t.adopt(ctx)
 	}
+	if t.spec.OverwritesOnce() && t.source.scheme.ReadsUnchecked() && t.Source.Size > syncs.LargeFile {
+		t.rules.Differs(&t.Entry) // too large to keep, and the server may deliver it only once
+		return nil
+	}
 	if thorough {
 		return t.compare(ctx, t.newComparison(evidence.Bytes))
 	}
@@ -139,7 +143,7 @@ func (t *task) compare(ctx context.Context, c *comparison) error {
 	switch {
 	case stops, err != nil && ctx.Err() != nil:
 		return err
-	case c.Copy.Failed && t.mustKnow():
+	case c.Copy.Failed && t.mustKnow() && !t.spec.OverwritesOnce():
 		return t.differs(t.explainUnreadable(err))
 	case c.Source.Failed && (t.mustKnow() || t.Source.Size <= syncs.LargeFile || t.rules.Unverified(&t.Entry)):
 		return t.sourceFailed(ctx, err)

@@ -115,6 +115,18 @@ func TestPreviewTakesNothingFromAMailbox(t *testing.T) {
 	}
 }
 
+func TestOverwritingCopyLeavesALargeFileToItsTransfer(t *testing.T) {
+	p, _ := newMailboxPair(t, "file")
+	large := strings.Repeat("n", syncs.LargeFile+1)
+	p.from.put("f", large)
+	p.to.put("f", strings.Repeat("o", len(large)))
+	p.spec.Name = "cp-0123456789abcdef"
+	p.spec.Compare = syncs.CompareChecksum
+	p.spec.IfExists = "OVERWRITE"
+	must(t, p.Apply(t.Context(), p.plan(), syncio.Hooks{}))
+	p.from.expect(map[string]string{"f": large})
+}
+
 func TestPreviewOfAnOverwritingCopyTakesNothingFromAMailbox(t *testing.T) {
 	p, _ := newMailboxPair(t, "file")
 	p.to.put("f", "old")
