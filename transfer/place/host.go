@@ -17,6 +17,11 @@ const (
 	maxLabel = 63
 )
 
+// NormalizeServer returns the canonical form of a host, or of host:port, outside a URL.
+func NormalizeServer(server string) (string, *errcode.Error) {
+	return normalizeAuthority("", server, "")
+}
+
 // normalizeAuthority returns host, or host:port if the port is not the scheme's default.
 func normalizeAuthority(scheme, authority, field string) (string, *errcode.Error) {
 	host, port, ok := splitPort(authority)

@@ -1,0 +1,32 @@
+package hostlimit
+
+import (
+	"strings"
+
+	"godwit/transfer/place"
+)
+
+// Key names what has limits: a server with its port, unless that is the default ("example.org:8080"), or a
+// bucket ("s3://lake"). The empty Key stands for local disks, which have no limits.
+type Key string
+
+// KeyOf returns the key of the server or the bucket of a place.
+func KeyOf(p place.Place) Key {
+	if scheme := p.Scheme(); scheme.HasBuckets() {
+		return Key(scheme.Prefix() + p.Host())
+	}
+	return Key(p.Host())
+}
+
+// IsBucket reports whether k names a bucket.
+func (k Key) IsBucket() bool { return strings.Contains(string(k), "://") }
+
+// splitPort returns the name of a server, and its port with the colon or "".
+func (k Key) splitPort() (name, port string) {
+	host := string(k)
+	colon := strings.LastIndexByte(host, ':')
+	if colon <= strings.LastIndexByte(host, ']') {
+		return host, ""
+	}
+	return host[:colon], host[colon:]
+}
