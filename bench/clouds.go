@@ -134,7 +134,7 @@ func (e emulator) destination(ctx context.Context, s *stage, folder string) (*si
 
 // rclone runs a command of rclone that is not measured.
 func (s *stage) rclone(ctx context.Context, store *site, args ...string) error {
-	j := job{from: &site{}, to: store, state: s.dir}
-	_, err := measure(ctx, command{argv: j.commandLine(s.programs, "rclone", args...), env: environment(j)})
+	work := workload{from: &site{}, to: store, state: s.dir}
+	_, err := measure(ctx, command{argv: work.commandLine(s.programs, "rclone", args...), env: environment(work)})
 	return err
 }

@@ -12,7 +12,7 @@ import (
 type gauge struct {
 	title string
 	// read returns the count since the server started.
-	read func(j job) (int64, error)
+	read func(work workload) (int64, error)
 	// cell formats the count of one run.
 	cell func(count int64, source tree) string
 }
@@ -20,7 +20,7 @@ type gauge struct {
 // unusedBytes is how much a distant source has sent beyond the content.
 var unusedBytes = gauge{
 	title: "sent but unused, %",
-	read:  func(j job) (int64, error) { return j.from.relay.sent.Load(), nil },
+	read:  func(work workload) (int64, error) { return work.from.relay.sent.Load(), nil },
 	cell: func(sent int64, source tree) string {
 		return fmt.Sprintf("%.1f", 100*float64(sent-source.bytes)/float64(source.bytes))
 	},
@@ -29,15 +29,15 @@ var unusedBytes = gauge{
 // connections counts the connections that are opened to the distant site.
 var connections = gauge{
 	title: "connections",
-	read:  func(j job) (int64, error) { return cmp.Or(j.from.relay, j.to.relay).accepted.Load(), nil },
+	read:  func(work workload) (int64, error) { return cmp.Or(work.from.relay, work.to.relay).accepted.Load(), nil },
 	cell:  func(count int64, _ tree) string { return strconv.FormatInt(count, 10) },
 }
 
 // requestsPerFile counts the lines of the server's access log.
 var requestsPerFile = gauge{
 	title: "requests per file",
-	read: func(j job) (int64, error) {
-		log, err := os.ReadFile(cmp.Or(j.to.accessLog, j.from.accessLog))
+	read: func(work workload) (int64, error) {
+		log, err := os.ReadFile(cmp.Or(work.to.accessLog, work.from.accessLog))
 		return int64(bytes.Count(log, []byte("\n"))), err
 	},
 	cell: func(count int64, source tree) string {
@@ -46,9 +46,9 @@ var requestsPerFile = gauge{
 }
 
 // count returns the current count, or 0 if there is no gauge.
-func (g *gauge) count(j job) (int64, error) {
+func (g *gauge) count(work workload) (int64, error) {
 	if g == nil {
 		return 0, nil
 	}
-	return g.read(j)
+	return g.read(work)
 }

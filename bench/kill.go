@@ -17,21 +17,21 @@ import (
 func killTools() []tool {
 	return []tool{
 		godwitGet,
-		{"aria2c -c", []string{"aria2c"}, func(p programs, j job) []string {
-			return []string{p["aria2c"], "-q", "--no-conf", "-c", "-d", j.to.folder, "-o", fileName, j.url()}
+		{"aria2c -c", []string{"aria2c"}, func(p programs, work workload) []string {
+			return []string{p["aria2c"], "-q", "--no-conf", "-c", "-d", work.to.folder, "-o", fileName, work.url()}
 		}},
-		{"aria2c -c -x4", []string{"aria2c"}, func(p programs, j job) []string {
-			return []string{p["aria2c"], "-q", "--no-conf", "-c", "-x4", "-s4", "-d", j.to.folder, "-o", fileName, j.url()}
+		{"aria2c -c -x4", []string{"aria2c"}, func(p programs, work workload) []string {
+			return []string{p["aria2c"], "-q", "--no-conf", "-c", "-x4", "-s4", "-d", work.to.folder, "-o", fileName, work.url()}
 		}},
-		{"curl -C -", []string{"curl"}, func(p programs, j job) []string {
-			return []string{p["curl"], "-q", "-sSf", "-C", "-", "-o", j.dest(), j.url()}
+		{"curl -C -", []string{"curl"}, func(p programs, work workload) []string {
+			return []string{p["curl"], "-q", "-sSf", "-C", "-", "-o", work.dest(), work.url()}
 		}},
-		{"wget2 -c", []string{"wget2"}, func(p programs, j job) []string {
-			return []string{p["wget2"], "-q", "-c", "-P", j.to.folder, j.url()}
+		{"wget2 -c", []string{"wget2"}, func(p programs, work workload) []string {
+			return []string{p["wget2"], "-q", "-c", "-P", work.to.folder, work.url()}
 		}},
 		{"rclone copy", []string{"rclone"}, rcloneCopy},
-		{"rclone copyurl", []string{"rclone"}, func(p programs, j job) []string {
-			return []string{p["rclone"], "copyurl", j.url(), j.dest()}
+		{"rclone copyurl", []string{"rclone"}, func(p programs, work workload) []string {
+			return []string{p["rclone"], "copyurl", work.url(), work.dest()}
 		}},
 	}
 }
@@ -94,18 +94,18 @@ func reviveAll(ctx context.Context, o options, s *stage, origin *counter, t tool
 // revive starts a tool, kills it when the origin has served half, and starts
 // it again.
 func revive(ctx context.Context, o options, s *stage, origin *counter, t tool, change bool) (revival, error) {
-	j := job{
+	work := workload{
 		from:  webSite("", "http://"+origin.addr+"/"),
 		to:    localSite(s.path("out")),
 		state: s.path("state"),
 		cert:  s.cert.certFile,
 	}
-	if err := j.reset(); err != nil {
+	if err := work.reset(); err != nil {
 		return revival{}, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, o.timeout)
 	defer cancel()
-	c := command{argv: t.command(s.programs, j), env: environment(j), dir: j.to.folder}
+	c := command{argv: t.command(s.programs, work), env: environment(work), dir: work.to.folder}
 	half := origin.reset(origin.size / 2)
 	if err := killAt(ctx, c, half); err != nil {
 		return revival{}, err
@@ -121,7 +121,7 @@ func revive(ctx context.Context, o options, s *stage, origin *counter, t tool, c
 		return revival{}, err
 	}
 	r.secondBytes = origin.total() - r.firstBytes
-	r.outcome, err = judge(err, j.dest(), want, origin.size)
+	r.outcome, err = judge(err, work.dest(), want, origin.size)
 	return r, err
 }
 

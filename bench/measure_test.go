@@ -74,7 +74,7 @@ func TestTailKeepsTheEnd(t *testing.T) {
 
 func TestListFormats(t *testing.T) {
 	dir := t.TempDir()
-	lists, err := makeLists(dir, job{
+	lists, err := makeLists(dir, workload{
 		source: tree{files: []treeFile{{path: "small-00000.bin"}, {path: "small-00001.bin"}}},
 		from:   webSite("", "http://h/"),
 		to:     localSite("/out"),

@@ -2,7 +2,7 @@ package main
 
 import "slices"
 
-// row is one comparison: a job that several tools do.
+// row is one comparison: a workload that several tools run.
 type row struct {
 	name, title string
 	files       fileSet

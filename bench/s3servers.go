@@ -97,8 +97,8 @@ func versityCopy(ctx context.Context, s *stage, folder string) (*site, error) {
 	if err != nil {
 		return nil, err
 	}
-	j := job{from: localSite(folder), to: bucket, state: filepath.Join(s.files, "upload")}
-	if _, err := measure(ctx, command{argv: godwitSync.command(s.programs, j), env: environment(j)}); err != nil {
+	work := workload{from: localSite(folder), to: bucket, state: filepath.Join(s.files, "upload")}
+	if _, err := measure(ctx, command{argv: godwitSync.command(s.programs, work), env: environment(work)}); err != nil {
 		return nil, fmt.Errorf("fill the bucket: %w", err)
 	}
 	return bucket, nil

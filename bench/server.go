@@ -12,10 +12,10 @@ import (
 )
 
 const (
-	// startPatience is how long a server may take to accept connections.
-	startPatience = 20 * time.Second
-	// stopPatience is how long a server may take to exit before it is killed.
-	stopPatience = 5 * time.Second
+	// startTimeout is how long a server may take to accept connections.
+	startTimeout = 20 * time.Second
+	// stopTimeout is how long a server may take to exit before it is killed.
+	stopTimeout = 5 * time.Second
 )
 
 // server is a process that others talk to.
@@ -51,7 +51,7 @@ func startServer(ctx context.Context, name, addr, logs string, c command) (*serv
 
 // awaitListening returns when addr accepts a connection.
 func (s *server) awaitListening(ctx context.Context, addr string) error {
-	ctx, cancel := context.WithTimeout(ctx, startPatience)
+	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
 	again := time.NewTicker(20 * time.Millisecond)
 	defer again.Stop()
@@ -75,7 +75,7 @@ func (s *server) stop() {
 	s.cmd.Process.Signal(syscall.SIGTERM) //nolint:errcheck // it may have ended
 	select {
 	case <-s.ended:
-	case <-time.After(stopPatience):
+	case <-time.After(stopTimeout):
 		killGroup(s.cmd) //nolint:errcheck // it may have ended
 		<-s.ended
 	}

@@ -65,7 +65,7 @@ func (r row) run(ctx context.Context, o options, parent *stage, entrants []*entr
 	}
 	s := parent.sub(r.name)
 	defer s.close()
-	j, err := r.prepare(ctx, s, o.scale)
+	work, err := r.prepare(ctx, s, o.scale)
 	if err != nil && !errors.Is(err, errNotInstalled) {
 		return tree{}, err
 	}
@@ -78,9 +78,9 @@ func (r row) run(ctx context.Context, o options, parent *stage, entrants []*entr
 			if e.err != nil {
 				continue
 			}
-			took, err := r.once(ctx, o, e, j)
+			took, err := r.once(ctx, o, e, work)
 			if o.warmup && err == nil {
-				took, err = r.once(ctx, o, e, j)
+				took, err = r.once(ctx, o, e, work)
 			}
 			if ctx.Err() != nil {
 				return tree{}, context.Cause(ctx)
@@ -92,50 +92,50 @@ func (r row) run(ctx context.Context, o options, parent *stage, entrants []*entr
 			}
 		}
 	}
-	return j.source, nil
+	return work.source, nil
 }
 
 // prepare creates the files of the row and starts its servers.
-func (r row) prepare(ctx context.Context, s *stage, scale float64) (j job, err error) {
+func (r row) prepare(ctx context.Context, s *stage, scale float64) (work workload, err error) {
 	source := filepath.Join(s.files, "source")
 	result := filepath.Join(s.files, "result")
-	j.state = filepath.Join(s.files, "state")
-	j.cert = s.cert.certFile
+	work.state = filepath.Join(s.files, "state")
+	work.cert = s.cert.certFile
 	if err := errors.Join(makeEmpty(source), makeEmpty(result), r.files(ctx, source, scale)); err != nil {
-		return j, fmt.Errorf("make test files: %w", err)
+		return work, fmt.Errorf("make test files: %w", err)
 	}
-	if j.source, err = readTree(source); err != nil {
-		return j, err
+	if work.source, err = readTree(source); err != nil {
+		return work, err
 	}
-	if j.from, err = r.from(ctx, s, source); err != nil {
-		return j, err
+	if work.from, err = r.from(ctx, s, source); err != nil {
+		return work, err
 	}
-	if j.to, err = r.to(ctx, s, result); err != nil {
-		return j, err
+	if work.to, err = r.to(ctx, s, result); err != nil {
+		return work, err
 	}
-	j.lists, err = makeLists(s.files, j)
-	return j, err
+	work.lists, err = makeLists(s.files, work)
+	return work, err
 }
 
 // once starts a tool with an empty destination and empty state, and measures it.
-func (r row) once(ctx context.Context, o options, e *entrant, j job) (sample, error) {
-	if err := j.reset(); err != nil {
+func (r row) once(ctx context.Context, o options, e *entrant, work workload) (sample, error) {
+	if err := work.reset(); err != nil {
 		return sample{}, err
 	}
-	c := command{argv: e.command(e.programs, j), env: environment(j), dir: j.state}
-	took, err := r.measure(ctx, o, c, j)
+	c := command{argv: e.command(e.programs, work), env: environment(work), dir: work.state}
+	took, err := r.measure(ctx, o, c, work)
 	if r.unchanged && err == nil {
-		return r.measure(ctx, o, c, j)
+		return r.measure(ctx, o, c, work)
 	}
 	return took, err
 }
 
 // measure runs a command and checks its result. Dirty pages of earlier runs are flushed first.
-func (r row) measure(ctx context.Context, o options, c command, j job) (sample, error) {
+func (r row) measure(ctx context.Context, o options, c command, work workload) (sample, error) {
 	o.flush()
 	ctx, cancel := context.WithTimeout(ctx, o.timeout)
 	defer cancel()
-	start, err := r.gauge.count(j)
+	start, err := r.gauge.count(work)
 	if err != nil {
 		return sample{}, err
 	}
@@ -143,12 +143,12 @@ func (r row) measure(ctx context.Context, o options, c command, j job) (sample, 
 	if err != nil {
 		return sample{}, err
 	}
-	end, err := r.gauge.count(j)
+	end, err := r.gauge.count(work)
 	if err != nil {
 		return sample{}, err
 	}
 	took.counted = end - start
-	if err := j.to.check(ctx, j.source); err != nil {
+	if err := work.to.check(ctx, work.source); err != nil {
 		return sample{}, fmt.Errorf("wrong result: %w", err)
 	}
 	return took, nil

@@ -15,8 +15,8 @@ import (
 // scripted returns a tool that runs a script with the program as $1, the result as $2 and the state
 // folder as $3.
 func scripted(program, script string) tool {
-	return tool{program, []string{program}, func(p programs, j job) []string {
-		return shell(script, p[program], j.dest(), j.state)
+	return tool{program, []string{program}, func(p programs, work workload) []string {
+		return shell(script, p[program], work.dest(), work.state)
 	}}
 }
 
@@ -79,7 +79,7 @@ func TestUnchangedRowMeasuresTheSecondRun(t *testing.T) {
 	r := textRow(scripted("godwit", `test -e "$2" && test -e "$3/index" && printf xx >>"$BENCH_LOG"
 		printf x >>"$BENCH_LOG"; : >"$3/index"; `+writeRight))
 	r.gauge = &gauge{
-		read: func(job) (int64, error) {
+		read: func(workload) (int64, error) {
 			text, err := os.ReadFile(log)
 			return int64(len(text)), err
 		},

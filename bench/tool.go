@@ -9,8 +9,8 @@ import (
 	"slices"
 )
 
-// job is one task for a tool, with the paths that a run may use.
-type job struct {
+// workload is what a tool has to do, with the paths that a run may use.
+type workload struct {
 	// source lists the files to copy.
 	source   tree
 	from, to *site
@@ -22,30 +22,30 @@ type job struct {
 	lists map[string]string
 }
 
-// url and dest are the source and the local destination in a job that has one file.
-func (j job) url() string  { return j.from.url + fileName }
-func (j job) dest() string { return filepath.Join(j.to.folder, fileName) }
+// url and dest are the source and the local destination in a workload that has one file.
+func (work workload) url() string  { return work.from.url + fileName }
+func (work workload) dest() string { return filepath.Join(work.to.folder, fileName) }
 
 // reset empties the destination and the state.
-func (j job) reset() error {
-	if err := errors.Join(j.to.clear(), makeEmpty(j.state)); err != nil {
+func (work workload) reset() error {
+	if err := errors.Join(work.to.clear(), makeEmpty(work.state)); err != nil {
 		return fmt.Errorf("make a place for a run: %w", err)
 	}
 	return nil
 }
 
 // commandLine returns a program, its arguments, and the options that it needs for the two sites.
-func (j job) commandLine(p programs, program string, args ...string) []string {
-	return slices.Concat([]string{p[program]}, args, j.from.flags[program], j.to.flags[program])
+func (work workload) commandLine(p programs, program string, args ...string) []string {
+	return slices.Concat([]string{p[program]}, args, work.from.flags[program], work.to.flags[program])
 }
 
-// tool is one way of doing a job.
+// tool is one way of running a workload.
 type tool struct {
 	name string
 	// needs lists the programs that the tool requires.
 	needs []string
-	// command builds the command line from the program paths and the job.
-	command func(p programs, j job) []string
+	// command builds the command line from the program paths and the workload.
+	command func(p programs, work workload) []string
 }
 
 func (t tool) isGodwit() bool { return slices.Contains(t.needs, "godwit") }
@@ -89,11 +89,11 @@ func shell(script string, args ...string) []string {
 // environment returns the environment variables for a tool. They set a home directory without
 // configuration, the S3 server, and the CA of the TLS origin for tools that read the CA from the
 // environment.
-func environment(j job) []string {
+func environment(work workload) []string {
 	env := []string{
-		"HOME=" + j.state, "XDG_CONFIG_HOME=" + j.state, "XDG_DATA_HOME=" + j.state, "XDG_STATE_HOME=" + j.state,
-		"RCLONE_CONFIG=" + filepath.Join(j.state, "rclone.conf"),
-		"SSL_CERT_FILE=" + j.cert, "AWS_CA_BUNDLE=", "NO_PROXY=127.0.0.1", "no_proxy=127.0.0.1",
+		"HOME=" + work.state, "XDG_CONFIG_HOME=" + work.state, "XDG_DATA_HOME=" + work.state, "XDG_STATE_HOME=" + work.state,
+		"RCLONE_CONFIG=" + filepath.Join(work.state, "rclone.conf"),
+		"SSL_CERT_FILE=" + work.cert, "AWS_CA_BUNDLE=", "NO_PROXY=127.0.0.1", "no_proxy=127.0.0.1",
 	}
-	return slices.Concat(env, j.from.env, j.to.env)
+	return slices.Concat(env, work.from.env, work.to.env)
 }

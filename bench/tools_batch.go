@@ -12,28 +12,28 @@ import (
 // batchTools returns tools that fetch many files in one batch, with the given parallelism.
 func batchTools(parallel int) []tool {
 	n := strconv.Itoa(parallel)
-	curl := tool{"curl -Z --parallel-max " + n, []string{"curl"}, func(p programs, j job) []string {
-		return []string{p["curl"], "-q", "-sSf", "-Z", "--parallel-max", n, "-K", j.lists["curl"]}
+	curl := tool{"curl -Z --parallel-max " + n, []string{"curl"}, func(p programs, work workload) []string {
+		return []string{p["curl"], "-q", "-sSf", "-Z", "--parallel-max", n, "-K", work.lists["curl"]}
 	}}
 	return []tool{
-		{"godwit get -i", []string{"godwit"}, func(p programs, j job) []string {
-			return []string{p["godwit"], "get", "-q", "--no-progress", "--data-dir", j.state, "-i", j.lists["godwit"], j.to.url}
+		{"godwit get -i", []string{"godwit"}, func(p programs, work workload) []string {
+			return []string{p["godwit"], "get", "-q", "--no-progress", "--data-dir", work.state, "-i", work.lists["godwit"], work.to.url}
 		}},
 		curl,
 		synced(curl),
-		{curl.name + " && sync of each", curl.needs, func(p programs, j job) []string {
+		{curl.name + " && sync of each", curl.needs, func(p programs, work workload) []string {
 			script := `out=$1; shift; "$@" && find "$out" -type f -print0 | xargs -0 sync`
-			return shell(script, append([]string{j.to.folder}, curl.command(p, j)...)...)
+			return shell(script, append([]string{work.to.folder}, curl.command(p, work)...)...)
 		}},
-		{"aria2c -j" + n, []string{"aria2c"}, func(p programs, j job) []string {
-			return []string{p["aria2c"], "-q", "--no-conf", "-j" + n, "-d", j.to.folder, "-i", j.lists["aria2c"]}
+		{"aria2c -j" + n, []string{"aria2c"}, func(p programs, work workload) []string {
+			return []string{p["aria2c"], "-q", "--no-conf", "-j" + n, "-d", work.to.folder, "-i", work.lists["aria2c"]}
 		}},
-		{"wget2 --max-threads " + n, []string{"wget2"}, func(p programs, j job) []string {
-			return []string{p["wget2"], "-q", "--max-threads=" + n, "-P", j.to.folder, "-i", j.lists["wget2"]}
+		{"wget2 --max-threads " + n, []string{"wget2"}, func(p programs, work workload) []string {
+			return []string{p["wget2"], "-q", "--max-threads=" + n, "-P", work.to.folder, "-i", work.lists["wget2"]}
 		}},
-		{"rclone copy --transfers " + n, []string{"rclone"}, func(p programs, j job) []string {
+		{"rclone copy --transfers " + n, []string{"rclone"}, func(p programs, work workload) []string {
 			return []string{
-				p["rclone"], "copy", "--http-url", j.from.url, "--transfers", n, "--checkers", n, ":http:", j.to.folder,
+				p["rclone"], "copy", "--http-url", work.from.url, "--transfers", n, "--checkers", n, ":http:", work.to.folder,
 			}
 		}},
 	}
@@ -47,8 +47,8 @@ func parallelTools() []tool {
 		"$1" get -q --no-progress --server "$(cat "$2/address")" -i "$4" "$3/"
 		status=$?
 		kill $node && wait $node && exit $status`
-	return append([]tool{{"godwit serve --slots 64", []string{"godwit"}, func(p programs, j job) []string {
-		return shell(script, p["godwit"], j.state, j.to.folder, j.lists["godwit"])
+	return append([]tool{{"godwit serve --slots 64", []string{"godwit"}, func(p programs, work workload) []string {
+		return shell(script, p["godwit"], work.state, work.to.folder, work.lists["godwit"])
 	}}}, batchTools(64)[1:]...)
 }
 
@@ -64,7 +64,7 @@ var listFormats = map[string]func(url, name, out string) string{
 }
 
 // makeLists writes the input file of every tool into dir.
-func makeLists(dir string, j job) (map[string]string, error) {
+func makeLists(dir string, work workload) (map[string]string, error) {
 	lists := make(map[string]string)
 	for program, format := range listFormats {
 		path := filepath.Join(dir, program+".list")
@@ -74,8 +74,8 @@ func makeLists(dir string, j job) (map[string]string, error) {
 			return nil, fmt.Errorf("make input files: %w", err)
 		}
 		w := bufio.NewWriter(f)
-		for _, file := range j.source.files {
-			fmt.Fprintln(w, format(j.from.url+file.path, file.path, j.to.folder))
+		for _, file := range work.source.files {
+			fmt.Fprintln(w, format(work.from.url+file.path, file.path, work.to.folder))
 		}
 		if err := errors.Join(w.Flush(), f.Close()); err != nil {
 			return nil, fmt.Errorf("make input files: %w", err)

@@ -3,11 +3,11 @@ package main
 import "strconv"
 
 var (
-	godwitGet = tool{"godwit get", []string{"godwit"}, func(p programs, j job) []string {
-		return j.commandLine(p, "godwit", "get", "-q", "--no-progress", "--data-dir", j.state, j.url(), j.to.url+fileName)
+	godwitGet = tool{"godwit get", []string{"godwit"}, func(p programs, work workload) []string {
+		return work.commandLine(p, "godwit", "get", "-q", "--no-progress", "--data-dir", work.state, work.url(), work.to.url+fileName)
 	}}
-	curlGet = tool{"curl -o", []string{"curl"}, func(p programs, j job) []string {
-		return []string{p["curl"], "-q", "-sSf", "--cacert", j.cert, "-o", j.dest(), j.url()}
+	curlGet = tool{"curl -o", []string{"curl"}, func(p programs, work workload) []string {
+		return []string{p["curl"], "-q", "-sSf", "--cacert", work.cert, "-o", work.dest(), work.url()}
 	}}
 )
 
@@ -16,12 +16,12 @@ func fileTools() []tool {
 	return []tool{
 		godwitGet,
 		curlGet,
-		{"wget2", []string{"wget2"}, func(p programs, j job) []string {
-			return []string{p["wget2"], "-q", "--ca-certificate=" + j.cert, "-O", j.dest(), j.url()}
+		{"wget2", []string{"wget2"}, func(p programs, work workload) []string {
+			return []string{p["wget2"], "-q", "--ca-certificate=" + work.cert, "-O", work.dest(), work.url()}
 		}},
 		aria2(1), aria2(4), aria2(16),
-		{"rclone copyurl", []string{"rclone"}, func(p programs, j job) []string {
-			return []string{p["rclone"], "copyurl", "--ca-cert", j.cert, j.url(), j.dest()}
+		{"rclone copyurl", []string{"rclone"}, func(p programs, work workload) []string {
+			return []string{p["rclone"], "copyurl", "--ca-cert", work.cert, work.url(), work.dest()}
 		}},
 		{"rclone copy --multi-thread-streams 4", []string{"rclone"}, rcloneCopy},
 	}
@@ -30,18 +30,18 @@ func fileTools() []tool {
 // aria2 returns aria2 with the given number of connections, for files of any size.
 func aria2(connections int) tool {
 	n := strconv.Itoa(connections)
-	return tool{"aria2c -x" + n, []string{"aria2c"}, func(p programs, j job) []string {
+	return tool{"aria2c -x" + n, []string{"aria2c"}, func(p programs, work workload) []string {
 		return []string{
-			p["aria2c"], "-q", "--no-conf", "--ca-certificate=" + j.cert, "-x" + n, "-s" + n, "-k1M",
-			"-d", j.to.folder, "-o", fileName, j.url(),
+			p["aria2c"], "-q", "--no-conf", "--ca-certificate=" + work.cert, "-x" + n, "-s" + n, "-k1M",
+			"-d", work.to.folder, "-o", fileName, work.url(),
 		}
 	}}
 }
 
-func rcloneCopy(p programs, j job) []string {
+func rcloneCopy(p programs, work workload) []string {
 	return []string{
-		p["rclone"], "copyto", "--ca-cert", j.cert, "--http-url", j.from.url,
-		"--multi-thread-streams", "4", "--multi-thread-cutoff", "16M", ":http:" + fileName, j.dest(),
+		p["rclone"], "copyto", "--ca-cert", work.cert, "--http-url", work.from.url,
+		"--multi-thread-streams", "4", "--multi-thread-cutoff", "16M", ":http:" + fileName, work.dest(),
 	}
 }
 
@@ -49,15 +49,15 @@ func rcloneCopy(p programs, j job) []string {
 // automatically before its command ends.
 func syncedTools() []tool {
 	flushed := func(name, program, script string) tool {
-		return tool{name + " && sync", []string{program}, func(p programs, j job) []string {
-			return shell(script+` && exec sync "$3"`, p[program], j.url(), j.dest(), j.cert)
+		return tool{name + " && sync", []string{program}, func(p programs, work workload) []string {
+			return shell(script+` && exec sync "$3"`, p[program], work.url(), work.dest(), work.cert)
 		}}
 	}
 	return []tool{
 		flushed("curl -o", "curl", `"$1" -q -sSf --cacert "$4" -o "$3" "$2"`),
 		flushed("wget2", "wget2", `"$1" -q --ca-certificate="$4" -O "$3" "$2"`),
-		{"rclone copy --multi-thread-streams 4 && sync", []string{"rclone"}, func(p programs, j job) []string {
-			return shell(`dest=$1; shift; "$@" && exec sync "$dest"`, append([]string{j.dest()}, rcloneCopy(p, j)...)...)
+		{"rclone copy --multi-thread-streams 4 && sync", []string{"rclone"}, func(p programs, work workload) []string {
+			return shell(`dest=$1; shift; "$@" && exec sync "$dest"`, append([]string{work.dest()}, rcloneCopy(p, work)...)...)
 		}},
 	}
 }

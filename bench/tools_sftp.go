@@ -4,11 +4,11 @@ package main
 func sftpTools() []tool {
 	return []tool{
 		godwitGet,
-		{"sftp", []string{"sftp"}, func(p programs, j job) []string {
-			return append(j.commandLine(p, "sftp", "-q"), j.from.rsync+fileName, j.dest())
+		{"sftp", []string{"sftp"}, func(p programs, work workload) []string {
+			return append(work.commandLine(p, "sftp", "-q"), work.from.rsync+fileName, work.dest())
 		}},
-		{"rclone copy", []string{"rclone"}, func(p programs, j job) []string {
-			return j.commandLine(p, "rclone", "copyto", j.from.rclone+fileName, j.dest())
+		{"rclone copy", []string{"rclone"}, func(p programs, work workload) []string {
+			return work.commandLine(p, "rclone", "copyto", work.from.rclone+fileName, work.dest())
 		}},
 	}
 }

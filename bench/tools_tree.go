@@ -4,35 +4,35 @@ import "slices"
 
 // The tools that sync a folder.
 var (
-	godwitSync = tool{"godwit sync", []string{"godwit"}, func(p programs, j job) []string {
-		return j.commandLine(p, "godwit", "sync", "-q", "--data-dir", j.state, j.from.url, j.to.url)
+	godwitSync = tool{"godwit sync", []string{"godwit"}, func(p programs, work workload) []string {
+		return work.commandLine(p, "godwit", "sync", "-q", "--data-dir", work.state, work.from.url, work.to.url)
 	}}
-	rcloneSync = tool{"rclone sync --transfers 32 --checkers 32", []string{"rclone"}, func(p programs, j job) []string {
-		return j.commandLine(p, "rclone", "sync", "--transfers", "32", "--checkers", "32", "--fast-list", j.from.rclone, j.to.rclone)
+	rcloneSync = tool{"rclone sync --transfers 32 --checkers 32", []string{"rclone"}, func(p programs, work workload) []string {
+		return work.commandLine(p, "rclone", "sync", "--transfers", "32", "--checkers", "32", "--fast-list", work.from.rclone, work.to.rclone)
 	}}
-	rsync = tool{"rsync -rt", []string{"rsync"}, func(p programs, j job) []string {
-		return j.commandLine(p, "rsync", "-rt", j.from.rsync, j.to.rsync)
+	rsync = tool{"rsync -rt", []string{"rsync"}, func(p programs, work workload) []string {
+		return work.commandLine(p, "rsync", "-rt", work.from.rsync, work.to.rsync)
 	}}
 )
 
 // listTools list all files below a folder.
 func listTools() []tool {
-	toFile := func(j job, argv []string) []string {
-		return shell(`out=$1; shift; exec "$@" >"$out"`, slices.Insert(argv, 0, j.dest())...)
+	toFile := func(work workload, argv []string) []string {
+		return shell(`out=$1; shift; exec "$@" >"$out"`, slices.Insert(argv, 0, work.dest())...)
 	}
 	return []tool{
-		{"godwit ls -r", []string{"godwit"}, func(p programs, j job) []string {
-			return toFile(j, j.commandLine(p, "godwit", "ls", "-r", j.from.url))
+		{"godwit ls -r", []string{"godwit"}, func(p programs, work workload) []string {
+			return toFile(work, work.commandLine(p, "godwit", "ls", "-r", work.from.url))
 		}},
-		{"rclone ls --checkers 32", []string{"rclone"}, func(p programs, j job) []string {
-			return toFile(j, j.commandLine(p, "rclone", "ls", "--checkers", "32", j.from.rclone))
+		{"rclone ls --checkers 32", []string{"rclone"}, func(p programs, work workload) []string {
+			return toFile(work, work.commandLine(p, "rclone", "ls", "--checkers", "32", work.from.rclone))
 		}},
 	}
 }
 
 // synced returns a tool that runs t and then flushes the file system of the destination.
 func synced(t tool) tool {
-	return tool{t.name + " && sync -f", t.needs, func(p programs, j job) []string {
-		return shell(`out=$1; shift; "$@" && exec sync -f "$out"`, slices.Insert(t.command(p, j), 0, j.to.folder)...)
+	return tool{t.name + " && sync -f", t.needs, func(p programs, work workload) []string {
+		return shell(`out=$1; shift; "$@" && exec sync -f "$out"`, slices.Insert(t.command(p, work), 0, work.to.folder)...)
 	}}
 }

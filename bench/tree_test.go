@@ -54,7 +54,7 @@ func TestCopyTreeScalesFilesAndFolders(t *testing.T) {
 func TestCheckCopyFindsEveryDifference(t *testing.T) {
 	const size = 256 * kib // two buffers exactly
 	source := makeTree(t, oneFile(size), 1)
-	for name, spoil := range map[string]func(path string) error{
+	for name, corrupt := range map[string]func(path string) error{
 		"missing": os.Remove,
 		"shorter": func(path string) error { return os.Truncate(path, size-1) },
 		"longer":  func(path string) error { return os.Truncate(path, size+1) },
@@ -69,7 +69,7 @@ func TestCheckCopyFindsEveryDifference(t *testing.T) {
 		folder := t.TempDir()
 		must(t, copyTree(source.root, folder, 1))
 		must(t, source.checkCopy(folder))
-		must(t, spoil(filepath.Join(folder, fileName)))
+		must(t, corrupt(filepath.Join(folder, fileName)))
 		if source.checkCopy(folder) == nil {
 			t.Errorf("%s: not noticed", name)
 		}

@@ -25,8 +25,8 @@ import (
 	"godwit/storage/backend/s3/s3test"
 )
 
-// patience limits waits that could otherwise block forever. No test should take this long.
-const patience = 90 * time.Second
+// waitTimeout limits waits that could otherwise block forever. No test should take this long.
+const waitTimeout = 90 * time.Second
 
 // result is the outcome of a finished command.
 type result struct {
@@ -66,7 +66,7 @@ func start(t testing.TB, env []string, args ...string) *nodes.Process {
 // wait returns when the process has ended.
 func wait(t testing.TB, p *nodes.Process) result {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
 	defer cancel()
 	code, err := p.Wait(ctx)
 	if err != nil {
@@ -109,7 +109,7 @@ func serve(t testing.TB, env []string, args ...string) *server {
 func (s *server) run(cfg client.Config) {
 	s.t.Helper()
 	s.Process = start(s.t, s.env, s.args...)
-	ctx, cancel := context.WithTimeout(s.t.Context(), patience)
+	ctx, cancel := context.WithTimeout(s.t.Context(), waitTimeout)
 	defer cancel()
 	for _, err := range []error{s.AwaitStdout(ctx, "\n"), s.AwaitStderr(ctx, `"node is ready"`)} {
 		if err != nil {
@@ -244,7 +244,7 @@ func refusal(t testing.TB, answer string) *pb.Error {
 // until follows a transfer until enough returns true or the transfer ends.
 func (s *server) until(id string, enough func(*pb.Transfer) bool) *pb.Transfer {
 	s.t.Helper()
-	ctx, cancel := context.WithTimeout(s.t.Context(), patience)
+	ctx, cancel := context.WithTimeout(s.t.Context(), waitTimeout)
 	defer cancel()
 	var last *pb.Transfer
 	for t, err := range s.Watch(ctx, id) {

@@ -88,7 +88,7 @@ func TestInboxWithSweepingConsumer(t *testing.T) {
 	}
 	must(err)
 	t.Cleanup(server.Close)
-	ctx, cancel := context.WithTimeout(t.Context(), 8*patience)
+	ctx, cancel := context.WithTimeout(t.Context(), 8*waitTimeout)
 	defer cancel()
 	c, _ := threeNodes(ctx, t)
 	source := t.TempDir()

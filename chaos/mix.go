@@ -24,12 +24,12 @@ const (
 	// long operations finishing and nodes being idle.
 	quietEvery  = 45 * time.Second
 	quietPauses = 4
-	// settlePatience limits how long all work may take to end after the last fault.
-	settlePatience = 3 * time.Minute
-	// waitingFaults is how many faults may wait for others to make room. turnPatience is how long
+	// settleTimeout limits how long all work may take to end after the last fault.
+	settleTimeout = 3 * time.Minute
+	// waitingFaults is how many faults may wait for others to make room. turnTimeout is how long
 	// none of them may be possible before they are given up.
 	waitingFaults = 8
-	turnPatience  = time.Minute
+	turnTimeout   = time.Minute
 	// sampleEvery is the interval between samples of the nodes.
 	sampleEvery = 5 * time.Second
 )
@@ -184,7 +184,7 @@ func RunMix(ctx context.Context, opts MixOptions) (MixReport, error) {
 	m.opts.Logf("%d faults are over, transfers finish", m.total())
 	m.load.stop()
 	if err == nil {
-		waiting, cancel := context.WithTimeout(ctx, settlePatience)
+		waiting, cancel := context.WithTimeout(ctx, settleTimeout)
 		defer cancel()
 		m.load.await(waiting)
 	}
@@ -267,7 +267,7 @@ func (m *mix) strikes(ctx context.Context) error {
 // decide waits until one of the nemeses can strike, and returns its plan and the other nemeses. To
 // choose others instead would favor the mildest faults, which are always possible.
 func (m *mix) decide(ctx context.Context, dice *mathrand.Rand, waiting []Nemesis) (*strike, []Nemesis) {
-	ctx, cancel := context.WithTimeout(ctx, turnPatience)
+	ctx, cancel := context.WithTimeout(ctx, turnTimeout)
 	defer cancel()
 	// The number of attempts must not change the later decisions.
 	own := dice.Uint64()
@@ -324,7 +324,7 @@ func (m *mix) perform(ctx, lasting context.Context, s *strike) {
 		_ = nodes.Idle(lasting, s.hold) // healed in any case
 	}
 	// The fault is undone even if the run is ending.
-	healing, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*nodes.StartPatience)
+	healing, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*nodes.StartTimeout)
 	defer cancel()
 	if heal != nil {
 		err = errors.Join(err, heal(healing))
@@ -385,14 +385,14 @@ func (m *mix) settle(ctx context.Context) error {
 		if n == m.guest || n.Live() {
 			continue
 		}
-		starting, cancel := context.WithTimeout(ctx, nodes.StartPatience)
+		starting, cancel := context.WithTimeout(ctx, nodes.StartTimeout)
 		err := m.revive(starting, n, false)
 		cancel()
 		if err != nil {
 			return err
 		}
 	}
-	waiting, cancel := context.WithTimeout(ctx, settlePatience)
+	waiting, cancel := context.WithTimeout(ctx, settleTimeout)
 	defer cancel()
 	if err := m.c.AwaitMembers(waiting); err != nil {
 		m.rec.Add(history.Event{Finding: &history.Finding{Text: err.Error()}})

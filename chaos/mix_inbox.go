@@ -181,7 +181,7 @@ func (in *mixInbox) round(ctx context.Context) {
 
 // delivered hurries the tasks of the team, and reports whether all of them have ended.
 func (in *mixInbox) delivered(ctx context.Context) bool {
-	asking, cancel := context.WithTimeout(ctx, callPatience)
+	asking, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	open, err := nodes.AskAny(asking, in.l.m.c, func(ctx context.Context, n *nodes.Node) (open []string, _ error) {
 		for task, err := range in.team.on(n).Tasks(ctx) {

@@ -35,8 +35,8 @@ const (
 	// per request.
 	submitters = 8
 	pageSize   = 1000
-	// callPatience limits how long one call is retried on other nodes.
-	callPatience = 30 * time.Second
+	// callTimeout limits how long one call is retried on other nodes.
+	callTimeout = 30 * time.Second
 )
 
 // purpose is what a transfer of a mix is for.
@@ -335,7 +335,7 @@ func (j *mixJob) result() string { return j.team.folder() + j.id }
 // say makes an API call, trying each node in turn until one responds or rejects the call. It
 // records each attempt.
 func say[T any](ctx context.Context, l *mixLoad, call history.Call, ask func(context.Context, *nodes.Node) (T, error)) (T, error) {
-	ctx, cancel := context.WithTimeout(ctx, callPatience)
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	for {
 		var none T
@@ -411,7 +411,7 @@ func (l *mixLoad) completion(ctx context.Context) {
 		l.slots <- struct{}{}
 		defer func() { <-l.slots }()
 		// A group whose creation got no response may exist, and its members would wait for it.
-		creating, cancel := context.WithTimeout(ctx, settlePatience)
+		creating, cancel := context.WithTimeout(ctx, settleTimeout)
 		defer cancel()
 		_, err := insist(creating, l, history.Call{Op: "completion.create", ID: s.id}, func(ctx context.Context, n *nodes.Node) (*pb.CompletionGroup, error) {
 			return n.CreateCompletionGroup(ctx, &pb.CompletionGroup{Id: s.id, Webhook: hook})

@@ -52,7 +52,7 @@ func (m *mix) prepare(ctx context.Context) error {
 	if err := m.openSides(); err != nil {
 		return err
 	}
-	starting, cancel := context.WithTimeout(ctx, nodes.StartPatience)
+	starting, cancel := context.WithTimeout(ctx, nodes.StartTimeout)
 	defer cancel()
 	m.c, err = nodes.New(starting, nodes.Options{
 		Binary:   cmp.Or(m.opts.OldBinary, m.opts.Binary),

@@ -23,8 +23,8 @@ const (
 	narrowTree = 8
 	// syncRest is the mean time between the end of a run and the next change.
 	syncRest = 15 * time.Second
-	// copyPatience limits the wait for a fleeting file.
-	copyPatience = 10 * time.Second
+	// copyTimeout limits the wait for a fleeting file.
+	copyTimeout = 10 * time.Second
 )
 
 // mixSync is a sync with --delete that runs again and again while its source changes.
@@ -112,11 +112,11 @@ func (s *mixSync) rounds(ctx context.Context) error {
 		case <-s.l.stopping:
 			return nil
 		}
-		spoiled := s.failing
+		failing := s.failing
 		c := s.grow()
 		switch kind := s.dice.IntN(6); {
-		case kind < 2 && !spoiled && !hurried:
-			s.spoil(c)
+		case kind < 2 && !failing && !hurried:
+			s.addFailingFile(c)
 		case kind < 3, hurried:
 			var err error
 			if c, err = s.interrupt(ctx, c); err != nil {
@@ -142,7 +142,7 @@ func (s *mixSync) interrupt(ctx context.Context, first *history.Change) (*histor
 	if _, err := s.request(ctx); err != nil {
 		return nil, err
 	}
-	waiting, cancel := context.WithTimeout(ctx, copyPatience)
+	waiting, cancel := context.WithTimeout(ctx, copyTimeout)
 	defer cancel()
 	for nodes.Idle(waiting, 5*nodes.Glance) == nil {
 		if version, _ := s.versionOf(fleeting); version != 0 { // the next look reports an error

@@ -64,7 +64,7 @@ func (s *syncClient) await(ctx context.Context, requested *pb.Sync) (*pb.Sync, e
 
 // explain describes what the sync waits for, even after ctx has ended.
 func (s *syncClient) explain(ctx context.Context) string {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), lookPatience)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), lookTimeout)
 	defer cancel()
 	res, err := nodes.AskAny(ctx, s.l.m.c, func(ctx context.Context, n *nodes.Node) (*pb.ExplainSyncResponse, error) {
 		return s.team.on(n).ExplainSync(ctx, s.name)
@@ -77,7 +77,7 @@ func (s *syncClient) explain(ctx context.Context) string {
 
 // get asks for the sync of a namespace, with the token of the team.
 func (s *syncClient) get(ctx context.Context, namespace string) (*pb.Sync, error) {
-	ctx, cancel := context.WithTimeout(ctx, lookPatience)
+	ctx, cancel := context.WithTimeout(ctx, lookTimeout)
 	defer cancel()
 	return nodes.AskAny(ctx, s.l.m.c, func(ctx context.Context, n *nodes.Node) (*pb.Sync, error) {
 		return s.team.into(namespace, n).Sync(ctx, s.name)

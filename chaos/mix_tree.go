@@ -130,8 +130,8 @@ func (t *mixTree) grow() *history.Change {
 	return c
 }
 
-// spoil adds the file that fails to a change.
-func (t *mixTree) spoil(c *history.Change) {
+// addFailingFile adds the file that fails to a change.
+func (t *mixTree) addFailingFile(c *history.Change) {
 	c.Failing = []string{failingFile}
 	t.failing = true
 }

@@ -22,8 +22,8 @@ const (
 	secondLook = 12 * time.Second
 	// nudgeAfter is the longest that the harness waits for a task's next attempt.
 	nudgeAfter = 2 * time.Second
-	// lookPatience limits a request that only looks.
-	lookPatience = 3 * time.Second
+	// lookTimeout limits a request that only looks.
+	lookTimeout = 3 * time.Second
 )
 
 // watch looks at transfers and completion groups as their users see them, and
@@ -255,7 +255,7 @@ func (l *mixLoad) lookAtSets(ctx context.Context) {
 	l.mu.Unlock()
 	slices.SortFunc(open, func(a, b *mixSet) int { return slices.Compare([]byte(a.id), []byte(b.id)) })
 	for _, s := range open {
-		asking, cancel := context.WithTimeout(ctx, lookPatience)
+		asking, cancel := context.WithTimeout(ctx, lookTimeout)
 		g, err := nodes.AskAny(asking, l.m.c, func(ctx context.Context, n *nodes.Node) (*pb.CompletionGroup, error) {
 			return n.CompletionGroup(ctx, s.id)
 		})
@@ -292,7 +292,7 @@ func (l *mixLoad) sawSet(ctx context.Context, s *mixSet, g *pb.CompletionGroup) 
 
 // nudge triggers the next attempt of a task with a long backoff, and reports whether the task has ended.
 func (l *mixLoad) nudge(ctx context.Context, team *mixTeam, id string) (ended bool) {
-	ctx, cancel := context.WithTimeout(ctx, lookPatience)
+	ctx, cancel := context.WithTimeout(ctx, lookTimeout)
 	defer cancel()
 	t, err := nodes.AskAny(ctx, l.m.c, func(ctx context.Context, n *nodes.Node) (*pb.Task, error) { return team.on(n).Task(ctx, id) })
 	if err == nil && t.GetStatus() == pb.Task_PENDING && time.Until(t.GetNextAttemptTime().AsTime()) > nudgeAfter {
@@ -353,7 +353,7 @@ func (l *mixLoad) await(ctx context.Context) {
 // lastLooks checks everything once more at the end. A transfer may exist even if its creation got
 // no response.
 func (l *mixLoad) lastLooks(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, nodes.StartPatience)
+	ctx, cancel := context.WithTimeout(ctx, nodes.StartTimeout)
 	defer cancel()
 	for _, s := range l.syncs {
 		s.lookAgain()

@@ -198,7 +198,7 @@ func (m *mix) revive(ctx context.Context, n *nodes.Node, fresh bool) error {
 
 // terminate stops a node gracefully, and kills it if other faults prevent that.
 func (m *mix) terminate(ctx context.Context, n *nodes.Node) error {
-	ending, cancel := context.WithTimeout(ctx, nodes.StartPatience)
+	ending, cancel := context.WithTimeout(ctx, nodes.StartTimeout)
 	defer cancel()
 	began := m.rec.Now()
 	code, err := n.Terminate(ending)

@@ -308,7 +308,7 @@ type operation func(c *client.Client, ctx context.Context, name string) (*pb.Nod
 // strikeOperate drains or cordons a node.
 func strikeOperate(verb operation) func(*mix, *mathrand.Rand) *strike {
 	operate := func(ctx context.Context, m *mix, verb operation, n *nodes.Node) error {
-		ctx, cancel := context.WithTimeout(ctx, nodes.StartPatience)
+		ctx, cancel := context.WithTimeout(ctx, nodes.StartTimeout)
 		defer cancel()
 		for {
 			// The node that receives the command may be affected by another fault.

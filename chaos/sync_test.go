@@ -18,7 +18,7 @@ import (
 func TestSyncCommandOutlivesItsServers(t *testing.T) {
 	long(t)
 	t.Parallel()
-	ctx, cancel := context.WithTimeout(t.Context(), 3*patience)
+	ctx, cancel := context.WithTimeout(t.Context(), 3*waitTimeout)
 	defer cancel()
 	c, _ := threeNodes(ctx, t)
 	var servers []string

@@ -66,7 +66,7 @@ func completedElsewhere(ctx context.Context, t *testing.T, c *nodes.Cluster, id 
 func TestAnotherNodeGoesOn(t *testing.T) {
 	t.Parallel()
 	const size = 40 * mib
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
 	defer cancel()
 	c, fake := threeNodes(ctx, t)
 	origin := webtest.New(t, webtest.Options{Size: size, Seed: 3, Behavior: webtest.Behavior{Rate: rate}})
@@ -102,7 +102,7 @@ func TestAnotherNodeGoesOnWithFiles(t *testing.T) {
 	long(t)
 	t.Parallel()
 	const size, crawl = 72 * mib, mib / 4
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
 	defer cancel()
 	c, state := threeNodes(ctx, t)
 	content := make([]byte, size)

@@ -19,7 +19,7 @@ func TestWarmSetOutlivesItsNode(t *testing.T) {
 	long(t)
 	t.Parallel()
 	const size = 20 * mib
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
 	defer cancel()
 	fake := s3test.NewFake(t)
 	env := []string{"AWS_ACCESS_KEY_ID=" + s3test.AccessKey, "AWS_SECRET_ACCESS_KEY=" + s3test.SecretKey, "AWS_ENDPOINT_URL=" + fake.Endpoint}

@@ -204,12 +204,12 @@ func (c *Cluster) Leave(ctx context.Context) error {
 		deadline = sooner
 	}
 	told := c.notifyLeaving(ctx, time.Until(deadline)/2)
-	patience := time.Until(deadline)
+	timeout := time.Until(deadline)
 	switch {
 	case ctx.Err() != nil:
-		patience = 0
+		timeout = 0
 	case told:
-		patience = min(patience, leaveGossipTime)
+		timeout = min(timeout, leaveGossipTime)
 	}
 	if !told {
 		// memberlist's Leave waits until gossip has sent the message many times. Regular gossip
@@ -223,7 +223,7 @@ func (c *Cluster) Leave(ctx context.Context) error {
 			}
 		})
 	}
-	if err := c.list.Leave(max(patience, time.Millisecond)); err != nil && !told {
+	if err := c.list.Leave(max(timeout, time.Millisecond)); err != nil && !told {
 		return fmt.Errorf("leave the cluster: %w", err)
 	}
 	return nil

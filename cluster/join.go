@@ -16,8 +16,8 @@ import (
 
 // Bounds of joining.
 const (
-	// patience is how long Start keeps waiting for other seeds after joining one.
-	patience = 500 * time.Millisecond
+	// otherSeedsTimeout is how long Start keeps waiting for other seeds after joining one.
+	otherSeedsTimeout = 500 * time.Millisecond
 	// A seed that closes the connection may be shutting down. It is tried hangUps times,
 	// hangUpPause apart, before it is considered incompatible.
 	hangUps     = 3
@@ -102,7 +102,7 @@ func (c *Cluster) firstJoin() error {
 				return v.err
 			}
 			if v.joined {
-				time.AfterFunc(patience, stop)
+				time.AfterFunc(otherSeedsTimeout, stop)
 			}
 		case <-ctx.Done():
 			return nil

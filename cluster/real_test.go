@@ -55,7 +55,7 @@ func (p *port) awaitVisits(t *testing.T, n int) {
 	for range n {
 		select {
 		case <-p.visited:
-		case <-time.After(patience):
+		case <-time.After(waitTimeout):
 			t.Fatal("nobody connects to the port")
 		}
 	}
@@ -89,14 +89,14 @@ func (p *port) accept() {
 	}
 }
 
-// patience is the timeout for waits in real time.
-const patience = time.Minute
+// waitTimeout is the timeout for waits in real time.
+const waitTimeout = time.Minute
 
 // until reads topologies until the view of one of them equals want.
 func until(t *testing.T, topologies <-chan cluster.Topology, want string) cluster.Topology {
 	t.Helper()
 	last := ""
-	late := time.After(patience)
+	late := time.After(waitTimeout)
 	for {
 		select {
 		case topology := <-topologies:

@@ -48,7 +48,7 @@ func up(t *testing.T, settings ...string) *project {
 		p.servers = append(p.servers, "http://"+address)
 	}
 	var err error
-	if p.client, err = client.New(client.Config{Servers: p.servers, RepeatFor: patience}); err != nil {
+	if p.client, err = client.New(client.Config{Servers: p.servers, RepeatFor: waitTimeout}); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { p.down(t) })
@@ -147,7 +147,7 @@ func seenByContainers(origin *webtest.Origin, path string) string {
 // the other containers complete the content.
 func handOver(t *testing.T, p *project, destination string) {
 	origin := slowOrigin(t)
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
 	defer cancel()
 	op, err := p.client.Download(ctx, &pb.Transfer{
 		Id: "big", Source: &pb.Endpoint{Url: seenByContainers(origin, "/big")}, Destination: &pb.Endpoint{Url: destination},

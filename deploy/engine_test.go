@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// patience is the timeout for waits. It is not a performance limit.
-const patience = 2 * time.Minute
+// waitTimeout is the timeout for waits. It is not a performance limit.
+const waitTimeout = 2 * time.Minute
 
 // look is the polling interval.
 const look = 100 * time.Millisecond
@@ -48,7 +48,7 @@ func composeCommand() []string {
 // await polls until done returns true.
 func await(t *testing.T, what string, done func() bool) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
 	defer cancel()
 	ticker := time.NewTicker(look)
 	defer ticker.Stop()
@@ -56,7 +56,7 @@ func await(t *testing.T, what string, done func() bool) {
 		select {
 		case <-ticker.C:
 		case <-ctx.Done():
-			t.Fatalf("%s: still waiting after %s", what, patience)
+			t.Fatalf("%s: still waiting after %s", what, waitTimeout)
 		}
 	}
 }

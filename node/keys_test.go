@@ -265,8 +265,8 @@ func TestNodesMustOpenEachOthersSecrets(t *testing.T) {
 	}
 }
 
-// spoilers make a record unreadable. They return nil for a kind to which they do not apply.
-var spoilers = map[record.Reason]func(key string, raw []byte) []byte{
+// corruptions make a record unreadable. They return nil for a kind to which they do not apply.
+var corruptions = map[record.Reason]func(key string, raw []byte) []byte{
 	record.Damaged:  func(_ string, raw []byte) []byte { return raw[:len(raw)/2] },
 	record.Unserved: func(_ string, raw []byte) []byte { return raw }, // see refuseReads
 	record.UnknownKey: func(key string, raw []byte) (out []byte) {
@@ -305,8 +305,8 @@ func (s *simulation) refuseReads(records ...record.Address) {
 	})
 }
 
-// spoilEveryKind starts a node on a store with a healthy and an unreadable record of each kind.
-func (s *simulation) spoilEveryKind(ip string, origin *webtest.Origin, reason record.Reason) (*client.Client, []record.Address) {
+// corruptEveryKind starts a node on a store with a healthy and an unreadable record of each kind.
+func (s *simulation) corruptEveryKind(ip string, origin *webtest.Origin, reason record.Reason) (*client.Client, []record.Address) {
 	c := s.client(s.start(ip, s.withKeys(oldKey)))
 	s.createEveryKind(c, origin, "healthy")
 	broken := s.createEveryKind(c, origin, "broken")
@@ -316,42 +316,42 @@ func (s *simulation) spoilEveryKind(ip string, origin *webtest.Origin, reason re
 	state.S3.Dial = s.servers.Dial
 	records, err := state.OpenRecords()
 	s.check(err)
-	var spoiled []record.Address
+	var corrupted []record.Address
 	for kind, id := range broken {
 		at := record.Address{Kind: kind, ID: id}
 		rec, err := records.Get(s.Context(), at.Key())
 		s.check(err)
-		if body := spoilers[reason](rec.Key, rec.Body); body != nil {
+		if body := corruptions[reason](rec.Key, rec.Body); body != nil {
 			s.check(errorOnly(records.CompareAndSwap(s.Context(), rec.Key, body, rec.Version)))
-			spoiled = append(spoiled, at)
+			corrupted = append(corrupted, at)
 		}
 	}
 	if reason == record.Unserved {
-		s.refuseReads(spoiled...)
+		s.refuseReads(corrupted...)
 	}
 	errorsExpected := func(c *config.Config) { c.Logger = slog.New(slog.DiscardHandler) }
 	c = s.client(s.start(ip, s.withKeys(oldKey), errorsExpected))
 	time.Sleep(30 * time.Second)
-	if got := s.metric(ip, "godwit_records_unreadable"); len(got) != len(spoiled) || len(spoiled) < 5 {
-		s.Errorf("%v are unreadable, and the metric is %q", spoiled, got)
+	if got := s.metric(ip, "godwit_records_unreadable"); len(got) != len(corrupted) || len(corrupted) < 5 {
+		s.Errorf("%v are unreadable, and the metric is %q", corrupted, got)
 	}
-	return c, spoiled
+	return c, corrupted
 }
 
 func TestUnreadableRecordIsOneRecord(t *testing.T) {
-	for reason := range spoilers {
+	for reason := range corruptions {
 		t.Run(string(reason), func(t *testing.T) {
 			simulate(t, func(s *simulation) {
 				const ip = "10.0.0.1"
 				ctx := s.Context()
 				origin := webtest.New(s, webtest.Options{Seed: 1, Size: 1000, Addr: ":80", Listen: s.servers.Listen})
-				c, spoiled := s.spoilEveryKind(ip, origin, reason)
+				c, corrupted := s.corruptEveryKind(ip, origin, reason)
 				if got := s.metric(ip, `godwit_records_unreadable{kind="sync",name="broken",namespace="default",reason="`+string(reason)); got == nil {
 					s.Error("the metric does not name the sync")
 				}
 				before := s.listed(c)
 				for at, failure := range before {
-					if slices.Contains(spoiled, at) != strings.Contains(failure, at.Kind.Noun()+" "+at.ID+" ") {
+					if slices.Contains(corrupted, at) != strings.Contains(failure, at.Kind.Noun()+" "+at.ID+" ") {
 						s.Errorf("%s is listed with the error %q", at, failure)
 					}
 				}
@@ -366,10 +366,10 @@ func TestUnreadableRecordIsOneRecord(t *testing.T) {
 				s.check(errorOnly(statestore.CheckRecords(ctx, statestore.CheckConfig{Records: n.records, Sealer: n.sealer, Repair: true, SkipLeftovers: true})))
 				d := &doctor{ctx: ctx}
 				d.records(n.state, n.records, n.sealer)
-				if len(d.report.Findings) != len(spoiled) || d.report.Safe() {
+				if len(d.report.Findings) != len(corrupted) || d.report.Safe() {
 					s.Errorf("doctor: %v", d.report.Findings)
 				}
-				if report, err := s.rekey(ip, oldKey); err != nil || len(report.Findings) != len(spoiled) || report.Complete() {
+				if report, err := s.rekey(ip, oldKey); err != nil || len(report.Findings) != len(corrupted) || report.Complete() {
 					s.Errorf("rekey: %+v, %v", report, err)
 				}
 
@@ -385,7 +385,7 @@ func TestUnreadableRecordIsOneRecord(t *testing.T) {
 					record.KindCompletion: func(id string) error { return c.DeleteCompletionGroup(ctx, id) },
 					record.KindTask:       func(id string) error { return c.DeleteTask(ctx, id) },
 				}
-				for _, at := range spoiled {
+				for _, at := range corrupted {
 					if _, found := before[at]; !found {
 						s.Errorf("%s is not listed", at)
 					}
@@ -398,7 +398,7 @@ func TestUnreadableRecordIsOneRecord(t *testing.T) {
 				after := s.listed(c)
 				maps.DeleteFunc(after, func(at record.Address, _ string) bool {
 					_, old := before[at]
-					return !old && !slices.Contains(spoiled, at) // the new sync and its task
+					return !old && !slices.Contains(corrupted, at) // the new sync and its task
 				})
 				if !maps.Equal(before, after) || s.metric(ip, "godwit_records_unreadable") != nil {
 					s.Errorf("after the removal: %v, want %v; metric %q", after, before, s.metric(ip, "godwit_records_unreadable"))
@@ -413,7 +413,7 @@ func TestRecordsReturnWhenTheStoreServesThem(t *testing.T) {
 	simulate(t, func(s *simulation) {
 		const ip = "10.0.0.1"
 		origin := webtest.New(s, webtest.Options{Seed: 1, Size: 1000, Addr: ":80", Listen: s.servers.Listen})
-		c, _ := s.spoilEveryKind(ip, origin, record.Unserved)
+		c, _ := s.corruptEveryKind(ip, origin, record.Unserved)
 		time.Sleep(5 * time.Minute) // the first recheck fails
 		s.refuseReads()
 		time.Sleep(5 * time.Minute)
@@ -468,7 +468,7 @@ func TestRecordsReturnWithTheirKey(t *testing.T) {
 	simulate(t, func(s *simulation) {
 		const ip = "10.0.0.1"
 		origin := webtest.New(s, webtest.Options{Seed: 1, Size: 1000, Addr: ":80", Listen: s.servers.Listen})
-		c, _ := s.spoilEveryKind(ip, origin, record.UnknownKey)
+		c, _ := s.corruptEveryKind(ip, origin, record.UnknownKey)
 		if _, err := c.Create(s.Context(), between("broken", origin.URL("/f"), "s3://results/other"), true); client.CodeOf(err) != string(errcode.Quarantined) {
 			s.Errorf("a transfer with the id of an unreadable one: %v", err)
 		}

@@ -41,7 +41,7 @@ func TestMoveIsFinishedByTheNextOwner(t *testing.T) {
 	s := deliveredMove(t)
 	expectEffects(t, s, []Event{Recovered{Died: true}, Granted{}}, RemoveSource{Check: true})
 	expectEffects(t, s, []Event{SourceRemoved{}}, Halt{}, Release{}, Persist{})
-	if s.Phase != PhaseCompleted || !s.Settled() {
+	if s.Phase != PhaseCompleted || !s.Dormant() {
 		t.Errorf("the move is %s", s.Phase)
 	}
 }

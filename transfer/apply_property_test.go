@@ -167,7 +167,7 @@ func (w *simulation) settle() {
 // check checks the final state.
 func (w *simulation) check() {
 	s := &w.state
-	if !s.Phase.Terminal() || !s.Settled() {
+	if !s.Phase.Terminal() || !s.Dormant() {
 		w.t.Fatalf("it rests in %s with garbage %v (maybe begun: %v), error %v", s.Phase, s.Garbage, s.MaybeBegun, s.Err)
 	}
 	ours := w.store.published != "" && w.store.published != foreign

@@ -54,7 +54,7 @@ func (m *machine) interrupted() bool {
 		return false
 	}
 	m.noteUnknownCompletion()
-	if !m.inDoubt() {
+	if !m.maybeExecuted() {
 		return false
 	}
 	m.end(PhaseFailed, m.maybeDuplicate(nil))

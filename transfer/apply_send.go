@@ -95,7 +95,7 @@ func (m *machine) choose(p outgoing.Protocol, reason string) {
 // request later. If the upload is in place, the server may move the file away.
 func (m *machine) send(from int64) {
 	if !m.Session.Protocol.Resumes() || m.Spec.Outgoing.InPlace {
-		if m.inDoubt() {
+		if m.maybeExecuted() {
 			m.end(PhaseFailed, m.maybeDuplicate(m.Err))
 			return
 		}
@@ -109,8 +109,8 @@ func (m *machine) send(from int64) {
 	m.do(Send{From: from})
 }
 
-// inDoubt reports whether a request may have been executed and must not be repeated.
-func (m *machine) inDoubt() bool { return m.Session.Sent && !m.repeatable() }
+// maybeExecuted reports whether a request may have been executed and must not be repeated.
+func (m *machine) maybeExecuted() bool { return m.Session.Sent && !m.repeatable() }
 
 func (m *machine) maybeDuplicate(cause *errcode.Error) *errcode.Error {
 	e := errcode.Errorf(errcode.MaybeDuplicate, "the server may have processed the request, which is not safe to repeat")
@@ -271,7 +271,7 @@ func (m *machine) onSendFailed(ev SendFailed) {
 	m.noteExposure()
 	asks := (m.Session.Protocol.HasSession() && m.Session.URL != "") || m.Session.Protocol == outgoing.ProtocolRange
 	switch {
-	case m.inDoubt():
+	case m.maybeExecuted():
 		m.end(PhaseFailed, m.maybeDuplicate(ev.Err))
 	case ev.Lost:
 		m.sessionLost(ev.Err)

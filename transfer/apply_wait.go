@@ -16,7 +16,7 @@ func (s *State) Waits() bool { return s.Phase == PhasePaused && s.WaitReason != 
 // interruptible returns why a running transfer cannot be paused, or nil.
 func (m *machine) interruptible() *errcode.Error {
 	switch {
-	case m.uploads() && m.running() && m.inDoubt():
+	case m.uploads() && m.running() && m.maybeExecuted():
 		return m.conflict("pause", "its request is not safe to repeat")
 	case !m.uploads() && m.Spec.Method != "" && m.Spec.Method != "GET":
 		return m.conflict("pause", "only GET requests can be repeated")

@@ -14,7 +14,7 @@ import (
 func TestMustWait(t *testing.T) {
 	now := time.Unix(1e9, 0)
 	ev := MustWait{Pause: PauseCostedNetwork, Until: now.Add(time.Hour), Reason: "the link is closed"}
-	doubtful := State{Phase: PhaseRunning, Spec: request.Spec{Direction: request.Upload, Method: http.MethodPost}, Session: outgoing.Session{Protocol: outgoing.ProtocolPost, Sent: true}}
+	maybeExecuted := State{Phase: PhaseRunning, Spec: request.Spec{Direction: request.Upload, Method: http.MethodPost}, Session: outgoing.Session{Protocol: outgoing.ProtocolPost, Sent: true}}
 	for name, tt := range map[string]struct {
 		state State
 		want  Phase
@@ -22,7 +22,7 @@ func TestMustWait(t *testing.T) {
 		"queued":     {State{Phase: PhaseQueued}, PhasePaused},
 		"running":    {State{Phase: PhaseRunning}, PhasePaused},
 		"POST":       {State{Phase: PhaseRunning, Spec: request.Spec{Method: http.MethodPost}}, PhaseRunning},
-		"in doubt":   {doubtful, PhaseRunning},
+		"in doubt":   {maybeExecuted, PhaseRunning},
 		"verifying":  {State{Phase: PhaseVerifying}, PhaseVerifying},
 		"completing": {State{Phase: PhaseCompleting}, PhaseCompleting},
 		"idle":       {State{Phase: PhaseIdle}, PhaseIdle},

@@ -270,8 +270,8 @@ func (s *State) Done() int64 {
 	return s.Gen.Ledger.Bytes()
 }
 
-// Settled reports whether there is nothing to do, so that the actor can end.
-func (s *State) Settled() bool {
+// Dormant reports whether there is nothing to do, so that the actor can end.
+func (s *State) Dormant() bool {
 	switch s.Phase {
 	case PhasePaused:
 		return !s.Resolving && !s.Announcing

@@ -169,7 +169,7 @@ func (w *simulation) crash() {
 // rest simulates stopping the actor of a waiting transfer. The transfer is later loaded from its
 // record.
 func (w *simulation) rest() {
-	if !w.state.Settled() || len(w.todo) > 0 {
+	if !w.state.Dormant() || len(w.todo) > 0 {
 		return
 	}
 	for _, e := range w.running {

@@ -28,9 +28,9 @@ type uploadServer struct {
 	concatenates bool
 	// parts are the parts of a presigned upload, nil after it was aborted.
 	parts map[int]bool
-	// doubtful counts the requests with the whole content that may have been executed since the
+	// maybeExecuted counts the requests with the whole content that may have been executed since the
 	// user's last command.
-	doubtful int
+	maybeExecuted int
 	// done: the upload is complete.
 	done bool
 }
@@ -110,7 +110,7 @@ func (w *simulation) checkSending(ev Event, before *State) {
 		w.t.Fatalf("%T: complete without an answer", ev)
 	}
 	if _, retry := ev.(Retry); retry && before.Phase == PhaseFailed && after.Phase == PhaseQueued {
-		w.far.doubtful = 0
+		w.far.maybeExecuted = 0
 	}
 }
 
@@ -128,7 +128,7 @@ func (w *simulation) beginSend() {
 	}
 	o := &s.Spec.Outgoing
 	harmless := s.Spec.Method == "PUT" || o.IdempotencyKey != ""
-	switch again := w.far.doubtful > 0; {
+	switch again := w.far.maybeExecuted > 0; {
 	case !w.record.Session.Sent:
 		w.t.Fatal("a request is made that is not recorded")
 	case again && !harmless && !o.RepeatUnsafe:
@@ -136,7 +136,7 @@ func (w *simulation) beginSend() {
 	case again && !harmless && !s.MaybeDuplicate:
 		w.t.Fatal("a request in doubt is repeated, and that is not told")
 	}
-	w.far.doubtful++
+	w.far.maybeExecuted++
 }
 
 // atServer executes an effect on the server.
@@ -302,7 +302,7 @@ func (w *simulation) sendPart(e Send) {
 func (w *simulation) failSend() {
 	if w.flip("for certain") {
 		if !w.state.Session.Protocol.Resumes() {
-			w.far.doubtful--
+			w.far.maybeExecuted--
 		}
 		code := rapid.SampledFrom([]errcode.Code{errcode.Connect, errcode.Status, errcode.Offline, errcode.StatusRetry, errcode.StoreCorrupt, errcode.SourceChanged}).Draw(w.t, "code")
 		w.apply(SendFailed{Err: failed(code), Sent: w.flip("content was sent")})
@@ -317,7 +317,7 @@ func (w *simulation) failSend() {
 // checkUpload checks the final state.
 func (w *simulation) checkUpload() {
 	s := &w.state
-	if !s.Phase.Terminal() || !s.Settled() {
+	if !s.Phase.Terminal() || !s.Dormant() {
 		w.t.Fatalf("it rests in %s with garbage %v, error %v", s.Phase, s.Garbage, s.Err)
 	}
 	if s.Phase == PhaseCompleted && (!w.far.done || s.Done() != sentBytes) {

@@ -17,7 +17,7 @@ func EncodeGroup(b *recordpb.Group, s *group.State) {
 	b.StrictOrder = s.Spec.StrictOrder
 	b.Labels = maps.Clone(s.Spec.Labels)
 	b.Paused = s.Paused
-	b.Places = maps.Clone(s.Places)
+	b.Places = maps.Clone(s.Positions)
 	b.Timetable = s.Spec.Timetable
 	b.Created = Timestamp(s.Created)
 	b.Updated = Timestamp(s.Updated)
@@ -34,10 +34,10 @@ func DecodeGroup(b *recordpb.Group) group.State {
 			Timetable:   b.GetTimetable(),
 			Labels:      maps.Clone(b.GetLabels()),
 		},
-		Paused:  b.GetPaused(),
-		Places:  maps.Clone(b.GetPlaces()),
-		Created: FromTimestamp(b.GetCreated()),
-		Updated: FromTimestamp(b.GetUpdated()),
+		Paused:    b.GetPaused(),
+		Positions: maps.Clone(b.GetPlaces()),
+		Created:   FromTimestamp(b.GetCreated()),
+		Updated:   FromTimestamp(b.GetUpdated()),
 	}
 }
 

@@ -22,8 +22,8 @@ import (
 	"godwit/node/config"
 )
 
-// StartPatience bounds how long nodes may take to become ready.
-const StartPatience = 90 * time.Second
+// StartTimeout bounds how long nodes may take to become ready.
+const StartTimeout = 90 * time.Second
 
 // Options describe a cluster.
 type Options struct {
@@ -175,7 +175,7 @@ func (c *Cluster) config(n *Node) config.Config {
 
 // Each calls do for the nodes concurrently.
 func (c *Cluster) Each(ctx context.Context, nodes []*Node, do func(*Node, context.Context) error) error {
-	ctx, cancel := context.WithTimeout(ctx, StartPatience)
+	ctx, cancel := context.WithTimeout(ctx, StartTimeout)
 	defer cancel()
 	g, ctx := errgroup.WithContext(ctx)
 	for _, n := range nodes {

@@ -18,7 +18,7 @@ func TestNodesEndWithTheHarness(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer harness.Kill()
-	ctx, cancel := context.WithTimeout(t.Context(), StartPatience)
+	ctx, cancel := context.WithTimeout(t.Context(), StartTimeout)
 	defer cancel()
 	if err := harness.AwaitStdout(ctx, "started <nil>"); err != nil {
 		t.Fatal(err)

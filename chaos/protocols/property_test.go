@@ -103,7 +103,7 @@ func (p subject) run(t *testing.T, cases int) {
 	}
 	local := files.Bind
 	if p.upload {
-		local = backendtest.Unguarded(settledFiles{files, w})
+		local = backendtest.Unguarded(stableFiles{files, w})
 	}
 	cfg.Backends.Register(local, "file")
 	address := p.start(w, &cfg)
@@ -196,26 +196,26 @@ func writeSource(s *scenario, path string) error {
 	return errors.Join(os.WriteFile(path, s.versions[0], 0o600), os.Chtimes(path, time.Time{}, s.began.Add(-time.Hour)))
 }
 
-// settledFiles opens a source either before or after its change, never during the change. A file
+// stableFiles opens a source either before or after its change, never during the change. A file
 // that is being rewritten is briefly empty or half written. An upload that started and ended within
 // that moment would correctly send this third version. Files that are already open still see every
 // step of the change.
-type settledFiles struct {
+type stableFiles struct {
 	*file.Backend
 	world *world
 }
 
-func (f settledFiles) Stat(ctx context.Context, at backend.Location) (backend.Info, error) {
+func (f stableFiles) Stat(ctx context.Context, at backend.Location) (backend.Info, error) {
 	defer f.holdChange(at.Name())()
 	return f.Backend.Stat(ctx, at)
 }
 
-func (f settledFiles) Open(ctx context.Context, req backend.Request) (*backend.Response, error) {
+func (f stableFiles) Open(ctx context.Context, req backend.Request) (*backend.Response, error) {
 	defer f.holdChange(place.NameInStore(req.URL))()
 	return f.Backend.Open(ctx, req)
 }
 
-func (f settledFiles) holdChange(name string) (release func()) {
+func (f stableFiles) holdChange(name string) (release func()) {
 	s := f.world.scenarioOf(name)
 	if s == nil {
 		return func() {}

@@ -11,8 +11,8 @@ import (
 	"time"
 )
 
-// headerPatience bounds how long a request's header may take.
-const headerPatience = time.Minute
+// headerTimeout bounds how long a request's header may take.
+const headerTimeout = time.Minute
 
 // gate is the address of one node.
 type gate struct {
@@ -43,7 +43,7 @@ func newGate(listen Listen, serve http.HandlerFunc) (*gate, error) {
 		conns:    map[*conn]bool{},
 		incoming: make(chan net.Conn),
 		closed:   make(chan struct{}),
-		server:   &http.Server{Handler: serve, ReadHeaderTimeout: headerPatience, ErrorLog: log.New(io.Discard, "", 0)},
+		server:   &http.Server{Handler: serve, ReadHeaderTimeout: headerTimeout, ErrorLog: log.New(io.Discard, "", 0)},
 	}
 	var err error
 	if g.listener, err = listen(0); err != nil {

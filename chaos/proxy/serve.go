@@ -12,8 +12,8 @@ import (
 )
 
 const (
-	// serverPatience bounds one request to the server.
-	serverPatience = 2 * time.Minute
+	// serverTimeout bounds one request to the server.
+	serverTimeout = 2 * time.Minute
 	// maxWhole limits the size of a body that is held in memory, in bytes. The largest such body is
 	// a part.
 	maxWhole = 64 << 20
@@ -170,7 +170,7 @@ func (p *Proxy) forward(c *call, rule *Rule) (answer, error) {
 
 // ask forwards a request unchanged.
 func (p *Proxy) ask(r *http.Request, body io.Reader) (answer, error) {
-	ctx, cancel := context.WithTimeout(p.ctx, serverPatience)
+	ctx, cancel := context.WithTimeout(p.ctx, serverTimeout)
 	u := *r.URL
 	u.Scheme = p.server.Scheme
 	u.Host = p.server.Host

@@ -16,8 +16,8 @@ import (
 	"godwit/internal/cloudtest"
 )
 
-// patience limits each wait for a server.
-const patience = 90 * time.Second
+// waitTimeout limits each wait for a server.
+const waitTimeout = 90 * time.Second
 
 // apiServerName is the name of the API server inside a cluster.
 const apiServerName = "kubernetes.default.svc.cluster.local"
@@ -148,7 +148,7 @@ func (p *process) output() string {
 // await polls until a condition holds. The test ends if the process ends without that.
 func (p *process) await(what string, holds func() bool) {
 	p.t.Helper()
-	deadline := time.After(patience)
+	deadline := time.After(waitTimeout)
 	ticks := time.Tick(250 * time.Millisecond)
 	for !holds() {
 		select {

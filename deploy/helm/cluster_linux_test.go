@@ -285,7 +285,7 @@ func (r *release) checkCommand(name string) {
 	r.expect("completion create "+name+" --exec scan", 0)
 	r.expect("get https://public.example/file s3://results/"+name+" --completion-group "+name, 0)
 	r.expect("completion enable "+name, 0)
-	r.expect("completion wait "+name+" --timeout "+patience.String(), 0)
+	r.expect("completion wait "+name+" --timeout "+waitTimeout.String(), 0)
 	r.expect("task ls -o json", 0, name+" scan")
 }
 

@@ -98,9 +98,9 @@ type Config struct {
 	OneRequest bool
 }
 
-// Patience returns how long to wait for the start of a response. brief marks a request that can be
+// ResponseTimeout returns how long to wait for the start of a response. brief marks a request that can be
 // repeated or sent elsewhere.
-func (c *Config) Patience(n place.Network, brief bool) time.Duration {
+func (c *Config) ResponseTimeout(n place.Network, brief bool) time.Duration {
 	most := cmp.Or(n.FirstByteTimeout, c.HeaderTimeout)
 	if brief {
 		return min(most, briefTimeout)

@@ -11,12 +11,12 @@ import (
 )
 
 const (
-	// turnPatience is how long a new connection waits for its first response before idle connections
+	// turnTimeout is how long a new connection waits for its first response before idle connections
 	// to the same server are closed. A distant server also gets turnTrips times the duration of its
-	// fastest response, which covers the handshakes, but at most maxTurnPatience in all.
-	turnPatience    = 500 * time.Millisecond
-	turnTrips       = 4
-	maxTurnPatience = 5 * time.Second
+	// fastest response, which covers the handshakes, but at most maxTurnTimeout in all.
+	turnTimeout    = 500 * time.Millisecond
+	turnTrips      = 4
+	maxTurnTimeout = 5 * time.Second
 	// turnInterval is the time between two checks. It is also how long a connection must have been
 	// idle before a check closes it.
 	turnInterval = 50 * time.Millisecond
@@ -82,13 +82,13 @@ func (t *turns) check(q *queue) {
 	q.check = nil
 	var idle []*dialState
 	blocked := false
-	patience := min(turnPatience+turnTrips*q.fastest, maxTurnPatience)
+	timeout := min(turnTimeout+turnTrips*q.fastest, maxTurnTimeout)
 	for p := range q.places {
 		switch {
 		case p.idle:
 			idle = append(idle, p)
 		case !p.idle && !p.served.Load():
-			blocked = blocked || time.Since(p.since) >= patience
+			blocked = blocked || time.Since(p.since) >= timeout
 			p.scheduleCheck()
 		}
 	}

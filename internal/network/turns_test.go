@@ -34,7 +34,7 @@ func TestConnectionWithARequestIsNotClosed(t *testing.T) {
 			}))
 		}
 		join() // waits for its turn
-		time.Sleep(2 * turnPatience)
+		time.Sleep(2 * turnTimeout)
 		if len(closed) != 1 {
 			t.Errorf("%d connections were closed, want 1", len(closed))
 		}

@@ -48,16 +48,16 @@ func (s *service) LinkContent(ctx context.Context, req *connect.Request[pb.LinkC
 	if err != nil {
 		return nil, err
 	}
-	session := gate.SessionOf(ctx)
+	access := gate.AccessOf(ctx)
 	expires := time.Now().Add(ttl).Truncate(time.Second)
 	var signerExpires int64
-	if !session.Expires.IsZero() {
-		signerExpires = session.Expires.Unix()
+	if !access.Expires.IsZero() {
+		signerExpires = access.Expires.Unix()
 		expires = time.Unix(min(expires.Unix(), signerExpires), 0)
 	}
 	key := s.pages.keys()[0]
 	query := url.Values{"expires": {strconv.FormatInt(expires.Unix(), 10)}}
-	grant := session.Signer()
+	grant := access.Signer()
 	if grant.Source != 0 {
 		query.Set("expires", needsSigner+query.Get("expires"))
 	}
@@ -114,7 +114,7 @@ func (s *service) signed(guard gate.Guard, content http.Handler) http.Handler {
 }
 
 // readLink returns the link of a request, and whether its signature is valid and has not expired.
-func (s *service) readLink(r *http.Request) (link gate.Link, valid bool) {
+func (s *service) readLink(r *http.Request) (link gate.SignedLink, valid bool) {
 	query := r.URL.Query()
 	link.Namespace = cmp.Or(query.Get("namespace"), namespace.Default)
 	id := namespace.Qualify(link.Namespace, r.PathValue("id"))

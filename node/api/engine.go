@@ -37,7 +37,7 @@ type Engine interface {
 	// Explain returns a transfer, together with sentences that explain why it is not running.
 	Explain(ctx context.Context, id string) (*record.Snapshot, []string, error)
 	// Describe describes the content of a download. It waits for the source's response.
-	Describe(ctx context.Context, id string, patience time.Duration) (actors.Content, error)
+	Describe(ctx context.Context, id string, timeout time.Duration) (actors.Content, error)
 	// Read streams the result. If the result is still being written, Read follows it to its end.
 	Read(ctx context.Context, id string, r actors.ReadOptions) (io.ReadCloser, error)
 	// Watch follows the named transfers, or all transfers, until the watch is closed.

@@ -63,7 +63,7 @@ func (s *service) query(ctx context.Context, req *pb.ListTransfersRequest) (acto
 		Unacknowledged:  req.GetUnacknowledged(),
 	}
 	if req.GetAllNamespaces() {
-		if err := gate.SessionOf(ctx).CheckAllNamespaces(); err != nil {
+		if err := gate.AccessOf(ctx).CheckAllNamespaces(); err != nil {
 			return q, err
 		}
 		if q.Group != "" || q.CompletionGroup != "" {

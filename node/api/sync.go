@@ -213,7 +213,7 @@ func (s syncService) ListSyncs(ctx context.Context, req *connect.Request[pb.List
 	out := &pb.ListSyncsResponse{}
 	listed := syncKind
 	if req.Msg.GetAllNamespaces() {
-		if err := gate.SessionOf(ctx).CheckAllNamespaces(); err != nil {
+		if err := gate.AccessOf(ctx).CheckAllNamespaces(); err != nil {
 			return nil, err
 		}
 		ctx = caller.WithNamespace(ctx, namespace.All)

@@ -38,23 +38,23 @@ func (t teamService) GetCaller(ctx context.Context, _ *connect.Request[pb.GetCal
 	if err != nil {
 		return nil, err
 	}
-	s := gate.SessionOf(ctx)
+	access := gate.AccessOf(ctx)
 	m := &pb.Caller{
-		Name:       s.Name,
-		Role:       string(s.Role),
-		Namespace:  s.Namespace,
-		Namespaces: selectable(s, snapshot),
-		Methods:    s.Methods(),
-		ExpireTime: record.Timestamp(s.Expires),
+		Name:       access.Name,
+		Role:       string(access.Role),
+		Namespace:  access.Namespace,
+		Namespaces: selectable(access, snapshot),
+		Methods:    access.Methods(),
+		ExpireTime: record.Timestamp(access.Expires),
 	}
 	if slices.Contains(m.GetMethods(), "PlaceService/ListEntries") {
-		m.Roots = t.roots(s.Namespace)
+		m.Roots = t.roots(access.Namespace)
 	}
 	return connect.NewResponse(m), nil
 }
 
-func selectable(s gate.Session, snapshot *auth.Snapshot) []string {
-	return slices.DeleteFunc(snapshot.Names(), func(name string) bool { return !s.MaySelect(name) })
+func selectable(access gate.Access, snapshot *auth.Snapshot) []string {
+	return slices.DeleteFunc(snapshot.Names(), func(name string) bool { return !access.MaySelect(name) })
 }
 
 func (t teamService) CreateNamespace(ctx context.Context, req *connect.Request[pb.CreateNamespaceRequest]) (*connect.Response[pb.Namespace], error) {
@@ -66,7 +66,7 @@ func (t teamService) GetNamespace(ctx context.Context, req *connect.Request[pb.G
 	if e := namespace.CheckName(name); e != nil {
 		return nil, e
 	}
-	if !gate.SessionOf(ctx).MaySelect(name) {
+	if !gate.AccessOf(ctx).MaySelect(name) {
 		return nil, auth.NamespaceNotFound(name)
 	}
 	snapshot, err := t.teams.Latest(ctx)
@@ -82,7 +82,7 @@ func (t teamService) ListNamespaces(ctx context.Context, _ *connect.Request[pb.L
 		return nil, err
 	}
 	out := &pb.ListNamespacesResponse{}
-	for _, name := range selectable(gate.SessionOf(ctx), snapshot) {
+	for _, name := range selectable(gate.AccessOf(ctx), snapshot) {
 		n, err := snapshot.Namespace(name)
 		if err != nil {
 			return nil, err
@@ -102,27 +102,27 @@ func (t teamService) DeleteNamespace(ctx context.Context, req *connect.Request[p
 
 // changeScope returns the scope of the tokens and bindings that a call may remove.
 func changeScope(ctx context.Context) auth.Scope {
-	s := gate.SessionOf(ctx)
-	return auth.Scope{Namespace: s.Namespace, Cluster: s.Role == auth.Root}
+	access := gate.AccessOf(ctx)
+	return auth.Scope{Namespace: access.Namespace, Cluster: access.Role == auth.Root}
 }
 
 // listScope is like changeScope, but covers everything for root unless the call names a namespace.
 func listScope(ctx context.Context) auth.Scope {
-	if s := gate.SessionOf(ctx); s.Role == auth.Root && !s.Explicit {
+	if access := gate.AccessOf(ctx); access.Role == auth.Root && !access.Explicit {
 		return auth.Scope{Cluster: true}
 	}
 	return changeScope(ctx)
 }
 
 func (t teamService) CreateToken(ctx context.Context, req *connect.Request[pb.CreateTokenRequest]) (*connect.Response[pb.Token], error) {
-	s := gate.SessionOf(ctx)
+	access := gate.AccessOf(ctx)
 	switch role := auth.Role(req.Msg.GetRole()); {
 	case !t.authenticates:
 		return nil, errcode.Errorf(errcode.TokenInvalid, "this server does not authenticate callers, so a token would have no effect; start the server with --api-token-file")
-	case role.OfCluster() && s.Role != auth.Root:
-		return nil, errcode.Errorf(errcode.Denied, "%s has the role %s, and may give only the roles viewer, writer and admin", s.Name, s.Role)
+	case role.OfCluster() && access.Role != auth.Root:
+		return nil, errcode.Errorf(errcode.Denied, "%s has the role %s, and may give only the roles viewer, writer and admin", access.Name, access.Role)
 	}
-	return respond(t.teams.CreateToken(ctx, s.Namespace, s.Name, req.Msg))
+	return respond(t.teams.CreateToken(ctx, access.Namespace, access.Name, req.Msg))
 }
 
 func (t teamService) ListTokens(ctx context.Context, _ *connect.Request[pb.ListTokensRequest]) (*connect.Response[pb.ListTokensResponse], error) {
@@ -141,7 +141,7 @@ func (t teamService) CreateBinding(ctx context.Context, req *connect.Request[pb.
 	if req.Msg.GetBinding() == nil {
 		return nil, translate.Missing("binding")
 	}
-	return respond(t.teams.CreateBinding(ctx, gate.SessionOf(ctx).Namespace, req.Msg.GetBinding()))
+	return respond(t.teams.CreateBinding(ctx, gate.AccessOf(ctx).Namespace, req.Msg.GetBinding()))
 }
 
 func (t teamService) ListBindings(ctx context.Context, _ *connect.Request[pb.ListBindingsRequest]) (*connect.Response[pb.ListBindingsResponse], error) {

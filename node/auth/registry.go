@@ -32,8 +32,8 @@ const (
 	// minInterval is the minimum time between two reads that callers trigger, for example with
 	// unknown tokens.
 	minInterval = time.Second
-	// patience is how long calls wait for a read while there is a copy to fall back on.
-	patience = 2 * time.Second
+	// fallbackDelay is how long calls wait for a read while there is a copy to fall back on.
+	fallbackDelay = 2 * time.Second
 	// storeTimeout bounds one read or change.
 	storeTimeout = 15 * time.Second
 )
@@ -212,16 +212,16 @@ func (r *Registry) notOlder(ctx context.Context, limit time.Duration) (*Snapshot
 	if age < limit || (failing && age < outageAge) {
 		return s, nil
 	}
-	var impatient <-chan time.Time
+	var timedOut <-chan time.Time
 	if age < outageAge {
-		impatient = time.After(patience - time.Since(f.began))
+		timedOut = time.After(fallbackDelay - time.Since(f.began))
 	}
 	select {
 	case <-f.done:
 		if f.err != nil && age >= outageAge {
 			return nil, f.err
 		}
-	case <-impatient:
+	case <-timedOut:
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}

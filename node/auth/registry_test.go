@@ -156,7 +156,7 @@ func TestOutageOfTheStore(t *testing.T) {
 				waited += time.Since(at)
 				time.Sleep(time.Second)
 			}
-			if waited > patience {
+			if waited > fallbackDelay {
 				t.Errorf("%s: calls waited %s in all", name, waited)
 			}
 			time.Sleep(2 * time.Second)

@@ -53,8 +53,8 @@ func (g Guard) Authorize(route string, next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		ctx := r.Context()
 		who, _ := ctx.Value(identityKey{}).(auth.Identity) // the zero value has no rights
-		s, err := g.decide(ctx, who, r.Header.Values(NamespaceHeader), route)
-		audit.From(ctx).SetCaller(who.Name, string(s.Role), s.Namespace)
+		access, err := g.decide(ctx, who, r.Header.Values(NamespaceHeader), route)
+		audit.From(ctx).SetCaller(who.Name, string(access.Role), access.Namespace)
 		audit.From(ctx).SetAction(route, routeRules[route].audit)
 		if id := r.PathValue("id"); id != "" {
 			audit.From(ctx).AddTarget(id)
@@ -63,13 +63,13 @@ func (g Guard) Authorize(route string, next http.Handler) http.Handler {
 			refuseCall(w, r, err)
 			return
 		}
-		ctx = caller.WithNamespace(context.WithValue(ctx, sessionKey{}, s), s.Namespace)
+		ctx = caller.WithNamespace(context.WithValue(ctx, accessKey{}, access), access.Namespace)
 		if g.Tokens == nil {
 			next.ServeHTTP(w, r.WithContext(ctx))
 			return
 		}
 		token := bearer(r.Header)
-		ctx, stop := supervise(caller.WithName(ctx, who.Name), w, func(ctx context.Context) error { return g.recheck(ctx, s, token, route) })
+		ctx, stop := supervise(caller.WithName(ctx, who.Name), w, func(ctx context.Context) error { return g.recheck(ctx, access, token, route) })
 		defer stop()
 		next.ServeHTTP(w, r.WithContext(ctx))
 	})
@@ -147,14 +147,14 @@ func (g Guard) find(ctx context.Context, has func(*auth.Snapshot) bool) (bool, e
 }
 
 // recheck returns why a call in progress must end, or nil.
-func (g Guard) recheck(ctx context.Context, s Session, token, route string) error {
+func (g Guard) recheck(ctx context.Context, access Access, token, route string) error {
 	who, err := g.identify(ctx, token)
 	if e, ok := errors.AsType[*errcode.Error](err); ok && e.Code == errcode.Auth {
 		// After this error code, clients reopen the stream with their current token.
 		return errcode.Errorf(errcode.AuthExpired, "the token became invalid during the call: %s", e.Message)
 	}
 	if err == nil {
-		_, err = g.decide(ctx, who, []string{s.Namespace}, route)
+		_, err = g.decide(ctx, who, []string{access.Namespace}, route)
 	}
 	return err
 }

@@ -10,11 +10,11 @@ import (
 
 // The original request must keep its body, from which the HTTP server sees that the request was not
 // read to its end. Only then does the server wait for the client to read the error.
-func TestPatientLeavesTheServersRequest(t *testing.T) {
+func TestServeStreamLeavesTheServersRequest(t *testing.T) {
 	r := httptest.NewRequest(http.MethodPost, "/", strings.NewReader("content"))
 	body := r.Body
 	seen := ""
-	patient(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+	serveStream(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		b, _ := io.ReadAll(r.Body)
 		seen = string(b)
 	}), httptest.NewRecorder(), r)

@@ -23,7 +23,7 @@ func (Interceptor) WrapUnary(next connect.UnaryFunc) connect.UnaryFunc {
 		}
 		describe(event, req.Any())
 		if bulk, ok := req.Any().(*pb.BulkTransfersRequest); ok {
-			if err := SessionOf(ctx).check(bulkRoute(bulk.GetAction())); err != nil {
+			if err := AccessOf(ctx).check(bulkRoute(bulk.GetAction())); err != nil {
 				return nil, err
 			}
 		}

@@ -12,8 +12,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Link is a link to content whose signature is valid.
-type Link struct {
+// SignedLink is a link to content whose signature is valid.
+type SignedLink struct {
 	Namespace string
 	// MadeWith reports whether the link was made with a grant. It is nil for a link that depends on
 	// no credential.
@@ -23,11 +23,11 @@ type Link struct {
 }
 
 // Signer returns the grant with which the caller reads content, and so makes links.
-func (s Session) Signer() auth.Grant {
+func (access Access) Signer() auth.Grant {
 	for _, r := range roles {
-		i := slices.IndexFunc(s.Grants, func(g auth.Grant) bool { return g.Role == r.role && holdsIn(g, s.Namespace) })
+		i := slices.IndexFunc(access.Grants, func(g auth.Grant) bool { return g.Role == r.role && holdsIn(g, access.Namespace) })
 		if i >= 0 && r.rights&routeRules[Content].needs != 0 {
-			return s.Grants[i]
+			return access.Grants[i]
 		}
 	}
 	return auth.Grant{}
@@ -35,7 +35,7 @@ func (s Session) Signer() auth.Grant {
 
 // ServeLink passes a request with a link to next, for as long as the credential that made the link
 // is valid.
-func (g Guard) ServeLink(w http.ResponseWriter, r *http.Request, link Link, next http.Handler) {
+func (g Guard) ServeLink(w http.ResponseWriter, r *http.Request, link SignedLink, next http.Handler) {
 	ctx := caller.WithNamespace(r.Context(), link.Namespace)
 	event := audit.From(ctx)
 	event.SetCaller("(signed link)", "", link.Namespace)
@@ -59,7 +59,7 @@ func (g Guard) ServeLink(w http.ResponseWriter, r *http.Request, link Link, next
 }
 
 // checkSigner returns why the credential that made a link may no longer read its content, or nil.
-func (g Guard) checkSigner(ctx context.Context, link Link) (err error) {
+func (g Guard) checkSigner(ctx context.Context, link SignedLink) (err error) {
 	if !link.SignerExpires.IsZero() && !time.Now().Before(link.SignerExpires) {
 		return errSignerGone()
 	}

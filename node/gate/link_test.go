@@ -13,7 +13,7 @@ import (
 )
 
 // download opens a link until its context ends, and sends the status.
-func download(t *testing.T, g Guard, link Link) <-chan int {
+func download(t *testing.T, g Guard, link SignedLink) <-chan int {
 	status := make(chan int, 1)
 	go func() {
 		w := httptest.NewRecorder()
@@ -61,8 +61,8 @@ func TestLinkEndsWithItsCredential(t *testing.T) {
 				secret = "the token of the test"
 			}
 			who, _ := first.identify(t.Context(), secret)
-			signer := Session{Identity: who, Namespace: "ml"}.Signer()
-			link := Link{Namespace: "ml", MadeWith: func(g auth.Grant) bool { return g == signer }}
+			signer := Access{Identity: who, Namespace: "ml"}.Signer()
+			link := SignedLink{Namespace: "ml", MadeWith: func(g auth.Grant) bool { return g == signer }}
 			if c.lifetime > 0 {
 				link.SignerExpires = time.Now().Add(c.lifetime)
 			}

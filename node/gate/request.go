@@ -70,7 +70,7 @@ func CheckRequest(next http.Handler) http.Handler {
 		}
 		switch {
 		case e == nil && streamed:
-			patient(next, w, r)
+			serveStream(next, w, r)
 		case e == nil:
 			WithStatus(next, w, r)
 		case errors.Is(e.Err, os.ErrDeadlineExceeded):

@@ -107,9 +107,9 @@ type checker struct {
 	CheckConfig
 	report Report
 	// buckets are the buckets that records name.
-	buckets map[string]bool
-	links   links
-	syncs   []*recordpb.Sync
+	buckets    map[string]bool
+	references references
+	syncs      []*recordpb.Sync
 	// format is the newest format that a record needs. unread means that some record was not readable.
 	format uint32
 	unread bool
@@ -130,7 +130,7 @@ func CheckRecords(ctx context.Context, cfg CheckConfig) (Report, error) {
 	if err != nil {
 		return Report{}, err
 	}
-	c := &checker{CheckConfig: cfg, buckets: map[string]bool{}, links: newLinks()}
+	c := &checker{CheckConfig: cfg, buckets: map[string]bool{}, references: newReferences()}
 	c.report = Report{Records: map[string]int{}, Findings: []Finding{}, Keys: map[string]int{}}
 	for _, name := range kindNames {
 		c.report.Records[name] = 0
@@ -209,7 +209,7 @@ func (c *checker) checkRecord(one stored) error {
 		c.addFinding(SeverityWarning, one.Key, unknownKind)
 		return nil
 	}
-	c.links.note(one.Key, m)
+	c.references.note(one.Key, m)
 	if s, ok := m.(*recordpb.Sync); ok {
 		c.syncs = append(c.syncs, s)
 	}
@@ -268,24 +268,24 @@ func (c *checker) isUseless(ctx context.Context, one stored, cause error) bool {
 	return err == nil && sync == nil
 }
 
-// link is a reference from one record to a record that it needs.
-type link struct{ from, to, why string }
+// reference leads from one record to a record that it needs.
+type reference struct{ from, to, why string }
 
-// links holds the keys of all records in shards, and the references between records.
-type links struct {
+// references holds the keys of all records in shards, and the references between records.
+type references struct {
 	keys   map[string]bool
-	needed []link
+	needed []reference
 }
 
-func newLinks() links { return links{keys: map[string]bool{}} }
+func newReferences() references { return references{keys: map[string]bool{}} }
 
 func recordKey(kind, id string) string { return record.FolderOf(id) + kind + "/" + id }
 
-func (l *links) note(key string, m proto.Message) {
-	l.keys[key] = true
+func (r *references) note(key string, m proto.Message) {
+	r.keys[key] = true
 	needs := func(kind, id, why string) {
 		if id != "" {
-			l.needed = append(l.needed, link{key, recordKey(kind, id), why})
+			r.needed = append(r.needed, reference{key, recordKey(kind, id), why})
 		}
 	}
 	switch m := m.(type) {
@@ -309,8 +309,8 @@ func (l *links) note(key string, m proto.Message) {
 // checkLinks reports missing records. Because nodes may be running, each record is looked up again
 // before it is reported.
 func (c *checker) checkLinks(ctx context.Context) error {
-	for _, need := range c.links.needed {
-		if c.links.keys[need.to] {
+	for _, need := range c.references.needed {
+		if c.references.keys[need.to] {
 			continue
 		}
 		still, err := c.confirmMissing(ctx, need)
@@ -324,7 +324,7 @@ func (c *checker) checkLinks(ctx context.Context) error {
 	return nil
 }
 
-func (c *checker) confirmMissing(ctx context.Context, need link) (bool, error) {
+func (c *checker) confirmMissing(ctx context.Context, need reference) (bool, error) {
 	to, err := readOne(ctx, c.Records, need.to)
 	if err != nil || to != nil {
 		return false, err
@@ -337,7 +337,7 @@ func (c *checker) confirmMissing(ctx context.Context, need link) (bool, error) {
 	if wrong != nil {
 		return false, nil
 	}
-	now := newLinks()
+	now := newReferences()
 	now.note(need.from, m)
 	return slices.Contains(now.needed, need), nil
 }

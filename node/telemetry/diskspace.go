@@ -13,9 +13,9 @@ import (
 	"godwit/node/shortage"
 )
 
-// diskPatience is how long a file system may take to report its free space, so that a hanging file
+// diskTimeout is how long a file system may take to report its free space, so that a hanging file
 // system does not block the other metrics.
-const diskPatience = time.Second
+const diskTimeout = time.Second
 
 // diskSpace reports the free space in the folders to which a node writes.
 type diskSpace struct {
@@ -64,7 +64,7 @@ func (d *diskSpace) Collect(out chan<- prometheus.Metric) {
 			answers <- answer{folder, bytes, err}
 		})
 	}
-	late := time.After(diskPatience)
+	late := time.After(diskTimeout)
 	for range wanted {
 		select {
 		case a := <-answers:

@@ -81,19 +81,19 @@ func ReadPrevious(ctx context.Context, b backend.Backend, at backend.Location) (
 }
 
 // peek returns the first bytes of a response, decompressed if they are encoded, and puts them back. It
-// stops reading once [webpage.Settled] reports true, so that a slow stream is not delayed.
+// stops reading once [webpage.Decided] reports true, so that a slow stream is not delayed.
 func peek(resp *backend.Response) ([]byte, error) {
 	encoded := resp.Validator.Encoding != ""
 	head := make([]byte, 0, webpage.HeadSize)
-	settled := false
+	decided := false
 	var err error
-	for err == nil && len(head) < cap(head) && !settled {
+	for err == nil && len(head) < cap(head) && !decided {
 		var n int
 		n, err = resp.Body.Read(head[len(head):cap(head)])
 		head = head[:len(head)+n]
-		settled = !encoded && webpage.Settled(head)
+		decided = !encoded && webpage.Decided(head)
 	}
-	if err != nil && !errors.Is(err, io.EOF) && !settled {
+	if err != nil && !errors.Is(err, io.EOF) && !decided {
 		return nil, err
 	}
 	resp.Body = &peeked{ReadCloser: resp.Body, head: bytes.NewReader(head), err: err}

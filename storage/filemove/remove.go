@@ -334,7 +334,7 @@ func (c *Copied) identifies(now *content.Version) bool {
 		return false
 	case scheme.IsLocal(): // its tag consists of times, so it needs as long to settle as that of a web server
 		changed := content.Version{ETag: now.ETag, ModTime: now.Changed, Seen: c.Version.Seen}
-		return !changed.Seen.IsZero() && changed.Settled(place.Scheme{})
+		return !changed.Seen.IsZero() && changed.Stable(place.Scheme{})
 	}
 	// A file server has only the size and a time that the writer can set, or a tag that is made of them.
 	return scheme.HasBuckets() && now.ETag != "" && c.Version.ETag != ""

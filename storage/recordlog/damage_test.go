@@ -209,14 +209,14 @@ func TestMissingEntries(t *testing.T) {
 
 // A file that is no log is refused, and so is a store whose log is missing.
 func TestUnreadableLog(t *testing.T) {
-	for name, spoil := range map[string]func(path string) error{
+	for name, corrupt := range map[string]func(path string) error{
 		"gone":    os.Remove,
 		"empty":   func(path string) error { return os.Truncate(path, 0) },
 		"foreign": func(path string) error { return os.WriteFile(path, make([]byte, 1000), 0o600) },
 	} {
 		root := t.TempDir()
 		_, path := small(t, root)
-		if err := spoil(path); err != nil {
+		if err := corrupt(path); err != nil {
 			t.Fatal(err)
 		}
 		if _, err := recordlog.Open(root); !errors.Is(err, storage.ErrCorrupt) {

@@ -19,7 +19,7 @@ const (
 )
 
 // Version identifies the content of a file as far as its server allows. Whether a copy is current is
-// decided by [Version.Compare] and [Version.Settled], for every command and every kind of place.
+// decided by [Version.Compare] and [Version.Stable], for every command and every kind of place.
 type Version struct {
 	Kind Kind
 	// Size is in bytes; negative if unknown.
@@ -52,7 +52,7 @@ const (
 // Compare compares two versions of one file. Entity tags take precedence over times. Times are
 // compared only for equality, because a new version may have an earlier time.
 //
-// Equal versions prove equal content only if the earlier one was [Version.Settled].
+// Equal versions prove equal content only if the earlier one was [Version.Stable].
 func (v *Version) Compare(o *Version) Match {
 	equalIf := func(equal bool) Match {
 		if equal {
@@ -131,13 +131,13 @@ const (
 	maxBehind = 13 * time.Hour
 )
 
-// Settled reports whether every change after v.Seen gives the file another version. The scheme is
+// Stable reports whether every change after v.Seen gives the file another version. The scheme is
 // that of the file's place, or the zero value if that is unknown.
 //
-// A version that was seen just after a change is not settled: a time in seconds stays the same, and
+// A version that was seen just after a change is not stable: a time in seconds stays the same, and
 // so do the entity tags that nginx, Apache and Nextcloud derive from such a time. Their form does not
-// tell them from hashes, so only the tags of stores and of the hub are settled at once.
-func (v *Version) Settled(scheme place.Scheme) bool {
+// tell them from hashes, so only the tags of stores and of the hub are stable at once.
+func (v *Version) Stable(scheme place.Scheme) bool {
 	age := v.Seen.Sub(v.ModTime)
 	switch {
 	case v.Coarse():

@@ -77,7 +77,7 @@ type Strength int
 
 // The strengths.
 const (
-	// ByVersion is for a copy that can simply be made again. Only a settled version proves the source.
+	// ByVersion is for a copy that can simply be made again. Only a stable version proves the source.
 	ByVersion Strength = iota
 	// ByContent is for a copy that would be refused, or would be a duplicate. A source whose version is in
 	// doubt is read. An uploaded file that cannot be read is accepted by its size and time.
@@ -170,7 +170,7 @@ func compareSkipped(source *Source, remembered *Remembered, policy Policy) Verdi
 func compareSource(source *Source, remembered *Remembered, policy Policy) Verdict {
 	copied := remembered.Validator.Version(remembered.Size)
 	switch {
-	case policy.Strength == ByVersion && copied.ETag == "" && !copied.Settled(place.Scheme{}):
+	case policy.Strength == ByVersion && copied.ETag == "" && !copied.Stable(place.Scheme{}):
 		return Unproven
 	case source == nil:
 		return NeedsSource
@@ -246,14 +246,14 @@ func compareVersions(fetched, source *Source) Verdict {
 	was := fetched.Validator.Version(fetched.Size)
 	now := source.Validator.Version(source.Size)
 	if now.ETag == "" {
-		was.ETag = "" // the date alone must be settled
+		was.ETag = "" // the date alone must be stable
 	}
 	switch match := was.Compare(&now); {
 	case match == content.Unequal, fetched.Validator.Contradicts(source.Validator):
 		return Different
 	case match == content.Incomparable:
 		return Unproven
-	case was.Settled(place.SchemeOf(source.Requested)):
+	case was.Stable(place.SchemeOf(source.Requested)):
 		return Unchanged
 	case was.ETag != "" && now.ModTime.After(was.ModTime):
 		return Unchanged // the tag has outlasted the date, so it is not derived from it

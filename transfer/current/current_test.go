@@ -53,8 +53,8 @@ func (f *facts) forget() {
 	f.policy.Adopt = true
 }
 
-// doubt makes the version of the source unsettled, for a copy that cannot be made again.
-func (f *facts) doubt() {
+// makeUnstable makes the version of the source unstable, for a copy that cannot be made again.
+func (f *facts) makeUnstable() {
 	f.labels("", date(time.Second))
 	f.policy.Strength = ByContent
 }
@@ -166,14 +166,14 @@ func TestCompare(t *testing.T) {
 		{"missing copy", func(f *facts) { f.destination = Destination{Missing: true} }, Different},
 		{"missing source", func(f *facts) { f.source = &Source{Missing: true} }, Different},
 		{"missing source, uncontradicted", func(f *facts) { f.source = &Source{Missing: true}; f.policy.Strength = Uncontradicted }, Unchanged},
-		{"fresh date, by content", (*facts).doubt, NeedsSourceChecksum},
-		{"fresh date, same content", func(f *facts) { f.doubt(); f.source.Checksums = crc(1) }, Unchanged},
-		{"fresh date, other content", func(f *facts) { f.doubt(); f.source.Checksums = crc(2) }, Different},
-		{"later date, by content", func(f *facts) { f.doubt(); f.source.Validator.LastModified = date(-time.Hour) }, Different},
-		{"other URL, by content", func(f *facts) { f.doubt(); f.source.Requested += "b" }, Different},
-		{"no date, by content", func(f *facts) { f.doubt(); f.labels("", "") }, NeedsSourceChecksum},
+		{"fresh date, by content", (*facts).makeUnstable, NeedsSourceChecksum},
+		{"fresh date, same content", func(f *facts) { f.makeUnstable(); f.source.Checksums = crc(1) }, Unchanged},
+		{"fresh date, other content", func(f *facts) { f.makeUnstable(); f.source.Checksums = crc(2) }, Different},
+		{"later date, by content", func(f *facts) { f.makeUnstable(); f.source.Validator.LastModified = date(-time.Hour) }, Different},
+		{"other URL, by content", func(f *facts) { f.makeUnstable(); f.source.Requested += "b" }, Different},
+		{"no date, by content", func(f *facts) { f.makeUnstable(); f.labels("", "") }, NeedsSourceChecksum},
 		{"no date on SFTP, by content", func(f *facts) {
-			f.doubt()
+			f.makeUnstable()
 			f.labels("", "")
 			f.source.Requested = "sftp://example.com/a"
 			f.remembered.Requested = "sftp://example.com/a"

@@ -157,5 +157,5 @@ func isPlaceholder(t time.Time) bool {
 func TimeShowsCopy(a, b *content.Version, now time.Time) bool {
 	timeOnly := content.Version{ModTime: a.ModTime, Seen: now}
 	neverSet := a.Changed.Equal(a.ModTime) && b.Changed.Equal(b.ModTime)
-	return a.SameTime(b) && !isPlaceholder(a.ModTime) && timeOnly.Settled(place.Scheme{}) && !neverSet
+	return a.SameTime(b) && !isPlaceholder(a.ModTime) && timeOnly.Stable(place.Scheme{}) && !neverSet
 }

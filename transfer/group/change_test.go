@@ -66,19 +66,19 @@ func TestARefusedChangeChangesNothing(t *testing.T) {
 	}
 }
 
-// Any member of the largest group can be moved to the front, and its places fit into a record.
-func TestPlacesAreBounded(t *testing.T) {
+// Any member of the largest group can be moved to the front, and its positions fit into a record.
+func TestPositionsAreBounded(t *testing.T) {
 	now := time.Unix(1_800_000_000, 0)
 	m := NewMembers()
-	const n = 2 * maxPlaces
+	const n = 2 * maxPositions
 	for i := range n {
 		m.Put(Member{ID: fmt.Sprintf("m%06d", i), Created: now.Add(time.Duration(i))})
 	}
 	s := New(Spec{Name: "q"}, now)
 	for _, i := range []int{1, n / 2, n - 1} {
 		moved, err := applyMove(s, m, Move{ID: fmt.Sprintf("m%06d", i), Where: PlayFromHere}, now)
-		if err != nil || len(moved.Places) > maxPlaces {
-			t.Fatalf("member %d: %d places, %v", i, len(moved.Places), err)
+		if err != nil || len(moved.Positions) > maxPositions {
+			t.Fatalf("member %d: %d positions, %v", i, len(moved.Positions), err)
 		}
 		m.sorted = false
 	}
@@ -87,10 +87,10 @@ func TestPlacesAreBounded(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err = applyMove(moved, m, Move{ID: fmt.Sprintf("m%06d", n/2+1), Where: First}, now); err == nil || err.Code != errcode.Members {
-		t.Fatalf("more places than a record holds: %v", err)
+		t.Fatalf("more positions than a record holds: %v", err)
 	}
 	if _, err = applyMove(moved, m, Move{ID: fmt.Sprintf("m%06d", n/4), Where: Last}, now); err != nil {
-		t.Fatalf("one that has a place cannot be moved: %v", err)
+		t.Fatalf("one that has a position cannot be moved: %v", err)
 	}
 }
 

@@ -4,7 +4,7 @@
 // # Order
 //
 // Members run in the order of their rank, which is the time of creation plus an offset for the
-// priority ([request.Rank]). Moving a member records a place for it: a time that replaces its
+// priority ([request.Rank]). Moving a member records a position for it: a time that replaces its
 // creation time, chosen so that its rank is between the ranks of its new neighbors. A later member
 // of higher priority may still run before a moved member.
 //

@@ -32,9 +32,9 @@ type Spec struct {
 type State struct {
 	Spec   Spec
 	Paused bool
-	// Places has the positions of members that were moved. Each is used instead of the member's
+	// Positions has the positions of members that were moved. Each is used instead of the member's
 	// creation time, in nanoseconds since 1970.
-	Places           map[string]int64
+	Positions        map[string]int64
 	Created, Updated time.Time
 }
 

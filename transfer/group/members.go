@@ -183,11 +183,11 @@ func (m *Members) sort(s State) {
 }
 
 func (s State) rank(e *entry) int64 {
-	place, moved := s.Places[e.ID]
+	position, moved := s.Positions[e.ID]
 	if !moved {
 		return e.Created.UnixNano() + int64(request.Offset(e.Priority))
 	}
-	return place + penalty(e)
+	return position + penalty(e)
 }
 
 func byRank(a, b *entry) int {

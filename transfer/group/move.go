@@ -9,16 +9,16 @@ import (
 	"godwit/transfer/request"
 )
 
-// maxPlaces limits how many member positions a group's record stores. Any single move fits within
-// this limit if the group has at most 2*maxPlaces members.
-const maxPlaces = 50_000
+// maxPositions limits how many member positions a group's record stores. Any single move fits within
+// this limit if the group has at most 2*maxPositions members.
+const maxPositions = 50_000
 
 // frontGap is the distance between members that are moved to the front, so that others can be
 // moved between them.
 const frontGap = int64(time.Second)
 
 // applyMove moves a member. m must contain all members of the group: any transfer that is not in m
-// is assumed to have ended, and its recorded place is dropped. ApplyMove fails with
+// is assumed to have ended, and its recorded position is dropped. ApplyMove fails with
 // transfer.not_found if the member is not in the group. It fails with members.invalid if Other is
 // not in the group or is the member itself, or if too many members were moved.
 func applyMove(s State, m *Members, mv Move, now time.Time) (State, *errcode.Error) {
@@ -31,14 +31,14 @@ func applyMove(s State, m *Members, mv Move, now time.Time) (State, *errcode.Err
 	if err != nil {
 		return s, err
 	}
-	places := keepPlaces(s.Places, m)
+	positions := keepPositions(s.Positions, m)
 	if !slices.Equal(order, m.order) {
-		arrange(order, from, to, places)
+		arrange(order, from, to, positions)
 	}
-	if len(places) > maxPlaces {
+	if len(positions) > maxPositions {
 		return s, refuse(errcode.Members, mv.ID, "too many members were moved")
 	}
-	s.Places = places
+	s.Positions = positions
 	s.Updated = now
 	m.sorted = false
 	m.sort(s)
@@ -50,12 +50,12 @@ func applyMove(s State, m *Members, mv Move, now time.Time) (State, *errcode.Err
 	return s, nil
 }
 
-// rearrange returns the members in the new order. Those in order[from:to] need new places.
+// rearrange returns the members in the new order. Those in order[from:to] need new positions.
 func rearrange(m *Members, moved *entry, mv Move) (order []*entry, from, to int, err *errcode.Error) {
 	at := slices.Index(m.order, moved)
 	if mv.Where == PlayFromHere {
 		order = slices.Concat(m.order[at:], m.order[:at])
-		// Give new places to the shorter of the two parts, so that fewer places are recorded.
+		// Give new positions to the shorter of the two parts, so that fewer positions are recorded.
 		if tail := len(order) - at; tail < at {
 			return order, 0, tail, nil
 		}
@@ -81,9 +81,9 @@ func rearrange(m *Members, moved *entry, mv Move) (order []*entry, from, to int,
 	return slices.Insert(order, from, moved), from, from + 1, nil
 }
 
-// keepPlaces returns the places of the transfers that are still members.
-func keepPlaces(places map[string]int64, m *Members) map[string]int64 {
-	out := maps.Clone(places)
+// keepPositions returns the positions of the transfers that are still members.
+func keepPositions(positions map[string]int64, m *Members) map[string]int64 {
+	out := maps.Clone(positions)
 	if out == nil {
 		out = map[string]int64{}
 	}
@@ -91,20 +91,20 @@ func keepPlaces(places map[string]int64, m *Members) map[string]int64 {
 	return out
 }
 
-// arrange sets the places of order[from:to] so that their ranks match the order. If there is no
+// arrange sets the positions of order[from:to] so that their ranks match the order. If there is no
 // gap, the following members are pushed back, each to directly behind its predecessor.
-func arrange(order []*entry, from, to int, places map[string]int64) {
+func arrange(order []*entry, from, to int, positions map[string]int64) {
 	last := int64(0)
 	for i, rank := range ranksBetween(order, from, to) {
 		last = rank
-		places[order[from+i].ID] = rank - penalty(order[from+i])
+		positions[order[from+i].ID] = rank - penalty(order[from+i])
 	}
 	for _, e := range order[to:] {
 		if e.rank > last {
 			return
 		}
 		last++
-		places[e.ID] = last - penalty(e)
+		positions[e.ID] = last - penalty(e)
 	}
 }
 
@@ -133,7 +133,7 @@ func ranksBetween(order []*entry, from, to int) []int64 {
 	return ranks
 }
 
-// penalty returns the difference between the rank of a moved member and its recorded place. The
+// penalty returns the difference between the rank of a moved member and its recorded position. The
 // values are part of the format of records.
 func penalty(e *entry) int64 {
 	switch e.Priority {

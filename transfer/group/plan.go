@@ -52,7 +52,7 @@ type planner struct {
 // these members keep their turns. Members with losesTurn must compete for a turn again.
 func (p *planner) keep(holders []*entry) {
 	for _, e := range holders {
-		if p.free > 0 && !e.losesTurn && (p.runnable(e) || p.holdsPlace(e)) {
+		if p.free > 0 && !e.losesTurn && (p.runnable(e) || p.holdsPosition(e)) {
 			p.kept[e] = true
 			p.free--
 		}
@@ -66,7 +66,7 @@ func (p *planner) fill(order []*entry) {
 			return
 		}
 		switch {
-		case p.kept[e], !p.runnable(e) && !p.holdsPlace(e):
+		case p.kept[e], !p.runnable(e) && !p.holdsPosition(e):
 			continue
 		case e.Turn:
 			// The member was due to lose its turn, but a turn is still free for it.
@@ -83,7 +83,7 @@ func (p *planner) runnable(e *entry) bool {
 	return e.Status == Waiting || e.Status == Running || (e.Status == Delayed && !e.NotBefore.After(p.now))
 }
 
-// holdsPlace reports whether e blocks the members behind it even though it is not running.
-func (p *planner) holdsPlace(e *entry) bool {
+// holdsPosition reports whether e blocks the members behind it even though it is not running.
+func (p *planner) holdsPosition(e *entry) bool {
 	return p.spec.StrictOrder && (e.Status == Paused || e.Status == Delayed)
 }

@@ -126,7 +126,7 @@ func (q *randomGroup) plan() {
 	}
 }
 
-// checkStrict fails if a member overtakes a member that holds its place.
+// checkStrict fails if a member overtakes a member that holds its position.
 func (q *randomGroup) checkStrict(grant, revoke []string, limit int) {
 	taken := len(q.members.turns) - len(revoke)
 	for _, id := range q.members.Order(q.state, q.members.Len()) {
@@ -141,7 +141,7 @@ func (q *randomGroup) checkStrict(grant, revoke []string, limit int) {
 }
 
 // checkOrder fails if a member waits while there are free turns and no member before it holds its
-// place.
+// position.
 func (q *randomGroup) checkOrder(limit int) {
 	waits := ""
 	free := limit - len(q.members.turns)
@@ -186,9 +186,9 @@ func (q *randomGroup) move(id string) {
 	if got := q.members.Order(state, q.members.Len()); !slices.Equal(got, want) {
 		q.t.Fatalf("%+v leads to %v, not %v", mv, got, want)
 	}
-	for id := range state.Places {
+	for id := range state.Positions {
 		if _, known := q.members.Get(id); !known {
-			q.t.Fatalf("%s has ended and has a place", id)
+			q.t.Fatalf("%s has ended and has a position", id)
 		}
 	}
 }

@@ -19,8 +19,8 @@ const (
 	tunerRise = 1.05
 	// tunerTrial is how long the rate may stay flat after a step before the step is undone. The
 	// time doubles with each failed step, because connections to distant origins start slowly.
-	tunerTrial        = 400 * time.Millisecond
-	tunerPatienceMost = 4 * time.Second
+	tunerTrial     = 400 * time.Millisecond
+	tunerTrialMost = 4 * time.Second
 	// tunerHold is the delay between a failed step and the next step. It doubles each time.
 	tunerHold     = time.Second
 	tunerHoldMost = 2 * time.Minute
@@ -50,9 +50,9 @@ type Tuner struct {
 	// that time. For origins that send in bursts, the rate is measured over this whole period.
 	age     time.Duration
 	brought int64
-	// settled means that the first window after a change of target has passed. The rate of that
+	// warmedUp means that the first window after a change of target has passed. The rate of that
 	// window is unreliable.
-	settled bool
+	warmedUp bool
 
 	// from is the number of connections before the step that is being evaluated, and base is the
 	// rate before that step. from is 0 if no step is being evaluated.
@@ -102,8 +102,8 @@ func (t *Tuner) Sample(elapsed time.Duration, bytes int64) {
 	rate := float64(t.bytes) / t.elapsed.Seconds()
 	t.elapsed = 0
 	t.bytes = 0
-	first := !t.settled
-	t.settled = true
+	first := !t.warmedUp
+	t.warmedUp = true
 	if t.from > 0 {
 		t.evaluate(rate, first)
 	} else if !first || t.isSlow() {
@@ -174,7 +174,7 @@ func (t *Tuner) evaluate(rate float64, first bool) {
 	case t.clock-t.rose >= t.trial:
 		t.setTarget(t.justified())
 		t.from = 0
-		t.trial = min(2*t.trial, tunerPatienceMost)
+		t.trial = min(2*t.trial, tunerTrialMost)
 		t.wait(t.hold)
 	}
 }
@@ -194,7 +194,7 @@ func (t *Tuner) wait(d time.Duration) {
 
 func (t *Tuner) setTarget(n int) {
 	t.target = n
-	t.settled = false
+	t.warmedUp = false
 	t.elapsed = 0
 	t.bytes = 0
 	t.age = 0

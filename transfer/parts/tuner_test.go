@@ -11,8 +11,8 @@ import (
 
 const mega = 1e6
 
-// link is a simulated origin and the network path to it. Rates are in bytes per second.
-type link struct {
+// path is a simulated origin and the network path to it. Rates are in bytes per second.
+type path struct {
 	// perConnection caps each connection, total all of them; 0 is no cap.
 	perConnection, total float64
 	// roundTrip is the round-trip time; 0 means no delay. The first byte of a new connection
@@ -25,13 +25,13 @@ type link struct {
 	burst float64
 	// noise is the relative error of a sample. Its sign alternates, so that runs are reproducible.
 	noise float64
-	// patience is how many connections the origin accepts without a complaint; 0 means any number.
-	patience int
+	// tolerated is how many connections the origin accepts without a complaint; 0 means any number.
+	tolerated int
 }
 
 // simulation drives a Tuner in ticks of 50 ms.
 type simulation struct {
-	link
+	path
 	tuner *Tuner
 	now   time.Duration
 	// opened is when each connection was opened.
@@ -41,8 +41,8 @@ type simulation struct {
 
 const tick = 50 * time.Millisecond
 
-func newSimulation(l link, most int) *simulation {
-	return &simulation{link: l, tuner: NewTuner(most), opened: []time.Duration{-l.roundTrip * 2}}
+func newSimulation(l path, most int) *simulation {
+	return &simulation{path: l, tuner: NewTuner(most), opened: []time.Duration{-l.roundTrip * 2}}
 }
 
 // run simulates until the given time, and returns the highest number of connections seen.
@@ -53,8 +53,8 @@ func (s *simulation) run(until time.Duration) int {
 		s.now += tick
 		s.ticks++
 		s.tuner.Sample(tick, int64(s.rate()*tick.Seconds()))
-		if s.patience > 0 && len(s.opened) > s.patience {
-			for left := len(s.opened) - 1; left >= s.patience; left-- {
+		if s.tolerated > 0 && len(s.opened) > s.tolerated {
+			for left := len(s.opened) - 1; left >= s.tolerated; left-- {
 				s.tuner.Complain(left)
 			}
 		}
@@ -111,7 +111,7 @@ func (s *simulation) connectionRate(age time.Duration) float64 {
 
 func TestTunerReachesSixteenOnACappedOrigin(t *testing.T) {
 	for _, noise := range []float64{0, 0.05, 0.1} {
-		s := newSimulation(link{perConnection: 20 * mega, noise: noise}, 16)
+		s := newSimulation(path{perConnection: 20 * mega, noise: noise}, 16)
 		s.run(200 * time.Millisecond)
 		if got := s.tuner.Target(); got != 16 {
 			t.Errorf("noise %v: %d connections after 0.2 s", noise, got)
@@ -135,7 +135,7 @@ func TestTunerTakesEachSample(t *testing.T) {
 // A step is not undone because a burst distorts a single window.
 func TestTunerTakesBurstsForWhatTheyAre(t *testing.T) {
 	for burst := 0.5 * mega; burst <= 4*mega; burst += 0.25 * mega {
-		s := newSimulation(link{perConnection: 20 * mega, burst: burst}, 16)
+		s := newSimulation(path{perConnection: 20 * mega, burst: burst}, 16)
 		s.run(time.Second)
 		if got := s.tuner.Target(); got != 16 {
 			t.Errorf("bursts of %.2f MB: %d connections after a second", burst/mega, got)
@@ -145,7 +145,7 @@ func TestTunerTakesBurstsForWhatTheyAre(t *testing.T) {
 
 func TestTunerStaysLowWhereOneConnectionFillsTheLink(t *testing.T) {
 	for _, noise := range []float64{0, 0.1} {
-		s := newSimulation(link{total: 800 * mega, noise: noise}, 16)
+		s := newSimulation(path{total: 800 * mega, noise: noise}, 16)
 		if most := s.run(10 * time.Minute); most > 2 {
 			t.Errorf("noise %v: up to %d connections", noise, most)
 		}
@@ -154,7 +154,7 @@ func TestTunerStaysLowWhereOneConnectionFillsTheLink(t *testing.T) {
 
 // If more connections do not help, the Tuner must try them only rarely.
 func TestTunerProbesLessAndLess(t *testing.T) {
-	s := newSimulation(link{total: 800 * mega}, 16)
+	s := newSimulation(path{total: 800 * mega}, 16)
 	var with2 time.Duration
 	s.run(10 * time.Second)
 	for s.now < 10*time.Minute {
@@ -169,7 +169,7 @@ func TestTunerProbesLessAndLess(t *testing.T) {
 }
 
 func TestTunerStopsNearASharedBottleneck(t *testing.T) {
-	s := newSimulation(link{perConnection: 20 * mega, total: 90 * mega}, 16)
+	s := newSimulation(path{perConnection: 20 * mega, total: 90 * mega}, 16)
 	s.run(10 * time.Second)
 	near := 0
 	const ticks = 1000
@@ -187,7 +187,7 @@ func TestTunerStopsNearASharedBottleneck(t *testing.T) {
 func TestTunerFindsFarOriginsThatStartSlowly(t *testing.T) {
 	for _, roundTrip := range []time.Duration{40 * time.Millisecond, 100 * time.Millisecond, 300 * time.Millisecond} {
 		t.Run(fmt.Sprint(roundTrip), func(t *testing.T) {
-			s := newSimulation(link{roundTrip: roundTrip, window: 3e6, total: 2000 * mega}, 16)
+			s := newSimulation(path{roundTrip: roundTrip, window: 3e6, total: 2000 * mega}, 16)
 			s.run(time.Minute)
 			if got := s.tuner.Target(); got != 16 {
 				t.Errorf("%d connections after a minute", got)
@@ -197,7 +197,7 @@ func TestTunerFindsFarOriginsThatStartSlowly(t *testing.T) {
 }
 
 func TestTunerReachesSixteenAtFortyMillisecondsSoon(t *testing.T) {
-	s := newSimulation(link{roundTrip: 40 * time.Millisecond, window: 3e6}, 16)
+	s := newSimulation(path{roundTrip: 40 * time.Millisecond, window: 3e6}, 16)
 	s.run(3 * time.Second)
 	if got := s.tuner.Target(); got != 16 {
 		t.Errorf("%d connections after 3 s", got)
@@ -205,7 +205,7 @@ func TestTunerReachesSixteenAtFortyMillisecondsSoon(t *testing.T) {
 }
 
 func TestTunerGivesWayToAnOriginThatComplains(t *testing.T) {
-	s := newSimulation(link{perConnection: 20 * mega, patience: 6}, 16)
+	s := newSimulation(path{perConnection: 20 * mega, tolerated: 6}, 16)
 	s.run(3 * time.Second)
 	if got := s.tuner.Target(); got > 6 || got < 3 {
 		t.Fatalf("%d connections after 3 s, where 6 are allowed", got)
@@ -223,7 +223,7 @@ func TestTunerGivesWayToAnOriginThatComplains(t *testing.T) {
 }
 
 func TestTunerGoesOnWithWhatWorks(t *testing.T) {
-	s := newSimulation(link{perConnection: 20 * mega}, 16)
+	s := newSimulation(path{perConnection: 20 * mega}, 16)
 	s.run(time.Second)
 	for left := 15; left >= 5; left-- {
 		s.tuner.Complain(left)

@@ -196,12 +196,12 @@ func (r *Rules) InSync(source, destination content.Version) *Synced {
 		return synced
 	}
 	source.Seen = r.seen(&source)
-	synced.Recent = !source.ModTime.IsZero() && !source.Settled(r.SourceScheme)
+	synced.Recent = !source.ModTime.IsZero() && !source.Stable(r.SourceScheme)
 	// Every destination has just been written, and reading it back is costly. So a store is trusted,
 	// and so is a server whose ETags are as precise as the times of a local folder.
 	if r.DestinationScheme.HasHost() && !destination.ModTime.IsZero() {
 		destination.Seen = r.seen(&destination)
-		synced.RecentDestination = !destination.Settled(r.DestinationScheme) && !destination.HasFineTag()
+		synced.RecentDestination = !destination.Stable(r.DestinationScheme) && !destination.HasFineTag()
 	}
 	return synced
 }

@@ -7,9 +7,9 @@ import (
 	"godwit/transfer/request"
 )
 
-// patience is how long unfinished checks may delay the next run once it is due. It is measured from
+// maxRunDelay is how long unfinished checks may delay the next run once it is due. It is measured from
 // the last result of a check.
-const patience = 10 * time.Second
+const maxRunDelay = 10 * time.Second
 
 // check is the first part of a run: it reads the list, checks the sources, and creates downloads.
 type check struct {

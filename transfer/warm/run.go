@@ -33,7 +33,7 @@ func (m *machine) advance() {
 		if c.progress.IsZero() {
 			return
 		}
-		if limit := c.progress.Add(patience); due.Before(limit) {
+		if limit := c.progress.Add(maxRunDelay); due.Before(limit) {
 			due = limit
 		}
 	}

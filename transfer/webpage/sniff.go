@@ -23,8 +23,8 @@ const (
 		" h1 h2 h3 h4 center font table img pre ul main section article header nav strong "
 )
 
-// Settled reports whether head is long enough that more bytes cannot change its classification.
-func Settled(head []byte) bool {
+// Decided reports whether head is long enough that more bytes cannot change its classification.
+func Decided(head []byte) bool {
 	if len(head) >= HeadSize {
 		return true
 	}

@@ -9,7 +9,7 @@ import (
 func TestSniffingCopiesNothing(t *testing.T) {
 	head := bytes.Repeat([]byte("\x89Binary\xff\x00"), HeadSize/9)
 	allocations := testing.AllocsPerRun(10, func() {
-		if !Settled(head) || isHTML(head, true) {
+		if !Decided(head) || isHTML(head, true) {
 			t.Error("the content is not recognized as binary")
 		}
 	})

@@ -20,7 +20,7 @@ type Content struct {
 	// Type is the Content-Type, "" if there is none.
 	Type string
 	// Head holds the first bytes of the content: HeadSize bytes, the whole content, or enough bytes
-	// for [Settled] to return true.
+	// for [Decided] to return true.
 	Head []byte
 	// Listing is set for a response whose file was found in the listing of a folder.
 	Listing Listing

@@ -76,15 +76,15 @@ func TestJudge(t *testing.T) {
 }
 
 // Whether content is a document does not depend on how its first bytes are split into reads.
-func FuzzSettled(f *testing.F) {
+func FuzzDecided(f *testing.F) {
 	for _, seed := range []string{page, archive, table, "\xef\xbb\xbf <!-- <a> --> <html>", "\xfe\xff\x00<\x00b\x00o\x00d\x00y\x00>", "<!doctype\n                html>"} {
 		f.Add([]byte(seed))
 	}
 	f.Fuzz(func(t *testing.T, head []byte) {
 		head = head[:min(len(head), 256)]
 		for n := range head {
-			if Settled(head[:n]) && isHTML(head[:n], false) != isHTML(head, false) {
-				t.Fatalf("%q is settled, but %q has another verdict", head[:n], head)
+			if Decided(head[:n]) && isHTML(head[:n], false) != isHTML(head, false) {
+				t.Fatalf("%q is decided, but %q has another verdict", head[:n], head)
 			}
 		}
 	})

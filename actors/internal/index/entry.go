@@ -90,7 +90,7 @@ func EntryOf(s *transfer.State) Entry {
 		AwaitsClient: s.Waits() && s.Spec.WhileAttached,
 		acknowledged: !s.Acknowledged.IsZero(),
 		WantsSlot:    !s.Phase.Terminal() && s.Phase != transfer.PhasePaused && s.Phase != transfer.PhaseIdle,
-		NeedsCleanup: s.Phase.Terminal() && !s.Settled(),
+		NeedsCleanup: s.Phase.Terminal() && !s.Dormant(),
 		Joined:       s.Spec.CompletionGroup == "" || s.Attempts > 0,
 	}
 }

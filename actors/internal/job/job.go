@@ -250,7 +250,7 @@ func (t *job) OnResult(ctx actor.Context, msg any) {
 
 // OnIdle implements owner.Logic.
 func (t *job) OnIdle(ctx actor.Context, lastSeen int) {
-	if t.state.Settled() && !t.awaitsTrial() {
+	if t.state.Dormant() && !t.awaitsTrial() {
 		idle := &Idle{ID: t.ID, LastSeen: lastSeen}
 		if t.state.Phase.Terminal() && t.recorded == t.state.Phase {
 			idle.EndedVersion = t.rec.Version
@@ -297,7 +297,7 @@ func (t *job) onLoaded(ctx actor.Context, msg *recordLoaded) {
 		t.epoch++
 	}
 	// An ended transfer needs no owner until it changes.
-	if ended := t.state.Phase.Terminal() && t.state.Settled(); !ended && (!mine || t.Recovered) {
+	if ended := t.state.Phase.Terminal() && t.state.Dormant(); !ended && (!mine || t.Recovered) {
 		if !mine {
 			t.takeoverReason = takeoverFrom(owner, t.cfg.Self.Node)
 			t.cfg.Logger.Info("transfer claimed", slog.String("transfer", t.ID), slog.Uint64("epoch", t.epoch),

@@ -82,7 +82,7 @@ func (t *job) publishRecorded(ctx actor.Context) {
 	if ended {
 		t.beforeEnd = nil
 	}
-	if ended || (!t.state.Phase.Terminal() && t.state.Settled()) || t.changed() {
+	if ended || (!t.state.Phase.Terminal() && t.state.Dormant()) || t.changed() {
 		t.publish(ctx)
 	}
 }
@@ -102,7 +102,7 @@ func (t *job) onTick(ctx actor.Context) {
 
 // hasProgress reports whether there may be progress to publish.
 func (t *job) hasProgress() bool {
-	return !t.state.Settled() && !t.state.Phase.Terminal()
+	return !t.state.Dormant() && !t.state.Phase.Terminal()
 }
 
 func (t *job) snapshot() *record.Snapshot {

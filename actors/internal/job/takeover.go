@@ -120,6 +120,6 @@ func (c *Config) HasOtherOwner(ctx context.Context, rec *record.Transfer) bool {
 		return false
 	}
 	state := rec.State()
-	ended := state.Phase.Terminal() && state.Settled()
+	ended := state.Phase.Terminal() && state.Dormant()
 	return !ended && !c.Claims.MayTake(ctx, writer)
 }

@@ -51,7 +51,7 @@ func (b *chromium) start(t *testing.T) {
 	t.Helper()
 	program := speedtest.Program(t, "chromium")
 	b.once.Do(func() {
-		options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath(program), chromedp.NoSandbox, chromedp.WSURLReadTimeout(patience),
+		options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath(program), chromedp.NoSandbox, chromedp.WSURLReadTimeout(waitTimeout),
 			chromedp.DisableGPU, chromedp.Flag("disable-features", unusedFeatures), chromedp.Flag("disable-site-isolation-trials", true))
 		allocator, stop := chromedp.NewExecAllocator(context.Background(), options...)
 		ctx, closeTab := chromedp.NewContext(allocator)
@@ -94,7 +94,7 @@ func (b *chromium) take() (*window, error) {
 // release resets a window for the next test.
 func (b *chromium) release(w *window) {
 	w.setJudge(nil)
-	ctx, cancel := context.WithTimeout(w.ctx, patience)
+	ctx, cancel := context.WithTimeout(w.ctx, waitTimeout)
 	defer cancel()
 	if chromedp.Do(ctx, evaluate(`localStorage.clear(); sessionStorage.clear()`), chromedp.Navigate("about:blank")) != nil {
 		return
@@ -174,7 +174,7 @@ func (p *tab) judge(event any, allowed string) {
 // run returns the result of an action. If the action fails, run ends the test with the text of the page.
 func run[T any](p *tab, what string, action chromedp.Action[T]) T {
 	p.t.Helper()
-	ctx, cancel := context.WithTimeout(p.ctx, patience)
+	ctx, cancel := context.WithTimeout(p.ctx, waitTimeout)
 	defer cancel()
 	got, err := chromedp.Run(ctx, action)
 	if err != nil {

@@ -30,9 +30,9 @@ import (
 const (
 	// configEnv makes this program run as the node that a file describes.
 	configEnv = "GODWIT_UITEST_CONFIG"
-	// patience bounds each wait.
-	patience  = time.Minute
-	testToken = "0123456789abcdef-token"
+	// waitTimeout bounds each wait.
+	waitTimeout = time.Minute
+	testToken   = "0123456789abcdef-token"
 	// nowhere is a server that refuses connections.
 	nowhere = "http://127.0.0.1:1/"
 )
@@ -154,7 +154,7 @@ func (s *server) start(t *testing.T) {
 		t.Fatalf("the node does not start: %v\n%s", err, said)
 	}
 	s.url = "http://" + strings.TrimSpace(address)
-	s.Client, err = client.New(client.Config{Servers: []string{s.url}, Token: testToken, RepeatFor: patience})
+	s.Client, err = client.New(client.Config{Servers: []string{s.url}, Token: testToken, RepeatFor: waitTimeout})
 	check(t, err)
 }
 

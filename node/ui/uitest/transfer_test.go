@@ -199,7 +199,7 @@ func TestDownloadACompletedFile(t *testing.T) {
 	p.press("Download " + name)
 	select {
 	case <-p.downloaded:
-	case <-time.After(patience):
+	case <-time.After(waitTimeout):
 		t.Fatalf("the browser has saved nothing\n%s", p.text("body"))
 	}
 	verify(t, origin, filepath.Join(folder, name))

@@ -153,7 +153,7 @@ func (a *attempt) writeInPlace(from int64, compared bool, progress upload.Progre
 }
 
 // check compares the closed file, which was written from an offset on, with the content. It reads
-// the file back where there is reason for doubt.
+// the file back where it may be damaged.
 func (a *attempt) check(from int64, written Written, closed Entry) error {
 	u := a.upload
 	traits := a.conn.Traits()
@@ -168,16 +168,16 @@ func (a *attempt) check(from int64, written Written, closed Entry) error {
 		return a.damaged(fmt.Sprintf("the server has %d bytes, %d were sent", described.Size, u.Size))
 	}
 
-	// If the file is in doubt, everything from the offset trusted on must be read back.
-	var doubt bool
+	// If the file is suspect, everything from the offset trusted on must be read back.
+	var suspect bool
 	var trusted int64
 	switch {
 	case described.Size == content.UnknownSize && (from > 0 || traits.ReadUnsized):
-		doubt = true
+		suspect = true
 	case closed.Size == 0 && u.Size > 0:
-		doubt = true
+		suspect = true
 	case written.SyncFailed:
-		doubt = true
+		suspect = true
 		trusted = written.Synced
 	}
 
@@ -185,13 +185,13 @@ func (a *attempt) check(from int64, written Written, closed Entry) error {
 		// The server may merely be hiding the temporary file, and the rename will show. But then it
 		// may also be hiding an existing destination, which the rename would replace.
 		mayRename := u.Replace || traits.Conforms || traits.VagueRefusals
-		if doubt || !mayRename {
+		if suspect || !mayRename {
 			return errTaken(traits)
 		}
 	}
 
 	switch {
-	case doubt:
+	case suspect:
 		return a.verify(trusted, u.Size, true)
 	case from == 0, traits.Conforms:
 		return nil

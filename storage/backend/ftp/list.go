@@ -101,8 +101,8 @@ func (l *lister) list(ctx context.Context, on *conn, add func(backend.Info) erro
 func (l *lister) transfer(ctx context.Context, on *conn, command, argument string, parse lineParser, add func(backend.Info) error) (int, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	patience := cmp.Or(l.account.network.FirstByteTimeout, openTimeout)
-	done := on.withinTime(ctx, patience)
+	timeout := cmp.Or(l.account.network.FirstByteTimeout, openTimeout)
+	done := on.withinTime(ctx, timeout)
 	data, err := on.transfer(command, argument, 0)
 	done()
 	if saysEmpty(err) {
@@ -112,7 +112,7 @@ func (l *lister) transfer(ctx context.Context, on *conn, command, argument strin
 		return 0, err
 	}
 	data.interruptWith(ctx)
-	lines, err := readLines(patientReader{ctx, data, patience}, parse, add)
+	lines, err := readLines(timeoutReader{ctx, data, timeout}, parse, add)
 	if err != nil {
 		on.lost = true // the final reply is of no use
 		_ = data.Close()
@@ -142,16 +142,16 @@ func saysEmpty(err error) bool {
 // denials are phrases with which servers refuse access.
 var denials = []string{"denied", "not permitted"}
 
-// patientReader fails if a connection is silent for too long.
-type patientReader struct {
-	ctx      context.Context
-	conn     net.Conn
-	patience time.Duration
+// timeoutReader fails if a connection is silent for too long.
+type timeoutReader struct {
+	ctx     context.Context
+	conn    net.Conn
+	timeout time.Duration
 }
 
 // Read implements io.Reader.
-func (r patientReader) Read(p []byte) (int, error) {
-	_ = r.conn.SetDeadline(time.Now().Add(r.patience)) // reading fails too if this does
+func (r timeoutReader) Read(p []byte) (int, error) {
+	_ = r.conn.SetDeadline(time.Now().Add(r.timeout)) // reading fails too if this does
 	if err := r.ctx.Err(); err != nil {
 		return 0, err
 	}

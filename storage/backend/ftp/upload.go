@@ -111,8 +111,8 @@ func (c *uploadConn) openData(command, argument string, offset int64) (*dataConn
 	return data, err
 }
 
-// patience returns how long the server may take to store or rename a file.
-func (c *uploadConn) patience() time.Duration {
+// storeTimeout returns how long the server may take to store or rename a file.
+func (c *uploadConn) storeTimeout() time.Duration {
 	return cmp.Or(c.upload.Network.FirstByteTimeout, c.conn.transport.Config().HeaderTimeout)
 }
 
@@ -198,7 +198,7 @@ func (c *uploadConn) SetAttributes(name string, _, _ fileserver.Entry) error {
 // Rename cannot say whether a file may be replaced; the server decides.
 func (c *uploadConn) Rename(from, to string, _ fileserver.Overwrite) error {
 	return c.call(func() error {
-		c.dog.Allow(c.patience())
+		c.dog.Allow(c.storeTimeout())
 		return asRefusal(c.conn.rename(from, to))
 	})
 }

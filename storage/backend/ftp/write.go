@@ -173,7 +173,7 @@ func (w *writer) feed(data *dataConn, content io.Reader) (broken, err error) {
 		}
 		w.sent.Add(n)
 	}
-	w.dog.Allow(w.patience())
+	w.dog.Allow(w.storeTimeout())
 	if secured, ok := data.Conn.(*tls.Conn); ok {
 		return shutDown(secured), nil
 	}

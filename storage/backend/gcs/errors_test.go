@@ -122,7 +122,7 @@ func FuzzResponse(f *testing.F) {
 		if storage.KindOf(err) == "" || strings.ContainsFunc(err.Error(), unicode.IsControl) {
 			t.Errorf("got %q", err)
 		}
-		var p page
+		var p listResponse
 		json.Unmarshal([]byte(text), &p)
 		p.keys()
 		for _, item := range p.Items {

@@ -18,8 +18,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// page is a page of a listing of objects or buckets.
-type page struct {
+// listResponse is a page of a listing of objects or buckets.
+type listResponse struct {
 	Kind          string
 	NextPageToken string
 	Prefixes      []string
@@ -27,14 +27,16 @@ type page struct {
 }
 
 // valid keeps the response of another service from passing for an empty bucket.
-func (p *page) valid() bool { return p.Kind == "storage#objects" || p.Kind == "storage#buckets" }
+func (p *listResponse) valid() bool {
+	return p.Kind == "storage#objects" || p.Kind == "storage#buckets"
+}
 
 // pages yields the pages of a listing, any of which may be empty.
-func (c *client) pages(ctx context.Context, r *request, timeout time.Duration) iter.Seq2[*page, error] {
-	return func(yield func(*page, error) bool) {
+func (c *client) pages(ctx context.Context, r *request, timeout time.Duration) iter.Seq2[*listResponse, error] {
+	return func(yield func(*listResponse, error) bool) {
 		r.query.Set("prettyPrint", "false")
 		for {
-			var p page
+			var p listResponse
 			_, err := c.call(ctx, r, timeout, &p)
 			if err == nil && p.NextPageToken != "" && p.NextPageToken == r.query.Get("pageToken") {
 				err = errcode.Errorf(errcode.ListFailed, "the server repeats a page of the listing")
@@ -48,7 +50,7 @@ func (c *client) pages(ctx context.Context, r *request, timeout time.Duration) i
 }
 
 // keys returns the objects and the prefixes of a page in one order.
-func (p *page) keys() []objstore.Key {
+func (p *listResponse) keys() []objstore.Key {
 	keys := make([]objstore.Key, 0, len(p.Items)+len(p.Prefixes))
 	for _, o := range p.Items {
 		keys = append(keys, objstore.Key{Name: o.Name, Size: o.Size, ModTime: o.uploaded(), ETag: o.Generation})

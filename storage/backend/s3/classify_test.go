@@ -65,7 +65,7 @@ func TestClassify(t *testing.T) {
 
 // A write with an uncertain outcome is never classified as definite, and a write that was not sent
 // is never classified as unknown.
-func TestClassifyDoubt(t *testing.T) {
+func TestClassifyUncertainOutcomes(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		n := rapid.SampledFrom([]requestKind{kindWrite, kindCreate, kindSwap}).Draw(t, "nature")
 		r := failedReply{

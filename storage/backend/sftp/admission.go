@@ -10,13 +10,13 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// admissionPatience is how long a user waits for the other users of an account if none of them leaves.
+// admissionTimeout is how long a user waits for the other users of an account if none of them leaves.
 // They may have large files.
-const admissionPatience = 5 * time.Second
+const admissionTimeout = 5 * time.Second
 
-// doubtPause is how long refusals are final after a caller has waited in vain, unless the server is known to
+// suspicionPause is how long refusals are final after a caller has waited in vain, unless the server is known to
 // limit open files. Otherwise each forbidden file beside a large one would hold up the account.
-const doubtPause = time.Minute
+const suspicionPause = time.Minute
 
 // admission counts the users of an account. A server may limit the open files of a session, a connection
 // or a login name, and refuse further files as forbidden. Such a refusal is final only for the sole user.
@@ -36,8 +36,8 @@ type admission struct {
 // because the two would wait for each other.
 type sourceKey struct{}
 
-// admit waits until the account has room for a user, or has no users if sole is set. When its patience
-// ends, it admits an ordinary user anyway. The caller holds the lock, which is released meanwhile.
+// admit waits until the account has room for a user, or has no users if sole is set. After admissionTimeout,
+// it admits an ordinary user anyway. The caller holds the lock, which is released meanwhile.
 func (c *Client) admit(ctx context.Context, g *group, to account, sole bool) bool {
 	hasRoom := func() bool { return g.queued == 0 && !g.reserved && g.admitted < c.limitsOf(to).files }
 	if sole {
@@ -47,7 +47,7 @@ func (c *Client) admit(ctx context.Context, g *group, to account, sole bool) boo
 		defer func() { g.queued-- }()
 	}
 	for began := time.Now(); !hasRoom() && ctx.Err() == nil; {
-		left := admissionPatience - min(time.Since(began), time.Since(g.departed))
+		left := admissionTimeout - min(time.Since(began), time.Since(g.departed))
 		if left <= 0 {
 			break
 		}
@@ -72,9 +72,9 @@ func (g *group) depart(sole bool) {
 	g.notify()
 }
 
-// doubt is a refusal to open a file or a folder that may be due to the other users of the account.
-type doubt struct {
-	// refusal is the error to report if the doubt is unfounded.
+// suspectedLimit is a refusal to open a file or a folder that may be due to the other users of the account.
+type suspectedLimit struct {
+	// refusal is the error to report if there is no such limit.
 	refusal error
 	users   int
 }
@@ -85,19 +85,19 @@ func (c *Client) limitsFiles(to account) bool { return c.limitsOf(to).files < ma
 
 // unresolved returns the error to report if the other users do not leave. On most servers a refusal means
 // what it says. The caller holds the lock.
-func (c *Client) unresolved(to account, d *doubt) error {
+func (c *Client) unresolved(to account, suspected *suspectedLimit) error {
 	if !c.limitsFiles(to) {
-		return d.refusal
+		return suspected.refusal
 	}
 	const text = "the server does not let this user open it, perhaps because other files are open"
-	return errcode.Errorf(errcode.StatusRetry, "%s%s", text, serverText(d.refusal))
+	return errcode.Errorf(errcode.StatusRetry, "%s%s", text, serverText(suspected.refusal))
 }
 
 // awaitCloses waits until the server has closed the files of the users that have left.
-func (s *seat) awaitCloses(ctx context.Context) {
+func (s *sessionLease) awaitCloses(ctx context.Context) {
 	closes := map[*session]*call{}
 	s.client.mu.Lock()
-	for _, other := range s.client.groups[s.link.account].sessions {
+	for _, other := range s.client.groups[s.conn.account].sessions {
 		if c := other.dismissed.Load(); c != nil {
 			closes[other] = c
 		}
@@ -110,18 +110,18 @@ func (s *seat) awaitCloses(ctx context.Context) {
 	}
 }
 
-// ownHandle is like handle, for the file or the folder that the seat is for. It notes a doubtful refusal
-// in the seat. If the sole user succeeds, the account gets half the users among which it was refused.
+// ownHandle is like handle, for the file or the folder that the lease is for. It notes a suspicious refusal
+// in the lease. If the sole user succeeds, the account gets half the users among which it was refused.
 func (r caller) ownHandle(opening *call) (string, error) {
 	handle, err := r.handle(opening)
 	c := r.client
-	to := r.link.account
+	to := r.conn.account
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	g := c.groups[to]
 	// In another session, a file may be open although its user has left.
 	beside := opening.users > 1 || g.admitted > 1 || len(g.sessions) > 1
-	mayDoubt := r.resolves == nil && r.among > 0 && (c.limitsFiles(to) || time.Since(g.gaveUp) > doubtPause)
+	maySuspect := r.resolves == nil && r.among > 0 && (c.limitsFiles(to) || time.Since(g.gaveUp) > suspicionPause)
 	switch {
 	case r.resolves != nil && err == nil:
 		c.lower(to, math.MaxInt, math.MaxInt)
@@ -131,8 +131,8 @@ func (r caller) ownHandle(opening *call) (string, error) {
 		r.resolves = nil
 		g.reserved = false
 		g.notify()
-	case mayDoubt && beside && isRefusal(err) && errors.Is(err, fs.ErrPermission):
-		r.doubted = &doubt{refusal: err, users: max(r.among, g.admitted)}
+	case maySuspect && beside && isRefusal(err) && errors.Is(err, fs.ErrPermission):
+		r.suspected = &suspectedLimit{refusal: err, users: max(r.among, g.admitted)}
 	}
 	return handle, err
 }

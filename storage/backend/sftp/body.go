@@ -20,7 +20,7 @@ type body struct {
 	retain bool
 	// anySize means that the caller does not rely on the reported size.
 	anySize bool
-	// released means that Stat has given up the seat.
+	// released means that Stat has given up the lease.
 	released bool
 	// err is the error that Read has returned.
 	err error
@@ -65,7 +65,7 @@ func (b *body) Stat() (fileserver.File, error) {
 	if !b.reader.ordered {
 		return b.describeClosed()
 	}
-	return b.handle.describe(b.reader.allowing(openTimeout), b.reader.describeAfter())
+	return b.handle.describe(b.reader.withTimeout(openTimeout), b.reader.describeAfter())
 }
 
 // Close implements io.Closer.
@@ -77,13 +77,13 @@ func (b *body) Close() error {
 	r.rest = nil
 	healthy := r.ctx.Err() == nil && (b.err == nil || isEnd(b.err))
 	if r.ordered && !r.alone && r.ctx.Err() != nil && b.ctx.Err() == nil {
-		r.limitUsers(1) // the watchdog of the body has no patience for the files of other users
+		r.limitUsers(1) // the watchdog of the body does not wait for the files of other users
 	}
 	outstanding := r.outstanding()
 	switch {
 	case b.released:
 	case !b.handle.isOpen:
-		b.handle.seat.release(r.ctx.Err() != nil)
+		b.handle.lease.release(r.ctx.Err() != nil)
 	case healthy && b.retain:
 		r.client.retain(b.ctx, b.handle)
 	case healthy && !r.alone && len(outstanding) == 0:

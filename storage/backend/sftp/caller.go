@@ -19,15 +19,15 @@ var errCrowded = errors.New("the session has too many users")
 // caller sends the requests of one user of a session. The requests that have not been sent when its
 // context ends are dropped.
 type caller struct {
-	*seat
+	*sessionLease
 	ctx context.Context
-	// patience is how long the server may make no progress; see [mux.await].
-	patience time.Duration
+	// timeout is how long the server may make no progress; see [mux.await].
+	timeout time.Duration
 }
 
-// allowing returns a caller with another patience.
-func (r caller) allowing(patience time.Duration) caller {
-	r.patience = patience
+// withTimeout returns a caller with another timeout.
+func (r caller) withTimeout(timeout time.Duration) caller {
+	r.timeout = timeout
 	return r
 }
 
@@ -50,7 +50,7 @@ func (r caller) startClose(handle string) *call {
 // wait returns the content of a response of the wanted type. The error is io.EOF at the end of a file
 // or a folder, and a *statusError for a refusal.
 func (r caller) wait(c *call, want byte) (cryptobyte.String, error) {
-	err := r.await(r.ctx, c, r.patience)
+	err := r.await(r.ctx, c, r.timeout)
 	switch {
 	case err != nil:
 	case c.response == packetStatus:

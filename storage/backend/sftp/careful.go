@@ -31,13 +31,13 @@ func (h *handle) openCarefully(r caller, req backend.Request) (declined *errcode
 	return nil, h.open(r)
 }
 
-// closeFile closes the file and keeps the seat.
+// closeFile closes the file and keeps the lease.
 func (b *body) closeFile() error {
 	h := b.handle
 	if !h.isOpen {
 		return nil
 	}
-	err := optional(b.reader.allowing(openTimeout).closeAfter(h.file, b.reader.outstanding()))
+	err := optional(b.reader.withTimeout(openTimeout).closeAfter(h.file, b.reader.outstanding()))
 	h.isOpen = err != nil
 	return err
 }
@@ -53,12 +53,12 @@ func (b *body) describeClosed() (fileserver.File, error) {
 	}
 	err := b.closeFile()
 	if err == nil {
-		err = describe(b.reader.allowing(openTimeout))
+		err = describe(b.reader.withTimeout(openTimeout))
 	}
 	if errors.Is(err, errLost) { // some servers end the session after a file
-		h.seat.release(true)
+		h.lease.release(true)
 		b.released = true
-		err = h.seat.client.inSession(b.reader.ctx, h.seat.link.account, describe)
+		err = h.lease.client.inSession(b.reader.ctx, h.lease.conn.account, describe)
 	}
 	emptied := err == nil && now.Size == 0 && b.info.Size > 0 && b.reader.at == b.info.Size
 	if emptied || errors.Is(err, fs.ErrNotExist) {
@@ -75,7 +75,7 @@ func (b *body) confirmWithNewHandle() error {
 	}
 	h := b.handle
 	end := b.reader.at
-	r := b.reader.allowing(openTimeout)
+	r := b.reader.withTimeout(openTimeout)
 	file, err := r.open(h.path, openRead)
 	if err == nil {
 		h.file = file

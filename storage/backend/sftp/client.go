@@ -71,7 +71,7 @@ func New(config Config) *Client {
 		pool: &pool{
 			groups:   map[account]*group{},
 			limits:   map[account]limits{},
-			links:    map[account][]*link{},
+			conns:    map[account][]*sharedConn{},
 			turns:    map[string]chan struct{}{},
 			retained: map[download][]*handle{},
 		},
@@ -153,14 +153,14 @@ func (c *Client) get(ctx context.Context, req backend.Request, file download, ho
 	}
 	if b.reader.ordered && !b.reader.alone && info.Small() && !req.DescribesOnly() {
 		// The watchdog of the body would take the wait behind the files of other users for a stall.
-		b.reader.patience = c.transport.Config().StallTimeout
+		b.reader.timeout = c.transport.Config().StallTimeout
 		b.err = b.reader.load()
 		if b.err != nil {
 			_ = b.Close() // it never fails
 			return nil, stalled()
 		}
 	}
-	b.reader.patience = 0
+	b.reader.timeout = 0
 	b.retain = b.retain || (req.Retain && r.Ranges && !info.Small() && !req.DescribesOnly())
 	if e := info.Deliver(ctx, c.transport, host, req, r, b); e != nil {
 		return nil, e
@@ -185,7 +185,7 @@ func (c *Client) openBody(ctx context.Context, req backend.Request, file downloa
 	h := &handle{path: file.path}
 	var declined *errcode.Error
 	var err error
-	h.seat, err = c.withSeat(ctx, file.account, u, func(r caller) (err error) {
+	h.lease, err = c.withLease(ctx, file.account, u, func(r caller) (err error) {
 		if r.ordered {
 			return h.open(r)
 		}
@@ -196,10 +196,10 @@ func (c *Client) openBody(ctx context.Context, req backend.Request, file downloa
 		return nil, err
 	}
 	if declined != nil {
-		h.seat.release(false)
+		h.lease.release(false)
 		return nil, declined
 	}
-	if !small || !h.seat.ordered || req.Offset > 0 || req.Length != content.UnknownSize {
+	if !small || !h.lease.ordered || req.Offset > 0 || req.Length != content.UnknownSize {
 		size = content.UnknownSize
 	}
 	return h.newBody(ctx, size)

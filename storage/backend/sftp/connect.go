@@ -36,8 +36,8 @@ func (c *Client) accountFor(req backend.Request, u *url.URL) account {
 	return to
 }
 
-// patience returns how long the server may take to accept a connection or to respond to a request.
-func (a account) patience() time.Duration { return cmp.Or(a.network.FirstByteTimeout, openTimeout) }
+// timeout returns how long the server may take to accept a connection or to respond to a request.
+func (a account) timeout() time.Duration { return cmp.Or(a.network.FirstByteTimeout, openTimeout) }
 
 // connection is a connection to a server, with the connections to its jump hosts.
 type connection struct {

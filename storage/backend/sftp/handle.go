@@ -18,13 +18,13 @@ const (
 	closeTimeout = 5 * time.Second
 )
 
-// handle is a file that is open for reading, with the seat that it occupies.
+// handle is a file that is open for reading, with the lease that it holds.
 type handle struct {
-	seat *seat
+	lease *sessionLease
 	// file is the server's handle.
 	file string
 	path string
-	// isOpen is false before the file is opened, and after it was closed while the seat is kept.
+	// isOpen is false before the file is opened, and after it was closed while the lease is kept.
 	isOpen bool
 	// described is what a server that is not ordered has reported before the file was opened.
 	described fileserver.File
@@ -48,7 +48,7 @@ type download struct {
 // content is requested at the same time.
 func (h *handle) newBody(ctx context.Context, size int64) (*body, error) {
 	reading, abort := context.WithCancel(ctx)
-	r := caller{seat: h.seat, ctx: reading, patience: h.seat.link.account.patience()}
+	r := caller{sessionLease: h.lease, ctx: reading, timeout: h.lease.conn.account.timeout()}
 	b := &body{reader: newReader(r, h.file, 0, max(size, 0), size >= 0), handle: h, ctx: ctx, abort: abort}
 	if !r.ordered {
 		b.info = h.described
@@ -104,21 +104,21 @@ func describe(a attributes) (fileserver.File, error) {
 func (h *handle) close(ctx context.Context, outstanding []*call) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), drainTimeout)
 	defer cancel()
-	err := caller{seat: h.seat, ctx: ctx}.closeAfter(h.file, outstanding)
-	h.seat.release(optional(err) != nil)
+	err := caller{sessionLease: h.lease, ctx: ctx}.closeAfter(h.file, outstanding)
+	h.lease.release(optional(err) != nil)
 }
 
 // closeShared closes a file in a shared session after all its requests have been answered.
 func (h *handle) closeShared(ctx context.Context) {
-	err := caller{seat: h.seat, ctx: ctx, patience: closeTimeout}.dismiss(h.file)
-	h.seat.release(err != nil)
+	err := caller{sessionLease: h.lease, ctx: ctx, timeout: closeTimeout}.dismiss(h.file)
+	h.lease.release(err != nil)
 }
 
 // closeAfter closes a handle once the server has executed the outstanding requests.
 func (r caller) closeAfter(handle string, outstanding []*call) error {
 	if !r.ordered {
 		for _, c := range outstanding {
-			if err := r.await(r.ctx, c, r.patience); err != nil && !c.isDone() {
+			if err := r.await(r.ctx, c, r.timeout); err != nil && !c.isDone() {
 				return err
 			}
 		}
@@ -140,7 +140,7 @@ func (r caller) dismiss(handle string) error {
 // retain keeps a file open for further ranges until ctx ends. Some servers remove a file as soon as
 // any of its handles is closed.
 func (c *Client) retain(ctx context.Context, h *handle) {
-	key := download{h.seat.link.account, h.path, ctx.Done()}
+	key := download{h.lease.conn.account, h.path, ctx.Done()}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	kept, known := c.retained[key]

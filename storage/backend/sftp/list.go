@@ -43,23 +43,23 @@ func (c *Client) listFolder(ctx context.Context, at backend.Location, opts backe
 // listOne calls add for each entry of a folder.
 func (c *Client) listOne(ctx context.Context, to account, dir string, add func(backend.Info) error) error {
 	var handle string
-	s, err := c.withSeat(ctx, to, useList, func(r caller) (err error) {
+	s, err := c.withLease(ctx, to, useList, func(r caller) (err error) {
 		handle, err = r.ownHandle(r.start(newPacket(packetOpendir, dir)))
 		return err
 	})
 	if err != nil {
 		return err
 	}
-	spoiled := true
-	defer func() { s.release(spoiled) }()
-	r := caller{seat: s, ctx: ctx, patience: to.patience()}
+	broken := true
+	defer func() { s.release(broken) }()
+	r := caller{sessionLease: s, ctx: ctx, timeout: to.timeout()}
 	err = r.readEntries(dir, handle, func(entry dirEntry) error {
 		if err := r.complete(dir, &entry); err != nil {
 			return err
 		}
 		return add(entry.info())
 	})
-	spoiled = optional(err) != nil || r.dismiss(handle) != nil // the outcome of the listing is known
+	broken = optional(err) != nil || r.dismiss(handle) != nil // the outcome of the listing is known
 	return err
 }
 

@@ -292,16 +292,16 @@ func (m *mux) state() (responses uint64, alive bool) {
 	return m.responses, m.err == nil
 }
 
-// await waits for the end of a call. It returns errStalled if patience passes without a response to
-// the call or to an earlier one, behind which it has to wait. A patience of 0 has no limit.
-func (m *mux) await(ctx context.Context, c *call, patience time.Duration) error {
+// await waits for the end of a call. It returns errStalled if the timeout passes without a response to
+// the call or to an earlier one, behind which it has to wait. A timeout of 0 has no limit.
+func (m *mux) await(ctx context.Context, c *call, timeout time.Duration) error {
 	if c.isDone() {
 		return c.err
 	}
 	var timer *time.Timer
 	var expired <-chan time.Time
-	if patience > 0 {
-		timer = time.NewTimer(patience)
+	if timeout > 0 {
+		timer = time.NewTimer(timeout)
 		defer timer.Stop()
 		expired = timer.C
 	}
@@ -313,7 +313,7 @@ func (m *mux) await(ctx context.Context, c *call, patience time.Duration) error 
 			return ctx.Err()
 		case <-expired:
 		}
-		left := patience - time.Since(m.lastProgress(c))
+		left := timeout - time.Since(m.lastProgress(c))
 		if left <= 0 {
 			return errStalled
 		}

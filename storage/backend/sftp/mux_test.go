@@ -57,7 +57,7 @@ func (s *script) respond(id uint32, kind byte, text string) {
 }
 
 func TestOnlyEarlierResponsesAreProgress(t *testing.T) {
-	const requests, patience = 10, time.Minute
+	const requests, timeout = 10, time.Minute
 	for name, c := range map[string]struct {
 		waiter int
 		want   error
@@ -73,9 +73,9 @@ func TestOnlyEarlierResponsesAreProgress(t *testing.T) {
 					s.take()
 				}
 				done := make(chan error, 1)
-				go func() { done <- s.await(s.t.Context(), calls[c.waiter], patience) }()
+				go func() { done <- s.await(s.t.Context(), calls[c.waiter], timeout) }()
 				for _, next := range calls[1:] {
-					time.Sleep(patience * 2 / 3)
+					time.Sleep(timeout * 2 / 3)
 					s.respond(next.id, packetName, "")
 				}
 				s.respond(calls[0].id, packetName, "")
@@ -115,12 +115,12 @@ func (p pieces) Write(request []byte) (int, error) {
 
 func TestRequestsOfChannelsDoNotInterleave(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := &link{writing: make(chan struct{}, 1)}
+		conn := &sharedConn{writing: make(chan struct{}, 1)}
 		wire := pieces{sent: make(chan string, 8)}
 		for _, channel := range []string{"a", "b"} {
 			responses, server := net.Pipe()
 			t.Cleanup(func() { _ = server.Close() })
-			m := newMux(l.writerFor(wire, false), responses, smallBlock, 2)
+			m := newMux(conn.writerFor(wire, false), responses, smallBlock, 2)
 			m.enqueue(&call{ctx: t.Context(), request: newPacket(packetStat, channel+"1")})
 			m.enqueue(&call{ctx: t.Context(), request: newPacket(packetStat, channel+"2")})
 		}
@@ -152,9 +152,9 @@ func FuzzResponses(f *testing.F) {
 		}
 		m := &mux{block: smallBlock, maxSent: 2}
 		m.buffers.New = func() any { return new(make([]byte, smallBlock+headroom)) }
-		s := &seat{session: &session{mux: m, ordered: true}}
+		s := &sessionLease{session: &session{mux: m, ordered: true}}
 		s.users.Store(1)
-		r := caller{seat: s, ctx: t.Context()}
+		r := caller{sessionLease: s, ctx: t.Context()}
 		var calls []*call
 		for range m.maxSent {
 			calls = append(calls, r.start(newPacket(packetRead, "handle")))
@@ -186,9 +186,9 @@ func (s *script) readerOf(size int64, answer func(requested uint32) []byte) *rea
 			time.AfterFunc(time.Second, func() { _, _ = s.server.Write(response) })
 		}
 	}()
-	alone := &seat{session: &session{mux: s.mux}, alone: true}
+	alone := &sessionLease{session: &session{mux: s.mux}, alone: true}
 	alone.users.Store(1)
-	return newReader(caller{seat: alone, ctx: s.t.Context()}, "handle", 0, size, false)
+	return newReader(caller{sessionLease: alone, ctx: s.t.Context()}, "handle", 0, size, false)
 }
 
 func TestShortReadsAreCompletedTogether(t *testing.T) {

@@ -49,10 +49,10 @@ const (
 // pool is what the results of [Client.Bind] share.
 type pool struct {
 	mu sync.Mutex // guards what follows
-	// groups holds all sessions, and links all connections. turns holds one semaphore for each address,
+	// groups holds all sessions, and conns all connections. turns holds one semaphore for each address,
 	// which limits how many connections are being opened at a time.
 	groups map[account]*group
-	links  map[account][]*link
+	conns  map[account][]*sharedConn
 	turns  map[string]chan struct{}
 	limits map[account]limits
 	// inOrder holds the accounts for which an upload with several streams has failed. Later uploads
@@ -87,22 +87,22 @@ type group struct {
 	failure *errcode.Error
 }
 
-// seat is the place of one user in a session.
-type seat struct {
+// sessionLease is the right of one user to send requests in a session.
+type sessionLease struct {
 	*session
 	client *Client
-	// alone means that the seat makes the session exclusive.
+	// alone means that the lease makes the session exclusive.
 	alone bool
 	// kept means that the session has not responded since it was idle, and may have ended meanwhile.
 	kept bool
-	// repeats means that the seat is for useRepeat.
+	// repeats means that the lease is for useRepeat.
 	repeats bool
 	// refusedAmong is how many users the session had at the last refusal that was met beside others, or 0.
 	refusedAmong atomic.Int32
 	// among is how many users the account had with this one, or 0 if this one is not counted.
 	among int
-	// doubted is a refusal that the user has met. resolves is the one for which it is the sole user.
-	doubted, resolves *doubt
+	// suspected is a refusal that the user has met. resolves is the one for which it is the sole user.
+	suspected, resolves *suspectedLimit
 }
 
 // takesUsers reports whether the session may get another user.
@@ -111,7 +111,7 @@ func (s *session) takesUsers() bool {
 	return alive && !s.exclusive && !s.retired
 }
 
-// load returns how many seats of the session count as taken.
+// load returns how many leases of the session count as taken.
 func (s *session) load() int {
 	if s.repeating {
 		return maxUsers + 1
@@ -183,21 +183,21 @@ func (g *group) notify() {
 	}
 }
 
-// acquire returns a seat, which the caller must release. Opening a session may take the time patience.
-// Waiting for a seat has no limit of its own, because the users that have one wait only for the server.
-func (c *Client) acquire(ctx context.Context, to account, u use, patience time.Duration) (*seat, error) {
-	return c.acquireFor(ctx, to, u, patience, nil)
+// acquire returns a lease, which the caller must release. Opening a session may take up to timeout.
+// Waiting for a lease has no limit of its own, because the users that have one wait only for the server.
+func (c *Client) acquire(ctx context.Context, to account, u use, timeout time.Duration) (*sessionLease, error) {
+	return c.acquireFor(ctx, to, u, timeout, nil)
 }
 
-// acquireFor is like acquire. With a doubt, it returns a seat for the sole user of the account.
-func (c *Client) acquireFor(ctx context.Context, to account, u use, patience time.Duration, d *doubt) (*seat, error) {
+// acquireFor is like acquire. With a suspected limit, it returns a lease for the sole user of the account.
+func (c *Client) acquireFor(ctx context.Context, to account, u use, timeout time.Duration, suspected *suspectedLimit) (*sessionLease, error) {
 	c.sweep(to)
-	s, err := c.enter(ctx, to, u, patience, d)
+	s, err := c.enter(ctx, to, u, timeout, suspected)
 	if err != nil || (u != useAlone && u != useRepeat) {
 		return s, err
 	}
-	s.awaitOthers(ctx, patience)
-	if d != nil {
+	s.awaitOthers(ctx, timeout)
+	if suspected != nil {
 		s.awaitCloses(ctx)
 	}
 	if err := ctx.Err(); err != nil {
@@ -207,8 +207,8 @@ func (c *Client) acquireFor(ctx context.Context, to account, u use, patience tim
 	return s, nil
 }
 
-// enter admits a user to an account, and finds a seat.
-func (c *Client) enter(ctx context.Context, to account, u use, patience time.Duration, d *doubt) (s *seat, err error) {
+// enter admits a user to an account, and finds a lease.
+func (c *Client) enter(ctx context.Context, to account, u use, timeout time.Duration, suspected *suspectedLimit) (s *sessionLease, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	g := c.groups[to]
@@ -220,25 +220,25 @@ func (c *Client) enter(ctx context.Context, to account, u use, patience time.Dur
 	defer c.forgetEmpty(to)
 	defer func() { g.callers-- }()
 	if ctx.Value(sourceKey{}) == any(to) {
-		return c.findSeat(ctx, g, to, u, patience)
+		return c.findLease(ctx, g, to, u, timeout)
 	}
-	if !c.admit(ctx, g, to, d != nil) {
-		return nil, cmp.Or(ctx.Err(), c.unresolved(to, d))
+	if !c.admit(ctx, g, to, suspected != nil) {
+		return nil, cmp.Or(ctx.Err(), c.unresolved(to, suspected))
 	}
 	among := g.admitted
 	defer func() {
 		if s == nil {
-			g.depart(d != nil)
+			g.depart(suspected != nil)
 			return
 		}
 		s.among = among
-		s.resolves = d
+		s.resolves = suspected
 	}()
-	return c.findSeat(ctx, g, to, u, patience)
+	return c.findLease(ctx, g, to, u, timeout)
 }
 
-// findSeat waits for a seat or opens a session. The caller holds the lock, which is released meanwhile.
-func (c *Client) findSeat(ctx context.Context, g *group, to account, u use, patience time.Duration) (*seat, error) {
+// findLease waits for a lease or opens a session. The caller holds the lock, which is released meanwhile.
+func (c *Client) findLease(ctx context.Context, g *group, to account, u use, timeout time.Duration) (*sessionLease, error) {
 	for earlier := g.failure; ctx.Err() == nil; {
 		s, open := g.choose(u, c.limitsOf(to))
 		switch {
@@ -250,7 +250,7 @@ func (c *Client) findSeat(ctx context.Context, g *group, to account, u use, pati
 			c.awaitChange(ctx, g)
 			continue
 		}
-		opened, err := c.grow(ctx, g, to, u, patience)
+		opened, err := c.grow(ctx, g, to, u, timeout)
 		if err == nil || u == useAlone || ctx.Err() != nil || panics.From(err) != nil {
 			return opened, err
 		}
@@ -267,7 +267,7 @@ func (c *Client) findSeat(ctx context.Context, g *group, to account, u use, pati
 }
 
 // grow opens a session. The caller holds the lock, which is released meanwhile.
-func (c *Client) grow(ctx context.Context, g *group, to account, u use, patience time.Duration) (*seat, error) {
+func (c *Client) grow(ctx context.Context, g *group, to account, u use, timeout time.Duration) (*sessionLease, error) {
 	shared := 1
 	if u == useAlone {
 		shared = 0
@@ -281,7 +281,7 @@ func (c *Client) grow(ctx context.Context, g *group, to account, u use, patience
 		g.openingShared -= shared
 		g.notify()
 	}()
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	return c.openSession(ctx, to, u)
 }
@@ -302,20 +302,20 @@ func (c *Client) awaitChange(ctx context.Context, g *group) {
 }
 
 // awaitOthers waits until the earlier users of a session have left. On a slow link they may
-// need more than patience, and then finish beside the new user.
-func (s *seat) awaitOthers(ctx context.Context, patience time.Duration) {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+// need more than the timeout, and then finish beside the new user.
+func (s *sessionLease) awaitOthers(ctx context.Context, timeout time.Duration) {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	c := s.client
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for s.users.Load() > 1 && ctx.Err() == nil {
-		c.awaitChange(ctx, c.groups[s.link.account])
+		c.awaitChange(ctx, c.groups[s.conn.account])
 	}
 }
 
 // join adds a user to a session. The caller holds the lock.
-func (c *Client) join(s *session, u use) *seat {
+func (c *Client) join(s *session, u use) *sessionLease {
 	responses, _ := s.state()
 	reused := s.idle != nil
 	if s.users.Add(1) == 1 && reused {
@@ -324,14 +324,14 @@ func (c *Client) join(s *session, u use) *seat {
 	}
 	s.exclusive = u == useAlone
 	s.repeating = u == useRepeat
-	return &seat{session: s, client: c, alone: s.exclusive, repeats: s.repeating, kept: reused && s.idleAt == responses}
+	return &sessionLease{session: s, client: c, alone: s.exclusive, repeats: s.repeating, kept: reused && s.idleAt == responses}
 }
 
-// release gives up a seat. spoiled means that the user may have left a request without a response or a
+// release gives up a lease. broken means that the user may have left a request without a response or a
 // file open. The session then gets no further users, and ends when the others have finished.
-func (s *seat) release(spoiled bool) {
+func (s *sessionLease) release(broken bool) {
 	c := s.client
-	to := s.link.account
+	to := s.conn.account
 	c.mu.Lock()
 	g := c.groups[to]
 	if s.among > 0 {
@@ -339,7 +339,7 @@ func (s *seat) release(spoiled bool) {
 	}
 	s.exclusive = s.exclusive && !s.alone
 	s.repeating = s.repeating && !s.repeats
-	s.retired = s.retired || spoiled
+	s.retired = s.retired || broken
 	if s.users.Add(-1) == 0 {
 		s.retired = s.retired || g.count(func(s *session) bool { return s.users.Load() == 0 }) > maxIdle
 		s.idle = time.AfterFunc(c.transport.Config().IdleTimeout, panics.Guard(context.Background(), func() {
@@ -373,7 +373,7 @@ func (c *Client) endIdle(to account, ends func(*session) bool) {
 	c.mu.Unlock()
 	for _, s := range ended {
 		s.close()
-		c.leave(s.link, false)
+		c.leave(s.conn, false)
 	}
 }
 
@@ -414,15 +414,15 @@ func (c *Client) lower(to account, users, sessions int) {
 }
 
 // limitUsers lets at most so many users share a session of the account.
-func (s *seat) limitUsers(users int) {
+func (s *sessionLease) limitUsers(users int) {
 	s.client.mu.Lock()
 	defer s.client.mu.Unlock()
-	s.client.lower(s.link.account, users, math.MaxInt)
+	s.client.lower(s.conn.account, users, math.MaxInt)
 }
 
 // blameSharing halves the users of a session after requests have succeeded that were refused among so
 // many users. It does nothing if that number is 0.
-func (s *seat) blameSharing(refusedAmong int) {
+func (s *sessionLease) blameSharing(refusedAmong int) {
 	if refusedAmong > 0 {
 		s.limitUsers(refusedAmong / 2)
 	}
@@ -430,26 +430,26 @@ func (s *seat) blameSharing(refusedAmong int) {
 
 // stopSharing gives each user a session, for a refusal that can be repeated only by another attempt. It
 // returns the error to report.
-func (s *seat) stopSharing() error {
+func (s *sessionLease) stopSharing() error {
 	s.limitUsers(1)
 	return tooManyUsers()
 }
 
-// withSeat runs requests in a session, and returns the seat if they succeed. They are repeated if an idle
+// withLease runs requests in a session, and returns the lease if they succeed. They are repeated if an idle
 // session turns out to have ended, or if a session had too many users. A refusal that was met
 // beside other users is repeated alone; if they were its cause, fewer users share a session.
-func (c *Client) withSeat(ctx context.Context, to account, u use, requests func(caller) error) (*seat, error) {
+func (c *Client) withLease(ctx context.Context, to account, u use, requests func(caller) error) (*sessionLease, error) {
 	refusedAmong := 0
-	var doubted *doubt
+	var suspected *suspectedLimit
 	for {
-		s, err := c.acquireFor(ctx, to, u, to.patience(), doubted)
+		s, err := c.acquireFor(ctx, to, u, to.timeout(), suspected)
 		if err != nil {
 			return nil, err
 		}
 		err = panics.Call(ctx, func() error {
 			ctx, cancel := context.WithCancel(ctx)
 			defer cancel()
-			return requests(caller{seat: s, ctx: ctx, patience: to.patience()})
+			return requests(caller{sessionLease: s, ctx: ctx, timeout: to.timeout()})
 		})
 		if err == nil {
 			s.blameSharing(refusedAmong)
@@ -457,9 +457,9 @@ func (c *Client) withSeat(ctx context.Context, to account, u use, requests func(
 		}
 		crowded := errors.Is(err, errCrowded)
 		s.release(!crowded && !isRefusal(err))
-		if s.doubted != nil {
-			doubted = s.doubted
-			doubted.refusal = err
+		if s.suspected != nil {
+			suspected = s.suspected
+			suspected.refusal = err
 			u = u.repeated()
 			continue
 		}
@@ -478,9 +478,9 @@ func (c *Client) withSeat(ctx context.Context, to account, u use, requests func(
 	}
 }
 
-// inSession is like withSeat, for requests that leave no file open.
+// inSession is like withLease, for requests that leave no file open.
 func (c *Client) inSession(ctx context.Context, to account, requests func(caller) error) error {
-	s, err := c.withSeat(ctx, to, useRead, requests)
+	s, err := c.withLease(ctx, to, useRead, requests)
 	if err == nil {
 		s.release(false)
 	}

@@ -39,7 +39,7 @@ func (r *readBack) Read(p []byte) (int, error) {
 		return n, err
 	}
 	r.broken = true
-	r.conn.spoiled = true // the file stays open
+	r.conn.broken = true // the file stays open
 	return n, r.conn.conclude(err)
 }
 

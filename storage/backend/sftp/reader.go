@@ -37,10 +37,10 @@ type reader struct {
 type read struct {
 	*call
 	from, size int64
-	// data and failure are the result, if settled is set.
-	settled bool
-	data    []byte
-	failure error
+	// data and failure are the result, if received is set.
+	received bool
+	data     []byte
+	failure  error
 }
 
 // newReader returns a reader for the range [from, to) of an open file.
@@ -69,14 +69,14 @@ func (r *reader) advance() error {
 	if len(r.pending) == 0 {
 		return errcode.Errorf(errcode.Internal, "more was read than the requested range")
 	}
-	first := r.settle(0)
+	first := r.receive(0)
 	if first.failure != nil {
 		return first.failure
 	}
 	// A server may always send less than is requested. The missing parts are requested together.
-	for i := 1; r.maySettle(i); i++ {
+	for i := 1; r.mayReceive(i); i++ {
 		if r.pending[i].isDone() {
-			r.settle(i)
+			r.receive(i)
 		}
 	}
 	r.pending = r.pending[1:]
@@ -114,16 +114,16 @@ func (r *reader) request(from, size int64) *read {
 	return &read{call: r.start(newPacket(packetRead, r.file).offset(from).uint32(uint32(size))), from: from, size: size}
 }
 
-// maySettle reports whether the request with an index may be settled before its bytes are needed.
-func (r *reader) maySettle(i int) bool { return i < len(r.pending) && len(r.pending) < maxPieces }
+// mayReceive reports whether the request with an index may be awaited before its bytes are needed.
+func (r *reader) mayReceive(i int) bool { return i < len(r.pending) && len(r.pending) < maxPieces }
 
-// settle waits for the pending request with an index, and requests the bytes that its response lacks.
-func (r *reader) settle(i int) *read {
+// receive waits for the pending request with an index, and requests the bytes that its response lacks.
+func (r *reader) receive(i int) *read {
 	block := r.pending[i]
-	if block.settled {
+	if block.received {
 		return block
 	}
-	block.settled = true
+	block.received = true
 	block.data, block.failure = r.data(block)
 	if got := int64(len(block.data)); block.failure == nil && got < block.size {
 		r.pending = slices.Insert(r.pending, i+1, r.request(block.from+got, block.size-got))
@@ -150,11 +150,11 @@ func (r *reader) data(block *read) ([]byte, error) {
 func (r *reader) load() error {
 	r.fill()
 	var err error
-	for i := 0; r.maySettle(i) && err == nil; i++ {
-		err = r.settle(i).failure
+	for i := 0; r.mayReceive(i) && err == nil; i++ {
+		err = r.receive(i).failure
 	}
 	if isEnd(err) {
-		err = r.await(r.ctx, r.describeAfter(), r.patience)
+		err = r.await(r.ctx, r.describeAfter(), r.timeout)
 	}
 	if errors.Is(err, errStalled) {
 		return err

@@ -31,8 +31,8 @@ const (
 	largeBlock = 128 << 10
 )
 
-// link is a connection to a server.
-type link struct {
+// sharedConn is a connection to a server that sessions share.
+type sharedConn struct {
 	account account
 	// client is valid once ready is closed, and nil if the login has failed.
 	client *connection
@@ -46,16 +46,16 @@ type link struct {
 }
 
 // isSSHD reports whether the SSH server is OpenSSH, whichever program it runs for SFTP.
-func (l *link) isSSHD() bool {
-	return bytes.HasPrefix(l.client.ServerVersion(), []byte("SSH-2.0-OpenSSH_"))
+func (conn *sharedConn) isSSHD() bool {
+	return bytes.HasPrefix(conn.client.ServerVersion(), []byte("SSH-2.0-OpenSSH_"))
 }
 
 // writerFor returns the writer for the requests of one of the connection's channels.
-func (l *link) writerFor(channel io.Writer, sshd bool) *bufio.Writer {
+func (conn *sharedConn) writerFor(channel io.Writer, sshd bool) *bufio.Writer {
 	if sshd {
 		return bufio.NewWriterSize(channel, smallBlock)
 	}
-	return bufio.NewWriterSize(wholeWriter{channel, l.writing}, 1) // no request fits, so each is one Write
+	return bufio.NewWriterSize(wholeWriter{channel, conn.writing}, 1) // no request fits, so each is one Write
 }
 
 // wholeWriter keeps the channels of a connection from writing at the same time. A request may need
@@ -76,7 +76,7 @@ func (w wholeWriter) Write(p []byte) (int, error) {
 // session is an SFTP channel of a connection.
 type session struct {
 	*mux
-	link       *link
+	conn       *sharedConn
 	channel    *ssh.Session
 	extensions map[string]bool
 	// openSSH is set if the server is known to be OpenSSH's SFTP server, 8.6 or later.
@@ -91,9 +91,9 @@ type session struct {
 
 	// The remaining fields are changed under the lock of the pool.
 
-	// users counts the seats.
+	// users counts the leases.
 	users atomic.Int32
-	// exclusive means that the session takes no further users until one of its seats is given up, and
+	// exclusive means that the session takes no further users until one of its leases is given up, and
 	// retired that it never does.
 	exclusive, retired bool
 	// repeating means that the session counts as full, because it has a user with useRepeat.
@@ -107,8 +107,8 @@ type session struct {
 // identify recognizes the server. Other servers offer some extensions of OpenSSH, and sshd can run
 // another program for SFTP.
 func (s *session) identify() {
-	sshd := s.link.isSSHD()
-	proFTPD := bytes.HasPrefix(s.link.client.ServerVersion(), []byte("SSH-2.0-mod_sftp"))
+	sshd := s.conn.isSSHD()
+	proFTPD := bytes.HasPrefix(s.conn.client.ServerVersion(), []byte("SSH-2.0-mod_sftp"))
 	s.openSSH = sshd && s.extensions["limits@openssh.com"] && s.extensions["lsetstat@openssh.com"]
 	olderOpenSSH := sshd && s.extensions["fstatvfs@openssh.com"] && s.extensions[extensionSync]
 	s.ordered = s.openSSH || olderOpenSSH || proFTPD
@@ -123,8 +123,8 @@ func (s *session) depth() int { return depthFor(s.block) }
 // depthFor returns how many blocks fill the window, plus a few that wait for space in it.
 func depthFor(block int) int { return window/block + 2 }
 
-// openSession returns a seat in a new session, or in one that has become idle meanwhile.
-func (c *Client) openSession(ctx context.Context, to account, u use) (*seat, error) {
+// openSession returns a lease in a new session, or in one that has become idle meanwhile.
+func (c *Client) openSession(ctx context.Context, to account, u use) (*sessionLease, error) {
 	turn := c.turn(net.JoinHostPort(to.host, to.port))
 	hasTurn := false
 	defer func() {
@@ -133,17 +133,17 @@ func (c *Client) openSession(ctx context.Context, to account, u use) (*seat, err
 		}
 	}()
 	for ctx.Err() == nil {
-		s, l, isNew := c.findRoom(to, u, hasTurn)
+		s, conn, isNew := c.findRoom(to, u, hasTurn)
 		switch {
 		case s != nil:
 			return s, nil
 		case isNew:
-			if err := c.logIn(ctx, l); err != nil {
+			if err := c.logIn(ctx, conn); err != nil {
 				return nil, err
 			}
-			return c.begin(ctx, l, u)
-		case l != nil:
-			if s, err := c.begin(ctx, l, u); err == nil {
+			return c.begin(ctx, conn, u)
+		case conn != nil:
+			if s, err := c.begin(ctx, conn, u); err == nil {
 				return s, nil
 			}
 			continue // the connection is now full
@@ -167,45 +167,45 @@ func (c *Client) turn(address string) chan struct{} {
 	return c.turns[address]
 }
 
-// findRoom returns a seat in an idle session, or else a connection whose count includes another
+// findRoom returns a lease in an idle session, or else a connection whose count includes another
 // session. The login of that connection may be under way. If none has room and mayAdd is set, findRoom
 // adds one, for which the caller logs in.
-func (c *Client) findRoom(to account, u use, mayAdd bool) (s *seat, l *link, isNew bool) {
+func (c *Client) findRoom(to account, u use, mayAdd bool) (s *sessionLease, conn *sharedConn, isNew bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if idle := c.groups[to].leastUsed(); idle != nil && idle.users.Load() == 0 {
 		return c.join(idle, u), nil, false
 	}
-	for _, l := range c.links[to] {
-		if !l.full && l.sessions < maxSessions {
-			l.sessions++
-			return nil, l, false
+	for _, conn := range c.conns[to] {
+		if !conn.full && conn.sessions < maxSessions {
+			conn.sessions++
+			return nil, conn, false
 		}
 	}
 	if !mayAdd {
 		return nil, nil, false
 	}
-	l = &link{account: to, ready: make(chan struct{}), writing: make(chan struct{}, 1), sessions: 1}
-	c.links[to] = append(c.links[to], l)
-	return nil, l, true
+	conn = &sharedConn{account: to, ready: make(chan struct{}), writing: make(chan struct{}, 1), sessions: 1}
+	c.conns[to] = append(c.conns[to], conn)
+	return nil, conn, true
 }
 
-// logIn connects a new link.
-func (c *Client) logIn(ctx context.Context, l *link) error {
-	defer close(l.ready)
+// logIn opens a new connection.
+func (c *Client) logIn(ctx context.Context, conn *sharedConn) error {
+	defer close(conn.ready)
 	err := panics.Call(ctx, func() (err error) {
-		l.client, err = c.connect(ctx, l.account)
+		conn.client, err = c.connect(ctx, conn.account)
 		return err
 	})
 	if err != nil {
-		c.leave(l, true)
+		c.leave(conn, true)
 	}
 	return err
 }
 
 // begin opens a session that is already included in the connection's count.
-func (c *Client) begin(ctx context.Context, l *link, u use) (*seat, error) {
-	s := &session{link: l}
+func (c *Client) begin(ctx context.Context, conn *sharedConn, u use) (*sessionLease, error) {
+	s := &session{conn: conn}
 	opened := panics.Start(ctx, s.open)
 	var err error
 	select {
@@ -219,23 +219,23 @@ func (c *Client) begin(ctx context.Context, l *link, u use) (*seat, error) {
 		})
 	}
 	if err != nil {
-		c.leave(l, true)
+		c.leave(conn, true)
 		return nil, err
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	g := c.groups[l.account]
+	g := c.groups[conn.account]
 	g.sessions = append(g.sessions, s)
 	return c.join(s, u), nil
 }
 
 // open opens the channel, and starts SFTP in it.
 func (s *session) open() (err error) {
-	<-s.link.ready
-	if s.link.client == nil {
+	<-s.conn.ready
+	if s.conn.client == nil {
 		return errLost
 	}
-	if s.channel, err = s.link.client.NewSession(); err != nil {
+	if s.channel, err = s.conn.client.NewSession(); err != nil {
 		return err
 	}
 	defer func() {
@@ -247,7 +247,7 @@ func (s *session) open() (err error) {
 	if err != nil {
 		return err
 	}
-	requests := s.link.writerFor(input, s.link.isSSHD())
+	requests := s.conn.writerFor(input, s.conn.isSSHD())
 	responses, err := s.channel.StdoutPipe()
 	if err != nil {
 		return err
@@ -276,8 +276,8 @@ func (s *session) open() (err error) {
 func (s *session) close() {
 	s.fail(errLost)
 	select {
-	case s.link.writing <- struct{}{}: // no part of a request is left behind
-		defer func() { <-s.link.writing }()
+	case s.conn.writing <- struct{}{}: // no part of a request is left behind
+		defer func() { <-s.conn.writing }()
 	case <-time.After(drainTimeout):
 	}
 	_ = s.channel.Close() // nobody waits for a response
@@ -285,18 +285,18 @@ func (s *session) close() {
 
 // leave removes a session from its connection's count, and closes the connection after the last
 // session.
-func (c *Client) leave(l *link, full bool) {
+func (c *Client) leave(conn *sharedConn, full bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	l.sessions--
-	l.full = l.full || full
-	if l.sessions > 0 {
+	conn.sessions--
+	conn.full = conn.full || full
+	if conn.sessions > 0 {
 		return
 	}
 	// Nothing more will be written, so a failure does not matter.
-	_ = l.client.Close()
-	c.links[l.account] = slices.DeleteFunc(c.links[l.account], func(other *link) bool { return other == l })
-	if len(c.links[l.account]) == 0 {
-		delete(c.links, l.account)
+	_ = conn.client.Close()
+	c.conns[conn.account] = slices.DeleteFunc(c.conns[conn.account], func(other *sharedConn) bool { return other == conn })
+	if len(c.conns[conn.account]) == 0 {
+		delete(c.conns, conn.account)
 	}
 }

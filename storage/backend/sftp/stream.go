@@ -100,7 +100,7 @@ func (w *writer) openStream(ctx, writing context.Context) (*stream, error) {
 	if err != nil {
 		return nil, err
 	}
-	opener := caller{seat: s, ctx: ctx, patience: w.user.patience}
+	opener := caller{sessionLease: s, ctx: ctx, timeout: w.user.timeout}
 	file, err := opener.open(w.name, openWrite)
 	if err == nil {
 		w.widened.Store(true)
@@ -110,7 +110,7 @@ func (w *writer) openStream(ctx, writing context.Context) (*stream, error) {
 		s.release(true)
 		return nil, err
 	}
-	l := &stream{user: caller{seat: s, ctx: writing, patience: w.user.patience}, file: file}
+	l := &stream{user: caller{sessionLease: s, ctx: writing, timeout: w.user.timeout}, file: file}
 	l.end = func() {
 		err := l.user.do(newPacket(packetClose, file)) // OpenSSH executes it after the writes
 		if isRefusal(err) {

@@ -30,16 +30,16 @@ type uploadConn struct {
 	// timeout is how long an operation may take, unless it reads or writes content.
 	timeout time.Duration
 
-	// user has no seat until an operation needs one. cancel ends its context.
+	// user has no lease until an operation needs one. cancel ends its context.
 	user   caller
 	cancel context.CancelFunc
 	traits fileserver.Traits
 	// ahead holds the LSTAT requests that were sent when the file was closed, for the calls of Lookup
 	// that follow.
 	ahead map[string]*call
-	// wasIdle means that the session has not responded since it was idle. spoiled means that it
+	// wasIdle means that the session has not responded since it was idle. broken means that it
 	// must not be used for another file.
-	wasIdle, spoiled bool
+	wasIdle, broken bool
 
 	// writer is that of the last Write, or nil.
 	writer *writer
@@ -68,10 +68,10 @@ func (c *uploadConn) Names() (destination, partial string) { return c.destinatio
 
 func (c *uploadConn) Traits() fileserver.Traits { return c.traits }
 
-// connect gets a seat in a session, unless there is one. An in-place upload shares no session, because
+// connect gets a lease in a session, unless there is one. An in-place upload shares no session, because
 // after a failure only the end of the session closes its file.
 func (c *uploadConn) connect() error {
-	if c.user.seat != nil {
+	if c.user.sessionLease != nil {
 		return nil
 	}
 	return c.connectFor(c.use(), nil)
@@ -84,16 +84,16 @@ func (c *uploadConn) use() use {
 	return useAlone
 }
 
-// connectFor gets a seat for a use.
-func (c *uploadConn) connectFor(u use, d *doubt) error {
-	s, err := c.client.acquireFor(c.ctx, c.account, u, openTimeout, d)
+// connectFor gets a lease for a use.
+func (c *uploadConn) connectFor(u use, suspected *suspectedLimit) error {
+	s, err := c.client.acquireFor(c.ctx, c.account, u, openTimeout, suspected)
 	if err != nil {
 		return err
 	}
-	c.user.seat = s
+	c.user.sessionLease = s
 	c.user.ctx, c.cancel = context.WithCancel(c.ctx)
 	c.wasIdle = s.kept
-	c.spoiled = false
+	c.broken = false
 	c.traits = fileserver.Traits{
 		Resume:             fileserver.ResumeVerified,
 		Syncs:              s.syncs(),
@@ -104,13 +104,13 @@ func (c *uploadConn) connectFor(u use, d *doubt) error {
 	return nil
 }
 
-// release gives up the seat.
+// release gives up the lease.
 func (c *uploadConn) release() {
-	if c.user.seat == nil {
+	if c.user.sessionLease == nil {
 		return
 	}
 	c.cancel()
-	c.user.release(c.spoiled)
+	c.user.release(c.broken)
 	c.user = caller{}
 	c.ahead = nil
 }
@@ -119,15 +119,15 @@ func (c *uploadConn) release() {
 // temporary file, which nobody takes for complete before it is checked and renamed.
 func (c *uploadConn) pipelines() bool { return c.user.ordered && !c.upload.Outgoing.InPlace }
 
-// call sends requests in the session. The server may make no progress for the time patience.
-func (c *uploadConn) call(patience time.Duration, requests func(caller) error) error {
+// call sends requests in the session. The server may make no progress for up to timeout.
+func (c *uploadConn) call(timeout time.Duration, requests func(caller) error) error {
 	if err := c.connect(); err != nil {
 		return err
 	}
-	return c.conclude(panics.Call(c.ctx, func() error { return requests(c.user.allowing(patience)) }))
+	return c.conclude(panics.Call(c.ctx, func() error { return requests(c.user.withTimeout(timeout)) }))
 }
 
-// conclude returns the error to report for some requests, and gives up a seat that is of no further use.
+// conclude returns the error to report for some requests, and gives up a lease that is of no further use.
 func (c *uploadConn) conclude(err error) error {
 	if optional(err) == nil {
 		c.wasIdle = false
@@ -136,7 +136,7 @@ func (c *uploadConn) conclude(err error) error {
 		}
 		return nil
 	}
-	c.spoiled = c.spoiled || !errors.Is(err, errCrowded)
+	c.broken = c.broken || !errors.Is(err, errCrowded)
 	canceled := context.Cause(c.ctx)
 	if canceled == nil && errors.Is(err, errStalled) {
 		canceled = stalled()
@@ -166,17 +166,17 @@ func (c *uploadConn) callIdempotent(requests func(caller) error) error {
 // confirm calls attempt, and repeats it alone in a session if it meets a refusal beside other users and
 // matters selects its error. If they were the cause, fewer users share a session.
 func (c *uploadConn) confirm(attempt func() error, matters func(error) bool) error {
-	if c.user.seat != nil {
+	if c.user.sessionLease != nil {
 		c.user.refusedAmong.Store(0)
 	}
-	doubt := func(err error) (users int) {
-		if c.user.seat == nil || !matters(err) {
+	usersAtRefusal := func(err error) (users int) {
+		if c.user.sessionLease == nil || !matters(err) {
 			return 0
 		}
 		return int(c.user.refusedAmong.Load())
 	}
 	err := c.resolve(attempt)
-	refusedAmong := doubt(err)
+	refusedAmong := usersAtRefusal(err)
 	if refusedAmong == 0 {
 		return err
 	}
@@ -188,7 +188,7 @@ func (c *uploadConn) confirm(attempt func() error, matters func(error) bool) err
 		return e
 	}
 	err = c.resolve(attempt)
-	if doubt(err) > 0 {
+	if usersAtRefusal(err) > 0 {
 		return c.user.stopSharing() // the others have not left in time
 	}
 	if err == nil {
@@ -197,20 +197,20 @@ func (c *uploadConn) confirm(attempt func() error, matters func(error) bool) err
 	return err
 }
 
-// resolve calls attempt, and repeats it as the sole user of the account after a doubtful refusal to open
+// resolve calls attempt, and repeats it as the sole user of the account after a suspicious refusal to open
 // the file.
 func (c *uploadConn) resolve(attempt func() error) error {
 	for {
 		err := attempt()
-		if c.user.seat == nil || c.user.doubted == nil {
+		if c.user.sessionLease == nil || c.user.suspected == nil {
 			return err
 		}
-		d := c.user.doubted
+		suspected := c.user.suspected
 		if err != nil {
-			d.refusal = err
+			suspected.refusal = err
 		}
 		c.release()
-		if err := c.connectFor(c.use().repeated(), d); err != nil {
+		if err := c.connectFor(c.use().repeated(), suspected); err != nil {
 			return err
 		}
 		if e := upload.MayChange(c.ctx); e != nil {
@@ -233,7 +233,7 @@ func (c *uploadConn) Lookup(name string) (fileserver.Entry, error) {
 	}
 	matters := func(err error) bool {
 		if errors.Is(err, fs.ErrNotExist) {
-			// Every upload meets this. It is doubted where an unknown server could lose a file by it.
+			// Every upload meets this. It is confirmed where an unknown server could lose a file by it.
 			return name == c.destination && !c.upload.Replace && !c.user.ordered
 		}
 		return isRefusal(err)

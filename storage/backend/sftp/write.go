@@ -37,7 +37,7 @@ func (c *uploadConn) Write(name string, opts fileserver.WriteOptions) (fileserve
 		defer opened.Close() //nolint:errcheck // it was only read
 		content = opened
 	}
-	if c.spoiled {
+	if c.broken {
 		c.release() // an earlier Write has left its file open
 	}
 	var written fileserver.Written
@@ -69,7 +69,7 @@ func (c *uploadConn) write(name string, opts fileserver.WriteOptions, content io
 		client:       c.client,
 		upload:       u,
 		account:      c.account,
-		user:         c.user.allowing(config.StallTimeout),
+		user:         c.user.withTimeout(config.StallTimeout),
 		pipelines:    c.pipelines(),
 		name:         name,
 		slow:         cmp.Or(u.Network.FirstByteTimeout, config.HeaderTimeout),
@@ -84,7 +84,7 @@ func (c *uploadConn) write(name string, opts fileserver.WriteOptions, content io
 	begun := w.begun
 	if err != nil {
 		// The file is not closed after an error, because many servers treat a closed file as complete.
-		c.spoiled = c.spoiled || begun
+		c.broken = c.broken || begun
 		return fileserver.Written{Begun: begun}, err
 	}
 	c.timeout = w.slow
@@ -117,7 +117,7 @@ type writer struct {
 	upload  *upload.Upload
 	account account
 	name    string
-	// user has the patience for a write. slow is how long the server may take to sync, close or rename
+	// user has the timeout for a write. slow is how long the server may take to sync, close or rename
 	// the file.
 	user caller
 	slow time.Duration
@@ -179,7 +179,7 @@ func (w *writer) run(content io.Reader, closing func()) error {
 
 // open opens the file to be written. A new file is created with the folders that it needs.
 func (w *writer) open() error {
-	r := w.user.allowing(openTimeout)
+	r := w.user.withTimeout(openTimeout)
 	stat, err := w.openFile(r)
 	if w.Offset == 0 && errors.Is(err, fs.ErrNotExist) {
 		if err := optional(r.makeFolder(fileserver.Dir(w.name))); err != nil {
@@ -236,7 +236,7 @@ func (w *writer) close(closing func()) error {
 	if err := w.sync(); err != nil {
 		return err
 	}
-	r := w.user.allowing(w.slow)
+	r := w.user.withTimeout(w.slow)
 	if w.describing == nil {
 		w.describing = r.start(newPacket(packetFstat, w.file))
 	}
@@ -413,7 +413,7 @@ func (w *writer) sync() error {
 	if w.syncing == nil {
 		w.syncing = w.user.start(syncPacket(w.file))
 	}
-	err := w.user.allowing(w.slow).status(w.syncing)
+	err := w.user.withTimeout(w.slow).status(w.syncing)
 	w.syncing = nil
 	if err == nil {
 		w.synced = w.at

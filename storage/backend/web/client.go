@@ -232,9 +232,9 @@ func (c *Client) sendOnce(ctx context.Context, req *backend.Request, h *hop, aut
 	if h.trusted {
 		through.SetHost(r, req.Headers)
 	}
-	patience := time.AfterFunc(c.patience(req), func() { x.Cancel(network.ErrNoAnswer) })
+	timer := time.AfterFunc(c.responseTimeout(req), func() { x.Cancel(network.ErrNoAnswer) })
 	resp, err := through.Send(x, through.Sources, r, auth)
-	patience.Stop()
+	timer.Stop()
 	if err != nil {
 		err = x.Explain(err)
 		x.Cancel(nil)
@@ -244,9 +244,9 @@ func (c *Client) sendOnce(ctx context.Context, req *backend.Request, h *hop, aut
 	return x, nil
 }
 
-// patience returns how long to wait for the start of the response to a request.
-func (c *Client) patience(req *backend.Request) time.Duration {
-	return c.config.Patience(req.Network, req.Length > 0 && !req.Whole)
+// responseTimeout returns how long to wait for the start of the response to a request.
+func (c *Client) responseTimeout(req *backend.Request) time.Duration {
+	return c.config.ResponseTimeout(req.Network, req.Length > 0 && !req.Whole)
 }
 
 // setHeaders sets our headers and the user's.
@@ -308,7 +308,7 @@ func (c *Client) accept(req *backend.Request, h *hop, x *network.Exchange, resou
 	if !r.Ranges || !r.Validator.Strong() {
 		// Be more tolerant of a slow response, because the download could not be resumed if the
 		// response were aborted.
-		config.StallTimeout = max(config.StallTimeout, c.patience(req))
+		config.StallTimeout = max(config.StallTimeout, c.responseTimeout(req))
 		config.MinRate = -1
 	}
 	r.Body = x.Body(r.Length, config)

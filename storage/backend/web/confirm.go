@@ -59,13 +59,13 @@ func (c *Client) confirmEnd(ctx context.Context, req backend.Request, first hop,
 			return errcode.Errorf(errcode.Reset, "the connection was lost after %d bytes of a response without a length", b.content.size)
 		default:
 		}
-		doubt := errcode.Errorf(errcode.Protocol,
+		unconfirmed := errcode.Errorf(errcode.Protocol,
 			"the file may be incomplete, because the server sends no length and closes the connection without TLS close_notify; "+
 				"download it with 'godwit get --checksum', or ask the operator to have the server send a length")
 		if !req.AcceptUnconfirmed {
-			return doubt
+			return unconfirmed
 		}
-		r.Warning = doubt
+		r.Warning = unconfirmed
 		return io.EOF
 	}
 	r.Body = b

@@ -40,7 +40,7 @@ func serveWithoutLength(t *testing.T, bodies []string) (url string, requests *at
 }
 
 func TestEndWithoutCloseNotify(t *testing.T) {
-	const whole, cut, doubtful = "whole", "cut", "doubtful"
+	const whole, cut, unconfirmed = "whole", "cut", "unconfirmed"
 	for name, tc := range map[string]struct {
 		method, bodies, want string
 	}{
@@ -51,9 +51,9 @@ func TestEndWithoutCloseNotify(t *testing.T) {
 		"cut twice":                 {"", "abc a", cut},
 		"cut, then unavailable":     {"", "ab busy", cut},
 		"changing and cut":          {"", "1b 2bcd.", cut},
-		"changing":                  {"", "1bcd 22bcd", doubtful},
-		"served once":               {"", "abcd gone", doubtful},
-		"not repeatable":            {http.MethodPost, "abcd", doubtful},
+		"changing":                  {"", "1bcd 22bcd", unconfirmed},
+		"served once":               {"", "abcd gone", unconfirmed},
+		"not repeatable":            {http.MethodPost, "abcd", unconfirmed},
 	} {
 		t.Run(name, func(t *testing.T) {
 			bodies := strings.Fields(tc.bodies)
@@ -70,7 +70,7 @@ func TestEndWithoutCloseNotify(t *testing.T) {
 				}
 				got, err := io.ReadAll(r.Body)
 				_ = r.Body.Close()
-				warns := tc.want == doubtful && accept
+				warns := tc.want == unconfirmed && accept
 				fails := tc.want != whole && !warns
 				if string(got) != bodies[0] || (err != nil) != fails || (r.Warning != nil) != warns || int(requests.Load()) != len(bodies) {
 					t.Errorf("accept %t: got %q, %v and warning %v after %d requests", accept, got, err, r.Warning, requests.Load())

@@ -57,13 +57,13 @@ func ListError(err error) *errcode.Error {
 }
 
 func (c *Client) readIndex(ctx context.Context, req backend.Request, dir string, anyTitle bool, add func(backend.Info) error) error {
-	err := c.ReadPages(ctx, req, func(page Page) (string, error) {
+	err := c.ReadPages(ctx, req, func(page ListResponse) (string, error) {
 		// Accept a redirect only if its path ends in the same folders, as the path on a mirror does.
 		// Any other redirect does not lead to this folder's index.
 		if !strings.HasSuffix(page.Folder.Path, "/"+dir) {
 			return "", errcode.Errorf(errcode.ListFailed, "the server redirects to %s, which is not the index of this folder", page.Shown.ActualURL)
 		}
-		at := autoindex.Page{URL: page.URL, Folder: page.Folder, Number: page.Number, AnyTitle: anyTitle}
+		at := autoindex.Source{URL: page.URL, Folder: page.Folder, Number: page.Number, AnyTitle: anyTitle}
 		return autoindex.Parse(page.Body, at, add)
 	})
 	if err != nil {

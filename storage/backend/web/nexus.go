@@ -29,8 +29,8 @@ func (c *Client) openInNexus(ctx context.Context, req backend.Request, shown *ur
 	index.Home = req.Home
 	index.Whole = true
 	var linked string
-	err = c.ReadPages(ctx, index, func(page Page) (next string, err error) {
-		at := autoindex.Page{URL: page.URL, Folder: page.Folder, Number: page.Number}
+	err = c.ReadPages(ctx, index, func(page ListResponse) (next string, err error) {
+		at := autoindex.Source{URL: page.URL, Folder: page.Folder, Number: page.Number}
 		linked, err = autoindex.FindNexusFile(page.Body, at, path.Base(shown.Path))
 		return "", err
 	})

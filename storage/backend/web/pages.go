@@ -13,8 +13,8 @@ import (
 // maxPages bounds the pages of one folder's listing.
 const maxPages = 10_000
 
-// Page is one response of a folder's listing.
-type Page struct {
+// ListResponse is one response of a folder's listing.
+type ListResponse struct {
 	*backend.Response
 	// Number is 1 for the first page.
 	Number int
@@ -26,11 +26,11 @@ type Page struct {
 // ReadPages sends a request for a folder's listing, and repeats it for each further page on the same
 // server. The function read consumes a page. It returns the link to the next page if the content has
 // one; a Link header takes precedence. Errors of read are returned as they are.
-func (c *Client) ReadPages(ctx context.Context, req backend.Request, read func(Page) (next string, err error)) error {
+func (c *Client) ReadPages(ctx context.Context, req backend.Request, read func(ListResponse) (next string, err error)) error {
 	req.Home = cmp.Or(req.Home, req.URL)
 	req.AcceptUnconfirmed = true // a listing has a syntax that marks its end
 	seen := map[string]bool{}
-	for page := (Page{Number: 1}); page.Number <= maxPages; page.Number++ {
+	for page := (ListResponse{Number: 1}); page.Number <= maxPages; page.Number++ {
 		seen[req.URL] = true
 		var err error
 		if page.Response, err = c.openFile(ctx, req); err != nil {
@@ -54,7 +54,7 @@ func (c *Client) ReadPages(ctx context.Context, req backend.Request, read func(P
 }
 
 // consume passes the page to read, closes it, and returns the link to the next page.
-func (p *Page) consume(read func(Page) (string, error)) (next string, err error) {
+func (p *ListResponse) consume(read func(ListResponse) (string, error)) (next string, err error) {
 	defer p.Body.Close()
 	if p.URL, err = url.Parse(p.Shown.ActualURL); err != nil {
 		return "", errcode.Errorf(errcode.ListFailed, "the server redirects to a URL that cannot be parsed")

@@ -47,7 +47,7 @@ func (c *Client) propfind(ctx context.Context, at backend.Location, home, depth 
 	req.Headers = append(slices.DeleteFunc(slices.Clone(at.Headers), func(h place.Header) bool {
 		return slices.ContainsFunc(own, func(o place.Header) bool { return strings.EqualFold(o.Name, h.Name) })
 	}), own...)
-	err := c.web.ReadPages(ctx, req, func(page web.Page) (string, error) {
+	err := c.web.ReadPages(ctx, req, func(page web.ListResponse) (string, error) {
 		if page.Shown.StatusCode != http.StatusMultiStatus {
 			return "", notWebDAV(page.Shown.StatusCode)
 		}

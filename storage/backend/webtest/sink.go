@@ -36,7 +36,7 @@ type Sink struct {
 	mu       sync.Mutex // guards what follows
 	changed  chan struct{}
 	objects  map[string]*stored
-	sessions map[string]*session
+	sessions map[string]*uploadSession
 	uploads  map[string]*multipart
 	faults   []*SinkFault
 	requests []Request
@@ -56,7 +56,7 @@ func StartSink(opts SinkOptions) (*Sink, error) {
 		opts:     opts,
 		changed:  make(chan struct{}),
 		objects:  map[string]*stored{},
-		sessions: map[string]*session{},
+		sessions: map[string]*uploadSession{},
 		uploads:  map[string]*multipart{},
 		received: map[string]int64{},
 	}

@@ -10,8 +10,8 @@ import (
 	"strconv"
 )
 
-// session is a resumable upload of Google Cloud Storage.
-type session struct {
+// uploadSession is a resumable upload of Google Cloud Storage.
+type uploadSession struct {
 	path string
 	o    *stored
 	// canceled is set if the session was deleted.
@@ -56,7 +56,7 @@ func (t *taking) startSession() {
 	t.s.mu.Lock()
 	t.s.serial++
 	id := "session-" + strconv.Itoa(t.s.serial)
-	t.s.sessions[id] = &session{path: t.path, o: newStored(t.r.Header.Get("X-Upload-Content-Type"))}
+	t.s.sessions[id] = &uploadSession{path: t.path, o: newStored(t.r.Header.Get("X-Upload-Content-Type"))}
 	t.s.mu.Unlock()
 	t.w.Header().Set("Location", t.s.URL(t.path)+"?session="+id)
 	t.done(http.StatusOK)

@@ -19,8 +19,8 @@ import (
 const (
 	// nobody runs the servers in place of root, which they refuse.
 	nobody = 65534
-	// patience is how long a server may take to start or to respond.
-	patience = 2 * time.Minute
+	// waitTimeout is how long a server may take to start or to respond.
+	waitTimeout = 2 * time.Minute
 )
 
 // ErrNotInstalled means that a program is missing.

@@ -137,7 +137,7 @@ server_reset_query_always = 1
 
 // Query runs SQL on a new connection, and returns the rows of the last statement as text.
 func Query(url, sql string) ([][][]byte, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), waitTimeout)
 	defer cancel()
 	conn, err := pgconn.Connect(ctx, url)
 	if err != nil {
@@ -152,7 +152,7 @@ func Query(url, sql string) ([][][]byte, error) {
 
 // Await repeats a query until it returns a row.
 func Await(ctx context.Context, url, sql string) error {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, waitTimeout)
 	defer cancel()
 	for {
 		rows, err := Query(url, sql)

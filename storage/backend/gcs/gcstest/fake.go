@@ -27,7 +27,7 @@ type Fake struct {
 
 	mu         sync.Mutex
 	buckets    map[string]*bucket
-	sessions   map[string]*session
+	sessions   map[string]*uploadSession
 	generation int64
 }
 
@@ -71,7 +71,7 @@ type Object struct {
 
 // New returns a Fake with buckets that admit everyone.
 func New(buckets ...string) *Fake {
-	f := &Fake{PageSize: 1000, buckets: map[string]*bucket{}, sessions: map[string]*session{}, generation: 1e15}
+	f := &Fake{PageSize: 1000, buckets: map[string]*bucket{}, sessions: map[string]*uploadSession{}, generation: 1e15}
 	for _, name := range buckets {
 		f.SetBucket(name, Policy{})
 	}

@@ -15,8 +15,8 @@ const (
 	statusCanceled = 499
 )
 
-// session is a resumable upload.
-type session struct {
+// uploadSession is a resumable upload.
+type uploadSession struct {
 	Object
 	conditions url.Values
 	// outcome is the reply to all requests after the end, and nil before.
@@ -29,7 +29,7 @@ func (c *call) begin(o Object) reply {
 	}
 	c.generation++
 	id := fmt.Sprint("session-", c.generation)
-	c.sessions[id] = &session{Object: o, conditions: c.query}
+	c.sessions[id] = &uploadSession{Object: o, conditions: c.query}
 	return func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Location", c.origin+r.URL.Path+"?uploadType=resumable&upload_id="+id)
 	}
@@ -71,8 +71,8 @@ func (c *call) resume() reply {
 	return s.end(c.publish(s.Object, s.conditions))
 }
 
-func (s *session) end(outcome reply) reply {
-	*s = session{outcome: outcome}
+func (s *uploadSession) end(outcome reply) reply {
+	*s = uploadSession{outcome: outcome}
 	return outcome
 }
 

@@ -21,8 +21,8 @@ const (
 	signatureSize = 4 << 10
 )
 
-// Page says where a page of an index comes from.
-type Page struct {
+// Source says where a page of an index comes from.
+type Source struct {
 	// URL is the URL of the page. Folder is that of the listed folder, and its path ends in a slash.
 	URL, Folder *url.URL
 	// Number is 1 for the first page.
@@ -35,7 +35,7 @@ type Page struct {
 // an entry is its name, which may be unsafe. Parse succeeds only if the page is a whole index and no
 // entry was left out; otherwise the entries that were added must be discarded. Errors of r and add are
 // returned as they are.
-func Parse(r io.Reader, page Page, add func(backend.Info) error) (next string, err error) {
+func Parse(r io.Reader, page Source, add func(backend.Info) error) (next string, err error) {
 	in := bufio.NewReaderSize(r, signatureSize)
 	start, err := in.Peek(signatureSize)
 	if err != nil && !errors.Is(err, io.EOF) {
@@ -48,7 +48,7 @@ func Parse(r io.Reader, page Page, add func(backend.Info) error) (next string, e
 	case bytes.HasPrefix(start, []byte("[")):
 		return "", parseJSON(in, add)
 	case bytes.HasPrefix(start, []byte("<")):
-		p := &htmlPage{Page: page, base: page.URL, add: func(entry backend.Info, _ *url.URL) error { return add(entry) }}
+		p := &htmlPage{Source: page, base: page.URL, add: func(entry backend.Info, _ *url.URL) error { return add(entry) }}
 		p.recognize(start)
 		err := p.parse(in)
 		return p.nextPage(), err
@@ -60,7 +60,7 @@ const notIndexText = "the server's response is not the index of a folder; a file
 
 func notIndex() error { return errcode.Errorf(errcode.ListFailed, notIndexText) }
 
-// unknownPage returns the error for a page that Page.AnyTitle may make acceptable.
+// unknownPage returns the error for a page that Source.AnyTitle may make acceptable.
 func unknownPage() error {
 	return errcode.Errorf(errcode.ListFailed, notIndexText+". If the page does link to all files, use --any-index")
 }

@@ -18,7 +18,7 @@ import (
 
 var (
 	folder    = &url.URL{Scheme: "http", Host: "example.com", Path: "/pub/"}
-	firstPage = Page{URL: folder, Folder: folder, Number: 1}
+	firstPage = Source{URL: folder, Folder: folder, Number: 1}
 )
 
 // parse returns the sizes of the entries of a page at /pub/, by path, and the entry of a.txt.

@@ -8,18 +8,18 @@ import (
 )
 
 const (
-	// maxDoubtful is how many bytes of links wait for the end of the page, each with linkOverhead.
-	maxDoubtful  = 1 << 20
+	// maxUndecided is how many bytes of links wait for the end of the page, each with linkOverhead.
+	maxUndecided = 1 << 20
 	linkOverhead = 512
 )
 
 // classify decides what a complete link is. A link into the folder is an entry if it is in a list.
 // Whether another link stands for an entry depends on the rest of the page.
-func (p *htmlPage) classify(l *link) error {
+func (p *htmlPage) classify(l *anchor) error {
 	// A link such as "get.php?name=a.zip" does not lead to the file that it shows.
 	viaQuery := l.target != nil && l.target.RawQuery != "" && l.showsFileName() && !l.showsName()
 	switch {
-	case l.isNextPage(p.Page):
+	case l.isNextPage(p.Source):
 		p.linkNext(l.href)
 		return nil
 	case l.list != nil && len(l.labels) == 1 && nexusTarget(p.Folder, l.target) != "":
@@ -46,16 +46,16 @@ func (p *htmlPage) classify(l *link) error {
 	if l.inHeading || l.secondary {
 		return nil
 	}
-	p.doubtful = append(p.doubtful, l)
-	p.doubtfulSize += linkOverhead + len(l.href) + len(l.text())
-	if p.doubtfulSize > maxDoubtful { // more than a header or README has
-		return p.settle()
+	p.undecided = append(p.undecided, l)
+	p.undecidedSize += linkOverhead + len(l.href) + len(l.text())
+	if p.undecidedSize > maxUndecided { // more than a header or README has
+		return p.decideLinks()
 	}
 	return nil
 }
 
 // leadsUp reports whether a link leads to the listed folder or to one above it.
-func (p *htmlPage) leadsUp(l *link) bool {
+func (p *htmlPage) leadsUp(l *anchor) bool {
 	if l.target == nil || l.target.Opaque != "" {
 		return false
 	}
@@ -64,7 +64,7 @@ func (p *htmlPage) leadsUp(l *link) bool {
 }
 
 // navigates records a link that sorts the index or leads to its parent.
-func (p *htmlPage) navigates(l *link, kind rank) {
+func (p *htmlPage) navigates(l *anchor, kind rank) {
 	p.raise(l.list, kind)
 	p.navigable = true
 	if l.list != nil { // the entries follow
@@ -80,9 +80,9 @@ func (p *htmlPage) raise(l *list, to rank) {
 	}
 }
 
-// settle decides about the doubtful links. It fails if one stands for an entry that cannot be listed.
-func (p *htmlPage) settle() error {
-	for _, l := range p.doubtful {
+// decideLinks decides about the undecided links. It fails if one stands for an entry that cannot be listed.
+func (p *htmlPage) decideLinks() error {
+	for _, l := range p.undecided {
 		if !p.standsForEntry(l) {
 			continue
 		}
@@ -93,13 +93,13 @@ func (p *htmlPage) settle() error {
 			return err
 		}
 	}
-	p.doubtful = nil
-	p.doubtfulSize = 0
+	p.undecided = nil
+	p.undecidedSize = 0
 	return nil
 }
 
 // standsForEntry tells the rows of an index from the links of its header, footer and README.
-func (p *htmlPage) standsForEntry(l *link) bool {
+func (p *htmlPage) standsForEntry(l *anchor) bool {
 	switch {
 	case p.isApache && p.bestRank&rankEntries != 0: // Apache has all entries in one list
 		return l.list != nil && l.list.rank == p.bestRank
@@ -117,7 +117,7 @@ func (p *htmlPage) standsForEntry(l *link) bool {
 
 // isBehindProxy reports whether a link leads into the listed folder as a server behind a reverse proxy
 // knows it: with another scheme or host, or with the path in the title of the page.
-func (p *htmlPage) isBehindProxy(l *link) bool {
+func (p *htmlPage) isBehindProxy(l *anchor) bool {
 	if !l.showsName() {
 		return false
 	}
@@ -125,7 +125,7 @@ func (p *htmlPage) isBehindProxy(l *link) bool {
 	return folder == p.Folder.Path || folder == p.titlePath
 }
 
-func elsewhere(l *link) error {
+func elsewhere(l *anchor) error {
 	target := "a malformed URL"
 	if l.target != nil && l.target.Opaque == "" {
 		target = place.RedactURL(l.target.String())

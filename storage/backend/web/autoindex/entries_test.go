@@ -12,7 +12,7 @@ import (
 // outcome returns the names on a page and its link to the next page, or "error".
 func outcome(page string) string { return outcomeAt(firstPage, page) }
 
-func outcomeAt(at Page, page string) string {
+func outcomeAt(at Source, page string) string {
 	var found []string
 	next, err := Parse(strings.NewReader(page), at, func(entry backend.Info) error {
 		found = append(found, entry.Path)

@@ -26,7 +26,7 @@ const (
 var goEscaper = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;", `"`, "&#34;", "'", "&#39;")
 
 // isGoIndex reports whether a page begins like the index of Go's http.FileServer.
-func isGoIndex(start []byte, page Page) bool {
+func isGoIndex(start []byte, page Source) bool {
 	list, hasHead := bytes.CutPrefix(start, []byte(goHead))
 	return bytes.HasPrefix(list, []byte(goStart)) && (hasHead || !page.AnyTitle)
 }

@@ -35,7 +35,7 @@ const (
 
 // htmlPage is the state of the parser of an HTML index.
 type htmlPage struct {
-	Page
+	Source
 	// add receives each entry with the target of its link.
 	add func(entry backend.Info, target *url.URL) error
 	// base is the URL that links are relative to. titlePath is the path in the title, with a final
@@ -72,10 +72,10 @@ type htmlPage struct {
 	// has a link into the folder.
 	afterWord, rowHasEntry bool
 	// link is the most recent link, or nil if its row has ended.
-	link *link
-	// doubtful holds the links that may stand for entries, and doubtfulSize is their size in bytes.
-	doubtful     []*link
-	doubtfulSize int
+	link *anchor
+	// undecided holds the links that may stand for entries, and undecidedSize is their size in bytes.
+	undecided     []*anchor
+	undecidedSize int
 }
 
 func (p *htmlPage) parse(r io.Reader) error {
@@ -122,7 +122,7 @@ func (p *htmlPage) end(err error) error {
 	if err := p.flush(); err != nil {
 		return err
 	}
-	if err := p.settle(); err != nil {
+	if err := p.decideLinks(); err != nil {
 		return err
 	}
 	whole := p.closings >= max(p.needed, 1)
@@ -286,7 +286,7 @@ func (p *htmlPage) text(text string) {
 // startLink ends the previous link and begins a new one, unless both have the same target.
 func (p *htmlPage) startLink(href string) error {
 	p.inLink = true
-	l := &link{
+	l := &anchor{
 		href:       href,
 		entry:      backend.Info{Size: content.UnknownSize},
 		inSentence: p.afterWord,
@@ -323,7 +323,7 @@ func (p *htmlPage) startLink(href string) error {
 }
 
 // resolve sets the fields of a link that follow from its target.
-func (p *htmlPage) resolve(l *link) {
+func (p *htmlPage) resolve(l *anchor) {
 	target, err := p.base.Parse(l.href)
 	if err != nil {
 		return
@@ -371,7 +371,7 @@ func (p *htmlPage) flush() error {
 }
 
 // emit adds the entry of a link.
-func (p *htmlPage) emit(l *link) error {
+func (p *htmlPage) emit(l *anchor) error {
 	entry := l.entry
 	entry.Dir = entry.Dir || slices.Contains(l.labels, entry.Path+"/")
 	p.needed = max(p.needed, l.closings+1)

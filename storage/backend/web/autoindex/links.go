@@ -17,9 +17,9 @@ const (
 	maxLabel  = 1 << 10
 )
 
-// link is a link of an HTML page. Successive links with the same target, such as an icon and a name,
-// are one link.
-type link struct {
+// anchor is a link of an HTML page. Successive links with the same target, such as an icon and a name,
+// are one anchor.
+type anchor struct {
 	href string
 	// target is nil if href is malformed.
 	target *url.URL
@@ -77,10 +77,10 @@ func splitPath(target *url.URL) (folder, name string, isDir bool) {
 	return folder, name, isDir
 }
 
-func (l *link) text() string { return strings.Join(l.labels, " ") }
+func (l *anchor) text() string { return strings.Join(l.labels, " ") }
 
 // showsName reports whether the link's text is the name of its target, which may be shortened.
-func (l *link) showsName() bool {
+func (l *anchor) showsName() bool {
 	return l.entry.Path != "" && slices.ContainsFunc(l.labels, func(label string) bool {
 		for _, ellipsis := range []string{"..>", "...", "…"} {
 			if start, cut := strings.CutSuffix(label, ellipsis); cut && start != "" && strings.HasPrefix(l.entry.Path, start) {
@@ -93,7 +93,7 @@ func (l *link) showsName() bool {
 
 // showsFileName reports whether the link's text looks like the name of a file or folder, and not like
 // that of a host.
-func (l *link) showsFileName() bool {
+func (l *anchor) showsFileName() bool {
 	return slices.ContainsFunc(l.labels, func(label string) bool {
 		isHost := l.target != nil && strings.Contains(strings.ToLower(l.target.Host), strings.ToLower(strings.TrimSuffix(label, "/")))
 		return !isHost && patterns().fileName.MatchString(label)
@@ -101,12 +101,12 @@ func (l *link) showsFileName() bool {
 }
 
 // isUnescaped reports whether the link is a name that does not work as a URL, such as "100%" or "a:b".
-func (l *link) isUnescaped() bool {
+func (l *anchor) isUnescaped() bool {
 	return l.text() == l.href && (l.target == nil || l.target.Opaque != "")
 }
 
 // isNextPage reports whether the link's text says that it leads to the page after the given page.
-func (l *link) isNextPage(page Page) bool {
+func (l *anchor) isNextPage(page Source) bool {
 	if l.target == nil || isDisabled(l.href) || l.showsName() {
 		return false
 	}

@@ -56,8 +56,8 @@ func nexusTarget(folder, target *url.URL) string {
 // FindNexusFile returns the URL that the index of a Nexus folder links a name to, or "" if the index has
 // no such file. The folders in the index of npm packages and Maven snapshots differ from those in the
 // paths of their files.
-func FindNexusFile(r io.Reader, page Page, name string) (found string, err error) {
-	p := &htmlPage{Page: page, base: page.URL}
+func FindNexusFile(r io.Reader, page Source, name string) (found string, err error) {
+	p := &htmlPage{Source: page, base: page.URL}
 	p.add = func(entry backend.Info, target *url.URL) error {
 		if entry.Path == name && !entry.Dir {
 			found = nexusTarget(page.Folder, target)

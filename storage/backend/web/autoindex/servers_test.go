@@ -127,7 +127,7 @@ func TestIndexThatNexusHasCut(t *testing.T) {
 		fmt.Fprintf(&rows, `<tr><td><a href="/repository/raw/%d">%[1]d</a></td></tr>`, i)
 	}
 	page := strings.NewReader("<html><title>Index of /</title><table>" + rows.String() + "</table></html>")
-	_, err := Parse(page, Page{URL: folder, Folder: folder, Number: 1}, func(backend.Info) error { return nil })
+	_, err := Parse(page, Source{URL: folder, Folder: folder, Number: 1}, func(backend.Info) error { return nil })
 	if err == nil || !strings.Contains(err.Error(), "maxHtmlNodes") {
 		t.Errorf("got %v", err)
 	}

@@ -192,7 +192,7 @@ func (c *Sender) once(ctx context.Context, d *upload.Upload, m Message, home, ta
 // whole request. The time allows for a server that has to move large content into place, and for
 // requests that cannot be retried after a timeout because they must not be sent twice.
 func (c *Sender) AnswerTime(d *upload.Upload, method string) time.Duration {
-	return c.config.Patience(d.Network, method == http.MethodHead || method == http.MethodOptions)
+	return c.config.ResponseTimeout(d.Network, method == http.MethodHead || method == http.MethodOptions)
 }
 
 // request builds the request and its body. It does not set GetBody, because net/http would then

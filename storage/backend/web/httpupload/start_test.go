@@ -47,7 +47,7 @@ func startServer(t *testing.T, addr string, env []string, program string, args .
 	})
 	again := time.NewTicker(10 * time.Millisecond)
 	defer again.Stop()
-	for patience := time.After(20 * time.Second); ; {
+	for timeout := time.After(20 * time.Second); ; {
 		if conn, err := net.Dial("tcp", addr); err == nil {
 			_ = conn.Close()
 			return
@@ -59,7 +59,7 @@ func startServer(t *testing.T, addr string, env []string, program string, args .
 				speedtest.Missing(t, "versitygw needs a temporary folder with extended attributes")
 			}
 			t.Fatalf("%s ended: %s", program, output.String())
-		case <-patience:
+		case <-timeout:
 			t.Fatalf("%s does not answer: %s", program, output.String())
 		}
 	}

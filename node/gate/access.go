@@ -10,8 +10,8 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// Session is an authorized call.
-type Session struct {
+// Access is what the caller of an authorized request may do.
+type Access struct {
 	auth.Identity
 	// Namespace is where the call works. Explicit reports whether the request has named it.
 	Namespace string
@@ -22,44 +22,44 @@ type Session struct {
 	rights rights
 }
 
-type sessionKey struct{}
+type accessKey struct{}
 
-// SessionOf returns the session of a request's context. Without one, the result has no rights.
-func SessionOf(ctx context.Context) Session {
-	s, _ := ctx.Value(sessionKey{}).(Session)
-	return s
+// AccessOf returns the access of a request's context. Without one, the result has no rights.
+func AccessOf(ctx context.Context) Access {
+	access, _ := ctx.Value(accessKey{}).(Access)
+	return access
 }
 
 // MaySelect reports whether the caller has a role in a namespace.
-func (s Session) MaySelect(ns string) bool {
-	return slices.ContainsFunc(s.Grants, func(g auth.Grant) bool { return holdsIn(g, ns) })
+func (access Access) MaySelect(ns string) bool {
+	return slices.ContainsFunc(access.Grants, func(g auth.Grant) bool { return holdsIn(g, ns) })
 }
 
 func holdsIn(g auth.Grant, ns string) bool { return g.Role.OfCluster() || g.Namespace == ns }
 
 // CheckAllNamespaces returns an error with the code auth.denied unless the caller may see the records of
 // all namespaces.
-func (s Session) CheckAllNamespaces() error {
+func (access Access) CheckAllNamespaces() error {
 	for _, r := range roles {
 		holds := func(g auth.Grant) bool { return g.Role == r.role }
-		if r.role.OfCluster() && r.rights&view != 0 && slices.ContainsFunc(s.Grants, holds) {
+		if r.role.OfCluster() && r.rights&view != 0 && slices.ContainsFunc(access.Grants, holds) {
 			return nil
 		}
 	}
 	return errcode.Errorf(errcode.Denied, "%s has the role %s, but a list of all namespaces is allowed only for: %s, %s",
-		s.Name, s.Role, auth.Operator, auth.Root)
+		access.Name, access.Role, auth.Operator, auth.Root)
 }
 
 // Methods returns the methods that the caller may call, as SERVICE/METHOD.
-func (s Session) Methods() []string { return s.rights.methods() }
+func (access Access) Methods() []string { return access.rights.methods() }
 
-// check returns an error with the code auth.denied unless the session may use a route.
-func (s Session) check(route string) error {
+// check returns an error with the code auth.denied unless the caller may use a route.
+func (access Access) check(route string) error {
 	rule, found := routeRules[route]
 	if !found {
 		return errcode.Errorf(errcode.Denied, "this route has no access rule, so all requests are denied")
 	}
-	if s.rights&rule.needs != 0 {
+	if access.rights&rule.needs != 0 {
 		return nil
 	}
 	var allowed []string
@@ -69,49 +69,49 @@ func (s Session) check(route string) error {
 		}
 	}
 	return errcode.Errorf(errcode.Denied, "%s has the role %s, but %s is allowed only for: %s",
-		s.Name, s.Role, route[strings.IndexByte(route, '/')+1:], strings.Join(allowed, ", "))
+		access.Name, access.Role, route[strings.IndexByte(route, '/')+1:], strings.Join(allowed, ", "))
 }
 
 // decide selects the namespace of a call and checks the rule of its route. The argument named holds
-// the values of the namespace header. After an error, the session has the fields that were already
+// the values of the namespace header. After an error, the result has the fields that were already
 // known.
-func (g Guard) decide(ctx context.Context, who auth.Identity, named []string, route string) (s Session, err error) {
-	s = Session{Identity: who, Explicit: len(named) > 0 && named[0] != ""}
+func (g Guard) decide(ctx context.Context, who auth.Identity, named []string, route string) (access Access, err error) {
+	access = Access{Identity: who, Explicit: len(named) > 0 && named[0] != ""}
 	switch {
 	case len(named) > 1:
 		err = errcode.Invalid(errcode.NamespaceInvalid, "namespace", "a request has at most one header %s", NamespaceHeader)
-	case s.Explicit:
-		err = g.selectNamed(ctx, &s, named[0])
+	case access.Explicit:
+		err = g.selectNamed(ctx, &access, named[0])
 	default:
-		err = s.selectImplied(route)
+		err = access.selectImplied(route)
 	}
 	if err != nil {
-		return s, err
+		return access, err
 	}
 	for _, r := range roles {
-		if slices.ContainsFunc(who.Grants, func(g auth.Grant) bool { return g.Role == r.role && holdsIn(g, s.Namespace) }) {
-			s.Role = r.role
-			s.rights = s.rights | r.rights
+		if slices.ContainsFunc(who.Grants, func(g auth.Grant) bool { return g.Role == r.role && holdsIn(g, access.Namespace) }) {
+			access.Role = r.role
+			access.rights = access.rights | r.rights
 		}
 	}
-	return s, s.check(route)
+	return access, access.check(route)
 }
 
 // selectNamed selects the named namespace. It returns the same error for a foreign namespace as for
 // a nonexistent namespace.
-func (g Guard) selectNamed(ctx context.Context, s *Session, ns string) (err error) {
+func (g Guard) selectNamed(ctx context.Context, access *Access, ns string) (err error) {
 	if e := namespace.CheckName(ns); e != nil {
 		return e
 	}
-	s.Namespace = ns
+	access.Namespace = ns
 	found := ns == namespace.Default
-	if !found && g.Teams != nil && s.MaySelect(ns) {
+	if !found && g.Teams != nil && access.MaySelect(ns) {
 		found, err = g.find(ctx, func(snapshot *auth.Snapshot) bool {
 			_, found := snapshot.Lookup(ns)
 			return found
 		})
 	}
-	if err == nil && (!found || !s.MaySelect(ns)) {
+	if err == nil && (!found || !access.MaySelect(ns)) {
 		return auth.NamespaceNotFound(ns)
 	}
 	return err
@@ -119,9 +119,9 @@ func (g Guard) selectNamed(ctx context.Context, s *Session, ns string) (err erro
 
 // selectImplied selects the only namespace in which the caller has a role of its own, or the default
 // namespace for a caller that has only roles of the cluster.
-func (s *Session) selectImplied(route string) error {
+func (access *Access) selectImplied(route string) error {
 	var own []string
-	for _, g := range s.Grants {
+	for _, g := range access.Grants {
 		if !g.Role.OfCluster() {
 			own = append(own, g.Namespace)
 		}
@@ -129,12 +129,12 @@ func (s *Session) selectImplied(route string) error {
 	own = slices.Compact(slices.Sorted(slices.Values(own)))
 	switch {
 	case len(own) == 0:
-		s.Namespace = namespace.Default
+		access.Namespace = namespace.Default
 	case len(own) == 1 || routeRules[route].needs&(identify|monitor|operate) != 0: // these routes are the same in all
-		s.Namespace = own[0]
+		access.Namespace = own[0]
 	default:
 		return errcode.Invalid(errcode.NamespaceInvalid, "namespace", "%s has roles in several namespaces; select one of %s with --namespace or the header %s",
-			s.Name, strings.Join(own, ", "), NamespaceHeader)
+			access.Name, strings.Join(own, ", "), NamespaceHeader)
 	}
 	return nil
 }
