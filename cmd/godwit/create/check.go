@@ -16,6 +16,11 @@ import (
 	"godwit/transfer/errcode"
 )
 
+// checkCommand executes check.
+type checkCommand struct {
+	*command
+}
+
 // NewCheck makes the command that compares two places.
 func NewCheck(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
@@ -35,23 +40,24 @@ SRC is missing or a filter selects no file. Instead of wildcards, use --include.
   godwit check report.csv s3://bucket/2026/`,
 		Args: cli.Arguments(2, 2),
 	}
-	newCommand(a, checkCmd, cmd, (*command).check)
+	c := &checkCommand{command: newCommand(a, checkCmd, cmd)}
+	cmd.RunE = c.handler(c.run)
 	return cmd
 }
 
-func (c *command) check(ctx context.Context, args []string) error {
-	from, err := c.locateExactly(args[0])
+func (c *checkCommand) run(ctx context.Context, args []string) error {
+	from, err := c.locator.locateExactly(args[0])
 	if err != nil {
 		return err
 	}
-	to, err := c.locateExactly(args[1])
+	to, err := c.locator.locateExactly(args[1])
 	if err != nil {
 		return err
 	}
 	if err := cmp.Or(c.checkSide(&c.source, from), c.checkSide(&c.destination, to)); err != nil {
 		return err
 	}
-	ends, err := c.request(folders, &file{from: from, to: to})
+	ends, err := c.requests.build(folders, &file{from: from, to: to})
 	if err != nil {
 		return err
 	}
@@ -64,10 +70,10 @@ func (c *command) check(ctx context.Context, args []string) error {
 		AnyIndex:    c.sync.GetAnyIndex(),
 		Connections: c.transfer.GetConnections(),
 	}
-	if req.Filter, err = c.filter(ctx, req.GetSource()); err != nil {
+	if req.Filter, err = c.selector.filter(ctx, req.GetSource()); err != nil {
 		return err
 	}
-	if err := c.checkPatterns(req.GetFilter(), req.GetSource()); err != nil {
+	if err := c.selector.checkPatterns(req.GetFilter(), req.GetSource()); err != nil {
 		return err
 	}
 	if err := c.checkS3Server(req.GetSource()); err != nil {
@@ -96,7 +102,7 @@ func (c *command) check(ctx context.Context, args []string) error {
 			return c.adviseOfWildcard(err, args[0])
 		}
 		if counts.GetEqual()+counts.GetDiffering()+counts.GetExtra()+counts.GetFailed() > 0 {
-			return c.summarizeCheck(counts)
+			return c.summarize(counts)
 		}
 
 		// Nothing has shown that DST exists.
@@ -113,18 +119,18 @@ func (c *command) check(ctx context.Context, args []string) error {
 		if counts.GetMissing() == 0 && proto.Size(req.GetFilter()) > 0 {
 			return errNothingSelected
 		}
-		return c.summarizeCheck(counts)
+		return c.summarize(counts)
 	})
 }
 
 // missingDestination converts the error of listing DST, which has the code of a missing source.
-func (c *command) missingDestination(err error, to end, arg string) error {
+func (c *checkCommand) missingDestination(err error, to end, arg string) error {
 	e := &cli.Error{
 		Code:    string(errcode.DestMissing),
 		Message: "destination: " + to.shown() + ": " + cli.Describe(err).GetMessage(),
 		Advice:  "Check the URL or path of DST.",
 	}
-	if c.wildcardOf(arg) != nil {
+	if c.locator.wildcardOf(arg) != nil {
 		e.Advice = noWildcards
 	}
 	return cli.WithExit(e, errcode.SourceMissing.Info().Exit)
@@ -139,9 +145,9 @@ var errNothingSelected = &cli.Error{
 }
 
 // adviseOfWildcard explains the error for a missing place if its argument looks like a pattern.
-func (c *command) adviseOfWildcard(err error, arg string) error {
+func (c *checkCommand) adviseOfWildcard(err error, arg string) error {
 	e := cli.Describe(err)
-	if e.GetCode() != string(errcode.SourceMissing) || c.wildcardOf(arg) == nil {
+	if e.GetCode() != string(errcode.SourceMissing) || c.locator.wildcardOf(arg) == nil {
 		return err
 	}
 	return &cli.Error{
@@ -151,7 +157,7 @@ func (c *command) adviseOfWildcard(err error, arg string) error {
 	}
 }
 
-func (c *command) writeDifference(write func(string) error, d *pb.Difference) error {
+func (c *checkCommand) writeDifference(write func(string) error, d *pb.Difference) error {
 	if c.App.Structured() {
 		return c.App.WriteItem(write, d)
 	}
@@ -163,8 +169,8 @@ func (c *command) writeDifference(write func(string) error, d *pb.Difference) er
 	return write(fmt.Sprintf("%-7s  %s\n", strings.ToLower(d.GetKind().String()), cli.ShownPath(path)))
 }
 
-// summarizeCheck prints the counts, or returns them as an error if the places are not known to be equal.
-func (c *command) summarizeCheck(n *pb.ComparisonCounts) error {
+// summarize prints the counts, or returns them as an error if the places are not known to be equal.
+func (c *checkCommand) summarize(n *pb.ComparisonCounts) error {
 	equal := cli.Counted(int(n.GetEqual()), "file is equal", "files are equal")
 	if n.GetEqualByTime() > 0 {
 		equal += fmt.Sprintf(" (%d only by size and time; --content reads them)", n.GetEqualByTime())

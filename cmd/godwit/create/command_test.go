@@ -19,7 +19,7 @@ func parse(t *testing.T, k kind, args ...string) *command {
 		Stderr: io.Discard,
 		Lookup: func(string) (string, bool) { return "", false },
 	}
-	c := newCommand(a, k, &cobra.Command{}, nil)
+	c := newCommand(a, k, &cobra.Command{})
 	if err := c.flagSet.Parse(args); err != nil {
 		t.Fatal(err)
 	}

@@ -19,6 +19,16 @@ import (
 	"godwit/transfer/place"
 )
 
+// copyCommand executes cp or mv.
+type copyCommand struct {
+	*command
+	finder *sourceFinder
+}
+
+func newCopyCommand(c *command) *copyCommand {
+	return &copyCommand{command: c, finder: &sourceFinder{command: c}}
+}
+
 // NewCopy returns the command that copies files and folders between any two places.
 func NewCopy(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
@@ -42,12 +52,13 @@ two servers, give each login in its URL, or with --source-user and --dest-user.`
   godwit cp sftp://bob@a.example.com/~/out/x.csv ftps://b.example.com/in/ --dest-user ann`,
 		Args: cli.Arguments(2, -1),
 	}
-	newCommand(a, cpCmd, cmd, (*command).cp)
+	c := newCopyCommand(newCommand(a, cpCmd, cmd))
+	cmd.RunE = c.handler(c.run)
 	return cmd
 }
 
-// cp executes cp and mv. It makes all requests before anything is copied.
-func (c *command) cp(ctx context.Context, args []string) error {
+// run executes cp and mv. It makes all requests before anything is copied.
+func (c *copyCommand) run(ctx context.Context, args []string) error {
 	if err := c.resolveIfExists(); err != nil {
 		return err
 	}
@@ -59,13 +70,13 @@ func (c *command) cp(ctx context.Context, args []string) error {
 	if args[last] == "" {
 		return cli.Usagef("DST is empty; write . for the current folder")
 	}
-	to, err := c.locate(args[last])
+	to, err := c.locator.locate(args[last])
 	if err != nil {
 		return err
 	}
 	all := &sources{to: to, several: last > 1}
 	for _, arg := range args[:last] {
-		if err := c.addSource(ctx, all, arg); err != nil {
+		if err := c.finder.addSource(ctx, all, arg); err != nil {
 			return err
 		}
 	}
@@ -76,13 +87,13 @@ func (c *command) cp(ctx context.Context, args []string) error {
 	if args[0] == standardStream || to.Scheme().HasHost() {
 		r = uploads
 	}
-	defer c.unlockStdout()
+	defer c.stdout.unlock()
 	if err := c.prepareFiles(r, all); err != nil {
 		return err
 	}
 	return c.Target.With(ctx, c.App, func(s *session.Session) error {
-		c.warnOfMissingColon(ctx, s, args[last])
-		if err := c.checkTargets(ctx, s, all); err != nil {
+		c.locator.warnOfMissingColon(ctx, s, args[last])
+		if err := c.finder.checkTargets(ctx, s, all); err != nil {
 			return err
 		}
 		return c.copySources(ctx, s, r, all)
@@ -91,7 +102,7 @@ func (c *command) cp(ctx context.Context, args []string) error {
 
 // applyDryRunVariable makes cp obey GODWIT_DRY_RUN with -r, several sources or a wildcard. The copy of one
 // file is older than its --dry-run, so a variable that a script sets for sync must not stop it.
-func (c *command) applyDryRunVariable(all *sources) error {
+func (c *copyCommand) applyDryRunVariable(all *sources) error {
 	if !c.recursive && !all.several {
 		return nil
 	}
@@ -107,10 +118,10 @@ func (c *command) applyDryRunVariable(all *sources) error {
 }
 
 // copySources copies the files, and then each folder. A failure does not stop the other sources.
-func (c *command) copySources(ctx context.Context, s *session.Session, r route, all *sources) error {
+func (c *copyCommand) copySources(ctx context.Context, s *session.Session, r route, all *sources) error {
 	var steps []func() error
 	if len(all.files) > 0 {
-		steps = append(steps, func() error { return c.copyFiles(ctx, s, r, all.files) })
+		steps = append(steps, func() error { return c.files.copy(ctx, s, r, all.files) })
 	}
 	for _, want := range all.folders {
 		steps = append(steps, func() error { return submit.RunSyncOnce(ctx, &c.Job, s, want) })
@@ -134,12 +145,12 @@ func (c *command) copySources(ctx context.Context, s *session.Session, r route, 
 }
 
 // prepareFiles makes the requests for the single files among the sources.
-func (c *command) prepareFiles(r route, all *sources) error {
+func (c *copyCommand) prepareFiles(r route, all *sources) error {
 	if len(all.files) == 0 {
 		return nil
 	}
 	readsStdin := slices.ContainsFunc(all.files, func(f *file) bool { return f.from.isStream() })
-	streams := readsStdin || c.redirect(all.to.URL()) == standardStream
+	streams := readsStdin || c.stdout.redirect(all.to.URL()) == standardStream
 	info, err := os.Stat(cmp.Or(all.to.Path(), all.to.URL()))
 	toFolder := all.to.IsFolder() || (!all.to.Scheme().IsRemote() && err == nil && info.IsDir())
 	switch {
@@ -161,11 +172,11 @@ func (c *command) prepareFiles(r route, all *sources) error {
 	prepare := c.copyToServer
 	hasChecksum := c.checksumText != ""
 	if r == downloads {
-		if err := c.loadDownloadFlags(); err != nil {
+		if err := c.downloader.loadFlags(); err != nil {
 			return err
 		}
 		prepare = c.copyToStore
-		hasChecksum = len(c.checksum) > 0 // the flag may name a file of checksums
+		hasChecksum = len(c.downloader.checksum) > 0 // the flag may name a file of checksums
 	}
 	forOne := hasChecksum || c.CustomID || len(c.mirrors) > 0 || c.upload.GetIdempotencyKey()+c.presigned != ""
 	if forOne && len(all.files) > 1 {
@@ -181,7 +192,7 @@ func (c *command) prepareFiles(r route, all *sources) error {
 }
 
 // locateFile checks the source of a file, and converts a path to a URL.
-func (c *command) locateFile(r route, f *file, several bool) error {
+func (c *copyCommand) locateFile(r route, f *file, several bool) error {
 	from := f.from
 	if from.Scheme().Known() && !from.Scheme().TakesHTTPOptions() && from.IsFolder() {
 		return errFolder(place.RedactURL(from.URL()))
@@ -208,7 +219,7 @@ func (c *command) locateFile(r route, f *file, several bool) error {
 }
 
 // copyToServer prepares the upload of cp.
-func (c *command) copyToServer(f *file) (err error) {
+func (c *copyCommand) copyToServer(f *file) (err error) {
 	if !f.to.Scheme().IsRemote() && f.to.remote == "" {
 		return cli.Usagef("standard input is copied to a server or to a bucket; for a local file, redirect it with >")
 	}
@@ -217,11 +228,11 @@ func (c *command) copyToServer(f *file) (err error) {
 			return err
 		}
 	}
-	return c.prepareUpload(f)
+	return c.uploader.prepare(f)
 }
 
 // copyToStore prepares the download of cp.
-func (c *command) copyToStore(f *file) error {
+func (c *copyCommand) copyToStore(f *file) error {
 	sums, invalid := manifest.FragmentChecksums(f.from.URL())
 	if invalid != nil {
 		return invalid
@@ -231,12 +242,12 @@ func (c *command) copyToStore(f *file) error {
 		return err
 	}
 	if f.to.remote == "" {
-		f.to = endAt(c.redirect(f.to.URL()))
+		f.to = endAt(c.stdout.redirect(f.to.URL()))
 	}
 	f.entry.Mirrors = c.mirrors
 	f.entry.Checksums = sums
 	f.keepsName = f.nameInFolder != "" || !f.from.Scheme().TakesHTTPOptions()
-	return c.prepareDownload(f, folder)
+	return c.downloader.prepare(f, folder)
 }
 
 func errFolder(name string) error {

@@ -15,7 +15,7 @@ import (
 
 // checkChains refuses files of which one would be written to the source of another, also through a link to a
 // folder. It asks about a folder only if a source and another file's destination have one name on one server.
-func (c *command) checkChains(ctx context.Context, s *session.Session, all []*file) error {
+func (sf *sourceFinder) checkChains(ctx context.Context, s *session.Session, all []*file) error {
 	if err := findChain(all, spot.qualified); err != nil {
 		return err
 	}
@@ -41,7 +41,7 @@ func (c *command) checkChains(ctx context.Context, s *session.Session, all []*fi
 		folder := at.folder()
 		identity, known := identities[folder.qualified()]
 		if !known {
-			identity, failure = c.identify(ctx, s, folder)
+			identity, failure = sf.identify(ctx, s, folder)
 			identities[folder.qualified()] = identity
 		}
 		if identity == "" {
@@ -111,8 +111,8 @@ func (at spot) nameOnServer() string {
 }
 
 // identify returns a value that all names of a folder have in common, or "" if there is none.
-func (c *command) identify(ctx context.Context, s *session.Session, folder spot) (string, error) {
-	template, err := c.request(folders, &file{from: folder.of.from, to: folder.of.to})
+func (sf *sourceFinder) identify(ctx context.Context, s *session.Session, folder spot) (string, error) {
+	template, err := sf.requests.build(folders, &file{from: folder.of.from, to: folder.of.to})
 	if err != nil {
 		return "", err
 	}

@@ -33,40 +33,45 @@ type sources struct {
 	folders []*pb.Sync
 }
 
+// sourceFinder finds the files and folders that the arguments of cp or mv stand for.
+type sourceFinder struct {
+	*command
+}
+
 // addSource adds the file, the folder or the matches that an argument names.
-func (c *command) addSource(ctx context.Context, all *sources, arg string) error {
-	from, err := c.locate(arg)
+func (sf *sourceFinder) addSource(ctx context.Context, all *sources, arg string) error {
+	from, err := sf.locator.locate(arg)
 	if err != nil {
 		return err
 	}
-	if err := c.checkMovedReading(ctx, arg, from, all.to); err != nil {
+	if err := sf.safeguard.checkMovedReading(ctx, arg, from, all.to); err != nil {
 		return err
 	}
-	if url, ok := c.interruptedMove(from.Scheme(), from.URL()); ok && (all.several || all.to.IsFolder()) {
+	if url, ok := sf.wildcards.interruptedMove(from.Scheme(), from.URL()); ok && (all.several || all.to.IsFolder()) {
 		from = from.at(url) // the shell has expanded a wildcard
 	}
-	w := c.wildcardOf(arg)
-	if from.isStream() || (w == nil && !c.recursive) {
+	w := sf.locator.wildcardOf(arg)
+	if from.isStream() || (w == nil && !sf.recursive) {
 		all.files = append(all.files, &file{from: from, to: all.to})
 		return nil
 	}
-	s, err := c.Target.Session(ctx, c.App)
+	s, err := sf.Target.Session(ctx, sf.App)
 	if err != nil {
 		return err
 	}
 	if w != nil {
-		switch expands, err := c.expandsSource(ctx, s, w, all.to); {
+		switch expands, err := sf.wildcards.expandsSource(ctx, s, w, all.to); {
 		case err != nil:
 			return err
 		case expands:
 			all.several = true
-			return c.addMatches(ctx, s, all, w)
+			return sf.addMatches(ctx, s, all, w)
 		}
 	}
 
 	isFolder := false
-	if c.recursive {
-		if isFolder, err = c.isFolder(ctx, s, all, from); err != nil {
+	if sf.recursive {
+		if isFolder, err = sf.isFolder(ctx, s, all, from); err != nil {
 			return err
 		}
 	}
@@ -81,23 +86,23 @@ func (c *command) addSource(ctx context.Context, all *sources, arg string) error
 			"To keep the names of folders, use a wildcard in quotes, such as 'dir/*', or copy each to DST/NAME. "+
 				"To merge their content into DST, end each with a slash.")
 	}
-	return c.addFolder(ctx, all, arg, nil)
+	return sf.addFolder(ctx, all, arg, nil)
 }
 
 // isFolder reports whether a source of -r is a folder. One that is missing counts as a folder if it is the
 // only source.
-func (c *command) isFolder(ctx context.Context, s *session.Session, all *sources, from end) (bool, error) {
+func (sf *sourceFinder) isFolder(ctx context.Context, s *session.Session, all *sources, from end) (bool, error) {
 	if from.IsFolder() || from.Scheme().TakesHTTPOptions() {
 		return true, nil
 	}
-	if info, err := os.Stat(from.URL()); err == nil && c.local() {
+	if info, err := os.Stat(from.URL()); err == nil && sf.local() {
 		return info.IsDir(), nil
 	}
-	from, err := c.locateFolder(from.typed, "SRC")
+	from, err := sf.locator.locateFolder(from.typed, "SRC")
 	if err != nil {
 		return false, err
 	}
-	listing, err := c.listing(from.at(from.URL()+"/"), all.to, false)
+	listing, err := sf.requests.listing(from.at(from.URL()+"/"), all.to, false)
 	if err != nil {
 		return false, err
 	}
@@ -109,11 +114,11 @@ func (c *command) isFolder(ctx context.Context, s *session.Session, all *sources
 	return err != nil && !all.several, nil // the copy reports the error
 }
 
-func (c *command) addFolder(ctx context.Context, all *sources, folder string, w *address.Wildcard, exclude ...string) error {
-	if err := c.checkRoute(folders); err != nil {
+func (sf *sourceFinder) addFolder(ctx context.Context, all *sources, folder string, w *address.Wildcard, exclude ...string) error {
+	if err := sf.checkRoute(folders); err != nil {
 		return err
 	}
-	want, err := c.singleRun(ctx, folder, all.to.typed, w)
+	want, err := sf.syncs.singleRun(ctx, folder, all.to.typed, w)
 	if err != nil {
 		return err
 	}
@@ -126,25 +131,25 @@ func (c *command) addFolder(ctx context.Context, all *sources, folder string, w 
 var literalPattern = strings.NewReplacer(`\`, `\\`, "*", "[*]", "?", `\?`, "[", `\[`, "]", `\]`, "{", `\{`, "}", `\}`)
 
 // addMatches adds what matches a wildcard, except for DST. Matches keep their paths below its folder.
-func (c *command) addMatches(ctx context.Context, s *session.Session, all *sources, w *address.Wildcard) error {
-	folder, err := c.locateFolder(w.Folder, "SRC")
+func (sf *sourceFinder) addMatches(ctx context.Context, s *session.Session, all *sources, w *address.Wildcard) error {
+	folder, err := sf.locator.locateFolder(w.Folder, "SRC")
 	if err != nil {
 		return err
 	}
-	inside := c.pathInside(folder, all.to)
+	inside := sf.pathInside(folder, all.to)
 	switch {
-	case c.recursive && inside != "":
-		return c.addFolder(ctx, all, w.Folder, w, "./"+literalPattern.Replace(inside))
-	case c.recursive:
-		return c.addFolder(ctx, all, w.Folder, w)
+	case sf.recursive && inside != "":
+		return sf.addFolder(ctx, all, w.Folder, w, "./"+literalPattern.Replace(inside))
+	case sf.recursive:
+		return sf.addFolder(ctx, all, w.Folder, w)
 	}
-	listing, err := c.wildcardListing(w, all.to)
+	listing, err := sf.wildcards.listing(w, all.to)
 	if err != nil {
 		return err
 	}
 	files := w.Filter(false).Compile()
 	withFolders := w.Filter(true).Compile()
-	for entry, err := range c.candidates(ctx, s, listing) {
+	for entry, err := range sf.wildcards.candidates(ctx, s, listing) {
 		name := client.EntryPath(entry)
 		switch {
 		case err != nil:
@@ -152,14 +157,14 @@ func (c *command) addMatches(ctx context.Context, s *session.Session, all *sourc
 		case inside != "" && strings.HasPrefix(name, inside):
 		case !selects(&files, entry):
 			if skipped := matchingFolder(&withFolders, name); skipped != "" {
-				c.warnOfFolder(skipped)
+				sf.wildcards.warnOfFolder(skipped)
 			}
 		case entry.GetError() != nil:
 			return entryError(entry)
 		case entry.GetLink():
-			c.warnOfLink(name)
+			sf.wildcards.warnOfLink(name)
 		case entry.GetSpecial():
-			c.warn("%s is skipped: it is not a regular file", cli.Printable(name))
+			sf.warn("%s is skipped: it is not a regular file", cli.Printable(name))
 		case len(all.files) >= maxMatches:
 			return cli.Usagef("more than %d files match; add -r", maxMatches)
 		default:
@@ -170,11 +175,11 @@ func (c *command) addMatches(ctx context.Context, s *session.Session, all *sourc
 }
 
 // pathInside returns the path of the destination below a folder, with a final slash; "" if it is not there.
-func (c *command) pathInside(folder, to end) string {
-	to, err := c.locateFolder(to.typed, "DST")
+func (sf *sourceFinder) pathInside(folder, to end) string {
+	to, err := sf.locator.locateFolder(to.typed, "DST")
 	outer := place.Of(urlIn(folder.URL(), ""))
 	inner := place.Of(urlIn(to.URL(), ""))
-	sameStore := to.remote == folder.remote && c.places.Endpoint+c.places.Profile == ""
+	sameStore := to.remote == folder.remote && sf.places.Endpoint+sf.places.Profile == ""
 	if err != nil || !sameStore || !outer.Contains(inner) {
 		return ""
 	}
@@ -204,7 +209,7 @@ func entryError(entry *pb.Entry) error {
 }
 
 // checkTargets refuses sources of which two would get the same path at DST, and drops repeated files.
-func (c *command) checkTargets(ctx context.Context, s *session.Session, all *sources) error {
+func (sf *sourceFinder) checkTargets(ctx context.Context, s *session.Session, all *sources) error {
 	if len(all.files)+len(all.folders) < 2 {
 		return nil
 	}
@@ -251,7 +256,7 @@ func (c *command) checkTargets(ctx context.Context, s *session.Session, all *sou
 		}
 	}
 	all.files = distinct
-	return c.checkChains(ctx, s, distinct)
+	return sf.checkChains(ctx, s, distinct)
 }
 
 // targets has the source of each path in a destination folder.

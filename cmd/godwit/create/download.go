@@ -2,6 +2,7 @@ package create
 
 import (
 	"cmp"
+	"godwit/transfer/content"
 	"slices"
 
 	"godwit/cmd/godwit/address"
@@ -15,25 +16,37 @@ import (
 // that the API rejects a larger file.
 const maxBody = 1<<20 + 1
 
-// loadDownloadFlags checks the flags that depend on each other, and reads what all downloads share.
-func (c *command) loadDownloadFlags() (err error) {
-	if err := c.resolveIfExists(); err != nil {
+// downloader prepares downloads: their requests, file names and checksums.
+type downloader struct {
+	*invocation
+	requests  *requestBuilder
+	documents *documentReader
+	stdout    *stdoutTarget
+
+	// body is the content of --body, and checksum the digest of --checksum.
+	body     []byte
+	checksum content.Checksums
+}
+
+// loadFlags checks the flags that depend on each other, and reads what all downloads share.
+func (dl *downloader) loadFlags() (err error) {
+	if err := dl.resolveIfExists(); err != nil {
 		return err
 	}
-	if c.bodyFile != "" && !place.SchemeOf(c.bodyFile).IsStore() {
-		c.body, err = cli.File{Flag: "--body", Name: c.bodyFile, Stdin: c.App.Stdin}.Head(maxBody)
+	if dl.bodyFile != "" && !place.SchemeOf(dl.bodyFile).IsStore() {
+		dl.body, err = cli.File{Flag: "--body", Name: dl.bodyFile, Stdin: dl.App.Stdin}.Head(maxBody)
 		if err != nil {
 			return err
 		}
 	}
-	return c.resolveChecksum()
+	return dl.resolveChecksum()
 }
 
-// prepareDownload makes the request of a download. If the destination is a folder or standard output,
+// prepare makes the request of a download. If the destination is a folder or standard output,
 // it chooses the file. Relative paths start at the given folder.
-func (c *command) prepareDownload(f *file, folder address.Folder) error {
+func (dl *downloader) prepare(f *file, folder address.Folder) error {
 	if f.to.isStream() {
-		path, err := c.stdoutFile(f.from.typed)
+		path, err := dl.stdout.file(f.from.typed)
 		if err != nil {
 			return err
 		}
@@ -56,29 +69,33 @@ func (c *command) prepareDownload(f *file, folder address.Folder) error {
 			return err
 		}
 	default:
-		f.nameless = c.asksServerForName(f.from)
+		f.nameless = dl.asksServerForName(f.from)
 		f.askedName = f.nameless
 	}
 	f.to = f.to.at(url)
-	f.required = slices.Clone(c.checksum)
+	f.required = slices.Clone(dl.checksum)
 	f.listed = f.entry.Checksums
-	f.transfer, err = c.request(downloads, f)
-	return c.places.Advise(err, f.from.typed)
+	f.transfer, err = dl.request(f)
+	return dl.places.Advise(err, f.from.typed)
 }
 
-// completeDownload adds to a request what only downloads have.
-func (c *command) completeDownload(t *pb.Transfer, f *file) error {
-	if c.bodyFile != "" {
+// request makes the request for a file whose destination is chosen.
+func (dl *downloader) request(f *file) (*pb.Transfer, error) {
+	t, err := dl.requests.build(downloads, f)
+	if err != nil {
+		return nil, err
+	}
+	if dl.bodyFile != "" {
 		t.Method = cmp.Or(t.GetMethod(), "POST")
-		t.Body = c.body
-		if place.SchemeOf(c.bodyFile).IsStore() {
-			t.BodySource = &pb.Endpoint{Url: c.bodyFile}
+		t.Body = dl.body
+		if place.SchemeOf(dl.bodyFile).IsStore() {
+			t.BodySource = &pb.Endpoint{Url: dl.bodyFile}
 		}
 	}
 	if f.entry.Size > 0 {
 		t.ExpectedSize = &f.entry.Size
 	}
-	return setDownloadID(t)
+	return t, setDownloadID(t)
 }
 
 // setDownloadID derives the id from the normalized source and destination, so that a repeated command finds
@@ -99,7 +116,7 @@ func setDownloadID(t *pb.Transfer) error {
 }
 
 // distinct merges repeated entries, and rejects different entries with the same destination.
-func (c *command) distinct(all []*file) ([]*file, error) {
+func (dl *downloader) distinct(all []*file) ([]*file, error) {
 	writers := map[string]*file{}
 	var kept []*file
 	for _, f := range all {
@@ -115,13 +132,13 @@ func (c *command) distinct(all []*file) ([]*file, error) {
 		case first.transfer.GetId() != f.transfer.GetId():
 			what := "lines"
 			how := "add a tab and another name to one of the lines"
-			if c.input == "" {
+			if dl.input == "" {
 				what = "URLs"
 				how = "get them one by one, with a DEST"
 			}
 			return nil, cli.Usagef("%s %d and %d have the same destination %s; %s", what, first.entry.Line, f.entry.Line, cli.ShownPlace(to), how)
 		default:
-			if err := c.merge(first, f); err != nil {
+			if err := dl.merge(first, f); err != nil {
 				return nil, err
 			}
 		}
@@ -130,7 +147,7 @@ func (c *command) distinct(all []*file) ([]*file, error) {
 }
 
 // merge adds the checks of a repeated entry to the first one.
-func (c *command) merge(first, again *file) error {
+func (dl *downloader) merge(first, again *file) error {
 	first.required = slices.Concat(first.required, again.required)
 	first.listed = slices.Concat(first.listed, again.listed)
 	if size := again.transfer.ExpectedSize; size != nil {
@@ -142,7 +159,7 @@ func (c *command) merge(first, again *file) error {
 	a := first.entry
 	b := again.entry
 	if (len(b.Mirrors) > 0 && !slices.Equal(a.Mirrors, b.Mirrors)) || (len(b.Headers) > 0 && !slices.Equal(a.Headers, b.Headers)) {
-		c.warn("a download is listed more than once; only the mirrors and headers of its first line are used")
+		dl.warn("a download is listed more than once; only the mirrors and headers of its first line are used")
 	}
 	return nil
 }

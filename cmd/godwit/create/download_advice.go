@@ -24,9 +24,9 @@ const adviceTimeout = 3 * time.Second
 
 // warnOfIndex warns if a download has saved the index page of a folder under a name that does not
 // suggest a web page.
-func (c *command) warnOfIndex(ctx context.Context, s *session.Session, t *pb.Transfer) {
+func (dl *downloader) warnOfIndex(ctx context.Context, s *session.Session, t *pb.Transfer) {
 	if !place.SchemeOf(t.GetSource().GetUrl()).TakesHTTPOptions() || path.Ext(t.GetDestination().GetUrl()) == ".html" ||
-		cmp.Or(t.GetMethod(), http.MethodGet) != http.MethodGet || c.Detached() {
+		cmp.Or(t.GetMethod(), http.MethodGet) != http.MethodGet || dl.Detached() {
 		return
 	}
 	done, err := s.Get(ctx, t.GetId())
@@ -37,7 +37,7 @@ func (c *command) warnOfIndex(ctx context.Context, s *session.Session, t *pb.Tra
 		return
 	}
 	if listsFiles(ctx, s, t) {
-		c.warn("this is the index page of a folder; to download the files in the folder, use get -r")
+		dl.warn("this is the index page of a folder; to download the files in the folder, use get -r")
 	}
 }
 

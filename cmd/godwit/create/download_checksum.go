@@ -16,41 +16,33 @@ import (
 )
 
 // resolveChecksum reads --checksum, which is a digest or names a file of checksums.
-func (c *command) resolveChecksum() error {
-	text := c.checksumText
+func (dl *downloader) resolveChecksum() error {
+	text := dl.checksumText
 	if text == "" {
 		return nil
 	}
 	sum, invalid := content.ReadChecksum(text)
 	if invalid == nil {
-		c.checksum = content.Checksums{sum}
+		dl.checksum = content.Checksums{sum}
 		return nil
 	}
 	if _, err := os.Stat(text); err != nil && !isSource(text) {
 		return invalid
 	}
-	if c.sums != "" {
+	if dl.sums != "" {
 		return cli.Usagef("give the checksums once: with --checksum or with --checksum-file")
 	}
-	c.sums = text
+	dl.sums = text
 	return nil
-}
-
-// shownDocument returns the path of a document, or its URL without secrets.
-func shownDocument(at string) string {
-	if isSource(at) {
-		return place.ShownLocation(at)
-	}
-	return at
 }
 
 // requireChecksumFile adds the checksums of --checksum-file to the required checksums of the
 // downloads.
-func (c *command) requireChecksumFile(ctx context.Context, s *session.Session, all []*file) error {
-	if c.sums == "" || len(all) == 0 {
+func (dl *downloader) requireChecksumFile(ctx context.Context, s *session.Session, all []*file) error {
+	if dl.sums == "" || len(all) == 0 {
 		return nil
 	}
-	saved, err := c.document(ctx, s, "--checksum-file", c.sums, all[0].transfer)
+	saved, err := dl.documents.read(ctx, s, "--checksum-file", dl.sums, all[0].transfer)
 	if err != nil {
 		return err
 	}
@@ -67,11 +59,11 @@ func (c *command) requireChecksumFile(ctx context.Context, s *session.Session, a
 			f.required = append(slices.Clone(f.required), sums.Strongest())
 			f.listed = slices.Concat(f.listed, sums)
 		case len(f.required) > 0 || (len(f.entry.Checksums) > 0 && !f.fromMetalink):
-			c.warn("the checksum file has no entry for some downloads; these are verified against their own checksums only")
+			dl.warn("the checksum file has no entry for some downloads; these are verified against their own checksums only")
 		default:
 			return &cli.Error{
 				Code:    string(errcode.Checksum),
-				Message: shownDocument(c.sums) + " has no entry for " + f.name(),
+				Message: shownDocument(dl.sums) + " has no entry for " + f.name(),
 			}
 		}
 	}
@@ -86,7 +78,7 @@ func (f *file) name() string {
 // declareChecksums sets the expected checksums of a download: all that the user required, and the
 // strongest of those from lists and documents. A transfer can have at most a SHA-256 and one other
 // checksum.
-func (c *command) declareChecksums(f *file) error {
+func (dl *downloader) declareChecksums(f *file) error {
 	all, conflict := content.Checksums{}.Add(slices.Concat(f.required, f.listed)...)
 	if conflict != nil {
 		return &cli.Error{
@@ -108,7 +100,7 @@ func (c *command) declareChecksums(f *file) error {
 	if i := slices.IndexFunc(all, fits); i >= 0 {
 		declared = append(declared, all[i])
 		if i > 0 && !slices.ContainsFunc(declared, func(d content.Checksum) bool { return d.Algorithm == "sha256" }) {
-			c.warn("the %s of the list is not checked, because the command line gives the %s", all[0].Algorithm, all[i].Algorithm)
+			dl.warn("the %s of the list is not checked, because the command line gives the %s", all[0].Algorithm, all[i].Algorithm)
 		}
 	}
 	for _, sum := range declared {

@@ -11,31 +11,31 @@ import (
 
 // continueFrom makes the download resume from the partial file that another program has left
 // (--continue-from).
-func (c *command) continueFrom(all []*file) error {
+func (dl *downloader) continueFrom(all []*file) error {
 	switch {
-	case c.partial == "":
+	case dl.partial == "":
 		return nil
-	case !c.local():
+	case !dl.local():
 		return cli.Usagef("--continue-from names a file of this machine, which a server does not read; omit --server")
-	case len(all) != 1 || c.input != "":
+	case len(all) != 1 || dl.input != "":
 		return cli.Usagef("--continue-from applies to a single download")
 	}
-	info, err := os.Stat(c.partial)
+	info, err := os.Stat(dl.partial)
 	if err != nil {
 		return cli.Unreadable("--continue-from", err)
 	}
 	if !info.Mode().IsRegular() {
-		return cli.Usagef("--continue-from: %s is not a regular file", cli.Printable(c.partial))
+		return cli.Usagef("--continue-from: %s is not a regular file", cli.Printable(dl.partial))
 	}
-	if warning := submit.Gaps(c.partial); warning != "" {
-		c.warn("%s", warning)
+	if warning := submit.Gaps(dl.partial); warning != "" {
+		dl.warn("%s", warning)
 		return nil
 	}
 	folder, err := address.CurrentFolder()
 	if err != nil {
 		return err
 	}
-	url, err := folder.Resolve(c.partial, "")
+	url, err := folder.Resolve(dl.partial, "")
 	all[0].transfer.ContinueFrom = &pb.Endpoint{Url: url}
 	return err
 }

@@ -21,15 +21,15 @@ const maxNumberedStem = 200
 
 // asksServerForName reports whether a download without an explicit name gets its file name from the
 // server.
-func (c *command) asksServerForName(from end) bool {
-	return (from.Scheme().HasHost() && place.Nameless(from.URL())) || (c.contentDisposition && from.Scheme().OverHTTP())
+func (dl *downloader) asksServerForName(from end) bool {
+	return (from.Scheme().HasHost() && place.Nameless(from.URL())) || (dl.contentDisposition && from.Scheme().OverHTTP())
 }
 
 // setName changes the last segment of a destination.
-func (c *command) setName(t *pb.Transfer, name string) error {
+func (dl *downloader) setName(t *pb.Transfer, name string) error {
 	folder, _ := path.Split(t.GetDestination().GetUrl())
 	t.Destination.Url = place.BelowURL(folder, name)
-	if !c.CustomID {
+	if !dl.CustomID {
 		t.Id = ""
 	}
 	return setDownloadID(t)
@@ -70,16 +70,16 @@ func askOnCollision(all []*file) []*file {
 // separateNameless runs after the servers have named the files. If several URLs still have the same
 // destination, it adds a hash of the URL to each name that was left to the server. The hash is the
 // same in the next run.
-func (c *command) separateNameless(all []*file) error {
+func (dl *downloader) separateNameless(all []*file) error {
 	for _, f := range all {
 		f.nameless = false
 	}
 	for _, f := range colliding(all) {
-		if !f.askedName || !c.asksServerForName(endAt(f.transfer.GetSource().GetUrl())) {
+		if !f.askedName || !dl.asksServerForName(endAt(f.transfer.GetSource().GetUrl())) {
 			continue
 		}
 		name := f.name()
-		c.warn("several URLs would be saved as %s, so a hash of the URL is added to each name", name)
+		dl.warn("several URLs would be saved as %s, so a hash of the URL is added to each name", name)
 		stem := name
 		extension := ""
 		if dot := strings.LastIndexByte(name, '.'); dot > 0 && len(name)-dot <= len(".parquet") {
@@ -87,7 +87,7 @@ func (c *command) separateNameless(all []*file) error {
 			extension = name[len(stem):]
 		}
 		sum := sha256.Sum256([]byte(f.transfer.GetSource().GetUrl()))
-		if err := c.setName(f.transfer, fmt.Sprintf("%s-%x%s", chars.Cut(stem, maxNumberedStem), sum[:6], extension)); err != nil {
+		if err := dl.setName(f.transfer, fmt.Sprintf("%s-%x%s", chars.Cut(stem, maxNumberedStem), sum[:6], extension)); err != nil {
 			return err
 		}
 	}

@@ -13,27 +13,37 @@ import (
 	"godwit/transfer/request"
 )
 
+// stdoutTarget is standard output as the destination of a download.
+type stdoutTarget struct {
+	*invocation
+
+	// chosen reports that the download goes to standard output.
+	chosen bool
+	// lock prevents other commands from using the file of the download.
+	lock *os.File
+}
+
 // redirect returns "-" for any name of standard output, and other destinations unchanged.
-func (c *command) redirect(dest string) string {
+func (o *stdoutTarget) redirect(dest string) string {
 	switch dest {
 	case os.DevNull:
-		c.App.Stdout = io.Discard
+		o.App.Stdout = io.Discard
 		fallthrough
 	case standardStream, "/dev/stdout":
-		c.toStdout = true
+		o.chosen = true
 		return standardStream
 	}
 	return dest
 }
 
-// stdoutFile returns the file for content that goes to standard output. The file is kept until all
+// file returns the file for content that goes to standard output. The file is kept until all
 // content is written, so that a repeated command need not fetch it again. Identical commands that
 // run concurrently get separate files, because each removes its file at the end.
-func (c *command) stdoutFile(url string) (string, error) {
-	if !c.local() {
+func (o *stdoutTarget) file(url string) (string, error) {
+	if !o.local() {
 		return "", cli.Usagef("with --server the result stays there: give a DEST, and read it with 'godwit transfer cat ID'")
 	}
-	dir, err := c.Target.DataFolder(c.App.Lookup)
+	dir, err := o.Target.DataFolder(o.App.Lookup)
 	if err != nil {
 		return "", err
 	}
@@ -41,15 +51,15 @@ func (c *command) stdoutFile(url string) (string, error) {
 	if err != nil {
 		return "", cli.Usagef("the data folder cannot be used: %s; name another one with --data-dir", cli.Printable(err.Error()))
 	}
-	c.stdoutLock = lock
+	o.lock = lock
 	return file, nil
 }
 
-// unlockStdout lets other commands use the file.
-func (c *command) unlockStdout() {
-	if c.stdoutLock != nil {
-		_ = os.Remove(c.stdoutLock.Name()) // one that remains is empty and does no harm
-		_ = c.stdoutLock.Close()
+// unlock lets other commands use the file.
+func (o *stdoutTarget) unlock() {
+	if o.lock != nil {
+		_ = os.Remove(o.lock.Name()) // one that remains is empty and does no harm
+		_ = o.lock.Close()
 	}
 }
 

@@ -44,19 +44,27 @@ func (f *file) targetName() (string, error) {
 	return f.from.fileName()
 }
 
-// copyFiles creates the transfers of downloads or uploads, and works on them.
-func (c *command) copyFiles(ctx context.Context, s *session.Session, r route, all []*file) (err error) {
+// fileCopier runs the downloads or the uploads of a command.
+type fileCopier struct {
+	*invocation
+	stdout     *stdoutTarget
+	downloader *downloader
+	uploader   *uploader
+}
+
+// copy creates the transfers of downloads or uploads, and works on them.
+func (c *fileCopier) copy(ctx context.Context, s *session.Session, r route, all []*file) (err error) {
 	if c.sync.GetDryRun() {
 		sends := r == downloads && (c.transfer.GetMethod() != "" || c.bodyFile != "")
-		if sends || c.toStdout || len(c.form) > 0 || (len(all) > 0 && all[0].from.isStream()) {
+		if sends || c.stdout.chosen || len(c.form) > 0 || (len(all) > 0 && all[0].from.isStream()) {
 			return cli.Usagef("--dry-run lists files; it does not apply to forms, requests with a body, or standard input and output")
 		}
 	}
 	if r == downloads {
-		if all, err = c.inspectSources(ctx, s, all); err != nil {
+		if all, err = c.downloader.inspectSources(ctx, s, all); err != nil {
 			return err
 		}
-		if err := c.continueFrom(all); err != nil {
+		if err := c.downloader.continueFrom(all); err != nil {
 			return err
 		}
 		c.Hint = nameHint(all)
@@ -65,7 +73,7 @@ func (c *command) copyFiles(ctx context.Context, s *session.Session, r route, al
 	uses := make([]use, len(all))
 	for i, f := range all {
 		transfers[i] = f.transfer
-		uses[i] = use{Transfer: f.transfer, stdout: c.toStdout, absolute: f.absolute, named: f.named}
+		uses[i] = use{Transfer: f.transfer, stdout: c.stdout.chosen, absolute: f.absolute, named: f.named}
 	}
 	if err := c.checkEffects(uses); err != nil {
 		return err
@@ -74,7 +82,7 @@ func (c *command) copyFiles(ctx context.Context, s *session.Session, r route, al
 	switch {
 	case c.sync.GetDryRun():
 		return c.Preview(transfers)
-	case c.toStdout:
+	case c.stdout.chosen:
 		return c.ToStdout(ctx, s, transfers[0])
 	case len(all) != 1, r == downloads && c.input != "":
 		return c.Many(ctx, s, transfers)
@@ -82,14 +90,14 @@ func (c *command) copyFiles(ctx context.Context, s *session.Session, r route, al
 		if err := c.One(ctx, s, transfers[0]); err != nil {
 			return adviseOfFolder(ctx, s, transfers[0], err)
 		}
-		c.warnOfIndex(ctx, s, transfers[0])
+		c.downloader.warnOfIndex(ctx, s, transfers[0])
 		return nil
 	}
 	if all[0].from.isStream() {
 		c.FromStdin = true
-		if err := c.spool(ctx, s, transfers[0]); err != nil {
+		if err := c.uploader.spool(ctx, s, transfers[0]); err != nil {
 			return err
 		}
 	}
-	return c.adviseLocalFile(all[0].from, c.One(ctx, s, transfers[0]))
+	return c.uploader.adviseLocalFile(all[0].from, c.One(ctx, s, transfers[0]))
 }

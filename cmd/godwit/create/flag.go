@@ -1,6 +1,8 @@
 package create
 
 import (
+	"godwit/cmd/godwit/address"
+	pb "godwit/protos/godwit/v1"
 	"slices"
 	"strings"
 
@@ -44,7 +46,7 @@ type flag struct {
 }
 
 // addFlags defines the flags of a kind of command, and their places in its help.
-func (c *command) addFlags(k kind, cmd *cobra.Command) {
+func (c *invocation) addFlags(k kind, cmd *cobra.Command) {
 	c.flagSet = cmd.Flags()
 	c.rows = map[string]flag{}
 	var layout cli.HelpLayout
@@ -112,24 +114,24 @@ func (f flag) define(cmd *cobra.Command) {
 }
 
 // has reports whether the command has a flag.
-func (c *command) has(name string) bool {
+func (c *invocation) has(name string) bool {
 	_, found := c.rows[name]
 	return found
 }
 
 // typedFlags returns the rows of the flags on the command line, in the order of their names.
-func (c *command) typedFlags() (rows []flag) {
+func (c *invocation) typedFlags() (rows []flag) {
 	c.flagSet.Visit(func(f *pflag.Flag) { rows = append(rows, c.rows[f.Name]) })
 	return rows
 }
 
 // isTyped reports whether a flag is on the command line.
-func (c *command) isTyped(name string) bool {
+func (c *invocation) isTyped(name string) bool {
 	return slices.ContainsFunc(c.typedFlags(), func(f flag) bool { return f.name == name })
 }
 
 // givenFlags is like typedFlags, but includes the flags that environment variables have set.
-func (c *command) givenFlags() (rows []flag) {
+func (c *invocation) givenFlags() (rows []flag) {
 	c.flagSet.VisitAll(func(f *pflag.Flag) {
 		if f.Changed {
 			rows = append(rows, c.rows[f.Name])
@@ -139,7 +141,7 @@ func (c *command) givenFlags() (rows []flag) {
 }
 
 // checkRoute refuses a flag that does not apply to the route that the arguments have chosen.
-func (c *command) checkRoute(r route) error {
+func (c *invocation) checkRoute(r route) error {
 	flags := c.givenFlags()
 	if r == folders { // a variable for single files must not keep get from downloading folders
 		flags = c.typedFlags()
@@ -170,7 +172,7 @@ func (c *command) checkRoute(r route) error {
 }
 
 // checkStandardInput refuses a command in which several flags would read standard input.
-func (c *command) checkStandardInput() error {
+func (c *invocation) checkStandardInput() error {
 	var readers []string
 	for _, f := range c.givenFlags() {
 		var names []string
@@ -196,7 +198,7 @@ func (c *command) checkStandardInput() error {
 }
 
 // checkSide refuses a flag for one end that has no effect on that end.
-func (c *command) checkSide(s *side, at end) error {
+func (c *invocation) checkSide(s *side, at end) error {
 	for _, f := range c.givenFlags() {
 		switch {
 		case f.side != s:
@@ -212,7 +214,7 @@ func (c *command) checkSide(s *side, at end) error {
 // checkEffects warns about each flag that has no effect on any transfer of the command. If the flag's
 // effect is essential, it returns an error instead. Values from environment variables cause
 // neither, because a variable is a default for many commands.
-func (c *command) checkEffects(all []use) error {
+func (c *invocation) checkEffects(all []use) error {
 	if len(all) == 0 {
 		return nil
 	}
@@ -236,6 +238,26 @@ func (c *command) checkEffects(all []use) error {
 			}
 			break
 		}
+	}
+	return nil
+}
+
+// checkS3Server refuses the flags that choose an S3 server if they do not apply to a place.
+func (c *invocation) checkS3Server(at *pb.Endpoint) error {
+	namesServer := func(f flag) bool { return f.name == "source-endpoint-url" || f.name == "source-profile" }
+	if !address.TakesFlags(at) && slices.ContainsFunc(c.typedFlags(), namesServer) {
+		return cli.Usagef("--source-endpoint-url and --source-profile need the URL of a bucket; a remote has its own settings")
+	}
+	return nil
+}
+
+// resolveIfExists applies --if-newer to --if-exists.
+func (c *invocation) resolveIfExists() error {
+	switch {
+	case c.OnlyNewer && c.ifExists != "" && c.ifExists != "overwrite":
+		return cli.Usagef("--if-newer replaces an existing file; it cannot be combined with --if-exists %s", c.ifExists)
+	case c.OnlyNewer:
+		c.ifExists = "overwrite"
 	}
 	return nil
 }

@@ -9,7 +9,7 @@ import (
 
 // flagTable lists the flags of get, put, cp, mv, sync, sync create and ls in the order of the help. A name
 // has several rows if it means something else in another command.
-func (c *command) flagTable() []flagGroup {
+func (c *invocation) flagTable() []flagGroup {
 	return []flagGroup{
 		{"Runs", []flag{
 			{

@@ -23,13 +23,13 @@ const maxProbedFiles = 10_000
 
 // checksums reads --checksum-file, and returns the checksums by their paths below the source. The
 // login of the source is used only for the source's server.
-func (c *command) checksums(ctx context.Context, s *session.Session, source *pb.Endpoint) (map[string]string, error) {
+func (b *syncBuilder) checksums(ctx context.Context, s *session.Session, source *pb.Endpoint) (map[string]string, error) {
 	template := &pb.Transfer{
 		Source:  &pb.Endpoint{Url: source.GetUrl()},
 		Headers: source.GetHeaders(),
 		Network: source.GetNetwork(),
 	}
-	saved, err := c.document(ctx, s, "--checksum-file", c.sums, template)
+	saved, err := b.documents.read(ctx, s, "--checksum-file", b.sums, template)
 	if err != nil {
 		return nil, err
 	}

@@ -18,36 +18,36 @@ import (
 
 // singleRun returns the sync with which get, cp or mv copies a folder, or what matches a wildcard in it.
 // The wildcard may be nil.
-func (c *command) singleRun(ctx context.Context, source, destination string, w *address.Wildcard) (*pb.Sync, error) {
-	if w != nil && len(c.include)+len(c.includeFrom) > 0 {
+func (b *syncBuilder) singleRun(ctx context.Context, source, destination string, w *address.Wildcard) (*pb.Sync, error) {
+	if w != nil && len(b.include)+len(b.includeFrom) > 0 {
 		return nil, cli.Usagef("a wildcard cannot be combined with --include; name the folder, and select its files with --include")
 	}
-	want, err := c.syncRequest(ctx, source, destination)
+	want, err := b.build(ctx, source, destination)
 	if err != nil {
 		return nil, err
 	}
-	keepsAll := c.moves && strings.Contains(want.GetBackupSuffix(), "{time}") // only a move never replaces a backup
+	keepsAll := b.moves && strings.Contains(want.GetBackupSuffix(), "{time}") // only a move never replaces a backup
 	if !want.GetUpdate() && !keepsAll {
 		want.IfExists = cmp.Or(want.GetIfExists(), pb.ExistsPolicy_FAIL)
 	}
-	if c.ifExists == "overwrite" && !c.moves { // a move always compares content
+	if b.ifExists == "overwrite" && !b.moves { // a move always compares content
 		want.Compare = cmp.Or(want.GetCompare(), pb.Sync_CHECKSUM)
 	}
 	if w != nil {
-		filter := w.Filter(c.recursive)
+		filter := w.Filter(b.recursive)
 		want.Filter.Include = filter.Include
 		want.Filter.Exclude = append(want.Filter.Exclude, filter.Exclude...)
 	}
 	from := want.GetTemplate().GetSource()
 	to := want.GetTemplate().GetDestination()
-	if c.moves {
-		if want.GetUpdate() && c.ifExists == "" {
+	if b.moves {
+		if want.GetUpdate() && b.ifExists == "" {
 			return nil, cli.Usagef("--update replaces older files, which mv does only with --if-exists overwrite")
 		}
 		want.RemoveSource = true
 		want.RemoveSourceDirs = true
 		whole := proto.Size(want.GetFilter()) == 0
-		if whole && !c.flagSet.Changed("empty-dirs") && !place.SchemeOf(to.GetUrl()).HasBuckets() {
+		if whole && !b.flagSet.Changed("empty-dirs") && !place.SchemeOf(to.GetUrl()).HasBuckets() {
 			want.EmptyDirs = true
 		}
 		if whole && path.Base(source) == "." { // with a selection, the folder itself stays
@@ -64,6 +64,6 @@ func (c *command) singleRun(ctx context.Context, source, destination string, w *
 	identity = append(identity, want.GetFilter().GetInclude()...)
 	identity = append(identity, want.GetFilter().GetFiles()...)
 	sum := sha256.Sum256(fmt.Appendf(nil, "%q", identity))
-	want.Name = fmt.Sprintf("%s-%x", c.flagSet.Name(), sum[:8])
+	want.Name = fmt.Sprintf("%s-%x", b.flagSet.Name(), sum[:8])
 	return want, nil
 }

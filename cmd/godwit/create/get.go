@@ -15,6 +15,16 @@ import (
 	"godwit/transfer/place"
 )
 
+// getCommand executes get.
+type getCommand struct {
+	*command
+	lists *listReader
+}
+
+func newGetCommand(c *command) *getCommand {
+	return &getCommand{command: c, lists: &listReader{command: c}}
+}
+
 // NewGet makes the command that downloads.
 func NewGet(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
@@ -54,16 +64,17 @@ checksums; --checksum is verified as well. A list (-i) is text with one URL per 
   godwit get https://example.com/big.iso s3://bucket/big.iso --server http://127.0.0.1:7480 --detach`,
 		Args: cli.Arguments(0, -1),
 	}
-	newCommand(a, getCmd, cmd, (*command).get)
+	c := newGetCommand(newCommand(a, getCmd, cmd))
+	cmd.RunE = c.handler(c.run)
 	return cmd
 }
 
-func (c *command) get(ctx context.Context, args []string) error {
+func (c *getCommand) run(ctx context.Context, args []string) error {
 	if n := c.both.proxy; n != "" && len(n) <= 2 && strings.Trim(n, "0123456789") == "" { // aria2's -x 16
 		c.warn("-x is short for --proxy, so -x %s is ignored; for a limit on connections, use --connections %s", n, n)
 		c.both.proxy = ""
 	}
-	if _, err := c.loadServer(&c.source, c.both); err != nil {
+	if _, err := c.connector.loadServer(&c.source, c.both); err != nil {
 		return err
 	}
 	return c.withCookies(func() error {
@@ -71,7 +82,7 @@ func (c *command) get(ctx context.Context, args []string) error {
 			return err
 		}
 		for i, arg := range args {
-			args[i] = c.expandHost(arg)
+			args[i] = c.locator.expandHost(arg)
 		}
 		if err := c.checkPlaces(args); err != nil {
 			return err
@@ -88,7 +99,7 @@ func (c *command) get(ctx context.Context, args []string) error {
 
 // checkPlaces checks the places of the command line that may be local paths. The check comes before
 // DEST is joined to a folder, because a remote in DEST takes precedence over that folder.
-func (c *command) checkPlaces(args []string) error {
+func (c *getCommand) checkPlaces(args []string) error {
 	places := []string{c.out, c.folder, c.input}
 	if len(args) > 1 || (len(args) == 1 && c.input != "") {
 		places = append(places, args[len(args)-1])
@@ -102,37 +113,37 @@ func (c *command) checkPlaces(args []string) error {
 }
 
 // getFiles downloads the files of the command line or the list.
-func (c *command) getFiles(ctx context.Context, args []string) error {
+func (c *getCommand) getFiles(ctx context.Context, args []string) error {
 	for _, f := range c.typedFlags() {
 		if f.on == folders {
 			return cli.Usagef("--%s applies to -r and to wildcards, not to single files", f.name)
 		}
 	}
-	if err := c.loadDownloadFlags(); err != nil {
+	if err := c.downloader.loadFlags(); err != nil {
 		return err
 	}
-	defer c.unlockStdout()
+	defer c.stdout.unlock()
 	all, err := c.localRequests(args)
 	if err != nil {
 		return err
 	}
 	return c.Target.With(ctx, c.App, func(s *session.Session) error {
-		if c.isStoredList() {
-			if all, err = c.fetchList(ctx, s); err != nil {
+		if c.lists.isStoredList() {
+			if all, err = c.lists.fetchList(ctx, s); err != nil {
 				return err
 			}
 		}
-		if all, err = c.followMetalinks(ctx, s, all); err != nil {
+		if all, err = c.lists.followMetalinks(ctx, s, all); err != nil {
 			return err
 		}
-		return c.copyFiles(ctx, s, downloads, all)
+		return c.files.copy(ctx, s, downloads, all)
 	})
 }
 
 // localRequests returns the downloads that are known without asking a server.
-func (c *command) localRequests(args []string) ([]*file, error) {
+func (c *getCommand) localRequests(args []string) ([]*file, error) {
 	if c.input != "" {
-		return c.readList(args)
+		return c.lists.readList(args)
 	}
 	entries, err := c.entries(args)
 	if err != nil {
@@ -142,16 +153,16 @@ func (c *command) localRequests(args []string) ([]*file, error) {
 	for _, e := range entries {
 		var found []*file
 		if isLocalMetalink(e.URL) && !c.places.Names(e.URL) {
-			found, err = c.readMetalink(e)
+			found, err = c.lists.readMetalink(e)
 		} else {
-			found, err = c.requests([]manifest.Entry{e})
+			found, err = c.lists.entryRequests([]manifest.Entry{e})
 		}
 		if err != nil {
 			return nil, err
 		}
 		all = append(all, found...)
 	}
-	return c.distinct(askOnCollision(all))
+	return c.downloader.distinct(askOnCollision(all))
 }
 
 // endsWithDestination reports whether the last of several arguments is DEST. A DEST may be called
@@ -163,7 +174,7 @@ func endsWithDestination(args []string) bool {
 }
 
 // entries returns an entry for each URL or Metalink of the command line.
-func (c *command) entries(args []string) ([]manifest.Entry, error) {
+func (c *getCommand) entries(args []string) ([]manifest.Entry, error) {
 	if place.SchemeOf(c.out).HasHost() { // curl's -O, which has no value
 		args = append([]string{c.out}, args...)
 		c.out = ""
@@ -189,8 +200,8 @@ func (c *command) entries(args []string) ([]manifest.Entry, error) {
 		dest = typed[n-1]
 		args = args[:n-1]
 	}
-	dest = c.redirect(dest)
-	forOne := c.transfer.GetId() != "" || c.out != "" || c.toStdout || len(c.checksum) > 0 || len(c.mirrors) > 0
+	dest = c.stdout.redirect(dest)
+	forOne := c.transfer.GetId() != "" || c.out != "" || c.stdout.chosen || len(c.downloader.checksum) > 0 || len(c.mirrors) > 0
 	switch {
 	case len(args) == 0:
 		return nil, cli.Usagef("an argument is missing: godwit get URL... [DEST]")

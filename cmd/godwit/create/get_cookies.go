@@ -10,7 +10,7 @@ import (
 )
 
 // withCookies runs the downloads of a command, and saves the cookies even if the downloads fail.
-func (c *command) withCookies(run func() error) error {
+func (c *getCommand) withCookies(run func() error) error {
 	file := c.savedCookies
 	cookies := c.Target.Cookies
 	switch {
@@ -36,7 +36,7 @@ func (c *command) withCookies(run func() error) error {
 // carryCookies prepares the retry of a download that the server refused: it adds the cookies that
 // other responses have set, and reports whether any are new. Concurrent downloads do not share
 // cookies from the start, because a server may store the selected file in its session.
-func (c *command) carryCookies(want *pb.Transfer, failed *pb.Error) bool {
+func (c *getCommand) carryCookies(want *pb.Transfer, failed *pb.Error) bool {
 	hasLogin := slices.ContainsFunc(want.GetHeaders(), func(h *pb.Header) bool { return place.Header{Name: h.GetName()}.IsAuthorization() })
 	if hasLogin || (want.GetMethod() != "" && want.GetMethod() != http.MethodGet) ||
 		!slices.Contains([]string{"BAD_REQUEST", "UNAUTHORIZED", "FORBIDDEN"}, failed.GetWebErrorStatus()) {

@@ -20,7 +20,7 @@ func isOneFolder(args []string) bool {
 }
 
 // getFolder executes get -r.
-func (c *command) getFolder(ctx context.Context, args []string) error {
+func (c *getCommand) getFolder(ctx context.Context, args []string) error {
 	if err := c.checkRoute(folders); err != nil {
 		return err
 	}
@@ -35,7 +35,7 @@ func (c *command) getFolder(ctx context.Context, args []string) error {
 		}
 	}
 	return c.Target.With(ctx, c.App, func(s *session.Session) error {
-		if w := c.wildcardOf(source); w != nil && c.expands(ctx, s, w, end{}) {
+		if w := c.locator.wildcardOf(source); w != nil && c.wildcards.expands(ctx, s, w, end{}) {
 			return c.runSync(ctx, s, w.Folder, c.folderArgument(args, "."), w)
 		}
 		bare, _ := place.CutLogin(source)
@@ -48,7 +48,7 @@ func (c *command) getFolder(ctx context.Context, args []string) error {
 
 // folderArgument returns the DIR argument joined to --directory-prefix. If there is no such
 // argument, it uses otherwise.
-func (c *command) folderArgument(args []string, otherwise string) string {
+func (c *getCommand) folderArgument(args []string, otherwise string) string {
 	dir := "./" + otherwise
 	if len(args) == 2 {
 		dir = args[1]
@@ -64,15 +64,15 @@ func (c *command) folderArgument(args []string, otherwise string) string {
 
 // getMatches downloads the files that match a source with a wildcard. It reports false if the
 // command is for a single file.
-func (c *command) getMatches(ctx context.Context, args []string) (done bool, err error) {
+func (c *getCommand) getMatches(ctx context.Context, args []string) (done bool, err error) {
 	if !isOneFolder(args) || args[len(args)-1] == standardStream || c.checkRoute(folders) != nil {
 		return false, nil
 	}
-	w := c.wildcardOf(args[0])
+	w := c.locator.wildcardOf(args[0])
 	if w == nil || (!isSource(w.Folder) && !c.places.Names(w.Folder)) {
 		return false, nil
 	}
-	if s, err := c.Target.Session(ctx, c.App); err != nil || !c.expands(ctx, s, w, end{}) {
+	if s, err := c.Target.Session(ctx, c.App); err != nil || !c.wildcards.expands(ctx, s, w, end{}) {
 		return err != nil, err
 	}
 	return true, c.Target.With(ctx, c.App, func(s *session.Session) error {
@@ -86,8 +86,8 @@ func (c *command) getMatches(ctx context.Context, args []string) (done bool, err
 
 // runSync downloads the files of a folder, or those that match a wildcard, in one run that deletes
 // nothing.
-func (c *command) runSync(ctx context.Context, s *session.Session, source, dir string, w *address.Wildcard) error {
-	want, err := c.singleRun(ctx, source, dir, w)
+func (c *getCommand) runSync(ctx context.Context, s *session.Session, source, dir string, w *address.Wildcard) error {
+	want, err := c.syncs.singleRun(ctx, source, dir, w)
 	if err != nil {
 		return err
 	}

@@ -18,46 +18,53 @@ import (
 	"godwit/transfer/remote"
 )
 
+// listReader converts the entries of lists and Metalinks to downloads.
+type listReader struct {
+	*command
+	// folderGiven reports that folder is the argument after a list, not the value of --directory-prefix.
+	folderGiven bool
+}
+
 // readList returns the downloads of a local input file, and none if the list is on a server.
-func (c *command) readList(args []string) ([]*file, error) {
+func (r *listReader) readList(args []string) ([]*file, error) {
 	switch {
 	case len(args) > 1 || (len(args) == 1 && (place.SchemeOf(args[0]).HasHost() || args[0] == "-")):
 		return nil, cli.Usagef("with --input-file only a folder may follow: godwit get -i FILE [FOLDER]")
-	case c.transfer.GetId() != "" || c.out != "":
+	case r.transfer.GetId() != "" || r.out != "":
 		return nil, cli.Usagef("--id and --out name one download; they cannot be combined with --input-file")
-	case len(c.checksum) > 0:
+	case len(r.downloader.checksum) > 0:
 		return nil, cli.Usagef("a checksum applies to a single download; write it into the input file, or pass a checksum file with --checksum-file")
-	case len(c.mirrors) > 0:
+	case len(r.mirrors) > 0:
 		return nil, cli.Usagef("a mirror applies to a single download; write it into the input file, after a tab")
 	}
 	if len(args) == 1 {
-		c.folder = args[0]
-		c.folderGiven = true
+		r.folder = args[0]
+		r.folderGiven = true
 	}
-	if c.isStoredList() {
+	if r.isStoredList() {
 		return nil, nil
 	}
-	saved, err := cli.File{Flag: "--input-file", Name: c.input, Stdin: c.App.Stdin, MaxSize: cli.MaxList}.Bytes()
+	saved, err := cli.File{Flag: "--input-file", Name: r.input, Stdin: r.App.Stdin, MaxSize: cli.MaxList}.Bytes()
 	if err != nil {
 		return nil, err
 	}
-	list, err := c.parseList(saved, c.base)
+	list, err := r.parseList(saved, r.base)
 	if err != nil {
 		return nil, err
 	}
-	if err := c.checkDestinations(list); err != nil {
+	if err := r.checkDestinations(list); err != nil {
 		return nil, err
 	}
-	return c.listRequests(list)
+	return r.listRequests(list)
 }
 
 // checkDestinations checks the destinations of a local list. Those of a Metalink are never remotes.
-func (c *command) checkDestinations(list manifest.List) error {
+func (r *listReader) checkDestinations(list manifest.List) error {
 	if list.Metalink {
 		return nil
 	}
 	for _, e := range list.Entries {
-		if err := cmp.Or(c.places.Check(e.Dir), c.places.Check(e.Dest)); err != nil {
+		if err := cmp.Or(r.places.Check(e.Dir), r.places.Check(e.Dest)); err != nil {
 			return cli.WithLocation(err, fmt.Sprintf("line %d", e.Line))
 		}
 	}
@@ -66,20 +73,20 @@ func (c *command) checkDestinations(list manifest.List) error {
 
 // fetchList returns the downloads of a list on a server. Such a list cannot write outside the folder
 // of the command, read local files, or direct credentials to another server.
-func (c *command) fetchList(ctx context.Context, s *session.Session) ([]*file, error) {
-	input, err := c.resolveChecked(c.input)
+func (r *listReader) fetchList(ctx context.Context, s *session.Session) ([]*file, error) {
+	input, err := r.locator.resolveChecked(r.input)
 	if err != nil {
 		return nil, err
 	}
-	template, err := c.request(downloads, &file{from: input, to: endAt(place.FileURL("/list"))})
+	template, err := r.downloader.request(&file{from: input, to: endAt(place.FileURL("/list"))})
 	if err != nil {
 		return nil, err
 	}
-	saved, err := c.document(ctx, s, "--input-file", c.input, template)
+	saved, err := r.documents.read(ctx, s, "--input-file", r.input, template)
 	if err != nil {
 		return nil, cli.WithLocation(err, "--input-file")
 	}
-	list, err := c.parseList(saved, c.base)
+	list, err := r.parseList(saved, r.base)
 	if err != nil {
 		return nil, err
 	}
@@ -90,19 +97,19 @@ func (c *command) fetchList(ctx context.Context, s *session.Session) ([]*file, e
 			return nil, cli.Usagef("line %d of the list has no URL of a server; relative URLs need --base", e.Line)
 		}
 		if e.Dest != "" || e.Dir != "" {
-			e.Dest = c.plainName(place.SafePath(e.Dir+"/"+e.Dest, e.URL))
+			e.Dest = r.plainName(place.SafePath(e.Dir+"/"+e.Dest, e.URL))
 			e.Dir = ""
 		}
 	}
-	all, err := c.listRequests(list)
+	all, err := r.listRequests(list)
 	for _, f := range all {
-		c.dropDocumentLogin(f, c.input)
+		r.dropDocumentLogin(f, r.input)
 	}
 	return all, err
 }
 
 // parseList reads a list and prints its warnings.
-func (c *command) parseList(saved []byte, base string) (manifest.List, error) {
+func (r *listReader) parseList(saved []byte, base string) (manifest.List, error) {
 	list, err := manifest.Parse(saved, manifest.Options{Base: base, MaxBytes: cli.MaxList})
 	if coded := (*errcode.Error)(nil); errors.As(err, &coded) {
 		return list, &cli.Error{
@@ -114,44 +121,44 @@ func (c *command) parseList(saved []byte, base string) (manifest.List, error) {
 		return list, cli.Usagef("%s", cli.Printable(err.Error()))
 	}
 	for _, warning := range list.Warnings {
-		c.warn("%s", warning)
+		r.warn("%s", warning)
 	}
 	if list.Metalink {
 		for i := range list.Entries {
-			list.Entries[i].Dest = c.plainName(list.Entries[i].Dest)
+			list.Entries[i].Dest = r.plainName(list.Entries[i].Dest)
 		}
 	}
 	return list, nil
 }
 
 // isStoredList reports whether the node has to fetch the input file.
-func (c *command) isStoredList() bool { return isSource(c.input) || c.places.Names(c.input) }
+func (r *listReader) isStoredList() bool { return isSource(r.input) || r.places.Names(r.input) }
 
 // plainName changes a file name from a document, if necessary, so that it is not interpreted as
 // REMOTE:PATH.
-func (c *command) plainName(name string) string {
-	if c.places.Names(name) {
+func (r *listReader) plainName(name string) string {
+	if r.places.Names(name) {
 		return strings.Replace(name, ":", "_", 1)
 	}
 	return name
 }
 
 // listRequests makes the downloads of the input file.
-func (c *command) listRequests(list manifest.List) ([]*file, error) {
+func (r *listReader) listRequests(list manifest.List) ([]*file, error) {
 	if i := slices.IndexFunc(list.Entries, func(e manifest.Entry) bool { return e.Dest == "-" }); i >= 0 {
 		return nil, cli.Usagef("line %d: a download of a list cannot go to standard output", list.Entries[i].Line)
 	}
 	if len(list.Entries) == 0 {
-		c.warn("the list contains no URLs")
+		r.warn("the list contains no URLs")
 	}
-	all, err := c.requests(list.Entries)
+	all, err := r.entryRequests(list.Entries)
 	if err != nil {
 		return nil, err
 	}
 	for _, f := range all {
 		f.fromMetalink = list.Metalink
 	}
-	return c.distinct(askOnCollision(all))
+	return r.downloader.distinct(askOnCollision(all))
 }
 
 // destinationOf joins the folder and the name of an entry. The entry's own folder takes precedence
@@ -169,16 +176,16 @@ func destinationOf(e manifest.Entry, folder string) string {
 	return folder + e.Dest
 }
 
-// requests makes a transfer of each entry.
-func (c *command) requests(entries []manifest.Entry) ([]*file, error) {
+// entryRequests makes a transfer of each entry.
+func (r *listReader) entryRequests(entries []manifest.Entry) ([]*file, error) {
 	folder, err := address.CurrentFolder()
 	if err != nil {
 		return nil, err
 	}
 	var all []*file
 	for _, e := range entries {
-		f, err := c.entryRequest(e, folder)
-		if err != nil && c.input != "" {
+		f, err := r.entryRequest(e, folder)
+		if err != nil && r.input != "" {
 			err = cli.WithLocation(err, fmt.Sprintf("line %d", e.Line))
 		}
 		if err != nil {
@@ -190,29 +197,29 @@ func (c *command) requests(entries []manifest.Entry) ([]*file, error) {
 }
 
 // entryRequest makes the download of an entry.
-func (c *command) entryRequest(e manifest.Entry, folder address.Folder) (f *file, err error) {
-	f = &file{entry: e, absolute: c.folderGiven || destinationOf(e, c.folder) == destinationOf(e, "")}
+func (r *listReader) entryRequest(e manifest.Entry, folder address.Folder) (f *file, err error) {
+	f = &file{entry: e, absolute: r.folderGiven || destinationOf(e, r.folder) == destinationOf(e, "")}
 	dest := e.Dest
-	if dest != standardStream && !c.places.Names(dest) {
-		dest = destinationOf(e, c.folder)
+	if dest != standardStream && !r.places.Names(dest) {
+		dest = destinationOf(e, r.folder)
 	}
-	if f.from, err = c.resolve(e.URL); err != nil {
+	if f.from, err = r.locator.resolve(e.URL); err != nil {
 		return nil, err
 	}
-	if f.to, err = c.resolve(dest); err != nil {
+	if f.to, err = r.locator.resolve(dest); err != nil {
 		return nil, err
 	}
-	return f, c.prepareDownload(f, folder)
+	return f, r.downloader.prepare(f, folder)
 }
 
 // dropDocumentLogin removes the credentials meant for the server of a document, such as a list or a
 // Metalink, from a download that the document names.
-func (c *command) dropDocumentLogin(f *file, document string) {
-	if place, err := c.places.Resolve(document); err == nil {
+func (r *listReader) dropDocumentLogin(f *file, document string) {
+	if place, err := r.places.Resolve(document); err == nil {
 		document = place.GetUrl()
 	}
 	bare, _ := place.CutLogin(document)
-	c.dropCredentials(f.transfer, bare)
+	r.connector.dropCredentials(f.transfer, bare)
 	_, userinfo := place.CutLogin(f.entry.URL)
 	f.transfer.Headers = login.Add(f.transfer.GetHeaders(), userinfo)
 }

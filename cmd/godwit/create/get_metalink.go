@@ -25,7 +25,7 @@ func isLocalMetalink(arg string) bool { return isMetalink(arg) && !isSource(arg)
 
 // readMetalink returns the downloads of the local Metalink that an argument names. Its destination is
 // a folder, or standard output.
-func (c *command) readMetalink(arg manifest.Entry) ([]*file, error) {
+func (r *listReader) readMetalink(arg manifest.Entry) ([]*file, error) {
 	saved, err := cli.File{Flag: arg.URL, Name: arg.URL, MaxSize: cli.MaxList}.Bytes()
 	if err != nil {
 		return nil, err
@@ -33,7 +33,7 @@ func (c *command) readMetalink(arg manifest.Entry) ([]*file, error) {
 	if !manifest.LooksLikeMetalink(saved) {
 		return nil, cli.Usagef("%s is not a Metalink; a list of URLs is given with -i", cli.Printable(arg.URL))
 	}
-	files, err := c.metalinkFiles(saved, arg)
+	files, err := r.metalinkFiles(saved, arg)
 	if err != nil {
 		return nil, err
 	}
@@ -47,14 +47,14 @@ func (c *command) readMetalink(arg manifest.Entry) ([]*file, error) {
 			files[i].Dest = strings.TrimSuffix(arg.Dest, "/") + "/" + files[i].Dest
 		}
 	}
-	return c.metalinkRequests(files, arg)
+	return r.metalinkRequests(files, arg)
 }
 
 // followMetalinks replaces the download of each Metalink with the downloads of its files.
-func (c *command) followMetalinks(ctx context.Context, s *session.Session, all []*file) ([]*file, error) {
+func (r *listReader) followMetalinks(ctx context.Context, s *session.Session, all []*file) ([]*file, error) {
 	var out []*file
 	for _, f := range all {
-		files, err := c.followMetalink(ctx, s, f)
+		files, err := r.followMetalink(ctx, s, f)
 		if err != nil {
 			return nil, err
 		}
@@ -66,21 +66,21 @@ func (c *command) followMetalinks(ctx context.Context, s *session.Session, all [
 // followMetalink returns the downloads of the files in the Metalink that f requests. It returns f
 // itself if the Metalink goes to standard output, if the user has given the destination a Metalink
 // name, or if the Metalink is in a store (a folder or S3).
-func (c *command) followMetalink(ctx context.Context, s *session.Session, f *file) ([]*file, error) {
+func (r *listReader) followMetalink(ctx context.Context, s *session.Session, f *file) ([]*file, error) {
 	url := f.transfer.GetSource().GetUrl()
 	to := f.transfer.GetDestination().GetUrl()
-	if !isMetalink(url) || c.toStdout || (f.named && isMetalink(to)) || place.SchemeOf(url).IsStore() {
+	if !isMetalink(url) || r.stdout.chosen || (f.named && isMetalink(to)) || place.SchemeOf(url).IsStore() {
 		return []*file{f}, nil
 	}
-	saved, err := c.document(ctx, s, "URL", c.places.Short(f.transfer.GetSource()), f.transfer)
+	saved, err := r.documents.read(ctx, s, "URL", r.places.Short(f.transfer.GetSource()), f.transfer)
 	if err != nil || !manifest.LooksLikeMetalink(saved) {
 		return []*file{f}, err
 	}
-	files, err := c.metalinkFiles(saved, f.entry)
+	files, err := r.metalinkFiles(saved, f.entry)
 	if err != nil {
 		return nil, err
 	}
-	if name, below, short := remote.Cut(c.places.Short(f.transfer.GetDestination())); short {
+	if name, below, short := remote.Cut(r.places.Short(f.transfer.GetDestination())); short {
 		to = name + ":/" + below
 	}
 	folder, _ := path.Split(to)
@@ -94,31 +94,31 @@ func (c *command) followMetalink(ctx context.Context, s *session.Session, f *fil
 			files[i].Dest = place.BelowURL(to+"/", files[i].Dest)
 		}
 	}
-	all, err := c.metalinkRequests(files, f.entry)
+	all, err := r.metalinkRequests(files, f.entry)
 	for _, one := range all {
 		one.absolute = f.absolute
-		if c.isStoredList() {
-			c.dropDocumentLogin(one, c.input)
+		if r.isStoredList() {
+			r.dropDocumentLogin(one, r.input)
 		}
-		c.dropDocumentLogin(one, url)
+		r.dropDocumentLogin(one, url)
 	}
 	return all, err
 }
 
 // metalinkFiles returns the files of a Metalink with the options of outer, the Metalink's entry on
 // the command line or in the list.
-func (c *command) metalinkFiles(saved []byte, outer manifest.Entry) ([]manifest.Entry, error) {
-	list, err := c.parseList(saved, "")
+func (r *listReader) metalinkFiles(saved []byte, outer manifest.Entry) ([]manifest.Entry, error) {
+	list, err := r.parseList(saved, "")
 	if err != nil {
 		return nil, err
 	}
 	files := list.Entries
-	if len(files) > 1 && (c.transfer.GetId() != "" || len(c.checksum)+len(outer.Checksums)+len(outer.Mirrors) > 0 || outer.Size > 0) {
+	if len(files) > 1 && (r.transfer.GetId() != "" || len(r.downloader.checksum)+len(outer.Checksums)+len(outer.Mirrors) > 0 || outer.Size > 0) {
 		return nil, cli.Usagef("an id, a checksum, a size and a mirror apply to a single download; the Metalink has %d files. --checksum-file checks several", len(files))
 	}
 	own := slices.DeleteFunc(slices.Clone(outer.Mirrors), isMetalink)
 	if len(own) < len(outer.Mirrors) {
-		c.warn("mirrors of the Metalink itself are not used")
+		r.warn("mirrors of the Metalink itself are not used")
 	}
 	for i := range files {
 		e := &files[i]
@@ -135,8 +135,8 @@ func (c *command) metalinkFiles(saved []byte, outer manifest.Entry) ([]manifest.
 }
 
 // metalinkRequests makes the downloads of a Metalink's files.
-func (c *command) metalinkRequests(files []manifest.Entry, outer manifest.Entry) ([]*file, error) {
-	all, err := c.requests(files)
+func (r *listReader) metalinkRequests(files []manifest.Entry, outer manifest.Entry) ([]*file, error) {
+	all, err := r.entryRequests(files)
 	for _, f := range all {
 		f.fromMetalink = true
 		if len(outer.Checksums) > 0 {

@@ -19,6 +19,11 @@ import (
 	"godwit/transfer/place"
 )
 
+// lsCommand executes ls.
+type lsCommand struct {
+	*command
+}
+
 // NewLs makes the command that lists a folder.
 func NewLs(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
@@ -49,18 +54,19 @@ if some folders could not be read.`,
 			return nil
 		},
 	}
-	newCommand(a, lsCmd, cmd, (*command).ls)
+	c := &lsCommand{command: newCommand(a, lsCmd, cmd)}
+	cmd.RunE = c.handler(c.run)
 	return cmd
 }
 
-func (c *command) ls(ctx context.Context, args []string) error {
-	arg := c.expandHost(args[0])
+func (c *lsCommand) run(ctx context.Context, args []string) error {
+	arg := c.locator.expandHost(args[0])
 	if host, _, found := strings.Cut(arg, "/"); found && !c.places.Names(arg) && !strings.ContainsAny(host, "*?") {
 		if _, err := os.Lstat(host); err != nil {
 			arg = address.CompleteExact(arg) // the query of a web address is no wildcard
 		}
 	}
-	w := cmp.Or(address.CutBucketWildcard(arg), c.wildcardOf(arg))
+	w := cmp.Or(address.CutBucketWildcard(arg), c.locator.wildcardOf(arg))
 	if w != nil {
 		arg = w.Folder
 	}
@@ -79,7 +85,7 @@ func (c *command) ls(ctx context.Context, args []string) error {
 	if !utf8.ValidString(folder.URL() + c.after) {
 		return cli.Usagef("PLACE and --after must be valid UTF-8")
 	}
-	server, err := c.loadServer(&c.source, c.both)
+	server, err := c.connector.loadServer(&c.source, c.both)
 	if err != nil {
 		return err
 	}
@@ -91,7 +97,7 @@ func (c *command) ls(ctx context.Context, args []string) error {
 		at.Headers = headers
 		at.Network = network
 	} else if c.firstByte != 0 {
-		at.Network = c.listingNetwork()
+		at.Network = c.connector.listingNetwork()
 	}
 	listing := &pb.ListEntriesRequest{
 		Place:     at,
@@ -116,8 +122,8 @@ func (c *command) ls(ctx context.Context, args []string) error {
 
 // listWildcard lists what has the literal name of a wildcard or, if nothing has, the files and folders that
 // match. The request is for the wildcard's folder.
-func (c *command) listWildcard(ctx context.Context, s *session.Session, req *pb.ListEntriesRequest, w *address.Wildcard) iter.Seq2[*pb.Entry, error] {
-	switch named, err := c.isName(ctx, s, req.GetPlace(), w); {
+func (c *lsCommand) listWildcard(ctx context.Context, s *session.Session, req *pb.ListEntriesRequest, w *address.Wildcard) iter.Seq2[*pb.Entry, error] {
+	switch named, err := c.wildcards.isName(ctx, s, req.GetPlace(), w); {
 	case err != nil:
 		return func(yield func(*pb.Entry, error) bool) { yield(nil, err) }
 	case named:
@@ -149,8 +155,8 @@ func (c *command) listWildcard(ctx context.Context, s *session.Session, req *pb.
 }
 
 // locateListing returns the end for PLACE, which as in get may be a web address without a scheme.
-func (c *command) locateListing(arg string) (end, error) {
-	e, err := c.resolve(arg)
+func (c *lsCommand) locateListing(arg string) (end, error) {
+	e, err := c.locator.resolve(arg)
 	switch {
 	case err != nil:
 		return end{}, err

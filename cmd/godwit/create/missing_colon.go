@@ -12,15 +12,15 @@ import (
 
 // warnOfMissingColon warns if a destination is a new local path that begins with the name of a remote.
 // A service needs no warning, because it refuses paths outside its file roots.
-func (c *command) warnOfMissingColon(ctx context.Context, s *session.Session, destination string) {
+func (l *locator) warnOfMissingColon(ctx context.Context, s *session.Session, destination string) {
 	name, path, _ := strings.Cut(destination, "/")
-	if !c.local() || place.CheckRemoteName(name) != nil {
+	if !l.local() || place.CheckRemoteName(name) != nil {
 		return
 	}
 	if _, err := os.Lstat(name); err == nil {
 		return
 	}
 	if _, err := s.Remote(ctx, name); err == nil {
-		c.App.Warn(fmt.Sprintf("%s is a local path; for the remote, write %s:%s", destination, name, path))
+		l.App.Warn(fmt.Sprintf("%s is a local path; for the remote, write %s:%s", destination, name, path))
 	}
 }

@@ -29,7 +29,8 @@ a file only if it has {time}, because the next backup would otherwise replace th
   godwit mv -r /var/log/app s3://logs/app/ --min-age 7d --dry-run`,
 		Args: cli.Arguments(2, -1),
 	}
-	c := newCommand(a, mvCmd, cmd, (*command).cp)
+	c := newCopyCommand(newCommand(a, mvCmd, cmd))
 	c.moves = true
+	cmd.RunE = c.handler(c.run)
 	return cmd
 }

@@ -14,6 +14,11 @@ import (
 	"godwit/transfer/remote"
 )
 
+// putCommand executes put.
+type putCommand struct {
+	*command
+}
+
 // NewPut makes the command that uploads.
 func NewPut(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
@@ -48,31 +53,32 @@ A POST that the server may have processed is not sent again, even by the same co
   tar c folder | godwit put - https://example.com/folder.tar`,
 		Args: cli.Arguments(0, -1),
 	}
-	newCommand(a, putCmd, cmd, (*command).put)
+	c := &putCommand{command: newCommand(a, putCmd, cmd)}
+	cmd.RunE = c.handler(c.run)
 	return cmd
 }
 
-func (c *command) put(ctx context.Context, args []string) error {
-	if _, err := c.loadServer(&c.destination, c.both); err != nil {
+func (c *putCommand) run(ctx context.Context, args []string) error {
+	if _, err := c.connector.loadServer(&c.destination, c.both); err != nil {
 		return err
 	}
 	if last := len(args) - 1; last >= 0 {
-		args[last] = c.expandHost(args[last])
+		args[last] = c.locator.expandHost(args[last])
 	}
 	all, err := c.uploadsOf(args)
 	if err != nil {
 		return err
 	}
-	return c.Target.With(ctx, c.App, func(s *session.Session) error { return c.copyFiles(ctx, s, uploads, all) })
+	return c.Target.With(ctx, c.App, func(s *session.Session) error { return c.files.copy(ctx, s, uploads, all) })
 }
 
 // uploadsOf makes the uploads of the command line.
-func (c *command) uploadsOf(args []string) ([]*file, error) {
+func (c *putCommand) uploadsOf(args []string) ([]*file, error) {
 	sources, url, err := c.splitArgs(args)
 	if err != nil {
 		return nil, err
 	}
-	to, err := c.resolve(url)
+	to, err := c.locator.resolve(url)
 	if err != nil {
 		return nil, err
 	}
@@ -109,15 +115,15 @@ func (c *command) uploadsOf(args []string) ([]*file, error) {
 			continue
 		}
 		f := &file{to: to, nameInFolder: s.name}
-		if f.from, err = c.resolveChecked(s.source); err != nil {
+		if f.from, err = c.locator.resolveChecked(s.source); err != nil {
 			return nil, err
 		}
 		if s.source != "" && !f.from.isStream() {
-			if f.from, err = c.storedSource(f.from); err != nil {
+			if f.from, err = c.locator.storedSource(f.from); err != nil {
 				return nil, err
 			}
 		}
-		if err := c.prepareUpload(f); err != nil {
+		if err := c.uploader.prepare(f); err != nil {
 			return nil, err
 		}
 		all = append(all, f)
@@ -126,7 +132,7 @@ func (c *command) uploadsOf(args []string) ([]*file, error) {
 }
 
 // splitArgs splits the arguments into sources and a URL; a form has no sources.
-func (c *command) splitArgs(args []string) (sources []string, url string, err error) {
+func (c *putCommand) splitArgs(args []string) (sources []string, url string, err error) {
 	form := len(c.form) > 0
 	last := len(args) - 1
 	switch {

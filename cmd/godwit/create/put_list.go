@@ -22,7 +22,7 @@ type uploadSource struct{ source, name string }
 
 // uploadSources returns the files of the arguments and of the list, including those in local
 // folders.
-func (c *command) uploadSources(sources []string) ([]uploadSource, error) {
+func (c *putCommand) uploadSources(sources []string) ([]uploadSource, error) {
 	var all []uploadSource
 	for _, source := range sources {
 		all = append(all, uploadSource{source: source})
@@ -46,7 +46,7 @@ func (c *command) uploadSources(sources []string) ([]uploadSource, error) {
 }
 
 // readSources reads a list of paths or URLs, one per line, each with an optional name after a tab.
-func (c *command) readSources() ([]uploadSource, error) {
+func (c *putCommand) readSources() ([]uploadSource, error) {
 	lines, err := cli.File{Flag: "--input-file", Name: c.input, Stdin: c.App.Stdin, MaxSize: cli.MaxList}.Names()
 	if err != nil {
 		return nil, err
@@ -70,7 +70,7 @@ func (c *command) readSources() ([]uploadSource, error) {
 
 // expand returns the source itself or, for a local folder, the files below it. The file names begin
 // with the folder's name, unless the folder was given with a trailing slash.
-func (c *command) expand(s uploadSource) ([]uploadSource, error) {
+func (c *putCommand) expand(s uploadSource) ([]uploadSource, error) {
 	if c.places.Names(s.source) {
 		_, below, _ := remote.Cut(s.source)
 		return []uploadSource{{s.source, cmp.Or(s.name, path.Base(below))}}, nil

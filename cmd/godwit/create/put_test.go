@@ -70,7 +70,8 @@ func TestParsePart(t *testing.T) {
 func parsePut(t *testing.T, args ...string) (*pb.Transfer, *file, error) {
 	t.Helper()
 	c := parse(t, putCmd, args...)
-	all, err := c.uploadsOf(c.flagSet.Args())
+	put := &putCommand{command: c}
+	all, err := put.uploadsOf(c.flagSet.Args())
 	if err != nil {
 		return nil, nil, err
 	}
@@ -207,7 +208,8 @@ func TestSpoolReader(t *testing.T) {
 
 func TestEndsThatAreNoPlaces(t *testing.T) {
 	for _, text := range []string{"", "-"} {
-		if _, err := parse(t, getCmd).localRequests([]string{text}); err == nil {
+		get := newGetCommand(parse(t, getCmd))
+		if _, err := get.localRequests([]string{text}); err == nil {
 			t.Errorf("get accepts the source %q", text)
 		}
 		if _, _, err := parsePut(t, "s3://bucket/a", text); err == nil {

@@ -33,6 +33,11 @@ const (
 	removalBytes   = 256 << 10
 )
 
+// rmCommand executes rm.
+type rmCommand struct {
+	*command
+}
+
 // NewRm makes the command that removes files.
 func NewRm(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
@@ -56,8 +61,9 @@ The exit code is 4 if PLACE does not exist, and 7 if some of several files were 
 			return nil
 		},
 	}
-	c := newCommand(a, rmCmd, cmd, (*command).rm)
+	c := &rmCommand{command: newCommand(a, rmCmd, cmd)}
 	c.removes = true
+	cmd.RunE = c.handler(c.run)
 	return cmd
 }
 
@@ -85,7 +91,7 @@ type removalTarget struct {
 	excused string
 }
 
-func (c *command) rm(ctx context.Context, args []string) error {
+func (c *rmCommand) run(ctx context.Context, args []string) error {
 	targets, err := c.removalTargets(ctx, args)
 	if err != nil {
 		return err
@@ -98,7 +104,7 @@ func (c *command) rm(ctx context.Context, args []string) error {
 	_ = os.Remove(spool.Name()) // the open file stays usable
 	plan := bufio.NewReadWriter(bufio.NewReader(io.NewSectionReader(spool, 0, 1<<62)), bufio.NewWriter(spool))
 	return c.Target.With(ctx, c.App, func(s *session.Session) error {
-		r := &removal{command: c, session: s, plan: plan}
+		r := &removal{command: c.command, session: s, plan: plan}
 		return r.run(ctx, targets)
 	})
 }
@@ -113,22 +119,22 @@ func planError(err error) error {
 }
 
 // removalTargets checks all arguments before anything is removed.
-func (c *command) removalTargets(ctx context.Context, args []string) (targets []*removalTarget, err error) {
+func (c *rmCommand) removalTargets(ctx context.Context, args []string) (targets []*removalTarget, err error) {
 	var filter *pb.SyncFilter
 	requestFor := func(arg string) (*pb.PlanRemovalRequest, error) {
-		at, err := c.locateExactly(arg)
+		at, err := c.locator.locateExactly(arg)
 		if err != nil {
 			return nil, err
 		}
-		listing, err := c.listing(at, end{}, c.recursive)
+		listing, err := c.requests.listing(at, end{}, c.recursive)
 		if err != nil {
 			return nil, err
 		}
 		if filter == nil { // its lists may come from standard input
-			if filter, err = c.filter(ctx, listing.GetPlace()); err != nil {
+			if filter, err = c.selector.filter(ctx, listing.GetPlace()); err != nil {
 				return nil, err
 			}
-			if err := c.checkPatterns(filter, listing.GetPlace()); err != nil {
+			if err := c.selector.checkPatterns(filter, listing.GetPlace()); err != nil {
 				return nil, err
 			}
 		}
@@ -147,7 +153,7 @@ func (c *command) removalTargets(ctx context.Context, args []string) (targets []
 		return nil, cli.Usagef("--files-from names the files of one folder; give one PLACE")
 	}
 	for _, arg := range args {
-		t := &removalTarget{wildcard: c.wildcardOf(arg), stays: endsInDots(arg)}
+		t := &removalTarget{wildcard: c.locator.wildcardOf(arg), stays: endsInDots(arg)}
 		named := arg
 		if t.wildcard != nil {
 			if strings.HasSuffix(arg, "/") && !c.recursive {
@@ -158,7 +164,7 @@ func (c *command) removalTargets(ctx context.Context, args []string) (targets []
 		if t.request, err = requestFor(named); err != nil {
 			return nil, err
 		}
-		if err := c.checkOneReading(ctx, arg, t.request.GetPlace()); err != nil {
+		if err := c.safeguard.checkOneReading(ctx, arg, t.request.GetPlace()); err != nil {
 			return nil, err
 		}
 		targets = append(targets, t)
@@ -173,7 +179,7 @@ func (r *removal) run(ctx context.Context, targets []*removalTarget) error {
 	for _, t := range targets {
 		err := r.planTarget(ctx, t, asks || dryRun)
 		if err == nil && t.entries == 0 && r.failures == 0 {
-			err = r.checkListFound(ctx, r.session, t.request)
+			err = r.checkListFound(ctx, t.request)
 		}
 		if err == nil {
 			continue
@@ -211,14 +217,14 @@ func (r *removal) planTarget(ctx context.Context, t *removalTarget, show bool) e
 		return r.receivePlan(ctx, t, show)
 	}
 	literal := endpointIn(t.request.GetPlace(), t.wildcard.Name)
-	switch isPattern, err := r.removesMatches(ctx, r.session, t.request.GetPlace(), t.wildcard); {
+	switch isPattern, err := r.wildcards.removesMatches(ctx, r.session, t.request.GetPlace(), t.wildcard); {
 	case err != nil:
 		return err
 	case !isPattern:
 		t.request.Place = literal
 		err := r.receivePlan(ctx, t, show)
 		if client.CodeOf(err) == string(errcode.SourceMissing) {
-			r.warnOfName(t.wildcard)
+			r.wildcards.warnOfName(t.wildcard)
 		}
 		return err
 	}
@@ -250,7 +256,7 @@ func (r *removal) warnOfFolders(ctx context.Context, t *removalTarget, below str
 		case strings.Count(name, "/") <= strings.Count(t.wildcard.Name, "/"):
 			parents = append(parents, name)
 		case withFolders.SelectsPath(name):
-			r.warnOfFolder(name)
+			r.wildcards.warnOfFolder(name)
 		}
 	}
 	for _, parent := range parents {
@@ -410,4 +416,24 @@ func (t *removalTarget) located(entry *pb.Entry) *pb.Entry {
 		entry.RawPath = []byte(full)
 	}
 	return entry
+}
+
+// checkListFound fails if a removal that has selected nothing has a list, and none of its files exists.
+func (r *removal) checkListFound(ctx context.Context, req *pb.PlanRemovalRequest) error {
+	paths := req.GetFilter().GetFiles()
+	if len(paths) == 0 {
+		return nil
+	}
+	if onlyList := proto.Equal(req.GetFilter(), &pb.SyncFilter{Files: paths}); !onlyList || req.GetWildcard() != nil {
+		for _, path := range paths {
+			if found, err := r.exists(ctx, r.session, endpointIn(req.GetPlace(), path)); found || err != nil {
+				return err
+			}
+		}
+	}
+	return &cli.Error{
+		Code:    string(errcode.SourceMissing),
+		Message: "none of the paths in --files-from is a file here, such as " + cli.ShownPath(paths[0]),
+		Advice:  "They may have been removed already. Paths are relative to PLACE, and a folder must end in a slash.",
+	}
 }

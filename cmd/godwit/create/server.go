@@ -83,9 +83,18 @@ type serverKey struct {
 	shared serverFlags
 }
 
+// connector gives requests the logins and the network settings of their servers.
+type connector struct {
+	*invocation
+
+	// servers and netrc are what loadServer has loaded.
+	servers map[serverKey]*server
+	netrc   login.Netrc
+}
+
 // loadServer reads the files and the environment for one end, once. A godwit server gets only the
 // settings on the command line, not the proxies and passwords of this user's environment.
-func (c *command) loadServer(own *side, shared serverFlags) (s *server, err error) {
+func (c *connector) loadServer(own *side, shared serverFlags) (s *server, err error) {
 	key := serverKey{own, shared}
 	if s := c.servers[key]; s != nil {
 		return s, nil
@@ -145,7 +154,7 @@ func (c *command) loadServer(own *side, shared serverFlags) (s *server, err erro
 }
 
 // loadCookies loads the cookies of the command, which both ends share.
-func (c *command) loadCookies() error {
+func (c *connector) loadCookies() error {
 	if c.Target.Cookies != nil {
 		return nil
 	}
@@ -201,7 +210,7 @@ func (s *server) connect(
 }
 
 // listingNetwork returns the network settings that apply to the listing of a bucket.
-func (c *command) listingNetwork() *pb.Network {
+func (c *connector) listingNetwork() *pb.Network {
 	return &pb.Network{FirstByteTimeout: durationpb.New(c.firstByte)}
 }
 
@@ -226,7 +235,7 @@ func (s *server) loginFor(bare, userinfo string) (string, error) {
 
 // dropCredentials removes the credentials from a download whose URL came from a document, if that
 // URL names a different server from the original URL, for which the credentials were given.
-func (c *command) dropCredentials(t *pb.Transfer, original string) {
+func (c *connector) dropCredentials(t *pb.Transfer, original string) {
 	from, err := url.Parse(original)
 	to, err2 := url.Parse(t.GetSource().GetUrl())
 	if err != nil || err2 != nil || (from.Scheme == to.Scheme && from.Host == to.Host) {
@@ -236,4 +245,54 @@ func (c *command) dropCredentials(t *pb.Transfer, original string) {
 		return place.IsCredential(h.GetName()) || strings.EqualFold(h.GetName(), "Host")
 	})
 	t.Headers = c.Target.Cookies.Add(login.Add(others, c.netrc.Login(to.Hostname(), false)), to.String())
+}
+
+// connectEnds adds the headers, the login and the network settings of each end.
+func (c *connector) connectEnds(t *pb.Transfer, r route, f *file) error {
+	fromServer := f.from.Scheme().HasHost()
+	toServer := f.to.Scheme().HasHost()
+	twoServers := fromServer && toServer
+	if twoServers && (c.both.user != "" || len(c.headers) > 0) {
+		return cli.Usagef("with two servers, --user and --header do not say which one they are for; " +
+			"use --source-user, --dest-user, --source-header and --dest-header")
+	}
+
+	if r != folders && !twoServers {
+		// The settings of the only server are those of the transfer, where all versions look for them.
+		s := &c.source
+		at := t.GetSource()
+		if r == uploads {
+			s = &c.destination
+			at = t.GetDestination()
+		}
+		server, err := c.loadServer(s, c.both)
+		if err != nil {
+			return err
+		}
+		t.Headers, t.Network, err = server.connect(at, f.entry.Headers, t.GetMirrors())
+		return err
+	}
+
+	if !fromServer && !toServer && c.firstByte != 0 && (f.from.Scheme().HasBuckets() || f.to.Scheme().HasBuckets()) {
+		t.Source.Network = c.listingNetwork() // it applies to the listings of both ends
+	}
+	connect := func(s *side, e end, at *pb.Endpoint) error {
+		if !e.Scheme().HasHost() {
+			return nil
+		}
+		shared := c.both
+		if twoServers {
+			shared = shared.withKeyFor(e)
+		}
+		server, err := c.loadServer(s, shared)
+		if err != nil {
+			return err
+		}
+		at.Headers, at.Network, err = server.connect(at, nil, nil)
+		return err
+	}
+	if err := connect(&c.source, f.from, t.GetSource()); err != nil {
+		return err
+	}
+	return connect(&c.destination, f.to, t.GetDestination())
 }

@@ -42,8 +42,8 @@ func TestLoginBecomesAHeader(t *testing.T) {
 			if tc.header != "" {
 				tc.server.headers = []string{"authorization: " + tc.header}
 			}
-			c.servers[serverKey{side: own}] = &tc.server
-			m, err := c.request(r, f)
+			c.connector.servers[serverKey{side: own}] = &tc.server
+			m, err := c.requests.build(r, f)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -65,13 +65,13 @@ func TestLoginBecomesAHeader(t *testing.T) {
 // A document may name other servers, which must not get the credentials for the document's server.
 func TestCredentialsStayWithTheirServer(t *testing.T) {
 	c := parse(t, getCmd)
-	c.netrc = "machine other login n password p default login d password d"
+	c.connector.netrc = "machine other login n password p default login d password d"
 	for url, want := range map[string]string{
 		"https://h/b": "Authorization=secret Accept=a", "https://third/b": "Accept=a", "http://h/b": "Accept=a",
 		"https://other/b": "Accept=a Authorization=Basic bjpw",
 	} {
 		m := &pb.Transfer{Source: &pb.Endpoint{Url: url}, Headers: []*pb.Header{{Name: "Authorization", Value: "secret"}, {Name: "Accept", Value: "a"}}}
-		c.dropCredentials(m, "https://h/a")
+		c.connector.dropCredentials(m, "https://h/a")
 		var got []string
 		for _, h := range m.GetHeaders() {
 			got = append(got, h.GetName()+"="+h.GetValue())
@@ -109,7 +109,7 @@ func TestNetworkOfServersIsTheirs(t *testing.T) {
 		c := parse(t, getCmd)
 		c.App.Lookup = os.LookupEnv
 		c.Target.Servers = tc.servers
-		f, err := c.loadServer(&c.source, serverFlags{proxy: tc.proxy})
+		f, err := c.connector.loadServer(&c.source, serverFlags{proxy: tc.proxy})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -123,7 +123,7 @@ func TestNetworkOfServersIsTheirs(t *testing.T) {
 func TestEndsShareNoServer(t *testing.T) {
 	c := parse(t, cpCmd, "--source-user", "bob", "--dest-user", "bob")
 	load := func(own *side) *server {
-		s, err := c.loadServer(own, c.both)
+		s, err := c.connector.loadServer(own, c.both)
 		if err != nil {
 			t.Fatal(err)
 		}

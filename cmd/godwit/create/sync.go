@@ -15,6 +15,11 @@ import (
 	"godwit/transfer/place"
 )
 
+// syncCommand executes sync or sync create.
+type syncCommand struct {
+	*command
+}
+
 // NewSync returns the command that copies a folder, with sync create below it.
 func NewSync(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
@@ -43,20 +48,21 @@ folders could not be listed.`,
 			return cli.Arguments(2, 2)(cmd, args)
 		},
 	}
-	newCommand(a, syncCmd, cmd, func(c *command, ctx context.Context, args []string) error {
+	c := &syncCommand{command: newCommand(a, syncCmd, cmd)}
+	cmd.RunE = c.handler(func(ctx context.Context, args []string) error {
 		return submit.SyncResult(c.syncFolders(ctx, args))
 	})
 	cmd.AddCommand(newSyncCreate(a), newSyncRun(a))
 	return cmd
 }
 
-func (c *command) syncFolders(ctx context.Context, args []string) error {
-	want, err := c.syncRequest(ctx, args[0], args[1])
+func (c *syncCommand) syncFolders(ctx context.Context, args []string) error {
+	want, err := c.syncs.build(ctx, args[0], args[1])
 	if err != nil {
 		return err
 	}
 	return c.Target.With(ctx, c.App, func(s *session.Session) error {
-		c.warnOfMissingColon(ctx, s, args[1])
+		c.locator.warnOfMissingColon(ctx, s, args[1])
 		return submit.RunSync(ctx, &c.Job, s, want)
 	})
 }
@@ -74,25 +80,26 @@ With --dry-run, list what a run with these settings would do, and store nothing.
     --webhook https://example.com/hook --server http://127.0.0.1:7480`,
 		Args: cli.Arguments(3, 3),
 	}
-	newCommand(a, createCmd, cmd, (*command).createSync)
+	c := &syncCommand{command: newCommand(a, createCmd, cmd)}
+	cmd.RunE = c.handler(c.createSync)
 	return cmd
 }
 
-func (c *command) createSync(ctx context.Context, args []string) error {
+func (c *syncCommand) createSync(ctx context.Context, args []string) error {
 	switch {
 	case args[0] == "":
 		return cli.Usagef("NAME is empty")
 	case c.local() && (c.every != 0 || c.cron != ""):
 		return cli.Usagef("--every and --cron need --server: without a server no process would start the runs")
 	}
-	want, err := c.syncRequest(ctx, args[1], args[2])
+	want, err := c.syncs.build(ctx, args[1], args[2])
 	if err != nil {
 		return err
 	}
 	want.Name = args[0]
 	a := c.App
 	return c.Target.With(ctx, a, func(s *session.Session) error {
-		c.warnOfMissingColon(ctx, s, args[2])
+		c.locator.warnOfMissingColon(ctx, s, args[2])
 		if want.GetDryRun() {
 			return submit.RunSync(ctx, &c.Job, s, want)
 		}
@@ -124,7 +131,7 @@ func newSyncRun(a *cli.App) *cobra.Command {
   godwit sync run nightly --dry-run
   echo 2026/a.csv | godwit sync run inbox --files-from - --server http://127.0.0.1:7480 --detach`,
 	}
-	c := &command{Job: submit.Job{App: a}, lists: map[string][]string{}}
+	c := assemble(newInvocation(a))
 	fs := cmd.Flags()
 	fs.BoolVar(&c.sync.DryRun, "dry-run", false, "list what the run would do, and change nothing")
 	fs.StringArrayVar(&c.filesFrom, "files-from", nil,
@@ -138,7 +145,7 @@ func newSyncRun(a *cli.App) *cobra.Command {
 		if err != nil {
 			return nil, err
 		}
-		lines, err := c.readLists("--files-from", c.filesFrom, cli.File.Names)
+		lines, err := c.selector.readLists("--files-from", c.filesFrom, cli.File.Names)
 		if err != nil {
 			return nil, err
 		}
@@ -154,7 +161,7 @@ func newSyncRun(a *cli.App) *cobra.Command {
 		if len(paths) == 0 {
 			return nil, submit.ErrNoPaths
 		}
-		if err := c.checkPatterns(&pb.SyncFilter{Files: paths}, source); err != nil {
+		if err := c.selector.checkPatterns(&pb.SyncFilter{Files: paths}, source); err != nil {
 			return nil, err
 		}
 		return s.RunSyncFiles(ctx, name, paths, c.sync.GetDryRun())

@@ -8,7 +8,7 @@ import (
 
 func TestARepeatedCommandSharesItsTotalRate(t *testing.T) {
 	transferOf := func(args ...string) *pb.Transfer {
-		m, err := parse(t, getCmd, args...).request(folders, &file{})
+		m, err := parse(t, getCmd, args...).requests.build(folders, &file{})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -18,31 +18,39 @@ import (
 	"godwit/transfer/request"
 )
 
-// prepareUpload makes the request of an upload.
-func (c *command) prepareUpload(f *file) (err error) {
-	presigned := string(outgoing.ProtocolS3)
-	switch {
-	case c.flagSet.Changed("idempotency-key") && c.upload.GetIdempotencyKey() == "":
-		return cli.Usagef("--idempotency-key is empty")
-	case c.presigned == "" && c.upload.GetProtocol() == presigned:
-		return cli.Usagef("--protocol s3-presigned needs --presigned FILE, with the signed URLs")
-	case c.presigned != "" && c.upload.GetProtocol() == "":
-		c.upload.Protocol = presigned
-	}
-	f.transfer, err = c.request(uploads, f)
-	return err
+// uploader prepares uploads of files, forms and standard input.
+type uploader struct {
+	*invocation
+	requests *requestBuilder
 }
 
-// completeUpload adds to a request what only uploads have. An upload of standard input gets no id,
-// because its content differs each time.
-func (c *command) completeUpload(t *pb.Transfer, f *file) (err error) {
-	t.Direction = pb.Transfer_UPLOAD
-	t.Upload = proto.CloneOf(&c.upload)
-	if err := declareChecksum(t, c.checksumText); err != nil {
+// prepare makes the request of an upload.
+func (u *uploader) prepare(f *file) (err error) {
+	presigned := string(outgoing.ProtocolS3)
+	switch {
+	case u.flagSet.Changed("idempotency-key") && u.upload.GetIdempotencyKey() == "":
+		return cli.Usagef("--idempotency-key is empty")
+	case u.presigned == "" && u.upload.GetProtocol() == presigned:
+		return cli.Usagef("--protocol s3-presigned needs --presigned FILE, with the signed URLs")
+	case u.presigned != "" && u.upload.GetProtocol() == "":
+		u.upload.Protocol = presigned
+	}
+	if f.transfer, err = u.requests.build(uploads, f); err != nil {
 		return err
 	}
-	if c.presigned != "" {
-		if t.Upload.Presigned, err = readPresigned(c.presigned); err != nil {
+	return u.complete(f.transfer, f)
+}
+
+// complete adds to a request what only uploads have. An upload of standard input gets no id,
+// because its content differs each time.
+func (u *uploader) complete(t *pb.Transfer, f *file) (err error) {
+	t.Direction = pb.Transfer_UPLOAD
+	t.Upload = proto.CloneOf(&u.upload)
+	if err := declareChecksum(t, u.checksumText); err != nil {
+		return err
+	}
+	if u.presigned != "" {
+		if t.Upload.Presigned, err = readPresigned(u.presigned); err != nil {
 			return err
 		}
 	}
@@ -51,7 +59,7 @@ func (c *command) completeUpload(t *pb.Transfer, f *file) (err error) {
 		t.Source = nil // spool sets it
 	case f.from.URL() == "":
 		t.Source = nil
-		if t.Upload.Form, err = c.makeForm(); err != nil {
+		if t.Upload.Form, err = u.makeForm(); err != nil {
 			return err
 		}
 	}
@@ -127,9 +135,9 @@ func readPresigned(file string) (*pb.Presigned, error) {
 
 // adviseLocalFile adds advice on sending a local file to err, if a server has refused the file's
 // path.
-func (c *command) adviseLocalFile(from end, err error) error {
+func (u *uploader) adviseLocalFile(from end, err error) error {
 	code := errcode.Code(client.CodeOf(err))
-	if c.local() || from.Scheme().HasHost() || (code != errcode.PathDenied && code != errcode.SourceMissing) {
+	if u.local() || from.Scheme().HasHost() || (code != errcode.PathDenied && code != errcode.SourceMissing) {
 		return err
 	}
 	return cli.WithAdvice(err, "With --server, SRC is a path on the server. "+

@@ -16,13 +16,13 @@ import (
 const maxTextFile = 1 << 20
 
 // makeForm reads the parts of a form, in their order.
-func (c *command) makeForm() (*pb.Form, error) {
+func (u *uploader) makeForm() (*pb.Form, error) {
 	form := &pb.Form{}
-	if c.related {
+	if u.related {
 		form.Subtype = "related"
 	}
-	for i, text := range c.form {
-		part, err := parsePart(text, c.App.Stdin, c.local())
+	for i, text := range u.form {
+		part, err := parsePart(text, u.App.Stdin, u.local())
 		if err != nil {
 			return nil, cli.WithLocation(err, fmt.Sprintf("part %d of the form", i+1))
 		}

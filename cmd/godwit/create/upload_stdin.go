@@ -13,21 +13,21 @@ import (
 )
 
 // spool uploads standard input to the server's spool.
-func (c *command) spool(ctx context.Context, s *session.Session, t *pb.Transfer) error {
-	k := &spoolReader{r: contextReader{ctx: ctx, r: c.App.Stdin}, w: io.Discard, now: time.Now, lastPrint: time.Now()}
-	terminal := cli.IsTerminal(c.App.Stderr)
-	if !c.Quiet.Quiet && !c.Quiet.NoProgress {
-		k.w = c.App.Stderr
+func (u *uploader) spool(ctx context.Context, s *session.Session, t *pb.Transfer) error {
+	k := &spoolReader{r: contextReader{ctx: ctx, r: u.App.Stdin}, w: io.Discard, now: time.Now, lastPrint: time.Now()}
+	terminal := cli.IsTerminal(u.App.Stderr)
+	if !u.Quiet.Quiet && !u.Quiet.NoProgress {
+		k.w = u.App.Stderr
 		k.inPlace = terminal
-		if cli.IsTerminal(c.App.Stdin) {
-			fmt.Fprintln(c.App.Stderr, "Reading standard input; Ctrl-D ends it.")
+		if cli.IsTerminal(u.App.Stdin) {
+			fmt.Fprintln(u.App.Stderr, "Reading standard input; Ctrl-D ends it.")
 		}
 	}
 	url, _, err := s.Spool(ctx, k)
 	k.clearLine()
 	if err != nil {
-		if cli.StoppedWaiting(err) && !c.Quiet.Quiet && c.App.Format != cli.JSON {
-			fmt.Fprintln(c.App.Stderr, "Nothing was sent: standard input had not ended.")
+		if cli.StoppedWaiting(err) && !u.Quiet.Quiet && u.App.Format != cli.JSON {
+			fmt.Fprintln(u.App.Stderr, "Nothing was sent: standard input had not ended.")
 		}
 		return err
 	}

@@ -5,8 +5,6 @@ import (
 	"path"
 	"strings"
 
-	"google.golang.org/protobuf/proto"
-
 	"godwit/client"
 	"godwit/cmd/godwit/address"
 	"godwit/cmd/godwit/cli"
@@ -24,9 +22,9 @@ var errNoMatch = &cli.Error{
 
 // isName reports whether a file, folder or link has the text of a wildcard as its name, so that the text
 // is no pattern. The endpoint is the wildcard's folder.
-func (c *command) isName(ctx context.Context, s *session.Session, folder *pb.Endpoint, w *address.Wildcard) (bool, error) {
+func (m *matcher) isName(ctx context.Context, s *session.Session, folder *pb.Endpoint, w *address.Wildcard) (bool, error) {
 	literal := strings.TrimSuffix(w.Name, "/")
-	req := &pb.ListEntriesRequest{Place: endpointIn(folder, literal), SortFirst: c.sync.GetSortFirst(), AnyIndex: c.sync.GetAnyIndex()}
+	req := &pb.ListEntriesRequest{Place: endpointIn(folder, literal), SortFirst: m.sync.GetSortFirst(), AnyIndex: m.sync.GetAnyIndex()}
 	if err := probe(ctx, s, req); !isNoName(err) {
 		return err == nil, err
 	}
@@ -48,26 +46,4 @@ func (c *command) isName(ctx context.Context, s *session.Session, folder *pb.End
 		}
 	}
 	return false, nil
-}
-
-// probe returns the error with which a listing begins, if any.
-func probe(ctx context.Context, s *session.Session, req *pb.ListEntriesRequest) error {
-	for _, err := range s.Entries(ctx, req) {
-		return err
-	}
-	return nil
-}
-
-// isNoName reports whether an error may mean that nothing has a name. Some servers refuse names with
-// wildcard characters.
-func isNoName(err error) bool {
-	code := errcode.Code(client.CodeOf(err))
-	return code == errcode.SourceMissing || code == errcode.Status || code == errcode.Bucket
-}
-
-// endpointIn returns the endpoint of a path in a folder.
-func endpointIn(folder *pb.Endpoint, name string) *pb.Endpoint {
-	named := proto.CloneOf(folder)
-	named.Url = urlIn(named.GetUrl(), name)
-	return named
 }

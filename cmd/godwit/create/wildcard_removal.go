@@ -16,11 +16,11 @@ var bracketed = strings.NewReplacer("*", "[*]", "?", "[?]", "[", "[[]")
 // removesMatches reports whether rm and mv read w as a pattern. Only the command line decides that: if it
 // depended on which files exist, a repeated command would remove other files. A pattern that is also a
 // name is a usage error. The endpoint is the wildcard's folder.
-func (c *command) removesMatches(ctx context.Context, s *session.Session, folder *pb.Endpoint, w *address.Wildcard) (bool, error) {
-	if c.glob || !w.HasStar {
-		return c.glob, nil
+func (m *matcher) removesMatches(ctx context.Context, s *session.Session, folder *pb.Endpoint, w *address.Wildcard) (bool, error) {
+	if m.glob || !w.HasStar {
+		return m.glob, nil
 	}
-	named, err := c.isName(ctx, s, folder, w)
+	named, err := m.isName(ctx, s, folder, w)
 	if named {
 		return false, cli.Usagef("%s is both a name and a pattern; write '%s' for that name alone, or add --glob for all matches",
 			cli.Printable(w.Name), cli.Printable(bracketed.Replace(w.Name)))
@@ -29,29 +29,29 @@ func (c *command) removesMatches(ctx context.Context, s *session.Session, folder
 }
 
 // expandsSource is like expands for a source of cp or mv.
-func (c *command) expandsSource(ctx context.Context, s *session.Session, w *address.Wildcard, to end) (bool, error) {
-	if !c.moves {
-		return c.expands(ctx, s, w, to), nil
+func (m *matcher) expandsSource(ctx context.Context, s *session.Session, w *address.Wildcard, to end) (bool, error) {
+	if !m.moves {
+		return m.expands(ctx, s, w, to), nil
 	}
-	listing, err := c.wildcardListing(w, to)
+	listing, err := m.listing(w, to)
 	if err != nil {
 		return false, err
 	}
-	isPattern, err := c.removesMatches(ctx, s, listing.GetPlace(), w)
+	isPattern, err := m.removesMatches(ctx, s, listing.GetPlace(), w)
 	if err != nil {
 		return false, err
 	}
 	if !isPattern {
-		if c.expands(ctx, s, w, to) {
-			c.warnOfName(w)
+		if m.expands(ctx, s, w, to) {
+			m.warnOfName(w)
 		}
 		return false, nil
 	}
-	if err := c.checkNotRoot(listing.GetPlace()); err != nil {
+	if err := m.safeguard.checkNotRoot(listing.GetPlace()); err != nil {
 		return false, err
 	}
-	switch matched, err := c.hasMatch(ctx, s, listing, w); {
-	case matched, !c.glob: // without a match, the source fails alone as a missing file
+	switch matched, err := m.hasMatch(ctx, s, listing, w); {
+	case matched, !m.glob: // without a match, the source fails alone as a missing file
 		return matched, nil
 	case err != nil:
 		return false, err
@@ -59,6 +59,6 @@ func (c *command) expandsSource(ctx context.Context, s *session.Session, w *addr
 	return false, cli.WithLocation(errNoMatch, cli.Printable(w.Name))
 }
 
-func (c *command) warnOfName(w *address.Wildcard) {
-	c.warn("%s has no *, so it is a name; if it is meant as a pattern, add --glob", cli.Printable(w.Name))
+func (m *matcher) warnOfName(w *address.Wildcard) {
+	m.warn("%s has no *, so it is a name; if it is meant as a pattern, add --glob", cli.Printable(w.Name))
 }

@@ -33,7 +33,7 @@ func listedPatterns(lines []string) (patterns []string) {
 
 // checkPatterns refuses invalid patterns, which a node of an earlier version would accept. A copy warns of
 // mistaken patterns, and a command that removes files refuses them.
-func (c *command) checkPatterns(m *pb.SyncFilter, source *pb.Endpoint) error {
+func (sel *selector) checkPatterns(m *pb.SyncFilter, source *pb.Endpoint) error {
 	for _, text := range slices.Concat(m.GetInclude(), m.GetExclude(), m.GetFiles()) {
 		if !utf8.ValidString(text) {
 			return cli.Usagef("%s is not UTF-8; select such a name with a pattern that has ? for each other byte", cli.ShownPath(text))
@@ -45,7 +45,7 @@ func (c *command) checkPatterns(m *pb.SyncFilter, source *pb.Endpoint) error {
 		return e
 	}
 	warnings := selection.Warnings()
-	if c.destroys() { // the node also compares the patterns with the folders
+	if sel.destroys() { // the node also compares the patterns with the folders
 		if e := (syncs.Destruction{Patterns: patterns}).Check(); e != nil {
 			return e
 		}
@@ -54,10 +54,10 @@ func (c *command) checkPatterns(m *pb.SyncFilter, source *pb.Endpoint) error {
 		warnings = append(patterns.Mistakes(), warnings...)
 	}
 	for _, warning := range warnings[:min(len(warnings), maxPatternWarnings)] {
-		c.App.Warn(cli.Printable(warning))
+		sel.App.Warn(cli.Printable(warning))
 	}
 	if more := len(warnings) - maxPatternWarnings; more > 0 {
-		c.App.Warn("there are warnings about " + cli.Counted(more, "more pattern", "more patterns"))
+		sel.App.Warn("there are warnings about " + cli.Counted(more, "more pattern", "more patterns"))
 	}
 	return nil
 }

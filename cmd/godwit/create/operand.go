@@ -18,7 +18,7 @@ const standardStream = "-"
 
 // end is the source or the destination of a copy. The zero end is the source of a form.
 type end struct {
-	// Place has no scheme for a path as it was typed. locateFolder, storedSource and prepareDownload
+	// Place has no scheme for a path as it was typed. locateFolder, storedSource and downloader.prepare
 	// convert such a path to a URL.
 	place.Place
 	// typed is the text from which the end was resolved; for a remote that is NAME:PATH.
@@ -53,9 +53,14 @@ func (e end) endpoint() *pb.Endpoint {
 	return &pb.Endpoint{Url: e.URL(), Remote: e.remote, S3: proto.CloneOf(e.s3)}
 }
 
+// locator reads the arguments of a command as operands.
+type locator struct {
+	*invocation
+}
+
 // resolve returns the end for a URL, a path or REMOTE:PATH. It takes the text as it is.
-func (c *command) resolve(text string) (end, error) {
-	m, err := c.places.Resolve(text)
+func (l *locator) resolve(text string) (end, error) {
+	m, err := l.places.Resolve(text)
 	if err != nil {
 		return end{}, err
 	}
@@ -66,17 +71,17 @@ func (c *command) resolve(text string) (end, error) {
 }
 
 // resolveChecked is like resolve, but refuses a path that looks like a mistyped remote.
-func (c *command) resolveChecked(text string) (end, error) {
-	if err := c.places.Check(text); err != nil {
+func (l *locator) resolveChecked(text string) (end, error) {
+	if err := l.places.Check(text); err != nil {
 		return end{}, err
 	}
-	return c.resolve(text)
+	return l.resolve(text)
 }
 
 // locate returns the end for an argument: a URL, a path, REMOTE:PATH, or an address in the syntax of
 // scp. A relative path such as example.com/a is never a web address.
-func (c *command) locate(arg string) (end, error) {
-	e, err := c.resolveChecked(c.expandHost(arg))
+func (l *locator) locate(arg string) (end, error) {
+	e, err := l.resolveChecked(l.expandHost(arg))
 	if err != nil || e.remote != "" {
 		return e, err
 	}
@@ -89,8 +94,8 @@ func (c *command) locate(arg string) (end, error) {
 
 // locateFolder is like locate for a folder, whose path it makes absolute. Spaces around a URL are
 // removed. The name of the argument is for errors.
-func (c *command) locateFolder(arg, name string) (end, error) {
-	e, err := c.resolveChecked(c.expandHost(arg))
+func (l *locator) locateFolder(arg, name string) (end, error) {
+	e, err := l.resolveChecked(l.expandHost(arg))
 	if err != nil || e.remote != "" {
 		return e, err
 	}
@@ -110,7 +115,7 @@ func (c *command) locateFolder(arg, name string) (end, error) {
 
 // expandHost converts HOST:PATH to a URL if the SSH configuration names the host and no remote or
 // file has that name. Otherwise it returns arg unchanged.
-func (c *command) expandHost(arg string) string {
+func (l *locator) expandHost(arg string) string {
 	host, path, ok := strings.Cut(arg, ":")
 	if !ok || host == "" || strings.ContainsAny(host, "/@ ") || strings.HasPrefix(path, "//") {
 		return arg
@@ -118,7 +123,7 @@ func (c *command) expandHost(arg string) string {
 	if port, _, _ := strings.Cut(path, "/"); port != "" && strings.Trim(port, "0123456789") == "" {
 		return arg // the address of a web server
 	}
-	if _, err := os.Lstat(arg); err == nil || !c.ssh.Names(host) || c.places.Names(arg) {
+	if _, err := os.Lstat(arg); err == nil || !l.ssh.Names(host) || l.places.Names(arg) {
 		return arg
 	}
 	if !strings.HasPrefix(path, "/") {
@@ -128,8 +133,8 @@ func (c *command) expandHost(arg string) string {
 }
 
 // storedSource returns a source in a folder or a bucket with its URL; see sourceURL.
-func (c *command) storedSource(e end) (end, error) {
-	url, err := sourceURL(e.URL(), c.local())
+func (l *locator) storedSource(e end) (end, error) {
+	url, err := sourceURL(e.URL(), l.local())
 	if e.remote == "" {
 		return endAt(url), err
 	}
@@ -214,4 +219,23 @@ func (e end) fileName() (string, error) {
 		return "", cli.Usagef("the name of the source is not safe as a file name; name the file in DST")
 	}
 	return name, nil
+}
+
+// wildcardOf returns the wildcard of a place on the command line; nil if it has none.
+func (l *locator) wildcardOf(arg string) *address.Wildcard {
+	arg = l.expandHost(arg)
+	if l.places.Names(arg) {
+		return address.CutRemoteWildcard(arg)
+	}
+	if url := address.Complete(arg); strings.Contains(arg, "://") || place.SchemeOf(url).SSH {
+		return address.CutWildcard(url)
+	}
+	w := address.CutPathWildcard(arg)
+	if w == nil || (l.has("glob") && (l.glob || w.HasStar)) { // see removesMatches
+		return w
+	}
+	if _, err := os.Lstat(arg); err == nil && l.local() {
+		return nil
+	}
+	return w
 }

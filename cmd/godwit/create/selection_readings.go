@@ -14,7 +14,6 @@ import (
 	"godwit/internal/panics"
 	"godwit/internal/textfile"
 	pb "godwit/protos/godwit/v1"
-	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 )
 
@@ -22,22 +21,22 @@ import (
 const listLookups = 8
 
 // selectedPaths returns the paths that the lines of --files-from select in the source.
-func (c *command) selectedPaths(ctx context.Context, source *pb.Endpoint, lines []string) ([]string, error) {
-	paths, err := c.relativePaths(ctx, source, lines)
+func (sel *selector) selectedPaths(ctx context.Context, source *pb.Endpoint, lines []string) ([]string, error) {
+	paths, err := sel.relativePaths(ctx, source, lines)
 	if err != nil || len(lines) == 0 {
 		return nil, err
 	}
-	s, err := c.Target.Session(ctx, c.App)
+	s, err := sel.Target.Session(ctx, sel.App)
 	if err != nil {
 		return nil, err
 	}
-	if c.destroys() {
-		if err := c.checkListedURLs(ctx, s, source, lines); err != nil {
+	if sel.destroys() {
+		if err := sel.checkListedURLs(ctx, s, source, lines); err != nil {
 			return nil, err
 		}
 	}
-	if !c.from0 && slices.ContainsFunc(lines, textfile.IsUntidyPath) {
-		if paths, err = c.tidyPaths(ctx, s, source, lines, paths); err != nil {
+	if !sel.from0 && slices.ContainsFunc(lines, textfile.IsUntidyPath) {
+		if paths, err = sel.tidyPaths(ctx, s, source, lines, paths); err != nil {
 			return nil, err
 		}
 	}
@@ -45,12 +44,12 @@ func (c *command) selectedPaths(ctx context.Context, source *pb.Endpoint, lines 
 }
 
 // relativePaths returns the path within the source for each line.
-func (c *command) relativePaths(ctx context.Context, source *pb.Endpoint, lines []string) ([]string, error) {
+func (sel *selector) relativePaths(ctx context.Context, source *pb.Endpoint, lines []string) ([]string, error) {
 	paths, err := withoutURLs(source, lines)
 	if err != nil {
 		return nil, err
 	}
-	prefixes, err := c.sourcePrefixes(ctx, source, slices.DeleteFunc(slices.Clone(paths), isBlank))
+	prefixes, err := sel.sourcePrefixes(ctx, source, slices.DeleteFunc(slices.Clone(paths), isBlank))
 	for i := range paths {
 		paths[i] = cmp.Or(listedPath(paths[i], prefixes), "/")
 	}
@@ -60,7 +59,7 @@ func (c *command) relativePaths(ctx context.Context, source *pb.Endpoint, lines 
 func isBlank(line string) bool { return strings.TrimSpace(line) == "" }
 
 // checkListedURLs is checkOneReading for the lines that are URLs.
-func (c *command) checkListedURLs(ctx context.Context, s *session.Session, source *pb.Endpoint, lines []string) error {
+func (sel *selector) checkListedURLs(ctx context.Context, s *session.Session, source *pb.Endpoint, lines []string) error {
 	var urls []string
 	for _, line := range lines {
 		if place.SchemeOf(line).Known() {
@@ -71,7 +70,7 @@ func (c *command) checkListedURLs(ctx context.Context, s *session.Session, sourc
 	return lookUpAll(ctx, urls, func(url string) error {
 		at := proto.CloneOf(source)
 		at.Url = url
-		found, err := c.exists(ctx, s, at)
+		found, err := sel.exists(ctx, s, at)
 		if found {
 			return cli.WithLocation(errTwoReadings(url), "--files-from")
 		}
@@ -82,7 +81,7 @@ func (c *command) checkListedURLs(ctx context.Context, s *session.Session, sourc
 // tidyPaths corrects the paths of lines with backslashes or surrounding white space, if only the corrected
 // path exists. A command that removes files refuses such a line instead: it may name a file that an
 // earlier run has removed, and the corrected path is then another file.
-func (c *command) tidyPaths(ctx context.Context, s *session.Session, source *pb.Endpoint, lines, paths []string) ([]string, error) {
+func (sel *selector) tidyPaths(ctx context.Context, s *session.Session, source *pb.Endpoint, lines, paths []string) ([]string, error) {
 	tidyLines := make([]string, len(lines))
 	var untidy []int
 	for i, line := range lines {
@@ -91,22 +90,22 @@ func (c *command) tidyPaths(ctx context.Context, s *session.Session, source *pb.
 			untidy = append(untidy, i)
 		}
 	}
-	tidy, err := c.relativePaths(ctx, source, tidyLines)
+	tidy, err := sel.relativePaths(ctx, source, tidyLines)
 	if err != nil {
 		return nil, err
 	}
 	err = lookUpAll(ctx, untidy, func(i int) error {
-		if found, err := c.exists(ctx, s, endpointIn(source, paths[i])); found || err != nil {
+		if found, err := sel.exists(ctx, s, endpointIn(source, paths[i])); found || err != nil {
 			return err
 		}
 		if isBlank(lines[i]) {
 			paths[i] = ""
 			return nil
 		}
-		switch found, err := c.exists(ctx, s, endpointIn(source, tidy[i])); {
+		switch found, err := sel.exists(ctx, s, endpointIn(source, tidy[i])); {
 		case !found:
 			return err
-		case c.destroys():
+		case sel.destroys():
 			return cli.WithAdvice(
 				cli.Usagef("--files-from: the source has no %q, but has %q", paths[i], tidy[i]),
 				"Remove the white space around the paths of the list, and separate folders with /. With --from0, names are taken as they are.")
@@ -137,24 +136,4 @@ func lookUpAll[T any](ctx context.Context, items []T, lookUp func(T) error) erro
 		}
 	})
 	return context.Cause(ctx)
-}
-
-// checkListFound fails if a removal that has selected nothing has a list, and none of its files exists.
-func (c *command) checkListFound(ctx context.Context, s *session.Session, req *pb.PlanRemovalRequest) error {
-	paths := req.GetFilter().GetFiles()
-	if len(paths) == 0 {
-		return nil
-	}
-	if onlyList := proto.Equal(req.GetFilter(), &pb.SyncFilter{Files: paths}); !onlyList || req.GetWildcard() != nil {
-		for _, path := range paths {
-			if found, err := c.exists(ctx, s, endpointIn(req.GetPlace(), path)); found || err != nil {
-				return err
-			}
-		}
-	}
-	return &cli.Error{
-		Code:    string(errcode.SourceMissing),
-		Message: "none of the paths in --files-from is a file here, such as " + cli.ShownPath(paths[0]),
-		Advice:  "They may have been removed already. Paths are relative to PLACE, and a folder must end in a slash.",
-	}
 }

@@ -14,12 +14,12 @@ import (
 
 // sourcePrefixes returns the spellings of the source's own path with which the lines of --files-from
 // may begin. A relative one counts only if all lines have it, and do not mean a subfolder of that name.
-func (c *command) sourcePrefixes(ctx context.Context, source *pb.Endpoint, lines []string) ([]string, error) {
+func (sel *selector) sourcePrefixes(ctx context.Context, source *pb.Endpoint, lines []string) ([]string, error) {
 	folder, e := place.ParseFolder(source.GetUrl(), "")
 	if e != nil || len(lines) == 0 {
 		return nil, nil // the sync reports an invalid URL
 	}
-	s, err := c.Target.Session(ctx, c.App)
+	s, err := sel.Target.Session(ctx, sel.App)
 	if err != nil {
 		return nil, err
 	}

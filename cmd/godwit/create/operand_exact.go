@@ -3,27 +3,16 @@ package create
 import (
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"unicode/utf8"
 
 	"godwit/cmd/godwit/address"
 	"godwit/cmd/godwit/cli"
-	pb "godwit/protos/godwit/v1"
 )
 
-// checkS3Server refuses the flags that choose an S3 server if they do not apply to a place.
-func (c *command) checkS3Server(at *pb.Endpoint) error {
-	namesServer := func(f flag) bool { return f.name == "source-endpoint-url" || f.name == "source-profile" }
-	if !address.TakesFlags(at) && slices.ContainsFunc(c.typedFlags(), namesServer) {
-		return cli.Usagef("--source-endpoint-url and --source-profile need the URL of a bucket; a remote has its own settings")
-	}
-	return nil
-}
-
 // locateExactly is like locate, but converts a path to a URL. Spaces and a final slash are kept.
-func (c *command) locateExactly(arg string) (end, error) {
-	e, err := c.locate(arg)
+func (l *locator) locateExactly(arg string) (end, error) {
+	e, err := l.locate(arg)
 	switch {
 	case err != nil:
 		return e, err

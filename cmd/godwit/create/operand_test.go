@@ -24,10 +24,10 @@ func TestLocate(t *testing.T) {
 		{"bob@h:a", "sftp://bob@h/~/a", "sftp://bob@h/~/a"},
 		{"short:a ", "sftp://short/~/a%20", "sftp://short/~/a"},
 	} {
-		if got, err := c.locate(tc.arg); err != nil || got.URL() != tc.file {
+		if got, err := c.locator.locate(tc.arg); err != nil || got.URL() != tc.file {
 			t.Errorf("the file %q is %q (%v), want %q", tc.arg, got.URL(), err, tc.file)
 		}
-		if got, err := c.locateFolder(tc.arg, "SRC"); err != nil || got.URL() != tc.folder {
+		if got, err := c.locator.locateFolder(tc.arg, "SRC"); err != nil || got.URL() != tc.folder {
 			t.Errorf("the folder %q is %q (%v), want %q", tc.arg, got.URL(), err, tc.folder)
 		}
 	}

@@ -1,0 +1,59 @@
+package create
+
+import (
+	"context"
+	"godwit/cmd/godwit/cli"
+	"godwit/cmd/godwit/login"
+	"godwit/cmd/godwit/session"
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/place"
+	"google.golang.org/protobuf/proto"
+)
+
+// maxDocument bounds a list, a Metalink or a file of checksums on a server, in bytes.
+const maxDocument = 4 << 20
+
+// documentReader reads lists, Metalinks and files of checksums, here or on a server.
+type documentReader struct {
+	*invocation
+	connector *connector
+}
+
+// read reads the small file that a flag names, or fetches it with the options of the template.
+func (d *documentReader) read(ctx context.Context, s *session.Session, flag, at string, template *pb.Transfer) ([]byte, error) {
+	from, err := d.places.Locate(at)
+	if err == nil {
+		err = d.places.ApplyFlags(from, nil)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if !isSource(from.GetUrl()) {
+		return cli.File{Flag: flag, Name: at, Stdin: d.App.Stdin, MaxSize: cli.MaxList}.Bytes()
+	}
+	original := template.GetSource().GetUrl()
+	template = proto.CloneOf(template)
+	bare, userinfo := place.CutLogin(from.GetUrl())
+	template.Source = from
+	from.Url = bare
+	d.connector.dropCredentials(template, original)
+	template.Headers = login.Add(template.GetHeaders(), userinfo)
+	template.Method = ""
+	template.Body = nil
+	template.BodySource = nil
+	template.Mirrors = nil
+	template.ExpectedSize = nil
+	found, err := s.InspectSource(ctx, template, &pb.InspectSourceRequest{ReadBytes: maxDocument})
+	if len(found.GetContent()) >= maxDocument {
+		return nil, cli.Usagef("%s has %s or more; download it first, and name the file", cli.Printable(place.FileName(at)), cli.HumanBytes(maxDocument))
+	}
+	return found.GetContent(), err
+}
+
+// shownDocument returns the path of a document, or its URL without secrets.
+func shownDocument(at string) string {
+	if isSource(at) {
+		return place.ShownLocation(at)
+	}
+	return at
+}
